@@ -22,6 +22,7 @@ struct api_cert {
 	struct front_node_issue ask; /* this node's issuer; borrows from view */
 	struct ca_view *view;
 	uint64_t retry_ms;
+	bool asked_own;    /* the last time; else others */
 	struct join *join; /* NULL, or to those who may sign it */
 	pthread_t thread;
 	bool thread_runs; /* it ends by itself; heard_run joins it */
@@ -234,14 +235,21 @@ void api_cert_check(struct node *n)
 	char why[200];
 	bool own;
 
-	if (a->asking || now < a->retry_ms || self == NULL || self->removed ||
-	    !is_due(n))
+	if (a->asking || self == NULL || self->removed)
 		return;
+	if (!is_due(n)) {
+		a->retry_ms = 0; /* the next one that is due is no retry */
+		return;
+	}
 	own = node_issuer(n, why, sizeof(why)) != NULL;
 	/* The first node has nobody else to ask. */
 	if (!own && n->datadir.servers.n == 0)
 		return;
+	/* That others could not is no reason to have its own issuer wait. */
+	if (now < a->retry_ms && (!own || a->asked_own))
+		return;
 	a->retry_ms = now + RETRY_MS;
+	a->asked_own = own;
 	if (own)
 		ask_own(n);
 	else

@@ -87,6 +87,7 @@ static void add(
 	heads_newest(n, is);
 	n->heads.unkept = true;
 	n->heads.signed_ms = clock_mono_ms();
+	n->marks.retry_ms = 0; /* the next one that is due is no retry */
 	show_signer(n, is);
 }
 

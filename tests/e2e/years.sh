@@ -2,7 +2,7 @@
 # Years pass for three nodes, in steps of two days: issuers take turns, CRLs and
 # API certificates are renewed, one node a year is replaced, the root rotates, and
 # once all disks are lost.  Nobody does anything else.  All processes share one
-# clock.  $YEARS: how many (2); about 100 s each.
+# clock.  $YEARS: how many (2); about a minute each.
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../lib.sh"
@@ -26,6 +26,12 @@ issuer_of() { # node: who signed its last leaf; each has a name of its own
 judged_by() { # node other
 	curl -sS --noproxy '*' "http://${ADDR[$2]}:8080/crl.pem" -o "$T/crls" &&
 		chain_current "$T/leaf-$1" "$T/crls"
+}
+
+# Two days take a fraction of a second here, and nodes are to have time for their
+# work all the same: no CRL is three days old when the clock goes on.
+crls_renewed() {
+	[ "$(metric west crl_age_seconds_max)" -lt $((3 * 86400)) ]
 }
 
 # ---- What people do ---------------------------------------------------------------
@@ -99,6 +105,10 @@ while [ "$PASSED_S" -lt $((YEARS * 365 * 86400)) ]; do
 		}
 	done
 	took=$(($(now_ms) - began))
+	wait_for 20 crls_renewed || {
+		not_ok "day $((PASSED_S / 86400)): CRLs are renewed"
+		finish
+	}
 	people $((PASSED_S / 86400 / 365)) $((PASSED_S / 86400 % 365))
 	PAUSE_MS=$((PAUSE_MS + took))
 	[ "$took" -le "$LONGEST_MS" ] || LONGEST_MS=$took
