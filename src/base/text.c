@@ -80,3 +80,21 @@ enum code base64_decode(
 	out->len += got;
 	return E_OK;
 }
+
+bool base64_exactly(uint8_t *out, size_t len, struct span in)
+{
+	size_t got;
+
+	return text_is_word(in) &&
+	       sodium_base642bin(out, len, (const char *)in.p, in.len, NULL,
+		   &got, NULL, variant(BASE64_STD)) == 0 &&
+	       got == len;
+}
+
+bool text_is_word(struct span s)
+{
+	for (size_t i = 0; i < s.len; i++)
+		if (s.p[i] <= ' ' || s.p[i] > '~')
+			return false;
+	return s.len > 0;
+}

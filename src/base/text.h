@@ -15,5 +15,10 @@ bool base64_encode(struct buf *out, struct span in, enum base64_kind kind);
 /* Appends to out.  White space is skipped for BASE64_STD only. */
 enum code base64_decode(struct buf *out, struct span in, enum base64_kind kind,
     struct err *e) MUST_CHECK;
+/* BASE64_STD of so many bytes, and nothing else.  Takes no memory. */
+bool base64_exactly(uint8_t *out, size_t len, struct span in) MUST_CHECK;
+
+/* Not empty, and printable ASCII without a space. */
+bool text_is_word(struct span s);
 
 #endif

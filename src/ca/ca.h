@@ -116,8 +116,6 @@ bool ca_head_text(
  */
 enum code ca_head_read(struct span text, struct span *trust_domain,
     struct ca_head *out, struct err *e) MUST_CHECK;
-/* Its first line, by which the log goes. */
-bool ca_log_name(struct buf *out, struct span trust_domain);
 /* The state digest computed anew, from all rows: for tests. */
 enum code ca_digest_rows(
     const struct ca *ca, uint8_t out[SHA256_LEN], struct err *e) MUST_CHECK;

@@ -71,8 +71,6 @@ enum code ca_head(const struct ca *ca, struct ca_head *out, struct err *e)
 	return tlog_root(ca, out->tree_size, out->root, e);
 }
 
-#define LOG_OF "/quorate"
-
 static bool add_hash(
     struct buf *out, const char *name, const uint8_t hash[SHA256_LEN])
 {
@@ -81,16 +79,12 @@ static bool add_hash(
 	       buf_add_str(out, "\n");
 }
 
-bool ca_log_name(struct buf *out, struct span trust_domain)
-{
-	return buf_add_span(out, trust_domain) && buf_add_str(out, LOG_OF);
-}
-
 bool ca_head_text(
     struct buf *out, struct span trust_domain, const struct ca_head *h)
 {
-	return ca_log_name(out, trust_domain) &&
-	       buf_printf(out, "\n%llu\n", (unsigned long long)h->tree_size) &&
+	return buf_add_span(out, trust_domain) &&
+	       buf_printf(
+		   out, LOG_OF "\n%llu\n", (unsigned long long)h->tree_size) &&
 	       add_hash(out, "", h->root) &&
 	       add_hash(out, "state ", h->state_digest) &&
 	       add_hash(out, "trust ", h->chain) &&

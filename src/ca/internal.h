@@ -5,6 +5,8 @@
 #include "ca/ca.h"
 #include "ca/names.h"
 
+#define LOG_OF "/quorate" /* behind the trust domain: the log's name */
+
 /* Scalars of the META table, one row: what ca_open must know. */
 struct ca_meta {
 	uint64_t applied; /* raft index of the last entry applied */

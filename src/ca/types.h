@@ -486,6 +486,8 @@ struct ca_head {
 struct ca_head_signature {
 	uint64_t node;
 	uint8_t sig[CA_HEAD_SIG_LEN]; /* by its log key, over ca_head_text */
+	/* The same as a cosignature, at the head's own time. */
+	uint8_t cosig[CA_HEAD_SIG_LEN];
 };
 /* With signatures of a majority it says what holds (pki_head_check). */
 struct ca_signed_head {

@@ -731,11 +731,11 @@ static void tell_vouched(
 }
 
 /* For whoever verifies heads without the trust entries. */
-static enum code write_keys(
-    const struct ca_view *v, const char *file, struct err *e)
+static enum code write_keys(const struct ca_view *v, enum note_kind kind,
+    const char *file, struct err *e)
 {
 	struct buf keys = {0};
-	enum code rc = pki_note_keys(&keys, v, e);
+	enum code rc = pki_note_keys(&keys, v, kind, e);
 
 	if (rc == E_OK)
 		rc = fs_write(file, buf_span(&keys), 0644, e);
@@ -746,6 +746,7 @@ static enum code write_keys(
 static enum code run_verify(struct cli_args *a, struct err *e)
 {
 	const char *keys = cli_value(a, "--keys");
+	const char *cosigners = cli_value(a, "--cosigners");
 	json_t *acts = NULL, *rows = NULL;
 	struct vouched by = {0};
 	struct ca_replay *r = NULL;
@@ -764,7 +765,9 @@ static enum code run_verify(struct cli_args *a, struct err *e)
 	if (rc == E_OK)
 		rc = check_root(v, root, e);
 	if (rc == E_OK && keys != NULL)
-		rc = write_keys(v, keys, e);
+		rc = write_keys(v, NOTE_SIGNER, keys, e);
+	if (rc == E_OK && cosigners != NULL)
+		rc = write_keys(v, NOTE_COSIGNER, cosigners, e);
 	if (rc == E_OK)
 		rc = list_acts(r, NULL, 0, &acts, e);
 	if (rc == E_OK) {
@@ -789,6 +792,9 @@ const struct cli_command cli_trust[] = {
 	    {"--keys", "FILE",
 		"write the voters' log keys there, for quorate log verify and "
 		"other verifiers of C2SP's signed notes"},
+	    {"--cosigners", "FILE",
+		"write their keys as cosigners there, for verifiers that "
+		"demand a quorum of witnesses"},
 	    {NULL, NULL, NULL}}},
     {0},
 };

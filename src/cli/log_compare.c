@@ -48,7 +48,7 @@ static enum code read_keys(struct comparing *c, struct err *e)
 	rc = session_trust(c->s, &v, e);
 	if (rc != E_OK && c->s->trust != NULL)
 		rc = ca_replay_view(c->s->trust, &v, e);
-	return rc == E_OK ? pki_note_keys(&c->keys, v, e) : rc;
+	return rc == E_OK ? pki_note_keys(&c->keys, v, NOTE_SIGNER, e) : rc;
 }
 
 static enum code take_note(const struct comparing *c, struct seen *out,

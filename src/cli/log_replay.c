@@ -67,7 +67,7 @@ static enum code check_notes(
     const struct replay *r, const struct ca_view *v, struct err *e)
 {
 	struct buf keys = {0};
-	enum code rc = pki_note_keys(&keys, v, e);
+	enum code rc = pki_note_keys(&keys, v, NOTE_SIGNER, e);
 
 	for (int i = 1; rc == E_OK && i < r->a->operands_n; i++) {
 		const char *file = r->a->operands[i];

@@ -45,6 +45,8 @@ json_t *json_signed_head(const struct ca_signed_head *s)
 		json_set(by, "node", json_u64(s->by[i].node));
 		json_set(by, "signature",
 		    json_base64(span_of(s->by[i].sig, CA_HEAD_SIG_LEN)));
+		json_set(by, "cosignature",
+		    json_base64(span_of(s->by[i].cosig, CA_HEAD_SIG_LEN)));
 		json_array_append_new(list, by);
 	}
 	json_set(o, "signatures", list);
@@ -64,22 +66,23 @@ static enum code hash_of(
 	return hex_decode(out, SHA256_LEN, text == NULL ? "" : text, e);
 }
 
+static bool signature_of(
+    const json_t *o, const char *name, uint8_t out[CA_HEAD_SIG_LEN])
+{
+	const char *text = json_string_value(json_object_get(o, name));
+
+	return text != NULL &&
+	       base64_exactly(out, CA_HEAD_SIG_LEN, span_str(text));
+}
+
 static enum code take_signature(
     const json_t *o, struct ca_head_signature *out, struct err *e)
 {
-	struct buf sig;
-	enum code rc;
-
-	buf_init(&sig);
 	out->node = number_of(o, "node");
-	rc = json_base64_take(o, "signature", &sig, e);
-	if (rc == E_OK && sig.len != CA_HEAD_SIG_LEN)
-		rc = err_set(
-		    e, E_INVAL, "a head's signature of %zu bytes", sig.len);
-	if (rc == E_OK)
-		memcpy(out->sig, sig.p, sig.len);
-	buf_free(&sig);
-	return rc;
+	return signature_of(o, "signature", out->sig) &&
+		       signature_of(o, "cosignature", out->cosig)
+		   ? E_OK
+		   : err_set(e, E_INVAL, "a head's signature is malformed");
 }
 
 enum code json_signed_head_take(

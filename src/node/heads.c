@@ -118,7 +118,7 @@ static void sign(struct node *n, struct own_head *own)
 
 	if (self == NULL || self->member == CA_MEMBER_NONE)
 		return;
-	if (signer_sign_head(n->signer, &own->is.head, own->self.sig, &e) !=
+	if (signer_sign_head(n->signer, &own->is.head, &own->self, &e) !=
 	    E_OK) {
 		log_event(EV_head_not_signed, "index=%llu why=\"%s\"",
 		    (unsigned long long)own->is.head.index, e.text);

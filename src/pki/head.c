@@ -10,23 +10,51 @@ bool log_key_signed(void *ctx, const uint8_t log_key[CA_LOG_KEY_LEN],
 	return crypto_sign_verify_detached(sig, msg.p, msg.len, log_key) == 0;
 }
 
-static bool signed_by(const struct ca_node *n, struct span text,
-    const struct ca_head_signature *s)
+bool cosigned_text(struct buf *out, uint64_t time_s, struct span text)
 {
-	return n != NULL && n->member == CA_MEMBER_VOTER &&
-	       log_key_signed(NULL, n->log_key, text, s->sig);
+	return buf_printf(out, "cosignature/v1\ntime %llu\n",
+		   (unsigned long long)time_s) &&
+	       buf_add_span(out, text);
 }
 
+static bool texts_of(struct span trust_domain, const struct ca_head *h,
+    struct buf *text, struct buf *cosigned)
+{
+	return ca_head_text(text, trust_domain, h) &&
+	       cosigned_text(cosigned, h->time_ms / 1000, buf_span(text));
+}
+
+bool pki_head_sign(struct ca_head_signature *out, const uint8_t *log_secret,
+    struct span trust_domain, const struct ca_head *h)
+{
+	struct buf text = {0}, cosigned = {0};
+	bool done = texts_of(trust_domain, h, &text, &cosigned);
+
+	if (done) {
+		crypto_sign_detached(
+		    out->sig, NULL, text.p, text.len, log_secret);
+		crypto_sign_detached(
+		    out->cosig, NULL, cosigned.p, cosigned.len, log_secret);
+	}
+	buf_free(&text);
+	buf_free(&cosigned);
+	return done;
+}
+
+/* Both or none: others refuse a whole note for one line that does not hold. */
 bool pki_head_signature(const struct ca_view *v, const struct ca_head *h,
     const struct ca_head_signature *s)
 {
-	struct buf text;
-	bool good;
+	const struct ca_node *n = ca_view_node(v, s->node);
+	struct buf text = {0}, cosigned = {0};
+	bool good =
+	    n != NULL && n->member == CA_MEMBER_VOTER &&
+	    texts_of(v->trust_domain, h, &text, &cosigned) &&
+	    log_key_signed(NULL, n->log_key, buf_span(&text), s->sig) &&
+	    log_key_signed(NULL, n->log_key, buf_span(&cosigned), s->cosig);
 
-	buf_init(&text);
-	good = ca_head_text(&text, v->trust_domain, h) &&
-	       signed_by(ca_view_node(v, s->node), buf_span(&text), s);
 	buf_free(&text);
+	buf_free(&cosigned);
 	return good;
 }
 

@@ -33,6 +33,8 @@ enum code sign_sha256(
 /* struct ca_crypto's verify_log. */
 bool log_key_signed(void *ctx, const uint8_t log_key[CA_LOG_KEY_LEN],
     struct span msg, const uint8_t sig[CA_HEAD_SIG_LEN]);
+/* What a cosigner signs of a checkpoint's text: C2SP's tlog-cosignature. */
+bool cosigned_text(struct buf *out, uint64_t time_s, struct span text);
 
 /* ---- import.c ---- */
 

@@ -3,90 +3,67 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "ca/names.h"
 #include "pki/internal.h"
 
-#define DASH "\u2014 " /* before each signature */
-#define ED25519 1      /* signed-note's number for that kind of key */
-#define ID_LEN 4
+#define DASH "\u2014" /* before each signature */
+#define TIME_LEN 8
+#define LINE_BYTES_MAX (NOTE_KEY_ID_LEN + TIME_LEN + CA_HEAD_SIG_LEN)
 
-/* SHA-256(name ‖ LF ‖ kind ‖ key), of which the first bytes are the key's id.
- */
-static void key_id(uint8_t out[SHA256_LEN], struct span name,
-    const uint8_t key[CA_LOG_KEY_LEN])
+/* A line has the key's id, a cosigner's time, and here the signature. */
+static size_t signature_at(enum note_kind kind)
 {
-	static const uint8_t kind[] = {'\n', ED25519};
-	struct sha256 h;
-
-	sha256_init(&h);
-	sha256_add(&h, name.p, name.len);
-	sha256_add(&h, kind, sizeof(kind));
-	sha256_add(&h, key, CA_LOG_KEY_LEN);
-	sha256_end(&h, out);
+	return NOTE_KEY_ID_LEN + (kind == NOTE_COSIGNER ? TIME_LEN : 0);
 }
 
 /* ---- Writing ---- */
 
-static void add_signature(struct buf *out, struct span name,
-    const uint8_t key[CA_LOG_KEY_LEN], const uint8_t sig[CA_HEAD_SIG_LEN])
+static void add_lines(struct buf *out, const struct ca_view *v,
+    const struct ca_signed_head *s, enum note_kind kind)
 {
-	uint8_t id[SHA256_LEN], both[ID_LEN + CA_HEAD_SIG_LEN];
+	size_t at = signature_at(kind);
 
-	key_id(id, name, key);
-	memcpy(both, id, ID_LEN);
-	memcpy(both + ID_LEN, sig, CA_HEAD_SIG_LEN);
-	buf_add_str(out, DASH);
-	buf_add_span(out, name);
-	buf_add_str(out, " ");
-	base64_encode(out, span_of(both, sizeof(both)), BASE64_STD);
-	buf_add_str(out, "\n");
+	for (size_t i = 0; i < s->by_n; i++) {
+		const struct ca_node *n = ca_view_node(v, s->by[i].node);
+		uint8_t bytes[LINE_BYTES_MAX];
+		struct note_key k;
+
+		if (n == NULL)
+			continue;
+		k = note_key_of(v->trust_domain, n, kind);
+		note_key_id(&k, bytes);
+		put_u64be(bytes + NOTE_KEY_ID_LEN, s->head.time_ms / 1000);
+		memcpy(bytes + at,
+		    kind == NOTE_COSIGNER ? s->by[i].cosig : s->by[i].sig,
+		    CA_HEAD_SIG_LEN);
+		buf_printf(out, DASH " %s ", k.name);
+		base64_encode(
+		    out, span_of(bytes, at + CA_HEAD_SIG_LEN), BASE64_STD);
+		buf_add_str(out, "\n");
+	}
 }
 
 enum code pki_head_note(struct buf *out, const struct ca_view *v,
     const struct ca_signed_head *s, struct err *e)
 {
-	struct buf name = {0};
-
-	if (!ca_log_name(&name, v->trust_domain) ||
-	    !ca_head_text(out, v->trust_domain, &s->head))
-		out->failed = true;
+	ca_head_text(out, v->trust_domain, &s->head);
 	buf_add_str(out, "\n");
-	for (size_t i = 0; i < s->by_n; i++) {
-		const struct ca_node *n = ca_view_node(v, s->by[i].node);
-
-		if (n != NULL)
-			add_signature(
-			    out, buf_span(&name), n->log_key, s->by[i].sig);
-	}
-	buf_free(&name);
+	add_lines(out, v, s, NOTE_SIGNER);
+	add_lines(out, v, s, NOTE_COSIGNER);
 	return buf_check(out, e);
 }
 
-static void add_key(
-    struct buf *out, struct span name, const uint8_t key[CA_LOG_KEY_LEN])
+enum code pki_note_keys(struct buf *out, const struct ca_view *v,
+    enum note_kind kind, struct err *e)
 {
-	uint8_t id[SHA256_LEN], kind_and_key[1 + CA_LOG_KEY_LEN] = {ED25519};
-	char hex[2 * ID_LEN + 1];
+	for (size_t i = 0; i < v->nodes_n; i++) {
+		struct note_key k =
+		    note_key_of(v->trust_domain, &v->nodes[i], kind);
 
-	key_id(id, name, key);
-	hex_encode(hex, id, ID_LEN);
-	memcpy(kind_and_key + 1, key, CA_LOG_KEY_LEN);
-	buf_add_span(out, name);
-	buf_printf(out, "+%s+", hex);
-	base64_encode(
-	    out, span_of(kind_and_key, sizeof(kind_and_key)), BASE64_STD);
-	buf_add_str(out, "\n");
-}
-
-enum code pki_note_keys(struct buf *out, const struct ca_view *v, struct err *e)
-{
-	struct buf name = {0};
-
-	if (!ca_log_name(&name, v->trust_domain))
-		out->failed = true;
-	for (size_t i = 0; i < v->nodes_n; i++)
-		if (v->nodes[i].member == CA_MEMBER_VOTER)
-			add_key(out, buf_span(&name), v->nodes[i].log_key);
-	buf_free(&name);
+		if (v->nodes[i].member == CA_MEMBER_VOTER &&
+		    note_key_write(out, &k))
+			buf_add_str(out, "\n");
+	}
 	return buf_check(out, e);
 }
 
@@ -120,87 +97,68 @@ static bool split(struct span note, struct span *text, struct span *signatures)
 	return true;
 }
 
-/* Exactly so many bytes, in base64 at the end of a line that begins so. */
-static bool read_bytes_after(
-    struct span line, struct span begin, uint8_t *out, size_t len)
+static bool signs(struct span line, const struct note_key *k, struct span text)
 {
-	struct buf bytes = {0};
-	bool good = line.len > begin.len &&
-		    memcmp(line.p, begin.p, begin.len) == 0 &&
-		    base64_decode(&bytes,
-			span_of(line.p + begin.len, line.len - begin.len),
-			BASE64_STD, NULL) == E_OK &&
-		    bytes.len == len;
+	uint8_t id[NOTE_KEY_ID_LEN], bytes[LINE_BYTES_MAX];
+	size_t at = signature_at(k->kind);
+	struct buf cosigned = {0};
+	bool good;
 
-	if (good)
-		memcpy(out, bytes.p, len);
-	buf_free(&bytes);
+	note_key_id(k, id);
+	if (!span_eq_str(name_next_part(&line, ' '), DASH) ||
+	    !span_eq_str(name_next_part(&line, ' '), k->name) ||
+	    !base64_exactly(bytes, at + CA_HEAD_SIG_LEN, line) ||
+	    memcmp(bytes, id, sizeof(id)) != 0)
+		return false;
+	if (k->kind == NOTE_SIGNER)
+		return log_key_signed(NULL, k->key, text, bytes + at);
+	good = cosigned_text(&cosigned, get_u64be(bytes + sizeof(id)), text) &&
+	       log_key_signed(NULL, k->key, buf_span(&cosigned), bytes + at);
+	buf_free(&cosigned);
 	return good;
 }
 
-/* A line of pki_note_keys, written again, is the same: so its id is right. */
-static bool read_key(
-    struct span line, struct span name, uint8_t out[CA_LOG_KEY_LEN])
+struct span pki_note_line(struct span lines, const struct note_key *k,
+    struct span trust_domain, const struct ca_head *h)
 {
-	size_t begin = name.len + 2 * ID_LEN + 2; /* NAME+ID+ */
-	uint8_t key[1 + CA_LOG_KEY_LEN];
-	struct buf again = {0};
-	bool same = false;
+	struct span line, found = SPAN_EMPTY;
+	struct buf text = {0};
 
-	if (line.len > begin &&
-	    read_bytes_after(line, span_of(line.p, begin), key, sizeof(key))) {
-		add_key(&again, name, key + 1);
-		same = again.len == line.len + 1 &&
-		       memcmp(again.p, line.p, line.len) == 0;
-		memcpy(out, key + 1, CA_LOG_KEY_LEN);
-	}
-	buf_free(&again);
-	return same;
-}
-
-static bool has_signed(struct span text, struct span signatures,
-    struct span name, const uint8_t key[CA_LOG_KEY_LEN])
-{
-	uint8_t id[SHA256_LEN], both[ID_LEN + CA_HEAD_SIG_LEN];
-	struct buf begin = {0};
-	struct span line;
-	bool found = false;
-
-	key_id(id, name, key);
-	buf_add_str(&begin, DASH);
-	buf_add_span(&begin, name);
-	buf_add_str(&begin, " ");
-	while (!found && span_line(&signatures, &line))
-		found = read_bytes_after(
-			    line, buf_span(&begin), both, sizeof(both)) &&
-			memcmp(both, id, ID_LEN) == 0 &&
-			log_key_signed(NULL, key, text, both + ID_LEN);
-	buf_free(&begin);
+	if (ca_head_text(&text, trust_domain, h))
+		while (found.len == 0 && span_line(&lines, &line))
+			if (signs(line, k, buf_span(&text)))
+				found = span_of(line.p, line.len + 1);
+	buf_free(&text);
 	return found;
 }
 
 enum code pki_note_check(
     struct span note, struct span keys, struct pki_note *out, struct err *e)
 {
-	struct span text, signatures, rest, name, line;
-	uint8_t key[CA_LOG_KEY_LEN];
+	struct span text, name, line;
+	struct note_key k;
 	enum code rc;
 
 	out->signers = out->keys = 0;
-	if (!split(note, &text, &signatures))
+	if (!split(note, &text, &out->signatures))
 		return err_set(e, E_INVAL, "this is no signed note");
 	rc = ca_head_read(text, &out->trust_domain, &out->head, e);
 	if (rc != E_OK)
 		return rc;
-	rest = text;
-	(void)span_line(&rest, &name);
+	name = name_next_part(&text, '\n');
 	while (keys.len > 0) {
-		if (!span_line(&keys, &line) || !read_key(line, name, key))
+		if (!span_line(&keys, &line) ||
+		    !note_key_read(line, NOTE_SIGNER, &k) ||
+		    !span_eq_str(name, k.name))
 			return err_set(e, E_INVAL,
 			    "line %zu of the keys is none of the log %.*s",
 			    out->keys + 1, (int)name.len, (const char *)name.p);
+		if (memmem(keys.p, keys.len, line.p, line.len) != NULL)
+			continue; /* one vote, however often it is named */
 		out->keys++;
-		out->signers += has_signed(text, signatures, name, key);
+		out->signers += pki_note_line(out->signatures, &k,
+				    out->trust_domain, &out->head)
+				    .len > 0;
 	}
 	return out->signers > out->keys / 2
 		   ? E_OK

@@ -11,6 +11,7 @@
 #include <openssl/evp.h>
 
 #include "ca/ca.h"
+#include "ca/note_key.h"
 #include "wire/wire.h"
 
 /* First of all, before anything uses OpenSSL: from then on memory that is out
@@ -176,6 +177,10 @@ enum code pki_unseal(struct buf *out, const char *label, struct span sealed,
 void pki_wipe(struct buf *b); /* zero, then free */
 
 /* ---- Heads ---- */
+/* With libsodium's secret key of 64 bytes; out->node stays.  False: memory is
+ * short. */
+bool pki_head_sign(struct ca_head_signature *out, const uint8_t *log_secret,
+    struct span trust_domain, const struct ca_head *h) MUST_CHECK;
 /* Is this a voter's signature?  v: the trust that the head names. */
 bool pki_head_signature(const struct ca_view *v, const struct ca_head *h,
     const struct ca_head_signature *s);
@@ -188,14 +193,16 @@ enum code pki_head_check(const struct ca_view *v,
     const struct ca_signed_head *s, struct err *e) MUST_CHECK;
 
 /* ---- note.c: heads as other people's tools read them ---- */
-/* C2SP's signed-note: the head's text, and a line for each signature. */
+/* C2SP's signed-note: the head's text, and a line for each signature and
+ * cosignature. */
 enum code pki_head_note(struct buf *out, const struct ca_view *v,
     const struct ca_signed_head *s, struct err *e) MUST_CHECK;
 /* The voters' log keys, a line each, as its verifiers take them. */
-enum code pki_note_keys(
-    struct buf *out, const struct ca_view *v, struct err *e) MUST_CHECK;
+enum code pki_note_keys(struct buf *out, const struct ca_view *v,
+    enum note_kind kind, struct err *e) MUST_CHECK;
 struct pki_note {
 	struct span trust_domain; /* borrows */
+	struct span signatures;   /* all its lines of them; borrows */
 	struct ca_head head;
 	size_t signers, keys; /* so many of the keys signed it */
 };
@@ -203,6 +210,10 @@ struct pki_note {
  * such keys; E_DENIED: no majority of them signed it. */
 enum code pki_note_check(struct span note, struct span keys,
     struct pki_note *out, struct err *e) MUST_CHECK;
+/* Of these lines the one, with its LF, by which that key signs the head; empty:
+ * none does. */
+struct span pki_note_line(struct span lines, const struct note_key *k,
+    struct span trust_domain, const struct ca_head *h);
 
 /* ---- Envelopes ---- */
 /* Sign commands as an operator: the Signed bytes a front takes.  chain: see

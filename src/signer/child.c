@@ -342,11 +342,8 @@ static bool answer_feed(
 
 /* Two heads of one leaf would show a liar. */
 static enum code sign_head(struct child *c, const struct ca_head *h,
-    uint8_t sig[CA_HEAD_SIG_LEN], struct err *e)
+    struct ca_head_signature *out, struct err *e)
 {
-	struct buf text = {0};
-	enum code rc = E_OK;
-
 	if (c->trust == NULL)
 		return err_set(e, E_CONFLICT,
 		    "the log names no root here that this signer's keys were "
@@ -355,14 +352,10 @@ static enum code sign_head(struct child *c, const struct ca_head *h,
 		return err_set(e, E_CONFLICT,
 		    "the head of log index %llu was signed already",
 		    (unsigned long long)c->head.index);
-	if (!ca_head_text(&text, c->trust->trust_domain, h))
-		rc = err_nomem(e);
-	else
-		crypto_sign_detached(
-		    sig, NULL, text.p, text.len, c->keys.log_secret);
-	buf_free(&text);
 	c->head = *h;
-	return rc;
+	return pki_head_sign(out, c->keys.log_secret, c->trust->trust_domain, h)
+		   ? E_OK
+		   : err_nomem(e);
 }
 
 static void answer_head(
@@ -376,7 +369,7 @@ static void answer_head(
 		broken("head");
 	memcpy(&m, packet.p, sizeof(m));
 	reply_done(out, MSG_HEAD, E_OK, "");
-	rc = sign_head(c, &m.head, out->u.done.sig, &err);
+	rc = sign_head(c, &m.head, &out->u.done.by, &err);
 	if (rc != E_OK)
 		reply_done(out, MSG_HEAD, rc, err.text);
 }

@@ -231,14 +231,16 @@ enum code signer_feed(
 }
 
 enum code signer_sign_head(struct signer *s, const struct ca_head *head,
-    uint8_t sig[CA_HEAD_SIG_LEN], struct err *e)
+    struct ca_head_signature *out, struct err *e)
 {
 	struct msg_head m = {.kind = MSG_HEAD, .head = *head};
 	struct msg_reply r;
 	enum code rc = call(s, MSG_HEAD, &m, sizeof(m), &r, e);
 
-	if (rc == E_OK)
-		memcpy(sig, r.u.done.sig, CA_HEAD_SIG_LEN);
+	if (rc == E_OK) {
+		r.u.done.by.node = out->node;
+		*out = r.u.done.by;
+	}
 	return rc;
 }
 

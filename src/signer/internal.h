@@ -177,7 +177,8 @@ struct msg_reply {
 			enum code code;
 			char why[200];
 			uint64_t until_ms; /* head_until_ms, by then */
-			/* 64 bytes of MSG_HEAD and MSG_NEXT_KEYS; MSG_CRL */
+			struct ca_head_signature by; /* MSG_HEAD */
+			/* 64 bytes of MSG_NEXT_KEYS; MSG_CRL */
 			uint8_t sig[CA_SIG_MAX];
 			size_t sig_len;
 			uint8_t tbs_sha256[SHA256_LEN]; /* MSG_CRL */

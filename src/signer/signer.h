@@ -134,10 +134,10 @@ enum code signer_sign_crl(struct signer *s, const struct signer_crl *c,
     uint8_t sig[CA_SIG_MAX], size_t *sig_len, uint8_t tbs_sha256[SHA256_LEN],
     struct err *e) MUST_CHECK;
 
-/* Sign a head of the log (ca_head_text) with the log key: synchronous.
+/* Sign a head of the log (pki_head_sign) with the log key: synchronous.
  * E_CONFLICT: one of that leaf or a later one was signed, and is another. */
 enum code signer_sign_head(struct signer *s, const struct ca_head *head,
-    uint8_t sig[CA_HEAD_SIG_LEN], struct err *e) MUST_CHECK;
+    struct ca_head_signature *out, struct err *e) MUST_CHECK;
 
 /* Show it a head that a majority signed: for an hour from then, by the log's
  * time and the signer's clock, it signs leaves.  An older one changes nothing.

@@ -135,6 +135,7 @@ static void head_signature_fields(
 		return;
 	field_u64(f, &w->node, &p->node);
 	field_exact(f, &w->sig, p->sig, CA_HEAD_SIG_LEN, "signature of a head");
+	field_exact(f, &w->cosig, p->cosig, CA_HEAD_SIG_LEN, "cosignature");
 }
 
 static void signed_head_fields(

@@ -138,10 +138,9 @@ static void tell_signer(struct bench *b, const struct ca_trust_entry *genesis)
 	memcpy(s.head.chain, v->chain, sizeof(s.head.chain));
 	s.by[0].node = v->nodes[0].id;
 	ca_replay_close(r);
-	must(
-	    signer_feed(b->signer, genesis, &e) == E_OK &&
-		signer_sign_head(b->signer, &s.head, s.by[0].sig, &e) == E_OK &&
-		signer_show_head(b->signer, &s, &e) == E_OK,
+	must(signer_feed(b->signer, genesis, &e) == E_OK &&
+		 signer_sign_head(b->signer, &s.head, &s.by[0], &e) == E_OK &&
+		 signer_show_head(b->signer, &s, &e) == E_OK,
 	    "telling the signer", &e);
 }
 

@@ -19,7 +19,7 @@ log_at() { # node
 # A majority is enough for a head to count; the others' signatures follow.
 checkpoint() { # node
 	curl -sS --noproxy '*' --fail "$(log_at "$1")/checkpoint" >"$T/checkpoint" &&
-		[ "$(grep -c '^— ' "$T/checkpoint")" -eq 3 ]
+		[ "$(grep -c '^— .*/quorate ' "$T/checkpoint")" -eq 3 ]
 }
 
 must "a trust domain in east" domain_new east

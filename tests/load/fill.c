@@ -237,8 +237,8 @@ static void show_head(const struct fill *f, uint64_t index)
 	memcpy(s.head.chain, f->view->chain, sizeof(s.head.chain));
 	for (size_t i = 0; i < s.by_n; i++) {
 		s.by[i].node = f->nodes[i].id;
-		fill_must(signer_sign_head(
-			      f->nodes[i].signer, &s.head, s.by[i].sig, &e),
+		fill_must(
+		    signer_sign_head(f->nodes[i].signer, &s.head, &s.by[i], &e),
 		    f->nodes[i].dir, &e);
 	}
 	for (size_t i = 0; i < s.by_n; i++)

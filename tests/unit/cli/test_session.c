@@ -101,11 +101,10 @@ static void log_key(uint64_t node, uint8_t pk[32], uint8_t sk[64])
 static void sign_again(struct ca_signed_head *s)
 {
 	uint8_t pk[32], sk[64];
-	FREED struct buf text = {0};
 
-	assert_true(ca_head_text(&text, span_str("corp.example"), &s->head));
 	log_key(s->by[0].node, pk, sk);
-	crypto_sign_detached(s->by[0].sig, NULL, text.p, text.len, sk);
+	assert_true(
+	    pki_head_sign(&s->by[0], sk, span_str("corp.example"), &s->head));
 }
 
 /* What a majority signs: the head of the log as it is. */

@@ -73,16 +73,14 @@ static void sign(struct side *s, uint64_t a, uint64_t b)
 {
 	const uint64_t by[] = {a, b};
 	struct ca_signed_head *h = &s->n->heads.newest;
-	FREED struct buf text = {0};
 
 	*h = (struct ca_signed_head){.by_n = b == 0 ? 1 : 2};
 	h->head.index = h->head.tree_size = s->n->ca->meta.tree_size;
 	MUST(tlog_root(s->n->ca, h->head.tree_size, h->head.root, &err));
-	assert_true(ca_head_text(&text, view.trust_domain, &h->head));
 	for (size_t i = 0; i < h->by_n; i++) {
 		h->by[i].node = by[i];
-		crypto_sign_detached(
-		    h->by[i].sig, NULL, text.p, text.len, secret[by[i] - 1]);
+		assert_true(pki_head_sign(
+		    &h->by[i], secret[by[i] - 1], view.trust_domain, &h->head));
 	}
 }
 

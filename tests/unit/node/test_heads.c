@@ -37,11 +37,10 @@ static struct ca_signed_head head(uint64_t mark)
 {
 	struct ca_signed_head s = {
 	    .head = own->is.head, .by = {{.node = PEER}}, .by_n = 1};
-	FREED struct buf text = {0};
 
 	s.head.mark = mark;
-	assert_true(ca_head_text(&text, view.trust_domain, &s.head));
-	crypto_sign_detached(s.by[0].sig, NULL, text.p, text.len, secret);
+	assert_true(
+	    pki_head_sign(&s.by[0], secret, view.trust_domain, &s.head));
 	return s;
 }
 
@@ -69,6 +68,16 @@ TEST(who_signs_what_cannot_be_is_not_heard_for_a_second)
 	say(head(7));
 	say(head(8));
 	assert_int_equal(n->peers[0].impossible, 2);
+}
+
+/* With it, others' verifiers would refuse the checkpoints of honest nodes. */
+TEST(a_signature_with_a_false_cosignature_is_none)
+{
+	struct ca_signed_head bad = head(0);
+
+	bad.by[0].cosig[0] ^= 1;
+	say(bad);
+	assert_int_equal(own->is.by_n, 0);
 }
 
 /* The first node of all was the only voter once, and nodes keep the heads of

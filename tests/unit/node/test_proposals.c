@@ -219,8 +219,8 @@ TEST(a_signature_that_comes_early_counts)
 	MUST(ca_head(n->ca, &s.head, &err));
 	s.head.term = 1;
 	n->heads.shown = s.head; /* there is no signer to show it to */
-	assert_true(ca_head_text(&text, n->view->trust_domain, &s.head));
-	crypto_sign_detached(s.by[0].sig, NULL, text.p, text.len, secret);
+	assert_true(
+	    pki_head_sign(&s.by[0], secret, n->view->trust_domain, &s.head));
 	n->heads.shown = s.head; /* there is no signer to show it to */
 	heads_hear(n, p, &s);
 	assert_int_equal(n->heads.newest.head.index, 0);

@@ -17,13 +17,11 @@ static void make(size_t from, size_t n)
 {
 	struct ca_signed_head s = {
 	    .head = {.index = 12, .tree_size = 9, .root = {1}}};
-	FREED struct buf text = {0};
 
-	assert_true(ca_head_text(&text, view.trust_domain, &s.head));
 	for (; s.by_n < n; s.by_n++) {
 		s.by[s.by_n].node = nodes[from + s.by_n].id;
-		crypto_sign_detached(s.by[s.by_n].sig, NULL, text.p, text.len,
-		    secret[from + s.by_n]);
+		assert_true(pki_head_sign(&s.by[s.by_n], secret[from + s.by_n],
+		    view.trust_domain, &s.head));
 	}
 	buf_clear(&note);
 	MUST(pki_head_note(&note, &view, &s, &err));
@@ -40,7 +38,7 @@ void before_all(void)
 		    i < VOTERS ? CA_MEMBER_VOTER : CA_MEMBER_LEARNER;
 		crypto_sign_seed_keypair(nodes[i].log_key, secret[i], seed);
 	}
-	MUST(pki_note_keys(&keys, &view, &err));
+	MUST(pki_note_keys(&keys, &view, NOTE_SIGNER, &err));
 }
 
 void after_all(void)
@@ -69,12 +67,21 @@ TEST(a_majority_of_the_keys_has_to_sign)
 	}
 }
 
+static void drop_last_lines(size_t n)
+{
+	while (n-- > 0)
+		do
+			note.len--;
+		while (note.p[note.len - 1] != '\n');
+}
+
 /* Who has two of three signatures has none to spare. */
 TEST(no_byte_can_be_another)
 {
 	struct pki_note is;
 
 	make(0, 2);
+	drop_last_lines(2); /* the cosignatures */
 	for (size_t i = 0; i < note.len; i++) {
 		note.p[i] ^= 1;
 		if (pki_note_check(
@@ -109,4 +116,47 @@ TEST(one_signature_is_one_vote)
 	}
 	REFUSED(pki_note_check(buf_span(&note), buf_span(&keys), &is, &err),
 	    E_DENIED, "1 of 3");
+}
+
+TEST(a_key_that_is_named_again_has_one_vote)
+{
+	struct note_key k =
+	    note_key_of(view.trust_domain, &nodes[0], NOTE_SIGNER);
+	FREED struct buf more = {0};
+	struct pki_note is;
+
+	make(0, 1);
+	buf_add_span(&more, buf_span(&keys));
+	for (int i = 0; i < 2; i++) {
+		note_key_write(&more, &k);
+		buf_add_str(&more, "\n");
+	}
+	REFUSED(pki_note_check(buf_span(&note), buf_span(&more), &is, &err),
+	    E_DENIED, "1 of 3");
+}
+
+TEST(a_cosignature_is_of_one_key_time_and_head)
+{
+	struct note_key k =
+	    note_key_of(view.trust_domain, &nodes[1], NOTE_COSIGNER);
+	FREED struct buf line = {0};
+	struct pki_note is;
+
+	make(0, 2);
+	MUST(pki_note_check(buf_span(&note), buf_span(&keys), &is, &err));
+	buf_add_span(&line,
+	    pki_note_line(is.signatures, &k, view.trust_domain, &is.head));
+	assert_non_null(memmem(line.p, line.len, "/quorate/node/2 ", 16));
+	for (size_t i = 0; i < line.len; i++) {
+		line.p[i] ^= 1;
+		if (pki_note_line(
+			buf_span(&line), &k, view.trust_domain, &is.head)
+			.len > 0)
+			fail_msg("byte %zu is another", i);
+		line.p[i] ^= 1;
+	}
+	is.head.mark++;
+	assert_int_equal(
+	    pki_note_line(buf_span(&line), &k, view.trust_domain, &is.head).len,
+	    0);
 }

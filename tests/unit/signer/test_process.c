@@ -46,9 +46,9 @@ void after_each(void)
 static void sign_head(void)
 {
 	const struct ca_head h = {.index = 1};
-	uint8_t sig[CA_HEAD_SIG_LEN];
+	struct ca_head_signature by = {0};
 
-	MUST(signer_sign_head(s, &h, sig, &err));
+	MUST(signer_sign_head(s, &h, &by, &err));
 }
 
 /* ---- Leaves ---- */
@@ -294,26 +294,26 @@ TEST(a_forged_genesis_is_not_taken)
 TEST(one_head_of_each_leaf_is_signed)
 {
 	struct ca_head h = {.index = 7, .tree_size = 5};
-	uint8_t sig[CA_HEAD_SIG_LEN];
+	struct ca_head_signature by = {0};
 	struct buf text;
 
-	assert_int_equal(signer_sign_head(s, &h, sig, &err), E_CONFLICT);
+	assert_int_equal(signer_sign_head(s, &h, &by, &err), E_CONFLICT);
 	feed_genesis();
 	for (int again = 0; again < 2; again++) {
-		MUST(signer_sign_head(s, &h, sig, &err));
+		MUST(signer_sign_head(s, &h, &by, &err));
 		buf_init(&text);
 		assert_true(ca_head_text(&text, span_str(TD), &h));
 		assert_int_equal(crypto_sign_verify_detached(
-				     sig, text.p, text.len, w.own_log_key),
+				     by.sig, text.p, text.len, w.own_log_key),
 		    0);
 		buf_free(&text);
 	}
 	h.root[0] = 1;
-	assert_int_equal(signer_sign_head(s, &h, sig, &err), E_CONFLICT);
+	assert_int_equal(signer_sign_head(s, &h, &by, &err), E_CONFLICT);
 	h.index = 6;
-	assert_int_equal(signer_sign_head(s, &h, sig, &err), E_CONFLICT);
+	assert_int_equal(signer_sign_head(s, &h, &by, &err), E_CONFLICT);
 	h.index = 8;
-	MUST(signer_sign_head(s, &h, sig, &err));
+	MUST(signer_sign_head(s, &h, &by, &err));
 }
 
 /* ---- Order and pressure ---- */
@@ -413,7 +413,7 @@ TEST(after_its_death_every_call_says_so)
 	struct ca_issue i = world_leaf(&w, URI);
 	const struct ca_head h = {.index = 1};
 	struct signer_answer a;
-	uint8_t sig[64];
+	struct ca_head_signature by = {0};
 
 	feed_genesis();
 	kill(signer_pid(s), SIGKILL);
@@ -421,7 +421,7 @@ TEST(after_its_death_every_call_says_so)
 	REFUSED(signer_receive(s, &a, &err), E_UNAVAILABLE, "signer");
 	assert_int_equal(signer_ask(s, 1, &i, &err), E_UNAVAILABLE);
 	assert_int_equal(feed_raw(buf_span(&w.genesis)), E_UNAVAILABLE);
-	assert_int_equal(signer_sign_head(s, &h, sig, &err), E_UNAVAILABLE);
+	assert_int_equal(signer_sign_head(s, &h, &by, &err), E_UNAVAILABLE);
 	assert_true(readable(0));
 }
 

@@ -305,15 +305,16 @@ void world_envelope(
 
 /* ---- Heads ---- */
 
-static void sign_as(const struct world *w, uint64_t node, struct span text,
-    struct ca_head_signature *out)
+static void sign_as(const struct world *w, uint64_t node,
+    const struct ca_head *head, struct ca_head_signature *out)
 {
 	struct signer_keys own;
 
 	MUST(keys_open(&own, w->dir, NULL, &err));
 	out->node = node;
-	crypto_sign_detached(out->sig, NULL, text.p, text.len,
-	    node == 1 ? own.log_secret : w->log_secret[node - 1]);
+	assert_true(pki_head_sign(out,
+	    node == 1 ? own.log_secret : w->log_secret[node - 1], span_str(TD),
+	    head));
 	keys_close(&own);
 }
 
@@ -323,14 +324,12 @@ struct ca_signed_head world_head(
 	struct ca_signed_head s = {
 	    .head = {.index = index, .tree_size = index, .time_ms = time_ms}};
 	const struct ca_view *v;
-	FREED struct buf text = {0};
 
 	MUST(ca_replay_view(w->trust, &v, &err));
 	memcpy(s.head.chain, v->chain, sizeof(s.head.chain));
-	assert_true(ca_head_text(&text, span_str(TD), &s.head));
 	for (uint64_t node = 1; node <= ROWS(w->log_key); node++)
 		if ((nodes >> (node - 1) & 1) != 0)
-			sign_as(w, node, buf_span(&text), &s.by[s.by_n++]);
+			sign_as(w, node, &s.head, &s.by[s.by_n++]);
 	return s;
 }
 

@@ -522,6 +522,7 @@ static void signed_head(struct sample *s, struct ca_signed_head *h)
 	for (size_t i = 0; i < h->by_n; i++) {
 		U64(h->by[i].node);
 		raw(s, h->by[i].sig, CA_HEAD_SIG_LEN);
+		raw(s, h->by[i].cosig, CA_HEAD_SIG_LEN);
 	}
 }
 
