@@ -46,11 +46,17 @@ enum code json_finish(struct exchange *x, json_t *o, struct err *e)
 
 enum code read_open(struct read *r, struct exchange *x, struct err *e)
 {
+	return read_open_upto(r, x, UINT64_MAX, e);
+}
+
+enum code read_open_upto(
+    struct read *r, struct exchange *x, uint64_t index, struct err *e)
+{
 	const struct front_ops *ops = &x->front->ops;
 	enum code rc;
 
 	*r = (struct read){.front = x->front};
-	rc = ops->read_begin(ops->ctx, &r->ca, &r->token, e);
+	rc = ops->read_begin(ops->ctx, index, &r->ca, &r->token, e);
 	if (rc != E_OK) {
 		r->ca = NULL;
 		return rc;

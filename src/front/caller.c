@@ -31,7 +31,7 @@ static enum code parent_cluster(
 	struct ca_record rec;
 	struct ca *ca;
 	void *token;
-	enum code rc = ops->read_begin(ops->ctx, &ca, &token, e);
+	enum code rc = ops->read_begin(ops->ctx, UINT64_MAX, &ca, &token, e);
 
 	if (rc != E_OK)
 		return rc;

@@ -166,10 +166,11 @@ struct front_ops {
 	/* Tell once what everybody had acknowledged before the call can be
 	 * read here.  Any thread; does not block. */
 	void (*read_wait)(void *ctx, front_read_done *done, void *arg);
-	/* A short read transaction of what is applied here: *ca lives until
-	 * read_end on the same thread. */
-	enum code (*read_begin)(
-	    void *ctx, struct ca **ca, void **token, struct err *e);
+	/* A short read transaction that has the log up to that index, or all
+	 * that is applied here if that is less: *ca lives until read_end on the
+	 * same thread.  What is not written yet costs the node loop a sync. */
+	enum code (*read_begin)(void *ctx, uint64_t index, struct ca **ca,
+	    void **token, struct err *e);
 	/* As mark, and then of the state as it is behind that entry.  Blocks
 	 * until a majority has signed. */
 	enum code (*read_mark)(void *ctx, uint64_t number, struct ca **ca,

@@ -89,6 +89,9 @@ struct read {
 };
 enum code read_open(
     struct read *r, struct exchange *x, struct err *e) MUST_CHECK;
+/* The same for who needs the log only so far: issuance does not notice it. */
+enum code read_open_upto(struct read *r, struct exchange *x, uint64_t index,
+    struct err *e) MUST_CHECK;
 void read_close(struct read *r);
 
 /* The record of a certificate, decoded; NULL with *rc set.  Freed with free(),

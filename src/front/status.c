@@ -208,7 +208,7 @@ enum code events_get(struct exchange *x, struct err *e)
 	x->linearizable = false; /* the first look was, if asked for */
 	if (rc != E_OK)
 		return rc;
-	if (quiet < QUIET_MS && read_open(&r, x, NULL) == E_OK)
+	if (quiet < QUIET_MS && read_open_upto(&r, x, 0, NULL) == E_OK)
 		read_close(&r);
 	if (quiet < FLOOD_MS ||
 	    (quiet < QUIET_MS && x->applied == x->told_applied))

@@ -44,7 +44,7 @@ enum code tile_serve(struct exchange *x, struct err *e)
 		    "/log/tile/entries/NUMBER, the last with .p/WIDTH: "
 		    "c2sp.org/tlog-tiles");
 	newest(x, &s); /* before the read, which then has all that it covers */
-	if ((rc = read_open(&r, x, e)) != E_OK)
+	if ((rc = read_open_upto(&r, x, s.head.index, e)) != E_OK)
 		return rc;
 	rc = tile_get(r.ca, s.head.tree_size, &t, &x->out, e);
 	read_close(&r);

@@ -92,7 +92,7 @@ enum code proof_get(struct exchange *x, struct err *e)
 		return err_set(e, E_NOTFOUND,
 		    "no majority has signed a head that covers log index %llu",
 		    (unsigned long long)index);
-	if ((rc = read_open(&r, x, e)) != E_OK)
+	if ((rc = read_open_upto(&r, x, p.head.head.index, e)) != E_OK)
 		return rc;
 	rc = ca_proof_make(r.ca, index, &p, e);
 	if (rc == E_OK)

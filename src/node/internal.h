@@ -262,7 +262,9 @@ void proposals_close(struct node *n);
 void reads_wait(void *ctx, front_read_done *done, void *arg);
 enum code reads_mark(void *ctx, uint64_t number, struct ca **ca, void **token,
     struct ca_signed_head *head, struct err *e) MUST_CHECK;
-enum code reads_begin(void *ctx, struct ca **ca, void **token, struct err *e);
+/* With index 0 it does not wait for the loop. */
+enum code reads_begin(
+    void *ctx, uint64_t index, struct ca **ca, void **token, struct err *e);
 void reads_end(void *ctx, void *token);
 void reads_ask(struct node *n); /* a read index for those that want one */
 void reads_heard(struct node *n, const struct raft_read_state *r);

@@ -218,9 +218,9 @@ enum code reads_mark(void *ctx, uint64_t number, struct ca **ca, void **token,
 	return E_OK;
 }
 
-enum code reads_begin(void *ctx, struct ca **ca, void **token, struct err *e)
+static enum code read_written(
+    struct node *n, struct ca **ca, void **token, struct err *e)
 {
-	struct node *n = ctx;
 	struct reader_token *t = calloc(1, sizeof(*t));
 	struct ca_db db;
 	enum code rc;
@@ -229,9 +229,7 @@ enum code reads_begin(void *ctx, struct ca **ca, void **token, struct err *e)
 	*token = NULL;
 	if (t == NULL)
 		return err_nomem(e);
-	rc = wait_turn(n, e);
-	if (rc == E_OK)
-		rc = store_read_begin(n->store, &t->read, &db, e);
+	rc = store_read_begin(n->store, &t->read, &db, e);
 	if (rc == E_OK)
 		rc = ca_open(&t->ca, db, n->crypto, e);
 	if (rc != E_OK) {
@@ -242,6 +240,21 @@ enum code reads_begin(void *ctx, struct ca **ca, void **token, struct err *e)
 	*ca = t->ca;
 	*token = t;
 	return E_OK;
+}
+
+enum code reads_begin(
+    void *ctx, uint64_t index, struct ca **ca, void **token, struct err *e)
+{
+	enum code rc;
+
+	if (index != UINT64_MAX) {
+		rc = read_written(ctx, ca, token, e);
+		if (*token == NULL || ca_applied(*ca) >= index)
+			return rc;
+		reads_end(ctx, *token);
+	}
+	rc = wait_turn(ctx, e);
+	return rc == E_OK ? read_written(ctx, ca, token, e) : rc;
 }
 
 void reads_end(void *ctx, void *token)

@@ -197,10 +197,11 @@ static void fake_read_wait(void *ctx, front_read_done *done, void *arg)
 }
 
 static enum code fake_read_begin(
-    void *ctx, struct ca **ca, void **token, struct err *e)
+    void *ctx, uint64_t index, struct ca **ca, void **token, struct err *e)
 {
 	struct harness *h = ctx;
 
+	(void)index;
 	(void)e;
 	pthread_mutex_lock(&h->lock);
 	*ca = h->world.ca;
@@ -214,7 +215,7 @@ static enum code fake_read_mark(void *ctx, uint64_t number, struct ca **ca,
 	*head = (struct ca_signed_head){.head = {.index = 9, .mark = number},
 	    .by = {{.node = 1}},
 	    .by_n = 1};
-	return fake_read_begin(ctx, ca, token, e);
+	return fake_read_begin(ctx, 0, ca, token, e);
 }
 
 static void fake_read_end(void *ctx, void *token)
