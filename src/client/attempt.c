@@ -18,6 +18,7 @@
 #include <openssl/err.h>
 
 #include "base/clock.h"
+#include "base/limits.h"
 #include "http/h2_client.h"
 #include "http/lookup.h"
 
@@ -69,7 +70,7 @@ static const char *doubt_port(
 	unsigned port = x->a->http2 ? s->grpc_port : s->https_port;
 
 	out[0] = '\0';
-	if (!x->shaken &&
+	if (!x->shaken && !x->c->foreign &&
 	    port != (x->a->http2 ? CLIENT_GRPC_PORT : CLIENT_HTTPS_PORT))
 		snprintf(out, 60, "; is %u its %s port?", port,
 		    x->a->http2 ? "gRPC" : "HTTPS");
@@ -89,7 +90,8 @@ static enum verdict failed(
 	else
 		err_set(
 		    e, E_UNAVAILABLE, "%s%s", x->why, doubt_port(x, s, port));
-	return x->shaken ? TRY_LOST : TRY_NEXT;
+	/* In plain text nothing shows whether it was reached. */
+	return x->shaken && !x->c->plain ? TRY_LOST : TRY_NEXT;
 }
 
 static struct dial dial_of(const struct exchange *x, const struct server *s)
@@ -218,6 +220,9 @@ static bool add_headers(
 		   to, "User-Agent", "quorate/" QUORATE_VERSION) == 0 &&
 	       (a->type == NULL ||
 		   evhttp_add_header(to, "Content-Type", a->type) == 0) &&
+	       (a->authorization == NULL ||
+		   evhttp_add_header(to, "Authorization", a->authorization) ==
+		       0) &&
 	       evbuffer_add(evhttp_request_get_output_buffer(r), a->body.p,
 		   a->body.len) == 0;
 }
@@ -245,19 +250,24 @@ static struct evhttp_connection *connect_http1(
 {
 	const struct dial d = dial_of(x, s);
 	struct evhttp_connection *to;
-	struct bufferevent *bev;
+	struct bufferevent *bev = NULL;
 
-	if (dial_new(&bev, ssl, &d, e) != E_OK)
+	if (x->c->plain)
+		on_shaken(x);
+	else if (dial_new(&bev, ssl, &d, e) == E_OK)
+		SSL_set_info_callback(*ssl, on_tls);
+	else
 		return NULL;
-	SSL_set_info_callback(*ssl, on_tls);
 	to = evhttp_connection_base_bufferevent_new(
 	    x->c->base, NULL, bev, d.address, d.port);
 	if (to == NULL) {
-		bufferevent_free(bev);
+		if (bev != NULL)
+			bufferevent_free(bev);
 		err_nomem(e);
 		return NULL;
 	}
-	evhttp_connection_set_max_body_size(to, CLIENT_BODY_MAX);
+	evhttp_connection_set_max_body_size(to, (ev_ssize_t)x->c->body_max);
+	evhttp_connection_set_max_headers_size(to, LIMIT_HTTP_HEAD);
 	return to;
 }
 
@@ -276,7 +286,8 @@ static void drop(struct line *l)
 static enum verdict use(
     struct exchange *x, const struct server *s, struct line *l, struct err *e)
 {
-	SSL_set_app_data(l->ssl, x);
+	if (l->ssl != NULL)
+		SSL_set_app_data(l->ssl, x);
 	errno = 0;
 	if (!send_http1(x, s, l->http))
 		snprintf(x->why, sizeof(x->why), "memory is short");
@@ -285,9 +296,13 @@ static enum verdict use(
 			event_base_loop(x->c->base, EVLOOP_ONCE);
 	if (!x->whole && x->why[0] == '\0')
 		snprintf(x->why, sizeof(x->why), "%s",
-		    dial_why(
-			evhttp_connection_get_bufferevent(l->http), l->ssl));
-	SSL_set_app_data(l->ssl, NULL);
+		    l->ssl == NULL
+			? "nobody listens there, or the answer is no HTTP, too "
+			  "long, or broke off"
+			: dial_why(evhttp_connection_get_bufferevent(l->http),
+			      l->ssl));
+	if (l->ssl != NULL)
+		SSL_set_app_data(l->ssl, NULL);
 	return x->whole ? TRY_DONE : failed(x, s, e);
 }
 
@@ -365,7 +380,7 @@ static enum verdict run_fresh(
 #define WAIT_MS 500
 
 struct waiting {
-	const struct client *c;
+	struct exchange *x;
 	const struct server *s;
 	uint64_t since_ms;
 };
@@ -373,20 +388,22 @@ struct waiting {
 static void on_waiting(evutil_socket_t fd, short what, void *arg)
 {
 	const struct waiting *w = arg;
+	const struct client *c = w->x->c;
 
 	(void)fd;
 	(void)what;
-	w->c->waits(w->s->name, (unsigned)(clock_mono_ms() - w->since_ms));
+	if (c->give_up != NULL && atomic_load(c->give_up))
+		w->x->late = w->x->over = true;
+	if (c->waits != NULL)
+		c->waits(w->s->name, (unsigned)(clock_mono_ms() - w->since_ms));
 }
 
-/* NULL: nobody does, or memory is short. */
+/* NULL: memory is short. */
 static struct event *waiting_new(struct waiting *w)
 {
 	const struct timeval every = {.tv_usec = WAIT_MS * 1000};
 	struct event *tick =
-	    w->c->waits == NULL
-		? NULL
-		: event_new(w->c->base, -1, EV_PERSIST, on_waiting, w);
+	    event_new(w->x->c->base, -1, EV_PERSIST, on_waiting, w);
 
 	if (tick != NULL)
 		event_add(tick, &every);
@@ -398,7 +415,8 @@ static void waiting_end(const struct waiting *w, struct event *tick)
 	if (tick == NULL)
 		return;
 	event_free(tick);
-	w->c->waits(NULL, 0);
+	if (w->x->c->waits != NULL)
+		w->x->c->waits(NULL, 0);
 }
 
 enum verdict attempt_run(
@@ -406,7 +424,7 @@ enum verdict attempt_run(
 {
 	struct exchange x = {
 	    .c = c, .a = a, .until_ms = clock_mono_ms() + c->answer_ms};
-	struct waiting w = {c, s, clock_mono_ms()};
+	struct waiting w = {&x, s, clock_mono_ms()};
 	struct event *tick;
 	enum verdict v;
 

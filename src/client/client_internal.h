@@ -2,6 +2,8 @@
 #ifndef QUORATE_CLIENT_INTERNAL_H
 #define QUORATE_CLIENT_INTERNAL_H
 
+#include <stdatomic.h>
+
 #include "client/client.h"
 #include "http/h2_client.h"
 
@@ -14,7 +16,7 @@ struct server {
 /* A connection that is kept for the next request. */
 struct line {
 	struct evhttp_connection *http; /* NULL: there is none */
-	SSL *ssl;
+	SSL *ssl;                       /* NULL: plain text */
 };
 
 struct client {
@@ -28,6 +30,10 @@ struct client {
 	uint8_t pin[SHA256_LEN];
 	unsigned connect_ms, answer_ms;
 	void (*waits)(const char *server, unsigned ms); /* or NULL */
+	size_t body_max;                                /* of an answer */
+	/* Of a server that is no node: post.c. */
+	bool foreign, plain;
+	const atomic_bool *give_up; /* or NULL */
 };
 
 enum verdict {
@@ -41,6 +47,7 @@ struct attempt {
 	const char *method, *path;
 	const char *type; /* of the body; NULL: there is none */
 	struct span body;
+	const char *authorization; /* or NULL */
 	bool unverified;
 	/* On a connection of its own: where one that was kept breaks off, the
 	 * request is sent again. */

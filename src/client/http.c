@@ -79,6 +79,7 @@ enum code client_open(
 	c->connect_ms = o->connect_ms > 0 ? o->connect_ms : CLIENT_CONNECT_MS;
 	c->answer_ms = o->answer_ms > 0 ? o->answer_ms : CLIENT_ANSWER_MS;
 	c->waits = o->waits;
+	c->body_max = CLIENT_BODY_MAX;
 	c->pinned = o->root_sha256 != NULL;
 	if (c->pinned)
 		memcpy(c->pin, o->root_sha256, sizeof(c->pin));

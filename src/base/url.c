@@ -1,0 +1,74 @@
+#include "base/url.h"
+
+#include <string.h>
+
+#include "base/text.h"
+
+#define DIGITS "0123456789"
+#define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+#define HOST_MAX 253
+
+static bool take(struct span *s, const char *begin)
+{
+	size_t n = strlen(begin);
+
+	if (s->len < n || memcmp(s->p, begin, n) != 0)
+		return false;
+	*s = span_of(s->p + n, s->len - n);
+	return true;
+}
+
+static struct span take_all(struct span *s, const char *set)
+{
+	struct span taken = span_of(s->p, 0);
+
+	while (taken.len < s->len && strchr(set, s->p[taken.len]) != NULL)
+		taken.len++;
+	*s = span_of(s->p + taken.len, s->len - taken.len);
+	return taken;
+}
+
+static bool take_host(struct span *s)
+{
+	return take(s, "[") ? take_all(s, DIGITS "abcdefABCDEF:.").len > 0 &&
+				  take(s, "]")
+			    : take_all(s, LETTERS DIGITS "-._").len > 0;
+}
+
+/* 0: it is none. */
+static uint16_t take_port(struct span *s)
+{
+	struct span digits = take_all(s, DIGITS);
+	unsigned port = 0;
+
+	for (size_t i = 0; i < digits.len && port <= UINT16_MAX; i++)
+		port = port * 10 + (unsigned)(digits.p[i] - '0');
+	return port <= UINT16_MAX ? (uint16_t)port : 0;
+}
+
+static bool parse(struct span s, struct url *out)
+{
+	out->tls = take(&s, "https://");
+	if (!out->tls && !take(&s, "http://"))
+		return false;
+	out->host = out->authority = s;
+	if (!take_host(&s))
+		return false;
+	out->host.len -= s.len;
+	out->port = take(&s, ":") ? take_port(&s) : out->tls ? 443 : 80;
+	out->authority.len -= s.len;
+	out->path = s;
+	return out->host.len <= HOST_MAX && out->port != 0 &&
+	       (s.len == 0 ||
+		   (s.p[0] == '/' && memchr(s.p, '#', s.len) == NULL));
+}
+
+enum code url_parse(struct span text, struct url *out, struct err *e)
+{
+	*out = (struct url){0};
+	return text.len <= URL_MAX && text_is_word(text) && parse(text, out)
+		   ? E_OK
+		   : err_set(e, E_INVAL,
+			 "expected https://HOST[:PORT][/PATH], or the same "
+			 "with http");
+}

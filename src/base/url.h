@@ -1,0 +1,22 @@
+/* url.h -- the address of somebody else's HTTP server.  Pure. */
+#ifndef QUORATE_BASE_URL_H
+#define QUORATE_BASE_URL_H
+
+#include "base/buf.h"
+
+#define URL_MAX 1000 /* bytes */
+
+struct url { /* borrows from its text */
+	bool tls;
+	struct span authority; /* host, and the port if it is given */
+	struct span host;      /* IPv6 in brackets */
+	uint16_t port;
+	struct span path; /* with the query; may be empty */
+};
+
+/* http[s]://HOST[:PORT][/PATH] (RFC 9110 §4.2), without user or fragment.
+ * E_INVAL. */
+enum code url_parse(
+    struct span text, struct url *out, struct err *e) MUST_CHECK;
+
+#endif

@@ -1,0 +1,82 @@
+#include "client/post.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "client/client_internal.h"
+
+#define CONNECT_MS 3000
+#define ANSWER_MAX (256 * 1024) /* bytes */
+
+struct post {
+	struct client *client;
+	char path[URL_MAX + 100];
+	struct attempt attempt;
+};
+
+static void set_path(struct post *p, struct span path, const char *below)
+{
+	bool slash =
+	    path.len == 0 || (below != NULL && path.p[path.len - 1] != '/');
+
+	snprintf(p->path, sizeof(p->path), "%.*s%s%s", (int)path.len,
+	    (const char *)path.p, slash ? "/" : "", below != NULL ? below : "");
+}
+
+enum code post_open(
+    struct post **out, const struct post_options *o, struct err *e)
+{
+	char name[300];
+	const char *server = name;
+	const struct client_options options = {.servers = &server,
+	    .servers_n = 1,
+	    .root_pem = o->roots,
+	    .connect_ms = CONNECT_MS,
+	    .answer_ms = o->answer_ms};
+	struct post *p = calloc(1, sizeof(*p));
+	enum code rc;
+
+	if (p == NULL)
+		return err_nomem(e);
+	snprintf(name, sizeof(name), "%.*s", (int)o->url.authority.len,
+	    (const char *)o->url.authority.p);
+	if ((rc = client_open(&p->client, &options, e)) != E_OK) {
+		free(p);
+		return rc;
+	}
+	p->client->servers[0].https_port = o->url.port;
+	p->client->foreign = true;
+	p->client->plain = !o->url.tls;
+	p->client->body_max = ANSWER_MAX;
+	p->client->give_up = o->give_up;
+	set_path(p, o->url.path, o->below);
+	p->attempt = (struct attempt){.method = "POST",
+	    .path = p->path,
+	    .authorization = o->authorization};
+	*out = p;
+	return E_OK;
+}
+
+void post_close(struct post *p)
+{
+	if (p == NULL)
+		return;
+	client_close(p->client);
+	attempt_free(&p->attempt);
+	free(p);
+}
+
+enum code post_send(struct post *p, const char *type, struct span body,
+    struct post_answer *out, struct err *e)
+{
+	const struct server *s = &p->client->servers[0];
+	struct attempt *a = &p->attempt;
+
+	a->type = type;
+	a->body = body;
+	if (attempt_run(p->client, s, a, e) != TRY_DONE)
+		return err_wrap(e, E_UNAVAILABLE, "%s", s->name);
+	*out = (struct post_answer){a->status, buf_span(&a->answer)};
+	return E_OK;
+}

@@ -1,0 +1,39 @@
+/* test_url.c -- addresses of others' servers. */
+#include "../test.h"
+#include "base/url.h"
+
+TEST(an_address_has_its_parts)
+{
+	static const struct {
+		const char *text, *authority, *host, *path;
+		unsigned port;
+	} rows[] = {
+	    {"http://a.example", "a.example", "a.example", "", 80},
+	    {"https://a.example/", "a.example", "a.example", "/", 443},
+	    {"https://[::1]:65535/a:b?c=d", "[::1]:65535", "[::1]", "/a:b?c=d",
+		65535},
+	};
+	struct url u;
+
+	for (size_t i = 0; i < ROWS(rows); i++) {
+		MUST(url_parse(span_str(rows[i].text), &u, &err));
+		assert_true(span_eq_str(u.authority, rows[i].authority));
+		assert_true(span_eq_str(u.host, rows[i].host));
+		assert_true(span_eq_str(u.path, rows[i].path));
+		assert_int_equal(u.port, rows[i].port);
+		assert_int_equal(u.tls, rows[i].text[4] == 's');
+	}
+}
+
+TEST(what_is_no_address_is_refused)
+{
+	static const char *const rows[] = {"", "a.example", "ftp://a",
+	    "http://", "http://a:", "http://a:0", "http://a:65536",
+	    "http://a:4294967376", "http://u@a", "http://[::1", "http://::1",
+	    "http://a/#b", "http://a/b c", "http://a/\r\nHost:b"};
+	struct url u;
+
+	for (size_t i = 0; i < ROWS(rows); i++)
+		if (url_parse(span_str(rows[i]), &u, NULL) != E_INVAL)
+			fail_msg("%s is taken", rows[i]);
+}
