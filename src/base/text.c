@@ -91,6 +91,17 @@ bool base64_exactly(uint8_t *out, size_t len, struct span in)
 	       got == len;
 }
 
+bool decimal_read(struct span s, uint64_t *out)
+{
+	*out = 0;
+	for (size_t i = 0; i < s.len; i++) {
+		if (i == 18 || s.p[i] < '0' || s.p[i] > '9')
+			return false;
+		*out = *out * 10 + (uint64_t)(s.p[i] - '0');
+	}
+	return s.len > 0;
+}
+
 bool text_is_word(struct span s)
 {
 	for (size_t i = 0; i < s.len; i++)

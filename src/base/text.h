@@ -18,6 +18,8 @@ enum code base64_decode(struct buf *out, struct span in, enum base64_kind kind,
 /* BASE64_STD of so many bytes, and nothing else.  Takes no memory. */
 bool base64_exactly(uint8_t *out, size_t len, struct span in) MUST_CHECK;
 
+/* Digits, and nothing else; less than 10^18. */
+bool decimal_read(struct span s, uint64_t *out) MUST_CHECK;
 /* Not empty, and printable ASCII without a space. */
 bool text_is_word(struct span s);
 

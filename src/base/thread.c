@@ -1,6 +1,7 @@
 #include "base/thread.h"
 
 #include <signal.h>
+#include <time.h>
 #include <string.h>
 
 enum code thread_start(
@@ -16,4 +17,15 @@ enum code thread_start(
 	return rc == 0 ? E_OK
 		       : err_set(e, E_UNAVAILABLE, "starting a thread: %s",
 			     strerror(rc));
+}
+
+void thread_pause(sem_t *wake, unsigned ms)
+{
+	struct timespec until;
+
+	clock_gettime(CLOCK_MONOTONIC, &until);
+	until.tv_nsec += ms % 1000 * 1000000L;
+	until.tv_sec += ms / 1000 + until.tv_nsec / 1000000000L;
+	until.tv_nsec %= 1000000000L;
+	(void)sem_clockwait(wake, CLOCK_MONOTONIC, &until);
 }

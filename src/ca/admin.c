@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "ca/internal.h"
+#include "ca/note_key.h"
 
 /* ---- One row each ---- */
 
@@ -203,6 +204,28 @@ static bool operator_check(const struct ca_operator *o, struct ca_result *out)
 	return true;
 }
 
+static bool witnesses_check(const struct ca_policy *p, struct ca_result *out)
+{
+	struct log_witness w[CA_WITNESSES_MAX];
+	struct err why = {0};
+
+	if (p->witnesses_n > CA_WITNESSES_MAX)
+		return forbid(out, CA_BAD_FORMAT,
+		    "the log has at most %d witnesses", CA_WITNESSES_MAX);
+	for (size_t i = 0; i < p->witnesses_n; i++) {
+		if (log_witness_read(p->witnesses[i], &w[i], &why) != E_OK)
+			return forbid(out, CA_BAD_FORMAT, "witness %zu: %s",
+			    i + 1, why.text);
+		for (size_t k = 0; k < i; k++)
+			if (memcmp(w[k].key.key, w[i].key.key,
+				CA_LOG_KEY_LEN) == 0)
+				return forbid(out, CA_BAD_FORMAT,
+				    "witnesses %zu and %zu have one key", k + 1,
+				    i + 1);
+	}
+	return true;
+}
+
 static bool policy_check(
     const struct ca_policy *p, size_t admins, struct ca_result *out)
 {
@@ -242,7 +265,7 @@ static bool policy_check(
 		    "no command wants more signatures than admin_signatures, "
 		    "%u: with those anybody could change what it wants",
 		    p->admin_signatures);
-	return true;
+	return witnesses_check(p, out);
 }
 
 /* ---- Commands ---- */

@@ -72,3 +72,14 @@ bool note_key_read(struct span text, enum note_kind kind, struct note_key *out)
 	memcpy(out->key, both + 1, sizeof(out->key));
 	return span_eq_str(id, id_text(out, hex));
 }
+
+enum code log_witness_read(
+    struct span text, struct log_witness *out, struct err *e)
+{
+	if (!note_key_read(
+		name_next_part(&text, '@'), NOTE_COSIGNER, &out->key))
+		return err_set(e, E_INVAL,
+		    "expected KEY@URL, with the verifier key of its "
+		    "cosignatures, NAME+ID+BASE64");
+	return url_parse(text, &out->url, e);
+}

@@ -3,6 +3,7 @@
 #ifndef QUORATE_CA_NOTE_KEY_H
 #define QUORATE_CA_NOTE_KEY_H
 
+#include "base/url.h"
 #include "ca/types.h"
 
 #define NOTE_KEY_ID_LEN 4
@@ -28,5 +29,15 @@ bool note_key_write(struct buf *out, const struct note_key *k);
 /* False: it is no key of that kind. */
 bool note_key_read(
     struct span text, enum note_kind kind, struct note_key *out) MUST_CHECK;
+
+/* Somebody outside who cosigns a checkpoint if it goes on from the last one:
+ * C2SP's tlog-witness. */
+struct log_witness {
+	struct note_key key;
+	struct url url;
+};
+/* KEY@URL, as policy names one; *out borrows.  E_INVAL. */
+enum code log_witness_read(
+    struct span text, struct log_witness *out, struct err *e) MUST_CHECK;
 
 #endif

@@ -209,6 +209,7 @@ void row_policy(struct row *r, void *row)
 	u64(r, &p->delegated_ttl_s);
 	u64(r, &p->retention_s);
 	u64(r, &p->longer_until_ms);
+	texts(r, p->witnesses, &p->witnesses_n);
 }
 
 void row_token(struct row *r, void *row)

@@ -93,6 +93,8 @@ struct ca_proof {
 	struct span row; /* as its leaf covers it */
 	struct tlog_proof path;
 	struct ca_signed_head head;
+	struct span
+	    cosignatures; /* of witnesses, as a note's lines; or empty */
 };
 /* p->head is given; p->row borrows until the next write.  E_NOTFOUND: there is
  * no record of that index. */

@@ -200,6 +200,9 @@ struct ca_issuer {
 	enum ca_issuer_state state;
 };
 
+#define CA_WITNESSES_MAX 8
+#define CA_WITNESS_LEN_MAX 1400
+
 struct ca_policy {
 	uint64_t version; /* assigned in apply: 1, 2, ... */
 	/* Assigned there, too: until then there may be leaves that live longer
@@ -223,6 +226,9 @@ struct ca_policy {
 	 * was given; 0: none is given one. */
 	uint64_t delegated_ttl_s;
 	uint64_t retention_s; /* older records are pruned; 0: none is */
+	/* Others who cosign the log's checkpoints: log_witness_read. */
+	struct span witnesses[CA_LIST_MAX];
+	size_t witnesses_n;
 };
 
 /* Which workloads may have which DNS names beside their SPIFFE ID.  Nobody may

@@ -97,16 +97,18 @@ static enum code load_row(
 }
 
 static enum code load_policy(
-    const struct ca *ca, struct ca_view *v, struct err *e)
+    const struct ca *ca, struct view_box *b, struct err *e)
 {
+	struct span val, kept = SPAN_EMPTY;
 	uint8_t key[8];
-	enum code rc = state_get_row(ca, CA_T_POLICY,
-	    number_key(key, ca->meta.policy_version), row_policy, &v->policy,
-	    e);
+	enum code rc = state_get(
+	    ca, CA_T_POLICY, number_key(key, ca->meta.policy_version), &val, e);
 
-	return rc == E_NOTFOUND
-		   ? err_set(e, E_CORRUPT, "the state has no policy")
-		   : rc;
+	if (rc == E_NOTFOUND)
+		return err_set(e, E_CORRUPT, "the state has no policy");
+	if (rc == E_OK)
+		rc = copies_add(&b->rows, val, &kept, e);
+	return rc == E_OK ? row_read(kept, row_policy, &b->view.policy, e) : rc;
 }
 
 static enum code fill(const struct ca *ca, struct view_box *b, struct err *e)
@@ -140,7 +142,7 @@ static enum code fill(const struct ca *ca, struct view_box *b, struct err *e)
 	    (rc = meta_text(ca, b, META_ROOTS, &v->roots, e)) != E_OK ||
 	    (rc = meta_text(ca, b, META_GENESIS, &v->genesis_raw, e)) != E_OK ||
 	    (rc = chain_get(ca, chain, e)) != E_OK ||
-	    (rc = load_policy(ca, v, e)) != E_OK)
+	    (rc = load_policy(ca, b, e)) != E_OK)
 		return rc;
 	memcpy(v->chain, chain, SHA256_LEN);
 	v->trust_index = get_u64be(chain + SHA256_LEN);

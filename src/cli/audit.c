@@ -141,6 +141,8 @@ static void act_policy(struct act *a, const struct ca_policy *p)
 		buf_printf(&a->what,
 		    "; certificates leave the log after %llu days",
 		    (unsigned long long)p->retention_s / 86400);
+	add_names(&a->what, "; the log's witnesses are ", p->witnesses,
+	    p->witnesses_n);
 }
 
 /* Named by its key id. */

@@ -89,6 +89,8 @@ const struct cli_command cli_log[] = {
 	run_log_verify,
 	{{"--keys", "FILE", "the nodes' keys, from quorate trust verify"},
 	    {"--cert", "FILE", "demand that it is of this certificate, PEM"},
+	    {"--witness", "KEY",
+		"demand that this witness cosigned it; once for each"},
 	    {"--all", NULL, "FILE is a log (quorate snapshot save)"},
 	    {"--root", "FILE", "with --all: the root it follows from, PEM"},
 	    {"--list", "FILE",

@@ -136,6 +136,29 @@ static enum code find(
 	return rc;
 }
 
+/* Only those that hold. */
+static enum code add_cosignatures(struct buf *out, const struct ca_view *v,
+    const struct ca_proof *p, FILE *told, struct err *e)
+{
+	for (size_t i = 0; i < v->policy.witnesses_n; i++) {
+		struct log_witness w;
+		struct span line;
+		enum code rc = log_witness_read(v->policy.witnesses[i], &w, e);
+
+		if (rc != E_OK)
+			return rc;
+		line = pki_note_line(
+		    p->cosignatures, &w.key, v->trust_domain, &p->head.head);
+		if (line.len == 0)
+			fprintf(told,
+			    "The proof lacks the cosignature of %s; quorate "
+			    "status says why.\n",
+			    w.key.name);
+		buf_add_span(out, line);
+	}
+	return buf_check(out, e);
+}
+
 enum code run_log_prove(struct cli_args *a, struct err *e)
 {
 	struct buf row = {0}, text = {0};
@@ -151,11 +174,16 @@ enum code run_log_prove(struct cli_args *a, struct err *e)
 	    (rc = find(s, a->operands[0], &index, e)) != E_OK ||
 	    (rc = have_signed(s, index, e)) != E_OK)
 		return rc;
-	rc = session_proof(s, index, &p, &row, &record, e);
+	rc = session_seen(s, &v, e);
+	if (rc == E_OK)
+		rc = session_proof(
+		    s, index, v->policy.witnesses_n > 0, &p, &row, &record, e);
 	if (rc == E_OK)
 		rc = session_seen(s, &v, e);
 	if (rc == E_OK)
 		rc = proof_write(&text, v, &record, &p, e);
+	if (rc == E_OK)
+		rc = add_cosignatures(&text, v, &p, a->err, e);
 	if (rc == E_OK && a->form == FORM_JSON && cli_value(a, "--out") == NULL)
 		rc = output_pack(a, e, "{s:s%}", "proof", text.p, text.len);
 	else if (rc == E_OK)
@@ -271,6 +299,27 @@ static enum code show(struct cli_args *a, const struct ca_record *r,
 	return rc;
 }
 
+static enum code check_witnesses(
+    const struct cli_args *a, const struct pki_note *is, struct err *e)
+{
+	const char *text;
+	struct note_key k;
+
+	for (size_t i = 0; (text = cli_nth(a, "--witness", i)) != NULL; i++) {
+		if (!note_key_read(span_str(text), NOTE_COSIGNER, &k))
+			return cli_usage(
+			    e, "--witness takes the verifier key of its "
+			       "cosignatures, NAME+ID+BASE64");
+		if (pki_note_line(
+			is->signatures, &k, is->trust_domain, &is->head)
+			.len == 0)
+			return err_set(e, E_DENIED,
+			    "%s: witness %s has not cosigned it",
+			    a->operands[0], k.name);
+	}
+	return E_OK;
+}
+
 static enum code verify(struct cli_args *a, struct err *e)
 {
 	struct buf text = {0}, keys = {0}, row = {0};
@@ -290,6 +339,8 @@ static enum code verify(struct cli_args *a, struct err *e)
 			err_wrap(e, rc, "%s", file);
 	}
 	if (rc == E_OK)
+		rc = check_witnesses(a, &is, e);
+	if (rc == E_OK)
 		rc = show(a, &record, &is, e);
 	buf_free(&text);
 	buf_free(&keys);
@@ -303,10 +354,11 @@ enum code run_log_verify(struct cli_args *a, struct err *e)
 	enum code rc = cli_form(a, false, e);
 
 	if (rc == E_OK && (cli_value(a, all ? "--cert" : "--list") != NULL ||
-			      cli_value(a, all ? "--keys" : "--root") != NULL))
-		return cli_usage(e,
-		    all ? "--keys and --cert are for one proof, without --all"
-			: "--root and --list go with --all");
+			      cli_value(a, all ? "--keys" : "--root") != NULL ||
+			      (all && cli_value(a, "--witness") != NULL)))
+		return cli_usage(e, all ? "--keys, --cert and --witness are "
+					  "for one proof, without --all"
+					: "--root and --list go with --all");
 	if (rc != E_OK || all)
 		return rc == E_OK ? run_log_replay(a, e) : rc;
 	return a->operands_n == 1

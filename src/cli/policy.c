@@ -3,6 +3,7 @@
 
 #include "cli/output.h"
 #include "cli/session.h"
+#include "cli/view.h"
 
 #define LOOK "quorate policy get"
 
@@ -21,6 +22,7 @@ static const struct column fields[] = {
     {"name constraints", "name_constraints", AS_IS},
     {"delegated ttl", "delegated_ttl_s", AS_SPAN},
     {"retention", "retention_s", AS_SPAN},
+    {"log witnesses", "witnesses", AS_IS},
     {NULL, NULL, 0},
 };
 
@@ -45,6 +47,8 @@ static void policy_from(struct ca_policy *p, const json_t *o)
 	    .delegated_ttl_s = output_number(o, "delegated_ttl_s"),
 	    .retention_s = output_number(o, "retention_s"),
 	};
+	p->witnesses_n = view_spans(
+	    json_object_get(o, "witnesses"), p->witnesses, CA_LIST_MAX);
 }
 
 static enum code show(struct cli_args *a, struct session *s, struct err *e)
@@ -97,6 +101,24 @@ static int take_signatures(
 	return given;
 }
 
+/* The same of the log's witnesses. */
+static int take_witnesses(
+    const struct cli_args *a, struct ca_policy *p, struct err *e)
+{
+	if (cli_value(a, "--witness") == NULL)
+		return 0;
+	if (cli_list(a, "--witness", p->witnesses, CA_WITNESSES_MAX,
+		&p->witnesses_n, e) != E_OK)
+		return -1;
+	if (p->witnesses_n == 0) { /* an unset variable would take all away */
+		cli_usage(e, "--witness is empty: give KEY@URL, or none");
+		return -1;
+	}
+	if (p->witnesses_n == 1 && span_eq_str(p->witnesses[0], "none"))
+		p->witnesses_n = 0;
+	return 1;
+}
+
 /* One row an option; returns how many were given, or -1. */
 static int take_options(
     const struct cli_args *a, struct ca_policy *p, struct err *e)
@@ -114,7 +136,8 @@ static int take_options(
 	    {"--delegated-ttl", &p->delegated_ttl_s, 1},
 	    {"--retention", &p->retention_s, 1},
 	};
-	int given = take_signatures(a, p, e);
+	int witnesses = take_witnesses(a, p, e);
+	int given = witnesses < 0 ? -1 : take_signatures(a, p, e);
 
 	for (size_t i = 0; given >= 0 && i < sizeof(rows) / sizeof(rows[0]);
 	     i++) {
@@ -131,7 +154,7 @@ static int take_options(
 		if (rows[i].unit > 1)
 			*rows[i].field *= rows[i].unit;
 	}
-	return given;
+	return given < 0 ? -1 : given + witnesses;
 }
 
 static enum code run_set(struct cli_args *a, struct err *e)
@@ -185,6 +208,9 @@ const struct cli_command cli_policy[] = {
 		"none"},
 	    {"--retention", "DURATION",
 		"older certificates leave the log (>= 30d); 0: none does"},
+	    {"--witness", "KEY@URL",
+		"who cosigns the log's checkpoints (C2SP tlog-witness); once "
+		"for each, or none"},
 	    {NULL, NULL, NULL}}},
     {0},
 };

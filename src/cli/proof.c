@@ -10,6 +10,7 @@
 /* The voters sign it within milliseconds; in all, two seconds are waited. */
 #define FIRST_PAUSE_MS 4
 #define LAST_PAUSE_MS 1024
+#define LAST_WITNESS_PAUSE_MS 8192 /* one that is away is waited for first */
 
 /* By those who vote as this session saw it last, or as it is now. */
 static enum code check_head(
@@ -43,15 +44,15 @@ static enum code check_record(
 	return rc;
 }
 
-static enum code get(struct session *s, uint64_t index, struct ca_proof *p,
-    struct buf *row, struct ca_record *out, struct err *e)
+static enum code get(struct session *s, uint64_t index, bool witnessed,
+    struct ca_proof *p, struct buf *row, struct ca_record *out, struct err *e)
 {
 	char path[60];
 	json_t *o;
 	enum code rc;
 
-	snprintf(path, sizeof(path), "/v1/proof?index=%llu",
-	    (unsigned long long)index);
+	snprintf(path, sizeof(path), "/v1/proof?index=%llu%s",
+	    (unsigned long long)index, witnessed ? "&witnessed=1" : "");
 	if ((rc = client_get_json(s->client, path, &o, e)) != E_OK)
 		return rc;
 	buf_clear(row);
@@ -62,18 +63,19 @@ static enum code get(struct session *s, uint64_t index, struct ca_proof *p,
 	return rc;
 }
 
-enum code session_proof(struct session *s, uint64_t index, struct ca_proof *p,
-    struct buf *row, struct ca_record *out, struct err *e)
+enum code session_proof(struct session *s, uint64_t index, bool witnessed,
+    struct ca_proof *p, struct buf *row, struct ca_record *out, struct err *e)
 {
-	enum code rc = get(s, index, p, row, out, e);
+	enum code rc = get(s, index, witnessed, p, row, out, e);
 
 	/* Not signed yet, or whom we trust changes again this very moment. */
 	for (long ms = FIRST_PAUSE_MS;
-	     (rc == E_NOTFOUND || rc == E_STALE) && ms <= LAST_PAUSE_MS;
+	     (rc == E_NOTFOUND || rc == E_STALE) &&
+	     ms <= (witnessed ? LAST_WITNESS_PAUSE_MS : LAST_PAUSE_MS);
 	     ms *= 2) {
 		nanosleep(
 		    &(struct timespec){ms / 1000, ms % 1000 * 1000000}, NULL);
-		rc = get(s, index, p, row, out, e);
+		rc = get(s, index, witnessed, p, row, out, e);
 	}
 	return rc;
 }
@@ -84,7 +86,7 @@ enum code session_prove(
 	struct ca_record record;
 	struct ca_proof p;
 	struct buf row = {0};
-	enum code rc = session_proof(s, index, &p, &row, &record, e);
+	enum code rc = session_proof(s, index, false, &p, &row, &record, e);
 
 	if (rc == E_OK)
 		rc = check_record(&record, sent, e);

@@ -110,10 +110,12 @@ enum code session_view(
     struct session *s, json_t **out, struct err *e) MUST_CHECK;
 
 /* proof.c: an entry, and that it is in the log by a head that a majority of the
- * voters signed.  *out and p->row borrow from row. */
+ * voters signed; witnessed: and that the log's witnesses were shown.  *out and
+ * *p borrow from row. */
 struct ca_proof;
-enum code session_proof(struct session *s, uint64_t index, struct ca_proof *p,
-    struct buf *row, struct ca_record *out, struct err *e) MUST_CHECK;
+enum code session_proof(struct session *s, uint64_t index, bool witnessed,
+    struct ca_proof *p, struct buf *row, struct ca_record *out,
+    struct err *e) MUST_CHECK;
 /* Is what was sent (Signed bytes) applied at that index, by a head
  * that a majority of the voters signed?  E_OK, or the reason to doubt it. */
 enum code session_prove(struct session *s, uint64_t index, struct span sent,

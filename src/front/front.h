@@ -199,6 +199,10 @@ struct front_ops {
 	/* That, or a newer one that this node alone has signed: what it can be
 	 * held to.  Any thread. */
 	void (*said_head)(void *ctx, struct ca_signed_head *out);
+	/* The newest that is shown to others, with the lines of the witnesses
+	 * that cosigned it; index 0: none yet.  Any thread. */
+	void (*checkpoint)(
+	    void *ctx, struct ca_signed_head *out, struct buf *cosignatures);
 };
 
 struct front_config {

@@ -4,29 +4,29 @@
 #include "front/service.h"
 #include "pki/pki.h"
 
-static void newest(const struct exchange *x, struct ca_signed_head *out)
-{
-	x->front->ops.signed_head(x->front->ops.ctx, out);
-}
-
 static enum code write_note(const struct exchange *x,
     const struct ca_signed_head *s, struct buf *out, struct err *e)
 {
 	return s->head.index == 0
 		   ? err_set(e, E_UNAVAILABLE,
-			 "no majority has signed the log yet: ten minutes at "
-			 "most, and it has")
+			 "no majority has signed the log yet, or its witnesses "
+			 "are being asked: ask again")
 		   : pki_head_note(out, x->view, s, e);
 }
 
 enum code checkpoint_get(struct exchange *x, struct err *e)
 {
+	struct buf cosignatures = {0};
 	struct ca_signed_head s;
+	enum code rc;
 
-	newest(x, &s);
+	x->front->ops.checkpoint(x->front->ops.ctx, &s, &cosignatures);
 	x->type = "text/plain; charset=utf-8";
 	x->keep = HTTP_KEEP_SHORTLY;
-	return write_note(x, &s, &x->out, e);
+	rc = write_note(x, &s, &x->out, e);
+	buf_add_span(&x->out, buf_span(&cosignatures));
+	buf_free(&cosignatures);
+	return rc;
 }
 
 /* Only what a majority signed: it stays as it is for good, and others keep it.
@@ -43,7 +43,7 @@ enum code tile_serve(struct exchange *x, struct err *e)
 		    "tiles are here as /log/tile/LEVEL/NUMBER and "
 		    "/log/tile/entries/NUMBER, the last with .p/WIDTH: "
 		    "c2sp.org/tlog-tiles");
-	newest(x, &s); /* before the read, which then has all that it covers */
+	x->front->ops.signed_head(x->front->ops.ctx, &s);
 	if ((rc = read_open_upto(&r, x, s.head.index, e)) != E_OK)
 		return rc;
 	rc = tile_get(r.ca, s.head.tree_size, &t, &x->out, e);

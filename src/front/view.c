@@ -76,29 +76,43 @@ enum code acts_get(struct exchange *x, struct err *e)
 
 /* ---- GET /v1/proof ---- */
 
+static enum code prove(
+    struct exchange *x, uint64_t index, struct ca_proof *p, struct err *e)
+{
+	struct read r;
+	enum code rc;
+
+	if (p->head.head.index < index)
+		return err_set(e, E_NOTFOUND,
+		    "no majority has signed a head that covers log index %llu",
+		    (unsigned long long)index);
+	if ((rc = read_open_upto(&r, x, p->head.head.index, e)) != E_OK)
+		return rc;
+	rc = ca_proof_make(r.ca, index, p, e);
+	if (rc == E_OK)
+		rc = json_finish(x, json_proof(p), e);
+	read_close(&r);
+	return rc;
+}
+
 enum code proof_get(struct exchange *x, struct err *e)
 {
+	const struct front_ops *ops = &x->front->ops;
+	struct buf cosignatures = {0};
 	uint64_t index = 0;
 	struct ca_proof p;
-	struct read r;
-	json_t *o = NULL;
 	enum code rc = query_u64(x, "index", UINT64_MAX, &index, e);
 
 	if (rc != E_OK)
 		return rc;
-	/* Before the read, which then has all that it covers. */
-	x->front->ops.signed_head(x->front->ops.ctx, &p.head);
-	if (p.head.head.index < index)
-		return err_set(e, E_NOTFOUND,
-		    "no majority has signed a head that covers log index %llu",
-		    (unsigned long long)index);
-	if ((rc = read_open_upto(&r, x, p.head.head.index, e)) != E_OK)
-		return rc;
-	rc = ca_proof_make(r.ca, index, &p, e);
-	if (rc == E_OK)
-		o = json_proof(&p);
-	read_close(&r);
-	return rc == E_OK ? json_finish(x, o, e) : rc;
+	if (exchange_query(x, "witnessed") != NULL)
+		ops->checkpoint(ops->ctx, &p.head, &cosignatures);
+	else
+		ops->signed_head(ops->ctx, &p.head);
+	p.cosignatures = buf_span(&cosignatures);
+	rc = prove(x, index, &p, e);
+	buf_free(&cosignatures);
+	return rc;
 }
 
 /* ---- GET /v1/log ---- */

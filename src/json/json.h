@@ -69,7 +69,7 @@ json_t *json_path(const struct tlog_proof *p);
 enum code json_path_take(
     const json_t *list, struct tlog_proof *out, struct err *e) MUST_CHECK;
 
-/* That an entry is in the log.  out->row borrows from row, which is the
+/* That an entry is in the log.  *out borrows from row, which is the
  * caller's to free; E_INVAL, and nothing is verified (ca_proof_check). */
 json_t *json_proof(const struct ca_proof *p);
 enum code json_proof_take(const json_t *o, struct ca_proof *out,

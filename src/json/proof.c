@@ -35,15 +35,22 @@ json_t *json_proof(const struct ca_proof *p)
 	json_set(o, "row", json_base64(p->row));
 	json_set(o, "path", json_path(&p->path));
 	json_set(o, "signed", json_signed_head(&p->head));
+	json_set(o, "cosignatures", json_span(p->cosignatures));
 	return o;
 }
 
 enum code json_proof_take(
     const json_t *o, struct ca_proof *out, struct buf *row, struct err *e)
 {
+	const json_t *lines = json_object_get(o, "cosignatures");
+	size_t more = json_string_length(lines);
 	enum code rc = json_base64_take(o, "row", row, e);
 
-	out->row = buf_span(row);
+	if (!buf_add(row, json_string_value(lines), more))
+		return err_nomem(e);
+	out->row = span_of(row->p, row->len - more);
+	out->cosignatures =
+	    more == 0 ? SPAN_EMPTY : span_of(row->p + out->row.len, more);
 	if (rc == E_OK)
 		rc = json_path_take(json_object_get(o, "path"), &out->path, e);
 	return rc == E_OK ? json_signed_head_take(

@@ -122,6 +122,7 @@ static json_t *policy_json(const struct ca_policy *p)
 	json_set(o, "name_constraints", json_boolean(p->name_constraints));
 	json_set(o, "delegated_ttl_s", json_u64(p->delegated_ttl_s));
 	json_set(o, "retention_s", json_u64(p->retention_s));
+	json_set(o, "witnesses", json_spans(p->witnesses, p->witnesses_n));
 	return o;
 }
 

@@ -22,6 +22,7 @@
 #include "kube/kube.h"
 #include "mesh/mesh.h"
 #include "node/node.h"
+#include "node/outside.h"
 #include "node/pace.h"
 #include "pki/pki.h"
 #include "signer/signer.h"
@@ -718,6 +719,8 @@ struct node {
 		struct ca_view *view;
 		struct ca_signed_head signed_head; /* the newest */
 		struct ca_signed_head own_head;    /* by this node alone */
+		struct ca_signed_head witnessed;   /* witnesses.c */
+		struct buf cosignatures;           /* of that, a line each */
 		struct buf not_ready;              /* reasons, one a line */
 		uint64_t turned_ms; /* when the loop last came round */
 	} shared;
@@ -768,6 +771,7 @@ struct node {
 	struct relog *relog; /* NULL: none waits to be logged again */
 	struct api_cert *api_cert;
 	struct istiod *istiod;
+	struct outside outside;
 };
 
 #endif

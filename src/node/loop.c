@@ -413,6 +413,7 @@ static enum code start(struct node *n, struct err *e)
 	    (rc = verify_start(n, e)) != E_OK ||
 	    (rc = pods_start(n, e)) != E_OK ||
 	    (rc = istiod_start(n, e)) != E_OK ||
+	    (rc = outside_start(n, e)) != E_OK ||
 	    (rc = publish_start(n, e)) != E_OK)
 		return rc;
 	log_event(EV_started,

@@ -122,6 +122,7 @@ static enum code start_front(struct node *n, struct err *e)
 	    .ready = report_ready,
 	    .subscribed = publish_subscribed,
 	    .signed_head = heads_signed,
+	    .checkpoint = witnesses_checkpoint,
 	    .said_head = heads_said};
 
 	return front_start(&n->front, &fc, &ops, e);
@@ -143,6 +144,8 @@ static enum code open_data(
 		rc = trace_open(n, raft_trace, e);
 	if (rc == E_OK)
 		rc = start_signer(n, e);
+	if (rc == E_OK)
+		rc = outside_read(n, e);
 	if (rc == E_OK)
 		rc = confine(n->dir, c->publish_dir,
 		    c->kubernetes_server[0] != '\0' ? c->kubernetes_credentials
@@ -206,6 +209,7 @@ void node_close(struct node *n)
 		front_stop(n->front, 0);
 	proposals_close(n); /* answers api_cert.c too */
 	api_cert_close(n);
+	outside_close(n);
 	verify_stop(n);
 	publish_free(n);
 	kube_free(n->kube);
@@ -225,6 +229,7 @@ void node_close(struct node *n)
 	ca_view_unref(n->shared.view);
 	datadir_close(&n->datadir);
 	buf_free(&n->shared.not_ready);
+	buf_free(&n->shared.cosignatures);
 	buf_free(&n->root_bundle);
 	buf_free(&n->shun.signed_msg);
 	pthread_mutex_destroy(&n->shared.lock);

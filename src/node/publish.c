@@ -7,7 +7,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -167,7 +166,6 @@ out:
 static void *publish_main(void *arg)
 {
 	struct publisher *p = arg;
-	struct timespec until;
 
 	while (!atomic_load(&p->stop)) {
 		if ((is_kept(p) || atomic_load(&p->current)) &&
@@ -175,11 +173,7 @@ static void *publish_main(void *arg)
 			atomic_load(&p->again)) &&
 		    clock_mono_ms() >= p->retry_ms)
 			publish(p);
-		clock_gettime(CLOCK_MONOTONIC, &until);
-		until.tv_nsec += LOOK_MS * 1000000L;
-		until.tv_sec += until.tv_nsec / 1000000000L;
-		until.tv_nsec %= 1000000000L;
-		(void)sem_clockwait(&p->wake, CLOCK_MONOTONIC, &until);
+		thread_pause(&p->wake, LOOK_MS);
 	}
 	return NULL;
 }

@@ -267,6 +267,9 @@ static void fill_alarms(struct node *n, struct front_status *out)
 	crl_alarms(n, out);
 	if (publish_failing(n, text, sizeof(text)))
 		alarm(out, "%s", text);
+	for (size_t i = 0; i < OUTSIDE_ERRANDS; i++)
+		if (errand_alarm(&n->outside.errands[i], text, sizeof(text)))
+			alarm(out, "%s", text);
 	if (!out->quorum)
 		alarm(out, "no leader: fewer than a quorum of voters is in "
 			   "reach, nothing is issued");

@@ -103,6 +103,8 @@ void policy_fields(struct fields *f, Quorate__Policy **at, struct ca_policy *p)
 	field_u32(f, &w->cluster_signatures, &p->cluster_signatures);
 	field_u32(f, &w->revoke_signatures, &p->revoke_signatures);
 	field_u64(f, &w->retention_s, &p->retention_s);
+	field_names(f, &w->n_witnesses, &w->witnesses, p->witnesses,
+	    &p->witnesses_n, CA_WITNESS_LEN_MAX, "witness");
 }
 
 static void join_token_fields(

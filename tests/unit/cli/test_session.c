@@ -240,7 +240,7 @@ static enum { HONEST, KEEPS_IT, SHOWS_ANOTHER, SIGNS_ALONE } node;
 
 static void show_proof(uint64_t index, uint64_t signer)
 {
-	struct ca_proof p;
+	struct ca_proof p = {0};
 
 	make_head(0, signer, &p.head);
 	MUST(ca_proof_make(ca_replay_state(log_of), index, &p, &err));

@@ -271,6 +271,13 @@ static void fake_signed_head(void *ctx, struct ca_signed_head *out)
 	pthread_mutex_unlock(&h->lock);
 }
 
+static void fake_checkpoint(
+    void *ctx, struct ca_signed_head *out, struct buf *cosignatures)
+{
+	(void)cosignatures;
+	fake_signed_head(ctx, out);
+}
+
 static uint64_t fake_age_ms(void *ctx)
 {
 	(void)ctx;
@@ -322,6 +329,7 @@ static enum code start_front(
 	    .ready = fake_ready,
 	    .subscribed = fake_subscribed,
 	    .signed_head = fake_signed_head,
+	    .checkpoint = fake_checkpoint,
 	    .said_head = fake_signed_head};
 
 	return front_start(&h->front, &c, &ops, e);

@@ -293,6 +293,7 @@ static void policy(struct sample *s, struct ca_policy *p)
 	U64(p->cluster_signatures);
 	U64(p->revoke_signatures);
 	U64(p->retention_s);
+	names(s, p->witnesses, &p->witnesses_n, CA_WITNESS_LEN_MAX);
 }
 
 static void genesis(struct sample *s, struct ca_genesis *g)

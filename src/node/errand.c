@@ -1,0 +1,75 @@
+#include "node/errand.h"
+
+#include <stdio.h>
+
+#include "base/clock.h"
+#include "base/log_event.h"
+#include "base/thread.h"
+
+static void set_alarm(struct errand *r, const char *why)
+{
+	if (r->alarm[0] == '\0' && why[0] != '\0')
+		log_event(EV_outside_failing, "why=\"%s\"", why);
+	else if (r->alarm[0] != '\0' && why[0] == '\0')
+		log_event(EV_outside_back, "was=\"%s\"", r->alarm);
+	pthread_mutex_lock(&r->lock);
+	snprintf(r->alarm, sizeof(r->alarm), "%.319s", why);
+	metric_set(r->failing, why[0] != '\0');
+	pthread_mutex_unlock(&r->lock);
+}
+
+static void *errand_main(void *arg)
+{
+	struct errand *r = arg;
+	uint64_t good_ms = clock_mono_ms();
+
+	for (;;) {
+		bool last = atomic_load(&r->stop);
+		unsigned pause_ms = 0;
+		struct err e = {0};
+		enum code rc = r->run(r->arg, &pause_ms, &e);
+
+		if (last)
+			return NULL;
+		if (rc == E_OK) {
+			good_ms = clock_mono_ms();
+			set_alarm(r, "");
+		} else if (clock_mono_ms() - good_ms >= ERRAND_PATIENCE_MS) {
+			set_alarm(r, e.text);
+		}
+		thread_pause(&r->wake, pause_ms);
+	}
+}
+
+enum code errand_start(struct errand *r, struct err *e)
+{
+	enum code rc;
+
+	pthread_mutex_init(&r->lock, NULL);
+	sem_init(&r->wake, 0, 0);
+	rc = thread_start(&r->thread, errand_main, r, e);
+	r->runs = rc == E_OK;
+	return rc;
+}
+
+bool errand_alarm(struct errand *r, char *why, size_t size)
+{
+	if (!r->runs)
+		return false;
+	pthread_mutex_lock(&r->lock);
+	snprintf(why, size, "%s", r->alarm);
+	pthread_mutex_unlock(&r->lock);
+	return why[0] != '\0';
+}
+
+void errand_stop(struct errand *r)
+{
+	if (!r->runs)
+		return;
+	atomic_store(&r->stop, true);
+	sem_post(&r->wake);
+	pthread_join(r->thread, NULL);
+	sem_destroy(&r->wake);
+	pthread_mutex_destroy(&r->lock);
+	r->runs = false;
+}

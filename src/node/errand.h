@@ -1,0 +1,34 @@
+/* errand.h -- work for somebody outside, done again and again on a thread of
+ * its own: the node loop never waits for it.  What keeps failing is an alarm.
+ */
+#ifndef QUORATE_NODE_ERRAND_H
+#define QUORATE_NODE_ERRAND_H
+
+#include <pthread.h>
+#include <semaphore.h>
+#include <stdatomic.h>
+
+#include "base/metrics.h"
+
+#define ERRAND_PATIENCE_MS 5000 /* of failures, before the alarm */
+
+struct errand {
+	/* Once more after *pause_ms, and a last time when stop is set. */
+	enum code (*run)(void *arg, unsigned *pause_ms, struct err *e);
+	void *arg;
+	enum metric failing; /* a gauge: 1 during the alarm */
+	atomic_bool stop;
+	/* errand.c's own */
+	bool runs;
+	pthread_t thread;
+	sem_t wake;
+	pthread_mutex_t lock;
+	char alarm[320]; /* under lock; empty: none */
+};
+
+/* All by the node loop.  One that was never started has no alarm, and stops. */
+enum code errand_start(struct errand *r, struct err *e) MUST_CHECK;
+bool errand_alarm(struct errand *r, char *why, size_t size);
+void errand_stop(struct errand *r);
+
+#endif
