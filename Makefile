@@ -42,15 +42,16 @@ DEPS_store := wire ca raft base
 DEPS_mesh := wire ca raft base
 DEPS_auth := pki wire ca base
 DEPS_json := ca base
+DEPS_audit := json pki wire ca base
 DEPS_http := base
-DEPS_front := http auth json pki wire ca base
+DEPS_front := audit http auth json pki wire ca base
 DEPS_client := http pki wire ca base
 DEPS_kube := http base
 DEPS_datadir := json store signer pki wire ca raft base
-DEPS_node := client datadir front http kube json auth mesh store signer pki wire ca raft \
+DEPS_node := client datadir front audit http kube json auth mesh store signer pki wire ca raft \
 	base
-DEPS_cli := client datadir auth http json store signer pki wire ca raft base
-MODULES := base ca wire pki signer store mesh auth json http front client kube datadir \
+DEPS_cli := client datadir audit auth http json store signer pki wire ca raft base
+MODULES := base ca wire pki signer store mesh auth json audit http front client kube datadir \
 	node cli
 
 # The command line alone speaks to tokens.

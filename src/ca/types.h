@@ -568,6 +568,7 @@ enum ca_outcome {
 	CA_STALE = 20,   /* trust has changed since it was signed */
 	CA_SKIPPED = 21, /* not looked at: the root key says so (ca_skip) */
 };
+#define CA_OUTCOMES (CA_SKIPPED + 1)
 
 struct ca_result {
 	uint64_t index;

@@ -1,315 +1,9 @@
 /* quorate audit, quorate trust: what operators did, and whom we trust since.
  * Both come from a replay of the signed entries, never from a node's word. */
-#include <stdlib.h>
-#include <string.h>
-
 #include "base/fs.h"
-#include "base/text.h"
 #include "cli/audit.h"
 #include "cli/select.h"
 #include "json/json.h"
-
-/* ---- Acts ---- */
-
-/* One thing that an entry did. */
-struct act {
-	const char *kind; /* "node" */
-	struct buf name;  /* which one */
-	struct buf what;  /* "removed" */
-	bool ended;       /* it is trusted no more */
-};
-
-static void name_hex(struct buf *out, const uint8_t *p, size_t len)
-{
-	char text[2 * SHA256_LEN + 1];
-
-	hex_encode(text, p, len);
-	buf_add_str(out, text);
-}
-
-/* Who signs an order with others has only this to know a key by. */
-static void name_key(struct buf *out, const char *before, struct span key)
-{
-	uint8_t sum[SHA256_LEN];
-
-	sha256_of(sum, key);
-	buf_add_str(out, before);
-	name_hex(out, sum, sizeof(sum));
-}
-
-static void act_node(struct act *a, const struct ca_node *n)
-{
-	a->kind = "node";
-	a->ended = n->removed;
-	buf_printf(&a->name, "%llu", (unsigned long long)n->id);
-	if (n->removed)
-		buf_add_str(&a->what, "removed");
-	else
-		buf_printf(&a->what, "of cluster %.*s, at %.*s, mesh key ",
-		    (int)n->cluster.len, (const char *)n->cluster.p,
-		    (int)n->mesh_address.len, (const char *)n->mesh_address.p);
-	if (!n->removed)
-		name_hex(&a->what, n->mesh_key, sizeof(n->mesh_key));
-}
-
-/* Who counts where a majority is asked for: the log's own record. */
-static void act_member(struct act *a, const struct ca_set_member *s)
-{
-	static const char *const what[] = {
-	    [CA_MEMBER_NONE] = "votes no more, and gets no log",
-	    [CA_MEMBER_LEARNER] = "gets the log, and has no vote yet",
-	    [CA_MEMBER_VOTER] = "votes from now on"};
-
-	a->kind = "member";
-	a->ended = s->to == CA_MEMBER_NONE;
-	buf_printf(&a->name, "%llu", (unsigned long long)s->node);
-	buf_add_str(&a->what, what[s->to]);
-}
-
-static void add_names(
-    struct buf *out, const char *before, const struct span *v, size_t n)
-{
-	for (size_t i = 0; i < n; i++)
-		buf_printf(out, "%s%.*s", i == 0 ? before : ",", (int)v[i].len,
-		    (const char *)v[i].p);
-}
-
-static void act_cluster(struct act *a, const struct ca_cluster *c)
-{
-	a->kind = "cluster";
-	a->ended = c->removed;
-	buf_add_span(&a->name, c->name);
-	if (c->removed)
-		buf_add_str(&a->what, "removed");
-	else
-		buf_printf(&a->what, "%zu token keys", c->keys_n);
-	if (c->removed)
-		return;
-	for (size_t i = 0; i < c->keys_n; i++)
-		name_key(
-		    &a->what, i == 0 ? " (SHA-256 " : ", ", c->keys[i].spki);
-	buf_add_str(&a->what, c->keys_n > 0 ? ")" : "");
-	add_names(&a->what, ", namespaces ", c->namespaces, c->namespaces_n);
-	add_names(
-	    &a->what, ", machines in ", c->vm_namespaces, c->vm_namespaces_n);
-}
-
-static void act_operator(struct act *a, const struct ca_operator *o)
-{
-	a->kind = "operator";
-	a->ended = o->removed;
-	buf_add_span(&a->name, o->name);
-	buf_printf(&a->what, "%s%s%s%s", o->removed ? "removed" : "may",
-	    !o->removed && (o->roles & CA_ROLE_ADMIN) ? " administer" : "",
-	    !o->removed && (o->roles & CA_ROLE_REVOKER) ? " revoke" : "",
-	    !o->removed && (o->roles & CA_ROLE_AUDITOR) ? " read" : "");
-	if (!o->removed)
-		name_key(&a->what, ", with the key of SHA-256 ", o->spki);
-}
-
-static void act_policy(struct act *a, const struct ca_policy *p)
-{
-	char fewer[100] = "";
-
-	a->kind = "policy";
-	if (p->node_signatures + p->cluster_signatures + p->revoke_signatures >
-	    0)
-		snprintf(fewer, sizeof(fewer),
-		    " (%u for nodes, %u for clusters, %u for revocations; 0: "
-		    "as many)",
-		    p->node_signatures, p->cluster_signatures,
-		    p->revoke_signatures);
-	buf_printf(&a->what,
-	    "leaves live %llu s, at most %llu s, without a token %llu s; each "
-	    "command wants the signatures of %u administrators%s; issuers "
-	    "settle for %llu s",
-	    (unsigned long long)p->ttl_default_s,
-	    (unsigned long long)p->ttl_max_s,
-	    (unsigned long long)p->renew_max_s, p->admin_signatures, fewer,
-	    (unsigned long long)p->issuer_settle_ms / 1000);
-	if (p->quota_identity_per_h > 0)
-		buf_printf(&a->what, "; %llu leaves an hour for an identity",
-		    (unsigned long long)p->quota_identity_per_h);
-	if (p->quota_cluster_per_h > 0)
-		buf_printf(&a->what, "; %llu leaves an hour for a cluster",
-		    (unsigned long long)p->quota_cluster_per_h);
-	if (p->delegated_ttl_s > 0)
-		buf_printf(&a->what,
-		    "; an istiod may keep a CA of its own, for %llu s",
-		    (unsigned long long)p->delegated_ttl_s);
-	if (p->retention_s > 0)
-		buf_printf(&a->what,
-		    "; certificates leave the log after %llu days",
-		    (unsigned long long)p->retention_s / 86400);
-	add_names(&a->what, "; the log's witnesses are ", p->witnesses,
-	    p->witnesses_n);
-}
-
-/* Named by its key id. */
-static void act_issuer(struct act *a, const uint8_t *key_id, const char *what)
-{
-	a->kind = "issuer";
-	a->ended = strcmp(what, "revoked") == 0;
-	name_hex(&a->name, key_id, CA_KEY_ID_LEN);
-	buf_add_str(&a->what, what);
-}
-
-static void act_new_issuer(struct act *a, struct span cert, const char *whose)
-{
-	struct pki_issuer is;
-	char what[120];
-
-	snprintf(what, sizeof(what), "of %s, signed by the root", whose);
-	if (pki_issuer_from_cert(cert, &is, NULL) == E_OK)
-		act_issuer(a, is.key_id, what);
-}
-
-static void act_node_issuer(struct act *a, struct span cert, uint64_t node)
-{
-	char whose[30];
-
-	snprintf(whose, sizeof(whose), "node %llu", (unsigned long long)node);
-	act_new_issuer(a, cert, whose);
-}
-
-/* What it signs is in no log. */
-static void act_delegate(struct act *a, struct span cert, struct span cluster)
-{
-	char whose[100];
-
-	snprintf(whose, sizeof(whose), "the istiod of cluster %.*s",
-	    (int)cluster.len, (const char *)cluster.p);
-	act_new_issuer(a, cert, whose);
-}
-
-static void act_bundle(struct act *a, const struct ca_bundle *b)
-{
-	a->kind = "bundle";
-	a->ended = b->certs_n == 0;
-	buf_add_span(&a->name, b->trust_domain);
-	buf_printf(&a->what, "%s%zu roots are trusted",
-	    b->of == CA_BUNDLE_NEXT   ? "the next root is known: "
-	    : b->of == CA_BUNDLE_LAST ? "the root before stays: "
-				      : "",
-	    b->certs_n);
-	for (size_t i = 0; i < b->certs_n; i++)
-		name_key(&a->what, i == 0 ? " (SHA-256 " : ", ", b->certs[i]);
-	buf_add_str(&a->what, b->certs_n > 0 ? ")" : "");
-}
-
-static void act_profile(struct act *a, const struct ca_profile *p)
-{
-	a->kind = "profile";
-	a->ended = p->removed;
-	buf_add_span(&a->name, p->name);
-	if (p->removed) {
-		buf_add_str(&a->what, "removed");
-		return;
-	}
-	add_names(&a->what, "", p->accounts, p->accounts_n);
-	add_names(&a->what, " of cluster ", p->clusters, p->clusters_n);
-	add_names(&a->what, " may be ", p->dns, p->dns_n);
-}
-
-static void act_token(struct act *a, const struct ca_join_token *t)
-{
-	char until[32];
-
-	time_text_s(until, t->expires_ms / 1000);
-	a->kind = "join token";
-	buf_add_span(&a->name, t->cluster);
-	buf_printf(&a->what, "made, good until %s", until);
-}
-
-static void tell_selection(struct buf *out, const struct ca_select *s)
-{
-	char since[32];
-
-	buf_add_str(out, ": all");
-	add_names(out, " of namespace ", &s->ns, s->ns.len > 0);
-	add_names(out, " of cluster ", &s->cluster, s->cluster.len > 0);
-	for (size_t i = 0; i < s->issuers_n; i++) {
-		buf_add_str(out, i == 0 ? " by issuer " : ",");
-		name_hex(out, s->issuers[i], CA_KEY_ID_LEN);
-	}
-	time_text_s(since, s->since_ms / 1000);
-	if (s->since_ms > 0)
-		buf_printf(out, " since %s", since);
-}
-
-static void act_revocation(
-    struct act *a, const struct ca_revoke *r, bool lifted)
-{
-	a->ended = !lifted;
-	a->kind = r->by == CA_REVOKE_SERIAL ? "certificate"
-		  : r->by == CA_REVOKE_MANY ? "certificates"
-		  : r->by == CA_REVOKE_POD  ? "pod"
-					    : "identity";
-	if (r->by == CA_REVOKE_SERIAL)
-		name_hex(&a->name, r->serial, CA_SERIAL_LEN);
-	else if (r->by != CA_REVOKE_MANY)
-		buf_add_span(&a->name, r->what);
-	if (lifted)
-		buf_add_str(&a->what, "may ask for certificates again");
-	else
-		buf_printf(&a->what, "revoked (%s)", ca_reason_name(r->reason));
-	if (r->by == CA_REVOKE_MANY)
-		tell_selection(&a->what, &r->many);
-}
-
-static void act_shun(struct act *a, const uint64_t *nodes, size_t n)
-{
-	a->kind = "member";
-	for (size_t i = 0; i < n; i++)
-		buf_printf(&a->name, "%s%llu", i > 0 ? "," : "",
-		    (unsigned long long)nodes[i]);
-	buf_add_str(&a->what, n > 0 ? "nobody listens to it for a day"
-				    : "nodes listen to all members again");
-}
-
-static void act_of(struct act *a, const struct ca_admin *c)
-{
-	switch (c->kind) {
-	case CA_ADMIN_SET_NODE: act_node(a, &c->u.set_node); break;
-	case CA_ADMIN_ADD_ISSUER:
-		act_node_issuer(a, c->u.add_issuer.cert, c->u.add_issuer.node);
-		break;
-	case CA_ADMIN_SET_CLUSTER: act_cluster(a, &c->u.set_cluster); break;
-	case CA_ADMIN_SET_POLICY: act_policy(a, &c->u.set_policy); break;
-	case CA_ADMIN_SET_OPERATOR: act_operator(a, &c->u.set_operator); break;
-	case CA_ADMIN_RETIRE_ISSUER:
-		act_issuer(a, c->u.retire_issuer, "retired");
-		break;
-	case CA_ADMIN_REVOKE_ISSUER:
-		act_issuer(a, c->u.revoke_issuer.issuer, "revoked");
-		break;
-	case CA_ADMIN_SET_TRUST_BUNDLE:
-		act_bundle(a, &c->u.set_trust_bundle);
-		break;
-	case CA_ADMIN_SET_ROOT_CRL:
-		a->kind = "root CRL";
-		buf_add_str(&a->what, "signed anew");
-		break;
-	case CA_ADMIN_SET_ROOT:
-		a->kind = "root";
-		buf_add_str(&a->what, "the next one takes over");
-		break;
-	case CA_ADMIN_CREATE_JOIN_TOKEN:
-		act_token(a, &c->u.create_join_token);
-		break;
-	case CA_ADMIN_REVOKE:
-	case CA_ADMIN_LIFT_BLOCK:
-		act_revocation(a, &c->u.revoke, c->kind == CA_ADMIN_LIFT_BLOCK);
-		break;
-	case CA_ADMIN_SET_PROFILE: act_profile(a, &c->u.set_profile); break;
-	case CA_ADMIN_DELEGATE:
-		act_delegate(a, c->u.delegate.cert, c->u.delegate.cluster);
-		break;
-	case CA_ADMIN_SHUN: /* never in the log */
-		act_shun(a, c->u.shun.nodes, c->u.shun.n);
-		break;
-	}
-}
 
 /* ---- Rows ---- */
 
@@ -319,141 +13,18 @@ struct listing {
 	const json_t *others; /* entries that change no trust */
 	size_t others_n;      /* so many of them are listed */
 	struct ca_replay *then;
-	/* the entry that is listed */
-	const struct ca_trust_entry *t;
-	struct ca_entry entry;
-	uint64_t revoked; /* by it; UINT64_MAX: not known */
-	json_t *by;       /* who signed it */
 };
 
-static void add_row(struct listing *l, struct act *a)
-{
-	json_t *o = json_object();
-
-	json_set(o, "index", json_u64(l->t->index));
-	json_set(o, "time", json_time_ms(l->t->time_ms));
-	json_set(o, "by", json_incref(l->by));
-	json_set(o, "kind", json_string(a->kind));
-	json_set(o, "name", json_span(buf_span(&a->name)));
-	json_set(o, "what", json_span(buf_span(&a->what)));
-	json_set(o, "ended", json_boolean(a->ended));
-	if (a->kind != NULL)
-		json_array_append(l->rows, o);
-	json_decref(o);
-	buf_free(&a->name);
-	buf_free(&a->what);
-}
-
-static void list_genesis(struct listing *l, const struct ca_genesis *g)
-{
-	const struct ca_set_member first = {
-	    .node = g->node.id, .to = CA_MEMBER_VOTER};
-	struct act acts[5 + CA_ISSUERS_AHEAD] = {{0}};
-
-	l->by = json_pack("[s]", "the root key");
-	act_operator(&acts[0], &g->op);
-	act_cluster(&acts[1], &g->cluster);
-	act_node(&acts[2], &g->node);
-	act_policy(&acts[3], &g->policy);
-	act_member(&acts[4], &first);
-	for (size_t i = 0; i < g->issuers_n; i++)
-		act_node_issuer(&acts[5 + i], g->issuers[i], g->node.id);
-	for (size_t i = 0; i < 5 + g->issuers_n; i++)
-		add_row(l, &acts[i]);
-}
-
-/* Nobody signed it: it follows. */
-static void list_member(struct listing *l, const struct ca_set_member *s)
-{
-	struct act a = {0};
-
-	l->by = json_array();
-	act_member(&a, s);
-	add_row(l, &a);
-}
-
-/* No operator: a node that ordered its cluster's token keys, or the root key.
- */
-static json_t *other_name(const struct ca_view *v, struct span spki)
-{
-	for (size_t i = 0; i < v->nodes_n; i++)
-		if (span_eq(v->nodes[i].api_spki, spki))
-			return json_sprintf(
-			    "node %llu", (unsigned long long)v->nodes[i].id);
-	return json_string(span_eq(v->root.spki, spki) ? "the root key" : "");
-}
-
-static void list_envelope(
-    struct listing *l, const struct ca_view *v, const struct ca_envelope *env)
-{
-	l->by = json_array();
-	for (size_t i = 0; i < env->signatures_n; i++) {
-		const struct ca_operator *o =
-		    ca_view_operator(v, env->signatures[i].spki);
-
-		json_array_append_new(
-		    l->by, o != NULL ? json_span(o->name)
-				     : other_name(v, env->signatures[i].spki));
-	}
-	for (size_t i = 0; i < env->commands_n; i++) {
-		struct act a = {0};
-
-		act_of(&a, &env->commands[i]);
-		if (env->commands[i].force)
-			buf_add_str(&a.what, ", by force");
-		if (env->commands[i].kind == CA_ADMIN_REVOKE &&
-		    env->commands_n == 1 && l->revoked != UINT64_MAX)
-			buf_printf(&a.what, ": %llu certificate%s at once",
-			    (unsigned long long)l->revoked,
-			    l->revoked == 1 ? "" : "s");
-		add_row(l, &a);
-	}
-}
-
-static enum code list_by(struct listing *l, const struct ca_view *v,
-    const struct ca_trust_entry *t, struct err *e)
-{
-	struct wire_memory *mem;
-	enum code rc = wire_entry_decode(t->raw, &l->entry, &mem, e);
-
-	if (rc != E_OK)
-		return rc;
-	l->t = t;
-	if (l->entry.kind == CA_GENESIS)
-		list_genesis(l, &l->entry.u.genesis);
-	else if (l->entry.kind == CA_SET_MEMBER)
-		list_member(l, &l->entry.u.set_member);
-	else
-		list_envelope(l, v, &l->entry.u.admin);
-	json_decref(l->by);
-	wire_free(mem);
-	return E_OK;
-}
-
 /* l->then has taken it. */
-static enum code list_entry(
-    struct listing *l, const struct ca_trust_entry *t, struct err *e)
+static enum code list_entry(struct listing *l, const struct ca_trust_entry *t,
+    uint64_t revoked, struct err *e)
 {
 	const struct ca_view *v;
 	enum code rc = ca_replay_view(l->then, &v, e);
 
-	return rc != E_OK || t->time_ms < l->since_ms ? rc
-						      : list_by(l, v, t, e);
-}
-
-enum code audit_add(json_t *rows, const struct ca_view *v,
-    const struct ca_trust_entry *t, struct err *e)
-{
-	struct listing *l = calloc(1, sizeof(*l));
-	enum code rc;
-
-	if (l == NULL)
-		return err_nomem(e);
-	l->rows = rows;
-	l->revoked = UINT64_MAX;
-	rc = list_by(l, v, t, e);
-	free(l);
-	return rc;
+	return rc != E_OK || t->time_ms < l->since_ms
+		   ? rc
+		   : acts_add(l->rows, v, t, revoked, e);
 }
 
 static enum code list_other(struct listing *l, const json_t *o, struct err *e)
@@ -463,12 +34,11 @@ static enum code list_other(struct listing *l, const json_t *o, struct err *e)
 	enum code rc;
 
 	buf_init(&raw);
-	l->revoked = output_number(o, "revoked");
 	rc = json_entry_read(o, &t, &raw, e);
 	if (rc == E_OK)
 		rc = ca_replay_act(l->then, &t, e);
 	if (rc == E_OK)
-		rc = list_entry(l, &t, e);
+		rc = list_entry(l, &t, output_number(o, "revoked"), e);
 	buf_free(&raw);
 	return rc;
 }
@@ -499,7 +69,7 @@ static enum code list_all(
 	while ((rc = ca_trust_next(trust, t.index, &t, e)) == E_OK)
 		if ((rc = list_others_before(l, t.index, e)) != E_OK ||
 		    (rc = ca_replay_take(l->then, &t, e)) != E_OK ||
-		    (rc = list_entry(l, &t, e)) != E_OK)
+		    (rc = list_entry(l, &t, 0, e)) != E_OK)
 			return rc;
 	return rc == E_NOTFOUND ? list_others_before(l, UINT64_MAX, e) : rc;
 }
@@ -508,19 +78,14 @@ static enum code list_all(
 static enum code list_acts(const struct ca_replay *trust, const json_t *others,
     uint64_t since_ms, json_t **out, struct err *e)
 {
-	struct listing *l = calloc(1, sizeof(*l));
-	enum code rc;
+	struct listing l = {
+	    .rows = json_array(), .others = others, .since_ms = since_ms};
+	enum code rc = ca_replay_open(&l.then, pki_ca_crypto(), e);
 
-	if (l == NULL)
-		return err_nomem(e);
-	*out = l->rows = json_array();
-	l->others = others;
-	l->since_ms = since_ms;
-	rc = ca_replay_open(&l->then, pki_ca_crypto(), e);
+	*out = l.rows;
 	if (rc == E_OK)
-		rc = list_all(l, ca_replay_state(trust), e);
-	ca_replay_close(l->then);
-	free(l);
+		rc = list_all(&l, ca_replay_state(trust), e);
+	ca_replay_close(l.then);
 	return rc;
 }
 

@@ -16,13 +16,6 @@
 
 #define NOTE_MAX (64 * 1024) /* bytes */
 
-static const char *const outcomes[] = {"ok", "repeated", "bad format",
-    "not first", "bad signature", "not an operator", "expired", "replayed",
-    "wrong domain", "conflict", "not found", "serial used", "issuer not active",
-    "policy changed", "not allowed", "blocked", "parent revoked", "quota",
-    "node id used", "?", "stale", "skipped"};
-#define OUTCOMES (sizeof(outcomes) / sizeof(outcomes[0]))
-
 struct replay {
 	struct cli_args *a;
 	struct snapshot_file file;
@@ -30,7 +23,7 @@ struct replay {
 	struct ca_replay *trust;
 	json_t *acts;
 	FILE *list; /* NULL: nobody wants it */
-	uint64_t count[OUTCOMES], certificates, pruned;
+	uint64_t count[CA_OUTCOMES], certificates, pruned;
 	struct ca_signed_head head;
 	size_t signers, voters;
 	/* Checkpoints that were kept: operands 1 and on. */
@@ -105,7 +98,7 @@ static void list_row(struct replay *r)
 	if (r->log.last.serial.len == CA_SERIAL_LEN)
 		hex_encode(serial, r->log.last.serial.p, CA_SERIAL_LEN);
 	fprintf(r->list, "%llu\t%s\t%s\t%s\t", (unsigned long long)is->index,
-	    at, outcomes[is->outcome], serial);
+	    at, outcome_name(is->outcome), serial);
 	fwrite(r->log.last.identity.p, 1, r->log.last.identity.len, r->list);
 	fputc('\n', r->list);
 }
@@ -120,7 +113,7 @@ static enum code take_order(struct replay *r, struct err *e)
 
 	if (rc == E_OK)
 		rc = ca_replay_view(r->trust, &v, e);
-	return rc == E_OK ? audit_add(r->acts, v, &t, e) : rc;
+	return rc == E_OK ? acts_add(r->acts, v, &t, ACTS_UNCOUNTED, e) : rc;
 }
 
 static enum code take_row(
@@ -134,7 +127,7 @@ static enum code take_row(
 		return rc;
 	}
 	outcome = r->log.last.record.outcome;
-	if ((size_t)outcome >= OUTCOMES)
+	if ((size_t)outcome >= CA_OUTCOMES)
 		return err_set(e, E_CORRUPT, "record %llu: outcome %d",
 		    (unsigned long long)index, (int)outcome);
 	r->count[outcome]++;
@@ -198,9 +191,10 @@ static json_t *counts(const struct replay *r)
 {
 	json_t *o = json_object();
 
-	for (size_t i = 0; i < OUTCOMES; i++)
+	for (size_t i = 0; i < CA_OUTCOMES; i++)
 		if (r->count[i] > 0)
-			json_set(o, outcomes[i], json_u64(r->count[i]));
+			json_set(o, outcome_name((enum ca_outcome)i),
+			    json_u64(r->count[i]));
 	return o;
 }
 
@@ -229,9 +223,10 @@ static enum code tell(const struct replay *r, struct err *e)
 	if (r->pruned > 0)
 		fprintf(f, ", and %llu of which only the leaves are left",
 		    (unsigned long long)r->pruned);
-	for (size_t i = CA_REPEATED + 1; i < OUTCOMES; i++)
+	for (size_t i = CA_REPEATED + 1; i < CA_OUTCOMES; i++)
 		if (r->count[i] > 0)
-			fprintf(f, "; refused (%s): %llu", outcomes[i],
+			fprintf(f, "; refused (%s): %llu",
+			    outcome_name((enum ca_outcome)i),
 			    (unsigned long long)r->count[i]);
 	fputs(".\n\n", f);
 	return output_list(r->a, r->acts, audit_columns, "", e);

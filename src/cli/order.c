@@ -79,7 +79,7 @@ static enum code describe(struct order *o, struct err *e)
 	t.raw = buf_span(&raw);
 	o->acts = json_array();
 	if (rc == E_OK)
-		rc = audit_add(o->acts, o->v, &t, e);
+		rc = acts_add(o->acts, o->v, &t, ACTS_UNCOUNTED, e);
 	buf_free(&raw);
 	return rc;
 }

@@ -26,7 +26,7 @@ static enum code lose(void *arg, const struct ca_trust_entry *t,
 	char name[CA_NAME_MAX + 1];
 
 	if (entry->kind != CA_ISSUE)
-		return audit_add(l->commands, v, t, e);
+		return acts_add(l->commands, v, t, ACTS_UNCOUNTED, e);
 	is = ca_view_issuer(v, entry->u.issue.issuer);
 	if (is == NULL)
 		return E_OK;

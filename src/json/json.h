@@ -26,9 +26,13 @@ void time_text_s(char out[32], uint64_t unix_s);
 /* As people say it: "in 41 days", "3 hours ago". */
 void time_text_from(char out[32], uint64_t unix_s, uint64_t now_s);
 const char *issuer_state_name(enum ca_issuer_state s);
+const char *outcome_name(enum ca_outcome o);
 
 /* The small state; NULL or json_failed if memory is short. */
 json_t *json_view(const struct ca_view *v);
+
+/* What the log has of a certificate: i is that record's entry. */
+json_t *json_issue(const struct ca_record *rec, const struct ca_issue *i);
 
 /* One entry as it is sent, {index, time_ms, entry}. */
 json_t *json_entry(const struct ca_trust_entry *t);

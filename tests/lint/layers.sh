@@ -16,18 +16,19 @@ src/store|base ca wire store raft|sodium lmdb
 src/mesh|base ca wire mesh raft|sockets sodium nng
 src/auth|base ca wire pki auth raft|openssl sodium jansson
 src/json|base ca json|jansson
+src/audit|base ca wire pki json audit|jansson
 src/http|base http|sockets openssl event2 nghttp2
-src/front|base ca wire pki auth json http front raft|openssl jansson
+src/front|base ca wire pki auth json audit http front raft|openssl jansson
 src/client|base wire pki http client quorate ca raft|openssl sodium event2 jansson
 src/kube|base http kube|event2 jansson
 src/datadir|base ca wire pki signer store json datadir raft|openssl sodium yaml jansson
-src/node|base ca wire pki signer store mesh auth json front kube datadir node raft client quorate|openssl sodium jansson seccomp
-src/cli|base ca wire pki auth json client datadir cli quorate|openssl sodium jansson p11-kit
+src/node|base ca wire pki signer store mesh auth json audit front kube datadir node raft client quorate|openssl sodium jansson seccomp
+src/cli|base ca wire pki auth json audit client datadir cli quorate|openssl sodium jansson p11-kit
 src/devtoken|base pki ca wire raft|openssl sodium jansson
 src/docgen|base cli datadir|
 '
 libs='p11-kit sockets sodium protobuf-c quorate.pb-c openssl seccomp lmdb nng jansson event2 nghttp2 yaml'
-mods='base ca wire pki signer store mesh auth json http front datadir kube node client cli raft quorate'
+mods='base ca wire pki signer store mesh auth json audit http front datadir kube node client cli raft quorate'
 
 bad=0
 for file in raft/*.[ch] src/*/*.[ch]; do

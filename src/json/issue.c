@@ -1,0 +1,86 @@
+/* issue.c -- the record of a certificate. */
+#include <arpa/inet.h>
+
+#include "json/json.h"
+
+static const char *profile_name(enum ca_leaf_profile p)
+{
+	switch (p) {
+	case CA_PROFILE_WORKLOAD: return "workload";
+	case CA_PROFILE_NODE: return "node";
+	case CA_PROFILE_NAMED: return "named";
+	}
+	return "unknown";
+}
+
+static const char *via_name(enum ca_via v)
+{
+	switch (v) {
+	case CA_VIA_TOKEN: return "token";
+	case CA_VIA_CERT: return "cert";
+	case CA_VIA_NODE: return "node";
+	case CA_VIA_POD: return "pod";
+	}
+	return "unknown";
+}
+
+static json_t *ips_json(const struct ca_issue *i)
+{
+	json_t *list = json_array();
+
+	for (size_t k = 0; k < i->ip_n; k++) {
+		int family = i->ip[k].len == 4 ? AF_INET : AF_INET6;
+		char text[INET6_ADDRSTRLEN] = "";
+
+		if (i->ip[k].len == 4 || i->ip[k].len == 16)
+			inet_ntop(family, i->ip[k].p, text, sizeof(text));
+		json_array_append_new(list, json_string(text));
+	}
+	return list;
+}
+
+static void requester_json(json_t *o, const struct ca_issue *i)
+{
+	json_set(o, "via", json_string(via_name(i->via)));
+	json_set(o, "cluster", json_span(i->cluster));
+	json_set(o, "requester", json_span(i->requester));
+	json_set(o, "pod_name", json_span(i->pod_name));
+	json_set(o, "pod_uid", json_span(i->pod_uid));
+	json_set(o, "parent",
+	    i->has_parent ? json_hex(i->parent, sizeof(i->parent))
+			  : json_null());
+}
+
+json_t *json_issue(const struct ca_record *rec, const struct ca_issue *i)
+{
+	json_t *o = json_object();
+	uint8_t boot[8];
+
+	put_u64be(boot, i->signer_boot); /* random: more than a JSON number */
+	json_set(o, "index", json_u64(rec->index));
+	json_set(o, "time", json_time_ms(rec->time_ms));
+	json_set(o, "serial", json_hex(i->serial, sizeof(i->serial)));
+	json_set(o, "issuer", json_hex(i->issuer, sizeof(i->issuer)));
+	json_set(o, "profile", json_string(profile_name(i->profile)));
+	json_set(o, "uri", json_span(i->uri));
+	json_set(o, "dns", json_spans(i->dns, i->dns_n));
+	json_set(o, "ip", ips_json(i));
+	json_set(o, "not_before", json_time_s(i->not_before_s));
+	json_set(o, "not_after", json_time_s(i->not_after_s));
+	requester_json(o, i);
+	json_set(o, "signer_boot", json_hex(boot, sizeof(boot)));
+	json_set(o, "signer_seq", json_u64(i->signer_seq));
+	return o;
+}
+
+const char *outcome_name(enum ca_outcome o)
+{
+	static const char *const names[CA_OUTCOMES] = {"ok", "repeated",
+	    "bad format", "not first", "bad signature", "not an operator",
+	    "expired", "replayed", "wrong domain", "conflict", "not found",
+	    "serial used", "issuer not active", "policy changed", "not allowed",
+	    "blocked", "parent revoked", "quota", "node id used", "?", "stale",
+	    "skipped"};
+
+	return o < CA_OUTCOMES ? names[o] : "?";
+}
