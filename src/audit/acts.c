@@ -309,6 +309,22 @@ static void act_of(struct act *a, const struct ca_admin *c)
 	}
 }
 
+void acts_text(struct buf *out, const struct ca_envelope *env)
+{
+	for (size_t i = 0; i < env->commands_n; i++) {
+		struct act a = {.kind = "command"};
+
+		act_of(&a, &env->commands[i]);
+		buf_printf(out, "%s%s%s", i > 0 ? "; " : "", a.kind,
+		    a.name.len > 0 ? " " : "");
+		buf_add_span(out, buf_span(&a.name));
+		buf_add_str(out, ": ");
+		buf_add_span(out, buf_span(&a.what));
+		buf_free(&a.name);
+		buf_free(&a.what);
+	}
+}
+
 /* ---- Rows ---- */
 
 struct listing {

@@ -11,5 +11,7 @@
  * is verified.  revoked: so many certificates by it, or ACTS_UNCOUNTED. */
 enum code acts_add(json_t *rows, const struct ca_view *v,
     const struct ca_trust_entry *t, uint64_t revoked, struct err *e) MUST_CHECK;
+/* The commands of an envelope in one line. */
+void acts_text(struct buf *out, const struct ca_envelope *env);
 
 #endif

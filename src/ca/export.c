@@ -19,6 +19,29 @@ enum code ca_row_next(const struct ca *ca, uint64_t after, uint64_t *index,
 	return rc;
 }
 
+enum code ca_logged_next(
+    const struct ca *ca, uint64_t after, struct ca_logged *out, struct err *e)
+{
+	struct record_row r = {0};
+	struct leaves l;
+	uint64_t index = 0;
+	enum code rc = ca_row_next(ca, after, &index, &out->row, e);
+
+	if (rc != E_OK ||
+	    (rc = leaves_read(out->row, index, &r, &l, e)) != E_OK)
+		return rc;
+	out->record = r.record;
+	out->revoked = r.revoked;
+	out->pruned = 0;
+	if (!l.pruned)
+		return E_OK;
+	for (size_t i = 0; i < l.n; i++)
+		out->pruned += get_u64be(leaf_at(&l, i).p + 1) > after;
+	out->record.index = index;
+	out->record.leaf = l.first + l.n - out->pruned;
+	return E_OK;
+}
+
 static enum code write_row(
     void *arg, enum ca_table t, struct span key, struct span val, struct err *e)
 {

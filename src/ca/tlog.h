@@ -75,6 +75,17 @@ void tlog_read_root(const struct tlog_reader *t, uint8_t out[SHA256_LEN]);
  * E_NOTFOUND past the last. */
 enum code ca_row_next(const struct ca *ca, uint64_t after, uint64_t *index,
     struct span *row, struct err *e) MUST_CHECK;
+/* The same, read. */
+struct ca_logged {
+	struct span row;
+	/* Where records were pruned: the first leaf and the last index of so
+	 * many. */
+	struct ca_record record;
+	uint64_t pruned;
+	uint64_t revoked; /* living certificates, by it */
+};
+enum code ca_logged_next(const struct ca *ca, uint64_t after,
+    struct ca_logged *out, struct err *e) MUST_CHECK;
 /* All that is no record, and does not follow from them: rows of the SMALL
  * tables.  With the records up to the same index it is a state
  * (ca_restore_row, ca_restore_check). */

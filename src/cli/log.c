@@ -101,6 +101,16 @@ const struct cli_command cli_log[] = {
 	"If not, the heads that contradict each other are printed, with who "
 	"signed them",
 	run_log_compare, {{NULL, NULL, NULL}}},
+    {"log", "follow", NULL, 0, 0,
+	"what is issued, refused, revoked and ordered, as it happens, from all "
+	"nodes; with -o json a CloudEvent a line",
+	run_log_follow,
+	{{"--after", "INDEX",
+	     "go on behind this log index, and with all that nodes still have "
+	     "of their own; 0: from the beginning (default: from now)"},
+	    {"--once", NULL,
+		"with --after: end when all that there is has been printed"},
+	    {NULL, NULL, NULL}}},
     {"log", "skip", "INDEX", 1, 1,
 	"have a log entry that ends nodes skipped; needs the root key", skip,
 	{{"--data", "DIR", "data directory of a node that is stopped"},

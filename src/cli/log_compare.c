@@ -37,17 +37,11 @@ struct comparing {
 	json_t *conflicts;
 };
 
-/* Without a quorum, or where trust itself has two histories, the keys that this
- * folder knows have to do. */
 static enum code read_keys(struct comparing *c, struct err *e)
 {
 	const struct ca_view *v;
-	enum code rc;
+	enum code rc = session_known(c->s, &v, e);
 
-	c->s->unkept = true;
-	rc = session_trust(c->s, &v, e);
-	if (rc != E_OK && c->s->trust != NULL)
-		rc = ca_replay_view(c->s->trust, &v, e);
 	return rc == E_OK ? pki_note_keys(&c->keys, v, NOTE_SIGNER, e) : rc;
 }
 

@@ -8,6 +8,7 @@
 
 cli_run run_log_prove, run_log_verify;
 cli_run run_log_compare; /* log_compare.c */
+cli_run run_log_follow;  /* log_follow.c */
 cli_run run_log_replay;  /* log_replay.c: verify --all */
 
 /* As C2SP's tlog-proof has it: docs/formats.md. */

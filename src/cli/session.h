@@ -85,6 +85,10 @@ enum code session_get(struct session *s, const char *path, json_t **out,
  * until the next call. */
 enum code session_trust(
     struct session *s, const struct ca_view **out, struct err *e) MUST_CHECK;
+/* The same; but without a quorum, or where trust has two histories, what is
+ * known already will do.  The folder stays as it is. */
+enum code session_known(
+    struct session *s, const struct ca_view **out, struct err *e) MUST_CHECK;
 /* What the folder has of it, for who has asked nobody yet; nothing if it is
  * damaged, which session_trust says. */
 void session_recall(struct session *s);

@@ -273,6 +273,19 @@ enum code session_trust(
 	return rc;
 }
 
+enum code session_known(
+    struct session *s, const struct ca_view **out, struct err *e)
+{
+	enum code rc;
+
+	s->unkept = true;
+	rc = session_trust(s, out, e);
+	return rc != E_OK && s->trust != NULL &&
+		       ca_replay_view(s->trust, out, NULL) == E_OK
+		   ? E_OK
+		   : rc;
+}
+
 /* ---- Is it the newest? (session_confirm) ---- */
 
 enum code session_check_mark(struct session *s, const json_t *o,

@@ -4,6 +4,8 @@
 #ifndef QUORATE_CLIENT_CLIENT_H
 #define QUORATE_CLIENT_CLIENT_H
 
+#include <stdatomic.h>
+
 #include <jansson.h>
 #include <openssl/types.h>
 
@@ -40,6 +42,9 @@ struct client;
 enum code client_open(struct client **out, const struct client_options *o,
     struct err *e) MUST_CHECK;
 void client_close(struct client *c); /* NULL is fine */
+/* For a thread in the background: nobody is told that it waits, and once
+ * *give_up is set it waits half a second at most. */
+void client_in_background(struct client *c, const atomic_bool *give_up);
 
 struct client_request {
 	const char *method, *path; /* "GET", "/v1/status" */

@@ -2,8 +2,6 @@
 #ifndef QUORATE_CLIENT_INTERNAL_H
 #define QUORATE_CLIENT_INTERNAL_H
 
-#include <stdatomic.h>
-
 #include "client/client.h"
 #include "http/h2_client.h"
 
@@ -31,8 +29,7 @@ struct client {
 	unsigned connect_ms, answer_ms;
 	void (*waits)(const char *server, unsigned ms); /* or NULL */
 	size_t body_max;                                /* of an answer */
-	/* Of a server that is no node: post.c. */
-	bool foreign, plain;
+	bool foreign, plain;        /* it is no node: post.c */
 	const atomic_bool *give_up; /* or NULL */
 };
 

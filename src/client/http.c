@@ -116,6 +116,12 @@ void client_close(struct client *c)
 	free(c);
 }
 
+void client_in_background(struct client *c, const atomic_bool *give_up)
+{
+	c->waits = NULL;
+	c->give_up = give_up;
+}
+
 size_t client_servers(const struct client *c)
 {
 	return c->servers_n;

@@ -49,7 +49,7 @@ enum code post_open(
 	p->client->foreign = true;
 	p->client->plain = !o->url.tls;
 	p->client->body_max = ANSWER_MAX;
-	p->client->give_up = o->give_up;
+	client_in_background(p->client, o->give_up);
 	set_path(p, o->url.path, o->below);
 	p->attempt = (struct attempt){.method = "POST",
 	    .path = p->path,

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/network.h"
+#include "base/url.h"
 #include "ca/names.h"
 
 const struct config_key config_keys[CONFIG_KEYS] = {
@@ -373,6 +374,22 @@ static enum code proxies_parse(const struct config *c, struct err *e)
 	return rc == E_OK ? E_OK : err_wrap(e, rc, "proxy.from");
 }
 
+static enum code audit_fits(const struct config *c, struct err *e)
+{
+	const char *file = c->audit_file;
+	struct url url;
+
+	if (file[0] != '\0' && strcmp(file, "-") != 0 &&
+	    (file[0] != '/' || file[strlen(file) - 1] == '/'))
+		return err_set(e, E_INVAL,
+		    "audit.file is a file's full path, or - for standard "
+		    "output");
+	if (c->audit_url[0] != '\0' &&
+	    url_parse(span_str(c->audit_url), &url, e) != E_OK)
+		return err_wrap(e, E_INVAL, "audit.url");
+	return E_OK;
+}
+
 enum code config_check(struct config *c, struct err *e)
 {
 	enum code rc;
@@ -399,6 +416,8 @@ enum code config_check(struct config *c, struct err *e)
 		rc = addresses_fit(c, e);
 	if (rc == E_OK)
 		rc = ports_differ(c, e);
+	if (rc == E_OK)
+		rc = audit_fits(c, e);
 	return rc == E_OK ? fill_in(c, e) : rc;
 }
 

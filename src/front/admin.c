@@ -12,6 +12,7 @@ static void on_applied(void *arg, const struct front_applied *r)
 	json_t *o;
 
 	x->rc = r->code;
+	x->logged = r->index != 0;
 	if (r->code != E_OK) {
 		err_set(&x->err, r->code, "%s", r->why);
 		if (r->code != E_UNAVAILABLE)

@@ -27,6 +27,18 @@ enum code query_u64(const struct exchange *x, const char *name, uint64_t max,
 	return E_OK;
 }
 
+enum code exchange_view_anew(struct exchange *x, struct err *e)
+{
+	const struct ca_operator *op;
+	struct ca_view *now = x->front->ops.view(x->front->ops.ctx);
+
+	ca_view_unref(x->view);
+	x->view = now;
+	if (now == NULL)
+		return err_set(e, E_UNAVAILABLE, "this node holds no state");
+	return auth_operator(now, buf_span(&x->asker), x->route->roles, &op, e);
+}
+
 enum code json_finish(struct exchange *x, json_t *o, struct err *e)
 {
 	char *text = NULL;

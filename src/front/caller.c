@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <strings.h>
 
+#include "audit/audit.h"
 #include "base/clock.h"
 #include "front/service.h"
 #include "wire/wire.h"
@@ -53,7 +54,7 @@ static enum code parent_cluster(
 
 /* The token before the certificate: it is the fresher one.  If neither holds,
  * the token's fault is the one to tell. */
-enum code caller_identify(
+static enum code identify(
     const struct grpc_call *call, struct auth_identity *id, struct err *e)
 {
 	struct grpc_thread *g = grpc_ctx(call);
@@ -84,4 +85,19 @@ enum code caller_identify(
 	}
 	rc = auth_client_cert(g->view, tls, id, token.len > 0 ? &ignored : e);
 	return rc == E_OK ? parent_cluster(ops, id, e) : rc;
+}
+
+enum code caller_identify(
+    const struct grpc_call *call, struct auth_identity *id, struct err *e)
+{
+	enum code rc = identify(call, id, e);
+	char client[48];
+
+	if (rc != E_OK && rc != E_UNAVAILABLE)
+		audit_note(&(struct audit_own){.type = AUDIT_NO_ACCESS,
+		    .client = link_client(grpc_link(call), client),
+		    .what = "a workload's call",
+		    .code = rc,
+		    .why = e->text});
+	return rc;
 }

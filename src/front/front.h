@@ -20,6 +20,7 @@ struct front_issued {
 	enum code code;          /* E_OK: the record is committed and applied.
 				    E_UNAVAILABLE: not within 2 s; may still commit */
 	const char *why;         /* empty when E_OK */
+	bool logged;             /* a refusal: the log has it */
 	struct span cert;        /* DER */
 	struct span issuer_cert; /* DER */
 	struct span cross;       /* DER, struct ca_bundle's, or empty */
@@ -139,6 +140,8 @@ struct front_status {
 
 struct front_ops {
 	void *ctx;
+	/* This node's, once it serves.  Any thread. */
+	uint64_t (*id)(void *ctx);
 	/* The newest view, referenced for the caller; NULL before Genesis is
 	 * applied here.  Any thread. */
 	struct ca_view *(*view)(void *ctx);

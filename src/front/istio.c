@@ -5,6 +5,7 @@
 
 #include <openssl/err.h>
 
+#include "audit/audit.h"
 #include "base/log_event.h"
 #include "base/metrics.h"
 #include "ca/names.h"
@@ -26,6 +27,7 @@ struct issued {
 	const struct front_ops *ops;
 	/* The answer */
 	enum code code;
+	bool logged;
 	struct err err;
 	struct buf cert, issuer_cert, cross, root_bundle;
 };
@@ -66,6 +68,21 @@ static enum code encode_chain(
 	return rc;
 }
 
+/* Of somebody who has shown an identity. */
+static void note_refusal(const struct grpc_call *call, const struct issued *i,
+    enum code rc, const struct err *e)
+{
+	char client[48];
+
+	if (!i->logged)
+		audit_note(&(struct audit_own){.type = AUDIT_NOT_ISSUED,
+		    .client = link_client(grpc_link(call), client),
+		    .who = i->id.requester,
+		    .what = i->id.uri,
+		    .code = rc,
+		    .why = e->text});
+}
+
 static void refuse(struct grpc_call *call, enum code rc, const struct err *e)
 {
 	char client[48];
@@ -99,6 +116,7 @@ static void answer(struct grpc_call *call, struct issued *i)
 		metric_inc(M_issue_unknown);
 		grpc_fail_err(call, i->code, &i->err);
 	} else {
+		note_refusal(call, i, i->code, &i->err);
 		refuse(call, i->code, &i->err);
 	}
 	buf_free(&message);
@@ -119,6 +137,7 @@ static void on_issued(void *arg, const struct front_issued *r)
 	struct issued *i = arg;
 
 	i->code = r->code;
+	i->logged = r->logged;
 	if (r->code != E_OK)
 		err_set(&i->err, r->code, "%s", r->why);
 	else if (!buf_add_span(&i->cert, r->cert) ||
@@ -257,10 +276,12 @@ static enum code create(
 
 	if ((i = calloc(1, sizeof(*i))) == NULL)
 		return err_nomem(e);
-	if ((rc = caller_identify(call, &i->id, e)) == E_OK) {
-		link_known(grpc_link(call), RANK_WORKLOAD);
-		rc = check_request(r, e);
+	if ((rc = caller_identify(call, &i->id, e)) != E_OK) {
+		issued_free(i);
+		return rc;
 	}
+	link_known(grpc_link(call), RANK_WORKLOAD);
+	rc = check_request(r, e);
 	if (rc == E_OK)
 		rc = take_pod(call, i, r, e);
 	if (rc == E_OK)
@@ -269,8 +290,10 @@ static enum code create(
 		rc = check_csr(r, &i->id, &i->csr, e);
 	if (rc == E_OK)
 		rc = ask(call, i, (uint64_t)r->validity_s, e);
-	if (rc != E_OK)
+	if (rc != E_OK) {
+		note_refusal(call, i, rc, e);
 		issued_free(i);
+	}
 	return rc;
 }
 

@@ -48,6 +48,7 @@ static void answer(struct exchange *x)
 	struct http_answer a;
 	struct buf headers;
 
+	exchange_audit(x);
 	buf_init(&headers);
 	buf_add_str(&headers, x->headers == NULL ? "" : x->headers);
 	if (x->rc == E_OK && x->out.failed)
@@ -304,8 +305,10 @@ bool service_admit(struct http_exchange *h, const struct http1_request *r)
 	x->front = h->ctx;
 	x->type = "application/json";
 	x->view = x->front->ops.view(x->front->ops.ctx);
+	link_client(h->link, x->client);
 	x->rc = route_request(x, r, &x->err);
-	if (x->rc == E_OK)
+	x->admitted = x->rc == E_OK;
+	if (x->admitted)
 		return true;
 	answer(x);
 	return false;

@@ -25,6 +25,7 @@ enum route_flags {
 	ROUTE_VIEW = 4,   /* needs a view: 503 before there is one */
 	ROUTE_JSON = 8,   /* body must be application/json */
 	ROUTE_PAGE = 16,  /* whoever came by a link may ask, too */
+	ROUTE_ORDER = 32, /* an operator's act: there is an audit event */
 };
 
 /* Who may read the state. */
@@ -47,6 +48,9 @@ struct exchange {
 	char *rest;
 	bool linearizable;
 	struct buf asker; /* the operator's public key */
+	char client[48];  /* its address */
+	bool admitted;    /* to the route */
+	bool logged;      /* the log has what came of it */
 	/* The answer */
 	bool later; /* the handler has arranged for exchange_return */
 	enum code rc;
@@ -78,6 +82,8 @@ const char *exchange_query(const struct exchange *x, const char *name);
 /* A number in the query; *out stays where there is none.  E_INVAL. */
 enum code query_u64(const struct exchange *x, const char *name, uint64_t max,
     uint64_t *out, struct err *e) MUST_CHECK;
+/* x->view becomes the newest, by which who asks must be an operator still. */
+enum code exchange_view_anew(struct exchange *x, struct err *e) MUST_CHECK;
 /* Dump o into x->out; takes o, which may be NULL or json_failed.  E_NOMEM. */
 enum code json_finish(struct exchange *x, json_t *o, struct err *e) MUST_CHECK;
 
@@ -103,6 +109,11 @@ struct ca_entry *issue_decode(const struct ca_record *rec,
 json_t *json_published(uint64_t index);
 /* The newest head that a majority signed, or null. */
 json_t *signed_head(const struct exchange *x);
+
+/* ---- audit.c ---- */
+
+/* Before the answer: a refusal or an act that is in no log becomes an event. */
+void exchange_audit(const struct exchange *x);
 
 /* ---- caller.c ---- */
 
@@ -130,7 +141,7 @@ void passes_free(struct passes *p); /* NULL is fine */
 
 http_handler bundle_root, bundle_get, bundle_pem, bundle_json, bundle_federated;
 http_handler crl_get, crl_root, crl_all, crl_file;
-http_handler blocks_list;
+http_handler blocks_list, audit_get;
 http_handler checkpoint_get, tile_serve, past_get;
 http_handler head_get, status_get, view_get, trust_get, acts_get, proof_get;
 http_handler certs_list, certs_show;

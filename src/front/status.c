@@ -183,25 +183,13 @@ enum code status_get(struct exchange *x, struct err *e)
 #define FLOOD_MS 250 /* no more often than that */
 #define QUIET_MS 1000
 
-static enum code still_operator(struct exchange *x, struct err *e)
-{
-	const struct ca_operator *op;
-	struct ca_view *now = x->front->ops.view(x->front->ops.ctx);
-
-	ca_view_unref(x->view);
-	x->view = now;
-	if (now == NULL)
-		return err_set(e, E_UNAVAILABLE, "this node holds no state");
-	return auth_operator(now, buf_span(&x->asker), x->route->roles, &op, e);
-}
-
 /* Server-sent events (HTML §9.2): the status, again when something was applied
  * or a second has gone by. */
 enum code events_get(struct exchange *x, struct err *e)
 {
 	uint64_t now = clock_mono_ms(), quiet = now - x->told_ms;
 	struct read r;
-	enum code rc = still_operator(x, e);
+	enum code rc = exchange_view_anew(x, e);
 
 	buf_clear(&x->out);
 	x->pause_ms = LOOK_MS;

@@ -59,7 +59,8 @@ static enum code check_apart(
 	    "%s is open to the node process, and lies in or around %s, whose "
 	    "keys it must not reach: choose another %s",
 	    p->path, signer,
-	    (p->access & ~READ) == 0 ? "place for one of them" : "publish.dir");
+	    (p->access & ~READ) == 0 ? "place for one of them"
+				     : "publish.dir or audit.file");
 }
 
 /* The signer's folder, and the seal key if that is elsewhere. */
@@ -170,11 +171,12 @@ static void names_folder(char out[PATH_MAX])
 }
 
 enum code confine(const char *dir, const char *publish_dir,
-    const char *credentials, bool *confined, struct err *e)
+    const char *audit_dir, const char *credentials, bool *confined,
+    struct err *e)
 {
 	char node[PATH_MAX], signer[PATH_MAX], names[PATH_MAX];
 	const struct place places[] = {{node, WRITE}, {publish_dir, WRITE},
-	    {credentials, READ},
+	    {audit_dir, WRITE}, {credentials, READ},
 	    /* what glibc and OpenSSL look up while they run */
 	    {"/etc", READ}, {names, READ}, {"/lib", READ}, {"/lib64", READ},
 	    {"/usr/lib", READ}, {"/usr/lib64", READ}, {"/usr/share", READ},
@@ -189,6 +191,9 @@ enum code confine(const char *dir, const char *publish_dir,
 	if (rc == E_OK && publish_dir[0] != '\0' &&
 	    (rc = fs_mkdirs(publish_dir, 0755, e)) != E_OK)
 		return err_wrap(e, rc, "publish.dir");
+	if (rc == E_OK && audit_dir[0] != '\0' &&
+	    (rc = fs_mkdirs(audit_dir, 0750, e)) != E_OK)
+		return err_wrap(e, rc, "audit.file");
 	if (rc == E_OK)
 		rc = check_all_apart(places, n, signer, e);
 	if (rc != E_OK)

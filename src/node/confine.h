@@ -6,7 +6,8 @@
 
 #include "base/err.h"
 
-/* By Landlock and seccomp: DIR/node and publish_dir (made if it is not there;
+/* By Landlock and seccomp: DIR/node, publish_dir and audit_dir (made if not
+ * there;
  * "": none) can be read and written, credentials (a folder; "": none) and the
  * system's libraries and configuration be read.  Nothing else can be opened,
  * DIR/signer and node.yaml neither; no program be run, no symbolic link be
@@ -15,8 +16,9 @@
  *
  * *confined false: this kernel has no Landlock, and the process can all that
  * its user can.  E_INVAL: one of those folders contains DIR/signer or
- * the seal key that systemd gave, or publish_dir lies in DIR/signer. */
+ * the seal key that systemd gave, or one that is written lies in DIR/signer. */
 enum code confine(const char *dir, const char *publish_dir,
-    const char *credentials, bool *confined, struct err *e) MUST_CHECK;
+    const char *audit_dir, const char *credentials, bool *confined,
+    struct err *e) MUST_CHECK;
 
 #endif

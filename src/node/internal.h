@@ -203,6 +203,7 @@ struct proposal {
 	uint64_t id; /* low bits: its slot */
 	uint64_t deadline_ms, proposed_ms;
 	bool was_proposed;      /* it may be in the log, or still come */
+	bool was_applied;       /* it is */
 	struct ca_issue *issue; /* the asker's, until it is answered */
 	struct buf memory;      /* PROPOSAL_ADMIN: what operators signed */
 	struct buf entry;

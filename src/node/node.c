@@ -2,6 +2,7 @@
 #include "node/internal.h"
 
 #include <errno.h>
+#include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -55,6 +56,11 @@ static enum code transfer(void *ctx, uint64_t to, struct err *e)
 	return inbox_call(ctx, transfer_run, &to, e);
 }
 
+static uint64_t id_of(void *ctx)
+{
+	return ((const struct node *)ctx)->id;
+}
+
 /* ---- Life ---- */
 
 static enum code start_signer(struct node *n, struct err *e)
@@ -103,6 +109,7 @@ static enum code start_front(struct node *n, struct err *e)
 	    .proxies = c->proxy_from.v,
 	    .proxies_n = c->proxy_from.n};
 	const struct front_ops ops = {.ctx = n,
+	    .id = id_of,
 	    .view = node_view,
 	    .issue = proposals_issue,
 	    .neighbour = agents_neighbour,
@@ -128,6 +135,18 @@ static enum code start_front(struct node *n, struct err *e)
 	return front_start(&n->front, &fc, &ops, e);
 }
 
+static enum code confine_node(struct node *n, struct err *e)
+{
+	const struct config *c = &n->datadir.config;
+	char audit[PATH_MAX];
+
+	snprintf(audit, sizeof(audit), "%s", c->audit_file);
+	return confine(n->dir, c->publish_dir,
+	    audit[0] == '/' ? dirname(audit) : "",
+	    c->kubernetes_server[0] != '\0' ? c->kubernetes_credentials : "",
+	    &n->confined, e);
+}
+
 /* Commands wrote node.yaml; all else may be what a captured node process left
  * behind, and is read by one that is confined.  The signer is forked before
  * there is a key in memory that is not its own. */
@@ -147,10 +166,7 @@ static enum code open_data(
 	if (rc == E_OK)
 		rc = outside_read(n, e);
 	if (rc == E_OK)
-		rc = confine(n->dir, c->publish_dir,
-		    c->kubernetes_server[0] != '\0' ? c->kubernetes_credentials
-						    : "",
-		    &n->confined, e);
+		rc = confine_node(n, e);
 	metric_set(M_confined, n->confined);
 	return rc == E_OK ? datadir_read(&n->datadir, n->dir, e) : rc;
 }

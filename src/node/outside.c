@@ -3,6 +3,25 @@
 #include "base/fs.h"
 
 #define ROOTS_MAX (4 * 1024 * 1024) /* bytes */
+#define HEADER_MAX (16 * 1024)
+
+static enum code read_header(const char *file, struct buf *out, struct err *e)
+{
+	enum code rc = fs_read(file, HEADER_MAX, out, e);
+
+	if (rc != E_OK)
+		return rc;
+	while (out->len > 0 && out->p[out->len - 1] <= ' ')
+		out->len--;
+	if (out->len == 0)
+		return err_set(e, E_INVAL, "%s is empty", file);
+	for (size_t i = 0; i < out->len; i++)
+		if (out->p[i] < ' ' || out->p[i] > '~')
+			return err_set(e, E_INVAL,
+			    "%s: expected one line, such as Bearer TOKEN",
+			    file);
+	return buf_add_u8(out, 0) ? E_OK : err_nomem(e);
+}
 
 enum code outside_read(struct node *n, struct err *e)
 {
@@ -12,7 +31,11 @@ enum code outside_read(struct node *n, struct err *e)
 
 	if (rc != E_OK && rc != E_NOTFOUND) /* most nodes need none */
 		return err_wrap(e, rc, "outside.roots");
-	return E_OK;
+	if (c->audit_authorization_file[0] == '\0')
+		return E_OK;
+	rc = read_header(
+	    c->audit_authorization_file, &n->outside.authorization, e);
+	return rc == E_OK ? rc : err_wrap(e, rc, "audit.authorization_file");
 }
 
 enum code outside_open(const struct node *n, struct post **out,
@@ -29,7 +52,9 @@ enum code outside_open(const struct node *n, struct post **out,
 
 enum code outside_start(struct node *n, struct err *e)
 {
-	return witnesses_start(n, e);
+	enum code rc = witnesses_start(n, e);
+
+	return rc == E_OK ? sinks_start(n, e) : rc;
 }
 
 void outside_close(struct node *n)
@@ -39,5 +64,7 @@ void outside_close(struct node *n)
 	for (size_t i = 0; i < OUTSIDE_ERRANDS; i++)
 		errand_stop(&o->errands[i]);
 	witnesses_free(o->witnesses);
+	sinks_free(o->sinks);
+	pki_wipe(&o->authorization);
 	buf_free(&o->roots);
 }

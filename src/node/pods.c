@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "audit/audit.h"
 #include "base/log_event.h"
 
 #define LIFE_MIN_S 3600 /* the API server takes nothing shorter */
@@ -16,6 +17,7 @@ struct pod_issue {
 	char uri[CA_URI_MAX + 1], requester[CA_URI_MAX + 1];
 	char pod_name[254], pod_uid[64];
 	struct buf dns;
+	bool logged;           /* its refusal */
 	struct ca_issue issue; /* borrows from all of these */
 };
 
@@ -25,6 +27,12 @@ static void tell(struct pod_issue *i, enum code rc, const char *why)
 
 	log_event(EV_issue_refused, "pod=%s code=%s why=\"%s\"", i->pod_name,
 	    code_name(rc), why);
+	if (!i->logged && rc != E_UNAVAILABLE)
+		audit_note(&(struct audit_own){.type = AUDIT_NOT_ISSUED,
+		    .who = i->requester,
+		    .what = i->uri,
+		    .code = rc,
+		    .why = why});
 	kube_signed(i->n->kube, i->request, &c);
 }
 
@@ -47,6 +55,7 @@ static void on_issued(void *arg, const struct front_issued *r)
 	struct err e = {0};
 	enum code rc = r->code;
 
+	i->logged = r->logged;
 	if (rc != E_OK)
 		err_set(&e, rc, "%s", r->why);
 	if (rc == E_OK)
@@ -84,10 +93,6 @@ static enum code ask(
 	const struct config *c = &i->n->datadir.config;
 	enum code rc;
 
-	snprintf(i->uri, sizeof(i->uri), "spiffe://%s/ns/%s/sa/%s",
-	    c->trust_domain, pod->ns, pod->account);
-	snprintf(i->requester, sizeof(i->requester),
-	    "system:serviceaccount:%s:%s", pod->ns, pod->account);
 	buf_add_str(&i->dns, pod->dns);
 	i->issue = (struct ca_issue){.uri = span_str(i->uri),
 	    .spki = buf_span(&i->csr.spki),
@@ -139,6 +144,10 @@ static void on_pod(void *ctx, const struct kube_pod *pod, void *request)
 	}
 	i->n = n;
 	i->request = request;
+	snprintf(i->uri, sizeof(i->uri), "spiffe://%s/ns/%s/sa/%s",
+	    i->n->datadir.config.trust_domain, pod->ns, pod->account);
+	snprintf(i->requester, sizeof(i->requester),
+	    "system:serviceaccount:%s:%s", pod->ns, pod->account);
 	snprintf(i->pod_name, sizeof(i->pod_name), "%s", pod->name);
 	snprintf(i->pod_uid, sizeof(i->pod_uid), "%s", pod->uid);
 	rc = read_csr(i, pod, &e);

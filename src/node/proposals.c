@@ -119,7 +119,8 @@ static void proposal_remove(struct node *n, struct proposal *p)
 static void answer(const struct proposal *p, enum code rc, const char *why)
 {
 	if (p->kind == PROPOSAL_ISSUE) {
-		struct front_issued r = {.code = rc, .why = why};
+		struct front_issued r = {
+		    .code = rc, .why = why, .logged = p->was_applied};
 
 		p->issued(p->arg, &r);
 	} else if (p->kind == PROPOSAL_ADMIN) {
@@ -216,6 +217,7 @@ void proposals_applied(struct node *n, struct span raw,
 		return;
 	}
 	proposal_remove(n, p);
+	p->was_applied = true;
 	if (p->kind == PROPOSAL_ADMIN) {
 		struct front_applied a = {.code = r->code,
 		    .why = r->why,

@@ -3,6 +3,7 @@
 #define OPENSSL_SUPPRESS_DEPRECATED
 #include "pki/far_key.h"
 
+#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -12,6 +13,8 @@
 #include "pki/internal.h"
 
 static int place = -1; /* of the struct far_key, in an EC_KEY */
+/* A token's session does one thing at a time. */
+static pthread_mutex_t signing = PTHREAD_MUTEX_INITIALIZER;
 
 static void on_freed(
     void *key, void *ptr, CRYPTO_EX_DATA *ad, int at, long argl, void *argp)
@@ -42,7 +45,9 @@ static int sign(int type, const uint8_t *digest, int digest_len, uint8_t *out,
 	if (digest_len < SHA256_LEN)
 		return 0;
 	ERR_set_mark(); /* a token may be OpenSSL's work too */
+	pthread_mutex_lock(&signing);
 	n = k->sign(k->ctx, digest, sig);
+	pthread_mutex_unlock(&signing);
 	ERR_pop_to_mark();
 	if (n == 0 || n > (size_t)ECDSA_size(key))
 		return 0;

@@ -271,6 +271,12 @@ static void fake_signed_head(void *ctx, struct ca_signed_head *out)
 	pthread_mutex_unlock(&h->lock);
 }
 
+static uint64_t fake_id(void *ctx)
+{
+	(void)ctx;
+	return 1;
+}
+
 static void fake_checkpoint(
     void *ctx, struct ca_signed_head *out, struct buf *cosignatures)
 {
@@ -329,6 +335,7 @@ static enum code start_front(
 	    .ready = fake_ready,
 	    .subscribed = fake_subscribed,
 	    .signed_head = fake_signed_head,
+	    .id = fake_id,
 	    .checkpoint = fake_checkpoint,
 	    .said_head = fake_signed_head};
 

@@ -1,0 +1,241 @@
+/* logged.c -- the log's records as events.  Nothing is queued for anybody: the
+ * log is the queue, and each reader has a cursor. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "audit/acts.h"
+#include "audit/internal.h"
+#include "base/text.h"
+#include "ca/names.h"
+#include "wire/wire.h"
+
+#define PART_BYTES (1024 * 1024)
+#define ID_HASH_LEN 8
+
+/* ---- One entry ---- */
+
+static void tell_issue(
+    struct audit_event *ev, const struct ca_record *r, const struct ca_issue *i)
+{
+	char serial[2 * CA_SERIAL_LEN + 1];
+
+	hex_encode(serial, i->serial, CA_SERIAL_LEN);
+	ev->type = r->outcome == CA_OK ? AUDIT_ISSUED : AUDIT_NOT_ISSUED;
+	json_decref(ev->data);
+	ev->data = json_issue(r, i);
+	buf_printf(&ev->message, "%.12s for ", serial);
+	buf_add_span(
+	    &ev->message, i->uri.len > 0 ? i->uri : span_str("a node's API"));
+}
+
+static void tell_envelope(
+    struct audit_event *ev, bool applied, const struct ca_envelope *env)
+{
+	ev->type = applied ? AUDIT_ORDERED : AUDIT_NOT_ORDERED;
+	for (size_t i = 0; applied && i < env->commands_n; i++)
+		if (env->commands[i].kind == CA_ADMIN_REVOKE ||
+		    env->commands[i].kind == CA_ADMIN_REVOKE_ISSUER)
+			ev->type = AUDIT_REVOKED;
+	acts_text(&ev->message, env);
+}
+
+static void tell_crl(struct audit_event *ev, const uint8_t *issuer,
+    uint64_t number, const char *what)
+{
+	char hex[2 * CA_KEY_ID_LEN + 1];
+
+	hex_encode(hex, issuer, CA_KEY_ID_LEN);
+	json_set(ev->data, "issuer", json_string(hex));
+	json_set(ev->data, "number", json_u64(number));
+	buf_printf(&ev->message, "%s of CRL %llu of issuer %.12s", what,
+	    (unsigned long long)number, hex);
+}
+
+static void tell_kind(struct audit_event *ev, const struct ca_record *r,
+    const struct ca_entry *en)
+{
+	bool applied = r->outcome == CA_OK;
+
+	switch (en->kind) {
+	case CA_ISSUE: tell_issue(ev, r, &en->u.issue); break;
+	case CA_ADMIN: tell_envelope(ev, applied, &en->u.admin); break;
+	case CA_GENESIS:
+		ev->type = applied ? AUDIT_ORDERED : AUDIT_NOT_ORDERED;
+		buf_add_str(&ev->message, "the trust domain begins");
+		break;
+	case CA_SET_MEMBER:
+		ev->type = applied ? AUDIT_MEMBER : AUDIT_ENTRY;
+		buf_printf(&ev->message, "node %llu %s",
+		    (unsigned long long)en->u.set_member.node,
+		    en->u.set_member.to == CA_MEMBER_VOTER     ? "votes"
+		    : en->u.set_member.to == CA_MEMBER_LEARNER ? "learns"
+							       : "leaves");
+		break;
+	case CA_FREEZE_CRL:
+		tell_crl(ev, en->u.freeze_crl.issuer, en->u.freeze_crl.number,
+		    "content");
+		break;
+	case CA_SIGN_CRL:
+		ev->type = applied ? AUDIT_CRL : AUDIT_ENTRY;
+		tell_crl(ev, en->u.sign_crl.issuer, en->u.sign_crl.number,
+		    "signature");
+		break;
+	case CA_MARK: buf_add_str(&ev->message, "a mark"); break;
+	}
+	/* What was proposed twice was neither done twice, nor refused. */
+	if (r->outcome == CA_REPEATED || r->outcome == CA_REPLAYED)
+		ev->type = AUDIT_ENTRY;
+	json_set(ev->data, "node", json_u64(en->proposer));
+}
+
+/* Only of what was applied: else anybody could have written those signers. */
+static void add_acts(
+    struct audit_event *ev, const struct ca_view *v, const struct ca_logged *l)
+{
+	const struct ca_trust_entry t = {
+	    l->record.index, l->record.time_ms, l->record.raw};
+	json_t *acts = json_array(), *name;
+	size_t i;
+
+	ev->message.failed |= acts_add(acts, v, &t, l->revoked, NULL) != E_OK;
+	json_array_foreach(
+	    json_object_get(json_array_get(acts, 0), "by"), i, name)
+	{
+		buf_printf(&ev->message, "%s%s", i == 0 ? "; by " : ", ",
+		    json_string_value(name));
+	}
+	json_set(ev->data, "acts", acts);
+	if (ev->type == AUDIT_REVOKED)
+		json_set(ev->data, "count", json_u64(l->revoked));
+}
+
+static void tell_record(
+    struct audit_event *ev, const struct ca_view *v, const struct ca_logged *l)
+{
+	const struct ca_record *r = &l->record;
+	struct ca_entry *en = malloc(sizeof(*en));
+	struct wire_memory *mem = NULL;
+	enum code rc = en == NULL ? E_NOMEM : E_INVAL;
+
+	/* One that was skipped may end whoever looks at it. */
+	if (en != NULL && r->outcome != CA_SKIPPED)
+		rc = wire_entry_decode(r->raw, en, &mem, NULL);
+	if (rc == E_OK)
+		tell_kind(ev, r, en);
+	else
+		buf_printf(&ev->message, "%zu bytes", r->raw.len);
+	ev->message.failed |= rc == E_NOMEM;
+	wire_free(mem);
+	free(en);
+	if (ev->type == AUDIT_ORDERED || ev->type == AUDIT_REVOKED)
+		add_acts(ev, v, l);
+	if (r->outcome != CA_OK)
+		buf_printf(&ev->message, " (%s)", outcome_name(r->outcome));
+	json_set(ev->data, "outcome", json_string(outcome_name(r->outcome)));
+}
+
+json_t *audit_event_of(const struct ca_view *v, const struct ca_logged *l)
+{
+	struct audit_event ev = {.type = AUDIT_ENTRY,
+	    .time_ms = l->record.time_ms,
+	    .data = json_object()};
+	char hex[2 * ID_HASH_LEN + 1];
+	uint8_t sum[SHA256_LEN];
+
+	/* A log that was restored has other entries at the same indexes. */
+	sha256_of(sum, l->row);
+	hex_encode(hex, sum, ID_HASH_LEN);
+	snprintf(ev.id, sizeof(ev.id), "%llu-%s",
+	    (unsigned long long)l->record.index, hex);
+	if (l->pruned == 0) {
+		tell_record(&ev, v, l);
+	} else {
+		ev.type = AUDIT_PRUNED;
+		json_set(ev.data, "count", json_u64(l->pruned));
+		buf_printf(&ev.message, "%llu entries were pruned",
+		    (unsigned long long)l->pruned);
+	}
+	json_set(ev.data, "index", json_u64(l->record.index));
+	json_set(ev.data, "leaf", json_u64(l->record.leaf));
+	return audit_event_end(&ev, v->trust_domain);
+}
+
+/* ---- One after the other ---- */
+
+const char *audit_cursor_text(
+    const struct audit_cursor *c, char out[AUDIT_CURSOR_MAX])
+{
+	char root[2 * SHA256_LEN + 1];
+
+	hex_encode(root, c->root, SHA256_LEN);
+	if (c->leaves == 0)
+		snprintf(out, AUDIT_CURSOR_MAX, "%llu",
+		    (unsigned long long)c->index);
+	else
+		snprintf(out, AUDIT_CURSOR_MAX, "%llu.%llu.%s",
+		    (unsigned long long)c->index, (unsigned long long)c->leaves,
+		    root);
+	return out;
+}
+
+bool audit_cursor_read(struct span text, struct audit_cursor *out)
+{
+	char root[2 * SHA256_LEN + 1] = "";
+
+	*out = (struct audit_cursor){0};
+	if (decimal_read(text, &out->index))
+		return true;
+	if (!decimal_read(name_next_part(&text, '.'), &out->index) ||
+	    !decimal_read(name_next_part(&text, '.'), &out->leaves) ||
+	    text.len != 2 * SHA256_LEN)
+		return false;
+	memcpy(root, text.p, text.len);
+	return hex_decode(out->root, SHA256_LEN, root, NULL) == E_OK;
+}
+
+static enum code goes_on_from(
+    const struct ca *ca, const struct audit_cursor *at, struct err *e)
+{
+	uint8_t root[SHA256_LEN];
+	struct ca_logged next;
+	enum code rc;
+
+	if (ca_applied(ca) < at->index)
+		return err_set(e, E_STALE,
+		    "its log ends at index %llu, before %llu",
+		    (unsigned long long)ca_applied(ca),
+		    (unsigned long long)at->index);
+	if (at->leaves == 0)
+		return E_OK;
+	rc = tlog_root(ca, at->leaves, root, e);
+	if (rc == E_NOMEM || rc == E_IO)
+		return rc;
+	if (rc == E_OK && memcmp(root, at->root, sizeof(root)) == 0 &&
+	    (ca_logged_next(ca, at->index, &next, NULL) != E_OK ||
+		next.record.leaf == at->leaves))
+		return E_OK;
+	return err_set(e, E_CONFLICT,
+	    "up to index %llu its log is not the one that was read",
+	    (unsigned long long)at->index);
+}
+
+enum code audit_logged(json_t *events, size_t max, const struct ca *ca,
+    const struct ca_view *v, struct audit_cursor *at, struct err *e)
+{
+	struct ca_logged l;
+	size_t bytes = 0;
+	enum code rc = goes_on_from(ca, at, e);
+
+	while (rc == E_OK && json_array_size(events) < max &&
+	       bytes < PART_BYTES &&
+	       (rc = ca_logged_next(ca, at->index, &l, e)) == E_OK) {
+		if (json_array_append_new(events, audit_event_of(v, &l)) != 0)
+			return err_nomem(e);
+		at->index = l.record.index;
+		at->leaves = l.record.leaf + (l.pruned > 0 ? l.pruned : 1);
+		bytes += l.row.len;
+	}
+	if (rc != E_OK && rc != E_NOTFOUND)
+		return rc;
+	return bytes == 0 ? E_OK : tlog_root(ca, at->leaves, at->root, e);
+}
