@@ -231,8 +231,13 @@ static enum code run(struct cli_args *a, struct err *e)
 	    (rc = prepare(a, data, &made, e)) != E_OK)
 		return rc;
 	rc = wait_for(a, data, &id, e);
-	if (rc != E_OK && made) /* so that another token can be tried */
-		datadir_remove(data);
+	/* So that another token can be tried; a member's keys must stay. */
+	if (rc != E_OK && made && !datadir_is_approved(data) &&
+	    !datadir_remove_unused(data))
+		return err_wrap(e, rc,
+		    "%s stays (to join anew, stop the quorated that runs in "
+		    "it, and remove it)",
+		    data);
 	if (rc != E_OK)
 		return rc;
 	if (a->form == FORM_JSON)

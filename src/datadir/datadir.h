@@ -125,6 +125,11 @@ enum code datadir_joined(
 bool datadir_is_approved(const char *dir);
 /* With all that is in it. */
 void datadir_remove(const char *dir);
+/* A node runs in it until this descriptor is closed.  -1: it is no data
+ * directory, which whoever reads it says, or its file system has no locks. */
+int datadir_hold(const char *dir);
+/* False: it stays, for a node holds it, or nobody can tell. */
+bool datadir_remove_unused(const char *dir);
 
 struct datadir_approved {
 	struct span trust;    /* the trust entries: JSON, as json_trust_take */

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -58,6 +59,39 @@ void datadir_remove(const char *path)
 {
 	if (path[0] != '\0')
 		nftw(path, remove_one, 16, FTW_DEPTH | FTW_PHYS);
+}
+
+/* The descriptor that has the lock, or -1.  The store's own lock does not do: a
+ * node that waits for approval has no store yet. */
+static int lock_node(const char *dir, int how)
+{
+	char path[PATH_MAX];
+	int fd;
+
+	if (fs_join(path, sizeof(path), dir, DATADIR_NODE, NULL) != E_OK)
+		return -1;
+	fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (fd >= 0 && flock(fd, how) != 0) {
+		close(fd);
+		return -1;
+	}
+	return fd;
+}
+
+int datadir_hold(const char *dir)
+{
+	return lock_node(dir, LOCK_SH);
+}
+
+bool datadir_remove_unused(const char *dir)
+{
+	int fd = lock_node(dir, LOCK_EX | LOCK_NB);
+
+	if (fd < 0)
+		return false;
+	datadir_remove(dir);
+	close(fd);
+	return true;
 }
 
 /* A new folder beside path, to be renamed to it once it is complete. */

@@ -10,6 +10,7 @@
 #include <sodium.h>
 
 #include "base/log_event.h"
+#include "datadir/datadir.h"
 #include "node/identity.h"
 #include "node/node.h"
 #include "pki/pki.h"
@@ -172,8 +173,10 @@ int main(int argc, char **argv)
 	take_bus_errors();
 	if (a.config != NULL)
 		rc = have_identity(argv, &a, &e);
-	if (rc == E_OK)
+	if (rc == E_OK) {
+		(void)datadir_hold(a.data); /* until the process ends */
 		rc = node_open(&running, a.data, a.raft_trace, &e);
+	}
 	if (rc == E_OK) {
 		take_signals();
 		rc = node_run(running, &e);

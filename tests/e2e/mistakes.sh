@@ -206,6 +206,20 @@ expect 1 "also without waiting" 'join token has expired' \
 	q join --token-file "$T/tokens/late" --data "$T/late" \
 	--listen "$NET.99" --no-wait
 check "and another token can be tried" not test -e "$T/late"
+# The refusal comes once quorated runs: until then nobody is there to refuse.
+node_stop east
+"${TIED[@]}" quorate join --token-file "$T/tokens/late" --data "$T/late" \
+	--listen "$NET.99" >"$T/log/join" 2>&1 &
+joining=$!
+must "a join has made its folder" wait_for 20 test -e "$T/late"
+node_start late
+must "in which a node runs" wait_for 20 grep -q join_failed "$T/log/late"
+node_start east
+must "east is back" node_wait east
+check "the join is refused" not wait "$joining"
+check "and leaves the node its folder" test -e "$T/late/node.yaml"
+expect 0 "and says so" 'stop the quorated.*join token has expired' cat "$T/log/join"
+node_stop late
 must "west asks" node_ask west
 expect 1 "with one token, not with two" 'asked with another token: remove it' \
 	q join --token-file "$T/tokens/late" --data "$T/west" --no-wait
