@@ -19,6 +19,9 @@
 
 #define WAIT_S 30
 #define LOOK "quorate status"
+/* In the operator's folder: the step that was begun there, until the operator
+ * was told that it is done. */
+#define BEGUN "root-step"
 
 struct rotation {
 	struct cli_args *a;
@@ -47,6 +50,31 @@ static enum code read_next(struct rotation *r, struct err *e)
 		rc = E_OK;
 	buf_free(&pem);
 	return rc;
+}
+
+/* The session's first n commands, which are of that step. */
+static enum code submit(
+    struct rotation *r, const char *step, size_t n, struct err *e)
+{
+	enum code rc = datadir_put(r->s->dir, BEGUN, span_str(step), 0644, e);
+
+	return rc == E_OK
+		   ? session_submit(r->s, r->s->commands, n, LOOK, NULL, e)
+		   : rc;
+}
+
+/* After an unknown outcome, or an order, the command is given again for the
+ * same step: it goes on only where the next one is due, and nothing is forced.
+ */
+static bool is_repeated(
+    const struct rotation *r, const struct ca_view *v, const char *step)
+{
+	struct buf begun = {0};
+	bool same = datadir_get(r->s->dir, BEGUN, &begun, NULL) == E_OK &&
+		    span_eq_str(buf_span(&begun), step);
+
+	buf_free(&begun);
+	return same && (r->force || clock_unix_ms() < ca_roots_settled_ms(v));
 }
 
 /* ---- 1: everybody is to know it ---- */
@@ -140,7 +168,7 @@ static enum code announce(struct rotation *r, struct err *e)
 	if (rc == E_OK)
 		rc = trusted_sign(r->a, r->s, b, &sig, e);
 	if (rc == E_OK)
-		rc = session_submit(r->s, c, 1, LOOK, NULL, e);
+		rc = submit(r, "1", 1, e);
 	buf_free(&crl);
 	buf_free(&cross);
 	buf_free(&sig);
@@ -211,7 +239,7 @@ static enum code take_over(struct rotation *r, struct err *e)
 	c->kind = CA_ADMIN_SET_ROOT;
 	c->u.set_root = (struct ca_next_root){buf_span(&crl), buf_span(&sig)};
 	if (rc == E_OK)
-		rc = session_submit(r->s, c, 1, LOOK, NULL, e);
+		rc = submit(r, "2", 1, e);
 	if (rc == E_OK)
 		rc = session_trust(r->s, &v, e);
 	if (rc == E_OK) { /* the next issuers are below this one */
@@ -264,7 +292,7 @@ static enum code certify(struct rotation *r, const struct ca_view *v,
 		c->u.add_issuer.node = list[i]->node;
 	}
 	if (rc == E_OK)
-		rc = session_submit(r->s, r->s->commands, n, LOOK, NULL, e);
+		rc = submit(r, "2", n, e);
 	for (size_t i = 0; i < n; i++)
 		buf_free(&certs[i]);
 	return rc;
@@ -359,6 +387,8 @@ static enum code say(
 	uint64_t now_ms = clock_unix_ms(), next_ms;
 	enum code rc = session_trust(r->s, &v, e);
 
+	if (rc == E_OK)
+		rc = datadir_drop(r->s->dir, BEGUN, e);
 	if (rc != E_OK)
 		return rc;
 	next_ms = own_of(v) == NULL ? 0 : ca_roots_settled_ms(v);
@@ -409,8 +439,9 @@ static enum code go_on(struct rotation *r, struct err *e)
 		    "withdraw first");
 	if (own == NULL && has_last_key(r))
 		return finish(r, e);
-	if (own == NULL) {
-		rc = announce(r, e);
+	if (own == NULL ||
+	    (own->of == CA_BUNDLE_NEXT && is_repeated(r, v, "1"))) {
+		rc = own == NULL ? announce(r, e) : E_OK;
 		return rc == E_OK
 			   ? say(r, 1, "every cluster learns the next root.", e)
 			   : rc;
@@ -428,7 +459,9 @@ static enum code go_on(struct rotation *r, struct err *e)
 	}
 	if (rc == E_OK)
 		rc = certify_all(r, &n, e);
-	if (rc == E_OK && n > 0)
+	if (rc == E_OK)
+		rc = session_seen(r->s, &v, e);
+	if (rc == E_OK && (n > 0 || is_repeated(r, v, "2")))
 		return say(r, 2,
 		    "the next root has taken over, and vouches for all "
 		    "issuers; the one before is trusted still.",

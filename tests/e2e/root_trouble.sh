@@ -47,7 +47,8 @@ expect 0 "the first one's folder has its key then" 'It is done' both root sign-c
 expect 1 "a folder with the old key says so" 'is of a root before' \
 	q root sign-crl "${pass[@]}" --identity "$T/copy"
 while both root rotate "${pass[@]}" >"$T/last" 2>&1; do :; done
-expect 0 "issuers are certified, some at a time" 'the last has done so in' cat "$T/last"
+expect 0 "issuers are certified, some at a time" 'Step 2 of 3' cat "$T/last"
+expect 1 "and the last step waits" 'the last has done so in' q root rotate "${pass[@]}"
 
 node_name far
 expect 0 "a join token of before counts, and what it pins" 'quorated --data' \
@@ -73,6 +74,17 @@ expect 1 "a log of before wants the folder of then" 'folder as it was then' \
 	q snapshot restore "$T/saved" --data "$T/next" --cluster east --listen "${ADDR[next]}" "${pass[@]}"
 expect 0 "which does" 'Nothing was made' q snapshot restore "$T/saved" --identity "$T/then" \
 	--data "$T/next" --cluster east --listen "${ADDR[next]}" "${pass[@]}"
+
+# ---- In a hurry -----------------------------------------------------------------
+
+# As after an unknown outcome, the command never hears that its step was done.
+forced() {
+	while both root rotate --force "${pass[@]}" >"$T/last" 2>&1; do :; done
+	cat "$T/last"
+}
+for step in 1 2 3; do
+	expect 0 "who repeats step $step by force takes no other" "Step $step of 3" forced
+done
 
 # ---- Taken back -----------------------------------------------------------------
 
