@@ -18,6 +18,7 @@
 #include "cli/output.h"
 #include "cli/pkcs11.h"
 #include "cli/root_key.h"
+#include "cli/successors.h"
 #include "cli/terminal.h"
 #include "datadir/datadir.h"
 
@@ -262,6 +263,7 @@ enum code session_open(struct session **out, struct cli_args *a,
 	*out = a->session = calloc(1, sizeof(**out));
 	if (*out == NULL)
 		return err_nomem(e);
+	(*out)->err = a->err;
 	(*out)->answers = json_array();
 	for (size_t i = 0; i < SESSION_COMMANDS; i++)
 		(*out)->commands[i].force = cli_flag(a, "--force");
@@ -372,6 +374,7 @@ enum code session_submit(struct session *s, const struct ca_admin *commands,
 	struct buf envelope = {0};
 	struct span chain = SPAN_EMPTY;
 	const struct ca_view *v;
+	struct batch *b = NULL;
 	uint32_t wanted = 1;
 	enum code rc = session_seen(s, &v, e);
 
@@ -383,9 +386,13 @@ enum code session_submit(struct session *s, const struct ca_admin *commands,
 		v = NULL;
 		rc = E_OK;
 	}
+	if (rc == E_OK)
+		rc = batch_new(&b, commands, n, e);
 	if (rc == E_OK) {
 		if (v != NULL && !s->by_root)
 			wanted = ca_signatures_for(&v->policy, commands, n);
+		if (wanted > 1 && s->root_key != NULL)
+			successors_add(s, v, b);
 		/* What they were decided on is signed with them: if trust has
 		 * changed since, the log refuses them. */
 		if (ca_changes_trust(commands[0].kind))
@@ -394,12 +401,13 @@ enum code session_submit(struct session *s, const struct ca_admin *commands,
 		    buf_span(&s->trust_domain), chain,
 		    clock_unix_ms() +
 			(wanted > 1 ? ORDER_LIFE_MS : ENVELOPE_LIFE_MS),
-		    commands, n, e);
+		    b->commands, b->n, e);
 	}
 	if (rc == E_OK && wanted > 1)
 		rc = order_put(buf_span(&envelope), wanted, &s->ordered, e);
 	else if (rc == E_OK)
 		rc = session_send(s, buf_span(&envelope), look, index, e);
 	buf_free(&envelope);
+	batch_free(b);
 	return rc;
 }

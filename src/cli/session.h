@@ -27,6 +27,7 @@ struct session {
 	char *servers[SESSION_SERVERS_MAX];
 	size_t servers_n;
 	struct client *client;
+	FILE *err; /* the command's */
 	/* Living certificates that the last session_submit revoked, and those
 	 * that it named and that were revoked before. */
 	uint64_t revoked, revoked_before, issuers;

@@ -1,5 +1,6 @@
 #include "cli/successors.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"
@@ -31,9 +32,10 @@ static enum code read_keys(const struct ca_node *n, const json_t *o,
 	return rc;
 }
 
-static enum code ask_keys(struct session *s, json_t *view,
+static enum code ask_keys(struct session *s, const struct ca_view *v,
     const struct ca_node *n, struct ca_issuer_keys *out, struct err *e)
 {
+	json_t *view = json_view(v);
 	char name[300] = "";
 	const char *server = name;
 	struct client *c = NULL;
@@ -41,6 +43,7 @@ static enum code ask_keys(struct session *s, json_t *view,
 	enum code rc;
 
 	(void)view_node_server(view_node(view, n->id), name, sizeof(name));
+	json_decref(view);
 	rc = session_client(s, &server, 1, ANSWER_MS, &c, e);
 	if (rc == E_OK)
 		rc = client_get_json(c, "/v1/issuer-keys", &o, e);
@@ -52,6 +55,79 @@ static enum code ask_keys(struct session *s, json_t *view,
 			  : err_wrap(e, rc, "node %llu (%.*s)",
 				(unsigned long long)n->id, (int)n->cluster.len,
 				(const char *)n->cluster.p);
+}
+
+/* ---- Commands for one envelope ---- */
+
+enum code batch_new(
+    struct batch **out, const struct ca_admin *c, size_t n, struct err *e)
+{
+	*out = calloc(1, sizeof(**out));
+	if (*out == NULL) {
+		err_nomem(e);
+		return E_NOMEM;
+	}
+	for (size_t i = 0; i < n; i++)
+		(*out)->commands[i] = c[i];
+	(*out)->n = n;
+	return E_OK;
+}
+
+void batch_free(struct batch *b)
+{
+	for (size_t i = 0; b != NULL && i < b->n; i++)
+		buf_free(&b->certs[i]);
+	free(b);
+}
+
+/* As many as there is room for move into b. */
+static void batch_take(
+    struct batch *b, uint64_t node, struct issuer_certs *certs)
+{
+	for (size_t i = 0; i < certs->n && b->n < CA_BATCH_MAX; i++, b->n++) {
+		struct ca_admin *c = &b->commands[b->n];
+
+		b->certs[b->n] = certs->der[i];
+		buf_init(&certs->der[i]);
+		c->kind = CA_ADMIN_ADD_ISSUER;
+		c->u.add_issuer.cert = buf_span(&b->certs[b->n]);
+		c->u.add_issuer.node = node;
+	}
+}
+
+/* Does that command give the node an issuer? */
+static bool adds_issuer(const struct ca_view *v, const struct ca_admin *c,
+    uint64_t node, struct ca_cert_facts *out)
+{
+	struct ca_crypto crypto = pki_ca_crypto();
+	struct err why = {0};
+
+	return c->kind == CA_ADMIN_ADD_ISSUER && c->u.add_issuer.node == node &&
+	       crypto.issuer(
+		   crypto.ctx, c->u.add_issuer.cert, v->root_cert, out, &why);
+}
+
+/* The node knows nothing of b, and may not have all of v yet. */
+static void drop_used(struct ca_issuer_keys *keys, const struct ca_view *v,
+    const struct batch *b, uint64_t node)
+{
+	size_t left = 0;
+
+	for (size_t k = 0; k < keys->n; k++) {
+		struct span spki =
+		    span_of(keys->keys[k].spki, CA_P256_SPKI_LEN);
+		struct ca_cert_facts cert;
+		bool used = false;
+
+		for (size_t i = 0; !used && i < v->issuers_n; i++)
+			used = span_eq(v->issuers[i].spki, spki);
+		for (size_t i = 0; !used && i < b->n; i++)
+			used = adds_issuer(v, &b->commands[i], node, &cert) &&
+			       span_eq(cert.spki, spki);
+		if (!used)
+			keys->keys[left++] = keys->keys[k];
+	}
+	keys->n = left;
 }
 
 /* ---- Who needs some ---- */
@@ -67,10 +143,16 @@ static bool is_new(const struct ca_view *v, const struct ca_node *n)
 
 /* When the last issuer with which it may sign ends; 0: it has none any more,
  * and operators may have wanted that. */
-static uint64_t covered_s(const struct ca_view *v, const struct ca_node *n)
+static uint64_t covered_s(
+    const struct ca_view *v, const struct batch *b, const struct ca_node *n)
 {
+	struct ca_cert_facts cert;
 	uint64_t most = 0;
 
+	for (size_t i = 0; i < b->n; i++)
+		if (adds_issuer(v, &b->commands[i], n->id, &cert) &&
+		    cert.not_after_s > most)
+			most = cert.not_after_s;
 	for (size_t i = 0; i < v->issuers_n; i++)
 		if (v->issuers[i].node == n->id &&
 		    v->issuers[i].state == CA_ISSUER_ACTIVE &&
@@ -80,10 +162,10 @@ static uint64_t covered_s(const struct ca_view *v, const struct ca_node *n)
 }
 
 /* False: nothing is to be signed for it. */
-static bool plan_of(const struct ca_view *v, const struct ca_node *n,
-    bool at_once, struct issuer_plan *out)
+static bool plan_of(const struct ca_view *v, const struct batch *b,
+    const struct ca_node *n, bool at_once, struct issuer_plan *out)
 {
-	uint64_t now_s = clock_unix_ms() / 1000, ends_s = covered_s(v, n);
+	uint64_t now_s = clock_unix_ms() / 1000, ends_s = covered_s(v, b, n);
 
 	*out = (struct issuer_plan){.root_cert = v->root_cert,
 	    .trust_domain = v->trust_domain,
@@ -106,48 +188,58 @@ static bool plan_of(const struct ca_view *v, const struct ca_node *n,
 
 /* ---- The root signs ---- */
 
-static enum code submit(struct session *s, const struct ca_node *n,
-    const struct issuer_certs *certs, struct err *e)
-{
-	for (size_t i = 0; i < certs->n; i++) {
-		s->commands[i].kind = CA_ADMIN_ADD_ISSUER;
-		s->commands[i].u.add_issuer.cert = buf_span(&certs->der[i]);
-		s->commands[i].u.add_issuer.node = n->id;
-	}
-	return certs->n == 0
-		   ? E_OK
-		   : session_submit(s, s->commands, certs->n, LOOK, NULL, e);
-}
-
-/* Add what was signed to made, or nothing if it needs none. */
-static enum code sign_for(
-    struct session *s, uint64_t node, bool at_once, size_t *made, struct err *e)
+/* Into b; nothing if it needs none. */
+static enum code sign_for(struct session *s, const struct ca_view *v,
+    const struct ca_node *n, bool at_once, struct batch *b, struct err *e)
 {
 	struct issuer_certs certs = {0};
 	struct ca_issuer_keys keys = {0};
-	const struct ca_view *v = NULL;
 	struct issuer_plan plan;
-	json_t *view;
-	enum code rc = session_view(s, &view, e);
+	enum code rc;
 
-	if (rc == E_OK)
-		rc = session_seen(s, &v, e);
-	if (rc != E_OK || !plan_of(v, ca_view_node(v, node), at_once, &plan))
-		return rc;
+	if (!plan_of(v, b, n, at_once, &plan))
+		return E_OK;
+	if (b->n == CA_BATCH_MAX)
+		return err_set(e, E_EXHAUSTED,
+		    "the order has no room for node %llu",
+		    (unsigned long long)n->id);
 	plan.root_key = s->root_key;
-	rc = ask_keys(s, view, ca_view_node(v, node), &keys, e);
-	if (rc == E_OK && keys.n == 0)
-		rc = err_set(e, E_EXHAUSTED,
+	if ((rc = ask_keys(s, v, n, &keys, e)) != E_OK)
+		return rc;
+	if (keys.n == 0)
+		return err_set(e, E_EXHAUSTED,
 		    "node %llu has used up its issuer keys: let a new node "
 		    "join for its cluster, then remove it",
-		    (unsigned long long)node);
+		    (unsigned long long)n->id);
+	drop_used(&keys, v, b, n->id);
+	if (keys.n == 0)
+		return err_set(e, E_UNAVAILABLE,
+		    "node %llu shows no unused issuer key yet",
+		    (unsigned long long)n->id);
+	rc = issuer_certs_make(&certs, &plan, &keys, e);
 	if (rc == E_OK)
-		rc = issuer_certs_make(&certs, &plan, &keys, e);
-	if (rc == E_OK)
-		rc = submit(s, ca_view_node(v, node), &certs, e);
-	if (rc == E_OK)
-		*made += certs.n;
+		batch_take(b, n->id, &certs);
 	issuer_certs_free(&certs);
+	return rc;
+}
+
+/* One envelope for these nodes.  Adds what was signed to made. */
+static enum code submit(struct session *s, const uint64_t *ids, size_t n,
+    bool at_once, size_t *made, struct err *e)
+{
+	const struct ca_view *v;
+	struct batch *b = NULL;
+	enum code rc = session_trust(s, &v, e);
+
+	if (rc == E_OK)
+		rc = batch_new(&b, NULL, 0, e);
+	for (size_t i = 0; rc == E_OK && i < n; i++)
+		rc = sign_for(s, v, ca_view_node(v, ids[i]), at_once, b, e);
+	if (rc == E_OK && b->n > 0)
+		rc = session_submit(s, b->commands, b->n, LOOK, NULL, e);
+	if (rc == E_OK)
+		*made += b->n;
+	batch_free(b);
 	return rc;
 }
 
@@ -158,7 +250,7 @@ static enum code sign_patiently(
 	enum code rc = E_STALE;
 
 	for (int i = 0; rc == E_STALE && i < TRIES; i++)
-		rc = sign_for(s, node, at_once, made, e);
+		rc = submit(s, &node, 1, at_once, made, e);
 	return rc;
 }
 
@@ -178,6 +270,22 @@ static enum code members(struct session *s, const char *cluster, uint64_t *ids,
 	return rc;
 }
 
+static void tell_missed(FILE *f, const struct err *why)
+{
+	fputs("Its next issuers are not signed yet: ", f);
+	output_text(f, why->text);
+	fputs(".  The next command that opens the root key does it.\n", f);
+}
+
+static void tell_made(FILE *f, size_t n)
+{
+	if (n > 0)
+		fprintf(f,
+		    "The root key also signed %zu issuers for the years to "
+		    "come.\n",
+		    n);
+}
+
 void successors_sign(struct cli_args *a, struct session *s)
 {
 	uint64_t ids[CA_LIST_MAX];
@@ -187,18 +295,36 @@ void successors_sign(struct cli_args *a, struct session *s)
 	if (members(s, NULL, ids, CA_LIST_MAX, &n, &e) != E_OK)
 		return; /* the command itself was done */
 	for (size_t i = 0; i < n; i++)
-		if (sign_patiently(s, ids[i], false, &made, &e) != E_OK) {
-			fputs("Its next issuers are not signed yet: ", a->err);
-			output_text(a->err, e.text);
-			fputs(".  The next command that opens the root key "
-			      "does it.\n",
-			    a->err);
-		}
-	if (made > 0)
-		fprintf(a->err,
-		    "The root key also signed %zu issuers for the years to "
-		    "come.\n",
-		    made);
+		if (sign_patiently(s, ids[i], false, &made, &e) != E_OK)
+			tell_missed(a->err, &e);
+	tell_made(a->err, made);
+}
+
+/* Who is to have issuers, and below which root, is the same after it. */
+static bool takes_successors(const struct ca_admin *c)
+{
+	switch (c->kind) {
+	case CA_ADMIN_SET_NODE: return !c->u.set_node.removed;
+	case CA_ADMIN_ADD_ISSUER:
+	case CA_ADMIN_SET_TRUST_BUNDLE:
+	case CA_ADMIN_SET_ROOT_CRL:
+	case CA_ADMIN_DELEGATE: return true;
+	default: return false;
+	}
+}
+
+void successors_add(struct session *s, const struct ca_view *v, struct batch *b)
+{
+	struct err e = {0};
+	size_t had = b->n;
+
+	for (size_t i = 0; i < had; i++)
+		if (!takes_successors(&b->commands[i]))
+			return;
+	for (size_t i = 0; i < v->nodes_n; i++)
+		if (sign_for(s, v, &v->nodes[i], false, b, &e) != E_OK)
+			tell_missed(s->err, &e);
+	tell_made(s->err, b->n - had);
 }
 
 /* ---- quorate issuer rotate ---- */
@@ -206,9 +332,14 @@ void successors_sign(struct cli_args *a, struct session *s)
 static enum code rotate(struct cli_args *a, struct session *s,
     const uint64_t *ids, size_t n, struct err *e)
 {
+	const struct ca_admin kind = {.kind = CA_ADMIN_ADD_ISSUER};
+	const struct ca_view *v;
 	size_t made = 0;
-	enum code rc = E_OK;
+	enum code rc = session_seen(s, &v, e);
 
+	/* Of several orders, the first that is done would void the others. */
+	if (rc == E_OK && ca_signatures_for(&v->policy, &kind, 1) > 1)
+		return submit(s, ids, n, true, &made, e);
 	for (size_t i = 0; rc == E_OK && i < n; i++)
 		rc = sign_patiently(s, ids[i], true, &made, e);
 	if (rc != E_OK)

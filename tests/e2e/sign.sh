@@ -56,6 +56,25 @@ expect 0 "any command with the root key sees to that" 'signed 6 issuers' \
 	q root sign-crl --passphrase-file "$T/passphrase"
 check "then it does" node_wait west
 
+# Two sign for issuers: one order has all nodes, and their years to come.
+issuers() { # cluster
+	q issuer list -o json | jq --arg c "$1" '[.issuers[] | select(.name == $c)] | length'
+}
+unsigned() { # node: it is a member, without an issuer
+	node_ask "$1" && wait_for 20 node_pending "$1" &&
+		both issuer approve "$1" --sign-later && wait_for 20 node_voter "$1"
+}
+must "two have nodes in" both policy set --node-signatures 2 --cluster-signatures 1
+for n in south north; do must "$n is in" unsigned "$n"; done
+expect 0 "issuers rotate by an order" 'It is done' \
+	both issuer rotate --passphrase-file "$T/passphrase"
+same "of every node" "7 7" "$(issuers east) $(issuers west)"
+same "with successors for who has none" "6 6" "$(issuers south) $(issuers north)"
+must "far is in" unsigned far
+must "the root key signs for another order" both root sign-crl --passphrase-file "$T/passphrase"
+same "which takes successors along" 6 "$(issuers far)"
+must "two change clusters again" both policy set --cluster-signatures 2
+
 # Not everything wants as many.
 expect 1 "a revocation wants as many" 'nothing is done yet' q revoke shop/cart
 expect 0 "two say that one may revoke" 'It is done' both policy set --revoke-signatures 1
