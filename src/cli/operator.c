@@ -115,11 +115,11 @@ static enum code spki_of_cert(const char *file, struct buf *spki, struct err *e)
 }
 
 /* The key of a folder that is there: that of a command whose outcome nobody
- * knew, which is given again. */
-static enum code take_folder(
-    const struct session *s, const char *dir, struct buf *spki, struct err *e)
+ * knew, which is given again.  named: the one that it must be; NULL: any. */
+static enum code take_folder(const struct session *s, const char *dir,
+    EVP_PKEY *named, struct buf *spki, struct err *e)
 {
-	struct buf td = {0};
+	struct buf td = {0}, want = {0};
 	EVP_PKEY *key = NULL;
 	enum code rc = datadir_get(dir, "trust-domain", &td, e);
 
@@ -132,7 +132,15 @@ static enum code take_folder(
 	buf_clear(spki);
 	if (rc == E_OK)
 		rc = pki_key_spki(spki, key, e);
+	if (rc == E_OK && named != NULL)
+		rc = pki_key_spki(&want, named, e);
+	if (rc == E_OK && named != NULL &&
+	    !span_eq(buf_span(&want), buf_span(spki)))
+		rc = err_set(e, E_EXISTS,
+		    "it has another key than --operator-key names: choose "
+		    "another folder");
 	EVP_PKEY_free(key);
+	buf_free(&want);
 	buf_free(&td);
 	return rc;
 }
@@ -231,10 +239,11 @@ static enum code add_new(struct cli_args *a, struct session *s, const char *dir,
 
 	if (rc == E_OK)
 		rc = make_folder(s, dir, name, &key, spki, e);
-	EVP_PKEY_free(key.key);
 	made = rc == E_OK;
-	if (rc == E_EXISTS && (rc = take_folder(s, dir, spki, e)) != E_OK)
-		return err_wrap(e, rc, "%s is there already", dir);
+	if (rc == E_EXISTS &&
+	    (rc = take_folder(s, dir, key.key, spki, e)) != E_OK)
+		err_wrap(e, rc, "%s is there already", dir);
+	EVP_PKEY_free(key.key);
 	op->spki = buf_span(spki);
 	if (rc == E_OK && (rc = session_view(s, &view, e)) == E_OK &&
 	    (owner = owner_of(view, op->spki)) != NULL &&

@@ -49,6 +49,11 @@ check "a second operator has a key there too" q operator add bob --new "$T/bob" 
 check "which signs as well" q policy set --ttl-default 11h "${bob[@]}"
 expect 1 "a key that is there is taken, and is one operator's" "is operator bob's folder" \
 	q operator add carol --new "$T/carol" --operator-key 'pkcs11:token=ops;object=bob'
+check "the command can be given again" q operator add bob --new "$T/bob" \
+	--operator-key 'pkcs11:token=ops;object=bob'
+must "an operator whose key is a file" q operator add dave --new "$T/dave"
+expect 1 "which is not taken in place of a token's" 'another key than --operator-key' \
+	q operator add dave --new "$T/dave" --operator-key 'pkcs11:token=ops;object=dave'
 
 for step in 1 2 3; do
 	expect 0 "step $step to the next root, which is there, too" "Step $step of 3" \
