@@ -148,13 +148,31 @@ static enum code sign_next(
 	return rc;
 }
 
+/* A next root that stands in the log, and is known no more, was withdrawn: by
+ * an order, or from another folder, and maybe for its key leaked.  One that
+ * never got there stays, for an order may still name it. */
+static enum code forget_withdrawn(struct rotation *r, struct err *e)
+{
+	const struct ca *log = ca_replay_state(r->s->trust);
+	struct ca_trust_entry t = {0};
+	enum code rc = E_OK;
+
+	while (r->next.len > 0 &&
+	       (rc = ca_trust_next(log, t.index, &t, e)) == E_OK)
+		if (memmem(t.raw.p, t.raw.len, r->next.p, r->next.len) != NULL)
+			buf_clear(&r->next);
+	return rc == E_NOTFOUND ? E_OK : rc;
+}
+
 static enum code announce(struct rotation *r, struct err *e)
 {
 	struct ca_admin *c = &r->s->commands[0];
 	struct ca_bundle *b = &c->u.set_trust_bundle;
 	struct buf crl = {0}, cross = {0}, sig = {0};
-	enum code rc = r->next.len == 0 ? make_next(r, e) : E_OK;
+	enum code rc = forget_withdrawn(r, e);
 
+	if (rc == E_OK && r->next.len == 0)
+		rc = make_next(r, e);
 	if (rc == E_OK)
 		rc = sign_next(r, &crl, &cross, e);
 	c->kind = CA_ADMIN_SET_TRUST_BUNDLE;

@@ -29,7 +29,7 @@ next_day() {
 	clock_set "$NOW_S"
 }
 next_root() {
-	openssl x509 -in "$T/admin/next-root.pem" -noout -fingerprint
+	openssl x509 -in "$T/admin/next-root.pem" -noout -pubkey
 }
 
 # Keys that the folder knows excuse a root that it does not know yet, and nothing
@@ -87,6 +87,15 @@ for step in 1 2 3; do
 done
 
 # ---- Taken back -----------------------------------------------------------------
+
+expect 1 "a next root is ordered" 'nothing is done yet' q root rotate "${pass[@]}"
+was=$(next_root)
+must "and once more, and done" both root rotate "${pass[@]}"
+same "it is the same one" "$was" "$(next_root)"
+must "an order takes it back" both root withdraw "${pass[@]}"
+must "the rotation begins anew" both root rotate "${pass[@]}"
+check "not with the key that was withdrawn" test "$was" != "$(next_root)"
+must "that is taken back, too" both root withdraw "${pass[@]}"
 
 must "one signs again" both policy set --admin-signatures 1 --node-signatures 1
 expect 0 "a next root is known" 'Step 1 of 3' q root rotate "${pass[@]}"
