@@ -97,10 +97,13 @@ static enum code check_quorum(struct node *n, struct err *e)
 	if (now - n->repair.hopeless_ms < NODE_SILENT_MS)
 		return E_OK;
 	return err_set(e, E_CORRUPT,
-	    "of %zu voters only %zu have their log, and %zu are needed to mend "
-	    "this one: put back what the disks lost (the damaged folders are "
-	    "kept in %s), or begin a new trust domain; found here: %s",
-	    all, whole, all / 2 + 1, n->dir, store_repairing(n->store));
+	    "of %zu voters only %zu have their log, and mending takes %zu: "
+	    "put back what the disks lost (see %s), or go on from %s; found "
+	    "here: %s",
+	    all, whole, all / 2 + 1, n->dir,
+	    whole > 0 ? "a whole node (quorate recover --alone)"
+		      : "a saved log (quorate snapshot restore)",
+	    store_repairing(n->store));
 }
 
 enum code repair_run(struct node *n, struct err *e)

@@ -109,9 +109,9 @@ static enum code no_peer_has_it(
     const struct store *s, const char *why, struct err *e)
 {
 	return err_set(e, E_CORRUPT,
-	    "%.200s; this node has no peer that could send it again, and "
-	    "nothing was changed in %s: put back what the disk lost, or begin "
-	    "a new trust domain",
+	    "%.200s; this node has no peer that could send it again: put back "
+	    "what the disk lost, or go on from a saved log (quorate snapshot "
+	    "restore); nothing was changed in %s",
 	    why, s->dir);
 }
 

@@ -286,6 +286,28 @@ TEST(no_damage_to_the_log_passes)
 	assert_true(outcome.refused > 0);
 }
 
+static unsigned advised;
+
+static void open_without_peers(const char *how, size_t page)
+{
+	struct store *s;
+	struct err e = {0};
+
+	if (try_open(&s, false, &e) == E_OK) {
+		store_close(s);
+	} else if (strstr(e.text, "no peer") != NULL) {
+		if (strstr(e.text, "quorate snapshot restore") == NULL)
+			fail_msg("%s page %zu: %s", how, page, e.text);
+		advised++;
+	}
+}
+
+TEST(who_has_no_peer_is_told_of_a_saved_log)
+{
+	lost(RAFT, &raft_now, &raft_old, open_without_peers);
+	assert_true(advised > 0);
+}
+
 TEST(no_damage_to_the_state_passes)
 {
 	flips(STATE, &state_now, open_damaged_state);
