@@ -46,19 +46,14 @@ static void tell(FILE *out, const struct alone_found *f,
 
 /* ---- The order ---- */
 
-static enum code put(
-    void *one, struct span signed_msg, const struct ca_view **v, struct err *e)
-{
-	return alone_order(one, signed_msg, v, e);
-}
-
 static enum code take(struct session *s, struct alone *one,
     const struct alone_found *f, struct err *e)
 {
 	const struct ca_view *v = alone_view(one);
 	struct ca_admin *c = calloc(CA_BATCH_MAX, sizeof(*c));
-	enum code rc = c == NULL ? err_nomem(e)
-				 : lost_order(s, v, f->node, c, 0, put, one, e);
+	enum code rc = c == NULL
+			   ? err_nomem(e)
+			   : lost_order(s, v, f->node, c, 0, alone_log(one), e);
 
 	if (rc == E_OK)
 		rc = alone_take(one, e);

@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "datadir/datadir.h"
+#include "datadir/offline.h"
 #include "json/json.h"
 
 uint64_t lost_trust(const struct session *s, const struct ca_view *v)
@@ -58,8 +59,8 @@ static size_t remove_some(const struct ca_view *v, uint64_t stays,
 }
 
 enum code lost_order(const struct session *s, const struct ca_view *v,
-    uint64_t stays, struct ca_admin c[CA_BATCH_MAX], size_t n, lost_put_fn *put,
-    void *arg, struct err *e)
+    uint64_t stays, struct ca_admin c[CA_BATCH_MAX], size_t n,
+    struct offline *log, struct err *e)
 {
 	enum code rc = E_OK;
 
@@ -70,7 +71,7 @@ enum code lost_order(const struct session *s, const struct ca_view *v,
 		    span_of(v->chain, SHA256_LEN),
 		    clock_unix_ms() + CA_ENVELOPE_LIFE_MAX_MS / 2, c, n, e);
 		if (rc == E_OK)
-			rc = put(arg, buf_span(&signed_msg), &v, e);
+			rc = offline_order(log, buf_span(&signed_msg), &v, e);
 		buf_free(&signed_msg);
 		n = 0;
 	}

@@ -5,6 +5,8 @@
 
 #include "cli/session.h"
 
+struct offline;
+
 /* What may be missing behind that entry, for the operator. */
 void lost_tell(FILE *f, const struct session *s, const struct ca_view *v,
     uint64_t last_index, uint64_t last_time_ms);
@@ -15,12 +17,9 @@ uint64_t lost_trust(const struct session *s, const struct ca_view *v);
 enum code lost_forget(
     const struct session *s, const struct ca_view *v, struct err *e) MUST_CHECK;
 /* Orders that remove every member but that one, each decided on the state
- * behind the one before; the first begins with the n commands of c.  put:
- * alone_order or restore_order. */
-typedef enum code lost_put_fn(
-    void *arg, struct span signed_msg, const struct ca_view **v, struct err *e);
+ * behind the one before; the first begins with the n commands of c. */
 enum code lost_order(const struct session *s, const struct ca_view *v,
-    uint64_t stays, struct ca_admin c[CA_BATCH_MAX], size_t n, lost_put_fn *put,
-    void *arg, struct err *e) MUST_CHECK;
+    uint64_t stays, struct ca_admin c[CA_BATCH_MAX], size_t n,
+    struct offline *log, struct err *e) MUST_CHECK;
 
 #endif

@@ -360,12 +360,6 @@ static void tell(const struct restoring *w, const struct ca_view *v,
 	lost_tell(f, w->s, v, w->head.head.index, w->head.head.time_ms);
 }
 
-static enum code put(
-    void *r, struct span signed_msg, const struct ca_view **v, struct err *e)
-{
-	return restore_order(r, signed_msg, v, e);
-}
-
 /* The node and its issuers come in, the root's CRL goes on far ahead of any
  * that may have been signed since, and everybody else leaves. */
 static enum code order(struct restoring *w, const struct ca_view *v,
@@ -387,7 +381,7 @@ static enum code order(struct restoring *w, const struct ca_view *v,
 	}
 	c[n].kind = CA_ADMIN_SET_ROOT_CRL;
 	c[n++].u.set_root_crl = root_crl;
-	rc = lost_order(w->s, v, self->id, c, n, put, w->r, e);
+	rc = lost_order(w->s, v, self->id, c, n, restore_log(w->r), e);
 	free(c);
 	return rc;
 }

@@ -9,10 +9,9 @@
 
 struct alone {
 	struct offline node;
-	struct ca_view *view, *after; /* of its log; with the orders */
+	struct ca_view *view;         /* of its log */
 	uint64_t others[CA_LIST_MAX]; /* who goes */
 	size_t others_n;
-	struct log_tail tail;
 };
 
 static enum code find_others(
@@ -57,7 +56,7 @@ enum code alone_open(struct alone **out, const char *dir,
 	if (rc == E_OK)
 		rc = offline_open(&a->node, folder, e);
 	if (rc == E_OK)
-		rc = offline_look(&a->node, NULL, &a->view, &time_ms, e);
+		rc = offline_look(&a->node, &a->view, &time_ms, e);
 	if (rc == E_OK)
 		rc = find_others(a, time_ms, found, e);
 	if (rc != E_OK) {
@@ -73,8 +72,6 @@ void alone_close(struct alone *a)
 	if (a == NULL)
 		return;
 	ca_view_unref(a->view);
-	ca_view_unref(a->after);
-	log_tail_free(&a->tail);
 	offline_close(&a->node);
 	free(a);
 }
@@ -84,31 +81,17 @@ const struct ca_view *alone_view(const struct alone *a)
 	return a->view;
 }
 
-enum code alone_order(struct alone *a, struct span signed_msg,
-    const struct ca_view **v, struct err *e)
+struct offline *alone_log(struct alone *a)
 {
-	struct ca_view *after = NULL;
-	enum code rc = offline_order(&a->node, &a->tail, signed_msg, &after, e);
-
-	if (rc != E_OK)
-		return rc;
-	ca_view_unref(a->after);
-	*v = a->after = after;
-	return E_OK;
+	return &a->node;
 }
 
 enum code alone_take(struct alone *a, struct err *e)
 {
-	struct ca_view *after = NULL;
-	uint64_t time_ms;
-	enum code rc;
+	struct log_tail *tail = &a->node.tail;
 
 	for (size_t i = 0; i < a->others_n; i++)
-		a->tail.changes[a->tail.n++] = (struct raft_conf_change){
+		tail->changes[tail->n++] = (struct raft_conf_change){
 		    .n = 1, .changes = {{RAFT_REMOVE, a->others[i]}}};
-	rc = offline_look(&a->node, &a->tail, &after, &time_ms, e);
-	if (rc == E_OK)
-		rc = offline_append(&a->node, &a->tail, e);
-	ca_view_unref(after);
-	return rc;
+	return offline_take(&a->node, e);
 }

@@ -20,10 +20,8 @@ enum code alone_open(struct alone **out, const char *dir,
 void alone_close(struct alone *a); /* NULL is fine */
 /* The state once all of its log counts, whoever had confirmed that. */
 const struct ca_view *alone_view(const struct alone *a);
-/* One more order of an operator (Signed bytes, decided on *v, which is the
- * state behind it then): together they remove the others. */
-enum code alone_order(struct alone *a, struct span signed_msg,
-    const struct ca_view **v, struct err *e) MUST_CHECK;
+/* For the orders that remove the others (offline_order); a's. */
+struct offline *alone_log(struct alone *a);
 /* Until here nothing was changed. */
 enum code alone_take(struct alone *a, struct err *e) MUST_CHECK;
 

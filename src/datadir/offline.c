@@ -8,13 +8,6 @@
 
 #define BATCH_BYTES (1024 * 1024)
 
-void log_tail_free(struct log_tail *t)
-{
-	for (size_t i = 0; i < t->orders_n; i++)
-		buf_free(&t->orders[i]);
-	*t = (struct log_tail){0};
-}
-
 enum code offline_open(struct offline *o, const char *folder, struct err *e)
 {
 	const struct store_config config = {.dir = folder};
@@ -32,6 +25,9 @@ enum code offline_open(struct offline *o, const char *folder, struct err *e)
 
 void offline_close(struct offline *o)
 {
+	for (size_t i = 0; i < o->tail.orders_n; i++)
+		buf_free(&o->tail.orders[i]);
+	ca_view_unref(o->after);
 	store_close(o->store);
 	*o = (struct offline){0};
 }
@@ -158,7 +154,7 @@ static enum code look(void *arg, struct err *e)
 
 	if (rc == E_OK)
 		rc = apply_log(l, e);
-	if (rc == E_OK && l->tail != NULL)
+	if (rc == E_OK)
 		rc = apply_tail(l, e);
 	if (rc == E_OK) {
 		l->time_ms = ca_time_ms(l->ca);
@@ -168,8 +164,8 @@ static enum code look(void *arg, struct err *e)
 	return rc;
 }
 
-enum code offline_look(struct offline *o, const struct log_tail *tail,
-    struct ca_view **view, uint64_t *time_ms, struct err *e)
+enum code offline_look(
+    struct offline *o, struct ca_view **view, uint64_t *time_ms, struct err *e)
 {
 	struct looking *l = calloc(1, sizeof(*l));
 	enum code rc;
@@ -177,7 +173,7 @@ enum code offline_look(struct offline *o, const struct log_tail *tail,
 	if (l == NULL)
 		return err_nomem(e);
 	l->o = o;
-	l->tail = tail;
+	l->tail = &o->tail;
 	rc = store_state_try(o->store, look, l, e);
 	if (rc == E_OK) {
 		*view = l->view;
@@ -187,9 +183,11 @@ enum code offline_look(struct offline *o, const struct log_tail *tail,
 	return rc;
 }
 
-enum code offline_order(struct offline *o, struct log_tail *tail,
-    struct span signed_msg, struct ca_view **after, struct err *e)
+enum code offline_order(struct offline *o, struct span signed_msg,
+    const struct ca_view **v, struct err *e)
 {
+	struct log_tail *tail = &o->tail;
+	struct ca_view *after = NULL;
 	enum code rc;
 
 	if (tail->orders_n == LOG_TAIL_ORDERS)
@@ -197,15 +195,20 @@ enum code offline_order(struct offline *o, struct log_tail *tail,
 		    e, E_INVAL, "more than %d orders at once", LOG_TAIL_ORDERS);
 	rc = wire_signed_entry(&tail->orders[tail->orders_n++], CA_ADMIN,
 	    clock_unix_ms(), o->id.node_id, signed_msg, e);
-	return rc == E_OK ? offline_look(o, tail, after, &tail->time_ms, e)
-			  : rc;
+	if (rc == E_OK)
+		rc = offline_look(o, &after, &tail->time_ms, e);
+	if (rc != E_OK)
+		return rc;
+	ca_view_unref(o->after);
+	*v = o->after = after;
+	return E_OK;
 }
 
 /* ---- Doing it ---- */
 
-enum code offline_append(
-    struct offline *o, const struct log_tail *tail, struct err *e)
+static enum code append(struct offline *o, struct err *e)
 {
+	const struct log_tail *tail = &o->tail;
 	struct raft_entry entries[LOG_TAIL_ORDERS + LOG_TAIL_MAX] = {{0}};
 	uint8_t data[LOG_TAIL_MAX][RAFT_CONF_CHANGE_MAX];
 	struct raft_hard_state hard;
@@ -234,4 +237,14 @@ enum code offline_append(
 		entries[i].index = next + i;
 	}
 	return store_append(o->store, &hard, entries, n, e);
+}
+
+enum code offline_take(struct offline *o, struct err *e)
+{
+	struct ca_view *after = NULL;
+	uint64_t time_ms;
+	enum code rc = offline_look(o, &after, &time_ms, e);
+
+	ca_view_unref(after);
+	return rc == E_OK ? append(o, e) : rc;
 }

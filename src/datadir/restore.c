@@ -20,12 +20,11 @@ struct restore {
 	struct store *store;
 	struct ca_db db;
 	struct ca *ca;
-	bool has_state;               /* behind the records so far */
-	struct ca_view *view, *after; /* of the file; with the orders */
+	bool has_state;       /* behind the records so far */
+	struct ca_view *view; /* of the file */
 	struct ca_head head;
 	uint64_t term;
 	struct offline node; /* once it has the log */
-	struct log_tail tail;
 };
 
 /* ---- Beginning ---- */
@@ -87,8 +86,6 @@ void restore_end(struct restore *r)
 	if (r == NULL)
 		return;
 	ca_view_unref(r->view);
-	ca_view_unref(r->after);
-	log_tail_free(&r->tail);
 	offline_close(&r->node);
 	ca_close(r->ca);
 	store_close(r->store);
@@ -243,35 +240,14 @@ static enum code put_files(struct restore *r, struct err *e)
 	return rc == E_OK ? datadir_id_put(r->self.id, r->stage, e) : rc;
 }
 
-enum code restore_order(struct restore *r, struct span signed_msg,
-    const struct ca_view **v, struct err *e)
+struct offline *restore_log(struct restore *r)
 {
-	struct ca_view *after = NULL;
-	enum code rc = offline_order(&r->node, &r->tail, signed_msg, &after, e);
-
-	if (rc != E_OK)
-		return rc;
-	ca_view_unref(r->after);
-	*v = r->after = after;
-	return E_OK;
-}
-
-static enum code put_tail(struct restore *r, struct err *e)
-{
-	struct ca_view *after = NULL;
-	uint64_t time_ms;
-	enum code rc = offline_look(&r->node, &r->tail, &after, &time_ms, e);
-
-	if (rc == E_OK)
-		rc = offline_append(&r->node, &r->tail, e);
-	ca_view_unref(after);
-	offline_close(&r->node);
-	return rc;
+	return &r->node;
 }
 
 enum code restore_take(struct restore *r, struct err *e)
 {
-	struct log_tail *tail = &r->tail;
+	struct log_tail *tail = &r->node.tail;
 	struct buf with = {0};
 	enum code rc;
 
@@ -282,7 +258,8 @@ enum code restore_take(struct restore *r, struct err *e)
 			tail->changes[tail->n++] =
 			    change(RAFT_REMOVE, r->view->nodes[i].id);
 	if (rc == E_OK)
-		rc = put_tail(r, e);
+		rc = offline_take(&r->node, e);
+	offline_close(&r->node);
 	if (rc == E_OK)
 		rc = put_files(r, e);
 	if (rc == E_OK)

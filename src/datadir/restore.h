@@ -26,11 +26,9 @@ enum code restore_state(
 enum code restore_check(struct restore *r, const struct ca_signed_head *head,
     const struct ca_view **v, const struct ca_node **self,
     const struct ca_issuer_keys **keys, struct err *e) MUST_CHECK;
-/* One more order of an operator (Signed bytes, decided on *v, which is the
- * state behind it then): together they register the node and remove all others.
- */
-enum code restore_order(struct restore *r, struct span signed_msg,
-    const struct ca_view **v, struct err *e) MUST_CHECK;
+/* Then, for the orders that register the node and remove all others
+ * (offline_order); r's. */
+struct offline *restore_log(struct restore *r);
 /* The folder is in its place then. */
 enum code restore_take(struct restore *r, struct err *e) MUST_CHECK;
 
