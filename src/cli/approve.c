@@ -154,22 +154,13 @@ static enum code choose(const struct cli_args *a, json_t *pending, json_t *view,
 /* ---- Signing ---- */
 
 static enum code make_issuers(const struct cli_args *a, struct session *s,
-    const struct join_request *r, const json_t *policy,
-    struct issuer_certs *out, struct err *e)
+    const struct join_request *r, struct issuer_certs *out, struct err *e)
 {
-	uint64_t now_s = clock_unix_ms() / 1000;
-	struct issuer_plan plan = {.trust_domain = buf_span(&s->trust_domain),
-	    .cluster = r->node.cluster,
-	    .name_constraints =
-		json_is_true(json_object_get(policy, "name_constraints")),
-	    .from_s = now_s,
-	    .until_s = now_s + CA_ISSUERS_AHEAD_S};
+	const struct ca_view *v;
 	EVP_PKEY *key = NULL;
 	char what[500];
-	struct buf root;
 	enum code rc;
 
-	buf_init(&root);
 	snprintf(what, sizeof(what),
 	    "issuers for five years, of cluster %.*s, node %llu at %.*s",
 	    (int)r->node.cluster.len, (const char *)r->node.cluster.p,
@@ -177,14 +168,15 @@ static enum code make_issuers(const struct cli_args *a, struct session *s,
 	    (const char *)r->node.mesh_address.p);
 	rc = root_key_open(a, s, what, &key, e);
 	if (rc == E_OK)
-		rc = pki_pem_first(
-		    buf_span(&s->root_pem), "CERTIFICATE", &root, e);
-	plan.root_key = key;
-	plan.root_cert = buf_span(&root);
-	if (rc == E_OK)
+		rc = session_seen(s, &v, e);
+	if (rc == E_OK) {
+		struct issuer_plan plan =
+		    issuer_plan_of(v, r->node.cluster, clock_unix_ms() / 1000);
+
+		plan.root_key = key;
 		rc = issuer_certs_make(out, &plan, &r->issuers, e);
+	}
 	EVP_PKEY_free(key);
-	buf_free(&root);
 	return rc;
 }
 
@@ -199,8 +191,7 @@ static enum code submit(const struct cli_args *a, struct session *s,
 	c[0].kind = CA_ADMIN_SET_NODE;
 	c[0].u.set_node = r->node;
 	if (r->node.has_issuer && !cli_flag(a, "--sign-later"))
-		rc = make_issuers(
-		    a, s, r, json_object_get(view, "policy"), &certs, e);
+		rc = make_issuers(a, s, r, &certs, e);
 	for (size_t i = 0; i < certs.n; i++) {
 		c[i + 1].kind = CA_ADMIN_ADD_ISSUER;
 		c[i + 1].u.add_issuer.cert = buf_span(&certs.der[i]);

@@ -390,13 +390,8 @@ static enum code sign(struct restoring *w, const struct ca_view *v,
     const struct ca_node *self, const struct ca_issuer_keys *keys,
     struct err *e)
 {
-	uint64_t now_s = clock_unix_ms() / 1000;
-	struct issuer_plan plan = {.root_cert = v->root_cert,
-	    .trust_domain = v->trust_domain,
-	    .cluster = self->cluster,
-	    .name_constraints = v->policy.name_constraints,
-	    .from_s = now_s,
-	    .until_s = now_s + CA_ISSUERS_AHEAD_S};
+	struct issuer_plan plan =
+	    issuer_plan_of(v, self->cluster, clock_unix_ms() / 1000);
 	struct issuer_certs certs = {0};
 	struct buf crl = {0};
 	char what[200];

@@ -167,19 +167,15 @@ static bool plan_of(const struct ca_view *v, const struct batch *b,
 {
 	uint64_t now_s = clock_unix_ms() / 1000, ends_s = covered_s(v, b, n);
 
-	*out = (struct issuer_plan){.root_cert = v->root_cert,
-	    .trust_domain = v->trust_domain,
-	    .cluster = n->cluster,
-	    .name_constraints = v->policy.name_constraints,
-	    .from_s = now_s,
-	    .until_s = now_s};
+	*out = issuer_plan_of(v, n->cluster, now_s);
 	if (n->removed || !n->has_issuer)
 		return false;
-	if (at_once)
+	if (at_once) {
+		out->until_s = now_s;
 		return true;
+	}
 	if (ends_s > now_s + CA_ISSUER_OVERLAP_S)
 		out->from_s = ends_s - CA_ISSUER_OVERLAP_S;
-	out->until_s = now_s + CA_ISSUERS_AHEAD_S;
 	if (is_new(v, n))
 		return true;
 	return ends_s != 0 && ends_s < out->until_s &&

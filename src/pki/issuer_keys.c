@@ -60,6 +60,17 @@ enum code issuer_keys_check_member(const struct ca_issuer_keys *k,
 
 /* ---- Their certificates ---- */
 
+struct issuer_plan issuer_plan_of(
+    const struct ca_view *v, struct span cluster, uint64_t now_s)
+{
+	return (struct issuer_plan){.root_cert = v->root_cert,
+	    .trust_domain = v->trust_domain,
+	    .cluster = cluster,
+	    .name_constraints = v->policy.name_constraints,
+	    .from_s = now_s,
+	    .until_s = now_s + CA_ISSUERS_AHEAD_S};
+}
+
 enum code issuer_certs_make(struct issuer_certs *out,
     const struct issuer_plan *p, const struct ca_issuer_keys *keys,
     struct err *e)

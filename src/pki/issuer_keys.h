@@ -31,6 +31,10 @@ struct issuer_plan {
 	bool name_constraints;
 	uint64_t from_s, until_s;
 };
+/* Five years from now on, as that state wants them; it borrows from v, and has
+ * no root_key yet. */
+struct issuer_plan issuer_plan_of(
+    const struct ca_view *v, struct span cluster, uint64_t now_s);
 struct issuer_certs {
 	struct buf der[CA_ISSUERS_AHEAD];
 	size_t n;
