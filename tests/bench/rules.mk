@@ -1,6 +1,6 @@
 # `make bench`: figures, as JSON lines; FIGURES="issue_core size" picks some.
 FIGURES ?= issue_core issue_e2e first_certificate restart failover revoke_visible refused crl config_maps pods size \
-	raft_alone raft_disk raft_etcd raft_kills raft_hangs
+	proofs auditors audit_delay raft_alone raft_disk raft_etcd raft_kills raft_hangs
 # What each of them runs, and so what is built for it.
 BENCH_NODES = $(B)/bin/quorated $(B)/bin/quorate $(DEV_TOKEN) $(LOAD)
 RUNS_issue_core = $(B)/bench/issue_core
@@ -14,6 +14,9 @@ RUNS_refused = $(BENCH_NODES)
 RUNS_config_maps = $(RUNS_revoke_visible)
 RUNS_pods = $(BENCH_NODES)
 RUNS_size = $(BENCH_NODES)
+RUNS_proofs = $(BENCH_NODES) $(LOAD_PROGRAMS)
+RUNS_auditors = $(RUNS_proofs)
+RUNS_audit_delay = $(BENCH_NODES)
 RUNS_raft_alone = $(B)/bench/raft_alone
 RUNS_raft_disk = $(B)/bench/raft_disk
 RUNS_raft_etcd = $(B)/bench/raft_disk $(B)/bench/etcd

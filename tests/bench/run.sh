@@ -228,6 +228,108 @@ figure_restart() {
 		--arg istio "$(readlink "$PEER/pilot-discovery")" '{nodes: 3, $tls, $istio}')"
 }
 
+# ---- proofs, auditors, audit_delay ----
+
+# Of numbers, a line each.
+spread() { # unit
+	jq -sc --arg unit "$1" 'sort | {p50: .[length / 2 | floor], p99: .[length * 0.99 | floor], max: .[-1]}
+		| with_entries(.key += "_" + $unit)'
+}
+
+fill() { # count node...
+	local n dirs=("${@:2}")
+	for n in "${@:2}"; do node_stop "$n"; done
+	quorate-fill --count "$1" "${dirs[@]/#/$T/}" >&2 || exit 1
+	for n in "${@:2}"; do node_start "$n"; done
+	for n in "${@:2}"; do node_wait "$n" 600 || exit 1; done
+}
+
+# Of entries drawn at random, one after the other on one connection.
+figure_proofs() {
+	local i leaves=${LEAVES:-100000}
+	world_new
+	domain_new east --set store.map_size=64GiB 2>/dev/null && cluster_keys east >/dev/null || exit 1
+	fill "$leaves" east
+	for ((i = 0; i < RUNS; i++)); do
+		shuf -n 2000 -i "100-$leaves" |
+			sed "s|.*|url = https://$(at east)/v1/proof?index=&\noutput = /dev/null|" >"$T/urls"
+		curl -K "$T/urls" -fsS --fail-early --noproxy '*' --cacert "$T/admin/root.pem" \
+			--cert "$T/admin/operator.pem" --key "$T/admin/operator.key" \
+			-w '%{time_total}e6\n' >"$T/times" || exit 1
+		spread us <"$T/times"
+	done >"$T/runs"
+	figure proofs "{\"leaves\":$leaves}" <"$T/runs"
+}
+
+issuing() { # certificates a second
+	load "$all" --connections 4 --streams 16 --seconds 2 | jq .rate
+}
+
+# Ten read tiles and entries from one node.  They would have machines of their
+# own: here their time counts against issuance, too.
+beside_auditors() { # option of curl...
+	local i pids=() began rate
+	: >"$T/tiles"
+	began=$(now_ms)
+	for i in {1..10}; do
+		"${TIED[@]}" curl -fs --noproxy '*' "$@" -w '%{stderr}%{http_code}\n' -K "$T/urls" \
+			>/dev/null 2>>"$T/tiles" &
+		pids+=($!)
+	done
+	rate=$(issuing)
+	kill "${pids[@]}"
+	echo "{\"rate\":$rate,\"tiles_per_s\":$(($(grep -c 200 "$T/tiles") * 1000 / ($(now_ms) - began)))}"
+}
+
+# Each run between two without them.
+auditors() { # name option of curl...
+	local i before with after
+	after=$(issuing)
+	for ((i = 0; i < 5 * RUNS; i++)); do
+		before=$after with=$(beside_auditors "${@:2}") after=$(issuing)
+		jq -c ".ratio = .rate * 2 / ($before + $after)" <<<"$with"
+	done | figure "$1" '{"nodes":3,"auditors":10}'
+}
+
+figure_auditors() {
+	local i
+	three_nodes
+	fill 26000 east west south
+	for i in {1..1000}; do
+		echo "url = http://${ADDR[east]}:8080/log/tile/{0,entries}/0$((i % 10))[0-9]"
+	done >"$T/urls"
+	auditors auditors_following --rate 20/s # each keeps up with 2,500 entries a second
+	auditors auditors_unbridled
+}
+
+# From an entry's own time, which is before its commit, until its line is read.
+delays() {
+	jq --unbuffered 'select(.data.logged) |
+		(now - (.time[:19] + "Z" | fromdate) - ("0" + .time[19:23] | tonumber)) * 1000 | round'
+}
+
+# Under full load.
+figure_audit_delay() {
+	local how
+	three_nodes
+	go build -C "$ROOT/tests/interop/outside" -mod=readonly -buildvcs=false -o "$B/interop/" ./siem || exit 1
+	"${TIED[@]}" "$B/interop/siem" -listen "$NET.200:8088" > >(delays >>"$T/url") &
+	"${TIED[@]}" quorate log follow -o json 2>/dev/null > >(delays >>"$T/follow") &
+	node_stop south
+	printf 'audit:\n  file: %s\n  url: %s\n' "$T/audit/events" "http://$NET.200:8088/events" >>"$T/south/node.yaml"
+	node_start south
+	node_wait south && wait_for 10 test -s "$T/url" -a -s "$T/audit/events" || exit 1
+	"${TIED[@]}" tail -n 0 -F "$T/audit/events" > >(delays >>"$T/file") &
+	sleep 1
+	truncate -s 0 "$T"/{url,follow,file}
+	load "$all" --connections 4 --streams 16 --seconds 15 >"$T/load.json"
+	sleep 2
+	for how in follow file url; do
+		spread ms <"$T/$how" | figure "audit_delay_$how" \
+			"$(jq -c "{rate, acknowledged, events: $(wc -l <"$T/$how")}" "$T/load.json")"
+	done
+}
+
 # ---- failover ----
 
 # The longest time without an acknowledgement within three elections of the
