@@ -64,6 +64,22 @@ groups:
             Nobody has renewed it. "quorate status" says which, when, and what to do. docs/operations.md,
             "What ends".
 
+      - alert: QuorateAuditFailing
+        expr: quorate_audit_file_failing + quorate_audit_url_failing > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot pass audit events on"
+          description: What is logged waits; refusals can be lost. "quorate status" says why. docs/audit.md.
+
+      - alert: QuorateLogWitnessFailing
+        expr: quorate_log_witness_failing > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: a witness does not cosign the log"
+          description: It is away, or has seen another log. "quorate status" says which.
+
       - alert: QuorateNodeNotReady
         expr: quorate_ready == 0
         for: 1m

@@ -16,6 +16,8 @@ ambient: false
 tokenReview: false
 # Any other key of node.yaml (man 5 node.yaml), such as {log: {level: debug}}.
 config: {}
+# A Secret with files that those keys name, such as outside.roots; it is mounted at /etc/quorate-files.
+filesFrom: ""
 
 image:
   # Where the cluster finds the image that `make image` made.

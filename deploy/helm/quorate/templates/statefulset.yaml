@@ -66,7 +66,16 @@ spec:
           mountPath: /var/lib/quorate
         - name: config
           mountPath: /etc/quorate
+        {{- if .Values.filesFrom }}
+        - name: files
+          mountPath: /etc/quorate-files
+        {{- end }}
       volumes:
+      {{- with .Values.filesFrom }}
+      - name: files
+        secret:
+          secretName: {{ . }}
+      {{- end }}
       - name: config
         configMap:
           name: {{ .Release.Name }}
