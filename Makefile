@@ -192,6 +192,8 @@ DEBIAN := build-essential pkg-config protobuf-c-compiler libprotobuf-c-dev \
 
 # For pods with networks of their own, and Envoy.
 mesh mesh-full test-all: DEBIAN += iproute2 iptables python3 python3-pip
+# A witness of the log has its key in an agent.
+interop test-all: DEBIAN += openssh-client
 # For the page.
 test-all: DEBIAN += chromium
 
@@ -288,7 +290,7 @@ sanitized-tests:
 
 interop: deps
 	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
-	@tests/run $(B) interop log
+	@tests/run $(B) interop log outside
 
 mesh: deps
 	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
@@ -311,7 +313,7 @@ years: deps
 # Reference pages: their tables are filled from the tables of the code.  And the
 # chart installs the version that it comes with.
 CHART := deploy/helm/quorate/Chart.yaml
-PAGES = $(wildcard docs/man/*.[0-9]) docs/metrics.md docs/events.md
+PAGES = $(wildcard docs/man/*.[0-9]) docs/metrics.md docs/events.md docs/audit.md
 
 .PHONY: docs docs-check
 docs: $(DOCGEN)
@@ -381,7 +383,7 @@ help:
 	@echo "make raft-diff  our core and etcd's under the same random schedules: SEEDS=n,"
 	@echo "               or SEED=s to replay one; STEPS=500 (needs Go 1.26)"
 	@echo "make e2e       scripts on real nodes; SCRIPT=revoke: one of tests/e2e"
-	@echo "make interop   Istio's own client, and verifiers of transparency logs,"
+	@echo "make interop   Istio's own client, verifiers and a witness of the log, a SIEM,"
 	@echo "               against real nodes (needs Go 1.26)"
 	@echo "make mesh      nodes beside a real API server, built the first time"
 	@echo "make mesh-full  SPIRE, go-spiffe, and real pods of our image"

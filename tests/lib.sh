@@ -225,6 +225,10 @@ status_of() { # node jq-expression
 	q status --server "$(at "$1")" -o json | holds "$2"
 }
 
+alarms() { # node pattern: one of its alarms is like that
+	q status --server "$(at "$1")" -o json | holds --arg like "$2" '.alarms, any(.alarms[]; test($like))'
+}
+
 # The cluster that leads, as the given node sees it; fails if nobody does.
 leader() { # node
 	status_of "$1" 'select(.quorum) | .members[] | select(.leader) | .cluster'
@@ -494,4 +498,21 @@ books_compare() { # node...
 	done
 	same "no answer was wrong" 0 "$(jq .wrong "$T/load.json")"
 	echo "# load: $(jq -c 'del(.per_second)' "$T/load.json")"
+}
+
+# ---- Audit events, a line each in a file ----------------------------------------
+
+event_in() { # file type jq-expression of its data
+	holds -s --arg type "io.quorate.$2" "any(.type == \$type and (.data | $3))" <"$1"
+}
+
+# Each entry that the log has now is among them; once: and none twice, or out of turn.
+events_whole() { # file [once]
+	local size
+	size=$(q head -o json | holds '[.. | .tree_size? | numbers] | max') &&
+		holds -s --argjson size "$size" --arg how "${2-}" '
+			[.[] | select(.data.logged) |
+				range(.data.leaf; .data.leaf + if .type == "io.quorate.pruned" then .data.count else 1 end)]
+			| if $how == "once" then . else unique end
+			| length >= $size and . == [range(length)]' <"$1"
 }

@@ -131,6 +131,15 @@ static void md_events(void)
 	putchar('\n');
 }
 
+static void md_audit(void)
+{
+	puts("\n| `type`, after `io.quorate.` | meaning |\n|---|---|");
+#define TYPE(symbol, name, meaning) puts("| `" name "` | " meaning " |");
+#include "audit/types.def"
+#undef TYPE
+	putchar('\n');
+}
+
 /* ---- A page ---- */
 
 static const struct table {
@@ -143,6 +152,7 @@ static const struct table {
     {"limits", man_limits},
     {"metrics", md_metrics},
     {"events", md_events},
+    {"audit", md_audit},
 };
 
 /* The table that a line names after that mark, or NULL. */

@@ -183,6 +183,8 @@ static enum code start(
 	if (rc != E_OK)
 		return rc;
 	rc = fs_read(s->kept_in, AUDIT_CURSOR_MAX, &text, NULL);
+	if (text.len > 0 && text.p[text.len - 1] == '\n')
+		text.len--; /* an operator wrote it */
 	if (rc != E_NOTFOUND &&
 	    (rc != E_OK || !audit_cursor_read(buf_span(&text), &s->at)))
 		begin_anew(s, "its cursor cannot be read");

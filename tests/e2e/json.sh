@@ -135,6 +135,9 @@ q trust verify "$T/admin/trust.json" --root "$T/admin/root.pem" \
 gives '.serial == "'"$serial"'" and .signers == 2 and .voters == 2' \
 	log verify "$T/proof" --keys "$T/keys"
 gives '(.heads | length) == 2 and .conflicts == []' log compare
+tried+="log-follow "
+check "log follow: a value a line" holds -Rn '[inputs | fromjson] | all(.specversion == "1.0")' \
+	< <(q log follow --after 0 --once -o json)
 gives '.pem | startswith("-----BEGIN")' bundle
 gives '.keys | length == 1' bundle --format spiffe
 

@@ -64,6 +64,9 @@ expect 0 "the log is saved" 'a majority of the nodes signed' q snapshot save "$T
 size=$(stat -c %s "$T/saved")
 check "which takes less ($full bytes, now $size)" test $((size * 4)) -lt $((full * 3))
 expect 0 "who did what is still known" 'retention|leave the log after 30 days' q audit
+followed() { q log follow --after 0 --once -o json >"$T/events" && events_whole "$T/events" once; }
+check "who follows the log is told of every leaf" wait_for 20 followed
+check "and which were pruned" grep -q io.quorate.pruned "$T/events"
 expect 0 "and whom to trust" 'Signed by' \
 	q trust verify "$T/admin/trust.json" --root "$T/admin/root.pem"
 tok=$(token east shop cart --ttl $((90 * 86400)))

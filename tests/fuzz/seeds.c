@@ -93,6 +93,11 @@ static const struct {
     {"wire_mesh", "conf", conf, 0},
     {"wire_csr", "request", csr, 0},
     {"envelope", "envelope", envelope, 0},
+    {"audit", "genesis", entry, CA_GENESIS},
+    {"audit", "issue", entry, CA_ISSUE},
+    {"audit", "admin", entry, CA_ADMIN},
+    {"audit", "sign", entry, CA_SIGN_CRL},
+    {"audit", "member", entry, CA_SET_MEMBER},
 };
 
 /* Three small ones of each. */

@@ -40,13 +40,13 @@ chain_split "$T/cert"
 must "its proof is written" q log prove "$(serial_of "$T/cert/leaf.pem")" \
 	--out "$T/cert.tlog-proof"
 must "and the nodes' keys" q trust verify "$T/admin/trust.json" \
-	--root "$T/admin/root.pem" --keys "$T/keys"
+	--root "$T/admin/root.pem" --keys "$T/keys" --cosigners "$T/cosigners"
 expect 0 "quorate takes the proof" 'by [23] of 3 nodes' q log verify \
 	"$T/cert.tlog-proof" --keys "$T/keys" --cert "$T/cert/chain.pem"
 for n in east west south; do
 	must "$n serves what all three signed" wait_for 10 checkpoint "$n"
 	timeout 120 "$B/interop/tlog" -url "$(log_at "$n")" -keys "$T/keys" \
-		-old "$T/old" -proof "$T/cert.tlog-proof" ||
+		-cosigners "$T/cosigners" -old "$T/old" -proof "$T/cert.tlog-proof" ||
 		FAILED=$((FAILED + 1))
 done
 

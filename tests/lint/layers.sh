@@ -25,7 +25,7 @@ src/datadir|base ca wire pki signer store json datadir raft|openssl sodium yaml 
 src/node|base ca wire pki signer store mesh auth json audit front kube datadir node raft client quorate|openssl sodium jansson seccomp
 src/cli|base ca wire pki auth json audit client datadir cli quorate|openssl sodium jansson p11-kit
 src/devtoken|base pki ca wire raft|openssl sodium jansson
-src/docgen|base cli datadir|
+src/docgen|base audit cli datadir|
 '
 libs='p11-kit sockets sodium protobuf-c quorate.pb-c openssl seccomp lmdb nng jansson event2 nghttp2 yaml'
 mods='base ca wire pki signer store mesh auth json audit http front datadir kube node client cli raft quorate'

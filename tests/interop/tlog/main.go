@@ -2,7 +2,7 @@
 // (golang.org/x/mod/sumdb), Tessera's fsck, and Torchwood's client.  Each case
 // is one line, "ok ..." or "not ok ...".
 //
-//	tlog -url http://ADDRESS:8080/log -keys FILE [-old CHECKPOINT] [-proof FILE]
+//	tlog -url http://ADDRESS:8080/log -keys FILE -cosigners FILE [-old CHECKPOINT] [-proof FILE]
 //
 // The keys are what `quorate trust verify --keys` writes, CHECKPOINT is an older
 // one of the same log.
@@ -20,6 +20,7 @@ import (
 	"strings"
 
 	"filippo.io/torchwood"
+	formats "github.com/transparency-dev/formats/note"
 	"github.com/transparency-dev/merkle/rfc6962"
 	"github.com/transparency-dev/tessera/api"
 	"github.com/transparency-dev/tessera/client"
@@ -48,12 +49,13 @@ func must[T any](v T, err error) T {
 }
 
 // open verifies a checkpoint, which most of the keys have to have signed.
+// Its other lines are their cosignatures.
 func open(text []byte, keys []note.Verifier) (cp torchwood.Checkpoint, err error) {
 	n, err := note.Open(text, note.VerifierList(keys...))
 	if err != nil {
 		return cp, err
 	}
-	if len(n.Sigs) <= len(keys)/2 || len(n.UnverifiedSigs) > 0 {
+	if len(n.Sigs) <= len(keys)/2 || len(n.UnverifiedSigs) != len(n.Sigs) {
 		return cp, fmt.Errorf("%d good signatures, %d others", len(n.Sigs), len(n.UnverifiedSigs))
 	}
 	if cp, err = torchwood.ParseCheckpoint(n.Text); err == nil && cp.Origin != keys[0].Name() {
@@ -148,9 +150,24 @@ func proof(ctx context.Context, f *torchwood.TileFetcher, text []byte, keys []no
 	return tlog.CheckRecord(path, cp.N, cp.Hash, n, tlog.RecordHash(entry))
 }
 
+// cosigned demands all of these cosigners.
+func cosigned(text []byte, keys []string) error {
+	for _, key := range keys {
+		v := must(formats.NewVerifierForCosignatureV1(key))
+		if _, err := note.Open(text, note.VerifierList(v)); err != nil {
+			return fmt.Errorf("%s: %w", v.Name(), err)
+		}
+	}
+	if len(keys) == 0 {
+		return errors.New("there is no key")
+	}
+	return nil
+}
+
 func main() {
 	base := flag.String("url", "", "")
 	keysFile := flag.String("keys", "", "")
+	cosignersFile := flag.String("cosigners", "", "")
 	oldFile := flag.String("old", "", "")
 	proofFile := flag.String("proof", "", "")
 	flag.Parse()
@@ -164,6 +181,8 @@ func main() {
 	text := must(f.ReadEndpoint(ctx, "checkpoint"))
 	now, err := open(text, keys)
 	report("sumdb/note takes the checkpoint", err)
+	report("transparency-dev's verifier takes each node's cosignature",
+		cosigned(text, strings.Fields(string(must(os.ReadFile(*cosignersFile))))))
 	old, err := open(must(os.ReadFile(*oldFile)), keys)
 	report("and an older one", err)
 	report(fmt.Sprintf("sumdb/tlog proves entries of %d, and the tree of %d", now.N, old.N),
