@@ -61,7 +61,8 @@ static const struct route plain[] = {
     {GET, "/crl/", ROUTE_PREFIX | ROUTE_BLOCKS, 0, crl_file},
     {GET, "/head", ROUTE_VIEW | ROUTE_BLOCKS, 0, head_get},
     {GET, "/log/checkpoint", ROUTE_VIEW, 0, checkpoint_get},
-    {GET, "/log/tile/", ROUTE_PREFIX | ROUTE_BLOCKS, 0, tile_serve},
+    {GET, "/log/tile/", ROUTE_PREFIX | ROUTE_BLOCKS | ROUTE_BULK, 0,
+	tile_serve},
 };
 const struct site site_plain = SITE(plain);
 

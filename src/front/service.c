@@ -116,7 +116,8 @@ static void handle(struct exchange *x)
 		return;
 	}
 	x->later = true; /* the worker may have it at once */
-	rc = http_work(&x->http, on_worker, &x->err);
+	rc = http_work(
+	    &x->http, (x->route->flags & ROUTE_BULK) != 0, on_worker, &x->err);
 	if (rc != E_OK) {
 		x->later = false;
 		x->rc = rc;

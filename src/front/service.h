@@ -26,6 +26,7 @@ enum route_flags {
 	ROUTE_JSON = 8,   /* body must be application/json */
 	ROUTE_PAGE = 16,  /* whoever came by a link may ask, too */
 	ROUTE_ORDER = 32, /* an operator's act: there is an audit event */
+	ROUTE_BULK = 64,  /* with ROUTE_BLOCKS: on a worker of its own */
 };
 
 /* Who may read the state. */
@@ -198,6 +199,10 @@ struct front {
 	struct server *metrics, *https;
 	struct joins *joins;   /* the HTTPS thread's */
 	struct passes *passes; /* likewise */
+	struct growth {        /* of the log: tiles.c's */
+		uint64_t looked_ms, applied;
+		bool fast;
+	} growth;
 	struct grpc_thread grpc[FRONT_GRPC_THREADS_MAX];
 	size_t grpc_n;
 	/* What front_trust was given last, and its hash; NULL: nothing yet. */

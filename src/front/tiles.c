@@ -1,8 +1,15 @@
 /* tiles.c -- GET /log/...: the log for auditors, with the tools that they have.
  * C2SP's tlog-tiles says what is where.  And GET /v1/past, for quorate. */
+#include <time.h>
+
+#include "base/clock.h"
 #include "ca/tlog.h"
 #include "front/service.h"
 #include "pki/pki.h"
+
+#define FAST_PER_S 500 /* entries */
+#define LOOK_MS 100
+#define GIVE_WAY_MS 15 /* for each tile */
 
 static enum code write_note(const struct exchange *x,
     const struct ca_signed_head *s, struct buf *out, struct err *e)
@@ -29,6 +36,19 @@ enum code checkpoint_get(struct exchange *x, struct err *e)
 	return rc;
 }
 
+/* Auditors would take a whole core.  While many certificates are asked for, all
+ * of them together get as much as one needs to catch up. */
+static void give_way(struct growth *g, uint64_t applied)
+{
+	uint64_t now = clock_mono_ms(), ms = now - g->looked_ms;
+
+	if (ms >= LOOK_MS)
+		*g = (struct growth){now, applied,
+		    .fast = applied > g->applied + ms * FAST_PER_S / 1000};
+	if (g->fast)
+		nanosleep(&(struct timespec){0, GIVE_WAY_MS * 1000000L}, NULL);
+}
+
 /* Only what a majority signed: it stays as it is for good, and others keep it.
  */
 enum code tile_serve(struct exchange *x, struct err *e)
@@ -48,6 +68,7 @@ enum code tile_serve(struct exchange *x, struct err *e)
 		return rc;
 	rc = tile_get(r.ca, s.head.tree_size, &t, &x->out, e);
 	read_close(&r);
+	give_way(&x->front->growth, x->applied);
 	x->applied = 0; /* whatever the state is now */
 	x->type = "application/octet-stream";
 	x->keep = HTTP_KEEP_ALWAYS;

@@ -66,11 +66,13 @@ const char *http_query(const struct http_exchange *x, const char *name)
 
 /* ---- Threads ---- */
 
-enum code http_work(struct http_exchange *x, void (*fn)(void *x), struct err *e)
+enum code http_work(
+    struct http_exchange *x, bool bulk, void (*fn)(void *x), struct err *e)
 {
+	const struct http *h = x->server->http;
 	bool known = x->link != NULL && link_is_known(x->link);
 
-	return worker_do(x->server->http->worker, known, fn, x, e);
+	return worker_do(bulk ? h->bulk : h->worker, known, fn, x, e);
 }
 
 static void on_return(struct mail *m, struct server *s)

@@ -77,6 +77,8 @@ enum code http_new(
 	if (rc == E_OK)
 		rc = worker_start(&h->worker, e);
 	if (rc == E_OK)
+		rc = worker_start(&h->bulk, e);
+	if (rc == E_OK)
 		*out = h;
 	else
 		http_free(h);
@@ -111,6 +113,7 @@ void http_free(struct http *h)
 	if (h == NULL)
 		return;
 	worker_stop(h->worker);
+	worker_stop(h->bulk);
 	SSL_CTX_free(h->tls[0]);
 	SSL_CTX_free(h->tls[1]);
 	pthread_mutex_destroy(&h->tls_lock);

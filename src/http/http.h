@@ -106,9 +106,10 @@ struct http_site {
 bool http_query_read(struct http_exchange *x, struct span query) MUST_CHECK;
 const char *http_query(const struct http_exchange *x, const char *name);
 
-/* fn(x) on the worker's thread, which ends with http_return. */
-enum code http_work(
-    struct http_exchange *x, void (*fn)(void *x), struct err *e) MUST_CHECK;
+/* fn(x) on the worker's thread, which ends with http_return.  bulk: on another
+ * one, where it holds nothing else up. */
+enum code http_work(struct http_exchange *x, bool bulk, void (*fn)(void *x),
+    struct err *e) MUST_CHECK;
 /* then(x) on x's own thread.  Any thread; x is not the caller's any more. */
 void http_return(
     struct http_exchange *x, void (*then)(struct http_exchange *x));

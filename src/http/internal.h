@@ -73,7 +73,7 @@ struct http {
 	size_t proxies_n;
 	pthread_mutex_t tls_lock;
 	SSL_CTX *tls[2]; /* by tls_kind; NULL before http_set_tls */
-	struct worker *worker;
+	struct worker *worker, *bulk;
 };
 
 /* A connection's TLS state under the newest certificate; NULL if memory is

@@ -56,7 +56,7 @@ static void run(struct http_exchange *x)
 {
 	if (!((struct visit *)(void *)x)->later)
 		answer(x);
-	else if (http_work(x, on_worker, &err) != E_OK)
+	else if (http_work(x, false, on_worker, &err) != E_OK)
 		abort();
 }
 
