@@ -179,8 +179,8 @@ enum code status_get(struct exchange *x, struct err *e)
 
 /* ---- GET /v1/events ---- */
 
-#define LOOK_MS 100  /* whether something was applied */
-#define FLOOD_MS 250 /* no more often than that */
+#define LOOK_MS 50   /* whether something was applied */
+#define FLOOD_MS 150 /* no more often than that */
 #define QUIET_MS 1000
 
 /* Server-sent events (HTML §9.2): the status, again when something was applied
