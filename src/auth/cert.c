@@ -192,8 +192,11 @@ enum code auth_operator(const struct ca_view *view, struct span key,
 		    "the client certificate's key is not an operator's");
 	if ((op->roles & (roles | CA_ROLE_ADMIN)) == 0)
 		return err_set(e, E_DENIED,
-		    "operator \"%.*s\" does not have the role for this",
-		    (int)op->name.len, (const char *)op->name.p);
+		    "operator \"%.*s\" does not have the role for this: it "
+		    "takes %s",
+		    (int)op->name.len, (const char *)op->name.p,
+		    (roles & CA_ROLE_REVOKER) != 0 ? "admin or revoker"
+						   : "admin");
 	*out = op;
 	return E_OK;
 }

@@ -297,23 +297,50 @@ static void tell_vouched(
 	fprintf(f, ".  What came later is not in %s.\n", file);
 }
 
-/* For whoever verifies heads without the trust entries. */
-static enum code write_keys(const struct ca_view *v, enum note_kind kind,
+static enum code write_kind(const struct ca_view *v, enum note_kind kind,
     const char *file, struct err *e)
 {
 	struct buf keys = {0};
-	enum code rc = pki_note_keys(&keys, v, kind, e);
+	enum code rc;
 
-	if (rc == E_OK)
+	if (file == NULL)
+		return E_OK;
+	if ((rc = pki_note_keys(&keys, v, kind, e)) == E_OK)
 		rc = fs_write(file, buf_span(&keys), 0644, e);
 	buf_free(&keys);
 	return rc;
 }
 
+/* For whoever verifies heads without the trust entries. */
+static enum code write_keys(
+    const struct cli_args *a, const struct ca *trust, struct err *e)
+{
+	const char *at = cli_value(a, "--at");
+	struct ca_trust_entry t = {0};
+	struct ca_replay *then = NULL;
+	uint64_t index = UINT64_MAX;
+	const struct ca_view *v;
+	enum code rc = at == NULL ? E_OK : cli_number(at, &index, e);
+
+	if (rc == E_OK)
+		rc = ca_replay_open(&then, pki_ca_crypto(), e);
+	while (rc == E_OK &&
+	       (rc = ca_trust_next(trust, t.index, &t, e)) == E_OK &&
+	       t.index <= index)
+		rc = ca_replay_take(then, &t, e);
+	if (rc == E_OK || rc == E_NOTFOUND)
+		rc = ca_replay_view(then, &v, e);
+	if (rc == E_OK)
+		rc = write_kind(v, NOTE_SIGNER, cli_value(a, "--keys"), e);
+	if (rc == E_OK)
+		rc = write_kind(
+		    v, NOTE_COSIGNER, cli_value(a, "--cosigners"), e);
+	ca_replay_close(then);
+	return rc;
+}
+
 static enum code run_verify(struct cli_args *a, struct err *e)
 {
-	const char *keys = cli_value(a, "--keys");
-	const char *cosigners = cli_value(a, "--cosigners");
 	json_t *acts = NULL, *rows = NULL;
 	struct vouched by = {0};
 	struct ca_replay *r = NULL;
@@ -331,10 +358,8 @@ static enum code run_verify(struct cli_args *a, struct err *e)
 		rc = ca_replay_view(r, &v, e);
 	if (rc == E_OK)
 		rc = check_root(v, root, e);
-	if (rc == E_OK && keys != NULL)
-		rc = write_keys(v, NOTE_SIGNER, keys, e);
-	if (rc == E_OK && cosigners != NULL)
-		rc = write_keys(v, NOTE_COSIGNER, cosigners, e);
+	if (rc == E_OK)
+		rc = write_keys(a, ca_replay_state(r), e);
 	if (rc == E_OK)
 		rc = list_acts(r, NULL, 0, &acts, e);
 	if (rc == E_OK) {
@@ -359,6 +384,9 @@ const struct cli_command cli_trust[] = {
 	    {"--keys", "FILE",
 		"write the voters' log keys there, for quorate log verify and "
 		"other verifiers of C2SP's signed notes"},
+	    {"--at", "INDEX",
+		"the keys of those who voted at that log index (default: the "
+		"last)"},
 	    {"--cosigners", "FILE",
 		"write their keys as cosigners there, for verifiers that "
 		"demand a quorum of witnesses"},

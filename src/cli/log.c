@@ -90,7 +90,8 @@ const struct cli_command cli_log[] = {
 	{{"--keys", "FILE", "the nodes' keys, from quorate trust verify"},
 	    {"--cert", "FILE", "demand that it is of this certificate, PEM"},
 	    {"--witness", "KEY",
-		"demand that this witness cosigned it; once for each"},
+		"demand that this witness cosigned it, or each CHECKPOINT; "
+		"once for each"},
 	    {"--all", NULL, "FILE is a log (quorate snapshot save)"},
 	    {"--root", "FILE", "with --all: the root it follows from, PEM"},
 	    {"--list", "FILE",

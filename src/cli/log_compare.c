@@ -31,19 +31,11 @@ struct past {
 
 struct comparing {
 	struct session *s;
-	struct buf keys; /* the nodes', as pki_note_keys has them */
+	const struct ca_view *v;
 	struct seen seen[SEEN_MAX];
 	size_t n, away;
 	json_t *conflicts;
 };
-
-static enum code read_keys(struct comparing *c, struct err *e)
-{
-	const struct ca_view *v;
-	enum code rc = session_known(c->s, &v, e);
-
-	return rc == E_OK ? pki_note_keys(&c->keys, v, NOTE_SIGNER, e) : rc;
-}
 
 static enum code take_note(const struct comparing *c, struct seen *out,
     struct span note, struct err *e)
@@ -53,10 +45,7 @@ static enum code take_note(const struct comparing *c, struct seen *out,
 	buf_add_span(&out->note, note);
 	rc = buf_check(&out->note, e);
 	if (rc == E_OK)
-		rc = pki_note_check(
-		    buf_span(&out->note), buf_span(&c->keys), &out->is, e);
-	if (rc == E_DENIED && out->is.signers > 0)
-		rc = E_OK;
+		rc = pki_note_said(buf_span(&out->note), c->v, &out->is, e);
 	return rc == E_OK ? rc : err_wrap(e, rc, "%s", out->who);
 }
 
@@ -272,7 +261,7 @@ enum code run_log_compare(struct cli_args *a, struct err *e)
 	c->conflicts = json_array();
 	rc = session_open(&c->s, a, SESSION_OPERATOR, e);
 	if (rc == E_OK)
-		rc = read_keys(c, e);
+		rc = session_known(c->s, &c->v, e);
 	if (rc == E_OK) {
 		ask_all(c, a->err);
 		rc = read_files(c, a, e);
@@ -283,7 +272,6 @@ enum code run_log_compare(struct cli_args *a, struct err *e)
 		rc = tell(a, c, e);
 	for (size_t i = 0; i < c->n; i++)
 		buf_free(&c->seen[i].note);
-	buf_free(&c->keys);
 	json_decref(c->conflicts);
 	free(c);
 	return rc;

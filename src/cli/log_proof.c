@@ -299,7 +299,7 @@ static enum code show(struct cli_args *a, const struct ca_record *r,
 	return rc;
 }
 
-static enum code check_witnesses(
+enum code proof_check_witnesses(
     const struct cli_args *a, const struct pki_note *is, struct err *e)
 {
 	const char *text;
@@ -307,15 +307,14 @@ static enum code check_witnesses(
 
 	for (size_t i = 0; (text = cli_nth(a, "--witness", i)) != NULL; i++) {
 		if (!note_key_read(span_str(text), NOTE_COSIGNER, &k))
-			return cli_usage(
-			    e, "--witness takes the verifier key of its "
-			       "cosignatures, NAME+ID+BASE64");
+			return cli_usage(e,
+			    "--witness takes the verifier key of its "
+			    "cosignatures, NAME+ID+BASE64");
 		if (pki_note_line(
 			is->signatures, &k, is->trust_domain, &is->head)
 			.len == 0)
 			return err_set(e, E_DENIED,
-			    "%s: witness %s has not cosigned it",
-			    a->operands[0], k.name);
+			    "witness %s has not cosigned it", k.name);
 	}
 	return E_OK;
 }
@@ -339,7 +338,7 @@ static enum code verify(struct cli_args *a, struct err *e)
 			err_wrap(e, rc, "%s", file);
 	}
 	if (rc == E_OK)
-		rc = check_witnesses(a, &is, e);
+		rc = proof_check_witnesses(a, &is, e);
 	if (rc == E_OK)
 		rc = show(a, &record, &is, e);
 	buf_free(&text);
@@ -354,11 +353,13 @@ enum code run_log_verify(struct cli_args *a, struct err *e)
 	enum code rc = cli_form(a, false, e);
 
 	if (rc == E_OK && (cli_value(a, all ? "--cert" : "--list") != NULL ||
-			      cli_value(a, all ? "--keys" : "--root") != NULL ||
-			      (all && cli_value(a, "--witness") != NULL)))
-		return cli_usage(e, all ? "--keys, --cert and --witness are "
-					  "for one proof, without --all"
-					: "--root and --list go with --all");
+			      cli_value(a, all ? "--keys" : "--root") != NULL))
+		return cli_usage(e,
+		    all ? "--keys and --cert are for one proof, without --all"
+			: "--root and --list go with --all");
+	if (all && a->operands_n == 1 && cli_value(a, "--witness") != NULL)
+		return cli_usage(e, "cosignatures are in checkpoints: name one "
+				    "behind the log's file");
 	if (rc != E_OK || all)
 		return rc == E_OK ? run_log_replay(a, e) : rc;
 	return a->operands_n == 1

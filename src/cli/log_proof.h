@@ -19,5 +19,8 @@ enum code proof_write(struct buf *out, const struct ca_view *v,
  * borrows from row, *is from text. */
 enum code proof_check(struct span text, struct span keys, struct buf *row,
     struct ca_record *out, struct pki_note *is, struct err *e) MUST_CHECK;
+/* Has each --witness cosigned it?  E_DENIED. */
+enum code proof_check_witnesses(const struct cli_args *a,
+    const struct pki_note *is, struct err *e) MUST_CHECK;
 
 #endif

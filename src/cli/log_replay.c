@@ -43,11 +43,9 @@ static enum code read_notes(struct replay *r, struct err *e)
 
 		rc = fs_read(r->a->operands[i], NOTE_MAX, &r->notes[i], e);
 		if (rc == E_OK)
-			rc = pki_note_check(
-			    buf_span(&r->notes[i]), SPAN_EMPTY, &is, e);
-		if (rc == E_DENIED) /* without keys nobody signed it */
-			rc = E_OK;
-		else if (rc == E_INVAL)
+			rc =
+			    pki_note_said(buf_span(&r->notes[i]), NULL, &is, e);
+		if (rc == E_INVAL)
 			err_wrap(e, rc, "%s", r->a->operands[i]);
 		r->past[i].leaves = is.head.tree_size;
 	}
@@ -59,17 +57,15 @@ static enum code read_notes(struct replay *r, struct err *e)
 static enum code check_notes(
     const struct replay *r, const struct ca_view *v, struct err *e)
 {
-	struct buf keys = {0};
-	enum code rc = pki_note_keys(&keys, v, NOTE_SIGNER, e);
+	enum code rc = E_OK;
 
 	for (int i = 1; rc == E_OK && i < r->a->operands_n; i++) {
 		const char *file = r->a->operands[i];
 		struct pki_note is = {0};
 
-		rc = pki_note_check(
-		    buf_span(&r->notes[i]), buf_span(&keys), &is, e);
-		if (rc == E_DENIED && is.signers > 0)
-			rc = E_OK;
+		rc = pki_note_said(buf_span(&r->notes[i]), v, &is, e);
+		if (rc == E_OK)
+			rc = proof_check_witnesses(r->a, &is, e);
 		if (rc == E_OK && is.head.tree_size > r->log.leaves)
 			rc = err_set(e, E_NOTFOUND,
 			    "it is of %llu entries, and the log has %llu",
@@ -83,7 +79,6 @@ static enum code check_notes(
 		if (rc != E_OK)
 			err_wrap(e, rc, "%s", file);
 	}
-	buf_free(&keys);
 	return rc;
 }
 

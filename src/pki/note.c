@@ -132,28 +132,61 @@ struct span pki_note_line(struct span lines, const struct note_key *k,
 	return found;
 }
 
-enum code pki_note_check(
-    struct span note, struct span keys, struct pki_note *out, struct err *e)
+static enum code read_note(
+    struct span note, struct pki_note *out, struct err *e)
 {
-	struct span text, name, line;
-	struct note_key k;
-	enum code rc;
+	struct span text;
 
 	out->signers = out->keys = 0;
 	if (!split(note, &text, &out->signatures))
 		return err_set(e, E_INVAL, "this is no signed note");
-	rc = ca_head_read(text, &out->trust_domain, &out->head, e);
+	return ca_head_read(text, &out->trust_domain, &out->head, e);
+}
+
+enum code pki_note_said(struct span note, const struct ca_view *v,
+    struct pki_note *out, struct err *e)
+{
+	enum code rc = read_note(note, out, e);
+
+	if (rc != E_OK || v == NULL)
+		return rc;
+	if (!span_eq(out->trust_domain, v->trust_domain))
+		return err_set(
+		    e, E_INVAL, "this is a head of another trust domain");
+	for (; out->keys < v->nodes_n; out->keys++) {
+		struct note_key k = note_key_of(
+		    v->trust_domain, &v->nodes[out->keys], NOTE_SIGNER);
+
+		out->signers += pki_note_line(out->signatures, &k,
+				    v->trust_domain, &out->head)
+				    .len > 0;
+	}
+	return out->signers > 0
+		   ? E_OK
+		   : err_set(e, E_DENIED,
+			 "no node that this log knows has signed it");
+}
+
+enum code pki_note_check(
+    struct span note, struct span keys, struct pki_note *out, struct err *e)
+{
+	struct span name = note;
+	struct note_key k;
+	enum code rc = read_note(note, out, e);
+
 	if (rc != E_OK)
 		return rc;
-	name = name_next_part(&text, '\n');
+	name = name_next_part(&name, '\n');
 	while (keys.len > 0) {
-		if (!span_line(&keys, &line) ||
-		    !note_key_read(line, NOTE_SIGNER, &k) ||
+		struct span line = name_next_part(&keys, '\n');
+
+		if (!note_key_read(line, NOTE_SIGNER, &k) ||
 		    !span_eq_str(name, k.name))
 			return err_set(e, E_INVAL,
 			    "line %zu of the keys is none of the log %.*s",
 			    out->keys + 1, (int)name.len, (const char *)name.p);
-		if (memmem(keys.p, keys.len, line.p, line.len) != NULL)
+		if (keys.len > 0 &&
+		    memmem(keys.p, keys.len, line.p, line.len) != NULL)
 			continue; /* one vote, however often it is named */
 		out->keys++;
 		out->signers += pki_note_line(out->signatures, &k,
@@ -164,7 +197,10 @@ enum code pki_note_check(
 		   ? E_OK
 		   : err_set(e, E_DENIED,
 			 "%zu of %zu keys signed the head of log index %llu, "
-			 "and it takes a majority",
+			 "and it takes a majority; if members have changed "
+			 "since, trust verify --at %llu writes the keys of "
+			 "then",
 			 out->signers, out->keys,
+			 (unsigned long long)out->head.index,
 			 (unsigned long long)out->head.index);
 }

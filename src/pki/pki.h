@@ -210,6 +210,10 @@ struct pki_note {
  * such keys; E_DENIED: no majority of them signed it. */
 enum code pki_note_check(struct span note, struct span keys,
     struct pki_note *out, struct err *e) MUST_CHECK;
+/* For evidence one signature is enough, of any node that ever was; else
+ * E_DENIED.  v NULL: it is only read. */
+enum code pki_note_said(struct span note, const struct ca_view *v,
+    struct pki_note *out, struct err *e) MUST_CHECK;
 /* Of these lines the one, with its LF, by which that key signs the head; empty:
  * none does. */
 struct span pki_note_line(struct span lines, const struct note_key *k,

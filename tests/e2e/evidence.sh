@@ -8,8 +8,11 @@ set -u
 world_new
 
 must "a trust domain in east" domain_new east
-for n in west south; do must "$n joins" node_join "$n"; done
 must "its tokens are taken" cluster_keys east
+must "it issues while it is alone" request "$T/early" "$(token east shop early)"
+must "and proves that" q log prove "$(serial_of "$T/early/chain.pem")" --out "$T/early.proof"
+for n in west south; do must "$n joins" node_join "$n"; done
+must "an act that all sign" q policy set --ttl-default 12h
 all=(--server "$(servers east,west,south)")
 tok=$(token east shop cart)
 must "a certificate is issued" request "$T/one" "$tok"
@@ -18,6 +21,14 @@ expect 0 "all show one log" "$(at south) +[0-9]+ " q log compare "${all[@]}"
 curl -sS --noproxy '*' "http://${ADDR[south]}:8080/log/checkpoint" >"$T/kept"
 expect 0 "and so does a checkpoint that was kept" 'kept +[0-9]+ ' \
 	q log compare "${all[@]}" "$T/kept"
+
+early() { # option of trust verify...
+	q trust verify "$T/admin/trust.json" --root "$T/admin/root.pem" --keys "$T/keys" "$@" >/dev/null &&
+		q log verify "$T/early.proof" --keys "$T/keys"
+}
+index=$(sed -n 's/^index //p' "$T/early.proof" | tail -n 1)
+expect 1 "a proof of before the others joined says which keys it wants" "1 of 3.*--at $index " early
+expect 0 "and holds with those" 'by 1 of 1' early --at "$index"
 
 # ---- The whole log, in a file ----
 
@@ -67,4 +78,9 @@ expect 1 "and not of what came of it" 'not the past of the log' \
 check "what south showed stays evidence without it" wait_for 10 \
 	eval 'not q log compare --server "$(servers east,west)" "$T/shown" 2>&1 |
 		grep "more than one log"'
+must "south is removed" q member remove 3 --server "$(servers east,west)"
+has_left() { q member list -o json | holds 'all(.id != 3 or .state == "removed")'; }
+must "and has left" wait_for 15 has_left
+expect 1 "that does not undo what it signed" 'more than one log' \
+	q log compare --server "$(servers east,west)" "$T/shown"
 finish
