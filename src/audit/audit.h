@@ -20,14 +20,18 @@ enum code audit_line(
 
 /* ---- logged.c ---- */
 
+#define AUDIT_HASH_DIGITS 16
+
 /* How far somebody has read the log, and which log that was. */
 struct audit_cursor {
 	uint64_t index;
-	uint64_t leaves; /* 0: any log will do */
+	uint64_t leaves; /* 0: not known, nor is the root */
 	uint8_t root[SHA256_LEN];
+	char hash[AUDIT_HASH_DIGITS +
+		  1]; /* then that of its event's id; empty: any log will do */
 };
 #define AUDIT_CURSOR_MAX 120
-/* INDEX, or INDEX.LEAVES.ROOT; out is returned. */
+/* INDEX, an event's id (INDEX-HASH), or INDEX.LEAVES.ROOT; out is returned. */
 const char *audit_cursor_text(
     const struct audit_cursor *c, char out[AUDIT_CURSOR_MAX]);
 bool audit_cursor_read(struct span text, struct audit_cursor *out) MUST_CHECK;
@@ -44,7 +48,7 @@ json_t *audit_event_of(const struct ca_view *v, const struct ca_logged *l);
 
 #define AUDIT_OWN_KEPT 2048
 #define AUDIT_OWN_WINDOW_MS 10000
-#define AUDIT_OWN_RATION 500 /* of each type in that time; more are counted */
+#define AUDIT_OWN_RATION 500 /* in that time; more are only counted */
 
 struct audit_own { /* texts are copied, and cut; each may be NULL */
 	enum audit_type type;
@@ -72,7 +76,8 @@ struct audit_file {
 	uint64_t size_max; /* bytes; then it becomes PATH.1, and that PATH.2 */
 	unsigned kept;     /* so many of those, at least 1 */
 };
-/* Whole lines, all or none, durably.  E_IO. */
+/* Whole lines, all or none, durably; to standard output as many as are read.
+ * E_IO. */
 enum code audit_file_add(
     const struct audit_file *f, struct span lines, struct err *e) MUST_CHECK;
 

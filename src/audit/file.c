@@ -3,12 +3,15 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <poll.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "audit/audit.h"
 #include "base/fs.h"
+
+#define READER_MS 1000 /* that standard output is waited for */
 
 static enum code failed(const char *path, struct err *e)
 {
@@ -25,6 +28,29 @@ static bool put(int fd, struct span s)
 		s = span_of(s.p + n, s.len - (size_t)n);
 	}
 	return true;
+}
+
+/* A pipe with room takes PIPE_BUF bytes without waiting, and in one piece. */
+static enum code put_out(struct span lines, struct err *e)
+{
+	static bool torn; /* the last line has no end */
+	struct pollfd out = {.fd = STDOUT_FILENO, .events = POLLOUT};
+
+	for (bool mend = torn; lines.len > 0; mend = false) {
+		size_t n = lines.len < PIPE_BUF ? lines.len : PIPE_BUF;
+		const uint8_t *end = memrchr(lines.p, '\n', n);
+
+		if (end != NULL)
+			n = (size_t)(end - lines.p) + 1;
+		if (poll(&out, 1, READER_MS) != 1)
+			return err_set(e, E_IO, "nobody reads standard output");
+		if (!put(out.fd, mend ? span_str("\n") : span_of(lines.p, n)))
+			return failed("standard output", e);
+		torn = !mend && end == NULL;
+		if (!mend)
+			lines = span_of(lines.p + n, lines.len - n);
+	}
+	return E_OK;
 }
 
 /* Only up to the first number that is free: so one that fails halfway, again
@@ -79,8 +105,7 @@ enum code audit_file_add(
 	int fd;
 
 	if (strcmp(f->path, "-") == 0)
-		return put(STDOUT_FILENO, lines) ? E_OK
-						 : failed("standard output", e);
+		return put_out(lines, e);
 	if (stat(f->path, &st) == 0 && S_ISREG(st.st_mode) && st.st_size > 0 &&
 	    (uint64_t)st.st_size + lines.len > f->size_max &&
 	    (rc = rotate(f, e)) != E_OK)

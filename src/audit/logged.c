@@ -10,7 +10,6 @@
 #include "wire/wire.h"
 
 #define PART_BYTES (1024 * 1024)
-#define ID_HASH_LEN 8
 
 /* ---- One entry ---- */
 
@@ -51,6 +50,18 @@ static void tell_crl(struct audit_event *ev, const uint8_t *issuer,
 	    (unsigned long long)number, hex);
 }
 
+static void tell_member(struct audit_event *ev, const struct ca_set_member *s)
+{
+	const char *state = s->to == CA_MEMBER_VOTER     ? "voter"
+			    : s->to == CA_MEMBER_LEARNER ? "learner"
+							 : "removed";
+
+	json_set(ev->data, "member", json_u64(s->node));
+	json_set(ev->data, "state", json_string(state));
+	buf_printf(
+	    &ev->message, "node %llu: %s", (unsigned long long)s->node, state);
+}
+
 static void tell_kind(struct audit_event *ev, const struct ca_record *r,
     const struct ca_entry *en)
 {
@@ -65,11 +76,7 @@ static void tell_kind(struct audit_event *ev, const struct ca_record *r,
 		break;
 	case CA_SET_MEMBER:
 		ev->type = applied ? AUDIT_MEMBER : AUDIT_ENTRY;
-		buf_printf(&ev->message, "node %llu %s",
-		    (unsigned long long)en->u.set_member.node,
-		    en->u.set_member.to == CA_MEMBER_VOTER     ? "votes"
-		    : en->u.set_member.to == CA_MEMBER_LEARNER ? "learns"
-							       : "leaves");
+		tell_member(ev, &en->u.set_member);
 		break;
 	case CA_FREEZE_CRL:
 		tell_crl(ev, en->u.freeze_crl.issuer, en->u.freeze_crl.number,
@@ -85,7 +92,8 @@ static void tell_kind(struct audit_event *ev, const struct ca_record *r,
 	/* What was proposed twice was neither done twice, nor refused. */
 	if (r->outcome == CA_REPEATED || r->outcome == CA_REPLAYED)
 		ev->type = AUDIT_ENTRY;
-	json_set(ev->data, "node", json_u64(en->proposer));
+	if (en->proposer != 0)
+		json_set(ev->data, "node", json_u64(en->proposer));
 }
 
 /* Only of what was applied: else anybody could have written those signers. */
@@ -134,17 +142,25 @@ static void tell_record(
 	json_set(ev->data, "outcome", json_string(outcome_name(r->outcome)));
 }
 
+/* A log that was restored has other entries at the same indexes. */
+static const char *hash_of(
+    const struct ca_logged *l, char out[AUDIT_HASH_DIGITS + 1])
+{
+	uint8_t sum[SHA256_LEN];
+
+	sha256_of(sum, l->row);
+	hex_encode(out, sum, AUDIT_HASH_DIGITS / 2);
+	return out;
+}
+
 json_t *audit_event_of(const struct ca_view *v, const struct ca_logged *l)
 {
 	struct audit_event ev = {.type = AUDIT_ENTRY,
 	    .time_ms = l->record.time_ms,
 	    .data = json_object()};
-	char hex[2 * ID_HASH_LEN + 1];
-	uint8_t sum[SHA256_LEN];
+	char hex[AUDIT_HASH_DIGITS + 1];
 
-	/* A log that was restored has other entries at the same indexes. */
-	sha256_of(sum, l->row);
-	hex_encode(hex, sum, ID_HASH_LEN);
+	hash_of(l, hex);
 	snprintf(ev.id, sizeof(ev.id), "%llu-%s",
 	    (unsigned long long)l->record.index, hex);
 	if (l->pruned == 0) {
@@ -169,8 +185,9 @@ const char *audit_cursor_text(
 
 	hex_encode(root, c->root, SHA256_LEN);
 	if (c->leaves == 0)
-		snprintf(out, AUDIT_CURSOR_MAX, "%llu",
-		    (unsigned long long)c->index);
+		snprintf(out, AUDIT_CURSOR_MAX, "%llu%s%s",
+		    (unsigned long long)c->index, c->hash[0] != '\0' ? "-" : "",
+		    c->hash);
 	else
 		snprintf(out, AUDIT_CURSOR_MAX, "%llu.%llu.%s",
 		    (unsigned long long)c->index, (unsigned long long)c->leaves,
@@ -178,26 +195,66 @@ const char *audit_cursor_text(
 	return out;
 }
 
+static bool read_hex(struct span text, uint8_t *out, size_t len)
+{
+	char hex[2 * SHA256_LEN + 1] = "";
+
+	if (text.len != 2 * len)
+		return false;
+	memcpy(hex, text.p, text.len);
+	return hex_decode(out, len, hex, NULL) == E_OK;
+}
+
 bool audit_cursor_read(struct span text, struct audit_cursor *out)
 {
-	char root[2 * SHA256_LEN + 1] = "";
+	uint8_t hash[AUDIT_HASH_DIGITS / 2];
+	struct span id = text;
 
 	*out = (struct audit_cursor){0};
 	if (decimal_read(text, &out->index))
 		return true;
-	if (!decimal_read(name_next_part(&text, '.'), &out->index) ||
-	    !decimal_read(name_next_part(&text, '.'), &out->leaves) ||
-	    text.len != 2 * SHA256_LEN)
-		return false;
-	memcpy(root, text.p, text.len);
-	return hex_decode(out->root, SHA256_LEN, root, NULL) == E_OK;
+	if (decimal_read(name_next_part(&id, '-'), &out->index) &&
+	    read_hex(id, hash, sizeof(hash))) {
+		hex_encode(out->hash, hash, sizeof(hash));
+		return true;
+	}
+	return decimal_read(name_next_part(&text, '.'), &out->index) &&
+	       decimal_read(name_next_part(&text, '.'), &out->leaves) &&
+	       read_hex(text, out->root, SHA256_LEN);
 }
 
-static enum code goes_on_from(
-    const struct ca *ca, const struct audit_cursor *at, struct err *e)
+/* This log's cursor at that index. */
+static enum code cursor_at(const struct ca *ca, uint64_t index,
+    struct audit_cursor *out, struct err *e)
 {
-	uint8_t root[SHA256_LEN];
 	struct ca_logged next;
+	struct ca_head head;
+	enum code rc = ca_logged_next(ca, index, &next, e);
+
+	*out = (struct audit_cursor){.index = index};
+	if (rc == E_OK)
+		out->leaves = next.record.leaf;
+	else if (rc == E_NOTFOUND && (rc = ca_head(ca, &head, e)) == E_OK)
+		out->leaves = head.tree_size;
+	return rc == E_OK ? tlog_root(ca, out->leaves, out->root, e) : rc;
+}
+
+/* Of what was pruned nobody can tell any more. */
+static bool has_event(const struct ca *ca, const struct audit_cursor *at)
+{
+	char hash[AUDIT_HASH_DIGITS + 1];
+	struct ca_logged l;
+
+	return at->hash[0] == '\0' || at->index <= ca_pruned(ca) ||
+	       (ca_logged_next(ca, at->index - 1, &l, NULL) == E_OK &&
+		   strcmp(hash_of(&l, hash), at->hash) == 0);
+}
+
+/* From now on *at names this log. */
+static enum code goes_on_from(
+    const struct ca *ca, struct audit_cursor *at, struct err *e)
+{
+	struct audit_cursor here;
 	enum code rc;
 
 	if (ca_applied(ca) < at->index)
@@ -205,18 +262,17 @@ static enum code goes_on_from(
 		    "its log ends at index %llu, before %llu",
 		    (unsigned long long)ca_applied(ca),
 		    (unsigned long long)at->index);
-	if (at->leaves == 0)
+	if (at->index == 0 && at->leaves == 0)
 		return E_OK;
-	rc = tlog_root(ca, at->leaves, root, e);
-	if (rc == E_NOMEM || rc == E_IO)
+	if ((rc = cursor_at(ca, at->index, &here, e)) != E_OK)
 		return rc;
-	if (rc == E_OK && memcmp(root, at->root, sizeof(root)) == 0 &&
-	    (ca_logged_next(ca, at->index, &next, NULL) != E_OK ||
-		next.record.leaf == at->leaves))
-		return E_OK;
-	return err_set(e, E_CONFLICT,
-	    "up to index %llu its log is not the one that was read",
-	    (unsigned long long)at->index);
+	if (at->leaves == 0 ? !has_event(ca, at)
+			    : memcmp(here.root, at->root, SHA256_LEN) != 0)
+		return err_set(e, E_CONFLICT,
+		    "up to index %llu its log is not the one that was read",
+		    (unsigned long long)at->index);
+	*at = here;
+	return E_OK;
 }
 
 enum code audit_logged(json_t *events, size_t max, const struct ca *ca,

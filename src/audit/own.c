@@ -1,6 +1,7 @@
 /* own.c -- what never enters the log, in a ring.  Strangers cause such events,
- * and must neither fill a disk with them nor push the others out: so each type
- * has its ration.  Whatever is missing is counted in an event of its own. */
+ * and must neither fill a disk with them nor hide the others: so each type has
+ * one ration for them, and one for those who are known.  Whatever is missing is
+ * counted in an event of its own. */
 #include <pthread.h>
 
 #include "audit/internal.h"
@@ -23,7 +24,7 @@ static struct {
 	struct ration {
 		uint64_t until_ms;
 		unsigned left;
-	} rations[AUDIT_DROPPED];
+	} rations[AUDIT_DROPPED][2];
 	struct kept kept[AUDIT_OWN_KEPT];
 } ring;
 
@@ -46,7 +47,8 @@ static struct kept *next(enum audit_type type)
 
 void audit_note(const struct audit_own *o)
 {
-	struct ration *r = &ring.rations[o->type];
+	struct ration *r =
+	    &ring.rations[o->type][o->who != NULL && o->who[0] != '\0'];
 	uint64_t now = clock_mono_ms();
 
 	pthread_mutex_lock(&lock);

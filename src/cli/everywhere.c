@@ -10,18 +10,14 @@
 
 #define POLL_MS 50
 
-/* A client of every node that is not removed. */
-static enum code open_all(struct session *s, struct client **out, struct err *e)
+enum code everywhere_client(
+    const struct session *s, json_t *view, struct client **out, struct err *e)
 {
 	static char names[SESSION_SERVERS_MAX][300];
 	const char *servers[SESSION_SERVERS_MAX];
-	json_t *view, *nodes, *row;
+	json_t *nodes = view_live(view, "nodes"), *row;
 	size_t i, n = 0;
-	enum code rc = session_view(s, &view, e);
 
-	if (rc != E_OK)
-		return rc;
-	nodes = view_live(view, "nodes");
 	json_array_foreach(nodes, i, row)
 	{
 		if (n < SESSION_SERVERS_MAX &&
@@ -108,9 +104,10 @@ enum code everywhere_wait(struct session *s, uint64_t index,
 	bool published[SESSION_SERVERS_MAX] = {false};
 	struct client *c = NULL;
 	size_t missing;
-	enum code rc = open_all(s, &c, e);
+	json_t *view;
+	enum code rc = session_view(s, &view, e);
 
-	if (rc != E_OK)
+	if (rc != E_OK || (rc = everywhere_client(s, view, &c, e)) != E_OK)
 		return rc;
 	do {
 		missing = 0;

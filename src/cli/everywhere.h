@@ -6,6 +6,10 @@
 
 #include "cli/session.h"
 
+/* A client of every node that is not removed; the caller closes it. */
+enum code everywhere_client(const struct session *s, json_t *view,
+    struct client **out, struct err *e) MUST_CHECK;
+
 /* Does a node publish that, and its publish.dir hold it, by the node's view? */
 enum everywhere_what {
 	/* Every CRL that the entry changed.  That of a revoked issuer is made

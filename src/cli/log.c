@@ -106,8 +106,9 @@ const struct cli_command cli_log[] = {
 	"what is issued, refused, revoked and ordered, as it happens, from all "
 	"nodes; with -o json a CloudEvent a line",
 	run_log_follow,
-	{{"--after", "INDEX",
-	     "go on behind this log index, and with all that nodes still have "
+	{{"--after", "ID",
+	     "go on behind this logged event, or log index, and with all that "
+	     "nodes still have "
 	     "of their own; 0: from the beginning (default: from now)"},
 	    {"--once", NULL,
 		"with --after: end when all that there is has been printed"},

@@ -9,10 +9,10 @@
 #include "audit/audit.h"
 #include "base/clock.h"
 #include "base/thread.h"
+#include "cli/everywhere.h"
 #include "cli/log_proof.h"
 #include "cli/output.h"
 #include "cli/session.h"
-#include "cli/view.h"
 
 #define LOOK_MS 200
 #define MEMBERS_MS 3000 /* then it looks who has come or gone */
@@ -29,19 +29,23 @@ struct source {
 	bool begun; /* own says from where */
 	struct audit_own_cursor own;
 	uint64_t level_ms; /* when it last had all that was printed */
-	bool troubled;     /* that was said */
-	bool refuses;      /* this operator, or that cursor; under the lock */
+	bool behind; /* for too long: a quorum is to confirm how long its log is
+		      */
+	bool troubled; /* that was said */
+	bool refuses;  /* this operator, or that cursor; under the lock */
 };
 
 struct following {
 	struct cli_args *a;
 	struct session *s;
 	bool once;
+	uint64_t met; /* the members as of this index */
 	sem_t wake;
 	struct source sources[SESSION_SERVERS_MAX];
 	pthread_mutex_t lock; /* of the output, and all below */
 	bool begun;           /* at says from where */
 	struct audit_cursor at;
+	char told_by[300]; /* who moved that last */
 	size_t running, refusing;
 	bool reached;   /* the end of some node's log */
 	struct err end; /* why it cannot go on; E_OK: it can */
@@ -87,6 +91,18 @@ static void print(struct following *f, const json_t *events)
 	buf_free(&line);
 }
 
+static void end(struct following *f, enum code rc, const struct err *why)
+{
+	if (rc == E_CONFLICT)
+		err_set(&f->end, rc,
+		    "%s: the log was restored, or what %s said is false "
+		    "(quorate log compare); --after 0 tells it anew, what is "
+		    "the same with the same id",
+		    why->text, f->told_by);
+	else
+		err_set(&f->end, rc, "%s", why->text);
+}
+
 static void judge(struct source *from, enum code rc, const struct err *why)
 {
 	struct following *f = from->f;
@@ -95,10 +111,7 @@ static void judge(struct source *from, enum code rc, const struct err *why)
 	f->refusing = f->refusing - from->refuses + refuses;
 	from->refuses = refuses;
 	if (refuses && f->refusing > f->running / 2 && !f->once)
-		err_set(&f->end, rc, "%s%s", why->text,
-		    rc == E_CONFLICT ? ": it was restored, or a node lied "
-				       "(quorate log compare)"
-				     : "");
+		end(f, rc, why);
 	else if (rc != E_OK && !from->troubled)
 		output_error(f->a->err, why->text);
 	else if (rc == E_OK && from->troubled)
@@ -128,6 +141,37 @@ static bool leads_to(struct audit_cursor at, const json_t *events,
 	return at.index == next->index && at.leaves == next->leaves;
 }
 
+static bool are_own(const json_t *events)
+{
+	for (size_t i = 0; i < json_array_size(events); i++) {
+		const json_t *event = json_array_get(events, i);
+
+		if (!json_is_false(json_object_get(
+			json_object_get(event, "data"), "logged")) ||
+		    strstr(output_string(event, "source"), "/node/") == NULL)
+			return false;
+	}
+	return true;
+}
+
+/* Else one node could send the cursor beyond the log, and nothing would come.
+ */
+static enum code check_length(
+    struct source *from, uint64_t asked, uint64_t applied, struct err *e)
+{
+	bool confirmed = from->behind;
+
+	if (applied >= asked)
+		from->level_ms = clock_mono_ms();
+	from->behind = clock_mono_ms() - from->level_ms >= BEHIND_MS;
+	return !from->behind
+		   ? E_OK
+		   : err_set(e, confirmed ? E_CONFLICT : E_STALE,
+			 "%s: its log ends at index %llu, before %llu",
+			 from->server, (unsigned long long)applied,
+			 (unsigned long long)asked);
+}
+
 /* Under the lock.  asked: behind which index; *more: it has more already. */
 static enum code take(struct source *from, uint64_t asked, const json_t *o,
     bool *more, struct err *e)
@@ -143,10 +187,17 @@ static enum code take(struct source *from, uint64_t asked, const json_t *o,
 	    (is_next && !leads_to(f->at, logged, &next)))
 		return err_set(
 		    e, E_INVAL, "%s leaves entries out", from->server);
+	if (!are_own(json_object_get(o, "own")))
+		return err_set(
+		    e, E_INVAL, "%s calls its own events logged", from->server);
 	if (is_next)
 		print(f, logged);
-	if (is_next || !f->begun)
+	if (is_next || !f->begun ||
+	    (next.index == f->at.index && f->at.leaves == 0 &&
+		next.leaves != 0)) {
 		f->at = next;
+		memcpy(f->told_by, from->server, sizeof(f->told_by));
+	}
 	print(f, json_object_get(o, "own"));
 	from->own = (struct audit_own_cursor){
 	    output_number(o, "boot"), output_number(o, "seq")};
@@ -154,14 +205,7 @@ static enum code take(struct source *from, uint64_t asked, const json_t *o,
 	*more = (json_array_size(logged) > 0 && applied > f->at.index) ||
 		from->own.seq < output_number(o, "noted");
 	f->reached |= applied >= asked && !*more;
-	if (applied >= asked)
-		from->level_ms = clock_mono_ms();
-	return clock_mono_ms() - from->level_ms < BEHIND_MS
-		   ? E_OK
-		   : err_set(e, E_STALE,
-			 "%s: its log ends at index %llu, before %llu",
-			 from->server, (unsigned long long)applied,
-			 (unsigned long long)asked);
+	return check_length(from, asked, applied, e);
 }
 
 /* True: it has more. */
@@ -186,11 +230,16 @@ static bool ask(struct source *from)
 		    (unsigned long long)from->own.seq);
 	snprintf(path, sizeof(path), "/v1/audit?%s%s%s%s",
 	    after[0] != '\0' ? "after=" : "fresh=1", after, own,
-	    f->once ? "&fresh=1" : "");
+	    from->behind ? "&consistency=linearizable"
+	    : f->once    ? "&fresh=1"
+			 : "");
 	rc = client_get_json_at(from->client, 0, path, &o, &why);
 	pthread_mutex_lock(&f->lock);
 	if (rc == E_OK)
 		rc = take(from, asked, o, &more, &why);
+	else
+		from->behind =
+		    false;  /* without a quorum it has events of its own */
 	from->begun = true; /* if it was away: with all that it has */
 	if (!atomic_load(&from->stop))
 		judge(from, rc, &why);
@@ -276,30 +325,41 @@ static void drop_others(struct following *f)
 	}
 }
 
+/* In time all nodes that the folder names are replaced, and its root too. */
+static enum code meet_members(struct following *f, struct err *e)
+{
+	struct session *s = f->s;
+	const struct ca_view *v;
+	struct client *all;
+	json_t *view;
+	enum code rc = session_known(s, &v, e);
+
+	if (rc != E_OK || v->trust_index == f->met)
+		return rc;
+	session_know_keys(s, v);
+	view = json_view(v);
+	rc = everywhere_client(s, view, &all, e);
+	json_decref(view);
+	if (rc != E_OK)
+		return rc;
+	client_close(s->client);
+	s->client = all;
+	f->met = v->trust_index;
+	return E_OK;
+}
+
 /* Those that were named, or all that there are. */
 static enum code want_all(struct following *f, struct err *e)
 {
-	json_t *view = NULL, *nodes = NULL;
-	const struct ca_view *v;
-	char server[300];
-	enum code rc = E_OK;
+	enum code rc =
+	    cli_value(f->a, "--server") == NULL ? meet_members(f, e) : E_OK;
 
-	if (cli_value(f->a, "--server") == NULL) {
-		if ((rc = session_known(f->s, &v, e)) != E_OK)
-			return rc;
-		view = json_view(v);
-		nodes = view_live(view, "nodes");
-	}
+	if (rc != E_OK)
+		return rc;
 	pthread_mutex_lock(&f->lock);
-	for (size_t i = 0; rc == E_OK && i < json_array_size(nodes); i++)
-		if (view_node_server(
-			json_array_get(nodes, i), server, sizeof(server)))
-			rc = want(f, server, e);
-	for (size_t i = 0; rc == E_OK && view == NULL && i < f->s->servers_n;
-	     i++)
-		rc = want(f, f->s->servers[i], e);
+	for (size_t i = 0; rc == E_OK && i < client_servers(f->s->client); i++)
+		rc = want(f, client_server_name(f->s->client, i), e);
 	pthread_mutex_unlock(&f->lock);
-	json_decref(view);
 	drop_others(f);
 	return rc;
 }
@@ -341,6 +401,7 @@ enum code run_log_follow(struct cli_args *a, struct err *e)
 	struct following f = {.a = a,
 	    .once = cli_flag(a, "--once"),
 	    .begun = after != NULL,
+	    .told_by = "--after",
 	    .lock = PTHREAD_MUTEX_INITIALIZER};
 	enum code rc;
 
@@ -348,7 +409,8 @@ enum code run_log_follow(struct cli_args *a, struct err *e)
 		return cli_usage(
 		    e, "--once goes with --after; 0 is the log's beginning");
 	if (after != NULL && !audit_cursor_read(span_str(after), &f.at))
-		return cli_usage(e, "--after takes a log index");
+		return cli_usage(
+		    e, "--after takes a logged event's id, or a log index");
 	if ((rc = session_open(&f.s, a, SESSION_OPERATOR, e)) != E_OK)
 		return rc;
 	sem_init(&f.wake, 0, 0);

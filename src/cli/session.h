@@ -93,6 +93,8 @@ enum code session_known(
 /* What the folder has of it, for who has asked nobody yet; nothing if it is
  * damaged, which session_trust says. */
 void session_recall(struct session *s);
+/* Clients from now on know those nodes by their keys. */
+void session_know_keys(struct session *s, const struct ca_view *v);
 /* The same as this session saw it last: what its command was decided on. */
 enum code session_seen(
     struct session *s, const struct ca_view **out, struct err *e) MUST_CHECK;

@@ -83,6 +83,12 @@ void session_recall(struct session *s)
 		forget(s);
 		return;
 	}
+	session_know_keys(s, v);
+}
+
+void session_know_keys(struct session *s, const struct ca_view *v)
+{
+	buf_clear(&s->known_keys);
 	for (size_t i = 0; i < v->nodes_n; i++)
 		if (!v->nodes[i].removed)
 			buf_add_span(&s->known_keys, v->nodes[i].api_spki);

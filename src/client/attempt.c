@@ -205,6 +205,13 @@ static void on_answer(struct evhttp_request *r, void *arg)
 	if (r == NULL || evhttp_request_get_response_code(r) == 0)
 		return;
 	x->a->status = evhttp_request_get_response_code(r);
+	/* libevent would take the final one for the next request's. */
+	if (x->a->status < 200) {
+		snprintf(x->why, sizeof(x->why),
+		    "an interim answer (HTTP %d) is not understood",
+		    x->a->status);
+		return;
+	}
 	body = evhttp_request_get_input_buffer(r);
 	len = evbuffer_get_length(body);
 	x->whole = take_body(x->a, evbuffer_pullup(body, -1), len);
@@ -268,6 +275,10 @@ static struct evhttp_connection *connect_http1(
 	}
 	evhttp_connection_set_max_body_size(to, (ev_ssize_t)x->c->body_max);
 	evhttp_connection_set_max_headers_size(to, LIMIT_HTTP_HEAD);
+	/* Neither bounds the line with a chunk's size. */
+	if (x->c->foreign)
+		bufferevent_setwatermark(evhttp_connection_get_bufferevent(to),
+		    EV_READ, 0, x->c->body_max + LIMIT_HTTP_HEAD);
 	return to;
 }
 

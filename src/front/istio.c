@@ -18,6 +18,7 @@
 struct issued {
 	struct grpc_later later;
 	struct auth_identity id;
+	char client[48];
 	struct pki_csr csr;
 	struct ca_issue issue; /* borrows from id and csr */
 	/* Asked for by an agent, which is id but for its uri; no ns: nobody. */
@@ -69,14 +70,12 @@ static enum code encode_chain(
 }
 
 /* Of somebody who has shown an identity. */
-static void note_refusal(const struct grpc_call *call, const struct issued *i,
-    enum code rc, const struct err *e)
+static void note_refusal(
+    const struct issued *i, enum code rc, const struct err *e)
 {
-	char client[48];
-
-	if (!i->logged)
+	if (rc != E_OK && rc != E_UNAVAILABLE && !i->logged)
 		audit_note(&(struct audit_own){.type = AUDIT_NOT_ISSUED,
-		    .client = link_client(grpc_link(call), client),
+		    .client = i->client,
 		    .who = i->id.requester,
 		    .what = i->id.uri,
 		    .code = rc,
@@ -116,7 +115,6 @@ static void answer(struct grpc_call *call, struct issued *i)
 		metric_inc(M_issue_unknown);
 		grpc_fail_err(call, i->code, &i->err);
 	} else {
-		note_refusal(call, i, i->code, &i->err);
 		refuse(call, i->code, &i->err);
 	}
 	buf_free(&message);
@@ -126,6 +124,7 @@ static void on_return(struct grpc_later *l, struct grpc_call *call)
 {
 	struct issued *i = (struct issued *)(void *)l;
 
+	note_refusal(i, i->code, &i->err); /* also if the caller has left */
 	if (call != NULL)
 		answer(call, i);
 	issued_free(i);
@@ -281,6 +280,7 @@ static enum code create(
 		return rc;
 	}
 	link_known(grpc_link(call), RANK_WORKLOAD);
+	link_client(grpc_link(call), i->client);
 	rc = check_request(r, e);
 	if (rc == E_OK)
 		rc = take_pod(call, i, r, e);
@@ -291,7 +291,7 @@ static enum code create(
 	if (rc == E_OK)
 		rc = ask(call, i, (uint64_t)r->validity_s, e);
 	if (rc != E_OK) {
-		note_refusal(call, i, rc, e);
+		note_refusal(i, rc, e);
 		issued_free(i);
 	}
 	return rc;

@@ -20,7 +20,7 @@ static const struct route https[] = {
     {GET, "/page.css", 0, 0, page_css_get},
     {GET, "/page.js", 0, 0, page_js_get},
     {GET, "/icon.svg", 0, 0, page_icon_get},
-    {POST, "/v1/page", ROUTE_JSON, READERS, page_link},
+    {POST, "/v1/page", ROUTE_ORDER | ROUTE_JSON, READERS, page_link},
     {POST, "/v1/visit", ROUTE_JSON, 0, page_visit},
     {GET, "/v1/events", ROUTE_PAGE | ROUTE_BLOCKS, READERS, events_get},
     {GET, "/v1/root", ROUTE_VIEW, 0, bundle_root},

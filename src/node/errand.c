@@ -6,6 +6,8 @@
 #include "base/log_event.h"
 #include "base/thread.h"
 
+#define LAST_MS 2000
+
 static void set_alarm(struct errand *r, const char *why)
 {
 	if (r->alarm[0] == '\0' && why[0] != '\0')
@@ -18,19 +20,27 @@ static void set_alarm(struct errand *r, const char *why)
 	pthread_mutex_unlock(&r->lock);
 }
 
+static void finish(struct errand *r)
+{
+	uint64_t until_ms = clock_mono_ms() + LAST_MS;
+	unsigned pause_ms = 0;
+	struct err e = {0};
+
+	while (pause_ms == 0 && clock_mono_ms() < until_ms)
+		if (r->run(r->arg, &pause_ms, &e) != E_OK)
+			return;
+}
+
 static void *errand_main(void *arg)
 {
 	struct errand *r = arg;
 	uint64_t good_ms = clock_mono_ms();
 
-	for (;;) {
-		bool last = atomic_load(&r->stop);
+	while (!atomic_load(&r->stop)) {
 		unsigned pause_ms = 0;
 		struct err e = {0};
 		enum code rc = r->run(r->arg, &pause_ms, &e);
 
-		if (last)
-			return NULL;
 		if (rc == E_OK) {
 			good_ms = clock_mono_ms();
 			set_alarm(r, "");
@@ -39,6 +49,8 @@ static void *errand_main(void *arg)
 		}
 		thread_pause(&r->wake, pause_ms);
 	}
+	finish(r);
+	return NULL;
 }
 
 enum code errand_start(struct errand *r, struct err *e)

@@ -13,7 +13,8 @@
 #define ERRAND_PATIENCE_MS 5000 /* of failures, before the alarm */
 
 struct errand {
-	/* Once more after *pause_ms, and a last time when stop is set. */
+	/* Once more after *pause_ms, and when stop is set: then for as long as
+	 * it wants no pause, two seconds at most. */
 	enum code (*run)(void *arg, unsigned *pause_ms, struct err *e);
 	void *arg;
 	enum metric failing; /* a gauge: 1 during the alarm */

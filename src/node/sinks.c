@@ -111,8 +111,9 @@ static enum code gather(struct sink *s, json_t *events, struct audit_cursor *at,
 	if (rc != E_OK)
 		return rc;
 	v = node_view(s->n);
-	s->own_first =
-	    !s->own_first; /* a flood of neither holds the other up */
+	/* A flood of neither holds the other up; but the log outlives a stop.
+	 */
+	s->own_first = !s->own_first || atomic_load(&s->errand->stop);
 	if (v != NULL && s->own_first)
 		rc = audit_own(events, s->batch, v, s->n->id, own, e);
 	if (v != NULL && rc == E_OK)
@@ -223,7 +224,13 @@ enum code sinks_start(struct node *n, struct err *e)
 
 void sinks_free(struct sink *both)
 {
-	if (both != NULL)
-		post_close(both[OUTSIDE_URL].post);
+	for (size_t i = 0; both != NULL && i < 2; i++) {
+		uint64_t left = audit_own_end().seq - both[i].own.seq;
+
+		if (both[i].n != NULL && left > 0)
+			log_event(EV_audit_events_lost, "sink=%s count=%llu",
+			    both[i].name, (unsigned long long)left);
+		post_close(both[i].post);
+	}
 	free(both);
 }

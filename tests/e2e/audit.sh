@@ -55,6 +55,12 @@ at=$(jq -s 'map(select(.type == "io.quorate.revocation"))[0].data.index' "$T/fol
 same "it goes on behind an index" "$at" \
 	"$(q log follow --after $((at - 1)) --once -o json | jq -s 'map(select(.data.logged))[0].data.index')"
 expect 1 "but not behind the log's end" 'no node showed the log' q log follow --after 99999 --once
+expect 1 "nor does it wait there for good" 'before 99999: the log was restored' \
+	timeout 60 quorate log follow --after 99999
+id=$(jq -r "select(.data.index == $at) | .id" "$T/followed")
+expect 0 "it goes on behind an event" ' crl ' q log follow --after "$id" --once
+expect 1 "but not behind one of another log" 'not the one that was read' \
+	timeout 60 quorate log follow --after "$at-0123456789abcdef"
 expect 0 "strangers get nothing" unauthenticated \
 	curl -sS --noproxy '*' --cacert "$T/admin/root.pem" "https://$(at east)/v1/audit"
 
@@ -100,7 +106,22 @@ rm "$file"*
 node_start east
 check "who was told of another log is told this one from its beginning" wait_for 20 files_whole once
 
-must "a member is shunned" q member shun 3
+# ---- Those that it began with are gone ----
+
+must "east is ready" node_wait east
+must "north joins" node_join north
+QUORATE_SERVER=$(servers south,north) && export QUORATE_SERVER
+must "and leads" q member transfer 4
+for id in 1 2; do
+	must "node $id is removed" q member remove $id
+	must "and leaves" told member ".member == $id and .state == \"removed\""
+done
+for n in east west; do node_kill $n; done
+must "mid joins" node_join mid
+check "it refuses somebody" not request "$T/again" "$T/false" --server "$(at mid)"
+check "and is followed too" told access.refused '.node == 5'
+
+must "a member is shunned" q member shun 5
 check "which is in no log, and told" told order.applied \
 	'.logged == false and (.request | contains("nobody listens"))'
 finish

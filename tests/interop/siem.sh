@@ -47,6 +47,9 @@ must "a revocation" q revoke "$(identity shop cart)" --wait all
 check "and a refusal" not request "$T/cart" "$tok" --server "$(at east)"
 check "an alarm says what to do" wait_for 20 alarms east 'HTTP 401; see audit.authorization_file'
 node_kill batches
+must "it answers twice" siem_start batches 8443 "${tls[@]}" -authorization 'Bearer sesame' -interim
+check "no answer is taken for another request's" wait_for 20 alarms east 'interim answer'
+node_kill batches
 must "the receiver is as before" siem_start batches 8443 "${tls[@]}" -authorization 'Bearer sesame'
 check "nothing is missing" wait_for 15 events_whole "$T/batches"
 check "the refusal neither" wait_for 15 event_in "$T/batches" certificate.refused '.logged == false'

@@ -70,3 +70,18 @@ TEST(a_write_that_finds_no_room_leaves_nothing)
 	assert_int_equal(rc, E_IO);
 	has("a", "1\n");
 }
+
+TEST(standard_output_that_nobody_reads_is_not_waited_for)
+{
+	static char much[2 << 20];
+	int ends[2], was = dup(STDOUT_FILENO);
+	enum code rc;
+
+	memset(much, '\n', sizeof(much));
+	assert_int_equal(pipe(ends), 0);
+	dup2(ends[1], STDOUT_FILENO);
+	rc = audit_file_add(&(struct audit_file){.path = "-"},
+	    span_of(much, sizeof(much)), &err);
+	dup2(was, STDOUT_FILENO);
+	assert_int_equal(rc, E_IO);
+}

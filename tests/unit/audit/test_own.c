@@ -55,10 +55,11 @@ TEST(who_knew_the_process_before_gets_all_of_this_one)
 	assert_int_equal(read_all(), audit_own_end().seq);
 }
 
-TEST(a_flood_is_counted_and_hides_no_other_type)
+TEST(a_flood_is_counted_and_hides_nobody_who_is_known)
 {
 	note(AUDIT_NO_ACCESS, AUDIT_OWN_RATION + 9000);
-	note(AUDIT_NOT_ORDERED, 1);
+	audit_note(
+	    &(struct audit_own){.type = AUDIT_NO_ACCESS, .who = "admin"});
 	for (int i = 0; i < 500 && read_all() < AUDIT_OWN_RATION + 2; i++)
 		usleep(10000);
 	assert_int_equal(

@@ -2,7 +2,7 @@
 // prints each valid one as a line of JSON, with the extension "mode": batch or
 // single.
 //
-//	siem -listen ADDRESS:PORT [-cert FILE -key FILE] [-authorization VALUE]
+//	siem -listen ADDRESS:PORT [-cert FILE -key FILE] [-authorization VALUE] [-interim]
 package main
 
 import (
@@ -33,11 +33,16 @@ func main() {
 	cert := flag.String("cert", "", "")
 	key := flag.String("key", "", "")
 	authorization := flag.String("authorization", "", "")
+	interim := flag.Bool("interim", false, "answer 102, then 200, and keep nothing")
 	flag.Parse()
 
 	http.HandleFunc("POST /events", func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("Authorization") != *authorization {
 			w.WriteHeader(http.StatusUnauthorized)
+			return
+		}
+		if *interim {
+			w.WriteHeader(http.StatusProcessing)
 			return
 		}
 		events, mode, err := read(r)
