@@ -113,6 +113,7 @@ enum code browser_check(
 /* ---- Passes: a link, which is good once, and the visit that it opens ---- */
 
 #define PASSES_MAX 64
+#define PASSES_EACH 16
 #define SECRET_LEN 32
 #define LINK_S 120
 #define VISIT_S (8 * 3600)
@@ -140,19 +141,32 @@ void passes_free(struct passes *p)
 	free(p);
 }
 
-/* In place of the one that ends first; its secret into x->out. */
+/* The one that ends first; of an operator's own, if those are many. */
+static struct pass *pass_room(struct pass *all, struct span key)
+{
+	struct pass *any = all, *own = NULL;
+	size_t owned = 0;
+
+	for (struct pass *p = all; p < all + PASSES_MAX; p++) {
+		if (p->until_ms < any->until_ms)
+			any = p;
+		if (span_eq(buf_span(&p->key), key) &&
+		    (owned++ == 0 || p->until_ms < own->until_ms))
+			own = p;
+	}
+	return owned >= PASSES_EACH ? own : any;
+}
+
+/* Its secret goes into x->out. */
 static enum code pass_give(
     struct exchange *x, bool visit, struct span key, struct err *e)
 {
 	unsigned life_s = visit ? VISIT_S : LINK_S;
-	struct pass *all = x->front->passes->all, *p = all;
+	struct pass *p = pass_room(x->front->passes->all, key);
 	char text[2 * SECRET_LEN + 1];
 	uint8_t secret[SECRET_LEN];
 	json_t *o = json_object();
 
-	for (size_t i = 1; i < PASSES_MAX; i++)
-		if (all[i].until_ms < p->until_ms)
-			p = &all[i];
 	buf_clear(&p->key);
 	buf_add_span(&p->key, key);
 	random_bytes(secret, sizeof(secret));

@@ -163,6 +163,7 @@ static json_t *clients_json(struct http *h)
 enum code status_get(struct exchange *x, struct err *e)
 {
 	struct front_status *s = calloc(1, sizeof(*s));
+	struct ca_signed_head newest;
 	enum code rc;
 	json_t *o;
 
@@ -171,6 +172,8 @@ enum code status_get(struct exchange *x, struct err *e)
 	x->front->ops.status(x->front->ops.ctx, s);
 	x->applied = s->applied;
 	o = status_json(s);
+	x->front->ops.signed_head(x->front->ops.ctx, &newest);
+	json_set(o, "signed_index", json_u64(newest.head.index));
 	json_set(o, "clients", clients_json(x->front->http));
 	rc = json_finish(x, o, e);
 	free(s);

@@ -263,7 +263,7 @@ function drawEnds(s) {
 let now = null;    // the newest status
 let open = null;   // the certificate that is shown
 let search = { turn: 0, query: {}, rows: [], next: NEWEST, paged: false };
-let size = -1;     // of the log when certificates were asked for last
+let seen = null;   // how far the log was when certificates were asked for last
 
 // What is asked for, as parameters of GET /v1/certs; { serial }: one of them.
 function question(text) {
@@ -329,15 +329,16 @@ async function find(text) {
 // while nobody looks for others or is about to choose one.
 let following = false;
 async function follow(s) {
-  if (following || s.head.tree_size === size) return;
+  const mark = `${s.head.tree_size} ${s.signed_index}`;
+  if (following || mark === seen) return;
   following = true;
-  size = s.head.tree_size;
+  seen = mark;
   try {
     if (open) await load(open.serial);
     if (Object.keys(search.query).length === 0 && !search.paged && !$('certs').matches(':hover, :focus-within'))
       await find('');
   } catch {
-    size = -1; // the next event tries again
+    seen = null; // the next event tries again
   } finally {
     following = false;
   }
@@ -350,6 +351,16 @@ function asked(c) {
   if (c.via !== 'cert') return by[c.via] ?? c.requester;
   return [`${c.requester}, with the certificate before it: `,
     h('button', { class: 'as-link code', type: 'button', click: () => show(c.parent) }, c.parent)];
+}
+
+// As this node says; who does not believe it takes the file.
+function proved({ proof, serial }) {
+  const command = h('div', { class: 'code' }, `quorate log prove ${serial.slice(0, 12)}`);
+  if (proof === null) return [state('quiet', 'under the next signed head, in ten minutes at most'), command];
+  const { signatures, tree_size: entries, root } = proof.signed;
+  const by = signatures.map(({ node }) => now.members.find(m => m.id === node)?.cluster ?? `node ${node}`).sort();
+  return [h('details', null, h('summary', null, `among ${entries} entries signed by ${by.join(', ')}`),
+    [...proof.path, `root ${root}`].map(hash => h('div', { class: 'code' }, hash))), command];
 }
 
 function drawOne() {
@@ -369,6 +380,7 @@ function drawOne() {
       open.pod_name && ['Pod', `${open.pod_name} (${open.pod_uid})`],
       ['Issued', `${when(open.time)} UTC by ${crl?.issuer ?? open.issuer}, log index ${open.index}`],
       ['Valid until', `${when(open.not_after)} UTC`],
+      ['Proof', proved(open)],
       ['Serial', h('span', { class: 'code' }, open.serial)],
       ['SHA-256', h('span', { class: 'code' }, open.sha256)],
     ].filter(Boolean).flatMap(([name, value]) => [h('dt', null, name), h('dd', null, value)].flat())),
@@ -376,8 +388,15 @@ function drawOne() {
   ]);
 }
 
+// null: no signed head covers it yet.
+const proofOf = async cert => now.signed_index < cert.index ? null : (await ask(`/v1/proof?index=${cert.index}`)).json();
+
 async function load(serial) {
-  open = await (await ask(`/v1/certs/${serial}`)).json();
+  const before = open;
+  const cert = await (await ask(`/v1/certs/${serial}`)).json();
+  const proof = (before?.serial === cert.serial && before.proof) || await proofOf(cert);
+  if (open?.serial !== before?.serial) return; // closed meanwhile, or another is shown
+  open = { ...cert, proof };
   search.rows = search.rows.map(c => c.serial === open.serial ? open : c);
   drawOne();
   drawCerts();
@@ -439,9 +458,9 @@ function tellLink() {
 
 async function listen() {
   const stop = new AbortController();
-  const watch = setInterval(() => performance.now() - heard > 10000 && stop.abort(), 1000);
+  const began = performance.now();
+  const watch = setInterval(() => performance.now() - Math.max(heard, began) > 10000 && stop.abort(), 1000);
   try {
-    heard = now === null ? performance.now() : heard;
     const answer = await ask('/v1/events', { signal: stop.signal });
     const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader();
     for (let text = '', part; !(part = await reader.read()).done;) {

@@ -96,9 +96,11 @@ browser until "document.querySelector('#certs button').focus() ?? true" >/dev/nu
 browser keys '\n' >/dev/null
 check "who asked for it, and with which token" shows \
 	"system:serviceaccount:shop:cart, with a service-account token of cluster east"
+check "how to get its proof" shows "quorate log prove"
 must "it is revoked" q revoke "$(identity shop cart)" --reason key-compromise --wait=all
 check "the open page says so" shows "keyCompromise"
 check "and where it is refused" shows "south: ✓ published"
+check "and the proof, now that a head covers it" shows "entries signed by"
 check "it gets no other" not get again cart
 check "and that is counted" shows "1 refused (below)"
 browser shot "$SHOTS/page-certificate.png" >/dev/null
