@@ -176,6 +176,7 @@ enum code __wrap_session_trust(
 	if (pki_pem_first(buf_span(&s->root_pem), "CERTIFICATE", &root, e) !=
 	    E_OK)
 		return E_INTERNAL;
+	view.trust_domain = span_str("corp.example");
 	view.root_cert = buf_span(&root);
 	/* The fake's own is no root of ours: only its TLS has that one. */
 	if (!pki_ca_crypto().root(NULL, view.root_cert, &view.root, NULL))

@@ -62,7 +62,7 @@ struct ca_envelope *desk_posted(void);
 	"\"node_signatures\":0,\"cluster_signatures\":0,"                      \
 	"\"revoke_signatures\":0,"                                             \
 	"\"name_constraints\":false,\"delegated_ttl_s\":0,"                    \
-	"\"retention_s\":2592000},"                                            \
+	"\"retention_s\":2592000,\"witnesses\":[\"a\",\"b\"]},"                \
 	"\"clusters\":[{\"name\":\"east\",\"keys\":[{\"kid\":\"k1\","          \
 	"\"alg\":\"RS256\",\"spki\":\"AQID\"}],\"issuer\":\"\","               \
 	"\"audiences\":[\"istio-ca\"],\"aliases\":[\"e\"],"                    \

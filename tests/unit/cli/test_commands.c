@@ -56,7 +56,8 @@ TEST(lists_are_tables)
 			   "revoke signatures   0\n"
 			   "name constraints    no\n"
 			   "delegated ttl       0s\n"
-			   "retention           30d\n"},
+			   "retention           30d\n"
+			   "log witnesses       a,b\n"},
 	};
 
 	for (size_t i = 0; i < ROWS(rows); i++) {
