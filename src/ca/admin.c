@@ -639,6 +639,18 @@ enum code envelope_admit(struct ca *ca, const struct ca_envelope *env,
 	return state_put(ca, CA_T_NONCE, nonce_key(key, env), SPAN_EMPTY, e);
 }
 
+/* So that nobody passes one off as a record that was pruned. */
+static enum code count_act(struct ca *ca, struct err *e)
+{
+	uint8_t row[8];
+	uint64_t n;
+	enum code rc = meta_number(ca, META_ACTS, &n, e);
+
+	return rc == E_OK ? state_put(ca, CA_T_META, span_str(META_ACTS),
+				number_key(row, n + 1), e)
+			  : rc;
+}
+
 enum code apply_admin(struct ca *ca, const struct ca_envelope *env,
     struct span raw, struct record_row *row, struct ca_result *out,
     struct err *e)
@@ -655,7 +667,7 @@ enum code apply_admin(struct ca *ca, const struct ca_envelope *env,
 		return chain_extend(ca, raw, row, e);
 	row->listed = CA_T_ACT;
 	row->revoked = out->revoked;
-	return E_OK;
+	return count_act(ca, e);
 }
 
 /* ---- Genesis ---- */

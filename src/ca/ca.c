@@ -462,6 +462,18 @@ static enum code small_agree(struct ca *ca, const struct ca_meta *built,
 	return check_scalars(ca, built, e);
 }
 
+static enum code runs_agree(
+    const struct ca *ca, uint64_t last_run, struct err *e)
+{
+	if (last_run > ca->pruned)
+		return err_set(e, E_CORRUPT,
+		    "the state lacks records up to %llu, and only those up to "
+		    "%llu were pruned",
+		    (unsigned long long)last_run,
+		    (unsigned long long)ca->pruned);
+	return E_OK;
+}
+
 enum code state_agrees(struct ca *ca, const struct ca_meta *built, bool started,
     uint64_t last_run, const struct digest *digest, struct err *e)
 {
@@ -469,12 +481,8 @@ enum code state_agrees(struct ca *ca, const struct ca_meta *built, bool started,
 
 	if (rc != E_OK)
 		return rc;
-	if (last_run > ca->pruned)
-		return err_set(e, E_CORRUPT,
-		    "the state lacks records up to %llu, and only those up to "
-		    "%llu were pruned",
-		    (unsigned long long)last_run,
-		    (unsigned long long)ca->pruned);
+	if ((rc = runs_agree(ca, last_run, e)) != E_OK)
+		return rc;
 	if (started != ca->started)
 		return err_set(e, E_CORRUPT,
 		    "the state's records and its policy disagree");
@@ -489,8 +497,34 @@ static enum code put_row(
 	return db->ops->put(db->ctx, t, key, val, e);
 }
 
-enum code ca_state_check(struct span rows, const struct ca_head *h,
-    uint64_t genesis_ms, struct ca_crypto crypto, struct err *e)
+/* Whoever has a record can make its leaf: the root alone does not say that none
+ * is hidden. */
+static enum code log_agrees(const struct ca *ca, const struct tlog_reader *log,
+    const struct ca_head *h, struct err *e)
+{
+	uint8_t root[SHA256_LEN];
+	uint64_t acts;
+	enum code rc;
+
+	tlog_read_root(log, root);
+	if (log->leaves != h->tree_size ||
+	    memcmp(root, h->root, sizeof(root)) != 0)
+		return err_set(e, E_CORRUPT,
+		    "the records are not those whose head was signed");
+	if ((rc = runs_agree(ca, log->last_run, e)) != E_OK ||
+	    (rc = meta_number(ca, META_ACTS, &acts, e)) != E_OK)
+		return rc;
+	return acts == log->acts
+		   ? E_OK
+		   : err_set(e, E_CORRUPT,
+			 "only %llu of the operators' %llu acts are there",
+			 (unsigned long long)log->acts,
+			 (unsigned long long)acts);
+}
+
+enum code ca_state_check(struct span rows, const struct tlog_reader *log,
+    const struct ca_head *h, uint64_t genesis_ms, struct ca_crypto crypto,
+    struct err *e)
 {
 	const struct ca_meta built = {.applied = h->index,
 	    .time_ms = h->time_ms,
@@ -518,6 +552,8 @@ enum code ca_state_check(struct span rows, const struct ca_head *h,
 			rc = err_set(
 			    e, E_CORRUPT, "the state is not that of the head");
 	}
+	if (rc == E_OK)
+		rc = log_agrees(ca, log, h, e);
 	ca_close(ca);
 	mem_free(&m);
 	return rc;

@@ -122,6 +122,9 @@ enum code tlog_read(
 	t->last.trust = r.listed == CA_T_TRUST;
 	t->last.act = r.listed == CA_T_ACT;
 	t->last.pruned = l.pruned ? l.n : 0;
+	t->acts += t->last.act;
+	if (l.pruned)
+		t->last_run = index;
 	for (size_t i = 0; i < l.n; i++)
 		add_leaf(t, leaf_at(&l, i));
 	return E_OK;

@@ -180,6 +180,10 @@ enum code rows_check(struct ca_db db, struct err *e) MUST_CHECK;
 #define META_MARK "mark" /* index and number of the last one */
 #define META_MARK_LEN 16
 #define META_PRUNED "pruned" /* index; absent: 0 */
+#define META_ACTS "acts"     /* how many ACT lists; absent: 0 */
+/* One of these two. */
+enum code meta_number(const struct ca *ca, const char *name, uint64_t *out,
+    struct err *e) MUST_CHECK;
 #define META_TRUST_DOMAIN "trust-domain"
 #define META_ROOT_CERT "root-cert"
 #define META_ROOT_CRL "root-crl"

@@ -43,15 +43,7 @@ enum code prune_mark(struct ca *ca, struct err *e)
 
 enum code prune_load(struct ca *ca, struct err *e)
 {
-	struct span val;
-	enum code rc = state_get(ca, CA_T_META, span_str(META_PRUNED), &val, e);
-
-	ca->pruned = 0;
-	if (rc == E_OK && val.len != 8)
-		return err_set(e, E_CORRUPT, "the row of what was pruned");
-	if (rc == E_OK)
-		ca->pruned = get_u64be(val.p);
-	return rc == E_NOTFOUND ? E_OK : rc;
+	return meta_number(ca, META_PRUNED, &ca->pruned, e);
 }
 
 uint64_t ca_pruned(const struct ca *ca)

@@ -195,7 +195,8 @@ static bool is_trust(enum ca_table t, struct span key)
 	switch (t) {
 	case CA_T_META:
 		return state_counts(t, key) && !span_eq_str(key, META_MARK) &&
-		       !span_eq_str(key, META_PRUNED);
+		       !span_eq_str(key, META_PRUNED) &&
+		       !span_eq_str(key, META_ACTS);
 	case CA_T_ISSUER:
 	case CA_T_CLUSTER:
 	case CA_T_NODE:

@@ -271,3 +271,18 @@ void state_free(struct ca *ca)
 	forget_journal(ca);
 	free(ca->undo);
 }
+
+enum code meta_number(
+    const struct ca *ca, const char *name, uint64_t *out, struct err *e)
+{
+	struct span val;
+	enum code rc = state_get(ca, CA_T_META, span_str(name), &val, e);
+
+	*out = 0;
+	if (rc == E_OK && val.len != 8)
+		return err_set(
+		    e, E_CORRUPT, "the row \"%s\" is no number", name);
+	if (rc == E_OK)
+		*out = get_u64be(val.p);
+	return rc == E_NOTFOUND ? E_OK : rc;
+}

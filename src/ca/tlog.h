@@ -52,6 +52,8 @@ struct tlog_reader {
 	uint64_t leaves, index;       /* so many, up to that one */
 	uint8_t tops[64][SHA256_LEN]; /* of complete subtrees, largest first */
 	size_t tops_n;
+	uint64_t last_run; /* the last index of which only the leaf came */
+	uint64_t acts;
 	/* What the last row is; borrows from it. */
 	struct {
 		struct ca_record record;
@@ -94,10 +96,11 @@ enum code ca_state_write(
 /* fn for each; E_CORRUPT: they are none. */
 enum code ca_state_read(
     struct span in, ca_row_fn *fn, void *arg, struct err *e) MUST_CHECK;
-/* Are they of the state at that head, as far as they say without the records?
- */
-enum code ca_state_check(struct span rows, const struct ca_head *h,
-    uint64_t genesis_ms, struct ca_crypto crypto, struct err *e) MUST_CHECK;
+/* Are they the state at that head, and was its log read, with every record that
+ * is not pruned?  E_CORRUPT. */
+enum code ca_state_check(struct span rows, const struct tlog_reader *log,
+    const struct ca_head *h, uint64_t genesis_ms, struct ca_crypto crypto,
+    struct err *e) MUST_CHECK;
 
 /* proof.c: a record's row, and the way from its leaf to a head. */
 struct ca_proof {

@@ -137,19 +137,13 @@ static enum code take_row(
  * that. */
 static enum code check_head(struct replay *r, struct span state, struct err *e)
 {
-	uint8_t root[SHA256_LEN];
 	const struct ca_view *v;
 	enum code rc = ca_replay_view(r->trust, &v, e);
 
 	if (rc != E_OK)
 		return rc;
-	tlog_read_root(&r->log, root);
-	if (r->log.leaves != r->head.head.tree_size ||
-	    memcmp(root, r->head.head.root, SHA256_LEN) != 0)
-		return err_set(e, E_DENIED,
-		    "the records are not those whose head was signed");
 	rc = ca_state_check(
-	    state, &r->head.head, v->genesis_ms, pki_ca_crypto(), e);
+	    state, &r->log, &r->head.head, v->genesis_ms, pki_ca_crypto(), e);
 	if (rc == E_OK)
 		rc = pki_head_check(v, &r->head, e);
 	r->signers = pki_head_signers(v, &r->head, &r->voters);
@@ -216,8 +210,11 @@ static enum code tell(const struct replay *r, struct err *e)
 	    (unsigned long long)r->log.leaves,
 	    (unsigned long long)r->certificates);
 	if (r->pruned > 0)
-		fprintf(f, ", and %llu of which only the leaves are left",
-		    (unsigned long long)r->pruned);
+		fprintf(f,
+		    ", and %llu of which only the leaves are left, the last at "
+		    "index %llu",
+		    (unsigned long long)r->pruned,
+		    (unsigned long long)r->log.last_run);
 	for (size_t i = CA_REPEATED + 1; i < CA_OUTCOMES; i++)
 		if (r->count[i] > 0)
 			fprintf(f, "; refused (%s): %llu",

@@ -211,20 +211,14 @@ static enum code fetch_rest(struct saving *w, struct err *e)
 /* All that is written is what the majority signed. */
 static enum code check(struct saving *w, struct err *e)
 {
-	uint8_t root[SHA256_LEN];
 	const struct ca_view *v;
 	struct err why = {0};
 	enum code rc = session_seen(w->s, &v, e);
 
 	if (rc != E_OK)
 		return rc;
-	tlog_read_root(&w->log, root);
-	if (w->log.leaves != w->head.head.tree_size ||
-	    memcmp(root, w->head.head.root, SHA256_LEN) != 0)
-		rc = err_set(&why, E_DENIED, "its records are not");
-	if (rc == E_OK)
-		rc = ca_state_check(state_rows(w), &w->head.head, v->genesis_ms,
-		    pki_ca_crypto(), &why);
+	rc = ca_state_check(state_rows(w), &w->log, &w->head.head,
+	    v->genesis_ms, pki_ca_crypto(), &why);
 	return rc == E_OK || rc == E_NOMEM
 		   ? rc
 		   : err_set(e, E_DENIED,

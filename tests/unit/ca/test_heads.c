@@ -540,6 +540,7 @@ TEST(an_effect_is_what_the_formats_say)
 	MUST(ca_record_get(w.ca, w.index, &rec, &err));
 	add_write(&b, mem_row(&w.mem, CA_T_NONCE, 0));
 	add_write(&b, mem_row(&w.mem, CA_T_TOKEN, 0));
+	add_write(&b, mem_row(&w.mem, CA_T_META, 0)); /* "acts" */
 	sha256_of(hash, buf_span(&b));
 	assert_memory_equal(rec.effect, hash, SHA256_LEN);
 	/* a refusal without one */
@@ -559,8 +560,8 @@ TEST(the_formats_have_not_changed)
 	MUST(ca_head(w.ca, &head, &err));
 	hex_encode(root, head.root, SHA256_LEN);
 	hex_encode(digest, head.state_digest, SHA256_LEN);
-	assert_string_equal(root, "87d2599ea4a58a577051a3b372426ddc"
-				  "095263101019e5f8df0b783c0c829723");
-	assert_string_equal(digest, "71cbc445607ca91291b19ec91a053492"
-				    "1d08b9c97a1552fa56496806f6a3c3a7");
+	assert_string_equal(root, "c29097ad8e0232cae50f24c7974b3fc7"
+				  "516571c4649915a9adb948d0f9fac14e");
+	assert_string_equal(digest, "31abeda16b843c1259b918d4a58a2e84"
+				    "de62a44d42b0aeba16acfda52845bbac");
 }

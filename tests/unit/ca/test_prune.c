@@ -341,3 +341,39 @@ TEST(a_snapshot_lacks_no_more_than_it_says)
 	assert_non_null(strstr(err.text, "only those up to 0 were pruned"));
 	mem_free(&early);
 }
+
+/* Of that record the export has only the leaf, as if it were pruned. */
+static enum code export_without(uint64_t hidden)
+{
+	const struct ca_head h = head_of(&w);
+	struct tlog_reader log = {0};
+	FREED struct buf state = {0};
+	uint8_t run[8 + LEAF_LEN];
+	struct ca_logged l;
+
+	while (ca_logged_next(w.ca, log.index, &l, &err) == E_OK) {
+		if (l.record.index == hidden) {
+			put_u64be(run, l.record.leaf | 1ULL << 63);
+			leaf_write(run + 8, &l.record, l.row);
+			l.row = span_of(run, sizeof(run));
+		}
+		MUST(tlog_read(&log, l.record.index, l.row, &err));
+	}
+	MUST(ca_state_write(w.ca, &state, &err));
+	return ca_state_check(buf_span(&state), &log, &h, w.ca->meta.genesis_ms,
+	    fake_crypto(), &err);
+}
+
+TEST(nobody_passes_a_record_off_as_pruned)
+{
+	struct ca_trust_entry act;
+	uint64_t revoked;
+
+	a_month_later();
+	clear_away();
+	MUST(export_without(0));
+	REFUSED(export_without(ca_applied(w.ca)), E_CORRUPT, "lacks records");
+	MUST(ca_act_next(w.ca, 0, &act, &revoked, &err));
+	REFUSED(
+	    export_without(act.index), E_CORRUPT, "only 0 of the operators' 1");
+}

@@ -238,7 +238,13 @@ TEST(a_log_that_is_read_has_the_same_root)
 
 static enum code is_of(struct span rows, const struct ca_head *h)
 {
-	return ca_state_check(rows, h, DOMAIN_T0, pki_ca_crypto(), &err);
+	struct tlog_reader log = {0};
+	uint64_t at = 0;
+	struct span row;
+
+	while (ca_row_next(ca, at, &at, &row, &err) == E_OK)
+		MUST(tlog_read(&log, at, row, &err));
+	return ca_state_check(rows, &log, h, DOMAIN_T0, pki_ca_crypto(), &err);
 }
 
 TEST(a_state_is_that_of_its_head)
