@@ -69,10 +69,12 @@ must "the link lets an operator in" shows "All is well"
 check "the link is gone from the address" browser until "location.hash === ''"
 browser open "$used" >/dev/null
 check "the link is good once, and the visit goes on" shows "All is well"
-began=$(now_ms)
-browser open "https://$(at east)/" >/dev/null
-shows "All is well" >/dev/null
-echo "# first view: $(($(now_ms) - began)) ms"
+# By the page's own clock, which begins when its address is entered.
+for _ in 1 2 3; do
+	browser open "https://$(at east)/" >/dev/null
+	echo "# first view: $(browser until \
+		"document.body.innerText.includes('All is well') && Math.round(performance.now())") ms"
+done
 
 # ---- All is well ----------------------------------------------------------------
 
