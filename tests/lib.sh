@@ -131,12 +131,15 @@ not() { # command...
 
 # ---- A world ----------------------------------------------------------------
 
-# A library to preload from tests/e2e/NAME.c: $B/tests/NAME.so.
+# A library to preload from tests/e2e/NAME.c: $B/tests/NAME.so.  It takes its
+# place whole: another script may be starting programs with it.
 preload_make() { # name
+	local fresh=$B/tests/$1.so.$$
 	mkdir -p "$B/tests"
 	# shellcheck disable=SC2086 # CC may be several words
 	${CC:-cc} -std=c11 -D_GNU_SOURCE -O2 -Wall -shared -fPIC \
-		-o "$B/tests/$1.so" "$ROOT/tests/e2e/$1.c" -ldl
+		-o "$fresh" "$ROOT/tests/e2e/$1.c" -ldl &&
+		mv -f "$fresh" "$B/tests/$1.so"
 }
 
 # From here on all processes share a clock that can be set.
