@@ -155,6 +155,14 @@ clock_set() { # seconds ahead: little-endian microseconds
 	printf '%b' "$bytes" | dd of="$T/clock" conv=notrunc status=none
 }
 
+# One bit: the byte is another one then, whatever it was.
+flip() { # file offset
+	local byte
+	byte=$(od -An -tu1 -j "$2" -N 1 "$1")
+	printf '%b' "\\x$(printf %02x $((byte ^ 16)))" |
+		dd of="$1" bs=1 seek="$2" conv=notrunc status=none
+}
+
 port_open() { # address port
 	(: <"/dev/tcp/$1/$2") 2>/dev/null
 }

@@ -21,13 +21,6 @@ get_page() { # file page
 	dd if="$1" bs=$PAGE skip="$2" count=1 status=none
 }
 
-flip() { # file offset
-	local byte
-	byte=$(od -An -tu1 -j "$2" -N 1 "$1")
-	printf '%b' "\\x$(printf %02x $((byte ^ 16)))" |
-		dd of="$1" bs=1 seek="$2" conv=notrunc status=none
-}
-
 places() { # file text: where it stands; what a page held before, too
 	LC_ALL=C grep -abo -- "$2" "$1" | cut -d: -f1
 }

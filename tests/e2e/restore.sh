@@ -34,7 +34,7 @@ check "and makes nothing" not test -e "$T/next"
 
 # A byte in the middle, the end cut off, another head: nothing of that is taken.
 cp "$T/saved" "$T/changed"
-printf '\xff' | dd of="$T/changed" bs=1 seek=$((size / 2)) conv=notrunc status=none
+flip "$T/changed" $((size / 2))
 FILE=changed expect 1 "a changed record is found" . again --yes
 head -c $((size - 10)) "$T/saved" >"$T/short"
 FILE=short expect 1 "so is a file that was cut off" 'ends too early' again --yes

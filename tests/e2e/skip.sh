@@ -73,7 +73,7 @@ done
 # ---- Nobody else's word ----
 
 cp "$file" "$T/good"
-printf '\377' | dd of="$file" bs=1 seek=50 conv=notrunc status=none
+flip "$file" 50
 expect 1 "a file that the root key did not sign is not taken" \
 	'not signed with the root key' timeout 20 quorated-planted --data "$T/east"
 cp "$T/good" "$file"
