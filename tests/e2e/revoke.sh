@@ -266,9 +266,9 @@ expect 1 "the pod gets no new one" 'the pod is revoked' request "$T/none" \
 	"$(token east shop web --pod web-a --pod-uid uid-a)"
 check "the other pod does" request "$T/pod-b" \
 	"$(token east shop web --pod web-b --pod-uid uid-b)"
+since=$(date -u +%FT%R)
 must "a workload of east" request "$T/bulk-east" "$(token east bulk job)"
 must "and one of west" request "$T/bulk-west" "$(token west bulk job)"
-since=$(date -u +%FT%R)
 expect 0 "a dry run lists what it would take" \
 	'^1 certificate would be revoked, of 1 issuer' \
 	q revoke --cluster east --namespace bulk --since "$since" --dry-run
