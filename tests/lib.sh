@@ -384,6 +384,18 @@ request() { # folder token-file [option of request...]
 			--out "$dir/chain.pem" "$@"
 }
 
+# After a jump of the clock a node logs nothing until a peer has confirmed it,
+# and a leader hands over.  /readyz may still be of before the jump; a node that
+# issues has looked.
+clock_confirmed() { # token-file: by all nodes that run
+	local n
+	for n in "${NODES[@]}"; do
+		node_gone "$n" ||
+			wait_for 20 request "$T/confirmed" "$1" --server "$(at "$n")" ||
+			return
+	done
+}
+
 # Leaf, issuer and roots of a chain, each in a file of its own.
 chain_split() { # folder
 	local n

@@ -28,6 +28,7 @@ renew_all() {
 clock_add() { # seconds
 	NOW_S=$((${NOW_S:-0} + $1))
 	clock_set "$NOW_S"
+	clock_confirmed "$tok" || not_ok "all go on, $NOW_S s later"
 }
 
 # With the roots that it had when it renewed.
@@ -130,8 +131,7 @@ check "and is ready" node_wait west
 for step in 1 2 3; do
 	expect 0 "and once more: step $step" "Step $step of 3" rotate
 	[ "$step" != 1 ] || rm "$T/admin/root.key" # lost; the next one is known
-	clock_add "$DAY_S"
-	clock_add 60
+	clock_add $((DAY_S + 60))
 	check "a workload renews" get noon west
 done
 check "all logs are the same" wait_for 20 heads_equal east,west,south,north

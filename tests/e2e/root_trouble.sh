@@ -9,6 +9,8 @@ pass=(--passphrase-file "$T/passphrase")
 must "a clock that can be set" clock_make
 must "a trust domain in east" domain_new east
 must "west joins" node_join west
+must "east's tokens are taken" cluster_keys east
+tok=$(token east shop cart --ttl $((30 * 86400)))
 must "a second administrator" q operator add bob --new "$T/bob"
 must "a third, who does nothing for days" q operator add carol --new "$T/carol"
 must "the log is saved" q snapshot save "$T/saved"
@@ -27,6 +29,7 @@ both() { # command of q...: bob signs what it left, and has it done
 next_day() {
 	NOW_S=$((${NOW_S:-0} + 86400 + 60))
 	clock_set "$NOW_S"
+	must "a day later both go on" clock_confirmed "$tok"
 }
 next_root() {
 	openssl x509 -in "$T/admin/next-root.pem" -noout -pubkey
