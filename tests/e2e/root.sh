@@ -48,8 +48,10 @@ rotate() {
 	q root rotate --passphrase-file "$T/passphrase" "$@"
 }
 
+# A step is done once a majority has it; this node may be none of that.
 roots() { # node: how many are trusted
-	curl -sS --noproxy '*' "http://${ADDR[$1]}:8080/bundle.pem" | grep -c BEGIN
+	q issuer list --server "$(at "$1")" >/dev/null && # waits until it has all
+		curl -sS --noproxy '*' "http://${ADDR[$1]}:8080/bundle.pem" | grep -c BEGIN
 }
 
 issuers_under() { # root file: whom it vouches for
