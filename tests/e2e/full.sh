@@ -36,5 +36,5 @@ q member transfer 2 --server "$(at east)" >"$T/said" 2>&1
 must "it gets the lead" wait_for 5 led
 check "others issue all the same" wait_for 10 request "$T/cart" "$tok" \
 	--server "$(at east)"
-check "for it has handed on" wait_for 5 not test "$(leader east)" = west
+check "for it has handed on" wait_for 5 status_of east 'any(.members[]; .leader and .cluster != "west")'
 finish

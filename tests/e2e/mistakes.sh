@@ -261,7 +261,8 @@ must "south joins" node_join south
 must "and north" node_join north
 node_kill south
 node_kill north
-must "both are missed" wait_for 10 status_of east '.quorum | not'
+must "both are missed" wait_for 10 status_of east \
+	'(.quorum | not) and all(.members[]; .self or .state != "voter" or (.reachable | not))'
 expect 1 "without a quorum it is said who is missing" \
 	'there is no quorum.* sees 1 of 3 voters.*  Start node . .south., node . .north., or enough' \
 	q member remove south
