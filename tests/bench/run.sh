@@ -261,34 +261,37 @@ figure_proofs() {
 	figure proofs "{\"leaves\":$leaves}" <"$T/runs"
 }
 
-issuing() { # certificates a second
-	load "$all" --connections 4 --streams 16 --seconds 2 | jq .rate
+issuing() { # bytes of acknowledgements in a second
+	local began had
+	sleep 0.2 # what auditors have asked for is answered
+	began=$(now_ms) had=$(acked)
+	sleep 1
+	echo $((($(acked) - had) * 1000 / ($(now_ms) - began)))
 }
 
-# Ten read tiles and entries from one node.  They would have machines of their
-# own: here their time counts against issuance, too.
-beside_auditors() { # option of curl...
-	local i pids=() began rate
-	: >"$T/tiles"
-	began=$(now_ms)
+# Ten read tiles and entries from one node as fast as they can, in every other second.
+# They would have machines of their own: here their time counts against issuance, too.
+auditors() {
+	local i pids=() before with after
 	for i in {1..10}; do
-		"${TIED[@]}" curl -fs --noproxy '*' "$@" -w '%{stderr}%{http_code}\n' -K "$T/urls" \
+		"${TIED[@]}" curl -fs --noproxy '*' -w '%{stderr}%{http_code}\n' -K "$T/urls" \
 			>/dev/null 2>>"$T/tiles" &
 		pids+=($!)
 	done
-	rate=$(issuing)
-	kill "${pids[@]}"
-	echo "{\"rate\":$rate,\"tiles_per_s\":$(($(grep -c 200 "$T/tiles") * 1000 / ($(now_ms) - began)))}"
-}
-
-# Each run between two without them.
-auditors() { # name option of curl...
-	local i before with after
+	sleep 1
+	kill -STOP "${pids[@]}"
 	after=$(issuing)
-	for ((i = 0; i < 5 * RUNS; i++)); do
-		before=$after with=$(beside_auditors "${@:2}") after=$(issuing)
-		jq -c ".ratio = .rate * 2 / ($before + $after)" <<<"$with"
-	done | figure "$1" '{"nodes":3,"auditors":10}'
+	for ((i = 0; i < 8 * RUNS; i++)); do
+		: >"$T/tiles"
+		kill -CONT "${pids[@]}"
+		before=$after with=$(issuing)
+		kill -STOP "${pids[@]}"
+		after=$(issuing)
+		jq -nc "{ratio: ($with * 2 / ($before + $after)), tiles_per_s: ($(grep -c 200 "$T/tiles") / 1.2)}"
+	done >"$T/runs"
+	kill -KILL "${pids[@]}"
+	figure auditors "$(jq -sc 'map(.ratio) | sort | {nodes: 3, auditors: 10,
+		quartiles: [.[length / 4], .[length * 3 / 4]]}' "$T/runs")" <"$T/runs"
 }
 
 figure_auditors() {
@@ -298,14 +301,14 @@ figure_auditors() {
 	for i in {1..1000}; do
 		echo "url = http://${ADDR[east]}:8080/log/tile/{0,entries}/0$((i % 10))[0-9]"
 	done >"$T/urls"
-	auditors auditors_following --rate 20/s # each keeps up with 2,500 entries a second
-	auditors auditors_unbridled
+	load_start east "$all" || exit 1
+	auditors
 }
 
 # From an entry's own time, which is before its commit, until its line is read.
 delays() {
 	jq --unbuffered 'select(.data.logged) |
-		(now - (.time[:19] + "Z" | fromdate) - ("0" + .time[19:23] | tonumber)) * 1000 | round'
+		(now - (.time[:19] + "Z" | fromdate) - ("0" + .time[19:-1] | tonumber)) * 1000 | round'
 }
 
 # Under full load.
@@ -318,7 +321,7 @@ figure_audit_delay() {
 	node_stop south
 	printf 'audit:\n  file: %s\n  url: %s\n' "$T/audit/events" "http://$NET.200:8088/events" >>"$T/south/node.yaml"
 	node_start south
-	node_wait south && wait_for 10 test -s "$T/url" -a -s "$T/audit/events" || exit 1
+	node_wait south >&2 && wait_for 10 test -s "$T/url" -a -s "$T/audit/events" || exit 1
 	"${TIED[@]}" tail -n 0 -F "$T/audit/events" > >(delays >>"$T/file") &
 	sleep 1
 	truncate -s 0 "$T"/{url,follow,file}
