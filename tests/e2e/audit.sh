@@ -19,8 +19,10 @@ files_whole() { # how: see events_whole
 	files >"$T/files" && events_whole "$T/files" "$@"
 }
 
-must "a trust domain in east" domain_new east --set "audit.file=$file" \
-	--set audit.file_size=1MiB
+must "a trust domain in east" domain_init east
+printf 'audit:\n  file: %s\n  file_size: 1MiB\n' "$file" >>"$T/east/node.yaml"
+node_start east
+must "a section can be added to the node.yaml that init wrote" node_wait east
 must "west joins" node_join west --set audit.file=-
 "${TIED[@]}" quorate log follow --after 0 -o json >"$T/followed" 2>"$T/log/follow" &
 must "it begins with Genesis" told order.applied '.index == 1 and .acts[0].by == ["the root key"]'
