@@ -388,7 +388,9 @@ static json_t *other_name(const struct ca_view *v, struct span spki)
 		if (span_eq(v->nodes[i].api_spki, spki))
 			return json_sprintf(
 			    "node %llu", (unsigned long long)v->nodes[i].id);
-	return json_string(span_eq(v->root.spki, spki) ? "the root key" : "");
+	return json_string(span_eq(v->root.spki, spki)
+			       ? "the root key"
+			       : "a key that is not in use");
 }
 
 static void list_envelope(

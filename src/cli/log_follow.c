@@ -237,9 +237,8 @@ static bool ask(struct source *from)
 	pthread_mutex_lock(&f->lock);
 	if (rc == E_OK)
 		rc = take(from, asked, o, &more, &why);
-	else
-		from->behind =
-		    false;  /* without a quorum it has events of its own */
+	else /* without a quorum it has events of its own */
+		from->behind = false;
 	from->begun = true; /* if it was away: with all that it has */
 	if (!atomic_load(&from->stop))
 		judge(from, rc, &why);
@@ -325,6 +324,17 @@ static void drop_others(struct following *f)
 	}
 }
 
+/* There may be another node at that address, whose key its client does not
+ * know. */
+static void drop_troubled(struct following *f)
+{
+	pthread_mutex_lock(&f->lock);
+	for (size_t i = 0; i < SESSION_SERVERS_MAX; i++)
+		f->sources[i].wanted = !f->sources[i].troubled;
+	pthread_mutex_unlock(&f->lock);
+	drop_others(f);
+}
+
 /* In time all nodes that the folder names are replaced, and its root too. */
 static enum code meet_members(struct following *f, struct err *e)
 {
@@ -338,21 +348,24 @@ static enum code meet_members(struct following *f, struct err *e)
 		return rc;
 	session_know_keys(s, v);
 	view = json_view(v);
-	rc = everywhere_client(s, view, &all, e);
+	rc = cli_value(f->a, "--server") == NULL
+		 ? everywhere_client(s, view, &all, e)
+		 : session_client(s, (const char *const *)s->servers,
+		       s->servers_n, 0, &all, e);
 	json_decref(view);
 	if (rc != E_OK)
 		return rc;
 	client_close(s->client);
 	s->client = all;
 	f->met = v->trust_index;
+	drop_troubled(f);
 	return E_OK;
 }
 
 /* Those that were named, or all that there are. */
 static enum code want_all(struct following *f, struct err *e)
 {
-	enum code rc =
-	    cli_value(f->a, "--server") == NULL ? meet_members(f, e) : E_OK;
+	enum code rc = meet_members(f, e);
 
 	if (rc != E_OK)
 		return rc;

@@ -22,11 +22,10 @@ static void set_alarm(struct errand *r, const char *why)
 
 static void finish(struct errand *r)
 {
-	uint64_t until_ms = clock_mono_ms() + LAST_MS;
 	unsigned pause_ms = 0;
 	struct err e = {0};
 
-	while (pause_ms == 0 && clock_mono_ms() < until_ms)
+	while (pause_ms == 0 && !atomic_load(&r->late))
 		if (r->run(r->arg, &pause_ms, &e) != E_OK)
 			return;
 }
@@ -50,6 +49,7 @@ static void *errand_main(void *arg)
 		thread_pause(&r->wake, pause_ms);
 	}
 	finish(r);
+	sem_post(&r->ended);
 	return NULL;
 }
 
@@ -59,6 +59,7 @@ enum code errand_start(struct errand *r, struct err *e)
 
 	pthread_mutex_init(&r->lock, NULL);
 	sem_init(&r->wake, 0, 0);
+	sem_init(&r->ended, 0, 0);
 	rc = thread_start(&r->thread, errand_main, r, e);
 	r->runs = rc == E_OK;
 	return rc;
@@ -80,8 +81,11 @@ void errand_stop(struct errand *r)
 		return;
 	atomic_store(&r->stop, true);
 	sem_post(&r->wake);
+	thread_pause(&r->ended, LAST_MS);
+	atomic_store(&r->late, true);
 	pthread_join(r->thread, NULL);
 	sem_destroy(&r->wake);
+	sem_destroy(&r->ended);
 	pthread_mutex_destroy(&r->lock);
 	r->runs = false;
 }

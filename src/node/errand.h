@@ -17,12 +17,12 @@ struct errand {
 	 * it wants no pause, two seconds at most. */
 	enum code (*run)(void *arg, unsigned *pause_ms, struct err *e);
 	void *arg;
-	enum metric failing; /* a gauge: 1 during the alarm */
-	atomic_bool stop;
+	enum metric failing;    /* a gauge: 1 during the alarm */
+	atomic_bool stop, late; /* late: those two seconds are over */
 	/* errand.c's own */
 	bool runs;
 	pthread_t thread;
-	sem_t wake;
+	sem_t wake, ended;
 	pthread_mutex_t lock;
 	char alarm[320]; /* under lock; empty: none */
 };

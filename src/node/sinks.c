@@ -50,7 +50,7 @@ static enum code to_file(
 static enum code open_url(struct sink *s, struct err *e)
 {
 	struct post_options o = {.answer_ms = ANSWER_MS,
-	    .give_up = &s->errand->stop,
+	    .give_up = &s->errand->late,
 	    .authorization = (const char *)s->n->outside.authorization.p};
 	enum code rc =
 	    url_parse(span_str(s->n->datadir.config.audit_url), &o.url, e);
