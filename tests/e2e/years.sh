@@ -2,7 +2,7 @@
 # Years pass for three nodes, in steps of two days: issuers take turns, CRLs and
 # API certificates are renewed, one node a year is replaced, the root rotates, and
 # once all disks are lost.  Nobody does anything else.  All processes share one
-# clock.  $YEARS: how many (2); about a minute each.
+# clock.  $YEARS: how many (2); about 80 s each.
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../lib.sh"
