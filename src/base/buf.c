@@ -40,6 +40,28 @@ char *span_dup_str(struct span s)
 	return out;
 }
 
+bool span_copy(char *out, size_t size, struct span s)
+{
+	out[0] = '\0';
+	if (s.len == 0)
+		return true;
+	if (s.len >= size || memchr(s.p, 0, s.len) != NULL)
+		return false;
+	memcpy(out, s.p, s.len);
+	out[s.len] = '\0';
+	return true;
+}
+
+bool span_skip(struct span *s, const char *prefix)
+{
+	size_t len = strlen(prefix);
+
+	if (s->len < len || !span_eq_str(span_of(s->p, len), prefix))
+		return false;
+	*s = span_of(s->p + len, s->len - len);
+	return true;
+}
+
 bool span_line(struct span *s, struct span *line)
 {
 	const uint8_t *end = s->len == 0 ? NULL : memchr(s->p, '\n', s->len);

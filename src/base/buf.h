@@ -23,6 +23,8 @@ struct buf {
 };
 
 #define SPAN_EMPTY ((struct span){NULL, 0})
+/* For "%.*s". */
+#define SPAN_ARG(s) (int)(s).len, (s).p == NULL ? "" : (const char *)(s).p
 
 struct span span_of(const void *p, size_t len);
 struct span span_str(const char *s); /* without the NUL */
@@ -30,6 +32,10 @@ bool span_eq(struct span a, struct span b);
 bool span_eq_str(struct span a, const char *s);
 /* A NUL-terminated copy to free(); NULL if memory is short or a NUL is in it */
 char *span_dup_str(struct span s);
+/* The same into out; false, and "", if it does not fit or a NUL is in it. */
+bool span_copy(char *out, size_t size, struct span s);
+/* Take that text off the front of s; false: s does not begin so. */
+bool span_skip(struct span *s, const char *prefix);
 /* Take the first line off s, without its LF.  False: no LF is left. */
 bool span_line(struct span *s, struct span *line);
 

@@ -45,23 +45,50 @@ enum code network_parse(struct network *out, const char *text, struct err *e)
 	    text);
 }
 
+bool network_has_octets(const struct network *n, struct span octets)
+{
+	size_t whole = n->bits / 8;
+	unsigned rest = n->bits % 8;
+
+	return octets.len == (n->family == AF_INET ? 4U : 16U) &&
+	       memcmp(octets.p, n->address, whole) == 0 &&
+	       (rest == 0 ||
+		   ((octets.p[whole] ^ n->address[whole]) >> (8 - rest)) == 0);
+}
+
 bool network_has(const struct network *n, const struct sockaddr *a)
 {
 	struct sockaddr_storage copy = {0};
-	size_t whole = n->bits / 8;
-	unsigned rest = n->bits % 8;
-	const uint8_t *p;
 
 	if (a->sa_family != n->family)
 		return false;
 	memcpy(&copy, a,
 	    n->family == AF_INET ? sizeof(struct sockaddr_in)
 				 : sizeof(struct sockaddr_in6));
-	p = n->family == AF_INET ? (const uint8_t *)&v4(&copy)->sin_addr
-				 : v6(&copy)->sin6_addr.s6_addr;
-	return memcmp(p, n->address, whole) == 0 &&
-	       (rest == 0 ||
-		   ((p[whole] ^ n->address[whole]) >> (8 - rest)) == 0);
+	return network_has_octets(n, n->family == AF_INET
+					 ? span_of(&v4(&copy)->sin_addr, 4)
+					 : span_of(&v6(&copy)->sin6_addr, 16));
+}
+
+struct span address_octets(struct span text, uint8_t out[16])
+{
+	char copy[INET6_ADDRSTRLEN];
+
+	if (!span_copy(copy, sizeof(copy), text))
+		return SPAN_EMPTY;
+	if (inet_pton(AF_INET, copy, out) == 1)
+		return span_of(out, 4);
+	return inet_pton(AF_INET6, copy, out) == 1 ? span_of(out, 16)
+						   : SPAN_EMPTY;
+}
+
+const char *octets_text(struct span octets, char out[48])
+{
+	out[0] = '\0';
+	if (octets.len == 4 || octets.len == 16)
+		inet_ntop(
+		    octets.len == 4 ? AF_INET : AF_INET6, octets.p, out, 48);
+	return out;
 }
 
 void address_unmap(struct sockaddr_storage *a)

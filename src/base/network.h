@@ -16,6 +16,12 @@ struct network {
 enum code network_parse(
     struct network *out, const char *text, struct err *e) MUST_CHECK;
 bool network_has(const struct network *n, const struct sockaddr *a);
+/* The same of an address as certificates have it: 4 or 16 octets. */
+bool network_has_octets(const struct network *n, struct span octets);
+/* Those of an address in text, in out; empty: it is none. */
+struct span address_octets(struct span text, uint8_t out[16]);
+/* And back; out is returned. */
+const char *octets_text(struct span octets, char out[48]);
 /* An IPv4 client of an IPv6 socket becomes what it is (RFC 4291 §2.5.5.2). */
 void address_unmap(struct sockaddr_storage *a);
 /* Without its port; out is returned. */

@@ -109,3 +109,10 @@ bool text_is_word(struct span s)
 			return false;
 	return s.len > 0;
 }
+
+void text_lower(uint8_t *p, size_t len)
+{
+	for (size_t i = 0; i < len; i++)
+		if (p[i] >= 'A' && p[i] <= 'Z')
+			p[i] += 'a' - 'A';
+}
