@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "ca/words.h"
 #include "pki/pki.h"
 #include "wire/wire.h"
 
@@ -195,6 +196,38 @@ static void act_bundle(struct act *a, const struct ca_bundle *b)
 	buf_add_str(&a->what, b->certs_n > 0 ? ")" : "");
 }
 
+void acts_door_profile(struct buf *out, const struct ca_profile *p)
+{
+	char words[WORDS_MAX];
+
+	buf_printf(out, "by %s", words_text(door_words, p->doors, words));
+	buf_printf(out, "; usages %s",
+	    words_text(usage_words, ca_profile_usages(p), words));
+	add_names(out, "; names ", p->dns, p->dns_n);
+	buf_add_str(out, p->wildcards ? "; wildcards" : "");
+	add_names(out, "; addresses ", p->networks, p->networks_n);
+	add_names(out, "; workloads ", p->identities, p->identities_n);
+	if (p->keys != 0)
+		buf_printf(
+		    out, "; keys %s", words_text(key_words, p->keys, words));
+	if (p->ttl_default_s != 0)
+		buf_printf(out, "; %llu s by default",
+		    (unsigned long long)p->ttl_default_s);
+	if (p->ttl_max_s != 0)
+		buf_printf(
+		    out, "; %llu s at most", (unsigned long long)p->ttl_max_s);
+	add_names(out, "; accounts ", p->accounts, p->accounts_n);
+	add_names(out, " of cluster ", p->clusters, p->clusters_n);
+	for (size_t i = 0; i < p->clients_n; i++) {
+		const struct ca_client *c = &p->clients[i];
+
+		buf_printf(out, "; client %.*s by %s, SHA-256 ",
+		    SPAN_ARG(c->name), via_word(c->via));
+		name_hex(out, c->check.p,
+		    c->check.len < SHA256_LEN ? 0 : SHA256_LEN);
+	}
+}
+
 static void act_profile(struct act *a, const struct ca_profile *p)
 {
 	a->kind = "profile";
@@ -202,6 +235,10 @@ static void act_profile(struct act *a, const struct ca_profile *p)
 	buf_add_span(&a->name, p->name);
 	if (p->removed) {
 		buf_add_str(&a->what, "removed");
+		return;
+	}
+	if (p->doors != 0) {
+		acts_door_profile(&a->what, p);
 		return;
 	}
 	add_names(&a->what, "", p->accounts, p->accounts_n);
@@ -226,6 +263,7 @@ static void tell_selection(struct buf *out, const struct ca_select *s)
 	buf_add_str(out, ": all");
 	add_names(out, " of namespace ", &s->ns, s->ns.len > 0);
 	add_names(out, " of cluster ", &s->cluster, s->cluster.len > 0);
+	add_names(out, " of profile ", &s->profile, s->profile.len > 0);
 	for (size_t i = 0; i < s->issuers_n; i++) {
 		buf_add_str(out, i == 0 ? " by issuer " : ",");
 		name_hex(out, s->issuers[i], CA_KEY_ID_LEN);

@@ -14,4 +14,7 @@ enum code acts_add(json_t *rows, const struct ca_view *v,
 /* The commands of an envelope in one line. */
 void acts_text(struct buf *out, const struct ca_envelope *env);
 
+/* What a profile with doors allows, with "; " between its parts. */
+void acts_door_profile(struct buf *out, const struct ca_profile *p);
+
 #endif

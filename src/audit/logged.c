@@ -5,8 +5,10 @@
 
 #include "audit/acts.h"
 #include "audit/internal.h"
+#include "base/network.h"
 #include "base/text.h"
 #include "ca/names.h"
+#include "ca/words.h"
 #include "wire/wire.h"
 
 #define PART_BYTES (1024 * 1024)
@@ -16,15 +18,36 @@
 static void tell_issue(
     struct audit_event *ev, const struct ca_record *r, const struct ca_issue *i)
 {
-	char serial[2 * CA_SERIAL_LEN + 1];
+	char serial[2 * CA_SERIAL_LEN + 1], address[48];
 
 	hex_encode(serial, i->serial, CA_SERIAL_LEN);
 	ev->type = r->outcome == CA_OK ? AUDIT_ISSUED : AUDIT_NOT_ISSUED;
 	json_decref(ev->data);
 	ev->data = json_issue(r, i);
 	buf_printf(&ev->message, "%.12s for ", serial);
-	buf_add_span(
-	    &ev->message, i->uri.len > 0 ? i->uri : span_str("a node's API"));
+	if (i->uri.len > 0)
+		buf_add_span(&ev->message, i->uri);
+	else if (i->profile != CA_PROFILE_DOOR)
+		buf_add_str(&ev->message, "a node's API");
+	else if (i->dns_n > 0)
+		buf_add_span(&ev->message, i->dns[0]);
+	else
+		buf_add_str(&ev->message, octets_text(i->ip[0], address));
+}
+
+static void tell_withdraw(struct audit_event *ev, const struct ca_withdraw *w)
+{
+	char serial[2 * CA_SERIAL_LEN + 1], door[WORDS_MAX];
+
+	hex_encode(serial, w->serial, CA_SERIAL_LEN);
+	json_set(ev->data, "serial", json_string(serial));
+	json_set(ev->data, "reason", json_string(ca_reason_name(w->reason)));
+	json_set(ev->data, "door",
+	    json_string(words_text(door_words, w->door, door)));
+	json_set(ev->data, "profile_name", json_span(w->profile_name));
+	json_set(ev->data, "requester", json_span(w->requester));
+	buf_printf(&ev->message, "%.12s revoked by %.*s", serial,
+	    SPAN_ARG(w->requester));
 }
 
 static void tell_envelope(
@@ -86,6 +109,10 @@ static void tell_kind(struct audit_event *ev, const struct ca_record *r,
 		ev->type = applied ? AUDIT_CRL : AUDIT_ENTRY;
 		tell_crl(ev, en->u.sign_crl.issuer, en->u.sign_crl.number,
 		    "signature");
+		break;
+	case CA_WITHDRAW:
+		ev->type = applied ? AUDIT_WITHDRAWN : AUDIT_ENTRY;
+		tell_withdraw(ev, &en->u.withdraw);
 		break;
 	case CA_MARK: buf_add_str(&ev->message, "a mark"); break;
 	}

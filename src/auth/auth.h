@@ -32,6 +32,16 @@ enum code auth_token(const struct auth_keys *k, struct span token,
     struct span clusterid, uint64_t now_s, struct auth_identity *out,
     struct err *e) MUST_CHECK;
 
+/* The same at a door: the token is for that audience, so that none of the
+ * mesh's opens one, and need not be bound to a pod. */
+enum code auth_token_for(const struct auth_keys *k, struct span token,
+    struct span audience, uint64_t now_s, struct auth_identity *out,
+    struct err *e) MUST_CHECK;
+
+/* The serial of the peer's certificate, whatever it is for, if it lives and one
+ * of the nodes' issuers signed it.  E_UNAUTH. */
+enum code auth_peer_serial(const struct ca_view *view, SSL *ssl,
+    uint8_t out[CA_SERIAL_LEN], struct err *e) MUST_CHECK;
 /* A workload's client certificate: verified chain to the root of the view, one
  * SPIFFE URI.  E_UNAUTH. */
 enum code auth_client_cert(const struct ca_view *view, SSL *ssl,

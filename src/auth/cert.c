@@ -60,14 +60,15 @@ static bool trust_make(struct trust *t, const struct ca_view *v)
 
 /* Did one of the log's issuers sign it? */
 static enum code verify_chain(
-    const struct ca_view *v, X509 *leaf, struct err *e)
+    const struct ca_view *v, X509 *leaf, int purpose, struct err *e)
 {
 	struct trust t = {0};
 	enum code rc = E_OK;
 
 	if (!trust_make(&t, v) ||
 	    X509_STORE_CTX_init(t.ctx, t.store, leaf, NULL) != 1 ||
-	    X509_STORE_CTX_set_purpose(t.ctx, X509_PURPOSE_SSL_CLIENT) != 1)
+	    X509_VERIFY_PARAM_set_purpose(
+		X509_STORE_CTX_get0_param(t.ctx), purpose) != 1)
 		rc = err_set(
 		    e, E_INTERNAL, "could not check the client certificate");
 	else if (X509_verify_cert(t.ctx) != 1)
@@ -128,18 +129,38 @@ static enum code take_names(const struct ca_view *v, X509 *leaf,
 {
 	GENERAL_NAMES *names =
 	    X509_get_ext_d2i(leaf, NID_subject_alt_name, NULL, NULL);
-	const ASN1_INTEGER *serial = X509_get0_serialNumber(leaf);
 	enum code rc = take_uri(v, one_uri(names), out, e);
 
 	sk_GENERAL_NAME_pop_free(names, GENERAL_NAME_free);
+	return rc;
+}
+
+static enum code take_serial(const struct ca_view *v, X509 *leaf, int purpose,
+    uint8_t out[CA_SERIAL_LEN], struct err *e)
+{
+	const ASN1_INTEGER *serial;
+	enum code rc;
+
+	if (leaf == NULL)
+		return err_set(e, E_UNAUTH, "no client certificate");
+	rc = verify_chain(v, leaf, purpose, e);
+	ERR_clear_error();
 	if (rc != E_OK)
 		return rc;
+	serial = X509_get0_serialNumber(leaf);
 	if (ASN1_STRING_type(serial) != V_ASN1_INTEGER ||
 	    ASN1_STRING_length(serial) != CA_SERIAL_LEN)
 		return err_set(e, E_UNAUTH,
 		    "the client certificate's serial is not one of ours");
-	memcpy(out->parent, ASN1_STRING_get0_data(serial), CA_SERIAL_LEN);
+	memcpy(out, ASN1_STRING_get0_data(serial), CA_SERIAL_LEN);
 	return E_OK;
+}
+
+enum code auth_peer_serial(const struct ca_view *view, SSL *ssl,
+    uint8_t out[CA_SERIAL_LEN], struct err *e)
+{
+	return take_serial(
+	    view, SSL_get0_peer_certificate(ssl), X509_PURPOSE_ANY, out, e);
 }
 
 enum code auth_client_cert(const struct ca_view *view, SSL *ssl,
@@ -149,9 +170,7 @@ enum code auth_client_cert(const struct ca_view *view, SSL *ssl,
 	enum code rc;
 
 	*out = (struct auth_identity){0};
-	if (leaf == NULL)
-		return err_set(e, E_UNAUTH, "no client certificate");
-	rc = verify_chain(view, leaf, e);
+	rc = take_serial(view, leaf, X509_PURPOSE_SSL_CLIENT, out->parent, e);
 	if (rc == E_OK)
 		rc = take_names(view, leaf, out, e);
 	ERR_clear_error();

@@ -50,30 +50,42 @@ static enum code check_times(
 	return E_OK;
 }
 
-static bool audience_known(const struct ca_cluster *c, const json_t *aud)
-{
-	struct span s;
+/* What a token is shown for. */
+struct use {
+	uint64_t now_s;
+	struct span clusterid;
+	struct span audience; /* a door's; empty: one of its cluster's */
+};
 
-	if (!json_is_string(aud))
-		return false;
-	s = span_of(json_string_value(aud), json_string_length(aud));
-	for (size_t i = 0; i < c->audiences_n; i++)
-		if (span_eq(c->audiences[i], s))
-			return true;
-	return false;
+static bool is_text(const json_t *v, struct span text)
+{
+	return json_is_string(v) && span_eq(text, span_of(json_string_value(v),
+						      json_string_length(v)));
 }
 
 /* RFC 7519 §4.1.3: text, or a list of which one is enough. */
-static enum code check_audience(
-    const struct ca_cluster *c, const json_t *claims, struct err *e)
+static bool is_for(const json_t *claims, struct span audience)
 {
 	const json_t *aud = json_object_get(claims, "aud");
-	bool ok = audience_known(c, aud);
+	bool is = is_text(aud, audience);
 
-	for (size_t i = 0; !ok && i < json_array_size(aud); i++)
-		ok = audience_known(c, json_array_get(aud, i));
-	if (ok)
-		return E_OK;
+	for (size_t i = 0; !is && i < json_array_size(aud); i++)
+		is = is_text(json_array_get(aud, i), audience);
+	return is;
+}
+
+static enum code check_audience(const struct ca_cluster *c,
+    const json_t *claims, const struct use *u, struct err *e)
+{
+	if (u->audience.len > 0)
+		return is_for(claims, u->audience)
+			   ? E_OK
+			   : err_set(e, E_UNAUTH,
+				 "the token's audience is not %.*s",
+				 SPAN_ARG(u->audience));
+	for (size_t i = 0; i < c->audiences_n; i++)
+		if (is_for(claims, c->audiences[i]))
+			return E_OK;
 	return err_set(e, E_UNAUTH,
 	    "the token's audience is not one that cluster \"%.*s\" registered",
 	    (int)c->name.len, (const char *)c->name.p);
@@ -149,7 +161,7 @@ static bool is_of_machine(
 
 /* sub, and the private claims a bound token has (docs/architecture.md §5). */
 static enum code take_subject(const struct ca_cluster *c, const json_t *claims,
-    struct auth_identity *out, struct err *e)
+    const struct use *u, struct auth_identity *out, struct err *e)
 {
 	const json_t *k8s = json_object_get(claims, "kubernetes.io");
 	const json_t *pod = json_object_get(k8s, "pod");
@@ -167,6 +179,7 @@ static enum code take_subject(const struct ca_cluster *c, const json_t *claims,
 		    "the token's kubernetes.io claims do not agree with its "
 		    "subject");
 	if (!is_of_machine(c, pod, ns) &&
+	    (pod != NULL || u->audience.len == 0) &&
 	    (!name_is_subdomain(pod_name) || !uid_valid(pod_uid)))
 		return err_set(e, E_UNAUTH,
 		    "the token is not bound to a pod (kubernetes.io/pod): use "
@@ -198,15 +211,15 @@ static enum code take_uri(
 }
 
 static enum code check_claims(const struct auth_keys *k,
-    const struct ca_cluster *c, const json_t *claims, struct span clusterid,
-    uint64_t now_s, struct auth_identity *out, struct err *e)
+    const struct ca_cluster *c, const json_t *claims, const struct use *u,
+    struct auth_identity *out, struct err *e)
 {
 	enum code rc;
 
-	if ((rc = check_times(claims, now_s, e)) != E_OK ||
-	    (rc = check_cluster(c, claims, clusterid, e)) != E_OK ||
-	    (rc = check_audience(c, claims, e)) != E_OK ||
-	    (rc = take_subject(c, claims, out, e)) != E_OK ||
+	if ((rc = check_times(claims, u->now_s, e)) != E_OK ||
+	    (rc = check_cluster(c, claims, u->clusterid, e)) != E_OK ||
+	    (rc = check_audience(c, claims, u, e)) != E_OK ||
+	    (rc = take_subject(c, claims, u, out, e)) != E_OK ||
 	    (rc = take_uri(keys_view(k), out, e)) != E_OK)
 		return rc;
 	out->via = CA_VIA_TOKEN;
@@ -218,9 +231,8 @@ static enum code check_claims(const struct auth_keys *k,
 	return E_OK;
 }
 
-enum code auth_token(const struct auth_keys *k, struct span token,
-    struct span clusterid, uint64_t now_s, struct auth_identity *out,
-    struct err *e)
+static enum code check_token(const struct auth_keys *k, struct span token,
+    const struct use *u, struct auth_identity *out, struct err *e)
 {
 	const struct ca_cluster *c;
 	json_t *claims = NULL;
@@ -237,11 +249,28 @@ enum code auth_token(const struct auth_keys *k, struct span token,
 	} else {
 		rc = jwt_claims(&j, &claims, e);
 		if (rc == E_OK)
-			rc = check_claims(
-			    k, c, claims, clusterid, now_s, out, e);
+			rc = check_claims(k, c, claims, u, out, e);
 	}
 	json_decref(claims);
 	jwt_free(&j);
 	ERR_clear_error(); /* of keys that did not verify */
 	return rc;
+}
+
+enum code auth_token(const struct auth_keys *k, struct span token,
+    struct span clusterid, uint64_t now_s, struct auth_identity *out,
+    struct err *e)
+{
+	const struct use u = {.now_s = now_s, .clusterid = clusterid};
+
+	return check_token(k, token, &u, out, e);
+}
+
+enum code auth_token_for(const struct auth_keys *k, struct span token,
+    struct span audience, uint64_t now_s, struct auth_identity *out,
+    struct err *e)
+{
+	const struct use u = {.now_s = now_s, .audience = audience};
+
+	return check_token(k, token, &u, out, e);
 }

@@ -28,7 +28,7 @@ struct ca_crypto {
 	/* Is cert a self-signed root we take? */
 	bool (*root)(void *ctx, struct span cert, struct ca_cert_facts *out,
 	    struct err *why);
-	/* Is cert an issuer (CA:TRUE, pathlen 0, keyCertSign and cRLSign)
+	/* Is cert an issuer (CA:TRUE, pathlen 0 or 1, keyCertSign and cRLSign)
 	 * signed by root? */
 	bool (*issuer)(void *ctx, struct span cert, struct span root,
 	    struct ca_cert_facts *out, struct err *why);
@@ -221,6 +221,23 @@ const struct ca_profile *ca_view_profile(
     const struct ca_view *v, struct span name);
 /* Does it count in that cluster? */
 bool ca_profile_is_in(const struct ca_profile *p, struct span cluster);
+/* Has it that account of that cluster?  uri: the account's SPIFFE ID. */
+bool ca_profile_has_account(const struct ca_view *v, const struct ca_profile *p,
+    struct span cluster, struct span uri);
+/* NULL: it has none of that name. */
+const struct ca_client *ca_profile_client(
+    const struct ca_profile *p, struct span name);
+uint32_t ca_profile_usages(const struct ca_profile *p); /* never 0 */
+/* Is that name, or address (4 or 16 octets), a door's profile's to give?  Else
+ * out says why not. */
+bool ca_profile_gives_dns(const struct ca_view *v, const struct ca_profile *p,
+    struct span name, struct ca_result *out);
+bool ca_profile_gives_ip(const struct ca_view *v, const struct ca_profile *p,
+    struct span ip, struct ca_result *out);
+/* Those that some profile uses. */
+uint32_t ca_doors(const struct ca_view *v);
+/* Does its word count of who came to one?  Not a witness's.  NULL is fine. */
+bool ca_node_has_doors(const struct ca_node *n);
 /* Do its token keys still count, or is the node gone that set them? */
 bool ca_keys_hold(const struct ca_view *v, const struct ca_cluster *c);
 /* The namespace rule of struct ca_cluster; used at the edge and in apply. */
@@ -231,8 +248,12 @@ bool ca_namespace_allowed(const struct ca_cluster *c, struct span ns);
  */
 void ca_names_check(const struct ca_view *v, uint64_t node,
     const struct ca_issue *i, struct ca_result *out);
-/* The longest life of such a leaf, by the same two. */
-uint64_t ca_life_max_s(const struct ca_policy *p, enum ca_leaf_profile profile);
+/* How long such a leaf lives, by the same two, if so long is asked for; 0: the
+ * default. */
+uint64_t ca_life_s(
+    const struct ca_view *v, const struct ca_issue *i, uint64_t asked_s);
+/* Its bit of enum ca_key_kind; 0: no leaf has such a key. */
+uint32_t ca_key_kind(struct span spki);
 /* A workload asks for these DNS names, with commas between them, or for none:
  * i gets them, and its profile.  They borrow from names.  E_INVAL: too many. */
 enum code ca_ask_names(

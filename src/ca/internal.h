@@ -92,6 +92,7 @@ struct record_row {
 	struct span serial, identity;
 	uint64_t token_ms;
 	struct span issuer, parent, pod; /* parent, pod: may be empty */
+	struct span profile;             /* of a door; or empty */
 	uint64_t not_after_s;
 	/* TRUST: it changed who is trusted; ACT: operators ordered something
 	 * else, which revoked so many living certificates; 0: neither. */
@@ -365,6 +366,22 @@ admin_fn profile_set;
 /* May this workload of that cluster have the DNS names it asks for? */
 bool profile_check(const struct ca_view *v, const struct ca_issue *i,
     const struct spiffe_id *who, struct ca_result *out);
+struct network;
+bool profile_network(struct span text, struct network *out);
+/* door.c: where somebody can show who they are in this way. */
+uint32_t doors_taking(enum ca_via via);
+/* Does its profile allow all of a CA_PROFILE_DOOR? */
+bool door_check(
+    const struct ca_view *v, const struct ca_issue *i, struct ca_result *out);
+/* Refuses unless ca_node_has_doors. */
+bool door_check_node(
+    const struct ca_view *v, uint64_t node, struct ca_result *out);
+/* Refuses unless i is the same again. */
+enum code door_check_parent(const struct ca *ca, const struct ca_issue *i,
+    const struct record_row *parent, struct ca_result *out,
+    struct err *e) MUST_CHECK;
+enum code apply_withdraw(struct ca *ca, const struct ca_entry *en,
+    struct ca_result *out, struct err *e) MUST_CHECK;
 /* admin.c: of CA_T_META. */
 enum code put_meta(
     struct ca *ca, const char *name, struct span val, struct err *e) MUST_CHECK;

@@ -7,9 +7,9 @@
  * work: what is refused late leaves a gap in the signer's numbers, and those
  * are there to show certificates that were kept from the log (docs/adr/0025).
  */
-#include <arpa/inet.h>
 #include <string.h>
 
+#include "base/network.h"
 #include "ca/internal.h"
 
 struct issuing {
@@ -35,7 +35,8 @@ static void hash_field(struct sha256 *h, struct span s)
 
 void ca_serial(const struct ca_issue *i, uint8_t out[CA_SERIAL_LEN])
 {
-	uint8_t salt[8], via = (uint8_t)i->via, hash[SHA256_LEN];
+	uint8_t via = (uint8_t)i->via, door = (uint8_t)i->door;
+	uint8_t salt[8], hash[SHA256_LEN];
 	struct sha256 h;
 
 	put_u64be(salt, i->salt);
@@ -47,6 +48,10 @@ void ca_serial(const struct ca_issue *i, uint8_t out[CA_SERIAL_LEN])
 	hash_field(&h, i->pod_name);
 	hash_field(&h, i->pod_uid);
 	hash_field(&h, span_of(i->parent, i->has_parent ? CA_SERIAL_LEN : 0));
+	if (i->profile == CA_PROFILE_DOOR) {
+		hash_field(&h, span_of(&door, sizeof(door)));
+		hash_field(&h, i->profile_name);
+	}
 	sha256_end(&h, hash);
 	memcpy(out, hash, CA_SERIAL_LEN);
 	out[0] = (uint8_t)((hash[0] & 0x3f) | 0x40);
@@ -108,15 +113,45 @@ static bool check_issuer(struct issuing *s)
 	return true;
 }
 
-uint64_t ca_life_max_s(const struct ca_policy *p, enum ca_leaf_profile profile)
+/* bound 0: there is none. */
+static uint64_t at_most(uint64_t n, uint64_t bound)
 {
-	return profile == CA_PROFILE_NODE ? CA_LEAF_LIFE_MAX_S : p->ttl_max_s;
+	return bound != 0 && bound < n ? bound : n;
+}
+
+uint64_t ca_life_s(
+    const struct ca_view *v, const struct ca_issue *i, uint64_t asked_s)
+{
+	const struct ca_profile *p = ca_view_profile(v, i->profile_name);
+	uint64_t life_s = asked_s;
+
+	if (life_s == 0)
+		life_s = p != NULL && p->ttl_default_s != 0
+			     ? p->ttl_default_s
+			     : v->policy.ttl_default_s;
+	if (p != NULL)
+		life_s = at_most(life_s, p->ttl_max_s);
+	if (i->usages == CA_USAGE_CA)
+		life_s = at_most(life_s, v->policy.delegated_ttl_s);
+	return at_most(life_s, i->profile == CA_PROFILE_NODE
+				   ? CA_LEAF_LIFE_MAX_S
+				   : v->policy.ttl_max_s);
+}
+
+/* What it is listed, counted and blocked by. */
+static struct span identity_of(const struct ca_issue *i)
+{
+	if (i->uri.len != 0)
+		return i->uri;
+	if (i->profile == CA_PROFILE_NODE)
+		return i->common_name;
+	return i->dns_n > 0 ? i->dns[0] : i->ip[0];
 }
 
 static bool check_life(const struct issuing *s)
 {
 	const struct ca_issuer *is = s->issuer;
-	uint64_t max_s = ca_life_max_s(&s->v->policy, s->i->profile);
+	uint64_t max_s = ca_life_s(s->v, s->i, UINT64_MAX);
 
 	if (s->i->not_after_s > is->not_after_s ||
 	    s->i->not_before_s < is->not_before_s)
@@ -175,21 +210,11 @@ static bool check_workload(const struct issuing *s)
 /* Is ip (4 or 16 octets) among a node's addresses? */
 static bool node_has_ip(const struct ca_node *n, struct span ip)
 {
-	char text[64];
 	uint8_t octets[16];
 
-	for (size_t i = 0; i < n->api_addresses_n; i++) {
-		struct span a = n->api_addresses[i];
-
-		if (a.len >= sizeof(text))
-			continue;
-		memcpy(text, a.p, a.len);
-		text[a.len] = '\0';
-		if (inet_pton(ip.len == 4 ? AF_INET : AF_INET6, text, octets) ==
-			1 &&
-		    memcmp(octets, ip.p, ip.len) == 0)
+	for (size_t i = 0; i < n->api_addresses_n; i++)
+		if (span_eq(address_octets(n->api_addresses[i], octets), ip))
 			return true;
-	}
 	return false;
 }
 
@@ -238,7 +263,12 @@ static bool check_node(const struct issuing *s)
 
 static bool check_profile(const struct issuing *s)
 {
+	if (s->i->profile != CA_PROFILE_DOOR &&
+	    (s->i->profile_name.len != 0 || (s->i->door | s->i->usages) != 0))
+		return forbid(s->out, CA_BAD_FORMAT,
+		    "only what is given at a door names profile and usages");
 	switch (s->i->profile) {
+	case CA_PROFILE_DOOR: return door_check(s->v, s->i, s->out);
 	case CA_PROFILE_WORKLOAD:
 	case CA_PROFILE_NAMED: return check_workload(s);
 	case CA_PROFILE_NODE: return check_node(s);
@@ -272,9 +302,11 @@ static enum code parent_revoked(
 }
 
 /* A renewal: the parent is ours, of the same identity, and goes back to a token
- * not too long ago. */
+ * not too long ago.  A device at a door has none, and goes on for as long as
+ * its profile does. */
 static enum code check_parent(struct issuing *s, struct err *e)
 {
+	const char *anew = s->i->door != 0 ? "enrol anew" : "ask with a token";
 	struct record_row parent;
 	enum code rc;
 
@@ -295,13 +327,18 @@ static enum code check_parent(struct issuing *s, struct err *e)
 	rc = parent_revoked(s, &parent, e);
 	if (rc == E_OK)
 		return refuse(s->out, CA_PARENT_REVOKED,
-		    "the certificate shown is revoked: ask with a token");
+		    "the certificate shown is revoked: %s", anew);
 	if (rc != E_NOTFOUND)
 		return rc;
 	/* Then its revocation may have left the state again. */
 	if (parent.not_after_s < s->now_ms / 1000)
 		return refuse(s->out, CA_NOT_ALLOWED,
-		    "the certificate shown has expired: ask with a token");
+		    "the certificate shown has expired: %s", anew);
+	if (!span_eq(parent.profile, s->i->profile_name))
+		return refuse(s->out, CA_NOT_ALLOWED,
+		    "a certificate is renewed where it was given");
+	if (s->i->profile == CA_PROFILE_DOOR)
+		return door_check_parent(s->ca, s->i, &parent, s->out, e);
 	if (!span_eq(parent.identity, s->i->uri))
 		return refuse(s->out, CA_NOT_ALLOWED,
 		    "the certificate shown is of another identity");
@@ -365,7 +402,9 @@ static enum code quota(const struct issuing *s, bool take, char scope,
 		return refuse(s->out, CA_QUOTA,
 		    "%s has had its %llu certificates of this hour from this "
 		    "issuer",
-		    scope == 'c' ? "the cluster" : "the identity",
+		    scope == 'c'   ? "the cluster"
+		    : scope == 'p' ? "the profile"
+				   : "the identity",
 		    (unsigned long long)limit);
 	if (!take)
 		return E_OK;
@@ -381,10 +420,15 @@ static enum code quotas(const struct issuing *s, bool take, struct err *e)
 
 	if (s->i->profile == CA_PROFILE_NODE)
 		return E_OK;
-	rc = quota(s, take, 'c', s->i->cluster, p->quota_cluster_per_h, e);
-	return rc == E_OK
-		   ? quota(s, take, 'i', s->i->uri, p->quota_identity_per_h, e)
-		   : rc;
+	if (s->i->profile == CA_PROFILE_DOOR)
+		rc = quota(s, take, 'p', s->i->profile_name,
+		    p->quota_cluster_per_h, e);
+	else
+		rc = quota(
+		    s, take, 'c', s->i->cluster, p->quota_cluster_per_h, e);
+	return rc == E_OK ? quota(s, take, 'i', identity_of(s->i),
+				p->quota_identity_per_h, e)
+			  : rc;
 }
 
 /* What the state has against the request, before it is signed and after. */
@@ -395,7 +439,10 @@ static enum code check_request(struct issuing *s, struct err *e)
 	if (!check_issuer(s) || !check_profile(s) ||
 	    (rc = check_parent(s, e)) != E_OK || refused(s->out))
 		return rc;
-	return block_check(s->ca, s->i->uri, s->pod, s->out, e);
+	rc = block_check(s->ca, s->i->uri, s->pod, s->out, e);
+	if (rc != E_OK || refused(s->out) || s->i->profile != CA_PROFILE_DOOR)
+		return rc;
+	return block_check(s->ca, s->i->requester, SPAN_EMPTY, s->out, e);
 }
 
 enum code ca_may_issue(struct ca *ca, uint64_t proposer, uint64_t time_ms,
@@ -437,7 +484,8 @@ enum code apply_issue(struct ca *ca, const struct ca_entry *en, struct span raw,
 	    refused(out) || (rc = quotas(&s, true, e)) != E_OK || refused(out))
 		return rc;
 	row->serial = span_of(s.i->serial, CA_SERIAL_LEN);
-	row->identity = s.i->uri.len != 0 ? s.i->uri : s.i->common_name;
+	row->identity = identity_of(s.i);
+	row->profile = s.i->profile_name;
 	row->token_ms = s.token_ms;
 	row->issuer = span_of(s.i->issuer, CA_KEY_ID_LEN);
 	row->not_after_s = s.i->not_after_s;

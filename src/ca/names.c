@@ -57,28 +57,28 @@ bool name_is_host(struct span s)
 	return last.p[0] >= 'a';
 }
 
-/* What stands behind the star; empty if there is none. */
-static struct span suffix_of(struct span pattern)
+static bool is_stars(struct span label)
 {
-	return pattern.len > 2 && pattern.p[0] == '*' && pattern.p[1] == '.'
-		   ? span_of(pattern.p + 2, pattern.len - 2)
-		   : SPAN_EMPTY;
+	return span_eq_str(label, "*") || span_eq_str(label, "**");
 }
 
 bool name_is_pattern(struct span s)
 {
-	struct span suffix = suffix_of(s);
+	struct span suffix = s;
 
-	return name_is_host(suffix.len != 0 ? suffix : s);
+	return name_is_host(
+	    is_stars(name_next_part(&suffix, '.')) ? suffix : s);
 }
 
 bool name_covers(struct span pattern, struct span host)
 {
-	struct span suffix = suffix_of(pattern);
+	struct span suffix = pattern, stars = name_next_part(&suffix, '.');
 
-	if (suffix.len == 0)
+	if (!is_stars(stars))
 		return span_eq(pattern, host);
-	(void)name_next_part(&host, '.');
+	do
+		(void)name_next_part(&host, '.');
+	while (stars.len == 2 && host.len > suffix.len);
 	return span_eq(suffix, host);
 }
 
@@ -124,6 +124,29 @@ bool account_parse(struct span text, struct spiffe_id *out)
 	out->ns = name_next_part(&text, '/');
 	out->sa = text;
 	return check_account(out->ns, out->sa, NULL) == E_OK;
+}
+
+bool account_is_pattern(struct span text)
+{
+	struct span ns = name_next_part(&text, '/');
+
+	return (span_eq_str(ns, "*") || name_is_label(ns)) &&
+	       (span_eq_str(text, "*") || name_is_subdomain(text));
+}
+
+bool namespace_is_system(struct span ns)
+{
+	return span_eq_str(ns, "kube-system") ||
+	       span_eq_str(ns, "istio-system");
+}
+
+bool account_covers(struct span pattern, const struct spiffe_id *id)
+{
+	struct span ns = name_next_part(&pattern, '/');
+
+	return (span_eq_str(ns, "*") ? !namespace_is_system(id->ns)
+				     : span_eq(ns, id->ns)) &&
+	       (span_eq_str(pattern, "*") || span_eq(pattern, id->sa));
 }
 
 enum code spiffe_parse(struct span uri, struct span trust_domain,

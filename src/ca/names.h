@@ -14,7 +14,8 @@ bool name_is_subdomain(struct span s);
 /* A host in a certificate: such labels, the last of which begins with a letter,
  * so that none is read as an address (RFC 1123 §2.1). */
 bool name_is_host(struct span s);
-/* A host, or *.SUFFIX: all that have one label more (RFC 6125 §6.4.3). */
+/* A host, or *.SUFFIX: all that have one label more (RFC 6125 §6.4.3); or
+ * **.SUFFIX: one or more. */
 bool name_is_pattern(struct span s);
 /* Is that host among them? */
 bool name_covers(struct span pattern, struct span host);
@@ -32,6 +33,11 @@ enum code spiffe_parse(struct span uri, struct span trust_domain,
     struct spiffe_id *out, struct err *e) MUST_CHECK;
 /* NAMESPACE/SERVICE-ACCOUNT, by the same rules.  False: it is none. */
 bool account_parse(struct span text, struct spiffe_id *out);
+/* The same, with a star in place of either for any. */
+bool account_is_pattern(struct span text);
+bool account_covers(struct span pattern, const struct spiffe_id *id);
+/* Where those run who steer a cluster or its mesh: no star stands for it. */
+bool namespace_is_system(struct span ns);
 /* Append it; E_INVAL, and then nothing is. */
 enum code spiffe_format(struct buf *out, struct span trust_domain,
     struct span ns, struct span sa, struct err *e) MUST_CHECK;

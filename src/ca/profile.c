@@ -1,10 +1,13 @@
-/* profile.c -- which DNS names a workload may have beside its SPIFFE ID.
+/* profile.c -- what a profile may say, and which DNS names a workload may have
+ * beside its SPIFFE ID.  door.c has the rest.
  *
  * A server is found by its name, and whoever has a certificate for it is
  * believed: so operators sign who may have which.  A node that is captured can
  * say that any workload asks; it gets no name that no profile allows, because
  * the signer asks here as well, about what was signed. */
+#include "base/network.h"
 #include "ca/internal.h"
+#include "ca/words.h"
 
 /* ---- May it? ---- */
 
@@ -30,13 +33,46 @@ static bool is_of(const struct ca_profile *p, struct span cluster,
 	return false;
 }
 
+bool ca_profile_has_account(const struct ca_view *v, const struct ca_profile *p,
+    struct span cluster, struct span uri)
+{
+	const struct ca_cluster *c = ca_view_cluster(v, cluster);
+	struct spiffe_id id;
+
+	return spiffe_parse(uri, v->trust_domain, &id, NULL) == E_OK &&
+	       cluster_serves(c) && ca_namespace_allowed(c, id.ns) &&
+	       is_of(p, cluster, &id);
+}
+
+const struct ca_client *ca_profile_client(
+    const struct ca_profile *p, struct span name)
+{
+	for (size_t i = 0; i < p->clients_n; i++)
+		if (span_eq(p->clients[i].name, name))
+			return &p->clients[i];
+	return NULL;
+}
+
+uint32_t ca_profile_usages(const struct ca_profile *p)
+{
+	return p->usages != 0 ? p->usages : CA_USAGE_SERVER | CA_USAGE_CLIENT;
+}
+
+bool profile_network(struct span text, struct network *out)
+{
+	char copy[CA_NETWORK_MAX + 1];
+
+	return span_copy(copy, sizeof(copy), text) &&
+	       network_parse(out, copy, NULL) == E_OK;
+}
+
 static bool allowed(const struct ca_view *v, struct span cluster,
     const struct spiffe_id *who, struct span host)
 {
 	for (size_t i = 0; i < v->profiles_n; i++) {
 		const struct ca_profile *p = &v->profiles[i];
 
-		if (!is_of(p, cluster, who))
+		if (p->doors != 0 || !is_of(p, cluster, who))
 			continue;
 		for (size_t k = 0; k < p->dns_n; k++)
 			if (name_covers(p->dns[k], host))
@@ -93,6 +129,117 @@ enum code ca_ask_names(struct ca_issue *i, struct span names, struct err *e)
 
 /* ---- The command ---- */
 
+static bool check_of_mesh(const struct ca_profile *p, struct ca_result *out)
+{
+	if (p->clients_n + p->networks_n + p->identities_n > 0 ||
+	    p->wildcards || (p->keys | p->usages) != 0 ||
+	    (p->ttl_default_s | p->ttl_max_s) != 0)
+		return forbid(out, CA_BAD_FORMAT,
+		    "a profile without a door is the mesh's: it has accounts, "
+		    "clusters and DNS names, and nothing else (--door)");
+	if (p->accounts_n == 0 || p->dns_n == 0)
+		return forbid(out, CA_BAD_FORMAT,
+		    "a profile has at least one account and one DNS name");
+	return true;
+}
+
+static bool check_clients(const struct ca_profile *p, struct ca_result *out)
+{
+	if (p->accounts_n > 0 && (p->doors & doors_taking(CA_VIA_TOKEN)) == 0)
+		return forbid(out, CA_BAD_FORMAT,
+		    "no door of this profile takes a service account's token");
+	for (size_t i = 0; i < p->clients_n; i++) {
+		const struct ca_client *c = &p->clients[i];
+
+		if (!name_is_label(c->name))
+			return forbid(out, CA_BAD_FORMAT,
+			    "a client's name is a DNS label in lower case");
+		if (c->via < CA_VIA_KEY ||
+		    (p->doors & doors_taking(c->via)) == 0)
+			return forbid(out, CA_BAD_FORMAT,
+			    "client %.*s shows a %s, which no door of this "
+			    "profile takes",
+			    SPAN_ARG(c->name), via_word(c->via));
+		if (c->check.len !=
+		    (c->via == CA_VIA_BINDING ? CA_CHECK_MAX : SHA256_LEN))
+			return forbid(out, CA_BAD_FORMAT,
+			    "client %.*s has no hash to be known by",
+			    SPAN_ARG(c->name));
+		for (size_t k = 0; k < i; k++)
+			if (span_eq(p->clients[k].name, c->name) ||
+			    span_eq(p->clients[k].check, c->check))
+				return forbid(out, CA_CONFLICT,
+				    "clients %.*s and %.*s cannot be told "
+				    "apart",
+				    SPAN_ARG(p->clients[k].name),
+				    SPAN_ARG(c->name));
+	}
+	return true;
+}
+
+static bool check_names(const struct ca_profile *p, struct ca_result *out)
+{
+	size_t names = p->dns_n + p->networks_n + p->identities_n;
+	struct network network;
+
+	if ((p->usages & CA_USAGE_CA) != 0)
+		return (p->usages == CA_USAGE_CA && p->doors == CA_DOOR_VAULT &&
+			   names == 0) ||
+		       forbid(out, CA_BAD_FORMAT,
+			   "a profile for CAs has the door vault, and no other "
+			   "door, no other usage and no names");
+	if (names == 0)
+		return forbid(out, CA_BAD_FORMAT,
+		    "the profile allows no name (--dns, --ip, --workload)");
+	for (size_t i = 0; i < p->networks_n; i++)
+		if (!profile_network(p->networks[i], &network))
+			return forbid(out, CA_BAD_FORMAT,
+			    "network %zu is not like 10.0.0.0/8, nor one "
+			    "address",
+			    i + 1);
+	for (size_t i = 0; i < p->identities_n; i++)
+		if (!account_is_pattern(p->identities[i]))
+			return forbid(out, CA_BAD_FORMAT,
+			    "workload %zu is not NAMESPACE/SERVICE-ACCOUNT, "
+			    "with * for either",
+			    i + 1);
+	return true;
+}
+
+/* Policy may have been lowered since: what the profile had does not keep a
+ * client from being dismissed. */
+static bool check_life(
+    const struct ca_view *v, const struct ca_profile *p, struct ca_result *out)
+{
+	const struct ca_profile *had = ca_view_profile(v, p->name);
+
+	if (had != NULL && had->ttl_max_s == p->ttl_max_s &&
+	    had->ttl_default_s == p->ttl_default_s)
+		return true;
+	if (p->ttl_max_s != 0 && p->ttl_default_s > p->ttl_max_s)
+		return forbid(out, CA_BAD_FORMAT,
+		    "the profile's default lifetime is above its longest");
+	if (p->ttl_max_s > v->policy.ttl_max_s ||
+	    p->ttl_default_s > v->policy.ttl_max_s)
+		return forbid(out, CA_CONFLICT,
+		    "policy lets no certificate live longer than %llu s: "
+		    "quorate policy set --ttl-max, up to 6d",
+		    (unsigned long long)v->policy.ttl_max_s);
+	return true;
+}
+
+static bool check_of_door(
+    const struct ca_view *v, const struct ca_profile *p, struct ca_result *out)
+{
+	if ((p->doors & ~words_all(door_words)) != 0 ||
+	    (p->keys & ~words_all(key_words)) != 0 ||
+	    (p->usages & ~words_all(usage_words)) != 0)
+		return forbid(out, CA_BAD_FORMAT,
+		    "a door, kind of key or usage is not known here");
+	return check_clients(p, out) && check_names(p, out) &&
+	       check_life(v, p, out);
+}
+
 static bool check(
     const struct ca_view *v, const struct ca_profile *p, struct ca_result *out)
 {
@@ -101,9 +248,8 @@ static bool check(
 	if (!name_is_label(p->name))
 		return forbid(out, CA_BAD_FORMAT,
 		    "a profile's name is a DNS label in lower case");
-	if (p->accounts_n == 0 || p->dns_n == 0)
-		return forbid(out, CA_BAD_FORMAT,
-		    "a profile has at least one account and one DNS name");
+	if (!(p->doors == 0 ? check_of_mesh(p, out) : check_of_door(v, p, out)))
+		return false;
 	for (size_t i = 0; i < p->clusters_n; i++)
 		if (!cluster_serves(ca_view_cluster(v, p->clusters[i])))
 			return forbid(out, CA_NOT_FOUND,

@@ -440,8 +440,8 @@ static enum code revoke_named(struct revoking *r, const struct ca_revoke *c,
 
 static bool selects_any(const struct ca_select *s)
 {
-	return s->ns.len == 0 && s->cluster.len == 0 && s->since_ms == 0 &&
-	       s->issuers_n == 0;
+	return s->ns.len == 0 && s->cluster.len == 0 && s->profile.len == 0 &&
+	       s->since_ms == 0 && s->issuers_n == 0;
 }
 
 /* At once, or not at all: it must fit what CRLs have room for. */
@@ -457,7 +457,7 @@ static enum code revoke_many(struct revoking *r, const struct ca_revoke *c,
 	if (selects_any(&c->many))
 		return refuse(out, CA_BAD_FORMAT,
 		    "that would be every certificate: say of which namespace, "
-		    "cluster or issuer, or since when");
+		    "cluster, profile or issuer, or since when");
 	rc = ca_select_alive(r->ca, &c->many, &indexes, &n, &why);
 	if (rc == E_CONFLICT)
 		return refuse(out, CA_CONFLICT,

@@ -239,12 +239,27 @@ void row_bundle(struct row *r, void *row)
 void row_profile(struct row *r, void *row)
 {
 	struct ca_profile *p = row;
+	size_t n;
 
 	r->kind = "profile";
 	text(r, &p->name);
 	texts(r, p->clusters, &p->clusters_n);
 	texts(r, p->accounts, &p->accounts_n);
 	texts(r, p->dns, &p->dns_n);
+	u32(r, &p->doors);
+	n = count(r, &p->clients_n);
+	for (size_t i = 0; i < n; i++) {
+		text(r, &p->clients[i].name);
+		u8(r, &p->clients[i].via);
+		text(r, &p->clients[i].check);
+	}
+	flag(r, &p->wildcards);
+	texts(r, p->networks, &p->networks_n);
+	texts(r, p->identities, &p->identities_n);
+	u32(r, &p->keys);
+	u32(r, &p->usages);
+	u64(r, &p->ttl_default_s);
+	u64(r, &p->ttl_max_s);
 }
 
 void row_revoked(struct row *r, void *row)
@@ -370,6 +385,7 @@ static void issued(struct row *r, struct record_row *w)
 	part(r, raw, &w->issuer);
 	part(r, raw, &w->identity);
 	part(r, raw, &w->pod);
+	part(r, raw, &w->profile);
 	part(r, raw, &w->parent);
 	if (w->parent.len != 0)
 		u64(r, &w->token_ms);

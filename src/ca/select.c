@@ -24,6 +24,7 @@ bool ca_selects(
 
 	if (time_ms < s->since_ms ||
 	    (s->cluster.len != 0 && !span_eq(s->cluster, i->cluster)) ||
+	    (s->profile.len != 0 && !span_eq(s->profile, i->profile_name)) ||
 	    !by_issuer(s, i->issuer))
 		return false;
 	/* spiffe://TD/ns/NS/sa/SA: as it was judged when it was logged. */
@@ -170,6 +171,7 @@ static enum code selects_row(const struct selecting *g,
 
 	memcpy(i->issuer, row->issuer.p, CA_KEY_ID_LEN);
 	i->uri = row->identity;
+	i->profile_name = row->profile;
 	rest.cluster = SPAN_EMPTY;
 	*is = ca_selects(&rest, i, row->record.time_ms);
 	if (!*is || g->select->cluster.len == 0)

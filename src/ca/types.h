@@ -8,7 +8,7 @@
 #include "base/buf.h"
 #include "base/sha256.h"
 
-#define CA_FORMAT_VERSION 5 /* of the log entries and of every row */
+#define CA_FORMAT_VERSION 6 /* of the log entries and of every row */
 #define CA_SERIAL_LEN 16    /* top bits 01: positive, never 17 octets */
 #define CA_KEY_ID_LEN                                                          \
 	20             /* leftmost 160 bits of SHA-256 of the key's            \
@@ -52,6 +52,30 @@ enum ca_leaf_profile {
 	CA_PROFILE_NODE = 2,  /* a node's API certificate: DNS and IP names */
 	CA_PROFILE_NAMED = 3, /* a workload's, and DNS names that a struct
 				 ca_profile allows it */
+	CA_PROFILE_DOOR = 4,  /* whatever one struct ca_profile allows */
+};
+
+/* Protocols besides the mesh's: docs/doors.md.  A bit set, as the next two;
+ * ca/words.h has their names. */
+enum ca_door {
+	CA_DOOR_VAULT = 1,
+	CA_DOOR_EJBCA = 2,
+	CA_DOOR_EST = 4,
+	CA_DOOR_ACME = 8,
+};
+
+enum ca_usage {
+	CA_USAGE_SERVER = 1,
+	CA_USAGE_CLIENT = 2,
+	CA_USAGE_CA = 4, /* alone: it signs SPIFFE IDs, which are in no log */
+};
+
+enum ca_key_kind {
+	CA_KEY_P256 = 1,
+	CA_KEY_P384 = 2,
+	CA_KEY_RSA2048 = 4,
+	CA_KEY_RSA3072 = 8,
+	CA_KEY_RSA4096 = 16,
 };
 
 /* How the requester proved who it is. */
@@ -59,7 +83,11 @@ enum ca_via {
 	CA_VIA_TOKEN = 1,
 	CA_VIA_CERT = 2,
 	CA_VIA_NODE = 3,
-	CA_VIA_POD = 4 /* the API server of the node's own cluster says so */
+	CA_VIA_POD = 4, /* the API server of the node's own cluster says so */
+	/* A struct ca_client: */
+	CA_VIA_KEY = 5, /* that of its TLS client certificate */
+	CA_VIA_SECRET = 6,
+	CA_VIA_BINDING = 7, /* an ACME account that is bound to it */
 };
 
 /* IssueCertificate: everything the certificate is rebuilt from, and who asked.
@@ -72,7 +100,7 @@ struct ca_issue {
 	uint8_t issuer[CA_KEY_ID_LEN]; /* key id of the issuer, = AKI */
 	enum ca_leaf_profile profile;
 	uint32_t encoder; /* version of the TBS encoder; now 1 */
-	struct span uri;  /* the SPIFFE ID; empty only for CA_PROFILE_NODE */
+	struct span uri;  /* the SPIFFE ID, which a workload must have */
 	struct span dns[CA_LIST_MAX]; /* dNSName SANs; CA_PROFILE_WORKLOAD has
 					 none */
 	size_t dns_n;
@@ -82,10 +110,15 @@ struct ca_issue {
 	struct span spki;        /* DER SubjectPublicKeyInfo */
 	uint64_t ttl_s; /* asked for; 0: policy's default; not logged */
 	uint64_t not_before_s, not_after_s; /* Unix seconds, both inclusive */
+	/* CA_PROFILE_DOOR; else empty, and 0 */
+	struct span profile_name;
+	uint32_t door, usages;
 	/* who asked */
 	enum ca_via via;
 	struct span cluster;   /* whose key verified the token */
-	struct span requester; /* token subject, or the client's SPIFFE ID */
+	struct span requester; /* token subject, or the client's SPIFFE ID; at a
+				  door the account's SPIFFE ID, or a struct
+				  ca_client's name */
 	struct span pod_name, pod_uid;
 	bool has_parent; /* a renewal by client certificate */
 	uint8_t parent[CA_SERIAL_LEN];
@@ -231,16 +264,42 @@ struct ca_policy {
 	size_t witnesses_n;
 };
 
-/* Which workloads may have which DNS names beside their SPIFFE ID.  Nobody may
- * have one that no profile allows; what several allow adds up. */
+#define CA_CHECK_MAX (2 * SHA256_LEN)
+#define CA_NETWORK_MAX 49 /* an IPv6 address as text, and /128 */
+
+/* Somebody at a door who has no service account. */
+struct ca_client {
+	struct span name;
+	enum ca_via via;   /* how it shows who it is */
+	struct span check; /* SHA-256 of that key (DER) or secret */
+};
+
+/* Who may have which certificates.  Nobody has a name that no profile allows.
+ *
+ * Without doors it is the mesh's, and says only which accounts may have which
+ * DNS names beside their SPIFFE ID; what several allow adds up.  At a door one
+ * profile allows a whole certificate. */
 struct ca_profile {
 	struct span name;
-	struct span clusters[CA_LIST_MAX]; /* none: any */
+	uint32_t doors;
+	/* Who */
+	struct span clusters[CA_LIST_MAX]; /* of the accounts; none: any */
 	size_t clusters_n;
 	struct span accounts[CA_LIST_MAX]; /* NAMESPACE/SERVICE-ACCOUNT */
 	size_t accounts_n;
+	struct ca_client clients[CA_LIST_MAX];
+	size_t clients_n;
+	/* What */
 	struct span dns[CA_LIST_MAX]; /* name_covers says what each allows */
 	size_t dns_n;
+	bool wildcards; /* and *.SUFFIX itself, where all it stands for is */
+	struct span networks[CA_LIST_MAX]; /* 10.0.0.0/8, or one address */
+	size_t networks_n;
+	struct span identities[CA_LIST_MAX]; /* as account_covers says */
+	size_t identities_n;
+	uint32_t keys;                     /* 0: any kind */
+	uint32_t usages;                   /* 0: server and client */
+	uint64_t ttl_default_s, ttl_max_s; /* 0: policy's, which bounds both */
 	bool removed; /* a command's: the state has none that is */
 };
 
@@ -265,11 +324,12 @@ enum ca_reason {
 /* RFC 5280's own name of it. */
 const char *ca_reason_name(enum ca_reason r);
 
-/* Workloads' certificates by what the log has of them.  What is empty, or 0,
- * takes any. */
+/* Certificates, but for nodes' own, by what the log has of them.  What is
+ * empty, or 0, takes any. */
 struct ca_select {
 	struct span ns; /* the workload's namespace */
 	struct span cluster;
+	struct span profile;                         /* of a door */
 	uint64_t since_ms;                           /* logged then or later */
 	uint8_t issuers[CA_LIST_MAX][CA_KEY_ID_LEN]; /* a node has several */
 	size_t issuers_n;
@@ -289,6 +349,16 @@ struct ca_revoke {
 	struct span what;              /* the SPIFFE ID, or the pod's UID */
 	enum ca_reason reason;
 	struct ca_select many; /* CA_REVOKE_MANY: not all of it is empty */
+};
+
+/* Who got a certificate at a door has it revoked there.  That is a node's word,
+ * and no operator's: it touches no other certificate. */
+struct ca_withdraw {
+	uint8_t serial[CA_SERIAL_LEN];
+	enum ca_reason reason;
+	/* As its record has them. */
+	uint32_t door;
+	struct span profile_name, requester;
 };
 
 /* One line of a CRL. */
@@ -522,6 +592,7 @@ enum ca_kind { /* numbers are the proto's field numbers */
 	CA_SIGN_CRL = 7,
 	CA_MARK = 9, /* changes nothing: its leaf has a head that is signed */
 	CA_SET_MEMBER = 10, /* made of raft's own entry; never proposed */
+	CA_WITHDRAW = 11,
 };
 
 struct ca_entry {
@@ -538,6 +609,7 @@ struct ca_entry {
 		struct ca_sign_crl sign_crl;
 		uint64_t mark; /* who drew it knows it again; not 0 */
 		struct ca_set_member set_member;
+		struct ca_withdraw withdraw;
 	} u;
 };
 

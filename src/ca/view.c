@@ -344,8 +344,7 @@ const struct ca_profile *ca_view_profile(
 
 bool ca_namespace_allowed(const struct ca_cluster *c, struct span ns)
 {
-	bool system =
-	    span_eq_str(ns, "kube-system") || span_eq_str(ns, "istio-system");
+	bool system = namespace_is_system(ns);
 
 	if (c->namespaces_n == 0)
 		return !system;

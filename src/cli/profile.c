@@ -1,131 +1,397 @@
-/* quorate profile: which workloads may have which DNS names. */
+/* quorate profile: who may have which certificates. */
+#include <string.h>
+#include <unistd.h>
+
+#include <sodium.h>
+
+#include "audit/acts.h"
+#include "base/fs.h"
+#include "base/text.h"
+#include "ca/names.h"
+#include "ca/words.h"
 #include "cli/output.h"
 #include "cli/session.h"
 #include "cli/view.h"
 
 #define LOOK "quorate profile list"
+/* 30 characters in all: some clients of EST take no longer password. */
+#define SECRET_PREFIX "qs."
+#define SECRET_LEN 20
+
+/* ---- list ---- */
 
 static const struct column rows[] = {
     {"PROFILE", "name", AS_IS},
-    {"ACCOUNTS", "accounts", AS_IS},
-    {"DNS NAMES", "dns", AS_IS},
+    {"DOORS", "where", AS_IS},
+    {"WHO", "who", AS_IS},
+    {"NAMES", "names", AS_IS},
     {"CLUSTERS", "clusters", AS_IS},
     {NULL, NULL, 0},
 };
 
+static void add_columns(json_t *row)
+{
+	json_t *who = json_copy(json_object_get(row, "accounts"));
+	json_t *names = json_copy(json_object_get(row, "dns"));
+	json_t *doors = json_object_get(row, "doors"), *client;
+	size_t i;
+
+	json_array_foreach(json_object_get(row, "clients"), i, client)
+	{
+		json_array_append(who, json_object_get(client, "name"));
+	}
+	json_array_extend(names, json_object_get(row, "ip"));
+	json_array_extend(names, json_object_get(row, "workloads"));
+	json_object_set_new(row, "who", who);
+	json_object_set_new(row, "names", names);
+	json_object_set_new(row, "where",
+	    json_array_size(doors) > 0 ? json_incref(doors)
+				       : json_string("(mesh)"));
+}
+
 static enum code run_list(struct cli_args *a, struct err *e)
 {
 	struct session *s;
-	json_t *view;
+	json_t *view, *all;
 	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
 
 	if (rc != E_OK || (rc = session_view(s, &view, e)) != E_OK)
 		return rc;
-	return output_list(a, json_object_get(view, "profiles"), rows,
-	    "No workload may have a DNS name.", e);
+	all = json_object_get(view, "profiles");
+	for (size_t i = 0; a->form != FORM_JSON && i < json_array_size(all);
+	     i++)
+		add_columns(json_array_get(all, i));
+	return output_list(a, all, rows,
+	    "No workload may have a DNS name, and all doors are shut.", e);
+}
+
+/* ---- Options: one that is given replaces what is registered ---- */
+
+static enum code take_list(const struct cli_args *a, const char *option,
+    struct span out[CA_LIST_MAX], size_t *n, struct err *e)
+{
+	enum code rc;
+
+	if (cli_value(a, option) == NULL)
+		return E_OK;
+	if ((rc = cli_list(a, option, out, CA_LIST_MAX, n, e)) != E_OK)
+		return rc;
+	if (*n == 0) /* an unset variable would lift a limit */
+		return cli_usage(
+		    e, "%s is empty: give values, or none", option);
+	if (*n == 1 && span_eq_str(out[0], "none"))
+		*n = 0;
+	return E_OK;
+}
+
+static enum code take_words(const struct cli_args *a, const char *option,
+    const char *const *words, uint32_t *bits, struct err *e)
+{
+	struct span given[CA_LIST_MAX];
+	char all[WORDS_MAX];
+	size_t n = 0;
+	enum code rc = take_list(a, option, given, &n, e);
+
+	if (cli_value(a, option) != NULL)
+		*bits = 0;
+	for (size_t i = 0; rc == E_OK && i < n; i++) {
+		*bits |= words_bit(words, given[i]);
+		if (words_bit(words, given[i]) == 0)
+			rc = cli_usage(e, "%s %.*s: expected %s", option,
+			    SPAN_ARG(given[i]),
+			    words_text(words, UINT32_MAX, all));
+	}
+	return rc;
+}
+
+static enum code take_duration(const struct cli_args *a, const char *option,
+    uint64_t *out_s, struct err *e)
+{
+	const char *v = cli_value(a, option);
+
+	return v == NULL ? E_OK : cli_duration(v, out_s, e);
+}
+
+static enum code take_yes(
+    const struct cli_args *a, const char *option, bool *out, struct err *e)
+{
+	const char *v = cli_value(a, option);
+
+	if (v == NULL)
+		return E_OK;
+	*out = strcmp(v, "yes") == 0;
+	return *out || strcmp(v, "no") == 0
+		   ? E_OK
+		   : cli_usage(e, "%s is yes or no", option);
+}
+
+static enum code take_options(
+    const struct cli_args *a, struct ca_profile *p, struct err *e)
+{
+	if (take_words(a, "--door", door_words, &p->doors, e) != E_OK ||
+	    take_list(a, "--account", p->accounts, &p->accounts_n, e) != E_OK ||
+	    take_list(a, "--cluster", p->clusters, &p->clusters_n, e) != E_OK ||
+	    take_list(a, "--dns", p->dns, &p->dns_n, e) != E_OK ||
+	    take_yes(a, "--wildcards", &p->wildcards, e) != E_OK ||
+	    take_list(a, "--ip", p->networks, &p->networks_n, e) != E_OK ||
+	    take_list(a, "--workload", p->identities, &p->identities_n, e) !=
+		E_OK ||
+	    take_words(a, "--key", key_words, &p->keys, e) != E_OK ||
+	    take_words(a, "--usage", usage_words, &p->usages, e) != E_OK ||
+	    take_duration(a, "--ttl-default", &p->ttl_default_s, e) != E_OK ||
+	    take_duration(a, "--ttl-max", &p->ttl_max_s, e) != E_OK)
+		return E_INVAL;
+	if (p->doors == 0 && (p->accounts_n == 0 || p->dns_n == 0))
+		return cli_usage(e, "a profile needs --door; or, for the mesh, "
+				    "--account and --dns");
+	return E_OK;
 }
 
 /* ---- set, remove ---- */
 
-/* An option that is given replaces what is registered. */
-static enum code take_list(const struct cli_args *a, const char *option,
-    const json_t *had, struct span out[CA_LIST_MAX], size_t *n, struct err *e)
+/* *p: the session's first command, with all that is registered of that name. */
+static enum code begin(
+    struct cli_args *a, bool may_be_new, struct ca_profile **p, struct err *e)
 {
-	*n = view_spans(had, out, CA_LIST_MAX);
-	return cli_value(a, option) == NULL
-		   ? E_OK
-		   : cli_list(a, option, out, CA_LIST_MAX, n, e);
-}
+	struct span name = span_str(a->operands[0]);
+	const struct ca_profile *had;
+	const struct ca_view *v;
+	struct session *s;
+	json_t *view, *row;
+	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
 
-static enum code take_options(const struct cli_args *a, const json_t *had,
-    struct ca_profile *p, struct err *e)
-{
-	enum code rc = take_list(a, "--account",
-	    json_object_get(had, "accounts"), p->accounts, &p->accounts_n, e);
-
-	if (rc == E_OK)
-		rc = take_list(a, "--dns", json_object_get(had, "dns"), p->dns,
-		    &p->dns_n, e);
-	if (rc == E_OK)
-		rc = take_list(a, "--cluster", json_object_get(had, "clusters"),
-		    p->clusters, &p->clusters_n, e);
-	if (rc == E_OK && (p->accounts_n == 0 || p->dns_n == 0))
-		rc = cli_usage(e, "a profile needs --account and --dns");
-	return rc;
-}
-
-static enum code submit(struct cli_args *a, struct session *s, struct err *e)
-{
-	const struct ca_profile *p = &s->commands[0].u.set_profile;
-	const char *name = a->operands[0];
-	uint64_t index = 0;
-	enum code rc = session_submit(s, s->commands, 1, LOOK, &index, e);
-
-	if (rc != E_OK)
+	if (rc == E_OK && !may_be_new &&
+	    (rc = session_view(s, &view, e)) == E_OK)
+		rc = view_need(view, "profiles", a->operands[0], &row, e);
+	if (rc != E_OK || (rc = session_trust(s, &v, e)) != E_OK)
 		return rc;
-	if (a->form == FORM_JSON)
-		return output_pack(a, e, "{s:s, s:b, s:I}", "profile", name,
-		    "removed", p->removed, "index", (json_int_t)index);
-	fprintf(a->out, "Profile %s ", name);
-	if (p->removed)
-		fprintf(a->out, "is removed");
-	else
-		fprintf(a->out, "allows %zu DNS name%s to %zu account%s",
-		    p->dns_n, p->dns_n == 1 ? "" : "s", p->accounts_n,
-		    p->accounts_n == 1 ? "" : "s");
-	fprintf(a->out, " (log index %llu).\n", (unsigned long long)index);
+	had = ca_view_profile(v, name);
+	s->commands[0].kind = CA_ADMIN_SET_PROFILE;
+	*p = &s->commands[0].u.set_profile;
+	**p = had != NULL ? *had : (struct ca_profile){.name = name};
 	return E_OK;
 }
 
-static enum code change(struct cli_args *a, bool removed, struct err *e)
+/* The end of the sentence that begins with its name, and the lines below. */
+static void tell(
+    struct buf *what, struct buf *lines, const struct ca_profile *p)
 {
-	const char *name = a->operands[0];
-	struct ca_profile *p;
-	struct session *s;
-	json_t *view, *had;
-	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
+	struct buf all = {0};
 
-	if (rc != E_OK || (rc = session_view(s, &view, e)) != E_OK)
-		return rc;
-	had = view_named(view, "profiles", name);
-	if (removed &&
-	    (rc = view_need(view, "profiles", name, &had, e)) != E_OK)
-		return rc;
-	s->commands[0].kind = CA_ADMIN_SET_PROFILE;
-	p = &s->commands[0].u.set_profile;
-	p->name = span_str(name);
-	p->removed = removed;
-	if (!removed && (rc = take_options(a, had, p, e)) != E_OK)
-		return rc;
-	return submit(a, s, e);
+	if (p->removed) {
+		buf_add_str(what, "is removed");
+		return;
+	}
+	if (p->doors == 0) {
+		buf_printf(what, "allows %zu DNS name%s to %zu account%s",
+		    p->dns_n, p->dns_n == 1 ? "" : "s", p->accounts_n,
+		    p->accounts_n == 1 ? "" : "s");
+		return;
+	}
+	buf_add_str(what, "gives certificates");
+	buf_add_str(&all, " ");
+	acts_door_profile(&all, p);
+	for (struct span rest = buf_span(&all); rest.len > 0;) {
+		struct span part = name_next_part(&rest, ';');
+
+		buf_printf(lines, " %.*s\n", SPAN_ARG(part));
+	}
+	buf_free(&all);
+	if (p->accounts_n + p->clients_n == 0)
+		buf_printf(lines,
+		    "Nobody may ask yet: quorate profile admit %.*s CLIENT\n",
+		    SPAN_ARG(p->name));
+	if (p->usages == CA_USAGE_CA)
+		buf_add_str(
+		    lines, "Whoever gets such a CA can be any workload, and "
+			   "what it signs is in no log.\n");
+}
+
+static enum code submit(struct cli_args *a, struct err *e)
+{
+	struct session *s = a->session;
+	const struct ca_profile *p = &s->commands[0].u.set_profile;
+	struct buf what = {0}, lines = {0};
+	uint64_t index = 0;
+	enum code rc;
+
+	tell(&what, &lines, p); /* it borrows from the view that ends now */
+	rc = session_submit(s, s->commands, 1, LOOK, &index, e);
+	if (rc == E_OK && a->form == FORM_JSON)
+		rc = output_pack(a, e, "{s:s, s:b, s:I}", "profile",
+		    a->operands[0], "removed", p->removed, "index",
+		    (json_int_t)index);
+	else if (rc == E_OK)
+		fprintf(a->out, "Profile %s %.*s (log index %llu)%s\n%.*s",
+		    a->operands[0], SPAN_ARG(what), (unsigned long long)index,
+		    lines.len > 0 ? ":" : ".", SPAN_ARG(lines));
+	buf_free(&what);
+	buf_free(&lines);
+	return rc;
 }
 
 static enum code run_set(struct cli_args *a, struct err *e)
 {
-	return change(a, false, e);
+	struct ca_profile *p;
+	enum code rc = begin(a, true, &p, e);
+
+	if (rc == E_OK)
+		rc = take_options(a, p, e);
+	return rc == E_OK ? submit(a, e) : rc;
 }
 
 static enum code run_remove(struct cli_args *a, struct err *e)
 {
-	return change(a, true, e);
+	struct ca_profile *p;
+	enum code rc = begin(a, false, &p, e);
+
+	if (rc != E_OK)
+		return rc;
+	*p = (struct ca_profile){.name = p->name, .removed = true};
+	return submit(a, e);
+}
+
+/* ---- admit, dismiss ---- */
+
+/* False: it has none of that name. */
+static bool drop_client(struct ca_profile *p, const char *name)
+{
+	const struct ca_client *c = ca_profile_client(p, span_str(name));
+
+	if (c == NULL)
+		return false;
+	p->clients_n--;
+	for (size_t i = (size_t)(c - p->clients); i < p->clients_n; i++)
+		p->clients[i] = p->clients[i + 1];
+	return true;
+}
+
+static enum code check_of_cert(
+    const char *path, uint8_t check[SHA256_LEN], struct err *e)
+{
+	struct buf pem = {0}, der = {0}, key = {0};
+	enum code rc = fs_read(path, SESSION_FILE_MAX, &pem, e);
+
+	if (rc == E_OK &&
+	    ((rc = pki_pem_first(buf_span(&pem), "CERTIFICATE", &der, e)) !=
+		    E_OK ||
+		(rc = pki_cert_spki(&key, buf_span(&der), e)) != E_OK))
+		err_wrap(e, rc, "%s", path);
+	sha256_of(check, buf_span(&key));
+	pki_wipe(&pem);
+	buf_free(&der);
+	buf_free(&key);
+	return rc;
+}
+
+/* It is drawn here: what a person thinks of could be guessed from its hash. */
+static enum code check_of_new_secret(
+    const char *path, uint8_t check[SHA256_LEN], struct err *e)
+{
+	uint8_t random[SECRET_LEN];
+	struct buf text = {0};
+	enum code rc;
+
+	randombytes_buf(random, sizeof(random));
+	buf_add_str(&text, SECRET_PREFIX);
+	base64_encode(&text, span_of(random, sizeof(random)), BASE64_URL);
+	sha256_of(check, buf_span(&text));
+	if ((rc = buf_check(&text, e)) == E_OK)
+		rc = fs_create(path, buf_span(&text), 0600, e);
+	pki_wipe(&text);
+	return rc;
+}
+
+static enum code run_admit(struct cli_args *a, struct err *e)
+{
+	const char *cert = cli_value(a, "--cert"),
+		   *secret = cli_value(a, "--new-secret");
+	uint8_t check[SHA256_LEN];
+	struct ca_profile *p;
+	enum code rc;
+
+	if ((cert == NULL) == (secret == NULL))
+		return cli_usage(
+		    e, "a client has either --cert or --new-secret");
+	if ((rc = begin(a, false, &p, e)) != E_OK)
+		return rc;
+	if (!drop_client(p, a->operands[1]) && p->clients_n == CA_LIST_MAX)
+		return err_set(e, E_CONFLICT,
+		    "a profile has at most %d clients: make another one",
+		    CA_LIST_MAX);
+	rc = cert != NULL ? check_of_cert(cert, check, e)
+			  : check_of_new_secret(secret, check, e);
+	if (rc != E_OK)
+		return rc;
+	p->clients[p->clients_n++] = (struct ca_client){
+	    span_str(a->operands[1]), cert != NULL ? CA_VIA_KEY : CA_VIA_SECRET,
+	    span_of(check, sizeof(check))};
+	rc = submit(a, e);
+	if (secret != NULL && rc != E_OK && rc != E_TIMEOUT &&
+	    !a->session->ordered)
+		unlink(secret); /* it opens nothing */
+	return rc;
+}
+
+static enum code run_dismiss(struct cli_args *a, struct err *e)
+{
+	struct ca_profile *p;
+	enum code rc = begin(a, false, &p, e);
+
+	if (rc == E_OK && !drop_client(p, a->operands[1]))
+		rc = err_set(e, E_NOTFOUND,
+		    "profile %s has no client %.70s: " LOOK, a->operands[0],
+		    a->operands[1]);
+	return rc == E_OK ? submit(a, e) : rc;
 }
 
 const struct cli_command cli_profile[] = {
     {"profile", "list", NULL, 0, 0,
-	"which workloads may have which DNS names beside their SPIFFE ID",
-	run_list, {{NULL, NULL, NULL}}},
+	"who may have which names, and at which door", run_list,
+	{{NULL, NULL, NULL}}},
     {"profile", "set", "NAME", 1, 1,
-	"allow names to workloads: make a profile, or change what is given and "
-	"keep the rest",
+	"make a profile, or change what is given and keep the rest; none "
+	"empties a list",
 	run_set,
-	{{"--account", "NS/SA[,...]",
-	     "service accounts, each with its namespace"},
+	{{"--door", "DOOR[,...]",
+	     "vault, ejbca, est, acme; without one it gives the mesh's "
+	     "workloads DNS names, and takes only the next three"},
+	    {"--account", "NS/SA[,...]",
+		"service accounts that may ask, each with its namespace"},
+	    {"--cluster", "NAME[,...]",
+		"only the accounts of these clusters (default: any)"},
 	    {"--dns", "NAME[,...]",
 		"names they may have; *.SUFFIX is every name with one label "
-		"more"},
-	    {"--cluster", "NAME[,...]",
-		"only for workloads of these clusters (default: any)"},
+		"more, **.SUFFIX with one or more"},
+	    {"--wildcards", "yes|no",
+		"a certificate may have such a star itself (no)"},
+	    {"--ip", "NETWORK[,...]",
+		"addresses they may have, such as 10.0.0.0/8"},
+	    {"--workload", "NS/SA[,...]",
+		"SPIFFE IDs they may have; * is any account, or any namespace "
+		"but kube-system and istio-system"},
+	    {"--key", "KIND[,...]",
+		"only such keys, named as for quorate request --type (default: "
+		"any)"},
+	    {"--usage", "USAGE[,...]",
+		"server, client (default: both); or ca, for SPIRE"},
+	    {"--ttl-default", "DURATION",
+		"lifetime when a request names none; 0: policy's"},
+	    {"--ttl-max", "DURATION",
+		"longer requests are shortened; 0: policy's, which is the "
+		"most"},
 	    {NULL, NULL, NULL}}},
+    {"profile", "admit", "NAME CLIENT", 2, 2,
+	"let somebody in who has no service account, or change what they show",
+	run_admit,
+	{{"--cert", "FILE",
+	     "their TLS client certificate, PEM: its key counts, whoever "
+	     "signed it"},
+	    {"--new-secret", "FILE", "make a secret for them there (mode 600)"},
+	    {NULL, NULL, NULL}}},
+    {"profile", "dismiss", "NAME CLIENT", 2, 2,
+	"that client gets no more certificates", run_dismiss,
+	{{NULL, NULL, NULL}}},
     {"profile", "remove", "NAME", 1, 1,
 	"no new certificate has the names that only this profile allows",
 	run_remove, {{NULL, NULL, NULL}}},

@@ -14,7 +14,7 @@
 /* ---- The options ---- */
 
 static const char *const options[] = {
-    "--namespace", "--cluster", "--issuer", "--since"};
+    "--namespace", "--cluster", "--profile", "--issuer", "--since"};
 
 bool select_given(const struct cli_args *a)
 {
@@ -47,6 +47,7 @@ enum code select_read(struct ca_select *out, const struct cli_args *a,
 {
 	const char *ns = cli_value(a, "--namespace");
 	const char *cluster = cli_value(a, "--cluster");
+	const char *profile = cli_value(a, "--profile");
 	const char *issuer = cli_value(a, "--issuer");
 	const char *since = cli_value(a, "--since");
 	json_t *view = NULL, *row;
@@ -75,6 +76,8 @@ enum code select_read(struct ca_select *out, const struct cli_args *a,
 		out->ns = span_str(ns);
 	if (cluster != NULL)
 		out->cluster = span_str(cluster);
+	if (profile != NULL)
+		out->profile = span_str(profile);
 	return rc;
 }
 
@@ -99,6 +102,8 @@ void select_query(struct buf *path, const struct ca_select *s)
 		select_query_add(path, "namespace", s->ns);
 	if (s->cluster.len > 0)
 		select_query_add(path, "cluster", s->cluster);
+	if (s->profile.len > 0)
+		select_query_add(path, "profile", s->profile);
 	for (size_t i = 0; i < s->issuers_n; i++) {
 		hex_encode(hex, s->issuers[i], CA_KEY_ID_LEN);
 		buf_printf(path, "%s%s", i == 0 ? "&issuer=" : ",", hex);

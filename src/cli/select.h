@@ -9,6 +9,7 @@
 #define SELECT_OPTIONS                                                         \
 	{"--namespace", "NS", "only those of workloads there"},                \
 	    {"--cluster", "NAME", "only those of that cluster's workloads"},   \
+	    {"--profile", "NAME", "only those that it gave at a door"},        \
 	    {"--issuer", "NAME", "only by this one: its name or key id"},      \
 	{                                                                      \
 		"--since", "WHEN", "only what is not older: " SINCE_HELP       \

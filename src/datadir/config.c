@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/network.h"
+#include "ca/words.h"
 #include "base/url.h"
 #include "ca/names.h"
 
@@ -374,6 +375,28 @@ static enum code proxies_parse(const struct config *c, struct err *e)
 	return rc == E_OK ? E_OK : err_wrap(e, rc, "proxy.from");
 }
 
+static enum code doors_known(const struct config *c, struct err *e)
+{
+	char all[WORDS_MAX];
+
+	for (size_t i = 0; i < c->doors_shut.n; i++)
+		if (words_bit(door_words, span_str(c->doors_shut.v[i])) == 0)
+			return err_set(e, E_INVAL,
+			    "doors.shut: \"%.40s\" is none of %s",
+			    c->doors_shut.v[i],
+			    words_text(door_words, UINT32_MAX, all));
+	return E_OK;
+}
+
+uint32_t config_doors_shut(const struct config *c)
+{
+	uint32_t doors = 0;
+
+	for (size_t i = 0; i < c->doors_shut.n; i++)
+		doors |= words_bit(door_words, span_str(c->doors_shut.v[i]));
+	return doors;
+}
+
 static enum code audit_fits(const struct config *c, struct err *e)
 {
 	const char *file = c->audit_file;
@@ -412,6 +435,8 @@ enum code config_check(struct config *c, struct err *e)
 		    (unsigned long long)c->election_ms,
 		    (unsigned long long)c->heartbeat_ms);
 	rc = proxies_parse(c, e);
+	if (rc == E_OK)
+		rc = doors_known(c, e);
 	if (rc == E_OK)
 		rc = addresses_fit(c, e);
 	if (rc == E_OK)

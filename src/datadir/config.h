@@ -74,4 +74,6 @@ enum code config_save(
 enum config_form { CONFIG_FORM_HELP, CONFIG_FORM_MARKDOWN, CONFIG_FORM_MAN };
 bool config_print(struct buf *out, enum config_form form);
 
+uint32_t config_doors_shut(const struct config *c); /* enum ca_door */
+
 #endif

@@ -84,7 +84,7 @@ static enum code make_issuers(struct first *f, struct err *e)
 	    .root_cert = buf_span(&f->root),
 	    .trust_domain = span_str(f->p->trust_domain),
 	    .cluster = span_str(f->p->cluster),
-	    .name_constraints = f->p->name_constraints,
+	    .flags = f->p->name_constraints ? PKI_NAME_CONSTRAINTS : 0,
 	    .from_s = now_s,
 	    .until_s = now_s + CA_ISSUERS_AHEAD_S};
 

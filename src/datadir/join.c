@@ -25,7 +25,7 @@ static json_t *json_strings(const char *const *v, size_t n)
 }
 
 /* Takes obj. */
-static enum code json_text(struct buf *out, json_t *obj, struct err *e)
+static enum code dump(struct buf *out, json_t *obj, struct err *e)
 {
 	char *text = json_failed(obj) ? NULL : json_dumps(obj, JSON_INDENT(1));
 	bool done = text != NULL && buf_add_str(out, text);
@@ -79,7 +79,7 @@ static enum code join_body(struct buf *out, const struct config *c,
 		    o, "log_key", json_hex(k->log_key, sizeof(k->log_key)));
 		json_set(o, "issuers",
 		    json_issuer_keys(witness ? &none : &k->issuers));
-		rc = json_text(out, o, e);
+		rc = dump(out, o, e);
 	}
 	buf_free(&csr);
 	return rc;
@@ -110,7 +110,7 @@ static enum code join_file(struct buf *out, const struct datadir_join *p,
 	json_set(o, "auth", json_hex(auth, sizeof(auth)));
 	json_set(o, "body", json_base64(body));
 	json_set(o, "mac", json_hex(mac, sizeof(mac)));
-	return json_text(out, o, e);
+	return dump(out, o, e);
 }
 
 static enum code join_stage(

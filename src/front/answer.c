@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "base/metrics.h"
 #include "front/service.h"
 
 const char *exchange_query(const struct exchange *x, const char *name)
@@ -83,4 +84,12 @@ void read_close(struct read *r)
 	if (r->ca != NULL)
 		r->front->ops.read_end(r->front->ops.ctx, r->token);
 	r->ca = NULL;
+}
+
+void issue_count(const struct ca_issue *i)
+{
+	metric_inc(M_issue_ok);
+	/* Policy or the issuer's end left less than was asked for. */
+	if (i->not_after_s < i->not_before_s + CA_BACKDATE_S + i->ttl_s)
+		metric_inc(M_ttl_shortened);
 }

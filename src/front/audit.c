@@ -18,8 +18,7 @@ static void tell_request(struct buf *out, const struct exchange *x)
 		E_OK)
 		acts_text(out, &env);
 	else
-		buf_printf(out, "%s %s",
-		    x->route->method == HTTP1_GET ? "GET" : "POST",
+		buf_printf(out, "%s %s", http1_methods[x->route->method],
 		    x->route->path);
 	wire_free(mem);
 	buf_add_u8(out, 0);

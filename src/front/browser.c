@@ -38,7 +38,7 @@ static enum code file(struct exchange *x, const char *type, const uint8_t *p,
 {
 	x->type = type;
 	x->keep = HTTP_KEEP_SHORTLY;
-	x->headers = HEADERS;
+	buf_add_str(&x->headers, HEADERS);
 	buf_add_span(&x->out, span_of(p, (size_t)(end - p)));
 	return buf_check(&x->out, e);
 }

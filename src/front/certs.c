@@ -25,8 +25,7 @@ static json_t *revoked_json(const struct ca *ca, const struct ca_issue *i)
 	return o;
 }
 
-/* The certificate as it was handed out: rebuilt from its record. */
-static enum code cert_der(struct buf *der, const struct ca_view *v,
+enum code cert_der(struct buf *der, const struct ca_view *v,
     const struct ca_issue *i, struct err *e)
 {
 	const struct ca_issuer *is = ca_view_issuer(v, i->issuer);
@@ -140,7 +139,8 @@ static enum code read_query(
 	*l = (struct listing){.identity = query_span(x, "identity"),
 	    .pod = query_span(x, "pod"),
 	    .select = {.ns = query_span(x, "namespace"),
-		.cluster = query_span(x, "cluster")},
+		.cluster = query_span(x, "cluster"),
+		.profile = query_span(x, "profile")},
 	    .back = exchange_query(x, "before") != NULL,
 	    .revocable = exchange_query(x, "revocable") != NULL,
 	    .limit = LIMIT_DEFAULT};

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "pki/pki.h"
+
 const struct ca_view *grpc_view(struct grpc_thread *g)
 {
 	const struct front_ops *ops = &g->front->ops;
@@ -125,6 +127,7 @@ enum code front_start(struct front **out, const struct front_config *c,
 	f->config = *c;
 	f->config.threads = thread_count(c);
 	f->ops = *ops;
+	f->token_keys.front = f;
 	pthread_mutex_init(&f->open_lock, NULL);
 	f->joins = joins_new();
 	f->passes = passes_new();
@@ -148,7 +151,9 @@ enum code front_set_tls(
 	if (rc != E_OK)
 		return rc;
 	pthread_mutex_lock(&f->open_lock);
-	if (f->https == NULL)
+	if (f->api_key == NULL) /* it is the same for life */
+		rc = pki_key_from_pem(key_pem, &f->api_key, e);
+	if (rc == E_OK && f->https == NULL)
 		rc = open_ports(f, e);
 	if (rc != E_OK)
 		close_ports(f, 0);
@@ -165,6 +170,9 @@ void front_stop(struct front *f, unsigned drain_ms)
 	http_free(f->http);
 	joins_free(f->joins);
 	passes_free(f->passes);
+	auth_keys_unref(f->token_keys.keys);
+	ca_view_unref(f->token_keys.view);
+	EVP_PKEY_free(f->api_key);
 	grpc_publication_unref(f->trust);
 	pthread_mutex_destroy(&f->open_lock);
 	free(f);

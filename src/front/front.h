@@ -35,7 +35,9 @@ enum code front_chain(
 struct front_neighbour {
 	const struct ca_cluster *cluster;
 	const char *agent_ns, *agent_sa, *agent_pod, *agent_uid;
-	struct span token;  /* empty: it is not to be reviewed */
+	struct span token;            /* empty: it is not to be reviewed */
+	const struct span *audiences; /* of which it has one */
+	size_t audiences_n;
 	struct span ns, sa; /* of the other pod; empty: none is asked for */
 };
 /* E_OK: so it is, and whose the certificate is.  Called exactly once, on any
@@ -157,6 +159,10 @@ struct front_ops {
 	 * already.  Any thread; does not block. */
 	void (*admin)(void *ctx, struct span signed_msg, front_admin_done *done,
 	    void *arg);
+	/* The same of an entry that rests on this node's word, which stamps it.
+	 * Until done is called, en and what it borrows from are the node's. */
+	void (*propose)(void *ctx, const struct ca_entry *en,
+	    front_admin_done *done, void *arg);
 	/* Log a mark with that number, which is not 0, and have its head
 	 * signed: so somebody sees what holds now.  Any thread; does not block.
 	 */
@@ -216,6 +222,7 @@ struct front_config {
 	 * gives the client's address; borrowed until front_start returns. */
 	char *const *proxies;
 	size_t proxies_n;
+	uint32_t doors_shut; /* enum ca_door: shut, whatever profiles say */
 };
 
 struct front;

@@ -93,12 +93,6 @@ static void refuse(struct grpc_call *call, enum code rc, const struct err *e)
 	grpc_fail_err(call, rc, e);
 }
 
-/* Policy or the issuer's end left less than was asked for. */
-static bool is_shortened(const struct ca_issue *i)
-{
-	return i->not_after_s < i->not_before_s + CA_BACKDATE_S + i->ttl_s;
-}
-
 static void answer(struct grpc_call *call, struct issued *i)
 {
 	struct buf message;
@@ -107,9 +101,7 @@ static void answer(struct grpc_call *call, struct issued *i)
 	if (i->code == E_OK)
 		i->code = encode_chain(i, &message, &i->err);
 	if (i->code == E_OK) {
-		metric_inc(M_issue_ok);
-		if (is_shortened(&i->issue))
-			metric_inc(M_ttl_shortened);
+		issue_count(&i->issue);
 		grpc_reply(call, buf_span(&message));
 	} else if (i->code == E_UNAVAILABLE) {
 		metric_inc(M_issue_unknown);
@@ -192,6 +184,8 @@ static void find_pod(struct issued *i)
 	    .agent_pod = i->id.pod_name,
 	    .agent_uid = i->id.pod_uid,
 	    .token = i->token,
+	    .audiences = i->cluster->audiences,
+	    .audiences_n = i->cluster->audiences_n,
 	    .ns = i->pod.ns,
 	    .sa = i->pod.sa};
 

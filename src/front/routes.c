@@ -1,17 +1,17 @@
 /* routes.c -- what each port answers, and to whom.  docs/http-api.md is the
  * contract. */
-#include "front/service.h"
+#include "front/door.h"
 
 #define WRITERS (CA_ROLE_ADMIN | CA_ROLE_REVOKER)
 #define GET HTTP1_GET
 #define POST HTTP1_POST
 
 #define COUNT(table) (sizeof(table) / sizeof((table)[0]))
-#define SITE(table)                                                            \
+#define SITE(table, doors)                                                     \
 	{                                                                      \
 		{sizeof(struct exchange), service_admit, service_run,          \
 		    service_closing},                                          \
-		    table, COUNT(table)                                        \
+		    table, COUNT(table), doors                                 \
 	}
 
 /* Port 8444, TLS. */
@@ -49,7 +49,10 @@ static const struct route https[] = {
     {POST, "/v1/join", ROUTE_VIEW | ROUTE_JSON, 0, join_post},
     {GET, "/v1/join", 0, READERS, join_list},
 };
-const struct site site_https = SITE(https);
+/* Each has its own table. */
+static const struct door *const doors[] = {
+    &door_vault, &door_ejbca, &door_est, NULL};
+const struct site site_https = SITE(https, doors);
 
 /* Port 8080: what carries its own proof needs no TLS. */
 static const struct route plain[] = {
@@ -64,7 +67,7 @@ static const struct route plain[] = {
     {GET, "/log/tile/", ROUTE_PREFIX | ROUTE_BLOCKS | ROUTE_BULK, 0,
 	tile_serve},
 };
-const struct site site_plain = SITE(plain);
+const struct site site_plain = SITE(plain, NULL);
 
 /* Port 9090, from the first moment on, on a thread that nothing else can keep
  * busy. */
@@ -73,7 +76,7 @@ static const struct route metrics[] = {
     {GET, "/readyz", 0, 0, health_ready},
     {GET, "/metrics", 0, 0, health_metrics},
 };
-const struct site site_metrics = SITE(metrics);
+const struct site site_metrics = SITE(metrics, NULL);
 
 /* Port 8443: gRPC. */
 static const struct grpc_method grpc[] = {

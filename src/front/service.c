@@ -7,8 +7,8 @@
 
 #include "base/limits.h"
 #include "base/metrics.h"
-
-#define NO_STATE "this node holds no state yet; /readyz says why"
+#include "ca/names.h"
+#include "front/door.h"
 
 static struct exchange *exchange_of(struct http_exchange *h)
 {
@@ -22,6 +22,8 @@ void service_closing(struct http_exchange *h)
 	ca_view_unref(x->view);
 	buf_free(&x->out);
 	buf_free(&x->asker);
+	buf_free(&x->headers);
+	knock_free(x->knock);
 	free(x->rest);
 }
 
@@ -32,9 +34,14 @@ static void write_error(struct exchange *x)
 {
 	const char *why = http_error_text(x->rc, &x->err);
 	struct err ignored;
-	json_t *o = json_object();
+	json_t *o;
 
 	buf_clear(&x->out);
+	if (x->knock != NULL) {
+		x->knock->door->write_error(x, why);
+		return;
+	}
+	o = json_object();
 	json_set(o, "error", json_string(code_name(x->rc)));
 	json_set(o, "why", json_span(span_str(why)));
 	if (json_finish(x, o, &ignored) != E_OK)
@@ -48,15 +55,18 @@ static void answer(struct exchange *x)
 	struct http_answer a;
 	struct buf headers;
 
-	exchange_audit(x);
-	buf_init(&headers);
-	buf_add_str(&headers, x->headers == NULL ? "" : x->headers);
-	if (x->rc == E_OK && x->out.failed)
+	if (x->knock != NULL)
+		knock_audit(x);
+	else
+		exchange_audit(x);
+	if (x->rc == E_OK && (x->out.failed || x->headers.failed))
 		x->rc = err_nomem(&x->err);
 	if (x->rc != E_OK)
 		write_error(x);
 	else if (x->http.link != NULL)
 		link_served(x->http.link);
+	headers = x->headers;
+	buf_init(&x->headers);
 	if (x->applied != 0)
 		buf_printf(&headers,
 		    "Quorate-Applied: %llu\r\nQuorate-State-Age-Ms: %llu\r\n",
@@ -95,48 +105,58 @@ void exchange_return(struct exchange *x)
 
 /* ---- Who answers ---- */
 
+/* x->later is set if somebody else has x now, and then x->rc is theirs to
+ * write. x itself stays as long as this runs: it comes back to this thread. */
+static void go_on(struct exchange *x)
+{
+	enum code rc;
+
+	if (x->rc != E_OK || x->next == NULL)
+		return;
+	rc = x->next(x, &x->err);
+	if (!x->later)
+		x->rc = rc;
+}
+
+void exchange_then(struct exchange *x, http_handler *next)
+{
+	x->later = true;
+	x->next = next;
+	x->resume = go_on;
+}
+
 static void on_worker(void *arg)
 {
 	struct exchange *x = arg;
 
-	x->rc = x->route->handle(x, &x->err);
+	x->rc = x->work(x, &x->err);
 	exchange_return(x);
 }
 
-/* x->later is set if somebody else has x now, and then x->rc is theirs to
- * write. x itself stays as long as this runs: it comes back to this thread. */
-static void handle(struct exchange *x)
+enum code exchange_work(
+    struct exchange *x, http_handler *work, http_handler *next, struct err *e)
 {
 	enum code rc;
 
-	if ((x->route->flags & ROUTE_BLOCKS) == 0) {
-		rc = x->route->handle(x, &x->err);
-		if (!x->later)
-			x->rc = rc;
-		return;
-	}
-	x->later = true; /* the worker may have it at once */
+	x->work = work;
+	exchange_then(x, next); /* the worker may have it at once */
 	rc = http_work(
-	    &x->http, (x->route->flags & ROUTE_BULK) != 0, on_worker, &x->err);
-	if (rc != E_OK) {
+	    &x->http, (x->route->flags & ROUTE_BULK) != 0, on_worker, e);
+	if (rc != E_OK)
 		x->later = false;
-		x->rc = rc;
-	}
+	return rc;
 }
 
 /* A quorum has confirmed what this node knows: the view is that new too. */
 static void on_current(struct exchange *x)
 {
-	struct ca_view *now;
+	struct ca_view *now = x->front->ops.view(x->front->ops.ctx);
 
-	if (x->rc != E_OK)
-		return;
-	now = x->front->ops.view(x->front->ops.ctx);
 	if (now != NULL) {
 		ca_view_unref(x->view);
 		x->view = now;
 	}
-	handle(x);
+	go_on(x);
 }
 
 /* On any thread. */
@@ -148,41 +168,102 @@ static void on_confirmed(void *arg, enum code rc, const char *why)
 	exchange_return(x);
 }
 
+void exchange_current(struct exchange *x, http_handler *next)
+{
+	exchange_then(x, next);
+	x->resume = on_current;
+	x->front->ops.read_wait(x->front->ops.ctx, on_confirmed, x);
+}
+
+static enum code handle(struct exchange *x, struct err *e)
+{
+	return (x->route->flags & ROUTE_BLOCKS) != 0
+		   ? exchange_work(x, x->route->handle, NULL, e)
+		   : x->route->handle(x, e);
+}
+
 void service_run(struct http_exchange *h)
 {
 	struct exchange *x = exchange_of(h);
-	const struct front_ops *ops = &x->front->ops;
 
-	if (x->linearizable) {
-		x->resume = on_current;
-		ops->read_wait(ops->ctx, on_confirmed, x);
-		return;
-	}
-	handle(x);
+	x->next = handle;
+	if (x->linearizable)
+		exchange_current(x, handle);
+	else
+		go_on(x);
 	if (!x->later)
 		answer(x);
 }
 
 /* ---- Who may ask for what ---- */
 
-static const struct route *find_route(const struct site *s,
-    enum http1_method method, const char *path, enum code *why)
+/* *rest: what a prefix leaves, or the last star stands for. */
+static bool has_path(const struct route *r, struct span path, struct span *rest)
 {
-	*why = E_NOTFOUND;
-	for (size_t i = 0; i < s->n; i++) {
-		const struct route *r = &s->routes[i];
-		size_t n = strlen(r->path);
+	for (const char *c = r->path; *c != '\0'; c++) {
+		struct span after = path;
+		size_t len = 1;
 
-		if ((r->flags & ROUTE_PREFIX) != 0
-			? strncmp(path, r->path, n) != 0
-			: strcmp(path, r->path) != 0)
-			continue;
-		if (r->method == method ||
-		    (r->method == HTTP1_GET && method == HTTP1_HEAD))
-			return r;
-		*why = E_UNSUPPORTED;
+		if (*c == '*') {
+			*rest = name_next_part(&after, '/');
+			len = rest->len;
+		}
+		if (path.len == 0 || len == 0 || (*c != '*' && path.p[0] != *c))
+			return false;
+		path = span_of(path.p + len, path.len - len);
 	}
-	return NULL;
+	if ((r->flags & ROUTE_PREFIX) == 0)
+		return path.len == 0;
+	*rest = path;
+	return true;
+}
+
+static bool has_method(const struct route *r, enum http1_method method)
+{
+	return r->method == method ||
+	       (r->method == HTTP1_GET && method == HTTP1_HEAD) ||
+	       ((r->flags & ROUTE_PUT) != 0 && method == HTTP1_PUT);
+}
+
+/* E_NOTFOUND: none of these has the path. */
+static enum code find_among(struct exchange *x, const struct route *routes,
+    size_t n, const struct http1_request *r, struct err *e)
+{
+	bool known = false;
+
+	for (size_t i = 0; i < n; i++) {
+		struct span rest = SPAN_EMPTY;
+
+		if (!has_path(&routes[i], r->path, &rest))
+			continue;
+		known = true;
+		if (!has_method(&routes[i], r->method))
+			continue;
+		x->route = &routes[i];
+		x->rest = span_dup_str(rest);
+		return x->rest != NULL ? E_OK : err_nomem(e);
+	}
+	x->status = known ? 405 : 0;
+	return known ? err_set(e, E_UNSUPPORTED, "not with this method")
+		     : err_set(e, E_NOTFOUND, "there is nothing here");
+}
+
+static enum code find_route(
+    struct exchange *x, const struct http1_request *r, struct err *e)
+{
+	const struct site *s = (const struct site *)(const void *)x->http.site;
+	const struct door *const *d = s->doors;
+	enum code rc = find_among(x, s->routes, s->n, r, e), open;
+
+	for (; rc == E_NOTFOUND && d != NULL && *d != NULL; d++) {
+		rc = find_among(x, (*d)->routes, (*d)->routes_n, r, e);
+		if (rc != E_NOTFOUND &&
+		    (open = knock_admit(x, *d, r, e)) != E_OK) {
+			x->status = 0;
+			return open;
+		}
+	}
+	return rc;
 }
 
 static enum code read_query(struct exchange *x, struct span raw, struct err *e)
@@ -229,6 +310,8 @@ static enum code admit_linearizable(
 {
 	enum code rc;
 
+	if (x->knock != NULL) /* its protocol has no such thing */
+		x->linearizable = false;
 	if (!x->linearizable || x->route->roles != 0)
 		return E_OK;
 	if (link_tls(x->http.link) == NULL)
@@ -274,25 +357,9 @@ static enum code check_body(
 static enum code route_request(
     struct exchange *x, const struct http1_request *r, struct err *e)
 {
-	const struct site *s = (const struct site *)(const void *)x->http.site;
-	char *path = span_dup_str(r->path);
-	enum code rc;
+	enum code rc = find_route(x, r, e);
 
-	if (path == NULL)
-		return err_set(e, E_INVAL, "the request names no path");
-	x->route = find_route(s, r->method, path, &rc);
-	if (x->route != NULL && (x->route->flags & ROUTE_PREFIX) != 0)
-		x->rest = strdup(path + strlen(x->route->path));
-	free(path);
-	if (x->route == NULL) {
-		x->status = rc == E_UNSUPPORTED ? 405 : 0;
-		return err_set(e, rc, "%s",
-		    rc == E_UNSUPPORTED ? "not with this method"
-					: "there is nothing here");
-	}
-	if ((x->route->flags & ROUTE_PREFIX) != 0 && x->rest == NULL)
-		return err_nomem(e);
-	if ((rc = admit(x, r, e)) != E_OK ||
+	if (rc != E_OK || (rc = admit(x, r, e)) != E_OK ||
 	    (rc = read_query(x, r->query, e)) != E_OK ||
 	    (rc = admit_linearizable(x, r, e)) != E_OK)
 		return rc;

@@ -27,14 +27,17 @@ enum route_flags {
 	ROUTE_PAGE = 16,  /* whoever came by a link may ask, too */
 	ROUTE_ORDER = 32, /* an operator's act: there is an audit event */
 	ROUTE_BULK = 64,  /* with ROUTE_BLOCKS: on a worker of its own */
+	ROUTE_PUT = 128,  /* PUT does what POST does */
 };
+
+#define NO_STATE "this node holds no state yet; /readyz says why"
 
 /* Who may read the state. */
 #define READERS (CA_ROLE_ADMIN | CA_ROLE_REVOKER | CA_ROLE_AUDITOR)
 
 struct route {
 	enum http1_method method; /* GET serves HEAD too */
-	const char *path;
+	const char *path; /* a * is any one segment; x->rest has the last */
 	unsigned flags;
 	uint32_t roles; /* an operator with one of them; 0: anyone */
 	http_handler *handle;
@@ -45,6 +48,7 @@ struct exchange {
 	struct http_exchange http; /* has the request's body */
 	struct front *front;
 	const struct route *route;
+	struct knock *knock; /* door.h; NULL: it is at no door */
 	struct ca_view *view;
 	char *rest;
 	bool linearizable;
@@ -60,8 +64,8 @@ struct exchange {
 	struct buf out;
 	uint64_t applied; /* 0: say nothing */
 	enum http_keep keep;
-	int status;          /* 0: by rc */
-	const char *headers; /* more of them, each with its CRLF; or NULL */
+	int status;         /* 0: by rc */
+	struct buf headers; /* more of them, each with its CRLF */
 	/* Not 0: x->out is a part of an answer that goes on; the handler is
 	 * called again after so long. */
 	unsigned pause_ms;
@@ -69,12 +73,23 @@ struct exchange {
 					   was applied then */
 	/* What goes on on the HTTPS thread after exchange_return. */
 	void (*resume)(struct exchange *x);
+	http_handler *work, *next;
 	uint8_t key[CA_MESH_KEY_LEN];
 };
 
 /* Back to the HTTPS thread: x->resume there if set, and then the answer.  Any
  * thread; x is not the caller's any more. */
 void exchange_return(struct exchange *x);
+/* For a handler on the HTTPS thread that hands x to somebody: after their
+ * exchange_return, next goes on there as a handler, unless x->rc is an error.
+ */
+void exchange_then(struct exchange *x, http_handler *next);
+/* The same after work has run on the worker. */
+enum code exchange_work(struct exchange *x, http_handler *work,
+    http_handler *next, struct err *e) MUST_CHECK;
+/* The same once all that anybody has acknowledged can be read here.  That asks
+ * a quorum: not for strangers. */
+void exchange_current(struct exchange *x, http_handler *next);
 
 /* ---- answer.c: what services share ---- */
 
@@ -101,10 +116,17 @@ enum code read_open_upto(struct read *r, struct exchange *x, uint64_t index,
     struct err *e) MUST_CHECK;
 void read_close(struct read *r);
 
+/* It is handed out: the metrics.  Any thread. */
+void issue_count(const struct ca_issue *i);
+
 /* The record of a certificate, decoded; NULL with *rc set.  Freed with free(),
  * *mem with wire_free. */
 struct ca_entry *issue_decode(const struct ca_record *rec,
     struct wire_memory **mem, enum code *rc, struct err *e);
+
+/* The certificate as it was handed out: rebuilt from its record. */
+enum code cert_der(struct buf *der, const struct ca_view *v,
+    const struct ca_issue *i, struct err *e) MUST_CHECK;
 
 /* As front_ops gives it; null: there is no publish.dir. */
 json_t *json_published(uint64_t index);
@@ -166,6 +188,7 @@ struct site {
 	struct http_site http;
 	const struct route *routes;
 	size_t n;
+	const struct door *const *doors; /* ends with NULL */
 };
 extern const struct site site_https, site_plain, site_metrics;
 extern const struct grpc_service site_grpc;
@@ -197,9 +220,11 @@ struct front {
 	struct http *http;
 	pthread_mutex_t open_lock; /* which gRPC threads there are, and trust */
 	struct server *metrics, *https;
-	struct joins *joins;   /* the HTTPS thread's */
-	struct passes *passes; /* likewise */
-	struct growth {        /* of the log: tiles.c's */
+	struct joins *joins;           /* the HTTPS thread's */
+	struct passes *passes;         /* likewise */
+	struct grpc_thread token_keys; /* likewise: its view and keys */
+	EVP_PKEY *api_key;             /* likewise */
+	struct growth {                /* of the log: tiles.c's */
 		uint64_t looked_ms, applied;
 		bool fast;
 	} growth;

@@ -74,6 +74,8 @@ static bool is_token(struct span s)
 
 /* ---- The request line (§3) ---- */
 
+const char *const http1_methods[] = {"GET", "HEAD", "POST", "PUT"};
+
 /* http://host/path is /path (§3.2.2). */
 static struct span without_host(struct span target)
 {
@@ -95,12 +97,12 @@ static struct span without_host(struct span target)
 static enum code parse_line(
     struct span line, struct http1_request *out, int *status, struct err *e)
 {
-	static const char *const methods[] = {"GET", "HEAD", "POST"};
+
 	struct span method = cut(&line, ' '), target = cut(&line, ' ');
 
 	out->method = HTTP1_OTHER;
 	for (int i = HTTP1_GET; i < HTTP1_OTHER; i++)
-		if (span_eq_str(method, methods[i]))
+		if (span_eq_str(method, http1_methods[i]))
 			out->method = (enum http1_method)i;
 	out->keep = span_eq_str(line, "HTTP/1.1");
 	if (!is_token(method) || line.len != 8 ||
@@ -174,6 +176,8 @@ static enum code take_header(struct span line, struct http1_request *out,
 		out->if_none_match = value;
 	} else if (is_word(name, "authorization")) {
 		out->authorization = value;
+	} else if (is_word(name, "x-vault-token")) {
+		out->vault_token = value;
 	} else if (is_word(name, "origin")) {
 		out->origin = value;
 	} else if (is_word(name, "sec-fetch-site")) {

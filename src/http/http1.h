@@ -6,13 +6,15 @@
 
 #include "base/buf.h"
 
-enum http1_method { HTTP1_GET, HTTP1_HEAD, HTTP1_POST, HTTP1_OTHER };
+enum http1_method { HTTP1_GET, HTTP1_HEAD, HTTP1_POST, HTTP1_PUT, HTTP1_OTHER };
+extern const char *const http1_methods[HTTP1_OTHER];
 
 /* Spans borrow from the text. */
 struct http1_request {
 	enum http1_method method;
 	struct span path, query; /* as sent; query without its '?' */
 	struct span content_type, if_none_match, authorization;
+	struct span vault_token;              /* X-Vault-Token */
 	struct span host, origin, fetch_site; /* who sends a browser here */
 	size_t body_len;
 	bool keep;    /* the connection goes on after the answer */

@@ -43,10 +43,11 @@ static const char *reason(int status)
 	static const struct {
 		int status;
 		const char *text;
-	} rows[] = {{200, "OK"}, {304, "Not Modified"}, {400, "Bad Request"},
-	    {401, "Unauthorized"}, {403, "Forbidden"}, {404, "Not Found"},
-	    {405, "Method Not Allowed"}, {409, "Conflict"},
-	    {411, "Length Required"}, {413, "Content Too Large"},
+	} rows[] = {{200, "OK"}, {201, "Created"}, {204, "No Content"},
+	    {304, "Not Modified"}, {400, "Bad Request"}, {401, "Unauthorized"},
+	    {403, "Forbidden"}, {404, "Not Found"}, {405, "Method Not Allowed"},
+	    {409, "Conflict"}, {411, "Length Required"},
+	    {413, "Content Too Large"}, {415, "Unsupported Media Type"},
 	    {429, "Too Many Requests"}, {431, "Headers Too Large"},
 	    {503, "Service Unavailable"}};
 
@@ -75,7 +76,7 @@ void http_conn_answer(
 	c->stage = STAGE_ANSWER;
 	evbuffer_add_printf(out, "HTTP/1.1 %d %s\r\n", status, reason(status));
 	evbuffer_add(out, head->p, head->len);
-	if (status != 304)
+	if (status != 204 && status != 304)
 		evbuffer_add_printf(out, "Content-Length: %zu\r\n", body->len);
 	evbuffer_add_printf(
 	    out, "%s\r\n", c->keep ? "" : "Connection: close\r\n");

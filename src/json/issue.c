@@ -1,6 +1,6 @@
 /* issue.c -- the record of a certificate. */
-#include <arpa/inet.h>
-
+#include "base/network.h"
+#include "ca/words.h"
 #include "json/json.h"
 
 static const char *profile_name(enum ca_leaf_profile p)
@@ -9,17 +9,7 @@ static const char *profile_name(enum ca_leaf_profile p)
 	case CA_PROFILE_WORKLOAD: return "workload";
 	case CA_PROFILE_NODE: return "node";
 	case CA_PROFILE_NAMED: return "named";
-	}
-	return "unknown";
-}
-
-static const char *via_name(enum ca_via v)
-{
-	switch (v) {
-	case CA_VIA_TOKEN: return "token";
-	case CA_VIA_CERT: return "cert";
-	case CA_VIA_NODE: return "node";
-	case CA_VIA_POD: return "pod";
+	case CA_PROFILE_DOOR: return "door";
 	}
 	return "unknown";
 }
@@ -27,21 +17,17 @@ static const char *via_name(enum ca_via v)
 static json_t *ips_json(const struct ca_issue *i)
 {
 	json_t *list = json_array();
+	char text[48];
 
-	for (size_t k = 0; k < i->ip_n; k++) {
-		int family = i->ip[k].len == 4 ? AF_INET : AF_INET6;
-		char text[INET6_ADDRSTRLEN] = "";
-
-		if (i->ip[k].len == 4 || i->ip[k].len == 16)
-			inet_ntop(family, i->ip[k].p, text, sizeof(text));
-		json_array_append_new(list, json_string(text));
-	}
+	for (size_t k = 0; k < i->ip_n; k++)
+		json_array_append_new(
+		    list, json_string(octets_text(i->ip[k], text)));
 	return list;
 }
 
 static void requester_json(json_t *o, const struct ca_issue *i)
 {
-	json_set(o, "via", json_string(via_name(i->via)));
+	json_set(o, "via", json_string(via_word(i->via)));
 	json_set(o, "cluster", json_span(i->cluster));
 	json_set(o, "requester", json_span(i->requester));
 	json_set(o, "pod_name", json_span(i->pod_name));
@@ -55,6 +41,7 @@ json_t *json_issue(const struct ca_record *rec, const struct ca_issue *i)
 {
 	json_t *o = json_object();
 	uint8_t boot[8];
+	char word[WORDS_MAX];
 
 	put_u64be(boot, i->signer_boot); /* random: more than a JSON number */
 	json_set(o, "index", json_u64(rec->index));
@@ -65,6 +52,14 @@ json_t *json_issue(const struct ca_record *rec, const struct ca_issue *i)
 	json_set(o, "uri", json_span(i->uri));
 	json_set(o, "dns", json_spans(i->dns, i->dns_n));
 	json_set(o, "ip", ips_json(i));
+	json_set(o, "key",
+	    json_string(words_text(key_words, ca_key_kind(i->spki), word)));
+	if (i->profile == CA_PROFILE_DOOR) {
+		json_set(o, "door",
+		    json_string(words_text(door_words, i->door, word)));
+		json_set(o, "profile_name", json_span(i->profile_name));
+		json_set(o, "usages", json_words(usage_words, i->usages));
+	}
 	json_set(o, "not_before", json_time_s(i->not_before_s));
 	json_set(o, "not_after", json_time_s(i->not_after_s));
 	requester_json(o, i);

@@ -70,6 +70,23 @@ json_t *json_u64(uint64_t v)
 	return json_integer((json_int_t)v);
 }
 
+json_t *json_words(const char *const *words, uint32_t bits)
+{
+	json_t *list = json_array();
+
+	for (unsigned i = 0; words[i] != NULL; i++)
+		if ((bits & 1U << i) != 0)
+			json_array_append_new(list, json_string(words[i]));
+	return list;
+}
+
+struct span json_text(const json_t *o, const char *name)
+{
+	const json_t *v = json_object_get(o, name);
+
+	return span_of(json_string_value(v), json_string_length(v));
+}
+
 json_t *json_spans(const struct span *s, size_t n)
 {
 	json_t *list = json_array();

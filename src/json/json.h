@@ -20,6 +20,9 @@ json_t *json_u64(uint64_t v);
 enum code json_base64_take(const json_t *o, const char *name, struct buf *out,
     struct err *e) MUST_CHECK;
 json_t *json_spans(const struct span *s, size_t n);
+json_t *json_words(const char *const *words, uint32_t bits); /* ca/words.h */
+/* A member that is text, borrowed; else empty. */
+struct span json_text(const json_t *o, const char *name);
 json_t *json_time_s(uint64_t unix_s); /* RFC 3339, UTC */
 json_t *json_time_ms(uint64_t unix_ms);
 void time_text_s(char out[32], uint64_t unix_s);

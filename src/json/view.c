@@ -1,4 +1,5 @@
 /* view.c -- the small state as JSON, by the names of ca/types.h. */
+#include "ca/words.h"
 #include "json/json.h"
 
 static json_t *key_json(const struct ca_token_key *k)
@@ -164,6 +165,24 @@ static json_t *bundle_json_of(const struct ca_bundle *b)
 	return o;
 }
 
+#define LIST(o, v, name, one)                                                  \
+	do {                                                                   \
+		json_t *list_ = json_array();                                  \
+		for (size_t i_ = 0; i_ < (v)->name##_n; i_++)                  \
+			json_array_append_new(list_, one(&(v)->name[i_]));     \
+		json_set(o, #name, list_);                                     \
+	} while (0)
+
+static json_t *client_json(const struct ca_client *c)
+{
+	json_t *o = json_object();
+
+	json_set(o, "name", json_span(c->name));
+	json_set(o, "via", json_string(via_word(c->via)));
+	json_set(o, "sha256", json_hex(c->check.p, SHA256_LEN));
+	return o;
+}
+
 static json_t *profile_json(const struct ca_profile *p)
 {
 	json_t *o = json_object();
@@ -172,16 +191,17 @@ static json_t *profile_json(const struct ca_profile *p)
 	json_set(o, "clusters", json_spans(p->clusters, p->clusters_n));
 	json_set(o, "accounts", json_spans(p->accounts, p->accounts_n));
 	json_set(o, "dns", json_spans(p->dns, p->dns_n));
+	json_set(o, "doors", json_words(door_words, p->doors));
+	LIST(o, p, clients, client_json);
+	json_set(o, "wildcards", json_boolean(p->wildcards));
+	json_set(o, "ip", json_spans(p->networks, p->networks_n));
+	json_set(o, "workloads", json_spans(p->identities, p->identities_n));
+	json_set(o, "keys", json_words(key_words, p->keys));
+	json_set(o, "usages", json_words(usage_words, ca_profile_usages(p)));
+	json_set(o, "ttl_default_s", json_u64(p->ttl_default_s));
+	json_set(o, "ttl_max_s", json_u64(p->ttl_max_s));
 	return o;
 }
-
-#define LIST(o, v, name, one)                                                  \
-	do {                                                                   \
-		json_t *list_ = json_array();                                  \
-		for (size_t i_ = 0; i_ < (v)->name##_n; i_++)                  \
-			json_array_append_new(list_, one(&(v)->name[i_]));     \
-		json_set(o, #name, list_);                                     \
-	} while (0)
 
 json_t *json_view(const struct ca_view *v)
 {

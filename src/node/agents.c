@@ -78,8 +78,8 @@ void agents_neighbour(void *ctx, const struct front_neighbour *of,
 	if (rc == E_OK && of->token.len > 0) {
 		buf_add_span(&token, of->token);
 		buf_add_u8(&token, 0);
-		for (size_t i = 0; i < of->cluster->audiences_n; i++) {
-			buf_add_span(&audiences, of->cluster->audiences[i]);
+		for (size_t i = 0; i < of->audiences_n; i++) {
+			buf_add_span(&audiences, of->audiences[i]);
 			buf_add_u8(&audiences, ',');
 		}
 		buf_add_u8(&audiences, 0);

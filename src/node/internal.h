@@ -206,6 +206,7 @@ struct proposal {
 	bool was_applied;       /* it is */
 	struct ca_issue *issue; /* the asker's, until it is answered */
 	struct buf memory;      /* PROPOSAL_ADMIN: what operators signed */
+	const struct ca_entry *unsigned_entry; /* or the asker's */
 	struct buf entry;
 	uint8_t hash[SHA256_LEN]; /* of entry */
 	front_issue_done *issued;
@@ -232,6 +233,8 @@ struct proposals { /* proposals.c alone writes here */
 /* The callbacks of struct front_ops. */
 void proposals_issue(
     void *ctx, struct ca_issue *i, front_issue_done *done, void *arg);
+void proposals_entry(
+    void *ctx, const struct ca_entry *en, front_admin_done *done, void *arg);
 void proposals_admin(
     void *ctx, struct span signed_msg, front_admin_done *done, void *arg);
 void proposals_mark(

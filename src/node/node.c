@@ -106,6 +106,7 @@ static enum code start_front(struct node *n, struct err *e)
 	    .https_port = c->port_https,
 	    .http_port = c->port_http,
 	    .metrics_port = c->port_metrics,
+	    .doors_shut = config_doors_shut(c),
 	    .proxies = c->proxy_from.v,
 	    .proxies_n = c->proxy_from.n};
 	const struct front_ops ops = {.ctx = n,
@@ -114,6 +115,7 @@ static enum code start_front(struct node *n, struct err *e)
 	    .issue = proposals_issue,
 	    .neighbour = agents_neighbour,
 	    .admin = proposals_admin,
+	    .propose = proposals_entry,
 	    .mark = proposals_mark,
 	    .transfer = transfer,
 	    .shun = shun_order,

@@ -398,7 +398,7 @@ void proposals_issue(
 	post(ctx, &p);
 }
 
-/* ---- What operators order ---- */
+/* ---- What operators order, and clients at a door ---- */
 
 /* What would come of an operator's entry if it were the next? */
 static enum code apply_next(void *arg, struct err *e)
@@ -428,8 +428,12 @@ static enum code apply_next(void *arg, struct err *e)
 /* What is refused on the newest state stays out of the log. */
 static enum code admin_entry(struct proposal *p, struct err *e)
 {
-	enum code rc = wire_signed_entry(&p->entry, CA_ADMIN, clock_unix_ms(),
-	    p->node->id, buf_span(&p->memory), e);
+	uint64_t now_ms = clock_unix_ms(), id = p->node->id;
+	enum code rc =
+	    p->unsigned_entry != NULL
+		? wire_entry_encode(&p->entry, now_ms, id, p->unsigned_entry, e)
+		: wire_signed_entry(
+		      &p->entry, CA_ADMIN, now_ms, id, buf_span(&p->memory), e);
 
 	return rc == E_OK ? store_state_try(p->node->store, apply_next, p, e)
 			  : rc;
@@ -472,6 +476,18 @@ void proposals_admin(
 	    .arg = arg};
 
 	buf_add_span(&p.memory, signed_msg);
+	post(ctx, &p);
+}
+
+void proposals_entry(
+    void *ctx, const struct ca_entry *en, front_admin_done *done, void *arg)
+{
+	struct proposal p = {.task.run = admin_run,
+	    .kind = PROPOSAL_ADMIN,
+	    .unsigned_entry = en,
+	    .applied = done,
+	    .arg = arg};
+
 	post(ctx, &p);
 }
 

@@ -181,6 +181,24 @@ static enum code take_dns(
 	return buf_check(&out->dns, e);
 }
 
+void pki_csr_add_ip(struct pki_csr *c, struct span octets)
+{
+	buf_add_u8(&c->ip, (uint8_t)octets.len);
+	buf_add_span(&c->ip, octets);
+}
+
+static enum code take_ip(
+    const ASN1_OCTET_STRING *s, struct pki_csr *out, struct err *e)
+{
+	int len = ASN1_STRING_length(s);
+
+	if (len != 4 && len != 16)
+		return err_set(
+		    e, E_INVAL, "an address in it has %d octets", len);
+	pki_csr_add_ip(out, span_of(ASN1_STRING_get0_data(s), (size_t)len));
+	return buf_check(&out->ip, e);
+}
+
 static enum code take_alt_names(
     const GENERAL_NAMES *names, struct pki_csr *out, struct err *e)
 {
@@ -193,11 +211,35 @@ static enum code take_alt_names(
 			rc = take_uri(n->d.uniformResourceIdentifier, out, e);
 		else if (n->type == GEN_DNS)
 			rc = take_dns(n->d.dNSName, out, e);
+		else if (n->type == GEN_IPADD)
+			rc = take_ip(n->d.iPAddress, out, e);
+		else
+			out->other_names = true;
 	}
 	return rc;
 }
 
-/* Extensions (RFC 2985 §5.4.2): only the alternative names are looked at. */
+static void take_usages(
+    const STACK_OF(X509_EXTENSION) * exts, struct pki_csr *out)
+{
+	EXTENDED_KEY_USAGE *purposes =
+	    X509V3_get_d2i(exts, NID_ext_key_usage, NULL, NULL);
+	BASIC_CONSTRAINTS *basic =
+	    X509V3_get_d2i(exts, NID_basic_constraints, NULL, NULL);
+
+	for (int i = 0; i < sk_ASN1_OBJECT_num(purposes); i++)
+		switch (OBJ_obj2nid(sk_ASN1_OBJECT_value(purposes, i))) {
+		case NID_server_auth: out->usages |= CA_USAGE_SERVER; break;
+		case NID_client_auth: out->usages |= CA_USAGE_CLIENT; break;
+		default: out->other_usages = true;
+		}
+	if (basic != NULL && basic->ca != 0)
+		out->usages |= CA_USAGE_CA;
+	EXTENDED_KEY_USAGE_free(purposes);
+	BASIC_CONSTRAINTS_free(basic);
+}
+
+/* Extensions (RFC 2985 §5.4.2): names and usages are looked at. */
 static enum code take_extensions(
     struct span der, struct pki_csr *out, struct err *e)
 {
@@ -217,21 +259,32 @@ static enum code take_extensions(
 		rc = take_alt_names(names, out, e);
 	else if (rc == E_OK && found != -1)
 		rc = err_set(e, E_INVAL, "its alternative names are malformed");
+	take_usages(exts, out);
 	sk_GENERAL_NAME_pop_free(names, GENERAL_NAME_free);
 	sk_X509_EXTENSION_pop_free(exts, X509_EXTENSION_free);
 	return rc;
 }
 
-/* What we do not look into is well formed at least. */
-static bool is_name(struct span der)
+static enum code take_subject(
+    struct span der, struct pki_csr *out, struct err *e)
 {
 	const uint8_t *p = der.p;
 	X509_NAME *name = d2i_X509_NAME(NULL, &p, (long)der.len);
+	const ASN1_STRING *s = NULL;
+	int at = -1;
 
+	if (name == NULL)
+		return err_set(e, E_INVAL, "its subject is malformed");
+	while ((at = X509_NAME_get_index_by_NID(name, NID_commonName, at)) >= 0)
+		s = X509_NAME_ENTRY_get_data(X509_NAME_get_entry(name, at));
+	if (s != NULL)
+		buf_add(&out->common_name, ASN1_STRING_get0_data(s),
+		    (size_t)ASN1_STRING_length(s));
 	X509_NAME_free(name);
-	return name != NULL;
+	return buf_check(&out->common_name, e);
 }
 
+/* What we do not look into is well formed at least. */
 static bool is_attribute(struct span der)
 {
 	const uint8_t *p = der.p;
@@ -275,9 +328,9 @@ static enum code take_request(
 
 	if (!span_eq(r->version, span_of("\0", 1)))
 		return err_set(e, E_INVAL, "its version is not 1");
-	if (!is_name(r->subject))
-		return err_set(e, E_INVAL, "its subject is malformed");
-	rc = take_key(r, out, &key, e);
+	rc = take_subject(r->subject, out, e);
+	if (rc == E_OK)
+		rc = take_key(r, out, &key, e);
 	if (rc == E_OK)
 		rc = check_signature(r, key, out->rsa, e);
 	if (rc == E_OK)
@@ -286,23 +339,29 @@ static enum code take_request(
 	return rc;
 }
 
-enum code pki_csr_parse(struct span pem, struct pki_csr *out, struct err *e)
+enum code pki_csr_read(struct span der, struct pki_csr *out, struct err *e)
 {
 	struct request r;
-	struct buf der;
 	enum code rc;
 
 	*out = (struct pki_csr){0};
-	buf_init(&der);
-	rc = pem_take(pem, &der, e);
-	if (rc == E_OK && !split(buf_span(&der), &r))
-		rc = err_set(e, E_INVAL, "not a PKCS #10 request in DER");
-	if (rc == E_OK)
-		rc = take_request(&r, out, e);
-	if (rc != E_OK)
+	if (der.len > CSR_MAX || !split(der, &r))
+		return err_set(e, E_INVAL, "not a PKCS #10 request in DER");
+	if ((rc = take_request(&r, out, e)) != E_OK)
 		pki_csr_free(out);
-	buf_free(&der);
 	return openssl_done(rc);
+}
+
+enum code pki_csr_parse(struct span pem, struct pki_csr *out, struct err *e)
+{
+	struct buf der = {0};
+	enum code rc = pem_take(pem, &der, e);
+
+	*out = (struct pki_csr){0};
+	if (rc == E_OK)
+		rc = pki_csr_read(buf_span(&der), out, e);
+	buf_free(&der);
+	return rc;
 }
 
 void pki_csr_free(struct pki_csr *c)
@@ -312,6 +371,8 @@ void pki_csr_free(struct pki_csr *c)
 	buf_free(&c->spki);
 	buf_free(&c->uri);
 	buf_free(&c->dns);
+	buf_free(&c->ip);
+	buf_free(&c->common_name);
 }
 
 /* ---- Made ---- */

@@ -59,14 +59,15 @@ void ext_key_usage(struct buf *b, unsigned bits)
 	ext_end(b, x);
 }
 
-/* §4.2.1.12: clientAuth, and serverAuth if asked for */
-void ext_key_purposes(struct buf *b, bool server)
+/* §4.2.1.12 */
+void ext_key_purposes(struct buf *b, uint32_t usages)
 {
 	struct ext x = ext_begin(b, OID_EXT_KEY_USAGE, false);
 
-	if (server)
+	if ((usages & CA_USAGE_SERVER) != 0)
 		der_oid(b, OID_SERVER_AUTH);
-	der_oid(b, OID_CLIENT_AUTH);
+	if ((usages & CA_USAGE_CLIENT) != 0)
+		der_oid(b, OID_CLIENT_AUTH);
 	der_end(b, x.value, DER_SEQUENCE);
 	ext_end(b, x);
 }

@@ -94,8 +94,8 @@ void ext_end(struct buf *b, struct ext x);
 
 void ext_leaf_constraints(struct buf *b); /* CA:FALSE */
 void ext_ca_constraints(struct buf *b, unsigned pathlen);
-void ext_key_usage(struct buf *b, unsigned bits); /* OpenSSL's KU_ */
-void ext_key_purposes(struct buf *b, bool server);
+void ext_key_usage(struct buf *b, unsigned bits);      /* OpenSSL's KU_ */
+void ext_key_purposes(struct buf *b, uint32_t usages); /* enum ca_usage */
 void ext_subject_key_id(struct buf *b, const uint8_t id[CA_KEY_ID_LEN]);
 void ext_authority_key_id(struct buf *b, struct span id);
 /* Below it names are: URIs with that host (empty: all), DNS names that are dns

@@ -60,13 +60,23 @@ enum code issuer_keys_check_member(const struct ca_issuer_keys *k,
 
 /* ---- Their certificates ---- */
 
+static unsigned flags_of(const struct ca_view *v)
+{
+	unsigned flags = v->policy.name_constraints ? PKI_NAME_CONSTRAINTS : 0;
+
+	for (size_t i = 0; i < v->profiles_n; i++)
+		if (v->profiles[i].usages == CA_USAGE_CA)
+			flags |= PKI_DELEGATES;
+	return flags;
+}
+
 struct issuer_plan issuer_plan_of(
     const struct ca_view *v, struct span cluster, uint64_t now_s)
 {
 	return (struct issuer_plan){.root_cert = v->root_cert,
 	    .trust_domain = v->trust_domain,
 	    .cluster = cluster,
-	    .name_constraints = v->policy.name_constraints,
+	    .flags = flags_of(v),
 	    .from_s = now_s,
 	    .until_s = now_s + CA_ISSUERS_AHEAD_S};
 }
@@ -89,7 +99,7 @@ enum code issuer_certs_make(struct issuer_certs *out,
 		    p->root_cert,
 		    span_of(keys->keys[i].spki, sizeof(keys->keys[i].spki)),
 		    p->trust_domain, p->cluster, from_s, CA_ISSUER_LIFE_S,
-		    p->name_constraints, e);
+		    p->flags, e);
 		from_s += CA_ISSUER_LIFE_S - CA_ISSUER_OVERLAP_S;
 	}
 	return rc;

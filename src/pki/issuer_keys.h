@@ -28,7 +28,7 @@ enum code issuer_keys_check_member(const struct ca_issuer_keys *k,
 struct issuer_plan {
 	EVP_PKEY *root_key;
 	struct span root_cert, trust_domain, cluster;
-	bool name_constraints;
+	unsigned flags; /* enum pki_issuer_flags */
 	uint64_t from_s, until_s;
 };
 /* Five years from now on, as that state wants them; it borrows from v, and has

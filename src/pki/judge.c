@@ -81,8 +81,8 @@ static enum code check_issuer(
 
 	if (rc != E_OK)
 		return rc;
-	if (!c->has_pathlen || c->pathlen != 0)
-		return err_set(e, E_INVAL, "its path length is not 0");
+	if (!c->has_pathlen || c->pathlen > 1)
+		return err_set(e, E_INVAL, "its path length is not 0 or 1");
 	if (!span_eq(c->subject_key_id, span_of(c->key_id, CA_KEY_ID_LEN)))
 		return err_set(e, E_INVAL,
 		    "its subject key identifier is not that of RFC 7093, "

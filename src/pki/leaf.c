@@ -39,10 +39,46 @@ static enum code check_record(
 	if (i->uri.len == 0 && i->dns_n == 0 && i->ip_n == 0)
 		return err_set(
 		    e, E_INVAL, "the certificate would name nothing");
+	if (i->usages == CA_USAGE_CA && !issuer->delegates)
+		return err_set(e, E_CONFLICT,
+		    "this node's issuer is older than the profile, and can "
+		    "have no CA below it: quorate issuer rotate");
 	rc = cert_times_check(i->not_before_s, i->not_after_s, e);
 	if (rc == E_OK && i->common_name.len > 0)
 		rc = cert_text_check(i->common_name, "common name", e);
 	return rc == E_OK ? ext_names_check(&names, e) : rc;
+}
+
+/* It signs SPIFFE IDs, and nothing by which a server is found: no name is below
+ * "invalid" (RFC 6761 §6.4). */
+static void put_ca_rights(struct buf *b)
+{
+	ext_ca_constraints(b, 0);
+	ext_key_usage(b, KU_KEY_CERT_SIGN | KU_CRL_SIGN);
+	ext_name_constraints(b, SPAN_EMPTY, span_str("invalid"), false);
+}
+
+static void put_leaf_rights(struct buf *b, uint32_t usages, bool rsa)
+{
+	ext_leaf_constraints(b);
+	ext_key_usage(b, rsa ? KU_DIGITAL_SIGNATURE | KU_KEY_ENCIPHERMENT
+			     : KU_DIGITAL_SIGNATURE);
+	ext_key_purposes(
+	    b, usages != 0 ? usages : CA_USAGE_SERVER | CA_USAGE_CLIENT);
+}
+
+static void put_subject(struct buf *b, const struct ca_issue *i,
+    const uint8_t key_id[CA_KEY_ID_LEN])
+{
+	struct span domain = i->uri;
+
+	if (i->usages == CA_USAGE_CA && span_skip(&domain, "spiffe://")) {
+		put_ca_name(b, domain, i->profile_name, " delegated", key_id);
+		return;
+	}
+	if (i->common_name.len > 0)
+		put_rdn(b, OID_COMMON_NAME, DER_UTF8_STRING, i->common_name);
+	der_end(b, 0, DER_SEQUENCE);
 }
 
 static void put_exts(struct buf *b, const struct ca_issue *i, bool rsa,
@@ -50,14 +86,15 @@ static void put_exts(struct buf *b, const struct ca_issue *i, bool rsa,
 {
 	struct ext_names names = names_of(i);
 	struct exts x = exts_begin(b);
+	bool ca = i->usages == CA_USAGE_CA;
 
-	ext_leaf_constraints(b);
-	ext_key_usage(b, rsa ? KU_DIGITAL_SIGNATURE | KU_KEY_ENCIPHERMENT
-			     : KU_DIGITAL_SIGNATURE);
-	ext_key_purposes(b, true);
+	if (ca)
+		put_ca_rights(b);
+	else
+		put_leaf_rights(b, i->usages, rsa);
 	ext_subject_key_id(b, key_id);
 	ext_authority_key_id(b, span_of(i->issuer, CA_KEY_ID_LEN));
-	ext_alt_names(b, &names, i->common_name.len == 0);
+	ext_alt_names(b, &names, !ca && i->common_name.len == 0);
 	exts_end(b, x, 3);
 }
 
@@ -69,10 +106,7 @@ static void put_tbs(struct buf *out, const struct ca_issue *i,
 	size_t at;
 
 	buf_init(&subject);
-	if (i->common_name.len > 0)
-		put_rdn(
-		    &subject, OID_COMMON_NAME, DER_UTF8_STRING, i->common_name);
-	der_end(&subject, 0, DER_SEQUENCE);
+	put_subject(&subject, i, key_id);
 	out->failed |= subject.failed;
 	at = der_begin(out);
 	put_cert_head(out, &(struct cert_head){

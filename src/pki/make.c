@@ -35,7 +35,7 @@ static void put_exts(
 	} else {
 		ext_leaf_constraints(tbs);
 		ext_key_usage(tbs, KU_DIGITAL_SIGNATURE);
-		ext_key_purposes(tbs, false);
+		ext_key_purposes(tbs, CA_USAGE_CLIENT);
 	}
 	ext_subject_key_id(tbs, key_id);
 	ext_authority_key_id(tbs, p->authority);
@@ -184,12 +184,13 @@ static enum code make_issuer(struct buf *der, struct plan p, EVP_PKEY *root_key,
 
 enum code pki_issuer_make(struct buf *der, EVP_PKEY *root_key,
     struct span root_cert, struct span spki, struct span td,
-    struct span cluster, uint64_t now_s, uint64_t life_s, bool name_constraints,
+    struct span cluster, uint64_t now_s, uint64_t life_s, unsigned flags,
     struct err *e)
 {
 	struct plan p = {.addresses = true};
 
-	if (name_constraints)
+	p.pathlen = (flags & PKI_DELEGATES) != 0 ? 1 : 0;
+	if ((flags & PKI_NAME_CONSTRAINTS) != 0)
 		p.host = p.dns = td;
 	return make_issuer(
 	    der, p, root_key, root_cert, spki, td, cluster, now_s, life_s, e);

@@ -45,16 +45,26 @@ struct ca_crypto pki_ca_crypto(void);
 
 /* ---- CSRs ---- */
 struct pki_csr {
-	struct buf spki; /* DER */
-	struct buf uri;  /* the URI SAN asked for; empty if none */
-	bool many_uris;  /* more than one URI SAN */
-	struct buf dns;  /* the DNS SANs asked for, with commas between them */
-	bool rsa;        /* key type, for the profile */
+	struct buf spki;  /* DER */
+	struct buf uri;   /* the URI SAN asked for; empty if none */
+	bool many_uris;   /* more than one URI SAN */
+	struct buf dns;   /* the DNS SANs asked for, with commas between them */
+	struct buf ip;    /* the addresses: 4 or 16, and so many octets, each */
+	bool other_names; /* of a kind besides these three */
+	struct buf common_name; /* the subject's last one, as it is written */
+	uint32_t usages;        /* enum ca_usage; 0: it does not say */
+	bool other_usages;
+	bool rsa; /* key type, for the profile */
 };
 /* PEM of exactly one request, <= 16 KiB; signature checked; key P-256, P-384 or
  * RSA 2048/3072/4096 (others E_INVAL with the list). */
 enum code pki_csr_parse(
     struct span pem, struct pki_csr *out, struct err *e) MUST_CHECK;
+/* The same of its DER. */
+enum code pki_csr_read(
+    struct span der, struct pki_csr *out, struct err *e) MUST_CHECK;
+/* As if it asked for that too; memory that was short is noted in c->ip. */
+void pki_csr_add_ip(struct pki_csr *c, struct span octets);
 void pki_csr_free(struct pki_csr *c);
 /* A CSR for key with these names (any may be empty): CLI, joiners and tests. */
 enum code pki_csr_make(struct buf *pem, EVP_PKEY *key, struct span uri,
@@ -67,6 +77,7 @@ struct pki_issuer {
 	    name; /* DER Name: the issuer certificate's subject, exactly */
 	uint8_t key_id[CA_KEY_ID_LEN];
 	uint64_t not_after_s;
+	bool delegates; /* a CA may be below it */
 };
 /* From a CA certificate; spans borrow from cert.  It is read, not judged. */
 enum code pki_issuer_from_cert(
@@ -87,11 +98,15 @@ bool pki_leaf_signed(
 /* Root: self-signed, CN "TD root", pathlen 2, keyCertSign + cRLSign, 10 y. */
 enum code pki_root_make(struct buf *der, EVP_PKEY *key, struct span td,
     uint64_t now_s, struct err *e) MUST_CHECK;
-/* Issuer: DN unique per key, pathlen 0, signed by the root key; spki is the
- * node signer's.  name_constraints: URI and DNS permitted subtree of td. */
+enum pki_issuer_flags {
+	PKI_NAME_CONSTRAINTS = 1, /* URI and DNS permitted subtree of td */
+	PKI_DELEGATES = 2,        /* pathlen 1, for CA_USAGE_CA; else 0 */
+};
+/* Issuer: DN unique per key, signed by the root key; spki is the node signer's.
+ */
 enum code pki_issuer_make(struct buf *der, EVP_PKEY *root_key,
     struct span root_cert, struct span spki, struct span td,
-    struct span cluster, uint64_t now_s, uint64_t life_s, bool name_constraints,
+    struct span cluster, uint64_t now_s, uint64_t life_s, unsigned flags,
     struct err *e) MUST_CHECK;
 /* The same for an istiod, which signs what it likes: servers' names only below
  * dns, and no addresses, or it could be taken for a node.  (ztunnel takes no
@@ -153,6 +168,18 @@ enum code pki_other_crl_make(struct buf *der, EVP_PKEY *ca_key,
  * E_NOTFOUND: it is another CA's; E_UNSUPPORTED: as above. */
 enum code pki_other_crl_check(struct span crl, struct span ca_cert,
     uint64_t now_s, struct err *e) MUST_CHECK;
+
+/* ---- wrap.c: certificates as other protocols have them ---- */
+/* CMS SignedData of no content and no signer (RFC 5272 §4.1, "certs-only");
+ * certs: DER, one after the other. */
+enum code pki_certs_only(
+    struct buf *der, struct span certs, struct err *e) MUST_CHECK;
+/* The subject of a CA's certificate as RFC 4514 writes it. */
+enum code pki_subject_text(
+    struct buf *out, struct span cert, struct err *e) MUST_CHECK;
+/* The SubjectPublicKeyInfo of anybody's certificate.  E_INVAL. */
+enum code pki_cert_spki(
+    struct buf *out, struct span cert, struct err *e) MUST_CHECK;
 
 /* ---- PEM ---- */
 enum code pki_pem_add(struct buf *out, const char *label, struct span der,

@@ -232,6 +232,7 @@ enum code pki_issuer_from_cert(
 		    CA_KEY_ID_LEN);
 	if (rc != E_OK)
 		return err_wrap(e, rc, "the issuer certificate");
+	out->delegates = c.pathlen > 0;
 	out->name = c.subject;
 	out->not_after_s = c.not_after_s;
 	memcpy(out->key_id, ca_cert_authority(&c).p, CA_KEY_ID_LEN);

@@ -168,6 +168,8 @@ static void read_spans(
 	i->common_name = read_span(r, m->common_name_len);
 	i->spki = read_span(r, m->spki_len);
 	i->cluster = read_span(r, m->cluster_len);
+	i->profile_name = read_span(r, m->profile_len);
+	i->requester = read_span(r, m->requester_len);
 	i->dns_n = m->dns_n;
 	for (size_t k = 0; k < i->dns_n; k++)
 		i->dns[k] = read_span(r, m->dns_len[k]);
@@ -191,6 +193,8 @@ static void read_leaf(
 	*i = (struct ca_issue){
 	    .profile = (enum ca_leaf_profile)m->profile,
 	    .via = (enum ca_via)m->via,
+	    .door = m->door,
+	    .usages = m->usages,
 	    .ttl_s = m->ttl_s,
 	};
 	memcpy(i->serial, m->serial, CA_SERIAL_LEN);

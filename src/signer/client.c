@@ -299,7 +299,9 @@ static enum code check_lengths(const struct ca_issue *i, struct err *e)
 	if (i->uri.len > CA_URI_MAX ||
 	    i->common_name.len > MSG_COMMON_NAME_MAX ||
 	    i->spki.len > CA_SPKI_MAX || i->cluster.len > CA_NAME_MAX ||
-	    i->dns_n > CA_LIST_MAX || i->ip_n > CA_LIST_MAX)
+	    i->profile_name.len > CA_NAME_MAX ||
+	    i->requester.len > CA_URI_MAX || i->dns_n > CA_LIST_MAX ||
+	    i->ip_n > CA_LIST_MAX)
 		return err_set(e, E_INVAL, "a name or the key is too long");
 	for (size_t k = 0; k < i->dns_n; k++)
 		if (i->dns[k].len > MSG_DNS_MAX)
@@ -317,7 +319,7 @@ static void add_part(struct iovec *iov, size_t *n, struct span part)
 	iov[(*n)++] = (struct iovec){(void *)(uintptr_t)part.p, part.len};
 }
 
-#define LEAF_PARTS (5 + 2 * CA_LIST_MAX)
+#define LEAF_PARTS (7 + 2 * CA_LIST_MAX)
 
 /* The message, and where its parts are; returns their number. */
 static size_t write_leaf(struct msg_leaf *m, struct iovec iov[LEAF_PARTS],
@@ -329,6 +331,8 @@ static size_t write_leaf(struct msg_leaf *m, struct iovec iov[LEAF_PARTS],
 	m->kind = MSG_LEAF;
 	m->profile = i->profile;
 	m->via = i->via;
+	m->door = i->door;
+	m->usages = i->usages;
 	m->id = id;
 	m->ttl_s = i->ttl_s;
 	memcpy(m->serial, i->serial, sizeof(m->serial));
@@ -337,6 +341,8 @@ static size_t write_leaf(struct msg_leaf *m, struct iovec iov[LEAF_PARTS],
 	m->common_name_len = (uint16_t)i->common_name.len;
 	m->spki_len = (uint16_t)i->spki.len;
 	m->cluster_len = (uint16_t)i->cluster.len;
+	m->profile_len = (uint16_t)i->profile_name.len;
+	m->requester_len = (uint16_t)i->requester.len;
 	m->dns_n = (uint16_t)i->dns_n;
 	m->ip_n = (uint16_t)i->ip_n;
 	add_part(iov, &n, span_of(m, sizeof(*m)));
@@ -344,6 +350,8 @@ static size_t write_leaf(struct msg_leaf *m, struct iovec iov[LEAF_PARTS],
 	add_part(iov, &n, i->common_name);
 	add_part(iov, &n, i->spki);
 	add_part(iov, &n, i->cluster);
+	add_part(iov, &n, i->profile_name);
+	add_part(iov, &n, i->requester);
 	for (size_t k = 0; k < i->dns_n; k++) {
 		m->dns_len[k] = (uint8_t)i->dns[k].len;
 		add_part(iov, &n, i->dns[k]);

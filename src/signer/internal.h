@@ -122,15 +122,15 @@ enum msg_kind {
 	MSG_NEXT_KEYS
 };
 
-/* Followed by uri, common name, key, cluster, DNS names, addresses, without
- * gaps.
- */
+/* Followed by uri, common name, key, cluster, profile, requester, DNS names,
+ * addresses, without gaps. */
 struct msg_leaf {
 	uint32_t kind;
-	uint32_t profile, via;
+	uint32_t profile, via, door, usages;
 	uint64_t id, ttl_s;
 	uint8_t serial[CA_SERIAL_LEN], issuer[CA_KEY_ID_LEN];
-	uint16_t uri_len, common_name_len, spki_len, cluster_len, dns_n, ip_n;
+	uint16_t uri_len, common_name_len, spki_len, cluster_len;
+	uint16_t profile_len, requester_len, dns_n, ip_n;
 	uint8_t dns_len[CA_LIST_MAX], ip_len[CA_LIST_MAX];
 };
 #define MSG_DNS_MAX 253

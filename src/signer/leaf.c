@@ -9,51 +9,10 @@
 
 /* ---- Keys ---- */
 
-#define RSA_ALGORITHM                                                          \
-	0x30, 0x0d, 0x06, 0x09, 0x2a, 0x86, 0x48, 0x86, 0xf7, 0x0d, 0x01,      \
-	    0x01, 0x01, 0x05, 0x00
-
-static const uint8_t p256_prefix[] = {0x30, 0x59, 0x30, 0x13, 0x06, 0x07, 0x2a,
-    0x86, 0x48, 0xce, 0x3d, 0x02, 0x01, 0x06, 0x08, 0x2a, 0x86, 0x48, 0xce,
-    0x3d, 0x03, 0x01, 0x07, 0x03, 0x42, 0x00, 0x04};
-static const uint8_t p384_prefix[] = {0x30, 0x76, 0x30, 0x10, 0x06, 0x07, 0x2a,
-    0x86, 0x48, 0xce, 0x3d, 0x02, 0x01, 0x06, 0x05, 0x2b, 0x81, 0x04, 0x00,
-    0x22, 0x03, 0x62, 0x00, 0x04};
-static const uint8_t rsa2048_prefix[] = {0x30, 0x82, 0x01, 0x22, RSA_ALGORITHM,
-    0x03, 0x82, 0x01, 0x0f, 0x00, 0x30, 0x82, 0x01, 0x0a, 0x02, 0x82, 0x01,
-    0x01, 0x00};
-static const uint8_t rsa3072_prefix[] = {0x30, 0x82, 0x01, 0xa2, RSA_ALGORITHM,
-    0x03, 0x82, 0x01, 0x8f, 0x00, 0x30, 0x82, 0x01, 0x8a, 0x02, 0x82, 0x01,
-    0x81, 0x00};
-static const uint8_t rsa4096_prefix[] = {0x30, 0x82, 0x02, 0x22, RSA_ALGORITHM,
-    0x03, 0x82, 0x02, 0x0f, 0x00, 0x30, 0x82, 0x02, 0x0a, 0x02, 0x82, 0x02,
-    0x01, 0x00};
-/* publicExponent 65537, the only one whose key has these lengths. */
-static const uint8_t rsa_suffix[] = {0x02, 0x03, 0x01, 0x00, 0x01};
-
-static const struct {
-	struct span prefix, suffix;
-	size_t len;
-} kinds[] = {
-    {{p256_prefix, sizeof(p256_prefix)}, {NULL, 0}, CA_P256_SPKI_LEN},
-    {{p384_prefix, sizeof(p384_prefix)}, {NULL, 0}, 120},
-    {{rsa2048_prefix, sizeof(rsa2048_prefix)}, {rsa_suffix, 5}, 294},
-    {{rsa3072_prefix, sizeof(rsa3072_prefix)}, {rsa_suffix, 5}, 422},
-    {{rsa4096_prefix, sizeof(rsa4096_prefix)}, {rsa_suffix, 5}, 550},
-};
-
 static enum code check_key(struct span spki, struct err *e)
 {
-	for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++) {
-		struct span prefix = kinds[i].prefix, suffix = kinds[i].suffix;
-
-		if (spki.len != kinds[i].len)
-			continue;
-		if (span_eq(span_of(spki.p, prefix.len), prefix) &&
-		    span_eq(span_of(spki.p + spki.len - suffix.len, suffix.len),
-			suffix))
-			return E_OK;
-	}
+	if (ca_key_kind(spki) != 0)
+		return E_OK;
 	return err_set(e, E_DENIED,
 	    "the key is not P-256, P-384 or RSA of 2048, 3072 or 4096 bits "
 	    "with exponent 65537");
@@ -104,10 +63,8 @@ static uint64_t smaller(uint64_t a, uint64_t b)
 static void set_validity(
     const struct leaf_issuer *from, uint64_t now_s, struct ca_issue *i)
 {
-	const struct ca_policy *p = &from->trust->policy;
-	uint64_t ttl_s = i->ttl_s != 0 ? i->ttl_s : p->ttl_default_s;
+	uint64_t ttl_s = ca_life_s(from->trust, i, i->ttl_s);
 
-	ttl_s = smaller(ttl_s, ca_life_max_s(p, i->profile));
 	i->not_after_s = smaller(now_s + ttl_s, from->issuer->not_after_s);
 	i->not_before_s = now_s - CA_BACKDATE_S;
 	if (i->not_before_s < from->issuer->not_before_s)

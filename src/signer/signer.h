@@ -87,11 +87,12 @@ enum code signer_next_keys(struct signer *s, struct ca_issuer_keys *out,
     uint8_t sig[CA_HEAD_SIG_LEN], struct err *e) MUST_CHECK;
 
 /* Ask for a leaf.  The signer reads serial (top bits 01), issuer, profile, uri,
- * dns, ip, common_name, spki, via, cluster and ttl_s, and nothing else; i is
- * the caller's again on return.  A node's common_name is empty, its cluster or
- * one of its API addresses.  Returns at once (E_UNAVAILABLE if the socket is
- * full, or the signer gone); the answer comes through signer_receive with the
- * same id.  One thread, for this and all that follows. */
+ * dns, ip, common_name, spki, via, cluster, requester, ttl_s and what is a
+ * door's, and nothing else; i is the caller's again on return.  A node's
+ * common_name is empty, its cluster or one of its API addresses.  Returns at
+ * once (E_UNAVAILABLE if the socket is full, or the signer gone); the answer
+ * comes through signer_receive with the same id.  One thread, for this and all
+ * that follows. */
 enum code signer_ask(struct signer *s, uint64_t id, const struct ca_issue *i,
     struct err *e) MUST_CHECK;
 

@@ -128,6 +128,7 @@ static void select_fields(
 
 	field_name(f, &w->namespace_, &p->ns, CA_NAME_MAX, "namespace");
 	field_name(f, &w->cluster, &p->cluster, CA_NAME_MAX, "cluster");
+	field_name(f, &w->profile, &p->profile, CA_NAME_MAX, "profile");
 	field_u64(f, &w->since_ms, &p->since_ms);
 	n = field_list(f, &w->issuers, sizeof(*w->issuers), &w->n_issuers,
 	    &p->issuers_n, CA_LIST_MAX, "issuers");
@@ -254,10 +255,24 @@ static void shun_fields(
 		    &p->u.shun.n, CA_LIST_MAX, "node to shun");
 }
 
+static void client_fields(
+    struct fields *f, Quorate__Client **at, struct ca_client *p)
+{
+	Quorate__Client *w = field_part(f, at, &quorate__client__descriptor);
+
+	if (w == NULL)
+		return;
+	field_name(f, &w->name, &p->name, CA_NAME_MAX, "client");
+	field_enum(f, &w->via, &p->via, CA_VIA_KEY, CA_VIA_BINDING,
+	    "a client of a kind");
+	field_bytes(f, &w->check, &p->check, CA_CHECK_MAX, "client's hash");
+}
+
 static void profile_fields(
     struct fields *f, Quorate__Profile **at, struct ca_profile *p)
 {
 	Quorate__Profile *w = field_part(f, at, &quorate__profile__descriptor);
+	size_t n;
 
 	if (w == NULL)
 		return;
@@ -269,6 +284,20 @@ static void profile_fields(
 	field_names(
 	    f, &w->n_dns, &w->dns, p->dns, &p->dns_n, CA_DNS_MAX, "DNS name");
 	field_bool(f, &w->removed, &p->removed);
+	field_u32(f, &w->doors, &p->doors);
+	n = field_parts(f, &w->clients, &w->n_clients, &p->clients_n,
+	    CA_LIST_MAX, "client");
+	for (size_t i = 0; i < n && f->rc == E_OK; i++)
+		client_fields(f, &w->clients[i], &p->clients[i]);
+	field_bool(f, &w->wildcards, &p->wildcards);
+	field_names(f, &w->n_networks, &w->networks, p->networks,
+	    &p->networks_n, CA_NETWORK_MAX, "network");
+	field_names(f, &w->n_identities, &w->identities, p->identities,
+	    &p->identities_n, CA_ACCOUNT_MAX, "workload");
+	field_u32(f, &w->keys, &p->keys);
+	field_u32(f, &w->usages, &p->usages);
+	field_u64(f, &w->ttl_default_s, &p->ttl_default_s);
+	field_u64(f, &w->ttl_max_s, &p->ttl_max_s);
 }
 
 static void delegate_fields(

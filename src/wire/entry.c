@@ -31,11 +31,11 @@ static void issue_fields(
 	if (w == NULL)
 		return;
 	field_enum(f, &w->profile, &p->profile, CA_PROFILE_WORKLOAD,
-	    CA_PROFILE_NAMED, "a profile");
+	    CA_PROFILE_DOOR, "a profile");
 	if (f->reading && w->encoder != 1)
 		field_fault(f, "an encoder not known here: %u", w->encoder);
 	field_u32(f, &w->encoder, &p->encoder);
-	field_enum(f, &w->via, &p->via, CA_VIA_TOKEN, CA_VIA_POD,
+	field_enum(f, &w->via, &p->via, CA_VIA_TOKEN, CA_VIA_BINDING,
 	    "a proof of identity");
 	field_exact(f, &w->serial, p->serial, CA_SERIAL_LEN, "serial");
 	field_exact(f, &w->issuer, p->issuer, CA_KEY_ID_LEN, "issuer");
@@ -56,6 +56,27 @@ static void issue_fields(
 	field_u64(f, &w->signer_seq, &p->signer_seq);
 	field_bytes(f, &w->signature, &p->signature, CA_SIG_MAX, "signature");
 	field_u64(f, &w->salt, &p->salt);
+	field_name(
+	    f, &w->profile_name, &p->profile_name, CA_NAME_MAX, "profile");
+	field_u32(f, &w->door, &p->door);
+	field_u32(f, &w->usages, &p->usages);
+}
+
+static void withdraw_fields(
+    struct fields *f, Quorate__Withdraw **at, struct ca_withdraw *p)
+{
+	Quorate__Withdraw *w =
+	    field_part(f, at, &quorate__withdraw__descriptor);
+
+	if (w == NULL)
+		return;
+	field_exact(f, &w->serial, p->serial, CA_SERIAL_LEN, "serial");
+	field_enum(f, &w->reason, &p->reason, CA_REASON_UNSPECIFIED,
+	    CA_REASON_PRIVILEGE_WITHDRAWN, "a reason");
+	field_u32(f, &w->door, &p->door);
+	field_name(
+	    f, &w->profile_name, &p->profile_name, CA_NAME_MAX, "profile");
+	field_name(f, &w->requester, &p->requester, CA_URI_MAX, "requester");
 }
 
 static void member_fields(
@@ -316,6 +337,9 @@ static void entry_fields(
 		sign_crl_fields(f, &w->sign_crl, &p->u.sign_crl);
 		break;
 	case CA_MARK: field_u64(f, &w->mark, &p->u.mark); break;
+	case CA_WITHDRAW:
+		withdraw_fields(f, &w->withdraw, &p->u.withdraw);
+		break;
 	case CA_SET_MEMBER:
 		member_fields(f, &w->set_member, &p->u.set_member);
 		break;
@@ -349,6 +373,12 @@ static enum code encode(struct buf *out, uint64_t time_ms, uint64_t proposer,
 	fields_write(&f, e);
 	entry_fields(&f, &w, &en);
 	return fields_write_end(&f, w, out);
+}
+
+enum code wire_entry_encode(struct buf *out, uint64_t time_ms,
+    uint64_t proposer, const struct ca_entry *en, struct err *e)
+{
+	return encode(out, time_ms, proposer, *en, e);
 }
 
 enum code wire_issue_encode(struct buf *out, uint64_t time_ms,

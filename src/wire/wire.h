@@ -27,7 +27,9 @@ enum code wire_entry_decode(struct span in, struct ca_entry *out,
 enum code wire_entry_stamp(struct span in, uint64_t *time_ms,
     uint64_t *proposer, struct err *e) MUST_CHECK;
 
-/* Encoders append to out. */
+/* Encoders append to out.  The first takes any kind that nobody signs. */
+enum code wire_entry_encode(struct buf *out, uint64_t time_ms,
+    uint64_t proposer, const struct ca_entry *en, struct err *e) MUST_CHECK;
 enum code wire_issue_encode(struct buf *out, uint64_t time_ms,
     uint64_t proposer, const struct ca_issue *i, struct err *e) MUST_CHECK;
 enum code wire_mark_encode(struct buf *out, uint64_t time_ms, uint64_t proposer,

@@ -105,6 +105,9 @@ PATH=$T/kubectl:$PATH gives '.context == "east" and (.steps | length) > 0' \
 gives '.profile == "web" and .removed == false' \
 	profile set web --account shop/cart --dns cart.shop.svc
 gives "length == 1 and (.[0] | $(fields name accounts dns clusters))" profile list
+gives '.profile == "web"' profile set web --door vault
+gives '.index > 0' profile admit web script --new-secret "$T/secret"
+gives '.index > 0' profile dismiss web script
 gives '.removed == true' profile remove web
 gives '.operator == "bob" and .removed == false' \
 	operator add bob --new "$T/bob" --role auditor

@@ -560,8 +560,8 @@ TEST(the_formats_have_not_changed)
 	MUST(ca_head(w.ca, &head, &err));
 	hex_encode(root, head.root, SHA256_LEN);
 	hex_encode(digest, head.state_digest, SHA256_LEN);
-	assert_string_equal(root, "c29097ad8e0232cae50f24c7974b3fc7"
-				  "516571c4649915a9adb948d0f9fac14e");
+	assert_string_equal(root, "ed87580001959bd7f0d435e813e185af"
+				  "66041eeb342410b9d0f685e91b4ac638");
 	assert_string_equal(digest, "31abeda16b843c1259b918d4a58a2e84"
 				    "de62a44d42b0aeba16acfda52845bbac");
 }

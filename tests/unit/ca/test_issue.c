@@ -292,7 +292,7 @@ TEST(a_workload_has_one_name_and_a_proof)
 	    "\"west\" is not registered");
 	BUT(world_issue(&w, URI), profile = CA_PROFILE_NAMED, CA_NOT_ALLOWED,
 	    "no other name");
-	BUT(world_issue(&w, URI), profile = (enum ca_leaf_profile)4,
+	BUT(world_issue(&w, URI), profile = (enum ca_leaf_profile)99,
 	    CA_NOT_ALLOWED, "not issued");
 }
 

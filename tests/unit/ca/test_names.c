@@ -155,7 +155,7 @@ TEST(hosts_are_read_strictly)
 	    {"*", false, false},
 	    {"*.", false, false},
 	    {"*.*.example", false, false},
-	    {"**.example", false, false},
+	    {"***.example", false, false},
 	    {"a*.example", false, false},
 	    {"a.*.example", false, false},
 	    {"*.Example", false, false},

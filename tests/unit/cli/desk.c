@@ -166,9 +166,19 @@ enum code __wrap_session_trust(
     struct session *s, const struct ca_view **out, struct err *e)
 {
 	static struct ca_view view;
+	static struct ca_profile web; /* as in desk.h */
 	static struct buf root, crl;
 
 	take_bundles(s, &view);
+	web = (struct ca_profile){.name = span_str("web"),
+	    .clusters = {span_str("east")},
+	    .clusters_n = 1,
+	    .accounts = {span_str("shop/web")},
+	    .accounts_n = 1,
+	    .dns = {span_str("a.example"), span_str("*.b.example")},
+	    .dns_n = 2};
+	view.profiles = &web;
+	view.profiles_n = 1;
 	buf_clear(&root);
 	*out = &view;
 	(void)get(s, "/v1/crl?issuer=root", &crl);

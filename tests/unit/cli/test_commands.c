@@ -41,8 +41,8 @@ TEST(lists_are_tables)
 	    {"operator list", "OPERATOR  ROLES  KEY (SHA-256)\n"
 			      "alice     admin  709e80c88487\n"},
 	    {"profile list",
-		"PROFILE  ACCOUNTS  DNS NAMES              CLUSTERS\n"
-		"web      shop/web  a.example,*.b.example  east\n"},
+		"PROFILE  DOORS   WHO       NAMES                  CLUSTERS\n"
+		"web      (mesh)  shop/web  a.example,*.b.example  east\n"},
 	    {"policy get", "version             3\n"
 			   "ttl default         24h\n"
 			   "ttl max             24h\n"

@@ -192,7 +192,10 @@ static void issue(struct sample *s, struct ca_issue *i)
 	raw(s, i->serial, sizeof(i->serial));
 	U64(i->salt);
 	raw(s, i->issuer, sizeof(i->issuer));
-	ONE_OF(i->profile, 1, 3);
+	ONE_OF(i->profile, 1, 4);
+	name(s, &i->profile_name, CA_NAME_MAX);
+	U64(i->door);
+	U64(i->usages);
 	NUM(i->encoder, 1);
 	name(s, &i->uri, CA_URI_MAX);
 	names(s, i->dns, &i->dns_n, 253);
@@ -203,7 +206,7 @@ static void issue(struct sample *s, struct ca_issue *i)
 	bytes(s, &i->spki, CA_SPKI_MAX);
 	U64(i->not_before_s);
 	U64(i->not_after_s);
-	ONE_OF(i->via, 1, 3);
+	ONE_OF(i->via, 1, 7);
 	name(s, &i->cluster, CA_NAME_MAX);
 	name(s, &i->requester, CA_URI_MAX);
 	name(s, &i->pod_name, 253);
@@ -315,6 +318,7 @@ static void selection(struct sample *s, struct ca_select *m)
 {
 	name(s, &m->ns, CA_NAME_MAX);
 	name(s, &m->cluster, CA_NAME_MAX);
+	name(s, &m->profile, CA_NAME_MAX);
 	U64(m->since_ms);
 	COUNT(m->issuers_n, CA_LIST_MAX);
 	for (size_t i = 0; i < m->issuers_n; i++)
@@ -358,6 +362,29 @@ static void profile(struct sample *s, struct ca_profile *p)
 	names(s, p->accounts, &p->accounts_n, CA_ACCOUNT_MAX);
 	names(s, p->dns, &p->dns_n, CA_DNS_MAX);
 	FLAG(p->removed);
+	U64(p->doors);
+	COUNT(p->clients_n, CA_LIST_MAX);
+	for (size_t i = 0; i < p->clients_n; i++) {
+		name(s, &p->clients[i].name, CA_NAME_MAX);
+		ONE_OF(p->clients[i].via, CA_VIA_KEY, 3);
+		bytes(s, &p->clients[i].check, CA_CHECK_MAX);
+	}
+	FLAG(p->wildcards);
+	names(s, p->networks, &p->networks_n, CA_NETWORK_MAX);
+	names(s, p->identities, &p->identities_n, CA_ACCOUNT_MAX);
+	U64(p->keys);
+	U64(p->usages);
+	U64(p->ttl_default_s);
+	U64(p->ttl_max_s);
+}
+
+static void withdraw(struct sample *s, struct ca_withdraw *w)
+{
+	raw(s, w->serial, CA_SERIAL_LEN);
+	ONE_OF(w->reason, 0, 10);
+	U64(w->door);
+	name(s, &w->profile_name, CA_NAME_MAX);
+	name(s, &w->requester, CA_URI_MAX);
 }
 
 static void freeze(struct sample *s, struct ca_freeze_crl *f)
@@ -451,6 +478,7 @@ static void entry(struct sample *s, struct ca_entry *en)
 	case CA_GENESIS: genesis(s, &en->u.genesis); break;
 	case CA_ISSUE: issue(s, &en->u.issue); break;
 	case CA_ADMIN: envelope(s, &en->u.admin); break;
+	case CA_WITHDRAW: withdraw(s, &en->u.withdraw); break;
 	case CA_MARK: U64(en->u.mark); break;
 	case CA_SET_MEMBER: member(s, &en->u.set_member); break;
 	case CA_FREEZE_CRL: freeze(s, &en->u.freeze_crl); break;
@@ -718,7 +746,7 @@ static enum code signed_genesis(
 }
 
 const enum ca_kind sample_kinds[SAMPLE_KINDS] = {CA_GENESIS, CA_ISSUE, CA_ADMIN,
-    CA_FREEZE_CRL, CA_SIGN_CRL, CA_MARK, CA_SET_MEMBER};
+    CA_FREEZE_CRL, CA_SIGN_CRL, CA_MARK, CA_SET_MEMBER, CA_WITHDRAW};
 
 enum code sample_encode(
     struct buf *out, const struct ca_entry *en, struct err *e)
@@ -728,16 +756,9 @@ enum code sample_encode(
 	enum code rc = E_INTERNAL;
 
 	switch (en->kind) {
-	case CA_ISSUE: return wire_issue_encode(out, t, by, &en->u.issue, e);
-	case CA_MARK: return wire_mark_encode(out, t, by, en->u.mark, e);
-	case CA_SET_MEMBER:
-		return wire_set_member_encode(out, t, by, &en->u.set_member, e);
-	case CA_FREEZE_CRL:
-		return wire_freeze_encode(out, t, by, &en->u.freeze_crl, e);
-	case CA_SIGN_CRL:
-		return wire_sign_crl_encode(out, t, by, &en->u.sign_crl, e);
 	case CA_GENESIS: rc = signed_genesis(&msg, &en->u.genesis, e); break;
 	case CA_ADMIN: rc = sample_signed(&msg, &en->u.admin, e); break;
+	default: return wire_entry_encode(out, t, by, en, e);
 	}
 	return rc != E_OK
 		   ? rc

@@ -166,10 +166,10 @@ TEST(an_issue_has_known_enums)
 	expect_issue(&good, "all", NULL);
 	for (unsigned bad = 0; bad < 2; bad++) {
 		i = good;
-		i.profile = (enum ca_leaf_profile)(bad == 0 ? 0 : 4);
+		i.profile = (enum ca_leaf_profile)(bad == 0 ? 0 : 5);
 		expect_issue(&i, "profile", "profile");
 		i = good;
-		i.via = (enum ca_via)(bad == 0 ? 0 : 5);
+		i.via = (enum ca_via)(bad == 0 ? 0 : 8);
 		expect_issue(&i, "via", "proof of identity");
 		i = good;
 		i.encoder = bad == 0 ? 0 : 2;
@@ -366,7 +366,7 @@ TEST(an_issue_entry_is_these_bytes)
 	i.ip[0] = span_of("\x7f\0\0\1", 4);
 	MUST(wire_issue_encode(&b, 1700000000123, 2, &i, &err));
 	check_golden("the Issue entry", &b,
-	    "08051ac0010a10414141414141414141414141414141411214aaaaaaaaaa"
+	    "08061ac0010a10414141414141414141414141414141411214aaaaaaaaaa"
 	    "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaa180120012a157370696666653a2f2f"
 	    "74642f6e732f612f73612f623201643a047f0000014a0473706b695080e2"
 	    "cfaa06588085d5aa0660026a0465617374721973797374656d3a73657276"

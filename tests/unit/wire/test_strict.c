@@ -135,8 +135,8 @@ TEST(log_entries_are_read_strictly)
 	number(&b, 18, 1);
 	expect_entry(buf_span(&b), "field 18 is not known");
 	buf_clear(&b);
-	number(&b, 24, 1);
-	wrapped(3, &b, "field 24 is not known");
+	number(&b, 99, 1);
+	wrapped(3, &b, "field 99 is not known");
 	buf_clear(&b);
 	for (int i = 0; i <= CA_LIST_MAX; i++)
 		field(&b, 6, "d", 1);
