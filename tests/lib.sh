@@ -464,6 +464,52 @@ serial_of() { # certificate file
 		tr 'A-F' 'a-f'
 }
 
+# ---- Doors --------------------------------------------------------------------
+
+# A key and a request for it: key.pem and csr.pem.
+csr() { # folder subject names-as-openssl-writes-them [option of openssl req...]
+	local d=$1 subject=$2 names=$3 key=(-newkey ec -pkeyopt ec_paramgen_curve:P-256)
+	shift 3
+	[[ "$*" != *-newkey* ]] || key=()
+	mkdir -p "$d" && openssl req -new "${key[@]}" -nodes -subj "$subject" \
+		${names:+-addext "subjectAltName=$names"} "$@" \
+		-keyout "$d/key.pem" -out "$d/csr.pem" 2>/dev/null
+}
+
+# A client certificate that somebody else signed: key.pem and cert.pem.
+foreign_cert() { # folder
+	csr "$1" "/CN=${1##*/}" '' -x509 && mv "$1/csr.pem" "$1/cert.pem"
+}
+
+# Prints the answer; exit status 22 if that is an error.
+https() { # node path [option of curl...]
+	curl -sS --noproxy '*' --max-time 10 --fail-with-body \
+		--cacert "$T/admin/root.pem" "${@:3}" "https://$(at "$1")$2"
+}
+
+# The same as q, and each node that runs has applied it when this returns.
+q_all() {
+	local n
+	q "$@" || return
+	for n in "${NODES[@]}"; do
+		node_gone "$n" || q policy get --server "$(at "$n")" >/dev/null || return
+	done
+}
+
+# For the request in that folder: chain.pem, and as chain_split.
+vault_sign() { # node folder token path-below-pki [JSON with more fields]
+	jq --rawfile csr "$2/csr.pem" '.csr = $csr' <<<"${5:-"{}"}" |
+		https "$1" "/v1/pki/$4" -H "X-Vault-Token: $3" -d @- >"$2/answer" ||
+		{ cat "$2/answer"; return 22; }
+	jq -r '.data | .certificate, .ca_chain[]' "$2/answer" >"$2/chain.pem" && chain_split "$2"
+}
+
+# By the CRLs that the node serves.
+is_revoked() { # node folder
+	curl -sS --noproxy '*' --max-time 5 -o "$2/crl.pem" "http://${ADDR[$1]}:8080/crl.pem" &&
+		chain_current "$2" "$2/crl.pem" 2>&1 | grep 'certificate revoked'
+}
+
 # ---- Load and books -----------------------------------------------------------
 
 # Certificates are asked for until the load is stopped; $T/ack has what was

@@ -23,6 +23,13 @@ FUZZ_HELP_apply := tests/unit/pki/domain.c tests/unit/pki/nowhere.c
 FUZZ_HELP_restore := $(FUZZ_HELP_apply)
 FUZZ_HELP_token := tests/unit/auth/world.c tests/unit/rsa.c
 
+# The doors: door.h.
+FUZZ_DOORS := vault ejbca est
+FUZZ_TARGETS += $(FUZZ_DOORS:%=%:front)
+$(foreach d,$(FUZZ_DOORS),$(eval FUZZ_HELP_$(d) := tests/fuzz/door.c $(FUZZ_HELP_token)))
+DOOR_WRAPS := $(addprefix -Wl$(comma)--wrap=,http_return http_work http_answer link_client \
+	link_known link_served link_tls mailbox_unref auth_peer_key auth_peer_serial)
+
 FUZZ_SECONDS ?= 60
 FUZZ_NAMES := $(foreach t,$(FUZZ_TARGETS),$(firstword $(subst :, ,$(t))))
 FUZZ ?= $(FUZZ_NAMES)
@@ -37,8 +44,9 @@ $(B)/tests/fuzz/fuzz_$(1): $$(call fuzz_objs,$(1)) $$(call libs_of,$(2))
 endef
 $(foreach t,$(FUZZ_TARGETS),$(eval $(call fuzz_rules,$(firstword $(subst :, ,$(t))),$(lastword $(subst :, ,$(t))))))
 
-# What only the command line links.
-fuzz_libs = $(LIBS) $(if $(filter %/cli.a,$^),$(CLI_LIBS))
+# What only the command line links, or a door.
+fuzz_libs = $(LIBS) $(if $(filter %/cli.a,$^),$(CLI_LIBS)) \
+	$(if $(filter %/fuzz/door.o,$^),$(DOOR_WRAPS))
 
 $(FUZZ_REPLAYS):
 	$(link) $(fuzz_libs)

@@ -1,0 +1,166 @@
+#!/bin/bash
+# The door vault, and through it what a profile says: who, which names, keys,
+# usages and lifetimes (docs/doors.md, docs/vault.md).
+set -u
+# shellcheck source=tests/lib.sh
+. "$(dirname "$0")/../lib.sh"
+world_new
+must "a trust domain" domain_new east
+must "a second node" node_join west
+must "and one that keeps the door shut" node_join south --set doors.shut=vault \
+	--set "advertise=$NET.3" --set api_addresses=CA.nodes.example
+must "its cluster has keys" cluster_keys east
+
+login() { # node method JSON [option of curl...]: prints the token
+	https "$1" "/v1/auth/$2/login" -d "$3" "${@:4}" >"$T/login" || { cat "$T/login"; return 22; }
+	jq -r .auth.client_token "$T/login"
+}
+by_account() { # role namespace account [option of quorate-dev-token...]
+	login east kubernetes "{\"role\":\"$1\",\"jwt\":\"$(cat "$(token east "${@:2}")")\"}"
+}
+asks() { # as csr, without its folder
+	csr "$T/c" "$@" && vault_sign west "$T/c" "$tok" sign/web "${MORE-}"
+}
+text() {
+	openssl x509 -in "${1:-$T/c}/leaf.pem" -noout -text | tr -s ' \n' ' '
+}
+life() { # in minutes, from when it was signed
+	q cert show "$(serial_of "$T/c/leaf.pem")" -o json |
+		jq '((.not_after | fromdate) - (.time | .[:19] + "Z" | fromdate)) / 60 | round'
+}
+
+# ---- Shut and open ----
+
+expect 22 "the door is shut at first" 'profile set NAME --door vault' https east /v1/sys/health
+expect 0 "a profile opens it" 'Nobody may ask yet' q_all profile set web --door vault \
+	--dns '*.shop.example,**.svc.example,*.nodes.example' --ip 10.0.0.0/8,127.0.0.0/8,::/0 \
+	--workload 'shop/*,*/gateway' --key p256 --ttl-default 1h --ttl-max 2h
+expect 0 "on each node" '"sealed":false' https west /v1/sys/health
+expect 22 "but where it is kept shut" doors.shut https south /v1/sys/health
+expect 22 "and no other door" 'door est' https east /.well-known/est/cacerts
+expect 1 "policy bounds a profile" 'policy set --ttl-max' q profile set web --ttl-max 3d
+
+# ---- Who ----
+
+foreign_cert "$T/robot"
+aud=(--aud "spiffe://$TRUST_DOMAIN" --pod '')
+must "a client has a secret" q profile admit web script --new-secret "$T/secret"
+must "another one a certificate" q profile admit web robot --cert "$T/robot/cert.pem"
+must "and there is an account" q_all profile set web --account tools/issuer
+secret=$(cat "$T/secret")
+check "the secret is in no node's folder" not grep -rqF "$secret" "$T/east" "$T/admin"
+expect 1 "no secret is left of a client that is refused" 'DNS label' \
+	q profile admit web No --new-secret "$T/none"
+check "so its file is gone" not test -e "$T/none"
+
+tok=$(by_account web tools issuer "${aud[@]}")
+check "an account logs in at one node, and is served by another" asks / DNS:a.shop.example
+check "the chain holds" chain_verify "$T/c"
+expect 0 "the log says who it was" "requested by +$(identity tools issuer)" \
+	q cert show "$(serial_of "$T/c/leaf.pem")"
+expect 22 "a token for the mesh opens no door" 'audience is not spiffe://' by_account web tools issuer
+expect 22 "nor does another account's" 'profile set --account' by_account web shop cart "${aud[@]}"
+expect 1 "and the profile gives the account nothing in the mesh" 'no profile allows' \
+	q request --csr "$T/c/csr.pem" --token-file "$(token east tools issuer)"
+must "the account gets a workload's certificate" asks / "URI:$(identity shop cart)"
+expect 1 "which the mesh does not renew" 'where it was given' renew "$T/renewed" "$T/c" west
+q_all revoke --workload tools/issuer --yes >/dev/null 2>&1
+expect 22 "an account that is revoked gets nothing" 'identity is revoked' asks / DNS:a.shop.example
+
+tok=$(login east cert '' --cert "$T/robot/cert.pem" --key "$T/robot/key.pem")
+check "a certificate logs in" asks / DNS:a.shop.example
+robot=$tok
+tok=$(login east approle "{\"role_id\":\"web\",\"secret_id\":\"$secret\"}")
+check "a secret does" asks / DNS:a.shop.example
+expect 22 "a wrong one does not" 'no client' login east approle '{"role_id":"web","secret_id":"x"}'
+expect 22 "one token's signature is not another's" 'does not hold' \
+	vault_sign west "$T/c" "${robot%.*}.${tok##*.}" sign/web
+expect 22 "a token is for one role" 'is for pki/sign/web' vault_sign west "$T/c" "$tok" sign/other
+
+# ---- What ----
+
+check "all kinds of names at once" asks /O=Shop/CN=A.Shop.Example \
+	"DNS:x.y.svc.example,IP:10.1.2.3,IP:fd00::1,URI:$(identity shop cart)"
+expect 0 "are in it, and of the subject the common name" \
+	'Subject: CN ?= ?a.shop.example Sub.*sa/cart, DNS:a.shop.example, DNS:x.y.svc.example, IP Address:10.1.2.3, IP Address:FD00' text
+same "it lives as the profile says" 60 "$(life)"
+MORE='{"ttl":"1h30m0s"}' asks / IP:10.0.0.1
+same "or as long as was asked" 90 "$(life)"
+MORE='{"ttl":"2160h0m0s"}' asks / IP:10.0.0.1
+same "up to the longest" 120 "$(life)"
+while IFS='|' read -r what why subject names more; do
+	# shellcheck disable=SC2086 # words
+	expect 22 "refused: $what" "$why" asks "$subject" "$names" $more
+done <<EOF
+another name|not allow the name bank.example|/|DNS:a.shop.example,DNS:bank.example
+the same as a common name|not allow the name bank.example|/CN=bank.example|DNS:a.shop.example
+a label too many|not allow|/|DNS:a.b.shop.example
+a wildcard|wildcards yes|/|DNS:*.shop.example
+another address|address 192.0.2.1|/|IP:192.0.2.1
+the same in IPv6|is an IPv4 address|/|IP:::ffff:192.0.2.1
+a node's address|pass for node 2|/|IP:${ADDR[west]}
+a node's name|pass for node 3|/|DNS:ca.nodes.example
+another workload|workload bank/vault|/|URI:$(identity bank vault)
+a system's, by a star|workload istio-system/gateway|/|URI:$(identity istio-system gateway)
+a mail address|no other name|/|DNS:a.shop.example,email:a@shop.example
+no name|no name|/|
+another key|only these keys: p256|/|DNS:a.shop.example|-newkey rsa:2048
+to sign code|nothing else|/|DNS:a.shop.example|-addext extendedKeyUsage=codeSigning
+to be a CA|only these usages|/|DNS:a.shop.example|-addext basicConstraints=CA:TRUE
+EOF
+MORE='{"alt_names":"bank.example"}' expect 22 "refused: a name beside the CSR" bank.example asks / IP:10.0.0.1
+must "servers only, with wildcards" q_all profile set web --usage server --wildcards yes
+expect 22 "not one that a node is among" 'pass for node 3' asks / 'DNS:*.nodes.example'
+check "another one" asks / 'DNS:*.shop.example'
+expect 0 "for servers" 'Usage: TLS Web Server Authentication X509v3' text
+
+# ---- The end of certificates and clients ----
+
+revoke() { # token folder
+	https east /v1/pki/revoke -H "X-Vault-Token: $1" -d "{\"serial_number\":\"$(serial_of "$2/leaf.pem")\"}"
+}
+request "$T/cart" "$(token east shop cart)" >/dev/null 2>&1 && chain_split "$T/cart"
+expect 22 "a client revokes nothing of the mesh" 'who got' revoke "$tok" "$T/cart"
+expect 22 "nor another client's" 'who got' revoke "$robot" "$T/c"
+check "but its own" revoke "$tok" "$T/c"
+check "on every node's CRL" wait_for 15 is_revoked south "$T/c"
+q log follow --once --after 0 -o json >"$T/events" 2>/dev/null
+check "that is an event" event_in "$T/events" certificate.withdrawn '.requester == "script"'
+must "one more" asks / DNS:b.shop.example
+must "the client gets another secret" q_all profile admit web script --new-secret "$T/second"
+expect 22 "its token ends with the first" 'log in again' vault_sign west "$T/c" "$tok" sign/web
+must "the other client is dismissed" q_all profile dismiss web robot
+expect 22 "and so is its token" 'log in again' vault_sign west "$T/c" "$robot" sign/web
+must "an operator revokes all that the profile gave" q revoke --profile web --yes
+check "so they are" wait_for 15 is_revoked east "$T/c"
+check "and the mesh's is not" chain_current "$T/cart" "$T/c/crl.pem"
+
+# ---- A CA, as SPIRE asks for it ----
+
+intermediate() { # secret-file
+	vault_sign west "$T/spire" "$(cat "$1")" root/sign-intermediate '{"ttl":"86400"}'
+}
+below() { # name: that CA signs it, and somebody verifies
+	csr "$T/svid" /O=SPIRE "$1" -x509 -CA "$T/spire/leaf.pem" -CAkey "$T/spire/key.pem" &&
+		openssl verify -CAfile "$T/admin/root.pem" -untrusted "$T/spire/chain.pem" "$T/svid/csr.pem"
+}
+csr "$T/spire" /C=US/O=SPIFFE "URI:spiffe://$TRUST_DOMAIN"
+expect 22 "no other profile gives a CA" 'only these usages' intermediate "$T/second"
+expect 0 "one that does says what that costs" 'in no log' q profile set spire --door vault --usage ca
+must "and has a client" q_all profile admit spire server --new-secret "$T/spire/secret"
+expect 22 "policy has to allow it" 'delegated-ttl' intermediate "$T/spire/secret"
+must "it does" q_all policy set --delegated-ttl 1d
+expect 22 "and the root key" 'issuer rotate' intermediate "$T/spire/secret"
+must "it does too" q issuer rotate west --passphrase-file "$T/passphrase"
+must "then there is a CA" wait_for 20 intermediate "$T/spire/secret"
+check "whose chain holds" chain_verify "$T/spire"
+check "it signs SPIFFE IDs" below "URI:spiffe://$TRUST_DOMAIN/any"
+expect 2 "no server's name" 'subtree violation' below DNS:ca.nodes.example
+expect 2 "and no address" 'subtree violation' below "IP:${ADDR[east]}"
+
+tok=$(login east approle "{\"role_id\":\"web\",\"secret_id\":\"$(cat "$T/second")\"}")
+node_kill east
+check "a token outlives the node that made it" wait_for 15 asks / DNS:a.shop.example
+must "that node is removed" q_all member remove east --force --server "$(at west)"
+expect 22 "and its word counts no more" 'does not hold' asks / DNS:a.shop.example
+finish
