@@ -36,14 +36,15 @@ static enum code check_names(const struct wire_sds_request *r, struct err *e)
 			      : err_set(e, E_INVAL, "no secret is asked for");
 }
 
-static enum code subscribe(struct grpc_call *call, struct err *e)
+static enum code subscribe(
+    struct grpc_call *call, const struct wire_sds_request *r, struct err *e)
 {
 	struct grpc_thread *g = grpc_ctx(call);
 	const struct front_ops *ops = &g->front->ops;
 	struct auth_identity id;
 	enum code rc = caller_identify(call, &id, e);
 
-	if (rc != E_OK)
+	if (rc != E_OK || (rc = check_names(r, e)) != E_OK)
 		return rc;
 	link_known(grpc_link(call), RANK_WORKLOAD);
 	grpc_subscribe(call);
@@ -58,11 +59,10 @@ void sds_stream(struct grpc_call *call, struct span message)
 	struct err err = {0};
 	enum code rc = wire_sds_request_decode(message, &r, &mem, &err);
 
-	if (rc == E_OK)
-		rc = check_names(&r, &err);
 	if (rc == E_OK && !grpc_is_subscribed(call))
-		rc = subscribe(call, &err);
-	else if (rc == E_OK && r.fault.len > 0)
+		rc = subscribe(call, &r, &err);
+	else if (rc == E_OK && (rc = check_names(&r, &err)) == E_OK &&
+		 r.fault.len > 0)
 		note_fault(call, &r);
 	if (rc != E_OK)
 		grpc_fail_err(call, rc, &err);
