@@ -9,7 +9,6 @@
 #include "front/door.h"
 
 #define EST "/.well-known/est"
-#define LINE 48 /* bytes: 64 characters */
 
 /* §4.2.3: plain text, for people. */
 static void write_error(struct exchange *x, const char *why)
@@ -21,20 +20,15 @@ static void write_error(struct exchange *x, const char *why)
 	buf_printf(&x->out, "%s\n", why);
 }
 
-/* Clients from before RFC 8951 want the header, and short lines. */
+/* Clients from before RFC 8951 want the header; strongSwan 5.9.8 takes no line
+ * break. */
 static enum code write_certs(
     struct exchange *x, struct span certs, struct err *e)
 {
 	struct buf der = {0};
 	enum code rc = pki_certs_only(&der, certs, e);
 
-	for (size_t at = 0; rc == E_OK && at < der.len; at += LINE) {
-		base64_encode(&x->out,
-		    span_of(
-			der.p + at, der.len - at < LINE ? der.len - at : LINE),
-		    BASE64_STD);
-		buf_add_str(&x->out, "\n");
-	}
+	base64_encode(&x->out, buf_span(&der), BASE64_STD);
 	buf_free(&der);
 	x->type = "application/pkcs7-mime; smime-type=certs-only";
 	buf_add_str(&x->headers, "Content-Transfer-Encoding: base64\r\n");

@@ -219,6 +219,14 @@ static enum code token_renew(struct exchange *x, struct err *e)
 
 /* ---- Logins ---- */
 
+/* SPIRE sends a file as it is, with its line feed. */
+static struct span credential(const struct exchange *x, const char *name)
+{
+	struct span text = json_text(x->knock->json, name);
+
+	return name_next_part(&text, '\n');
+}
+
 static enum code logged_in(struct exchange *x, struct err *e)
 {
 	struct buf token = {0};
@@ -238,7 +246,7 @@ static enum code login_approle(struct exchange *x, struct err *e)
 
 	if (rc == E_OK)
 		rc = knock_by_secret(x, json_text(x->knock->json, "role_id"),
-		    json_text(x->knock->json, "secret_id"), e);
+		    credential(x, "secret_id"), e);
 	return rc == E_OK ? logged_in(x, e) : rc;
 }
 
@@ -274,7 +282,7 @@ static enum code review(struct exchange *x, const struct auth_identity *id,
 	    .agent_sa = id->sa,
 	    .agent_pod = id->pod_name,
 	    .agent_uid = id->pod_uid,
-	    .token = json_text(x->knock->json, "jwt"),
+	    .token = credential(x, "jwt"),
 	    .audiences = &audience,
 	    .audiences_n = 1};
 
@@ -298,7 +306,7 @@ static enum code login_kubernetes(struct exchange *x, struct err *e)
 		return err_nomem(e);
 	snprintf(audience, sizeof(audience), "spiffe://%.*s",
 	    SPAN_ARG(x->view->trust_domain));
-	rc = auth_token_for(keys->keys, json_text(x->knock->json, "jwt"),
+	rc = auth_token_for(keys->keys, credential(x, "jwt"),
 	    span_str(audience), clock_unix_ms() / 1000, &id, e);
 	if (rc != E_OK)
 		return rc;
