@@ -194,6 +194,8 @@ DEBIAN := build-essential pkg-config protobuf-c-compiler libprotobuf-c-dev \
 mesh mesh-full test-all: DEBIAN += iproute2 iptables python3 python3-pip
 # A witness of the log has its key in an agent.
 interop test-all: DEBIAN += openssh-client
+# A client of EST.
+interop test-all: DEBIAN += strongswan-pki libstrongswan-standard-plugins
 # For the page.
 test-all: DEBIAN += chromium
 
@@ -386,7 +388,7 @@ help:
 	@echo "make interop   Istio's own client, verifiers and a witness of the log, a SIEM,"
 	@echo "               against real nodes (needs Go 1.26)"
 	@echo "make mesh      nodes beside a real API server, built the first time"
-	@echo "make mesh-full  SPIRE, go-spiffe, and real pods of our image"
+	@echo "make mesh-full  SPIRE, go-spiffe, cert-manager, and real pods of our image"
 	@echo "make chaos     three nodes under random faults: MINUTES=m SEED=s"
 	@echo "make traitor   every attack that worked once; or a member that lies"
 	@echo "               at random: SEED=1 MINUTES=10"

@@ -64,7 +64,7 @@ expect 1 "and the profile gives the account nothing in the mesh" 'no profile all
 	q request --csr "$T/c/csr.pem" --token-file "$(token east tools issuer)"
 must "the account gets a workload's certificate" asks / "URI:$(identity shop cart)"
 expect 1 "which the mesh does not renew" 'where it was given' renew "$T/renewed" "$T/c" west
-q_all revoke --workload tools/issuer --yes >/dev/null 2>&1
+q_all revoke tools/issuer >/dev/null 2>&1
 expect 22 "an account that is revoked gets nothing" 'identity is revoked' asks / DNS:a.shop.example
 
 tok=$(login east cert '' --cert "$T/robot/cert.pem" --key "$T/robot/key.pem")
@@ -131,7 +131,7 @@ must "the client gets another secret" q_all profile admit web script --new-secre
 expect 22 "its token ends with the first" 'log in again' vault_sign west "$T/c" "$tok" sign/web
 must "the other client is dismissed" q_all profile dismiss web robot
 expect 22 "and so is its token" 'log in again' vault_sign west "$T/c" "$robot" sign/web
-must "an operator revokes all that the profile gave" q revoke --profile web --yes
+must "an operator revokes all that the profile gave" q revoke --profile web
 check "so they are" wait_for 15 is_revoked east "$T/c"
 check "and the mesh's is not" chain_current "$T/cart" "$T/c/crl.pem"
 

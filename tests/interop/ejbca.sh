@@ -1,0 +1,64 @@
+#!/bin/bash
+# The door ejbca, with Keyfactor's Go client: docs/replace-ejbca.md.
+set -u
+# shellcheck source=tests/lib.sh
+. "$(dirname "$0")/../lib.sh"
+need_go ejbca
+world_new
+must "the client builds" go build -C "$ROOT/tests/interop/outside" -mod=readonly \
+	-buildvcs=false -o "$B/interop/" ./ejbca
+must "a trust domain" domain_new east
+must "of two nodes" node_join west
+for who in issuer other stranger; do foreign_cert "$T/$who"; done
+
+as() { # who node call...
+	"$B/interop/ejbca" "$(at "$2")" "$T/admin/root.pem" "$T/$1"/{cert,key}.pem "${@:3}"
+}
+enroll() { # folder end-entity-profile [end-time]
+	local der
+	as issuer east enroll "$1/csr.pem" "${@:2}" >"$1/answer" || return
+	for der in $(jq -r '.certificate, .certificate_chain[]' "$1/answer"); do
+		base64 -d <<<"$der" | openssl x509 -inform der
+	done >"$1/chain.pem"
+	chain_verify "$1"
+}
+ends_in() { # folder seconds
+	not openssl x509 -in "$1/leaf.pem" -noout -checkend "$2"
+}
+
+must "a profile" q profile set istio --door ejbca --workload '*/*,istio-system/*' --dns '*.istio-system.svc'
+must "with the issuer's certificate" q profile admit istio cert-manager --cert "$T/issuer/cert.pem"
+must "and another one" q_all profile admit istio other --cert "$T/other/cert.pem"
+expect 0 "status" '"status":"OK"' as issuer west status
+expect 1 "not for a stranger, who hears what is missing" '403.*profile admit' as stranger west status
+
+csr "$T/cart" "/O=$TRUST_DOMAIN" "URI:$(identity shop cart)" -newkey rsa:2048
+check "a workload, as istio-csr asks; the names of profile and CA stay EJBCA's" enroll "$T/cart" 'Istio Auth'
+csr "$T/istiod" /CN=istiod.istio-system.svc "DNS:istiod.istio-system.svc,URI:$(identity istio-system istiod)"
+check "istiod, with an end" enroll "$T/istiod" 'Istio Auth' "$(date -u -d '1 hour' '+%F %T')"
+check "which it keeps" ends_in "$T/istiod" 3700
+check "and not much earlier" not ends_in "$T/istiod" 3400
+expect 1 "an end that has passed" '400.*end_time' enroll "$T/istiod" '' '2020-01-01 00:00:00'
+csr "$T/web" /CN=www.shop.example ''
+expect 1 "a name beyond the profile" '403.*www.shop.example' enroll "$T/web" 'Istio Auth'
+must "a second profile" q profile set web --door ejbca --dns '*.shop.example'
+must "has the same client" q_all profile admit web cert-manager --cert "$T/issuer/cert.pem"
+expect 1 "which then has to say which" '2 profiles' enroll "$T/web" 'Istio Auth'
+check "by its end entity profile" enroll "$T/web" Web
+
+dn=$(openssl x509 -in "$T/web/leaf.pem" -noout -issuer -nameopt RFC2253 | cut -d= -f2-)
+serial=$(jq -r .serial_number "$T/web/answer")
+expect 0 "another node knows it, and its issuer" "\"issuer_dn\":\"$dn\".*\"revoked\":false" \
+	as issuer west revoked "$dn" "$serial"
+expect 1 "and no other serial" 404 as issuer west revoked "$dn" "00${serial:2}"
+expect 1 "a client of another profile does not revoke it" 403 as other west revoke "$dn" "$serial" SUPERSEDED
+expect 1 "nor one of the same profile what it was not given" 403 \
+	as other west revoke "$dn" "$(serial_of "$T/cart/leaf.pem")" SUPERSEDED
+expect 1 "nothing is put on hold" '400.*for good' as issuer west revoke "$dn" "$serial" CERTIFICATE_HOLD
+expect 0 "its own client revokes it" '"revoked":true' as issuer west revoke "$dn" "$serial" KEY_COMPROMISE
+expect 0 "the other node says so at once" '"revocation_date":"20.*KEY_COMPROMISE' as issuer east revoked "$dn" "$serial"
+expect 1 "once" 409 as issuer west revoke "$dn" "$serial" KEY_COMPROMISE
+check "and the CRLs have it" wait_for 15 is_revoked west "$T/web"
+must "the issuer is revoked" q issuer revoke east --passphrase-file "$T/passphrase" --server "$(at west)"
+expect 0 "and with it the rest" CA_COMPROMISE as issuer west revoked "$dn" "$(serial_of "$T/cart/leaf.pem")"
+finish
