@@ -254,6 +254,18 @@ uint64_t ca_life_s(
     const struct ca_view *v, const struct ca_issue *i, uint64_t asked_s);
 /* Its bit of enum ca_key_kind; 0: no leaf has such a key. */
 uint32_t ca_key_kind(struct span spki);
+enum ca_key_family {
+	CA_FAMILY_ECDSA,
+	CA_FAMILY_RSA,
+	CA_FAMILY_PURE, /* signs no digest; key and signature have one OID */
+};
+struct ca_algorithm {
+	const char *name; /* in its standard, and in OpenSSL */
+	enum ca_key_family family;
+	unsigned rsa_bits;
+};
+/* Static.  NULL: kind is not one bit of enum ca_key_kind. */
+const struct ca_algorithm *ca_key_algorithm(uint32_t kind);
 /* A workload asks for these DNS names, with commas between them, or for none:
  * i gets them, and its profile.  They borrow from names.  E_INVAL: too many. */
 enum code ca_ask_names(

@@ -226,6 +226,7 @@ bool door_check(
 {
 	const struct ca_profile *p =
 	    profile_at(v, i->profile_name, i->door, out);
+	uint32_t kind = ca_key_kind(i->spki);
 	char words[WORDS_MAX];
 
 	if (p == NULL)
@@ -235,10 +236,15 @@ bool door_check(
 		    "who asks is neither an account nor a client of profile "
 		    "%.*s",
 		    SPAN_ARG(p->name));
-	if (p->keys != 0 && (p->keys & ca_key_kind(i->spki)) == 0)
+	if (p->keys != 0 && (p->keys & kind) == 0)
 		return forbid(out, CA_NOT_ALLOWED,
 		    "profile %.*s takes only these keys: %s", SPAN_ARG(p->name),
 		    words_text(key_words, p->keys, words));
+	if ((kind & CA_KEYS_NOT_FOR_ISTIO & ~p->keys) != 0)
+		return forbid(out, CA_NOT_ALLOWED,
+		    "the profile must name such a key: quorate profile set "
+		    "%.*s --key %s --not-for-istio",
+		    SPAN_ARG(p->name), words_text(key_words, kind, words));
 	if (i->usages == 0 || (i->usages & ~ca_profile_usages(p)) != 0)
 		return forbid(out, CA_NOT_ALLOWED,
 		    "profile %.*s gives only these usages: %s",

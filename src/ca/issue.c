@@ -264,6 +264,11 @@ static bool check_node(const struct issuing *s)
 static bool check_profile(const struct issuing *s)
 {
 	if (s->i->profile != CA_PROFILE_DOOR &&
+	    (ca_key_kind(s->i->spki) & CA_KEYS_NOT_FOR_ISTIO) != 0)
+		return forbid(s->out, CA_NOT_ALLOWED,
+		    "Ed25519 and ML-DSA keys are not for Istio: take P-256 or "
+		    "RSA, or ask at a door");
+	if (s->i->profile != CA_PROFILE_DOOR &&
 	    (s->i->profile_name.len != 0 || (s->i->door | s->i->usages) != 0))
 		return forbid(s->out, CA_BAD_FORMAT,
 		    "only what is given at a door names profile and usages");

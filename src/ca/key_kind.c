@@ -24,17 +24,52 @@ static const uint8_t rsa4096_prefix[] = {0x30, 0x82, 0x02, 0x22, RSA_ALGORITHM,
 /* publicExponent 65537, the only one whose key has these lengths. */
 static const uint8_t rsa_suffix[] = {0x02, 0x03, 0x01, 0x00, 0x01};
 
+/* RFC 8410 §4; RFC 9881 §4. */
+static const uint8_t ed25519_prefix[] = {
+    0x30, 0x2a, 0x30, 0x05, 0x06, 0x03, 0x2b, 0x65, 0x70, 0x03, 0x21, 0x00};
+static const uint8_t mldsa44_prefix[] = {0x30, 0x82, 0x05, 0x32, 0x30, 0x0b,
+    0x06, 0x09, 0x60, 0x86, 0x48, 0x01, 0x65, 0x03, 0x04, 0x03, 0x11, 0x03,
+    0x82, 0x05, 0x21, 0x00};
+static const uint8_t mldsa65_prefix[] = {0x30, 0x82, 0x07, 0xb2, 0x30, 0x0b,
+    0x06, 0x09, 0x60, 0x86, 0x48, 0x01, 0x65, 0x03, 0x04, 0x03, 0x12, 0x03,
+    0x82, 0x07, 0xa1, 0x00};
+static const uint8_t mldsa87_prefix[] = {0x30, 0x82, 0x0a, 0x32, 0x30, 0x0b,
+    0x06, 0x09, 0x60, 0x86, 0x48, 0x01, 0x65, 0x03, 0x04, 0x03, 0x13, 0x03,
+    0x82, 0x0a, 0x21, 0x00};
+
 /* By the bits of enum ca_key_kind. */
 static const struct {
 	struct span prefix, suffix;
 	size_t len;
+	struct ca_algorithm algorithm;
 } kinds[] = {
-    {{p256_prefix, sizeof(p256_prefix)}, {NULL, 0}, CA_P256_SPKI_LEN},
-    {{p384_prefix, sizeof(p384_prefix)}, {NULL, 0}, 120},
-    {{rsa2048_prefix, sizeof(rsa2048_prefix)}, {rsa_suffix, 5}, 294},
-    {{rsa3072_prefix, sizeof(rsa3072_prefix)}, {rsa_suffix, 5}, 422},
-    {{rsa4096_prefix, sizeof(rsa4096_prefix)}, {rsa_suffix, 5}, 550},
+    {{p256_prefix, sizeof(p256_prefix)}, {NULL, 0}, CA_P256_SPKI_LEN,
+	{"P-256", CA_FAMILY_ECDSA, 0}},
+    {{p384_prefix, sizeof(p384_prefix)}, {NULL, 0}, 120,
+	{"P-384", CA_FAMILY_ECDSA, 0}},
+    {{rsa2048_prefix, sizeof(rsa2048_prefix)}, {rsa_suffix, 5}, 294,
+	{"RSA", CA_FAMILY_RSA, 2048}},
+    {{rsa3072_prefix, sizeof(rsa3072_prefix)}, {rsa_suffix, 5}, 422,
+	{"RSA", CA_FAMILY_RSA, 3072}},
+    {{rsa4096_prefix, sizeof(rsa4096_prefix)}, {rsa_suffix, 5}, 550,
+	{"RSA", CA_FAMILY_RSA, 4096}},
+    {{ed25519_prefix, sizeof(ed25519_prefix)}, {NULL, 0}, 44,
+	{"Ed25519", CA_FAMILY_PURE, 0}},
+    {{mldsa44_prefix, sizeof(mldsa44_prefix)}, {NULL, 0}, 1334,
+	{"ML-DSA-44", CA_FAMILY_PURE, 0}},
+    {{mldsa65_prefix, sizeof(mldsa65_prefix)}, {NULL, 0}, 1974,
+	{"ML-DSA-65", CA_FAMILY_PURE, 0}},
+    {{mldsa87_prefix, sizeof(mldsa87_prefix)}, {NULL, 0}, CA_LEAF_SPKI_MAX,
+	{"ML-DSA-87", CA_FAMILY_PURE, 0}},
 };
+
+const struct ca_algorithm *ca_key_algorithm(uint32_t kind)
+{
+	for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++)
+		if (kind == 1U << i)
+			return &kinds[i].algorithm;
+	return NULL;
+}
 
 uint32_t ca_key_kind(struct span spki)
 {

@@ -76,7 +76,16 @@ enum ca_key_kind {
 	CA_KEY_RSA2048 = 4,
 	CA_KEY_RSA3072 = 8,
 	CA_KEY_RSA4096 = 16,
+	CA_KEY_ED25519 = 32,
+	CA_KEY_MLDSA44 = 64,
+	CA_KEY_MLDSA65 = 128,
+	CA_KEY_MLDSA87 = 256,
 };
+
+/* Only for who has a profile that names them: docs/algorithms.md. */
+#define CA_KEYS_NOT_FOR_ISTIO                                                  \
+	(CA_KEY_ED25519 | CA_KEY_MLDSA44 | CA_KEY_MLDSA65 | CA_KEY_MLDSA87)
+#define CA_LEAF_SPKI_MAX 2614 /* ML-DSA-87 */
 
 /* How the requester proved who it is. */
 enum ca_via {

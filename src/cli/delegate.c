@@ -72,7 +72,7 @@ static enum code read_key(
 static enum code make_key(struct delegation *d, struct err *e)
 {
 	json_t *texts;
-	enum code rc = pki_key_new(PKI_P256, &d->key, e);
+	enum code rc = pki_key_new(CA_KEY_P256, &d->key, e);
 
 	if (rc == E_OK)
 		rc = pki_key_to_pem(&d->pem, d->key, e);

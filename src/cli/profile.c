@@ -141,6 +141,12 @@ static enum code take_options(
 	    take_duration(a, "--ttl-default", &p->ttl_default_s, e) != E_OK ||
 	    take_duration(a, "--ttl-max", &p->ttl_max_s, e) != E_OK)
 		return E_INVAL;
+	if (cli_value(a, "--key") != NULL &&
+	    (p->keys & CA_KEYS_NOT_FOR_ISTIO) != 0 &&
+	    !cli_flag(a, "--not-for-istio"))
+		return cli_usage(e, "--key: Envoy takes no certificate with an "
+				    "Ed25519 or ML-DSA key; if none of these "
+				    "will meet it, say --not-for-istio");
 	if (p->doors == 0 && (p->accounts_n == 0 || p->dns_n == 0))
 		return cli_usage(e, "a profile needs --door; or, for the mesh, "
 				    "--account and --dns");
@@ -202,9 +208,9 @@ static void tell(
 		    "Nobody may ask yet: quorate profile admit %.*s CLIENT\n",
 		    SPAN_ARG(p->name));
 	if (p->usages == CA_USAGE_CA)
-		buf_add_str(
-		    lines, "Whoever gets such a CA can be any workload, and "
-			   "what it signs is in no log.\n");
+		buf_add_str(lines,
+		    "Whoever gets such a CA can be any workload, and "
+		    "what it signs is in no log.\n");
 }
 
 static enum code submit(struct cli_args *a, struct err *e)
@@ -371,8 +377,9 @@ const struct cli_command cli_profile[] = {
 		"SPIFFE IDs they may have; * is any account, or any namespace "
 		"but kube-system and istio-system"},
 	    {"--key", "KIND[,...]",
-		"only such keys, named as for quorate request --type (default: "
-		"any)"},
+		"only such keys: p256, p384, rsa2048, rsa3072, rsa4096 "
+		"(default: these); ed25519, mldsa44, mldsa65, mldsa87"},
+	    {"--not-for-istio", NULL, "lets --key name Ed25519 and ML-DSA"},
 	    {"--usage", "USAGE[,...]",
 		"server, client (default: both); or ca, for SPIRE"},
 	    {"--ttl-default", "DURATION",

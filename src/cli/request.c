@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "base/fs.h"
+#include "ca/words.h"
 #include "cli/leaf.h"
 #include "cli/output.h"
 #include "cli/session.h"
@@ -42,24 +43,21 @@ static enum code take_token(const struct cli_args *a, char **out, struct err *e)
 /* ---- The key and its CSR ---- */
 
 static enum code key_kind(
-    const struct cli_args *a, enum pki_key_kind *out, struct err *e)
+    const struct cli_args *a, enum ca_key_kind *out, struct err *e)
 {
-	static const struct {
-		const char *name;
-		enum pki_key_kind kind;
-	} rows[] = {{"p256", PKI_P256}, {"p384", PKI_P384},
-	    {"rsa2048", PKI_RSA2048}, {"rsa3072", PKI_RSA3072},
-	    {"rsa4096", PKI_RSA4096}};
 	const char *v = cli_value(a, "--type");
+	uint32_t kind;
 
-	*out = PKI_P256;
 	if (v == NULL)
+		v = "p256";
+	kind = words_bit(key_words, span_str(v));
+	*out = (enum ca_key_kind)kind;
+	if (kind == CA_KEY_P384)
+		fputs("warning: not every proxy of a mesh takes P-384 keys; "
+		      "try yours, or take p256\n",
+		    a->err);
+	if (kind != 0)
 		return E_OK;
-	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
-		if (strcmp(v, rows[i].name) == 0) {
-			*out = rows[i].kind;
-			return E_OK;
-		}
 	return cli_usage(e,
 	    "--type %.20s: expected p256, p384, rsa2048, rsa3072 or rsa4096",
 	    v);
@@ -69,7 +67,7 @@ static enum code key_kind(
 static enum code new_key(
     const struct cli_args *a, const char *file, struct buf *csr, struct err *e)
 {
-	enum pki_key_kind kind;
+	enum ca_key_kind kind;
 	EVP_PKEY *key = NULL;
 	struct buf pem;
 	enum code rc = key_kind(a, &kind, e);

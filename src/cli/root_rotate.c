@@ -82,7 +82,7 @@ static bool is_repeated(
 static enum code make_key(struct rotation *r, EVP_PKEY **key, struct err *e)
 {
 	struct buf phrase = {0};
-	enum code rc = pki_key_new(PKI_P256, key, e);
+	enum code rc = pki_key_new(CA_KEY_P256, key, e);
 
 	fputs("The next root has a key and a passphrase of its own.\n",
 	    r->a->err);

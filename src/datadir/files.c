@@ -194,7 +194,7 @@ static enum code keys_api(struct node_keys *k, const char *dir, struct err *e)
 	enum code rc;
 
 	buf_init(&pem);
-	rc = pki_key_new(PKI_P256, &k->api, e);
+	rc = pki_key_new(CA_KEY_P256, &k->api, e);
 	if (rc == E_OK)
 		rc = pki_key_spki(&k->api_spki, k->api, e);
 	if (rc == E_OK)

@@ -63,7 +63,7 @@ static enum code make_root(struct first *f, struct err *e)
 	    EVP_PKEY_up_ref(f->p->root_key.key) == 1)
 		f->root_key = f->p->root_key.key;
 	else
-		rc = pki_key_new(PKI_P256, &f->root_key, e);
+		rc = pki_key_new(CA_KEY_P256, &f->root_key, e);
 	if (rc == E_OK)
 		rc = pki_root_make(&f->root, f->root_key,
 		    span_str(f->p->trust_domain), now_s, e);

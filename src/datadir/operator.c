@@ -33,7 +33,7 @@ static enum code take_key(const struct operator_token_key *from, EVP_PKEY **key,
 		*key = from->key;
 		return buf_add_str(file, from->uri) ? E_OK : err_nomem(e);
 	}
-	rc = pki_key_new(PKI_P256, key, e);
+	rc = pki_key_new(CA_KEY_P256, key, e);
 	return rc == E_OK ? pki_key_to_pem(file, *key, e) : rc;
 }
 

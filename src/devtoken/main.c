@@ -52,7 +52,7 @@ static enum code make_key(
 	enum code rc;
 
 	buf_init(&pem);
-	rc = pki_key_new(ec ? PKI_P256 : PKI_RSA2048, out, e);
+	rc = pki_key_new(ec ? CA_KEY_P256 : CA_KEY_RSA2048, out, e);
 	if (rc == E_OK)
 		rc = pki_key_to_pem(&pem, *out, e);
 	if (rc == E_OK)

@@ -120,7 +120,7 @@ static enum code ask(struct node *n, const struct ca_profile *p, struct err *e)
 	int len = (int)p->accounts[0].len;
 	int ns =
 	    (int)((const char *)memchr(account, '/', (size_t)len) - account);
-	enum code rc = pki_key_new(PKI_P256, &i->key, e);
+	enum code rc = pki_key_new(CA_KEY_P256, &i->key, e);
 
 	if (rc == E_OK)
 		rc = pki_key_spki(&i->spki, i->key, e);

@@ -6,7 +6,9 @@
 #include <openssl/pem.h>
 
 #define CSR_MAX 16384
-#define KINDS "P-256, P-384 or RSA with 2048, 3072 or 4096 bits"
+#define KINDS                                                                  \
+	"P-256, P-384 or RSA with 2048, 3072 or 4096 bits (at a door also "    \
+	"Ed25519 or ML-DSA)"
 
 /* ---- Read ---- */
 
@@ -84,9 +86,17 @@ static bool split(struct span der, struct request *r)
 static enum code take_key(
     const struct request *r, struct pki_csr *out, EVP_PKEY **key, struct err *e)
 {
+	struct spki_parts parts = {0};
+	const struct ca_algorithm *pure = spki_pure(r->spki, &parts);
 	int bits;
 
-	*key = spki_import(r->spki);
+	if (pure == NULL)
+		*key = spki_import(r->spki);
+	else if (algorithm_check(pure, e) == E_OK)
+		*key = EVP_PKEY_new_raw_public_key_ex(
+		    NULL, pure->name, NULL, parts.bits.p, parts.bits.len);
+	else
+		return E_INVAL;
 	if (*key == NULL)
 		return err_set(e, E_INVAL,
 		    "a key of another kind (or a compressed point); "
@@ -127,15 +137,29 @@ static const EVP_MD *digest_of(struct span algorithm, bool rsa)
 	return NULL;
 }
 
+/* RFC 8410 §3, RFC 9881 §2: that OID, and no parameters. */
+static bool is_only(struct span algorithm, struct span oid)
+{
+	struct span said;
+
+	return der_take(&algorithm, DER_OID, &said, NULL) &&
+	       algorithm.len == 0 && span_eq(said, oid);
+}
+
 static enum code check_signature(
     const struct request *r, EVP_PKEY *key, bool rsa, struct err *e)
 {
 	const struct signed_parts *p = &r->parts;
-	const EVP_MD *md = digest_of(p->algorithm, rsa);
+	struct spki_parts own = {0};
+	bool pure = spki_pure(r->spki, &own) != NULL;
+	const EVP_MD *md = pure ? NULL : digest_of(p->algorithm, rsa);
 	EVP_MD_CTX *ctx;
 	bool ok;
 
-	if (md == NULL)
+	if (pure && !is_only(p->algorithm, own.algorithm))
+		return err_set(
+		    e, E_INVAL, "its signature is not of its key's kind");
+	if (!pure && md == NULL)
 		return err_set(e, E_INVAL,
 		    "its signature is not ECDSA or RSA (PKCS #1 v1.5) with "
 		    "SHA-256, SHA-384 or SHA-512, or not of its key's kind");
@@ -394,68 +418,60 @@ static void put_attributes(struct buf *b, const struct ext_names *names)
 	der_end(b, attributes, DER_CONSTRUCTED_0);
 }
 
-static enum code put_info(struct buf *info, EVP_PKEY *key,
+static enum code put_info(struct buf *info, struct span spki,
     const struct ext_names *names, struct err *e)
 {
-	struct buf spki;
-	enum code rc;
-
-	buf_init(&spki);
-	rc = pki_key_spki(&spki, key, e);
-	if (rc == E_OK) {
-		der_u64(info, DER_INTEGER, 0);
-		der_put(info, DER_SEQUENCE, SPAN_EMPTY); /* subject */
-		buf_add_span(info, buf_span(&spki));
-		put_attributes(info, names);
-		der_end(info, 0, DER_SEQUENCE);
-		rc = buf_check(info, e);
-	}
-	buf_free(&spki);
-	return rc;
+	der_u64(info, DER_INTEGER, 0);
+	der_put(info, DER_SEQUENCE, SPAN_EMPTY); /* subject */
+	buf_add_span(info, spki);
+	put_attributes(info, names);
+	der_end(info, 0, DER_SEQUENCE);
+	return buf_check(info, e);
 }
 
-/* CertificationRequest: the signature's algorithm goes by the key. */
-static void put_request(
-    struct buf *der, bool rsa, struct span info, struct span sig)
+/* The info in der becomes a CertificationRequest: the signature's algorithm
+ * goes by the key. */
+static enum code sign_request(
+    struct buf *der, EVP_PKEY *key, struct span spki, struct err *e)
 {
-	size_t at;
+	struct spki_parts own = {0};
+	bool pure = spki_pure(spki, &own) != NULL;
+	struct buf sig = {0};
+	enum code rc =
+	    sign_any(&sig, key, pure ? NULL : EVP_sha256(), buf_span(der), e);
+	size_t at = der_begin(der);
 
-	if (!rsa) {
-		put_signed(der, info, sig);
-		return;
+	if (pure) {
+		der_put(der, DER_OID, own.algorithm);
+	} else if (EVP_PKEY_is_a(key, "RSA") == 1) {
+		der_oid(der, OID_RSA_SHA256);
+		der_put(der, DER_NULL, SPAN_EMPTY); /* RFC 4055 §5 */
+	} else {
+		der_oid(der, OID_ECDSA_SHA256);
 	}
-	buf_add_span(der, info);
-	at = der_begin(der);
-	der_oid(der, OID_RSA_SHA256);
-	der_put(der, DER_NULL, SPAN_EMPTY); /* RFC 4055 §5 */
 	der_end(der, at, DER_SEQUENCE);
-	der_bits(der, sig);
+	der_bits(der, buf_span(&sig));
 	der_end(der, 0, DER_SEQUENCE);
+	buf_free(&sig);
+	return rc == E_OK ? buf_check(der, e) : rc;
 }
 
 enum code pki_csr_make(struct buf *pem, EVP_PKEY *key, struct span uri,
     const struct span *dns, size_t dns_n, struct err *e)
 {
 	struct ext_names names = {.uri = uri, .dns = dns, .dns_n = dns_n};
-	struct buf info, sig, der;
+	struct buf spki = {0}, der = {0};
 	enum code rc = ext_names_check(&names, e);
 
-	buf_init(&info);
-	buf_init(&sig);
-	buf_init(&der);
 	if (rc == E_OK)
-		rc = put_info(&info, key, &names, e);
+		rc = pki_key_spki(&spki, key, e);
 	if (rc == E_OK)
-		rc = sign_sha256(&sig, key, buf_span(&info), e);
-	if (rc == E_OK) {
-		put_request(&der, EVP_PKEY_is_a(key, "RSA") == 1,
-		    buf_span(&info), buf_span(&sig));
-		rc = buf_check(&der, e);
-	}
+		rc = put_info(&der, buf_span(&spki), &names, e);
+	if (rc == E_OK)
+		rc = sign_request(&der, key, buf_span(&spki), e);
 	if (rc == E_OK)
 		rc = pki_pem_add(pem, "CERTIFICATE REQUEST", buf_span(&der), e);
-	buf_free(&info);
-	buf_free(&sig);
+	buf_free(&spki);
 	buf_free(&der);
 	return rc;
 }

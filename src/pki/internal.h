@@ -24,9 +24,9 @@ struct spki_parts {
 };
 enum code spki_split(
     struct span spki, struct spki_parts *out, struct err *e) MUST_CHECK;
-/* With SHA-256, whatever kind of key; no check of the kind. */
-enum code sign_sha256(
-    struct buf *sig, EVP_PKEY *key, struct span msg, struct err *e) MUST_CHECK;
+/* Whatever kind of key, unchecked.  md NULL: one of CA_FAMILY_PURE. */
+enum code sign_any(struct buf *sig, EVP_PKEY *key, const EVP_MD *md,
+    struct span msg, struct err *e) MUST_CHECK;
 
 /* ---- head.c ---- */
 
@@ -41,6 +41,12 @@ bool cosigned_text(struct buf *out, uint64_t time_s, struct span text);
 /* The key of an SPKI that is P-256, P-384 or RSA of at most 4096 bits; NULL if
  * it is none of these, or not on its curve.  OpenSSL's queue may hold why. */
 EVP_PKEY *spki_import(struct span spki);
+/* The algorithm and the parts of a key of CA_FAMILY_PURE; else NULL. */
+const struct ca_algorithm *spki_pure(struct span spki, struct spki_parts *out);
+/* Of that family.  E_INVAL: the OpenSSL that this process runs with lacks it.
+ */
+enum code algorithm_check(
+    const struct ca_algorithm *a, struct err *e) MUST_CHECK;
 /* The same for one that spki_is_p256, with curve's group and context. */
 EVP_PKEY *import_p256(const EVP_PKEY *curve, struct span spki);
 

@@ -11,14 +11,6 @@
 
 #define PEM_MAX 65536
 
-/* SubjectPublicKeyInfo up to the point's coordinates (RFC 5480 §2). */
-static const uint8_t p256_prefix[] = {0x30, 0x59, 0x30, 0x13, 0x06, 0x07, 0x2a,
-    0x86, 0x48, 0xce, 0x3d, 0x02, 0x01, 0x06, 0x08, 0x2a, 0x86, 0x48, 0xce,
-    0x3d, 0x03, 0x01, 0x07, 0x03, 0x42, 0x00, 0x04};
-static const uint8_t p384_prefix[] = {0x30, 0x76, 0x30, 0x10, 0x06, 0x07, 0x2a,
-    0x86, 0x48, 0xce, 0x3d, 0x02, 0x01, 0x06, 0x05, 0x2b, 0x81, 0x04, 0x00,
-    0x22, 0x03, 0x62, 0x00, 0x04};
-
 enum code openssl_done(enum code rc)
 {
 	ERR_clear_error();
@@ -30,18 +22,34 @@ enum code openssl_fault(struct err *e, const char *what)
 	return openssl_done(err_set(e, E_INTERNAL, "%s", what));
 }
 
-enum code pki_key_new(enum pki_key_kind kind, EVP_PKEY **out, struct err *e)
+enum code algorithm_check(const struct ca_algorithm *a, struct err *e)
 {
-	static const unsigned rsa_bits[] = {
-	    [PKI_RSA2048] = 2048,
-	    [PKI_RSA3072] = 3072,
-	    [PKI_RSA4096] = 4096,
-	};
+	EVP_KEYMGMT *known = EVP_KEYMGMT_fetch(NULL, a->name, NULL);
 
-	if (kind == PKI_P256 || kind == PKI_P384)
-		*out = EVP_EC_gen(kind == PKI_P256 ? "P-256" : "P-384");
+	if (known == NULL)
+		return openssl_done(err_set(e, E_INVAL,
+		    "OpenSSL %s has no %s: take another kind of key, or run "
+		    "quorate with OpenSSL 3.5 or later",
+		    OpenSSL_version(OPENSSL_VERSION_STRING), a->name));
+	EVP_KEYMGMT_free(known);
+	return E_OK;
+}
+
+enum code pki_key_new(enum ca_key_kind kind, EVP_PKEY **out, struct err *e)
+{
+	const struct ca_algorithm *a = ca_key_algorithm(kind);
+
+	*out = NULL;
+	if (a == NULL)
+		return err_set(e, E_INVAL, "no such kind of key");
+	if (a->family == CA_FAMILY_ECDSA)
+		*out = EVP_PKEY_Q_keygen(NULL, NULL, "EC", a->name);
+	else if (a->family == CA_FAMILY_RSA)
+		*out = EVP_RSA_gen(a->rsa_bits);
+	else if (algorithm_check(a, e) == E_OK)
+		*out = EVP_PKEY_Q_keygen(NULL, NULL, a->name);
 	else
-		*out = EVP_RSA_gen(rsa_bits[kind]);
+		return E_INVAL;
 	if (*out == NULL)
 		return openssl_fault(e, "could not make a key pair");
 	return openssl_done(E_OK);
@@ -133,20 +141,24 @@ enum code pki_key_from_pem(struct span pem, EVP_PKEY **out, struct err *e)
 	return openssl_done(rc);
 }
 
-static bool has_prefix(struct span s, size_t len, const uint8_t *p, size_t n)
-{
-	return s.len == len && memcmp(s.p, p, n) == 0;
-}
-
 bool spki_is_p256(struct span spki)
 {
-	return has_prefix(
-	    spki, CA_P256_SPKI_LEN, p256_prefix, sizeof(p256_prefix));
+	return ca_key_kind(spki) == CA_KEY_P256;
 }
 
 bool spki_is_p384(struct span spki)
 {
-	return has_prefix(spki, 120, p384_prefix, sizeof(p384_prefix));
+	return ca_key_kind(spki) == CA_KEY_P384;
+}
+
+const struct ca_algorithm *spki_pure(struct span spki, struct spki_parts *out)
+{
+	const struct ca_algorithm *a = ca_key_algorithm(ca_key_kind(spki));
+
+	if (a == NULL || a->family != CA_FAMILY_PURE ||
+	    spki_split(spki, out, NULL) != E_OK)
+		return NULL;
+	return a;
 }
 
 enum code spki_split(struct span spki, struct spki_parts *out, struct err *e)
@@ -177,16 +189,15 @@ enum code pki_key_id(
 	return E_OK;
 }
 
-enum code sign_sha256(
-    struct buf *sig, EVP_PKEY *key, struct span msg, struct err *e)
+enum code sign_any(struct buf *sig, EVP_PKEY *key, const EVP_MD *md,
+    struct span msg, struct err *e)
 {
 	EVP_MD_CTX *ctx = EVP_MD_CTX_new();
-	uint8_t out[512]; /* RSA-4096 */
+	uint8_t out[4627]; /* ML-DSA-87 */
 	size_t len = sizeof(out);
 	enum code rc;
 
-	if (ctx == NULL ||
-	    EVP_DigestSignInit(ctx, NULL, EVP_sha256(), NULL, key) != 1 ||
+	if (ctx == NULL || EVP_DigestSignInit(ctx, NULL, md, NULL, key) != 1 ||
 	    EVP_DigestSign(ctx, out, &len, msg.p, msg.len) != 1 ||
 	    len > sizeof(out)) { /* OpenSSL 3.0 when it is out of memory */
 		rc = openssl_fault(e, "could not sign");
@@ -208,5 +219,5 @@ enum code pki_sign(
 	    strcmp(group, "prime256v1") != 0)
 		return openssl_done(
 		    err_set(e, E_INVAL, "the signing key is not P-256"));
-	return sign_sha256(sig, key, msg, e);
+	return sign_any(sig, key, EVP_sha256(), msg, e);
 }

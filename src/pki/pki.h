@@ -20,9 +20,8 @@
 enum code pki_start(struct err *e) MUST_CHECK;
 
 /* ---- Keys ---- */
-enum pki_key_kind { PKI_P256, PKI_P384, PKI_RSA2048, PKI_RSA3072, PKI_RSA4096 };
 enum code pki_key_new(
-    enum pki_key_kind kind, EVP_PKEY **out, struct err *e) MUST_CHECK;
+    enum ca_key_kind kind, EVP_PKEY **out, struct err *e) MUST_CHECK;
 enum code pki_key_spki(struct buf *out, EVP_PKEY *key,
     struct err *e) MUST_CHECK; /* DER SubjectPublicKeyInfo */
 enum code pki_key_from_spki(
@@ -56,8 +55,8 @@ struct pki_csr {
 	bool other_usages;
 	bool rsa; /* key type, for the profile */
 };
-/* PEM of exactly one request, <= 16 KiB; signature checked; key P-256, P-384 or
- * RSA 2048/3072/4096 (others E_INVAL with the list). */
+/* PEM of exactly one request, <= 16 KiB; signature checked; a key of enum
+ * ca_key_kind that OpenSSL has (others E_INVAL with the list). */
 enum code pki_csr_parse(
     struct span pem, struct pki_csr *out, struct err *e) MUST_CHECK;
 /* The same of its DER. */

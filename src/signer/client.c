@@ -298,7 +298,7 @@ static enum code check_lengths(const struct ca_issue *i, struct err *e)
 {
 	if (i->uri.len > CA_URI_MAX ||
 	    i->common_name.len > MSG_COMMON_NAME_MAX ||
-	    i->spki.len > CA_SPKI_MAX || i->cluster.len > CA_NAME_MAX ||
+	    i->spki.len > CA_LEAF_SPKI_MAX || i->cluster.len > CA_NAME_MAX ||
 	    i->profile_name.len > CA_NAME_MAX ||
 	    i->requester.len > CA_URI_MAX || i->dns_n > CA_LIST_MAX ||
 	    i->ip_n > CA_LIST_MAX)

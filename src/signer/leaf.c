@@ -14,8 +14,8 @@ static enum code check_key(struct span spki, struct err *e)
 	if (ca_key_kind(spki) != 0)
 		return E_OK;
 	return err_set(e, E_DENIED,
-	    "the key is not P-256, P-384 or RSA of 2048, 3072 or 4096 bits "
-	    "with exponent 65537");
+	    "the key is not P-256, P-384, Ed25519, ML-DSA, or RSA of 2048, "
+	    "3072 or 4096 bits with exponent 65537");
 }
 
 /* ---- Validity ---- */

@@ -40,7 +40,7 @@ static void issue_fields(
 	field_exact(f, &w->serial, p->serial, CA_SERIAL_LEN, "serial");
 	field_exact(f, &w->issuer, p->issuer, CA_KEY_ID_LEN, "issuer");
 	issue_names(f, w, p);
-	field_bytes(f, &w->spki, &p->spki, CA_SPKI_MAX, "spki");
+	field_bytes(f, &w->spki, &p->spki, CA_LEAF_SPKI_MAX, "spki");
 	field_u64(f, &w->not_before_s, &p->not_before_s);
 	field_u64(f, &w->not_after_s, &p->not_after_s);
 	field_name(f, &w->cluster, &p->cluster, CA_NAME_MAX, "cluster");

@@ -94,7 +94,7 @@ static void make_csrs(struct bench *b)
 		struct sample *s = &b->csr[i];
 		EVP_PKEY *key;
 
-		must(pki_key_new(PKI_P256, &key, &e) == E_OK &&
+		must(pki_key_new(CA_KEY_P256, &key, &e) == E_OK &&
 			 pki_csr_make(&s->pem, key, span_str(URI), NULL, 0,
 			     &e) == E_OK &&
 			 pki_key_spki(&s->spki, key, &e) == E_OK,
@@ -183,7 +183,7 @@ static void make_issuer(struct bench *b)
 	const uint8_t *p = b->issuer_der.p;
 	struct err e;
 
-	must(pki_key_new(PKI_P256, &b->key, &e) == E_OK, "a key", &e);
+	must(pki_key_new(CA_KEY_P256, &b->key, &e) == E_OK, "a key", &e);
 	b->issuer_x509 = d2i_X509(NULL, &p, (long)b->issuer_der.len);
 	must(b->issuer_x509 != NULL &&
 		 X509_set_pubkey(b->issuer_x509, b->key) == 1,

@@ -78,7 +78,7 @@ static void signed_around(struct span in)
 	static EVP_PKEY *key;
 	FREED struct buf info = {0}, sig = {0}, der = {0};
 
-	MUST(key == NULL && pki_key_new(PKI_P256, &key, &err));
+	MUST(key == NULL && pki_key_new(CA_KEY_P256, &key, &err));
 	der_u64(&info, DER_INTEGER, 0);
 	der_put(&info, DER_SEQUENCE, SPAN_EMPTY);
 	MUST(pki_key_spki(&info, key, &err));

@@ -289,7 +289,7 @@ static void prepare(struct fill *f)
 	for (size_t i = 0; i < KEYS; i++) {
 		EVP_PKEY *key;
 
-		fill_must(pki_key_new(PKI_P256, &key, &e), "a key", &e);
+		fill_must(pki_key_new(CA_KEY_P256, &key, &e), "a key", &e);
 		fill_must(pki_key_spki(&f->keys[i], key, &e), "a key", &e);
 		EVP_PKEY_free(key);
 	}

@@ -24,7 +24,7 @@ void desk_begin(const struct fake_route *routes)
 	struct buf pem = {0}, der = {0}, cert = {0};
 
 	scratch_make(desk_top);
-	MUST(pki_key_new(PKI_P256, &operator_key, &err));
+	MUST(pki_key_new(CA_KEY_P256, &operator_key, &err));
 	MUST(pki_key_to_pem(&pem, operator_key, &err));
 	MUST(pki_operator_cert(&der, operator_key, span_str("alice"),
 	    clock_unix_ms() / 1000, &err));
@@ -48,7 +48,7 @@ static void put_other_ca(void)
 	EVP_PKEY *key;
 	FREED struct buf der = {0}, cert = {0}, pem = {0};
 
-	MUST(pki_key_new(PKI_P256, &key, &err));
+	MUST(pki_key_new(CA_KEY_P256, &key, &err));
 	MUST(pki_root_make(&der, key, span_str("other.example"),
 	    clock_unix_ms() / 1000, &err));
 	MUST(pki_pem_add(&cert, "CERTIFICATE", buf_span(&der), &err));
@@ -64,7 +64,7 @@ EVP_PKEY *desk_root(struct buf *root)
 	struct buf sealed = {0}, pem = {0};
 
 	buf_init(root);
-	MUST(pki_key_new(PKI_P256, &key, &err));
+	MUST(pki_key_new(CA_KEY_P256, &key, &err));
 	MUST(pki_root_make(
 	    root, key, span_str("corp.example"), clock_unix_ms() / 1000, &err));
 	MUST(pki_pem_add(&pem, "CERTIFICATE", buf_span(root), &err));

@@ -590,7 +590,7 @@ static void make_joiner(struct joiner *j, bool witness, bool wrong)
 	memset(mesh, 5, sizeof(mesh));
 	memset(j->secret, 6, sizeof(j->secret));
 	buf_init(&j->body);
-	MUST(pki_key_new(PKI_P256, &j->issuer, &err));
+	MUST(pki_key_new(CA_KEY_P256, &j->issuer, &err));
 	MUST(pki_key_spki(&spki, j->issuer, &err));
 	buf_add(&msg, "quorate issuer proof v1", 24);
 	mesh[0] ^= wrong;

@@ -248,7 +248,7 @@ static void put_small_ca(EVP_PKEY *root_key, struct span root)
 	EVP_PKEY *key;
 	FREED struct buf spki = {0}, der = {0}, pem = {0};
 
-	MUST(pki_key_new(PKI_P256, &key, &err));
+	MUST(pki_key_new(CA_KEY_P256, &key, &err));
 	MUST(pki_key_spki(&spki, key, &err));
 	MUST(pki_issuer_make(&der, root_key, root, buf_span(&spki),
 	    span_str("corp.example"), span_str("small"), clock_unix_ms() / 1000,

@@ -451,7 +451,7 @@ static void roots_make(struct roots *r)
 
 	*r = (struct roots){0};
 	r->key = desk_root(&r->root);
-	MUST(pki_key_new(PKI_P256, &key, &err));
+	MUST(pki_key_new(CA_KEY_P256, &key, &err));
 	MUST(pki_key_spki(&spki, key, &err));
 	MUST(pki_issuer_make(&r->issuer, r->key, buf_span(&r->root),
 	    buf_span(&spki), span_str("corp.example"), span_str("east"), now_s,

@@ -191,7 +191,7 @@ static void add_genesis(void)
 
 	assert_non_null(g);
 	spki_of(operator_key, &spki);
-	MUST(pki_key_new(PKI_P256, &issuer_key, &err));
+	MUST(pki_key_new(CA_KEY_P256, &issuer_key, &err));
 	spki_of(issuer_key, &issuer_spki);
 	MUST(pki_issuer_make(&issuer, root_key, buf_span(&root),
 	    buf_span(&issuer_spki), span_str("corp.example"), span_str("east"),

@@ -43,8 +43,8 @@ void chain_make(struct chain *c, bool name_constraints)
 	FREED struct buf spki = {0};
 
 	*c = (struct chain){0};
-	MUST(pki_key_new(PKI_P256, &c->root_key, &err));
-	MUST(pki_key_new(PKI_P256, &c->issuer_key, &err));
+	MUST(pki_key_new(CA_KEY_P256, &c->root_key, &err));
+	MUST(pki_key_new(CA_KEY_P256, &c->issuer_key, &err));
 	spki_of(&spki, c->issuer_key);
 	MUST(pki_root_make(&c->root, c->root_key, span_str(TD), NOW_S, &err));
 	MUST(pki_issuer_make(&c->issuer, c->root_key, buf_span(&c->root),

@@ -184,7 +184,7 @@ TEST(the_wrong_parts_make_no_issuer)
 	struct span east = span_str("east"), key;
 	EVP_PKEY *big;
 
-	MUST(pki_key_new(PKI_P384, &big, &err));
+	MUST(pki_key_new(CA_KEY_P384, &big, &err));
 	spki_of(&p384, big);
 	spki_of(&spki, chain.issuer_key);
 	key = buf_span(&spki);

@@ -14,7 +14,7 @@ static EVP_PKEY *p256;
 
 void before_all(void)
 {
-	MUST(pki_key_new(PKI_P256, &p256, &err));
+	MUST(pki_key_new(CA_KEY_P256, &p256, &err));
 }
 
 void after_all(void)
@@ -84,7 +84,7 @@ TEST(keys_are_taken_by_kind)
 	    {"RSA-1024", true, false, "1024 bits; take P-256"},
 	    {"RSA-2056", true, false, "2056 bits; take P-256"},
 	    {"RSA-2048", true, true, "PKCS #1 v1.5"},
-	    {"Ed25519", false, false, "take P-256"},
+	    {"Ed25519", false, false, NULL},
 	    {"P-521", true, false, "take P-256"},
 	    {"secp256k1", true, false, "take P-256"},
 	};
@@ -358,8 +358,8 @@ TEST(another_signer_is_refused)
 
 TEST(what_we_make_is_taken)
 {
-	static const enum pki_key_kind kinds[] = {
-	    PKI_P256, PKI_P384, PKI_RSA2048};
+	static const enum ca_key_kind kinds[] = {
+	    CA_KEY_P256, CA_KEY_P384, CA_KEY_RSA2048};
 	const struct span dns[] = {span_str("a.example"), span_str("b")};
 
 	for (size_t i = 0; i < 3 * ROWS(kinds); i++) {

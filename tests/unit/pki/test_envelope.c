@@ -7,7 +7,7 @@ static struct buf operator_spki;
 void before_all(void)
 {
 	chain_make(&chain, false);
-	MUST(pki_key_new(PKI_P256, &operator_key, &err));
+	MUST(pki_key_new(CA_KEY_P256, &operator_key, &err));
 	spki_of(&operator_spki, operator_key);
 }
 
@@ -114,7 +114,7 @@ TEST(another_kind_of_key_signs_nothing)
 	struct buf out = {0};
 	EVP_PKEY *rsa;
 
-	MUST(pki_key_new(PKI_RSA2048, &rsa, &err));
+	MUST(pki_key_new(CA_KEY_RSA2048, &rsa, &err));
 	REFUSED(pki_envelope_sign(
 		    &out, rsa, span_str(TD), SPAN_EMPTY, 1, commands, 2, &err),
 	    E_INVAL, "P-256");

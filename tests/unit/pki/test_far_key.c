@@ -35,7 +35,7 @@ TEST(a_far_key_signs_as_the_one_it_stands_for)
 	struct buf spki = {0}, same = {0}, sig = {0}, cert = {0};
 	EVP_PKEY *far;
 
-	MUST(pki_key_new(PKI_P256, &there.key, &err));
+	MUST(pki_key_new(CA_KEY_P256, &there.key, &err));
 	MUST(pki_key_spki(&spki, there.key, &err));
 	memcpy(k.point, spki.p + spki.len - FAR_POINT_LEN, FAR_POINT_LEN);
 	MUST(far_key_make(&far, &k, &err));

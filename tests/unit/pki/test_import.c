@@ -42,7 +42,7 @@ TEST(a_point_must_be_on_its_curve)
 	EVP_PKEY *key;
 	FREED struct buf spki = {0};
 
-	MUST(pki_key_new(PKI_P256, &key, &err));
+	MUST(pki_key_new(CA_KEY_P256, &key, &err));
 	spki_of(&spki, key);
 	spki.p[spki.len - 1] ^= 1;
 	not_imported(buf_span(&spki));
@@ -56,7 +56,7 @@ TEST(a_point_must_be_on_its_curve)
 /* Cut anywhere, or longer: a key is all of its bytes. */
 TEST(a_key_is_whole)
 {
-	static const enum pki_key_kind kinds[] = {PKI_P256, PKI_RSA2048};
+	static const enum ca_key_kind kinds[] = {CA_KEY_P256, CA_KEY_RSA2048};
 
 	for (size_t i = 0; i < ROWS(kinds); i++) {
 		EVP_PKEY *key;
@@ -179,7 +179,7 @@ static bool sign_again(struct buf *out, struct span der, EVP_PKEY *key)
 	if (!der_take(&der, DER_SEQUENCE, &all, NULL) ||
 	    !der_take(&all, DER_SEQUENCE, &skip, &info))
 		return false;
-	MUST(sign_sha256(&sig, key, info, &err));
+	MUST(sign_any(&sig, key, EVP_sha256(), info, &err));
 	buf_add_span(out, info);
 	buf_add(out, algorithm, sizeof(algorithm));
 	der_bits(out, buf_span(&sig));
@@ -197,7 +197,7 @@ TEST(takes_no_request_that_openssl_refuses)
 	EVP_PKEY *key;
 	size_t taken = 0;
 
-	MUST(pki_key_new(PKI_P256, &key, &err));
+	MUST(pki_key_new(CA_KEY_P256, &key, &err));
 	MUST(pki_csr_make(&pem, key, span_str(URI), NULL, 0, &err));
 	MUST(pki_pem_first(buf_span(&pem), "CERTIFICATE REQUEST", &der, &err));
 	for (size_t i = 0; i < 16 * der.len; i++) {

@@ -14,7 +14,7 @@ void before_all(void)
 		FREED struct buf spki = {0};
 		EVP_PKEY *key;
 
-		MUST(pki_key_new(PKI_P256, &key, &err));
+		MUST(pki_key_new(CA_KEY_P256, &key, &err));
 		MUST(pki_key_spki(&spki, key, &err));
 		memcpy(keys.keys[keys.n].spki, spki.p, CA_P256_SPKI_LEN);
 		EVP_PKEY_free(key);

@@ -6,7 +6,7 @@
 
 #include "base/text.h"
 
-static EVP_PKEY *key_of(enum pki_key_kind kind)
+static EVP_PKEY *key_of(enum ca_key_kind kind)
 {
 	EVP_PKEY *key = NULL;
 
@@ -16,8 +16,8 @@ static EVP_PKEY *key_of(enum pki_key_kind kind)
 
 TEST(every_kind_survives_its_forms)
 {
-	static const enum pki_key_kind kinds[] = {
-	    PKI_P256, PKI_P384, PKI_RSA2048};
+	static const enum ca_key_kind kinds[] = {
+	    CA_KEY_P256, CA_KEY_P384, CA_KEY_RSA2048};
 
 	for (size_t i = 0; i < ROWS(kinds); i++) {
 		EVP_PKEY *key = key_of(kinds[i]), *back, *public;
@@ -42,9 +42,9 @@ TEST(every_kind_survives_its_forms)
 TEST(rsa_keys_have_the_bits_asked_for)
 {
 	static const struct {
-		enum pki_key_kind kind;
+		enum ca_key_kind kind;
 		int bits;
-	} rows[] = {{PKI_RSA2048, 2048}, {PKI_RSA3072, 3072}};
+	} rows[] = {{CA_KEY_RSA2048, 2048}, {CA_KEY_RSA3072, 3072}};
 
 	for (size_t i = 0; i < ROWS(rows); i++) {
 		EVP_PKEY *key = key_of(rows[i].kind);
@@ -58,7 +58,7 @@ TEST(rsa_keys_have_the_bits_asked_for)
  * bits. */
 TEST(the_key_id_is_that_of_rfc_7093)
 {
-	EVP_PKEY *key = key_of(PKI_P256);
+	EVP_PKEY *key = key_of(CA_KEY_P256);
 	uint8_t id[CA_KEY_ID_LEN], sum[SHA256_LEN];
 	X509_PUBKEY *pub = NULL;
 	const uint8_t *bits;
@@ -99,7 +99,7 @@ TEST(the_key_id_of_a_known_key)
 
 TEST(a_signature_holds_for_its_message_and_key_only)
 {
-	EVP_PKEY *key = key_of(PKI_P256), *other = key_of(PKI_P256);
+	EVP_PKEY *key = key_of(CA_KEY_P256), *other = key_of(CA_KEY_P256);
 	struct span msg = span_str("committed"), no = span_str("Committed");
 	FREED struct buf sig = {0}, spki = {0}, wrong = {0};
 
@@ -126,7 +126,7 @@ TEST(a_signature_holds_for_its_message_and_key_only)
 /* The empty message is one too. */
 TEST(the_empty_message_can_be_signed)
 {
-	EVP_PKEY *key = key_of(PKI_P256);
+	EVP_PKEY *key = key_of(CA_KEY_P256);
 	FREED struct buf sig = {0}, spki = {0};
 
 	spki_of(&spki, key);
@@ -137,7 +137,7 @@ TEST(the_empty_message_can_be_signed)
 
 TEST(only_p256_signs)
 {
-	static const enum pki_key_kind kinds[] = {PKI_P384, PKI_RSA2048};
+	static const enum ca_key_kind kinds[] = {CA_KEY_P384, CA_KEY_RSA2048};
 
 	for (size_t i = 0; i < ROWS(kinds); i++) {
 		EVP_PKEY *key = key_of(kinds[i]);
@@ -163,7 +163,7 @@ TEST(what_is_no_key_is_refused)
 	    "-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n",
 	    "-----BEGIN PUBLIC KEY-----\nAAAA\n-----END PUBLIC KEY-----\n",
 	};
-	EVP_PKEY *key = key_of(PKI_P256), *out;
+	EVP_PKEY *key = key_of(CA_KEY_P256), *out;
 	FREED struct buf spki = {0};
 	char *locked;
 	long len;

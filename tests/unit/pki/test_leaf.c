@@ -12,10 +12,10 @@ void before_all(void)
 	EVP_PKEY *key;
 
 	chain_make(&chain, false);
-	MUST(pki_key_new(PKI_P256, &key, &err));
+	MUST(pki_key_new(CA_KEY_P256, &key, &err));
 	spki_of(&p256, key);
 	EVP_PKEY_free(key);
-	MUST(pki_key_new(PKI_RSA2048, &key, &err));
+	MUST(pki_key_new(CA_KEY_RSA2048, &key, &err));
 	spki_of(&rsa, key);
 	EVP_PKEY_free(key);
 }

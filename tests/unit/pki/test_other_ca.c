@@ -106,7 +106,7 @@ TEST(who_trusts_only_that_ca_takes_our_chains)
 	EVP_PKEY *key;
 	struct ca_issue i;
 
-	MUST(pki_key_new(PKI_P256, &key, &err));
+	MUST(pki_key_new(CA_KEY_P256, &key, &err));
 	spki_of(&spki, key);
 	i = issue_plain(&chain, buf_span(&spki));
 	leaf_make(&leaf, &i, &chain);

@@ -14,7 +14,7 @@ void before_all(void)
 	struct ca_revoked row = {.revoked_s = NOW_S, .reason = 2};
 
 	chain_make(&chain, true);
-	MUST(pki_key_new(PKI_P256, &key, &err));
+	MUST(pki_key_new(CA_KEY_P256, &key, &err));
 	spki_of(&spki, key);
 	MUST(pki_key_to_pem(&key_pem, key, &err));
 	MUST(pki_csr_make(&csr_pem, key, span_str("spiffe://" TD "/ns/a/sa/b"),

@@ -77,7 +77,7 @@ void before_each(void)
 	assert_int_equal(apply(&genesis), CA_OK);
 	buf_init(&cert);
 	buf_init(&crl);
-	MUST(pki_key_new(PKI_P256, &key, &err));
+	MUST(pki_key_new(CA_KEY_P256, &key, &err));
 	MUST(pki_root_make(
 	    &cert, key, span_str(DOMAIN), DOMAIN_T0 / 1000, &err));
 	make_crl(key, buf_span(&cert), &crl);
@@ -199,7 +199,7 @@ static enum ca_outcome delegate(EVP_PKEY *root_key, struct span root)
 	FREED struct buf spki = {0}, der = {0}, sig = {0};
 	enum ca_outcome said;
 
-	MUST(pki_key_new(PKI_P256, &own, &err));
+	MUST(pki_key_new(CA_KEY_P256, &own, &err));
 	MUST(pki_key_spki(&spki, own, &err));
 	MUST(pki_delegated_make(&der, root_key, root, buf_span(&spki),
 	    span_str(DOMAIN), span_str("east.istiod"), now_ms / 1000,

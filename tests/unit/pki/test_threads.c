@@ -15,7 +15,7 @@ static enum code one_round(void)
 	struct ca_cert_facts f;
 	struct pki_csr csr = {0};
 	struct ca_issue i;
-	enum code rc = pki_key_new(PKI_P256, &key, &err);
+	enum code rc = pki_key_new(CA_KEY_P256, &key, &err);
 
 	if (rc == E_OK)
 		rc = pki_csr_make(&pem, key, uri, NULL, 0, &err);

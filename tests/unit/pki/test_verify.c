@@ -12,7 +12,7 @@ static struct buf spki;
 void before_all(void)
 {
 	MUST(pki_start(&err));
-	MUST(pki_key_new(PKI_P256, &key, &err));
+	MUST(pki_key_new(CA_KEY_P256, &key, &err));
 	spki_of(&spki, key);
 }
 

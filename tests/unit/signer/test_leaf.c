@@ -28,7 +28,7 @@ static void make_keys(void)
 {
 	EVP_PKEY *key;
 
-	MUST(pki_key_new(PKI_P384, &key, &err));
+	MUST(pki_key_new(CA_KEY_P384, &key, &err));
 	spki_of(key, &p384_spki);
 	for (int i = 0; i < 3; i++)
 		spki_of(rsa_key(2048U + 1024U * (unsigned)i), &rsa_spki[i]);

@@ -24,7 +24,7 @@ void before_all(void)
 {
 	kept = fcntl(memfd_create("head", 0), F_DUPFD, SANDBOX_FD + 2);
 	assert_true(kept > SANDBOX_FD);
-	MUST(pki_key_new(PKI_P256, &key, &err));
+	MUST(pki_key_new(CA_KEY_P256, &key, &err));
 }
 
 void after_all(void)

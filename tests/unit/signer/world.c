@@ -15,7 +15,7 @@
 static void new_key(EVP_PKEY **key, struct buf *spki)
 {
 	buf_init(spki);
-	MUST(pki_key_new(PKI_P256, key, &err));
+	MUST(pki_key_new(CA_KEY_P256, key, &err));
 	MUST(pki_key_spki(spki, *key, &err));
 }
 
