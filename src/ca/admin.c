@@ -566,7 +566,7 @@ static enum code check_fresh(const struct ca *ca, const struct ca_view *v,
 	return rc == E_NOTFOUND ? E_OK : rc;
 }
 
-static enum code run_command(struct ca *ca, const struct ca_admin *c,
+enum code admin_run(struct ca *ca, const struct ca_admin *c,
     struct ca_result *out, struct err *e)
 {
 	const struct ca_view *was, *v;
@@ -598,7 +598,7 @@ static enum code run_commands(struct ca *ca, const struct ca_envelope *env,
 		    commands[c->kind].run == NULL)
 			return refuse(out, CA_BAD_FORMAT,
 			    "command %zu is of a kind not known here", i + 1);
-		rc = run_command(ca, c, out, e);
+		rc = admin_run(ca, c, out, e);
 	}
 	return rc;
 }

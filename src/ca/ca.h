@@ -347,6 +347,28 @@ enum code ca_replay_act(struct ca_replay *r, const struct ca_trust_entry *t,
 enum code ca_chain_at(const struct ca *ca, uint64_t index,
     uint8_t out[SHA256_LEN], struct err *e) MUST_CHECK;
 
+/* ---- What if ---- */
+
+/* A replay of its own with the same trust; the caller's to close, also after an
+ * error.  The next two are for such a copy: it takes no entry after them. */
+enum code ca_replay_copy(struct ca_replay **out, const struct ca_replay *from,
+    struct err *e) MUST_CHECK;
+/* As if this command, which changes trust, were signed.  E_DENIED, with the
+ * reason, if apply would refuse it. */
+enum code ca_replay_suppose(
+    struct ca_replay *r, const struct ca_admin *c, struct err *e) MUST_CHECK;
+struct ca_verdict {
+	bool issued; /* else the record is no client's certificate */
+	struct ca_result result;
+	uint64_t life_s; /* what it had, or the most that it may have */
+	char who[CA_URI_MAX + 1];
+};
+/* What clusters, policy and profiles say to the certificate of a RECORD row. It
+ * counts against the quotas: rows come in order.  E_CORRUPT, E_INVAL: it is no
+ * such row. */
+enum code ca_replay_judge(struct ca_replay *r, uint64_t index, struct span row,
+    struct ca_verdict *out, struct err *e) MUST_CHECK;
+
 /* ---- Revocation ---- */
 
 /* The rows a CRL of this issuer would have now; *rows is for free(). */

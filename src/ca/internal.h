@@ -341,6 +341,13 @@ bool check_signatures(const struct ca *ca, const struct ca_view *v,
 /* They ordered it in time, and for the first time: it cannot come again. */
 enum code envelope_admit(struct ca *ca, const struct ca_envelope *env,
     struct ca_result *out, struct err *e) MUST_CHECK;
+/* One command of a known kind, whoever signed it. */
+enum code admin_run(struct ca *ca, const struct ca_admin *c,
+    struct ca_result *out, struct err *e) MUST_CHECK;
+/* issue.c: ca_replay_judge, of a record that is read. */
+enum code issue_again(struct ca *ca, const struct ca_entry *en,
+    const struct record_row *row, struct ca_verdict *out,
+    struct err *e) MUST_CHECK;
 /* trust.c */
 admin_fn trust_delegate, trust_retire_issuer, trust_revoke_issuer,
     trust_set_root_crl, trust_set_bundle;

@@ -306,6 +306,14 @@ static enum code parent_revoked(
 	    s->ca, parent->issuer.p, s->i->parent, &revoked, e);
 }
 
+static bool check_token_age(const struct issuing *s, uint64_t token_ms)
+{
+	return s->now_ms - token_ms <= s->v->policy.renew_max_s * 1000 ||
+	       forbid(s->out, CA_NOT_ALLOWED,
+		   "renewed for %llu s without a token: show one",
+		   (unsigned long long)s->v->policy.renew_max_s);
+}
+
 /* A renewal: the parent is ours, of the same identity, and goes back to a token
  * not too long ago.  A device at a door has none, and goes on for as long as
  * its profile does. */
@@ -347,10 +355,8 @@ static enum code check_parent(struct issuing *s, struct err *e)
 	if (!span_eq(parent.identity, s->i->uri))
 		return refuse(s->out, CA_NOT_ALLOWED,
 		    "the certificate shown is of another identity");
-	if (s->now_ms - parent.token_ms > s->v->policy.renew_max_s * 1000)
-		return refuse(s->out, CA_NOT_ALLOWED,
-		    "renewed for %llu s without a token: show one",
-		    (unsigned long long)s->v->policy.renew_max_s);
+	if (!check_token_age(s, parent.token_ms))
+		return E_OK;
 	s->token_ms = parent.token_ms;
 	/* A row's bytes live until the next write. */
 	buf_clear(&s->ca->pod);
@@ -465,6 +471,25 @@ enum code ca_may_issue(struct ca *ca, uint64_t proposer, uint64_t time_ms,
 	    (rc = check_request(&s, e)) != E_OK)
 		return rc;
 	return quotas(&s, false, e);
+}
+
+enum code issue_again(struct ca *ca, const struct ca_entry *en,
+    const struct record_row *row, struct ca_verdict *out, struct err *e)
+{
+	struct issuing s = {.ca = ca,
+	    .proposer = en->proposer,
+	    .i = &en->u.issue,
+	    .out = &out->result,
+	    .now_ms = row->record.time_ms};
+	uint64_t now_s = s.now_ms / 1000;
+	enum code rc = view_current(ca, &s.v, e);
+
+	if (rc != E_OK || !check_profile(&s) ||
+	    !check_token_age(&s, row->token_ms))
+		return rc;
+	if (s.i->not_after_s > now_s)
+		out->life_s = ca_life_s(s.v, s.i, s.i->not_after_s - now_s);
+	return quotas(&s, true, e);
 }
 
 enum code apply_issue(struct ca *ca, const struct ca_entry *en, struct span raw,

@@ -187,6 +187,62 @@ enum code ca_chain_at(
 	return rc == E_NOTFOUND ? E_OK : rc;
 }
 
+/* ---- What if ---- */
+
+enum code ca_replay_copy(
+    struct ca_replay **out, const struct ca_replay *from, struct err *e)
+{
+	struct ca_trust_entry t = {0};
+	enum code rc = ca_replay_open(out, from->crypto, e);
+
+	while (rc == E_OK &&
+	       (rc = ca_trust_next(from->ca, t.index, &t, e)) == E_OK)
+		rc = ca_replay_take(*out, &t, e);
+	return rc == E_NOTFOUND ? E_OK : rc;
+}
+
+enum code ca_replay_suppose(
+    struct ca_replay *r, const struct ca_admin *c, struct err *e)
+{
+	struct ca_result result = {0};
+	enum code rc;
+
+	if (!ca_changes_trust(c->kind))
+		return err_set(e, E_DENIED, "it changes no trust");
+	state_begin(r->ca);
+	if ((rc = admin_run(r->ca, c, &result, e)) != E_OK ||
+	    (rc = state_end(r->ca, refused(&result), e)) != E_OK)
+		return rc;
+	return refused(&result) ? err_set(e, E_DENIED, "%s", result.why) : E_OK;
+}
+
+enum code ca_replay_judge(struct ca_replay *r, uint64_t index, struct span row,
+    struct ca_verdict *out, struct err *e)
+{
+	const struct ca_issue *i = &r->entry.u.issue;
+	struct wire_memory *mem = NULL;
+	struct record_row read = {0};
+	enum code rc = row_record_read(row, index, &read, e);
+
+	memset(out, 0, sizeof(*out));
+	if (rc != E_OK || read.serial.len == 0)
+		return rc;
+	rc = r->crypto.decode(read.record.raw, &r->entry, &mem, e);
+	out->issued = rc == E_OK && r->entry.kind == CA_ISSUE &&
+		      i->profile != CA_PROFILE_NODE;
+	if (out->issued) {
+		if (!span_copy(out->who, sizeof(out->who),
+			i->door != 0 ? i->requester : i->uri))
+			out->who[0] = '\0';
+		state_begin(r->ca);
+		rc = issue_again(r->ca, &r->entry, &read, out, e);
+		if (rc == E_OK)
+			rc = state_end(r->ca, refused(&out->result), e);
+	}
+	r->crypto.release(mem);
+	return rc;
+}
+
 /* ---- Do a state's rows follow? ---- */
 
 /* Rows that only trust entries write. */

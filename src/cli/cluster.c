@@ -7,6 +7,7 @@
 #include "cli/left.h"
 #include "cli/output.h"
 #include "cli/session.h"
+#include "cli/settings.h"
 #include "cli/view.h"
 
 #define LOOK "quorate cluster list"
@@ -173,6 +174,14 @@ static enum code take_jwks(const struct cli_args *a, struct ca_cluster *c,
 	return rc;
 }
 
+enum code cluster_options(const struct cli_args *a, struct ca_cluster *c,
+    struct jwks **j, struct err *e)
+{
+	enum code rc = take_options(a, c, e);
+
+	return rc == E_OK ? take_jwks(a, c, j, e) : rc;
+}
+
 enum change { CHANGE_ADD, CHANGE_SET, CHANGE_REMOVE };
 
 /* Does the registry allow the change?  Fills in what stays. */
@@ -238,9 +247,8 @@ static enum code run_change(
 	s->commands[0].kind = CA_ADMIN_SET_CLUSTER;
 	c = &s->commands[0].u.set_cluster;
 	rc = start_from(c, view, name, change, keep, e);
-	if (rc == E_OK && change != CHANGE_REMOVE &&
-	    (rc = take_options(a, c, e)) == E_OK)
-		rc = take_jwks(a, c, &j, e);
+	if (rc == E_OK && change != CHANGE_REMOVE)
+		rc = cluster_options(a, c, &j, e);
 	if (rc == E_OK)
 		rc = session_submit(s, s->commands, 1, LOOK, &index, e);
 	if (rc == E_OK)

@@ -1,8 +1,10 @@
 /* quorate policy: lifetimes, quotas, how many operators must sign. */
 #include <string.h>
 
+#include "cli/dry_run.h"
 #include "cli/output.h"
 #include "cli/session.h"
+#include "cli/settings.h"
 #include "cli/view.h"
 
 #define LOOK "quorate policy get"
@@ -157,6 +159,12 @@ static int take_options(
 	return given < 0 ? -1 : given + witnesses;
 }
 
+enum code policy_options(
+    const struct cli_args *a, struct ca_policy *p, struct err *e)
+{
+	return take_options(a, p, e) < 0 ? E_INVAL : E_OK;
+}
+
 static enum code run_set(struct cli_args *a, struct err *e)
 {
 	struct ca_policy probe = {0}, *policy;
@@ -178,6 +186,8 @@ static enum code run_set(struct cli_args *a, struct err *e)
 	policy_from(policy, json_object_get(view, "policy"));
 	if (take_options(a, policy, e) < 0)
 		return E_INVAL;
+	if (cli_flag(a, "--dry-run"))
+		return dry_run(a, s->commands, 1, e);
 	rc = session_submit(s, s->commands, 1, LOOK, NULL, e);
 	return rc == E_OK ? show(a, s, e) : rc;
 }
@@ -208,9 +218,9 @@ const struct cli_command cli_policy[] = {
 		"none"},
 	    {"--retention", "DURATION",
 		"older certificates leave the log (>= 30d); 0: none does"},
-	    {"--witness", "KEY@URL",
+	    {"--witness", "KEY@URL[,...]",
 		"who cosigns the log's checkpoints (C2SP tlog-witness); once "
 		"for each, or none"},
-	    {NULL, NULL, NULL}}},
+	    DRY_RUN_OPTION, {NULL, NULL, NULL}}},
     {0},
 };

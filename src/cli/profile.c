@@ -9,8 +9,10 @@
 #include "base/text.h"
 #include "ca/names.h"
 #include "ca/words.h"
+#include "cli/dry_run.h"
 #include "cli/output.h"
 #include "cli/session.h"
+#include "cli/settings.h"
 #include "cli/view.h"
 
 #define LOOK "quorate profile list"
@@ -125,7 +127,7 @@ static enum code take_yes(
 		   : cli_usage(e, "%s is yes or no", option);
 }
 
-static enum code take_options(
+enum code profile_options(
     const struct cli_args *a, struct ca_profile *p, struct err *e)
 {
 	if (take_words(a, "--door", door_words, &p->doors, e) != E_OK ||
@@ -147,9 +149,6 @@ static enum code take_options(
 		return cli_usage(e, "--key: Envoy takes no certificate with an "
 				    "Ed25519 or ML-DSA key; if none of these "
 				    "will meet it, say --not-for-istio");
-	if (p->doors == 0 && (p->accounts_n == 0 || p->dns_n == 0))
-		return cli_usage(e, "a profile needs --door; or, for the mesh, "
-				    "--account and --dns");
 	return E_OK;
 }
 
@@ -221,6 +220,8 @@ static enum code submit(struct cli_args *a, struct err *e)
 	uint64_t index = 0;
 	enum code rc;
 
+	if (cli_flag(a, "--dry-run"))
+		return dry_run(a, s->commands, 1, e);
 	tell(&what, &lines, p); /* it borrows from the view that ends now */
 	rc = session_submit(s, s->commands, 1, LOOK, &index, e);
 	if (rc == E_OK && a->form == FORM_JSON)
@@ -242,7 +243,12 @@ static enum code run_set(struct cli_args *a, struct err *e)
 	enum code rc = begin(a, true, &p, e);
 
 	if (rc == E_OK)
-		rc = take_options(a, p, e);
+		rc = profile_options(a, p, e);
+	if (rc == E_OK && p->doors == 0 &&
+	    (p->accounts_n == 0 || p->dns_n == 0))
+		return cli_usage(e, "a profile needs --door; or, for the mesh, "
+				    "--account and --dns");
+
 	return rc == E_OK ? submit(a, e) : rc;
 }
 
@@ -272,7 +278,7 @@ static bool drop_client(struct ca_profile *p, const char *name)
 	return true;
 }
 
-static enum code check_of_cert(
+enum code profile_cert_check(
     const char *path, uint8_t check[SHA256_LEN], struct err *e)
 {
 	struct buf pem = {0}, der = {0}, key = {0};
@@ -325,7 +331,7 @@ static enum code run_admit(struct cli_args *a, struct err *e)
 		return err_set(e, E_CONFLICT,
 		    "a profile has at most %d clients: make another one",
 		    CA_LIST_MAX);
-	rc = cert != NULL ? check_of_cert(cert, check, e)
+	rc = cert != NULL ? profile_cert_check(cert, check, e)
 			  : check_of_new_secret(secret, check, e);
 	if (rc != E_OK)
 		return rc;
@@ -387,7 +393,7 @@ const struct cli_command cli_profile[] = {
 	    {"--ttl-max", "DURATION",
 		"longer requests are shortened; 0: policy's, which is the "
 		"most"},
-	    {NULL, NULL, NULL}}},
+	    DRY_RUN_OPTION, {NULL, NULL, NULL}}},
     {"profile", "admit", "NAME CLIENT", 2, 2,
 	"let somebody in who has no service account, or change what they show",
 	run_admit,
@@ -398,9 +404,9 @@ const struct cli_command cli_profile[] = {
 	    {NULL, NULL, NULL}}},
     {"profile", "dismiss", "NAME CLIENT", 2, 2,
 	"that client gets no more certificates", run_dismiss,
-	{{NULL, NULL, NULL}}},
+	{DRY_RUN_OPTION, {NULL, NULL, NULL}}},
     {"profile", "remove", "NAME", 1, 1,
 	"no new certificate has the names that only this profile allows",
-	run_remove, {{NULL, NULL, NULL}}},
+	run_remove, {DRY_RUN_OPTION, {NULL, NULL, NULL}}},
     {0},
 };

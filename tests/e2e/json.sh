@@ -181,6 +181,9 @@ gives 'any(.[]; .trust_domain == "other.test" and .count == 1)' federate list
 gives '.trust_domain == "other.test"' federate remove other.test
 gives '.state == "retired"' issuer retire west
 gives '.state == "revoked"' issuer revoke west "${phrase[@]}"
+gives '.yaml | startswith("policy:")' export
+q export >"$T/trust.yaml"
+gives '.changes == [] and .left == 0' apply -f "$T/trust.yaml"
 must "north joins" node_join north
 gives '.shunned == [2] and (.taken_by | length) > 0' member shun 2
 gives '.shunned == []' member unshun

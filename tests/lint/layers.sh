@@ -23,7 +23,7 @@ src/client|base wire pki http client quorate ca raft|openssl sodium event2 janss
 src/kube|base http kube|event2 jansson
 src/datadir|base ca wire pki signer store json datadir raft|openssl sodium yaml jansson
 src/node|base ca wire pki signer store mesh auth json audit front kube datadir node raft client quorate|openssl sodium jansson seccomp
-src/cli|base ca wire pki auth json audit client datadir cli quorate|openssl sodium jansson p11-kit
+src/cli|base ca wire pki auth json audit client datadir cli quorate|yaml openssl sodium jansson p11-kit
 src/devtoken|base pki ca wire raft|openssl sodium jansson
 src/docgen|base audit cli datadir|
 '

@@ -212,7 +212,8 @@ static void remember(
     const struct world *w, struct span raw, const struct ca_entry *en)
 {
 	if (en == NULL || (en->kind != CA_GENESIS && en->kind != CA_ADMIN &&
-			      en->kind != CA_SET_MEMBER))
+			      en->kind != CA_SET_MEMBER &&
+			      (en->kind != CA_ISSUE || en->u.issue.door == 0)))
 		return;
 	entries[entries_n % ENTRIES].of = w;
 	entries[entries_n % ENTRIES].raw = raw;

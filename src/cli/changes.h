@@ -1,0 +1,16 @@
+/* changes.h -- how clusters, policy and profiles of two views differ. */
+#ifndef QUORATE_CLI_CHANGES_H
+#define QUORATE_CLI_CHANGES_H
+
+#include "json/json.h"
+
+/* Appends a sentence for each difference to lines.  E_NOMEM. */
+enum code changes_add(json_t *lines, const struct ca_view *was,
+    const struct ca_view *is, struct err *e) MUST_CHECK;
+/* Is it other than no, 0 or empty? */
+bool changes_is_set(const json_t *v);
+/* Appends a blank, and so many seconds as an option takes them. */
+void changes_duration(struct buf *out, long long s);
+void changes_print(FILE *f, const json_t *lines);
+
+#endif
