@@ -362,6 +362,25 @@ static enum code enter_issuer(struct ca *ca, struct span cert,
 	return put_issuer(ca, &is, e);
 }
 
+/* Those that were signed ahead would bring the former kind of key back. */
+static enum code retire_other_kinds(struct ca *ca, const struct ca_view *v,
+    uint64_t node, uint32_t kind, struct err *e)
+{
+	enum code rc = E_OK;
+
+	for (size_t i = 0; rc == E_OK && i < v->issuers_n; i++) {
+		struct ca_issuer is = v->issuers[i];
+
+		if (is.node != node || is.state != CA_ISSUER_ACTIVE ||
+		    is.not_before_s <= ca->meta.time_ms / 1000 ||
+		    ca_key_kind(is.spki) == kind)
+			continue;
+		is.state = CA_ISSUER_RETIRED;
+		rc = put_issuer(ca, &is, e);
+	}
+	return rc;
+}
+
 static enum code add_issuer(struct ca *ca, const struct ca_view *v,
     const struct ca_admin *c, struct ca_result *out, struct err *e)
 {
@@ -369,6 +388,7 @@ static enum code add_issuer(struct ca *ca, const struct ca_view *v,
 	const struct ca_node *n = ca_view_node(v, c->u.add_issuer.node);
 	struct ca_cert_facts f = {0};
 	struct err why = {0};
+	enum code rc;
 
 	if (!ca->crypto.issuer(ca->crypto.ctx, cert, v->root_cert, &f, &why))
 		return refuse(out, CA_BAD_SIGNATURE, "%.180s", why.text);
@@ -379,9 +399,10 @@ static enum code add_issuer(struct ca *ca, const struct ca_view *v,
 		return refuse(out, CA_CONFLICT,
 		    "node %llu is a witness, which never issues",
 		    (unsigned long long)n->id);
-	return ca_view_issuer(v, f.key_id) != NULL
-		   ? roots_certify_again(ca, v, c, &f, out, e)
-		   : enter_issuer(ca, cert, &f, n, e);
+	if (ca_view_issuer(v, f.key_id) != NULL)
+		return roots_certify_again(ca, v, c, &f, out, e);
+	rc = retire_other_kinds(ca, v, n->id, ca_key_kind(f.spki), e);
+	return rc == E_OK ? enter_issuer(ca, cert, &f, n, e) : rc;
 }
 
 static enum code set_cluster(struct ca *ca, const struct ca_view *v,

@@ -254,6 +254,8 @@ uint64_t ca_life_s(
     const struct ca_view *v, const struct ca_issue *i, uint64_t asked_s);
 /* Its bit of enum ca_key_kind; 0: no leaf has such a key. */
 uint32_t ca_key_kind(struct span spki);
+/* The key of CA_KEYS_OF_ISSUERS with which room begins; borrows. */
+struct span ca_issuer_spki(const uint8_t room[CA_P384_SPKI_LEN]);
 enum ca_key_family {
 	CA_FAMILY_ECDSA,
 	CA_FAMILY_RSA,
@@ -266,6 +268,8 @@ struct ca_algorithm {
 };
 /* Static.  NULL: kind is not one bit of enum ca_key_kind. */
 const struct ca_algorithm *ca_key_algorithm(uint32_t kind);
+/* Its turn never comes: before that its node took another kind of key. */
+bool ca_issuer_passed_over(const struct ca_view *v, const struct ca_issuer *is);
 /* A workload asks for these DNS names, with commas between them, or for none:
  * i gets them, and its profile.  They borrow from names.  E_INVAL: too many. */
 enum code ca_ask_names(

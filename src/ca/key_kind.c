@@ -45,7 +45,7 @@ static const struct {
 } kinds[] = {
     {{p256_prefix, sizeof(p256_prefix)}, {NULL, 0}, CA_P256_SPKI_LEN,
 	{"P-256", CA_FAMILY_ECDSA, 0}},
-    {{p384_prefix, sizeof(p384_prefix)}, {NULL, 0}, 120,
+    {{p384_prefix, sizeof(p384_prefix)}, {NULL, 0}, CA_P384_SPKI_LEN,
 	{"P-384", CA_FAMILY_ECDSA, 0}},
     {{rsa2048_prefix, sizeof(rsa2048_prefix)}, {rsa_suffix, 5}, 294,
 	{"RSA", CA_FAMILY_RSA, 2048}},
@@ -83,4 +83,13 @@ uint32_t ca_key_kind(struct span spki)
 			return 1U << i;
 	}
 	return 0;
+}
+
+struct span ca_issuer_spki(const uint8_t room[CA_P384_SPKI_LEN])
+{
+	struct span all = span_of(room, CA_P384_SPKI_LEN);
+
+	return ca_key_kind(all) == CA_KEY_P384
+		   ? all
+		   : span_of(room, CA_P256_SPKI_LEN);
 }

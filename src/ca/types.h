@@ -20,10 +20,11 @@
 #define CA_DNS_MAX 253
 #define CA_ACCOUNT_MAX 317 /* NAMESPACE/SERVICE-ACCOUNT */
 #define CA_SPKI_MAX 800    /* SubjectPublicKeyInfo; RSA-4096 takes 550 */
-#define CA_SIG_MAX 80      /* ECDSA P-256, DER, takes 72 */
+#define CA_SIG_MAX 104     /* ECDSA P-384, DER */
 #define CA_LIST_MAX 64     /* keys, audiences, addresses ... of one object */
 #define CA_NONCE_LEN 16
 #define CA_P256_SPKI_LEN 91 /* uncompressed point, named curve */
+#define CA_P384_SPKI_LEN 120
 /* The longest life of any leaf: a CRL lives for seven days, and a lost node's
  * last one must outlive its leaves (docs/architecture.md §4). */
 #define CA_LEAF_LIFE_MAX_S (6 * 86400)
@@ -85,6 +86,7 @@ enum ca_key_kind {
 /* Only for who has a profile that names them: docs/algorithms.md. */
 #define CA_KEYS_NOT_FOR_ISTIO                                                  \
 	(CA_KEY_ED25519 | CA_KEY_MLDSA44 | CA_KEY_MLDSA65 | CA_KEY_MLDSA87)
+#define CA_KEYS_OF_ISSUERS (CA_KEY_P256 | CA_KEY_P384)
 #define CA_LEAF_SPKI_MAX 2614 /* ML-DSA-87 */
 
 /* How the requester proved who it is. */
@@ -193,7 +195,7 @@ struct ca_cluster {
  * has them (pki/issuer_keys.h). */
 struct ca_issuer_keys {
 	struct {
-		uint8_t spki[CA_P256_SPKI_LEN];
+		uint8_t spki[CA_P384_SPKI_LEN]; /* ca_issuer_spki */
 		uint8_t proof[CA_SIG_MAX];
 		size_t proof_len;
 	} keys[CA_ISSUERS_AHEAD];

@@ -218,6 +218,21 @@ static bool issuer_lives(const struct ca_view *v, const struct ca_issuer *is)
 	return ca_is_delegated(is) || (n != NULL && !n->removed);
 }
 
+bool ca_issuer_passed_over(const struct ca_view *v, const struct ca_issuer *is)
+{
+	if (is->state == CA_ISSUER_ACTIVE || ca_is_delegated(is))
+		return false;
+	for (size_t i = 0; i < v->issuers_n; i++) {
+		const struct ca_issuer *by = &v->issuers[i];
+
+		if (by->node == is->node && by->added_ms > is->added_ms &&
+		    by->not_before_s < is->not_before_s &&
+		    ca_key_kind(by->spki) != ca_key_kind(is->spki))
+			return true;
+	}
+	return false;
+}
+
 const struct ca_issuer *ca_view_issuer_named(
     const struct ca_view *v, struct span name, uint64_t now_s)
 {
@@ -229,6 +244,7 @@ const struct ca_issuer *ca_view_issuer_named(
 		bool this_lives = issuer_lives(v, is);
 
 		if (!span_eq(is->name, name) || is->not_before_s > now_s ||
+		    ca_issuer_passed_over(v, is) ||
 		    (best != NULL && lives && !this_lives) ||
 		    (best != NULL && lives == this_lives &&
 			is->not_before_s < best->not_before_s))

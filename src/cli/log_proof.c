@@ -225,6 +225,8 @@ static enum code same_cert(
 			     &from.name.len) != 1)
 		rc = err_set(e, E_INVAL, "this is no certificate");
 	from.name.p = name;
+	if (rc == E_OK && X509_get_signature_nid(x) == NID_ecdsa_with_SHA384)
+		from.kind = CA_KEY_P384;
 	if (rc == E_OK)
 		rc = pki_leaf_der(&logged, i, &from, e);
 	if (rc == E_OK && !span_eq(buf_span(&logged), der))

@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "ca/words.h"
 #include "cli/output.h"
 #include "cli/root_key.h"
 #include "cli/view.h"
@@ -33,10 +34,11 @@ static enum code read_keys(const struct ca_node *n, const json_t *o,
 }
 
 static enum code ask_keys(struct session *s, const struct ca_view *v,
-    const struct ca_node *n, struct ca_issuer_keys *out, struct err *e)
+    const struct ca_node *n, uint32_t kind, struct ca_issuer_keys *out,
+    struct err *e)
 {
 	json_t *view = json_view(v);
-	char name[300] = "";
+	char name[300] = "", word[WORDS_MAX], path[WORDS_MAX + 32];
 	const char *server = name;
 	struct client *c = NULL;
 	json_t *o = NULL;
@@ -44,11 +46,18 @@ static enum code ask_keys(struct session *s, const struct ca_view *v,
 
 	(void)view_node_server(view_node(view, n->id), name, sizeof(name));
 	json_decref(view);
+	snprintf(path, sizeof(path), "/v1/issuer-keys%s%s",
+	    kind == CA_KEY_P256 ? "" : "?key=",
+	    kind == CA_KEY_P256 ? "" : words_text(key_words, kind, word));
 	rc = session_client(s, &server, 1, ANSWER_MS, &c, e);
 	if (rc == E_OK)
-		rc = client_get_json(c, "/v1/issuer-keys", &o, e);
+		rc = client_get_json(c, path, &o, e);
 	if (rc == E_OK)
 		rc = read_keys(n, o, out, e);
+	for (size_t i = 0; rc == E_OK && i < out->n; i++)
+		if (ca_key_kind(ca_issuer_spki(out->keys[i].spki)) != kind)
+			rc = err_set(e, E_DENIED,
+			    "it shows another kind of key than was asked for");
 	json_decref(o);
 	client_close(c);
 	return rc == E_OK ? rc
@@ -114,8 +123,7 @@ static void drop_used(struct ca_issuer_keys *keys, const struct ca_view *v,
 	size_t left = 0;
 
 	for (size_t k = 0; k < keys->n; k++) {
-		struct span spki =
-		    span_of(keys->keys[k].spki, CA_P256_SPKI_LEN);
+		struct span spki = ca_issuer_spki(keys->keys[k].spki);
 		struct ca_cert_facts cert;
 		bool used = false;
 
@@ -141,12 +149,33 @@ static bool is_new(const struct ca_view *v, const struct ca_node *n)
 	return true;
 }
 
+/* That of the issuer that it was given last. */
+static uint32_t kind_of(
+    const struct ca_view *v, const struct batch *b, const struct ca_node *n)
+{
+	uint32_t kind = CA_KEY_P256;
+	struct ca_cert_facts cert;
+	uint64_t last_ms = 0;
+
+	for (size_t i = 0; i < v->issuers_n; i++)
+		if (v->issuers[i].node == n->id &&
+		    v->issuers[i].added_ms >= last_ms) {
+			last_ms = v->issuers[i].added_ms;
+			kind = ca_key_kind(v->issuers[i].spki);
+		}
+	for (size_t i = 0; i < b->n; i++)
+		if (adds_issuer(v, &b->commands[i], n->id, &cert))
+			kind = ca_key_kind(cert.spki);
+	return kind;
+}
+
 /* When the last issuer with which it may sign ends; 0: it has none any more,
  * and operators may have wanted that. */
 static uint64_t covered_s(
     const struct ca_view *v, const struct batch *b, const struct ca_node *n)
 {
 	struct ca_cert_facts cert;
+	uint32_t kind = kind_of(v, b, n);
 	uint64_t most = 0;
 
 	for (size_t i = 0; i < b->n; i++)
@@ -156,6 +185,7 @@ static uint64_t covered_s(
 	for (size_t i = 0; i < v->issuers_n; i++)
 		if (v->issuers[i].node == n->id &&
 		    v->issuers[i].state == CA_ISSUER_ACTIVE &&
+		    ca_key_kind(v->issuers[i].spki) == kind &&
 		    v->issuers[i].not_after_s > most)
 			most = v->issuers[i].not_after_s;
 	return most;
@@ -184,23 +214,30 @@ static bool plan_of(const struct ca_view *v, const struct batch *b,
 
 /* ---- The root signs ---- */
 
+struct wish {
+	bool at_once;
+	uint32_t kind; /* of key; 0: as before */
+};
+static const struct wish as_planned = {false, 0};
+
 /* Into b; nothing if it needs none. */
 static enum code sign_for(struct session *s, const struct ca_view *v,
-    const struct ca_node *n, bool at_once, struct batch *b, struct err *e)
+    const struct ca_node *n, struct wish w, struct batch *b, struct err *e)
 {
 	struct issuer_certs certs = {0};
 	struct ca_issuer_keys keys = {0};
 	struct issuer_plan plan;
 	enum code rc;
 
-	if (!plan_of(v, b, n, at_once, &plan))
+	if (!plan_of(v, b, n, w.at_once, &plan))
 		return E_OK;
 	if (b->n == CA_BATCH_MAX)
 		return err_set(e, E_EXHAUSTED,
 		    "the order has no room for node %llu",
 		    (unsigned long long)n->id);
 	plan.root_key = s->root_key;
-	if ((rc = ask_keys(s, v, n, &keys, e)) != E_OK)
+	if ((rc = ask_keys(s, v, n, w.kind != 0 ? w.kind : kind_of(v, b, n),
+		 &keys, e)) != E_OK)
 		return rc;
 	if (keys.n == 0)
 		return err_set(e, E_EXHAUSTED,
@@ -221,7 +258,7 @@ static enum code sign_for(struct session *s, const struct ca_view *v,
 
 /* One envelope for these nodes.  Adds what was signed to made. */
 static enum code submit(struct session *s, const uint64_t *ids, size_t n,
-    bool at_once, size_t *made, struct err *e)
+    struct wish w, size_t *made, struct err *e)
 {
 	const struct ca_view *v;
 	struct batch *b = NULL;
@@ -230,7 +267,7 @@ static enum code submit(struct session *s, const uint64_t *ids, size_t n,
 	if (rc == E_OK)
 		rc = batch_new(&b, NULL, 0, e);
 	for (size_t i = 0; rc == E_OK && i < n; i++)
-		rc = sign_for(s, v, ca_view_node(v, ids[i]), at_once, b, e);
+		rc = sign_for(s, v, ca_view_node(v, ids[i]), w, b, e);
 	if (rc == E_OK && b->n > 0)
 		rc = session_submit(s, b->commands, b->n, LOOK, NULL, e);
 	if (rc == E_OK)
@@ -240,13 +277,13 @@ static enum code submit(struct session *s, const uint64_t *ids, size_t n,
 }
 
 /* Also where another operator is faster now and then. */
-static enum code sign_patiently(
-    struct session *s, uint64_t node, bool at_once, size_t *made, struct err *e)
+static enum code sign_patiently(struct session *s, uint64_t node, struct wish w,
+    size_t *made, struct err *e)
 {
 	enum code rc = E_STALE;
 
 	for (int i = 0; rc == E_STALE && i < TRIES; i++)
-		rc = submit(s, &node, 1, at_once, made, e);
+		rc = submit(s, &node, 1, w, made, e);
 	return rc;
 }
 
@@ -291,7 +328,7 @@ void successors_sign(struct cli_args *a, struct session *s)
 	if (members(s, NULL, ids, CA_LIST_MAX, &n, &e) != E_OK)
 		return; /* the command itself was done */
 	for (size_t i = 0; i < n; i++)
-		if (sign_patiently(s, ids[i], false, &made, &e) != E_OK)
+		if (sign_patiently(s, ids[i], as_planned, &made, &e) != E_OK)
 			tell_missed(a->err, &e);
 	tell_made(a->err, made);
 }
@@ -318,7 +355,7 @@ void successors_add(struct session *s, const struct ca_view *v, struct batch *b)
 		if (!takes_successors(&b->commands[i]))
 			return;
 	for (size_t i = 0; i < v->nodes_n; i++)
-		if (sign_for(s, v, &v->nodes[i], false, b, &e) != E_OK)
+		if (sign_for(s, v, &v->nodes[i], as_planned, b, &e) != E_OK)
 			tell_missed(s->err, &e);
 	tell_made(s->err, b->n - had);
 }
@@ -326,7 +363,7 @@ void successors_add(struct session *s, const struct ca_view *v, struct batch *b)
 /* ---- quorate issuer rotate ---- */
 
 static enum code rotate(struct cli_args *a, struct session *s,
-    const uint64_t *ids, size_t n, struct err *e)
+    const uint64_t *ids, size_t n, struct wish w, struct err *e)
 {
 	const struct ca_admin kind = {.kind = CA_ADMIN_ADD_ISSUER};
 	const struct ca_view *v;
@@ -335,9 +372,9 @@ static enum code rotate(struct cli_args *a, struct session *s,
 
 	/* Of several orders, the first that is done would void the others. */
 	if (rc == E_OK && ca_signatures_for(&v->policy, &kind, 1) > 1)
-		return submit(s, ids, n, true, &made, e);
+		return submit(s, ids, n, w, &made, e);
 	for (size_t i = 0; rc == E_OK && i < n; i++)
-		rc = sign_patiently(s, ids[i], true, &made, e);
+		rc = sign_patiently(s, ids[i], w, &made, e);
 	if (rc != E_OK)
 		return made == 0 ? rc
 				 : err_wrap(e, rc,
@@ -353,6 +390,24 @@ static enum code rotate(struct cli_args *a, struct session *s,
 	return E_OK;
 }
 
+static enum code take_kind(
+    const struct cli_args *a, uint32_t *kind, struct err *e)
+{
+	const char *word = cli_value(a, "--key");
+
+	if (word == NULL)
+		return E_OK;
+	*kind = words_bit(key_words, span_str(word));
+	if ((*kind & CA_KEYS_OF_ISSUERS) == 0)
+		return cli_usage(
+		    e, "--key %.20s: an issuer's key is p256 or p384", word);
+	if (*kind == CA_KEY_P384)
+		fputs("warning: P-384 is much slower, here and in each "
+		      "handshake of the mesh; try it with your proxies first\n",
+		    a->err);
+	return E_OK;
+}
+
 enum code rotate_run(struct cli_args *a, struct err *e)
 {
 	const char *cluster = a->operands_n > 0 ? a->operands[0] : NULL;
@@ -361,7 +416,12 @@ enum code rotate_run(struct cli_args *a, struct err *e)
 	struct session *s;
 	char what[120];
 	size_t n = 0;
-	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
+	struct wish w = {.at_once = true};
+	enum code rc = take_kind(a, &w.kind, e);
+
+	if (rc != E_OK)
+		return rc;
+	rc = session_open(&s, a, SESSION_OPERATOR, e);
 
 	if (rc == E_OK)
 		rc = members(s, cluster, ids, CA_LIST_MAX, &n, e);
@@ -371,11 +431,15 @@ enum code rotate_run(struct cli_args *a, struct err *e)
 		    "does)",
 		    cluster == NULL ? "any" : cluster);
 	snprintf(what, sizeof(what),
-	    "a new issuer, from now on, for %zu node%s", n, n == 1 ? "" : "s");
+	    "a new issuer%s, from now on, for %zu node%s",
+	    w.kind == 0             ? ""
+	    : w.kind == CA_KEY_P384 ? " on P-384"
+				    : " on P-256",
+	    n, n == 1 ? "" : "s");
 	if (rc == E_OK)
 		rc = root_key_open(a, s, what, &key, e);
 	if (rc == E_OK)
-		rc = rotate(a, s, ids, n, e);
+		rc = rotate(a, s, ids, n, w, e);
 	EVP_PKEY_free(key);
 	return rc;
 }

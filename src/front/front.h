@@ -187,8 +187,9 @@ struct front_ops {
 	void (*read_end)(void *ctx, void *token);
 	void (*status)(void *ctx, struct front_status *out);
 	/* As signer_next_keys.  Blocks for a turn of the loop. */
-	enum code (*next_keys)(void *ctx, struct ca_issuer_keys *out,
-	    uint8_t sig[CA_HEAD_SIG_LEN], struct err *e);
+	enum code (*next_keys)(void *ctx, uint32_t key_kind,
+	    struct ca_issuer_keys *out, uint8_t sig[CA_HEAD_SIG_LEN],
+	    struct err *e);
 	/* How long this node has not been in touch with a quorum, milliseconds:
 	 * what it serves may be that old.  Any thread. */
 	uint64_t (*age_ms)(void *ctx);

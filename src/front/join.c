@@ -15,6 +15,7 @@
 #include "base/text.h"
 #include "front/service.h"
 #include "json/join_request.h"
+#include "ca/words.h"
 #include "pki/issuer_keys.h"
 #include "pki/pki.h"
 
@@ -408,7 +409,10 @@ enum code issuer_keys_get(struct exchange *x, struct err *e)
 	const struct front_ops *ops = &x->front->ops;
 	uint8_t sig[CA_HEAD_SIG_LEN];
 	struct ca_issuer_keys keys;
-	enum code rc = ops->next_keys(ops->ctx, &keys, sig, e);
+	const char *word = exchange_query(x, "key");
+	uint32_t kind =
+	    word == NULL ? CA_KEY_P256 : words_bit(key_words, span_str(word));
+	enum code rc = ops->next_keys(ops->ctx, kind, &keys, sig, e);
 	json_t *o;
 
 	if (rc != E_OK)

@@ -79,6 +79,7 @@ static enum code start_signer(struct node *n, struct err *e)
 }
 
 struct next_keys {
+	uint32_t kind;
 	struct ca_issuer_keys *out;
 	uint8_t *sig;
 };
@@ -87,13 +88,13 @@ static enum code ask_next_keys(struct node *n, void *arg, struct err *e)
 {
 	const struct next_keys *k = arg;
 
-	return signer_next_keys(n->signer, k->out, k->sig, e);
+	return signer_next_keys(n->signer, k->kind, k->out, k->sig, e);
 }
 
-static enum code next_keys(void *ctx, struct ca_issuer_keys *out,
+static enum code next_keys(void *ctx, uint32_t kind, struct ca_issuer_keys *out,
     uint8_t sig[CA_HEAD_SIG_LEN], struct err *e)
 {
-	struct next_keys k = {out, sig};
+	struct next_keys k = {kind, out, sig};
 
 	return inbox_call(ctx, ask_next_keys, &k, e);
 }

@@ -54,7 +54,8 @@ static const struct ca_issuer *newest(
 
 		if (is->node == n->id && is->not_before_s <= now_s &&
 		    (than == NULL || is->not_before_s < than->not_before_s) &&
-		    (best == NULL || is->not_before_s > best->not_before_s))
+		    (best == NULL || is->not_before_s > best->not_before_s) &&
+		    !ca_issuer_passed_over(n->view, is))
 			best = is;
 	}
 	return best;

@@ -8,17 +8,17 @@
 
 #define X520_TEXT_MAX 64 /* RFC 5280 Appendix A: ub-common-name and others */
 
-void put_algorithm(struct buf *b)
+void put_algorithm(struct buf *b, uint32_t by)
 {
 	size_t at = der_begin(b);
 
-	der_oid(b, OID_ECDSA_SHA256);
+	der_oid(b, by == CA_KEY_P384 ? OID_ECDSA_SHA384 : OID_ECDSA_SHA256);
 	der_end(b, at, DER_SEQUENCE);
 }
 
-void put_signature(struct buf *b, size_t at, struct span sig)
+void put_signature(struct buf *b, size_t at, uint32_t by, struct span sig)
 {
-	put_algorithm(b);
+	put_algorithm(b, by);
 	der_bits(b, sig);
 	der_end(b, at, DER_SEQUENCE);
 }
@@ -28,7 +28,7 @@ void put_signed(struct buf *b, struct span part, struct span sig)
 	size_t at = der_begin(b);
 
 	buf_add_span(b, part);
-	put_signature(b, at, sig);
+	put_signature(b, at, CA_KEY_P256, sig);
 }
 
 void put_rdn(struct buf *b, enum der_oid oid, unsigned tag, struct span text)
@@ -73,7 +73,7 @@ void put_cert_head(struct buf *b, const struct cert_head *h)
 	der_u64(b, DER_INTEGER, 2); /* v3 */
 	der_end(b, at, DER_CONSTRUCTED_0);
 	der_uint(b, DER_INTEGER, h->serial);
-	put_algorithm(b);
+	put_algorithm(b, h->by);
 	buf_add_span(b, h->issuer);
 	at = der_begin(b);
 	der_time(b, h->not_before_s);

@@ -12,6 +12,7 @@ struct crl {
 	struct span tbs, signature, issuer;
 	struct span entries; /* content of revokedCertificates */
 	uint64_t this_s, next_s, number;
+	uint32_t by; /* the kind of key that its algorithm is of */
 	bool has_number;
 };
 
@@ -57,7 +58,7 @@ static bool read_tbs(struct crl *c, struct span tbs)
 	return der_take_uint(&tbs, &version) &&
 	       span_eq(version, span_of("\x01", 1)) &&
 	       der_take(&tbs, DER_SEQUENCE, &algorithm, NULL) &&
-	       is_ecdsa_sha256(algorithm) &&
+	       algorithm_kind(algorithm) == c->by &&
 	       der_take(&tbs, DER_SEQUENCE, &issuer, &c->issuer) &&
 	       der_take_time(&tbs, &c->this_s) &&
 	       der_take_time(&tbs, &c->next_s) &&
@@ -71,9 +72,10 @@ static bool read_crl(struct crl *c, struct span crl)
 	struct signed_parts parts;
 
 	if (crl.len > CRL_MAX || !signed_split(crl, &parts) ||
-	    !is_ecdsa_sha256(parts.algorithm))
+	    algorithm_kind(parts.algorithm) == 0)
 		return false;
 	*c = (struct crl){.tbs = parts.whole, .signature = parts.signature};
+	c->by = algorithm_kind(parts.algorithm);
 	return read_tbs(c, parts.content);
 }
 
@@ -151,10 +153,10 @@ enum code pki_crl_read(struct span crl, struct span issuer_cert,
 
 	if (rc != E_OK)
 		return rc;
-	if (!read_crl(&c, crl))
+	if (!read_crl(&c, crl) || c.by != ca_key_kind(issuer.spki))
 		return err_set(e, E_INVAL,
 		    "not a v2 CRL in DER with number and next update, signed "
-		    "with ecdsa-with-SHA256");
+		    "with ecdsa-with-SHA256 (by P-384: SHA384)");
 	if (!span_eq(c.issuer, issuer.subject))
 		return err_set(e, E_INVAL, "it is another issuer's");
 	if (c.next_s < c.this_s)

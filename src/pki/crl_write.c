@@ -83,7 +83,7 @@ enum code pki_crl_tbs(struct buf *out, struct span issuer_cert, uint64_t number,
 	if (rc != E_OK)
 		return rc;
 	der_u64(out, DER_INTEGER, 1); /* v2 */
-	put_algorithm(out);
+	put_algorithm(out, issuer.kind);
 	buf_add_span(out, issuer.name);
 	der_time(out, this_s);
 	der_time(out, next_s);
@@ -93,12 +93,27 @@ enum code pki_crl_tbs(struct buf *out, struct span issuer_cert, uint64_t number,
 	return buf_check(out, e);
 }
 
+/* RFC 5280 §5.1.1.2: the algorithm outside is the one inside. */
+static uint32_t signed_by(struct span tbs)
+{
+	struct span fields, version, algorithm;
+
+	if (!der_take(&tbs, DER_SEQUENCE, &fields, NULL) ||
+	    !der_take_uint(&fields, &version) ||
+	    !der_take(&fields, DER_SEQUENCE, &algorithm, NULL))
+		return 0;
+	return algorithm_kind(algorithm);
+}
+
 enum code pki_crl_der(
     struct buf *out, struct span tbs, struct span sig, struct err *e)
 {
+	size_t at = der_begin(out);
+
 	if (tbs.len == 0 || sig.len == 0 || sig.len > CA_SIG_MAX)
 		return err_set(e, E_INVAL, "a CRL needs content and signature");
-	put_signed(out, tbs, sig);
+	buf_add_span(out, tbs);
+	put_signature(out, at, signed_by(tbs), sig);
 	return buf_check(out, e);
 }
 

@@ -52,12 +52,13 @@ EVP_PKEY *import_p256(const EVP_PKEY *curve, struct span spki);
 
 /* ---- cert.c: parts of certificates and CRLs, written ---- */
 
-/* AlgorithmIdentifier: ecdsa-with-SHA256 (RFC 5758 §3.2: no parameters). */
-void put_algorithm(struct buf *b);
+/* AlgorithmIdentifier of a signature by that kind of key: ecdsa-with-SHA384 for
+ * P-384, else ecdsa-with-SHA256 (RFC 5758 §3.2: no parameters). */
+void put_algorithm(struct buf *b, uint32_t by);
 /* SIGNED{}: the signed part, its algorithm, the signature. */
 void put_signed(struct buf *b, struct span part, struct span sig);
 /* The same behind a part that was written since `at`. */
-void put_signature(struct buf *b, size_t at, struct span sig);
+void put_signature(struct buf *b, size_t at, uint32_t by, struct span sig);
 /* One RelativeDistinguishedName with one attribute. */
 void put_rdn(struct buf *b, enum der_oid oid, unsigned tag, struct span text);
 /* O = trust domain, CN = first, second; serialNumber = key id: one name for
@@ -67,6 +68,7 @@ void put_ca_name(struct buf *b, struct span td, struct span first,
 
 /* version to subjectPublicKeyInfo of a TBSCertificate (RFC 5280 §4.1.2). */
 struct cert_head {
+	uint32_t by; /* as for put_algorithm */
 	struct span serial;
 	struct span issuer, subject; /* DER Names */
 	uint64_t not_before_s, not_after_s;
@@ -130,6 +132,8 @@ struct signed_parts {
 bool signed_split(struct span der, struct signed_parts *out);
 /* Is that ecdsa-with-SHA256, without parameters (RFC 5758 §3.2)? */
 bool is_ecdsa_sha256(struct span algorithm);
+/* The reverse of put_algorithm, from its content; 0: it is neither. */
+uint32_t algorithm_kind(struct span algorithm);
 /* One Extension off the front of a list. */
 struct ext_read {
 	struct span oid, value;

@@ -12,8 +12,9 @@ static enum code check_ca(const struct ca_cert *c, struct err *e)
 	if (c->critical_unknown)
 		return err_set(
 		    e, E_INVAL, "an extension is critical and not known here");
-	if (!spki_is_p256(c->spki))
-		return err_set(e, E_INVAL, "its key is not P-256");
+	if ((ca_key_kind(c->spki) & CA_KEYS_OF_ISSUERS) == 0)
+		return err_set(e, E_INVAL,
+		    "its key is not P-256 (or, of an issuer, P-384)");
 	if (!c->ca)
 		return err_set(e, E_INVAL, "it is not a CA certificate");
 	if ((c->usage & usage) != usage)
@@ -39,6 +40,8 @@ static enum code check_root(const struct ca_cert *c, struct err *e)
 
 	if (rc != E_OK)
 		return rc;
+	if (!spki_is_p256(c->spki))
+		return err_set(e, E_INVAL, "its key is not P-256");
 	if (c->has_pathlen && c->pathlen == 0)
 		return err_set(e, E_INVAL,
 		    "its path length of 0 leaves no room for issuers");

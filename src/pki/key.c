@@ -221,3 +221,11 @@ enum code pki_sign(
 		    err_set(e, E_INVAL, "the signing key is not P-256"));
 	return sign_any(sig, key, EVP_sha256(), msg, e);
 }
+
+enum code pki_issuer_sign(
+    struct buf *sig, EVP_PKEY *key, struct span msg, struct err *e)
+{
+	return EVP_PKEY_get_bits(key) == 384
+		   ? sign_any(sig, key, EVP_sha384(), msg, e)
+		   : pki_sign(sig, key, msg, e);
+}

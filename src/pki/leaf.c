@@ -111,6 +111,7 @@ static void put_tbs(struct buf *out, const struct ca_issue *i,
 	at = der_begin(out);
 	put_cert_head(out, &(struct cert_head){
 			       .serial = span_of(i->serial, CA_SERIAL_LEN),
+			       .by = issuer->kind,
 			       .issuer = issuer->name,
 			       .subject = buf_span(&subject),
 			       .not_before_s = i->not_before_s,
@@ -150,7 +151,7 @@ enum code pki_leaf_der(struct buf *out, const struct ca_issue *i,
 		return err_set(e, E_INVAL, "the record has no signature");
 	if ((rc = pki_leaf_tbs(out, i, issuer, e)) != E_OK)
 		return rc;
-	put_signature(out, at, i->signature);
+	put_signature(out, at, issuer->kind, i->signature);
 	return buf_check(out, e);
 }
 

@@ -37,6 +37,10 @@ enum code pki_key_id(
 /* ECDSA P-256 with SHA-256, signature in DER. */
 enum code pki_sign(
     struct buf *sig, EVP_PKEY *key, struct span msg, struct err *e) MUST_CHECK;
+/* The same by an issuer's key, which may be P-384: then with SHA-384. */
+enum code pki_issuer_sign(
+    struct buf *sig, EVP_PKEY *key, struct span msg, struct err *e) MUST_CHECK;
+/* Of either. */
 bool pki_verify(struct span spki, struct span msg, struct span sig);
 /* The functions src/ca needs; stateless.  root and issuer allocate nothing but
  * for the signature. */
@@ -76,6 +80,7 @@ struct pki_issuer {
 	    name; /* DER Name: the issuer certificate's subject, exactly */
 	uint8_t key_id[CA_KEY_ID_LEN];
 	uint64_t not_after_s;
+	uint32_t kind;  /* of its key: enum ca_key_kind */
 	bool delegates; /* a CA may be below it */
 };
 /* From a CA certificate; spans borrow from cert.  It is read, not judged. */
@@ -84,7 +89,7 @@ enum code pki_issuer_from_cert(
 /* TBSCertificate of a record (ca_issue), RFC 5280 §4.1: deterministic. */
 enum code pki_leaf_tbs(struct buf *out, const struct ca_issue *i,
     const struct pki_issuer *issuer, struct err *e) MUST_CHECK;
-/* The whole certificate of a record: TBS, ecdsa-with-SHA256, i->signature. */
+/* The whole certificate of a record: TBS, algorithm, i->signature. */
 enum code pki_leaf_der(struct buf *out, const struct ca_issue *i,
     const struct pki_issuer *issuer, struct err *e) MUST_CHECK;
 

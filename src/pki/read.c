@@ -23,13 +23,20 @@ bool signed_split(struct span der, struct signed_parts *out)
 	return true;
 }
 
-bool is_ecdsa_sha256(struct span algorithm)
+uint32_t algorithm_kind(struct span algorithm)
 {
 	struct span oid;
 
-	return der_take(&algorithm, DER_OID, &oid, NULL) &&
-	       algorithm.len == 0 &&
-	       span_eq(oid, der_oid_bytes(OID_ECDSA_SHA256));
+	if (!der_take(&algorithm, DER_OID, &oid, NULL) || algorithm.len != 0)
+		return 0;
+	if (span_eq(oid, der_oid_bytes(OID_ECDSA_SHA256)))
+		return CA_KEY_P256;
+	return span_eq(oid, der_oid_bytes(OID_ECDSA_SHA384)) ? CA_KEY_P384 : 0;
+}
+
+bool is_ecdsa_sha256(struct span algorithm)
+{
+	return algorithm_kind(algorithm) == CA_KEY_P256;
 }
 
 bool ext_take(struct span *list, struct ext_read *out)
@@ -232,6 +239,7 @@ enum code pki_issuer_from_cert(
 		    CA_KEY_ID_LEN);
 	if (rc != E_OK)
 		return err_wrap(e, rc, "the issuer certificate");
+	out->kind = ca_key_kind(c.spki);
 	out->delegates = c.pathlen > 0;
 	out->name = c.subject;
 	out->not_after_s = c.not_after_s;

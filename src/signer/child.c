@@ -35,7 +35,7 @@ struct child {
 		struct leaf_issuer
 		    from;            /* issuer NULL: it has no certificate */
 		uint64_t crl_number; /* the last one that was signed */
-	} own[ISSUER_KEYS];
+	} own[ISSUER_KEYS_ALL];
 	uint64_t boot, seq;
 	struct buf feed;     /* an entry that is still coming in */
 	struct buf crl;      /* rows of a CRL, the same */
@@ -71,8 +71,8 @@ static enum code warm_up(struct child *c, struct err *e)
 	const struct issuer_key *first = &c->keys.issuers[0];
 	enum code rc = pki_sign(&c->sig, first->key, text, e);
 
-	if (rc == E_OK && !pki_verify(span_of(first->spki, sizeof(first->spki)),
-			      text, buf_span(&c->sig)))
+	if (rc == E_OK &&
+	    !pki_verify(ca_issuer_spki(first->spki), text, buf_span(&c->sig)))
 		rc = err_set(
 		    e, E_CORRUPT, "the issuer key does not match its point");
 	if (rc == E_OK)
@@ -217,7 +217,7 @@ static void answer_ok(struct signer_answer *a, const struct ca_issue *i)
 static enum code find_issuer(struct child *c,
     const uint8_t key_id[CA_KEY_ID_LEN], struct own_issuer **out, struct err *e)
 {
-	for (size_t i = 0; i < ISSUER_KEYS; i++) {
+	for (size_t i = 0; i < ISSUER_KEYS_ALL; i++) {
 		*out = &c->own[i];
 		if ((*out)->from.issuer != NULL &&
 		    memcmp(key_id, (*out)->from.issuer->key_id,
@@ -283,7 +283,7 @@ static enum code follow(struct child *c, struct err *e)
 	enum code rc;
 
 	c->trust = NULL;
-	for (size_t i = 0; i < ISSUER_KEYS; i++)
+	for (size_t i = 0; i < ISSUER_KEYS_ALL; i++)
 		c->own[i].from.issuer = NULL;
 	if ((rc = ca_replay_view(c->replay, &v, e)) != E_OK)
 		return rc;
@@ -296,10 +296,16 @@ static enum code follow(struct child *c, struct err *e)
 		return E_OK;
 	head_follow(&c->newest, v);
 	c->trust = v;
-	for (size_t i = 0; rc == E_OK && i < ISSUER_KEYS; i++) {
+	for (size_t i = 0; rc == E_OK && i < v->issuers_n; i++)
+		if (c->keys.p384_seed != NULL)
+			rc = keys_need(
+			    &c->keys, ca_key_kind(v->issuers[i].spki), e);
+	for (size_t i = 0; rc == E_OK && i < ISSUER_KEYS_ALL; i++) {
 		struct leaf_issuer *from = &c->own[i].from;
 
 		from->key = c->keys.issuers[i].key;
+		if (from->key == NULL)
+			continue;
 		from->trust = v;
 		from->issuer = ca_view_issuer(v, c->keys.issuers[i].key_id);
 		if (from->issuer != NULL)
@@ -397,8 +403,8 @@ static void answer_show(
 /* ---- Keys to come ---- */
 
 /* Of the member whose log key this is. */
-static enum code next_keys(struct child *c, struct ca_issuer_keys *out,
-    uint8_t sig[CA_HEAD_SIG_LEN], struct err *e)
+static enum code next_keys(struct child *c, uint32_t kind,
+    struct ca_issuer_keys *out, uint8_t sig[CA_HEAD_SIG_LEN], struct err *e)
 {
 	const struct ca_node *self = NULL;
 	struct buf text = {0};
@@ -411,7 +417,10 @@ static enum code next_keys(struct child *c, struct ca_issuer_keys *out,
 			self = &c->trust->nodes[i];
 	if (self == NULL)
 		return err_set(e, E_CONFLICT, "no member has this signer");
-	rc = keys_next(&c->keys, c->trust, self->mesh_key, out, e);
+	rc = keys_need(&c->keys, kind, e);
+	if (rc == E_OK)
+		rc =
+		    keys_next(&c->keys, kind, c->trust, self->mesh_key, out, e);
 	if (rc == E_OK && !issuer_keys_text(&text, out))
 		rc = err_nomem(e);
 	if (rc == E_OK)
@@ -421,13 +430,18 @@ static enum code next_keys(struct child *c, struct ca_issuer_keys *out,
 	return rc;
 }
 
-static void answer_next_keys(struct child *c, struct msg_reply *out)
+static void answer_next_keys(
+    struct child *c, struct span packet, struct msg_reply *out)
 {
 	struct err err = {0};
+	struct msg_next_keys m;
 	enum code rc;
 
+	if (packet.len != sizeof(m))
+		broken("next keys");
+	memcpy(&m, packet.p, sizeof(m));
 	reply_done(out, MSG_NEXT_KEYS, E_OK, "");
-	rc = next_keys(c, &out->u.done.keys, out->u.done.sig, &err);
+	rc = next_keys(c, m.key_kind, &out->u.done.keys, out->u.done.sig, &err);
 	if (rc != E_OK)
 		reply_done(out, MSG_NEXT_KEYS, rc, err.text);
 }
@@ -477,7 +491,7 @@ static enum code sign_crl(struct child *c, const struct msg_crl *m,
 	rc = pki_crl_tbs(&tbs, own->from.issuer->cert, m->number, m->this_s,
 	    m->next_s, rows, c->crl.len / sizeof(*rows), e);
 	if (rc == E_OK)
-		rc = pki_sign(&c->sig, own->from.key, buf_span(&tbs), e);
+		rc = pki_issuer_sign(&c->sig, own->from.key, buf_span(&tbs), e);
 	if (rc == E_OK) {
 		own->crl_number = m->number;
 		sha256_of(out->u.done.tbs_sha256, buf_span(&tbs));
@@ -527,7 +541,7 @@ static bool answer(struct child *c, struct span packet, struct msg_reply *out)
 	case MSG_HEAD: answer_head(c, packet, out); return true;
 	case MSG_SHOW: answer_show(c, packet, out); return true;
 	case MSG_CRL: return answer_crl(c, packet, out);
-	case MSG_NEXT_KEYS: answer_next_keys(c, out); return true;
+	case MSG_NEXT_KEYS: answer_next_keys(c, packet, out); return true;
 	default: broken("kind");
 	}
 }

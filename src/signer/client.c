@@ -253,12 +253,12 @@ enum code signer_show_head(
 	return call(s, MSG_SHOW, &m, sizeof(m), &r, e);
 }
 
-enum code signer_next_keys(struct signer *s, struct ca_issuer_keys *out,
-    uint8_t sig[CA_HEAD_SIG_LEN], struct err *e)
+enum code signer_next_keys(struct signer *s, uint32_t key_kind,
+    struct ca_issuer_keys *out, uint8_t sig[CA_HEAD_SIG_LEN], struct err *e)
 {
-	uint32_t kind = MSG_NEXT_KEYS;
+	struct msg_next_keys m = {MSG_NEXT_KEYS, key_kind};
 	struct msg_reply r;
-	enum code rc = call(s, MSG_NEXT_KEYS, &kind, sizeof(kind), &r, e);
+	enum code rc = call(s, MSG_NEXT_KEYS, &m, sizeof(m), &r, e);
 
 	if (rc != E_OK)
 		return rc;

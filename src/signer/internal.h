@@ -14,20 +14,22 @@
 /* Each issuer certificate has a key of its own, the first that none had: enough
  * for as many years, or for fewer in which issuers are rotated more often. */
 #define ISSUER_KEYS 64
-struct token { /* that has them; fd 0: none does */
+#define ISSUER_KEYS_ALL 128 /* so many on P-256, then on P-384 */
+struct token {              /* that has them; fd 0: none does */
 	int fd;
 	pid_t pid;
 	struct err why; /* it did not sign; E_OK: it always did */
 };
 struct issuer_key {
 	EVP_PKEY *key;
-	uint8_t spki[CA_P256_SPKI_LEN], key_id[CA_KEY_ID_LEN];
+	uint8_t spki[CA_P384_SPKI_LEN], key_id[CA_KEY_ID_LEN];
 	struct token *token;
 	uint8_t number; /* there */
 };
 struct signer_keys {
 	struct token token;
-	struct issuer_key issuers[ISSUER_KEYS];
+	struct issuer_key issuers[ISSUER_KEYS_ALL]; /* key NULL: keys_need */
+	uint8_t *p384_seed;  /* in guarded memory; NULL with a token */
 	uint8_t *log_secret; /* Ed25519, 64 bytes in guarded memory */
 	uint8_t log_key[CA_LOG_KEY_LEN]; /* its public one */
 	struct signer_anchor anchor;
@@ -38,11 +40,15 @@ struct signer_keys {
 enum code keys_open(struct signer_keys *k, const char *dir, const char *token,
     struct err *e) MUST_CHECK;
 void keys_close(struct signer_keys *k);
+/* Those on P-384 are derived when first needed.  E_INVAL: there are none of
+ * that kind. */
+enum code keys_need(
+    struct signer_keys *k, uint32_t kind, struct err *e) MUST_CHECK;
 /* The next that no issuer in v has, with the proof that the node of that mesh
  * key has them.  v NULL: there is no trust domain yet. */
-enum code keys_next(const struct signer_keys *k, const struct ca_view *v,
-    const uint8_t mesh_key[CA_MESH_KEY_LEN], struct ca_issuer_keys *out,
-    struct err *e) MUST_CHECK;
+enum code keys_next(const struct signer_keys *k, uint32_t kind,
+    const struct ca_view *v, const uint8_t mesh_key[CA_MESH_KEY_LEN],
+    struct ca_issuer_keys *out, struct err *e) MUST_CHECK;
 /* Another trust domain's is refused.  (Its root may come later: child.c.) */
 enum code keys_check_trust(const struct signer_anchor *a,
     const struct ca_view *v, struct err *e) MUST_CHECK;
@@ -149,6 +155,10 @@ struct msg_feed {
 	uint64_t index, time_ms; /* the last part's count */
 };
 #define MSG_FEED_MAX (2 * 1024 * 1024)
+
+struct msg_next_keys {
+	uint32_t kind, key_kind;
+};
 
 struct msg_head {
 	uint32_t kind;

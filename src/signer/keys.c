@@ -30,7 +30,7 @@
 #define NONCE_LEN crypto_aead_xchacha20poly1305_ietf_NPUBBYTES
 #define TAG_LEN crypto_aead_xchacha20poly1305_ietf_ABYTES
 #define SEAL_KEY_LEN crypto_aead_xchacha20poly1305_ietf_KEYBYTES
-#define POINT_LEN 65
+#define POINT_MAX 97 /* on P-384 */
 
 static const uint8_t magic[MAGIC_LEN] = {
     'Q', 'S', 'I', 'G', 'N', 'E', 'R', '3'};
@@ -200,34 +200,34 @@ static bool issuer_scalar(BIGNUM *out, const uint8_t seed[SEED_LEN],
 
 /* OpenSSL keeps the scalar in its secure heap where there is one. */
 static OSSL_PARAM *issuer_params(
-    const BIGNUM *scalar, const uint8_t point[POINT_LEN])
+    const BIGNUM *scalar, int curve, struct span point)
 {
 	OSSL_PARAM_BLD *b = OSSL_PARAM_BLD_new();
 	OSSL_PARAM *out = NULL;
 
 	if (b != NULL &&
 	    OSSL_PARAM_BLD_push_utf8_string(
-		b, OSSL_PKEY_PARAM_GROUP_NAME, "prime256v1", 0) == 1 &&
+		b, OSSL_PKEY_PARAM_GROUP_NAME, OBJ_nid2sn(curve), 0) == 1 &&
 	    OSSL_PARAM_BLD_push_octet_string(
-		b, OSSL_PKEY_PARAM_PUB_KEY, point, POINT_LEN) == 1 &&
+		b, OSSL_PKEY_PARAM_PUB_KEY, point.p, point.len) == 1 &&
 	    OSSL_PARAM_BLD_push_BN(b, OSSL_PKEY_PARAM_PRIV_KEY, scalar) == 1)
 		out = OSSL_PARAM_BLD_to_param(b);
 	OSSL_PARAM_BLD_free(b);
 	return out;
 }
 
-static enum code issuer_load(EVP_PKEY **out, const BIGNUM *scalar,
-    const uint8_t point[POINT_LEN], struct err *e)
+static enum code issuer_load(EVP_PKEY **out, const BIGNUM *scalar, int curve,
+    struct span point, struct err *e)
 {
 	EVP_PKEY_CTX *ctx = EVP_PKEY_CTX_new_from_name(NULL, "EC", NULL);
-	OSSL_PARAM *params = issuer_params(scalar, point);
+	OSSL_PARAM *params = issuer_params(scalar, curve, point);
 	enum code rc = E_OK;
 
 	if (ctx == NULL || params == NULL)
 		rc = err_nomem(e);
 	else if (EVP_PKEY_fromdata_init(ctx) != 1 ||
 		 EVP_PKEY_fromdata(ctx, out, EVP_PKEY_KEYPAIR, params) != 1)
-		rc = err_set(e, E_INTERNAL, "OpenSSL takes no key on P-256");
+		rc = err_set(e, E_INTERNAL, "OpenSSL takes no issuer key");
 	OSSL_PARAM_free(params);
 	EVP_PKEY_CTX_free(ctx);
 	return rc;
@@ -238,8 +238,10 @@ static enum code issuer_name(struct issuer_key *k, struct err *e)
 	struct buf spki = {0};
 	enum code rc = pki_key_spki(&spki, k->key, e);
 
-	if (rc == E_OK && spki.len != sizeof(k->spki))
-		rc = err_set(e, E_INTERNAL, "the issuer key is not on P-256");
+	if (rc == E_OK &&
+	    (ca_key_kind(buf_span(&spki)) & CA_KEYS_OF_ISSUERS) == 0)
+		rc = err_set(
+		    e, E_INTERNAL, "the issuer key is on another curve");
 	if (rc == E_OK) {
 		memcpy(k->spki, spki.p, spki.len);
 		rc = pki_key_id(buf_span(&spki), k->key_id, e);
@@ -248,29 +250,35 @@ static enum code issuer_name(struct issuer_key *k, struct err *e)
 	return rc;
 }
 
-static enum code issuers_derive(
-    struct signer_keys *k, const struct secrets *s, struct err *e)
+/* No number is used on two curves. */
+static enum code issuers_derive(struct signer_keys *k,
+    const uint8_t seed[SEED_LEN], int curve, unsigned first, struct err *e)
 {
-	EC_GROUP *group = EC_GROUP_new_by_curve_name(NID_X9_62_prime256v1);
+	EC_GROUP *group = EC_GROUP_new_by_curve_name(curve);
 	EC_POINT *point = group == NULL ? NULL : EC_POINT_new(group);
 	BN_CTX *ctx = BN_CTX_secure_new();
 	BIGNUM *scalar = BN_secure_new();
-	uint8_t octets[POINT_LEN];
+	uint8_t octets[POINT_MAX];
+	size_t len = 0;
 	enum code rc = E_OK;
 
-	for (unsigned i = 0; rc == E_OK && i < ISSUER_KEYS; i++) {
+	for (unsigned i = first; rc == E_OK && i < first + ISSUER_KEYS; i++) {
 		struct issuer_key *to = &k->issuers[i];
 
+		if (to->key != NULL)
+			continue;
+
 		if (point == NULL || ctx == NULL || scalar == NULL ||
-		    !issuer_scalar(scalar, s->issuer_seed, (uint8_t)i,
+		    !issuer_scalar(scalar, seed, (uint8_t)i,
 			EC_GROUP_get0_order(group), ctx) ||
 		    EC_POINT_mul(group, point, scalar, NULL, NULL, ctx) != 1 ||
-		    EC_POINT_point2oct(group, point,
-			POINT_CONVERSION_UNCOMPRESSED, octets, POINT_LEN,
-			ctx) != POINT_LEN)
+		    (len = EC_POINT_point2oct(group, point,
+			 POINT_CONVERSION_UNCOMPRESSED, octets, POINT_MAX,
+			 ctx)) == 0)
 			rc = err_nomem(e);
 		if (rc == E_OK)
-			rc = issuer_load(&to->key, scalar, octets, e);
+			rc = issuer_load(
+			    &to->key, scalar, curve, span_of(octets, len), e);
 		if (rc == E_OK)
 			rc = issuer_name(to, e);
 	}
@@ -279,6 +287,33 @@ static enum code issuers_derive(
 	EC_POINT_free(point);
 	EC_GROUP_free(group);
 	return rc;
+}
+
+/* The seed itself does not stay in memory. */
+static enum code issuers_of_seed(
+    struct signer_keys *k, const struct secrets *s, struct err *e)
+{
+	struct span info = span_str("quorate P-384 seed");
+
+	if ((k->p384_seed = sodium_malloc(SEED_LEN)) == NULL)
+		return err_nomem(e);
+	crypto_auth_hmacsha256(k->p384_seed, info.p, info.len, s->issuer_seed);
+	return issuers_derive(k, s->issuer_seed, NID_X9_62_prime256v1, 0, e);
+}
+
+enum code keys_need(struct signer_keys *k, uint32_t kind, struct err *e)
+{
+	if (kind == CA_KEY_P256)
+		return E_OK;
+	if (kind != CA_KEY_P384)
+		return err_set(e, E_INVAL, "an issuer's key is p256 or p384");
+	if (k->p384_seed == NULL)
+		return err_set(e, E_INVAL,
+		    "its issuer keys are in a token, and there they are p256");
+	return k->issuers[ISSUER_KEYS_ALL - 1].key != NULL
+		   ? E_OK
+		   : issuers_derive(
+			 k, k->p384_seed, NID_secp384r1, ISSUER_KEYS, e);
 }
 
 static enum code issuers_of_token(
@@ -350,7 +385,7 @@ static enum code keys_load(struct signer_keys *k, const struct secrets *s,
     const char *token, struct err *e)
 {
 	enum code rc = token == NULL || token[0] == '\0'
-			   ? issuers_derive(k, s, e)
+			   ? issuers_of_seed(k, s, e)
 			   : issuers_of_token(k, token, e);
 
 	if (rc == E_OK)
@@ -385,18 +420,19 @@ enum code keys_open(
 
 void keys_close(struct signer_keys *k)
 {
-	for (size_t i = 0; i < ISSUER_KEYS; i++)
+	for (size_t i = 0; i < ISSUER_KEYS_ALL; i++)
 		EVP_PKEY_free(k->issuers[i].key);
 	token_close(&k->token);
+	sodium_free(k->p384_seed);
 	sodium_free(k->log_secret);
 	*k = (struct signer_keys){0};
 }
 
 /* ---- The next issuers ---- */
 
-enum code keys_next(const struct signer_keys *k, const struct ca_view *v,
-    const uint8_t mesh_key[CA_MESH_KEY_LEN], struct ca_issuer_keys *out,
-    struct err *e)
+enum code keys_next(const struct signer_keys *k, uint32_t kind,
+    const struct ca_view *v, const uint8_t mesh_key[CA_MESH_KEY_LEN],
+    struct ca_issuer_keys *out, struct err *e)
 {
 	uint8_t text[ISSUER_PROOF_LEN];
 	struct buf proof = {0};
@@ -405,14 +441,16 @@ enum code keys_next(const struct signer_keys *k, const struct ca_view *v,
 	*out = (struct ca_issuer_keys){0};
 	issuer_proof_text(text, mesh_key);
 	for (size_t i = 0;
-	     rc == E_OK && i < ISSUER_KEYS && out->n < CA_ISSUERS_AHEAD; i++) {
+	     rc == E_OK && i < ISSUER_KEYS_ALL && out->n < CA_ISSUERS_AHEAD;
+	     i++) {
 		const struct issuer_key *from = &k->issuers[i];
 
-		if (v != NULL && ca_view_issuer(v, from->key_id) != NULL)
+		if (ca_key_kind(ca_issuer_spki(from->spki)) != kind ||
+		    (v != NULL && ca_view_issuer(v, from->key_id) != NULL))
 			continue;
 		buf_clear(&proof);
-		rc =
-		    pki_sign(&proof, from->key, span_of(text, sizeof(text)), e);
+		rc = pki_issuer_sign(
+		    &proof, from->key, span_of(text, sizeof(text)), e);
 		if (rc != E_OK)
 			break;
 		memcpy(out->keys[out->n].spki, from->spki, sizeof(from->spki));
@@ -434,7 +472,7 @@ enum code signer_keys_first(const char *dir, const char *token,
 		return err_nomem(e);
 	rc = keys_open(k, dir, token, e);
 	if (rc == E_OK) {
-		rc = keys_next(k, NULL, mesh_key, out, e);
+		rc = keys_next(k, CA_KEY_P256, NULL, mesh_key, out, e);
 		keys_close(k);
 	}
 	free(k);

@@ -81,7 +81,7 @@ static enum code sign(const struct leaf_issuer *from, struct ca_issue *i,
 
 	rc = pki_leaf_tbs(&out, i, &from->name, e);
 	if (rc == E_OK)
-		rc = pki_sign(sig, from->key, buf_span(&out), e);
+		rc = pki_issuer_sign(sig, from->key, buf_span(&out), e);
 	if (rc == E_OK && sig->len > CA_SIG_MAX)
 		rc = err_set(
 		    e, E_INTERNAL, "a signature of %zu bytes", sig->len);

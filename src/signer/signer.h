@@ -83,8 +83,9 @@ enum code signer_feed(
 /* Its next keys, which no issuer has yet: the root may sign for them while its
  * key is open.  sig: by the log key, over issuer_keys_text.  Synchronous.
  * E_CONFLICT: no member has this signer. */
-enum code signer_next_keys(struct signer *s, struct ca_issuer_keys *out,
-    uint8_t sig[CA_HEAD_SIG_LEN], struct err *e) MUST_CHECK;
+enum code signer_next_keys(struct signer *s, uint32_t key_kind,
+    struct ca_issuer_keys *out, uint8_t sig[CA_HEAD_SIG_LEN],
+    struct err *e) MUST_CHECK;
 
 /* Ask for a leaf.  The signer reads serial (top bits 01), issuer, profile, uri,
  * dns, ip, common_name, spki, via, cluster, requester, ttl_s and what is a

@@ -53,4 +53,42 @@ else
 fi
 check "the other node has the last one" q cert show "$(serial_of "$T/c/leaf.pem")" --server "$(at west)"
 check "and the same log" wait_for 10 heads_equal east,west
+
+# ---- Issuers ----
+
+signs_with() { # digest
+	rm -rf "$T/p256"
+	in_mesh p256 && chain_verify "$T/p256" &&
+		openssl x509 -in "$T/p256/leaf.pem" -noout -text | grep "ecdsa-with-$1"
+}
+to_come() { # the curves of east's issuers that are still to sign
+	local cert
+	q issuer list -o json | jq -r '.. | objects | select(.name == "east" and .cert and .state == "active")
+		| select((.not_before | fromdate) > now) | .cert' | while read -r cert; do
+		base64 -d <<<"$cert" | openssl x509 -inform DER -noout -text | grep -o 'CURVE: .*'
+	done | sort -u
+}
+after() { # Unix time
+	[ "$(date +%s)" -gt "$1" ]
+}
+rotate() { # kind; of two issuers of one second neither is the newer
+	wait_for 5 after "$(date +%s)" && q issuer rotate east --key "$1" --passphrase-file "$T/passphrase"
+}
+
+expect 2 "an issuer has no RSA key" 'p256 or p384' q issuer rotate --key rsa2048
+expect 0 "a rotation to P-384 warns" 'warning: P-384' rotate p384
+check "the new issuer takes over" wait_for 20 signs_with SHA384
+same "its successors keep the kind" 'CURVE: P-384' "$(to_come)"
+check "its leaf is renewed at the other node" renew "$T/renewed" "$T/p256" west
+check "proved" q log prove "$(serial_of "$T/p256/leaf.pem")" --out "$T/proof"
+must "and revoked" q revoke "$(serial_of "$T/p256/leaf.pem")"
+check "by a CRL that OpenSSL takes" wait_for 20 is_revoked west "$T/p256"
+must "the node stops" node_stop east
+node_start east
+must "and starts" node_wait east
+check "with the same issuer" wait_for 20 signs_with SHA384
+must "the way back" rotate p256
+check "is a rotation too" wait_for 20 signs_with SHA256
+same "with its successors" 'CURVE: P-256' "$(to_come)"
+check "both nodes judged all alike" wait_for 10 heads_equal east,west
 finish

@@ -184,7 +184,7 @@ TEST(the_wrong_parts_make_no_issuer)
 	struct span east = span_str("east"), key;
 	EVP_PKEY *big;
 
-	MUST(pki_key_new(CA_KEY_P384, &big, &err));
+	MUST(pki_key_new(CA_KEY_RSA2048, &big, &err));
 	spki_of(&p384, big);
 	spki_of(&spki, chain.issuer_key);
 	key = buf_span(&spki);
@@ -344,7 +344,7 @@ TEST(foreign_issuers_are_judged)
 	    {"no key id", CA0, SIGNS, NULL, .word = "RFC 7093"},
 	    {"no authority", CA0, SIGNS, ID, .no_aki = true,
 		.word = "name the root"},
-	    {"P-384", CA0, SIGNS, ID, .group = "P-384", .word = "P-256"},
+	    {"P-521", CA0, SIGNS, ID, .group = "P-521", .word = "P-256"},
 	    {"secp256k1", CA0, SIGNS, ID, .group = "secp256k1",
 		.word = "P-256"},
 	    {"self-signed", CA0, SIGNS, ID, .by = BY_SELF,

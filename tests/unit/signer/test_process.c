@@ -627,9 +627,10 @@ TEST(it_offers_its_next_keys_and_vouches_for_them)
 	struct ca_issuer_keys keys;
 	const struct ca_view *v;
 
-	assert_int_equal(signer_next_keys(s, &keys, sig, &err), E_CONFLICT);
+	assert_int_equal(
+	    signer_next_keys(s, CA_KEY_P256, &keys, sig, &err), E_CONFLICT);
 	feed_genesis();
-	MUST(signer_next_keys(s, &keys, sig, &err));
+	MUST(signer_next_keys(s, CA_KEY_P256, &keys, sig, &err));
 	assert_int_equal(keys.n, CA_ISSUERS_AHEAD);
 	assert_memory_equal(/* the first has an issuer */
 	    keys.keys[0].spki, w.issuers.keys[1].spki, CA_P256_SPKI_LEN);

@@ -232,7 +232,7 @@ TEST(commands_have_bounds)
 	    {6, {"operator key", IN_ADMIN(set_operator.spki), 800, true}},
 	    {15, {"cluster", IN_ADMIN(delegate.cluster), 63, false}},
 	    {15, {"issuer", IN_ADMIN(delegate.cert), 8192, true}},
-	    {15, {"signature", IN_ADMIN(delegate.crl_signature), 80, true}},
+	    {15, {"signature", IN_ADMIN(delegate.crl_signature), 104, true}},
 	};
 	static uint8_t long_one[8200];
 
