@@ -208,14 +208,15 @@ TEST(a_profile_that_could_allow_nothing_is_refused)
 /* The row is a contract (docs/formats.md), and goes with the profile. */
 TEST(a_profile_is_one_row)
 {
+	/* What is a door's is all zeroes. */
+	static const char bytes[24 + 32] = "\0\3web\0\1\0\7app/web\1\0\5*.svc";
 	struct ca_admin c = cmd_profile("web", "app/web", "*.svc");
 	const struct mem_row *row;
 
 	must(c);
 	row = mem_row(&w.mem, CA_T_PROFILE, 0);
 	assert_true(span_eq_str(row->key, "web"));
-	assert_true(span_eq(
-	    row->val, span_of("\0\3web\0\1\0\7app/web\1\0\5*.svc", 24)));
+	assert_true(span_eq(row->val, span_of(bytes, sizeof(bytes))));
 	c.u.set_profile.removed = true;
 	must(c);
 	assert_int_equal(mem_count(&w.mem, CA_T_PROFILE), 0);
