@@ -59,7 +59,7 @@ CLI_LIBS := -lp11-kit
 
 LIBS := -ljansson -lyaml -lnghttp2 -levent_openssl \
 	-levent_pthreads -levent -lnng -llmdb -lprotobuf-c -lseccomp -lssl \
-	-lcrypto -lsodium
+	-lcrypto -lsodium -lresolv
 
 # A recipe for a program of the objects and libraries that it stands on; what
 # follows it in a rule is for the linker.

@@ -35,6 +35,18 @@ static void tell_issue(
 		buf_add_str(&ev->message, octets_text(i->ip[0], address));
 }
 
+static void tell_acme(struct audit_event *ev, const struct ca_acme *a)
+{
+	char id[2 * CA_ACME_ID_LEN + 1];
+
+	hex_encode(id, a->account, CA_ACME_ID_LEN);
+	json_set(ev->data, "account", json_string(id));
+	buf_printf(&ev->message, "ACME account %s: %s", id,
+	    a->step == CA_ACME_ACCOUNT ? "made or changed"
+	    : a->step == CA_ACME_ORDER ? "an order"
+				       : "a challenge's outcome");
+}
+
 static void tell_withdraw(struct audit_event *ev, const struct ca_withdraw *w)
 {
 	char serial[2 * CA_SERIAL_LEN + 1], door[WORDS_MAX];
@@ -110,6 +122,7 @@ static void tell_kind(struct audit_event *ev, const struct ca_record *r,
 		tell_crl(ev, en->u.sign_crl.issuer, en->u.sign_crl.number,
 		    "signature");
 		break;
+	case CA_ACME: tell_acme(ev, &en->u.acme); break;
 	case CA_WITHDRAW:
 		ev->type = applied ? AUDIT_WITHDRAWN : AUDIT_ENTRY;
 		tell_withdraw(ev, &en->u.withdraw);

@@ -40,6 +40,12 @@ bool jwt_verify(const struct jwt *j, EVP_PKEY *key);
 enum code jwt_claims(
     const struct jwt *j, json_t **out, struct err *e) MUST_CHECK;
 
+/* One base64url part holding a JSON object (RFC 7515 §3.1). */
+enum code jwt_object(
+    struct span part, const char *what, json_t **out, struct err *e) MUST_CHECK;
+/* jwks.c: the DER of one key, appended.  E_INVAL. */
+enum code jwk_spki(const json_t *o, struct buf *out, struct err *e) MUST_CHECK;
+
 /* ---- keys.c ---- */
 
 struct auth_key {

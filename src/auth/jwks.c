@@ -6,6 +6,7 @@
 #include <jansson.h>
 #include <openssl/err.h>
 
+#include "auth/internal.h"
 #include "base/text.h"
 #include "pki/pki.h"
 
@@ -141,6 +142,16 @@ static const struct kind *kind_of(const json_t *o)
 	return NULL;
 }
 
+enum code jwk_spki(const json_t *o, struct buf *out, struct err *e)
+{
+	const struct kind *k = kind_of(o);
+
+	if (k == NULL)
+		return err_set(e, E_INVAL, "it is not RSA, P-256 or P-384");
+	return k->crv == NULL ? rsa_spki(o, out, e)
+			      : ec_spki(o, k->crv, out, e);
+}
+
 static const char *alg_of(const json_t *o, const struct kind *k)
 {
 	const json_t *v = json_object_get(o, "alg");
@@ -170,7 +181,7 @@ static enum code take_key(struct jwks *j, const json_t *o, struct err *e)
 		    "ES256 and ES384 are");
 	if (kid_len > 255)
 		return err_set(e, E_INVAL, "\"kid\" is too long");
-	rc = k->crv == NULL ? rsa_spki(o, b, e) : ec_spki(o, k->crv, b, e);
+	rc = jwk_spki(o, b, e);
 	if (rc == E_OK && kid_len > 0 && !buf_add(b, kid, kid_len))
 		rc = err_nomem(e);
 	if (rc != E_OK)

@@ -45,8 +45,7 @@ static enum code malformed(struct err *e, const char *what)
 	return err_set(e, E_UNAUTH, "the token is malformed: %s", what);
 }
 
-/* One base64url part holding a JSON object (RFC 7515 §3.1). */
-static enum code read_object(
+enum code jwt_object(
     struct span part, const char *what, json_t **out, struct err *e)
 {
 	struct buf text;
@@ -72,7 +71,7 @@ static enum code read_object(
 
 static enum code read_header(struct jwt *j, struct span part, struct err *e)
 {
-	enum code rc = read_object(part, "its header", &j->header, e);
+	enum code rc = jwt_object(part, "its header", &j->header, e);
 	json_t *alg, *kid;
 
 	if (rc != E_OK)
@@ -141,7 +140,7 @@ void jwt_free(struct jwt *j)
 enum code jwt_claims(const struct jwt *j, json_t **out, struct err *e)
 {
 	*out = NULL;
-	return read_object(j->payload, "its claims", out, e);
+	return jwt_object(j->payload, "its claims", out, e);
 }
 
 /* r and s as fixed-width integers (RFC 7518 §3.4) to the DER OpenSSL wants;

@@ -214,6 +214,9 @@ static const struct {
     {CA_T_REVOKING, REVOKING_KEY_LEN},
     {CA_T_BLOCK, CA_BLOCK_KEY_LEN},
     {CA_T_CRL, CA_KEY_ID_LEN},
+    {CA_T_ACME_ACCOUNT, CA_ACME_ID_LEN},
+    {CA_T_ACME_KEY, SHA256_LEN},
+    {CA_T_ACME_ORDER, CA_ACME_ID_LEN},
 };
 
 static enum code read_crl(struct span key, struct span val, struct err *e)
@@ -233,6 +236,8 @@ static enum code read_row(
 	struct ca_join_token token;
 	struct revoked_row revoked;
 	struct ca_block block;
+	struct ca_acme_account account;
+	struct ca_acme_order order;
 
 	switch (t) {
 	case CA_T_TOKEN: return row_read(val, row_token, &token, e);
@@ -245,6 +250,9 @@ static enum code read_row(
 			       key.p[1] < 2
 			   ? E_OK
 			   : err_set(e, E_CORRUPT, "a revocation's row");
+	case CA_T_ACME_ACCOUNT:
+		return row_read(val, row_acme_account, &account, e);
+	case CA_T_ACME_ORDER: return row_read(val, row_acme_order, &order, e);
 	case CA_T_BLOCK: return row_read(val, row_block, &block, e);
 	case CA_T_CRL: return read_crl(key, val, e);
 	default: return E_OK;

@@ -43,7 +43,10 @@ enum ca_table_class {
 	X(TRUST, 22, DERIVED, "raft index of a trust entry -> nothing")        \
 	X(ACT, 23, DERIVED, "raft index of operators' other acts -> nothing")  \
 	X(REVOKING, 24, SMALL, "u8, u8 + SHA-256(name) -> where it goes on")   \
-	X(PROFILE, 25, SMALL, "name -> who may have which certificates")
+	X(PROFILE, 25, SMALL, "name -> who may have which certificates")       \
+	X(ACME_ACCOUNT, 26, SMALL, "id -> account")                            \
+	X(ACME_KEY, 27, SMALL, "SHA-256(spki) -> its account's id")            \
+	X(ACME_ORDER, 28, SMALL, "id -> order")
 
 enum ca_table {
 #define X(sym, n, cls, what) CA_T_##sym = n,

@@ -389,6 +389,17 @@ enum code door_check_parent(const struct ca *ca, const struct ca_issue *i,
     struct err *e) MUST_CHECK;
 enum code apply_withdraw(struct ca *ca, const struct ca_entry *en,
     struct ca_result *out, struct err *e) MUST_CHECK;
+/* acme.c */
+row_fn row_acme_account, row_acme_order;
+enum code apply_acme(struct ca *ca, const struct ca_entry *en,
+    struct ca_result *out, struct err *e) MUST_CHECK;
+/* Refuses what ACME gives unless its order is ready; take: that is spent. */
+enum code acme_spend(struct ca *ca, const struct ca_issue *i, bool take,
+    struct ca_result *out, struct err *e) MUST_CHECK;
+/* issue.c: how many were counted in this hour, before so many more. */
+enum code quota_count(struct ca *ca, uint64_t now_ms,
+    const uint8_t scope[SHA256_LEN], uint64_t more, uint64_t *used,
+    struct err *e) MUST_CHECK;
 /* admin.c: of CA_T_META. */
 enum code put_meta(
     struct ca *ca, const char *name, struct span val, struct err *e) MUST_CHECK;

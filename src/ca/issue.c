@@ -51,6 +51,7 @@ void ca_serial(const struct ca_issue *i, uint8_t out[CA_SERIAL_LEN])
 	if (i->profile == CA_PROFILE_DOOR) {
 		hash_field(&h, span_of(&door, sizeof(door)));
 		hash_field(&h, i->profile_name);
+		hash_field(&h, i->order);
 	}
 	sha256_end(&h, hash);
 	memcpy(out, hash, CA_SERIAL_LEN);
@@ -381,35 +382,52 @@ static enum code check_signature(
 
 #define HOUR_MS 3600000ULL
 
+enum code quota_count(struct ca *ca, uint64_t now_ms,
+    const uint8_t scope[SHA256_LEN], uint64_t more, uint64_t *used,
+    struct err *e)
+{
+	uint8_t key[QUOTA_KEY_LEN], count[8];
+	struct span val;
+	enum code rc = E_OK;
+
+	*used = 0;
+	if (more > 0) /* hours that have passed count no more */
+		rc = state_prune(ca, CA_T_QUOTA, now_ms / HOUR_MS, e);
+	if (rc != E_OK)
+		return rc;
+	put_u64be(key, now_ms / HOUR_MS);
+	memcpy(key + 8, scope, SHA256_LEN);
+	rc = state_get(ca, CA_T_QUOTA, span_of(key, sizeof(key)), &val, e);
+	if (rc == E_OK && val.len == 8)
+		*used = get_u64be(val.p);
+	else if (rc != E_NOTFOUND)
+		return rc == E_OK ? err_set(e, E_CORRUPT, "a quota row") : rc;
+	if (more == 0)
+		return E_OK;
+	put_u64be(count, *used + more);
+	return state_put(ca, CA_T_QUOTA, span_of(key, sizeof(key)),
+	    span_of(count, sizeof(count)), e);
+}
+
 /* Is one left of this hour's?  take: then it is gone.  Each issuer has a count
  * of its own: its node can invent callers, and spends nobody else's. */
 static enum code quota(const struct issuing *s, bool take, char scope,
     struct span who, uint64_t limit, struct err *e)
 {
-	uint8_t key[QUOTA_KEY_LEN], count[8];
+	uint8_t sum[SHA256_LEN];
 	struct sha256 h;
-	struct span val;
-	uint64_t used = 0;
-	enum code rc = E_OK;
+	uint64_t used;
+	enum code rc;
 
 	if (limit == 0 || refused(s->out))
 		return E_OK;
-	if (take) /* hours that have passed count no more */
-		rc = state_prune(s->ca, CA_T_QUOTA, s->now_ms / HOUR_MS, e);
-	if (rc != E_OK)
-		return rc;
-	put_u64be(key, s->now_ms / HOUR_MS);
 	sha256_init(&h);
 	sha256_add(&h, &scope, 1);
 	sha256_add(&h, s->i->issuer, CA_KEY_ID_LEN);
 	sha256_add(&h, who.p, who.len);
-	sha256_end(&h, key + 8);
-	rc = state_get(s->ca, CA_T_QUOTA, span_of(key, sizeof(key)), &val, e);
-	if (rc == E_OK && val.len == 8)
-		used = get_u64be(val.p);
-	else if (rc != E_NOTFOUND)
-		return rc == E_OK ? err_set(e, E_CORRUPT, "a quota row") : rc;
-	if (used >= limit)
+	sha256_end(&h, sum);
+	rc = quota_count(s->ca, s->now_ms, sum, take ? 1 : 0, &used, e);
+	if (rc == E_OK && used >= limit)
 		return refuse(s->out, CA_QUOTA,
 		    "%s has had its %llu certificates of this hour from this "
 		    "issuer",
@@ -417,11 +435,7 @@ static enum code quota(const struct issuing *s, bool take, char scope,
 		    : scope == 'p' ? "the profile"
 				   : "the identity",
 		    (unsigned long long)limit);
-	if (!take)
-		return E_OK;
-	put_u64be(count, used + 1);
-	return state_put(s->ca, CA_T_QUOTA, span_of(key, sizeof(key)),
-	    span_of(count, sizeof(count)), e);
+	return rc;
 }
 
 static enum code quotas(const struct issuing *s, bool take, struct err *e)
@@ -468,7 +482,8 @@ enum code ca_may_issue(struct ca *ca, uint64_t proposer, uint64_t time_ms,
 
 	memset(out, 0, sizeof(*out));
 	if ((rc = view_current(ca, &s.v, e)) != E_OK ||
-	    (rc = check_request(&s, e)) != E_OK)
+	    (rc = check_request(&s, e)) != E_OK || refused(out) ||
+	    (rc = acme_spend(ca, i, false, out, e)) != E_OK)
 		return rc;
 	return quotas(&s, false, e);
 }
@@ -511,7 +526,9 @@ enum code apply_issue(struct ca *ca, const struct ca_entry *en, struct span raw,
 		    (unsigned long long)s.v->policy.version);
 	if ((rc = check_request(&s, e)) != E_OK || refused(out) ||
 	    !check_life(&s) || (rc = check_signature(&s, raw, e)) != E_OK ||
-	    refused(out) || (rc = quotas(&s, true, e)) != E_OK || refused(out))
+	    refused(out) || (rc = quotas(&s, true, e)) != E_OK ||
+	    refused(out) || (rc = acme_spend(ca, s.i, true, out, e)) != E_OK ||
+	    refused(out))
 		return rc;
 	row->serial = span_of(s.i->serial, CA_SERIAL_LEN);
 	row->identity = identity_of(s.i);

@@ -262,6 +262,30 @@ void row_profile(struct row *r, void *row)
 	u64(r, &p->ttl_max_s);
 }
 
+void row_acme_account(struct row *r, void *row)
+{
+	struct ca_acme_account *a = row;
+
+	r->kind = "account";
+	text(r, &a->spki);
+	bytes(r, a->thumbprint, sizeof(a->thumbprint));
+	flag(r, &a->deactivated);
+}
+
+void row_acme_order(struct row *r, void *row)
+{
+	struct ca_acme_order *o = row;
+
+	r->kind = "order";
+	bytes(r, o->account, sizeof(o->account));
+	bytes(r, o->seed, sizeof(o->seed));
+	texts(r, o->names, &o->names_n);
+	bytes(r, o->proofs, o->names_n);
+	text(r, &o->why);
+	flag(r, &o->spent);
+	bytes(r, o->serial, sizeof(o->serial));
+}
+
 void row_revoked(struct row *r, void *row)
 {
 	struct revoked_row *w = row;

@@ -124,6 +124,8 @@ struct ca_issue {
 	/* CA_PROFILE_DOOR; else empty, and 0 */
 	struct span profile_name;
 	uint32_t door, usages;
+	struct span
+	    order; /* ACME: the ids of account and order, which it spends */
 	/* who asked */
 	enum ca_via via;
 	struct span cluster;   /* whose key verified the token */
@@ -282,7 +284,8 @@ struct ca_policy {
 struct ca_client {
 	struct span name;
 	enum ca_via via;   /* how it shows who it is */
-	struct span check; /* SHA-256 of that key (DER) or secret */
+	struct span check; /* SHA-256 of that key (DER) or secret; of a
+			      binding's key id, and 32 random bytes */
 };
 
 /* Who may have which certificates.  Nobody has a name that no profile allows.
@@ -318,6 +321,53 @@ struct ca_join_token {
 	uint8_t secret_hash[SHA256_LEN]; /* SHA-256 of the secret */
 	struct span cluster;
 	uint64_t expires_ms;
+};
+
+/* ---- ACME (RFC 8555): ca/acme.h ---- */
+
+#define CA_ACME_ID_LEN 16
+#define CA_ACME_WHY_MAX 200
+
+struct ca_acme_account {
+	struct span spki;
+	uint8_t thumbprint[SHA256_LEN]; /* of the same key: RFC 7638 */
+	bool deactivated;
+};
+
+/* Of one name of an order, in a byte; 0: pending. */
+enum ca_acme_proof {
+	CA_PROOF_HTTP = 1, /* valid by that challenge */
+	CA_PROOF_DNS = 2,
+	CA_PROOF_ALPN = 3,
+	CA_PROOF_FAILED =
+	    4, /* with one of those: invalid; alone: deactivated */
+};
+
+struct ca_acme_order {
+	uint8_t account[CA_ACME_ID_LEN];
+	uint8_t seed[CA_ACME_ID_LEN];   /* of its challenges' tokens */
+	struct span names[CA_LIST_MAX]; /* hosts, *.HOST, addresses as text */
+	size_t names_n;
+	uint8_t proofs[CA_LIST_MAX];
+	struct span why; /* the last challenge that failed did */
+	bool spent;
+	uint8_t serial[CA_SERIAL_LEN]; /* on that */
+};
+
+enum ca_acme_step { CA_ACME_ACCOUNT = 1, CA_ACME_ORDER = 2, CA_ACME_PROOF = 3 };
+
+/* What an account did, on a node's word. */
+struct ca_acme {
+	enum ca_acme_step step;
+	uint8_t account[CA_ACME_ID_LEN];
+	struct span signer; /* the account's key so far; empty: it is new */
+	struct ca_acme_account becomes; /* CA_ACME_ACCOUNT */
+	uint8_t order[CA_ACME_ID_LEN];  /* the other two */
+	uint8_t seed[CA_ACME_ID_LEN];   /* CA_ACME_ORDER */
+	struct span names[CA_LIST_MAX];
+	size_t names_n;
+	uint32_t name, proof; /* CA_ACME_PROOF: of which, from 0 */
+	struct span why;
 };
 
 /* ---- Revocation ---- */
@@ -604,6 +654,7 @@ enum ca_kind { /* numbers are the proto's field numbers */
 	CA_MARK = 9, /* changes nothing: its leaf has a head that is signed */
 	CA_SET_MEMBER = 10, /* made of raft's own entry; never proposed */
 	CA_WITHDRAW = 11,
+	CA_ACME = 12,
 };
 
 struct ca_entry {
@@ -621,6 +672,7 @@ struct ca_entry {
 		uint64_t mark; /* who drew it knows it again; not 0 */
 		struct ca_set_member set_member;
 		struct ca_withdraw withdraw;
+		struct ca_acme acme;
 	} u;
 };
 

@@ -7,6 +7,7 @@
 #include "audit/acts.h"
 #include "base/fs.h"
 #include "base/text.h"
+#include "ca/acme.h"
 #include "ca/names.h"
 #include "ca/words.h"
 #include "cli/dry_run.h"
@@ -314,34 +315,71 @@ static enum code check_of_new_secret(
 	return rc;
 }
 
-static enum code run_admit(struct cli_args *a, struct err *e)
+/* In hexadecimal, and with a letter first: no option is seen in either. */
+static enum code check_of_new_binding(
+    const char *path, uint8_t check[CA_CHECK_MAX], struct err *e)
 {
-	const char *cert = cli_value(a, "--cert"),
-		   *secret = cli_value(a, "--new-secret");
-	uint8_t check[SHA256_LEN];
-	struct ca_profile *p;
+	uint8_t random[SECRET_LEN], key[SHA256_LEN];
+	char kid[2 * SECRET_LEN + 1];
+	struct buf text = {0};
 	enum code rc;
 
-	if ((cert == NULL) == (secret == NULL))
-		return cli_usage(
-		    e, "a client has either --cert or --new-secret");
+	randombytes_buf(random, sizeof(random));
+	hex_encode(kid, random, sizeof(random));
+	sha256_of(check, span_str(kid));
+	do {
+		randombytes_buf(check + SHA256_LEN, SHA256_LEN);
+		acme_binding_key(
+		    span_of(check, CA_CHECK_MAX), span_str(kid), key);
+	} while (key[0] >= 0x80);
+	buf_printf(&text, "EAB_KID=%s\nEAB_HMAC_KEY=", kid);
+	base64_encode(&text, span_of(key, sizeof(key)), BASE64_URL);
+	buf_add_str(&text, "\n");
+	if ((rc = buf_check(&text, e)) == E_OK)
+		rc = fs_create(path, buf_span(&text), 0600, e);
+	pki_wipe(&text);
+	return rc;
+}
+
+static const struct way {
+	const char *option;
+	enum ca_via via;
+	size_t len;
+	enum code (*check_of)(const char *path, uint8_t *check, struct err *e);
+} ways[] = {
+    {"--cert", CA_VIA_KEY, SHA256_LEN, profile_cert_check},
+    {"--new-secret", CA_VIA_SECRET, SHA256_LEN, check_of_new_secret},
+    {"--new-binding", CA_VIA_BINDING, CA_CHECK_MAX, check_of_new_binding},
+};
+
+static enum code run_admit(struct cli_args *a, struct err *e)
+{
+	const struct way *way = ways;
+	uint8_t check[CA_CHECK_MAX];
+	struct ca_profile *p;
+	int given = 0;
+	enum code rc;
+
+	for (size_t i = 0; i < sizeof(ways) / sizeof(ways[0]); i++)
+		if (cli_value(a, ways[i].option) != NULL && given++ == 0)
+			way = &ways[i];
+	if (given != 1)
+		return cli_usage(e, "a client has one of --cert, --new-secret "
+				    "and --new-binding");
 	if ((rc = begin(a, false, &p, e)) != E_OK)
 		return rc;
 	if (!drop_client(p, a->operands[1]) && p->clients_n == CA_LIST_MAX)
 		return err_set(e, E_CONFLICT,
 		    "a profile has at most %d clients: make another one",
 		    CA_LIST_MAX);
-	rc = cert != NULL ? profile_cert_check(cert, check, e)
-			  : check_of_new_secret(secret, check, e);
-	if (rc != E_OK)
+	if ((rc = way->check_of(cli_value(a, way->option), check, e)) != E_OK)
 		return rc;
 	p->clients[p->clients_n++] = (struct ca_client){
-	    span_str(a->operands[1]), cert != NULL ? CA_VIA_KEY : CA_VIA_SECRET,
-	    span_of(check, sizeof(check))};
+	    span_str(a->operands[1]), way->via, span_of(check, way->len)};
 	rc = submit(a, e);
-	if (secret != NULL && rc != E_OK && rc != E_TIMEOUT &&
+	if (way->via != CA_VIA_KEY && rc != E_OK && rc != E_TIMEOUT &&
 	    !a->session->ordered)
-		unlink(secret); /* it opens nothing */
+		unlink(cli_value(a, way->option)); /* it opens nothing */
 	return rc;
 }
 
@@ -401,6 +439,8 @@ const struct cli_command cli_profile[] = {
 	     "their TLS client certificate, PEM: its key counts, whoever "
 	     "signed it"},
 	    {"--new-secret", "FILE", "make a secret for them there (mode 600)"},
+	    {"--new-binding", "FILE",
+		"the same of an external account binding of ACME"},
 	    {NULL, NULL, NULL}}},
     {"profile", "dismiss", "NAME CLIENT", 2, 2,
 	"that client gets no more certificates", run_dismiss,

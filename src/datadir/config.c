@@ -378,6 +378,11 @@ static enum code proxies_parse(const struct config *c, struct err *e)
 static enum code doors_known(const struct config *c, struct err *e)
 {
 	char all[WORDS_MAX];
+	uint8_t octets[16];
+
+	if (c->acme_resolver[0] != '\0' &&
+	    address_octets(span_str(c->acme_resolver), octets).len != 4)
+		return err_set(e, E_INVAL, "acme.resolver is no IPv4 address");
 
 	for (size_t i = 0; i < c->doors_shut.n; i++)
 		if (words_bit(door_words, span_str(c->doors_shut.v[i])) == 0)

@@ -51,7 +51,9 @@ enum code knock_admit(struct exchange *x, const struct door *d,
 		return rc;
 	if (!buf_add_span(&k->authorization, r->authorization) ||
 	    !buf_add_span(&k->vault_token, r->vault_token) ||
-	    !buf_add_span(&k->content_type, r->content_type))
+	    !buf_add_span(&k->content_type, r->content_type) ||
+	    !buf_add_span(&k->host, r->host) ||
+	    !buf_add_span(&k->path, r->path))
 		return err_nomem(e);
 	return browser_check(x, r, e);
 }
@@ -91,6 +93,10 @@ void knock_free(struct knock *k)
 	pki_wipe(&k->authorization);
 	pki_wipe(&k->vault_token);
 	buf_free(&k->content_type);
+	buf_free(&k->host);
+	buf_free(&k->path);
+	if (k->own != NULL)
+		k->door->free_own(k->own);
 	json_decref(k->json);
 	pki_csr_free(&k->csr);
 	buf_free(&k->cert);
@@ -394,19 +400,26 @@ static enum code read_revocation(struct knock *k, const struct ca *ca,
 	return rc == E_NOTFOUND ? E_OK : rc;
 }
 
-/* On the worker's thread. */
-static enum code read_record(struct exchange *x, struct err *e)
+enum code knock_find_in(struct exchange *x, const struct ca *ca, struct err *e)
 {
 	struct knock *k = x->knock;
 	struct ca_record rec;
+	enum code rc = E_OK;
+
+	if (k->found == NULL &&
+	    (rc = ca_record_by_serial(ca, k->serial, &rec, e)) == E_OK)
+		k->found = issue_decode(&rec, &k->found_memory, &rc, e);
+	return k->found != NULL ? read_revocation(k, ca, x->view, e) : rc;
+}
+
+/* On the worker's thread. */
+static enum code read_record(struct exchange *x, struct err *e)
+{
 	struct read r;
 	enum code rc = read_open(&r, x, e);
 
-	if (rc == E_OK && k->found == NULL &&
-	    (rc = ca_record_by_serial(r.ca, k->serial, &rec, e)) == E_OK)
-		k->found = issue_decode(&rec, &k->found_memory, &rc, e);
-	if (rc == E_OK && k->found != NULL)
-		rc = read_revocation(k, r.ca, x->view, e);
+	if (rc == E_OK)
+		rc = knock_find_in(x, r.ca, e);
 	read_close(&r);
 	return rc;
 }

@@ -16,8 +16,9 @@ struct door {
 	size_t routes_n;
 	/* x->rc into x->out, as its clients read it; may set x->status. */
 	void (*write_error)(struct exchange *x, const char *why);
+	void (*free_own)(void *own); /* struct knock's; any thread */
 };
-extern const struct door door_vault, door_ejbca, door_est;
+extern const struct door door_vault, door_ejbca, door_est, door_acme;
 
 /* Who has come in. */
 struct guest {
@@ -32,8 +33,10 @@ struct guest {
 /* A request at a door: x->knock. */
 struct knock {
 	const struct door *door;
-	struct buf authorization, vault_token, content_type; /* headers */
-	json_t *json;                                        /* knock_json */
+	struct buf authorization, vault_token, content_type, host; /* headers */
+	struct buf path;
+	void *own;    /* the door's */
+	json_t *json; /* knock_json */
 	struct guest who;
 	/* A certificate */
 	bool asks; /* for one: a refusal is counted as such */
@@ -91,6 +94,9 @@ enum code knock_serial(
     struct exchange *x, struct span text, struct err *e) MUST_CHECK;
 /* The record of serial, as a quorum knows it: not for strangers. */
 enum code knock_find(struct exchange *x, http_handler *next);
+/* The same, now, of that state.  Any thread that has x. */
+enum code knock_find_in(
+    struct exchange *x, const struct ca *ca, struct err *e) MUST_CHECK;
 /* Have it logged, unless the newest state refuses it.  en is copied; what it
  * borrows from lives as long as x. */
 enum code knock_propose(struct exchange *x, const struct ca_entry *en,

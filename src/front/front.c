@@ -131,7 +131,8 @@ enum code front_start(struct front **out, const struct front_config *c,
 	pthread_mutex_init(&f->open_lock, NULL);
 	f->joins = joins_new();
 	f->passes = passes_new();
-	rc = f->joins == NULL || f->passes == NULL
+	f->acme = acme_new(c);
+	rc = f->acme == NULL || f->joins == NULL || f->passes == NULL
 		 ? err_nomem(e)
 		 : http_new(&f->http, &http, e);
 	if (rc == E_OK)
@@ -167,6 +168,7 @@ void front_stop(struct front *f, unsigned drain_ms)
 	if (f->metrics != NULL)
 		server_drain(f->metrics, 0);
 	server_stop(f->metrics);
+	acme_free(f->acme);
 	http_free(f->http);
 	joins_free(f->joins);
 	passes_free(f->passes);

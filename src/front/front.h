@@ -68,6 +68,10 @@ typedef void front_mark_done(void *arg, enum code rc, const char *why,
  * once, on any thread: must not block. */
 typedef void front_read_done(void *arg, enum code rc, const char *why);
 
+/* A few rows of the state as it is, written or not; ca NULL: there is none now.
+ * Called exactly once, as a rule on the node loop's thread: must not block. */
+typedef void front_glance_fn(void *arg, const struct ca *ca);
+
 struct front_member {
 	uint64_t id;
 	char cluster[CA_NAME_MAX + 1];
@@ -175,6 +179,8 @@ struct front_ops {
 	/* Tell once what everybody had acknowledged before the call can be
 	 * read here.  Any thread; does not block. */
 	void (*read_wait)(void *ctx, front_read_done *done, void *arg);
+	/* Costs no sync.  Any thread; does not block. */
+	void (*glance)(void *ctx, front_glance_fn *fn, void *arg);
 	/* A short read transaction that has the log up to that index, or all
 	 * that is applied here if that is less: *ca lives until read_end on the
 	 * same thread.  What is not written yet costs the node loop a sync. */
@@ -224,6 +230,9 @@ struct front_config {
 	char *const *proxies;
 	size_t proxies_n;
 	uint32_t doors_shut; /* enum ca_door: shut, whatever profiles say */
+	/* Where ACME's challenges are looked for: struct probe_config. */
+	const char *acme_resolver; /* may be NULL */
+	uint16_t acme_resolver_port, acme_http_port, acme_tls_port;
 };
 
 struct front;

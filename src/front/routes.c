@@ -51,7 +51,7 @@ static const struct route https[] = {
 };
 /* Each has its own table. */
 static const struct door *const doors[] = {
-    &door_vault, &door_ejbca, &door_est, NULL};
+    &door_vault, &door_ejbca, &door_est, &door_acme, NULL};
 const struct site site_https = SITE(https, doors);
 
 /* Port 8080: what carries its own proof needs no TLS. */

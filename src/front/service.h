@@ -179,6 +179,10 @@ void health_check(struct grpc_call *call, struct span message);
 void istio_create_certificate(struct grpc_call *call, struct span message);
 void sds_stream(struct grpc_call *call, struct span message);
 
+struct acme *acme_new(const struct front_config *c);
+/* Waits for the challenges that are being looked at; NULL is fine. */
+void acme_free(struct acme *a);
+
 struct joins *joins_new(void);
 void joins_free(struct joins *j); /* NULL is fine */
 
@@ -224,6 +228,7 @@ struct front {
 	struct passes *passes;         /* likewise */
 	struct grpc_thread token_keys; /* likewise: its view and keys */
 	EVP_PKEY *api_key;             /* likewise */
+	struct acme *acme;             /* likewise */
 	struct growth {                /* of the log: tiles.c's */
 		uint64_t looked_ms, applied;
 		bool fast;

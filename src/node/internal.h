@@ -265,6 +265,7 @@ void proposals_close(struct node *n);
 /* ---- reads.c ---- */
 
 void reads_wait(void *ctx, front_read_done *done, void *arg);
+void reads_glance(void *ctx, front_glance_fn *fn, void *arg);
 enum code reads_mark(void *ctx, uint64_t number, struct ca **ca, void **token,
     struct ca_signed_head *head, struct err *e) MUST_CHECK;
 /* With index 0 it does not wait for the loop. */

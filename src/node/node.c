@@ -108,6 +108,10 @@ static enum code start_front(struct node *n, struct err *e)
 	    .http_port = c->port_http,
 	    .metrics_port = c->port_metrics,
 	    .doors_shut = config_doors_shut(c),
+	    .acme_resolver = c->acme_resolver,
+	    .acme_resolver_port = (uint16_t)c->acme_resolver_port,
+	    .acme_http_port = (uint16_t)c->acme_http_port,
+	    .acme_tls_port = (uint16_t)c->acme_tls_port,
 	    .proxies = c->proxy_from.v,
 	    .proxies_n = c->proxy_from.n};
 	const struct front_ops ops = {.ctx = n,
@@ -121,6 +125,7 @@ static enum code start_front(struct node *n, struct err *e)
 	    .transfer = transfer,
 	    .shun = shun_order,
 	    .read_wait = reads_wait,
+	    .glance = reads_glance,
 	    .read_begin = reads_begin,
 	    .read_mark = reads_mark,
 	    .read_end = reads_end,

@@ -266,3 +266,32 @@ void reads_end(void *ctx, void *token)
 	store_read_end(t->read);
 	free(t);
 }
+
+/* ---- A glance ---- */
+
+struct glance {
+	struct task task;
+	front_glance_fn *fn;
+	void *arg;
+};
+
+static void glance_run(struct node *n, struct task *t)
+{
+	struct glance *g = (struct glance *)(void *)t;
+
+	g->fn(g->arg,
+	    n->view == NULL || n->diverged.why[0] != '\0' ? NULL : n->ca);
+	free(g);
+}
+
+void reads_glance(void *ctx, front_glance_fn *fn, void *arg)
+{
+	struct glance *g = malloc(sizeof(*g));
+
+	if (g == NULL) {
+		fn(arg, NULL);
+		return;
+	}
+	*g = (struct glance){.task.run = glance_run, .fn = fn, .arg = arg};
+	inbox_post(ctx, &g->task);
+}

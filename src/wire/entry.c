@@ -60,6 +60,31 @@ static void issue_fields(
 	    f, &w->profile_name, &p->profile_name, CA_NAME_MAX, "profile");
 	field_u32(f, &w->door, &p->door);
 	field_u32(f, &w->usages, &p->usages);
+	field_bytes(f, &w->order, &p->order, 2 * CA_ACME_ID_LEN, "order");
+}
+
+static void acme_fields(struct fields *f, Quorate__Acme **at, struct ca_acme *p)
+{
+	Quorate__Acme *w = field_part(f, at, &quorate__acme__descriptor);
+
+	if (w == NULL)
+		return;
+	field_enum(f, &w->step, &p->step, CA_ACME_ACCOUNT, CA_ACME_PROOF,
+	    "a step of ACME");
+	field_exact(f, &w->account, p->account, CA_ACME_ID_LEN, "account");
+	field_bytes(f, &w->signer, &p->signer, CA_SPKI_MAX, "account's key");
+	field_bytes(
+	    f, &w->spki, &p->becomes.spki, CA_SPKI_MAX, "account's key");
+	field_exact(
+	    f, &w->thumbprint, p->becomes.thumbprint, SHA256_LEN, "thumbprint");
+	field_bool(f, &w->deactivated, &p->becomes.deactivated);
+	field_exact(f, &w->order, p->order, CA_ACME_ID_LEN, "order");
+	field_exact(f, &w->seed, p->seed, CA_ACME_ID_LEN, "seed");
+	field_names(f, &w->n_names, &w->names, p->names, &p->names_n,
+	    CA_DNS_MAX, "name");
+	field_u32(f, &w->name, &p->name);
+	field_u32(f, &w->proof, &p->proof);
+	field_name(f, &w->why, &p->why, CA_ACME_WHY_MAX, "reason");
 }
 
 static void withdraw_fields(
@@ -337,6 +362,7 @@ static void entry_fields(
 		sign_crl_fields(f, &w->sign_crl, &p->u.sign_crl);
 		break;
 	case CA_MARK: field_u64(f, &w->mark, &p->u.mark); break;
+	case CA_ACME: acme_fields(f, &w->acme, &p->u.acme); break;
 	case CA_WITHDRAW:
 		withdraw_fields(f, &w->withdraw, &p->u.withdraw);
 		break;

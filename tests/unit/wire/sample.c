@@ -196,6 +196,7 @@ static void issue(struct sample *s, struct ca_issue *i)
 	name(s, &i->profile_name, CA_NAME_MAX);
 	U64(i->door);
 	U64(i->usages);
+	bytes(s, &i->order, 2 * CA_ACME_ID_LEN);
 	NUM(i->encoder, 1);
 	name(s, &i->uri, CA_URI_MAX);
 	names(s, i->dns, &i->dns_n, 253);
@@ -378,6 +379,22 @@ static void profile(struct sample *s, struct ca_profile *p)
 	U64(p->ttl_max_s);
 }
 
+static void acme(struct sample *s, struct ca_acme *a)
+{
+	ONE_OF(a->step, 1, 3);
+	raw(s, a->account, CA_ACME_ID_LEN);
+	bytes(s, &a->signer, CA_SPKI_MAX);
+	bytes(s, &a->becomes.spki, CA_SPKI_MAX);
+	raw(s, a->becomes.thumbprint, SHA256_LEN);
+	FLAG(a->becomes.deactivated);
+	raw(s, a->order, CA_ACME_ID_LEN);
+	raw(s, a->seed, CA_ACME_ID_LEN);
+	names(s, a->names, &a->names_n, CA_DNS_MAX);
+	U64(a->name);
+	U64(a->proof);
+	name(s, &a->why, CA_ACME_WHY_MAX);
+}
+
 static void withdraw(struct sample *s, struct ca_withdraw *w)
 {
 	raw(s, w->serial, CA_SERIAL_LEN);
@@ -478,6 +495,7 @@ static void entry(struct sample *s, struct ca_entry *en)
 	case CA_GENESIS: genesis(s, &en->u.genesis); break;
 	case CA_ISSUE: issue(s, &en->u.issue); break;
 	case CA_ADMIN: envelope(s, &en->u.admin); break;
+	case CA_ACME: acme(s, &en->u.acme); break;
 	case CA_WITHDRAW: withdraw(s, &en->u.withdraw); break;
 	case CA_MARK: U64(en->u.mark); break;
 	case CA_SET_MEMBER: member(s, &en->u.set_member); break;
@@ -746,7 +764,7 @@ static enum code signed_genesis(
 }
 
 const enum ca_kind sample_kinds[SAMPLE_KINDS] = {CA_GENESIS, CA_ISSUE, CA_ADMIN,
-    CA_FREEZE_CRL, CA_SIGN_CRL, CA_MARK, CA_SET_MEMBER, CA_WITHDRAW};
+    CA_FREEZE_CRL, CA_SIGN_CRL, CA_MARK, CA_SET_MEMBER, CA_WITHDRAW, CA_ACME};
 
 enum code sample_encode(
     struct buf *out, const struct ca_entry *en, struct err *e)

@@ -1,0 +1,28 @@
+/* probe.h -- look whether somebody has put a text where only the owner of a
+ * name can: ACME's three challenges.  Each blocks for up to some ten seconds;
+ * any thread that takes no SIGPIPE.  Nothing that was fetched is in an error.
+ */
+#ifndef QUORATE_HTTP_PROBE_H
+#define QUORATE_HTTP_PROBE_H
+
+#include "base/buf.h"
+
+struct probe_config {
+	char resolver[16]; /* IPv4; "": those of resolv.conf */
+	uint16_t resolver_port, http_port, tls_port;
+	bool loopback; /* such addresses are dialled too */
+};
+
+/* host: a name, or an address.  text: the key authorization (RFC 8555 §8.1). */
+typedef enum code probe_fn(const struct probe_config *c, const char *host,
+    const char *text, struct err *e) MUST_CHECK;
+probe_fn probe_http; /* RFC 8555 §8.3; no redirect is followed */
+probe_fn probe_dns;  /* §8.4 */
+probe_fn probe_alpn; /* RFC 8737 */
+
+/* Is what has come so far an answer with that body?  Pure.  E_STALE: not yet.
+ */
+enum code probe_http_judge(
+    struct span answer, const char *text, struct err *e) MUST_CHECK;
+
+#endif
