@@ -194,8 +194,8 @@ DEBIAN := build-essential pkg-config protobuf-c-compiler libprotobuf-c-dev \
 mesh mesh-full test-all: DEBIAN += iproute2 iptables python3 python3-pip
 # A witness of the log has its key in an agent.
 interop test-all: DEBIAN += openssh-client
-# A client of EST.
-interop test-all: DEBIAN += strongswan-pki libstrongswan-standard-plugins
+# Clients of EST and ACME, and a name server for tests.
+interop test-all: DEBIAN += strongswan-pki libstrongswan-standard-plugins certbot lego pebble
 # For the page.
 test-all: DEBIAN += chromium
 

@@ -484,6 +484,8 @@ static enum code withdraw(struct exchange *x, struct err *e)
 	    json_integer_value(json_object_get(c->jws.payload, "reason"));
 	const struct ca_issue *i = found_own(x);
 
+	if (!c->wants_record)
+		return err_set(e, E_INVAL, "that is no certificate of ours");
 	if (i == NULL)
 		return err_set(e, E_DENIED,
 		    "a certificate that was ordered here is revoked by that "

@@ -47,9 +47,35 @@ callers_make() {
 post() { # who path body [type]
 	https east "$2" --cert "$1/cert.pem" --key "$1/key.pem" -H "Content-Type: application/${4:-json}" -d "$3"
 }
+b64() {
+	basenc --base64url -w 0 | tr -d =
+}
+jws() { # members-of-its-header payload option of openssl dgst...
+	local header payload
+	header=$(echo "{$1}" | b64) payload=$(echo "$2" | b64)
+	printf '{"protected":"%s","payload":"%s","signature":"%s"}' "$header" "$payload" \
+		"$(echo -n "$header.$payload" | openssl dgst -sha256 -binary "${@:3}" | b64)"
+}
+acme_signed() { # key path who-signs payload
+	jws "$(printf '"alg":"RS256","nonce":"%016x%08x%08x","url":"https://%s%s",%s' \
+		"$EPOCHSECONDS" "$SRANDOM" "$SRANDOM" "${ADDR[east]}:8444" "$2" "$3")" "$4" -sign "$1"
+}
+acme_account_make() {
+	local jwk binding path=/acme/new-account
+	# shellcheck disable=SC1091 # it is made here
+	q profile set acme --door acme --dns '*.example' && q_all profile admit acme all --new-binding binding &&
+		. ./binding && openssl genrsa -out own.key && openssl genrsa -out other.key || return
+	jwk="{\"kty\":\"RSA\",\"e\":\"AQAB\",\"n\":\"$(openssl rsa -in own.key -noout -modulus |
+		cut -d= -f2 | basenc --base16 -d | b64)\"}"
+	binding=$(jws "\"alg\":\"HS256\",\"kid\":\"$EAB_KID\",\"url\":\"https://$(at east)$path\"" "$jwk" \
+		-mac HMAC -macopt "hexkey:$(basenc --base64url -d <<<"$EAB_HMAC_KEY=" | basenc --base16)")
+	kid=$(https east $path -H 'Content-Type: application/jose+json' -o /dev/null -w '%header{location}' \
+		-d "$(acme_signed own.key $path "\"jwk\":$jwk" "{\"externalAccountBinding\":$binding}")")
+}
 must "a node" domain_new east
 must "its cluster has keys" cluster_keys east
 must "and there are all those callers" callers_make
+must "an account of ACME too" acme_account_make
 printf '\0\0\0\0\0' >"$T/frame"
 
 # ---- Requests ----
@@ -60,10 +86,11 @@ ask() { # who port method path
 	[ ! -e "$1/secret" ] || read -r secret <"$1/secret"
 	[[ $2 != 844? ]] || scheme=https
 	[[ $path != */est/* ]] || role=est
+	[[ $path != /acme/* ]] || role=${kid##*/}
 	printf '%s\n' "url $scheme://${ADDR[east]}:$2${path//\*/$role}" "cacert $T/admin/root.pem" 'noproxy *' \
 		'max-time 20' 'output /dev/null' silent "write-out \"$1 %{http_code} %header{grpc-status}\\n\""
 	[ ! -e "$1/cert.pem" ] || printf '%s\n' "cert $1/cert.pem" "key $1/key.pem"
-	if [ -n "$secret" ] && [ $role = est ]; then
+	if [ -n "$secret" ] && [ "$role" = est ]; then
 		echo "user $1:$secret"
 	elif [ -n "$secret" ]; then
 		printf 'header "%s"\n' "Authorization: Bearer $secret" "X-Vault-Token: $secret"
@@ -72,6 +99,10 @@ ask() { # who port method path
 		printf '%s\n' http2 'header "Content-Type: application/grpc"' "data-binary @$T/frame"
 	elif [ "$3" = GET ]; then
 		echo head # one answer has no end
+	elif [[ $path = /acme/* ]]; then
+		[ "$1" = acme-account ] && secret=own.key || secret=other.key
+		echo 'header "Content-Type: application/jose+json"'
+		echo "data $(acme_signed $secret "${path//\*/$role}" "\"kid\":\"$kid\"" {})"
 	else
 		printf '%s\n' "request $3" 'header "Content-Type: application/json"'
 		printf 'data {"role":"vault","jwt":"%s","secret_id":"%s","code":"%s"}\n' "$secret" "$secret" "$secret"

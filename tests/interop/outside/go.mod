@@ -10,6 +10,7 @@ tool (
 require (
 	github.com/Keyfactor/ejbca-go-client-sdk v1.0.2
 	github.com/cloudevents/sdk-go/v2 v2.16.2
+	golang.org/x/crypto v0.38.0
 )
 
 require (
@@ -24,7 +25,6 @@ require (
 	github.com/remyoudompheng/bigfft v0.0.0-20230129092748-24d4a6f8daec // indirect
 	go.uber.org/multierr v1.11.0 // indirect
 	go.uber.org/zap v1.27.0 // indirect
-	golang.org/x/crypto v0.38.0 // indirect
 	golang.org/x/exp v0.0.0-20250408133849-7e4ce0ab07d0 // indirect
 	golang.org/x/mod v0.24.0 // indirect
 	golang.org/x/net v0.40.0 // indirect

@@ -1,6 +1,6 @@
 #!/bin/bash
 # cert-manager's controllers before a real API server, with the Issuers of
-# docs/vault.md.  MANY=1000: then so many Certificates at once, by us and by its
+# docs/vault.md, and by ACME.  MANY=1000: then so many Certificates at once, by us and by its
 # own CA issuer, and whose time that is.
 set -u
 # shellcheck source=tests/lib.sh
@@ -81,6 +81,28 @@ must "one with a fixed token" vault fixed '{tokenSecretRef: {name: quorate, key:
 check "too" gets c fixed
 certificate x.y fixed | kc create -f - >/dev/null
 check "a refusal stands in the request" wait_for 30 says certificaterequests 'does not allow the name x.y.shop.example'
+
+# ---- Its ACME issuer: of an address, and its solver runs here, on port 80 ----
+
+solver() {
+	# shellcheck disable=SC2046 # words
+	"${TIED[@]}" cert-manager $(kc get pods -o json | jq -r '.items[0].spec.containers[0].args[]') \
+		--listen-port=80 >"$T/log/solver" 2>&1 &
+}
+must "a profile for ACME" q profile set acme --door acme --ip "$NET.100"
+must "with a binding" q_all profile admit acme cert-manager --new-binding "$T/binding"
+must "which the cluster has" kc create secret generic binding --from-env-file "$T/binding"
+must "and an account for pods" kc create serviceaccount default
+must "an Issuer registers" issuer acme "{acme: {server: 'https://$(at south)/acme/directory',
+	caBundle: $(base64 -w 0 "$T/admin/root.pem"), privateKeySecretRef: {name: account},
+	externalAccountBinding: {keyID: '$(sed -n s/EAB_KID=//p "$T/binding")', keySecretRef: {name: binding, key: EAB_HMAC_KEY}},
+	solvers: [{http01: {ingress: {}}}]}}"
+certificate ordered acme | jq --arg ip "$NET.100" '.spec |= del(.dnsNames) + {ipAddresses: [$ip]}' | kc create -f - >/dev/null
+must "it orders, and makes a solver's pod" wait_for 30 says pods acmesolver
+solver
+expect 0 "and gets the certificate" 'door +acme' issued ordered
+
+# ---- Renewal ----
 
 # Two minutes of its life are before it is signed: a third is left in 20 s.
 must "short lives" q_all profile set ingress --ttl-max 90s

@@ -1,0 +1,105 @@
+#!/bin/bash
+# The door acme, with certbot, lego, Caddy and Go's client: docs/acme.md.
+# ORDER_SECONDS=10: only how many orders three nodes complete, three times.
+set -u
+# shellcheck source=tests/lib.sh
+. "$(dirname "$0")/../lib.sh"
+need_go acme
+world_new
+must "Go's client builds" go build -C "$ROOT/tests/interop/outside" -mod=readonly \
+	-buildvcs=false -o "$B/interop/" ./acme
+host=$NET.100 # every name's
+where=(--set "acme.resolver=$host" --set acme.resolver_port=5053 --set acme.http_port=5002 --set acme.tls_port=5001)
+must "a trust domain" domain_new east "${where[@]}"
+must "a second node" node_join west "${where[@]}"
+must "and a third" node_join south "${where[@]}"
+must "a profile" q profile set web --door acme --dns '*.shop.example' --wildcards yes --ip "$host,169.254.0.0/16"
+must "with a binding" q_all profile admit web servers --new-binding "$T/binding"
+set -a
+# shellcheck disable=SC1091 # it was just made
+. "$T/binding"
+set +a
+check "of which no node has either half" not grep -rqF -e "$EAB_KID" -e "$EAB_HMAC_KEY" "$T/east"
+root=$T/admin/root.pem directory=https://$(at west)/acme/directory
+by_go() {
+	SSL_CERT_FILE=$root no_proxy='*' timeout 120 "$B/interop/acme" -servers "$(servers east,west,south)" -address "$host" "$@"
+}
+if [ -n "${ORDER_SECONDS-}" ]; then
+	for _ in 1 2 3; do by_go -seconds "$ORDER_SECONDS" || not_ok "orders are completed"; done
+	finish
+fi
+
+"${TIED[@]}" pebble-challtestsrv -dns01 "$host:5053" -management "$host:8055" -http01 '' -https01 '' \
+	-tlsalpn01 '' -defaultIPv4 "$host" -defaultIPv6 '' >"$T/log/dns" 2>&1 &
+must "a name server" wait_for 10 port_open "$host" 8055
+cat >"$T/publish" <<EOF
+#!/bin/sh
+curl -sS --noproxy '*' http://$host:8055/set-txt \\
+	-d "{\\"host\\":\\"_acme-challenge.\$CERTBOT_DOMAIN.\\",\\"value\\":\\"\$CERTBOT_VALIDATION\\"}"
+EOF
+chmod +x "$T/publish"
+
+got() { # folder chain name
+	mkdir -p "$T/$1" && cat "$2" "$root" >"$T/$1/chain.pem" && chain_verify "$T/$1" &&
+		openssl x509 -in "$T/$1/leaf.pem" -noout -checkhost "$3" | grep 'does match'
+}
+by_certbot() {
+	REQUESTS_CA_BUNDLE=$root no_proxy='*' certbot "$@" -n --server "$directory" --agree-tos \
+		--register-unsafely-without-email --eab-kid "$EAB_KID" --eab-hmac-key "$EAB_HMAC_KEY" \
+		--config-dir "$T/certbot" --work-dir "$T/certbot" --logs-dir "$T/certbot"
+}
+by_lego() {
+	LEGO_CA_CERTIFICATES=$root no_proxy='*' lego --server "$directory" --path "$T/lego" --accept-tos \
+		--email a@shop.example --eab --kid "$EAB_KID" --hmac "$EAB_HMAC_KEY" \
+		--tls --tls.port "$host:5001" -d b.shop.example run
+}
+# RFC 9773: what the node says to a client with that certificate.
+renews() { # folder
+	local id= hex
+	for hex in $(q cert show "$(serial_of "$T/$1/leaf.pem")" -o json | jq -r '.issuer, .serial'); do
+		id+=.$(basenc --base16 -d <<<"${hex^^}" | basenc --base64url | tr -d =)
+	done
+	https west "/acme/renewal/${id#.}" | holds --arg when "$2" \
+		'.suggestedWindow | if $when == "now" then (.end | fromdate) < now else (.start | fromdate) > now end'
+}
+
+check "certbot, by http-01" by_certbot certonly --standalone --http-01-address "$host" --http-01-port 5002 -d a.shop.example
+check "has its certificate" got a "$T/certbot/live/a.shop.example/fullchain.pem" a.shop.example
+check "certbot, by dns-01" by_certbot certonly --manual --preferred-challenges dns \
+	--manual-auth-hook "$T/publish" -d '*.shop.example'
+check "has a wildcard" got any "$T/certbot/live/shop.example/fullchain.pem" any.shop.example
+check "lego, by tls-alpn-01" by_lego
+check "has its own" got b "$T/lego/certificates/b.shop.example.crt" b.shop.example
+
+# Debian's package would start a web server.
+if (cd "$T" && apt-get download -qq caddy && dpkg -x caddy*.deb caddy) 2>/dev/null; then
+	printf '%s\n' '{' 'admin off' "default_bind $host" 'http_port 5002' 'https_port 5001' "acme_ca $directory" \
+		"acme_ca_root $root" 'acme_eab {' "key_id $EAB_KID" "mac_key $EAB_HMAC_KEY" '}' '}' \
+		c.shop.example 'respond hello' >"$T/Caddyfile"
+	HOME=$T no_proxy='*' "${TIED[@]}" "$T/caddy/usr/bin/caddy" run --config "$T/Caddyfile" >"$T/log/caddy" 2>&1 &
+	check "Caddy serves with one" wait_for 30 curl -fsS --noproxy '*' --max-time 5 --cacert "$root" \
+		--resolve "c.shop.example:5001:$host" https://c.shop.example:5001
+	kill $! && wait $!
+else
+	echo "skip Caddy: its package could not be fetched"
+fi
+
+check "a certificate is to be renewed later" renews a later
+check "certbot revokes it" by_certbot revoke --cert-name a.shop.example --no-delete-after-revoke
+check "everywhere" wait_for 15 is_revoked south "$T/a"
+check "and then at once" renews a now
+check "another one later" renews b later
+must "its issuer rotates" q issuer rotate west --passphrase-file "$T/passphrase"
+check "and then at once, too" wait_for 15 renews b now
+
+disown "${PID[east]}"
+by_go -kill "${PID[east]}" >"$T/claims" 2>&1 || not_ok "Go's client comes to its end"
+cat "$T/claims"
+FAILED=$((FAILED + $(grep -c '^not ok' "$T/claims")))
+must "that node was killed" wait_for 5 node_gone east
+node_start east
+check "and finds its state whole" node_wait east
+check "as the others'" wait_for 15 heads_equal east,west,south
+must "the binding is dismissed" q_all profile dismiss web servers
+expect 1 "and its accounts with it" 'binding has ended' by_lego
+finish
