@@ -7,7 +7,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "ca/names.h"
-#include "front/door.h"
+#include "front/acme.h"
 #include "http/internal.h"
 
 #define SUFFIX ".ok.example"
@@ -16,6 +16,8 @@
 static struct world w;
 static struct front front;
 static struct buf client_key, token;
+static char location[2][2 * CA_ACME_ID_LEN + 1]; /* account, order */
+static struct span whole;                        /* the input */
 static uint8_t serial[CA_SERIAL_LEN];
 static char *jwt;
 static void (*due)(struct http_exchange *x); /* NULL: it is answered */
@@ -42,6 +44,64 @@ WRAP(enum code, http_work, struct http_exchange *x, bool bulk,
 	return E_OK;
 }
 
+static void keep_id(struct span headers, const char *path, char *out)
+{
+	struct span line;
+
+	while (span_line(&headers, &line))
+		if (span_skip(&line, "Location: https://n") &&
+		    span_skip(&line, path) && line.len > 2 * CA_ACME_ID_LEN)
+			memcpy(out, line.p, 2 * CA_ACME_ID_LEN);
+}
+
+/* Every signature holds, once it was looked at. */
+enum code __real_jws_verify(
+    const struct jws *j, struct span spki, struct err *e);
+WRAP(
+    enum code, jws_verify, const struct jws *j, struct span spki, struct err *e)
+{
+	return __real_jws_verify(j, spki, e) == E_UNSUPPORTED ? E_UNSUPPORTED
+							      : E_OK;
+}
+
+WRAP(bool, jws_has_mac, const struct jws *j, struct span key)
+{
+	return true;
+}
+
+WRAP(enum code, probe_http, const struct probe_config *c, const char *host,
+    const char *text, struct err *e)
+{
+	return probe_http_judge(whole, "proof", e);
+}
+
+WRAP(enum code, probe_dns, const struct probe_config *c, const char *host,
+    const char *text, struct err *e)
+{
+	return E_OK;
+}
+
+WRAP(enum code, probe_alpn, const struct probe_config *c, const char *host,
+    const char *text, struct err *e)
+{
+	return err_set(e, E_DENIED, "nobody is there");
+}
+
+static void *idle(void *arg)
+{
+	return NULL;
+}
+
+/* It is done at once; there is a thread to join all the same. */
+WRAP(enum code, thread_start, pthread_t *out, void *(*run)(void *arg),
+    void *arg, struct err *e)
+{
+	run(arg);
+	if (pthread_create(out, NULL, idle, NULL) != 0)
+		abort();
+	return E_OK;
+}
+
 WRAP(void, http_answer, struct http_exchange *h, const struct http_answer *a)
 {
 	const struct exchange *x = (void *)h;
@@ -52,6 +112,8 @@ WRAP(void, http_answer, struct http_exchange *h, const struct http_answer *a)
 	    (a->status < 300) != (x->rc == E_OK))
 		abort();
 	answered = true;
+	keep_id(a->headers, "/acme/account/", location[0]);
+	keep_id(a->headers, "/acme/order/", location[1]);
 	if (x->rc == E_OK)
 		reached |= 1ULL << (x->route - x->knock->door->routes);
 	if (got.len > 0) {
@@ -199,6 +261,11 @@ static enum code read_begin(
 	return E_OK;
 }
 
+static void glance(void *ctx, front_glance_fn *fn, void *arg)
+{
+	fn(arg, w.ca);
+}
+
 static void read_end(void *ctx, void *held)
 {
 }
@@ -208,12 +275,12 @@ static void read_end(void *ctx, void *held)
 static void add_client(
     struct ca_profile *p, const char *name, enum ca_via via, struct span shown)
 {
-	static uint8_t sums[CA_LIST_MAX][SHA256_LEN];
+	static uint8_t sums[CA_LIST_MAX][CA_CHECK_MAX];
 	uint8_t *sum = sums[p->clients_n];
 
 	sha256_of(sum, shown);
-	p->clients[p->clients_n++] =
-	    (struct ca_client){span_str(name), via, span_of(sum, SHA256_LEN)};
+	p->clients[p->clients_n++] = (struct ca_client){span_str(name), via,
+	    span_of(sum, via == CA_VIA_BINDING ? CA_CHECK_MAX : SHA256_LEN)};
 }
 
 /* Profile "ca", with the secret "c". */
@@ -241,8 +308,11 @@ static void add_profile(enum ca_door door)
 	p->dns[p->dns_n++] = span_str("**" SUFFIX);
 	p->networks[p->networks_n++] = span_str("10.0.0.0/8");
 	p->identities[p->identities_n++] = span_str("shop/cart");
-	add_client(p, "key", CA_VIA_KEY, buf_span(&client_key));
-	if (door != CA_DOOR_EJBCA)
+	if (door == CA_DOOR_ACME)
+		add_client(p, "bound", CA_VIA_BINDING, span_str("kid"));
+	else
+		add_client(p, "key", CA_VIA_KEY, buf_span(&client_key));
+	if (door == CA_DOOR_VAULT || door == CA_DOOR_EST)
 		add_client(p, "secret", CA_VIA_SECRET, span_str("s"));
 	if (door == CA_DOOR_VAULT)
 		p->accounts[p->accounts_n++] = span_str("shop/cart");
@@ -267,12 +337,15 @@ static void begin(enum ca_door door)
 	free(claims);
 	add_profile(door);
 	front.api_key = w.operator_key; /* the world's node has that one */
+	acme_free(front.acme);
+	front.acme = acme_new(&front.config);
 	front.token_keys.front = &front;
 	front.ops = (struct front_ops){.id = one,
 	    .view = view,
 	    .issue = issue,
 	    .propose = propose,
 	    .read_wait = read_wait,
+	    .glance = glance,
 	    .read_begin = read_begin,
 	    .read_end = read_end,
 	    .age_ms = one,
@@ -282,9 +355,21 @@ static void begin(enum ca_door door)
 
 /* ---- Requests ---- */
 
+static void encode_from(struct buf *b, size_t at)
+{
+	FREED struct buf text = {0};
+
+	if (b->len > at)
+		base64_encode(
+		    &text, span_of(b->p + at, b->len - at), BASE64_URL);
+	b->len = at;
+	buf_add_span(b, buf_span(&text));
+}
+
 static void expand(struct buf *out, struct span text)
 {
 	char hex[2 * CA_SERIAL_LEN + 1];
+	size_t opened[3], depth = 0;
 
 	hex_encode(hex, serial, sizeof(serial));
 	while (text.len > 0) {
@@ -295,6 +380,21 @@ static void expand(struct buf *out, struct span text)
 			buf_add_span(out, buf_span(&token));
 		else if (span_skip(&text, "JWT"))
 			buf_add_str(out, jwt);
+		else if (span_skip(&text, "ACCOUNT"))
+			buf_add_str(out, location[0]);
+		else if (span_skip(&text, "ORDER"))
+			buf_add_str(out, location[1]);
+		else if (span_skip(&text, "NONCE"))
+			buf_printf(out, "%016llx%016llx",
+			    (unsigned long long)clock_unix_ms() / 1000,
+			    (unsigned long long)random_u64());
+		else if (span_skip(&text, "RENEWAL"))
+			base64_encode(
+			    out, span_of(serial, sizeof(serial)), BASE64_URL);
+		else if (span_skip(&text, "(") && depth < 3)
+			opened[depth++] = out->len;
+		else if (span_skip(&text, ")") && depth > 0)
+			encode_from(out, opened[--depth]);
 	}
 }
 
@@ -326,6 +426,7 @@ void door_play(enum ca_door door, struct span input)
 {
 	if (w.ca == NULL || w.index > ENTRIES_MAX)
 		begin(door);
+	whole = input;
 	memset(serial, 0, sizeof(serial));
 	buf_clear(&token);
 	while (input.len > 0) {

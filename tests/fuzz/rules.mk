@@ -24,11 +24,12 @@ FUZZ_HELP_restore := $(FUZZ_HELP_apply)
 FUZZ_HELP_token := tests/unit/auth/world.c tests/unit/rsa.c
 
 # The doors: door.h.
-FUZZ_DOORS := vault ejbca est
+FUZZ_DOORS := vault ejbca est acme
 FUZZ_TARGETS += $(FUZZ_DOORS:%=%:front)
 $(foreach d,$(FUZZ_DOORS),$(eval FUZZ_HELP_$(d) := tests/fuzz/door.c $(FUZZ_HELP_token)))
 DOOR_WRAPS := $(addprefix -Wl$(comma)--wrap=,http_return http_work http_answer link_client \
-	link_known link_served link_tls mailbox_unref auth_peer_key auth_peer_serial)
+	link_known link_served link_tls mailbox_unref auth_peer_key auth_peer_serial \
+	jws_verify jws_has_mac probe_http probe_dns probe_alpn thread_start)
 
 FUZZ_SECONDS ?= 60
 FUZZ_NAMES := $(foreach t,$(FUZZ_TARGETS),$(firstword $(subst :, ,$(t))))
