@@ -76,10 +76,9 @@ static bool passes_for(struct span name, struct span host)
 	return name_covers(name, span_of(lower, host.len));
 }
 
-/* Whoever is taken for a node is shown tokens and secrets.  One of dns and ip
- * is empty. */
-static bool check_no_node(const struct ca_view *v, struct span dns,
-    struct span ip, struct ca_result *out)
+/* Whoever is taken for a node is shown tokens and secrets. */
+bool check_no_node(const struct ca_view *v, struct span dns, struct span ip,
+    struct ca_result *out)
 {
 	uint8_t octets[16];
 
@@ -403,7 +402,9 @@ enum code apply_withdraw(struct ca *ca, const struct ca_entry *en,
 		return rc;
 	if (w->door == CA_DOOR_EST) /* and its renewals would go with it */
 		return refuse(out, CA_NOT_ALLOWED, "EST revokes nothing");
-	if ((rc = check_withdrawn(ca, w, out, e)) != E_OK || refused(out))
+	if ((rc = block_check(ca, w->requester, SPAN_EMPTY, out, e)) != E_OK ||
+	    refused(out) || (rc = check_withdrawn(ca, w, out, e)) != E_OK ||
+	    refused(out))
 		return rc;
 	memcpy(r.serial, w->serial, CA_SERIAL_LEN);
 	return apply_revoke(ca, &r, out, e);

@@ -377,6 +377,9 @@ struct network;
 bool profile_network(struct span text, struct network *out);
 /* door.c: where somebody can show who they are in this way. */
 uint32_t doors_taking(enum ca_via via);
+/* Refuses a node's own name or address; the other one is empty. */
+bool check_no_node(const struct ca_view *v, struct span dns, struct span ip,
+    struct ca_result *out);
 /* Does its profile allow all of a CA_PROFILE_DOOR? */
 bool door_check(
     const struct ca_view *v, const struct ca_issue *i, struct ca_result *out);

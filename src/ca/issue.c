@@ -315,6 +315,23 @@ static bool check_token_age(const struct issuing *s, uint64_t token_ms)
 		   (unsigned long long)s->v->policy.renew_max_s);
 }
 
+/* A device stands where a pod does: a NUL, which no UID has, and the serial of
+ * its first certificate.  A row's bytes live only until the next write. */
+static enum code keep_pod(
+    struct issuing *s, struct span of_parent, struct err *e)
+{
+	struct buf *pod = &s->ca->pod;
+
+	buf_clear(pod);
+	buf_add_span(pod, of_parent);
+	if (!s->i->has_parent) {
+		buf_add_u8(pod, 0);
+		buf_add(pod, s->i->serial, CA_SERIAL_LEN);
+	}
+	s->pod = buf_span(pod);
+	return buf_check(pod, e);
+}
+
 /* A renewal: the parent is ours, of the same identity, and goes back to a token
  * not too long ago.  A device at a door has none, and goes on for as long as
  * its profile does. */
@@ -330,7 +347,8 @@ static enum code check_parent(struct issuing *s, struct err *e)
 		return refuse(s->out, CA_BAD_FORMAT,
 		    "a renewal, and only a renewal, names its parent");
 	if (!s->i->has_parent)
-		return E_OK;
+		return s->i->door == CA_DOOR_EST ? keep_pod(s, SPAN_EMPTY, e)
+						 : E_OK;
 	rc = record_row_by_serial(
 	    s->ca, span_of(s->i->parent, CA_SERIAL_LEN), &parent, e);
 	if (rc == E_NOTFOUND)
@@ -351,6 +369,8 @@ static enum code check_parent(struct issuing *s, struct err *e)
 	if (!span_eq(parent.profile, s->i->profile_name))
 		return refuse(s->out, CA_NOT_ALLOWED,
 		    "a certificate is renewed where it was given");
+	if ((rc = keep_pod(s, parent.pod, e)) != E_OK)
+		return rc;
 	if (s->i->profile == CA_PROFILE_DOOR)
 		return door_check_parent(s->ca, s->i, &parent, s->out, e);
 	if (!span_eq(parent.identity, s->i->uri))
@@ -359,11 +379,7 @@ static enum code check_parent(struct issuing *s, struct err *e)
 	if (!check_token_age(s, parent.token_ms))
 		return E_OK;
 	s->token_ms = parent.token_ms;
-	/* A row's bytes live until the next write. */
-	buf_clear(&s->ca->pod);
-	buf_add_span(&s->ca->pod, parent.pod);
-	s->pod = buf_span(&s->ca->pod);
-	return buf_check(&s->ca->pod, e);
+	return E_OK;
 }
 
 static enum code check_signature(
@@ -451,8 +467,8 @@ static enum code quotas(const struct issuing *s, bool take, struct err *e)
 	else
 		rc = quota(
 		    s, take, 'c', s->i->cluster, p->quota_cluster_per_h, e);
-	return rc == E_OK ? quota(s, take, 'i', identity_of(s->i),
-				p->quota_identity_per_h, e)
+	return rc == E_OK ? quota(s, take, s->i->door != 0 ? 'n' : 'i',
+				identity_of(s->i), p->quota_identity_per_h, e)
 			  : rc;
 }
 

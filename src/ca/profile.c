@@ -110,6 +110,8 @@ bool profile_check(const struct ca_view *v, const struct ca_issue *i,
 			    k + 1);
 		if (!allowed(v, i->cluster, who, i->dns[k]))
 			return not_allowed(who, i->dns[k], out);
+		if (!check_no_node(v, i->dns[k], SPAN_EMPTY, out))
+			return false;
 	}
 	return true;
 }
@@ -240,6 +242,17 @@ static bool check_of_door(
 	       check_life(v, p, out);
 }
 
+/* One that was removed since stays: without any it would be all. */
+static bool may_name(
+    const struct ca_view *v, const struct ca_profile *p, struct span cluster)
+{
+	const struct ca_profile *had = ca_view_profile(v, p->name);
+
+	return cluster_serves(ca_view_cluster(v, cluster)) ||
+	       (had != NULL && had->clusters_n > 0 &&
+		   ca_profile_is_in(had, cluster));
+}
+
 static bool check(
     const struct ca_view *v, const struct ca_profile *p, struct ca_result *out)
 {
@@ -251,7 +264,7 @@ static bool check(
 	if (!(p->doors == 0 ? check_of_mesh(p, out) : check_of_door(v, p, out)))
 		return false;
 	for (size_t i = 0; i < p->clusters_n; i++)
-		if (!cluster_serves(ca_view_cluster(v, p->clusters[i])))
+		if (!may_name(v, p, p->clusters[i]))
 			return forbid(out, CA_NOT_FOUND,
 			    "cluster %zu of the profile is not registered",
 			    i + 1);

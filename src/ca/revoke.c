@@ -394,6 +394,7 @@ static enum code revoke_serial(struct revoking *r, const struct ca_revoke *c,
 {
 	struct record_row row;
 	uint64_t from;
+	bool device;
 	enum code rc = record_row_by_serial(
 	    r->ca, span_of(c->serial, CA_SERIAL_LEN), &row, e);
 
@@ -404,12 +405,18 @@ static enum code revoke_serial(struct revoking *r, const struct ca_revoke *c,
 		return rc;
 	r->renewals = true;
 	r->by_pod = row.pod.len != 0;
+	device = r->by_pod && row.pod.p[0] == 0;
 	sha256_of(r->hash, r->by_pod ? row.pod : row.identity);
 	rc = revoke_record(r, &row, e);
 	out->revoked_before += r->before;
 	if (rc != E_OK || r->before != 0)
 		return rc;
 	r->from = row.record.index + 1;
+	if (device) { /* any of its certificates would renew it */
+		r->renewals = false;
+		if ((rc = oldest_alive(r->ca, 0, 0, &r->from, e)) != E_OK)
+			return rc;
+	}
 	if ((rc = walk_begun(r, &from, e)) == E_OK && from < r->from)
 		r->from = from;
 	return rc == E_OK || rc == E_NOTFOUND ? walk(r, e) : rc;

@@ -85,6 +85,8 @@ static bool expect_host(SSL *ssl, const char *name)
 	if (X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl), host) == 1)
 		return true;
 	ERR_clear_error();
+	/* Name constraints do not hold for every common name. */
+	SSL_set_hostflags(ssl, X509_CHECK_FLAG_NEVER_CHECK_SUBJECT);
 	return SSL_set1_host(ssl, host) == 1 &&
 	       SSL_set_tlsext_host_name(ssl, host) == 1;
 }

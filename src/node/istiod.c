@@ -43,7 +43,7 @@ static const struct ca_profile *profile_of(const struct node *n)
 	const struct ca_profile *p =
 	    ca_view_profile(n->view, span_str(PROFILE));
 
-	return p != NULL &&
+	return p != NULL && p->doors == 0 &&
 		       ca_profile_is_in(p, span_str(n->datadir.config.cluster))
 		   ? p
 		   : NULL;

@@ -51,11 +51,13 @@ static enum code check_record(
 
 /* It signs SPIFFE IDs, and nothing by which a server is found: no name is below
  * "invalid" (RFC 6761 §6.4). */
-static void put_ca_rights(struct buf *b)
+static void put_ca_rights(struct buf *b, struct span uri)
 {
+	(void)span_skip(&uri, "spiffe://");
 	ext_ca_constraints(b, 0);
 	ext_key_usage(b, KU_KEY_CERT_SIGN | KU_CRL_SIGN);
-	ext_name_constraints(b, SPAN_EMPTY, span_str("invalid"), false);
+	ext_key_purposes(b, CA_USAGE_SERVER | CA_USAGE_CLIENT);
+	ext_name_constraints(b, uri, span_str("invalid"), false);
 }
 
 static void put_leaf_rights(struct buf *b, uint32_t usages, bool rsa)
@@ -89,7 +91,7 @@ static void put_exts(struct buf *b, const struct ca_issue *i, bool rsa,
 	bool ca = i->usages == CA_USAGE_CA;
 
 	if (ca)
-		put_ca_rights(b);
+		put_ca_rights(b, i->uri);
 	else
 		put_leaf_rights(b, i->usages, rsa);
 	ext_subject_key_id(b, key_id);

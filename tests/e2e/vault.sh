@@ -21,6 +21,9 @@ by_account() { # role namespace account [option of quorate-dev-token...]
 asks() { # as csr, without its folder
 	csr "$T/c" "$@" && vault_sign west "$T/c" "$tok" sign/web "${MORE-}"
 }
+revoke() { # token folder
+	https east /v1/pki/revoke -H "X-Vault-Token: $1" -d "{\"serial_number\":\"$(serial_of "$2/leaf.pem")\"}"
+}
 text() {
 	openssl x509 -in "${1:-$T/c}/leaf.pem" -noout -text | tr -s ' \n' ' '
 }
@@ -64,8 +67,14 @@ expect 1 "and the profile gives the account nothing in the mesh" 'no profile all
 	q request --csr "$T/c/csr.pem" --token-file "$(token east tools issuer)"
 must "the account gets a workload's certificate" asks / "URI:$(identity shop cart)"
 expect 1 "which the mesh does not renew" 'where it was given' renew "$T/renewed" "$T/c" west
+must "a profile of the mesh" q profile set mesh --account shop/cart --dns '*.nodes.example'
+csr "$T/posing" / DNS:ca.nodes.example
+expect 1 "gives no node's name either" 'pass for node 3' \
+	q request --csr "$T/posing/csr.pem" --token-file "$(token east shop cart)"
 q_all revoke tools/issuer >/dev/null 2>&1
 expect 22 "an account that is revoked gets nothing" 'identity is revoked' asks / DNS:a.shop.example
+
+expect 22 "and takes nothing down" 'identity is revoked' revoke "$tok" "$T/c"
 
 tok=$(login east cert '' --cert "$T/robot/cert.pem" --key "$T/robot/key.pem")
 check "a certificate logs in" asks / DNS:a.shop.example
@@ -116,9 +125,6 @@ expect 0 "for servers" 'Usage: TLS Web Server Authentication X509v3' text
 
 # ---- The end of certificates and clients ----
 
-revoke() { # token folder
-	https east /v1/pki/revoke -H "X-Vault-Token: $1" -d "{\"serial_number\":\"$(serial_of "$2/leaf.pem")\"}"
-}
 request "$T/cart" "$(token east shop cart)" >/dev/null 2>&1 && chain_split "$T/cart"
 expect 22 "a client revokes nothing of the mesh" 'who got' revoke "$tok" "$T/cart"
 expect 22 "nor another client's" 'who got' revoke "$robot" "$T/c"
@@ -140,8 +146,8 @@ check "and the mesh's is not" chain_current "$T/cart" "$T/c/crl.pem"
 intermediate() { # secret-file
 	vault_sign west "$T/spire" "$(cat "$1")" root/sign-intermediate '{"ttl":"86400"}'
 }
-below() { # name: that CA signs it, and somebody verifies
-	csr "$T/svid" /O=SPIRE "$1" -x509 -CA "$T/spire/leaf.pem" -CAkey "$T/spire/key.pem" &&
+below() { # name [subject]: that CA signs it, and somebody verifies
+	csr "$T/svid" "${2-/O=SPIRE}" "$1" -x509 -CA "$T/spire/leaf.pem" -CAkey "$T/spire/key.pem" &&
 		openssl verify -CAfile "$T/admin/root.pem" -untrusted "$T/spire/chain.pem" "$T/svid/csr.pem"
 }
 csr "$T/spire" /C=US/O=SPIFFE "URI:spiffe://$TRUST_DOMAIN"
@@ -157,6 +163,8 @@ check "whose chain holds" chain_verify "$T/spire"
 check "it signs SPIFFE IDs" below "URI:spiffe://$TRUST_DOMAIN/any"
 expect 2 "no server's name" 'subtree violation' below DNS:ca.nodes.example
 expect 2 "and no address" 'subtree violation' below "IP:${ADDR[east]}"
+expect 2 "nor another trust domain's ID" 'subtree violation' below URI:spiffe://other.example/any
+expect 0 "and only for TLS" 'Extended Key Usage: TLS Web Server' text "$T/spire"
 
 tok=$(login east approle "{\"role_id\":\"web\",\"secret_id\":\"$(cat "$T/second")\"}")
 node_kill east

@@ -109,3 +109,117 @@ TEST(who_got_it_withdraws_it_once)
 	w.now_ms = (en->u.issue.not_after_s + 2) * 1000;
 	expect(withdraw(en, 1, at, "robot"), CA_EXPIRED, "expired");
 }
+
+TEST(clients_leave_room_on_the_crls)
+{
+	uint8_t key[CA_KEY_ID_LEN + CA_SERIAL_LEN] = {0}, row[17] = {0};
+	struct ca_db db = mem_db(&w.mem);
+
+	must(profile());
+	w.quick = true;
+	for (uint64_t n = 1; n < CA_CRL_ENTRIES_MAX / 2; n++) {
+		put_u64be(key, n);
+		MUST(
+		    db.ops->put(db.ctx, CA_T_REVOKED, span_of(key, sizeof(key)),
+			span_of(row, sizeof(row)), &err));
+	}
+	for (int n = 0; n < 2; n++) {
+		struct ca_entry *got = honest(),
+				*en = world_entry(&w, CA_WITHDRAW);
+
+		en->u.withdraw = (struct ca_withdraw){.door = CA_DOOR_VAULT,
+		    .profile_name = span_str("web"),
+		    .requester = span_str("robot")};
+		memcpy(
+		    en->u.withdraw.serial, got->u.issue.serial, CA_SERIAL_LEN);
+		expect(world_apply(&w, got), CA_OK, "");
+		assert_int_equal(
+		    world_apply(&w, en), n == 0 ? CA_OK : CA_QUOTA);
+	}
+}
+
+TEST(a_cluster_that_has_gone_keeps_no_client_in)
+{
+	struct ca_admin c = profile(), west = cmd_cluster(&w, "west");
+
+	must(west);
+	c.u.set_profile.clusters[c.u.set_profile.clusters_n++] =
+	    span_str("west");
+	must(c);
+	west.u.set_cluster.removed = true;
+	must(west);
+	c.u.set_profile.clients_n = 0;
+	must(c);
+}
+
+/* ---- ACME ---- */
+
+static uint8_t ids[2][CA_ACME_ID_LEN];
+
+static enum ca_outcome step(struct ca_acme a)
+{
+	struct ca_entry *en = world_entry(&w, CA_ACME);
+
+	memcpy(a.account, ids[0], CA_ACME_ID_LEN);
+	memcpy(a.order, ids[1], CA_ACME_ID_LEN);
+	if (a.step != CA_ACME_ACCOUNT)
+		a.signer = span_str("key");
+	en->u.acme = a;
+	return world_apply(&w, en);
+}
+
+static enum ca_outcome order(const char *name)
+{
+	put_u64be(ids[1], w.now_ms / 1000 + 60);
+	return step((struct ca_acme){
+	    .step = CA_ACME_ORDER, .names = {span_str(name)}, .names_n = 1});
+}
+
+static enum ca_outcome ordered(const char *name, size_t ids_len)
+{
+	struct ca_entry *en = honest();
+
+	en->u.issue.door = CA_DOOR_ACME;
+	en->u.issue.via = CA_VIA_BINDING;
+	en->u.issue.dns[0] = span_str(name);
+	en->u.issue.order = span_of(ids, ids_len);
+	world_bind(en);
+	return world_apply(&w, en);
+}
+
+TEST(an_order_is_proven_spent_once_and_forgotten)
+{
+	struct ca_acme proof = {
+	    .step = CA_ACME_PROOF, .name = 1, .proof = CA_PROOF_DNS};
+	struct ca_admin c = profile();
+	struct ca_client *robot = c.u.set_profile.clients;
+	uint8_t sum[SHA256_LEN];
+	struct world copy;
+
+	c.u.set_profile.doors |= CA_DOOR_ACME;
+	robot->via = CA_VIA_BINDING;
+	robot->check = span_of(world_get(&w, CA_CHECK_MAX), CA_CHECK_MAX);
+	must(c);
+	expect(order("a.example"), CA_NOT_ALLOWED, "binding has ended");
+	sha256_of(sum, robot->check);
+	memcpy(ids[0], sum, CA_ACME_ID_LEN);
+	expect(order("a.example"), CA_NOT_ALLOWED, "account's key");
+	expect(step((struct ca_acme){
+		   .step = CA_ACME_ACCOUNT, .becomes.spki = span_str("key")}),
+	    CA_OK, "");
+	expect(order("a.bank"), CA_NOT_ALLOWED, "--dns");
+	expect(order("a.example"), CA_OK, "");
+	expect(ordered("a.example", sizeof(ids)), CA_CONFLICT, "not ready");
+	expect(step(proof), CA_BAD_FORMAT, "no such challenge");
+	proof.name = 0;
+	expect(step(proof), CA_OK, "");
+	expect(ordered("a.example", 0), CA_BAD_FORMAT, "names its order");
+	expect(ordered("b.example", sizeof(ids)), CA_BAD_FORMAT, "other names");
+	expect(ordered("a.example", sizeof(ids)), CA_OK, "");
+	expect(ordered("a.example", sizeof(ids)), CA_CONFLICT, "not ready");
+	MUST(world_restore(&copy, &w.mem, &err));
+	world_close(&copy);
+	w.now_ms += 120000;
+	expect(order("b.example"), CA_OK, "");
+	assert_int_equal(mem_count(&w.mem, CA_T_ACME_ORDER), 1);
+}
