@@ -191,6 +191,22 @@ static enum code count_account(
 	return E_OK;
 }
 
+/* A refusal takes back what is written after it, too. */
+static enum code charge(const struct acting *s, uint64_t names, struct err *e)
+{
+	uint8_t scope[SHA256_LEN];
+	uint64_t used;
+	enum code rc;
+
+	sha256_of(scope, span_of(s->id, ACME_BINDING_ID_LEN));
+	rc = quota_count(s->ca, s->ca->meta.time_ms, scope, names, &used, e);
+	if (rc != E_OK || used < ACME_NAMES_PER_H)
+		return rc;
+	return refuse(s->out, CA_QUOTA,
+	    "the binding has ordered its %d names of this hour",
+	    ACME_NAMES_PER_H);
+}
+
 static enum code set_account(
     struct acting *s, const struct ca_acme *a, struct err *e)
 {
@@ -203,6 +219,14 @@ static enum code set_account(
 	    (rc == E_OK && !span_eq(ID(holder), ID(s->id))))
 		return refuse(
 		    s->out, CA_CONFLICT, "another account has that key");
+	if (a->signer.len > 0 && !a->becomes.deactivated) {
+		if (rc == E_OK || a->becomes.changed_s <= s->account.changed_s)
+			return refuse(s->out, CA_CONFLICT,
+			    "a key change has another key, and a later nonce "
+			    "than the last one");
+		if ((rc = charge(s, 1, e)) != E_OK || refused(s->out))
+			return rc;
+	}
 	rc =
 	    a->signer.len > 0
 		? state_del(s->ca, CA_T_ACME_KEY, key_of(key, a->signer), e)
@@ -230,16 +254,12 @@ static enum code put_order(struct acting *s, const uint8_t *id, struct err *e)
 static enum code add_order(
     struct acting *s, const struct ca_acme *a, struct err *e)
 {
-	uint64_t now_ms = s->ca->meta.time_ms, end_s = get_u64be(a->order),
-		 used;
-	uint8_t scope[SHA256_LEN];
+	uint64_t now_ms = s->ca->meta.time_ms, end_s = get_u64be(a->order);
 	enum code rc =
 	    acme_order_get(s->ca, a->order, &s->held[1], &s->order, e);
 
 	if (rc != E_NOTFOUND)
-		return rc == E_OK ? refuse(s->out, CA_REPLAYED,
-					"that order was made already")
-				  : rc;
+		return rc == E_OK ? refuse(s->out, CA_REPEATED, "%s", "") : rc;
 	if (a->names_n == 0 || end_s <= now_ms / 1000 ||
 	    end_s > now_ms / 1000 + ACME_ORDER_LIFE_S + CA_BACKDATE_S)
 		return refuse(s->out, CA_BAD_FORMAT,
@@ -251,12 +271,7 @@ static enum code add_order(
 	}
 	memcpy(s->order.account, s->id, CA_ACME_ID_LEN);
 	memcpy(s->order.seed, a->seed, CA_ACME_ID_LEN);
-	sha256_of(scope, span_of(s->id, ACME_BINDING_ID_LEN));
-	rc = quota_count(s->ca, now_ms, scope, a->names_n, &used, e);
-	if (rc == E_OK && used >= ACME_NAMES_PER_H)
-		return refuse(s->out, CA_QUOTA,
-		    "the binding has ordered its %d names of this hour",
-		    ACME_NAMES_PER_H);
+	rc = charge(s, a->names_n, e);
 	if (rc == E_OK)
 		rc = state_prune(s->ca, CA_T_ACME_ORDER, now_ms / 1000, e);
 	return rc == E_OK ? put_order(s, a->order, e) : rc;
@@ -288,7 +303,8 @@ static enum code add_proof(
 		(a->proof == CA_PROOF_HTTP || a->proof == CA_PROOF_ALPN)))
 		return refuse(
 		    s->out, CA_BAD_FORMAT, "the order has no such challenge");
-	if (o->proofs[a->name] != 0 && a->proof != CA_PROOF_FAILED)
+	if (o->proofs[a->name] >= CA_PROOF_FAILED ||
+	    (o->proofs[a->name] != 0 && a->proof != CA_PROOF_FAILED))
 		return refuse(s->out, CA_REPEATED, "%s", "");
 	o->proofs[a->name] = (uint8_t)a->proof;
 	if (a->why.len > 0)

@@ -270,6 +270,7 @@ void row_acme_account(struct row *r, void *row)
 	text(r, &a->spki);
 	bytes(r, a->thumbprint, sizeof(a->thumbprint));
 	flag(r, &a->deactivated);
+	u64(r, &a->changed_s);
 }
 
 void row_acme_order(struct row *r, void *row)

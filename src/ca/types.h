@@ -332,6 +332,7 @@ struct ca_acme_account {
 	struct span spki;
 	uint8_t thumbprint[SHA256_LEN]; /* of the same key: RFC 7638 */
 	bool deactivated;
+	uint64_t changed_s; /* the time in the nonce of its last key change */
 };
 
 /* Of one name of an order, in a byte; 0: pending. */

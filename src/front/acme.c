@@ -2,8 +2,8 @@
  * a request, and accounts.
  *
  * A nonce is a time and random bytes, so that any node takes it.  Each node
- * takes it once; what is sent again to another one changes nothing, for an
- * order's id is its request's hash, and all else happens only once. */
+ * refuses those it saw last; what comes again all the same changes nothing, for
+ * an order's id is its request's hash, and all else happens only once. */
 #include "front/acme.h"
 
 #include <string.h>
@@ -329,6 +329,8 @@ static enum code take_key(
 	    .step = CA_ACME_ACCOUNT, .becomes.spki = buf_span(&of->spki)};
 
 	memcpy(a.becomes.thumbprint, of->thumbprint, SHA256_LEN);
+	if (acme_call(x)->has_account)
+		a.becomes.changed_s = acme_call(x)->nonce_s;
 	return acme_log(x, a, write_account, e);
 }
 

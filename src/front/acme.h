@@ -19,7 +19,7 @@ struct acme {
 	struct prober {
 		pthread_t thread;
 		bool busy;
-		uint8_t binding[ACME_BINDING_ID_LEN];
+		uint8_t ids[2][CA_ACME_ID_LEN], name; /* its call's */
 	} probers[ACME_PROBES];
 };
 

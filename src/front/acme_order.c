@@ -135,6 +135,14 @@ static enum code take_identifier(
 	return E_OK;
 }
 
+/* If the request came before, the order may be further. */
+static enum code ordered(struct exchange *x, struct err *e)
+{
+	(void)e;
+	acme_call(x)->wants_order = true;
+	return acme_look(x, write_order);
+}
+
 /* §7.4 */
 static enum code make_order(struct exchange *x, struct err *e)
 {
@@ -168,7 +176,7 @@ static enum code make_order(struct exchange *x, struct err *e)
 	memcpy(c->ids[1], sum, CA_ACME_ID_LEN);
 	put_u64be(c->ids[1], c->nonce_s + ACME_ORDER_LIFE_S);
 	x->status = 201;
-	return acme_log(x, a, write_order, e);
+	return acme_log(x, a, ordered, e);
 }
 
 enum code acme_new_order(struct exchange *x, struct err *e)
@@ -326,7 +334,7 @@ static void *probe(void *arg)
 	return NULL;
 }
 
-static struct prober *free_prober(struct acme *a, const uint8_t *binding)
+static struct prober *free_prober(struct acme *a, const struct acme_call *c)
 {
 	struct prober *found = NULL;
 	size_t own = 0;
@@ -334,7 +342,10 @@ static struct prober *free_prober(struct acme *a, const uint8_t *binding)
 	for (struct prober *p = a->probers; p < a->probers + ACME_PROBES; p++)
 		if (!p->busy)
 			found = p;
-		else if (memcmp(p->binding, binding, sizeof(p->binding)) == 0)
+		else if (p->name == c->name &&
+			 memcmp(p->ids, c->ids, sizeof(p->ids)) == 0)
+			return NULL;
+		else if (memcmp(p->ids, c->ids, ACME_BINDING_ID_LEN) == 0)
 			own++;
 	return own < ACME_PROBES_EACH ? found : NULL;
 }
@@ -350,10 +361,11 @@ static enum code challenge(struct exchange *x, struct err *e)
 		    e, E_NOTFOUND, "the order has no such challenge");
 	if (c->jws.payload == NULL || c->order.proofs[c->name] != 0)
 		return write_challenge(x, e);
-	if ((c->prober = free_prober(x->front->acme, c->ids[0])) == NULL)
+	if ((c->prober = free_prober(x->front->acme, c)) == NULL)
 		return err_set(e, E_UNAVAILABLE,
-		    "too many challenges are being looked at: ask again");
-	memcpy(c->prober->binding, c->ids[0], ACME_BINDING_ID_LEN);
+		    "this name, or too many, are being looked at: ask again");
+	memcpy(c->prober->ids, c->ids, sizeof(c->ids));
+	c->prober->name = c->name;
 	exchange_then(x, probed);
 	rc = thread_start(&c->prober->thread, probe, x, e);
 	c->prober->busy = x->later = rc == E_OK;

@@ -442,7 +442,7 @@ static void on_applied(void *arg, const struct front_applied *r)
 	struct exchange *x = arg;
 
 	x->logged = r->index != 0;
-	if (r->code != E_OK)
+	if (r->code != E_OK && r->code != E_EXISTS)
 		x->rc = err_set(&x->err, r->code, "%s", r->why);
 	exchange_return(x);
 }

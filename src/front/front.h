@@ -164,7 +164,8 @@ struct front_ops {
 	void (*admin)(void *ctx, struct span signed_msg, front_admin_done *done,
 	    void *arg);
 	/* The same of an entry that rests on this node's word, which stamps it.
-	 * Until done is called, en and what it borrows from are the node's. */
+	 * Until done is called, en and what it borrows from are the node's.
+	 * E_EXISTS: it would change nothing, and is not logged. */
 	void (*propose)(void *ctx, const struct ca_entry *en,
 	    front_admin_done *done, void *arg);
 	/* Log a mark with that number, which is not 0, and have its head

@@ -172,6 +172,14 @@ static int reach(const struct probe_config *c, const char *host, uint16_t port,
 
 /* ---- http-01 ---- */
 
+static bool line_ends(struct span s)
+{
+	for (size_t i = 0; i < s.len && s.p[i] != '\n'; i++)
+		if (s.p[i] > ' ')
+			return false;
+	return true;
+}
+
 /* The body is one line, which may come as one chunk. */
 enum code probe_http_judge(struct span answer, const char *text, struct err *e)
 {
@@ -198,8 +206,7 @@ enum code probe_http_judge(struct span answer, const char *text, struct err *e)
 	if ((chunked && !span_line(&answer, &line)) ||
 	    answer.len < strlen(text))
 		return E_STALE;
-	return span_skip(&answer, text) &&
-		       (answer.len == 0 || answer.p[0] <= ' ')
+	return span_skip(&answer, text) && line_ends(answer)
 		   ? E_OK
 		   : err_set(e, E_DENIED,
 			 "the answer is not the key authorization");

@@ -419,6 +419,8 @@ static enum code apply_next(void *arg, struct err *e)
 		rc = ca_apply(ca, ca_applied(ca) + 1, entry, raw, &r, e);
 	if (rc == E_OK && r.code != E_OK)
 		rc = err_set(e, r.code, "%s", r.why);
+	if (rc == E_OK && r.outcome == CA_REPEATED && p->unsigned_entry != NULL)
+		rc = err_set(e, E_EXISTS, "that was done before");
 	ca_close(ca);
 	wire_free(mem);
 	free(entry);

@@ -78,6 +78,7 @@ static void acme_fields(struct fields *f, Quorate__Acme **at, struct ca_acme *p)
 	field_exact(
 	    f, &w->thumbprint, p->becomes.thumbprint, SHA256_LEN, "thumbprint");
 	field_bool(f, &w->deactivated, &p->becomes.deactivated);
+	field_u64(f, &w->changed_s, &p->becomes.changed_s);
 	field_exact(f, &w->order, p->order, CA_ACME_ID_LEN, "order");
 	field_exact(f, &w->seed, p->seed, CA_ACME_ID_LEN, "seed");
 	field_names(f, &w->n_names, &w->names, p->names, &p->names_n,

@@ -124,17 +124,11 @@ TEST(clients_leave_room_on_the_crls)
 			span_of(row, sizeof(row)), &err));
 	}
 	for (int n = 0; n < 2; n++) {
-		struct ca_entry *got = honest(),
-				*en = world_entry(&w, CA_WITHDRAW);
+		struct ca_entry *got = honest();
 
-		en->u.withdraw = (struct ca_withdraw){.door = CA_DOOR_VAULT,
-		    .profile_name = span_str("web"),
-		    .requester = span_str("robot")};
-		memcpy(
-		    en->u.withdraw.serial, got->u.issue.serial, CA_SERIAL_LEN);
 		expect(world_apply(&w, got), CA_OK, "");
-		assert_int_equal(
-		    world_apply(&w, en), n == 0 ? CA_OK : CA_QUOTA);
+		assert_int_equal(withdraw(got, 1, CA_DOOR_VAULT, "robot"),
+		    n == 0 ? CA_OK : CA_QUOTA);
 	}
 }
 

@@ -387,6 +387,7 @@ static void acme(struct sample *s, struct ca_acme *a)
 	bytes(s, &a->becomes.spki, CA_SPKI_MAX);
 	raw(s, a->becomes.thumbprint, SHA256_LEN);
 	FLAG(a->becomes.deactivated);
+	U64(a->becomes.changed_s);
 	raw(s, a->order, CA_ACME_ID_LEN);
 	raw(s, a->seed, CA_ACME_ID_LEN);
 	names(s, a->names, &a->names_n, CA_DNS_MAX);

@@ -125,12 +125,13 @@ func claim(what, want string, err error) {
 	}
 }
 
-// The client's last request again, to each node in turn.
-func replay(c *acme.Client, path string) error {
+// The client's last request again, to each node in turn; nil: something came of
+// it besides what was there.
+func replay(c *acme.Client, path, there string) error {
 	body, said := c.HTTPClient.Transport.(*balancer).last, ""
 	for range 3 {
 		r := must(client().HTTPClient.Post("https://ca.example/acme/"+path, "application/jose+json", bytes.NewReader(body)))
-		if said += string(must(io.ReadAll(r.Body))); r.StatusCode < 300 {
+		if said += string(must(io.ReadAll(r.Body))); r.StatusCode < 300 && r.Header.Get("Location") != there {
 			return nil
 		}
 	}
@@ -146,8 +147,8 @@ func claims() {
 	claim("nor by its key id alone", "unauthorized", errOf(client().Register(ctx, bound("AAAA"), acme.AcceptTOS)))
 	claim("no name beyond the profile", "rejectedIdentifier", errOf(c.AuthorizeOrder(ctx, acme.DomainIDs("bank.example"))))
 	o := order(name)
-	claim("no node takes a request again", "badNonce", replay(c, "new-order"))
-	claim("nor for another URL", "another URL", replay(c, "revoke"))
+	claim("a request that comes again makes no other order", "badNonce", replay(c, "new-order", o.URI))
+	claim("and is for no other URL", "another URL", replay(c, "revoke", "-"))
 	thief := client()
 	thief.KID = c.KID
 	claim("an account's URL is not its key", "signature", errOf(thief.GetOrder(ctx, o.URI)))
@@ -174,6 +175,7 @@ func claims() {
 	claim("its own key does", "", other.RevokeCert(ctx, k, leaf, 1))
 	thief.Key = c.Key
 	claim("an account takes no other's key", "409", c.AccountKeyRollover(ctx, other.Key))
+	claim("nor its own", "409", c.AccountKeyRollover(ctx, c.Key))
 	claim("but a new one", "", c.AccountKeyRollover(ctx, key()))
 	claim("and the last is worth nothing", "signature", errOf(thief.GetOrder(ctx, o.URI)))
 	claim("an account is deactivated", "", other.DeactivateReg(ctx))
