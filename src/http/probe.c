@@ -20,6 +20,7 @@
 #define TALK_MS 4000
 #define RECORDS_MAX 64
 #define ANSWER_MAX 8192
+#define HANDSHAKE_MAX 65536
 
 /* ---- Names ---- */
 
@@ -295,6 +296,20 @@ static bool name_server(SSL *ssl, const char *host, struct span ip)
 	return ok;
 }
 
+/* A server can send HelloRequests without end, and OpenSSL reads on. */
+static long read_little(BIO *b, int call, const char *data, size_t len, int i,
+    long l, int result, size_t *done)
+{
+	(void)data;
+	(void)len;
+	(void)i;
+	(void)l;
+	(void)done;
+	return call == BIO_CB_READ && BIO_number_read(b) > HANDSHAKE_MAX
+		   ? -1
+		   : result;
+}
+
 static bool shake_hands(SSL *ssl, int fd)
 {
 	uint64_t until_ms = clock_mono_ms() + TALK_MS;
@@ -306,6 +321,7 @@ static bool shake_hands(SSL *ssl, int fd)
 	    SSL_set_min_proto_version(ssl, TLS1_2_VERSION) != 1 ||
 	    SSL_set_alpn_protos(ssl, protocol, sizeof(protocol) - 1) != 0)
 		return false;
+	BIO_set_callback_ex(SSL_get_rbio(ssl), read_little);
 	while ((done = SSL_connect(ssl)) != 1)
 		if (SSL_get_error(ssl, done) != SSL_ERROR_WANT_READ ||
 		    !await(fd, POLLIN, until_ms))
