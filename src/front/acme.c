@@ -303,7 +303,8 @@ enum code acme_identify(
 	if (!read_kid(kid, c->ids[0]) ||
 	    !acme_binding_of(x->view, c->ids[0], &b))
 		return no_account(x, e);
-	exchange_current(x, look_current);
+	exchange_then(x, look_current);
+	x->front->ops.glance_wait(x->front->ops.ctx, exchange_confirmed, x);
 	return E_OK;
 }
 

@@ -182,6 +182,8 @@ struct front_ops {
 	void (*read_wait)(void *ctx, front_read_done *done, void *arg);
 	/* Costs no sync.  Any thread; does not block. */
 	void (*glance)(void *ctx, front_glance_fn *fn, void *arg);
+	/* As read_wait, for a glance. */
+	void (*glance_wait)(void *ctx, front_read_done *done, void *arg);
 	/* A short read transaction that has the log up to that index, or all
 	 * that is applied here if that is less: *ca lives until read_end on the
 	 * same thread.  What is not written yet costs the node loop a sync. */

@@ -159,8 +159,7 @@ static void on_current(struct exchange *x)
 	go_on(x);
 }
 
-/* On any thread. */
-static void on_confirmed(void *arg, enum code rc, const char *why)
+void exchange_confirmed(void *arg, enum code rc, const char *why)
 {
 	struct exchange *x = arg;
 
@@ -172,7 +171,7 @@ void exchange_current(struct exchange *x, http_handler *next)
 {
 	exchange_then(x, next);
 	x->resume = on_current;
-	x->front->ops.read_wait(x->front->ops.ctx, on_confirmed, x);
+	x->front->ops.read_wait(x->front->ops.ctx, exchange_confirmed, x);
 }
 
 static enum code handle(struct exchange *x, struct err *e)

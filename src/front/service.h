@@ -80,6 +80,7 @@ struct exchange {
 /* Back to the HTTPS thread: x->resume there if set, and then the answer.  Any
  * thread; x is not the caller's any more. */
 void exchange_return(struct exchange *x);
+front_read_done exchange_confirmed; /* the same with an outcome; arg is x */
 /* For a handler on the HTTPS thread that hands x to somebody: after their
  * exchange_return, next goes on there as a handler, unless x->rc is an error.
  */

@@ -16,8 +16,6 @@
  * each such time. */
 #define HAND_OVER_MS_EACH 5000
 #define HAND_OVER_MS_AT_ONCE 5000
-#define READ_MS_EACH 5
-#define READ_MS_AT_ONCE 2000
 #define REJECT_MS_EACH 50
 #define REJECT_MS_AT_ONCE 10000
 #define LOST_MS_EACH 5000

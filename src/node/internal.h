@@ -264,7 +264,12 @@ void proposals_close(struct node *n);
 
 /* ---- reads.c ---- */
 
+/* A leader's ration of read indexes for each member: doubt.c. */
+#define READ_MS_EACH 5
+#define READ_MS_AT_ONCE 2000
+
 void reads_wait(void *ctx, front_read_done *done, void *arg);
+void reads_wait_applied(void *ctx, front_read_done *done, void *arg);
 void reads_glance(void *ctx, front_glance_fn *fn, void *arg);
 enum code reads_mark(void *ctx, uint64_t number, struct ca **ca, void **token,
     struct ca_signed_head *head, struct err *e) MUST_CHECK;
@@ -751,6 +756,7 @@ struct node {
 
 	struct proposals proposals;
 	struct pending_read *reads; /* reads.c */
+	uint64_t reads_spent_ms;    /* of its ration, up to then */
 
 	struct peer peers[MESH_PEERS_MAX];
 	size_t peers_n;

@@ -126,6 +126,7 @@ static enum code start_front(struct node *n, struct err *e)
 	    .shun = shun_order,
 	    .read_wait = reads_wait,
 	    .glance = reads_glance,
+	    .glance_wait = reads_wait_applied,
 	    .read_begin = reads_begin,
 	    .read_mark = reads_mark,
 	    .read_end = reads_end,

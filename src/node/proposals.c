@@ -461,7 +461,10 @@ static void admin_run(struct node *n, struct task *t)
 
 	if (rc == E_OK && p->node == NULL) {
 		p->node = n;
-		reads_wait(n, on_newest, p);
+		if (p->unsigned_entry != NULL)
+			reads_wait_applied(n, on_newest, p);
+		else
+			reads_wait(n, on_newest, p);
 		return;
 	}
 	if (rc == E_OK)

@@ -13,6 +13,7 @@ struct pending_read {
 	struct task task;
 	struct pending_read *next;
 	bool linearizable;
+	bool unwritten;   /* the loop reads it: applied is enough */
 	uint64_t context; /* of the read index asked for; 0: not yet */
 	uint64_t index;   /* wait until this is durable; 0: not known */
 	uint64_t asked_ms, deadline_ms;
@@ -46,6 +47,12 @@ void reads_ask(struct node *n)
 {
 	uint64_t now = clock_mono_ms(), context = 0;
 
+	/* Well within the ration: who waits meanwhile shares the next one. */
+	if (n->role == RAFT_LEADER)
+		n->reads_spent_ms = 0;
+	else if (n->reads_spent_ms > now + READ_MS_AT_ONCE / 4)
+		return;
+
 	for (struct pending_read *r = n->reads; r != NULL; r = r->next) {
 		if (r->index != 0 ||
 		    (r->context != 0 && now - r->asked_ms < ASK_AGAIN_MS))
@@ -55,9 +62,12 @@ void reads_ask(struct node *n)
 		r->context = context;
 		r->asked_ms = now;
 	}
+	if (context == 0)
+		return;
+	n->reads_spent_ms =
+	    (n->reads_spent_ms > now ? n->reads_spent_ms : now) + READ_MS_EACH;
 	/* Without a leader it is lost: then it is asked again. */
-	if (context != 0)
-		(void)raft_read_index(n->raft, context);
+	(void)raft_read_index(n->raft, context);
 }
 
 void reads_heard(struct node *n, const struct raft_read_state *s)
@@ -73,7 +83,7 @@ bool reads_wait_commit(const struct node *n)
 	uint64_t durable = store_durable_applied(n->store);
 
 	for (const struct pending_read *r = n->reads; r != NULL; r = r->next)
-		if (r->index > durable && r->index <= applied)
+		if (!r->unwritten && r->index > durable && r->index <= applied)
 			return true;
 	return false;
 }
@@ -88,7 +98,9 @@ void reads_settle(struct node *n)
 	now = clock_mono_ms();
 	while (*at != NULL) {
 		struct pending_read *r = *at;
-		bool here = durable > 0 && r->index != 0 && r->index <= durable;
+		uint64_t upto =
+		    r->unwritten ? store_applied(n->store) : durable;
+		bool here = r->index != 0 && r->index <= upto;
 
 		if (!here && now < r->deadline_ms) {
 			at = &r->next;
@@ -119,8 +131,8 @@ void reads_close(struct node *n)
 
 /* ---- From other threads ---- */
 
-static void ask(
-    struct node *n, bool linearizable, front_read_done *done, void *arg)
+static void ask(struct node *n, bool linearizable, bool unwritten,
+    front_read_done *done, void *arg)
 {
 	struct pending_read *r = calloc(1, sizeof(*r));
 
@@ -130,6 +142,7 @@ static void ask(
 	}
 	r->task.run = read_run;
 	r->linearizable = linearizable;
+	r->unwritten = unwritten;
 	r->done = done;
 	r->arg = arg;
 	inbox_post(n, &r->task);
@@ -137,7 +150,12 @@ static void ask(
 
 void reads_wait(void *ctx, front_read_done *done, void *arg)
 {
-	ask(ctx, true, done, arg);
+	ask(ctx, true, false, done, arg);
+}
+
+void reads_wait_applied(void *ctx, front_read_done *done, void *arg)
+{
+	ask(ctx, true, true, done, arg);
 }
 
 /* A short read needs no quorum: it waits until what this node had applied is
@@ -162,7 +180,7 @@ static enum code wait_turn(struct node *n, struct err *e)
 	struct turn t = {0};
 
 	sem_init(&t.ended, 0, 0);
-	ask(n, false, on_turn, &t);
+	ask(n, false, false, on_turn, &t);
 	inbox_await(&t.ended);
 	return t.rc == E_OK ? E_OK : err_set(e, t.rc, "%s", t.why);
 }

@@ -346,6 +346,7 @@ static void begin(enum ca_door door)
 	    .propose = propose,
 	    .read_wait = read_wait,
 	    .glance = glance,
+	    .glance_wait = read_wait,
 	    .read_begin = read_begin,
 	    .read_end = read_end,
 	    .age_ms = one,
