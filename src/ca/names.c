@@ -54,7 +54,7 @@ bool name_is_host(struct span s)
 	do
 		last = name_next_part(&s, '.');
 	while (s.len > 0);
-	return last.p[0] >= 'a';
+	return last.len > 0 && last.p[0] >= 'a';
 }
 
 static bool is_stars(struct span label)

@@ -207,7 +207,8 @@ static bool has_path(const struct route *r, struct span path, struct span *rest)
 			*rest = name_next_part(&after, '/');
 			len = rest->len;
 		}
-		if (path.len == 0 || len == 0 || (*c != '*' && path.p[0] != *c))
+		if (path.len == 0 || len == 0 ||
+		    (*c != '*' && path.p[0] != (uint8_t)*c))
 			return false;
 		path = span_of(path.p + len, path.len - len);
 	}
