@@ -49,7 +49,7 @@ if openssl list -signature-algorithms | grep -q ML-DSA; then
 	done
 else
 	expect 1 "what OpenSSL lacks is refused" 'has no ML-DSA-65' in_mesh mldsa65
-	echo "# skipped: $(openssl version) has neither ML-DSA nor ML-KEM"
+	echo "skip ML-DSA and ML-KEM: $(openssl version) has neither"
 fi
 check "the other node has the last one" q cert show "$(serial_of "$T/c/leaf.pem")" --server "$(at west)"
 check "and the same log" wait_for 10 heads_equal east,west
@@ -79,6 +79,7 @@ expect 2 "an issuer has no RSA key" 'p256 or p384' q issuer rotate --key rsa2048
 expect 0 "a rotation to P-384 warns" 'warning: P-384' rotate p384
 check "the new issuer takes over" wait_for 20 signs_with SHA384
 same "its successors keep the kind" 'CURVE: P-384' "$(to_come)"
+must "the other node has caught up" q_all policy get
 check "its leaf is renewed at the other node" renew "$T/renewed" "$T/p256" west
 check "proved" q log prove "$(serial_of "$T/p256/leaf.pem")" --out "$T/proof"
 must "and revoked" q revoke "$(serial_of "$T/p256/leaf.pem")"
