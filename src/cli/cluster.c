@@ -184,6 +184,15 @@ enum code cluster_options(const struct cli_args *a, struct ca_cluster *c,
 
 enum change { CHANGE_ADD, CHANGE_SET, CHANGE_REMOVE };
 
+/* With the node that set them, which may have been captured: an operator's
+ * signature must not bring them back. */
+static bool keys_ended(json_t *view, const json_t *cluster)
+{
+	uint64_t by = output_number(cluster, "keys_node");
+
+	return by != 0 && view_node(view, by) == NULL;
+}
+
 /* Does the registry allow the change?  Fills in what stays. */
 static enum code start_from(struct ca_cluster *c, json_t *view,
     const char *name, enum change change, struct buf *keep, struct err *e)
@@ -204,7 +213,8 @@ static enum code start_from(struct ca_cluster *c, json_t *view,
 		return rc;
 	cluster_from(c, had);
 	c->removed = change == CHANGE_REMOVE;
-	return c->removed ? E_OK : keep_keys(c, had, keep, e);
+	return c->removed || keys_ended(view, had) ? E_OK
+						   : keep_keys(c, had, keep, e);
 }
 
 static enum code print_change(struct cli_args *a, const struct ca_cluster *c,

@@ -198,6 +198,20 @@ TEST(a_new_profile_says_whom_and_what)
 	assert_false(desk_was_posted());
 }
 
+TEST(token_keys_that_ended_with_their_node_stay_ended)
+{
+	static const struct fake_route some[] = {
+	    {"GET /v1/view", 200,
+		"{\"nodes\":[{\"id\":4,\"removed\":true}],\"clusters\":[{"
+		"\"name\":\"east\",\"keys_node\":4,\"keys\":[{\"alg\":"
+		"\"ES256\",\"spki\":\"AQID\"}]}]}"},
+	    {"POST /v1/admin", 200, APPLIED}, {NULL, 0, NULL}};
+
+	desk_serve(some);
+	assert_int_equal(desk_run("cluster set east --api e:1").exit, 0);
+	assert_int_equal(desk_posted()->commands[0].u.set_cluster.keys_n, 0);
+}
+
 TEST(cluster_set_keeps_the_token_keys_too)
 {
 	const struct ca_cluster *c;
