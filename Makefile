@@ -386,7 +386,7 @@ help:
 	@echo "               or SEED=s to replay one; STEPS=500 (needs Go 1.26)"
 	@echo "make e2e       scripts on real nodes; SCRIPT=revoke: one of tests/e2e"
 	@echo "make interop   Istio's own client, verifiers and a witness of the log, a SIEM,"
-	@echo "               against real nodes (needs Go 1.26)"
+	@echo "               the doors' clients, against real nodes (needs Go 1.26)"
 	@echo "make mesh      nodes beside a real API server, built the first time"
 	@echo "make mesh-full  SPIRE, go-spiffe, cert-manager, and real pods of our image"
 	@echo "make chaos     three nodes under random faults: MINUTES=m SEED=s"

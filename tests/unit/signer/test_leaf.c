@@ -204,6 +204,42 @@ TEST(a_name_is_signed_for_only_while_a_profile_allows_it)
 	assert_int_equal(sign(w.now_s, &i, &sig, &err), E_DENIED);
 }
 
+TEST(at_a_door_the_signer_holds_to_the_profile)
+{
+	struct ca_admin c = {.kind = CA_ADMIN_SET_PROFILE};
+	struct ca_issue i = world_leaf(&w, URI), lie;
+	FREED struct buf sig = {0};
+
+	c.u.set_profile = (struct ca_profile){.name = span_str("web"),
+	    .doors = CA_DOOR_VAULT,
+	    .accounts = {span_str("prod/web")},
+	    .accounts_n = 1,
+	    .dns = {span_str("*.example")},
+	    .dns_n = 1,
+	    .usages = CA_USAGE_SERVER,
+	    .ttl_max_s = 600};
+	feed(&c, 1);
+	i.profile = CA_PROFILE_DOOR;
+	i.profile_name = span_str("web");
+	i.door = CA_DOOR_VAULT;
+	i.usages = CA_USAGE_SERVER;
+	i.requester = i.uri;
+	i.uri = SPAN_EMPTY;
+	i.dns[i.dns_n++] = span_str("a.example");
+	for (int k = 0; k < 4; k++) {
+		lie = i;
+		switch (k) {
+		case 0: lie.dns[0] = span_str("a.bank"); break;
+		case 1: lie.usages = CA_USAGE_CA; break;
+		case 2: lie.requester = span_str("other"); break;
+		default: lie.uri = i.requester;
+		}
+		assert_int_equal(sign(w.now_s, &lie, &sig, &err), E_DENIED);
+	}
+	MUST(sign(w.now_s, &i, &sig, &err));
+	assert_int_equal(i.not_after_s, w.now_s + 600);
+}
+
 /* ---- Nodes ---- */
 
 TEST(a_node_gets_its_own_names_for_its_own_key)
