@@ -40,7 +40,8 @@ static void publish(const char *crls, uint64_t index)
 
 static bool has(const struct h2 *c, const char *text)
 {
-	return memmem(c->got.p, c->got.len, text, strlen(text)) != NULL;
+	return c->got.len > 0 &&
+	       memmem(c->got.p, c->got.len, text, strlen(text)) != NULL;
 }
 
 static bool got(struct h2 *c, void *text)

@@ -132,7 +132,7 @@ TEST(an_issue_has_bounds)
 	    {"pod uid", IN_ISSUE(pod_uid), 63, false},
 	    {"signature", IN_ISSUE(signature), CA_SIG_MAX, true},
 	};
-	static uint8_t long_one[1000];
+	static uint8_t long_one[8200];
 	struct sample s;
 
 	memset(long_one, 'x', sizeof(long_one));
