@@ -167,9 +167,9 @@ def check_proof(text, keys):
     row = Row(extra[8:])
     place, _, outcome = row.number(8), row.number(8), row.take(1)
     row.take(32 * row.number(1))
-    serial, _, identity, _, parent = (row.part() for _ in range(5))
+    serial, _, identity, _, _, parent = (row.part() for _ in range(6))
     row.take(16 if parent else 8)
-    leaf = (b"\5" + extra[:8] + sha256(row.row[row.at:]) + outcome
+    leaf = (b"\6" + extra[:8] + sha256(row.row[row.at:]) + outcome
             + sha256(row.row[:row.at]))
     path = [base64.b64decode(line) for line in path]
     if (f"index {place}" != index or not serial or outcome != b"\0" or place >= size
