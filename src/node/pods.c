@@ -83,6 +83,11 @@ static enum code read_csr(
 	if (rc == E_OK)
 		rc = pki_csr_parse(buf_span(&pem), &i->csr, e);
 	buf_free(&pem);
+	if (rc == E_OK &&
+	    (ca_key_kind(buf_span(&i->csr.spki)) & CA_KEYS_NOT_FOR_ISTIO) != 0)
+		rc = err_set(e, E_INVAL,
+		    "such a key is not for Istio; take P-256, P-384 or RSA "
+		    "with 2048, 3072 or 4096 bits");
 	return rc == E_INVAL ? E_UNSUPPORTED : rc;
 }
 
