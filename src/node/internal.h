@@ -760,6 +760,7 @@ struct node {
 
 	struct peer peers[MESH_PEERS_MAX];
 	size_t peers_n;
+	unsigned received;       /* talk.c: how much of this turn is spent */
 	struct ca_replay *ahead; /* hello.c; NULL: nobody had to be asked */
 	struct incoming incoming;
 	struct shun shun;

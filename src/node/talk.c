@@ -18,6 +18,7 @@
 #include "base/metrics.h"
 
 #define RECEIVE_MAX 512 /* events in one turn */
+#define RESENDS_MAX 16  /* answers to heartbeats among them */
 #define CRL_PUBLISHED_MAX 256
 
 static struct peer *find_or_add(struct node *n, uint64_t id)
@@ -249,6 +250,17 @@ static void on_status(
 	shun_hear(n, p, s->shun);
 }
 
+/* A few bytes can have a leader read its log for the sender, and raft holds
+ * what it read until the turn ends: one message of it for the answer to a
+ * heartbeat, all that may be in flight after a refusal. */
+static unsigned turn_share(const struct raft_message *m)
+{
+	if (m->type == RAFT_MSG_APP_RESP && m->reject)
+		return RECEIVE_MAX;
+	return m->type == RAFT_MSG_HEARTBEAT_RESP ? RECEIVE_MAX / RESENDS_MAX
+						  : 0;
+}
+
 static enum code on_raft(
     struct node *n, struct peer *p, const struct raft_message *m, struct err *e)
 {
@@ -256,6 +268,7 @@ static enum code on_raft(
 
 	if (!doubt_takes(n, p, m))
 		return E_OK;
+	n->received += turn_share(m);
 	raft_clock(n->raft, clock_boot_ms());
 	rc = raft_step(n->raft, m);
 	if (rc == RAFT_ENOMEM || rc == RAFT_EIO)
@@ -319,7 +332,8 @@ enum code talk_receive(struct node *n, struct err *e)
 	struct mesh_event ev;
 	enum code rc = E_OK;
 
-	for (int i = 0; i < RECEIVE_MAX && rc == E_OK; i++) {
+	for (n->received = 0; n->received < RECEIVE_MAX && rc == E_OK;
+	     n->received++) {
 		struct peer *p;
 
 		if (!mesh_receive(n->mesh, &ev))

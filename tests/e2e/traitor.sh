@@ -28,8 +28,8 @@ leads_honest() {
 	[[ " ${honest[*]} " == *" $(leader east) "* ]]
 }
 
-rss_kib() { # node
-	awk '/^VmRSS/ { print $2 }' "/proc/${PID[$1]}/status"
+peak_kib() { # node
+	awk '/^VmHWM/ { print $2 }' "/proc/${PID[$1]}/status"
 }
 
 # More than 1,024 entries: a head is signed at 1,024 leaves.
@@ -108,13 +108,13 @@ known() { # lie
 	local before
 	local -A kib=()
 	before=$(applied)
-	for n in "${honest[@]}"; do kib[$n]=$(rss_kib "$n"); done
+	for n in "${honest[@]}"; do kib[$n]=$(peak_kib "$n"); done
 	[[ $1 != random && $1 != work ]] || ask_meanwhile 4
 	tell "$1" 4
 	sleep 3 # of lies
 	for n in "${honest[@]}"; do
 		check "$1: memory of $n stays bounded" \
-			test "$(rss_kib "$n")" -lt $((kib[$n] + 65536))
+			test "$(peak_kib "$n")" -lt $((kib[$n] + 65536))
 	done
 	told "$1"
 	[ "$1" != work ] || check "$1: certificates are issued meanwhile" \
