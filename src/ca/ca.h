@@ -25,6 +25,12 @@ struct ca_crypto {
 	/* ECDSA P-256 with SHA-256 over msg, signature in DER: does it hold? */
 	bool (*verify)(
 	    void *ctx, struct span spki, struct span msg, struct span sig);
+	/* The same by an issuer's key, as its kind signs certificates. */
+	bool (*verify_issuer)(
+	    void *ctx, struct span spki, struct span msg, struct span sig);
+	/* Kinds of which this machine can verify nothing.  It is not asked
+	 * then: an entry that needs it is an error. */
+	uint32_t lacks;
 	/* Is cert a self-signed root we take? */
 	bool (*root)(void *ctx, struct span cert, struct ca_cert_facts *out,
 	    struct err *why);
@@ -254,8 +260,8 @@ uint64_t ca_life_s(
     const struct ca_view *v, const struct ca_issue *i, uint64_t asked_s);
 /* Its bit of enum ca_key_kind; 0: no leaf has such a key. */
 uint32_t ca_key_kind(struct span spki);
-/* The key of CA_KEYS_OF_ISSUERS with which room begins; borrows. */
-struct span ca_issuer_spki(const uint8_t room[CA_P384_SPKI_LEN]);
+/* The i-th of them; borrows. */
+struct span ca_issuer_spki(const struct ca_issuer_keys *k, size_t i);
 enum ca_key_family {
 	CA_FAMILY_ECDSA,
 	CA_FAMILY_RSA,
@@ -268,6 +274,9 @@ struct ca_algorithm {
 };
 /* Static.  NULL: kind is not one bit of enum ca_key_kind. */
 const struct ca_algorithm *ca_key_algorithm(uint32_t kind);
+/* Can this machine verify what it signs?  E_UNSUPPORTED, with what to do. */
+enum code ca_issuer_verifiable(const struct ca_crypto *c,
+    const struct ca_issuer *is, struct err *e) MUST_CHECK;
 /* Its turn never comes: before that its node took another kind of key. */
 bool ca_issuer_passed_over(const struct ca_view *v, const struct ca_issuer *is);
 /* A workload asks for these DNS names, with commas between them, or for none:

@@ -225,7 +225,7 @@ static enum code read_crl(struct span key, struct span val, struct err *e)
 	enum code rc = row_read(val, row_crl, &c, e);
 
 	if (rc == E_OK && (!span_eq(key, span_of(c.issuer, CA_KEY_ID_LEN)) ||
-			      c.signature.len > CA_SIG_MAX))
+			      c.signature.len > CA_ANY_SIG_MAX))
 		rc = err_set(e, E_CORRUPT, "a CRL row of another issuer");
 	return rc;
 }

@@ -344,7 +344,7 @@ enum code apply_freeze(struct ca *ca, const struct ca_freeze_crl *f,
 	struct ca_view *held;
 	const struct ca_issuer *is;
 	struct ca_crl c;
-	uint8_t signature[CA_SIG_MAX];
+	uint8_t signature[CA_ANY_SIG_MAX];
 	enum code rc;
 
 	if ((rc = view_current(ca, &v, e)) != E_OK ||
@@ -389,7 +389,9 @@ static enum code take_signature(struct ca *ca, const struct ca_issuer *is,
 		return rc == E_NOTFOUND
 			   ? err_set(e, E_CORRUPT, "a frozen CRL has no bytes")
 			   : rc;
-	if (!ca->crypto.verify(ca->crypto.ctx, is->spki, tbs, signature))
+	if ((rc = ca_issuer_verifiable(&ca->crypto, is, e)) != E_OK)
+		return rc;
+	if (!ca->crypto.verify_issuer(ca->crypto.ctx, is->spki, tbs, signature))
 		return refuse(out, CA_BAD_SIGNATURE,
 		    "the signature is not the issuer's over this CRL");
 	c->number = c->frozen_number;

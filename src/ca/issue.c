@@ -175,6 +175,19 @@ static bool node_is_of(const struct issuing *s, struct span cluster)
 	return n != NULL && span_eq(n->cluster, cluster);
 }
 
+/* Other nodes' issuers may be: the client shall go on to them. */
+static bool check_for_istio(const struct issuing *s)
+{
+	const struct ca_issuer *is = ca_view_issuer(s->v, s->i->issuer);
+
+	return is == NULL ||
+	       (ca_key_kind(is->spki) & CA_KEYS_NOT_FOR_ISTIO) == 0 ||
+	       forbid(s->out, CA_ISSUER_NOT_ACTIVE,
+		   "issuer \"%.*s\" is not for Istio: ask another node, or at "
+		   "a door",
+		   SPAN_ARG(is->name));
+}
+
 static bool check_workload(const struct issuing *s)
 {
 	const struct ca_cluster *c = ca_view_cluster(s->v, s->i->cluster);
@@ -276,7 +289,7 @@ static bool check_profile(const struct issuing *s)
 	switch (s->i->profile) {
 	case CA_PROFILE_DOOR: return door_check(s->v, s->i, s->out);
 	case CA_PROFILE_WORKLOAD:
-	case CA_PROFILE_NAMED: return check_workload(s);
+	case CA_PROFILE_NAMED: return check_workload(s) && check_for_istio(s);
 	case CA_PROFILE_NODE: return check_node(s);
 	}
 	return forbid(
@@ -387,7 +400,10 @@ static enum code check_signature(
 {
 	const struct ca_crypto *c = &s->ca->crypto;
 	struct buf *work = &s->ca->row;
+	enum code rc = ca_issuer_verifiable(c, s->issuer, e);
 
+	if (rc != E_OK)
+		return rc;
 	buf_clear(work);
 	if (!c->leaf(c->ctx, raw, s->i, s->issuer, work))
 		(void)refuse(s->out, CA_BAD_SIGNATURE,

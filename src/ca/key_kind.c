@@ -42,7 +42,7 @@ static const struct {
 	struct span prefix, suffix;
 	size_t len;
 	struct ca_algorithm algorithm;
-} kinds[] = {
+} kinds[CA_KEY_KINDS] = {
     {{p256_prefix, sizeof(p256_prefix)}, {NULL, 0}, CA_P256_SPKI_LEN,
 	{"P-256", CA_FAMILY_ECDSA, 0}},
     {{p384_prefix, sizeof(p384_prefix)}, {NULL, 0}, CA_P384_SPKI_LEN,
@@ -59,13 +59,13 @@ static const struct {
 	{"ML-DSA-44", CA_FAMILY_PURE, 0}},
     {{mldsa65_prefix, sizeof(mldsa65_prefix)}, {NULL, 0}, 1974,
 	{"ML-DSA-65", CA_FAMILY_PURE, 0}},
-    {{mldsa87_prefix, sizeof(mldsa87_prefix)}, {NULL, 0}, CA_LEAF_SPKI_MAX,
+    {{mldsa87_prefix, sizeof(mldsa87_prefix)}, {NULL, 0}, CA_ANY_SPKI_MAX,
 	{"ML-DSA-87", CA_FAMILY_PURE, 0}},
 };
 
 const struct ca_algorithm *ca_key_algorithm(uint32_t kind)
 {
-	for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++)
+	for (size_t i = 0; i < CA_KEY_KINDS; i++)
 		if (kind == 1U << i)
 			return &kinds[i].algorithm;
 	return NULL;
@@ -73,7 +73,7 @@ const struct ca_algorithm *ca_key_algorithm(uint32_t kind)
 
 uint32_t ca_key_kind(struct span spki)
 {
-	for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++) {
+	for (size_t i = 0; i < CA_KEY_KINDS; i++) {
 		struct span prefix = kinds[i].prefix, suffix = kinds[i].suffix;
 
 		if (spki.len == kinds[i].len &&
@@ -85,11 +85,21 @@ uint32_t ca_key_kind(struct span spki)
 	return 0;
 }
 
-struct span ca_issuer_spki(const uint8_t room[CA_P384_SPKI_LEN])
+struct span ca_issuer_spki(const struct ca_issuer_keys *k, size_t i)
 {
-	struct span all = span_of(room, CA_P384_SPKI_LEN);
+	return span_of(k->keys[i].spki, k->keys[i].spki_len);
+}
 
-	return ca_key_kind(all) == CA_KEY_P384
-		   ? all
-		   : span_of(room, CA_P256_SPKI_LEN);
+enum code ca_issuer_verifiable(
+    const struct ca_crypto *c, const struct ca_issuer *is, struct err *e)
+{
+	const struct ca_algorithm *a =
+	    ca_key_algorithm(ca_key_kind(is->spki) & c->lacks);
+
+	return a == NULL
+		   ? E_OK
+		   : err_set(e, E_UNSUPPORTED,
+			 "issuer %.*s signs with %s, which this machine's "
+			 "OpenSSL lacks: run quorate with OpenSSL 3.5 or later",
+			 SPAN_ARG(is->name), a->name);
 }

@@ -20,7 +20,7 @@
 #define CA_DNS_MAX 253
 #define CA_ACCOUNT_MAX 317 /* NAMESPACE/SERVICE-ACCOUNT */
 #define CA_SPKI_MAX 800    /* SubjectPublicKeyInfo; RSA-4096 takes 550 */
-#define CA_SIG_MAX 104     /* ECDSA P-384, DER */
+#define CA_SIG_MAX 104     /* ECDSA, DER: of root, operators and nodes */
 #define CA_LIST_MAX 64     /* keys, audiences, addresses ... of one object */
 #define CA_NONCE_LEN 16
 #define CA_P256_SPKI_LEN 91 /* uncompressed point, named curve */
@@ -86,8 +86,10 @@ enum ca_key_kind {
 /* Only for who has a profile that names them: docs/algorithms.md. */
 #define CA_KEYS_NOT_FOR_ISTIO                                                  \
 	(CA_KEY_ED25519 | CA_KEY_MLDSA44 | CA_KEY_MLDSA65 | CA_KEY_MLDSA87)
-#define CA_KEYS_OF_ISSUERS (CA_KEY_P256 | CA_KEY_P384)
-#define CA_LEAF_SPKI_MAX 2614 /* ML-DSA-87 */
+#define CA_KEY_KINDS 9
+/* Of any kind, as issuers and leaves have them: ML-DSA-87. */
+#define CA_ANY_SPKI_MAX 2614
+#define CA_ANY_SIG_MAX 4627
 
 /* How the requester proved who it is. */
 enum ca_via {
@@ -138,7 +140,7 @@ struct ca_issue {
 	/* what the signer says */
 	uint64_t policy_version;
 	uint64_t signer_boot, signer_seq;
-	struct span signature; /* ECDSA-Sig-Value over the TBSCertificate */
+	struct span signature; /* the issuer's, over the TBSCertificate */
 };
 
 /* ---- Administrative objects ---- */
@@ -197,11 +199,11 @@ struct ca_cluster {
  * has them (pki/issuer_keys.h). */
 struct ca_issuer_keys {
 	struct {
-		uint8_t spki[CA_P384_SPKI_LEN]; /* ca_issuer_spki */
-		uint8_t proof[CA_SIG_MAX];
-		size_t proof_len;
+		uint8_t spki[CA_ANY_SPKI_MAX], proof[CA_ANY_SIG_MAX];
+		size_t spki_len, proof_len;
 	} keys[CA_ISSUERS_AHEAD];
 	size_t n;
+	bool making; /* there are none yet: it goes on when it is asked again */
 };
 
 /* What a node is to raft: the log says, not operators. */
@@ -450,7 +452,7 @@ struct ca_sign_crl {
 	uint8_t issuer[CA_KEY_ID_LEN];
 	uint64_t number;
 	uint8_t tbs_sha256[SHA256_LEN];
-	struct span signature; /* ECDSA-Sig-Value over the TBSCertList */
+	struct span signature; /* the issuer's, over the TBSCertList */
 };
 
 /* The CRL of one issuer, as far as it is known without its bytes. */

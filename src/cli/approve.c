@@ -235,8 +235,7 @@ static enum code print_approved(
 	uint8_t key_id[CA_KEY_ID_LEN];
 
 	if (r->node.has_issuer && !later &&
-	    pki_key_id(ca_issuer_spki(r->issuers.keys[0].spki), key_id, NULL) ==
-		E_OK)
+	    pki_key_id(ca_issuer_spki(&r->issuers, 0), key_id, NULL) == E_OK)
 		hex_encode(key, key_id, CA_KEY_ID_LEN);
 	if (a->form == FORM_JSON)
 		return output_pack(a, e, "{s:I, s:s, s:s, s:b}", "id",

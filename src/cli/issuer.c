@@ -110,7 +110,11 @@ const struct cli_command cli_issuer[] = {
 	"sign a new issuer for each node, or for one cluster's, at once",
 	rotate_run,
 	{{"--key", "KIND",
-	     "p256 or p384, for those that follow too (default: as before)"},
+	     "p256, p384, rsa2048, rsa3072, rsa4096, ed25519, mldsa44, mldsa65 "
+	     "or mldsa87, for those that follow too (default: as before)"},
+	    {"--not-for-istio", NULL,
+		"lets --key name Ed25519 and ML-DSA: those nodes serve only "
+		"doors then"},
 	    PASSPHRASE_OPTION, {NULL, NULL, NULL}}},
     {"issuer", "retire", "NAME", 1, 1,
 	"it signs no leaf any more; its CRL goes on", issuer_retire_run,

@@ -215,7 +215,9 @@ static enum code same_cert(
 {
 	const uint8_t *at = der.p;
 	X509 *x = d2i_X509(NULL, &at, (long)der.len);
-	struct pki_issuer from = {.not_after_s = i->not_after_s};
+	struct pki_issuer from = {.not_after_s = i->not_after_s,
+	    .kind = pki_signed_by(der),
+	    .delegates = true};
 	struct buf logged = {0};
 	const uint8_t *name = NULL;
 	enum code rc = E_OK;
@@ -225,8 +227,6 @@ static enum code same_cert(
 			     &from.name.len) != 1)
 		rc = err_set(e, E_INVAL, "this is no certificate");
 	from.name.p = name;
-	if (rc == E_OK && X509_get_signature_nid(x) == NID_ecdsa_with_SHA384)
-		from.kind = CA_KEY_P384;
 	if (rc == E_OK)
 		rc = pki_leaf_der(&logged, i, &from, e);
 	if (rc == E_OK && !span_eq(buf_span(&logged), der))

@@ -14,7 +14,8 @@
 
 #define LOOK "quorate issuer list"
 #define ANSWER_MS 5000
-#define TRIES 5 /* while others change trust at the same time */
+#define MAKING_MS 120000 /* of six RSA keys; some ten seconds as a rule */
+#define TRIES 5          /* while others change trust at the same time */
 
 /* ---- Its next keys ---- */
 
@@ -33,37 +34,63 @@ static enum code read_keys(const struct ca_node *n, const json_t *o,
 	return rc;
 }
 
-static enum code ask_keys(struct session *s, const struct ca_view *v,
-    const struct ca_node *n, uint32_t kind, struct ca_issuer_keys *out,
-    struct err *e)
+/* That node and no other, until it is making nothing any more. */
+static enum code ask_node(struct session *s, const struct ca_view *v,
+    const struct ca_node *n, const char *path, json_t **out, struct err *e)
 {
+	uint64_t until_ms = clock_mono_ms() + MAKING_MS;
 	json_t *view = json_view(v);
-	char name[300] = "", word[WORDS_MAX], path[WORDS_MAX + 32];
+	char name[300] = "";
 	const char *server = name;
 	struct client *c = NULL;
-	json_t *o = NULL;
 	enum code rc;
 
 	(void)view_node_server(view_node(view, n->id), name, sizeof(name));
 	json_decref(view);
+	rc = session_client(s, &server, 1, ANSWER_MS, &c, e);
+	while (rc == E_OK && (rc = client_get_json(c, path, out, e)) == E_OK &&
+	       json_is_true(json_object_get(*out, "making"))) {
+		json_decref(*out);
+		*out = NULL;
+		if (clock_mono_ms() > until_ms)
+			rc = err_set(e, E_UNAVAILABLE,
+			    "it is still making keys, and goes on when it is "
+			    "asked again");
+	}
+	client_close(c);
+	return rc;
+}
+
+static enum code of_node(const struct ca_node *n, enum code rc, struct err *e)
+{
+	return rc == E_OK
+		   ? rc
+		   : err_wrap(e, rc, "node %llu (%.*s)",
+			 (unsigned long long)n->id, SPAN_ARG(n->cluster));
+}
+
+static enum code ask_keys(struct session *s, const struct ca_view *v,
+    const struct ca_node *n, uint32_t kind, struct ca_issuer_keys *out,
+    struct err *e)
+{
+	char word[WORDS_MAX], path[WORDS_MAX + 32];
+	json_t *o = NULL;
+	enum code rc = pki_kind_check(kind, e);
+
+	if (rc != E_OK)
+		return rc;
 	snprintf(path, sizeof(path), "/v1/issuer-keys%s%s",
 	    kind == CA_KEY_P256 ? "" : "?key=",
 	    kind == CA_KEY_P256 ? "" : words_text(key_words, kind, word));
-	rc = session_client(s, &server, 1, ANSWER_MS, &c, e);
-	if (rc == E_OK)
-		rc = client_get_json(c, path, &o, e);
+	rc = ask_node(s, v, n, path, &o, e);
 	if (rc == E_OK)
 		rc = read_keys(n, o, out, e);
 	for (size_t i = 0; rc == E_OK && i < out->n; i++)
-		if (ca_key_kind(ca_issuer_spki(out->keys[i].spki)) != kind)
+		if (ca_key_kind(ca_issuer_spki(out, i)) != kind)
 			rc = err_set(e, E_DENIED,
 			    "it shows another kind of key than was asked for");
 	json_decref(o);
-	client_close(c);
-	return rc == E_OK ? rc
-			  : err_wrap(e, rc, "node %llu (%.*s)",
-				(unsigned long long)n->id, (int)n->cluster.len,
-				(const char *)n->cluster.p);
+	return of_node(n, rc, e);
 }
 
 /* ---- Commands for one envelope ---- */
@@ -123,7 +150,7 @@ static void drop_used(struct ca_issuer_keys *keys, const struct ca_view *v,
 	size_t left = 0;
 
 	for (size_t k = 0; k < keys->n; k++) {
-		struct span spki = ca_issuer_spki(keys->keys[k].spki);
+		struct span spki = ca_issuer_spki(keys, k);
 		struct ca_cert_facts cert;
 		bool used = false;
 
@@ -191,6 +218,17 @@ static uint64_t covered_s(
 	return most;
 }
 
+/* Of two that begin in one second neither would be the newer. */
+static bool one_begins(
+    const struct ca_view *v, const struct ca_node *n, uint64_t from_s)
+{
+	for (size_t i = 0; i < v->issuers_n; i++)
+		if (v->issuers[i].node == n->id &&
+		    v->issuers[i].not_before_s + CA_BACKDATE_S == from_s)
+			return true;
+	return false;
+}
+
 /* False: nothing is to be signed for it. */
 static bool plan_of(const struct ca_view *v, const struct batch *b,
     const struct ca_node *n, bool at_once, struct issuer_plan *out)
@@ -201,6 +239,8 @@ static bool plan_of(const struct ca_view *v, const struct batch *b,
 	if (n->removed || !n->has_issuer)
 		return false;
 	if (at_once) {
+		while (one_begins(v, n, out->from_s))
+			out->from_s++;
 		out->until_s = now_s;
 		return true;
 	}
@@ -394,18 +434,48 @@ static enum code take_kind(
     const struct cli_args *a, uint32_t *kind, struct err *e)
 {
 	const char *word = cli_value(a, "--key");
+	char all[WORDS_MAX];
 
 	if (word == NULL)
 		return E_OK;
 	*kind = words_bit(key_words, span_str(word));
-	if ((*kind & CA_KEYS_OF_ISSUERS) == 0)
-		return cli_usage(
-		    e, "--key %.20s: an issuer's key is p256 or p384", word);
+	if (*kind == 0)
+		return cli_usage(e, "--key %.20s: expected %s", word,
+		    words_text(key_words, UINT32_MAX, all));
+	if ((*kind & CA_KEYS_NOT_FOR_ISTIO) != 0 &&
+	    !cli_flag(a, "--not-for-istio"))
+		return cli_usage(e,
+		    "--key %s: a node with such an issuer gives the mesh no "
+		    "certificate; if it is to serve doors only, say "
+		    "--not-for-istio",
+		    word);
 	if (*kind == CA_KEY_P384)
 		fputs("warning: P-384 is much slower, here and in each "
 		      "handshake of the mesh; try it with your proxies first\n",
 		    a->err);
-	return E_OK;
+	return pki_kind_check(*kind, e);
+}
+
+/* A node that cannot verify an issuer's records ends. */
+static enum code all_have_ml_dsa(struct session *s, struct err *e)
+{
+	const struct ca_view *v;
+	enum code rc = session_trust(s, &v, e);
+
+	for (size_t i = 0; rc == E_OK && i < v->nodes_n; i++) {
+		json_t *o = NULL;
+
+		if (v->nodes[i].removed)
+			continue;
+		rc = ask_node(s, v, &v->nodes[i], "/v1/status", &o, e);
+		if (rc == E_OK &&
+		    json_array_size(json_object_get(o, "lacks")) > 0)
+			rc = err_set(e, E_CONFLICT,
+			    "run it with OpenSSL 3.5 or later first");
+		rc = of_node(&v->nodes[i], rc, e);
+		json_decref(o);
+	}
+	return rc == E_OK ? rc : err_wrap(e, rc, "every node must have ML-DSA");
 }
 
 enum code rotate_run(struct cli_args *a, struct err *e)
@@ -414,7 +484,7 @@ enum code rotate_run(struct cli_args *a, struct err *e)
 	uint64_t ids[CA_LIST_MAX];
 	EVP_PKEY *key = NULL;
 	struct session *s;
-	char what[120];
+	char what[WORDS_MAX + 80], word[WORDS_MAX];
 	size_t n = 0;
 	struct wish w = {.at_once = true};
 	enum code rc = take_kind(a, &w.kind, e);
@@ -430,12 +500,12 @@ enum code rotate_run(struct cli_args *a, struct err *e)
 		    "no node of cluster %.63s issues (`" LOOK "` shows who "
 		    "does)",
 		    cluster == NULL ? "any" : cluster);
+	if (rc == E_OK && w.kind >= CA_KEY_MLDSA44)
+		rc = all_have_ml_dsa(s, e);
 	snprintf(what, sizeof(what),
-	    "a new issuer%s, from now on, for %zu node%s",
-	    w.kind == 0             ? ""
-	    : w.kind == CA_KEY_P384 ? " on P-384"
-				    : " on P-256",
-	    n, n == 1 ? "" : "s");
+	    "a new issuer%s%s, from now on, for %zu node%s",
+	    w.kind == 0 ? "" : " on ", words_text(key_words, w.kind, word), n,
+	    n == 1 ? "" : "s");
 	if (rc == E_OK)
 		rc = root_key_open(a, s, what, &key, e);
 	if (rc == E_OK)

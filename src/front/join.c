@@ -419,6 +419,7 @@ enum code issuer_keys_get(struct exchange *x, struct err *e)
 		return rc;
 	o = json_object();
 	json_set(o, "issuers", json_issuer_keys(&keys));
+	json_set(o, "making", json_boolean(keys.making));
 	json_set(o, "signature", json_base64(span_of(sig, sizeof(sig))));
 	return json_finish(x, o, e);
 }

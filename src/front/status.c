@@ -4,7 +4,9 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "ca/words.h"
 #include "front/service.h"
+#include "pki/pki.h"
 
 /* ---- GET /v1/status ---- */
 
@@ -123,6 +125,7 @@ static json_t *status_json(const struct front_status *s)
 	json_set(o, "trust_domain", json_span(span_str(s->trust_domain)));
 	json_set(o, "cluster", json_span(span_str(s->cluster)));
 	json_set(o, "version", json_span(span_str(s->version)));
+	json_set(o, "lacks", json_words(key_words, pki_lacks()));
 	json_set(o, "id", json_u64(s->id));
 	json_set(o, "leader", json_u64(s->leader));
 	json_set(o, "term", json_u64(s->term));

@@ -11,8 +11,7 @@ json_t *json_issuer_keys(const struct ca_issuer_keys *k)
 	for (size_t i = 0; i < k->n; i++) {
 		json_t *o = json_object();
 
-		json_set(
-		    o, "spki", json_base64(ca_issuer_spki(k->keys[i].spki)));
+		json_set(o, "spki", json_base64(ca_issuer_spki(k, i)));
 		json_set(o, "proof",
 		    json_base64(
 			span_of(k->keys[i].proof, k->keys[i].proof_len)));
@@ -30,10 +29,11 @@ static enum code take_one(const json_t *o, struct ca_issuer_keys *out,
 		rc = json_base64_take(o, "proof", proof, e);
 	if (rc != E_OK)
 		return rc;
-	if ((ca_key_kind(buf_span(spki)) & CA_KEYS_OF_ISSUERS) == 0 ||
+	if (ca_key_kind(buf_span(spki)) == 0 ||
 	    proof->len > sizeof(out->keys[0].proof))
-		return err_set(e, E_INVAL, "it is not a key on P-256 or P-384");
+		return err_set(e, E_INVAL, "it is not a key of a known kind");
 	memcpy(out->keys[out->n].spki, spki->p, spki->len);
+	out->keys[out->n].spki_len = spki->len;
 	if (proof->len > 0)
 		memcpy(out->keys[out->n].proof, proof->p, proof->len);
 	out->keys[out->n++].proof_len = proof->len;

@@ -24,6 +24,19 @@ static void take_view(struct node *n, struct ca_view *v)
 	ca_view_unref(old);
 }
 
+/* A node that could not apply the next record shall not get to vote. */
+static enum code check_issuers(const struct node *n, struct err *e)
+{
+	uint64_t now_s = ca_time_ms(n->ca) / 1000;
+	enum code rc = E_OK;
+
+	for (size_t i = 0; rc == E_OK && i < n->view->issuers_n; i++)
+		if (ca_crl_goes_on(&n->view->issuers[i], now_s))
+			rc = ca_issuer_verifiable(
+			    &n->crypto, &n->view->issuers[i], e);
+	return rc;
+}
+
 /* Load the view anew if an administrative row changed. */
 static enum code refresh_view(struct node *n, struct err *e)
 {
@@ -40,7 +53,7 @@ static enum code refresh_view(struct node *n, struct err *e)
 	rc = pki_pem_roots(&n->root_bundle, v, e);
 	talk_sync(n);
 	publish_view(n);
-	return rc;
+	return rc == E_OK ? check_issuers(n, e) : rc;
 }
 
 /* ---- The signer ---- */

@@ -103,7 +103,7 @@ static enum code sign(struct node *n, const struct ca_freeze_crl *f,
 	    .rows = rows,
 	    .n = rows_n};
 	struct ca_sign_crl s = {.number = f->number};
-	uint8_t sig[CA_SIG_MAX];
+	uint8_t sig[CA_ANY_SIG_MAX];
 	size_t sig_len = 0;
 	struct buf entry = {0};
 	enum code rc =

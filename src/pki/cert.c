@@ -8,12 +8,30 @@
 
 #define X520_TEXT_MAX 64 /* RFC 5280 Appendix A: ub-common-name and others */
 
+/* RFC 5758 §3.2, RFC 4055 §5, RFC 8410 §3, RFC 9881 §2. */
+struct span algorithm_of(uint32_t by)
+{
+#define BYTES(s) span_of(s, sizeof(s) - 1)
+#define ECDSA "\x06\x08\x2a\x86\x48\xce\x3d\x04\x03"
+#define ML_DSA "\x06\x09\x60\x86\x48\x01\x65\x03\x04\x03"
+	switch (by) {
+	case CA_KEY_P384: return BYTES(ECDSA "\x03");
+	case CA_KEY_RSA2048:
+	case CA_KEY_RSA3072:
+	case CA_KEY_RSA4096:
+		return BYTES(
+		    "\x06\x09\x2a\x86\x48\x86\xf7\x0d\x01\x01\x0b\x05\x00");
+	case CA_KEY_ED25519: return BYTES("\x06\x03\x2b\x65\x70");
+	case CA_KEY_MLDSA44: return BYTES(ML_DSA "\x11");
+	case CA_KEY_MLDSA65: return BYTES(ML_DSA "\x12");
+	case CA_KEY_MLDSA87: return BYTES(ML_DSA "\x13");
+	default: return BYTES(ECDSA "\x02");
+	}
+}
+
 void put_algorithm(struct buf *b, uint32_t by)
 {
-	size_t at = der_begin(b);
-
-	der_oid(b, by == CA_KEY_P384 ? OID_ECDSA_SHA384 : OID_ECDSA_SHA256);
-	der_end(b, at, DER_SEQUENCE);
+	der_put(b, DER_SEQUENCE, algorithm_of(by));
 }
 
 void put_signature(struct buf *b, size_t at, uint32_t by, struct span sig)

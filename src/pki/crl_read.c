@@ -153,15 +153,18 @@ enum code pki_crl_read(struct span crl, struct span issuer_cert,
 
 	if (rc != E_OK)
 		return rc;
-	if (!read_crl(&c, crl) || c.by != ca_key_kind(issuer.spki))
+	if (!read_crl(&c, crl) || !span_eq(algorithm_of(c.by),
+				      algorithm_of(ca_key_kind(issuer.spki))))
 		return err_set(e, E_INVAL,
 		    "not a v2 CRL in DER with number and next update, signed "
-		    "with ecdsa-with-SHA256 (by P-384: SHA384)");
+		    "as its issuer's kind of key signs");
 	if (!span_eq(c.issuer, issuer.subject))
 		return err_set(e, E_INVAL, "it is another issuer's");
 	if (c.next_s < c.this_s)
 		return err_set(e, E_INVAL, "it ends before it begins");
-	if (!pki_verify(issuer.spki, c.tbs, c.signature))
+	if ((rc = pki_kind_check(ca_key_kind(issuer.spki), e)) != E_OK)
+		return rc;
+	if (!pki_issuer_verify(issuer.spki, c.tbs, c.signature))
 		return err_set(e, E_INVAL, "bad signature");
 	out->number = c.number;
 	out->this_s = c.this_s;

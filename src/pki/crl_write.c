@@ -110,7 +110,7 @@ enum code pki_crl_der(
 {
 	size_t at = der_begin(out);
 
-	if (tbs.len == 0 || sig.len == 0 || sig.len > CA_SIG_MAX)
+	if (tbs.len == 0 || sig.len == 0 || sig.len > CA_ANY_SIG_MAX)
 		return err_set(e, E_INVAL, "a CRL needs content and signature");
 	buf_add_span(out, tbs);
 	put_signature(out, at, signed_by(tbs), sig);

@@ -92,7 +92,7 @@ static enum code take_key(
 
 	if (pure == NULL)
 		*key = spki_import(r->spki);
-	else if (algorithm_check(pure, e) == E_OK)
+	else if (pki_kind_check(ca_key_kind(r->spki), e) == E_OK)
 		*key = EVP_PKEY_new_raw_public_key_ex(
 		    NULL, pure->name, NULL, parts.bits.p, parts.bits.len);
 	else
@@ -434,24 +434,10 @@ static enum code put_info(struct buf *info, struct span spki,
 static enum code sign_request(
     struct buf *der, EVP_PKEY *key, struct span spki, struct err *e)
 {
-	struct spki_parts own = {0};
-	bool pure = spki_pure(spki, &own) != NULL;
 	struct buf sig = {0};
-	enum code rc =
-	    sign_any(&sig, key, pure ? NULL : EVP_sha256(), buf_span(der), e);
-	size_t at = der_begin(der);
+	enum code rc = pki_issuer_sign(&sig, key, buf_span(der), e);
 
-	if (pure) {
-		der_put(der, DER_OID, own.algorithm);
-	} else if (EVP_PKEY_is_a(key, "RSA") == 1) {
-		der_oid(der, OID_RSA_SHA256);
-		der_put(der, DER_NULL, SPAN_EMPTY); /* RFC 4055 §5 */
-	} else {
-		der_oid(der, OID_ECDSA_SHA256);
-	}
-	der_end(der, at, DER_SEQUENCE);
-	der_bits(der, buf_span(&sig));
-	der_end(der, 0, DER_SEQUENCE);
+	put_signature(der, 0, ca_key_kind(spki), buf_span(&sig));
 	buf_free(&sig);
 	return rc == E_OK ? buf_check(der, e) : rc;
 }

@@ -26,10 +26,7 @@ enum der_tag {
 };
 
 #define DER_OIDS(X)                                                            \
-	X(OID_ECDSA_SHA384, "\x2a\x86\x48\xce\x3d\x04\x03\x03")                \
-	X(OID_ECDSA_SHA256, "\x2a\x86\x48\xce\x3d\x04\x03\x02")                \
 	X(OID_RSA, "\x2a\x86\x48\x86\xf7\x0d\x01\x01\x01")                     \
-	X(OID_RSA_SHA256, "\x2a\x86\x48\x86\xf7\x0d\x01\x01\x0b")              \
 	X(OID_EXTENSION_REQUEST, "\x2a\x86\x48\x86\xf7\x0d\x01\x09\x0e")       \
 	X(OID_CMS_DATA, "\x2a\x86\x48\x86\xf7\x0d\x01\x07\x01")                \
 	X(OID_CMS_SIGNED, "\x2a\x86\x48\x86\xf7\x0d\x01\x07\x02")              \

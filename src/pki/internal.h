@@ -43,17 +43,14 @@ bool cosigned_text(struct buf *out, uint64_t time_s, struct span text);
 EVP_PKEY *spki_import(struct span spki);
 /* The algorithm and the parts of a key of CA_FAMILY_PURE; else NULL. */
 const struct ca_algorithm *spki_pure(struct span spki, struct spki_parts *out);
-/* Of that family.  E_INVAL: the OpenSSL that this process runs with lacks it.
- */
-enum code algorithm_check(
-    const struct ca_algorithm *a, struct err *e) MUST_CHECK;
 /* The same for one that spki_is_p256, with curve's group and context. */
 EVP_PKEY *import_p256(const EVP_PKEY *curve, struct span spki);
 
 /* ---- cert.c: parts of certificates and CRLs, written ---- */
 
-/* AlgorithmIdentifier of a signature by that kind of key: ecdsa-with-SHA384 for
- * P-384, else ecdsa-with-SHA256 (RFC 5758 §3.2: no parameters). */
+/* The content of the AlgorithmIdentifier of a signature by that kind of key; 0
+ * is P-256. */
+struct span algorithm_of(uint32_t by);
 void put_algorithm(struct buf *b, uint32_t by);
 /* SIGNED{}: the signed part, its algorithm, the signature. */
 void put_signed(struct buf *b, struct span part, struct span sig);
@@ -132,7 +129,7 @@ struct signed_parts {
 bool signed_split(struct span der, struct signed_parts *out);
 /* Is that ecdsa-with-SHA256, without parameters (RFC 5758 §3.2)? */
 bool is_ecdsa_sha256(struct span algorithm);
-/* The reverse of put_algorithm, from its content; 0: it is neither. */
+/* The reverse of algorithm_of: the first kind that has it, or 0. */
 uint32_t algorithm_kind(struct span algorithm);
 /* One Extension off the front of a list. */
 struct ext_read {

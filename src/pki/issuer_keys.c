@@ -19,7 +19,7 @@ enum code issuer_keys_check(const struct ca_issuer_keys *k,
 
 	issuer_proof_text(text, mesh_key);
 	for (size_t i = 0; i < k->n; i++)
-		if (!pki_verify(ca_issuer_spki(k->keys[i].spki),
+		if (!pki_issuer_verify(ca_issuer_spki(k, i),
 			span_of(text, sizeof(text)),
 			span_of(k->keys[i].proof, k->keys[i].proof_len)))
 			return err_set(e, E_INVAL,
@@ -35,7 +35,7 @@ bool issuer_keys_text(struct buf *out, const struct ca_issuer_keys *k)
 	    buf_add_str(out, "quorate issuer keys v1") && buf_add_u8(out, 0);
 
 	for (size_t i = 0; i < k->n; i++)
-		ok = ok && buf_add_span(out, ca_issuer_spki(k->keys[i].spki));
+		ok = ok && buf_add_span(out, ca_issuer_spki(k, i));
 	return ok;
 }
 
@@ -94,9 +94,8 @@ enum code issuer_certs_make(struct issuer_certs *out,
 	     from_s + CA_ISSUER_OVERLAP_S < root.not_after_s;
 	     i++) {
 		rc = pki_issuer_make(&out->der[out->n++], p->root_key,
-		    p->root_cert, ca_issuer_spki(keys->keys[i].spki),
-		    p->trust_domain, p->cluster, from_s, CA_ISSUER_LIFE_S,
-		    p->flags, e);
+		    p->root_cert, ca_issuer_spki(keys, i), p->trust_domain,
+		    p->cluster, from_s, CA_ISSUER_LIFE_S, p->flags, e);
 		from_s += CA_ISSUER_LIFE_S - CA_ISSUER_OVERLAP_S;
 	}
 	return rc;

@@ -12,9 +12,10 @@ static enum code check_ca(const struct ca_cert *c, struct err *e)
 	if (c->critical_unknown)
 		return err_set(
 		    e, E_INVAL, "an extension is critical and not known here");
-	if ((ca_key_kind(c->spki) & CA_KEYS_OF_ISSUERS) == 0)
+	if (ca_key_kind(c->spki) == 0)
 		return err_set(e, E_INVAL,
-		    "its key is not P-256 (or, of an issuer, P-384)");
+		    "its key is not P-256, nor of another kind that is known "
+		    "here");
 	if (!c->ca)
 		return err_set(e, E_INVAL, "it is not a CA certificate");
 	if ((c->usage & usage) != usage)
@@ -126,6 +127,13 @@ static bool crypto_verify(
 	return pki_verify(spki, msg, sig);
 }
 
+static bool crypto_verify_issuer(
+    void *ctx, struct span spki, struct span msg, struct span sig)
+{
+	(void)ctx;
+	return pki_issuer_verify(spki, msg, sig);
+}
+
 static bool crypto_root_crl(void *ctx, struct span crl, struct span root,
     struct span lists, uint64_t *number, struct err *e)
 {
@@ -166,6 +174,8 @@ struct ca_crypto pki_ca_crypto(void)
 {
 	return (struct ca_crypto){
 	    .verify = crypto_verify,
+	    .verify_issuer = crypto_verify_issuer,
+	    .lacks = pki_lacks(),
 	    .root = crypto_root,
 	    .issuer = crypto_issuer,
 	    .root_crl = crypto_root_crl,

@@ -2,6 +2,7 @@
 #include "pki/internal.h"
 
 #include <limits.h>
+#include <pthread.h>
 #include <string.h>
 
 #include <openssl/err.h>
@@ -22,17 +23,42 @@ enum code openssl_fault(struct err *e, const char *what)
 	return openssl_done(err_set(e, E_INTERNAL, "%s", what));
 }
 
-enum code algorithm_check(const struct ca_algorithm *a, struct err *e)
-{
-	EVP_KEYMGMT *known = EVP_KEYMGMT_fetch(NULL, a->name, NULL);
+static uint32_t lacks;
 
-	if (known == NULL)
-		return openssl_done(err_set(e, E_INVAL,
-		    "OpenSSL %s has no %s: take another kind of key, or run "
-		    "quorate with OpenSSL 3.5 or later",
-		    OpenSSL_version(OPENSSL_VERSION_STRING), a->name));
-	EVP_KEYMGMT_free(known);
-	return E_OK;
+static void find_lacks(void)
+{
+	for (uint32_t kind = CA_KEY_ED25519; kind <= CA_KEY_MLDSA87;
+	     kind *= 2) {
+		EVP_KEYMGMT *known =
+		    EVP_KEYMGMT_fetch(NULL, ca_key_algorithm(kind)->name, NULL);
+
+		if (known == NULL)
+			lacks |= kind;
+		EVP_KEYMGMT_free(known);
+	}
+	ERR_clear_error();
+}
+
+uint32_t pki_lacks(void)
+{
+	static pthread_once_t once = PTHREAD_ONCE_INIT;
+
+	pthread_once(&once, find_lacks);
+	return lacks;
+}
+
+enum code pki_kind_check(uint32_t kind, struct err *e)
+{
+	const struct ca_algorithm *a = ca_key_algorithm(kind);
+
+	if (a == NULL)
+		return err_set(e, E_INVAL, "no such kind of key");
+	return (pki_lacks() & kind) == 0
+		   ? E_OK
+		   : err_set(e, E_INVAL,
+			 "OpenSSL %s has no %s: take another kind of key, or "
+			 "run quorate with OpenSSL 3.5 or later",
+			 OpenSSL_version(OPENSSL_VERSION_STRING), a->name);
 }
 
 enum code pki_key_new(enum ca_key_kind kind, EVP_PKEY **out, struct err *e)
@@ -40,16 +66,14 @@ enum code pki_key_new(enum ca_key_kind kind, EVP_PKEY **out, struct err *e)
 	const struct ca_algorithm *a = ca_key_algorithm(kind);
 
 	*out = NULL;
-	if (a == NULL)
-		return err_set(e, E_INVAL, "no such kind of key");
+	if (pki_kind_check(kind, e) != E_OK)
+		return E_INVAL;
 	if (a->family == CA_FAMILY_ECDSA)
 		*out = EVP_PKEY_Q_keygen(NULL, NULL, "EC", a->name);
 	else if (a->family == CA_FAMILY_RSA)
 		*out = EVP_RSA_gen(a->rsa_bits);
-	else if (algorithm_check(a, e) == E_OK)
-		*out = EVP_PKEY_Q_keygen(NULL, NULL, a->name);
 	else
-		return E_INVAL;
+		*out = EVP_PKEY_Q_keygen(NULL, NULL, a->name);
 	if (*out == NULL)
 		return openssl_fault(e, "could not make a key pair");
 	return openssl_done(E_OK);
@@ -193,7 +217,7 @@ enum code sign_any(struct buf *sig, EVP_PKEY *key, const EVP_MD *md,
     struct span msg, struct err *e)
 {
 	EVP_MD_CTX *ctx = EVP_MD_CTX_new();
-	uint8_t out[4627]; /* ML-DSA-87 */
+	uint8_t out[CA_ANY_SIG_MAX];
 	size_t len = sizeof(out);
 	enum code rc;
 
@@ -225,7 +249,11 @@ enum code pki_sign(
 enum code pki_issuer_sign(
     struct buf *sig, EVP_PKEY *key, struct span msg, struct err *e)
 {
-	return EVP_PKEY_get_bits(key) == 384
-		   ? sign_any(sig, key, EVP_sha384(), msg, e)
-		   : pki_sign(sig, key, msg, e);
+	int family = EVP_PKEY_get_base_id(key);
+	const EVP_MD *md = NULL;
+
+	if (family == EVP_PKEY_EC || family == EVP_PKEY_RSA)
+		md =
+		    EVP_PKEY_get_bits(key) == 384 ? EVP_sha384() : EVP_sha256();
+	return sign_any(sig, key, md, msg, e);
 }

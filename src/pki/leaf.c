@@ -149,7 +149,7 @@ enum code pki_leaf_der(struct buf *out, const struct ca_issue *i,
 	size_t at = der_begin(out);
 	enum code rc;
 
-	if (i->signature.len == 0 || i->signature.len > CA_SIG_MAX)
+	if (i->signature.len == 0 || i->signature.len > CA_ANY_SIG_MAX)
 		return err_set(e, E_INVAL, "the record has no signature");
 	if ((rc = pki_leaf_tbs(out, i, issuer, e)) != E_OK)
 		return rc;
@@ -170,5 +170,5 @@ bool pki_leaf_signed(
 	all = buf_span(work);
 	return der_take(&all, DER_SEQUENCE, &parts, NULL) &&
 	       der_take(&parts, DER_SEQUENCE, &part, &tbs) &&
-	       pki_verify(issuer->spki, tbs, i->signature);
+	       pki_issuer_verify(issuer->spki, tbs, i->signature);
 }

@@ -37,11 +37,18 @@ enum code pki_key_id(
 /* ECDSA P-256 with SHA-256, signature in DER. */
 enum code pki_sign(
     struct buf *sig, EVP_PKEY *key, struct span msg, struct err *e) MUST_CHECK;
-/* The same by an issuer's key, which may be P-384: then with SHA-384. */
+bool pki_verify(struct span spki, struct span msg, struct span sig);
+/* By a key of any kind, as that signs certificates (docs/formats.md).  One that
+ * pki_lacks has signed nothing. */
 enum code pki_issuer_sign(
     struct buf *sig, EVP_PKEY *key, struct span msg, struct err *e) MUST_CHECK;
-/* Of either. */
-bool pki_verify(struct span spki, struct span msg, struct span sig);
+bool pki_issuer_verify(struct span spki, struct span msg, struct span sig);
+/* The kinds that the OpenSSL of this process does not have. */
+uint32_t pki_lacks(void);
+/* E_INVAL, with what to do, if that kind is one of them, or none at all. */
+enum code pki_kind_check(uint32_t kind, struct err *e) MUST_CHECK;
+/* A kind of key that signs as this certificate is signed; 0: none does. */
+uint32_t pki_signed_by(struct span cert);
 /* The functions src/ca needs; stateless.  root and issuer allocate nothing but
  * for the signature. */
 struct ca_crypto pki_ca_crypto(void);

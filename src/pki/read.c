@@ -25,13 +25,17 @@ bool signed_split(struct span der, struct signed_parts *out)
 
 uint32_t algorithm_kind(struct span algorithm)
 {
-	struct span oid;
+	for (unsigned i = 0; i < CA_KEY_KINDS; i++)
+		if (span_eq(algorithm, algorithm_of(1U << i)))
+			return 1U << i;
+	return 0;
+}
 
-	if (!der_take(&algorithm, DER_OID, &oid, NULL) || algorithm.len != 0)
-		return 0;
-	if (span_eq(oid, der_oid_bytes(OID_ECDSA_SHA256)))
-		return CA_KEY_P256;
-	return span_eq(oid, der_oid_bytes(OID_ECDSA_SHA384)) ? CA_KEY_P384 : 0;
+uint32_t pki_signed_by(struct span cert)
+{
+	struct signed_parts parts;
+
+	return signed_split(cert, &parts) ? algorithm_kind(parts.algorithm) : 0;
 }
 
 bool is_ecdsa_sha256(struct span algorithm)

@@ -86,14 +86,21 @@ static void make_own(void)
 #define ROWS_KEPT 64
 static pthread_mutex_t kept_lock = PTHREAD_MUTEX_INITIALIZER;
 static struct kept {
-	uint8_t spki[CA_P256_SPKI_LEN];
+	uint8_t spki[CA_ANY_SPKI_MAX]; /* begins with its length */
 	EVP_PKEY *key;
 } kept[ROWS_KEPT];
 
-/* To be freed. */
+static EVP_PKEY *read_key(struct span spki)
+{
+	return spki_is_p256(spki)
+		   ? import_p256(of_p256, spki)
+		   : d2i_PUBKEY_ex(NULL, &spki.p, (long)spki.len, own, NULL);
+}
+
+/* Of a known kind.  To be freed. */
 static EVP_PKEY *key_of(struct span spki)
 {
-	struct kept *row = &kept[spki.p[spki.len - 1] % ROWS_KEPT];
+	struct kept *row = &kept[spki.p[spki.len / 2] % ROWS_KEPT];
 	EVP_PKEY *key = NULL, *old;
 
 	pthread_mutex_lock(&kept_lock);
@@ -101,7 +108,7 @@ static EVP_PKEY *key_of(struct span spki)
 	    EVP_PKEY_up_ref(row->key) == 1)
 		key = row->key;
 	pthread_mutex_unlock(&kept_lock);
-	if (key != NULL || (key = import_p256(of_p256, spki)) == NULL ||
+	if (key != NULL || (key = read_key(spki)) == NULL ||
 	    EVP_PKEY_up_ref(key) != 1)
 		return key;
 	pthread_mutex_lock(&kept_lock);
@@ -123,22 +130,6 @@ static bool is_ecdsa_signature(struct span sig)
 	       numbers.len == 0;
 }
 
-static bool verify_p384(struct span spki, struct span msg, struct span sig)
-{
-	const uint8_t *p = spki.p;
-	EVP_PKEY *key = d2i_PUBKEY_ex(NULL, &p, (long)spki.len, own, NULL);
-	EVP_MD_CTX *ctx = EVP_MD_CTX_new();
-	bool holds = key != NULL && ctx != NULL &&
-		     EVP_DigestVerifyInit_ex(
-			 ctx, NULL, "SHA384", own, NULL, key, NULL) == 1 &&
-		     EVP_DigestVerify(ctx, sig.p, sig.len, msg.p, msg.len) == 1;
-
-	EVP_MD_CTX_free(ctx);
-	EVP_PKEY_free(key);
-	ERR_clear_error();
-	return holds;
-}
-
 bool pki_verify(struct span spki, struct span msg, struct span sig)
 {
 	uint8_t sum[SHA256_LEN];
@@ -146,11 +137,9 @@ bool pki_verify(struct span spki, struct span msg, struct span sig)
 	EVP_PKEY *key = NULL;
 	bool holds;
 
-	if (!is_ecdsa_signature(sig) ||
+	if (!spki_is_p256(spki) || !is_ecdsa_signature(sig) ||
 	    CRYPTO_THREAD_run_once(&made, make_own) != 1)
 		return false;
-	if (!spki_is_p256(spki))
-		return spki_is_p384(spki) && verify_p384(spki, msg, sig);
 	sha256_of(sum, msg);
 	key = key_of(spki);
 	if (key != NULL)
@@ -161,6 +150,47 @@ bool pki_verify(struct span spki, struct span msg, struct span sig)
 	EVP_PKEY_free(key);
 	ERR_clear_error();
 	return holds;
+}
+
+/* digest NULL: the message itself is signed. */
+static bool verify_with(
+    const char *digest, struct span spki, struct span msg, struct span sig)
+{
+	EVP_PKEY *key =
+	    CRYPTO_THREAD_run_once(&made, make_own) == 1 ? key_of(spki) : NULL;
+	EVP_MD_CTX *ctx = EVP_MD_CTX_new();
+	bool holds = key != NULL && ctx != NULL &&
+		     EVP_DigestVerifyInit_ex(
+			 ctx, NULL, digest, own, NULL, key, NULL) == 1 &&
+		     EVP_DigestVerify(ctx, sig.p, sig.len, msg.p, msg.len) == 1;
+
+	EVP_MD_CTX_free(ctx);
+	EVP_PKEY_free(key);
+	ERR_clear_error();
+	return holds;
+}
+
+/* Libraries differ on odd Ed25519 signatures: there is one judge of them, that
+ * of the log's heads. */
+bool pki_issuer_verify(struct span spki, struct span msg, struct span sig)
+{
+	switch (ca_key_kind(spki)) {
+	case CA_KEY_P256: return pki_verify(spki, msg, sig);
+	case CA_KEY_P384:
+		return is_ecdsa_signature(sig) &&
+		       verify_with("SHA384", spki, msg, sig);
+	case CA_KEY_RSA2048:
+	case CA_KEY_RSA3072:
+	case CA_KEY_RSA4096: return verify_with("SHA256", spki, msg, sig);
+	case CA_KEY_ED25519:
+		return sig.len == CA_HEAD_SIG_LEN &&
+		       log_key_signed(NULL, spki.p + spki.len - CA_LOG_KEY_LEN,
+			   msg, sig.p);
+	case CA_KEY_MLDSA44:
+	case CA_KEY_MLDSA65:
+	case CA_KEY_MLDSA87: return verify_with(NULL, spki, msg, sig);
+	default: return false;
+	}
 }
 
 /* ---- A start ---- */
@@ -198,8 +228,8 @@ static const uint8_t known_p384_signature[] = {0x30, 0x64, 0x02, 0x30, 0x53,
 
 static bool judges_rightly(struct span key, struct span sig)
 {
-	return pki_verify(key, span_str("sample"), sig) &&
-	       !pki_verify(key, span_str("samples"), sig);
+	return pki_issuer_verify(key, span_str("sample"), sig) &&
+	       !pki_issuer_verify(key, span_str("samples"), sig);
 }
 
 enum code pki_start(struct err *e)

@@ -23,19 +23,16 @@
 #include "pki/issuer_keys.h"
 #include "signer/internal.h"
 
-#define BATCH 32              /* requests taken at once */
-#define SECURE_HEAP_LEN 32768 /* for OpenSSL's private numbers */
+#define BATCH 32                   /* requests taken at once */
+#define SECURE_HEAP_LEN (2U << 20) /* for OpenSSL's private numbers */
 #define SECURE_HEAP_MIN 16
 
 struct child {
 	struct signer_keys keys;
 	struct ca_replay *replay;
 	const struct ca_view *trust; /* the replay's; NULL before Genesis */
-	struct own_issuer {
-		struct leaf_issuer
-		    from;            /* issuer NULL: it has no certificate */
-		uint64_t crl_number; /* the last one that was signed */
-	} own[ISSUER_KEYS_ALL];
+	struct leaf_issuer from; /* that signed last; issuer NULL: none did */
+	struct issuer_key *from_key;
 	uint64_t boot, seq;
 	struct buf feed;     /* an entry that is still coming in */
 	struct buf crl;      /* rows of a CRL, the same */
@@ -67,12 +64,12 @@ static void wire_up(struct child *c)
  */
 static enum code warm_up(struct child *c, struct err *e)
 {
-	const struct span text = span_str("quorate");
-	const struct issuer_key *first = &c->keys.issuers[0];
-	enum code rc = pki_sign(&c->sig, first->key, text, e);
+	static const uint8_t nobody[CA_MESH_KEY_LEN];
+	struct ca_issuer_keys first;
+	enum code rc =
+	    keys_next(&c->keys, CA_KEY_P256, NULL, nobody, &first, e);
 
-	if (rc == E_OK &&
-	    !pki_verify(ca_issuer_spki(first->spki), text, buf_span(&c->sig)))
+	if (rc == E_OK && issuer_keys_check(&first, nobody, NULL) != E_OK)
 		rc = err_set(
 		    e, E_CORRUPT, "the issuer key does not match its point");
 	if (rc == E_OK)
@@ -106,7 +103,7 @@ static enum code start(struct child *c, int fd, pid_t parent,
 static void reply_done(
     struct msg_reply *r, enum msg_kind kind, enum code code, const char *why)
 {
-	memset(r, 0, sizeof(*r));
+	memset(r, 0, offsetof(struct msg_reply, u.done.keys));
 	r->kind = kind;
 	r->u.done.code = code;
 	if (code != E_OK)
@@ -118,6 +115,8 @@ static void send_replies(struct child *c, unsigned n)
 {
 	unsigned sent = 0;
 
+	for (unsigned i = 0; i < n; i++)
+		c->out_iov[i].iov_len = reply_len(&c->replies[i]);
 	while (sent < n) {
 		int k =
 		    sendmmsg(SANDBOX_FD, c->out + sent, n - sent, MSG_NOSIGNAL);
@@ -214,18 +213,28 @@ static void answer_ok(struct signer_answer *a, const struct ca_issue *i)
 	a->signature_len = i->signature.len;
 }
 
-static enum code find_issuer(struct child *c,
-    const uint8_t key_id[CA_KEY_ID_LEN], struct own_issuer **out, struct err *e)
+/* Into c->from and c->from_key. */
+static enum code find_issuer(
+    struct child *c, const uint8_t key_id[CA_KEY_ID_LEN], struct err *e)
 {
-	for (size_t i = 0; i < ISSUER_KEYS_ALL; i++) {
-		*out = &c->own[i];
-		if ((*out)->from.issuer != NULL &&
-		    memcmp(key_id, (*out)->from.issuer->key_id,
-			CA_KEY_ID_LEN) == 0)
-			return E_OK;
-	}
-	return err_set(e, E_CONFLICT,
-	    "the root has signed no issuer of this node with that key");
+	const struct ca_issuer *is =
+	    c->trust == NULL ? NULL : ca_view_issuer(c->trust, key_id);
+	enum code rc = E_NOTFOUND;
+
+	if (is != NULL && is == c->from.issuer)
+		return E_OK;
+	c->from = (struct leaf_issuer){.trust = c->trust};
+	if (is != NULL)
+		rc = keys_find(&c->keys, is->spki, &c->from_key, e);
+	if (rc == E_NOTFOUND)
+		return err_set(e, E_CONFLICT,
+		    "the root has signed no issuer of this node with that key");
+	if (rc != E_OK ||
+	    (rc = pki_issuer_from_cert(is->cert, &c->from.name, e)) != E_OK)
+		return rc;
+	c->from.key = c->from_key->key;
+	c->from.issuer = is;
+	return E_OK;
 }
 
 static enum code has_new_head(
@@ -243,22 +252,20 @@ static void answer_leaf(
 {
 	uint64_t now_ms = clock_unix_ms();
 	struct signer_answer *a = &out->u.leaf;
-	struct own_issuer *own;
 	struct msg_leaf m;
 	struct ca_issue i;
 	struct err err = {0};
 
-	memset(out, 0, sizeof(*out));
+	memset(out, 0, offsetof(struct msg_reply, u.leaf.signature));
 	out->kind = MSG_LEAF;
 	read_leaf(&m, &i, packet);
 	a->id = m.id;
 	buf_clear(&c->sig);
-	a->code = find_issuer(c, i.issuer, &own, &err);
+	a->code = find_issuer(c, i.issuer, &err);
 	if (a->code == E_OK)
 		a->code = has_new_head(c, now_ms, &err);
 	if (a->code == E_OK)
-		a->code =
-		    leaf_sign(&own->from, now_ms / 1000, &i, &c->sig, &err);
+		a->code = leaf_sign(&c->from, now_ms / 1000, &i, &c->sig, &err);
 	if (a->code == E_OK) {
 		answer_ok(a, &i);
 		a->signer_boot = c->boot;
@@ -283,8 +290,7 @@ static enum code follow(struct child *c, struct err *e)
 	enum code rc;
 
 	c->trust = NULL;
-	for (size_t i = 0; i < ISSUER_KEYS_ALL; i++)
-		c->own[i].from.issuer = NULL;
+	c->from.issuer = NULL;
 	if ((rc = ca_replay_view(c->replay, &v, e)) != E_OK)
 		return rc;
 	rc = keys_check_trust(&c->keys.anchor, v, e);
@@ -296,23 +302,7 @@ static enum code follow(struct child *c, struct err *e)
 		return E_OK;
 	head_follow(&c->newest, v);
 	c->trust = v;
-	for (size_t i = 0; rc == E_OK && i < v->issuers_n; i++)
-		if (c->keys.p384_seed != NULL)
-			rc = keys_need(
-			    &c->keys, ca_key_kind(v->issuers[i].spki), e);
-	for (size_t i = 0; rc == E_OK && i < ISSUER_KEYS_ALL; i++) {
-		struct leaf_issuer *from = &c->own[i].from;
-
-		from->key = c->keys.issuers[i].key;
-		if (from->key == NULL)
-			continue;
-		from->trust = v;
-		from->issuer = ca_view_issuer(v, c->keys.issuers[i].key_id);
-		if (from->issuer != NULL)
-			rc = pki_issuer_from_cert(
-			    from->issuer->cert, &from->name, e);
-	}
-	return rc;
+	return E_OK;
 }
 
 /* One more trust entry.  The view that was is gone even if it is refused: it
@@ -417,10 +407,7 @@ static enum code next_keys(struct child *c, uint32_t kind,
 			self = &c->trust->nodes[i];
 	if (self == NULL)
 		return err_set(e, E_CONFLICT, "no member has this signer");
-	rc = keys_need(&c->keys, kind, e);
-	if (rc == E_OK)
-		rc =
-		    keys_next(&c->keys, kind, c->trust, self->mesh_key, out, e);
+	rc = keys_next(&c->keys, kind, c->trust, self->mesh_key, out, e);
 	if (rc == E_OK && !issuer_keys_text(&text, out))
 		rc = err_nomem(e);
 	if (rc == E_OK)
@@ -451,15 +438,15 @@ static void answer_next_keys(
 /* Verifiers keep the highest number that they saw until it ends: one far ahead
  * would silence every later CRL. */
 static enum code check_crl(
-    const struct own_issuer *own, const struct msg_crl *m, struct err *e)
+    const struct child *c, const struct msg_crl *m, struct err *e)
 {
 	uint64_t now_s = clock_unix_ms() / 1000;
-	uint64_t from_s = own->from.issuer->not_before_s;
+	uint64_t from_s = c->from.issuer->not_before_s;
 
-	if (m->number <= own->crl_number)
+	if (m->number <= c->from_key->crl_number)
 		return err_set(e, E_CONFLICT,
 		    "CRL %llu was signed already, and numbers only grow",
-		    (unsigned long long)own->crl_number);
+		    (unsigned long long)c->from_key->crl_number);
 	/* One a second at most is frozen (CA_CRL_EVERY_MS), from 1, after an
 	 * issuer began that was back-dated. */
 	if (now_s < from_s || m->number > now_s - from_s)
@@ -479,21 +466,20 @@ static enum code sign_crl(struct child *c, const struct msg_crl *m,
     struct msg_reply *out, struct err *e)
 {
 	const struct ca_revoked *rows = (const void *)c->crl.p;
-	struct own_issuer *own;
 	struct buf tbs = {0};
-	enum code rc = find_issuer(c, m->issuer, &own, e);
+	enum code rc = find_issuer(c, m->issuer, e);
 
 	if (rc == E_OK)
-		rc = check_crl(own, m, e);
+		rc = check_crl(c, m, e);
 	if (rc != E_OK)
 		return rc;
 	buf_clear(&c->sig);
-	rc = pki_crl_tbs(&tbs, own->from.issuer->cert, m->number, m->this_s,
+	rc = pki_crl_tbs(&tbs, c->from.issuer->cert, m->number, m->this_s,
 	    m->next_s, rows, c->crl.len / sizeof(*rows), e);
 	if (rc == E_OK)
-		rc = pki_issuer_sign(&c->sig, own->from.key, buf_span(&tbs), e);
+		rc = pki_issuer_sign(&c->sig, c->from.key, buf_span(&tbs), e);
 	if (rc == E_OK) {
-		own->crl_number = m->number;
+		c->from_key->crl_number = m->number;
 		sha256_of(out->u.done.tbs_sha256, buf_span(&tbs));
 		out->u.done.sig_len = c->sig.len;
 		memcpy(out->u.done.sig, c->sig.p, c->sig.len);

@@ -57,7 +57,8 @@ static enum code receive(struct signer *s, struct msg_reply *r, struct err *e)
 		return err_set(e, E_NOTFOUND, "the signer has no answer yet");
 	if (n <= 0)
 		return gone(s, "has ended", e);
-	if (n != sizeof(*r))
+	if ((size_t)n < offsetof(struct msg_reply, u.leaf.signature) ||
+	    (size_t)n != reply_len(r))
 		return gone(s, "answers with what is no answer", e);
 	return E_OK;
 }
@@ -268,8 +269,8 @@ enum code signer_next_keys(struct signer *s, uint32_t key_kind,
 }
 
 enum code signer_sign_crl(struct signer *s, const struct signer_crl *c,
-    uint8_t sig[CA_SIG_MAX], size_t *sig_len, uint8_t tbs_sha256[SHA256_LEN],
-    struct err *e)
+    uint8_t sig[CA_ANY_SIG_MAX], size_t *sig_len,
+    uint8_t tbs_sha256[SHA256_LEN], struct err *e)
 {
 	struct msg_crl m = {.parts.kind = MSG_CRL,
 	    .number = c->number,
@@ -287,7 +288,7 @@ enum code signer_sign_crl(struct signer *s, const struct signer_crl *c,
 	if (rc != E_OK)
 		return rc;
 	*sig_len = r.u.done.sig_len;
-	memcpy(sig, r.u.done.sig, CA_SIG_MAX);
+	memcpy(sig, r.u.done.sig, CA_ANY_SIG_MAX);
 	memcpy(tbs_sha256, r.u.done.tbs_sha256, SHA256_LEN);
 	return E_OK;
 }
@@ -298,7 +299,7 @@ static enum code check_lengths(const struct ca_issue *i, struct err *e)
 {
 	if (i->uri.len > CA_URI_MAX ||
 	    i->common_name.len > MSG_COMMON_NAME_MAX ||
-	    i->spki.len > CA_LEAF_SPKI_MAX || i->cluster.len > CA_NAME_MAX ||
+	    i->spki.len > CA_ANY_SPKI_MAX || i->cluster.len > CA_NAME_MAX ||
 	    i->profile_name.len > CA_NAME_MAX ||
 	    i->requester.len > CA_URI_MAX || i->dns_n > CA_LIST_MAX ||
 	    i->ip_n > CA_LIST_MAX)

@@ -9,27 +9,52 @@
 #include "pki/pki.h"
 #include "signer/signer.h"
 
+/* ---- derive.c: a key that follows from a seed and a number ---- */
+
+#define SEED_LEN 32
+struct derivation {
+	const uint8_t *seed; /* of that kind */
+	uint32_t kind;
+	uint8_t number;
+};
+/* Of any kind but RSA. */
+enum code derive_key(
+    EVP_PKEY **out, const struct derivation *d, struct err *e) MUST_CHECK;
+struct rsa_search {     /* zeroes: at its beginning */
+	unsigned found; /* primes */
+	uint32_t
+	    past[2]; /* so far behind its start each is, or is looked for */
+};
+/* E_TIMEOUT: until_ms (monotonic) came first; the next call goes on. */
+enum code derive_rsa(EVP_PKEY **out, const struct derivation *d,
+    struct rsa_search *s, uint64_t until_ms, struct err *e) MUST_CHECK;
+/* The search is over at once if that is its public key. */
+bool derive_rsa_is(
+    const struct derivation *d, struct span spki, struct rsa_search *s);
+
 /* ---- keys.c: what the sealed blob holds ---- */
 
 /* Each issuer certificate has a key of its own, the first that none had: enough
  * for as many years, or for fewer in which issuers are rotated more often. */
-#define ISSUER_KEYS 64
-#define ISSUER_KEYS_ALL 128 /* so many on P-256, then on P-384 */
-struct token {              /* that has them; fd 0: none does */
+#define ISSUER_KEYS 64 /* of each kind */
+struct token {         /* that has them; fd 0: none does */
 	int fd;
 	pid_t pid;
 	struct err why; /* it did not sign; E_OK: it always did */
 };
 struct issuer_key {
-	EVP_PKEY *key;
-	uint8_t spki[CA_P384_SPKI_LEN], key_id[CA_KEY_ID_LEN];
+	EVP_PKEY *key;   /* NULL: it is not needed now */
+	struct buf spki; /* empty: it never was */
+	struct rsa_search search;
+	uint64_t crl_number; /* the last one that it signed */
 	struct token *token;
 	uint8_t number; /* there */
 };
 struct signer_keys {
 	struct token token;
-	struct issuer_key issuers[ISSUER_KEYS_ALL]; /* key NULL: keys_need */
-	uint8_t *p384_seed;  /* in guarded memory; NULL with a token */
+	struct issuer_key issuers[CA_KEY_KINDS][ISSUER_KEYS];
+	/* One for each kind, in guarded memory; NULL with a token. */
+	uint8_t (*seeds)[SEED_LEN];
 	uint8_t *log_secret; /* Ed25519, 64 bytes in guarded memory */
 	uint8_t log_key[CA_LOG_KEY_LEN]; /* its public one */
 	struct signer_anchor anchor;
@@ -40,13 +65,12 @@ struct signer_keys {
 enum code keys_open(struct signer_keys *k, const char *dir, const char *token,
     struct err *e) MUST_CHECK;
 void keys_close(struct signer_keys *k);
-/* Those on P-384 are derived when first needed.  E_INVAL: there are none of
- * that kind. */
-enum code keys_need(
-    struct signer_keys *k, uint32_t kind, struct err *e) MUST_CHECK;
+/* Ready to sign.  E_NOTFOUND: it is none of this signer's. */
+enum code keys_find(struct signer_keys *k, struct span spki,
+    struct issuer_key **out, struct err *e) MUST_CHECK;
 /* The next that no issuer in v has, with the proof that the node of that mesh
  * key has them.  v NULL: there is no trust domain yet. */
-enum code keys_next(const struct signer_keys *k, uint32_t kind,
+enum code keys_next(struct signer_keys *k, uint32_t kind,
     const struct ca_view *v, const uint8_t mesh_key[CA_MESH_KEY_LEN],
     struct ca_issuer_keys *out, struct err *e) MUST_CHECK;
 /* Another trust domain's is refused.  (Its root may come later: child.c.) */
@@ -189,12 +213,23 @@ struct msg_reply {
 			uint64_t until_ms; /* head_until_ms, by then */
 			struct ca_head_signature by; /* MSG_HEAD */
 			/* 64 bytes of MSG_NEXT_KEYS; MSG_CRL */
-			uint8_t sig[CA_SIG_MAX];
+			uint8_t sig[CA_ANY_SIG_MAX];
 			size_t sig_len;
 			uint8_t tbs_sha256[SHA256_LEN]; /* MSG_CRL */
 			struct ca_issuer_keys keys;     /* MSG_NEXT_KEYS */
 		} done;
 	} u;
 };
+
+/* So much of it is sent: keys and signatures have room for the longest. */
+static inline size_t reply_len(const struct msg_reply *r)
+{
+	if (r->kind == MSG_LEAF)
+		return offsetof(struct msg_reply, u.leaf.signature) +
+		       r->u.leaf.signature_len;
+	return r->kind == MSG_NEXT_KEYS
+		   ? sizeof(*r)
+		   : offsetof(struct msg_reply, u.done.keys);
+}
 
 #endif

@@ -3,7 +3,7 @@
  * A signer may write no file once it runs, and its issuers change every year:
  * so all their keys follow from one seed.
  *
- * Format: "QSIGNER3", 24 bytes of nonce, then XChaCha20-Poly1305 of that seed
+ * Format: "QSIGNER4", 24 bytes of nonce, then XChaCha20-Poly1305 of that seed
  * (32 bytes), the Ed25519 seed of the log key (32) and the anchor, SHA-256 of
  * the trust domain's name and of the root certificate, with the first eight
  * bytes as associated data. */
@@ -15,14 +15,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <openssl/core_names.h>
-#include <openssl/ec.h>
-#include <openssl/obj_mac.h>
-#include <openssl/param_build.h>
 #include <sodium.h>
 
 #include "base/clock.h"
 #include "base/fs.h"
+#include "ca/words.h"
 #include "pki/issuer_keys.h"
 #include "signer/internal.h"
 
@@ -30,14 +27,12 @@
 #define NONCE_LEN crypto_aead_xchacha20poly1305_ietf_NPUBBYTES
 #define TAG_LEN crypto_aead_xchacha20poly1305_ietf_ABYTES
 #define SEAL_KEY_LEN crypto_aead_xchacha20poly1305_ietf_KEYBYTES
-#define POINT_MAX 97 /* on P-384 */
+/* The node loop waits while keys are made: so long, and for one prime. */
+#define MAKING_MS 50
 
 static const uint8_t magic[MAGIC_LEN] = {
-    'Q', 'S', 'I', 'G', 'N', 'E', 'R', '3'};
+    'Q', 'S', 'I', 'G', 'N', 'E', 'R', '4'};
 
-#define SEED_LEN                                                               \
-	32 /* crypto_sign_SEEDBYTES, crypto_auth_hmacsha512_KEYBYTES           \
-	    */
 struct secrets {
 	uint8_t issuer_seed[SEED_LEN], log_seed[SEED_LEN];
 	struct signer_anchor anchor;
@@ -173,147 +168,21 @@ static enum code secrets_read(struct secrets *s, const char *dir, struct err *e)
 
 /* ---- The issuer keys ---- */
 
-/* A number from 1 to order - 1: HKDF-Expand (RFC 5869 section 2.3) of the seed,
- * reduced with far more random bits than it needs (FIPS 186-5, A.2.1). */
-static bool issuer_scalar(BIGNUM *out, const uint8_t seed[SEED_LEN],
-    uint8_t number, const BIGNUM *order, BN_CTX *ctx)
+static void seed_for(
+    uint8_t out[SEED_LEN], const struct secrets *s, const char *what)
 {
-	static const char info[] = "quorate issuer key";
-	uint8_t wide[crypto_auth_hmacsha512_BYTES];
-	crypto_auth_hmacsha512_state h;
-	BIGNUM *most = BN_dup(order);
-	bool ok;
-
-	crypto_auth_hmacsha512_init(&h, seed, SEED_LEN);
-	crypto_auth_hmacsha512_update(&h, (const uint8_t *)info, sizeof(info));
-	crypto_auth_hmacsha512_update(&h, (const uint8_t[]){number, 1}, 2);
-	crypto_auth_hmacsha512_final(&h, wide);
-	BN_set_flags(out, BN_FLG_CONSTTIME);
-	ok = most != NULL && BN_sub_word(most, 1) == 1 &&
-	     BN_bin2bn(wide, sizeof(wide), out) != NULL &&
-	     BN_nnmod(out, out, most, ctx) == 1 && BN_add_word(out, 1) == 1;
-	sodium_memzero(wide, sizeof(wide));
-	sodium_memzero(&h, sizeof(h));
-	BN_free(most);
-	return ok;
+	crypto_auth_hmacsha256(
+	    out, (const uint8_t *)what, strlen(what), s->issuer_seed);
 }
 
-/* OpenSSL keeps the scalar in its secure heap where there is one. */
-static OSSL_PARAM *issuer_params(
-    const BIGNUM *scalar, int curve, struct span point)
-{
-	OSSL_PARAM_BLD *b = OSSL_PARAM_BLD_new();
-	OSSL_PARAM *out = NULL;
-
-	if (b != NULL &&
-	    OSSL_PARAM_BLD_push_utf8_string(
-		b, OSSL_PKEY_PARAM_GROUP_NAME, OBJ_nid2sn(curve), 0) == 1 &&
-	    OSSL_PARAM_BLD_push_octet_string(
-		b, OSSL_PKEY_PARAM_PUB_KEY, point.p, point.len) == 1 &&
-	    OSSL_PARAM_BLD_push_BN(b, OSSL_PKEY_PARAM_PRIV_KEY, scalar) == 1)
-		out = OSSL_PARAM_BLD_to_param(b);
-	OSSL_PARAM_BLD_free(b);
-	return out;
-}
-
-static enum code issuer_load(EVP_PKEY **out, const BIGNUM *scalar, int curve,
-    struct span point, struct err *e)
-{
-	EVP_PKEY_CTX *ctx = EVP_PKEY_CTX_new_from_name(NULL, "EC", NULL);
-	OSSL_PARAM *params = issuer_params(scalar, curve, point);
-	enum code rc = E_OK;
-
-	if (ctx == NULL || params == NULL)
-		rc = err_nomem(e);
-	else if (EVP_PKEY_fromdata_init(ctx) != 1 ||
-		 EVP_PKEY_fromdata(ctx, out, EVP_PKEY_KEYPAIR, params) != 1)
-		rc = err_set(e, E_INTERNAL, "OpenSSL takes no issuer key");
-	OSSL_PARAM_free(params);
-	EVP_PKEY_CTX_free(ctx);
-	return rc;
-}
-
-static enum code issuer_name(struct issuer_key *k, struct err *e)
-{
-	struct buf spki = {0};
-	enum code rc = pki_key_spki(&spki, k->key, e);
-
-	if (rc == E_OK &&
-	    (ca_key_kind(buf_span(&spki)) & CA_KEYS_OF_ISSUERS) == 0)
-		rc = err_set(
-		    e, E_INTERNAL, "the issuer key is on another curve");
-	if (rc == E_OK) {
-		memcpy(k->spki, spki.p, spki.len);
-		rc = pki_key_id(buf_span(&spki), k->key_id, e);
-	}
-	buf_free(&spki);
-	return rc;
-}
-
-/* No number is used on two curves. */
-static enum code issuers_derive(struct signer_keys *k,
-    const uint8_t seed[SEED_LEN], int curve, unsigned first, struct err *e)
-{
-	EC_GROUP *group = EC_GROUP_new_by_curve_name(curve);
-	EC_POINT *point = group == NULL ? NULL : EC_POINT_new(group);
-	BN_CTX *ctx = BN_CTX_secure_new();
-	BIGNUM *scalar = BN_secure_new();
-	uint8_t octets[POINT_MAX];
-	size_t len = 0;
-	enum code rc = E_OK;
-
-	for (unsigned i = first; rc == E_OK && i < first + ISSUER_KEYS; i++) {
-		struct issuer_key *to = &k->issuers[i];
-
-		if (to->key != NULL)
-			continue;
-
-		if (point == NULL || ctx == NULL || scalar == NULL ||
-		    !issuer_scalar(scalar, seed, (uint8_t)i,
-			EC_GROUP_get0_order(group), ctx) ||
-		    EC_POINT_mul(group, point, scalar, NULL, NULL, ctx) != 1 ||
-		    (len = EC_POINT_point2oct(group, point,
-			 POINT_CONVERSION_UNCOMPRESSED, octets, POINT_MAX,
-			 ctx)) == 0)
-			rc = err_nomem(e);
-		if (rc == E_OK)
-			rc = issuer_load(
-			    &to->key, scalar, curve, span_of(octets, len), e);
-		if (rc == E_OK)
-			rc = issuer_name(to, e);
-	}
-	BN_clear_free(scalar);
-	BN_CTX_free(ctx);
-	EC_POINT_free(point);
-	EC_GROUP_free(group);
-	return rc;
-}
-
-/* The seed itself does not stay in memory. */
 static enum code issuers_of_seed(
     struct signer_keys *k, const struct secrets *s, struct err *e)
 {
-	struct span info = span_str("quorate P-384 seed");
-
-	if ((k->p384_seed = sodium_malloc(SEED_LEN)) == NULL)
+	if ((k->seeds = sodium_allocarray(CA_KEY_KINDS, SEED_LEN)) == NULL)
 		return err_nomem(e);
-	crypto_auth_hmacsha256(k->p384_seed, info.p, info.len, s->issuer_seed);
-	return issuers_derive(k, s->issuer_seed, NID_X9_62_prime256v1, 0, e);
-}
-
-enum code keys_need(struct signer_keys *k, uint32_t kind, struct err *e)
-{
-	if (kind == CA_KEY_P256)
-		return E_OK;
-	if (kind != CA_KEY_P384)
-		return err_set(e, E_INVAL, "an issuer's key is p256 or p384");
-	if (k->p384_seed == NULL)
-		return err_set(e, E_INVAL,
-		    "its issuer keys are in a token, and there they are p256");
-	return k->issuers[ISSUER_KEYS_ALL - 1].key != NULL
-		   ? E_OK
-		   : issuers_derive(
-			 k, k->p384_seed, NID_secp384r1, ISSUER_KEYS, e);
+	for (size_t i = 0; i < CA_KEY_KINDS; i++)
+		seed_for(k->seeds[i], s, key_words[i]);
+	return E_OK;
 }
 
 static enum code issuers_of_token(
@@ -321,12 +190,103 @@ static enum code issuers_of_token(
 {
 	enum code rc = token_open(&k->token, uri, e);
 
-	for (unsigned i = 0; rc == E_OK && i < ISSUER_KEYS; i++) {
-		rc = token_key(&k->token, (uint8_t)i, &k->issuers[i], e);
+	for (uint8_t i = 0; rc == E_OK && i < ISSUER_KEYS; i++) {
+		struct issuer_key *is = &k->issuers[0][i];
+
+		rc = token_key(&k->token, i, is, e);
 		if (rc == E_OK)
-			rc = issuer_name(&k->issuers[i], e);
+			rc = pki_key_spki(&is->spki, is->key, e);
 	}
 	return rc;
+}
+
+/* d: the first key of that kind. */
+static enum code first_of(const struct signer_keys *k, uint32_t kind,
+    struct derivation *d, struct err *e)
+{
+	enum code rc = pki_kind_check(kind, e);
+
+	*d = (struct derivation){.kind = kind};
+	if (rc != E_OK)
+		return rc;
+	if (k->seeds != NULL)
+		d->seed = k->seeds[ffs((int)kind) - 1];
+	else if (kind != CA_KEY_P256)
+		return err_set(e, E_INVAL,
+		    "its issuer keys are in a token, and there they are p256");
+	return E_OK;
+}
+
+static struct issuer_key *key_at(
+    struct signer_keys *k, const struct derivation *d)
+{
+	return &k->issuers[ffs((int)d->kind) - 1][d->number];
+}
+
+static bool is_rsa(const struct derivation *d)
+{
+	return ca_key_algorithm(d->kind)->family == CA_FAMILY_RSA;
+}
+
+/* The caller's to free.  Not all would fit into the secure heap. */
+static enum code key_make(EVP_PKEY **out, struct issuer_key *is,
+    const struct derivation *d, uint64_t until_ms, struct err *e)
+{
+	if (is->key != NULL && EVP_PKEY_up_ref(is->key) == 1) {
+		*out = is->key;
+		return E_OK;
+	}
+	return is_rsa(d) ? derive_rsa(out, d, &is->search, until_ms, e)
+			 : derive_key(out, d, e);
+}
+
+/* It has its spki after this.  E_TIMEOUT: as derive_rsa. */
+static enum code key_name(struct issuer_key *is, const struct derivation *d,
+    uint64_t until_ms, struct err *e)
+{
+	EVP_PKEY *key = NULL;
+	enum code rc = E_OK;
+
+	if (is->spki.len == 0 &&
+	    (rc = key_make(&key, is, d, until_ms, e)) == E_OK)
+		rc = pki_key_spki(&is->spki, key, e);
+	if (rc != E_OK)
+		buf_free(&is->spki);
+	EVP_PKEY_free(key);
+	return rc;
+}
+
+/* E_NOTFOUND: it is another one. */
+static enum code key_is(struct issuer_key *is, const struct derivation *d,
+    struct span spki, struct err *e)
+{
+	enum code rc;
+
+	if (is->spki.len == 0 && is_rsa(d) &&
+	    !derive_rsa_is(d, spki, &is->search))
+		return E_NOTFOUND;
+	rc = key_name(is, d, 0, e);
+	return rc == E_OK && !span_eq(buf_span(&is->spki), spki) ? E_NOTFOUND
+								 : rc;
+}
+
+enum code keys_find(struct signer_keys *k, struct span spki,
+    struct issuer_key **out, struct err *e)
+{
+	struct derivation d;
+
+	if (first_of(k, ca_key_kind(spki), &d, NULL) != E_OK)
+		return E_NOTFOUND;
+	for (; d.number < ISSUER_KEYS; d.number++) {
+		struct issuer_key *is = *out = key_at(k, &d);
+		enum code rc = key_is(is, &d, spki, e);
+
+		if (rc == E_OK && is->key == NULL)
+			rc = key_make(&is->key, is, &d, 0, e);
+		if (rc != E_NOTFOUND)
+			return rc;
+	}
+	return E_NOTFOUND;
 }
 
 /* ---- Making them ---- */
@@ -420,45 +380,81 @@ enum code keys_open(
 
 void keys_close(struct signer_keys *k)
 {
-	for (size_t i = 0; i < ISSUER_KEYS_ALL; i++)
-		EVP_PKEY_free(k->issuers[i].key);
+	for (size_t kind = 0; kind < CA_KEY_KINDS; kind++)
+		for (size_t i = 0; i < ISSUER_KEYS; i++) {
+			EVP_PKEY_free(k->issuers[kind][i].key);
+			buf_free(&k->issuers[kind][i].spki);
+		}
 	token_close(&k->token);
-	sodium_free(k->p384_seed);
+	sodium_free(k->seeds);
 	sodium_free(k->log_secret);
 	*k = (struct signer_keys){0};
 }
 
 /* ---- The next issuers ---- */
 
-enum code keys_next(const struct signer_keys *k, uint32_t kind,
-    const struct ca_view *v, const uint8_t mesh_key[CA_MESH_KEY_LEN],
-    struct ca_issuer_keys *out, struct err *e)
+/* The first that no issuer has, each with its spki. */
+static enum code find_unused(struct signer_keys *k, struct derivation d,
+    const struct ca_view *v, uint8_t numbers[CA_ISSUERS_AHEAD], size_t *n,
+    struct err *e)
 {
-	uint8_t text[ISSUER_PROOF_LEN];
-	struct buf proof = {0};
-	enum code rc = E_OK;
+	uint64_t until_ms = clock_mono_ms() + MAKING_MS;
 
-	*out = (struct ca_issuer_keys){0};
-	issuer_proof_text(text, mesh_key);
-	for (size_t i = 0;
-	     rc == E_OK && i < ISSUER_KEYS_ALL && out->n < CA_ISSUERS_AHEAD;
-	     i++) {
-		const struct issuer_key *from = &k->issuers[i];
+	for (; d.number < ISSUER_KEYS && *n < CA_ISSUERS_AHEAD; d.number++) {
+		enum code rc = E_NOTFOUND;
 
-		if (ca_key_kind(ca_issuer_spki(from->spki)) != kind ||
-		    (v != NULL && ca_view_issuer(v, from->key_id) != NULL))
-			continue;
-		buf_clear(&proof);
-		rc = pki_issuer_sign(
-		    &proof, from->key, span_of(text, sizeof(text)), e);
+		for (size_t i = 0;
+		     rc == E_NOTFOUND && v != NULL && i < v->issuers_n; i++)
+			rc = key_is(key_at(k, &d), &d, v->issuers[i].spki, e);
+		if (rc == E_NOTFOUND) {
+			numbers[(*n)++] = d.number;
+			rc = key_name(key_at(k, &d), &d, until_ms, e);
+		}
 		if (rc != E_OK)
-			break;
-		memcpy(out->keys[out->n].spki, from->spki, sizeof(from->spki));
+			return rc;
+	}
+	return E_OK;
+}
+
+static enum code offer(struct issuer_key *is, const struct derivation *d,
+    struct span text, struct ca_issuer_keys *out, struct err *e)
+{
+	struct buf proof = {0};
+	EVP_PKEY *key = NULL;
+	enum code rc = key_make(&key, is, d, 0, e);
+
+	if (rc == E_OK)
+		rc = pki_issuer_sign(&proof, key, text, e);
+	if (rc == E_OK) {
+		memcpy(out->keys[out->n].spki, is->spki.p, is->spki.len);
+		out->keys[out->n].spki_len = is->spki.len;
 		memcpy(out->keys[out->n].proof, proof.p, proof.len);
 		out->keys[out->n++].proof_len = proof.len;
 	}
+	EVP_PKEY_free(key);
 	buf_free(&proof);
 	return rc;
+}
+
+enum code keys_next(struct signer_keys *k, uint32_t kind,
+    const struct ca_view *v, const uint8_t mesh_key[CA_MESH_KEY_LEN],
+    struct ca_issuer_keys *out, struct err *e)
+{
+	uint8_t text[ISSUER_PROOF_LEN], numbers[CA_ISSUERS_AHEAD];
+	struct derivation d;
+	size_t n = 0;
+	enum code rc = first_of(k, kind, &d, e);
+
+	if (rc == E_OK)
+		rc = find_unused(k, d, v, numbers, &n, e);
+	*out = (struct ca_issuer_keys){.making = rc == E_TIMEOUT};
+	issuer_proof_text(text, mesh_key);
+	for (size_t i = 0; rc == E_OK && i < n; i++) {
+		d.number = numbers[i];
+		rc = offer(
+		    key_at(k, &d), &d, span_of(text, sizeof(text)), out, e);
+	}
+	return out->making ? E_OK : rc;
 }
 
 enum code signer_keys_first(const char *dir, const char *token,

@@ -51,7 +51,10 @@ static enum code check_names(
 	struct ca_result r = {0};
 
 	ca_names_check(from->trust, from->issuer->node, i, &r);
-	return r.outcome == CA_OK ? E_OK : err_set(e, E_DENIED, "%s", r.why);
+	return r.outcome == CA_OK
+		   ? E_OK
+		   : err_set(e, r.code == E_UNAVAILABLE ? r.code : E_DENIED,
+			 "%s", r.why);
 }
 
 static uint64_t smaller(uint64_t a, uint64_t b)
@@ -82,7 +85,7 @@ static enum code sign(const struct leaf_issuer *from, struct ca_issue *i,
 	rc = pki_leaf_tbs(&out, i, &from->name, e);
 	if (rc == E_OK)
 		rc = pki_issuer_sign(sig, from->key, buf_span(&out), e);
-	if (rc == E_OK && sig->len > CA_SIG_MAX)
+	if (rc == E_OK && sig->len > CA_ANY_SIG_MAX)
 		rc = err_set(
 		    e, E_INTERNAL, "a signature of %zu bytes", sig->len);
 	i->signature = buf_span(sig);

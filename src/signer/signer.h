@@ -109,8 +109,8 @@ struct signer_answer {
 	uint32_t encoder;
 	uint64_t not_before_s, not_after_s;
 	uint64_t policy_version, signer_boot, signer_seq;
-	uint8_t signature[CA_SIG_MAX];
 	size_t signature_len;
+	uint8_t signature[CA_ANY_SIG_MAX];
 };
 /* One answer that is waiting; E_NOTFOUND if none; E_UNAVAILABLE if the signer
  * is gone (the node must end). */
@@ -123,8 +123,8 @@ void signer_complete(struct ca_issue *i, const struct signer_answer *a);
  * rows itself (pki_crl_tbs), so that nothing else can be signed in this way.
  * Synchronous.  Numbers only grow while the process lives: E_CONFLICT.
  * E_DENIED: none that outlives the next ones (SIGNER_CRL_AHEAD_S), and no
- * number above the seconds since the issuer began.  sig holds CA_SIG_MAX bytes,
- * tbs_sha256 the hash of what was signed. */
+ * number above the seconds since the issuer began.  sig holds CA_ANY_SIG_MAX
+ * bytes, tbs_sha256 the hash of what was signed. */
 #define SIGNER_CRL_AHEAD_S (CA_CRL_LIFE_S + 60) /* by its own clock */
 struct signer_crl {
 	const uint8_t *issuer; /* key id */
@@ -133,8 +133,8 @@ struct signer_crl {
 	size_t n;
 };
 enum code signer_sign_crl(struct signer *s, const struct signer_crl *c,
-    uint8_t sig[CA_SIG_MAX], size_t *sig_len, uint8_t tbs_sha256[SHA256_LEN],
-    struct err *e) MUST_CHECK;
+    uint8_t sig[CA_ANY_SIG_MAX], size_t *sig_len,
+    uint8_t tbs_sha256[SHA256_LEN], struct err *e) MUST_CHECK;
 
 /* Sign a head of the log (pki_head_sign) with the log key: synchronous.
  * E_CONFLICT: one of that leaf or a later one was signed, and is another. */

@@ -40,7 +40,7 @@ static void issue_fields(
 	field_exact(f, &w->serial, p->serial, CA_SERIAL_LEN, "serial");
 	field_exact(f, &w->issuer, p->issuer, CA_KEY_ID_LEN, "issuer");
 	issue_names(f, w, p);
-	field_bytes(f, &w->spki, &p->spki, CA_LEAF_SPKI_MAX, "spki");
+	field_bytes(f, &w->spki, &p->spki, CA_ANY_SPKI_MAX, "spki");
 	field_u64(f, &w->not_before_s, &p->not_before_s);
 	field_u64(f, &w->not_after_s, &p->not_after_s);
 	field_name(f, &w->cluster, &p->cluster, CA_NAME_MAX, "cluster");
@@ -54,7 +54,8 @@ static void issue_fields(
 	field_u64(f, &w->policy_version, &p->policy_version);
 	field_u64(f, &w->signer_boot, &p->signer_boot);
 	field_u64(f, &w->signer_seq, &p->signer_seq);
-	field_bytes(f, &w->signature, &p->signature, CA_SIG_MAX, "signature");
+	field_bytes(
+	    f, &w->signature, &p->signature, CA_ANY_SIG_MAX, "signature");
 	field_u64(f, &w->salt, &p->salt);
 	field_name(
 	    f, &w->profile_name, &p->profile_name, CA_NAME_MAX, "profile");
@@ -146,7 +147,8 @@ static void sign_crl_fields(
 	field_exact(f, &w->issuer, p->issuer, CA_KEY_ID_LEN, "issuer");
 	field_u64(f, &w->number, &p->number);
 	field_exact(f, &w->tbs_sha256, p->tbs_sha256, SHA256_LEN, "CRL hash");
-	field_bytes(f, &w->signature, &p->signature, CA_SIG_MAX, "signature");
+	field_bytes(
+	    f, &w->signature, &p->signature, CA_ANY_SIG_MAX, "signature");
 }
 
 /* ---- What is signed ---- */

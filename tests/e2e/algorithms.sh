@@ -1,10 +1,20 @@
 #!/bin/bash
-# Kinds of keys, and hybrid key exchange (docs/algorithms.md).  The program
-# openssl must be of the library that the nodes run with.
+# Kinds of keys, and hybrid key exchange (docs/algorithms.md).  Where the system's
+# OpenSSL has no ML-DSA, `make test-all` takes conda-forge's if it can.
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../lib.sh"
 world_new
+has_ml_dsa() {
+	openssl list -signature-algorithms | grep -q ML-DSA
+}
+mixed=
+if [ -n "${ALL-}" ] && ! has_ml_dsa && { [ -x "$B/openssl/bin/openssl" ] ||
+	micromamba create -qy -p "$B/openssl" -c conda-forge openssl=3.5 >/dev/null 2>&1; }; then
+	mkdir "$T/lib" && ln -s "$B"/openssl/lib/lib{ssl,crypto}.so.3 "$T/lib"
+	export LD_LIBRARY_PATH=$T/lib PATH=$B/openssl/bin:$PATH
+	mixed=yes
+fi
 must "a trust domain" domain_new east
 # Whatever library the others are given, this one has the system's.
 LD_LIBRARY_PATH='' must "a second node" node_join west
@@ -39,7 +49,7 @@ must "but on purpose" q_all profile set web --key ed25519,mldsa44,mldsa65,mldsa8
 check "then it is certified" asks ed25519
 expect 1 "and still not in the mesh" 'not for Istio' in_mesh ed25519
 
-if openssl list -signature-algorithms | grep -q ML-DSA; then
+if has_ml_dsa; then
 	for n in 44 65 87; do
 		check "ML-DSA-$n is certified" asks "ML-DSA-$n"
 		expect 1 "not in the mesh" 'not for Istio' in_mesh "mldsa$n"
@@ -47,6 +57,10 @@ if openssl list -signature-algorithms | grep -q ML-DSA; then
 	for port in 8443 8444; do
 		expect 0 "the key exchange on $port is hybrid" X25519MLKEM768 exchange $port
 	done
+	"${TIED[@]}" openssl s_server -accept "$NET.99:8444" -groups X25519MLKEM768 -tls1_3 -www \
+		-cert "$T/c/leaf.pem" -key "$T/c/key.pem" -trace >"$T/hello" 2>&1 &
+	wait_for 10 port_open "$NET.99" 8444 && q status --server "$NET.99:8444" >/dev/null 2>&1
+	check "the command offers it too" grep 'NamedGroup: X25519MLKEM768' "$T/hello"
 else
 	expect 1 "what OpenSSL lacks is refused" 'has no ML-DSA-65' in_mesh mldsa65
 	echo "skip ML-DSA and ML-KEM: $(openssl version) has neither"
@@ -56,40 +70,68 @@ check "and the same log" wait_for 10 heads_equal east,west
 
 # ---- Issuers ----
 
-signs_with() { # digest
-	rm -rf "$T/p256"
-	in_mesh p256 && chain_verify "$T/p256" &&
-		openssl x509 -in "$T/p256/leaf.pem" -noout -text | grep "ecdsa-with-$1"
+key_of() { # the certificate that comes in: its kind
+	openssl x509 "$@" -noout -text | sed -nE 's/.*CURVE: P-/p/p; s/.*Public-Key: \(([0-9]{4}) bit\)/rsa\1/p
+		s/.*Key Algorithm: ED/ed/p; s/.*Key Algorithm: ML-DSA-/mldsa/p'
 }
-to_come() { # the curves of east's issuers that are still to sign
+signs_with() { # kind
+	asks ed25519 && [ "$(key_of <"$T/c/issuer.pem")" = "$1" ]
+}
+to_come() { # the kinds of east's issuers that are still to sign
 	local cert
-	q issuer list -o json | jq -r '.. | objects | select(.name == "east" and .cert and .state == "active")
+	q issuer list -o json | jq -r '.issuers[] | select(.name == "east" and .state == "active")
 		| select((.not_before | fromdate) > now) | .cert' | while read -r cert; do
-		base64 -d <<<"$cert" | openssl x509 -inform DER -noout -text | grep -o 'CURVE: .*'
+		base64 -d <<<"$cert" | key_of -inform DER
 	done | sort -u
 }
-after() { # Unix time
-	[ "$(date +%s)" -gt "$1" ]
+rotate() { # kind [option...]
+	q issuer rotate east --passphrase-file "$T/passphrase" --key "$@"
 }
-rotate() { # kind; of two issuers of one second neither is the newer
-	wait_for 5 after "$(date +%s)" && q issuer rotate east --key "$1" --passphrase-file "$T/passphrase"
+restart() { # node
+	node_stop "$1" && node_start "$1" && node_wait "$1"
+}
+proved() {
+	q log prove "$(serial_of "$T/c/leaf.pem")" --out "$T/proof-$1" &&
+		q trust verify "$T/admin/trust.json" --root "$T/admin/root.pem" --keys "$T/keys-$1" &&
+		q log verify "$T/proof-$1" --keys "$T/keys-$1" --cert "$T/c/leaf.pem"
+}
+switch() { # kind [--not-for-istio]
+	must "$1: a rotation" rotate "$@"
+	check "$1: the new issuer takes over" wait_for 20 signs_with "$1"
+	same "$1: its successors keep the kind" "$1" "$(to_come)"
+	check "$1: its leaf is proved" proved "$1"
+	must "$1: and revoked" q revoke "$(serial_of "$T/c/leaf.pem")"
+	check "$1: by a CRL that OpenSSL takes" wait_for 20 is_revoked west "$T/c"
+	must "$1: the node starts again" restart east
+	check "$1: with the same issuer" wait_for 20 signs_with "$1"
+	if [ $# = 1 ]; then
+		check "$1: it signs for the mesh" in_mesh p256
+		must "$1: the other node has caught up" q_all policy get
+		check "$1: and renews that leaf" renew "$T/renewed" "$T/p256" west
+	else
+		expect 1 "$1: it does not sign for the mesh" 'not for Istio' in_mesh p256
+		check "$1: which goes on to the other node" request "$T/p256" "$workload" --server "$(servers east,west)"
+	fi
 }
 
-expect 2 "an issuer has no RSA key" 'p256 or p384' q issuer rotate --key rsa2048
+expect 2 "no issuer leaves the mesh by accident" 'say --not-for-istio' rotate ed25519
 expect 0 "a rotation to P-384 warns" 'warning: P-384' rotate p384
-check "the new issuer takes over" wait_for 20 signs_with SHA384
-same "its successors keep the kind" 'CURVE: P-384' "$(to_come)"
-must "the other node has caught up" q_all policy get
-check "its leaf is renewed at the other node" renew "$T/renewed" "$T/p256" west
-check "proved" q log prove "$(serial_of "$T/p256/leaf.pem")" --out "$T/proof"
-must "and revoked" q revoke "$(serial_of "$T/p256/leaf.pem")"
-check "by a CRL that OpenSSL takes" wait_for 20 is_revoked west "$T/p256"
-must "the node stops" node_stop east
-node_start east
-must "and starts" node_wait east
-check "with the same issuer" wait_for 20 signs_with SHA384
-must "the way back" rotate p256
-check "is a rotation too" wait_for 20 signs_with SHA256
-same "with its successors" 'CURVE: P-256' "$(to_come)"
-check "both nodes judged all alike" wait_for 10 heads_equal east,west
+for kind in p384 rsa2048 ${ALL:+rsa3072 rsa4096}; do switch "$kind"; done
+switch ed25519 --not-for-istio
+if [ -n "$mixed" ]; then
+	expect 1 "ML-DSA waits until every node has it" 'west.*OpenSSL 3.5' rotate mldsa44 --not-for-istio
+	must "the other node is upgraded" restart west
+fi
+if has_ml_dsa; then
+	for n in 44 65 87; do switch mldsa$n --not-for-istio; done
+	check "a node joins by such an issuer" node_join south
+fi
+if [ -n "$mixed" ]; then
+	node_stop south
+	LD_LIBRARY_PATH='' expect 1 "it does not run without ML-DSA" 'OpenSSL 3.5' timeout 20 quorated --data "$T/south"
+	node_start south
+	must "and goes on with it" node_wait south
+fi
+switch p256
+check "the nodes judged all alike" wait_for 10 heads_equal east,west
 finish

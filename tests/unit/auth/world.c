@@ -374,7 +374,7 @@ void world_make(struct world *w)
 {
 	struct ca_crypto crypto = pki_ca_crypto();
 
-	crypto.verify = yes;
+	crypto.verify = crypto.verify_issuer = yes;
 	crypto.root = root_facts;
 	crypto.issuer = issuer_facts;
 	crypto.leaf = any_leaf;

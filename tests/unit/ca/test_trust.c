@@ -311,7 +311,7 @@ TEST(nor_rows_that_nobody_can_read)
 /* The row of one table is another issuer's, or has a signature too long. */
 TEST(nor_a_crl_that_is_another_one)
 {
-	static const uint8_t zero[CA_SIG_MAX + 1];
+	static const uint8_t zero[CA_ANY_SIG_MAX + 1];
 	struct ca_crl crls[2] = {
 	    {.issuer = {1}}, {.signature = span_of(zero, sizeof(zero))}};
 

@@ -109,4 +109,10 @@ void world_reopen(struct world *w);          /* as a restart would */
 enum code world_restore(
     struct world *to, const struct mem *from, struct err *e) MUST_CHECK;
 
+const char *issuer_name(struct world *w, uint64_t node);
+/* What fake_crypto decodes these bytes to, until the world ends. */
+void fake_remember(
+    const struct world *w, struct span raw, const struct ca_entry *en);
+void fake_forget(const struct world *w);
+
 #endif

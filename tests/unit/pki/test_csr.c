@@ -5,7 +5,7 @@
 #include <openssl/err.h>
 #include <openssl/pem.h>
 
-#include "pki/der.h"
+#include "pki/internal.h"
 
 #define URI "spiffe://" TD "/ns/shop/sa/cart"
 #define URI2 "spiffe://" TD "/ns/shop/sa/till"
@@ -171,15 +171,9 @@ TEST(other_digests)
 static void sign_info(struct buf *pem, struct buf *info)
 {
 	FREED struct buf sig = {0}, der = {0};
-	size_t at;
 
 	MUST(pki_sign(&sig, p256, buf_span(info), &err));
-	buf_add_span(&der, buf_span(info));
-	at = der_begin(&der);
-	der_oid(&der, OID_ECDSA_SHA256);
-	der_end(&der, at, DER_SEQUENCE);
-	der_bits(&der, buf_span(&sig));
-	der_end(&der, 0, DER_SEQUENCE);
+	put_signed(&der, buf_span(info), buf_span(&sig));
 	MUST(pki_pem_add(pem, "CERTIFICATE REQUEST", buf_span(&der), &err));
 }
 

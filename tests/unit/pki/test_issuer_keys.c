@@ -17,6 +17,7 @@ void before_all(void)
 		MUST(pki_key_new(CA_KEY_P256, &key, &err));
 		MUST(pki_key_spki(&spki, key, &err));
 		memcpy(keys.keys[keys.n].spki, spki.p, CA_P256_SPKI_LEN);
+		keys.keys[keys.n].spki_len = spki.len;
 		EVP_PKEY_free(key);
 	}
 }

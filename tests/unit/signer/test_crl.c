@@ -46,7 +46,7 @@ static struct signer_crl crl_of(
 static enum code sign(uint64_t number, const struct ca_revoked *rows, size_t n)
 {
 	const struct signer_crl c = crl_of(number, rows, n);
-	uint8_t sig[CA_SIG_MAX], sum[SHA256_LEN];
+	uint8_t sig[CA_ANY_SIG_MAX], sum[SHA256_LEN];
 	size_t len;
 
 	return signer_sign_crl(s, &c, sig, &len, sum, &err);
@@ -83,7 +83,7 @@ static void sign_and_check(uint64_t number, size_t n)
 {
 	struct ca_revoked *rows = rows_of(n);
 	const struct signer_crl c = crl_of(number, rows, n);
-	uint8_t sig[CA_SIG_MAX], sum[SHA256_LEN];
+	uint8_t sig[CA_ANY_SIG_MAX], sum[SHA256_LEN];
 	size_t len = 0;
 
 	MUST(signer_sign_crl(s, &c, sig, &len, sum, &err));
@@ -132,7 +132,7 @@ TEST(a_number_or_an_end_far_ahead_is_refused)
 	    {"one that could not be yet", CA_BACKDATE_S + 60, 3600, E_DENIED},
 	    {"one a second until now", CA_BACKDATE_S, 3600, E_OK},
 	};
-	uint8_t sig[CA_SIG_MAX], sum[SHA256_LEN];
+	uint8_t sig[CA_ANY_SIG_MAX], sum[SHA256_LEN];
 
 	feed_genesis();
 	for (size_t i = 0; i < ROWS(rows); i++) {

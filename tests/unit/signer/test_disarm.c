@@ -149,7 +149,7 @@ static enum code sign_crl(uint64_t number)
 	    .number = number,
 	    .this_s = w.now_s,
 	    .next_s = clock_unix_ms() / 1000 + 3600};
-	uint8_t sig[CA_SIG_MAX], sum[SHA256_LEN];
+	uint8_t sig[CA_ANY_SIG_MAX], sum[SHA256_LEN];
 	size_t len;
 
 	return signer_sign_crl(s, &c, sig, &len, sum, &err);

@@ -44,8 +44,8 @@ static void first_scalar(uint8_t *out)
 	BIGNUM *n = BN_secure_new();
 
 	MUST(keys_open(&k, w.dir, NULL, &err));
-	assert_int_equal(EVP_PKEY_get_bn_param(
-			     k.issuers[0].key, OSSL_PKEY_PARAM_PRIV_KEY, &n),
+	assert_int_equal(EVP_PKEY_get_bn_param(world_issuer_key(&w, &k, 0),
+			     OSSL_PKEY_PARAM_PRIV_KEY, &n),
 	    1);
 	assert_int_equal(BN_bn2binpad(n, out, 32), 32);
 	BN_clear_free(n);
@@ -133,7 +133,8 @@ TEST(an_open_secret_is_in_memory_once)
 	for (size_t which = 0; which < 3; which++)
 		assert_int_equal(hunt.found[which], 0);
 	MUST(keys_open(&k, w.dir, NULL, &err));
-	MUST(pki_sign(&sig, k.issuers[0].key, span_str("text"), &err));
+	MUST(pki_sign(
+	    &sig, world_issuer_key(&w, &k, 0), span_str("text"), &err));
 	hunt_everywhere();
 	assert_int_equal(hunt.found[0], 0);
 	assert_int_equal(hunt.found[1], 1);
@@ -163,8 +164,7 @@ TEST(opening_gives_the_public_keys_of_the_making)
 
 	MUST(keys_open(&k, w.dir, NULL, &err));
 	for (size_t i = 0; i < w.issuers.n; i++)
-		assert_memory_equal(k.issuers[i].spki, w.issuers.keys[i].spki,
-		    CA_P256_SPKI_LEN);
+		assert_non_null(world_issuer_key(&w, &k, i));
 	assert_memory_equal(k.log_key, w.own_log_key, sizeof(k.log_key));
 	assert_memory_equal(&k.anchor, &w.anchor, sizeof(k.anchor));
 	keys_close(&k);

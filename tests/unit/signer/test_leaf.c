@@ -41,7 +41,7 @@ static void take(struct span raw)
 	uint8_t own[CA_KEY_ID_LEN];
 
 	world_took(&w, raw);
-	from = (struct leaf_issuer){.key = keys.issuers[0].key};
+	from = (struct leaf_issuer){.key = world_issuer_key(&w, &keys, 0)};
 	MUST(ca_replay_view(w.trust, &from.trust, &err));
 	MUST(pki_key_id(world_issuer_spki(&w, 0), own, &err));
 	from.issuer = ca_view_issuer(from.trust, own);

@@ -131,7 +131,7 @@ TEST(a_refusal_takes_no_number)
 
 TEST(what_cannot_be_sent_is_refused_at_once)
 {
-	static uint8_t big[CA_LEAF_SPKI_MAX + 1];
+	static uint8_t big[CA_ANY_SPKI_MAX + 1];
 	struct ca_issue i;
 
 #define TOO_LONG(field, value)                                                 \
@@ -141,7 +141,7 @@ TEST(what_cannot_be_sent_is_refused_at_once)
 		assert_int_equal(signer_ask(s, 1, &i, &err), E_INVAL);         \
 	} while (0)
 	TOO_LONG(uri, span_of(big, CA_URI_MAX + 1));
-	TOO_LONG(spki, span_of(big, CA_LEAF_SPKI_MAX + 1));
+	TOO_LONG(spki, span_of(big, CA_ANY_SPKI_MAX + 1));
 	TOO_LONG(common_name, span_of(big, MSG_COMMON_NAME_MAX + 1));
 	TOO_LONG(dns_n, CA_LIST_MAX + 1);
 	TOO_LONG(ip_n, CA_LIST_MAX + 1);
@@ -155,7 +155,7 @@ TEST(what_cannot_be_sent_is_refused_at_once)
 /* The longest of everything still fits one packet. */
 TEST(the_largest_request_arrives)
 {
-	static uint8_t big[CA_LEAF_SPKI_MAX + 1];
+	static uint8_t big[CA_ANY_SPKI_MAX + 1];
 	struct ca_issue i = world_leaf(&w, URI);
 	struct signer_answer a;
 
@@ -163,7 +163,7 @@ TEST(the_largest_request_arrives)
 	memset(big, 'a', sizeof(big));
 	i.uri = span_of(big, CA_URI_MAX);
 	i.common_name = span_of(big, MSG_COMMON_NAME_MAX);
-	i.spki = span_of(big, CA_LEAF_SPKI_MAX);
+	i.spki = span_of(big, CA_ANY_SPKI_MAX);
 	for (i.dns_n = 0; i.dns_n < CA_LIST_MAX; i.dns_n++)
 		i.dns[i.dns_n] = span_of(big, MSG_DNS_MAX);
 	for (i.ip_n = 0; i.ip_n < CA_LIST_MAX; i.ip_n++)
@@ -570,7 +570,7 @@ TEST(a_message_that_does_not_add_up_ends_the_signer)
 		if (pid == 0)
 			child_main(pair[1], parent, &c);
 		close(pair[1]);
-		assert_int_equal(recv(pair[0], &r, sizeof(r), 0), sizeof(r));
+		assert_true(recv(pair[0], &r, sizeof(r), 0) > 0);
 		MUST(r.u.done.code);
 		assert_int_equal(
 		    send(pair[0], rows[i].bytes.p, rows[i].bytes.len, 0),

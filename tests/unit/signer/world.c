@@ -62,7 +62,16 @@ static void make_log_keys(struct world *w)
 
 struct span world_issuer_spki(const struct world *w, size_t i)
 {
-	return span_of(w->issuers.keys[i].spki, CA_P256_SPKI_LEN);
+	return ca_issuer_spki(&w->issuers, i);
+}
+
+EVP_PKEY *world_issuer_key(
+    const struct world *w, struct signer_keys *k, size_t i)
+{
+	struct issuer_key *is;
+
+	MUST(keys_find(k, world_issuer_spki(w, i), &is, &err));
+	return is->key;
 }
 
 static void make_issuer(struct buf *out, const struct world *w, EVP_PKEY *key,

@@ -78,6 +78,8 @@ void world_show_head(const struct world *w, struct signer *s);
 /* A leaf for a workload, with a key of its own. */
 /* Of the i-th key. */
 struct span world_issuer_spki(const struct world *w, size_t i);
+EVP_PKEY *world_issuer_key(
+    const struct world *w, struct signer_keys *k, size_t i);
 struct ca_issue world_leaf(const struct world *w, const char *uri);
 /* The certificate of an answer, checked by OpenSSL against the issuer. */
 void world_check_leaf(const struct world *w, const struct ca_issue *i);

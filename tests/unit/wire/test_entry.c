@@ -125,12 +125,12 @@ TEST(an_issue_has_bounds)
 	    {"uri", IN_ISSUE(uri), CA_URI_MAX, false},
 	    {"dns", IN_ISSUE(dns[1]), 253, false},
 	    {"common name", IN_ISSUE(common_name), 64, false},
-	    {"spki", IN_ISSUE(spki), CA_LEAF_SPKI_MAX, true},
+	    {"spki", IN_ISSUE(spki), CA_ANY_SPKI_MAX, true},
 	    {"cluster", IN_ISSUE(cluster), CA_NAME_MAX, false},
 	    {"requester", IN_ISSUE(requester), CA_URI_MAX, false},
 	    {"pod name", IN_ISSUE(pod_name), 253, false},
 	    {"pod uid", IN_ISSUE(pod_uid), 63, false},
-	    {"signature", IN_ISSUE(signature), CA_SIG_MAX, true},
+	    {"signature", IN_ISSUE(signature), CA_ANY_SIG_MAX, true},
 	};
 	static uint8_t long_one[8200];
 	struct sample s;
