@@ -216,6 +216,11 @@ void acts_door_profile(struct buf *out, const struct ca_profile *p)
 	if (p->ttl_max_s != 0)
 		buf_printf(
 		    out, "; %llu s at most", (unsigned long long)p->ttl_max_s);
+	if (p->status.ocsp.len > 0)
+		buf_printf(
+		    out, "; OCSP at %.*s/ocsp", SPAN_ARG(p->status.ocsp));
+	if (p->status.crl.len > 0)
+		buf_printf(out, "; CRLs at %.*s/crl/", SPAN_ARG(p->status.crl));
 	add_names(out, "; accounts ", p->accounts, p->accounts_n);
 	add_names(out, " of cluster ", p->clusters, p->clusters_n);
 	for (size_t i = 0; i < p->clients_n; i++) {

@@ -97,6 +97,17 @@ static void tell_member(struct audit_event *ev, const struct ca_set_member *s)
 	    &ev->message, "node %llu: %s", (unsigned long long)s->node, state);
 }
 
+static void tell_responder(struct audit_event *ev, const struct ca_responder *r)
+{
+	buf_printf(&ev->message, "the OCSP key of node %llu",
+	    (unsigned long long)r->node);
+	if (r->not_after_s == 0)
+		return;
+	buf_add_str(&ev->message, " is certified");
+	json_set(ev->data, "issuer", json_hex(r->issuer, CA_KEY_ID_LEN));
+	json_set(ev->data, "not_after", json_time_s(r->not_after_s));
+}
+
 static void tell_kind(struct audit_event *ev, const struct ca_record *r,
     const struct ca_entry *en)
 {
@@ -127,6 +138,7 @@ static void tell_kind(struct audit_event *ev, const struct ca_record *r,
 		ev->type = applied ? AUDIT_WITHDRAWN : AUDIT_ENTRY;
 		tell_withdraw(ev, &en->u.withdraw);
 		break;
+	case CA_RESPONDER: tell_responder(ev, &en->u.responder); break;
 	case CA_MARK: buf_add_str(&ev->message, "a mark"); break;
 	}
 	/* What was proposed twice was neither done twice, nor refused. */

@@ -188,6 +188,7 @@ static enum code dispatch(struct ca *ca, const struct ca_entry *en,
 	case CA_SIGN_CRL: return apply_sign_crl(ca, &en->u.sign_crl, out, e);
 	case CA_MARK: return apply_mark(ca, en->u.mark, out, e);
 	case CA_ACME: return apply_acme(ca, en, out, e);
+	case CA_RESPONDER: return apply_responder(ca, &en->u.responder, out, e);
 	case CA_WITHDRAW: return apply_withdraw(ca, en, out, e);
 	case CA_SET_MEMBER:
 		return apply_member(ca, &en->u.set_member, raw, row, out, e);

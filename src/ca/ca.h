@@ -54,6 +54,10 @@ struct ca_crypto {
 	 * is for the certificate; memory that was short is noted there. */
 	bool (*leaf)(void *ctx, struct span raw, const struct ca_issue *i,
 	    const struct ca_issuer *issuer, struct buf *work);
+	/* Append the TBSCertificate of a responder; false, and memory, as for
+	 * crl_tbs. */
+	bool (*responder_tbs)(
+	    struct buf *out, const struct ca_responder *r, struct span issuer);
 	/* Ed25519 over msg, as a node's log key signs: does it hold? */
 	bool (*verify_log)(void *ctx, const uint8_t log_key[CA_LOG_KEY_LEN],
 	    struct span msg, const uint8_t sig[CA_HEAD_SIG_LEN]);
@@ -180,6 +184,8 @@ struct ca_view {
 	size_t bundles_n;
 	struct ca_profile *profiles;
 	size_t profiles_n;
+	struct ca_responder *responders;
+	size_t responders_n;
 	struct ca_policy policy;
 	/* Over all trust entries so far: SHA-256(the value before ‖ index ‖ log
 	 * time ‖ entry), numbers in 8 bytes.  The index is the last one's. */

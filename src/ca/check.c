@@ -217,6 +217,7 @@ static const struct {
     {CA_T_ACME_ACCOUNT, CA_ACME_ID_LEN},
     {CA_T_ACME_KEY, SHA256_LEN},
     {CA_T_ACME_ORDER, CA_ACME_ID_LEN},
+    {CA_T_RESPONDER, RESPONDER_KEY_LEN},
 };
 
 static enum code read_crl(struct span key, struct span val, struct err *e)
@@ -238,6 +239,7 @@ static enum code read_row(
 	struct ca_block block;
 	struct ca_acme_account account;
 	struct ca_acme_order order;
+	struct ca_responder responder;
 
 	switch (t) {
 	case CA_T_TOKEN: return row_read(val, row_token, &token, e);
@@ -253,6 +255,7 @@ static enum code read_row(
 	case CA_T_ACME_ACCOUNT:
 		return row_read(val, row_acme_account, &account, e);
 	case CA_T_ACME_ORDER: return row_read(val, row_acme_order, &order, e);
+	case CA_T_RESPONDER: return row_read(val, row_responder, &responder, e);
 	case CA_T_BLOCK: return row_read(val, row_block, &block, e);
 	case CA_T_CRL: return read_crl(key, val, e);
 	default: return E_OK;

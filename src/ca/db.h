@@ -46,7 +46,8 @@ enum ca_table_class {
 	X(PROFILE, 25, SMALL, "name -> who may have which certificates")       \
 	X(ACME_ACCOUNT, 26, SMALL, "id -> account")                            \
 	X(ACME_KEY, 27, SMALL, "SHA-256(spki) -> its account's id")            \
-	X(ACME_ORDER, 28, SMALL, "id -> order")
+	X(ACME_ORDER, 28, SMALL, "id -> order")                                \
+	X(RESPONDER, 29, SMALL, "node BE + issuer key id -> its OCSP key")
 
 enum ca_table {
 #define X(sym, n, cls, what) CA_T_##sym = n,

@@ -17,7 +17,9 @@ uint32_t ca_doors(const struct ca_view *v)
 	uint32_t doors = 0;
 
 	for (size_t i = 0; i < v->profiles_n; i++)
-		doors |= v->profiles[i].doors;
+		doors |=
+		    v->profiles[i].doors |
+		    (v->profiles[i].status.ocsp.len > 0 ? CA_DOOR_OCSP : 0);
 	return doors;
 }
 
@@ -249,6 +251,11 @@ bool door_check(
 		    "profile %.*s gives only these usages: %s",
 		    SPAN_ARG(p->name),
 		    words_text(usage_words, ca_profile_usages(p), words));
+	if (!span_eq(i->status.ocsp, p->status.ocsp) ||
+	    !span_eq(i->status.crl, p->status.crl))
+		return forbid(out, CA_POLICY_CHANGED,
+		    "profile %.*s has other URLs now; ask again",
+		    SPAN_ARG(p->name));
 	return i->usages == CA_USAGE_CA ? check_ca(v, i, out)
 					: check_names(v, p, i, out);
 }

@@ -392,6 +392,11 @@ enum code door_check_parent(const struct ca *ca, const struct ca_issue *i,
     struct err *e) MUST_CHECK;
 enum code apply_withdraw(struct ca *ca, const struct ca_entry *en,
     struct ca_result *out, struct err *e) MUST_CHECK;
+/* responder.c */
+#define RESPONDER_KEY_LEN (8 + CA_KEY_ID_LEN)
+row_fn row_responder;
+enum code apply_responder(struct ca *ca, const struct ca_responder *r,
+    struct ca_result *out, struct err *e) MUST_CHECK;
 /* acme.c */
 row_fn row_acme_account, row_acme_order;
 enum code apply_acme(struct ca *ca, const struct ca_entry *en,

@@ -283,7 +283,10 @@ static bool check_profile(const struct issuing *s)
 		    "Ed25519 and ML-DSA keys are not for Istio: take P-256 or "
 		    "RSA, or ask at a door");
 	if (s->i->profile != CA_PROFILE_DOOR &&
-	    (s->i->profile_name.len != 0 || (s->i->door | s->i->usages) != 0))
+	    (s->i->profile_name.len + s->i->status.ocsp.len +
+			s->i->status.crl.len !=
+		    0 ||
+		(s->i->door | s->i->usages) != 0))
 		return forbid(s->out, CA_BAD_FORMAT,
 		    "only what is given at a door names profile and usages");
 	switch (s->i->profile) {
@@ -523,14 +526,18 @@ enum code ca_may_issue(struct ca *ca, uint64_t proposer, uint64_t time_ms,
 enum code issue_again(struct ca *ca, const struct ca_entry *en,
     const struct record_row *row, struct ca_verdict *out, struct err *e)
 {
+	const struct ca_profile *p;
+	struct ca_issue i = en->u.issue;
 	struct issuing s = {.ca = ca,
 	    .proposer = en->proposer,
-	    .i = &en->u.issue,
+	    .i = &i,
 	    .out = &out->result,
 	    .now_ms = row->record.time_ms};
 	uint64_t now_s = s.now_ms / 1000;
 	enum code rc = view_current(ca, &s.v, e);
 
+	if (rc == E_OK && (p = ca_view_profile(s.v, i.profile_name)) != NULL)
+		i.status = p->status; /* nobody asks for them */
 	if (rc != E_OK || !check_profile(&s) ||
 	    !check_token_age(&s, row->token_ms))
 		return rc;

@@ -5,7 +5,10 @@
  * believed: so operators sign who may have which.  A node that is captured can
  * say that any workload asks; it gets no name that no profile allows, because
  * the signer asks here as well, about what was signed. */
+#include <string.h>
+
 #include "base/network.h"
+#include "base/url.h"
 #include "ca/internal.h"
 #include "ca/words.h"
 
@@ -134,7 +137,8 @@ enum code ca_ask_names(struct ca_issue *i, struct span names, struct err *e)
 static bool check_of_mesh(const struct ca_profile *p, struct ca_result *out)
 {
 	if (p->clients_n + p->networks_n + p->identities_n > 0 ||
-	    p->wildcards || (p->keys | p->usages) != 0 ||
+	    p->status.ocsp.len + p->status.crl.len > 0 || p->wildcards ||
+	    (p->keys | p->usages) != 0 ||
 	    (p->ttl_default_s | p->ttl_max_s) != 0)
 		return forbid(out, CA_BAD_FORMAT,
 		    "a profile without a door is the mesh's: it has accounts, "
@@ -230,6 +234,21 @@ static bool check_life(
 	return true;
 }
 
+/* Not https: to check that server a verifier would have to ask it (RFC 5280
+ * §8). */
+static bool check_url(struct span text, struct ca_result *out)
+{
+	struct url u;
+
+	return text.len == 0 ||
+	       (url_parse(text, &u, NULL) == E_OK && !u.tls &&
+		   text.p[text.len - 1] != '/' &&
+		   memchr(text.p, '?', text.len) == NULL) ||
+	       forbid(out, CA_BAD_FORMAT,
+		   "OCSP and CRLs are at http://HOST[:PORT][/PATH], without a "
+		   "/ at the end: the nodes' port 8080, as verifiers reach it");
+}
+
 static bool check_of_door(
     const struct ca_view *v, const struct ca_profile *p, struct ca_result *out)
 {
@@ -238,8 +257,12 @@ static bool check_of_door(
 	    (p->usages & ~words_all(usage_words)) != 0)
 		return forbid(out, CA_BAD_FORMAT,
 		    "a door, kind of key or usage is not known here");
-	return check_clients(p, out) && check_names(p, out) &&
-	       check_life(v, p, out);
+	if ((p->doors & CA_DOOR_OCSP) != 0)
+		return forbid(out, CA_BAD_FORMAT,
+		    "the door ocsp gives no certificates: --ocsp URL opens it");
+	return check_url(p->status.ocsp, out) &&
+	       check_url(p->status.crl, out) && check_clients(p, out) &&
+	       check_names(p, out) && check_life(v, p, out);
 }
 
 /* One that was removed since stays: without any it would be all. */

@@ -260,6 +260,8 @@ void row_profile(struct row *r, void *row)
 	u32(r, &p->usages);
 	u64(r, &p->ttl_default_s);
 	u64(r, &p->ttl_max_s);
+	text(r, &p->status.ocsp);
+	text(r, &p->status.crl);
 }
 
 void row_acme_account(struct row *r, void *row)
@@ -330,6 +332,20 @@ void row_crl(struct row *r, void *row)
 	u64(r, &c->content_index);
 	bytes(r, c->sha256, SHA256_LEN);
 	text(r, &c->signature);
+}
+
+void row_responder(struct row *r, void *row)
+{
+	struct ca_responder *p = row;
+
+	r->kind = "responder";
+	u64(r, &p->node);
+	bytes(r, p->spki, sizeof(p->spki));
+	bytes(r, p->vouched, sizeof(p->vouched));
+	bytes(r, p->issuer, sizeof(p->issuer));
+	u64(r, &p->not_before_s);
+	u64(r, &p->not_after_s);
+	text(r, &p->signature);
 }
 
 void row_meta(struct row *r, void *row)

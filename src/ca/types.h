@@ -63,6 +63,7 @@ enum ca_door {
 	CA_DOOR_EJBCA = 2,
 	CA_DOOR_EST = 4,
 	CA_DOOR_ACME = 8,
+	CA_DOOR_OCSP = 16, /* gives nothing: struct ca_status_urls opens it */
 };
 
 enum ca_usage {
@@ -103,6 +104,13 @@ enum ca_via {
 	CA_VIA_BINDING = 7, /* an ACME account that is bound to it */
 };
 
+/* Where a certificate tells verifiers to ask whether it is revoked: each is the
+ * nodes' plain port as they reach it, http://HOST[:PORT][/PATH], or empty. */
+struct ca_status_urls {
+	struct span ocsp, crl;
+};
+#define CA_STATUS_URL_MAX 200
+
 /* IssueCertificate: everything the certificate is rebuilt from, and who asked.
  * The edge fills it with what is asked for, and on its way to the log the node
  * and its signer complete it (docs/architecture.md §3).  pki/leaf.c turns it
@@ -126,6 +134,7 @@ struct ca_issue {
 	/* CA_PROFILE_DOOR; else empty, and 0 */
 	struct span profile_name;
 	uint32_t door, usages;
+	struct ca_status_urls status; /* the profile's */
 	struct span
 	    order; /* ACME: the ids of account and order, which it spends */
 	/* who asked */
@@ -316,6 +325,7 @@ struct ca_profile {
 	uint32_t keys;                     /* 0: any kind */
 	uint32_t usages;                   /* 0: server and client */
 	uint64_t ttl_default_s, ttl_max_s; /* 0: policy's, which bounds both */
+	struct ca_status_urls status;
 	bool removed; /* a command's: the state has none that is */
 };
 
@@ -470,6 +480,17 @@ struct ca_crl {
 	uint64_t content_index; /* its content is the state's at that one */
 	uint8_t sha256[SHA256_LEN];
 	struct span signature;
+};
+
+/* A node's key for OCSP (ca/responder.h), and a certificate for it. */
+struct ca_responder {
+	uint64_t node;
+	uint8_t spki[CA_P256_SPKI_LEN];
+	uint8_t vouched[CA_HEAD_SIG_LEN]; /* by the node's log key */
+	uint8_t issuer[CA_KEY_ID_LEN]; /* zeroes, as all that follows: the node
+					  only shows its key */
+	uint64_t not_before_s, not_after_s;
+	struct span signature; /* the issuer's, over the TBSCertificate */
 };
 
 /* An identity or a pod that gets no certificate. */
@@ -658,6 +679,7 @@ enum ca_kind { /* numbers are the proto's field numbers */
 	CA_SET_MEMBER = 10, /* made of raft's own entry; never proposed */
 	CA_WITHDRAW = 11,
 	CA_ACME = 12,
+	CA_RESPONDER = 13,
 };
 
 struct ca_entry {
@@ -676,6 +698,7 @@ struct ca_entry {
 		struct ca_set_member set_member;
 		struct ca_withdraw withdraw;
 		struct ca_acme acme;
+		struct ca_responder responder;
 	} u;
 };
 

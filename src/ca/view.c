@@ -49,6 +49,7 @@ void ca_view_unref(struct ca_view *v)
 	free(v->crls);
 	free(v->bundles);
 	free(v->profiles);
+	free(v->responders);
 	free(b);
 }
 
@@ -128,6 +129,7 @@ static enum code fill(const struct ca *ca, struct view_box *b, struct err *e)
 	    LOADER(CA_T_CRL, crls, row_crl),
 	    LOADER(CA_T_BUNDLE, bundles, row_bundle),
 	    LOADER(CA_T_PROFILE, profiles, row_profile),
+	    LOADER(CA_T_RESPONDER, responders, row_responder),
 	};
 	uint8_t chain[META_CHAIN_LEN];
 	struct err why = {0};

@@ -128,6 +128,20 @@ static enum code take_yes(
 		   : cli_usage(e, "%s is yes or no", option);
 }
 
+static enum code take_url(const struct cli_args *a, const char *option,
+    struct span *out, struct err *e)
+{
+	const char *v = cli_value(a, option);
+
+	if (v == NULL)
+		return E_OK;
+	*out = strcmp(v, "none") == 0 ? SPAN_EMPTY : span_str(v);
+	return v[0] != '\0' && out->len <= CA_STATUS_URL_MAX
+		   ? E_OK
+		   : cli_usage(e, "%s is a URL of up to %d characters, or none",
+			 option, CA_STATUS_URL_MAX);
+}
+
 enum code profile_options(
     const struct cli_args *a, struct ca_profile *p, struct err *e)
 {
@@ -141,6 +155,8 @@ enum code profile_options(
 		E_OK ||
 	    take_words(a, "--key", key_words, &p->keys, e) != E_OK ||
 	    take_words(a, "--usage", usage_words, &p->usages, e) != E_OK ||
+	    take_url(a, "--ocsp", &p->status.ocsp, e) != E_OK ||
+	    take_url(a, "--crl", &p->status.crl, e) != E_OK ||
 	    take_duration(a, "--ttl-default", &p->ttl_default_s, e) != E_OK ||
 	    take_duration(a, "--ttl-max", &p->ttl_max_s, e) != E_OK)
 		return E_INVAL;
@@ -426,6 +442,10 @@ const struct cli_command cli_profile[] = {
 	    {"--not-for-istio", NULL, "lets --key name Ed25519 and ML-DSA"},
 	    {"--usage", "USAGE[,...]",
 		"server, client (default: both); or ca, for SPIRE"},
+	    {"--ocsp", "URL",
+		"certificates name URL/ocsp as their responder: "
+		"http://HOST:8080, as verifiers reach the nodes (none)"},
+	    {"--crl", "URL", "and their issuer's CRL, below URL/crl/ (none)"},
 	    {"--ttl-default", "DURATION",
 		"lifetime when a request names none; 0: policy's"},
 	    {"--ttl-max", "DURATION",

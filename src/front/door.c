@@ -30,8 +30,8 @@ static enum code check_open(
 	if ((ca_doors(x->view) & d->id) == 0)
 		return err_set(e, E_NOTFOUND,
 		    "this door is shut until a profile uses it: quorate "
-		    "profile set NAME --door %s",
-		    name);
+		    "profile set NAME --%s%s",
+		    d->id == CA_DOOR_OCSP ? "" : "door ", name);
 	if (!ca_node_has_doors(ca_view_node(x->view, f->ops.id(f->ops.ctx))))
 		return err_set(e, E_UNAVAILABLE,
 		    "this node does not issue: ask another one");
@@ -300,6 +300,8 @@ enum code knock_ask(struct exchange *x, struct err *e)
 	    .pod_uid = span_str(g->pod_uid),
 	    .has_parent = g->via == CA_VIA_CERT};
 	memcpy(k->issue.parent, g->parent, sizeof(g->parent));
+	if (p != NULL)
+		k->issue.status = p->status;
 	if (k->issue.usages == 0 && p != NULL) /* a CA is asked for as such */
 		k->issue.usages = ca_profile_usages(p) & ~(uint32_t)CA_USAGE_CA;
 	if ((rc = take_names(&k->issue, &k->csr, e)) != E_OK)

@@ -18,7 +18,7 @@ struct door {
 	void (*write_error)(struct exchange *x, const char *why);
 	void (*free_own)(void *own); /* struct knock's; any thread */
 };
-extern const struct door door_vault, door_ejbca, door_est, door_acme;
+extern const struct door door_vault, door_ejbca, door_est, door_acme, door_ocsp;
 
 /* Who has come in. */
 struct guest {
@@ -41,7 +41,7 @@ struct knock {
 	/* A certificate */
 	bool asks; /* for one: a refusal is counted as such */
 	struct pki_csr csr;
-	struct ca_issue issue;               /* borrows from who and csr */
+	struct ca_issue issue; /* borrows from who, csr and x->view */
 	struct buf cert, issuer_cert, cross; /* DER; knock_issue */
 	/* One that was given before: knock_find */
 	uint8_t serial[CA_SERIAL_LEN];

@@ -169,6 +169,7 @@ void front_stop(struct front *f, unsigned drain_ms)
 		server_drain(f->metrics, 0);
 	server_stop(f->metrics);
 	acme_free(f->acme);
+	free(f->ocsp);
 	http_free(f->http);
 	joins_free(f->joins);
 	passes_free(f->passes);

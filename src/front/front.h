@@ -144,6 +144,7 @@ struct front_status {
 	size_t alarms_n;
 };
 
+struct ocsp_answer;
 struct front_ops {
 	void *ctx;
 	/* This node's, once it serves.  Any thread. */
@@ -199,6 +200,8 @@ struct front_ops {
 	enum code (*next_keys)(void *ctx, uint32_t key_kind,
 	    struct ca_issuer_keys *out, uint8_t sig[CA_HEAD_SIG_LEN],
 	    struct err *e);
+	/* As signer_sign_ocsp.  Likewise. */
+	enum code (*sign_ocsp)(void *ctx, struct ocsp_answer *a, struct err *e);
 	/* How long this node has not been in touch with a quorum, milliseconds:
 	 * what it serves may be that old.  Any thread. */
 	uint64_t (*age_ms)(void *ctx);

@@ -67,7 +67,8 @@ static const struct route plain[] = {
     {GET, "/log/tile/", ROUTE_PREFIX | ROUTE_BLOCKS | ROUTE_BULK, 0,
 	tile_serve},
 };
-const struct site site_plain = SITE(plain, NULL);
+static const struct door *const plain_doors[] = {&door_ocsp, NULL};
+const struct site site_plain = SITE(plain, plain_doors);
 
 /* Port 9090, from the first moment on, on a thread that nothing else can keep
  * busy. */

@@ -230,7 +230,8 @@ struct front {
 	struct grpc_thread token_keys; /* likewise: its view and keys */
 	EVP_PKEY *api_key;             /* likewise */
 	struct acme *acme;             /* likewise */
-	struct growth {                /* of the log: tiles.c's */
+	struct ocsp *ocsp; /* likewise; made when it is needed, for free() */
+	struct growth {    /* of the log: tiles.c's */
 		uint64_t looked_ms, applied;
 		bool fast;
 	} growth;

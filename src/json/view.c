@@ -193,6 +193,8 @@ static json_t *profile_json(const struct ca_profile *p)
 	json_set(o, "dns", json_spans(p->dns, p->dns_n));
 	json_set(o, "doors", json_words(door_words, p->doors));
 	LIST(o, p, clients, client_json);
+	json_set(o, "ocsp", json_span(p->status.ocsp));
+	json_set(o, "crl", json_span(p->status.crl));
 	json_set(o, "wildcards", json_boolean(p->wildcards));
 	json_set(o, "ip", json_spans(p->networks, p->networks_n));
 	json_set(o, "workloads", json_spans(p->identities, p->identities_n));

@@ -262,6 +262,7 @@ void duties_run(struct node *n)
 	api_cert_check(n);
 	token_keys_check(n);
 	istiod_check(n);
+	responders_check(n);
 	set_gauges(n, &st);
 	set_time_gauges(n);
 	publish_keep(n, &st);

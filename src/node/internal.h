@@ -597,6 +597,12 @@ void crl_from_snapshot(struct node *n);
 size_t crl_published(struct node *n, struct span *out, size_t max);
 void crl_note_published(
     struct node *n, struct peer *p, const struct wire_status *s);
+
+/* ---- responders.c ---- */
+
+void responders_check(struct node *n); /* have one made, when it is time */
+enum code responders_sign(void *ctx, struct ocsp_answer *a, struct err *e);
+
 /* ---- pods.c ---- */
 
 /* The node keeps in touch with the API server of its cluster, if it has one. */
@@ -744,7 +750,7 @@ struct node {
 	unsigned tick_ms, configured_tick_ms;
 	struct { /* when what is due, monotonic */
 		uint64_t tick_ms, duty_ms, status_ms, expiry_ms;
-		uint64_t reader_check_ms;
+		uint64_t reader_check_ms, responder_ms;
 		uint64_t commit_ms; /* 0: nothing pends */
 	} next;
 	struct campaign campaign;

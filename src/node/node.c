@@ -132,6 +132,7 @@ static enum code start_front(struct node *n, struct err *e)
 	    .read_end = reads_end,
 	    .status = report_status,
 	    .next_keys = next_keys,
+	    .sign_ocsp = responders_sign,
 	    .age_ms = report_age_ms,
 	    .published = publish_upto,
 	    .clock_off = report_clock_off,

@@ -115,7 +115,7 @@ void der_named_bits(struct buf *b, uint8_t bits)
 }
 
 /* By arithmetic: the C library's gmtime looks at the time zone's file. */
-void der_time(struct buf *b, uint64_t unix_s)
+static void put_time(struct buf *b, uint64_t unix_s, int utc_before)
 {
 	struct tm tm = {.tm_year = 70, .tm_mday = 1};
 	char text[80];
@@ -123,7 +123,7 @@ void der_time(struct buf *b, uint64_t unix_s)
 	int n;
 
 	OPENSSL_gmtime_adj(&tm, (int)(unix_s / 86400), (long)(unix_s % 86400));
-	utc = tm.tm_year < 150;
+	utc = tm.tm_year + 1900 < utc_before;
 	n = snprintf(text, sizeof(text), utc ? "%02d" : "%04d",
 	    utc ? tm.tm_year % 100 : tm.tm_year + 1900);
 	n += snprintf(text + n, sizeof(text) - (size_t)n,
@@ -131,6 +131,16 @@ void der_time(struct buf *b, uint64_t unix_s)
 	    tm.tm_min, tm.tm_sec);
 	der_put(b, utc ? DER_UTC_TIME : DER_GENERALIZED_TIME,
 	    span_of(text, (size_t)n));
+}
+
+void der_time(struct buf *b, uint64_t unix_s)
+{
+	put_time(b, unix_s, 2050);
+}
+
+void der_generalized_time(struct buf *b, uint64_t unix_s)
+{
+	put_time(b, unix_s, 0);
 }
 
 /* The length after the tag: definite and shortest, or it is not DER. */

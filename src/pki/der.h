@@ -42,6 +42,12 @@ enum der_tag {
 	X(OID_NAME_CONSTRAINTS, "\x55\x1d\x1e")                                \
 	X(OID_AUTHORITY_KEY_ID, "\x55\x1d\x23")                                \
 	X(OID_EXT_KEY_USAGE, "\x55\x1d\x25")                                   \
+	X(OID_CRL_POINTS, "\x55\x1d\x1f")                                      \
+	X(OID_AUTHORITY_INFO, "\x2b\x06\x01\x05\x05\x07\x01\x01")              \
+	X(OID_OCSP, "\x2b\x06\x01\x05\x05\x07\x30\x01")                        \
+	X(OID_OCSP_BASIC, "\x2b\x06\x01\x05\x05\x07\x30\x01\x01")              \
+	X(OID_OCSP_NO_CHECK, "\x2b\x06\x01\x05\x05\x07\x30\x01\x05")           \
+	X(OID_OCSP_SIGNING, "\x2b\x06\x01\x05\x05\x07\x03\x09")                \
 	X(OID_SERVER_AUTH, "\x2b\x06\x01\x05\x05\x07\x03\x01")                 \
 	X(OID_CLIENT_AUTH, "\x2b\x06\x01\x05\x05\x07\x03\x02")
 
@@ -72,6 +78,7 @@ void der_named_bits(struct buf *b, uint8_t bits);
 /* RFC 5280 §4.1.2.5: UTCTime through 2049, GeneralizedTime from 2050. */
 #define DER_TIME_MAX_S 253402300799ULL         /* 9999-12-31 23:59:59 */
 void der_time(struct buf *b, uint64_t unix_s); /* at most DER_TIME_MAX_S */
+void der_generalized_time(struct buf *b, uint64_t unix_s); /* in any year */
 
 /* Take one value with that tag off the front of *in; false if the next one is
  * another, or is not DER.  *whole may be NULL: header and content. */

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "base/text.h"
+
 struct exts exts_begin(const struct buf *b)
 {
 	return (struct exts){der_begin(b), der_begin(b)};
@@ -139,6 +141,47 @@ void ext_alt_names(struct buf *b, const struct ext_names *n, bool critical)
 		der_put(b, DER_CONTEXT_0 + NAME_IP, n->ip[i]);
 	der_end(b, x.value, DER_SEQUENCE);
 	ext_end(b, x);
+}
+
+/* §4.2.2.1 */
+static void put_ocsp_url(struct buf *b, struct span base)
+{
+	struct ext x = ext_begin(b, OID_AUTHORITY_INFO, false);
+	size_t at;
+
+	der_oid(b, OID_OCSP);
+	at = der_begin(b);
+	buf_printf(b, "%.*s/ocsp", SPAN_ARG(base));
+	der_end(b, at, DER_CONTEXT_0 + NAME_URI);
+	der_end(b, x.value, DER_SEQUENCE); /* AccessDescription */
+	der_end(b, x.value, DER_SEQUENCE);
+	ext_end(b, x);
+}
+
+/* §4.2.1.13 */
+static void put_crl_url(
+    struct buf *b, struct span base, const uint8_t issuer[CA_KEY_ID_LEN])
+{
+	struct ext x = ext_begin(b, OID_CRL_POINTS, false);
+	char hex[2 * CA_KEY_ID_LEN + 1];
+
+	hex_encode(hex, issuer, CA_KEY_ID_LEN);
+	buf_printf(b, "%.*s/crl/%s.crl", SPAN_ARG(base), hex);
+	der_end(b, x.value, DER_CONTEXT_0 + NAME_URI);
+	der_end(b, x.value, DER_CONSTRUCTED_0); /* fullName */
+	der_end(b, x.value, DER_CONSTRUCTED_0); /* distributionPoint */
+	der_end(b, x.value, DER_SEQUENCE);
+	der_end(b, x.value, DER_SEQUENCE);
+	ext_end(b, x);
+}
+
+void ext_status_urls(struct buf *b, const struct ca_status_urls *at,
+    const uint8_t issuer[CA_KEY_ID_LEN])
+{
+	if (at->ocsp.len > 0)
+		put_ocsp_url(b, at->ocsp);
+	if (at->crl.len > 0)
+		put_crl_url(b, at->crl, issuer);
 }
 
 /* An IA5String without controls and white space. */

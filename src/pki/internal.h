@@ -108,6 +108,10 @@ void ext_authority_key_id(struct buf *b, struct span id);
 void ext_name_constraints(
     struct buf *b, struct span host, struct span dns, bool addresses);
 
+/* Those that are not empty. */
+void ext_status_urls(struct buf *b, const struct ca_status_urls *at,
+    const uint8_t issuer[CA_KEY_ID_LEN]);
+
 /* SubjectAltName; nothing is written if there is no name. */
 struct ext_names {
 	struct span uri;

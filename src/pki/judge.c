@@ -1,6 +1,7 @@
 /* judge.c -- which CA certificates we take, and what src/ca asks of
  * cryptography. */
 #include "pki/internal.h"
+#include "pki/ocsp.h"
 
 #include <string.h>
 
@@ -182,6 +183,7 @@ struct ca_crypto pki_ca_crypto(void)
 	    .anchor = crypto_anchor,
 	    .crl_tbs = crypto_crl_tbs,
 	    .leaf = crypto_leaf,
+	    .responder_tbs = ocsp_responder_tbs,
 	    .verify_log = log_key_signed,
 	    .decode = wire_entry_decode,
 	    .release = wire_free,

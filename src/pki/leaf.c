@@ -97,6 +97,7 @@ static void put_exts(struct buf *b, const struct ca_issue *i, bool rsa,
 	ext_subject_key_id(b, key_id);
 	ext_authority_key_id(b, span_of(i->issuer, CA_KEY_ID_LEN));
 	ext_alt_names(b, &names, !ca && i->common_name.len == 0);
+	ext_status_urls(b, &i->status, i->issuer);
 	exts_end(b, x, 3);
 }
 

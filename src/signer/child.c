@@ -20,6 +20,7 @@
 
 #include "base/clock.h"
 #include "base/log_event.h"
+#include "ca/responder.h"
 #include "pki/issuer_keys.h"
 #include "signer/internal.h"
 
@@ -135,6 +136,13 @@ static _Noreturn void broken(const char *what)
 	_exit(1);
 }
 
+static void take_whole(void *msg, size_t len, struct span packet)
+{
+	if (packet.len != len)
+		broken("length");
+	memcpy(msg, packet.p, len);
+}
+
 /* A part of what does not fit into one packet.  msg: the message, which begins
  * with a struct msg_parts.  True: all is there. */
 static bool take_part(struct buf *all, struct span packet, void *msg,
@@ -169,6 +177,8 @@ static void read_spans(
 	i->cluster = read_span(r, m->cluster_len);
 	i->profile_name = read_span(r, m->profile_len);
 	i->requester = read_span(r, m->requester_len);
+	i->status.ocsp = read_span(r, m->ocsp_len);
+	i->status.crl = read_span(r, m->crl_len);
 	i->dns_n = m->dns_n;
 	for (size_t k = 0; k < i->dns_n; k++)
 		i->dns[k] = read_span(r, m->dns_len[k]);
@@ -358,53 +368,47 @@ static enum code sign_head(struct child *c, const struct ca_head *h,
 		   : err_nomem(e);
 }
 
-static void answer_head(
-    struct child *c, struct span packet, struct msg_reply *out)
+static enum code answer_head(
+    struct child *c, struct span packet, struct msg_reply *out, struct err *e)
 {
-	struct err err = {0};
 	struct msg_head m;
-	enum code rc;
 
-	if (packet.len != sizeof(m))
-		broken("head");
-	memcpy(&m, packet.p, sizeof(m));
-	reply_done(out, MSG_HEAD, E_OK, "");
-	rc = sign_head(c, &m.head, &out->u.done.by, &err);
-	if (rc != E_OK)
-		reply_done(out, MSG_HEAD, rc, err.text);
+	take_whole(&m, sizeof(m), packet);
+	return sign_head(c, &m.head, &out->u.done.by, e);
 }
 
-static void answer_show(
-    struct child *c, struct span packet, struct msg_reply *out)
+static enum code answer_show(
+    struct child *c, struct span packet, struct msg_reply *out, struct err *e)
 {
-	struct err err = {0};
 	struct msg_show m;
-	enum code rc;
 
-	if (packet.len != sizeof(m))
-		broken("shown head");
-	memcpy(&m, packet.p, sizeof(m));
+	take_whole(&m, sizeof(m), packet);
+	(void)out;
 	if (m.head.by_n > CA_LIST_MAX)
 		broken("shown head");
-	rc = head_show(&c->newest, c->trust, &m.head, clock_unix_ms(), &err);
-	reply_done(out, MSG_SHOW, rc, err.text);
+	return head_show(&c->newest, c->trust, &m.head, clock_unix_ms(), e);
 }
 
 /* ---- Keys to come ---- */
 
-/* Of the member whose log key this is. */
-static enum code next_keys(struct child *c, uint32_t kind,
-    struct ca_issuer_keys *out, uint8_t sig[CA_HEAD_SIG_LEN], struct err *e)
+/* The member whose log key this is, or NULL. */
+static const struct ca_node *own_node(const struct child *c)
 {
-	const struct ca_node *self = NULL;
-	struct buf text = {0};
-	enum code rc;
-
 	for (size_t i = 0; c->trust != NULL && i < c->trust->nodes_n; i++)
 		if (!c->trust->nodes[i].removed &&
 		    memcmp(c->trust->nodes[i].log_key, c->keys.log_key,
 			CA_LOG_KEY_LEN) == 0)
-			self = &c->trust->nodes[i];
+			return &c->trust->nodes[i];
+	return NULL;
+}
+
+static enum code next_keys(struct child *c, uint32_t kind,
+    struct ca_issuer_keys *out, uint8_t sig[CA_HEAD_SIG_LEN], struct err *e)
+{
+	const struct ca_node *self = own_node(c);
+	struct buf text = {0};
+	enum code rc;
+
 	if (self == NULL)
 		return err_set(e, E_CONFLICT, "no member has this signer");
 	rc = keys_next(&c->keys, kind, c->trust, self->mesh_key, out, e);
@@ -417,20 +421,13 @@ static enum code next_keys(struct child *c, uint32_t kind,
 	return rc;
 }
 
-static void answer_next_keys(
-    struct child *c, struct span packet, struct msg_reply *out)
+static enum code answer_next_keys(
+    struct child *c, struct span packet, struct msg_reply *out, struct err *e)
 {
-	struct err err = {0};
 	struct msg_next_keys m;
-	enum code rc;
 
-	if (packet.len != sizeof(m))
-		broken("next keys");
-	memcpy(&m, packet.p, sizeof(m));
-	reply_done(out, MSG_NEXT_KEYS, E_OK, "");
-	rc = next_keys(c, m.key_kind, &out->u.done.keys, out->u.done.sig, &err);
-	if (rc != E_OK)
-		reply_done(out, MSG_NEXT_KEYS, rc, err.text);
+	take_whole(&m, sizeof(m), packet);
+	return next_keys(c, m.key_kind, &out->u.done.keys, out->u.done.sig, e);
 }
 
 /* ---- CRLs ---- */
@@ -511,12 +508,117 @@ static bool answer_crl(
 	return true;
 }
 
+/* ---- OCSP ---- */
+
+/* Into c->sig.  Frees text; whole: there is such a one. */
+static enum code sign_text(
+    struct child *c, EVP_PKEY *key, struct buf *text, bool whole, struct err *e)
+{
+	enum code rc = whole
+			   ? buf_check(text, e)
+			   : err_set(e, E_INVAL, "no such thing can be signed");
+
+	buf_clear(&c->sig);
+	if (rc == E_OK)
+		rc = pki_issuer_sign(&c->sig, key, buf_span(text), e);
+	buf_free(text);
+	return rc;
+}
+
+static enum code certify(
+    struct child *c, const struct ca_responder *r, struct err *e)
+{
+	const struct ca_crypto crypto = pki_ca_crypto();
+	uint64_t now_ms = clock_unix_ms();
+	struct ca_result verdict = {0};
+	struct buf tbs = {0};
+	enum code rc = find_issuer(c, r->issuer, e);
+
+	if (rc != E_OK || (rc = has_new_head(c, now_ms, e)) != E_OK)
+		return rc;
+	if (!ca_responder_check(&crypto, c->trust, r, now_ms / 1000, &verdict))
+		return err_set(e, E_DENIED, "%s", verdict.why);
+	return sign_text(c, c->from.key, &tbs,
+	    ocsp_responder_tbs(&tbs, r, c->from.issuer->cert), e);
+}
+
+static enum code answer_responder(
+    struct child *c, struct span packet, struct msg_reply *out, struct err *e)
+{
+	struct ca_responder *r = &out->u.done.responder;
+	uint8_t text[CA_VOUCH_LEN];
+	struct msg_responder m;
+	enum code rc = E_OK;
+
+	take_whole(&m, sizeof(m), packet);
+	*r = m.responder;
+	r->signature = SPAN_EMPTY;
+	if (r->not_after_s == 0) {
+		memcpy(r->spki, c->keys.responder.spki.p, sizeof(r->spki));
+		ca_vouch_text(text, r->spki);
+		crypto_sign_detached(
+		    r->vouched, NULL, text, sizeof(text), c->keys.log_secret);
+	} else if ((rc = certify(c, r, e)) == E_OK) {
+		memcpy(out->u.done.sig, c->sig.p, c->sig.len);
+		out->u.done.sig_len = c->sig.len;
+	}
+	return rc;
+}
+
+/* Who is revoked only the node knows.  But it gets nothing for later, and
+ * nothing once it is cut off. */
+static enum code answer_ocsp(
+    struct child *c, struct span packet, struct msg_reply *out, struct err *e)
+{
+	const struct issuer_key *own = &c->keys.responder;
+	struct ocsp_answer *a = &out->u.done.ocsp;
+	uint64_t now_ms = clock_unix_ms();
+	const struct ca_issuer *is;
+	struct buf data = {0};
+	struct msg_ocsp m;
+	enum code rc;
+
+	take_whole(&m, sizeof(m), packet);
+	if (own_node(c) == NULL)
+		return err_set(e, E_UNAVAILABLE, "no member has this signer");
+	if ((rc = has_new_head(c, now_ms, e)) != E_OK)
+		return rc;
+	a->is = m.status;
+	a->is.produced_s = now_ms / 1000;
+	is = ca_view_issuer(c->trust, a->is.id.issuer);
+	rc = sign_text(c, own->key, &data,
+	    is != NULL &&
+		ocsp_data(&data, &a->is, is->cert, buf_span(&own->spki)),
+	    e);
+	if (rc == E_OK) {
+		memcpy(a->sig, c->sig.p, c->sig.len);
+		a->sig_len = c->sig.len;
+	}
+	return rc;
+}
+
 /* ---- The loop ---- */
+
+/* What comes in one packet, and is waited for. */
+static enum code answer_call(
+    struct child *c, struct span packet, struct msg_reply *out, struct err *e)
+{
+	switch (out->kind) {
+	case MSG_HEAD: return answer_head(c, packet, out, e);
+	case MSG_SHOW: return answer_show(c, packet, out, e);
+	case MSG_NEXT_KEYS: return answer_next_keys(c, packet, out, e);
+	case MSG_RESPONDER: return answer_responder(c, packet, out, e);
+	case MSG_OCSP: return answer_ocsp(c, packet, out, e);
+	default: broken("kind");
+	}
+}
 
 /* True if there is a reply in out. */
 static bool answer(struct child *c, struct span packet, struct msg_reply *out)
 {
+	struct err err = {0};
 	uint32_t kind;
+	enum code rc;
 
 	if (packet.len < sizeof(kind))
 		broken("packet");
@@ -524,12 +626,13 @@ static bool answer(struct child *c, struct span packet, struct msg_reply *out)
 	switch (kind) {
 	case MSG_FEED: return answer_feed(c, packet, out);
 	case MSG_LEAF: answer_leaf(c, packet, out); return true;
-	case MSG_HEAD: answer_head(c, packet, out); return true;
-	case MSG_SHOW: answer_show(c, packet, out); return true;
 	case MSG_CRL: return answer_crl(c, packet, out);
-	case MSG_NEXT_KEYS: answer_next_keys(c, packet, out); return true;
-	default: broken("kind");
+	default: break;
 	}
+	reply_done(out, kind, E_OK, "");
+	if ((rc = answer_call(c, packet, out, &err)) != E_OK)
+		reply_done(out, kind, rc, err.text);
+	return true;
 }
 
 static void tell_until(const struct child *c, struct msg_reply *r)

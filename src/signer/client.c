@@ -293,6 +293,33 @@ enum code signer_sign_crl(struct signer *s, const struct signer_crl *c,
 	return E_OK;
 }
 
+enum code signer_sign_responder(struct signer *s, struct ca_responder *r,
+    uint8_t sig[CA_ANY_SIG_MAX], struct err *e)
+{
+	struct msg_responder m = {MSG_RESPONDER, *r};
+	struct msg_reply reply;
+	enum code rc = call(s, MSG_RESPONDER, &m, sizeof(m), &reply, e);
+
+	if (rc != E_OK)
+		return rc;
+	*r = reply.u.done.responder;
+	memcpy(sig, reply.u.done.sig, CA_ANY_SIG_MAX);
+	r->signature = span_of(sig, reply.u.done.sig_len);
+	return E_OK;
+}
+
+enum code signer_sign_ocsp(
+    struct signer *s, struct ocsp_answer *a, struct err *e)
+{
+	struct msg_ocsp m = {MSG_OCSP, a->is};
+	struct msg_reply r;
+	enum code rc = call(s, MSG_OCSP, &m, sizeof(m), &r, e);
+
+	if (rc == E_OK)
+		*a = r.u.done.ocsp;
+	return rc;
+}
+
 /* ---- Leaves ---- */
 
 static enum code check_lengths(const struct ca_issue *i, struct err *e)
@@ -301,7 +328,9 @@ static enum code check_lengths(const struct ca_issue *i, struct err *e)
 	    i->common_name.len > MSG_COMMON_NAME_MAX ||
 	    i->spki.len > CA_ANY_SPKI_MAX || i->cluster.len > CA_NAME_MAX ||
 	    i->profile_name.len > CA_NAME_MAX ||
-	    i->requester.len > CA_URI_MAX || i->dns_n > CA_LIST_MAX ||
+	    i->requester.len > CA_URI_MAX ||
+	    i->status.ocsp.len > CA_STATUS_URL_MAX ||
+	    i->status.crl.len > CA_STATUS_URL_MAX || i->dns_n > CA_LIST_MAX ||
 	    i->ip_n > CA_LIST_MAX)
 		return err_set(e, E_INVAL, "a name or the key is too long");
 	for (size_t k = 0; k < i->dns_n; k++)
@@ -320,7 +349,7 @@ static void add_part(struct iovec *iov, size_t *n, struct span part)
 	iov[(*n)++] = (struct iovec){(void *)(uintptr_t)part.p, part.len};
 }
 
-#define LEAF_PARTS (7 + 2 * CA_LIST_MAX)
+#define LEAF_PARTS (9 + 2 * CA_LIST_MAX)
 
 /* The message, and where its parts are; returns their number. */
 static size_t write_leaf(struct msg_leaf *m, struct iovec iov[LEAF_PARTS],
@@ -344,6 +373,8 @@ static size_t write_leaf(struct msg_leaf *m, struct iovec iov[LEAF_PARTS],
 	m->cluster_len = (uint16_t)i->cluster.len;
 	m->profile_len = (uint16_t)i->profile_name.len;
 	m->requester_len = (uint16_t)i->requester.len;
+	m->ocsp_len = (uint16_t)i->status.ocsp.len;
+	m->crl_len = (uint16_t)i->status.crl.len;
 	m->dns_n = (uint16_t)i->dns_n;
 	m->ip_n = (uint16_t)i->ip_n;
 	add_part(iov, &n, span_of(m, sizeof(*m)));
@@ -353,6 +384,8 @@ static size_t write_leaf(struct msg_leaf *m, struct iovec iov[LEAF_PARTS],
 	add_part(iov, &n, i->cluster);
 	add_part(iov, &n, i->profile_name);
 	add_part(iov, &n, i->requester);
+	add_part(iov, &n, i->status.ocsp);
+	add_part(iov, &n, i->status.crl);
 	for (size_t k = 0; k < i->dns_n; k++) {
 		m->dns_len[k] = (uint8_t)i->dns[k].len;
 		add_part(iov, &n, i->dns[k]);

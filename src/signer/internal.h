@@ -6,7 +6,7 @@
 #include <sys/types.h>
 
 #include "ca/ca.h"
-#include "pki/pki.h"
+#include "pki/ocsp.h"
 #include "signer/signer.h"
 
 /* ---- derive.c: a key that follows from a seed and a number ---- */
@@ -55,7 +55,8 @@ struct signer_keys {
 	struct issuer_key issuers[CA_KEY_KINDS][ISSUER_KEYS];
 	/* One for each kind, in guarded memory; NULL with a token. */
 	uint8_t (*seeds)[SEED_LEN];
-	uint8_t *log_secret; /* Ed25519, 64 bytes in guarded memory */
+	struct issuer_key responder; /* for OCSP: P-256, never in a token */
+	uint8_t *log_secret;         /* Ed25519, 64 bytes in guarded memory */
 	uint8_t log_key[CA_LOG_KEY_LEN]; /* its public one */
 	struct signer_anchor anchor;
 };
@@ -149,18 +150,20 @@ enum msg_kind {
 	MSG_HEAD,
 	MSG_SHOW,
 	MSG_CRL,
-	MSG_NEXT_KEYS
+	MSG_NEXT_KEYS,
+	MSG_RESPONDER,
+	MSG_OCSP,
 };
 
-/* Followed by uri, common name, key, cluster, profile, requester, DNS names,
- * addresses, without gaps. */
+/* Followed by uri, common name, key, cluster, profile, requester, two URLs, DNS
+ * names, addresses, without gaps. */
 struct msg_leaf {
 	uint32_t kind;
 	uint32_t profile, via, door, usages;
 	uint64_t id, ttl_s;
 	uint8_t serial[CA_SERIAL_LEN], issuer[CA_KEY_ID_LEN];
 	uint16_t uri_len, common_name_len, spki_len, cluster_len;
-	uint16_t profile_len, requester_len, dns_n, ip_n;
+	uint16_t profile_len, requester_len, ocsp_len, crl_len, dns_n, ip_n;
 	uint8_t dns_len[CA_LIST_MAX], ip_len[CA_LIST_MAX];
 };
 #define MSG_DNS_MAX 253
@@ -182,6 +185,16 @@ struct msg_feed {
 
 struct msg_next_keys {
 	uint32_t kind, key_kind;
+};
+
+struct msg_responder {
+	uint32_t kind;
+	struct ca_responder responder; /* its signature is not read */
+};
+
+struct msg_ocsp {
+	uint32_t kind;
+	struct ocsp_status status;
 };
 
 struct msg_head {
@@ -212,7 +225,9 @@ struct msg_reply {
 			char why[200];
 			uint64_t until_ms; /* head_until_ms, by then */
 			struct ca_head_signature by; /* MSG_HEAD */
-			/* 64 bytes of MSG_NEXT_KEYS; MSG_CRL */
+			struct ca_responder responder;
+			struct ocsp_answer ocsp;
+			/* 64 bytes of MSG_NEXT_KEYS; MSG_CRL, MSG_RESPONDER */
 			uint8_t sig[CA_ANY_SIG_MAX];
 			size_t sig_len;
 			uint8_t tbs_sha256[SHA256_LEN]; /* MSG_CRL */

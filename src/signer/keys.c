@@ -341,6 +341,19 @@ out:
 
 /* ---- Opening them ---- */
 
+static enum code responder_of_seed(
+    struct issuer_key *out, const struct secrets *s, struct err *e)
+{
+	uint8_t seed[SEED_LEN];
+	enum code rc;
+
+	seed_for(seed, s, "responder");
+	rc = derive_key(
+	    &out->key, &(struct derivation){seed, CA_KEY_P256, 0}, e);
+	sodium_memzero(seed, sizeof(seed));
+	return rc == E_OK ? pki_key_spki(&out->spki, out->key, e) : rc;
+}
+
 static enum code keys_load(struct signer_keys *k, const struct secrets *s,
     const char *token, struct err *e)
 {
@@ -348,6 +361,8 @@ static enum code keys_load(struct signer_keys *k, const struct secrets *s,
 			   ? issuers_of_seed(k, s, e)
 			   : issuers_of_token(k, token, e);
 
+	if (rc == E_OK)
+		rc = responder_of_seed(&k->responder, s, e);
 	if (rc == E_OK)
 		rc = log_key_of(s->log_seed, k->log_key, &k->log_secret, e);
 	if (rc != E_OK)
@@ -385,6 +400,8 @@ void keys_close(struct signer_keys *k)
 			EVP_PKEY_free(k->issuers[kind][i].key);
 			buf_free(&k->issuers[kind][i].spki);
 		}
+	EVP_PKEY_free(k->responder.key);
+	buf_free(&k->responder.spki);
 	token_close(&k->token);
 	sodium_free(k->seeds);
 	sodium_free(k->log_secret);

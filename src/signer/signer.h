@@ -136,6 +136,17 @@ enum code signer_sign_crl(struct signer *s, const struct signer_crl *c,
     uint8_t sig[CA_ANY_SIG_MAX], size_t *sig_len,
     uint8_t tbs_sha256[SHA256_LEN], struct err *e) MUST_CHECK;
 
+/* Complete what ca_responder_due gave: its own key, or an issuer's signature,
+ * which r then borrows from sig.  Synchronous.  E_DENIED: ca_responder_check;
+ * E_UNAVAILABLE: signer_until_ms has come. */
+enum code signer_sign_responder(struct signer *s, struct ca_responder *r,
+    uint8_t sig[CA_ANY_SIG_MAX], struct err *e) MUST_CHECK;
+/* Sign a->is with that key, as produced now.  Synchronous.  E_UNAVAILABLE
+ * likewise. */
+struct ocsp_answer;
+enum code signer_sign_ocsp(
+    struct signer *s, struct ocsp_answer *a, struct err *e) MUST_CHECK;
+
 /* Sign a head of the log (pki_head_sign) with the log key: synchronous.
  * E_CONFLICT: one of that leaf or a later one was signed, and is another. */
 enum code signer_sign_head(struct signer *s, const struct ca_head *head,

@@ -296,6 +296,8 @@ static void profile_fields(
 	    &p->identities_n, CA_ACCOUNT_MAX, "workload");
 	field_u32(f, &w->keys, &p->keys);
 	field_u32(f, &w->usages, &p->usages);
+	field_name(f, &w->ocsp_url, &p->status.ocsp, CA_STATUS_URL_MAX, "URL");
+	field_name(f, &w->crl_url, &p->status.crl, CA_STATUS_URL_MAX, "URL");
 	field_u64(f, &w->ttl_default_s, &p->ttl_default_s);
 	field_u64(f, &w->ttl_max_s, &p->ttl_max_s);
 }

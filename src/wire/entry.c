@@ -61,6 +61,8 @@ static void issue_fields(
 	    f, &w->profile_name, &p->profile_name, CA_NAME_MAX, "profile");
 	field_u32(f, &w->door, &p->door);
 	field_u32(f, &w->usages, &p->usages);
+	field_name(f, &w->ocsp_url, &p->status.ocsp, CA_STATUS_URL_MAX, "URL");
+	field_name(f, &w->crl_url, &p->status.crl, CA_STATUS_URL_MAX, "URL");
 	field_bytes(f, &w->order, &p->order, 2 * CA_ACME_ID_LEN, "order");
 }
 
@@ -104,6 +106,24 @@ static void withdraw_fields(
 	field_name(
 	    f, &w->profile_name, &p->profile_name, CA_NAME_MAX, "profile");
 	field_name(f, &w->requester, &p->requester, CA_URI_MAX, "requester");
+}
+
+static void responder_fields(
+    struct fields *f, Quorate__Responder **at, struct ca_responder *p)
+{
+	Quorate__Responder *w =
+	    field_part(f, at, &quorate__responder__descriptor);
+
+	if (w == NULL)
+		return;
+	field_u64(f, &w->node, &p->node);
+	field_exact(f, &w->spki, p->spki, CA_P256_SPKI_LEN, "spki");
+	field_exact(f, &w->vouched, p->vouched, CA_HEAD_SIG_LEN, "signature");
+	field_exact(f, &w->issuer, p->issuer, CA_KEY_ID_LEN, "issuer");
+	field_u64(f, &w->not_before_s, &p->not_before_s);
+	field_u64(f, &w->not_after_s, &p->not_after_s);
+	field_bytes(
+	    f, &w->signature, &p->signature, CA_ANY_SIG_MAX, "signature");
 }
 
 static void member_fields(
@@ -366,6 +386,9 @@ static void entry_fields(
 		break;
 	case CA_MARK: field_u64(f, &w->mark, &p->u.mark); break;
 	case CA_ACME: acme_fields(f, &w->acme, &p->u.acme); break;
+	case CA_RESPONDER:
+		responder_fields(f, &w->responder, &p->u.responder);
+		break;
 	case CA_WITHDRAW:
 		withdraw_fields(f, &w->withdraw, &p->u.withdraw);
 		break;

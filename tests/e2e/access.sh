@@ -35,7 +35,7 @@ callers_make() {
 			q profile admit $door key --cert $door-key/cert.pem || return
 		[ $door = ejbca ] || q profile admit $door secret --new-secret $door-secret/secret || return
 	done
-	q_all profile set vault --account shop/cart &&
+	q_all profile set vault --account shop/cart --ocsp http://ca.test &&
 		cp "$(token east shop cart --aud "spiffe://$TRUST_DOMAIN")" vault-account/secret &&
 		post vault-key /v1/auth/cert/login {} | holds .auth.client_token >vault-token/secret &&
 		post admin /v1/page {} | holds .code >link/secret &&

@@ -19,7 +19,8 @@ must "a trust domain" domain_new east
 # Whatever library the others are given, this one has the system's.
 LD_LIBRARY_PATH='' must "a second node" node_join west
 must "its cluster has keys" cluster_keys east
-must "a profile" q profile set web --door vault --dns '*.shop.example' --account tools/issuer
+must "a profile" q profile set web --door vault --dns '*.shop.example' --account tools/issuer \
+	--ocsp "http://${ADDR[west]}:8080"
 must "which each node has" q_all policy get
 jwt=$(cat "$(token east tools issuer --aud "spiffe://$TRUST_DOMAIN" --pod '')")
 workload=$(token east shop cart)
@@ -95,10 +96,15 @@ proved() {
 		q trust verify "$T/admin/trust.json" --root "$T/admin/root.pem" --keys "$T/keys-$1" &&
 		q log verify "$T/proof-$1" --keys "$T/keys-$1" --cert "$T/c/leaf.pem"
 }
+is_good() {
+	no_proxy='*' openssl ocsp -CAfile "$T/admin/root.pem" -issuer "$T/c/issuer.pem" \
+		-cert "$T/c/leaf.pem" -url "http://${ADDR[west]}:8080/ocsp" >"$T/ocsp" && grep ': good' "$T/ocsp"
+}
 switch() { # kind [--not-for-istio]
 	must "$1: a rotation" rotate "$@"
 	check "$1: the new issuer takes over" wait_for 20 signs_with "$1"
 	same "$1: its successors keep the kind" "$1" "$(to_come)"
+	check "$1: the other node answers OCSP for it" wait_for 10 is_good
 	check "$1: its leaf is proved" proved "$1"
 	must "$1: and revoked" q revoke "$(serial_of "$T/c/leaf.pem")"
 	check "$1: by a CRL that OpenSSL takes" wait_for 20 is_revoked west "$T/c"

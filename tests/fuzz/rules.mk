@@ -8,7 +8,7 @@
 # What crashes is left in the corpus of its target.
 FUZZ_TARGETS := wire_entry:wire wire_mesh:wire wire_csr:wire envelope:wire \
 	pki_csr:pki pki_cert:pki pki_crl:pki
-FUZZ_HELP_wire_entry := tests/unit/wire/sample.c
+FUZZ_HELP_wire_entry := tests/unit/wire/sample.c tests/unit/wire/sample_bytes.c
 FUZZ_HELP_wire_mesh := $(FUZZ_HELP_wire_entry)
 FUZZ_HELP_wire_csr := $(FUZZ_HELP_wire_entry)
 FUZZ_HELP_envelope := $(FUZZ_HELP_wire_entry)
@@ -24,7 +24,7 @@ FUZZ_HELP_restore := $(FUZZ_HELP_apply)
 FUZZ_HELP_token := tests/unit/auth/world.c tests/unit/rsa.c
 
 # The doors: door.h.
-FUZZ_DOORS := vault ejbca est acme
+FUZZ_DOORS := vault ejbca est acme ocsp
 FUZZ_TARGETS += $(FUZZ_DOORS:%=%:front)
 $(foreach d,$(FUZZ_DOORS),$(eval FUZZ_HELP_$(d) := tests/fuzz/door.c $(FUZZ_HELP_token)))
 DOOR_WRAPS := $(addprefix -Wl$(comma)--wrap=,http_return http_work http_answer link_client \

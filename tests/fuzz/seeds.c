@@ -83,6 +83,9 @@ static const struct {
     {"wire_entry", "admin", entry, CA_ADMIN},
     {"wire_entry", "freeze", entry, CA_FREEZE_CRL},
     {"wire_entry", "sign", entry, CA_SIGN_CRL},
+    {"wire_entry", "withdraw", entry, CA_WITHDRAW},
+    {"wire_entry", "acme", entry, CA_ACME},
+    {"wire_entry", "responder", entry, CA_RESPONDER},
     {"wire_entry", "mark", entry, CA_MARK},
     {"wire_entry", "member", entry, CA_SET_MEMBER},
     {"wire_mesh", "raft", mesh, WIRE_RAFT},
@@ -97,6 +100,9 @@ static const struct {
     {"audit", "issue", entry, CA_ISSUE},
     {"audit", "admin", entry, CA_ADMIN},
     {"audit", "sign", entry, CA_SIGN_CRL},
+    {"audit", "withdraw", entry, CA_WITHDRAW},
+    {"audit", "acme", entry, CA_ACME},
+    {"audit", "responder", entry, CA_RESPONDER},
     {"audit", "member", entry, CA_SET_MEMBER},
 };
 

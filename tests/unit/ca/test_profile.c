@@ -209,7 +209,7 @@ TEST(a_profile_that_could_allow_nothing_is_refused)
 TEST(a_profile_is_one_row)
 {
 	/* What is a door's is all zeroes. */
-	static const char bytes[24 + 32] = "\0\3web\0\1\0\7app/web\1\0\5*.svc";
+	static const char bytes[24 + 36] = "\0\3web\0\1\0\7app/web\1\0\5*.svc";
 	struct ca_admin c = cmd_profile("web", "app/web", "*.svc");
 	const struct mem_row *row;
 

@@ -218,6 +218,8 @@ static void issue(struct sample *s, struct ca_issue *i)
 	U64(i->policy_version);
 	U64(i->signer_boot);
 	U64(i->signer_seq);
+	name(s, &i->status.ocsp, CA_STATUS_URL_MAX);
+	name(s, &i->status.crl, CA_STATUS_URL_MAX);
 	bytes(s, &i->signature, CA_SIG_MAX);
 }
 
@@ -375,6 +377,8 @@ static void profile(struct sample *s, struct ca_profile *p)
 	names(s, p->identities, &p->identities_n, CA_ACCOUNT_MAX);
 	U64(p->keys);
 	U64(p->usages);
+	name(s, &p->status.ocsp, CA_STATUS_URL_MAX);
+	name(s, &p->status.crl, CA_STATUS_URL_MAX);
 	U64(p->ttl_default_s);
 	U64(p->ttl_max_s);
 }
@@ -403,6 +407,17 @@ static void withdraw(struct sample *s, struct ca_withdraw *w)
 	U64(w->door);
 	name(s, &w->profile_name, CA_NAME_MAX);
 	name(s, &w->requester, CA_URI_MAX);
+}
+
+static void responder(struct sample *s, struct ca_responder *r)
+{
+	U64(r->node);
+	raw(s, r->spki, sizeof(r->spki));
+	raw(s, r->vouched, sizeof(r->vouched));
+	raw(s, r->issuer, sizeof(r->issuer));
+	U64(r->not_before_s);
+	U64(r->not_after_s);
+	bytes(s, &r->signature, CA_SIG_MAX);
 }
 
 static void freeze(struct sample *s, struct ca_freeze_crl *f)
@@ -497,6 +512,7 @@ static void entry(struct sample *s, struct ca_entry *en)
 	case CA_ISSUE: issue(s, &en->u.issue); break;
 	case CA_ADMIN: envelope(s, &en->u.admin); break;
 	case CA_ACME: acme(s, &en->u.acme); break;
+	case CA_RESPONDER: responder(s, &en->u.responder); break;
 	case CA_WITHDRAW: withdraw(s, &en->u.withdraw); break;
 	case CA_MARK: U64(en->u.mark); break;
 	case CA_SET_MEMBER: member(s, &en->u.set_member); break;
@@ -733,62 +749,4 @@ void tell_mesh(struct buf *b, const struct wire_mesh *m)
 {
 	buf_printf(b, "%d\n", (int)m->kind);
 	mesh(&(struct sample){.told = b}, (struct wire_mesh *)(uintptr_t)m);
-}
-
-/* ---- Bytes ---- */
-
-enum code sample_signed(
-    struct buf *out, const struct ca_envelope *env, struct err *e)
-{
-	FREED struct buf payload = {0};
-	enum code rc;
-
-	rc = wire_admin_payload(&payload, env->trust_domain, env->chain,
-	    env->nonce, env->expires_ms, env->commands, env->commands_n, e);
-	if (rc == E_OK)
-		rc = wire_signed_encode(out, buf_span(&payload),
-		    env->signatures, env->signatures_n, e);
-	return rc;
-}
-
-static enum code signed_genesis(
-    struct buf *out, const struct ca_genesis *g, struct err *e)
-{
-	struct ca_signature sig = {.sig = g->signature};
-	FREED struct buf payload = {0};
-	enum code rc;
-
-	rc = wire_genesis_payload(&payload, g, e);
-	if (rc == E_OK)
-		rc = wire_signed_encode(out, buf_span(&payload), &sig, 1, e);
-	return rc;
-}
-
-const enum ca_kind sample_kinds[SAMPLE_KINDS] = {CA_GENESIS, CA_ISSUE, CA_ADMIN,
-    CA_FREEZE_CRL, CA_SIGN_CRL, CA_MARK, CA_SET_MEMBER, CA_WITHDRAW, CA_ACME};
-
-enum code sample_encode(
-    struct buf *out, const struct ca_entry *en, struct err *e)
-{
-	uint64_t t = en->time_ms, by = en->proposer;
-	FREED struct buf msg = {0};
-	enum code rc = E_INTERNAL;
-
-	switch (en->kind) {
-	case CA_GENESIS: rc = signed_genesis(&msg, &en->u.genesis, e); break;
-	case CA_ADMIN: rc = sample_signed(&msg, &en->u.admin, e); break;
-	default: return wire_entry_encode(out, t, by, en, e);
-	}
-	return rc != E_OK
-		   ? rc
-		   : wire_signed_entry(out, en->kind, t, by, buf_span(&msg), e);
-}
-
-enum code sample_encoded(
-    struct sample *s, enum ca_kind kind, struct buf *out, struct err *e)
-{
-	struct ca_entry *en = sample_get(s, 1, sizeof(*en));
-
-	sample_entry(s, kind, en);
-	return sample_encode(out, en, e);
 }

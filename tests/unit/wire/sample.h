@@ -42,7 +42,7 @@ void tell_csr(struct buf *b, const struct wire_csr_request *r);
 enum code sample_signed(
     struct buf *out, const struct ca_envelope *env, struct err *e) MUST_CHECK;
 /* Each kind of entry that there is. */
-#define SAMPLE_KINDS 9
+#define SAMPLE_KINDS 10
 extern const enum ca_kind sample_kinds[SAMPLE_KINDS];
 /* The bytes of an Entry; and of one that is made up. */
 enum code sample_encode(
