@@ -3,12 +3,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <openssl/ocsp.h>
+
 #include "../unit/auth/world.h"
 #include "base/clock.h"
 #include "base/text.h"
 #include "ca/names.h"
 #include "front/acme.h"
 #include "http/internal.h"
+#include "pki/ocsp.h"
 
 #define SUFFIX ".ok.example"
 #define ENTRIES_MAX 500 /* then the world begins anew */
@@ -21,6 +24,8 @@ static struct span whole;                        /* the input */
 static uint8_t serial[CA_SERIAL_LEN];
 static char *jwt;
 static void (*due)(struct http_exchange *x); /* NULL: it is answered */
+static const struct site *site;
+static struct buf question; /* an OCSP request */
 static bool answered;
 static uint64_t reached; /* a bit for each route */
 
@@ -108,8 +113,8 @@ WRAP(void, http_answer, struct http_exchange *h, const struct http_answer *a)
 	json_t *o = json_loadb((const char *)a->body->p, a->body->len, 0, NULL);
 	struct span got = json_text(json_object_get(o, "auth"), "client_token");
 
-	if (answered || a->status == 500 ||
-	    (a->status < 300) != (x->rc == E_OK))
+	if (answered || a->status == 500 || x->rc == E_INTERNAL ||
+	    (site == &site_https && (a->status < 300) != (x->rc == E_OK)))
 		abort();
 	answered = true;
 	keep_id(a->headers, "/acme/account/", location[0]);
@@ -304,7 +309,9 @@ static void add_profile(enum ca_door door)
 	struct ca_admin c = {.kind = CA_ADMIN_SET_PROFILE};
 	struct ca_profile *p = &c.u.set_profile;
 
-	*p = (struct ca_profile){.name = span_str("p"), .doors = door};
+	*p = (struct ca_profile){.name = span_str("p"),
+	    .doors = door,
+	    .status.ocsp = span_str("http://n")};
 	p->dns[p->dns_n++] = span_str("**" SUFFIX);
 	p->networks[p->networks_n++] = span_str("10.0.0.0/8");
 	p->identities[p->identities_n++] = span_str("shop/cart");
@@ -321,6 +328,52 @@ static void add_profile(enum ca_door door)
 		allow_cas();
 }
 
+static void ignore(void *arg, const struct front_issued *r)
+{
+}
+
+static enum code sign_ocsp(void *ctx, struct ocsp_answer *a, struct err *e)
+{
+	a->is.produced_s = clock_unix_ms() / 1000;
+	return E_OK;
+}
+
+/* A certificate, OpenSSL's question about it, and a responder. */
+static void prepare_ocsp(void)
+{
+	struct ca_issue i = {.profile = CA_PROFILE_DOOR,
+	    .profile_name = span_str("p"),
+	    .door = CA_DOOR_EST,
+	    .usages = CA_USAGE_SERVER,
+	    .via = CA_VIA_KEY,
+	    .requester = span_str("key"),
+	    .dns = {span_str("a" SUFFIX)},
+	    .dns_n = 1,
+	    .status.ocsp = span_str("http://n")};
+	struct ca_responder *r = calloc(1, sizeof(*r));
+	X509 *by =
+	    d2i_X509(NULL, &(const uint8_t *){w.issuer.p}, (long)w.issuer.len);
+	ASN1_INTEGER *number = ASN1_INTEGER_new();
+	OCSP_REQUEST *request = OCSP_REQUEST_new();
+	uint8_t der[200];
+
+	issue(NULL, &i, ignore, NULL);
+	ASN1_STRING_set(number, i.serial, CA_SERIAL_LEN);
+	OCSP_request_add0_id(
+	    request, OCSP_cert_id_new(EVP_sha1(), X509_get_subject_name(by),
+			 X509_get0_pubkey_bitstr(by), number));
+	buf_add(&question, der,
+	    (size_t)i2d_OCSP_REQUEST(request, &(uint8_t *){der}));
+	OCSP_REQUEST_free(request);
+	ASN1_INTEGER_free(number);
+	X509_free(by);
+	*r = (struct ca_responder){.node = 1, .not_after_s = i.not_after_s};
+	memcpy(r->spki, client_key.p, sizeof(r->spki));
+	memcpy(r->issuer, i.issuer, CA_KEY_ID_LEN);
+	w.view->responders = r;
+	w.view->responders_n = 1;
+}
+
 static void begin(enum ca_door door)
 {
 	char *claims = world_claims(clock_unix_ms() / 1000 + 3600, "shop",
@@ -335,7 +388,9 @@ static void begin(enum ca_door door)
 	jwt = world_token(
 	    w.p256, "ES256", "{\"alg\":\"ES256\",\"kid\":\"two\"}", claims);
 	free(claims);
-	add_profile(door);
+	add_profile(door == CA_DOOR_OCSP ? CA_DOOR_EST : door);
+	if (door == CA_DOOR_OCSP)
+		prepare_ocsp();
 	front.api_key = w.operator_key; /* the world's node has that one */
 	acme_free(front.acme);
 	front.acme = acme_new(&front.config);
@@ -349,6 +404,7 @@ static void begin(enum ca_door door)
 	    .glance_wait = read_wait,
 	    .read_begin = read_begin,
 	    .read_end = read_end,
+	    .sign_ocsp = sign_ocsp,
 	    .age_ms = one,
 	    .clock_off = no,
 	    .ready = ready};
@@ -379,6 +435,12 @@ static void expand(struct buf *out, struct span text)
 			buf_add_str(out, hex);
 		else if (span_skip(&text, "TOKEN"))
 			buf_add_span(out, buf_span(&token));
+		else if (span_skip(&text, "OCSP64"))
+			base64_encode(out, buf_span(&question), BASE64_STD);
+		else if (span_skip(&text, "OCSP"))
+			buf_add_span(out, buf_span(&question));
+		else if (span_skip(&text, "0"))
+			buf_add_u8(out, 0);
 		else if (span_skip(&text, "JWT"))
 			buf_add_str(out, jwt);
 		else if (span_skip(&text, "ACCOUNT"))
@@ -401,8 +463,7 @@ static void expand(struct buf *out, struct span text)
 
 static void ask(const struct http1_request *r, struct span body)
 {
-	const struct site doors = {
-	    .http = site_https.http, .doors = site_https.doors};
+	const struct site doors = {.http = site->http, .doors = site->doors};
 	struct http_exchange *x = calloc(1, doors.http.size);
 
 	*x = (struct http_exchange){
@@ -425,6 +486,7 @@ static void ask(const struct http1_request *r, struct span body)
 
 void door_play(enum ca_door door, struct span input)
 {
+	site = door == CA_DOOR_OCSP ? &site_plain : &site_https;
 	if (w.ca == NULL || w.index > ENTRIES_MAX)
 		begin(door);
 	whole = input;
@@ -450,7 +512,7 @@ void door_play(enum ca_door door, struct span input)
 
 int door_unreached(enum ca_door door)
 {
-	const struct door *const *d = site_https.doors;
+	const struct door *const *d = site->doors;
 	int n = 0;
 
 	while ((*d)->id != door)

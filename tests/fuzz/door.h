@@ -12,7 +12,7 @@
  * $ORDER, $RENEWAL and $(base64url of this$), and the input is also what
  * http-01 fetches.  Profile "p" has that door and, as far as that takes them,
  * the secret "s", the account shop/cart, and the key that each connection
- * shows. */
+ * shows.  $OCSP and $OCSP64 ask about a certificate; $0 is a NUL. */
 void door_play(enum ca_door door, struct span input);
 /* How many of the door's routes have never answered with success. */
 int door_unreached(enum ca_door door);

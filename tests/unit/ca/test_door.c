@@ -217,3 +217,16 @@ TEST(an_order_is_proven_spent_once_and_forgotten)
 	expect(order("b.example"), CA_OK, "");
 	assert_int_equal(mem_count(&w.mem, CA_T_ACME_ORDER), 1);
 }
+
+TEST(a_node_names_no_responder_of_its_own_choice)
+{
+	struct ca_entry *en;
+
+	must(profile());
+	en = honest();
+	en->u.issue.status.ocsp = span_str("http://elsewhere");
+	expect(world_apply(&w, en), CA_POLICY_CHANGED, "URLs");
+	en = world_issue(&w, "spiffe://td/ns/app/sa/web");
+	en->u.issue.status.crl = span_str("http://elsewhere");
+	expect(world_apply(&w, en), CA_BAD_FORMAT, "door");
+}

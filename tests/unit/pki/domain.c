@@ -284,3 +284,20 @@ void domain_member(
 	crypto_sign_detached(s.sig, NULL, text.p, text.len, sk);
 	MUST(wire_set_member_encode(out, 0, 0, &s, &err));
 }
+
+void domain_responder(const struct domain *d, struct ca_responder *r,
+    enum domain_sign way, struct buf *sig)
+{
+	uint8_t pk[CA_LOG_KEY_LEN], sk[crypto_sign_SECRETKEYBYTES],
+	    text[CA_VOUCH_LEN];
+	FREED struct buf tbs = {0};
+
+	memcpy(r->spki, d->spki[KEY_LEAF].p, sizeof(r->spki));
+	log_key(r->node, pk, sk);
+	ca_vouch_text(text, r->spki);
+	crypto_sign_detached(r->vouched, NULL, text, sizeof(text), sk);
+	if (r->not_after_s != 0 &&
+	    ocsp_responder_tbs(&tbs, r, buf_span(&d->issuer[0])))
+		domain_sign(d, sig, KEY_ISSUER, buf_span(&tbs), way);
+	r->signature = buf_span(sig);
+}

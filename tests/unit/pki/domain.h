@@ -6,7 +6,8 @@
 #define TESTS_PKI_DOMAIN_H
 
 #include "../must.h"
-#include "pki/pki.h"
+#include "ca/responder.h"
+#include "pki/ocsp.h"
 
 #define DOMAIN "td"
 #define DOMAIN_NODES 3             /* ids 1 to 3; Genesis has the first */
@@ -66,6 +67,10 @@ void domain_leaf(const struct domain *d, struct ca_issue *i, unsigned node,
  * when it is due. */
 void domain_freeze(const struct domain *d, struct ca_freeze_crl *f,
     unsigned node, const struct ca_crl *c, uint64_t *now_ms);
+
+/* As signer_sign_responder, by the first issuer. */
+void domain_responder(const struct domain *d, struct ca_responder *r,
+    enum domain_sign way, struct buf *sig);
 
 /* Entries: their bytes, appended to out. */
 /* Who is to vote has signed a head of that time. */

@@ -284,3 +284,46 @@ TEST(a_record_that_is_missing_is_noticed)
 	MUST(ca_row_next(ca, at, &at, &row, &err));
 	REFUSED(tlog_read(&log, at, row, &err), E_CORRUPT, "expected leaf 1");
 }
+
+/* life_h 0: the node shows its key. */
+static enum ca_outcome responder(
+    uint64_t hour, uint64_t life_h, enum domain_sign way)
+{
+	struct ca_entry en = {.kind = CA_RESPONDER, .u.responder.node = 1};
+	struct ca_responder *r = &en.u.responder;
+	uint64_t now_s = DOMAIN_T0 / 1000 + hour * 3600;
+	FREED struct buf sig = {0}, raw = {0};
+
+	if (life_h != 0) {
+		MUST(
+		    pki_key_id(buf_span(&d.spki[KEY_ISSUER]), r->issuer, &err));
+		r->not_before_s = now_s;
+		r->not_after_s = now_s + life_h * 3600;
+	}
+	domain_responder(&d, r, way, &sig);
+	MUST(wire_entry_encode(&raw, now_s * 1000, 1, &en, &err));
+	return apply(&raw);
+}
+
+TEST(a_responder_counts_when_it_is_due_and_signed)
+{
+	const struct ca_admin c = {.kind = CA_ADMIN_SET_PROFILE,
+	    .u.set_profile = {.name = span_str("web"),
+		.doors = CA_DOOR_EST,
+		.dns = {span_str("a.example")},
+		.dns_n = 1,
+		.status.ocsp = span_str("http://ca")}};
+
+	assert_int_equal(responder(0, 0, SIGN_WELL), CA_NOT_ALLOWED);
+	assert_int_equal(order_this(&c, SIGN_WELL), CA_OK);
+	assert_int_equal(responder(0, 48, SIGN_WELL), CA_CONFLICT);
+	assert_int_equal(responder(0, 0, SIGN_WELL), CA_OK);
+	assert_int_equal(responder(0, 0, SIGN_WELL), CA_CONFLICT);
+	for (enum domain_sign way = SIGN_NOWHERE; way < SIGN_WAYS; way++)
+		assert_int_equal(responder(0, 48, way), CA_BAD_SIGNATURE);
+	assert_int_equal(responder(0, 49, SIGN_WELL), CA_NOT_ALLOWED);
+	assert_int_equal(responder(0, 47, SIGN_WELL), CA_EXPIRED);
+	assert_int_equal(responder(0, 48, SIGN_WELL), CA_OK);
+	assert_int_equal(responder(11, 48, SIGN_WELL), CA_CONFLICT);
+	assert_int_equal(responder(13, 48, SIGN_WELL), CA_OK);
+}

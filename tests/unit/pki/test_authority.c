@@ -179,13 +179,13 @@ TEST(an_istiod_s_ca_names_workloads_and_itself)
 
 TEST(the_wrong_parts_make_no_issuer)
 {
-	struct buf spki, p384, out = {0};
+	struct buf spki, p521, out = {0};
 	struct span root = buf_span(&chain.root), td = span_str(TD);
 	struct span east = span_str("east"), key;
 	EVP_PKEY *big;
 
-	MUST(pki_key_new(CA_KEY_RSA2048, &big, &err));
-	spki_of(&p384, big);
+	big = EVP_EC_gen("P-521");
+	spki_of(&p521, big);
 	spki_of(&spki, chain.issuer_key);
 	key = buf_span(&spki);
 #define MAKE(signer, cert, spki, td, name, now)                                \
@@ -195,8 +195,8 @@ TEST(the_wrong_parts_make_no_issuer)
 	    "not that of the root");
 	REFUSED(MAKE(chain.root_key, SPAN_EMPTY, key, td, east, NOW_S), E_INVAL,
 	    "root certificate");
-	REFUSED(MAKE(chain.root_key, root, buf_span(&p384), td, east, NOW_S),
-	    E_INVAL, "not P-256");
+	REFUSED(MAKE(chain.root_key, root, buf_span(&p521), td, east, NOW_S),
+	    E_INVAL, "no kind");
 	REFUSED(MAKE(chain.root_key, root, key, span_str("Corp"), east, NOW_S),
 	    E_INVAL, "trust domain");
 	REFUSED(MAKE(chain.root_key, root, key, td, SPAN_EMPTY, NOW_S), E_INVAL,
@@ -210,7 +210,7 @@ TEST(the_wrong_parts_make_no_issuer)
 	assert_int_equal(out.len, 0);
 	no_leftovers();
 	buf_free(&spki);
-	buf_free(&p384);
+	buf_free(&p521);
 	EVP_PKEY_free(big);
 }
 
