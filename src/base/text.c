@@ -116,3 +116,9 @@ void text_lower(uint8_t *p, size_t len)
 		if (p[i] >= 'A' && p[i] <= 'Z')
 			p[i] += 'a' - 'A';
 }
+
+bool text_is(struct span s, const char *word)
+{
+	return s.len == strlen(word) &&
+	       strncasecmp((const char *)s.p, word, s.len) == 0;
+}

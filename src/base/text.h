@@ -22,6 +22,7 @@ bool base64_exactly(uint8_t *out, size_t len, struct span in) MUST_CHECK;
 bool decimal_read(struct span s, uint64_t *out) MUST_CHECK;
 /* Not empty, and printable ASCII without a space. */
 bool text_is_word(struct span s);
-void text_lower(uint8_t *p, size_t len); /* A to Z only, in any locale */
+bool text_is(struct span s, const char *word); /* in whatever case */
+void text_lower(uint8_t *p, size_t len);       /* A to Z only, in any locale */
 
 #endif

@@ -260,6 +260,8 @@ bool ca_namespace_allowed(const struct ca_cluster *c, struct span ns);
  */
 void ca_names_check(const struct ca_view *v, uint64_t node,
     const struct ca_issue *i, struct ca_result *out);
+/* In the same order. */
+bool ca_same_names(const struct ca_issue *a, const struct ca_issue *b);
 /* How long such a leaf lives, by the same two, if so long is asked for; 0: the
  * default. */
 uint64_t ca_life_s(

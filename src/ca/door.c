@@ -291,15 +291,19 @@ static bool lists_eq(
 	return a_n == b_n;
 }
 
+bool ca_same_names(const struct ca_issue *a, const struct ca_issue *b)
+{
+	return span_eq(a->uri, b->uri) &&
+	       lists_eq(a->dns, a->dns_n, b->dns, b->dns_n) &&
+	       lists_eq(a->ip, a->ip_n, b->ip, b->ip_n);
+}
+
 static bool is_renewed_by(const struct ca_issue *had, const void *arg)
 {
 	const struct ca_issue *i = arg;
 
 	return had->door == i->door && span_eq(had->requester, i->requester) &&
-	       span_eq(had->uri, i->uri) &&
-	       lists_eq(had->dns, had->dns_n, i->dns, i->dns_n) &&
-	       lists_eq(had->ip, had->ip_n, i->ip, i->ip_n) &&
-	       (i->usages & ~had->usages) == 0;
+	       ca_same_names(had, i) && (i->usages & ~had->usages) == 0;
 }
 
 enum code door_check_parent(const struct ca *ca, const struct ca_issue *i,

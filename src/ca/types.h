@@ -362,7 +362,8 @@ struct ca_acme_order {
 	struct span names[CA_LIST_MAX]; /* hosts, *.HOST, addresses as text */
 	size_t names_n;
 	uint8_t proofs[CA_LIST_MAX];
-	struct span why; /* the last challenge that failed did */
+	struct span why; /* the last challenge that failed did: its problem, a
+			    space, a sentence */
 	bool spent;
 	uint8_t serial[CA_SERIAL_LEN]; /* on that */
 };

@@ -60,6 +60,13 @@ enum code acme_refuse(struct exchange *x, const char *problem, enum code rc,
 	return err_set(e, rc, "%s", why);
 }
 
+static void give_nonce(struct exchange *x)
+{
+	buf_printf(&x->headers, "Replay-Nonce: %016llx%016llx\r\n",
+	    (unsigned long long)clock_unix_ms() / 1000,
+	    (unsigned long long)random_u64());
+}
+
 /* §6.7 */
 static void write_error(struct exchange *x, const char *why)
 {
@@ -67,6 +74,8 @@ static void write_error(struct exchange *x, const char *why)
 	    acme_call(x) != NULL ? acme_call(x)->problem : NULL;
 	json_t *o;
 
+	if (acme_call(x) == NULL)
+		give_nonce(x);
 	if (x->status < 400)
 		x->status = x->rc == E_UNAUTH ? 403 : code_http(x->rc);
 	if (x->status >= 429) {
@@ -158,9 +167,7 @@ enum code acme_open(struct exchange *x, struct err *e)
 		return err_nomem(e);
 	if (!text_is_word(buf_span(&k->host)))
 		return err_set(e, E_INVAL, "Host is no name");
-	buf_printf(&x->headers, "Replay-Nonce: %016llx%016llx\r\n",
-	    (unsigned long long)clock_unix_ms() / 1000,
-	    (unsigned long long)random_u64());
+	give_nonce(x);
 	acme_header(
 	    x, "Link: <", acme_url(x, "directory", NULL, 0), ">;rel=\"index\"");
 	if (x->route->method == HTTP1_GET)
@@ -186,6 +193,9 @@ static enum code read_rows(
 	struct acme_call *c = acme_call(x);
 	enum code rc = E_OK;
 
+	c->key_taken = c->inner.spki.len > 0 &&
+		       acme_account_of(ca, x->view, buf_span(&c->inner.spki),
+			   c->holder, e) == E_OK;
 	if (c->jws.spki.len > 0)
 		rc = acme_account_of(
 		    ca, x->view, buf_span(&c->jws.spki), c->ids[0], e);
@@ -403,6 +413,21 @@ static enum code update_account(struct exchange *x, struct err *e)
 	    write_account, e);
 }
 
+static enum code take_free_key(struct exchange *x, struct err *e)
+{
+	const struct acme_call *c = acme_call(x);
+	enum code rc = verify(x, c->account.spki, e); /* it was read anew */
+
+	if (rc != E_OK)
+		return rc;
+	if (!c->key_taken)
+		return take_key(x, &c->inner, e);
+	acme_header(x,
+	    "Location: ", acme_url(x, "account/", c->holder, CA_ACME_ID_LEN),
+	    "");
+	return err_set(e, E_CONFLICT, "an account has that key");
+}
+
 /* §7.3.5 */
 static enum code change_key(struct exchange *x, struct err *e)
 {
@@ -420,7 +445,7 @@ static enum code change_key(struct exchange *x, struct err *e)
 		return err_set(e, E_INVAL,
 		    "the new key has not signed for this account, its key and "
 		    "this URL");
-	return take_key(x, &c->inner, e);
+	return acme_look(x, take_free_key);
 }
 
 /* ---- The table ---- */

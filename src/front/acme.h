@@ -35,10 +35,13 @@ struct acme_call {
 	struct ca_acme_account account;
 	struct ca_acme_order order;
 	struct buf held[2], cert;
-	/* A challenge */
+	bool key_taken;                 /* that of inner, */
+	uint8_t holder[CA_ACME_ID_LEN]; /* by this account */
+					/* A challenge */
 	uint8_t name, proof;
 	struct prober *prober;
 	struct err failed;
+	char why[CA_ACME_WHY_MAX + 1];
 };
 
 static inline struct acme_call *acme_call(const struct exchange *x)

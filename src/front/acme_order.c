@@ -214,6 +214,7 @@ static json_t *challenge_json(const struct exchange *x, unsigned proof)
 {
 	const struct acme_call *c = acme_call(x);
 	unsigned had = c->order.proofs[c->name];
+	struct span why = c->order.why, problem = name_next_part(&why, ' ');
 	struct buf token = {0};
 	json_t *o;
 
@@ -225,8 +226,9 @@ static json_t *challenge_json(const struct exchange *x, unsigned proof)
 	    json_span(buf_span(&token)), "status", proof_status(had));
 	if (had > CA_PROOF_FAILED)
 		json_set(o, "error",
-		    json_pack("{s:s, s:o}", "type", ACME_ERROR "unauthorized",
-			"detail", json_span(c->order.why)));
+		    json_pack("{s:o, s:o}", "type",
+			json_sprintf(ACME_ERROR "%.*s", SPAN_ARG(problem)),
+			"detail", json_span(why)));
 	buf_free(&token);
 	return o;
 }
@@ -303,8 +305,12 @@ static enum code probed(struct exchange *x, struct err *e)
 	c->prober->busy = false;
 	if (c->failed.code != E_OK) {
 		a.proof |= CA_PROOF_FAILED;
-		a.why = span_of(
-		    c->failed.text, strnlen(c->failed.text, CA_ACME_WHY_MAX));
+		snprintf(c->why, sizeof(c->why), "%s %.180s",
+		    c->failed.code == E_NOTFOUND      ? "dns"
+		    : c->failed.code == E_UNAVAILABLE ? "connection"
+						      : "unauthorized",
+		    c->failed.text);
+		a.why = span_str(c->why);
 	}
 	return acme_log(x, a, judged, e);
 }
@@ -394,10 +400,13 @@ static enum code finalized_before(struct exchange *x, struct err *e)
 	const struct knock *k = x->knock;
 
 	return k->found != NULL &&
+		       ca_same_names(&k->found->u.issue, &k->issue) &&
 		       span_eq(k->found->u.issue.spki, buf_span(&k->csr.spki))
 		   ? write_order(x, e)
 		   : acme_refuse(x, "orderNotReady", E_DENIED,
-			 "the order has its certificate, for another key", e);
+			 "the order has its certificate, for another key or "
+			 "names",
+			 e);
 }
 
 static enum code finalize(struct exchange *x, struct err *e)
@@ -539,7 +548,7 @@ static bool is_outdated(
 		const struct ca_issuer *is = &v->issuers[k];
 
 		if (is->node == own->node &&
-		    is->not_after_s > own->not_after_s &&
+		    is->not_before_s > own->not_before_s &&
 		    ca_issuer_signs(v, is, now_ms / 1000) &&
 		    ca_issuer_from_ms(v, is) <= now_ms)
 			return true;
@@ -560,8 +569,8 @@ static enum code write_window(struct exchange *x, struct err *e)
 	start_s = i->not_before_s + life_s / 2;
 	end_s = i->not_after_s - life_s / 3;
 	if (x->knock->is_revoked || is_outdated(x->view, i, clock_unix_ms())) {
-		start_s = i->not_before_s;
-		end_s = start_s + 1;
+		end_s = i->not_before_s;
+		start_s = end_s - 3600; /* Caddy takes none of a second */
 	}
 	buf_add_str(&x->headers, "Retry-After: 300\r\n");
 	return json_finish(x,

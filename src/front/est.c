@@ -1,7 +1,6 @@
 /* est.c -- Enrollment over Secure Transport: RFC 7030, as RFC 8951 mends it
  * (docs/est.md).  A label in the path (§3.2.2) names a profile. */
 #include <string.h>
-#include <strings.h>
 
 #include "base/clock.h"
 #include "base/text.h"
@@ -59,12 +58,6 @@ static enum code cacerts(struct exchange *x, struct err *e)
 
 /* ---- Enrolment ---- */
 
-static bool is_word(struct span s, const char *word)
-{
-	return s.len == strlen(word) &&
-	       strncasecmp((const char *)s.p, word, s.len) == 0;
-}
-
 /* §3.2.3 and RFC 7617: the password says who it is, whatever the user is. */
 static enum code by_password(struct exchange *x, struct err *e)
 {
@@ -72,7 +65,7 @@ static enum code by_password(struct exchange *x, struct err *e)
 	struct buf pair = {0};
 	enum code rc;
 
-	if (is_word(name_next_part(&s, ' '), "Basic") &&
+	if (text_is(name_next_part(&s, ' '), "Basic") &&
 	    base64_decode(&pair, s, BASE64_STD, NULL) == E_OK) {
 		s = buf_span(&pair);
 		(void)name_next_part(&s, ':');
@@ -98,7 +91,7 @@ static enum code issue(struct exchange *x, struct err *e)
 	enum code rc;
 
 	k->asks = true;
-	if (!is_word(name_next_part(&type, ';'), "application/pkcs10")) {
+	if (!text_is(name_next_part(&type, ';'), "application/pkcs10")) {
 		x->status = 415;
 		return err_set(
 		    e, E_INVAL, "the body must be application/pkcs10");

@@ -1,18 +1,13 @@
 #include "http/http1.h"
 
 #include <string.h>
-#include <strings.h>
+
+#include "base/text.h"
 
 static enum code refuse(int *status, int with, struct err *e, const char *why)
 {
 	*status = with;
 	return err_set(e, E_INVAL, "%s", why);
-}
-
-static bool is_word(struct span s, const char *word)
-{
-	return s.len == strlen(word) &&
-	       strncasecmp((const char *)s.p, word, s.len) == 0;
 }
 
 /* Up to the first of that byte, which is taken too; the rest stays in s. */
@@ -144,7 +139,7 @@ static enum code take_length(struct span value, struct http1_request *out,
 static void take_connection(struct span value, struct http1_request *out)
 {
 	while (value.len > 0)
-		if (is_word(trim(cut(&value, ',')), "close"))
+		if (text_is(trim(cut(&value, ',')), "close"))
 			out->keep = false;
 }
 
@@ -157,30 +152,30 @@ static enum code take_header(struct span line, struct http1_request *out,
 	/* No space before the colon, no line that goes on (§5.1, §5.2). */
 	if (name.len == had || !is_token(name))
 		return refuse(status, 400, e, "a header is malformed");
-	if (is_word(name, "content-length"))
+	if (text_is(name, "content-length"))
 		return take_length(value, out, seen, status, e);
-	if (is_word(name, "transfer-encoding")) /* §6.3: allowed */
+	if (text_is(name, "transfer-encoding")) /* §6.3: allowed */
 		return refuse(status, 411, e, "send a Content-Length");
-	if (is_word(name, "host")) {
+	if (text_is(name, "host")) {
 		if (seen->host)
 			return refuse(status, 400, e, "Host is not one");
 		seen->host = true;
 		out->host = value;
-	} else if (is_word(name, "connection")) {
+	} else if (text_is(name, "connection")) {
 		take_connection(value, out);
-	} else if (is_word(name, "expect")) {
-		out->expects = is_word(value, "100-continue");
-	} else if (is_word(name, "content-type")) {
+	} else if (text_is(name, "expect")) {
+		out->expects = text_is(value, "100-continue");
+	} else if (text_is(name, "content-type")) {
 		out->content_type = value;
-	} else if (is_word(name, "if-none-match")) {
+	} else if (text_is(name, "if-none-match")) {
 		out->if_none_match = value;
-	} else if (is_word(name, "authorization")) {
+	} else if (text_is(name, "authorization")) {
 		out->authorization = value;
-	} else if (is_word(name, "x-vault-token")) {
+	} else if (text_is(name, "x-vault-token")) {
 		out->vault_token = value;
-	} else if (is_word(name, "origin")) {
+	} else if (text_is(name, "origin")) {
 		out->origin = value;
-	} else if (is_word(name, "sec-fetch-site")) {
+	} else if (text_is(name, "sec-fetch-site")) {
 		out->fetch_site = value;
 	}
 	return E_OK;

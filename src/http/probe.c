@@ -15,12 +15,15 @@
 #include "base/network.h"
 #include "base/sha256.h"
 #include "base/text.h"
+#include "base/url.h"
 
 #define CONNECT_MS 2000
 #define TALK_MS 4000
 #define RECORDS_MAX 64
 #define ANSWER_MAX 8192
 #define HANDSHAKE_MAX 65536
+#define REDIRECTS_MAX 3
+#define CHALLENGES "/.well-known/acme-challenge/"
 
 /* ---- Names ---- */
 
@@ -80,7 +83,7 @@ enum code probe_dns(const struct probe_config *c, const char *host,
 		found = found || span_eq(r.data[i], buf_span(&want));
 	buf_free(&want);
 	return found ? E_OK
-		     : err_set(e, E_DENIED,
+		     : err_set(e, r.n == 0 ? E_NOTFOUND : E_DENIED,
 			   "none of the %zu TXT records of %s is the right one",
 			   r.n, name);
 }
@@ -125,7 +128,7 @@ static int dial(
 	char text[48];
 
 	if (is_near(c, ip)) {
-		err_set(e, E_DENIED, "%s is the CA's own machine, or link",
+		err_set(e, E_UNAVAILABLE, "%s is the CA's own machine, or link",
 		    octets_text(ip, text));
 		return -1;
 	}
@@ -145,8 +148,8 @@ static int dial(
 		return fd;
 	if (fd >= 0)
 		close(fd);
-	err_set(e, E_DENIED, "%s, port %u: %s", octets_text(ip, text), port,
-	    strerror(fault));
+	err_set(e, E_UNAVAILABLE, "%s, port %u: %s", octets_text(ip, text),
+	    port, strerror(fault));
 	return -1;
 }
 
@@ -162,117 +165,13 @@ static int reach(const struct probe_config *c, const char *host, uint16_t port,
 
 	if (ip.len > 0)
 		return dial(c, ip, port, e);
-	err_set(e, E_DENIED, "the name server gives no address of %s", host);
+	err_set(e, E_NOTFOUND, "the name server gives no address of %s", host);
 	for (size_t i = 0; i < 2 && fd < 0; i++) {
 		look_up(c, host, types[i], &r);
 		if (r.n > 0)
 			fd = dial(c, r.data[0], port, e);
 	}
 	return fd;
-}
-
-/* ---- http-01 ---- */
-
-static bool line_ends(struct span s)
-{
-	for (size_t i = 0; i < s.len && s.p[i] != '\n'; i++)
-		if (s.p[i] > ' ')
-			return false;
-	return true;
-}
-
-/* The body is one line, which may come as one chunk. */
-enum code probe_http_judge(struct span answer, const char *text, struct err *e)
-{
-	bool chunked = false;
-	struct span line;
-	uint64_t status;
-
-	if (!span_line(&answer, &line))
-		return E_STALE;
-	if (!span_skip(&line, "HTTP/1.") || line.len < 5 ||
-	    !decimal_read(span_of(line.p + 2, 3), &status))
-		return err_set(e, E_DENIED, "the answer is not HTTP");
-	if (status != 200)
-		return err_set(e, E_DENIED, "the answer has status %u%s",
-		    (unsigned)status,
-		    status / 100 == 3 ? ", and no redirect is followed" : "");
-	do {
-		if (!span_line(&answer, &line))
-			return E_STALE;
-		chunked = chunked ||
-			  (line.len > 18 && strncasecmp((const char *)line.p,
-						"transfer-encoding:", 18) == 0);
-	} while (line.len > 1);
-	if ((chunked && !span_line(&answer, &line)) ||
-	    answer.len < strlen(text))
-		return E_STALE;
-	return span_skip(&answer, text) && line_ends(answer)
-		   ? E_OK
-		   : err_set(e, E_DENIED,
-			 "the answer is not the key authorization");
-}
-
-enum code probe_http(const struct probe_config *c, const char *host,
-    const char *text, struct err *e)
-{
-	int fd = reach(c, host, c->http_port, e);
-	uint64_t until_ms = clock_mono_ms() + TALK_MS;
-	bool v6 = strchr(host, ':') != NULL;
-	uint8_t answer[ANSWER_MAX];
-	enum code rc = E_STALE;
-	size_t len = 0;
-	ssize_t got;
-
-	if (fd < 0)
-		return E_DENIED;
-	dprintf(fd,
-	    "GET /.well-known/acme-challenge/%.*s HTTP/1.1\r\nHost: "
-	    "%s%s%s\r\nUser-Agent: quorate\r\nConnection: close\r\n\r\n",
-	    (int)strcspn(text, "."), text, v6 ? "[" : "", host, v6 ? "]" : "");
-	while (rc == E_STALE && await(fd, POLLIN, until_ms) &&
-	       (got = read(fd, answer + len, sizeof(answer) - len)) > 0) {
-		len += (size_t)got;
-		rc = probe_http_judge(span_of(answer, len), text, e);
-	}
-	close(fd);
-	return rc == E_STALE ? err_set(e, E_DENIED,
-				   "no answer with the key authorization came")
-			     : rc;
-}
-
-/* ---- tls-alpn-01 ---- */
-
-static const uint8_t protocol[] = "\12acme-tls/1"; /* after its length */
-
-static struct span span_asn1(const ASN1_STRING *s)
-{
-	return span_of(ASN1_STRING_get0_data(s), (size_t)ASN1_STRING_length(s));
-}
-
-/* RFC 8737 §3: that name alone, and the hash in a critical acmeIdentifier. */
-static bool proves(
-    X509 *cert, const char *host, struct span ip, const char *text)
-{
-	GENERAL_NAMES *names =
-	    X509_get_ext_d2i(cert, NID_subject_alt_name, NULL, NULL);
-	ASN1_OBJECT *oid = OBJ_txt2obj("1.3.6.1.5.5.7.1.31", 1);
-	X509_EXTENSION *ext =
-	    X509_get_ext(cert, X509_get_ext_by_OBJ(cert, oid, -1));
-	uint8_t want[2 + SHA256_LEN] = {V_ASN1_OCTET_STRING, SHA256_LEN};
-	bool named = sk_GENERAL_NAME_num(names) == 1 &&
-		     (ip.len > 0 ? X509_check_ip(cert, ip.p, ip.len, 0)
-				 : X509_check_host(cert, host, 0,
-				       X509_CHECK_FLAG_NO_WILDCARDS |
-					   X509_CHECK_FLAG_NEVER_CHECK_SUBJECT,
-				       NULL)) == 1;
-
-	sha256_of(want + 2, span_str(text));
-	ASN1_OBJECT_free(oid);
-	GENERAL_NAMES_free(names);
-	return named && ext != NULL && X509_EXTENSION_get_critical(ext) == 1 &&
-	       span_eq(span_asn1(X509_EXTENSION_get_data(ext)),
-		   span_of(want, sizeof(want)));
 }
 
 /* RFC 8738 §6: an address goes by its reverse name. */
@@ -310,26 +209,241 @@ static long read_little(BIO *b, int call, const char *data, size_t len, int i,
 		   : result;
 }
 
-static bool shake_hands(SSL *ssl, int fd)
+/* Whatever certificate the server has.  alpn may be empty.  NULL: it failed. */
+static SSL *shake_hands(
+    int fd, const char *host, struct span alpn, uint64_t until_ms)
 {
-	uint64_t until_ms = clock_mono_ms() + TALK_MS;
-	const uint8_t *chosen;
-	unsigned len;
+	SSL_CTX *ctx = SSL_CTX_new(TLS_client_method());
+	SSL *ssl = SSL_new(ctx);
+	uint8_t octets[16];
 	int done;
+	bool ok =
+	    ssl != NULL &&
+	    name_server(ssl, host, address_octets(span_str(host), octets)) &&
+	    SSL_set_fd(ssl, fd) == 1 &&
+	    SSL_set_min_proto_version(ssl, TLS1_2_VERSION) == 1 &&
+	    SSL_set_alpn_protos(ssl, alpn.p, (unsigned)alpn.len) == 0;
 
-	if (SSL_set_fd(ssl, fd) != 1 ||
-	    SSL_set_min_proto_version(ssl, TLS1_2_VERSION) != 1 ||
-	    SSL_set_alpn_protos(ssl, protocol, sizeof(protocol) - 1) != 0)
-		return false;
-	BIO_set_callback_ex(SSL_get_rbio(ssl), read_little);
-	while ((done = SSL_connect(ssl)) != 1)
-		if (SSL_get_error(ssl, done) != SSL_ERROR_WANT_READ ||
-		    !await(fd, POLLIN, until_ms))
+	SSL_CTX_free(ctx);
+	if (ok)
+		BIO_set_callback_ex(SSL_get_rbio(ssl), read_little);
+	while (ok && (done = SSL_connect(ssl)) != 1)
+		ok = SSL_get_error(ssl, done) == SSL_ERROR_WANT_READ &&
+		     await(fd, POLLIN, until_ms);
+	if (ok)
+		return ssl;
+	SSL_free(ssl);
+	return NULL;
+}
+
+static void hang_up(int fd, SSL *ssl)
+{
+	SSL_free(ssl);
+	ERR_clear_error();
+	close(fd);
+}
+
+/* ---- http-01 ---- */
+
+static bool line_ends(struct span s)
+{
+	for (size_t i = 0; i < s.len && s.p[i] != '\n'; i++)
+		if (s.p[i] > ' ')
 			return false;
-	SSL_get0_alpn_selected(ssl, &chosen, &len);
-	return span_eq(
-		   span_of(chosen, len), span_of(protocol + 1, protocol[0])) &&
-	       SSL_get0_peer_certificate(ssl) != NULL;
+	return true;
+}
+
+/* Its value, if the line is that header; name has its colon. */
+static bool is_header(struct span line, const char *name, struct span *value)
+{
+	size_t len = strlen(name);
+
+	if (line.len <= len || !text_is(span_of(line.p, len), name))
+		return false;
+	*value = span_of(line.p + len, line.len - len);
+	while (span_skip(value, " "))
+		continue;
+	while (value->len > 0 && value->p[value->len - 1] <= ' ')
+		value->len--;
+	return true;
+}
+
+/* The body is one line, which may come as one chunk. */
+enum code probe_http_judge(
+    struct span answer, const char *text, struct span *elsewhere, struct err *e)
+{
+	bool chunked = false;
+	struct span line, ignored;
+	uint64_t status;
+
+	if (!span_line(&answer, &line))
+		return E_STALE;
+	if (!span_skip(&line, "HTTP/1.") || line.len < 5 ||
+	    !decimal_read(span_of(line.p + 2, 3), &status))
+		return err_set(e, E_DENIED, "the answer is not HTTP");
+	do {
+		if (!span_line(&answer, &line))
+			return E_STALE;
+		if (status / 100 == 3 &&
+		    is_header(line, "location:", elsewhere))
+			return E_EXISTS;
+		chunked =
+		    chunked || is_header(line, "transfer-encoding:", &ignored);
+	} while (line.len > 1);
+	if (status != 200)
+		return err_set(
+		    e, E_DENIED, "the answer has status %u", (unsigned)status);
+	if ((chunked && !span_line(&answer, &line)) ||
+	    answer.len < strlen(text))
+		return E_STALE;
+	return span_skip(&answer, text) && line_ends(answer)
+		   ? E_OK
+		   : err_set(e, E_DENIED,
+			 "the answer is not the key authorization");
+}
+
+struct target {
+	bool tls;
+	char host[256], path[URL_MAX + 1];
+};
+
+/* The name's owner chooses it, and a node sits inside a network: so only to
+ * other challenges, which is no more than the name's address gave. */
+static bool follow(
+    const struct probe_config *c, struct span to, struct target *t)
+{
+	struct url u;
+	uint8_t octets[16];
+
+	if (url_parse(to, &u, NULL) != E_OK) {
+		u.path = to;
+	} else {
+		t->tls = u.tls;
+		if (u.port != (u.tls ? c->tls_port : c->http_port) ||
+		    u.host.p[0] == '[' ||
+		    address_octets(u.host, octets).len > 0)
+			return false;
+		span_copy(t->host, sizeof(t->host), u.host);
+	}
+	return text_is_word(u.path) &&
+	       span_copy(t->path, sizeof(t->path), u.path) &&
+	       span_skip(&u.path, CHALLENGES) &&
+	       strpbrk(t->path + strlen(CHALLENGES), "./\\%") == NULL;
+}
+
+/* Bytes; 0: no more come. */
+static size_t hear(
+    int fd, SSL *ssl, uint8_t *out, size_t room, uint64_t until_ms)
+{
+	ssize_t got;
+
+	do
+		got = ssl != NULL ? SSL_read(ssl, out, (int)room)
+				  : read(fd, out, room);
+	while (got < 0 &&
+	       (ssl != NULL ? SSL_get_error(ssl, -1) == SSL_ERROR_WANT_READ
+			    : errno == EAGAIN) &&
+	       await(fd, POLLIN, until_ms));
+	return got > 0 ? (size_t)got : 0;
+}
+
+static bool ask(int fd, SSL *ssl, const struct target *t)
+{
+	bool v6 = strchr(t->host, ':') != NULL;
+	char text[sizeof(*t) + 100];
+	int len = snprintf(text, sizeof(text),
+	    "GET %s HTTP/1.1\r\nHost: %s%s%s\r\nUser-Agent: "
+	    "quorate\r\nConnection: close\r\n\r\n",
+	    t->path, v6 ? "[" : "", t->host, v6 ? "]" : "");
+
+	return t->tls ? ssl != NULL && SSL_write(ssl, text, len) == len
+		      : write(fd, text, (size_t)len) == len;
+}
+
+/* E_EXISTS: t is the next one. */
+static enum code fetch(const struct probe_config *c, struct target *t,
+    const char *text, struct err *e)
+{
+	int fd = reach(c, t->host, t->tls ? c->tls_port : c->http_port, e);
+	uint64_t until_ms = clock_mono_ms() + TALK_MS;
+	struct span elsewhere = SPAN_EMPTY;
+	uint8_t answer[ANSWER_MAX];
+	enum code rc = E_STALE;
+	size_t len = 0, got;
+	SSL *ssl;
+
+	if (fd < 0)
+		return e->code;
+	ssl = t->tls ? shake_hands(fd, t->host, SPAN_EMPTY, until_ms) : NULL;
+	if (ask(fd, ssl, t))
+		while (rc == E_STALE &&
+		       (got = hear(fd, ssl, answer + len, sizeof(answer) - len,
+			    until_ms)) > 0) {
+			len += got;
+			rc = probe_http_judge(
+			    span_of(answer, len), text, &elsewhere, e);
+		}
+	hang_up(fd, ssl);
+	if (rc == E_EXISTS && !follow(c, elsewhere, t))
+		return err_set(e, E_UNAVAILABLE,
+		    "a redirect is followed only to a name's " CHALLENGES
+		    ", on port %u or %u",
+		    c->http_port, c->tls_port);
+	return rc == E_STALE ? err_set(e, len == 0 ? E_UNAVAILABLE : E_DENIED,
+				   "no answer with the key authorization came")
+			     : rc;
+}
+
+enum code probe_http(const struct probe_config *c, const char *host,
+    const char *text, struct err *e)
+{
+	struct target t = {0};
+
+	snprintf(t.host, sizeof(t.host), "%s", host);
+	snprintf(t.path, sizeof(t.path), CHALLENGES "%.*s",
+	    (int)strcspn(text, "."), text);
+	for (int i = 0; i <= REDIRECTS_MAX; i++) {
+		enum code rc = fetch(c, &t, text, e);
+
+		if (rc != E_EXISTS)
+			return rc;
+	}
+	return err_set(
+	    e, E_UNAVAILABLE, "more than %d redirects", REDIRECTS_MAX);
+}
+
+/* ---- tls-alpn-01 ---- */
+
+static const uint8_t protocol[] = "\12acme-tls/1"; /* after its length */
+
+static struct span span_asn1(const ASN1_STRING *s)
+{
+	return span_of(ASN1_STRING_get0_data(s), (size_t)ASN1_STRING_length(s));
+}
+
+/* RFC 8737 §3: that name alone, and the hash in a critical acmeIdentifier. */
+static bool proves(
+    X509 *cert, const char *host, struct span ip, const char *text)
+{
+	GENERAL_NAMES *names =
+	    X509_get_ext_d2i(cert, NID_subject_alt_name, NULL, NULL);
+	ASN1_OBJECT *oid = OBJ_txt2obj("1.3.6.1.5.5.7.1.31", 1);
+	X509_EXTENSION *ext =
+	    X509_get_ext(cert, X509_get_ext_by_OBJ(cert, oid, -1));
+	uint8_t want[2 + SHA256_LEN] = {V_ASN1_OCTET_STRING, SHA256_LEN};
+	bool named = sk_GENERAL_NAME_num(names) == 1 &&
+		     (ip.len > 0 ? X509_check_ip(cert, ip.p, ip.len, 0)
+				 : X509_check_host(cert, host, 0,
+				       X509_CHECK_FLAG_NO_WILDCARDS |
+					   X509_CHECK_FLAG_NEVER_CHECK_SUBJECT,
+				       NULL)) == 1;
+
+	sha256_of(want + 2, span_str(text));
+	ASN1_OBJECT_free(oid);
+	GENERAL_NAMES_free(names);
+	return named && ext != NULL && X509_EXTENSION_get_critical(ext) == 1 &&
+	       span_eq(span_asn1(X509_EXTENSION_get_data(ext)),
+		   span_of(want, sizeof(want)));
 }
 
 enum code probe_alpn(const struct probe_config *c, const char *host,
@@ -339,22 +453,24 @@ enum code probe_alpn(const struct probe_config *c, const char *host,
 	uint8_t octets[16];
 	struct span ip = address_octets(span_str(host), octets);
 	enum code rc = E_OK;
-	SSL_CTX *ctx;
+	const uint8_t *chosen = NULL;
+	unsigned len = 0;
 	SSL *ssl;
 
 	if (fd < 0)
-		return E_DENIED;
-	ctx = SSL_CTX_new(TLS_client_method());
-	ssl = SSL_new(ctx);
-	if (ssl == NULL || !name_server(ssl, host, ip) || !shake_hands(ssl, fd))
+		return e->code;
+	ssl = shake_hands(fd, host, span_of(protocol, sizeof(protocol) - 1),
+	    clock_mono_ms() + TALK_MS);
+	if (ssl != NULL)
+		SSL_get0_alpn_selected(ssl, &chosen, &len);
+	if (!span_eq(
+		span_of(chosen, len), span_of(protocol + 1, protocol[0])) ||
+	    SSL_get0_peer_certificate(ssl) == NULL)
 		rc = err_set(
 		    e, E_DENIED, "no TLS handshake with acme-tls/1 came about");
 	else if (!proves(SSL_get0_peer_certificate(ssl), host, ip, text))
 		rc = err_set(e, E_DENIED,
 		    "the certificate shown is not that of this challenge");
-	SSL_free(ssl);
-	SSL_CTX_free(ctx);
-	ERR_clear_error();
-	close(fd);
+	hang_up(fd, ssl);
 	return rc;
 }

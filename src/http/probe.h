@@ -1,6 +1,7 @@
 /* probe.h -- look whether somebody has put a text where only the owner of a
- * name can: ACME's three challenges.  Each blocks for up to some ten seconds;
- * any thread that takes no SIGPIPE.  Nothing that was fetched is in an error.
+ * name can: ACME's three challenges.  Each blocks for up to some ten seconds a
+ * connection; any thread that takes no SIGPIPE.  Nothing that was fetched is in
+ * an error.
  */
 #ifndef QUORATE_HTTP_PROBE_H
 #define QUORATE_HTTP_PROBE_H
@@ -13,16 +14,18 @@ struct probe_config {
 	bool loopback; /* such addresses are dialled too */
 };
 
-/* host: a name, or an address.  text: the key authorization (RFC 8555 §8.1). */
+/* host: a name, or an address.  text: the key authorization (RFC 8555 §8.1).
+ * E_NOTFOUND: the name server has nothing; E_UNAVAILABLE: nothing was reached;
+ * E_DENIED: it is not the text. */
 typedef enum code probe_fn(const struct probe_config *c, const char *host,
     const char *text, struct err *e) MUST_CHECK;
-probe_fn probe_http; /* RFC 8555 §8.3; no redirect is followed */
+probe_fn probe_http; /* RFC 8555 §8.3 */
 probe_fn probe_dns;  /* §8.4 */
 probe_fn probe_alpn; /* RFC 8737 */
 
-/* Is what has come so far an answer with that body?  Pure.  E_STALE: not yet.
- */
-enum code probe_http_judge(
-    struct span answer, const char *text, struct err *e) MUST_CHECK;
+/* Is what has come so far an answer with that body?  Pure.  E_STALE: not yet;
+ * E_EXISTS: it is *elsewhere, which borrows from answer. */
+enum code probe_http_judge(struct span answer, const char *text,
+    struct span *elsewhere, struct err *e) MUST_CHECK;
 
 #endif

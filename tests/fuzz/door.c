@@ -77,7 +77,7 @@ WRAP(bool, jws_has_mac, const struct jws *j, struct span key)
 WRAP(enum code, probe_http, const struct probe_config *c, const char *host,
     const char *text, struct err *e)
 {
-	return probe_http_judge(whole, "proof", e);
+	return probe_http_judge(whole, "proof", &(struct span){0}, e);
 }
 
 WRAP(enum code, probe_dns, const struct probe_config *c, const char *host,

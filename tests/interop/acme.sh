@@ -7,7 +7,7 @@ set -u
 need_go acme
 world_new
 must "Go's client builds" go build -C "$ROOT/tests/interop/outside" -mod=readonly \
-	-buildvcs=false -o "$B/interop/" ./acme
+	-buildvcs=false -o "$B/interop/" ./acme ./ari
 host=$NET.100 # every name's
 where=(--set "acme.resolver=$host" --set acme.resolver_port=5053 --set acme.http_port=5002 --set acme.tls_port=5001)
 must "a trust domain" domain_new east "${where[@]}"
@@ -53,14 +53,9 @@ by_lego() {
 		--email a@shop.example --eab --kid "$EAB_KID" --hmac "$EAB_HMAC_KEY" \
 		--tls --tls.port "$host:5001" -d b.shop.example run
 }
-# RFC 9773: what the node says to a client with that certificate.
-renews() { # folder
-	local id= hex
-	for hex in $(q cert show "$(serial_of "$T/$1/leaf.pem")" -o json | jq -r '.issuer, .serial'); do
-		id+=.$(basenc --base16 -d <<<"${hex^^}" | basenc --base64url | tr -d =)
-	done
-	https west "/acme/renewal/${id#.}" | holds --arg when "$2" \
-		'.suggestedWindow | if $when == "now" then (.end | fromdate) < now else (.start | fromdate) > now end'
+renews() { # folder now|later
+	openssl x509 -in "$T/$1/leaf.pem" -outform der |
+		SSL_CERT_FILE=$root no_proxy='*' "$B/interop/ari" "$directory" | grep -x "$2"
 }
 
 check "certbot, by http-01" by_certbot certonly --standalone --http-01-address "$host" --http-01-port 5002 -d a.shop.example
@@ -100,6 +95,11 @@ must "that node was killed" wait_for 5 node_gone east
 node_start east
 check "and finds its state whole" node_wait east
 check "as the others'" wait_for 15 heads_equal east,west,south
+directory=https://$(at south)/acme/directory must "a third node's certificate" by_lego
+must "is there" got c "$T/lego/certificates/b.shop.example.crt" b.shop.example
+check "to be renewed later" wait_for 5 renews c later
+must "its issuer is revoked" q issuer revoke south --passphrase-file "$T/passphrase"
+check "and then at once" wait_for 5 renews c now
 must "the binding is dismissed" q_all profile dismiss web servers
 expect 1 "and its accounts with it" 'binding has ended' by_lego
 finish

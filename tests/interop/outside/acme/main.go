@@ -170,11 +170,13 @@ func claims() {
 	leaf := must(finish(c, o, k, name))[0]
 	claim("an answer that was lost is given again", "true", fmt.Errorf("%v", bytes.Equal(leaf, must(finish(c, o, k, name))[0])))
 	claim("but one order gives one certificate", "orderNotReady", errOf(finish(c, o, key(), name)))
+	claim("also for that key", "orderNotReady", errOf(finish(c, o, k, "other.shop.example")))
 	claim("another account does not revoke it", "unauthorized", other.RevokeCert(ctx, nil, leaf, 1))
 	claim("nor any key", "unauthorized", other.RevokeCert(ctx, key(), leaf, 1))
 	claim("its own key does", "", other.RevokeCert(ctx, k, leaf, 1))
 	thief.Key = c.Key
 	claim("an account takes no other's key", "409", c.AccountKeyRollover(ctx, other.Key))
+	claim("and is told whose it is", "/acme/account/", fmt.Errorf("%s", c.AccountKeyRollover(ctx, other.Key).(*acme.Error).Header.Get("Location")))
 	claim("nor its own", "409", c.AccountKeyRollover(ctx, c.Key))
 	claim("but a new one", "", c.AccountKeyRollover(ctx, key()))
 	claim("and the last is worth nothing", "signature", errOf(thief.GetOrder(ctx, o.URI)))
