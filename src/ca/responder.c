@@ -48,11 +48,21 @@ static bool lasts(const struct ca_view *v, const struct ca_responder *r,
 		   r->not_after_s >= after_leaves_s(v, by, now_s, SPARE_S / 2));
 }
 
+/* Not one whose own keys were stolen, or that the root has not signed for. */
+static bool has_issuer(const struct ca_view *v, uint64_t node, uint64_t now_s)
+{
+	for (size_t i = 0; i < v->issuers_n; i++)
+		if (v->issuers[i].node == node &&
+		    ca_crl_goes_on(&v->issuers[i], now_s))
+			return ca_node_has_doors(ca_view_node(v, node));
+	return false;
+}
+
 static bool is_wanted(const struct ca_view *v, uint64_t node,
     const struct ca_issuer *by, uint64_t now_s)
 {
 	return (ca_doors(v) & CA_DOOR_OCSP) != 0 &&
-	       ca_node_has_doors(ca_view_node(v, node)) &&
+	       has_issuer(v, node, now_s) &&
 	       (by == NULL ||
 		   (ca_crl_goes_on(by, now_s) &&
 		       ca_node_has_doors(ca_view_node(v, by->node)) &&

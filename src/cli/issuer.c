@@ -115,7 +115,7 @@ const struct cli_command cli_issuer[] = {
 	    {"--not-for-istio", NULL,
 		"lets --key name Ed25519 and ML-DSA: those nodes serve only "
 		"doors then"},
-	    PASSPHRASE_OPTION, {NULL, NULL, NULL}}},
+	    FORCE_OPTION, PASSPHRASE_OPTION, {NULL, NULL, NULL}}},
     {"issuer", "retire", "NAME", 1, 1,
 	"it signs no leaf any more; its CRL goes on", issuer_retire_run,
 	{FORCE_OPTION, {NULL, NULL, NULL}}},

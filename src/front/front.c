@@ -144,13 +144,26 @@ enum code front_start(struct front **out, const struct front_config *c,
 	return rc;
 }
 
+/* OpenSSL does not say that it lacks an algorithm. */
+static enum code why_no_tls(struct span chain_pem, enum code rc, struct err *e)
+{
+	struct buf der = {0};
+	uint32_t lacked =
+	    pki_pem_first(chain_pem, "CERTIFICATE", &der, NULL) == E_OK
+		? pki_signed_by(buf_span(&der)) & pki_lacks()
+		: 0;
+
+	buf_free(&der);
+	return lacked != 0 ? pki_kind_check(lacked, e) : rc;
+}
+
 enum code front_set_tls(
     struct front *f, struct span chain_pem, struct span key_pem, struct err *e)
 {
 	enum code rc = http_set_tls(f->http, chain_pem, key_pem, e);
 
 	if (rc != E_OK)
-		return rc;
+		return why_no_tls(chain_pem, rc, e);
 	pthread_mutex_lock(&f->open_lock);
 	if (f->api_key == NULL) /* it is the same for life */
 		rc = pki_key_from_pem(key_pem, &f->api_key, e);

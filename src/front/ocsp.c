@@ -20,6 +20,7 @@
 /* For a serial that is not known a quorum is asked, since it may be a moment
  * old.  Anybody can make one up: so not more often than this. */
 #define UNKNOWN_EVERY_MS 20
+#define UNKNOWN_AT_ONCE_MS 2000
 
 struct ocsp {
 	struct ocsp_answer kept[SETS][WAYS];
@@ -162,12 +163,16 @@ static enum code take_status(struct exchange *x, struct err *e)
 static enum code not_found(struct exchange *x, struct err *e)
 {
 	const struct call *c = x->knock->own;
-	uint64_t now = clock_mono_ms();
+	uint64_t now = clock_mono_ms(), *spent_ms = &x->front->ocsp->unknown_ms;
 
-	if (c->confirmed || now < x->front->ocsp->unknown_ms)
+	if (c->confirmed)
 		return err_set(
 		    e, E_NOTFOUND, "no such certificate is known here");
-	x->front->ocsp->unknown_ms = now + UNKNOWN_EVERY_MS;
+	if (*spent_ms > now + UNKNOWN_AT_ONCE_MS)
+		return err_set(e, E_EXHAUSTED,
+		    "this node does not know the certificate yet, if there is "
+		    "one");
+	*spent_ms = (*spent_ms > now ? *spent_ms : now) + UNKNOWN_EVERY_MS;
 	return confirm(x);
 }
 

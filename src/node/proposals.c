@@ -31,6 +31,7 @@
 #define BATCH_BYTES (1U << 20)
 #define MARKS_AT_ONCE 30
 #define MARK_ASKED_MS 10000
+#define SLOW_SIGNING_MAX 4 /* leaves */
 
 /* ---- The table ---- */
 
@@ -335,11 +336,28 @@ static void post(struct node *n, struct proposal *like)
 
 /* ---- Certificates ---- */
 
+/* The loop waits for a head or a CRL behind all leaves that the signer has:
+ * few, where each takes milliseconds. */
+static bool signer_has_enough(const struct node *n, const struct ca_issue *i)
+{
+	const char *token = n->datadir.config.issuer_key;
+	const struct ca_issuer *is;
+
+	if (signer_asked(n->signer) < SLOW_SIGNING_MAX)
+		return false;
+	is = ca_view_issuer(n->view, i->issuer);
+	return (token != NULL && token[0] != '\0') ||
+	       (is != NULL && (ca_key_kind(is->spki) &
+				  (CA_KEY_P256 | CA_KEY_ED25519)) == 0);
+}
+
 /* False: the signer takes no more now. */
 static bool ask_signer(struct node *n, struct proposal *p)
 {
 	struct err e = {0};
-	enum code rc = signer_ask(n->signer, p->id, p->issue, &e);
+	enum code rc = signer_has_enough(n, p->issue)
+			   ? E_UNAVAILABLE
+			   : signer_ask(n->signer, p->id, p->issue, &e);
 
 	if (rc == E_OK)
 		set_state(n, p, PROPOSAL_SIGNING);
@@ -622,7 +640,14 @@ enum code proposals_sign(struct node *n, struct err *e)
 	for (p = n->proposals.oldest; p != NULL && n->proposals.to_sign_n > 0;
 	     p = next) {
 		next = p->next;
-		if (p->state == PROPOSAL_TO_SIGN && !ask_signer(n, p))
+		if (p->state != PROPOSAL_TO_SIGN)
+			continue;
+		/* Or, in a long queue, each is signed just too late. */
+		if (p->deadline_ms < clock_mono_ms() + NODE_ANSWER_MS / 2)
+			fail(n, p, E_UNAVAILABLE,
+			    "this node is asked for more than it can sign, and "
+			    "nothing was logged");
+		else if (!ask_signer(n, p))
 			break;
 	}
 	return E_OK;

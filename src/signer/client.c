@@ -544,6 +544,11 @@ uint64_t signer_until_ms(const struct signer *s)
 	return s->until_ms;
 }
 
+size_t signer_asked(const struct signer *s)
+{
+	return s->asked;
+}
+
 int signer_pid(const struct signer *s)
 {
 	return s->pid;

@@ -97,6 +97,8 @@ enum code signer_next_keys(struct signer *s, uint32_t key_kind,
 enum code signer_ask(struct signer *s, uint64_t id, const struct ca_issue *i,
     struct err *e) MUST_CHECK;
 
+size_t signer_asked(const struct signer *s); /* and it has not answered */
+
 /* What the signer adds to a record; validity is by its own clock, back-dated,
  * and shortened to policy and issuer. */
 struct signer_answer {

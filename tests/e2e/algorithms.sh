@@ -123,6 +123,13 @@ switch() { # kind [--not-for-istio]
 expect 2 "no issuer leaves the mesh by accident" 'say --not-for-istio' rotate ed25519
 expect 0 "a rotation to P-384 warns" 'warning: P-384' rotate p384
 for kind in p384 rsa2048 ${ALL:+rsa3072 rsa4096}; do switch "$kind"; done
+if [ -n "${ALL-}" ]; then
+	quorate-load --server "${ADDR[east]}:8443" --root "$T/admin/root.pem" --token "$workload" \
+		--connections 8 --streams 100 --retry-ms 100 --seconds 8 --json >"$T/load.json"
+	echo "# $(jq -c 'del(.per_second)' "$T/load.json")"
+	check "a slow issuer that is overrun sends clients on, and gives the others theirs" \
+		holds '.acknowledged > 50' <"$T/load.json"
+fi
 switch ed25519 --not-for-istio
 if [ -n "$mixed" ]; then
 	expect 1 "ML-DSA waits until every node has it" 'west.*OpenSSL 3.5' rotate mldsa44 --not-for-istio

@@ -97,5 +97,9 @@ must "a node joins" node_join north
 check "and answers too" wait_for 10 says ': good' north e
 must "an issuer is revoked" q_all issuer revoke east --passphrase-file "$T/passphrase"
 check "and its leaves with it" says cACompromise north e
+must "one more node" node_join far
+must "and its certificate" gets f far
+check "of which the others speak" wait_for 10 says ': good' north f
+check "but not the node whose issuer was revoked" later east f
 check "all have one log" wait_for 10 heads_equal east,west,south,north
 finish

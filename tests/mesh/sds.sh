@@ -86,6 +86,30 @@ must "and ready" node_wait east
 must "the other is revoked" q revoke "$(serial_of "$T/box/leaf.pem")"
 check "and is refused, too" wait_for 40 not ask box
 
+# ---- Other kinds of issuers ----
+
+rotate() {
+	q issuer rotate --passphrase-file "$T/passphrase" "$@"
+}
+client_by() { # name signature
+	client "$1" && openssl x509 -in "$T/$1/leaf.pem" -noout -text | grep "$2"
+}
+has_crls() { # at least so many
+	[ "$(curl -sS --noproxy '*' "http://${ADDR[east]}:8080/crl.pem" | grep -c BEGIN)" -ge "$1" ]
+}
+must "a node for doors" node_join plant
+expect 1 "not all leave the mesh" 'no node would be left' rotate --key ed25519 --not-for-istio
+must "but that one" rotate plant --key "${DOORS_KEY:-ed25519}" --not-for-istio
+must "whose CRL goes to the Envoy too" wait_for 20 has_crls 4
+for kind in p384:SHA384 rsa2048:WithRSA; do
+	name=${kind%:*}
+	must "$name: an issuer" rotate east --key "$name"
+	must "$name: signs" wait_for 20 client_by "$name" "${kind#*:}"
+	check "$name: the Envoy takes its leaf" wait_for 10 ask "$name"
+	must "$name: which is revoked" q revoke "$(serial_of "$T/$name/leaf.pem")"
+	check "$name: and refused" wait_for 10 not ask "$name"
+done
+
 # ---- What there is not ----
 
 must "the Envoy ends" kill "${PID[envoy]}"

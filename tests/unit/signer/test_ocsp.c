@@ -10,7 +10,7 @@ static uint8_t sig[CA_ANY_SIG_MAX];
 void before_each(void)
 {
 	begin();
-	world_show_head(&w, s);
+	feed_genesis();
 	own = (struct ca_responder){.node = 1};
 	MUST(signer_sign_responder(s, &own, sig, &err));
 	memcpy(own.issuer, first_issuer(), CA_KEY_ID_LEN);
