@@ -226,7 +226,7 @@ deps:
 	$(wildcard chaos/rules.mk)
 
 # What scripts on real nodes run.
-NODE_PROGRAMS = $(BINS) $(TRACE_CHECK) $(LOAD_PROGRAMS) $(TRAITOR) $(CHAOS_PROGRAMS)
+NODE_PROGRAMS = $(BINS) $(TRACE_CHECK) $(LOAD_PROGRAMS) $(TRAITOR) $(PLANTED)
 TEST_PROGRAMS = $(ALL_TESTS) $(SIM_PROGRAM) $(SIM_STORE) $(MUTANT_PROGRAMS) \
 	$(CONFORMANCE) $(DIFF) $(NODE_PROGRAMS)
 # The corpora run under sanitizers in `make test` too.
@@ -265,7 +265,7 @@ traitor: deps
 # ---- Checks ---------------------------------------------------------------------
 
 SOURCES = $(wildcard raft/*.[ch] include/*.h src/*/*.[ch] tests/*/*.[ch] \
-	tests/unit/*/*.[ch] chaos/*.[ch])
+	tests/unit/*/*.[ch])
 
 check: test-all lint sanitize
 

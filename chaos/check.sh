@@ -1,58 +1,25 @@
 #!/bin/bash
-# The chaos stage of `make test`: under faults nothing is lost, and a planted
-# loss is found.  usage: check.sh [clean|planted]
-#
-# SECONDS_EACH=n of faults for the clean one (60; the planted one takes at most
-# 20); SEED=s for the plan.
+# The chaos stage of `make test-all`: under a plan of faults every rule holds and
+# finds its planted errors, and a node that really drops a record is found.
+# How soon all are well is for `make chaos` to judge: tests are not timed.
 set -u
 cd "$(dirname "$0")/.." || exit
-B=${B:-build}
-seconds=${SECONDS_EACH:-60}
-failed=0
 
-run() { # option...
-	out=$("$B/bin/quorate-chaos" ${SEED:+--seed "$SEED"} "$@" 2>&1)
-	rc=$?
-	printf '%s\n' "$out"
-}
+out=$(chaos/run.sh -plan chaos/plans/short -seed 1 -patience 60s -plant 2>&1)
+rc=$?
+echo "$out"
+[[ $out != skip* ]] || exit 0
+[ $rc = 0 ] || printf 'not '
+echo "ok every rule holds under faults"
 
-result() { # status claim
-	if [ "$1" -eq 0 ]; then
-		echo "ok $2"
-	else
-		echo "not ok $2"
-		failed=1
-	fi
-}
-
-clean() {
-	run --seconds "$seconds"
-	result $rc "nothing acknowledged is lost in $seconds s of chaos"
-}
-
-# For the right reason: it is the record that is missing, on that node; and the
-# node does not serve: it has seen that its state is another, or, started anew
-# and far behind, that no snapshot continues it.  (The text says which.)
-planted() {
-	run --planted --seconds $((seconds < 20 ? seconds : 20))
-	[ $rc -eq 1 ] &&
-		grep -q 'planted: drop a record: south' <<<"$out" &&
-		grep -q '^VIOLATION lost: .* is not in the log of south' \
-			<<<"$out" &&
-		grep -qE '^VIOLATION (stuck|refuses): south' <<<"$out" &&
-		! grep -q '^VIOLATION lost: .* of \(east\|west\)' <<<"$out"
-	rc=$?
-	[ $rc -ne 0 ] ||
-		rm -rf "$(sed -n "s/^the nodes' data and logs: //p" <<<"$out")"
-	result $rc "a planted loss of one record is found"
-}
-
-case ${1-} in
-clean) clean ;;
-planted) planted ;;
-*)
-	clean
-	planted
-	;;
-esac
-exit $failed
+# For the right reason: it is a record that is missing, and on that node.
+out=$(chaos/run.sh -for 0s -drop -patience 3s -report /dev/null 2>&1)
+if grep -q '^VIOLATION logged: .* is not in the log of c' <<<"$out" &&
+	! grep -q '^VIOLATION logged: .* [ab]$' <<<"$out"; then
+	rm -rf "$(sed -n "s/^the nodes' data and logs: //p" <<<"$out")"
+else
+	printf '%s\nnot ' "$out"
+	rc=1
+fi
+echo "ok a planted loss of one record is found"
+exit $rc

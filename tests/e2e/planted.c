@@ -1,5 +1,5 @@
 /* planted.c -- linked into build/bin/quorated-planted only: a node that loses a
- * record, so that it can be seen whether quorate-chaos finds out; or one that
+ * record, so that it can be seen whether chaos finds out; or one that
  * an entry ends, so that tests/e2e/skip.sh can show the way back. */
 #include <stdlib.h>
 #include <string.h>
@@ -14,7 +14,7 @@ enum code __wrap_ca_apply(struct ca *ca, uint64_t index,
     const struct ca_entry *entry, struct span raw, struct ca_result *out,
     struct err *e);
 
-/* quorate-chaos has no line in its books for what others ask. */
+/* chaos has no line in its books for what others ask. */
 static bool is_clients(struct span uri)
 {
 	return memmem(uri.p, uri.len, "/ns/shop/", 9) != NULL &&

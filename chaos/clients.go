@@ -1,0 +1,377 @@
+package main
+
+// Everybody who wants something of the nodes meanwhile.
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"context"
+	crand "crypto/rand"
+	"crypto/sha256"
+	"crypto/x509"
+	"encoding/base64"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"net"
+	"net/http"
+	"os"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/crypto/acme"
+	"golang.org/x/crypto/ocsp"
+	"golang.org/x/mod/sumdb/tlog"
+)
+
+// startClients returns what stops them.
+func (w *world) startClients() func() {
+	var all sync.WaitGroup
+	ctx, stop := context.WithCancel(context.Background())
+	w.books.Served = map[string]int{}
+	count := func(what string, n int) {
+		w.books.Lock()
+		defer w.books.Unlock()
+		w.books.Served[what] += n
+	}
+	// Each has worked once before any fault.
+	repeat := func(what string, pause time.Duration, do func() error) {
+		if err := within(time.Minute, do); err != nil {
+			need(fmt.Errorf("%s: %w", what, err))
+		}
+		count(what, 1)
+		all.Go(func() {
+			for {
+				select {
+				case <-ctx.Done():
+					return
+				case <-time.After(pause/2 + rand.N(pause)):
+					if do() == nil {
+						count(what, 1)
+					}
+				}
+			}
+		})
+	}
+	const ms = time.Millisecond
+	var term atomic.Uint64
+	var doomed atomic.Value
+	for _, n := range w.nodes {
+		repeat("workloads", 200*ms, w.newAgent(n, n.name).renew)
+		repeat("statuses", 500*ms, func() error { return w.watchLeader(n, &term) })
+	}
+	repeat("revocations", 1500*ms, func() error { return w.revoke(&doomed) })
+	repeat("blocks", 5000*ms, w.block)
+	repeat("changes of policy", 5000*ms, w.changePolicy)
+	repeat("changes of token keys", 5000*ms, w.changeTokenKeys)
+	repeat("impostors refused", 2000*ms, w.pretend)
+	repeat("ACME orders with OCSP", 1500*ms, w.acmeClient())
+	for _, n := range w.nodes {
+		repeat("linearizable reads", 600*ms, func() error { return w.readAll(n, doomed.Load().(string)) })
+	}
+	repeat("CRLs and bundles", 400*ms, w.readCRLs)
+	repeat("tiles", 1000*ms, w.readTiles)
+	repeat("pages", 3000*ms, w.readPage)
+	return func() { stop(); all.Wait() }
+}
+
+func (w *world) watchLeader(n *node, term *atomic.Uint64) error {
+	s, err := read[status](w, n.https("/v1/status"))
+	if s.Role == "leader" && s.Term > term.Load() {
+		term.Store(s.Term)
+		w.leader.Store(n)
+		note(&w.books, &w.books.Terms, Term{n.name, now()})
+	}
+	return err
+}
+
+// ---- Operators ----
+
+// newest is the last certificate that only its own revocation would end.
+func (b *books) newest() string {
+	b.Lock()
+	defer b.Unlock()
+	i := len(b.Held) - 1
+	for strings.Contains(b.Held[i].Proven, "victim") {
+		i--
+	}
+	return b.Held[i].Serial
+}
+
+func (w *world) revoke(doomed *atomic.Value) error {
+	serial := w.books.newest()
+	doomed.Store(serial)
+	return w.books.write("serial "+serial, revoked, func() error { return w.order("revoke", serial) })
+}
+
+// A workload asks on while it is blocked.
+func (w *world) block() error {
+	a := w.newAgent(pick(w.nodes), fmt.Sprint("victim-", rand.Uint64()))
+	defer a.CloseIdleConnections()
+	if code, why := a.ask(); code != "0" {
+		return errors.New(why)
+	}
+	var racing sync.WaitGroup
+	racing.Go(func() {
+		for range 4 {
+			time.Sleep(rand.N(30 * time.Millisecond))
+			a.ask()
+		}
+	})
+	err := w.books.write("identity "+a.proven, 1, func() error { return w.order("revoke", a.proven) })
+	a.ask()
+	racing.Wait()
+	return err
+}
+
+func (w *world) changePolicy() error {
+	quota := 1e8 + now().Milliseconds()
+	return w.books.write("policy", quota, func() error { return w.order("policy", "set", "--quota-cluster", fmt.Sprint(quota)) })
+}
+
+func (w *world) changeTokenKeys() error {
+	cluster, number := pick(w.nodes).name, now().Milliseconds()
+	return w.books.write("keys "+cluster, number, func() error { return w.setTokenKeys(cluster, number) })
+}
+
+// With a token of its own making, or for another's name.
+func (w *world) pretend() error {
+	a := w.newAgent(pick(w.nodes), "impostor")
+	defer a.CloseIdleConnections()
+	if a.wants = identity("a"); rand.N(2) == 0 {
+		a.token, a.proven = token(a.home.name, newKey(), "a"), ""
+	}
+	if code, why := a.ask(); code != "16" && code != "7" && code != "3" {
+		return errors.New(why)
+	}
+	return nil
+}
+
+// ---- Readers ----
+
+type head struct {
+	Index  int64
+	Size   int64 `json:"tree_size"`
+	Root   string
+	Digest string `json:"state_digest"`
+}
+
+func (w *world) readAll(n *node, doomed string) error {
+	from := now()
+	h, err := read[head](w, n.https("/v1/head"+linearizable))
+	if err != nil {
+		return err
+	}
+	w.books.saw("log", h.Index, from)
+	w.books.sawTree(n, tlog.Tree{N: h.Size, Hash: tlog.Hash(must(hex.DecodeString(h.Root)))})
+	if rand.N(4) == 0 {
+		return w.readView(n)
+	}
+	serial := pick([]string{doomed, w.books.newest()})
+	from = now()
+	r, err := read[Record](w, n.https("/v1/certs/"+serial+linearizable))
+	if err == nil || err == errAbsent {
+		w.books.saw("serial "+serial, r.state(), from)
+	}
+	return err
+}
+
+func (r Record) state() int64 {
+	switch {
+	case r.Serial == "":
+		return absent
+	case r.Revoked != nil:
+		return revoked
+	}
+	return issued
+}
+
+func (w *world) readView(n *node) error {
+	from := now()
+	v, err := read[view](w, n.https("/v1/view"+linearizable))
+	if err != nil {
+		return err
+	}
+	w.books.saw("policy", v.Policy.Quota, from)
+	for _, c := range v.Clusters {
+		for _, key := range c.Keys {
+			if number, err := strconv.ParseInt(key.Kid, 10, 64); err == nil {
+				w.books.saw("keys "+c.Name, number, from)
+			}
+		}
+	}
+	return nil
+}
+
+func (b *books) sawTree(n *node, t tlog.Tree) {
+	if b.isNew(t) {
+		note(b, &b.Heads, Head{Tree: t, Node: n.name})
+	}
+}
+
+func (b *books) sawCRLs(n *node, text []byte) {
+	all := blocks(text)
+	if len(all) == 0 || len(all) != bytes.Count(text, []byte("-----BEGIN")) {
+		b.incident("%s shows CRLs that are not whole", n.name)
+	}
+	for _, der := range all {
+		if !b.isNew(sha256.Sum256(der)) {
+			continue
+		}
+		if c, err := x509.ParseRevocationList(der); err != nil {
+			b.incident("a CRL of %s: %v", n.name, err)
+		} else {
+			note(b, &b.CRLs, CRL{hex.EncodeToString(c.AuthorityKeyId), c.Number.String(), sha256.Sum256(c.RawTBSRevocationList)})
+		}
+	}
+}
+
+func (w *world) readCRLs() error {
+	n := pick(w.nodes)
+	if text, err := os.ReadFile(path(n.name + ".published/ca-crl.pem")); err == nil {
+		w.books.sawCRLs(n, text)
+	}
+	text, err := w.fetch(n.plain("/crl.pem"))
+	if err != nil {
+		return err
+	}
+	w.books.sawCRLs(n, text)
+	text, err = w.fetch(n.plain("/bundle.pem"))
+	for _, root := range blocks(text) {
+		if w.books.isNew(string(root)) {
+			note(&w.books, &w.books.Roots, root)
+		}
+	}
+	return err
+}
+
+// tiles is a node's log for package tlog, which checks what it gets.
+type tiles struct {
+	*world
+	of      *node
+	kept    map[tlog.Tile][]byte
+	fetched error
+}
+
+func (*tiles) Height() int                     { return 8 }
+func (*tiles) SaveTiles([]tlog.Tile, [][]byte) {}
+func (t *tiles) ReadTiles(wanted []tlog.Tile) (all [][]byte, err error) {
+	for _, tile := range wanted {
+		data := t.kept[tile]
+		if data == nil {
+			if data, t.fetched = t.fetch(t.of.plain(strings.Replace(tile.Path(), "tile/8", "/log/tile", 1))); t.fetched != nil {
+				return nil, t.fetched
+			}
+		}
+		all, t.kept[tile] = append(all, data), data
+	}
+	return all, nil
+}
+
+func (w *world) checkpoint(n *node) (tree tlog.Tree, t *tiles, err error) {
+	var origin, root string
+	text, err := w.fetch(n.plain("/log/checkpoint"))
+	if err == nil {
+		fmt.Sscan(string(text), &origin, &tree.N, &root)
+		tree.Hash, err = tlog.ParseHash(root)
+	}
+	return tree, &tiles{world: w, of: n, kept: map[tlog.Tile][]byte{}}, err
+}
+
+func (w *world) readTiles() error {
+	tree, t, err := w.checkpoint(pick(w.nodes))
+	if err != nil {
+		return err
+	}
+	w.books.sawTree(t.of, tree)
+	if _, err = tlog.ProveRecord(tree.N, rand.N(tree.N), tlog.TileHashReader(tree, t)); err != t.fetched {
+		w.books.incident("the tiles of %s: %v", t.of.name, err)
+	}
+	return err
+}
+
+func (w *world) readPage() error {
+	n := pick(w.nodes)
+	_, err := w.fetch(n.https("/"))
+	events, again := w.operator.Get(n.https("/v1/events"))
+	if again == nil {
+		defer events.Body.Close()
+		_, again = bufio.NewReader(events.Body).ReadString('\n')
+	}
+	return cmp.Or(err, again)
+}
+
+// ---- ACME ----
+
+// anyNode sends each request to another one.
+type anyNode struct {
+	*world
+	by http.RoundTripper
+}
+
+func (a anyNode) RoundTrip(r *http.Request) (*http.Response, error) {
+	r = r.Clone(r.Context())
+	r.URL.Host = pick(a.nodes).ip.String() + ":8444"
+	return a.by.RoundTrip(r)
+}
+
+func (w *world) acmeClient() func() error {
+	var kid, key string
+	must(fmt.Sscanf(string(must(os.ReadFile(path("binding")))), "EAB_KID=%s\nEAB_HMAC_KEY=%s", &kid, &key))
+	c := &acme.Client{Key: newKey(), DirectoryURL: "https://ca.test/acme/directory",
+		HTTPClient: &http.Client{Transport: anyNode{w, transport()}}}
+	must(c.Register(context.Background(), &acme.Account{ExternalAccountBinding: &acme.ExternalAccountBinding{
+		KID: kid, Key: must(base64.RawURLEncoding.DecodeString(key))}}, acme.AcceptTOS))
+	http.HandleFunc(c.HTTP01ChallengePath("{token}"), func(out http.ResponseWriter, r *http.Request) {
+		fmt.Fprint(out, must(c.HTTP01ChallengeResponse(r.PathValue("token"))))
+	})
+	go http.Serve(must(net.Listen("tcp", outside.String()+":80")), nil)
+	return func() error { return w.acmeOrder(c) }
+}
+
+func (w *world) acmeOrder(c *acme.Client) error {
+	ctx, cancel := context.WithTimeout(context.Background(), 8*time.Second)
+	defer cancel()
+	order, err := c.AuthorizeOrder(ctx, acme.IPIDs(outside.String()))
+	if err != nil {
+		return err
+	}
+	name, err := c.GetAuthorization(ctx, order.AuthzURLs[0])
+	if err == nil {
+		_, err = c.Accept(ctx, name.Challenges[0])
+	}
+	if err != nil {
+		return err
+	}
+	key, from := newKey(), now()
+	chain, _, err := c.CreateOrderCert(ctx, order.FinalizeURL, must(x509.CreateCertificateRequest(
+		crand.Reader, &x509.CertificateRequest{IPAddresses: []net.IP{outside.AsSlice()}}, key)), true)
+	if err != nil {
+		return err
+	}
+	w.books.hold(chain, key, outside.String(), from)
+	return w.staple(must(x509.ParseCertificate(chain[0])), must(x509.ParseCertificate(chain[1])))
+}
+
+// A node's first answer about a certificate is as good as a linearizable read.
+func (w *world) staple(leaf, issuer *x509.Certificate) error {
+	n, from := pick(w.nodes), now()
+	der, err := body(w.operator.Post(n.plain("/ocsp"), "application/ocsp-request", bytes.NewReader(must(ocsp.CreateRequest(leaf, issuer, nil)))))
+	if err != nil {
+		return err
+	}
+	answer, err := ocsp.ParseResponseForCert(der, leaf, issuer)
+	switch err {
+	case nil:
+		w.books.saw("serial "+leaf.SerialNumber.Text(16), map[int]int64{ocsp.Good: issued, ocsp.Revoked: revoked}[answer.Status], from)
+	case ocsp.ResponseError{Status: ocsp.TryLater}, ocsp.ResponseError{Status: ocsp.InternalError}:
+	default:
+		w.books.incident("OCSP of %s: %v", n.name, err)
+	}
+	return err
+}

@@ -1,0 +1,143 @@
+package main
+
+import (
+	"fmt"
+	"sync"
+	"time"
+
+	"golang.org/x/mod/sumdb/tlog"
+)
+
+// Evidence is all that the judge and the report get to see.
+type Evidence struct {
+	Clusters  []string
+	Steps     []Step
+	Terms     []Term
+	Requests  []Request
+	Held      []Held
+	History   []Operation
+	Heads     []Head
+	Roots     [][]byte // each that a bundle had, once
+	CRLs      []CRL    // each that was served or published, once
+	Incidents []string
+	Served    map[string]int // how often each kind of client got what it wanted
+
+	// In the end
+	Tree    tlog.Tree
+	Issuers map[string]Issuer
+	Finals  []Final
+}
+
+type Fault struct {
+	Kind, Node  string
+	From, Until time.Duration
+}
+
+type Step struct {
+	Faults             []Fault
+	From, Healed, Well time.Duration
+	Why                string // not all were well in time
+}
+
+type Term struct {
+	Leader string
+	From   time.Duration
+}
+
+// A Request is an agent's, with all its attempts.
+type Request struct {
+	Cluster     string
+	From, Until time.Duration
+	Failed      bool
+	Why         string // its first attempt did
+}
+
+// Held is a certificate that a client got.
+type Held struct {
+	Serial       string
+	Leaf, Issuer []byte
+	Proven       string // the name that its proof had; empty: it had no proof
+	Key          []byte
+	From, Until  time.Duration
+}
+
+// An Operation reads or writes one number of the replicated state.
+type Operation struct {
+	Object         string
+	Write, Unknown bool
+	Value          int64
+	From, Until    time.Duration
+}
+
+// What the object "serial X" can be; "identity X" is 1 once it is blocked.
+const (
+	absent = iota
+	issued
+	revoked
+)
+
+type Head struct {
+	tlog.Tree
+	Node  string
+	Proof tlog.TreeProof // that the last tree continues it
+}
+
+type CRL struct {
+	Issuer, Number string
+	Content        [32]byte
+}
+
+type Issuer struct {
+	Cert []byte
+	Lost bool // with its node
+}
+
+type Record struct {
+	Index                       int64
+	Serial, SHA256, Issuer, URI string
+	Revoked                     *struct{}
+}
+
+// Final is what a node has when all is over.
+type Final struct {
+	Node, Head string
+	Log        []Record
+	Rebuilt    map[string][]byte // some certificates, by serial
+	CRLs       []byte
+	Published  map[string]string // the same, by where
+}
+
+type books struct {
+	sync.Mutex
+	Evidence
+	seen sync.Map
+}
+
+func note[T any](b *books, list *[]T, v T) {
+	b.Lock()
+	defer b.Unlock()
+	*list = append(*list, v)
+}
+
+func (b *books) isNew(key any) bool {
+	_, had := b.seen.LoadOrStore(key, nil)
+	return !had
+}
+
+func (b *books) incident(format string, a ...any) {
+	say(format, a...)
+	note(b, &b.Incidents, fmt.Sprintf("at %.1f s ", now().Seconds())+fmt.Sprintf(format, a...))
+}
+
+func (b *books) saw(object string, value int64, from time.Duration) {
+	note(b, &b.History, Operation{Object: object, Value: value, From: from, Until: now()})
+}
+
+// write runs a command that sets the object.  If it says that it failed, it is held to that.
+func (b *books) write(object string, value int64, command func() error) error {
+	from, err := now(), command()
+	if _, refused := err.(refusal); !refused {
+		note(b, &b.History, Operation{object, true, err != nil, value, from, now()})
+	}
+	return err
+}

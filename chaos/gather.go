@@ -1,0 +1,125 @@
+package main
+
+// What the nodes have when the clients have gone.
+
+import (
+	"cmp"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/mod/sumdb/tlog"
+)
+
+func (w *world) gather() {
+	b := &w.books
+	w.operator.Timeout = time.Minute
+	b.Finals = make([]Final, *size)
+	// What still differs afterwards is for the judge.
+	within(*patience, w.settle)
+	for i, n := range w.nodes {
+		if err := cmp.Or(w.readLog(n, &b.Finals[i]), w.readView(n)); err != nil {
+			b.incident("%s does not show its state: %v", n.name, err)
+		}
+		w.readEvents(n)
+	}
+	if err := cmp.Or(w.readIssuers(), within(*patience, w.proveHeads)); err != nil {
+		b.incident("the log is not shown: %v", err)
+	}
+}
+
+func (w *world) settle() error {
+	var due error
+	for i, n := range w.nodes {
+		v, _ := read[struct {
+			CRLs []struct {
+				Issuer string
+				Dirty  bool
+			}
+		}](w, n.https("/v1/view"+linearizable))
+		h, err := read[head](w, n.https("/v1/head"))
+		crls, _ := w.fetch(n.plain("/crl.pem"))
+		file, _ := os.ReadFile(path(n.name + ".published/ca-crl.pem"))
+		f := Final{Node: n.name, Head: fmt.Sprint(h, err), CRLs: crls, Published: map[string]string{"publish.dir": string(file)}}
+		if n.api.IsValid() {
+			f.Published["its ConfigMap"] = configMap(n)
+		}
+		w.books.Finals[i] = f
+		due = cmp.Or(due, w.readIssuers())
+		for _, c := range v.CRLs {
+			if c.Dirty && !w.books.Issuers[c.Issuer].Lost {
+				due = errors.New("a CRL is due")
+			}
+		}
+	}
+	allEqual(&w.books.Evidence, func(format string, a ...any) { due = fmt.Errorf(format, a...) })
+	return due
+}
+
+func configMap(n *node) string {
+	keys := path("kube/" + n.name + "/admin")
+	admin := &world{operator: &http.Client{Transport: transport(must(tls.LoadX509KeyPair(keys+".crt", keys+".key")))}}
+	defer admin.operator.CloseIdleConnections()
+	m, _ := read[struct{ Data map[string]string }](admin, "https://"+n.api.String()+":6443/api/v1/namespaces/default/configmaps/istio-ca-crl")
+	return m.Data["ca-crl.pem"]
+}
+
+func (w *world) readLog(n *node, f *Final) error {
+	for after := new(int64); after != nil; {
+		page, err := read[struct {
+			Certs []Record
+			Next  *int64
+		}](w, n.https(fmt.Sprint("/v1/certs?limit=1000&after=", *after)))
+		if err != nil {
+			return err
+		}
+		f.Log, after = append(f.Log, page.Certs...), page.Next
+	}
+	f.Rebuilt = map[string][]byte{}
+	for range 200 {
+		serial := pick(w.books.Held).Serial
+		one, _ := read[struct{ PEM string }](w, n.https("/v1/certs/"+serial))
+		f.Rebuilt[serial] = slices.Concat(blocks([]byte(one.PEM))...)
+	}
+	return nil
+}
+
+func (w *world) readIssuers() error {
+	v, err := read[view](w, w.nodes[0].https("/v1/view"))
+	w.books.Issuers = map[string]Issuer{}
+	for _, is := range v.Issuers {
+		w.books.Issuers[is.KeyID] = Issuer{is.Cert, slices.ContainsFunc(v.Nodes, func(m member) bool { return m.ID == is.Node && m.Removed })}
+	}
+	return err
+}
+
+func (w *world) proveHeads() error {
+	_, marked := body(w.operator.Post(w.nodes[0].https("/v1/mark"), "application/json", strings.NewReader(`{"number":"1"}`)))
+	tree, t, err := w.checkpoint(w.nodes[0])
+	w.books.Tree = tree
+	for i := 0; err == nil && i < len(w.books.Heads); i++ {
+		h := &w.books.Heads[i]
+		h.Proof, err = tlog.ProveTree(tree.N, h.N, tlog.TileHashReader(tree, t))
+	}
+	if err != nil {
+		return errors.Join(marked, err)
+	}
+	return nil
+}
+
+// No fault that is tried here explains one of these.
+var alarming = regexp.MustCompile(`(?m)^\S+ +error +\S+ +(apply_held|diverged|state_damaged|log_damaged|signer_broken_message|signer_refused_entry).*`)
+
+func (w *world) readEvents(n *node) {
+	for _, line := range alarming.FindAllString(string(must(os.ReadFile(path("log/"+n.name)))), -1) {
+		if !strings.Contains(line, "the signer process") {
+			w.books.incident("%s said: %s", n.name, line)
+		}
+	}
+}

@@ -1,0 +1,94 @@
+// Chaos runs real nodes under faults while clients of every kind keep books, and
+// then judges the books.  run.sh starts it; README.md says what it does.
+//
+// Exit status: 0 all held; 1 a promise was broken; 3 it could not be tried.
+package main
+
+import (
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"time"
+)
+
+var (
+	build    = flag.String("build", "", "the build folder")
+	folder   = flag.String("folder", "", "an empty one, for the nodes")
+	clusters = flag.Int("kube", 0, "so many clusters have an API server, which run.sh started")
+	oldBuild = flag.String("old", "", "nodes begin with this build folder's daemon, and are upgraded")
+	size     = flag.Int("nodes", 3, "3, 5 or 7")
+	seed     = flag.Uint64("seed", rand.Uint64N(1e6), "of the faults")
+	length   = flag.Duration("for", time.Minute, "of faults")
+	planFile = flag.String("plan", "", "these faults, and none from the seed")
+	patience = flag.Duration("patience", 10*time.Second, "after a fault, until all must be well")
+	lossy    = flag.Bool("drop", false, "the last node drops a record, which must be found")
+	planting = flag.Bool("plant", false, "afterwards, show that each rule finds a planted error")
+	page     = flag.String("report", "", "the page that is written")
+	ledger   = flag.String("runs", "", "a line is added to this file")
+	commit   = flag.String("commit", "", "for that line")
+	summing  = flag.Bool("sum", false, "only say what the runs of that file add up to")
+)
+
+var began = time.Now()
+
+// now is the one clock of all books.
+func now() time.Duration { return time.Since(began) }
+
+func say(format string, a ...any) {
+	fmt.Printf("%s %7.1f  %s\n", time.Now().UTC().Format("15:04:05.000"), now().Seconds(), fmt.Sprintf(format, a...))
+}
+
+func need(err error) {
+	if err != nil {
+		say("this cannot be tried: %v", err)
+		os.Exit(3)
+	}
+}
+
+func must[T any](v T, err error) T {
+	need(err)
+	return v
+}
+
+func pick[T any](all []T) T { return all[rand.IntN(len(all))] }
+
+// within tries until it works, or the time is over.
+func within(limit time.Duration, try func() error) error {
+	for end := now() + limit; ; time.Sleep(100 * time.Millisecond) {
+		if err := try(); err == nil || now() > end {
+			return err
+		}
+	}
+}
+
+func main() {
+	flag.Parse()
+	if *summing {
+		sumRuns()
+		return
+	}
+	steps := drawnSteps
+	if *planFile != "" {
+		steps = plannedSteps(*planFile)
+	}
+	say("seed %d, %d nodes, in %s", *seed, *size, *folder)
+	w := newWorld()
+	stop := w.startClients()
+	if *lossy {
+		need(w.dropRecord())
+	}
+	for step := range steps {
+		if !w.strike(step) {
+			break
+		}
+	}
+	stop()
+	w.gather()
+	w.books.Lock() // for good: nothing more is written
+	verdict := judge(&w.books.Evidence)
+	report(&w.books.Evidence, verdict)
+	if len(verdict) > 0 || *planting && !plant(&w.books.Evidence) {
+		os.Exit(1)
+	}
+}

@@ -1,0 +1,129 @@
+package main
+
+// Each node has a network namespace with one TUN device, and this program carries
+// the packets between them.  So what a fault does to a link, TCP itself meets.
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"net/netip"
+	"os"
+	"os/exec"
+	"runtime"
+	"sync"
+	"time"
+
+	"golang.org/x/sys/unix"
+)
+
+// Nodes are 10.9.1.x; clients, balancers and API servers 10.9.0.x.
+var outside = netip.MustParseAddr("10.9.0.1")
+
+// An obstacle says what becomes of a packet.
+type obstacle func(from, to netip.Addr) (lost bool, delay time.Duration)
+
+type late struct {
+	due    time.Duration
+	packet []byte
+}
+
+type network struct {
+	devices   sync.Map // netip.Addr -> *os.File
+	obstacles sync.Map // *obstacle
+}
+
+// attach gives the calling thread's namespace its device.
+func (n *network) attach(own netip.Addr) {
+	fd := must(unix.Open("/dev/net/tun", unix.O_RDWR|unix.O_NONBLOCK|unix.O_CLOEXEC, 0))
+	request := must(unix.NewIfreq("wire"))
+	request.SetUint16(unix.IFF_TUN | unix.IFF_NO_PI)
+	need(unix.IoctlIfreq(fd, unix.TUNSETIFF, request))
+	need(exec.Command("sh", "-ec", fmt.Sprintf(
+		"ip link set lo up; ip address add %s/16 dev wire; ip link set wire mtu 9000 up", own)).Run())
+	device := os.NewFile(uintptr(fd), "wire")
+	n.devices.Store(own, device)
+	go n.carry(device)
+}
+
+// machine makes a namespace.  What is sent to the result runs in it.
+func (n *network) machine(own netip.Addr) chan<- func() {
+	work := make(chan func())
+	go func() {
+		runtime.LockOSThread()
+		need(unix.Unshare(unix.CLONE_NEWNET))
+		n.attach(own)
+		for do := range work {
+			do()
+		}
+	}()
+	return work
+}
+
+func (n *network) carry(device *os.File) {
+	lines := map[netip.Addr]chan late{}
+	room := make([]byte, 65536)
+	for {
+		packet := room[:must(device.Read(room))]
+		if packet[0]>>4 != 4 {
+			continue
+		}
+		from, to := netip.AddrFrom4([4]byte(packet[12:])), netip.AddrFrom4([4]byte(packet[16:]))
+		lost, delay := false, time.Duration(0)
+		for o := range n.obstacles.Range {
+			l, d := (*o.(*obstacle))(from, to)
+			lost, delay = lost || l, delay+d
+		}
+		switch {
+		case lost:
+		case delay == 0:
+			n.deliver(to, packet)
+		default:
+			if lines[to] == nil {
+				lines[to] = make(chan late, 1<<14)
+				go n.deliverLate(to, lines[to])
+			}
+			lines[to] <- late{now() + delay, append([]byte(nil), packet...)}
+		}
+	}
+}
+
+func (n *network) deliver(to netip.Addr, packet []byte) {
+	if !isNode(to) {
+		to = outside
+	}
+	if device, ok := n.devices.Load(to); ok {
+		device.(*os.File).Write(packet)
+	}
+}
+
+func (n *network) deliverLate(to netip.Addr, line chan late) {
+	for l := range line {
+		time.Sleep(l.due - now())
+		n.deliver(to, l.packet)
+	}
+}
+
+func isNode(a netip.Addr) bool { return a.As4()[2] == 1 }
+
+func (n *network) hinder(span time.Duration, o obstacle) {
+	n.obstacles.Store(&o, nil)
+	time.Sleep(span)
+	n.obstacles.Delete(&o)
+}
+
+// cut loses those packets between nodes.
+func (n *network) cut(span time.Duration, lost func(from, to netip.Addr) bool) {
+	n.hinder(span, func(from, to netip.Addr) (bool, time.Duration) {
+		return isNode(from) && isNode(to) && lost(from, to), 0
+	})
+}
+
+// stretch makes all links between nodes long and lossy.
+func (n *network) stretch(span, roundTrip time.Duration, loss float64) {
+	n.hinder(span, func(from, to netip.Addr) (bool, time.Duration) {
+		if !isNode(from) || !isNode(to) {
+			return false, 0
+		}
+		return rand.Float64() < loss, roundTrip / 2
+	})
+}

@@ -1,0 +1,119 @@
+package main
+
+// Which faults come when.  A step is some at once; after it all must get well.
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+)
+
+type planned struct {
+	kind        string
+	place       int // 0: the leader, 1: the next node, ...
+	after, span time.Duration
+	seed        uint64
+}
+
+// pairs has each two kinds once, always in the same order.
+func pairs() (all [][2]string) {
+	kinds := slices.Sorted(maps.Keys(faults))
+	for i, a := range kinds {
+		for _, b := range kinds[i+1:] {
+			all = append(all, [2]string{a, b})
+		}
+	}
+	rand.New(rand.NewPCG(0, 0)).Shuffle(len(all), func(i, k int) { all[i], all[k] = all[k], all[i] })
+	return all
+}
+
+func draw(dice *rand.Rand, kind string) planned {
+	least, most := 500*time.Millisecond, 8*time.Second
+	if kind == "hang" {
+		least, most = 100*time.Millisecond, longestPause
+	}
+	return planned{kind: kind, seed: dice.Uint64(), place: dice.IntN(2) * dice.IntN(*size),
+		span: time.Duration(float64(least) * math.Pow(float64(most/least), dice.Float64()))}
+}
+
+// Seeds that follow each other begin 50 pairs apart.
+func drawnSteps(yield func([]planned) bool) {
+	all, end := pairs(), now()+*length
+	for i := *seed * 50; now() < end; i++ {
+		pair, dice := all[i%uint64(len(all))], rand.New(rand.NewPCG(*seed, i))
+		first := dice.IntN(2)
+		a, b := draw(dice, pair[first]), draw(dice, pair[1-first])
+		b.after = time.Duration(dice.Int64N(int64(min(a.span, 2*time.Second))))
+		if slices.Contains([]string{"upgrade", "replace", "rotate-issuer", "rotate-root"}, a.kind) {
+			b.after /= 30 // these take no longer than they must
+		}
+		if pair == [2]string{"replace", "traitor"} {
+			b.place = a.place + 1
+		}
+		if possible(a.kind) && possible(b.kind) && !yield([]planned{a, b}) {
+			return
+		}
+	}
+}
+
+// A line is a step: KIND PLACE SPAN [AFTER], with + between them.
+func plannedSteps(file string) func(func([]planned) bool) {
+	var steps [][]planned
+	dice := rand.New(rand.NewPCG(*seed, 0))
+	for line := range strings.Lines(string(must(os.ReadFile(file)))) {
+		if line, _, _ = strings.Cut(line, "#"); strings.TrimSpace(line) == "" {
+			continue
+		}
+		var step []planned
+		for part := range strings.SplitSeq(line, "+") {
+			p, span, after := planned{seed: dice.Uint64()}, "", "0"
+			if n, _ := fmt.Sscan(part, &p.kind, &p.place, &span, &after); n < 3 || !possible(p.kind) {
+				need(fmt.Errorf("%s: %q is no fault that this world can have", file, part))
+			}
+			p.span, p.after = must(time.ParseDuration(span)), must(time.ParseDuration(after))
+			step = append(step, p)
+		}
+		steps = append(steps, step)
+	}
+	return slices.Values(steps)
+}
+
+// strike is false if it is no use to go on.
+func (w *world) strike(plan []planned) bool {
+	var all sync.WaitGroup
+	step := Step{Faults: make([]Fault, len(plan)), From: now()}
+	leader := slices.Index(w.nodes, w.leader.Load())
+	for i, p := range plan {
+		at := w.nodes[(leader+p.place)%*size]
+		all.Go(func() {
+			time.Sleep(p.after)
+			from := now()
+			say("%s %d %v %v (%s)", p.kind, p.place, p.span.Round(time.Millisecond), p.after.Round(time.Millisecond), at.name)
+			if err := faults[p.kind](blow{w, at, p.span, rand.New(rand.NewPCG(p.seed, 0))}); err != nil {
+				w.books.incident("%s of %s: %v", p.kind, at.name, err)
+			}
+			step.Faults[i] = Fault{p.kind, at.name, from, now()}
+		})
+	}
+	all.Wait()
+	step.Healed = now()
+	err := w.well(*patience)
+	if err != nil {
+		step.Why = err.Error()
+		say("not well yet: %v", err)
+		err = w.well(5 * *patience)
+	}
+	step.Well = now()
+	note(&w.books, &w.books.Steps, step)
+	time.Sleep(400 * time.Millisecond)
+	if *planFile != "" {
+		time.Sleep(3 * time.Second) // balancers are back at their own nodes
+	}
+	return err == nil
+}

@@ -1,0 +1,41 @@
+#!/bin/bash
+# Builds what a run needs, and starts it in namespaces that end with it.
+# usage: [KUBE=clusters] [FROM=commit] run.sh [option of main.go...]
+set -u
+# shellcheck source=tests/lib.sh
+. "$(dirname "$0")/../tests/lib.sh"
+# shellcheck source=tests/mesh/lib.sh
+. "$ROOT/tests/mesh/lib.sh"
+cd "$ROOT" || exit 3
+PATH=$PATH:/usr/sbin KUBE=${KUBE:-0} old=${FROM:+$B/chaos/$FROM}
+
+if [ $$ != 1 ]; then
+	need_go chaos
+	apart=(unshare --map-root-user --net --pid --fork --kill-child --mount-proc)
+	if ! why=$("${apart[@]}" ip tuntap add wire mode tun 2>&1); then
+		echo "skip chaos: it needs network namespaces and TUN devices: $why"
+		exit
+	fi
+	[ "$KUBE" = 0 ] || peers_need
+	go build -C chaos -mod=readonly -buildvcs=false -o "$B/chaos/chaos" . &&
+		preload_make skew && preload_make disk || exit 3
+	if [ -n "$old" ] && [ ! -x "$old/build/bin/quorated" ]; then
+		mkdir -p "$old" && git archive "$FROM" | tar -x -C "$old" &&
+			make -s -C "$old" -j"$(nproc)" B=build all >/dev/null || exit 3
+	fi
+	B=$B PEER=${PEER-} exec "${apart[@]}" chaos/run.sh -commit "$(git describe --always --dirty --exclude '*' 2>/dev/null)" "$@"
+fi
+
+NET=10.9.0 names=(a b c d e f g)
+world_new
+ip link set lo up
+for i in {200..207}; do ip address add "$NET.$i" dev lo; done
+KUBE_OPTIONS+=("--advertise-address=$NET.200")
+for cluster in "${names[@]:0:KUBE}"; do
+	cluster_for_node "$cluster" >/dev/null && credentials "$cluster" 86400 || exit 3
+done
+"$B/chaos/chaos" -build "$B" -folder "$T" -kube "$KUBE" -report "$B/chaos/report.html" ${old:+-old "$old/build"} "$@"
+rc=$?
+# shellcheck disable=SC2034 # world_end looks at it
+[ $rc = 0 ] || { KEEP_WORLD=yes && echo "the nodes' data and logs: $T"; }
+exit $rc

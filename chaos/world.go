@@ -1,0 +1,295 @@
+package main
+
+// The trust domain, made and kept with the commands that an operator has.
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net"
+	"net/http"
+	"net/netip"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+const (
+	trustDomain = "quorate.test"
+	// An operator repeats a command for so long.
+	persistence = longestPause + time.Minute
+)
+
+type world struct {
+	network
+	books    books
+	nodes    []*node
+	leader   atomic.Pointer[node]
+	operator *http.Client
+	rootKey  sync.Mutex // one operator has it at a time
+}
+
+// A refusal is a command's word that nothing was done.
+type refusal struct{ error }
+
+func quorate(args ...string) error {
+	ctx, cancel := context.WithTimeout(context.Background(), persistence)
+	defer cancel()
+	c := exec.CommandContext(ctx, *build+"/bin/quorate", args...)
+	said, err := c.CombinedOutput()
+	log := must(os.OpenFile(path("log/commands"), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600))
+	defer log.Close()
+	fmt.Fprintf(log, "%.1f %s: %v\n%s", now().Seconds(), args, c.ProcessState, said)
+	if err == nil {
+		return nil
+	}
+	err = fmt.Errorf("quorate %s: %s", args[0], bytes.TrimSpace(said))
+	if c.ProcessState.ExitCode() == 1 {
+		return refusal{err}
+	}
+	return err
+}
+
+// order asks the nodes that run, in any order.
+func (w *world) order(args ...string) error {
+	var servers []string
+	for _, i := range rand.Perm(len(w.nodes)) {
+		servers = append(servers, w.nodes[i].ip.String()+":8444")
+	}
+	return quorate(append(args, "--server", strings.Join(servers, ","))...)
+}
+
+func (w *world) orderAsRoot(args ...string) error {
+	w.rootKey.Lock()
+	defer w.rootKey.Unlock()
+	return w.order(append(args, "--passphrase-file", path("passphrase"))...)
+}
+
+// Who answers is not looked at here: the command does that, and the judge has the chains.
+func transport(own ...tls.Certificate) *http.Transport {
+	return &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true, Certificates: own},
+		MaxIdleConnsPerHost: 8, TLSHandshakeTimeout: 20 * time.Second,
+		DialContext: (&net.Dialer{Timeout: 2 * time.Second, LocalAddr: &net.TCPAddr{IP: outside.AsSlice()}}).DialContext}
+}
+
+var errAbsent = errors.New("not found")
+
+func body(answer *http.Response, err error) ([]byte, error) {
+	if err != nil {
+		return nil, err
+	}
+	defer answer.Body.Close()
+	text, err := io.ReadAll(answer.Body)
+	switch {
+	case answer.StatusCode == http.StatusNotFound:
+		err = errAbsent
+	case answer.StatusCode != http.StatusOK:
+		err = fmt.Errorf("%s: %s", answer.Request.URL, bytes.TrimSpace(text))
+	}
+	return text, err
+}
+
+func (w *world) fetch(url string) ([]byte, error) { return body(w.operator.Get(url)) }
+
+func read[T any](w *world, url string) (v T, err error) {
+	text, err := w.fetch(url)
+	if err == nil {
+		err = json.Unmarshal(text, &v)
+	}
+	return v, err
+}
+
+type status struct {
+	ID, Term, Applied uint64
+	Role              string
+}
+
+type member struct {
+	ID              uint64
+	Cluster, Member string
+	Removed         bool
+}
+
+type view struct {
+	Nodes   []member
+	Issuers []struct {
+		KeyID string `json:"key_id"`
+		Node  uint64
+		Cert  []byte
+	}
+	Clusters []struct {
+		Name string
+		Keys []struct{ Kid string }
+	}
+	Policy struct {
+		Quota int64 `json:"quota_cluster_per_h"`
+	}
+}
+
+const linearizable = "?consistency=linearizable"
+
+// insist repeats a command until the members are as wanted.
+func (w *world) insist(wanted func(member) bool, command func() error) error {
+	var last error
+	return within(persistence, func() error {
+		v, err := read[view](w, pick(w.nodes).https("/v1/view"+linearizable))
+		if slices.ContainsFunc(v.Nodes, wanted) {
+			return nil
+		}
+		if err == nil {
+			last = command()
+		}
+		return errors.Join(errors.New("the members are not as ordered"), last, err)
+	})
+}
+
+func (n *node) settings(command ...string) []string {
+	set := []string{"publish.dir=" + path(n.name+".published"), "raft.compact_after=1000", "proxy.from=10.9.0.16/28"}
+	if *planFile == "" && *seed%3 == 0 {
+		set = append(set, "raft.heartbeat_ms=50", "raft.election_ms=300")
+	}
+	if n.api.IsValid() {
+		set = append(set, "kubernetes.server="+n.api.String()+":6443", "kubernetes.credentials="+path("kube/"+n.name+"/pod"))
+	}
+	for _, s := range set {
+		command = append(command, "--set", s)
+	}
+	return append(command, "--data", path(n.name), "--listen", n.ip.String())
+}
+
+// join makes a voter of a node that is down, on an empty disk.
+func (w *world) join(n *node) error {
+	token := path(n.name + ".token")
+	err := within(persistence, func() error {
+		need(errors.Join(os.RemoveAll(token), os.RemoveAll(path(n.name))))
+		if err := w.order("token", "create", "--cluster", n.name, "--out", token); err != nil {
+			return err
+		}
+		return quorate(n.settings("join", "--token-file", token, "--no-wait")...)
+	})
+	if err != nil {
+		return err
+	}
+	n.up()
+	return w.insist(func(m member) bool {
+		if m.Cluster != n.name || m.Removed {
+			return false
+		}
+		n.id.Store(m.ID)
+		return true
+	}, func() error { return w.orderAsRoot("issuer", "approve", n.name) })
+}
+
+func (w *world) replace(n *node) error {
+	id := n.id.Load()
+	err := w.insist(func(m member) bool { return m.ID == id && m.Removed },
+		func() error { return w.order("member", "remove", fmt.Sprint(id)) })
+	if err != nil {
+		return err
+	}
+	return w.join(n)
+}
+
+// well waits until every node is ready, votes, and has all that any had before.
+func (w *world) well(limit time.Duration) error {
+	var most uint64
+	end := now() + limit
+	for _, n := range slices.Concat(w.nodes, w.nodes) {
+		err := within(end-now(), func() error {
+			if _, err := w.fetch("http://" + n.ip.String() + ":9090/readyz"); err != nil {
+				return err
+			}
+			s, err := read[status](w, n.https("/v1/status"))
+			if err == nil && (s.Applied < most || s.Role != "leader" && s.Role != "follower") {
+				err = fmt.Errorf("a %s at %d of %d", s.Role, s.Applied, most)
+			}
+			most = max(most, s.Applied)
+			return err
+		})
+		if err != nil {
+			return fmt.Errorf("%s: %w", n.name, err)
+		}
+	}
+	return nil
+}
+
+// balance runs deploy/haproxy.cfg for that node's cluster.
+func (w *world) balance(own *node) {
+	text, _, _ := strings.Cut(string(must(os.ReadFile("deploy/haproxy.cfg"))), "    server east")
+	text = strings.Replace(text, "bind :", "bind "+own.balancer.String()+":", 1)
+	text = strings.Replace(text, "maxconn 4000", "maxconn 400", 1)
+	text += fmt.Sprintf("source %s\nserver own %s:8443\n", own.balancer, own.ip)
+	for _, n := range w.nodes {
+		if n != own {
+			text += fmt.Sprintf("server %s %s:8443 backup\n", n.name, n.ip)
+		}
+	}
+	need(os.WriteFile(path(own.name+".cfg"), []byte(text), 0o600))
+	need(exec.Command("ip", "address", "add", own.balancer.String(), "dev", "lo").Run())
+	need(exec.Command("haproxy", "-D", "-f", path(own.name+".cfg")).Run())
+}
+
+func (w *world) addMachine(i byte) *node {
+	n := &node{name: string('a' + i), held: 1, program: *build + "/bin/quorated",
+		ip: netip.AddrFrom4([4]byte{10, 9, 1, 1 + i}), balancer: netip.AddrFrom4([4]byte{10, 9, 0, 17 + i})}
+	if int(i) < *clusters {
+		n.api = netip.AddrFrom4([4]byte{10, 9, 0, 201 + i})
+	}
+	if *oldBuild != "" {
+		n.program = *oldBuild + "/bin/quorated"
+	}
+	if *lossy && int(i) == *size-1 {
+		n.program += "-planted"
+	}
+	n.machine, n.clock, n.disk = w.machine(n.ip), sharedWord(path(n.name+".clock")), sharedWord(path(n.name+".disk"))
+	w.nodes = append(w.nodes, n)
+	w.books.Clusters = append(w.books.Clusters, n.name)
+	go n.supervise(&w.books)
+	return n
+}
+
+func newWorld() *world {
+	w := &world{}
+	w.attach(outside)
+	first := w.addMachine(0)
+	need(quorate(first.settings("init", "--trust-domain", trustDomain, "--cluster", first.name, "--admin", path("admin"),
+		"--settle", "0", "--passphrase-file", path("passphrase"), "--cheap-sealing")...))
+	w.operator = &http.Client{Timeout: 4 * time.Second,
+		Transport: transport(must(tls.LoadX509KeyPair(path("admin/operator.pem"), path("admin/operator.key"))))}
+	first.id.Store(1)
+	first.up()
+	w.leader.Store(first)
+	for i := 1; i < *size; i++ {
+		need(w.join(w.addMachine(byte(i))))
+	}
+	need(w.well(time.Minute))
+	for _, n := range w.nodes {
+		need(within(time.Minute, func() error { return w.setTokenKeys(n.name, 0) }))
+		w.balance(n)
+	}
+	need(w.order("profile", "set", "web", "--door", "acme", "--ip", outside.String(), "--ocsp", first.plain("")))
+	need(w.order("profile", "admit", "web", "all", "--new-binding", path("binding")))
+	need(w.well(time.Minute))
+	return w
+}
+
+// dropRecord has tests/e2e/planted.c do that.
+func (w *world) dropRecord() error {
+	mark := path(w.nodes[len(w.nodes)-1].name + "/node/drop")
+	need(os.WriteFile(mark, nil, 0o600))
+	return within(time.Minute, func() error {
+		if _, err := os.Stat(mark); err == nil {
+			return errors.New("no record is dropped")
+		}
+		return nil
+	})
+}
