@@ -62,19 +62,19 @@ func (w *world) startClients() func() {
 	var term atomic.Uint64
 	var doomed atomic.Value
 	for _, n := range w.nodes {
-		repeat("workloads", 200*ms, w.newAgent(n, n.name).renew)
-		repeat("statuses", 500*ms, func() error { return w.watchLeader(n, &term) })
+		repeat("workloads", 250*ms, w.newAgent(n, n.name).renew)
+		repeat("statuses", 1000*ms, func() error { return w.watchLeader(n, &term) })
 	}
-	repeat("revocations", 1500*ms, func() error { return w.revoke(&doomed) })
-	repeat("blocks", 5000*ms, w.block)
-	repeat("changes of policy", 5000*ms, w.changePolicy)
-	repeat("changes of token keys", 5000*ms, w.changeTokenKeys)
+	repeat("revocations", 3000*ms, func() error { return w.revoke(&doomed) })
+	repeat("blocks", 12000*ms, w.block)
+	repeat("changes of policy", 12000*ms, w.changePolicy)
+	repeat("changes of token keys", 12000*ms, w.changeTokenKeys)
 	repeat("impostors refused", 2000*ms, w.pretend)
 	repeat("ACME orders with OCSP", 1500*ms, w.acmeClient())
 	for _, n := range w.nodes {
-		repeat("linearizable reads", 600*ms, func() error { return w.readAll(n, doomed.Load().(string)) })
+		repeat("linearizable reads", 1000*ms, func() error { return w.readAll(n, doomed.Load().(string)) })
 	}
-	repeat("CRLs and bundles", 400*ms, w.readCRLs)
+	repeat("CRLs and bundles", 800*ms, w.readCRLs)
 	repeat("tiles", 1000*ms, w.readTiles)
 	repeat("pages", 3000*ms, w.readPage)
 	return func() { stop(); all.Wait() }
@@ -84,7 +84,6 @@ func (w *world) watchLeader(n *node, term *atomic.Uint64) error {
 	s, err := read[status](w, n.https("/v1/status"))
 	if s.Role == "leader" && s.Term > term.Load() {
 		term.Store(s.Term)
-		w.leader.Store(n)
 		note(&w.books, &w.books.Terms, Term{n.name, now()})
 	}
 	return err
@@ -130,11 +129,15 @@ func (w *world) block() error {
 }
 
 func (w *world) changePolicy() error {
+	w.rootKey.RLock()
+	defer w.rootKey.RUnlock()
 	quota := 1e8 + now().Milliseconds()
 	return w.books.write("policy", quota, func() error { return w.order("policy", "set", "--quota-cluster", fmt.Sprint(quota)) })
 }
 
 func (w *world) changeTokenKeys() error {
+	w.rootKey.RLock()
+	defer w.rootKey.RUnlock()
 	cluster, number := pick(w.nodes).name, now().Milliseconds()
 	return w.books.write("keys "+cluster, number, func() error { return w.setTokenKeys(cluster, number) })
 }

@@ -35,7 +35,8 @@ type world struct {
 	nodes    []*node
 	leader   atomic.Pointer[node]
 	operator *http.Client
-	rootKey  sync.Mutex // one operator has it at a time
+	// An order is void if trust changes while its root key is opened: so others wait for that.
+	rootKey sync.RWMutex
 }
 
 // A refusal is a command's word that nothing was done.
@@ -212,7 +213,9 @@ func (w *world) well(limit time.Duration) error {
 			if err == nil && (s.Applied < most || s.Role != "leader" && s.Role != "follower") {
 				err = fmt.Errorf("a %s at %d of %d", s.Role, s.Applied, most)
 			}
-			most = max(most, s.Applied)
+			if most = max(most, s.Applied); s.Role == "leader" {
+				w.leader.Store(n)
+			}
 			return err
 		})
 		if err != nil {
