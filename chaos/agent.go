@@ -60,13 +60,14 @@ type agent struct {
 	books                *books
 	home                 *node
 	token, proven, wants string
+	renewed              int
 }
 
 func (w *world) newAgent(home *node, account string) *agent {
 	t := transport()
 	t.ForceAttemptHTTP2 = true
 	return &agent{&http.Client{Transport: t, Timeout: 30 * time.Second}, &w.books, home,
-		token(home.name, tokenKey(home.name), account), identity(account), identity(account)}
+		token(home.name, tokenKey(home.name), account), identity(account), identity(account), 0}
 }
 
 func blocks(text []byte) (all [][]byte) {
@@ -117,7 +118,7 @@ func (a *agent) ask() (code, why string) {
 // Istio's pkg/security/retry.go.
 var repeated = []string{"1", "4", "8", "10", "13", "14"}
 
-// renew makes five attempts, and then a new connection.
+// renew makes five attempts, and then a new connection.  Every fourth time it stands for a new pod, with a new one too.
 func (a *agent) renew() error {
 	r := Request{Cluster: a.home.name, From: now(), Failed: true}
 	for attempt := 0; attempt < 5 && r.Failed; attempt++ {
@@ -130,8 +131,10 @@ func (a *agent) renew() error {
 	}
 	r.Until = now()
 	note(a.books, &a.books.Requests, r)
-	if r.Failed {
+	if a.renewed++; r.Failed || a.renewed%4 == 0 {
 		a.CloseIdleConnections()
+	}
+	if r.Failed {
 		return fmt.Errorf("%s", r.Why)
 	}
 	return nil

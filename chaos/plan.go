@@ -3,6 +3,7 @@ package main
 // Which faults come when.  A step is some at once; after it all must get well.
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -84,6 +85,17 @@ func plannedSteps(file string) func(func([]planned) bool) {
 	return slices.Values(steps)
 }
 
+func (b *books) servedSince(t time.Duration) error {
+	b.Lock()
+	defer b.Unlock()
+	for _, cluster := range b.Clusters {
+		if !slices.ContainsFunc(b.Requests, func(r Request) bool { return r.Until > t && r.Cluster == cluster && !r.Failed }) {
+			return fmt.Errorf("the workloads of %s get nothing", cluster)
+		}
+	}
+	return nil
+}
+
 // strike is false if it is no use to go on.
 func (w *world) strike(plan []planned) bool {
 	var all sync.WaitGroup
@@ -103,7 +115,7 @@ func (w *world) strike(plan []planned) bool {
 	}
 	all.Wait()
 	step.Healed = now()
-	err := w.well(*patience)
+	err := cmp.Or(w.well(*patience), within(step.Healed+*patience-now(), func() error { return w.books.servedSince(step.Healed) }))
 	if err != nil {
 		step.Why = err.Error()
 		say("not well yet: %v", err)

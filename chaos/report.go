@@ -61,7 +61,7 @@ type lane struct {
 	Rate, Latency string // points of a line
 }
 
-const pixelsPerSecond = 8
+const pixelsPerSecond = 12
 
 func (e *Evidence) lane(name string) lane {
 	l := lane{Name: name}
