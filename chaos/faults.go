@@ -255,7 +255,7 @@ func (b blow) rotate(command ...string) error {
 
 // Not the lies that make two logs: after those nothing is issued, as the threat model says.
 func (b blow) betray() error {
-	lies := []string{"snapshot", "commit", "heads", "learners", "future", "flood", "work", "frames", "lead"}
+	lies := []string{"snapshot", "unfinished", "commit", "heads", "learners", "future", "flood", "work", "frames", "lead"}
 	lie := lies[b.dice.IntN(len(lies))]
 	if err := b.at.down(syscall.SIGKILL); err != nil {
 		return err

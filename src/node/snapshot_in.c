@@ -21,10 +21,11 @@
 
 struct snapshot_in {
 	uint64_t from, stream;
-	uint64_t next;  /* the chunk that is due */
-	uint64_t acked; /* chunks that were put */
-	uint64_t have;  /* the last record that was put */
-	size_t jobs;    /* on their way */
+	uint64_t next;    /* the chunk that is due */
+	uint64_t acked;   /* chunks that were put */
+	uint64_t have;    /* the last record that was put */
+	uint64_t log_end; /* this node's own, when the last chunk came */
+	size_t jobs;      /* on their way */
 	struct raft_message *message;
 	struct putter *putter;
 	struct ca_signed_head head; /* that a majority signed for all of it */
@@ -65,6 +66,14 @@ void snapshot_in_distrust(struct node *n, uint64_t from)
 		snapshot_in_drop(n);
 }
 
+/* Another leader brings the log instead.  The rest may never come, and a liar's
+ * index is never reached. */
+static bool is_overtaken(const struct node *n, const struct snapshot_in *s)
+{
+	return n->leader != 0 && n->leader != s->from &&
+	       store_last_index(n->store) > s->log_end;
+}
+
 void snapshot_in_settle(struct node *n)
 {
 	struct snapshot_in *s = n->incoming.snapshot;
@@ -74,7 +83,8 @@ void snapshot_in_settle(struct node *n)
 	/* Installed, or the log brought all that it was to bring.  One that
 	 * raft did not want, for its leader is none any more, is as good as a
 	 * stream that broke at its end. */
-	if (store_applied(n->store) >= s->message->snapshot->index)
+	if (store_applied(n->store) >= s->message->snapshot->index ||
+	    is_overtaken(n, s))
 		snapshot_in_drop(n);
 	else if (s->whole)
 		s->whole = s->ends = false;
@@ -213,6 +223,7 @@ static enum code take(
 		return rc;
 	if (c->last)
 		s->head = *c->head;
+	s->log_end = store_last_index(n->store);
 	s->jobs++;
 	s->next++;
 	s->ends = c->last;

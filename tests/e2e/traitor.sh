@@ -11,7 +11,7 @@ set -u
 SEED=${SEED:-1}
 MINUTES=${MINUTES:-0}
 [ "$MINUTES" = 0 ] || LIES=" "
-LIES=${LIES:-snapshot commit heads learners future flood work frames random forks}
+LIES=${LIES:-snapshot unfinished commit heads learners future flood work frames random forks}
 UNTIL=$(($(now_ms) + MINUTES * 60000))
 world_new
 honest=(east west)
@@ -94,6 +94,7 @@ told() { # lie
 goes_on() { # lie
 	for n in "${honest[@]}"; do
 		check "$1: $n issues within five seconds" wait_for 5 issues "$n"
+		check "$1: $n is ready" node_wait "$n"
 		expect 0 "$1: $n sees no alarm but that south is away" '^\[\]$' \
 			status_of "$n" '.alarms | map(select(test("\\(south\\) is away") | not)) | tostring'
 		same "$1: $n knows three voters" 3 "$(voters "$n")"

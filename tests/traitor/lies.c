@@ -167,8 +167,7 @@ enum code lie_work(struct traitor *t, struct err *e)
 	return E_OK;
 }
 
-/* Where that is installed nothing can be appended, and no start helps. */
-enum code lie_snapshot(struct traitor *t, struct err *e)
+static enum code send_snapshot(struct traitor *t, bool whole, struct err *e)
 {
 	struct held_stream s = {0};
 	struct wire_mesh w = {.kind = WIRE_RAFT,
@@ -184,11 +183,23 @@ enum code lie_snapshot(struct traitor *t, struct err *e)
 	held_begin(t, &s, t->leader, t->term + 1, UINT64_MAX - 2);
 	while (held_next(&s, &w)) {
 		traitor_tell(t, t->leader, &w);
-		if (w.u.chunk.last)
+		if (w.u.chunk.last || !whole)
 			break;
 	}
 	free(s.rows);
 	return E_OK;
+}
+
+/* Where that is installed nothing can be appended, and no start helps. */
+enum code lie_snapshot(struct traitor *t, struct err *e)
+{
+	return send_snapshot(t, true, e);
+}
+
+/* Who waits for the rest is not ready. */
+enum code lie_unfinished(struct traitor *t, struct err *e)
+{
+	return send_snapshot(t, false, e);
 }
 
 /* ---- Without a key ---- */

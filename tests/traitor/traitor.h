@@ -36,6 +36,7 @@
 	X(work, "whatever takes others longer than itself, without end")       \
 	X(frames, "as nobody, 100 connections, each with an unfinished frame") \
 	X(snapshot, "as a leader, its state as of the last index there is")    \
+	X(unfinished, "the beginning of that, and never the rest")             \
 	X(random, "what a member could say now, changed at random")            \
 	X(forks, "the same, and what makes honest logs differ")
 
