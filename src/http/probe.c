@@ -23,6 +23,7 @@
 #define ANSWER_MAX 8192
 #define HANDSHAKE_MAX 65536
 #define REDIRECTS_MAX 3
+#define REDIRECTS_MS 5000 /* then none is followed any more */
 #define CHALLENGES "/.well-known/acme-challenge/"
 
 /* ---- Names ---- */
@@ -98,12 +99,13 @@ static bool await(int fd, short events, uint64_t until_ms)
 	return now_ms < until_ms && poll(&p, 1, (int)(until_ms - now_ms)) == 1;
 }
 
-/* A name's owner chooses its address: not this machine, nor a cloud's service
+/* A name's owner chooses its address: not loopback, nor a cloud's service
  * on the link. */
 static bool is_near(const struct probe_config *c, struct span ip)
 {
-	static const char *const near[] = {
-	    "127.0.0.0/8", "0.0.0.0/8", "169.254.0.0/16", "::/64", "fe80::/10"};
+	static const char *const near[] = {"127.0.0.0/8", "0.0.0.0/8",
+	    "169.254.0.0/16", "::/64", "fe80::/10", "100.100.100.200",
+	    "fd00:ec2::254"};
 	struct network n;
 
 	for (size_t i = c->loopback ? 1 : 0; i < sizeof(near) / sizeof(near[0]);
@@ -303,7 +305,7 @@ enum code probe_http_judge(
 }
 
 struct target {
-	bool tls;
+	bool tls, foreign; /* of another name than the challenge */
 	char host[256], path[URL_MAX + 1];
 };
 
@@ -323,11 +325,13 @@ static bool follow(
 		    u.host.p[0] == '[' ||
 		    address_octets(u.host, octets).len > 0)
 			return false;
+		t->foreign |= !text_is(u.host, t->host);
 		span_copy(t->host, sizeof(t->host), u.host);
 	}
 	return text_is_word(u.path) &&
 	       span_copy(t->path, sizeof(t->path), u.path) &&
 	       span_skip(&u.path, CHALLENGES) &&
+	       (!t->foreign || strpbrk(t->path, "?;") == NULL) &&
 	       strpbrk(t->path + strlen(CHALLENGES), "./\\%") == NULL;
 }
 
@@ -397,19 +401,25 @@ static enum code fetch(const struct probe_config *c, struct target *t,
 enum code probe_http(const struct probe_config *c, const char *host,
     const char *text, struct err *e)
 {
+	uint64_t until_ms = clock_mono_ms() + REDIRECTS_MS;
 	struct target t = {0};
 
 	snprintf(t.host, sizeof(t.host), "%s", host);
 	snprintf(t.path, sizeof(t.path), CHALLENGES "%.*s",
 	    (int)strcspn(text, "."), text);
-	for (int i = 0; i <= REDIRECTS_MAX; i++) {
+	for (int i = 0; i <= REDIRECTS_MAX && clock_mono_ms() < until_ms; i++) {
 		enum code rc = fetch(c, &t, text, e);
 
+		if (rc != E_EXISTS && rc != E_OK &&
+		    t.foreign) /* not theirs to know */
+			return err_set(e, E_UNAVAILABLE,
+			    "the redirect did not lead to the key "
+			    "authorization");
 		if (rc != E_EXISTS)
 			return rc;
 	}
-	return err_set(
-	    e, E_UNAVAILABLE, "more than %d redirects", REDIRECTS_MAX);
+	return err_set(e, E_UNAVAILABLE, "more than %d redirects, or slow ones",
+	    REDIRECTS_MAX);
 }
 
 /* ---- tls-alpn-01 ---- */
