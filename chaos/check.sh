@@ -15,7 +15,7 @@ echo "ok every rule holds under faults"
 # For the right reason: it is a record that is missing, and on that node.
 out=$(chaos/run.sh -for 0s -drop -patience 3s -report /dev/null 2>&1)
 if grep -q '^VIOLATION logged: .* is not in the log of c' <<<"$out" &&
-	! grep -q '^VIOLATION logged: .* [ab]$' <<<"$out"; then
+	[ "$(grep -c '^VIOLATION logged' <<<"$out")" = 1 ]; then
 	rm -rf "$(sed -n "s/^the nodes' data and logs: //p" <<<"$out")"
 else
 	printf '%s\nnot ' "$out"

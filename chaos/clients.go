@@ -39,7 +39,7 @@ func (w *world) startClients() func() {
 		defer w.books.Unlock()
 		w.books.Served[what] += n
 	}
-	// Each has worked once before any fault.
+	// Each must work before the first fault, and after the last.
 	repeat := func(what string, pause time.Duration, do func() error) {
 		if err := within(time.Minute, do); err != nil {
 			need(fmt.Errorf("%s: %w", what, err))
@@ -49,6 +49,9 @@ func (w *world) startClients() func() {
 			for {
 				select {
 				case <-ctx.Done():
+					if err := within(2**patience, do); err != nil {
+						w.books.incident("%s fail for good: %v", what, err)
+					}
 					return
 				case <-time.After(pause/2 + rand.N(pause)):
 					if do() == nil {
@@ -142,12 +145,15 @@ func (w *world) changeTokenKeys() error {
 	return w.books.write("keys "+cluster, number, func() error { return w.setTokenKeys(cluster, number) })
 }
 
+// Nobody has a token of this account.
+const coveted = "chief"
+
 // With a token of its own making, or for another's name.
 func (w *world) pretend() error {
 	a := w.newAgent(pick(w.nodes), "impostor")
 	defer a.CloseIdleConnections()
-	if a.wants = identity("a"); rand.N(2) == 0 {
-		a.token, a.proven = token(a.home.name, newKey(), "a"), ""
+	if a.wants = identity(coveted); rand.N(2) == 0 {
+		a.token, a.proven = token(a.home.name, newKey(), coveted), ""
 	}
 	if code, why := a.ask(); code != "16" && code != "7" && code != "3" {
 		return errors.New(why)
@@ -164,19 +170,28 @@ type head struct {
 	Digest string `json:"state_digest"`
 }
 
-func (w *world) readAll(n *node, doomed string) error {
+func (w *world) readHead(n *node) error {
 	from := now()
 	h, err := read[head](w, n.https("/v1/head"+linearizable))
-	if err != nil {
+	if err == nil {
+		tree := tlog.Tree{N: h.Size}
+		root, _ := hex.DecodeString(h.Root)
+		copy(tree.Hash[:], root)
+		w.books.saw("log", h.Index, from)
+		w.books.sawTree(n, tree, h.Digest)
+	}
+	return err
+}
+
+func (w *world) readAll(n *node, doomed string) error {
+	if err := w.readHead(n); err != nil {
 		return err
 	}
-	w.books.saw("log", h.Index, from)
-	w.books.sawTree(n, tlog.Tree{N: h.Size, Hash: tlog.Hash(must(hex.DecodeString(h.Root)))})
 	if rand.N(4) == 0 {
 		return w.readView(n)
 	}
 	serial := pick([]string{doomed, w.books.newest()})
-	from = now()
+	from := now()
 	r, err := read[Record](w, n.https("/v1/certs/"+serial+linearizable))
 	if err == nil || err == errAbsent {
 		w.books.saw("serial "+serial, r.state(), from)
@@ -211,9 +226,9 @@ func (w *world) readView(n *node) error {
 	return nil
 }
 
-func (b *books) sawTree(n *node, t tlog.Tree) {
-	if b.isNew(t) {
-		note(b, &b.Heads, Head{Tree: t, Node: n.name})
+func (b *books) sawTree(n *node, t tlog.Tree, digest string) {
+	if b.isNew([2]any{t, digest}) {
+		note(b, &b.Heads, Head{Tree: t, Node: n.name, Digest: digest})
 	}
 }
 
@@ -291,7 +306,7 @@ func (w *world) readTiles() error {
 	if err != nil {
 		return err
 	}
-	w.books.sawTree(t.of, tree)
+	w.books.sawTree(t.of, tree, "")
 	if _, err = tlog.ProveRecord(tree.N, rand.N(tree.N), tlog.TileHashReader(tree, t)); err != t.fetched {
 		w.books.incident("the tiles of %s: %v", t.of.name, err)
 	}

@@ -78,8 +78,8 @@ const (
 
 type Head struct {
 	tlog.Tree
-	Node  string
-	Proof tlog.TreeProof // that the last tree continues it
+	Node, Digest string         // of the state; a checkpoint is read without
+	Proof        tlog.TreeProof // that the last tree continues it
 }
 
 type CRL struct {
@@ -89,13 +89,13 @@ type CRL struct {
 
 type Issuer struct {
 	Cert []byte
-	Lost bool // with its node
+	Lost time.Time // with its node; zero: it was not
 }
 
 type Record struct {
 	Index                       int64
 	Serial, SHA256, Issuer, URI string
-	Revoked                     *struct{}
+	Revoked                     *struct{ Time time.Time }
 }
 
 // Final is what a node has when all is over.

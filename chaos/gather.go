@@ -24,9 +24,10 @@ func (w *world) gather() {
 	// What still differs afterwards is for the judge.
 	within(*patience, w.settle)
 	for i, n := range w.nodes {
-		if err := cmp.Or(w.readLog(n, &b.Finals[i]), w.readView(n)); err != nil {
+		if err := cmp.Or(w.readLog(n, &b.Finals[i]), within(*patience, func() error { return w.readView(n) })); err != nil {
 			b.incident("%s does not show its state: %v", n.name, err)
 		}
+		b.sawCRLs(n, b.Finals[i].CRLs)
 		w.readEvents(n)
 	}
 	if err := cmp.Or(w.readIssuers(), within(*patience, w.proveHeads)); err != nil {
@@ -53,7 +54,7 @@ func (w *world) settle() error {
 		w.books.Finals[i] = f
 		due = cmp.Or(due, w.readIssuers())
 		for _, c := range v.CRLs {
-			if c.Dirty && !w.books.Issuers[c.Issuer].Lost {
+			if c.Dirty && w.books.Issuers[c.Issuer].Lost.IsZero() {
 				due = errors.New("a CRL is due")
 			}
 		}
@@ -94,7 +95,8 @@ func (w *world) readIssuers() error {
 	v, err := read[view](w, w.nodes[0].https("/v1/view"))
 	w.books.Issuers = map[string]Issuer{}
 	for _, is := range v.Issuers {
-		w.books.Issuers[is.KeyID] = Issuer{is.Cert, slices.ContainsFunc(v.Nodes, func(m member) bool { return m.ID == is.Node && m.Removed })}
+		lost, _ := w.lost.LoadOrStore(is.Node, time.Time{})
+		w.books.Issuers[is.KeyID] = Issuer{is.Cert, lost.(time.Time)}
 	}
 	return err
 }

@@ -4,6 +4,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"crypto/x509"
 	"encoding/hex"
@@ -95,6 +96,11 @@ func (e *Evidence) rooted(der []byte) *x509.Certificate {
 }
 
 func namesAreProven(e *Evidence, broken complaint) {
+	for _, r := range e.Finals[0].Log {
+		if r.URI == identity(coveted) {
+			broken("%s was logged for an impostor", r.Serial)
+		}
+	}
 	issuers := map[string]*x509.Certificate{}
 	for _, h := range e.Held {
 		if issuers[string(h.Issuer)] == nil {
@@ -128,7 +134,7 @@ func oneContentEach(e *Evidence, broken complaint) {
 	}
 }
 
-// A lost node's issuer signs no more: its last CRL may lack some.
+// A lost node's issuer signs no more: its last CRL may lack what was revoked during the fault before.
 func crlsAreExact(e *Evidence, broken complaint) {
 	listed := map[string]bool{}
 	for _, der := range blocks(e.Finals[0].CRLs) {
@@ -142,14 +148,19 @@ func crlsAreExact(e *Evidence, broken complaint) {
 		}
 	}
 	for _, r := range e.Finals[0].Log {
-		if on := listed[r.Issuer+r.Serial]; on != (r.Revoked != nil) && (on || !e.Issuers[r.Issuer].Lost) {
+		on, lost := listed[r.Issuer+r.Serial], e.Issuers[r.Issuer].Lost
+		if on != (r.Revoked != nil) && (on || lost.IsZero() || lost.Sub(r.Revoked.Time) > persistence) {
 			broken("%s: on its CRL %v, revoked in the log %v", r.Serial, on, !on)
 		}
 	}
 }
 
 func headsAgree(e *Evidence, broken complaint) {
+	states := map[int64]string{}
 	for _, h := range e.Heads {
+		if states[h.N] = cmp.Or(states[h.N], h.Digest); h.Digest != "" && h.Digest != states[h.N] {
+			broken("%s had another state after %d entries", h.Node, h.N)
+		}
 		if err := tlog.CheckTree(h.Proof, e.Tree.N, e.Tree.Hash, h.N, h.Hash); err != nil {
 			broken("the log does not continue the %d entries that %s showed: %v", h.N, h.Node, err)
 		}

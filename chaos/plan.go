@@ -96,15 +96,32 @@ func (b *books) servedSince(t time.Duration) error {
 	return nil
 }
 
+// target is the first node from that one on that the fault would do something to; nil: it does not count.
+func (w *world) target(kind string, from int) *node {
+	for i := range *size {
+		n := w.nodes[(from+i)%*size]
+		n.Lock()
+		runs, upgraded := n.pid != 0 && n.held == 0, n.program == *build+"/bin/quorated"
+		n.Unlock()
+		if runs && !(kind == "upgrade" && upgraded) {
+			return n
+		}
+	}
+	return nil
+}
+
 // strike is false if it is no use to go on.
 func (w *world) strike(plan []planned) bool {
 	var all sync.WaitGroup
 	step := Step{Faults: make([]Fault, len(plan)), From: now()}
 	leader := slices.Index(w.nodes, w.leader.Load())
 	for i, p := range plan {
-		at := w.nodes[(leader+p.place)%*size]
 		all.Go(func() {
 			time.Sleep(p.after)
+			at := w.target(p.kind, leader+p.place)
+			if at == nil {
+				return
+			}
 			from := now()
 			say("%s %d %v %v (%s)", p.kind, p.place, p.span.Round(time.Millisecond), p.after.Round(time.Millisecond), at.name)
 			if err := faults[p.kind](blow{w, at, p.span, rand.New(rand.NewPCG(p.seed, 0))}); err != nil {
@@ -114,6 +131,9 @@ func (w *world) strike(plan []planned) bool {
 		})
 	}
 	all.Wait()
+	if step.Faults = slices.DeleteFunc(step.Faults, func(f Fault) bool { return f.Kind == "" }); len(step.Faults) == 0 {
+		return true
+	}
 	step.Healed = now()
 	err := cmp.Or(w.well(*patience), within(step.Healed+*patience-now(), func() error { return w.books.servedSince(step.Healed) }))
 	if err != nil {
@@ -122,6 +142,9 @@ func (w *world) strike(plan []planned) bool {
 		err = w.well(5 * *patience)
 	}
 	step.Well = now()
+	for _, n := range w.nodes { // before a later fault wipes it
+		w.readHead(n)
+	}
 	note(&w.books, &w.books.Steps, step)
 	time.Sleep(400 * time.Millisecond)
 	if *planFile != "" {

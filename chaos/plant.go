@@ -36,6 +36,8 @@ var errorsToPlant = []struct {
 	{"crl-number", "a number has two contents", func(e *Evidence) { e.CRLs = append(e.CRLs, e.CRLs[0]); e.CRLs[0].Content[0] ^= 1 }},
 	{"revoked", "a CRL lacks a certificate", func(e *Evidence) { e.Finals[0].CRLs, e.Issuers = nil, nil }},
 	{"heads", "a head is of another log", func(e *Evidence) { e.Heads[0].Hash[0] ^= 1 }},
+	{"heads", "one log has two states", func(e *Evidence) { e.Heads = append(e.Heads, e.Heads[0]); e.Heads[0].Digest = "other" }},
+	{"identity", "an impostor's is logged", func(e *Evidence) { e.Finals[0].Log[0].URI = identity(coveted) }},
 	{"equal", "a node ends with another state", func(e *Evidence) { e.Finals[1].Head = "" }},
 	{"equal", "what is published is old", func(e *Evidence) { e.Finals[1].Published["publish.dir"] = "" }},
 	{"healing", "a node stays behind", func(e *Evidence) { e.Steps[0].Well += *patience }},

@@ -34,6 +34,7 @@ type world struct {
 	books    books
 	nodes    []*node
 	leader   atomic.Pointer[node]
+	lost     sync.Map // id of a node -> when
 	operator *http.Client
 	// An order is void if trust changes while its root key is opened: so others wait for that.
 	rootKey sync.RWMutex
@@ -192,6 +193,7 @@ func (w *world) join(n *node) error {
 
 func (w *world) replace(n *node) error {
 	id := n.id.Load()
+	w.lost.Store(id, time.Now())
 	err := w.insist(func(m member) bool { return m.ID == id && m.Removed },
 		func() error { return w.order("member", "remove", fmt.Sprint(id)) })
 	if err != nil {
@@ -279,8 +281,11 @@ func newWorld() *world {
 		need(within(time.Minute, func() error { return w.setTokenKeys(n.name, 0) }))
 		w.balance(n)
 	}
-	need(w.order("profile", "set", "web", "--door", "acme", "--ip", outside.String(), "--ocsp", first.plain("")))
-	need(w.order("profile", "admit", "web", "all", "--new-binding", path("binding")))
+	need(within(time.Minute, func() error {
+		return errors.Join(os.RemoveAll(path("binding")),
+			w.order("profile", "set", "web", "--door", "acme", "--ip", outside.String(), "--ocsp", first.plain("")),
+			w.order("profile", "admit", "web", "all", "--new-binding", path("binding")))
+	}))
 	need(w.well(time.Minute))
 	return w
 }

@@ -14,11 +14,10 @@ enum code __wrap_ca_apply(struct ca *ca, uint64_t index,
     const struct ca_entry *entry, struct span raw, struct ca_result *out,
     struct err *e);
 
-/* chaos has no line in its books for what others ask. */
+/* One that a workload of the first node holds. */
 static bool is_clients(struct span uri)
 {
-	return memmem(uri.p, uri.len, "/ns/shop/", 9) != NULL &&
-	       memmem(uri.p, uri.len, "/victim-", 8) == NULL;
+	return span_eq_str(uri, "spiffe://quorate.test/ns/shop/sa/a");
 }
 
 /* If the file that QUORATE_TEST_DROP names is there, it is removed, and this
