@@ -263,5 +263,8 @@ func (b blow) betray() error {
 	say("%s lies: %s", b.at.name, lie)
 	c := exec.Command(*build+"/bin/quorate-traitor", "--data", path(b.at.name), "--seconds", fmt.Sprint(1+int(b.span.Seconds())), lie)
 	b.at.launch("traitor", c)
-	return cmp.Or(c.Wait(), b.replace(b.at))
+	if c.Wait() != nil {
+		say("%s found nobody to lie to", b.at.name)
+	}
+	return b.replace(b.at)
 }
