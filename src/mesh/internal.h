@@ -42,7 +42,10 @@ struct lane {
 	enum mesh_channel channel;
 	size_t room; /* frames in the queue */
 	nng_stream_dialer *dialer;
-	nng_aio *work, *out, *in;
+	/* `work` is three in turn.  A time-out that meets the end of its step
+	 * still calls that step's way to cancel, which wrecks what the same aio
+	 * does next in another part of nng. */
+	nng_aio *sleep, *dial, *greet, *out, *in;
 	/* work's, while nobody sends or receives: */
 	enum lane_step step;
 	nng_duration backoff;

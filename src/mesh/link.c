@@ -8,7 +8,7 @@
  * stream meanwhile.  A lane that is up has two users: `in` waits for the end of
  * the connection (receiving), `out` writes (sending).  Each has its flag under
  * mesh.lock.  Who finds the connection broken closes the stream and clears its
- * flag; the last of them frees the stream and begins the chain anew.
+ * flag; the last of them begins the chain anew.
  *
  * What was queued then is dropped and counted: whoever sends by the mesh sends
  * again what is not answered. */
@@ -112,14 +112,17 @@ static void work_iov(struct lane *lane, void *p, size_t len)
 	nng_iov iov = {.iov_buf = p, .iov_len = len};
 
 	/* fails only for more than eight pieces */
-	(void)nng_aio_set_iov(lane->work, 1, &iov);
+	(void)nng_aio_set_iov(lane->greet, 1, &iov);
 }
 
 static void work_dial(struct lane *lane)
 {
 	lane->step = LANE_DIAL;
-	nng_aio_set_timeout(lane->work, DIAL_MS);
-	nng_stream_dialer_dial(lane->dialer, lane->work);
+	/* Only now: a time-out that came as it broke has let go of it. */
+	if (lane->stream != NULL)
+		nng_stream_free(lane->stream);
+	lane->stream = NULL;
+	nng_stream_dialer_dial(lane->dialer, lane->dial);
 }
 
 static void work_greet(struct lane *lane)
@@ -127,7 +130,7 @@ static void work_greet(struct lane *lane)
 	lane->step = LANE_GREET;
 	memcpy(lane->greeting, greeting_push, sizeof(lane->greeting));
 	work_iov(lane, lane->greeting, sizeof(lane->greeting));
-	nng_stream_send(lane->stream, lane->work);
+	nng_stream_send(lane->stream, lane->greet);
 }
 
 static void work_hear(struct lane *lane)
@@ -135,24 +138,21 @@ static void work_hear(struct lane *lane)
 	lane->step = LANE_HEAR;
 	work_iov(lane, lane->greeting + lane->greeted,
 	    sizeof(lane->greeting) - lane->greeted);
-	nng_stream_recv(lane->stream, lane->work);
+	nng_stream_recv(lane->stream, lane->greet);
 }
 
 static void work_retry(struct lane *lane)
 {
 	nng_duration half = lane->backoff / 2;
 
-	if (lane->stream != NULL) {
+	if (lane->stream != NULL)
 		nng_stream_close(lane->stream);
-		nng_stream_free(lane->stream);
-		lane->stream = NULL;
-	}
 	if (lane->backoff < RECONNECT_MAX_MS)
 		lane->backoff *= 2;
 	lane->step = LANE_SLEEP;
 	nng_sleep_aio(
 	    half + (nng_duration)(random_u64() % (uint64_t)(half + 1)),
-	    lane->work);
+	    lane->sleep);
 }
 
 /* The last act of work: from here on `in` may hand the lane back to it. */
@@ -217,14 +217,11 @@ static bool is_closing(struct lane *lane)
 static void on_work(void *arg)
 {
 	struct lane *lane = arg;
-	int rv = nng_aio_result(lane->work);
+	int rv =
+	    nng_aio_result(lane->step == LANE_DIAL ? lane->dial : lane->greet);
 
-	if (rv == 0 && lane->step == LANE_DIAL) {
-		lane->stream = nng_aio_get_output(lane->work, 0);
-		/* On an aio that has slept nng 1.5.2 calls a time-out 0. */
-		if (lane->stream == NULL)
-			rv = NNG_ETIMEDOUT;
-	}
+	if (rv == 0 && lane->step == LANE_DIAL)
+		lane->stream = nng_aio_get_output(lane->dial, 0);
 	if (is_closing(lane))
 		return;
 	if (lane->step == LANE_SLEEP) {
@@ -237,12 +234,12 @@ static void on_work(void *arg)
 		work_greet(lane);
 	} else if (lane->step == LANE_GREET) {
 		lane->greeted = 0;
-		if (nng_aio_count(lane->work) == sizeof(lane->greeting))
+		if (nng_aio_count(lane->greet) == sizeof(lane->greeting))
 			work_hear(lane);
 		else
 			work_retry(lane);
 	} else {
-		work_heard(lane, nng_aio_count(lane->work));
+		work_heard(lane, nng_aio_count(lane->greet));
 	}
 }
 
@@ -387,10 +384,14 @@ static enum code lane_open(struct lane *lane, struct err *e)
 	lane->room = room[lane->channel];
 	lane->backoff = RECONNECT_MIN_MS;
 	if ((rv = lane_dialer(lane)) != 0 ||
-	    (rv = nng_aio_alloc(&lane->work, on_work, lane)) != 0 ||
+	    (rv = nng_aio_alloc(&lane->sleep, on_work, lane)) != 0 ||
+	    (rv = nng_aio_alloc(&lane->dial, on_work, lane)) != 0 ||
+	    (rv = nng_aio_alloc(&lane->greet, on_work, lane)) != 0 ||
 	    (rv = nng_aio_alloc(&lane->out, on_out, lane)) != 0 ||
 	    (rv = nng_aio_alloc(&lane->in, on_in, lane)) != 0)
 		return mesh_nng_error(e, rv, lane->link->address);
+	nng_aio_set_timeout(lane->dial, DIAL_MS);
+	nng_aio_set_timeout(lane->greet, DIAL_MS);
 	work_dial(lane);
 	return E_OK;
 }
@@ -399,12 +400,14 @@ static enum code lane_open(struct lane *lane, struct err *e)
 static void lane_close(struct lane *lane)
 {
 	struct mesh *m = lane->link->mesh;
-	nng_aio *all[] = {lane->work, lane->out, lane->in};
+	nng_aio *all[] = {
+	    lane->sleep, lane->dial, lane->greet, lane->out, lane->in};
+	const size_t n = sizeof(all) / sizeof(nng_aio *);
 
 	pthread_mutex_lock(&m->lock);
 	lane->closing = true;
 	pthread_mutex_unlock(&m->lock);
-	for (size_t i = 0; i < 3; i++)
+	for (size_t i = 0; i < n; i++)
 		if (all[i] != NULL)
 			nng_aio_stop(all[i]);
 	if (lane->stream != NULL) {
@@ -415,7 +418,7 @@ static void lane_close(struct lane *lane)
 		nng_stream_dialer_close(lane->dialer);
 		nng_stream_dialer_free(lane->dialer);
 	}
-	for (size_t i = 0; i < 3; i++)
+	for (size_t i = 0; i < n; i++)
 		if (all[i] != NULL)
 			nng_aio_free(all[i]);
 	free(lane->current.p);
@@ -425,7 +428,9 @@ static void lane_close(struct lane *lane)
 /* Its callback tries again; where nothing is under way, nothing happens. */
 void mesh_lane_hurry(struct lane *lane)
 {
-	nng_aio_cancel(lane->work);
+	nng_aio_cancel(lane->greet);
+	nng_aio_cancel(lane->dial);
+	nng_aio_cancel(lane->sleep);
 }
 
 static void link_free(struct link *l)

@@ -1,0 +1,1 @@
+LDFLAGS_test_aios := -Wl,--wrap=nng_stream_dialer_dial,--wrap=nng_stream_send
