@@ -287,7 +287,7 @@ static enum verdict call_done(const struct server *s, struct attempt *a,
 	*rc = node_error(a, e);
 	if (*rc == E_EXHAUSTED) /* refused here before anything was proposed */
 		return TRY_NEXT;
-	if (*rc != E_UNAVAILABLE && *rc != E_TIMEOUT)
+	if (*rc != E_UNAVAILABLE && *rc != E_TIMEOUT && a->status != 500)
 		return TRY_DONE;
 	/* The node may have proposed it all the same, and it may still apply.
 	 */

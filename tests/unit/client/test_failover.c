@@ -218,7 +218,8 @@ TEST(what_must_not_be_repeated_is_unknown)
 		int status;
 		const char *body;
 	} rows[] = {{FAKE_BREAKS, NO_ANSWER}, {FAKE_HANGS, NO_ANSWER},
-	    {FAKE_ANSWERS, BUSY_ANSWER}};
+	    {FAKE_ANSWERS, BUSY_ANSWER},
+	    {FAKE_ANSWERS, 500, "{\"error\":\"out-of-memory\"}"}};
 
 	for (size_t i = 0; i < ROWS(rows); i++) {
 		struct setup s = begin(rows[i].kind, rows[i].status,
