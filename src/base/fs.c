@@ -1,5 +1,6 @@
 #include "base/fs.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -8,6 +9,8 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#define UNFINISHED ".unfinished-"
 
 static enum code io_error(struct err *e, const char *doing, const char *path)
 {
@@ -104,7 +107,8 @@ static enum code place(const char *path, struct span data, mode_t mode,
 	enum code rc;
 	int fd;
 
-	if (snprintf(tmp, sizeof(tmp), "%s.XXXXXX", path) >= (int)sizeof(tmp))
+	if (snprintf(tmp, sizeof(tmp), "%s" UNFINISHED "XXXXXX", path) >=
+	    (int)sizeof(tmp))
 		return err_set(e, E_INVAL, "path is too long: %s", path);
 	fd = mkostemp(tmp, O_CLOEXEC);
 	if (fd < 0)
@@ -130,6 +134,19 @@ enum code fs_create(
     const char *path, struct span data, mode_t mode, struct err *e)
 {
 	return place(path, data, mode, link, e);
+}
+
+void fs_sweep(const char *dir)
+{
+	DIR *d = opendir(dir);
+	const struct dirent *one;
+
+	if (d == NULL)
+		return;
+	while ((one = readdir(d)) != NULL)
+		if (strstr(one->d_name, UNFINISHED) != NULL)
+			(void)unlinkat(dirfd(d), one->d_name, 0);
+	closedir(d);
 }
 
 enum code fs_mkdirs(const char *path, mode_t mode, struct err *e)

@@ -23,4 +23,8 @@ enum code fs_mkdirs(const char *path, mode_t mode, struct err *e) MUST_CHECK;
 enum code fs_join(char *out, size_t size, const char *dir, const char *name,
     struct err *e) MUST_CHECK;
 
+/* Remove what processes left there that ended in fs_write or fs_create, as far
+ * as that can be done.  Nobody else writes there now. */
+void fs_sweep(const char *dir);
+
 #endif

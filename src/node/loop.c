@@ -305,6 +305,8 @@ static enum code start_store(struct node *n, struct err *e)
 	if (rc == E_OK)
 		rc = store_open(&n->store, &sc, e);
 	if (rc == E_OK)
+		fs_sweep(dir);
+	if (rc == E_OK)
 		rc = store_bind(n->store, &id, e);
 	if (rc == E_OK)
 		rc = repair_check_state(n, e);

@@ -326,6 +326,8 @@ enum code publish_start(struct node *n, struct err *e)
 		return err_nomem(e);
 	p->n = n;
 	p->dir = c->publish_dir;
+	if (p->dir != NULL)
+		fs_sweep(p->dir);
 	pthread_mutex_init(&p->lock, NULL);
 	sem_init(&p->wake, 0, 0);
 	rc = thread_start(&p->thread, publish_main, p, e);

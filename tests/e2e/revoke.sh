@@ -311,8 +311,10 @@ check "and answers when it does" not chain_current "$T/late" "$T/by-sds"
 check "for the others' sake as well" chain_current "$T/pod-b" "$T/by-sds"
 node_kill south
 for n in east west; do node_kill "$n"; done
+touch "$T/pub/east/ca-crl.pem.unfinished-abcdef"
 for n in "${nodes[@]}"; do node_start "$n"; done
 for n in "${nodes[@]}"; do must "$n comes back" node_wait "$n"; done
+check "what a kill left half written is gone" test ! -e "$T/pub/east/ca-crl.pem.unfinished-abcdef"
 check "back, it publishes it too" wait_for 5 refused late south
 must "after a restart of all" request "$T/after" "$tok" --server "$(at east)"
 check "a revocation is published" q revoke "$(serial after)" --wait=all
