@@ -50,6 +50,16 @@ static bool has_issuer(
 	return false;
 }
 
+static bool has_mesh_issuer(
+    const struct ca_view *v, const struct ca_view *was, uint64_t now_s)
+{
+	(void)was;
+	for (size_t i = 0; i < v->nodes_n; i++)
+		if (ca_signs_for_mesh(v, v->nodes[i].cluster, now_s))
+			return true;
+	return false;
+}
+
 /* A cluster whose keys are left to its node has them again in a moment. */
 static bool has_token_keys(
     const struct ca_view *v, const struct ca_view *was, uint64_t now_s)
@@ -77,6 +87,8 @@ static const struct {
 	"quorate member list"},
     {has_issuer, "this is the last that issues: let a node join and issue",
 	"quorate member list"},
+    {has_mesh_issuer, "this is the last that signs for the mesh: let another",
+	"quorate issuer rotate --key p256"},
     {has_token_keys, "these are the last token keys: register others",
 	"quorate cluster set-jwks"},
 };

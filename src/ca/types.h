@@ -322,7 +322,7 @@ struct ca_profile {
 	size_t networks_n;
 	struct span identities[CA_LIST_MAX]; /* as account_covers says */
 	size_t identities_n;
-	uint32_t keys;                     /* 0: any kind */
+	uint32_t keys;                     /* 0: ECDSA and RSA */
 	uint32_t usages;                   /* 0: server and client */
 	uint64_t ttl_default_s, ttl_max_s; /* 0: policy's, which bounds both */
 	struct ca_status_urls status;

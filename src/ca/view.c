@@ -288,6 +288,15 @@ bool ca_issuer_signs(
 	       is->not_after_s >= now_s && n != NULL && !n->removed;
 }
 
+bool ca_signs_for_mesh(
+    const struct ca_view *v, struct span cluster, uint64_t now_s)
+{
+	const struct ca_issuer *is = ca_view_issuer_named(v, cluster, now_s);
+
+	return is != NULL && ca_issuer_signs(v, is, now_s) &&
+	       (ca_key_kind(is->spki) & CA_KEYS_NOT_FOR_ISTIO) == 0;
+}
+
 /* A node's come one after the other, however they were signed; an istiod has
  * the one that it was given last. */
 static bool is_newer(const struct ca_issuer *a, const struct ca_issuer *b)

@@ -257,8 +257,9 @@ static bool plan_of(const struct ca_view *v, const struct batch *b,
 struct wish {
 	bool at_once;
 	uint32_t kind; /* of key; 0: as before */
+	bool force;
 };
-static const struct wish as_planned = {false, 0};
+static const struct wish as_planned = {0};
 
 /* Into b; nothing if it needs none. */
 static enum code sign_for(struct session *s, const struct ca_view *v,
@@ -308,6 +309,8 @@ static enum code submit(struct session *s, const uint64_t *ids, size_t n,
 		rc = batch_new(&b, NULL, 0, e);
 	for (size_t i = 0; rc == E_OK && i < n; i++)
 		rc = sign_for(s, v, ca_view_node(v, ids[i]), w, b, e);
+	for (size_t i = 0; rc == E_OK && i < b->n; i++)
+		b->commands[i].force = w.force;
 	if (rc == E_OK && b->n > 0)
 		rc = session_submit(s, b->commands, b->n, LOOK, NULL, e);
 	if (rc == E_OK)
@@ -466,15 +469,10 @@ static enum code mesh_goes_on(
 
 	if (rc != E_OK)
 		return rc;
-	for (size_t i = 0; cluster != NULL && i < v->nodes_n; i++) {
-		const struct ca_issuer *is =
-		    ca_view_issuer_named(v, v->nodes[i].cluster, now_s);
-
-		if (is != NULL && !span_eq_str(is->name, cluster) &&
-		    ca_issuer_signs(v, is, now_s) &&
-		    (ca_key_kind(is->spki) & CA_KEYS_NOT_FOR_ISTIO) == 0)
+	for (size_t i = 0; cluster != NULL && i < v->nodes_n; i++)
+		if (!span_eq_str(v->nodes[i].cluster, cluster) &&
+		    ca_signs_for_mesh(v, v->nodes[i].cluster, now_s))
 			return E_OK;
-	}
 	return err_set(e, E_CONFLICT,
 	    "no node would be left that signs for the mesh: name one cluster, "
 	    "or say --force");
@@ -510,7 +508,7 @@ enum code rotate_run(struct cli_args *a, struct err *e)
 	struct session *s;
 	char what[WORDS_MAX + 80], word[WORDS_MAX];
 	size_t n = 0;
-	struct wish w = {.at_once = true};
+	struct wish w = {.at_once = true, .force = cli_flag(a, "--force")};
 	enum code rc = take_kind(a, &w.kind, e);
 
 	if (rc != E_OK)
@@ -524,8 +522,7 @@ enum code rotate_run(struct cli_args *a, struct err *e)
 		    "no node of cluster %.63s issues (`" LOOK "` shows who "
 		    "does)",
 		    cluster == NULL ? "any" : cluster);
-	if (rc == E_OK && (w.kind & CA_KEYS_NOT_FOR_ISTIO) != 0 &&
-	    !cli_flag(a, "--force"))
+	if (rc == E_OK && (w.kind & CA_KEYS_NOT_FOR_ISTIO) != 0 && !w.force)
 		rc = mesh_goes_on(s, cluster, e);
 	if (rc == E_OK && w.kind >= CA_KEY_MLDSA44)
 		rc = all_have_ml_dsa(s, e);

@@ -131,6 +131,7 @@ if [ -n "${ALL-}" ]; then
 		holds '.acknowledged > 50' <"$T/load.json"
 fi
 switch ed25519 --not-for-istio
+expect 1 "nor does the last issuer that is left to the mesh end" 'last that signs for the mesh' q issuer retire west
 if [ -n "$mixed" ]; then
 	expect 1 "ML-DSA waits until every node has it" 'west.*OpenSSL 3.5' rotate mldsa44 --not-for-istio
 	must "the other node is upgraded" restart west
@@ -146,5 +147,8 @@ if [ -n "$mixed" ]; then
 	must "and goes on with it" node_wait south
 fi
 switch p256
+all_leave=(q issuer rotate --passphrase-file "$T/passphrase" --key ed25519 --not-for-istio)
+expect 1 "not all leave the mesh by accident" 'say --force' "${all_leave[@]}"
+check "but on purpose" "${all_leave[@]}" --force
 check "the nodes judged all alike" wait_for 10 heads_equal east,west
 finish
