@@ -364,7 +364,7 @@ help:
 	@echo "make years     ten years of a trust domain; YEARS=n"
 	@echo "make demo      three clusters on loopback; KEEP=1 leaves them running"
 	@echo "make test      what any change needs; STAGES='unit simulator' picks stages"
-	@echo "make test-all  all there is, attacks included: what CI runs"
+	@echo "make test-all  all but mesh-full, attacks included: what CI runs"
 	@echo "make check     test-all, lint and sanitize"
 	@echo "make check-bare  demo and test on a fresh Debian 12 in a folder, as root;"
 	@echo "               SUITE=trixie is 13, STAGES as for test"

@@ -14,7 +14,7 @@ witness: false
 ambient: false
 # For `quorate cluster set-jwks --token-check review`: this cluster's API server is asked about each token.
 tokenReview: false
-# Any other key of node.yaml (man 5 node.yaml), such as {log: {level: debug}}.
+# Any other key of node.yaml (man 5 quorate-node.yaml), such as {log: {level: debug}}.
 config: {}
 # A Secret with files that those keys name, such as outside.roots; it is mounted at /etc/quorate-files.
 filesFrom: ""
