@@ -1,6 +1,6 @@
 # `make bench`: figures, as JSON lines; FIGURES="issue_core size" picks some.
 FIGURES ?= issue_core issue_e2e first_certificate restart failover revoke_visible refused crl config_maps pods size \
-	proofs auditors audit_delay raft_alone raft_disk raft_etcd raft_kills raft_hangs
+	peers growth profile auditors audit_delay raft_alone raft_disk raft_etcd raft_kills raft_hangs
 # What each of them runs, and so what is built for it.
 BENCH_NODES = $(B)/bin/quorated $(B)/bin/quorate $(DEV_TOKEN) $(LOAD)
 RUNS_issue_core = $(B)/bench/issue_core
@@ -13,9 +13,11 @@ RUNS_crl = $(RUNS_revoke_visible)
 RUNS_refused = $(BENCH_NODES)
 RUNS_config_maps = $(RUNS_revoke_visible)
 RUNS_pods = $(BENCH_NODES)
+RUNS_peers = $(BENCH_NODES) $(B)/bench/peers
+RUNS_profile = $(BENCH_NODES)
 RUNS_size = $(BENCH_NODES)
-RUNS_proofs = $(BENCH_NODES) $(LOAD_PROGRAMS)
-RUNS_auditors = $(RUNS_proofs)
+RUNS_growth = $(BENCH_NODES) $(LOAD_PROGRAMS)
+RUNS_auditors = $(RUNS_growth)
 RUNS_audit_delay = $(BENCH_NODES)
 RUNS_raft_alone = $(B)/bench/raft_alone
 RUNS_raft_disk = $(B)/bench/raft_disk
@@ -38,6 +40,12 @@ $(B)/bench/etcd: $(wildcard tests/bench/etcd/*)
 	@mkdir -p $(@D)
 	@echo "  GO    $@"
 	@cd tests/bench/etcd && go build -mod=readonly -buildvcs=false -o $(abspath $@) .
+
+# The client of four CAs, and step-ca beside it.
+$(B)/bench/peers: $(wildcard tests/bench/peers/*)
+	@echo "  GO    $@"
+	@go build -C tests/bench/peers -mod=readonly -trimpath -buildvcs=false \
+		-tags noyubikey,nopkcs11 -o $(abspath $(@D))/ . tool
 
 bench: deps
 	@$(MAKE) --no-print-directory -j$$(nproc) $(sort $(foreach f,$(FIGURES),$(RUNS_$(f))))

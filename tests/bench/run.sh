@@ -60,12 +60,17 @@ cpu_us() { # pid
 		awk -v hz="$hz" '{ print int(($12 + $13) * 1000000 / hz) }'
 }
 
-cpu_all() { # pid node, pid signer, ... in order
+our_processes() { # node, signer, ... in order
 	local n
 	for n in east west south; do
-		cpu_us "${PID[$n]}"
-		cpu_us "$(pgrep -P "${PID[$n]}" | head -1)"
+		echo "${PID[$n]}"
+		pgrep -P "${PID[$n]}" | head -1
 	done
+}
+
+cpu_all() {
+	local pid
+	for pid in $(our_processes); do cpu_us "$pid"; done
 }
 
 e2e_throughput() {
@@ -206,13 +211,12 @@ restart() { # how many
 		+ {ratio: ($ours.served / $ours.seconds / ($theirs.served / $theirs.seconds))}'
 }
 
-# A mesh starts anew: so many agents ask one node of three, then an istiod.  That
-# keeps all connections, so it can have no more than it has descriptors.
-figure_restart() {
-	local i n=${AGENTS:-20000} most=$(($(ulimit -n) - 1000))
+# Three nodes and an istiod, and a hundred tokens that both take.
+beside_istiod() { # further peers...
+	local i
 	# shellcheck source=tests/mesh/lib.sh
 	. "$ROOT/tests/mesh/lib.sh"
-	peers_need
+	peers_need "$@"
 	three_nodes
 	{ cluster_new east && pod_new east shop cart && istiod_start east &&
 		k east GET /openid/v1/jwks >"$T/jwks" &&
@@ -220,6 +224,13 @@ figure_restart() {
 	for i in {1..100}; do
 		pod_token east shop cart "$T/tokens/one" && cat "$T/tokens/one" || exit 1
 	done >"$T/tokens/many"
+}
+
+# A mesh starts anew: so many agents ask one node of three, then an istiod.  That
+# keeps all connections, so it can have no more than it has descriptors.
+figure_restart() {
+	local i n=${AGENTS:-20000} most=$(($(ulimit -n) - 1000))
+	beside_istiod
 	for ((i = 0; i < ${RESTARTS:-1}; i++)); do
 		restart "$n" $((n < most ? n : most))
 	done | figure restart "$(jq -nc --arg tls "$(openssl s_client -connect \
@@ -228,7 +239,7 @@ figure_restart() {
 		--arg istio "$(readlink "$PEER/pilot-discovery")" '{nodes: 3, $tls, $istio}')"
 }
 
-# ---- proofs, auditors, audit_delay ----
+# ---- auditors, audit_delay ----
 
 # Of numbers, a line each.
 spread() { # unit
@@ -239,26 +250,9 @@ spread() { # unit
 fill() { # count node...
 	local n dirs=("${@:2}")
 	for n in "${@:2}"; do node_stop "$n"; done
-	quorate-fill --count "$1" "${dirs[@]/#/$T/}" >&2 || exit 1
+	quorate-fill --count "$1" --seed "${SEED:-1}" "${dirs[@]/#/$T/}" >&2 || exit 1
 	for n in "${@:2}"; do node_start "$n"; done
 	for n in "${@:2}"; do node_wait "$n" 600 || exit 1; done
-}
-
-# Of entries drawn at random, one after the other on one connection.
-figure_proofs() {
-	local i leaves=${LEAVES:-100000}
-	world_new
-	domain_new east --set store.map_size=64GiB 2>/dev/null && cluster_keys east >/dev/null || exit 1
-	fill "$leaves" east
-	for ((i = 0; i < RUNS; i++)); do
-		shuf -n 2000 -i "100-$leaves" |
-			sed "s|.*|url = https://$(at east)/v1/proof?index=&\noutput = /dev/null|" >"$T/urls"
-		curl -K "$T/urls" -fsS --fail-early --noproxy '*' --cacert "$T/admin/root.pem" \
-			--cert "$T/admin/operator.pem" --key "$T/admin/operator.key" \
-			-w '%{time_total}e6\n' >"$T/times" || exit 1
-		spread us <"$T/times"
-	done >"$T/runs"
-	figure proofs "{\"leaves\":$leaves}" <"$T/runs"
 }
 
 issuing() { # bytes of acknowledgements in a second
@@ -775,6 +769,13 @@ figure_raft_kills() {
 figure_raft_hangs() {
 	replaced hangs "${HANGS:-50}"
 }
+
+# shellcheck source=tests/bench/peers.sh
+. "$ROOT/tests/bench/peers.sh"
+# shellcheck source=tests/bench/growth.sh
+. "$ROOT/tests/bench/growth.sh"
+# shellcheck source=tests/bench/profile.sh
+. "$ROOT/tests/bench/profile.sh"
 
 # A world each: its nodes end with it.
 for f; do

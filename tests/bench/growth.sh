@@ -1,0 +1,45 @@
+# shellcheck shell=bash
+# Of run.sh: one node whose log grows tenfold again and again.  Ten million records
+# (RECORDS='10000 100000 1000000 10000000') take 7 GB of disk.
+
+# Of paths, a line each: one after the other, on one connection.  Answers go to $T/answers.
+lookups() { # name
+	sed "s|^|url = https://$(at east)/v1/|" >"$T/urls"
+	curl -K "$T/urls" -fs --fail-early --noproxy '*' --cacert "$T/admin/root.pem" \
+		--cert "$T/admin/operator.pem" --key "$T/admin/operator.key" \
+		-w '%{stderr}%{time_total}e6\n' >"$T/answers" 2>"$T/times" &&
+		spread "$1_us" <"$T/times"
+}
+
+# Records are drawn at random from all of the log.
+grown() { # records
+	local began
+	node_stop east
+	began=$(now_ms)
+	node_start east
+	node_wait east 600 || return
+	echo "{\"start_ms\":$(($(now_ms) - began))}"
+	shuf -n 1000 -i "100-$1" | sed 's|^|proof?index=|' | lookups proof &&
+		shuf -n 1000 -i "100-$1" | sed 's|^|certs?limit=1\&after=|' | lookups index &&
+		jq -c '.certs[0] // empty' "$T/answers" >"$T/drawn" &&
+		jq -r '"certs/" + .serial' "$T/drawn" | lookups serial &&
+		jq -r '"certs?limit=1&identity=" + .identity' "$T/drawn" | lookups identity &&
+		load "${ADDR[east]}:8443" --count 1000 | jq -c '{rate}' &&
+		echo "{\"memory_kib\":$(own_kib "${PID[east]}")}"
+}
+
+figure_growth() {
+	local i records bytes have=0
+	world_new
+	domain_new east --set store.map_size=64GiB 2>/dev/null && cluster_keys east >/dev/null || exit 1
+	for records in ${RECORDS:-10000 100000 1000000}; do
+		SEED=$records fill $((records - have)) east
+		bytes=$(($(disk "$T/east/node/state") / records))
+		tok=$(token east shop cart)
+		for ((i = 0; i < RUNS; i++)); do
+			grown "$records" >"$T/run" && jq -sc add "$T/run" || exit 1
+		done >"$T/runs"
+		figure growth "{\"records\":$records,\"bytes_each\":$bytes}" <"$T/runs"
+		have=$((records + RUNS * 1000))
+	done
+}
