@@ -183,6 +183,10 @@ deb: $(if $(SUITE),,deps)
 	@$(if $(SUITE),,$(MAKE) --no-print-directory -j$$(nproc) all $(LIBQUORATE))
 	@SUITE=$(SUITE) deploy/deb.sh $(B) $(VERSION)
 
+.PHONY: release
+release:
+	@deploy/release.sh $(B) $(VERSION)
+
 # ---- What is installed --------------------------------------------------------
 
 DEBIAN := build-essential pkg-config protobuf-c-compiler libprotobuf-c-dev \
@@ -358,6 +362,7 @@ help:
 	@echo "make image     a container image (OCI archive) and what is in it (SPDX)"
 	@echo "make deb       Debian packages: daemon, command, library; SUITE=trixie"
 	@echo "               makes them in a fresh Debian 13 in a folder, as root"
+	@echo "make release   all of that, chart and signed checksums: KEY=FILE (deploy/README.md)"
 	@echo "make deps      install what is missing, from Debian's packages"
 	@echo "make clean     remove build/"
 	@echo
