@@ -58,28 +58,28 @@ C
 			-spiffeID "$(identity shop cart)" -selector unix:uid:0
 }
 
-ask() { # option...
+client() { # option...
 	"$B/bench/peers" -identity "$(identity shop cart)" "$@"
 }
 
 ask_quorate() {
-	with_cpu cpu_us "${ours[@]}" -- ask -server "$all" -root "$T/admin/root.pem" -tokens "$T/tokens/many"
+	with_cpu cpu_us "${ours[@]}" -- client -server "$all" -root "$T/admin/root.pem" -tokens "$T/tokens/many"
 }
 
 ask_step() {
-	with_cpu cpu_us "${PID["step"]}" -- ask -protocol step -server "$NET.151:9000" \
+	with_cpu cpu_us "${PID["step"]}" -- client -protocol step -server "$NET.151:9000" \
 		-root "$T/step/root.pem" -tokens "$T/step/tokens"
 }
 
 ask_istiod() {
 	with_cpu api_server_cpu_us "${PID["api-east"]}" "${PID["etcd"]}" -- \
-		with_cpu cpu_us "${PID["istiod"]}" -- ask -server "$NET.150:15012" \
+		with_cpu cpu_us "${PID["istiod"]}" -- client -server "$NET.150:15012" \
 		-name istiod.istio-system.svc -root "$T/istiod/root.pem" -tokens "$T/tokens/many"
 }
 
 ask_spire() {
 	spire token generate -spiffeID "spiffe://$TRUST_DOMAIN/machine" | sed 's/^Token: //' >"$T/spire/token"
-	with_cpu cpu_us "${PID["spire"]}" -- ask -protocol spire -server "$NET.152:8081" \
+	with_cpu cpu_us "${PID["spire"]}" -- client -protocol spire -server "$NET.152:8081" \
 		-root "$T/spire/root.pem" -tokens "$T/spire/token"
 }
 
