@@ -1,0 +1,47 @@
+#!/bin/bash
+# The files of docs/vectors/ still hold, for quorate and for a second reader.  No
+# node runs, and the date does not matter.  If quorate refuses them, a format changed.
+set -u
+# shellcheck source=tests/lib.sh
+. "$(dirname "$0")/../lib.sh"
+world_new
+vectors=$ROOT/docs/vectors
+
+whole_log() { # folder
+	q log verify --all "$1/snapshot.bin" "$1/checkpoint.txt" --root "$1/root.pem"
+}
+trust() { # folder
+	rm -f "$T/keys"
+	q trust verify "$1/trust.json" --root "$1/root.pem" --keys "$T/keys" && cmp "$T/keys" "$1/voters.txt"
+}
+proof() { # folder
+	q log verify "$1/door.tlog-proof" --keys "$1/voters.txt" --cert "$1/cert-door.pem"
+}
+
+expect 0 "quorate takes snapshot and checkpoint" 'log is complete' whole_log "$vectors"
+check "finds the same voters" trust "$vectors"
+check "and takes the proof" proof "$vectors"
+
+# For each file a copy of them all, in which that one has another byte: a letter, so
+# that base64 stays base64.
+mkdir "$T/changed"
+for file in "$vectors"/*; do
+	f=${file##*/} offset=$(($(stat -c %s "$file") / 8)) letter=A
+	[ "$f" != README.md ] || continue
+	[ "$(od -An -tu1 -j $offset -N 1 "$file")" -ne 65 ] || letter=B
+	cp -r --no-preserve=mode "$vectors" "$T/changed/$f"
+	printf %s $letter | dd of="$T/changed/$f/$f" bs=1 seek=$offset conv=notrunc status=none
+done
+for how in whole_log:{snapshot.bin,checkpoint.txt,root.pem} trust:{trust.json,voters.txt} \
+	proof:{door.tlog-proof,cert-door.pem}; do
+	expect 1 "but no changed ${how#*:}" . "${how%:*}" "$T/changed/${how#*:}"
+done
+
+command -v python3 >/dev/null || { echo "skip vectors: the second reader needs python3"; finish; }
+# One call, so that it checks no signature twice.
+python3 "$ROOT/tests/vectors/read.py" "$vectors" "$T"/changed/* >"$T/read" 2>&1
+expect 0 "the second reader takes them all" 'vectors: good: .* [1-9] refused' cat "$T/read"
+for d in "$T"/changed/*; do
+	expect 0 "and notices a changed ${d##*/}" "/${d##*/}: bad" cat "$T/read"
+done
+finish

@@ -1,0 +1,107 @@
+#!/bin/bash
+# Writes docs/vectors/ anew, from a short history of real nodes.  By hand, when the
+# format's version changes: keys and times are other ones each time.
+# usage: [B=build] tests/vectors/make.sh
+set -u
+# shellcheck source=tests/lib.sh
+. "$(dirname "$0")/../lib.sh"
+world_new
+out=$T/vectors url=http://ca.example:8080
+mkdir "$out"
+
+operator() { # path [option of curl...]
+	https east "$@" --cert "$T/admin/operator.pem" --key "$T/admin/operator.key"
+}
+public() { # path
+	curl -sSf --noproxy '*' --max-time 5 "http://${ADDR[east]}:8080$1"
+}
+in_mesh() { # folder account node kind
+	request "$T/$1" "$(token east shop "$2")" --server "$(at "$3")" --type "$4"
+}
+at_door() { # folder profile subject names [option of openssl req...]
+	csr "$T/$1" "${@:3}" && vault_sign east "$T/$1" "$(cat "$T/$2.secret")" "sign/$2"
+}
+by_p384() {
+	in_mesh p384 stock west p384 &&
+		openssl x509 -in "$T/p384/chain.pem" -noout -text | grep ecdsa-with-SHA384
+}
+field() { # number: what comes in, as that field of a protobuf message
+	local f
+	f=$(mktemp "$T/XXXXXX") && cat >"$f" &&
+		varint $(($1 * 8 + 2)) && varint "$(stat -c %s "$f")" && cat "$f"
+}
+# A node logs nothing that it knows will be refused.  So one envelope, which revokes
+# shop/gone, goes in several times at once; that race may need another try.
+refused() {
+	local key=$T/admin/operator.key
+	{
+		printf %s "$TRUST_DOMAIN" | field 1
+		openssl rand 16 | field 2
+		printf '\x18' && varint $(($(now_ms) + 60000))
+		{ printf '\x08\x02' && printf %s "$(identity shop gone)" | field 3; } | field 7 | field 4
+	} >"$T/batch"
+	{
+		field 1 <"$T/batch"
+		{
+			openssl pkey -in "$key" -pubout -outform DER | field 1
+			printf 'quorate admin v1\0' | cat - "$T/batch" | openssl dgst -sha256 -sign "$key" | field 2
+		} | field 2
+	} >"$T/envelope"
+	operator /v1/admin -H 'content-type: application/octet-stream' --data-binary "@$T/envelope" \
+		--parallel --parallel-immediate "https://{$(servers west,south)}/v1/admin"
+	rm -f "$T/early" "$T/list"
+	q snapshot save "$T/early" &&
+		q log verify --all "$T/early" --root "$T/admin/root.pem" --list "$T/list" >/dev/null &&
+		grep replayed "$T/list"
+}
+# Fails if the log grew meanwhile: all files are of one head.
+save() {
+	local size
+	q snapshot save "$T/saved" && mv "$T/saved" "$out/snapshot.bin" &&
+		operator '/v1/log?after=0' -o "$out/log.bin" &&
+		q log prove "$(serial_of "$T/door/leaf.pem")" >"$out/door.tlog-proof" &&
+		public /log/checkpoint >"$out/checkpoint.txt" &&
+		size=$(sed -n 2p "$out/checkpoint.txt") &&
+		public /head | holds ".tree_size == $size" &&
+		grep -aq "\"tree_size\": *$size," "$out/snapshot.bin" &&
+		public /crl.pem >"$out/crl.pem"
+}
+
+must "a trust domain" domain_new east
+for n in west south; do must "$n joins" node_join $n; done
+QUORATE_SERVER=$(at east) && export QUORATE_SERVER
+must "a cluster has keys" cluster_keys east
+must "names in the mesh" q profile set gate --account shop/gate --dns shop.example
+must "a door with URLs" q profile set web --door vault --dns '*.shop.example' \
+	--ip 192.0.2.0/24 --ocsp $url --crl $url
+must "one for clients" q profile set devices --door vault --dns '*.plant.example' \
+	--key ed25519 --not-for-istio --usage client
+for p in web devices; do
+	must "$p has a client" q_all profile admit $p robot --new-secret "$T/$p.secret"
+done
+must "an issuer on P-384" q issuer rotate west --key p384 --passphrase-file "$T/passphrase"
+
+must "a workload" in_mesh workload cart east p256
+must "its renewal" renew "$T/renewal" "$T/workload" south
+must "an RSA key" in_mesh rsa pay east rsa2048
+csr "$T/named" / "URI:$(identity shop gate),DNS:shop.example"
+must "a workload with a name" q request --csr "$T/named/csr.pem" \
+	--token-file "$(token east shop gate)" --out "$T/named/chain.pem"
+must "at the door" at_door door web /CN=a.shop.example DNS:a.shop.example,DNS:b.shop.example,IP:192.0.2.1
+must "an Ed25519 key" at_door ed25519 devices / DNS:pump.plant.example -newkey ed25519
+
+must "an operator revokes" q revoke shop/pay --reason keyCompromise
+must "a client withdraws" https east /v1/pki/revoke -H "X-Vault-Token: $(cat "$T/devices.secret")" \
+	-d "{\"serial_number\":\"$(serial_of "$T/ed25519/leaf.pem")\"}"
+must "an envelope is refused" wait_for 10 refused
+for c in rsa ed25519; do must "$c is on the CRL" wait_for 15 is_revoked east "$T/$c"; done
+must "a P-384 key, by such an issuer" wait_for 15 by_p384
+must "a mark" operator /v1/mark -H 'content-type: application/json' -d '{"number":"42"}'
+
+must "the log is saved" wait_for 15 save
+cp "$T/admin/root.pem" "$T/admin/trust.json" "$out"
+must "the voters' keys" q trust verify "$out/trust.json" --root "$out/root.pem" --keys "$out/voters.txt"
+for c in workload renewal rsa p384 named door ed25519; do cp "$T/$c/chain.pem" "$out/cert-$c.pem"; done
+must "no secret is among them" not grep -rqF -e 'PRIVATE KEY' -f "$T/web.secret" -f "$T/devices.secret" "$out"
+must "docs/vectors is written" install -m 644 "$out"/* "$ROOT/docs/vectors"
+finish

@@ -1,0 +1,449 @@
+#!/usr/bin/env python3
+"""A second reader of quorate's formats, written from docs/formats.md and
+src/wire/quorate.proto.  It checks docs/vectors/, and is no verifier for real logs:
+it takes each outcome as logged.  Reads no clock; needs the command openssl.
+
+usage: read.py FOLDER...
+"""
+import functools
+import hashlib
+import json
+import struct
+import subprocess
+import sys
+import tempfile
+import time
+from base64 import b64decode, b64encode
+from pathlib import Path
+
+FORMAT = 6
+
+
+def need(holds, claim):
+    if not holds:
+        raise ValueError(f"not so: {claim}")
+
+
+def sha(*parts):
+    return hashlib.sha256(b"".join(parts)).digest()
+
+
+def u(bits, n):
+    return n.to_bytes(bits // 8, "big")
+
+
+def b64(data):
+    return b64encode(data).decode()
+
+
+class Reader:
+    def __init__(self, data):
+        self.rest = data
+
+    def take(self, n):
+        need(n <= len(self.rest), "a length is within its data")
+        out, self.rest = self.rest[:n], self.rest[n:]
+        return out
+
+    def u(self, bits):
+        return int.from_bytes(self.take(bits // 8), "big")
+
+    def varint(self):
+        byte = self.u(8)
+        return byte if byte < 128 else byte - 128 + (self.varint() << 7)
+
+
+class Proto(dict):
+    """A message: for each field's number, its values."""
+
+    def __init__(self, data):
+        r = Reader(data)
+        while r.rest:
+            field, wire = divmod(r.varint(), 8)
+            need(wire <= 2, "a wire type is known")
+            value = int.from_bytes(r.take(8), "little") if wire == 1 else r.varint()
+            self.setdefault(field, []).append(r.take(value) if wire == 2 else value)
+
+    def all(self, field):
+        return self.get(field, [])
+
+    def int(self, field):
+        return self.get(field, [0])[0]
+
+    def bytes(self, field):
+        return self.get(field, [b""])[0]
+
+    def sub(self, field):
+        return Proto(self.bytes(field))
+
+
+# ---- DER, and signatures ----------------------------------------------------
+
+def der(tag, *parts):
+    body = b"".join(parts)
+    n = len(body)
+    size = u(8, n) if n < 128 else b"\x81" + u(8, n) if n < 256 else b"\x82" + u(16, n)
+    return u(8, tag) + size + body
+
+
+def seq(*parts):
+    return der(0x30, *parts)
+
+
+def oid(hexadecimal):
+    return der(6, bytes.fromhex(hexadecimal))
+
+
+def content(r):
+    _, n = r.take(2)
+    return r.take(n if n < 128 else r.u(8 * (n - 128)))
+
+
+def elements(sequence):
+    r, out = Reader(content(Reader(sequence))), []
+    while r.rest:
+        out.append(der(r.rest[0], content(r)))
+    return out
+
+
+def date(s):
+    text = time.strftime("%Y%m%d%H%M%SZ", time.gmtime(s)).encode()
+    return der(0x17, text[2:]) if text < b"2050" else der(0x18, text)
+
+
+def extension(name, value, critical=False):
+    return seq(oid(name), der(1, b"\xff") if critical else b"", der(4, value))
+
+
+def key_id(spki):
+    return sha(content(Reader(elements(spki)[1]))[1:])[:20]
+
+
+def pem(label, data):
+    text = b64(data)
+    lines = "".join(text[i:i + 64] + "\n" for i in range(0, len(text), 64))
+    return f"-----BEGIN {label}-----\n{lines}-----END {label}-----\n".encode()
+
+
+@functools.lru_cache(maxsize=None)
+def openssl(words, **files):
+    with tempfile.TemporaryDirectory() as folder:
+        for name, data in files.items():
+            Path(folder, name).write_bytes(data)
+        return subprocess.run(["openssl", *words.split()], cwd=folder, capture_output=True)
+
+
+def verify(what, spki, sig, data, digest="sha256"):
+    words = "pkeyutl -verify -pubin -keyform DER -inkey key -sigfile sig -rawin -in data"
+    done = openssl(words + (f" -digest {digest}" if digest else ""), key=spki, sig=sig, data=data)
+    need(done.returncode == 0, f"the signature of {what} holds")
+
+
+def verify_ed25519(what, key, sig, data):
+    verify(what, seq(seq(oid("2b6570")), der(3, b"\0", key)), sig, data, None)
+
+
+class Issuer:
+    """On P-256 or P-384."""
+
+    def __init__(self, cert):
+        self.cert = cert
+        self.subject, self.spki = elements(elements(cert)[0])[5:7]
+        self.id = key_id(self.spki)
+        p384 = oid("2b81040022") in elements(self.spki)[0]
+        self.digest = "sha384" if p384 else "sha256"
+        self.algorithm = seq(oid("2a8648ce3d040303" if p384 else "2a8648ce3d040302"))
+        self.authority_key_id = extension("551d23", seq(der(0x80, self.id)))
+
+    def signed(self, what, tbs, sig):
+        verify(what, self.spki, sig, tbs, self.digest)
+        return seq(tbs, self.algorithm, der(3, b"\0", sig))
+
+
+# ---- Certificates and CRLs --------------------------------------------------
+
+def serial_of(issue):
+    parts = [u(8, issue.int(12))] + [issue.bytes(f) for f in (13, 14, 15, 16, 17)]
+    if issue.int(3) == 4:
+        parts += [u(8, issue.int(25)), issue.bytes(24), issue.bytes(27)]
+    h = sha(u(64, issue.int(23)), *(u(32, len(p)) + p for p in parts))
+    return u(8, h[0] & 0x3F | 0x40) + h[1:16]
+
+
+def tbs_certificate(issue, issuer):
+    spki, cn, usages = issue.bytes(9), issue.bytes(8), issue.int(26) or 3
+    rsa = oid("2a864886f70d010101") in elements(spki)[0]
+    names = [der(tag, n) for f, tag in ((5, 0x86), (6, 0x82), (7, 0x87)) for n in issue.all(f)]
+    extensions = [
+        extension("551d13", seq(), True),  # basicConstraints
+        extension("551d0f", der(3, b"\x05\xa0" if rsa else b"\x07\x80"), True),  # keyUsage
+        extension("551d25", seq(*(oid(f"2b060105050703{b:02}") for b in (1, 2) if usages & b))),
+        extension("551d0e", der(4, key_id(spki))),
+        issuer.authority_key_id,
+        extension("551d11", seq(*names), not cn),
+    ]
+    if 28 in issue:
+        url = der(0x86, issue.bytes(28), b"/ocsp")
+        extensions.append(extension("2b06010505070101", seq(seq(oid("2b06010505073001"), url))))
+    if 29 in issue:
+        url = der(0x86, issue.bytes(29), f"/crl/{issuer.id.hex()}.crl".encode())
+        extensions.append(extension("551d1f", seq(seq(der(0xA0, der(0xA0, url))))))
+    return seq(der(0xA0, der(2, b"\2")), der(2, issue.bytes(1)), issuer.algorithm, issuer.subject,
+               seq(date(issue.int(10)), date(issue.int(11))),
+               seq(der(0x31, seq(oid("550403"), der(0x0C, cn))) if cn else b""),
+               spki, der(0xA3, seq(*extensions)))
+
+
+def tbs_cert_list(freeze, issuer, revoked):
+    entries = [seq(der(2, serial), date(s), seq(extension("551d15", der(10, u(8, why)))) if why else b"")
+               for (by, serial), (s, why) in sorted(revoked.items()) if by == issuer.id]
+    number = der(2, u(freeze.int(2).bit_length() + 8, freeze.int(2)))
+    return seq(der(2, b"\1"), issuer.algorithm, issuer.subject,
+               date(freeze.int(3)), date(freeze.int(4)), seq(*entries) if entries else b"",
+               der(0xA0, seq(issuer.authority_key_id, extension("551d14", number))))
+
+
+# ---- The log ----------------------------------------------------------------
+
+class Record:
+    def __init__(self, index, row):
+        r = Reader(row)
+
+        def part():
+            n = r.u(16)
+            back = n and r.u(16)
+            return row[-back:][:n] if back else r.take(n)
+
+        self.index, self.row = index, row
+        self.place, self.time_ms, self.outcome = r.u(64), r.u(64), r.u(8)
+        r.take(32 * r.u(8))  # effect
+        self.serial = part()
+        if self.serial:
+            _issuer, _identity, _pod, _profile, parent = (part() for _ in range(5))
+            r.take(16 if parent else 8)
+        else:
+            r.take(1 + 8)
+        self.entry = r.rest
+        leaf = (u(8, FORMAT) + u(64, index) + sha(self.entry) + u(8, self.outcome)
+                + sha(row[:-len(self.entry)]))
+        self.hash = sha(b"\0", leaf)
+
+
+def halves(records):
+    k = 1 << (len(records) - 1).bit_length() - 1
+    return records[:k], records[k:]
+
+
+def tree_root(records):
+    return records[0].hash if len(records) == 1 else sha(b"\1", *map(tree_root, halves(records)))
+
+
+def tree_path(record, records):
+    if len(records) == 1:
+        return []
+    left, right = halves(records)
+    own, other = (left, right) if record in left else (right, left)
+    return tree_path(record, own) + [tree_root(other)]
+
+
+def head_text(name, size, root, state, chain, index, term, time_ms, mark):
+    return (f"{name}\n{size}\n{b64(root)}\nstate {b64(state)}\ntrust {b64(chain)}\n"
+            f"index {index}\nterm {term}\ntime {time_ms}\nmark {mark}\n").encode()
+
+
+class Log:
+    """What follows from the entries.  Each kind has a method, true if it changed trust."""
+
+    def __init__(self, records):
+        self.chain, self.time_ms, self.trust = bytes(32), 0, []
+        self.issuers, self.log_keys, self.members = {}, {}, {}
+        self.issues, self.certs, self.revoked, self.frozen, self.crls = {}, {}, {}, {}, {}
+        kinds = {2: self.genesis, 3: self.issue, 4: self.admin, 6: self.freeze_crl, 7: self.sign_crl,
+                 10: self.set_member, 11: self.withdraw, 13: self.responder}
+        for place, record in enumerate(records):
+            entry = Proto(record.entry)
+            need((entry.int(1), record.place) == (FORMAT, place), "format and place of a record")
+            (kind,) = set(entry) - {1, 16, 17}
+            self.mark = entry.int(9)
+            if record.outcome == 0:
+                self.time_ms = max(self.time_ms, entry.int(16))
+            need(record.time_ms == self.time_ms, "a record has the log's time")
+            if record.outcome == 0 and kind != 9 and kinds[kind](entry.sub(kind)):
+                self.chain = sha(self.chain, u(64, record.index), u(64, self.time_ms), record.entry)
+                self.trust.append(record)
+        self.voters = {n: self.log_keys[n] for n, to in self.members.items() if to == 2}
+
+    def add_issuer(self, cert):
+        issuer = Issuer(cert)
+        self.issuers[issuer.id] = issuer
+
+    def revoke(self, serial, reason):
+        self.revoked.setdefault((self.issues[serial].bytes(2), serial), (self.time_ms // 1000, reason))
+
+    def genesis(self, signed):
+        g = signed.sub(1)
+        self.name = g.bytes(1).decode() + "/quorate"
+        self.root, self.operator, node = Issuer(g.bytes(2)), g.sub(4).bytes(2), g.sub(6)
+        verify("genesis", self.root.spki, signed.sub(2).bytes(2), b"quorate genesis v1\0" + signed.bytes(1))
+        self.crls[self.root.id] = g.bytes(3)
+        self.log_keys[node.int(1)], self.members[node.int(1)] = node.bytes(7), 2
+        for cert in g.all(7):
+            self.add_issuer(cert)
+        return True
+
+    def admin(self, signed):
+        batch, by = signed.sub(1), signed.sub(2)
+        need(by.bytes(1) == self.operator, "an envelope is the operator's")
+        verify("an envelope", self.operator, by.bytes(2), b"quorate admin v1\0" + signed.bytes(1))
+        for command in map(Proto, batch.all(4)):
+            (kind,) = set(command) - {32}
+            c = command.sub(kind)
+            need(batch.bytes(5) == (b"" if kind in (5, 7, 11) else self.chain), "an envelope names the chain")
+            if kind == 1:
+                self.log_keys[c.int(1)] = c.bytes(7)
+            elif kind == 2:
+                self.add_issuer(c.bytes(1))
+            elif kind == 7:
+                need(c.int(1) == 2, "a revocation is by identity")
+                for serial, issue in self.issues.items():
+                    if issue.bytes(5) == c.bytes(3):
+                        self.revoke(serial, c.int(4))
+        return 5 in batch
+
+    def set_member(self, m):
+        self.members[m.int(1)] = m.int(2)
+        if m.int(2) == 2:
+            h = m.sub(3)
+            text = head_text(self.name, h.int(2), *map(h.bytes, (3, 4, 5)), *map(h.int, (1, 8, 6, 7)))
+            verify_ed25519("a learner", self.log_keys[m.int(1)], m.bytes(4), text)
+        return True
+
+    def issue(self, m):
+        serial, issuer = m.bytes(1), self.issuers[m.bytes(2)]
+        need(serial == serial_of(m), "a serial follows from its record")
+        cert = issuer.signed("a certificate", tbs_certificate(m, issuer), m.bytes(21))
+        self.issues[serial] = m
+        self.certs[serial] = b"".join(pem("CERTIFICATE", c) for c in (cert, issuer.cert, self.root.cert))
+
+    def withdraw(self, m):
+        self.revoke(m.bytes(1), m.int(2))
+
+    def freeze_crl(self, m):
+        self.frozen[m.bytes(1), m.int(2)] = tbs_cert_list(m, self.issuers[m.bytes(1)], self.revoked)
+
+    def sign_crl(self, m):
+        tbs = self.frozen[m.bytes(1), m.int(2)]
+        need(sha(tbs) == m.bytes(3), "a CRL has the hash that is logged")
+        self.crls[m.bytes(1)] = self.issuers[m.bytes(1)].signed("a CRL", tbs, m.bytes(4))
+
+    def responder(self, m):
+        verify_ed25519("a responder's key", self.log_keys[m.int(1)], m.bytes(3),
+                       b"quorate responder key v1\0" + m.bytes(2))
+
+
+# ---- State and heads --------------------------------------------------------
+
+def state_digest(data):
+    r, rows, total = Reader(data), {}, [0] * 1024
+    while r.rest:
+        table, key_len, value_len = r.u(8), r.u(16), r.u(32)
+        key = r.take(key_len)
+        rows[table, key] = r.take(value_len)
+    for (table, key), value in rows.items():
+        if table == 18:
+            need(sha(value) in rows[17, key[:20]], "table 17 has the hashes of table 18")
+        elif (table, key) not in ((1, b"scalars"), (1, b"digest")):
+            seed = sha(u(8, table), u(32, len(key)), key, value)
+            stream = openssl(f"enc -chacha20 -K {seed.hex()} -iv {'00' * 16} -in zeroes", zeroes=bytes(2048))
+            total = [(a + b) % 65536 for a, b in zip(total, struct.unpack("<1024H", stream.stdout))]
+    total = struct.pack("<1024H", *total)
+    need(total == rows[1, b"digest"], "the rows add up to META digest")
+    return sha(total)
+
+
+def note_id(name, kind, key):
+    return sha(name.encode(), b"\n", u(8, kind), key)[:4]
+
+
+def check_head(log, text, sigs, cosigs):
+    need(sigs.keys() == cosigs.keys() and 2 * len(sigs) > len(log.voters), "a majority signed")
+    for n in sigs:
+        verify_ed25519("a head", log.voters[n], sigs[n], text)
+        verify_ed25519("a cosigner", log.voters[n], cosigs[n],
+                       b"cosignature/v1\ntime %d\n" % (log.time_ms // 1000) + text)
+
+
+def check_checkpoint(log, text, note):
+    need(note.startswith(text + b"\n"), "a checkpoint has the head of the log")
+    sigs, cosigs, signers = {}, {}, {}
+    for n, key in log.voters.items():
+        name = f"{log.name}/node/{n}"
+        signers[f"— {log.name}", note_id(log.name, 1, key)] = sigs, n
+        signers[f"— {name}", note_id(name, 4, key) + u(64, log.time_ms // 1000)] = cosigs, n
+    for line in note[len(text) + 1:].decode().splitlines():
+        name, data = line.rsplit(" ", 1)
+        data = b64decode(data, validate=True)
+        need((name, data[:-64]) in signers, "a signature is a voter's")
+        found, n = signers[name, data[:-64]]
+        found[n] = data[-64:]
+    check_head(log, text, sigs, cosigs)
+
+
+def parts(data):
+    r = Reader(data)
+    while r.rest:
+        yield r.u(64), r.take(r.u(32))
+
+
+def check(folder):
+    file = {path.name: path.read_bytes() for path in folder.iterdir()}
+    records = [Record(*part) for part in parts(file["log.bin"])]
+    log = Log(records)
+    need(file["root.pem"] == pem("CERTIFICATE", log.root.cert), "root.pem is the root of genesis")
+    for path in folder.glob("cert-*.pem"):
+        need(file[path.name] in log.certs.values(), f"{path.name} follows from the log")
+    crls = sorted((pem("X509 CRL", crl) for crl in log.crls.values()), key=file["crl.pem"].find)
+    need(file["crl.pem"] == b"".join(crls), "crl.pem follows from the log")
+    keys = [f"{log.name}+{note_id(log.name, 1, k).hex()}+{b64(u(8, 1) + k)}\n" for k in log.voters.values()]
+    need(file["voters.txt"] == "".join(keys).encode(), "voters.txt follows from the log")
+    trust = [{"index": r.index, "time_ms": r.time_ms, "entry": b64(r.entry)} for r in log.trust]
+    need(json.loads(file["trust.json"])["entries"] == trust, "trust.json follows from the log")
+
+    start = b"QSNAP002" + file["log.bin"]
+    need(file["snapshot.bin"].startswith(start), "the snapshot begins with the log")
+    rest = dict(parts(file["snapshot.bin"][len(start):]))
+    need(list(rest) == [2**64 - 1, 0], "the snapshot ends with state and head")
+    head = json.loads(rest[0])
+    ours = {"tree_size": len(records), "root": tree_root(records),
+            "state_digest": state_digest(rest[2**64 - 1]), "chain": log.chain, "index": records[-1].index,
+            "term": head["term"], "time_ms": log.time_ms, "mark": str(log.mark)}  # no record has a term
+    for name, value in ours.items():
+        need(head[name] == (value.hex() if isinstance(value, bytes) else value), f"the head has our {name}")
+    text = head_text(log.name, *ours.values())
+    check_head(log, text, *({s["node"]: b64decode(s[which]) for s in head["signatures"]}
+                            for which in ("signature", "cosignature")))
+    check_checkpoint(log, text, file["checkpoint.txt"])
+
+    (r,) = (r for r in records if log.certs.get(r.serial) == file["cert-door.pem"])
+    lines = ["c2sp.org/tlog-proof@v1", f"extra {b64(u(64, r.index) + r.row)}", f"index {r.place}",
+             *map(b64, tree_path(r, records))]
+    proof, _, note = file["door.tlog-proof"].partition(b"\n\n")
+    need(proof == "\n".join(lines).encode(), "the proof follows from the log")
+    check_checkpoint(log, text, note)
+    return (f"{len(records)} entries, {sum(r.outcome > 1 for r in records)} refused, {len(log.certs)} certificates,"
+            f" {len(log.revoked)} revoked, {len(crls)} CRLs; root {ours['root'].hex()}")
+
+
+def main(folders):
+    status = 0
+    for folder in folders:
+        try:
+            print(f"{folder}: good: {check(Path(folder))}")
+        except (ValueError, LookupError) as e:
+            print(f"{folder}: bad: {e!r}")
+            status = 1
+    return status
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]) if sys.argv[1:] else __doc__)
