@@ -62,7 +62,8 @@ func (n *node) start() *exec.Cmd {
 	c := exec.Command(n.program, "--data", path(n.name))
 	c.Env = append(os.Environ(), "LD_PRELOAD="+*build+"/tests/skew.so:"+*build+"/tests/disk.so",
 		"SKEW_FILE="+path(n.name+".clock"), "DISK_FILE="+path(n.name+".disk"),
-		"QUORATE_TEST_DROP="+path(n.name+"/node/drop"))
+		"QUORATE_TEST_DROP="+path(n.name+"/node/drop"),
+		"QUORATE_TEST_DROP_OF=spiffe://quorate.test/ns/shop/sa/a") // one that a client holds
 	n.launch(n.name, c)
 	n.pid, n.killed = c.Process.Pid, false
 	return c

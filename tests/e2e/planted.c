@@ -14,10 +14,11 @@ enum code __wrap_ca_apply(struct ca *ca, uint64_t index,
     const struct ca_entry *entry, struct span raw, struct ca_result *out,
     struct err *e);
 
-/* One that a workload of the first node holds. */
-static bool is_clients(struct span uri)
+static bool may_drop(struct span uri)
 {
-	return span_eq_str(uri, "spiffe://quorate.test/ns/shop/sa/a");
+	const char *only = getenv("QUORATE_TEST_DROP_OF"); /* a SPIFFE ID */
+
+	return only == NULL || span_eq_str(uri, only);
 }
 
 /* If the file that QUORATE_TEST_DROP names is there, it is removed, and this
@@ -35,7 +36,7 @@ enum code __wrap_ca_apply(struct ca *ca, uint64_t index,
 		_exit(1);
 
 	if (entry != NULL && entry->kind == CA_ISSUE && mark != NULL &&
-	    is_clients(entry->u.issue.uri) && unlink(mark) == 0) {
+	    may_drop(entry->u.issue.uri) && unlink(mark) == 0) {
 		*out = (struct ca_result){.index = index};
 		return E_OK;
 	}
