@@ -156,7 +156,7 @@ static void act_issuer(struct act *a, const uint8_t *key_id, const char *what)
 static void act_new_issuer(struct act *a, struct span cert, const char *whose)
 {
 	struct pki_issuer is;
-	char what[120];
+	char what[128];
 
 	snprintf(what, sizeof(what), "of %s, signed by the root", whose);
 	if (pki_issuer_from_cert(cert, &is, NULL) == E_OK)
