@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Of run.sh: one node whose log grows tenfold again and again.  Ten million records
-# (RECORDS='10000 100000 1000000 10000000') take 7 GB of disk.
+# (RECORDS='10000 100000 1000000 10000000') take 9 GB of disk.
 
 # Of paths, a line each: one after the other, on one connection.  Answers go to $T/answers.
 lookups() { # name

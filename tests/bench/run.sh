@@ -164,7 +164,7 @@ istiod_start() { # cluster
 		"${TIED[@]}" "$PEER/pilot-discovery" discovery --kubeconfig kubeconfig \
 		--meshConfig mesh --clusterID "$1" --httpAddr "$at:8080" --httpsAddr "$at:15017" \
 		--grpcAddr '' --secureGRPCAddr "$at:15012" --monitoringAddr "$at:15014" \
-		--ctrlz_port 0) >"$T/log/istiod" 2>&1 &
+		--ctrlz_port 0 "${istiod_options[@]}") >"$T/log/istiod" 2>&1 &
 	PID["istiod"]=$!
 	wait_for 60 curl -fsS --noproxy '*' "http://$at:8080/ready" &&
 		k "$1" GET /api/v1/namespaces/istio-system/secrets/istio-ca-secret |
