@@ -522,7 +522,9 @@ struct raft_status {
 };
 void raft_status(const struct raft *r, struct raft_status *out);
 
-/* Tests: the randomised election timeout, in ticks. */
+/* In place of the election timeout that raft drew, until it draws again: with
+ * each new term, and on becoming follower, candidate or leader.  With a lease
+ * it must not be less than election_ticks. */
 void raft_set_election_timeout(struct raft *r, unsigned ticks);
 
 #endif

@@ -35,6 +35,17 @@ unsigned pace_tick_ms(
 	    unsigned)((configured_ms * want + election_ms - 1) / election_ms);
 }
 
+unsigned pace_spread_ticks(
+    unsigned election_ticks, unsigned tick_ms, uint64_t farthest_rtt_ms)
+{
+	uint64_t want = PACE_ROUND_TRIPS * farthest_rtt_ms / tick_ms;
+	unsigned least = (election_ticks + 3) / 4;
+
+	if (want < least)
+		return least;
+	return want < election_ticks ? (unsigned)want : election_ticks;
+}
+
 uint64_t pace_lease_ms(unsigned election_ticks, unsigned tick_ms)
 {
 	/* The first tick may come right after the heartbeat, and with it those

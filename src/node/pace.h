@@ -20,6 +20,13 @@ int64_t least_ms(const struct least *l); /* 0: not known */
 unsigned pace_tick_ms(
     unsigned configured_ms, uint64_t election_ms, uint64_t farthest_rtt_ms);
 
+/* Over how many ticks beyond the election timeout the followers of a leader
+ * that falls silent spread their campaigns: ten round trips keep them apart, so
+ * near nodes need not wait for up to twice the timeout (ADR 56).  At least a
+ * quarter of election_ticks, at most all. */
+unsigned pace_spread_ticks(
+    unsigned election_ticks, unsigned tick_ms, uint64_t farthest_rtt_ms);
+
 /* Of the ticks that were missed in a pause no more than this are made up
  * for. */
 #define PACE_TICKS_AT_ONCE 3

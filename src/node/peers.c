@@ -92,6 +92,18 @@ bool peers_tell(struct node *n, uint64_t to, enum mesh_channel channel,
 	return sent;
 }
 
+/* Only a follower's: after a split vote raft draws from its whole range. */
+static void draw_election_timeout(struct node *n, uint64_t farthest_rtt_ms)
+{
+	unsigned ticks =
+	    (unsigned)(n->datadir.config.election_ms / n->configured_tick_ms);
+	unsigned spread = pace_spread_ticks(ticks, n->tick_ms, farthest_rtt_ms);
+
+	if (n->role == RAFT_FOLLOWER && n->leader != 0)
+		raft_set_election_timeout(
+		    n->raft, ticks + (unsigned)(random_u64() % spread));
+}
+
 void peers_set_pace(struct node *n)
 {
 	const struct config *c = &n->datadir.config;
@@ -113,6 +125,7 @@ void peers_set_pace(struct node *n)
 	metric_set(
 	    M_election_ms, c->election_ms * tick_ms / n->configured_tick_ms);
 	metric_set(M_farthest_rtt, farthest);
+	draw_election_timeout(n, farthest);
 	if (tick_ms == n->tick_ms)
 		return;
 	log_event(EV_raft_pace, "rtt_ms=%llu election_ms=%llu",

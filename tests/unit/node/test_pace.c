@@ -49,6 +49,26 @@ TEST(ten_round_trips_fit_before_an_election)
 		    rows[i].want);
 }
 
+TEST(ten_round_trips_keep_candidates_apart)
+{
+	static const struct {
+		unsigned ticks, tick_ms;
+		uint64_t rtt;
+		unsigned want;
+	} rows[] = {
+	    {50, 20, 0, 13},    /* near: a quarter */
+	    {50, 20, 60, 30},   /* 600 ms */
+	    {50, 40, 200, 50},  /* far: as raft draws it */
+	    {50, 20, 5000, 50}, /* and never more, whatever a peer says */
+	    {3, 1, 0, 1},       /* never none */
+	};
+
+	for (size_t i = 0; i < ROWS(rows); i++)
+		assert_int_equal(pace_spread_ticks(rows[i].ticks,
+				     rows[i].tick_ms, rows[i].rtt),
+		    rows[i].want);
+}
+
 /* Least of all one that only said how far it was. */
 TEST(who_is_gone_slows_nobody_down)
 {
