@@ -63,19 +63,18 @@ func (w *world) startClients() func() {
 	}
 	const ms = time.Millisecond
 	var term atomic.Uint64
-	var doomed atomic.Value
 	for _, n := range w.nodes {
 		repeat("workloads", 250*ms, w.newAgent(n, n.name).renew)
 		repeat("statuses", 1000*ms, func() error { return w.watchLeader(n, &term) })
 	}
-	repeat("revocations", 3000*ms, func() error { return w.revoke(&doomed) })
+	repeat("revocations", 3000*ms, w.revoke)
 	repeat("blocks", 12000*ms, w.block)
 	repeat("changes of policy", 12000*ms, w.changePolicy)
 	repeat("changes of token keys", 12000*ms, w.changeTokenKeys)
 	repeat("impostors refused", 2000*ms, w.pretend)
 	repeat("ACME orders with OCSP", 1500*ms, w.acmeClient())
 	for _, n := range w.nodes {
-		repeat("linearizable reads", 1000*ms, func() error { return w.readAll(n, doomed.Load().(string)) })
+		repeat("linearizable reads", 1000*ms, func() error { return w.readAll(n) })
 	}
 	repeat("CRLs and bundles", 800*ms, w.readCRLs)
 	repeat("tiles", 1000*ms, w.readTiles)
@@ -105,9 +104,9 @@ func (b *books) newest() string {
 	return b.Held[i].Serial
 }
 
-func (w *world) revoke(doomed *atomic.Value) error {
+func (w *world) revoke() error {
 	serial := w.books.newest()
-	doomed.Store(serial)
+	w.doomed.Store(serial)
 	return w.books.write("serial "+serial, revoked, func() error { return w.order("revoke", serial) })
 }
 
@@ -183,14 +182,14 @@ func (w *world) readHead(n *node) error {
 	return err
 }
 
-func (w *world) readAll(n *node, doomed string) error {
+func (w *world) readAll(n *node) error {
 	if err := w.readHead(n); err != nil {
 		return err
 	}
 	if rand.N(4) == 0 {
 		return w.readView(n)
 	}
-	serial := pick([]string{doomed, w.books.newest()})
+	serial := pick([]string{w.doomed.Load().(string), w.books.newest()})
 	from := now()
 	r, err := read[Record](w, n.https("/v1/certs/"+serial+linearizable))
 	if err == nil || err == errAbsent {
@@ -326,6 +325,9 @@ func (w *world) readPage() error {
 
 // ---- ACME ----
 
+// Of http-01; 80 would need root.
+const challengePort = 5002
+
 // anyNode sends each request to another one.
 type anyNode struct {
 	*world
@@ -348,14 +350,14 @@ func (w *world) acmeClient() func() error {
 	http.HandleFunc(c.HTTP01ChallengePath("{token}"), func(out http.ResponseWriter, r *http.Request) {
 		fmt.Fprint(out, must(c.HTTP01ChallengeResponse(r.PathValue("token"))))
 	})
-	go http.Serve(must(net.Listen("tcp", outside.String()+":80")), nil)
+	go http.Serve(must(net.Listen("tcp", fmt.Sprint(outside(), ":", challengePort))), nil)
 	return func() error { return w.acmeOrder(c) }
 }
 
 func (w *world) acmeOrder(c *acme.Client) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 8*time.Second)
 	defer cancel()
-	order, err := c.AuthorizeOrder(ctx, acme.IPIDs(outside.String()))
+	order, err := c.AuthorizeOrder(ctx, acme.IPIDs(outside().String()))
 	if err != nil {
 		return err
 	}
@@ -368,11 +370,11 @@ func (w *world) acmeOrder(c *acme.Client) error {
 	}
 	key, from := newKey(), now()
 	chain, _, err := c.CreateOrderCert(ctx, order.FinalizeURL, must(x509.CreateCertificateRequest(
-		crand.Reader, &x509.CertificateRequest{IPAddresses: []net.IP{outside.AsSlice()}}, key)), true)
+		crand.Reader, &x509.CertificateRequest{IPAddresses: []net.IP{outside().AsSlice()}}, key)), true)
 	if err != nil {
 		return err
 	}
-	w.books.hold(chain, key, outside.String(), from)
+	w.books.hold(chain, key, outside().String(), from)
 	return w.staple(must(x509.ParseCertificate(chain[0])), must(x509.ParseCertificate(chain[1])))
 }
 

@@ -43,6 +43,10 @@ var faults = map[string]func(blow) error{
 	"hang":        func(b blow) error { return b.pause(-b.at.process()) },
 	"hang-signer": blow.hangSigner,
 
+	"kill-balancer": blow.killBalancer,
+	"kill-api":      blow.killAPI,
+	"kill-commands": blow.killCommands,
+
 	"minority": blow.minority,
 	"bridge":   blow.bridge,
 	"deaf":     func(b blow) error { return b.lose(func(_, to netip.Addr) bool { return to == b.at.ip }) },
@@ -72,7 +76,7 @@ var faults = map[string]func(blow) error{
 
 func possible(kind string) bool {
 	switch kind {
-	case "api-away":
+	case "api-away", "kill-api":
 		return *clusters > 0
 	case "upgrade":
 		return *oldBuild != ""
@@ -134,6 +138,29 @@ func (b blow) hangSigner() error {
 	return b.pause(b.at.signer())
 }
 
+func (b blow) killBalancer() error {
+	b.at.haproxy.kill(b.span)
+	return nil
+}
+
+// withAPI is the node that is struck, or one whose cluster has an API server.
+func (b blow) withAPI() *node { return b.nodes[slices.Index(b.nodes, b.at)%*clusters] }
+
+func (b blow) killAPI() error {
+	b.withAPI().apiServer.kill(b.span)
+	return within(2*time.Minute, b.withAPI().apiReady)
+}
+
+// Each `quorate` that is begun meanwhile lives for a moment only; these revocations are some more.
+func (b blow) killCommands() error {
+	b.hasty.Add(1)
+	defer b.hasty.Add(-1)
+	for end := now() + b.span; now() < end; time.Sleep(300 * time.Millisecond) {
+		b.revoke()
+	}
+	return nil
+}
+
 // ---- The network ----
 
 func (b blow) lose(which func(from, to netip.Addr) bool) error {
@@ -168,7 +195,7 @@ func (b blow) far() error {
 }
 
 func (b blow) apiAway() error {
-	api := b.nodes[slices.Index(b.nodes, b.at)%*clusters].api
+	api := b.withAPI().api
 	b.hinder(b.span, func(from, to netip.Addr) (bool, time.Duration) { return from == api || to == api, 0 })
 	return nil
 }
@@ -262,7 +289,8 @@ func (b blow) betray() error {
 	}
 	say("%s lies: %s", b.at.name, lie)
 	c := exec.Command(*build+"/bin/quorate-traitor", "--data", path(b.at.name), "--seconds", fmt.Sprint(1+int(b.span.Seconds())), lie)
-	b.at.launch("traitor", c)
+	c.Env = b.at.environment()
+	launch(b.at.machine, "traitor", c)
 	if c.Wait() != nil {
 		say("%s found nobody to lie to", b.at.name)
 	}

@@ -5,6 +5,7 @@ package main
 import (
 	"cmp"
 	"crypto/tls"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -63,11 +64,23 @@ func (w *world) settle() error {
 	return due
 }
 
-func configMap(n *node) string {
+// askAPI asks its cluster's API server, as the admin.
+func (n *node) askAPI(what string) ([]byte, error) {
 	keys := path("kube/" + n.name + "/admin")
-	admin := &world{operator: &http.Client{Transport: transport(must(tls.LoadX509KeyPair(keys+".crt", keys+".key")))}}
-	defer admin.operator.CloseIdleConnections()
-	m, _ := read[struct{ Data map[string]string }](admin, "https://"+n.api.String()+":6443/api/v1/namespaces/default/configmaps/istio-ca-crl")
+	admin := &http.Client{Timeout: 10 * time.Second, Transport: transport(must(tls.LoadX509KeyPair(keys+".crt", keys+".key")))}
+	defer admin.CloseIdleConnections()
+	return body(admin.Get("https://" + n.api.String() + ":6443" + what))
+}
+
+func (n *node) apiReady() error {
+	_, err := n.askAPI("/readyz")
+	return err
+}
+
+func configMap(n *node) string {
+	var m struct{ Data map[string]string }
+	text, _ := n.askAPI("/api/v1/namespaces/default/configmaps/istio-ca-crl")
+	json.Unmarshal(text, &m)
 	return m.Data["ca-crl.pem"]
 }
 

@@ -8,6 +8,7 @@ import (
 	"flag"
 	"fmt"
 	"math/rand/v2"
+	"net/netip"
 	"os"
 	"time"
 )
@@ -63,6 +64,7 @@ func within(limit time.Duration, try func() error) error {
 }
 
 func main() {
+	flag.TextVar(&base, "net", netip.IPv4Unspecified(), "the /16 that all addresses are in; one of loopback: no namespaces")
 	flag.Parse()
 	if *summing {
 		sumRuns()

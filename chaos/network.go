@@ -2,6 +2,7 @@ package main
 
 // Each node has a network namespace with one TUN device, and this program carries
 // the packets between them.  So what a fault does to a link, TCP itself meets.
+// Where there are no namespaces, relay.go stands in.
 
 import (
 	"fmt"
@@ -16,8 +17,25 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Nodes are 10.9.1.x; clients, balancers and API servers 10.9.0.x.
-var outside = netip.MustParseAddr("10.9.0.1")
+// The third number of an address.
+const (
+	around = iota // clients, balancers, API servers
+	among         // nodes
+	relays        // plus one of those: on loopback, what stands before that address
+)
+
+// Its first two numbers are those of every address.
+var base netip.Addr
+
+func onLoopback() bool { return base.IsLoopback() }
+
+func address(third, last byte) netip.Addr {
+	a := base.As4()
+	return netip.AddrFrom4([4]byte{a[0], a[1], third, last})
+}
+
+// Where clients are.
+func outside() netip.Addr { return address(around, 1) }
 
 // An obstacle says what becomes of a packet.
 type obstacle func(from, to netip.Addr) (lost bool, delay time.Duration)
@@ -45,18 +63,32 @@ func (n *network) attach(own netip.Addr) {
 	go n.carry(device)
 }
 
-// machine makes a namespace.  What is sent to the result runs in it.
+// machine makes a namespace, or for outside() takes this one.  What is sent to the result runs in it, on a
+// thread that never ends.
 func (n *network) machine(own netip.Addr) chan<- func() {
 	work := make(chan func())
 	go func() {
 		runtime.LockOSThread()
-		need(unix.Unshare(unix.CLONE_NEWNET))
-		n.attach(own)
+		if !onLoopback() {
+			if own != outside() {
+				need(unix.Unshare(unix.CLONE_NEWNET))
+			}
+			n.attach(own)
+		}
 		for do := range work {
 			do()
 		}
 	}()
+	work <- func() {} // its device is there
 	return work
+}
+
+func (n *network) fate(from, to netip.Addr) (lost bool, delay time.Duration) {
+	for o := range n.obstacles.Range {
+		l, d := (*o.(*obstacle))(from, to)
+		lost, delay = lost || l, delay+d
+	}
+	return lost, delay
 }
 
 func (n *network) carry(device *os.File) {
@@ -68,12 +100,7 @@ func (n *network) carry(device *os.File) {
 			continue
 		}
 		from, to := netip.AddrFrom4([4]byte(packet[12:])), netip.AddrFrom4([4]byte(packet[16:]))
-		lost, delay := false, time.Duration(0)
-		for o := range n.obstacles.Range {
-			l, d := (*o.(*obstacle))(from, to)
-			lost, delay = lost || l, delay+d
-		}
-		switch {
+		switch lost, delay := n.fate(from, to); {
 		case lost:
 		case delay == 0:
 			n.deliver(to, packet)
@@ -89,7 +116,7 @@ func (n *network) carry(device *os.File) {
 
 func (n *network) deliver(to netip.Addr, packet []byte) {
 	if !isNode(to) {
-		to = outside
+		to = outside()
 	}
 	if device, ok := n.devices.Load(to); ok {
 		device.(*os.File).Write(packet)
@@ -103,7 +130,7 @@ func (n *network) deliverLate(to netip.Addr, line chan late) {
 	}
 }
 
-func isNode(a netip.Addr) bool { return a.As4()[2] == 1 }
+func isNode(a netip.Addr) bool { return a.As4()[2] == among }
 
 func (n *network) hinder(span time.Duration, o obstacle) {
 	n.obstacles.Store(&o, nil)

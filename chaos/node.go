@@ -14,13 +14,14 @@ import (
 
 // A node is a cluster's machine, with something like systemd on it.
 type node struct {
-	name         string
-	ip, balancer netip.Addr
-	api          netip.Addr // its cluster's API server, if it has one
-	machine      chan<- func()
-	clock, disk  *atomic.Int64 // what tests/e2e/skew.c and disk.c there read
-	mayEnd       atomic.Int32  // a fault is on that can end the process
-	id           atomic.Uint64
+	name               string
+	ip, balancer       netip.Addr
+	api                netip.Addr // its cluster's API server, if it has one
+	haproxy, apiServer *service
+	machine            chan<- func()
+	clock, disk        *atomic.Int64 // what tests/e2e/skew.c and disk.c there read
+	mayEnd             atomic.Int32  // a fault is on that can end the process
+	id                 atomic.Uint64
 
 	sync.Mutex
 	program string
@@ -42,14 +43,53 @@ func sharedWord(file string) *atomic.Int64 {
 func (n *node) https(path string) string { return fmt.Sprintf("https://%s:8444%s", n.ip, path) }
 func (n *node) plain(path string) string { return fmt.Sprintf("http://%s:8080%s", n.ip, path) }
 
-// launch starts a program on this machine, in a process group of its own.
-func (n *node) launch(log string, c *exec.Cmd) {
+// launch starts a program on that machine, in a process group of its own.  It ends with this one.
+func launch(machine chan<- func(), log string, c *exec.Cmd) {
 	out := must(os.OpenFile(path("log/"+log), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600))
 	defer out.Close()
-	c.Stdout, c.Stderr, c.SysProcAttr = out, out, &syscall.SysProcAttr{Setpgid: true}
+	c.Stdout, c.Stderr, c.SysProcAttr = out, out, &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 	started := make(chan error)
-	n.machine <- func() { started <- c.Start() }
+	machine <- func() { started <- c.Start() }
 	need(<-started)
+}
+
+// environment preloads those of tests/e2e.
+func (n *node) environment(libraries ...string) []string {
+	if onLoopback() {
+		libraries = append(libraries, "relay")
+	}
+	preload := "LD_PRELOAD="
+	for _, name := range libraries {
+		preload += *build + "/tests/" + name + ".so:"
+	}
+	return append(os.Environ(), preload, "RELAY_FROM="+n.ip.String())
+}
+
+// A service is somebody else's program, which only a fault ends.
+type service struct {
+	sync.Mutex
+	start   func() *exec.Cmd
+	running *exec.Cmd
+}
+
+func (w *world) serve(log string, command ...string) *service {
+	s := &service{start: func() *exec.Cmd {
+		c := exec.Command(command[0], command[1:]...)
+		launch(w.around, log, c)
+		return c
+	}}
+	s.running = s.start()
+	return s
+}
+
+// kill starts it again after that time.
+func (s *service) kill(span time.Duration) {
+	s.Lock()
+	defer s.Unlock()
+	s.running.Process.Kill()
+	s.running.Wait()
+	time.Sleep(span)
+	s.running = s.start()
 }
 
 // start gives nil while the node is held.
@@ -60,11 +100,11 @@ func (n *node) start() *exec.Cmd {
 		return nil
 	}
 	c := exec.Command(n.program, "--data", path(n.name))
-	c.Env = append(os.Environ(), "LD_PRELOAD="+*build+"/tests/skew.so:"+*build+"/tests/disk.so",
+	c.Env = append(n.environment("skew", "disk"),
 		"SKEW_FILE="+path(n.name+".clock"), "DISK_FILE="+path(n.name+".disk"),
 		"QUORATE_TEST_DROP="+path(n.name+"/node/drop"),
 		"QUORATE_TEST_DROP_OF=spiffe://quorate.test/ns/shop/sa/a") // one that a client holds
-	n.launch(n.name, c)
+	launch(n.machine, n.name, c)
 	n.pid, n.killed = c.Process.Pid, false
 	return c
 }

@@ -13,7 +13,6 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/http"
-	"net/netip"
 	"os"
 	"os/exec"
 	"slices"
@@ -34,8 +33,11 @@ type world struct {
 	books    books
 	nodes    []*node
 	leader   atomic.Pointer[node]
-	lost     sync.Map // id of a node -> when
+	lost     sync.Map     // id of a node -> when
+	doomed   atomic.Value // the serial that was last to be revoked
 	operator *http.Client
+	around   chan<- func() // the machine of all that is no node
+	hasty    atomic.Int32  // so many faults kill operators' commands
 	// An order is void if trust changes while its root key is opened: so others wait for that.
 	rootKey sync.RWMutex
 }
@@ -43,8 +45,12 @@ type world struct {
 // A refusal is a command's word that nothing was done.
 type refusal struct{ error }
 
-func quorate(args ...string) error {
-	ctx, cancel := context.WithTimeout(context.Background(), persistence)
+func (w *world) quorate(args ...string) error {
+	life := persistence
+	if w.hasty.Load() > 0 {
+		life = 5*time.Millisecond + rand.N(150*time.Millisecond)
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), life)
 	defer cancel()
 	c := exec.CommandContext(ctx, *build+"/bin/quorate", args...)
 	said, err := c.CombinedOutput()
@@ -67,7 +73,7 @@ func (w *world) order(args ...string) error {
 	for _, i := range rand.Perm(len(w.nodes)) {
 		servers = append(servers, w.nodes[i].ip.String()+":8444")
 	}
-	return quorate(append(args, "--server", strings.Join(servers, ","))...)
+	return w.quorate(append(args, "--server", strings.Join(servers, ","))...)
 }
 
 func (w *world) orderAsRoot(args ...string) error {
@@ -80,7 +86,7 @@ func (w *world) orderAsRoot(args ...string) error {
 func transport(own ...tls.Certificate) *http.Transport {
 	return &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true, Certificates: own},
 		MaxIdleConnsPerHost: 8, TLSHandshakeTimeout: 20 * time.Second,
-		DialContext: (&net.Dialer{Timeout: 2 * time.Second, LocalAddr: &net.TCPAddr{IP: outside.AsSlice()}}).DialContext}
+		DialContext: (&net.Dialer{Timeout: 2 * time.Second, LocalAddr: &net.TCPAddr{IP: outside().AsSlice()}}).DialContext}
 }
 
 var errAbsent = errors.New("not found")
@@ -155,7 +161,8 @@ func (w *world) insist(wanted func(member) bool, command func() error) error {
 }
 
 func (n *node) settings(command ...string) []string {
-	set := []string{"publish.dir=" + path(n.name+".published"), "raft.compact_after=1000", "proxy.from=10.9.0.16/28"}
+	set := []string{"publish.dir=" + path(n.name+".published"), "raft.compact_after=1000",
+		fmt.Sprint("proxy.from=", address(around, 16), "/28"), fmt.Sprint("acme.http_port=", challengePort)}
 	if *planFile == "" && *seed%3 == 0 {
 		set = append(set, "raft.heartbeat_ms=50", "raft.election_ms=300")
 	}
@@ -176,7 +183,7 @@ func (w *world) join(n *node) error {
 		if err := w.order("token", "create", "--cluster", n.name, "--out", token); err != nil {
 			return err
 		}
-		return quorate(n.settings("join", "--token-file", token, "--no-wait")...)
+		return w.quorate(n.settings("join", "--token-file", token, "--no-wait")...)
 	})
 	if err != nil {
 		return err
@@ -239,15 +246,23 @@ func (w *world) balance(own *node) {
 		}
 	}
 	need(os.WriteFile(path(own.name+".cfg"), []byte(text), 0o600))
-	need(exec.Command("ip", "address", "add", own.balancer.String(), "dev", "lo").Run())
-	need(exec.Command("haproxy", "-D", "-f", path(own.name+".cfg")).Run())
+	if !onLoopback() {
+		need(exec.Command("ip", "address", "add", own.balancer.String(), "dev", "lo").Run())
+	}
+	own.haproxy = w.serve("haproxy", "haproxy", "-db", "-f", path(own.name+".cfg"))
 }
 
 func (w *world) addMachine(i byte) *node {
 	n := &node{name: string('a' + i), held: 1, program: *build + "/bin/quorated",
-		ip: netip.AddrFrom4([4]byte{10, 9, 1, 1 + i}), balancer: netip.AddrFrom4([4]byte{10, 9, 0, 17 + i})}
+		ip: address(among, 1+i), balancer: address(around, 17+i)}
 	if int(i) < *clusters {
-		n.api = netip.AddrFrom4([4]byte{10, 9, 0, 201 + i})
+		n.api = address(around, 201+i)
+		n.apiServer = w.serve("api-"+n.name, strings.Split(strings.TrimSuffix(
+			string(must(os.ReadFile(path("kube/"+n.name+"/command")))), "\x00"), "\x00")...)
+		need(within(2*time.Minute, n.apiReady))
+	}
+	if onLoopback() {
+		w.relayTo(n)
 	}
 	if *oldBuild != "" {
 		n.program = *oldBuild + "/bin/quorated"
@@ -264,9 +279,9 @@ func (w *world) addMachine(i byte) *node {
 
 func newWorld() *world {
 	w := &world{}
-	w.attach(outside)
+	w.around = w.machine(outside())
 	first := w.addMachine(0)
-	need(quorate(first.settings("init", "--trust-domain", trustDomain, "--cluster", first.name, "--admin", path("admin"),
+	need(w.quorate(first.settings("init", "--trust-domain", trustDomain, "--cluster", first.name, "--admin", path("admin"),
 		"--settle", "0", "--passphrase-file", path("passphrase"), "--cheap-sealing")...))
 	w.operator = &http.Client{Timeout: 4 * time.Second,
 		Transport: transport(must(tls.LoadX509KeyPair(path("admin/operator.pem"), path("admin/operator.key"))))}
@@ -283,7 +298,7 @@ func newWorld() *world {
 	}
 	need(within(time.Minute, func() error {
 		return errors.Join(os.RemoveAll(path("binding")),
-			w.order("profile", "set", "web", "--door", "acme", "--ip", outside.String(), "--ocsp", first.plain("")),
+			w.order("profile", "set", "web", "--door", "acme", "--ip", outside().String(), "--ocsp", first.plain("")),
 			w.order("profile", "admit", "web", "all", "--new-binding", path("binding")))
 	}))
 	need(w.well(time.Minute))
