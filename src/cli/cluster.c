@@ -318,7 +318,7 @@ static enum code run_remove(struct cli_args *a, struct err *e)
 		"server is asked, too, by its own node"},                      \
 	    {"--alias", "NAME[,...]", "other values of Istio's clusterid"},    \
 	{                                                                      \
-		"--api", "HOST:PORT", "its API server"                         \
+		"--api", "HOST:PORT", "its API server; no node dials it"       \
 	}
 
 const struct cli_command cli_cluster[] = {

@@ -211,7 +211,9 @@ const struct cli_command cli_root[] = {
 	    {"--root-key", "URI",
 		"the next root's key is in a token (pkcs11:...), which makes "
 		"it"},
-	    FORCE_OPTION, {NULL, NULL, NULL}}},
+	    {"--force", NULL,
+		"do not wait: workloads that have not renewed are cut off"},
+	    {NULL, NULL, NULL}}},
     {"root", "withdraw", NULL, 0, 0,
 	"trust no other CA any more; the root key signs that",
 	root_withdraw_run, {PASSPHRASE_OPTION, {NULL, NULL, NULL}}},
