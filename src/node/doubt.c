@@ -181,23 +181,41 @@ void doubt_new_term(struct node *n)
 /* Twice what a leader allows, for it may be as far off as this node; and while
  * this node doubts its clock too: a leader sends it again when that is right.
  */
-static const char *append_fault(const struct raft_message *m)
+static bool is_ahead(uint64_t time_ms)
 {
-	uint64_t now = clock_unix_ms(), time_ms, proposer;
+	return time_ms > clock_unix_ms() + 2 * NODE_STAMP_OFF_MS;
+}
+
+static const char *append_fault(struct peer *p, const struct raft_message *m)
+{
+	uint64_t time_ms, proposer;
 
 	for (size_t i = 0; i < m->entries_n; i++) {
 		const struct raft_entry *e = &m->entries[i];
 
 		if (e->data.len > ENTRY_MAX)
 			return "it sends an entry larger than any can be";
-		if (e->type == RAFT_ENTRY_NORMAL &&
+		if (e->type != RAFT_ENTRY_NORMAL ||
 		    wire_entry_stamp(span_of(e->data.p, e->data.len), &time_ms,
-			&proposer, NULL) == E_OK &&
-		    time_ms > now + 2 * NODE_STAMP_OFF_MS)
-			return "it sends an entry stamped more than 20 s ahead "
-			       "of this node's clock: compare both (NTP)";
+			&proposer, NULL) != E_OK ||
+		    !is_ahead(time_ms))
+			continue;
+		p->ahead.term = m->term;
+		p->ahead.time_ms = time_ms;
+		return "it sends an entry stamped more than 20 s ahead of this "
+		       "node's clock: compare both (NTP)";
 	}
 	return NULL;
+}
+
+/* A leader cannot take such an entry back, and nothing behind it is committed
+ * until its time has come.  So it is not heard any more, and another is
+ * elected; unless it is this node's clock that is wrong. */
+static bool is_stuck(
+    const struct node *n, const struct peer *p, const struct raft_message *m)
+{
+	return m->type == RAFT_MSG_HEARTBEAT && m->term == p->ahead.term &&
+	       is_ahead(p->ahead.time_ms) && n->clock.off[0] == '\0';
 }
 
 /* No room for what a leader sends, or others want logged: it is dropped before
@@ -267,7 +285,8 @@ bool doubt_takes(struct node *n, struct peer *p, const struct raft_message *m)
 {
 	const char *why = NULL;
 
-	if (no_room(n, m) || (for_leader(m->type) && n->role != RAFT_LEADER))
+	if (no_room(n, m) || is_stuck(n, p, m) ||
+	    (for_leader(m->type) && n->role != RAFT_LEADER))
 		return false;
 	if (m->to != n->id || m->type == RAFT_MSG_SNAP ||
 	    (m->from != p->id && m->type != RAFT_MSG_TRANSFER_LEADER))
@@ -278,7 +297,7 @@ bool doubt_takes(struct node *n, struct peer *p, const struct raft_message *m)
 	     why == NULL && m->type == RAFT_MSG_PROP && i < m->entries_n; i++)
 		why = proposal_fault(p, &m->entries[i]);
 	if (why == NULL && m->type == RAFT_MSG_APP)
-		why = append_fault(m);
+		why = append_fault(p, m);
 	if (why != NULL)
 		doubt_count(n, p, why);
 	else if (m->type == RAFT_MSG_PROP && !has_share(p, m))

@@ -102,6 +102,7 @@ struct peer {
 	uint64_t applied, tree_size;
 	int64_t clock_offset_ms;
 	struct least behind; /* our time since boot less its time of day */
+	uint64_t lead_ms; /* its time of day less its time since boot, most */
 	bool issuing, full, serves_cluster;
 	uint64_t issued, refused, published;
 	struct wire_link links[WIRE_LINKS_MAX];
@@ -126,6 +127,10 @@ struct peer {
 	char impossible_why[40]; /* how that began; another is told at once */
 	const char *lead_fault;  /* of what it sent as a leader, last */
 	uint64_t lead_fault_ms;
+	struct {
+		raft_term term;
+		uint64_t time_ms;
+	} ahead; /* of the last entry that it sent too early */
 	size_t forwarded, forwarded_bytes;
 	uint64_t owes_until_ms;
 	/* What makes this node work is rationed: having it hand over, asking

@@ -20,6 +20,7 @@
 #define RECEIVE_MAX 512 /* events in one turn */
 #define RESENDS_MAX 16  /* answers to heartbeats among them */
 #define CRL_PUBLISHED_MAX 256
+#define SET_BACK_MS 1000 /* less is the time between reading two clocks */
 
 static struct peer *find_or_add(struct node *n, uint64_t id)
 {
@@ -202,12 +203,18 @@ void talk_status(struct node *n)
 
 /* A status that was held up on its way tells an old time, and never one that is
  * too new: what counts is the newest that was heard in the last half minute,
- * against the clock that nobody sets. */
-static void note_time(struct peer *p, uint64_t time_ms)
+ * against the clock that nobody sets.  But for a clock that was set back, which
+ * the peer's own two clocks show: what it said before would vouch for another
+ * that is as wrong now. */
+static void note_time(struct peer *p, const struct wire_status *s)
 {
-	uint64_t now = clock_mono_ms();
+	uint64_t now = clock_mono_ms(), lead_ms = s->time_ms - s->sent_ms;
 
-	least_note(&p->behind, now, (int64_t)(now - time_ms));
+	if (lead_ms + SET_BACK_MS < p->lead_ms)
+		p->behind = (struct least){0};
+	if (p->behind.since_ms == 0 || lead_ms > p->lead_ms)
+		p->lead_ms = lead_ms;
+	least_note(&p->behind, now, (int64_t)(now - s->time_ms));
 	p->clock_offset_ms =
 	    -least_ms(&p->behind) - (int64_t)(clock_unix_ms() - now);
 }
@@ -229,7 +236,7 @@ static void on_status(
 		    (int64_t)(p->status_ms - s->echo_ms - s->held_ms));
 	p->applied = s->applied;
 	p->tree_size = s->tree_size;
-	note_time(p, s->time_ms);
+	note_time(p, s);
 	p->issuing = s->issuing;
 	p->full = s->full;
 	p->serves_cluster = s->serves_cluster;

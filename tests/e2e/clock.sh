@@ -57,11 +57,15 @@ term() {
 	status_of west .term
 }
 
+east_leads() {
+	leads east || q member transfer 1 >/dev/null
+	must "east leads" wait_for 10 leads east
+}
+
 # The leader's clock goes wrong by so many seconds.
 wrong() { # seconds word
 	local term
-	wait_for 10 leads east || q member transfer 1
-	must "east leads" wait_for 10 leads east
+	east_leads
 	term=$(term)
 	skew east "$1"
 	check "$1 s: the leader sees it" wait_for 10 alarmed east
@@ -91,6 +95,43 @@ wrong() { # seconds word
 wrong -20 behind
 wrong 20 ahead
 wrong 86400 ahead
+
+all_issue() { # when
+	for n in "${nodes[@]}"; do
+		check "$1, $n issues" wait_for 20 request "$T/again" "$tok" --server "$(at "$n")"
+	done
+}
+
+# A clock that was wrong a moment ago vouches for none that is wrong now.
+east_leads
+skew south 3600
+must "south is an hour ahead" wait_for 10 alarmed south
+skew south 0
+must "and right again" wait_for 10 not_alarmed south
+skew east 3600
+check "then east is as far ahead, and sees it" wait_for 10 alarmed east
+skew east 0
+all_issue "set right"
+
+# Two are wrong together, and the leader logs what only the other would take, if
+# it had room.
+east_leads
+node_stop south
+cp "$T/south/node.yaml" "$T/south.yaml"
+printf 'store:\n  reserve: 1024GiB\n' >>"$T/south/node.yaml"
+skew south 3600
+node_start south
+must "south is an hour ahead, and has no room" wait_for 10 alarms south 'free'
+: >"$T/log/west"
+skew east 3600
+must "west refuses the mark that is due by east's clock" \
+	wait_for 20 grep -q 'peer_impossible peer=1 .*20 s ahead' "$T/log/west"
+node_kill south
+mv "$T/south.yaml" "$T/south/node.yaml"
+skew east 0
+skew south 0
+node_start south
+all_issue "an entry of the next hour in the leader's log"
 
 # All start anew, and the first with a clock that is a day ahead.
 for n in "${nodes[@]}"; do node_kill "$n"; done
