@@ -9,7 +9,7 @@ MAKEFLAGS += --no-builtin-rules
 
 PREFIX ?= /usr/local
 LIBDIR ?= $(PREFIX)/lib
-VERSION := 0.2.0
+VERSION := 1.0.0
 CC := $(if $(filter default,$(origin CC)),gcc,$(CC))
 
 empty :=

@@ -365,10 +365,11 @@ void row_meta(struct row *r, void *row)
 
 enum code row_meta_read(struct span val, struct ca_meta *m, struct err *e)
 {
-	if (val.len == 0 || val.p[0] != CA_FORMAT_VERSION)
-		return err_set(e, E_CORRUPT,
-		    "the state was written in a format this program does not "
-		    "know; run the version that wrote it, or a later one");
+	if (val.len > 0 && val.p[0] != CA_FORMAT_VERSION)
+		return err_set(e, E_UNSUPPORTED,
+		    "the state has format %u, and quorate " QUORATE_VERSION
+		    " reads format %d: run the version that wrote it",
+		    val.p[0], CA_FORMAT_VERSION);
 	return row_read(val, row_meta, m, e);
 }
 

@@ -401,6 +401,24 @@ static void entry_fields(
 	}
 }
 
+/* Of an entry that does not decode, its format says more than its first field
+ * that is not known. */
+static void blame_format(struct span in, struct err *e)
+{
+	struct reader r;
+	struct span val;
+	uint64_t format;
+	uint32_t tag;
+
+	reader_init(&r, in);
+	if (scan_field(&r, &tag, &format, &val) && tag == 1 << 3 &&
+	    format != CA_FORMAT_VERSION)
+		err_set(e, E_INVAL,
+		    "the entry has format %llu, of another version: "
+		    "quorate " QUORATE_VERSION " reads format %d",
+		    (unsigned long long)format, CA_FORMAT_VERSION);
+}
+
 enum code wire_entry_decode(struct span in, struct ca_entry *out,
     struct wire_memory **mem, struct err *e)
 {
@@ -410,6 +428,8 @@ enum code wire_entry_decode(struct span in, struct ca_entry *out,
 
 	memset(out, 0, sizeof(*out));
 	entry_fields(&f, &w, out);
+	if (f.rc == E_INVAL)
+		blame_format(in, e);
 	return fields_read_end(&f, mem);
 }
 

@@ -362,6 +362,18 @@ static void expect_unsound(const char *what, size_t row)
 	assert_true(e.text[0] != '\0');
 }
 
+/* E_CORRUPT would have a node set it aside, and begin a new one. */
+TEST(a_state_of_another_format_is_not_taken_for_damaged)
+{
+	static const uint8_t later[] = {CA_FORMAT_VERSION + 1};
+
+	some_history();
+	MUST(state_put(w.ca, CA_T_META, span_str(META_SCALARS),
+	    span_of(later, sizeof(later)), &err));
+	REFUSED(ca_check(mem_db(&w.mem), fake_crypto(), &err), E_UNSUPPORTED,
+	    "run the version that wrote it");
+}
+
 TEST(a_state_is_one_whole)
 {
 	struct mem none;

@@ -1,5 +1,6 @@
 /* Keys from a seed: they must be the same for ever. */
 #include "base/text.h"
+#include "ca/words.h"
 #include "world.h"
 
 static const uint8_t seed[SEED_LEN];
@@ -45,6 +46,16 @@ TEST(each_kind_is_what_the_format_says)
 		check_signs(key, buf_span(&spki));
 		EVP_PKEY_free(key);
 	}
+}
+
+/* With another word a node would derive other keys, and lose its issuers. */
+TEST(each_kind_keeps_the_word_that_its_seed_is_of)
+{
+	char text[WORDS_MAX];
+
+	assert_string_equal(words_text(key_words, 511, text),
+	    "p256,p384,rsa2048,rsa3072,rsa4096,ed25519,mldsa44,mldsa65,"
+	    "mldsa87");
 }
 
 TEST(an_rsa_key_is_sound_and_found_again_without_a_search)

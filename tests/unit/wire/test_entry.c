@@ -34,6 +34,17 @@ TEST(entries_survive_decoding_and_encoding)
 	}
 }
 
+TEST(an_entry_of_another_version_is_called_that)
+{
+	/* format 3, and a field 30 */
+	static const uint8_t old[] = {1 << 3, 3, 0xf0, 0x01, 1};
+	static struct ca_entry en;
+	struct wire_memory *mem;
+
+	REFUSED(wire_entry_decode(span_of(old, sizeof(old)), &en, &mem, &err),
+	    E_INVAL, "has format 3");
+}
+
 /* Each generator's struct against the decoded one, field by field. */
 TEST(every_field_arrives)
 {
