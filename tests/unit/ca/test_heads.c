@@ -387,6 +387,8 @@ TEST(a_state_is_one_whole)
 		uint8_t *val = (uint8_t *)(uintptr_t)r->val.p;
 
 		for (size_t k = 0; k < r->val.len; k += 3) {
+			if (k == 0 && span_eq_str(r->key, META_SCALARS))
+				continue; /* the format: see above */
 			val[k] ^= 4;
 			expect_unsound("a bit", i);
 			val[k] ^= 4;
