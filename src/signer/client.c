@@ -20,6 +20,7 @@
 #include "signer/internal.h"
 
 #define SYNC_TIMEOUT_MS 10000 /* a synchronous call takes milliseconds */
+#define SYNC_STEPS 10
 
 struct signer {
 	int fd;       /* the socket */
@@ -118,14 +119,16 @@ static bool queue_pop(struct signer *s, struct signer_answer *out)
 
 /* ---- Synchronous calls ---- */
 
+/* In steps: a time in which the whole machine stood still costs only one. */
 static enum code wait_for(struct signer *s, short events, struct err *e)
 {
 	struct pollfd p = {.fd = s->fd, .events = events};
-	int n;
+	int n = 0;
 
-	do
-		n = poll(&p, 1, SYNC_TIMEOUT_MS);
-	while (n < 0 && errno == EINTR);
+	for (int i = 0; n == 0 && i < SYNC_STEPS; i++)
+		do
+			n = poll(&p, 1, SYNC_TIMEOUT_MS / SYNC_STEPS);
+		while (n < 0 && errno == EINTR);
 	return n > 0 ? E_OK : gone(s, "does not answer", e);
 }
 
