@@ -36,6 +36,22 @@ static void take_facts(const struct ca_cert *c, struct ca_cert_facts *out)
 	out->not_after_s = c->not_after_s;
 }
 
+/* Each view asks about its root, and a replay of trust makes a view for each
+ * entry: so the last that held is remembered. */
+static bool signs_itself(const struct ca_cert *c)
+{
+	static _Thread_local uint8_t held[2][SHA256_LEN];
+	uint8_t is[2][SHA256_LEN];
+
+	sha256_of(is[0], c->tbs); /* the key is in it */
+	sha256_of(is[1], c->signature);
+	if (memcmp(is, held, sizeof(is)) != 0 &&
+	    !pki_verify(c->spki, c->tbs, c->signature))
+		return false;
+	memcpy(held, is, sizeof(is));
+	return true;
+}
+
 static enum code check_root(const struct ca_cert *c, struct err *e)
 {
 	enum code rc = check_ca(c, e);
@@ -51,7 +67,7 @@ static enum code check_root(const struct ca_cert *c, struct err *e)
 	    (c->authority_key_id.len > 0 &&
 		!span_eq(c->authority_key_id, ca_cert_authority(c))))
 		return err_set(e, E_INVAL, "it is not its own issuer");
-	return pki_verify(c->spki, c->tbs, c->signature)
+	return signs_itself(c)
 		   ? E_OK
 		   : err_set(e, E_INVAL, "it is not signed with its own key");
 }
