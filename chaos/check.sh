@@ -12,8 +12,9 @@ echo "$out"
 [ $rc = 0 ] || printf 'not '
 echo "ok every rule holds under faults"
 
-# For the right reason: it is a record that is missing, and on that node.
-out=$(chaos/run.sh -for 0s -drop -patience 3s -report /dev/null 2>&1)
+# For the right reason: it is a record that is missing, and on that node.  This
+# one runs as it would without namespaces.
+out=$(LOOPBACK=yes chaos/run.sh -for 0s -drop -patience 3s -report /dev/null 2>&1)
 if grep -q '^VIOLATION logged: .* is not in the log of c' <<<"$out" &&
 	[ "$(grep -c '^VIOLATION logged' <<<"$out")" = 1 ]; then
 	rm -rf "$(sed -n "s/^the nodes' data and logs: //p" <<<"$out")"
