@@ -12,30 +12,16 @@
 
 #include <openssl/rand.h>
 
-#include "../unit/pki/domain.h"
 #include "ca/internal.h"
-#include "ca/mem.h"
 #include "fuzz.h"
+#include "play.h"
 
 #define ENTRIES_MAX 60
-#define ISSUED 8 /* serials that are remembered */
-
-struct play {
-	const struct domain *d;
-	struct reader r;
-	struct mem mem[2];
-	struct ca *ca[2];
-	struct ca_view *view; /* before the entry that is made */
-	uint64_t now_ms, made;
-	uint8_t issued[ISSUED][CA_SERIAL_LEN];
-	struct buf last;               /* the entry before */
-	struct buf crls[CA_BATCH_MAX]; /* what the commands borrow from */
-};
 
 static struct domain domain;
-/* After Genesis; just before 1024 leaves; and with more renewals of one
- * certificate than an entry revokes. */
-enum { GENESIS, LEAVES, RENEWALS, BEGINNINGS };
+/* After Genesis; with doors; just before 1024 leaves; and with more renewals of
+ * one certificate than an entry revokes. */
+enum { GENESIS, DOORS, LEAVES, RENEWALS, BEGINNINGS };
 static struct mem begun[BEGINNINGS];
 static uint8_t origin[CA_SERIAL_LEN]; /* of that certificate */
 
@@ -58,7 +44,7 @@ static const RAND_METHOD draws = {.bytes = draw};
 
 /* ---- What was reached ---- */
 
-#define KINDS (CA_SET_MEMBER + 1)
+#define KINDS (CA_RESPONDER + 1)
 #define COMMANDS (CA_ADMIN_DELEGATE + 1)
 #define MEMBERS (CA_MEMBER_VOTER + 1)
 static unsigned long kinds[KINDS][2], commands[COMMANDS][2], members[MEMBERS];
@@ -110,37 +96,6 @@ int fuzz_end(void)
 
 /* ---- Choices ---- */
 
-/* Mostly v. */
-static uint64_t nearly(struct play *p, uint64_t v)
-{
-	uint8_t how = read_u8(&p->r);
-
-	if (how < 200)
-		return v;
-	switch (how % 5) {
-	case 0: return v + 1;
-	case 1: return v - 1;
-	case 2: return 0;
-	case 3: return UINT64_MAX;
-	default: return read_u64be(&p->r);
-	}
-}
-
-static unsigned pick(struct play *p, unsigned n)
-{
-	return read_u8(&p->r) % n;
-}
-
-static bool rarely(struct play *p)
-{
-	return read_u8(&p->r) >= 200;
-}
-
-static enum domain_sign way(struct play *p)
-{
-	return rarely(p) ? (enum domain_sign)pick(p, SIGN_WAYS) : SIGN_WELL;
-}
-
 static struct span identity(struct play *p)
 {
 	static const char *const all[] = {"spiffe://td/ns/app/sa/web",
@@ -161,14 +116,6 @@ static void key_id(
     const struct play *p, unsigned node, uint8_t out[CA_KEY_ID_LEN])
 {
 	MUST(pki_key_id(buf_span(&p->d->spki[KEY_ISSUER + node]), out, &err));
-}
-
-static const char *host(struct play *p)
-{
-	static const char *const all[] = {
-	    "a.example", "*.example", "node.example", "*"};
-
-	return all[pick(p, sizeof(all) / sizeof(all[0]))];
 }
 
 /* ---- Certificates ---- */
@@ -570,13 +517,15 @@ static void apply(struct play *p, struct span raw)
 		abort();
 }
 
-static void step(struct play *p)
+static void step(struct play *p, bool doors)
 {
-	unsigned kind = pick(p, sizeof(makers) / sizeof(makers[0]));
 	struct buf entry = {0};
 
 	MUST(ca_view_load(p->ca[0], &p->view, &err));
-	makers[kind](p, &entry);
+	if (doors && !rarely(p))
+		make_at_door(p, &entry);
+	else
+		makers[pick(p, sizeof(makers) / sizeof(makers[0]))](p, &entry);
 	apply(p, buf_span(&entry));
 	ca_view_unref(p->view);
 	buf_free(&p->last);
@@ -630,6 +579,24 @@ static void more_like_it(struct ca *ca, struct mem *m)
 	MUST(ca_apply(ca, last + CA_PORTION + 1, NULL, SPAN_EMPTY, &r, &err));
 }
 
+static void begin_doors(void)
+{
+	struct play p = {.d = &domain, .now_ms = DOMAIN_T0};
+	FREED struct buf entry = {0};
+
+	for (int i = 0; i < 2; i++) {
+		copy(&p.mem[i], &begun[GENESIS]);
+		p.ca[i] = opened(&p.mem[i]);
+	}
+	doors_open(&p, &entry);
+	apply(&p, buf_span(&entry));
+	copy(&begun[DOORS], &p.mem[0]);
+	for (int i = 0; i < 2; i++) {
+		ca_close(p.ca[i]);
+		mem_free(&p.mem[i]);
+	}
+}
+
 /* Domain and beginnings are the same for all inputs. */
 static void begin(void)
 {
@@ -649,6 +616,7 @@ static void begin(void)
 	}
 	apply(&p, buf_span(&genesis));
 	copy(&begun[GENESIS], &p.mem[0]);
+	begin_doors();
 	while (ca_applied(p.ca[0]) < CA_HEAD_EVERY - 1)
 		apply(&p, span_str("no entry"));
 	copy(&begun[LEAVES], &p.mem[0]);
@@ -691,7 +659,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	drawn = 0;
 	reader_init(&p.r, span_of(data, size));
 	how = read_u8(&p.r); /* renewals take long */
-	how = how < 200 ? GENESIS : how < 255 ? LEAVES : RENEWALS;
+	how = how < 150   ? GENESIS
+	      : how < 200 ? DOORS
+	      : how < 255 ? LEAVES
+			  : RENEWALS;
 	for (int i = 0; i < ISSUED; i++)
 		memcpy(p.issued[i], origin, sizeof(origin));
 	for (int i = 0; i < 2; i++) {
@@ -700,7 +671,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		p.ca[i] = opened(&p.mem[i]);
 	}
 	for (int i = 0; i < ENTRIES_MAX && p.r.left > 0; i++)
-		step(&p);
+		step(&p, how == DOORS);
 	end(&p, how);
 	return 0;
 }

@@ -19,8 +19,8 @@ FUZZ_TARGETS += proxy:http http1:http kube_watch:kube
 FUZZ_HELP_kube_watch := tests/unit/kube/fake.c
 # Entries that are signed, and applied with the real cryptography.
 FUZZ_TARGETS += apply:pki
-FUZZ_HELP_apply := tests/unit/pki/domain.c tests/unit/pki/nowhere.c
-FUZZ_HELP_restore := $(FUZZ_HELP_apply)
+FUZZ_HELP_restore := tests/unit/pki/domain.c tests/unit/pki/nowhere.c
+FUZZ_HELP_apply := $(FUZZ_HELP_restore) tests/fuzz/play_doors.c
 FUZZ_HELP_token := tests/unit/auth/world.c tests/unit/rsa.c
 
 # The doors: door.h.
@@ -74,7 +74,7 @@ fuzz:
 			{ tail -n 40 build/fuzz/$$t.log; exit 1; }; done
 
 # The corpora whose inputs are made, anew.
-$(B)/tests/fuzz/seeds: $(B)/obj/tests/fuzz/seeds.o $(patsubst %.c,$(B)/obj/%.o,tests/fuzz/must.c $(FUZZ_HELP_wire_entry) $(FUZZ_HELP_apply)) $(call libs_of,pki)
+$(B)/tests/fuzz/seeds: $(B)/obj/tests/fuzz/seeds.o $(patsubst %.c,$(B)/obj/%.o,tests/fuzz/must.c $(FUZZ_HELP_wire_entry) $(FUZZ_HELP_restore)) $(call libs_of,pki)
 	@mkdir -p $(@D)
 	@$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) -Wl,--start-group $(filter %.a,$^) -Wl,--end-group $(LIBS)
 fuzz-seeds: $(B)/tests/fuzz/seeds

@@ -1,0 +1,65 @@
+/* play.h -- what the makers of fuzz_apply.c's entries share. */
+#ifndef TESTS_FUZZ_PLAY_H
+#define TESTS_FUZZ_PLAY_H
+
+#include "../unit/pki/domain.h"
+#include "ca/mem.h"
+
+#define ISSUED 8 /* serials that are remembered */
+
+struct play {
+	const struct domain *d;
+	struct reader r;
+	struct mem mem[2];
+	struct ca *ca[2];
+	struct ca_view *view; /* before the entry that is made */
+	uint64_t now_ms, made;
+	uint8_t issued[ISSUED][CA_SERIAL_LEN];
+	struct buf last;               /* the entry before */
+	struct buf crls[CA_BATCH_MAX]; /* what the commands borrow from */
+};
+
+/* Mostly v. */
+static inline uint64_t nearly(struct play *p, uint64_t v)
+{
+	uint8_t how = read_u8(&p->r);
+
+	if (how < 200)
+		return v;
+	switch (how % 5) {
+	case 0: return v + 1;
+	case 1: return v - 1;
+	case 2: return 0;
+	case 3: return UINT64_MAX;
+	default: return read_u64be(&p->r);
+	}
+}
+
+static inline unsigned pick(struct play *p, unsigned n)
+{
+	return read_u8(&p->r) % n;
+}
+
+static inline bool rarely(struct play *p)
+{
+	return read_u8(&p->r) >= 200;
+}
+
+static inline enum domain_sign way(struct play *p)
+{
+	return rarely(p) ? (enum domain_sign)pick(p, SIGN_WAYS) : SIGN_WELL;
+}
+
+static inline const char *host(struct play *p)
+{
+	static const char *const all[] = {
+	    "a.example", "*.example", "node.example", "*"};
+
+	return all[pick(p, sizeof(all) / sizeof(all[0]))];
+}
+
+/* play_doors.c: the envelope that opens doors, and any entry of theirs. */
+void doors_open(struct play *p, struct buf *out);
+void make_at_door(struct play *p, struct buf *out);
+
+#endif
