@@ -18,16 +18,25 @@ grep -qE "^## $VERSION \([0-9-]{10}\)$" CHANGELOG.md ||
 	die "CHANGELOG.md has no heading \"## $VERSION ($(date +%F))\""
 [ -n "$(git tag --points-at HEAD "v$VERSION")" ] || die "this commit is not tagged: git tag -a v$VERSION"
 
-new=$B/release.new
-rm -rf "$B/deb" "$B/release" "$new"
-for suite in '' ${SUITES-}; do make --no-print-directory B="$B" SUITE="$suite" deb; done
-make --no-print-directory B="$B" image
+# From a checkout of its own: neither what was built before nor what changes
+# meanwhile gets into it.
+mkdir -p "$B"
+B=$(realpath "$B") KEY=$(realpath "$KEY")
+new=$B/release.new source=$B/release.source
+rm -rf "$B/release" "$new" "$source"
+git -c advice.detachedHead=false clone -q --branch "v$VERSION" . "$source"
+cd "$source"
+unset MAKEFLAGS CC CFLAGS LDFLAGS SAN
+for suite in '' ${SUITES-}; do make --no-print-directory B=build SUITE="$suite" deb; done
+make --no-print-directory B=build image docs-check
 mkdir "$new"
-cp "$B"/deb/*.deb "$B/quorate-$VERSION-$(dpkg --print-architecture)".{oci.tar,spdx.json} "$new"
+cp build/deb/*.deb "build/quorate-$VERSION-$(dpkg --print-architecture)".{oci.tar,spdx.json} "$new"
 git archive --prefix="quorate-$VERSION/" -o "$new/quorate-$VERSION.tar.gz" HEAD
 git -C deploy/helm archive --format=tgz HEAD quorate >"$new/quorate-chart-$VERSION.tgz"
-sums=$(cd "$new" && sha256sum -- *)
-echo "$sums" >"$new/SHA256SUMS"
-ssh-keygen -q -Y sign -f "$KEY" -n quorate-release "$new/SHA256SUMS"
+cd "$new"
+sums=$(sha256sum -- *)
+echo "$sums" >SHA256SUMS
+ssh-keygen -q -Y sign -f "$KEY" -n quorate-release SHA256SUMS
 mv "$new" "$B/release"
+rm -rf "$source"
 ls -d "$B"/release/*
