@@ -66,7 +66,8 @@ static enum code load(struct session *s, struct err *e)
 		rc = take_kept(s, e);
 		if (rc != E_OK)
 			err_wrap(e, rc,
-			    "%s is damaged (delete it, and it is fetched anew)",
+			    "%s is damaged (delete it, and it is fetched "
+			    "anew), or of quorate 0.x",
 			    path);
 	}
 	buf_free(&text);

@@ -9,11 +9,13 @@
 
 #include <sodium.h>
 
+#include "base/fs.h"
 #include "base/log_event.h"
 #include "datadir/datadir.h"
 #include "node/identity.h"
 #include "node/node.h"
 #include "pki/pki.h"
+#include "signer/signer.h"
 
 static struct node *running;
 
@@ -157,7 +159,8 @@ int main(int argc, char **argv)
 {
 	struct err e = {0};
 	struct args a = {0};
-	enum code rc = E_OK;
+	char signer[PATH_MAX];
+	enum code rc;
 	int status;
 
 	if (!take_args(argc, argv, &a, &status))
@@ -171,7 +174,10 @@ int main(int argc, char **argv)
 	}
 	raise_files();
 	take_bus_errors();
-	if (a.config != NULL)
+	rc = fs_join(signer, sizeof(signer), a.data, DATADIR_SIGNER, &e);
+	if (rc == E_OK)
+		rc = signer_check_version(signer, &e);
+	if (rc == E_OK && a.config != NULL)
 		rc = have_identity(argv, &a, &e);
 	if (rc == E_OK) {
 		(void)datadir_hold(a.data); /* until the process ends */

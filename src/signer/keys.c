@@ -27,7 +27,6 @@
 #define NONCE_LEN crypto_aead_xchacha20poly1305_ietf_NPUBBYTES
 #define TAG_LEN crypto_aead_xchacha20poly1305_ietf_ABYTES
 #define SEAL_KEY_LEN crypto_aead_xchacha20poly1305_ietf_KEYBYTES
-#define FILE_MAX 4096 /* bytes; other versions' files are longer than ours */
 /* The node loop waits while keys are made: so long, and for one prime. */
 #define MAKING_MS 50
 
@@ -127,25 +126,11 @@ static void secrets_seal(uint8_t out[SEALED_LEN], const struct secrets *s,
 	    out + MAGIC_LEN, key);
 }
 
-/* Of all that is in a data directory this file is read first. */
-static bool is_before_1_0(struct span sealed)
-{
-	const size_t last = MAGIC_LEN - 1;
-
-	return sealed.len >= MAGIC_LEN && memcmp(sealed.p, magic, last) == 0 &&
-	       sealed.p[last] >= '1' && sealed.p[last] < magic[last];
-}
-
 static enum code secrets_unseal(struct secrets *s, struct span sealed,
     const uint8_t key[SEAL_KEY_LEN], struct err *e)
 {
 	const uint8_t *p = sealed.p;
 
-	if (is_before_1_0(sealed))
-		return err_set(e, E_UNSUPPORTED,
-		    "quorate 0.x made this data directory, and " QUORATE_VERSION
-		    " cannot carry it on; nothing was changed: run the version "
-		    "that made it, and see \"From 0.x\" in CHANGELOG.md");
 	if (sealed.len != SEALED_LEN || memcmp(p, magic, MAGIC_LEN) != 0)
 		return err_set(
 		    e, E_CORRUPT, "it does not hold a signer's keys");
@@ -170,7 +155,7 @@ static enum code secrets_read(struct secrets *s, const char *dir, struct err *e)
 	if (rc == E_OK)
 		rc = fs_join(path, sizeof(path), dir, SIGNER_KEYS, e);
 	if (rc == E_OK)
-		rc = fs_read(path, FILE_MAX, &sealed, e);
+		rc = fs_read(path, SEALED_LEN, &sealed, e);
 	if (rc == E_OK) {
 		rc = secrets_unseal(s, buf_span(&sealed), key, e);
 		if (rc != E_OK)
@@ -179,6 +164,32 @@ static enum code secrets_read(struct secrets *s, const char *dir, struct err *e)
 	buf_free(&sealed);
 	sodium_free(key);
 	return rc;
+}
+
+enum code signer_check_version(const char *dir, struct err *e)
+{
+	const size_t last = MAGIC_LEN - 1;
+	uint8_t has[MAGIC_LEN] = {0};
+	char path[PATH_MAX];
+	int fd = fs_join(path, sizeof(path), dir, SIGNER_KEYS, NULL) == E_OK
+		     ? open(path, O_RDONLY | O_CLOEXEC)
+		     : -1;
+	bool old;
+
+	if (fd < 0)
+		return E_OK;
+	old = read(fd, has, sizeof(has)) == MAGIC_LEN &&
+	      memcmp(has, magic, last) == 0 && has[last] >= '1' &&
+	      has[last] < magic[last];
+	close(fd);
+	if (!old)
+		return E_OK;
+	return err_set(e, E_UNSUPPORTED,
+	    "quorate 0.x made %s, and " QUORATE_VERSION
+	    " cannot go on with it; nothing was changed: run the version that "
+	    "made it, "
+	    "and see \"From 0.x\" in CHANGELOG.md",
+	    path);
 }
 
 /* ---- The issuer keys ---- */

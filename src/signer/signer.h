@@ -23,6 +23,9 @@
 #define SIGNER_HEAD "head"
 /* The path of that credential; false, and path as it was: there is none. */
 bool signer_seal_given(char path[PATH_MAX]);
+/* E_UNSUPPORTED: a version before 1.0 made that folder.  Reads no secret, and
+ * leaves any other fault to signer_start. */
+enum code signer_check_version(const char *dir, struct err *e) MUST_CHECK;
 
 /* What the keys are made for, and sealed with them: the signer takes no other
  * Genesis, whoever feeds it. */

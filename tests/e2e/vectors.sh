@@ -37,6 +37,14 @@ for how in whole_log:{snapshot.bin,checkpoint.txt,root.pem} trust:{trust.json,vo
 	expect 1 "but no changed ${how#*:}" . "${how%:*}" "$T/changed/${how#*:}"
 done
 
+# As quorate 0.1 left it, in all that is looked at.
+mkdir -p "$T/old/signer" && printf 'QSIGNER2%233s' '' >"$T/old/signer/keys.sealed" && echo old >"$T/old/node.yaml"
+printf 'trust_domain: %s\ncluster: east\n' "$TRUST_DOMAIN" >"$T/node.yaml"
+cp -a "$T/old" "$T/was"
+expect 1 "a data directory of 0.1 is refused" 'quorate 0.x made .*From 0.x' \
+	timeout 20 quorated --data "$T/old" --config "$T/node.yaml"
+check "and stays as it was" diff -r "$T/was" "$T/old"
+
 command -v python3 >/dev/null || { echo "skip vectors: the second reader needs python3"; finish; }
 # One call, so that it checks no signature twice.
 python3 "$ROOT/tests/vectors/read.py" "$vectors" "$T"/changed/* >"$T/read" 2>&1

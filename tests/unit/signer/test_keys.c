@@ -214,18 +214,6 @@ TEST(a_changed_byte_anywhere_is_found)
 	MUST(fs_write(w.keys, buf_span(&blob), 0600, &err));
 }
 
-TEST(the_keys_of_0_1_are_refused_with_what_to_do)
-{
-	static const uint8_t old[241] = "QSIGNER2";
-	struct signer_keys k;
-	FREED struct buf own = {0};
-
-	MUST(fs_read(w.keys, 4096, &own, &err));
-	MUST(fs_write(w.keys, span_of(old, sizeof(old)), 0600, &err));
-	REFUSED(keys_open(&k, w.dir, NULL, &err), E_UNSUPPORTED, "From 0.x");
-	MUST(fs_write(w.keys, buf_span(&own), 0600, &err));
-}
-
 TEST(a_seal_key_must_be_right_and_private)
 {
 	static const struct {
