@@ -78,7 +78,12 @@ void snapshot_in_settle(struct node *n)
 {
 	struct snapshot_in *s = n->incoming.snapshot;
 
-	if (s == NULL || s->jobs > 0)
+	if (s == NULL)
+		return;
+	/* What its sender had appended before, another leader takes back. */
+	if (s->log_end > store_last_index(n->store))
+		s->log_end = store_last_index(n->store);
+	if (s->jobs > 0)
 		return;
 	/* Installed, or the log brought all that it was to bring.  One that
 	 * raft did not want, for its leader is none any more, is as good as a
