@@ -215,6 +215,8 @@ bool ca_issuer_ends(const struct ca_issuer *is, uint64_t now_s);
 /* Does a node sign leaves with it at that time?  Not if it was removed. */
 bool ca_issuer_signs(
     const struct ca_view *v, const struct ca_issuer *is, uint64_t now_s);
+/* Has it a kind of key that Istio cannot use? */
+bool ca_issuer_doors_only(const struct ca_issuer *is);
 /* Does that cluster's node sign leaves then that Istio can use? */
 bool ca_signs_for_mesh(
     const struct ca_view *v, struct span cluster, uint64_t now_s);

@@ -288,13 +288,18 @@ bool ca_issuer_signs(
 	       is->not_after_s >= now_s && n != NULL && !n->removed;
 }
 
+bool ca_issuer_doors_only(const struct ca_issuer *is)
+{
+	return (ca_key_kind(is->spki) & CA_KEYS_NOT_FOR_ISTIO) != 0;
+}
+
 bool ca_signs_for_mesh(
     const struct ca_view *v, struct span cluster, uint64_t now_s)
 {
 	const struct ca_issuer *is = ca_view_issuer_named(v, cluster, now_s);
 
 	return is != NULL && ca_issuer_signs(v, is, now_s) &&
-	       (ca_key_kind(is->spki) & CA_KEYS_NOT_FOR_ISTIO) == 0;
+	       !ca_issuer_doors_only(is);
 }
 
 /* A node's come one after the other, however they were signed; an istiod has

@@ -65,29 +65,47 @@ static enum code check_quorum(
 
 /* ---- Who issues ---- */
 
-/* Does the node issue now, and does another one? */
-static void who_issues(
-    const json_t *members, uint64_t node, bool *it, bool *another)
+struct issuers { /* now */
+	bool it, it_doors_only;
+	bool another, another_for_mesh;
+};
+
+static struct issuers who_issues(const json_t *members, uint64_t node)
 {
+	struct issuers who = {0};
 	const json_t *row;
 	size_t i;
 
-	*it = *another = false;
 	json_array_foreach(members, i, row)
 	{
-		if (says(row, "issuing"))
-			*(output_number(row, "id") == node ? it : another) =
-			    true;
+		if (output_number(row, "id") == node) {
+			who.it = says(row, "issuing");
+			who.it_doors_only = says(row, "doors_only");
+		} else if (says(row, "issuing")) {
+			who.another = true;
+			who.another_for_mesh |= !says(row, "doors_only");
+		}
 	}
+	return who;
 }
 
-static enum code nobody_issues(struct err *e, const char *what)
+static enum code check_another(
+    struct issuers who, const char *what, struct err *e)
 {
-	return err_set(e, E_CONFLICT,
-	    "%s is the last that issues: no workload would get a certificate.  "
-	    "Let a node join for a cluster, and wait until it issues (quorate "
-	    "member list); " FORCE,
-	    what);
+	if (!who.another)
+		return err_set(e, E_CONFLICT,
+		    "%s is the last that issues: no workload would get a "
+		    "certificate.  Let a node join for a cluster, and wait "
+		    "until it issues (quorate member list); " FORCE,
+		    what);
+	if (!who.another_for_mesh && !who.it_doors_only)
+		return err_set(e, E_CONFLICT,
+		    "%s is the last that signs for the mesh: the others are "
+		    "away, or for doors only.  Start them all, see to an "
+		    "issuer for the mesh (quorate issuer rotate NAME --key "
+		    "p256), and wait until it signs; " FORCE,
+		    what);
+	return E_OK;
 }
 
 /* ---- For the commands ---- */
@@ -96,7 +114,7 @@ enum code left_without_node(
     const struct cli_args *a, struct session *s, uint64_t node, struct err *e)
 {
 	json_t *members;
-	bool it, another;
+	struct issuers who;
 	char name[40];
 	enum code rc;
 
@@ -105,9 +123,9 @@ enum code left_without_node(
 	if ((rc = ask(s, &members, e)) != E_OK ||
 	    (rc = check_quorum(members, node, e)) != E_OK)
 		return rc;
-	who_issues(members, node, &it, &another);
+	who = who_issues(members, node);
 	snprintf(name, sizeof(name), "node %llu", (unsigned long long)node);
-	return it && !another ? nobody_issues(e, name) : E_OK;
+	return who.it ? check_another(who, name, e) : E_OK;
 }
 
 /* Also where its node is down: that one would come back and not issue. */
@@ -115,7 +133,6 @@ enum code left_without_issuer(const struct cli_args *a, struct session *s,
     const json_t *issuer, struct err *e)
 {
 	json_t *members;
-	bool it, another;
 	char name[80];
 	enum code rc;
 
@@ -126,8 +143,8 @@ enum code left_without_issuer(const struct cli_args *a, struct session *s,
 		return E_OK;
 	if ((rc = ask(s, &members, e)) != E_OK)
 		return rc;
-	who_issues(members, output_number(issuer, "node"), &it, &another);
 	snprintf(
 	    name, sizeof(name), "issuer %.63s", output_string(issuer, "name"));
-	return another ? E_OK : nobody_issues(e, name);
+	return check_another(
+	    who_issues(members, output_number(issuer, "node")), name, e);
 }

@@ -82,9 +82,10 @@ struct front_member {
 	uint64_t match, applied, tree_size; /* as last heard */
 	int64_t clock_offset_ms;            /* peer minus self */
 	uint64_t heard_ms_ago;
-	bool issuing;                           /* its issuer signs */
-	uint64_t issued, refused;               /* requests, since it started */
-	uint64_t published;                     /* as front_ops gives it */
+	bool issuing;             /* its issuer signs */
+	bool doors_only;          /* with a key that Istio cannot use */
+	uint64_t issued, refused; /* requests, since it started */
+	uint64_t published;       /* as front_ops gives it */
 	struct wire_link links[WIRE_LINKS_MAX]; /* whom it hears */
 	size_t links_n;
 };

@@ -102,8 +102,8 @@ struct peer {
 	uint64_t applied, tree_size;
 	int64_t clock_offset_ms;
 	struct least behind; /* our time since boot less its time of day */
-	uint64_t lead_ms; /* its time of day less its time since boot, most */
-	bool issuing, full, serves_cluster;
+	uint64_t lead_ms;    /* its time of day less its time since boot */
+	bool issuing, doors_only, full, serves_cluster;
 	uint64_t issued, refused, published;
 	struct wire_link links[WIRE_LINKS_MAX];
 	size_t links_n;

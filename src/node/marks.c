@@ -12,13 +12,17 @@
 
 /* Does the signer wait for a head that this node does not have?  So it is
  * after a start, or when the machines have slept, which the monotonic clock
- * does not count. */
+ * does not count; or when it got the last one while the clock was far behind.
+ */
 static bool signer_wants(const struct node *n)
 {
 	const struct heads *h = &n->heads;
+	uint64_t until_ms = signer_until_ms(n->signer);
 
 	return node_awaits_head(n) &&
 	       (h->signed_ms == 0 ||
+		   (until_ms != 0 &&
+		       until_ms < h->shown.time_ms + SIGNER_HEAD_LIFE_MS) ||
 		   clock_unix_ms() >=
 		       h->newest.head.time_ms + SIGNER_HEAD_LIFE_MS);
 }

@@ -26,9 +26,9 @@ static bool tells_time(const struct node *n, const struct peer *p)
 }
 
 /* This node's clock against its peers' median: positive, if it is behind.  Two
- * peers that agree are more than this node; one alone decides nothing.  Of two
- * in the middle the nearer one counts, and none if this node is between them:
- * or one wrong clock of three would stop all. */
+ * peers that agree are more than this node; one alone can only agree with it.
+ * Of two in the middle the nearer one counts, and none if this node is between
+ * them: or one wrong clock of three would stop all. */
 static bool median_offset(const struct node *n, int64_t *median)
 {
 	int64_t offsets[MESH_PEERS_MAX], low, high;
@@ -37,13 +37,47 @@ static bool median_offset(const struct node *n, int64_t *median)
 	for (size_t i = 0; i < n->peers_n; i++)
 		if (tells_time(n, &n->peers[i]))
 			offsets[k++] = n->peers[i].clock_offset_ms;
-	if (k < (n->clock.doubted ? 1 : 2))
+	if (k == 0 || (k == 1 && !n->clock.doubted &&
+			  llabs((long long)offsets[0]) > CLOCK_OFF_MS))
 		return false;
 	qsort(offsets, k, sizeof(offsets[0]), compare_offsets);
 	low = offsets[(k - 1) / 2];
 	high = offsets[k / 2];
 	*median = low > 0 ? low : high < 0 ? high : 0;
 	return true;
+}
+
+static bool refuses_stamps(const struct node *n, const struct peer *p)
+{
+	return tells_time(n, p) && p->clock_offset_ms < 0 &&
+	       !own_clock_agrees(p);
+}
+
+/* A voter that is so far behind, if there is no quorum without it; else NULL.
+ * Whose clock is wrong nobody can say.  But if it is this one, what it logs now
+ * holds up all that follows, long after it was set right. */
+static const struct peer *needed_and_behind(const struct node *n)
+{
+	const struct peer *behind = NULL;
+	struct raft_status st;
+	size_t takers = 1, i = 0;
+
+	while (i < n->peers_n && !refuses_stamps(n, &n->peers[i]))
+		i++;
+	if (i == n->peers_n)
+		return NULL;
+	raft_status(n->raft, &st);
+	for (i = 0; i < n->peers_n; i++) {
+		const struct peer *p = &n->peers[i];
+
+		if (!peers_among(st.conf.voters, st.conf.voters_n, p->id))
+			continue;
+		if (refuses_stamps(n, p))
+			behind = p;
+		else
+			takers += tells_time(n, p);
+	}
+	return takers > st.conf.voters_n / 2 ? NULL : behind;
 }
 
 /* Somebody set the clock, this machine slept, or the node has just started.
@@ -72,6 +106,7 @@ static void clock_jump(struct node *n)
 static void clock_fault(struct node *n, char *why, size_t size)
 {
 	uint64_t now_ms = clock_unix_ms(), log_ms = ca_time_ms(n->ca);
+	const struct peer *p;
 
 	clock_jump(n);
 	/* With nobody to ask, what was found out last holds. */
@@ -98,6 +133,13 @@ static void clock_fault(struct node *n, char *why, size_t size)
 		    "this node's clock is %llu s behind the log's time: it "
 		    "stamps and issues nothing until that is set right (NTP)",
 		    (unsigned long long)(log_ms - now_ms) / 1000);
+	else if ((p = needed_and_behind(n)) != NULL)
+		snprintf(why, size,
+		    "this node's clock is %lld s ahead of node %llu's, without "
+		    "which there is no quorum: it stamps and issues nothing "
+		    "until the wrong one is set right (NTP)",
+		    (long long)(p->clock_offset_ms / -1000),
+		    (unsigned long long)p->id);
 }
 
 void own_clock_watch(struct node *n)

@@ -64,6 +64,7 @@ static void member_as_heard(
 	m->tree_size = p->tree_size;
 	m->clock_offset_ms = p->clock_offset_ms;
 	m->issuing = p->issuing && m->reachable;
+	m->doors_only = p->doors_only;
 	m->issued = p->issued;
 	m->refused = p->refused;
 	m->published = p->published;
@@ -71,8 +72,8 @@ static void member_as_heard(
 	memcpy(m->links, p->links, sizeof(m->links));
 }
 
-static void fill_members(
-    struct node *n, const struct raft_status *st, struct front_status *out)
+static void fill_members(struct node *n, const struct raft_status *st,
+    const struct ca_issuer *signs, struct front_status *out)
 {
 	const size_t max = sizeof(out->members) / sizeof(out->members[0]);
 
@@ -96,7 +97,9 @@ static void fill_members(
 			m->match = st->last_index;
 			m->applied = out->applied;
 			m->tree_size = out->head.tree_size;
-			m->issuing = out->issuing_why[0] == '\0';
+			m->issuing = signs != NULL;
+			m->doors_only =
+			    m->issuing && ca_issuer_doors_only(signs);
 			m->issued = out->issued;
 			m->refused = metric_get(M_issue_refused);
 			m->published = publish_upto(n);
@@ -279,6 +282,7 @@ static enum code fill(struct node *n, void *arg, struct err *e)
 {
 	struct front_status *out = arg;
 	const struct config *c = &n->datadir.config;
+	const struct ca_issuer *signs;
 	struct raft_status st;
 
 	(void)e;
@@ -300,9 +304,10 @@ static enum code fill(struct node *n, void *arg, struct err *e)
 	report_head(n, &out->head);
 	out->issued = n->proposals.issued;
 	out->uptime_s = (clock_mono_ms() - n->started_ms) / 1000;
-	if (node_issuer(n, out->issuing_why, sizeof(out->issuing_why)) != NULL)
+	signs = node_issuer(n, out->issuing_why, sizeof(out->issuing_why));
+	if (signs != NULL)
 		out->issuing_why[0] = '\0';
-	fill_members(n, &st, out);
+	fill_members(n, &st, signs, out);
 	fill_crls(n, out);
 	ends_fill(&out->ends, n->view, n->id, api_cert_ends_s(n),
 	    clock_unix_ms() / 1000);

@@ -20,7 +20,7 @@
 #define RECEIVE_MAX 512 /* events in one turn */
 #define RESENDS_MAX 16  /* answers to heartbeats among them */
 #define CRL_PUBLISHED_MAX 256
-#define SET_BACK_MS 1000 /* less is the time between reading two clocks */
+#define CLOCK_SET_MS 1000ULL /* less is the time between reading two clocks */
 
 static struct peer *find_or_add(struct node *n, uint64_t id)
 {
@@ -165,12 +165,14 @@ void talk_status(struct node *n)
 	struct span published[CRL_PUBLISHED_MAX];
 	struct wire_link links[WIRE_LINKS_MAX];
 	char why[200];
+	const struct ca_issuer *signs = node_issuer(n, why, sizeof(why));
 
 	report_head(n, &head);
 	s->applied = store_applied(n->store);
 	s->tree_size = head.tree_size;
 	s->time_ms = clock_unix_ms();
-	s->issuing = node_issuer(n, why, sizeof(why)) != NULL;
+	s->issuing = signs != NULL;
+	s->doors_only = signs != NULL && ca_issuer_doors_only(signs);
 	s->full = n->space.gone;
 	s->serves_cluster = publish_keeps(n);
 	s->stop_ask = n->stopping.ask;
@@ -203,17 +205,18 @@ void talk_status(struct node *n)
 
 /* A status that was held up on its way tells an old time, and never one that is
  * too new: what counts is the newest that was heard in the last half minute,
- * against the clock that nobody sets.  But for a clock that was set back, which
- * the peer's own two clocks show: what it said before would vouch for another
- * that is as wrong now. */
+ * against the clock that nobody sets.  But not from before it was set, or the
+ * machine booted, which the peer's own two clocks show: what it said before
+ * would vouch for another that is as wrong now. */
 static void note_time(struct peer *p, const struct wire_status *s)
 {
 	uint64_t now = clock_mono_ms(), lead_ms = s->time_ms - s->sent_ms;
 
-	if (lead_ms + SET_BACK_MS < p->lead_ms)
+	/* Either way: the difference wraps. */
+	if (lead_ms - p->lead_ms + CLOCK_SET_MS > 2 * CLOCK_SET_MS) {
 		p->behind = (struct least){0};
-	if (p->behind.since_ms == 0 || lead_ms > p->lead_ms)
 		p->lead_ms = lead_ms;
+	}
 	least_note(&p->behind, now, (int64_t)(now - s->time_ms));
 	p->clock_offset_ms =
 	    -least_ms(&p->behind) - (int64_t)(clock_unix_ms() - now);
@@ -238,6 +241,7 @@ static void on_status(
 	p->tree_size = s->tree_size;
 	note_time(p, s);
 	p->issuing = s->issuing;
+	p->doors_only = s->doors_only;
 	p->full = s->full;
 	p->serves_cluster = s->serves_cluster;
 	p->issued = s->issued;

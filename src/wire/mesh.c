@@ -229,6 +229,7 @@ static void status_fields(
 	field_u64(f, &w->tree_size, &p->tree_size);
 	field_u64(f, &w->time_ms, &p->time_ms);
 	field_bool(f, &w->issuing, &p->issuing);
+	field_bool(f, &w->doors_only, &p->doors_only);
 	field_u64(f, &w->sent_ms, &p->sent_ms);
 	field_u64(f, &w->echo_ms, &p->echo_ms);
 	field_u64(f, &w->held_ms, &p->held_ms);

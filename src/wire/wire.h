@@ -96,6 +96,7 @@ struct wire_link {
 struct wire_status {
 	uint64_t applied, tree_size, time_ms;
 	bool issuing;
+	bool doors_only;     /* with a key that Istio cannot use */
 	bool full;           /* its disk: its log takes nothing more */
 	bool serves_cluster; /* writes to its API server */
 	const struct ca_signed_head *heads; /* WIRE_HEADS_MAX at most */

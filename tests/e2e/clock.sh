@@ -133,6 +133,57 @@ skew south 0
 node_start south
 all_issue "an entry of the next hour in the leader's log"
 
+# With one away two are left, and neither can say who is wrong.  In steps that are
+# no jumps.
+drift() { # node seconds...
+	local s
+	for s in "${@:2}"; do skew "$1" "$s" && sleep 0.3; done
+}
+east_leads
+drift west 2 4 6 8
+must "west drifts, and sees it" wait_for 10 alarmed west
+node_kill south
+must "south is away" wait_for 10 alarms west 'south'
+drift west 6 4 2 0
+check "one peer is enough to say that it is right again" wait_for 10 not_alarmed west
+east_leads
+drift east $(seq 3 3 60)
+expect 1 "who is far ahead of the only other stamps nothing" 'ahead of node 2|clock is wrong' \
+	request "$T/no" "$tok" --server "$(at east)"
+skew east 0
+node_start south
+all_issue "after that drift"
+
+# A signer dates a head by its own clock at most.  The others' signatures come
+# while that is two hours behind.
+east_leads
+signers=("$(pgrep -P "${PID[west]}")" "$(pgrep -P "${PID[south]}")")
+kill -STOP "${signers[@]}"
+timeout 2 quorate policy set --ttl-max 30h --server "$(at east)" >/dev/null 2>&1
+skew east -7200
+kill -CONT "${signers[@]}"
+must "east is behind" wait_for 10 alarmed east
+skew east 0
+all_issue "after a head that was dated too early"
+
+# A clock that is right after a boot: the time since then is another one, too.
+if unshare --time --monotonic 86400 true 2>/dev/null; then
+	node_kill south
+	skew south 3600
+	TIED+=(unshare --time --monotonic 86400) && node_start south && TIED=("${TIED[@]:0:3}")
+	must "south has been up for a day, and is an hour ahead" wait_for 10 alarmed south
+	node_kill south
+	skew south 0
+	node_start south
+	must "it boots with a right clock" node_wait south
+	skew east 3600
+	check "and does not vouch for east's wrong one" wait_for 10 alarmed east
+	skew east 0
+	all_issue "after that boot"
+else
+	echo "skip clock: a boot is shown by a time namespace, and there is none"
+fi
+
 # All start anew, and the first with a clock that is a day ahead.
 for n in "${nodes[@]}"; do node_kill "$n"; done
 skew east 86400

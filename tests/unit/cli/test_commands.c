@@ -374,6 +374,7 @@ TEST(a_removed_node_is_not_asked_any_more)
 #define WEST "{\"id\":2,\"cluster\":\"west\",\"reachable\":"
 #define SOUTH "{\"id\":3,\"cluster\":\"south\",\"reachable\":"
 #define UP "true,\"issuing\":true,\"state\":"
+#define DOORS "true,\"issuing\":true,\"doors_only\":true,\"state\":"
 #define WITNESS "true,\"issuing\":false,\"state\":"
 #define DOWN "false,\"issuing\":false,\"state\":"
 
@@ -411,6 +412,10 @@ TEST(a_quorum_is_not_removed)
 		EAST UP "\"voter\"}," WEST WITNESS "\"voter\"}," SOUTH WITNESS
 			"\"voter\"}",
 		"node 1 is the last that issues"},
+	    {"the others are for doors only",
+		EAST UP "\"voter\"}," WEST DOORS "\"voter\"}",
+		"node 1 is the last that signs for the mesh"},
+	    {"all are", EAST DOORS "\"voter\"}," WEST DOORS "\"voter\"}", NULL},
 	};
 	char status[1000];
 	const struct fake_route all[] = {
