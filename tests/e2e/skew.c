@@ -4,6 +4,7 @@
  * would read its file when asked for the time, which the signer's sandbox does
  * not allow. */
 #include <dlfcn.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
 #include <stdatomic.h>
@@ -13,6 +14,8 @@
 #include <sys/time.h>
 #include <time.h>
 #include <unistd.h>
+
+#define LOOK_US 250000
 
 static _Atomic int64_t *skew_us;
 static int (*real_gettime)(clockid_t, struct timespec *);
@@ -75,24 +78,32 @@ time_t time(time_t *out)
 }
 
 /* The kernel waits by its own clock: a time of day from above would never come.
- * What is small is of a clock that nobody sets. */
+ * Nor does it know when this clock is set meanwhile, so a long wait wakes for
+ * nothing now and then, as any may.  What is small is of a clock that nobody
+ * sets. */
 int pthread_cond_timedwait(pthread_cond_t *restrict cond,
     pthread_mutex_t *restrict mutex, const struct timespec *restrict until)
 {
 	static int (*real_wait)(
 	    pthread_cond_t *, pthread_mutex_t *, const struct timespec *);
-	struct timespec at = *until;
-	int64_t us;
+	struct timespec at;
+	int64_t us, look_us;
+	int rc;
 
 	if (real_wait == NULL)
 		real_wait = (int (*)(pthread_cond_t *, pthread_mutex_t *,
 		    const struct timespec *))dlsym(RTLD_NEXT,
 		    "pthread_cond_timedwait");
-	if (skew_us != NULL && at.tv_sec > 1000000000) {
-		us = (int64_t)at.tv_sec * 1000000 + at.tv_nsec / 1000 -
-		     atomic_load(skew_us);
-		at.tv_sec = us / 1000000;
-		at.tv_nsec = us % 1000000 * 1000;
-	}
-	return real_wait(cond, mutex, &at);
+	if (skew_us == NULL || until->tv_sec < 1000000000)
+		return real_wait(cond, mutex, until);
+	real_gettime(CLOCK_REALTIME, &at);
+	look_us = (int64_t)at.tv_sec * 1000000 + at.tv_nsec / 1000 + LOOK_US;
+	us = (int64_t)until->tv_sec * 1000000 + until->tv_nsec / 1000 -
+	     atomic_load(skew_us);
+	if (us > look_us)
+		us = look_us;
+	at.tv_sec = us / 1000000;
+	at.tv_nsec = us % 1000000 * 1000;
+	rc = real_wait(cond, mutex, &at);
+	return rc == ETIMEDOUT && us == look_us ? 0 : rc;
 }
