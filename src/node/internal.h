@@ -171,6 +171,8 @@ struct own_clock {          /* this node's, against its peers' */
 	bool told;          /* an event says that it is off */
 };
 
+/* Before the mesh starts: its timers go by the time of day. */
+void own_clock_start(struct node *n);
 void own_clock_watch(struct node *n); /* sets n->clock */
 /* May this node stamp what it is about to propose?  E_UNAVAILABLE. */
 enum code own_clock_check(struct node *n, struct err *e) MUST_CHECK;

@@ -406,6 +406,7 @@ static enum code start(struct node *n, struct err *e)
 	enum code rc;
 
 	n->id = n->datadir.id;
+	own_clock_start(n);
 	if ((rc = start_store(n, e)) != E_OK ||
 	    (rc = check_identity(n, e)) != E_OK ||
 	    (rc = skip_open(n, e)) != E_OK || (rc = start_raft(n, e)) != E_OK ||

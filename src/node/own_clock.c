@@ -80,20 +80,25 @@ static const struct peer *needed_and_behind(const struct node *n)
 	return takers > st.conf.voters_n / 2 ? NULL : behind;
 }
 
+void own_clock_start(struct node *n)
+{
+	n->clock.lead_ms = (int64_t)(clock_unix_ms() - clock_mono_ms());
+}
+
 /* Somebody set the clock, this machine slept, or the node has just started.
  * What peers said was against the time before; and what is stamped before one
  * of them says anything new may be a day ahead, which the log never forgets. */
 static void clock_jump(struct node *n)
 {
 	uint64_t mono_ms = clock_mono_ms();
-	int64_t lead = (int64_t)(clock_unix_ms() - mono_ms),
-		by = lead - n->clock.lead_ms;
+	int64_t lead = (int64_t)(clock_unix_ms() - mono_ms);
+	bool set = llabs((long long)(lead - n->clock.lead_ms)) > CLOCK_OFF_MS;
 	struct raft_status st;
 
-	if (llabs((long long)by) > CLOCK_OFF_MS) {
+	if (set)
+		mesh_clock_set(n->mesh);
+	if (set || n->clock.jumped_ms == 0) {
 		raft_status(n->raft, &st);
-		if (n->clock.jumped_ms != 0)
-			mesh_clock_set(n->mesh);
 		n->clock.jumped_ms = mono_ms;
 		n->clock.doubted = st.conf.voters_n > 1;
 		n->clock.behind_ms = 0;

@@ -54,7 +54,8 @@ void before_all(void)
 {
 	n = calloc(1, sizeof(*n));
 	assert_non_null(n);
-	n->clock.lead_ms = (int64_t)(clock_unix_ms() - clock_mono_ms());
+	own_clock_start(n);
+	n->clock.jumped_ms = 1; /* its start is long past */
 	domain_make(&d);
 }
 
