@@ -42,7 +42,8 @@ void before_each(void)
 	n->id = 1;
 	n->wake_fd = -1;
 	n->shared.inbox_end = &n->shared.inbox;
-	n->clock.lead_ms = (int64_t)(clock_unix_ms() - clock_mono_ms());
+	own_clock_start(n);
+	n->clock.jumped_ms = 1; /* its start is long past */
 	n->crypto = pki_ca_crypto();
 	pthread_mutex_init(&n->shared.lock, NULL);
 	n->store = test_open();
