@@ -38,7 +38,7 @@ static void wrapped(
 {
 	FREED struct buf entry = {0};
 
-	number(&entry, 1, 1);
+	number(&entry, 1, CA_FORMAT_VERSION);
 	field(&entry, number_of_body, body->p, body->len);
 	expect_entry(buf_span(&entry), says);
 }
@@ -116,11 +116,11 @@ TEST(log_entries_are_read_strictly)
 {
 	FREED struct buf good = {0}, b = {0};
 
-	number(&good, 1, 1);
+	number(&good, 1, CA_FORMAT_VERSION);
 	field(&good, 6, "", 0);
 	expect_entry(buf_span(&good), "issuer: 0 bytes");
 	buf_add_span(&b, buf_span(&good));
-	number(&b, 1, 1);
+	number(&b, 1, CA_FORMAT_VERSION);
 	expect_entry(buf_span(&b), "log entry: field 1 comes twice");
 	buf_clear(&b);
 	buf_add_span(&b, buf_span(&good));
@@ -160,7 +160,7 @@ TEST(the_largest_entry_is_no_lack_of_memory)
 	/* 4 and 1 bytes of lengths and tags, twice */
 	field(&payload, 1, p, max - 17);
 	field(&msg, 1, payload.p, payload.len);
-	number(&entry, 1, 1);
+	number(&entry, 1, CA_FORMAT_VERSION);
 	field(&entry, 4, msg.p, msg.len);
 	assert_int_equal(entry.len, max);
 	expect_entry(buf_span(&entry), "NUL");
