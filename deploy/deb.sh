@@ -18,7 +18,7 @@ if [ -n "${SUITE-}" ]; then
 	inside make -C /root/quorate deb >"$DEBIAN/log" 2>&1 || { tail -n 30 "$DEBIAN/log" >&2; exit 1; }
 	mkdir -p "$1/deb"
 	cp "$DEBIAN"/root/quorate/build/deb/*_* "$1/deb"
-	tail -n 5 "$DEBIAN/log" | sed "s|.*/|$(realpath "$1")/deb/|"
+	grep "^/root/quorate/.*\.deb$" "$DEBIAN/log" | sed "s|.*/|$(realpath "$1")/deb/|"
 	exit
 fi
 SOURCE=$PWD B=$(realpath "$1")
