@@ -1,49 +1,46 @@
 #!/bin/bash
 # An istiod that keeps a CA of its own gets it from our root: its workloads and
 # those of a cluster with certificates of ours talk, each through its Envoy, until
-# that CA is revoked.
+# that CA is revoked.  The commands are those of docs/istio.md (page.sh).
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/mesh/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/mesh/page.sh
+. "$(dirname "$0")/page.sh"
+reader_debian
 network_new
 peers_need
 world_new
 ca=quorate.quorate-system.svc
-phrase=(--passphrase-file "$T/passphrase")
 
 must "images" istio_images
-must "east has our chart" chart_install east $NET.101 --set address=$NET.101
-must "it founds a trust domain" quorate init --kube-context east --admin "$T/admin" \
-	--settle 0 "${phrase[@]}" --cheap-sealing
-must "west has it, too" chart_install west $NET.102 --set address=$NET.102
-must "and is taken in" quorate issuer approve west --kube-context west "${phrase[@]}"
-must "istiods may have their names" q profile set istiod --account istio-system/istiod \
-	--dns istiod.istio-system.svc
+must "a reader" reader_new
+for c in east west; do must "a cluster $c" cluster_new $c; done
+must "both have our chart" typed "cluster=\$cluster"
+must "east runs its node" chart_runs east $NET.101
+must "west, too" chart_runs west $NET.102
+must "they become a trust domain" typed 'quorate init'
+must "istiods may have their names" typed 'profile set'
 
 # ---- Who may keep a CA ----
 
-charts=$PEER/istio/manifests/charts
-istio_types() { # in both at once
-	local c pids=()
-	for c in east west; do
-		helm install istio-base "$charts/base" --kube-context $c \
-			--namespace istio-system --create-namespace &
-		pids+=($!)
-	done
-	wait "${pids[0]}" && wait "${pids[1]}"
+istio_begins() { # in both at once
+	typed caAddress 's/in east west/in east/' &
+	typed 'istio/base --kube-context west' && wait $!
 }
-must "both have Istio's types" istio_types
+must "east has Istio, and west its types" istio_begins
 delegate() {
-	quorate issuer delegate --kube-context west "${phrase[@]}"
+	typed 'issuer delegate'
 }
 secret() { # name: of istiod in west
 	kubectl --context west --namespace istio-system get secret "$1" -o json
 }
-expect 1 "nobody, by default" '--delegated-ttl 90d' delegate
+expect 1 "nobody, by default" '--delegated-ttl 90d' \
+	quorate issuer delegate --kube-context west --passphrase-file "$T/passphrase"
 check "and nothing was made" not secret cacerts-next
-must "an operator allows it" q policy set --delegated-ttl 90d
+must "an operator allows it" typed delegated-ttl
 foreign() { # a CA that is not ours
 	kubectl --context west --namespace istio-system create secret generic cacerts \
 		--from-file=ca-key.pem="$T/kube/west/ca.key" --from-file=ca-cert.pem="$T/kube/west/ca.crt"
@@ -80,37 +77,10 @@ check "asked again, it keeps that" again
 
 # ---- Istio ----
 
-istiod_start() { # cluster address [option of helm...]
-	helm install istiod "$charts/istio-control/istio-discovery" --kube-context "$1" \
-		--namespace istio-system --set "global.multiCluster.clusterName=$1" \
-		--set "meshConfig.trustDomain=$TRUST_DOMAIN" --set global.hub=none,global.tag=none \
-		"${ISTIO_PLAIN[@]}" "${@:3}" &&
-		pod_of_set "$1" istio-system/istiod deployment &&
-		pod_start "istiod-$1" "$1" istio-system/istiod-0 "$2"
-}
-east_sees_west() {
-	kubectl config view --minify --flatten --context west >"$T/kube/west/kubeconfig" &&
-		kubectl --context east --namespace istio-system create -f - <<P
-apiVersion: v1
-kind: Secret
-metadata:
-  name: istio-remote-secret-west
-  labels: {istio/multiCluster: "true"}
-  annotations: {networking.istio.io/cluster: west}
-data: {west: $(base64 -w0 "$T/kube/west/kubeconfig")}
-P
-}
-istiod_tls() {
-	kubectl --context east --namespace istio-system create secret generic istiod-tls \
-		--type=kubernetes.io/tls --from-literal=tls.crt= --from-literal=tls.key= &&
-		kubectl --context east --namespace istio-system wait --timeout=20s \
-			--for='jsonpath={.data.ca\.crt}' secret/istiod-tls
-}
-must "istiod in west, with that CA" istiod_start west $NET.112 --set env.PILOT_ENABLE_CA_CRL=false
-must "istiod in east has a certificate of ours" istiod_tls
-must "and sees west" east_sees_west
-must "it starts" istiod_start east $NET.111 --set global.caAddress=$ca:8443 \
-	--set env.ENABLE_CA_SERVER=false
+must "west has an istiod with that CA" typed PILOT_ENABLE_CA_CRL
+must "which starts" istiod_runs west $NET.112
+must "east sees west" remote_secret east west
+must "its istiod starts" istiod_runs east $NET.111
 for c in east west; do
 	check "$c's serves" wait_for 60 pod_ready $c istio-system/istiod-0
 	must "$c has a namespace with injection" shop_new $c
@@ -129,7 +99,8 @@ check "nor does istiod write over what our node keeps" not grep -q object_overwr
 
 # ---- The end ----
 
-must "connections end in time" kubectl --context east apply -f <(connections_end)
-must "that CA is revoked" q issuer revoke west.istiod "${phrase[@]}"
+must "connections end in time" typed DestinationRule s/60s/2s/
+must "that CA is revoked" typed 'issuer revoke'
 check "east refuses whom it signed for" wait_for 30 not ask east $NET.121
+check "that was the page, in its order" all_typed 'An istiod that keeps' 'Not tried'
 finish

@@ -12,11 +12,6 @@ peers_need
 world_new
 
 must "an image" image_new quorate quorated usr/local/bin/quorated="$B/bin/quorated"
-balancer_gives() { # cluster address: what a load balancer writes
-	kubectl --context "$1" -n quorate-system patch service quorate-clusters \
-		--subresource=status --type=merge \
-		-p "{\"status\":{\"loadBalancer\":{\"ingress\":[{\"ip\":\"$2\"}]}}}"
-}
 says() { # cluster pattern: in /readyz
 	curl -s "http://${ADDR[$1]}:9090/readyz" | grep -E "$2"
 }

@@ -2,62 +2,43 @@
 # Two clusters, each with Istio from its own charts and our chart beside it: the
 # webhook injects sidecars, and curl reaches a server through Envoy, mTLS and
 # Envoy, with certificates that no istiod signed.  A node dies; an identity is
-# revoked.  About 90 s, once the peers are built.
+# revoked.  The commands are those of docs/istio.md (page.sh).  About 90 s, once the
+# peers are built.
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/mesh/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/mesh/page.sh
+. "$(dirname "$0")/page.sh"
+reader_debian
 network_new
 peers_need
 world_new
 ca=quorate.quorate-system.svc
 
 must "images" istio_images
+must "a reader" reader_new
 
 # ---- A trust domain of two clusters ----
 
-must "east has our chart" chart_install east $NET.101 --set address=$NET.101
-must "it founds a trust domain" quorate init --kube-context east --admin "$T/admin" \
-	--settle 0 --passphrase-file "$T/passphrase" --cheap-sealing
-must "west has it, too" chart_install west $NET.102 --set address=$NET.102
-must "and is taken in" quorate issuer approve west --kube-context west \
-	--passphrase-file "$T/passphrase"
-must "south has a witness" chart_install south $NET.103 --set address=$NET.103,witness=true
-must "which is taken in" quorate issuer approve south --kube-context south \
-	--passphrase-file "$T/passphrase"
-must "istiods may have their names" q profile set istiod --account istio-system/istiod \
-	--dns istiod.istio-system.svc
+for c in east west south; do must "a cluster $c" cluster_new $c; done
+must "two have our chart" typed "cluster=\$cluster"
+must "east runs its node" chart_runs east $NET.101
+must "west, too" chart_runs west $NET.102
+must "they become a trust domain" typed 'quorate init'
+must "south has a witness" typed witness=true
+must "and runs it" chart_runs south $NET.103
+must "which is taken in" typed 'approve south'
+must "istiods may have their names" typed 'profile set'
 
 # ---- Istio, as it ships ----
 
-istio_install() { # cluster address other-cluster
-	local charts=$PEER/istio/manifests/charts
-	helm install istio-base "$charts/base" --kube-context "$1" \
-		--namespace istio-system --create-namespace &&
-		kubectl --context "$1" --namespace istio-system create secret generic istiod-tls \
-			--type=kubernetes.io/tls --from-literal=tls.crt= --from-literal=tls.key= &&
-		kubectl --context "$1" --namespace istio-system wait --timeout=20s \
-			--for='jsonpath={.data.ca\.crt}' secret/istiod-tls &&
-		helm install istiod "$charts/istio-control/istio-discovery" --kube-context "$1" \
-			--namespace istio-system --set global.caAddress=$ca:8443 \
-			--set env.ENABLE_CA_SERVER=false --set "global.multiCluster.clusterName=$1" \
-			--set "meshConfig.trustDomain=$TRUST_DOMAIN" --set global.hub=none,global.tag=none "${ISTIO_PLAIN[@]}" \
-			--values "$ROOT/deploy/istio/pod-certificates.yaml" &&
-		kubectl --context "$1" --namespace istio-system create secret generic \
-			"istio-remote-secret-$3" --from-file="$3=$T/kube/$3/kubeconfig" &&
-		kubectl --context "$1" --namespace istio-system label secret \
-			"istio-remote-secret-$3" istio/multiCluster=true &&
-		kubectl --context "$1" --namespace istio-system annotate secret \
-			"istio-remote-secret-$3" "networking.istio.io/cluster=$3" &&
-		pod_of_set "$1" istio-system/istiod deployment &&
-		pod_start "istiod-$1" "$1" istio-system/istiod-0 "$2"
-}
-for c in east west; do
-	kubectl config view --minify --flatten --context $c >"$T/kube/$c/kubeconfig"
-done
-must "istiod in east" istio_install east $NET.111 west
-must "istiod in west" istio_install west $NET.112 east
+must "both have it" typed caAddress
+must "east sees west" remote_secret east west
+must "west sees east" remote_secret west east
+must "istiod in east" istiod_runs east $NET.111
+must "istiod in west" istiod_runs west $NET.112
 check "east's serves" wait_for 60 pod_ready east istio-system/istiod-0
 check "west's serves" wait_for 60 pod_ready west istio-system/istiod-0
 check "with a certificate of ours" eval "openssl s_client -connect $NET.111:15012 \
@@ -75,14 +56,6 @@ check "its sidecar is ready" wait_for 60 pod_ready west shop/till
 check "the client's, too" wait_for 60 pod_ready east shop/cart
 check "east reaches west" wait_for 20 ask east $NET.121
 expect 0 "and is known there" "URI=spiffe://$TRUST_DOMAIN/ns/shop/sa/cart" ask east $NET.121
-
-# ---- Without any certificate service ----
-
-must "a client whose kubelet has its certificate" \
-	workload east box box sidecar,quorate $NET.124 istiod.istio-system.svc=$NET.111
-check "its sidecar is ready" wait_for 60 pod_ready east shop/box
-expect 0 "it is known, too" "URI=spiffe://$TRUST_DOMAIN/ns/shop/sa/box" ask east $NET.124
-check "and has never asked for one" grep -q 'file mounted certificates' "$T/log/box"
 
 # ---- By their identity, and by nothing else ----
 
@@ -107,8 +80,7 @@ check "then it is not" wait_for 20 ask east $NET.121
 # ---- A gateway ----
 
 gateway() {
-	helm install gateway "$PEER/istio/manifests/charts/gateway" --kube-context east \
-		--namespace shop --values "$ROOT/deploy/istio/gateway.yaml" --set service.type=ClusterIP &&
+	typed istio/gateway.yaml &&
 		pod_of_set east shop/gateway deployment &&
 		pod_start gateway east shop/gateway-0 $NET.125 istiod.istio-system.svc=$NET.111 &&
 		kubectl --context east --namespace shop apply -f - <<P
@@ -132,7 +104,8 @@ enter() { # as somebody outside the mesh
 	curl -sS --fail --max-time 5 --resolve "till.example:80:$NET.125" http://till.example/
 }
 must "east has a gateway" gateway
-must "which may ask the server, too" only '*'
+must "those of the Gateway API are seen to" typed gateway-api.yaml
+must "the gateway may ask the server, too" only '*'
 check "it leads to the server in west" wait_for 60 enter
 
 # ---- New issuers, and without its own node ----
@@ -170,8 +143,8 @@ expect 0 "nobody else notices" '^0 of [1-9][0-9]* failed' cat "$T/asked"
 
 must "the node of east comes back" pod_start east east quorate-system/quorate-0 $NET.101
 must "and is ready" node_wait east
-must "connections end in time" kubectl --context east apply -f <(connections_end)
-must "the server is revoked" q revoke "$(identity shop till)"
+must "connections end in time" typed DestinationRule s/60s/2s/
+must "the server is revoked" typed 'quorate revoke'
 check "east refuses it" wait_for 30 not ask east $NET.121
 check "so does the gateway" wait_for 30 not enter
 must "that is lifted" q revoke "$(identity shop till)" --lift
@@ -188,11 +161,25 @@ till_again() { # its agent would keep the revoked certificate for half a day
 }
 must "the server starts anew" till_again
 check "and is served again" wait_for 60 ask east $NET.121
-must "east's Envoys are to subscribe" kubectl --context east apply -f "$ROOT/deploy/istio/revocation.yaml"
+must "Envoys are to subscribe" typed revocation.yaml
 check "the client's does" wait_for 20 from_quorate $NET.121
 check "so does the gateway's" wait_for 20 from_quorate $NET.125
 check "both reach the server" wait_for 20 eval 'ask east $NET.121 && enter'
 must "which is revoked again" q revoke "$(identity shop till)"
 check "and refused by one" wait_for 10 not ask east $NET.121
 check "and by the other" wait_for 10 not enter
+
+# ---- Without any certificate service ----
+
+must "that is lifted, too" q revoke "$(identity shop till)" --lift
+must "the server starts anew once more" till_again
+must "istiods get our template" typed pod-certificates.yaml
+must "a client whose kubelet has its certificate" \
+	wait_for 20 workload east box box sidecar,quorate $NET.124 istiod.istio-system.svc=$NET.111
+check "its sidecar is ready" wait_for 60 pod_ready east shop/box
+check "it reaches the server" wait_for 60 ask east $NET.124
+expect 0 "and is known there, too" "URI=spiffe://$TRUST_DOMAIN/ns/shop/sa/box" ask east $NET.124
+check "and has never asked for one" grep -q 'file mounted certificates' "$T/log/box"
+
+check "that was the page, in its order" all_typed 1. 'An istiod that keeps'
 finish

@@ -234,12 +234,6 @@ pod_kill() { # name program signal
 	done
 }
 
-# The rule of the page for operators that ends them, with less patience.
-connections_end() {
-	awk '/^```/ { on = 0 } /^apiVersion: networking/ { on = 1 } on' "$ROOT/docs/istio.md" |
-		sed 's/Duration: 60s/Duration: 2s/'
-}
-
 # Connections of pods to that cluster's Services reach an endpoint.
 proxy_start() { # cluster [a Service that there is]
 	k "$1" PATCH /api/v1/nodes/machine/status "{\"status\":{\"addresses\":[
@@ -251,6 +245,12 @@ proxy_start() { # cluster [a Service that there is]
 			--conntrack-tcp-timeout-close-wait=0 --healthz-bind-address= \
 			>"$T/log/proxy-$1" 2>&1 &
 	wait_for 20 eval "iptables-save -t nat | grep KUBE-SERVICES.*${2-quorate}"
+}
+
+balancer_gives() { # cluster address: what a load balancer writes
+	kubectl --context "$1" -n quorate-system patch service quorate-clusters \
+		--subresource=status --type=merge \
+		-p "{\"status\":{\"loadBalancer\":{\"ingress\":[{\"ip\":\"$2\"}]}}}"
 }
 
 # The first pod of a StatefulSet or Deployment, as its controller would make it.

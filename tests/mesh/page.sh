@@ -1,0 +1,116 @@
+# shellcheck shell=bash
+# tests/mesh/page.sh -- the commands of docs/istio.md, as a reader types them.  Scripts
+# source it after tests/mesh/lib.sh.
+#
+#	reader_debian; network_new; peers_need; world_new
+#	reader_new
+#	typed 'quorate init'    # the one block marked "sh" that has this text
+#
+# With SUITE=bookworm or trixie the reader has a fresh Debian of that name, installs the
+# package of `make deb` there as the page says, and waits for issuers as anybody does.
+# Without, quorate is the build folder's, issuers sign at once and sealing is cheap.
+#
+# What stands in for what this machine lacks:
+#	load balancer, kubelet   chart_runs, istiod_runs
+#	registry                 image_new; `make deb image` and skopeo are not typed
+#	chart repository         a folder istio/ with the charts of Istio's sources
+#	Istio's own Envoy        a plain one: istiod gets ISTIO_PLAIN besides
+#	istioctl                 remote_secret
+#	terminal                 --passphrase-file
+
+# shellcheck source=tests/debian.sh disable=SC2153 # ROOT is tests/lib.sh's
+. "$ROOT/tests/debian.sh"
+PAGE=$ROOT/docs/istio.md
+TRUST_DOMAIN=corp.example
+
+# Its first line is a comment with where on the page it begins.
+block() { # text
+	awk -v text="$1" '
+		/^```$/ && on { on = 0; if (index(it, text)) { found++; printf "%s", it } }
+		on { it = it $0 "\n" }
+		/^```sh$/ { on = 1; it = "# " NR "\n" }
+		END { exit found != 1 }' "$PAGE" ||
+		{ echo "$PAGE has not just one block with: $1" >&2; return 1; }
+}
+
+# While there is a network.
+reader_debian() {
+	[ -n "${SUITE-}" ] && [ -z "${QUORATE_NETWORK-}" ] || return 0
+	local why version install
+	why=$(debian_lacks)
+	[ -z "$why" ] || { echo "$0: $why" >&2; exit 1; }
+	# shellcheck disable=SC2119 # these scripts take no argument
+	debian_apart
+	debian_new "$SUITE" sudo && mkdir -p "$DEBIAN/root/build/deb" || exit
+	# shellcheck source=/dev/null
+	version=$(. "$DEBIAN/etc/os-release" && echo "$VERSION_ID")
+	cp "$B"/deb/*"~deb${version}_"*.deb "$DEBIAN/root/build/deb" && install=$(block build/deb) || exit
+	inside env -C /root bash -ec "$install" >"$DEBIAN/log" 2>&1 ||
+		{ not_ok "Debian $version has the package" "$(tail "$DEBIAN/log")"; exit 1; }
+	ok "Debian $version has the package"
+}
+
+# Their home and their clone are $T/reader.
+reader_new() {
+	local charts=$PEER/istio/manifests/charts hurry='--settle 0 --cheap-sealing' d
+	mkdir -p "$T/reader/istio" && cp -r "$ROOT/deploy" "$T/reader" &&
+		cp -r "$charts"/{base,gateway} "$T/reader/istio" &&
+		cp -r "$charts/istio-control/istio-discovery" "$T/reader/istio/istiod" || return
+	QUORATE_IDENTITY=$T/reader/.config/quorate/$TRUST_DOMAIN
+	ln -s "$QUORATE_IDENTITY" "$T/admin"
+	if [ -n "${SUITE-}" ]; then
+		hurry=
+		for d in "$T" "$PEER"; do
+			mkdir -p "$DEBIAN$d" && mount --bind "$d" "$DEBIAN$d" || return
+		done
+	fi
+	cat >"$T/stand-ins" <<END
+helm() {
+	[ "\$1 \$2" != "install istiod" ] || set -- "\$@" --set global.hub=none,global.tag=none ${ISTIO_PLAIN[*]}
+	command helm "\$@"
+}
+quorate() {
+	case \$1 in init | issuer) set -- "\$@" --passphrase-file "$T/passphrase" ;; esac
+	[ "\$1" != init ] || set -- "\$@" $hurry
+	command quorate "\$@"
+}
+END
+}
+
+typed() { # text [what sed changes in it]
+	local commands
+	commands=$(block "$1") || return
+	head -n 1 <<<"$commands" >>"$T/typed"
+	${SUITE:+chroot "$DEBIAN"} env -i -C "$T/reader" HOME="$T/reader" PATH="$PATH" \
+		KUBECONFIG="$KUBECONFIG" BASH_ENV="$T/stand-ins" \
+		bash -eu -o pipefail -c "$(sed "${2-}" <<<"$commands")" </dev/null
+}
+
+# Each block between those was, and none before an earlier one.
+all_typed() { # heading heading
+	local blocks
+	blocks=$(sed -n "/^## $1/,/^## $2/{/^\`\`\`sh$/=}" "$PAGE" | sed 's/^/# /' | grep .) &&
+		grep -Fx "$blocks" "$T/typed" | uniq | diff <(echo "$blocks") -
+}
+
+chart_runs() { # cluster address
+	balancer_gives "$1" "$2" && pod_of_set "$1" quorate-system/quorate &&
+		pod_start "$1" "$1" quorate-system/quorate-0 "$2"
+}
+
+istiod_runs() { # cluster address
+	pod_of_set "$1" istio-system/istiod deployment &&
+		pod_start "istiod-$1" "$1" istio-system/istiod-0 "$2"
+}
+
+remote_secret() { # cluster other-cluster
+	kubectl --context "$1" --namespace istio-system create -f - <<P
+apiVersion: v1
+kind: Secret
+metadata:
+  name: istio-remote-secret-$2
+  labels: {istio/multiCluster: "true"}
+  annotations: {networking.istio.io/cluster: $2}
+data: {$2: $(kubectl config view --minify --flatten --context "$2" | base64 -w0)}
+P
+}
