@@ -607,8 +607,10 @@ static void on_signed(
 	struct err e = {0};
 	enum code rc = a->code;
 
+	/* What is wrong with this issuer, or this clock, since the request was
+	 * looked at says nothing of it: its client shall ask another node. */
 	if (rc != E_OK) {
-		fail(n, p, rc, a->why);
+		fail(n, p, rc == E_CONFLICT ? E_UNAVAILABLE : rc, a->why);
 		return;
 	}
 	signer_complete(p->issue, a);

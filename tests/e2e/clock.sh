@@ -1,6 +1,6 @@
 #!/bin/bash
 # A node whose clock is wrong stamps nothing, says so and hands over; the others
-# go on; set right, it is well again by itself.  About 25 s.
+# go on; set right, it is well again by itself.  About a minute.
 # shellcheck disable=SC2317 # functions that wait_for calls
 set -u
 # shellcheck source=tests/lib.sh
@@ -165,6 +165,17 @@ kill -CONT "${signers[@]}"
 must "east is behind" wait_for 10 alarmed east
 skew east 0
 all_issue "after a head that was dated too early"
+
+# The clock is set back while a request waits for the signer.
+kill -STOP "${signers[0]}"
+request "$T/no" "$tok" --server "$(at west)" >"$T/met" 2>&1 &
+sleep 0.5
+skew west -7200
+kill -CONT "${signers[0]}"
+wait $!
+check "who meets a clock as it goes wrong is sent on" grep 'no server could answer' "$T/met"
+skew west 0
+all_issue "after that"
 
 # A clock that is right after a boot: the time since then is another one, too.
 if unshare --time --monotonic 86400 true 2>/dev/null; then
