@@ -200,8 +200,8 @@ static const char *append_fault(struct peer *p, const struct raft_message *m)
 			&proposer, NULL) != E_OK ||
 		    !is_ahead(time_ms))
 			continue;
-		p->ahead.term = m->term;
-		p->ahead.time_ms = time_ms;
+		p->ahead_term = m->term;
+		p->ahead_ms = time_ms;
 		return "it sends an entry stamped more than 20 s ahead of this "
 		       "node's clock: compare both (NTP)";
 	}
@@ -214,8 +214,8 @@ static const char *append_fault(struct peer *p, const struct raft_message *m)
 static bool is_stuck(
     const struct node *n, const struct peer *p, const struct raft_message *m)
 {
-	return m->type == RAFT_MSG_HEARTBEAT && m->term == p->ahead.term &&
-	       is_ahead(p->ahead.time_ms) && n->clock.off[0] == '\0';
+	return m->type == RAFT_MSG_HEARTBEAT && m->term == p->ahead_term &&
+	       is_ahead(p->ahead_ms) && n->clock.off[0] == '\0';
 }
 
 /* No room for what a leader sends, or others want logged: it is dropped before

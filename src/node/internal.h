@@ -127,10 +127,7 @@ struct peer {
 	char impossible_why[40]; /* how that began; another is told at once */
 	const char *lead_fault;  /* of what it sent as a leader, last */
 	uint64_t lead_fault_ms;
-	struct {
-		raft_term term;
-		uint64_t time_ms;
-	} ahead; /* of the last entry that it sent too early */
+	uint64_t ahead_term, ahead_ms; /* of an entry that it sent too early */
 	size_t forwarded, forwarded_bytes;
 	uint64_t owes_until_ms;
 	/* What makes this node work is rationed: having it hand over, asking
