@@ -330,21 +330,24 @@ static struct link *link_new(
 	return l;
 }
 
+/* Not without the timer that ends it, for which memory may be short: the port
+ * would take connections for good, and answer none. */
+static void pause_accepting(struct port *port, unsigned ms)
+{
+	const struct timeval tv = {.tv_usec = ms * 1000};
+
+	if (evtimer_add(port->again, &tv) == 0)
+		evconnlistener_disable(port->listener);
+}
+
 static void on_again(evutil_socket_t fd, short what, void *arg)
 {
 	struct port *port = arg;
 
 	(void)fd;
 	(void)what;
-	evconnlistener_enable(port->listener);
-}
-
-static void pause_accepting(struct port *port, unsigned ms)
-{
-	const struct timeval tv = {.tv_usec = ms * 1000};
-
-	evconnlistener_disable(port->listener);
-	evtimer_add(port->again, &tv);
+	if (evconnlistener_enable(port->listener) != 0)
+		pause_accepting(port, 100);
 }
 
 static void on_accept(struct evconnlistener *listener, evutil_socket_t fd,

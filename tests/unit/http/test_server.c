@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <arpa/inet.h>
+#include <event2/event.h>
 
 #include "../test.h"
 #include "http/http.h"
@@ -69,10 +70,22 @@ static void closing(struct http_exchange *x)
 static const struct http_site site = {
     sizeof(struct visit), admit, run, closing};
 
+static atomic_bool no_room;
+static atomic_int refused;
+
+static void *grow(void *p, size_t size)
+{
+	if (!no_room)
+		return realloc(p, size);
+	refused++;
+	return NULL;
+}
+
 void before_all(void)
 {
 	struct http_config c = {.listen = address};
 
+	event_set_mem_functions(malloc, grow, free);
 	own_address(address, 1);
 	MUST(http_new(&http, &c, &err));
 	MUST(server_new(&server, http, &ctx, &err));
@@ -87,14 +100,23 @@ void after_all(void)
 	http_free(http);
 }
 
-static void ask(const char *text, char *out, size_t size)
+static int come(void)
 {
+	const struct timeval patience = {.tv_sec = 20};
 	struct sockaddr_in a = {.sin_family = AF_INET, .sin_port = htons(PORT)};
 	int fd = socket(AF_INET, SOCK_STREAM, 0);
-	ssize_t n;
 
+	setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience));
 	inet_pton(AF_INET, address, &a.sin_addr);
 	assert_int_equal(connect(fd, (struct sockaddr *)&a, sizeof(a)), 0);
+	return fd;
+}
+
+static void ask(const char *text, char *out, size_t size)
+{
+	int fd = come();
+	ssize_t n;
+
 	assert_int_equal(write(fd, text, strlen(text)), strlen(text));
 	while (size > 1 && (n = read(fd, out, size - 1)) > 0) {
 		out += n;
@@ -139,4 +161,22 @@ TEST(what_the_client_has_is_not_sent_again)
 	    "GET / HTTP/1.0\r\nIf-None-Match: %.34s\r\n\r\n", tag + 6);
 	ask(again, got, sizeof(got));
 	assert_memory_equal(got, "HTTP/1.1 304 ", 13);
+}
+
+/* libevent has room for eight timers, and each connection takes one. */
+TEST(a_port_stays_open_when_timers_find_no_memory)
+{
+	char got[2048];
+	int fds[16];
+
+	no_room = true;
+	for (size_t i = 0; i < ROWS(fds); i++)
+		fds[i] = come();
+	for (int i = 0; i < 1000 && refused < 6; i++)
+		usleep(1000);
+	no_room = false;
+	ask("GET / HTTP/1.0\r\n\r\n", got, sizeof(got));
+	assert_non_null(strstr(got, "HTTP/1.1 200 "));
+	for (size_t i = 0; i < ROWS(fds); i++)
+		close(fds[i]);
 }
