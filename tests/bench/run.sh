@@ -749,7 +749,7 @@ kills_spread() {
 }
 
 # Both with 100 ms between heartbeats and an election after 1,000 ms of silence,
-# drawn up to twice that; both with PreVote.  These are the defaults of both.
+# and some more that each draws; both with PreVote.  These are the defaults of both.
 replaced() { # kills or hangs, and how many
 	local n
 	three_nodes
