@@ -187,8 +187,7 @@ enum code signer_check_version(const char *dir, struct err *e)
 	return err_set(e, E_UNSUPPORTED,
 	    "quorate 0.x made %s, and " QUORATE_VERSION
 	    " cannot go on with it; nothing was changed: run the version that "
-	    "made it, "
-	    "and see \"From 0.x\" in CHANGELOG.md",
+	    "made it, and see \"From 0.x\" in CHANGELOG.md",
 	    path);
 }
 
