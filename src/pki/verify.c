@@ -97,7 +97,16 @@ static EVP_PKEY *read_key(struct span spki)
 		   : d2i_PUBKEY_ex(NULL, &spki.p, (long)spki.len, own, NULL);
 }
 
-/* Of a known kind.  To be freed. */
+/* Under the lock: OpenSSL's own count orders the last user before the one who
+ * frees, but ThreadSanitizer does not see into it. */
+static void key_drop(EVP_PKEY *key)
+{
+	pthread_mutex_lock(&kept_lock);
+	EVP_PKEY_free(key);
+	pthread_mutex_unlock(&kept_lock);
+}
+
+/* Of a known kind.  For key_drop. */
 static EVP_PKEY *key_of(struct span spki)
 {
 	struct kept *row = &kept[spki.p[spki.len / 2] % ROWS_KEPT];
@@ -116,7 +125,7 @@ static EVP_PKEY *key_of(struct span spki)
 	row->key = key;
 	memcpy(row->spki, spki.p, spki.len);
 	pthread_mutex_unlock(&kept_lock);
-	EVP_PKEY_free(old);
+	key_drop(old);
 	return key;
 }
 
@@ -147,7 +156,7 @@ bool pki_verify(struct span spki, struct span msg, struct span sig)
 	holds = ctx != NULL && EVP_PKEY_verify_init(ctx) == 1 &&
 		EVP_PKEY_verify(ctx, sig.p, sig.len, sum, sizeof(sum)) == 1;
 	EVP_PKEY_CTX_free(ctx);
-	EVP_PKEY_free(key);
+	key_drop(key);
 	ERR_clear_error();
 	return holds;
 }
@@ -165,7 +174,7 @@ static bool verify_with(
 		     EVP_DigestVerify(ctx, sig.p, sig.len, msg.p, msg.len) == 1;
 
 	EVP_MD_CTX_free(ctx);
-	EVP_PKEY_free(key);
+	key_drop(key);
 	ERR_clear_error();
 	return holds;
 }
