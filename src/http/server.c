@@ -105,7 +105,9 @@ void link_deadline(struct link *l, unsigned seconds)
 {
 	const struct timeval tv = {.tv_sec = seconds};
 
-	evtimer_add(l->deadline, &tv);
+	/* Without memory for a timer its time is up: it would stay for good. */
+	if (evtimer_add(l->deadline, &tv) != 0)
+		event_active(l->deadline, EV_TIMEOUT, 0);
 }
 
 void link_known(struct link *l, enum rank rank)

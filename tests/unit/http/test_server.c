@@ -1,11 +1,13 @@
 /* The server alone, with a site that knows of no certificates. */
 #include <stdatomic.h>
+#include <poll.h>
 #include <unistd.h>
 
 #include <arpa/inet.h>
 #include <event2/event.h>
 
 #include "../test.h"
+#include "base/limits.h"
 #include "http/http.h"
 
 #define PORT 18081
@@ -179,4 +181,18 @@ TEST(a_port_stays_open_when_timers_find_no_memory)
 	assert_non_null(strstr(got, "HTTP/1.1 200 "));
 	for (size_t i = 0; i < ROWS(fds); i++)
 		close(fds[i]);
+}
+
+/* Or it could keep its place for good, and say nothing. */
+TEST(a_connection_without_a_deadline_ends)
+{
+	struct pollfd fds[48];
+
+	no_room = true;
+	for (size_t i = 0; i < ROWS(fds); i++)
+		fds[i] = (struct pollfd){.fd = come(), .events = POLLIN};
+	assert_true(poll(fds, ROWS(fds), LIMIT_HANDSHAKE_S * 1000 / 2) > 0);
+	no_room = false;
+	for (size_t i = 0; i < ROWS(fds); i++)
+		close(fds[i].fd);
 }
