@@ -35,7 +35,11 @@ struct jwt {
 enum code jwt_parse(
     struct span token, struct jwt *out, struct err *e) MUST_CHECK;
 void jwt_free(struct jwt *j);
-bool jwt_verify(const struct jwt *j, EVP_PKEY *key);
+/* To make one takes half as long as to verify with RSA.  It holds on to the
+ * key, which jwt_alg_fits.  For EVP_MD_CTX_free; NULL: no memory. */
+EVP_MD_CTX *jwt_verifier_new(const struct jwt_alg *a, EVP_PKEY *key);
+/* verifier is of j's algorithm, and only read: threads may share it. */
+bool jwt_verify(const struct jwt *j, const EVP_MD_CTX *verifier);
 /* The claims of a token that has been verified. */
 enum code jwt_claims(
     const struct jwt *j, json_t **out, struct err *e) MUST_CHECK;
@@ -52,7 +56,7 @@ struct auth_key {
 	const struct ca_cluster *cluster;
 	struct span kid; /* may be empty */
 	const struct jwt_alg *alg;
-	EVP_PKEY *pkey;
+	EVP_MD_CTX *verifier;
 };
 /* The cluster whose key verifies the token; NULL if none does. */
 const struct ca_cluster *keys_verify(

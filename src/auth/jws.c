@@ -87,13 +87,17 @@ enum code jws_verify(const struct jws *j, struct span spki, struct err *e)
 	    .alg = jwt_alg_find(span_str(text_of(j->header, "alg"))),
 	    .input = buf_span(&j->input),
 	    .sig = j->sig};
+	EVP_MD_CTX *verifier = NULL;
 	EVP_PKEY *key = NULL;
 	bool holds;
 
 	if (t.alg == NULL)
 		return err_set(e, E_UNSUPPORTED, "that algorithm is not taken");
 	holds = spki.len > 0 && pki_key_from_spki(spki, &key, NULL) == E_OK &&
-		jwt_alg_fits(t.alg, key) && jwt_verify(&t, key);
+		jwt_alg_fits(t.alg, key) &&
+		(verifier = jwt_verifier_new(t.alg, key)) != NULL &&
+		jwt_verify(&t, verifier);
+	EVP_MD_CTX_free(verifier);
 	EVP_PKEY_free(key);
 	ERR_clear_error();
 	return holds ? E_OK

@@ -183,7 +183,20 @@ static bool verify_init(EVP_MD_CTX *md, const struct jwt_alg *a, EVP_PKEY *key)
 		       ctx, RSA_PSS_SALTLEN_DIGEST) == 1);
 }
 
-bool jwt_verify(const struct jwt *j, EVP_PKEY *key)
+EVP_MD_CTX *jwt_verifier_new(const struct jwt_alg *a, EVP_PKEY *key)
+{
+	EVP_MD_CTX *md = EVP_MD_CTX_new();
+
+	if (md == NULL || !verify_init(md, a, key)) {
+		EVP_MD_CTX_free(md);
+		return NULL;
+	}
+	/* Each token has a copy, which OpenSSL need not copy once more. */
+	EVP_MD_CTX_set_flags(md, EVP_MD_CTX_FLAG_FINALISE);
+	return md;
+}
+
+bool jwt_verify(const struct jwt *j, const EVP_MD_CTX *verifier)
 {
 	EVP_MD_CTX *md = EVP_MD_CTX_new();
 	uint8_t *der = NULL;
@@ -195,7 +208,7 @@ bool jwt_verify(const struct jwt *j, EVP_PKEY *key)
 		len = ecdsa_der(j, &der);
 		sig = der;
 	}
-	ok = md != NULL && len > 0 && verify_init(md, j->alg, key) &&
+	ok = md != NULL && len > 0 && EVP_MD_CTX_copy_ex(md, verifier) == 1 &&
 	     EVP_DigestVerify(md, sig, len, j->input.p, j->input.len) == 1;
 	OPENSSL_free(der);
 	EVP_MD_CTX_free(md);

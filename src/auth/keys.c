@@ -36,6 +36,8 @@ static const char *take_key(struct auth_keys *k, const struct ca_cluster *c,
     const struct ca_token_key *in)
 {
 	struct auth_key *out = &k->rows[k->n];
+	const char *why = NULL;
+	EVP_PKEY *key;
 
 	out->cluster = c;
 	out->kid = in->kid;
@@ -44,14 +46,16 @@ static const char *take_key(struct auth_keys *k, const struct ca_cluster *c,
 		return "algorithm not taken";
 	if (shared_key(k->view, c, in->spki))
 		return "registered to two clusters";
-	if (pki_key_from_spki(in->spki, &out->pkey, NULL) != E_OK)
+	if (pki_key_from_spki(in->spki, &key, NULL) != E_OK)
 		return "not a key";
-	if (!jwt_alg_fits(out->alg, out->pkey)) {
-		EVP_PKEY_free(out->pkey);
-		return "of another kind than its algorithm";
-	}
-	k->n++;
-	return NULL;
+	if (!jwt_alg_fits(out->alg, key))
+		why = "of another kind than its algorithm";
+	else if ((out->verifier = jwt_verifier_new(out->alg, key)) == NULL)
+		why = "OpenSSL does not verify with it";
+	else
+		k->n++;
+	EVP_PKEY_free(key);
+	return why;
 }
 
 static void take_cluster_keys(struct auth_keys *k, const struct ca_cluster *c)
@@ -104,7 +108,7 @@ void auth_keys_unref(struct auth_keys *k)
 	if (k == NULL || atomic_fetch_sub(&k->refs, 1) != 1)
 		return;
 	for (size_t i = 0; i < k->n; i++)
-		EVP_PKEY_free(k->rows[i].pkey);
+		EVP_MD_CTX_free(k->rows[i].verifier);
 	free(k->rows);
 	ca_view_unref(k->view);
 	free(k);
@@ -127,7 +131,7 @@ const struct ca_cluster *keys_verify(
 {
 	for (size_t i = 0; i < k->n; i++)
 		if (may_verify(&k->rows[i], j) &&
-		    jwt_verify(j, k->rows[i].pkey))
+		    jwt_verify(j, k->rows[i].verifier))
 			return k->rows[i].cluster;
 	return NULL;
 }
