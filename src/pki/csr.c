@@ -106,8 +106,7 @@ static enum code take_key(
 	if (out->rsa && bits != 2048 && bits != 3072 && bits != 4096)
 		return err_set(
 		    e, E_INVAL, "an RSA key of %d bits; take " KINDS, bits);
-	buf_add_span(&out->spki, r->spki);
-	return buf_check(&out->spki, e);
+	return E_OK;
 }
 
 /* RFC 5758 §3.2 without parameters, RFC 4055 §5 with NULL. */
@@ -171,6 +170,27 @@ static enum code check_signature(
 	EVP_MD_CTX_free(ctx);
 	return ok ? E_OK
 		  : err_set(e, E_INVAL, "it is not signed with its own key");
+}
+
+/* Its key is one that we take, and has signed it. */
+static enum code take_own_key(
+    const struct request *r, struct pki_csr *out, struct err *e)
+{
+	const struct signed_parts *p = &r->parts;
+	EVP_PKEY *key = NULL;
+	enum code rc;
+
+	buf_add_span(&out->spki, r->spki);
+	rc = buf_check(&out->spki, e);
+	if (rc != E_OK ||
+	    (span_eq(p->algorithm, algorithm_of(CA_KEY_P256)) &&
+		p256_holds(r->spki, NULL, p->whole, p->signature)))
+		return rc;
+	rc = take_key(r, out, &key, e);
+	if (rc == E_OK)
+		rc = check_signature(r, key, out->rsa, e);
+	EVP_PKEY_free(key);
+	return rc;
 }
 
 static enum code take_uri(
@@ -347,20 +367,14 @@ static enum code take_names(
 static enum code take_request(
     const struct request *r, struct pki_csr *out, struct err *e)
 {
-	EVP_PKEY *key = NULL;
 	enum code rc;
 
 	if (!span_eq(r->version, span_of("\0", 1)))
 		return err_set(e, E_INVAL, "its version is not 1");
 	rc = take_subject(r->subject, out, e);
 	if (rc == E_OK)
-		rc = take_key(r, out, &key, e);
-	if (rc == E_OK)
-		rc = check_signature(r, key, out->rsa, e);
-	if (rc == E_OK)
-		rc = take_names(r->attributes, out, e);
-	EVP_PKEY_free(key);
-	return rc;
+		rc = take_own_key(r, out, e);
+	return rc == E_OK ? take_names(r->attributes, out, e) : rc;
 }
 
 enum code pki_csr_read(struct span der, struct pki_csr *out, struct err *e)

@@ -169,7 +169,10 @@ bool pki_leaf_signed(
 	    pki_leaf_der(work, i, &from, NULL) != E_OK)
 		return false;
 	all = buf_span(work);
-	return der_take(&all, DER_SEQUENCE, &parts, NULL) &&
-	       der_take(&parts, DER_SEQUENCE, &part, &tbs) &&
+	if (!der_take(&all, DER_SEQUENCE, &parts, NULL) ||
+	    !der_take(&parts, DER_SEQUENCE, &part, &tbs))
+		return false;
+	return p256_holds(issuer->spki, p256_issuer_table(issuer->spki), tbs,
+		   i->signature) ||
 	       pki_issuer_verify(issuer->spki, tbs, i->signature);
 }
