@@ -217,9 +217,6 @@ bool ca_issuer_signs(
     const struct ca_view *v, const struct ca_issuer *is, uint64_t now_s);
 /* Has it a kind of key that Istio cannot use? */
 bool ca_issuer_doors_only(const struct ca_issuer *is);
-/* Does that cluster's node sign leaves then that Istio can use? */
-bool ca_signs_for_mesh(
-    const struct ca_view *v, struct span cluster, uint64_t now_s);
 /* Has the same node, or istiod, a newer one when it ends? */
 bool ca_issuer_followed(const struct ca_view *v, const struct ca_issuer *is);
 const struct ca_operator *ca_view_operator(

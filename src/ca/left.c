@@ -54,9 +54,14 @@ static bool has_mesh_issuer(
     const struct ca_view *v, const struct ca_view *was, uint64_t now_s)
 {
 	(void)was;
-	for (size_t i = 0; i < v->nodes_n; i++)
-		if (ca_signs_for_mesh(v, v->nodes[i].cluster, now_s))
+	for (size_t i = 0; i < v->nodes_n; i++) {
+		const struct ca_issuer *is =
+		    ca_view_issuer_named(v, v->nodes[i].cluster, now_s);
+
+		if (is != NULL && ca_issuer_signs(v, is, now_s) &&
+		    !ca_issuer_doors_only(is))
 			return true;
+	}
 	return false;
 }
 

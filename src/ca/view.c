@@ -293,15 +293,6 @@ bool ca_issuer_doors_only(const struct ca_issuer *is)
 	return (ca_key_kind(is->spki) & CA_KEYS_NOT_FOR_ISTIO) != 0;
 }
 
-bool ca_signs_for_mesh(
-    const struct ca_view *v, struct span cluster, uint64_t now_s)
-{
-	const struct ca_issuer *is = ca_view_issuer_named(v, cluster, now_s);
-
-	return is != NULL && ca_issuer_signs(v, is, now_s) &&
-	       !ca_issuer_doors_only(is);
-}
-
 /* A node's come one after the other, however they were signed; an istiod has
  * the one that it was given last. */
 static bool is_newer(const struct ca_issuer *a, const struct ca_issuer *b)

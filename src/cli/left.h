@@ -20,5 +20,9 @@ enum code left_without_node(const struct cli_args *a, struct session *s,
 /* Would somebody issue? */
 enum code left_without_issuer(const struct cli_args *a, struct session *s,
     const json_t *issuer, struct err *e) MUST_CHECK;
+/* Would somebody sign for the mesh, if that cluster's nodes did not?  NULL: if
+ * none did. */
+enum code left_for_mesh(const struct cli_args *a, struct session *s,
+    const char *cluster, struct err *e) MUST_CHECK;
 
 #endif

@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "ca/words.h"
+#include "cli/left.h"
 #include "cli/output.h"
 #include "cli/root_key.h"
 #include "cli/view.h"
@@ -459,25 +460,6 @@ static enum code take_kind(
 	return pki_kind_check(*kind, e);
 }
 
-/* cluster: whose nodes are to leave it; NULL: all. */
-static enum code mesh_goes_on(
-    struct session *s, const char *cluster, struct err *e)
-{
-	uint64_t now_s = clock_unix_ms() / 1000;
-	const struct ca_view *v;
-	enum code rc = session_trust(s, &v, e);
-
-	if (rc != E_OK)
-		return rc;
-	for (size_t i = 0; cluster != NULL && i < v->nodes_n; i++)
-		if (!span_eq_str(v->nodes[i].cluster, cluster) &&
-		    ca_signs_for_mesh(v, v->nodes[i].cluster, now_s))
-			return E_OK;
-	return err_set(e, E_CONFLICT,
-	    "no node would be left that signs for the mesh: name one cluster, "
-	    "or say --force");
-}
-
 /* A node that cannot verify an issuer's records ends. */
 static enum code all_have_ml_dsa(struct session *s, struct err *e)
 {
@@ -522,8 +504,8 @@ enum code rotate_run(struct cli_args *a, struct err *e)
 		    "no node of cluster %.63s issues (`" LOOK "` shows who "
 		    "does)",
 		    cluster == NULL ? "any" : cluster);
-	if (rc == E_OK && (w.kind & CA_KEYS_NOT_FOR_ISTIO) != 0 && !w.force)
-		rc = mesh_goes_on(s, cluster, e);
+	if (rc == E_OK && (w.kind & CA_KEYS_NOT_FOR_ISTIO) != 0)
+		rc = left_for_mesh(a, s, cluster, e);
 	if (rc == E_OK && w.kind >= CA_KEY_MLDSA44)
 		rc = all_have_ml_dsa(s, e);
 	snprintf(what, sizeof(what),

@@ -147,6 +147,18 @@ if [ -n "$mixed" ]; then
 	must "and goes on with it" node_wait south
 fi
 switch p256
+is_so() { # cluster jq-condition
+	status_of east ".members[] | select(.cluster == \"$1\") | $2"
+}
+has_ml_dsa || must "a third node joins" node_join south
+must "and issues" wait_for 30 is_so south '.issuing and .state == "voter"'
+must "the second leaves the mesh" q issuer rotate west --passphrase-file "$T/passphrase" --key ed25519 --not-for-istio
+must "and serves doors only" wait_for 20 is_so west .doors_only
+node_kill south
+must "the third is away" wait_for 20 is_so south '.reachable | not'
+expect 1 "so the first does not leave it by accident" 'say --force' rotate ed25519 --not-for-istio
+node_start south
+must "the third is back" node_wait south
 all_leave=(q issuer rotate --passphrase-file "$T/passphrase" --key ed25519 --not-for-istio)
 expect 1 "not all leave the mesh by accident" 'say --force' "${all_leave[@]}"
 check "but on purpose" "${all_leave[@]}" --force
