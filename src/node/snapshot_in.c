@@ -21,11 +21,12 @@
 
 struct snapshot_in {
 	uint64_t from, stream;
-	uint64_t next;    /* the chunk that is due */
-	uint64_t acked;   /* chunks that were put */
-	uint64_t have;    /* the last record that was put */
-	uint64_t log_end; /* this node's own, when the last chunk came */
-	size_t jobs;      /* on their way */
+	uint64_t next;  /* the chunk that is due */
+	uint64_t acked; /* chunks that were put */
+	uint64_t have;  /* the last record that was put */
+	size_t jobs;    /* on their way */
+	/* The last entry of this node's log when the last chunk came. */
+	uint64_t log_index, log_term;
 	struct raft_message *message;
 	struct putter *putter;
 	struct ca_signed_head head; /* that a majority signed for all of it */
@@ -67,23 +68,19 @@ void snapshot_in_distrust(struct node *n, uint64_t from)
 }
 
 /* Another leader brings the log instead.  The rest may never come, and a liar's
- * index is never reached. */
+ * index is never reached; nor the end of what he had appended before. */
 static bool is_overtaken(const struct node *n, const struct snapshot_in *s)
 {
 	return n->leader != 0 && n->leader != s->from &&
-	       store_last_index(n->store) > s->log_end;
+	       (store_last_index(n->store) != s->log_index ||
+		   store_last_term(n->store) != s->log_term);
 }
 
 void snapshot_in_settle(struct node *n)
 {
 	struct snapshot_in *s = n->incoming.snapshot;
 
-	if (s == NULL)
-		return;
-	/* What its sender had appended before, another leader takes back. */
-	if (s->log_end > store_last_index(n->store))
-		s->log_end = store_last_index(n->store);
-	if (s->jobs > 0)
+	if (s == NULL || s->jobs > 0)
 		return;
 	/* Installed, or the log brought all that it was to bring.  One that
 	 * raft did not want, for its leader is none any more, is as good as a
@@ -228,7 +225,8 @@ static enum code take(
 		return rc;
 	if (c->last)
 		s->head = *c->head;
-	s->log_end = store_last_index(n->store);
+	s->log_index = store_last_index(n->store);
+	s->log_term = store_last_term(n->store);
 	s->jobs++;
 	s->next++;
 	s->ends = c->last;

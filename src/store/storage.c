@@ -220,3 +220,8 @@ uint64_t store_last_index(const struct store *s)
 {
 	return s->last.index;
 }
+
+uint64_t store_last_term(const struct store *s)
+{
+	return s->last.term;
+}

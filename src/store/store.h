@@ -111,6 +111,7 @@ const struct err *store_fault(const struct store *s);
 
 uint64_t store_first_index(const struct store *s);
 uint64_t store_last_index(const struct store *s);
+uint64_t store_last_term(const struct store *s);
 /* Cut the log up to and including `upto`, or what is durably applied if that
  * is less.  Index, term and chain of the boundary stay. */
 enum code store_compact(

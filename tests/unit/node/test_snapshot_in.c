@@ -1,4 +1,6 @@
 /* test_snapshot_in.c -- whose snapshot a node takes. */
+#include <unistd.h>
+
 #include "../store/help.h"
 #include "node/internal.h"
 
@@ -7,7 +9,7 @@
 #define OTHER 3
 
 static struct node *n;
-static int refused; /* chunks */
+static int refused, acknowledged; /* chunks */
 
 bool __wrap_peers_tell(struct node *of, uint64_t to, enum mesh_channel channel,
     const struct wire_mesh *w);
@@ -18,6 +20,7 @@ bool __wrap_peers_tell(struct node *of, uint64_t to, enum mesh_channel channel,
 	(void)to;
 	(void)channel;
 	refused += w->kind == WIRE_ACK && w->u.ack.failed;
+	acknowledged += w->kind == WIRE_ACK && !w->u.ack.failed;
 	return true;
 }
 
@@ -74,4 +77,41 @@ TEST(the_next_leaders_does)
 	hear(OTHER, 1);
 	hear(LEADER, 1);
 	assert_int_equal(refused, 0);
+}
+
+/* From index 1 on, in place of what was there. */
+static void append(raft_term term, size_t count)
+{
+	struct raft_entry entries[8] = {{0}};
+
+	for (size_t i = 0; i < count; i++)
+		entries[i] = (struct raft_entry){.term = term, .index = 1 + i};
+	MUST(store_append(n->store, NULL, entries, count, &err));
+}
+
+static bool still_comes(void)
+{
+	uint64_t have, of;
+
+	while (acknowledged == 0 && refused == 0) {
+		usleep(1000);
+		MUST(snapshot_in_run(n, &err));
+	}
+	snapshot_in_settle(n);
+	return snapshot_in_progress(n, &have, &of);
+}
+
+/* A liar may append much before he begins one. */
+TEST(the_next_leaders_log_ends_it_however_short)
+{
+	for (size_t count = 3; count <= 5; count++) {
+		append(2 * count, 4);
+		acknowledged = 0;
+		n->leader = OTHER;
+		hear(OTHER, 0);
+		n->leader = LEADER;
+		assert_true(still_comes());
+		append(2 * count + 1, count);
+		assert_false(still_comes());
+	}
 }
