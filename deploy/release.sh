@@ -24,9 +24,11 @@ mkdir -p "$B"
 B=$(realpath "$B") KEY=$(realpath "$KEY")
 new=$B/release.new source=$B/release.source
 rm -rf "$B/release" "$new" "$source"
-git -c advice.detachedHead=false clone -q --branch "v$VERSION" . "$source"
+tagged=$(git rev-parse "refs/tags/v$VERSION^{commit}") # a branch may have that name too
+git clone -q --no-checkout . "$source"
 cd "$source"
-unset MAKEFLAGS CC CFLAGS LDFLAGS SAN
+git checkout -q --detach "$tagged"
+unset MAKEFLAGS CC CFLAGS LDFLAGS SAN "${!DEB_@}"
 for suite in '' ${SUITES-}; do make --no-print-directory B=build SUITE="$suite" deb; done
 make --no-print-directory B=build image docs-check
 mkdir "$new"
