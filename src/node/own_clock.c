@@ -25,6 +25,19 @@ static bool tells_time(const struct node *n, const struct peer *p)
 	       clock_mono_ms() - p->status_ms < NODE_SILENT_MS;
 }
 
+/* One peer's word ends a doubt: not a learner's, who may be without a vote
+ * because its clock is wrong. */
+static bool has_say(const struct node *n, const struct peer *p)
+{
+	struct raft_status st;
+
+	if (!n->clock.doubted)
+		return true;
+	raft_status(n->raft, &st);
+	return st.conf.voters_n < 2 ||
+	       peers_among(st.conf.voters, st.conf.voters_n, p->id);
+}
+
 /* This node's clock against its peers' median: positive, if it is behind.  Two
  * peers that agree are more than this node; one alone can only agree with it.
  * Of two in the middle the nearer one counts, and none if this node is between
@@ -35,7 +48,7 @@ static bool median_offset(const struct node *n, int64_t *median)
 	size_t k = 0;
 
 	for (size_t i = 0; i < n->peers_n; i++)
-		if (tells_time(n, &n->peers[i]))
+		if (tells_time(n, &n->peers[i]) && has_say(n, &n->peers[i]))
 			offsets[k++] = n->peers[i].clock_offset_ms;
 	if (k == 0 || (k == 1 && !n->clock.doubted &&
 			  llabs((long long)offsets[0]) > CLOCK_OFF_MS))
@@ -47,9 +60,10 @@ static bool median_offset(const struct node *n, int64_t *median)
 	return true;
 }
 
+/* Also one that fell silent since: it comes back with the clock that it had. */
 static bool refuses_stamps(const struct node *n, const struct peer *p)
 {
-	return tells_time(n, p) && p->clock_offset_ms < 0 &&
+	return p->status_ms > n->clock.jumped_ms && p->clock_offset_ms < 0 &&
 	       !own_clock_agrees(p);
 }
 

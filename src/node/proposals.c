@@ -680,7 +680,9 @@ void proposals_submit(struct node *n)
 	struct proposal *batch[BATCH_MAX];
 	bool more = true;
 
-	while (more && n->proposals.to_propose_n > 0 && n->leader != 0) {
+	/* What waited for a leader was stamped by the clock that is off now. */
+	while (more && n->proposals.to_propose_n > 0 && n->leader != 0 &&
+	       own_clock_check(n, NULL) == E_OK) {
 		size_t count = 0, bytes = 0;
 
 		for (struct proposal *p = n->proposals.oldest;

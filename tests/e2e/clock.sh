@@ -154,6 +154,18 @@ skew east 0
 node_start south
 all_issue "after that drift"
 
+# Nor while that other is silent: what waited for it would be logged when it is back.
+east_leads
+node_kill south
+must "south is away again" wait_for 10 alarms east 'south'
+drift east $(seq 4 4 60)
+must "east is far ahead of west" wait_for 10 alarms east 'ahead of node 2'
+node_kill west
+check "with west away too it still stamps nothing" not wait_for 5 not alarms east 'ahead of node 2'
+skew east 0
+for n in west south; do node_start "$n"; done
+all_issue "after that silence"
+
 # A signer dates a head by its own clock at most.  The others' signatures come
 # while that is two hours behind.
 east_leads
@@ -230,8 +242,15 @@ apart() {
 }
 check "the others are told" wait_for 10 apart
 check "and it gets no vote" not wait_for 8 node_voter north
+kill -STOP "${PID[west]}" "${PID[south]}"
+skew north 3600
+skew east 3600
+doubts() { node_ready east 2>&1 | grep 'has said yet'; }
+check "nor does it vouch for a voter's clock" eval 'wait_for 5 doubts && not wait_for 2 not doubts'
+skew east 0
+kill -CONT "${PID[west]}" "${PID[south]}"
 skew north 0
-check "set right, it does" wait_for 20 node_voter north
+check "set right, it gets its vote" wait_for 20 node_voter north
 check "and nothing is told any more" wait_for 10 not apart
 check "it leaves" q member remove 4
 node_kill north
