@@ -26,12 +26,16 @@ void node_stop(struct node *n, bool now)
 
 void inbox_post(struct node *n, struct task *t)
 {
+	bool first; /* for the others the loop was woken */
+
 	t->next = NULL;
 	pthread_mutex_lock(&n->shared.lock);
+	first = n->shared.inbox == NULL;
 	*n->shared.inbox_end = t;
 	n->shared.inbox_end = &t->next;
 	pthread_mutex_unlock(&n->shared.lock);
-	inbox_wake(n);
+	if (first)
+		inbox_wake(n);
 }
 
 bool inbox_wait(struct node *n, int ms)
