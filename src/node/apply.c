@@ -101,14 +101,11 @@ enum code apply_open(struct node *n, struct err *e)
 static enum code respond(
     struct node *n, const struct raft_message *m, struct err *e)
 {
+	talk_send(n, m->responses, m->responses_n);
 	for (size_t i = 0; i < m->responses_n; i++) {
 		const struct raft_message *r = &m->responses[i];
-		int rc = RAFT_OK;
+		int rc = r->to == n->id ? raft_step(n->raft, r) : RAFT_OK;
 
-		if (r->to == n->id)
-			rc = raft_step(n->raft, r);
-		else
-			talk_send(n, r);
 		if (rc == RAFT_ENOMEM || rc == RAFT_EIO)
 			return err_set(e, E_IO, "raft: %s", raft_strerror(rc));
 	}

@@ -322,7 +322,8 @@ enum code talk_start(struct node *n, struct err *e) MUST_CHECK;
 void talk_sync(struct node *n); /* the mesh knows whom the view names */
 /* And those that joined later, by entries that are not applied here yet. */
 void talk_meet(struct node *n, const struct ca_view *ahead);
-void talk_send(struct node *n, const struct raft_message *m);
+/* Those of them that are for peers. */
+void talk_send(struct node *n, const struct raft_message *m, size_t count);
 void talk_status(struct node *n); /* tell each how this node is */
 enum code talk_receive(struct node *n, struct err *e) MUST_CHECK;
 void talk_close(struct node *n);

@@ -74,10 +74,7 @@ static enum code work(
 {
 	enum code rc = E_OK;
 
-	for (size_t i = 0; i < rd->messages_n; i++)
-		if (rd->messages[i].to != RAFT_APPEND_THREAD &&
-		    rd->messages[i].to != RAFT_APPLY_THREAD)
-			talk_send(n, &rd->messages[i]);
+	talk_send(n, rd->messages, rd->messages_n);
 	for (size_t i = 0; i < rd->messages_n && rc == E_OK; i++) {
 		const struct raft_message *m = &rd->messages[i];
 

@@ -142,7 +142,7 @@ void talk_close(struct node *n)
 
 /* ---- Sending ---- */
 
-void talk_send(struct node *n, const struct raft_message *m)
+static void send_one(struct node *n, const struct raft_message *m)
 {
 	struct wire_mesh w = {.kind = WIRE_RAFT, .u.raft = *m};
 	struct peer *p = peers_find(n, m->to);
@@ -153,6 +153,30 @@ void talk_send(struct node *n, const struct raft_message *m)
 		snapshot_out_start(n, m);
 	else
 		peers_tell(n, m->to, MESH_MESSAGES, &w);
+}
+
+/* Under load each answer that a leader reads has it tell everybody what is
+ * committed, and each such word is answered.  Of those of one turn the last
+ * says all; to raft the others are lost, which any message may be. */
+static bool is_outdated(const struct raft_message *m, size_t behind)
+{
+	if (m->type == RAFT_MSG_APP ? m->entries_n > 0
+				    : m->type != RAFT_MSG_APP_RESP || m->reject)
+		return false;
+	for (const struct raft_message *l = m + 1; l <= m + behind; l++)
+		if (l->to == m->to && l->type == m->type)
+			return l->term == m->term && !l->reject &&
+			       l->index >= m->index;
+	return false;
+}
+
+void talk_send(struct node *n, const struct raft_message *m, size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+		if (m[i].to != n->id && m[i].to != RAFT_APPEND_THREAD &&
+		    m[i].to != RAFT_APPLY_THREAD &&
+		    !is_outdated(&m[i], count - 1 - i))
+			send_one(n, &m[i]);
 }
 
 void talk_status(struct node *n)
