@@ -36,6 +36,13 @@ struct ecdsa_numbers {
 };
 bool ecdsa_split(struct span sig, struct ecdsa_numbers *out);
 
+/* ---- inverse.c ---- */
+
+/* x = 1/s modulo n, of numbers that are no secret.  It takes from ctx, which
+ * the caller has started.  False for a few, such as an s that is small, and
+ * without memory; OpenSSL's queue may then hold why. */
+bool inverse_quickly(BIGNUM *x, const BIGNUM *s, const BIGNUM *n, BN_CTX *ctx);
+
 /* ---- p256.c; from any thread ---- */
 
 /* True: pki_verify would say the same.  False may also mean another kind of

@@ -2,10 +2,10 @@
  * for the two signatures that are checked for each certificate, its request's
  * and its issuer's (docs/adr/0058).
  *
- * All arithmetic is OpenSSL's.  What is saved are its key objects and, where a
- * key comes again and again, two thirds of the multiplication: OpenSSL keeps a
- * table only for a group's generator, so that key is made the generator of a
- * group of its own.  No number here is secret. */
+ * The curve's arithmetic is OpenSSL's.  What is saved are its key objects and,
+ * where a key comes again and again, two thirds of the multiplication: OpenSSL
+ * keeps a table only for a group's generator, so that key is made the generator
+ * of a group of its own.  No number here is secret. */
 #define OPENSSL_SUPPRESS_DEPRECATED /* EC_GROUP_precompute_mult has no heir */
 #include "pki/internal.h"
 
@@ -156,7 +156,8 @@ static bool equation_holds(struct span spki, const EC_GROUP *table,
 
 	/* After one BN_CTX_get that failed all do. */
 	return r != NULL && s != NULL && x != NULL &&
-	       BN_mod_inverse(w, s, n, ctx) != NULL &&
+	       (inverse_quickly(w, s, n, ctx) ||
+		   BN_mod_inverse(w, s, n, ctx) != NULL) &&
 	       BN_bin2bn(hash, SHA256_LEN, u1) != NULL &&
 	       BN_mod_mul(u1, u1, w, n, ctx) == 1 &&
 	       BN_mod_mul(u2, r, w, n, ctx) == 1 &&

@@ -147,3 +147,32 @@ TEST(a_table_is_for_no_other_key_however_many_come)
 	}
 	assert_non_null(p256_issuer_table(buf_span(&spki)));
 }
+
+/* For s of each length; signatures have those of nearly 256 bits. */
+TEST(an_inverse_is_openssls_or_is_left_to_it)
+{
+	EC_GROUP *curve = EC_GROUP_new_by_curve_name(NID_X9_62_prime256v1);
+	const BIGNUM *n = EC_GROUP_get0_order(curve);
+	BIGNUM *s = BN_new(), *ours = BN_new(), *theirs = BN_new();
+	BN_CTX *ctx = BN_CTX_new();
+	uint8_t bytes[SHA256_LEN] = {0};
+
+	for (int i = 0; i < 250 * 40; i++) {
+		sha256_of(bytes, span_of(bytes, sizeof(bytes)));
+		BN_bin2bn(bytes, sizeof(bytes), s);
+		BN_rshift(s, s, i % 250);
+		BN_CTX_start(ctx);
+		if (inverse_quickly(ours, s, n, ctx)) {
+			assert_non_null(BN_mod_inverse(theirs, s, n, ctx));
+			assert_int_equal(BN_cmp(ours, theirs), 0);
+		} else if (BN_BITS2 == 64) {
+			assert_true(BN_num_bits(s) < 240);
+		}
+		BN_CTX_end(ctx);
+	}
+	BN_CTX_free(ctx);
+	BN_free(theirs);
+	BN_free(ours);
+	BN_free(s);
+	EC_GROUP_free(curve);
+}
