@@ -48,7 +48,7 @@ service:
 ports: {}
 
 storage:
-  # A million certificates take 1.2 GB, and while a state is fetched anew twice that; fixed at the first install.
+  # A million certificates take up to 1 GB, and while a state is fetched anew twice that; fixed at the first install.
   size: 10Gi
   # Left out, the cluster's default; fixed at the first install.
   className: ""
