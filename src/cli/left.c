@@ -149,24 +149,31 @@ enum code left_without_issuer(const struct cli_args *a, struct session *s,
 	    who_issues(members, output_number(issuer, "node")), name, e);
 }
 
-enum code left_for_mesh(const struct cli_args *a, struct session *s,
-    const char *cluster, struct err *e)
+static bool others_sign(const json_t *members, const char *cluster)
 {
-	json_t *members = NULL;
 	const json_t *row;
-	enum code rc;
 	size_t i;
 
-	if (cli_flag(a, "--force"))
-		return E_OK;
-	if (cluster != NULL && (rc = ask(s, &members, e)) != E_OK)
-		return rc;
 	json_array_foreach(members, i, row)
 	{
 		if (says(row, "issuing") && !says(row, "doors_only") &&
 		    strcmp(output_string(row, "cluster"), cluster) != 0)
-			return E_OK;
+			return true;
 	}
+	return false;
+}
+
+enum code left_for_mesh(const struct cli_args *a, struct session *s,
+    const char *cluster, struct err *e)
+{
+	json_t *members;
+	enum code rc;
+
+	if (cli_flag(a, "--force"))
+		return E_OK;
+	if (cluster != NULL && ((rc = ask(s, &members, e)) != E_OK ||
+				   others_sign(members, cluster)))
+		return rc;
 	return err_set(e, E_CONFLICT,
 	    "no node in reach would be left that signs for the mesh: name one "
 	    "cluster and start the nodes of the others, or say --force");
