@@ -21,6 +21,7 @@ NET=             # the first three numbers of its loopback addresses
 KEEP_WORLD=      # not empty: cleanup leaves folder and nodes alone
 declare -A ADDR=() # node -> IP address
 declare -A PID=()  # node -> process, while it runs
+declare -A QUORATED=() # node -> its program, where it is not this build's
 TIED=(setpriv --pdeathsig KILL) # a command that ends even if the script is killed
 NODES=()         # in the order they were named
 FAILED=0
@@ -254,7 +255,7 @@ node_name() { # node: give it the next address
 }
 
 node_start() { # node
-	"${TIED[@]}" quorated --data "$T/$1" >>"$T/log/$1" 2>&1 &
+	"${TIED[@]}" "${QUORATED[$1]:-quorated}" --data "$T/$1" >>"$T/log/$1" 2>&1 &
 	PID[$1]=$!
 }
 
