@@ -27,7 +27,8 @@ export SOURCE B SOURCE_DATE_EPOCH
 # Each Debian has packages of its own, the later one's with the higher version.
 # shellcheck source=/dev/null
 . /etc/os-release
-VERSION=$2-1${VERSION_ID:+~deb$VERSION_ID}
+# 1.1.0~dev sorts before 1.1.0; 1.1.0-dev would sort after it.
+VERSION=${2/-/\~}-1${VERSION_ID:+~deb$VERSION_ID}
 
 out=$B/deb work=$B/deb/quorate
 rm -rf "$work" "$out"/*_"$VERSION"_*
