@@ -84,6 +84,17 @@ static void warn_loopback(
 		    at);
 }
 
+/* A root key in an HSM is not sealed, so the flag weakens nothing there. */
+static void warn_cheap_sealing(
+    const struct cli_args *a, const struct datadir_init *p)
+{
+	if (p->cheap && p->root_key.key == NULL)
+		fprintf(a->err,
+		    "Warning: --cheap-sealing makes the passphrase of root.key "
+		    "much cheaper to guess.\nIt is for tests only. For real "
+		    "use, create the trust domain without it.\n");
+}
+
 static enum code print_made(struct cli_args *a, const struct datadir_init *p,
     const struct datadir_made *made, struct err *e)
 {
@@ -91,6 +102,7 @@ static enum code print_made(struct cli_args *a, const struct datadir_init *p,
 
 	hex_encode(root, made->root_sha256, SHA256_LEN);
 	warn_loopback(a, made);
+	warn_cheap_sealing(a, p);
 	if (a->form == FORM_JSON)
 		return output_pack(a, e, "{s:s, s:s, s:s?, s:s, s:s, s:s}",
 		    "trust_domain", p->trust_domain, "cluster", p->cluster,
