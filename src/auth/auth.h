@@ -11,8 +11,7 @@
 struct auth_keys;
 enum code auth_keys_make(
     struct ca_view *view, struct auth_keys **out, struct err *e) MUST_CHECK;
-struct auth_keys *auth_keys_ref(struct auth_keys *k);
-void auth_keys_unref(struct auth_keys *k); /* NULL is fine */
+void auth_keys_unref(struct auth_keys *k); /* frees k; NULL is fine */
 
 struct auth_identity {
 	enum ca_via via;

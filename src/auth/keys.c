@@ -1,5 +1,4 @@
 /* keys.c -- the token-signing keys of every cluster, parsed once a view. */
-#include <stdatomic.h>
 #include <stdlib.h>
 
 #include <openssl/err.h>
@@ -9,7 +8,6 @@
 #include "pki/pki.h"
 
 struct auth_keys {
-	_Atomic size_t refs;
 	struct ca_view *view;
 	struct auth_key *rows;
 	size_t n;
@@ -86,7 +84,6 @@ enum code auth_keys_make(
 		free(k);
 		return err_nomem(e);
 	}
-	atomic_init(&k->refs, 1);
 	k->view = ca_view_ref(view);
 	for (size_t i = 0; i < view->clusters_n; i++)
 		if (!view->clusters[i].removed &&
@@ -97,15 +94,9 @@ enum code auth_keys_make(
 	return E_OK;
 }
 
-struct auth_keys *auth_keys_ref(struct auth_keys *k)
-{
-	atomic_fetch_add(&k->refs, 1);
-	return k;
-}
-
 void auth_keys_unref(struct auth_keys *k)
 {
-	if (k == NULL || atomic_fetch_sub(&k->refs, 1) != 1)
+	if (k == NULL)
 		return;
 	for (size_t i = 0; i < k->n; i++)
 		EVP_MD_CTX_free(k->rows[i].verifier);

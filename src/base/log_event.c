@@ -33,16 +33,6 @@ void log_setup(enum log_level least, const char *process)
 	process_name = process;
 }
 
-enum code log_level_parse(const char *s, enum log_level *out)
-{
-	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
-		if (strcmp(s, names[i]) == 0) {
-			*out = (enum log_level)i;
-			return E_OK;
-		}
-	return E_INVAL;
-}
-
 /* Copy src to dst with everything but printable ASCII as \xNN. */
 static size_t escape(char *dst, size_t room, const char *src)
 {

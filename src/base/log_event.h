@@ -18,7 +18,6 @@ enum event_name {
 
 /* Least level written (default LOG_INFO), and this process's name. */
 void log_setup(enum log_level least, const char *process);
-enum code log_level_parse(const char *s, enum log_level *out) MUST_CHECK;
 /* A line on stderr: time level process event key=value...  Of one event there
  * are at most 100 in ten seconds; the last of them says muted=yes. */
 void log_event(enum event_name event, const char *fmt, ...) PRINTF_LIKE(2, 3);
