@@ -28,37 +28,6 @@ enum code spki_split(
 enum code sign_any(struct buf *sig, EVP_PKEY *key, const EVP_MD *md,
     struct span msg, struct err *e) MUST_CHECK;
 
-/* ---- verify.c ---- */
-
-/* ECDSA-Sig-Value (RFC 3279 §2.2.3), strictly; big-endian, borrowed. */
-struct ecdsa_numbers {
-	struct span r, s;
-};
-bool ecdsa_split(struct span sig, struct ecdsa_numbers *out);
-
-/* ---- inverse.c ---- */
-
-/* x = 1/s modulo n, of numbers that are no secret.  It takes from ctx, which
- * the caller has started.  False for a few, such as an s that is small, and
- * without memory; OpenSSL's queue may then hold why. */
-bool inverse_quickly(BIGNUM *x, const BIGNUM *s, const BIGNUM *n, BN_CTX *ctx);
-
-/* ---- p256.c; from any thread ---- */
-
-/* True: pki_verify would say the same.  False may also mean another kind of
- * key, or no memory: the caller then goes the long way.  table: NULL, or that
- * of this key. */
-bool p256_holds(
-    struct span spki, const EC_GROUP *table, struct span msg, struct span sig);
-/* It takes 150 KiB, and as long as 600 signatures gain by it.  For
- * EC_GROUP_free; NULL: no P-256 key, or no memory. */
-EC_GROUP *p256_table_new(struct span spki);
-/* NULL until it was asked for so often; then the process keeps it, for the
- * first 64 keys that it was asked about.  So: only keys that operators signed.
- */
-#define P256_TABLE_AFTER 1000
-const EC_GROUP *p256_issuer_table(struct span spki);
-
 /* ---- head.c ---- */
 
 /* struct ca_crypto's verify_log. */

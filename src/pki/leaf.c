@@ -172,7 +172,5 @@ bool pki_leaf_signed(
 	if (!der_take(&all, DER_SEQUENCE, &parts, NULL) ||
 	    !der_take(&parts, DER_SEQUENCE, &part, &tbs))
 		return false;
-	return p256_holds(issuer->spki, p256_issuer_table(issuer->spki), tbs,
-		   i->signature) ||
-	       pki_issuer_verify(issuer->spki, tbs, i->signature);
+	return pki_issuer_verify(issuer->spki, tbs, i->signature);
 }

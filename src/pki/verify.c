@@ -129,18 +129,14 @@ static EVP_PKEY *key_of(struct span spki)
 	return key;
 }
 
-bool ecdsa_split(struct span sig, struct ecdsa_numbers *out)
-{
-	struct span both;
-
-	return der_take(&sig, DER_SEQUENCE, &both, NULL) && sig.len == 0 &&
-	       der_take_uint(&both, &out->r) && der_take_uint(&both, &out->s) &&
-	       both.len == 0;
-}
-
+/* ECDSA-Sig-Value (RFC 3279 §2.2.3), strictly. */
 static bool is_ecdsa_signature(struct span sig)
 {
-	return ecdsa_split(sig, &(struct ecdsa_numbers){0});
+	struct span both, r, s;
+
+	return der_take(&sig, DER_SEQUENCE, &both, NULL) && sig.len == 0 &&
+	       der_take_uint(&both, &r) && der_take_uint(&both, &s) &&
+	       both.len == 0;
 }
 
 bool pki_verify(struct span spki, struct span msg, struct span sig)
@@ -242,8 +238,7 @@ static const uint8_t known_p384_signature[] = {0x30, 0x64, 0x02, 0x30, 0x53,
 static bool judges_rightly(struct span key, struct span sig)
 {
 	return pki_issuer_verify(key, span_str("sample"), sig) &&
-	       !pki_issuer_verify(key, span_str("samples"), sig) &&
-	       !p256_holds(key, NULL, span_str("samples"), sig);
+	       !pki_issuer_verify(key, span_str("samples"), sig);
 }
 
 enum code pki_start(struct err *e)
