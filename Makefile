@@ -22,13 +22,14 @@ WARN := -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wmissing-prototypes \
 # The same sources give the same bytes, wherever they lie.
 HARDEN := -fstack-protector-strong -fPIE -ffile-prefix-map=$(CURDIR)=. \
 	$(if $(SAN),,-D_FORTIFY_SOURCE=2)
+# Without -fno-sanitize-recover, UBSan prints a report and the program passes.
+SANITIZE := $(if $(SAN),-fsanitize=$(SAN) -fno-sanitize-recover=all)
 CFLAGS ?= -O2 -g
 ALL_CFLAGS = -std=c11 -D_GNU_SOURCE -DQUORATE_VERSION='"$(VERSION)"' \
 	$(WARN) $(HARDEN) $(CFLAGS) -Isrc -Iraft -Iinclude -I$(B)/gen \
 	-isystem /usr/include/p11-kit-1 -pthread \
-	$(if $(SAN),-fsanitize=$(SAN) -fno-omit-frame-pointer -DQUORATE_SANITIZED)
-ALL_LDFLAGS = -pie -Wl,-z,relro,-z,now -pthread $(LDFLAGS) \
-	$(if $(SAN),-fsanitize=$(SAN))
+	$(if $(SAN),$(SANITIZE) -fno-omit-frame-pointer -DQUORATE_SANITIZED)
+ALL_LDFLAGS = -pie -Wl,-z,relro,-z,now -pthread $(LDFLAGS) $(SANITIZE)
 
 # What each module may stand on: the layer table of the architecture, which
 # `make lint` enforces on the includes and the linker on the tests.
@@ -69,10 +70,13 @@ define link
 @$(CC) $(ALL_LDFLAGS) -o $@ $(filter %.o,$^) -Wl,--start-group $(sort $(filter %.a,$^)) -Wl,--end-group
 endef
 
+# Files in folders $(1), at any depth, whose names match $(2).
+files_in = $(sort $(shell find $(wildcard $(1)) /dev/null -type f -name '$(2)'))
+
 lib = $(B)/lib/$(1).a
 libs_of = $(call lib,$(1)) $(foreach d,$(DEPS_$(1)),$(call lib,$(d)))
 # Objects of a module: every source but a program's main.
-srcs_of = $(filter-out %/main.c,$(wildcard $(if $(filter raft,$(1)),raft,src/$(1))/*.c))
+srcs_of = $(filter-out %/main.c,$(call files_in,$(if $(filter raft,$(1)),raft,src/$(1)),*.c))
 objs_of = $(patsubst %.c,$(B)/obj/%.o,$(call srcs_of,$(1)))
 
 BINS := $(B)/bin/quorated $(B)/bin/quorate
@@ -99,10 +103,10 @@ $(B)/lib/$(1).a: $$(call objs_of,$(1))
 	@ar rcs $$@ $$^
 .PHONY: lib-$(1) unit-$(1)
 lib-$(1): $(B)/lib/$(1).a
-TESTS_$(1) := $$(patsubst tests/unit/$(1)/test_%.c,$(B)/tests/$(1)/test_%,$$(wildcard tests/unit/$(1)/test_*.c))
+TESTS_$(1) := $$(patsubst tests/unit/%.c,$(B)/tests/%,$$(call files_in,tests/unit/$(1),test_*.c))
 # A test folder's other sources are helpers, linked into each of its tests.
-HELP_$(1) := $$(patsubst %.c,$(B)/obj/%.o,$$(filter-out tests/unit/$(1)/test_%.c,$$(wildcard tests/unit/$(1)/*.c)))
-$$(TESTS_$(1)): $(B)/tests/$(1)/test_%: $(B)/obj/tests/unit/$(1)/test_%.o $$(HELP_$(1)) $$(TEST_LIB) $$(call libs_of,$(1))
+HELP_$(1) := $$(patsubst %.c,$(B)/obj/%.o,$$(filter-out $$(call files_in,tests/unit/$(1),test_*.c),$$(call files_in,tests/unit/$(1),*.c)))
+$$(TESTS_$(1)): $(B)/tests/%: $(B)/obj/tests/unit/%.o $$(HELP_$(1)) $$(TEST_LIB) $$(call libs_of,$(1))
 	@mkdir -p $$(@D)
 	@echo "  LD    $$@"
 	@$(CC) $$(ALL_LDFLAGS) -o $$@ $$(filter %.o,$$^) -Wl,--start-group $$(TEST_LIB) $$(call libs_of,$(1)) -Wl,--end-group $$(LDFLAGS_$$(@F)) -lcmocka $$(LIBS)
@@ -121,7 +125,7 @@ $(B)/obj/%.o: %.c
 $(patsubst %.c,$(B)/obj/%.o,$(shell grep -rl --include=*.c QUORATE_VERSION src tests)): Makefile
 
 # The page's files are in it.
-$(B)/obj/src/front/browser.o: $(wildcard src/page/*)
+$(patsubst %.c,$(B)/obj/%.o,$(call files_in,src/front,browser.c)): $(call files_in,src/page,*)
 
 # Generated protobuf code: included by src/wire only, compiled without our
 # warnings.
@@ -132,10 +136,10 @@ $(GEN).c $(GEN).h &: src/wire/quorate.proto
 	@protoc-c -Isrc/wire --c_out=$(B)/gen src/wire/quorate.proto
 $(B)/obj/gen/quorate.pb-c.o: $(GEN).c
 	@mkdir -p $(@D)
-	@$(CC) -std=c11 -D_GNU_SOURCE $(HARDEN) $(CFLAGS) -I$(B)/gen $(if $(SAN),-fsanitize=$(SAN)) -c -o $@ $<
+	@$(CC) -std=c11 -D_GNU_SOURCE $(HARDEN) $(CFLAGS) -I$(B)/gen $(SANITIZE) -c -o $@ $<
 $(call objs_of,wire): $(GEN).h
 $(call lib,wire): $(B)/obj/gen/quorate.pb-c.o
-$(patsubst %.c,$(B)/obj/%.o,$(wildcard tests/unit/wire/*.c)): $(GEN).h
+$(patsubst %.c,$(B)/obj/%.o,$(call files_in,tests/unit/wire,*.c)): $(GEN).h
 
 # ---- Programs ---------------------------------------------------------------
 
@@ -192,7 +196,7 @@ release:
 DEBIAN := build-essential pkg-config protobuf-c-compiler libprotobuf-c-dev \
 	libssl-dev libnng-dev liblmdb-dev libsodium-dev libnghttp2-dev \
 	libevent-dev libjansson-dev libcurl4-openssl-dev \
-	libyaml-dev libp11-kit-dev libseccomp-dev libcmocka-dev openssl curl jq procps softhsm2
+	libyaml-dev libp11-kit-dev libseccomp-dev libcmocka-dev openssl curl jq procps softhsm2 git
 
 # For pods with networks of their own, and Envoy.
 mesh mesh-full test-all: DEBIAN += iproute2 iptables python3 python3-pip
@@ -202,6 +206,13 @@ interop test-all: DEBIAN += openssh-client
 interop test-all: DEBIAN += strongswan-pki libstrongswan-standard-plugins certbot lego pebble iproute2
 # For the page.
 test-all: DEBIAN += chromium
+
+# The linters that Debian 12 and 13 package, and what installs the others.
+lint lint-new test-all: DEBIAN += clang-format clang-tidy shellcheck python3-venv \
+	$(if $(shell command -v npm),,npm)
+lint: DEBIAN += cppcheck mandoc universal-ctags
+# In CI a skip fails, so `make test` needs what it otherwise does without.
+test-all $(if $(CI),test): DEBIAN += haproxy systemd python3
 
 deb test-all: DEBIAN += debhelper
 # For machines in folders.
@@ -260,6 +271,15 @@ test-programs: $(TEST_PROGRAMS)
 node-programs: $(NODE_PROGRAMS)
 fuzz-replays: $(FUZZ_REPLAYS)
 
+# For the asan and tsan stages: builds their programs and lists the unit tests.
+# TSan takes the modules that start threads or that threads share.
+THREADED := base pki store mesh auth audit http front client kube node cli
+.PHONY: asan-programs tsan-programs
+asan-programs: $(ALL_TESTS) $(SIM_PROGRAM) $(SIM_STORE)
+	@printf '%s\n' $(ALL_TESTS) >$(B)/unit-tests
+tsan-programs: $(foreach m,$(THREADED),$(TESTS_$(m)))
+	@printf '%s\n' $^ >$(B)/unit-tests
+
 .PHONY: traitor
 traitor: deps
 	@$(MAKE) --no-print-directory -j$$(nproc) test-programs
@@ -268,12 +288,16 @@ traitor: deps
 
 # ---- Checks ---------------------------------------------------------------------
 
-SOURCES = $(wildcard raft/*.[ch] include/*.h src/*/*.[ch] tests/*/*.[ch] \
-	tests/unit/*/*.[ch])
+SOURCES = $(call files_in,raft include src tools tests,*.[ch])
 
 check: test-all lint sanitize
 
-lint: deps $(GEN).h
+# The linters on files added after 1.0.0, committed or not.
+.PHONY: lint-new
+lint-new: deps $(GEN).h
+	@tests/lint/new.sh $(CC) $(ALL_CFLAGS)
+
+lint: lint-new
 	@tests/lint/layers.sh
 	@tests/lint/way.sh
 	@tests/lint/style.sh $(SOURCES)

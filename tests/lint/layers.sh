@@ -31,9 +31,12 @@ libs='p11-kit sockets sodium protobuf-c quorate.pb-c openssl seccomp lmdb nng ja
 mods='base ca wire pki signer store mesh auth json audit http front datadir kube node client cli raft quorate'
 
 bad=0
-for file in raft/*.[ch] src/*/*.[ch]; do
-	[ -e "$file" ] || continue
+for file in $(find raft src -name '*.[ch]' | sort); do
+	# A subfolder without a row of its own has the row of the folder above it.
 	dir=${file%/*}
+	while [ "$dir" != "${dir%/*}" ] && ! printf '%s\n' "$table" | grep -q "^$dir|"; do
+		dir=${dir%/*}
+	done
 	row=$(printf '%s\n' "$table" | grep "^$dir|") || {
 		echo "$file: folder is not in the layer table"
 		bad=1
@@ -48,7 +51,7 @@ for file in raft/*.[ch] src/*/*.[ch]; do
 		raft_*.h) top=raft ;;
 		sys/socket.h | sys/un.h | netinet/* | netdb.h) top=sockets ;;
 		*/*internal.h)
-			[ "src/$top" = "$dir" ] || {
+			[ "${file#"src/$top/"}" != "$file" ] || {
 				echo "$file: $inc is private to src/$top"
 				bad=1
 			} ;;
