@@ -314,8 +314,7 @@ sanitize: deps
 
 .PHONY: sanitized-tests
 sanitized-tests:
-	@TSAN_OPTIONS=suppressions=$(CURDIR)/tests/tsan.supp SIM_SEEDS=100 \
-		SIM_STORE_SEEDS=40 DIFF_SEEDS=100 CORPORA=$(CORPORA) \
+	@CI= SIM_SEEDS=100 SIM_STORE_SEEDS=40 DIFF_SEEDS=100 CORPORA=$(CORPORA) \
 		tests/run $(B) unit corpora simulator liar sim-store conformance differential
 
 interop: deps
