@@ -52,7 +52,7 @@ must "one knows the nodes" witness_learn one
 for w in one two; do must "witness $w runs" witness_start $w; done
 
 expect 1 "a log's key is no witness's" 'witness 1: expected KEY@URL' \
-	q policy set --witness "$(head -n 1 "$T/keys")@http://a.example"
+	q policy set --witness "$(head -n 1 "$T/keys")@http://$NET.200:${PORT[one]}"
 expect 1 "a witness has an address" 'witness 1: expected https' q policy set --witness "${KEY[one]}"
 expect 1 "and is named once" 'have one key' q policy set --witness "$(named one)" --witness "$(named one)"
 expect 2 "an unset variable takes none away" 'witness is empty' q policy set --witness ''

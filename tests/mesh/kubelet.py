@@ -268,7 +268,9 @@ def field(pod, path):
 def variables(pod, container):
     env = {"PATH": "/usr/local/bin:/usr/sbin:/usr/bin", "HOME": "/",
            "HOSTNAME": NAME, "KUBERNETES_SERVICE_HOST": SERVER.split(":")[0],
-           "KUBERNETES_SERVICE_PORT": SERVER.split(":")[1]}
+           "KUBERNETES_SERVICE_PORT": SERVER.split(":")[1],
+           # Without it, Istio's agent probes the clouds' metadata addresses.
+           "CLOUD_PLATFORM": "none"}
     for e in container.get("env", []):
         source = e.get("valueFrom", {})
         if "fieldRef" in source:
