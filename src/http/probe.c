@@ -99,9 +99,7 @@ static bool await(int fd, short events, uint64_t until_ms)
 	return now_ms < until_ms && poll(&p, 1, (int)(until_ms - now_ms)) == 1;
 }
 
-/* A name's owner chooses its address: not loopback, nor a cloud's service
- * on the link. */
-static bool is_near(const struct probe_config *c, struct span ip)
+bool probe_is_near(const struct probe_config *c, struct span ip)
 {
 	static const char *const near[] = {"127.0.0.0/8", "0.0.0.0/8",
 	    "169.254.0.0/16", "::/64", "fe80::/10", "100.100.100.200",
@@ -129,7 +127,7 @@ static int dial(
 	socklen_t len = sizeof(fault);
 	char text[48];
 
-	if (is_near(c, ip)) {
+	if (probe_is_near(c, ip)) {
 		err_set(e, E_UNAVAILABLE, "%s is the CA's own machine, or link",
 		    octets_text(ip, text));
 		return -1;

@@ -28,4 +28,9 @@ probe_fn probe_alpn; /* RFC 8737 */
 enum code probe_http_judge(struct span answer, const char *text,
     struct span *elsewhere, struct err *e) MUST_CHECK;
 
+/* True if no challenge may be validated at that address.  A name's owner
+ * chooses it, so loopback, link-local and cloud metadata addresses are refused,
+ * and so is anything but 4 or 16 octets.  Pure. */
+bool probe_is_near(const struct probe_config *c, struct span ip);
+
 #endif

@@ -13,7 +13,7 @@ where=(--set "acme.resolver=$host" --set acme.resolver_port=5053 --set acme.http
 must "a trust domain" domain_new east "${where[@]}"
 must "a second node" node_join west "${where[@]}"
 must "and a third" node_join south "${where[@]}"
-must "a profile" q profile set web --door acme --dns '*.shop.example' --wildcards yes --ip "$host,169.254.0.0/16"
+must "a profile" q profile set web --door acme --dns '*.shop.example' --wildcards yes --ip "$host"
 must "with a binding" q_all profile admit web servers --new-binding "$T/binding"
 set -a
 # shellcheck disable=SC1091 # it was just made

@@ -159,7 +159,6 @@ func claims() {
 	claim("dns-01 can fail", "TXT", prove(c, c, order(name), 1))
 	claim("tls-alpn-01 can", "refused", prove(c, c, order(name), 2))
 	claim("a wildcard is proven in the DNS", "TXT", prove(c, c, order("*.shop.example"), 0))
-	claim("the link is not dialled", "own machine", prove(c, c, must(c.AuthorizeOrder(ctx, acme.IPIDs("169.254.0.9"))), 0))
 	o = order(name, "b.shop.example")
 	claim("one name of two is proven", "", prove(c, c, o, 0))
 	claim("which is not enough", "orderNotReady", errOf(finish(c, o, k, name)))
