@@ -1,10 +1,11 @@
 # `make bench`: figures, as JSON lines; FIGURES="issue_core size" picks some.
-FIGURES ?= issue_core issue_e2e first_certificate restart failover revoke_visible refused crl config_maps pods size \
+FIGURES ?= issue_core issue_e2e issue_release first_certificate restart failover revoke_visible refused crl config_maps pods size \
 	peers growth profile auditors audit_delay raft_alone raft_disk raft_etcd raft_kills raft_hangs
 # What each of them runs, and so what is built for it.
 BENCH_NODES = $(B)/bin/quorated $(B)/bin/quorate $(DEV_TOKEN) $(LOAD)
 RUNS_issue_core = $(B)/bench/issue_core
 RUNS_issue_e2e = $(BENCH_NODES) $(B)/bench/floor
+RUNS_issue_release = $(BENCH_NODES)
 RUNS_first_certificate = $(BENCH_NODES)
 RUNS_restart = $(BENCH_NODES)
 RUNS_failover = $(BENCH_NODES)

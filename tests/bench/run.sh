@@ -776,6 +776,8 @@ figure_raft_hangs() {
 . "$ROOT/tests/bench/growth.sh"
 # shellcheck source=tests/bench/profile.sh
 . "$ROOT/tests/bench/profile.sh"
+# shellcheck source=tests/bench/release.sh
+. "$ROOT/tests/bench/release.sh"
 
 # A world each: its nodes end with it.
 for f; do
