@@ -5,11 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct span span_of(const void *p, size_t len)
-{
-	return (struct span){p, len};
-}
-
 struct span span_str(const char *s)
 {
 	return (struct span){(const uint8_t *)s, strlen(s)};
@@ -90,11 +85,6 @@ void buf_clear(struct buf *b)
 {
 	b->len = 0;
 	b->failed = false;
-}
-
-struct span buf_span(const struct buf *b)
-{
-	return (struct span){b->p, b->len};
 }
 
 bool buf_reserve(struct buf *b, size_t more)
@@ -195,25 +185,6 @@ enum code buf_check(const struct buf *b, struct err *e)
 	return b->failed ? err_nomem(e) : E_OK;
 }
 
-void reader_init(struct reader *r, struct span s)
-{
-	*r = (struct reader){s.p, s.len, false};
-}
-
-struct span read_span(struct reader *r, size_t len)
-{
-	struct span s = {r->p, len};
-
-	if (r->bad || len > r->left) {
-		r->bad = true;
-		return SPAN_EMPTY;
-	}
-	if (len > 0)
-		r->p += len;
-	r->left -= len;
-	return s;
-}
-
 bool read_bytes(struct reader *r, void *out, size_t len)
 {
 	struct span s = read_span(r, len);
@@ -225,14 +196,6 @@ bool read_bytes(struct reader *r, void *out, size_t len)
 	if (len > 0)
 		memcpy(out, s.p, len);
 	return true;
-}
-
-uint8_t read_u8(struct reader *r)
-{
-	uint8_t v;
-
-	read_bytes(r, &v, 1);
-	return v;
 }
 
 uint16_t read_u16be(struct reader *r)

@@ -26,7 +26,11 @@ struct buf {
 /* For "%.*s". */
 #define SPAN_ARG(s) (int)(s).len, (s).p == NULL ? "" : (const char *)(s).p
 
-struct span span_of(const void *p, size_t len);
+static inline struct span span_of(const void *p, size_t len)
+{
+	return (struct span){p, len};
+}
+
 struct span span_str(const char *s); /* without the NUL */
 bool span_eq(struct span a, struct span b);
 bool span_eq_str(struct span a, const char *s);
@@ -42,7 +46,12 @@ bool span_line(struct span *s, struct span *line);
 void buf_init(struct buf *b);
 void buf_free(struct buf *b);  /* NULL-safe; leaves it initialised */
 void buf_clear(struct buf *b); /* keeps the memory */
-struct span buf_span(const struct buf *b);
+
+static inline struct span buf_span(const struct buf *b)
+{
+	return (struct span){b->p, b->len};
+}
+
 bool buf_reserve(struct buf *b, size_t more);
 bool buf_add(struct buf *b, const void *p, size_t len);
 bool buf_add_span(struct buf *b, struct span s);
@@ -62,12 +71,37 @@ struct reader {
 	size_t left;
 	bool bad;
 };
-void reader_init(struct reader *r, struct span s);
-uint8_t read_u8(struct reader *r);
+
+static inline void reader_init(struct reader *r, struct span s)
+{
+	*r = (struct reader){s.p, s.len, false};
+}
+
+/* Borrowed. */
+static inline struct span read_span(struct reader *r, size_t len)
+{
+	struct span s = {r->p, len};
+
+	if (r->bad || len > r->left) {
+		r->bad = true;
+		return SPAN_EMPTY;
+	}
+	if (len > 0)
+		r->p += len;
+	r->left -= len;
+	return s;
+}
+
+static inline uint8_t read_u8(struct reader *r)
+{
+	struct span s = read_span(r, 1);
+
+	return r->bad ? 0 : s.p[0];
+}
+
 uint16_t read_u16be(struct reader *r);
 uint32_t read_u32be(struct reader *r);
 uint64_t read_u64be(struct reader *r);
-struct span read_span(struct reader *r, size_t len); /* borrowed */
 bool read_bytes(struct reader *r, void *out, size_t len);
 
 void put_u32be(uint8_t *p, uint32_t v);

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/siphash.h"
+#include "base/crc32c.h"
 #include "base/thread.h"
 
 #define THREADS_MAX 4
@@ -133,12 +133,10 @@ static bool is_of(const struct job *j, struct span raw)
 /* Where the job of these bytes is, or else may be put; NULL: nowhere. */
 static struct job **slot_of(struct verifier *v, struct span raw)
 {
-	uint8_t hash[SIPHASH_LEN] = {0};
+	/* Entries that collide on purpose are only left to apply to judge. */
+	uint64_t home = crc32c(0, raw.p, raw.len);
 	struct job **room = NULL;
-	uint64_t home;
 
-	siphash(hash, hash, raw);
-	home = get_u64be(hash);
 	for (uint64_t i = 0; i < PROBES; i++) {
 		struct job **at = &v->slots[(home + i) % SLOTS];
 

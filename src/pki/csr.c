@@ -176,13 +176,17 @@ static enum code check_signature(
 static enum code take_own_key(
     const struct request *r, struct pki_csr *out, struct err *e)
 {
+	const struct signed_parts *p = &r->parts;
 	EVP_PKEY *key = NULL;
 	enum code rc;
 
 	buf_add_span(&out->spki, r->spki);
 	rc = buf_check(&out->spki, e);
-	if (rc == E_OK)
-		rc = take_key(r, out, &key, e);
+	if (rc != E_OK || (span_eq(p->algorithm, algorithm_of(CA_KEY_P256)) &&
+			      verify_once(r->spki, p->whole, p->signature)))
+		return rc;
+	/* Another kind, or a refusal whose reason is still to be found. */
+	rc = take_key(r, out, &key, e);
 	if (rc == E_OK)
 		rc = check_signature(r, key, out->rsa, e);
 	EVP_PKEY_free(key);

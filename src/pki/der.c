@@ -1,6 +1,5 @@
 #include "pki/der.h"
 
-#include <stdio.h>
 #include <string.h>
 #include <time.h>
 
@@ -114,23 +113,34 @@ void der_named_bits(struct buf *b, uint8_t bits)
 	der_put(b, DER_BIT_STRING, span_of(content, bits == 0 ? 1 : 2));
 }
 
+static char *put_two_digits(char *at, int v)
+{
+	at[0] = (char)('0' + v / 10);
+	at[1] = (char)('0' + v % 10);
+	return at + 2;
+}
+
 /* By arithmetic: the C library's gmtime looks at the time zone's file. */
 static void put_time(struct buf *b, uint64_t unix_s, int utc_before)
 {
 	struct tm tm = {.tm_year = 70, .tm_mday = 1};
-	char text[80];
+	char text[sizeof("YYYYMMDDhhmmssZ")], *at = text;
 	bool utc;
-	int n;
 
+	/* It gives no year after 9999. */
 	OPENSSL_gmtime_adj(&tm, (int)(unix_s / 86400), (long)(unix_s % 86400));
 	utc = tm.tm_year + 1900 < utc_before;
-	n = snprintf(text, sizeof(text), utc ? "%02d" : "%04d",
-	    utc ? tm.tm_year % 100 : tm.tm_year + 1900);
-	n += snprintf(text + n, sizeof(text) - (size_t)n,
-	    "%02d%02d%02d%02d%02dZ", tm.tm_mon + 1, tm.tm_mday, tm.tm_hour,
-	    tm.tm_min, tm.tm_sec);
+	if (!utc)
+		at = put_two_digits(at, (tm.tm_year + 1900) / 100);
+	at = put_two_digits(at, tm.tm_year % 100);
+	at = put_two_digits(at, tm.tm_mon + 1);
+	at = put_two_digits(at, tm.tm_mday);
+	at = put_two_digits(at, tm.tm_hour);
+	at = put_two_digits(at, tm.tm_min);
+	at = put_two_digits(at, tm.tm_sec);
+	*at++ = 'Z';
 	der_put(b, utc ? DER_UTC_TIME : DER_GENERALIZED_TIME,
-	    span_of(text, (size_t)n));
+	    span_of(text, (size_t)(at - text)));
 }
 
 void der_time(struct buf *b, uint64_t unix_s)

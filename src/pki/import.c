@@ -41,6 +41,12 @@ EVP_PKEY *import_p256(const EVP_PKEY *curve, struct span spki)
 	    curve, span_of(spki.p + POINT_AT_P256, spki.len - POINT_AT_P256));
 }
 
+bool import_p256_into(EVP_PKEY *key, struct span spki)
+{
+	return EVP_PKEY_set1_encoded_public_key(
+		   key, spki.p + POINT_AT_P256, spki.len - POINT_AT_P256) == 1;
+}
+
 /* ---- RSA (RFC 8017 §A.1.1) ---- */
 
 static EVP_PKEY *rsa_from(const BIGNUM *n, const BIGNUM *e)

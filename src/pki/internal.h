@@ -28,6 +28,12 @@ enum code spki_split(
 enum code sign_any(struct buf *sig, EVP_PKEY *key, const EVP_MD *md,
     struct span msg, struct err *e) MUST_CHECK;
 
+/* ---- verify.c ---- */
+
+/* As pki_verify, for a key that will not come again, such as a request's: it
+ * displaces none of the keys that are kept decoded.  Any thread. */
+bool verify_once(struct span spki, struct span msg, struct span sig);
+
 /* ---- head.c ---- */
 
 /* struct ca_crypto's verify_log. */
@@ -45,6 +51,9 @@ EVP_PKEY *spki_import(struct span spki);
 const struct ca_algorithm *spki_pure(struct span spki, struct spki_parts *out);
 /* The same for one that spki_is_p256, with curve's group and context. */
 EVP_PKEY *import_p256(const EVP_PKEY *curve, struct span spki);
+/* Replaces the point of a P-256 public key that no other thread uses.  After
+ * false the key may only be freed. */
+bool import_p256_into(EVP_PKEY *key, struct span spki);
 
 /* ---- cert.c: parts of certificates and CRLs, written ---- */
 

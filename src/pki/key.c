@@ -234,16 +234,46 @@ out:
 	return openssl_done(rc);
 }
 
-enum code pki_sign(
-    struct buf *sig, EVP_PKEY *key, struct span msg, struct err *e)
+static bool is_p256(const EVP_PKEY *key)
 {
 	char group[32] = "";
 
-	if (EVP_PKEY_get_group_name(key, group, sizeof(group), NULL) != 1 ||
-	    strcmp(group, "prime256v1") != 0)
+	return EVP_PKEY_get_group_name(key, group, sizeof(group), NULL) == 1 &&
+	       strcmp(group, "prime256v1") == 0;
+}
+
+enum code pki_sign(
+    struct buf *sig, EVP_PKEY *key, struct span msg, struct err *e)
+{
+	if (!is_p256(key))
 		return openssl_done(
 		    err_set(e, E_INVAL, "the signing key is not P-256"));
 	return sign_any(sig, key, EVP_sha256(), msg, e);
+}
+
+EVP_PKEY_CTX *pki_signing_new(EVP_PKEY *key)
+{
+	EVP_PKEY_CTX *ctx = is_p256(key) ? EVP_PKEY_CTX_new(key, NULL) : NULL;
+
+	if (ctx != NULL && EVP_PKEY_sign_init(ctx) == 1)
+		return ctx;
+	EVP_PKEY_CTX_free(ctx);
+	ERR_clear_error();
+	return NULL;
+}
+
+enum code pki_sign_with(
+    struct buf *sig, EVP_PKEY_CTX *signing, struct span msg, struct err *e)
+{
+	uint8_t sum[SHA256_LEN], out[CA_SIG_MAX];
+	size_t len = sizeof(out);
+
+	sha256_of(sum, msg);
+	if (EVP_PKEY_sign(signing, out, &len, sum, sizeof(sum)) != 1 ||
+	    len > sizeof(out))
+		return openssl_fault(e, "could not sign");
+	buf_add(sig, out, len);
+	return openssl_done(buf_check(sig, e));
 }
 
 enum code pki_issuer_sign(

@@ -8,12 +8,19 @@
 
 #define PEM_LINE 48 /* bytes: 64 characters (§2) */
 
+static void put_boundary(struct buf *out, const char *start, const char *label)
+{
+	buf_add_str(out, start);
+	buf_add_str(out, label);
+	buf_add_str(out, "-----\n");
+}
+
 enum code pki_pem_add(
     struct buf *out, const char *label, struct span der, struct err *e)
 {
 	uint8_t line[PEM_LINE / 3 * 4 + 1];
 
-	buf_printf(out, "-----BEGIN %s-----\n", label);
+	put_boundary(out, "-----BEGIN ", label);
 	for (size_t at = 0; at < der.len; at += PEM_LINE) {
 		size_t left = der.len - at;
 		int n = EVP_EncodeBlock(
@@ -22,7 +29,7 @@ enum code pki_pem_add(
 		line[n] = '\n';
 		buf_add(out, line, (size_t)n + 1);
 	}
-	buf_printf(out, "-----END %s-----\n", label);
+	put_boundary(out, "-----END ", label);
 	return buf_check(out, e);
 }
 

@@ -37,6 +37,11 @@ enum code pki_key_id(
 /* ECDSA P-256 with SHA-256, signature in DER. */
 enum code pki_sign(
     struct buf *sig, EVP_PKEY *key, struct span msg, struct err *e) MUST_CHECK;
+/* The same with a context that is set up once for many signatures, on one
+ * thread.  For EVP_PKEY_CTX_free; NULL: the key is not P-256. */
+EVP_PKEY_CTX *pki_signing_new(EVP_PKEY *key);
+enum code pki_sign_with(struct buf *sig, EVP_PKEY_CTX *signing, struct span msg,
+    struct err *e) MUST_CHECK;
 bool pki_verify(struct span spki, struct span msg, struct span sig);
 /* By a key of any kind, as that signs certificates (docs/formats.md).  One that
  * pki_lacks has signed nothing. */

@@ -80,15 +80,15 @@ static void make_own(void)
 		of_p256 = d2i_PUBKEY_ex(NULL, &p, sizeof(known_key), own, NULL);
 }
 
-/* The issuers' keys come again with each record, and to read one takes a tenth
- * of what a verification does.  One that shares a row with another is read
- * anew. */
-#define ROWS_KEPT 64
+/* The issuers' keys come again with each record, so the last KEYS_KEPT keys
+ * stay decoded. */
+#define KEYS_KEPT 64
 static pthread_mutex_t kept_lock = PTHREAD_MUTEX_INITIALIZER;
 static struct kept {
 	uint8_t spki[CA_ANY_SPKI_MAX]; /* begins with its length */
-	EVP_PKEY *key;
-} kept[ROWS_KEPT];
+	EVP_PKEY_CTX *ctx; /* holds the key; for P-256 it is ready to verify */
+} kept[KEYS_KEPT];
+static size_t kept_next; /* the row that is replaced next */
 
 static EVP_PKEY *read_key(struct span spki)
 {
@@ -97,36 +97,49 @@ static EVP_PKEY *read_key(struct span spki)
 		   : d2i_PUBKEY_ex(NULL, &spki.p, (long)spki.len, own, NULL);
 }
 
+/* NULL: spki holds no valid key. */
+static EVP_PKEY_CTX *context_new(struct span spki)
+{
+	EVP_PKEY *key = CRYPTO_THREAD_run_once(&made, make_own) == 1
+			    ? read_key(spki)
+			    : NULL;
+	EVP_PKEY_CTX *ctx =
+	    key == NULL ? NULL : EVP_PKEY_CTX_new_from_pkey(own, key, NULL);
+
+	EVP_PKEY_free(key);
+	if (ctx != NULL && spki_is_p256(spki) &&
+	    EVP_PKEY_verify_init(ctx) != 1) {
+		EVP_PKEY_CTX_free(ctx);
+		return NULL;
+	}
+	return ctx;
+}
+
 /* Under the lock: OpenSSL's own count orders the last user before the one who
  * frees, but ThreadSanitizer does not see into it. */
-static void key_drop(EVP_PKEY *key)
+static void context_drop(EVP_PKEY_CTX *ctx)
 {
 	pthread_mutex_lock(&kept_lock);
-	EVP_PKEY_free(key);
+	EVP_PKEY_CTX_free(ctx);
 	pthread_mutex_unlock(&kept_lock);
 }
 
-/* Of a known kind.  For key_drop. */
-static EVP_PKEY *key_of(struct span spki)
+/* The caller holds kept_lock.  NULL: spki holds no valid key. */
+static EVP_PKEY_CTX *kept_context(struct span spki)
 {
-	struct kept *row = &kept[spki.p[spki.len / 2] % ROWS_KEPT];
-	EVP_PKEY *key = NULL, *old;
+	struct kept *row;
+	EVP_PKEY_CTX *ctx;
 
-	pthread_mutex_lock(&kept_lock);
-	if (row->key != NULL && memcmp(row->spki, spki.p, spki.len) == 0 &&
-	    EVP_PKEY_up_ref(row->key) == 1)
-		key = row->key;
-	pthread_mutex_unlock(&kept_lock);
-	if (key != NULL || (key = read_key(spki)) == NULL ||
-	    EVP_PKEY_up_ref(key) != 1)
-		return key;
-	pthread_mutex_lock(&kept_lock);
-	old = row->key;
-	row->key = key;
+	for (row = kept; row < kept + KEYS_KEPT && row->ctx != NULL; row++)
+		if (memcmp(row->spki, spki.p, spki.len) == 0)
+			return row->ctx;
+	if ((ctx = context_new(spki)) == NULL)
+		return NULL;
+	row = &kept[kept_next++ % KEYS_KEPT];
+	EVP_PKEY_CTX_free(row->ctx);
+	row->ctx = ctx;
 	memcpy(row->spki, spki.p, spki.len);
-	pthread_mutex_unlock(&kept_lock);
-	key_drop(old);
-	return key;
+	return ctx;
 }
 
 /* ECDSA-Sig-Value (RFC 3279 §2.2.3), strictly. */
@@ -139,34 +152,64 @@ static bool is_ecdsa_signature(struct span sig)
 	       both.len == 0;
 }
 
-bool pki_verify(struct span spki, struct span msg, struct span sig)
+/* ctx: of a P-256 key, ready to verify; or NULL. */
+static bool verify_p256(EVP_PKEY_CTX *ctx, struct span msg, struct span sig)
 {
 	uint8_t sum[SHA256_LEN];
-	EVP_PKEY_CTX *ctx = NULL;
-	EVP_PKEY *key = NULL;
+
+	sha256_of(sum, msg);
+	if (ctx != NULL &&
+	    EVP_PKEY_verify(ctx, sig.p, sig.len, sum, sizeof(sum)) == 1)
+		return true;
+	ERR_clear_error();
+	return false;
+}
+
+bool pki_verify(struct span spki, struct span msg, struct span sig)
+{
+	const EVP_PKEY_CTX *ready;
+	EVP_PKEY_CTX *ctx;
 	bool holds;
 
-	if (!spki_is_p256(spki) || !is_ecdsa_signature(sig) ||
-	    CRYPTO_THREAD_run_once(&made, make_own) != 1)
+	if (!spki_is_p256(spki) || !is_ecdsa_signature(sig))
 		return false;
-	sha256_of(sum, msg);
-	key = key_of(spki);
-	if (key != NULL)
-		ctx = EVP_PKEY_CTX_new_from_pkey(own, key, NULL);
-	holds = ctx != NULL && EVP_PKEY_verify_init(ctx) == 1 &&
-		EVP_PKEY_verify(ctx, sig.p, sig.len, sum, sizeof(sum)) == 1;
-	EVP_PKEY_CTX_free(ctx);
-	key_drop(key);
-	ERR_clear_error();
+	pthread_mutex_lock(&kept_lock);
+	ready = kept_context(spki);
+	ctx = ready == NULL ? NULL : EVP_PKEY_CTX_dup(ready);
+	pthread_mutex_unlock(&kept_lock);
+	holds = verify_p256(ctx, msg, sig);
+	context_drop(ctx);
 	return holds;
+}
+
+/* A reference, for key_drop.  NULL: spki holds no valid key. */
+static EVP_PKEY *key_of(struct span spki)
+{
+	EVP_PKEY_CTX *ready;
+	EVP_PKEY *key;
+
+	pthread_mutex_lock(&kept_lock);
+	ready = kept_context(spki);
+	key = ready == NULL ? NULL : EVP_PKEY_CTX_get0_pkey(ready);
+	if (key != NULL && EVP_PKEY_up_ref(key) != 1)
+		key = NULL;
+	pthread_mutex_unlock(&kept_lock);
+	return key;
+}
+
+/* Under the lock, as in context_drop. */
+static void key_drop(EVP_PKEY *key)
+{
+	pthread_mutex_lock(&kept_lock);
+	EVP_PKEY_free(key);
+	pthread_mutex_unlock(&kept_lock);
 }
 
 /* digest NULL: the message itself is signed. */
 static bool verify_with(
     const char *digest, struct span spki, struct span msg, struct span sig)
 {
-	EVP_PKEY *key =
-	    CRYPTO_THREAD_run_once(&made, make_own) == 1 ? key_of(spki) : NULL;
+	EVP_PKEY *key = key_of(spki);
 	EVP_MD_CTX *ctx = EVP_MD_CTX_new();
 	bool holds = key != NULL && ctx != NULL &&
 		     EVP_DigestVerifyInit_ex(
@@ -200,6 +243,58 @@ bool pki_issuer_verify(struct span spki, struct span msg, struct span sig)
 	case CA_KEY_MLDSA87: return verify_with(NULL, spki, msg, sig);
 	default: return false;
 	}
+}
+
+/* ---- Keys that come once ---- */
+
+/* To give a key object another point costs far less than a new object.  A spare
+ * is in the list or with one thread, never both. */
+#define SPARES_MAX 16
+static pthread_mutex_t spares_lock = PTHREAD_MUTEX_INITIALIZER;
+static EVP_PKEY_CTX *spares[SPARES_MAX];
+static size_t spares_n;
+
+/* As context_new, for a P-256 key. */
+static EVP_PKEY_CTX *spare_take(struct span spki)
+{
+	EVP_PKEY_CTX *ctx;
+
+	pthread_mutex_lock(&spares_lock);
+	ctx = spares_n > 0 ? spares[--spares_n] : NULL;
+	pthread_mutex_unlock(&spares_lock);
+	if (ctx != NULL &&
+	    import_p256_into(EVP_PKEY_CTX_get0_pkey(ctx), spki) &&
+	    EVP_PKEY_verify_init(ctx) == 1)
+		return ctx;
+	EVP_PKEY_CTX_free(ctx);
+	ERR_clear_error();
+	return context_new(spki);
+}
+
+static void spare_return(EVP_PKEY_CTX *ctx)
+{
+	bool room;
+
+	pthread_mutex_lock(&spares_lock);
+	room = ctx != NULL && spares_n < SPARES_MAX;
+	if (room)
+		spares[spares_n++] = ctx;
+	pthread_mutex_unlock(&spares_lock);
+	if (!room)
+		EVP_PKEY_CTX_free(ctx);
+}
+
+bool verify_once(struct span spki, struct span msg, struct span sig)
+{
+	EVP_PKEY_CTX *ctx;
+	bool holds;
+
+	if (!spki_is_p256(spki) || !is_ecdsa_signature(sig))
+		return false;
+	ctx = spare_take(spki);
+	holds = verify_p256(ctx, msg, sig);
+	spare_return(ctx);
+	return holds;
 }
 
 /* ---- A start ---- */

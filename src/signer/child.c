@@ -243,6 +243,7 @@ static enum code find_issuer(
 	    (rc = pki_issuer_from_cert(is->cert, &c->from.name, e)) != E_OK)
 		return rc;
 	c->from.key = c->from_key->key;
+	c->from.signing = c->from_key->signing;
 	c->from.issuer = is;
 	return E_OK;
 }

@@ -45,6 +45,7 @@ struct token {         /* that has them; fd 0: none does */
 struct issuer_key {
 	EVP_PKEY *key;   /* NULL: it is not needed now */
 	struct buf spki; /* empty: it never was */
+	EVP_PKEY_CTX *signing; /* pki_signing_new of key, or NULL */
 	struct rsa_search search;
 	uint64_t crl_number; /* the last one that it signed */
 	struct token *token;
@@ -114,6 +115,7 @@ uint64_t head_until_ms(const struct newest_head *h);
 /* One of the signer's own issuers, as far as operators signed for it. */
 struct leaf_issuer {
 	EVP_PKEY *key;
+	EVP_PKEY_CTX *signing;          /* as in struct issuer_key */
 	const struct ca_view *trust;    /* the replay's */
 	const struct ca_issuer *issuer; /* in trust */
 	struct pki_issuer name;

@@ -308,6 +308,8 @@ enum code keys_find(struct signer_keys *k, struct span spki,
 
 		if (rc == E_OK && is->key == NULL)
 			rc = key_make(&is->key, is, &d, 0, e);
+		if (rc == E_OK && is->signing == NULL)
+			is->signing = pki_signing_new(is->key);
 		if (rc != E_NOTFOUND)
 			return rc;
 	}
@@ -422,6 +424,7 @@ void keys_close(struct signer_keys *k)
 {
 	for (size_t kind = 0; kind < CA_KEY_KINDS; kind++)
 		for (size_t i = 0; i < ISSUER_KEYS; i++) {
+			EVP_PKEY_CTX_free(k->issuers[kind][i].signing);
 			EVP_PKEY_free(k->issuers[kind][i].key);
 			buf_free(&k->issuers[kind][i].spki);
 		}

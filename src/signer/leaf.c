@@ -83,7 +83,9 @@ static enum code sign(const struct leaf_issuer *from, struct ca_issue *i,
 	enum code rc;
 
 	rc = pki_leaf_tbs(&out, i, &from->name, e);
-	if (rc == E_OK)
+	if (rc == E_OK && from->signing != NULL)
+		rc = pki_sign_with(sig, from->signing, buf_span(&out), e);
+	else if (rc == E_OK)
 		rc = pki_issuer_sign(sig, from->key, buf_span(&out), e);
 	if (rc == E_OK && sig->len > CA_ANY_SIG_MAX)
 		rc = err_set(

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "nowhere.h"
+#include "pki/internal.h"
 
 static EVP_PKEY *key;
 static struct buf spki;
@@ -39,6 +40,76 @@ TEST(what_was_signed_holds)
 	no_leftovers();
 }
 
+/* Key objects and contexts are reused.  There are more keys here than are
+ * kept, and each comes twice. */
+TEST(a_signature_holds_for_no_key_that_came_before_or_after)
+{
+	enum { KEYS = 70 };
+	struct buf keys[KEYS] = {{0}}, sigs[KEYS] = {{0}};
+	struct span msg = span_str("message");
+
+	for (size_t i = 0; i < KEYS; i++) {
+		EVP_PKEY *one;
+
+		MUST(pki_key_new(CA_KEY_P256, &one, &err));
+		spki_of(&keys[i], one);
+		MUST(pki_sign(&sigs[i], one, msg, &err));
+		EVP_PKEY_free(one);
+	}
+	for (size_t i = 0; i < 2 * KEYS; i++) {
+		struct span by = buf_span(&keys[i % KEYS]);
+		struct span own = buf_span(&sigs[i % KEYS]);
+		struct span last = buf_span(&sigs[(i + KEYS - 1) % KEYS]);
+
+		assert_false(verify_once(by, msg, last));
+		assert_true(verify_once(by, msg, own));
+		assert_false(pki_verify(by, msg, last));
+		assert_true(pki_verify(by, msg, own));
+	}
+	for (size_t i = 0; i < KEYS; i++) {
+		buf_free(&keys[i]);
+		buf_free(&sigs[i]);
+	}
+	no_leftovers();
+}
+
+TEST(a_point_off_the_curve_does_not_inherit_the_last_key)
+{
+	struct span msg = span_str("message");
+	FREED struct buf sig = {0}, other = {0};
+
+	MUST(pki_sign(&sig, key, msg, &err));
+	buf_add_span(&other, buf_span(&spki));
+	for (size_t i = 0; i < other.len; i++) {
+		assert_true(verify_once(buf_span(&spki), msg, buf_span(&sig)));
+		other.p[i] ^= 1;
+		assert_false(
+		    verify_once(buf_span(&other), msg, buf_span(&sig)));
+		assert_false(pki_verify(buf_span(&other), msg, buf_span(&sig)));
+		other.p[i] ^= 1;
+	}
+	no_leftovers();
+}
+
+TEST(a_signing_context_signs_each_message_with_a_new_nonce)
+{
+	EVP_PKEY_CTX *signing = pki_signing_new(key);
+	FREED struct buf first = {0}, second = {0};
+	struct span msg = span_str("message");
+	EVP_PKEY *p384;
+
+	MUST(pki_sign_with(&first, signing, msg, &err));
+	MUST(pki_sign_with(&second, signing, msg, &err));
+	assert_true(pki_verify(buf_span(&spki), msg, buf_span(&first)));
+	assert_true(pki_verify(buf_span(&spki), msg, buf_span(&second)));
+	assert_false(span_eq(buf_span(&first), buf_span(&second)));
+	MUST(pki_key_new(CA_KEY_P384, &p384, &err));
+	assert_null(pki_signing_new(p384));
+	EVP_PKEY_free(p384);
+	EVP_PKEY_CTX_free(signing);
+	no_leftovers();
+}
+
 /* r = -z/d, s = 1: the verification ends in the point at infinity, and OpenSSL
  * says -1.  Whoever holds a key can make it. */
 TEST(one_that_ends_nowhere_does_not_hold)
@@ -48,6 +119,8 @@ TEST(one_that_ends_nowhere_does_not_hold)
 	nowhere_sign(&sig, key, span_str("message"));
 	assert_false(
 	    pki_verify(buf_span(&spki), span_str("message"), buf_span(&sig)));
+	assert_false(
+	    verify_once(buf_span(&spki), span_str("message"), buf_span(&sig)));
 	no_leftovers();
 }
 

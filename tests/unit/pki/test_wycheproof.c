@@ -2,6 +2,7 @@
 #include "help.h"
 
 #include "base/text.h"
+#include "pki/internal.h"
 
 /* Decodes the next word of the line that strtok is at. */
 static struct span take_hex(struct buf *out)
@@ -14,6 +15,14 @@ static struct span take_hex(struct buf *out)
 	if (strcmp(word, "-") != 0)
 		MUST(hex_decode(out->p, out->len, word, &err));
 	return buf_span(out);
+}
+
+/* Both ways to verify: for a key that comes again, and for a request's. */
+static bool both_say(
+    bool want, struct span key, struct span msg, struct span sig)
+{
+	return pki_issuer_verify(key, msg, sig) == want &&
+	       verify_once(key, msg, sig) == want;
 }
 
 TEST(each_case_gets_its_published_verdict)
@@ -32,8 +41,8 @@ TEST(each_case_gets_its_published_verdict)
 		} else if (what[0] != '#') {
 			cases++;
 			take_hex(&msg);
-			if (pki_issuer_verify(buf_span(&key), buf_span(&msg),
-				take_hex(&sig)) != (strcmp(what, "valid") == 0))
+			if (!both_say(strcmp(what, "valid") == 0,
+				buf_span(&key), buf_span(&msg), take_hex(&sig)))
 				fail_msg("tcId %d is %s", cases, what);
 		}
 	}
