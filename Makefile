@@ -357,7 +357,7 @@ docs-check: $(DOCGEN)
 		exit $$bad
 
 format:
-	@clang-format -i $(SOURCES)
+	@tests/lint/tools/clang-format -i $(SOURCES)
 
 # Programs, manual pages, libquorate with its header and pkg-config file.
 install: all $(LIBQUORATE)
@@ -392,14 +392,18 @@ help:
 	@echo "make years     ten years of a trust domain; YEARS=n"
 	@echo "make demo      three clusters on loopback; KEEP=1 leaves them running"
 	@echo "make test      what any change needs; STAGES='unit simulator' picks stages"
-	@echo "make test-all  all but mesh-full, attacks included: what CI runs"
+	@echo "make test-all  all but mesh-full, with linters and sanitizers: what CI runs;"
+	@echo "               CI=true fails on a skip that tests/skips.txt does not list"
 	@echo "make check     test-all, lint and sanitize"
 	@echo "make check-bare  demo and test on a fresh Debian 12 in a folder, as root;"
 	@echo "               SUITE=trixie is 13, STAGES as for test"
 	@echo "make check-production  docs/production.md on machines in folders, as root"
-	@echo "make lint      layers, format, clang-tidy, cppcheck, gcc -fanalyzer,"
-	@echo "               and that docs/ is what the tables give"
-	@echo "make sanitize  unit tests and simulator under ASan+UBSan, then TSan"
+	@echo "make lint-new  linters and type checks on files added after 1.0.0, committed"
+	@echo "               or not; FILES='src/ca tests/e2e/x.sh' narrows it"
+	@echo "make lint      lint-new, and on all C: layers, format, clang-tidy, cppcheck,"
+	@echo "               gcc -fanalyzer; and that docs/ is what the tables give"
+	@echo "make sanitize  every unit test, corpus and simulator under ASan+UBSan, then TSan;"
+	@echo "               make test STAGES='asan tsan' is the part that CI runs"
 	@echo
 	@echo "make unit-X    unit tests of one module: raft, ca, wire, ..."
 	@echo "make sim       the simulator: SEEDS=n, or SEED=s to replay one,"

@@ -24,5 +24,8 @@ git clone -q . "$DEBIAN/root/quorate"
 for target in demo test; do
 	echo "make $target"
 	inside make -C /root/quorate "$target" STAGES="${STAGES-}"
-	! inside pgrep -a quorate || die "make $target leaves these running"
+	rc=0
+	inside pgrep -a quorate || rc=$?
+	[ "$rc" != 0 ] || die "make $target leaves these running"
+	[ "$rc" = 1 ] || die "pgrep exited with $rc, so leftover processes were not checked"
 done

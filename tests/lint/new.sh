@@ -72,7 +72,7 @@ only_findings_in() { # output file...
 # ---- The tools: each takes files, prints its findings and fails on any ----
 
 run_clang-format() {
-	clang-format --dry-run -Werror "$@"
+	tests/lint/tools/clang-format --dry-run -Werror "$@"
 }
 
 # A new header is checked as a file of its own, so no included one needs to be.

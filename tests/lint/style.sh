@@ -10,7 +10,7 @@ for tool in clang-format clang-tidy cppcheck mandoc ctags; do
 	}
 done
 bad=0
-clang-format --dry-run -Werror "$@" || bad=1
+tests/lint/tools/clang-format --dry-run -Werror "$@" || bad=1
 
 for f in "$@"; do
 	n=$(wc -l <"$f")
