@@ -378,6 +378,16 @@ static enum code answer_head(
 	return sign_head(c, &m.head, &out->u.done.by, e);
 }
 
+static enum code answer_tree_head(
+    struct child *c, struct span packet, struct msg_reply *out, struct err *e)
+{
+	struct msg_tree_head m;
+
+	take_whole(&m, sizeof(m), packet);
+	return tree_head_sign(
+	    &m.head, c->trust, c->keys.log_secret, out->u.done.sig, e);
+}
+
 static enum code answer_show(
     struct child *c, struct span packet, struct msg_reply *out, struct err *e)
 {
@@ -606,6 +616,7 @@ static enum code answer_call(
 {
 	switch (out->kind) {
 	case MSG_HEAD: return answer_head(c, packet, out, e);
+	case MSG_TREE_HEAD: return answer_tree_head(c, packet, out, e);
 	case MSG_SHOW: return answer_show(c, packet, out, e);
 	case MSG_NEXT_KEYS: return answer_next_keys(c, packet, out, e);
 	case MSG_RESPONDER: return answer_responder(c, packet, out, e);

@@ -248,6 +248,18 @@ enum code signer_sign_head(struct signer *s, const struct ca_head *head,
 	return rc;
 }
 
+enum code signer_sign_tree_head(struct signer *s, const struct tree_head *head,
+    uint8_t sig[CA_HEAD_SIG_LEN], struct err *e)
+{
+	struct msg_tree_head m = {.kind = MSG_TREE_HEAD, .head = *head};
+	struct msg_reply r;
+	enum code rc = call(s, MSG_TREE_HEAD, &m, sizeof(m), &r, e);
+
+	if (rc == E_OK)
+		memcpy(sig, r.u.done.sig, CA_HEAD_SIG_LEN);
+	return rc;
+}
+
 enum code signer_show_head(
     struct signer *s, const struct ca_signed_head *head, struct err *e)
 {

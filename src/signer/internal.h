@@ -155,6 +155,7 @@ enum msg_kind {
 	MSG_NEXT_KEYS,
 	MSG_RESPONDER,
 	MSG_OCSP,
+	MSG_TREE_HEAD,
 };
 
 /* Followed by uri, common name, key, cluster, profile, requester, two URLs, DNS
@@ -202,6 +203,11 @@ struct msg_ocsp {
 struct msg_head {
 	uint32_t kind;
 	struct ca_head head;
+};
+
+struct msg_tree_head {
+	uint32_t kind;
+	struct tree_head head;
 };
 
 struct msg_show {

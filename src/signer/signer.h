@@ -11,6 +11,7 @@
 #include <limits.h>
 
 #include "ca/ca.h"
+#include "signer/tree_head.h"
 
 /* ---- Its folder ---- */
 
@@ -156,6 +157,10 @@ enum code signer_sign_ocsp(
  * E_CONFLICT: one of that leaf or a later one was signed, and is another. */
 enum code signer_sign_head(struct signer *s, const struct ca_head *head,
     struct ca_head_signature *out, struct err *e) MUST_CHECK;
+
+/* As tree_head_sign, with the log key: synchronous. */
+enum code signer_sign_tree_head(struct signer *s, const struct tree_head *head,
+    uint8_t sig[CA_HEAD_SIG_LEN], struct err *e) MUST_CHECK;
 
 /* Show it a head that a majority signed: for an hour from then, by the log's
  * time and the signer's clock, it signs leaves.  An older one changes nothing.
