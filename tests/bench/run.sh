@@ -73,10 +73,10 @@ cpu_all() {
 	for pid in $(our_processes); do cpu_us "$pid"; done
 }
 
-e2e_throughput() {
+e2e_throughput() { # [seconds]
 	local before after
 	mapfile -t before < <(cpu_all)
-	load "$all" --connections 4 --streams 16 --seconds 6 >"$T/run.json"
+	load "$all" --connections 4 --streams 16 --seconds "${1:-6}" >"$T/run.json"
 	mapfile -t after < <(cpu_all)
 	jq -c --argjson b "$(jq -nc '$ARGS.positional | map(tonumber)' --args "${before[@]}")" \
 		--argjson a "$(jq -nc '$ARGS.positional | map(tonumber)' --args "${after[@]}")" '
