@@ -68,6 +68,17 @@ same() { # claim want got
 got:      $3"; fi
 }
 
+# As same, for two values that commands printed.  Two commands that failed have
+# printed the same, so an empty value fails the claim.
+alike() { # claim want got
+	if [ -n "$2" ]; then same "$@"; else not_ok "$1" "there is no value to compare with"; fi
+}
+
+unlike() { # claim value other-value: both are there, and they differ
+	if [ -n "$2" ] && [ -n "$3" ] && [ "$2" != "$3" ]; then ok "$1"; else not_ok "$1" "one:   $2
+other: $3"; fi
+}
+
 # What the rest of a script stands on: without it, it ends here.
 must() { # claim command...
 	local before=$FAILED
@@ -126,8 +137,63 @@ holds() { # [option of jq...] expression
 	said=$(cat) && [ -n "$said" ] && jq -er "$@" <<<"$said"
 }
 
+file_holds() { # file [option of jq...] expression
+	holds "${@:2}" <"$1"
+}
+
+# The command holds each time that it is tried during those seconds.
+stays() { # seconds command...
+	local end=$(($(now_ms) + $1 * 1000))
+	shift
+	while "$@"; do
+		[ "$(now_ms)" -lt "$end" ] || return 0
+		sleep 0.05
+	done
+	return 1
+}
+
+# ---- Negative checks --------------------------------------------------------
+
+# Only for a command that has one way to fail, such as `test -e`.  Any other
+# also passes when it is broken: use one of the helpers below.
 not() { # command...
 	! "$@"
+}
+
+# The command fails, and gives that reason (extended regular expression) on
+# standard output or error.  It is `expect` for wait_for.
+fails_with() { # pattern command...
+	local said rc=0
+	said=$("${@:2}" 2>&1) || rc=$?
+	printf '%s\nexit status %s\n' "$said" "$rc"
+	[ "$rc" -ne 0 ] && grep -qE -- "$1" <<<"$said"
+}
+
+# For a command whose exit status is its reason.  It runs in this shell.
+exits() { # status command...
+	local rc=0
+	"${@:2}" || rc=$?
+	[ "$rc" -eq "$1" ] || { echo "exit status $rc, expected $1"; return 1; }
+}
+
+# grep could read all of its input, and nothing matched.
+no_match() { # argument of grep...
+	exits 1 grep "$@"
+}
+
+# The command succeeds and prints something, but nothing like PATTERN.
+prints_no() { # pattern command...
+	local said
+	said=$("${@:2}") || { echo "exit status $?: $said"; return 1; }
+	[ -n "$said" ] || { echo "nothing was printed"; return 1; }
+	no_match -E -- "$1" <<<"$said"
+}
+
+# The command succeeds, and is silent on standard output and error.
+prints_nothing() { # command...
+	local said
+	said=$("$@" 2>&1) || { echo "exit status $?: $said"; return 1; }
+	[ -z "$said" ] || { echo "$said"; return 1; }
 }
 
 # ---- A world ----------------------------------------------------------------
@@ -239,6 +305,10 @@ status_of() { # node jq-expression
 
 alarms() { # node pattern: one of its alarms is like that
 	q status --server "$(at "$1")" -o json | holds --arg like "$2" '.alarms, any(.alarms[]; test($like))'
+}
+
+alarm_over() { # node pattern: the node answers, and no alarm is like that
+	q status --server "$(at "$1")" -o json | holds --arg like "$2" '.alarms, all(.alarms[]; test($like) | not)'
 }
 
 # The cluster that leads, as the given node sees it; fails if nobody does.
@@ -535,12 +605,13 @@ grown_since() { # bytes
 # Serial and hash of every certificate in that node's log.
 logged() { # node: what came after index $LOGGED_AFTER
 	q cert list --all --after "$LOGGED_AFTER" --server "$(at "$1")" -o json |
-		jq -r '.[] | .serial + " " + .sha256'
+		holds '.[] | .serial + " " + .sha256'
 }
 
 books_of() { # node
 	local n=$1 lost
-	logged "$n" | sort >"$T/logged" || return
+	logged "$n" >"$T/logged" || { not_ok "the log of $n has certificates"; return 1; }
+	sort -o "$T/logged" "$T/logged"
 	same "promise 3: no serial is twice in the log of $n" "" \
 		"$(cut -d' ' -f1 "$T/logged" | uniq -d | head -3)"
 	lost=$(comm -23 "$T/acked" "$T/logged")
@@ -560,6 +631,7 @@ heads_equal() { # node,node...
 books_compare() { # node...
 	local n
 	cut -d' ' -f2,3 "$T/ack" | sort >"$T/acked"
+	[ -s "$T/acked" ] || not_ok "certificates were acknowledged"
 	same "no serial was acknowledged twice" "" \
 		"$(cut -d' ' -f1 "$T/acked" | uniq -d | head -3)"
 	for n in "$@"; do
