@@ -24,7 +24,7 @@ status -o yaml|expected table or json
 cert show|needs SERIAL
 cert show 12|32 hexadecimal digits
 cert find|needs ID
-cert find --identity spiffe://quorate.test/ns/a/sa/b|a workload goes without it: quorate cert find spiffe:
+status --identity spiffe://quorate.test/ns/a/sa/b|is an operator's own folder
 cert list --since soon|yesterday
 cluster set east|changes nothing
 token create|--cluster is missing
@@ -216,7 +216,7 @@ node_start late
 must "in which a node runs" wait_for 20 grep -q join_failed "$T/log/late"
 node_start east
 must "east is back" node_wait east
-check "the join is refused" not wait "$joining"
+check "the join is refused" exits 1 wait "$joining"
 check "and leaves the node its folder" test -e "$T/late/node.yaml"
 expect 0 "and says so" 'stop the quorated.*join token has expired' cat "$T/log/join"
 node_stop late
@@ -248,14 +248,14 @@ head -c 32 /dev/urandom >"$T/east/node/mesh.key"
 expect 1 "a mesh key that is another's" "put that node's own keys back" \
 	timeout 20 quorated --data "$T/east"
 cp "$T/mesh.key" "$T/east/node/mesh.key"
-must "with its own it runs" node_start east
-must "and is ready" node_wait east
+node_start east
+must "with its own it runs, and is ready" node_wait east
 
 # ---- A living voter, while another is dead ----
 
 # shellcheck disable=SC2317 # wait_for calls it
-reaches() { # node: as east sees it
-	status_of east ".members[] | select(.cluster == \"$1\" and .reachable)"
+misses() { # node: as east sees it
+	status_of east "[.members[] | select(.cluster == \"$1\") | .reachable] | unique == [false]"
 }
 must "south joins" node_join south
 must "and north" node_join north
@@ -268,7 +268,7 @@ expect 1 "without a quorum it is said who is missing" \
 	q member remove south
 node_start north
 must "north is back" node_wait north
-must "south is missed" wait_for 10 not reaches south
+must "south is missed" wait_for 10 misses south
 expect 0 "and that the next loss is one too many" \
 	'ALARM +node [0-9]+ .south. is away: one more loss stops issuance' \
 	q status --server "$(at east)"
