@@ -308,6 +308,14 @@ static void act_shun(struct act *a, const uint64_t *nodes, size_t n)
 				    : "nodes listen to all members again");
 }
 
+static void act_level(struct act *a, const struct ca_level *to)
+{
+	a->kind = "feature level";
+	buf_printf(&a->name, "%u", to->level);
+	buf_printf(&a->what, "in force; needs quorate %.*s or later",
+	    (int)to->release.len, (const char *)to->release.p);
+}
+
 static void act_of(struct act *a, const struct ca_admin *c)
 {
 	switch (c->kind) {
@@ -346,6 +354,7 @@ static void act_of(struct act *a, const struct ca_admin *c)
 	case CA_ADMIN_DELEGATE:
 		act_delegate(a, c->u.delegate.cert, c->u.delegate.cluster);
 		break;
+	case CA_ADMIN_SET_LEVEL: act_level(a, &c->u.set_level); break;
 	case CA_ADMIN_SHUN: /* never in the log */
 		act_shun(a, c->u.shun.nodes, c->u.shun.n);
 		break;

@@ -37,9 +37,15 @@ uint64_t metric_get(enum metric m)
 
 bool metrics_write(struct buf *out)
 {
-	for (size_t i = 0; i < METRIC_COUNT; i++)
-		buf_printf(out, "# HELP %s %s\n# TYPE %s %s\n%s %" PRIu64 "\n",
-		    rows[i].name, rows[i].help, rows[i].name, rows[i].type,
-		    rows[i].name, metric_get((enum metric)i));
+	for (size_t i = 0; i < METRIC_COUNT; i++) {
+		buf_printf(out, "# HELP %s %s\n# TYPE %s %s\n%s", rows[i].name,
+		    rows[i].help, rows[i].name, rows[i].type, rows[i].name);
+		if (i == M_build_info)
+			buf_add_str(
+			    out, "{version=\"" QUORATE_VERSION "\"} 1\n");
+		else
+			buf_printf(
+			    out, " %" PRIu64 "\n", metric_get((enum metric)i));
+	}
 	return !out->failed;
 }

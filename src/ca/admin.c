@@ -519,6 +519,7 @@ static const struct {
     [CA_ADMIN_SET_PROFILE] = {profile_set, true},
     [CA_ADMIN_DELEGATE] = {trust_delegate, true},
     [CA_ADMIN_SET_ROOT] = {trust_set_root, true},
+    [CA_ADMIN_SET_LEVEL] = {upgrade_not_alone, true},
 };
 #define COMMANDS_LEN (sizeof(commands) / sizeof(*commands))
 
@@ -713,7 +714,9 @@ static bool genesis_check(const struct ca *ca, const struct ca_genesis *g,
 		    "an administrator");
 	return node_check(&g->node, out) && operator_check(&g->op, out) &&
 	       cluster_check(NULL, &g->cluster, out) &&
-	       policy_check(&g->policy, 1, out);
+	       policy_check(&g->policy, 1, out) &&
+	       (g->level.level == 0 ||
+		   upgrade_check_target(ca, &g->level, out));
 }
 
 static enum code enter_issuers(struct ca *ca, const struct ca_genesis *g,
@@ -762,6 +765,8 @@ enum code apply_genesis(struct ca *ca, const struct ca_genesis *g,
 	    (rc = put_node(ca, &first, e)) != E_OK ||
 	    (rc = put_policy(ca, &g->policy, e)) != E_OK ||
 	    (rc = enter_issuers(ca, g, out, e)) != E_OK || refused(out) ||
+	    (g->level.level != 0 &&
+		(rc = upgrade_enter(ca, &g->level, out, e)) != E_OK) ||
 	    (rc = chain_extend(ca, raw, row, e)) != E_OK)
 		return rc;
 	ca->started = true;

@@ -108,6 +108,7 @@ enum code ca_open(
 	}
 	ca->db = db;
 	ca->crypto = crypto;
+	ca->meta.level = CA_LEVEL_1_0;
 	buf_init(&ca->row);
 	buf_init(&ca->pod);
 	rc = state_get(ca, CA_T_META, span_str(META_SCALARS), &val, e);
@@ -167,9 +168,8 @@ static enum code dispatch(struct ca *ca, const struct ca_entry *en,
 {
 	if (en == NULL)
 		return refuse(out, CA_BAD_FORMAT, "the entry does not decode");
-	if (en->format != CA_FORMAT_VERSION)
-		return refuse(out, CA_BAD_FORMAT,
-		    "entry format %u is not known here", en->format);
+	if (!upgrade_admits(ca, en, out))
+		return E_OK;
 	if (en->time_ms > CA_TIME_MAX_MS)
 		return refuse(out, CA_BAD_FORMAT,
 		    "the entry is stamped after the year 9998");
@@ -179,6 +179,8 @@ static enum code dispatch(struct ca *ca, const struct ca_entry *en,
 				: "the log must begin with Genesis");
 	if (en->time_ms > ca->meta.time_ms)
 		ca->meta.time_ms = en->time_ms;
+	if (upgrade_is_finalize(en))
+		return apply_finalize(ca, en, raw, row, out, e);
 	switch (en->kind) {
 	case CA_GENESIS:
 		return apply_genesis(ca, &en->u.genesis, raw, row, out, e);
@@ -304,7 +306,10 @@ enum code ca_apply(struct ca *ca, uint64_t index, const struct ca_entry *entry,
 
 	if (rc == E_OK)
 		rc = dispatch(ca, entry, raw, &row, out, e);
-	return rc == E_OK ? end_entry(ca, &row, raw, out, e) : rc;
+	if (rc != E_OK)
+		return rc;
+	upgrade_settle(ca, entry, out);
+	return end_entry(ca, &row, raw, out, e);
 }
 
 /* ---- Skips ---- */
@@ -460,6 +465,7 @@ static enum code small_agree(struct ca *ca, const struct ca_meta *built,
 		return err_set(e, E_CORRUPT,
 		    "the state's rows do not add up to its state digest");
 	if ((rc = rows_check(ca->db, e)) != E_OK ||
+	    (rc = upgrade_check_state(ca, e)) != E_OK ||
 	    (rc = crl_check_bytes(ca, e)) != E_OK)
 		return rc;
 	return check_scalars(ca, built, e);

@@ -81,7 +81,8 @@ void ca_close(struct ca *ca); /* NULL is fine */
  * decoded, or NULL if they do not decode (outcome CA_BAD_FORMAT).  Whatever the
  * bytes are, there is an outcome; a refusal leaves no row changed.  An error
  * (E_NOMEM, E_IO, E_CORRUPT) is this machine's memory, disk or damaged state,
- * and must end the process, because the rows are half written. */
+ * and must end the process, because the rows are half written; but see
+ * ca_result.unknown_level. */
 enum code ca_apply(struct ca *ca, uint64_t index, const struct ca_entry *entry,
     struct span raw, struct ca_result *out, struct err *e) MUST_CHECK;
 
@@ -163,6 +164,7 @@ void ca_check_free(struct ca_check *c); /* NULL is fine */
 /* Shared between threads by reference count; never changes. */
 struct ca_view {
 	uint64_t applied; /* index it was made at */
+	uint32_t level;   /* the feature level in force */
 	struct span trust_domain, root_cert, root_crl;
 	struct ca_cert_facts root;
 	struct span roots; /* SHA-256 of each so far, one after the other */

@@ -15,6 +15,7 @@ struct ca_meta {
 	uint64_t tree_size;
 	uint64_t last_node_id; /* ids up to this were used */
 	uint64_t policy_version;
+	uint32_t level; /* the feature level in force; META_LEVEL */
 };
 
 /* digest.c: which rows there are, whatever the order in which they came: the
@@ -182,7 +183,8 @@ enum code rows_check(struct ca_db db, struct err *e) MUST_CHECK;
 #define META_MARK_LEN 16
 #define META_PRUNED "pruned" /* index; absent: 0 */
 #define META_ACTS "acts"     /* how many ACT lists; absent: 0 */
-/* One of these two. */
+#define META_LEVEL "level"   /* the feature level; absent: CA_LEVEL_1_0 */
+/* One of these three. */
 enum code meta_number(const struct ca *ca, const char *name, uint64_t *out,
     struct err *e) MUST_CHECK;
 #define META_TRUST_DOMAIN "trust-domain"
@@ -367,6 +369,27 @@ enum code roots_wait_anew(
 enum code roots_certify_again(struct ca *ca, const struct ca_view *v,
     const struct ca_admin *c, const struct ca_cert_facts *f,
     struct ca_result *out, struct err *e) MUST_CHECK;
+
+/* upgrade.c: does the level in force allow this entry?  Else out says why. */
+bool upgrade_admits(
+    const struct ca *ca, const struct ca_entry *en, struct ca_result *out);
+/* After each entry, before its leaf is made.  en may be NULL. */
+void upgrade_settle(
+    const struct ca *ca, const struct ca_entry *en, struct ca_result *out);
+bool upgrade_is_finalize(const struct ca_entry *en);
+enum code apply_finalize(struct ca *ca, const struct ca_entry *en,
+    struct span raw, struct record_row *row, struct ca_result *out,
+    struct err *e) MUST_CHECK;
+admin_fn upgrade_not_alone; /* refuses it among other commands */
+/* Is that level above the one in force?  Else out says why not. */
+bool upgrade_check_target(
+    const struct ca *ca, const struct ca_level *to, struct ca_result *out);
+/* Call it once nothing can refuse the entry.  E_UNSUPPORTED: the entry is
+ * undone, and out->unknown_level is set. */
+enum code upgrade_enter(struct ca *ca, const struct ca_level *to,
+    struct ca_result *out, struct err *e) MUST_CHECK;
+/* The scalars name the level that the rows do, or E_CORRUPT. */
+enum code upgrade_check_state(const struct ca *ca, struct err *e) MUST_CHECK;
 
 /* profile.c */
 admin_fn profile_set;

@@ -351,10 +351,9 @@ void row_responder(struct row *r, void *row)
 void row_meta(struct row *r, void *row)
 {
 	struct ca_meta *m = row;
-	uint32_t format = CA_FORMAT_VERSION;
 
 	r->kind = "meta";
-	u8(r, &format); /* row_meta_read has looked at it */
+	u8(r, &m->level); /* row_meta_read has looked at it */
 	u64(r, &m->applied);
 	u64(r, &m->time_ms);
 	u64(r, &m->genesis_ms);
@@ -365,7 +364,13 @@ void row_meta(struct row *r, void *row)
 
 enum code row_meta_read(struct span val, struct ca_meta *m, struct err *e)
 {
-	if (val.len > 0 && val.p[0] != CA_FORMAT_VERSION)
+	if (val.len > 0 && val.p[0] > ca_level_max())
+		return err_set(e, E_UNSUPPORTED,
+		    "the state is at feature level %u, and this build supports "
+		    "up to level %u: run the version that wrote it, or a later "
+		    "one",
+		    val.p[0], ca_level_max());
+	if (val.len > 0 && val.p[0] < CA_FORMAT_VERSION)
 		return err_set(e, E_UNSUPPORTED,
 		    "the state has format %u, and quorate " QUORATE_VERSION
 		    " reads format %d: run the version that wrote it",

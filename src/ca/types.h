@@ -7,8 +7,9 @@
 
 #include "base/buf.h"
 #include "base/sha256.h"
+#include "ca/levels.h"
 
-#define CA_FORMAT_VERSION 6 /* of the log entries and of every row */
+#define CA_FORMAT_VERSION 6 /* of leaves, and of entries that 1.0 reads */
 #define CA_SERIAL_LEN 16    /* top bits 01: positive, never 17 octets */
 #define CA_KEY_ID_LEN                                                          \
 	20             /* leftmost 160 bits of SHA-256 of the key's            \
@@ -550,6 +551,21 @@ enum ca_admin_kind { /* numbers are the proto's field numbers */
 	CA_ADMIN_SET_PROFILE = 14,
 	CA_ADMIN_DELEGATE = 15,
 	CA_ADMIN_SET_ROOT = 16,
+	CA_ADMIN_SET_LEVEL = 17, /* alone in its envelope: ca/upgrade.h */
+};
+
+/* A feature level, and the first release that supports it: older builds name
+ * that release when they stop. */
+struct ca_level {
+	uint32_t level;
+	struct span release;
+};
+
+/* A member's own statement that it supports the levels up to this one. */
+struct ca_confirmation {
+	uint64_t node, time_ms;
+	uint32_t level;
+	struct span sig; /* by its API key, over ca_confirmation_input */
 };
 
 /* The next root, which our own bundle announced, takes over. */
@@ -592,6 +608,7 @@ struct ca_admin {
 			struct span crl_signature;
 		} delegate;
 		struct ca_next_root set_root;
+		struct ca_level set_level;
 	} u;
 };
 
@@ -631,6 +648,7 @@ struct ca_genesis {
 	struct span issuers[CA_ISSUERS_AHEAD]; /* DER; the first node's */
 	size_t issuers_n;
 	struct ca_policy policy;
+	struct ca_level level; /* zeroes: CA_LEVEL_1_0 */
 };
 
 /* The log up to a leaf, and the state that follows from it.  Whoever has the
@@ -684,7 +702,7 @@ enum ca_kind { /* numbers are the proto's field numbers */
 };
 
 struct ca_entry {
-	uint32_t format;   /* CA_FORMAT_VERSION */
+	uint32_t format;   /* the feature level that it needs */
 	uint64_t time_ms;  /* stamped by the proposer; apply makes it
 			      monotone by taking the larger of it and the last */
 	uint64_t proposer; /* raft id of the node that proposed */
@@ -701,6 +719,9 @@ struct ca_entry {
 		struct ca_acme acme;
 		struct ca_responder responder;
 	} u;
+	/* Only with CA_ADMIN_SET_LEVEL; operators do not sign them. */
+	struct ca_confirmation *confirmations;
+	size_t confirmations_n;
 };
 
 /* ---- Outcomes ---- */
@@ -744,6 +765,9 @@ struct ca_result {
 	bool revoking;     /* more are, with the next CRLs */
 	bool view_changed; /* an administrative row changed: reload views */
 	bool head;         /* voters sign the head of this leaf */
+	/* With E_UNSUPPORTED: the entry begins this feature level, which the
+	 * build does not support.  No row has changed. */
+	uint32_t unknown_level;
 };
 
 #endif

@@ -136,6 +136,7 @@ static enum code fill(const struct ca *ca, struct view_box *b, struct err *e)
 	enum code rc;
 
 	v->applied = ca->meta.applied;
+	v->level = ca->meta.level;
 	v->genesis_ms = ca->meta.genesis_ms;
 	if ((rc = meta_text(ca, b, META_TRUST_DOMAIN, &v->trust_domain, e)) !=
 		E_OK ||

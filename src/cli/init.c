@@ -127,6 +127,25 @@ static enum code take_settle(const struct cli_args *a, struct datadir_init *p,
 	return rc;
 }
 
+static enum code take_level(
+    const struct cli_args *a, struct datadir_init *p, struct err *e)
+{
+	const char *v = cli_value(a, "--level");
+	uint64_t level;
+
+	if (v == NULL)
+		return E_OK;
+	if (cli_number(v, &level, NULL) != E_OK || level < CA_LEVEL_1_0 ||
+	    level > ca_level_max())
+		return cli_usage(e,
+		    "--level \"%s\" is not a feature level; write a number "
+		    "from "
+		    "%u to %u",
+		    v, CA_LEVEL_1_0, ca_level_max());
+	p->level = (uint32_t)level;
+	return E_OK;
+}
+
 size_t cli_sets(
     const struct cli_args *a, const char *set[CLI_SETS_MAX], char listen[64])
 {
@@ -262,6 +281,7 @@ static enum code run(struct cli_args *a, struct err *e)
 
 	p.set_n = cli_sets(a, set, listen);
 	if ((rc = cli_form(a, false, e)) == E_OK &&
+	    (rc = take_level(a, &p, e)) == E_OK &&
 	    (rc = take_place(a, &k, &p, e)) == E_OK &&
 	    (rc = take_settle(a, &p, &settle_ms, e)) == E_OK &&
 	    (rc = admin_dir(a, p.trust_domain, admin, e)) == E_OK &&
@@ -295,6 +315,9 @@ const struct cli_command cli_init[] = {
 		"how long a new issuer waits before it signs (2m)"},
 	    {"--name-constraints", NULL,
 		"limit issuers to the trust domain (not with ztunnel)"},
+	    {"--level", "N",
+		"the feature level to start at (the newest); nodes that run "
+		"1.0 need 6"},
 	    {"--cheap-sealing", NULL,
 		"derive the root key's seal with less work: tests only"},
 	    {NULL, NULL, NULL}}},

@@ -27,6 +27,7 @@ static const struct column rows[] = {
     {"HEARD", "heard_ms_ago", AS_AGE_MS},
     {"ISSUING", "issuing", AS_IS},
     {"ADDRESS", "mesh_address", AS_IS},
+    {"VERSION", "version", AS_IS},
     {NULL, NULL, 0},
 };
 

@@ -25,6 +25,14 @@ static enum code check_head(
 	return rc == E_OK ? pki_head_check(v, head, e) : rc;
 }
 
+/* Is raw that entry, with nothing behind it but members' confirmations?  An
+ * entry that took effect has no field twice, and these are its only others. */
+static bool begins_with(struct span raw, struct span entry)
+{
+	return raw.len >= entry.len &&
+	       span_eq(span_of(raw.p, entry.len), entry);
+}
+
 /* Is it what was sent, and did it take effect? */
 static enum code check_record(
     const struct ca_record *r, struct span sent, struct err *e)
@@ -38,7 +46,7 @@ static enum code check_record(
 		rc = wire_signed_entry(
 		    &entry, CA_ADMIN, time_ms, proposer, sent, e);
 	if (rc == E_OK &&
-	    (r->outcome != CA_OK || !span_eq(buf_span(&entry), r->raw)))
+	    (r->outcome != CA_OK || !begins_with(r->raw, buf_span(&entry))))
 		rc = err_set(e, E_DENIED, "the log has something else there");
 	buf_free(&entry);
 	return rc;

@@ -14,6 +14,7 @@
 #include "base/clock.h"
 #include "base/fs.h"
 #include "base/text.h"
+#include "ca/upgrade.h"
 #include "cli/order.h"
 #include "cli/output.h"
 #include "cli/pkcs11.h"
@@ -21,6 +22,7 @@
 #include "cli/successors.h"
 #include "cli/terminal.h"
 #include "datadir/datadir.h"
+#include "wire/schema.h"
 
 /* So long a command whose outcome is unknown may still be applied: after that
  * an operator who looks knows for certain. */
@@ -403,6 +405,13 @@ enum code session_submit(struct session *s, const struct ca_admin *commands,
 			(wanted > 1 ? ORDER_LIFE_MS : ENVELOPE_LIFE_MS),
 		    b->commands, b->n, e);
 	}
+	/* A 1.0 node would only say that it does not know a field. */
+	if (rc == E_OK && v != NULL &&
+	    !ca_is_finalize(&(struct ca_envelope){
+		.commands = b->commands, .commands_n = b->n}))
+		rc = ca_level_check(v->level,
+		    wire_envelope_level(buf_span(&envelope)), "this command",
+		    e);
 	if (rc == E_OK && wanted > 1)
 		rc = order_put(buf_span(&envelope), wanted, &s->ordered, e);
 	else if (rc == E_OK)

@@ -26,6 +26,7 @@ static const struct column summary[] = {
     {"up", "uptime_s", AS_AGE},
     {"confined", "confined", AS_IS},
     {"version", "version", AS_IS},
+    {"feature level", "level", AS_IS},
     {NULL, NULL, 0},
 };
 

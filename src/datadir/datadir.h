@@ -75,6 +75,7 @@ struct datadir_init {
 	bool cheap;                /* less work to derive the key: tests */
 	const uint64_t *settle_ms; /* NULL: policy's default */
 	bool name_constraints;
+	uint32_t level; /* its feature level; 0: the newest */
 	uint64_t now_ms;
 	/* Where the first node is elsewhere, and data_dir NULL: it is told for
 	 * which root it makes its keys, and asks as one that joins.  What it is

@@ -92,6 +92,11 @@ static enum code make_issuers(struct first *f, struct err *e)
 	    f->p->ask != NULL ? &f->request.issuers : &f->keys.issuers, e);
 }
 
+static uint32_t first_level(const struct datadir_init *p)
+{
+	return p->level == 0 ? ca_level_max() : p->level;
+}
+
 static struct ca_policy first_policy(const struct datadir_init *p)
 {
 	return (struct ca_policy){
@@ -140,6 +145,7 @@ static enum code first_node(struct first *f, struct err *e)
 static enum code make_genesis(struct first *f, struct err *e)
 {
 	struct ca_genesis *g = calloc(1, sizeof(*g));
+	uint32_t level = first_level(f->p);
 	enum code rc;
 
 	if (g == NULL)
@@ -165,6 +171,9 @@ static enum code make_genesis(struct first *f, struct err *e)
 		g->issuers[g->issuers_n++] = buf_span(&f->issuers.der[i]);
 	g->policy = first_policy(f->p);
 	g->node = f->node;
+	if (level > CA_LEVEL_1_0)
+		g->level =
+		    (struct ca_level){level, span_str(ca_level_release(level))};
 	rc = pki_genesis_sign(&f->signed_msg, f->root_key, g, e);
 	if (rc == E_OK)
 		rc = wire_signed_entry(&f->entry, CA_GENESIS, f->p->now_ms, 1,
@@ -231,11 +240,11 @@ static enum code write_founding(struct first *f, struct err *e)
 }
 
 enum code datadir_log_begin(const char *data_dir, const struct config *c,
-    struct span genesis, struct err *e)
+    struct span genesis, uint32_t level, struct err *e)
 {
 	char dir[PATH_MAX];
 	const struct store_config config = {
-	    .dir = dir, .map_size = c->store_map_size};
+	    .dir = dir, .map_size = c->store_map_size, .level = level};
 	const struct raft_conf_change change = {
 	    .n = 1, .changes = {{RAFT_ADD_VOTER, 1}}};
 	const struct raft_hard_state hard = {.term = 1, .commit = 2};
@@ -267,8 +276,8 @@ static enum code write_data(struct first *f, struct err *e)
 	if (rc == E_OK)
 		rc = datadir_put(
 		    f->data, DATADIR_GENESIS, buf_span(&f->entry), 0644, e);
-	return rc == E_OK ? datadir_log_begin(
-				f->data, &f->config, buf_span(&f->entry), e)
+	return rc == E_OK ? datadir_log_begin(f->data, &f->config,
+				buf_span(&f->entry), first_level(f->p), e)
 			  : rc;
 }
 

@@ -46,7 +46,7 @@ enum code datadir_config_put(
 /* The log of a trust domain that has one node: Genesis, then the change that
  * adds it. */
 enum code datadir_log_begin(const char *dir, const struct config *c,
-    struct span genesis, struct err *e) MUST_CHECK;
+    struct span genesis, uint32_t level, struct err *e) MUST_CHECK;
 enum code datadir_id_put(
     uint64_t id, const char *dir, struct err *e) MUST_CHECK;
 

@@ -261,9 +261,9 @@ static enum code begin_log(const struct datadir *p, const char *dir,
 		if (rc == E_OK)
 			datadir_remove(path);
 	}
-	return rc == E_OK
-		   ? datadir_log_begin(dir, &p->config, v->genesis_raw, e)
-		   : rc;
+	return rc == E_OK ? datadir_log_begin(
+				dir, &p->config, v->genesis_raw, v->level, e)
+			  : rc;
 }
 
 static enum code keep_approved(struct datadir *p, const char *dir,

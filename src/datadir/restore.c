@@ -161,7 +161,9 @@ static enum code install(struct restore *r, struct err *e)
 	sha256_of(id.trust_domain, r->view->trust_domain);
 	ca_close(r->ca);
 	r->ca = NULL;
-	rc = store_bind(r->store, &id, e);
+	rc = store_set_level(r->store, r->view->level, e);
+	if (rc == E_OK)
+		rc = store_bind(r->store, &id, e);
 	if (rc == E_OK)
 		rc = store_install_finish(r->store, &meta, &hard, e);
 	store_close(r->store);

@@ -88,6 +88,8 @@ struct front_member {
 	uint64_t published;       /* as front_ops gives it */
 	struct wire_link links[WIRE_LINKS_MAX]; /* whom it hears */
 	size_t links_n;
+	char version[CA_VERSION_MAX + 1]; /* as last heard; empty: never */
+	uint32_t level_max; /* the highest feature level that it supports */
 };
 
 struct front_crl { /* the last good one of an issuer */
@@ -127,7 +129,9 @@ struct front_ends {
 };
 
 struct front_status {
-	char trust_domain[256], cluster[CA_NAME_MAX + 1], version[32];
+	char trust_domain[256], cluster[CA_NAME_MAX + 1];
+	char version[CA_VERSION_MAX + 1];
+	uint32_t level; /* the feature level in force; 0: no state yet */
 	uint64_t id, leader, term, commit, applied, first_index, last_index;
 	char role[16]; /* leader, follower, candidate, pre-candidate, learner */
 	bool quorum;   /* a leader is known and heard from */

@@ -57,6 +57,10 @@ static json_t *member_json(const struct front_member *m, uint64_t uptime_s)
 	json_set(o, "refused", json_u64(m->refused));
 	json_set(o, "published", json_published(m->published));
 	json_set(o, "links", links_json(m));
+	json_set(o, "version",
+	    m->level_max == 0 ? json_null() : json_span(span_str(m->version)));
+	json_set(o, "level_max",
+	    m->level_max == 0 ? json_null() : json_u64(m->level_max));
 	return o;
 }
 
@@ -126,6 +130,7 @@ static json_t *status_json(const struct front_status *s)
 	json_set(o, "trust_domain", json_span(span_str(s->trust_domain)));
 	json_set(o, "cluster", json_span(span_str(s->cluster)));
 	json_set(o, "version", json_span(span_str(s->version)));
+	json_set(o, "level", s->level == 0 ? json_null() : json_u64(s->level));
 	json_set(o, "lacks", json_words(key_words, pki_lacks()));
 	json_set(o, "id", json_u64(s->id));
 	json_set(o, "leader", json_u64(s->leader));

@@ -53,6 +53,8 @@ static enum code refresh_view(struct node *n, struct err *e)
 	rc = pki_pem_roots(&n->root_bundle, v, e);
 	talk_sync(n);
 	publish_view(n);
+	if (rc == E_OK)
+		rc = fence_review(n, e);
 	return rc == E_OK ? check_issuers(n, e) : rc;
 }
 
@@ -156,6 +158,8 @@ enum code apply_append(
 	expect(n, m);
 	if (m->snapshot != NULL)
 		rc = install(n, m, new_hs, e);
+	if (rc == E_OK)
+		rc = fence_append(n, m, e);
 	if (rc == E_OK)
 		rc =
 		    store_append(n->store, new_hs, m->entries, m->entries_n, e);
@@ -262,7 +266,7 @@ static enum code apply_bytes(struct node *n, uint64_t index, struct span raw,
 {
 	struct wire_memory *mem = NULL;
 	const struct ca_entry *decoded = entry;
-	struct ca_result r;
+	struct ca_result r = {0};
 	struct span sig;
 	enum code rc;
 
@@ -283,6 +287,8 @@ static enum code apply_bytes(struct node *n, uint64_t index, struct span raw,
 	rc = ca_apply(n->ca, index, decoded, raw, &r, e);
 	if (rc == E_OK)
 		rc = applied(n, raw, decoded, &r, e);
+	else if (r.unknown_level != 0)
+		level_stop(n, index, e->text);
 	wire_free(mem);
 	return rc;
 }
@@ -309,7 +315,7 @@ enum code apply_entries(
 	struct ca_entry *entry;
 	enum code rc = E_OK;
 
-	if (skip_held(n))
+	if (skip_held(n) || n->level.stopped)
 		return E_OK; /* never answered: raft goes on without */
 	entry = calloc(1, sizeof(*entry));
 	if (entry == NULL)
@@ -336,6 +342,10 @@ enum code apply_entries(
 			    (unsigned long long)in->index);
 	}
 	free(entry);
+	if (n->level.stopped) {
+		skip_end(n); /* the entry is not to blame */
+		return store_state_commit(n->store, e);
+	}
 	if (rc == E_OK && n->next.commit_ms == 0)
 		n->next.commit_ms = clock_mono_ms() + NODE_COMMIT_MS;
 	return rc == E_OK ? respond(n, m, e) : rc;

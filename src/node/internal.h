@@ -21,6 +21,7 @@
 #include "front/front.h"
 #include "kube/kube.h"
 #include "mesh/mesh.h"
+#include "node/level.h"
 #include "node/node.h"
 #include "node/outside.h"
 #include "node/pace.h"
@@ -105,6 +106,7 @@ struct peer {
 	uint64_t lead_ms;    /* its time of day less its time since boot */
 	bool issuing, doors_only, full, serves_cluster;
 	uint64_t issued, refused, published;
+	struct peer_level level;
 	struct wire_link links[WIRE_LINKS_MAX];
 	size_t links_n;
 	/* Of this node's newest issuer, if it publishes that one's CRL. */
@@ -534,32 +536,6 @@ void snapshot_in_settle(struct node *n);
 /* What the putter has done meanwhile. */
 enum code snapshot_in_run(struct node *n, struct err *e) MUST_CHECK;
 
-/* ---- snapshot_put.c: on a thread of its own ---- */
-
-struct put_job { /* one chunk */
-	struct put_job *next;
-	uint64_t stream, seq; /* seq 0 begins: records that are there stay */
-	bool last;            /* then all is checked, and synced */
-	enum code rc;         /* what came of it */
-	struct err why;
-	uint64_t have; /* the last record that is there */
-	size_t rows_n;
-	struct wire_row rows[]; /* and their bytes */
-};
-
-struct putter;
-enum code putter_start(
-    struct putter **out, struct node *n, struct err *e) MUST_CHECK;
-/* The chunk is copied. */
-enum code putter_give(
-    struct putter *p, const struct wire_chunk *c, struct err *e) MUST_CHECK;
-struct put_job *putter_done(struct putter *p); /* to free(); NULL: none */
-/* While no job is on its way; NULL before the first is done. */
-struct ca *putter_ca(const struct putter *p);
-void putter_close_ca(struct putter *p);
-/* Waits for the job that is being done.  NULL is fine. */
-void putter_stop(struct putter *p);
-
 /* ---- duties.c ---- */
 
 struct space {     /* on the disk */
@@ -778,6 +754,7 @@ struct node {
 	struct repair repair;
 	struct space space;
 	struct own_clock clock;
+	struct own_level level;
 	struct diverged diverged;
 	char alarm_members[200]; /* duties.c; empty: none */
 	struct crls crls;

@@ -181,6 +181,8 @@ static enum code commit(struct node *n, struct err *e)
 		return E_OK;
 	n->next.commit_ms = 0;
 	rc = store_state_commit(n->store, e);
+	if (rc == E_OK)
+		rc = fence_review(n, e);
 	return rc == E_OK ? compact(n, e) : err_wrap(e, rc, "the state");
 }
 
@@ -307,8 +309,10 @@ static enum code start_store(struct node *n, struct err *e)
 		rc = store_bind(n->store, &id, e);
 	if (rc == E_OK)
 		rc = repair_check_state(n, e);
-	if (rc == E_OK)
+	if (rc == E_OK) {
+		n->level.pending_upto = store_last_index(n->store);
 		rc = apply_open(n, e);
+	}
 	if (rc == E_OK)
 		fork_start(n);
 	return rc;
@@ -529,5 +533,5 @@ enum code node_run(struct node *n, struct err *e)
 		rc = stopped;
 	if (rc == E_OK)
 		rc = store_state_commit(n->store, e);
-	return rc;
+	return rc == E_OK ? fence_review(n, e) : rc;
 }

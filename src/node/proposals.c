@@ -455,6 +455,8 @@ static enum code admin_entry(struct proposal *p, struct err *e)
 		: wire_signed_entry(
 		      &p->entry, CA_ADMIN, now_ms, id, buf_span(&p->memory), e);
 
+	if (rc == E_OK && p->unsigned_entry == NULL)
+		rc = level_confirm(p->node, &p->entry, e);
 	return rc == E_OK ? store_state_try(p->node->store, apply_next, p, e)
 			  : rc;
 }

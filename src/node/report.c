@@ -68,6 +68,8 @@ static void member_as_heard(
 	m->issued = p->issued;
 	m->refused = p->refused;
 	m->published = p->published;
+	memcpy(m->version, p->level.version, sizeof(m->version));
+	m->level_max = p->level.max;
 	m->links_n = m->reachable ? p->links_n : 0;
 	memcpy(m->links, p->links, sizeof(m->links));
 }
@@ -103,6 +105,8 @@ static void fill_members(struct node *n, const struct raft_status *st,
 			m->issued = out->issued;
 			m->refused = metric_get(M_issue_refused);
 			m->published = publish_upto(n);
+			memcpy(m->version, out->version, sizeof(m->version));
+			m->level_max = ca_level_max();
 			m->links_n = peers_links(n, m->links);
 		} else {
 			member_as_heard(n, st, m);
@@ -255,6 +259,9 @@ static void fill_alarms(struct node *n, struct front_status *out)
 		alarm(out, "%s", text);
 	alarm(out, "%s", n->alarm_members);
 	alarm(out, "%s", n->clock.off);
+	for (size_t i = 0; i < n->peers_n; i++)
+		if (level_alarm(n, &n->peers[i], text, sizeof(text)))
+			alarm(out, "%s", text);
 	shun_alarms(n, out);
 	if (n->space.low)
 		alarm(out, "free disk space is below store.reserve: nothing is "
@@ -291,6 +298,7 @@ static enum code fill(struct node *n, void *arg, struct err *e)
 	    c->trust_domain);
 	snprintf(out->cluster, sizeof(out->cluster), "%s", c->cluster);
 	snprintf(out->version, sizeof(out->version), "%s", QUORATE_VERSION);
+	out->level = n->view == NULL ? 0 : n->view->level;
 	out->id = n->id;
 	out->leader = st.leader;
 	out->term = st.hard.term;

@@ -11,7 +11,7 @@
  * breaks or the leader changes, what came stays, and the next stream goes on
  * behind it.  If a check fails, all is dropped: somebody sent what is not so.
  * What is not installed when the process ends is dropped by the next start. */
-#include "node/internal.h"
+#include "node/snapshot_put.h"
 
 #include <stdlib.h>
 #include <string.h>

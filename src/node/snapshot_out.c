@@ -234,7 +234,7 @@ void snapshot_out_start(struct node *n, const struct raft_message *m)
 		end_out(p, false);
 	/* Each costs a mark and a copy of all that changes, and the peer all
 	 * its rows before it can say no. */
-	if (p != NULL &&
+	if (p != NULL && !level_peer_lacks(n, p) &&
 	    (p->snapshot_ms == 0 || now - p->snapshot_ms >= AGAIN_MS)) {
 		p->snapshot_ms = now;
 		p->sending = out_new(m);

@@ -5,7 +5,7 @@
  * are given; after one that failed all others fail, until the putter is begun
  * anew.  What is open in the store belongs to this thread while jobs are on
  * their way, and to the loop when none is. */
-#include "node/internal.h"
+#include "node/snapshot_put.h"
 
 #include <stdlib.h>
 #include <string.h>

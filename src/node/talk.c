@@ -144,7 +144,8 @@ void talk_close(struct node *n)
 
 static void send_one(struct node *n, const struct raft_message *m)
 {
-	struct wire_mesh w = {.kind = WIRE_RAFT, .u.raft = *m};
+	struct wire_mesh w = {
+	    .kind = WIRE_RAFT, .fenced = fence_message(n, m), .u.raft = *m};
 	struct peer *p = peers_find(n, m->to);
 
 	if (p != NULL && m->type == RAFT_MSG_HEARTBEAT)
@@ -184,6 +185,7 @@ void talk_status(struct node *n)
 	struct ca_signed_head heads[WIRE_HEADS_MAX];
 	struct ca_head head;
 	struct wire_vouched vouched;
+	struct ca_confirmation confirmation;
 	struct wire_mesh w = {.kind = WIRE_STATUS};
 	struct wire_status *s = &w.u.status;
 	struct span published[CRL_PUBLISHED_MAX];
@@ -210,6 +212,7 @@ void talk_status(struct node *n)
 	s->links_n = peers_links(n, links);
 	s->heads = heads;
 	s->heads_n = heads_own(n, heads, WIRE_HEADS_MAX);
+	level_tell(n, s, &confirmation);
 	for (size_t i = 0; i < n->peers_n; i++) {
 		const struct peer *p = &n->peers[i];
 
@@ -274,6 +277,7 @@ static void on_status(
 	p->links_n = s->links_n;
 	if (s->links_n > 0)
 		memcpy(p->links, s->links, s->links_n * sizeof(p->links[0]));
+	level_hear(p, s);
 	stop_heard(p, s);
 	repair_heard(n, p, s);
 	crl_note_published(n, p, s);

@@ -103,36 +103,6 @@ static int fill(MDB_env *mdb)
 	return 0;
 }
 
-static enum code check_format(
-    const struct env *v, MDB_txn *txn, enum env_kind kind, struct err *e)
-{
-	uint8_t want[5] = {[4] = (uint8_t)kind};
-	struct span have;
-	struct reader r;
-	uint32_t format;
-	enum code rc = meta_get(v, txn, META_FORMAT, &have, e);
-
-	put_u32be(want, STORE_FORMAT);
-	if (rc == E_NOTFOUND)
-		return meta_put(
-		    v, txn, META_FORMAT, span_of(want, sizeof(want)), e);
-	if (rc != E_OK)
-		return rc;
-	reader_init(&r, have);
-	format = read_u32be(&r);
-	if (format > STORE_FORMAT)
-		return err_set(e, E_UNSUPPORTED,
-		    "%s has format %u, and this quorated knows %d: install a "
-		    "newer quorated",
-		    v->path, format, STORE_FORMAT);
-	if (!span_eq(have, span_of(want, sizeof(want))))
-		return err_set(e, E_CORRUPT,
-		    "%s is not what its name says: put the data directory "
-		    "back as it was",
-		    v->path);
-	return E_OK;
-}
-
 /* read_only: a damaged raft/, of which only the named rows are read. */
 static enum code open_tables(
     struct env *v, enum env_kind kind, bool read_only, struct err *e)
@@ -148,7 +118,7 @@ static enum code open_tables(
 	lrc = mdb_dbi_open(txn, "meta", make, &v->meta);
 	if (lrc == 0 && !read_only)
 		lrc = mdb_dbi_open(txn, "rows", make | keys, &v->rows);
-	rc = lrc == 0 ? check_format(v, txn, kind, e)
+	rc = lrc == 0 ? format_check(v, txn, kind, e)
 		      : env_fail(v, lrc, "opening the tables of", e);
 	if (rc == E_OK) /* the tables' handles last */
 		rc = env_commit(v, &txn, e);

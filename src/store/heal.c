@@ -159,6 +159,7 @@ static enum code fill_new(struct store *s, const struct env *v,
 	if (rc != E_OK)
 		return rc;
 	if ((rc = log_begin(v, txn, &s->durable, &hard, begin, e)) == E_OK &&
+	    (rc = format_put(v, txn, ENV_RAFT, store_level(s), e)) == E_OK &&
 	    (!s->bound ||
 		(rc = identity_put(v, txn, &s->identity, e)) == E_OK) &&
 	    (rc = meta_put(v, txn, META_REPAIR, span_str(s->log_damage), e)) ==

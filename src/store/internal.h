@@ -18,6 +18,7 @@ struct env {
 	MDB_dbi rows, meta;
 	unsigned refs; /* under store.lock */
 	char *path;
+	uint32_t level; /* that its META_FORMAT names */
 	atomic_bool
 	    *damaged; /* the store's: something that was read is wrong */
 };
@@ -180,6 +181,15 @@ struct store {
 
 char *store_path(const struct store *s, const char *name); /* to free() */
 enum code store_bind_state(struct store *s, struct err *e) MUST_CHECK;
+
+/* ---- format.c ---- */
+
+/* Read META_FORMAT into v->level, or write it if the environment is new.
+ * E_UNSUPPORTED: a later release wrote it. */
+enum code format_check(
+    struct env *v, MDB_txn *txn, enum env_kind kind, struct err *e) MUST_CHECK;
+enum code format_put(const struct env *v, MDB_txn *txn, enum env_kind kind,
+    uint32_t level, struct err *e) MUST_CHECK;
 
 /* ---- log.c ---- */
 

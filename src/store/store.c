@@ -325,6 +325,8 @@ enum code store_bootstrap(const struct store_config *config,
 		rc = err_set(e, E_EXISTS,
 		    "%s holds a node's log already: choose another directory",
 		    s->dir);
+	if (rc == E_OK && config->level != 0)
+		rc = store_set_level(s, config->level, e);
 	if (rc == E_OK)
 		rc = store_bind(s, id, e);
 	if (rc == E_OK)

@@ -17,7 +17,7 @@
 #include "ca/db.h"
 #include "raft.h"
 
-#define STORE_FORMAT 1   /* of both environments */
+#define STORE_FORMAT 1   /* of both environments, at feature level 6 */
 #ifdef QUORATE_SANITIZED /* its shadow leaves less room */
 #define STORE_MAP_SIZE_DEFAULT (1ULL << 37)
 #else
@@ -34,6 +34,7 @@ struct store_config {
 	uint64_t reserve;  /* store_space_check refuses below it */
 	unsigned raft_flags, state_flags; /* more of LMDB's: tests only */
 	bool has_peers; /* what is damaged can be had from them */
+	uint32_t level; /* store_bootstrap: for store_set_level; 0: level 6 */
 };
 
 /* Open, finish an interrupted snapshot installation, verify the pages of both
@@ -65,6 +66,14 @@ enum code store_identity(const struct store *s, struct store_identity *out,
 enum code store_bootstrap(const struct store_config *config,
     const struct store_identity *id, const struct raft_hard_state *hs,
     const struct raft_entry *entries, size_t n, struct err *e) MUST_CHECK;
+
+/* ---- Which builds may open it ---- */
+
+/* The feature level that a build must support to open the directory. */
+uint32_t store_level(const struct store *s);
+/* Set it, durably.  At CA_LEVEL_1_0 the row is the one that 1.0 writes. */
+enum code store_set_level(
+    struct store *s, uint32_t level, struct err *e) MUST_CHECK;
 
 /* ---- Damage ---- */
 

@@ -380,6 +380,9 @@ void command_fields(
 	case CA_ADMIN_SET_ROOT:
 		next_root_fields(f, &w->set_root, &p->u.set_root);
 		break;
+	case CA_ADMIN_SET_LEVEL:
+		level_fields(f, &w->set_level, &p->u.set_level);
+		break;
 	default:
 		field_fault(
 		    f, "a command of a kind not known here: %d", (int)p->kind);

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "wire/field.h"
+#include "wire/schema.h"
 
 #define SIGNATURES_MAX 16
 
@@ -243,6 +244,8 @@ static void genesis_fields(
 		field_bytes(
 		    f, &w->issuers[i], &p->issuers[i], CERT_MAX, "issuer");
 	policy_fields(f, &w->policy, &p->policy);
+	if (f->reading ? w->level != NULL : p->level.level != 0)
+		level_fields(f, &w->level, &p->level);
 }
 
 /* The message that the signed bytes are, and what its signature is over:
@@ -399,6 +402,8 @@ static void entry_fields(
 		field_fault(
 		    f, "an entry of a kind not known here: %d", (int)p->kind);
 	}
+	if (f->reading)
+		confirmations_fields(f, w, p);
 }
 
 /* Of an entry that does not decode, its format says more than its first field
@@ -411,8 +416,14 @@ static void blame_format(struct span in, struct err *e)
 	uint32_t tag;
 
 	reader_init(&r, in);
-	if (scan_field(&r, &tag, &format, &val) && tag == 1 << 3 &&
-	    format != CA_FORMAT_VERSION)
+	if (!scan_field(&r, &tag, &format, &val) || tag != 1 << 3)
+		return;
+	if (format > ca_level_max())
+		err_set(e, E_INVAL,
+		    "the entry has format %llu, of another version: this build "
+		    "supports up to feature level %u; install a later release",
+		    (unsigned long long)format, ca_level_max());
+	else if (format < CA_FORMAT_VERSION)
 		err_set(e, E_INVAL,
 		    "the entry has format %llu, of another version: "
 		    "quorate " QUORATE_VERSION " reads format %d",
@@ -428,23 +439,39 @@ enum code wire_entry_decode(struct span in, struct ca_entry *out,
 
 	memset(out, 0, sizeof(*out));
 	entry_fields(&f, &w, out);
+	if (f.rc == E_OK && out->format < CA_LEVEL_1_1 &&
+	    wire_entry_level(in) > CA_LEVEL_1_0)
+		field_fault(
+		    &f, "log entry: a field that format %u lacks", out->format);
 	if (f.rc == E_INVAL)
 		blame_format(in, e);
 	return fields_read_end(&f, mem);
+}
+
+/* The entry in out begins at `start` with its format, a tag and one byte. */
+static void set_format(struct buf *out, size_t start)
+{
+	out->p[start + 1] = (uint8_t)wire_entry_level(
+	    span_of(out->p + start, out->len - start));
 }
 
 static enum code encode(struct buf *out, uint64_t time_ms, uint64_t proposer,
     struct ca_entry en, struct err *e)
 {
 	Quorate__Entry *w = NULL;
+	size_t start = out->len;
 	struct fields f;
+	enum code rc;
 
 	en.format = CA_FORMAT_VERSION;
 	en.time_ms = time_ms;
 	en.proposer = proposer;
 	fields_write(&f, e);
 	entry_fields(&f, &w, &en);
-	return fields_write_end(&f, w, out);
+	rc = fields_write_end(&f, w, out);
+	if (rc == E_OK)
+		set_format(out, start);
+	return rc;
 }
 
 enum code wire_entry_encode(struct buf *out, uint64_t time_ms,
@@ -506,6 +533,8 @@ static void put_varint(struct buf *out, uint64_t v)
 enum code wire_signed_entry(struct buf *out, enum ca_kind kind,
     uint64_t time_ms, uint64_t proposer, struct span signed_msg, struct err *e)
 {
+	size_t start = out->len;
+
 	if (kind != CA_GENESIS && kind != CA_ADMIN)
 		return err_set(e, E_INVAL, "nobody signs entries of that kind");
 	put_varint(out, 1 << 3);
@@ -517,6 +546,8 @@ enum code wire_signed_entry(struct buf *out, enum ca_kind kind,
 	put_varint(out, time_ms);
 	put_varint(out, FIELD_PROPOSER << 3);
 	put_varint(out, proposer);
+	if (!out->failed)
+		set_format(out, start);
 	return buf_check(out, e);
 }
 

@@ -100,6 +100,15 @@ void operator_fields(
 void policy_fields(struct fields *f, Quorate__Policy **at, struct ca_policy *p);
 void command_fields(
     struct fields *f, Quorate__AdminCommand **at, struct ca_admin *p);
+/* level.c */
+void level_fields(struct fields *f, Quorate__Level **at, struct ca_level *p);
+void confirmation_fields(
+    struct fields *f, Quorate__Confirmation **at, struct ca_confirmation *p);
+/* At most CA_VERSION_MAX letters, digits and . + - ~ */
+void version_field(struct fields *f, ProtobufCBinaryData *w, struct span *p);
+/* Of an entry whose body is copied already. */
+void confirmations_fields(
+    struct fields *f, Quorate__Entry *w, struct ca_entry *p);
 /* mesh.c */
 void head_fields(struct fields *f, Quorate__Head **at, struct ca_head *p);
 

@@ -2,6 +2,7 @@
  * of its own: it needs the core, and hardly anybody does. */
 #include <stdlib.h>
 
+#include "wire/schema.h"
 #include "wire/wire.h"
 
 /* What the learner signed comes in an entry of which nothing else counts. */
@@ -12,7 +13,9 @@ static enum code take_signed(struct raft_span context, struct ca_entry *entry,
 	enum code rc =
 	    wire_entry_decode(span_of(context.p, context.len), entry, &mem, e);
 
-	if (rc == E_OK && entry->kind == CA_SET_MEMBER)
+	/* The level in force is not known here, so only 1.0's fields count. */
+	if (rc == E_OK && entry->kind == CA_SET_MEMBER &&
+	    wire_entry_level(span_of(context.p, context.len)) == CA_LEVEL_1_0)
 		*out = entry->u.set_member;
 	wire_free(mem);
 	return rc == E_NOMEM ? rc : E_OK;

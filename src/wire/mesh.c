@@ -249,6 +249,13 @@ static void status_fields(
 	field_u64(f, &w->issued, &p->issued);
 	field_u64(f, &w->refused, &p->refused);
 	field_u64(f, &w->published, &p->published);
+	version_field(f, &w->version, &p->version);
+	field_u32(f, &w->level_max, &p->level_max);
+	field_u32(f, &w->level, &p->level);
+	if (field_has(f, w->confirmation, p->confirmation))
+		confirmation_fields(f, &w->confirmation,
+		    field_room(
+			f, &p->confirmation, 1, sizeof(*p->confirmation)));
 }
 
 /* ---- Snapshots ---- */
@@ -322,17 +329,27 @@ static void hello_fields(
 static void mesh_fields(
     struct fields *f, Quorate__MeshMessage **at, struct wire_mesh *p)
 {
+	const Quorate__MeshMessage__BodyCase fenced =
+	    QUORATE__MESH_MESSAGE__BODY_FENCED_RAFT;
 	Quorate__MeshMessage *w =
 	    field_part(f, at, &quorate__mesh_message__descriptor);
 
 	if (w == NULL)
 		return;
-	if (f->reading)
-		p->kind = (enum wire_mesh_kind)w->body_case;
-	else
-		w->body_case = (Quorate__MeshMessage__BodyCase)p->kind;
+	if (f->reading) {
+		p->fenced = w->body_case == fenced;
+		p->kind =
+		    p->fenced ? WIRE_RAFT : (enum wire_mesh_kind)w->body_case;
+	} else {
+		w->body_case = p->fenced && p->kind == WIRE_RAFT
+				   ? fenced
+				   : (Quorate__MeshMessage__BodyCase)p->kind;
+	}
 	switch (p->kind) {
-	case WIRE_RAFT: message_fields(f, &w->raft, &p->u.raft); break;
+	case WIRE_RAFT:
+		message_fields(
+		    f, p->fenced ? &w->fenced_raft : &w->raft, &p->u.raft);
+		break;
 	case WIRE_STATUS: status_fields(f, &w->status, &p->u.status); break;
 	case WIRE_HELLO: hello_fields(f, &w->hello, &p->u.hello); break;
 	case WIRE_CHUNK: chunk_fields(f, &w->chunk, &p->u.chunk); break;

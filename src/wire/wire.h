@@ -62,6 +62,9 @@ enum code wire_signed_encode(struct buf *out, struct span payload,
 enum code wire_signed_entry(struct buf *out, enum ca_kind kind,
     uint64_t time_ms, uint64_t proposer, struct span signed_msg,
     struct err *e) MUST_CHECK;
+/* Append confirmations to the entry that wire_signed_entry has just made. */
+enum code wire_entry_confirm(struct buf *entry,
+    const struct ca_confirmation *list, size_t n, struct err *e) MUST_CHECK;
 /* Check an envelope as a front does before it proposes it: decodes like
  * wire_entry_decode of the entry it would become.  out->signed_bytes is the
  * signature input in both. */
@@ -115,6 +118,9 @@ struct wire_status {
 	uint64_t published;            /* as front_ops gives it */
 	const struct wire_link *links; /* WIRE_LINKS_MAX at most */
 	size_t links_n;
+	struct span version; /* empty, and 0 in the next two: it runs 1.0 */
+	uint32_t level_max, level; /* supported; in force there */
+	const struct ca_confirmation *confirmation; /* or NULL */
 };
 
 struct wire_row {
@@ -141,6 +147,7 @@ struct wire_ack {
 
 struct wire_mesh {
 	enum wire_mesh_kind kind;
+	bool fenced; /* WIRE_RAFT: in a field that 1.0 does not read */
 	union {
 		struct raft_message raft;
 		struct wire_status status;

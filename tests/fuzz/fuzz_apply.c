@@ -13,6 +13,7 @@
 #include <openssl/rand.h>
 
 #include "ca/internal.h"
+#include "ca/upgrade.h"
 #include "fuzz.h"
 #include "play.h"
 
@@ -45,7 +46,7 @@ static const RAND_METHOD draws = {.bytes = draw};
 /* ---- What was reached ---- */
 
 #define KINDS (CA_RESPONDER + 1)
-#define COMMANDS (CA_ADMIN_DELEGATE + 1)
+#define COMMANDS (CA_ADMIN_SET_LEVEL + 1)
 #define MEMBERS (CA_MEMBER_VOTER + 1)
 static unsigned long kinds[KINDS][2], commands[COMMANDS][2], members[MEMBERS];
 static unsigned long portions; /* of revocations that go on */
@@ -312,6 +313,8 @@ static void draw_command(struct play *p, struct ca_admin *c)
 		c->kind = CA_ADMIN_SET_PROFILE;
 	else if (how >= 246)
 		c->kind = CA_ADMIN_DELEGATE;
+	else if (how >= 242)
+		c->kind = CA_ADMIN_SET_LEVEL;
 }
 
 static void make_command(struct play *p, struct ca_admin *c, struct buf *own)
@@ -353,8 +356,30 @@ static void make_command(struct play *p, struct ca_admin *c, struct buf *own)
 	case CA_ADMIN_SET_POLICY: set_something(p, c); return;
 	case CA_ADMIN_SET_PROFILE: profile(p, &c->u.set_profile); return;
 	case CA_ADMIN_DELEGATE: delegate(p, c, own); return;
+	case CA_ADMIN_SET_LEVEL: /* one that the build lacks would stop apply */
+		c->u.set_level.level =
+		    rarely(p) ? 1 + pick(p, ca_level_max()) : ca_level_max();
+		return;
 	case CA_ADMIN_SET_ROOT:     /* takes two roots: test_roots.c */
 	case CA_ADMIN_SHUN: return; /* none is drawn */
+	}
+}
+
+static void confirm(struct play *p, struct buf *out)
+{
+	for (size_t i = 0; i < p->view->nodes_n; i++) {
+		uint64_t id = p->view->nodes[i].id;
+		struct ca_confirmation c = {.node = nearly(p, id),
+		    .time_ms = nearly(p, p->now_ms),
+		    .level = (uint32_t)nearly(p, ca_level_max())};
+		FREED struct buf input = {0}, sig = {0};
+
+		ca_confirmation_input(&input, p->view->trust_domain, &c);
+		domain_sign(p->d, &sig,
+		    KEY_API + (unsigned)((id - 1) % DOMAIN_NODES),
+		    buf_span(&input), way(p));
+		c.sig = buf_span(&sig);
+		MUST(wire_entry_confirm(out, &c, 1, &err));
 	}
 }
 
@@ -375,6 +400,8 @@ static void make_admin(struct play *p, struct buf *out)
 	if (ca_changes_trust(list[0].kind) != rarely(p))
 		env.chain = span_of(p->view->chain, SHA256_LEN);
 	domain_admin(p->d, out, &env);
+	if (list[0].kind == CA_ADMIN_SET_LEVEL)
+		confirm(p, out);
 	for (size_t i = 0; i < env.n; i++)
 		buf_clear(&p->crls[i]);
 }

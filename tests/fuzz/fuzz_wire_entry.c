@@ -4,6 +4,7 @@
 
 #include "../unit/wire/sample.h"
 #include "fuzz.h"
+#include "wire/schema.h"
 
 /* A node that is gone may come without its keys: the encoder writes zeroes. */
 static bool keyless(const struct ca_entry *en)
@@ -25,7 +26,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (wire_entry_decode(span_of(data, size), &en, &mem, NULL) != E_OK)
 		return 0;
 	tell_entry(&told, &en);
-	if (en.format == CA_FORMAT_VERSION && !keyless(&en)) {
+	if (en.format == wire_entry_level(span_of(data, size)) &&
+	    !keyless(&en)) {
 		if (sample_encode(&bytes, &en, NULL) != E_OK ||
 		    wire_entry_decode(buf_span(&bytes), &again, &mem2, NULL) !=
 			E_OK)

@@ -64,6 +64,18 @@ static enum code csr(struct sample *s, int kind, struct buf *b)
 	return wire_csr_request_encode(b, &r, NULL);
 }
 
+static enum code entry_7(struct sample *s, int kind, struct buf *b)
+{
+	s->level_7 = true;
+	return entry(s, kind, b);
+}
+
+static enum code mesh_7(struct sample *s, int kind, struct buf *b)
+{
+	s->level_7 = true;
+	return mesh(s, kind, b);
+}
+
 static enum code envelope(struct sample *s, int kind, struct buf *b)
 {
 	struct ca_envelope env;
@@ -104,6 +116,10 @@ static const struct {
     {"audit", "acme", entry, CA_ACME},
     {"audit", "responder", entry, CA_RESPONDER},
     {"audit", "member", entry, CA_SET_MEMBER},
+    {"wire_entry", "genesis7", entry_7, CA_GENESIS},
+    {"wire_entry", "admin7", entry_7, CA_ADMIN},
+    {"wire_mesh", "raft7", mesh_7, WIRE_RAFT},
+    {"wire_mesh", "status7", mesh_7, WIRE_STATUS},
 };
 
 /* Three small ones of each. */

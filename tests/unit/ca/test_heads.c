@@ -365,7 +365,7 @@ static void expect_unsound(const char *what, size_t row)
 /* E_CORRUPT would have a node set it aside, and begin a new one. */
 TEST(a_state_of_another_format_is_not_taken_for_damaged)
 {
-	static const uint8_t later[] = {CA_FORMAT_VERSION + 1};
+	const uint8_t later[] = {(uint8_t)(ca_level_max() + 1)};
 
 	some_history();
 	MUST(state_put(w.ca, CA_T_META, span_str(META_SCALARS),

@@ -165,7 +165,7 @@ static void take_bundles(struct session *s, struct ca_view *view)
 enum code __wrap_session_trust(
     struct session *s, const struct ca_view **out, struct err *e)
 {
-	static struct ca_view view;
+	static struct ca_view view = {.level = CA_LEVEL_1_0};
 	static struct ca_profile web; /* as in desk.h */
 	static struct buf root, crl;
 

@@ -302,6 +302,31 @@ static void policy(struct sample *s, struct ca_policy *p)
 	names(s, p->witnesses, &p->witnesses_n, CA_WITNESS_LEN_MAX);
 }
 
+static void version(struct sample *s, struct span *v)
+{
+	static const char *const some[] = {
+	    "", "1.1.0", "2.0.0~rc1+b2", "1.1.0-dev.aaaaaaaaaaaaaaaaaaaaa"};
+
+	if (s->told != NULL)
+		tell(s, v->p, v->len);
+	else
+		*v = span_str(some[sample_below(s, 4)]);
+}
+
+static void level(struct sample *s, struct ca_level *l)
+{
+	ONE_OF(l->level, 1, 300);
+	version(s, &l->release);
+}
+
+static void confirmation(struct sample *s, struct ca_confirmation *c)
+{
+	U64(c->node);
+	U64(c->time_ms);
+	U64(c->level);
+	bytes(s, &c->sig, CA_SIG_MAX);
+}
+
 static void genesis(struct sample *s, struct ca_genesis *g)
 {
 	bytes(s, &g->signature, CA_SIG_MAX);
@@ -315,6 +340,8 @@ static void genesis(struct sample *s, struct ca_genesis *g)
 	for (size_t i = 0; i < g->issuers_n; i++)
 		bytes(s, &g->issuers[i], 8192);
 	policy(s, &g->policy);
+	if (s->told != NULL ? g->level.level != 0 : s->level_7 && coin(s))
+		level(s, &g->level);
 }
 
 static void selection(struct sample *s, struct ca_select *m)
@@ -438,7 +465,7 @@ static void sign_crl(struct sample *s, struct ca_sign_crl *c)
 
 static void command(struct sample *s, struct ca_admin *c)
 {
-	ONE_OF(c->kind, 1, 16);
+	ONE_OF(c->kind, 1, s->level_7 ? CA_ADMIN_SET_LEVEL : CA_ADMIN_SET_ROOT);
 	FLAG(c->force);
 	switch (c->kind) {
 	case CA_ADMIN_SET_NODE: node(s, &c->u.set_node); break;
@@ -482,6 +509,7 @@ static void command(struct sample *s, struct ca_admin *c)
 		bytes(s, &c->u.set_root.crl, 65536);
 		bytes(s, &c->u.set_root.sig, CA_SIG_MAX);
 		break;
+	case CA_ADMIN_SET_LEVEL: level(s, &c->u.set_level); break;
 	}
 }
 
@@ -519,6 +547,8 @@ static void entry(struct sample *s, struct ca_entry *en)
 	case CA_FREEZE_CRL: freeze(s, &en->u.freeze_crl); break;
 	case CA_SIGN_CRL: sign_crl(s, &en->u.sign_crl); break;
 	}
+	for (size_t i = 0; i < en->confirmations_n; i++)
+		confirmation(s, &en->confirmations[i]);
 }
 
 /* ---- What nodes send each other ---- */
@@ -600,6 +630,19 @@ static void vouched(struct sample *s, struct wire_vouched *v)
 		raw(s, v->proof.hash[i], SHA256_LEN);
 }
 
+static void status_level(struct sample *s, struct wire_status *t)
+{
+	struct ca_confirmation *c;
+
+	version(s, &t->version);
+	U64(t->level_max);
+	U64(t->level);
+	if (there(s, t->confirmation)) {
+		t->confirmation = c = many(s, t->confirmation, 1, sizeof(*c));
+		confirmation(s, c);
+	}
+}
+
 static void status(struct sample *s, struct wire_status *t)
 {
 	struct ca_signed_head *heads;
@@ -620,6 +663,8 @@ static void status(struct sample *s, struct wire_status *t)
 	U64(t->published);
 	FLAG(t->issuing);
 	FLAG(t->full);
+	if (s->told != NULL || s->level_7)
+		status_level(s, t);
 	bytes(s, &t->shun, 400);
 	COUNT(t->heads_n, WIRE_HEADS_MAX);
 	t->heads = heads = many(s, t->heads, t->heads_n, sizeof(*heads));
@@ -672,7 +717,11 @@ static void chunk(struct sample *s, struct wire_chunk *c)
 static void mesh(struct sample *s, struct wire_mesh *m)
 {
 	switch (m->kind) {
-	case WIRE_RAFT: message(s, &m->u.raft); break;
+	case WIRE_RAFT:
+		if (s->told != NULL || s->level_7)
+			FLAG(m->fenced);
+		message(s, &m->u.raft);
+		break;
 	case WIRE_STATUS: status(s, &m->u.status); break;
 	case WIRE_HELLO:
 		U64(m->u.hello.index);

@@ -11,6 +11,7 @@ struct sample {
 	uint64_t state;
 	struct sample_block *blocks;
 	struct buf *told; /* not NULL: fields are told, none is made */
+	bool level_7;     /* what is made may have the fields of that level */
 };
 void sample_init(struct sample *s, uint64_t seed);
 void sample_free(struct sample *s); /* and all that was made with it */

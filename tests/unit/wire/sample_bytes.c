@@ -46,9 +46,11 @@ enum code sample_encode(
 	case CA_ADMIN: rc = sample_signed(&msg, &en->u.admin, e); break;
 	default: return wire_entry_encode(out, t, by, en, e);
 	}
-	return rc != E_OK
-		   ? rc
-		   : wire_signed_entry(out, en->kind, t, by, buf_span(&msg), e);
+	if (rc == E_OK)
+		rc = wire_signed_entry(out, en->kind, t, by, buf_span(&msg), e);
+	return rc != E_OK ? rc
+			  : wire_entry_confirm(
+				out, en->confirmations, en->confirmations_n, e);
 }
 
 enum code sample_encoded(

@@ -201,7 +201,7 @@ TEST(many_small_parts_are_too_many)
 
 TEST(mesh_messages_of_no_known_kind)
 {
-	struct wire_mesh m = {.kind = (enum wire_mesh_kind)6};
+	struct wire_mesh m = {.kind = (enum wire_mesh_kind)15};
 	struct wire_memory *mem;
 	FREED struct buf b = {0};
 
@@ -211,7 +211,7 @@ TEST(mesh_messages_of_no_known_kind)
 	assert_int_equal(b.len, 0);
 	assert_int_equal(wire_mesh_decode(SPAN_EMPTY, &m, &mem, NULL), E_INVAL);
 	assert_int_equal(
-	    wire_mesh_decode(span_of("\x32\x00", 2), &m, &mem, NULL), E_INVAL);
+	    wire_mesh_decode(span_of("\x7a\x00", 2), &m, &mem, NULL), E_INVAL);
 }
 
 TEST(csr_requests_are_bounded)

@@ -132,8 +132,8 @@ TEST(log_entries_are_read_strictly)
 	expect_entry(buf_span(&b), "field 3 excludes");
 	buf_clear(&b);
 	buf_add_span(&b, buf_span(&good));
-	number(&b, 18, 1);
-	expect_entry(buf_span(&b), "field 18 is not known");
+	number(&b, 63, 1);
+	expect_entry(buf_span(&b), "field 63 is not known");
 	buf_clear(&b);
 	number(&b, 99, 1);
 	wrapped(3, &b, "field 99 is not known");
@@ -145,8 +145,8 @@ TEST(log_entries_are_read_strictly)
 	field(&b, 1, "\x30\x01", 2); /* a payload with field 6 */
 	wrapped(4, &b, "command: field 6 is not known");
 	buf_clear(&b);
-	field(&b, 1, "\x48\x01", 2); /* with field 9 */
-	wrapped(2, &b, "Genesis: field 9 is not known");
+	field(&b, 1, "\xf8\x03\x01", 3); /* with field 63 */
+	wrapped(2, &b, "Genesis: field 63 is not known");
 }
 
 /* An entry that only looks like a lack of memory would end every node. */

@@ -1,0 +1,175 @@
+/* test_level.c -- Which level an entry needs, and the messages of level 7. */
+#include "../test.h"
+#include "sample.h"
+#include "wire/schema.h"
+
+#define ROUNDS 200
+
+static struct ca_entry en, out;
+
+static enum code decode(struct span bytes)
+{
+	struct wire_memory *mem = NULL;
+	enum code rc = wire_entry_decode(bytes, &out, &mem, &err);
+
+	wire_free(mem);
+	return rc;
+}
+
+static void assert_comes_back(struct span bytes)
+{
+	FREED struct buf told = {0}, heard = {0};
+	struct wire_memory *mem;
+
+	MUST(wire_entry_decode(bytes, &out, &mem, &err));
+	tell_entry(&told, &en);
+	tell_entry(&heard, &out);
+	assert_true(span_eq(buf_span(&told), buf_span(&heard)));
+	wire_free(mem);
+}
+
+static bool has_level(const struct ca_entry *of)
+{
+	bool has = of->kind == CA_GENESIS && of->u.genesis.level.level != 0;
+
+	for (size_t i = 0; of->kind == CA_ADMIN && i < of->u.admin.commands_n;
+	     i++)
+		has |= of->u.admin.commands[i].kind == CA_ADMIN_SET_LEVEL;
+	return has;
+}
+
+TEST(an_entry_has_format_7_exactly_if_it_has_a_field_that_1_0_lacks)
+{
+	size_t new_ones = 0;
+
+	for (uint64_t seed = 0; seed < ROUNDS * SAMPLE_KINDS; seed++) {
+		FREED struct buf b = {0};
+		struct sample s;
+
+		sample_init(&s, seed);
+		s.level_7 = true;
+		sample_entry(&s, sample_kinds[seed % SAMPLE_KINDS], &en);
+		en.format = has_level(&en) ? CA_LEVEL_1_1 : CA_LEVEL_1_0;
+		new_ones += has_level(&en);
+		MUST(sample_encode(&b, &en, &err));
+		assert_int_equal(wire_entry_level(buf_span(&b)), en.format);
+		assert_comes_back(buf_span(&b));
+		sample_free(&s);
+	}
+	assert_true(new_ones > ROUNDS / 4);
+}
+
+static void make_finalize(struct buf *b, const char *release)
+{
+	static struct ca_admin c = {.kind = CA_ADMIN_SET_LEVEL};
+	static struct ca_confirmation by[2];
+
+	c.u.set_level = (struct ca_level){7, span_str(release)};
+	by[0] = (struct ca_confirmation){1, 1000, 7, span_str("one")};
+	by[1] = (struct ca_confirmation){2, 2000, 8, span_str("two")};
+	en = (struct ca_entry){.format = CA_LEVEL_1_1,
+	    .time_ms = 5,
+	    .proposer = 1,
+	    .kind = CA_ADMIN,
+	    .u.admin = {.trust_domain = span_str("td"),
+		.commands = &c,
+		.commands_n = 1},
+	    .confirmations = by,
+	    .confirmations_n = 2};
+	MUST(sample_encode(b, &en, &err));
+}
+
+/* Every later release must read these: docs/formats.md. */
+TEST(the_entry_that_raises_the_level_is_these_bytes)
+{
+	static const char want[] =
+	    "\x08\x07\x22\x26\x0a\x24\x0a\x02td\x12\x10"
+	    "\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0"
+	    "\x22\x0c\x8a\x01\x09\x08\x07\x12\x05"
+	    "1.1.0"
+	    "\x80\x01\x05\x88\x01\x01"
+	    "\x92\x01\x0c\x08\x01\x10\x07\x18\xe8\x07\x22\x03one"
+	    "\x92\x01\x0c\x08\x02\x10\x08\x18\xd0\x0f\x22\x03two";
+	FREED struct buf b = {0};
+
+	make_finalize(&b, "1.1.0");
+	assert_int_equal(b.len, sizeof(want) - 1);
+	assert_memory_equal(b.p, want, b.len);
+	assert_comes_back(buf_span(&b));
+}
+
+TEST(a_new_field_does_not_pass_as_format_6)
+{
+	FREED struct buf b = {0};
+
+	make_finalize(&b, "1.1.0");
+	b.p[1] = CA_LEVEL_1_0;
+	REFUSED(decode(buf_span(&b)), E_INVAL, "a field that format 6 lacks");
+}
+
+TEST(a_new_field_counts_even_where_it_is_empty)
+{
+	static const char mark[] = "\x08\x06\x48\x01",
+			  empty[] = "\x08\x06\x48\x01\x92\x01\x00";
+
+	assert_int_equal(wire_entry_level(span_of(mark, sizeof(mark) - 1)), 6);
+	assert_int_equal(
+	    wire_entry_level(span_of(empty, sizeof(empty) - 1)), 7);
+}
+
+TEST(confirmations_come_only_with_the_command_that_raises_the_level)
+{
+	const struct ca_confirmation c = {.node = 1};
+	FREED struct buf b = {0};
+
+	MUST(wire_mark_encode(&b, 1, 1, 1, &err));
+	MUST(wire_entry_confirm(&b, &c, 1, &err));
+	b.p[1] = CA_LEVEL_1_1;
+	REFUSED(decode(buf_span(&b)), E_INVAL, "raises no level");
+}
+
+TEST(a_version_is_short_and_harmless_in_a_terminal)
+{
+	static const struct {
+		const char *release, *why;
+	} rows[] = {{"1.1\x1b[2J", "the byte 0x1b"}, {"<b>", "the byte 0x3c"},
+	    {"1.1.0-dev.aaaaaaaaaaaaaaaaaaaaaa", "version"}};
+
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+		FREED struct buf b = {0};
+
+		make_finalize(&b, rows[i].release);
+		REFUSED(decode(buf_span(&b)), E_INVAL, rows[i].why);
+	}
+}
+
+TEST(an_entry_of_a_later_level_asks_for_a_later_release)
+{
+	static const char later[] = "\x08\x63\xf8\x03\x01";
+
+	REFUSED(decode(span_of(later, sizeof(later) - 1)), E_INVAL,
+	    "install a later release");
+}
+
+TEST(statuses_and_fenced_messages_come_back)
+{
+	for (uint64_t seed = 0; seed < ROUNDS; seed++) {
+		FREED struct buf b = {0}, told = {0}, heard = {0};
+		static struct wire_mesh sent, got;
+		struct wire_memory *mem;
+		struct sample s;
+
+		sample_init(&s, seed);
+		s.level_7 = true;
+		sample_mesh(&s, seed % 2 == 0 ? WIRE_RAFT : WIRE_STATUS, &sent);
+		MUST(wire_mesh_encode(&b, &sent, &err));
+		/* 1.0 knows fields 1 to 5. */
+		assert_int_equal(b.p[0] >> 3 > 5, sent.fenced);
+		MUST(wire_mesh_decode(buf_span(&b), &got, &mem, &err));
+		tell_mesh(&told, &sent);
+		tell_mesh(&heard, &got);
+		assert_true(span_eq(buf_span(&told), buf_span(&heard)));
+		wire_free(mem);
+		sample_free(&s);
+	}
+}
