@@ -238,10 +238,11 @@ deps:
 	$(wildcard tests/raft/*.mk) $(wildcard tests/mutants/rules.mk) \
 	$(wildcard tests/fuzz/rules.mk) $(wildcard tests/bench/rules.mk) \
 	$(wildcard tests/load/rules.mk) $(wildcard tests/traitor/rules.mk) \
-	$(wildcard chaos/rules.mk)
+	$(wildcard tests/releases/rules.mk) $(wildcard chaos/rules.mk)
 
 # What scripts on real nodes run.
-NODE_PROGRAMS = $(BINS) $(TRACE_CHECK) $(LOAD_PROGRAMS) $(TRAITOR) $(PLANTED)
+NODE_PROGRAMS = $(BINS) $(TRACE_CHECK) $(LOAD_PROGRAMS) $(TRAITOR) $(PLANTED) \
+	$(NEXT_PROGRAMS)
 TEST_PROGRAMS = $(ALL_TESTS) $(SIM_PROGRAM) $(SIM_STORE) $(MUTANT_PROGRAMS) \
 	$(CONFORMANCE) $(DIFF) $(NODE_PROGRAMS)
 # The corpora run under sanitizers in `make test` too.
@@ -276,7 +277,7 @@ fuzz-replays: $(FUZZ_REPLAYS)
 THREADED := base pki store mesh auth audit http front client kube node cli
 .PHONY: asan-programs tsan-programs
 asan-programs: $(ALL_TESTS) $(SIM_PROGRAM) $(SIM_STORE)
-	@printf '%s\n' $(ALL_TESTS) >$(B)/unit-tests
+	@printf '%s\n' $(sort $(ALL_TESTS)) >$(B)/unit-tests
 tsan-programs: $(foreach m,$(THREADED),$(TESTS_$(m)))
 	@printf '%s\n' $^ >$(B)/unit-tests
 
