@@ -10,6 +10,7 @@
 
 #include "base/fs.h"
 #include "base/text.h"
+#include "ca/levels.h"
 
 /* ---- Reading ---- */
 
@@ -148,8 +149,9 @@ static enum code open_join(struct datadir *p, const char *dir, struct err *e)
 		rc = config_list_add(&p->servers, s != NULL ? s : "", e);
 	}
 	if (rc == E_OK) {
-		json_t *req = json_pack(
-		    "{s:s, s:s, s:s}", "auth", auth, "body", body, "mac", mac);
+		json_t *req = json_pack("{s:s, s:s, s:s, s:s, s:i}", "auth",
+		    auth, "body", body, "mac", mac, "version", QUORATE_VERSION,
+		    "level", (int)ca_level_max());
 		char *text = req != NULL ? json_dumps(req, 0) : NULL;
 
 		if (text == NULL || !buf_add_str(&p->join_request, text))
