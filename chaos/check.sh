@@ -1,6 +1,7 @@
 #!/bin/bash
 # The chaos stage of `make test-all`: under a plan of faults every rule holds and
-# finds its planted errors, and a node that really drops a record is found.
+# finds its planted errors, also on the way from 1.0 to the next level; and a node
+# that really drops a record is found.
 # How soon all are well is for `make chaos` to judge: tests are not timed.
 set -u
 cd "$(dirname "$0")/.." || exit
@@ -11,6 +12,23 @@ echo "$out"
 [[ $out != skip* ]] || exit 0
 [ $rc = 0 ] || printf 'not '
 echo "ok every rule holds under faults"
+
+if ! out=$(GOTOOLCHAIN=local go test -C chaos -mod=readonly -buildvcs=false . 2>&1); then
+	printf '%s\nnot ' "$out"
+	rc=1
+fi
+echo "ok at least a third of the random plans mix versions"
+
+if out=$(chaos/run.sh -plan chaos/plans/mixed -seed 1 -patience 60s -plant -report /dev/null 2>&1) &&
+	grep -q '^versions: 1\.0\.0 and .* 1 accepted; level 7 ' <<<"$out" &&
+	grep -q ' rollback 0 ' <<<"$out" &&
+	[ "$(grep -c 'finalize is refused' <<<"$out")" = 2 ]; then
+	sed -n 's/^versions: /# &/p' <<<"$out"
+else
+	printf '%s\nnot ' "$out"
+	rc=1
+fi
+echo "ok every rule holds through upgrades from 1.0, a rollback and finalization"
 
 # For the right reason: it is a record that is missing, and on that node.  This
 # one runs as it would without namespaces.

@@ -84,6 +84,9 @@ func (w *world) startClients() func() {
 
 func (w *world) watchLeader(n *node, term *atomic.Uint64) error {
 	s, err := read[status](w, n.https("/v1/status"))
+	if err == nil {
+		w.books.sawVersion(n, s)
+	}
 	if s.Role == "leader" && s.Term > term.Load() {
 		term.Store(s.Term)
 		note(&w.books, &w.books.Terms, Term{n.name, now()})

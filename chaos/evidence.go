@@ -22,6 +22,11 @@ type Evidence struct {
 	Incidents []string
 	Served    map[string]int // how often each kind of client got what it wanted
 
+	Mixed     bool // the trust domain began at the release's level
+	Installs  []Install
+	Finalizes []Finalize
+	Sightings []Sighting
+
 	// In the end
 	Tree    tlog.Tree
 	Issuers map[string]Issuer
@@ -101,6 +106,8 @@ type Record struct {
 // Final is what a node has when all is over.
 type Final struct {
 	Node, Head string
+	Version    string
+	Level      int
 	Log        []Record
 	Rebuilt    map[string][]byte // some certificates, by serial
 	CRLs       []byte

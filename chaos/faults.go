@@ -69,6 +69,8 @@ var faults = map[string]func(blow) error{
 
 	"replace":       blow.replaceNode,
 	"upgrade":       blow.upgrade,
+	"rollback":      blow.rollBack,
+	"finalize":      blow.finalize,
 	"rotate-issuer": func(b blow) error { return b.rotate("issuer", "rotate", b.at.name) },
 	"rotate-root":   func(b blow) error { return b.rotate("root", "rotate", "--force") },
 	"traitor":       blow.betray,
@@ -79,7 +81,9 @@ func possible(kind string) bool {
 	case "api-away", "kill-api":
 		return *clusters > 0
 	case "upgrade":
-		return *oldBuild != ""
+		return begin.mixed()
+	case "rollback", "finalize":
+		return fromRelease()
 	case "traitor":
 		return *size >= 5
 	}
@@ -265,15 +269,8 @@ func (b blow) rush() error {
 
 // Its disk is lost with it.
 func (b blow) replaceNode() error {
+	defer b.apartFromFinalize(b.at)()
 	return cmp.Or(b.at.down(syscall.SIGKILL), b.replace(b.at))
-}
-
-func (b blow) upgrade() error {
-	b.at.Lock()
-	b.at.program = *build + "/bin/quorated"
-	b.at.Unlock()
-	b.span = 0
-	return b.end(syscall.SIGTERM)
 }
 
 func (b blow) rotate(command ...string) error {
@@ -282,6 +279,7 @@ func (b blow) rotate(command ...string) error {
 
 // Not the lies that make two logs: after those nothing is issued, as the threat model says.
 func (b blow) betray() error {
+	defer b.apartFromFinalize(b.at)()
 	lies := []string{"snapshot", "unfinished", "commit", "heads", "learners", "future", "flood", "work", "frames", "lead"}
 	lie := lies[b.dice.IntN(len(lies))]
 	if err := b.at.down(syscall.SIGKILL); err != nil {

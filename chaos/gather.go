@@ -49,6 +49,10 @@ func (w *world) settle() error {
 		crls, _ := w.fetch(n.plain("/crl.pem"))
 		file, _ := os.ReadFile(path(n.name + ".published/ca-crl.pem"))
 		f := Final{Node: n.name, Head: fmt.Sprint(h, err), CRLs: crls, Published: map[string]string{"publish.dir": string(file)}}
+		s, silent := read[status](w, n.https("/v1/status"))
+		if due = cmp.Or(due, silent); silent == nil {
+			f.Version, f.Level = s.Version, s.level()
+		}
 		if n.api.IsValid() {
 			f.Published["its ConfigMap"] = configMap(n)
 		}
@@ -129,7 +133,7 @@ func (w *world) proveHeads() error {
 }
 
 // No fault that is tried here explains one of these.
-var alarming = regexp.MustCompile(`(?m)^\S+ +error +\S+ +(apply_held|diverged|state_damaged|log_damaged|signer_broken_message|signer_refused_entry).*`)
+var alarming = regexp.MustCompile(`(?m)^\S+ +error +\S+ +(apply_held|diverged|level_unsupported|state_damaged|log_damaged|signer_broken_message|signer_refused_entry).*`)
 
 func (w *world) readEvents(n *node) {
 	for _, line := range alarming.FindAllString(string(must(os.ReadFile(path("log/"+n.name)))), -1) {

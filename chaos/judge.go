@@ -26,6 +26,8 @@ var rules = map[string]func(*Evidence, complaint){
 	"revoked":      crlsAreExact,
 	"heads":        headsAgree,
 	"equal":        allEqual,
+	"finalize":     finalizeNeedsAll,
+	"level":        levelsAgree,
 	"healing":      healsInTime,
 	"incident": func(e *Evidence, broken complaint) {
 		for _, text := range e.Incidents {

@@ -17,7 +17,7 @@ var (
 	build    = flag.String("build", "", "the build folder")
 	folder   = flag.String("folder", "", "an empty one, for the nodes")
 	clusters = flag.Int("kube", 0, "so many clusters have an API server, which run.sh started")
-	oldBuild = flag.String("old", "", "nodes begin with this build folder's daemon, and are upgraded")
+	oldBuild = flag.String("old", "", "all nodes begin with this build folder's daemon, or with 1.0.0, and are upgraded")
 	size     = flag.Int("nodes", 3, "3, 5 or 7")
 	seed     = flag.Uint64("seed", rand.Uint64N(1e6), "of the faults")
 	length   = flag.Duration("for", time.Minute, "of faults")
@@ -70,7 +70,8 @@ func main() {
 		sumRuns()
 		return
 	}
-	steps := drawnSteps
+	begin = chooseRollout()
+	var steps func(func([]planned) bool)
 	if *planFile != "" {
 		steps = plannedSteps(*planFile)
 	}
@@ -79,6 +80,9 @@ func main() {
 	stop := w.startClients()
 	if *lossy {
 		need(w.dropRecord())
+	}
+	if steps == nil {
+		steps = begin.steps(*seed, w.stages())
 	}
 	for step := range steps {
 		if !w.strike(step) {

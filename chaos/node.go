@@ -25,8 +25,9 @@ type node struct {
 
 	sync.Mutex
 	program string
-	pid     int // 0: it does not run
-	held    int // so many faults keep it from being started
+	old     bool // that is the old build's
+	pid     int  // 0: it does not run
+	held    int  // so many faults keep it from being started
 	killed  bool
 }
 

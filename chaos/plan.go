@@ -43,24 +43,17 @@ func draw(dice *rand.Rand, kind string) planned {
 		span: time.Duration(float64(least) * math.Pow(float64(most/least), dice.Float64()))}
 }
 
-// Seeds that follow each other begin 50 pairs apart.
-func drawnSteps(yield func([]planned) bool) {
-	all, end := pairs(), now()+*length
-	for i := *seed * 50; now() < end; i++ {
-		pair, dice := all[i%uint64(len(all))], rand.New(rand.NewPCG(*seed, i))
-		first := dice.IntN(2)
-		a, b := draw(dice, pair[first]), draw(dice, pair[1-first])
-		b.after = time.Duration(dice.Int64N(int64(min(a.span, 2*time.Second))))
-		if slices.Contains([]string{"upgrade", "replace", "rotate-issuer", "rotate-root"}, a.kind) {
-			b.after /= 30 // these take no longer than they must
-		}
-		if pair == [2]string{"replace", "traitor"} {
-			b.place = a.place + 1
-		}
-		if possible(a.kind) && possible(b.kind) && !yield([]planned{a, b}) {
-			return
-		}
+func drawPair(dice *rand.Rand, pair [2]string) []planned {
+	first := dice.IntN(2)
+	a, b := draw(dice, pair[first]), draw(dice, pair[1-first])
+	b.after = time.Duration(dice.Int64N(int64(min(a.span, 2*time.Second))))
+	if slices.Contains([]string{"upgrade", "rollback", "finalize", "replace", "rotate-issuer", "rotate-root"}, a.kind) {
+		b.after /= 30 // these take no longer than they must
 	}
+	if pair == [2]string{"replace", "traitor"} {
+		b.place = a.place + 1
+	}
+	return []planned{a, b}
 }
 
 // A line is a step: KIND PLACE SPAN [AFTER], with + between them.
@@ -68,7 +61,7 @@ func plannedSteps(file string) func(func([]planned) bool) {
 	var steps [][]planned
 	dice := rand.New(rand.NewPCG(*seed, 0))
 	for line := range strings.Lines(string(must(os.ReadFile(file)))) {
-		if line, _, _ = strings.Cut(line, "#"); strings.TrimSpace(line) == "" {
+		if line, _, _ = strings.Cut(line, "#"); strings.TrimSpace(line) == "" || strings.Fields(line)[0] == beginWord {
 			continue
 		}
 		var step []planned
@@ -101,9 +94,9 @@ func (w *world) target(kind string, from int) *node {
 	for i := range *size {
 		n := w.nodes[(from+i)%*size]
 		n.Lock()
-		runs, upgraded := n.pid != 0 && n.held == 0, n.program == *build+"/bin/quorated"
+		runs, old := n.pid != 0 && n.held == 0, n.old
 		n.Unlock()
-		if runs && !(kind == "upgrade" && upgraded) {
+		if runs && !(kind == "upgrade" && !old) && !(kind == "rollback" && old) {
 			return n
 		}
 	}
@@ -124,7 +117,9 @@ func (w *world) strike(plan []planned) bool {
 			}
 			from := now()
 			say("%s %d %v %v (%s)", p.kind, p.place, p.span.Round(time.Millisecond), p.after.Round(time.Millisecond), at.name)
-			if err := faults[p.kind](blow{w, at, p.span, rand.New(rand.NewPCG(p.seed, 0))}); err != nil {
+			if err := faults[p.kind](blow{w, at, p.span, rand.New(rand.NewPCG(p.seed, 0))}); err == errNotDone {
+				return
+			} else if err != nil {
 				w.books.incident("%s of %s: %v", p.kind, at.name, err)
 			}
 			step.Faults[i] = Fault{p.kind, at.name, from, now()}

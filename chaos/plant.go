@@ -40,6 +40,26 @@ var errorsToPlant = []struct {
 	{"identity", "an impostor's is logged", func(e *Evidence) { e.Finals[0].Log[0].URI = identity(coveted) }},
 	{"equal", "a node ends with another state", func(e *Evidence) { e.Finals[1].Head = "" }},
 	{"equal", "what is published is old", func(e *Evidence) { e.Finals[1].Published["publish.dir"] = "" }},
+	{"finalize", "it is accepted while a member runs 1.0", func(e *Evidence) {
+		e.Installs = append(e.Installs, Install{e.Clusters[1], true, now()})
+		e.Finalizes = append(e.Finalizes, Finalize{Accepted: true, From: now(), Until: now()})
+	}},
+	{"finalize", "a refused one raises the level", func(e *Evidence) {
+		e.Mixed, e.Finalizes, e.Finals[0].Level = true, []Finalize{{Refused: true}}, releaseLevel+1
+	}},
+	{"finalize", "a node is at the next level too early", func(e *Evidence) {
+		e.Mixed, e.Sightings[0].Level = true, releaseLevel+1
+	}},
+	{"level", "a node ends at another level", func(e *Evidence) { e.Finals[1].Level++ }},
+	{"level", "an accepted finalize is lost", func(e *Evidence) {
+		e.Mixed, e.Sightings, e.Finalizes = true, nil, []Finalize{{Accepted: true}}
+		for i := range e.Finals {
+			e.Finals[i].Level = releaseLevel
+		}
+	}},
+	{"level", "a rollback leaves the new build running", func(e *Evidence) {
+		e.Installs, e.Finals[1].Version = append(e.Installs, Install{e.Clusters[1], true, now()}), "other"
+	}},
 	{"healing", "a node stays behind", func(e *Evidence) { e.Steps[0].Well += *patience }},
 	{"incident", "a node ends by itself", func(e *Evidence) { e.Incidents = []string{"ended"} }},
 }

@@ -140,11 +140,12 @@ type run struct {
 	Certificates int      `json:"certificates"`
 	Violations   []string `json:"violations"`
 	Pairs        []string `json:"pairs"` // that were on at the same time
+	Versions     Versions `json:"versions"`
 }
 
 func (e *Evidence) run(verdict []string) run {
 	r := run{Commit: *commit, Began: began.UTC().Format(time.RFC3339), Seed: *seed, Nodes: *size, Kube: *clusters,
-		Certificates: len(e.Held), Violations: verdict}
+		Certificates: len(e.Held), Violations: verdict, Versions: e.versions()}
 	for _, s := range e.Steps {
 		r.Faults += len(s.Faults)
 		r.Hours = math.Floor(1000*(s.Healed-e.Steps[0].From).Hours()) / 1000
@@ -172,7 +173,7 @@ func (e *Evidence) writePage(r run) {
 	need(template.Must(template.New("").Funcs(template.FuncMap{"x": x,
 		"width": func(from, until time.Duration) int { return max(2, x(until-from)) },
 		"row":   func(i int) int { return 8 + i%2*14 },
-	}).Parse(pageText)).Execute(&out, map[string]any{"Run": r, "Lanes": lanes, "Windows": windows, "Ticks": ticks, "End": now(), "Served": e.Served}))
+	}).Parse(pageText)).Execute(&out, map[string]any{"Run": r, "Lanes": lanes, "Windows": windows, "Ticks": ticks, "End": now(), "Served": e.Served, "Sightings": e.Sightings}))
 	need(os.WriteFile(*page, out.Bytes(), 0o644))
 }
 
@@ -188,6 +189,7 @@ func report(e *Evidence, verdict []string) {
 	for _, what := range slices.Sorted(maps.Keys(e.Served)) {
 		fmt.Printf("%8d %s\n", e.Served[what], what)
 	}
+	fmt.Println("versions:", r.Versions)
 	for _, v := range verdict {
 		fmt.Println("VIOLATION", v)
 	}

@@ -8,7 +8,9 @@ set -u
 # shellcheck source=tests/mesh/lib.sh
 . "$ROOT/tests/mesh/lib.sh"
 cd "$ROOT" || exit 3
-PATH=$PATH:/usr/sbin KUBE=${KUBE:-0} old=${FROM:+$B/chaos/$FROM}
+PATH=$PATH:/usr/sbin KUBE=${KUBE:-0} old=${FROM:+$B/chaos/$FROM/build}
+# The program gets the release from tests/releases/build.sh, when a run needs it.
+case ${FROM-} in 1.0.0 | 6949725) old=1.0.0 ;; esac
 
 if [ -z "${BUILT-}" ]; then
 	need_go chaos
@@ -21,9 +23,9 @@ if [ -z "${BUILT-}" ]; then
 	[ "$KUBE" = 0 ] || peers_need
 	go build -C chaos -mod=readonly -buildvcs=false -o "$B/chaos/chaos" . &&
 		preload_make skew && preload_make disk && preload_make relay || exit 3
-	if [ -n "$old" ] && [ ! -x "$old/build/bin/quorated" ]; then
-		mkdir -p "$old" && git archive "$FROM" | tar -x -C "$old" &&
-			make -s -C "$old" -j"$(nproc)" B=build all >/dev/null || exit 3
+	if [[ $old == */build && ! -x $old/bin/quorated ]]; then
+		mkdir -p "${old%/*}" && git archive "$FROM" | tar -x -C "${old%/*}" &&
+			make -s -C "${old%/*}" -j"$(nproc)" B=build all >/dev/null || exit 3
 	fi
 	BUILT=yes B=$B PEER=${PEER-} exec "${apart[@]}" chaos/run.sh -commit "$(git describe --always --dirty --exclude '*' 2>/dev/null)" "$@"
 fi
@@ -45,7 +47,7 @@ for cluster in "${names[@]:0:KUBE}"; do
 	node_kill "api-$cluster"
 done
 "${TIED[@]}" "$B/chaos/chaos" -build "$B" -folder "$T" -net "$NET.0" -kube "$KUBE" -report "$B/chaos/report.html" \
-	${old:+-old "$old/build"} "$@"
+	${old:+-old "$old"} "$@"
 rc=$?
 # shellcheck disable=SC2034 # world_end looks at it
 [ $rc = 0 ] || { KEEP_WORLD=yes && echo "the nodes' data and logs: $T"; }

@@ -30,6 +30,7 @@ const (
 
 type world struct {
 	network
+	versions
 	books    books
 	nodes    []*node
 	leader   atomic.Pointer[node]
@@ -45,14 +46,16 @@ type world struct {
 // A refusal is a command's word that nothing was done.
 type refusal struct{ error }
 
-func (w *world) quorate(args ...string) error {
+func (w *world) quorate(args ...string) error { return w.quorateOf(*build, args...) }
+
+func (w *world) quorateOf(buildFolder string, args ...string) error {
 	life := persistence
 	if w.hasty.Load() > 0 {
 		life = 5*time.Millisecond + rand.N(150*time.Millisecond)
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), life)
 	defer cancel()
-	c := exec.CommandContext(ctx, *build+"/bin/quorate", args...)
+	c := exec.CommandContext(ctx, buildFolder+"/bin/quorate", args...)
 	said, err := c.CombinedOutput()
 	log := must(os.OpenFile(path("log/commands"), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600))
 	defer log.Close()
@@ -118,7 +121,8 @@ func read[T any](w *world, url string) (v T, err error) {
 
 type status struct {
 	ID, Term, Applied uint64
-	Role              string
+	Role, Version     string
+	Level             int
 }
 
 type member struct {
@@ -183,7 +187,7 @@ func (w *world) join(n *node) error {
 		if err := w.order("token", "create", "--cluster", n.name, "--out", token); err != nil {
 			return err
 		}
-		return w.quorate(n.settings("join", "--token-file", token, "--no-wait")...)
+		return w.setUp(n, "join", "--token-file", token, "--no-wait")
 	})
 	if err != nil {
 		return err
@@ -253,7 +257,7 @@ func (w *world) balance(own *node) {
 }
 
 func (w *world) addMachine(i byte) *node {
-	n := &node{name: string('a' + i), held: 1, program: *build + "/bin/quorated",
+	n := &node{name: string('a' + i), held: 1,
 		ip: address(among, 1+i), balancer: address(around, 17+i)}
 	if int(i) < *clusters {
 		n.api = address(around, 201+i)
@@ -264,9 +268,7 @@ func (w *world) addMachine(i byte) *node {
 	if onLoopback() {
 		w.relayTo(n)
 	}
-	if *oldBuild != "" {
-		n.program = *oldBuild + "/bin/quorated"
-	}
+	w.install(n, begin.mixed() && begin.old[i])
 	if *lossy && int(i) == *size-1 {
 		n.program += "-planted"
 	}
@@ -279,10 +281,11 @@ func (w *world) addMachine(i byte) *node {
 
 func newWorld() *world {
 	w := &world{}
+	w.oldFolder, w.books.Mixed = findOldBuild(), begin.mixed()
 	w.around = w.machine(outside())
 	first := w.addMachine(0)
-	need(w.quorate(first.settings("init", "--trust-domain", trustDomain, "--cluster", first.name, "--admin", path("admin"),
-		"--settle", "0", "--passphrase-file", path("passphrase"), "--cheap-sealing")...))
+	need(w.setUp(first, "init", "--trust-domain", trustDomain, "--cluster", first.name, "--admin", path("admin"),
+		"--settle", "0", "--passphrase-file", path("passphrase"), "--cheap-sealing"))
 	w.operator = &http.Client{Timeout: 4 * time.Second,
 		Transport: transport(must(tls.LoadX509KeyPair(path("admin/operator.pem"), path("admin/operator.key"))))}
 	first.id.Store(1)
