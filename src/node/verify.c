@@ -153,7 +153,7 @@ static struct job **slot_of(struct verifier *v, struct span raw)
 void verify_expect(struct node *n, struct span raw)
 {
 	struct verifier *v = n->verifier;
-	struct job **at, *j;
+	struct job **at, *j = NULL;
 
 	if (raw.len == 0 || raw.len > RAW_MAX)
 		return;
@@ -163,9 +163,12 @@ void verify_expect(struct node *n, struct span raw)
 		job_free(*at);
 		*at = *v->queue_end = j;
 		v->queue_end = &j->next;
-		pthread_cond_signal(&v->wake);
 	}
 	pthread_mutex_unlock(&v->lock);
+	/* After the unlock, or the thread would wake only to wait for the lock.
+	 */
+	if (j != NULL)
+		pthread_cond_signal(&v->wake);
 }
 
 void verify_own(struct node *n, struct span raw, const struct ca_issuer *is)

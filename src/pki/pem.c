@@ -20,6 +20,8 @@ enum code pki_pem_add(
 {
 	uint8_t line[PEM_LINE / 3 * 4 + 1];
 
+	/* One allocation: the text is 65/48 of der, and two boundaries. */
+	(void)buf_reserve(out, der.len + der.len / 2 + 2 * strlen(label) + 40);
 	put_boundary(out, "-----BEGIN ", label);
 	for (size_t at = 0; at < der.len; at += PEM_LINE) {
 		size_t left = der.len - at;
