@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/text.h"
@@ -16,6 +17,7 @@
 #define LOOK "quorate issuer list"
 #define ANSWER_MS 5000
 #define MAKING_MS 120000 /* of six RSA keys; some ten seconds as a rule */
+#define MAKING_PAUSE_MS 50
 #define TRIES 5          /* while others change trust at the same time */
 
 /* ---- Its next keys ---- */
@@ -53,6 +55,7 @@ static enum code ask_node(struct session *s, const struct ca_view *v,
 	       json_is_true(json_object_get(*out, "making"))) {
 		json_decref(*out);
 		*out = NULL;
+		usleep(MAKING_PAUSE_MS * 1000);
 		if (clock_mono_ms() > until_ms)
 			rc = err_set(e, E_UNAVAILABLE,
 			    "it is still making keys, and goes on when it is "

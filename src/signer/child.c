@@ -22,7 +22,7 @@
 #include "base/log_event.h"
 #include "ca/responder.h"
 #include "pki/issuer_keys.h"
-#include "signer/internal.h"
+#include "signer/rsa_store.h"
 
 #define BATCH 32                   /* requests taken at once */
 #define SECURE_HEAP_LEN (2U << 20) /* for OpenSSL's private numbers */
@@ -39,6 +39,7 @@ struct child {
 	struct buf crl;      /* rows of a CRL, the same */
 	struct ca_head head; /* the last one that was signed */
 	struct newest_head newest;
+	bool keys_checked; /* report_lost_keys has run */
 	struct buf sig;
 	struct mmsghdr in[BATCH], out[BATCH];
 	struct iovec in_iov[BATCH], out_iov[BATCH];
@@ -84,18 +85,24 @@ static enum code start(struct child *c, int fd, pid_t parent,
     const struct signer_config *config, struct err *e)
 {
 	enum code rc = sandbox_isolate(fd, parent, e);
+	int keygen_fd = 0; /* none: a token has no RSA keys */
 
+	if (rc == E_OK && !is_token(config->token))
+		rc = keygen_start(&keygen_fd, config, e);
 	if (rc != E_OK)
 		return rc;
 	if (CRYPTO_secure_malloc_init(SECURE_HEAP_LEN, SECURE_HEAP_MIN) == 0)
 		return err_set(e, E_NOMEM, "no memory for OpenSSL's keys");
 	rc = keys_open(&c->keys, config->dir, config->token, e);
+	if (rc == E_OK && keygen_fd > 0)
+		rc = keys_open_stored(&c->keys, config->dir, keygen_fd, e);
 	if (rc == E_OK)
 		rc = warm_up(c, e);
 	if (rc == E_OK)
 		rc = head_open(&c->newest, config->dir, e);
 	if (rc == E_OK && !config->no_seccomp)
-		rc = sandbox_lock(c->newest.fd, c->keys.token.fd, e);
+		rc = sandbox_lock(c->newest.fd,
+		    keygen_fd > 0 ? keygen_fd : c->keys.token.fd, e);
 	return rc;
 }
 
@@ -223,6 +230,24 @@ static void answer_ok(struct signer_answer *a, const struct ca_issue *i)
 	a->signature_len = i->signature.len;
 }
 
+/* The member whose log key this is, or NULL. */
+static const struct ca_node *own_node(const struct child *c)
+{
+	for (size_t i = 0; c->trust != NULL && i < c->trust->nodes_n; i++)
+		if (!c->trust->nodes[i].removed &&
+		    memcmp(c->trust->nodes[i].log_key, c->keys.log_key,
+			CA_LOG_KEY_LEN) == 0)
+			return &c->trust->nodes[i];
+	return NULL;
+}
+
+static bool is_own(const struct child *c, const struct ca_issuer *is)
+{
+	const struct ca_node *self = own_node(c);
+
+	return is != NULL && self != NULL && is->node == self->id;
+}
+
 /* Into c->from and c->from_key. */
 static enum code find_issuer(
     struct child *c, const uint8_t key_id[CA_KEY_ID_LEN], struct err *e)
@@ -236,6 +261,9 @@ static enum code find_issuer(
 	c->from = (struct leaf_issuer){.trust = c->trust};
 	if (is != NULL)
 		rc = keys_find(&c->keys, is->spki, &c->from_key, e);
+	if (rc == E_NOTFOUND && is_own(c, is) &&
+	    keys_check_file(&c->keys, is->spki, e) != E_OK)
+		return E_CONFLICT;
 	if (rc == E_NOTFOUND)
 		return err_set(e, E_CONFLICT,
 		    "the root has signed no issuer of this node with that key");
@@ -388,30 +416,42 @@ static enum code answer_tree_head(
 	    &m.head, c->trust, c->keys.log_secret, out->u.done.sig, e);
 }
 
+/* Issuers are signed years ahead: a lost key must not come to light only when
+ * its turn has come. */
+static void report_lost_keys(struct child *c)
+{
+	uint64_t now_s = clock_unix_ms() / 1000;
+
+	for (size_t i = 0; i < c->trust->issuers_n; i++) {
+		const struct ca_issuer *is = &c->trust->issuers[i];
+		struct err e = {0};
+
+		if (is_own(c, is) && is->state == CA_ISSUER_ACTIVE &&
+		    is->not_after_s > now_s &&
+		    keys_check_file(&c->keys, is->spki, &e) != E_OK)
+			log_event(EV_signer_key_missing, "why=\"%s\"", e.text);
+	}
+}
+
 static enum code answer_show(
     struct child *c, struct span packet, struct msg_reply *out, struct err *e)
 {
 	struct msg_show m;
+	enum code rc;
 
 	take_whole(&m, sizeof(m), packet);
 	(void)out;
 	if (m.head.by_n > CA_LIST_MAX)
 		broken("shown head");
-	return head_show(&c->newest, c->trust, &m.head, clock_unix_ms(), e);
+	rc = head_show(&c->newest, c->trust, &m.head, clock_unix_ms(), e);
+	if (rc == E_OK && !c->keys_checked) { /* the replay has caught up */
+		c->keys_checked = true;
+		report_lost_keys(c);
+	}
+	return rc;
 }
 
 /* ---- Keys to come ---- */
-
-/* The member whose log key this is, or NULL. */
-static const struct ca_node *own_node(const struct child *c)
-{
-	for (size_t i = 0; c->trust != NULL && i < c->trust->nodes_n; i++)
-		if (!c->trust->nodes[i].removed &&
-		    memcmp(c->trust->nodes[i].log_key, c->keys.log_key,
-			CA_LOG_KEY_LEN) == 0)
-			return &c->trust->nodes[i];
-	return NULL;
-}
 
 static enum code next_keys(struct child *c, uint32_t kind,
     struct ca_issuer_keys *out, uint8_t sig[CA_HEAD_SIG_LEN], struct err *e)

@@ -145,7 +145,10 @@ enum code derive_key(EVP_PKEY **out, const struct derivation *d, struct err *e)
 
 /* ---- RSA ---- */
 
-/* OpenSSL makes no such key from a seed.  So the seed gives two starts, and
+/* Only for keys that 1.0 made, and for new ones at level 6, which 1.0 must be
+ * able to open.
+ *
+ * OpenSSL makes no such key from a seed.  So the seed gives two starts, and
  * each prime is the first from its start on (Brandt and Damgård 1992).  That
  * takes seconds, but only once: with the modulus, divisions find them again. */
 

@@ -20,6 +20,8 @@ struct derivation {
 /* Of any kind but RSA. */
 enum code derive_key(
     EVP_PKEY **out, const struct derivation *d, struct err *e) MUST_CHECK;
+/* RSA keys as 1.0 makes them.  From level 7 on no new key is made in this way
+ * (rsa_store.h). */
 struct rsa_search {     /* zeroes: at its beginning */
 	unsigned found; /* primes */
 	uint32_t
@@ -51,11 +53,15 @@ struct issuer_key {
 	struct token *token;
 	uint8_t number; /* there */
 };
+void issuer_key_free(struct issuer_key *is);
+struct rsa_store;
 struct signer_keys {
 	struct token token;
 	struct issuer_key issuers[CA_KEY_KINDS][ISSUER_KEYS];
 	/* One for each kind, in guarded memory; NULL with a token. */
 	uint8_t (*seeds)[SEED_LEN];
+	uint8_t *file_key; /* seals generated keys; kept as the seeds are */
+	struct rsa_store *stored;    /* NULL until keys_open_stored */
 	struct issuer_key responder; /* for OCSP: P-256, never in a token */
 	uint8_t *log_secret;         /* Ed25519, 64 bytes in guarded memory */
 	uint8_t log_key[CA_LOG_KEY_LEN]; /* its public one */
@@ -66,10 +72,18 @@ struct signer_keys {
  * another key. */
 enum code keys_open(struct signer_keys *k, const char *dir, const char *token,
     struct err *e) MUST_CHECK;
+/* Add the generated RSA keys of dir; not with a token.  keygen_fd: of
+ * keygen_start, borrowed. */
+enum code keys_open_stored(struct signer_keys *k, const char *dir,
+    int keygen_fd, struct err *e) MUST_CHECK;
 void keys_close(struct signer_keys *k);
 /* Ready to sign.  E_NOTFOUND: it is none of this signer's. */
 enum code keys_find(struct signer_keys *k, struct span spki,
     struct issuer_key **out, struct err *e) MUST_CHECK;
+/* For an issuer of this signer's own node.  E_CONFLICT: the file of its key is
+ * missing or damaged. */
+enum code keys_check_file(
+    struct signer_keys *k, struct span spki, struct err *e) MUST_CHECK;
 /* The next that no issuer in v has, with the proof that the node of that mesh
  * key has them.  v NULL: there is no trust domain yet. */
 enum code keys_next(struct signer_keys *k, uint32_t kind,
@@ -81,6 +95,11 @@ enum code keys_check_trust(const struct signer_anchor *a,
 
 /* ---- token.c ---- */
 
+/* uri: as in signer_config. */
+static inline bool is_token(const char *uri)
+{
+	return uri != NULL && uri[0] != '\0';
+}
 /* token_close follows, also after an error. */
 enum code token_open(
     struct token *t, const char *uri, struct err *e) MUST_CHECK;
@@ -134,9 +153,12 @@ enum code leaf_sign(const struct leaf_issuer *from, uint64_t now_s,
  * no core, no ptrace. */
 enum code sandbox_isolate(int fd, pid_t parent, struct err *e) MUST_CHECK;
 /* From here on: messages on SANDBOX_FD, writes to kept_fd in place, questions
- * to token_fd (0: there is none), memory, time, randomness; any other system
- * call ends the process. */
-enum code sandbox_lock(int kept_fd, int token_fd, struct err *e) MUST_CHECK;
+ * to helper_fd (the token's process or the key generator; 0: there is none),
+ * memory, time, randomness; any other system call ends the process. */
+enum code sandbox_lock(int kept_fd, int helper_fd, struct err *e) MUST_CHECK;
+/* The same for the key generator: messages on SANDBOX_FD, and what fs_create
+ * does.  It can open no file that exists. */
+enum code sandbox_lock_keygen(struct err *e) MUST_CHECK;
 
 /* ---- child.c ---- */
 

@@ -1,7 +1,8 @@
 /* keys.c -- keys.sealed: made once, opened by the signer process.
  *
  * A signer may write no file once it runs, and its issuers change every year:
- * so all their keys follow from one seed.
+ * so their keys follow from one seed.  From level 7 on, RSA keys do not: those
+ * are generated, and sealed under a key that follows from it (rsa_store.h).
  *
  * Format: "QSIGNER4", 24 bytes of nonce, then XChaCha20-Poly1305 of that seed
  * (32 bytes), the Ed25519 seed of the log key (32) and the anchor, SHA-256 of
@@ -21,7 +22,7 @@
 #include "base/fs.h"
 #include "ca/words.h"
 #include "pki/issuer_keys.h"
-#include "signer/internal.h"
+#include "signer/rsa_store.h"
 
 #define MAGIC_LEN 8
 #define NONCE_LEN crypto_aead_xchacha20poly1305_ietf_NPUBBYTES
@@ -203,8 +204,11 @@ static void seed_for(
 static enum code issuers_of_seed(
     struct signer_keys *k, const struct secrets *s, struct err *e)
 {
-	if ((k->seeds = sodium_allocarray(CA_KEY_KINDS, SEED_LEN)) == NULL)
+	k->seeds = sodium_allocarray(CA_KEY_KINDS, SEED_LEN);
+	k->file_key = sodium_malloc(RSA_FILE_KEY_LEN);
+	if (k->seeds == NULL || k->file_key == NULL)
 		return err_nomem(e);
+	seed_for(k->file_key, s, "key files");
 	for (size_t i = 0; i < CA_KEY_KINDS; i++)
 		seed_for(k->seeds[i], s, key_words[i]);
 	return E_OK;
@@ -295,25 +299,54 @@ static enum code key_is(struct issuer_key *is, const struct derivation *d,
 								 : rc;
 }
 
-enum code keys_find(struct signer_keys *k, struct span spki,
-    struct issuer_key **out, struct err *e)
+/* d: the first key of that kind, and then the one that was found. */
+static enum code find_derived(struct signer_keys *k, struct span spki,
+    struct derivation *d, struct err *e)
 {
-	struct derivation d;
+	for (; d->number < ISSUER_KEYS; d->number++) {
+		enum code rc = key_is(key_at(k, d), d, spki, e);
 
-	if (first_of(k, ca_key_kind(spki), &d, NULL) != E_OK)
-		return E_NOTFOUND;
-	for (; d.number < ISSUER_KEYS; d.number++) {
-		struct issuer_key *is = *out = key_at(k, &d);
-		enum code rc = key_is(is, &d, spki, e);
-
-		if (rc == E_OK && is->key == NULL)
-			rc = key_make(&is->key, is, &d, 0, e);
-		if (rc == E_OK && is->signing == NULL)
-			is->signing = pki_signing_new(is->key);
 		if (rc != E_NOTFOUND)
 			return rc;
 	}
 	return E_NOTFOUND;
+}
+
+enum code keys_find(struct signer_keys *k, struct span spki,
+    struct issuer_key **out, struct err *e)
+{
+	struct issuer_key *is = rsa_store_find(k->stored, spki);
+	struct derivation d;
+	enum code rc = E_OK;
+
+	if (is != NULL) {
+		if (is->key == NULL)
+			rc = rsa_store_unseal(&is->key, k->stored, is, e);
+	} else {
+		if (first_of(k, ca_key_kind(spki), &d, NULL) != E_OK)
+			return E_NOTFOUND;
+		if ((rc = find_derived(k, spki, &d, e)) != E_OK)
+			return rc;
+		is = key_at(k, &d);
+		if (is->key == NULL)
+			rc = key_make(&is->key, is, &d, 0, e);
+	}
+	if (rc == E_OK && is->signing == NULL)
+		is->signing = pki_signing_new(is->key);
+	*out = is;
+	return rc;
+}
+
+enum code keys_check_file(
+    struct signer_keys *k, struct span spki, struct err *e)
+{
+	struct derivation d;
+
+	if (k->stored == NULL || rsa_store_find(k->stored, spki) != NULL ||
+	    first_of(k, ca_key_kind(spki), &d, NULL) != E_OK || !is_rsa(&d) ||
+	    find_derived(k, spki, &d, NULL) != E_NOTFOUND)
+		return E_OK;
+	return rsa_store_lacks(k->stored, spki, e);
 }
 
 /* ---- Making them ---- */
@@ -384,9 +417,8 @@ static enum code responder_of_seed(
 static enum code keys_load(struct signer_keys *k, const struct secrets *s,
     const char *token, struct err *e)
 {
-	enum code rc = token == NULL || token[0] == '\0'
-			   ? issuers_of_seed(k, s, e)
-			   : issuers_of_token(k, token, e);
+	enum code rc = is_token(token) ? issuers_of_token(k, token, e)
+				       : issuers_of_seed(k, s, e);
 
 	if (rc == E_OK)
 		rc = responder_of_seed(&k->responder, s, e);
@@ -420,16 +452,27 @@ enum code keys_open(
 	return rc;
 }
 
+enum code keys_open_stored(
+    struct signer_keys *k, const char *dir, int keygen_fd, struct err *e)
+{
+	return rsa_store_open(&k->stored, dir, k->file_key, keygen_fd, e);
+}
+
+void issuer_key_free(struct issuer_key *is)
+{
+	EVP_PKEY_CTX_free(is->signing);
+	EVP_PKEY_free(is->key);
+	buf_free(&is->spki);
+}
+
 void keys_close(struct signer_keys *k)
 {
 	for (size_t kind = 0; kind < CA_KEY_KINDS; kind++)
-		for (size_t i = 0; i < ISSUER_KEYS; i++) {
-			EVP_PKEY_CTX_free(k->issuers[kind][i].signing);
-			EVP_PKEY_free(k->issuers[kind][i].key);
-			buf_free(&k->issuers[kind][i].spki);
-		}
-	EVP_PKEY_free(k->responder.key);
-	buf_free(&k->responder.spki);
+		for (size_t i = 0; i < ISSUER_KEYS; i++)
+			issuer_key_free(&k->issuers[kind][i]);
+	issuer_key_free(&k->responder);
+	rsa_store_close(k->stored);
+	sodium_free(k->file_key);
 	token_close(&k->token);
 	sodium_free(k->seeds);
 	sodium_free(k->log_secret);
@@ -461,15 +504,13 @@ static enum code find_unused(struct signer_keys *k, struct derivation d,
 	return E_OK;
 }
 
-static enum code offer(struct issuer_key *is, const struct derivation *d,
+/* Frees key, which is the private half of is. */
+static enum code offer(const struct issuer_key *is, EVP_PKEY *key,
     struct span text, struct ca_issuer_keys *out, struct err *e)
 {
 	struct buf proof = {0};
-	EVP_PKEY *key = NULL;
-	enum code rc = key_make(&key, is, d, 0, e);
+	enum code rc = pki_issuer_sign(&proof, key, text, e);
 
-	if (rc == E_OK)
-		rc = pki_issuer_sign(&proof, key, text, e);
 	if (rc == E_OK) {
 		memcpy(out->keys[out->n].spki, is->spki.p, is->spki.len);
 		out->keys[out->n].spki_len = is->spki.len;
@@ -481,24 +522,60 @@ static enum code offer(struct issuer_key *is, const struct derivation *d,
 	return rc;
 }
 
+static enum code offer_derived(struct signer_keys *k, struct derivation d,
+    const struct ca_view *v, struct span text, struct ca_issuer_keys *out,
+    struct err *e)
+{
+	uint8_t numbers[CA_ISSUERS_AHEAD];
+	size_t n = 0;
+	enum code rc = find_unused(k, d, v, numbers, &n, e);
+
+	for (size_t i = 0; rc == E_OK && i < n; i++) {
+		EVP_PKEY *key = NULL;
+
+		d.number = numbers[i];
+		if ((rc = key_make(&key, key_at(k, &d), &d, 0, e)) == E_OK)
+			rc = offer(key_at(k, &d), key, text, out, e);
+	}
+	return rc;
+}
+
+static enum code offer_stored(struct rsa_store *s, uint32_t kind,
+    const struct ca_view *v, struct span text, struct ca_issuer_keys *out,
+    struct err *e)
+{
+	struct issuer_key *unused[CA_ISSUERS_AHEAD];
+	enum code rc = rsa_store_unused(s, kind, v, unused, e);
+
+	for (size_t i = 0; rc == E_OK && i < CA_ISSUERS_AHEAD; i++) {
+		EVP_PKEY *key = NULL;
+
+		if ((rc = rsa_store_unseal(&key, s, unused[i], e)) == E_OK)
+			rc = offer(unused[i], key, text, out, e);
+	}
+	return rc;
+}
+
 enum code keys_next(struct signer_keys *k, uint32_t kind,
     const struct ca_view *v, const uint8_t mesh_key[CA_MESH_KEY_LEN],
     struct ca_issuer_keys *out, struct err *e)
 {
-	uint8_t text[ISSUER_PROOF_LEN], numbers[CA_ISSUERS_AHEAD];
+	uint8_t bytes[ISSUER_PROOF_LEN];
+	struct span text = span_of(bytes, sizeof(bytes));
 	struct derivation d;
-	size_t n = 0;
 	enum code rc = first_of(k, kind, &d, e);
 
-	if (rc == E_OK)
-		rc = find_unused(k, d, v, numbers, &n, e);
-	*out = (struct ca_issuer_keys){.making = rc == E_TIMEOUT};
-	issuer_proof_text(text, mesh_key);
-	for (size_t i = 0; rc == E_OK && i < n; i++) {
-		d.number = numbers[i];
-		rc = offer(
-		    key_at(k, &d), &d, span_of(text, sizeof(text)), out, e);
-	}
+	*out = (struct ca_issuer_keys){0};
+	if (rc != E_OK)
+		return rc;
+	issuer_proof_text(bytes, mesh_key);
+	/* Below that level the node may go back to 1.0, which reads no key
+	 * files. */
+	if (is_rsa(&d) && v != NULL && v->level >= CA_LEVEL_1_1)
+		rc = offer_stored(k->stored, kind, v, text, out, e);
+	else
+		rc = offer_derived(k, d, v, text, out, e);
+	out->making = rc == E_TIMEOUT;
 	return out->making ? E_OK : rc;
 }
 

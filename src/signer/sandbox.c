@@ -81,42 +81,35 @@ static const int allowed[] = {
     SCMP_SYS(restart_syscall), SCMP_SYS(rt_sigreturn), SCMP_SYS(exit),
     SCMP_SYS(exit_group)};
 
-/* Calls that are allowed with these arguments only. */
-static int allow_some(scmp_filter_ctx f, int kept_fd, int token_fd)
+/* A call that is allowed with that argument only; with any if `with` is zero.
+ */
+struct rule {
+	int call;
+	struct scmp_arg_cmp with;
+};
+
+static int allow(scmp_filter_ctx f, const struct rule *rules, size_t n)
 {
-	const struct scmp_arg_cmp socket = SCMP_A0(SCMP_CMP_EQ, SANDBOX_FD),
-				  no_code =
+	const struct scmp_arg_cmp no_code =
 				      SCMP_A2(SCMP_CMP_MASKED_EQ, PROT_EXEC, 0),
 				  no_file = SCMP_A3(SCMP_CMP_MASKED_EQ,
 				      MAP_ANONYMOUS, MAP_ANONYMOUS);
-	const struct {
-		int call;
-		struct scmp_arg_cmp with;
-	} some[] = {{SCMP_SYS(recvmmsg), socket}, {SCMP_SYS(sendmmsg), socket},
-	    {SCMP_SYS(write), SCMP_A0(SCMP_CMP_EQ, STDERR_FILENO)},
-	    {SCMP_SYS(pwrite64), SCMP_A0(SCMP_CMP_EQ, (scmp_datum_t)kept_fd)},
-	    {SCMP_SYS(mprotect), no_code},
-	    {SCMP_SYS(write), SCMP_A0(SCMP_CMP_EQ, (scmp_datum_t)token_fd)},
-	    {SCMP_SYS(read), SCMP_A0(SCMP_CMP_EQ, (scmp_datum_t)token_fd)}};
-	size_t n = sizeof(some) / sizeof(*some) - (token_fd > 0 ? 0 : 2);
 
-	for (size_t i = 0; i < n; i++)
-		if (seccomp_rule_add(
-			f, SCMP_ACT_ALLOW, some[i].call, 1, some[i].with) != 0)
+	for (size_t i = 0; i < sizeof(allowed) / sizeof(*allowed); i++)
+		if (seccomp_rule_add(f, SCMP_ACT_ALLOW, allowed[i], 0) != 0)
 			return -1;
+	for (size_t i = 0; i < n; i++)
+		if (seccomp_rule_add(f, SCMP_ACT_ALLOW, rules[i].call,
+			rules[i].with.op == 0 ? 0 : 1, rules[i].with) != 0)
+			return -1;
+	if (seccomp_rule_add(
+		f, SCMP_ACT_ALLOW, SCMP_SYS(mprotect), 1, no_code) != 0)
+		return -1;
 	return seccomp_rule_add(
 	    f, SCMP_ACT_ALLOW, SCMP_SYS(mmap), 2, no_code, no_file);
 }
 
-static int allow(scmp_filter_ctx f, int kept_fd, int token_fd)
-{
-	for (size_t i = 0; i < sizeof(allowed) / sizeof(*allowed); i++)
-		if (seccomp_rule_add(f, SCMP_ACT_ALLOW, allowed[i], 0) != 0)
-			return -1;
-	return allow_some(f, kept_fd, token_fd);
-}
-
-enum code sandbox_lock(int kept_fd, int token_fd, struct err *e)
+static enum code lock(const struct rule *rules, size_t n, struct err *e)
 {
 	scmp_filter_ctx f = seccomp_init(SCMP_ACT_KILL_PROCESS);
 	enum code rc = E_OK;
@@ -133,11 +126,42 @@ enum code sandbox_lock(int kept_fd, int token_fd, struct err *e)
 	(void)random_u64();
 	if (seccomp_attr_set(
 		f, SCMP_FLTATR_ACT_BADARCH, SCMP_ACT_KILL_PROCESS) != 0 ||
-	    allow(f, kept_fd, token_fd) != 0)
+	    allow(f, rules, n) != 0)
 		rc = err_set(e, E_INTERNAL, "cannot write the seccomp filter");
 	else if ((failure = seccomp_load(f)) != 0)
 		rc = err_set(e, E_INTERNAL,
 		    "cannot load the seccomp filter: %s", strerror(-failure));
 	seccomp_release(f);
 	return rc;
+}
+
+enum code sandbox_lock(int kept_fd, int helper_fd, struct err *e)
+{
+	const struct scmp_arg_cmp socket = SCMP_A0(SCMP_CMP_EQ, SANDBOX_FD);
+	const struct scmp_arg_cmp helper =
+	    SCMP_A0(SCMP_CMP_EQ, (scmp_datum_t)helper_fd);
+	const struct rule rules[] = {{SCMP_SYS(recvmmsg), socket},
+	    {SCMP_SYS(sendmmsg), socket},
+	    {SCMP_SYS(write), SCMP_A0(SCMP_CMP_EQ, STDERR_FILENO)},
+	    {SCMP_SYS(pwrite64), SCMP_A0(SCMP_CMP_EQ, (scmp_datum_t)kept_fd)},
+	    {SCMP_SYS(write), helper}, {SCMP_SYS(read), helper}};
+
+	return lock(
+	    rules, sizeof(rules) / sizeof(*rules) - (helper_fd > 0 ? 0 : 2), e);
+}
+
+enum code sandbox_lock_keygen(struct err *e)
+{
+	const scmp_datum_t fresh = O_CREAT | O_EXCL;
+	const struct rule rules[] = {
+	    {SCMP_SYS(read), SCMP_A0(SCMP_CMP_EQ, SANDBOX_FD)},
+	    {SCMP_SYS(openat), SCMP_A2(SCMP_CMP_MASKED_EQ, fresh, fresh)},
+	    {SCMP_SYS(openat),
+		SCMP_A2(SCMP_CMP_MASKED_EQ, O_DIRECTORY, O_DIRECTORY)},
+	    {.call = SCMP_SYS(write)}, {.call = SCMP_SYS(fsync)},
+	    {.call = SCMP_SYS(fchmod)}, {.call = SCMP_SYS(close)},
+	    {.call = SCMP_SYS(link)}, {.call = SCMP_SYS(linkat)},
+	    {.call = SCMP_SYS(unlink)}, {.call = SCMP_SYS(unlinkat)}};
+
+	return lock(rules, sizeof(rules) / sizeof(*rules), e);
 }

@@ -18,7 +18,8 @@
 /* seal.key     32 bytes, nobody else's to read (E_DENIED); if it is not there,
  *              systemd's credential quorate.seal
  * keys.sealed  the keys, sealed under it
- * head         the newest head that a majority signed; it may be missing */
+ * head         the newest head that a majority signed; it may be missing
+ * issuer-KEYID.sealed  from level 7 on, one for each RSA key (rsa_store.h) */
 #define SIGNER_SEAL_KEY "seal.key"
 #define SIGNER_KEYS "keys.sealed"
 #define SIGNER_HEAD "head"
@@ -86,7 +87,8 @@ enum code signer_feed(
 
 /* Its next keys, which no issuer has yet: the root may sign for them while its
  * key is open.  sig: by the log key, over issuer_keys_text.  Synchronous.
- * E_CONFLICT: no member has this signer. */
+ * While out->making there are none yet: ask again.  E_CONFLICT: no member has
+ * this signer, or an RSA key could not be stored; E_EXHAUSTED: no more can. */
 enum code signer_next_keys(struct signer *s, uint32_t key_kind,
     struct ca_issuer_keys *out, uint8_t sig[CA_HEAD_SIG_LEN],
     struct err *e) MUST_CHECK;

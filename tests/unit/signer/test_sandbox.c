@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/fs.h"
 #include "base/log_event.h"
 
 static EVP_PKEY *key; /* made before the lock, as the signer's is */
@@ -33,7 +34,8 @@ void after_all(void)
 	close(kept);
 }
 
-static int token; /* 0: the keys are in none */
+static int token;   /* 0: the keys are in none */
+static bool keygen; /* the lock is the key generator's */
 
 /* How a locked process ends that does this; 0 is exit status 0. */
 static int fate_of(void (*deed)(void))
@@ -42,7 +44,8 @@ static int fate_of(void (*deed)(void))
 	pid_t pid = fork();
 
 	if (pid == 0) {
-		if (sandbox_lock(kept, token, &err) != E_OK)
+		if ((keygen ? sandbox_lock_keygen(&err)
+			    : sandbox_lock(kept, token, &err)) != E_OK)
 			_exit(99);
 		deed();
 		_exit(0);
@@ -253,6 +256,43 @@ TEST(a_token_is_asked_and_nobody_else)
 	token = 0;
 	close(pair[0]);
 	close(pair[1]);
+}
+
+/* ---- The key generator ---- */
+
+static char folder[SCRATCH_MAX], file[SCRATCH_MAX + 8];
+
+static void creates_its_file(void)
+{
+	if (fs_create(file, span_str("key"), 0600, NULL) != E_OK)
+		_exit(1);
+}
+
+static void reads_that_file(void)
+{
+	(void)!open(file, O_RDONLY);
+}
+
+static void overwrites_that_file(void)
+{
+	(void)!open(file, O_WRONLY | O_CREAT | O_TRUNC, 0600);
+}
+
+TEST(the_key_generator_creates_files_and_opens_none)
+{
+	void (*const deeds[])(void) = {reads_that_file, overwrites_that_file,
+	    opens_a_socket, reads, forks, makes_code, becomes_dumpable};
+
+	if (SANITIZED)
+		skip();
+	scratch_make(folder);
+	snprintf(file, sizeof(file), "%s/key", folder);
+	keygen = true;
+	assert_int_equal(fate_of(creates_its_file), 0);
+	for (size_t i = 0; i < ROWS(deeds); i++)
+		assert_int_equal(WTERMSIG(fate_of(deeds[i])), SIGSYS);
+	keygen = false;
+	scratch_remove(folder);
 }
 
 /* ---- Isolation ---- */
