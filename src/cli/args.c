@@ -86,17 +86,42 @@ static enum code take_option(
 	return E_OK;
 }
 
+static bool is_spiffe_id(const char *value)
+{
+	return strncmp(value, "spiffe://", 9) == 0;
+}
+
+/* `revoke --identity ID` and `cert find --identity ID`: a SPIFFE ID cannot be
+ * an operator's folder, so it is the operand. */
+static void take_workload(struct cli_args *a)
+{
+	const struct cli_command *c = a->command;
+	size_t kept = 0;
+
+	if (strcmp(c->family, "revoke") != 0 &&
+	    (strcmp(c->family, "cert") != 0 || strcmp(c->verb, "find") != 0))
+		return;
+	for (size_t i = 0; i < a->options_n; i++)
+		if (strcmp(a->options[i].name, "--identity") == 0 &&
+		    is_spiffe_id(a->options[i].value) &&
+		    a->operands_n < CLI_VALUES_MAX)
+			a->operands[a->operands_n++] = a->options[i].value;
+		else
+			a->options[kept++] = a->options[i];
+	a->options_n = kept;
+}
+
 static enum code check_operands(const struct cli_args *a, struct err *e)
 {
 	const struct cli_command *c = a->command;
 	const char *dir = cli_value(a, "--identity");
 
-	if (dir != NULL && strncmp(dir, "spiffe://", 9) == 0)
+	if (dir != NULL && is_spiffe_id(dir))
 		return cli_usage(e,
-		    "--identity is an operator's own folder; a workload goes "
-		    "without it: quorate %s%s%s %.200s",
-		    c->family, c->verb != NULL ? " " : "",
-		    c->verb != NULL ? c->verb : "", dir);
+		    "--identity is an operator's own folder, not a workload; "
+		    "for that workload's certificates: quorate cert find "
+		    "%.170s",
+		    dir);
 	if (a->operands_n < c->least)
 		return cli_usage(e, "%s%s%s needs %s", c->family,
 		    c->verb != NULL ? " " : "", c->verb != NULL ? c->verb : "",
@@ -124,9 +149,10 @@ enum code cli_parse(struct cli_args *a, int argc, char **argv, struct err *e)
 		else
 			a->operands[a->operands_n++] = argv[i];
 	}
-	if (rc == E_OK && a->command != NULL && !cli_flag(a, "--help"))
-		rc = check_operands(a, e);
-	return rc;
+	if (rc != E_OK || a->command == NULL || cli_flag(a, "--help"))
+		return rc;
+	take_workload(a);
+	return check_operands(a, e);
 }
 
 const char *cli_value(const struct cli_args *a, const char *name)

@@ -175,9 +175,13 @@ TEST(mistakes_are_told_in_words)
 		"quorate: a serial has 32 hexadecimal digits, of which the "
 		"first 8 are enough (quorate cert list shows them)\nusage: "
 		"quorate cert show SERIAL [options]; --help says more\n"},
-	    {"cert find --identity spiffe://td/ns/a/sa/b", EXIT_USAGE,
-		"quorate: --identity is an operator's own folder; a workload "
-		"goes without it: quorate cert find spiffe://td/ns/a/sa/b\n"
+	    {"status --identity spiffe://td/ns/a/sa/b", EXIT_USAGE,
+		"quorate: --identity is an operator's own folder, not a "
+		"workload; for that workload's certificates: quorate cert find "
+		"spiffe://td/ns/a/sa/b\n"
+		"usage: quorate status [options]; --help says more\n"},
+	    {"cert find a/c --identity spiffe://td/ns/a/sa/b", EXIT_USAGE,
+		"quorate: unexpected argument \"spiffe://td/ns/a/sa/b\"\n"
 		"usage: quorate cert find ID [options]; --help says more\n"},
 	    {"join --data d", EXIT_USAGE,
 		"quorate: give --token T or --token-file FILE\nusage: quorate "
