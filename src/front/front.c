@@ -129,6 +129,7 @@ enum code front_start(struct front **out, const struct front_config *c,
 	f->ops = *ops;
 	f->token_keys.front = f;
 	pthread_mutex_init(&f->open_lock, NULL);
+	pthread_mutex_init(&f->tree_head.lock, NULL);
 	f->joins = joins_new();
 	f->passes = passes_new();
 	f->acme = acme_new(c);
@@ -191,5 +192,6 @@ void front_stop(struct front *f, unsigned drain_ms)
 	EVP_PKEY_free(f->api_key);
 	grpc_publication_unref(f->trust);
 	pthread_mutex_destroy(&f->open_lock);
+	pthread_mutex_destroy(&f->tree_head.lock);
 	free(f);
 }

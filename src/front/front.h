@@ -207,6 +207,9 @@ struct front_ops {
 	    struct err *e);
 	/* As signer_sign_ocsp.  Likewise. */
 	enum code (*sign_ocsp)(void *ctx, struct ocsp_answer *a, struct err *e);
+	/* As signer_sign_tree_head; time is RFC 3339.  Likewise. */
+	enum code (*sign_tree_head)(void *ctx, const struct ca_head *head,
+	    const char *time, uint8_t sig[CA_HEAD_SIG_LEN], struct err *e);
 	/* How long this node has not been in touch with a quorum, milliseconds:
 	 * what it serves may be that old.  Any thread. */
 	uint64_t (*age_ms)(void *ctx);

@@ -133,6 +133,8 @@ enum code cert_der(struct buf *der, const struct ca_view *v,
 json_t *json_published(uint64_t index);
 /* The newest head that a majority signed, or null. */
 json_t *signed_head(const struct exchange *x);
+/* Adds this node's id and its own signature to o, the JSON of head.  Blocks. */
+void tree_head_add(struct exchange *x, json_t *o, const struct ca_head *head);
 
 /* ---- audit.c ---- */
 
@@ -235,6 +237,11 @@ struct front {
 		uint64_t looked_ms, applied;
 		bool fast;
 	} growth;
+	struct { /* the last one signed: tree_head.c's */
+		pthread_mutex_t lock;
+		struct ca_head head;
+		uint8_t sig[CA_HEAD_SIG_LEN];
+	} tree_head;
 	struct grpc_thread grpc[FRONT_GRPC_THREADS_MAX];
 	size_t grpc_n;
 	/* What front_trust was given last, and its hash; NULL: nothing yet. */

@@ -245,6 +245,7 @@ enum code head_get(struct exchange *x, struct err *e)
 	if (rc != E_OK)
 		return rc;
 	o = json_head(&now);
+	tree_head_add(x, o, &now);
 	json_set(o, "signed", signed_head(x));
 	return json_finish(x, o, e);
 }

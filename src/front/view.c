@@ -2,9 +2,37 @@
  * /v1/state, /v1/blocks. */
 #include "front/service.h"
 
+#include "base/clock.h"
+
 json_t *json_published(uint64_t index)
 {
 	return index == UINT64_MAX ? json_null() : json_u64(index);
+}
+
+/* The key id of the node's newest issuer that has begun, or null. */
+static json_t *current_issuer(const struct ca_view *v, uint64_t node)
+{
+	uint64_t now_s = clock_unix_ms() / 1000;
+	const struct ca_issuer *best = NULL;
+
+	for (size_t i = 0; i < v->issuers_n; i++) {
+		const struct ca_issuer *is = &v->issuers[i];
+
+		if (is->node == node && is->not_before_s <= now_s &&
+		    (best == NULL || is->not_before_s > best->not_before_s) &&
+		    !ca_issuer_passed_over(v, is))
+			best = is;
+	}
+	return best == NULL ? json_null()
+			    : json_hex(best->key_id, sizeof(best->key_id));
+}
+
+/* Not in json_view, which depends on the log alone and reads no clock. */
+static void add_issuers(json_t *nodes, const struct ca_view *v)
+{
+	for (size_t i = 0; i < v->nodes_n && i < json_array_size(nodes); i++)
+		json_set(json_array_get(nodes, i), "issuer",
+		    current_issuer(v, v->nodes[i].id));
 }
 
 enum code view_get(struct exchange *x, struct err *e)
@@ -20,6 +48,7 @@ enum code view_get(struct exchange *x, struct err *e)
 	if (rc == E_OK) {
 		json_t *o = json_view(v);
 
+		add_issuers(json_object_get(o, "nodes"), v);
 		json_set(o, "published",
 		    json_published(x->front->ops.published(x->front->ops.ctx)));
 		rc = json_finish(x, o, e);

@@ -584,6 +584,11 @@ void crl_note_published(
 void responders_check(struct node *n); /* have one made, when it is time */
 enum code responders_sign(void *ctx, struct ocsp_answer *a, struct err *e);
 
+/* ---- tree_head.c ---- */
+
+enum code node_sign_tree_head(void *ctx, const struct ca_head *head,
+    const char *time, uint8_t sig[CA_HEAD_SIG_LEN], struct err *e);
+
 /* ---- pods.c ---- */
 
 /* The node keeps in touch with the API server of its cluster, if it has one. */

@@ -133,6 +133,7 @@ static enum code start_front(struct node *n, struct err *e)
 	    .status = report_status,
 	    .next_keys = next_keys,
 	    .sign_ocsp = responders_sign,
+	    .sign_tree_head = node_sign_tree_head,
 	    .age_ms = report_age_ms,
 	    .published = publish_upto,
 	    .clock_off = report_clock_off,

@@ -271,6 +271,18 @@ static void fake_signed_head(void *ctx, struct ca_signed_head *out)
 	pthread_mutex_unlock(&h->lock);
 }
 
+static enum code fake_sign_tree_head(void *ctx, const struct ca_head *head,
+    const char *time, uint8_t sig[CA_HEAD_SIG_LEN], struct err *e)
+{
+	struct harness *h = ctx;
+
+	(void)time;
+	h->tree_heads++;
+	memset(sig, (int)head->index, CA_HEAD_SIG_LEN);
+	return h->signer_gone ? err_set(e, E_UNAVAILABLE, "the signer is gone")
+			      : E_OK;
+}
+
 static uint64_t fake_id(void *ctx)
 {
 	(void)ctx;
@@ -335,6 +347,7 @@ static enum code start_front(
 	    .ready = fake_ready,
 	    .subscribed = fake_subscribed,
 	    .signed_head = fake_signed_head,
+	    .sign_tree_head = fake_sign_tree_head,
 	    .id = fake_id,
 	    .checkpoint = fake_checkpoint,
 	    .said_head = fake_signed_head};

@@ -42,6 +42,8 @@ struct harness {
 	char seen_dns[700]; /* with commas between them */
 	unsigned issues;
 	atomic_uint subscribed;
+	atomic_uint tree_heads; /* signatures that were asked for */
+	atomic_bool signer_gone;
 	/* Raw clients: where they connect from, and what they say first. */
 	const char *from;
 	struct span greeting;
