@@ -75,8 +75,10 @@ static bool is_default(const struct config *c, const struct config_key *k)
 	struct buf now;
 	bool same;
 
-	if (k->section[0] == '\0')
-		return false; /* what makes this node itself is always shown */
+	/* What makes this node itself is always shown.  A key without help is
+	 * not: 1.0 refuses it, and a node may be rolled back. */
+	if (k->section[0] == '\0' && k->help != NULL)
+		return false;
 	if (k->kind == KIND_TEXT)
 		return strcmp(*(char *const *)config_field_of(c, k), k->def) ==
 		       0;
@@ -147,6 +149,7 @@ bool config_print(struct buf *out, enum config_form form)
 
 	buf_add_str(out, heads[form]);
 	for (size_t i = 0; i < CONFIG_KEYS; i++)
-		print_key(out, form, &config_keys[i]);
+		if (config_keys[i].help != NULL)
+			print_key(out, form, &config_keys[i]);
 	return !out->failed;
 }

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
+#include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -124,6 +125,8 @@ enum code datadir_stage_begin(
 
 static enum code not_free(const char *path, struct err *e)
 {
+	if (datadir_check_format(path, e) != E_OK)
+		return E_UNSUPPORTED;
 	return err_set(e, E_EXISTS,
 	    "%s is there already and not empty; nothing was changed: choose "
 	    "another folder, or remove it if it is no longer needed",
@@ -248,9 +251,16 @@ enum code datadir_need_log(const char *folder, struct err *e)
 	char log[PATH_MAX];
 	enum code rc = fs_join(log, sizeof(log), folder, "raft/data.mdb", e);
 
-	if (rc == E_OK && access(log, F_OK) != 0)
-		rc = err_set(e, E_NOTFOUND, "%s holds no node's log", folder);
-	return rc;
+	if (rc == E_OK)
+		rc = datadir_check_format(folder, e);
+	if (rc != E_OK || access(log, F_OK) == 0)
+		return rc;
+	/* Format 1 has no DIR/node, which is what folder usually is. */
+	snprintf(log, sizeof(log), "%s", folder);
+	rc = datadir_check_format(dirname(log), e);
+	return rc != E_OK
+		   ? rc
+		   : err_set(e, E_NOTFOUND, "%s holds no node's log", folder);
 }
 
 enum code datadir_id_put(uint64_t id, const char *dir, struct err *e)

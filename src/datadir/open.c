@@ -208,11 +208,25 @@ static enum code open_node(struct datadir *p, const char *dir, struct err *e)
 	return rc == E_OK ? open_peers(p, dir, e) : rc;
 }
 
+/* node.yaml need not name the node; if it does, it must be this one. */
+static enum code check_id(
+    const struct config *c, uint64_t id, const char *dir, struct err *e)
+{
+	if (c->node_id == 0 || id == 0 || c->node_id == id)
+		return E_OK;
+	return err_set(e, E_INVAL,
+	    "%s/" DATADIR_CONFIG ": node_id is %llu, but this is the data "
+	    "directory of node %llu; correct node_id or remove it",
+	    dir, (unsigned long long)c->node_id, (unsigned long long)id);
+}
+
 enum code datadir_read(struct datadir *p, const char *dir, struct err *e)
 {
 	struct datadir next = {0};
 	enum code rc = open_node(&next, dir, e);
 
+	if (rc == E_OK)
+		rc = check_id(&p->config, next.id, dir, e);
 	if (rc == E_OK) {
 		next.config = p->config;
 		p->config = (struct config){0};
@@ -230,6 +244,8 @@ enum code datadir_config(struct datadir *p, const char *dir, struct err *e)
 	struct config c;
 	enum code rc = fs_join(path, sizeof(path), dir, DATADIR_CONFIG, e);
 
+	if (rc == E_OK)
+		rc = datadir_check_format(dir, e);
 	if (rc == E_OK)
 		rc = config_load(&c, path, e);
 	if (rc == E_NOTFOUND)

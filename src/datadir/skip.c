@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/fs.h"
-#include "datadir/datadir.h"
+#include "datadir/internal.h"
 #include "signer/signer.h"
 #include "store/store.h"
 
@@ -80,6 +80,8 @@ enum code skip_entry(const char *dir, struct span trust_domain, uint64_t index,
 	struct store *s = NULL;
 	enum code rc = fs_join(folder, sizeof(folder), dir, DATADIR_NODE, e);
 
+	if (rc == E_OK) /* store_open would make one */
+		rc = datadir_need_log(folder, e);
 	if (rc == E_OK)
 		rc = store_open(&s, &config, e);
 	if (rc == E_OK)

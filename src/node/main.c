@@ -51,7 +51,28 @@ static int usage(FILE *f, int status)
 
 struct args {
 	const char *data, *config, *raft_trace;
+	char config_dir[PATH_MAX];
 };
+
+/* --config DIR/node.yaml alone means --data DIR. */
+static void take_config_dir(struct args *a)
+{
+	const char *slash = strrchr(a->config, '/');
+	const char *name = slash == NULL ? a->config : slash + 1;
+	size_t len = slash == NULL ? 0 : (size_t)(slash - a->config);
+
+	if (strcmp(name, DATADIR_CONFIG) != 0 ||
+	    !span_copy(a->config_dir, sizeof(a->config_dir),
+		span_of(a->config, len))) {
+		fprintf(stderr,
+		    "quorated: --config %s needs --data DIR, unless it is "
+		    "DIR/" DATADIR_CONFIG " itself\n",
+		    a->config);
+		return;
+	}
+	a->data = slash == NULL ? "." : len == 0 ? "/" : a->config_dir;
+	a->config = NULL;
+}
 
 /* False: there is nothing to run, and *status is how to end. */
 static bool take_args(int argc, char **argv, struct args *a, int *status)
@@ -77,6 +98,8 @@ static bool take_args(int argc, char **argv, struct args *a, int *status)
 			a->raft_trace = argv[i + 1];
 		else
 			known = false;
+	if (known && a->data == NULL && a->config != NULL)
+		take_config_dir(a);
 	if (!known || a->data == NULL) {
 		usage(stderr, 2);
 		return false;
@@ -175,6 +198,8 @@ int main(int argc, char **argv)
 	raise_files();
 	take_bus_errors();
 	rc = fs_join(signer, sizeof(signer), a.data, DATADIR_SIGNER, &e);
+	if (rc == E_OK)
+		rc = datadir_check_format(a.data, &e);
 	if (rc == E_OK)
 		rc = signer_check_version(signer, &e);
 	if (rc == E_OK && a.config != NULL)

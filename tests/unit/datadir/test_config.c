@@ -238,7 +238,7 @@ TEST(what_is_saved_loads_again)
 	rmdir(dir);
 }
 
-TEST(every_key_is_in_the_help)
+TEST(every_key_but_node_id_is_in_the_help)
 {
 	static const char *const names[] = {
 #define KEY(field, section, key, kind, def, min, max, help) key,
@@ -252,6 +252,17 @@ TEST(every_key_is_in_the_help)
 		assert_true(config_print(&out, (enum config_form)form));
 		assert_true(buf_add_u8(&out, 0));
 		for (size_t i = 0; i < ROWS(names); i++)
-			assert_non_null(strstr((char *)out.p, names[i]));
+			assert_int_equal(
+			    strstr((char *)out.p, names[i]) != NULL,
+			    strcmp(names[i], "node_id") != 0);
 	}
+}
+
+TEST(node_id_is_read)
+{
+	struct config c;
+
+	MUST(config_parse(&c, span_str(BASE "node_id: 3\n"), "f", &err));
+	assert_int_equal(c.node_id, 3);
+	config_free(&c);
 }
