@@ -67,7 +67,7 @@ proves() { # certificate name
 history_holds() { # when node
 	local -x QUORATE_SERVER
 	QUORATE_SERVER=$(at "$2")
-	check "$1: $2 issues" wait_for 20 issues "$2"
+	check "$1: the node issues" wait_for 20 issues "$2"
 	check "$1: records, audit, blocks, profiles, operators and policy are as reported" \
 		as_reported domain report_domain "$(jq .index reported/head.json)"
 	check "$1: the log continues the reported head" had_head "$2"
@@ -98,10 +98,20 @@ cluster_holds() { # when
 		q log verify --all new.snapshot checkpoint --root admin/root.pem
 }
 
-all_start() {
-	local n
-	for n in "${FIXTURE_NODES[@]}"; do node_start "$n"; done
-	for n in "${FIXTURE_NODES[@]}"; do node_wait "$n" 60 || return; done
+# The restored log is a fork, so its operator has a copy of the folder.
+restore_holds() { # when snapshot
+	local -x QUORATE_IDENTITY=$T/admin-restored
+	rm -rf restored admin-restored && cp -a admin admin-restored
+	expect 0 "$1: the snapshot is taken" 'It is done' q snapshot restore "$2" --yes \
+		--data restored --cluster east --listen "${ADDR[restored]}" --passphrase-file passphrase
+	node_start restored
+	must "$1: the node is ready" node_wait restored 30
+	history_holds "$1" restored
+	must "$1: it stops" node_stop restored
+}
+
+level_is() { # level
+	q upgrade status -o json | holds "., .level == $1"
 }
 
 must "the fixture is unpacked" tar -xpf "$archive" --no-same-owner
@@ -120,16 +130,7 @@ check "the snapshot verifies as reported" as_reported snapshot \
 
 # ---- A new node from the snapshot ----
 
-# The restored log is a fork, so its operator has a copy of the folder.
-cp -a admin admin-restored
-export QUORATE_IDENTITY=$T/admin-restored
-expect 0 "the snapshot is restored" 'It is done' q snapshot restore snapshot --yes \
-	--data restored --cluster east --listen "${ADDR[restored]}" --passphrase-file passphrase
-node_start restored
-must "the restored node is ready" node_wait restored 30
-history_holds restored restored
-must "it stops" node_stop restored
-export QUORATE_IDENTITY=$T/admin
+restore_holds restored snapshot
 
 # ---- The node directories ----
 
@@ -145,5 +146,16 @@ for n in "${FIXTURE_NODES[@]}"; do
 	must "$n stops" node_stop "$n"
 done
 must "all nodes start" all_start
+check "the level is still 1.0's" level_is 6
 cluster_holds "level 6"
+
+# ---- After the upgrade ----
+
+must "both administrators finalize the upgrade" wait_for 20 both_sign upgrade finalize
+check "the level is 7" level_is 7
+must "all nodes stop" all_stop
+must "and start again" all_start
+cluster_holds "level 7"
+must "all nodes are lost" all_stop
+restore_holds "restored at level 7" new.snapshot
 finish

@@ -20,6 +20,23 @@ fixture_world() {
 	for n in "${FIXTURE_NODES[@]}" restored; do node_name "$n"; done
 }
 
+all_stop() {
+	local n
+	for n in "${FIXTURE_NODES[@]}"; do node_stop "$n" || return; done
+}
+
+all_start() {
+	local n
+	for n in "${FIXTURE_NODES[@]}"; do node_start "$n"; done
+	for n in "${FIXTURE_NODES[@]}"; do node_wait "$n" 60 || return; done
+}
+
+both_sign() { # command...: the order is a file in the current directory
+	rm -f order-*.pem
+	q "$@"
+	q sign order-*.pem --yes --identity "$T/bob" && q submit order-*.pem
+}
+
 as_operator() { # node path
 	https "$1" "$2" --cert "$T/admin/operator.pem" --key "$T/admin/operator.key"
 }

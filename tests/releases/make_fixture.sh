@@ -26,17 +26,6 @@ phrase=(--passphrase-file "$T/passphrase")
 DAY_S=86400
 ahead_s=$((-36 * DAY_S))
 
-all_stop() {
-	local n
-	for n in "${FIXTURE_NODES[@]}"; do node_stop "$n" || return; done
-}
-
-all_start() {
-	local n
-	for n in "${FIXTURE_NODES[@]}"; do node_start "$n"; done
-	for n in "${FIXTURE_NODES[@]}"; do node_wait "$n" 60 || return; done
-}
-
 days_pass() { # days
 	ahead_s=$((ahead_s + $1 * DAY_S + 60))
 	all_stop && clock_set "$ahead_s" && all_start
@@ -68,12 +57,6 @@ replace_west() {
 
 is_pruned() { # name
 	q cert show "$(serial "$1")" 2>&1 | grep 'no certificate'
-}
-
-both_sign() { # command...
-	q "$@"
-	q sign order-*.pem --yes --identity "$T/bob" && q submit order-*.pem &&
-		rm order-*.pem
 }
 
 # ---- The first day ----
