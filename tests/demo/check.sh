@@ -36,5 +36,5 @@ says "the issuer's lists what is revoked" "^    west +number [0-9]+, [1-9]"
 says "a peer then refuses it" 'error [0-9]+ at 0 depth lookup: certificate revoked'
 says "the identity gets no new one, with the reason" 'is revoked .keyCompromise'
 says "each step held" 'Each step did what it says'
-same "nothing is left running" "" "$(pgrep -f "quorated --data $T/" || true)"
+check "nothing is left running" exits 1 pgrep -af "quorated --data $T/"
 finish

@@ -15,8 +15,8 @@ routes() { # of the code: METHOD PATH
 			grep -oE '\{HTTP1_[A-Z]+, "[^"]*"|\{"/[a-z]+\.[^"]*"'
 	done | sed 's/^{"/POST /; s/^{HTTP1_//; s/[",]//g' | sort
 }
-same "the table has each route, and no other" "" \
-	"$(diff <(routes) <(awk '{ print $2, $3 }' "$T/rows" | sort))"
+alike "the table has each route, and no other" "$(routes)" \
+	"$(awk '{ print $2, $3 }' "$T/rows" | sort)"
 
 # ---- Callers: a folder each, with cert.pem and key.pem, a secret, or both ----
 

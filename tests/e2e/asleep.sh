@@ -9,9 +9,10 @@ must "a trust domain in east" domain_new east 2>/dev/null
 signer=$(pgrep -P "${PID[east]}")
 
 # A mark has the node ask for a signature under its head, and wait for it.
+# 28 is curl's timeout.
 stands_in_a_call() {
 	kill -STOP "$signer"
-	! curl -s --noproxy '*' -k --max-time 1 --cert "$T/admin/operator.pem" --key "$T/admin/operator.key" \
+	exits 28 curl -s --noproxy '*' -k --max-time 1 --cert "$T/admin/operator.pem" --key "$T/admin/operator.key" \
 		-H 'Content-Type: application/json' -d "{\"number\":\"1$RANDOM\"}" "https://$(at east)/v1/mark"
 }
 

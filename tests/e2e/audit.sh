@@ -39,13 +39,13 @@ check "with serial, pod and node" told certificate.issued \
 	".serial == \"$(serial_of "$T/cart/leaf.pem")\" and .pod_name == \"cart-7d9f\" and .node == 2 and .logged"
 must "it is revoked" q revoke "$(identity shop cart)" --wait all
 check "by whom, and how many" told revocation '.count == 1 and .acts[0].by == ["admin"]'
-check "south refuses another" not request "$T/again" "$tok" --server "$(at south)"
+expect 1 "south refuses another" 'identity is revoked' request "$T/again" "$tok" --server "$(at south)"
 check "which is its own word, and marked so" told certificate.refused \
 	'.node == 3 and .logged == false and .requester == "system:serviceaccount:shop:cart"'
 echo no.such.token >"$T/false"
-check "a false token is refused" not request "$T/again" "$T/false" --server "$(at east)"
+expect 1 "a false token is refused" 'token is malformed' request "$T/again" "$T/false" --server "$(at east)"
 check "with where it came from" told access.refused '.client | startswith("127.")'
-check "an operator is refused" not q policy set --retention 7d
+expect 1 "an operator is refused" 'at least 30 days' q policy set --retention 7d
 check "with what was ordered" told order.refused \
 	'.requester == "admin" and (.request | contains("7 days")) and (.why | contains("30 days"))'
 check "the file has this node's refusals" wait_for 10 event_in "$file" access.refused '.node == 1'
@@ -54,7 +54,7 @@ expect 0 "people get words" 'log +[0-9]+ +revocation +identity .*/cart: revoked.
 	q log follow --after 0 --once
 
 at=$(jq -s 'map(select(.type == "io.quorate.revocation"))[0].data.index' "$T/followed")
-same "it goes on behind an index" "$at" \
+alike "it goes on behind an index" "$at" \
 	"$(q log follow --after $((at - 1)) --once -o json | jq -s 'map(select(.data.logged))[0].data.index')"
 expect 1 "but not behind the log's end" 'no node showed the log' q log follow --after 99999 --once
 expect 1 "nor does it wait there for good" 'before 99999: the log was restored' \
@@ -81,7 +81,7 @@ for n in east west south; do must "$n starts" node_wait "$n" 60; done
 check "each entry was printed once, in order" wait_for 20 events_whole "$T/followed" once
 check "and is in the files so" wait_for 20 files_whole once
 check "which took turns" test -s "$file.1"
-same "and none is too large" "" "$(find "$T/audit" -type f -size +1024k)"
+check "and none is too large" prints_nothing find "$T/audit" -type f -size +1024k
 
 # ---- The file cannot be written ----
 
@@ -120,7 +120,7 @@ for id in 1 2; do
 done
 for n in east west; do node_kill $n; done
 must "mid joins" node_join mid
-check "it refuses somebody" not request "$T/again" "$T/false" --server "$(at mid)"
+expect 1 "it refuses somebody" 'token is malformed' request "$T/again" "$T/false" --server "$(at mid)"
 check "and is followed too" told access.refused '.node == 5'
 
 must "a member is shunned" q member shun 5

@@ -51,7 +51,7 @@ alarmed() { # node: beyond the doubt that each jump and each start begins with
 	q status --server "$(at "$1")" | grep -E 'ALARM .*clock is [0-9]'
 }
 not_alarmed() {
-	! q status --server "$(at "$1")" | grep -E 'ALARM .*clock is'
+	alarm_over "$1" 'clock is'
 }
 term() {
 	status_of west .term
@@ -161,7 +161,7 @@ must "south is away again" wait_for 10 alarms east 'south'
 drift east $(seq 4 4 60)
 must "east is far ahead of west" wait_for 10 alarms east 'ahead of node 2'
 node_kill west
-check "with west away too it still stamps nothing" not wait_for 5 not alarms east 'ahead of node 2'
+check "with west away too it still stamps nothing" stays 5 alarms east 'ahead of node 2'
 skew east 0
 for n in west south; do node_start "$n"; done
 all_issue "after that silence"
@@ -225,7 +225,7 @@ check "set right, it issues" wait_for 10 \
 # Time in the log has not gone back, and nothing of tomorrow is in it.
 q cert list --all -o json >"$T/certs"
 check "time in the log only goes forward" \
-	jq -e '[.[].time] | . == sort' "$T/certs"
+	file_holds "$T/certs" '[.[].time] | length > 0 and . == sort'
 check "and stays with the clocks that are right" test \
 	"$(date -d "$(jq -r '.[-1].time' "$T/certs")" +%s)" -le $(($(date +%s) + 5))
 heads_equal() {
@@ -241,17 +241,17 @@ apart() {
 	q status --server "$(at east)" | grep 'clocks of node 4 .* apart'
 }
 check "the others are told" wait_for 10 apart
-check "and it gets no vote" not wait_for 8 node_voter north
+check "and it gets no vote" stays 8 status_of east '.members[] | select(.id == 4) | .state == "learner"'
 kill -STOP "${PID[west]}" "${PID[south]}"
 skew north 3600
 skew east 3600
 doubts() { node_ready east 2>&1 | grep 'has said yet'; }
-check "nor does it vouch for a voter's clock" eval 'wait_for 5 doubts && not wait_for 2 not doubts'
+check "nor does it vouch for a voter's clock" eval 'wait_for 5 doubts && stays 2 doubts'
 skew east 0
 kill -CONT "${PID[west]}" "${PID[south]}"
 skew north 0
 check "set right, it gets its vote" wait_for 20 node_voter north
-check "and nothing is told any more" wait_for 10 not apart
+check "and nothing is told any more" wait_for 10 alarm_over east 'clocks of node 4 .* apart'
 check "it leaves" q member remove 4
 node_kill north
 

@@ -55,7 +55,7 @@ every_page() { # file: all but the two meta pages
 # ---- What a node says ----
 
 head_of() { # node
-	q head --server "$(at "$1")" -o json | jq -c '[.tree_size, .root]'
+	q head --server "$(at "$1")" -o json | holds -c '[.tree_size, .root]'
 }
 
 level() { # all nodes have the same tree
@@ -131,7 +131,7 @@ must "another is issued" more
 # ---- Of two nodes, by themselves ----
 
 node_stop south && node_stop west
-must "a leader that is alone steps down" wait_for 10 not leader east
+must "a leader that is alone steps down" wait_for 10 status_of east '.quorum == false'
 flip_text "$T/south/node/raft/data.mdb" "$CART"
 flip_text "$R" "$CART"
 node_start south

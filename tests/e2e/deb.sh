@@ -72,7 +72,7 @@ newer() { # package: the same with a higher version
 newer quorate && newer quorated || exit 1
 before=$(pid)
 expect 0 "an upgrade" 'next' apt install /root/next-quorate.deb /root/next-quorated.deb
-check "restarts the node" not test "$before" = "$(pid)"
+unlike "restarts the node" "$before" "$(pid)"
 check "which is ready" wait_for 20 up
 expect 0 "and knows what it issued" "$(serial_of "$T/cart/chain.pem")" q cert list -o json
 
@@ -80,12 +80,12 @@ expect 0 "and knows what it issued" "$(serial_of "$T/cart/chain.pem")" q cert li
 
 expect 0 "purged, it keeps the node's keys and log, and says so" '/var/lib/quorate is kept' \
 	apt purge quorated
-check "the service has ended" not up
+expect 7 "the service has ended" 'connect' up
 check "the data is there" m test -s /var/lib/quorate/data/signer/keys.sealed
 expect 0 "installed again" . apt install /root/next-quorated.deb
 check "it is the same node" wait_for 20 up
 must "the service stops" m systemctl stop quorated
 m rm -r /var/lib/quorate/data
 expect 0 "without a node" . apt purge quorated
-check "nothing is left" not m test -e /var/lib/quorate
+check "nothing is left" m test ! -e /var/lib/quorate
 finish

@@ -7,8 +7,12 @@ world_new
 
 # ---- A trust domain ----
 
-must "init makes a trust domain and says what to do next" \
-	expect 0 "init" 'quorated --data' domain_init east
+init() {
+	domain_init east >"$T/init.out" 2>"$T/init.err" || { cat "$T/init.err"; return 1; }
+	grep 'quorated --data' "$T/init.out"
+}
+must "init makes a trust domain and says what to do next" init
+check "it warns of cheap sealing on standard error" grep '^Warning: --cheap-sealing' "$T/init.err"
 same "the node's folder is its own" 700 "$(stat -c %a "$T/east")"
 same "the operator's folder is his own" 700 "$(stat -c %a "$T/admin")"
 expect 1 "a folder in use is left alone" 'nothing was changed' domain_init east
@@ -34,7 +38,7 @@ expect 0 "a workload gets a certificate" "identity +$(identity shop cart)" \
 	request "$T/cart" "$tok"
 check "OpenSSL accepts its chain, strictly" chain_verify "$T/cart"
 same "the key stays with its owner" 600 "$(stat -c %a "$T/cart/key.pem")"
-same "the chain is for that key" \
+alike "the chain is for that key" \
 	"$(openssl pkey -in "$T/cart/key.pem" -pubout)" \
 	"$(openssl x509 -in "$T/cart/leaf.pem" -noout -pubkey)"
 same "the last element is the root" "$(cat "$T/admin/root.pem")" \
@@ -57,7 +61,7 @@ expect 0 "the lifetime asked for is given" . \
 	request "$T/short" "$tok" --ttl 10m
 check "ten minutes are ten minutes" \
 	openssl x509 -in "$T/short/chain.pem" -noout -checkend 540
-check "and not more" not \
+expect 1 "and not more" 'Certificate will expire' \
 	openssl x509 -in "$T/short/chain.pem" -noout -checkend 660
 
 # ---- The log ----
@@ -69,7 +73,7 @@ expect 0 "and nothing of others" 'No certificate' \
 	q cert find "$(identity shop nobody)"
 expect 0 "cert show tells who asked" 'requested by +.*shop.*cart' \
 	q cert show "$serial"
-same "what was logged is what was handed out" \
+alike "what was logged is what was handed out" \
 	"$(cat "$T/cart/leaf.pem" "$T/cart/issuer.pem")" \
 	"$(q cert show "$serial" -o pem)"
 same "its hash is logged" \

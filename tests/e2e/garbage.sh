@@ -41,7 +41,7 @@ load=(quorate-load --server
 	--root "$T/admin/root.pem" --token "$tok" --connections 6
 	--streams 4 --pause-ms 50 --json)
 "${load[@]}" --seconds 5 >"$T/before.json"
-must "issuance goes" jq -e '.acknowledged > 100' "$T/before.json"
+must "issuance goes" file_holds "$T/before.json" '.acknowledged > 100'
 declare -A kib=()
 for n in "${nodes[@]}"; do kib[$n]=$(anon_kib "$n"); done
 term=$(term east)
@@ -61,12 +61,12 @@ check "issuance went on" node_stop load
 
 errors='.errors == {} and .unknown == 0 and .refused == 0
 	and .unreachable == 0 and .wrong == 0 and .given_up == 0'
-check "without an error" jq -e "$errors" "$T/during.json"
+check "without an error" file_holds "$T/during.json" "$errors"
 for n in "${nodes[@]}"; do
 	check "$n is still the same process" node_runs "$n"
 	check "$n is ready" node_ready "$n"
-	same "no election was held, says $n" "$term" "$(term "$n")"
-	same "$who still leads, says $n" "$who" "$(leader "$n")"
+	alike "no election was held, says $n" "$term" "$(term "$n")"
+	alike "$who still leads, says $n" "$who" "$(leader "$n")"
 	check "memory of $n is within $BOUND_KIB KiB of ${kib[$n]}" \
 		wait_for 15 settled "$n" $((kib[$n] + BOUND_KIB))
 	echo "# $n: ${kib[$n]} KiB before, $(anon_kib "$n") KiB after"

@@ -11,7 +11,7 @@ must "make image" make -s -C "$ROOT" B="$B" image
 image=$(ls "$B"/quorate-*.oci.tar)
 sum=$(sha256sum <"$image")
 must "and again" make -s -C "$ROOT" B="$B" image
-same "it is made the same twice" "$sum" "$(sha256sum <"$image")"
+alike "it is made the same twice" "$sum" "$(sha256sum <"$image")"
 
 mkdir "$T/oci" "$T/root"
 must "it is an archive" tar -xf "$image" -C "$T/oci"
@@ -35,8 +35,8 @@ if command -v skopeo >/dev/null; then
 	check "skopeo reads it" skopeo inspect "oci-archive:$image"
 fi
 same "nobody's root runs it" 65532:65532 "$(jq -r .config.User "$config")"
-check "it says what is in it" holds '.packages | map(.name) | contains(["quorate", "libssl3"])' \
-	<"${image%.oci.tar}.spdx.json"
+check "it says what is in it" file_holds "${image%.oci.tar}.spdx.json" \
+	'.packages | map(.name) | contains(["quorate", "libssl3"])'
 
 # ---- A node in it, as a runtime starts it: another user, no more files ----
 

@@ -26,9 +26,9 @@ offers() { (
 same "bash completes a command" cert "$(offers quorate ce)"
 same "and what it may do" "list show find" "$(offers quorate cert '')"
 same "and its options" --limit "$(offers quorate cert list --li)"
-same "and files elsewhere" "" "$(offers quorate cert show '')"
+check "and files elsewhere" prints_nothing offers quorate cert show ''
 check "quorate-dev-token is not" not test -e "$prefix/bin/quorate-dev-token"
-same "only the names of quorate.h are global" "$(
+alike "only the names of quorate.h are global" "$(
 	grep -o '\bquorate_[a-z_]*(' "$ROOT/include/quorate.h" | tr -d '(' | sort -u
 )" "$(nm -g --defined-only "$prefix/lib/libquorate.a" |
 	awk 'NF == 3 { print $3 }' | sort)"

@@ -35,7 +35,7 @@ check "a killed leader is replaced within seconds" \
 new=$(leader "${rest[0]}")
 node_start "$old"
 must "it comes back" node_wait "$old"
-same "and follows" "$new" "$(leader "$old")"
+alike "and follows" "$new" "$(leader "$old")"
 term=$(status_of "$new" .term)
 mapfile -t rest < <(others "$new")
 node_kill "${rest[0]}"
@@ -53,5 +53,5 @@ expect 0 "a leader that stands still has its election timeout" "^$new\$" \
 	leader "${rest[1]}"
 kill -CONT "${PID[$new]}"
 check "and leads on" wait_for 10 leader "$new"
-same "in the same term" "$term" "$(status_of "$new" .term)"
+alike "in the same term" "$term" "$(status_of "$new" .term)"
 finish

@@ -51,7 +51,7 @@ check "quorate join ends when it is approved" wait "$joiner"
 expect 0 "and says so" 'Approved as node 4' cat "$T/log/join"
 node_start north
 must "the witness votes" wait_for 20 node_voter north
-expect 1 "but does not issue" . \
+expect 1 "but does not issue" 'is a witness' \
 	request "$T/north" "$tok" --server "$(at north)"
 
 # ---- They lead ----
@@ -61,7 +61,7 @@ expect 0 "leadership moves to the node named" 'Node 2 leads' \
 same "west leads" west "$(leader south)"
 expect 0 "also if it leads already" 'Node 2 leads' q member transfer 2
 expect 0 "and to any other" 'leads' q member transfer
-check "somebody else leads" test "$(leader south)" != west
+unlike "somebody else leads" west "$(leader south)"
 
 # ---- They go ----
 
@@ -104,7 +104,7 @@ expect 1 "head --all says that one is away" '1 of 3 servers' \
 second=${alive%,*} last=${alive#*,}
 node_kill "$second"
 no_quorum() {
-	not status_of "$last" .quorum
+	status_of "$last" '.quorum == false'
 }
 check "the last one sees that there is no quorum" wait_for 10 no_quorum
 before=$(applied "$last")
@@ -128,7 +128,7 @@ expect 0 "status is still told" 'quorum +no' q status --server "$(at "$last")"
 expect 1 "a list that must be complete is not given" 'quorum|leader' \
 	q cert list --server "$(at "$last")"
 expect 1 "readyz says why" 'quorum|leader' node_ready "$last"
-same "nothing was applied meanwhile" "$before" "$(applied "$last")"
+alike "nothing was applied meanwhile" "$before" "$(applied "$last")"
 
 # ---- They come back ----
 

@@ -31,7 +31,7 @@ must "there is a profile" q profile set istiod --account istio-system/istiod \
 check "then it has" named "$T/istiod" "$istiod" istiod.$svc,istiod-remote.$svc,istio-pilot.$svc
 check "its clients find it by that name" is "$T/istiod" istiod.$svc
 check "and by another" is "$T/istiod" istio-pilot.$svc
-check "but by no other" not is "$T/istiod" istiod-canary.$svc
+expect 2 "but by no other" 'hostname mismatch' is "$T/istiod" istiod-canary.$svc
 expect 0 "the log says so" "istiod-remote.$svc" q cert find \
 	"$(identity istio-system istiod)" -o json
 expect 1 "another workload does not" 'no profile.*shop/cart' named "$T/cart" "$cart" istiod.$svc
@@ -65,7 +65,7 @@ check "it has it" is "$T/again" istiod.$svc
 must "the profile is removed" q profile remove istiod
 expect 1 "then no renewal has the name" 'status: 7' renew "$T/odd" "$T/again" east "${want[@]}"
 expect 0 "without it, it is renewed" 'status: 0' renew "$T/bare" "$T/again" east
-check "and has it no more" not is "$T/bare" istiod.$svc
+expect 2 "and has it no more" 'hostname mismatch' is "$T/bare" istiod.$svc
 expect 0 "the audit has who allowed what" "profile +istiod +istio-system/istiod may be istiod.$svc" q audit
 expect 0 "and that it ended" 'profile +istiod +removed' q audit
 finish

@@ -32,9 +32,6 @@ later() { # node folder
 by_crl() { # folder
 	openssl verify -crl_check -crl_download -CAfile "$root" -untrusted "$T/$1/issuer.pem" "$T/$1/leaf.pem"
 }
-names() { # folder
-	openssl x509 -in "$T/$1/leaf.pem" -noout -text | grep -o 'URI:http.*'
-}
 post() {
 	curl -sS --fail-with-body "$url/ocsp" "$@"
 }
@@ -50,7 +47,7 @@ same "it names the responder" "$url/ocsp" "$(openssl x509 -in "$T/a/leaf.pem" -n
 check "and a CRL, which OpenSSL fetches" by_crl a
 request "$T/mesh" "$(token east shop cart)" >/dev/null 2>&1
 must "a workload's" chain_split "$T/mesh"
-check "names neither" not names mesh
+check "names neither" prints_no 'URI:http' openssl x509 -in "$T/mesh/leaf.pem" -noout -text
 for n in east west south; do check "$n says good" wait_for 10 says ': good' $n a; done
 check "also by SHA-256" says ': good' west a -sha256
 check "and to who sends a nonce" says ': good' west a -nonce

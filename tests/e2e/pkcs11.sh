@@ -22,7 +22,7 @@ export QUORATE_PIN_FILE=$T/ops.pin
 rm "$T/passphrase" # nobody needs one
 must "a trust domain whose keys are in tokens" domain_new east \
 	--root-key "$root" --operator-key 'pkcs11:token=ops;object=admin'
-check "no key is in the operator's folder" not grep -rl 'PRIVATE KEY\|quorseal' "$T/admin"
+check "no key is in the operator's folder" no_match -rl 'PRIVATE KEY\|quorseal' "$T/admin"
 check "the operator's key is the certificate's, in TLS" q status
 check "it signs commands" q policy set --ttl-default 12h
 check "the root's key approves a node" node_join west
@@ -37,7 +37,7 @@ check "which issue" eval 'cluster_keys south --namespaces shop &&
 	request "$T/cart" "$(token south shop cart)" --server "$(at south)" && chain_verify "$T/cart"'
 speaker=$(pgrep -P "$(pgrep -P "${PID[south]}")")
 check "the signer's child alone has a module for tokens" \
-	eval "grep -q softhsm /proc/$speaker/maps && ! grep -q p11 /proc/${PID[south]}/maps"
+	eval "grep -q softhsm /proc/$speaker/maps && no_match p11 /proc/${PID[south]}/maps"
 kill -KILL "$speaker"
 request "$T/cart" "$(token south shop cart)" --server "$(at south)" >/dev/null 2>&1
 check "without it the node ends" wait_for 10 node_gone south

@@ -62,6 +62,7 @@ for n in "${nodes[@]}"; do node_wait "$n" >/dev/null; done
 check "promise 1: with a quorum it gets one" wait_for 10 \
 	request "$T/early" "$tok" --server "$(at "$lead")"
 q cert list --all -o json >"$T/certs"
+must "the log lists what was issued" file_holds "$T/certs" 'length >= 10'
 echo "# signed, logged, and handed to nobody:" \
 	"$(jq --arg id "$(identity shop early)" \
 		'[.[] | select(.uri == $id)] | length - 1' "$T/certs")"
@@ -93,21 +94,25 @@ expect 0 "promise 4: a majority signed it" \
 
 # ---- 7 ----
 
+# It has a socket, the one to its node, and /proc/net/unix lists each that it has.
+only_unix_sockets() {
+	[ -s "$T/sockets" ] && no_match -vFxf <(awk '{ print $7 }' /proc/net/unix) "$T/sockets"
+}
 for n in "${nodes[@]}"; do
 	signer=$(pgrep -P "${PID[$n]}")
 	expect 0 "promise 7: $n's signer is in a sandbox" '^Seccomp:.*2' \
 		cat "/proc/$signer/status"
 	find "/proc/$signer/fd" -type l -printf '%l\n' |
 		sed -n 's/^socket:\[\(.*\)\]$/\1/p' | sort -u >"$T/sockets"
-	same "promise 7: and has no network socket" "" \
-		"$(cat /proc/net/tcp /proc/net/tcp6 /proc/net/udp /proc/net/udp6 \
-			2>/dev/null | awk '{ print $10 }' | grep -Fxf "$T/sockets")"
+	check "promise 7: and has no network socket" only_unix_sockets
 	issuer=$(openssl x509 -in "$T/east-$n/issuer.pem" -noout -pubkey)
-	found=
+	found= files=0
 	while read -r file; do
 		[ "$(openssl pkey -in "$file" -passin pass: -pubout 2>/dev/null)" != \
 			"$issuer" ] || found+=$file
+		files=$((files + 1))
 	done < <(find "$T/$n" -type f)
+	[ "$files" -gt 0 ] || found="no file was read"
 	same "promise 7: no file of $n holds its issuer's key in the clear" "" \
 		"$found"
 done
@@ -115,13 +120,10 @@ done
 # ---- 8 ----
 
 trusted() {
-	q operator list -o json
-	q issuer list -o json | jq -c '.issuers'
-	q federate list -o json
-	q policy get -o json
-	q cluster list -o json
+	q operator list -o json && q issuer list -o json | holds -c '.issuers' &&
+		q federate list -o json && q policy get -o json && q cluster list -o json
 }
-trusted >"$T/trusted"
+trusted >"$T/trusted" || not_ok "whom they trust can be read"
 quorate init --trust-domain "$TRUST_DOMAIN" --cluster east --data "$T/twin" \
 	--admin "$T/twin-admin" --cheap-sealing \
 	--passphrase-file "$T/passphrase" >/dev/null 2>&1
@@ -188,9 +190,10 @@ must "the lost node is removed" q member remove "$id" \
 must "promise 2: a new one takes its place" node_join "$lead"
 check "promise 2: it has the certificate" wait_for 10 delivered "$T/kept" "$lead"
 check "promise 2: it publishes the revocation" wait_for 10 listed "$lead"
-check "promise 9: every node publishes the same CRL" \
-	cmp <(curl -sS --noproxy '*' "http://${ADDR[$lead]}:8080/crl/${rest[0]}.crl") \
-	<(curl -sS --noproxy '*' "http://${ADDR[${rest[0]}]}:8080/crl/${rest[0]}.crl")
+crl_at() { # node
+	curl -sS --noproxy '*' --fail "http://${ADDR[$1]}:8080/crl/${rest[0]}.crl" | base64
+}
+alike "promise 9: every node publishes the same CRL" "$(crl_at "$lead")" "$(crl_at "${rest[0]}")"
 check "promise 4: one tree, one state, on all three" wait_for 10 heads_equal
 
 # ---- 6 ----
@@ -198,8 +201,7 @@ check "promise 4: one tree, one state, on all three" wait_for 10 heads_equal
 for n in "${rest[@]}"; do node_kill "$n"; done
 tok=$(token east shop cart)
 said() {
-	request "$T/none" "$tok" --server "$(at "$lead")" >"$T/said" 2>&1
-	grep -qE 'quorum|leader' "$T/said"
+	fails_with 'quorum|leader' request "$T/none" "$tok" --server "$(at "$lead")"
 }
 check "promise 6: without a quorum nothing is issued, with the reason" \
 	wait_for 5 said

@@ -32,10 +32,11 @@ node_name next
 expect 0 "it says what may be missing" 'give it again' again
 check "and makes nothing" not test -e "$T/next"
 
-# A byte in the middle, the end cut off, another head: nothing of that is taken.
+# A letter of a name, the end cut off, another head: nothing of that is taken.
 cp "$T/saved" "$T/changed"
-flip "$T/changed" $((size / 2))
-FILE=changed expect 1 "a changed record is found" . again --yes
+name=$(LC_ALL=C grep -abo /ns/shop/sa/cart "$T/changed" | tail -n 1 | cut -d: -f1)
+flip "$T/changed" $((name + 5))
+FILE=changed expect 1 "a changed record is found" 'not what a majority signed' again --yes
 head -c $((size - 10)) "$T/saved" >"$T/short"
 FILE=short expect 1 "so is a file that was cut off" 'ends too early' again --yes
 check "and nothing is left behind" not compgen -G "$T/next*"

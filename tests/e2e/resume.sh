@@ -75,7 +75,7 @@ watch_memory north &
 begun=$(now_ms)
 must "it gets a quarter of the records" wait_for "$PATIENCE" got $((RECORDS / 4))
 kill -STOP "${PID[north]}" # so that the rest is still to come
-same "and nobody asks for another leader meanwhile" "$elections" \
+alike "and nobody asks for another leader meanwhile" "$elections" \
 	"$(sum elections_total east west south)"
 expect 0 "leadership goes to west" 'Node 2 leads' q member transfer 2
 kill -CONT "${PID[north]}"
@@ -89,7 +89,7 @@ elections=$(sum elections_total east south)
 kill -CONT "${PID[north]}"
 check "what came stays" wait_for 20 goes_on 3 $((RECORDS / 2))
 must "north is ready" node_wait north "$PATIENCE"
-same "and nobody asks for another leader meanwhile" "$elections" \
+alike "and nobody asks for another leader meanwhile" "$elections" \
 	"$(sum elections_total east south)"
 took_ms=$(($(now_ms) - begun))
 node_start west

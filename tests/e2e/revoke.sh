@@ -94,7 +94,7 @@ done
 crls_text "$T/pub/east/ca-crl.pem" >"$T/text"
 same "none of them lists anything" 4 \
 	"$(grep -c 'No Revoked Certificates' "$T/text")"
-same "what a cluster mounts is the same bytes in all" "" "$(same_files 2>&1)"
+check "what a cluster mounts is the same bytes in all" same_files
 for path in /crl.pem /root.crl /crl/{root,east,west,south}.{crl,pem} \
 	/bundle.pem /bundle.json; do
 	check "$path is the same bytes on every node" wait_for 5 same_bytes "$path"
@@ -102,8 +102,8 @@ done
 check "HTTP gives what publish.dir holds" \
 	cmp "$T/pub/east/ca-crl.pem" <(get west /crl.pem)
 check "so does quorate crl" cmp "$T/pub/east/ca-crl.pem" <(q crl)
-check "DER and PEM are the same CRL" cmp <(get east /crl/west.crl) \
-	<(get east /crl/west.pem | openssl crl -outform DER)
+alike "DER and PEM are the same CRL" "$(get east /crl/west.crl | base64)" \
+	"$(get east /crl/west.pem | openssl crl -outform DER | base64)"
 get east /crl/east.crl | openssl crl -inform DER -noout -lastupdate \
 	-nextupdate | sed 's/.*=//' >"$T/times"
 this=$(date -d "$(sed -n 1p "$T/times")" +%s)
@@ -159,7 +159,7 @@ for i in west south east; do
 	check "the CRL of $i is the same bytes on every node" \
 		same_bytes "/crl/$i.crl"
 done
-same "so is what the clusters mount" "" "$(same_files 2>&1)"
+check "so is what the clusters mount" same_files
 expect 0 "the CRL says why" 'Key Compromise' \
 	openssl crl -inform DER -in <(get east /crl/west.crl) -noout -text
 expect 0 "so does cert show" keyCompromise q cert show "$(serial cart)" -o json
@@ -181,7 +181,7 @@ watcher() { # node
 			echo "reading $n: ${#pem} characters" >>"$T/wrong"
 		n=$((n + 1))
 		[ $((n % 20)) -eq 0 ] || continue
-		jq -e '.keys | length > 0' "$T/pub/$1/bundle.json" >/dev/null ||
+		file_holds "$T/pub/$1/bundle.json" '.keys | length > 0' >/dev/null ||
 			echo "reading $n: bundle.json" >>"$T/wrong"
 		accepted "watch-$1" "$1" >/dev/null 2>>"$T/wrong" ||
 			echo "reading $n: not accepted" >>"$T/wrong"
@@ -197,13 +197,14 @@ done
 mounted() { # folder
 	refused_by "$1" "${nodes[@]}"
 }
-worst=0
+worst=0 reached=0
 for i in {1..3}; do
 	for n in "${nodes[@]}"; do
-		request "$T/burst" "$tok" --server "$(at "$n")" >/dev/null
-		q revoke "$(serial burst)" >/dev/null || not_ok "burst $i $n"
+		request "$T/burst" "$tok" --server "$(at "$n")" >/dev/null &&
+			q revoke "$(serial burst)" >/dev/null || continue
 		start=$(now_ms)
-		wait_for 15 mounted burst || not_ok "burst $i $n is mounted"
+		wait_for 15 mounted burst || continue
+		reached=$((reached + 1))
 		took=$(($(now_ms) - start))
 		[ "$took" -le "$worst" ] || worst=$took
 	done
@@ -211,8 +212,9 @@ done
 touch "$T/stop"
 wait "${watchers[@]}"
 # How long it takes is a figure of `make bench`; here it must come.
-ok "revoked, it reaches every cluster's publish.dir (here: $worst ms at worst)"
-same "a reader never saw an empty or invalid file" "" "$(head -3 "$T/wrong")"
+same "revoked, it reaches every cluster's publish.dir (here: $worst ms at worst)" 9 "$reached"
+check "a reader never saw an empty or invalid file" prints_nothing head -3 "$T/wrong"
+check "and each of them did read" no_match -x 0 "$T"/readings-{east,west,south}
 echo "# readings: $(paste -sd' ' "$T"/readings-*)"
 
 # ---- An identity, a pod ----
@@ -240,7 +242,7 @@ quorate-load --server "${ADDR[east]}:8443,${ADDR[west]}:8443" --count 500 \
 	>"$T/asked" 2>/dev/null
 same "it asks 500 times, and gets nothing" 500 \
 	"$(jq .errors.permission_denied "$T/asked")"
-same "the log does not grow by that" "$before" "$(tree)"
+alike "the log does not grow by that" "$before" "$(tree)"
 expect 0 "blocked lists it" 'identity +shop/pay .*privilegeWithdrawn' \
 	q blocked
 check "another identity is not touched" \
@@ -307,7 +309,7 @@ by_sds() { # node file
 }
 node_start south
 must "back, it is asked before it knows" wait_for 10 by_sds south "$T/by-sds"
-check "and answers when it does" not chain_current "$T/late" "$T/by-sds"
+expect 2 "and answers when it does" 'certificate revoked' chain_current "$T/late" "$T/by-sds"
 check "for the others' sake as well" chain_current "$T/pod-b" "$T/by-sds"
 node_kill south
 for n in east west; do node_kill "$n"; done
@@ -331,7 +333,7 @@ alarmed() {
 	q status --server "$(at south)" | grep -E 'ALARM +publish.dir'
 }
 not_alarmed() {
-	! alarmed
+	alarm_over south publish.dir
 }
 trouble() { # kind
 	request "$T/trouble" "$tok" --server "$(at east)" >/dev/null
@@ -360,7 +362,7 @@ check "read-only publish.dir: what stood there stays" \
 recovers "read-only"
 rm "$T/pub/south/bundle.json"
 again() {
-	jq -e .keys "$T/pub/south/bundle.json"
+	file_holds "$T/pub/south/bundle.json" .keys
 }
 q revoke "$(serial again)" >/dev/null
 check "a file that was deleted is there again" wait_for 10 again
@@ -410,8 +412,8 @@ expect 0 "a root is imported, which the root key signs" 'is trusted' \
 check "every cluster's directory has both" wait_for 5 roots 2
 check "under a higher sequence" test \
 	"$(jq .spiffe_sequence "$T/pub/west/bundle.json")" -gt "$sequence"
-check "and a refresh hint" jq -e '.spiffe_refresh_hint > 0' \
-	"$T/pub/west/bundle.json"
+check "and a refresh hint" file_holds "$T/pub/west/bundle.json" \
+	'.spiffe_refresh_hint > 0'
 must "the next chain" request "$T/two-roots" "$tok"
 same "ends with the other's word for ours, and both" 3 \
 	"$(chain_split "$T/two-roots"; grep -c BEGIN "$T/two-roots/roots.pem")"
@@ -443,7 +445,7 @@ check "in every cluster's directory" wait_for 5 roots 1
 must "a leaf of south's" request "$T/of-south" "$tok" --server "$(at south)"
 must "and one to be revoked" request "$T/of-south2" "$tok" --server "$(at south)"
 expect 0 "an issuer retires" 'south.*retired' q issuer retire south
-expect 1 "it signs no leaf any more" . \
+expect 1 "it signs no leaf any more" 'issuer is retired' \
 	request "$T/none" "$tok" --server "$(at south)"
 check "others do" request "$T/none" "$tok" --server "$(servers south,east)"
 check "its leaves are accepted" accepted of-south west
@@ -461,7 +463,7 @@ west_number=$(number west east)
 expect 1 "promise 9: a dead issuer's leaf cannot be revoked by itself: said" \
 	"revoked and logged" q revoke "$(serial of-west)" --wait=all \
 	--server "$(servers east,south)"
-same "its CRL stays the last good one" "$west_number" "$(number west east)"
+alike "its CRL stays the last good one" "$west_number" "$(number west east)"
 expect 0 "promise 9: the identity is blocked at once" 'gets no new one' \
 	q revoke "$(identity shop dead)" --server "$(servers east,south)"
 expect 1 "which every node keeps to" 'identity is revoked' \

@@ -25,7 +25,7 @@ for n in east west south; do
 done
 check "the load ends" node_stop load
 echo "# $(jq -c 'del(.per_second)' "$T/load.json")"
-check "nothing was answered with an error, nothing left open" jq -e \
-	'.errors == {} and .unknown == 0 and .wrong == 0' "$T/load.json"
-check "nobody waited for a second" jq -e '.gap_us < 1000000' "$T/load.json"
+check "nothing was answered with an error, nothing left open" file_holds "$T/load.json" \
+	'.errors == {} and .unknown == 0 and .wrong == 0'
+check "nobody waited for a second" file_holds "$T/load.json" '.gap_us < 1000000'
 finish

@@ -81,9 +81,9 @@ done
 
 clock_add 60
 expect 0 "the second step" "Step 2 of 3.*vouches for all issuers" rotate
-same "the new root vouches for every issuer" "$(q issuer list -o json | jq '.issuers | length')" \
+alike "the new root vouches for every issuer" "$(q issuer list -o json | jq '.issuers | length')" \
 	"$(issuers_under "$T/admin/root.pem")"
-check "there is a new root" not cmp -s "$T/admin/root.pem" "$T/first.pem"
+check "there is a new root" exits 1 cmp -s "$T/admin/root.pem" "$T/first.pem"
 gone=$(q issuer list -o json | jq -r '[.issuers[] | select(.name == "west")] | max_by(.not_after).key_id')
 expect 0 "an issuer is revoked below both roots" "is revoked" \
 	q issuer revoke "$gone" --passphrase-file "$T/passphrase"
@@ -123,13 +123,13 @@ for w in "morning east" "noon west" "evening south"; do
 	check "${w% *} renews" get $w
 	check "and all trust each other" all_trust
 done
-check "nothing trusts the first one any more" \
-	not openssl verify -CAfile "$T/first.pem" -untrusted "$T/noon/chain.pem" "$T/noon/leaf.pem"
+expect 2 "nothing trusts the first one any more" 'self.signed certificate in certificate chain' \
+	openssl verify -CAfile "$T/first.pem" -untrusted "$T/noon/chain.pem" "$T/noon/leaf.pem"
 expect 0 "who was away still gets in" "" q issuer list --identity "$T/away"
 check "and has the new root" cmp "$T/admin/root.pem" "$T/away/root.pem"
 node_stop west
-check "a node starts again" node_start west
-check "and is ready" node_wait west
+node_start west
+check "a node starts again, and is ready" node_wait west
 for step in 1 2 3; do
 	expect 0 "and once more: step $step" "Step $step of 3" rotate
 	[ "$step" != 1 ] || rm "$T/admin/root.key" # lost; the next one is known
@@ -137,5 +137,5 @@ for step in 1 2 3; do
 	check "a workload renews" get noon west
 done
 check "all logs are the same" wait_for 20 heads_equal east,west,south,north
-check "nothing is wrong" not grep ALARM <(q status)
+check "nothing is wrong" prints_no ALARM q status
 finish

@@ -94,10 +94,10 @@ done
 expect 1 "a next root is ordered" 'nothing is done yet' q root rotate "${pass[@]}"
 was=$(next_root)
 must "and once more, and done" both root rotate "${pass[@]}"
-same "it is the same one" "$was" "$(next_root)"
+alike "it is the same one" "$was" "$(next_root)"
 must "an order takes it back" both root withdraw "${pass[@]}"
 must "the rotation begins anew" both root rotate "${pass[@]}"
-check "not with the key that was withdrawn" test "$was" != "$(next_root)"
+unlike "not with the key that was withdrawn" "$was" "$(next_root)"
 must "that is taken back, too" both root withdraw "${pass[@]}"
 
 must "one signs again" both policy set --admin-signatures 1 --node-signatures 1
@@ -105,5 +105,5 @@ expect 0 "a next root is known" 'Step 1 of 3' q root rotate "${pass[@]}"
 was=$(next_root)
 expect 0 "and taken back, for its key leaked" '' q root withdraw "${pass[@]}"
 expect 0 "then there is another" 'Step 1 of 3' q root rotate "${pass[@]}"
-check "with another key" test "$was" != "$(next_root)"
+unlike "with another key" "$was" "$(next_root)"
 finish

@@ -70,7 +70,7 @@ must "the leader is shunned" q member shun "$id"
 check "the others elect" wait_for 5 leads_without "${rest[0]}" "$old"
 echo "# a leader after $(($(now_ms) - since)) ms"
 check "and issue" wait_for 5 request "$T/one" "$tok" --server "$honest"
-expect 1 "$old issues nothing" . \
+expect 1 "$old issues nothing" 'nobody to listen|no quorum' \
 	request "$T/none" "$tok" --server "$(at "$old")"
 
 # On the disk: the next one to start has nobody else to ask, and the shunned one

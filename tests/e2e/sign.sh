@@ -20,7 +20,7 @@ expect 1 "nor sign twice" 'has your signature already' q sign "$order" --yes
 expect 0 "bob sees what it says" 'leaves live 43200 s' q sign "$order" "${bob[@]}"
 expect 0 "and signs" 'Yours is added' q sign "$order" --yes "${bob[@]}"
 expect 0 "then carol has it done" 'It is done' q submit "$order" "${carol[@]}"
-check "it is" eval 'q policy get -o json | jq -e ".ttl_max_s == 43200"'
+check "it is" eval 'q policy get -o json | holds ".ttl_max_s == 43200"'
 expect 1 "once" 'trust was changed after it was begun' q submit "$order"
 expect 0 "both stand in the audit" 'admin.*bob' q audit
 
@@ -85,6 +85,10 @@ expect 1 "but lifts nothing" 'nothing is done yet' q revoke shop/cart --lift
 rm -f order-*.pem
 q operator remove carol >"$T/said" 2>&1
 order=$(compgen -G 'order-*.pem')
-sed -i '4s/[A-Z]/a/' "$order"
-expect 1 "a changed order is none" . q submit "$order" "${bob[@]}"
+{
+	head -n 1 "$order"
+	sed '/^-----/d' "$order" | base64 -d | LC_ALL=C sed s/carol/carel/ | base64 -w 64
+	tail -n 1 "$order"
+} >"$T/changed" && mv "$T/changed" "$order"
+expect 1 "a changed order is none" 'signature 1 does not verify' q submit "$order" "${bob[@]}"
 finish

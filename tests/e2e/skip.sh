@@ -48,7 +48,7 @@ expect 1 "/readyz says so" 'ended 3 times at log entry [0-9]+ and applies nothin
 check "CRLs are served all the same" curl -sSf --noproxy '*' -o "$T/crl" \
 	"http://${ADDR[east]}:8080/crl.pem"
 index=$(sed -n 's/.*apply_held.*index=\([0-9]*\).*/\1/p' "$T/log/east" | tail -n 1)
-same "and each names the same entry" "$index" \
+alike "and each names the same entry" "$index" \
 	"$(sed -n 's/.*apply_held.*index=\([0-9]*\).*/\1/p' "$T/log/west" | tail -n 1)"
 
 skip() { # node index

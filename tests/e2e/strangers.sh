@@ -25,12 +25,11 @@ issues() { # requests
 	quorate-load --server "${ADDR[east]}:8443" --root "$T/admin/root.pem" \
 		--token "$tok" --connections 2 --streams 4 --count "$1" \
 		--json >"$T/load.json" &&
-		jq -e ".acknowledged == $1 and .errors == {}" "$T/load.json"
+		file_holds "$T/load.json" ".acknowledged == $1 and .errors == {}"
 }
 
 published() { # revoked identity's certificate is on the mounted CRL
-	openssl crl -in "$T/pub/ca-crl.pem" -noout 2>/dev/null &&
-		! chain_current "$1" "$T/pub/ca-crl.pem"
+	fails_with 'certificate revoked' chain_current "$1" "$T/pub/ca-crl.pem"
 }
 
 # What everybody else must be able to do, whoever the strangers are.

@@ -35,7 +35,7 @@ peak_kib() { # node
 # More than 1,024 entries: a head is signed at 1,024 leaves.
 quorate-load --server "${ADDR[east]}:8443" --root "$T/admin/root.pem" \
 	--token "$tok" --connections 4 --streams 16 --count 1100 --json >"$T/load.json"
-must "there are more than 1,024" jq -e '.acknowledged >= 1100' "$T/load.json"
+must "there are more than 1,024" file_holds "$T/load.json" '.acknowledged >= 1100'
 must "south is stopped, and in other hands" node_stop south
 must "the others have a leader" wait_for 10 leads_honest
 
@@ -65,7 +65,7 @@ trusted() { # node
 	curl -sS --noproxy '*' --max-time 5 --cacert "$T/admin/root.pem" \
 		--cert "$T/admin/operator.pem" --key "$T/admin/operator.key" \
 		"https://$(at "$1")/v1/view" |
-		jq -c '[.operators, .nodes, .issuers, .clusters, .policy]' | sha256sum
+		holds -c '[.operators, .nodes, .issuers, .clusters, .policy] | select(all)'
 }
 trust=$(trusted east)
 
@@ -85,7 +85,7 @@ tell() { # lie seconds
 told() { # lie
 	wait_for 20 node_gone traitor
 	wait_for 20 node_gone load
-	check "$1: it was told" jq -es '.[0].told > 0' "$T/lie"
+	check "$1: it was told" file_holds "$T/lie" -s '.[0].told > 0'
 	for n in "${honest[@]}"; do
 		check "$1: $n is the same process" node_runs "$n"
 	done
@@ -98,7 +98,7 @@ goes_on() { # lie
 		expect 0 "$1: $n sees no alarm but that south is away" '^\[\]$' \
 			status_of "$n" '.alarms | map(select(test("\\(south\\) is away") | not)) | tostring'
 		same "$1: $n knows three voters" 3 "$(voters "$n")"
-		same "$1: $n trusts whom operators signed" "$trust" "$(trusted "$n")"
+		alike "$1: $n trusts whom operators signed" "$trust" "$(trusted "$n")"
 	done
 	check "$1: a revocation goes on" q revoke \
 		"$(serial_of "$T/c-east/chain.pem")" --server "$(servers east,west)"
@@ -119,7 +119,7 @@ known() { # lie
 	done
 	told "$1"
 	[ "$1" != work ] || check "$1: certificates are issued meanwhile" \
-		jq -e '.acknowledged > 40' "$T/log/load"
+		file_holds "$T/log/load" '.acknowledged > 40'
 	[ -z "${SEEN[$1]-}" ] || check "$1: it was seen through" seen "$1"
 	goes_on "$1"
 	# Some 190,000 were forwarded; a member may owe 8,192.
@@ -135,7 +135,7 @@ forked() { # seconds
 	tell forks "$1"
 	told forks
 	for n in "${honest[@]}"; do
-		same "forks: $n trusts whom operators signed" "$trust" "$(trusted "$n")"
+		alike "forks: $n trusts whom operators signed" "$trust" "$(trusted "$n")"
 		check "forks: $n stops in order" node_stop "$n"
 		node_start "$n"
 		check "forks: $n starts again" wait_for 10 status_of "$n" .id

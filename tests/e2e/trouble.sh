@@ -43,7 +43,7 @@ node_start west
 check "started again it is well" node_wait west
 check "and issues with the same issuer" \
 	request "$T/signer" "$tok" --server "$(at west)"
-same "as the log knows it" \
+alike "as the log knows it" \
 	"$(q issuer list -o json | jq -r '[.issuers[] |
 		select(.name == "west" and .not_before < (now | todate))][0].key_id')" \
 	"$(q cert show "$(serial_of "$T/signer/chain.pem")" -o json | jq -r .issuer)"

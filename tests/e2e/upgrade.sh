@@ -42,6 +42,12 @@ stops_within() { # ms node
 	node_stop "$2" && [ $(($(now_ms) - began)) -lt "$1" ]
 }
 
+stops_after() { # ms node
+	local began
+	began=$(now_ms)
+	node_stop "$2" && [ $(($(now_ms) - began)) -ge "$1" ]
+}
+
 must "a trust domain in east" domain_new east "${patient[@]}"
 for n in west south; do must "$n joins" node_join "$n" "${patient[@]}"; done
 must "east's tokens are taken" cluster_keys east
@@ -55,9 +61,8 @@ echo "# $(jq -c 'del(.per_second)' "$T/load.json")"
 # A node that has just begun sends clients on until a peer has confirmed its
 # clock.  Without a quorum nobody gets anything for as long as a node is away.
 check "there was a quorum all the while" \
-	jq -e ".wrong == 0 and .gap_us < $away_ms * 750" "$T/load.json"
-same "nobody stopped without the others' word" "" \
-	"$(grep -h stop_unsafe "$T"/log/*)"
+	file_holds "$T/load.json" ".wrong == 0 and .gap_us < $away_ms * 750"
+check "nobody stopped without the others' word" no_match stop_unsafe "$T"/log/*
 
 # ---- Without the others ----
 
@@ -66,7 +71,7 @@ sed -i 's/wait_ms: .*/wait_ms: 6000/' "$T/south/node.yaml"
 node_start south
 must "south comes back, less patient" node_wait south
 node_kill west
-check "a stop that costs the quorum waits" not stops_within 6000 south
+check "a stop that costs the quorum waits" stops_after 6000 south
 check "and says so when that was in vain" grep -q stop_unsafe "$T/log/south"
 node_start south
 node_start west

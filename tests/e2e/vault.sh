@@ -51,7 +51,7 @@ must "a client has a secret" q profile admit web script --new-secret "$T/secret"
 must "another one a certificate" q profile admit web robot --cert "$T/robot/cert.pem"
 must "and there is an account" q_all profile set web --account tools/issuer
 secret=$(cat "$T/secret")
-check "the secret is in no node's folder" not grep -rqF "$secret" "$T/east" "$T/admin"
+check "the secret is in no node's folder" no_match -rlF "$secret" "$T/east" "$T/admin"
 expect 1 "no secret is left of a client that is refused" 'DNS label' \
 	q profile admit web No --new-secret "$T/none"
 check "so its file is gone" not test -e "$T/none"

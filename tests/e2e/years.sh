@@ -7,7 +7,7 @@ set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../lib.sh"
 world_new
-YEARS=${YEARS:-2} STEP_S=$((2 * 86400)) PASSED_S=0 PAUSE_MS=0 LONGEST_MS=0
+YEARS=${YEARS:-2} STEP_S=$((2 * 86400)) PASSED_S=0 PAUSE_MS=0 LONGEST_MS=0 ISSUED=0
 must "a clock that can be set" clock_make
 must "a trust domain in east" domain_new east
 for n in west south; do must "$n joins" node_join "$n"; done
@@ -49,7 +49,7 @@ rotate_once() {
 }
 rotate() {
 	wait_for 20 rotate_once
-	grep "Step $ROOT_STEP of 3" "$T/step" || ! cat "$T/step"
+	grep "Step $ROOT_STEP of 3" "$T/step" || { cat "$T/step"; return 1; }
 }
 
 lose_all() {
@@ -95,6 +95,7 @@ while [ "$PASSED_S" -lt $((YEARS * 365 * 86400)) ]; do
 			not_ok "day $((PASSED_S / 86400)): $n issues" "$(cat "$T/said")"
 			finish
 		}
+		ISSUED=$((ISSUED + 1))
 		# Nobody signs with an issuer whose CRL a cluster lacks.
 		issuer_of "$n"
 		[ -z "${SEEN[$ISSUER]-}" ] || [ $((PASSED_S % (10 * STEP_S))) = 0 ] || continue
@@ -113,10 +114,11 @@ while [ "$PASSED_S" -lt $((YEARS * 365 * 86400)) ]; do
 	PAUSE_MS=$((PAUSE_MS + took))
 	[ "$took" -le "$LONGEST_MS" ] || LONGEST_MS=$took
 done
-ok "$YEARS years pass, and each node issues on every second day"
+same "$YEARS years pass, and each node issues on every second day" \
+	$((3 * ((YEARS * 365 + 1) / 2))) "$ISSUED"
 check "each node had an issuer for each year, and one more" \
 	test "${#SEEN[@]}" -ge $((3 * (YEARS + 1)))
-is_well() { not grep ALARM <(q status); }
+is_well() { prints_no ALARM q status; }
 check "nothing is wrong with it" wait_for 20 is_well
 
 # Nobody was there for too long: issuers, API certificates and CRLs have ended.
