@@ -19,7 +19,7 @@ set -a
 # shellcheck disable=SC1091 # it was just made
 . "$T/binding"
 set +a
-check "of which no node has either half" not grep -rqF -e "$EAB_KID" -e "$EAB_HMAC_KEY" "$T/east"
+check "of which no node has either half" no_match -rlF -e "$EAB_KID" -e "$EAB_HMAC_KEY" "$T/east"
 root=$T/admin/root.pem directory=https://$(at west)/acme/directory
 by_go() {
 	SSL_CERT_FILE=$root no_proxy='*' timeout 120 "$B/interop/acme" -servers "$(servers east,west,south)" -address "$host" "$@"
@@ -43,8 +43,9 @@ got() { # folder chain name
 	mkdir -p "$T/$1" && cat "$2" "$root" >"$T/$1/chain.pem" && chain_verify "$T/$1" &&
 		openssl x509 -in "$T/$1/leaf.pem" -noout -checkhost "$3" | grep 'does match'
 }
+# Its web server looks up its own address; attempts:0 keeps that query unsent.
 by_certbot() {
-	REQUESTS_CA_BUNDLE=$root no_proxy='*' certbot "$@" -n --server "$directory" --agree-tos \
+	RES_OPTIONS=attempts:0 REQUESTS_CA_BUNDLE=$root no_proxy='*' certbot "$@" -n --server "$directory" --agree-tos \
 		--register-unsafely-without-email --eab-kid "$EAB_KID" --eab-hmac-key "$EAB_HMAC_KEY" \
 		--config-dir "$T/certbot" --work-dir "$T/certbot" --logs-dir "$T/certbot"
 }

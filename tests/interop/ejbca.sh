@@ -23,7 +23,7 @@ enroll() { # folder end-entity-profile [end-time]
 	chain_verify "$1"
 }
 ends_in() { # folder seconds
-	not openssl x509 -in "$1/leaf.pem" -noout -checkend "$2"
+	fails_with 'Certificate will expire' openssl x509 -in "$1/leaf.pem" -noout -checkend "$2"
 }
 
 must "a profile" q profile set istio --door ejbca --workload '*/*,istio-system/*' --dns '*.istio-system.svc'
@@ -37,7 +37,7 @@ check "a workload, as istio-csr asks; the names of profile and CA stay EJBCA's" 
 csr "$T/istiod" /CN=istiod.istio-system.svc "DNS:istiod.istio-system.svc,URI:$(identity istio-system istiod)"
 check "istiod, with an end" enroll "$T/istiod" 'Istio Auth' "$(date -u -d '1 hour' '+%F %T')"
 check "which it keeps" ends_in "$T/istiod" 3700
-check "and not much earlier" not ends_in "$T/istiod" 3400
+check "and not much earlier" openssl x509 -in "$T/istiod/leaf.pem" -noout -checkend 3400
 expect 1 "an end that has passed" '400.*end_time' enroll "$T/istiod" '' '2020-01-01 00:00:00'
 csr "$T/web" /CN=www.shop.example ''
 expect 1 "a name beyond the profile" '403.*www.shop.example' enroll "$T/web" 'Istio Auth'

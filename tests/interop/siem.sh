@@ -33,7 +33,7 @@ for s in batches singles; do
 	check "$s: the SDK takes each entry, once" wait_for 15 events_whole "$T/$s" once
 done
 same "in both modes" 'batch single' "$(head -qn 1 "$T"/{batches,singles} | jq -r .mode | xargs)"
-same "an entry is the same event from every node" \
+alike "an entry is the same event from every node" \
 	"$(jq -c 'select(.data.logged and .data.leaf < 20) | del(.mode)' "$T/batches")" \
 	"$(jq -c 'select(.data.logged and .data.leaf < 20) | del(.mode)' "$T/singles")"
 check "who cannot verify the receiver sends nothing" wait_for 20 \
@@ -44,7 +44,7 @@ check "who cannot verify the receiver sends nothing" wait_for 20 \
 node_kill batches
 must "the receiver wants another token" siem_start batches 8443 "${tls[@]}" -authorization other
 must "a revocation" q revoke "$(identity shop cart)" --wait all
-check "and a refusal" not request "$T/cart" "$tok" --server "$(at east)"
+expect 1 "and a refusal" 'identity is revoked' request "$T/cart" "$tok" --server "$(at east)"
 check "an alarm says what to do" wait_for 20 alarms east 'HTTP 401; see audit.authorization_file'
 node_kill batches
 must "it answers twice" siem_start batches 8443 "${tls[@]}" -authorization 'Bearer sesame' -interim
@@ -53,7 +53,7 @@ node_kill batches
 must "the receiver is as before" siem_start batches 8443 "${tls[@]}" -authorization 'Bearer sesame'
 check "nothing is missing" wait_for 15 events_whole "$T/batches"
 check "the refusal neither" wait_for 15 event_in "$T/batches" certificate.refused '.logged == false'
-check "the alarm ends" wait_for 10 not alarms east audit.url
+check "the alarm ends" wait_for 10 alarm_over east audit.url
 kill -STOP "${PID[singles]}"
 check "a receiver that hangs holds no certificate up" \
 	request "$T/stock" "$(token east shop stock)" --server "$(at west)"

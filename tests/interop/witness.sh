@@ -69,7 +69,7 @@ node_kill two
 must "two learns the keys" witness_learn two
 must "and starts again" witness_start two
 for n in east west south; do check "$n serves what both cosigned" wait_for 30 cosigned $n 'one two'; done
-check "the alarm ends" wait_for 10 not alarms east witness
+check "the alarm ends" wait_for 10 alarm_over east witness
 
 # ---- The log grows, and is set back ----
 
@@ -98,5 +98,5 @@ done
 check "witnesses know that it was longer" wait_for 30 alarms next 'lacks 2 of 2.*it has seen 6[0-9][0-9] entries'
 check "and none cosigns it" wait_for 10 cosigned next ''
 must "policy names none any more" q policy set --witness none
-check "then nothing is wrong" wait_for 10 not alarms next witness
+check "then nothing is wrong" wait_for 10 alarm_over next witness
 finish
