@@ -134,6 +134,7 @@ static enum code read_request(const json_t *data, const struct join_token *t,
 		rc = json_base64_take(o, "body", &body, e);
 	if (rc == E_OK)
 		rc = join_request_read(r, buf_span(&body), mac, t->secret, e);
+	r->level_max = join_post_level(o);
 	json_decref(o);
 	buf_free(&text);
 	buf_free(&body);

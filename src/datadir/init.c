@@ -130,6 +130,13 @@ static enum code ask_node(struct first *f, struct err *e)
 		rc = err_set(e, E_INVAL,
 		    "the first node is a witness, which never issues: begin "
 		    "with another cluster's");
+	else if (rc == E_OK && f->request.level_max < first_level(f->p))
+		rc = err_set(e, E_CONFLICT,
+		    "the first node supports feature levels up to %u, not %u: "
+		    "install the chart and image of quorate %s or later, or "
+		    "add --level %u",
+		    f->request.level_max, first_level(f->p),
+		    ca_level_release(first_level(f->p)), f->request.level_max);
 	return rc;
 }
 

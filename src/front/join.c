@@ -30,6 +30,7 @@ struct pending {
 	char cluster[CA_NAME_MAX + 1];
 	struct buf body;
 	uint8_t mac[SHA256_LEN];
+	uint32_t level_max;
 	uint64_t heard_ms;   /* CLOCK_MONOTONIC */
 	bool asking;         /* for the API certificate: it is kept that long */
 	struct buf api_cert; /* PEM chain, once issued */
@@ -139,6 +140,7 @@ static enum code parse_request(
 		return rc;
 	sha256_of(r->token, span_of(auth, sizeof(auth)));
 	rc = join_request_parse(&r->in, buf_span(&r->body), e);
+	r->in.level_max = join_post_level(r->outer);
 	return rc == E_OK ? rc : err_wrap(e, rc, "body");
 }
 
@@ -204,6 +206,17 @@ static enum code check_token(const struct ca_view *v, const struct request *r,
 	return E_OK;
 }
 
+static enum code check_level(
+    const struct ca_view *v, const struct request *r, struct err *e)
+{
+	if (r->in.level_max >= v->level)
+		return E_OK;
+	return err_set(e, E_CONFLICT,
+	    "the trust domain is at feature level %u, and the joining node "
+	    "supports up to level %u: install quorate %s or later there",
+	    v->level, r->in.level_max, ca_level_release(v->level));
+}
+
 /* ---- Keeping it ---- */
 
 /* NULL with *rc set. */
@@ -235,6 +248,7 @@ static struct pending *keep(
 		log_event(EV_join_asked, "cluster=%s", cluster);
 	}
 	p->heard_ms = now;
+	p->level_max = r->in.level_max;
 	memcpy(p->token, r->token, SHA256_LEN);
 	memcpy(p->mac, r->mac, SHA256_LEN);
 	memcpy(p->cluster, cluster, strlen(cluster) + 1);
@@ -376,6 +390,7 @@ enum code join_post(struct exchange *x, struct err *e)
 	n = find_node(x->view, r.in.node.mesh_key, false);
 	if ((rc = check_removed(x->view, &r, e)) != E_OK ||
 	    (rc = check_token(x->view, &r, n, e)) != E_OK ||
+	    (rc = check_level(x->view, &r, e)) != E_OK ||
 	    (rc = check_api_key(&r, e)) != E_OK ||
 	    (rc = issuer_keys_check(&r.in.issuers, r.in.node.mesh_key, e)) !=
 		E_OK)
@@ -437,6 +452,8 @@ enum code join_list(struct exchange *x, struct err *e)
 		if (find_node(x->view, p->mesh_key, false) != NULL ||
 		    find_node(x->view, p->mesh_key, true) != NULL)
 			continue; /* taken in, perhaps removed since */
+		if (p->level_max < x->view->level)
+			continue; /* it asked before the level was raised */
 		one = json_object();
 		json_set(one, "cluster", json_span(span_str(p->cluster)));
 		json_set(one, "mesh_key",

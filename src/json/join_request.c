@@ -103,6 +103,14 @@ enum code join_request_parse(
 	return take_addresses(r, e);
 }
 
+uint32_t join_post_level(const json_t *post)
+{
+	json_int_t level = json_integer_value(json_object_get(post, "level"));
+
+	return level > CA_LEVEL_1_0 && level <= CA_LEVEL_LIMIT ? (uint32_t)level
+							       : CA_LEVEL_1_0;
+}
+
 void join_request_free(struct join_request *r)
 {
 	json_decref(r->body);

@@ -11,11 +11,16 @@ struct join_request {
 	struct ca_node node; /* id and issuer are not known yet */
 	struct buf api_spki;
 	struct ca_issuer_keys issuers; /* none: a witness */
+	uint32_t level_max; /* join_post_level, where the caller has the post */
 };
 /* E_INVAL names the field.  *r is to be freed also after an error. */
 enum code join_request_parse(
     struct join_request *r, struct span text, struct err *e) MUST_CHECK;
 void join_request_free(struct join_request *r);
+
+/* The highest feature level that the sender of {auth, body, mac} supports.  It
+ * stands outside the body, because the node may be upgraded while it waits. */
+uint32_t join_post_level(const json_t *post);
 
 /* A member that must be there, with at most max (exactly len) bytes; E_INVAL.
  */

@@ -679,6 +679,8 @@ TEST(a_joiner_takes_only_what_was_signed)
 static const uint8_t founders[DATADIR_SECRET_LEN] = {3};
 
 /* It makes its keys, and asks. */
+static bool first_runs_1_0;
+
 static enum code ask(void *ctx, const uint8_t root_sha256[SHA256_LEN],
     struct join_request *out, struct buf *token, struct err *e)
 {
@@ -696,9 +698,34 @@ static enum code ask(void *ctx, const uint8_t root_sha256[SHA256_LEN],
 	    (const char *)p.join_request.p, p.join_request.len, 0, NULL);
 	MUST(json_base64_take(o, "body", &body, e));
 	MUST(join_request_parse(out, buf_span(&body), e));
+	if (first_runs_1_0)
+		json_object_del(o, "level");
+	out->level_max = join_post_level(o);
 	json_decref(o);
 	datadir_close(&p);
 	return buf_add_str(token, "told") ? E_OK : err_nomem(e);
+}
+
+TEST(a_first_node_that_runs_1_0_is_not_given_a_genesis_that_it_cannot_read)
+{
+	struct config c;
+	const struct datadir_init i = {.trust_domain = "corp.example",
+	    .cluster = "east",
+	    .admin_dir = admin,
+	    .operator_name = "alice",
+	    .passphrase = span_str(PASSPHRASE),
+	    .cheap = true,
+	    .now_ms = clock_unix_ms(),
+	    .ask = ask,
+	    .ctx = &c};
+	struct datadir_made made;
+
+	MUST(config_make(&c, "corp.example", "east", NULL, 0, &err));
+	first_runs_1_0 = true;
+	REFUSED(datadir_init(&i, &made, &err), E_CONFLICT, "or add --level 6");
+	first_runs_1_0 = false;
+	assert_int_equal(access(admin, F_OK), -1);
+	config_free(&c);
 }
 
 TEST(a_first_node_elsewhere_takes_what_its_operator_has_for_it)
