@@ -188,7 +188,7 @@ static enum code fetch(struct session *s, json_t **head, struct err *e)
 		*head = json_incref(json_object_get(o, "signed"));
 		json_decref(o);
 	} while (rc == E_OK && n > 0);
-	return rc == E_OK
+	return rc == E_OK || rc == E_UNSUPPORTED
 		   ? rc
 		   : err_wrap(e, rc,
 			 "a server says what nobody entitled signed "

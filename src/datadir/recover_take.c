@@ -140,6 +140,8 @@ static enum code fill(const struct recover *r, struct store *to, struct err *e)
 		rc = copy_state(to, &r->other.db, e);
 	if (rc == E_OK)
 		rc = store_install_finish(to, &meta, &hard, e);
+	if (rc == E_OK)
+		rc = store_set_level(to, store_level(from), e);
 	return rc == E_OK ? copy_tail(to, from, e) : rc;
 }
 
