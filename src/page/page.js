@@ -222,10 +222,10 @@ function drawNodes(s) {
   const perSecond = (m, field) => m.reachable && rate(m.id, field) !== null ? each(rate(m.id, field)) : '–';
   const rows = nodesOf(s).map(m => [nameOf(s, m), nodeState(s, m), m.reachable && s.quorum ? m.issuing ? 'yes' : 'no' : '–',
     perSecond(m, 'issued'), perSecond(m, 'refused'),
-    m.reachable ? `${m.clock_offset_ms > 0 ? '+' : ''}${m.clock_offset_ms} ms` : '–']);
+    m.reachable ? `${m.clock_offset_ms > 0 ? '+' : ''}${m.clock_offset_ms} ms` : '–', m.version ?? '–']);
 
   draw('nodes', [rows, s.issuing_why], () => [
-    table(['Node', 'State', 'Issues', '#Certificates/s', '#Refused/s', '#Clock'],
+    table(['Node', 'State', 'Issues', '#Certificates/s', '#Refused/s', '#Clock', 'Version'],
       rows.map(([name, how, ...rest]) => [name, state(...how), ...rest])),
     s.issuing_why && h('p', { class: 'quiet' }, `${s.cluster} issues none: ${s.issuing_why}`)]);
 }
@@ -452,7 +452,8 @@ function tellLink() {
   if (now === null) return;
   document.documentElement.classList.toggle('stale', old);
   const text = old ? `▲ ${now.cluster} has not answered for ${span(silent)}: what you see is from then. ` +
-      'Another node can show you more: quorate page' : `● live, as ${now.cluster} sees it · quorate ${now.version}`;
+      'Another node can show you more: quorate page' : `● live, as ${now.cluster} sees it · quorate ${now.version}` +
+      (now.level ? ` · feature level ${now.level}` : '');
   if ($('link').textContent !== text) $('link').textContent = text;
 }
 

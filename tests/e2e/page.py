@@ -31,6 +31,7 @@ class Browser:
              "--disable-background-networking", "--disable-component-update",
              "--disable-sync", "--disable-quic", "--hide-scrollbars",
              "--no-proxy-server", "--remote-debugging-pipe",
+             "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.*",
              "--user-data-dir=" + folder,
              # The nodes' own keys, and no others.
              "--ignore-certificate-errors-spki-list=" + keys]

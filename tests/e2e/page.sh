@@ -79,6 +79,10 @@ done
 # ---- All is well ----------------------------------------------------------------
 
 check "who leads" shows "$(leader east)"
+check "each node's version" browser until \
+	"[...document.querySelectorAll('#nodes tbody td:last-child')].map(td => td.innerText).join() ===
+	 Array(3).fill('$(status_of east .version)').join()"
+check "and the feature level" shows "feature level 7"
 check "what was issued" shows "ns/shop/sa/cart"
 check "round trips of all three links" browser until \
 	"document.querySelectorAll('#map rect').length === 3"
@@ -103,7 +107,7 @@ must "it is revoked" q revoke "$(identity shop cart)" --reason key-compromise --
 check "the open page says so" shows "keyCompromise"
 check "and where it is refused" shows "south: ✓ published"
 check "and the proof, now that a head covers it" shows "entries signed by"
-check "it gets no other" not get again cart
+expect 1 "it gets no other" 'identity is revoked' get again cart
 check "and that is counted" shows "1 refused (below)"
 browser shot "$SHOTS/page-certificate.png" >/dev/null
 
@@ -139,6 +143,6 @@ check "when its own node is gone, that this is old" shows "has not answered for"
 
 browser hosts >"$T/asked"
 same "no request left the node" "[\"$(at east)\"]" "$(jq -c '.[0]' "$T/asked")"
-same "nothing was complained of, but that the node is gone" "" \
-	"$(jq -r '.[1][]' "$T/asked" | grep -v net::ERR_)"
+check "nothing was complained of, but that the node is gone" \
+	file_holds "$T/asked" '.[1] | ., all(test("net::ERR_"))'
 finish
