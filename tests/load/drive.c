@@ -52,6 +52,7 @@ static void begin(struct call *call)
 	uint64_t n = l->books.started++;
 
 	call->open = true;
+	call->attempts = 0;
 	call->begun_us = l->o.agents ? l->books.begin_us : clock_mono_us();
 	call->csr = &l->csrs[n % l->o.csrs];
 	call->token = l->o.tokens[n % l->o.tokens_n];
@@ -137,12 +138,12 @@ static void failed(struct call *call, bool passing)
 {
 	struct load *l = call->conn->load;
 
-	bool last = l->o.agents ? ++call->attempts == AGENT_ATTEMPTS
-				: l->o.retry_ms == 0;
+	bool last = l->o.istio_retries ? ++call->attempts == AGENT_ATTEMPTS
+				       : l->o.retry_ms == 0;
 
 	if (last || !passing || l->stopping)
 		give_up(call);
-	want_after(call, l->o.agents
+	want_after(call, l->o.istio_retries
 			     ? about(AGENT_RETRY_MS << (call->attempts - 1), 10)
 			     : failure_ms(l));
 }

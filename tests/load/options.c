@@ -25,6 +25,7 @@ static const char help[] =
     "                    its own on loopback, and stays\n"
     "  --retry-ms N      try a request until it succeeds, the next server\n"
     "                    after N ms (0: try once)\n"
+    "  --istio-retries   try each request five times at most, as Istio does\n"
     "  --pause-ms N      between two requests of a stream (0)\n"
     "  --connect-ms N    until a connection must stand (1000)\n"
     "  --answer-ms N     until an answer must be there (5000)\n"
@@ -144,6 +145,7 @@ enum {
 	CLUSTER,
 	ACK,
 	AGENTS,
+	ISTIO_RETRIES,
 	FRESH,
 	RSA_KEYS,
 	JSON,
@@ -166,7 +168,8 @@ static bool take_one(struct options *o, int c, const char *name)
 	case TOKEN: return take_tokens(o, optarg);
 	case CLUSTER: o->cluster = optarg; return true;
 	case ACK: o->ack = optarg; return true;
-	case AGENTS: o->agents = true; return true;
+	case AGENTS: o->agents = o->istio_retries = true; return true;
+	case ISTIO_RETRIES: o->istio_retries = true; return true;
 	case FRESH: o->fresh = true; return true;
 	case RSA_KEYS: o->rsa = true; return true;
 	case JSON: o->json = true; return true;
@@ -186,7 +189,7 @@ bool options_take(struct options *o, int argc, char **argv)
 	    {"retry-ms", 1, 0, NUMBERS + 4}, {"pause-ms", 1, 0, NUMBERS + 5},
 	    {"connect-ms", 1, 0, NUMBERS + 6}, {"answer-ms", 1, 0, NUMBERS + 7},
 	    {"csrs", 1, 0, NUMBERS + 8}, {"ttl", 1, 0, NUMBERS + 9},
-	    {0, 0, 0, 0}};
+	    {"istio-retries", 0, 0, ISTIO_RETRIES}, {0, 0, 0, 0}};
 	int c, row = 0;
 
 	*o = (struct options){.connections = 4,

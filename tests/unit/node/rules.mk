@@ -5,3 +5,4 @@ LDFLAGS_test_stop := -Wl,--wrap=clock_mono_ms,--wrap=clock_unix_ms,--wrap=report
 $(B)/tests/node/test_clock $(B)/tests/node/test_verify $(B)/tests/node/test_proposals: $(patsubst %,$(B)/obj/tests/unit/pki/%.o,domain nowhere)
 $(B)/tests/node/test_skip $(B)/tests/node/test_proposals $(B)/tests/node/test_snapshot_in: $(B)/obj/tests/unit/store/help.o
 LDFLAGS_test_talk := -Wl,--wrap=peers_tell
+$(B)/tests/node/test_fence: $(patsubst %,$(B)/obj/tests/unit/pki/%.o,domain nowhere) $(B)/obj/tests/unit/store/help.o
