@@ -19,8 +19,8 @@ curl -sS --noproxy '*' "http://${ADDR[east]}:9090/metrics" |
 	sed -n 's/^\(quorate_[a-z_]*\) .*/\1/p' | sort -u >"$T/served"
 check "it serves metrics" test -s "$T/served"
 for f in quorate.rules.yml board.json; do
-	same "every metric in $f is served" "" \
-		"$(grep -o 'quorate_[a-z_]*' "$from/$f" | sort -u | comm -23 - "$T/served")"
+	grep -o 'quorate_[a-z_]*' "$from/$f" >"$T/named" || not_ok "$f names metrics"
+	check "every metric in $f is served" no_match -vFxf "$T/served" "$T/named"
 done
 
 if ! need_prometheus; then
@@ -35,7 +35,7 @@ expect 0 "they tell what is to be told, and nothing else" 'SUCCESS' \
 # ---- Prometheus beside the node ----
 
 sed "s/east.corp.example:9090.*/${ADDR[east]}:9090]/; s|/etc/prometheus|$T|
-	s/_interval: .*/_interval: 1s/" "$from/prometheus.yml" >"$T/prometheus.yml"
+	s/_interval: .*/_interval: 1s/; /^alerting:/,/9093/d" "$from/prometheus.yml" >"$T/prometheus.yml"
 expect 0 "promtool takes the configuration" 'SUCCESS' promtool check config "$T/prometheus.yml"
 "${TIED[@]}" prometheus --config.file "$T/prometheus.yml" --storage.tsdb.path "$T/tsdb" \
 	--web.listen-address "$NET.200:9091" >"$T/log/prometheus" 2>&1 &
@@ -49,6 +49,7 @@ rules() { # jq-expression
 	curl -sS --noproxy '*' "$prom/api/v1/rules" | holds "[.data.groups[].rules[]] | $1"
 }
 # Each of the board's queries, its variables as Grafana would fill them.
+must "the board has queries" file_holds "$from/board.json" '[.. | .expr? // empty] | length > 0'
 without=
 while IFS= read -r q; do
 	q=${q//\$job/quorate} q=${q//\$__rate_interval/5s}

@@ -32,10 +32,20 @@ for file in "$vectors"/*; do
 	cp -r --no-preserve=mode "$vectors" "$T/changed/$f"
 	printf %s $letter | dd of="$T/changed/$f/$f" bs=1 seek=$offset conv=notrunc status=none
 done
-for how in whole_log:{snapshot.bin,checkpoint.txt,root.pem} trust:{trust.json,voters.txt} \
-	proof:{door.tlog-proof,cert-door.pem}; do
-	expect 1 "but no changed ${how#*:}" . "${how%:*}" "$T/changed/${how#*:}"
-done
+while read -r how file why; do
+	expect 1 "but no changed $file" "$why" "$how" "$T/changed/$file"
+done <<'ROWS'
+whole_log snapshot.bin signature 1 does not verify
+whole_log checkpoint.txt no head of a quorate log
+whole_log root.pem follow from another root
+trust trust.json not signed with the root key
+trust voters.txt voters.txt differ
+proof door.tlog-proof does not cover it
+proof cert-door.pem proof is of another one
+ROWS
+
+expect 0 "quorate takes a log that was raised to level 7" 'log is complete' whole_log "$vectors-7"
+check "and its proof" proof "$vectors-7"
 
 # As quorate 0.1 left it, in all that is looked at.
 mkdir -p "$T/old/signer" && printf 'QSIGNER2%233s' '' >"$T/old/signer/keys.sealed" && echo old >"$T/old/node.yaml"
@@ -47,8 +57,9 @@ check "and stays as it was" diff -r "$T/was" "$T/old"
 
 command -v python3 >/dev/null || { echo "skip vectors: the second reader needs python3"; finish; }
 # One call, so that it checks no signature twice.
-python3 "$ROOT/tests/vectors/read.py" "$vectors" "$T"/changed/* >"$T/read" 2>&1
+python3 "$ROOT/tests/vectors/read.py" "$vectors" "$vectors-7" "$T"/changed/* >"$T/read" 2>&1
 expect 0 "the second reader takes them all" 'vectors: good: .* [1-9] refused' cat "$T/read"
+expect 0 "and those of level 7" 'vectors-7: good: level 7' cat "$T/read"
 for d in "$T"/changed/*; do
 	expect 0 "and notices a changed ${d##*/}" "/${d##*/}: bad" cat "$T/read"
 done

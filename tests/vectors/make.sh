@@ -1,6 +1,6 @@
 #!/bin/bash
-# Writes docs/vectors/ anew, from a short history of real nodes.  By hand, when the
-# format's version changes: keys and times are other ones each time.
+# Writes docs/vectors-7/ anew, from a short history of real nodes.  By hand, until that
+# level is released: keys and times are other ones each time.
 # usage: [B=build] tests/vectors/make.sh
 set -u
 # shellcheck source=tests/lib.sh
@@ -25,35 +25,6 @@ by_p384() {
 	in_mesh p384 stock west p384 &&
 		openssl x509 -in "$T/p384/chain.pem" -noout -text | grep ecdsa-with-SHA384
 }
-field() { # number: what comes in, as that field of a protobuf message
-	local f
-	f=$(mktemp "$T/XXXXXX") && cat >"$f" &&
-		varint $(($1 * 8 + 2)) && varint "$(stat -c %s "$f")" && cat "$f"
-}
-# A node logs nothing that it knows will be refused.  So one envelope, which revokes
-# shop/gone, goes in several times at once; that race may need another try.
-refused() {
-	local key=$T/admin/operator.key
-	{
-		printf %s "$TRUST_DOMAIN" | field 1
-		openssl rand 16 | field 2
-		printf '\x18' && varint $(($(now_ms) + 60000))
-		{ printf '\x08\x02' && printf %s "$(identity shop gone)" | field 3; } | field 7 | field 4
-	} >"$T/batch"
-	{
-		field 1 <"$T/batch"
-		{
-			openssl pkey -in "$key" -pubout -outform DER | field 1
-			printf 'quorate admin v1\0' | cat - "$T/batch" | openssl dgst -sha256 -sign "$key" | field 2
-		} | field 2
-	} >"$T/envelope"
-	operator /v1/admin -H 'content-type: application/octet-stream' --data-binary "@$T/envelope" \
-		--parallel --parallel-immediate "https://{$(servers west,south)}/v1/admin"
-	rm -f "$T/early" "$T/list"
-	q snapshot save "$T/early" &&
-		q log verify --all "$T/early" --root "$T/admin/root.pem" --list "$T/list" >/dev/null &&
-		grep replayed "$T/list"
-}
 # Fails if the log grew meanwhile: all files are of one head.
 save() {
 	local size
@@ -67,7 +38,7 @@ save() {
 		public /crl.pem >"$out/crl.pem"
 }
 
-must "a trust domain" domain_new east
+must "a trust domain" domain_new east --level 6
 for n in west south; do must "$n joins" node_join $n; done
 QUORATE_SERVER=$(at east) && export QUORATE_SERVER
 must "a cluster has keys" cluster_keys east
@@ -90,10 +61,10 @@ must "a workload with a name" q request --csr "$T/named/csr.pem" \
 must "at the door" at_door door web /CN=a.shop.example DNS:a.shop.example,DNS:b.shop.example,IP:192.0.2.1
 must "an Ed25519 key" at_door ed25519 devices / DNS:pump.plant.example -newkey ed25519
 
+must "the level is raised" wait_for 10 q upgrade finalize
 must "an operator revokes" q revoke shop/pay --reason keyCompromise
 must "a client withdraws" https east /v1/pki/revoke -H "X-Vault-Token: $(cat "$T/devices.secret")" \
 	-d "{\"serial_number\":\"$(serial_of "$T/ed25519/leaf.pem")\"}"
-must "an envelope is refused" wait_for 10 refused
 for c in rsa ed25519; do must "$c is on the CRL" wait_for 15 is_revoked east "$T/$c"; done
 must "a P-384 key, by such an issuer" wait_for 15 by_p384
 must "a mark" operator /v1/mark -H 'content-type: application/json' -d '{"number":"42"}'
@@ -102,6 +73,6 @@ must "the log is saved" wait_for 15 save
 cp "$T/admin/root.pem" "$T/admin/trust.json" "$out"
 must "the voters' keys" q trust verify "$out/trust.json" --root "$out/root.pem" --keys "$out/voters.txt"
 for c in workload renewal rsa p384 named door ed25519; do cp "$T/$c/chain.pem" "$out/cert-$c.pem"; done
-must "no secret is among them" not grep -rqF -e 'PRIVATE KEY' -f "$T/web.secret" -f "$T/devices.secret" "$out"
-must "docs/vectors is written" install -m 644 "$out"/* "$ROOT/docs/vectors"
+must "no secret is among them" no_match -rlF -e 'PRIVATE KEY' -f "$T/web.secret" -f "$T/devices.secret" "$out"
+must "docs/vectors-7 is written" install -D -m 644 -t "$ROOT/docs/vectors-7" "$out"/*
 finish

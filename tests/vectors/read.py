@@ -256,14 +256,16 @@ class Log:
 
     def __init__(self, records):
         self.chain, self.time_ms, self.trust = bytes(32), 0, []
+        self.level, self.api_keys = FORMAT, {}
         self.issuers, self.log_keys, self.members = {}, {}, {}
         self.issues, self.certs, self.revoked, self.frozen, self.crls = {}, {}, {}, {}, {}
         kinds = {2: self.genesis, 3: self.issue, 4: self.admin, 6: self.freeze_crl, 7: self.sign_crl,
                  10: self.set_member, 11: self.withdraw, 13: self.responder}
         for place, record in enumerate(records):
             entry = Proto(record.entry)
-            need((entry.int(1), record.place) == (FORMAT, place), "format and place of a record")
-            (kind,) = set(entry) - {1, 16, 17}
+            need(record.place == place, "the place of a record")
+            (kind,) = set(entry) - {1, 16, 17, 18}
+            self.confirmations = [Proto(c) for c in entry.all(18)]
             self.mark = entry.int(9)
             if record.outcome == 0:
                 self.time_ms = max(self.time_ms, entry.int(16))
@@ -271,6 +273,7 @@ class Log:
             if record.outcome == 0 and kind != 9 and kinds[kind](entry.sub(kind)):
                 self.chain = sha(self.chain, u(64, record.index), u(64, self.time_ms), record.entry)
                 self.trust.append(record)
+            need(FORMAT <= entry.int(1) <= self.level, "an entry's format is at most the level")
         self.voters = {n: self.log_keys[n] for n, to in self.members.items() if to == 2}
 
     def add_issuer(self, cert):
@@ -287,6 +290,8 @@ class Log:
         verify("genesis", self.root.spki, signed.sub(2).bytes(2), b"quorate genesis v1\0" + signed.bytes(1))
         self.crls[self.root.id] = g.bytes(3)
         self.log_keys[node.int(1)], self.members[node.int(1)] = node.bytes(7), 2
+        self.api_keys[node.int(1)] = node.bytes(6)
+        self.level = g.sub(9).int(1) or FORMAT
         for cert in g.all(7):
             self.add_issuer(cert)
         return True
@@ -300,7 +305,9 @@ class Log:
             c = command.sub(kind)
             need(batch.bytes(5) == (b"" if kind in (5, 7, 11) else self.chain), "an envelope names the chain")
             if kind == 1:
-                self.log_keys[c.int(1)] = c.bytes(7)
+                self.log_keys[c.int(1)], self.api_keys[c.int(1)] = c.bytes(7), c.bytes(6)
+            elif kind == 17:
+                self.set_level(batch.bytes(1), c.int(1))
             elif kind == 2:
                 self.add_issuer(c.bytes(1))
             elif kind == 7:
@@ -309,6 +316,15 @@ class Log:
                     if issue.bytes(5) == c.bytes(3):
                         self.revoke(serial, c.int(4))
         return 5 in batch
+
+    def set_level(self, trust_domain, level):
+        by = {c.int(1): c for c in self.confirmations}
+        for n, key in self.api_keys.items():
+            c = by[n]
+            need(c.int(2) >= level and abs(c.int(3) - self.time_ms) <= 60000, "a member confirmed the level")
+            verify("a confirmation", key, c.bytes(4), b"quorate level confirmation v1\0" + u(16, len(trust_domain))
+                   + trust_domain + u(64, n) + u(32, c.int(2)) + u(64, c.int(3)))
+        self.level = level
 
     def set_member(self, m):
         self.members[m.int(1)] = m.int(2)
@@ -430,7 +446,7 @@ def check(folder):
     proof, _, note = file["door.tlog-proof"].partition(b"\n\n")
     need(proof == "\n".join(lines).encode(), "the proof follows from the log")
     check_checkpoint(log, text, note)
-    return (f"{len(records)} entries, {sum(r.outcome > 1 for r in records)} refused, {len(log.certs)} certificates,"
+    return (f"level {log.level}, {len(records)} entries, {sum(r.outcome > 1 for r in records)} refused, {len(log.certs)} certificates,"
             f" {len(log.revoked)} revoked, {len(crls)} CRLs; root {ours['root'].hex()}")
 
 
