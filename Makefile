@@ -273,12 +273,14 @@ node-programs: $(NODE_PROGRAMS)
 fuzz-replays: $(FUZZ_REPLAYS)
 
 # For the asan and tsan stages: builds their programs and lists the unit tests.
-# TSan takes the modules that start threads or that threads share.
-THREADED := base pki store mesh auth audit http front client kube node cli
+# TSan takes the modules that start threads, and any other test that starts one.
+THREADED := base store mesh http front client kube node cli
+THREADED_TESTS := $(foreach m,$(THREADED),$(TESTS_$(m))) $(patsubst tests/unit/%.c,$(B)/tests/%, \
+	$(shell grep -rlsE --include='test_*.c' 'pthread_create|thread_start' tests/unit))
 .PHONY: asan-programs tsan-programs
 asan-programs: $(ALL_TESTS) $(SIM_PROGRAM) $(SIM_STORE)
 	@printf '%s\n' $(sort $(ALL_TESTS)) >$(B)/unit-tests
-tsan-programs: $(foreach m,$(THREADED),$(TESTS_$(m)))
+tsan-programs: $(THREADED_TESTS)
 	@printf '%s\n' $^ >$(B)/unit-tests
 
 .PHONY: traitor
