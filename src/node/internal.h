@@ -750,6 +750,8 @@ struct node {
 	struct pending_read *reads; /* reads.c */
 	uint64_t reads_spent_ms;    /* of its ration, up to then */
 
+	uint64_t tree_head_spent_us; /* tree_head.c's ration, likewise */
+
 	struct peer peers[MESH_PEERS_MAX];
 	size_t peers_n;
 	unsigned received;       /* talk.c: how much of this turn is spent */

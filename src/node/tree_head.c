@@ -2,7 +2,13 @@
  * which only the node loop may call. */
 #include <string.h>
 
+#include "base/clock.h"
 #include "node/internal.h"
+
+/* The loop waits behind every leaf that the signer has, and anyone may ask.  So
+ * these calls get a tenth of the loop's time, and half a second at once. */
+#define PARTS 10
+#define AT_ONCE_US (PARTS * 500000ULL)
 
 struct signing {
 	struct tree_head head;
@@ -12,8 +18,16 @@ struct signing {
 static enum code ask_signer(struct node *n, void *arg, struct err *e)
 {
 	struct signing *s = arg;
+	uint64_t began = clock_mono_us();
+	enum code rc;
 
-	return signer_sign_tree_head(n->signer, &s->head, s->sig, e);
+	if (n->tree_head_spent_us < began)
+		n->tree_head_spent_us = began;
+	if (n->tree_head_spent_us > began + AT_ONCE_US)
+		return err_set(e, E_EXHAUSTED, "the signer is busy");
+	rc = signer_sign_tree_head(n->signer, &s->head, s->sig, e);
+	n->tree_head_spent_us += PARTS * (clock_mono_us() - began);
+	return rc;
 }
 
 enum code node_sign_tree_head(void *ctx, const struct ca_head *head,
