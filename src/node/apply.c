@@ -288,7 +288,7 @@ static enum code apply_bytes(struct node *n, uint64_t index, struct span raw,
 	if (rc == E_OK)
 		rc = applied(n, raw, decoded, &r, e);
 	else if (r.unknown_level != 0)
-		level_stop(n, index, e->text);
+		level_stop(n, &r, e->text);
 	wire_free(mem);
 	return rc;
 }
@@ -315,7 +315,7 @@ enum code apply_entries(
 	struct ca_entry *entry;
 	enum code rc = E_OK;
 
-	if (skip_held(n) || n->level.stopped)
+	if (skip_held(n) || n->level.unknown != 0)
 		return E_OK; /* never answered: raft goes on without */
 	entry = calloc(1, sizeof(*entry));
 	if (entry == NULL)
@@ -342,7 +342,7 @@ enum code apply_entries(
 			    (unsigned long long)in->index);
 	}
 	free(entry);
-	if (n->level.stopped) {
+	if (n->level.unknown != 0) {
 		skip_end(n); /* the entry is not to blame */
 		return store_state_commit(n->store, e);
 	}

@@ -29,6 +29,8 @@ static bool is_unfit(struct node *n, raft_id id)
 {
 	const struct peer *p = peers_find(n, id);
 
+	if (p != NULL && level_peer_lacks(n, p))
+		return true;
 	return p != NULL && p->status_ms != 0 &&
 	       (p->full || own_clock_peer_off(n, p));
 }

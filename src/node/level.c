@@ -133,13 +133,17 @@ void level_hear(struct peer *p, const struct wire_status *s)
 
 bool level_peer_lacks(const struct node *n, const struct peer *p)
 {
-	return p->level.max != 0 && p->level.max < active_level(n);
+	uint32_t level =
+	    n->level.unknown != 0 ? n->level.unknown : active_level(n);
+
+	return p->level.max != 0 && p->level.max < level;
 }
 
 bool level_alarm(
     const struct node *n, const struct peer *p, char *why, size_t size)
 {
-	if (clock_mono_ms() - p->status_ms >= NODE_SILENT_MS)
+	if (n->level.unknown != 0 ||
+	    clock_mono_ms() - p->status_ms >= NODE_SILENT_MS)
 		return false;
 	if (level_peer_lacks(n, p))
 		snprintf(why, size,
@@ -148,7 +152,7 @@ bool level_alarm(
 		    "or later",
 		    (unsigned long long)p->id, p->level.version,
 		    active_level(n), ca_level_release(active_level(n)));
-	else if (p->level.active > ca_level_max() && !n->level.stopped)
+	else if (p->level.active > ca_level_max())
 		snprintf(why, size,
 		    "node %llu reports feature level %u, and this build "
 		    "supports up to level %u: upgrade this node to quorate %s",
@@ -161,11 +165,11 @@ bool level_alarm(
 
 /* The process stays up: it still stores the log and votes, and serves the CRLs
  * and bundles that it has. */
-void level_stop(struct node *n, uint64_t index, const char *why)
+void level_stop(struct node *n, const struct ca_result *r, const char *why)
 {
-	n->level.stopped = true;
+	n->level.unknown = r->unknown_level;
 	snprintf(n->diverged.why, sizeof(n->diverged.why),
 	    "this node has stopped applying the log: %.150s", why);
 	log_event(EV_level_unsupported, "index=%llu why=\"%s\"",
-	    (unsigned long long)index, why);
+	    (unsigned long long)r->index, why);
 }

@@ -28,7 +28,7 @@ struct peer_level {
 struct own_level {
 	struct held_confirmation confirmation;
 	uint64_t pending_upto; /* an entry up to here may raise the level */
-	bool stopped; /* at a level that this build lacks: nothing is applied */
+	uint32_t unknown;      /* not 0: apply has stopped at this level */
 };
 
 /* ---- level.c: versions and confirmations ---- */
@@ -47,8 +47,8 @@ bool level_peer_lacks(const struct node *n, const struct peer *p);
 /* An alarm about that peer's build or this one; false: there is none. */
 bool level_alarm(
     const struct node *n, const struct peer *p, char *why, size_t size);
-/* The entry at index begins a level that this build lacks. */
-void level_stop(struct node *n, uint64_t index, const char *why);
+/* That entry begins a level that this build lacks. */
+void level_stop(struct node *n, const struct ca_result *r, const char *why);
 
 /* ---- fence.c: 1.0 must never apply the entry that ends level 6 ---- */
 

@@ -160,6 +160,9 @@ static enum code compact(struct node *n, struct err *e)
 	uint64_t first = store_first_index(n->store);
 	uint64_t upto = skip_last(n, store_durable_applied(n->store));
 
+	/* Raft was not told of the last entries that were applied. */
+	if (n->level.unknown != 0)
+		return E_OK;
 	/* A peer that has not got a skipped entry yet gets it by a snapshot,
 	 * as a record with what the root key said. */
 	if (upto >= first)

@@ -320,6 +320,9 @@ static enum code check(struct node *n, const struct ca *fresh, struct err *e)
 	rc = span_eq(v->genesis_raw, buf_span(&n->datadir.genesis))
 		 ? check_head(n, fresh, v, e)
 		 : err_set(e, E_CORRUPT, "its Genesis is not ours");
+	/* Before it is installed: 1.0 would finish that after a crash. */
+	if (rc == E_OK && v->level > store_level(n->store))
+		rc = store_set_level(n->store, v->level, e);
 	ca_view_unref(v);
 	return rc == E_OK ? check_past(n, fresh, e) : rc;
 }
