@@ -326,16 +326,9 @@ static void kind_field(
 		w->command_case = (Quorate__AdminCommand__CommandCase)p->kind;
 }
 
-void command_fields(
-    struct fields *f, Quorate__AdminCommand **at, struct ca_admin *p)
+static void body_fields(
+    struct fields *f, Quorate__AdminCommand *w, struct ca_admin *p)
 {
-	Quorate__AdminCommand *w =
-	    field_part(f, at, &quorate__admin_command__descriptor);
-
-	if (w == NULL)
-		return;
-	kind_field(f, w, p);
-	field_bool(f, &w->force, &p->force);
 	switch (p->kind) {
 	case CA_ADMIN_SET_NODE:
 		node_fields(f, &w->set_node, &p->u.set_node);
@@ -387,4 +380,17 @@ void command_fields(
 		field_fault(
 		    f, "a command of a kind not known here: %d", (int)p->kind);
 	}
+}
+
+void command_fields(
+    struct fields *f, Quorate__AdminCommand **at, struct ca_admin *p)
+{
+	Quorate__AdminCommand *w =
+	    field_part(f, at, &quorate__admin_command__descriptor);
+
+	if (w == NULL)
+		return;
+	kind_field(f, w, p);
+	field_bool(f, &w->force, &p->force);
+	body_fields(f, w, p);
 }

@@ -6,101 +6,6 @@
 
 #include "base/text.h"
 
-struct sample_block {
-	struct sample_block *next;
-	_Alignas(16) uint8_t data[];
-};
-
-void sample_init(struct sample *s, uint64_t seed)
-{
-	*s = (struct sample){.state = seed};
-}
-
-void sample_free(struct sample *s)
-{
-	struct sample_block *next;
-
-	for (struct sample_block *b = s->blocks; b != NULL; b = next) {
-		next = b->next;
-		free(b);
-	}
-	s->blocks = NULL;
-}
-
-/* SplitMix64: any seed will do. */
-static uint64_t next(struct sample *s)
-{
-	uint64_t z = s->state += 0x9e3779b97f4a7c15;
-
-	z = (z ^ (z >> 30)) * 0xbf58476d1ce4e5b9;
-	z = (z ^ (z >> 27)) * 0x94d049bb133111eb;
-	return z ^ (z >> 31);
-}
-
-uint64_t sample_u64(struct sample *s)
-{
-	unsigned bits = (unsigned)(next(s) % 65);
-
-	return bits == 0 ? 0 : next(s) >> (64 - bits);
-}
-
-size_t sample_below(struct sample *s, size_t n)
-{
-	return (size_t)(next(s) % n);
-}
-
-static bool coin(struct sample *s)
-{
-	return (next(s) & 1) != 0;
-}
-
-void *sample_get(struct sample *s, size_t n, size_t size)
-{
-	struct sample_block *b = calloc(1, sizeof(*b) + n * size + 1);
-
-	if (b == NULL)
-		abort();
-	b->next = s->blocks;
-	s->blocks = b;
-	return b->data;
-}
-
-void sample_fill(struct sample *s, uint8_t *out, size_t len)
-{
-	for (size_t i = 0; i < len; i++)
-		out[i] = (uint8_t)next(s);
-}
-
-/* Short more often than long, sometimes as long as it may be. */
-static size_t length(struct sample *s, size_t max)
-{
-	switch (sample_below(s, 8)) {
-	case 0: return 0;
-	case 1: return max;
-	case 2: return sample_below(s, max + 1);
-	default: return sample_below(s, (max < 20 ? max : 20) + 1);
-	}
-}
-
-struct span sample_bytes(struct sample *s, size_t max)
-{
-	size_t len = length(s, max);
-	uint8_t *p = sample_get(s, len, 1);
-
-	sample_fill(s, p, len);
-	return span_of(p, len);
-}
-
-struct span sample_name(struct sample *s, size_t max)
-{
-	size_t len = length(s, max);
-	uint8_t *p = sample_get(s, len, 1);
-
-	for (size_t i = 0; i < len; i++)
-		p[i] = (uint8_t)(1 + sample_below(s, 255));
-	return span_of(p, len);
-}
-
 /* ---- Each field, once: where it is visited it is made up, or told ---- */
 
 static void tell(struct sample *s, const void *p, size_t len)
@@ -123,9 +28,9 @@ static void tell(struct sample *s, const void *p, size_t len)
 			(field) = (__typeof__(field))(made);                   \
 	} while (0)
 #define U64(field) NUM(field, sample_u64(s))
-#define FLAG(field) NUM(field, coin(s))
+#define FLAG(field) NUM(field, sample_coin(s))
 #define ONE_OF(field, from, n) NUM(field, (from) + sample_below(s, n))
-#define COUNT(field, max) NUM(field, length(s, max))
+#define COUNT(field, max) NUM(field, sample_length(s, max))
 
 static void raw(struct sample *s, uint8_t *p, size_t len)
 {
@@ -202,7 +107,7 @@ static void issue(struct sample *s, struct ca_issue *i)
 	names(s, i->dns, &i->dns_n, 253);
 	COUNT(i->ip_n, CA_LIST_MAX);
 	for (size_t k = 0; k < i->ip_n; k++)
-		fixed(s, &i->ip[k], coin(s) ? 4 : 16);
+		fixed(s, &i->ip[k], sample_coin(s) ? 4 : 16);
 	name(s, &i->common_name, 64);
 	bytes(s, &i->spki, CA_SPKI_MAX);
 	U64(i->not_before_s);
@@ -340,7 +245,8 @@ static void genesis(struct sample *s, struct ca_genesis *g)
 	for (size_t i = 0; i < g->issuers_n; i++)
 		bytes(s, &g->issuers[i], 8192);
 	policy(s, &g->policy);
-	if (s->told != NULL ? g->level.level != 0 : s->level_7 && coin(s))
+	if (s->told != NULL ? g->level.level != 0
+			    : s->level_7 && sample_coin(s))
 		level(s, &g->level);
 }
 
@@ -518,7 +424,7 @@ static void envelope(struct sample *s, struct ca_envelope *v)
 	name(s, &v->trust_domain, 255);
 	raw(s, v->nonce, sizeof(v->nonce));
 	U64(v->expires_ms);
-	if (s->told != NULL || coin(s))
+	if (s->told != NULL || sample_coin(s))
 		fixed(s, &v->chain, SHA256_LEN);
 	COUNT(v->commands_n, CA_BATCH_MAX);
 	v->commands = many(s, v->commands, v->commands_n, sizeof(*v->commands));
@@ -596,8 +502,9 @@ static void message(struct sample *s, struct raft_message *m)
 	for (size_t i = 0; i < m->entries_n; i++) {
 		U64(m->entries[i].term);
 		U64(m->entries[i].index);
-		NUM(m->entries[i].type,
-		    coin(s) ? RAFT_ENTRY_NORMAL : RAFT_ENTRY_CONF_CHANGE);
+		NUM(m->entries[i].type, sample_coin(s)
+					    ? RAFT_ENTRY_NORMAL
+					    : RAFT_ENTRY_CONF_CHANGE);
 		data(s, &m->entries[i].data, 600);
 	}
 	if (!there(s, m->snapshot))

@@ -18,6 +18,8 @@ void sample_free(struct sample *s); /* and all that was made with it */
 
 uint64_t sample_u64(struct sample *s); /* of any length in bits */
 size_t sample_below(struct sample *s, size_t n);
+bool sample_coin(struct sample *s);
+size_t sample_length(struct sample *s, size_t max);     /* 0 to max */
 struct span sample_bytes(struct sample *s, size_t max); /* 0 to max */
 struct span sample_name(struct sample *s, size_t max);  /* without NUL */
 void sample_fill(struct sample *s, uint8_t *out, size_t len);
