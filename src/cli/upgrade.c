@@ -73,7 +73,9 @@ static const char *blocks_why(const json_t *member, uint32_t level)
 		return "is not reachable; start it, or remove it with `quorate "
 		       "member remove`";
 	if (max == 0)
-		return "has not reported its version to an upgraded node";
+		return "has not reported its version to the node that was "
+		       "asked; "
+		       "ask an upgraded node with --server";
 	return max < level ? "runs an older version; upgrade it" : NULL;
 }
 
