@@ -73,7 +73,7 @@ must "another identity is revoked" q revoke "$(identity shop till)"
 kube_start east
 must "the API server comes back" wait_for 60 k east GET /readyz
 check "every namespace is current soon" wait_for 20 published default
-check "and the alarm over" wait_for 20 not alarm 'the API server'
+check "and the alarm over" wait_for 20 alarm_over east 'the API server'
 
 echo 'no token' >"$T/kube/east/pod/token"
 node_stop east && node_start east

@@ -39,7 +39,7 @@ secret() { # name: of istiod in west
 }
 expect 1 "nobody, by default" '--delegated-ttl 90d' \
 	quorate issuer delegate --kube-context west --passphrase-file "$T/passphrase"
-check "and nothing was made" not secret cacerts-next
+expect 1 "and nothing was made" NotFound secret cacerts-next
 must "an operator allows it" typed delegated-ttl
 foreign() { # a CA that is not ours
 	kubectl --context west --namespace istio-system create secret generic cacerts \
@@ -60,17 +60,17 @@ issuers() {
 	q issuer list | grep -c 'west.istiod  *delegated .* active'
 }
 expect 1 "it can be interrupted" 'kubectl' broken
-check "istiod has nothing yet" not secret cacerts
+expect 1 "istiod has nothing yet" NotFound secret cacerts
 check "then it goes on, without the root key" quorate issuer delegate --kube-context west
 expect 0 "with the one that was logged" '^1$' issuers
 expect 0 "its key is there" '^BEGIN PRIVATE KEY' eval \
 	'secret cacerts | jq -r ".data[\"ca-key.pem\"]" | base64 -d | tr -d -'
-check "and nowhere else" not secret cacerts-next
-check "nor on this machine" not grep -rlF "$(secret cacerts | jq -r '.data["ca-key.pem"]' |
+expect 1 "and nowhere else" NotFound secret cacerts-next
+check "nor on this machine" no_match -rlF -e "$(secret cacerts | jq -r '.data["ca-key.pem"]' |
 	base64 -d | sed -n 2p)" "$T/admin"
 again() { # it has the same key
 	local had
-	had=$(secret cacerts | jq -cS .data)
+	had=$(secret cacerts | holds -cS .data) || return
 	delegate && [ "$(secret cacerts | jq -cS .data)" = "$had" ]
 }
 check "asked again, it keeps that" again
@@ -95,12 +95,12 @@ check "the client's, too" wait_for 60 pod_ready east shop/cart
 
 check "they talk" wait_for 20 ask east $NET.121
 expect 0 "and know each other" "URI=spiffe://$TRUST_DOMAIN/ns/shop/sa/cart" ask east $NET.121
-check "nor does istiod write over what our node keeps" not grep -q object_overwritten "$T/log/west"
+check "nor does istiod write over what our node keeps" no_match object_overwritten "$T/log/west"
 
 # ---- The end ----
 
 must "connections end in time" typed DestinationRule s/60s/2s/
 must "that CA is revoked" typed 'issuer revoke'
-check "east refuses whom it signed for" wait_for 30 not ask east $NET.121
+check "east refuses whom it signed for" wait_for 30 finds_revoked cart ask east $NET.121
 check "that was the page, in its order" all_typed 'An istiod that keeps' 'Not tried'
 finish

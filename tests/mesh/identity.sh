@@ -34,7 +34,7 @@ check "an operator founds the trust domain" wait_for 20 has_secret east
 pod_kill east quorated CONT
 expect 0 "who is interrupted, and does it again" "API *$NET.101:8444" "${found[@]}"
 check "the node is ready" node_wait east
-check "the one-time secret is gone" not has_secret east
+expect 1 "the one-time secret is gone" NotFound has_secret east
 expect 1 "there is one beginning" 'is there already' "${found[@]}"
 
 # ---- Another cluster, while its node ends again and again ----
@@ -55,7 +55,7 @@ check "it is ready" node_wait west
 check "and votes" wait_for 20 node_voter west
 expect 1 "it is not taken in twice" 'is ready: quorate status' quorate issuer approve west \
 	--kube-context west --passphrase-file "$T/passphrase"
-check "its one-time secret is gone" wait_for 10 not has_secret west
+check "its one-time secret is gone" wait_for 10 fails_with NotFound has_secret west
 expect 0 "two are one too few, says the status" 'witness' q status
 must "there is a pod in west" pod_new west shop cart
 must "with its token" pod_token west shop cart "$T/tokens/cart"
@@ -71,7 +71,7 @@ voter() { # cluster, as the others see it
 	q member list -o json | holds --arg c "$1" '.[] | select(.cluster == $c) | .state == "voter"'
 }
 check "and votes" wait_for 20 voter south
-check "three are enough" not eval 'q status | grep witness'
+check "three are enough" prints_no witness q status
 
 # ---- All clusters at once, as GitOps upgrades them ----
 

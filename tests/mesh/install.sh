@@ -77,7 +77,7 @@ same "other clusters at the node's ports" '["LoadBalancer",[7700,7701,8080,8443,
 for verb in get patch delete; do
 	check "it may $verb its identity" may quorate $verb secret/quorate-identity -n quorate
 done
-check "no other Secret" not may quorate get secret/other -n quorate
+expect 1 "no other Secret" '^no$' may quorate get secret/other -n quorate
 check "it may get its Service" may quorate get service/quorate-clusters -n quorate
 check "and write ConfigMaps" may quorate patch configmap/istio-ca-crl -n default
 
@@ -100,7 +100,7 @@ check "a witness" install witness --set witness=true
 check "its pod is admitted" admitted witness
 expect 0 "it has no issuer" '^role: witness$' node_yaml witness
 check "it may get its identity" may witness get secret/quorate-identity -n witness
-check "and writes no ConfigMap" not may witness patch configmap/istio-ca-crl -n default
+expect 1 "and writes no ConfigMap" '^no$' may witness patch configmap/istio-ca-crl -n default
 
 # ---- What changes ----
 

@@ -73,7 +73,7 @@ spec: {rules: [{from: [{source: {principals: ["$TRUST_DOMAIN/ns/shop/sa/$1"]}}]}
 P
 }
 must "only somebody else may" only other
-check "then it is refused" wait_for 20 not ask east $NET.121
+check "then it is refused" wait_for 20 fails_with 'RBAC: access denied' ask east $NET.121
 must "only the client may" only cart
 check "then it is not" wait_for 20 ask east $NET.121
 
@@ -101,7 +101,7 @@ spec:
 P
 }
 enter() { # as somebody outside the mesh
-	curl -sS --fail --max-time 5 --resolve "till.example:80:$NET.125" http://till.example/
+	curl -sS --fail-with-body --max-time 5 --resolve "till.example:80:$NET.125" http://till.example/
 }
 must "east has a gateway" gateway
 must "those of the Gateway API are seen to" typed gateway-api.yaml
@@ -141,12 +141,12 @@ expect 0 "nobody else notices" '^0 of [1-9][0-9]* failed' cat "$T/asked"
 
 # ---- A revocation ----
 
-must "the node of east comes back" pod_start east east quorate-system/quorate-0 $NET.101
-must "and is ready" node_wait east
+pod_start east east quorate-system/quorate-0 $NET.101
+must "the node of east comes back" node_wait east
 must "connections end in time" typed DestinationRule s/60s/2s/
 must "the server is revoked" typed 'quorate revoke'
-check "east refuses it" wait_for 30 not ask east $NET.121
-check "so does the gateway" wait_for 30 not enter
+check "east refuses it" wait_for 30 finds_revoked cart ask east $NET.121
+check "so does the gateway" wait_for 30 finds_revoked gateway enter
 must "that is lifted" q revoke "$(identity shop till)" --lift
 
 # ---- The same without files ----
@@ -166,8 +166,8 @@ check "the client's does" wait_for 20 from_quorate $NET.121
 check "so does the gateway's" wait_for 20 from_quorate $NET.125
 check "both reach the server" wait_for 20 eval 'ask east $NET.121 && enter'
 must "which is revoked again" q revoke "$(identity shop till)"
-check "and refused by one" wait_for 10 not ask east $NET.121
-check "and by the other" wait_for 10 not enter
+check "and refused by one" wait_for 10 finds_revoked cart ask east $NET.121
+check "and by the other" wait_for 10 finds_revoked gateway enter
 
 # ---- Without any certificate service ----
 

@@ -103,7 +103,7 @@ credentials() { # cluster [seconds]
 	cp "$T/kube/$1/ca.crt" "$d"
 	k "$1" POST /api/v1/namespaces/quorate-system/serviceaccounts/quorate/token \
 		"{\"spec\":{\"expirationSeconds\":${2:-3600}}}" |
-		jq -er .status.token >"$d/token.new" && mv "$d/token.new" "$d/token"
+		holds .status.token >"$d/token.new" && mv "$d/token.new" "$d/token"
 }
 
 # A cluster that lets a node write; what the node is told of it: "${kubernetes[@]}".
@@ -121,7 +121,7 @@ cluster_for_node() { # cluster [option of helm...]
 # ---- Pods, as the API server knows them: nothing runs ----
 
 uid_of() { # cluster path
-	k "$1" GET "$2" | jq -er .metadata.uid
+	k "$1" GET "$2" | holds .metadata.uid
 }
 
 # Pod ACCOUNT-pod of service account ACCOUNT, on node node-CLUSTER.
@@ -140,7 +140,7 @@ pod_token() { # cluster namespace account file
 		\"audiences\":[\"istio-ca\"],\"expirationSeconds\":3600,\"boundObjectRef\":{
 		\"apiVersion\":\"v1\",\"kind\":\"Pod\",\"name\":\"$3-pod\",
 		\"uid\":\"$(uid_of "$1" "/api/v1/namespaces/$2/pods/$3-pod")\"}}}" |
-		jq -er .status.token >"$4"
+		holds .status.token >"$4"
 }
 
 # What kubelet files for a pod that mounts a certificate; its key is in
@@ -323,6 +323,16 @@ P
 # What the server says to the application in that pod.
 ask() { # cluster address
 	ip netns exec "pod-$2" setpriv --reuid 1000 --regid 1000 --clear-groups \
-		curl -sS --fail --max-time 5 --resolve "till.shop:8000:${TILL_IP[$1]}" \
+		curl -sS --fail-with-body --max-time 5 --resolve "till.shop:8000:${TILL_IP[$1]}" \
 		http://till.shop:8000/
+}
+
+# The command gets a 503 from the Envoy of that pod, because the certificate of
+# the server behind it is revoked.  Envoy gives that reason only in its debug log.
+finds_revoked() { # name command...
+	local log=$T/log/$1 from
+	ip netns exec "pod-${ADDR[$1]}" curl -sS --fail -o /dev/null -X POST \
+		'http://127.0.0.1:15000/logging?connection=debug' &&
+		from=$(stat -c %s "$log") && fails_with 'error: 503' "${@:2}" &&
+		tail -c "+$((from + 1))" "$log" | grep 'certificate revoked'
 }

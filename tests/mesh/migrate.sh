@@ -156,7 +156,7 @@ next_is() { # number
 }
 follow() { # number: its command, as the last plan had it
 	local command
-	command=$(jq -er ".steps[$1 - 1].command" "$T/plan") && echo "$command" && eval "$command"
+	command=$(file_holds "$T/plan" ".steps[$1 - 1].command") && echo "$command" && eval "$command"
 }
 step() { # number what-it-does
 	check "step $1 is next" wait_for 20 next_is "$1"
@@ -189,8 +189,9 @@ old_leaf() {
 keyUsage=critical,digitalSignature,keyEncipherment
 extendedKeyUsage=serverAuth,clientAuth")
 }
-machine_asks() {
-	curl -sS --fail --max-time 5 --insecure --cert "$T/machine.pem" --key "$T/machine.key" \
+# With TLS 1.3, curl may be refused before it reads the alert that says why.
+machine_asks() { # [option of curl...]
+	curl -sS --fail --max-time 5 "$@" --insecure --cert "$T/machine.pem" --key "$T/machine.key" \
 		"https://${ADDR[${POD[shop/till]}]}:8000/"
 }
 
@@ -205,7 +206,7 @@ step 3 "the two CAs vouch for each other"
 step 4 "new pods ask quorate"
 step 5 "all workloads are restarted"
 check "but for the pod without an owner" next_is 5
-check "which is named" jq -e '.notes | any(test("pod/box"))' "$T/plan"
+check "which is named" file_holds "$T/plan" '.notes | any(test("pod/box"))'
 must "it goes" box delete
 step 6 "istiod is no CA any more"
 check "every namespace has both roots, and no CRL yet" wait_for 90 published 2 0
@@ -230,12 +231,12 @@ check "the client, too" logged_serial cart
 must "a server that starts now" rollout shop till
 check "knows one root" secrets till \
 	'[.certificates[].ca_cert[].serial_number] | unique | length == 1'
-check "and refuses the machine" not machine_asks
+check "and refuses the machine" fails_with 'alert unknown ca' machine_asks --tls-max 1.2
 touch "$T/stop"
 wait_for 10 test -s "$T/asked"
 expect 0 "no request failed" '^0 of [1-9][0-9]* failed' cat "$T/asked"
 echo "# $(cat "$T/asked")"
 [ ! -s "$T/log/asking" ] || sed 's/^/# /' "$T/log/asking"
 must "the server is revoked" quorate revoke "$(identity shop till)"
-check "the client refuses it" wait_for 30 not ask east "$(cat "$T/client")"
+check "the client refuses it" wait_for 30 finds_revoked "${POD[shop/cart]}" ask east "$(cat "$T/client")"
 finish

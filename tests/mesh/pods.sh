@@ -19,8 +19,12 @@ must "there is a pod" pod_new east shop cart
 # ---- One pod ----
 
 answered() { # request
-	k east GET "$PCRS/$1" | jq -e '.status.conditions | length > 0'
+	k east GET "$PCRS/$1" | holds '.status.conditions | length > 0'
 }
+waits() { # request: it is there, and has no answer
+	k east GET "$PCRS/$1" | holds '.kind == "PodCertificateRequest" and (.status.conditions | length == 0)'
+}
+
 status() { # request jq-expression
 	k east GET "$PCRS/$1" | jq -r ".status$2"
 }
@@ -51,11 +55,11 @@ same "denied, for good" "Denied UnsupportedKeyType" \
 must "the identity is revoked" q revoke "$(identity shop cart)"
 must "it asks again" pod_asks east shop cart second
 told() { # word
-	k east GET /api/v1/namespaces/shop/events | jq -e --arg word "$1" \
+	k east GET /api/v1/namespaces/shop/events | holds --arg word "$1" \
 		'.items[] | select(.involvedObject.name == "cart-pod" and (.message | test($word)))'
 }
 check "an event on the pod says why it waits" wait_for 5 told revoked
-check "and it does" not answered second
+check "and it does" waits second
 must "that is lifted" q revoke "$(identity shop cart)" --lift
 check "then it is answered" wait_for 40 answered second
 
@@ -78,14 +82,14 @@ leaf_names() { # request
 allowing="quorate profile set NAME --account shop/cart --dns cart.shop.svc"
 must "it asks for a name that no profile allows" named fourth cart.shop.svc
 check "an event says what would allow it" wait_for 5 told "$allowing"
-check "it waits" not answered fourth
+check "it waits" waits fourth
 must "an operator does" q profile set carts --account shop/cart --dns 'cart.shop.svc,*.carts.example'
 check "then it is answered" wait_for 40 answered fourth
 expect 0 "with the name beside its SPIFFE ID" 'URI:spiffe://.*/ns/shop/sa/cart, DNS:cart.shop.svc$' \
 	leaf_names fourth
 must "the profile is removed" q profile remove carts
 must "it asks again" named fifth cart.shop.svc
-check "and does not have the name again" not wait_for 3 answered fifth
+check "and does not have the name again" stays 3 waits fifth
 must "its requests go" k east DELETE "$PCRS/fifth"
 
 # ---- As Istio's ztunnel, for the pods on its machine ----

@@ -56,7 +56,7 @@ for i in 1 2 3; do
 	must "round $i: a workload has a certificate" request "$T/$i" "$(token east shop "w$i")"
 	must "round $i: it is revoked" q revoke "$(identity shop "w$i")" --wait all
 done
-check "they do not write against each other" not grep object_overwritten "$T"/log/east*
+check "they do not write against each other" no_match object_overwritten "$T"/log/east*
 
 asked() { # how many wait for an answer
 	k east GET /apis/certificates.k8s.io/v1/namespaces/shop/podcertificaterequests |

@@ -69,10 +69,10 @@ ask() { # name; later versions of TLS tell it too late for curl
 }
 must "a client's certificate" client cart
 must "another's" client box
-must "an Envoy" envoy_start ROOTCA "$T/token"
-check "it knows the client" wait_for 20 ask cart
+envoy_start ROOTCA "$T/token"
+check "an Envoy knows the client" wait_for 20 ask cart
 must "that is revoked" q revoke "$(serial_of "$T/cart/leaf.pem")"
-check "then it is refused" wait_for 10 not ask cart
+check "then it is refused" wait_for 10 fails_with 'certificate revoked' ask cart
 expect 35 "as what it is" "certificate revoked" ask cart
 check "the other is not" ask box
 
@@ -81,10 +81,10 @@ check "the other is not" ask box
 must "the node ends" node_stop east
 check "the Envoy goes on with what it has" ask box
 expect 35 "with its CRLs, too" "certificate revoked" ask cart
-must "the node is back" node_start east
-must "and ready" node_wait east
+node_start east
+must "the node is back" node_wait east
 must "the other is revoked" q revoke "$(serial_of "$T/box/leaf.pem")"
-check "and is refused, too" wait_for 40 not ask box
+check "and is refused, too" wait_for 40 fails_with 'certificate revoked' ask box
 
 # ---- Other kinds of issuers ----
 
@@ -107,12 +107,12 @@ for kind in p384:SHA384 rsa2048:WithRSA; do
 	must "$name: signs" wait_for 20 client_by "$name" "${kind#*:}"
 	check "$name: the Envoy takes its leaf" wait_for 10 ask "$name"
 	must "$name: which is revoked" q revoke "$(serial_of "$T/$name/leaf.pem")"
-	check "$name: and refused" wait_for 10 not ask "$name"
+	check "$name: and refused" wait_for 10 fails_with 'certificate revoked' ask "$name"
 done
 
 # ---- What there is not ----
 
 must "the Envoy ends" kill "${PID[envoy]}"
-must "one that asks for keys" envoy_start default "$T/token"
-check "is told what there is" wait_for 20 grep -q 'roots and CRLs are "ROOTCA"' "$T/log/envoy"
+envoy_start default "$T/token"
+check "one that asks for keys is told what there is" wait_for 20 grep -q 'roots and CRLs are "ROOTCA"' "$T/log/envoy"
 finish

@@ -35,7 +35,7 @@ check "which is taken soon" wait_for 20 request "$T/cart" "$T/tokens/kube"
 # ---- Operators decide ----
 
 must "an operator gives the keys" cluster_keys east
-check "the node leaves them alone" not wait_for 3 keys '.keys_node != 0'
+check "the node leaves them alone" stays 3 keys '.keys_node == 0'
 must "and has it again" q cluster set-jwks east --from-node
 check "which it does" wait_for 5 keys '.keys_node == 1 and (.keys | length == 2)'
 
@@ -43,7 +43,7 @@ check "which it does" wait_for 5 keys '.keys_node == 1 and (.keys | length == 2)
 
 must "a machine has a token" eval "k east POST /api/v1/namespaces/shop/serviceaccounts/cart/token \
 	'{\"spec\":{\"audiences\":[\"istio-ca\"],\"expirationSeconds\":3600}}' |
-	jq -er .status.token >'$T/tokens/machine'"
+	holds .status.token >'$T/tokens/machine'"
 expect 1 "it is told what it lacks" 'vm-namespaces' request "$T/machine" "$T/tokens/machine"
 must "its namespace is for machines, too" \
 	q cluster set-jwks east --from-node --vm-namespaces shop

@@ -110,7 +110,7 @@ must "and the API server is asked about each token" q_all cluster set east --tok
 must "such a certificate" gets brief quorate
 first=$(serial_of "$T/got/brief/leaf.pem")
 check "is renewed by the clock" issued brief 2
-check "and is another one" test "$first" != "$(serial_of "$T/got/brief/leaf.pem")"
+unlike "and is another one" "$first" "$(serial_of "$T/got/brief/leaf.pem")"
 must "as before" q_all profile set ingress --ttl-max 0
 must "all of it" q_all cluster set east --token-check keys
 

@@ -45,6 +45,6 @@ check "the node says so" wait_for 5 by_files "$foreign"
 expect 0 "then it is who it says, there" '^spiffe://other.test/ns/shop/sa/cart$' by_files "$foreign"
 expect 0 "and ours is ours" "^$(identity shop cart)\$" by_files "$T/cart/chain.pem"
 must "we do no more" q federate remove other.test
-check "the node says so" wait_for 5 not by_files "$foreign"
+check "the node says so" wait_for 5 fails_with 'no bundle of other.test' by_files "$foreign"
 expect 1 "then it is nobody" 'no bundle of other.test' by_files "$foreign"
 finish

@@ -108,7 +108,7 @@ check "its chain holds, by the roots beside it" openssl verify -x509_strict \
 	-CAfile "$T/root-cert.pem" -untrusted "$T/cert-chain.pem" "$T/cert-chain.pem"
 expect 0 "it names the pod's account" "URI:$(identity shop cart)" \
 	openssl x509 -in "$T/cert-chain.pem" -noout -ext subjectAltName
-same "the key is that of the certificate" "$(openssl x509 -in "$T/cert-chain.pem" -noout -pubkey)" \
+alike "the key is that of the certificate" "$(openssl x509 -in "$T/cert-chain.pem" -noout -pubkey)" \
 	"$(openssl pkey -in "$T/key.pem" -pubout)"
 
 # ---- What changes reaches it ----
@@ -129,8 +129,8 @@ before=$("${ours[@]}" get pod quorate-0 -o jsonpath='{.metadata.uid}')
 must "the chart is upgraded" helm upgrade quorate "$CHART" --namespace quorate-system \
 	--reuse-values --set config.log.level=debug --wait --timeout 2m
 check "another pod is ready" ready
-check "not the one of before" not grep -qx "$before" \
-	<("${ours[@]}" get pod quorate-0 -o jsonpath='{.metadata.uid}{"\n"}')
+unlike "not the one of before" "$before" \
+	"$("${ours[@]}" get pod quorate-0 -o jsonpath='{.metadata.uid}')"
 same "it is the same node, by its volume" 1 "$(q member list -o json | jq length)"
 
 # ---- A pod that must wait ----

@@ -134,12 +134,13 @@ check "SPIRE has it, too" wait_for 20 roots 2
 # ---- One side trusts the other no more ----
 
 must "we trust SPIRE no more" q federate remove spire.test
-check "the node says so" wait_for 5 not grep -q spire.test "$T/published/federated.json"
+check "the node says so" wait_for 5 no_match spire.test "$T/published/federated.json"
 expect 1 "the cart lets the till in no more" 'bad certificate' till dial "$NET.101:7000"
 expect 1 "and does not call it" 'no bundle of spire.test' cart dial "$NET.102:7000"
 must "SPIRE asks for our bundle no more" server federation delete -id quorate.test
 must "and forgets it" server bundle delete -id spiffe://quorate.test -mode dissociate
-check "its agent hears of it" wait_for 30 not till verify "$T/cart/chain.pem"
+check "its agent hears of it" wait_for 30 fails_with 'no X.509 bundle .*quorate.test' \
+	till verify "$T/cart/chain.pem"
 expect 1 "then we are nobody to the till" 'no X.509 bundle .*quorate.test' \
 	till verify "$T/cart/chain.pem"
 finish
