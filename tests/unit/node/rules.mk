@@ -6,4 +6,4 @@ $(B)/tests/node/test_clock $(B)/tests/node/test_verify $(B)/tests/node/test_prop
 $(B)/tests/node/test_skip $(B)/tests/node/test_proposals $(B)/tests/node/test_snapshot_in: $(B)/obj/tests/unit/store/help.o
 LDFLAGS_test_talk := -Wl,--wrap=peers_tell
 $(B)/tests/node/test_fence: $(patsubst %,$(B)/obj/tests/unit/pki/%.o,domain nowhere) $(B)/obj/tests/unit/store/help.o
-LDFLAGS_test_tree_head := -Wl,--wrap=clock_mono_us,--wrap=inbox_call,--wrap=signer_sign_tree_head
+LDFLAGS_test_head_ration := -Wl,--wrap=clock_mono_us,--wrap=inbox_call,--wrap=signer_sign_tree_head

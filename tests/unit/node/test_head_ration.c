@@ -1,4 +1,4 @@
-/* test_tree_head.c -- Anyone may ask for a signed head, so the time that the
+/* test_head_ration.c -- Anyone may ask for a signed head, so the time that the
  * node loop waits for such signatures is rationed. */
 #include "../test.h"
 #include "base/clock.h"

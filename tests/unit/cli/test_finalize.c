@@ -1,4 +1,4 @@
-/* test_upgrade.c -- Commands in a trust domain that is at feature level 6. */
+/* test_finalize.c -- Commands in a trust domain that is at feature level 6. */
 #include "cli/session.h"
 #include "desk.h"
 
