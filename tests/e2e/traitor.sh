@@ -95,8 +95,9 @@ goes_on() { # lie
 	for n in "${honest[@]}"; do
 		check "$1: $n issues within five seconds" wait_for 5 issues "$n"
 		check "$1: $n is ready" node_wait "$n"
-		expect 0 "$1: $n sees no alarm but that south is away" '^\[\]$' \
-			status_of "$n" '.alarms | map(select(test("\\(south\\) is away") | not)) | tostring'
+		# Its random statuses name any feature level, and that alarm names it.
+		expect 0 "$1: $n sees no alarm but about south" '^\[\]$' \
+			status_of "$n" '.alarms | map(select(test("\\(south\\) is away|^node 3 (runs quorate|reports feature level)") | not)) | tostring'
 		same "$1: $n knows three voters" 3 "$(voters "$n")"
 		alike "$1: $n trusts whom operators signed" "$trust" "$(trusted "$n")"
 	done

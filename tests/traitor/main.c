@@ -123,11 +123,17 @@ void traitor_tell(struct traitor *t, uint64_t to, const struct wire_mesh *w)
 {
 	enum mesh_channel channel =
 	    w->kind == WIRE_CHUNK ? MESH_SNAPSHOTS : MESH_MESSAGES;
+	struct wire_mesh sent = *w;
 	struct err e = {0};
 	struct buf b;
 
+	/* Otherwise the others take it for 1.0, and send it no snapshot. */
+	if (w->kind == WIRE_STATUS) {
+		sent.u.status.version = span_str(QUORATE_VERSION);
+		sent.u.status.level_max = ca_level_max();
+	}
 	buf_init(&b);
-	if (wire_mesh_encode(&b, w, &e) == E_OK &&
+	if (wire_mesh_encode(&b, &sent, &e) == E_OK &&
 	    mesh_send(t->mesh, to, channel, buf_span(&b)) == E_OK) {
 		t->told++;
 		t->told_of[kind_of(w)]++;
