@@ -88,7 +88,8 @@ int fuzz_end(void)
 		missing += i != 5 && i != 8 && /* there are no such entries */
 			   (kinds[i][0] == 0 || kinds[i][1] == 0);
 	for (int i = CA_ADMIN_SET_NODE; i < COMMANDS; i++)
-		missing += i != CA_ADMIN_SHUN && /* no log has it */
+		missing += i != CA_ADMIN_SHUN &&     /* no log has it */
+			   i != CA_ADMIN_SET_ROOT && /* none is drawn */
 			   (commands[i][0] == 0 || commands[i][1] == 0);
 	for (int i = 0; i < MEMBERS; i++)
 		missing += members[i] == 0;

@@ -90,7 +90,7 @@ TEST(mistakes_are_told_before_anything_is_sent)
 	    {"revoke " SERIAL " --pod p", "say what to revoke", EXIT_USAGE},
 	    {"revoke --pod p " ID, "say what to revoke", EXIT_USAGE},
 	    {"revoke " ID " " ID "2", "unexpected argument", EXIT_USAGE},
-	    {"revoke --identity " ID, "a workload goes without it", EXIT_USAGE},
+	    {"revoke --pod p --identity " ID, "say what to revoke", EXIT_USAGE},
 	    {"revoke " ID " --namespace shop", "one at a time", EXIT_USAGE},
 	    {"revoke " ID " --dry-run", "--dry-run goes with", EXIT_USAGE},
 	    {"revoke --lift --namespace shop", "--lift goes alone", EXIT_USAGE},
