@@ -75,7 +75,7 @@ static const char *blocks_why(const json_t *member, uint32_t level)
 	if (max == 0)
 		return "has not reported its version to the node that was "
 		       "asked; "
-		       "ask an upgraded node with --server";
+		       "retry, or ask an upgraded node with --server";
 	return max < level ? "runs an older version; upgrade it" : NULL;
 }
 

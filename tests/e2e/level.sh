@@ -11,8 +11,8 @@ release_need
 world_new
 cd "$T" || exit 1
 
-blocking() { # ids, as JSON
-	upgrade_status "[.members[] | select(.blocks) | .id] == $1"
+only_south_blocks() {
+	upgrade_status '[.members[] | select(.blocks) | [.id, .version]] == [[3, "1.0"]]'
 }
 
 # Leaves the order, signed by both administrators, in $T/finalize.pem.
@@ -22,15 +22,16 @@ order_finalize() { # the quorate command
 		mv order-*.pem finalize.pem && "$1" sign finalize.pem --yes --identity "$T/bob"
 }
 
-# The node is put back to before it got the entry that raised the level.  All
-# nodes restart, so that no leader remembers what it had acknowledged.
-rewind() { # node saved-folder its-build others'-build
+# West is put back to before it got the entry that raised the level, so it forgets
+# votes and entries.  That is safe only if the others need neither: they agree on
+# the log without it, and elect a new leader before it returns.
+rewind_west() { # saved-folder its-build
 	local n
-	for n in east west south; do node_stop "$n" || return; done
-	rm -rf "${T:?}/$1" && mv "$2" "$T/$1" || return
-	for n in east west south; do
-		if [ "$n" = "$1" ]; then node_start_as "$n" "$3"; else node_start_as "$n" "$4"; fi
-	done
+	node_stop west && wait_for 20 q policy get --server "$(servers east,south)" &&
+		wait_for 20 heads_equal east,south || return
+	for n in east south; do node_kill "$n"; done
+	for n in east south; do node_start "$n"; done
+	node_wait east && node_wait south && rm -rf "$T/west" && mv "$1" "$T/west" && node_start_as west "$2"
 }
 
 save() { # node folder build
@@ -76,7 +77,7 @@ expect 0 "the metrics have the version as a label" "^quorate_build_info\{version
 	curl -sS --noproxy '*' "http://${ADDR[west]}:9090/metrics"
 same "and the level" 6 "$(metric west feature_level)"
 must "east is upgraded" node_switch east new
-check "the witness blocks like any member" wait_for 10 blocking '[3]'
+check "the witness blocks like any member" wait_for 10 only_south_blocks
 expect 0 "status says so in words" 'node 3 \(south\) runs an older version; upgrade it' q upgrade status
 must "south is upgraded" node_switch south new
 check "nobody blocks" wait_for 10 upgrade_status .can_finalize
@@ -84,7 +85,7 @@ check "nobody blocks" wait_for 10 upgrade_status .can_finalize
 # The command's own check is passed now; from here on the log must refuse.
 must "both administrators sign the order" order_finalize quorate
 must "south is rolled back after that" node_switch south old
-must "which the others hear" wait_for 10 blocking '[3]'
+must "which the others hear" wait_for 10 only_south_blocks
 expect 1 "the signed order is refused, and names south" 'node 3 \(south\) has not confirmed feature level 7' \
 	q submit finalize.pem
 must "south stops" node_stop south
@@ -121,8 +122,7 @@ alike "and leaves every file as it was" "$before" "$(files_of west)"
 node_start west
 must "this build starts on it" node_wait west
 
-must "west runs 1.0 on its data of before" rewind west "$T/west.6" old new
-must "east serves" node_wait east
+must "west runs 1.0 on its data of before" rewind_west "$T/west.6" old
 check "east's alarm names west and the release it needs" wait_for 10 \
 	alarms east 'node 2 runs quorate 1.0, .* upgrade it to 1.1.0'
 check "east issues" request "$T/a" "$tok" --server "$(at east)"
@@ -142,6 +142,7 @@ must "all support level 8" wait_for 10 next_ready
 must "both administrators sign" order_finalize quorate-next
 must "level 8 is activated" quorate-next submit finalize.pem
 expect 1 "this command names the release that it needs" '^quorate: trust entry.*install quorate 9.0.0 or later' q policy set --ttl-max 12h
+q() { quorate-next "$@"; }
 must "south is at level 8" wait_for 10 level_is south 8
 must "south stops" node_stop south
 expect 1 "this build refuses its data, and names the release" 'feature level 8.*install quorate 9.0.0 or later' \
@@ -149,18 +150,16 @@ expect 1 "this build refuses its data, and names the release" 'feature level 8.*
 node_start south
 must "south serves again" node_wait south
 
-must "west runs this build on its data of before" rewind west "$T/west.7" new next
+must "west runs this build on its data of before" rewind_west "$T/west.7" new
 check "it stops at the entry, and says which release it needs" wait_for 20 \
 	alarms west 'stopped applying the log.*level 8.*install quorate 9.0.0 or later'
 check "its log says so" grep 'level_unsupported.*9.0.0' "$T/log/west"
 stopped_at=$(status_of west .applied)
-must "east serves" node_wait east
 check "east issues" request "$T/b" "$tok" --server "$(at east)"
 expect 1 "west issues nothing" 'install quorate 9.0.0' request "$T/c" "$tok" --server "$(at west)"
 alike "and has applied nothing more" "$stopped_at" "$(status_of west .applied)"
 check "it still serves its CRLs" curl -fsS --noproxy '*' "http://${ADDR[west]}:8080/crl.pem"
 must "with the later release it is ready" node_switch west next
-q() { quorate-next "$@"; }
 check "and has the same log as the others" wait_for 10 heads_equal east,west,south
 check "no node ever diverged" no_match -E ' (diverged|apply_held) ' "$T"/log/{east,west,south}
 finish

@@ -78,6 +78,7 @@ check "an old leader leads two new nodes" leads south
 must "south is upgraded" node_switch south new
 must "east is rolled back, with the state that a snapshot brought" node_switch east old
 check "and leads" leads east
+must "the others know its version" wait_for 10 upgrade_status '.members[0].version == "1.0"'
 expect 1 "it blocks finalization" 'node 1 \(east\) runs an older version' q upgrade finalize
 must "it is upgraded again" node_switch east new
 
