@@ -79,9 +79,9 @@ done
 # ---- All is well ----------------------------------------------------------------
 
 check "who leads" shows "$(leader east)"
+version=$(status_of east .version)
 check "each node's version" browser until \
-	"[...document.querySelectorAll('#nodes tbody td:last-child')].map(td => td.innerText).join() ===
-	 Array(3).fill('$(status_of east .version)').join()"
+	"[...document.querySelectorAll('#nodes tbody td:last-child')].filter(td => td.innerText === '$version').length === 3"
 check "and the feature level" shows "feature level 7"
 check "what was issued" shows "ns/shop/sa/cart"
 check "round trips of all three links" browser until \
