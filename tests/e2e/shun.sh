@@ -83,6 +83,8 @@ kept() {
 	[ "$(metric "${rest[0]}" members_shunned)" = 1 ]
 }
 check "it is kept over a restart" wait_for 10 kept
+# The metric is set before the node's first turn, which ends "starting".
+must "it has started" wait_for 10 prints_no '^starting' curl -sS --noproxy '*' "http://${ADDR[${rest[0]}]}:9090/readyz"
 expect 1 "with the shunned one it makes no quorum" 'no leader' \
 	node_ready "${rest[0]}"
 node_start "${rest[1]}"
