@@ -40,10 +40,16 @@ struct front_neighbour {
 	size_t audiences_n;
 	struct span ns, sa; /* of the other pod; empty: none is asked for */
 };
-/* E_OK: so it is, and whose the certificate is.  Called exactly once, on any
- * thread: must not block. */
-typedef void front_found_done(void *arg, enum code rc, const char *why,
-    const char *pod_name, const char *pod_uid);
+struct front_found {
+	/* E_UNAVAILABLE: the API server was not asked, or did not answer. */
+	enum code code;
+	const char *why; /* unless E_OK */
+	/* If E_OK: the pod that the certificate is for, and the agent's
+	 * Kubernetes node, which is "" if no other pod was asked for. */
+	const char *pod_name, *pod_uid, *machine;
+};
+/* Called exactly once, on any thread: must not block. */
+typedef void front_found_done(void *arg, const struct front_found *f);
 
 /* Called exactly once a request, on the node loop's thread: must not block. */
 typedef void front_issue_done(void *arg, const struct front_issued *r);

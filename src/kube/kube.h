@@ -82,6 +82,7 @@ struct kube_found {
 	enum code code; /* E_DENIED: there is none; E_UNAUTH; E_UNAVAILABLE */
 	const char *why;
 	const char *pod_name, *pod_uid; /* of whom it is for */
+	const char *machine;            /* the agent's; "": it is for itself */
 };
 typedef void kube_found_fn(void *arg, const struct kube_found *f);
 /* done is called once, unless this fails, and must not block.  Any thread. */

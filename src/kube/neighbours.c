@@ -100,7 +100,8 @@ static void on_pods(void *arg, const struct api_answer *a)
 	const json_t *pod = json_array_get(json_object_get(list, "items"), 0);
 	const struct kube_found f = {.why = "",
 	    .pod_name = text_in(pod, "metadata", "name"),
-	    .pod_uid = text_in(pod, "metadata", "uid")};
+	    .pod_uid = text_in(pod, "metadata", "uid"),
+	    .machine = n->machine};
 	char page[WATCH_PAGE_MAX];
 
 	if (a->status != 200)
@@ -146,7 +147,8 @@ static void find(struct neighbour *n)
 	if (n->ns[0] == '\0') {
 		finish(n, &(struct kube_found){.why = "",
 			      .pod_name = n->agent_pod,
-			      .pod_uid = n->agent_uid});
+			      .pod_uid = n->agent_uid,
+			      .machine = ""});
 		return;
 	}
 	snprintf(path, sizeof(path), "/api/v1/namespaces/%s/pods/%s",

@@ -140,19 +140,18 @@ static void on_issued(void *arg, const struct front_issued *r)
 }
 
 /* An agent may ask for the pods beside it.  On any thread. */
-static void on_found(void *arg, enum code rc, const char *why,
-    const char *pod_name, const char *pod_uid)
+static void on_found(void *arg, const struct front_found *f)
 {
 	struct issued *i = arg;
 	const struct front_ops *ops = i->ops;
 
-	if (rc != E_OK) {
-		i->code = err_set(&i->err, rc, "%s", why);
+	if (f->code != E_OK) {
+		i->code = err_set(&i->err, f->code, "%s", f->why);
 		grpc_return(&i->later);
 		return;
 	}
-	snprintf(i->id.pod_name, sizeof(i->id.pod_name), "%s", pod_name);
-	snprintf(i->id.pod_uid, sizeof(i->id.pod_uid), "%s", pod_uid);
+	snprintf(i->id.pod_name, sizeof(i->id.pod_name), "%s", f->pod_name);
+	snprintf(i->id.pod_uid, sizeof(i->id.pod_uid), "%s", f->pod_uid);
 	i->issue.pod_name = span_str(i->id.pod_name);
 	i->issue.pod_uid = span_str(i->id.pod_uid);
 	ops->issue(ops->ctx, &i->issue, on_issued, i);

@@ -17,7 +17,11 @@ static void on_found(void *arg, const struct kube_found *f)
 {
 	struct search *s = arg;
 
-	s->done(s->arg, f->code, f->why, f->pod_name, f->pod_uid);
+	s->done(s->arg, &(struct front_found){.code = f->code,
+			    .why = f->why,
+			    .pod_name = f->pod_name,
+			    .pod_uid = f->pod_uid,
+			    .machine = f->machine});
 	free(s);
 }
 
@@ -68,7 +72,7 @@ void agents_neighbour(void *ctx, const struct front_neighbour *of,
 
 	if (s == NULL) {
 		rc = err_nomem(&e);
-		done(arg, rc, e.text, "", "");
+		done(arg, &(struct front_found){.code = rc, .why = e.text});
 		return;
 	}
 	rc = check(n, of, &e);
@@ -99,5 +103,5 @@ void agents_neighbour(void *ctx, const struct front_neighbour *of,
 	if (rc == E_OK)
 		return;
 	free(s);
-	done(arg, rc, e.text, "", "");
+	done(arg, &(struct front_found){.code = rc, .why = e.text});
 }

@@ -129,9 +129,12 @@ static void fake_neighbour(void *ctx, const struct front_neighbour *n,
 	assert(strcmp(n->agent_sa, "cart") == 0 &&
 	       strcmp(n->agent_uid, "p-1") == 0);
 	if (span_eq_str(n->sa, "box"))
-		done(arg, E_OK, "", "box-1", "b-1");
+		done(arg, &(struct front_found){.pod_name = "box-1",
+			      .pod_uid = "b-1",
+			      .machine = "m-1"});
 	else
-		done(arg, E_DENIED, "no such pod there", "", "");
+		done(arg, &(struct front_found){
+			      .code = E_DENIED, .why = "no such pod there"});
 }
 
 static void fake_mark(
