@@ -261,15 +261,12 @@ static enum code login_cert(struct exchange *x, struct err *e)
 }
 
 /* On any thread. */
-static void on_reviewed(void *arg, enum code rc, const char *why,
-    const char *pod_name, const char *pod_uid)
+static void on_reviewed(void *arg, const struct front_found *f)
 {
 	struct exchange *x = arg;
 
-	(void)pod_name;
-	(void)pod_uid;
-	if (rc != E_OK)
-		x->rc = err_set(&x->err, rc, "%s", why);
+	if (f->code != E_OK)
+		x->rc = err_set(&x->err, f->code, "%s", f->why);
 	exchange_return(x);
 }
 
