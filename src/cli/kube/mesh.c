@@ -3,6 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text.h"
+#include "cli/kube/mesh_parts.h"
 #include "cli/term/output.h"
 
 void mesh_unseen(struct mesh *m, const char *what, const struct err *why)
@@ -13,19 +15,93 @@ void mesh_unseen(struct mesh *m, const char *what, const struct err *why)
 	json_array_append_new(m->unseen, json_string(text));
 }
 
-/* ---- istiods ---- */
-
-/* The value of a variable of the first container; NULL. */
-static const char *variable(const json_t *deployment, const char *name)
+char *mesh_get_text(struct mesh *m, const char *what, const char *const *words)
 {
-	const json_t *spec = json_object_get(
-	    json_object_get(json_object_get(deployment, "spec"), "template"),
-	    "spec");
-	const json_t *env = json_object_get(
-	    json_array_get(json_object_get(spec, "containers"), 0), "env");
-	const json_t *one = output_find(env, "name", name);
+	struct buf out = {0};
+	struct err e = {0};
+	char *text = NULL;
 
-	return one == NULL ? NULL : output_string(one, "value");
+	if (kubectl_read(&m->kubectl, words, &out, &e) == E_OK) {
+		text = strndup(out.len > 0 ? (const char *)out.p : "", out.len);
+		if (text == NULL)
+			(void)!err_nomem(&e);
+	}
+	if (text == NULL)
+		mesh_unseen(m, what, &e);
+	buf_free(&out);
+	return text;
+}
+
+json_t *mesh_get(struct mesh *m, const char *what, const char *const *words)
+{
+	char *text = mesh_get_text(m, what, words);
+	struct err e = {0};
+	json_t *o;
+
+	if (text == NULL)
+		return NULL;
+	/* kubectl prints nothing for an object that is not there. */
+	o = text[0] == '\0' ? json_object() : json_loads(text, 0, NULL);
+	if (o == NULL) {
+		(void)!err_set(&e, E_INVAL, "kubectl did not print JSON");
+		mesh_unseen(m, what, &e);
+	}
+	free(text);
+	return o;
+}
+
+/* ---- Versions ---- */
+
+/* Of a text that starts with MAJOR.MINOR or MAJOR.MINOR.PATCH; else 0. */
+static unsigned parse_version(const char *text)
+{
+	unsigned part[3] = {0};
+	size_t n = 0;
+
+	while (n < 3) {
+		size_t digits = strspn(text, "0123456789");
+
+		if (digits == 0 || digits > 3)
+			break;
+		part[n++] = (unsigned)strtoul(text, NULL, 10);
+		text += digits;
+		if (*text++ != '.')
+			break;
+	}
+	return n < 2 ? 0 : MESH_VERSION(part[0], part[1], part[2]);
+}
+
+static json_t *version_text(unsigned v)
+{
+	return v == 0 ? json_string("")
+		      : json_sprintf(
+			    "%u.%u.%u", v / 1000000, v / 1000 % 1000, v % 1000);
+}
+
+static unsigned image_version(const char *image)
+{
+	const char *slash = strrchr(image, '/');
+	const char *name = slash != NULL ? slash : image;
+	const char *tag = name + strcspn(name, ":@");
+
+	return *tag == ':' ? parse_version(tag + 1 + (tag[1] == 'v')) : 0;
+}
+
+json_t *mesh_image_version(const char *image)
+{
+	return version_text(image_version(image));
+}
+
+unsigned mesh_version(const json_t *row)
+{
+	return parse_version(output_string(row, "istio_version"));
+}
+
+/* ---- Deployments and DaemonSets ---- */
+
+const char *mesh_env(const json_t *row, const char *name)
+{
+	return output_string(json_object_get(row, "env"), name);
 }
 
 static const char *member(
@@ -33,6 +109,71 @@ static const char *member(
 {
 	return output_string(json_object_get(metadata, of), name);
 }
+
+/* Variables with a literal value; the last of a name counts. */
+static json_t *variables(const json_t *container)
+{
+	json_t *env = json_object(), *one;
+	size_t i;
+
+	json_array_foreach(json_object_get(container, "env"), i, one)
+	{
+		json_object_set_new(env, output_string(one, "name"),
+		    json_string(output_string(one, "value")));
+	}
+	return env;
+}
+
+/* Every pod is of the current template, and available. */
+static bool is_rolled_out(const json_t *o, bool daemons)
+{
+	const json_t *status = json_object_get(o, "status");
+	uint64_t wanted =
+	    daemons ? output_number(status, "desiredNumberScheduled")
+		    : output_number(json_object_get(o, "spec"), "replicas");
+
+	if (output_number(status, "observedGeneration") <
+	    output_number(json_object_get(o, "metadata"), "generation"))
+		return false;
+	if (daemons)
+		return output_number(status, "updatedNumberScheduled") >=
+			   wanted &&
+		       output_number(status, "numberAvailable") >= wanted;
+	return output_number(status, "updatedReplicas") >= wanted &&
+	       output_number(status, "replicas") <= wanted &&
+	       output_number(status, "availableReplicas") >= wanted;
+}
+
+/* What istiods and ztunnels have in common.  chart: "istiod-" or "ztunnel-". */
+static json_t *describe(const json_t *o, const char *chart, bool daemons)
+{
+	const json_t *meta = json_object_get(o, "metadata");
+	const json_t *spec = json_object_get(
+	    json_object_get(json_object_get(o, "spec"), "template"), "spec");
+	const json_t *first =
+	    json_array_get(json_object_get(spec, "containers"), 0);
+	const char *label = member(meta, "labels", "helm.sh/chart");
+	const char *version = strncmp(label, chart, strlen(chart)) == 0
+				  ? label + strlen(chart)
+				  : "";
+	const char *revision =
+	    member(meta, daemons ? "annotations" : "labels", "istio.io/rev");
+	unsigned running = image_version(output_string(first, "image"));
+
+	return json_pack("{s:s, s:s, s:s, s:s, s:s, s:s, s:o, s:b, s:o, s:O?}",
+	    "name", output_string(meta, "name"), "namespace",
+	    output_string(meta, "namespace"), "revision",
+	    revision[0] != '\0' ? revision : "default", "account",
+	    output_string(spec, "serviceAccountName"), "release",
+	    member(meta, "annotations", "meta.helm.sh/release-name"), "version",
+	    version, "istio_version",
+	    version_text(running != 0 ? running : parse_version(version)),
+	    "rolled_out", is_rolled_out(o, daemons), "env", variables(first),
+	    "template",
+	    json_object_get(json_object_get(o, "spec"), "template"));
+}
+
+/* ---- istiods ---- */
 
 /* A member of a ConfigMap's data; the caller frees it.  "": there is none. */
 static char *map_text(struct mesh *m, const char *name, const char *key)
@@ -78,6 +219,8 @@ static void read_settings(struct mesh *m, json_t *istiod, const char *revision)
 	text = map_text(m, name, "mesh");
 	json_object_set_new(
 	    istiod, "trust_domain", yaml_line(text, "trustDomain:"));
+	if (text != NULL && text[0] != '\0')
+		json_object_set_new(istiod, "mesh", json_string(text));
 	free(text);
 	snprintf(name, sizeof(name), "istio-sidecar-injector%s%s",
 	    plain ? "" : "-", plain ? "" : revision);
@@ -86,26 +229,35 @@ static void read_settings(struct mesh *m, json_t *istiod, const char *revision)
 	json_object_set_new(istiod, "ca_address",
 	    json_string(
 		output_string(json_object_get(values, "global"), "caAddress")));
-	json_decref(values);
+	if (values != NULL)
+		json_object_set_new(istiod, "values", values);
 	free(text);
+}
+
+/* As Go's strconv.ParseBool, with which istiod reads its variables. */
+static bool is_on(const json_t *row, const char *name, bool otherwise)
+{
+	struct span text = span_str(mesh_env(row, name));
+
+	if (text_is(text, "true") || text_is(text, "t") || text_is(text, "1"))
+		return true;
+	if (text_is(text, "false") || text_is(text, "f") || text_is(text, "0"))
+		return false;
+	return otherwise;
 }
 
 static void add_istiod(struct mesh *m, const json_t *deployment)
 {
-	const json_t *meta = json_object_get(deployment, "metadata");
-	const char *ca = variable(deployment, "ENABLE_CA_SERVER");
-	const char *cluster = variable(deployment, "CLUSTER_ID");
-	const char *chart = member(meta, "labels", "helm.sh/chart");
-	json_t *o = json_pack("{s:s, s:s, s:s, s:b, s:s}", "name",
-	    output_string(meta, "name"), "release",
-	    member(meta, "annotations", "meta.helm.sh/release-name"), "version",
-	    strncmp(chart, "istiod-", 7) == 0 ? chart + 7 : "", "ca",
-	    ca == NULL || strcmp(ca, "false") != 0, "cluster",
-	    cluster != NULL ? cluster : "");
+	json_t *o = describe(deployment, "istiod-", false);
 
 	if (o == NULL)
 		return;
-	read_settings(m, o, member(meta, "labels", "istio.io/rev"));
+	json_object_update_new(
+	    o, json_pack("{s:b, s:b, s:s}", "ca",
+		   is_on(o, "ENABLE_CA_SERVER", true), "external",
+		   is_on(o, "EXTERNAL_ISTIOD", false), "cluster",
+		   mesh_env(o, "CLUSTER_ID")));
+	read_settings(m, o, output_string(o, "revision"));
 	json_array_append_new(m->istiods, o);
 }
 
@@ -129,89 +281,42 @@ static enum code read_istiods(struct mesh *m, struct err *e)
 	return rc;
 }
 
-/* ---- Who has a proxy ---- */
+/* ---- ztunnels ---- */
 
-/* One pod a line: so much fits where whole pods would not. */
-#define OF_PROXY(name)                                                         \
-	"{.spec.containers[*].env[?(@.name==\"" name "\")].value}"             \
-	"{.spec.initContainers[*].env[?(@.name==\"" name                       \
-	"\")].value}{\"\\t\"}"
-#define PODS                                                                   \
-	"--output=jsonpath={range .items[*]}{.metadata.namespace}{\"\\t\"}"    \
-	"{.metadata.name}{\"\\t\"}"                                            \
-	"{.metadata.ownerReferences[*].kind}{\"\\t\"}"                         \
-	"{.metadata.ownerReferences[*].name}{\"\\t\"}"                         \
-	"{.metadata.labels.pod-template-hash}{\"\\t\"}" OF_PROXY("CA_ADDR")    \
-	    OF_PROXY("CA_ADDRESS") "{\"\\n\"}{end}"
-enum { POD_NS, POD_NAME, OWNER_KIND, OWNER_NAME, HASH, CA, ZTUNNEL_CA, FIELDS };
-
-/* What a person restarts: a ReplicaSet is its Deployment's, whose name it has
- * before the hash. */
-static void owner(char *const f[FIELDS], char *out, size_t size)
+static void add_ztunnel(struct mesh *m, const json_t *daemons)
 {
-	size_t len = strlen(f[OWNER_NAME]), hash = strlen(f[HASH]);
+	json_t *o = describe(daemons, "ztunnel-", true);
 
-	if (f[OWNER_KIND][0] == '\0')
-		snprintf(out, size, "pod/%s", f[POD_NAME]);
-	else if (strcmp(f[OWNER_KIND], "ReplicaSet") == 0 && len > hash + 1)
-		snprintf(out, size, "deployment/%.*s", (int)(len - hash - 1),
-		    f[OWNER_NAME]);
-	else
-		snprintf(out, size, "%s/%s", f[OWNER_KIND], f[OWNER_NAME]);
+	if (o == NULL)
+		return;
+	json_object_update_new(
+	    o, json_pack("{s:s, s:s, s:b}", "cluster",
+		   mesh_env(o, "ISTIO_META_CLUSTER_ID"), "ca_address",
+		   mesh_env(o, "CA_ADDRESS"), "crl",
+		   mesh_env(o, "CRL_PATH")[0] != '\0'));
+	json_array_append_new(m->ztunnels, o);
 }
 
-static void add_pod(struct mesh *m, char *const f[FIELDS])
+/* Not every version of the chart labels the DaemonSet, but each selects its
+ * pods by app=ztunnel. */
+static void read_ztunnels(struct mesh *m)
 {
-	bool ztunnel = f[ZTUNNEL_CA][0] != '\0';
-	const char *ca = ztunnel ? f[ZTUNNEL_CA] : f[CA];
-	char name[600];
-	json_t *o;
+	static const char *const words[] = {
+	    "daemonsets", "--all-namespaces", "--output=json", NULL};
+	json_t *list = mesh_get(m, "DaemonSets of all namespaces", words), *one;
 	size_t i;
 
-	if (ca[0] == '\0')
-		return;
-	owner(f, name, sizeof(name));
-	json_array_foreach(m->workloads, i, o)
+	m->has_ztunnels = list != NULL;
+	json_array_foreach(json_object_get(list, "items"), i, one)
 	{
-		if (strcmp(output_string(o, "namespace"), f[POD_NS]) == 0 &&
-		    strcmp(output_string(o, "name"), name) == 0 &&
-		    strcmp(output_string(o, "ca_address"), ca) == 0)
-			return;
+		const json_t *selector =
+		    json_object_get(json_object_get(one, "spec"), "selector");
+
+		if (strcmp(member(selector, "matchLabels", "app"), "ztunnel") ==
+		    0)
+			add_ztunnel(m, one);
 	}
-	json_array_append_new(m->workloads,
-	    json_pack("{s:s, s:s, s:s, s:b}", "namespace", f[POD_NS], "name",
-		name, "ca_address", ca, "ztunnel", ztunnel));
-}
-
-static void take_pods(struct mesh *m, char *text)
-{
-	char *line, *rest = text;
-
-	while ((line = strsep(&rest, "\n")) != NULL) {
-		char *f[FIELDS];
-		size_t n = 0;
-
-		while (n < FIELDS && (f[n] = strsep(&line, "\t")) != NULL)
-			n++;
-		if (n == FIELDS)
-			add_pod(m, f);
-	}
-}
-
-static enum code read_pods(struct mesh *m, struct err *e)
-{
-	static const char *const words[] = {"pods", "--all-namespaces",
-	    "--field-selector=status.phase!=Succeeded,status.phase!=Failed",
-	    PODS, NULL};
-	struct buf text = {0};
-	enum code rc = kubectl_read(&m->kubectl, words, &text, e);
-
-	if (rc == E_OK && !buf_add_u8(&text, 0))
-		rc = err_nomem(e);
-	if (rc == E_OK)
-		take_pods(m, (char *)text.p);
-	buf_free(&text);
-	return rc;
+	json_decref(list);
 }
 
 /* ---- What else there is ---- */
@@ -251,18 +356,20 @@ static size_t count_machines(const struct mesh *m)
 enum code mesh_read(
     struct mesh *m, const char *context, const char *ns, struct err *e)
 {
-	struct err why = {0};
 	enum code rc;
 
 	*m = (struct mesh){.kubectl = {context, ns},
 	    .istiods = json_array(),
+	    .ztunnels = json_array(),
 	    .workloads = json_array(),
+	    .remote_secrets = json_array(),
 	    .unseen = json_array()};
 	rc = read_istiods(m, e);
 	if (rc != E_OK)
 		return rc;
-	if (read_pods(m, &why) != E_OK)
-		mesh_unseen(m, "pods of all namespaces", &why);
+	mesh_read_pods(m);
+	read_ztunnels(m);
+	mesh_read_topology(m);
 	m->plugged_in = is_there(m, "secret", "cacerts", "--output=name");
 	m->has_serving = is_there(m, "secret", "istiod-tls", "--output=name");
 	m->serving = is_there(
@@ -274,6 +381,9 @@ enum code mesh_read(
 void mesh_free(struct mesh *m)
 {
 	json_decref(m->istiods);
+	json_decref(m->ztunnels);
 	json_decref(m->workloads);
+	json_decref(m->remote_secrets);
+	json_decref(m->remote);
 	json_decref(m->unseen);
 }

@@ -1,5 +1,10 @@
 /* mesh.h -- what the API server of a cluster tells of its mesh: who signs for
- * it, and who asks whom.  Read through kubectl; nothing is written. */
+ * it, and who asks whom.  Read through kubectl; nothing is written.
+ *
+ * Every text is the cluster's: escape or quote it before it is printed.  A text
+ * that is not known is "".  `istio_version` is "1.27.1", from the image's tag
+ * or else from the chart; `version` is the chart's own, for helm --version.
+ * `release` is "" if Helm did not install the object. */
 #ifndef QUORATE_CLI_MESH_H
 #define QUORATE_CLI_MESH_H
 
@@ -9,13 +14,37 @@
 
 struct mesh {
 	struct kubectl kubectl; /* Istio's namespace */
-	/* Each {name, release, version, ca: bool, cluster, trust_domain,
-	 * ca_address}; release "": not by Helm; ca_address "": its own CA, if
-	 * it has one.  It is where the agents of new pods ask. */
+	/* One for each revision: {name, namespace, revision, account, release,
+	 * version, istio_version, rolled_out: bool, env: {NAME: VALUE},
+	 * template: of its pods, ca: bool, external: bool, cluster,
+	 * trust_domain, ca_address}, and if they could be read, mesh: the text
+	 * of its mesh configuration, and values: those of its injector.
+	 * external: it may serve remote clusters.  ca_address is where the
+	 * agents of new pods ask; "": its own CA, if it has one. */
 	json_t *istiods;
-	/* Who has an Istio proxy, each {namespace, name: "deployment/till",
-	 * ca_address, ztunnel: bool}: one row for each CA that its pods ask. */
+	/* The DaemonSets of all namespaces: {name, namespace, revision,
+	 * account, release, version, istio_version, rolled_out: bool, env,
+	 * template, cluster, ca_address, crl: bool}. */
+	json_t *ztunnels;
+	/* Who has an Istio proxy: {namespace, name: "deployment/till",
+	 * ca_address, ztunnel: bool, gateway: bool, role, revision,
+	 * istio_version, cluster, crl: bool, crl_map, root_map, pods: [NAME],
+	 * started}.  Pods that differ in any of these but the last two have
+	 * separate rows.  role: "sidecar", "router", "waypoint", "ztunnel" or
+	 * "agentgateway".  crl: the proxy mounts the CRL folder, from the
+	 * ConfigMap crl_map.  root_map: the ConfigMap of its roots, or
+	 * "ClusterTrustBundle/NAME".  started: when the oldest pod was created,
+	 * in RFC 3339. */
 	json_t *workloads;
+	/* Texts: Istio's names of the other clusters that istiod has a remote
+	 * secret for.  They are remotes or other primaries. */
+	json_t *remote_secrets;
+	/* NULL unless an istiod in another cluster serves this one: {cluster,
+	 * address, primaries}.  cluster: Istio's name for this one; primaries:
+	 * for those that may serve it, with commas, or "*". */
+	json_t *remote;
+	bool has_pods;     /* false: workloads is empty because it is unseen */
+	bool has_ztunnels; /* the same of ztunnels */
 	bool plugged_in;  /* its operators gave istiod a CA: Secret cacerts */
 	bool has_serving; /* there is a Secret istiod-tls */
 	bool serving;     /* with a certificate */
@@ -30,5 +59,15 @@ enum code mesh_read(struct mesh *m, const char *context, const char *ns,
 void mesh_free(struct mesh *m);
 /* An unseen thing more. */
 void mesh_unseen(struct mesh *m, const char *what, const struct err *why);
+/* What `kubectl get` prints with these words, which end with --output=json and
+ * NULL.  NULL: it is unseen, and listed as `what`.  The caller drops it. */
+json_t *mesh_get(struct mesh *m, const char *what, const char *const *words);
+
+#define MESH_VERSION(major, minor, patch)                                      \
+	((major)*1000000U + (minor)*1000U + (patch))
+/* The istio_version of a row as MESH_VERSION; 0: it is not known. */
+unsigned mesh_version(const json_t *row);
+/* A variable of a row's env; "". */
+const char *mesh_env(const json_t *row, const char *name);
 
 #endif

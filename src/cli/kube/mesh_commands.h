@@ -1,0 +1,34 @@
+/* mesh_commands.h -- Shell commands that change a mesh, for a person to run.
+ * Every word that comes from a cluster or a user is quoted. */
+#ifndef QUORATE_CLI_MESH_COMMANDS_H
+#define QUORATE_CLI_MESH_COMMANDS_H
+
+#include "cli/kube/mesh.h"
+
+/* Appends like printf, but knows only %s, which is text of our own, and %q,
+ * which becomes one shell word of printable ASCII. */
+void mesh_command(struct buf *b, const char *format, ...);
+/* "kubectl --context C --namespace NS ". */
+void mesh_kubectl_command(struct buf *b, const struct mesh *m, const char *ns);
+
+/* Sets Helm values, as "KEY=VALUE,KEY=VALUE", for a row of m->istiods or
+ * m->ztunnels, and keeps its version. */
+void mesh_istiod_command(struct buf *b, const struct mesh *m,
+    const json_t *istiod, const char *values);
+void mesh_ztunnel_command(struct buf *b, const struct mesh *m,
+    const json_t *ztunnel, const char *values);
+
+/* Optional, after mesh_read(): lets the functions below recognize Deployments,
+ * StatefulSets and DaemonSets that `kubectl rollout restart` does not restart.
+ * Their rows of m->workloads get {strategy, paused: bool, operator: the kind of
+ * their owner, template_ca: the CA address in their pod template}. */
+void mesh_read_controllers(struct mesh *m);
+/* Why no command restarts a row of m->workloads, and what to do; or NULL. */
+const char *mesh_restart_obstacle(const json_t *workload);
+/* Restarts a workload that has no obstacle, and waits for that. */
+void mesh_restart_command(
+    struct buf *b, const struct mesh *m, const json_t *workload);
+/* Does that stop all of its pods before a new one is ready? */
+bool mesh_restart_interrupts(const json_t *workload);
+
+#endif

@@ -1,0 +1,34 @@
+/* mesh_parts.h -- The readers behind mesh_read().  Private to mesh*.c. */
+#ifndef QUORATE_CLI_MESH_PARTS_H
+#define QUORATE_CLI_MESH_PARTS_H
+
+#include "cli/kube/mesh.h"
+
+/* Pieces of kubectl's Go templates, in which $m is an object's metadata.  `js`
+ * escapes tabs and line feeds, so an object's author cannot add fields or
+ * lines.
+ */
+#define TAB "{{\"\\t\"}}"
+#define TEXT(path) "{{with " path "}}{{js .}}{{end}}"
+#define OWNER(member)                                                          \
+	"{{range $i, $o := $m.ownerReferences}}{{if or $o.controller "         \
+	"(eq (len $m.ownerReferences) 1)}}" TEXT(                              \
+	    "$o." member) "{{end}}{{end}}"
+#define META(of, key) "{{with $m." of "}}" TEXT("index . \"" key "\"") "{{end}}"
+#define VARIABLE(name)                                                         \
+	"{{range .env}}{{if eq .name \"" name                                  \
+	"\"}}" TEXT(".value") "{{end}}{{end}}"
+
+/* Fills m->workloads and m->has_pods. */
+void mesh_read_pods(struct mesh *m);
+/* Fills m->remote_secrets and m->remote. */
+void mesh_read_topology(struct mesh *m);
+
+/* The output of `kubectl get` as a string, which the caller frees.  NULL: it is
+ * unseen, and listed as `what`. */
+char *mesh_get_text(struct mesh *m, const char *what, const char *const *words);
+/* "1.27.1" of the image "hub/proxyv2:1.27.1-distroless"; "" if its tag is no
+ * version. */
+json_t *mesh_image_version(const char *image);
+
+#endif
