@@ -459,6 +459,64 @@ static enum code namespaces_fit(const struct config *c, struct err *e)
 	return E_OK;
 }
 
+/* The first row that has this name; l->n: none has. */
+static size_t row_of(const struct config_list *l, struct span name)
+{
+	size_t i = 0;
+
+	while (i < l->n && !span_eq_str(name, l->v[i]))
+		i++;
+	return i;
+}
+
+static enum code remote_agents_fit(const struct config *c, struct err *e)
+{
+	const struct config_list *clusters = &c->kubernetes_remote_clusters;
+	const struct config_list *agents = &c->kubernetes_remote_node_agents;
+	struct spiffe_id id;
+
+	for (size_t i = 0; i < agents->n; i++) {
+		struct span rest = span_str(agents->v[i]);
+
+		if (row_of(clusters, name_next_part(&rest, '/')) ==
+			clusters->n ||
+		    !account_parse(rest, &id))
+			return err_set(e, E_INVAL,
+			    "kubernetes.remote_node_agents has \"%.100s\", "
+			    "expected CLUSTER/NAMESPACE/ACCOUNT with a cluster "
+			    "of kubernetes.remote_clusters",
+			    agents->v[i]);
+	}
+	return E_OK;
+}
+
+static enum code remotes_fit(const struct config *c, struct err *e)
+{
+	const struct config_list *clusters = &c->kubernetes_remote_clusters;
+
+	for (size_t i = 0; i < clusters->n; i++) {
+		struct span name = span_str(clusters->v[i]);
+
+		if (!name_is_label(name) || span_eq_str(name, c->cluster) ||
+		    row_of(clusters, name) != i)
+			return err_set(e, E_INVAL,
+			    "kubernetes.remote_clusters has \"%.70s\", "
+			    "expected "
+			    "the names of other clusters, each of them once",
+			    clusters->v[i]);
+	}
+	if (clusters->n > 0 && c->role == ROLE_WITNESS)
+		return err_set(e, E_INVAL,
+		    "a witness node issues no certificates; remove "
+		    "kubernetes.remote_clusters");
+	if (clusters->n > 0 && c->kubernetes_remote_kubeconfigs[0] != '/')
+		return err_set(e, E_INVAL,
+		    "kubernetes.remote_clusters needs "
+		    "kubernetes.remote_kubeconfigs, the absolute path of the "
+		    "directory with their kubeconfigs");
+	return remote_agents_fit(c, e);
+}
+
 enum code config_check(struct config *c, struct err *e)
 {
 	enum code rc;
@@ -491,6 +549,8 @@ enum code config_check(struct config *c, struct err *e)
 		rc = audit_fits(c, e);
 	if (rc == E_OK)
 		rc = namespaces_fit(c, e);
+	if (rc == E_OK)
+		rc = remotes_fit(c, e);
 	return rc == E_OK ? fill_in(c, e) : rc;
 }
 

@@ -19,6 +19,7 @@
 #include "base/fs.h"
 #include "http/client/h2_client.h"
 #include "http/client/lookup.h"
+#include "kube/kubeconfig.h"
 
 #define CONNECT_MS 10000
 #define LOOKUP_MS 2000  /* a node that stops may have to wait for it */
@@ -50,6 +51,7 @@ struct call {
 	int32_t id;
 	unsigned sends;
 	uint64_t asked_ms;
+	bool overdue; /* it was cancelled */
 	int status;
 	unsigned retry_after_s;
 	struct buf answer;
@@ -110,7 +112,10 @@ static void on_done(void *arg, bool whole)
 
 	if (answer.status != 0)
 		call->api->failures = call->api->handovers = 0;
-	if (answer.status == 0)
+	if (answer.status == 0 && call->overdue)
+		snprintf(text, sizeof(text), "no response in %u s",
+		    call->api->c.answer_ms / 1000);
+	else if (answer.status == 0)
 		snprintf(text, sizeof(text), "the response was cut off");
 	else if (answer.status / 100 != 2)
 		status_text(call, text, sizeof(text));
@@ -303,6 +308,23 @@ static enum code read_file(
 	return rc == E_OK ? fs_read(path, FILE_MAX, out, e) : rc;
 }
 
+static enum code read_roots(const struct api *a, struct buf *out, struct err *e)
+{
+	if (a->c.kubeconfig == NULL)
+		return read_file(a->credentials, "ca.crt", out, e);
+	buf_add_span(out, buf_span(&a->c.kubeconfig->roots));
+	return buf_check(out, e);
+}
+
+/* The name that the server's certificate must have. */
+static const char *server_name(const struct api *a)
+{
+	const struct kubeconfig *k = a->c.kubeconfig;
+
+	return k != NULL && k->server_name[0] != '\0' ? k->server_name
+						      : a->host;
+}
+
 /* As it stands in a header; anything else would end the connection. */
 static bool is_bearer(const struct buf *b)
 {
@@ -315,10 +337,13 @@ static bool is_bearer(const struct buf *b)
 static enum code read_token(struct api *a, struct err *e)
 {
 	struct buf now = {0};
-	enum code rc;
+	enum code rc = E_OK;
 
 	buf_add_str(&now, BEARER);
-	rc = read_file(a->credentials, "token", &now, e);
+	if (a->c.kubeconfig != NULL)
+		buf_add_span(&now, buf_span(&a->c.kubeconfig->token));
+	else
+		rc = read_file(a->credentials, "token", &now, e);
 	while (now.len > 0 && now.p[now.len - 1] == '\n')
 		now.len--;
 	if (rc == E_OK)
@@ -350,7 +375,12 @@ static enum code link_open(struct api *a, const struct dial *d, struct err *e)
 	rc = h2_client_open(&l->h2, d, on_turned, l, e);
 	if (rc != E_OK) {
 		free(l);
-		return rc == E_INVAL ? err_wrap(e, rc, "ca.crt") : rc;
+		if (rc == E_INVAL)
+			err_wrap(e, rc, "%s",
+			    a->c.kubeconfig != NULL
+				? "certificate-authority-data"
+				: "ca.crt");
+		return rc;
 	}
 	LIST_INSERT_HEAD(&a->links, l, all);
 	a->current = l;
@@ -365,13 +395,13 @@ static void connect_to(struct api *a)
 	enum code rc = read_token(a, &e);
 
 	if (rc == E_OK)
-		rc = read_file(a->credentials, "ca.crt", &roots, &e);
+		rc = read_roots(a, &roots, &e);
 	if (rc == E_OK)
 		rc = lookup(&at, a->host, LOOKUP_MS, &e);
 	if (rc == E_OK) {
 		const struct dial d = {.base = a->c.base,
 		    .address = at.text[a->address % at.n],
-		    .host = a->host,
+		    .host = server_name(a),
 		    .port = a->c.port,
 		    .h2 = true,
 		    .roots = buf_span(&roots)};
@@ -427,8 +457,10 @@ static void cancel_overdue(struct api *a, uint64_t now)
 	for (struct call *call = TAILQ_FIRST(&a->calls); call != NULL;
 	     call = TAILQ_NEXT(call, all))
 		if (call->link != NULL && call->r.some == NULL &&
-		    now - call->asked_ms > ANSWER_MS)
+		    now - call->asked_ms > a->c.answer_ms) {
+			call->overdue = true;
 			h2_client_cancel(call->link->h2, call->id);
+		}
 }
 
 void api_tick(struct api *a)
@@ -453,13 +485,17 @@ void api_tick(struct api *a)
 
 static struct call *call_new(struct api *a, const struct api_request *r)
 {
-	size_t method = strlen(r->method) + 1, path = strlen(r->path) + 1;
+	const char *prefix =
+	    a->c.kubeconfig != NULL ? a->c.kubeconfig->prefix : "";
+	size_t method = strlen(r->method) + 1;
+	size_t path = strlen(prefix) + strlen(r->path) + 1;
 	struct call *call = calloc(1, sizeof(*call));
 
 	if (call == NULL)
 		return NULL;
 	if (!buf_add(&call->copy, r->method, method) ||
-	    !buf_add(&call->copy, r->path, path) ||
+	    !buf_add_str(&call->copy, prefix) ||
+	    !buf_add(&call->copy, r->path, strlen(r->path) + 1) ||
 	    !buf_add_span(&call->copy, r->body)) {
 		call_free(call);
 		return NULL;
@@ -516,8 +552,16 @@ enum code api_open(struct api **out, const struct api_config *c, struct err *e)
 	a->c = *c;
 	LIST_INIT(&a->links);
 	TAILQ_INIT(&a->calls);
-	snprintf(a->host, sizeof(a->host), "%s", c->host);
-	snprintf(a->credentials, sizeof(a->credentials), "%s", c->credentials);
+	if (c->answer_ms == 0)
+		a->c.answer_ms = ANSWER_MS;
+	if (c->kubeconfig != NULL) {
+		a->c.host = c->kubeconfig->host;
+		a->c.port = c->kubeconfig->port;
+		a->c.credentials = "";
+	}
+	snprintf(a->host, sizeof(a->host), "%s", a->c.host);
+	snprintf(
+	    a->credentials, sizeof(a->credentials), "%s", a->c.credentials);
 	snprintf(a->why, sizeof(a->why), "not connected yet");
 	return E_OK;
 }

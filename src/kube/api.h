@@ -9,12 +9,16 @@
 #include "base/buf.h"
 
 struct api;
+struct kubeconfig;
 
 struct api_config {
 	struct event_base *base;
 	const char *host;
 	uint16_t port;
 	const char *credentials; /* a folder: token, ca.crt */
+	/* If not NULL, it replaces those three.  Borrowed until api_close. */
+	const struct kubeconfig *kubeconfig;
+	unsigned answer_ms; /* then a request is cancelled; 0: 70 s */
 	/* A new connection stands, perhaps to another API server.  After a
 	 * GOAWAY, earlier requests can still be under way. */
 	void (*up)(void *arg);

@@ -221,10 +221,14 @@ void neighbour_ask(struct neighbour *n, struct api *api)
 		find(n);
 }
 
+void neighbour_fail(struct neighbour *n, const char *why)
+{
+	tell(n, E_UNAVAILABLE, why);
+}
+
 void neighbour_drop(struct neighbour *n)
 {
-	tell(n, E_UNAVAILABLE,
-	    "this node is shutting down; retry on another node");
+	neighbour_fail(n, "this node is shutting down; retry on another node");
 }
 
 struct neighbour *neighbour_new(

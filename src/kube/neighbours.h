@@ -14,7 +14,9 @@ struct neighbour *neighbour_new(
     const struct kube_neighbour *n, kube_found_fn *done, void *arg);
 /* Calls done once, with its answer; n is gone then. */
 void neighbour_ask(struct neighbour *n, struct api *api);
-/* Calls done: there will be no answer. */
+/* Calls done with E_UNAVAILABLE and that reason. */
+void neighbour_fail(struct neighbour *n, const char *why);
+/* The same, because the node stops. */
 void neighbour_drop(struct neighbour *n);
 
 #endif

@@ -8,8 +8,9 @@
 
 /* By Landlock and seccomp: DIR/node, publish_dir and audit_dir (made if not
  * there;
- * "": none) can be read and written, credentials (a folder; "": none) and the
- * system's libraries and configuration be read.  Nothing else can be opened,
+ * "": none) can be read and written, credentials and kubeconfigs (folders;
+ * "": none) and the system's libraries and configuration be read.  Nothing
+ * else can be opened,
  * DIR/signer and node.yaml neither; no program be run, no symbolic link be
  * made, no file change hands, no process outside be traced.  Holds for this
  * thread and all that it starts, for good: call it before there is another.
@@ -18,7 +19,7 @@
  * its user can.  E_INVAL: one of those folders contains DIR/signer or
  * the seal key that systemd gave, or one that is written lies in DIR/signer. */
 enum code confine(const char *dir, const char *publish_dir,
-    const char *audit_dir, const char *credentials, bool *confined,
-    struct err *e) MUST_CHECK;
+    const char *audit_dir, const char *credentials, const char *kubeconfigs,
+    bool *confined, struct err *e) MUST_CHECK;
 
 #endif

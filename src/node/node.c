@@ -9,6 +9,7 @@
 #include "node/issuance/responders.h"
 #include "node/kube/agents.h"
 #include "node/kube/istiod.h"
+#include "node/kube/remotes.h"
 #include "node/kube/token_keys.h"
 #include "node/observe/report.h"
 #include "node/raft/heads.h"
@@ -180,7 +181,7 @@ static enum code confine_node(struct node *n, struct err *e)
 	return confine(n->dir, c->publish_dir,
 	    audit[0] == '/' ? dirname(audit) : "",
 	    c->kubernetes_server[0] != '\0' ? c->kubernetes_credentials : "",
-	    &n->confined, e);
+	    c->kubernetes_remote_kubeconfigs, &n->confined, e);
 }
 
 /* Commands wrote node.yaml; all else may be what a captured node process left
@@ -218,7 +219,8 @@ static enum code open_parts(
 	if (n->wake_fd < 0)
 		return err_set(e, E_IO, "eventfd: %s", strerror(errno));
 	report_not_ready(n, "starting");
-	return start_front(n, e);
+	rc = remotes_start(n, e);
+	return rc == E_OK ? start_front(n, e) : rc;
 }
 
 enum code node_open(
@@ -257,6 +259,7 @@ void node_close(struct node *n)
 	if (n == NULL)
 		return;
 	kube_stop(n->kube);
+	remotes_stop(n);
 	publish_stop(n);
 	if (n->front != NULL)
 		front_stop(n->front, 0);
@@ -266,6 +269,7 @@ void node_close(struct node *n)
 	verify_stop(n);
 	publish_free(n);
 	kube_free(n->kube);
+	remotes_free(n);
 	token_keys_close(n);
 	istiod_close(n);
 	snapshot_in_drop(n);

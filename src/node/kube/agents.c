@@ -1,8 +1,10 @@
-/* agents.c -- what only the API server of this node's own cluster knows of who
- * asks (src/kube): whether a token still counts, and which pods run beside an
- * agent of their machine.  Which accounts are such agents is configured. */
+/* agents.c -- what only the API server of a cluster knows of who asks
+ * (src/kube): whether a token still counts, and which pods run beside an agent
+ * of their machine.  Which accounts are such agents is configured.  For another
+ * cluster than its own, the node needs remote access (remotes.h). */
 #include "node/core/node.h"
 #include "node/kube/agents.h"
+#include "node/kube/remotes.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,14 +13,20 @@
 struct search {
 	front_found_done *done;
 	void *arg;
+	struct remote *remote; /* NULL: the node's own cluster is asked */
 };
 
 static void on_found(void *arg, const struct kube_found *f)
 {
 	struct search *s = arg;
+	struct err e = {0};
 
+	err_set(&e, f->code, "%s%s",
+	    s->remote != NULL && f->code == E_UNAVAILABLE ? "remote access: "
+							  : "",
+	    f->why);
 	s->done(s->arg, &(struct front_found){.code = f->code,
-			    .why = f->why,
+			    .why = e.text,
 			    .pod_name = f->pod_name,
 			    .pod_uid = f->pod_uid,
 			    .machine = f->machine});
@@ -36,12 +44,14 @@ static bool is_agent(const struct config *c, const struct front_neighbour *n)
 	return false;
 }
 
-static enum code check(
-    const struct node *n, const struct front_neighbour *of, struct err *e)
+static enum code check(struct node *n, const struct front_neighbour *of,
+    struct remote **remote, struct err *e)
 {
 	const struct config *c = &n->datadir.config;
 
-	if (!span_eq_str(of->cluster->name, c->cluster) || n->kube == NULL)
+	if (!span_eq_str(of->cluster->name, c->cluster))
+		return remotes_choose(n, of, remote, e);
+	if (n->kube == NULL)
 		return err_set(e, E_UNAVAILABLE,
 		    "this request needs the API server of cluster %.*s: send "
 		    "it to a node in that cluster",
@@ -75,7 +85,8 @@ void agents_neighbour(void *ctx, const struct front_neighbour *of,
 		done(arg, &(struct front_found){.code = rc, .why = e.text});
 		return;
 	}
-	rc = check(n, of, &e);
+	*s = (struct search){.done = done, .arg = arg};
+	rc = check(n, of, &s->remote, &e);
 	snprintf(
 	    ns, sizeof(ns), "%.*s", (int)of->ns.len, (const char *)of->ns.p);
 	snprintf(account, sizeof(account), "%.*s", (int)of->sa.len,
@@ -94,10 +105,10 @@ void agents_neighbour(void *ctx, const struct front_neighbour *of,
 		k.token = (const char *)token.p;
 		k.audiences = (const char *)audiences.p;
 	}
-	if (rc == E_OK) {
-		*s = (struct search){done, arg};
+	if (rc == E_OK && s->remote != NULL)
+		rc = remote_find(s->remote, &k, on_found, s, &e);
+	else if (rc == E_OK)
 		rc = kube_find(n->kube, &k, on_found, s, &e);
-	}
 	pki_wipe(&token);
 	buf_free(&audiences);
 	if (rc == E_OK)

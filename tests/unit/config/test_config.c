@@ -289,6 +289,38 @@ TEST(namespace_rules_are_checked)
 	}
 }
 
+#define WEST "remote_kubeconfigs: /k, remote_clusters: [west], "
+
+TEST(remote_access_is_checked)
+{
+	static const char *const wrong[][2] = {
+	    {"remote_clusters: [west]", "needs kubernetes.remote_kubeconfigs"},
+	    {"remote_clusters: [../west]", "has \"../west\""},
+	    {"remote_clusters: [east]", "names of other clusters"},
+	    {"remote_clusters: [west, west]", "each of them once"},
+	    {WEST "remote_node_agents: [south/a/b]", "has \"south/a/b\""},
+	    {WEST "remote_node_agents: [west/b]", "has \"west/b\""},
+	};
+	char text[300];
+	struct config c;
+
+	for (size_t i = 0; i < ROWS(wrong); i++) {
+		snprintf(
+		    text, sizeof(text), BASE "kubernetes: {%s}\n", wrong[i][0]);
+		REFUSED(config_parse(&c, span_str(text), "f", &err), E_INVAL,
+		    wrong[i][1]);
+	}
+	REFUSED(config_parse(&c,
+		    span_str(BASE "role: witness\nkubernetes: {" WEST "}"), "f",
+		    &err),
+	    E_INVAL, "a witness node");
+	MUST(config_parse(&c,
+	    span_str(
+		BASE "kubernetes: {" WEST "remote_node_agents: [west/a/b]}"),
+	    "f", &err));
+	config_free(&c);
+}
+
 #define NAMES TEN "," TEN "," TEN "," TEN "," TEN "," TEN "," TEN "," TEN ","
 
 TEST(a_selector_may_list_many_namespaces)

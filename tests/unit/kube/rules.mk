@@ -7,3 +7,4 @@ LDFLAGS_test_pods := $(LDFLAGS_test_objects)
 # The real connection, with that clock.
 $(B)/tests/kube/test_api: $(B)/obj/src/kube/api.o
 LDFLAGS_test_api := $(LDFLAGS_test_objects)
+LDFLAGS_test_access_check := $(LDFLAGS_test_objects)

@@ -10,6 +10,7 @@
 #include "fake.h"
 #include "h2_server.h"
 #include "kube/api.h"
+#include "kube/kubeconfig.h"
 
 /* ---- A company's PKI ---- */
 
@@ -237,6 +238,65 @@ void after_all(void)
 		EVP_PKEY_free(keys[i]);
 	}
 	scratch_remove(credentials);
+}
+
+/* ---- With a kubeconfig ---- */
+
+/* The server shows `leaf`, and the kubeconfig trusts the cluster's CA. */
+static void begin_with(struct kubeconfig *k, int leaf)
+{
+	X509 *const chain[] = {certs[leaf], NULL};
+	const struct api_config c = {
+	    .base = base, .kubeconfig = k, .answer_ms = 5000, .up = on_up};
+	BIO *pem = BIO_new(BIO_s_mem());
+	char *text;
+	long len;
+
+	PEM_write_bio_X509(pem, certs[CLUSTER]);
+	len = BIO_get_mem_data(pem, &text);
+	HOLDS(buf_add(&k->roots, text, (size_t)len));
+	HOLDS(buf_add_str(&k->token, "secret"));
+	BIO_free(pem);
+	h2_server_start(base, chain, keys[leaf]);
+	k->port = h2_server.port;
+	MUST(api_open(&api, &c, &err));
+	UNTIL(strstr(api_why(api), "not connected yet") == NULL);
+}
+
+TEST(tls_server_name_replaces_the_host_in_the_certificate)
+{
+	static const struct {
+		int leaf;
+		bool up;
+	} rows[] = {{ELSEWHERE, true}, {SERVER, false}};
+
+	for (size_t i = 0; i < ROWS(rows); i++) {
+		struct kubeconfig k = {
+		    .host = "127.0.0.1", .server_name = "192.0.2.1"};
+
+		begin_with(&k, rows[i].leaf);
+		assert_int_equal(api_is_up(api), rows[i].up);
+		assert_true(rows[i].up || strstr(api_why(api), "mismatch"));
+		end();
+		kubeconfig_free(&k);
+	}
+}
+
+TEST(requests_go_below_the_servers_path_and_end_at_their_deadline)
+{
+	struct kubeconfig k = {.host = "127.0.0.1", .prefix = "/k8s/c-1"};
+
+	begin_with(&k, SERVER);
+	ask(&one, "/one");
+	arrives("/k8s/c-1/one", 1);
+	is_answered(&one, "/k8s/c-1/one");
+	ask(&two, "/two");
+	arrives("/k8s/c-1/two", 1);
+	fake_now_ms += 5001;
+	UNTIL(two.done > 0);
+	assert_string_equal(two.why, "no response in 5 s");
+	end();
+	kubeconfig_free(&k);
 }
 
 /* ---- Trust ---- */
