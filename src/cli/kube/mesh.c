@@ -234,8 +234,7 @@ static void read_settings(struct mesh *m, json_t *istiod, const char *revision)
 	free(text);
 }
 
-/* As Go's strconv.ParseBool, with which istiod reads its variables. */
-static bool is_on(const json_t *row, const char *name, bool otherwise)
+bool mesh_env_is_on(const json_t *row, const char *name, bool otherwise)
 {
 	struct span text = span_str(mesh_env(row, name));
 
@@ -254,8 +253,8 @@ static void add_istiod(struct mesh *m, const json_t *deployment)
 		return;
 	json_object_update_new(
 	    o, json_pack("{s:b, s:b, s:s}", "ca",
-		   is_on(o, "ENABLE_CA_SERVER", true), "external",
-		   is_on(o, "EXTERNAL_ISTIOD", false), "cluster",
+		   mesh_env_is_on(o, "ENABLE_CA_SERVER", true), "external",
+		   mesh_env_is_on(o, "EXTERNAL_ISTIOD", false), "cluster",
 		   mesh_env(o, "CLUSTER_ID")));
 	read_settings(m, o, output_string(o, "revision"));
 	json_array_append_new(m->istiods, o);

@@ -27,14 +27,20 @@ struct mesh {
 	 * template, cluster, ca_address, crl: bool}. */
 	json_t *ztunnels;
 	/* Who has an Istio proxy: {namespace, name: "deployment/till",
-	 * ca_address, ztunnel: bool, gateway: bool, role, revision,
-	 * istio_version, cluster, crl: bool, crl_map, root_map, pods: [NAME],
-	 * started}.  Pods that differ in any of these but the last two have
-	 * separate rows.  role: "sidecar", "router", "waypoint", "ztunnel" or
-	 * "agentgateway".  crl: the proxy mounts the CRL folder, from the
-	 * ConfigMap crl_map.  root_map: the ConfigMap of its roots, or
-	 * "ClusterTrustBundle/NAME".  started: when the oldest pod was created,
-	 * in RFC 3339. */
+	 * ca_address, ztunnel: bool, gateway: bool, revision, istio_version,
+	 * cluster, gateway_class, env: a few variables}, and:
+	 *   role          sidecar, router, waypoint, ztunnel or agentgateway
+	 *   managed       bool: istiod made it for a Gateway
+	 *   crl           bool: the proxy mounts CRLs, of the ConfigMap crl_map
+	 *   crl_sub_path  bool: as a subPath, which is never updated
+	 *   root_map      its roots' ConfigMap, or "ClusterTrustBundle/NAME"
+	 *   audience      of its service-account token
+	 *   pod_signer    of a pod certificate that it mounts
+	 *   socket        bool: it mounts another SDS server's socket
+	 * Pods that differ in any of these have separate rows, each with:
+	 *   pods          their names
+	 *   started       when the oldest was created, in RFC 3339
+	 *   running       since when the oldest proxy runs; "": none does */
 	json_t *workloads;
 	/* Texts: Istio's names of the other clusters that istiod has a remote
 	 * secret for.  They are remotes or other primaries. */
@@ -69,5 +75,7 @@ json_t *mesh_get(struct mesh *m, const char *what, const char *const *words);
 unsigned mesh_version(const json_t *row);
 /* A variable of a row's env; "". */
 const char *mesh_env(const json_t *row, const char *name);
+/* The same as a switch, which Istio reads with Go's strconv.ParseBool. */
+bool mesh_env_is_on(const json_t *row, const char *name, bool otherwise);
 
 #endif

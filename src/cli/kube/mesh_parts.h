@@ -15,9 +15,10 @@
 	"(eq (len $m.ownerReferences) 1)}}" TEXT(                              \
 	    "$o." member) "{{end}}{{end}}"
 #define META(of, key) "{{with $m." of "}}" TEXT("index . \"" key "\"") "{{end}}"
+/* The last of a name counts, as it does for the kubelet. */
 #define VARIABLE(name)                                                         \
-	"{{range .env}}{{if eq .name \"" name                                  \
-	"\"}}" TEXT(".value") "{{end}}{{end}}"
+	"{{$x := \"\"}}{{range .env}}{{if eq .name \"" name "\"}}"             \
+	"{{$x = or .value \"\"}}{{end}}{{end}}{{js $x}}"
 
 /* Fills m->workloads and m->has_pods. */
 void mesh_read_pods(struct mesh *m);
