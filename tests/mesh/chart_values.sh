@@ -54,6 +54,13 @@ same "so are the Service and the ServiceMonitor for metrics" 2 \
 	"$(render --set serviceMonitor.enabled=true -s templates/servicemonitor.yaml |
 		grep -c '^  namespace: "pki"$')"
 
+# ---- A cluster without an istiod ----
+
+expect 0 "by default the node may write istiod-tls" 'resourceNames: \[istiod-tls\]' render
+expect 0 "also if the value is absent, as with --reuse-values" 'resourceNames: \[istiod-tls\]' \
+	render --set istiod=null
+check "with istiod=false it may not" prints_no istiod-tls render --set istiod=false
+
 # ---- Which namespaces get the ConfigMaps ----
 
 rules() { # JSON of discoverySelectors

@@ -13,6 +13,9 @@ address: ""
 # Install a witness node, which votes and stores the log but issues no certificates.
 # Two clusters need one at a third site to survive the loss of either.
 witness: false
+# Let the node fill istiod's Secret istiod-tls.  Set it to false in a cluster without an istiod,
+# such as the remote of a primary-remote mesh, and leave that cluster out of the profile istiod.
+istiod: true
 # Istio ambient mode: let each ztunnel request certificates for the pods on its own machine.
 ambient: false
 # The namespace of the service account ztunnel.  Default: istio-system, or kube-system

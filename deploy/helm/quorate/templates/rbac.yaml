@@ -52,12 +52,15 @@ rules:
 - apiGroups: [""]
   resources: [configmaps] # RBAC cannot restrict create by name
   verbs: [create]
+{{- /* After helm upgrade --reuse-values from 1.0.0, the value is absent. */}}
+{{- if ne (toString .Values.istiod) "false" }}
 - apiGroups: [""]
   # istiod's TLS certificate. The node may not create the Secret: with create, it
   # could have any service-account token written to that Secret and read it.
   resources: [secrets]
   resourceNames: [istiod-tls]
   verbs: [list, watch, patch] # it watches the Secret to refill it after a GitOps sync
+{{- end }}
 - apiGroups: [certificates.k8s.io]
   resources: [clustertrustbundles]
   resourceNames: ["quorate.io:workload:roots", "istio.io:istiod-ca:root-cert"]
