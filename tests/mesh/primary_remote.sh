@@ -1,0 +1,137 @@
+#!/bin/bash
+# Istio's primary-remote topology on two networks, with the commands of
+# docs/tutorials/primary-remote.md.  One real istiod injects and configures the
+# sidecars of both clusters, each cluster's node signs for its own pods, and traffic
+# crosses the east-west gateways in both directions.
+# shellcheck disable=SC2317 # functions that check and wait_for call
+# shellcheck disable=SC2016 # variables of jq
+# shellcheck disable=SC2119 # network_new and peers_need get no option
+set -u
+# shellcheck source=tests/lib.sh
+. "$(dirname "$0")/../lib.sh"
+# shellcheck source=tests/mesh/lib.sh
+. "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/mesh/page.sh
+. "$(dirname "$0")/page.sh"
+# shellcheck source=tests/mesh/remote_lib.sh
+. "$(dirname "$0")/remote_lib.sh"
+network_new
+peers_need
+world_new
+till=$NET.121 cart=$NET.122 bag=$NET.123 # till runs in the primary, the others in the remote
+
+must "a reader has the charts and images" remote_reader_new
+remote_nodes_new
+must "a third cluster starts" cluster_new south
+must "it gets a witness node" typed_shared witness=true
+must "which runs" chart_runs south "$NET.103"
+must "and is approved" typed_shared 'approve south'
+remote_mesh_new
+
+# ---- Workloads ----
+
+shop_with_cart() { # cluster
+	shop_new "$1" && kubectl --context "$1" --namespace shop create -f - <<END
+apiVersion: v1
+kind: Service
+metadata: {name: cart}
+spec: {selector: {app: cart}, ports: [{name: http, port: 8000}]}
+END
+}
+till_asks_cart() {
+	local service
+	service=$(kubectl --context primary --namespace shop get service cart -o 'jsonpath={.spec.clusterIP}') &&
+		ip netns exec "pod-$till" setpriv --reuid 1000 --regid 1000 --clear-groups \
+			curl -sS --fail-with-body --max-time 5 --resolve "cart.shop:8000:$service" http://cart.shop:8000/
+}
+envoy_admin() { # address path
+	ip netns exec "pod-$1" curl -sS --fail "http://127.0.0.1:15000/$2"
+}
+carried() { # gateway's address, service: it has passed connections through by their SNI
+	envoy_admin "$1" clusters | grep -E "^outbound_\.8000_\._\.$2\.shop\..*::cx_total::[1-9]"
+}
+signed_by() { # account cluster: all of its certificates are from that cluster's node
+	q cert find "$(identity shop "$1")" -o json | holds --argjson list "$(q issuer list -o json)" --arg c "$2" \
+		'length > 0 and all(.[]; .issuer | IN($list.issuers[] | select(.name == $c).key_id))'
+}
+
+for c in primary remote; do must "$c has a namespace with injection" shop_with_cart $c; done
+must "a pod starts in the primary" remote_workload primary till "$till"
+must "a pod starts in the remote" remote_workload remote cart "$cart"
+must "the primary's sidecar is ready" wait_for 60 pod_ready primary shop/till
+must "so is the remote's" wait_for 60 pod_ready remote shop/cart
+same "the remote's sidecar has quorate's address and the remote's cluster ID" \
+	'["quorate.quorate-system.svc:8443","remote"]' \
+	"$(k remote GET /api/v1/namespaces/shop/pods/cart | holds -c \
+		'[.spec | (.containers + .initContainers)[] | select(.name == "istio-proxy").env[]]
+		| from_entries | [.CA_ADDR, .ISTIO_META_CLUSTER_ID]')"
+check "it gets xDS from the primary's istiod" grep 'new .*connection for node:cart\.shop' "$T/log/istiod-primary"
+check "the remote has no istiod and no istiod-tls" prints_no '^deployment.*istiod|istiod-tls' \
+	kubectl --context remote --namespace istio-system get deployments,secrets -o name
+expect 1 "and its node may not write that Secret" '^no$' kubectl --context remote --namespace istio-system \
+	auth can-i patch secret/istiod-tls --as system:serviceaccount:quorate-system:quorate
+check "the remote's node signed for the remote's pod" signed_by cart remote
+check "the primary's node signed for the primary's" signed_by till primary
+check "the remote reaches the primary" wait_for 30 ask remote "$cart"
+expect 0 "with mTLS" "URI=$(identity shop cart)" ask remote "$cart"
+check "the primary reaches the remote" wait_for 30 till_asks_cart
+expect 0 "with mTLS too" "URI=$(identity shop till)" till_asks_cart
+check "the remote's traffic crossed the primary's gateway" carried "$NET.112" till
+check "and the primary's crossed the remote's" carried "$NET.113" cart
+
+# ---- Who writes the remote's roots ----
+
+writers() { # ConfigMap
+	k remote GET "/api/v1/namespaces/shop/configmaps/$1" | holds -c '[.metadata.managedFields[].manager]'
+}
+webhook_trusts() { # file of a root
+	k remote GET /apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations/istio-sidecar-injector |
+		holds --rawfile root "$1" 'all(.webhooks[]; .clientConfig.caBundle | @base64d | contains($root))'
+}
+for map in istio-ca-root-cert istio-ca-crl; do
+	same "only the remote's node writes $map there" '["quorate"]' "$(writers $map)"
+done
+check "the remote's webhook trusts the root" webhook_trusts "$T/admin/root.pem"
+must "a root rotation begins" q root rotate --passphrase-file "$T/passphrase"
+check "the webhook trusts the next root too" wait_for 30 webhook_trusts "$T/admin/next-root.pem"
+for node in primary remote south; do
+	check "the node in $node has no alarm" alarm_over $node .
+done
+
+# ---- Revocation ----
+
+gateway_limits() { # port: the primary's gateway ends connections to that port
+	envoy_admin "$NET.112" 'config_dump?resource=dynamic_listeners' | holds --arg name "0.0.0.0_$1" \
+		'.configs[] | select(.name == $name).active_state | tojson | test("max_downstream_connection_duration")'
+}
+till_refuses_cart() {
+	local from
+	from=$(stat -c %s "$T/log/till") &&
+		ip netns exec "pod-$till" curl -sS --fail -X POST 'http://127.0.0.1:15000/logging?connection=debug' &&
+		fails_with 'error: 503' ask remote "$cart" &&
+		tail -c "+$((from + 1))" "$T/log/till" | grep 'certificate revoked'
+}
+must "the primary gets the Gateway API's defaults" typed_shared gateway-api.yaml
+must "connections get a limited duration" typed_shared DestinationRule s/60s/2s/
+check "which would end the remote's xDS connections" wait_for 20 gateway_limits 15012
+must "istiod is exempted" typed DestinationRule
+check "so they stay open" wait_for 20 fails_with '^false$' gateway_limits 15012
+must "the remote's workload is revoked" typed_shared 'quorate revoke' s/till/cart/
+check "the primary refuses it as a client" wait_for 60 till_refuses_cart
+check "and as a server" wait_for 60 finds_revoked till till_asks_cart
+
+# ---- With a witness node, and without the remote's node ----
+
+must "Envoys subscribe to CRLs" typed_shared revocation.yaml
+must "the remote's node stops" node_stop remote
+must "another pod starts in the remote" remote_workload remote bag "$bag"
+check "its sidecar is ready" wait_for 60 pod_ready remote shop/bag
+check "the primary's node signed for it" signed_by bag primary
+check "it reaches the primary" wait_for 30 ask remote "$bag"
+must "the primary's workload is revoked" q revoke "$(identity shop till)"
+check "the remote's pod refuses it" wait_for 30 finds_revoked bag ask remote "$bag"
+check "an alarm names the remote's node" wait_for 20 alarms primary 'remote.*is unreachable'
+check "and none misses an istiod-tls there" alarm_over primary istiod-tls
+
+check "every block of the page was run, in its order" all_typed "$TUTORIAL" 1.
+finish

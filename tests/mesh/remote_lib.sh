@@ -1,0 +1,91 @@
+# shellcheck shell=bash
+# tests/mesh/remote_lib.sh -- Istio's primary-remote topology, from the commands of
+# docs/tutorials/primary-remote.md.  Scripts source it after tests/mesh/page.sh.
+#
+#	network_new; peers_need; world_new
+#	remote_reader_new     # in place of reader_new
+#	remote_nodes_new      # the clusters primary and remote, each with a node
+#	remote_mesh_new       # istiod in primary serves both
+#	remote_workload remote cart $NET.121
+#
+# Only one kube-proxy fits into the script's network, and the remote has it.  The
+# primary's pods find their node and istiod in /etc/hosts.
+
+MULTI_PRIMARY=$TUTORIAL
+TUTORIAL=$ROOT/docs/tutorials/primary-remote.md
+# shellcheck disable=SC2034 # page.sh reads it
+DELEGATION=/dev/null
+
+# istioctl's Secret has a token of the reader account, so istiod gets only the
+# permissions that the remote's chart grants.  No controller runs here that would
+# report a rollout.
+remote_reader_new() {
+	istio_images && reader_new || return
+	ln -s "$PEER/istio" "$T/reader/istio-release"
+	cat >>"$T/stand-ins" <<'END'
+ISTIO_HOME=$HOME/istio-release
+kubectl() {
+	[[ $* != *"rollout status deployment/istiod" ]] ||
+		set -- "${@:1:4}" wait --timeout=60s --for=condition=Ready pod/istiod-0
+	command kubectl "$@"
+}
+istioctl() { # create-remote-secret --context CONTEXT --name NAME
+	local token
+	token=$(kubectl --context "$3" --namespace istio-system create token istio-reader-service-account)
+	kubectl config view --minify --flatten --context "$3" -o json |
+		jq --arg token "$token" --arg name "$5" '.users[0].user = {token: $token} | {
+			apiVersion: "v1", kind: "Secret", stringData: {($name): tojson},
+			metadata: {name: "istio-remote-secret-\($name)", namespace: "istio-system",
+				labels: {"istio/multiCluster": "true"},
+				annotations: {"networking.istio.io/cluster": $name}}}'
+}
+END
+}
+
+# A block of the multi-primary tutorial, to which the page links.
+typed_shared() { # text [what sed changes in it]
+	TUTORIAL=$MULTI_PRIMARY typed "$1" "s/in east west/in primary/;${2-}"
+}
+
+remote_nodes_new() {
+	must "the cluster primary starts" cluster_new primary
+	must "the cluster remote starts" cluster_new remote
+	must "both get the chart" typed cluster=primary
+	must "the primary's node runs" chart_runs primary "$NET.101"
+	must "the remote's node runs" chart_runs remote "$NET.102"
+	must "they form a trust domain" typed 'quorate init'
+}
+
+hosts_of() { # cluster: NAME=ADDRESS words for pod_start
+	[ "$1" = remote ] || echo "quorate.quorate-system.svc=$NET.101 istiod.istio-system.svc=$NET.111"
+}
+
+# The pod's own address serves as that of its load balancer.
+eastwest_runs() { # cluster address
+	# shellcheck disable=SC2046 # words
+	kubectl --context "$1" --namespace istio-system patch service istio-eastwestgateway \
+		--subresource=status --type=merge \
+		-p "{\"status\":{\"loadBalancer\":{\"ingress\":[{\"ip\":\"$2\"}]}}}" &&
+		wait_for 30 pod_of_set "$1" istio-system/istio-eastwestgateway deployment &&
+		pod_start "eastwest-$1" "$1" istio-system/istio-eastwestgateway-0 "$2" $(hosts_of "$1") &&
+		wait_for 60 pod_ready "$1" istio-system/istio-eastwestgateway-0
+}
+
+remote_mesh_new() {
+	must "istiod may have its name in the primary" typed 'profile set'
+	must "the primary gets istiod" typed externalIstiod
+	must "istiod runs" istiod_runs primary "$NET.111"
+	must "the primary gets an east-west gateway" typed expose-istiod.yaml
+	must "that gateway is ready" eastwest_runs primary "$NET.112"
+	must "the remote gets Istio's remote profile" typed remotePilotAddress
+	must "the remote's Services lead to their endpoints" proxy_start remote
+	must "istiod fills the caBundle of the remote's webhook" typed create-remote-secret
+	must "the remote gets an east-west gateway" typed networkGateway=network2
+	must "that gateway is ready too" eastwest_runs remote "$NET.113"
+}
+
+# A pod in the namespace shop, named after its service account.
+remote_workload() { # cluster account address
+	# shellcheck disable=SC2046 # words
+	workload "$1" "$2" "$2" sidecar "$3" $(hosts_of "$1")
+}
