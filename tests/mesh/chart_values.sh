@@ -139,6 +139,34 @@ expect 0 "or where the values say" '^  - ztunnel/ztunnel$' \
 	node_yaml --set ambient=true,openshift=true,ztunnelNamespace=ztunnel
 refused "which needs ambient mode" 'add --set ambient=true' ztunnelNamespace=ztunnel
 
+# ---- Remote access ----
+
+west=remoteClusters.west.secretName=remote
+remote_agents() { # values
+	node_yaml --set "$1" | sed -n '/remote_node_agents/,/^  [a-z]/s/^  - //p' | xargs
+}
+reader_may() { # values
+	rendered reader --set "remoteReader=true,$1" | holds '.rules[]? | "\(.verbs | join(",")) \(.resources[])"'
+}
+remote_files() { # values
+	rendered statefulset --set "$1" |
+		holds '.spec.template.spec.volumes[].projected.sources[]?.secret | "\(.name)/\(.items[].key) \(.items[].path)"'
+}
+same "another cluster's ztunnel is expected where this one's is, unless the values say otherwise" \
+	"north/kube-system/ztunnel west/zt/ztunnel" "$(remote_agents "ambient=true,ztunnelNamespace=zt,$west,\
+remoteClusters.north.secretName=n,remoteClusters.north.ztunnelNamespace=kube-system,\
+remoteClusters.south.secretName=s,remoteClusters.south.ambient=false")"
+expect 0 "without ambient mode no agent is trusted" 'remote_node_agents: \[\]' node_yaml --set $west
+same "a Secret's key may differ from the cluster's name" "remote/cluster2 west" \
+	"$(remote_files $west,remoteClusters.west.key=cluster2)"
+same "the reader may only read pods" "get,list pods" "$(reader_may ambient=true)"
+same "or only review tokens" "create tokenreviews" "$(reader_may tokenReview=true)"
+refused "a reader needs a purpose" 'would grant nothing' remoteReader=true
+refused "a witness node has no remote access" 'no effect on a witness' "witness=true,$west"
+refused "a cluster is not its own remote" 'which is this cluster' remoteClusters.east.secretName=remote
+refused "a remote's ztunnelNamespace needs ambient mode" 'remoteClusters.west.ambient=true' \
+	"$west,remoteClusters.west.ztunnelNamespace=zt"
+
 # ---- Names ----
 
 expect 0 "the notes name the overrides" \

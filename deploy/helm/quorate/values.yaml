@@ -26,6 +26,17 @@ ztunnelNamespace: ""
 openshift: false
 # Let the node create TokenReviews.  `quorate cluster set-jwks --token-check review` needs this.
 tokenReview: false
+# Create the service account NAME-reader, with which other clusters' nodes stand in for this one.
+# It may read pods with `ambient`, and create TokenReviews with `tokenReview`.
+remoteReader: false
+# The other clusters for which this node stands in, by their names in the trust domain; see
+# docs/how-to/ambient.md.  For example:
+#   west:
+#     secretName: istio-remote-secret-west  # in this namespace; it may be created later
+#     key: west                  # of the kubeconfig in that Secret.  Default: the cluster's name
+#     ambient: true              # Default: the value above
+#     ztunnelNamespace: ztunnel  # Default: the same as in this cluster
+remoteClusters: {}
 # The namespaces that get the ConfigMaps with roots and CRLs: copy istiod's
 # meshConfig.discoverySelectors here.  Default: all that istiod would write to.
 discoverySelectors: []

@@ -44,8 +44,19 @@
 {{- fail (printf "image.digest %q is invalid: use sha256: and 64 lowercase hexadecimal digits, as `make image` prints it" $v.image.digest) }}
 {{- else if and $v.ztunnelNamespace (not $v.ambient) }}
 {{- fail "ztunnelNamespace has no effect without ambient mode: add --set ambient=true" }}
+{{- else if and $v.witness (or $v.remoteReader $v.remoteClusters) }}
+{{- fail "remoteReader and remoteClusters have no effect on a witness node, which issues no certificates: remove them" }}
+{{- else if and $v.remoteReader (not (or $v.ambient $v.tokenReview)) }}
+{{- fail "remoteReader would grant nothing: add --set ambient=true or --set tokenReview=true" }}
 {{- else if not (kindIs "slice" (($v.config).api_addresses | default list)) }}
 {{- fail "config.api_addresses must be a list, for example: --set 'config.api_addresses={ca.corp.example}'" }}
+{{- end }}
+{{- range $name, $remote := $v.remoteClusters }}
+{{- if eq $name $v.cluster }}
+{{- fail (printf "remoteClusters has %s, which is this cluster: list only the others" $name) }}
+{{- else if and $remote.ztunnelNamespace (not (dig "ambient" $v.ambient $remote)) }}
+{{- fail (printf "remoteClusters.%s.ztunnelNamespace has no effect without ambient mode: add --set remoteClusters.%s.ambient=true" $name $name) }}
+{{- end }}
 {{- end }}
 {{- /* Not at an upgrade: the node has registered its list by then, and keeps it. */}}
 {{- range $name := ($v.config).api_addresses }}

@@ -43,6 +43,17 @@ kubernetes:
   {{- if .Values.ambient }}
   node_agents: [{{ include "quorate.ztunnelNamespace" . }}/ztunnel]
   {{- end }}
+  {{- with .Values.remoteClusters }}
+  remote_clusters: {{ keys . | sortAlpha | toJson }}
+  remote_kubeconfigs: /etc/quorate-remote
+  {{- $agents := list }}
+  {{- range $name, $remote := . }}
+  {{- if dig "ambient" $.Values.ambient $remote }}
+  {{- $agents = append $agents (printf "%s/%s/ztunnel" $name ($remote.ztunnelNamespace | default (include "quorate.ztunnelNamespace" $))) }}
+  {{- end }}
+  {{- end }}
+  remote_node_agents: {{ toJson $agents }}
+  {{- end }}
   {{- $selectors := list }}
   {{- range .Values.discoverySelectors }}
   {{- $selectors = append $selectors (include "quorate.selectorText" .) }}

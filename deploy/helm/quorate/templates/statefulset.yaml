@@ -79,7 +79,24 @@ spec:
         - name: files
           mountPath: /etc/quorate-files
         {{- end }}
+        {{- if .Values.remoteClusters }}
+        - name: remote
+          mountPath: /etc/quorate-remote
+        {{- end }}
       volumes:
+      {{- with .Values.remoteClusters }}
+      - name: remote
+        projected:
+          sources:
+          {{- range $name, $remote := . }}
+          - secret:
+              name: {{ $remote.secretName | quote }}
+              optional: true # without it, the node starts and raises an alarm
+              items:
+              - key: {{ $remote.key | default $name | quote }}
+                path: {{ $name | quote }}
+          {{- end }}
+      {{- end }}
       {{- with .Values.filesFrom }}
       - name: files
         secret:
