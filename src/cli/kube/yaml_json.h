@@ -1,0 +1,18 @@
+/* yaml_json.h -- Reads YAML that is embedded in a Kubernetes object, with the
+ * types that Kubernetes gives to plain scalars (YAML 1.1). */
+#ifndef QUORATE_CLI_YAML_JSON_H
+#define QUORATE_CLI_YAML_JSON_H
+
+#include <jansson.h>
+
+#include "base/buf.h"
+
+#define YAML_JSON_BYTES_MAX (256U << 10)
+#define YAML_JSON_DEPTH_MAX 40
+
+/* The one document of the text; JSON null if it has none.  The caller drops it.
+ * NULL: it is not YAML, exceeds a limit, or uses aliases, tags, merge keys or
+ * keys that are not scalars. */
+json_t *yaml_json(struct span text);
+
+#endif
