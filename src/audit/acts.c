@@ -135,6 +135,12 @@ static void act_policy(struct act *a, const struct ca_policy *p)
 		buf_printf(&a->what,
 		    "; quota %llu certificates per hour per cluster",
 		    (unsigned long long)p->quota_cluster_per_h);
+	if (p->vm_renew_max_s > 0)
+		buf_printf(&a->what, "; VMs renew without a token for %s",
+		    duration_text(ttl, p->vm_renew_max_s));
+	if (p->istiod_ttl_s > 0)
+		buf_printf(&a->what, "; istiod's certificate is valid for %s",
+		    duration_text(ttl, p->istiod_ttl_s));
 	if (p->delegated_ttl_s > 0)
 		buf_printf(&a->what, "; delegated CA lifetime up to %s",
 		    duration_text(ttl, p->delegated_ttl_s));
@@ -284,10 +290,7 @@ static void act_revocation(
     struct act *a, const struct ca_revoke *r, bool lifted)
 {
 	a->ended = !lifted;
-	a->kind = r->by == CA_REVOKE_SERIAL ? "certificate"
-		  : r->by == CA_REVOKE_MANY ? "certificates"
-		  : r->by == CA_REVOKE_POD  ? "pod"
-					    : "identity";
+	a->kind = revoke_word(r->by);
 	if (r->by == CA_REVOKE_SERIAL)
 		name_hex(&a->name, r->serial, CA_SERIAL_LEN);
 	else if (r->by != CA_REVOKE_MANY)

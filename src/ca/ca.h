@@ -258,6 +258,8 @@ bool ca_node_has_doors(const struct ca_node *n);
 bool ca_keys_hold(const struct ca_view *v, const struct ca_cluster *c);
 /* The namespace rule of struct ca_cluster; used at the edge and in apply. */
 bool ca_namespace_allowed(const struct ca_cluster *c, struct span ns);
+/* May a token of that namespace be bound to no pod?  c may be NULL. */
+bool ca_namespace_has_vms(const struct ca_cluster *c, struct span ns);
 
 /* May a leaf of this profile have these names, from this cluster?  Asked by
  * apply and by the signer; the answer is out->outcome, CA_OK or with out->why.
@@ -270,6 +272,12 @@ bool ca_same_names(const struct ca_issue *a, const struct ca_issue *b);
  * default. */
 uint64_t ca_life_s(
     const struct ca_view *v, const struct ca_issue *i, uint64_t asked_s);
+/* How far notBefore lies back.  Clients renew halfway from there, so with more
+ * than half of a short lifetime they would renew without pause. */
+static inline uint64_t ca_backdate_s(uint64_t life_s)
+{
+	return life_s / 2 < CA_BACKDATE_S ? life_s / 2 : CA_BACKDATE_S;
+}
 /* Its bit of enum ca_key_kind; 0: no leaf has such a key. */
 uint32_t ca_key_kind(struct span spki);
 /* The i-th of them; borrows. */
@@ -446,6 +454,14 @@ enum code ca_record_next(const struct ca *ca, struct span identity,
 /* The same backwards: the last one before `before`. */
 enum code ca_record_prev(const struct ca *ca, struct span identity,
     uint64_t before, struct ca_record *out, struct err *e) MUST_CHECK;
+
+/* As ca_record_next, by the UID of the pod that the certificate is for. */
+enum code ca_record_next_of_pod(const struct ca *ca, struct span uid,
+    uint64_t after, struct ca_record *out, struct err *e) MUST_CHECK;
+/* The newest certificate of that identity that an agent's pod got, if it is
+ * recent enough to be unexpired.  E_NOTFOUND, without a text: there is none. */
+enum code ca_record_held(const struct ca *ca, struct span agent_uid,
+    struct span identity, struct ca_record *out, struct err *e) MUST_CHECK;
 
 /* The one serial that was issued of these, both included.  E_CONFLICT: there
  * are several. */

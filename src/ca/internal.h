@@ -92,7 +92,8 @@ struct record_row {
 	struct ca_record record;
 	struct span serial, identity;
 	uint64_t token_ms;
-	struct span issuer, parent, pod; /* parent, pod: may be empty */
+	struct span issuer, parent;      /* parent: may be empty */
+	struct span pod;                 /* for holders_read; may be empty */
 	struct span profile;             /* of a door; or empty */
 	uint64_t not_after_s;
 	/* TRUST: it changed who is trusted; ACT: operators ordered something
@@ -275,9 +276,29 @@ enum code oldest_alive(const struct ca *ca, uint64_t since_ms, uint64_t more_s,
     uint64_t *index, struct err *e) MUST_CHECK;
 enum code apply_lift(struct ca *ca, const struct ca_revoke *r,
     struct ca_result *out, struct err *e) MUST_CHECK;
-/* Refuses if the identity or the pod of a request is blocked. */
-enum code block_check(struct ca *ca, struct span identity, struct span pod,
+/* Refuses if the identity or one of the holders of a request is blocked. */
+enum code block_check(struct ca *ca, struct span identity, struct span holders,
     struct ca_result *out, struct err *e) MUST_CHECK;
+/* The same for one name, which the refusal calls `who`. */
+enum code block_check_one(struct ca *ca, enum ca_revoke_by by, struct span what,
+    const char *who, struct ca_result *out, struct err *e) MUST_CHECK;
+/* agent.c: refuses unless the request's agent holds the parent. */
+bool agent_check_held(const struct ca_issue *i, const struct record_row *parent,
+    struct ca_result *out);
+/* Refuses if the agent's identity is blocked. */
+enum code agent_check_blocks(struct ca *ca, const struct ca_view *v,
+    const struct ca_issue *i, struct ca_result *out, struct err *e) MUST_CHECK;
+/* serving.c: does the policy's istiod_ttl_s apply to this certificate?  Its row
+ * then has SERVING_POD, which no token can name, for a pod. */
+#define SERVING_POD "\001istiod-tls"
+bool serving_is(const struct ca_view *v, const struct ca_issue *i);
+/* The next such record from that index on; 0: the first that can be unexpired.
+ * E_NOTFOUND. */
+enum code serving_next(const struct ca *ca, uint64_t from,
+    struct record_row *out, struct err *e) MUST_CHECK;
+/* Lowers *index to the first such record of that identity. */
+enum code serving_reach_back(const struct ca *ca, struct span identity,
+    uint64_t *index, struct err *e) MUST_CHECK;
 enum code apply_freeze(struct ca *ca, const struct ca_freeze_crl *f,
     struct ca_result *out, struct err *e) MUST_CHECK;
 enum code apply_sign_crl(struct ca *ca, const struct ca_sign_crl *s,

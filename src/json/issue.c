@@ -1,5 +1,6 @@
 /* issue.c -- the record of a certificate. */
 #include "base/network.h"
+#include "ca/model/holders.h"
 #include "ca/model/words.h"
 #include "json/json.h"
 
@@ -32,6 +33,10 @@ static void requester_json(json_t *o, const struct ca_issue *i)
 	json_set(o, "requester", json_span(i->requester));
 	json_set(o, "pod_name", json_span(i->pod_name));
 	json_set(o, "pod_uid", json_span(i->pod_uid));
+	json_set(o, "machine", json_span(i->machine));
+	json_set(o, "agent_name", json_span(i->agent_name));
+	json_set(o, "agent_uid", json_span(i->agent_uid));
+	json_set(o, "shared", json_boolean(holders_share(i)));
 	json_set(o, "parent",
 	    i->has_parent ? json_hex(i->parent, sizeof(i->parent))
 			  : json_null());

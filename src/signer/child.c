@@ -184,6 +184,8 @@ static void read_spans(
 	i->cluster = read_span(r, m->cluster_len);
 	i->profile_name = read_span(r, m->profile_len);
 	i->requester = read_span(r, m->requester_len);
+	i->pod_uid = read_span(r, m->pod_uid_len);
+	i->agent_uid = read_span(r, m->agent_uid_len);
 	i->status.ocsp = read_span(r, m->ocsp_len);
 	i->status.crl = read_span(r, m->crl_len);
 	i->dns_n = m->dns_n;

@@ -343,7 +343,8 @@ static enum code check_lengths(const struct ca_issue *i, struct err *e)
 	    i->common_name.len > MSG_COMMON_NAME_MAX ||
 	    i->spki.len > CA_ANY_SPKI_MAX || i->cluster.len > CA_NAME_MAX ||
 	    i->profile_name.len > CA_NAME_MAX ||
-	    i->requester.len > CA_URI_MAX ||
+	    i->requester.len > CA_URI_MAX || i->pod_uid.len > CA_NAME_MAX ||
+	    i->agent_uid.len > CA_NAME_MAX ||
 	    i->status.ocsp.len > CA_STATUS_URL_MAX ||
 	    i->status.crl.len > CA_STATUS_URL_MAX || i->dns_n > CA_LIST_MAX ||
 	    i->ip_n > CA_LIST_MAX)
@@ -364,7 +365,7 @@ static void add_part(struct iovec *iov, size_t *n, struct span part)
 	iov[(*n)++] = (struct iovec){(void *)(uintptr_t)part.p, part.len};
 }
 
-#define LEAF_PARTS (9 + 2 * CA_LIST_MAX)
+#define LEAF_PARTS (11 + 2 * CA_LIST_MAX)
 
 /* The message, and where its parts are; returns their number. */
 static size_t write_leaf(struct msg_leaf *m, struct iovec iov[LEAF_PARTS],
@@ -388,6 +389,8 @@ static size_t write_leaf(struct msg_leaf *m, struct iovec iov[LEAF_PARTS],
 	m->cluster_len = (uint16_t)i->cluster.len;
 	m->profile_len = (uint16_t)i->profile_name.len;
 	m->requester_len = (uint16_t)i->requester.len;
+	m->pod_uid_len = (uint8_t)i->pod_uid.len;
+	m->agent_uid_len = (uint8_t)i->agent_uid.len;
 	m->ocsp_len = (uint16_t)i->status.ocsp.len;
 	m->crl_len = (uint16_t)i->status.crl.len;
 	m->dns_n = (uint16_t)i->dns_n;
@@ -399,6 +402,8 @@ static size_t write_leaf(struct msg_leaf *m, struct iovec iov[LEAF_PARTS],
 	add_part(iov, &n, i->cluster);
 	add_part(iov, &n, i->profile_name);
 	add_part(iov, &n, i->requester);
+	add_part(iov, &n, i->pod_uid);
+	add_part(iov, &n, i->agent_uid);
 	add_part(iov, &n, i->status.ocsp);
 	add_part(iov, &n, i->status.crl);
 	for (size_t k = 0; k < i->dns_n; k++) {

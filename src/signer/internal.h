@@ -189,6 +189,7 @@ struct msg_leaf {
 	uint8_t serial[CA_SERIAL_LEN], issuer[CA_KEY_ID_LEN];
 	uint16_t uri_len, common_name_len, spki_len, cluster_len;
 	uint16_t profile_len, requester_len, ocsp_len, crl_len, dns_n, ip_n;
+	uint8_t pod_uid_len, agent_uid_len;
 	uint8_t dns_len[CA_LIST_MAX], ip_len[CA_LIST_MAX];
 };
 #define MSG_DNS_MAX 253

@@ -105,6 +105,8 @@ void policy_fields(struct fields *f, Quorate__Policy **at, struct ca_policy *p)
 	field_u32(f, &w->cluster_signatures, &p->cluster_signatures);
 	field_u32(f, &w->revoke_signatures, &p->revoke_signatures);
 	field_u64(f, &w->retention_s, &p->retention_s);
+	field_u64(f, &w->vm_renew_max_s, &p->vm_renew_max_s);
+	field_u64(f, &w->istiod_ttl_s, &p->istiod_ttl_s);
 	field_names(f, &w->n_witnesses, &w->witnesses, p->witnesses,
 	    &p->witnesses_n, CA_WITNESS_LEN_MAX, "witness");
 }
@@ -139,6 +141,16 @@ static void select_fields(
 		    f, &w->issuers[i], p->issuers[i], CA_KEY_ID_LEN, "issuer");
 }
 
+/* In a field of its own, which is what makes the command need level 7. */
+static void machine_fields(
+    struct fields *f, Quorate__Revoke *w, struct ca_revoke *p)
+{
+	if (f->reading && w->machine.len == 0)
+		field_fault(f, "a revocation without its machine");
+	field_name(
+	    f, &w->machine, &p->what, CA_URI_MAX, "the machine to revoke");
+}
+
 static void revoke_fields(
     struct fields *f, Quorate__Revoke **at, struct ca_revoke *p)
 {
@@ -146,7 +158,7 @@ static void revoke_fields(
 
 	if (w == NULL)
 		return;
-	field_enum(f, &w->by, &p->by, CA_REVOKE_SERIAL, CA_REVOKE_MANY,
+	field_enum(f, &w->by, &p->by, CA_REVOKE_SERIAL, CA_REVOKE_MACHINE,
 	    "a revocation of a kind");
 	field_enum(f, &w->reason, &p->reason, CA_REASON_UNSPECIFIED,
 	    CA_REASON_PRIVILEGE_WITHDRAWN, "a reason");
@@ -154,6 +166,8 @@ static void revoke_fields(
 		field_exact(f, &w->serial, p->serial, CA_SERIAL_LEN, "serial");
 	else if (p->by == CA_REVOKE_MANY)
 		select_fields(f, w, &p->many);
+	else if (p->by == CA_REVOKE_MACHINE)
+		machine_fields(f, w, p);
 	else if (f->reading && w->what.len == 0)
 		field_fault(f, "a revocation without identity or pod");
 	else

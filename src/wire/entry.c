@@ -48,6 +48,9 @@ static void issue_fields(
 	field_name(f, &w->requester, &p->requester, CA_URI_MAX, "requester");
 	field_name(f, &w->pod_name, &p->pod_name, 253, "pod name");
 	field_name(f, &w->pod_uid, &p->pod_uid, 63, "pod uid");
+	field_name(f, &w->machine, &p->machine, 253, "machine");
+	field_name(f, &w->agent_name, &p->agent_name, 253, "agent name");
+	field_name(f, &w->agent_uid, &p->agent_uid, 63, "agent uid");
 	if (f->reading)
 		p->has_parent = w->parent.len != 0;
 	if (p->has_parent)

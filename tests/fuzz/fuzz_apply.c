@@ -133,6 +133,15 @@ static void for_node(struct play *p, struct ca_issue *i)
 	i->ip[i->ip_n++] = span_of("\x0a\0\0\1", 4);
 }
 
+/* Level 7: a machine, and perhaps an agent, which may be the pod itself. */
+static void holders(struct play *p, struct ca_issue *i)
+{
+	i->machine = span_str(pick(p, 2) == 1 ? "m1" : "m2");
+	i->agent_uid = pod(p);
+	if (i->agent_uid.len != 0)
+		i->via = CA_VIA_POD;
+}
+
 static void make_issue(struct play *p, struct buf *out)
 {
 	static struct ca_issue i;
@@ -154,6 +163,8 @@ static void make_issue(struct play *p, struct buf *out)
 		i.has_parent = true;
 		memcpy(i.parent, p->issued[pick(p, ISSUED)], CA_SERIAL_LEN);
 	}
+	if (p->view->level >= CA_LEVEL_1_1 && pick(p, 2) == 1)
+		holders(p, &i);
 	if (rarely(p)) {
 		i.profile = (enum ca_leaf_profile)(1 + pick(p, 3));
 		if (pick(p, 2) == 1)
@@ -187,6 +198,9 @@ static void revocation(struct play *p, struct ca_revoke *r)
 		selection(p, &r->many);
 	else
 		r->what = r->by == CA_REVOKE_POD ? pod(p) : identity(p);
+	if (p->view->level >= CA_LEVEL_1_1 && pick(p, 4) == 1)
+		*r = (struct ca_revoke){
+		    .by = CA_REVOKE_MACHINE, .what = span_str("east/m1")};
 	r->reason = (enum ca_reason)(rarely(p) ? pick(p, 11) : 1);
 }
 
@@ -243,6 +257,10 @@ static void set_policy(struct play *p, struct ca_policy *y)
 	y->quota_cluster_per_h = pick(p, 8);
 	y->admin_signatures = rarely(p) ? 1 + pick(p, 3) : 1;
 	y->node_signatures = pick(p, 3);
+	if (p->view->level >= CA_LEVEL_1_1) {
+		y->vm_renew_max_s = nearly(p, 0);
+		y->istiod_ttl_s = nearly(p, CA_LEAF_LIFE_MAX_S);
+	}
 }
 
 /* Perhaps with a key or a name that is another's. */

@@ -232,8 +232,7 @@ static bool witnesses_check(const struct ca_policy *p, struct ca_result *out)
 	return true;
 }
 
-static bool policy_check(
-    const struct ca_policy *p, size_t admins, struct ca_result *out)
+static bool lifetimes_check(const struct ca_policy *p, struct ca_result *out)
 {
 	if (p->ttl_max_s < 60 || p->ttl_max_s > CA_LEAF_LIFE_MAX_S)
 		return forbid(out, CA_BAD_FORMAT,
@@ -244,8 +243,24 @@ static bool policy_check(
 		return forbid(out, CA_BAD_FORMAT,
 		    "ttl_default must be from 60 s to ttl_max");
 	if (p->renew_max_s > 86400)
-		return forbid(
-		    out, CA_BAD_FORMAT, "renew_max must be at most 86400 s");
+		return forbid(out, CA_BAD_FORMAT,
+		    "renew_max must be at most 86400 s; --vm-renew-max allows "
+		    "more for VMs");
+	if (p->vm_renew_max_s > CA_VM_RENEW_MAX_S)
+		return forbid(out, CA_BAD_FORMAT,
+		    "vm_renew_max must be at most 3650 days");
+	if (p->istiod_ttl_s != 0 &&
+	    (p->istiod_ttl_s < 60 || p->istiod_ttl_s > CA_LEAF_LIFE_MAX_S))
+		return forbid(out, CA_BAD_FORMAT,
+		    "istiod_ttl must be 0, or from 60 s to six days");
+	return true;
+}
+
+static bool policy_check(
+    const struct ca_policy *p, size_t admins, struct ca_result *out)
+{
+	if (!lifetimes_check(p, out))
+		return false;
 	if (p->issuer_settle_ms > 3600000)
 		return forbid(out, CA_BAD_FORMAT,
 		    "issuer_settle must be at most one hour");

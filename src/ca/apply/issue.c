@@ -12,6 +12,7 @@
 
 #include "base/network.h"
 #include "ca/internal.h"
+#include "ca/model/holders.h"
 
 struct issuing {
 	struct ca *ca;
@@ -21,7 +22,7 @@ struct issuing {
 	const struct ca_issuer *issuer; /* check_issuer finds it */
 	struct ca_result *out;
 	uint64_t now_ms, token_ms;
-	struct span pod; /* the UID, the parent's for a renewal */
+	struct span pod; /* the holders, the parent's for a renewal */
 };
 
 /* With its length before it: what is cut elsewhere is not the same. */
@@ -53,6 +54,11 @@ void ca_serial(const struct ca_issue *i, uint8_t out[CA_SERIAL_LEN])
 		hash_field(&h, span_of(&door, sizeof(door)));
 		hash_field(&h, i->profile_name);
 		hash_field(&h, i->order);
+	}
+	if (i->machine.len + i->agent_name.len + i->agent_uid.len != 0) {
+		hash_field(&h, i->machine);
+		hash_field(&h, i->agent_name);
+		hash_field(&h, i->agent_uid);
 	}
 	sha256_end(&h, hash);
 	memcpy(out, hash, CA_SERIAL_LEN);
@@ -136,6 +142,8 @@ uint64_t ca_life_s(
 		life_s = at_most(life_s, p->ttl_max_s);
 	if (i->usages == CA_USAGE_CA)
 		life_s = at_most(life_s, v->policy.delegated_ttl_s);
+	if (serving_is(v, i))
+		return at_most(life_s, v->policy.istiod_ttl_s);
 	return at_most(life_s, i->profile == CA_PROFILE_NODE
 				   ? CA_LEAF_LIFE_MAX_S
 				   : v->policy.ttl_max_s);
@@ -177,6 +185,22 @@ static bool node_is_of(const struct issuing *s, struct span cluster)
 	return n != NULL && span_eq(n->cluster, cluster);
 }
 
+/* A pod's request is its own cluster's node's to confirm.  An agent also shows
+ * a token, so from level 7 any node may answer it; before that, the client
+ * shall go on to the cluster's node. */
+static bool check_pod_node(const struct issuing *s)
+{
+	if (s->i->via != CA_VIA_POD || node_is_of(s, s->i->cluster))
+		return true;
+	if (s->i->agent_uid.len == 0)
+		return forbid(s->out, CA_NOT_ALLOWED,
+		    "only a node of the pod's own cluster may request its "
+		    "certificate");
+	return check_level(s->v->level, CA_LEVEL_1_1,
+	    "answering another cluster's ztunnel", CA_ISSUER_NOT_ACTIVE,
+	    s->out);
+}
+
 /* Other nodes' issuers may be: the client shall go on to them. */
 static bool check_for_istio(const struct issuing *s)
 {
@@ -208,10 +232,8 @@ static bool check_workload(const struct issuing *s)
 		return forbid(s->out, CA_NOT_ALLOWED,
 		    "a workload must authenticate with a service-account token "
 		    "or a certificate, or through its API server");
-	if (s->i->via == CA_VIA_POD && !node_is_of(s, s->i->cluster))
-		return forbid(s->out, CA_NOT_ALLOWED,
-		    "only a node of the pod's own cluster may request its "
-		    "certificate");
+	if (!check_pod_node(s))
+		return false;
 	if (!cluster_serves(c))
 		return forbid(s->out, CA_NOT_ALLOWED,
 		    "cluster \"%.*s\" is not registered",
@@ -296,6 +318,9 @@ static bool check_profile(const struct issuing *s)
 		return forbid(s->out, CA_BAD_FORMAT,
 		    "only a request through an enrollment protocol may name a "
 		    "profile and usages");
+	if (s->i->agent_uid.len != 0 && s->i->via != CA_VIA_POD)
+		return forbid(s->out, CA_BAD_FORMAT,
+		    "only a request for a pod may name an agent");
 	switch (s->i->profile) {
 	case CA_PROFILE_DOOR: return door_check(s->v, s->i, s->out);
 	case CA_PROFILE_WORKLOAD:
@@ -330,13 +355,38 @@ static enum code parent_revoked(
 	    s->ca, parent->issuer.p, s->i->parent, &revoked, e);
 }
 
-static bool check_token_age(const struct issuing *s, uint64_t token_ms)
+/* Its first token was bound to no pod, in a namespace that is still for VMs. */
+static bool is_vm(const struct issuing *s, const struct record_row *row)
 {
-	return s->now_ms - token_ms <= s->v->policy.renew_max_s * 1000 ||
-	       forbid(s->out, CA_NOT_ALLOWED,
-		   "renewal by certificate alone is limited to %llu s; "
-		   "authenticate with a service-account token",
-		   (unsigned long long)s->v->policy.renew_max_s);
+	struct spiffe_id id;
+
+	return row->pod.len == 0 &&
+	       spiffe_parse(s->i->uri, s->v->trust_domain, &id, NULL) == E_OK &&
+	       ca_namespace_has_vms(
+		   ca_view_cluster(s->v, s->i->cluster), id.ns);
+}
+
+/* row: the parent's, or the renewal's own. */
+static bool check_token_age(
+    const struct issuing *s, const struct record_row *row)
+{
+	const struct ca_policy *p = &s->v->policy;
+	bool vm = is_vm(s, row);
+	uint64_t max_s =
+	    vm && p->vm_renew_max_s != 0 ? p->vm_renew_max_s : p->renew_max_s;
+
+	if (s->now_ms - row->token_ms <= max_s * 1000)
+		return true;
+	if (s->i->agent_uid.len != 0)
+		return forbid(s->out, CA_NOT_ALLOWED,
+		    "renewal without the cluster's API server is limited to "
+		    "%llu s (quorate policy set --renew-max)",
+		    (unsigned long long)max_s);
+	return forbid(s->out, CA_NOT_ALLOWED,
+	    "renewal by certificate alone is limited to %llu s; "
+	    "authenticate with a service-account token%s",
+	    (unsigned long long)max_s,
+	    vm ? ", or raise quorate policy set --vm-renew-max" : "");
 }
 
 /* A device stands where a pod does: a NUL, which no UID has, and the serial of
@@ -347,10 +397,15 @@ static enum code keep_pod(
 	struct buf *pod = &s->ca->pod;
 
 	buf_clear(pod);
-	buf_add_span(pod, of_parent);
-	if (!s->i->has_parent) {
+	if (s->i->has_parent) {
+		buf_add_span(pod, of_parent);
+	} else if (s->i->door == CA_DOOR_EST) {
 		buf_add_u8(pod, 0);
 		buf_add(pod, s->i->serial, CA_SERIAL_LEN);
+	} else if (serving_is(s->v, s->i)) {
+		buf_add_str(pod, SERVING_POD);
+	} else {
+		holders_write(pod, s->i);
 	}
 	s->pod = buf_span(pod);
 	return buf_check(pod, e);
@@ -368,14 +423,13 @@ static enum code check_parent(struct issuing *s, struct err *e)
 	enum code rc;
 
 	s->token_ms = s->now_ms;
-	s->pod = s->i->pod_uid;
-	if (s->i->has_parent != (s->i->via == CA_VIA_CERT))
+	if (s->i->agent_uid.len == 0 &&
+	    s->i->has_parent != (s->i->via == CA_VIA_CERT))
 		return refuse(s->out, CA_BAD_FORMAT,
 		    "a renewal must name the certificate that it renews, and "
 		    "other requests must not name one");
 	if (!s->i->has_parent)
-		return s->i->door == CA_DOOR_EST ? keep_pod(s, SPAN_EMPTY, e)
-						 : E_OK;
+		return keep_pod(s, SPAN_EMPTY, e);
 	rc = record_row_by_serial(
 	    s->ca, span_of(s->i->parent, CA_SERIAL_LEN), &parent, e);
 	if (rc == E_NOTFOUND)
@@ -404,9 +458,10 @@ static enum code check_parent(struct issuing *s, struct err *e)
 	if (!span_eq(parent.identity, s->i->uri))
 		return refuse(s->out, CA_NOT_ALLOWED,
 		    "the presented certificate belongs to another identity");
-	if (!check_token_age(s, parent.token_ms))
-		return E_OK;
-	s->token_ms = parent.token_ms;
+	if ((s->i->agent_uid.len == 0 ||
+		agent_check_held(s->i, &parent, s->out)) &&
+	    check_token_age(s, &parent))
+		s->token_ms = parent.token_ms;
 	return E_OK;
 }
 
@@ -512,8 +567,12 @@ static enum code check_request(struct issuing *s, struct err *e)
 	    (rc = check_parent(s, e)) != E_OK || refused(s->out))
 		return rc;
 	rc = block_check(s->ca, s->i->uri, s->pod, s->out, e);
-	if (rc != E_OK || refused(s->out) || s->i->profile != CA_PROFILE_DOOR)
+	if (rc != E_OK || refused(s->out))
 		return rc;
+	if (s->i->agent_uid.len != 0)
+		return agent_check_blocks(s->ca, s->v, s->i, s->out, e);
+	if (s->i->profile != CA_PROFILE_DOOR)
+		return E_OK;
 	return block_check(s->ca, s->i->requester, SPAN_EMPTY, s->out, e);
 }
 
@@ -550,8 +609,7 @@ enum code issue_again(struct ca *ca, const struct ca_entry *en,
 
 	if (rc == E_OK && (p = ca_view_profile(s.v, i.profile_name)) != NULL)
 		i.status = p->status; /* nobody asks for them */
-	if (rc != E_OK || !check_profile(&s) ||
-	    !check_token_age(&s, row->token_ms))
+	if (rc != E_OK || !check_profile(&s) || !check_token_age(&s, row))
 		return rc;
 	if (s.i->not_after_s > now_s)
 		out->life_s = ca_life_s(s.v, s.i, s.i->not_after_s - now_s);

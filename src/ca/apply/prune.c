@@ -16,7 +16,7 @@
 
 #define RUN 54   /* leaves: a row fills a page of its own */
 #define EVERY 16 /* leaves: more go than come */
-#define NAMES 3  /* rows of indexes that a record has */
+#define NAMES 5  /* rows of indexes that a record has */
 
 /* ---- Up to where ---- */
 

@@ -1,5 +1,5 @@
-/* revoke.c -- revocation by serial, identity and pod, with what was renewed
- * from it; and the blocks that keep an identity or a pod from asking again.
+/* revoke.c -- revocation by serial, identity, pod and machine, with what was
+ * renewed from it; and the blocks that keep them from asking again.
  *
  * All nodes apply an entry at the same time, so one that took a million
  * certificates would stop them all.  An entry therefore revokes a portion, and
@@ -11,6 +11,8 @@
 #include <string.h>
 
 #include "ca/internal.h"
+#include "ca/model/holders.h"
+#include "ca/model/words.h"
 
 /* ---- One leaf ---- */
 
@@ -45,7 +47,7 @@ struct revoking {
 	struct ca *ca;
 	enum ca_reason reason;
 	/* Which walk: the row's key. */
-	bool by_pod;   /* else by identity */
+	bool by_pod;   /* by a holder; else by identity */
 	bool renewals; /* only those with a revoked parent, which came before */
 	uint8_t hash[SHA256_LEN]; /* of the identity or pod */
 	uint64_t from;            /* raft index */
@@ -147,12 +149,22 @@ static enum code walk_next(
 	return rc;
 }
 
-static bool is_of(const struct revoking *r, const struct record_row *row)
+static bool is_named(const struct revoking *r, struct span name)
 {
 	uint8_t hash[SHA256_LEN];
 
-	sha256_of(hash, r->by_pod ? row->pod : row->identity);
+	sha256_of(hash, name);
 	return memcmp(hash, r->hash, SHA256_LEN) == 0;
+}
+
+static bool is_of(const struct revoking *r, const struct record_row *row)
+{
+	const struct holders h = holders_read(row->pod);
+
+	if (!r->by_pod)
+		return is_named(r, row->identity);
+	return is_named(r, h.pod) || is_named(r, h.agent) ||
+	       is_named(r, h.machine);
 }
 
 /* E_OK: there is more.  E_NOTFOUND: that was all. */
@@ -327,8 +339,8 @@ const char *ca_reason_name(enum ca_reason r)
 	return "unknown";
 }
 
-static enum code check_one(struct ca *ca, enum ca_revoke_by by,
-    struct span what, struct ca_result *out, struct err *e)
+enum code block_check_one(struct ca *ca, enum ca_revoke_by by, struct span what,
+    const char *who, struct ca_result *out, struct err *e)
 {
 	uint8_t key[CA_BLOCK_KEY_LEN];
 	struct ca_block block;
@@ -343,17 +355,30 @@ static enum code check_one(struct ca *ca, enum ca_revoke_by by,
 	return refuse(out, CA_BLOCKED,
 	    "%s is revoked (%s) and cannot get certificates until an operator "
 	    "lifts the block (quorate revoke --lift)",
-	    by == CA_REVOKE_IDENTITY ? "the identity" : "the pod",
-	    ca_reason_name(block.reason));
+	    who, ca_reason_name(block.reason));
 }
 
-enum code block_check(struct ca *ca, struct span identity, struct span pod,
+enum code block_check(struct ca *ca, struct span identity, struct span holders,
     struct ca_result *out, struct err *e)
 {
-	enum code rc = check_one(ca, CA_REVOKE_IDENTITY, identity, out, e);
+	const struct holders h = holders_read(holders);
+	const struct {
+		enum ca_revoke_by by;
+		struct span what;
+		const char *who;
+	} names[] = {
+	    {CA_REVOKE_IDENTITY, identity, "the identity"},
+	    {CA_REVOKE_POD, h.pod, "the pod"},
+	    {CA_REVOKE_POD, h.agent, "the requesting agent's pod"},
+	    {CA_REVOKE_MACHINE, h.machine, "the machine"},
+	};
+	enum code rc = E_OK;
 
-	if (rc == E_OK && out->outcome == CA_OK)
-		rc = check_one(ca, CA_REVOKE_POD, pod, out, e);
+	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]) && rc == E_OK &&
+			   !refused(out);
+	     i++)
+		rc = block_check_one(
+		    ca, names[i].by, names[i].what, names[i].who, out, e);
 	return rc;
 }
 
@@ -406,7 +431,8 @@ static enum code revoke_serial(struct revoking *r, const struct ca_revoke *c,
 	r->renewals = true;
 	r->by_pod = row.pod.len != 0;
 	device = r->by_pod && row.pod.p[0] == 0;
-	sha256_of(r->hash, r->by_pod ? row.pod : row.identity);
+	sha256_of(
+	    r->hash, r->by_pod ? holders_read(row.pod).pod : row.identity);
 	rc = revoke_record(r, &row, e);
 	out->revoked_before += r->before;
 	if (rc != E_OK || r->before != 0)
@@ -422,6 +448,16 @@ static enum code revoke_serial(struct revoking *r, const struct ca_revoke *c,
 	return rc == E_OK || rc == E_NOTFOUND ? walk(r, e) : rc;
 }
 
+static enum code first_of_named(
+    struct revoking *r, const struct ca_revoke *c, struct err *e)
+{
+	enum code rc = oldest_alive(r->ca, 0, 0, &r->from, e);
+
+	return rc == E_OK && !r->by_pod
+		   ? serving_reach_back(r->ca, c->what, &r->from, e)
+		   : rc;
+}
+
 /* Nothing is issued since the block: a walk need not go back, and once it is
  * over another one only counts. */
 static enum code revoke_named(struct revoking *r, const struct ca_revoke *c,
@@ -432,13 +468,12 @@ static enum code revoke_named(struct revoking *r, const struct ca_revoke *c,
 
 	if (rc != E_OK)
 		return rc;
-	r->by_pod = c->by == CA_REVOKE_POD;
+	r->by_pod = c->by != CA_REVOKE_IDENTITY;
 	sha256_of(r->hash, c->what);
 	rc = walk_begun(r, &r->from, e);
 	if (rc == E_OK) {
 		rc = walk(r, e);
-	} else if (rc == E_NOTFOUND &&
-		   (rc = oldest_alive(r->ca, 0, 0, &r->from, e)) == E_OK) {
+	} else if (rc == E_NOTFOUND && (rc = first_of_named(r, c, e)) == E_OK) {
 		rc = had ? walk_portion(r, e) : walk(r, e);
 	}
 	out->revoked_before += r->before;
@@ -494,6 +529,12 @@ static enum code check_named(struct ca *ca, const struct ca_revoke *c,
 
 	if (rc != E_OK)
 		return rc;
+	if (c->by == CA_REVOKE_MACHINE)
+		return holders_is_machine(c->what)
+			   ? E_OK
+			   : refuse(out, CA_BAD_FORMAT,
+				 "a machine is named by its cluster and the "
+				 "name that `kubectl get nodes` shows");
 	if (c->by == CA_REVOKE_POD
 		? c->what.len == 0 || c->what.len > CA_URI_MAX
 		: c->by != CA_REVOKE_IDENTITY)
@@ -538,7 +579,7 @@ enum code apply_revoke(struct ca *ca, const struct ca_revoke *c,
 enum code apply_lift(struct ca *ca, const struct ca_revoke *c,
     struct ca_result *out, struct err *e)
 {
-	struct revoking r = {.ca = ca, .by_pod = c->by == CA_REVOKE_POD};
+	struct revoking r = {.ca = ca, .by_pod = c->by != CA_REVOKE_IDENTITY};
 	uint8_t key[CA_BLOCK_KEY_LEN];
 	struct span val, at;
 	uint64_t from;
@@ -551,8 +592,8 @@ enum code apply_lift(struct ca *ca, const struct ca_revoke *c,
 	at = block_key(key, c->by, c->what);
 	rc = state_get(ca, CA_T_BLOCK, at, &val, e);
 	if (rc == E_NOTFOUND)
-		return refuse(out, CA_NOT_FOUND, "%s is not blocked",
-		    c->by == CA_REVOKE_POD ? "the pod" : "the identity");
+		return refuse(out, CA_NOT_FOUND, "the %s is not blocked",
+		    revoke_word(c->by));
 	if (rc != E_OK)
 		return rc;
 	/* What is not revoked yet would renew itself. */

@@ -183,30 +183,27 @@ static enum code selects_row(const struct selecting *g,
 	return rc;
 }
 
-static enum code take_row(
-    void *arg, enum ca_table t, struct span key, struct span val, struct err *e)
+static enum code take_record(
+    struct selecting *g, const struct record_row *row, struct err *e)
 {
-	struct selecting *g = arg;
-	struct record_row row;
 	struct ca_revoked had;
-	enum code rc = row_record_read(val, get_u64be(key.p), &row, e);
+	enum code rc;
 	bool is;
 
-	(void)t;
-	if (rc != E_OK || row.serial.len == 0 || row.identity.len == 0)
-		return rc;
+	if (row->serial.len == 0 || row->identity.len == 0)
+		return E_OK;
 	if (g->looked++ == LOOKED_MAX)
 		return err_set(e, E_CONFLICT,
 		    "more than %d certificates were issued in that period",
 		    LOOKED_MAX);
-	if ((rc = selects_row(g, &row, &is, e)) != E_OK ||
-	    (rc = renews_taken(g, &row, &is, e)) != E_OK || !is)
+	if ((rc = selects_row(g, row, &is, e)) != E_OK ||
+	    (rc = renews_taken(g, row, &is, e)) != E_OK || !is)
 		return rc;
 	rc = add_index(
-	    &g->taken, &g->taken_n, &g->taken_cap, row.record.index, e);
-	if (rc != E_OK || row.not_after_s < g->now_s)
+	    &g->taken, &g->taken_n, &g->taken_cap, row->record.index, e);
+	if (rc != E_OK || row->not_after_s < g->now_s)
 		return rc;
-	rc = ca_revoked_get(g->ca, row.issuer.p, row.serial.p, &had, e);
+	rc = ca_revoked_get(g->ca, row->issuer.p, row->serial.p, &had, e);
 	if (rc != E_OK && rc != E_NOTFOUND)
 		return rc;
 	if (rc == E_NOTFOUND && g->fresh++ == g->room)
@@ -214,7 +211,34 @@ static enum code take_row(
 		    "the CRLs have room for only %llu more certificates",
 		    (unsigned long long)g->room);
 	return add_index(
-	    &g->alive, &g->alive_n, &g->alive_cap, row.record.index, e);
+	    &g->alive, &g->alive_n, &g->alive_cap, row->record.index, e);
+}
+
+static enum code take_row(
+    void *arg, enum ca_table t, struct span key, struct span val, struct err *e)
+{
+	struct record_row row;
+	enum code rc = row_record_read(val, get_u64be(key.p), &row, e);
+
+	(void)t;
+	return rc == E_OK ? take_record(arg, &row, e) : rc;
+}
+
+/* istiod's certificates can be older than all others that are unexpired. */
+static enum code take_serving(
+    struct selecting *g, uint64_t before, struct err *e)
+{
+	struct record_row row;
+	uint64_t from = 0;
+	enum code rc;
+
+	while ((rc = serving_next(g->ca, from, &row, e)) == E_OK &&
+	       row.record.index < before) {
+		if ((rc = take_record(g, &row, e)) != E_OK)
+			return rc;
+		from = row.record.index + 1;
+	}
+	return rc == E_NOTFOUND ? E_OK : rc;
 }
 
 /* What Istio's ConfigMap has of every CRL, it has room for that much more. */
@@ -250,6 +274,8 @@ enum code ca_select_alive(const struct ca *ca, const struct ca_select *s,
 	if (rc == E_OK)
 		rc = oldest_alive(ca, s->since_ms,
 		    s->issuers_n > 0 ? RENEWED_S : 0, &from, e);
+	if (rc == E_OK)
+		rc = take_serving(&g, from, e);
 	if (rc == E_OK)
 		rc = each_row(
 		    ca->db, CA_T_RECORD, number_key(at, from), take_row, &g, e);

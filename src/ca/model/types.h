@@ -32,6 +32,7 @@
 /* Whatever was renewed from an older record has ended long since. */
 #define CA_RETENTION_MIN_S (30 * 86400)
 #define CA_BACKDATE_S 120 /* of notBefore: clocks differ */
+#define CA_VM_RENEW_MAX_S (3650 * 86400ULL)
 /* An issuer signs for a year.  The next one takes over a month before its end,
  * and the root signs them for five years ahead (issuer_certs_make). */
 #define CA_ISSUER_LIFE_S (365 * 86400ULL)
@@ -145,7 +146,11 @@ struct ca_issue {
 				  door the account's SPIFFE ID, or a struct
 				  ca_client's name */
 	struct span pod_name, pod_uid;
-	bool has_parent; /* a renewal by client certificate */
+	/* Level 7 (ca/model/holders.h); each may be empty. */
+	struct span machine;               /* the pod's Kubernetes node */
+	struct span agent_name, agent_uid; /* the pod that asked for it */
+	/* A renewal by client certificate, or of what that agent holds. */
+	bool has_parent;
 	uint8_t parent[CA_SERIAL_LEN];
 	/* what the signer says */
 	uint64_t policy_version;
@@ -270,6 +275,9 @@ struct ca_policy {
 	uint64_t ttl_max_s;        /* longer requests are shortened; 86400 */
 	uint64_t renew_max_s;      /* longest life without a token; 86400 */
 	uint64_t issuer_settle_ms; /* AddIssuer to first leaf; 120000 */
+	/* Level 7: in place of renew_max_s for VMs, and of ttl_max_s for
+	 * istiod's serving certificate; 0: those apply. */
+	uint64_t vm_renew_max_s, istiod_ttl_s;
 	/* Leaves of one issuer, an hour; 0: off. */
 	uint64_t quota_identity_per_h;
 	uint64_t quota_cluster_per_h;
@@ -417,12 +425,13 @@ enum ca_revoke_by {
 	CA_REVOKE_POD = 3,      /* the same by the pod's UID */
 	CA_REVOKE_MANY = 4, /* all that live of a selection; no block: each may
 			       have a new one */
+	CA_REVOKE_MACHINE = 5, /* level 7: as a pod, by CLUSTER/MACHINE */
 };
 
 struct ca_revoke {
 	enum ca_revoke_by by;
 	uint8_t serial[CA_SERIAL_LEN]; /* CA_REVOKE_SERIAL */
-	struct span what;              /* the SPIFFE ID, or the pod's UID */
+	struct span what;              /* SPIFFE ID, pod UID or machine */
 	enum ca_reason reason;
 	struct ca_select many; /* CA_REVOKE_MANY: not all of it is empty */
 };
@@ -495,7 +504,7 @@ struct ca_responder {
 	struct span signature; /* the issuer's, over the TBSCertificate */
 };
 
-/* An identity or a pod that gets no certificate. */
+/* An identity, a pod or a machine that gets no certificate. */
 struct ca_block {
 	enum ca_revoke_by by;
 	struct span what;

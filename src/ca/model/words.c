@@ -52,3 +52,15 @@ const char *via_word(enum ca_via via)
 	}
 	return "unknown";
 }
+
+const char *revoke_word(enum ca_revoke_by by)
+{
+	switch (by) {
+	case CA_REVOKE_SERIAL: return "certificate";
+	case CA_REVOKE_IDENTITY: return "identity";
+	case CA_REVOKE_POD: return "pod";
+	case CA_REVOKE_MANY: return "certificates";
+	case CA_REVOKE_MACHINE: return "machine";
+	}
+	return "unknown";
+}

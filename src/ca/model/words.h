@@ -15,6 +15,8 @@ uint32_t words_bit(const char *const *words, struct span word);
 const char *words_text(
     const char *const *words, uint32_t bits, char out[WORDS_MAX]);
 
+/* What a revocation names: "identity", "pod" ... */
+const char *revoke_word(enum ca_revoke_by by);
 const char *via_word(enum ca_via via);
 
 #endif

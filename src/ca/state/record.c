@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "ca/internal.h"
+#include "ca/model/holders.h"
 
 struct span index_key(
     uint8_t key[INDEX_KEY_LEN], const uint8_t *of, uint64_t index)
@@ -40,6 +41,32 @@ static enum code index_put(ca_row_fn *put, void *arg, enum ca_table t,
 	return put(arg, t, index_key(key, hash, index), SPAN_EMPTY, e);
 }
 
+/* Holders whose hashes begin alike share one row, which must be made once. */
+static enum code index_holders(
+    const struct record_row *row, ca_row_fn *put, void *arg, struct err *e)
+{
+	const struct holders h = holders_read(row->pod);
+	const struct span names[] = {h.pod, h.agent, h.machine};
+	uint8_t key[INDEX_KEY_LEN], made[3][SHA256_LEN];
+	enum code rc = E_OK;
+	size_t n = 0;
+
+	for (size_t i = 0; i < 3 && rc == E_OK; i++) {
+		size_t same = 0;
+
+		if (names[i].len == 0)
+			continue;
+		sha256_of(made[n], names[i]);
+		while (memcmp(made[same], made[n], INDEX_OF_LEN) != 0)
+			same++;
+		if (same == n)
+			rc = put(arg, CA_T_POD,
+			    index_key(key, made[n++], row->record.index),
+			    SPAN_EMPTY, e);
+	}
+	return rc;
+}
+
 enum code derived_rows(
     const struct record_row *row, ca_row_fn *put, void *arg, struct err *e)
 {
@@ -57,9 +84,7 @@ enum code derived_rows(
 	if (rc == E_OK)
 		rc =
 		    index_put(put, arg, CA_T_IDENTITY, row->identity, index, e);
-	if (rc == E_OK && row->pod.len != 0)
-		rc = index_put(put, arg, CA_T_POD, row->pod, index, e);
-	return rc;
+	return rc == E_OK ? index_holders(row, put, arg, e) : rc;
 }
 
 enum code put_derived(
@@ -168,6 +193,28 @@ enum code ca_record_next(const struct ca *ca, struct span identity,
 			return rc;
 		after = row.record.index;
 		if (span_eq(row.identity, identity)) {
+			*out = row.record;
+			return E_OK;
+		}
+	}
+	return E_NOTFOUND;
+}
+
+enum code ca_record_next_of_pod(const struct ca *ca, struct span uid,
+    uint64_t after, struct ca_record *out, struct err *e)
+{
+	uint8_t hash[SHA256_LEN];
+	struct record_row row = {0};
+
+	sha256_of(hash, uid);
+	while (after != UINT64_MAX) {
+		enum code rc =
+		    index_next(ca, CA_T_POD, hash, after + 1, &row, e);
+
+		if (rc != E_OK)
+			return rc;
+		after = row.record.index;
+		if (span_eq(holders_read(row.pod).pod, uid)) {
 			*out = row.record;
 			return E_OK;
 		}

@@ -117,6 +117,20 @@ static void texts(struct row *r, struct span v[CA_LIST_MAX], size_t *n)
 		text(r, &v[i]);
 }
 
+/* Numbers that later levels added at the end of a row.  Zeroes at the end are
+ * left out, so that a row without any is what 1.0 writes. */
+static void later(struct row *r, uint64_t *const v[], size_t n)
+{
+	while (r->out != NULL && n > 0 && *v[n - 1] == 0)
+		n--;
+	for (size_t i = 0; i < n; i++) {
+		if (r->out != NULL || r->in.left > 0)
+			u64(r, v[i]);
+		else
+			*v[i] = 0;
+	}
+}
+
 /* ---- Rows ---- */
 
 void row_operator(struct row *r, void *row)
@@ -210,6 +224,7 @@ void row_policy(struct row *r, void *row)
 	u64(r, &p->retention_s);
 	u64(r, &p->longer_until_ms);
 	texts(r, p->witnesses, &p->witnesses_n);
+	later(r, (uint64_t *const[]){&p->vm_renew_max_s, &p->istiod_ttl_s}, 2);
 }
 
 void row_token(struct row *r, void *row)

@@ -379,6 +379,14 @@ bool ca_namespace_allowed(const struct ca_cluster *c, struct span ns)
 	return false;
 }
 
+bool ca_namespace_has_vms(const struct ca_cluster *c, struct span ns)
+{
+	for (size_t i = 0; c != NULL && i < c->vm_namespaces_n; i++)
+		if (span_eq(c->vm_namespaces[i], ns))
+			return true;
+	return false;
+}
+
 bool cluster_serves(const struct ca_cluster *c)
 {
 	return c != NULL && !c->removed;

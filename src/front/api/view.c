@@ -1,5 +1,6 @@
 /* view.c -- GET /v1/view, /v1/trust, /v1/acts, /v1/proof, /v1/log,
  * /v1/state, /v1/blocks. */
+#include "ca/model/words.h"
 #include "front/core/service.h"
 
 #include "base/clock.h"
@@ -231,8 +232,7 @@ static json_t *block_json(const struct ca_block *b)
 {
 	json_t *o = json_object();
 
-	json_set(o, "kind",
-	    json_string(b->by == CA_REVOKE_POD ? "pod" : "identity"));
+	json_set(o, "kind", json_string(revoke_word(b->by)));
 	json_set(o, "what", json_span(b->what));
 	json_set(o, "since", json_time_ms(b->since_ms));
 	json_set(o, "reason", json_string(ca_reason_name(b->reason)));

@@ -29,3 +29,15 @@ void must_by_force(struct ca_admin command)
 	command.force = true;
 	must(command);
 }
+
+void start_at_level_7(void)
+{
+	struct ca_entry *en;
+
+	world_close(&w);
+	world_open(&w);
+	en = world_genesis(&w);
+	en->format = CA_LEVEL_1_1;
+	en->u.genesis.level = (struct ca_level){7, span_str("1.1.0")};
+	expect(world_apply(&w, en), CA_OK, "");
+}

@@ -11,5 +11,7 @@ void expect(enum ca_outcome got, enum ca_outcome want, const char *why);
 void must(struct ca_admin command); /* alice orders it, and it is done */
 /* Though it takes the last of something away. */
 void must_by_force(struct ca_admin command);
+/* In place of the world at level 6. */
+void start_at_level_7(void);
 
 #endif

@@ -9,18 +9,6 @@
 #define URI(account) "spiffe://td/ns/app/sa/" account
 #define FINALIZE "run `quorate upgrade finalize`"
 
-static void start_at_level_7(void)
-{
-	struct ca_entry *en;
-
-	world_close(&w);
-	world_open(&w);
-	en = world_genesis(&w);
-	en->format = CA_LEVEL_1_1;
-	en->u.genesis.level = (struct ca_level){7, span_str("1.1.0")};
-	expect(world_apply(&w, en), CA_OK, "");
-}
-
 /* Its one client may have the SPIFFE IDs of that pattern. */
 static struct ca_admin door_profile(const char *workload)
 {

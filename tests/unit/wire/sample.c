@@ -117,6 +117,11 @@ static void issue(struct sample *s, struct ca_issue *i)
 	name(s, &i->requester, CA_URI_MAX);
 	name(s, &i->pod_name, 253);
 	name(s, &i->pod_uid, 63);
+	if (s->told != NULL || s->level_7) {
+		name(s, &i->machine, 253);
+		name(s, &i->agent_name, 253);
+		name(s, &i->agent_uid, 63);
+	}
 	FLAG(i->has_parent);
 	if (i->has_parent || s->told != NULL)
 		raw(s, i->parent, sizeof(i->parent));
@@ -204,6 +209,10 @@ static void policy(struct sample *s, struct ca_policy *p)
 	U64(p->cluster_signatures);
 	U64(p->revoke_signatures);
 	U64(p->retention_s);
+	if (s->told != NULL || s->level_7) {
+		U64(p->vm_renew_max_s);
+		U64(p->istiod_ttl_s);
+	}
 	names(s, p->witnesses, &p->witnesses_n, CA_WITNESS_LEN_MAX);
 }
 
@@ -263,7 +272,7 @@ static void selection(struct sample *s, struct ca_select *m)
 
 static void revocation(struct sample *s, struct ca_revoke *r)
 {
-	ONE_OF(r->by, 1, 4);
+	ONE_OF(r->by, 1, s->level_7 ? CA_REVOKE_MACHINE : CA_REVOKE_MANY);
 	ONE_OF(r->reason, 0, 10);
 	if (r->by == CA_REVOKE_MANY || s->told != NULL)
 		selection(s, &r->many);

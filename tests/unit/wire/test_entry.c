@@ -141,6 +141,9 @@ TEST(an_issue_has_bounds)
 	    {"requester", IN_ISSUE(requester), CA_URI_MAX, false},
 	    {"pod name", IN_ISSUE(pod_name), 253, false},
 	    {"pod uid", IN_ISSUE(pod_uid), 63, false},
+	    {"machine", IN_ISSUE(machine), 253, false},
+	    {"agent name", IN_ISSUE(agent_name), 253, false},
+	    {"agent uid", IN_ISSUE(agent_uid), 63, false},
 	    {"signature", IN_ISSUE(signature), CA_ANY_SIG_MAX, true},
 	};
 	static uint8_t long_one[8200];

@@ -28,13 +28,34 @@ static void assert_comes_back(struct span bytes)
 	wire_free(mem);
 }
 
+static bool policy_is_new(const struct ca_policy *p)
+{
+	return p->vm_renew_max_s != 0 || p->istiod_ttl_s != 0;
+}
+
+static bool command_is_new(const struct ca_admin *c)
+{
+	if (c->kind == CA_ADMIN_REVOKE || c->kind == CA_ADMIN_LIFT_BLOCK)
+		return c->u.revoke.by == CA_REVOKE_MACHINE;
+	if (c->kind == CA_ADMIN_SET_POLICY)
+		return policy_is_new(&c->u.set_policy);
+	return c->kind == CA_ADMIN_SET_LEVEL;
+}
+
 static bool has_level(const struct ca_entry *of)
 {
-	bool has = of->kind == CA_GENESIS && of->u.genesis.level.level != 0;
+	const struct ca_issue *i = &of->u.issue;
+	bool has = false;
 
-	for (size_t i = 0; of->kind == CA_ADMIN && i < of->u.admin.commands_n;
-	     i++)
-		has |= of->u.admin.commands[i].kind == CA_ADMIN_SET_LEVEL;
+	if (of->kind == CA_GENESIS)
+		return of->u.genesis.level.level != 0 ||
+		       policy_is_new(&of->u.genesis.policy);
+	if (of->kind == CA_ISSUE)
+		return i->machine.len + i->agent_name.len + i->agent_uid.len !=
+		       0;
+	for (size_t k = 0; of->kind == CA_ADMIN && k < of->u.admin.commands_n;
+	     k++)
+		has |= command_is_new(&of->u.admin.commands[k]);
 	return has;
 }
 
