@@ -20,6 +20,8 @@ struct auth_identity {
 	char uri[CA_URI_MAX + 1]; /* the SPIFFE ID */
 	char requester[CA_URI_MAX + 1];
 	char pod_name[254], pod_uid[64];
+	char machine[254]; /* the pod's, if its token names it (Kubernetes 1.30)
+			    */
 	uint8_t parent[CA_SERIAL_LEN]; /* CA_VIA_CERT */
 };
 

@@ -157,11 +157,7 @@ static void put_text(char *out, size_t size, struct span s)
 static bool is_of_machine(
     const struct ca_cluster *c, const json_t *pod, struct span ns)
 {
-	bool may = false;
-
-	for (size_t i = 0; i < c->vm_namespaces_n; i++)
-		may = may || span_eq(c->vm_namespaces[i], ns);
-	return may && pod == NULL;
+	return pod == NULL && ca_namespace_has_vms(c, ns);
 }
 
 static enum code check_pod(struct span name, struct span uid, struct err *e)
@@ -194,6 +190,7 @@ static enum code take_subject(const struct ca_cluster *c, const json_t *claims,
 	struct span sub = text_of(claims, "sub"), ns, sa;
 	struct span pod_name = text_of(pod, "name");
 	struct span pod_uid = text_of(pod, "uid");
+	struct span machine = text_of(json_object_get(k8s, "node"), "name");
 	enum code rc;
 
 	if (!parse_subject(sub, &ns, &sa))
@@ -216,6 +213,8 @@ static enum code take_subject(const struct ca_cluster *c, const json_t *claims,
 	put_text(out->requester, sizeof(out->requester), sub);
 	put_text(out->pod_name, sizeof(out->pod_name), pod_name);
 	put_text(out->pod_uid, sizeof(out->pod_uid), pod_uid);
+	if (pod != NULL && name_is_object(machine))
+		put_text(out->machine, sizeof(out->machine), machine);
 	return E_OK;
 }
 

@@ -346,7 +346,8 @@ async function follow(s) {
 
 function asked(c) {
   const by = { token: `${c.requester}, with a service-account token of cluster ${c.cluster}`,
-    pod: `${c.requester}, through the API server of cluster ${c.cluster}`,
+    pod: c.parent ? `${c.requester}, to renew a certificate that it holds`
+      : `${c.requester}, through the API server of cluster ${c.cluster}`,
     node: `node ${c.requester}, for its own API` };
   if (c.via !== 'cert') return by[c.via] ?? c.requester;
   return [`${c.requester}, with its previous certificate: `,
@@ -378,6 +379,8 @@ function drawOne() {
         : 'its issuer and that issuer’s CRL have expired'],
       ['Requested by', asked(open)],
       open.pod_name && ['Pod', `${open.pod_name} (${open.pod_uid})`],
+      open.machine && ['Machine', open.machine],
+      open.agent_name && ['Held by', `${open.agent_name} (${open.agent_uid})`],
       ['Issued', `${when(open.time)} UTC by ${crl?.issuer ?? open.issuer}, log index ${open.index}`],
       ['Valid until', `${when(open.not_after)} UTC`],
       ['Proof', proved(open)],

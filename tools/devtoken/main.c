@@ -21,6 +21,7 @@
 
 struct options {
 	const char *key, *alg, *sub, *aud, *iss, *pod, *pod_uid, *kid, *jwks;
+	const char *machine;
 	uint64_t ttl_s;
 	bool new_key, expired;
 };
@@ -39,6 +40,7 @@ static const char help[] =
     "  --expired       mint one that expired a minute ago\n"
     "  --pod NAME      pod it is bound to (NAME-0); --pod '' leaves it out\n"
     "  --pod-uid UID   its UID (derived from the names)\n"
+    "  --machine NAME  the Kubernetes node that it runs on (none)\n"
     "  --kid ID        key id (derived from the key)\n"
     "  --jwks FILE     write the public key to FILE as a JSON Web Key Set\n";
 
@@ -185,6 +187,9 @@ static json_t *bound_to(const struct options *o, const char *ns, const char *sa)
 		    json_pack("{s:s, s:s}", "name",
 			o->pod != NULL ? o->pod : pod, "uid",
 			o->pod_uid != NULL ? o->pod_uid : uid));
+	if (o->machine != NULL)
+		json_object_set_new(
+		    k, "node", json_pack("{s:s}", "name", o->machine));
 	return k;
 }
 
@@ -289,7 +294,8 @@ static bool take_options(struct options *o, int argc, char **argv)
 	    {"new-key", 0, 0, 'n'}, {"alg", 1, 0, 'l'}, {"sub", 1, 0, 's'},
 	    {"aud", 1, 0, 'a'}, {"iss", 1, 0, 'i'}, {"ttl", 1, 0, 't'},
 	    {"expired", 0, 0, 'e'}, {"pod", 1, 0, 'p'}, {"pod-uid", 1, 0, 'u'},
-	    {"kid", 1, 0, 'd'}, {"jwks", 1, 0, 'j'}, {0, 0, 0, 0}};
+	    {"kid", 1, 0, 'd'}, {"jwks", 1, 0, 'j'}, {"machine", 1, 0, 'm'},
+	    {0, 0, 0, 0}};
 	char *end = NULL;
 	int c;
 
@@ -309,6 +315,7 @@ static bool take_options(struct options *o, int argc, char **argv)
 		case 'e': o->expired = true; break;
 		case 'p': o->pod = optarg; break;
 		case 'u': o->pod_uid = optarg; break;
+		case 'm': o->machine = optarg; break;
 		case 'd': o->kid = optarg; break;
 		case 'j': o->jwks = optarg; break;
 		default: return false;

@@ -69,7 +69,8 @@ static json_t *cert_json(const struct ca *ca, const struct ca_view *v,
 
 /* What is asked for, and how far that has come. */
 struct listing {
-	struct span identity, pod; /* empty: any */
+	struct span identity, pod, machine; /* empty: any */
+	struct span pod_uid; /* by the index, oldest first; empty: any */
 	struct ca_select select;
 	uint64_t until_ms; /* 0: until now */
 	bool back;         /* the newest first */
@@ -119,6 +120,8 @@ static enum code read_query(
 
 	*l = (struct listing){.identity = query_span(x, "identity"),
 	    .pod = query_span(x, "pod"),
+	    .machine = query_span(x, "machine"),
+	    .pod_uid = query_span(x, "pod_uid"),
 	    .select = {.ns = query_span(x, "namespace"),
 		.cluster = query_span(x, "cluster"),
 		.profile = query_span(x, "profile")},
@@ -133,7 +136,19 @@ static enum code read_query(
 		E_OK ||
 	    (rc = query_u64(x, "limit", LIMIT_MAX, &l->limit, e)) != E_OK)
 		return rc;
+	if (l->pod_uid.len > 0 &&
+	    (l->back || l->revocable || l->identity.len > 0))
+		return err_set(e, E_INVAL,
+		    "pod_uid cannot be combined with before, revocable or "
+		    "identity; use pod");
 	return issuers == NULL ? E_OK : read_issuers(&l->select, issuers, e);
+}
+
+/* Is it for that pod, or did that pod request it? */
+static bool names_pod(const struct ca_issue *i, struct span pod)
+{
+	return span_eq(pod, i->pod_name) || span_eq(pod, i->pod_uid) ||
+	       span_eq(pod, i->agent_name) || span_eq(pod, i->agent_uid);
 }
 
 static bool is_wanted(
@@ -141,8 +156,8 @@ static bool is_wanted(
 {
 	return l->revocable ||
 	       (ca_selects(&l->select, i, time_ms) &&
-		   (l->pod.len == 0 || span_eq(l->pod, i->pod_name) ||
-		       span_eq(l->pod, i->pod_uid)));
+		   (l->pod.len == 0 || names_pod(i, l->pod)) &&
+		   (l->machine.len == 0 || span_eq(l->machine, i->machine)));
 }
 
 /* If it is one of those that are asked for. */
@@ -179,10 +194,12 @@ static enum code next_alive(struct listing *l, const struct ca *ca,
 static enum code next_record(struct listing *l, const struct ca *ca,
     struct ca_record *rec, struct err *e)
 {
-	enum code rc = l->revocable ? next_alive(l, ca, rec, e)
-		       : l->back
-			   ? ca_record_prev(ca, l->identity, l->at, rec, e)
-			   : ca_record_next(ca, l->identity, l->at, rec, e);
+	enum code rc =
+	    l->revocable ? next_alive(l, ca, rec, e)
+	    : l->pod_uid.len > 0
+		? ca_record_next_of_pod(ca, l->pod_uid, l->at, rec, e)
+	    : l->back ? ca_record_prev(ca, l->identity, l->at, rec, e)
+		      : ca_record_next(ca, l->identity, l->at, rec, e);
 
 	/* Records' times only grow. */
 	if (rc == E_OK && l->back && rec->time_ms < l->select.since_ms)

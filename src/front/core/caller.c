@@ -42,10 +42,13 @@ static enum code parent_cluster(
 		    "the client certificate is not in this node's log yet");
 	else if (rc == E_OK)
 		en = issue_decode(&rec, &mem, &rc, e);
-	if (en != NULL)
+	if (en != NULL) {
 		snprintf(id->cluster, sizeof(id->cluster), "%.*s",
 		    (int)en->u.issue.cluster.len,
 		    (const char *)en->u.issue.cluster.p);
+		(void)span_copy(
+		    id->machine, sizeof(id->machine), en->u.issue.machine);
+	}
 	ops->read_end(ops->ctx, token);
 	wire_free(mem);
 	free(en);

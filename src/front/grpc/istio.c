@@ -23,6 +23,8 @@ struct issued {
 	struct ca_issue issue; /* borrows from id and csr */
 	/* Asked for by an agent, which is id but for its uri; no ns: nobody. */
 	struct spiffe_id pod;
+	char pod_name[254], pod_uid[64]; /* of that pod, once it is found */
+	bool unconfirmed;                /* no API server has answered */
 	struct span token; /* to be reviewed, the call's; empty: it is not */
 	const struct ca_cluster *cluster; /* the view's */
 	const struct front_ops *ops;
@@ -112,10 +114,20 @@ static void answer(struct grpc_call *call, struct issued *i)
 	buf_free(&message);
 }
 
+static bool renew_held(struct grpc_call *call, struct issued *i);
+
 static void on_return(struct grpc_later *l, struct grpc_call *call)
 {
 	struct issued *i = (struct issued *)(void *)l;
 
+	if (call != NULL && i->unconfirmed && !i->issue.has_parent &&
+	    renew_held(call, i))
+		return;
+	/* ztunnel retries for ever on the one connection that it has, so it
+	 * must be told to connect again, perhaps to a node that can answer. */
+	if (call != NULL && i->pod.ns.len > 0 && i->code != E_OK &&
+	    (i->unconfirmed || i->code == E_UNAVAILABLE))
+		grpc_goodbye(call);
 	note_refusal(i, i->code, &i->err); /* also if the caller has left */
 	if (call != NULL)
 		answer(call, i);
@@ -139,7 +151,62 @@ static void on_issued(void *arg, const struct front_issued *r)
 	grpc_return(&i->later);
 }
 
-/* An agent may ask for the pods beside it.  On any thread. */
+/* ---- Agents, which ask for the pods beside them ---- */
+
+static void name_pod(
+    struct issued *i, struct span name, struct span uid, struct span machine)
+{
+	(void)span_copy(i->pod_name, sizeof(i->pod_name), name);
+	(void)span_copy(i->pod_uid, sizeof(i->pod_uid), uid);
+	(void)span_copy(i->id.machine, sizeof(i->id.machine), machine);
+	i->issue.pod_name = span_str(i->pod_name);
+	i->issue.pod_uid = span_str(i->pod_uid);
+	i->issue.machine = span_str(i->id.machine);
+}
+
+/* Makes the request a renewal of what the log shows that the agent holds. */
+static enum code find_held(struct issued *i, const struct ca *ca, struct err *e)
+{
+	struct wire_memory *mem = NULL;
+	const struct ca_issue *held;
+	struct ca_entry *en;
+	struct ca_record rec;
+	enum code rc =
+	    ca_record_held(ca, i->issue.agent_uid, i->issue.uri, &rec, e);
+
+	if (rc != E_OK || (en = issue_decode(&rec, &mem, &rc, e)) == NULL)
+		return rc;
+	held = &en->u.issue;
+	name_pod(i, held->pod_name, held->pod_uid, held->machine);
+	memcpy(i->issue.parent, held->serial, sizeof(i->issue.parent));
+	i->issue.has_parent = true;
+	wire_free(mem);
+	free(en);
+	return E_OK;
+}
+
+/* False: the refusal that i has stands.  A token that operators want reviewed
+ * is never accepted without its API server. */
+static bool renew_held(struct grpc_call *call, struct issued *i)
+{
+	const struct front_ops *ops = i->ops;
+	struct ca *ca;
+	void *token;
+	enum code rc;
+
+	if (i->pod.ns.len == 0 || i->token.len > 0 ||
+	    ops->read_begin(ops->ctx, UINT64_MAX, &ca, &token, NULL) != E_OK)
+		return false;
+	rc = find_held(i, ca, NULL);
+	ops->read_end(ops->ctx, token);
+	if (rc != E_OK)
+		return false;
+	grpc_later(&i->later, call, on_return);
+	ops->issue(ops->ctx, &i->issue, on_issued, i);
+	return true;
+}
+
+/* On any thread. */
 static void on_found(void *arg, const struct front_found *f)
 {
 	struct issued *i = arg;
@@ -147,13 +214,13 @@ static void on_found(void *arg, const struct front_found *f)
 
 	if (f->code != E_OK) {
 		i->code = err_set(&i->err, f->code, "%s", f->why);
+		i->unconfirmed = f->code == E_UNAVAILABLE;
 		grpc_return(&i->later);
 		return;
 	}
-	snprintf(i->id.pod_name, sizeof(i->id.pod_name), "%s", f->pod_name);
-	snprintf(i->id.pod_uid, sizeof(i->id.pod_uid), "%s", f->pod_uid);
-	i->issue.pod_name = span_str(i->id.pod_name);
-	i->issue.pod_uid = span_str(i->id.pod_uid);
+	if (i->pod.ns.len > 0)
+		name_pod(i, span_str(f->pod_name), span_str(f->pod_uid),
+		    span_str(f->machine));
 	ops->issue(ops->ctx, &i->issue, on_issued, i);
 }
 
@@ -209,7 +276,12 @@ static enum code ask(
 	    .requester = span_str(id->requester),
 	    .pod_name = span_str(id->pod_name),
 	    .pod_uid = span_str(id->pod_uid),
+	    .machine = span_str(id->machine),
 	    .has_parent = id->via == CA_VIA_CERT};
+	if (i->pod.ns.len > 0) {
+		i->issue.agent_name = span_str(id->pod_name);
+		i->issue.agent_uid = span_str(id->pod_uid);
+	}
 	memcpy(i->issue.parent, id->parent, sizeof(i->issue.parent));
 	if ((rc = ca_ask_names(&i->issue, buf_span(&i->csr.dns), e)) != E_OK)
 		return rc;
@@ -230,10 +302,10 @@ static enum code take_pod(struct grpc_call *call, struct issued *i,
 
 	if (r->impersonated.len == 0)
 		return E_OK;
-	if (i->id.via != CA_VIA_TOKEN)
+	if (i->id.via != CA_VIA_TOKEN || i->id.pod_uid[0] == '\0')
 		return err_set(e, E_DENIED,
 		    "a request for another identity needs a service-account "
-		    "token");
+		    "token that is bound to a pod");
 	snprintf(i->id.uri, sizeof(i->id.uri), "%.*s", (int)r->impersonated.len,
 	    (const char *)r->impersonated.p);
 	rc = spiffe_parse(
@@ -299,8 +371,9 @@ void istio_create_certificate(struct grpc_call *call, struct span message)
 	struct err err = {0};
 	enum code rc = wire_csr_request_decode(message, &r, &mem, &err);
 
-	if (rc == E_OK)
-		rc = create(call, &r, &err);
+	if (rc == E_OK && (rc = create(call, &r, &err)) == E_UNAVAILABLE &&
+	    r.impersonated.len > 0)
+		grpc_goodbye(call); /* as in on_return */
 	if (rc != E_OK)
 		refuse(call, rc, &err);
 	wire_free(mem);

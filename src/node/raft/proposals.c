@@ -32,6 +32,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "ca/model/holders.h"
 
 #define BATCH_MAX 512
 #define BATCH_BYTES (1U << 20)
@@ -406,6 +407,8 @@ static void issue_run(struct node *n, struct task *t)
 		refuse(p, rc, e.text);
 		return;
 	}
+	/* Only now: blocks on an agent also count where it is not logged. */
+	holders_fit(p->issue, n->view->level);
 	p->issue->salt = random_u64();
 	ca_serial(p->issue, p->issue->serial);
 	ask_signer(n, p);
