@@ -104,6 +104,8 @@ static struct ca_policy first_policy(const struct datadir_init *p)
 	    .ttl_default_s = 86400,
 	    .ttl_max_s = 86400,
 	    .renew_max_s = 86400,
+	    .istiod_ttl_s =
+		first_level(p) >= CA_LEVEL_1_1 ? CA_LEAF_LIFE_MAX_S : 0,
 	    .issuer_settle_ms = p->settle_ms != NULL ? *p->settle_ms : 120000,
 	    .admin_signatures = 1,
 	    .name_constraints = p->name_constraints,

@@ -69,7 +69,7 @@ static void set_validity(
 	uint64_t ttl_s = ca_life_s(from->trust, i, i->ttl_s);
 
 	i->not_after_s = smaller(now_s + ttl_s, from->issuer->not_after_s);
-	i->not_before_s = now_s - CA_BACKDATE_S;
+	i->not_before_s = now_s - ca_backdate_s(ttl_s);
 	if (i->not_before_s < from->issuer->not_before_s)
 		i->not_before_s = from->issuer->not_before_s;
 }

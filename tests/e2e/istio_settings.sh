@@ -54,12 +54,20 @@ check "it is published as version 2, with its revocation" wait_for 5 published_a
 
 # ---- Lifetimes ----
 
-expect 0 "a dry run warns of two minutes" 'Warning: .*ztunnel' said policy set --ttl-default 2m --ttl-max 2m --dry-run
-expect 0 "so does the change" 'Warning: .*ztunnel' said policy set --ttl-default 2m --ttl-max 2m
-check "the node that serves ztunnels has an alarm" wait_for 5 alarms east 'ztunnel renews.*--ttl-max'
-check "the other has none" alarm_over west ztunnel
-check "a short default is harmless" prints_no Warning said policy set --ttl-max 3m
-check "and the alarm ends" wait_for 5 alarm_over east ztunnel
+# ztunnel renews halfway between notBefore and notAfter.
+halfway_is_after() { # certificate, Unix time
+	local from to
+	from=$(date -d "$(openssl x509 -in "$1" -noout -startdate | cut -d= -f2)" +%s) &&
+		to=$(date -d "$(openssl x509 -in "$1" -noout -enddate | cut -d= -f2)" +%s) &&
+		[ $(((from + to) / 2)) -ge "$2" ]
+}
+must "the cluster has keys" cluster_keys east
+for seconds in 60 120; do
+	must "certificates are valid for $seconds s" q policy set --ttl-default "$seconds" --ttl-max "$seconds"
+	asked_at=$(date +%s)
+	must "a workload gets one" request short "$(token east shop cart)"
+	check "it is not due for a quarter of that time" halfway_is_after short/chain.pem $((asked_at + seconds / 4))
+done
 
 # ---- The profile istiod ----
 
@@ -68,6 +76,8 @@ expect 0 "a wildcard that covers none of istiod's names warns" "Warning: .*none 
 expect 0 "so does a revision without its name" 'Warning: .*istiod-canary\.istio-system\.svc' \
 	said profile set istiod --account istio-system/istiod,istio-system/istiod-canary --dns istiod.istio-system.svc
 check "a wildcard for the namespace covers both" prints_no Warning said profile set istiod --dns '*.istio-system.svc'
+printf 'profiles:\n  istiod: {dns: "*.example.com"}\n' >istiod.yaml
+expect 0 "apply warns too" "Warning: .*none of istiod's names" said apply -f istiod.yaml --dry-run
 check "other profiles get no such warning" prints_no Warning \
 	said profile set cart --account shop/cart --dns '*.example.com'
 finish

@@ -96,13 +96,21 @@ must "the profile is repaired" q profile set istiod --dns istiod.istio-system.sv
 check "the Secret gets only what the profile allows" wait_for 15 names_are istiod
 check "and the alarm ends" wait_for 5 alarm_over east istiod-tls
 
+check "by default it outlasts its node by days" lasts 143
+
 # ---- Other reasons why it is not renewed ----
 
+lasts_a_day() {
+	lasts 23 && ! lasts 25
+}
+
 must "the cluster loses istio-system" q cluster set-jwks east --jwks "$T/tokens/east.jwks" --namespaces shop
-must "and a new certificate is due" q policy set --ttl-max 6d
+must "and a new certificate is due" q policy set --istiod-ttl 0
 check "an alarm gives the refusal" wait_for 30 alarms east 'istiod-tls.*may not request certificates for namespace'
 must "the cluster gets istio-system back" q cluster set-jwks east --jwks "$T/tokens/east.jwks" --namespaces istio-system
-check "the certificate has the policy's longest lifetime" wait_for 15 lasts 143
+check "the certificate has the lifetime of other certificates" wait_for 15 lasts_a_day
+must "operators allow six days again" q policy set --istiod-ttl 6d
+check "then it has those" wait_for 15 lasts 143
 check "and the alarm ends" wait_for 5 alarm_over east istiod-tls
 must "the profile is removed" q profile remove istiod
 check "an alarm says so" wait_for 15 alarms east 'istiod-tls.*expires in.*profile istiod was removed'
@@ -130,6 +138,6 @@ check "and the alarm ends" wait_for 20 alarm_over west istiod-tls
 must "the node fills the Secret again" wait_for 20 is_newer_than "$before"
 
 before=$(serial)
-must "an hour passes" clock_set 3610
+must "six hours pass" clock_set $((6 * 3600 + 10))
 check "the node renews the certificate, so that an outage finds it nearly new" wait_for 30 is_newer_than "$before"
 finish

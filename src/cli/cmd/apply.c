@@ -5,6 +5,7 @@
 #include "cli/cmd/changes.h"
 #include "cli/cmd/declared.h"
 #include "cli/cmd/dry_run.h"
+#include "cli/cmd/settings.h"
 #include "cli/term/output.h"
 
 struct plan {
@@ -114,6 +115,10 @@ static enum code run(struct cli_args *a, struct err *e)
 		    "at most %d; nothing was signed: add --in-parts to "
 		    "apply the next %d in each run",
 		    p.n, CA_BATCH_MAX, CA_BATCH_MAX);
+	for (size_t i = 0; rc == E_OK && i < p.n; i++)
+		if (p.commands[i].kind == CA_ADMIN_SET_PROFILE &&
+		    !p.commands[i].u.set_profile.removed)
+			profile_warn(a, &p.commands[i].u.set_profile);
 	if (rc == E_OK)
 		rc = cli_flag(a, "--dry-run") ? dry_run(a, p.commands, p.n, e)
 					      : submit(a, &p, e);

@@ -6,7 +6,6 @@
 #include "cli/session/session.h"
 #include "cli/cmd/settings.h"
 #include "cli/session/view.h"
-#include "pki/ztunnel.h"
 
 #define LOOK "quorate policy get"
 
@@ -26,6 +25,8 @@ static const struct column fields[] = {
     {"delegated ttl", "delegated_ttl_s", AS_SPAN},
     {"retention", "retention_s", AS_SPAN},
     {"log witnesses", "witnesses", AS_IS},
+    {"vm renew max", "vm_renew_max_s", AS_SPAN},
+    {"istiod ttl", "istiod_ttl_s", AS_SPAN},
     {NULL, NULL, 0},
 };
 
@@ -36,6 +37,8 @@ static void policy_from(struct ca_policy *p, const json_t *o)
 	    .ttl_default_s = output_number(o, "ttl_default_s"),
 	    .ttl_max_s = output_number(o, "ttl_max_s"),
 	    .renew_max_s = output_number(o, "renew_max_s"),
+	    .vm_renew_max_s = output_number(o, "vm_renew_max_s"),
+	    .istiod_ttl_s = output_number(o, "istiod_ttl_s"),
 	    .issuer_settle_ms = output_number(o, "issuer_settle_ms"),
 	    .quota_identity_per_h = output_number(o, "quota_identity_per_h"),
 	    .quota_cluster_per_h = output_number(o, "quota_cluster_per_h"),
@@ -151,6 +154,8 @@ static int take_options(
 	    {"--ttl-default", &p->ttl_default_s, 1},
 	    {"--ttl-max", &p->ttl_max_s, 1},
 	    {"--renew-max", &p->renew_max_s, 1},
+	    {"--vm-renew-max", &p->vm_renew_max_s, 1},
+	    {"--istiod-ttl", &p->istiod_ttl_s, 1},
 	    {"--issuer-settle", &p->issuer_settle_ms, 1000},
 	    {"--quota-identity", &p->quota_identity_per_h, 0},
 	    {"--quota-cluster", &p->quota_cluster_per_h, 0},
@@ -184,19 +189,6 @@ enum code policy_options(
 	return take_options(a, p, e) < 0 ? E_INVAL : E_OK;
 }
 
-static void warn_of_lifetime(
-    const struct cli_args *a, const struct ca_policy *p)
-{
-	if (cli_value(a, "--ttl-max") != NULL &&
-	    p->ttl_max_s < ZTUNNEL_TTL_MIN_S)
-		fprintf(a->err,
-		    "Warning: with --ttl-max below %d s, ztunnel renews its "
-		    "certificates almost without pause, because they are "
-		    "backdated by %d s and it renews halfway. Do not use this "
-		    "with Istio's ambient mode.\n",
-		    ZTUNNEL_TTL_MIN_S, CA_BACKDATE_S);
-}
-
 static enum code run_set(struct cli_args *a, struct err *e)
 {
 	struct ca_policy probe = {0}, *policy;
@@ -218,7 +210,6 @@ static enum code run_set(struct cli_args *a, struct err *e)
 	policy_from(policy, json_object_get(view, "policy"));
 	if (take_options(a, policy, e) < 0)
 		return E_INVAL;
-	warn_of_lifetime(a, policy);
 	if (cli_flag(a, "--dry-run"))
 		return dry_run(a, s->commands, 1, e);
 	rc = session_submit(s, s->commands, 1, LOOK, NULL, e);
@@ -237,6 +228,12 @@ const struct cli_command cli_policy[] = {
 	    {"--renew-max", "DURATION",
 		"how long a workload may renew by certificate, without a "
 		"service-account token (<= 1d)"},
+	    {"--vm-renew-max", "DURATION",
+		"the same for VMs in a cluster's --vm-namespaces (<= 3650d); "
+		"0: as --renew-max"},
+	    {"--istiod-ttl", "DURATION",
+		"lifetime of istiod's certificate in the Secret istiod-tls (<= "
+		"6d); 0: as --ttl-max"},
 	    {"--issuer-settle", "DURATION",
 		"delay before a new issuer signs its first certificate (<= "
 		"1h)"},

@@ -261,7 +261,7 @@ static enum code submit(struct cli_args *a, struct err *e)
 	return rc;
 }
 
-static void warn_of_istiod(const struct cli_args *a, const struct ca_profile *p)
+void profile_warn(const struct cli_args *a, const struct ca_profile *p)
 {
 	struct istiod_names names;
 
@@ -296,7 +296,7 @@ static enum code run_set(struct cli_args *a, struct err *e)
 		    "for Istio workloads, --account and --dns");
 	if (rc != E_OK)
 		return rc;
-	warn_of_istiod(a, p);
+	profile_warn(a, p);
 	return submit(a, e);
 }
 

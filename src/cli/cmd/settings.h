@@ -14,6 +14,8 @@ enum code cluster_options(const struct cli_args *a, struct ca_cluster *c,
     struct jwks **j, struct err *e) MUST_CHECK;
 enum code profile_options(
     const struct cli_args *a, struct ca_profile *p, struct err *e) MUST_CHECK;
+/* Warns if the profile is istiod's and lacks a name that istiod needs. */
+void profile_warn(const struct cli_args *a, const struct ca_profile *p);
 /* What the client with that certificate is known by. */
 enum code profile_cert_check(
     const char *path, uint8_t check[SHA256_LEN], struct err *e) MUST_CHECK;

@@ -91,7 +91,8 @@ void issue_count(const struct ca_issue *i)
 {
 	metric_inc(M_issue_ok);
 	/* Policy or the issuer's end left less than was asked for. */
-	if (i->not_after_s < i->not_before_s + CA_BACKDATE_S + i->ttl_s)
+	if (i->not_after_s <
+	    i->not_before_s + ca_backdate_s(i->ttl_s) + i->ttl_s)
 		metric_inc(M_ttl_shortened);
 }
 

@@ -18,7 +18,9 @@
 
 #define RETRY_MS 5000
 #define FAILURES_QUIET 2 /* an election, or a setup in two commands */
-/* Nobody renews it while this node is down, so it is kept nearly new. */
+/* Nobody renews it while this node is down, so it is kept nearly new: it is
+ * replaced after this part of its lifetime, but at most hourly. */
+#define RENEW_PART 24
 #define RENEW_AFTER_S 3600
 
 static void made_free(struct istiod *i)
@@ -43,6 +45,13 @@ static const struct ca_profile *profile_of(const struct node *n)
 		   : NULL;
 }
 
+static uint64_t lifetime_s(const struct node *n)
+{
+	const struct ca_policy *p = &n->view->policy;
+
+	return p->istiod_ttl_s != 0 ? p->istiod_ttl_s : p->ttl_max_s;
+}
+
 /* Its names, its lifetime, and what is above it in its chain. */
 static void sum_inputs(
     uint8_t out[SHA256_LEN], const struct node *n, const struct ca_profile *p)
@@ -50,7 +59,7 @@ static void sum_inputs(
 	const struct ca_issuer *is = node_newest_issuer(n);
 	struct buf all = {0};
 
-	buf_printf(&all, "%llu", (unsigned long long)n->view->policy.ttl_max_s);
+	buf_printf(&all, "%llu", (unsigned long long)lifetime_s(n));
 	for (size_t i = 0; i < p->accounts_n; i++)
 		buf_printf(&all, " %.*s", SPAN_ARG(p->accounts[i]));
 	for (size_t i = 0; i < p->dns_n; i++) {
@@ -96,7 +105,9 @@ static void note_failure(struct istiod *i, const struct err *e)
 static void note_success(struct istiod *i)
 {
 	uint64_t half_s = i->issue.not_before_s / 2 + i->issue.not_after_s / 2;
-	uint64_t soon_s = clock_unix_ms() / 1000 + RENEW_AFTER_S;
+	uint64_t part_s = i->issue.ttl_s / RENEW_PART;
+	uint64_t soon_s = clock_unix_ms() / 1000 +
+			  (part_s > RENEW_AFTER_S ? part_s : RENEW_AFTER_S);
 
 	memcpy(i->inputs, i->asked, sizeof(i->inputs));
 	i->renew_s = half_s < soon_s ? half_s : soon_s;
@@ -154,7 +165,7 @@ static enum code ask(struct node *n, const struct ca_profile *p, struct err *e)
 	    .via = CA_VIA_POD,
 	    .cluster = span_str(c->cluster),
 	    .requester = span_str(i->requester),
-	    .ttl_s = n->view->policy.ttl_max_s,
+	    .ttl_s = lifetime_s(n),
 	    .dns_n = i->names.dns_n};
 	memcpy(i->issue.dns, i->names.dns, sizeof(i->issue.dns));
 	i->asking = true;

@@ -28,7 +28,8 @@ static uint64_t expiry_in(
 	if (rec->outcome == CA_OK &&
 	    wire_entry_decode(rec->raw, entry, &mem, NULL) == E_OK &&
 	    entry->kind == CA_ISSUE && i->via == CA_VIA_POD &&
-	    i->pod_name.len == 0 && span_eq_str(i->cluster, cluster))
+	    i->pod_name.len + i->agent_uid.len == 0 &&
+	    span_eq_str(i->cluster, cluster))
 		at_s = i->not_after_s;
 	wire_free(mem);
 	return at_s;
@@ -112,19 +113,6 @@ static bool serves_ztunnels(const struct node *n)
 {
 	return n->view != NULL &&
 	       n->datadir.config.kubernetes_node_agents.n > 0;
-}
-
-bool istio_alarm_lifetime(const struct node *n, char *out, size_t size)
-{
-	if (!serves_ztunnels(n) ||
-	    n->view->policy.ttl_max_s >= ZTUNNEL_TTL_MIN_S)
-		return false;
-	snprintf(out, size,
-	    "ztunnel renews its certificates almost without pause, because "
-	    "the policy limits their lifetime to %llu s: raise it to at least "
-	    "%d s with quorate policy set --ttl-max",
-	    (unsigned long long)n->view->policy.ttl_max_s, ZTUNNEL_TTL_MIN_S);
-	return true;
 }
 
 bool istio_alarm_crl(const struct node *n, char *out, size_t size)

@@ -11,7 +11,6 @@ struct node;
 bool istio_alarm_unattended(const struct node *n, const struct front_status *s,
     size_t member, char *out, size_t size);
 /* Only on a node that serves ztunnels: */
-bool istio_alarm_lifetime(const struct node *n, char *out, size_t size);
 bool istio_alarm_crl(const struct node *n, char *out, size_t size);
 
 #endif

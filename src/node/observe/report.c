@@ -264,8 +264,6 @@ static void istio_alarms(const struct node *n, struct front_status *out)
 		alarm(out, "%s", n->istiod->alarm);
 	if (istio_alarm_crl(n, text, sizeof(text)))
 		alarm(out, "%s", text);
-	if (istio_alarm_lifetime(n, text, sizeof(text)))
-		alarm(out, "%s", text);
 	for (size_t i = 0; i < out->members_n; i++)
 		if (istio_alarm_unattended(n, out, i, text, sizeof(text)))
 			alarm(out, "%s", text);
