@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "ca/apply/upgrade.h"
 #include "cli/term/look.h"
 #include "cli/term/output.h"
 #include "cli/term/terminal.h"
@@ -43,6 +44,9 @@ static const struct column fields[] = {
     {"how", "via", AS_IS},
     {"pod", "pod_name", AS_IS},
     {"pod uid", "pod_uid", AS_IS},
+    {"machine", "machine", AS_IS},
+    {"agent pod", "agent_name", AS_IS},
+    {"agent pod uid", "agent_uid", AS_IS},
     {"renews", "parent", AS_IS},
     {"log index", "index", AS_IS},
     {"logged at", "time", AS_IS},
@@ -61,6 +65,12 @@ static uint64_t seconds_of(const json_t *cert, const char *field)
 	return cli_since(output_string(cert, field), &ms, NULL) == E_OK
 		   ? ms / 1000
 		   : 0;
+}
+
+bool certs_is_valid(const json_t *cert)
+{
+	return !json_is_object(json_object_get(cert, "revoked")) &&
+	       seconds_of(cert, "not_after") >= clock_unix_ms() / 1000;
 }
 
 /* For people, beside what the node said: whose it is, and for how long. */
@@ -93,6 +103,7 @@ static void add_state(json_t *cert)
 struct page {
 	struct ca_select select;
 	struct buf identity;
+	struct span machine, pod, pod_uid; /* empty: any */
 	bool back; /* the newest first */
 	bool revocable;
 	uint64_t at, limit;
@@ -116,6 +127,12 @@ static enum code get_page(
 	if (p->identity.len > 0)
 		select_query_add(
 		    &path, "identity", span_str((const char *)p->identity.p));
+	if (p->machine.len > 0)
+		select_query_add(&path, "machine", p->machine);
+	if (p->pod.len > 0)
+		select_query_add(&path, "pod", p->pod);
+	if (p->pod_uid.len > 0)
+		select_query_add(&path, "pod_uid", p->pod_uid);
 	buf_add_u8(&path, 0);
 	rc = buf_check(&path, e);
 	if (rc == E_OK)
@@ -164,6 +181,22 @@ enum code certs_get(struct session *s, const struct ca_select *select,
 	return rc == E_OK ? get_all(s, &p, &more, *out, e) : rc;
 }
 
+enum code certs_of_pod(
+    struct session *s, struct span uid, json_t **out, struct err *e)
+{
+	struct page p = {.pod_uid = uid, .limit = PAGE};
+	enum code rc = session_keep(s, *out = json_array(), e);
+	bool more = true;
+
+	/* A node of 1.0 ignores pod_uid, and would list the whole log. */
+	while (rc == E_OK && more) {
+		rc = get_page(s, &p, &more, *out, e);
+		if (json_object_get(json_array_get(*out, 0), "shared") == NULL)
+			return json_array_clear(*out) == 0 ? rc : err_nomem(e);
+	}
+	return rc;
+}
+
 /* JSON is in the log's order, whichever of them there are. */
 static json_t *turned(json_t *certs)
 {
@@ -188,6 +221,26 @@ enum code certs_print(
 	return output_list(a, certs, rows, none, e);
 }
 
+static enum code read_holders(
+    struct page *p, struct cli_args *a, struct session *s, struct err *e)
+{
+	const char *machine = cli_value(a, "--machine");
+	const char *pod = cli_value(a, "--pod");
+	const struct ca_view *v;
+	enum code rc;
+
+	if (pod != NULL && (p->pod = span_str(pod)).len == 0)
+		return cli_usage(e, "--pod is empty");
+	if (machine == NULL)
+		return E_OK;
+	if ((p->machine = span_str(machine)).len == 0)
+		return cli_usage(e, "--machine is empty");
+	rc = session_seen(s, &v, e);
+	return rc == E_OK
+		   ? ca_level_check(v->level, CA_LEVEL_1_1, "--machine", e)
+		   : rc;
+}
+
 static enum code read_page(
     struct page *p, struct cli_args *a, struct session *s, struct err *e)
 {
@@ -204,6 +257,8 @@ static enum code read_page(
 		rc = cli_number(after, &p->at, e);
 	if (rc == E_OK && a->operands_n > 0)
 		rc = select_workload(&p->identity, s, a->operands[0], e);
+	if (rc == E_OK)
+		rc = read_holders(p, a, s, e);
 	return rc == E_OK ? select_read(&p->select, a, s, e) : rc;
 }
 
@@ -264,6 +319,10 @@ static enum code run_show(struct cli_args *a, struct err *e)
 
 #define LIST_OPTIONS                                                           \
 	SELECT_OPTIONS,                                                        \
+	    {"--machine", "NAME",                                              \
+		"only certificates of pods on this Kubernetes node"},          \
+	    {"--pod", "NAME|UID",                                              \
+		"only certificates that this pod has or requested"},           \
 	    {"--limit", "N", "list at most N certificates (default: 100)"},    \
 	    {"--all", NULL, "list all matching certificates"},                 \
 	{                                                                      \

@@ -1,10 +1,12 @@
-/* quorate revoke: a certificate, an identity or a pod, for good; and the
- * lifting of what keeps an identity or a pod from asking again. */
+/* quorate revoke: a certificate, an identity, a pod or a machine, for good; and
+ * the lifting of what keeps them from asking again. */
 #include <string.h>
 
 #include "base/text.h"
+#include "ca/model/holders.h"
 #include "cli/cmd/certs.h"
 #include "cli/cmd/everywhere.h"
+#include "cli/cmd/revoke_limits.h"
 #include "cli/term/output.h"
 #include "cli/term/reason.h"
 
@@ -40,6 +42,31 @@ static bool names_serial(const struct cli_args *a)
 	return a->operands_n > 0 && strchr(a->operands[0], '/') == NULL;
 }
 
+static enum code take_machine(const struct cli_args *a, struct session *s,
+    struct ca_revoke *r, struct buf *keep, struct err *e)
+{
+	const char *machine = cli_value(a, "--machine");
+	struct ca_select of;
+	enum code rc = select_read(&of, a, s, e);
+
+	if (rc != E_OK)
+		return rc;
+	if (of.ns.len + of.profile.len + of.issuers_n + of.since_ms != 0)
+		return cli_usage(
+		    e, "--machine takes no selection but --cluster");
+	buf_printf(keep, "%.*s/%s", SPAN_ARG(of.cluster), machine);
+	if (!buf_add_u8(keep, 0))
+		return err_nomem(e);
+	r->by = CA_REVOKE_MACHINE;
+	r->what = span_str((const char *)keep->p);
+	return holders_is_machine(r->what)
+		   ? E_OK
+		   : cli_usage(e,
+			 "--machine %.100s: expected a name as `kubectl get "
+			 "nodes` shows it",
+			 machine);
+}
+
 /* What the command is about: r, and in keep what it points to. */
 static enum code take_target(const struct cli_args *a, struct session *s,
     struct ca_revoke *r, struct buf *keep, struct err *e)
@@ -47,6 +74,8 @@ static enum code take_target(const struct cli_args *a, struct session *s,
 	const char *pod = cli_value(a, "--pod");
 	const char *who = a->operands_n > 0 ? a->operands[0] : NULL;
 
+	if (cli_value(a, "--machine") != NULL)
+		return take_machine(a, s, r, keep, e);
 	if (select_given(a)) {
 		r->by = CA_REVOKE_MANY;
 		return select_read(&r->many, a, s, e);
@@ -58,7 +87,10 @@ static enum code take_target(const struct cli_args *a, struct session *s,
 	if (r->by == CA_REVOKE_SERIAL)
 		return select_serial(r->serial, s, who, e);
 	if (r->by == CA_REVOKE_POD)
-		return E_OK;
+		return r->what.len == 0 || cli_flag(a, "--lift") ||
+			       cli_flag(a, "--force")
+			   ? E_OK
+			   : revoke_check_pod(s, r->what, e);
 	if (select_workload(keep, s, who, e) != E_OK)
 		return err_wrap(e, E_INVAL, "nothing is revoked");
 	r->what = span_str((const char *)keep->p);
@@ -68,16 +100,26 @@ static enum code take_target(const struct cli_args *a, struct session *s,
 static enum code check_usage(const struct cli_args *a, struct err *e)
 {
 	const char *wait = cli_value(a, "--wait");
-	bool many = select_given(a), lift = cli_flag(a, "--lift");
-	int named = a->operands_n + (cli_value(a, "--pod") != NULL);
+	bool machine = cli_value(a, "--machine") != NULL;
+	bool pod = cli_value(a, "--pod") != NULL;
+	bool many = select_given(a) && !machine, lift = cli_flag(a, "--lift");
+	int named = a->operands_n + pod + machine;
 
 	if (lift && named == 0)
-		return cli_usage(e, "--lift needs a workload or --pod");
+		return cli_usage(
+		    e, "--lift needs a workload, --pod or --machine");
+	if (machine && cli_value(a, "--cluster") == NULL)
+		return cli_usage(e,
+		    "--machine needs --cluster, because two clusters can have "
+		    "machines of the same name");
+	if (cli_flag(a, "--force") && !pod)
+		return cli_usage(e, "--force applies only to --pod");
 	if (named + many != 1)
 		return cli_usage(e,
 		    "say what to revoke, one at a time: a SERIAL, a "
-		    "workload (NAMESPACE/ACCOUNT), --pod UID, or every "
-		    "certificate of a --namespace, --cluster or --issuer");
+		    "workload (NAMESPACE/ACCOUNT), --pod UID, --machine NAME, "
+		    "or every certificate of a --namespace, --cluster or "
+		    "--issuer");
 	if (names_serial(a) && select_check_serial(a->operands[0], e) != E_OK)
 		return E_INVAL;
 	if (wait != NULL && strcmp(wait, "all") != 0)
@@ -88,8 +130,9 @@ static enum code check_usage(const struct cli_args *a, struct err *e)
 	if (cli_flag(a, "--dry-run") && !many)
 		return cli_usage(e,
 		    "--dry-run needs --namespace, --cluster, --profile, "
-		    "--issuer or --since; to list a workload's "
-		    "certificates, use `quorate cert find`");
+		    "--issuer or --since; to list the certificates of a "
+		    "workload, pod or machine, use `quorate cert find` or "
+		    "`quorate cert list`");
 	return E_OK;
 }
 
@@ -138,6 +181,36 @@ static void tell_many(FILE *f, const struct session *s)
 		    (unsigned long long)s->revoked_before);
 }
 
+/* Nodes know what they publish, and not what proxies do with it. */
+static void tell_published(FILE *f, size_t lacking)
+{
+	fputs(lacking > 0 ? "The revocation did not reach every namespace; see "
+			    "the warning.\n"
+			  : "Every node publishes the revocation.\n",
+	    f);
+	fputs("Proxies that mount the CRLs receive it at their kubelet's next "
+	      "sync, in about a\nminute. No proxy was asked: `quorate doctor` "
+	      "shows which ones enforce it.\n",
+	    f);
+}
+
+static void tell_nobody(FILE *f, enum ca_revoke_by by, const char *name)
+{
+	fputs("quorate: no unexpired certificate matched that name. Check the "
+	      "spelling with `quorate cert list`; --lift removes the block.\n",
+	    f);
+	if (by == CA_REVOKE_POD)
+		fputs(
+		    "In ambient mode, a pod has no certificate of its own, so "
+		    "this does not cut it off: lift the block, and revoke its "
+		    "workload or its --machine.\n",
+		    f);
+	if (by == CA_REVOKE_IDENTITY && strstr(name, "ztunnel") != NULL)
+		fputs("The certificates that ztunnel holds for pods "
+		      "stay valid: revoke its --pod or its --machine.\n",
+		    f);
+}
+
 static void tell(struct cli_args *a, const struct session *s,
     const struct ca_admin *cmd, bool waited, size_t lacking, uint64_t index)
 {
@@ -161,20 +234,10 @@ static void tell(struct cli_args *a, const struct session *s,
 		fprintf(a->out,
 		    "The remaining certificates are being revoked. Run the "
 		    "same command again to see whether that has finished.\n");
-	if (waited && a->exit == EXIT_DONE && lacking > 0)
-		fprintf(a->out,
-		    "Every node publishes the revocation, but %zu namespace%s "
-		    "not have it.\nRunning pods elsewhere receive it at their "
-		    "kubelet's next sync, in about a minute.\n",
-		    lacking, lacking == 1 ? " does" : "s do");
-	else if (waited && a->exit == EXIT_DONE)
-		fprintf(a->out, "Every node publishes the revocation. Running "
-				"pods receive it at their kubelet's\n"
-				"next sync, in about a minute.\n");
+	if (waited && a->exit == EXIT_DONE)
+		tell_published(a->out, lacking);
 	if (a->exit == EXIT_NOBODY && r->what.len > 0)
-		fprintf(a->err, "quorate: no unexpired certificate matched "
-				"that name. Check the spelling with `quorate "
-				"cert list`; --lift removes the block.\n");
+		tell_nobody(a->err, r->by, name);
 }
 
 static enum code submit_and_tell(
@@ -185,6 +248,8 @@ static enum code submit_and_tell(
 	uint64_t index = 0;
 	enum code rc = session_submit(s, s->commands, 1, LOOK, &index, e);
 
+	if (rc == E_OK && !lift)
+		rc = revoke_check_issuers(s, index, e);
 	if (rc == E_OK && wait && s->revoking)
 		rc = err_set(e, E_UNAVAILABLE,
 		    "%llu certificates are revoked, and the rest are still "
@@ -283,6 +348,8 @@ static enum code run(struct cli_args *a, struct err *e)
 	    cli_flag(a, "--lift") ? CA_ADMIN_LIFT_BLOCK : CA_ADMIN_REVOKE;
 	s->commands[0].u.revoke = r;
 	if (rc == E_OK)
+		revoke_warn_of_vms(s, &r.many);
+	if (rc == E_OK)
 		rc = cli_flag(a, "--dry-run") ? try_many(a, s, &r.many, e)
 					      : submit(a, s, e);
 	buf_free(&keep);
@@ -316,27 +383,35 @@ static enum code run_list(struct cli_args *a, struct err *e)
 const struct cli_command cli_revoke[] = {
     {"revoke", NULL, "[SERIAL|ID]", 0, 1,
 	"permanently revoke a certificate, or all certificates of a workload "
-	"(NAMESPACE/ACCOUNT or its SPIFFE ID), of a pod, or that the options "
-	"select",
+	"(NAMESPACE/ACCOUNT or its SPIFFE ID), of a pod or a machine, or that "
+	"the options select",
 	run,
 	{{"--pod", "UID",
 	     "revoke all certificates of a pod, and block new ones"},
+	    {"--force", NULL,
+		"with --pod: revoke a certificate that other pods share "
+		"(ambient "
+		"mode)"},
+	    {"--machine", "NAME",
+		"with --cluster: revoke all certificates of a Kubernetes "
+		"node's "
+		"pods, and block new ones"},
 	    SELECT_OPTIONS,
 	    {"--dry-run", NULL,
 		"list the selected certificates without revoking them"},
 	    {"--reason", "R", REASON_HELP},
 	    {"--wait", "all", "wait until every node publishes the revocation"},
 	    {"--lift", NULL,
-		"unblock a workload or a pod; revoked certificates stay "
-		"revoked"},
+		"unblock a workload, pod or machine; revoked certificates "
+		"stay revoked"},
 	    {NULL, NULL, NULL}}},
     {0},
 };
 
 const struct cli_command cli_blocked[] = {
     {"blocked", NULL, NULL, 0, 0,
-	"list the revoked workloads and pods, which are blocked from new "
-	"certificates",
+	"list the revoked workloads, pods and machines, which are blocked "
+	"from new certificates",
 	run_list, {{NULL, NULL, NULL}}},
     {0},
 };

@@ -60,7 +60,9 @@ TEST(lists_are_tables)
 			   "name constraints    no\n"
 			   "delegated ttl       0s\n"
 			   "retention           30d\n"
-			   "log witnesses       a,b\n"},
+			   "log witnesses       a,b\n"
+			   "vm renew max        0s\n"
+			   "istiod ttl          0s\n"},
 	};
 
 	for (size_t i = 0; i < ROWS(rows); i++) {
@@ -310,9 +312,9 @@ TEST(lift_names_what_is_missing_or_does_not_apply)
 	static const struct {
 		const char *line, *err;
 	} rows[] = {
-	    {"revoke --lift", "--lift needs a workload or --pod"},
+	    {"revoke --lift", "--lift needs a workload, --pod or --machine"},
 	    {"revoke --lift --namespace shop",
-		"--lift needs a workload or --pod"},
+		"--lift needs a workload, --pod or --machine"},
 	    {"revoke --lift --pod p --reason superseded",
 		"--reason does not apply to --lift"},
 	    {"revoke --lift shop/cart --wait all",

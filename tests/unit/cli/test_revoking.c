@@ -29,7 +29,7 @@
 	"\"2026-11-25T21:00:01.000Z\",\"reason\":\"unspecified\"}]}"
 #define PEM "-----BEGIN X509 CRL-----\nAAAA\n-----END X509 CRL-----\n"
 
-static char view[8000], applied[200], status[1000];
+static char view[8000], applied[200], status[1000], certs[400];
 static struct fake_route routes[] = {
     {"GET /v1/view", 200, view},
     {"POST /v1/admin", 200, applied},
@@ -38,6 +38,7 @@ static struct fake_route routes[] = {
     {"GET /v1/crl?format=der", 200, "hex:3000"},
     {"GET /v1/crl?issuer=root", 404, "{}"},
     {"GET /v1/status", 200, status},
+    {"GET /v1/certs", 200, certs},
     {NULL, 0, NULL},
 };
 #define ROOT_CRL 5
@@ -64,8 +65,16 @@ static void set_answers(unsigned revoked, unsigned before, bool another)
 	    another ? "true" : "false");
 }
 
+/* The pod's one certificate: more of its fields. */
+static void set_cert(const char *fields)
+{
+	snprintf(certs, sizeof(certs),
+	    "{\"certs\":[{\"uri\":\"" ID "\",\"machine\":\"m1\",%s}]}", fields);
+}
+
 void before_each(void)
 {
+	set_cert("\"shared\":false");
 	desk_begin(routes);
 	set_view("", "");
 	set_answers(1, 0, true);
@@ -94,7 +103,7 @@ TEST(mistakes_are_told_before_anything_is_sent)
 	    {"revoke " ID " --namespace shop", "one at a time", EXIT_USAGE},
 	    {"revoke " ID " --dry-run", "--dry-run needs", EXIT_USAGE},
 	    {"revoke --lift --namespace shop",
-		"--lift needs a workload or --pod", EXIT_USAGE},
+		"--lift needs a workload, --pod or --machine", EXIT_USAGE},
 	    {"revoke --cluster eats", "no cluster eats", EXIT_FAILED},
 	    {"revoke --issuer twin", "issuers of several nodes are named twin",
 		EXIT_FAILED},
@@ -265,6 +274,24 @@ TEST(a_selection_is_signed_as_it_was_said)
 /* ---- What came of it ---- */
 
 /* Whoever revokes nobody is told, and a script can see it. */
+#define UNEXPIRED "\"not_after\":\"2200-01-01T00:00:00Z\""
+
+TEST(a_pod_whose_certificate_is_shared_is_revoked_only_by_force)
+{
+	set_cert("\"shared\":true," UNEXPIRED);
+	desk_expect("revoke --pod p-1", EXIT_FAILED,
+	    "all pods of " ID " on m1 share one certificate");
+	assert_false(desk_was_posted());
+	assert_int_equal(desk_run("revoke --pod p-1 --force").exit, EXIT_DONE);
+
+	set_cert("\"shared\":true,\"not_after\":\"2020-01-01T00:00:00Z\"");
+	assert_int_equal(desk_run("revoke --pod p-1").exit, EXIT_DONE);
+	set_cert("\"shared\":true,\"revoked\":{}," UNEXPIRED);
+	assert_int_equal(desk_run("revoke --pod p-1").exit, EXIT_DONE);
+	set_cert(UNEXPIRED); /* a node of 1.0 */
+	assert_int_equal(desk_run("revoke --pod p-1").exit, EXIT_DONE);
+}
+
 TEST(how_many_it_was_is_said)
 {
 	static const struct {
