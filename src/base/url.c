@@ -72,3 +72,14 @@ enum code url_parse(struct span text, struct url *out, struct err *e)
 			 "expected https://HOST[:PORT][/PATH], or the same "
 			 "with http");
 }
+
+void url_query_add(struct buf *out, const char *name, struct span value)
+{
+	buf_printf(out, "&%s=", name);
+	for (size_t i = 0; i < value.len; i++)
+		if (value.p[i] != '\0' &&
+		    strchr(LETTERS DIGITS "-._~", value.p[i]) != NULL)
+			buf_add_u8(out, value.p[i]);
+		else
+			buf_printf(out, "%%%02X", value.p[i]);
+}

@@ -19,4 +19,8 @@ struct url { /* borrows from its text */
 enum code url_parse(
     struct span text, struct url *out, struct err *e) MUST_CHECK;
 
+/* Appends "&NAME=VALUE", with the value percent-encoded (RFC 3986 §2.1).  Check
+ * the buffer afterward. */
+void url_query_add(struct buf *out, const char *name, struct span value);
+
 #endif

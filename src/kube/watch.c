@@ -4,14 +4,11 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/url.h"
 
 #define PAGE 500
 #define LINE_MAX_BYTES (2U << 20) /* an object is smaller, by etcd's limit */
 #define WATCH_S 300 /* then the API server ends the answer, and all is well */
-
-/* RFC 3986 2.3 */
-#define UNRESERVED                                                             \
-	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~"
 
 #define JSON "application/json"
 #define META JSON ";g=meta.k8s.io;v=v1;as=PartialObjectMetadata"
@@ -33,19 +30,19 @@ bool watch_next_page(const json_t *list, char out[WATCH_PAGE_MAX])
 	const json_t *metadata = json_object_get(list, "metadata");
 	const char *token =
 	    json_string_value(json_object_get(metadata, "continue"));
-	size_t n;
+	struct buf query = {0};
+	bool fits;
 
 	out[0] = '\0';
 	if (token == NULL || token[0] == '\0')
 		return json_is_object(metadata);
-	n = (size_t)snprintf(out, WATCH_PAGE_MAX, "&continue=");
-	for (; *token != '\0' && n + sizeof("%00") <= WATCH_PAGE_MAX; token++)
-		if (strchr(UNRESERVED, *token) != NULL)
-			n += (size_t)snprintf(out + n, 2, "%c", *token);
-		else
-			n += (size_t)snprintf(
-			    out + n, 4, "%%%02X", (uint8_t)*token);
-	return *token == '\0';
+	url_query_add(&query, "continue", span_str(token));
+	fits = !query.failed && query.len < WATCH_PAGE_MAX;
+	if (fits)
+		snprintf(
+		    out, WATCH_PAGE_MAX, "%.*s", SPAN_ARG(buf_span(&query)));
+	buf_free(&query);
+	return fits;
 }
 
 uint64_t watch_retry_at(uint64_t now_ms, unsigned failures)

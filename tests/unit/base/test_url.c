@@ -37,3 +37,13 @@ TEST(what_is_no_address_is_refused)
 		if (url_parse(span_str(rows[i]), &u, NULL) != E_INVAL)
 			fail_msg("%s is taken", rows[i]);
 }
+
+TEST(a_query_value_keeps_only_unreserved_characters)
+{
+	static const char value[] = "aZ9-._~ &=+/%\0\xff";
+	FREED struct buf query = {0};
+
+	url_query_add(&query, "v", span_of(value, sizeof(value) - 1));
+	assert_true(span_eq_str(
+	    buf_span(&query), "&v=aZ9-._~%20%26%3D%2B%2F%25%00%FF"));
+}
