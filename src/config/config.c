@@ -27,7 +27,10 @@ const char *const *config_words(enum kind kind)
 	    "debug", "info", "warn", "error", NULL};
 	static const char *const reads[] = {"safe", "lease", NULL};
 	static const char *const roles[] = {"issuer", "witness", NULL};
+	static const char *const bools[] = {"false", "true", NULL};
 
+	if (kind == KIND_BOOL)
+		return bools;
 	return kind == KIND_LEVEL ? levels : kind == KIND_READS ? reads : roles;
 }
 
@@ -64,6 +67,7 @@ const char *config_expect(const struct config_key *k, char out[128])
 		break;
 	case KIND_LEVEL: return "one of debug, info, warn, error";
 	case KIND_READS: return "safe or lease";
+	case KIND_BOOL: return "true or false";
 	case KIND_ROLE: return "issuer or witness";
 	case KIND_COUNT:
 	case KIND_PORT:
@@ -187,6 +191,8 @@ static bool text_fits(const struct config_key *k, const char *s)
 /* A label selector may list many namespaces. */
 static size_t row_max(const struct config_key *k)
 {
+	if (k->offset == offsetof(struct config, kubernetes_node_agents))
+		return 63 + 1 + 253; /* NAMESPACE/ACCOUNT */
 	return k->offset ==
 		       offsetof(struct config, kubernetes_namespace_selectors)
 		   ? 4095
@@ -214,6 +220,7 @@ enum code config_set_value(
 	case KIND_SIZE: ok = set_number(k, field, s); break;
 	case KIND_LEVEL:
 	case KIND_READS:
+	case KIND_BOOL:
 	case KIND_ROLE: ok = set_word(k->kind, field, s); break;
 	case KIND_LIST:
 		ok = ((struct config_list *)field)->n < k->max &&

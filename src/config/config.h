@@ -32,6 +32,7 @@ struct config {
 #define CONFIG_LEVEL enum log_level
 #define CONFIG_READS enum config_reads
 #define CONFIG_ROLE enum config_role
+#define CONFIG_BOOL unsigned /* 0 or 1 */
 #define KEY(field, section, key, kind, def, min, max, help) CONFIG_##kind field;
 #include "config/config.def"
 #undef KEY

@@ -15,6 +15,7 @@ enum kind {
 	KIND_LIST,
 	KIND_LEVEL, /* these are words */
 	KIND_READS,
+	KIND_BOOL,
 	KIND_ROLE
 };
 

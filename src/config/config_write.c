@@ -63,6 +63,7 @@ static void write_value(
 	case KIND_LIST: write_list(out, field); break;
 	case KIND_LEVEL:
 	case KIND_READS:
+	case KIND_BOOL:
 	case KIND_ROLE:
 		buf_add_str(
 		    out, config_words(k->kind)[*(const unsigned *)field]);

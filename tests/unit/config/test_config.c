@@ -70,6 +70,21 @@ TEST(others_reach_it_where_it_advertises)
 	config_free(&c);
 }
 
+TEST(a_node_agent_may_have_the_longest_names_of_kubernetes)
+{
+	char agent[63 + 1 + 253 + 2] = "";
+	struct config c;
+
+	MUST(config_init(&c, &err));
+	memset(agent, 'a', sizeof(agent) - 2);
+	agent[63] = '/';
+	MUST(config_set(&c, "kubernetes.node_agents", agent, &err));
+	agent[sizeof(agent) - 2] = 'a';
+	assert_int_equal(
+	    config_set(&c, "kubernetes.node_agents", agent, &err), E_INVAL);
+	config_free(&c);
+}
+
 TEST(errors_say_where_what_and_what_is_allowed)
 {
 	static const struct {
@@ -111,6 +126,9 @@ TEST(errors_say_where_what_and_what_is_allowed)
 	    {BASE "log: {level: loud}\n",
 		"node.yaml:3: log.level is \"loud\", expected one of debug, "
 		"info, warn, error"},
+	    {BASE "kubernetes: {protocols_only: yes}\n",
+		"node.yaml:3: kubernetes.protocols_only is \"yes\", expected "
+		"true or false"},
 	    {BASE "raft: {reads: stale}\n",
 		"node.yaml:3: raft.reads is \"stale\", expected safe or "
 		"lease"},
