@@ -12,13 +12,15 @@
 
 struct incumbent {
 	bool gone;        /* we have written there: that is never taken back */
-	size_t n;         /* ConfigMaps that it keeps, as its owner counts */
+	size_t n;         /* objects that it keeps, as its owner counts */
 	struct buf roots; /* what stands there, PEM */
 };
 
-/* Have we ever written this ConfigMap?  Then the incumbent is gone. */
-bool incumbent_yielded(struct incumbent *i, const json_t *config_map);
-/* It keeps a ConfigMap with these roots; copied. */
+/* Have we ever written this object?  NULL: it does not exist. */
+bool incumbent_was_ours(const json_t *object);
+/* Did another program create this ClusterTrustBundle? */
+bool incumbent_made_bundle(const json_t *bundle);
+/* It keeps an object with these roots; copied. */
 void incumbent_has(struct incumbent *i, struct span roots);
 bool incumbent_is_there(const struct incumbent *i);
 void incumbent_free(struct incumbent *i);

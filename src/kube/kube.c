@@ -74,6 +74,7 @@ struct kube {
 	char alarm[400];
 	/* The thread's: */
 	uint64_t index; /* of what objects has */
+	bool withheld;  /* the CRLs, at the last turn */
 };
 
 /* ---- The thread ---- */
@@ -101,6 +102,8 @@ static bool take_news(struct kube *k, struct buf out[CONTENTS], uint64_t *index)
 
 static const char *lesser_alarm(const struct kube *k)
 {
+	if (k->served.why[0] != '\0')
+		return k->served.why;
 	if (k->identity.why[0] != '\0')
 		return k->identity.why;
 	if (k->others != NULL && others_alarm(k->others)[0] != '\0')
@@ -124,6 +127,10 @@ static void tell(struct kube *k, const struct err *e)
 	pthread_mutex_lock(&k->lock);
 	snprintf(k->alarm, sizeof(k->alarm), "%s", why);
 	k->is_up = api_is_up(k->api);
+	/* It did not speak for the CRLs that are only now being written. */
+	if (k->withheld && !objects_withhold_crls(k->objects))
+		k->current = 0;
+	k->withheld = objects_withhold_crls(k->objects);
 	if (k->index > k->current && objects_are_current(k->objects))
 		k->current = k->index;
 	for (enum content i = 0; i < CONTENTS; i++) {
@@ -494,8 +501,12 @@ static enum code open_parts(
 	    (struct served){.api = k->api, .known = on_served, .arg = k};
 	if (rc == E_OK)
 		rc = objects_open(&k->objects, k->api, e);
-	if (rc == E_OK)
+	if (rc == E_OK) {
 		objects_select(k->objects, &config->namespaces);
+		objects_judge(k->objects, config->judge, config->ctx);
+	}
+	if (rc == E_OK && config->protocols_only)
+		objects_protocols_only(k->objects);
 	k->token_keys = (struct token_keys_source){
 	    .api = k->api, .heard = config->token_keys, .arg = config->ctx};
 	k->identity.api = k->api;

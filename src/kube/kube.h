@@ -33,6 +33,16 @@ typedef void kube_sign_fn(void *ctx, const struct kube_pod *pod, void *request);
  * wait. */
 typedef bool kube_vouches_fn(void *ctx, struct span roots);
 
+/* What is wrong with roots that another program distributes. */
+enum kube_flaw {
+	KUBE_NOT_OURS = 1, /* none is ours */
+	KUBE_OUTDATED = 2, /* one is, but the current or the next is missing */
+	KUBE_NO_CRL = 4    /* one may have a CA below it that our CRLs omit */
+};
+/* Returns the flaws of roots (PEM).  On the thread of src/kube, which must not
+ * wait. */
+typedef unsigned kube_judge_fn(void *ctx, struct span roots);
+
 /* Beside the pod: workloads ask there. */
 struct kube_service {
 	const char *name; /* "": there is none */
@@ -56,6 +66,8 @@ struct kube_config {
 	const char *identity;
 	struct kube_service service;
 	struct kube_namespaces namespaces;
+	bool protocols_only; /* nothing of Istio's is read or written */
+	kube_judge_fn *judge;
 	kube_sign_fn *sign;
 	kube_vouches_fn *vouches; /* of the CA that the mesh had before us */
 	/* With which keys the API server signs tokens, a JSON Web Key Set:
@@ -112,7 +124,7 @@ enum code kube_want(struct kube *k, struct span roots, struct span crls,
 /* Up to which index it does, except in the namespaces of kube_lacking.  Any
  * thread. */
 uint64_t kube_current(struct kube *k);
-/* Appends the namespaces that kube_current does not speak for, one a line
+/* Appends the namespaces that kube_current does not speak for, with reasons
  * (objects_lacking).  Call kube_current first.  Any thread. */
 void kube_lacking(struct kube *k, struct buf *roots, struct buf *crls);
 /* Is the API server in reach?  Any thread. */

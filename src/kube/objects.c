@@ -62,34 +62,55 @@ static struct place *place_find(const struct objects *o, const char *name)
 
 /* Only a CA in the selected namespaces is the incumbent: the others may belong
  * to another mesh, which stays. */
-static void count_kept(struct objects *o, struct place *p, enum kind map)
+static void count_kept(struct objects *o, struct place *p, enum kind kind)
 {
-	struct copy *c = &p->copies[map];
+	struct incumbent *i =
+	    &o->incumbents[kind == CRL_MAP ? CRL_MAP : ROOT_MAP];
+	struct copy *c = &p->copies[kind];
 	bool kept = c->foreign && p->scope == SCOPE_SELECTED;
 
-	o->incumbents[map].n += (size_t)kept - (size_t)c->kept;
+	if (kind != CRL_MAP && (kept || c->kept))
+		o->judge_ms = 0;
+	i->n += (size_t)kept - (size_t)c->kept;
 	c->kept = kept;
-	if (kept && map == ROOT_MAP && !o->incumbents[map].gone)
-		incumbent_has(&o->incumbents[map], buf_span(&p->roots));
+	if (kept && kind != CRL_MAP && !i->gone)
+		incumbent_has(i, buf_span(&p->roots));
 }
 
-/* Whose is this ConfigMap?  NULL: it is not there.  by: as rival() gives it. */
-static void set_owner(struct objects *o, struct place *p, enum kind map,
-    const json_t *config_map, const char *by)
+static const char *roots_in(const json_t *object, enum kind kind)
 {
-	struct copy *c = &p->copies[map];
-	bool was_ours = incumbent_yielded(&o->incumbents[map], config_map);
-	const char *roots = json_string_value(json_object_get(
-	    json_object_get(config_map, "data"), object_kinds[ROOT_MAP].key));
+	const char *key = object_kinds[kind].key;
 
+	return json_string_value(
+	    json_object_get(json_object_get(object, key ? "data" : "spec"),
+		key ? key : "trustBundle"));
+}
+
+/* Whose is this object?  NULL: it is not there.  by: as rival() gives it. */
+static void set_owner(struct objects *o, struct place *p, enum kind kind,
+    const json_t *object, const char *by)
+{
+	struct copy *c = &p->copies[kind];
+	bool was_ours = incumbent_was_ours(object);
+	const char *roots = roots_in(object, kind);
+
+	if (!object_kinds[kind].is_istio_s ||
+	    (kind < MAPS) == (p->name[0] == '\0'))
+		return;
+	/* A bundle of ours says nothing: the mesh may not read it. */
+	if (kind == ISTIO_BUNDLE)
+		o->bundle_inherited = incumbent_made_bundle(object);
+	else if (was_ours)
+		o->incumbents[kind].gone = true;
 	c->ours = was_ours && by == NULL;
-	c->foreign = config_map != NULL && !was_ours && by != NULL;
-	if (map == ROOT_MAP) {
+	c->foreign = object != NULL && !was_ours && by != NULL;
+	if (kind != CRL_MAP) {
 		buf_free(&p->roots);
-		if (c->foreign && roots != NULL && !o->incumbents[map].gone)
+		if (c->foreign && roots != NULL &&
+		    !o->incumbents[ROOT_MAP].gone)
 			buf_add_str(&p->roots, roots);
 	}
-	count_kept(o, p, map);
+	count_kept(o, p, kind);
 }
 
 static void place_drop(struct objects *o, size_t i)
@@ -222,6 +243,12 @@ static void contested(struct objects *o, const struct place *p, struct copy *c,
 		snprintf(help, sizeof(help),
 		    ": check that the quorate nodes in this cluster can "
 		    "reach each other");
+	else if (kind == ROOT_MAP)
+		snprintf(help, sizeof(help),
+		    ": if that is istio-csr, set the chart value "
+		    "protocolsOnly=true, then delete the ConfigMaps %s and %s "
+		    "in all namespaces",
+		    object_kinds[ROOT_MAP].name, object_kinds[CRL_MAP].name);
 	snprintf(o->rival, sizeof(o->rival),
 	    "\"%.40s\" keeps overwriting %s, most recently in namespace "
 	    "\"%.63s\"%s",
@@ -249,8 +276,7 @@ static void copy_seen(void *arg, const json_t *object, bool gone)
 
 	if (c == NULL)
 		return; /* it is written when its namespace is seen */
-	if (f->kind < MAPS)
-		set_owner(f->o, p, f->kind, gone ? NULL : object, by);
+	set_owner(f->o, p, f->kind, gone ? NULL : object, by);
 	c->found = !gone;
 	snprintf(c->seen, sizeof(c->seen), "%s",
 	    gone || version == NULL ? "" : version);
@@ -275,9 +301,7 @@ static void copies_listed(void *arg)
 		struct copy *c = &f->o->places[i].copies[f->kind];
 
 		if (!c->found) {
-			if (f->kind < MAPS)
-				set_owner(f->o, &f->o->places[i], f->kind, NULL,
-				    NULL);
+			set_owner(f->o, &f->o->places[i], f->kind, NULL, NULL);
 			c->seen[0] = '\0';
 			c->due = true;
 		}
@@ -478,8 +502,7 @@ static void write_due(struct objects *o)
 
 	/* Whose they are is known once all were seen. */
 	if (o->rests || now < o->pause_ms || !api_is_up(o->api) ||
-	    !o->followers[ROOT_MAP].watch.complete ||
-	    !o->followers[CRL_MAP].watch.complete)
+	    !objects_are_listed(o))
 		return;
 	for (size_t i = 0; i < o->n; i++, o->next++)
 		if (!write_copies(o, &o->places[o->next % o->n], now))
@@ -491,8 +514,11 @@ void objects_tick(struct objects *o)
 	uint64_t now = clock_mono_ms();
 
 	watch_tick(&o->namespaces, now);
-	for (int k = 0; k < KINDS && o->namespaces.complete; k++)
-		watch_tick(&o->followers[k].watch, now);
+	for (int k = 0; k < KINDS; k++)
+		if (o->protocols_only ? !object_kinds[k].is_istio_s
+				      : o->namespaces.complete)
+			watch_tick(&o->followers[k].watch, now);
+	objects_judge_roots(o, now);
 	if (objects_pending(o) == 0) /* the namespace went that it was about */
 		o->refused[0] = '\0';
 	write_due(o);
@@ -524,6 +550,7 @@ enum code objects_want(
 			return err_nomem(e);
 		buf_free(&o->pem[i]);
 		o->pem[i] = now;
+		o->judge_ms = 0;
 		for (enum kind k = 0; k < KINDS; k++)
 			if ((int)object_kinds[k].content == i)
 				all_due(o, k);
@@ -536,9 +563,16 @@ void objects_select(struct objects *o, const struct kube_namespaces *rules)
 	o->rules = *rules;
 }
 
+void objects_protocols_only(struct objects *o)
+{
+	o->protocols_only = true;
+	o->namespaces.path = NULL;
+}
+
 void objects_bundles(struct objects *o, const char *version)
 {
 	o->version = version;
+	o->version_known = true;
 	snprintf(o->bundles, sizeof(o->bundles),
 	    "/apis/certificates.k8s.io/%s/clustertrustbundles",
 	    version != NULL ? version : "");
@@ -563,8 +597,14 @@ void objects_rest(struct objects *o, bool rests)
 bool objects_incumbent(const struct objects *o, struct span *roots)
 {
 	*roots = buf_span(&o->incumbents[ROOT_MAP].roots);
-	return !o->followers[ROOT_MAP].watch.complete ||
+	return !objects_are_listed(o) ||
 	       incumbent_is_there(&o->incumbents[ROOT_MAP]);
+}
+
+void objects_judge(struct objects *o, kube_judge_fn *judge, void *ctx)
+{
+	o->judge = judge;
+	o->judge_ctx = ctx;
 }
 
 void objects_take(struct objects *o)
@@ -607,7 +647,7 @@ enum code objects_open(struct objects **out, struct api *api, struct err *e)
 				: "/api/v1/configmaps",
 		    .select = "metadata.name",
 		    .value = object_kinds[k].name,
-		    .whole = k == ROOT_MAP,
+		    .whole = k == ROOT_MAP || k == ISTIO_BUNDLE,
 		    .seen = copy_seen,
 		    .begun = copies_begun,
 		    .listed = copies_listed,

@@ -19,12 +19,18 @@ void objects_close(struct objects *o); /* after its api; NULL is fine */
 
 /* Before the first objects_tick; without it there are no rules. */
 void objects_select(struct objects *o, const struct kube_namespaces *rules);
+/* Before the first objects_tick: Istio's objects are neither read nor written. */
+void objects_protocols_only(struct objects *o);
+/* Before the first objects_tick; without it the incumbent's roots are all taken
+ * for another CA's. */
+void objects_judge(struct objects *o, kube_judge_fn *judge, void *ctx);
 /* What they are to hold from now on, PEM.  E_INVAL: an empty one would be worse
  * than none. */
 enum code objects_want(struct objects *o, const struct span pem[CONTENTS],
     struct err *e) MUST_CHECK;
 /* The version of certificates.k8s.io that has ClusterTrustBundles, a literal;
- * NULL: this cluster has none, and none are written. */
+ * NULL: this cluster has none, and none are written.  Nothing at all is written
+ * before the first call. */
 void objects_bundles(struct objects *o, const char *version);
 /* Nothing is written, and nothing behind, while another node does it. */
 void objects_rest(struct objects *o, bool rests);
@@ -45,8 +51,11 @@ size_t objects_behind(const struct objects *o); /* how many are not */
 bool objects_alarm(const struct objects *o, char *why, size_t size);
 /* The alarm about namespaces that keep refusing; "": there are none. */
 void objects_refusals(const struct objects *o, char *why, size_t size);
-/* Appends, one a line, the namespaces that keep refusing that content, and the
- * excluded ones that still have a copy of ours. */
+/* Are the CRLs held back for the incumbent's sake? */
+bool objects_withhold_crls(const struct objects *o);
+/* Appends a line "NAMESPACE REASON" for each namespace that lacks that content
+ * and is not waited for, or one line "* REASON" for the whole cluster.
+ * docs/reference/http-api.md lists the reasons. */
 void objects_lacking(
     const struct objects *o, enum content content, struct buf *names);
 

@@ -42,7 +42,7 @@ struct place {
 	char name[64]; /* a DNS label */
 	bool found, ending;
 	enum scope scope;
-	struct buf roots; /* of a foreign ROOT_MAP, in case it gets selected */
+	struct buf roots; /* of a foreign ROOT_MAP or ISTIO_BUNDLE */
 	struct buf why;   /* the API server's reason, while a copy is refused */
 	struct copy copies[KINDS];
 };
@@ -57,10 +57,17 @@ struct objects {
 	struct api *api;
 	const char *version; /* of the API with bundles; NULL: there is none */
 	char bundles[80];    /* their path */
+	bool version_known;
+	bool protocols_only;
 	struct kube_namespaces rules;
 	struct watch namespaces;
 	struct follower followers[KINDS];
 	struct incumbent incumbents[MAPS];
+	kube_judge_fn *judge;
+	void *judge_ctx;
+	unsigned flaws;       /* of the incumbent's roots: enum kube_flaw */
+	uint64_t judge_ms;    /* when that is due again; 0: it is out of date */
+	bool bundle_inherited; /* the incumbent created ISTIO_BUNDLE */
 	bool moving;          /* the mesh, from another CA to us */
 	struct place *places; /* by name */
 	size_t n, cap;
@@ -78,6 +85,12 @@ struct objects {
 /* Should there be an object of that kind, as we say? */
 bool objects_belongs(
     const struct objects *o, const struct place *p, enum kind kind);
+
+/* Is it known whose all of Istio's objects are? */
+bool objects_are_listed(const struct objects *o);
+
+/* Sets `flaws`, if that is due. */
+void objects_judge_roots(struct objects *o, uint64_t now_ms);
 
 /* How many are behind, without those that are refused. */
 size_t objects_pending(const struct objects *o);

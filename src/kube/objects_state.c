@@ -15,14 +15,85 @@ const struct object_kind object_kinds[KINDS] = {
     [ISTIO_BUNDLE] = {"istio.io:istiod-ca:root-cert", NULL,
 	"istio.io/istiod-ca", CONTENT_ROOTS, true}};
 
-/* Proxies that know only the other CA's own certificate refuse everybody once
- * there are CRLs, for Istio's CAs may sign none: so CRLs come last. */
-static bool is_incumbents(const struct objects *o, enum kind kind)
+/* ---- What the incumbent allows ---- */
+
+#define JUDGE_MS 1000 /* the judge's answer also depends on the log */
+
+bool objects_are_listed(const struct objects *o)
 {
-	return object_kinds[kind].is_istio_s &&
-	       (incumbent_is_there(&o->incumbents[ROOT_MAP]) ||
-		   (kind == CRL_MAP && o->moving &&
-		       incumbent_is_there(&o->incumbents[CRL_MAP])));
+	if (!o->version_known || o->protocols_only)
+		return o->version_known;
+	return o->followers[ROOT_MAP].watch.complete &&
+	       o->followers[CRL_MAP].watch.complete &&
+	       (o->version == NULL ||
+		   o->followers[ISTIO_BUNDLE].watch.complete);
+}
+
+static bool keeps_roots(const struct objects *o)
+{
+	return incumbent_is_there(&o->incumbents[ROOT_MAP]);
+}
+
+/* Workloads connect across namespaces, so a flaw in one counts for all. */
+void objects_judge_roots(struct objects *o, uint64_t now_ms)
+{
+	const struct buf *last = NULL;
+
+	if (!keeps_roots(o) || now_ms < o->judge_ms)
+		return;
+	o->judge_ms = now_ms + JUDGE_MS;
+	o->flaws = o->judge != NULL ? 0 : KUBE_NOT_OURS | KUBE_NO_CRL;
+	for (size_t i = 0; i < o->n && o->judge != NULL; i++) {
+		const struct place *p = &o->places[i];
+
+		if (!p->copies[i == 0 ? ISTIO_BUNDLE : ROOT_MAP].kept ||
+		    (last != NULL &&
+			span_eq(buf_span(last), buf_span(&p->roots))))
+			continue;
+		last = &p->roots;
+		o->flaws |= o->judge(o->judge_ctx, buf_span(last));
+	}
+}
+
+static bool roots_have(const struct objects *o, enum kube_flaw flaw)
+{
+	return keeps_roots(o) && (o->flaws & flaw) != 0;
+}
+
+/* Envoy rejects every chain with a CA that has no CRL, once it has any. */
+static bool crls_would_harm(const struct objects *o)
+{
+	return roots_have(o, KUBE_NO_CRL) ||
+	       (keeps_roots(o) && o->judge_ms == 0);
+}
+
+/* Proxies that know only the other CA's own certificate refuse everybody once
+ * there are CRLs, for Istio's CAs may sign none: so CRLs come last.  An istiod
+ * that writes a ClusterTrustBundle writes no ConfigMaps to tell it by. */
+static bool is_migrating(const struct objects *o)
+{
+	const struct incumbent *i = &o->incumbents[CRL_MAP];
+
+	return o->moving && !i->gone && (i->n > 0 || o->bundle_inherited);
+}
+
+bool objects_withhold_crls(const struct objects *o)
+{
+	return crls_would_harm(o) || is_migrating(o);
+}
+
+/* CRLs of ours that exist are updated in any case: once they expire, proxies
+ * reject our certificates, too. */
+static bool is_left_alone(
+    const struct objects *o, const struct place *p, enum kind kind)
+{
+	if (!object_kinds[kind].is_istio_s)
+		return false;
+	if (o->protocols_only)
+		return true;
+	if (kind == CRL_MAP)
+		return objects_withhold_crls(o) && !p->copies[kind].ours;
+	return keeps_roots(o);
 }
 
 static bool is_in_scope(const struct place *p, enum kind map)
@@ -39,7 +110,7 @@ static bool is_in_scope(const struct place *p, enum kind map)
 bool objects_belongs(
     const struct objects *o, const struct place *p, enum kind kind)
 {
-	if (is_incumbents(o, kind))
+	if (is_left_alone(o, p, kind))
 		return false;
 	if (p->name[0] == '\0')
 		return object_kinds[kind].signer != NULL && o->version != NULL;
@@ -102,26 +173,63 @@ static bool all_refuse(const struct objects *o, enum kind map)
 
 bool objects_are_current(const struct objects *o)
 {
-	bool listed = o->followers[ROOT_MAP].watch.complete &&
-		      o->followers[CRL_MAP].watch.complete;
-
-	return o->namespaces.complete && (listed || o->rests) &&
+	return (o->namespaces.complete || o->protocols_only) &&
+	       (objects_are_listed(o) || o->rests) &&
 	       objects_pending(o) == 0 && !all_refuse(o, ROOT_MAP) &&
 	       !all_refuse(o, CRL_MAP);
+}
+
+static bool selects_none(const struct objects *o)
+{
+	for (size_t i = 1; i < o->n; i++)
+		if (o->places[i].scope == SCOPE_SELECTED)
+			return false;
+	return o->namespaces.complete && o->n > 1;
+}
+
+/* NULL: there is no reason that holds for the whole cluster. */
+static const char *cluster_lacks(const struct objects *o, enum kind map)
+{
+	if (o->protocols_only)
+		return "protocols_only";
+	if (map == ROOT_MAP && roots_have(o, KUBE_OUTDATED))
+		return "outdated";
+	if (map == ROOT_MAP ? roots_have(o, KUBE_NOT_OURS) : crls_would_harm(o))
+		return "other_ca";
+	if (map == CRL_MAP && is_migrating(o))
+		return "migrating";
+	return selects_none(o) ? "none_selected" : NULL;
+}
+
+static const char *namespace_lacks(
+    const struct objects *o, const struct place *p, enum kind map)
+{
+	const struct copy *c = &p->copies[map];
+
+	if (refuses(o, p, map))
+		return "refused";
+	if (is_behind(o, p, map) && c->contests > 1 && !c->ours)
+		return "overwritten";
+	return p->scope == SCOPE_EXCLUDED && c->ours && !p->ending ? "excluded"
+								   : NULL;
 }
 
 void objects_lacking(
     const struct objects *o, enum content content, struct buf *names)
 {
 	enum kind map = content == CONTENT_ROOTS ? ROOT_MAP : CRL_MAP;
+	const char *why = cluster_lacks(o, map);
 
-	for (size_t i = 1; i < o->n && !o->rests; i++) {
-		const struct place *p = &o->places[i];
-
-		if (refuses(o, p, map) ||
-		    (p->scope == SCOPE_EXCLUDED && p->copies[map].ours &&
-			!p->ending))
-			buf_printf(names, "%s\n", p->name);
+	if (o->rests)
+		return;
+	if (why != NULL) {
+		buf_printf(names, "* %s\n", why);
+		return;
+	}
+	for (size_t i = 1; i < o->n; i++) {
+		why = namespace_lacks(o, &o->places[i], map);
+		if (why != NULL)
+			buf_printf(names, "%s %s\n", o->places[i].name, why);
 	}
 }
 
@@ -154,12 +262,41 @@ void objects_refusals(const struct objects *o, char *why, size_t size)
 		    first->name, others, SPAN_ARG(buf_span(&first->why)));
 }
 
-static bool selects_none(const struct objects *o)
+static bool has_our_crls(const struct objects *o)
 {
 	for (size_t i = 1; i < o->n; i++)
-		if (o->places[i].scope == SCOPE_SELECTED)
-			return false;
-	return o->namespaces.complete && o->n > 1;
+		if (o->places[i].scope == SCOPE_SELECTED &&
+		    o->places[i].copies[CRL_MAP].ours)
+			return true;
+	return false;
+}
+
+static const char *incumbent_trouble(const struct objects *o)
+{
+	if (roots_have(o, KUBE_OUTDATED))
+		return "another program distributes this cluster's roots, and "
+		       "they lack quorate's current or next root: give it the "
+		       "output of `quorate bundle` (for istio-csr, as "
+		       "rootCAFile)";
+	if (roots_have(o, KUBE_NO_CRL) && has_our_crls(o))
+		return "this cluster's mesh also trusts another CA, and "
+		       "proxies reject its certificates unless istio-ca-crl "
+		       "has its CRLs: remove its root, or delete the ConfigMap "
+		       "istio-ca-crl in all namespaces";
+	if (roots_have(o, KUBE_NO_CRL) && roots_have(o, KUBE_NOT_OURS))
+		return "this cluster's mesh uses another CA, so quorate leaves "
+		       "its ConfigMaps alone and revocation is not enforced: "
+		       "`quorate migrate plan` shows how to migrate";
+	if (roots_have(o, KUBE_NO_CRL))
+		return "revocation is not enforced in this cluster, because "
+		       "its mesh also trusts another CA: remove that root (for "
+		       "istio-csr, from rootCAFile) once its certificates have "
+		       "expired";
+	if (is_migrating(o))
+		return "revocation is not enforced in this cluster until its "
+		       "mesh has migrated: `quorate migrate plan` shows the "
+		       "remaining steps";
+	return NULL;
 }
 
 static const char *trouble(const struct objects *o)
@@ -177,14 +314,8 @@ static const char *trouble(const struct objects *o)
 		return "no namespace is selected for the ConfigMaps that "
 		       "sidecars need: check kubernetes.namespace_selectors "
 		       "and kubernetes.exclude_namespaces";
-	if (!o->rests && is_incumbents(o, ROOT_MAP))
-		return "this cluster's mesh uses another CA, so quorate leaves "
-		       "its ConfigMaps alone: `quorate migrate plan` shows how "
-		       "to migrate";
-	if (!o->rests && is_incumbents(o, CRL_MAP))
-		return "revocation is not enforced in this cluster until its "
-		       "mesh has migrated: `quorate migrate plan` shows the "
-		       "remaining steps";
+	if (!o->rests && incumbent_trouble(o) != NULL)
+		return incumbent_trouble(o);
 	return o->rival_ms != 0 && clock_mono_ms() - o->rival_ms <= CONTEST_MS
 		   ? o->rival
 		   : NULL;

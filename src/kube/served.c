@@ -41,6 +41,8 @@ static void on_list(void *arg, const struct api_answer *a)
 	if (a->status == 200 && !s->stale)
 		take(s, list);
 	json_decref(list);
+	snprintf(s->why, sizeof(s->why), "%s",
+	    a->status == 200 || a->status == 404 ? "" : a->why);
 	if (s->stale || (a->status != 200 && a->status != 404))
 		return;
 	s->retry_ms = 0;

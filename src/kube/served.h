@@ -18,6 +18,7 @@ struct served {
 	bool asked;
 	bool stale; /* the request under way predates served_again */
 	uint64_t retry_ms;
+	char why[360]; /* the last failure; "": it goes well */
 };
 
 /* To be called a few times a second. */

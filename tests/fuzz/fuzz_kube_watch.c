@@ -59,6 +59,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	MUST(objects_open(&o, fake_api(), &err));
 	objects_select(o, &rules);
+	objects_bundles(o, size % 2 == 0 ? NULL : "v1");
 	MUST(objects_want(o, pem, &err));
 	MUST(pods_open(&p, fake_api(), on_sign, NULL, &err));
 	pods_served(p, "v1");

@@ -58,7 +58,7 @@ must "and is approved" node_approve west
 check "it starts to issue" node_wait west 12
 same "revoke --wait all names the tenant" '[false,["east/tenant"]]' "$(lacking_after cart)"
 check "also in a warning" grep 'CRLs did not reach 1 namespace: east/tenant' "$T/warning"
-expect 0 "and its text claims no more" 'but 1 namespace does not have it' \
+expect 0 "and its text claims no more" 'did not reach every namespace' \
 	quorate revoke "$(identity shop cart)" --wait all
 
 rotate=(quorate root rotate --passphrase-file "$T/passphrase")

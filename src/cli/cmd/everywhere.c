@@ -65,55 +65,146 @@ bool everywhere_is_out(json_t *view, uint64_t index, enum everywhere_what what)
 	return true;
 }
 
-/* A node of 1.0 names none, and waits for all.  False: memory is short. */
-static bool add_lacking(
-    json_t *view, enum everywhere_what what, json_t *lacking)
+/* 1.0 has no `lacking`.  Its alarm tells that it leaves a mesh to another CA.
+ * False: it does not answer, or memory is short. */
+static bool add_lacking_1_0(struct client *c, size_t server, json_t *found)
 {
-	json_t *all = json_object_get(view, "lacking"), *name;
+	json_t *status, *row;
+	bool ok = true;
+	char name[80];
 	size_t i;
 
-	json_array_foreach(
-	    json_object_get(all, what == EVERYWHERE_ROOTS ? "roots" : "crls"),
-	    i, name)
+	if (client_get_json_at(c, server, "/v1/status", &status, NULL) != E_OK)
+		return false;
+	snprintf(name, sizeof(name), "%.63s/*", output_string(status, "cluster"));
+	json_array_foreach(json_object_get(status, "alarms"), i, row)
 	{
-		if (json_is_string(name) &&
-		    json_array_append(lacking, name) != 0)
-			return false;
+		if (json_is_string(row) &&
+		    strstr(json_string_value(row), "migrate plan") != NULL)
+		ok = json_object_set_new(
+			 found, name, json_string("other_ca")) == 0;
 	}
-	return true;
+	json_decref(status);
+	return ok;
+}
+
+/* found: from names to reasons.  False: memory is short. */
+static bool add_lacking(
+    const json_t *lacking, enum everywhere_what what, json_t *found)
+{
+	const char *key = what == EVERYWHERE_ROOTS ? "roots" : "crls";
+	json_t *why = json_object_get(json_object_get(lacking, "why"), key);
+
+	return !json_is_object(why) || json_object_update(found, why) == 0;
 }
 
 static bool node_is_out(struct client *c, size_t server, uint64_t index,
-    enum everywhere_what what, json_t *lacking)
+    enum everywhere_what what, json_t *found)
 {
 	json_t *view;
 	bool out =
 	    client_get_json_at(c, server, "/v1/view", &view, NULL) == E_OK &&
-	    everywhere_is_out(view, index, what) &&
-	    add_lacking(view, what, lacking);
+	    everywhere_is_out(view, index, what);
 
+	if (out && json_object_get(view, "lacking") != NULL)
+		out =
+		    add_lacking(json_object_get(view, "lacking"), what, found);
+	else if (out && what != EVERYWHERE_ROOTS &&
+		 json_is_integer(json_object_get(view, "published")))
+		out = add_lacking_1_0(c, server, found);
 	json_decref(view);
 	return out;
 }
 
-static void warn_lacking(
-    FILE *f, const json_t *lacking, enum everywhere_what what)
-{
-	size_t n = json_array_size(lacking);
+/* The last row is for a reason of a later release. */
+static const struct reason {
+	const char *word, *unit, *text;
+} reasons[] = {
+    {"protocols_only", "cluster",
+	"Its node serves enrollment protocols only, and writes nothing for a "
+	"mesh."},
+    {"other_ca", "cluster",
+	"Its mesh trusts another CA (`quorate status` shows what to do)."},
+    {"migrating", "cluster",
+	"Its mesh is migrating from another CA (`quorate migrate plan` shows "
+	"the remaining steps)."},
+    {"none_selected", "cluster",
+	"Its node's selectors and exclusions leave no namespace."},
+    {"outdated", "cluster", "Another program distributes older ones there."},
+    {"refused", "namespace",
+	"Each refuses the ConfigMap (`quorate status` shows why)."},
+    {"excluded", "namespace",
+	"Each is excluded and still has an old ConfigMap."},
+    {"overwritten", "namespace",
+	"Another program keeps overwriting the ConfigMap (`quorate status` "
+	"names it)."},
+    {NULL, "place", "`quorate status` shows why."}};
 
+static const struct reason *reason_of(const json_t *word)
+{
+	const struct reason *r = reasons;
+
+	while (r->word != NULL &&
+	       !(json_is_string(word) &&
+		   strcmp(r->word, json_string_value(word)) == 0))
+		r++;
+	return r;
+}
+
+static void warn_reason(
+    FILE *f, json_t *found, const struct reason *r, enum everywhere_what what)
+{
+	const char *name;
+	size_t n = 0, shown = 0;
+	json_t *word;
+
+	json_object_foreach(found, name, word)
+	{
+		n += reason_of(word) == r;
+	}
 	if (n == 0)
 		return;
-	fprintf(f,
-	    "quorate: warning: the current %s did not reach %zu namespace%s: ",
-	    what == EVERYWHERE_ROOTS ? "roots" : "CRLs", n, n == 1 ? "" : "s");
-	for (size_t i = 0; i < n && i < NAMED_MAX; i++) {
-		fputs(i > 0 ? ", " : "", f);
-		output_text(f, json_string_value(json_array_get(lacking, i)));
+	fprintf(f, "quorate: warning: the current %s did not reach %zu %s%s: ",
+	    what == EVERYWHERE_ROOTS ? "roots" : "CRLs", n, r->unit,
+	    n == 1 ? "" : "s");
+	json_object_foreach(found, name, word)
+	{
+		if (reason_of(word) != r || shown == NAMED_MAX)
+			continue;
+		fputs(shown++ > 0 ? ", " : "", f);
+		output_text(f, name);
 	}
-	if (n > NAMED_MAX)
-		fprintf(f, " and %zu more", n - NAMED_MAX);
-	fprintf(f, ". Each refuses the ConfigMap (`quorate status` shows why), "
-		   "or is excluded and still has an old one.\n");
+	if (n > shown)
+		fprintf(f, " and %zu more", n - shown);
+	fprintf(f, ". %s\n", r->text);
+}
+
+/* A rotation that went on would cut off every workload of a cluster whose roots
+ * are outdated. */
+static enum code report_lacking(FILE *f, json_t *found,
+    enum everywhere_what what, const char *done, json_t *lacking, struct err *e)
+{
+	enum code rc = E_OK;
+	const char *name;
+	json_t *word;
+
+	for (size_t i = 0; i < sizeof(reasons) / sizeof(reasons[0]); i++)
+		warn_reason(f, found, &reasons[i], what);
+	json_object_foreach(found, name, word)
+	{
+		const char *known = reason_of(word)->word;
+
+		if (json_array_append_new(lacking, json_string(name)) != 0)
+			return err_nomem(e);
+		if (known != NULL && strcmp(known, "outdated") == 0)
+			rc = err_set(e, E_CONFLICT,
+			    "%s, but %.70s lacks a root: give the output of "
+			    "`quorate bundle` to the program that distributes "
+			    "its roots (for istio-csr, as rootCAFile), and "
+			    "wait until its workloads have renewed",
+			    done, name);
+	}
+	return rc;
 }
 
 static enum code name_missing(struct client *c, const bool *published,
@@ -144,16 +235,21 @@ enum code everywhere_wait_lacking(struct session *s, uint64_t index,
 	bool published[SESSION_SERVERS_MAX] = {false};
 	struct client *c = NULL;
 	size_t missing;
-	json_t *view;
+	json_t *view, *found;
 	enum code rc = session_view(s, &view, e);
 
 	if (rc != E_OK || (rc = everywhere_client(s, view, &c, e)) != E_OK)
 		return rc;
+	found = json_object();
+	if (found == NULL) {
+		client_close(c);
+		return err_nomem(e);
+	}
 	do {
 		missing = 0;
 		for (size_t i = 0; i < client_servers(c); i++) {
 			published[i] = published[i] ||
-				       node_is_out(c, i, index, what, lacking);
+				       node_is_out(c, i, index, what, found);
 			missing += !published[i];
 		}
 		terminal_waits("Waiting for every node to publish the change");
@@ -161,7 +257,8 @@ enum code everywhere_wait_lacking(struct session *s, uint64_t index,
 			nanosleep(&pause, NULL);
 	} while (missing > 0 && clock_mono_ms() < until);
 	terminal_waited();
-	warn_lacking(s->err, lacking, what);
+	rc = report_lacking(s->err, found, what, done, lacking, e);
+	json_decref(found);
 	if (missing > 0)
 		rc = name_missing(c, published, patience_s, done, e);
 	client_close(c);

@@ -36,35 +36,48 @@ static void add_issuers(json_t *nodes, const struct ca_view *v)
 		    current_issuer(v, v->nodes[i].id));
 }
 
-/* NULL: memory is short. */
-static json_t *namespace_list(const struct buf *lines)
+/* Sets lacking[key] and why[key] from lines "NAME REASON".  False: memory is
+ * short. */
+static bool add_lacking(
+    json_t *lacking, json_t *why, const char *key, const struct buf *lines)
 {
-	struct span rest = buf_span(lines), name;
-	json_t *list = lines->failed ? NULL : json_array();
+	struct span rest = buf_span(lines), line;
+	json_t *names = json_array(), *reasons = json_object();
+	bool ok = !lines->failed;
 
-	while (list != NULL && span_line(&rest, &name))
-		if (json_array_append_new(list, json_span(name)) != 0) {
-			json_decref(list);
-			list = NULL;
-		}
-	return list;
+	while (ok && span_line(&rest, &line)) {
+		const uint8_t *space = memchr(line.p, ' ', line.len);
+		size_t n;
+
+		if (space == NULL)
+			continue;
+		n = (size_t)(space - line.p);
+		ok = json_array_append_new(
+			 names, json_span(span_of(line.p, n))) == 0 &&
+		     json_object_setn_new(reasons, (const char *)line.p, n,
+			 json_span(span_of(space + 1, line.len - n - 1))) == 0;
+	}
+	ok = json_object_set_new(lacking, key, names) == 0 && ok;
+	return json_object_set_new(why, key, reasons) == 0 && ok;
 }
 
 /* `published` without its exceptions would claim too much. */
 static enum code add_published(const struct front *f, json_t *o, struct err *e)
 {
 	struct buf roots = {0}, crls = {0};
-	int failed;
+	json_t *lacking = json_object(), *why = json_object();
+	bool ok;
 
 	json_set(o, "published", json_published(f->ops.published(f->ops.ctx)));
 	if (f->ops.lacking != NULL)
 		f->ops.lacking(f->ops.ctx, &roots, &crls);
-	failed = json_object_set_new(o, "lacking",
-	    json_pack("{s:o, s:o}", "roots", namespace_list(&roots), "crls",
-		namespace_list(&crls)));
+	ok = add_lacking(lacking, why, "roots", &roots) &&
+	     add_lacking(lacking, why, "crls", &crls);
+	ok = json_object_set_new(lacking, "why", why) == 0 && ok;
+	ok = json_object_set_new(o, "lacking", lacking) == 0 && ok;
 	buf_free(&roots);
 	buf_free(&crls);
-	return failed != 0 ? err_nomem(e) : E_OK;
+	return ok ? E_OK : err_nomem(e);
 }
 
 enum code view_get(struct exchange *x, struct err *e)

@@ -267,7 +267,8 @@ bool publish_serves(struct node *n)
 {
 	const struct ca_node *self = node_self(n);
 
-	return self != NULL && publish_keeps(n) && !another_serves(n, self);
+	return self != NULL && publish_keeps(n) && !another_serves(n, self) &&
+	       !n->datadir.config.kubernetes_protocols_only;
 }
 
 void publish_keep(struct node *n, const struct raft_status *st)

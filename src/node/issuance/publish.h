@@ -16,7 +16,7 @@ void publish_view(struct node *n); /* there is a newer one */
 void publish_keep(struct node *n, const struct raft_status *st);
 /* Does this node write to its cluster's API server, or is it ready to? */
 bool publish_keeps(struct node *n);
-/* And no other node of the cluster does. */
+/* And it is the one node of the cluster that writes for Istio. */
 bool publish_serves(struct node *n);
 /* Why files or ConfigMaps are not up to date, as an alarm; false: they are, or
  * there are none.  Any thread. */
@@ -24,7 +24,7 @@ bool publish_failing(struct node *n, char *why, size_t size);
 /* They have the state up to this index; UINT64_MAX: there are none.  Any
  * thread; ctx is the node. */
 uint64_t publish_upto(void *ctx);
-/* Except in these (kube_lacking), one CLUSTER/NAMESPACE a line.  Any thread. */
+/* Except in these (kube_lacking), a line "CLUSTER/NAMESPACE REASON" each.  Any thread. */
 void publish_lacking(void *ctx, struct buf *roots, struct buf *crls);
 void publish_subscribed(void *ctx); /* of front_ops */
 /* Ends the thread, before front_stop.  Others may still ask how far it is. */

@@ -3,6 +3,7 @@
 #include "node/core/node.h"
 #include "node/core/self.h"
 #include "node/kube/istiod.h"
+#include "node/kube/mesh_roots.h"
 #include "node/kube/pods.h"
 #include "node/kube/token_keys.h"
 #include "node/raft/proposals.h"
@@ -200,6 +201,8 @@ enum code pods_start(struct node *n, struct err *e)
 		.selectors_n = c->kubernetes_namespace_selectors.n,
 		.excluded = c->kubernetes_exclude_namespaces.v,
 		.excluded_n = c->kubernetes_exclude_namespaces.n},
+	    .protocols_only = c->kubernetes_protocols_only,
+	    .judge = mesh_roots_judge,
 	    .sign = on_pod,
 	    .vouches = istiod_vouches,
 	    .token_keys = token_keys_heard,

@@ -67,6 +67,7 @@ static void alarm_says(const char *word)
 void before_each(void)
 {
 	assert_int_equal(objects_open(&o, fake_api(), &err), E_OK);
+	objects_bundles(o, NULL);
 }
 
 void after_each(void)
@@ -495,7 +496,7 @@ TEST(a_lasting_refusal_holds_up_nothing_and_stays_an_alarm)
 	assert_true(objects_are_current(o));
 	alarm_says("namespace shop refuses");
 	alarm_says("exceeded quota");
-	lacking_are(CONTENT_CRLS, "shop\n");
+	lacking_are(CONTENT_CRLS, "shop refused\n");
 	lacking_are(CONTENT_ROOTS, "");
 	later(32000);
 	fake_answer(SHOP_CRLS, 200, WRITTEN("13"));
@@ -511,7 +512,7 @@ TEST(a_webhook_that_is_down_is_given_longer)
 	assert_false(objects_are_current(o));
 	refuse(SHOP_CRLS, 500, 1);
 	assert_true(objects_are_current(o));
-	lacking_are(CONTENT_CRLS, "shop\n");
+	lacking_are(CONTENT_CRLS, "shop refused\n");
 }
 
 TEST(throttling_and_a_bad_token_are_no_namespaces_refusal)
@@ -540,7 +541,7 @@ TEST(one_that_accepts_older_crls_still_lacks_the_new_ones)
 	later(32000);
 	want("ROOT\n", "CRL 2\n");
 	fake_answer(SHOP_CRLS, 200, WRITTEN("12"));
-	lacking_are(CONTENT_CRLS, "shop\n");
+	lacking_are(CONTENT_CRLS, "shop refused\n");
 	fake_answer(SHOP_CRLS, 200, WRITTEN("13"));
 	lacking_are(CONTENT_CRLS, "");
 }
@@ -568,6 +569,79 @@ TEST(slow_refusals_leave_room_for_other_namespaces)
 	want("ROOT\n", "CRL 2\n");
 	fake_answer(SHOP_CRLS, 200, WRITTEN("12"));
 	assert_true(objects_are_current(o));
+}
+
+TEST(one_whose_crls_are_overwritten_again_and_again_lacks_them)
+{
+	one_at_11();
+	assert_true(fake_tell(
+	    WATCH_CRLS, EVENT("MODIFIED", "12", BY("pilot-discovery"))));
+	objects_tick(o);
+	fake_answer(CRLS, 200, WRITTEN("13"));
+	lacking_are(CONTENT_CRLS, "");
+	assert_true(fake_tell(
+	    WATCH_CRLS, EVENT("MODIFIED", "14", BY("pilot-discovery"))));
+	lacking_are(CONTENT_CRLS, "shop overwritten\n");
+}
+
+/* ---- Beside a program that distributes the roots ---- */
+
+#define BUNDLES "istio.io:istiod-ca:root-cert"
+#define WITH_OUR_ROOT "]},\"data\":{\"root-cert.pem\":\"ROOT\\n\"}}"
+
+static unsigned judge(void *ctx, struct span roots)
+{
+	(void)ctx;
+	return span_eq_str(roots, "ROOT\n") ? 0 : KUBE_NOT_OURS | KUBE_NO_CRL;
+}
+
+TEST(crls_wait_until_no_namespace_has_another_root)
+{
+	objects_judge(o, judge, NULL);
+	want("ROOT\n", "CRL\n");
+	found(TWO,
+	    LIST_OF(THEIRS("east", "cmd") WITH_ROOTS "," THEIRS("shop", "cmd")
+			WITH_OUR_ROOT,
+		"10"),
+	    NONE);
+	assert_int_equal(fake_asked_n("PATCH"), 0);
+	lacking_are(CONTENT_CRLS, "* other_ca\n");
+	lacking_are(CONTENT_ROOTS, "* other_ca\n");
+	assert_true(fake_tell(
+	    WATCH_ROOTS, "{\"type\":\"MODIFIED\",\"object\":" THEIRS(
+			     "east", "cmd") WITH_OUR_ROOT "}"));
+	objects_tick(o);
+	assert_int_equal(fake_asked_n("PATCH"), 2);
+	assert_int_equal(fake_asked_n(CRLS), 2);
+	assert_false(objects_are_current(o));
+	lacking_are(CONTENT_CRLS, "");
+	alarm_says(NULL);
+}
+
+TEST(nothing_is_written_before_istios_bundle_is_listed)
+{
+	objects_bundles(o, "v1");
+	want("ROOT\n", "CRL\n");
+	found(TWO, NONE, NONE);
+	assert_int_equal(fake_asked_n("PATCH"), 0);
+	assert_false(objects_are_current(o));
+	fake_answer(BUNDLES, 200, NONE);
+	objects_tick(o);
+	assert_int_equal(fake_asked_n("PATCH"), 6);
+}
+
+TEST(with_protocols_only_nothing_of_istios_is_read_or_written)
+{
+	objects_protocols_only(o);
+	objects_bundles(o, "v1");
+	want("ROOT\n", "CRL\n");
+	fake_answer("PATCH", 200, WRITTEN("11"));
+	later(60000);
+	assert_int_equal(fake_asked_n("istio"), 0);
+	assert_int_equal(fake_asked_n(NAMESPACES), 0);
+	assert_true(objects_are_current(o));
+	alarm_says(NULL);
+	lacking_are(CONTENT_CRLS, "* protocols_only\n");
 }
 
 /* ---- Which namespaces ---- */
@@ -630,6 +704,7 @@ TEST(selecting_none_is_an_alarm)
 	with_rules();
 	listed(TWO);
 	alarm_says("no namespace is selected");
+	lacking_are(CONTENT_CRLS, "* none_selected\n");
 }
 
 TEST(ours_in_an_unselected_one_are_updated_until_they_are_deleted)
@@ -659,10 +734,10 @@ TEST(another_mesh_may_take_over_an_unselected_one)
 TEST(ours_in_an_excluded_one_are_named_as_lacking)
 {
 	with_rules();
-	found(LIST_OF(NAMESPACE("old") "," NAMESPACE("gke-system"), "10"),
+	found(LIST_OF(NAMESPACE("old") "," NAMESPACE("gke-system") "," LABELED("shop", ON), "10"),
 	    LIST_OF(OURS("old"), "10"), NONE);
-	assert_int_equal(fake_asked_n("PATCH"), 0);
-	lacking_are(CONTENT_ROOTS, "old\n");
+	assert_int_equal(fake_asked_n("PATCH"), fake_asked_n("/shop/"));
+	lacking_are(CONTENT_ROOTS, "old excluded\n");
 }
 
 TEST(another_ca_counts_only_while_its_namespace_is_selected)
