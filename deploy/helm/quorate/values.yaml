@@ -16,6 +16,9 @@ witness: false
 # Let the node fill istiod's Secret istiod-tls.  Set it to false in a cluster without an istiod,
 # such as the remote of a primary-remote mesh, and leave that cluster out of the profile istiod.
 istiod: true
+# Serve enrollment protocols only, as beside istio-csr.  The node then writes none of
+# Istio's ConfigMaps and Secrets, and the cluster's mesh gets no CRLs from it.
+protocolsOnly: false
 # Istio ambient mode: let each ztunnel request certificates for the pods on its own machine.
 ambient: false
 # The namespace of the service account ztunnel.  Default: istio-system, or kube-system

@@ -42,6 +42,8 @@
 {{- fail (printf "fullnameOverride %q is invalid: use at most 52 lowercase letters, digits and -, start with a letter, and end with a letter or digit" $v.fullnameOverride) }}
 {{- else if and $v.image.digest (not (regexMatch "^(sha256:[0-9a-f]{64}|sha512:[0-9a-f]{128})$" $v.image.digest)) }}
 {{- fail (printf "image.digest %q is invalid: use sha256: and 64 lowercase hexadecimal digits, as `make image` prints it" $v.image.digest) }}
+{{- else if and $v.protocolsOnly $v.ambient }}
+{{- fail "protocolsOnly cannot be combined with ambient: a ztunnel that uses this node needs the roots and CRLs that it writes" }}
 {{- else if and $v.ztunnelNamespace (not $v.ambient) }}
 {{- fail "ztunnelNamespace has no effect without ambient mode: add --set ambient=true" }}
 {{- else if and $v.witness (or $v.remoteReader $v.remoteClusters) }}

@@ -40,6 +40,9 @@ kubernetes:
   identity: {{ include "quorate.identity" . }}
   load_balancer: {{ include "quorate.name" . }}-clusters
   service: {{ include "quorate.name" . }}
+  {{- if .Values.protocolsOnly }}
+  protocols_only: true
+  {{- end }}
   {{- if .Values.ambient }}
   node_agents: [{{ include "quorate.ztunnelNamespace" . }}/ztunnel]
   {{- end }}

@@ -42,6 +42,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata: {{- include "quorate.clusterMetadata" . | nindent 2 }}
 rules:
+{{- if not .Values.protocolsOnly }}
 - apiGroups: [""]
   resources: [namespaces]
   verbs: [list, watch]
@@ -61,9 +62,14 @@ rules:
   resourceNames: [istiod-tls]
   verbs: [list, watch, patch] # it watches the Secret to refill it after a GitOps sync
 {{- end }}
+{{- end }}
 - apiGroups: [certificates.k8s.io]
   resources: [clustertrustbundles]
-  resourceNames: ["quorate.io:workload:roots", "istio.io:istiod-ca:root-cert"]
+  resourceNames:
+  - quorate.io:workload:roots
+  {{- if not .Values.protocolsOnly }}
+  - istio.io:istiod-ca:root-cert
+  {{- end }}
   verbs: [patch] # every service account can already read them
 - apiGroups: [certificates.k8s.io]
   resources: [clustertrustbundles]
@@ -72,10 +78,12 @@ rules:
   resources: [signers] # sign: pod certificates; attest: trust bundles
   resourceNames: [quorate.io/workload]
   verbs: [sign, attest]
+{{- if not .Values.protocolsOnly }}
 - apiGroups: [certificates.k8s.io]
   resources: [signers]
   resourceNames: [istio.io/istiod-ca]
   verbs: [attest]
+{{- end }}
 - apiGroups: [certificates.k8s.io]
   resources: [podcertificaterequests]
   verbs: [list, watch]
