@@ -11,7 +11,7 @@ struct kube;
  * for who it is.  All are borrowed. */
 struct kube_pod {
 	const char *ns, *account; /* its namespace and service account */
-	const char *name, *uid;
+	const char *name, *uid, *machine;
 	struct span csr; /* DER; only its key counts */
 	const char *dns; /* names that it asks for, with commas between them */
 	uint64_t life_s; /* at most, from notBefore to notAfter */

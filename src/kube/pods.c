@@ -393,6 +393,7 @@ static void ask_sign(struct request *r)
 	    .account = text_of(r, "serviceAccountName"),
 	    .name = text_of(r, "podName"),
 	    .uid = text_of(r, "podUID"),
+	    .machine = text_of(r, "nodeName"),
 	    .dns =
 		text_in(json_object_get(r->spec, "unverifiedUserAnnotations"),
 		    DNS_NAMES),

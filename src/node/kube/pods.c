@@ -22,7 +22,7 @@ struct pod_issue {
 	void *request; /* src/kube's */
 	struct pki_csr csr;
 	char uri[CA_URI_MAX + 1], requester[CA_URI_MAX + 1];
-	char pod_name[254], pod_uid[64];
+	char pod_name[254], pod_uid[64], machine[254];
 	struct buf dns;
 	bool logged;           /* its refusal */
 	struct ca_issue issue; /* borrows from all of these */
@@ -114,7 +114,8 @@ static enum code ask(
 	    .cluster = span_str(c->cluster),
 	    .requester = span_str(i->requester),
 	    .pod_name = span_str(i->pod_name),
-	    .pod_uid = span_str(i->pod_uid)};
+	    .pod_uid = span_str(i->pod_uid),
+	    .machine = span_str(i->machine)};
 	rc = buf_check(&i->dns, e);
 	if (rc == E_OK)
 		rc = ca_ask_names(&i->issue, buf_span(&i->dns), e);
@@ -174,6 +175,7 @@ static void on_pod(void *ctx, const struct kube_pod *pod, void *request)
 	    "system:serviceaccount:%s:%s", pod->ns, pod->account);
 	snprintf(i->pod_name, sizeof(i->pod_name), "%s", pod->name);
 	snprintf(i->pod_uid, sizeof(i->pod_uid), "%s", pod->uid);
+	snprintf(i->machine, sizeof(i->machine), "%s", pod->machine);
 	rc = read_csr(i, pod, &e);
 	if (rc == E_OK)
 		rc = check_uid(i, pod, &e);
