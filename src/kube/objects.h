@@ -19,7 +19,8 @@ void objects_close(struct objects *o); /* after its api; NULL is fine */
 
 /* Before the first objects_tick; without it there are no rules. */
 void objects_select(struct objects *o, const struct kube_namespaces *rules);
-/* Before the first objects_tick: Istio's objects are neither read nor written. */
+/* Before the first objects_tick: Istio's objects are neither read nor written.
+ */
 void objects_protocols_only(struct objects *o);
 /* Before the first objects_tick; without it the incumbent's roots are all taken
  * for another CA's. */

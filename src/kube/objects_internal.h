@@ -65,11 +65,11 @@ struct objects {
 	struct incumbent incumbents[MAPS];
 	kube_judge_fn *judge;
 	void *judge_ctx;
-	unsigned flaws;       /* of the incumbent's roots: enum kube_flaw */
-	uint64_t judge_ms;    /* when that is due again; 0: it is out of date */
+	unsigned flaws;    /* of the incumbent's roots: enum kube_flaw */
+	uint64_t judge_ms; /* when that is due again; 0: it is out of date */
 	bool bundle_inherited; /* the incumbent created ISTIO_BUNDLE */
-	bool moving;          /* the mesh, from another CA to us */
-	struct place *places; /* by name */
+	bool moving;           /* the mesh, from another CA to us */
+	struct place *places;  /* by name */
 	size_t n, cap;
 	struct buf pem[CONTENTS];      /* empty: nothing is wanted yet */
 	struct buf body[KINDS];        /* as it is sent; empty: not made yet */

@@ -174,9 +174,8 @@ static bool all_refuse(const struct objects *o, enum kind map)
 bool objects_are_current(const struct objects *o)
 {
 	return (o->namespaces.complete || o->protocols_only) &&
-	       (objects_are_listed(o) || o->rests) &&
-	       objects_pending(o) == 0 && !all_refuse(o, ROOT_MAP) &&
-	       !all_refuse(o, CRL_MAP);
+	       (objects_are_listed(o) || o->rests) && objects_pending(o) == 0 &&
+	       !all_refuse(o, ROOT_MAP) && !all_refuse(o, CRL_MAP);
 }
 
 static bool selects_none(const struct objects *o)

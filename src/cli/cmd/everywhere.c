@@ -76,13 +76,14 @@ static bool add_lacking_1_0(struct client *c, size_t server, json_t *found)
 
 	if (client_get_json_at(c, server, "/v1/status", &status, NULL) != E_OK)
 		return false;
-	snprintf(name, sizeof(name), "%.63s/*", output_string(status, "cluster"));
+	snprintf(
+	    name, sizeof(name), "%.63s/*", output_string(status, "cluster"));
 	json_array_foreach(json_object_get(status, "alarms"), i, row)
 	{
 		if (json_is_string(row) &&
 		    strstr(json_string_value(row), "migrate plan") != NULL)
-		ok = json_object_set_new(
-			 found, name, json_string("other_ca")) == 0;
+			ok = json_object_set_new(
+				 found, name, json_string("other_ca")) == 0;
 	}
 	json_decref(status);
 	return ok;

@@ -24,7 +24,8 @@ bool publish_failing(struct node *n, char *why, size_t size);
 /* They have the state up to this index; UINT64_MAX: there are none.  Any
  * thread; ctx is the node. */
 uint64_t publish_upto(void *ctx);
-/* Except in these (kube_lacking), a line "CLUSTER/NAMESPACE REASON" each.  Any thread. */
+/* Except in these (kube_lacking), a line "CLUSTER/NAMESPACE REASON" each.  Any
+ * thread. */
 void publish_lacking(void *ctx, struct buf *roots, struct buf *crls);
 void publish_subscribed(void *ctx); /* of front_ops */
 /* Ends the thread, before front_stop.  Others may still ask how far it is. */

@@ -46,7 +46,8 @@ static void count(struct tally *t, const struct config *c,
 		t->next = true;
 	else if (listed && b->of == CA_BUNDLE_LAST)
 		t->last = true;
-	else if (!c->kubernetes_imported_crls_complete || !has_imported_crl(b, cert))
+	else if (!c->kubernetes_imported_crls_complete ||
+		 !has_imported_crl(b, cert))
 		t->without_crl = true;
 }
 

@@ -607,9 +607,9 @@ TEST(crls_wait_until_no_namespace_has_another_root)
 	assert_int_equal(fake_asked_n("PATCH"), 0);
 	lacking_are(CONTENT_CRLS, "* other_ca\n");
 	lacking_are(CONTENT_ROOTS, "* other_ca\n");
-	assert_true(fake_tell(
-	    WATCH_ROOTS, "{\"type\":\"MODIFIED\",\"object\":" THEIRS(
-			     "east", "cmd") WITH_OUR_ROOT "}"));
+	assert_true(fake_tell(WATCH_ROOTS,
+	    "{\"type\":\"MODIFIED\",\"object\":" THEIRS("east", "cmd")
+		WITH_OUR_ROOT "}"));
 	objects_tick(o);
 	assert_int_equal(fake_asked_n("PATCH"), 2);
 	assert_int_equal(fake_asked_n(CRLS), 2);
@@ -734,7 +734,9 @@ TEST(another_mesh_may_take_over_an_unselected_one)
 TEST(ours_in_an_excluded_one_are_named_as_lacking)
 {
 	with_rules();
-	found(LIST_OF(NAMESPACE("old") "," NAMESPACE("gke-system") "," LABELED("shop", ON), "10"),
+	found(LIST_OF(NAMESPACE("old") "," NAMESPACE("gke-system") "," LABELED(
+			  "shop", ON),
+		  "10"),
 	    LIST_OF(OURS("old"), "10"), NONE);
 	assert_int_equal(fake_asked_n("PATCH"), fake_asked_n("/shop/"));
 	lacking_are(CONTENT_ROOTS, "old excluded\n");
