@@ -3,6 +3,7 @@
 # ConfigMaps, then istiod in a ClusterTrustBundle.  The API server is real.  Both
 # programs are imitated by the requests that their source makes.
 # shellcheck disable=SC2317 # functions that check and expect call
+# shellcheck disable=SC2016 # variables of jq
 # shellcheck disable=SC2119 # peers_need gets no option
 set -u
 # shellcheck source=tests/lib.sh
@@ -110,14 +111,14 @@ same "proxies would reject its CRL, so none is written" '[false,["east/*"]]' "$(
 # ---- istiod's ClusterTrustBundle ----
 
 bundle_has() { # number of roots
-	kubectl get clustertrustbundle $bundle -o json |
+	kubectl get clustertrustbundle "$bundle" -o json |
 		holds --argjson n "$1" '[.spec.trustBundle | scan("BEGIN")] | length == $n'
 }
 bundle_is_old() {
-	kubectl get clustertrustbundle $bundle -o json | holds -j .spec.trustBundle | cmp - "$old"
+	kubectl get clustertrustbundle "$bundle" -o json | holds -j .spec.trustBundle | cmp - "$old"
 }
 istiod_writes() {
-	jq -n --arg name $bundle --rawfile roots "$old" '{apiVersion: "certificates.k8s.io/v1",
+	jq -n --arg name "$bundle" --rawfile roots "$old" '{apiVersion: "certificates.k8s.io/v1",
 		kind: "ClusterTrustBundle", metadata: {name: $name},
 		spec: {signerName: "istio.io/istiod-ca", trustBundle: $roots}}' |
 		kubectl create --field-manager=pilot-discovery -f -
@@ -146,11 +147,18 @@ must "the old CA is withdrawn" quorate root withdraw "${root[@]}"
 check "the bundle has one root" wait_for 10 bundle_has 1
 same "and a revocation reaches the cluster" '[true,[]]' "$(revoked h)"
 
+# ---- istio-csr comes second ----
+
+overwrites_until_alarm() {
+	istio_csr_writes east "$old" shop && alarms east 'keeps overwriting.*protocolsOnly=true'
+}
+check "the alarm names the chart's value" wait_for 10 overwrites_until_alarm
+
 # ---- A root rotation beside istio-csr ----
 
 must "the node stops" node_stop east
 must "istio-csr replaces its ConfigMaps" delete_all istio-ca-root-cert
-must "and there is no bundle" kubectl delete clustertrustbundle $bundle
+must "and there is no bundle" kubectl delete clustertrustbundle "$bundle"
 must "with our root" istio_csr_writes east "$T/ours.pem" default shop
 node_start east
 must "the node starts" node_wait east

@@ -2,6 +2,7 @@
 # The commands of docs/how-to/replace-ejbca.md, from the page itself, with a node
 # that is installed before istio-csr.  The API server is real and the pod runs.
 # shellcheck disable=SC2317 # functions that check and expect call
+# shellcheck disable=SC2016 # variables of jq
 # shellcheck disable=SC2119 # network_new and peers_need get no option
 set -u
 # shellcheck source=tests/lib.sh
