@@ -3,8 +3,11 @@
 #
 #   kubectl apply -f deploy/istio/gateway-api.yaml
 #
-# There is one ConfigMap per GatewayClass. Istio merges it into each Deployment of
-# that class.
+# Istio merges one ConfigMap per GatewayClass into the Deployments of that class: the
+# oldest. It ignores the others without a warning. If a class has defaults of yours,
+# also from the istiod chart's value gatewayClasses, add the volume and the mount to
+# those and leave out the ConfigMap here. `quorate doctor` finds such a conflict and
+# prints the commands that merge the two.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -33,6 +36,28 @@ metadata:
   name: quorate-waypoints
   namespace: istio-system
   labels: {gateway.istio.io/defaults-for-class: istio-waypoint}
+data:
+  deployment: |
+    spec:
+      template:
+        spec:
+          containers:
+          - name: istio-proxy
+            volumeMounts:
+            - name: istio-ca-crl
+              mountPath: /var/run/secrets/istio/crl
+              readOnly: true
+          volumes:
+          - name: istio-ca-crl
+            configMap:
+              name: istio-ca-crl
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: quorate-east-west-gateways
+  namespace: istio-system
+  labels: {gateway.istio.io/defaults-for-class: istio-east-west}
 data:
   deployment: |
     spec:

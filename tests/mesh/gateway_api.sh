@@ -18,6 +18,7 @@ istio_install() {
 			--namespace istio-system --create-namespace &&
 		helm install istiod "$charts/istio-control/istio-discovery" --kube-context east \
 			--namespace istio-system --set env.PILOT_ENABLE_AMBIENT=true \
+			--set env.AMBIENT_ENABLE_MULTI_NETWORK=true \
 			--set global.hub=none,global.tag=none &&
 		pod_of_set east istio-system/istiod deployment &&
 		pod_start istiod east istio-system/istiod-0 $NET.111
@@ -42,6 +43,8 @@ must "istiod" istio_install
 must "each class is told to" kubectl --context east apply -f "$ROOT/deploy/istio/gateway-api.yaml"
 must "a gateway" gateway istio 80 HTTP
 must "a waypoint" gateway istio-waypoint 15008 HBONE
+must "an east-west gateway" gateway istio-east-west 15008 HBONE
 check "the gateway mounts CRLs" wait_for 60 mounts_crl istio-istio
 check "so does the waypoint" wait_for 60 mounts_crl istio-waypoint
+check "and the east-west gateway" wait_for 60 mounts_crl istio-east-west
 finish
