@@ -12,7 +12,8 @@ enum cli_exit {
 	EXIT_FAILED = 1,
 	EXIT_USAGE = 2,
 	EXIT_UNKNOWN = 3, /* of the outcome */
-	EXIT_NOBODY = 4   /* done, and it met no certificate */
+	EXIT_NOBODY = 4,  /* done, and it met no certificate */
+	EXIT_PROBLEMS = 5 /* doctor ran, and found some */
 };
 
 struct cli_option {
@@ -41,7 +42,7 @@ extern const struct cli_command cli_init[], cli_token[], cli_join[],
     cli_export[], cli_operator[], cli_head[], cli_revoke[], cli_blocked[],
     cli_crl[], cli_root[], cli_federate[], cli_migrate[], cli_audit[],
     cli_trust[], cli_log[], cli_recover[], cli_snapshot[], cli_sign[],
-    cli_submit[], cli_page[], cli_upgrade[], cli_completion[];
+    cli_submit[], cli_page[], cli_upgrade[], cli_doctor[], cli_completion[];
 
 /* The i-th of them, NULL past the last; what every command takes: help and
  * the manual page are made from these. */

@@ -7,14 +7,14 @@ set -u
 world_new
 tried=" "
 
-# The output is JSON, and the expression holds for it.
+# The output is JSON, and the expression holds for it.  STATUS: the exit status, if not 0.
 gives() { # jq-expression command words...
 	local filter=$1 said status=0
 	shift
 	tried+="$1 "
 	case ${2-} in [a-z]*) tried+="$1-$2 " ;; esac
 	said=$(q "$@" -o json 2>"$T/err") || status=$?
-	if [ "$status" -eq 0 ] && jq -se "length == 1 and (.[0] | $filter)" \
+	if [ "$status" -eq "${STATUS:-0}" ] && jq -se "length == 1 and (.[0] | $filter)" \
 		<<<"$said" >/dev/null; then
 		ok "$1 ${2-}: $filter"
 	else
@@ -106,6 +106,9 @@ jq -n '{items: [{metadata: {name: "istiod"}}]}' >"$T/kubectl/deployments---selec
 jq -n '{data: {mesh: "trustDomain: quorate.test"}}' >"$T/kubectl/configmap-istio"
 PATH=$T/kubectl:$PATH gives '.context == "east" and (.steps | length) > 0' \
 	migrate plan --kube-context east
+PATH=$T/kubectl:$PATH STATUS=5 gives "$(fields context complete components) and .problems > 0 and
+	(.findings[0] | $(fields number check severity message affects fix commands))" \
+	doctor --kube-context east
 gives '.profile == "web" and .removed == false' \
 	profile set web --account shop/cart --dns cart.shop.svc
 gives "length == 1 and (.[0] | $(fields name accounts dns clusters))" profile list

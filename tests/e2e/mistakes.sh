@@ -71,6 +71,9 @@ openssl req -new -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes \
 	-addext "subjectAltName=URI:$(identity shop admin)" 2>/dev/null
 expect 1 "a CSR with somebody else's name" "a URI other than.*$(identity shop cart)" \
 	q request --csr "$T/other.csr" --token-file "$tok"
+expect 2 "doctor without a cluster" '--kube-context' q doctor
+expect 2 "doctor with a version that is none" 'assume-version latest: expected' \
+	q doctor --kube-context east --assume-version latest
 expect 1 "a CSR that is none" 'CSR' \
 	q request --csr "$tok" --token-file "$tok"
 head -c 400000 /dev/zero | base64 >"$T/large.csr"

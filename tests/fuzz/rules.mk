@@ -15,7 +15,8 @@ FUZZ_HELP_envelope := $(FUZZ_HELP_wire_entry)
 FUZZ_TARGETS += jwks:auth config:config join_token:client token:auth restore:pki
 FUZZ_TARGETS += mesh_seal:mesh signer_feed:signer join_request:cli
 FUZZ_TARGETS += log_proof:cli declared:cli tile:ca audit:audit witness:client
-FUZZ_TARGETS += rsa_file:signer selector:base
+FUZZ_TARGETS += rsa_file:signer
+FUZZ_TARGETS += yaml_json:cli doctor_maps:cli selector:base
 FUZZ_TARGETS += proxy:http http1:http kube_watch:kube kubeconfig:kube
 FUZZ_HELP_kube_watch := tests/unit/kube/fake.c
 # Entries that are signed, and applied with the real cryptography.

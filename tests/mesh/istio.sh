@@ -107,6 +107,13 @@ must "east has a gateway" gateway
 must "those of the Gateway API are seen to" typed gateway-api.yaml
 must "the gateway may ask the server, too" only '*'
 check "it leads to the server in west" wait_for 60 enter
+no_findings() { # cluster; the images here have no version in their tags
+	q doctor --kube-context "$1" --assume-version 1.31 -o json |
+		holds '(.findings | if . == [] then true else error end) and
+			all(.components[]; .revocation == "yes") and any(.components[]; .namespace == "shop")'
+}
+check "doctor finds nothing in east" no_findings east
+check "nor in west" no_findings west
 
 # ---- New issuers, and without its own node ----
 
@@ -180,6 +187,7 @@ check "its sidecar is ready" wait_for 60 pod_ready east shop/box
 check "it reaches the server" wait_for 60 ask east $NET.124
 expect 0 "and is known there, too" "URI=spiffe://$TRUST_DOMAIN/ns/shop/sa/box" ask east $NET.124
 check "and has never asked for one" grep -q 'file mounted certificates' "$T/log/box"
+check "doctor still finds nothing" no_findings east
 
 check "that was the page, in its order" all_typed "$TUTORIAL" 1.
 finish

@@ -1,0 +1,37 @@
+/* pem_compare.h -- Compares the roots, CRLs and certificates in a cluster with
+ * what the CA publishes.  OpenSSL parses them; at most PEM_BLOCKS_MAX blocks of
+ * a text count.  Signatures are not verified: this finds mistakes, and whoever
+ * can forge a ConfigMap can as well remove its mount. */
+#ifndef QUORATE_CLI_DOCTOR_PEM_COMPARE_H
+#define QUORATE_CLI_DOCTOR_PEM_COMPARE_H
+
+#include "base/buf.h"
+
+#define PEM_BLOCKS_MAX 1024
+
+/* Of several faults, the first in this list is reported. */
+enum pem_state {
+	PEM_MISSING,    /* the text is empty */
+	PEM_MALFORMED,  /* it has no block, or one that does not parse */
+	PEM_FOREIGN,    /* nothing in it is the CA's */
+	PEM_EXPIRED,    /* a CRL, or the certificate */
+	PEM_INCOMPLETE, /* it lacks a root, a CA's CRL, or the DNS name */
+	PEM_BEHIND,     /* a CRL lacks a revocation; a root is not published */
+	PEM_OLD,        /* a CRL was replaced long ago by one that adds none */
+	PEM_UNCOMPARED, /* well-formed, but the CA's could not be read */
+	PEM_CURRENT
+};
+
+/* published: PEM; empty if the CA could not be read. */
+enum pem_state pem_compare_roots(struct span text, struct span published);
+enum pem_state pem_compare_crls(
+    struct span text, struct span published, uint64_t now_s);
+/* text is a server's chain.  It must be valid now for the DNS name, and lead to
+ * one of the roots. */
+enum pem_state pem_compare_serving(
+    struct span text, struct span roots, const char *name, uint64_t now_s);
+
+/* E_UNSUPPORTED: ztunnel cannot parse one of these CRLs. */
+enum code pem_check_for_ztunnel(struct span text, struct err *e) MUST_CHECK;
+
+#endif
