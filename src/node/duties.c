@@ -281,7 +281,8 @@ void duties_run(struct node *n)
 	snapshot_out_tick(n);
 	api_cert_check(n);
 	token_keys_check(n);
-	istiod_check(n);
+	if (n->datadir.config.kubernetes_istiod)
+		istiod_check(n);
 	responders_check(n);
 	set_gauges(n, &st);
 	set_time_gauges(n);

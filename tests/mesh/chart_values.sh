@@ -60,6 +60,8 @@ expect 0 "by default the node may write istiod-tls" 'resourceNames: \[istiod-tls
 expect 0 "also if the value is absent, as with --reuse-values" 'resourceNames: \[istiod-tls\]' \
 	render --set istiod=null
 check "with istiod=false it may not" prints_no istiod-tls render --set istiod=false
+expect 0 "and the node is told so" '^  istiod: false$' node_yaml --set istiod=false
+check "by default node.yaml lacks the key, which 1.0 would refuse" prints_no istiod node_yaml
 
 # ---- Which namespaces get the ConfigMaps ----
 

@@ -50,8 +50,8 @@ envoy_admin() { # address path
 carried() { # gateway's address, service: it has passed connections through by their SNI
 	envoy_admin "$1" clusters | grep -E "^outbound_\.8000_\._\.$2\.shop\..*::cx_total::[1-9]"
 }
-signed_by() { # account cluster: all of its certificates are from that cluster's node
-	q cert find "$(identity shop "$1")" -o json | holds --argjson list "$(q issuer list -o json)" --arg c "$2" \
+issued_by() { # identity cluster: all of its certificates are from that cluster's node
+	q cert find "$1" -o json | holds --argjson list "$(q issuer list -o json)" --arg c "$2" \
 		'length > 0 and all(.[]; .issuer | IN($list.issuers[] | select(.name == $c).key_id))'
 }
 
@@ -70,8 +70,8 @@ check "the remote has no istiod and no istiod-tls" prints_no '^deployment.*istio
 	kubectl --context remote --namespace istio-system get deployments,secrets -o name
 expect 1 "and its node may not write that Secret" '^no$' kubectl --context remote --namespace istio-system \
 	auth can-i patch secret/istiod-tls --as system:serviceaccount:quorate-system:quorate
-check "the remote's node signed for the remote's pod" signed_by cart remote
-check "the primary's node signed for the primary's" signed_by till primary
+check "the remote's node signed for the remote's pod" issued_by "$(identity shop cart)" remote
+check "the primary's node signed for the primary's" issued_by "$(identity shop till)" primary
 check "the remote reaches the primary" wait_for 30 ask remote "$cart"
 expect 0 "with mTLS" "URI=$(identity shop cart)" ask remote "$cart"
 check "the primary reaches the remote" wait_for 30 till_asks_cart
@@ -97,6 +97,10 @@ check "the webhook trusts the next root too" wait_for 30 webhook_trusts "$T/admi
 for node in primary remote south; do
 	check "the node in $node has no alarm" alarm_over $node .
 done
+
+must "the profile istiod includes the remote by mistake" q profile set istiod --cluster primary,remote
+check "the remote's node still has no alarm" stays 4 alarm_over remote .
+check "and has requested no certificate for istiod" issued_by "$(identity istio-system istiod)" primary
 
 # ---- Revocation ----
 
@@ -126,7 +130,7 @@ must "Envoys subscribe to CRLs" typed_shared revocation.yaml
 must "the remote's node stops" node_stop remote
 must "another pod starts in the remote" remote_workload remote bag "$bag"
 check "its sidecar is ready" wait_for 60 pod_ready remote shop/bag
-check "the primary's node signed for it" signed_by bag primary
+check "the primary's node signed for it" issued_by "$(identity shop bag)" primary
 check "it reaches the primary" wait_for 30 ask remote "$bag"
 must "the primary's workload is revoked" q revoke "$(identity shop till)"
 check "the remote's pod refuses it" wait_for 30 finds_revoked bag ask remote "$bag"

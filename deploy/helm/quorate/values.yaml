@@ -14,7 +14,7 @@ address: ""
 # Two clusters need one at a third site to survive the loss of either.
 witness: false
 # Let the node fill istiod's Secret istiod-tls.  Set it to false in a cluster without an istiod,
-# such as the remote of a primary-remote mesh, and leave that cluster out of the profile istiod.
+# such as the remote of a primary-remote mesh.  The node then has no access to that Secret.
 istiod: true
 # Serve enrollment protocols only, as beside istio-csr.  The node then writes none of
 # Istio's ConfigMaps and Secrets, and the cluster's mesh gets no CRLs from it.

@@ -40,6 +40,9 @@ kubernetes:
   identity: {{ include "quorate.identity" . }}
   load_balancer: {{ include "quorate.name" . }}-clusters
   service: {{ include "quorate.name" . }}
+  {{- if eq (toString .Values.istiod) "false" }}
+  istiod: false
+  {{- end }}
   {{- if .Values.protocolsOnly }}
   protocols_only: true
   {{- end }}
