@@ -29,8 +29,11 @@ again() { # option...
 		--listen "${ADDR[next]}" --passphrase-file "$T/passphrase" "$@"
 }
 node_name next
+echo $NET.200:443 >>"$T/admin/servers" # as for a load balancer
+cp "$T/admin/servers" "$T/servers"
 expect 0 "it says what may be missing" 'you must repeat them' again
 check "and makes nothing" not test -e "$T/next"
+check "nor changes the operator's servers" cmp "$T/servers" "$T/admin/servers"
 
 # A letter of a name, the end cut off, another head: nothing of that is taken.
 cp "$T/saved" "$T/changed"
@@ -44,7 +47,7 @@ check "and nothing is left behind" not compgen -G "$T/next*"
 expect 0 "a new node has the log" 'The backup is restored' again --yes
 node_start next
 must "it is ready" node_wait next 30
-export QUORATE_SERVER=${ADDR[next]}:8444
+same "the operator asks it, and no lost node" "$(at next) $NET.200:443" "$(xargs <"$T/admin/servers")"
 check "who had a certificate gets the next one" request "$T/after" "$tok"
 check "its chain holds" chain_verify "$T/after"
 curl -sS --noproxy '*' "http://${ADDR[next]}:8080/crl.pem" -o "$T/crls"

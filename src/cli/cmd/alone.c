@@ -59,6 +59,8 @@ static enum code take(struct session *s, struct alone *one,
 	if (rc == E_OK)
 		rc = alone_take(one, e);
 	if (rc == E_OK)
+		lost_servers(s, v, ca_view_node(v, f->node));
+	if (rc == E_OK)
 		rc = lost_forget(s, v, e);
 	free(c);
 	return rc;

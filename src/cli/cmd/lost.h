@@ -16,6 +16,10 @@ uint64_t lost_trust(const struct session *s, const struct ca_view *v);
 /* Then the folder forgets them, or it would take the log for a lie. */
 enum code lost_forget(
     const struct session *s, const struct ca_view *v, struct err *e) MUST_CHECK;
+/* The file `servers` names the node that stays, and none of v's other nodes.
+ * The recovery is done by then, so a failure is only a warning. */
+void lost_servers(const struct session *s, const struct ca_view *v,
+    const struct ca_node *stays);
 /* Orders that remove every member but that one, each decided on the state
  * behind the one before; the first begins with the n commands of c. */
 enum code lost_order(const struct session *s, const struct ca_view *v,

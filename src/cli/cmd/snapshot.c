@@ -425,6 +425,8 @@ static enum code finish(struct restoring *w, struct err *e)
 	if (rc == E_OK && yes)
 		rc = restore_take(w->r, e);
 	if (rc == E_OK && yes)
+		lost_servers(w->s, v, self);
+	if (rc == E_OK && yes)
 		rc = lost_forget(w->s, v, e);
 	if (rc != E_OK)
 		return rc;

@@ -167,16 +167,23 @@ json_t *view_live(json_t *view, const char *list)
 	return json_object_get(view, name);
 }
 
+bool server_name(struct span host, uint32_t port, char *out, size_t size)
+{
+	return host.len > 0 &&
+	       snprintf(out, size,
+		   memchr(host.p, ':', host.len) != NULL ? "[%.*s]:%u"
+							 : "%.*s:%u",
+		   SPAN_ARG(host), port) < (int)size;
+}
+
 bool view_node_server(json_t *node, char *out, size_t size)
 {
 	json_t *names = json_object_get(node, "api_addresses");
 	const char *host = json_string_value(json_array_get(names, 0));
 
-	if (host == NULL || host[0] == '\0')
-		return false;
-	return snprintf(out, size,
-		   strchr(host, ':') != NULL ? "[%s]:%d" : "%s:%d", host,
-		   (int)output_number(node, "api_port")) < (int)size;
+	return host != NULL &&
+	       server_name(span_str(host),
+		   (uint32_t)output_number(node, "api_port"), out, size);
 }
 
 static size_t host_len(const char *s)

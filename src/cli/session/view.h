@@ -28,6 +28,8 @@ uint64_t view_next_node(json_t *view); /* ids are never used twice */
 json_t *view_live(json_t *view, const char *list);
 /* HOST:PORT by the first name of its API certificate; false: it has none. */
 bool view_node_server(json_t *node, char *out, size_t size);
+/* As a line of the file `servers`.  False: there is no host, or no room. */
+bool server_name(struct span host, uint32_t port, char *out, size_t size);
 bool server_same_host(const char *a, const char *b);
 /* Texts of a JSON list; spans borrow.  Returns how many, at most max. */
 size_t view_spans(const json_t *list, struct span *out, size_t max);
