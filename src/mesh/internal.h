@@ -70,6 +70,7 @@ struct link {
 	struct link *next;
 	struct mesh *mesh;
 	uint64_t peer;
+	bool former; /* constant: one lane, slow dials, no events */
 	char address[MESH_ADDRESS_MAX + 1];
 	struct lane lanes[MESH_CHANNELS];
 };
@@ -79,7 +80,9 @@ struct peer {
 	uint8_t public[MESH_KEY_LEN];
 	struct seal_keys keys;
 	struct link *link; /* NULL: not dialled */
+	bool former;
 	uint64_t heard_ms;
+	struct mesh_note note;
 	struct window windows[MESH_CHANNELS];
 	struct queued {
 		size_t count, bytes;
@@ -149,7 +152,7 @@ enum code mesh_nng_error(struct err *e, int rv, const char *what);
 /* E_INVAL: not a host and a port below 65535. */
 enum code mesh_address_check(struct span address, struct err *e) MUST_CHECK;
 enum code mesh_link_open(struct mesh *m, uint64_t peer, struct span address,
-    struct link **out, struct err *e) MUST_CHECK;
+    bool former, struct link **out, struct err *e) MUST_CHECK;
 void mesh_link_close(struct link *l); /* NULL is fine */
 void mesh_lane_hurry(struct lane *lane);
 /* Send one frame, or free it.  heard_ms: when the peer was heard last. */
@@ -166,8 +169,8 @@ void mesh_inlet_stop(struct inlet *in);
 
 /* ---- receive.c: the inlets' threads ---- */
 
-/* Open a frame and queue it.  The peer whose key it shows; 0: nobody's, or what
- * was heard before. */
+/* Open a frame and queue it.  The peer whose key it shows; 0: nobody's, a
+ * former peer's, or what was heard before. */
 uint64_t mesh_open(struct inlet *in, struct span sealed);
 bool mesh_knows(struct mesh *m, uint64_t peer);
 /* Count it, and say so now and then. */

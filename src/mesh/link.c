@@ -24,6 +24,7 @@
 
 #define RECONNECT_MIN_MS 50
 #define RECONNECT_MAX_MS 500
+#define RECONNECT_FORMER_MS 3000 /* however the last connection ended */
 #define DIAL_MS 1000 /* each of: resolving and connecting, both greetings */
 /* A connection is dropped when nothing could be written for so long, or when
  * we write and hear nothing from the peer: after a partition a new connection
@@ -75,6 +76,8 @@ static void tell(struct lane *lane, bool *what)
 {
 	struct mesh *m = lane->link->mesh;
 
+	if (lane->link->former)
+		return;
 	*what = true;
 	m->link_events = true;
 	mesh_signal(m);
@@ -144,7 +147,8 @@ static void work_hear(struct lane *lane)
 
 static void work_retry(struct lane *lane)
 {
-	nng_duration half = lane->backoff / 2;
+	nng_duration half =
+	    (lane->link->former ? RECONNECT_FORMER_MS : lane->backoff) / 2;
 
 	if (lane->stream != NULL)
 		nng_stream_close(lane->stream);
@@ -443,8 +447,9 @@ static void link_free(struct link *l)
 }
 
 enum code mesh_link_open(struct mesh *m, uint64_t peer, struct span address,
-    struct link **out, struct err *e)
+    bool former, struct link **out, struct err *e)
 {
+	int channels = former ? MESH_MESSAGES + 1 : MESH_CHANNELS;
 	struct link *l = calloc(1, sizeof(*l));
 	enum code rc;
 
@@ -452,8 +457,9 @@ enum code mesh_link_open(struct mesh *m, uint64_t peer, struct span address,
 		return err_nomem(e);
 	l->mesh = m;
 	l->peer = peer;
+	l->former = former;
 	memcpy(l->address, address.p, address.len);
-	for (int c = 0; c < MESH_CHANNELS; c++) {
+	for (int c = 0; c < channels; c++) {
 		l->lanes[c].link = l;
 		l->lanes[c].channel = (enum mesh_channel)c;
 		if ((rc = lane_open(&l->lanes[c], e)) != E_OK) {

@@ -205,24 +205,37 @@ static bool same_address(const struct peer *p, struct span address)
 			       : address.len == 0;
 }
 
-static enum code peer_redial(
-    struct mesh *m, struct peer *p, struct span address, struct err *e)
+static enum code peer_redial(struct mesh *m, struct peer *p,
+    struct span address, bool former, struct err *e)
 {
 	struct link *l = NULL;
 	enum code rc;
 
-	if (same_address(p, address))
+	if (same_address(p, address) &&
+	    (p->link == NULL || p->link->former == former))
 		return E_OK;
 	if (address.len > 0 &&
-	    (rc = mesh_link_open(m, p->id, address, &l, e)) != E_OK)
+	    (rc = mesh_link_open(m, p->id, address, former, &l, e)) != E_OK)
 		return rc;
 	mesh_link_close(p->link);
 	p->link = l;
 	return E_OK;
 }
 
-enum code mesh_peer_set(struct mesh *m, uint64_t id,
-    const uint8_t public[MESH_KEY_LEN], struct span address, struct err *e)
+static void peer_set_kind(struct mesh *m, struct peer *p, bool former)
+{
+	if (p->former == former)
+		return;
+	pthread_mutex_lock(&m->lock);
+	p->former = former;
+	p->heard_ms = 0;
+	p->note = (struct mesh_note){0};
+	pthread_mutex_unlock(&m->lock);
+}
+
+static enum code peer_set(struct mesh *m, uint64_t id,
+    const uint8_t public[MESH_KEY_LEN], struct span address, bool former,
+    struct err *e)
 {
 	struct peer *old = mesh_peer_find(m, id), *p = old;
 	enum code rc;
@@ -240,13 +253,27 @@ enum code mesh_peer_set(struct mesh *m, uint64_t id,
 		return rc;
 	if (p != old && old != NULL)
 		p->link = old->link;
-	rc = peer_redial(m, p, address, e);
+	rc = peer_redial(m, p, address, former, e);
+	if (rc == E_OK)
+		peer_set_kind(m, p, former);
 	if (p == old)
 		return rc;
 	if (rc == E_OK)
 		peer_install(m, old, p);
 	peer_free(rc == E_OK ? old : p);
 	return rc;
+}
+
+enum code mesh_peer_set(struct mesh *m, uint64_t id,
+    const uint8_t public[MESH_KEY_LEN], struct span address, struct err *e)
+{
+	return peer_set(m, id, public, address, false, e);
+}
+
+enum code mesh_former_set(struct mesh *m, uint64_t id,
+    const uint8_t public[MESH_KEY_LEN], struct span address, struct err *e)
+{
+	return peer_set(m, id, public, address, true, e);
 }
 
 void mesh_peer_remove(struct mesh *m, uint64_t id)
@@ -369,7 +396,7 @@ static bool link_event(struct mesh *m, struct mesh_event *out)
 	if (!m->link_events)
 		return false;
 	for (struct link *l = m->links; l != NULL; l = l->next)
-		for (int c = 0; c < MESH_CHANNELS; c++)
+		for (int c = 0; c < MESH_CHANNELS && !l->former; c++)
 			if (lane_event(&l->lanes[c], out))
 				return true;
 	m->link_events = false;
@@ -444,6 +471,7 @@ bool mesh_peer_status(struct mesh *m, uint64_t id, struct mesh_peer_status *out)
 	*out = (struct mesh_peer_status){0};
 	if (p != NULL) {
 		out->heard_ms = p->heard_ms;
+		out->note = p->note;
 		for (int c = 0; c < MESH_CHANNELS && p->link != NULL; c++)
 			out->connected[c] = p->link->lanes[c].up;
 	}
@@ -453,9 +481,10 @@ bool mesh_peer_status(struct mesh *m, uint64_t id, struct mesh_peer_status *out)
 
 void mesh_clock_set(struct mesh *m)
 {
-	for (size_t i = 0; i < m->peers_n; i++)
+	for (struct link *l = m->links; l != NULL; l = l->next)
 		for (int c = 0; c < MESH_CHANNELS; c++)
-			mesh_lane_hurry(&m->peers[i]->link->lanes[c]);
+			if (l->lanes[c].link != NULL)
+				mesh_lane_hurry(&l->lanes[c]);
 }
 
 void mesh_stats(struct mesh *m, struct mesh_stats *out)

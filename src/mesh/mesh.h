@@ -24,6 +24,7 @@
 #define MESH_SEND_CHUNKS 16   /* the same on the snapshot channel */
 #define MESH_MESSAGE_MAX_DEFAULT (17U << 20) /* bytes of a payload */
 #define MESH_CHUNK_MAX_DEFAULT (1U << 20)
+#define MESH_NOTE_MAX 64 /* bytes of a former peer's payload */
 #define MESH_QUEUE_COUNT_DEFAULT 4096U
 #define MESH_QUEUE_BYTES_DEFAULT (64U << 20)
 
@@ -65,6 +66,15 @@ enum code mesh_peer_set(struct mesh *m, uint64_t id,
 /* Nothing more is sent to it or opened from it.  Unknown ids are fine. */
 void mesh_peer_remove(struct mesh *m, uint64_t id);
 
+/* As mesh_peer_set, for a node that was removed.  Its connections keep the
+ * limits of unauthenticated ones, and it causes no event: mesh_peer_status only
+ * shows when it was heard, and its last payload of at most MESH_NOTE_MAX bytes.
+ * Only its message channel is dialed, and only every few seconds.  A peer that
+ * changes between the two kinds counts as never heard. */
+enum code mesh_former_set(struct mesh *m, uint64_t id,
+    const uint8_t public[MESH_KEY_LEN], struct span address,
+    struct err *e) MUST_CHECK;
+
 /* Seal and queue; never waits.  The payload is copied.  A peer that is sent to
  * and not heard for three seconds is dialled anew: so whoever is alive says
  * something to each peer at least once a second.
@@ -99,9 +109,16 @@ int mesh_fd(const struct mesh *m);
  * messages, then chunks. */
 bool mesh_receive(struct mesh *m, struct mesh_event *out);
 
+struct mesh_note {
+	uint64_t heard_ms; /* 0: there is none */
+	size_t len;
+	uint8_t bytes[MESH_NOTE_MAX];
+};
+
 struct mesh_peer_status {
 	bool connected[MESH_CHANNELS]; /* our link to it */
 	uint64_t heard_ms; /* clock_mono_ms of its last message; 0: never */
+	struct mesh_note note; /* of a former peer */
 };
 /* False: no such peer. */
 bool mesh_peer_status(

@@ -4,6 +4,7 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/clock.h"
 #include "base/log_event.h"
@@ -77,12 +78,20 @@ static void item_free(struct item *it)
 	free(it);
 }
 
+static bool has_others(const struct mesh *m, const struct peer *p)
+{
+	for (size_t i = 0; i < m->peers_n; i++)
+		if (m->peers[i] != p && !m->peers[i]->former)
+			return true;
+	return false;
+}
+
 /* One that sends without end leaves half of the room to the others. */
 static bool has_room(const struct inlet *in, const struct peer *p, size_t len)
 {
 	const struct mesh *m = in->mesh;
 	const struct queued *own = &p->queued[in->channel];
-	size_t parts = m->peers_n > 1 ? 2 : 1;
+	size_t parts = has_others(m, p) ? 2 : 1;
 
 	return in->count < m->queue_count &&
 	       in->bytes + len <= m->queue_bytes &&
@@ -113,13 +122,23 @@ static bool enqueue(struct inlet *in, struct peer *p, struct item *it)
 	return true;
 }
 
+static void keep_note(struct peer *p, const struct buf *payload)
+{
+	if (payload->len == 0 || payload->len > sizeof(p->note.bytes))
+		return;
+	p->note.heard_ms = p->heard_ms;
+	p->note.len = payload->len;
+	memcpy(p->note.bytes, payload->p, payload->len);
+}
+
 /* Queue what opened, if its sender still has the keys it opened with.  An empty
- * one only shows the key.  False: it is old, and shows nothing. */
+ * one only shows the key.  False: it is old or a former peer's, and gives its
+ * connection no standing. */
 static bool deliver(struct inlet *in, const struct seal_header *h,
     const struct seal_keys *keys, struct item *it)
 {
 	struct mesh *m = in->mesh;
-	bool fresh = false, queued = false;
+	bool fresh = false, queued = false, former = false;
 	struct peer *p;
 
 	pthread_mutex_lock(&m->lock);
@@ -131,12 +150,16 @@ static bool deliver(struct inlet *in, const struct seal_header *h,
 	}
 	if (fresh) {
 		p->heard_ms = clock_mono_ms();
-		queued = it->payload.len > 0 && enqueue(in, p, it);
+		former = p->former;
+		if (former)
+			keep_note(p, &it->payload);
+		else
+			queued = it->payload.len > 0 && enqueue(in, p, it);
 	}
 	pthread_mutex_unlock(&m->lock);
 	if (!queued)
 		item_free(it);
-	return fresh;
+	return fresh && !former;
 }
 
 uint64_t mesh_open(struct inlet *in, struct span sealed)
@@ -170,10 +193,12 @@ uint64_t mesh_open(struct inlet *in, struct span sealed)
 
 bool mesh_knows(struct mesh *m, uint64_t peer)
 {
+	const struct peer *p;
 	bool known;
 
 	pthread_mutex_lock(&m->lock);
-	known = mesh_peer_find(m, peer) != NULL;
+	p = mesh_peer_find(m, peer);
+	known = p != NULL && !p->former;
 	pthread_mutex_unlock(&m->lock);
 	return known;
 }
