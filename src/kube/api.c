@@ -50,7 +50,6 @@ struct call {
 	struct link *link; /* NULL: it waits to be sent */
 	int32_t id;
 	unsigned sends;
-	uint64_t asked_ms;
 	bool overdue; /* it was cancelled */
 	int status;
 	unsigned retry_after_s;
@@ -113,8 +112,7 @@ static void on_done(void *arg, bool whole)
 	if (answer.status != 0)
 		call->api->failures = call->api->handovers = 0;
 	if (answer.status == 0 && call->overdue)
-		snprintf(text, sizeof(text), "no response in %u s",
-		    call->api->c.answer_ms / 1000);
+		snprintf(text, sizeof(text), "no response in time");
 	else if (answer.status == 0)
 		snprintf(text, sizeof(text), "the response was cut off");
 	else if (answer.status / 100 != 2)
@@ -452,15 +450,21 @@ static void keep_alive(struct link *l, uint64_t now)
 	}
 }
 
+/* A callback can append calls, but cannot remove any. */
 static void cancel_overdue(struct api *a, uint64_t now)
 {
-	for (struct call *call = TAILQ_FIRST(&a->calls); call != NULL;
-	     call = TAILQ_NEXT(call, all))
-		if (call->link != NULL && call->r.some == NULL &&
-		    now - call->asked_ms > a->c.answer_ms) {
-			call->overdue = true;
+	struct call *call, *next;
+
+	for (call = TAILQ_FIRST(&a->calls); call != NULL; call = next) {
+		next = TAILQ_NEXT(call, all);
+		if (call->r.some != NULL || now <= call->r.until_ms)
+			continue;
+		call->overdue = true;
+		if (call->link != NULL)
 			h2_client_cancel(call->link->h2, call->id);
-		}
+		else
+			on_done(call, false);
+	}
 }
 
 void api_tick(struct api *a)
@@ -501,8 +505,9 @@ static struct call *call_new(struct api *a, const struct api_request *r)
 		return NULL;
 	}
 	call->api = a;
-	call->asked_ms = clock_mono_ms();
 	call->r = *r;
+	if (r->until_ms == 0)
+		call->r.until_ms = clock_mono_ms() + a->c.answer_ms;
 	call->r.method = (const char *)call->copy.p;
 	call->r.path = call->r.method + method;
 	call->r.body = span_of(call->r.path + path, r->body.len);

@@ -37,6 +37,8 @@ struct api_request {
 	const char *accept;        /* a literal */
 	const char *type; /* of the body, a literal; NULL: there is none */
 	struct span body; /* copied */
+	/* When it is cancelled, by clock_mono_ms; 0: after answer_ms. */
+	uint64_t until_ms;
 	/* Bytes of a 200 as they come, and none when it begins; NULL: they are
 	 * kept for done.  False: enough, the answer ends here. */
 	bool (*some)(void *arg, struct span bytes);

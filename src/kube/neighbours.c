@@ -6,12 +6,16 @@
 
 #include <jansson.h>
 
+#include "base/clock.h"
 #include "kube/place.h"
 #include "kube/watch.h"
 
 /* One pod is enough, but a server may apply the selector after the limit. */
 #define PAGE 10
 #define PAGES_MAX 1000
+/* For the whole question.  A gRPC call ends after 3 s, and must have time left
+ * for a renewal from the log, or for GOAWAY. */
+#define QUESTION_MS 2300
 
 struct neighbour {
 	struct api *api;
@@ -23,6 +27,7 @@ struct neighbour {
 	char audiences[600];
 	char machine[254]; /* the agent's Kubernetes node */
 	unsigned pages;    /* of the pod list, requested so far */
+	uint64_t until_ms;
 };
 
 static void finish(struct neighbour *n, const struct kube_found *f)
@@ -53,6 +58,7 @@ static bool ask(struct neighbour *n, const char *path,
 	const struct api_request r = {.method = "GET",
 	    .path = path,
 	    .accept = "application/json",
+	    .until_ms = n->until_ms,
 	    .done = done,
 	    .arg = n};
 
@@ -62,11 +68,12 @@ static bool ask(struct neighbour *n, const char *path,
 /* What an answer lacks is not for the agent to hear in detail. */
 static void tell_failure(struct neighbour *n, const struct api_answer *a)
 {
+	bool told = a->status != 0 || clock_mono_ms() > n->until_ms;
 	char why[400];
 
 	snprintf(why, sizeof(why),
 	    "the request to this cluster's API server failed%s%s",
-	    a->status != 0 ? ": " : "", a->status != 0 ? a->why : "");
+	    told ? ": " : "", told ? a->why : "");
 	tell(n, E_UNAVAILABLE, why);
 }
 
@@ -194,6 +201,7 @@ static void review(struct neighbour *n)
 	    .path = "/apis/authentication.k8s.io/v1/tokenreviews",
 	    .accept = "application/json",
 	    .type = "application/json",
+	    .until_ms = n->until_ms,
 	    .done = on_review,
 	    .arg = n};
 	json_t *o = json_pack("{s:s, s:s, s:{s:s, s:o}}", "apiVersion",
@@ -244,6 +252,7 @@ struct neighbour *neighbour_new(
 	}
 	n->done = done;
 	n->arg = arg;
+	n->until_ms = clock_mono_ms() + QUESTION_MS;
 	if (of->token != NULL)
 		snprintf(
 		    n->audiences, sizeof(n->audiences), "%s", of->audiences);

@@ -15,8 +15,7 @@
 
 #define READ_MS 2000
 #define DOWN_MS 5000 /* a shorter loss of the connection is not reported */
-/* ztunnel sets no deadline, and has only eight requests under way at once. */
-#define ANSWER_MS 5000
+#define ANSWER_MS 5000 /* for the check; questions have their own deadline */
 
 static const struct timeval tick = {.tv_usec = 200000};
 

@@ -294,7 +294,7 @@ TEST(requests_go_below_the_servers_path_and_end_at_their_deadline)
 	arrives("/k8s/c-1/two", 1);
 	fake_now_ms += 5001;
 	UNTIL(two.done > 0);
-	assert_string_equal(two.why, "no response in 5 s");
+	assert_string_equal(two.why, "no response in time");
 	end();
 	kubeconfig_free(&k);
 }
