@@ -130,7 +130,7 @@ enum code remotes_choose(struct node *n, const struct front_neighbour *of,
 	struct remote_cluster *c = NULL;
 	enum code rc = E_OK;
 
-	for (size_t i = 0; n->remotes != NULL && i < n->remotes->n; i++)
+	for (size_t i = 0; i < remotes_count(n); i++)
 		if (span_eq_str(of->cluster->name, n->remotes->all[i].name))
 			c = &n->remotes->all[i];
 	if (c == NULL)
@@ -171,18 +171,30 @@ static enum code check_all(
 		    "its account may not create TokenReviews, which that "
 		    "cluster's tokens need; install the chart there with "
 		    "tokenReview=true,remoteReader=true");
+	for (size_t i = 0; i < c->agents_n; i++)
+		if (!ca_namespace_allowed(logged, span_str(c->agents[i].ns)))
+			return err_set(e, E_DENIED,
+			    "that cluster's tokens are refused for ztunnel's "
+			    "namespace %s; add it with quorate cluster "
+			    "set-jwks --namespaces",
+			    c->agents[i].ns);
 	return c->agents_n > 0 ? check_level(view, e) : E_OK;
 }
 
-bool remotes_alarm(const struct node *n, size_t row, char *out, size_t size)
+size_t remotes_count(const struct node *n)
+{
+	return n->remotes != NULL ? n->remotes->n : 0;
+}
+
+bool remotes_alarm(const struct node *n, size_t i, char *out, size_t size)
 {
 	struct remote_cluster *c;
 	struct err e = {0};
 	enum code rc;
 
-	if (n->remotes == NULL || n->view == NULL)
+	if (n->view == NULL)
 		return false;
-	c = &n->remotes->all[row];
+	c = &n->remotes->all[i];
 	pthread_mutex_lock(&c->lock);
 	rc = check_all(c, n->view, &e);
 	pthread_mutex_unlock(&c->lock);
@@ -259,13 +271,13 @@ enum code remotes_start(struct node *n, struct err *e)
 
 void remotes_stop(struct node *n)
 {
-	for (size_t i = 0; n->remotes != NULL && i < n->remotes->n; i++)
+	for (size_t i = 0; i < remotes_count(n); i++)
 		remote_stop(n->remotes->all[i].remote);
 }
 
 void remotes_free(struct node *n)
 {
-	for (size_t i = 0; n->remotes != NULL && i < n->remotes->n; i++) {
+	for (size_t i = 0; i < remotes_count(n); i++) {
 		struct remote_cluster *c = &n->remotes->all[i];
 
 		remote_free(c->remote);

@@ -19,8 +19,8 @@ void remotes_free(struct node *n);
 enum code remotes_choose(struct node *n, const struct front_neighbour *of,
     struct remote **out, struct err *e) MUST_CHECK;
 
-/* The alarm for that row of kubernetes.remote_clusters; false: there is none.
- * On the node loop. */
-bool remotes_alarm(const struct node *n, size_t row, char *out, size_t size);
+size_t remotes_count(const struct node *n);
+/* The alarm for one of them; false: there is none.  On the node loop. */
+bool remotes_alarm(const struct node *n, size_t i, char *out, size_t size);
 
 #endif

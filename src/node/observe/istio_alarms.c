@@ -127,7 +127,7 @@ bool istio_alarm_crl(const struct node *n, char *out, size_t size)
 			continue;
 		snprintf(out, size,
 		    "ztunnel ignores every revocation, because %.130s: replace "
-		    "that CRL with quorate root import "
+		    "that CRL with quorate root import, and restart ztunnel "
 		    "(docs/how-to/migrate-from-istiod.md)",
 		    why.text);
 		return true;

@@ -10,6 +10,7 @@
 #include "node/issuance/api_cert.h"
 #include "node/issuance/publish.h"
 #include "node/kube/istiod.h"
+#include "node/kube/remotes.h"
 #include "node/observe/ends.h"
 #include "node/observe/istio_alarms.h"
 #include "node/observe/report.h"
@@ -266,6 +267,9 @@ static void istio_alarms(const struct node *n, struct front_status *out)
 		alarm(out, "%s", text);
 	for (size_t i = 0; i < out->members_n; i++)
 		if (istio_alarm_unattended(n, out, i, text, sizeof(text)))
+			alarm(out, "%s", text);
+	for (size_t i = 0; i < remotes_count(n); i++)
+		if (remotes_alarm(n, i, text, sizeof(text)))
 			alarm(out, "%s", text);
 }
 
