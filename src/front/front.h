@@ -134,6 +134,12 @@ struct front_ends {
 	size_t n;
 };
 
+struct front_removed { /* a removed node that is still heard */
+	uint64_t id;
+	char cluster[CA_NAME_MAX + 1];
+	bool may_issue; /* false: it says that its own log has the removal */
+};
+
 struct front_status {
 	char trust_domain[256], cluster[CA_NAME_MAX + 1];
 	char version[CA_VERSION_MAX + 1];
@@ -148,6 +154,11 @@ struct front_status {
 	char issuing_why[200]; /* empty if this node's issuer signs */
 	struct front_member members[64];
 	size_t members_n;
+	bool split_brain;
+	struct front_removed removed_running[CA_LIST_MAX];
+	size_t removed_running_n;
+	uint64_t removed_by[CA_LIST_MAX]; /* say that they removed this node */
+	size_t removed_by_n;
 	struct front_crl crls[64];
 	size_t crls_n;
 	struct front_ends ends;

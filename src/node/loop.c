@@ -30,6 +30,7 @@
 #include "node/raft/hello.h"
 #include "node/raft/proposals.h"
 #include "node/raft/reads.h"
+#include "node/raft/removed.h"
 #include "node/raft/snapshot_in.h"
 #include "node/raft/snapshot_out.h"
 #include "node/raft/stop.h"
@@ -258,6 +259,7 @@ static void by_clock(struct node *n)
 		n->clock.doubted ? NODE_DUTY_MS : NODE_STATUS_MS)) {
 		talk_status(n);
 		hello_ask(n);
+		removed_run(n);
 		peers_set_pace(n);
 	}
 	if (due(&n->next.duty_ms, now, NODE_DUTY_MS))

@@ -79,6 +79,12 @@ function judge(s) {
   const names = list(away.map(m => nameOf(s, m)));
   const silent = `${names} ${away.length === 1 ? 'is' : 'are'} unreachable`;
 
+  if (s.split_brain) {
+    return ['bad', 'Split brain: two groups of nodes keep different logs',
+      'A revocation on one side does not reach the other. Choose one side and stop the other.'];
+  }
+  if (!s.quorum && s.removed_by?.length > 0)
+    return ['bad', `${s.cluster} is not issuing certificates: it was removed`, 'The alarms say what to do.'];
   if (!s.quorum && spare >= 0)
     return ['bad', 'Not issuing certificates: there is no leader', 'An election takes a few seconds.'];
   if (!s.quorum) {

@@ -326,24 +326,59 @@ static void hello_fields(
 	field_bytes(f, &w->entry, &p->raw, SIZE_MAX, "entry");
 }
 
+/* 1.0 would count a new kind of message against its sender.  It reads this one
+ * as a request for the trust entries after the last index, and sends none. */
+static void removal_fields(
+    struct fields *f, Quorate__MeshHello **at, struct wire_removal *p)
+{
+	Quorate__MeshHello *hello =
+	    field_part(f, at, &quorate__mesh_hello__descriptor);
+	Quorate__MeshRemoval *w;
+
+	if (hello == NULL)
+		return;
+	hello->index = UINT64_MAX;
+	w = field_part(f, &hello->removal, &quorate__mesh_removal__descriptor);
+	if (w == NULL)
+		return;
+	field_bool(f, &w->recipient_removed, &p->recipient_removed);
+	field_bool(f, &w->sender_removed, &p->sender_removed);
+	field_bool(f, &w->quorum, &p->quorum);
+}
+
+static enum wire_mesh_kind kind_of(const Quorate__MeshMessage *w)
+{
+	if (w->body_case == QUORATE__MESH_MESSAGE__BODY_FENCED_RAFT)
+		return WIRE_RAFT;
+	if (w->body_case == QUORATE__MESH_MESSAGE__BODY_HELLO &&
+	    w->hello != NULL && w->hello->removal != NULL)
+		return WIRE_REMOVAL;
+	return (enum wire_mesh_kind)w->body_case;
+}
+
+static Quorate__MeshMessage__BodyCase body_of(const struct wire_mesh *p)
+{
+	if (p->kind == WIRE_RAFT && p->fenced)
+		return QUORATE__MESH_MESSAGE__BODY_FENCED_RAFT;
+	if (p->kind == WIRE_REMOVAL)
+		return QUORATE__MESH_MESSAGE__BODY_HELLO;
+	return (Quorate__MeshMessage__BodyCase)p->kind;
+}
+
 static void mesh_fields(
     struct fields *f, Quorate__MeshMessage **at, struct wire_mesh *p)
 {
-	const Quorate__MeshMessage__BodyCase fenced =
-	    QUORATE__MESH_MESSAGE__BODY_FENCED_RAFT;
 	Quorate__MeshMessage *w =
 	    field_part(f, at, &quorate__mesh_message__descriptor);
 
 	if (w == NULL)
 		return;
 	if (f->reading) {
-		p->fenced = w->body_case == fenced;
-		p->kind =
-		    p->fenced ? WIRE_RAFT : (enum wire_mesh_kind)w->body_case;
+		p->fenced =
+		    w->body_case == QUORATE__MESH_MESSAGE__BODY_FENCED_RAFT;
+		p->kind = kind_of(w);
 	} else {
-		w->body_case = p->fenced && p->kind == WIRE_RAFT
-				   ? fenced
-				   : (Quorate__MeshMessage__BodyCase)p->kind;
+		w->body_case = body_of(p);
 	}
 	switch (p->kind) {
 	case WIRE_RAFT:
@@ -354,6 +389,7 @@ static void mesh_fields(
 	case WIRE_HELLO: hello_fields(f, &w->hello, &p->u.hello); break;
 	case WIRE_CHUNK: chunk_fields(f, &w->chunk, &p->u.chunk); break;
 	case WIRE_ACK: ack_fields(f, &w->ack, &p->u.ack); break;
+	case WIRE_REMOVAL: removal_fields(f, &w->hello, &p->u.removal); break;
 	default: field_fault(f, "unknown peer message kind %d", (int)p->kind);
 	}
 }

@@ -79,6 +79,7 @@ enum wire_mesh_kind {
 	WIRE_HELLO = 3,
 	WIRE_CHUNK = 4,
 	WIRE_ACK = 5,
+	WIRE_REMOVAL = 100, /* no field of its own: it travels in a hello */
 };
 
 /* What a majority signed, and what its log was when it had past_size leaves. */
@@ -145,6 +146,12 @@ struct wire_ack {
 	uint64_t have; /* the last record of the receiver's */
 };
 
+/* Between a node and one that it removed, by the sender's log. */
+struct wire_removal {
+	bool recipient_removed, sender_removed;
+	bool quorum; /* the sender keeps a leader, though told of its removal */
+};
+
 struct wire_mesh {
 	enum wire_mesh_kind kind;
 	bool fenced; /* WIRE_RAFT: in a field that 1.0 does not read */
@@ -154,6 +161,7 @@ struct wire_mesh {
 		struct ca_trust_entry hello; /* raw empty: what is behind? */
 		struct wire_chunk chunk;
 		struct wire_ack ack;
+		struct wire_removal removal;
 	} u;
 };
 enum code wire_mesh_decode(struct span in, struct wire_mesh *out,

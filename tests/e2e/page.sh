@@ -146,4 +146,17 @@ browser hosts >"$T/asked"
 same "no request left the node" "[\"$(at east)\"]" "$(jq -c '.[0]' "$T/asked")"
 check "nothing was complained of, but that the node is gone" \
 	file_holds "$T/asked" '.[1] | ., all(test("net::ERR_"))'
+
+# ---- A split brain ----------------------------------------------------------------
+
+for n in east west; do
+	cp -a "$T/admin" "$T/admin-$n"
+	must "$n goes on alone" q recover --data "$T/$n" --alone --yes --identity "$T/admin-$n"
+	node_start $n
+	must "and is ready" node_wait $n
+done
+browser open about:blank >/dev/null
+browser open "$(QUORATE_IDENTITY=$T/admin-east link east)" >/dev/null
+check "a split brain stands first" shows "Split brain: two groups of nodes keep different logs"
+check "and the alarm names the other side" shows "node 2 (west) and this node have removed each other"
 finish

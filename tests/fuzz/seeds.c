@@ -120,6 +120,7 @@ static const struct {
     {"wire_entry", "admin7", entry_7, CA_ADMIN},
     {"wire_mesh", "raft7", mesh_7, WIRE_RAFT},
     {"wire_mesh", "status7", mesh_7, WIRE_STATUS},
+    {"wire_mesh", "removal", mesh, WIRE_REMOVAL},
 };
 
 /* Three small ones of each. */

@@ -123,6 +123,26 @@ static json_t *lists_json(json_t *o, const struct front_status *s)
 	return o;
 }
 
+static void add_removals(json_t *o, const struct front_status *s)
+{
+	json_t *running = json_array(), *by = json_array();
+
+	for (size_t i = 0; i < s->removed_running_n; i++) {
+		const struct front_removed *r = &s->removed_running[i];
+		json_t *row = json_object();
+
+		json_set(row, "id", json_u64(r->id));
+		json_set(row, "cluster", json_span(span_str(r->cluster)));
+		json_set(row, "may_issue", json_boolean(r->may_issue));
+		json_array_append_new(running, row);
+	}
+	for (size_t i = 0; i < s->removed_by_n; i++)
+		json_array_append_new(by, json_u64(s->removed_by[i]));
+	json_set(o, "split_brain", json_boolean(s->split_brain));
+	json_set(o, "removed_running", running);
+	json_set(o, "removed_by", by);
+}
+
 static json_t *status_json(const struct front_status *s)
 {
 	json_t *o = json_object();
@@ -146,6 +166,7 @@ static json_t *status_json(const struct front_status *s)
 	json_set(o, "issued", json_u64(s->issued));
 	json_set(o, "uptime_s", json_u64(s->uptime_s));
 	json_set(o, "issuing_why", json_span(span_str(s->issuing_why)));
+	add_removals(o, s);
 	return lists_json(o, s);
 }
 

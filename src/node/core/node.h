@@ -36,6 +36,7 @@
 #include "node/raft/level.h"
 #include "node/raft/marks.h"
 #include "node/raft/proposals.h"
+#include "node/raft/removed.h"
 #include "node/raft/shun.h"
 #include "node/raft/snapshot_in.h"
 #include "node/raft/stop.h"
@@ -107,6 +108,7 @@ struct node {
 	struct ca_replay *ahead; /* hello.c; NULL: nobody had to be asked */
 	struct incoming incoming;
 	struct shun shun;
+	struct removed removed;
 	struct repair repair;
 	struct space space;
 	struct own_clock clock;

@@ -78,13 +78,23 @@ bool peers_shunned(const struct node *n, uint64_t id)
 	return peers_among(n->shun.nodes, n->shun.n, id);
 }
 
+bool peers_removed_self(const struct peer *p)
+{
+	return p->removed_ms != 0 &&
+	       clock_mono_ms() - p->removed_ms < REMOVED_SILENT_MS;
+}
+
 bool peers_tell(struct node *n, uint64_t to, enum mesh_channel channel,
     const struct wire_mesh *w)
 {
+	const struct peer *p = peers_find(n, to);
 	struct err e = {0};
 	bool sent = false;
 	struct buf b = {0};
 
+	/* It keeps only our last short message, and hangs up on a long one. */
+	if (p != NULL && peers_removed_self(p) && w->kind != WIRE_REMOVAL)
+		return false;
 	if (wire_mesh_encode(&b, w, &e) == E_OK)
 		sent = mesh_send(n->mesh, to, channel, buf_span(&b)) == E_OK;
 	else

@@ -36,6 +36,7 @@ struct peer {
 	uint64_t repair;       /* it lost its log, and asks with this number */
 	uint64_t no_shun_ms;   /* when it told of a list that does not hold */
 	uint64_t no_head_ms;   /* when it signed a head that cannot be */
+	uint64_t removed_ms;   /* when it last said that it removed this node */
 	uint64_t vouched_size; /* tree size of the signed head that it told */
 	/* doubt.c: what it said that cannot be; and what of its proposals this
 	 * leader has and has not applied, and until when it pays for those that
@@ -67,6 +68,8 @@ bool peers_is_member(const struct raft_conf_state *c, raft_id id);
 bool peers_are(const struct ca_view *v, const struct raft_conf_state *c);
 /* Does an operator want nobody to listen to it? */
 bool peers_shunned(const struct node *n, uint64_t id);
+/* Has that member said lately that it removed this node? */
+bool peers_removed_self(const struct peer *p);
 /* False: it is lost, as any message may be. */
 bool peers_tell(struct node *n, uint64_t to, enum mesh_channel channel,
     const struct wire_mesh *w);

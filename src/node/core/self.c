@@ -216,3 +216,15 @@ const struct ca_issuer *node_issuer(struct node *n, char *why, size_t size)
 	snprintf(why, size, "%s", text);
 	return NULL;
 }
+
+const struct ca_issuer *node_issuing(struct node *n, char *why, size_t size)
+{
+	const struct ca_issuer *is = node_issuer(n, why, size);
+
+	if (is == NULL || n->leader != 0)
+		return is;
+	snprintf(why, size,
+	    "no leader: a quorum of voters is not reachable "
+	    "(docs/runbooks/no-quorum.md)");
+	return NULL;
+}

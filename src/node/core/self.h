@@ -20,7 +20,10 @@ void node_diverged(struct node *n, const char *fmt, ...) PRINTF_LIKE(2, 3);
 /* With which of its issuers this node signs now; NULL, with the reason: with
  * none. */
 const struct ca_issuer *node_issuer(struct node *n, char *why, size_t size);
-/* The same as far as the issuers themselves go. */
+/* As node_issuer, and NULL too while no certificate could be logged: this is
+ * what operators and peers are shown. */
+const struct ca_issuer *node_issuing(struct node *n, char *why, size_t size);
+/* As node_issuer, as far as the issuers themselves go. */
 const struct ca_issuer *node_signing_issuer(
     struct node *n, char *why, size_t size);
 /* Its newest that has begun, or NULL. */

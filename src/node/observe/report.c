@@ -16,6 +16,7 @@
 #include "node/observe/report.h"
 #include "node/raft/fork.h"
 #include "node/raft/heads.h"
+#include "node/raft/removed.h"
 #include "node/raft/snapshot_in.h"
 
 #include <stdarg.h>
@@ -64,7 +65,8 @@ static void member_as_heard(
 		return;
 	(void)mesh_peer_status(n->mesh, m->id, &link);
 	m->heard_ms_ago = link.heard_ms == 0 ? now : now - link.heard_ms;
-	m->reachable = link.heard_ms != 0 && m->heard_ms_ago < NODE_SILENT_MS;
+	m->reachable = link.heard_ms != 0 && m->heard_ms_ago < NODE_SILENT_MS &&
+		       !peers_removed_self(p);
 	m->applied = p->applied;
 	m->match = progress == NULL ? p->applied : progress->match;
 	m->tree_size = p->tree_size;
@@ -119,6 +121,34 @@ static void fill_members(struct node *n, const struct raft_status *st,
 		}
 		out->members_n++;
 	}
+}
+
+static void add_removed_by(struct front_status *out, uint64_t id)
+{
+	if (out->removed_by_n < CA_LIST_MAX)
+		out->removed_by[out->removed_by_n++] = id;
+}
+
+static void fill_removals(const struct node *n, struct front_status *out)
+{
+	out->split_brain = removed_split(n);
+	for (size_t i = 0; n->view != NULL && i < n->removed.nodes_n; i++) {
+		const struct removed_node *r = &n->removed.nodes[i];
+		const struct ca_node *one = ca_view_node(n->view, r->id);
+		struct front_removed *to;
+
+		if (!r->running || one == NULL)
+			continue;
+		to = &out->removed_running[out->removed_running_n++];
+		to->id = r->id;
+		text_of(to->cluster, sizeof(to->cluster), one->cluster);
+		to->may_issue = !r->said.sender_removed;
+		if (removed_each_other(r))
+			add_removed_by(out, r->id);
+	}
+	for (size_t i = 0; i < n->peers_n; i++)
+		if (peers_removed_self(&n->peers[i]))
+			add_removed_by(out, n->peers[i].id);
 }
 
 /* An empty one is none. */
@@ -247,7 +277,8 @@ static void voter_alarms(struct front_status *out)
 	for (size_t i = 0; i < out->members_n; i++) {
 		const struct front_member *m = &out->members[i];
 
-		if (m->reachable || strcmp(m->state, "voter") != 0)
+		if (m->reachable || strcmp(m->state, "voter") != 0 ||
+		    peers_among(out->removed_by, out->removed_by_n, m->id))
 			continue;
 		alarm(out,
 		    "node %llu (%s) is unreachable: %s issuance. Start it, "
@@ -255,6 +286,22 @@ static void voter_alarms(struct front_status *out)
 		    (unsigned long long)m->id, m->cluster, stop,
 		    (unsigned long long)m->id);
 	}
+}
+
+static void removal_alarms(const struct node *n, struct front_status *out)
+{
+	const struct ca_node *self = node_self(n);
+	char text[sizeof(out->alarms[0])];
+
+	if (self != NULL && self->removed)
+		alarm(out,
+		    "this node was removed by an operator: stop it once "
+		    "`quorate member list` no longer shows it as leaving");
+	if (removed_told(n, text, sizeof(text)))
+		alarm(out, "%s", text);
+	for (size_t i = 0; i < n->removed.nodes_n; i++)
+		if (removed_alarm(n, i, text, sizeof(text)))
+			alarm(out, "%s", text);
 }
 
 static void istio_alarms(const struct node *n, struct front_status *out)
@@ -280,6 +327,7 @@ static void fill_alarms(struct node *n, struct front_status *out)
 	alarm(out, "%s", n->diverged.why);
 	if (fork_led(n, text, sizeof(text)))
 		alarm(out, "%s", text);
+	removal_alarms(n, out);
 	alarm(out, "%s", n->alarm_members);
 	alarm(out, "%s", n->clock.off);
 	for (size_t i = 0; i < n->peers_n; i++)
@@ -340,10 +388,11 @@ static enum code fill(struct node *n, void *arg, struct err *e)
 	report_head(n, &out->head);
 	out->issued = n->proposals.issued;
 	out->uptime_s = (clock_mono_ms() - n->started_ms) / 1000;
-	signs = node_issuer(n, out->issuing_why, sizeof(out->issuing_why));
+	signs = node_issuing(n, out->issuing_why, sizeof(out->issuing_why));
 	if (signs != NULL)
 		out->issuing_why[0] = '\0';
 	fill_members(n, &st, signs, out);
+	fill_removals(n, out);
 	fill_crls(n, out);
 	ends_fill(&out->ends, n->view, n->id, api_cert_ends_s(n),
 	    clock_unix_ms() / 1000);
@@ -405,7 +454,7 @@ void report_publish(struct node *n, const struct raft_status *st)
 {
 	const struct ca_node *self = node_self(n);
 	uint64_t have, of;
-	char issuing[200], led[200];
+	char issuing[200], led[320];
 	struct buf why = {0};
 
 	note_following(n, st);
@@ -450,8 +499,10 @@ void report_publish(struct node *n, const struct raft_status *st)
 	    n->diverged.why[0] == '\0' && !n->space.low &&
 	    node_issuer(n, issuing, sizeof(issuing)) == NULL)
 		buf_printf(&why, "%s\n", issuing);
-	/* A member that lies can bring this about: told beside another reason,
-	 * it is none by itself. */
+	/* A member that lies can bring these about: told beside another reason,
+	 * they are none by themselves. */
+	if (why.len > 0 && removed_told(n, led, sizeof(led)))
+		buf_printf(&why, "%s\n", led);
 	if (why.len > 0 && fork_led(n, led, sizeof(led)))
 		buf_printf(&why, "%s\n", led);
 	set_ready(n, &why);

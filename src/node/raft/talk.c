@@ -17,6 +17,7 @@
 #include "node/raft/fork.h"
 #include "node/raft/heads.h"
 #include "node/raft/hello.h"
+#include "node/raft/removed.h"
 #include "node/raft/shun.h"
 #include "node/raft/snapshot_in.h"
 #include "node/raft/snapshot_out.h"
@@ -105,6 +106,7 @@ void talk_sync(struct node *n)
 		else
 			set_peer(n, one->id, one->mesh_key, one->mesh_address);
 	}
+	removed_sync(n);
 }
 
 void talk_meet(struct node *n, const struct ca_view *ahead)
@@ -206,7 +208,7 @@ void talk_status(struct node *n)
 	struct span published[CRL_PUBLISHED_MAX];
 	struct wire_link links[WIRE_LINKS_MAX];
 	char why[200];
-	const struct ca_issuer *signs = node_issuer(n, why, sizeof(why));
+	const struct ca_issuer *signs = node_issuing(n, why, sizeof(why));
 
 	report_head(n, &head);
 	s->applied = store_applied(n->store);
@@ -347,7 +349,9 @@ static enum code on_message(
 	struct err bad = {0};
 	enum code rc = wire_mesh_decode(buf_span(&ev->payload), &w, &mem, &bad);
 
-	p->heard_ms = clock_mono_ms();
+	/* Nobody waits for a node that has removed this one. */
+	if (rc != E_OK || w.kind != WIRE_REMOVAL)
+		p->heard_ms = clock_mono_ms();
 	if (rc == E_NOMEM)
 		return E_OK; /* as if it were lost */
 	if (rc != E_OK) {
@@ -360,6 +364,7 @@ static enum code on_message(
 	case WIRE_HELLO: hello_hear(n, p, &w.u.hello); break;
 	case WIRE_CHUNK: rc = snapshot_in_chunk(n, p->id, &w.u.chunk, e); break;
 	case WIRE_ACK: snapshot_out_ack(n, p, &w.u.ack); break;
+	case WIRE_REMOVAL: removed_hear(p, &w.u.removal); break;
 	}
 	wire_free(mem);
 	return rc;

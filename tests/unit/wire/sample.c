@@ -651,6 +651,11 @@ static void mesh(struct sample *s, struct wire_mesh *m)
 		FLAG(m->u.ack.failed);
 		U64(m->u.ack.have);
 		break;
+	case WIRE_REMOVAL:
+		FLAG(m->u.removal.recipient_removed);
+		FLAG(m->u.removal.sender_removed);
+		FLAG(m->u.removal.quorum);
+		break;
 	}
 }
 

@@ -24,6 +24,30 @@ TEST(mesh_messages_come_back)
 	}
 }
 
+TEST(a_removal_notice_is_a_hello_that_asks_for_nothing)
+{
+	/* Field 3 has field 1, which is 2^64-1, and field 4. */
+	static const uint8_t head[] = {
+	    0x08, 255, 255, 255, 255, 255, 255, 255, 255, 255, 1, 0x22};
+
+	for (unsigned bits = 0; bits < 8; bits++) {
+		const struct wire_removal said = {
+		    (bits & 1) != 0, (bits & 2) != 0, (bits & 4) != 0};
+		struct wire_mesh m = {.kind = WIRE_REMOVAL, .u.removal = said};
+		FREED struct buf b = {0};
+		struct wire_memory *mem;
+
+		MUST(wire_mesh_encode(&b, &m, &err));
+		assert_in_range(b.len, 2 + sizeof(head), 32);
+		assert_int_equal(b.p[0], 0x1a);
+		assert_memory_equal(b.p + 2, head, sizeof(head));
+		MUST(wire_mesh_decode(buf_span(&b), &m, &mem, &err));
+		assert_int_equal(m.kind, WIRE_REMOVAL);
+		assert_memory_equal(&m.u.removal, &said, sizeof(said));
+		wire_free(mem);
+	}
+}
+
 TEST(configurations_come_back)
 {
 	for (uint64_t seed = 0; seed < ROUNDS; seed++) {
