@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "ca/model/holders.h"
+#include "cli/cmd/beyond.h"
 #include "cli/cmd/certs.h"
 #include "cli/cmd/everywhere.h"
 #include "cli/cmd/revoke_limits.h"
@@ -182,12 +183,18 @@ static void tell_many(FILE *f, const struct session *s)
 }
 
 /* Nodes know what they publish, and not what proxies do with it. */
-static void tell_published(FILE *f, size_t lacking)
+static void tell_published(FILE *f, size_t lacking, bool idle)
 {
-	fputs(lacking > 0 ? "The revocation did not reach every namespace; see "
-			    "the warning.\n"
-			  : "Every node publishes the revocation.\n",
-	    f);
+	if (lacking > 0)
+		fputs("The revocation did not reach every namespace; see the "
+		      "warning.\n",
+		    f);
+	else if (idle)
+		fputs("The members publish the revocation, but a removed node "
+		      "does not; see the warning.\n",
+		    f);
+	else
+		fputs("Every node publishes the revocation.\n", f);
 	fputs("Proxies that mount the CRLs receive it at their kubelet's next "
 	      "sync, in about a\nminute. No proxy was asked: `quorate doctor` "
 	      "shows which ones enforce it.\n",
@@ -212,7 +219,8 @@ static void tell_nobody(FILE *f, enum ca_revoke_by by, const char *name)
 }
 
 static void tell(struct cli_args *a, const struct session *s,
-    const struct ca_admin *cmd, bool waited, size_t lacking, uint64_t index)
+    const struct ca_admin *cmd, bool waited, size_t lacking, bool idle,
+    uint64_t index)
 {
 	const struct ca_revoke *r = &cmd->u.revoke;
 	const char *name =
@@ -235,7 +243,7 @@ static void tell(struct cli_args *a, const struct session *s,
 		    "The remaining certificates are being revoked. Run the "
 		    "same command again to see whether that has finished.\n");
 	if (waited && a->exit == EXIT_DONE)
-		tell_published(a->out, lacking);
+		tell_published(a->out, lacking, idle);
 	if (a->exit == EXIT_NOBODY && r->what.len > 0)
 		tell_nobody(a->err, r->by, name);
 }
@@ -245,6 +253,7 @@ static enum code submit_and_tell(
 {
 	bool lift = s->commands[0].kind == CA_ADMIN_LIFT_BLOCK;
 	bool wait = cli_value(a, "--wait") != NULL;
+	bool idle = false; /* a removed node runs, with old CRLs */
 	uint64_t index = 0;
 	enum code rc = session_submit(s, s->commands, 1, LOOK, &index, e);
 
@@ -260,6 +269,8 @@ static enum code submit_and_tell(
 		    s->revoked_before > 0 ? EVERYWHERE_ALL_CRLS
 					  : EVERYWHERE_CRLS,
 		    WAIT_S, "revoked and logged", lacking, e);
+	if (rc == E_OK && wait)
+		rc = beyond_wait(s, WAIT_S, "revoked and logged", &idle, e);
 	if (rc != E_OK)
 		return rc;
 	if (!lift && s->revoked + s->revoked_before == 0 && !s->revoking)
@@ -271,9 +282,9 @@ static enum code submit_and_tell(
 		    (json_int_t)s->revoked, "revoked_before",
 		    (json_int_t)s->revoked_before, "revoking", s->revoking,
 		    "published_everywhere",
-		    wait && json_array_size(lacking) == 0, "issuers",
+		    wait && !idle && json_array_size(lacking) == 0, "issuers",
 		    (json_int_t)s->issuers, "lacking", wait ? lacking : NULL);
-	tell(a, s, s->commands, wait, json_array_size(lacking), index);
+	tell(a, s, s->commands, wait, json_array_size(lacking), idle, index);
 	return E_OK;
 }
 
