@@ -15,6 +15,16 @@ groups:
             No node has a leader. Existing certificates work until they expire. Runbook:
             docs/runbooks/no-quorum.md
 
+      - alert: QuorateSplitBrain
+        expr: quorate_split_brain == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }}: two groups of nodes keep different logs"
+          description: >-
+            A revocation on one side does not reach the other. "quorate status" names the other
+            side. Runbook: docs/runbooks/divergence-and-split-brain.md
+
       - alert: QuorateRecordForged
         expr: quorate_record_signature_bad_total > 0
         labels: {severity: critical}
@@ -64,6 +74,16 @@ groups:
           description: >-
             Issuance stops without a majority of the voters. "quorate status" shows which are
             unreachable. Runbook: docs/runbooks/cluster-outage.md
+
+      - alert: QuorateRemovedNodeRunning
+        expr: quorate_removed_nodes_running + quorate_removed_by_nodes > 0 unless quorate_split_brain == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} hears from a removed node, or was removed itself"
+          description: >-
+            Revocations do not reach a removed node. "quorate status" names the node to stop.
+            Runbook: docs/runbooks/divergence-and-split-brain.md
 
       - alert: QuorateEndsSoon
         expr: quorate_ends_soon > 0

@@ -97,3 +97,45 @@ tests:
               summary: "west is 20000 log entries behind"
               description: >-
                 Check the node's disk and network. Runbook: docs/runbooks/health-checks.md
+
+  # East is in a split brain, which raises only that alert. West hears a removed node, and south
+  # is one. North's removed node is stopped after two minutes, as in a planned replacement.
+  - interval: 1m
+    input_series:
+      - {series: 'quorate_split_brain{job="quorate", instance="east"}', values: 1x6}
+      - {series: 'quorate_removed_nodes_running{job="quorate", instance="east"}', values: 1x6}
+      - {series: 'quorate_removed_by_nodes{job="quorate", instance="east"}', values: 1x6}
+      - {series: 'quorate_split_brain{job="quorate", instance="west"}', values: 0x6}
+      - {series: 'quorate_removed_nodes_running{job="quorate", instance="west"}', values: 1x6}
+      - {series: 'quorate_removed_by_nodes{job="quorate", instance="west"}', values: 0x6}
+      - {series: 'quorate_split_brain{job="quorate", instance="south"}', values: 0x6}
+      - {series: 'quorate_removed_nodes_running{job="quorate", instance="south"}', values: 0x6}
+      - {series: 'quorate_removed_by_nodes{job="quorate", instance="south"}', values: 2x6}
+      - {series: 'quorate_split_brain{job="quorate", instance="north"}', values: 0x6}
+      - {series: 'quorate_removed_nodes_running{job="quorate", instance="north"}', values: 1 1 0x4}
+      - {series: 'quorate_removed_by_nodes{job="quorate", instance="north"}', values: 0x6}
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: QuorateSplitBrain
+        exp_alerts:
+          - exp_labels: {job: quorate, instance: east, severity: critical}
+            exp_annotations:
+              summary: "east: two groups of nodes keep different logs"
+              description: >-
+                A revocation on one side does not reach the other. "quorate status" names the other
+                side. Runbook: docs/runbooks/divergence-and-split-brain.md
+      - eval_time: 6m
+        alertname: QuorateRemovedNodeRunning
+        exp_alerts:
+          - exp_labels: {job: quorate, instance: west, severity: warning}
+            exp_annotations:
+              summary: "west hears from a removed node, or was removed itself"
+              description: >-
+                Revocations do not reach a removed node. "quorate status" names the node to stop.
+                Runbook: docs/runbooks/divergence-and-split-brain.md
+          - exp_labels: {job: quorate, instance: south, severity: warning}
+            exp_annotations:
+              summary: "south hears from a removed node, or was removed itself"
+              description: >-
+                Revocations do not reach a removed node. "quorate status" names the node to stop.
+                Runbook: docs/runbooks/divergence-and-split-brain.md
