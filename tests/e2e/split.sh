@@ -77,9 +77,21 @@ done
 
 # ---- East is chosen ----
 
+chain_split "$T/still"
+expect 0 "what only west issued can be saved" "$(serial_of "$T/still/leaf.pem")" \
+	on west q cert list --all --server "$(at west)" -o json
 must "west is stopped" node_stop west
 check "the alarm ends" wait_for 15 on east status_of east '.alarms == [] and (.split_brain | not)'
 check "in the metrics too" wait_for 5 gauge_is east split_brain 0
 expect 0 "a revocation reaches every node again" 'Every node publishes' \
 	on east q revoke "$(identity shop cart)" --wait all --server "$(at east)"
+export QUORATE_IDENTITY=$T/admin-east
+issuer=$(openssl x509 -in "$T/still/issuer.pem" -noout -ext subjectKeyIdentifier |
+	tail -n 1 | tr -d ' :' | tr 'A-F' 'a-f')
+rm -r "$T/west"
+must "west's cluster joins with a new node" node_join west
+must "the old node's issuer is revoked" q issuer revoke "$issuer" --passphrase-file "$T/passphrase"
+check "which revokes what only west issued" wait_for 10 is_revoked east "$T/still"
+check "the new node issues" request "$T/new" "$(token east shop till)" --server "$(at west)"
+check "and no alarm is left" wait_for 10 status_of east '.alarms == []'
 finish
