@@ -1,6 +1,7 @@
 /* pkcs11.c -- p11-kit reads the URIs and loads what speaks to the tokens. */
 #include "cli/keys/pkcs11.h"
 
+#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -277,17 +278,24 @@ static enum code find_key(
 static size_t sign(
     void *token, const uint8_t digest[SHA256_LEN], uint8_t out[CA_SIG_MAX])
 {
+	/* A session has one operation at a time, and several threads may each
+	 * be in a TLS handshake. */
+	static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 	const struct token *t = token;
 	CK_MECHANISM how = {CKM_ECDSA, NULL, 0};
 	uint8_t rs[2 * COORDINATE_LEN];
 	CK_ULONG n = sizeof(rs);
 	ECDSA_SIG *sig;
 	int len = 0;
+	CK_RV rv;
 
-	if (t->module->C_SignInit(t->session, &how, t->key) != CKR_OK ||
-	    t->module->C_Sign(t->session, (void *)(uintptr_t)digest, SHA256_LEN,
-		rs, &n) != CKR_OK ||
-	    n != sizeof(rs))
+	pthread_mutex_lock(&lock);
+	rv = t->module->C_SignInit(t->session, &how, t->key);
+	if (rv == CKR_OK)
+		rv = t->module->C_Sign(
+		    t->session, (void *)(uintptr_t)digest, SHA256_LEN, rs, &n);
+	pthread_mutex_unlock(&lock);
+	if (rv != CKR_OK || n != sizeof(rs))
 		return 0;
 	sig = ECDSA_SIG_new();
 	if (ECDSA_SIG_set0(sig, BN_bin2bn(rs, COORDINATE_LEN, NULL),
