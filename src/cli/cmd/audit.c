@@ -2,6 +2,7 @@
  * It comes from a replay of the signed entries, never from a node's word. */
 #include "cli/session/audit.h"
 #include "cli/cmd/select.h"
+#include "cli/session/local.h"
 #include "json/json.h"
 
 /* Until a server has no more. */
@@ -16,8 +17,8 @@ static enum code fetch_others(struct session *s, json_t *out, struct err *e)
 
 		after = last;
 		snprintf(path, sizeof(path),
-		    "/v1/acts?after=%llu&consistency=linearizable",
-		    (unsigned long long)after);
+		    "/v1/acts?after=%llu&consistency=%s",
+		    (unsigned long long)after, session_consistency(s));
 		if ((rc = client_get_json(s->client, path, &o, e)) != E_OK)
 			return rc;
 		list = json_object_get(o, "entries");
@@ -61,8 +62,7 @@ static enum code run_audit(struct cli_args *a, struct err *e)
 	struct session *s;
 	enum code rc = read_since(a, &since_ms, e);
 
-	if (rc != E_OK ||
-	    (rc = session_open(&s, a, SESSION_OPERATOR, e)) != E_OK)
+	if (rc != E_OK || (rc = local_open(&s, a, e)) != E_OK)
 		return rc;
 	rc = list_log(s, since_ms, &rows, e);
 	if (rc == E_OK)
@@ -76,6 +76,6 @@ const struct cli_command cli_audit[] = {
     {"audit", NULL, NULL, 0, 0,
 	"list every operator action, with its signers and time", run_audit,
 	{{"--since", "WHEN", "only actions since this time: " SINCE_HELP},
-	    {NULL, NULL, NULL}}},
+	    LOCAL_OPTION, {NULL, NULL, NULL}}},
     {0},
 };

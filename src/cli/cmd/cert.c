@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "ca/apply/upgrade.h"
+#include "cli/session/local.h"
 #include "cli/term/look.h"
 #include "cli/term/output.h"
 #include "cli/term/terminal.h"
@@ -118,8 +119,8 @@ static enum code get_page(
 	enum code rc;
 
 	buf_init(&path);
-	buf_printf(&path,
-	    "/v1/certs?consistency=linearizable&limit=%llu&%s=%llu%s",
+	buf_printf(&path, "/v1/certs?consistency=%s&limit=%llu&%s=%llu%s",
+	    session_consistency(s),
 	    (unsigned long long)(p->limit < PAGE ? p->limit : PAGE),
 	    p->back ? "before" : "after", (unsigned long long)p->at,
 	    p->revocable ? "&revocable=yes" : "");
@@ -268,7 +269,7 @@ static enum code run_list(struct cli_args *a, struct err *e)
 	json_t *all, *shown;
 	struct session *s;
 	bool more = false;
-	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
+	enum code rc = local_open(&s, a, e);
 
 	if (rc == E_OK && (rc = read_page(&p, a, s, e)) == E_OK &&
 	    (rc = session_keep(s, all = json_array(), e)) == E_OK &&
@@ -294,18 +295,19 @@ static enum code run_show(struct cli_args *a, struct err *e)
 {
 	const char *serial = a->operands[0];
 	uint8_t whole[CA_SERIAL_LEN];
-	char hex[2 * CA_SERIAL_LEN + 1], path[80];
+	char hex[2 * CA_SERIAL_LEN + 1], path[120];
 	struct session *s;
 	json_t *o;
 	enum code rc;
 
 	if ((rc = cli_form(a, true, e)) != E_OK ||
 	    (rc = select_check_serial(serial, e)) != E_OK ||
-	    (rc = session_open(&s, a, SESSION_OPERATOR, e)) != E_OK ||
+	    (rc = local_open(&s, a, e)) != E_OK ||
 	    (rc = select_serial(whole, s, serial, e)) != E_OK)
 		return rc;
 	hex_encode(hex, whole, sizeof(whole));
-	snprintf(path, sizeof(path), "/v1/certs/%s", hex);
+	snprintf(path, sizeof(path), "/v1/certs/%s?consistency=%s", hex,
+	    session_consistency(s));
 	if ((rc = session_get(s, path, &o, e)) != E_OK)
 		return rc;
 	if (a->form == FORM_TABLE)
@@ -324,7 +326,7 @@ static enum code run_show(struct cli_args *a, struct err *e)
 	    {"--pod", "NAME|UID",                                              \
 		"only certificates that this pod has or requested"},           \
 	    {"--limit", "N", "list at most N certificates (default: 100)"},    \
-	    {"--all", NULL, "list all matching certificates"},                 \
+	    {"--all", NULL, "list all matching certificates"}, LOCAL_OPTION,   \
 	{                                                                      \
 		"--after", "INDEX",                                            \
 		    "list certificates logged after this log index, "          \
@@ -337,7 +339,7 @@ const struct cli_command cli_cert[] = {
     {"cert", "show", "SERIAL", 1, 1,
 	"show a certificate, its requester and its log entry (-o pem prints "
 	"the chain)",
-	run_show, {{NULL, NULL, NULL}}},
+	run_show, {LOCAL_OPTION, {NULL, NULL, NULL}}},
     {"cert", "find", "ID", 1, 1,
 	"list the certificates of one workload; ID is NAMESPACE/ACCOUNT or "
 	"a SPIFFE ID",

@@ -367,30 +367,6 @@ static enum code run(struct cli_args *a, struct err *e)
 	return rc;
 }
 
-/* ---- What is blocked ---- */
-
-static const struct column rows[] = {
-    {"KIND", "kind", AS_IS},
-    {"WHO", "what", AS_NAME},
-    {"SINCE (UTC)", "since", AS_TIME},
-    {"REASON", "reason", AS_IS},
-    {NULL, NULL, 0},
-};
-
-static enum code run_list(struct cli_args *a, struct err *e)
-{
-	struct session *s;
-	json_t *o;
-	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
-
-	if (rc != E_OK ||
-	    (rc = session_get(
-		 s, "/v1/blocks?consistency=linearizable", &o, e)) != E_OK)
-		return rc;
-	return output_list(a, json_object_get(o, "blocks"), rows,
-	    "No workload or pod is blocked.", e);
-}
-
 const struct cli_command cli_revoke[] = {
     {"revoke", NULL, "[SERIAL|ID]", 0, 1,
 	"permanently revoke a certificate, or all certificates of a workload "
@@ -416,13 +392,5 @@ const struct cli_command cli_revoke[] = {
 		"unblock a workload, pod or machine; revoked certificates "
 		"stay revoked"},
 	    {NULL, NULL, NULL}}},
-    {0},
-};
-
-const struct cli_command cli_blocked[] = {
-    {"blocked", NULL, NULL, 0, 0,
-	"list the revoked workloads, pods and machines, which are blocked "
-	"from new certificates",
-	run_list, {{NULL, NULL, NULL}}},
     {0},
 };

@@ -283,6 +283,25 @@ enum code session_client(const struct session *s, const char *const *servers,
 	return client_open(out, &o, e);
 }
 
+enum code session_use(
+    struct session *s, const char *const *servers, size_t n, struct err *e)
+{
+	struct client *c;
+	enum code rc = session_client(s, servers, n, 0, &c, e);
+
+	if (rc != E_OK)
+		return rc;
+	client_close(s->client);
+	s->client = c;
+	s->shown_by = client_answered(c);
+	return E_OK;
+}
+
+const char *session_consistency(const struct session *s)
+{
+	return s->local != NULL ? "local" : "linearizable";
+}
+
 void session_close(struct session *s)
 {
 	if (s == NULL)
@@ -380,9 +399,14 @@ enum code session_submit(struct session *s, const struct ca_admin *commands,
 	const struct ca_view *v;
 	struct batch *b = NULL;
 	uint32_t wanted = 1;
-	enum code rc = session_seen(s, &v, e);
+	enum code rc;
 
 	s->ordered = false;
+	if (s->local != NULL)
+		return err_set(e, E_UNAVAILABLE,
+		    "there is no quorum, and this command is not signed on the "
+		    "basis of one node's local state");
+	rc = session_seen(s, &v, e);
 	/* A revocation does not wait until it is known which node lies; they
 	 * say if more signatures are wanted. */
 	if (rc != E_OK && !ca_changes_trust(commands[0].kind)) {
@@ -418,6 +442,9 @@ enum code session_submit(struct session *s, const struct ca_admin *commands,
 		rc = order_put(buf_span(&envelope), wanted, &s->ordered, e);
 	else if (rc == E_OK)
 		rc = session_send(s, buf_span(&envelope), look, index, e);
+	/* The failure has the same cause, and gives it. */
+	if (rc != E_OK && e != NULL && strcmp(s->doubt.text, e->text) == 0)
+		s->doubt = (struct err){0};
 	buf_free(&envelope);
 	batch_free(b);
 	return rc;

@@ -46,6 +46,9 @@ struct session {
 	/* The last session_submit failed, but others may have it done: what its
 	 * order speaks of must stay. */
 	bool ordered;
+	/* After local_enter: the status of the node without a quorum whose
+	 * state the session reads.  Otherwise NULL. */
+	const json_t *local;
 };
 
 enum session_who {
@@ -72,6 +75,11 @@ void session_close(struct session *s); /* NULL is fine */
 enum code session_client(const struct session *s, const char *const *servers,
     size_t n, unsigned answer_ms, struct client **out,
     struct err *e) MUST_CHECK;
+/* Replaces s->client with one for these servers. */
+enum code session_use(struct session *s, const char *const *servers, size_t n,
+    struct err *e) MUST_CHECK;
+/* The value of `consistency` for the session's reads. */
+const char *session_consistency(const struct session *s);
 /* The session drops o when it ends. */
 enum code session_keep(struct session *s, json_t *o, struct err *e) MUST_CHECK;
 /* quorum.c: returns rc.  Where that is for want of a quorum, e names who is
@@ -90,6 +98,9 @@ enum code session_trust(
  * known already will do.  The folder stays as it is. */
 enum code session_known(
     struct session *s, const struct ca_view **out, struct err *e) MUST_CHECK;
+/* Does the node of s->local end before the newest trust entry that the operator
+ * directory has? */
+bool session_is_behind(const struct session *s);
 /* What the folder has of it, for who has asked nobody yet; nothing if it is
  * damaged, which session_trust says. */
 void session_recall(struct session *s);

@@ -96,6 +96,12 @@ void session_know_keys(struct session *s, const struct ca_view *v)
 			buf_add_span(&s->known_keys, v->nodes[i].api_spki);
 }
 
+bool session_is_behind(const struct session *s)
+{
+	return s->local != NULL && output_number(s->local, "applied") <
+				       output_number(kept_last(s, 1), "index");
+}
+
 /* Is what was newest then still there? */
 static enum code check_kept(struct session *s, struct err *e)
 {
@@ -105,7 +111,7 @@ static enum code check_kept(struct session *s, struct err *e)
 	bool same;
 	enum code rc;
 
-	if (newest == NULL)
+	if (newest == NULL || session_is_behind(s))
 		return E_OK;
 	rc = json_trust(ca_replay_state(s->trust), before, 1, &now, e);
 	if (rc != E_OK)
@@ -164,9 +170,8 @@ static enum code fetch_part(struct session *s, json_t **out, struct err *e)
 	char path[100];
 	enum code rc;
 
-	snprintf(path, sizeof(path),
-	    "/v1/trust?after=%llu&consistency=linearizable",
-	    (unsigned long long)newest(s));
+	snprintf(path, sizeof(path), "/v1/trust?after=%llu&consistency=%s",
+	    (unsigned long long)newest(s), session_consistency(s));
 	rc = session_why(s, client_get_json(s->client, path, out, e), e);
 	s->shown_by = client_answered(s->client);
 	return rc;

@@ -1,0 +1,205 @@
+/* local.c -- Chooses the node that answers a read, and says what an answer
+ * without a quorum is worth.
+ *
+ * The age comes from the time of the node's last log entry.  Its header
+ * Quorate-State-Age-Ms would start again at zero after a restart. */
+#include "cli/session/local.h"
+
+#include <string.h>
+
+#include "base/clock.h"
+#include "cli/session/survey.h"
+#include "cli/term/look.h"
+#include "cli/term/output.h"
+#include "json/json.h"
+
+/* A healthy first server is then the only one that is asked. */
+#define HEAD_START_MS 250
+
+/* ---- Choosing a node ---- */
+
+struct probe {
+	json_t *status; /* NULL: it gave none */
+	bool quorum;
+};
+
+/* A node that knows no leader is asked too: an election may be about to end. */
+static bool probe_server(struct client *c, size_t server, void *arg)
+{
+	struct probe *p = (struct probe *)arg + server;
+	json_t *confirmed = NULL;
+
+	if (client_get_json(c, "/v1/status", &p->status, NULL) != E_OK)
+		return false;
+	p->quorum = client_get_json(c, "/v1/status?consistency=linearizable",
+			&confirmed, NULL) == E_OK;
+	if (p->quorum) {
+		json_decref(p->status);
+		p->status = confirmed;
+	}
+	return p->quorum;
+}
+
+static bool is_better(const struct probe *p, const struct local_choice *best)
+{
+	return p->status != NULL && !best->quorum &&
+	       (p->quorum || output_number(p->status, "applied") >
+				 output_number(best->status, "applied"));
+}
+
+/* Gives the session n of its servers, beginning with that one. */
+static enum code use_servers(
+    struct session *s, size_t first, size_t n, struct err *e)
+{
+	const char *servers[SESSION_SERVERS_MAX];
+
+	for (size_t i = 0; i < n; i++)
+		servers[i] = s->servers[(first + i) % s->servers_n];
+	return session_use(s, servers, n, e);
+}
+
+enum code local_choose(
+    struct session *s, struct local_choice *out, struct err *e)
+{
+	struct probe probes[SESSION_SERVERS_MAX] = {{0}};
+	const struct survey v = {.servers = (const char *const *)s->servers,
+	    .servers_n = s->servers_n,
+	    .head_start_ms = HEAD_START_MS,
+	    .ask = probe_server,
+	    .arg = probes};
+	enum code rc = survey_run(s, &v, e);
+
+	*out = (struct local_choice){0};
+	for (size_t i = 0; i < s->servers_n; i++) {
+		const struct probe *p = &probes[i];
+
+		if (p->status != NULL && session_keep(s, p->status, e) != E_OK)
+			rc = E_NOMEM;
+		else if (is_better(p, out))
+			*out = (struct local_choice){p->status, i, p->quorum};
+	}
+	return rc == E_OK && out->quorum
+		   ? use_servers(s, out->server, s->servers_n, e)
+		   : rc;
+}
+
+enum code local_enter(
+    struct session *s, const struct local_choice *c, struct err *e)
+{
+	s->local = c->status;
+	s->unkept = true;
+	return use_servers(s, c->server, 1, e);
+}
+
+/* ---- The warning ---- */
+
+/* "2026-01-31T08:00:00Z (5m ago)" */
+static const char *when(char out[80], uint64_t time_ms)
+{
+	uint64_t now_ms = clock_unix_ms();
+	char time[32], age[LOOK_SIZE];
+
+	time_text_s(time, time_ms / 1000);
+	if (time_ms > now_ms)
+		snprintf(out, 80, "%s (ahead of this machine's clock)", time);
+	else
+		snprintf(out, 80, "%s (%s ago)", time,
+		    look_age(age, (now_ms - time_ms) / 1000));
+	return out;
+}
+
+static void warn_node(const struct session *s)
+{
+	const json_t *head = json_object_get(s->local, "head");
+	char time[80];
+
+	fprintf(s->err,
+	    "quorate: warning: no node with a quorum answered. This is the "
+	    "local state of node %llu (",
+	    (unsigned long long)output_number(s->local, "id"));
+	output_text(s->err, output_string(s->local, "cluster"));
+	fprintf(s->err,
+	    ") at %s.\n  Its log ends at index %llu, written at %s.\n",
+	    client_answered(s->client),
+	    (unsigned long long)output_number(head, "index"),
+	    when(time, output_number(head, "time_ms")));
+}
+
+static enum code check_head(struct session *s, const struct ca_view *v,
+    struct ca_signed_head *out, struct err *e)
+{
+	const json_t *head;
+	json_t *o;
+	enum code rc = session_get(s, "/v1/head", &o, e);
+
+	if (rc != E_OK)
+		return rc;
+	head = json_object_get(o, "signed");
+	if (!json_is_object(head))
+		return err_set(e, E_NOTFOUND, "the node has none");
+	rc = json_signed_head_take(head, out, e);
+	return rc == E_OK ? pki_head_check(v, out, e) : rc;
+}
+
+static void warn_unverified(FILE *f, const char *what, const struct err *why)
+{
+	fprintf(f, "  Not verified: %s: ", what);
+	output_text(f, why->text);
+	fputs(".\n", f);
+}
+
+static void warn_signatures(struct session *s)
+{
+	struct ca_signed_head head = {0};
+	const struct ca_view *v;
+	struct err why = {0};
+	char time[80];
+
+	if (session_trust(s, &v, &why) != E_OK) {
+		warn_unverified(
+		    s->err, "the trust configuration and the tree head", &why);
+		return;
+	}
+	fputs("  Verified: the root and operator signatures on the trust "
+	      "configuration.\n",
+	    s->err);
+	if (session_is_behind(s))
+		fputs("  This node lacks trust changes that the operator "
+		      "directory has already seen.\n",
+		    s->err);
+	if (check_head(s, v, &head, &why) == E_OK)
+		fprintf(s->err,
+		    "  Verified: a majority signed the tree head at index "
+		    "%llu, of %s.\n",
+		    (unsigned long long)head.head.index,
+		    when(time, head.head.time_ms));
+	else
+		warn_unverified(s->err, "a majority-signed tree head", &why);
+}
+
+void local_warn(struct session *s)
+{
+	warn_node(s);
+	warn_signatures(s);
+	fputs("  Not verified: that the answer is current and complete. Other "
+	      "nodes may have later certificates and revocations.\n",
+	    s->err);
+}
+
+enum code local_open(struct session **out, struct cli_args *a, struct err *e)
+{
+	struct local_choice c;
+	enum code rc = session_open(out, a, SESSION_OPERATOR, e);
+
+	if (rc != E_OK || cli_flag(a, "--require-quorum"))
+		return rc;
+	/* If no server has a state, the read itself reports each one's reason.
+	 */
+	rc = local_choose(*out, &c, e);
+	if (rc != E_OK || c.status == NULL || c.quorum)
+		return rc;
+	rc = local_enter(*out, &c, e);
+	if (rc == E_OK)
+		local_warn(*out);
+	return rc;
+}

@@ -1,0 +1,77 @@
+/* survey.c -- One thread and one client for each server that is asked. */
+#include "cli/session/survey.h"
+
+#include "base/thread.h"
+
+struct worker {
+	struct crew *crew;
+	size_t server;
+	struct client *client;
+	pthread_t thread;
+};
+
+struct crew {
+	const struct survey *survey;
+	atomic_bool done;
+	sem_t wake; /* ends the head start */
+	struct worker workers[SESSION_SERVERS_MAX];
+};
+
+static void crew_stop(struct crew *c)
+{
+	atomic_store(&c->done, true);
+	for (size_t i = 0; i < c->survey->servers_n; i++)
+		sem_post(&c->wake);
+}
+
+static void *work(void *arg)
+{
+	struct worker *w = arg;
+	const struct survey *v = w->crew->survey;
+
+	if (w->server > 0)
+		thread_pause(&w->crew->wake, v->head_start_ms);
+	if (!atomic_load(&w->crew->done) &&
+	    v->ask(w->client, w->server, v->arg))
+		crew_stop(w->crew);
+	return NULL;
+}
+
+static enum code worker_start(
+    struct crew *c, size_t server, const struct session *s, struct err *e)
+{
+	struct worker *w = &c->workers[server];
+	enum code rc;
+
+	*w = (struct worker){.crew = c, .server = server};
+	rc = session_client(
+	    s, &c->survey->servers[server], 1, SURVEY_ANSWER_MS, &w->client, e);
+	if (rc != E_OK)
+		return rc;
+	client_in_background(w->client, &c->done);
+	rc = thread_start(&w->thread, work, w, e);
+	if (rc != E_OK)
+		client_close(w->client);
+	return rc;
+}
+
+enum code survey_run(
+    const struct session *s, const struct survey *v, struct err *e)
+{
+	struct crew c = {.survey = v};
+	enum code rc = E_OK;
+	size_t started = 0;
+
+	sem_init(&c.wake, 0, 0);
+	while (started < v->servers_n &&
+	       (rc = worker_start(&c, started, s, e)) == E_OK)
+		started++;
+	if (rc != E_OK)
+		crew_stop(&c);
+	for (size_t i = 0; i < started; i++) {
+		pthread_join(c.workers[i].thread, NULL);
+		client_close(c.workers[i].client);
+	}
+	sem_destroy(&c.wake);
+	return rc;
+}

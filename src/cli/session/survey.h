@@ -1,0 +1,30 @@
+/* survey.h -- Asks several servers at the same time, so that those that are
+ * down or have no quorum cost one timeout together. */
+#ifndef QUORATE_CLI_SURVEY_H
+#define QUORATE_CLI_SURVEY_H
+
+#include "cli/session/session.h"
+
+/* Longer than a node waits for a quorum. */
+#define SURVEY_ANSWER_MS 2500
+
+/* Runs on a thread of its own.  c has only the server with that number, and
+ * the function may write only what belongs to that number in arg.  True: the
+ * other servers' answers are no longer needed. */
+typedef bool survey_ask(struct client *c, size_t server, void *arg);
+
+struct survey {
+	const char *const *servers; /* at most SESSION_SERVERS_MAX */
+	size_t servers_n;
+	unsigned head_start_ms; /* of the first server */
+	survey_ask *ask;
+	void *arg;
+};
+
+/* Returns when every call of ask has returned.
+ * Errors: E_INVAL for a malformed server name, E_NOMEM, and E_UNAVAILABLE if a
+ * thread cannot be started. */
+enum code survey_run(
+    const struct session *s, const struct survey *v, struct err *e) MUST_CHECK;
+
+#endif
