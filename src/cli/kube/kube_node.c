@@ -57,12 +57,18 @@ bool kube_node_is_ready(const struct kube_node *k)
 enum code kube_node_open(
     struct kube_node *k, const struct cli_args *a, struct err *e)
 {
+	return kube_node_open_in(k, a, cli_value(a, "--kube-context"), e);
+}
+
+enum code kube_node_open_in(struct kube_node *k, const struct cli_args *a,
+    const char *context, struct err *e)
+{
 	json_t *map;
 	const char *text;
 	enum code rc;
 
 	*k = (struct kube_node){
-	    .kubectl = {.context = cli_value(a, "--kube-context"),
+	    .kubectl = {.context = context,
 		.ns = value_or(a, "--kube-namespace", "quorate-system")},
 	    .release = value_or(a, "--kube-release", "quorate")};
 	rc = kubectl_get(&k->kubectl, "configmap", k->release, &map, e);

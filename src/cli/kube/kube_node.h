@@ -35,6 +35,9 @@ struct kube_node {
 bool kube_node_is_meant(const struct cli_args *a);
 enum code kube_node_open(
     struct kube_node *k, const struct cli_args *a, struct err *e) MUST_CHECK;
+/* The same in another context than --kube-context. */
+enum code kube_node_open_in(struct kube_node *k, const struct cli_args *a,
+    const char *context, struct err *e) MUST_CHECK;
 /* It has its identity, for who waits for one is never ready. */
 bool kube_node_is_ready(const struct kube_node *k);
 void kube_node_close(struct kube_node *k); /* all zeroes are fine */

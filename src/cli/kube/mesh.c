@@ -12,6 +12,10 @@ void mesh_unseen(struct mesh *m, const char *what, const struct err *why)
 	char text[sizeof(why->text) + 100];
 
 	snprintf(text, sizeof(text), "cannot read %s: %s", what, why->text);
+	/* JSON takes only UTF-8, which kubectl's message need not be. */
+	for (char *c = text; *c != '\0'; c++)
+		if ((unsigned char)*c > 0x7f)
+			*c = '?';
 	json_array_append_new(m->unseen, json_string(text));
 }
 
@@ -94,7 +98,10 @@ json_t *mesh_image_version(const char *image)
 
 unsigned mesh_version(const json_t *row)
 {
-	return parse_version(output_string(row, "istio_version"));
+	unsigned v = parse_version(output_string(row, "istio_version"));
+
+	/* Others are a vendor's tags, or the placeholder in Istio's source. */
+	return v >= MESH_VERSION(1, 1, 0) && v < MESH_VERSION(2, 0, 0) ? v : 0;
 }
 
 /* ---- Deployments and DaemonSets ---- */

@@ -51,6 +51,7 @@ struct mesh {
 	json_t *remote;
 	bool has_pods;     /* false: workloads is empty because it is unseen */
 	bool has_ztunnels; /* the same of ztunnels */
+	bool has_remote_secrets; /* and of remote_secrets */
 	bool plugged_in;  /* its operators gave istiod a CA: Secret cacerts */
 	bool has_serving; /* there is a Secret istiod-tls */
 	bool serving;     /* with a certificate */

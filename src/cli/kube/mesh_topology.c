@@ -18,6 +18,7 @@ static void read_remote_secrets(struct mesh *m)
 	char *text = mesh_get_text(m, "remote secrets", words);
 	char *rest = text, *name;
 
+	m->has_remote_secrets = text != NULL;
 	/* istiod ignores a remote secret for its own cluster. */
 	while ((name = strsep(&rest, "\n")) != NULL)
 		if (name[0] != '\0' &&

@@ -1,0 +1,112 @@
+/* migrate_plan.h -- The state behind `quorate migrate plan`, shared by the
+ * files migrate*.c.  docs/how-to/migrate-from-istiod.md explains the steps.
+ *
+ * A step is done only if what was read shows it.  What could not be read counts
+ * as not done. */
+#ifndef QUORATE_CLI_MIGRATE_PLAN_H
+#define QUORATE_CLI_MIGRATE_PLAN_H
+
+#include "cli/kube/kube_node.h"
+#include "cli/kube/mesh_commands.h"
+#include "cli/term/output.h"
+
+#define PLAN_REMOTES_MAX 32
+#define PLAN_ROOT_MAP "istio-ca-root-cert"
+#define PLAN_ROOT_BUNDLE "istio.io:istiod-ca:root-cert"
+/* The bundle as a workload's root_map names it. */
+#define PLAN_BUNDLE_SOURCE "ClusterTrustBundle/" PLAN_ROOT_BUNDLE
+
+/* A cluster of the mesh. */
+struct site {
+	char context[512];
+	struct mesh mesh;
+	struct kube_node node;
+	bool has_chart, is_ready;
+	char name[64];      /* in the trust domain */
+	json_t *ids;        /* texts: Istio's names for it */
+	json_t *namespaces; /* texts: those that need certificates */
+	/* By namespace, or "" for the bundle: when the node wrote the roots
+	 * there, in RFC 3339, or "" if they are another writer's. */
+	json_t *roots;
+	bool uses_bundle;  /* proxies read roots from a ClusterTrustBundle */
+	bool has_old_crls; /* the old CA publishes CRLs */
+};
+
+struct plan {
+	const char *istio_ns;
+	/* The cluster that runs istiod, then its remotes.  They migrate
+	 * together, because one injector sets the CA address for all. */
+	struct site *sites;
+	size_t sites_n;
+	bool has_domain;   /* a trust domain exists */
+	json_t *view;      /* NULL: there is none, or it is unseen */
+	char ca[600];      /* where agents are to ask */
+	bool other_ca;     /* istio-csr, or what else is not istiod's own */
+	struct buf roots;  /* PEM: those that the mesh trusts now */
+	struct buf signer; /* DER: the plugged-in CA, if there is one */
+	bool serves_ours;  /* the node has filled istiod-tls */
+	/* The cert-manager Certificate that fills istiod-tls, or "". */
+	char certificate[254];
+	/* Texts: other clusters that may still depend on the old CA. */
+	json_t *dependents;
+	json_t *notes; /* texts */
+};
+
+#define EACH_SITE(p, s)                                                        \
+	for (const struct site *s = (p)->sites; s < (p)->sites + (p)->sites_n; \
+	     s++)
+
+struct step {
+	const char *name;
+	bool (*is_done)(const struct plan *p);
+	/* Of a step that is not done: adds notes.  False: its command would do
+	 * harm, for a reason that a note gives, so neither it nor a later one
+	 * is printed. */
+	bool (*review)(const struct plan *p);
+	void (*command)(struct buf *b, const struct plan *p);
+	const char *see, *back;
+};
+extern const struct step step_nodes, step_names, step_trust, step_address,
+    step_restarts, step_istiod, step_withdraw;
+
+/* Reads the clusters and the trust domain.  Call plan_free() in any case.
+ * Errors: there is no mesh to migrate, or no plan for it can be safe. */
+enum code plan_read(
+    struct plan *p, struct cli_args *a, struct err *e) MUST_CHECK;
+void plan_free(struct plan *p);
+/* Who writes roots, CRLs and istiod-tls, and what the old CA is. */
+void plan_read_trust(struct plan *p);
+
+/* ---- For the steps ---- */
+
+void plan_note(const struct plan *p, const char *format, ...) PRINTF_LIKE(2, 3);
+/* Starts another command, which runs only if the one before it succeeded. */
+void plan_then(struct buf *b);
+/* The same, and "kubectl --context C --namespace NS ". */
+void plan_kubectl(struct buf *b, const struct site *s, const char *ns);
+/* " OPTION A,B,C". */
+void plan_list_option(struct buf *b, const char *option, const json_t *texts);
+
+bool texts_have(const json_t *texts, const char *text);
+/* Unless it is there, or empty. */
+void texts_add(json_t *texts, const char *text);
+
+const json_t *plan_istiods(const struct plan *p);
+const char *plan_trust_domain(const json_t *istiod);
+/* An istiod's mesh configuration; the caller drops it.  NULL: it is unseen. */
+json_t *plan_mesh_config(const json_t *istiod);
+/* Does a row of the mesh have quorate's CA address? */
+bool plan_is_ours(const struct plan *p, const json_t *row);
+bool plan_istiod_signs(const struct plan *p);
+/* The imported CAs of our own trust domain; NULL: none. */
+const json_t *plan_others(const struct plan *p);
+/* Does the node write the roots in Istio's namespace, or the bundle? */
+bool plan_has_taken_over(const struct plan *p, const struct site *s);
+/* Do all proxies that run ask quorate? */
+bool plan_have_proxies_moved(const struct plan *p);
+/* May istiod or a proxy still depend on the old CA? */
+bool plan_needs_old_ca(const struct plan *p);
+/* Is the row of workloads that DaemonSet's? */
+bool plan_is_pod_of(const json_t *workload, const json_t *ztunnel);
+
+#endif
