@@ -16,6 +16,10 @@ gauge_is() { # node name value
 	[ "$(metric "$1" "$2")" = "$3" ]
 }
 
+has_received() { # node count
+	[ "$(metric "$1" mesh_messages_received_total)" -ge "$2" ]
+}
+
 is_calm() { # node
 	status_of "$1" '.alarms == [] and .removed_running == [] and .removed_by == []'
 }
@@ -55,7 +59,7 @@ for n in east west; do
 done
 check "a metric counts it" wait_for 5 gauge_is east removed_nodes_running 1
 check "and the log names it" grep 'removed_node_running.*id=3' "$T/log/east"
-check "1.0 receives the notices" wait_for 10 eval '[ "$(metric south mesh_messages_received_total)" -gt 4 ]'
+check "1.0 receives the notices" wait_for 10 has_received south 5
 same "and holds none against the sender" 0 "$(metric south peer_impossible_total)"
 node_kill south
 node_start_as south new
