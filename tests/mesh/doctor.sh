@@ -1,6 +1,8 @@
 #!/bin/bash
 # quorate doctor on a sidecar mesh from Istio's charts: each mistake is found, and is
 # gone after the commands that doctor prints.  About 2 min, once the peers are built.
+# shellcheck disable=SC2119 # network_new and peers_need get no option
+# shellcheck disable=SC2016 # for eval
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../lib.sh"

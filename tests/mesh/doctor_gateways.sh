@@ -2,6 +2,7 @@
 # quorate doctor on gateways, waypoints and ztunnel, from Istio's charts and a real
 # istiod: each mistake is found, and is gone after the commands that doctor prints.
 # About 90 s, once the peers are built.
+# shellcheck disable=SC2119 # network_new and peers_need get no option
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../lib.sh"

@@ -1,4 +1,6 @@
 # shellcheck shell=bash
+# shellcheck disable=SC2016 # variables of jq
+# shellcheck disable=SC2119,SC2120 # the scripts pass options to doctor
 # tests/mesh/doctor_lib.sh -- a cluster for `quorate doctor`, and a user who runs the
 # commands that it prints.  Scripts source it after tests/mesh/page.sh.
 #

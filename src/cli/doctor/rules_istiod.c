@@ -274,6 +274,9 @@ static void check_settings(
 	    "{s:O?}", "env", below(config, "defaultConfig", "proxyMetadata"));
 	bool delegated, by_csr;
 
+	if (output_string(config, "rootNamespace")[0] != '\0')
+		snprintf(x->root_namespace, sizeof(x->root_namespace), "%s",
+		    output_string(config, "rootNamespace"));
 	p->version = version_of(x, p->row);
 	p->trust_domain = trust_domain_of(config);
 	p->cluster = output_string(p->row, "cluster");

@@ -22,6 +22,7 @@ struct exam {
 	struct report *r;
 	char address[ADDRESS_SIZE]; /* where proxies are to ask */
 	char trust_domain[256];     /* quorate's; "": not known */
+	char root_namespace[64];    /* Istio's, for mesh-wide objects */
 	struct span roots, crls;    /* the CA's; empty: not known */
 	struct compared last_roots, last_crls;
 };

@@ -89,7 +89,8 @@ static void check_filter(struct exam *x, struct subject *s, json_t *filter)
 	struct faults faults = {0};
 
 	if (s != NULL && strcmp(ns, s->ns) != 0 &&
-	    strcmp(ns, x->m->kubectl.ns) != 0)
+	    strcmp(ns, x->m->kubectl.ns) != 0 &&
+	    strcmp(ns, x->root_namespace) != 0)
 		return;
 	search(x, json_object_get(filter, "spec"), &faults);
 	if (faults.no_pings)

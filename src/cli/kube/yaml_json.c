@@ -110,6 +110,7 @@ static json_t *value_of(struct reading *r, unsigned depth)
 static json_t *document_of(struct reading *r)
 {
 	json_t *value;
+	bool ended;
 
 	if (next(r) != YAML_STREAM_START_EVENT)
 		return NULL;
@@ -117,8 +118,8 @@ static json_t *document_of(struct reading *r)
 		return json_null();
 	next(r);
 	value = value_of(r, 0);
-	if (next(r) == YAML_DOCUMENT_END_EVENT &&
-	    next(r) == YAML_STREAM_END_EVENT)
+	ended = next(r) == YAML_DOCUMENT_END_EVENT;
+	if (ended && next(r) == YAML_STREAM_END_EVENT)
 		return value;
 	json_decref(value);
 	return NULL;

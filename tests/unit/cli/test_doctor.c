@@ -523,6 +523,10 @@ TEST(an_envoy_filter_counts_where_it_applies)
 
 	finds("sds-keepalive sds-address");
 	row_is("namespace", "quorate yes");
+	change(istiod,
+	    "{'mesh':'{trustDomain: corp.example, rootNamespace: bank}'}");
+	finds("sds-keepalive sds-address");
+	row_is("namespace", "quorate partly");
 	change(filter,
 	    "{'metadata':{'namespace':'istio-system','name':'quorate-trust'}}");
 	finds("sds-keepalive sds-address");
