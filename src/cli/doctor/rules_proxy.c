@@ -231,15 +231,11 @@ bool proxy_check_source(struct exam *x, struct proxy *p)
 
 /* ---- Versions ---- */
 
-/* Charts that were not released have version 1.0.0, and a tag that does not
- * begin with 1 is a company's own. */
 unsigned proxy_version(const struct exam *x, const json_t *row)
 {
 	unsigned v = mesh_version(row);
 
-	return v >= MESH_VERSION(1, 1, 0) && v < MESH_VERSION(2, 0, 0)
-		   ? v
-		   : x->f->assumed_version;
+	return v != 0 ? v : x->f->assumed_version;
 }
 
 static void check_version(struct exam *x, struct proxy *p)
