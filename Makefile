@@ -190,6 +190,8 @@ mesh mesh-full test-all: DEBIAN += iproute2 iptables python3 python3-pip
 interop test-all: DEBIAN += openssh-client
 # Clients of EST and ACME, and a name server for tests.
 interop test-all: DEBIAN += strongswan-pki libstrongswan-standard-plugins certbot lego pebble iproute2
+# For the model of offline issuance.
+test-all: DEBIAN += spin
 # For the page.
 test-all: DEBIAN += chromium
 

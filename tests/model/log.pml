@@ -32,8 +32,8 @@ Crl crl[NODES];
 
 /* ---- Pruning ---- */
 
-/* The oldest statement of a node that may be offline.  For rows, a node whose
- * issuer is revoked does not count, because its certificates are void. */
+/* The oldest statement.  Nonces wait for every node.  Other rows do not wait
+ * for one that has no window, or whose issuer is revoked. */
 hidden byte row_horizon, nonce_horizon;
 
 inline find_horizons()
@@ -42,14 +42,13 @@ inline find_horizons()
 	nonce_horizon = now;
 	/* Planted: a majority's statements are enough. */
 	for (i : 0 .. (planted(IGNORE_THIRD_NODE) -> 1 : NODES - 1)) {
-		when(window_of(i) != 0,
-		    nonce_horizon = min(nonce_horizon, crl[i].complete);
-		    when(!has(revoked_issuers, i),
-			row_horizon = min(row_horizon, crl[i].complete)))
+		nonce_horizon = min(nonce_horizon, crl[i].complete);
+		when(window_of(i) != 0 && !has(revoked_issuers, i),
+		    row_horizon = min(row_horizon, crl[i].complete))
 	}
 	/* Planted: the rule of 1.0; and the rule for rows. */
 	when(planted(NONCE_GOES_AT_EXPIRY), nonce_horizon = now);
-	when(planted(NONCE_GOES_WITH_ISSUER), nonce_horizon = row_horizon)
+	when(planted(NONCE_GOES_WITH_ROWS), nonce_horizon = row_horizon)
 }
 
 /* Planted: rows wait for an absent node only as long as a certificate lives. */
