@@ -14,7 +14,7 @@
 #include "kube/neighbours.h"
 
 #define READ_MS 2000
-#define DOWN_MS 5000 /* a shorter loss of the connection is not reported */
+#define DOWN_MS 5000   /* a shorter loss of the connection is not reported */
 #define ANSWER_MS 5000 /* for the check; questions have their own deadline */
 
 static const struct timeval tick = {.tv_usec = 200000};

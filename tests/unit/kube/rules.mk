@@ -5,6 +5,6 @@ LDFLAGS_test_objects := -Wl,--wrap=clock_mono_ms
 LDFLAGS_test_istiod_tls := $(LDFLAGS_test_objects)
 LDFLAGS_test_pods := $(LDFLAGS_test_objects)
 # The real connection, with that clock.
-$(B)/tests/kube/test_api: $(B)/obj/src/kube/api.o
+$(B)/tests/kube/test_api $(B)/tests/kube/test_remote: $(B)/obj/src/kube/api.o
 LDFLAGS_test_api := $(LDFLAGS_test_objects)
 LDFLAGS_test_access_check := $(LDFLAGS_test_objects)
