@@ -108,6 +108,14 @@ gateway_limits() { # port: the primary's gateway ends connections to that port
 	envoy_admin "$NET.112" 'config_dump?resource=dynamic_listeners' | holds --arg name "0.0.0.0_$1" \
 		'.configs[] | select(.name == $name).active_state | tojson | test("max_downstream_connection_duration")'
 }
+# The images have no version in their tags.
+doctor_is_content() {
+	local rc=0
+	typed 'quorate doctor' 's/^quorate.*/& --assume-version 1.31 -o json/' >"$T/doctor" || rc=$?
+	cat "$T/doctor"
+	[ "$rc" -eq 0 ] && file_holds "$T/doctor" -s 'map([.findings[].check]) == [[], ["remote-cluster"]] and
+		all(.[].components[]; .certificates == "quorate" and .revocation == "yes")'
+}
 till_refuses_cart() {
 	local from
 	from=$(stat -c %s "$T/log/till") &&
@@ -120,6 +128,7 @@ must "connections get a limited duration" typed_shared DestinationRule s/60s/2s/
 check "which would end the remote's xDS connections" wait_for 20 gateway_limits 15012
 must "istiod is exempted" typed DestinationRule
 check "so they stay open" wait_for 20 fails_with '^false$' gateway_limits 15012
+check "quorate doctor finds no problem in either cluster" doctor_is_content
 must "the remote's workload is revoked" typed_shared 'quorate revoke' s/till/cart/
 check "the primary refuses it as a client" wait_for 60 till_refuses_cart
 check "and as a server" wait_for 60 finds_revoked till till_asks_cart
