@@ -1,6 +1,6 @@
 /* offline.pml -- A model of offline issuance: window, journal, merge and
- * revocation.  docs/internals/adr/0069-offline-issuance.md has the mechanism
- * and the invariants, and docs/internals/testing.md says what is left out.
+ * revocation.  ADR 69 has the mechanism and the invariants, and
+ * docs/internals/testing.md says what is left out.
  *
  * The log is its replicated state, which an entry changes in one step.  Each
  * process is a loop of such steps, and Spin tries them in every order.
