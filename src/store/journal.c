@@ -1,0 +1,404 @@
+/* journal.c -- A frame is: magic, length u32, offset of its batch u64, key,
+ * record, and the CRC-32C of all that.
+ *
+ * A crash can tear only the last batch, of which nobody was told.  A good frame
+ * whose batch begins after a bad one therefore proves damage.  An empty frame
+ * follows each sync, so that this also holds for the last batch. */
+#include "store/journal.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/crc32c.h"
+#include "base/fs.h"
+#include "base/list.h"
+
+#define MAGIC "QJR1"
+#define MAGIC_LEN 4
+#define HEAD_LEN (MAGIC_LEN + 4 + 8 + JOURNAL_KEY_LEN)
+#define FRAME_LEN(record_len) (HEAD_LEN + (size_t)(record_len) + 4)
+#define BUCKETS 65536
+
+struct place {
+	uint64_t offset;
+	uint32_t len;  /* of the record */
+	uint32_t next; /* 1 + the previous place in its bucket; 0: none */
+	uint8_t key[JOURNAL_KEY_LEN];
+};
+
+struct journal {
+	char path[PATH_MAX];
+	bool damaged;
+	bool named; /* the file's name is durable */
+	uint64_t size;
+	struct buf batch;
+	size_t batch_n;       /* its places follow the synced ones */
+	pthread_mutex_t lock; /* for what follows, when the writer changes it */
+	int fd;               /* -1: there is no file */
+	struct place *places;
+	size_t n, cap;
+	uint32_t buckets[BUCKETS];
+};
+
+struct frame {
+	uint64_t batch;
+	const uint8_t *key;
+	struct span record;
+};
+
+static enum code failed(
+    const struct journal *j, const char *what, struct err *e)
+{
+	return err_set(
+	    e, E_IO, "cannot %s %.200s: %s", what, j->path, strerror(errno));
+}
+
+/* ---- Frames ---- */
+
+static void frame_write(struct buf *out, const struct frame *f)
+{
+	size_t start = out->len;
+
+	buf_add(out, MAGIC, MAGIC_LEN);
+	buf_add_u32be(out, (uint32_t)f->record.len);
+	buf_add_u64be(out, f->batch);
+	buf_add(out, f->key, JOURNAL_KEY_LEN);
+	buf_add_span(out, f->record);
+	if (!out->failed)
+		buf_add_u32be(out, crc32c(0, out->p + start, out->len - start));
+}
+
+/* Is there a whole frame at the beginning of in? */
+static bool frame_read(struct span in, struct frame *out)
+{
+	size_t len;
+
+	if (in.len < FRAME_LEN(0) || memcmp(in.p, MAGIC, MAGIC_LEN) != 0)
+		return false;
+	len = get_u32be(in.p + MAGIC_LEN);
+	if (len > JOURNAL_RECORD_MAX || in.len < FRAME_LEN(len))
+		return false;
+	*out = (struct frame){.batch = get_u64be(in.p + MAGIC_LEN + 4),
+	    .key = in.p + HEAD_LEN - JOURNAL_KEY_LEN,
+	    .record = span_of(in.p + HEAD_LEN, len)};
+	return get_u32be(in.p + HEAD_LEN + len) ==
+	       crc32c(0, in.p, HEAD_LEN + len);
+}
+
+/* ---- The index ---- */
+
+static uint32_t *bucket_of(struct journal *j, const uint8_t *key)
+{
+	return &j->buckets[crc32c(0, key, JOURNAL_KEY_LEN) % BUCKETS];
+}
+
+static enum code place_add(
+    struct journal *j, uint64_t offset, const struct frame *f, struct err *e)
+{
+	size_t at = j->n + j->batch_n;
+	struct place *grown;
+
+	pthread_mutex_lock(&j->lock);
+	grown = list_grow(j->places, at, &j->cap, sizeof(*grown));
+	if (grown != NULL)
+		j->places = grown;
+	pthread_mutex_unlock(&j->lock);
+	if (grown == NULL)
+		return err_nomem(e);
+	grown[at] =
+	    (struct place){.offset = offset, .len = (uint32_t)f->record.len};
+	memcpy(grown[at].key, f->key, JOURNAL_KEY_LEN);
+	j->batch_n++;
+	return E_OK;
+}
+
+static void places_publish(struct journal *j)
+{
+	pthread_mutex_lock(&j->lock);
+	for (; j->batch_n > 0; j->batch_n--) {
+		uint32_t *bucket = bucket_of(j, j->places[j->n].key);
+
+		j->places[j->n].next = *bucket;
+		*bucket = (uint32_t)++j->n;
+	}
+	pthread_mutex_unlock(&j->lock);
+}
+
+/* ---- Opening ---- */
+
+/* Sets j->size to where the next batch begins. */
+static enum code scan(struct journal *j, struct span file, struct err *e)
+{
+	size_t at = 0, first_bad = file.len, good_n = 0;
+	enum code rc = E_OK;
+
+	while (at < file.len && rc == E_OK) {
+		struct frame f;
+
+		if (!frame_read(span_of(file.p + at, file.len - at), &f)) {
+			first_bad = at < first_bad ? at : first_bad;
+			at++;
+			continue;
+		}
+		j->damaged |= f.batch > first_bad;
+		if (f.record.len > 0)
+			rc = place_add(j, at, &f, e);
+		if (at < first_bad)
+			good_n = j->batch_n;
+		at += FRAME_LEN(f.record.len);
+	}
+	if (!j->damaged)
+		j->batch_n = good_n;
+	j->size = j->damaged ? file.len : first_bad;
+	places_publish(j);
+	return rc;
+}
+
+static enum code load(struct journal *j, struct err *e)
+{
+	struct stat st;
+	size_t len;
+	void *map;
+	enum code rc;
+
+	if (fstat(j->fd, &st) != 0)
+		return failed(j, "read", e);
+	if ((len = (size_t)st.st_size) == 0)
+		return E_OK;
+	map = mmap(NULL, len, PROT_READ, MAP_PRIVATE, j->fd, 0);
+	if (map == MAP_FAILED)
+		return failed(j, "read", e);
+	rc = scan(j, span_of(map, len), e);
+	munmap(map, len);
+	if (rc == E_OK && j->size < len &&
+	    ftruncate(j->fd, (off_t)j->size) != 0)
+		return failed(j, "truncate", e);
+	/* The last process may have died before its sync. */
+	return rc == E_OK && fdatasync(j->fd) != 0 ? failed(j, "sync", e) : rc;
+}
+
+enum code journal_open(struct journal **out, const char *path, struct err *e)
+{
+	struct journal *j = calloc(1, sizeof(*j));
+	enum code rc = E_OK;
+
+	*out = NULL;
+	if (j == NULL)
+		return err_nomem(e);
+	snprintf(j->path, sizeof(j->path), "%s", path);
+	pthread_mutex_init(&j->lock, NULL);
+	j->fd = open(path, O_RDWR | O_CLOEXEC);
+	if (j->fd >= 0)
+		rc = load(j, e);
+	else if (errno != ENOENT)
+		rc = failed(j, "open", e);
+	if (rc == E_OK)
+		*out = j;
+	else
+		journal_close(j);
+	return rc;
+}
+
+void journal_close(struct journal *j)
+{
+	if (j == NULL)
+		return;
+	if (j->fd >= 0)
+		close(j->fd);
+	pthread_mutex_destroy(&j->lock);
+	buf_free(&j->batch);
+	free(j->places);
+	free(j);
+}
+
+bool journal_is_damaged(const struct journal *j)
+{
+	return j->damaged;
+}
+
+/* ---- Writing ---- */
+
+enum code journal_append(struct journal *j, const uint8_t key[JOURNAL_KEY_LEN],
+    struct span record, struct err *e)
+{
+	const struct frame f = {.batch = j->size, .key = key, .record = record};
+	enum code rc;
+
+	if (j->damaged)
+		return err_set(e, E_CORRUPT, "%.200s is damaged", j->path);
+	if (record.len == 0 || record.len > JOURNAL_RECORD_MAX)
+		return err_set(e, E_INVAL,
+		    "a journal record must have 1 to %u bytes",
+		    JOURNAL_RECORD_MAX);
+	rc = place_add(j, j->size + j->batch.len, &f, e);
+	if (rc == E_OK)
+		frame_write(&j->batch, &f); /* the sync reports a failure */
+	return rc;
+}
+
+static bool write_at(int fd, struct span data, uint64_t offset)
+{
+	while (data.len > 0) {
+		ssize_t n = pwrite(fd, data.p, data.len, (off_t)offset);
+
+		if (n < 0 && errno == EINTR)
+			continue;
+		if (n <= 0)
+			return false;
+		data = span_of(data.p + n, data.len - (size_t)n);
+		offset += (uint64_t)n;
+	}
+	return true;
+}
+
+static enum code write_batch(struct journal *j, struct err *e)
+{
+	enum code rc = buf_check(&j->batch, e);
+
+	if (rc == E_OK && j->fd < 0) {
+		int fd = open(j->path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+
+		if (fd < 0)
+			return failed(j, "create", e);
+		pthread_mutex_lock(&j->lock);
+		j->fd = fd;
+		pthread_mutex_unlock(&j->lock);
+	}
+	if (rc == E_OK && !j->named)
+		j->named = (rc = fs_sync_parent(j->path, e)) == E_OK;
+	if (rc != E_OK)
+		return rc;
+	if (!write_at(j->fd, buf_span(&j->batch), j->size))
+		return failed(j, "write", e);
+	return fdatasync(j->fd) == 0 ? E_OK : failed(j, "sync", e);
+}
+
+/* It is not synced, and may be missing: it only helps to recognize damage. */
+static void write_seal(struct journal *j)
+{
+	static const uint8_t no_key[JOURNAL_KEY_LEN];
+
+	buf_clear(&j->batch);
+	frame_write(
+	    &j->batch, &(struct frame){.batch = j->size, .key = no_key});
+	if (!j->batch.failed && write_at(j->fd, buf_span(&j->batch), j->size))
+		j->size += j->batch.len;
+}
+
+enum code journal_sync(struct journal *j, struct err *e)
+{
+	enum code rc;
+
+	if (j->batch_n == 0)
+		return E_OK;
+	if ((rc = write_batch(j, e)) == E_OK) {
+		j->size += j->batch.len;
+		places_publish(j);
+		write_seal(j);
+	} else if (j->fd >= 0) {
+		/* If this fails too, the next batch overwrites the remains. */
+		(void)!ftruncate(j->fd, (off_t)j->size);
+	}
+	j->batch_n = 0;
+	buf_free(&j->batch);
+	return rc;
+}
+
+uint64_t journal_bytes(const struct journal *j)
+{
+	return j->size + j->batch.len;
+}
+
+enum code journal_clear(struct journal *j, struct err *e)
+{
+	if (j->fd < 0)
+		return E_OK;
+	if (unlink(j->path) != 0 && errno != ENOENT)
+		return failed(j, "delete", e);
+	pthread_mutex_lock(&j->lock);
+	close(j->fd);
+	j->fd = -1;
+	free(j->places);
+	j->places = NULL;
+	j->n = j->cap = 0;
+	memset(j->buckets, 0, sizeof(j->buckets));
+	pthread_mutex_unlock(&j->lock);
+	buf_free(&j->batch);
+	j->size = j->batch_n = 0;
+	j->named = j->damaged = false;
+	return E_OK;
+}
+
+/* ---- Reading ---- */
+
+size_t journal_count(struct journal *j)
+{
+	size_t n;
+
+	pthread_mutex_lock(&j->lock);
+	n = j->n;
+	pthread_mutex_unlock(&j->lock);
+	return n;
+}
+
+static enum code read_place(
+    struct journal *j, const struct place *p, struct buf *out, struct err *e)
+{
+	size_t len = FRAME_LEN(p->len);
+	uint8_t *bytes = malloc(len);
+	enum code rc = E_OK;
+	struct frame f;
+	ssize_t got;
+
+	if (bytes == NULL)
+		return err_nomem(e);
+	got = pread(j->fd, bytes, len, (off_t)p->offset);
+	if (got < 0)
+		rc = failed(j, "read", e);
+	else if (!frame_read(span_of(bytes, (size_t)got), &f))
+		rc = err_set(e, E_CORRUPT, "%.200s is damaged at byte %llu",
+		    j->path, (unsigned long long)p->offset);
+	else if (!buf_add_span(out, f.record))
+		rc = err_nomem(e);
+	free(bytes);
+	return rc;
+}
+
+enum code journal_get(struct journal *j, size_t at,
+    uint8_t key[JOURNAL_KEY_LEN], struct buf *out, struct err *e)
+{
+	enum code rc = E_NOTFOUND;
+
+	pthread_mutex_lock(&j->lock);
+	if (at < j->n)
+		rc = read_place(j, &j->places[at], out, e);
+	if (at < j->n && key != NULL)
+		memcpy(key, j->places[at].key, JOURNAL_KEY_LEN);
+	pthread_mutex_unlock(&j->lock);
+	return rc;
+}
+
+bool journal_find(
+    struct journal *j, const uint8_t key[JOURNAL_KEY_LEN], size_t *at)
+{
+	bool found = false;
+
+	pthread_mutex_lock(&j->lock);
+	for (uint32_t k = *bucket_of(j, key); k != 0;
+	     k = j->places[k - 1].next) {
+		if (memcmp(j->places[k - 1].key, key, JOURNAL_KEY_LEN) != 0)
+			continue;
+		*at = k - 1;
+		found = true;
+	}
+	pthread_mutex_unlock(&j->lock);
+	return found;
+}
