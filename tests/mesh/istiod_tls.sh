@@ -131,7 +131,7 @@ check "west tells how much time is left" wait_for 15 alarms west 'istiod-tls of 
 before=$(serial)
 check "the runbook's commands work" runbook_fills
 check "the Secret has another certificate that istiod can serve" is_newer_than "$before"
-check "for six days" lasts 143
+check "for as long as the policy allows workloads" lasts_a_day
 before=$(serial)
 must "east's node starts again" node_start east
 check "and the alarm ends" wait_for 20 alarm_over west istiod-tls
