@@ -135,6 +135,9 @@ static void act_policy(struct act *a, const struct ca_policy *p)
 		buf_printf(&a->what,
 		    "; quota %llu certificates per hour per cluster",
 		    (unsigned long long)p->quota_cluster_per_h);
+	if (p->offline_window_s > 0)
+		buf_printf(&a->what, "; nodes issue without a quorum for %s",
+		    duration_text(ttl, p->offline_window_s));
 	if (p->vm_renew_max_s > 0)
 		buf_printf(&a->what, "; VMs renew without a token for %s",
 		    duration_text(ttl, p->vm_renew_max_s));

@@ -33,6 +33,10 @@ static enum code dispatch(struct ca *ca, const struct ca_entry *en,
 				: "the log must begin with Genesis");
 	if (en->time_ms > ca->meta.time_ms)
 		ca->meta.time_ms = en->time_ms;
+	if (en->kind == CA_ADMIN && en->offline_ms != 0)
+		return apply_late_admin(ca, en, raw, row, out, e);
+	if (en->kind == CA_ISSUE && en->u.issue.offline_ms != 0)
+		return apply_late_issue(ca, &en->u.issue, raw, row, out, e);
 	if (upgrade_is_finalize(en))
 		return apply_finalize(ca, en, raw, row, out, e);
 	switch (en->kind) {

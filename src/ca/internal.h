@@ -51,6 +51,7 @@ struct ca {
 	/* during one apply */
 	struct sha256 effect;
 	bool admin_changed;
+	uint64_t received_ms; /* of a late revocation; else 0 */
 	/* the journal: what rows were, and what is kept if it is refused */
 	bool journaling;
 	struct undo *undo;
@@ -79,6 +80,7 @@ row_fn row_token;    /* struct ca_join_token */
 row_fn row_bundle;   /* struct ca_bundle */
 row_fn row_profile;  /* struct ca_profile */
 row_fn row_block;    /* struct ca_block */
+row_fn row_late;     /* struct late_row */
 row_fn row_crl;      /* struct ca_crl */
 row_fn row_revoked;  /* struct revoked_row */
 row_fn row_record;   /* struct record_row; read it with row_record_read */
@@ -185,6 +187,7 @@ enum code rows_check(struct ca_db db, struct err *e) MUST_CHECK;
 #define META_MARK_LEN 16
 #define META_PRUNED "pruned" /* index; absent: 0 */
 #define META_ACTS "acts"     /* how many ACT lists; absent: 0 */
+#define META_MERGED "merged" /* ca_view.merged_ms; absent: 0 */
 #define META_LEVEL "level"   /* the feature level; absent: CA_LEVEL_1_0 */
 /* One of these three. */
 enum code meta_number(const struct ca *ca, const char *name, uint64_t *out,
@@ -288,9 +291,90 @@ bool agent_check_held(const struct ca_issue *i, const struct record_row *parent,
 /* Refuses if the agent's identity is blocked. */
 enum code agent_check_blocks(struct ca *ca, const struct ca_view *v,
     const struct ca_issue *i, struct ca_result *out, struct err *e) MUST_CHECK;
+enum code block_get(const struct ca *ca, enum ca_revoke_by by, struct span what,
+    struct ca_block *out, struct err *e) MUST_CHECK; /* E_NOTFOUND */
+/* Refuses a revocation that is malformed, whatever the log has. */
+enum code revoke_check(struct ca *ca, const struct ca_revoke *c,
+    struct ca_result *out, struct err *e) MUST_CHECK;
+/* When the revocation that is being applied reached a node. */
+static inline uint64_t revoke_time_ms(const struct ca *ca)
+{
+	return ca->received_ms != 0 ? ca->received_ms : ca->meta.time_ms;
+}
+/* Revokes the certificate of the entry that is being applied. */
+enum code revoke_late(struct ca *ca, const struct record_row *row,
+    enum ca_reason reason, struct ca_result *out, struct err *e) MUST_CHECK;
+bool select_has_issuer(const struct ca_select *s, const uint8_t *key_id);
+/* issue.c: the parts of apply_issue that late certificates share. */
+enum code issue_check_serial(const struct ca *ca, const struct ca_issue *i,
+    struct span raw, struct ca_result *out, struct err *e) MUST_CHECK;
+enum code issue_check_signature(struct ca *ca, const struct ca_issue *i,
+    const struct ca_issuer *is, struct span raw, struct ca_result *out,
+    struct err *e) MUST_CHECK;
+void issue_fill_row(struct record_row *row, const struct ca_issue *i);
+/* envelope.c: a command can be refused now and work later from a journal, such
+ * as the revocation of a serial that only that journal has.  So where nodes may
+ * be offline, a nonce's row has one byte until its commands are applied. */
+enum code envelope_note_attempt(
+    struct ca *ca, const struct ca_envelope *env, struct err *e) MUST_CHECK;
+/* Also forgets the nonces that no entry, late or not, can bring back. */
+enum code envelope_applied(
+    struct ca *ca, const struct ca_envelope *env, struct err *e) MUST_CHECK;
+/* Refuses an envelope that is not to be applied at that time. */
+enum code envelope_check(struct ca *ca, const struct ca_envelope *env,
+    uint64_t time_ms, struct ca_result *out, struct err *e) MUST_CHECK;
+
+/* offline.c: was a window ever in force? */
+bool offline_was_allowed(const struct ca_policy *p);
+/* The member with the oldest statement, of those that may have a journal. */
+const struct ca_node *offline_oldest(const struct ca_view *v, uint64_t now_ms);
+/* No member's journal has a record from before this time. */
+uint64_t offline_horizon_ms(const struct ca_view *v, uint64_t now_ms);
+bool offline_policy_check(const struct ca_policy *p, struct ca_result *out);
+/* Assigns what the new policy p remembers of earlier windows. */
+void offline_policy_follow(
+    struct ca_policy *p, const struct ca_policy *was, uint64_t now_ms);
+/* late.c */
+enum code apply_late_issue(struct ca *ca, const struct ca_issue *i,
+    struct span raw, struct record_row *row, struct ca_result *out,
+    struct err *e) MUST_CHECK;
+enum code apply_late_admin(struct ca *ca, const struct ca_entry *en,
+    struct span raw, struct record_row *row, struct ca_result *out,
+    struct err *e) MUST_CHECK;
+/* A late certificate was issued before the time of its record.  These give the
+ * row's time of issuance and its token_ms accordingly. */
+enum code late_issued_ms(const struct ca *ca, const struct ca_view *v,
+    const struct record_row *row, uint64_t *out, struct err *e) MUST_CHECK;
+enum code late_token_ms(const struct ca *ca, const struct ca_view *v,
+    const struct record_row *row, uint64_t *out, struct err *e) MUST_CHECK;
+/* cover.c.  A lifted block has only select.since_ms, when it began. */
+#define LATE_KEY_LEN (1 + CA_BLOCK_KEY_LEN)
+struct late_row {
+	uint64_t time_ms; /* it covers what was issued until then */
+	uint64_t logged_ms;
+	enum ca_reason reason;
+	struct ca_select select;
+};
+/* These two write nothing unless a member may have a journal. */
+enum code cover_keep_lifted(struct ca *ca, const struct ca_revoke *r,
+    const struct ca_block *was, struct err *e) MUST_CHECK;
+enum code cover_keep_selection(
+    struct ca *ca, const struct ca_revoke *r, struct err *e) MUST_CHECK;
+/* What ended before this time covers no valid certificate of any journal. */
+uint64_t cover_horizon_ms(const struct ca_view *v, uint64_t now_ms);
+enum code cover_prune(
+    struct ca *ca, uint64_t horizon_ms, struct err *e) MUST_CHECK;
+/* E_OK with the reason: it is to be revoked.  E_NOTFOUND: nothing covers it.
+ * parent may be NULL. */
+enum code cover_find(const struct ca *ca, const struct ca_view *v,
+    const struct ca_issue *i, struct span holders,
+    const struct record_row *parent, enum ca_reason *reason,
+    struct err *e) MUST_CHECK;
+
 /* serving.c: does the policy's istiod_ttl_s apply to this certificate?  Its row
  * then has SERVING_POD, which no token can name, for a pod. */
 #define SERVING_POD "\001istiod-tls"
+bool serving_has_form(const struct ca_issue *i); /* whatever the policy says */
 bool serving_is(const struct ca_view *v, const struct ca_issue *i);
 /* The next such record from that index on; 0: the first that can be unexpired.
  * E_NOTFOUND. */

@@ -37,6 +37,8 @@ static void requester_json(json_t *o, const struct ca_issue *i)
 	json_set(o, "agent_name", json_span(i->agent_name));
 	json_set(o, "agent_uid", json_span(i->agent_uid));
 	json_set(o, "shared", json_boolean(holders_share(i)));
+	json_set(o, "offline",
+	    i->offline_ms != 0 ? json_time_ms(i->offline_ms) : json_null());
 	json_set(o, "parent",
 	    i->has_parent ? json_hex(i->parent, sizeof(i->parent))
 			  : json_null());

@@ -288,6 +288,19 @@ static enum code has_new_head(
 			 "majority within the last hour");
 }
 
+/* Operators' offline window extends the hour, but not for enrollment protocols.
+ */
+static enum code may_sign_leaf(const struct child *c, const struct ca_issue *i,
+    uint64_t now_ms, struct err *e)
+{
+	uint64_t until_ms = signer_offline_until_ms(
+	    head_until_ms(&c->newest), &c->trust->policy);
+
+	return i->profile != CA_PROFILE_DOOR && now_ms < until_ms
+		   ? E_OK
+		   : has_new_head(c, now_ms, e);
+}
+
 static void answer_leaf(
     struct child *c, struct span packet, struct msg_reply *out)
 {
@@ -304,7 +317,7 @@ static void answer_leaf(
 	buf_clear(&c->sig);
 	a->code = find_issuer(c, i.issuer, &err);
 	if (a->code == E_OK)
-		a->code = has_new_head(c, now_ms, &err);
+		a->code = may_sign_leaf(c, &i, now_ms, &err);
 	if (a->code == E_OK)
 		a->code = leaf_sign(&c->from, now_ms / 1000, &i, &c->sig, &err);
 	if (a->code == E_OK) {

@@ -175,5 +175,15 @@ enum code signer_show_head(struct signer *s, const struct ca_signed_head *head,
 /* Up to this Unix time it signs leaves; 0: it waits for a head.  As of the last
  * synchronous call. */
 uint64_t signer_until_ms(const struct signer *s);
+/* The same for the mesh's certificates, under the policy's offline window. */
+static inline uint64_t signer_offline_until_ms(
+    uint64_t until_ms, const struct ca_policy *p)
+{
+	uint64_t window_ms = p->offline_window_s * 1000;
+
+	return until_ms == 0 || window_ms <= SIGNER_HEAD_LIFE_MS
+		   ? until_ms
+		   : until_ms - SIGNER_HEAD_LIFE_MS + window_ms;
+}
 
 #endif

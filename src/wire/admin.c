@@ -107,6 +107,7 @@ void policy_fields(struct fields *f, Quorate__Policy **at, struct ca_policy *p)
 	field_u64(f, &w->retention_s, &p->retention_s);
 	field_u64(f, &w->vm_renew_max_s, &p->vm_renew_max_s);
 	field_u64(f, &w->istiod_ttl_s, &p->istiod_ttl_s);
+	field_u64(f, &w->offline_window_s, &p->offline_window_s);
 	field_names(f, &w->n_witnesses, &w->witnesses, p->witnesses,
 	    &p->witnesses_n, CA_WITNESS_LEN_MAX, "witness");
 }

@@ -51,6 +51,7 @@ static void issue_fields(
 	field_name(f, &w->machine, &p->machine, 253, "machine");
 	field_name(f, &w->agent_name, &p->agent_name, 253, "agent name");
 	field_name(f, &w->agent_uid, &p->agent_uid, 63, "agent uid");
+	field_u64(f, &w->offline_ms, &p->offline_ms);
 	if (f->reading)
 		p->has_parent = w->parent.len != 0;
 	if (p->has_parent)
@@ -403,8 +404,13 @@ static void entry_fields(
 		break;
 	default: field_fault(f, "unknown entry kind %d", (int)p->kind);
 	}
-	if (f->reading)
-		confirmations_fields(f, w, p);
+	if (!f->reading)
+		return;
+	confirmations_fields(f, w, p);
+	field_u64(f, &w->offline_ms, &p->offline_ms);
+	if (p->offline_ms != 0 && p->kind != CA_ADMIN)
+		field_fault(
+		    f, "a time of receipt in an entry without a command");
 }
 
 /* Of an entry that does not decode, its format says more than its first field
@@ -528,6 +534,7 @@ static void put_varint(struct buf *out, uint64_t v)
 
 #define FIELD_TIME 16
 #define FIELD_PROPOSER 17
+#define FIELD_OFFLINE 19
 
 /* Written by hand, so that the operator's bytes stay exactly as they came:
  * field 1 varint, field `kind` length-delimited, time and proposer varints. */
@@ -548,6 +555,22 @@ enum code wire_signed_entry(struct buf *out, enum ca_kind kind,
 	put_varint(out, time_ms);
 	put_varint(out, FIELD_PROPOSER << 3);
 	put_varint(out, proposer);
+	if (!out->failed)
+		set_format(out, start);
+	return buf_check(out, e);
+}
+
+enum code wire_late_entry(struct buf *out, uint64_t time_ms, uint64_t proposer,
+    struct span signed_msg, uint64_t received_ms, struct err *e)
+{
+	size_t start = out->len;
+	enum code rc =
+	    wire_signed_entry(out, CA_ADMIN, time_ms, proposer, signed_msg, e);
+
+	if (rc != E_OK)
+		return rc;
+	put_varint(out, FIELD_OFFLINE << 3);
+	put_varint(out, received_ms);
 	if (!out->failed)
 		set_format(out, start);
 	return buf_check(out, e);

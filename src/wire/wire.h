@@ -62,6 +62,9 @@ enum code wire_signed_encode(struct buf *out, struct span payload,
 enum code wire_signed_entry(struct buf *out, enum ca_kind kind,
     uint64_t time_ms, uint64_t proposer, struct span signed_msg,
     struct err *e) MUST_CHECK;
+/* The same for a revocation that the proposer received without a quorum. */
+enum code wire_late_entry(struct buf *out, uint64_t time_ms, uint64_t proposer,
+    struct span signed_msg, uint64_t received_ms, struct err *e) MUST_CHECK;
 /* Append confirmations to the entry that wire_signed_entry has just made. */
 enum code wire_entry_confirm(struct buf *entry,
     const struct ca_confirmation *list, size_t n, struct err *e) MUST_CHECK;

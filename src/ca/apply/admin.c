@@ -259,7 +259,7 @@ static bool lifetimes_check(const struct ca_policy *p, struct ca_result *out)
 static bool policy_check(
     const struct ca_policy *p, size_t admins, struct ca_result *out)
 {
-	if (!lifetimes_check(p, out))
+	if (!lifetimes_check(p, out) || !offline_policy_check(p, out))
 		return false;
 	if (p->issuer_settle_ms > 3600000)
 		return forbid(out, CA_BAD_FORMAT,
@@ -449,6 +449,7 @@ static enum code set_policy(struct ca *ca, const struct ca_view *v,
 	p.longer_until_ms = v->policy.longer_until_ms;
 	if (p.ttl_max_s < v->policy.ttl_max_s && until_ms > p.longer_until_ms)
 		p.longer_until_ms = until_ms;
+	offline_policy_follow(&p, &v->policy, ca->meta.time_ms);
 	return policy_check(&p, admins_of(v), out) ? put_policy(ca, &p, e)
 						   : E_OK;
 }
@@ -555,66 +556,6 @@ bool ca_changes_trust(enum ca_admin_kind kind)
 
 /* ---- The envelope ---- */
 
-static struct span nonce_key(
-    uint8_t key[NONCE_KEY_LEN], const struct ca_envelope *env)
-{
-	put_u64be(key, env->expires_ms);
-	memcpy(key + 8, env->nonce, CA_NONCE_LEN);
-	return span_of(key, NONCE_KEY_LEN);
-}
-
-/* What changes trust was decided on the trust that it changes: nobody can leave
- * an entry out of the middle, or bring one back. */
-static bool check_chain(const struct ca_view *v, const struct ca_envelope *env,
-    struct ca_result *out)
-{
-	bool trust = ca_changes_trust(env->commands[0].kind);
-
-	for (size_t i = 1; i < env->commands_n; i++)
-		if (ca_changes_trust(env->commands[i].kind) != trust)
-			return forbid(out, CA_BAD_FORMAT,
-			    "commands that change trust cannot be signed "
-			    "together with other commands");
-	if (!trust && env->chain.len != 0)
-		return forbid(out, CA_BAD_FORMAT,
-		    "a command that does not change trust must not carry a "
-		    "trust chain value");
-	if (trust && !span_eq(env->chain, span_of(v->chain, SHA256_LEN)))
-		return forbid(out, CA_STALE,
-		    "the trust configuration changed at log index %llu, after "
-		    "this command was prepared; review it and sign it again",
-		    (unsigned long long)v->trust_index);
-	return true;
-}
-
-static enum code check_fresh(const struct ca *ca, const struct ca_view *v,
-    const struct ca_envelope *env, struct ca_result *out, struct err *e)
-{
-	uint8_t key[NONCE_KEY_LEN];
-	struct span val;
-	enum code rc;
-
-	if (!span_eq(env->trust_domain, v->trust_domain))
-		return refuse(out, CA_WRONG_DOMAIN,
-		    "the command is for another trust domain");
-	if (env->expires_ms < ca->meta.time_ms)
-		return refuse(out, CA_EXPIRED,
-		    "the command has expired; sign it again, and compare this "
-		    "machine's clock with the nodes'");
-	if (env->expires_ms - ca->meta.time_ms > CA_ENVELOPE_LIFE_MAX_MS)
-		return refuse(out, CA_BAD_FORMAT,
-		    "a signed command can be valid for at most one day; "
-		    "compare this machine's clock with the nodes'");
-	if (env->commands_n == 0)
-		return refuse(
-		    out, CA_BAD_FORMAT, "the request contains no command");
-	rc = state_get(ca, CA_T_NONCE, nonce_key(key, env), &val, e);
-	if (rc == E_OK)
-		return refuse(
-		    out, CA_REPLAYED, "this command was already applied");
-	return rc == E_NOTFOUND ? E_OK : rc;
-}
-
 enum code admin_run(struct ca *ca, const struct ca_admin *c,
     struct ca_result *out, struct err *e)
 {
@@ -658,20 +599,6 @@ enum code put_meta(
 	return state_put(ca, CA_T_META, span_str(name), val, e);
 }
 
-enum code envelope_admit(struct ca *ca, const struct ca_envelope *env,
-    struct ca_result *out, struct err *e)
-{
-	uint8_t key[NONCE_KEY_LEN];
-	const struct ca_view *v;
-	enum code rc;
-
-	if ((rc = view_current(ca, &v, e)) != E_OK ||
-	    (rc = check_fresh(ca, v, env, out, e)) != E_OK || refused(out) ||
-	    !check_chain(v, env, out) || !check_signatures(ca, v, env, out))
-		return rc;
-	return state_put(ca, CA_T_NONCE, nonce_key(key, env), SPAN_EMPTY, e);
-}
-
 /* So that nobody passes one off as a record that was pruned. */
 static enum code count_act(struct ca *ca, struct err *e)
 {
@@ -690,11 +617,12 @@ enum code apply_admin(struct ca *ca, const struct ca_envelope *env,
 {
 	enum code rc = envelope_admit(ca, env, out, e);
 
-	if (rc != E_OK || refused(out))
+	if (rc != E_OK || refused(out) ||
+	    (rc = envelope_note_attempt(ca, env, e)) != E_OK)
 		return rc;
 	state_keep(ca); /* refused or not, it is not to be tried again */
 	if ((rc = run_commands(ca, env, out, e)) != E_OK || refused(out) ||
-	    (rc = state_prune(ca, CA_T_NONCE, ca->meta.time_ms, e)) != E_OK)
+	    (rc = envelope_applied(ca, env, e)) != E_OK)
 		return rc;
 	if (ca_changes_trust(env->commands[0].kind))
 		return chain_extend(ca, raw, row, e);

@@ -326,12 +326,19 @@ static enum code freeze_bytes(struct ca *ca, const struct ca_issuer *is,
 
 /* RFC 5280 §3.3: an entry stays on one CRL after its expiry.  All of them stay
  * while a revocation goes on: it finds renewals by their parents. */
-static enum code revise(struct ca *ca, struct ca_crl *c, struct err *e)
+static enum code revise(
+    struct ca *ca, const struct ca_view *v, struct ca_crl *c, struct err *e)
 {
+	uint64_t horizon_ms = cover_horizon_ms(v, ca->meta.time_ms);
 	struct pruning prune = {.ca = ca, .before_s = c->this_s};
-	bool more;
-	enum code rc = revoke_go_on(ca, &more, e);
+	bool more = false;
+	enum code rc = cover_prune(ca, horizon_ms, e);
 
+	/* So does the merge of a node's journal. */
+	if (horizon_ms / 1000 < prune.before_s)
+		prune.before_s = horizon_ms / 1000;
+	if (rc == E_OK)
+		rc = revoke_go_on(ca, &more, e);
 	if (rc == E_OK && !more)
 		rc = each_revoked(ca, c->issuer, prune_row, &prune, e);
 	if (more || prune.n > CA_PORTION)
@@ -362,7 +369,7 @@ enum code apply_freeze(struct ca *ca, const struct ca_freeze_crl *f,
 		memcpy(signature, c.signature.p, c.signature.len);
 	c.signature = span_of(signature, c.signature.len);
 	held = ca_view_ref(ca->view);
-	rc = revise(ca, &c, e);
+	rc = revise(ca, v, &c, e);
 	if (rc == E_OK && c.frozen_number != c.number)
 		rc = bytes_drop(ca, c.issuer, c.frozen_number, e);
 	c.frozen_index = ca->at;

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "base/network.h"
+#include "ca/apply/offline.h"
 #include "ca/internal.h"
 #include "ca/model/holders.h"
 
@@ -20,6 +21,7 @@ struct issuing {
 	const struct ca_issue *i;
 	const struct ca_view *v;
 	const struct ca_issuer *issuer; /* check_issuer finds it */
+	const struct ca_unlogged *parent; /* NULL: it is in the log */
 	struct ca_result *out;
 	uint64_t now_ms, token_ms;
 	struct span pod; /* the holders, the parent's for a renewal */
@@ -60,32 +62,37 @@ void ca_serial(const struct ca_issue *i, uint8_t out[CA_SERIAL_LEN])
 		hash_field(&h, i->agent_name);
 		hash_field(&h, i->agent_uid);
 	}
+	if (i->offline_ms != 0) {
+		put_u64be(salt, i->offline_ms);
+		hash_field(&h, span_of(salt, sizeof(salt)));
+	}
 	sha256_end(&h, hash);
 	memcpy(out, hash, CA_SERIAL_LEN);
 	out[0] = (uint8_t)((hash[0] & 0x3f) | 0x40);
 }
 
 /* The same serial: the same record again, or somebody else's. */
-static enum code check_serial(
-    const struct issuing *s, struct span raw, struct err *e)
+enum code issue_check_serial(const struct ca *ca, const struct ca_issue *i,
+    struct span raw, struct ca_result *out, struct err *e)
 {
 	uint8_t serial[CA_SERIAL_LEN];
 	struct ca_record rec;
 	enum code rc;
 
-	ca_serial(s->i, serial);
-	if (memcmp(serial, s->i->serial, sizeof(serial)) != 0)
-		return refuse(s->out, CA_BAD_SIGNATURE,
+	ca_serial(i, serial);
+	if (memcmp(serial, i->serial, sizeof(serial)) != 0)
+		return refuse(out, CA_BAD_SIGNATURE,
 		    "the serial does not match the certificate and its "
 		    "requester");
-	rc = ca_record_by_serial(s->ca, s->i->serial, &rec, e);
+	rc = ca_record_by_serial(ca, i->serial, &rec, e);
 	if (rc == E_NOTFOUND)
 		return E_OK;
 	if (rc != E_OK)
 		return rc;
-	if (span_eq(rec.raw, raw))
-		return refuse(s->out, CA_REPEATED, "%s", "");
-	return refuse(s->out, CA_SERIAL_USED,
+	/* A late record is stamped anew each time that it is proposed. */
+	if (span_eq(rec.raw, raw) || i->offline_ms != 0)
+		return refuse(out, CA_REPEATED, "%s", "");
+	return refuse(out, CA_SERIAL_USED,
 	    "the serial belongs to another certificate; retry");
 }
 
@@ -375,7 +382,7 @@ static bool check_token_age(
 	uint64_t max_s =
 	    vm && p->vm_renew_max_s != 0 ? p->vm_renew_max_s : p->renew_max_s;
 
-	if (s->now_ms - row->token_ms <= max_s * 1000)
+	if (s->now_ms <= row->token_ms + max_s * 1000)
 		return true;
 	if (s->i->agent_uid.len != 0)
 		return forbid(s->out, CA_NOT_ALLOWED,
@@ -411,6 +418,23 @@ static enum code keep_pod(
 	return buf_check(pod, e);
 }
 
+static enum code find_parent(
+    const struct issuing *s, struct record_row *out, struct err *e)
+{
+	enum code rc;
+
+	if (s->parent != NULL) {
+		*out = (struct record_row){.pod = s->parent->lineage.holders,
+		    .token_ms = s->parent->lineage.token_ms};
+		issue_fill_row(out, s->parent->issue);
+		return E_OK;
+	}
+	rc = record_row_by_serial(
+	    s->ca, span_of(s->i->parent, CA_SERIAL_LEN), out, e);
+	return rc == E_OK ? late_token_ms(s->ca, s->v, out, &out->token_ms, e)
+			  : rc;
+}
+
 /* A renewal: the parent is ours, of the same identity, and goes back to a token
  * not too long ago.  A device at a door has none, and goes on for as long as
  * its profile does. */
@@ -430,8 +454,7 @@ static enum code check_parent(struct issuing *s, struct err *e)
 		    "other requests must not name one");
 	if (!s->i->has_parent)
 		return keep_pod(s, SPAN_EMPTY, e);
-	rc = record_row_by_serial(
-	    s->ca, span_of(s->i->parent, CA_SERIAL_LEN), &parent, e);
+	rc = find_parent(s, &parent, e);
 	if (rc == E_NOTFOUND)
 		return refuse(s->out, CA_NOT_FOUND,
 		    "the presented certificate was not issued by this CA");
@@ -465,20 +488,21 @@ static enum code check_parent(struct issuing *s, struct err *e)
 	return E_OK;
 }
 
-static enum code check_signature(
-    const struct issuing *s, struct span raw, struct err *e)
+enum code issue_check_signature(struct ca *ca, const struct ca_issue *i,
+    const struct ca_issuer *is, struct span raw, struct ca_result *out,
+    struct err *e)
 {
-	const struct ca_crypto *c = &s->ca->crypto;
-	struct buf *work = &s->ca->row;
-	enum code rc = ca_issuer_verifiable(c, s->issuer, e);
+	const struct ca_crypto *c = &ca->crypto;
+	struct buf *work = &ca->row;
+	enum code rc = ca_issuer_verifiable(c, is, e);
 
 	if (rc != E_OK)
 		return rc;
 	buf_clear(work);
-	if (!c->leaf(c->ctx, raw, s->i, s->issuer, work))
-		(void)refuse(s->out, CA_BAD_SIGNATURE,
+	if (!c->leaf(c->ctx, raw, i, is, work))
+		(void)refuse(out, CA_BAD_SIGNATURE,
 		    "issuer \"%.*s\" did not sign this certificate",
-		    (int)s->issuer->name.len, (const char *)s->issuer->name.p);
+		    (int)is->name.len, (const char *)is->name.p);
 	return buf_check(work, e);
 }
 
@@ -579,9 +603,20 @@ static enum code check_request(struct issuing *s, struct err *e)
 enum code ca_may_issue(struct ca *ca, uint64_t proposer, uint64_t time_ms,
     const struct ca_issue *i, struct ca_result *out, struct err *e)
 {
+	struct ca_lineage unused;
+
+	return ca_may_issue_after(
+	    ca, proposer, time_ms, i, NULL, &unused, out, e);
+}
+
+enum code ca_may_issue_after(struct ca *ca, uint64_t proposer, uint64_t time_ms,
+    const struct ca_issue *i, const struct ca_unlogged *parent,
+    struct ca_lineage *lineage, struct ca_result *out, struct err *e)
+{
 	struct issuing s = {.ca = ca,
 	    .proposer = proposer,
 	    .i = i,
+	    .parent = parent,
 	    .out = out,
 	    .now_ms = time_ms > ca->meta.time_ms ? time_ms : ca->meta.time_ms};
 	enum code rc;
@@ -591,6 +626,8 @@ enum code ca_may_issue(struct ca *ca, uint64_t proposer, uint64_t time_ms,
 	    (rc = check_request(&s, e)) != E_OK || refused(out) ||
 	    (rc = acme_spend(ca, i, false, out, e)) != E_OK)
 		return rc;
+	*lineage =
+	    (struct ca_lineage){.holders = s.pod, .token_ms = s.token_ms};
 	return quotas(&s, false, e);
 }
 
@@ -616,6 +653,15 @@ enum code issue_again(struct ca *ca, const struct ca_entry *en,
 	return quotas(&s, true, e);
 }
 
+void issue_fill_row(struct record_row *row, const struct ca_issue *i)
+{
+	row->serial = span_of(i->serial, CA_SERIAL_LEN);
+	row->identity = identity_of(i);
+	row->profile = i->profile_name;
+	row->issuer = span_of(i->issuer, CA_KEY_ID_LEN);
+	row->not_after_s = i->not_after_s;
+}
+
 enum code apply_issue(struct ca *ca, const struct ca_entry *en, struct span raw,
     struct record_row *row, struct ca_result *out, struct err *e)
 {
@@ -627,24 +673,23 @@ enum code apply_issue(struct ca *ca, const struct ca_entry *en, struct span raw,
 	enum code rc;
 
 	if ((rc = view_current(ca, &s.v, e)) != E_OK ||
-	    (rc = check_serial(&s, raw, e)) != E_OK || refused(out))
+	    (rc = issue_check_serial(ca, s.i, raw, out, e)) != E_OK ||
+	    refused(out))
 		return rc;
 	if (s.i->policy_version != s.v->policy.version)
 		return refuse(out, CA_POLICY_CHANGED,
 		    "the policy has changed to version %llu; retry",
 		    (unsigned long long)s.v->policy.version);
 	if ((rc = check_request(&s, e)) != E_OK || refused(out) ||
-	    !check_life(&s) || (rc = check_signature(&s, raw, e)) != E_OK ||
+	    !check_life(&s) ||
+	    (rc = issue_check_signature(ca, s.i, s.issuer, raw, out, e)) !=
+		E_OK ||
 	    refused(out) || (rc = quotas(&s, true, e)) != E_OK ||
 	    refused(out) || (rc = acme_spend(ca, s.i, true, out, e)) != E_OK ||
 	    refused(out))
 		return rc;
-	row->serial = span_of(s.i->serial, CA_SERIAL_LEN);
-	row->identity = identity_of(s.i);
-	row->profile = s.i->profile_name;
+	issue_fill_row(row, s.i);
 	row->token_ms = s.token_ms;
-	row->issuer = span_of(s.i->issuer, CA_KEY_ID_LEN);
-	row->not_after_s = s.i->not_after_s;
 	row->pod = s.pod;
 	if (s.i->has_parent)
 		row->parent = span_of(s.i->parent, CA_SERIAL_LEN);

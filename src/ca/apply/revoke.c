@@ -108,6 +108,16 @@ static enum code revoke_record(
 		   : rc;
 }
 
+enum code revoke_late(struct ca *ca, const struct record_row *row,
+    enum ca_reason reason, struct ca_result *out, struct err *e)
+{
+	struct revoking r = {.ca = ca, .reason = reason, .renewals = true};
+	enum code rc = revoke_record(&r, row, e);
+
+	out->revoked += r.revoked;
+	return rc;
+}
+
 /* ---- One portion ---- */
 
 #define REVOKING_FROM_LEN 8 /* then the reason */
@@ -313,7 +323,7 @@ static enum code put_block(
 {
 	const struct ca_block b = {.by = r->by,
 	    .what = r->what,
-	    .since_ms = ca->meta.time_ms,
+	    .since_ms = revoke_time_ms(ca),
 	    .reason = r->reason};
 	uint8_t key[CA_BLOCK_KEY_LEN];
 	struct span at = block_key(key, r->by, r->what), val;
@@ -339,17 +349,24 @@ const char *ca_reason_name(enum ca_reason r)
 	return "unknown";
 }
 
+enum code block_get(const struct ca *ca, enum ca_revoke_by by, struct span what,
+    struct ca_block *out, struct err *e)
+{
+	uint8_t key[CA_BLOCK_KEY_LEN];
+
+	return state_get_row(
+	    ca, CA_T_BLOCK, block_key(key, by, what), row_block, out, e);
+}
+
 enum code block_check_one(struct ca *ca, enum ca_revoke_by by, struct span what,
     const char *who, struct ca_result *out, struct err *e)
 {
-	uint8_t key[CA_BLOCK_KEY_LEN];
 	struct ca_block block;
 	enum code rc;
 
 	if (what.len == 0)
 		return E_OK;
-	rc = state_get_row(
-	    ca, CA_T_BLOCK, block_key(key, by, what), row_block, &block, e);
+	rc = block_get(ca, by, what, &block, e);
 	if (rc != E_OK)
 		return rc == E_NOTFOUND ? E_OK : rc;
 	return refuse(out, CA_BLOCKED,
@@ -361,22 +378,11 @@ enum code block_check_one(struct ca *ca, enum ca_revoke_by by, struct span what,
 enum code block_check(struct ca *ca, struct span identity, struct span holders,
     struct ca_result *out, struct err *e)
 {
-	const struct holders h = holders_read(holders);
-	const struct {
-		enum ca_revoke_by by;
-		struct span what;
-		const char *who;
-	} names[] = {
-	    {CA_REVOKE_IDENTITY, identity, "the identity"},
-	    {CA_REVOKE_POD, h.pod, "the pod"},
-	    {CA_REVOKE_POD, h.agent, "the requesting agent's pod"},
-	    {CA_REVOKE_MACHINE, h.machine, "the machine"},
-	};
+	struct blockable names[BLOCKABLES];
 	enum code rc = E_OK;
 
-	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]) && rc == E_OK &&
-			   !refused(out);
-	     i++)
+	holders_blockables(names, identity, holders);
+	for (size_t i = 0; i < BLOCKABLES && rc == E_OK && !refused(out); i++)
 		rc = block_check_one(
 		    ca, names[i].by, names[i].what, names[i].who, out, e);
 	return rc;
@@ -496,10 +502,6 @@ static enum code revoke_many(struct revoking *r, const struct ca_revoke *c,
 	size_t n;
 	enum code rc;
 
-	if (selects_any(&c->many))
-		return refuse(out, CA_BAD_FORMAT,
-		    "this would revoke every certificate; select a namespace, "
-		    "cluster, profile, issuer or start time");
 	rc = ca_select_alive(r->ca, &c->many, &indexes, &n, &why);
 	if (rc == E_CONFLICT)
 		return refuse(out, CA_CONFLICT,
@@ -515,7 +517,7 @@ static enum code revoke_many(struct revoking *r, const struct ca_revoke *c,
 	}
 	free(indexes);
 	out->revoked_before += r->before;
-	return rc;
+	return rc == E_OK ? cover_keep_selection(r->ca, c, e) : rc;
 }
 
 /* What is neither a pod nor an identity of this trust domain names nobody. */
@@ -548,20 +550,30 @@ static enum code check_named(struct ca *ca, const struct ca_revoke *c,
 	return E_OK;
 }
 
-enum code apply_revoke(struct ca *ca, const struct ca_revoke *c,
+enum code revoke_check(struct ca *ca, const struct ca_revoke *c,
     struct ca_result *out, struct err *e)
 {
-	struct revoking r = {.ca = ca, .reason = c->reason};
-	uint64_t from;
-	enum code rc = E_OK;
-
 	if (!reason_known(c->reason))
 		return refuse(out, CA_BAD_FORMAT,
 		    "reason code %d is not valid for permanently revoking a "
 		    "certificate",
 		    c->reason);
-	if (c->by != CA_REVOKE_SERIAL && c->by != CA_REVOKE_MANY)
-		rc = check_named(ca, c, out, e);
+	if (c->by == CA_REVOKE_MANY && selects_any(&c->many))
+		return refuse(out, CA_BAD_FORMAT,
+		    "this would revoke every certificate; select a namespace, "
+		    "cluster, profile, issuer or start time");
+	return c->by == CA_REVOKE_SERIAL || c->by == CA_REVOKE_MANY
+		   ? E_OK
+		   : check_named(ca, c, out, e);
+}
+
+enum code apply_revoke(struct ca *ca, const struct ca_revoke *c,
+    struct ca_result *out, struct err *e)
+{
+	struct revoking r = {.ca = ca, .reason = c->reason};
+	uint64_t from;
+	enum code rc = revoke_check(ca, c, out, e);
+
 	if (rc != E_OK || out->outcome != CA_OK)
 		return rc;
 	rc = c->by == CA_REVOKE_SERIAL ? revoke_serial(&r, c, out, e)
@@ -581,7 +593,7 @@ enum code apply_lift(struct ca *ca, const struct ca_revoke *c,
 {
 	struct revoking r = {.ca = ca, .by_pod = c->by != CA_REVOKE_IDENTITY};
 	uint8_t key[CA_BLOCK_KEY_LEN];
-	struct span val, at;
+	struct ca_block was;
 	uint64_t from;
 	enum code rc;
 
@@ -589,8 +601,7 @@ enum code apply_lift(struct ca *ca, const struct ca_revoke *c,
 		return refuse(out, CA_BAD_FORMAT,
 		    "a certificate's revocation cannot be lifted; request a "
 		    "new certificate");
-	at = block_key(key, c->by, c->what);
-	rc = state_get(ca, CA_T_BLOCK, at, &val, e);
+	rc = block_get(ca, c->by, c->what, &was, e);
 	if (rc == E_NOTFOUND)
 		return refuse(out, CA_NOT_FOUND, "the %s is not blocked",
 		    revoke_word(c->by));
@@ -603,5 +614,8 @@ enum code apply_lift(struct ca *ca, const struct ca_revoke *c,
 		return refuse(out, CA_CONFLICT,
 		    "its certificates are still being revoked; lift the block "
 		    "when that has finished");
-	return rc == E_NOTFOUND ? state_del(ca, CA_T_BLOCK, at, e) : rc;
+	if (rc != E_NOTFOUND ||
+	    (rc = cover_keep_lifted(ca, c, &was, e)) != E_OK)
+		return rc;
+	return state_del(ca, CA_T_BLOCK, block_key(key, c->by, c->what), e);
 }

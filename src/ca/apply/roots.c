@@ -7,6 +7,7 @@
  * (docs/internals/adr/0040). */
 #include <string.h>
 
+#include "ca/apply/offline.h"
 #include "ca/internal.h"
 
 bool ca_root_input(struct buf *out, const struct ca_view *v, struct span next)
@@ -23,12 +24,29 @@ uint64_t ca_roots_settled_ms(const struct ca_view *v)
 {
 	const struct ca_bundle *b = ca_view_bundle(v, v->trust_domain);
 
-	uint64_t ms =
-	    b == NULL ? 0 : b->changed_ms + v->policy.ttl_max_s * 1000;
+	uint64_t ms;
 
-	return b != NULL && ms < v->policy.longer_until_ms
-		   ? v->policy.longer_until_ms
-		   : ms;
+	if (b == NULL)
+		return 0;
+	/* A node that was offline gave out the roots that it knew. */
+	ms = (b->changed_ms > v->merged_ms ? b->changed_ms : v->merged_ms) +
+	     v->policy.ttl_max_s * 1000;
+	return ms < v->policy.longer_until_ms ? v->policy.longer_until_ms : ms;
+}
+
+static bool all_know(
+    const struct ca *ca, const struct ca_view *v, struct ca_result *out)
+{
+	const struct ca_bundle *b = ca_view_bundle(v, v->trust_domain);
+	const struct ca_node *n = offline_oldest(v, ca->meta.time_ms);
+
+	return b == NULL || n == NULL ||
+	       ca_complete_ms(v, n->id) >= b->changed_ms ||
+	       forbid(out, CA_CONFLICT,
+		   "node %llu has signed no CRL since the last step, and may "
+		   "be issuing offline with the earlier roots: reconnect or "
+		   "remove it (--force cuts its workloads off)",
+		   (unsigned long long)n->id);
 }
 
 static bool settled(
@@ -36,13 +54,13 @@ static bool settled(
 {
 	uint64_t until_ms = ca_roots_settled_ms(v);
 
-	return ca->meta.time_ms >= until_ms ||
-	       forbid(out, CA_CONFLICT,
-		   "workloads that have not renewed since the last step do not "
-		   "trust these roots yet; the next step is due in %llu s "
-		   "(--force cuts those workloads off)",
-		   (unsigned long long)(until_ms - ca->meta.time_ms + 999) /
-		       1000);
+	if (ca->meta.time_ms >= until_ms)
+		return all_know(ca, v, out);
+	return forbid(out, CA_CONFLICT,
+	    "workloads that have not renewed since the last step do not "
+	    "trust these roots yet; the next step is due in %llu s "
+	    "(--force cuts those workloads off)",
+	    (unsigned long long)(until_ms - ca->meta.time_ms + 999) / 1000);
 }
 
 /* ---- The next one is announced, the last one goes ---- */

@@ -9,7 +9,7 @@
 /* So many records an entry may have all nodes look at. */
 #define LOOKED_MAX 200000
 
-static bool by_issuer(const struct ca_select *s, const uint8_t *key_id)
+bool select_has_issuer(const struct ca_select *s, const uint8_t *key_id)
 {
 	for (size_t i = 0; i < s->issuers_n; i++)
 		if (memcmp(s->issuers[i], key_id, CA_KEY_ID_LEN) == 0)
@@ -22,10 +22,10 @@ bool ca_selects(
 {
 	struct span rest = i->uri;
 
-	if (time_ms < s->since_ms ||
+	if ((i->offline_ms != 0 ? i->offline_ms : time_ms) < s->since_ms ||
 	    (s->cluster.len != 0 && !span_eq(s->cluster, i->cluster)) ||
 	    (s->profile.len != 0 && !span_eq(s->profile, i->profile_name)) ||
-	    !by_issuer(s, i->issuer))
+	    !select_has_issuer(s, i->issuer))
 		return false;
 	/* spiffe://TD/ns/NS/sa/SA: as it was judged when it was logged. */
 	for (int part = 0; part < 4; part++)
@@ -121,6 +121,7 @@ struct selecting {
 	const struct ca_select *select;
 	struct ca_entry *entry;              /* scratch, for what no row has */
 	uint64_t now_s, looked, room, fresh; /* not revoked before */
+	bool has_late; /* a record may be newer than its certificate */
 	/* Indexes of all that were taken, in order; and of those that live. */
 	uint64_t *taken, *alive;
 	size_t taken_n, taken_cap, alive_n, alive_cap;
@@ -152,7 +153,7 @@ static enum code renews_taken(const struct selecting *g,
 	struct ca_record parent;
 	enum code rc;
 
-	if (*is || g->select->issuers_n == 0 ||
+	if (*is || (g->select->issuers_n == 0 && g->ca->received_ms == 0) ||
 	    row->parent.len != CA_SERIAL_LEN || g->taken_n == 0)
 		return E_OK;
 	rc = ca_record_by_serial(g->ca, row->parent.p, &parent, e);
@@ -164,6 +165,9 @@ static enum code renews_taken(const struct selecting *g,
 static enum code selects_row(const struct selecting *g,
     const struct record_row *row, bool *is, struct err *e)
 {
+	uint64_t until_ms = g->ca->received_ms;
+	bool by_time =
+	    g->has_late && (g->select->since_ms != 0 || until_ms != 0);
 	struct ca_select rest = *g->select;
 	struct ca_issue *i = &g->entry->u.issue;
 	struct wire_memory *mem = NULL;
@@ -172,13 +176,19 @@ static enum code selects_row(const struct selecting *g,
 	memcpy(i->issuer, row->issuer.p, CA_KEY_ID_LEN);
 	i->uri = row->identity;
 	i->profile_name = row->profile;
+	i->offline_ms = 0;
 	rest.cluster = SPAN_EMPTY;
 	*is = ca_selects(&rest, i, row->record.time_ms);
-	if (!*is || g->select->cluster.len == 0)
+	if (!*is || (g->select->cluster.len == 0 && !by_time))
 		return E_OK;
 	rc = g->ca->crypto.decode(row->record.raw, g->entry, &mem, e);
 	if (rc == E_OK)
 		*is = ca_selects(g->select, i, row->record.time_ms);
+	/* A late revocation takes only what was issued before it arrived. */
+	if (rc == E_OK && until_ms != 0 &&
+	    (i->offline_ms != 0 ? i->offline_ms : row->record.time_ms) >
+		until_ms)
+		*is = false;
 	g->ca->crypto.release(mem);
 	return rc;
 }
@@ -242,8 +252,9 @@ static enum code take_serving(
 }
 
 /* What Istio's ConfigMap has of every CRL, it has room for that much more. */
-static enum code room_left(const struct ca *ca, uint64_t *out, struct err *e)
+static enum code read_view(struct selecting *g, struct err *e)
 {
+	const struct ca *ca = g->ca;
 	struct ca_view *v;
 	uint64_t n = 0;
 	enum code rc = ca_view_load(ca, &v, e);
@@ -253,9 +264,22 @@ static enum code room_left(const struct ca *ca, uint64_t *out, struct err *e)
 	for (size_t i = 0; i < v->crls_n; i++)
 		if (ca_crl_counts(v, &v->crls[i], ca->meta.time_ms / 1000))
 			n += v->crls[i].frozen_entries;
-	*out = n < CA_CRL_ENTRIES_MAX ? CA_CRL_ENTRIES_MAX - n : 0;
+	g->room = n < CA_CRL_ENTRIES_MAX ? CA_CRL_ENTRIES_MAX - n : 0;
+	g->has_late = offline_was_allowed(&v->policy);
 	ca_view_unref(v);
 	return E_OK;
+}
+
+/* How long ago may an ancestor of a selected certificate have expired? */
+static uint64_t back_s(const struct ca *ca, const struct ca_select *s)
+{
+	uint64_t late_s = (ca->meta.time_ms - revoke_time_ms(ca)) / 1000;
+
+	if (revoke_time_ms(ca) > ca->meta.time_ms)
+		late_s = 0;
+	if (late_s > CA_CRL_LIFE_S)
+		late_s = CA_CRL_LIFE_S;
+	return late_s + (s->issuers_n > 0 ? RENEWED_S : 0);
 }
 
 enum code ca_select_alive(const struct ca *ca, const struct ca_select *s,
@@ -270,10 +294,9 @@ enum code ca_select_alive(const struct ca *ca, const struct ca_select *s,
 	*indexes = NULL;
 	*n = 0;
 	g.entry = calloc(1, sizeof(*g.entry));
-	rc = g.entry == NULL ? err_nomem(e) : room_left(ca, &g.room, e);
+	rc = g.entry == NULL ? err_nomem(e) : read_view(&g, e);
 	if (rc == E_OK)
-		rc = oldest_alive(ca, s->since_ms,
-		    s->issuers_n > 0 ? RENEWED_S : 0, &from, e);
+		rc = oldest_alive(ca, s->since_ms, back_s(ca, s), &from, e);
 	if (rc == E_OK)
 		rc = take_serving(&g, from, e);
 	if (rc == E_OK)

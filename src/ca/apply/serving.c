@@ -7,13 +7,18 @@
 #include "ca/internal.h"
 #include "ca/model/istiod_names.h"
 
+bool serving_has_form(const struct ca_issue *i)
+{
+	return i->profile == CA_PROFILE_NAMED && i->via == CA_VIA_POD &&
+	       i->pod_uid.len + i->agent_uid.len == 0;
+}
+
 bool serving_is(const struct ca_view *v, const struct ca_issue *i)
 {
 	const struct ca_profile *p;
 	struct spiffe_id id, istiod;
 
-	if (v->policy.istiod_ttl_s == 0 || i->profile != CA_PROFILE_NAMED ||
-	    i->via != CA_VIA_POD || i->pod_uid.len + i->agent_uid.len != 0)
+	if (v->policy.istiod_ttl_s == 0 || !serving_has_form(i))
 		return false;
 	p = ca_view_profile(v, span_str(ISTIOD_PROFILE));
 	return p != NULL && p->doors == 0 && p->accounts_n > 0 &&

@@ -28,6 +28,20 @@ struct holders holders_read(struct span stored)
 	return h;
 }
 
+void holders_blockables(
+    struct blockable out[BLOCKABLES], struct span identity, struct span stored)
+{
+	const struct holders h = holders_read(stored);
+
+	out[0] =
+	    (struct blockable){CA_REVOKE_IDENTITY, identity, "the identity"};
+	out[1] = (struct blockable){CA_REVOKE_POD, h.pod, "the pod"};
+	out[2] = (struct blockable){
+	    CA_REVOKE_POD, h.agent, "the requesting agent's pod"};
+	out[3] =
+	    (struct blockable){CA_REVOKE_MACHINE, h.machine, "the machine"};
+}
+
 bool holders_is_machine(struct span text)
 {
 	struct span cluster = name_next_part(&text, '/');

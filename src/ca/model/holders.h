@@ -20,6 +20,16 @@ void holders_write(struct buf *out, const struct ca_issue *i);
 /* The result borrows from stored. */
 struct holders holders_read(struct span stored);
 
+/* The names under which a block stops a certificate; some may be empty. */
+#define BLOCKABLES 4
+struct blockable {
+	enum ca_revoke_by by;
+	struct span what;
+	const char *who; /* for a refusal: "the pod" */
+};
+void holders_blockables(
+    struct blockable out[BLOCKABLES], struct span identity, struct span stored);
+
 /* Is it CLUSTER/MACHINE, with names that Kubernetes accepts? */
 bool holders_is_machine(struct span text);
 

@@ -152,6 +152,7 @@ struct ca_issue {
 	/* A renewal by client certificate, or of what that agent holds. */
 	bool has_parent;
 	uint8_t parent[CA_SERIAL_LEN];
+	uint64_t offline_ms; /* level 7: issued then, without a quorum; or 0 */
 	/* what the signer says */
 	uint64_t policy_version;
 	uint64_t signer_boot, signer_seq;
@@ -278,6 +279,9 @@ struct ca_policy {
 	/* Level 7: in place of renew_max_s for VMs, and of ttl_max_s for
 	 * istiod's serving certificate; 0: those apply. */
 	uint64_t vm_renew_max_s, istiod_ttl_s;
+	/* Level 7 (ca/apply/offline.h).  Apply assigns the last two: the
+	 * largest window that was ever lowered, and when one last was. */
+	uint64_t offline_window_s, window_before_s, window_lowered_ms;
 	/* Leaves of one issuer, an hour; 0: off. */
 	uint64_t quota_identity_per_h;
 	uint64_t quota_cluster_per_h;
@@ -728,6 +732,9 @@ struct ca_entry {
 		struct ca_acme acme;
 		struct ca_responder responder;
 	} u;
+	/* Level 7, with CA_ADMIN: the proposer got it then, without a quorum.
+	 */
+	uint64_t offline_ms;
 	/* Only with CA_ADMIN_SET_LEVEL; operators do not sign them. */
 	struct ca_confirmation *confirmations;
 	size_t confirmations_n;

@@ -47,7 +47,8 @@ enum ca_table_class {
 	X(ACME_ACCOUNT, 26, SMALL, "id -> account")                            \
 	X(ACME_KEY, 27, SMALL, "SHA-256(spki) -> its account's id")            \
 	X(ACME_ORDER, 28, SMALL, "id -> order")                                \
-	X(RESPONDER, 29, SMALL, "node BE + issuer key id -> its OCSP key")
+	X(RESPONDER, 29, SMALL, "node BE + issuer key id -> its OCSP key")     \
+	X(LATE, 30, SMALL, "u8 + 33 bytes -> what covers late certificates")
 
 enum ca_table {
 #define X(sym, n, cls, what) CA_T_##sym = n,

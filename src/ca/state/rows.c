@@ -206,6 +206,8 @@ void row_issuer(struct row *r, void *row)
 void row_policy(struct row *r, void *row)
 {
 	struct ca_policy *p = row;
+	uint64_t *const added[] = {&p->vm_renew_max_s, &p->istiod_ttl_s,
+	    &p->offline_window_s, &p->window_before_s, &p->window_lowered_ms};
 
 	r->kind = "policy";
 	u64(r, &p->version);
@@ -224,7 +226,7 @@ void row_policy(struct row *r, void *row)
 	u64(r, &p->retention_s);
 	u64(r, &p->longer_until_ms);
 	texts(r, p->witnesses, &p->witnesses_n);
-	later(r, (uint64_t *const[]){&p->vm_renew_max_s, &p->istiod_ttl_s}, 2);
+	later(r, added, sizeof(added) / sizeof(added[0]));
 }
 
 void row_token(struct row *r, void *row)
@@ -323,6 +325,24 @@ void row_block(struct row *r, void *row)
 	text(r, &b->what);
 	u64(r, &b->since_ms);
 	u8(r, &b->reason);
+}
+
+void row_late(struct row *r, void *row)
+{
+	struct late_row *w = row;
+	size_t n;
+
+	r->kind = "late";
+	u64(r, &w->time_ms);
+	u64(r, &w->logged_ms);
+	u8(r, &w->reason);
+	text(r, &w->select.ns);
+	text(r, &w->select.cluster);
+	text(r, &w->select.profile);
+	u64(r, &w->select.since_ms);
+	n = count(r, &w->select.issuers_n);
+	for (size_t i = 0; i < n; i++)
+		bytes(r, w->select.issuers[i], CA_KEY_ID_LEN);
 }
 
 void row_crl(struct row *r, void *row)

@@ -143,6 +143,7 @@ static enum code fill(const struct ca *ca, struct view_box *b, struct err *e)
 	    (rc = meta_text(ca, b, META_ROOT_CERT, &v->root_cert, e)) != E_OK ||
 	    (rc = meta_text(ca, b, META_ROOT_CRL, &v->root_crl, e)) != E_OK ||
 	    (rc = meta_text(ca, b, META_ROOTS, &v->roots, e)) != E_OK ||
+	    (rc = meta_number(ca, META_MERGED, &v->merged_ms, e)) != E_OK ||
 	    (rc = meta_text(ca, b, META_GENESIS, &v->genesis_raw, e)) != E_OK ||
 	    (rc = chain_get(ca, chain, e)) != E_OK ||
 	    (rc = load_policy(ca, b, e)) != E_OK)

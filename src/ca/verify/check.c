@@ -218,6 +218,7 @@ static const struct {
     {CA_T_ACME_KEY, SHA256_LEN},
     {CA_T_ACME_ORDER, CA_ACME_ID_LEN},
     {CA_T_RESPONDER, RESPONDER_KEY_LEN},
+    {CA_T_LATE, LATE_KEY_LEN},
 };
 
 static enum code read_crl(struct span key, struct span val, struct err *e)
@@ -240,8 +241,10 @@ static enum code read_row(
 	struct ca_acme_account account;
 	struct ca_acme_order order;
 	struct ca_responder responder;
+	struct late_row late;
 
 	switch (t) {
+	case CA_T_LATE: return row_read(val, row_late, &late, e);
 	case CA_T_TOKEN: return row_read(val, row_token, &token, e);
 	case CA_T_QUOTA:
 		return val.len == 8 ? E_OK

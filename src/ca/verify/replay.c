@@ -76,6 +76,7 @@ static enum code take_act(struct ca_replay *r, const struct ca_trust_entry *t,
     struct ca_result *out, struct err *e)
 {
 	const struct ca_envelope *env = &r->entry.u.admin;
+	enum code rc;
 
 	if (!r->ca->started || r->entry.kind != CA_ADMIN ||
 	    env->commands_n == 0 || ca_changes_trust(env->commands[0].kind))
@@ -84,7 +85,10 @@ static enum code take_act(struct ca_replay *r, const struct ca_trust_entry *t,
 		    "token");
 	r->ca->meta.applied = t->index;
 	r->ca->meta.time_ms = t->time_ms;
-	return envelope_admit(r->ca, env, out, e);
+	r->ca->received_ms = r->entry.offline_ms;
+	rc = envelope_admit(r->ca, env, out, e);
+	r->ca->received_ms = 0;
+	return rc;
 }
 
 static enum code take(struct ca_replay *r, const struct ca_trust_entry *t,
@@ -240,6 +244,7 @@ static bool is_trust(enum ca_table t, struct span key)
 	case CA_T_META:
 		return state_counts(t, key) && !span_eq_str(key, META_MARK) &&
 		       !span_eq_str(key, META_PRUNED) &&
+		       !span_eq_str(key, META_MERGED) &&
 		       !span_eq_str(key, META_ACTS);
 	case CA_T_ISSUER:
 	case CA_T_CLUSTER:

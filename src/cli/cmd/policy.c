@@ -27,6 +27,7 @@ static const struct column fields[] = {
     {"log witnesses", "witnesses", AS_IS},
     {"vm renew max", "vm_renew_max_s", AS_SPAN},
     {"istiod ttl", "istiod_ttl_s", AS_SPAN},
+    {"offline window", "offline_window_s", AS_SPAN},
     {NULL, NULL, 0},
 };
 
@@ -39,6 +40,7 @@ static void policy_from(struct ca_policy *p, const json_t *o)
 	    .renew_max_s = output_number(o, "renew_max_s"),
 	    .vm_renew_max_s = output_number(o, "vm_renew_max_s"),
 	    .istiod_ttl_s = output_number(o, "istiod_ttl_s"),
+	    .offline_window_s = output_number(o, "offline_window_s"),
 	    .issuer_settle_ms = output_number(o, "issuer_settle_ms"),
 	    .quota_identity_per_h = output_number(o, "quota_identity_per_h"),
 	    .quota_cluster_per_h = output_number(o, "quota_cluster_per_h"),
@@ -156,6 +158,7 @@ static int take_options(
 	    {"--renew-max", &p->renew_max_s, 1},
 	    {"--vm-renew-max", &p->vm_renew_max_s, 1},
 	    {"--istiod-ttl", &p->istiod_ttl_s, 1},
+	    {"--offline-window", &p->offline_window_s, 1},
 	    {"--issuer-settle", &p->issuer_settle_ms, 1000},
 	    {"--quota-identity", &p->quota_identity_per_h, 0},
 	    {"--quota-cluster", &p->quota_cluster_per_h, 0},
@@ -234,6 +237,10 @@ const struct cli_command cli_policy[] = {
 	    {"--istiod-ttl", "DURATION",
 		"lifetime of istiod's certificate in the Secret istiod-tls (<= "
 		"6d); 0: as --ttl-max"},
+	    {"--offline-window", "DURATION",
+		"how long a node without a quorum keeps issuing to the mesh "
+		"(<= "
+		"6d minus --ttl-max); 0: not at all"},
 	    {"--issuer-settle", "DURATION",
 		"delay before a new issuer signs its first certificate (<= "
 		"1h)"},

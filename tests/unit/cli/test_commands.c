@@ -62,7 +62,8 @@ TEST(lists_are_tables)
 			   "retention           30d\n"
 			   "log witnesses       a,b\n"
 			   "vm renew max        0s\n"
-			   "istiod ttl          0s\n"},
+			   "istiod ttl          0s\n"
+			   "offline window      0s\n"},
 	};
 
 	for (size_t i = 0; i < ROWS(rows); i++) {

@@ -121,6 +121,7 @@ static void issue(struct sample *s, struct ca_issue *i)
 		name(s, &i->machine, 253);
 		name(s, &i->agent_name, 253);
 		name(s, &i->agent_uid, 63);
+		U64(i->offline_ms);
 	}
 	FLAG(i->has_parent);
 	if (i->has_parent || s->told != NULL)
@@ -212,6 +213,7 @@ static void policy(struct sample *s, struct ca_policy *p)
 	if (s->told != NULL || s->level_7) {
 		U64(p->vm_renew_max_s);
 		U64(p->istiod_ttl_s);
+		U64(p->offline_window_s);
 	}
 	names(s, p->witnesses, &p->witnesses_n, CA_WITNESS_LEN_MAX);
 }

@@ -30,7 +30,8 @@ static void assert_comes_back(struct span bytes)
 
 static bool policy_is_new(const struct ca_policy *p)
 {
-	return p->vm_renew_max_s != 0 || p->istiod_ttl_s != 0;
+	return p->vm_renew_max_s != 0 || p->istiod_ttl_s != 0 ||
+	       p->offline_window_s != 0;
 }
 
 static bool command_is_new(const struct ca_admin *c)
@@ -51,8 +52,9 @@ static bool has_level(const struct ca_entry *of)
 		return of->u.genesis.level.level != 0 ||
 		       policy_is_new(&of->u.genesis.policy);
 	if (of->kind == CA_ISSUE)
-		return i->machine.len + i->agent_name.len + i->agent_uid.len !=
-		       0;
+		return i->offline_ms != 0 ||
+		       i->machine.len + i->agent_name.len + i->agent_uid.len !=
+			   0;
 	for (size_t k = 0; of->kind == CA_ADMIN && k < of->u.admin.commands_n;
 	     k++)
 		has |= command_is_new(&of->u.admin.commands[k]);

@@ -1,0 +1,131 @@
+/* envelope.c -- Whether operators' signed commands are admitted: their expiry,
+ * their nonce, and the trust that they were decided on. */
+#include <string.h>
+
+#include "ca/apply/offline.h"
+#include "ca/internal.h"
+
+static struct span nonce_key(
+    uint8_t key[NONCE_KEY_LEN], const struct ca_envelope *env)
+{
+	put_u64be(key, env->expires_ms);
+	memcpy(key + 8, env->nonce, CA_NONCE_LEN);
+	return span_of(key, NONCE_KEY_LEN);
+}
+
+/* What changes trust was decided on the trust that it changes: nobody can leave
+ * an entry out of the middle, or bring one back. */
+static bool check_chain(const struct ca_view *v, const struct ca_envelope *env,
+    struct ca_result *out)
+{
+	bool trust = ca_changes_trust(env->commands[0].kind);
+
+	for (size_t i = 1; i < env->commands_n; i++)
+		if (ca_changes_trust(env->commands[i].kind) != trust)
+			return forbid(out, CA_BAD_FORMAT,
+			    "commands that change trust cannot be signed "
+			    "together with other commands");
+	if (!trust && env->chain.len != 0)
+		return forbid(out, CA_BAD_FORMAT,
+		    "a command that does not change trust must not carry a "
+		    "trust chain value");
+	if (trust && !span_eq(env->chain, span_of(v->chain, SHA256_LEN)))
+		return forbid(out, CA_STALE,
+		    "the trust configuration changed at log index %llu, after "
+		    "this command was prepared; review it and sign it again",
+		    (unsigned long long)v->trust_index);
+	return true;
+}
+
+static enum code check_fresh(const struct ca *ca, const struct ca_view *v,
+    const struct ca_envelope *env, uint64_t time_ms, struct ca_result *out,
+    struct err *e)
+{
+	uint8_t key[NONCE_KEY_LEN];
+	struct span val;
+	enum code rc;
+
+	if (!span_eq(env->trust_domain, v->trust_domain))
+		return refuse(out, CA_WRONG_DOMAIN,
+		    "the command is for another trust domain");
+	if (env->expires_ms < time_ms)
+		return refuse(out, CA_EXPIRED,
+		    "the command has expired; sign it again, and compare this "
+		    "machine's clock with the nodes'");
+	if (env->expires_ms - time_ms > CA_ENVELOPE_LIFE_MAX_MS)
+		return refuse(out, CA_BAD_FORMAT,
+		    "a signed command can be valid for at most one day; "
+		    "compare this machine's clock with the nodes'");
+	if (env->commands_n == 0)
+		return refuse(
+		    out, CA_BAD_FORMAT, "the request contains no command");
+	rc = state_get(ca, CA_T_NONCE, nonce_key(key, env), &val, e);
+	if (rc == E_OK && val.len != 0 && ca->received_ms != 0)
+		return E_OK;
+	if (rc == E_OK)
+		return refuse(
+		    out, CA_REPLAYED, "this command was already applied");
+	return rc == E_NOTFOUND ? E_OK : rc;
+}
+
+bool ca_envelope_is_known(const struct ca *ca, const struct ca_envelope *env)
+{
+	uint8_t key[NONCE_KEY_LEN];
+	struct span val;
+
+	return state_get(ca, CA_T_NONCE, nonce_key(key, env), &val, NULL) ==
+		   E_OK &&
+	       val.len == 0;
+}
+
+enum code envelope_check(struct ca *ca, const struct ca_envelope *env,
+    uint64_t time_ms, struct ca_result *out, struct err *e)
+{
+	const struct ca_view *v;
+	enum code rc;
+
+	if ((rc = view_current(ca, &v, e)) == E_OK &&
+	    (rc = check_fresh(ca, v, env, time_ms, out, e)) == E_OK &&
+	    !refused(out) && check_chain(v, env, out))
+		(void)check_signatures(ca, v, env, out);
+	return rc;
+}
+
+enum code envelope_admit(struct ca *ca, const struct ca_envelope *env,
+    struct ca_result *out, struct err *e)
+{
+	uint8_t key[NONCE_KEY_LEN];
+	enum code rc = envelope_check(ca, env, revoke_time_ms(ca), out, e);
+
+	if (rc != E_OK || refused(out))
+		return rc;
+	return state_put(ca, CA_T_NONCE, nonce_key(key, env), SPAN_EMPTY, e);
+}
+
+enum code envelope_note_attempt(
+    struct ca *ca, const struct ca_envelope *env, struct err *e)
+{
+	uint8_t key[NONCE_KEY_LEN];
+	const struct ca_view *v;
+	enum code rc = view_current(ca, &v, e);
+
+	if (rc != E_OK || !offline_was_allowed(&v->policy))
+		return rc;
+	return state_put(
+	    ca, CA_T_NONCE, nonce_key(key, env), span_of("", 1), e);
+}
+
+enum code envelope_applied(
+    struct ca *ca, const struct ca_envelope *env, struct err *e)
+{
+	uint8_t key[NONCE_KEY_LEN];
+	const struct ca_view *v;
+	enum code rc = view_current(ca, &v, e);
+
+	if (rc == E_OK && !ca_envelope_is_known(ca, env))
+		rc = state_put(
+		    ca, CA_T_NONCE, nonce_key(key, env), SPAN_EMPTY, e);
+	return rc == E_OK ? state_prune(ca, CA_T_NONCE,
+				offline_horizon_ms(v, ca->meta.time_ms), e)
+			  : rc;
+}

@@ -1,0 +1,206 @@
+/* late.c -- Certificates and revocations that a node journaled without a quorum
+ * (ADR 69).
+ *
+ * A late certificate is in use already, so refusing it would only hide it.  Its
+ * signer has judged it; apply checks that it is authentic, and revokes it if a
+ * revocation covers it. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "ca/apply/offline.h"
+#include "ca/internal.h"
+#include "ca/model/holders.h"
+
+/* A node's clock may be this far ahead of the stamp that it gives an entry. */
+#define AHEAD_MS 60000
+#define MERGED_STEP_MS 10000
+
+enum code late_issued_ms(const struct ca *ca, const struct ca_view *v,
+    const struct record_row *row, uint64_t *out, struct err *e)
+{
+	struct wire_memory *mem = NULL;
+	struct ca_entry *en;
+	enum code rc;
+
+	*out = row->record.time_ms;
+	if (!offline_was_allowed(&v->policy))
+		return E_OK;
+	if ((en = malloc(sizeof(*en))) == NULL)
+		return err_nomem(e);
+	rc = ca->crypto.decode(row->record.raw, en, &mem, e);
+	if (rc == E_OK && en->u.issue.offline_ms != 0 &&
+	    en->u.issue.offline_ms < *out)
+		*out = en->u.issue.offline_ms;
+	ca->crypto.release(mem);
+	free(en);
+	return rc;
+}
+
+enum code late_token_ms(const struct ca *ca, const struct ca_view *v,
+    const struct record_row *row, uint64_t *out, struct err *e)
+{
+	if (row->parent.len == 0)
+		return late_issued_ms(ca, v, row, out, e);
+	*out = row->token_ms;
+	return E_OK;
+}
+
+static bool check_window(
+    const struct ca_view *v, uint64_t node, struct ca_result *out)
+{
+	return ca_offline_window_s(v, node) != 0 ||
+	       forbid(out, CA_NOT_ALLOWED,
+		   "node %llu has had no offline window since it last signed a "
+		   "CRL",
+		   (unsigned long long)node);
+}
+
+/* ---- Certificates ---- */
+
+static bool check_kind(const struct ca_view *v, const struct ca_issue *i,
+    const struct ca_issuer *is, struct ca_result *out)
+{
+	if (is == NULL || ca_is_delegated(is))
+		return forbid(
+		    out, CA_ISSUER_NOT_ACTIVE, "the issuer is not registered");
+	if (i->profile == CA_PROFILE_DOOR ||
+	    i->uri.len + i->dns_n + i->ip_n == 0)
+		return forbid(out, CA_NOT_ALLOWED,
+		    "only workloads and nodes get certificates offline");
+	return check_window(v, is->node, out);
+}
+
+/* Holders and token time.  *parent stays without a serial if the log lacks it,
+ * which leaves the certificate a record like a first one. */
+static enum code inherit(struct ca *ca, const struct ca_view *v,
+    const struct ca_issue *i, struct record_row *row, struct record_row *parent,
+    struct err *e)
+{
+	enum code rc = E_NOTFOUND;
+
+	buf_clear(&ca->pod);
+	if (i->has_parent)
+		rc = record_row_by_serial(
+		    ca, span_of(i->parent, CA_SERIAL_LEN), parent, e);
+	if (rc == E_OK) {
+		row->parent = span_of(i->parent, CA_SERIAL_LEN);
+		buf_add_span(&ca->pod, parent->pod);
+		rc = late_token_ms(ca, v, parent, &row->token_ms, e);
+	} else if (rc == E_NOTFOUND) {
+		*parent = (struct record_row){0};
+		if (serving_has_form(i))
+			buf_add_str(&ca->pod, SERVING_POD);
+		else
+			holders_write(&ca->pod, i);
+		rc = E_OK;
+	}
+	row->pod = buf_span(&ca->pod);
+	return rc == E_OK ? buf_check(&ca->pod, e) : rc;
+}
+
+/* Rounded up, so that a merge reloads the view about once. */
+static enum code note_merge(struct ca *ca, struct err *e)
+{
+	uint8_t row[8];
+
+	view_changed(ca);
+	return put_meta(ca, META_MERGED,
+	    number_key(row, ca->meta.time_ms + MERGED_STEP_MS), e);
+}
+
+enum code apply_late_issue(struct ca *ca, const struct ca_issue *i,
+    struct span raw, struct record_row *row, struct ca_result *out,
+    struct err *e)
+{
+	struct record_row parent;
+	const struct ca_issuer *is;
+	const struct ca_view *v;
+	enum ca_reason reason = CA_REASON_UNSPECIFIED;
+	bool noted;
+	enum code rc;
+
+	if ((rc = view_current(ca, &v, e)) != E_OK ||
+	    (rc = issue_check_serial(ca, i, raw, out, e)) != E_OK ||
+	    refused(out))
+		return rc;
+	is = ca_view_issuer(v, i->issuer);
+	if (!check_kind(v, i, is, out) ||
+	    (rc = issue_check_signature(ca, i, is, raw, out, e)) != E_OK ||
+	    refused(out) || (rc = inherit(ca, v, i, row, &parent, e)) != E_OK)
+		return rc;
+	issue_fill_row(row, i);
+	if (i->profile == CA_PROFILE_NODE)
+		return E_OK;
+	noted = ca->meta.time_ms <= v->merged_ms;
+	rc = cover_find(ca, v, i, row->pod,
+	    parent.serial.len != 0 ? &parent : NULL, &reason, e);
+	if (rc == E_OK)
+		rc = revoke_late(ca, row, reason, out, e);
+	if (rc != E_OK && rc != E_NOTFOUND)
+		return rc;
+	return noted ? E_OK : note_merge(ca, e);
+}
+
+/* ---- Revocations ---- */
+
+/* Nonces are kept from the node's last statement on, so an envelope that
+ * expired before that could be a replay. */
+static bool check_late(const struct ca_view *v, uint64_t node,
+    uint64_t received_ms, const struct ca_envelope *env, struct ca_result *out)
+{
+	const struct ca_node *n = ca_view_node(v, node);
+
+	for (size_t i = 0; i < env->commands_n; i++)
+		if (env->commands[i].kind != CA_ADMIN_REVOKE)
+			return forbid(out, CA_NOT_ALLOWED,
+			    "only revocations are accepted without a quorum");
+	if (n == NULL || n->removed)
+		return forbid(out, CA_NOT_ALLOWED, "node %llu is not a member",
+		    (unsigned long long)node);
+	if (!check_window(v, node, out))
+		return false;
+	return (env->expires_ms >= ca_complete_ms(v, node) &&
+		   env->expires_ms >= received_ms) ||
+	       forbid(out, CA_EXPIRED,
+		   "the command has expired; sign it again, and compare this "
+		   "machine's clock with the nodes'");
+}
+
+enum code ca_may_revoke_late(struct ca *ca, uint64_t node, uint64_t received_ms,
+    const struct ca_envelope *env, struct ca_result *out, struct err *e)
+{
+	const struct ca_view *v;
+	enum code rc = view_current(ca, &v, e);
+
+	memset(out, 0, sizeof(*out));
+	if (rc != E_OK || !check_late(v, node, received_ms, env, out) ||
+	    (rc = envelope_check(ca, env, received_ms, out, e)) != E_OK)
+		return rc;
+	for (size_t i = 0; i < env->commands_n && rc == E_OK && !refused(out);
+	     i++)
+		rc = revoke_check(ca, &env->commands[i].u.revoke, out, e);
+	return rc;
+}
+
+enum code apply_late_admin(struct ca *ca, const struct ca_entry *en,
+    struct span raw, struct record_row *row, struct ca_result *out,
+    struct err *e)
+{
+	const struct ca_view *v;
+	enum code rc = view_current(ca, &v, e);
+
+	if (rc != E_OK)
+		return rc;
+	if (en->offline_ms > ca->meta.time_ms + AHEAD_MS)
+		return refuse(out, CA_BAD_FORMAT,
+		    "the command is said to have arrived in the future");
+	if (ca_envelope_is_known(ca, &en->u.admin))
+		return refuse(
+		    out, CA_REPLAYED, "this command was already applied");
+	if (!check_late(v, en->proposer, en->offline_ms, &en->u.admin, out))
+		return E_OK;
+	ca->received_ms = en->offline_ms;
+	rc = apply_admin(ca, &en->u.admin, raw, row, out, e);
+	ca->received_ms = 0;
+	return rc;
+}

@@ -1,0 +1,49 @@
+/* offline.h -- What the log says about issuance without a quorum (ADR 69): up
+ * to when each node's record is complete, and for how long it may have gone on.
+ *
+ * The view must have its CRLs, which a replay of trust entries lacks.  Times
+ * are Unix milliseconds.  Any thread. */
+#ifndef QUORATE_CA_APPLY_OFFLINE_H
+#define QUORATE_CA_APPLY_OFFLINE_H
+
+#include "ca/ca.h"
+
+#define CA_OFFLINE_WINDOW_MIN_S 60
+
+/* The log has every certificate that the node issued before this time, which
+ * is when its newest signed CRL was frozen.  0: it has signed no CRL. */
+uint64_t ca_complete_ms(const struct ca_view *v, uint64_t node);
+/* The largest window that the node may believe to be in force. */
+uint64_t ca_offline_window_s(const struct ca_view *v, uint64_t node);
+/* Until then it may issue certificates that the log lacks.  0: it may not. */
+uint64_t ca_offline_until_ms(const struct ca_view *v, uint64_t node);
+
+/* What a renewal inherits from its parent. */
+struct ca_lineage {
+	struct span holders; /* for holders_read */
+	uint64_t token_ms;
+};
+
+/* A certificate that is not in the log yet. */
+struct ca_unlogged {
+	const struct ca_issue *issue;
+	struct ca_lineage lineage;
+};
+
+/* As ca_may_issue.  parent: i's parent, or NULL to look for it in the log.
+ * *lineage is i's own, and borrows from ca until the next call on it. */
+enum code ca_may_issue_after(struct ca *ca, uint64_t proposer, uint64_t time_ms,
+    const struct ca_issue *i, const struct ca_unlogged *parent,
+    struct ca_lineage *lineage, struct ca_result *out,
+    struct err *e) MUST_CHECK;
+
+/* Would a late entry with this envelope be admitted?  It checks the signatures
+ * and the commands' form, but does not run them.  Errors: as ca_apply. */
+enum code ca_may_revoke_late(struct ca *ca, uint64_t node, uint64_t received_ms,
+    const struct ca_envelope *env, struct ca_result *out,
+    struct err *e) MUST_CHECK;
+
+/* Does the state say that the envelope was applied? */
+bool ca_envelope_is_known(const struct ca *ca, const struct ca_envelope *env);
+
+#endif
