@@ -45,6 +45,7 @@
 #define DATADIR_APPLYING "node/applying" /* which entry is being applied */
 #define DATADIR_HEAD "node/head.json"    /* the newest by a majority */
 #define DATADIR_RELOG "node/relog.bin"   /* certificates to log again */
+#define DATADIR_JOURNAL "node/journal.bin" /* issued without a quorum */
 /* How far audit.file and audit.url have the log. */
 #define DATADIR_AUDIT_FILE "node/audit-file.cursor"
 #define DATADIR_AUDIT_URL "node/audit-url.cursor"

@@ -96,6 +96,15 @@ struct front_member {
 	size_t links_n;
 	char version[CA_VERSION_MAX + 1]; /* as last heard; empty: never */
 	uint32_t level_max; /* the highest feature level that it supports */
+	/* ca_complete_ms and ca_offline_until_ms. */
+	uint64_t complete_ms, may_issue_until_ms;
+};
+
+struct front_offline {
+	uint64_t window_s;
+	uint64_t since_ms, closes_ms; /* Unix times; 0: the node is online */
+	uint64_t certificates, revocations; /* that the log lacks */
+	uint64_t journal_bytes;
 };
 
 struct front_crl { /* the last good one of an issuer */
@@ -151,6 +160,7 @@ struct front_status {
 	struct ca_head head;
 	uint64_t issued; /* certificates released by this process */
 	uint64_t uptime_s;
+	struct front_offline offline;
 	char issuing_why[200]; /* empty if this node's issuer signs */
 	struct front_member members[64];
 	size_t members_n;
@@ -203,6 +213,19 @@ struct front_ops {
 	/* Tell once what everybody had acknowledged before the call can be
 	 * read here.  Any thread; does not block. */
 	void (*read_wait)(void *ctx, front_read_done *done, void *arg);
+	/* Journals a revocation on a node that is offline.  *blocks: how many
+	 * of its commands stop issuance here.  Blocks for a turn of the loop.
+	 */
+	enum code (*revoke_offline)(
+	    void *ctx, struct span signed_msg, size_t *blocks, struct err *e);
+	/* Append the next entry that waits in the journal; *cursor begins at 0.
+	 * E_NOTFOUND after the last.  May be NULL.  Any thread. */
+	enum code (*journal_next)(
+	    void *ctx, uint64_t *cursor, struct buf *entry, struct err *e);
+	/* The same by serial; the log may have it too. */
+	enum code (*journal_find)(void *ctx,
+	    const uint8_t serial[CA_SERIAL_LEN], struct buf *entry,
+	    struct err *e);
 	/* Costs no sync.  Any thread; does not block. */
 	void (*glance)(void *ctx, front_glance_fn *fn, void *arg);
 	/* As read_wait, for a glance. */

@@ -42,6 +42,8 @@ static const struct route https[] = {
     {GET, "/v1/certs/", ROUTE_PAGE | ROUTE_PREFIX | ROUTE_BLOCKS, READERS,
 	certs_show},
     {POST, "/v1/admin", ROUTE_ORDER, WRITERS, admin_post},
+    {POST, "/v1/offline/revoke", ROUTE_ORDER | ROUTE_BLOCKS, WRITERS,
+	admin_revoke_offline},
     {POST, "/v1/mark", ROUTE_JSON, CA_ROLE_ADMIN, admin_mark},
     {POST, "/v1/transfer", ROUTE_ORDER | ROUTE_JSON | ROUTE_BLOCKS,
 	CA_ROLE_ADMIN, admin_transfer},

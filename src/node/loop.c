@@ -292,6 +292,8 @@ static enum code turn(struct node *n, struct err *e)
 		return err_set(e, E_IO, "poll: %s", strerror(errno));
 	if (n->leader != 0)
 		atomic_store(&n->in_touch_ms, clock_mono_ms());
+	if (offline_watch(n))
+		proposals_go_offline(n);
 	inbox_run(n);
 	tick(n, clock_mono_ms());
 	if ((rc = proposals_sign(n, e)) != E_OK ||
@@ -304,6 +306,7 @@ static enum code turn(struct node *n, struct err *e)
 	if ((rc = ready(n, e)) != E_OK || (rc = commit(n, e)) != E_OK)
 		return rc;
 	reads_settle(n);
+	merge_run(n);
 	by_clock(n);
 	if ((rc = repair_run(n, e)) != E_OK ||
 	    (rc = store_damaged(n->store, e)) != E_OK)
@@ -443,6 +446,7 @@ static enum code start(struct node *n, struct err *e)
 	own_clock_start(n);
 	if ((rc = start_store(n, e)) != E_OK ||
 	    (rc = check_identity(n, e)) != E_OK ||
+	    (rc = offline_open(n, e)) != E_OK ||
 	    (rc = skip_open(n, e)) != E_OK || (rc = start_raft(n, e)) != E_OK ||
 	    (rc = talk_start(n, e)) != E_OK ||
 	    (rc = api_cert_start(n, e)) != E_OK ||

@@ -148,6 +148,9 @@ static enum code start_front(struct node *n, struct err *e)
 	    .mark = proposals_mark,
 	    .transfer = transfer,
 	    .shun = shun_order,
+	    .revoke_offline = offline_revoke,
+	    .journal_next = offline_next,
+	    .journal_find = offline_find,
 	    .read_wait = reads_wait,
 	    .glance = reads_glance,
 	    .glance_wait = reads_wait_applied,
@@ -276,6 +279,7 @@ void node_close(struct node *n)
 	talk_close(n);
 	heads_close(n);
 	relog_close(n);
+	offline_close(n);
 	raft_free(n->raft);
 	trace_close(n);
 	ca_close(n->ca);

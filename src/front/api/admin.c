@@ -102,3 +102,18 @@ enum code admin_shun(struct exchange *x, struct err *e)
 
 	return rc == E_OK ? json_finish(x, json_object(), e) : rc;
 }
+
+enum code admin_revoke_offline(struct exchange *x, struct err *e)
+{
+	const struct front_ops *ops = &x->front->ops;
+	size_t blocks = 0;
+	enum code rc =
+	    ops->revoke_offline(ops->ctx, buf_span(&x->http.body), &blocks, e);
+
+	if (rc != E_OK)
+		return rc;
+	return json_finish(x,
+	    json_pack(
+		"{s:b, s:I}", "journaled", 1, "blocks", (json_int_t)blocks),
+	    e);
+}

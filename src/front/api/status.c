@@ -34,6 +34,24 @@ static json_t *links_json(const struct front_member *m)
 	return list;
 }
 
+static json_t *time_or_null(uint64_t ms)
+{
+	return ms == 0 ? json_null() : json_time_ms(ms);
+}
+
+static json_t *offline_json(const struct front_offline *f)
+{
+	json_t *o = json_object();
+
+	json_set(o, "window_s", json_u64(f->window_s));
+	json_set(o, "since", time_or_null(f->since_ms));
+	json_set(o, "closes", time_or_null(f->closes_ms));
+	json_set(o, "journaled", json_u64(f->certificates));
+	json_set(o, "revocations", json_u64(f->revocations));
+	json_set(o, "journal_bytes", json_u64(f->journal_bytes));
+	return o;
+}
+
 static json_t *member_json(const struct front_member *m, uint64_t uptime_s)
 {
 	json_t *o = json_object();
@@ -57,6 +75,8 @@ static json_t *member_json(const struct front_member *m, uint64_t uptime_s)
 	json_set(o, "refused", json_u64(m->refused));
 	json_set(o, "published", json_published(m->published));
 	json_set(o, "links", links_json(m));
+	json_set(o, "complete_until", time_or_null(m->complete_ms));
+	json_set(o, "may_issue_until", time_or_null(m->may_issue_until_ms));
 	json_set(o, "version",
 	    m->level_max == 0 ? json_null() : json_span(span_str(m->version)));
 	json_set(o, "level_max",
@@ -161,6 +181,7 @@ static json_t *status_json(const struct front_status *s)
 	json_set(o, "last_index", json_u64(s->last_index));
 	json_set(o, "role", json_span(span_str(s->role)));
 	json_set(o, "quorum", json_boolean(s->quorum));
+	json_set(o, "offline", offline_json(&s->offline));
 	json_set(o, "confined", json_boolean(s->confined));
 	json_set(o, "head", json_head(&s->head));
 	json_set(o, "issued", json_u64(s->issued));

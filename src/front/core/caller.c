@@ -23,35 +23,53 @@ struct span caller_token(const struct grpc_call *call)
 	return s;
 }
 
+/* The entry of a certificate that the log or this node's journal has.  A record
+ * leaves the journal only after it is logged, so the journal comes first. */
+static enum code find_entry(const struct front_ops *ops,
+    const uint8_t serial[CA_SERIAL_LEN], struct buf *out, struct err *e)
+{
+	struct ca_record rec;
+	struct ca *ca;
+	void *token;
+	enum code rc;
+
+	if (ops->journal_find != NULL &&
+	    (rc = ops->journal_find(ops->ctx, serial, out, e)) != E_NOTFOUND)
+		return rc;
+	if ((rc = ops->read_begin(ops->ctx, UINT64_MAX, &ca, &token, e)) !=
+	    E_OK)
+		return rc;
+	rc = ca_record_by_serial(ca, serial, &rec, e);
+	if (rc == E_NOTFOUND)
+		rc = err_set(e, E_UNAVAILABLE,
+		    "the client certificate is not in this node's log yet");
+	else if (rc == E_OK && !buf_add_span(out, rec.raw))
+		rc = err_nomem(e);
+	ops->read_end(ops->ctx, token);
+	return rc;
+}
+
 /* A renewal is its parent's cluster's to answer for; only the log knows it. */
 static enum code parent_cluster(
     const struct front_ops *ops, struct auth_identity *id, struct err *e)
 {
 	struct wire_memory *mem = NULL;
 	struct ca_entry *en = NULL;
-	struct ca_record rec;
-	struct ca *ca;
-	void *token;
-	enum code rc = ops->read_begin(ops->ctx, UINT64_MAX, &ca, &token, e);
+	struct buf raw = {0};
+	enum code rc = find_entry(ops, id->parent, &raw, e);
 
-	if (rc != E_OK)
-		return rc;
-	rc = ca_record_by_serial(ca, id->parent, &rec, e);
-	if (rc == E_NOTFOUND)
-		rc = err_set(e, E_UNAVAILABLE,
-		    "the client certificate is not in this node's log yet");
-	else if (rc == E_OK)
-		en = issue_decode(&rec, &mem, &rc, e);
+	if (rc == E_OK)
+		en = issue_decode(
+		    &(struct ca_record){.raw = buf_span(&raw)}, &mem, &rc, e);
 	if (en != NULL) {
-		snprintf(id->cluster, sizeof(id->cluster), "%.*s",
-		    (int)en->u.issue.cluster.len,
-		    (const char *)en->u.issue.cluster.p);
+		(void)span_copy(
+		    id->cluster, sizeof(id->cluster), en->u.issue.cluster);
 		(void)span_copy(
 		    id->machine, sizeof(id->machine), en->u.issue.machine);
 	}
-	ops->read_end(ops->ctx, token);
 	wire_free(mem);
 	free(en);
+	buf_free(&raw);
 	return rc;
 }
 

@@ -28,9 +28,11 @@
 #include "node/core/self.h"
 #include "node/duties.h"
 #include "node/issuance/crl_signing.h"
+#include "node/issuance/merge.h"
 #include "node/kube/token_keys.h"
 #include "node/node.h"
 #include "node/observe/outside.h"
+#include "node/offline/offline.h"
 #include "node/raft/dead_leader.h"
 #include "node/raft/heads.h"
 #include "node/raft/level.h"
@@ -129,6 +131,8 @@ struct node {
 	struct marks marks;
 	struct heads heads;
 	struct relog *relog; /* NULL: none waits to be logged again */
+	struct offline offline;
+	struct merge merge;
 	struct api_cert *api_cert;
 	struct istiod *istiod;
 	struct outside outside;

@@ -178,10 +178,29 @@ static void clock_fault(struct node *n, char *why, size_t size)
 		    (unsigned long long)p->id);
 }
 
+const char *own_clock_fault(const struct node *n)
+{
+	uint64_t known_ms;
+
+	if (n->offline.since_ms == 0 || !n->clock.doubted ||
+	    n->clock.behind_ms != 0)
+		return n->clock.off;
+	/* Nobody is there to confirm it.  The window bounds a clock that is
+	 * ahead. */
+	known_ms = ca_time_ms(n->ca);
+	if (n->offline.newest_ms > known_ms)
+		known_ms = n->offline.newest_ms;
+	if (known_ms <= clock_unix_ms() + 2 * NODE_STAMP_OFF_MS)
+		return "";
+	return "this node's clock is behind its own last record: it issues "
+	       "nothing until the clock is corrected; check NTP "
+	       "(docs/runbooks/clock-skew.md)";
+}
+
 void own_clock_watch(struct node *n)
 {
 	clock_fault(n, n->clock.off, sizeof(n->clock.off));
-	atomic_store(&n->clock.is_off, n->clock.off[0] != '\0');
+	atomic_store(&n->clock.is_off, own_clock_fault(n)[0] != '\0');
 	/* A doubt ends by itself soon: each start begins with one. */
 	if (n->clock.told == (n->clock.off[0] != '\0') ||
 	    (n->clock.doubted && n->clock.behind_ms == 0))

@@ -23,6 +23,9 @@ struct own_clock {          /* this node's, against its peers' */
 /* Before the mesh starts: its timers go by the time of day. */
 void own_clock_start(struct node *n);
 void own_clock_watch(struct node *n); /* sets n->clock */
+/* Why its clock keeps this node from issuing; empty: it does not.  An offline
+ * node needs no peer to confirm it. */
+const char *own_clock_fault(const struct node *n);
 /* May this node stamp what it is about to propose?  E_UNAVAILABLE. */
 enum code own_clock_check(struct node *n, struct err *e) MUST_CHECK;
 /* Do this node and that peer take what the other stamps? */

@@ -181,6 +181,33 @@ bool node_awaits_head(const struct node *n)
 	return clock_unix_ms() >= signer_until_ms(n->signer);
 }
 
+uint64_t node_window_closes_ms(const struct node *n)
+{
+	const struct ca_policy *p = &n->view->policy;
+	uint64_t by_crl =
+	    ca_complete_ms(n->view, n->id) + p->offline_window_s * 1000;
+	uint64_t by_head =
+	    signer_offline_until_ms(signer_until_ms(n->signer), p);
+
+	return by_crl < by_head ? by_crl : by_head;
+}
+
+/* Why the time for issuing is over; NULL: it is not. */
+static const char *lease_fault(const struct node *n)
+{
+	if (n->offline.since_ms == 0)
+		return node_awaits_head(n)
+			   ? "waiting for a tree head signed by a majority of "
+			     "voters: none was signed in the last hour "
+			     "(docs/runbooks/no-quorum.md)"
+			   : NULL;
+	return clock_unix_ms() >= node_window_closes_ms(n)
+		   ? "no quorum, and the offline window has closed: restore "
+		     "the "
+		     "quorum (docs/runbooks/no-quorum.md)"
+		   : NULL;
+}
+
 const struct ca_issuer *node_issuer(struct node *n, char *why, size_t size)
 {
 	const struct ca_node *self = node_self(n);
@@ -195,8 +222,12 @@ const struct ca_issuer *node_issuer(struct node *n, char *why, size_t size)
 		text = "this node was removed";
 	else if (!self->has_issuer)
 		text = "this is a witness node: it has no issuer";
-	else if (n->clock.off[0] != '\0')
-		text = n->clock.off;
+	else if (own_clock_fault(n)[0] != '\0')
+		text = own_clock_fault(n);
+	else if (n->offline.lost[0] != '\0')
+		text = "certificates that this node issued offline cannot be "
+		       "logged: "
+		       "replace the node (docs/runbooks/no-quorum.md)";
 	else if (n->space.low)
 		text =
 		    "free disk space is below store.reserve: free some space "
@@ -206,11 +237,8 @@ const struct ca_issuer *node_issuer(struct node *n, char *why, size_t size)
 		    "an operator has isolated this node (quorate member shun)";
 	else if ((is = node_signing_issuer(n, why, size)) == NULL)
 		return NULL;
-	else if (node_awaits_head(n))
-		text =
-		    "waiting for a tree head signed by a majority of voters: "
-		    "none was signed in the last hour "
-		    "(docs/runbooks/no-quorum.md)";
+	else
+		text = lease_fault(n);
 	if (text == NULL)
 		return is;
 	snprintf(why, size, "%s", text);
@@ -221,7 +249,7 @@ const struct ca_issuer *node_issuing(struct node *n, char *why, size_t size)
 {
 	const struct ca_issuer *is = node_issuer(n, why, size);
 
-	if (is == NULL || n->leader != 0)
+	if (is == NULL || n->leader != 0 || n->offline.since_ms != 0)
 		return is;
 	snprintf(why, size,
 	    "no leader: a quorum of voters is not reachable "

@@ -20,6 +20,8 @@ void node_diverged(struct node *n, const char *fmt, ...) PRINTF_LIKE(2, 3);
 /* With which of its issuers this node signs now; NULL, with the reason: with
  * none. */
 const struct ca_issuer *node_issuer(struct node *n, char *why, size_t size);
+/* Until then it may issue without a quorum; Unix time.  It needs a view. */
+uint64_t node_window_closes_ms(const struct node *n);
 /* As node_issuer, and NULL too while no certificate could be logged: this is
  * what operators and peers are shown. */
 const struct ca_issuer *node_issuing(struct node *n, char *why, size_t size);

@@ -29,6 +29,15 @@ static bool node_heard(struct node *n, uint64_t id)
 		   clock_mono_ms() - p->heard_ms < NODE_SILENT_MS);
 }
 
+/* A node's offline window counts from its last CRL, so a short one needs more.
+ */
+static uint64_t refresh_ms(const struct ca_policy *p)
+{
+	uint64_t part_s = p->offline_window_s / 4;
+
+	return (part_s != 0 && part_s < REFRESH_S ? part_s : REFRESH_S) * 1000;
+}
+
 static bool due(struct node *n, const struct ca_issuer *is,
     const struct ca_crl *c, uint64_t now_ms)
 {
@@ -41,7 +50,7 @@ static bool due(struct node *n, const struct ca_issuer *is,
 	if (c->number != c->frozen_number)
 		return now_ms >= c->frozen_ms + UNSIGNED_MS &&
 		       node_heard(n, is->node);
-	return now_ms >= c->frozen_ms + REFRESH_S * 1000ULL;
+	return now_ms >= c->frozen_ms + refresh_ms(&n->view->policy);
 }
 
 static enum code propose_freeze(struct node *n, const struct ca_issuer *is,
@@ -138,11 +147,17 @@ void crl_frozen(struct node *n, const struct ca_freeze_crl *f)
 		return;
 	if (n->clock.off[0] != '\0')
 		rc = err_set(&e, E_CONFLICT, "%s", n->clock.off);
+	else if (!offline_is_complete(n)) /* the signature would state that */
+		rc = err_set(&e, E_CONFLICT,
+		    "the log lacks certificates that this node issued offline");
 	else
 		rc = ca_crl_rows(n->ca, f->issuer, &rows, &rows_n, &e);
 	if (rc == E_OK)
 		rc = sign(n, f, rows, rows_n, &e);
 	free(rows);
+	/* A restart must not forget a policy that came before the statement. */
+	if (rc == E_OK && ca_offline_window_s(n->view, n->id) != 0)
+		n->next.commit_ms = clock_mono_ms();
 	/* A conflict: at a start the log is gone through once more, or time is
 	 * in doubt.  The leader has the next one made. */
 	if (rc != E_OK)
@@ -154,8 +169,9 @@ void crl_frozen(struct node *n, const struct ca_freeze_crl *f)
 
 /* What was frozen before this node had a log is in the snapshot, the entry at
  * which it would have signed is not.  After a later revocation the content is
- * another one: then the leader freezes the next within a second. */
-void crl_from_snapshot(struct node *n)
+ * another one: then the leader freezes the next within a second.  The same
+ * goes for what was frozen while this node merged its journal. */
+void crl_sign_frozen(struct node *n)
 {
 	for (size_t i = 0; n->view != NULL && i < n->view->crls_n; i++) {
 		const struct ca_crl *c = &n->view->crls[i];

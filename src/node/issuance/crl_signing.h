@@ -21,7 +21,7 @@ struct crls {
 void crl_freeze_due(struct node *n); /* the leader */
 /* A freeze was applied just now: the state is as it fixed it. */
 void crl_frozen(struct node *n, const struct ca_freeze_crl *f);
-void crl_from_snapshot(struct node *n);
+void crl_sign_frozen(struct node *n);
 /* Key ids of the issuers whose CRL is published here. */
 size_t crl_published(struct node *n, struct span *out, size_t max);
 void crl_note_published(

@@ -13,6 +13,7 @@
 #include "node/kube/remotes.h"
 #include "node/observe/ends.h"
 #include "node/observe/istio_alarms.h"
+#include "node/observe/offline_report.h"
 #include "node/observe/report.h"
 #include "node/raft/fork.h"
 #include "node/raft/heads.h"
@@ -102,6 +103,8 @@ static void fill_members(struct node *n, const struct raft_status *st,
 		m->leader = one->id == st->leader;
 		m->shunned = peers_shunned(n, one->id);
 		m->self = one->id == n->id;
+		m->complete_ms = ca_complete_ms(n->view, one->id);
+		m->may_issue_until_ms = ca_offline_until_ms(n->view, one->id);
 		if (m->self) {
 			m->reachable = true;
 			m->match = st->last_index;
@@ -329,7 +332,7 @@ static void fill_alarms(struct node *n, struct front_status *out)
 		alarm(out, "%s", text);
 	removal_alarms(n, out);
 	alarm(out, "%s", n->alarm_members);
-	alarm(out, "%s", n->clock.off);
+	alarm(out, "%s", own_clock_fault(n));
 	for (size_t i = 0; i < n->peers_n; i++)
 		if (level_alarm(n, &n->peers[i], text, sizeof(text)))
 			alarm(out, "%s", text);
@@ -354,7 +357,10 @@ static void fill_alarms(struct node *n, struct front_status *out)
 	for (size_t i = 0; i < OUTSIDE_ERRANDS; i++)
 		if (errand_alarm(&n->outside.errands[i], text, sizeof(text)))
 			alarm(out, "%s", text);
-	if (!out->quorum)
+	for (int i = 0; i < OFFLINE_ALARMS; i++)
+		if (offline_alarm(n, out, i, text, sizeof(text)))
+			alarm(out, "%s", text);
+	if (!out->quorum && out->offline.since_ms == 0)
 		alarm(out,
 		    "no leader: a quorum of voters is not reachable, so no "
 		    "certificates are issued (docs/runbooks/no-quorum.md)");
@@ -393,6 +399,7 @@ static enum code fill(struct node *n, void *arg, struct err *e)
 		out->issuing_why[0] = '\0';
 	fill_members(n, &st, signs, out);
 	fill_removals(n, out);
+	offline_report(n, &out->offline);
 	fill_crls(n, out);
 	ends_fill(&out->ends, n->view, n->id, api_cert_ends_s(n),
 	    clock_unix_ms() / 1000);
@@ -453,6 +460,7 @@ static void set_ready(struct node *n, struct buf *why)
 void report_publish(struct node *n, const struct raft_status *st)
 {
 	const struct ca_node *self = node_self(n);
+	bool online = n->offline.since_ms == 0;
 	uint64_t have, of;
 	char issuing[200], led[320];
 	struct buf why = {0};
@@ -466,7 +474,7 @@ void report_publish(struct node *n, const struct raft_status *st)
 		    "this node's log was damaged: it does not vote until it "
 		    "has fetched the lost entries from its peers "
 		    "(docs/runbooks/corruption.md)\n");
-	if (snapshot_in_progress(n, &have, &of))
+	if (online && snapshot_in_progress(n, &have, &of))
 		buf_printf(&why,
 		    "this node is receiving a snapshot: it has %llu of %llu "
 		    "entries\n",
@@ -480,12 +488,12 @@ void report_publish(struct node *n, const struct raft_status *st)
 		buf_add_str(&why,
 		    "this node is a learner: it must catch up before it can "
 		    "vote\n");
-	if (report_lag(n) > NODE_LAG_MAX && why.len == 0)
+	if (online && report_lag(n) > NODE_LAG_MAX && why.len == 0)
 		buf_printf(&why,
 		    "this node is %llu entries behind its peers and is "
 		    "catching up\n",
 		    (unsigned long long)report_lag(n));
-	if (st->leader == 0)
+	if (online && st->leader == 0)
 		buf_add_str(&why,
 		    "no leader: a quorum of voters is not reachable "
 		    "(docs/runbooks/no-quorum.md)\n");

@@ -147,7 +147,7 @@ static enum code install(struct node *n, const struct raft_message *m,
 	    (unsigned long long)m->snapshot->index,
 	    (unsigned long long)m->snapshot->term);
 	n->next.commit_ms = clock_mono_ms();
-	crl_from_snapshot(n);
+	crl_sign_frozen(n);
 	return E_OK;
 }
 

@@ -5,7 +5,9 @@
  *
  * A certificate begins at SIGNING, or at TO_SIGN if the signer's socket is
  * full; all else at TO_PROPOSE.  A mark that was applied is LOGGED until a
- * majority has signed its head.
+ * majority has signed its head.  On an offline node a certificate goes from
+ * SIGNING to JOURNALED, and is answered in the same turn, after one sync for
+ *all.
  *
  * Another leader may know nothing of what was proposed to the last one, and
  * what a follower forwards may be lost: both go back to TO_PROPOSE.  So an
@@ -24,6 +26,7 @@
 #include "node/core/node.h"
 #include "node/core/own_clock.h"
 #include "node/core/self.h"
+#include "node/raft/deliver.h"
 #include "node/raft/proposals.h"
 #include "node/raft/reads.h"
 #include "node/raft/verify.h"
@@ -32,6 +35,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/metrics.h"
 #include "ca/model/holders.h"
 
 #define BATCH_MAX 512
@@ -67,6 +71,7 @@ static enum code proposal_add(struct node *n, struct proposal *p, struct err *e)
 		n->proposals.oldest = p;
 	n->proposals.newest = p;
 	n->proposals.n++;
+	n->offline.under_way += p->offline;
 	p->deadline_ms = clock_mono_ms() + NODE_ANSWER_MS;
 	return E_OK;
 }
@@ -83,7 +88,9 @@ static void set_state(
 {
 	n->proposals.to_sign_n -= p->state == PROPOSAL_TO_SIGN;
 	n->proposals.to_propose_n -= p->state == PROPOSAL_TO_PROPOSE;
+	n->proposals.journaled_n -= p->state == PROPOSAL_JOURNALED;
 	p->state = to;
+	n->proposals.journaled_n += to == PROPOSAL_JOURNALED;
 	n->proposals.to_sign_n += to == PROPOSAL_TO_SIGN;
 	n->proposals.to_propose_n += to == PROPOSAL_TO_PROPOSE;
 }
@@ -114,6 +121,7 @@ static void proposal_remove(struct node *n, struct proposal *p)
 	*(p->prev != NULL ? &p->prev->next : &n->proposals.oldest) = p->next;
 	*(p->next != NULL ? &p->next->prev : &n->proposals.newest) = p->prev;
 	n->proposals.n--;
+	n->offline.under_way -= p->offline;
 	for (at = &n->proposals.buckets[bucket_of(p->hash)]; *at != NULL;
 	     at = &(*at)->chain)
 		if (*at == p) {
@@ -155,55 +163,6 @@ static void refuse(struct proposal *p, enum code rc, const char *why)
 {
 	answer(p, rc, why);
 	proposal_free(p);
-}
-
-/* All that is given out here is of this node's issuer: its certificate is read
- * once, not for each leaf. */
-static enum code read_issuer(struct node *n, struct span cert, struct err *e)
-{
-	struct proposals *all = &n->proposals;
-	enum code rc;
-
-	if (span_eq(buf_span(&all->issuer_cert), cert))
-		return E_OK;
-	buf_clear(&all->issuer_cert);
-	buf_add_span(&all->issuer_cert, cert);
-	rc = buf_check(&all->issuer_cert, e);
-	if (rc == E_OK)
-		rc = pki_issuer_from_cert(
-		    buf_span(&all->issuer_cert), &all->issuer, e);
-	if (rc != E_OK)
-		buf_clear(&all->issuer_cert);
-	return rc;
-}
-
-/* The certificate, as whoever reads the log would rebuild it. */
-static enum code deliver(
-    struct node *n, struct proposal *p, const struct ca_issue *i, struct err *e)
-{
-	const struct ca_issuer *is = ca_view_issuer(n->view, i->issuer);
-	struct buf der = {0};
-	enum code rc;
-
-	if (is == NULL)
-		return err_set(e, E_INTERNAL,
-		    "the issuer is missing from this node's state");
-	rc = read_issuer(n, is->cert, e);
-	if (rc == E_OK)
-		rc = pki_leaf_der(&der, i, &n->proposals.issuer, e);
-	if (rc == E_OK) {
-		struct front_issued r = {.code = E_OK,
-		    .why = "",
-		    .cert = buf_span(&der),
-		    .issuer_cert = is->cert,
-		    .cross = ca_view_cross(n->view),
-		    .root_bundle = buf_span(&n->root_bundle)};
-
-		n->proposals.issued++;
-		p->issued(p->arg, &r);
-	}
-	buf_free(&der);
-	return rc;
 }
 
 void proposals_applied(struct node *n, struct span raw,
@@ -283,18 +242,24 @@ void proposals_marked(struct node *n, const struct ca_signed_head *s)
 
 /* ---- Coming in ---- */
 
-static enum code may_propose(struct node *n, struct err *e)
+static enum code may_write(struct node *n, struct err *e)
 {
-	const struct ca_node *self = node_self(n);
-	enum code rc;
-
 	if (n->diverged.why[0] != '\0')
 		return err_set(e, E_UNAVAILABLE, "%s", n->diverged.why);
 	if (n->space.low) /* here: clients go on to the next node */
 		return err_set(e, E_EXHAUSTED,
 		    "free disk space on this node is below store.reserve: it "
 		    "accepts no writes until space is freed");
-	if ((rc = own_clock_check(n, e)) != E_OK)
+	return E_OK;
+}
+
+static enum code may_propose(struct node *n, struct err *e)
+{
+	const struct ca_node *self = node_self(n);
+	enum code rc;
+
+	if ((rc = may_write(n, e)) != E_OK ||
+	    (rc = own_clock_check(n, e)) != E_OK)
 		return rc;
 	if (self == NULL)
 		return err_set(e, E_UNAVAILABLE,
@@ -378,29 +343,29 @@ static bool ask_signer(struct node *n, struct proposal *p)
 
 /* What the state forbids is neither signed nor logged: the signer's numbers
  * would have a gap, and the log is for what happened. */
-static enum code may_issue(struct node *n, struct ca_issue *i, struct err *e)
+static enum code may_issue(struct node *n, struct proposal *p, struct err *e)
 {
-	struct ca_result r;
+	const struct ca_issuer *from;
 	char why[200];
-	const struct ca_issuer *from = node_issuer(n, why, sizeof(why));
 	enum code rc;
 
-	if (from == NULL)
+	p->offline = n->offline.since_ms != 0;
+	if (p->offline)
+		own_clock_watch(n);
+	if ((rc = p->offline ? may_write(n, e) : may_propose(n, e)) != E_OK)
+		return rc;
+	if ((from = node_issuer(n, why, sizeof(why))) == NULL)
 		return err_set(e, E_UNAVAILABLE, "%s", why);
-	memcpy(i->issuer, from->key_id, sizeof(i->issuer));
-	rc = ca_may_issue(n->ca, n->id, clock_unix_ms(), i, &r, e);
-	return rc == E_OK && r.code != E_OK ? err_set(e, r.code, "%s", r.why)
-					    : rc;
+	memcpy(p->issue->issuer, from->key_id, sizeof(p->issue->issuer));
+	return offline_may_issue(n, p->issue, &p->memory, e);
 }
 
 static void issue_run(struct node *n, struct task *t)
 {
 	struct proposal *p = (struct proposal *)(void *)t;
 	struct err e = {0};
-	enum code rc = may_propose(n, &e);
+	enum code rc = may_issue(n, p, &e);
 
-	if (rc == E_OK)
-		rc = may_issue(n, p->issue, &e);
 	if (rc == E_OK)
 		rc = proposal_add(n, p, &e);
 	if (rc != E_OK) {
@@ -628,14 +593,41 @@ static void on_signed(
 	signer_complete(p->issue, a);
 	rc = wire_issue_encode(&p->entry, clock_unix_ms(), n->id, p->issue, &e);
 	if (rc == E_OK)
-		rc = own_clock_check(n, &e);
+		rc = p->offline ? offline_append(n, p->issue, &p->memory,
+				      buf_span(&p->entry), &e)
+				: own_clock_check(n, &e);
 	if (rc != E_OK) {
 		fail(n, p, rc, e.text);
+		return;
+	}
+	if (p->offline) {
+		set_state(n, p, PROPOSAL_JOURNALED);
 		return;
 	}
 	if (is != NULL)
 		verify_own(n, buf_span(&p->entry), is);
 	to_propose(n, p);
+}
+
+static void answer_journaled(struct node *n)
+{
+	struct err synced = {0};
+	enum code rc = offline_sync(n, &synced);
+
+	for (struct proposal *p = n->proposals.oldest, *next;
+	     n->proposals.journaled_n > 0; p = next) {
+		struct err e = synced;
+
+		next = p->next;
+		if (p->state != PROPOSAL_JOURNALED)
+			continue;
+		proposal_remove(n, p);
+		if (rc != E_OK || deliver(n, p, p->issue, &e) != E_OK)
+			answer(p, e.code, e.text);
+		else
+			metric_inc(M_issue_offline);
+		proposal_free(p);
+	}
 }
 
 enum code proposals_sign(struct node *n, struct err *e)
@@ -651,6 +643,8 @@ enum code proposals_sign(struct node *n, struct err *e)
 	}
 	if (rc != E_NOTFOUND)
 		return err_wrap(e, rc, "the signer");
+	if (n->proposals.journaled_n > 0)
+		answer_journaled(n);
 	for (p = n->proposals.oldest; p != NULL && n->proposals.to_sign_n > 0;
 	     p = next) {
 		next = p->next;
@@ -732,6 +726,18 @@ static void expire(struct node *n, struct proposal *p)
 		fail(n, p, E_UNAVAILABLE,
 		    "the node did not process the request within 2 s; "
 		    "nothing was logged");
+}
+
+void proposals_go_offline(struct node *n)
+{
+	for (struct proposal *p = n->proposals.oldest, *next; p != NULL;
+	     p = next) {
+		next = p->next;
+		if (p->kind == PROPOSAL_ISSUE && !p->offline)
+			fail(n, p, E_UNAVAILABLE,
+			    "this node has just lost its quorum, and issues "
+			    "offline from now on: retry");
+	}
 }
 
 void proposals_expire(struct node *n)

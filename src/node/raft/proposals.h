@@ -21,6 +21,7 @@ enum proposal_state {
 	PROPOSAL_SIGNING,    /* the signer has it */
 	PROPOSAL_TO_PROPOSE, /* raft has not taken it yet */
 	PROPOSAL_PROPOSED,   /* waits to be applied */
+	PROPOSAL_JOURNALED,  /* offline: waits for the journal's sync */
 	PROPOSAL_LOGGED,     /* a mark, whose head wants signatures */
 };
 
@@ -36,7 +37,8 @@ struct proposal {
 	bool was_proposed;      /* it may be in the log, or still come */
 	bool was_applied;       /* it is */
 	struct ca_issue *issue; /* the asker's, until it is answered */
-	struct buf memory;      /* PROPOSAL_ADMIN: what operators signed */
+	bool offline;           /* it goes to the journal, not to raft */
+	struct buf memory; /* what operators signed, or the journal's record */
 	const struct ca_entry *unsigned_entry; /* or the asker's */
 	struct buf entry;
 	uint8_t hash[SHA256_LEN]; /* of entry */
@@ -54,7 +56,7 @@ struct proposals { /* proposals.c alone writes here */
 	struct proposal *slots[NODE_PROPOSALS_MAX]; /* by id */
 	struct proposal *buckets[PROPOSAL_BUCKETS]; /* by hash, once known */
 	struct proposal *oldest, *newest;
-	size_t n, to_sign_n, to_propose_n;
+	size_t n, to_sign_n, to_propose_n, journaled_n;
 	uint64_t last_id;
 	uint64_t issued;          /* certificates released */
 	struct buf issuer_cert;   /* whose leaves were given out last */
@@ -88,6 +90,9 @@ enum code proposals_sign(struct node *n, struct err *e) MUST_CHECK;
 void proposals_submit(struct node *n);   /* give raft what is ready */
 void proposals_expire(struct node *n);   /* past their deadline */
 void proposals_resubmit(struct node *n); /* another leader: propose again */
+/* The node has gone offline: those who wait for a certificate are to ask again.
+ */
+void proposals_go_offline(struct node *n);
 /* An entry of ours was applied. */
 void proposals_applied(struct node *n, struct span raw,
     const struct ca_entry *entry, const struct ca_result *r);

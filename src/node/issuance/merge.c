@@ -1,0 +1,160 @@
+/* merge.c -- The journal goes to the log in batches.  Raft may lose or reorder
+ * the proposals of one batch, so a record that depends on an earlier one begins
+ * a new batch.  A crash needs no bookkeeping: what the state has is skipped,
+ * and what is proposed twice has no effect. */
+#include "node/core/node.h"
+#include "node/issuance/merge.h"
+
+#include <stdio.h>
+
+#include "base/clock.h"
+#include "base/log_event.h"
+
+#define BATCH_MAX 64 /* live requests wait behind a batch */
+#define RETRY_MS 200
+#define MARK_AGAIN_MS 10000
+
+static void note_refusal(struct node *n, const struct front_applied *r)
+{
+	char why[sizeof(n->offline.lost)];
+
+	if (!n->merge.is_revocation) {
+		snprintf(
+		    why, sizeof(why), "the log refused one: %.170s", r->why);
+		offline_lose(n, why);
+	} else if (r->outcome != CA_REPLAYED) {
+		log_event(EV_late_revocation_refused, "why=\"%s\"", r->why);
+		snprintf(n->offline.refused, sizeof(n->offline.refused),
+		    "%.199s", r->why);
+	}
+}
+
+static void on_answer(void *arg, const struct front_applied *r)
+{
+	struct node *n = arg;
+
+	n->merge.waits--;
+	if (r->code == E_OK)
+		return;
+	if (r->index == 0)
+		n->merge.again = true;
+	else
+		note_refusal(n, r);
+}
+
+static bool depends_on_batch(struct node *n, const struct journaled *r)
+{
+	const struct ca_issue *i = &r->entry.u.issue;
+	struct ca_record parent;
+
+	return r->entry.kind == CA_ADMIN ||
+	       (i->has_parent && ca_record_by_serial(
+				     n->ca, i->parent, &parent, NULL) != E_OK);
+}
+
+/* E_NOTFOUND: it belongs to the next batch. */
+static enum code propose(
+    struct node *n, const struct journaled *r, struct err *e)
+{
+	struct merge *m = &n->merge;
+	struct buf entry = {0};
+	enum code rc;
+
+	if (journaled_is_logged(r, n->ca))
+		return E_OK;
+	if (m->waits > 0 && (m->is_revocation || depends_on_batch(n, r)))
+		return E_NOTFOUND;
+	m->is_revocation = r->entry.kind == CA_ADMIN;
+	rc = journaled_restamp(r, clock_unix_ms(), n->id, &entry, e);
+	if (rc == E_OK)
+		rc = proposals_propose_for(n, &entry, on_answer, n, e);
+	m->waits += rc == E_OK;
+	buf_free(&entry);
+	return rc;
+}
+
+static void propose_batch(struct node *n)
+{
+	struct merge *m = &n->merge;
+	struct err e = {0};
+	enum code rc = E_OK;
+
+	m->end = n->offline.merged;
+	for (size_t k = 0; k < BATCH_MAX && rc == E_OK; k++) {
+		struct journaled *r;
+
+		rc = journaled_read(n->offline.journal, m->end, &r, &e);
+		if (rc == E_OK) {
+			rc = propose(n, r, &e);
+		} else if (rc == E_CORRUPT) {
+			offline_lose(n, e.text);
+			rc = E_OK;
+		} else if (rc == E_IO) {
+			log_event(EV_journal_failed, "why=\"%s\"", e.text);
+		}
+		m->end += rc == E_OK;
+		journaled_free(r);
+	}
+	if (rc != E_OK && rc != E_NOTFOUND)
+		m->retry_ms =
+		    clock_mono_ms() + (rc == E_IO ? MARK_AGAIN_MS : RETRY_MS);
+}
+
+static void on_marked(
+    void *arg, enum code rc, const char *why, const struct ca_signed_head *head)
+{
+	struct node *n = arg;
+
+	(void)why;
+	(void)head;
+	if (rc == E_OK)
+		n->merge.retry_ms = 0;
+}
+
+/* What no majority has signed for is not given up. */
+static void finish(struct node *n)
+{
+	struct merge *m = &n->merge;
+	struct err e = {0};
+
+	if (m->done_index == 0) {
+		m->done_index = ca_applied(n->ca);
+		log_event(EV_journal_merged, "records=%zu index=%llu",
+		    (size_t)n->offline.merged,
+		    (unsigned long long)m->done_index);
+		crl_sign_frozen(n);
+	}
+	m->retry_ms = clock_mono_ms() + MARK_AGAIN_MS;
+	if (n->heads.newest.head.index < m->done_index)
+		proposals_mark(n, random_u64() | 1, on_marked, n);
+	else if (offline_clear(n, &e) == E_OK)
+		*m = (struct merge){0};
+	else
+		log_event(EV_journal_failed, "why=\"%s\"", e.text);
+}
+
+void merge_run(struct node *n)
+{
+	struct offline *o = &n->offline;
+	struct merge *m = &n->merge;
+
+	if (m->waits > 0 || journal_bytes(o->journal) == 0)
+		return;
+	if (!m->again && m->end > o->merged)
+		o->merged = m->end;
+	m->end = 0;
+	m->again = false;
+	if (o->since_ms != 0)
+		m->retry_ms = 0;
+	if (n->leader == 0 || o->since_ms != 0 || n->view == NULL ||
+	    n->diverged.why[0] != '\0' || n->space.gone ||
+	    report_lag(n) > NODE_LAG_MAX || clock_mono_ms() < m->retry_ms)
+		return;
+	if (offline_waiting(n) > 0) {
+		m->done_index = 0;
+		propose_batch(n);
+		inbox_wake(n);
+	} else if (offline_is_complete(n)) {
+		finish(n);
+	}
+}

@@ -1,0 +1,22 @@
+/* merge.h -- Logs what this node journaled without a quorum (ADR 69).  Owned by
+ * the node loop. */
+#ifndef QUORATE_NODE_ISSUANCE_MERGE_H
+#define QUORATE_NODE_ISSUANCE_MERGE_H
+
+#include "base/buf.h"
+
+struct node;
+
+struct merge {
+	size_t end;         /* of the batch that is under way, in the journal */
+	size_t waits;       /* for so many answers */
+	bool again;         /* one left open whether its record was logged */
+	bool is_revocation; /* the batch is one */
+	uint64_t done_index; /* all was merged by this log index; 0: not yet */
+	uint64_t retry_ms;   /* monotonic */
+};
+
+/* Each turn of the loop: proposes the next batch, or empties the journal. */
+void merge_run(struct node *n);
+
+#endif

@@ -1,0 +1,276 @@
+/* admit.c -- What goes into the journal: certificates and revocations. */
+#include "node/core/node.h"
+#include "node/offline/offline.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/log_event.h"
+#include "ca/model/holders.h"
+
+/* Between a certificate's end and its CRL's, for the time that signing takes.
+ */
+#define CRL_MARGIN_S 60
+
+/* ---- Certificates ---- */
+
+static enum code check_name(const struct offline *o, enum ca_revoke_by by,
+    struct span what, const char *who, struct err *e)
+{
+	uint8_t name[SHA256_LEN];
+
+	if (what.len == 0)
+		return E_OK;
+	sha256_of(name, what);
+	for (size_t k = 0; k < o->blocks_n; k++)
+		if (o->blocks[k].at >= o->merged && o->blocks[k].by == by &&
+		    memcmp(o->blocks[k].name, name, sizeof(name)) == 0)
+			return err_set(e, E_DENIED,
+			    "%s is revoked; this node got the revocation "
+			    "without a quorum, and has not logged it yet",
+			    who);
+	return E_OK;
+}
+
+static enum code check_blocks(const struct node *n, const struct ca_issue *i,
+    struct span holders, struct err *e)
+{
+	const struct offline *o = &n->offline;
+	struct blockable names[BLOCKABLES];
+	struct buf agent = {0};
+	enum code rc = E_OK;
+
+	if (o->blocks_n == 0)
+		return E_OK;
+	holders_blockables(names, i->uri, holders);
+	for (size_t k = 0; k < BLOCKABLES && rc == E_OK; k++)
+		rc = check_name(o, names[k].by, names[k].what, names[k].who, e);
+	if (rc == E_OK && i->has_parent)
+		rc = check_name(o, CA_REVOKE_SERIAL,
+		    span_of(i->parent, CA_SERIAL_LEN),
+		    "the presented certificate", e);
+	if (i->agent_uid.len != 0)
+		holders_requester(&agent, n->view->trust_domain, i);
+	if (rc == E_OK && (rc = buf_check(&agent, e)) == E_OK)
+		rc = check_name(o, CA_REVOKE_IDENTITY, buf_span(&agent),
+		    "the requesting agent's identity", e);
+	buf_free(&agent);
+	return rc;
+}
+
+/* *out: NULL if the journal does not have it waiting. */
+static enum code find_parent(struct node *n, const struct ca_issue *i,
+    struct journaled **out, struct err *e)
+{
+	struct offline *o = &n->offline;
+	size_t at;
+	enum code rc;
+
+	*out = NULL;
+	if (!i->has_parent || !journal_find(o->journal, i->parent, &at) ||
+	    at < o->merged)
+		return E_OK;
+	if (o->since_ms == 0)
+		return err_set(e, E_UNAVAILABLE,
+		    "the presented certificate was issued offline and is still "
+		    "being logged; retry");
+	rc = journaled_read(o->journal, at, out, e);
+	if (rc == E_OK && (*out)->entry.kind != CA_ISSUE)
+		return err_set(e, E_NOTFOUND,
+		    "the presented certificate was not issued by this CA");
+	return rc;
+}
+
+/* Never before the log's time, and so never before this node's statement. */
+static uint64_t stamp_ms(const struct node *n)
+{
+	uint64_t now_ms = clock_unix_ms(), log_ms = ca_time_ms(n->ca);
+
+	return now_ms > log_ms ? now_ms : log_ms;
+}
+
+static enum code fit_offline(struct node *n, struct ca_issue *i, struct err *e)
+{
+	const struct ca_crl *crl = ca_view_crl(n->view, i->issuer);
+	uint64_t max = n->datadir.config.store_journal_max;
+	uint64_t life_s = ca_life_s(n->view, i, i->ttl_s), end_s;
+
+	if (i->profile == CA_PROFILE_DOOR)
+		return err_set(e, E_UNAVAILABLE,
+		    "no quorum: this node issues offline only to the mesh");
+	if (journal_bytes(n->offline.journal) >= max)
+		return err_set(e, E_EXHAUSTED,
+		    "this node is offline, and its journal is full: restore "
+		    "the "
+		    "quorum, or raise store.journal_max");
+	i->offline_ms = stamp_ms(n);
+	end_s = i->offline_ms / 1000 + CRL_MARGIN_S;
+	if (crl == NULL || crl->next_s <= end_s)
+		return err_set(e, E_UNAVAILABLE,
+		    "no quorum, and the CRL of this node's issuer expires");
+	if (life_s > crl->next_s - end_s)
+		i->ttl_s = crl->next_s - end_s;
+	return tally_check(&n->offline.tally, i, &n->view->policy, max, e);
+}
+
+enum code offline_may_issue(
+    struct node *n, struct ca_issue *i, struct buf *record, struct err *e)
+{
+	struct ca_lineage lineage = {0};
+	struct ca_unlogged unlogged;
+	struct journaled *parent;
+	struct ca_result r = {0};
+	enum code rc = find_parent(n, i, &parent, e);
+
+	i->offline_ms = 0;
+	if (parent != NULL)
+		unlogged = (struct ca_unlogged){.issue = &parent->entry.u.issue,
+		    .lineage = parent->lineage};
+	if (rc == E_OK)
+		rc = ca_may_issue_after(n->ca, n->id, clock_unix_ms(), i,
+		    parent != NULL ? &unlogged : NULL, &lineage, &r, e);
+	journaled_free(parent);
+	if (rc == E_OK && r.code != E_OK)
+		rc = err_set(e, r.code, "%s", r.why);
+	if (rc == E_OK)
+		rc = check_blocks(n, i, lineage.holders, e);
+	if (rc != E_OK || n->offline.since_ms == 0)
+		return rc;
+	journaled_write_issue(record, &lineage, SPAN_EMPTY);
+	return fit_offline(n, i, e);
+}
+
+enum code offline_append(struct node *n, const struct ca_issue *i,
+    struct buf *record, struct span entry, struct err *e)
+{
+	struct offline *o = &n->offline;
+	enum code rc;
+
+	buf_add_span(record, entry);
+	if ((rc = buf_check(record, e)) != E_OK ||
+	    (rc = tally_add(&o->tally, i, record->len, e)) != E_OK)
+		return rc;
+	if (i->offline_ms > o->newest_ms)
+		o->newest_ms = i->offline_ms;
+	return journal_append(o->journal, i->serial, buf_span(record), e);
+}
+
+enum code offline_sync(struct node *n, struct err *e)
+{
+	enum code rc = journal_sync(n->offline.journal, e);
+
+	if (rc == E_OK)
+		return E_OK;
+	log_event(EV_journal_failed, "why=\"%s\"", e->text);
+	return err_wrap(e, E_UNAVAILABLE, "this node is offline");
+}
+
+/* ---- Revocations ---- */
+
+struct revoking {
+	struct span signed_msg;
+	size_t blocks;
+	struct journaled record;
+};
+
+/* Another node's journal may have the serial.  This one could only fail. */
+static enum code check_serials(
+    struct node *n, const struct ca_envelope *env, struct err *e)
+{
+	for (size_t i = 0; i < env->commands_n; i++) {
+		const struct ca_revoke *r = &env->commands[i].u.revoke;
+		struct ca_record rec;
+		size_t at;
+
+		if (r->by == CA_REVOKE_SERIAL &&
+		    !journal_find(n->offline.journal, r->serial, &at) &&
+		    ca_record_by_serial(n->ca, r->serial, &rec, NULL) != E_OK)
+			return err_set(e, E_NOTFOUND,
+			    "this node knows no certificate with that serial");
+	}
+	return E_OK;
+}
+
+static enum code check_revocation(
+    struct node *n, const struct ca_entry *en, struct err *e)
+{
+	struct ca_result r;
+	enum code rc = ca_may_revoke_late(
+	    n->ca, n->id, en->offline_ms, &en->u.admin, &r, e);
+
+	if (rc == E_OK && r.code != E_OK)
+		return err_set(e, r.code, "%s", r.why);
+	return rc == E_OK ? check_serials(n, &en->u.admin, e) : rc;
+}
+
+static enum code keep_revocation(
+    struct node *n, struct revoking *r, struct err *e)
+{
+	struct offline *o = &n->offline;
+	const struct ca_envelope *env = &r->record.entry.u.admin;
+	size_t at, had = o->blocks_n;
+	struct buf record = {0};
+	enum code rc;
+
+	if (journal_find(o->journal, env->nonce, &at))
+		return E_OK;
+	if ((rc = check_revocation(n, &r->record.entry, e)) != E_OK)
+		return rc;
+	journaled_write_revocation(&record, r->signed_msg, r->record.raw);
+	/* Certificates are synced in the turn that appends them. */
+	at = journal_count(o->journal);
+	if ((rc = buf_check(&record, e)) == E_OK &&
+	    (rc = offline_note(n, at, &r->record, e)) == E_OK &&
+	    (rc = journal_append(
+		 o->journal, env->nonce, buf_span(&record), e)) == E_OK)
+		rc = offline_sync(n, e);
+	if (rc == E_OK)
+		log_event(
+		    EV_revocation_journaled, "commands=%zu", env->commands_n);
+	else
+		o->blocks_n = had;
+	buf_free(&record);
+	return rc;
+}
+
+static enum code revoke(struct node *n, void *arg, struct err *e)
+{
+	struct revoking *r = arg;
+	struct journaled *j = &r->record;
+	const struct ca_envelope *env = &j->entry.u.admin;
+	enum code rc;
+
+	if (n->offline.since_ms == 0)
+		return err_set(e, E_CONFLICT,
+		    "this node is not issuing offline; send the command to "
+		    "/v1/admin");
+	rc = wire_late_entry(
+	    &j->bytes, stamp_ms(n), n->id, r->signed_msg, stamp_ms(n), e);
+	j->raw = buf_span(&j->bytes);
+	if (rc == E_OK)
+		rc = wire_entry_decode(j->raw, &j->entry, &j->mem, e);
+	if (rc == E_OK)
+		rc = keep_revocation(n, r, e);
+	for (size_t i = 0; rc == E_OK && i < env->commands_n; i++)
+		r->blocks += env->commands[i].u.revoke.by != CA_REVOKE_SERIAL &&
+			     env->commands[i].u.revoke.by != CA_REVOKE_MANY;
+	return rc;
+}
+
+enum code offline_revoke(
+    void *ctx, struct span signed_msg, size_t *blocks, struct err *e)
+{
+	struct revoking *r = calloc(1, sizeof(*r));
+	enum code rc;
+
+	if (r == NULL)
+		return err_nomem(e);
+	r->signed_msg = signed_msg;
+	rc = inbox_call(ctx, revoke, r, e);
+	*blocks = r->blocks;
+	wire_free(r->record.mem);
+	buf_free(&r->record.bytes);
+	free(r);
+	return rc;
+}

@@ -1,0 +1,75 @@
+/* offline.h -- Issuance without a quorum (ADR 69): when this node is offline,
+ * what it may then issue, and what waits in its journal.  Owned by the node
+ * loop, unless a function says otherwise. */
+#ifndef QUORATE_NODE_OFFLINE_OFFLINE_H
+#define QUORATE_NODE_OFFLINE_OFFLINE_H
+
+#include <stdatomic.h>
+
+#include "node/offline/record.h"
+#include "node/offline/tally.h"
+
+struct node;
+
+/* Of a revocation in the journal. */
+struct offline_block {
+	size_t at; /* its position there */
+	enum ca_revoke_by by;
+	uint8_t name[SHA256_LEN];
+};
+
+struct offline {
+	struct journal *_Atomic journal;
+	atomic_uint_fast64_t since_ms; /* Unix time; 0: this node is online */
+	atomic_size_t merged;          /* records that need no more merging */
+	size_t under_way;              /* requests that will be journaled */
+	uint64_t newest_ms;            /* time of the newest record */
+	struct offline_tally tally;
+	struct offline_block *blocks; /* one for each command */
+	size_t blocks_n, blocks_cap;
+	/* Why the log will never have all certificates; empty: it will. */
+	char lost[200];
+	char refused[200]; /* why the log refused a revocation; or empty */
+};
+
+/* Before any entry is applied.  Errors: E_IO, E_NOMEM. */
+enum code offline_open(struct node *n, struct err *e) MUST_CHECK;
+void offline_close(struct node *n);
+
+/* Goes offline or online, as is due.  True: it has just gone offline. */
+bool offline_watch(struct node *n);
+
+/* Records that the log lacks. */
+size_t offline_waiting(const struct node *n);
+/* The revocations among them. */
+size_t offline_revocations(const struct node *n);
+/* Does the log have every certificate that this node has issued? */
+bool offline_is_complete(const struct node *n);
+/* All is merged, and under a signed tree head: empties the journal. */
+enum code offline_clear(struct node *n, struct err *e) MUST_CHECK;
+/* A journaled certificate will never be logged. */
+void offline_lose(struct node *n, const char *why);
+
+/* May this be signed, by the state and by the journal?  If the node is offline,
+ * it sets i->offline_ms and may shorten i->ttl_s, and *record gets what
+ * offline_append needs. */
+enum code offline_may_issue(struct node *n, struct ca_issue *i,
+    struct buf *record, struct err *e) MUST_CHECK;
+/* The certificate may be given out after offline_sync. */
+enum code offline_append(struct node *n, const struct ca_issue *i,
+    struct buf *record, struct span entry, struct err *e) MUST_CHECK;
+enum code offline_sync(struct node *n, struct err *e) MUST_CHECK;
+
+/* Indexes a record that is in the journal at that position. */
+enum code offline_note(struct node *n, size_t at, const struct journaled *r,
+    struct err *e) MUST_CHECK;
+
+/* The callbacks of struct front_ops; any thread. */
+enum code offline_next(
+    void *ctx, uint64_t *cursor, struct buf *entry, struct err *e);
+enum code offline_find(void *ctx, const uint8_t serial[CA_SERIAL_LEN],
+    struct buf *entry, struct err *e);
+enum code offline_revoke(
+    void *ctx, struct span signed_msg, size_t *blocks, struct err *e);
+
+#endif

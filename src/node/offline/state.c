@@ -1,0 +1,240 @@
+/* state.c -- Whether this node is offline, and what its journal holds. */
+#include "node/core/node.h"
+#include "node/offline/offline.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/fs.h"
+#include "base/list.h"
+#include "base/log_event.h"
+
+#define SILENT_MS 1500 /* of a majority */
+
+/* ---- The journal ---- */
+
+static enum code note_revocation(
+    struct offline *o, size_t at, const struct ca_envelope *env, struct err *e)
+{
+	for (size_t i = 0; i < env->commands_n; i++) {
+		const struct ca_revoke *r = &env->commands[i].u.revoke;
+		struct offline_block *b = list_grow(
+		    o->blocks, o->blocks_n, &o->blocks_cap, sizeof(*b));
+
+		if (b == NULL)
+			return err_nomem(e);
+		o->blocks = b;
+		b += o->blocks_n++;
+		*b = (struct offline_block){.at = at, .by = r->by};
+		sha256_of(b->name, r->by == CA_REVOKE_SERIAL
+				       ? span_of(r->serial, CA_SERIAL_LEN)
+				       : r->what);
+	}
+	return E_OK;
+}
+
+enum code offline_note(
+    struct node *n, size_t at, const struct journaled *r, struct err *e)
+{
+	struct offline *o = &n->offline;
+	const struct ca_issue *i = &r->entry.u.issue;
+
+	if (r->entry.kind == CA_ADMIN)
+		return note_revocation(o, at, &r->entry.u.admin, e);
+	if (i->offline_ms > o->newest_ms)
+		o->newest_ms = i->offline_ms;
+	return tally_add(&o->tally, i, r->bytes.len, e);
+}
+
+void offline_lose(struct node *n, const char *why)
+{
+	log_event(EV_journal_lost, "why=\"%s\"", why);
+	if (n->offline.lost[0] == '\0')
+		snprintf(
+		    n->offline.lost, sizeof(n->offline.lost), "%.199s", why);
+}
+
+static enum code load(struct node *n, struct err *e)
+{
+	struct offline *o = &n->offline;
+	size_t count = journal_count(o->journal);
+	enum code rc = E_OK;
+
+	for (size_t at = 0; at < count && rc == E_OK; at++) {
+		struct journaled *r;
+
+		rc = journaled_read(o->journal, at, &r, e);
+		if (rc == E_CORRUPT) {
+			rc = E_OK; /* the merge reports it */
+			continue;
+		}
+		if (rc == E_OK)
+			rc = offline_note(n, at, r, e);
+		if (rc == E_OK && o->merged == at &&
+		    journaled_is_logged(r, n->ca))
+			o->merged++;
+		journaled_free(r);
+	}
+	if (journal_is_damaged(o->journal))
+		offline_lose(n, DATADIR_JOURNAL " is damaged");
+	return rc;
+}
+
+enum code offline_open(struct node *n, struct err *e)
+{
+	struct journal *j = NULL;
+	char path[PATH_MAX];
+	enum code rc = fs_join(path, sizeof(path), n->dir, DATADIR_JOURNAL, e);
+
+	if (rc == E_OK)
+		rc = journal_open(&j, path, e);
+	n->offline.journal = j;
+	return rc == E_OK ? load(n, e) : rc;
+}
+
+void offline_close(struct node *n)
+{
+	journal_close(atomic_exchange(&n->offline.journal, NULL));
+	tally_clear(&n->offline.tally);
+	free(n->offline.blocks);
+}
+
+size_t offline_waiting(const struct node *n)
+{
+	struct journal *j = n->offline.journal;
+
+	return j == NULL ? 0 : journal_count(j) - n->offline.merged;
+}
+
+size_t offline_revocations(const struct node *n)
+{
+	const struct offline *o = &n->offline;
+	size_t count = 0;
+
+	for (size_t i = 0; i < o->blocks_n; i++)
+		count += o->blocks[i].at >= o->merged &&
+			 (i == 0 || o->blocks[i - 1].at != o->blocks[i].at);
+	return count;
+}
+
+bool offline_is_complete(const struct node *n)
+{
+	return offline_waiting(n) == 0 && n->offline.under_way == 0 &&
+	       n->offline.lost[0] == '\0';
+}
+
+enum code offline_clear(struct node *n, struct err *e)
+{
+	struct offline *o = &n->offline;
+	enum code rc = journal_clear(o->journal, e);
+
+	if (rc != E_OK)
+		return rc;
+	o->merged = 0;
+	o->blocks_n = 0;
+	o->newest_ms = 0;
+	tally_clear(&o->tally);
+	return E_OK;
+}
+
+static enum code entry_at(
+    struct journal *j, size_t at, struct buf *entry, struct err *e)
+{
+	struct journaled *r;
+	enum code rc = journaled_read(j, at, &r, e);
+
+	if (rc == E_OK && !buf_add_span(entry, r->raw))
+		rc = err_nomem(e);
+	journaled_free(r);
+	return rc;
+}
+
+enum code offline_next(
+    void *ctx, uint64_t *cursor, struct buf *entry, struct err *e)
+{
+	struct offline *o = &((struct node *)ctx)->offline;
+	struct journal *j = o->journal;
+	size_t merged = o->merged;
+
+	if (*cursor < merged)
+		*cursor = merged;
+	return j == NULL ? E_NOTFOUND : entry_at(j, (*cursor)++, entry, e);
+}
+
+enum code offline_find(void *ctx, const uint8_t serial[CA_SERIAL_LEN],
+    struct buf *entry, struct err *e)
+{
+	struct journal *j = ((struct node *)ctx)->offline.journal;
+	size_t at;
+
+	if (j == NULL || !journal_find(j, serial, &at))
+		return E_NOTFOUND;
+	return entry_at(j, at, entry, e);
+}
+
+/* ---- Offline and online ---- */
+
+static bool is_allowed(const struct node *n)
+{
+	const struct ca_node *self = node_self(n);
+
+	return self != NULL && !self->removed && self->has_issuer &&
+	       self->member == CA_MEMBER_VOTER &&
+	       n->view->policy.offline_window_s != 0;
+}
+
+static bool hears_majority(struct node *n, const struct raft_status *st)
+{
+	uint64_t now = clock_mono_ms();
+	size_t heard = 0;
+
+	for (size_t i = 0; i < st->conf.voters_n; i++) {
+		const struct peer *p = peers_find(n, st->conf.voters[i]);
+
+		heard += st->conf.voters[i] == n->id ||
+			 (p != NULL && p->heard_ms != 0 &&
+			     now - p->heard_ms < SILENT_MS);
+	}
+	return heard > st->conf.voters_n / 2;
+}
+
+/* An election among voters that hear each other gets time to finish. */
+static bool has_lost_quorum(struct node *n)
+{
+	uint64_t now = clock_mono_ms();
+	struct raft_status st;
+
+	if (n->leader != 0 || now - n->started_ms < NODE_SILENT_MS)
+		return false;
+	raft_status(n->raft, &st);
+	if (store_applied(n->store) < st.hard.commit)
+		return false;
+	return !hears_majority(n, &st) ||
+	       now - atomic_load(&n->in_touch_ms) >=
+		   SILENT_MS + n->datadir.config.election_ms;
+}
+
+/* Until then its requests would only time out. */
+static bool has_caught_up(struct node *n)
+{
+	return n->leader != 0 && !n->clock.doubted &&
+	       report_lag(n) <= NODE_LAG_MAX;
+}
+
+bool offline_watch(struct node *n)
+{
+	struct offline *o = &n->offline;
+
+	if (o->since_ms == 0 && is_allowed(n) && has_lost_quorum(n)) {
+		o->since_ms = clock_unix_ms();
+		log_event(EV_offline, "until_ms=%llu",
+		    (unsigned long long)node_window_closes_ms(n));
+		return true;
+	}
+	if (o->since_ms != 0 && (!is_allowed(n) || has_caught_up(n))) {
+		o->since_ms = 0;
+		log_event(EV_online, "journaled=%zu", offline_waiting(n));
+	}
+	return false;
+}
