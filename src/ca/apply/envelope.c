@@ -68,14 +68,14 @@ static enum code check_fresh(const struct ca *ca, const struct ca_view *v,
 	return rc == E_NOTFOUND ? E_OK : rc;
 }
 
-bool ca_envelope_is_known(const struct ca *ca, const struct ca_envelope *env)
+enum code ca_envelope_find(
+    const struct ca *ca, const struct ca_envelope *env, struct err *e)
 {
 	uint8_t key[NONCE_KEY_LEN];
 	struct span val;
+	enum code rc = state_get(ca, CA_T_NONCE, nonce_key(key, env), &val, e);
 
-	return state_get(ca, CA_T_NONCE, nonce_key(key, env), &val, NULL) ==
-		   E_OK &&
-	       val.len == 0;
+	return rc == E_OK && val.len != 0 ? E_NOTFOUND : rc;
 }
 
 enum code envelope_check(struct ca *ca, const struct ca_envelope *env,
@@ -122,7 +122,7 @@ enum code envelope_applied(
 	const struct ca_view *v;
 	enum code rc = view_current(ca, &v, e);
 
-	if (rc == E_OK && !ca_envelope_is_known(ca, env))
+	if (rc == E_OK && offline_was_allowed(&v->policy))
 		rc = state_put(
 		    ca, CA_T_NONCE, nonce_key(key, env), SPAN_EMPTY, e);
 	return rc == E_OK ? state_prune(ca, CA_T_NONCE,

@@ -194,9 +194,11 @@ enum code apply_late_admin(struct ca *ca, const struct ca_entry *en,
 	if (en->offline_ms > ca->meta.time_ms + AHEAD_MS)
 		return refuse(out, CA_BAD_FORMAT,
 		    "the command is said to have arrived in the future");
-	if (ca_envelope_is_known(ca, &en->u.admin))
+	if ((rc = ca_envelope_find(ca, &en->u.admin, e)) == E_OK)
 		return refuse(
 		    out, CA_REPLAYED, "this command was already applied");
+	if (rc != E_NOTFOUND)
+		return rc;
 	if (!check_late(v, en->proposer, en->offline_ms, &en->u.admin, out))
 		return E_OK;
 	ca->received_ms = en->offline_ms;

@@ -43,7 +43,8 @@ enum code ca_may_revoke_late(struct ca *ca, uint64_t node, uint64_t received_ms,
     const struct ca_envelope *env, struct ca_result *out,
     struct err *e) MUST_CHECK;
 
-/* Does the state say that the envelope was applied? */
-bool ca_envelope_is_known(const struct ca *ca, const struct ca_envelope *env);
+/* E_OK if the state says that the envelope was applied; else E_NOTFOUND. */
+enum code ca_envelope_find(const struct ca *ca, const struct ca_envelope *env,
+    struct err *e) MUST_CHECK;
 
 #endif
