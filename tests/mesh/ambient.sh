@@ -180,8 +180,8 @@ must "west loses its remote access" \
 check "and says so" wait_for 20 alarms west '^remote access to cluster east .*does not exist'
 must "east's node is down a third time" east_is_down
 check "west renews for a ztunnel that is not revoked" gets west three cart
-check "not for the revoked ztunnel" is_refused '^status (7: .*revoked|14: remote access)' two box
-check "nor for the revoked machine" is_refused '^status (7: .*revoked|14: remote access)' one cart
+check "not for the revoked ztunnel" is_refused '^status 7: .*revoked' two box
+check "nor for the revoked machine" is_refused '^status 7: .*revoked' one cart
 must "ztunnel's account is revoked" exits 4 q revoke istio-system/ztunnel --server "$(at west)"
 check "then no ztunnel is served" is_refused '^status 7: .*revoked' three cart
 
