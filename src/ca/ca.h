@@ -165,7 +165,7 @@ void ca_check_free(struct ca_check *c); /* NULL is fine */
 struct ca_view {
 	uint64_t applied; /* index it was made at */
 	uint32_t level;   /* the feature level in force */
-	uint64_t merged_ms; /* no late record of a workload is newer; or 0 */
+	uint64_t merged_ms; /* no late certificate was logged later; or 0 */
 	struct span trust_domain, root_cert, root_crl;
 	struct ca_cert_facts root;
 	struct span roots; /* SHA-256 of each so far, one after the other */

@@ -328,13 +328,14 @@ enum code envelope_check(struct ca *ca, const struct ca_envelope *env,
 bool offline_was_allowed(const struct ca_policy *p);
 /* The member with the oldest statement, of those that may have a journal. */
 const struct ca_node *offline_oldest(const struct ca_view *v, uint64_t now_ms);
-/* No member's journal has a record from before this time. */
+/* No member can log a revocation that it received before this time. */
 uint64_t offline_horizon_ms(const struct ca_view *v, uint64_t now_ms);
 bool offline_policy_check(const struct ca_policy *p, struct ca_result *out);
 /* Assigns what the new policy p remembers of earlier windows. */
 void offline_policy_follow(
     struct ca_policy *p, const struct ca_policy *was, uint64_t now_ms);
-/* late.c */
+/* late.c.  A right clock is at most this far ahead of the log's time. */
+#define LATE_AHEAD_MS 60000
 enum code apply_late_issue(struct ca *ca, const struct ca_issue *i,
     struct span raw, struct record_row *row, struct ca_result *out,
     struct err *e) MUST_CHECK;

@@ -446,7 +446,7 @@ static enum code start(struct node *n, struct err *e)
 	own_clock_start(n);
 	if ((rc = start_store(n, e)) != E_OK ||
 	    (rc = check_identity(n, e)) != E_OK ||
-	    (rc = offline_open(n, e)) != E_OK ||
+	    (rc = offline_start(n, e)) != E_OK ||
 	    (rc = skip_open(n, e)) != E_OK || (rc = start_raft(n, e)) != E_OK ||
 	    (rc = talk_start(n, e)) != E_OK ||
 	    (rc = api_cert_start(n, e)) != E_OK ||

@@ -279,7 +279,7 @@ void node_close(struct node *n)
 	talk_close(n);
 	heads_close(n);
 	relog_close(n);
-	offline_close(n);
+	offline_stop(n);
 	raft_free(n->raft);
 	trace_close(n);
 	ca_close(n->ca);

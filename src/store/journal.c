@@ -1,9 +1,9 @@
-/* journal.c -- A frame is: magic, length u32, offset of its batch u64, key,
+/* journal.c -- A frame is: magic, length u32, the synced size u64, key,
  * record, and the CRC-32C of all that.
  *
- * A crash can tear only the last batch, of which nobody was told.  A good frame
- * whose batch begins after a bad one therefore proves damage.  An empty frame
- * follows each sync, so that this also holds for the last batch. */
+ * A crash can tear only what was not synced, of which nobody was told.  A good
+ * frame that was written when a bad one was synced therefore proves damage.  An
+ * empty frame follows each sync, so that this also holds for the last batch. */
 #include "store/journal.h"
 
 #include <errno.h>
@@ -38,7 +38,7 @@ struct journal {
 	char path[PATH_MAX];
 	bool damaged;
 	bool named; /* the file's name is durable */
-	uint64_t size;
+	uint64_t size, synced; /* bytes of the file */
 	struct buf batch;
 	size_t batch_n;       /* its places follow the synced ones */
 	pthread_mutex_t lock; /* for what follows, when the writer changes it */
@@ -49,7 +49,7 @@ struct journal {
 };
 
 struct frame {
-	uint64_t batch;
+	uint64_t synced;
 	const uint8_t *key;
 	struct span record;
 };
@@ -69,7 +69,7 @@ static void frame_write(struct buf *out, const struct frame *f)
 
 	buf_add(out, MAGIC, MAGIC_LEN);
 	buf_add_u32be(out, (uint32_t)f->record.len);
-	buf_add_u64be(out, f->batch);
+	buf_add_u64be(out, f->synced);
 	buf_add(out, f->key, JOURNAL_KEY_LEN);
 	buf_add_span(out, f->record);
 	if (!out->failed)
@@ -86,7 +86,7 @@ static bool frame_read(struct span in, struct frame *out)
 	len = get_u32be(in.p + MAGIC_LEN);
 	if (len > JOURNAL_RECORD_MAX || in.len < FRAME_LEN(len))
 		return false;
-	*out = (struct frame){.batch = get_u64be(in.p + MAGIC_LEN + 4),
+	*out = (struct frame){.synced = get_u64be(in.p + MAGIC_LEN + 4),
 	    .key = in.p + HEAD_LEN - JOURNAL_KEY_LEN,
 	    .record = span_of(in.p + HEAD_LEN, len)};
 	return get_u32be(in.p + HEAD_LEN + len) ==
@@ -148,7 +148,7 @@ static enum code scan(struct journal *j, struct span file, struct err *e)
 			at++;
 			continue;
 		}
-		j->damaged |= f.batch > first_bad;
+		j->damaged |= f.synced > first_bad;
 		if (f.record.len > 0)
 			rc = place_add(j, at, &f, e);
 		if (at < first_bad)
@@ -158,6 +158,7 @@ static enum code scan(struct journal *j, struct span file, struct err *e)
 	if (!j->damaged)
 		j->batch_n = good_n;
 	j->size = j->damaged ? file.len : first_bad;
+	j->synced = j->size; /* load sees to it */
 	places_publish(j);
 	return rc;
 }
@@ -229,7 +230,8 @@ bool journal_is_damaged(const struct journal *j)
 enum code journal_append(struct journal *j, const uint8_t key[JOURNAL_KEY_LEN],
     struct span record, struct err *e)
 {
-	const struct frame f = {.batch = j->size, .key = key, .record = record};
+	const struct frame f = {
+	    .synced = j->synced, .key = key, .record = record};
 	enum code rc;
 
 	if (j->damaged)
@@ -288,7 +290,7 @@ static void write_seal(struct journal *j)
 
 	buf_clear(&j->batch);
 	frame_write(
-	    &j->batch, &(struct frame){.batch = j->size, .key = no_key});
+	    &j->batch, &(struct frame){.synced = j->synced, .key = no_key});
 	if (!j->batch.failed && write_at(j->fd, buf_span(&j->batch), j->size))
 		j->size += j->batch.len;
 }
@@ -301,6 +303,7 @@ enum code journal_sync(struct journal *j, struct err *e)
 		return E_OK;
 	if ((rc = write_batch(j, e)) == E_OK) {
 		j->size += j->batch.len;
+		j->synced = j->size;
 		places_publish(j);
 		write_seal(j);
 	} else if (j->fd >= 0) {
@@ -332,7 +335,7 @@ enum code journal_clear(struct journal *j, struct err *e)
 	memset(j->buckets, 0, sizeof(j->buckets));
 	pthread_mutex_unlock(&j->lock);
 	buf_free(&j->batch);
-	j->size = j->batch_n = 0;
+	j->size = j->synced = j->batch_n = 0;
 	j->named = j->damaged = false;
 	return E_OK;
 }

@@ -5,6 +5,7 @@
  * what would otherwise be forgotten: lifted blocks and selections. */
 #include <string.h>
 
+#include "ca/apply/offline.h"
 #include "ca/internal.h"
 #include "ca/model/holders.h"
 
@@ -13,7 +14,8 @@ enum { LIFTED = 1, SELECTED = 2 };
 
 /* A revocation covers nothing that is valid for longer. */
 #define KEPT_MS (CA_CRL_LIFE_S * 1000ULL)
-#define ANCESTORS_MAX 64
+/* One entry looks no further, and then takes the certificate to be covered. */
+#define ANCESTORS_MAX 4096
 
 static struct span lifted_key(
     uint8_t key[LATE_KEY_LEN], enum ca_revoke_by by, struct span what)
@@ -70,7 +72,8 @@ enum code cover_keep_selection(
 
 uint64_t cover_horizon_ms(const struct ca_view *v, uint64_t now_ms)
 {
-	uint64_t ms = offline_horizon_ms(v, now_ms);
+	const struct ca_node *oldest = offline_oldest(v, now_ms);
+	uint64_t ms = oldest == NULL ? now_ms : ca_complete_ms(v, oldest->id);
 
 	return ms + KEPT_MS < now_ms ? now_ms - KEPT_MS : ms;
 }
@@ -110,6 +113,13 @@ enum code cover_prune(struct ca *ca, uint64_t horizon_ms, struct err *e)
 
 /* ---- Is it covered?  E_OK with the reason, or E_NOTFOUND. ---- */
 
+/* A time in the future comes from a wrong clock, and says nothing. */
+static bool is_before(const struct ca *ca, uint64_t issued_ms, uint64_t time_ms)
+{
+	return issued_ms <= time_ms ||
+	       issued_ms > ca->meta.time_ms + LATE_AHEAD_MS;
+}
+
 /* refuses_only: the block does not revoke what was issued before it. */
 static enum code by_block(const struct ca *ca, enum ca_revoke_by by,
     struct span what, bool refuses_only, uint64_t issued_ms,
@@ -133,7 +143,7 @@ static enum code by_block(const struct ca *ca, enum ca_revoke_by by,
 	if (rc != E_OK)
 		return rc;
 	*reason = lifted.reason;
-	return issued_ms <= lifted.time_ms &&
+	return is_before(ca, issued_ms, lifted.time_ms) &&
 		       (!refuses_only || lifted.select.since_ms <= issued_ms)
 		   ? E_OK
 		   : E_NOTFOUND;
@@ -189,18 +199,19 @@ static enum code selects_ancestor(const struct ca *ca, const struct ca_view *v,
 
 		if ((rc = late_issued_ms(ca, v, &at, &issued_ms, e)) != E_OK)
 			return rc;
-		if (issued_ms < s->since_ms)
-			break;
+		if (issued_ms < s->since_ms ||
+		    issued_ms + KEPT_MS < row->time_ms)
+			return E_NOTFOUND;
 		if (issued_ms <= row->time_ms &&
 		    select_has_issuer(s, at.issuer.p))
 			return E_OK;
 		if (at.parent.len == 0)
-			break;
+			return E_NOTFOUND;
 		memcpy(serial, at.parent.p, sizeof(serial));
 		rc = record_row_by_serial(
 		    ca, span_of(serial, sizeof(serial)), &at, e);
 	}
-	return rc == E_OK ? E_NOTFOUND : rc;
+	return rc;
 }
 
 static enum code by_selection(const struct ca *ca, const struct ca_view *v,
@@ -214,7 +225,7 @@ static enum code by_selection(const struct ca *ca, const struct ca_view *v,
 	while (
 	    (rc = next_row(ca, key, &row, e)) == E_OK && key[0] == SELECTED) {
 		*reason = row.reason;
-		if (i->offline_ms <= row.time_ms &&
+		if (is_before(ca, i->offline_ms, row.time_ms) &&
 		    ca_selects(&row.select, i, i->offline_ms))
 			return E_OK;
 		if (parent != NULL && (rc = selects_ancestor(ca, v, &row, i,

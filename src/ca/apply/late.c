@@ -11,8 +11,6 @@
 #include "ca/internal.h"
 #include "ca/model/holders.h"
 
-/* A node's clock may be this far ahead of the stamp that it gives an entry. */
-#define AHEAD_MS 60000
 #define MERGED_STEP_MS 10000
 
 enum code late_issued_ms(const struct ca *ca, const struct ca_view *v,
@@ -129,7 +127,7 @@ enum code apply_late_issue(struct ca *ca, const struct ca_issue *i,
 	    refused(out) || (rc = inherit(ca, v, i, row, &parent, e)) != E_OK)
 		return rc;
 	issue_fill_row(row, i);
-	if (i->profile == CA_PROFILE_NODE)
+	if (row->identity.len == 0) /* no revocation takes it */
 		return E_OK;
 	noted = ca->meta.time_ms <= v->merged_ms;
 	rc = cover_find(ca, v, i, row->pod,
@@ -159,7 +157,7 @@ static bool check_late(const struct ca_view *v, uint64_t node,
 		    (unsigned long long)node);
 	if (!check_window(v, node, out))
 		return false;
-	return (env->expires_ms >= ca_complete_ms(v, node) &&
+	return (received_ms >= ca_complete_ms(v, node) &&
 		   env->expires_ms >= received_ms) ||
 	       forbid(out, CA_EXPIRED,
 		   "the command has expired; sign it again, and compare this "
@@ -191,7 +189,7 @@ enum code apply_late_admin(struct ca *ca, const struct ca_entry *en,
 
 	if (rc != E_OK)
 		return rc;
-	if (en->offline_ms > ca->meta.time_ms + AHEAD_MS)
+	if (en->offline_ms > ca->meta.time_ms + LATE_AHEAD_MS)
 		return refuse(out, CA_BAD_FORMAT,
 		    "the command is said to have arrived in the future");
 	if ((rc = ca_envelope_find(ca, &en->u.admin, e)) == E_OK)

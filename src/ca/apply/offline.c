@@ -74,9 +74,18 @@ const struct ca_node *offline_oldest(const struct ca_view *v, uint64_t now_ms)
 
 uint64_t offline_horizon_ms(const struct ca_view *v, uint64_t now_ms)
 {
-	const struct ca_node *oldest = offline_oldest(v, now_ms);
+	uint64_t ms = now_ms;
 
-	return oldest == NULL ? now_ms : ca_complete_ms(v, oldest->id);
+	/* Whatever its window is now: operators may raise it again. */
+	for (size_t i = 0; offline_was_allowed(&v->policy) && i < v->nodes_n;
+	     i++) {
+		uint64_t complete_ms = ca_complete_ms(v, v->nodes[i].id);
+
+		if (!v->nodes[i].removed && complete_ms != 0 &&
+		    complete_ms < ms)
+			ms = complete_ms;
+	}
+	return ms;
 }
 
 bool offline_policy_check(const struct ca_policy *p, struct ca_result *out)

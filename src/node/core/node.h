@@ -131,7 +131,7 @@ struct node {
 	struct marks marks;
 	struct heads heads;
 	struct relog *relog; /* NULL: none waits to be logged again */
-	struct offline offline;
+	struct offline_state offline;
 	struct merge merge;
 	struct api_cert *api_cert;
 	struct istiod *istiod;

@@ -135,7 +135,7 @@ static void finish(struct node *n)
 
 void merge_run(struct node *n)
 {
-	struct offline *o = &n->offline;
+	struct offline_state *o = &n->offline;
 	struct merge *m = &n->merge;
 
 	if (m->waits > 0 || journal_bytes(o->journal) == 0)
@@ -146,8 +146,9 @@ void merge_run(struct node *n)
 	m->again = false;
 	if (o->since_ms != 0)
 		m->retry_ms = 0;
-	if (n->leader == 0 || o->since_ms != 0 || n->view == NULL ||
-	    n->diverged.why[0] != '\0' || n->space.gone ||
+	/* What `recover` left to be logged again may be a record's parent. */
+	if (n->leader == 0 || n->relog != NULL || o->since_ms != 0 ||
+	    n->view == NULL || n->diverged.why[0] != '\0' || n->space.gone ||
 	    report_lag(n) > NODE_LAG_MAX || clock_mono_ms() < m->retry_ms)
 		return;
 	if (offline_waiting(n) > 0) {

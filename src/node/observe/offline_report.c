@@ -47,7 +47,7 @@ static bool tell_offline(const struct front_status *s, char *out, size_t size)
 bool offline_alarm(const struct node *n, const struct front_status *s,
     int which, char *out, size_t size)
 {
-	const struct offline *o = &n->offline;
+	const struct offline_state *o = &n->offline;
 
 	if (which == 0)
 		return tell_offline(s, out, size);

@@ -15,7 +15,7 @@
 
 /* ---- Certificates ---- */
 
-static enum code check_name(const struct offline *o, enum ca_revoke_by by,
+static enum code check_name(const struct offline_state *o, enum ca_revoke_by by,
     struct span what, const char *who, struct err *e)
 {
 	uint8_t name[SHA256_LEN];
@@ -36,7 +36,7 @@ static enum code check_name(const struct offline *o, enum ca_revoke_by by,
 static enum code check_blocks(const struct node *n, const struct ca_issue *i,
     struct span holders, struct err *e)
 {
-	const struct offline *o = &n->offline;
+	const struct offline_state *o = &n->offline;
 	struct blockable names[BLOCKABLES];
 	struct buf agent = {0};
 	enum code rc = E_OK;
@@ -63,7 +63,7 @@ static enum code check_blocks(const struct node *n, const struct ca_issue *i,
 static enum code find_parent(struct node *n, const struct ca_issue *i,
     struct journaled **out, struct err *e)
 {
-	struct offline *o = &n->offline;
+	struct offline_state *o = &n->offline;
 	size_t at;
 	enum code rc;
 
@@ -144,7 +144,7 @@ enum code offline_may_issue(
 enum code offline_append(struct node *n, const struct ca_issue *i,
     struct buf *record, struct span entry, struct err *e)
 {
-	struct offline *o = &n->offline;
+	struct offline_state *o = &n->offline;
 	enum code rc;
 
 	buf_add_span(record, entry);
@@ -207,7 +207,7 @@ static enum code check_revocation(
 static enum code keep_revocation(
     struct node *n, struct revoking *r, struct err *e)
 {
-	struct offline *o = &n->offline;
+	struct offline_state *o = &n->offline;
 	const struct ca_envelope *env = &r->record.entry.u.admin;
 	size_t at, had = o->blocks_n;
 	struct buf record = {0};

@@ -18,7 +18,7 @@ struct offline_block {
 	uint8_t name[SHA256_LEN];
 };
 
-struct offline {
+struct offline_state {
 	struct journal *_Atomic journal;
 	atomic_uint_fast64_t since_ms; /* Unix time; 0: this node is online */
 	atomic_size_t merged;          /* records that need no more merging */
@@ -33,8 +33,8 @@ struct offline {
 };
 
 /* Before any entry is applied.  Errors: E_IO, E_NOMEM. */
-enum code offline_open(struct node *n, struct err *e) MUST_CHECK;
-void offline_close(struct node *n);
+enum code offline_start(struct node *n, struct err *e) MUST_CHECK;
+void offline_stop(struct node *n);
 
 /* Goes offline or online, as is due.  True: it has just gone offline. */
 bool offline_watch(struct node *n);

@@ -14,8 +14,8 @@
 
 /* ---- The journal ---- */
 
-static enum code note_revocation(
-    struct offline *o, size_t at, const struct ca_envelope *env, struct err *e)
+static enum code note_revocation(struct offline_state *o, size_t at,
+    const struct ca_envelope *env, struct err *e)
 {
 	for (size_t i = 0; i < env->commands_n; i++) {
 		const struct ca_revoke *r = &env->commands[i].u.revoke;
@@ -37,7 +37,7 @@ static enum code note_revocation(
 enum code offline_note(
     struct node *n, size_t at, const struct journaled *r, struct err *e)
 {
-	struct offline *o = &n->offline;
+	struct offline_state *o = &n->offline;
 	const struct ca_issue *i = &r->entry.u.issue;
 
 	if (r->entry.kind == CA_ADMIN)
@@ -57,7 +57,7 @@ void offline_lose(struct node *n, const char *why)
 
 static enum code load(struct node *n, struct err *e)
 {
-	struct offline *o = &n->offline;
+	struct offline_state *o = &n->offline;
 	size_t count = journal_count(o->journal);
 	enum code rc = E_OK;
 
@@ -81,7 +81,7 @@ static enum code load(struct node *n, struct err *e)
 	return rc;
 }
 
-enum code offline_open(struct node *n, struct err *e)
+enum code offline_start(struct node *n, struct err *e)
 {
 	struct journal *j = NULL;
 	char path[PATH_MAX];
@@ -93,7 +93,7 @@ enum code offline_open(struct node *n, struct err *e)
 	return rc == E_OK ? load(n, e) : rc;
 }
 
-void offline_close(struct node *n)
+void offline_stop(struct node *n)
 {
 	journal_close(atomic_exchange(&n->offline.journal, NULL));
 	tally_clear(&n->offline.tally);
@@ -109,7 +109,7 @@ size_t offline_waiting(const struct node *n)
 
 size_t offline_revocations(const struct node *n)
 {
-	const struct offline *o = &n->offline;
+	const struct offline_state *o = &n->offline;
 	size_t count = 0;
 
 	for (size_t i = 0; i < o->blocks_n; i++)
@@ -121,12 +121,13 @@ size_t offline_revocations(const struct node *n)
 bool offline_is_complete(const struct node *n)
 {
 	return offline_waiting(n) == 0 && n->offline.under_way == 0 &&
-	       n->offline.lost[0] == '\0';
+	       n->offline.lost[0] == '\0' &&
+	       (n->relog == NULL || n->view->policy.offline_window_s == 0);
 }
 
 enum code offline_clear(struct node *n, struct err *e)
 {
-	struct offline *o = &n->offline;
+	struct offline_state *o = &n->offline;
 	enum code rc = journal_clear(o->journal, e);
 
 	if (rc != E_OK)
@@ -153,7 +154,7 @@ static enum code entry_at(
 enum code offline_next(
     void *ctx, uint64_t *cursor, struct buf *entry, struct err *e)
 {
-	struct offline *o = &((struct node *)ctx)->offline;
+	struct offline_state *o = &((struct node *)ctx)->offline;
 	struct journal *j = o->journal;
 	size_t merged = o->merged;
 
@@ -224,7 +225,7 @@ static bool has_caught_up(struct node *n)
 
 bool offline_watch(struct node *n)
 {
-	struct offline *o = &n->offline;
+	struct offline_state *o = &n->offline;
 
 	if (o->since_ms == 0 && is_allowed(n) && has_lost_quorum(n)) {
 		o->since_ms = clock_unix_ms();

@@ -173,9 +173,11 @@ static size_t entries_n;
 void fake_remember(
     const struct world *w, struct span raw, const struct ca_entry *en)
 {
-	if (en == NULL || (en->kind != CA_GENESIS && en->kind != CA_ADMIN &&
-			      en->kind != CA_SET_MEMBER &&
-			      (en->kind != CA_ISSUE || en->u.issue.door == 0)))
+	if (en == NULL ||
+	    (en->kind != CA_GENESIS && en->kind != CA_ADMIN &&
+		en->kind != CA_SET_MEMBER &&
+		(en->kind != CA_ISSUE ||
+		    (en->u.issue.door == 0 && en->format == CA_LEVEL_1_0))))
 		return;
 	entries[entries_n % ENTRIES].of = w;
 	entries[entries_n % ENTRIES].raw = raw;

@@ -523,7 +523,8 @@ enum ca_outcome world_apply_raw(
     struct world *w, const struct ca_entry *en, struct span raw)
 {
 	struct ca_result asked;
-	bool issue = en != NULL && en->kind == CA_ISSUE && w->leaves > 0;
+	bool issue = en != NULL && en->kind == CA_ISSUE && w->leaves > 0 &&
+		     en->u.issue.offline_ms == 0;
 
 	if (issue && ca_may_issue(w->ca, en->proposer, en->time_ms,
 			 &en->u.issue, &asked, &err) != E_OK)

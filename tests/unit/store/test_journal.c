@@ -1,0 +1,185 @@
+/* The journal keeps what was synced, drops what a crash tore, and tells that
+ * from damage. */
+#include <signal.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include "../test.h"
+#include "base/fs.h"
+#include "store/journal.h"
+
+#define SEAL_LEN 36
+
+static char dir[SCRATCH_MAX], path[SCRATCH_MAX + 20];
+static struct journal *j;
+
+void before_each(void)
+{
+	scratch_make(dir);
+	snprintf(path, sizeof(path), "%s/journal.bin", dir);
+	MUST(journal_open(&j, path, &err));
+}
+
+void after_each(void)
+{
+	journal_close(j);
+	scratch_remove(dir);
+}
+
+static void reopen(void)
+{
+	journal_close(j);
+	MUST(journal_open(&j, path, &err));
+}
+
+/* Record number n has 20 + n bytes of n, and a key that begins with n. */
+static void append(uint8_t n)
+{
+	const uint8_t key[JOURNAL_KEY_LEN] = {n};
+	uint8_t bytes[300];
+
+	memset(bytes, n, sizeof(bytes));
+	MUST(journal_append(j, key, span_of(bytes, 20U + n), &err));
+}
+
+static bool has(uint8_t n)
+{
+	const uint8_t key[JOURNAL_KEY_LEN] = {n};
+	FREED struct buf record = {0};
+	size_t at;
+
+	if (!journal_find(j, key, &at))
+		return false;
+	MUST(journal_get(j, at, NULL, &record, &err));
+	assert_int_equal(record.len, 20 + n);
+	assert_true(record.p[0] == n && record.p[record.len - 1] == n);
+	return true;
+}
+
+/* Syncs records 1 and 2, then 3, 4 and 5.  Returns the size after the first. */
+static size_t two_batches(struct buf *file)
+{
+	size_t first;
+
+	append(1);
+	append(2);
+	MUST(journal_sync(j, &err));
+	first = journal_bytes(j);
+	for (uint8_t n = 3; n <= 5; n++)
+		append(n);
+	MUST(journal_sync(j, &err));
+	MUST(fs_read(path, SIZE_MAX, file, &err));
+	return first;
+}
+
+static void reopen_with(struct span bytes)
+{
+	FILE *f = fopen(path, "w");
+
+	assert_non_null(f);
+	assert_int_equal(fwrite(bytes.p, 1, bytes.len, f), bytes.len);
+	assert_int_equal(fclose(f), 0);
+	reopen();
+}
+
+TEST(only_synced_records_are_seen_and_survive)
+{
+	append(1);
+	assert_false(has(1));
+	assert_int_equal(access(path, F_OK), -1);
+	MUST(journal_sync(j, &err));
+	assert_true(has(1));
+	append(2);
+	reopen();
+	assert_true(has(1) && !has(2));
+	assert_int_equal(journal_count(j), 1);
+}
+
+TEST(a_cleared_journal_has_no_file_and_begins_again)
+{
+	append(1);
+	MUST(journal_sync(j, &err));
+	MUST(journal_clear(j, &err));
+	assert_int_equal(access(path, F_OK), -1);
+	append(2);
+	MUST(journal_sync(j, &err));
+	reopen();
+	assert_true(!has(1) && has(2) && !journal_is_damaged(j));
+}
+
+TEST(a_record_has_a_size_limit)
+{
+	static const uint8_t large[JOURNAL_RECORD_MAX + 1];
+
+	REFUSED(journal_append(j, large, span_of(large, sizeof(large)), &err),
+	    E_INVAL, "1048576 bytes");
+	REFUSED(journal_append(j, large, SPAN_EMPTY, &err), E_INVAL, "bytes");
+}
+
+/* The first seal was not synced either, and the second is not written yet. */
+TEST(a_power_loss_during_a_batch_is_no_damage)
+{
+	FREED struct buf file = {0}, torn = {0};
+	size_t synced = two_batches(&file) - SEAL_LEN;
+	size_t open = file.len - SEAL_LEN - synced;
+	uint64_t seed = 1;
+
+	for (int round = 0; round < 100; round++) {
+		size_t from, len;
+
+		seed = seed * 6364136223846793005ULL + 1442695040888963407ULL;
+		from = (size_t)(seed >> 40) % open;
+		len = (size_t)(seed >> 20) % (open - from) + 1;
+		buf_clear(&torn);
+		buf_add(&torn, file.p,
+		    synced + (round % 2 == 0 ? open : from + len));
+		memset(torn.p + synced + from, 0, len);
+		reopen_with(buf_span(&torn));
+		assert_true(has(1) && has(2) && !journal_is_damaged(j));
+		append(6);
+		MUST(journal_sync(j, &err));
+		reopen();
+		assert_true(has(2) && has(6) && !journal_is_damaged(j));
+	}
+}
+
+TEST(any_changed_byte_before_the_last_seal_is_damage)
+{
+	FREED struct buf file = {0};
+	const uint8_t key[JOURNAL_KEY_LEN] = {9};
+
+	(void)two_batches(&file);
+	for (size_t at = 0; at < file.len - SEAL_LEN; at++) {
+		file.p[at] ^= 0x10;
+		reopen_with(buf_span(&file));
+		file.p[at] ^= 0x10;
+		assert_true(journal_is_damaged(j));
+		assert_true(has(1) + has(2) + has(3) + has(4) + has(5) >= 4);
+	}
+	REFUSED(
+	    journal_append(j, key, span_str("x"), &err), E_CORRUPT, "damaged");
+}
+
+TEST(a_failed_write_drops_its_batch_and_keeps_the_rest)
+{
+	struct rlimit was, small;
+	enum code rc;
+
+	append(1);
+	MUST(journal_sync(j, &err));
+	append(2);
+	append(3);
+	assert_int_equal(getrlimit(RLIMIT_FSIZE, &was), 0);
+	small = (struct rlimit){journal_bytes(j) - 10, was.rlim_max};
+	signal(SIGXFSZ, SIG_IGN);
+	assert_int_equal(setrlimit(RLIMIT_FSIZE, &small), 0);
+	rc = journal_sync(j, &err);
+	assert_int_equal(setrlimit(RLIMIT_FSIZE, &was), 0);
+	assert_int_equal(rc, E_IO);
+	assert_false(has(2));
+	append(4);
+	MUST(journal_sync(j, &err));
+	reopen();
+	assert_true(has(1) && !has(2) && !has(3) && has(4));
+	assert_false(journal_is_damaged(j));
+}
