@@ -133,13 +133,16 @@ static void for_node(struct play *p, struct ca_issue *i)
 	i->ip[i->ip_n++] = span_of("\x0a\0\0\1", 4);
 }
 
-/* Level 7: a machine, and perhaps an agent, which may be the pod itself. */
+/* Level 7: a machine, perhaps an agent, which may be the pod itself, and
+ * perhaps issued offline. */
 static void holders(struct play *p, struct ca_issue *i)
 {
 	i->machine = span_str(pick(p, 2) == 1 ? "m1" : "m2");
 	i->agent_uid = pod(p);
 	if (i->agent_uid.len != 0)
 		i->via = CA_VIA_POD;
+	if (pick(p, 2) == 1)
+		i->offline_ms = nearly(p, p->now_ms - pick(p, 7200000));
 }
 
 static void make_issue(struct play *p, struct buf *out)
@@ -259,6 +262,7 @@ static void set_policy(struct play *p, struct ca_policy *y)
 	y->node_signatures = pick(p, 3);
 	if (p->view->level >= CA_LEVEL_1_1) {
 		y->vm_renew_max_s = nearly(p, 0);
+		y->offline_window_s = nearly(p, pick(p, 2) * 86400ULL);
 		y->istiod_ttl_s = nearly(p, CA_LEAF_LIFE_MAX_S);
 	}
 }

@@ -233,6 +233,7 @@ void domain_genesis(
 	domain_node(d, &g->node, 1);
 	g->issuers[g->issuers_n++] = buf_span(&d->issuer[0]);
 	g->policy = domain_policy();
+	g->level = d->level;
 	MUST(wire_genesis_payload(&payload, g, &err));
 	MUST(wire_signature_input(
 	    &input, WIRE_CONTEXT_GENESIS, buf_span(&payload), &err));

@@ -259,6 +259,69 @@ TEST(a_shorter_life_shortens_no_wait)
 	assert_int_equal(take_over(key, false), CA_OK);
 }
 
+/* Node 1 signs its next CRL, and so states that its record is complete. */
+static void state_complete(void)
+{
+	struct ca_freeze_crl f;
+	struct ca_sign_crl s = {0};
+	FREED struct buf freeze = {0}, sign = {0}, sig = {0};
+	struct span tbs;
+
+	MUST(pki_key_id(buf_span(&d.spki[KEY_ISSUER]), s.issuer, &err));
+	domain_freeze(&d, &f, 0, ca_view_crl(view(), s.issuer), &now_ms);
+	MUST(wire_freeze_encode(&freeze, now_ms, 1, &f, &err));
+	assert_int_equal(apply(&freeze), CA_OK);
+	MUST(ca_crl_tbs(ca, s.issuer, f.number, &tbs, &err));
+	s.number = f.number;
+	sha256_of(s.tbs_sha256, tbs);
+	domain_sign(&d, &sig, KEY_ISSUER, tbs, SIGN_WELL);
+	s.signature = buf_span(&sig);
+	MUST(wire_sign_crl_encode(&sign, now_ms, 1, &s, &err));
+	assert_int_equal(apply(&sign), CA_OK);
+}
+
+static void start_with_an_offline_window(void)
+{
+	struct ca_admin c = {.kind = CA_ADMIN_SET_POLICY};
+	FREED struct buf genesis = {0};
+
+	ca_close(ca);
+	mem_free(&mem);
+	mem_init(&mem);
+	MUST(ca_open(&ca, mem_db(&mem), pki_ca_crypto(), &err));
+	d.level = (struct ca_level){CA_LEVEL_1_1, span_str("1.1.0")};
+	domain_genesis(&d, &genesis, SIGN_WELL);
+	assert_int_equal(apply(&genesis), CA_OK);
+	c.u.set_policy = view()->policy;
+	c.u.set_policy.offline_window_s = 3 * 86400;
+	assert_int_equal(order(&c), CA_OK);
+	state_complete();
+}
+
+TEST(no_step_comes_while_a_node_may_give_out_the_earlier_roots_offline)
+{
+	static struct ca_issue i;
+	FREED struct buf late = {0}, sig = {0};
+
+	start_with_an_offline_window();
+	now_ms += 5000;
+	assert_int_equal(announce(), CA_OK);
+	now_ms += 2 * DAY_MS;
+	assert_int_equal(take_over(key, false), CA_CONFLICT);
+	assert_non_null(strstr(why, "node 1 has signed no CRL since"));
+
+	domain_issue(&d, &i, 0, now_ms, 1);
+	i.offline_ms = now_ms;
+	domain_leaf(&d, &i, 0, SIGN_WELL, &sig);
+	MUST(wire_issue_encode(&late, now_ms, 1, &i, &err));
+	assert_int_equal(apply(&late), CA_OK);
+	state_complete();
+	assert_int_equal(take_over(key, false), CA_CONFLICT);
+	assert_non_null(strstr(why, "have not renewed"));
+	now_ms += DAY_MS + 60000;
+	assert_int_equal(take_over(key, false), CA_OK);
+}
+
 /* The root has named it already: its key may be lost by now. */
 TEST(the_next_root_itself_takes_over)
 {

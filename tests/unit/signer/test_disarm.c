@@ -192,6 +192,31 @@ TEST(a_leaf_wants_a_new_head_and_a_crl_does_not)
 	forget();
 }
 
+TEST(an_offline_window_extends_the_hour_to_its_own_length)
+{
+	struct ca_genesis *g = calloc(1, sizeof(*g));
+	const uint64_t now_ms = w.now_s * 1000;
+	struct ca_signed_head h;
+	struct buf raw;
+
+	world_genesis(&w, g);
+	g->level = (struct ca_level){CA_LEVEL_1_1, span_str("1.1.0")};
+	g->policy.offline_window_s = 72 * 3600;
+	world_sign_genesis(&w, g, w.root_key, &raw);
+	free(g);
+	log_raw(raw);
+	feed_again(1);
+	waits_for_a_head();
+	h = world_head(&w, 5, now_ms, 1);
+	MUST(show(&h));
+	assert_int_equal(signer_until_ms(s), now_ms + HOUR_MS);
+	*later_ms = 71ULL * HOUR_MS;
+	signs();
+	*later_ms = 72ULL * HOUR_MS;
+	waits_for_a_head();
+	forget();
+}
+
 /* Its node process keeps the removal from it, shows it all that was signed
  * before, and has it sign what it likes. */
 TEST(a_removed_node_is_disarmed_within_the_hour)

@@ -1,5 +1,6 @@
 /* test_level.c -- Which level an entry needs, and the messages of level 7. */
 #include "../test.h"
+#include "quorate.pb-c.h"
 #include "sample.h"
 #include "wire/schema.h"
 
@@ -80,6 +81,36 @@ TEST(an_entry_has_format_7_exactly_if_it_has_a_field_that_1_0_lacks)
 		sample_free(&s);
 	}
 	assert_true(new_ones > ROUNDS / 4);
+}
+
+TEST(a_late_command_has_format_7_and_its_time_of_receipt)
+{
+	FREED struct buf plain = {0}, late = {0}, mark = {0};
+	Quorate__Entry *w;
+	struct wire_memory *mem;
+	struct sample s;
+	uint8_t signed_msg[65536];
+
+	sample_init(&s, 1);
+	sample_entry(&s, CA_ADMIN, &en);
+	MUST(sample_encode(&plain, &en, &err));
+	w = quorate__entry__unpack(NULL, plain.len, plain.p);
+	assert_true(
+	    quorate__signed__get_packed_size(w->admin) <= sizeof(signed_msg));
+	MUST(wire_late_entry(&late, 9, 2,
+	    span_of(signed_msg, quorate__signed__pack(w->admin, signed_msg)), 7,
+	    &err));
+	MUST(wire_entry_decode(buf_span(&late), &out, &mem, &err));
+	assert_true(out.format == CA_LEVEL_1_1 && out.offline_ms == 7);
+	wire_free(mem);
+	quorate__entry__free_unpacked(w, NULL);
+	sample_free(&s);
+
+	MUST(wire_mark_encode(&mark, 9, 2, 1, &err));
+	mark.p[1] = CA_LEVEL_1_1;
+	buf_add(&mark, "\x98\x01\x07", 3); /* field 19 */
+	REFUSED(wire_entry_decode(buf_span(&mark), &out, &mem, &err), E_INVAL,
+	    "time of receipt");
 }
 
 static void make_finalize(struct buf *b, const char *release)
