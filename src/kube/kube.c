@@ -61,7 +61,7 @@ struct kube {
 	pthread_mutex_t lock;
 	/* Under the lock: */
 	struct buf wanted[CONTENTS];
-	uint64_t wanted_index;
+	struct kube_age wanted_age;
 	struct buf hosts;        /* for others */
 	struct buf serving_body; /* empty: nothing new */
 	char serving_ns[64];
@@ -79,7 +79,8 @@ struct kube {
 
 /* ---- The thread ---- */
 
-static bool take_news(struct kube *k, struct buf out[CONTENTS], uint64_t *index)
+static bool take_news(
+    struct kube *k, struct buf out[CONTENTS], struct kube_age *age)
 {
 	bool has_news, rests;
 
@@ -90,7 +91,7 @@ static bool take_news(struct kube *k, struct buf out[CONTENTS], uint64_t *index)
 		out[i] = k->wanted[i];
 		buf_init(&k->wanted[i]);
 	}
-	*index = k->wanted_index;
+	*age = k->wanted_age;
 	k->has_news = false;
 	if (k->stop)
 		event_base_loopbreak(k->base);
@@ -223,15 +224,17 @@ static void turn(struct kube *k)
 {
 	struct buf news[CONTENTS] = {{0}};
 	struct err e = {0};
-	uint64_t index;
+	struct kube_age age;
 
-	if (take_news(k, news, &index)) {
+	if (take_news(k, news, &age)) {
 		const struct span pem[CONTENTS] = {
 		    buf_span(&news[CONTENT_ROOTS]),
 		    buf_span(&news[CONTENT_CRLS])};
 
-		if (objects_want(k->objects, pem, &e) == E_OK)
-			k->index = index;
+		if (objects_want(k->objects, pem, &e) == E_OK) {
+			objects_age(k->objects, &age);
+			k->index = age.index;
+		}
 	}
 	objects_moving(k->objects, k->vouches(k->ctx, SPAN_EMPTY));
 	api_tick(k->api);
@@ -304,7 +307,7 @@ static void wake(struct kube *k)
 }
 
 enum code kube_want(struct kube *k, struct span roots, struct span crls,
-    uint64_t index, struct err *e)
+    const struct kube_age *age, struct err *e)
 {
 	struct buf now[CONTENTS] = {{0}};
 
@@ -318,7 +321,7 @@ enum code kube_want(struct kube *k, struct span roots, struct span crls,
 		buf_free(&k->wanted[i]);
 		k->wanted[i] = now[i];
 	}
-	k->wanted_index = index;
+	k->wanted_age = *age;
 	k->has_news = true;
 	pthread_mutex_unlock(&k->lock);
 	wake(k);

@@ -117,10 +117,17 @@ void kube_free(struct kube *k); /* once all is answered; NULL is fine */
 void kube_signed(
     struct kube *k, void *request, const struct kube_certificate *c);
 
-/* What the cluster is to hold from now on, both PEM, copied (objects.h). index:
- * of the log, up to which they are current.  Any thread. */
+/* How recent roots and CRLs are. */
+struct kube_age {
+	uint64_t index;     /* of the log, up to which they are current */
+	uint64_t crl_index; /* of the entry that signed the newest CRL */
+	/* No quorum has confirmed them: another node may have written newer. */
+	bool unconfirmed;
+};
+/* What the cluster is to hold from now on, both PEM, copied (objects.h).  Any
+ * thread. */
 enum code kube_want(struct kube *k, struct span roots, struct span crls,
-    uint64_t index, struct err *e) MUST_CHECK;
+    const struct kube_age *age, struct err *e) MUST_CHECK;
 /* Up to which index it does, except in the namespaces of kube_lacking.  Any
  * thread. */
 uint64_t kube_current(struct kube *k);

@@ -17,6 +17,7 @@
 #include "base/log_event.h"
 
 #define MANAGER "quorate"
+#define CRL_INDEX "quorate.io/crl-index" /* an annotation: struct kube_age */
 #define OTHER_NODE "another node"
 /* A namespace's admission webhook can take 30 s to fail. */
 #define ASKED_REFUSED_MAX 8
@@ -263,6 +264,14 @@ static void copies_begun(void *arg)
 		f->o->places[i].copies[f->kind].found = false;
 }
 
+static uint64_t crl_index_of(const json_t *metadata)
+{
+	const char *text = json_string_value(json_object_get(
+	    json_object_get(metadata, "annotations"), CRL_INDEX));
+
+	return text != NULL ? strtoull(text, NULL, 10) : 0;
+}
+
 static void copy_seen(void *arg, const json_t *object, bool gone)
 {
 	struct follower *f = arg;
@@ -278,6 +287,7 @@ static void copy_seen(void *arg, const json_t *object, bool gone)
 		return; /* it is written when its namespace is seen */
 	set_owner(f->o, p, f->kind, gone ? NULL : object, by);
 	c->found = !gone;
+	c->crl_index = f->kind == CRL_MAP ? crl_index_of(metadata) : 0;
 	snprintf(c->seen, sizeof(c->seen), "%s",
 	    gone || version == NULL ? "" : version);
 	c->touched = true;
@@ -285,6 +295,7 @@ static void copy_seen(void *arg, const json_t *object, bool gone)
 		return; /* on_put looks again */
 	c->due = true;
 	if (gone || f->o->rests || c->written[0] == '\0' ||
+	    objects_may_be_newer(f->o, p, f->kind) ||
 	    !objects_belongs(f->o, p, f->kind))
 		return;
 	if (by != NULL)
@@ -402,6 +413,18 @@ static void on_put(void *arg, const struct api_answer *a)
 	write_due(o);
 }
 
+/* Every node with these CRLs writes the same number, so a second write of them
+ * still changes nothing. */
+static bool annotate(json_t *body, uint64_t crl_index)
+{
+	char text[24];
+
+	snprintf(text, sizeof(text), "%llu", (unsigned long long)crl_index);
+	return crl_index == 0 ||
+	       json_object_set_new(json_object_get(body, "metadata"),
+		   "annotations", json_pack("{s:s}", CRL_INDEX, text)) == 0;
+}
+
 static bool render(struct objects *o, enum kind kind)
 {
 	const struct buf *pem = &o->pem[object_kinds[kind].content];
@@ -425,7 +448,10 @@ static bool render(struct objects *o, enum kind kind)
 		      "name", object_kinds[kind].name, "labels",
 		      "istio.io/config", "true", "data", object_kinds[kind].key,
 		      (const char *)pem->p, pem->len);
-	text = body == NULL ? NULL : json_dumps(body, JSON_COMPACT);
+	text = body == NULL ||
+		       (kind == CRL_MAP && !annotate(body, o->age.crl_index))
+		   ? NULL
+		   : json_dumps(body, JSON_COMPACT);
 	json_decref(body);
 	if (text == NULL || !buf_add_str(&o->body[kind], text))
 		buf_free(&o->body[kind]);
@@ -481,6 +507,7 @@ static bool write_copies(struct objects *o, struct place *p, uint64_t now_ms)
 
 		if (!c->due || c->asked || now_ms < c->retry_ms ||
 		    !objects_belongs(o, p, k) ||
+		    objects_may_be_newer(o, p, k) ||
 		    o->pem[object_kinds[k].content].len == 0)
 			continue;
 		if (c->refused && o->asked_refused >= ASKED_REFUSED_MAX)
@@ -556,6 +583,11 @@ enum code objects_want(
 				all_due(o, k);
 	}
 	return E_OK;
+}
+
+void objects_age(struct objects *o, const struct kube_age *age)
+{
+	o->age = *age;
 }
 
 void objects_select(struct objects *o, const struct kube_namespaces *rules)

@@ -29,6 +29,9 @@ void objects_judge(struct objects *o, kube_judge_fn *judge, void *ctx);
  * than none. */
 enum code objects_want(struct objects *o, const struct span pem[CONTENTS],
     struct err *e) MUST_CHECK;
+/* After objects_want.  While that is unconfirmed, what a node has written is
+ * replaced only if it is known to be older. */
+void objects_age(struct objects *o, const struct kube_age *age);
 /* The version of certificates.k8s.io that has ClusterTrustBundles, a literal;
  * NULL: this cluster has none, and none are written.  Nothing at all is written
  * before the first call. */

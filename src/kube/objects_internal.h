@@ -35,6 +35,7 @@ struct copy {
 	unsigned failures, contests;
 	unsigned refusals; /* in a row */
 	uint64_t retry_ms, contested_ms;
+	uint64_t crl_index; /* from its annotation; 0: it has none */
 };
 
 /* A namespace; the first, whose name is empty, is the cluster itself. */
@@ -72,6 +73,7 @@ struct objects {
 	struct place *places;  /* by name */
 	size_t n, cap;
 	struct buf pem[CONTENTS];      /* empty: nothing is wanted yet */
+	struct kube_age age;           /* of pem */
 	struct buf body[KINDS];        /* as it is sent; empty: not made yet */
 	size_t next;                   /* whose turn it is */
 	unsigned asked, asked_refused; /* the second are among the first */
@@ -84,6 +86,10 @@ struct objects {
 
 /* Should there be an object of that kind, as we say? */
 bool objects_belongs(
+    const struct objects *o, const struct place *p, enum kind kind);
+
+/* Could a write replace newer content that another node wrote? */
+bool objects_may_be_newer(
     const struct objects *o, const struct place *p, enum kind kind);
 
 /* Is it known whose all of Istio's objects are? */

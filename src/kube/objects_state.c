@@ -3,6 +3,7 @@
 #include "kube/objects_internal.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "base/clock.h"
 
@@ -118,6 +119,23 @@ bool objects_belongs(
 	       is_in_scope(p, kind);
 }
 
+/* Roots have no order, so only CRLs can be known to be older. */
+bool objects_may_be_newer(
+    const struct objects *o, const struct place *p, enum kind kind)
+{
+	const struct copy *c = &p->copies[kind];
+
+	if (!o->age.unconfirmed)
+		return false;
+	if (!o->followers[kind].watch.complete)
+		return true;
+	if (c->seen[0] == '\0' || strcmp(c->seen, c->written) == 0)
+		return false;
+	if (object_kinds[kind].is_istio_s && !c->ours)
+		return false;
+	return c->crl_index == 0 || c->crl_index >= o->age.crl_index;
+}
+
 /* ---- How it is ---- */
 
 static bool is_behind(
@@ -139,7 +157,8 @@ size_t objects_behind(const struct objects *o)
 
 	for (size_t i = 0; i < o->n; i++)
 		for (enum kind k = 0; k < KINDS; k++)
-			n += is_behind(o, &o->places[i], k);
+			n += is_behind(o, &o->places[i], k) &&
+			     !objects_may_be_newer(o, &o->places[i], k);
 	return n;
 }
 

@@ -123,6 +123,11 @@ static enum code next_keys(void *ctx, uint32_t kind, struct ca_issuer_keys *out,
 	return inbox_call(ctx, ask_next_keys, &k, e);
 }
 
+static bool is_stale(void *ctx)
+{
+	return report_stale(ctx) || publish_is_provisional(ctx);
+}
+
 static enum code start_front(struct node *n, struct err *e)
 {
 	const struct config *c = &n->datadir.config;
@@ -167,7 +172,7 @@ static enum code start_front(struct node *n, struct err *e)
 	    .clock_off = report_clock_off,
 	    .ready = report_ready,
 	    .subscribed = publish_subscribed,
-	    .stale = report_stale,
+	    .stale = is_stale,
 	    .signed_head = heads_signed,
 	    .checkpoint = witnesses_checkpoint,
 	    .said_head = heads_said};

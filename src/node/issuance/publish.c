@@ -21,6 +21,8 @@
 
 #define LOOK_MS 100   /* a new view is not durable at once */
 #define RETRY_MS 5000 /* after a failed write */
+/* By then a stale node has closed the subscriptions that it had accepted. */
+#define UNSUBSCRIBED_MS (NODE_IN_TOUCH_MS + 4000)
 
 enum { FILE_ROOTS, FILE_CRLS, FILE_BUNDLE, FILE_FEDERATED, FILES };
 static const char *const names[FILES] = {
@@ -36,6 +38,12 @@ struct publisher {
 	atomic_bool keeps;   /* the cluster's ConfigMaps; publish_keep */
 	atomic_bool again;   /* there is a new reader, or a write failed */
 	atomic_bool current; /* with what a quorum had when Envoys came */
+	/* The node is offline, or no quorum has confirmed its state since. */
+	atomic_bool unconfirmed;
+	bool confirming; /* the loop's: it has asked a quorum */
+	/* Envoys are sent an unconfirmed state, so only new ones may subscribe.
+	 */
+	atomic_bool provisional;
 	pthread_mutex_t lock;
 	char why[160];             /* the last attempt failed; under lock */
 	atomic_uint_fast64_t done; /* index of what was published last */
@@ -69,15 +77,18 @@ static enum code put(
 	return E_OK;
 }
 
-static enum code render(
-    const struct ca *ca, struct buf out[FILES], uint64_t *index, struct err *e)
+static enum code render(const struct ca *ca, struct buf out[FILES],
+    struct kube_age *age, struct err *e)
 {
 	struct ca_view *v;
 	enum code rc = ca_view_load(ca, &v, e);
 
 	if (rc != E_OK)
 		return rc;
-	*index = v->applied;
+	age->index = v->applied;
+	for (size_t i = 0; i < v->crls_n; i++)
+		if (v->crls[i].signed_index > age->crl_index)
+			age->crl_index = v->crls[i].signed_index;
 	rc = pki_pem_roots(&out[FILE_ROOTS], v, e);
 	if (rc == E_OK)
 		rc = published_crls(ca, v, &out[FILE_CRLS], e);
@@ -91,7 +102,7 @@ static enum code render(
 
 /* The state is read as it is durable, and let go before anything is written. */
 static enum code read_state(
-    struct node *n, struct buf out[FILES], uint64_t *index, struct err *e)
+    struct node *n, struct buf out[FILES], struct kube_age *age, struct err *e)
 {
 	struct store_read *read = NULL;
 	struct ca *ca = NULL;
@@ -101,7 +112,7 @@ static enum code read_state(
 	if (rc == E_OK)
 		rc = ca_open(&ca, db, n->crypto, e);
 	if (rc == E_OK)
-		rc = render(ca, out, index, e);
+		rc = render(ca, out, age, e);
 	ca_close(ca);
 	store_read_end(read);
 	return rc;
@@ -114,20 +125,28 @@ static void set_why(struct publisher *p, const char *why)
 	pthread_mutex_unlock(&p->lock);
 }
 
+/* As of before the state was read: a permission holds only for a later state.
+ */
+struct readers {
+	bool current, cluster;
+};
+
 static enum code hand_out(struct publisher *p, const struct buf out[FILES],
-    uint64_t index, struct err *e)
+    const struct kube_age *age, const struct readers *to, struct err *e)
 {
 	enum code rc = E_OK;
 
 	/* First those who wait for it, and not for a disk. */
-	if (atomic_load(&p->current))
+	if (to->current || atomic_load(&p->provisional))
 		rc = front_trust(p->n->front, buf_span(&out[FILE_ROOTS]),
-		    buf_span(&out[FILE_CRLS]), index, e);
+		    buf_span(&out[FILE_CRLS]), age->index, e);
+	if (rc == E_OK && to->current)
+		atomic_store(&p->provisional, false);
 	for (int i = 0; i < FILES && rc == E_OK && p->dir[0] != '\0'; i++)
 		rc = put(p, i, &out[i], e);
-	if (rc == E_OK && atomic_load(&p->keeps))
+	if (rc == E_OK && to->cluster)
 		rc = kube_want(p->n->kube, buf_span(&out[FILE_ROOTS]),
-		    buf_span(&out[FILE_CRLS]), index, e);
+		    buf_span(&out[FILE_CRLS]), age, e);
 	return rc;
 }
 
@@ -140,18 +159,22 @@ static bool is_kept(const struct publisher *p)
 static void publish(struct publisher *p)
 {
 	struct buf out[FILES] = {{0}};
-	uint64_t index = 0;
+	struct kube_age age = {0};
 	struct err e = {0};
+	struct readers to;
 	enum code rc;
 
 	atomic_store(&p->again, false);
-	rc = read_state(p->n, out, &index, &e);
+	to.current = atomic_load(&p->current);
+	to.cluster = atomic_load(&p->keeps);
+	age.unconfirmed = atomic_load(&p->unconfirmed);
+	rc = read_state(p->n, out, &age, &e);
 	if (rc == E_NOTFOUND) /* no Genesis yet */
 		goto out;
 	if (rc == E_OK)
-		rc = hand_out(p, out, index, &e);
+		rc = hand_out(p, out, &age, &to, &e);
 	if (rc == E_OK) {
-		atomic_store(&p->done, index);
+		atomic_store(&p->done, age.index);
 		set_why(p, "");
 	} else {
 		p->retry_ms = clock_mono_ms() + RETRY_MS;
@@ -172,7 +195,8 @@ static void *publish_main(void *arg)
 	struct publisher *p = arg;
 
 	while (!atomic_load(&p->stop)) {
-		if ((is_kept(p) || atomic_load(&p->current)) &&
+		if ((is_kept(p) || atomic_load(&p->current) ||
+			atomic_load(&p->provisional)) &&
 		    (atomic_load(&p->wanted) > atomic_load(&p->done) ||
 			atomic_load(&p->again)) &&
 		    clock_mono_ms() >= p->retry_ms)
@@ -192,6 +216,12 @@ void publish_view(struct node *n)
 	sem_post(&p->wake);
 }
 
+static void publish_again(struct publisher *p)
+{
+	atomic_store(&p->again, true);
+	sem_post(&p->wake);
+}
+
 /* A node that was away would send CRLs without what was revoked meanwhile, and
  * an Envoy that has newer ones would take them. */
 static void on_current(void *arg, enum code rc, const char *why)
@@ -207,8 +237,7 @@ static void on_current(void *arg, enum code rc, const char *why)
 		return;
 	}
 	atomic_store(&p->current, true);
-	atomic_store(&p->again, true);
-	sem_post(&p->wake);
+	publish_again(p);
 }
 
 void publish_subscribed(void *ctx)
@@ -218,6 +247,49 @@ void publish_subscribed(void *ctx)
 	if (!atomic_exchange(&n->subscribed, true) && n->publisher != NULL)
 		reads_wait(n, on_current, n);
 }
+
+bool publish_is_provisional(struct node *n)
+{
+	struct publisher *p = n->publisher;
+
+	return p != NULL && atomic_load(&p->provisional);
+}
+
+/* ---- Without a quorum ---- */
+
+static void on_confirmed(void *arg, enum code rc, const char *why)
+{
+	struct node *n = arg;
+	struct publisher *p = n->publisher;
+
+	(void)why;
+	if (p == NULL || atomic_load(&p->stop))
+		return;
+	p->confirming = false;
+	if (rc != E_OK || n->offline.since_ms != 0)
+		return;
+	atomic_store(&p->unconfirmed, false);
+	publish_again(p);
+}
+
+static void follow_offline(struct node *n, struct publisher *p)
+{
+	if (n->offline.since_ms == 0) {
+		if (atomic_load(&p->unconfirmed) && !p->confirming) {
+			p->confirming = true;
+			reads_wait(n, on_confirmed, n);
+		}
+		return;
+	}
+	if (!atomic_exchange(&p->unconfirmed, true))
+		publish_again(p);
+	if (!atomic_load(&p->current) && atomic_load(&n->subscribed) &&
+	    clock_mono_ms() > atomic_load(&n->followed_ms) + UNSUBSCRIBED_MS &&
+	    !atomic_exchange(&p->provisional, true))
+		publish_again(p);
+}
+
+/* ---- The cluster ---- */
 
 bool publish_keeps(struct node *n)
 {
@@ -271,23 +343,30 @@ bool publish_serves(struct node *n)
 	       !n->datadir.config.kubernetes_protocols_only;
 }
 
+static bool follows_log(struct node *n, const struct raft_status *st)
+{
+	return st->leader != 0 &&
+	       !peers_among(st->conf.learners, st->conf.learners_n, n->id) &&
+	       report_lag(n) <= NODE_LAG_MAX;
+}
+
 void publish_keep(struct node *n, const struct raft_status *st)
 {
 	struct publisher *p = n->publisher;
 	const struct ca_node *self = node_self(n);
 
-	if (p == NULL || n->kube == NULL || self == NULL)
+	if (p == NULL || self == NULL)
+		return;
+	follow_offline(n, p);
+	if (n->kube == NULL)
 		return;
 	if (self->removed) {
 		atomic_store(&p->keeps, false);
 		kube_leave(n->kube);
-	} else if (!atomic_load(&p->keeps) && st->leader != 0 &&
-		   !peers_among(
-		       st->conf.learners, st->conf.learners_n, n->id) &&
-		   report_lag(n) <= NODE_LAG_MAX) {
+	} else if (!atomic_load(&p->keeps) &&
+		   (n->offline.since_ms != 0 || follows_log(n, st))) {
 		atomic_store(&p->keeps, true);
-		atomic_store(&p->again, true);
-		sem_post(&p->wake);
+		publish_again(p);
 	}
 	if (atomic_load(&p->keeps)) {
 		kube_rest(n->kube, another_serves(n, self));

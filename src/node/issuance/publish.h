@@ -12,7 +12,8 @@ enum code publish_start(struct node *n, struct err *e) MUST_CHECK;
 void publish_view(struct node *n); /* there is a newer one */
 /* Does this node keep its cluster's ConfigMaps?  One that catches up, or was
  * replaced while it was down, would bring old CRLs back: so it begins once it
- * follows the log, and ends when it is removed. */
+ * follows the log, and ends when it is removed.  An offline node begins too,
+ * but replaces nothing that may be newer. */
 void publish_keep(struct node *n, const struct raft_status *st);
 /* Does this node write to its cluster's API server, or is it ready to? */
 bool publish_keeps(struct node *n);
@@ -28,6 +29,8 @@ uint64_t publish_upto(void *ctx);
  * thread. */
 void publish_lacking(void *ctx, struct buf *roots, struct buf *crls);
 void publish_subscribed(void *ctx); /* of front_ops */
+/* Are Envoys sent roots and CRLs that no quorum has confirmed?  Any thread. */
+bool publish_is_provisional(struct node *n);
 /* Ends the thread, before front_stop.  Others may still ask how far it is. */
 void publish_stop(struct node *n);
 void publish_free(struct node *n);

@@ -198,6 +198,18 @@ static bool is_revoked(const struct node *n)
 	return ca_revoked_get(n->ca, i->issuer, i->serial, &r, NULL) == E_OK;
 }
 
+/* Offline, a certificate ends with its issuer's CRL.  Once one does, the next
+ * would last no longer. */
+static bool is_old(const struct node *n)
+{
+	const struct istiod *i = n->istiod;
+
+	if (i->renew_s != 0 && n->offline.since_ms != 0 &&
+	    i->issue.offline_ms != 0 && i->issue.ttl_s < lifetime_s(n))
+		return false;
+	return clock_unix_ms() / 1000 >= i->renew_s;
+}
+
 static void renew_if_due(struct node *n, const struct ca_profile *p)
 {
 	struct istiod *i = n->istiod;
@@ -208,8 +220,8 @@ static void renew_if_due(struct node *n, const struct ca_profile *p)
 	if (i->asking || now_ms < i->retry_ms)
 		return;
 	sum_inputs(inputs, n, p);
-	if (clock_unix_ms() / 1000 < i->renew_s &&
-	    memcmp(inputs, i->inputs, sizeof(inputs)) == 0 && !is_revoked(n))
+	if (!is_old(n) && memcmp(inputs, i->inputs, sizeof(inputs)) == 0 &&
+	    !is_revoked(n))
 		return;
 	i->retry_ms = now_ms + RETRY_MS;
 	memcpy(i->asked, inputs, sizeof(inputs));
