@@ -392,6 +392,7 @@ struct listing {
 	const struct ca_trust_entry *t;
 	uint64_t revoked;
 	json_t *by; /* who signed it */
+	uint64_t offline_ms, node; /* of a revocation that a node journaled */
 };
 
 static void add_row(struct listing *l, struct act *a)
@@ -405,6 +406,8 @@ static void add_row(struct listing *l, struct act *a)
 	json_set(o, "name", json_span(buf_span(&a->name)));
 	json_set(o, "what", json_span(buf_span(&a->what)));
 	json_set(o, "ended", json_boolean(a->ended));
+	if (l->offline_ms != 0)
+		json_set(o, "offline", json_time_ms(l->offline_ms));
 	if (a->kind != NULL)
 		json_array_append(l->rows, o);
 	json_decref(o);
@@ -453,6 +456,15 @@ static json_t *other_name(const struct ca_view *v, struct span spki)
 			       : "a key that is not in use");
 }
 
+static void add_offline(struct act *a, const struct listing *l)
+{
+	char time[32];
+
+	time_text_s(time, l->offline_ms / 1000);
+	buf_printf(&a->what, "; received offline by node %llu at %s",
+	    (unsigned long long)l->node, time);
+}
+
 static void list_envelope(
     struct listing *l, const struct ca_view *v, const struct ca_envelope *env)
 {
@@ -474,9 +486,12 @@ static void list_envelope(
 		if (env->commands[i].kind == CA_ADMIN_REVOKE &&
 		    env->commands_n == 1 && l->revoked != ACTS_UNCOUNTED)
 			buf_printf(&a.what,
-			    ": %llu certificate%s revoked immediately",
+			    ": %llu certificate%s revoked %s",
 			    (unsigned long long)l->revoked,
-			    l->revoked == 1 ? "" : "s");
+			    l->revoked == 1 ? "" : "s",
+			    l->offline_ms != 0 ? "at the merge" : "immediately");
+		if (l->offline_ms != 0)
+			add_offline(&a, l);
 		add_row(l, &a);
 	}
 }
@@ -492,6 +507,8 @@ enum code acts_add(json_t *rows, const struct ca_view *v,
 	if (en == NULL)
 		return err_nomem(e);
 	rc = wire_entry_decode(t->raw, en, &mem, e);
+	l.offline_ms = en->offline_ms;
+	l.node = en->proposer;
 	if (rc == E_OK && en->kind == CA_GENESIS)
 		list_genesis(&l, &en->u.genesis);
 	else if (rc == E_OK && en->kind == CA_SET_MEMBER)

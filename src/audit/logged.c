@@ -148,6 +148,39 @@ static void tell_kind(struct audit_event *ev, const struct ca_record *r,
 		json_set(ev->data, "node", json_u64(en->proposer));
 }
 
+/* The record does not say so.  The state does, until the certificate expires.
+ */
+static bool revoked_at_merge(
+    const struct ca *ca, const struct ca_record *r, const struct ca_issue *i)
+{
+	struct ca_revoked revoked;
+
+	return ca != NULL && r->outcome == CA_OK &&
+	       ca_revoked_get(ca, i->issuer, i->serial, &revoked, NULL) ==
+		   E_OK &&
+	       revoked.revoked_s == r->time_ms / 1000;
+}
+
+/* What a node journaled without a quorum, and the merge brought into the log. */
+static void tell_offline(struct audit_event *ev, const struct ca *ca,
+    const struct ca_record *r, const struct ca_entry *en)
+{
+	bool issue = en->kind == CA_ISSUE;
+	uint64_t ms = issue ? en->u.issue.offline_ms : en->offline_ms;
+	char time[32];
+
+	if (ms == 0)
+		return;
+	time_text_s(time, ms / 1000);
+	json_set(ev->data, "offline", json_time_ms(ms));
+	buf_printf(&ev->message, "; %s offline at %s",
+	    issue ? "issued" : "received", time);
+	if (!issue || !revoked_at_merge(ca, r, &en->u.issue))
+		return;
+	json_set(ev->data, "revoked_at_merge", json_true());
+	buf_add_str(&ev->message, ", and revoked at the merge");
+}
+
 /* Only of what was applied: else anybody could have written those signers. */
 static void add_acts(
     struct audit_event *ev, const struct ca_view *v, const struct ca_logged *l)
@@ -169,8 +202,8 @@ static void add_acts(
 		json_set(ev->data, "count", json_u64(l->revoked));
 }
 
-static void tell_record(
-    struct audit_event *ev, const struct ca_view *v, const struct ca_logged *l)
+static void tell_record(struct audit_event *ev, const struct ca *ca,
+    const struct ca_view *v, const struct ca_logged *l)
 {
 	const struct ca_record *r = &l->record;
 	struct ca_entry *en = malloc(sizeof(*en));
@@ -180,10 +213,12 @@ static void tell_record(
 	/* One that was skipped may end whoever looks at it. */
 	if (en != NULL && r->outcome != CA_SKIPPED)
 		rc = wire_entry_decode(r->raw, en, &mem, NULL);
-	if (rc == E_OK)
+	if (rc == E_OK) {
 		tell_kind(ev, r, en);
-	else
+		tell_offline(ev, ca, r, en);
+	} else {
 		buf_printf(&ev->message, "%zu bytes", r->raw.len);
+	}
 	ev->message.failed |= rc == E_NOMEM;
 	wire_free(mem);
 	free(en);
@@ -205,7 +240,9 @@ static const char *hash_of(
 	return out;
 }
 
-json_t *audit_event_of(const struct ca_view *v, const struct ca_logged *l)
+/* ca may be NULL. */
+static json_t *event_of(
+    const struct ca *ca, const struct ca_view *v, const struct ca_logged *l)
 {
 	struct audit_event ev = {.type = AUDIT_ENTRY,
 	    .time_ms = l->record.time_ms,
@@ -216,7 +253,7 @@ json_t *audit_event_of(const struct ca_view *v, const struct ca_logged *l)
 	snprintf(ev.id, sizeof(ev.id), "%llu-%s",
 	    (unsigned long long)l->record.index, hex);
 	if (l->pruned == 0) {
-		tell_record(&ev, v, l);
+		tell_record(&ev, ca, v, l);
 	} else {
 		ev.type = AUDIT_PRUNED;
 		json_set(ev.data, "count", json_u64(l->pruned));
@@ -226,6 +263,11 @@ json_t *audit_event_of(const struct ca_view *v, const struct ca_logged *l)
 	json_set(ev.data, "index", json_u64(l->record.index));
 	json_set(ev.data, "leaf", json_u64(l->record.leaf));
 	return audit_event_end(&ev, v->trust_domain);
+}
+
+json_t *audit_event_of(const struct ca_view *v, const struct ca_logged *l)
+{
+	return event_of(NULL, v, l);
 }
 
 /* ---- One after the other ---- */
@@ -338,7 +380,7 @@ enum code audit_logged(json_t *events, size_t max, const struct ca *ca,
 	while (rc == E_OK && json_array_size(events) < max &&
 	       bytes < PART_BYTES &&
 	       (rc = ca_logged_next(ca, at->index, &l, e)) == E_OK) {
-		if (json_array_append_new(events, audit_event_of(v, &l)) != 0)
+		if (json_array_append_new(events, event_of(ca, v, &l)) != 0)
 			return err_nomem(e);
 		at->index = l.record.index;
 		at->leaves = l.record.leaf + (l.pruned > 0 ? l.pruned : 1);

@@ -1,9 +1,10 @@
-/* certs.c -- certificates as the log holds them: a list, and one in full. */
+/* certs.c -- certificates in the log or in the journal: a list, and one in full. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/text.h"
+#include "front/api/unmerged.h"
 #include "front/core/service.h"
 #include "pki/pki.h"
 
@@ -62,6 +63,18 @@ static json_t *cert_json(const struct ca *ca, const struct ca_view *v,
 	json_set(o, "revoked", revoked_json(ca, i));
 	json_set(o, "outcome",
 	    json_string(rec->outcome == CA_OK ? "ok" : "refused"));
+	return o;
+}
+
+/* It has no log index yet, and only the log can revoke it. */
+static json_t *unmerged_json(const struct ca_view *v, const struct ca_issue *i)
+{
+	json_t *o = json_issue(&(struct ca_record){.time_ms = i->offline_ms}, i);
+
+	json_set(o, "index", json_null());
+	json_set(o, "sha256", sha256_json(v, i));
+	json_set(o, "revoked", json_null());
+	json_set(o, "outcome", json_string("ok"));
 	return o;
 }
 
@@ -274,6 +287,72 @@ enum code certs_list(struct exchange *x, struct err *e)
 	return rc;
 }
 
+/* ---- GET /v1/offline/certs ---- */
+
+static enum code next_unmerged(const struct listing *l, const struct front *f,
+    struct unmerged *u, struct err *e)
+{
+	enum code rc;
+
+	while ((rc = unmerged_next(u, f, CA_ISSUE, e)) == E_OK) {
+		const struct ca_issue *i = &u->entry->u.issue;
+
+		if (is_wanted(l, i, i->offline_ms) &&
+		    (l->identity.len == 0 || span_eq(l->identity, i->uri)) &&
+		    (l->pod_uid.len == 0 || span_eq(l->pod_uid, i->pod_uid)))
+			break;
+	}
+	return rc;
+}
+
+/* Moves the cursor to where the last l->limit that match begin. */
+static enum code skip_older(const struct listing *l, const struct front *f,
+    struct unmerged *u, struct err *e)
+{
+	uint64_t starts[LIMIT_MAX + 1] = {u->cursor}, n = 0;
+	enum code rc;
+
+	while ((rc = next_unmerged(l, f, u, e)) == E_OK)
+		starts[++n % (l->limit + 1)] = u->cursor;
+	u->cursor = starts[n > l->limit ? (n - l->limit) % (l->limit + 1) : 0];
+	return rc == E_NOTFOUND ? E_OK : rc;
+}
+
+enum code certs_unmerged(struct exchange *x, struct err *e)
+{
+	bool newest = exchange_query(x, "newest") != NULL;
+	struct unmerged u = {0};
+	struct listing l;
+	json_t *o;
+	enum code rc = read_query(&l, x, e);
+
+	if (rc != E_OK)
+		return rc;
+	if (l.back || l.revocable)
+		return err_set(e, E_INVAL,
+		    "before and revocable do not apply to the journal");
+	u.cursor = l.at;
+	l.certs = json_array();
+	if (newest)
+		rc = skip_older(&l, x->front, &u, e);
+	while (rc == E_OK && json_array_size(l.certs) < l.limit &&
+	       (rc = next_unmerged(&l, x->front, &u, e)) == E_OK)
+		if (json_array_append_new(
+			l.certs, unmerged_json(x->view, &u.entry->u.issue)) != 0)
+			rc = err_nomem(e);
+	o = json_object();
+	json_set(o, "certs", l.certs);
+	json_set(o, "next",
+	    rc == E_OK && !newest ? json_u64(u.cursor) : json_null());
+	unmerged_end(&u);
+	if (rc == E_OK || rc == E_NOTFOUND)
+		return json_finish(x, o, e);
+	json_decref(o);
+	return rc;
+}
+
+/* ---- GET /v1/certs/SERIAL ---- */
+
 static enum code add_pems(
     json_t *o, const struct ca_view *v, const struct ca_issue *i, struct err *e)
 {
@@ -325,6 +404,77 @@ static enum code show(struct exchange *x, const struct ca *ca,
 	return rc;
 }
 
+static enum code show_unmerged(
+    struct exchange *x, const uint8_t serial[CA_SERIAL_LEN], struct err *e)
+{
+	struct unmerged u = {0};
+	enum code rc = unmerged_find(&u, x->front, serial, e);
+
+	if (rc == E_OK) {
+		json_t *o = unmerged_json(x->view, &u.entry->u.issue);
+
+		json_set(o, "entry", json_base64(buf_span(&u.raw)));
+		rc = add_pems(o, x->view, &u.entry->u.issue, e);
+		if (rc == E_OK)
+			rc = json_finish(x, o, e);
+		else
+			json_decref(o);
+	}
+	unmerged_end(&u);
+	return rc;
+}
+
+/* Adds the journal's serials from first to last to the *n that are known; out
+ * is one of them.  One that is in both the log and the journal counts once. */
+static enum code count_unmerged(const struct front *f, const uint8_t *first,
+    const uint8_t *last, uint8_t out[CA_SERIAL_LEN], size_t *n, struct err *e)
+{
+	struct unmerged u = {0};
+	struct err why = {0};
+	enum code rc;
+
+	while ((rc = unmerged_next(&u, f, CA_ISSUE, &why)) == E_OK) {
+		const uint8_t *serial = u.entry->u.issue.serial;
+
+		if (memcmp(serial, first, CA_SERIAL_LEN) < 0 ||
+		    memcmp(serial, last, CA_SERIAL_LEN) > 0 ||
+		    (*n > 0 && memcmp(serial, out, CA_SERIAL_LEN) == 0))
+			continue;
+		memcpy(out, serial, CA_SERIAL_LEN);
+		(*n)++;
+	}
+	unmerged_end(&u);
+	return rc == E_NOTFOUND ? E_OK : err_set(e, rc, "%s", why.text);
+}
+
+/* Shows the one certificate from first to last, of the log or the journal. */
+static enum code show_among(struct exchange *x, const struct ca *ca,
+    const uint8_t *first, const uint8_t *last, struct err *e)
+{
+	bool whole = memcmp(first, last, CA_SERIAL_LEN) == 0;
+	uint8_t serial[CA_SERIAL_LEN];
+	enum code rc = ca_serial_among(ca, first, last, serial, e);
+	bool logged = rc == E_OK;
+	size_t n = logged;
+
+	if (rc != E_OK && rc != E_NOTFOUND)
+		return rc;
+	if (!whole &&
+	    (rc = count_unmerged(x->front, first, last, serial, &n, e)) != E_OK)
+		return rc;
+	if (n > 1)
+		return err_set(e, E_CONFLICT,
+		    "several serials have this prefix: give more digits");
+	if (logged)
+		return show(x, ca, serial, e);
+	rc = whole || n > 0 ? show_unmerged(x, whole ? first : serial, e)
+			    : E_NOTFOUND;
+	return rc != E_NOTFOUND ? rc
+				: err_set(e, rc,
+				      "no certificate in the log has a serial "
+				      "with this prefix");
+}
+
 /* The serial that begins with these digits and goes on with the other. */
 static bool serial_from(
     uint8_t out[CA_SERIAL_LEN], const char *digits, char other)
@@ -341,7 +491,6 @@ static bool serial_from(
 enum code certs_show(struct exchange *x, struct err *e)
 {
 	uint8_t first[CA_SERIAL_LEN], last[CA_SERIAL_LEN];
-	uint8_t serial[CA_SERIAL_LEN];
 	struct read r;
 	enum code rc;
 
@@ -353,9 +502,7 @@ enum code certs_show(struct exchange *x, struct err *e)
 		    2 * CA_SERIAL_LEN, SERIAL_DIGITS_MIN);
 	rc = read_open(&r, x, e);
 	if (rc == E_OK)
-		rc = ca_serial_among(r.ca, first, last, serial, e);
-	if (rc == E_OK)
-		rc = show(x, r.ca, serial, e);
+		rc = show_among(x, r.ca, first, last, e);
 	read_close(&r);
 	return rc;
 }

@@ -171,7 +171,7 @@ http_handler crl_get, crl_root, crl_all, crl_file;
 http_handler blocks_list, audit_get;
 http_handler checkpoint_get, tile_serve, past_get;
 http_handler head_get, status_get, view_get, trust_get, acts_get, proof_get;
-http_handler certs_list, certs_show;
+http_handler certs_list, certs_show, certs_unmerged, revocations_unmerged;
 http_handler admin_post, admin_transfer, admin_shun, admin_mark;
 http_handler admin_revoke_offline;
 http_handler join_post, join_list;
