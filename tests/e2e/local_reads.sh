@@ -7,7 +7,9 @@ set -u
 . "$(dirname "$0")/../lib.sh"
 world_new
 must "a partition can be made" preload_make cut
-TIED+=(env "LD_PRELOAD=$B/tests/cut.so" "CUT_FILE=$T/cut")
+# A node is cut off while the file $T/NODE.cut exists.
+# shellcheck disable=SC2016 # that shell expands it, to the data directory
+TIED+=(env "LD_PRELOAD=$B/tests/cut.so" sh -c 'CUT_FILE=$2.cut exec "$0" "$@"')
 
 run() { # argument of quorate...: into $T/out and $T/err, and the time into $took
 	local began rc=0
@@ -47,7 +49,7 @@ for i in "${!reads[@]}"; do
 done
 cp "$T/admin/trust.json" "$T/trust-before"
 
-touch "$T/cut"
+touch "$T/east.cut"
 node_start east
 must "east runs, cut off" wait_for 10 status_of east '.quorum == false'
 check "a node with a quorum is preferred" run cert list --server "$(servers east,west)"

@@ -3,39 +3,15 @@
 #include "cli/session/audit.h"
 #include "cli/cmd/select.h"
 #include "cli/session/local.h"
+#include "cli/session/unlogged.h"
 #include "json/json.h"
-
-/* Until a server has no more. */
-static enum code fetch_others(struct session *s, json_t *out, struct err *e)
-{
-	uint64_t after = 0, last = 0;
-	enum code rc;
-
-	do {
-		char path[100];
-		json_t *o, *list;
-
-		after = last;
-		snprintf(path, sizeof(path),
-		    "/v1/acts?after=%llu&consistency=%s",
-		    (unsigned long long)after, session_consistency(s));
-		if ((rc = client_get_json(s->client, path, &o, e)) != E_OK)
-			return rc;
-		list = json_object_get(o, "entries");
-		(void)json_array_extend(out, list);
-		last = output_number(
-		    json_array_get(list, json_array_size(list) - 1), "index");
-		json_decref(o);
-	} while (last > after);
-	return E_OK;
-}
 
 static enum code list_log(
     struct session *s, uint64_t since_ms, json_t **rows, struct err *e)
 {
 	json_t *others = json_array();
 	const struct ca_view *v;
-	enum code rc = fetch_others(s, others, e);
+	enum code rc = fetch_acts(s, others, e);
 
 	/* Later than they: so it holds whoever could sign the newest. */
 	if (rc == E_OK)
@@ -43,6 +19,61 @@ static enum code list_log(
 	if (rc == E_OK)
 		rc = list_acts(s->trust, others, since_ms, rows, e);
 	json_decref(others);
+	return rc;
+}
+
+/* The signatures are checked as of the trust that the session has. */
+static enum code list_journaled(struct session *s, const json_t *o,
+    uint64_t since_ms, json_t *rows, struct err *e)
+{
+	const struct ca *state = ca_replay_state(s->trust);
+	size_t first = json_array_size(rows);
+	struct ca_replay *copy = NULL;
+	struct ca_trust_entry t, next;
+	const struct ca_view *v;
+	struct buf raw = {0};
+	enum code rc = json_entry_read(o, &t, &raw, e);
+
+	next = (struct ca_trust_entry){ca_applied(state) + 1,
+	    t.time_ms > ca_time_ms(state) ? t.time_ms : ca_time_ms(state),
+	    t.raw};
+	if (rc == E_OK && (rc = ca_replay_copy(&copy, s->trust, e)) == E_OK &&
+	    (rc = ca_replay_act(copy, &next, e)) == E_OK &&
+	    (rc = ca_replay_view(copy, &v, e)) == E_OK && t.time_ms >= since_ms)
+		rc = acts_add(rows, v, &t, ACTS_UNCOUNTED, e);
+	for (size_t i = first; i < json_array_size(rows); i++) {
+		json_t *row = json_array_get(rows, i);
+
+		json_set(row, "index", json_null());
+		json_set(row, "what",
+		    json_sprintf(
+			"not yet logged: %s", output_string(row, "what")));
+	}
+	ca_replay_close(copy);
+	buf_free(&raw);
+	return rc;
+}
+
+/* The node may lack a trust change that invalidates one: the rest still counts.
+ */
+static enum code list_journal(
+    struct session *s, uint64_t since_ms, json_t *rows, struct err *e)
+{
+	json_t *journal = NULL, *o;
+	enum code rc = unlogged_revocations(s, &journal, e);
+	size_t i;
+
+	json_array_foreach(json_object_get(journal, "entries"), i, o)
+	{
+		struct err why = {0};
+
+		if (list_journaled(s, o, since_ms, rows, &why) == E_OK)
+			continue;
+		err_wrap(&why, why.code,
+		    "warning: a journaled revocation is left out, because it "
+		    "cannot be verified");
+		output_error(s->err, why.text);
+	}
 	return rc;
 }
 
@@ -65,6 +96,8 @@ static enum code run_audit(struct cli_args *a, struct err *e)
 	if (rc != E_OK || (rc = local_open(&s, a, e)) != E_OK)
 		return rc;
 	rc = list_log(s, since_ms, &rows, e);
+	if (rc == E_OK)
+		rc = list_journal(s, since_ms, rows, e);
 	if (rc == E_OK)
 		rc = output_list(a, rows, audit_columns,
 		    "No operator actions in that period.", e);

@@ -5,8 +5,10 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "base/url.h"
 #include "ca/apply/upgrade.h"
 #include "cli/session/local.h"
+#include "cli/session/unlogged.h"
 #include "cli/term/look.h"
 #include "cli/term/output.h"
 #include "cli/term/terminal.h"
@@ -19,6 +21,20 @@ static const struct column rows[] = {
     {"WORKLOAD", "who", AS_NAME},
     {"CLUSTER", "cluster", AS_IS},
     {"VALID", "valid", AS_STATE},
+    {"VIA", "via", SPARE},
+    {"ISSUER", "issuer", AS_NAME | SPARE},
+    {"INDEX", "index", SPARE},
+    {NULL, NULL, 0},
+};
+
+/* For a list in which some were issued without a quorum. */
+static const struct column offline_rows[] = {
+    {"ISSUED (UTC)", "issued_at", AS_TIME},
+    {"SERIAL", "serial", AS_NAME},
+    {"WORKLOAD", "who", AS_NAME},
+    {"CLUSTER", "cluster", AS_IS},
+    {"VALID", "valid", AS_STATE},
+    {"OFFLINE", "offline_state", AS_IS},
     {"VIA", "via", SPARE},
     {"ISSUER", "issuer", AS_NAME | SPARE},
     {"INDEX", "index", SPARE},
@@ -74,6 +90,24 @@ bool certs_is_valid(const json_t *cert)
 	       seconds_of(cert, "not_after") >= clock_unix_ms() / 1000;
 }
 
+static bool is_offline(const json_t *cert)
+{
+	return json_is_string(json_object_get(cert, "offline"));
+}
+
+static void add_offline_state(json_t *cert)
+{
+	bool logged = json_is_integer(json_object_get(cert, "index"));
+
+	json_object_set(cert, "issued_at",
+	    json_object_get(cert, is_offline(cert) ? "offline" : "time"));
+	if (is_offline(cert))
+		json_object_set_new(cert, "offline_state",
+		    json_string(logged ? "logged" : "not yet logged"));
+	if (!logged)
+		json_object_del(cert, "time");
+}
+
 /* For people, beside what the node said: whose it is, and for how long. */
 static void add_state(json_t *cert)
 {
@@ -88,6 +122,7 @@ static void add_state(json_t *cert)
 	if (json_is_array(who) && json_array_size(who) == 0)
 		who = json_object_get(cert, "ip");
 	json_object_set(cert, "who", who);
+	add_offline_state(cert);
 	json_object_set_new(cert, "valid",
 	    json_string(json_is_object(revoked) ? "revoked"
 			: end_s < now_s         ? "expired"
@@ -110,6 +145,20 @@ struct page {
 	uint64_t at, limit;
 };
 
+static void add_filter(struct buf *path, const struct page *p)
+{
+	select_query(path, &p->select);
+	if (p->identity.len > 0)
+		url_query_add(
+		    path, "identity", span_str((const char *)p->identity.p));
+	if (p->machine.len > 0)
+		url_query_add(path, "machine", p->machine);
+	if (p->pod.len > 0)
+		url_query_add(path, "pod", p->pod);
+	if (p->pod_uid.len > 0)
+		url_query_add(path, "pod_uid", p->pod_uid);
+}
+
 /* One page onto all; *more: that was not the last. */
 static enum code get_page(
     struct session *s, struct page *p, bool *more, json_t *all, struct err *e)
@@ -124,16 +173,7 @@ static enum code get_page(
 	    (unsigned long long)(p->limit < PAGE ? p->limit : PAGE),
 	    p->back ? "before" : "after", (unsigned long long)p->at,
 	    p->revocable ? "&revocable=yes" : "");
-	select_query(&path, &p->select);
-	if (p->identity.len > 0)
-		select_query_add(
-		    &path, "identity", span_str((const char *)p->identity.p));
-	if (p->machine.len > 0)
-		select_query_add(&path, "machine", p->machine);
-	if (p->pod.len > 0)
-		select_query_add(&path, "pod", p->pod);
-	if (p->pod_uid.len > 0)
-		select_query_add(&path, "pod_uid", p->pod_uid);
+	add_filter(&path, p);
 	buf_add_u8(&path, 0);
 	rc = buf_check(&path, e);
 	if (rc == E_OK)
@@ -149,18 +189,46 @@ static enum code get_page(
 	return rc;
 }
 
+/* Adds the journal's certificates, newest first.  One more than the limit shows
+ * that there are more. */
+static enum code get_journaled(
+    struct session *s, const struct page *p, json_t *all, struct err *e)
+{
+	uint64_t most = p->limit + (p->limit < UINT64_MAX);
+	struct buf filter = {0};
+	json_t *certs = NULL;
+	enum code rc;
+
+	add_filter(&filter, p);
+	rc = buf_check(&filter, e);
+	if (rc == E_OK)
+		rc = unlogged_certs(s, buf_span(&filter), most, &certs, e);
+	buf_free(&filter);
+	for (size_t i = json_array_size(certs);
+	     rc == E_OK && i > 0 && json_array_size(all) < most; i--) {
+		json_t *cert = json_array_get(certs, i - 1);
+
+		if ((!p->revocable || certs_is_valid(cert)) &&
+		    json_array_append(all, cert) != 0)
+			rc = err_nomem(e);
+	}
+	return rc;
+}
+
 static enum code get_all(
     struct session *s, struct page *p, bool *more, json_t *all, struct err *e)
 {
 	uint64_t limit = p->limit;
-	enum code rc;
+	enum code rc = p->back ? get_journaled(s, p, all, e) : E_OK;
 
-	do { /* one more than is wanted: so it is known whether there is */
+	*more = true;
+	while (rc == E_OK && *more && json_array_size(all) <= limit) {
+		/* one more than is wanted: so it is known whether there is */
 		p->limit = limit - json_array_size(all);
 		p->limit += p->limit < UINT64_MAX;
 		rc = get_page(s, p, more, all, e);
 		terminal_waits("reading the log");
-	} while (rc == E_OK && *more && json_array_size(all) <= limit);
+	}
 	terminal_waited();
 	*more = json_array_size(all) > limit;
 	if (*more)
@@ -192,10 +260,11 @@ enum code certs_of_pod(
 	/* A node of 1.0 ignores pod_uid, and would list the whole log. */
 	while (rc == E_OK && more) {
 		rc = get_page(s, &p, &more, *out, e);
-		if (json_object_get(json_array_get(*out, 0), "shared") == NULL)
+		if (json_array_size(*out) > 0 && json_object_get(json_array_get(*out, 0), "shared") == NULL)
 			return json_array_clear(*out) == 0 ? rc : err_nomem(e);
 	}
-	return rc;
+	p.limit = UINT64_MAX;
+	return rc == E_OK ? get_journaled(s, &p, *out, e) : rc;
 }
 
 /* JSON is in the log's order, whichever of them there are. */
@@ -211,6 +280,7 @@ static json_t *turned(json_t *certs)
 enum code certs_print(
     struct cli_args *a, json_t *certs, const char *none, struct err *e)
 {
+	bool offline = false;
 	json_t *cert;
 	size_t i;
 
@@ -218,8 +288,9 @@ enum code certs_print(
 	{
 		if (a->form == FORM_TABLE)
 			add_state(cert);
+		offline = offline || is_offline(cert);
 	}
-	return output_list(a, certs, rows, none, e);
+	return output_list(a, certs, offline ? offline_rows : rows, none, e);
 }
 
 static enum code read_holders(
@@ -291,6 +362,25 @@ static enum code run_list(struct cli_args *a, struct err *e)
 
 /* ---- show ---- */
 
+static enum code print_one(struct cli_args *a, json_t *cert, struct err *e)
+{
+	enum code rc;
+
+	if (a->form != FORM_TABLE)
+		return output_object(a, cert, fields, e);
+	add_state(cert);
+	rc = output_object(a, cert, fields, e);
+	if (rc != E_OK || !is_offline(cert))
+		return rc;
+	fputs("\nIssued offline, without a quorum, at ", a->out);
+	output_text(a->out, output_string(cert, "offline"));
+	fputs(json_is_integer(json_object_get(cert, "index"))
+		  ? ", and logged later.\n"
+		  : ".\nIt is in this node's journal, and not yet logged.\n",
+	    a->out);
+	return E_OK;
+}
+
 static enum code run_show(struct cli_args *a, struct err *e)
 {
 	const char *serial = a->operands[0];
@@ -310,10 +400,8 @@ static enum code run_show(struct cli_args *a, struct err *e)
 	    session_consistency(s));
 	if ((rc = session_get(s, path, &o, e)) != E_OK)
 		return rc;
-	if (a->form == FORM_TABLE)
-		add_state(o);
 	if (a->form != FORM_PEM)
-		return output_object(a, o, fields, e);
+		return print_one(a, o, e);
 	output_lines(a->out, output_string(o, "pem"));
 	output_lines(a->out, output_string(o, "issuer_pem"));
 	return E_OK;

@@ -9,7 +9,7 @@
 /* What a revocation of these would take, the newest first; the session's. */
 enum code certs_get(struct session *s, const struct ca_select *select,
     json_t **out, struct err *e) MUST_CHECK;
-/* All in the name of the pod with that UID, oldest first; the session's. */
+/* All in the name of the pod with that UID; the session's. */
 enum code certs_of_pod(
     struct session *s, struct span uid, json_t **out, struct err *e) MUST_CHECK;
 /* Is it neither expired nor revoked? */

@@ -8,6 +8,8 @@
 #include "cli/cmd/certs.h"
 #include "cli/cmd/everywhere.h"
 #include "cli/cmd/revoke_limits.h"
+#include "cli/session/deliver.h"
+#include "cli/session/local.h"
 #include "cli/term/output.h"
 #include "cli/term/reason.h"
 
@@ -128,6 +130,9 @@ static enum code check_usage(const struct cli_args *a, struct err *e)
 	if (lift && (cli_value(a, "--reason") != NULL || wait != NULL))
 		return cli_usage(e, "%s does not apply to --lift",
 		    wait != NULL ? "--wait" : "--reason");
+	if (cli_value(a, "--out") != NULL && (lift || cli_flag(a, "--dry-run")))
+		return cli_usage(e, "--out does not apply to %s",
+		    lift ? "--lift" : "--dry-run");
 	if (cli_flag(a, "--dry-run") && !many)
 		return cli_usage(e,
 		    "--dry-run needs --namespace, --cluster, --profile, "
@@ -242,10 +247,24 @@ static void tell(struct cli_args *a, const struct session *s,
 		fprintf(a->out,
 		    "The remaining certificates are being revoked. Run the "
 		    "same command again to see whether that has finished.\n");
+	deliver_print(a->out, s);
 	if (waited && a->exit == EXIT_DONE)
 		tell_published(a->out, lacking, idle);
 	if (a->exit == EXIT_NOBODY && r->what.len > 0)
 		tell_nobody(a->err, r->by, name);
+}
+
+/* No CRL can change before the merge, so there is nothing to wait for. */
+static enum code tell_unlogged(
+    struct cli_args *a, struct session *s, struct err *e)
+{
+	enum code rc = deliver_print_unlogged(a, s, e);
+
+	if (rc != E_OK || cli_value(a, "--wait") == NULL)
+		return rc;
+	return err_set(e, E_UNAVAILABLE,
+	    "--wait all: the revocation is journaled, but no CRL lists it "
+	    "until a node that has it reaches a quorum");
 }
 
 static enum code submit_and_tell(
@@ -257,6 +276,8 @@ static enum code submit_and_tell(
 	uint64_t index = 0;
 	enum code rc = session_submit(s, s->commands, 1, LOOK, &index, e);
 
+	if (rc == E_OK && s->delivery != NULL && index == 0)
+		return tell_unlogged(a, s, e);
 	if (rc == E_OK && !lift)
 		rc = revoke_check_issuers(s, index, e);
 	if (rc == E_OK && wait && s->revoking)
@@ -271,19 +292,23 @@ static enum code submit_and_tell(
 		    WAIT_S, "revoked and logged", lacking, e);
 	if (rc == E_OK && wait)
 		rc = beyond_wait(s, WAIT_S, "revoked and logged", &idle, e);
-	if (rc != E_OK)
+	if (rc != E_OK) {
+		deliver_print(a->err, s);
 		return rc;
+	}
 	if (!lift && s->revoked + s->revoked_before == 0 && !s->revoking)
 		a->exit = EXIT_NOBODY;
 	if (a->form == FORM_JSON)
 		return output_pack(a, e,
-		    "{s:I, s:b, s:I, s:I, s:b, s:b, s:I, s:O*}", "index",
-		    (json_int_t)index, "lifted", lift, "revoked",
+		    "{s:I, s:b, s:I, s:I, s:b, s:b, s:I, s:O*, s:O*, s:O*}",
+		    "index", (json_int_t)index, "lifted", lift, "revoked",
 		    (json_int_t)s->revoked, "revoked_before",
 		    (json_int_t)s->revoked_before, "revoking", s->revoking,
 		    "published_everywhere",
 		    wait && !idle && json_array_size(lacking) == 0, "issuers",
-		    (json_int_t)s->issuers, "lacking", wait ? lacking : NULL);
+		    (json_int_t)s->issuers, "lacking", wait ? lacking : NULL,
+		    "logged", s->delivery != NULL ? json_true() : NULL, "nodes",
+		    s->delivery);
 	tell(a, s, s->commands, wait, json_array_size(lacking), idle, index);
 	return E_OK;
 }
@@ -354,7 +379,13 @@ static enum code run(struct cli_args *a, struct err *e)
 		(rc = reason_parse(reason, &r.reason, e)) != E_OK) ||
 	    (rc = session_open(&s, a, SESSION_OPERATOR, e)) != E_OK)
 		return rc;
-	rc = take_target(a, s, &r, &keep, e);
+	s->copy_to = cli_value(a, "--out");
+	if (!cli_flag(a, "--lift"))
+		rc = deliver_begin(s, e);
+	if (rc == E_OK && s->local != NULL)
+		local_warn(s);
+	if (rc == E_OK)
+		rc = take_target(a, s, &r, &keep, e);
 	s->commands[0].kind =
 	    cli_flag(a, "--lift") ? CA_ADMIN_LIFT_BLOCK : CA_ADMIN_REVOKE;
 	s->commands[0].u.revoke = r;
@@ -388,6 +419,9 @@ const struct cli_command cli_revoke[] = {
 		"list the selected certificates without revoking them"},
 	    {"--reason", "R", REASON_HELP},
 	    {"--wait", "all", "wait until every node publishes the revocation"},
+	    {"--out", "FILE",
+		"also save the signed revocation, for `quorate submit` at a "
+		"node that cannot be reached from here"},
 	    {"--lift", NULL,
 		"unblock a workload, pod or machine; revoked certificates "
 		"stay revoked"},

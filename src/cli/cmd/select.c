@@ -1,9 +1,9 @@
 #include "cli/cmd/select.h"
 
-#include <ctype.h>
 #include <string.h>
 
 #include "base/text.h"
+#include "base/url.h"
 #include "ca/model/names.h"
 #include "cli/term/output.h"
 #include "cli/term/reason.h"
@@ -83,27 +83,16 @@ enum code select_read(struct ca_select *out, const struct cli_args *a,
 
 /* ---- A query ---- */
 
-void select_query_add(struct buf *path, const char *name, struct span value)
-{
-	buf_printf(path, "&%s=", name);
-	for (size_t i = 0; i < value.len; i++)
-		if (isalnum(value.p[i]) ||
-		    (value.p[i] != '\0' && strchr("-._~", value.p[i]) != NULL))
-			buf_add_u8(path, value.p[i]);
-		else
-			buf_printf(path, "%%%02X", value.p[i]);
-}
-
 void select_query(struct buf *path, const struct ca_select *s)
 {
 	char hex[2 * CA_KEY_ID_LEN + 1];
 
 	if (s->ns.len > 0)
-		select_query_add(path, "namespace", s->ns);
+		url_query_add(path, "namespace", s->ns);
 	if (s->cluster.len > 0)
-		select_query_add(path, "cluster", s->cluster);
+		url_query_add(path, "cluster", s->cluster);
 	if (s->profile.len > 0)
-		select_query_add(path, "profile", s->profile);
+		url_query_add(path, "profile", s->profile);
 	for (size_t i = 0; i < s->issuers_n; i++) {
 		hex_encode(hex, s->issuers[i], CA_KEY_ID_LEN);
 		buf_printf(path, "%s%s", i == 0 ? "&issuer=" : ",", hex);

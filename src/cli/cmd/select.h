@@ -28,8 +28,6 @@ enum code select_read(struct ca_select *out, const struct cli_args *a,
 bool select_given(const struct cli_args *a);
 /* The same for GET /v1/certs: "&cluster=east". */
 void select_query(struct buf *path, const struct ca_select *s);
-/* "&NAME=", and the value as a URL has it. */
-void select_query_add(struct buf *path, const char *name, struct span value);
 
 /* NAMESPACE/ACCOUNT, or the SPIFFE ID itself; appended, with a NUL behind it.
  * E_INVAL: it is none of our trust domain. */

@@ -3,6 +3,30 @@
 
 #include "json/json.h"
 
+enum code fetch_acts(struct session *s, json_t *out, struct err *e)
+{
+	uint64_t after = 0, last = 0;
+	enum code rc;
+
+	do {
+		char path[100];
+		json_t *o, *list;
+
+		after = last;
+		snprintf(path, sizeof(path),
+		    "/v1/acts?after=%llu&consistency=%s",
+		    (unsigned long long)after, session_consistency(s));
+		if ((rc = client_get_json(s->client, path, &o, e)) != E_OK)
+			return rc;
+		list = json_object_get(o, "entries");
+		(void)json_array_extend(out, list);
+		last = output_number(
+		    json_array_get(list, json_array_size(list) - 1), "index");
+		json_decref(o);
+	} while (last > after);
+	return E_OK;
+}
+
 struct listing {
 	json_t *rows;
 	uint64_t since_ms;

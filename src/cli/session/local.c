@@ -123,6 +123,10 @@ static void warn_node(const struct session *s)
 	    client_answered(s->client),
 	    (unsigned long long)output_number(head, "index"),
 	    when(time, output_number(head, "time_ms")));
+	if (output_number(json_object_get(s->local, "offline"), "window_s") > 0)
+		fputs("  What it has journaled is marked as not yet logged. "
+		      "Each node has its own journal (--server).\n",
+		    s->err);
 }
 
 static enum code check_head(struct session *s, const struct ca_view *v,

@@ -4,6 +4,8 @@
 #include "base/fs.h"
 #include "base/text.h"
 #include "cli/session/audit.h"
+#include "cli/session/deliver.h"
+#include "cli/session/local.h"
 #include "cli/term/output.h"
 #include "cli/session/session.h"
 #include "cli/session/shun.h"
@@ -11,20 +13,28 @@
 #define LABEL "QUORATE ORDER"
 #define FILE_MAX (2 * 1024 * 1024)
 
+enum code order_save(const char *path, struct span signed_msg, struct err *e)
+{
+	struct buf pem = {0};
+	enum code rc = pki_pem_add(&pem, LABEL, signed_msg, e);
+
+	if (rc == E_OK)
+		rc = fs_create(path, buf_span(&pem), 0644, e);
+	buf_free(&pem);
+	return rc;
+}
+
 enum code order_put(
     struct span signed_msg, uint32_t wanted, bool *put, struct err *e)
 {
 	uint8_t sum[SHA256_LEN];
 	char name[40], hex[9];
-	struct buf pem = {0};
-	enum code rc = pki_pem_add(&pem, LABEL, signed_msg, e);
+	enum code rc;
 
 	sha256_of(sum, signed_msg);
 	hex_encode(hex, sum, 4);
 	snprintf(name, sizeof(name), "order-%s.pem", hex);
-	if (rc == E_OK)
-		rc = fs_create(name, buf_span(&pem), 0644, e);
-	buf_free(&pem);
+	rc = order_save(name, signed_msg, e);
 	if (rc != E_OK)
 		return err_wrap(e, rc, "cannot write the approval request");
 	*put = true;
@@ -99,6 +109,11 @@ static enum code read_order(
 		rc = wire_envelope_decode(
 		    buf_span(&o->msg), &o->env, &o->mem, e);
 	buf_free(&text);
+	/* Only a revocation can be signed and submitted without a quorum. */
+	if (rc == E_OK && deliver_takes(o->env.commands, o->env.commands_n))
+		rc = deliver_begin(s, e);
+	if (rc == E_OK && s->local != NULL)
+		local_warn(s);
 	if (rc == E_OK)
 		rc = session_trust(s, &o->v, e);
 	if (rc == E_OK)
@@ -176,11 +191,38 @@ static enum code run_sign(struct cli_args *a, struct err *e)
 
 /* ---- quorate submit ---- */
 
+static enum code submit(
+    struct cli_args *a, struct session *s, const struct order *o, struct err *e)
+{
+	uint64_t index = 0;
+	enum code rc = (s->delivery != NULL ? deliver_send : session_send)(
+	    s, buf_span(&o->msg), "quorate audit", &index, e);
+
+	if (rc != E_OK) {
+		deliver_print(a->err, s);
+		return rc;
+	}
+	if (a->form == FORM_JSON)
+		return output_pack(a, e, "{s:O, s:o, s:o*, s:O*}", "orders",
+		    o->acts, "index",
+		    index != 0 ? json_integer((json_int_t)index) : json_null(),
+		    "logged",
+		    s->delivery != NULL ? json_boolean(index != 0) : NULL,
+		    "nodes", s->delivery);
+	output_table(a->out, o->acts, audit_columns);
+	fputc('\n', a->out);
+	if (s->delivery != NULL && index == 0)
+		return deliver_print_unlogged(a, s, e);
+	fprintf(a->out, "The approval request was applied (log index %llu).\n",
+	    (unsigned long long)index);
+	deliver_print(a->out, s);
+	return E_OK;
+}
+
 static enum code run_submit(struct cli_args *a, struct err *e)
 {
 	struct order o = {0};
 	struct session *s;
-	uint64_t index = 0;
 	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
 
 	if (rc == E_OK)
@@ -193,17 +235,7 @@ static enum code run_submit(struct cli_args *a, struct err *e)
 		return rc;
 	}
 	if (rc == E_OK)
-		rc = session_send(
-		    s, buf_span(&o.msg), "quorate audit", &index, e);
-	if (rc == E_OK && a->form == FORM_JSON)
-		rc = output_pack(a, e, "{s:O, s:I}", "orders", o.acts, "index",
-		    (json_int_t)index);
-	else if (rc == E_OK) {
-		output_table(a->out, o.acts, audit_columns);
-		fprintf(a->out,
-		    "\nThe approval request was applied (log index %llu).\n",
-		    (unsigned long long)index);
-	}
+		rc = submit(a, s, &o, e);
 	order_free(&o);
 	return rc;
 }

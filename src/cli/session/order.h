@@ -15,4 +15,8 @@
 enum code order_put(struct span signed_msg, uint32_t wanted, bool *put,
     struct err *e) MUST_CHECK;
 
+/* Creates a file that `quorate submit` takes.  Errors: as fs_create(). */
+enum code order_save(
+    const char *path, struct span signed_msg, struct err *e) MUST_CHECK;
+
 #endif

@@ -15,6 +15,7 @@
 #include "base/fs.h"
 #include "base/text.h"
 #include "ca/apply/upgrade.h"
+#include "cli/session/deliver.h"
 #include "cli/session/order.h"
 #include "cli/term/output.h"
 #include "cli/keys/pkcs11.h"
@@ -391,29 +392,51 @@ enum code session_send(struct session *s, struct span signed_msg,
 	return rc;
 }
 
+static enum code send_signed(struct session *s, struct span signed_msg,
+    const char *look, uint64_t *index, struct err *e)
+{
+	enum code rc =
+	    s->copy_to != NULL ? order_save(s->copy_to, signed_msg, e) : E_OK;
+
+	if (rc != E_OK)
+		return err_wrap(e, rc, "nothing was sent");
+	return s->delivery != NULL
+		   ? deliver_send(s, signed_msg, look, index, e)
+		   : session_send(s, signed_msg, look, index, e);
+}
+
+/* *v becomes NULL where a revocation goes on without it: that does not wait
+ * until it is known which node lies, and they say if more signatures are
+ * wanted. */
+static enum code decided_on(struct session *s, const struct ca_admin *commands,
+    size_t n, const struct ca_view **v, struct err *e)
+{
+	enum code rc;
+
+	if (s->local != NULL &&
+	    (s->delivery == NULL || !deliver_takes(commands, n)))
+		return err_set(e, E_UNAVAILABLE,
+		    "there is no quorum, and this command is not signed on the "
+		    "basis of one node's local state");
+	rc = session_seen(s, v, e);
+	if (rc == E_OK || ca_changes_trust(commands[0].kind))
+		return rc;
+	s->doubt = e != NULL ? *e : (struct err){0};
+	*v = NULL;
+	return E_OK;
+}
+
 enum code session_submit(struct session *s, const struct ca_admin *commands,
     size_t n, const char *look, uint64_t *index, struct err *e)
 {
 	struct buf envelope = {0};
 	struct span chain = SPAN_EMPTY;
-	const struct ca_view *v;
+	const struct ca_view *v = NULL;
 	struct batch *b = NULL;
 	uint32_t wanted = 1;
-	enum code rc;
+	enum code rc = decided_on(s, commands, n, &v, e);
 
 	s->ordered = false;
-	if (s->local != NULL)
-		return err_set(e, E_UNAVAILABLE,
-		    "there is no quorum, and this command is not signed on the "
-		    "basis of one node's local state");
-	rc = session_seen(s, &v, e);
-	/* A revocation does not wait until it is known which node lies; they
-	 * say if more signatures are wanted. */
-	if (rc != E_OK && !ca_changes_trust(commands[0].kind)) {
-		s->doubt = e != NULL ? *e : (struct err){0};
-		v = NULL;
-		rc = E_OK;
-	}
 	if (rc == E_OK)
 		rc = batch_new(&b, commands, n, e);
 	if (rc == E_OK) {
@@ -427,8 +450,9 @@ enum code session_submit(struct session *s, const struct ca_admin *commands,
 			chain = span_of(v->chain, SHA256_LEN);
 		rc = pki_envelope_sign(&envelope, s->key,
 		    buf_span(&s->trust_domain), chain,
-		    clock_unix_ms() +
-			(wanted > 1 ? ORDER_LIFE_MS : ENVELOPE_LIFE_MS),
+		    clock_unix_ms() + (wanted > 1 || s->copy_to != NULL
+					      ? ORDER_LIFE_MS
+					      : ENVELOPE_LIFE_MS),
 		    b->commands, b->n, e);
 	}
 	/* A 1.0 node would only say that it does not know a field. */
@@ -441,7 +465,7 @@ enum code session_submit(struct session *s, const struct ca_admin *commands,
 	if (rc == E_OK && wanted > 1)
 		rc = order_put(buf_span(&envelope), wanted, &s->ordered, e);
 	else if (rc == E_OK)
-		rc = session_send(s, buf_span(&envelope), look, index, e);
+		rc = send_signed(s, buf_span(&envelope), look, index, e);
 	/* The failure has the same cause, and gives it. */
 	if (rc != E_OK && e != NULL && strcmp(s->doubt.text, e->text) == 0)
 		s->doubt = (struct err){0};

@@ -49,6 +49,11 @@ struct session {
 	/* After local_enter: the status of the node without a quorum whose
 	 * state the session reads.  Otherwise NULL. */
 	const json_t *local;
+	/* After deliver_begin, if nodes may issue offline: a row for each node
+	 * that a revocation was meant for.  Otherwise NULL. */
+	json_t *delivery;
+	/* session_submit also saves what it sends in this file; or NULL. */
+	const char *copy_to;
 };
 
 enum session_who {

@@ -1,0 +1,33 @@
+/* deliver.h -- Takes one signed revocation to every node, because with an
+ * offline window a node that is cut off from the log keeps issuing. */
+#ifndef QUORATE_CLI_DELIVER_H
+#define QUORATE_CLI_DELIVER_H
+
+#include "cli/session/session.h"
+
+/* Call it before a revocation is prepared.  If a node may issue offline, it
+ * sets s->delivery, and without a quorum it also does local_enter().  Otherwise
+ * the session behaves as it did. */
+enum code deliver_begin(struct session *s, struct err *e) MUST_CHECK;
+
+/* Are these commands revocations that an offline node accepts? */
+bool deliver_takes(const struct ca_admin *commands, size_t n);
+
+/* As session_send(), and then to each node that the log did not reach.  It adds
+ * a row for each node to s->delivery (docs/how-to/revoke.md has the fields).
+ * E_OK with *index 0: it is not logged, and at least one node has journaled it.
+ * After an error the rows, if there are any, are still worth printing. */
+enum code deliver_send(struct session *s, struct span signed_msg,
+    const char *look, uint64_t *index, struct err *e) MUST_CHECK;
+
+/* ---- deliver_report.c ---- */
+
+/* What happened at each node, and what did not.  Nothing if there are no rows.
+ */
+void deliver_print(FILE *f, const struct session *s);
+/* Prints the outcome of a revocation that is journaled and not logged, in the
+ * form that a->form selects. */
+enum code deliver_print_unlogged(
+    struct cli_args *a, const struct session *s, struct err *e) MUST_CHECK;
+
+#endif
