@@ -165,23 +165,22 @@ static void work_done(struct lane *lane)
 {
 	struct mesh *m = lane->link->mesh;
 	nng_iov iov = {lane->stray, sizeof(lane->stray)};
-	bool closing;
 
 	lane->backoff = RECONNECT_MIN_MS;
 	(void)nng_aio_set_iov(lane->in, 1, &iov);
 	pthread_mutex_lock(&m->lock);
-	closing = lane->closing;
-	if (!closing) {
+	if (!lane->closing) {
 		lane->up = true;
 		lane->shown = false;
 		lane->fell = lane->told_gone = false;
 		lane->receiving = true;
 		lane->up_ms = clock_mono_ms();
 		tell(lane, &lane->told_up);
+		/* Under the lock, or a failed send could close the stream
+		 * first: nng never ends a read that begins on a closed one. */
+		nng_stream_recv(lane->stream, lane->in);
 	}
 	pthread_mutex_unlock(&m->lock);
-	if (!closing)
-		nng_stream_recv(lane->stream, lane->in);
 }
 
 static void work_heard(struct lane *lane, size_t n)
