@@ -777,6 +777,8 @@ figure_raft_hangs() {
 . "$ROOT/tests/bench/peers.sh"
 # shellcheck source=tests/bench/growth.sh
 . "$ROOT/tests/bench/growth.sh"
+# shellcheck source=tests/bench/offline.sh
+. "$ROOT/tests/bench/offline.sh"
 # shellcheck source=tests/bench/profile.sh
 . "$ROOT/tests/bench/profile.sh"
 # shellcheck source=tests/bench/release.sh
