@@ -78,6 +78,7 @@ struct datadir_init {
 	struct span passphrase;    /* seals the root key, if no token has it */
 	bool cheap;                /* less work to derive the key: tests */
 	const uint64_t *settle_ms; /* NULL: policy's default */
+	uint64_t offline_window_s;
 	bool name_constraints;
 	uint32_t level; /* its feature level; 0: the newest */
 	uint64_t now_ms;

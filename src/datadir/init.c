@@ -15,6 +15,7 @@
 #include <string.h>
 
 #include "base/fs.h"
+#include "ca/apply/offline.h"
 #include "datadir/internal.h"
 #include "json/json.h"
 #include "pki/issuer_keys.h"
@@ -107,6 +108,7 @@ static struct ca_policy first_policy(const struct datadir_init *p)
 	    .istiod_ttl_s =
 		first_level(p) >= CA_LEVEL_1_1 ? CA_LEAF_LIFE_MAX_S : 0,
 	    .issuer_settle_ms = p->settle_ms != NULL ? *p->settle_ms : 120000,
+	    .offline_window_s = p->offline_window_s,
 	    .admin_signatures = 1,
 	    .name_constraints = p->name_constraints,
 	};
@@ -290,10 +292,34 @@ static enum code write_data(struct first *f, struct err *e)
 			  : rc;
 }
 
+/* No node could apply a Genesis with another one. */
+static enum code window_check(const struct datadir_init *p, struct err *e)
+{
+	uint64_t most_s = CA_LEAF_LIFE_MAX_S - first_policy(p).ttl_max_s;
+
+	if (p->offline_window_s == 0)
+		return E_OK;
+	if (first_level(p) < CA_LEVEL_1_1)
+		return err_set(e, E_INVAL,
+		    "an offline window needs feature level %d; leave out "
+		    "--level, or give --offline-window 0",
+		    CA_LEVEL_1_1);
+	if (p->offline_window_s < CA_OFFLINE_WINDOW_MIN_S ||
+	    p->offline_window_s > most_s)
+		return err_set(e, E_INVAL,
+		    "the offline window is %llu s; give --offline-window 0, or "
+		    "from 1m to %llud",
+		    (unsigned long long)p->offline_window_s,
+		    (unsigned long long)most_s / 86400);
+	return E_OK;
+}
+
 static enum code init_check(const struct datadir_init *p, struct err *e)
 {
-	enum code rc = E_OK;
+	enum code rc = window_check(p, e);
 
+	if (rc != E_OK)
+		return rc;
 	if (p->root_key.key == NULL &&
 	    p->passphrase.len < DATADIR_PASSPHRASE_MIN)
 		return err_set(e, E_INVAL,

@@ -169,6 +169,8 @@ refused "a cluster is not its own remote" 'which is this cluster' remoteClusters
 refused "a remote's ztunnelNamespace needs ambient mode" 'remoteClusters.west.ambient=true' \
 	"$west,remoteClusters.west.ztunnelNamespace=zt"
 
+refused "an offline window is a duration" offlineWindow offlineWindow=soon
+
 # ---- Names ----
 
 expect 0 "the notes name the overrides" \

@@ -21,7 +21,7 @@ has_secret() { # cluster
 
 # ---- The first cluster ----
 
-must "east has the chart" chart_install east $NET.101
+must "east has the chart" chart_install east $NET.101 --set offlineWindow=72h
 check "its node waits for an address" wait_for 20 says east 'assign an address to Service quorate'
 must "the load balancer gives it one" balancer_gives east $NET.101
 check "then for an operator, which it says" wait_for 10 says east 'quorate init --kube-context'
@@ -34,6 +34,8 @@ check "an operator founds the trust domain" wait_for 20 has_secret east
 pod_kill east quorated CONT
 expect 0 "who is interrupted, and does it again" "API *$NET.101:8444" "${found[@]}"
 check "the node is ready" node_wait east
+check "its policy has the chart's offline window" status_of east '.offline.window_s == 259200'
+must "which the rest does without" q policy set --offline-window 0
 expect 1 "the one-time secret is gone" NotFound has_secret east
 expect 1 "there is one beginning" 'already exists and is not empty' "${found[@]}"
 

@@ -11,8 +11,12 @@ cluster:
 # address of the Service's load balancer.  It cannot change after the node is approved.
 address: ""
 # Install a witness node, which votes and stores the log but issues no certificates.
-# Two clusters need one at a third site to survive the loss of either.
+# Two clusters need one at a third site to keep a quorum after the loss of either.
 witness: false
+# How long a node without a quorum keeps issuing, such as 72h.  Operators sign the policy, so this
+# is only the default of "quorate init --kube-context".  To change the window afterward, run
+# "quorate policy set --offline-window".
+offlineWindow: ""
 # Let the node fill istiod's Secret istiod-tls.  Set it to false in a cluster without an istiod,
 # such as the remote of a primary-remote mesh.  The node then has no access to that Secret.
 istiod: true

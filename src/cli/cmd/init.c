@@ -61,10 +61,18 @@ static void print_next(struct cli_args *a, const struct datadir_init *p,
 		    "--kube-context CONTEXT   # the next cluster, once the "
 		    "chart is installed there\n",
 		    p->admin_dir, p->admin_dir);
+	if (p->offline_window_s != 0) {
+		fputs("\nThe policy has an offline window: nodes keep issuing "
+		      "without a quorum.\nquorate policy get shows for how "
+		      "long.\n",
+		    a->out);
+		return;
+	}
 	fprintf(a->out,
 	    "\nA single node has no high availability. Three clusters "
 	    "survive the loss of any\n"
-	    "one; two clusters need a third node as a witness node (%s).\n",
+	    "one; two clusters need a third node as a witness node (%s),\n"
+	    "or an offline window (quorate policy set --offline-window 72h).\n",
 	    here ? "quorate join --witness" : "the chart's witness=true");
 }
 
@@ -127,6 +135,20 @@ static enum code take_settle(const struct cli_args *a, struct datadir_init *p,
 	*settle_ms *= 1000;
 	p->settle_ms = settle_ms;
 	return rc;
+}
+
+static enum code take_window(const struct cli_args *a,
+    const struct kube_node *k, struct datadir_init *p, struct err *e)
+{
+	const char *v = cli_value(a, "--offline-window");
+	enum code rc;
+
+	if (v != NULL)
+		return cli_duration(v, &p->offline_window_s, e);
+	if (k->offline_window[0] == '\0')
+		return E_OK;
+	rc = cli_duration(k->offline_window, &p->offline_window_s, e);
+	return rc == E_OK ? rc : err_wrap(e, rc, "the chart's offlineWindow");
 }
 
 static enum code take_level(
@@ -286,6 +308,7 @@ static enum code run(struct cli_args *a, struct err *e)
 	if ((rc = cli_form(a, false, e)) == E_OK &&
 	    (rc = take_level(a, &p, e)) == E_OK &&
 	    (rc = take_place(a, &k, &p, e)) == E_OK &&
+	    (rc = take_window(a, &k, &p, e)) == E_OK &&
 	    (rc = take_settle(a, &p, &settle_ms, e)) == E_OK &&
 	    (rc = admin_dir(a, p.trust_domain, admin, e)) == E_OK &&
 	    (rc = pkcs11_take(a, "--root-key", &p.root_key, e)) == E_OK &&
@@ -321,6 +344,10 @@ const struct cli_command cli_init[] = {
 	    OPERATOR_KEY_OPTION,
 	    {"--settle", "DURATION",
 		"how long a new issuer waits before it signs (default: 2m)"},
+	    {"--offline-window", "DURATION",
+		"how long a node without a quorum keeps issuing (<= 5d; "
+		"default: "
+		"the chart's offlineWindow, or 0)"},
 	    {"--name-constraints", NULL,
 		"limit issuers to the trust domain with X.509 name "
 		"constraints (incompatible with ztunnel)"},

@@ -76,6 +76,8 @@ enum code kube_node_open_in(struct kube_node *k, const struct cli_args *a,
 		err_wrap(e, rc, "install the Helm chart first");
 	if (rc != E_OK)
 		return rc;
+	snprintf(k->offline_window, sizeof(k->offline_window), "%s",
+	    output_string(json_object_get(map, "data"), "offline-window"));
 	text = json_string_value(
 	    json_object_get(json_object_get(map, "data"), "node.yaml"));
 	if (text == NULL)

@@ -27,6 +27,7 @@
 struct kube_node {
 	struct kubectl kubectl;
 	const char *release;
+	char offline_window[32]; /* the chart's offlineWindow; or empty */
 	struct config
 	    config; /* as the chart has it: addresses may be missing */
 };

@@ -78,5 +78,8 @@ apiVersion: v1
 kind: ConfigMap
 metadata: {{- include "quorate.metadata" . | nindent 2 }}
 data:
+  {{- with .Values.offlineWindow }}
+  offline-window: {{ . | quote }}
+  {{- end }}
   node.yaml: |
     {{- mustMergeOverwrite (include "quorate.node" . | fromYaml) (omit (.Values.config | default dict) "api_addresses") | toYaml | nindent 4 }}
