@@ -9,6 +9,7 @@
 #include "base/fs.h"
 #include "base/text.h"
 #include "cli/session/audit.h"
+#include "cli/cmd/log_coverage.h"
 #include "cli/cmd/log_proof.h"
 #include "cli/session/session.h"
 #include "cli/session/snapshot_file.h"
@@ -22,6 +23,8 @@ struct replay {
 	struct tlog_reader log;
 	struct ca_replay *trust;
 	json_t *acts;
+	struct coverage *coverage;
+	json_t *offline; /* its result */
 	FILE *list; /* NULL: nobody wants it */
 	uint64_t count[CA_OUTCOMES], certificates, pruned;
 	struct ca_signed_head head;
@@ -113,6 +116,16 @@ static enum code take_order(struct replay *r, struct err *e)
 	return rc == E_OK ? acts_add(r->acts, v, &t, ACTS_UNCOUNTED, e) : rc;
 }
 
+static enum code take_coverage(struct replay *r, struct err *e)
+{
+	const struct ca_view *v;
+	enum code rc = ca_replay_view(r->trust, &v, e);
+
+	return rc == E_OK
+		   ? coverage_take(r->coverage, v, &r->log.last.record, e)
+		   : rc;
+}
+
 static enum code take_row(
     struct replay *r, uint64_t index, struct span row, struct err *e)
 {
@@ -121,6 +134,7 @@ static enum code take_row(
 
 	if (rc != E_OK || r->log.last.pruned > 0) {
 		r->pruned += r->log.last.pruned;
+		coverage_skip(r->coverage);
 		return rc;
 	}
 	outcome = r->log.last.record.outcome;
@@ -132,7 +146,9 @@ static enum code take_row(
 	if (r->list != NULL &&
 	    (outcome > CA_REPEATED || r->log.last.serial.len > 0))
 		list_row(r);
-	return r->log.last.trust || r->log.last.act ? take_order(r, e) : E_OK;
+	if (r->log.last.trust || r->log.last.act)
+		rc = take_order(r, e);
+	return rc == E_OK && outcome == CA_OK ? take_coverage(r, e) : rc;
 }
 
 /* All of it is what the head says, and a majority of those whom it names signed
@@ -149,6 +165,9 @@ static enum code check_head(struct replay *r, struct span state, struct err *e)
 	if (rc == E_OK)
 		rc = pki_head_check(v, &r->head, e);
 	r->signers = pki_head_signers(v, &r->head, &r->voters);
+	r->offline = coverage_json(r->coverage, v, r->head.head.time_ms);
+	if (rc == E_OK && r->offline == NULL)
+		rc = err_nomem(e);
 	return rc == E_OK ? check_notes(r, v, e) : rc;
 }
 
@@ -198,13 +217,13 @@ static enum code tell(const struct replay *r, struct err *e)
 	time_text_s(at, h->time_ms / 1000);
 	if (r->a->form == FORM_JSON)
 		return output_pack(r->a, e,
-		    "{s:I, s:I, s:s, s:I, s:I, s:I, s:I, s:o, s:O}", "entries",
-		    (json_int_t)r->log.leaves, "index", (json_int_t)h->index,
-		    "time", at, "signers", (json_int_t)r->signers, "voters",
-		    (json_int_t)r->voters, "certificates",
-		    (json_int_t)r->certificates, "pruned",
+		    "{s:I, s:I, s:s, s:I, s:I, s:I, s:I, s:o, s:O, s:O}",
+		    "entries", (json_int_t)r->log.leaves, "index",
+		    (json_int_t)h->index, "time", at, "signers",
+		    (json_int_t)r->signers, "voters", (json_int_t)r->voters,
+		    "certificates", (json_int_t)r->certificates, "pruned",
 		    (json_int_t)r->pruned, "outcomes", counts(r), "acts",
-		    r->acts);
+		    r->acts, "offline", r->offline);
 	fprintf(f,
 	    "The log is complete up to entry %llu (%s), signed by %zu of "
 	    "%zu voters: %llu entries, %llu certificates",
@@ -223,6 +242,7 @@ static enum code tell(const struct replay *r, struct err *e)
 			    outcome_name((enum ca_outcome)i),
 			    (unsigned long long)r->count[i]);
 	fputs(".\n\n", f);
+	coverage_print(f, r->offline);
 	return output_list(r->a, r->acts, audit_columns, "", e);
 }
 
@@ -291,7 +311,8 @@ enum code run_log_replay(struct cli_args *a, struct err *e)
 		return err_nomem(e);
 	r->a = a;
 	r->acts = json_array();
-	rc = replay(r, e);
+	r->coverage = coverage_new();
+	rc = r->coverage == NULL ? err_nomem(e) : replay(r, e);
 	if (rc == E_OK)
 		rc = tell(r, e);
 	for (size_t i = 0; i < CLI_VALUES_MAX; i++)
@@ -299,6 +320,8 @@ enum code run_log_replay(struct cli_args *a, struct err *e)
 	ca_replay_close(r->trust);
 	snapshot_file_close(&r->file);
 	json_decref(r->acts);
+	json_decref(r->offline);
+	coverage_free(r->coverage);
 	free(r);
 	return rc;
 }
