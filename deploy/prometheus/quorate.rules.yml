@@ -10,10 +10,28 @@ groups:
         expr: min by (job) (quorate_state_age_milliseconds) > 10000
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.job }}: the CA has no quorum and issues no certificates"
+          summary: "{{ $labels.job }}: the CA has no quorum"
           description: >-
-            No node has a leader. Existing certificates work until they expire. Runbook:
-            docs/runbooks/no-quorum.md
+            No node has a leader, so no CRL changes. Nodes issue only while an offline window is open.
+            Existing certificates work until they expire. Runbook: docs/runbooks/no-quorum.md
+
+      - alert: QuorateOfflineWindowCloses
+        expr: quorate_offline_window_left_seconds < 21600 and quorate_offline == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }}: {{ $value | humanizeDuration }} of the offline window is left"
+          description: >-
+            When it closes, the node stops issuing and new pods cannot start. Restore the quorum.
+            Runbook: docs/runbooks/no-quorum.md
+
+      - alert: QuorateJournalFailing
+        expr: quorate_journal_failing == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} could not log a journaled certificate or revocation"
+          description: >-
+            "quorate status" on that node says which, and why. Runbook: docs/runbooks/health-checks.md
 
       - alert: QuorateSplitBrain
         expr: quorate_split_brain == 1
@@ -62,7 +80,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is down"
           description: >-
-            Prometheus cannot scrape the node. Issuance continues only while a majority of the
+            Prometheus cannot scrape the node. The quorum lasts only while a majority of the
             voters is up. Runbook: docs/runbooks/cluster-outage.md
 
       - alert: QuorateVoterAway
@@ -72,8 +90,37 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot reach {{ $value }} of the voters"
           description: >-
-            Issuance stops without a majority of the voters. "quorate status" shows which are
+            The quorum needs a majority of the voters. "quorate status" shows which are
             unreachable. Runbook: docs/runbooks/cluster-outage.md
+
+      - alert: QuorateOffline
+        expr: quorate_offline_seconds > 60
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has been offline for {{ $value | humanizeDuration }}"
+          description: >-
+            It has no quorum, and issues to the mesh until its offline window closes. Revocations
+            do not reach its CRLs. Runbook: docs/runbooks/no-quorum.md
+
+      - alert: QuorateJournalNotMerged
+        expr: quorate_journal_certificates + quorate_journal_revocations > 0 and quorate_offline == 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has {{ $value }} journaled records that the log lacks"
+          description: >-
+            The node is no longer offline, but has not merged its journal, so its CRL is not updated.
+            Runbook: docs/runbooks/health-checks.md
+
+      - alert: QuorateOpenInterval
+        expr: quorate_open_interval_seconds_max > 0 and quorate_offline == 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: the log may lack {{ $value | humanizeDuration }} of an absent node's certificates"
+          description: >-
+            That node may be issuing offline, also to revoked identities. "quorate status" names it.
+            Runbook: docs/runbooks/cluster-outage.md
 
       - alert: QuorateRemovedNodeRunning
         expr: quorate_removed_nodes_running + quorate_removed_by_nodes > 0 unless quorate_split_brain == 1

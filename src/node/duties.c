@@ -11,6 +11,7 @@
 #include "node/kube/istiod.h"
 #include "node/kube/token_keys.h"
 #include "node/observe/ends.h"
+#include "node/observe/offline_report.h"
 #include "node/observe/report.h"
 #include "node/raft/fork.h"
 #include "node/raft/heads.h"
@@ -286,6 +287,7 @@ void duties_run(struct node *n)
 	responders_check(n);
 	set_gauges(n, &st);
 	set_time_gauges(n);
+	offline_gauges(n);
 	publish_keep(n, &st);
 	report_publish(n, &st);
 }

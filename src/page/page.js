@@ -52,6 +52,7 @@ function span(seconds) {
   return `${Math.floor(n)} ${unit}${Math.floor(n) === 1 ? '' : 's'}`;
 }
 const when = time => time.replace('T', ' ').replace(/(\.\d+)?Z$/, '');
+const minute = time => when(time).slice(0, 16);
 // Without the day, where that is today.
 const clock = time => when(time).replace(`${new Date().toISOString().slice(0, 10)} `, '');
 const nameOfCert = c => c.uri || [...c.dns, ...c.ip].join(', ');
@@ -83,6 +84,13 @@ function judge(s) {
     return ['bad', 'Split brain: two groups of nodes keep different logs',
       'A revocation on one side does not reach the other. Choose one side and stop the other.'];
   }
+  if (s.offline.since && !s.issuing_why) {
+    return s.removed_by?.length > 0
+      ? ['bad', `${s.cluster} was removed, but is issuing offline`, 'Those certificates never reach the log. Stop this node.']
+      : ['warn', `${s.cluster} is issuing offline: no quorum`, `${away.length > 0 ? `${silent}. ` : ''}Issuance stops at ` +
+        `${minute(s.offline.closes)} UTC unless the quorum is back. No CRL changes meanwhile.`];
+  }
+  if (s.offline.since) return ['bad', `${s.cluster} is offline and is not issuing certificates`, s.issuing_why];
   if (!s.quorum && s.removed_by?.length > 0)
     return ['bad', `${s.cluster} is not issuing certificates: it was removed`, 'The alarms say what to do.'];
   if (!s.quorum && spare >= 0)
@@ -94,8 +102,9 @@ function judge(s) {
   }
   if (!s.members.some(m => m.issuing)) return ['bad', 'No node is issuing certificates', s.issuing_why];
   if (away.length > 0) {
+    const effect = s.offline.window_s > 0 ? 'would end the quorum, and nodes would issue offline' : 'would stop issuance';
     return ['warn', silent, `Certificates are still issued. ${spare > 0
-      ? `${spare + 1} more voter failures would stop issuance.` : 'One more voter failure would stop issuance.'}`];
+      ? `${spare + 1} more voter failures` : 'One more voter failure'} ${effect}.`];
   }
   if (s.alarms.length > 0) {
     return ['warn', s.alarms.length === 1 ? '1 alarm needs attention' : `${s.alarms.length} alarms need attention`,
@@ -226,7 +235,9 @@ function nodeState(s, m) {
 
 function drawNodes(s) {
   const perSecond = (m, field) => m.reachable && rate(m.id, field) !== null ? each(rate(m.id, field)) : '–';
-  const rows = nodesOf(s).map(m => [nameOf(s, m), nodeState(s, m), m.reachable && s.quorum ? m.issuing ? 'yes' : 'no' : '–',
+  const issuing = m => m.id === s.id && s.offline.since ? m.issuing ? 'yes, offline' : 'no'
+    : m.reachable && s.quorum ? m.issuing ? 'yes' : 'no' : '–';
+  const rows = nodesOf(s).map(m => [nameOf(s, m), nodeState(s, m), issuing(m),
     perSecond(m, 'issued'), perSecond(m, 'refused'),
     m.reachable ? `${m.clock_offset_ms > 0 ? '+' : ''}${m.clock_offset_ms} ms` : '–', m.version ?? '–']);
 
@@ -234,6 +245,20 @@ function drawNodes(s) {
     table(['Node', 'State', 'Issuing', '#Certificates/s', '#Refused/s', '#Clock offset', 'Version'],
       rows.map(([name, how, ...rest]) => [name, state(...how), ...rest])),
     s.issuing_why && h('p', { class: 'quiet' }, `${s.cluster} is not issuing: ${s.issuing_why}`)]);
+}
+
+// This node's journal, and what the log may lack of the absent nodes.
+function drawOffline(s) {
+  const { since, closes, journaled, revocations, open_intervals: absent } = s.offline;
+  const own = since || journaled + revocations > 0;
+
+  $('offline-section').hidden = !own && absent.length === 0;
+  draw('offline', [since, closes, journaled, revocations, absent], () => [
+    own && table(['This node', 'Window closes (UTC)', '#Journaled certificates', '#Journaled revocations'],
+      [[since ? state('warn', `offline since ${minute(since)} UTC`) : state('warn', 'merging its journal'),
+        closes ? minute(closes) : '–', journaled, revocations]]),
+    absent.length > 0 && table(['Absent node', 'Log complete until (UTC)', 'May issue offline until (UTC)'],
+      absent.map(one => [`${one.cluster} (node ${one.node})`, minute(one.from), minute(one.until)]))]);
 }
 
 // Has this node's cluster the newest list of that issuer?
@@ -388,6 +413,7 @@ function drawOne() {
       open.machine && ['Machine', open.machine],
       open.agent_name && ['Held by', `${open.agent_name} (${open.agent_uid})`],
       ['Issued', `${when(open.time)} UTC by ${crl?.issuer ?? open.issuer}, log index ${open.index}`],
+      open.offline && ['Issued offline', `${when(open.offline)} UTC, without a quorum`],
       ['Valid until', `${when(open.not_after)} UTC`],
       ['Proof', proved(open)],
       ['Serial', h('span', { class: 'code' }, open.serial)],
@@ -450,7 +476,7 @@ function take(s) {
   $('domain').textContent = s.trust_domain;
   $('all').hidden = false;
   $('door').hidden = true;
-  for (const part of [drawVerdict, drawMap, drawNodes, drawRates, drawCrls, drawEnds, drawOne, follow]) part(s);
+  for (const part of [drawVerdict, drawOffline, drawMap, drawNodes, drawRates, drawCrls, drawEnds, drawOne, follow]) part(s);
   tellLink();
 }
 

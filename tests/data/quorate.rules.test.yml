@@ -27,7 +27,7 @@ tests:
             exp_annotations:
               summary: "south is down"
               description: >-
-                Prometheus cannot scrape the node. Issuance continues only while a majority of the
+                Prometheus cannot scrape the node. The quorum lasts only while a majority of the
                 voters is up. Runbook: docs/runbooks/cluster-outage.md
 
   # No node has a leader. A healthy second trust domain does not mask the alert.
@@ -43,10 +43,10 @@ tests:
         exp_alerts:
           - exp_labels: {job: quorate, severity: critical}
             exp_annotations:
-              summary: "quorate: the CA has no quorum and issues no certificates"
+              summary: "quorate: the CA has no quorum"
               description: >-
-                No node has a leader. Existing certificates work until they expire. Runbook:
-                docs/runbooks/no-quorum.md
+                No node has a leader, so no CRL changes. Nodes issue only while an offline window is
+                open. Existing certificates work until they expire. Runbook: docs/runbooks/no-quorum.md
 
   # A CRL that was not renewed for three days fires before and after its expiry. A new
   # node without any CRL does not.
@@ -139,3 +139,71 @@ tests:
               description: >-
                 Revocations do not reach a removed node. "quorate status" names the node to stop.
                 Runbook: docs/runbooks/divergence-and-split-brain.md
+
+  # west is offline, and its window runs low. east is online, with a journal that it does not merge.
+  - interval: 1m
+    input_series:
+      - {series: 'quorate_offline{job="quorate", instance="west"}', values: 1x20}
+      - {series: 'quorate_offline{job="quorate", instance="east"}', values: 0x20}
+      - {series: 'quorate_offline_seconds{job="quorate", instance="west"}', values: 0+60x20}
+      - {series: 'quorate_offline_seconds{job="quorate", instance="east"}', values: 0x20}
+      - {series: 'quorate_offline_window_left_seconds{job="quorate", instance="west"}', values: 22200-60x20}
+      - {series: 'quorate_offline_window_left_seconds{job="quorate", instance="east"}', values: 0x20}
+      - {series: 'quorate_journal_certificates{job="quorate", instance="west"}', values: 9x20}
+      - {series: 'quorate_journal_revocations{job="quorate", instance="west"}', values: 0x20}
+      - {series: 'quorate_journal_certificates{job="quorate", instance="east"}', values: 2x20}
+      - {series: 'quorate_journal_revocations{job="quorate", instance="east"}', values: 1x20}
+      - {series: 'quorate_journal_failing{job="quorate", instance="west"}', values: 0x20}
+      - {series: 'quorate_journal_failing{job="quorate", instance="east"}', values: 0x9 1x10}
+      - {series: 'quorate_open_interval_seconds_max{job="quorate", instance="west"}', values: 600+60x20}
+      - {series: 'quorate_open_interval_seconds_max{job="quorate", instance="east"}', values: 600+60x20}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: QuorateOfflineWindowCloses}
+      - {eval_time: 5m, alertname: QuorateJournalFailing}
+      - {eval_time: 1m, alertname: QuorateOffline}
+      - {eval_time: 5m, alertname: QuorateJournalNotMerged}
+      - {eval_time: 5m, alertname: QuorateOpenInterval}
+      - eval_time: 20m
+        alertname: QuorateOfflineWindowCloses
+        exp_alerts:
+          - exp_labels: {job: quorate, instance: west, severity: critical}
+            exp_annotations:
+              summary: "west: 5h 50m 0s of the offline window is left"
+              description: >-
+                When it closes, the node stops issuing and new pods cannot start. Restore the quorum.
+                Runbook: docs/runbooks/no-quorum.md
+      - eval_time: 20m
+        alertname: QuorateJournalFailing
+        exp_alerts:
+          - exp_labels: {job: quorate, instance: east, severity: critical}
+            exp_annotations:
+              summary: "east could not log a journaled certificate or revocation"
+              description: >-
+                "quorate status" on that node says which, and why. Runbook: docs/runbooks/health-checks.md
+      - eval_time: 20m
+        alertname: QuorateOffline
+        exp_alerts:
+          - exp_labels: {job: quorate, instance: west, severity: warning}
+            exp_annotations:
+              summary: "west has been offline for 20m 0s"
+              description: >-
+                It has no quorum, and issues to the mesh until its offline window closes. Revocations
+                do not reach its CRLs. Runbook: docs/runbooks/no-quorum.md
+      - eval_time: 20m
+        alertname: QuorateJournalNotMerged
+        exp_alerts:
+          - exp_labels: {job: quorate, instance: east, severity: warning}
+            exp_annotations:
+              summary: "east has 3 journaled records that the log lacks"
+              description: >-
+                The node is no longer offline, but has not merged its journal, so its CRL is not updated.
+                Runbook: docs/runbooks/health-checks.md
+      - eval_time: 20m
+        alertname: QuorateOpenInterval
+        exp_alerts:
+          - exp_labels: {job: quorate, instance: east, severity: warning}
+            exp_annotations:
+              summary: "east: the log may lack 30m 0s of an absent node's certificates"
+              description: >-
+                That node may be issuing offline, also to revoked identities. "quorate status" names it.
+                Runbook: docs/runbooks/cluster-outage.md

@@ -147,6 +147,26 @@ same "no request left the node" "[\"$(at east)\"]" "$(jq -c '.[0]' "$T/asked")"
 check "nothing was complained of, but that the node is gone" \
 	file_holds "$T/asked" '.[1] | ., all(test("net::ERR_"))'
 
+# ---- Offline issuance -------------------------------------------------------------
+
+node_start east
+node_start west
+must "two nodes are back" node_wait east
+must "operators allow a window" q policy set --offline-window 72h --server "$(at east)"
+node_kill west
+must "east goes offline" wait_for 15 status_of east '.offline.since != null'
+must "and issues" get offline offline
+browser open about:blank >/dev/null
+browser size 1100 740 light >/dev/null
+browser open "$(link east)" >/dev/null
+check "that stands first" shows "east is issuing offline: no quorum"
+check "with the time, and the journal's count" browser until \
+	"/offline since 20.*\\t20.*\\t1\\t0/.test(document.querySelector('#offline').innerText)"
+check "and each absent node's open interval" browser until \
+	"document.querySelectorAll('#offline table + table tbody tr').length === 2"
+browser shot "$SHOTS/page-offline.png" >/dev/null
+must "east stops" node_stop east
+
 # ---- A split brain ----------------------------------------------------------------
 
 for n in east west; do

@@ -11,11 +11,13 @@
 #include "cli/term/terminal.h"
 #include "cli/session/view.h"
 #include "datadir/datadir.h"
+#include "json/json.h"
 
 #define LOOK "quorate member list"
 #define TRANSFER_MS 10000
 #define ASK_AGAIN 10 /* looks */
 #define LEAVE_MS 10000
+#define SIGNER_LEASE_S 3600 /* also with a shorter offline window */
 
 static const struct column rows[] = {
     {"NODE", "id", AS_IS},
@@ -154,13 +156,46 @@ static bool wait_left(struct session *s, uint64_t id)
 	return left;
 }
 
-static enum code print_removed(struct cli_args *a, uint64_t id, json_t *row,
-    uint64_t index, bool left, struct err *e)
+/* Until when an offline window lets that node sign once it is removed; empty:
+ * it has none.  Its signer counts from the last tree head. */
+static void signs_until(
+    struct session *s, const json_t *view, uint64_t id, char out[32])
 {
+	uint64_t window_s =
+	    output_number(json_object_get(view, "policy"), "offline_window_s");
+	json_t *status = NULL, *row;
+	size_t i;
+
+	out[0] = '\0';
+	if (window_s != 0)
+		time_text_s(
+		    out, clock_unix_ms() / 1000 + (window_s > SIGNER_LEASE_S
+							  ? window_s
+							  : SIGNER_LEASE_S));
+	/* A witness node signs nothing, and one that is cut off may know a
+	 * longer window.  The removal does not depend on this answer. */
+	if (session_get(s, "/v1/status", &status, NULL) != E_OK)
+		return;
+	json_array_foreach(json_object_get(status, "members"), i, row)
+	{
+		const char *known = output_string(row, "may_issue_until");
+
+		if (output_number(row, "id") == id &&
+		    (known[0] == '\0' || strcmp(known, out) > 0))
+			snprintf(out, 32, "%s", known);
+	}
+}
+
+static enum code print_removed(struct cli_args *a, const char *until,
+    json_t *row, uint64_t index, bool left, struct err *e)
+{
+	uint64_t id = output_number(row, "id");
+
 	if (a->form == FORM_JSON)
-		return output_pack(a, e, "{s:I, s:b, s:b, s:I}", "id",
+		return output_pack(a, e, "{s:I, s:b, s:b, s:I, s:s?}", "id",
 		    (json_int_t)id, "removed", 1, "left", left, "index",
-		    (json_int_t)index);
+		    (json_int_t)index, "may_sign_until",
+		    until[0] != '\0' ? until : NULL);
 	fprintf(a->out, "Node %llu of cluster %s is removed (log index %llu)",
 	    (unsigned long long)id, output_string(row, "cluster"),
 	    (unsigned long long)index);
@@ -171,6 +206,16 @@ static enum code print_removed(struct cli_args *a, uint64_t id, json_t *row,
 		fprintf(a->out,
 		    ", but still votes: keep it running until `" LOOK
 		    "` shows it as removed.\n");
+	if (until[0] != '\0') {
+		fputs("With the offline window, the node may sign certificates "
+		      "until ",
+		    a->out);
+		output_text(a->out, until);
+		fputs(",\nand they never reach the log. If it was cut off or "
+		      "compromised, find its issuers\nwith quorate issuer "
+		      "list, and run quorate issuer revoke NAME.\n",
+		    a->out);
+	}
 	fprintf(a->out, "A removed node ID cannot be reused. To add a new "
 			"node, run quorate token create.\n");
 	return E_OK;
@@ -180,6 +225,7 @@ static enum code run_remove(struct cli_args *a, struct err *e)
 {
 	struct session *s;
 	json_t *view, *row;
+	char until[32];
 	uint64_t id, index = 0;
 	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
 
@@ -187,13 +233,14 @@ static enum code run_remove(struct cli_args *a, struct err *e)
 	    (rc = view_member(view, a->operands[0], &row, e)) != E_OK)
 		return rc;
 	id = output_number(row, "id");
+	signs_until(s, view, id, until);
 	s->commands[0].kind = CA_ADMIN_SET_NODE;
 	if ((rc = left_without_node(a, s, id, e)) != E_OK ||
 	    (rc = node_from(&s->commands[0].u.set_node, row, e)) != E_OK ||
 	    (rc = session_submit(s, s->commands, 1, LOOK, &index, e)) != E_OK)
 		return rc;
 	forget_server(a, s, view, row, id);
-	return print_removed(a, id, row, index, wait_left(s, id), e);
+	return print_removed(a, until, row, index, wait_left(s, id), e);
 }
 
 /* ---- transfer ---- */

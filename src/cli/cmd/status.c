@@ -30,6 +30,23 @@ static const struct column summary[] = {
     {NULL, NULL, 0},
 };
 
+static const struct column offline[] = {
+    {"offline since", "since", AS_TIME},
+    {"window closes", "closes", AS_TIME},
+    {"journaled certificates", "journaled", AS_IS},
+    {"journaled revocations", "revocations", AS_IS},
+    {"journal size", "journal_bytes", AS_BYTES},
+    {NULL, NULL, 0},
+};
+
+static const struct column intervals[] = {
+    {"ABSENT NODE", "node", AS_IS},
+    {"CLUSTER", "cluster", AS_IS},
+    {"LOG COMPLETE UNTIL (UTC)", "from", AS_TIME},
+    {"MAY ISSUE OFFLINE UNTIL", "until", AS_TIME},
+    {NULL, NULL, 0},
+};
+
 static const struct column members[] = {
     {"NODE", "id", AS_IS},
     {"CLUSTER", "cluster", AS_IS},
@@ -117,6 +134,39 @@ static void print_ends(FILE *f, json_t *rows)
 	output_table(f, rows, ends);
 }
 
+static void print_offline(FILE *f, const json_t *o)
+{
+	const json_t *open = json_object_get(o, "open_intervals");
+
+	if (output_string(o, "since")[0] != '\0' ||
+	    output_number(o, "journal_bytes") > 0) {
+		fputc('\n', f);
+		output_fields(f, o, offline);
+	}
+	if (json_array_size(open) > 0) {
+		fputc('\n', f);
+		output_table(f, open, intervals);
+	}
+}
+
+static void advise_two_voters(FILE *f, const json_t *o)
+{
+	if (count_voters(json_object_get(o, "members")) != 2 ||
+	    output_number(json_object_get(o, "offline"), "window_s") != 0)
+		return;
+	fputs("\nThere are only two voters: the loss of either stops "
+	      "issuance. Add a witness\n"
+	      "node at a third site (quorate join --witness, or the "
+	      "chart's witness=true),\n"
+	      "or let nodes issue without a quorum: quorate policy set "
+	      "--offline-window 72h\n",
+	    f);
+	if (output_number(o, "level") < CA_LEVEL_1_1)
+		fputs("That needs feature level 7; see quorate upgrade "
+		      "status.\n",
+		    f);
+}
+
 static void print_status(FILE *f, const json_t *o)
 {
 	const json_t *alarms = json_object_get(o, "alarms");
@@ -130,6 +180,7 @@ static void print_status(FILE *f, const json_t *o)
 	}
 	fputc('\n', f);
 	output_table(f, json_object_get(o, "members"), members);
+	print_offline(f, json_object_get(o, "offline"));
 	if (json_array_size(json_object_get(o, "crls")) > 0) {
 		fputc('\n', f);
 		output_table(f, json_object_get(o, "crls"), crls);
@@ -145,12 +196,7 @@ static void print_status(FILE *f, const json_t *o)
 		output_text(f, s != NULL ? s : "");
 		fputc('\n', f);
 	}
-	if (count_voters(json_object_get(o, "members")) == 2)
-		fputs("\nThere are only two voters: the loss of either stops "
-		      "issuance. Add a witness\n"
-		      "node at a third site (quorate join --witness, or the "
-		      "chart's witness=true).\n",
-		    f);
+	advise_two_voters(f, o);
 }
 
 /* The last look, for what has come since. */

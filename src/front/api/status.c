@@ -1,5 +1,7 @@
 /* status.c -- how the node is: members and alarms for operators, the signed
  * tree head for anyone. */
+#include <string.h>
+
 #include <stdlib.h>
 
 #include "base/clock.h"
@@ -39,8 +41,33 @@ static json_t *time_or_null(uint64_t ms)
 	return ms == 0 ? json_null() : json_time_ms(ms);
 }
 
-static json_t *offline_json(const struct front_offline *f)
+/* A removed node's interval stays open for good, and is listed only while the
+ * node may still be issuing. */
+static json_t *open_intervals_json(const struct front_status *s)
 {
+	json_t *list = json_array();
+
+	for (size_t i = 0; i < s->members_n; i++) {
+		const struct front_member *m = &s->members[i];
+		json_t *o;
+
+		if (m->reachable || m->may_issue_until_ms == 0 ||
+		    (strcmp(m->state, "removed") == 0 &&
+			m->may_issue_until_ms < clock_unix_ms()))
+			continue;
+		o = json_object();
+		json_set(o, "node", json_u64(m->id));
+		json_set(o, "cluster", json_span(span_str(m->cluster)));
+		json_set(o, "from", json_time_ms(m->complete_ms));
+		json_set(o, "until", json_time_ms(m->may_issue_until_ms));
+		json_array_append_new(list, o);
+	}
+	return list;
+}
+
+static json_t *offline_json(const struct front_status *s)
+{
+	const struct front_offline *f = &s->offline;
 	json_t *o = json_object();
 
 	json_set(o, "window_s", json_u64(f->window_s));
@@ -49,6 +76,7 @@ static json_t *offline_json(const struct front_offline *f)
 	json_set(o, "journaled", json_u64(f->certificates));
 	json_set(o, "revocations", json_u64(f->revocations));
 	json_set(o, "journal_bytes", json_u64(f->journal_bytes));
+	json_set(o, "open_intervals", open_intervals_json(s));
 	return o;
 }
 
@@ -181,7 +209,7 @@ static json_t *status_json(const struct front_status *s)
 	json_set(o, "last_index", json_u64(s->last_index));
 	json_set(o, "role", json_span(span_str(s->role)));
 	json_set(o, "quorum", json_boolean(s->quorum));
-	json_set(o, "offline", offline_json(&s->offline));
+	json_set(o, "offline", offline_json(s));
 	json_set(o, "confined", json_boolean(s->confined));
 	json_set(o, "head", json_head(&s->head));
 	json_set(o, "issued", json_u64(s->issued));

@@ -1,4 +1,6 @@
 /* health.c -- health, readiness and metrics. */
+#include <string.h>
+
 #include "base/metrics.h"
 #include "front/core/service.h"
 
@@ -12,9 +14,21 @@ enum code health_live(struct exchange *x, struct err *e)
 enum code health_ready(struct exchange *x, struct err *e)
 {
 	const struct front_ops *ops = &x->front->ops;
+	const char *quorum = exchange_query(x, "quorum");
+	bool needs_quorum = quorum != NULL && strcmp(quorum, "true") == 0;
+	bool ready;
 
+	if (quorum != NULL && !needs_quorum && strcmp(quorum, "false") != 0)
+		return err_set(e, E_INVAL, "quorum must be true or false");
 	x->type = "text/plain";
-	if (ops->ready(ops->ctx, &x->out) != E_OK)
+	ready = ops->ready(ops->ctx, &x->out) == E_OK;
+	if (ready && needs_quorum && ops->stale(ops->ctx)) {
+		buf_add_str(&x->out,
+		    "this node is not in contact with a quorum "
+		    "(docs/runbooks/no-quorum.md)\n");
+		ready = false;
+	}
+	if (!ready)
 		x->status = 503;
 	else if (!buf_add_str(&x->out, "ready\n"))
 		return err_nomem(e);

@@ -1,9 +1,11 @@
 #include "node/core/node.h"
+#include "node/core/peers.h"
 #include "node/observe/offline_report.h"
 
 #include <stdio.h>
 
 #include "base/clock.h"
+#include "base/metrics.h"
 #include "json/json.h"
 
 #define RUNBOOK " (docs/runbooks/no-quorum.md)"
@@ -21,6 +23,52 @@ void offline_report(const struct node *n, struct front_offline *out)
 	out->revocations = offline_revocations(n);
 	out->certificates = offline_waiting(n) - out->revocations;
 	out->journal_bytes = journal_bytes(j);
+}
+
+static uint64_t seconds_between(uint64_t from_ms, uint64_t to_ms)
+{
+	return from_ms != 0 && to_ms > from_ms ? (to_ms - from_ms) / 1000 : 0;
+}
+
+static void interval_gauges(struct node *n, uint64_t now_ms)
+{
+	uint64_t count = 0, longest_s = 0;
+
+	for (size_t i = 0; n->view != NULL && i < n->view->nodes_n; i++) {
+		const struct ca_node *one = &n->view->nodes[i];
+		const struct peer *p = peers_find(n, one->id);
+		uint64_t age_s;
+
+		if (one->removed || p == NULL ||
+		    (p->heard_ms != 0 &&
+			clock_mono_ms() - p->heard_ms < NODE_SILENT_MS) ||
+		    ca_offline_until_ms(n->view, one->id) == 0)
+			continue;
+		count++;
+		age_s =
+		    seconds_between(ca_complete_ms(n->view, one->id), now_ms);
+		if (age_s > longest_s)
+			longest_s = age_s;
+	}
+	metric_set(M_open_intervals, count);
+	metric_set(M_open_interval_age, longest_s);
+}
+
+void offline_gauges(struct node *n)
+{
+	uint64_t now_ms = clock_unix_ms();
+	struct front_offline o;
+
+	offline_report(n, &o);
+	metric_set(M_offline, o.since_ms != 0);
+	metric_set(M_offline_age, seconds_between(o.since_ms, now_ms));
+	metric_set(M_offline_left, seconds_between(now_ms, o.closes_ms));
+	metric_set(M_journal_certificates, o.certificates);
+	metric_set(M_journal_revocations, o.revocations);
+	metric_set(M_journal_size, o.journal_bytes);
+	metric_set(M_journal_failing,
+	    n->offline.lost[0] != '\0' || n->offline.refused[0] != '\0');
+	interval_gauges(n, now_ms);
 }
 
 static bool tell_offline(const struct front_status *s, char *out, size_t size)

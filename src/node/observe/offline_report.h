@@ -7,6 +7,7 @@
 struct node;
 
 void offline_report(const struct node *n, struct front_offline *out);
+void offline_gauges(struct node *n);
 
 /* Writes alarm number `which`, if it is raised.  s has its offline part. */
 #define OFFLINE_ALARMS 3

@@ -284,10 +284,15 @@ static void voter_alarms(struct front_status *out)
 		    peers_among(out->removed_by, out->removed_by_n, m->id))
 			continue;
 		alarm(out,
-		    "node %llu (%s) is unreachable: %s issuance. Start it, "
-		    "or replace it (quorate member remove %llu)",
+		    "node %llu (%s) is unreachable: %s %s. Start it, "
+		    "or replace it (quorate member remove %llu)%s",
 		    (unsigned long long)m->id, m->cluster, stop,
-		    (unsigned long long)m->id);
+		    out->offline.window_s == 0 ? "issuance" : "the log",
+		    (unsigned long long)m->id,
+		    m->may_issue_until_ms == 0
+			? ""
+			: ". It may have issued offline, and once it is "
+			  "removed those certificates cannot be logged");
 	}
 }
 
