@@ -412,10 +412,11 @@ function drawOne() {
       open.pod_name && ['Pod', `${open.pod_name} (${open.pod_uid})`],
       open.machine && ['Machine', open.machine],
       open.agent_name && ['Held by', `${open.agent_name} (${open.agent_uid})`],
-      ['Issued', `${when(open.time)} UTC by ${crl?.issuer ?? open.issuer}, log index ${open.index}`],
+      ['Issued', `${when(open.time)} UTC by ${crl?.issuer ?? open.issuer}, ${open.index === null
+        ? 'not yet logged' : `log index ${open.index}`}`],
       open.offline && ['Issued offline', `${when(open.offline)} UTC, without a quorum`],
       ['Valid until', `${when(open.not_after)} UTC`],
-      ['Proof', proved(open)],
+      open.index !== null && ['Proof', proved(open)],
       ['Serial', h('span', { class: 'code' }, open.serial)],
       ['SHA-256', h('span', { class: 'code' }, open.sha256)],
     ].filter(Boolean).flatMap(([name, value]) => [h('dt', null, name), h('dd', null, value)].flat())),
@@ -424,7 +425,8 @@ function drawOne() {
 }
 
 // null: no signed head covers it yet.
-const proofOf = async cert => now.signed_index < cert.index ? null : (await ask(`/v1/proof?index=${cert.index}`)).json();
+const proofOf = async cert => cert.index === null || now.signed_index < cert.index ? null
+  : (await ask(`/v1/proof?index=${cert.index}`)).json();
 
 async function load(serial) {
   const before = open;

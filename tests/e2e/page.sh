@@ -165,6 +165,11 @@ check "with the time, and the journal's count" browser until \
 check "and each absent node's open interval" browser until \
 	"document.querySelectorAll('#offline table + table tbody tr').length === 2"
 browser shot "$SHOTS/page-offline.png" >/dev/null
+serial=$(q cert find shop/offline --server "$(at east)" -o json 2>/dev/null | jq -r '.[0].serial')
+browser until "document.querySelector('#what').focus() ?? true" >/dev/null
+browser keys "$serial"'\n' >/dev/null
+check "a journaled certificate is found by its serial" shows "not yet logged"
+check "and is marked" shows "UTC, without a quorum"
 must "east stops" node_stop east
 
 # ---- A split brain ----------------------------------------------------------------

@@ -164,6 +164,7 @@ static void signs_until(
 	uint64_t window_s =
 	    output_number(json_object_get(view, "policy"), "offline_window_s");
 	json_t *status = NULL, *row;
+	struct err why = {0};
 	size_t i;
 
 	out[0] = '\0';
@@ -174,7 +175,7 @@ static void signs_until(
 							  : SIGNER_LEASE_S));
 	/* A witness node signs nothing, and one that is cut off may know a
 	 * longer window.  The removal does not depend on this answer. */
-	if (session_get(s, "/v1/status", &status, NULL) != E_OK)
+	if (session_get(s, "/v1/status", &status, &why) != E_OK)
 		return;
 	json_array_foreach(json_object_get(status, "members"), i, row)
 	{
