@@ -126,7 +126,7 @@ expect 0 "promise 6: the bundle is still served" 'BEGIN CERTIFICATE' \
 	q bundle --server "$(at "$last")"
 expect 0 "status is still told" 'quorum +no' q status --server "$(at "$last")"
 expect 1 "a list that must be complete is not given" 'quorum|leader' \
-	q cert list --server "$(at "$last")"
+	q cert list --require-quorum --server "$(at "$last")"
 expect 1 "readyz says why" 'quorum|leader' node_ready "$last"
 alike "nothing was applied meanwhile" "$before" "$(applied "$last")"
 
