@@ -11,6 +11,16 @@
 struct auth_keys;
 enum code auth_keys_make(
     struct ca_view *view, struct auth_keys **out, struct err *e) MUST_CHECK;
+/* Keys of one cluster that the log does not have yet. */
+struct auth_unlogged {
+	uint64_t edition; /* changes with the rest; 0: there are none */
+	const char *cluster;
+	struct buf jwks;
+};
+/* Adds them to k, once, before k is used. */
+enum code auth_keys_add(struct auth_keys *k, const struct auth_unlogged *u,
+    struct err *e) MUST_CHECK;
+uint64_t auth_keys_edition(const struct auth_keys *k); /* of those; or 0 */
 void auth_keys_unref(struct auth_keys *k); /* frees k; NULL is fine */
 
 struct auth_identity {

@@ -4,6 +4,7 @@
 #include <openssl/err.h>
 
 #include "auth/internal.h"
+#include "auth/jwks.h"
 #include "base/log_event.h"
 #include "pki/pki.h"
 
@@ -11,6 +12,8 @@ struct auth_keys {
 	struct ca_view *view;
 	struct auth_key *rows;
 	size_t n;
+	struct jwks *unlogged; /* rows borrow from it */
+	uint64_t edition;
 };
 
 /* Apply refuses a key of two clusters; should one get through all the same, it
@@ -56,10 +59,11 @@ static const char *take_key(struct auth_keys *k, const struct ca_cluster *c,
 	return why;
 }
 
-static void take_cluster_keys(struct auth_keys *k, const struct ca_cluster *c)
+static void take_keys(struct auth_keys *k, const struct ca_cluster *c,
+    const struct ca_token_key *keys, size_t n)
 {
-	for (size_t i = 0; i < c->keys_n; i++) {
-		const char *why = take_key(k, c, &c->keys[i]);
+	for (size_t i = 0; i < n; i++) {
+		const char *why = take_key(k, c, &keys[i]);
 
 		if (why != NULL)
 			log_event(EV_token_key_unusable,
@@ -79,7 +83,7 @@ enum code auth_keys_make(
 		return err_nomem(e);
 	for (size_t i = 0; i < view->clusters_n; i++)
 		n += view->clusters[i].keys_n;
-	k->rows = calloc(n + 1, sizeof(*k->rows));
+	k->rows = calloc(n + CA_LIST_MAX, sizeof(*k->rows));
 	if (k->rows == NULL) {
 		free(k);
 		return err_nomem(e);
@@ -88,10 +92,40 @@ enum code auth_keys_make(
 	for (size_t i = 0; i < view->clusters_n; i++)
 		if (!view->clusters[i].removed &&
 		    ca_keys_hold(view, &view->clusters[i]))
-			take_cluster_keys(k, &view->clusters[i]);
+			take_keys(k, &view->clusters[i], view->clusters[i].keys,
+			    view->clusters[i].keys_n);
 	ERR_clear_error(); /* of keys that did not parse */
 	*out = k;
 	return E_OK;
+}
+
+enum code auth_keys_add(
+    struct auth_keys *k, const struct auth_unlogged *u, struct err *e)
+{
+	const struct ca_cluster *c;
+	struct ca_cluster loggable;
+	struct err skipped = {0};
+	enum code rc;
+
+	k->edition = u->edition;
+	if (u->edition == 0)
+		return E_OK;
+	c = ca_view_cluster(k->view, span_str(u->cluster));
+	if (c == NULL || c->removed || !c->keys_by_node)
+		return E_OK;
+	if ((rc = buf_check(&u->jwks, e)) != E_OK ||
+	    (rc = jwks_parse(buf_span(&u->jwks), &k->unlogged, e)) != E_OK)
+		return rc;
+	loggable = *c;
+	(void)jwks_select(k->unlogged, k->view->level, &loggable, &skipped);
+	take_keys(k, c, loggable.keys, loggable.keys_n);
+	ERR_clear_error();
+	return E_OK;
+}
+
+uint64_t auth_keys_edition(const struct auth_keys *k)
+{
+	return k->edition;
 }
 
 void auth_keys_unref(struct auth_keys *k)
@@ -101,6 +135,7 @@ void auth_keys_unref(struct auth_keys *k)
 	for (size_t i = 0; i < k->n; i++)
 		EVP_MD_CTX_free(k->rows[i].verifier);
 	free(k->rows);
+	jwks_free(k->unlogged);
 	ca_view_unref(k->view);
 	free(k);
 }

@@ -176,6 +176,8 @@ struct front_status {
 	size_t alarms_n;
 };
 
+struct auth_unlogged;
+
 struct ocsp_answer;
 struct front_ops {
 	void *ctx;
@@ -270,6 +272,10 @@ struct front_ops {
 	/* This node has not received the log for a while, so front_trust is not
 	 * told of what others commit.  Any thread. */
 	bool (*stale)(void *ctx);
+	/* The edition of the token keys that an offline node has from its own
+	 * API server; 0: none.  Unless out is NULL, it gets them.  Any thread;
+	 * may be NULL. */
+	uint64_t (*unlogged_keys)(void *ctx, struct auth_unlogged *out);
 	/* The newest that a majority signed; index 0: none yet.  Any thread. */
 	void (*signed_head)(void *ctx, struct ca_signed_head *out);
 	/* That, or a newer one that this node alone has signed: what it can be

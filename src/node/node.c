@@ -173,6 +173,7 @@ static enum code start_front(struct node *n, struct err *e)
 	    .ready = report_ready,
 	    .subscribed = publish_subscribed,
 	    .stale = is_stale,
+	    .unlogged_keys = token_keys_unlogged,
 	    .signed_head = heads_signed,
 	    .checkpoint = witnesses_checkpoint,
 	    .said_head = heads_said};

@@ -123,18 +123,43 @@ enum code caller_identify(
 	return rc;
 }
 
+static uint64_t unlogged_keys(
+    const struct front_ops *ops, struct auth_unlogged *out)
+{
+	return ops->unlogged_keys != NULL ? ops->unlogged_keys(ops->ctx, out)
+					  : 0;
+}
+
+/* NULL: memory is short. */
+static struct auth_keys *keys_of(const struct front_ops *ops, struct ca_view *v)
+{
+	struct auth_unlogged more = {0};
+	struct auth_keys *keys;
+	struct err err = {0};
+
+	if (auth_keys_make(v, &keys, &err) != E_OK)
+		return NULL;
+	(void)unlogged_keys(ops, &more);
+	if (auth_keys_add(keys, &more, &err) != E_OK) {
+		auth_keys_unref(keys);
+		keys = NULL;
+	}
+	buf_free(&more.jwks);
+	return keys;
+}
+
 const struct ca_view *grpc_view(struct grpc_thread *g)
 {
 	const struct front_ops *ops = &g->front->ops;
 	struct ca_view *v = ops->view(ops->ctx);
 	struct auth_keys *keys;
-	struct err err = {0};
 
-	if (v == g->view) {
+	if (v != NULL && v == g->view &&
+	    auth_keys_edition(g->keys) == unlogged_keys(ops, NULL)) {
 		ca_view_unref(v);
 		return g->view;
 	}
-	if (v == NULL || auth_keys_make(v, &keys, &err) != E_OK) {
+	if (v == NULL || (keys = keys_of(ops, v)) == NULL) {
 		ca_view_unref(v);
 		return NULL;
 	}

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "auth/auth.h"
 #include "auth/jwks.h"
 #include "base/clock.h"
 #include "base/log_event.h"
@@ -49,8 +50,32 @@ void token_keys_heard(void *ctx, struct span text)
 	old = t->newest;
 	t->newest = now;
 	t->unread[0] = '\0';
+	if (!span_eq(text, buf_span(&t->text))) {
+		buf_free(&t->text);
+		(void)!buf_add_span(&t->text, text); /* or at the next answer */
+		t->edition++;
+	}
 	pthread_mutex_unlock(&t->lock);
 	jwks_free(old);
+}
+
+uint64_t token_keys_unlogged(void *ctx, struct auth_unlogged *out)
+{
+	struct node *n = ctx;
+	struct token_keys *t = &n->token_keys;
+	uint64_t edition;
+
+	if (n->offline.since_ms == 0)
+		return 0;
+	pthread_mutex_lock(&t->lock);
+	edition = t->text.len > 0 ? t->edition : 0;
+	if (out != NULL) {
+		out->edition = edition;
+		out->cluster = n->datadir.config.cluster;
+		(void)!buf_add_span(&out->jwks, buf_span(&t->text));
+	}
+	pthread_mutex_unlock(&t->lock);
+	return edition;
 }
 
 static bool same_keys(const struct ca_cluster *a, const struct ca_cluster *b)
@@ -184,5 +209,6 @@ void token_keys_check(struct node *n)
 void token_keys_close(struct node *n)
 {
 	jwks_free(n->token_keys.newest);
+	buf_free(&n->token_keys.text);
 	pthread_mutex_destroy(&n->token_keys.lock);
 }

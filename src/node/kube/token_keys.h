@@ -8,11 +8,14 @@
 
 #include "base/buf.h"
 
+struct auth_unlogged;
 struct node;
 
 struct token_keys {
 	pthread_mutex_t lock;
 	struct jwks *newest; /* as the API server last said; under lock */
+	struct buf text;     /* of newest; under lock */
+	uint64_t edition;    /* counts its changes; under lock */
 	char unread[180];    /* why its last answer was useless; under lock */
 	/* The node loop's: */
 	bool asked; /* the log is to take them */
@@ -25,6 +28,9 @@ struct token_keys {
 void token_keys_heard(void *ctx, struct span jwks);
 /* Has the log's copy replaced if it differs, and sets the alarm. */
 void token_keys_check(struct node *n);
+/* Of front_ops: offline, the log cannot take new keys, so they count without
+ * it. */
+uint64_t token_keys_unlogged(void *ctx, struct auth_unlogged *out);
 void token_keys_close(struct node *n);
 
 #endif
