@@ -35,6 +35,9 @@ same "each CRL is the same bytes on three nodes" "root east west south" \
 says "the issuer's lists what is revoked" "^    west +number [0-9]+, [1-9]"
 says "a peer then refuses it" 'error [0-9]+ at 0 depth lookup: certificate revoked'
 says "the identity gets no new one, with the reason" 'is revoked .keyCompromise'
+same "the others log what south issued while cut off" "east west" \
+	"$(sed -n 's/^    \([a-z]*\) *logged at index [0-9]*, issued offline at 2.*/\1/p' "$T/demo" |
+		paste -sd' ')"
 says "each step held" 'All steps passed'
 check "nothing is left running" exits 1 pgrep -af "quorated --data $T/"
 finish

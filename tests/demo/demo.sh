@@ -305,6 +305,38 @@ say "The service-account token is still valid, but the identity gets no" \
 	"certificate until an operator lifts the block."
 
 # -----------------------------------------------------------------------------
+step "10. Cut south off, see it issue, and find the certificate after the heal"
+
+run quorate policy set --offline-window 72h
+wait_for 10 status_of south '.offline.window_s > 0' >/dev/null ||
+	die "south does not learn of the window"
+# A firewall rule would need root.
+preload_make cut || die "the library that cuts the link does not build"
+node_stop south || die "south does not stop cleanly"
+touch "$T/cut"
+say "south restarts with a library that blocks its peer connections while the" \
+	"file cut exists."
+LD_PRELOAD=$B/tests/cut.so CUT_FILE=$T/cut start south
+wait_for 20 status_of south '.offline.since != null' >/dev/null ||
+	die "south does not go offline"
+cp "$(token south shop till)" "$T/till.token" || die "no token"
+run quorate request --new-key till.key --token-file till.token --out till.pem \
+	--server "$(at south)"
+serial=$(serial_of "$T/till.pem")
+wait_for 10 leader east >/dev/null || die "east and west have no leader"
+refused 'no certificate in the log' quorate cert show "$serial" --server "$(at east)"
+say "south has synced the record to its journal. The others do not have it yet."
+run rm cut
+for n in east west; do
+	wait_for 30 fetch "$n" >/dev/null || die "$n does not get the certificate"
+	printf '    %-6s logged at index %s, issued offline at %s\n' "$n" \
+		"$(jq .index "$T/$n.json")" "$(jq -r .offline "$T/$n.json")"
+	file_holds "$T/$n.json" '.offline != null' >/dev/null ||
+		die "$n does not mark the certificate as issued offline"
+done
+say "south merged its journal into the log, with no further command."
+
+# -----------------------------------------------------------------------------
 printf '\n%sAll steps passed%s; %s.\n' "$bold" "$plain" \
 	"$(seconds $(($(now_ms) - began)))"
 
