@@ -38,6 +38,9 @@ lasts() { # hours
 serial() {
 	part tls.crt | openssl x509 -noout -serial
 }
+serial_is() { # serial
+	[ "$(serial)" = "$1" ]
+}
 is_newer_than() { # serial
 	is_filled && [ "$(serial)" != "$1" ]
 }
@@ -140,4 +143,20 @@ must "the node fills the Secret again" wait_for 20 is_newer_than "$before"
 before=$(serial)
 must "six hours pass" clock_set $((6 * 3600 + 10))
 check "the node renews the certificate, so that an outage finds it nearly new" wait_for 30 is_newer_than "$before"
+
+# ---- Without a quorum ----
+
+must "there is an offline window" q policy set --offline-window 72h
+must "east knows it" wait_for 10 status_of east '.offline.window_s > 0'
+for n in west south; do must "$n stops" node_stop $n; done
+must "east goes offline" wait_for 10 status_of east '.offline.since != null'
+before=$(serial)
+must "two days have passed" clock_set $((48 * 3600))
+check "the node renews the certificate offline" wait_for 30 is_newer_than "$before"
+check "it ends with the CRL, before its six days are over" fails_with 'will expire' lasts 143
+before=$(serial)
+must "half a day passes" clock_set $((60 * 3600))
+check "it is not renewed, since the next would last no longer" stays 7 serial_is "$before"
+node_start west
+check "with a quorum, it is" wait_for 40 is_newer_than "$before"
 finish
