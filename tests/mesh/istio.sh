@@ -27,6 +27,7 @@ must "two have our chart" typed "cluster=\$cluster"
 must "east runs its node" chart_runs east $NET.101
 must "west, too" chart_runs west $NET.102
 must "they become a trust domain" typed 'quorate init'
+must "with an offline window" typed offline-window
 must "south has a witness" typed witness=true
 must "and runs it" chart_runs south $NET.103
 must "which is taken in" typed 'approve south'

@@ -101,28 +101,6 @@ must "with its token" pod_token east istio-system ztunnel "$T/tokens/ztunnel"
 must "there is a pod beside it" pod_new east shop box
 must "and one elsewhere" eval "pod_new east shop far; k east DELETE \
 	'/api/v1/namespaces/shop/pods/far-pod?gracePeriodSeconds=0'"
-agent_asks() { # account: its answer's status
-	openssl req -new -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj / \
-		-keyout "$T/agent.key" -addext "subjectAltName=URI:$(identity shop "$1")" \
-		-out "$T/agent.csr" 2>/dev/null &&
-		python3 - "$T/agent.csr" "$(identity shop "$1")" >"$T/agent.grpc" <<'P' &&
-import sys
-def field(number, data):  # protobuf, length-delimited
-    n, size = len(data), b""
-    while n > 127:
-        size, n = size + bytes([n & 127 | 128]), n >> 7
-    return bytes([number << 3 | 2]) + size + bytes([n]) + data
-text = field(3, sys.argv[2].encode())  # of google.protobuf.Value
-entry = field(1, b"ImpersonatedIdentity") + field(2, text)
-message = field(1, open(sys.argv[1], "rb").read()) + field(4, field(1, entry))
-sys.stdout.buffer.write(b"\0" + len(message).to_bytes(4, "big") + message)
-P
-		curl -sS --http2 --noproxy '*' --cacert "$T/admin/root.pem" --data-binary "@$T/agent.grpc" \
-			-H 'content-type: application/grpc' -H 'te: trailers' -v \
-			-H "authorization: Bearer $(cat "$T/tokens/ztunnel")" -o "$T/agent.answer" \
-			"https://${ADDR[east]}:8443/istio.v1.auth.IstioCertificateService/CreateCertificate" 2>&1 |
-		grep -i 'grpc-'
-}
 expect 0 "it has the pod's certificate" 'grpc-status: 0' agent_asks box
 expect 0 "the log knows the pod, and who asked" 'box-pod' \
 	q cert find "$(identity shop box)" -o json

@@ -22,6 +22,7 @@ till=$NET.121 cart=$NET.122 bag=$NET.123 # till runs in the primary, the others 
 
 must "a reader has the charts and images" remote_reader_new
 remote_nodes_new
+must "they get an offline window" typed offline-window
 must "a third cluster starts" cluster_new south
 must "it gets a witness node" typed_shared witness=true
 must "which runs" chart_runs south "$NET.103"
@@ -30,29 +31,11 @@ remote_mesh_new
 
 # ---- Workloads ----
 
-shop_with_cart() { # cluster
-	shop_new "$1" && kubectl --context "$1" --namespace shop create -f - <<END
-apiVersion: v1
-kind: Service
-metadata: {name: cart}
-spec: {selector: {app: cart}, ports: [{name: http, port: 8000}]}
-END
-}
-till_asks_cart() {
-	local service
-	service=$(kubectl --context primary --namespace shop get service cart -o 'jsonpath={.spec.clusterIP}') &&
-		ip netns exec "pod-$till" setpriv --reuid 1000 --regid 1000 --clear-groups \
-			curl -sS --fail-with-body --max-time 5 --resolve "cart.shop:8000:$service" http://cart.shop:8000/
-}
 envoy_admin() { # address path
 	ip netns exec "pod-$1" curl -sS --fail "http://127.0.0.1:15000/$2"
 }
 carried() { # gateway's address, service: it has passed connections through by their SNI
 	envoy_admin "$1" clusters | grep -E "^outbound_\.8000_\._\.$2\.shop\..*::cx_total::[1-9]"
-}
-issued_by() { # identity cluster: all of its certificates are from that cluster's node
-	q cert find "$1" -o json | holds --argjson list "$(q issuer list -o json)" --arg c "$2" \
-		'length > 0 and all(.[]; .issuer | IN($list.issuers[] | select(.name == $c).key_id))'
 }
 
 for c in primary remote; do must "$c has a namespace with injection" shop_with_cart $c; done

@@ -47,10 +47,10 @@ typed_shared() { # text [what sed changes in it]
 	TUTORIAL=$MULTI_PRIMARY typed "$1" "s/in east west/in primary/;${2-}"
 }
 
-remote_nodes_new() {
+remote_nodes_new() { # [what sed changes in the commands of helm]
 	must "the cluster primary starts" cluster_new primary
 	must "the cluster remote starts" cluster_new remote
-	must "both get the chart" typed cluster=primary
+	must "both get the chart" typed cluster=primary "${1-}"
 	must "the primary's node runs" chart_runs primary "$NET.101"
 	must "the remote's node runs" chart_runs remote "$NET.102"
 	must "they form a trust domain" typed 'quorate init'
@@ -88,4 +88,25 @@ remote_mesh_new() {
 remote_workload() { # cluster account address
 	# shellcheck disable=SC2046 # words
 	workload "$1" "$2" "$2" sidecar "$3" $(hosts_of "$1")
+}
+
+shop_with_cart() { # cluster
+	shop_new "$1" && kubectl --context "$1" --namespace shop create -f - <<END
+apiVersion: v1
+kind: Service
+metadata: {name: cart}
+spec: {selector: {app: cart}, ports: [{name: http, port: 8000}]}
+END
+}
+
+till_asks_cart() {
+	local service
+	service=$(kubectl --context primary --namespace shop get service cart -o 'jsonpath={.spec.clusterIP}') &&
+		ip netns exec "pod-${ADDR[till]}" setpriv --reuid 1000 --regid 1000 --clear-groups \
+			curl -sS --fail-with-body --max-time 5 --resolve "cart.shop:8000:$service" http://cart.shop:8000/
+}
+
+issued_by() { # identity cluster: all of its certificates are from that cluster's node
+	q cert find "$1" -o json | holds --argjson list "$(q issuer list -o json)" --arg c "$2" \
+		'length > 0 and all(.[]; .issuer | IN($list.issuers[] | select(.name == $c).key_id))'
 }
