@@ -106,6 +106,7 @@ till_asks_cart() {
 			curl -sS --fail-with-body --max-time 5 --resolve "cart.shop:8000:$service" http://cart.shop:8000/
 }
 
+# shellcheck disable=SC2016 # variables of jq
 issued_by() { # identity cluster: all of its certificates are from that cluster's node
 	q cert find "$1" -o json | holds --argjson list "$(q issuer list -o json)" --arg c "$2" \
 		'length > 0 and all(.[]; .issuer | IN($list.issuers[] | select(.name == $c).key_id))'
