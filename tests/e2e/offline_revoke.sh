@@ -211,4 +211,16 @@ check "the second administrator signs" q sign "$order" --yes --identity "$T/bob"
 check "and it is journaled everywhere" json_of \
 	'.logged == false and (.nodes | length == 3 and all(.in_force))' submit "$order"
 expect 1 "so nothing is issued" 'blocked|revoked' issue none west shop two
+
+# ---- A journal of several pages ----
+
+must "west issues many" quorate-load --server "${ADDR[west]}:8443" --root "$T/admin/root.pem" \
+	--token "$(token east bulk one)" --count 2100
+q cert find bulk/one --all --server "$(at west)" -o json >"$T/all" 2>/dev/null
+check "cert find --all lists each once" file_holds "$T/all" \
+	'length == 2100 and (map(.serial) | unique | length) == 2100'
+for limit in 100 1000; do
+	alike "--limit $limit lists the newest" "$(jq -c ".[-$limit:] | map(.serial)" "$T/all")" \
+		"$(q cert list --limit $limit --server "$(at west)" -o json 2>/dev/null | jq -c 'map(.serial)')"
+done
 finish
