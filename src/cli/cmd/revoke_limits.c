@@ -11,10 +11,16 @@ enum code revoke_check_pod(struct session *s, struct span uid, struct err *e)
 	const json_t *cert, *shared = NULL;
 	json_t *certs;
 	size_t i;
-	enum code rc = certs_of_pod(s, uid, &certs, e);
+	struct err why = {0};
 
-	if (rc != E_OK)
-		return rc;
+	/* A failed read must not keep a revocation from being sent. */
+	if (certs_of_pod(s, uid, &certs, &why) != E_OK) {
+		err_set(&s->doubt, why.code,
+		    "warning: it is not known whether other pods share this "
+		    "pod's certificate: %s",
+		    why.text);
+		return E_OK;
+	}
 	json_array_foreach(certs, i, cert)
 	{
 		if (json_is_true(json_object_get(cert, "shared")) &&
