@@ -391,7 +391,7 @@ struct listing {
 	json_t *rows;
 	const struct ca_trust_entry *t;
 	uint64_t revoked;
-	json_t *by; /* who signed it */
+	json_t *by;                /* who signed it */
 	uint64_t offline_ms, node; /* of a revocation that a node journaled */
 };
 
@@ -485,11 +485,11 @@ static void list_envelope(
 			buf_add_str(&a.what, ", with --force");
 		if (env->commands[i].kind == CA_ADMIN_REVOKE &&
 		    env->commands_n == 1 && l->revoked != ACTS_UNCOUNTED)
-			buf_printf(&a.what,
-			    ": %llu certificate%s revoked %s",
+			buf_printf(&a.what, ": %llu certificate%s revoked %s",
 			    (unsigned long long)l->revoked,
 			    l->revoked == 1 ? "" : "s",
-			    l->offline_ms != 0 ? "at the merge" : "immediately");
+			    l->offline_ms != 0 ? "at the merge"
+					       : "immediately");
 		if (l->offline_ms != 0)
 			add_offline(&a, l);
 		add_row(l, &a);

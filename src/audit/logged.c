@@ -161,7 +161,8 @@ static bool revoked_at_merge(
 	       revoked.revoked_s == r->time_ms / 1000;
 }
 
-/* What a node journaled without a quorum, and the merge brought into the log. */
+/* What a node journaled without a quorum, and the merge brought into the log.
+ */
 static void tell_offline(struct audit_event *ev, const struct ca *ca,
     const struct ca_record *r, const struct ca_entry *en)
 {

@@ -40,7 +40,8 @@ static enum code print_blocks(
 	{
 		if (a->form == FORM_TABLE)
 			json_object_set_new(row, "state",
-			    json_string(i < logged ? "logged" : "not yet logged"));
+			    json_string(
+				i < logged ? "logged" : "not yet logged"));
 	}
 	return output_list(a, blocks,
 	    json_array_size(blocks) > logged ? journal_rows : rows,

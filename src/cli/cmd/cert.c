@@ -140,7 +140,7 @@ struct page {
 	struct ca_select select;
 	struct buf identity;
 	struct span machine, pod, pod_uid; /* empty: any */
-	bool back; /* the newest first */
+	bool back;                         /* the newest first */
 	bool revocable;
 	uint64_t at, limit;
 };
@@ -260,7 +260,8 @@ enum code certs_of_pod(
 	/* A node of 1.0 ignores pod_uid, and would list the whole log. */
 	while (rc == E_OK && more) {
 		rc = get_page(s, &p, &more, *out, e);
-		if (json_array_size(*out) > 0 && json_object_get(json_array_get(*out, 0), "shared") == NULL)
+		if (json_array_size(*out) > 0 &&
+		    json_object_get(json_array_get(*out, 0), "shared") == NULL)
 			return json_array_clear(*out) == 0 ? rc : err_nomem(e);
 	}
 	p.limit = UINT64_MAX;

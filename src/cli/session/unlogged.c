@@ -30,7 +30,8 @@ static enum code get_page(struct session *s, struct span filter, uint64_t most,
 		rc = client_get_json(s->client, (const char *)path.p, &o, e);
 	if (rc == E_OK &&
 	    json_array_extend(all, json_object_get(o, "certs")) != 0)
-		rc = err_set(e, E_INTERNAL, "%s returned no list of certificates",
+		rc = err_set(e, E_INTERNAL,
+		    "%s returned no list of certificates",
 		    client_answered(s->client));
 	next = output_number(o, "next");
 	*at = next > *at ? next : 0;

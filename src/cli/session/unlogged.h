@@ -1,5 +1,5 @@
-/* unlogged.h -- Reads what the node of a local session has journaled and not yet
- * logged.  With a quorum, or from a node without a journal, the lists are
+/* unlogged.h -- Reads what the node of a local session has journaled and not
+ * yet logged.  With a quorum, or from a node without a journal, the lists are
  * empty. */
 #ifndef QUORATE_CLI_UNLOGGED_H
 #define QUORATE_CLI_UNLOGGED_H

@@ -1,4 +1,5 @@
-/* certs.c -- certificates in the log or in the journal: a list, and one in full. */
+/* certs.c -- certificates in the log or in the journal: a list, and one in
+ * full. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -69,7 +70,8 @@ static json_t *cert_json(const struct ca *ca, const struct ca_view *v,
 /* It has no log index yet, and only the log can revoke it. */
 static json_t *unmerged_json(const struct ca_view *v, const struct ca_issue *i)
 {
-	json_t *o = json_issue(&(struct ca_record){.time_ms = i->offline_ms}, i);
+	json_t *o =
+	    json_issue(&(struct ca_record){.time_ms = i->offline_ms}, i);
 
 	json_set(o, "index", json_null());
 	json_set(o, "sha256", sha256_json(v, i));
@@ -337,8 +339,8 @@ enum code certs_unmerged(struct exchange *x, struct err *e)
 		rc = skip_older(&l, x->front, &u, e);
 	while (rc == E_OK && json_array_size(l.certs) < l.limit &&
 	       (rc = next_unmerged(&l, x->front, &u, e)) == E_OK)
-		if (json_array_append_new(
-			l.certs, unmerged_json(x->view, &u.entry->u.issue)) != 0)
+		if (json_array_append_new(l.certs,
+			unmerged_json(x->view, &u.entry->u.issue)) != 0)
 			rc = err_nomem(e);
 	o = json_object();
 	json_set(o, "certs", l.certs);

@@ -17,8 +17,8 @@ static enum code decode(struct unmerged *u, struct err *e)
 	return wire_entry_decode(buf_span(&u->raw), u->entry, &u->mem, e);
 }
 
-enum code unmerged_next(struct unmerged *u, const struct front *f,
-    enum ca_kind kind, struct err *e)
+enum code unmerged_next(
+    struct unmerged *u, const struct front *f, enum ca_kind kind, struct err *e)
 {
 	enum code rc;
 
