@@ -86,6 +86,17 @@ done
 check "certificates are issued online again" from west online online
 same "and not marked as offline" "1 0" "$(listed east online)"
 
+# ---- Many at once, through a cut and a heal ----
+
+must "clients keep asking both" load_start east "${ADDR[east]}:8443,${ADDR[west]}:8443"
+must "they are cut apart" cut_apart
+must "and journal hundreds" wait_for 30 status_of west '.offline.journaled > 200'
+rm cut
+must "the clients go on during the merge" wait_for 40 status_of west '.offline.since == null'
+node_stop load
+must "both merge" wait_for 60 eval 'is_merged east && is_merged west'
+books_compare east west
+
 # ---- Revocation on the side with a quorum ----
 
 must "a third node joins" node_join south

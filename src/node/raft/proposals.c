@@ -108,6 +108,7 @@ static struct proposal *proposal_new(const struct proposal *like)
 static void proposal_free(struct proposal *p)
 {
 	buf_free(&p->memory);
+	buf_free(&p->signature);
 	buf_free(&p->entry);
 	free(p);
 }
@@ -577,6 +578,15 @@ enum code proposals_propose_for(struct node *n, struct buf *entry,
 
 /* ---- The signer ---- */
 
+static enum code to_journal(struct node *n, struct proposal *p, struct err *e)
+{
+	/* The signer's next answer takes the place of this one. */
+	if (!buf_add_span(&p->signature, p->issue->signature))
+		return err_nomem(e);
+	p->issue->signature = buf_span(&p->signature);
+	return offline_append(n, p->issue, &p->memory, buf_span(&p->entry), e);
+}
+
 static void on_signed(
     struct node *n, struct proposal *p, const struct signer_answer *a)
 {
@@ -593,9 +603,7 @@ static void on_signed(
 	signer_complete(p->issue, a);
 	rc = wire_issue_encode(&p->entry, clock_unix_ms(), n->id, p->issue, &e);
 	if (rc == E_OK)
-		rc = p->offline ? offline_append(n, p->issue, &p->memory,
-				      buf_span(&p->entry), &e)
-				: own_clock_check(n, &e);
+		rc = p->offline ? to_journal(n, p, &e) : own_clock_check(n, &e);
 	if (rc != E_OK) {
 		fail(n, p, rc, e.text);
 		return;

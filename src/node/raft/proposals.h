@@ -40,6 +40,7 @@ struct proposal {
 	bool offline;           /* it goes to the journal, not to raft */
 	struct buf memory; /* what operators signed, or the journal's record */
 	const struct ca_entry *unsigned_entry; /* or the asker's */
+	struct buf signature; /* offline: what issue borrows until the sync */
 	struct buf entry;
 	uint8_t hash[SHA256_LEN]; /* of entry */
 	front_issue_done *issued;
