@@ -171,6 +171,24 @@ struct heard {
 	struct err err;
 };
 
+static bool chain_holds(const struct api_cert *a, const struct ca_view *v);
+
+/* Another node may answer with a certificate that it made for us long ago. */
+static bool is_better(const struct node *n, struct span chain)
+{
+	const struct api_cert *a = n->api_cert;
+	BIO *in = BIO_new_mem_buf(chain.p, (int)chain.len);
+	X509 *leaf =
+	    in == NULL ? NULL : PEM_read_bio_X509(in, NULL, NULL, NULL);
+	uint64_t end_s = leaf == NULL ? 0 : unix_of(X509_get0_notAfter(leaf));
+
+	X509_free(leaf);
+	BIO_free(in);
+	ERR_clear_error();
+	return end_s > a->not_after_s ||
+	       (end_s > clock_unix_ms() / 1000 && !chain_holds(a, n->view));
+}
+
 static void heard_run(struct node *n, struct task *t)
 {
 	struct heard *h = (struct heard *)(void *)t;
@@ -179,7 +197,8 @@ static void heard_run(struct node *n, struct task *t)
 	pthread_join(a->thread, NULL);
 	a->thread_runs = false;
 	a->asking = false;
-	if (h->rc == E_OK && h->answer.api_cert.len > 0)
+	if (h->rc == E_OK && h->answer.api_cert.len > 0 &&
+	    is_better(n, buf_span(&h->answer.api_cert)))
 		keep(n, buf_span(&h->answer.api_cert));
 	else if (h->rc != E_OK)
 		log_event(EV_api_certificate_waits, "code=%s why=\"%s\"",
