@@ -216,7 +216,9 @@ static enum code run_set(struct cli_args *a, struct err *e)
 	if (cli_flag(a, "--dry-run"))
 		return dry_run(a, s->commands, 1, e);
 	rc = session_submit(s, s->commands, 1, LOOK, NULL, e);
-	return rc == E_OK ? show(a, s, e) : rc;
+	if (rc == E_OK && (rc = show(a, s, e)) != E_OK)
+		err_wrap(e, rc, "the policy is changed, but cannot be shown");
+	return rc;
 }
 
 const struct cli_command cli_policy[] = {
