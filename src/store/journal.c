@@ -37,7 +37,7 @@ struct place {
 struct journal {
 	char path[PATH_MAX];
 	bool damaged;
-	bool named; /* the file's name is durable */
+	bool named;            /* the file's name is durable */
 	uint64_t size, synced; /* bytes of the file */
 	struct buf batch;
 	size_t batch_n;       /* its places follow the synced ones */

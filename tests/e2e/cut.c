@@ -1,5 +1,5 @@
-/* A partition for preloading: while the file CUT_FILE exists, connections of the
- * peer ports fail, old and new.  Each dial is noted on standard error. */
+/* A partition for preloading: while the file CUT_FILE exists, connections of
+ * the peer ports fail, old and new.  Each dial is noted on standard error. */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <stdbool.h>
@@ -39,7 +39,8 @@ ssize_t sendmsg(int fd, const struct msghdr *m, int flags)
 
 ssize_t recv(int fd, void *to, size_t len, int flags)
 {
-	return is_cut(fd) ? -1 : syscall(SYS_recvfrom, fd, to, len, flags, 0, 0);
+	return is_cut(fd) ? -1
+			  : syscall(SYS_recvfrom, fd, to, len, flags, 0, 0);
 }
 
 int connect(int fd, __CONST_SOCKADDR_ARG aim, socklen_t len)

@@ -124,7 +124,7 @@ struct node {
 	struct verifier *verifier;
 	struct trace *trace; /* NULL: nobody asked for one */
 	struct token_keys token_keys;
-	struct kube *kube; /* NULL: the node stands in no cluster */
+	struct kube *kube;       /* NULL: the node stands in no cluster */
 	struct remotes *remotes; /* NULL: it reads no other cluster */
 	/* NULL: not started yet.  Any thread may ask how far it is. */
 	struct publisher *_Atomic publisher;
