@@ -7,6 +7,7 @@ set -u
 . "$(dirname "$0")/../lib.sh"
 world_new
 cd "$T" || exit 1
+must "a clock that the test sets" clock_make
 
 said() { # argument of quorate...
 	q "$@" 2>&1
@@ -106,6 +107,18 @@ agrees() {
 	audited ".nodes == $(stated)"
 }
 check "it shows each node's record to be as complete as the nodes say" wait_for 15 agrees
+
+must "west stops again" node_stop west
+must "east is offline" wait_for 15 status_of east '.offline.since != null'
+must "its clock is two hours ahead" clock_set 7200
+must "while it issues" wait_for 15 from east ahead
+node_kill east
+must "the clock is put right" clock_set 0
+node_start east
+node_start west
+check "that record is flagged after the merge" wait_for 30 \
+	audited '.late == 3 and (.implausible | map([.node, .why])) == [[1, "future"]]'
+expect 0 "also in the text" "^[0-9]+ +1 +$minute +$minute +future" verified
 
 must "a third node joins" node_join south
 must "and signs a CRL" wait_for 20 status_of east '.members[2].complete_until != null'
