@@ -97,7 +97,7 @@ static enum code next_row(const struct ca *ca, uint8_t key[LATE_KEY_LEN],
 enum code cover_prune(struct ca *ca, uint64_t horizon_ms, struct err *e)
 {
 	uint8_t key[LATE_KEY_LEN] = {0};
-	struct late_row row;
+	struct late_row row = {0};
 	enum code rc = E_OK;
 
 	if (ca->meta.level < CA_LEVEL_1_1)
@@ -219,7 +219,7 @@ static enum code by_selection(const struct ca *ca, const struct ca_view *v,
     enum ca_reason *reason, struct err *e)
 {
 	uint8_t key[LATE_KEY_LEN] = {SELECTED};
-	struct late_row row;
+	struct late_row row = {0};
 	enum code rc;
 
 	while (
