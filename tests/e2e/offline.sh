@@ -88,9 +88,9 @@ same "and not marked as offline" "1 0" "$(listed east online)"
 
 # ---- Many at once, through a cut and a heal ----
 
-must "clients keep asking both" load_start east "${ADDR[east]}:8443,${ADDR[west]}:8443"
-must "they are cut apart" cut_apart
-must "and journal hundreds" wait_for 30 status_of west '.offline.journaled > 200'
+must "clients keep asking west" load_start east "${ADDR[west]}:8443"
+must "the nodes are cut apart" cut_apart
+must "and west journals hundreds" wait_for 30 status_of west '.offline.journaled > 200'
 rm cut
 must "the clients go on during the merge" wait_for 40 status_of west '.offline.since == null'
 node_stop load
@@ -108,7 +108,10 @@ unset 'TIED[-1]' 'TIED[-1]'
 must "and comes back cut off" wait_for 15 is_offline west
 before=$(complete_until west)
 must "west issues to a workload" from west early gone
+# Stopped, or the command would take the revocation to west's API port too.
+kill -STOP "${PID[west]}"
 must "which the others revoke" exits 4 q revoke shop/gone --server "$(at east)"
+kill -CONT "${PID[west]}"
 must "west does not know, and issues again" from west late gone
 must "it also issues to another" from west kept kept
 same "west's record is not stated to be complete meanwhile" "$before" "$(complete_until west)"
