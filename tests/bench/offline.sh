@@ -82,6 +82,7 @@ figure_offline() {
 	preload_make cut || exit 1
 	TIED+=(env "LD_PRELOAD=$B/tests/cut.so" "CUT_FILE=$T/cut")
 	domain_new east 2>/dev/null && cluster_keys east >/dev/null || exit 1
+	# shellcheck disable=SC2034 # load reads it
 	tok=$(token east shop cart)
 	single=$(offline_rate east)
 	node_join west 2>/dev/null || exit 1
