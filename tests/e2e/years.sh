@@ -1,14 +1,17 @@
 #!/bin/bash
 # Years pass for three nodes, in steps of two days: issuers take turns, CRLs and
 # API certificates are renewed, one node a year is replaced, the root rotates, and
-# once all disks are lost.  Nobody does anything else.  All processes share one
-# clock.  $YEARS: how many (2); about 80 s each.
+# once all disks are lost.  The last year has an offline window, and two outages.
+# Nobody does anything else.  All processes share one clock.
+# $YEARS: how many (2); about 80 s each.
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../lib.sh"
 world_new
 YEARS=${YEARS:-2} STEP_S=$((2 * 86400)) PASSED_S=0 PAUSE_MS=0 LONGEST_MS=0 ISSUED=0
 must "a clock that can be set" clock_make
+must "a partition can be made" preload_make cut
+TIED+=(env "LD_PRELOAD=$B/tests/cut.so $LD_PRELOAD" "CUT_FILE=$T/cut")
 must "a trust domain in east" domain_new east
 for n in west south; do must "$n joins" node_join "$n"; done
 must "east's tokens are taken" cluster_keys east
@@ -32,6 +35,82 @@ judged_by() { # node other
 # work all the same: no CRL is three days old when the clock goes on.
 crls_renewed() {
 	[ "$(metric west crl_age_seconds_max)" -lt $((3 * 86400)) ]
+}
+
+# ---- Outages ----------------------------------------------------------------------
+
+OUTAGE_DAYS=8 DELIVERED=()
+
+days_pass() { # days
+	PASSED_S=$((PASSED_S + $1 * 86400))
+	clock_set "$PASSED_S"
+}
+
+all_nodes() { # jq-expression: it holds of each node's status
+	local n
+	for n in east west south; do status_of "$n" "$1" || return; done
+}
+
+# The window counts from a node's last CRL.
+crls_fresh() {
+	[ "$(metric west crl_age_seconds_max)" -lt 7200 ]
+}
+
+cut_apart() {
+	wait_for 20 crls_fresh && wait_for 20 all_nodes '.quorum and .applied == .commit' &&
+		touch "$T/cut" && wait_for 20 all_nodes '.offline.since != null'
+}
+
+heal() {
+	rm "$T/cut" && wait_for 60 all_nodes '.quorum and .offline.since == null and .offline.journal_bytes == 0'
+}
+
+# Each leaf is judged with the CRLs that another cluster has had since the cut.
+all_issue_offline() {
+	local n
+	for n in east west south; do
+		wait_for 20 issues "$n" && judged_by "$n" west && judged_by "$n" south || return
+		DELIVERED+=("$(jq -r .serial "$T/said-$n")")
+	done
+}
+
+logs_have_them() {
+	local n
+	for n in east west south; do
+		same "$n's log has each of the ${#DELIVERED[@]} offline certificates once, and no other" \
+			"$(printf '%s\n' "${DELIVERED[@]}" | sort)" \
+			"$(q cert list --all --since "${OUTAGE_DAYS}d" --server "$(at "$n")" -o json |
+				jq -r '.[] | select(.offline != null and .profile == "workload") | .serial' | sort)"
+	done
+}
+
+refuses() { # node
+	! issues "$1" 2>"$T/refusal" && grep 'offline window has closed' "$T/refusal" "$T/said-$1"
+}
+
+outages() {
+	local day n
+	must "operators allow four days without a quorum" q policy set --offline-window 4d
+	must "all nodes know it" wait_for 20 all_nodes '.offline.window_s == 4 * 86400'
+	must "they are cut apart" cut_apart
+	for day in 1 2 3; do
+		days_pass 1
+		must "day $day of the outage: each issues, and others take that" all_issue_offline
+	done
+	must "it ends, and all merge" heal
+	logs_have_them
+
+	must "they are cut apart again" cut_apart
+	days_pass 3
+	must "the window has begun anew: each issues after three more days" all_issue_offline
+	days_pass 2
+	for n in east west south; do
+		check "after five days, $n says that its window has closed" wait_for 20 refuses "$n"
+		check "and is not ready" wait_for 5 not node_ready "$n"
+	done
+	must "that outage ends too" heal
+	logs_have_them
+	must "CRLs are renewed" wait_for 20 crls_renewed
 }
 
 # ---- What people do ---------------------------------------------------------------
@@ -71,7 +150,9 @@ once() { # year: what was not done in it yet
 
 people() { # year day
 	local turn=(west south east)
-	if [ $(($1 % 8)) = 0 ] && [ "$2" -ge 60 ] && [ "$2" -lt 180 ] && [ "$ROOT_STEP" -lt 3 ]; then
+	if [ "$1" = $((YEARS - 1)) ] && [ "$2" -ge 20 ] && once outages; then
+		outages
+	elif [ $(($1 % 8)) = 0 ] && [ "$2" -ge 60 ] && [ "$2" -lt 180 ] && [ "$ROOT_STEP" -lt 3 ]; then
 		ROOT_STEP=$((ROOT_STEP + 1))
 		must "year $1, day $2: step $ROOT_STEP to the next root" rotate
 	elif [ "$2" -ge 180 ] && once "replaced $1"; then
@@ -115,7 +196,7 @@ while [ "$PASSED_S" -lt $((YEARS * 365 * 86400)) ]; do
 	[ "$took" -le "$LONGEST_MS" ] || LONGEST_MS=$took
 done
 same "$YEARS years pass, and each node issues on every second day" \
-	$((3 * ((YEARS * 365 + 1) / 2))) "$ISSUED"
+	$((3 * ((YEARS * 365 - OUTAGE_DAYS + 1) / 2))) "$ISSUED"
 check "each node had an issuer for each year, and one more" \
 	test "${#SEEN[@]}" -ge $((3 * (YEARS + 1)))
 is_well() { prints_no ALARM q status; }
