@@ -9,6 +9,7 @@ import (
 	"crypto/elliptic"
 	crand "crypto/rand"
 	"crypto/sha256"
+	"crypto/tls"
 	"crypto/x509"
 	"encoding/base64"
 	"encoding/binary"
@@ -16,9 +17,11 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/http"
+	"net/netip"
 	"net/url"
 	"os"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -45,15 +48,24 @@ func (w *world) setTokenKeys(cluster string, number int64) error {
 
 func token(kid string, key *ecdsa.PrivateKey, account string) string {
 	text := base64url(fmt.Appendf(nil, `{"alg":"ES256","kid":%q}`, kid)) + "." + base64url(fmt.Appendf(nil,
-		`{"sub":"system:serviceaccount:shop:%s","aud":["istio-ca"],"exp":%d,"kubernetes.io":{"namespace":"shop",
-		"serviceaccount":{"name":%[1]q,"uid":%[1]q},"pod":{"name":%[1]q,"uid":%[1]q}}}`, account, time.Now().Unix()+43200))
+		`{"sub":"system:serviceaccount:%[3]s:%[1]s","aud":["istio-ca"],"exp":%[2]d,"kubernetes.io":{"namespace":%[3]q,
+		"serviceaccount":{"name":%[1]q,"uid":%[1]q},"pod":{"name":%[1]q,"uid":%[1]q}}}`, account, time.Now().Unix()+43200, namespace(account)))
 	sum := sha256.Sum256([]byte(text))
 	r, s, err := ecdsa.Sign(crand.Reader, key, sum[:])
 	need(err)
 	return text + "." + base64url(append(r.FillBytes(make([]byte, 32)), s.FillBytes(make([]byte, 32))...))
 }
 
-func identity(account string) string { return "spiffe://" + trustDomain + "/ns/shop/sa/" + account }
+func namespace(account string) string {
+	if strings.HasPrefix(account, suspectPrefix) {
+		return account
+	}
+	return "shop"
+}
+
+func identity(account string) string {
+	return "spiffe://" + trustDomain + "/ns/" + namespace(account) + "/sa/" + account
+}
 
 type agent struct {
 	*http.Client
@@ -61,13 +73,16 @@ type agent struct {
 	home                 *node
 	token, proven, wants string
 	renewed              int
+	server               netip.Addr
+	parent               string // the serial of the certificate that it shows in place of a token
+	last                 *tls.Certificate
 }
 
 func (w *world) newAgent(home *node, account string) *agent {
 	t := transport()
 	t.ForceAttemptHTTP2 = true
-	return &agent{&http.Client{Transport: t, Timeout: 30 * time.Second}, &w.books, home,
-		token(home.name, tokenKey(home.name), account), identity(account), identity(account), 0}
+	return &agent{Client: &http.Client{Transport: t, Timeout: 30 * time.Second}, books: &w.books, home: home, server: home.balancer,
+		token: token(home.name, tokenKey(home.name), account), proven: identity(account), wants: identity(account)}
 }
 
 func blocks(text []byte) (all [][]byte) {
@@ -80,15 +95,17 @@ func blocks(text []byte) (all [][]byte) {
 	}
 }
 
-func (b *books) hold(chain [][]byte, key *ecdsa.PrivateKey, proven string, from time.Duration) {
-	h := Held{Proven: proven, Key: must(x509.MarshalPKIXPublicKey(key.Public())), From: from, Until: now()}
+func (b *books) hold(chain [][]byte, key *ecdsa.PrivateKey, proven, parent string, from time.Duration) (usable *tls.Certificate) {
+	h := Held{Proven: proven, Parent: parent, Key: must(x509.MarshalPKIXPublicKey(key.Public())), From: from, Until: now()}
 	if len(chain) >= 2 {
 		h.Leaf, h.Issuer = chain[0], chain[1]
 	}
 	if leaf, err := x509.ParseCertificate(h.Leaf); err == nil {
 		h.Serial = leaf.SerialNumber.Text(16)
+		usable = &tls.Certificate{Certificate: chain[:2], PrivateKey: key, Leaf: leaf}
 	}
 	note(b, &b.Held, h)
+	return usable
 }
 
 // ask gives gRPC's status.
@@ -97,9 +114,12 @@ func (a *agent) ask() (code, why string) {
 	csr := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: must(x509.CreateCertificateRequest(
 		crand.Reader, &x509.CertificateRequest{URIs: []*url.URL{must(url.Parse(a.wants))}}, key))})
 	message := append(binary.AppendUvarint([]byte{1<<3 | 2}, uint64(len(csr))), csr...)
-	r := must(http.NewRequest("POST", "https://"+a.home.balancer.String()+":8443/istio.v1.auth.IstioCertificateService/CreateCertificate",
+	r := must(http.NewRequest("POST", "https://"+a.server.String()+":8443/istio.v1.auth.IstioCertificateService/CreateCertificate",
 		bytes.NewReader(append(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(message))), message...))))
-	r.Header = http.Header{"Content-Type": {"application/grpc"}, "Te": {"trailers"}, "Authorization": {"Bearer " + a.token}}
+	r.Header = http.Header{"Content-Type": {"application/grpc"}, "Te": {"trailers"}}
+	if a.token != "" {
+		r.Header.Set("Authorization", "Bearer "+a.token)
+	}
 	from := now()
 	answer, err := a.Do(r)
 	text, err := body(answer, err)
@@ -108,7 +128,7 @@ func (a *agent) ask() (code, why string) {
 	}
 	field := func(name string) string { return answer.Header.Get(name) + answer.Trailer.Get(name) }
 	if code = field("Grpc-Status"); code == "0" {
-		a.books.hold(blocks(text), key, a.proven, from)
+		a.last = a.books.hold(blocks(text), key, a.proven, a.parent, from)
 	}
 	why, _ = url.PathUnescape(field("Grpc-Message"))
 	return code, why

@@ -1,7 +1,7 @@
 #!/bin/bash
 # The chaos stage of `make test-all`: under a plan of faults every rule holds and
-# finds its planted errors, also on the way from 1.0 to the next level; and a node
-# that really drops a record is found.
+# finds its planted errors, also on the way from 1.0 to the next level and with an
+# offline window; and a node that really drops a record is found.
 # How soon all are well is for `make chaos` to judge: tests are not timed.
 set -u
 cd "$(dirname "$0")/.." || exit
@@ -29,6 +29,15 @@ else
 	rc=1
 fi
 echo "ok every rule holds through upgrades from 1.0, a rollback and finalization"
+
+if out=$(chaos/run.sh -nodes 2 -window 72h -plan chaos/plans/offline -seed 1 -patience 60s -plant \
+	-report /dev/null 2>&1) && grep -q ' certificates in gaps$' <<<"$out"; then
+	sed -n 's/^ *[0-9]* certificates i/#&/p' <<<"$out"
+else
+	printf '%s\nnot ' "$out"
+	rc=1
+fi
+echo "ok every rule holds for two nodes that issue offline, and finds its planted errors"
 
 # For the right reason: it is a record that is missing, and on that node.  This
 # one runs as it would without namespaces.

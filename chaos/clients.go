@@ -34,17 +34,12 @@ func (w *world) startClients() func() {
 	var all sync.WaitGroup
 	ctx, stop := context.WithCancel(context.Background())
 	w.books.Served = map[string]int{}
-	count := func(what string, n int) {
-		w.books.Lock()
-		defer w.books.Unlock()
-		w.books.Served[what] += n
-	}
 	// Each must work before the first fault, and after the last.
 	repeat := func(what string, pause time.Duration, do func() error) {
 		if err := within(time.Minute, do); err != nil {
 			need(fmt.Errorf("%s: %w", what, err))
 		}
-		count(what, 1)
+		w.books.count(what)
 		all.Go(func() {
 			for {
 				select {
@@ -55,7 +50,7 @@ func (w *world) startClients() func() {
 					return
 				case <-time.After(pause/2 + rand.N(pause)):
 					if do() == nil {
-						count(what, 1)
+						w.books.count(what)
 					}
 				}
 			}
@@ -66,6 +61,12 @@ func (w *world) startClients() func() {
 	for _, n := range w.nodes {
 		repeat("workloads", 250*ms, w.newAgent(n, n.name).renew)
 		repeat("statuses", 1000*ms, func() error { return w.watchLeader(n, &term) })
+	}
+	if *allowed > 0 {
+		for _, n := range w.nodes {
+			repeat("statements", 200*ms, func() error { return w.readStatements(n) })
+			repeat("suspects revoked", 800*ms, w.prosecute)
+		}
 	}
 	repeat("revocations", 3000*ms, w.revoke)
 	repeat("blocks", 12000*ms, w.block)
@@ -101,7 +102,7 @@ func (b *books) newest() string {
 	b.Lock()
 	defer b.Unlock()
 	i := len(b.Held) - 1
-	for strings.Contains(b.Held[i].Proven, "victim") {
+	for strings.Contains(b.Held[i].Proven, "victim") || strings.Contains(b.Held[i].Proven, suspectPrefix) {
 		i--
 	}
 	return b.Held[i].Serial
@@ -110,7 +111,7 @@ func (b *books) newest() string {
 func (w *world) revoke() error {
 	serial := w.books.newest()
 	w.doomed.Store(serial)
-	return w.books.write("serial "+serial, revoked, func() error { return w.order("revoke", serial) })
+	return w.books.write("serial "+serial, revoked, func() error { return w.revokeNow(serial) })
 }
 
 // A workload asks on while it is blocked.
@@ -127,7 +128,7 @@ func (w *world) block() error {
 			a.ask()
 		}
 	})
-	err := w.books.write("identity "+a.proven, 1, func() error { return w.order("revoke", a.proven) })
+	err := w.books.write("identity "+a.proven, 1, func() error { return w.revokeNow(a.proven) })
 	a.ask()
 	racing.Wait()
 	return err
@@ -203,7 +204,7 @@ func (w *world) readAll(n *node) error {
 
 func (r Record) state() int64 {
 	switch {
-	case r.Serial == "":
+	case r.Index == 0: // unknown, or only in that node's journal
 		return absent
 	case r.Revoked != nil:
 		return revoked
@@ -377,7 +378,7 @@ func (w *world) acmeOrder(c *acme.Client) error {
 	if err != nil {
 		return err
 	}
-	w.books.hold(chain, key, outside().String(), from)
+	w.books.hold(chain, key, outside().String(), "", from)
 	return w.staple(must(x509.ParseCertificate(chain[0])), must(x509.ParseCertificate(chain[1])))
 }
 

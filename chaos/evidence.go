@@ -27,10 +27,17 @@ type Evidence struct {
 	Finalizes []Finalize
 	Sightings []Sighting
 
+	Began       time.Time
+	Window      time.Duration // 0: no node may issue offline
+	Statements  []Statement   // each that a view had, once
+	Revocations []Revocation
+	LostNodes   []uint64
+
 	// In the end
 	Tree    tlog.Tree
 	Issuers map[string]Issuer
 	Finals  []Final
+	Audit   Audit
 }
 
 type Fault struct {
@@ -62,6 +69,7 @@ type Held struct {
 	Serial       string
 	Leaf, Issuer []byte
 	Proven       string // the name that its proof had; empty: it had no proof
+	Parent       string // the serial of the certificate that was its proof, if one was
 	Key          []byte
 	From, Until  time.Duration
 }
@@ -101,6 +109,8 @@ type Record struct {
 	Index                       int64
 	Serial, SHA256, Issuer, URI string
 	Revoked                     *struct{ Time time.Time }
+	Offline                     *time.Time // when it was issued, if that was without a quorum
+	NotAfter                    time.Time  `json:"not_after"`
 }
 
 // Final is what a node has when all is over.
@@ -124,6 +134,12 @@ func note[T any](b *books, list *[]T, v T) {
 	b.Lock()
 	defer b.Unlock()
 	*list = append(*list, v)
+}
+
+func (b *books) count(what string) {
+	b.Lock()
+	defer b.Unlock()
+	b.Served[what]++
 }
 
 func (b *books) isNew(key any) bool {

@@ -86,6 +86,11 @@ func possible(kind string) bool {
 		return fromRelease()
 	case "traitor":
 		return *size >= 5
+	case "bridge":
+		return *size >= 3
+	}
+	if outages[kind] != nil {
+		return outagePossible(kind)
 	}
 	return faults[kind] != nil
 }

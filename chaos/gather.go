@@ -22,6 +22,9 @@ func (w *world) gather() {
 	b := &w.books
 	w.operator.Timeout = time.Minute
 	b.Finals = make([]Final, *size)
+	if *allowed > 0 {
+		w.well(*patience) // the last clients may have met an offline node
+	}
 	// What still differs afterwards is for the judge.
 	within(*patience, w.settle)
 	for i, n := range w.nodes {
@@ -30,21 +33,32 @@ func (w *world) gather() {
 		}
 		b.sawCRLs(n, b.Finals[i].CRLs)
 		w.readEvents(n)
+		w.readStatements(n)
 	}
 	if err := cmp.Or(w.readIssuers(), within(*patience, w.proveHeads)); err != nil {
 		b.incident("the log is not shown: %v", err)
 	}
+	if *allowed > 0 {
+		if err := w.audit(); err != nil {
+			b.incident("the log does not verify: %v", err)
+		}
+	}
+}
+
+func (w *world) audit() error {
+	saved := path("log.snapshot")
+	err := within(*patience, func() error { return cmp.Or(os.RemoveAll(saved), w.order("snapshot", "save", saved)) })
+	if err != nil {
+		return err
+	}
+	said, err := w.run(*build, []string{"log", "verify", "--all", saved, "--root", path("admin/root.pem"), "-o", "json"})
+	return cmp.Or(err, json.Unmarshal(said, &struct{ Offline *Audit }{&w.books.Audit}))
 }
 
 func (w *world) settle() error {
 	var due error
 	for i, n := range w.nodes {
-		v, _ := read[struct {
-			CRLs []struct {
-				Issuer string
-				Dirty  bool
-			}
-		}](w, n.https("/v1/view"+linearizable))
+		v, _ := read[view](w, n.https("/v1/view"+linearizable))
 		h, err := read[head](w, n.https("/v1/head"))
 		crls, _ := w.fetch(n.plain("/crl.pem"))
 		file, _ := os.ReadFile(path(n.name + ".published/ca-crl.pem"))
@@ -133,10 +147,14 @@ func (w *world) proveHeads() error {
 }
 
 // No fault that is tried here explains one of these.
-var alarming = regexp.MustCompile(`(?m)^\S+ +error +\S+ +(apply_held|diverged|level_unsupported|state_damaged|log_damaged|signer_broken_message|signer_refused_entry).*`)
+var alarming = regexp.MustCompile(`(?m)^\S+ +error +\S+ +(apply_held|diverged|level_unsupported|state_damaged|log_damaged|signer_broken_message|signer_refused_entry|journal_lost|late_revocation_refused).*`)
 
 func (w *world) readEvents(n *node) {
-	for _, line := range alarming.FindAllString(string(must(os.ReadFile(path("log/"+n.name)))), -1) {
+	text := string(must(os.ReadFile(path("log/" + n.name))))
+	for range strings.Count(text, " snapshot_sent ") {
+		w.books.count("snapshots sent")
+	}
+	for _, line := range alarming.FindAllString(text, -1) {
 		if !strings.Contains(line, "the signer process") {
 			w.books.incident("%s said: %s", n.name, line)
 		}

@@ -45,10 +45,22 @@ func (e *Evidence) objects() map[string][]Operation {
 		add(op)
 	}
 	for _, h := range e.Held {
-		r := log[h.Serial]
-		add(Operation{"log", true, false, r.Index, h.From, h.Until})
+		r, logged := log[h.Serial]
+		if !logged && e.inGap(h) {
+			continue
+		}
+		if r.Offline == nil {
+			add(Operation{"log", true, false, r.Index, h.From, h.Until})
+		} else {
+			h.Until = theEnd - 1 // it takes effect with the merge
+		}
+		if strings.Contains(h.Proven, suspectPrefix) {
+			continue // for the rule "covered"
+		}
 		if strings.Contains(h.Proven, "victim") {
-			add(Operation{"identity " + h.Proven, false, false, 0, h.From, h.Until})
+			if r.Offline == nil {
+				add(Operation{"identity " + h.Proven, false, false, 0, h.From, h.Until})
+			}
 			add(Operation{"identity " + h.Proven, false, false, r.state() - issued, theEnd, theEnd})
 		} else {
 			add(Operation{"serial " + h.Serial, true, false, issued, h.From, h.Until})

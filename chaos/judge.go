@@ -28,6 +28,11 @@ var rules = map[string]func(*Evidence, complaint){
 	"equal":        allEqual,
 	"finalize":     finalizeNeedsAll,
 	"level":        levelsAgree,
+	"window":       withinWindow,
+	"complete":     statementsHold,
+	"audit":        auditIsTrue,
+	"covered":      coveredAreRevoked,
+	"stopped":      blocksStopIssuance,
 	"healing":      healsInTime,
 	"incident": func(e *Evidence, broken complaint) {
 		for _, text := range e.Incidents {
@@ -63,7 +68,9 @@ func heldIsLogged(e *Evidence, broken complaint) {
 		for _, h := range e.Held {
 			der, rebuilt := f.Rebuilt[h.Serial]
 			if r, there := log[h.Serial]; !there {
-				broken("%s, given at %.1f s, is not in the log of %s", h.Serial, h.Until.Seconds(), f.Node)
+				if !e.inGap(h) {
+					broken("%s, given at %.1f s, is not in the log of %s", h.Serial, h.Until.Seconds(), f.Node)
+				}
 			} else if r.SHA256 != fmt.Sprintf("%x", sha256.Sum256(h.Leaf)) || rebuilt && !bytes.Equal(der, h.Leaf) {
 				broken("%s is another certificate at %s", h.Serial, f.Node)
 			}

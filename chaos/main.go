@@ -18,12 +18,13 @@ var (
 	folder   = flag.String("folder", "", "an empty one, for the nodes")
 	clusters = flag.Int("kube", 0, "so many clusters have an API server, which run.sh started")
 	oldBuild = flag.String("old", "", "all nodes begin with this build folder's daemon, or with 1.0.0, and are upgraded")
-	size     = flag.Int("nodes", 3, "3, 5 or 7")
+	size     = flag.Int("nodes", 3, "3, 5 or 7; with a window, also 2")
+	allowed  = flag.Duration("window", 0, "the offline window; with one, each random step has an outage")
 	seed     = flag.Uint64("seed", rand.Uint64N(1e6), "of the faults")
 	length   = flag.Duration("for", time.Minute, "of faults")
 	planFile = flag.String("plan", "", "these faults, and none from the seed")
 	patience = flag.Duration("patience", 10*time.Second, "after a fault, until all must be well")
-	lossy    = flag.Bool("drop", false, "the last node drops a record, which must be found")
+	lossy    = flag.Bool("drop", false, "the last node drops a record, or with a window its journal, which must be found")
 	planting = flag.Bool("plant", false, "afterwards, show that each rule finds a planted error")
 	page     = flag.String("report", "", "the page that is written")
 	ledger   = flag.String("runs", "", "a line is added to this file")
@@ -70,6 +71,9 @@ func main() {
 		sumRuns()
 		return
 	}
+	if *size < 3 && *allowed == 0 {
+		need(fmt.Errorf("%d nodes need an offline window: add WINDOW=72h", *size))
+	}
 	begin = chooseRollout()
 	var steps func(func([]planned) bool)
 	if *planFile != "" {
@@ -78,10 +82,14 @@ func main() {
 	say("seed %d, %d nodes, in %s", *seed, *size, *folder)
 	w := newWorld()
 	stop := w.startClients()
-	if *lossy {
+	if *lossy && *allowed > 0 {
+		need(blow{world: w, at: w.nodes[*size-1]}.dropJournal())
+	} else if *lossy {
 		need(w.dropRecord())
 	}
-	if steps == nil {
+	if steps == nil && *allowed > 0 {
+		steps = outageSteps(*seed, w.stages())
+	} else if steps == nil {
 		steps = begin.steps(*seed, w.stages())
 	}
 	for step := range steps {

@@ -117,7 +117,11 @@ func (w *world) strike(plan []planned) bool {
 			}
 			from := now()
 			say("%s %d %v %v (%s)", p.kind, p.place, p.span.Round(time.Millisecond), p.after.Round(time.Millisecond), at.name)
-			if err := faults[p.kind](blow{w, at, p.span, rand.New(rand.NewPCG(p.seed, 0))}); err == errNotDone {
+			do := faults[p.kind]
+			if do == nil {
+				do = outages[p.kind]
+			}
+			if err := do(blow{w, at, p.span, rand.New(rand.NewPCG(p.seed, 0))}); err == errNotDone {
 				return
 			} else if err != nil {
 				w.books.incident("%s of %s: %v", p.kind, at.name, err)

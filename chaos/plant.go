@@ -15,10 +15,12 @@ func staleRead(kind string, value int64) func(*Evidence) {
 	}
 }
 
-var errorsToPlant = []struct {
+type plantedError struct {
 	rule, what string
 	spoil      func(*Evidence)
-}{
+}
+
+var errorsToPlant = []plantedError{
 	{"linearizable", "a revoked certificate is read as good", staleRead("serial", issued)},
 	{"linearizable", "a blocked workload is served", staleRead("identity", 0)},
 	{"linearizable", "an old policy is read", staleRead("policy", 0)},
@@ -30,7 +32,7 @@ var errorsToPlant = []struct {
 	}},
 	{"logged", "a client has another bit", func(e *Evidence) { e.Held[0].Leaf[100] ^= 1 }},
 	{"once", "a serial is given twice", func(e *Evidence) { e.Held[1].Serial = e.Held[0].Serial }},
-	{"once", "a serial is logged twice", func(e *Evidence) { e.Finals[2].Log[1] = e.Finals[2].Log[0] }},
+	{"once", "a serial is logged twice", func(e *Evidence) { e.Finals[1].Log[1] = e.Finals[1].Log[0] }},
 	{"identity", "a name is not the proof's", func(e *Evidence) { e.Held[0].Proven = identity("other") }},
 	{"identity", "no root is behind a chain", func(e *Evidence) { e.Roots = nil }},
 	{"crl-number", "a number has two contents", func(e *Evidence) { e.CRLs = append(e.CRLs, e.CRLs[0]); e.CRLs[0].Content[0] ^= 1 }},
@@ -67,7 +69,11 @@ var errorsToPlant = []struct {
 // plant spoils copies of evidence that was found good: does each rule notice?
 func plant(good *Evidence) bool {
 	text, all := must(json.Marshal(good)), true
-	for _, p := range errorsToPlant {
+	planted := errorsToPlant
+	if good.Window > 0 {
+		planted = offlineErrors
+	}
+	for _, p := range planted {
 		var e Evidence
 		var before, after int
 		need(json.Unmarshal(text, &e))

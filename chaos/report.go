@@ -130,22 +130,24 @@ func (e *Evidence) tellSteps() {
 
 // A run is a line of runs.jsonl.
 type run struct {
-	Commit       string   `json:"commit"`
-	Began        string   `json:"began"`
-	Seed         uint64   `json:"seed"`
-	Nodes        int      `json:"nodes"`
-	Kube         int      `json:"kube"`
-	Hours        float64  `json:"hours"`
-	Faults       int      `json:"faults"`
-	Certificates int      `json:"certificates"`
-	Violations   []string `json:"violations"`
-	Pairs        []string `json:"pairs"` // that were on at the same time
-	Versions     Versions `json:"versions"`
+	Commit       string         `json:"commit"`
+	Began        string         `json:"began"`
+	Seed         uint64         `json:"seed"`
+	Nodes        int            `json:"nodes"`
+	Kube         int            `json:"kube"`
+	Hours        float64        `json:"hours"`
+	Faults       int            `json:"faults"`
+	Certificates int            `json:"certificates"`
+	Violations   []string       `json:"violations"`
+	Pairs        []string       `json:"pairs"` // that were on at the same time
+	Versions     Versions       `json:"versions"`
+	Window       string         `json:"window"`
+	Offline      map[string]int `json:"offline,omitempty"`
 }
 
 func (e *Evidence) run(verdict []string) run {
 	r := run{Commit: *commit, Began: began.UTC().Format(time.RFC3339), Seed: *seed, Nodes: *size, Kube: *clusters,
-		Certificates: len(e.Held), Violations: verdict, Versions: e.versions()}
+		Certificates: len(e.Held), Violations: verdict, Versions: e.versions(), Window: e.Window.String(), Offline: e.offlineCounts()}
 	for _, s := range e.Steps {
 		r.Faults += len(s.Faults)
 		r.Hours = math.Floor(1000*(s.Healed-e.Steps[0].From).Hours()) / 1000
@@ -188,6 +190,11 @@ func report(e *Evidence, verdict []string) {
 	}
 	for _, what := range slices.Sorted(maps.Keys(e.Served)) {
 		fmt.Printf("%8d %s\n", e.Served[what], what)
+	}
+	for _, what := range slices.Sorted(maps.Keys(r.Offline)) {
+		if e.Served[what] == 0 && !strings.HasPrefix(what, "faults") {
+			fmt.Printf("%8d %s\n", r.Offline[what], what)
+		}
 	}
 	fmt.Println("versions:", r.Versions)
 	for _, v := range verdict {

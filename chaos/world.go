@@ -15,6 +15,7 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -46,9 +47,18 @@ type world struct {
 // A refusal is a command's word that nothing was done.
 type refusal struct{ error }
 
+// With these words, a command that fails has done its main work.
+var doneBut = regexp.MustCompile(`the policy is changed, but|the revocation is logged, but`)
+
 func (w *world) quorate(args ...string) error { return w.quorateOf(*build, args...) }
 
 func (w *world) quorateOf(buildFolder string, args ...string) error {
+	_, err := w.run(buildFolder, args)
+	return err
+}
+
+// run gives the command's standard output.
+func (w *world) run(buildFolder string, args []string) ([]byte, error) {
 	life := persistence
 	if w.hasty.Load() > 0 {
 		life = 5*time.Millisecond + rand.N(150*time.Millisecond)
@@ -56,27 +66,34 @@ func (w *world) quorateOf(buildFolder string, args ...string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), life)
 	defer cancel()
 	c := exec.CommandContext(ctx, buildFolder+"/bin/quorate", args...)
-	said, err := c.CombinedOutput()
+	var complaints bytes.Buffer
+	c.Stderr = &complaints
+	out, err := c.Output()
+	said := slices.Concat(out, complaints.Bytes())
 	log := must(os.OpenFile(path("log/commands"), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600))
 	defer log.Close()
 	fmt.Fprintf(log, "%.1f %s: %v\n%s", now().Seconds(), args, c.ProcessState, said)
 	if err == nil {
-		return nil
+		return out, nil
 	}
 	err = fmt.Errorf("quorate %s: %s", args[0], bytes.TrimSpace(said))
-	if c.ProcessState.ExitCode() == 1 {
-		return refusal{err}
+	if c.ProcessState.ExitCode() == 1 && !doneBut.Match(said) {
+		return out, refusal{err}
 	}
-	return err
+	return out, err
 }
 
-// order asks the nodes that run, in any order.
-func (w *world) order(args ...string) error {
+// servers lists the nodes in any order.
+func (w *world) servers() string {
 	var servers []string
 	for _, i := range rand.Perm(len(w.nodes)) {
 		servers = append(servers, w.nodes[i].ip.String()+":8444")
 	}
-	return w.quorate(append(args, "--server", strings.Join(servers, ","))...)
+	return strings.Join(servers, ",")
+}
+
+func (w *world) order(args ...string) error {
+	return w.quorate(append(args, "--server", w.servers())...)
 }
 
 func (w *world) orderAsRoot(args ...string) error {
@@ -123,6 +140,7 @@ type status struct {
 	ID, Term, Applied uint64
 	Role, Version     string
 	Level             int
+	Offline           offlineStatus
 }
 
 type member struct {
@@ -137,6 +155,14 @@ type view struct {
 		KeyID string `json:"key_id"`
 		Node  uint64
 		Cert  []byte
+	}
+	CRLs []struct {
+		Issuer      string
+		Number      int64
+		Dirty       bool
+		SignedIndex int64     `json:"signed_index"`
+		ThisUpdate  time.Time `json:"this_update"`
+		NextUpdate  time.Time `json:"next_update"`
 	}
 	Clusters []struct {
 		Name string
@@ -165,7 +191,7 @@ func (w *world) insist(wanted func(member) bool, command func() error) error {
 }
 
 func (n *node) settings(command ...string) []string {
-	set := []string{"publish.dir=" + path(n.name+".published"), "raft.compact_after=1000",
+	set := []string{"publish.dir=" + path(n.name+".published"), fmt.Sprint("raft.compact_after=", shortLog),
 		fmt.Sprint("proxy.from=", address(around, 16), "/28"), fmt.Sprint("acme.http_port=", challengePort)}
 	if *planFile == "" && *seed%3 == 0 {
 		set = append(set, "raft.heartbeat_ms=50", "raft.election_ms=300")
@@ -205,6 +231,12 @@ func (w *world) join(n *node) error {
 func (w *world) replace(n *node) error {
 	id := n.id.Load()
 	w.lost.Store(id, time.Now())
+	note(&w.books, &w.books.LostNodes, id)
+	if *size == 2 {
+		if err := w.recoverWithout(n); err != nil {
+			return err
+		}
+	}
 	err := w.insist(func(m member) bool { return m.ID == id && m.Removed },
 		func() error { return w.order("member", "remove", fmt.Sprint(id)) })
 	if err != nil {
@@ -225,6 +257,9 @@ func (w *world) well(limit time.Duration) error {
 			s, err := read[status](w, n.https("/v1/status"))
 			if err == nil && (s.Applied < most || s.Role != "leader" && s.Role != "follower") {
 				err = fmt.Errorf("a %s at %d of %d", s.Role, s.Applied, most)
+			}
+			if o := s.Offline; err == nil && (o.Since != nil || o.Journaled+o.Revocations > 0) {
+				err = fmt.Errorf("offline since %v, with %d records to merge", o.Since, o.Journaled+o.Revocations)
 			}
 			if most = max(most, s.Applied); s.Role == "leader" {
 				w.leader.Store(n)
@@ -282,6 +317,7 @@ func (w *world) addMachine(i byte) *node {
 func newWorld() *world {
 	w := &world{}
 	w.oldFolder, w.books.Mixed = findOldBuild(), begin.mixed()
+	w.books.Began, w.books.Window = began.Round(0), *allowed
 	w.around = w.machine(outside())
 	first := w.addMachine(0)
 	need(w.setUp(first, "init", "--trust-domain", trustDomain, "--cluster", first.name, "--admin", path("admin"),
@@ -304,6 +340,11 @@ func newWorld() *world {
 			w.order("profile", "set", "web", "--door", "acme", "--ip", outside().String(), "--ocsp", first.plain("")),
 			w.order("profile", "admit", "web", "all", "--new-binding", path("binding")))
 	}))
+	if *allowed > 0 {
+		need(within(time.Minute, func() error {
+			return w.order("policy", "set", "--offline-window", fmt.Sprintf("%.0fs", allowed.Seconds()))
+		}))
+	}
 	need(w.well(time.Minute))
 	return w
 }

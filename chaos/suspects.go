@@ -1,0 +1,176 @@
+package main
+
+// The clients of a run with an offline window: workloads that are revoked while they ask on both
+// sides of a partition, and a reader of the nodes' completeness statements.
+
+import (
+	"crypto/tls"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+)
+
+const (
+	suspectPrefix = "suspect-"
+	// A CRL's thisUpdate is this long before its content was frozen.
+	crlBackdate = 10 * time.Minute
+)
+
+type offlineStatus struct {
+	Since                  *time.Time
+	Journaled, Revocations int
+}
+
+// ---- Statements ----
+
+func (w *world) readStatements(n *node) error {
+	v, err := read[view](w, n.https("/v1/view"))
+	for _, is := range v.Issuers {
+		for _, c := range v.CRLs {
+			s := Statement{is.Node, is.KeyID, c.SignedIndex, c.ThisUpdate.Add(crlBackdate), c.NextUpdate}
+			if c.Issuer == is.KeyID && c.Number != 0 && w.books.isNew(s) {
+				note(&w.books, &w.books.Statements, s)
+			}
+		}
+	}
+	return err
+}
+
+// ---- Revocations ----
+
+// A delivery is what `quorate revoke` reports with a window.
+type delivery struct {
+	Logged bool
+	Nodes  []struct {
+		ID      uint64
+		Outcome string
+		InForce bool `json:"in_force"`
+	}
+}
+
+// errJournaled: the revocation takes effect at some later time.
+var errJournaled = errors.New("the revocation is only journaled")
+
+func (w *world) deliver(target ...string) (d delivery, err error) {
+	said, err := w.run(*build, slices.Concat([]string{"revoke", "-o", "json", "--server", w.servers()}, target))
+	if json.Unmarshal(said, &d) == nil { // also with exit status 4: no certificate matched
+		err = nil
+	}
+	return d, err
+}
+
+// revokeNow succeeds only if the log has the revocation.
+func (w *world) revokeNow(target string) error {
+	if *allowed == 0 {
+		return w.order("revoke", target)
+	}
+	d, err := w.deliver(target)
+	if err == nil && !d.Logged {
+		return errJournaled
+	}
+	return err
+}
+
+// A suspect is one workload, alone in its namespace and with one pod, all of one name.
+type suspect struct {
+	*world
+	name string
+	sync.Mutex
+	has []*tls.Certificate
+}
+
+func (s *suspect) any() *tls.Certificate {
+	s.Lock()
+	defer s.Unlock()
+	if len(s.has) == 0 {
+		return nil
+	}
+	return pick(s.has)
+}
+
+// askOnce renews that certificate, or without one shows a token.
+func (s *suspect) askOnce(n *node, parent *tls.Certificate) {
+	a := s.newAgent(n, s.name)
+	defer a.CloseIdleConnections()
+	a.server, a.Timeout = n.ip, time.Second
+	if parent != nil {
+		a.token, a.parent = "", parent.Leaf.SerialNumber.Text(16)
+		a.Transport.(*http.Transport).TLSClientConfig.Certificates = []tls.Certificate{*parent}
+	}
+	if a.ask(); a.last != nil {
+		s.Lock()
+		defer s.Unlock()
+		s.has = append(s.has, a.last)
+	}
+}
+
+func (s *suspect) askEverywhere() {
+	var all sync.WaitGroup
+	for _, n := range s.nodes {
+		all.Go(func() {
+			s.askOnce(n, nil)
+			s.askOnce(n, s.any())
+			s.askOnce(n, s.any())
+		})
+	}
+	all.Wait()
+}
+
+func (s *suspect) revoke(r *Revocation) error {
+	target := map[string][]string{
+		byIdentity: {identity(s.name)}, byPod: {"--pod", s.name},
+		bySerial: {r.Serial}, byNamespace: {"--namespace", s.name},
+	}[r.By]
+	var racing sync.WaitGroup
+	defer racing.Wait()
+	racing.Go(s.askEverywhere)
+	r.From = now()
+	d, err := s.deliver(target...)
+	_, r.Refused = err.(refusal)
+	r.Until, r.Logged = now(), d.Logged
+	for _, n := range d.Nodes {
+		if n.Outcome == "journaled" {
+			r.Journaled = append(r.Journaled, n.ID)
+		}
+		if n.InForce {
+			r.InForce = append(r.InForce, n.ID)
+		}
+	}
+	return err
+}
+
+func (s *suspect) lift(r *Revocation) {
+	args := []string{"revoke", "--lift", identity(s.name)}
+	if r.By == byPod {
+		args = []string{"revoke", "--lift", "--pod", s.name}
+	}
+	from, err := now(), s.order(args...)
+	if _, refused := err.(refusal); !refused {
+		r.Lift = &Lift{from, now(), err == nil}
+	}
+}
+
+// prosecute revokes a workload in one of four ways, and lifts half of the blocks again.
+func (w *world) prosecute() error {
+	s := &suspect{world: w, name: fmt.Sprint(suspectPrefix, rand.Uint64())}
+	if s.askEverywhere(); s.any() == nil {
+		return errors.New("no node issues")
+	}
+	r := Revocation{Identity: identity(s.name), Serial: s.any().Leaf.SerialNumber.Text(16),
+		By: pick([]string{byIdentity, byPod, bySerial, byNamespace})}
+	time.Sleep(rand.N(time.Second))
+	err := s.revoke(&r)
+	s.askEverywhere()
+	if r.blocks() && rand.N(2) == 0 {
+		time.Sleep(rand.N(time.Second))
+		s.lift(&r)
+		s.askEverywhere()
+	}
+	note(&w.books, &w.books.Revocations, r)
+	return err
+}

@@ -1,0 +1,273 @@
+package main
+
+// The evidence about offline issuance, and its rules.  O1 to O7 are the invariants of ADR 69.
+
+import (
+	"crypto/x509"
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+)
+
+// A Statement is a signed CRL: its node's issuance up to At is in the log before Index.
+type Statement struct {
+	Node           uint64
+	Issuer         string
+	Index          int64
+	At, NextUpdate time.Time
+}
+
+// Audit is what `quorate log verify --all` says about offline issuance in the end.
+type Audit struct {
+	Gaps        []Gap
+	Late        int
+	Implausible []struct {
+		Index int64
+		Why   string
+	}
+}
+
+type Gap struct {
+	Node        uint64
+	From, Until time.Time
+}
+
+const (
+	byIdentity  = "identity"
+	byPod       = "pod"
+	bySerial    = "serial"
+	byNamespace = "namespace"
+)
+
+// A Revocation is the one `quorate revoke` of a suspect, and what the command said.
+type Revocation struct {
+	Identity, By, Serial string
+	From, Until          time.Duration
+	Logged, Refused      bool
+	Journaled, InForce   []uint64 // nodes
+	Lift                 *Lift    // nil: there was none, or it was refused
+}
+
+type Lift struct {
+	From, Until time.Duration
+	Accepted    bool // otherwise its outcome is unknown
+}
+
+func (r Revocation) blocks() bool { return r.By == byIdentity || r.By == byPod }
+
+// The log's time can stay ahead for this long after a clock was set right.
+const clockEcho = 25 * time.Second
+
+// clocksRight: no clock was wrong at that time, so the nodes' times and the clients' compare.
+func (e *Evidence) clocksRight(from, until time.Duration) bool {
+	for _, s := range e.Steps {
+		for _, f := range s.Faults {
+			if strings.HasPrefix(f.Kind, "clock-") && f.From < until && from < f.Until+clockEcho {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+func (e *Evidence) wall(t time.Duration) time.Time { return e.Began.Add(t) }
+
+// issuerNodes also has the issuers that the last view no longer lists.
+func (e *Evidence) issuerNodes() map[string]uint64 {
+	nodes := map[string]uint64{}
+	for _, s := range e.Statements {
+		nodes[s.Issuer] = s.Node
+	}
+	return nodes
+}
+
+func (h Held) issuerID() string {
+	leaf, err := x509.ParseCertificate(h.Leaf)
+	if err != nil {
+		return ""
+	}
+	return hex.EncodeToString(leaf.AuthorityKeyId)
+}
+
+func (e *Evidence) lastStatement(wanted func(Statement) bool) (last Statement) {
+	for _, s := range e.Statements {
+		if wanted(s) && s.At.After(last.At) {
+			last = s
+		}
+	}
+	return last
+}
+
+// inGap: it was issued in a gap that the auditor is told of.
+func (e *Evidence) inGap(h Held) bool {
+	return slices.ContainsFunc(e.Audit.Gaps, func(g Gap) bool {
+		return g.Node == e.issuerNodes()[h.issuerID()] && (!e.clocksRight(g.From.Sub(e.Began), h.Until) ||
+			!e.wall(h.Until).Before(g.From) && e.wall(h.From).Before(g.Until))
+	})
+}
+
+// ---- Rules ----
+
+// O3, and that a record says truly when it was issued.
+func withinWindow(e *Evidence, broken complaint) {
+	nodes, log := e.issuerNodes(), e.Finals[0].bySerial()
+	for _, r := range e.Finals[0].Log {
+		if r.Offline == nil {
+			continue
+		}
+		before := func(s Statement) bool { return s.Index < r.Index && !s.At.After(*r.Offline) }
+		last := e.lastStatement(func(s Statement) bool { return s.Node == nodes[r.Issuer] && before(s) })
+		if age := r.Offline.Sub(last.At); age > e.Window+time.Second {
+			broken("%s was issued offline %v after node %d's last statement", r.Serial, age, nodes[r.Issuer])
+		}
+		if crl := e.lastStatement(func(s Statement) bool { return s.Issuer == r.Issuer && before(s) }); r.NotAfter.After(crl.NextUpdate) {
+			broken("%s outlives the last CRL of its issuer, which ends at %v", r.Serial, crl.NextUpdate)
+		}
+	}
+	for _, h := range e.Held {
+		if at := log[h.Serial].Offline; at != nil && e.clocksRight(h.From, h.Until) &&
+			(at.Before(e.wall(h.From-time.Second)) || at.After(e.wall(h.Until+time.Second))) {
+			broken("%s, given at %.1f s, is logged as issued at %.1f s", h.Serial, h.Until.Seconds(), at.Sub(e.Began).Seconds())
+		}
+	}
+}
+
+// O7: no record arrives after a statement that should have included it.
+func statementsHold(e *Evidence, broken complaint) {
+	nodes := e.issuerNodes()
+	for _, r := range e.Finals[0].Log {
+		if r.Offline == nil {
+			continue
+		}
+		if s := e.lastStatement(func(s Statement) bool { return s.Node == nodes[r.Issuer] && s.Index < r.Index }); r.Offline.Before(s.At) {
+			broken("%s, issued at %v, is entry %d; node %d had stated in entry %d that the log was complete until %v",
+				r.Serial, r.Offline, r.Index, s.Node, s.Index, s.At)
+		}
+	}
+}
+
+// O7, as an auditor sees it.  Only a lost disk excuses a gap, and only a wrong clock a doubtful time.
+func auditIsTrue(e *Evidence, broken complaint) {
+	if e.Window == 0 {
+		return
+	}
+	for _, g := range e.Audit.Gaps {
+		last := e.lastStatement(func(s Statement) bool { return s.Node == g.Node })
+		if !slices.Contains(e.LostNodes, g.Node) || g.From.Before(last.At) || g.Until.Sub(g.From) != e.Window {
+			broken("the gap %+v is not the window after a lost node's last statement, at %v", g, last.At)
+		}
+	}
+	late := 0
+	for _, r := range e.Finals[0].Log {
+		if r.Offline != nil {
+			late++
+		}
+	}
+	if e.Audit.Late < late {
+		broken("it counts %d late records, and the log lists %d such certificates", e.Audit.Late, late)
+	}
+	if len(e.Audit.Implausible) > 0 && e.clocksRight(0, theEnd) {
+		broken("no clock was wrong, and it doubts the time of %+v", e.Audit.Implausible[0])
+	}
+}
+
+// tookEffect: the log had it, or a journal that was not lost.
+func (e *Evidence) tookEffect(r Revocation) bool {
+	return r.Logged || r.Lift != nil && r.Lift.Accepted ||
+		slices.ContainsFunc(r.Journaled, func(node uint64) bool { return !slices.Contains(e.LostNodes, node) })
+}
+
+// covers says what the revocation must do to a certificate whose parent is not revoked.  If neither
+// is true, the two raced or the command's outcome is unknown.
+func (e *Evidence) covers(r Revocation, h Held) (must, mustNot bool) {
+	sure := e.tookEffect(r)
+	switch {
+	case r.Refused:
+		return false, true
+	case r.By == bySerial:
+		return sure && h.Serial == r.Serial, h.Serial != r.Serial
+	case r.blocks() && r.Lift == nil:
+		return sure, false
+	case r.blocks():
+		timed := e.clocksRight(min(h.From, r.Lift.From), max(h.Until, r.Lift.Until))
+		return timed && sure && h.Until < r.Lift.From, timed && r.Lift.Accepted && h.From > r.Lift.Until
+	}
+	timed := sure && e.clocksRight(min(h.From, r.From), max(h.Until, r.Until))
+	return timed && h.Until < r.From, timed && h.From > r.Until
+}
+
+// eachSuspect visits the suspects' certificates.
+func (e *Evidence) eachSuspect(visit func(Revocation, Held)) {
+	revocations := map[string]Revocation{}
+	for _, r := range e.Revocations {
+		revocations[r.Identity] = r
+	}
+	for _, h := range e.Held {
+		if r, there := revocations[h.Proven]; there {
+			visit(r, h)
+		}
+	}
+}
+
+// O4.  The rule "revoked" then compares the log with the CRLs.
+func coveredAreRevoked(e *Evidence, broken complaint) {
+	log := e.Finals[0].bySerial()
+	e.eachSuspect(func(r Revocation, h Held) {
+		record, logged := log[h.Serial]
+		must, mustNot := e.covers(r, h)
+		if log[h.Parent].Revoked != nil {
+			must, mustNot = true, false
+		}
+		if is := record.Revoked != nil; logged && (must && !is || mustNot && is) {
+			broken("%s (given at %.1f s, offline %v, parent %q) is revoked: %v; the revocation: %+v, lifted: %+v",
+				h.Serial, h.Until.Seconds(), record.Offline != nil, h.Parent, is, r, r.Lift)
+		}
+	})
+}
+
+func blocksStopIssuance(e *Evidence, broken complaint) {
+	nodes := e.issuerNodes()
+	e.eachSuspect(func(r Revocation, h Held) {
+		if node := nodes[h.issuerID()]; r.blocks() && slices.Contains(r.InForce, node) &&
+			h.From > r.Until && (r.Lift == nil || h.Until < r.Lift.From) {
+			broken("node %d issued %s at %.1f s, and had confirmed the block of %s at %.1f s",
+				node, h.Serial, h.Until.Seconds(), r.Identity, r.Until.Seconds())
+		}
+	})
+}
+
+// ---- For the report ----
+
+// offlineCounts says how much of offline issuance the run has met.
+func (e *Evidence) offlineCounts() map[string]int {
+	if e.Window == 0 {
+		return nil
+	}
+	counts, log := map[string]int{}, e.Finals[0].bySerial()
+	add := func(what string, is bool) {
+		if is {
+			counts[what]++
+		}
+	}
+	for _, h := range e.Held {
+		r, logged := log[h.Serial]
+		add("certificates issued offline", r.Offline != nil)
+		add("of those, renewals", r.Offline != nil && h.Parent != "")
+		add("of those, revoked", r.Offline != nil && r.Revoked != nil)
+		add("certificates in gaps", !logged)
+	}
+	for _, r := range e.Revocations {
+		add("revocations journaled", len(r.Journaled) > 0)
+	}
+	for _, s := range e.Steps {
+		for _, f := range s.Faults {
+			add(fmt.Sprint("faults: ", f.Kind), true)
+		}
+	}
+	for _, what := range []string{"kills during a merge", "cuts during a merge", "snapshots sent"} {
+		counts[what] = e.Served[what]
+	}
+	return counts
+}
