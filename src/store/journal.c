@@ -163,7 +163,7 @@ static enum code scan(struct journal *j, struct span file, struct err *e)
 	return rc;
 }
 
-static enum code load(struct journal *j, struct err *e)
+static enum code load(struct journal *j, bool writes, struct err *e)
 {
 	struct stat st;
 	size_t len;
@@ -179,14 +179,16 @@ static enum code load(struct journal *j, struct err *e)
 		return failed(j, "read", e);
 	rc = scan(j, span_of(map, len), e);
 	munmap(map, len);
-	if (rc == E_OK && j->size < len &&
-	    ftruncate(j->fd, (off_t)j->size) != 0)
+	if (rc != E_OK || !writes)
+		return rc;
+	if (j->size < len && ftruncate(j->fd, (off_t)j->size) != 0)
 		return failed(j, "truncate", e);
 	/* The last process may have died before its sync. */
-	return rc == E_OK && fdatasync(j->fd) != 0 ? failed(j, "sync", e) : rc;
+	return fdatasync(j->fd) != 0 ? failed(j, "sync", e) : E_OK;
 }
 
-enum code journal_open(struct journal **out, const char *path, struct err *e)
+static enum code open_file(
+    struct journal **out, const char *path, bool writes, struct err *e)
 {
 	struct journal *j = calloc(1, sizeof(*j));
 	enum code rc = E_OK;
@@ -196,9 +198,9 @@ enum code journal_open(struct journal **out, const char *path, struct err *e)
 		return err_nomem(e);
 	snprintf(j->path, sizeof(j->path), "%s", path);
 	pthread_mutex_init(&j->lock, NULL);
-	j->fd = open(path, O_RDWR | O_CLOEXEC);
+	j->fd = open(path, (writes ? O_RDWR : O_RDONLY) | O_CLOEXEC);
 	if (j->fd >= 0)
-		rc = load(j, e);
+		rc = load(j, writes, e);
 	else if (errno != ENOENT)
 		rc = failed(j, "open", e);
 	if (rc == E_OK)
@@ -206,6 +208,17 @@ enum code journal_open(struct journal **out, const char *path, struct err *e)
 	else
 		journal_close(j);
 	return rc;
+}
+
+enum code journal_open(struct journal **out, const char *path, struct err *e)
+{
+	return open_file(out, path, true, e);
+}
+
+enum code journal_open_copy(
+    struct journal **out, const char *path, struct err *e)
+{
+	return open_file(out, path, false, e);
 }
 
 void journal_close(struct journal *j)

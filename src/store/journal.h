@@ -17,6 +17,9 @@ struct journal;
  * incomplete.  Errors: E_IO, E_NOMEM. */
 enum code journal_open(
     struct journal **out, const char *path, struct err *e) MUST_CHECK;
+/* The same for reading only: the file stays as it is. */
+enum code journal_open_copy(
+    struct journal **out, const char *path, struct err *e) MUST_CHECK;
 void journal_close(struct journal *j); /* NULL is fine */
 
 /* Synced records were found to be unreadable.  The others are there, and no

@@ -186,6 +186,16 @@ gives '.trust_domain == "other.test"' \
 	federate add other.test --bundle "$T/other.pem"
 gives 'any(.[]; .trust_domain == "other.test" and .count == 1)' federate list
 gives '.trust_domain == "other.test"' federate remove other.test
+must "there is an offline window" q_all policy set --offline-window 1h
+node_stop west
+must "east goes offline" wait_for 15 status_of east '.offline.since != null'
+must "and issues" request "$T/offline" "$(token east shop offline)" --server "$(at east)"
+cp "$T/east/node/journal.bin" "$T"
+node_start west
+must "it merges" wait_for 30 status_of east '.quorum and .offline.journaled == 0'
+gives '.logged == 0 and .logged_before == 1 and .refused == 0 and .revocations == [] and (.damaged | not)' \
+	journal submit "$T/journal.bin"
+must "the window is off again" q_all policy set --offline-window 0
 gives '.state == "retired"' issuer retire west
 gives '.state == "revoked"' issuer revoke west "${phrase[@]}"
 gives '.yaml | startswith("policy:")' export

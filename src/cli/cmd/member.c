@@ -201,8 +201,10 @@ static enum code print_removed(struct cli_args *a, const char *until,
 	    (unsigned long long)id, output_string(row, "cluster"),
 	    (unsigned long long)index);
 	if (left)
-		fprintf(a->out, " and no longer votes; its data directory is "
-				"no longer needed.\n");
+		fprintf(a->out, " and no longer votes%s.\n",
+		    until[0] != '\0'
+			? ""
+			: "; its data directory is no longer needed");
 	else
 		fprintf(a->out,
 		    ", but still votes: keep it running until `" LOOK
@@ -212,9 +214,13 @@ static enum code print_removed(struct cli_args *a, const char *until,
 		      "until ",
 		    a->out);
 		output_text(a->out, until);
-		fputs(",\nand they never reach the log. If it was cut off or "
-		      "compromised, find its issuers\nwith quorate issuer "
-		      "list, and run quorate issuer revoke NAME.\n",
+		fputs(
+		    ".\nIf it was cut off, log them with quorate journal "
+		    "submit DIR before you delete its\ndata directory. If that "
+		    "is lost or the node is compromised, find its "
+		    "issuers\nwith "
+		    "quorate issuer list, and run quorate issuer revoke "
+		    "NAME.\n",
 		    a->out);
 	}
 	fprintf(a->out, "A removed node ID cannot be reused. To add a new "

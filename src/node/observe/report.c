@@ -291,8 +291,8 @@ static void voter_alarms(struct front_status *out)
 		    (unsigned long long)m->id,
 		    m->may_issue_until_ms == 0
 			? ""
-			: ". It may have issued offline, and once it is "
-			  "removed those certificates cannot be logged");
+			: ". It may have issued offline: keep its data "
+			  "directory for quorate journal submit");
 	}
 }
 

@@ -6,7 +6,7 @@
 
 #include <stdatomic.h>
 
-#include "node/offline/record.h"
+#include "store/journal_record.h"
 #include "node/offline/tally.h"
 
 struct node;

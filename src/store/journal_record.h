@@ -1,7 +1,7 @@
-/* record.h -- What a record of the journal holds: a certificate or a
+/* journal_record.h -- What a record of the journal holds: a certificate or a
  * revocation, as the log entry that it would have been.  Any thread. */
-#ifndef QUORATE_NODE_OFFLINE_RECORD_H
-#define QUORATE_NODE_OFFLINE_RECORD_H
+#ifndef QUORATE_STORE_JOURNAL_RECORD_H
+#define QUORATE_STORE_JOURNAL_RECORD_H
 
 #include "ca/apply/offline.h"
 #include "store/journal.h"

@@ -1,7 +1,8 @@
-/* record.c -- A record is: token_ms u64, a length u32 and that many bytes, and
- * the entry.  The bytes are a certificate's holders, or what operators signed.
+/* journal_record.c -- A record is: token_ms u64, a length u32 and that many
+ * bytes, and the entry.  The bytes are a certificate's holders, or what
+ * operators signed.
  */
-#include "node/offline/record.h"
+#include "store/journal_record.h"
 
 #include <stdlib.h>
 
