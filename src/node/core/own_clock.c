@@ -101,6 +101,14 @@ void own_clock_start(struct node *n)
 	n->clock.lead_ms = (int64_t)(clock_unix_ms() - clock_mono_ms());
 }
 
+static bool has_other_voters(const struct node *n)
+{
+	struct raft_status st;
+
+	raft_status(n->raft, &st);
+	return st.conf.voters_n > 1;
+}
+
 /* Somebody set the clock, this machine slept, or the node has just started.
  * What peers said was against the time before; and what is stamped before one
  * of them says anything new may be a day ahead, which the log never forgets. */
@@ -109,18 +117,18 @@ static void clock_jump(struct node *n)
 	uint64_t mono_ms = clock_mono_ms();
 	int64_t lead = (int64_t)(clock_unix_ms() - mono_ms);
 	bool set = llabs((long long)(lead - n->clock.lead_ms)) > CLOCK_OFF_MS;
-	struct raft_status st;
 
 	if (set)
 		mesh_clock_set(n->mesh);
 	if (set || n->clock.jumped_ms == 0) {
-		raft_status(n->raft, &st);
 		n->clock.jumped_ms = mono_ms;
 		n->clock.has_jumped = set;
-		n->clock.doubted = st.conf.voters_n > 1;
+		n->clock.doubted = true;
 		n->clock.behind_ms = 0;
 		n->next.status_ms = 0;
 	}
+	/* Entries that a start has yet to apply may remove the others. */
+	n->clock.doubted = n->clock.doubted && has_other_voters(n);
 	n->clock.lead_ms = lead;
 }
 

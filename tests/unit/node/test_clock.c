@@ -9,6 +9,7 @@
 static struct domain d;
 static struct mem mem;
 static struct node *n;
+static size_t voters = 3;
 
 /* The node is one of three voters, and none of the others answers. */
 void __wrap_raft_status(const struct raft *r, struct raft_status *out);
@@ -17,7 +18,7 @@ void __wrap_mesh_clock_set(struct mesh *m);
 void __wrap_raft_status(const struct raft *r, struct raft_status *out)
 {
 	(void)r;
-	*out = (struct raft_status){.conf.voters_n = 3};
+	*out = (struct raft_status){.conf.voters_n = voters};
 }
 
 void __wrap_mesh_clock_set(struct mesh *m)
@@ -93,6 +94,17 @@ TEST(a_clock_that_jumped_is_named_as_the_cause)
 	start_and_jump(60000);
 	assert_non_null(strstr(n->clock.off, "clock jumped"));
 	assert_non_null(strstr(n->clock.off, "NTP"));
+}
+
+/* After `recover --alone`, a start first replays entries from before it. */
+TEST(the_only_voter_waits_for_no_peer)
+{
+	memset(&n->clock, 0, sizeof(n->clock));
+	own_clock_start(n);
+	assert_false(may_stamp(0));
+	voters = 1;
+	assert_true(may_stamp(0));
+	voters = 3;
 }
 
 void before_all(void)
