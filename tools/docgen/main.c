@@ -104,9 +104,11 @@ static void md_metrics(void)
 	puts("| `quorate_" name "` | counter | " help " |");
 #define GAUGE(sym, name, help)                                                 \
 	puts("| `quorate_" name "` | gauge | " help " |");
+#define MEMBER_GAUGE GAUGE
 #include "base/metrics.def"
 #undef COUNTER
 #undef GAUGE
+#undef MEMBER_GAUGE
 	putchar('\n');
 }
 

@@ -32,9 +32,13 @@ static uint64_t seconds_between(uint64_t from_ms, uint64_t to_ms)
 
 static void interval_gauges(struct node *n, uint64_t now_ms)
 {
-	uint64_t count = 0, longest_s = 0;
+	struct member_value from[METRIC_MEMBERS_MAX], until[METRIC_MEMBERS_MAX];
+	uint64_t longest_s = 0;
+	size_t count = 0;
 
-	for (size_t i = 0; n->view != NULL && i < n->view->nodes_n; i++) {
+	for (size_t i = 0; n->view != NULL && i < n->view->nodes_n &&
+			   count < METRIC_MEMBERS_MAX;
+	     i++) {
 		const struct ca_node *one = &n->view->nodes[i];
 		const struct peer *p = peers_find(n, one->id);
 		uint64_t age_s;
@@ -44,7 +48,10 @@ static void interval_gauges(struct node *n, uint64_t now_ms)
 			clock_mono_ms() - p->heard_ms < NODE_SILENT_MS) ||
 		    ca_offline_until_ms(n->view, one->id) == 0)
 			continue;
-		count++;
+		from[count] = (struct member_value){
+		    one->id, ca_complete_ms(n->view, one->id) / 1000};
+		until[count++] = (struct member_value){
+		    one->id, ca_offline_until_ms(n->view, one->id) / 1000};
 		age_s =
 		    seconds_between(ca_complete_ms(n->view, one->id), now_ms);
 		if (age_s > longest_s)
@@ -52,6 +59,8 @@ static void interval_gauges(struct node *n, uint64_t now_ms)
 	}
 	metric_set(M_open_intervals, count);
 	metric_set(M_open_interval_age, longest_s);
+	metric_set_members(M_open_from, from, count);
+	metric_set_members(M_open_until, until, count);
 }
 
 void offline_gauges(struct node *n)
