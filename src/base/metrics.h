@@ -1,6 +1,6 @@
 /* metrics.h -- counters and gauges: one row each in metrics.def, from which
- * the exporter and docs/reference/metrics.md are made.  Thread-safe, lock-free.
- */
+ * the exporter and docs/reference/metrics.md are made.  Thread-safe; only
+ * the series of members take a lock. */
 #ifndef QUORATE_BASE_METRICS_H
 #define QUORATE_BASE_METRICS_H
 
