@@ -127,7 +127,7 @@ expect 0 "also in the text" "^[0-9]+ +1 +$minute +$minute +future" verified
 must "a third node joins" node_join south
 must "and signs a CRL" wait_for 20 status_of east '.members[2].complete_until != null'
 must "it stops" node_stop south
-check "the alarm warns against removing it" wait_for 20 alarms east 'south. is unreachable.*journal submit'
+check "the alarm says to keep its journal" wait_for 20 alarms east 'south. is unreachable.*journal submit'
 interval=$(status_of east '.offline.open_intervals[0]' | jq -c .)
 q member remove 3 >removed
 expect 0 "member remove says until when it may sign" "may sign certificates until $(date -u -d '+5 days' +%Y-%m)" cat removed
