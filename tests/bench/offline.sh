@@ -3,7 +3,7 @@
 # single node.  JOURNALED=100000 certificates are merged.
 
 offline_rate() { # node
-	load "${ADDR[$1]}:8443" --connections 4 --streams 16 --seconds 4 | jq .rate
+	load "${ADDR[$1]}:8443" --connections 4 --streams 16 --seconds 2 | jq .rate
 }
 
 # At a pace far below what the nodes can do.
@@ -27,12 +27,22 @@ offline_healed() {
 	done
 }
 
-# Turns alternate, so that a slow minute hits both.
+# Off, on, on, off, so that a drift hits both alike.  The two turns without a
+# window, one to the other, show the noise.
 offline_cost() {
-	local off
-	q policy set --offline-window 0 >/dev/null && off=$(offline_rate east) &&
-		q policy set --offline-window 72h >/dev/null &&
-		jq -nc --argjson off "$off" --argjson on "$(offline_rate east)" '{on_to_off: ($on / $off)}'
+	local window rates=()
+	for window in 0 72h 72h 0; do
+		q policy set --offline-window $window >/dev/null || return
+		rates+=("$(offline_rate east)")
+	done
+	jq -nc '$ARGS.positional | {on_to_off: ((.[1] + .[2]) / (.[0] + .[3])),
+		noise: (.[0] / .[3] - 1 | fabs)}' --jsonargs "${rates[@]}"
+}
+
+# Of a node that is given as many requests as the journal is to hold.
+offline_fill_rate() { # node
+	tok=$T/many load "${ADDR[$1]}:8443" --connections 4 --streams 16 --count "${JOURNALED:-100000}" |
+		jq .rate
 }
 
 # From the cut to the first certificate of an agent that retries as Istio's does,
@@ -58,22 +68,22 @@ offline_outage() { # number
 }
 
 offline_merge() { # rate of a single node
-	local n=${JOURNALED:-100000} usual rate began worst=0 p99 i
-	usual=$(offline_live_p99 5)
-	for ((i = 0; i < 16; i++)); do cat "$(token east shop "many-$i")" && echo; done | grep . >"$T/many"
+	local n usual rate began
+	usual=$(for _ in 1 2 3; do offline_live_p99 5; done | jq -s 'sort[1]')
 	offline_cut || return
-	rate=$(tok=$T/many load "${ADDR[west]}:8443" --connections 4 --streams 16 --count "$n" | jq .rate)
+	rate=$(offline_fill_rate west)
 	n=$(offline_waits west)
 	began=$(now_ms)
 	rm "$T/cut"
 	wait_for 20 status_of east '.quorum and .offline.since == null' || return
+	: >"$T/p99"
 	while [ "$(offline_waits west)" != 0 ]; do
-		p99=$(offline_live_p99 3)
-		worst=$((p99 > worst ? p99 : worst))
+		offline_live_p99 5 >>"$T/p99"
 	done
 	jq -nc --argjson records "$n" --argjson merge_ms $(($(now_ms) - began)) \
-		--argjson rate "$rate" --argjson single "$1" --argjson usual "$usual" --argjson worst "$worst" \
-		'{$records, $merge_ms, offline_to_single: ($rate / $single), live_p99_to_usual: ($worst / $usual)}'
+		--argjson rate "$rate" --argjson single "$1" --argjson usual "$usual" --slurpfile p99 "$T/p99" \
+		'{$records, $merge_ms, offline_to_single: ($rate / $single), usual_p99_us: $usual,
+		live_p99_to_usual: ($p99 | add / length / $usual), worst_p99_to_usual: ($p99 | max / $usual)}'
 }
 
 figure_offline() {
@@ -84,9 +94,11 @@ figure_offline() {
 	domain_new east 2>/dev/null && cluster_keys east >/dev/null || exit 1
 	# shellcheck disable=SC2034 # load reads it
 	tok=$(token east shop cart)
-	single=$(offline_rate east)
+	for ((i = 0; i < 16; i++)); do cat "$(token east shop "many-$i")" && echo; done | grep . >"$T/many"
+	single=$(offline_fill_rate east)
 	node_join west 2>/dev/null || exit 1
 	for ((i = 0; i < RUNS; i++)); do offline_cost || exit 1; done | figure offline_cost '{"nodes":2}'
+	q policy set --offline-window 72h >/dev/null || exit 1
 	for ((i = 0; i < RUNS; i++)); do offline_outage "$i" || exit 1; done | figure offline_outage '{"nodes":2}'
 	offline_merge "$single" | figure offline_merge '{"nodes":2}'
 }

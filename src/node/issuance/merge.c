@@ -10,7 +10,6 @@
 #include "base/clock.h"
 #include "base/log_event.h"
 
-#define BATCH_MAX 64 /* live requests wait behind a batch */
 #define RETRY_MS 200
 #define MARK_AGAIN_MS 10000
 
@@ -33,7 +32,8 @@ static void on_answer(void *arg, const struct front_applied *r)
 {
 	struct node *n = arg;
 
-	n->merge.waits--;
+	if (--n->merge.waits == 0 && r->code == E_OK && !n->merge.again)
+		batch_end(&n->merge.batch, clock_mono_us());
 	if (r->code == E_OK)
 		return;
 	if (r->index == 0)
@@ -80,7 +80,7 @@ static void propose_batch(struct node *n)
 	enum code rc = E_OK;
 
 	m->end = n->offline.merged;
-	for (size_t k = 0; k < BATCH_MAX && rc == E_OK; k++) {
+	for (size_t k = 0; k < batch_size(&m->batch) && rc == E_OK; k++) {
 		struct journaled *r;
 
 		rc = journaled_read(n->offline.journal, m->end, &r, &e);
@@ -95,6 +95,7 @@ static void propose_batch(struct node *n)
 		m->end += rc == E_OK;
 		journaled_free(r);
 	}
+	batch_begin(&m->batch, m->waits, clock_mono_us());
 	if (rc != E_OK && rc != E_NOTFOUND)
 		m->retry_ms =
 		    clock_mono_ms() + (rc == E_IO ? MARK_AGAIN_MS : RETRY_MS);

@@ -4,10 +4,12 @@
 #define QUORATE_NODE_ISSUANCE_MERGE_H
 
 #include "base/buf.h"
+#include "node/issuance/batch.h"
 
 struct node;
 
 struct merge {
+	struct batch batch;
 	size_t end;         /* of the batch that is under way, in the journal */
 	size_t waits;       /* for so many answers */
 	bool again;         /* one left open whether its record was logged */

@@ -1,0 +1,28 @@
+/* batch.h -- How many journaled records a merge proposes at once.
+ *
+ * Live requests wait behind a batch, so it should take about as long as a
+ * commit of its own would.  That is a few records between nearby nodes, and
+ * hundreds over a WAN, where the round trip costs more than applying them.
+ * The fastest batch so far stands for the time of a commit. */
+#ifndef QUORATE_NODE_BATCH_H
+#define QUORATE_NODE_BATCH_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+#define MERGE_BATCH_MIN 8
+#define MERGE_BATCH_MAX 256
+
+/* Zeroes: a merge begins. */
+struct batch {
+	size_t extra; /* records beyond MERGE_BATCH_MIN */
+	size_t records;
+	uint64_t began_us, fastest_us;
+};
+
+size_t batch_size(const struct batch *b);
+/* Times are monotonic.  A batch that failed has no batch_end. */
+void batch_begin(struct batch *b, size_t records, uint64_t now_us);
+void batch_end(struct batch *b, uint64_t now_us);
+
+#endif

@@ -1,0 +1,55 @@
+/* test_batch.c -- The size of a merge's batches follows the network. */
+#include "../test.h"
+#include "node/issuance/batch.h"
+
+#define APPLY_US 200
+
+static void run(struct batch *b, size_t records, uint64_t commit_us)
+{
+	batch_begin(b, records, 1000000);
+	batch_end(b, 1000000 + commit_us + records * APPLY_US);
+}
+
+static size_t settle(struct batch *b, uint64_t commit_us)
+{
+	for (int i = 0; i < 100; i++)
+		run(b, batch_size(b), commit_us);
+	return batch_size(b);
+}
+
+TEST(a_batch_is_small_nearby_and_large_over_a_wan)
+{
+	static const struct {
+		uint64_t commit_us;
+		size_t least, most;
+	} rows[] = {
+	    {1000, MERGE_BATCH_MIN, 16},
+	    {40000, 80, 130},
+	    {200000, MERGE_BATCH_MAX, MERGE_BATCH_MAX},
+	};
+
+	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+		struct batch b = {0};
+
+		assert_in_range(
+		    settle(&b, rows[i].commit_us), rows[i].least, rows[i].most);
+	}
+}
+
+TEST(a_batch_shrinks_when_commits_slow_down_and_grows_again)
+{
+	struct batch b = {0};
+
+	assert_true(settle(&b, 40000) >= 80);
+	assert_int_equal(settle(&b, 90000), MERGE_BATCH_MIN);
+	assert_true(settle(&b, 40000) >= 80);
+}
+
+TEST(batches_that_were_not_full_do_not_raise_the_size)
+{
+	struct batch b = {0};
+
+	for (int i = 0; i < 100; i++)
+		run(&b, 1, 40000);
+	assert_int_equal(batch_size(&b), MERGE_BATCH_MIN);
+}
