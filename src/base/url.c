@@ -73,6 +73,55 @@ enum code url_parse(struct span text, struct url *out, struct err *e)
 			 "with http");
 }
 
+/* Up to the first of those bytes, or all of it. */
+static struct span before(struct span s, uint8_t stop)
+{
+	const uint8_t *at = s.len == 0 ? NULL : memchr(s.p, stop, s.len);
+
+	return at == NULL ? s : span_of(s.p, (size_t)(at - s.p));
+}
+
+/* The part of base that a reference without a scheme keeps. */
+static void add_base(struct buf *out, const struct url *base, struct span rest)
+{
+	struct span path = before(base->path, '?');
+
+	buf_add_str(out, base->tls ? "https:" : "http:");
+	if (take(&rest, "//"))
+		return;
+	buf_printf(out, "//%.*s", SPAN_ARG(base->authority));
+	if (rest.len == 0) {
+		buf_add_span(out, base->path);
+	} else if (rest.p[0] != '/') {
+		while (rest.p[0] != '?' && path.len > 0 &&
+		       path.p[path.len - 1] != '/')
+			path.len--;
+		buf_add_span(out, path.len > 0 ? path : span_str("/"));
+	}
+}
+
+void url_resolve(struct buf *out, const struct url *base, struct span reference)
+{
+	struct span all = before(reference, '#'), rest = all;
+	size_t scheme = take_all(&rest, LETTERS DIGITS "+-.").len;
+
+	if (scheme == 0 || !take(&rest, ":")) {
+		scheme = 0;
+		if (base != NULL)
+			add_base(out, base, all);
+	}
+	for (size_t i = 0; i < all.len; i++) {
+		uint8_t c = all.p[i];
+
+		if (i < scheme)
+			text_lower(&c, 1);
+		if (c > ' ' && c <= '~')
+			buf_add_u8(out, c);
+		else
+			buf_printf(out, "%%%02X", c);
+	}
+}
+
 void url_query_add(struct buf *out, const char *name, struct span value)
 {
 	buf_printf(out, "&%s=", name);

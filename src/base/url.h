@@ -19,6 +19,14 @@ struct url { /* borrows from its text */
 enum code url_parse(
     struct span text, struct url *out, struct err *e) MUST_CHECK;
 
+/* Appends the URL that `reference` means, as a certificate or a Location header
+ * has it: relative to `base` unless that is NULL (RFC 3986 §5.2, but dot
+ * segments stay), with its scheme in lower case, without its fragment, and with
+ * spaces and other bytes that are not printable ASCII percent-encoded.  Check
+ * the buffer afterward. */
+void url_resolve(
+    struct buf *out, const struct url *base, struct span reference);
+
 /* Appends "&NAME=VALUE", with the value percent-encoded (RFC 3986 §2.1).  Check
  * the buffer afterward. */
 void url_query_add(struct buf *out, const char *name, struct span value);

@@ -199,6 +199,7 @@ static void on_answer(struct evhttp_request *r, void *arg)
 {
 	struct exchange *x = arg;
 	struct evbuffer *body;
+	const char *location;
 	size_t len;
 
 	x->over = true;
@@ -212,9 +213,25 @@ static void on_answer(struct evhttp_request *r, void *arg)
 		    x->a->status);
 		return;
 	}
+	location =
+	    evhttp_find_header(evhttp_request_get_input_headers(r), "Location");
+	buf_clear(&x->a->location);
+	if (location != NULL)
+		buf_add_str(&x->a->location, location);
 	body = evhttp_request_get_input_buffer(r);
 	len = evbuffer_get_length(body);
 	x->whole = take_body(x->a, evbuffer_pullup(body, -1), len);
+}
+
+static void on_fault(enum evhttp_request_error fault, void *arg)
+{
+	struct exchange *x = arg;
+
+	if (fault == EVREQ_HTTP_DATA_TOO_LONG)
+		snprintf(x->why, sizeof(x->why),
+		    "the response is malformed, or too long: the limit is %zu "
+		    "bytes",
+		    x->c->body_max);
 }
 
 static bool add_headers(
@@ -222,7 +239,10 @@ static bool add_headers(
 {
 	struct evkeyvalq *to = evhttp_request_get_output_headers(r);
 
-	return evhttp_add_header(to, "Host", s->name) == 0 &&
+	return evhttp_add_header(
+		   to, "Host", a->host != NULL ? a->host : s->name) == 0 &&
+	       (!a->uncached ||
+		   evhttp_add_header(to, "Cache-Control", "no-cache") == 0) &&
 	       evhttp_add_header(
 		   to, "User-Agent", "quorate/" QUORATE_VERSION) == 0 &&
 	       (a->type == NULL ||
@@ -242,6 +262,7 @@ static bool send_http1(
 
 	if (r == NULL)
 		return false;
+	evhttp_request_set_error_cb(r, on_fault);
 	if (!add_headers(r, s, x->a)) {
 		evhttp_request_free(r);
 		return false;
@@ -457,4 +478,5 @@ enum verdict attempt_run(
 void attempt_free(struct attempt *a)
 {
 	buf_free(&a->answer);
+	buf_free(&a->location);
 }

@@ -29,7 +29,7 @@ struct client {
 	unsigned connect_ms, answer_ms;
 	void (*waits)(const char *server, unsigned ms); /* or NULL */
 	size_t body_max;                                /* of an answer */
-	bool foreign, plain;        /* it is no node: post.c */
+	bool foreign, plain;        /* it is no node: post.c, get.c */
 	const atomic_bool *give_up; /* or NULL */
 };
 
@@ -45,6 +45,8 @@ struct attempt {
 	const char *type; /* of the body; NULL: there is none */
 	struct span body;
 	const char *authorization; /* or NULL */
+	const char *host; /* the Host header; NULL: the server's name */
+	bool uncached;    /* caches are to ask the origin */
 	bool unverified;
 	/* On a connection of its own: where one that was kept breaks off, the
 	 * request is sent again. */
@@ -57,6 +59,7 @@ struct attempt {
 	void *arg;
 	/* out */
 	struct buf answer;
+	struct buf location; /* that header, in HTTP/1.1; or empty */
 	int status;
 };
 void attempt_free(struct attempt *a);

@@ -47,3 +47,24 @@ TEST(a_query_value_keeps_only_unreserved_characters)
 	assert_true(span_eq_str(
 	    buf_span(&query), "&v=aZ9-._~%20%26%3D%2B%2F%25%00%FF"));
 }
+
+TEST(a_reference_is_resolved_and_made_printable)
+{
+	static const char *const rows[][2] = {{"HTTPS://b/c", "https://b/c"},
+	    {"//b/c", "http://b/c"}, {"/c#top", "http://a:81/c"},
+	    {"c.crl", "http://a:81/dir/c.crl"},
+	    {"?k=2", "http://a:81/dir/x?k=2"}, {"", "http://a:81/dir/x?k=/1"},
+	    {"/Corp CA(1).crl", "http://a:81/Corp%20CA(1).crl"},
+	    {"/\r\n\xc3\xbc", "http://a:81/%0D%0A%C3%BC"},
+	    {"ldap:///CN=A", "ldap:///CN=A"}};
+	struct url base;
+
+	MUST(url_parse(span_str("http://a:81/dir/x?k=/1"), &base, &err));
+	for (size_t i = 0; i < ROWS(rows); i++) {
+		FREED struct buf out = {0};
+
+		url_resolve(&out, &base, span_str(rows[i][0]));
+		if (!span_eq_str(buf_span(&out), rows[i][1]))
+			fail_msg("%s is not %s", rows[i][0], rows[i][1]);
+	}
+}

@@ -1,0 +1,118 @@
+#include "client/get.h"
+
+#include <stdio.h>
+
+#include "client/client_internal.h"
+
+#define CONNECT_MS 5000
+
+static enum code open_to(struct client **out, const struct url *to,
+    const struct get_options *o, struct err *e)
+{
+	char name[300];
+	const char *server = name;
+	const struct client_options options = {.servers = &server,
+	    .servers_n = 1,
+	    .root_pem = o->roots,
+	    .connect_ms = CONNECT_MS,
+	    .answer_ms = o->answer_ms};
+	enum code rc;
+
+	snprintf(name, sizeof(name), "%.*s", SPAN_ARG(to->authority));
+	if ((rc = client_open(out, &options, e)) != E_OK)
+		return rc;
+	(*out)->servers[0].https_port = to->port;
+	(*out)->foreign = true;
+	(*out)->plain = !to->tls;
+	(*out)->body_max = o->body_max;
+	client_in_background(*out, o->give_up);
+	return E_OK;
+}
+
+/* One request.  *a has the response, and is for attempt_free. */
+static enum code ask(struct attempt *a, const struct url *url,
+    const struct get_options *o, struct err *e)
+{
+	bool proxied = o->proxy != NULL && !url->tls;
+	char host[300], target[URL_MAX + 320];
+	struct client *c = NULL;
+	enum code rc = open_to(&c, proxied ? o->proxy : url, o, e);
+
+	snprintf(host, sizeof(host), "%.*s", SPAN_ARG(url->authority));
+	/* A proxy gets the absolute form (RFC 9112 §3.2.2). */
+	snprintf(target, sizeof(target), "%s%s%s%.*s", proxied ? "http://" : "",
+	    proxied ? host : "", url->path.len == 0 ? "/" : "",
+	    SPAN_ARG(url->path));
+	*a = (struct attempt){.method = "GET",
+	    .path = target,
+	    .host = host,
+	    .uncached = true,
+	    .once = true};
+	if (rc == E_OK && attempt_run(c, &c->servers[0], a, e) != TRY_DONE)
+		rc = E_UNAVAILABLE;
+	if (rc != E_OK && proxied)
+		rc = err_wrap(
+		    e, rc, "proxy %.*s", SPAN_ARG(o->proxy->authority));
+	a->path = a->host = NULL;
+	client_close(c);
+	return rc;
+}
+
+static bool redirects(const struct attempt *a)
+{
+	return a->location.len > 0 &&
+	       (a->status == 301 || a->status == 302 || a->status == 303 ||
+		   a->status == 307 || a->status == 308);
+}
+
+/* Asks for *at.  After a redirect *at is the next URL; otherwise it is empty. */
+static enum code step(
+    struct buf *out, struct buf *at, const struct get_options *o, struct err *e)
+{
+	struct attempt a = {0};
+	struct buf next = {0};
+	struct url url;
+	enum code rc = buf_check(at, e);
+
+	if (rc == E_OK && url_parse(buf_span(at), &url, NULL) != E_OK)
+		rc = err_set(e, E_UNSUPPORTED,
+		    "only http and https URLs are supported, without a user "
+		    "name");
+	if (rc == E_OK)
+		rc = ask(&a, &url, o, e);
+	if (rc == E_OK && redirects(&a))
+		url_resolve(&next, &url, buf_span(&a.location));
+	else if (rc == E_OK && a.status != 200)
+		rc = err_set(e, E_UNAVAILABLE, "HTTP %d", a.status);
+	else if (rc == E_OK && !buf_add_span(out, buf_span(&a.answer)))
+		rc = err_nomem(e);
+	if (rc == E_OK)
+		rc = buf_check(&next, e);
+	if (rc == E_OK) {
+		buf_free(at);
+		*at = next;
+	} else {
+		buf_free(&next);
+	}
+	attempt_free(&a);
+	return rc;
+}
+
+enum code get_url(struct buf *out, struct span url, const struct get_options *o,
+    struct err *e)
+{
+	struct buf at = {0};
+	enum code rc;
+
+	url_resolve(&at, NULL, url);
+	rc = step(out, &at, o, e);
+	for (int n = 0; rc == E_OK && at.len > 0; n++)
+		if (n == GET_REDIRECTS_MAX)
+			rc = err_set(e, E_UNAVAILABLE, "more than %d redirects",
+			    GET_REDIRECTS_MAX);
+		else if (step(out, &at, o, e) != E_OK)
+			rc = err_wrap(e, E_UNAVAILABLE, "redirected to %.*s",
+			    at.len < 80 ? (int)at.len : 80, (const char *)at.p);
+	buf_free(&at);
+	return rc;
+}

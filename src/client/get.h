@@ -1,0 +1,27 @@
+/* get.h -- Downloads a file from a server that is no node, such as a CRL from
+ * its distribution point.  It blocks.  Any thread. */
+#ifndef QUORATE_CLIENT_GET_H
+#define QUORATE_CLIENT_GET_H
+
+#include <stdatomic.h>
+
+#include "base/url.h"
+
+#define GET_REDIRECTS_MAX 5
+
+struct get_options {
+	struct span roots; /* PEM, for https; may be empty */
+	/* An HTTP proxy for http URLs, or NULL.  https is always direct. */
+	const struct url *proxy;
+	size_t body_max;    /* bytes */
+	unsigned answer_ms; /* for each request, from start to last byte */
+	/* Once set, it waits half a second at most.  May be NULL. */
+	const atomic_bool *give_up;
+};
+
+/* Appends the body of a 200 response.  `url` is read as url_resolve does.
+ * Errors: E_UNSUPPORTED, it is no http or https URL; E_UNAVAILABLE. */
+enum code get_url(struct buf *out, struct span url, const struct get_options *o,
+    struct err *e) MUST_CHECK;
+
+#endif
