@@ -1,7 +1,9 @@
 #include "base/text.h"
 
+#include <openssl/crypto.h>
 #include <sodium.h>
 #include <string.h>
+#include <time.h>
 
 void hex_encode(char *out, const uint8_t *p, size_t len)
 {
@@ -121,4 +123,17 @@ bool text_is(struct span s, const char *word)
 {
 	return s.len == strlen(word) &&
 	       strncasecmp((const char *)s.p, word, s.len) == 0;
+}
+
+/* By arithmetic, for apply and the signer: gmtime reads the time zone's file.
+ */
+void time_text_s(char out[32], uint64_t unix_s)
+{
+	const uint64_t last_s = 253402300799; /* of the year 9999 */
+	uint64_t s = unix_s < last_s ? unix_s : last_s;
+	struct tm tm = {.tm_year = 70, .tm_mday = 1};
+
+	OPENSSL_gmtime_adj(&tm, (int)(s / 86400), (long)(s % 86400));
+	if (strftime(out, 32, "%Y-%m-%dT%H:%M:%SZ", &tm) == 0)
+		out[0] = '\0';
 }

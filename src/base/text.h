@@ -24,5 +24,6 @@ bool decimal_read(struct span s, uint64_t *out) MUST_CHECK;
 bool text_is_word(struct span s);
 bool text_is(struct span s, const char *word); /* in whatever case */
 void text_lower(uint8_t *p, size_t len);       /* A to Z only, in any locale */
+void time_text_s(char out[32], uint64_t unix_s); /* RFC 3339, UTC */
 
 #endif

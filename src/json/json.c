@@ -99,16 +99,6 @@ json_t *json_spans(const struct span *s, size_t n)
 	return list;
 }
 
-void time_text_s(char out[32], uint64_t unix_s)
-{
-	time_t t = (time_t)unix_s;
-	struct tm tm;
-
-	if (gmtime_r(&t, &tm) == NULL ||
-	    strftime(out, 32, "%Y-%m-%dT%H:%M:%SZ", &tm) == 0)
-		memcpy(out, "9999-12-31T23:59:59Z", 21);
-}
-
 const char *duration_text(char out[32], uint64_t s)
 {
 	static const struct {

@@ -5,6 +5,7 @@
 
 #include <jansson.h>
 
+#include "base/text.h"
 #include "ca/ca.h"
 #include "ca/tlog/tlog.h"
 
@@ -26,7 +27,6 @@ json_t *json_words(
 struct span json_text(const json_t *o, const char *name);
 json_t *json_time_s(uint64_t unix_s); /* RFC 3339, UTC */
 json_t *json_time_ms(uint64_t unix_ms);
-void time_text_s(char out[32], uint64_t unix_s);
 /* As people say it: "in 41 days", "3 hours ago". */
 void time_text_from(char out[32], uint64_t unix_s, uint64_t now_s);
 /* Exact, in the largest unit of which there are two or more: 90m, 24h, 6d.

@@ -33,6 +33,13 @@ enum code sign_any(struct buf *sig, EVP_PKEY *key, const EVP_MD *md,
 /* As pki_verify, for a key that will not come again, such as a request's: it
  * displaces none of the keys that are kept decoded.  Any thread. */
 bool verify_once(struct span spki, struct span msg, struct span sig);
+/* With any digest, by OpenSSL's name of it.  The caller has checked that spki
+ * is a key of that family, of at most CA_ANY_SPKI_MAX bytes.  salt: the length
+ * for RSASSA-PSS, or -1 for PKCS #1 v1.5. */
+bool verify_ecdsa(
+    const char *digest, struct span spki, struct span msg, struct span sig);
+bool verify_rsa(const char *digest, int salt, struct span spki, struct span msg,
+    struct span sig);
 
 /* ---- head.c ---- */
 

@@ -13,6 +13,7 @@
 
 #include <openssl/crypto.h>
 #include <openssl/err.h>
+#include <openssl/rsa.h>
 #include <openssl/x509.h>
 
 /* ---- Memory ---- */
@@ -205,21 +206,47 @@ static void key_drop(EVP_PKEY *key)
 	pthread_mutex_unlock(&kept_lock);
 }
 
-/* digest NULL: the message itself is signed. */
-static bool verify_with(
-    const char *digest, struct span spki, struct span msg, struct span sig)
+static bool use_pss(EVP_PKEY_CTX *ctx, int salt)
+{
+	return EVP_PKEY_CTX_set_rsa_padding(ctx, RSA_PKCS1_PSS_PADDING) == 1 &&
+	       EVP_PKEY_CTX_set_rsa_pss_saltlen(ctx, salt) == 1;
+}
+
+/* digest NULL: the message itself is signed.  salt: as for verify_rsa. */
+static bool verify_padded(const char *digest, int salt, struct span spki,
+    struct span msg, struct span sig)
 {
 	EVP_PKEY *key = key_of(spki);
 	EVP_MD_CTX *ctx = EVP_MD_CTX_new();
+	EVP_PKEY_CTX *of_key = NULL;
 	bool holds = key != NULL && ctx != NULL &&
 		     EVP_DigestVerifyInit_ex(
-			 ctx, NULL, digest, own, NULL, key, NULL) == 1 &&
+			 ctx, &of_key, digest, own, NULL, key, NULL) == 1 &&
+		     (salt < 0 || use_pss(of_key, salt)) &&
 		     EVP_DigestVerify(ctx, sig.p, sig.len, msg.p, msg.len) == 1;
 
 	EVP_MD_CTX_free(ctx);
 	key_drop(key);
 	ERR_clear_error();
 	return holds;
+}
+
+static bool verify_with(
+    const char *digest, struct span spki, struct span msg, struct span sig)
+{
+	return verify_padded(digest, -1, spki, msg, sig);
+}
+
+bool verify_ecdsa(
+    const char *digest, struct span spki, struct span msg, struct span sig)
+{
+	return is_ecdsa_signature(sig) && verify_with(digest, spki, msg, sig);
+}
+
+bool verify_rsa(const char *digest, int salt, struct span spki, struct span msg,
+    struct span sig)
+{
+	return verify_padded(digest, salt, spki, msg, sig);
 }
 
 /* Libraries differ on odd Ed25519 signatures: there is one judge of them, that
