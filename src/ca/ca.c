@@ -167,7 +167,7 @@ static enum code check_skip(struct ca *ca, uint64_t index, struct span raw,
 	buf_init(&input);
 	if (!ca_skip_input(&input, v->trust_domain, index, hash))
 		rc = err_nomem(e);
-	else if (!ca->crypto.verify(
+	else if (!ca->crypto.verify_issuer(
 		     ca->crypto.ctx, v->root.spki, buf_span(&input), sig))
 		rc = err_set(e, E_DENIED,
 		    "the root key did not authorize skipping entry %llu",

@@ -108,7 +108,7 @@ enum code root_crl_make(struct buf *der, EVP_PKEY *key, struct span root,
 		rc = pki_crl_tbs(&tbs, root, number, now_s - CA_CRL_BACKDATE_S,
 		    f.not_after_s, rows, n, e);
 	if (rc == E_OK)
-		rc = pki_sign(&sig, key, buf_span(&tbs), e);
+		rc = pki_issuer_sign(&sig, key, buf_span(&tbs), e);
 	if (rc == E_OK)
 		rc = pki_crl_der(der, buf_span(&tbs), buf_span(&sig), e);
 	buf_free(&tbs);

@@ -132,17 +132,19 @@ void serial_make(uint8_t out[CA_SERIAL_LEN])
 	out[0] = (uint8_t)((out[0] & 0x3f) | 0x40);
 }
 
-enum code cert_sign(
-    struct buf *der, const struct buf *tbs, EVP_PKEY *key, struct err *e)
+enum code cert_sign(struct buf *der, const struct buf *tbs, EVP_PKEY *key,
+    uint32_t by, struct err *e)
 {
+	size_t at = der_begin(der);
 	struct buf sig;
 	enum code rc = buf_check(tbs, e);
 
 	buf_init(&sig);
 	if (rc == E_OK)
-		rc = pki_sign(&sig, key, buf_span(tbs), e);
+		rc = pki_issuer_sign(&sig, key, buf_span(tbs), e);
 	if (rc == E_OK) {
-		put_signed(der, buf_span(tbs), buf_span(&sig));
+		buf_add_span(der, buf_span(tbs));
+		put_signature(der, at, by, buf_span(&sig));
 		rc = buf_check(der, e);
 	}
 	buf_free(&sig);

@@ -55,13 +55,12 @@ static void put_rows(struct buf *b, const struct ca_revoked *rows, size_t n)
 	der_end(b, list, DER_SEQUENCE);
 }
 
-static void put_exts(
-    struct buf *b, const uint8_t key_id[CA_KEY_ID_LEN], uint64_t number)
+static void put_exts(struct buf *b, struct span key_id, uint64_t number)
 {
 	struct exts list = exts_begin(b);
 	struct ext x;
 
-	ext_authority_key_id(b, span_of(key_id, CA_KEY_ID_LEN));
+	ext_authority_key_id(b, key_id);
 	x = ext_begin(b, OID_CRL_NUMBER, false);
 	der_u64(b, DER_INTEGER, number);
 	ext_end(b, x);
@@ -72,23 +71,24 @@ enum code pki_crl_tbs(struct buf *out, struct span issuer_cert, uint64_t number,
     uint64_t this_s, uint64_t next_s, const struct ca_revoked *rows, size_t n,
     struct err *e)
 {
-	struct pki_issuer issuer;
+	struct ca_cert issuer;
 	size_t at = der_begin(out);
-	enum code rc = pki_issuer_from_cert(issuer_cert, &issuer, e);
+	enum code rc = ca_cert_read(issuer_cert, &issuer, e);
 
-	if (rc == E_OK)
-		rc = cert_times_check(this_s, next_s, e);
+	if (rc != E_OK)
+		return err_wrap(e, rc, "the issuer certificate");
+	rc = cert_times_check(this_s, next_s, e);
 	if (rc == E_OK)
 		rc = check_rows(rows, n, e);
 	if (rc != E_OK)
 		return rc;
 	der_u64(out, DER_INTEGER, 1); /* v2 */
-	put_algorithm(out, issuer.kind);
-	buf_add_span(out, issuer.name);
+	put_algorithm(out, ca_key_kind(issuer.spki));
+	buf_add_span(out, issuer.subject);
 	der_time(out, this_s);
 	der_time(out, next_s);
 	put_rows(out, rows, n);
-	put_exts(out, issuer.key_id, number);
+	put_exts(out, ca_cert_authority(&issuer), number);
 	der_end(out, at, DER_SEQUENCE);
 	return buf_check(out, e);
 }

@@ -2,6 +2,7 @@
 #include "pki/internal.h"
 
 #include "base/clock.h"
+#include "ca/model/root_keys.h"
 
 #define ENVELOPE_SIGNATURES_MAX 16
 
@@ -16,10 +17,15 @@ static enum code sign_payload(struct buf *out, EVP_PKEY *key,
 	buf_init(&input);
 	buf_init(&sig);
 	rc = pki_key_spki(&spki, key, e);
+	/* Apply tells an operator's key from the root's. */
+	if (rc == E_OK && (ca_key_kind(buf_span(&spki)) & CA_ROOT_KINDS) == 0)
+		rc = err_set(e, E_INVAL,
+		    "the signing key is not P-256, nor of a type that a root "
+		    "may have");
 	if (rc == E_OK)
 		rc = wire_signature_input(&input, context, payload, e);
 	if (rc == E_OK)
-		rc = pki_sign(&sig, key, buf_span(&input), e);
+		rc = pki_issuer_sign(&sig, key, buf_span(&input), e);
 	if (rc == E_OK) {
 		struct ca_signature s = {
 		    .spki = buf_span(&spki),

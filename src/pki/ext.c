@@ -75,12 +75,17 @@ void ext_key_purposes(struct buf *b, uint32_t usages)
 }
 
 /* §4.2.1.2 */
-void ext_subject_key_id(struct buf *b, const uint8_t id[CA_KEY_ID_LEN])
+void ext_any_subject_key_id(struct buf *b, struct span id)
 {
 	struct ext x = ext_begin(b, OID_SUBJECT_KEY_ID, false);
 
-	der_put(b, DER_OCTET_STRING, span_of(id, CA_KEY_ID_LEN));
+	der_put(b, DER_OCTET_STRING, id);
 	ext_end(b, x);
+}
+
+void ext_subject_key_id(struct buf *b, const uint8_t id[CA_KEY_ID_LEN])
+{
+	ext_any_subject_key_id(b, span_of(id, CA_KEY_ID_LEN));
 }
 
 /* §4.2.1.1, keyIdentifier only */

@@ -1,4 +1,4 @@
-/* far_key.h -- P-256 keys whose signatures are made elsewhere: in a token, or
+/* far_key.h -- keys whose signatures are made elsewhere: in a token, or
  * by the process that alone speaks to one.  To OpenSSL they are keys like
  * others. */
 #ifndef QUORATE_PKI_FAR_KEY_H
@@ -19,6 +19,22 @@ struct far_key {
 /* E_INVAL: that is no point of P-256, and ctx is still the caller's. */
 enum code far_key_make(
     EVP_PKEY **out, const struct far_key *k, struct err *e) MUST_CHECK;
+
+/* The same for P-256, P-384 and RSA.  The spans are read only by far_key_wrap.
+ * An RSA key signs with PKCS #1 v1.5 padding only. */
+struct far_signer {
+	struct span point;             /* uncompressed; empty for RSA */
+	struct span modulus, exponent; /* big-endian */
+	/* Signs a digest no longer than a coordinate with ECDSA, giving DER, or
+	 * a DigestInfo with RSA.  Returns the length, at most room; 0: failed.
+	 */
+	size_t (*sign)(void *ctx, struct span input, uint8_t *out, size_t room);
+	void (*close)(void *ctx); /* with the key; may be NULL */
+	void *ctx;
+};
+/* E_INVAL: it is no such key, and ctx is still the caller's. */
+enum code far_key_wrap(
+    EVP_PKEY **out, const struct far_signer *k, struct err *e) MUST_CHECK;
 
 /* ---- Between the signer and the process that speaks PKCS#11 ---- */
 

@@ -28,6 +28,11 @@ enum code spki_split(
 enum code sign_any(struct buf *sig, EVP_PKEY *key, const EVP_MD *md,
     struct span msg, struct err *e) MUST_CHECK;
 
+/* ---- dn.c ---- */
+
+/* A dotted OID, for ASN1_OBJECT_free; NULL if the text is none. */
+ASN1_OBJECT *oid_from_text(const char *text);
+
 /* ---- verify.c ---- */
 
 /* As pki_verify, for a key that will not come again, such as a request's: it
@@ -95,9 +100,9 @@ enum code cert_text_check(
     struct span text, const char *what, struct err *e) MUST_CHECK;
 /* Random, 16 octets, top bits 01. */
 void serial_make(uint8_t out[CA_SERIAL_LEN]);
-/* Sign tbs with key and append the certificate to der. */
+/* Sign tbs with key, of that kind, and append the certificate to der. */
 enum code cert_sign(struct buf *der, const struct buf *tbs, EVP_PKEY *key,
-    struct err *e) MUST_CHECK;
+    uint32_t by, struct err *e) MUST_CHECK;
 
 /* ---- ext.c: extensions, RFC 5280 §4.2 ---- */
 
@@ -118,6 +123,7 @@ void ext_ca_constraints(struct buf *b, unsigned pathlen);
 void ext_key_usage(struct buf *b, unsigned bits);      /* OpenSSL's KU_ */
 void ext_key_purposes(struct buf *b, uint32_t usages); /* enum ca_usage */
 void ext_subject_key_id(struct buf *b, const uint8_t id[CA_KEY_ID_LEN]);
+void ext_any_subject_key_id(struct buf *b, struct span id);
 void ext_authority_key_id(struct buf *b, struct span id);
 /* Below it names are: URIs with that host (empty: all), DNS names that are dns
  * or end in it, and IP addresses if they may be. */
@@ -147,8 +153,6 @@ struct signed_parts {
 	struct span signature;
 };
 bool signed_split(struct span der, struct signed_parts *out);
-/* Is that ecdsa-with-SHA256, without parameters (RFC 5758 §3.2)? */
-bool is_ecdsa_sha256(struct span algorithm);
 /* The reverse of algorithm_of: the first kind that has it, or 0. */
 uint32_t algorithm_kind(struct span algorithm);
 /* One Extension off the front of a list. */
@@ -161,6 +165,7 @@ bool ext_take(struct span *list, struct ext_read *out);
 /* Spans borrow from the bytes read. */
 struct ca_cert {
 	struct span tbs, signature; /* what is signed, and with what */
+	struct span algorithm;      /* as algorithm_of gives it */
 	struct span issuer, subject, spki;
 	uint64_t not_before_s, not_after_s;
 	uint8_t key_id[CA_KEY_ID_LEN]; /* pki_key_id of spki */
@@ -170,7 +175,8 @@ struct ca_cert {
 	unsigned usage; /* KU_ bits; 0 without the extension */
 	struct span subject_key_id, authority_key_id; /* may be empty */
 };
-/* Strictly DER, X.509 v3, ecdsa-with-SHA256; no memory is taken.  E_INVAL. */
+/* Strictly DER, X.509 v3, any signature algorithm; no memory is taken. E_INVAL.
+ */
 enum code ca_cert_read(
     struct span cert, struct ca_cert *out, struct err *e) MUST_CHECK;
 /* What those that it signs name as their authority's key: its subject key

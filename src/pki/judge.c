@@ -2,6 +2,7 @@
  * cryptography. */
 #include "pki/internal.h"
 #include "pki/ocsp.h"
+#include "pki/root.h"
 
 #include <string.h>
 
@@ -35,6 +36,12 @@ static void take_facts(const struct ca_cert *c, struct ca_cert_facts *out)
 	out->not_after_s = c->not_after_s;
 }
 
+/* Each type of key has one signature algorithm. */
+static bool is_signed_as(const struct ca_cert *c, const struct ca_cert *by)
+{
+	return span_eq(c->algorithm, algorithm_of(ca_key_kind(by->spki)));
+}
+
 /* Each view asks about its root, and a replay of trust makes a view for each
  * entry: so the last that held is remembered. */
 static bool signs_itself(const struct ca_cert *c)
@@ -45,7 +52,7 @@ static bool signs_itself(const struct ca_cert *c)
 	sha256_of(is[0], c->tbs); /* the key is in it */
 	sha256_of(is[1], c->signature);
 	if (memcmp(is, held, sizeof(is)) != 0 &&
-	    !pki_verify(c->spki, c->tbs, c->signature))
+	    !pki_issuer_verify(c->spki, c->tbs, c->signature))
 		return false;
 	memcpy(held, is, sizeof(is));
 	return true;
@@ -57,8 +64,12 @@ static enum code check_root(const struct ca_cert *c, struct err *e)
 
 	if (rc != E_OK)
 		return rc;
-	if (!spki_is_p256(c->spki))
-		return err_set(e, E_INVAL, "its key is not P-256");
+	if ((ca_key_kind(c->spki) & CA_ROOT_KINDS) == 0)
+		return err_set(
+		    e, E_INVAL, "its key is not P-256, P-384 or RSA");
+	if (!is_signed_as(c, c))
+		return err_set(e, E_INVAL,
+		    "its signature algorithm is not that of its key's type");
 	if (c->has_pathlen && c->pathlen == 0)
 		return err_set(e, E_INVAL,
 		    "its path length of 0 leaves no room for issuers");
@@ -111,9 +122,12 @@ static enum code check_issuer(
 	    !span_eq(c->authority_key_id, ca_cert_authority(root)))
 		return err_set(
 		    e, E_INVAL, "it does not name the root as its issuer");
+	if (!is_signed_as(c, root))
+		return err_set(e, E_INVAL,
+		    "its signature algorithm is not that of the root's key");
 	if (c->not_after_s > root->not_after_s)
 		return err_set(e, E_INVAL, "it outlives the root");
-	return pki_verify(root->spki, c->tbs, c->signature)
+	return pki_issuer_verify(root->spki, c->tbs, c->signature)
 		   ? E_OK
 		   : err_set(e, E_INVAL, "it is not signed by the root");
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "ca/model/names.h"
+#include "pki/root.h"
 
 #define LONG_LIFE_S (3652 * 86400ULL) /* ten years */
 
@@ -13,7 +14,7 @@ struct plan {
 	struct cert_head head; /* with a serial of its own */
 	bool ca;
 	unsigned pathlen;
-	struct span authority; /* the signer's key id */
+	struct span key_id, authority; /* its own, and the signer's */
 	/* Name constraints; dns empty: none. */
 	struct span host, dns;
 	bool addresses;
@@ -24,8 +25,7 @@ static uint64_t backdated(uint64_t now_s)
 	return now_s > CA_BACKDATE_S ? now_s - CA_BACKDATE_S : 0;
 }
 
-static void put_exts(
-    struct buf *tbs, const struct plan *p, const uint8_t key_id[CA_KEY_ID_LEN])
+static void put_exts(struct buf *tbs, const struct plan *p)
 {
 	struct exts x = exts_begin(tbs);
 
@@ -37,15 +37,14 @@ static void put_exts(
 		ext_key_usage(tbs, KU_DIGITAL_SIGNATURE);
 		ext_key_purposes(tbs, CA_USAGE_CLIENT);
 	}
-	ext_subject_key_id(tbs, key_id);
+	ext_any_subject_key_id(tbs, p->key_id);
 	ext_authority_key_id(tbs, p->authority);
 	if (p->dns.len > 0)
 		ext_name_constraints(tbs, p->host, p->dns, p->addresses);
 	exts_end(tbs, x, 3);
 }
 
-static enum code make(struct buf *der, const struct plan *p,
-    const uint8_t key_id[CA_KEY_ID_LEN], struct err *e)
+static enum code make(struct buf *der, const struct plan *p, struct err *e)
 {
 	uint8_t serial[CA_SERIAL_LEN];
 	struct cert_head h = p->head;
@@ -56,28 +55,32 @@ static enum code make(struct buf *der, const struct plan *p,
 		return rc;
 	serial_make(serial);
 	h.serial = span_of(serial, sizeof(serial));
+	h.by = pki_key_kind(p->signer);
 	buf_init(&tbs);
 	put_cert_head(&tbs, &h);
-	put_exts(&tbs, p, key_id);
+	put_exts(&tbs, p);
 	der_end(&tbs, 0, DER_SEQUENCE);
-	rc = cert_sign(der, &tbs, p->signer, e);
+	rc = cert_sign(der, &tbs, p->signer, h.by, e);
 	buf_free(&tbs);
 	return rc;
 }
 
-/* Signed with the key that it is for: the root of td, or, without td, an
- * operator's. */
-static enum code make_own(struct buf *der, EVP_PKEY *key, struct span td,
-    struct span operator_name, uint64_t now_s, struct err *e)
+/* Signed with the key that it is for.  Without a subject, it is the root of td,
+ * or without td that operator's. */
+static enum code make_own(struct buf *der, EVP_PKEY *key,
+    const struct pki_root_plan *as, struct span td, struct span operator_name,
+    struct err *e)
 {
 	uint8_t key_id[CA_KEY_ID_LEN] = {0};
 	struct plan p = {
 	    .signer = key,
-	    .head = {.not_before_s = backdated(now_s),
-		.not_after_s = now_s + LONG_LIFE_S},
-	    .ca = td.len > 0,
+	    .head = {.not_before_s = backdated(as->now_s),
+		.not_after_s = as->not_after_s != 0 ? as->not_after_s
+						    : as->now_s + LONG_LIFE_S},
+	    .ca = operator_name.len == 0,
 	    .pathlen = 2, /* it may vouch for the next root */
-	    .authority = span_of(key_id, sizeof(key_id)),
+	    .key_id = as->key_id.len > 0 ? as->key_id
+					 : span_of(key_id, sizeof(key_id)),
 	};
 	struct buf name, spki;
 	enum code rc;
@@ -89,17 +92,20 @@ static enum code make_own(struct buf *der, EVP_PKEY *key, struct span td,
 		rc = pki_key_id(buf_span(&spki), key_id, e);
 	if (rc != E_OK)
 		goto out;
-	if (p.ca) {
+	if (as->subject.len > 0) {
+		buf_add_span(&name, as->subject);
+	} else if (p.ca) {
 		put_ca_name(&name, td, td, " root", key_id);
 	} else {
 		put_rdn(&name, OID_COMMON_NAME, DER_UTF8_STRING, operator_name);
 		der_end(&name, 0, DER_SEQUENCE);
 	}
+	p.authority = p.key_id;
 	p.head.issuer = p.head.subject = buf_span(&name);
 	p.head.spki = buf_span(&spki);
 	rc = buf_check(&name, e);
 	if (rc == E_OK)
-		rc = make(der, &p, key_id, e);
+		rc = make(der, &p, e);
 out:
 	buf_free(&name);
 	buf_free(&spki);
@@ -109,17 +115,27 @@ out:
 enum code pki_root_make(struct buf *der, EVP_PKEY *key, struct span td,
     uint64_t now_s, struct err *e)
 {
+	const struct pki_root_plan as = {.now_s = now_s};
 	enum code rc = name_check_domain(td, e);
 
-	return rc == E_OK ? make_own(der, key, td, SPAN_EMPTY, now_s, e) : rc;
+	return rc == E_OK ? make_own(der, key, &as, td, SPAN_EMPTY, e) : rc;
+}
+
+enum code pki_root_make_as(struct buf *der, EVP_PKEY *key,
+    const struct pki_root_plan *p, struct err *e)
+{
+	if (p->subject.len == 0)
+		return err_set(e, E_INVAL, "a root needs a subject");
+	return make_own(der, key, p, SPAN_EMPTY, SPAN_EMPTY, e);
 }
 
 enum code pki_operator_cert(struct buf *der, EVP_PKEY *key, struct span name,
     uint64_t now_s, struct err *e)
 {
+	const struct pki_root_plan as = {.now_s = now_s};
 	enum code rc = cert_text_check(name, "operator's name", e);
 
-	return rc == E_OK ? make_own(der, key, SPAN_EMPTY, name, now_s, e) : rc;
+	return rc == E_OK ? make_own(der, key, &as, SPAN_EMPTY, name, e) : rc;
 }
 
 /* ---- Issuers ---- */
@@ -175,10 +191,11 @@ static enum code make_issuer(struct buf *der, struct plan p, EVP_PKEY *root_key,
 	p.head.subject = buf_span(&name);
 	p.head.not_after_s =
 	    end_s > root.not_after_s ? root.not_after_s : end_s;
+	p.key_id = span_of(key_id, sizeof(key_id));
 	p.authority = ca_cert_authority(&root);
 	rc = buf_check(&name, e);
 	if (rc == E_OK)
-		rc = make(der, &p, key_id, e);
+		rc = make(der, &p, e);
 	buf_free(&name);
 	return rc;
 }

@@ -38,11 +38,6 @@ uint32_t pki_signed_by(struct span cert)
 	return signed_split(cert, &parts) ? algorithm_kind(parts.algorithm) : 0;
 }
 
-bool is_ecdsa_sha256(struct span algorithm)
-{
-	return algorithm_kind(algorithm) == CA_KEY_P256;
-}
-
 bool ext_take(struct span *list, struct ext_read *out)
 {
 	struct span ext, flag;
@@ -208,9 +203,10 @@ enum code ca_cert_read(struct span cert, struct ca_cert *out, struct err *e)
 	    !der_take(&tbs, DER_SEQUENCE, &inner, NULL))
 		return err_set(
 		    e, E_INVAL, "not an X.509 v3 certificate in DER");
-	if (!is_ecdsa_sha256(inner) || !is_ecdsa_sha256(parts.algorithm))
+	if (!span_eq(inner, parts.algorithm))
 		return err_set(
-		    e, E_INVAL, "its signature is not ecdsa-with-SHA256");
+		    e, E_INVAL, "it names two different signature algorithms");
+	out->algorithm = inner;
 	if (!read_names_and_key(&tbs, out, &validity))
 		return err_set(e, E_INVAL, "its names or key are malformed");
 	if (!der_take_time(&validity, &out->not_before_s) ||

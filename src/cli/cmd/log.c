@@ -13,7 +13,7 @@ static enum code sign(const struct cli_args *a, struct session *s,
 	enum code rc = root_key_open_alone(a, s, what, &root, e);
 
 	if (rc == E_OK)
-		rc = pki_sign(sig, root, input, e);
+		rc = pki_issuer_sign(sig, root, input, e);
 	EVP_PKEY_free(root);
 	return rc;
 }

@@ -92,6 +92,16 @@ enum code passphrase_get(
 				  "give --passphrase-file FILE", out, e);
 }
 
+enum code key_password_get(
+    const struct cli_args *a, struct buf *out, struct err *e)
+{
+	const char *file = cli_value(a, "--ca-key-password-file");
+
+	return file != NULL ? from_file(file, out, e)
+			    : from_terminal("Password of the CA key: ", NULL,
+				  "give --ca-key-password-file FILE", out, e);
+}
+
 enum code pin_get(
     const char *source, const char *token, struct buf *out, struct err *e)
 {

@@ -15,6 +15,9 @@
  * E_NOTFOUND: neither --passphrase-file nor a terminal. */
 enum code passphrase_get(const struct cli_args *a, bool twice, struct buf *out,
     struct err *e) MUST_CHECK;
+/* The password of --ca-key's file, the same way. */
+enum code key_password_get(
+    const struct cli_args *a, struct buf *out, struct err *e) MUST_CHECK;
 /* The PIN of that token, the same way.  source: as its key's URI says, a file;
  * NULL: the one that QUORATE_PIN_FILE names, or else the terminal. */
 enum code pin_get(const char *source, const char *token, struct buf *out,

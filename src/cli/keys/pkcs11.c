@@ -12,11 +12,12 @@
 #include "base/clock.h"
 #include "cli/keys/passphrase.h"
 #include "pki/far_key.h"
+#include "pki/root.h"
 
 #define SLOTS_MAX 64
 #define TOKENS_MAX 8
 #define ID_LEN 16
-#define COORDINATE_LEN 32
+#define POINT_MAX 97 /* P-384, uncompressed */
 
 /* A key of a token. */
 struct token {
@@ -24,6 +25,7 @@ struct token {
 	CK_SLOT_ID slot;
 	CK_SESSION_HANDLE session;
 	CK_OBJECT_HANDLE key;
+	size_t coordinate_len; /* of its curve; 0: RSA */
 	char name[33]; /* its label */
 };
 
@@ -204,15 +206,29 @@ static enum code find_object(const struct token *t, CK_ATTRIBUTE *like,
 	return E_OK;
 }
 
+/* Where the public half of a key is read into. */
+struct public_half {
+	uint8_t point[2 + POINT_MAX]; /* DER: an OCTET STRING */
+	uint8_t modulus[CA_ROOT_SIG_MAX + 1], exponent[8];
+};
+
+static enum code unsupported(const struct token *t, struct err *e)
+{
+	return err_set(e, E_INVAL,
+	    "the key in HSM \"%s\" is not P-256, P-384 or RSA of at most 4096 "
+	    "bits",
+	    t->name);
+}
+
 /* A pair has one id. */
-static enum code read_point(
-    const struct token *t, uint8_t out[FAR_POINT_LEN], struct err *e)
+static enum code read_point(struct token *t, struct public_half *to,
+    struct far_signer *k, struct err *e)
 {
 	CK_OBJECT_CLASS class = CKO_PUBLIC_KEY;
-	uint8_t id[256], point[2 + FAR_POINT_LEN]; /* DER: an OCTET STRING */
+	uint8_t id[256];
 	CK_ATTRIBUTE like[] = {
 	    {CKA_CLASS, &class, sizeof(class)}, {CKA_ID, id, sizeof(id)}};
-	CK_ATTRIBUTE value = {CKA_EC_POINT, point, sizeof(point)};
+	CK_ATTRIBUTE value = {CKA_EC_POINT, to->point, sizeof(to->point)};
 	CK_OBJECT_HANDLE half = CK_INVALID_HANDLE;
 	CK_RV rv =
 	    t->module->C_GetAttributeValue(t->session, t->key, &like[1], 1);
@@ -223,17 +239,59 @@ static enum code read_point(
 	if (rc != E_OK)
 		return err_wrap(e, rc, "reading the public key");
 	rv = t->module->C_GetAttributeValue(t->session, half, &value, 1);
-	if (rv != CKR_OK || value.ulValueLen != sizeof(point))
-		return err_set(
-		    e, E_INVAL, "the key in HSM \"%s\" is not P-256", t->name);
-	memcpy(out, point + 2, FAR_POINT_LEN);
+	if (rv != CKR_OK || (value.ulValueLen != 2 + FAR_POINT_LEN &&
+				value.ulValueLen != 2 + POINT_MAX))
+		return unsupported(t, e);
+	k->point = span_of(to->point + 2, value.ulValueLen - 2);
+	t->coordinate_len = k->point.len / 2;
 	return E_OK;
 }
 
-static enum code make_pair(const struct token *t, P11KitUri *uri, struct err *e)
+static enum code read_public(struct token *t, struct public_half *to,
+    struct far_signer *k, struct err *e)
+{
+	CK_KEY_TYPE type = CKK_EC;
+	CK_ATTRIBUTE kind = {CKA_KEY_TYPE, &type, sizeof(type)};
+	CK_ATTRIBUTE rsa[] = {{CKA_MODULUS, to->modulus, sizeof(to->modulus)},
+	    {CKA_PUBLIC_EXPONENT, to->exponent, sizeof(to->exponent)}};
+	CK_RV rv = t->module->C_GetAttributeValue(t->session, t->key, &kind, 1);
+
+	if (rv != CKR_OK)
+		return refused(t, rv, "cannot read the key's type", e);
+	if (type == CKK_EC)
+		return read_point(t, to, k, e);
+	if (type != CKK_RSA || t->module->C_GetAttributeValue(
+				   t->session, t->key, rsa, 2) != CKR_OK)
+		return unsupported(t, e);
+	k->modulus = span_of(to->modulus, rsa[0].ulValueLen);
+	k->exponent = span_of(to->exponent, rsa[1].ulValueLen);
+	return E_OK;
+}
+
+/* The attributes that choose that kind of key, in out; returns how many. */
+static CK_ULONG parameters(uint32_t kind, CK_ULONG *bits, CK_ATTRIBUTE out[2])
 {
 	static uint8_t p256[] = {
 	    0x06, 0x08, 0x2a, 0x86, 0x48, 0xce, 0x3d, 0x03, 0x01, 0x07};
+	static uint8_t p384[] = {0x06, 0x05, 0x2b, 0x81, 0x04, 0x00, 0x22};
+	static uint8_t f4[] = {0x01, 0x00, 0x01};
+
+	*bits = ca_key_algorithm(kind)->rsa_bits;
+	if (*bits == 0) {
+		out[0] =
+		    kind == CA_KEY_P384
+			? (CK_ATTRIBUTE){CKA_EC_PARAMS, p384, sizeof(p384)}
+			: (CK_ATTRIBUTE){CKA_EC_PARAMS, p256, sizeof(p256)};
+		return 1;
+	}
+	out[0] = (CK_ATTRIBUTE){CKA_MODULUS_BITS, bits, sizeof(*bits)};
+	out[1] = (CK_ATTRIBUTE){CKA_PUBLIC_EXPONENT, f4, sizeof(f4)};
+	return 2;
+}
+
+static enum code make_pair(
+    const struct token *t, P11KitUri *uri, uint32_t kind, struct err *e)
+{
 	const CK_ATTRIBUTE *label = p11_kit_uri_get_attribute(uri, CKA_LABEL);
 	const CK_ATTRIBUTE *given = p11_kit_uri_get_attribute(uri, CKA_ID);
 	CK_MECHANISM how = {CKM_EC_KEY_PAIR_GEN, NULL, 0};
@@ -243,66 +301,79 @@ static enum code make_pair(const struct token *t, P11KitUri *uri, struct err *e)
 	CK_ATTRIBUTE name = label != NULL ? *label : none;
 	CK_ATTRIBUTE fresh = {CKA_ID, drawn, ID_LEN};
 	CK_ATTRIBUTE id = given != NULL ? *given : fresh;
-	CK_ATTRIBUTE public[] = {name, id, {CKA_TOKEN, &yes, sizeof(yes)},
-	    {CKA_VERIFY, &yes, sizeof(yes)},
-	    {CKA_EC_PARAMS, p256, sizeof(p256)}};
+	CK_ATTRIBUTE public[6] = {name, id, {CKA_TOKEN, &yes, sizeof(yes)},
+	    {CKA_VERIFY, &yes, sizeof(yes)}};
 	CK_ATTRIBUTE private[] = {name, id, {CKA_TOKEN, &yes, sizeof(yes)},
 	    {CKA_SIGN, &yes, sizeof(yes)}, {CKA_PRIVATE, &yes, sizeof(yes)},
 	    {CKA_SENSITIVE, &yes, sizeof(yes)},
 	    {CKA_EXTRACTABLE, &no, sizeof(no)}};
+	CK_ULONG bits, n = 4 + parameters(kind, &bits, public + 4);
 	CK_OBJECT_HANDLE half;
 	CK_RV rv;
 
+	if (bits != 0)
+		how.mechanism = CKM_RSA_PKCS_KEY_PAIR_GEN;
 	random_bytes(drawn, sizeof(drawn));
 	rv = t->module->C_GenerateKeyPair(
-	    t->session, &how, public, 5, private, 7, &half, &half);
+	    t->session, &how, public, n, private, 7, &half, &half);
 	return rv == CKR_OK ? E_OK : refused(t, rv, "cannot generate a key", e);
 }
 
+/* make: the kind of key to generate if there is none, or 0. */
 static enum code find_key(
-    struct token *t, P11KitUri *uri, bool make, struct err *e)
+    struct token *t, P11KitUri *uri, uint32_t make, struct err *e)
 {
 	CK_OBJECT_CLASS class = CKO_PRIVATE_KEY;
 	CK_ATTRIBUTE like[3];
 	CK_ULONG n = describe(uri, &class, like);
 	enum code rc = find_object(t, like, n, &t->key, e);
 
-	if (rc != E_NOTFOUND || !make)
+	if (rc != E_NOTFOUND || make == 0)
 		return rc;
-	rc = make_pair(t, uri, e);
+	rc = make_pair(t, uri, make, e);
 	return rc == E_OK ? find_object(t, like, n, &t->key, e) : rc;
 }
 
 /* ---- For OpenSSL ---- */
 
-static size_t sign(
-    void *token, const uint8_t digest[SHA256_LEN], uint8_t out[CA_SIG_MAX])
+/* PKCS#11 gives r and s side by side. */
+static size_t ecdsa_der(struct span rs, uint8_t *out, size_t room)
+{
+	ECDSA_SIG *sig = ECDSA_SIG_new();
+	int half = (int)rs.len / 2, len = 0;
+
+	if (ECDSA_SIG_set0(sig, BN_bin2bn(rs.p, half, NULL),
+		BN_bin2bn(rs.p + half, half, NULL)) == 1 &&
+	    i2d_ECDSA_SIG(sig, NULL) <= (int)room)
+		len = i2d_ECDSA_SIG(sig, &out);
+	ECDSA_SIG_free(sig);
+	return len > 0 ? (size_t)len : 0;
+}
+
+static size_t sign(void *token, struct span input, uint8_t *out, size_t room)
 {
 	/* A session has one operation at a time, and several threads may each
 	 * be in a TLS handshake. */
 	static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 	const struct token *t = token;
-	CK_MECHANISM how = {CKM_ECDSA, NULL, 0};
-	uint8_t rs[2 * COORDINATE_LEN];
-	CK_ULONG n = sizeof(rs);
-	ECDSA_SIG *sig;
-	int len = 0;
+	bool rsa = t->coordinate_len == 0;
+	CK_MECHANISM how = {rsa ? CKM_RSA_PKCS : CKM_ECDSA, NULL, 0};
+	uint8_t rs[POINT_MAX];
+	CK_ULONG n = rsa ? room : 2 * t->coordinate_len;
 	CK_RV rv;
 
 	pthread_mutex_lock(&lock);
 	rv = t->module->C_SignInit(t->session, &how, t->key);
 	if (rv == CKR_OK)
-		rv = t->module->C_Sign(
-		    t->session, (void *)(uintptr_t)digest, SHA256_LEN, rs, &n);
+		rv = t->module->C_Sign(t->session, (void *)(uintptr_t)input.p,
+		    input.len, rsa ? out : rs, &n);
 	pthread_mutex_unlock(&lock);
-	if (rv != CKR_OK || n != sizeof(rs))
+	if (rv != CKR_OK)
 		return 0;
-	sig = ECDSA_SIG_new();
-	if (ECDSA_SIG_set0(sig, BN_bin2bn(rs, COORDINATE_LEN, NULL),
-		BN_bin2bn(rs + COORDINATE_LEN, COORDINATE_LEN, NULL)) == 1)
-		len = i2d_ECDSA_SIG(sig, &out);
-	ECDSA_SIG_free(sig);
-	return len > 0 ? (size_t)len : 0;
+	if (rsa)
+		return n;
+	return n == 2 * t->coordinate_len ? ecdsa_der(span_of(rs, n), out, room)
+					  : 0;
 }
 
 /* ---- All of it ---- */
@@ -313,10 +384,11 @@ bool pkcs11_is_uri(struct span file)
 }
 
 static enum code open_key(
-    P11KitUri *uri, bool make, EVP_PKEY **out, struct err *e)
+    P11KitUri *uri, uint32_t make, EVP_PKEY **out, struct err *e)
 {
 	struct token *t = calloc(1, sizeof(*t));
-	struct far_key k = {.sign = sign, .close = free, .ctx = t};
+	struct far_signer k = {.sign = sign, .close = free, .ctx = t};
+	struct public_half half;
 	enum code rc;
 
 	if (t == NULL)
@@ -327,9 +399,9 @@ static enum code open_key(
 	if (rc == E_OK)
 		rc = find_key(t, uri, make, e);
 	if (rc == E_OK)
-		rc = read_point(t, k.point, e);
+		rc = read_public(t, &half, &k, e);
 	if (rc == E_OK)
-		rc = far_key_make(out, &k, e);
+		rc = far_key_wrap(out, &k, e);
 	if (rc != E_OK)
 		free(t);
 	return rc;
@@ -337,7 +409,7 @@ static enum code open_key(
 
 /* number: of several that the URI names together, by their ids; NULL: it names
  * one. */
-static enum code take(const char *text, const uint8_t *number, bool make,
+static enum code take(const char *text, const uint8_t *number, uint32_t make,
     EVP_PKEY **out, struct err *e)
 {
 	P11KitUri *uri = p11_kit_uri_new();
@@ -365,7 +437,20 @@ static enum code take(const char *text, const uint8_t *number, bool make,
 		   : err_wrap(e, rc, "%.*s", (int)strcspn(text, "?"), text);
 }
 
-enum code pkcs11_open(struct span uri, EVP_PKEY **out, struct err *e)
+/* Only a root may have a key of another type. */
+static enum code only_p256(enum code rc, EVP_PKEY **key, struct err *e)
+{
+	if (rc != E_OK || pki_key_kind(*key) == CA_KEY_P256)
+		return rc;
+	EVP_PKEY_free(*key);
+	*key = NULL;
+	return err_set(e, E_INVAL,
+	    "the key in the HSM is not P-256, as an operator's or an issuer's "
+	    "must be; name another with object=");
+}
+
+enum code pkcs11_open_root(
+    struct span uri, uint32_t make, EVP_PKEY **out, struct err *e)
 {
 	char text[FAR_URI_MAX];
 
@@ -373,19 +458,26 @@ enum code pkcs11_open(struct span uri, EVP_PKEY **out, struct err *e)
 		return err_set(e, E_INVAL, "the PKCS#11 URI is too long");
 	memcpy(text, uri.p, uri.len);
 	text[uri.len] = '\0';
-	return take(text, NULL, false, out, e);
+	return take(text, NULL, make, out, e);
+}
+
+enum code pkcs11_open(struct span uri, EVP_PKEY **out, struct err *e)
+{
+	return only_p256(pkcs11_open_root(uri, 0, out, e), out, e);
 }
 
 enum code pkcs11_numbered(
     const char *uri, uint8_t number, EVP_PKEY **out, struct err *e)
 {
-	return take(uri, &number, true, out, e);
+	return only_p256(take(uri, &number, CA_KEY_P256, out, e), out, e);
 }
 
 enum code pkcs11_take(const struct cli_args *a, const char *option,
     struct operator_token_key *key, struct err *e)
 {
 	*key = (struct operator_token_key){.uri = cli_value(a, option)};
-	return key->uri == NULL ? E_OK
-				: take(key->uri, NULL, true, &key->key, e);
+	return key->uri == NULL
+		   ? E_OK
+		   : only_p256(take(key->uri, NULL, CA_KEY_P256, &key->key, e),
+			 &key->key, e);
 }

@@ -15,6 +15,11 @@ bool pkcs11_is_uri(struct span file);
 enum code pkcs11_open(
     struct span uri, EVP_PKEY **out, struct err *e) MUST_CHECK;
 
+/* The same for a P-256, P-384 or RSA key.  make: the enum ca_key_kind that the
+ * HSM generates if the key does not exist, or 0. */
+enum code pkcs11_open_root(
+    struct span uri, uint32_t make, EVP_PKEY **out, struct err *e) MUST_CHECK;
+
 /* The one of those that has this number as its id; the token makes it if there
  * is none. */
 enum code pkcs11_numbered(

@@ -28,6 +28,13 @@ static enum code unseal(
 	return rc;
 }
 
+enum code root_key_load(
+    const struct cli_args *a, struct span file, EVP_PKEY **out, struct err *e)
+{
+	return pkcs11_is_uri(file) ? pkcs11_open_root(file, 0, out, e)
+				   : unseal(a, file, out, e);
+}
+
 static void say(const struct cli_args *a, const char *file, const char *what)
 {
 	fprintf(a->err, "%s signs ",
@@ -53,9 +60,7 @@ enum code root_key_open_file(const struct cli_args *a, struct session *s,
 	if (rc == E_OK)
 		say(a, file, what);
 	if (rc == E_OK) {
-		rc = pkcs11_is_uri(buf_span(&text))
-			 ? pkcs11_open(buf_span(&text), out, e)
-			 : unseal(a, buf_span(&text), out, e);
+		rc = root_key_load(a, buf_span(&text), out, e);
 		if (rc != E_OK)
 			rc = err_wrap(e, rc, "opening %s/%s", s->dir, file);
 	}

@@ -69,6 +69,16 @@ static enum code read_chain(
 		   : err_set(e, E_INVAL, "the API's chain has no certificate");
 }
 
+/* An RSA key in an HSM has no provider, and signs with PKCS #1 v1.5 only, which
+ * TLS 1.3 does not allow (RFC 8446 §4.4.3). */
+static bool limit_to_key(SSL_CTX *ctx, const EVP_PKEY *key)
+{
+	return EVP_PKEY_get_base_id(key) != EVP_PKEY_RSA ||
+	       EVP_PKEY_get0_provider(key) != NULL ||
+	       (SSL_CTX_set_max_proto_version(ctx, TLS1_2_VERSION) == 1 &&
+		   SSL_CTX_set1_client_sigalgs_list(ctx, "RSA+SHA256") == 1);
+}
+
 enum code tls_identity(
     SSL_CTX *ctx, struct span chain_pem, EVP_PKEY *key, struct err *e)
 {
@@ -79,7 +89,7 @@ enum code tls_identity(
 
 	if (rc == E_OK &&
 	    (SSL_CTX_use_cert_and_key(ctx, leaf, key, rest, 1) != 1 ||
-		SSL_CTX_check_private_key(ctx) != 1))
+		SSL_CTX_check_private_key(ctx) != 1 || !limit_to_key(ctx, key)))
 		rc = err_set(
 		    e, E_INVAL, "the certificate and the key do not match");
 	X509_free(leaf);

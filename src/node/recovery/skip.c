@@ -20,10 +20,11 @@
 #include "base/clock.h"
 #include "base/fs.h"
 #include "base/log_event.h"
+#include "ca/model/root_keys.h"
 
 #define ENDS_MAX 3
 #define AGAIN_MS (10 * 60 * 1000ULL)
-#define FILE_MAX 1024
+#define FILE_MAX (512 + CA_ROOT_SIG_MAX)
 
 struct applying {          /* this machine's own bytes */
 	uint64_t at;       /* entry; 0: none */
@@ -35,7 +36,7 @@ struct applying {          /* this machine's own bytes */
 struct skip {
 	uint64_t index;
 	uint8_t sha256[SHA256_LEN]; /* of the entry */
-	uint8_t sig[CA_SIG_MAX];
+	uint8_t sig[CA_ROOT_SIG_MAX];
 	size_t sig_len;
 };
 
@@ -78,7 +79,8 @@ static enum code check(const struct node *n, const struct skip *s,
 	holds =
 	    ca_skip_input(&want, n->view->trust_domain, s->index, s->sha256) &&
 	    span_eq(buf_span(&want), input) &&
-	    pki_verify(n->view->root.spki, input, span_of(s->sig, s->sig_len));
+	    pki_issuer_verify(
+		n->view->root.spki, input, span_of(s->sig, s->sig_len));
 	buf_free(&want);
 	return holds ? E_OK
 		     : err_set(e, E_DENIED,

@@ -98,7 +98,7 @@ TEST(nodes_may_hold_different_signatures)
 	struct world other;
 	struct buf why = {0};
 
-	lenient.verify = says_yes;
+	lenient.verify_issuer = says_yes;
 	world_started(&other);
 	ca_close(w.ca);
 	ca_close(other.ca);

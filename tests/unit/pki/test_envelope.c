@@ -112,14 +112,14 @@ TEST(another_kind_of_key_signs_nothing)
 {
 	struct ca_admin *commands = two_commands();
 	struct buf out = {0};
-	EVP_PKEY *rsa;
+	EVP_PKEY *key;
 
-	MUST(pki_key_new(CA_KEY_RSA2048, &rsa, &err));
+	MUST(pki_key_new(CA_KEY_ED25519, &key, &err));
 	REFUSED(pki_envelope_sign(
-		    &out, rsa, span_str(TD), SPAN_EMPTY, 1, commands, 2, &err),
+		    &out, key, span_str(TD), SPAN_EMPTY, 1, commands, 2, &err),
 	    E_INVAL, "P-256");
 	assert_int_equal(out.len, 0);
-	EVP_PKEY_free(rsa);
+	EVP_PKEY_free(key);
 	free(commands);
 }
 

@@ -1,0 +1,10 @@
+/* oid.h -- Object identifiers as text.  Pure. */
+#ifndef QUORATE_CA_OID_H
+#define QUORATE_CA_OID_H
+
+#include "base/buf.h"
+
+/* Is that an OID in its one dotted form, such as 1.3.6.1.4.1.32473.1? */
+bool ca_is_oid(struct span text);
+
+#endif

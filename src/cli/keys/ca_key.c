@@ -1,0 +1,109 @@
+#include "cli/keys/ca_key.h"
+
+#include "base/fs.h"
+#include "ca/apply/upgrade.h"
+#include "ca/model/words.h"
+#include "cli/keys/passphrase.h"
+#include "cli/keys/pkcs11.h"
+#include "pki/root.h"
+
+/* *kind stays 0 without --key. */
+static enum code take_kind(
+    const struct cli_args *a, uint32_t level, uint32_t *kind, struct err *e)
+{
+	const char *word = cli_value(a, "--key");
+	char what[40];
+
+	if (word == NULL)
+		return E_OK;
+	*kind = words_bit(key_words, span_str(word)) & CA_ROOT_KINDS_NEW;
+	if (*kind == 0)
+		return cli_usage(e,
+		    "--key \"%.20s\" is not a type of root key; write p256, "
+		    "p384, rsa3072 or rsa4096",
+		    word);
+	snprintf(what, sizeof(what), "--key %s", word);
+	return ca_level_check(level, ca_root_level(*kind), what, e);
+}
+
+static enum code read_file(const struct cli_args *a, const char *path,
+    EVP_PKEY **out, struct buf *certs, struct err *e)
+{
+	struct buf file = {0}, typed = {0};
+	struct span password;
+	enum code rc = fs_read(path, PKI_KEY_FILE_MAX, &file, e);
+
+	if (rc == E_OK)
+		rc = pki_key_file_read(
+		    path, buf_span(&file), NULL, out, certs, e);
+	if (rc == E_UNAUTH && (rc = key_password_get(a, &typed, e)) == E_OK) {
+		password = buf_span(&typed);
+		rc = pki_key_file_read(
+		    path, buf_span(&file), &password, out, certs, e);
+	}
+	pki_wipe(&file);
+	pki_wipe(&typed);
+	return rc;
+}
+
+static enum code adopt(const struct cli_args *a, const char *from,
+    struct operator_token_key *out, struct buf *certs_pem, struct err *e)
+{
+	struct buf unwanted = {0};
+	enum code rc;
+
+	if (cli_value(a, "--root-key") != NULL)
+		return cli_usage(e,
+		    "--ca-key and --root-key cannot be combined; for an "
+		    "existing key in an HSM, give its URI to --ca-key");
+	if (pkcs11_is_uri(span_str(from))) {
+		out->uri = from;
+		return pkcs11_open_root(span_str(from), 0, &out->key, e);
+	}
+	rc = read_file(
+	    a, from, &out->key, certs_pem != NULL ? certs_pem : &unwanted, e);
+	buf_free(&unwanted);
+	return rc;
+}
+
+static enum code kind_check(EVP_PKEY *key, uint32_t wanted, struct err *e)
+{
+	char is[WORDS_MAX], asked[WORDS_MAX];
+	uint32_t kind = pki_key_kind(key);
+
+	if (wanted == 0 || kind == wanted)
+		return E_OK;
+	return err_set(e, E_CONFLICT,
+	    "the existing key is of type %s, not %s; leave out --key, or name "
+	    "another key",
+	    words_text(key_words, kind, is),
+	    words_text(key_words, wanted, asked));
+}
+
+enum code ca_key_take(const struct cli_args *a, uint32_t level,
+    struct operator_token_key *out, struct buf *certs_pem, struct err *e)
+{
+	const char *existing = cli_value(a, "--ca-key");
+	uint32_t wanted = 0, kind;
+	enum code rc = take_kind(a, level, &wanted, e);
+
+	*out = (struct operator_token_key){.uri = cli_value(a, "--root-key")};
+	if (rc != E_OK)
+		return rc;
+	kind = wanted != 0 ? wanted : CA_KEY_P256;
+	if (existing != NULL)
+		rc = adopt(a, existing, out, certs_pem, e);
+	else if (out->uri != NULL)
+		rc = pkcs11_open_root(span_str(out->uri), kind, &out->key, e);
+	else
+		rc = pki_key_new(kind, &out->key, e);
+	if (rc == E_OK)
+		rc = pki_root_key_check(out->key, level, e);
+	if (rc == E_OK)
+		rc = kind_check(out->key, wanted, e);
+	if (rc != E_OK) {
+		EVP_PKEY_free(out->key);
+		out->key = NULL;
+	}
+	return rc;
+}

@@ -1,0 +1,37 @@
+/* ca_key.h -- The key of a new root, as the command line chooses it: generated
+ * here or in an HSM, or adopted from an existing CA. */
+#ifndef QUORATE_CLI_CA_KEY_H
+#define QUORATE_CLI_CA_KEY_H
+
+#include "cli/cli.h"
+#include "datadir/operator.h"
+
+#define CA_KEY_TYPE_OPTION                                                     \
+	{                                                                      \
+		"--key", "TYPE",                                               \
+		    "type of the root key: p256 (default), p384, rsa3072 or "  \
+		    "rsa4096"                                                  \
+	}
+#define CA_KEY_ADOPT_OPTION                                                    \
+	{                                                                      \
+		"--ca-key", "FILE",                                            \
+		    "adopt an existing CA key: PEM, DER, PKCS #12 or a "       \
+		    "pkcs11: URI"                                              \
+	}
+#define CA_KEY_PASSWORD_OPTION                                                 \
+	{                                                                      \
+		"--ca-key-password-file", "FILE",                              \
+		    "read the password of --ca-key from the first line of "    \
+		    "FILE (default: prompt)"                                   \
+	}
+
+/* Takes the key that --key, --root-key and --ca-key describe, for a trust
+ * domain at that feature level.  out->key is always set, for EVP_PKEY_free;
+ * out->uri is set if the key stays in an HSM, and otherwise the caller seals
+ * the key.  The certificates that --ca-key's file holds are appended to
+ * certs_pem, which may be NULL. */
+enum code ca_key_take(const struct cli_args *a, uint32_t level,
+    struct operator_token_key *out, struct buf *certs_pem,
+    struct err *e) MUST_CHECK;
+
+#endif
