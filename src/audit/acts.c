@@ -191,6 +191,26 @@ static void act_delegate(struct act *a, struct span cert, struct span cluster)
 	act_new_issuer(a, cert, whose);
 }
 
+static void tell_upstream(struct buf *out, const struct ca_upstream *u)
+{
+	for (size_t i = 0; i < u->certs_n; i++) {
+		name_key(out,
+		    i == 0               ? "subordinate certificate SHA-256 "
+		    : i + 1 < u->certs_n ? ", under CA "
+					 : ", under corporate root ",
+		    u->certs[i]);
+		if (u->urls[i].len > 0)
+			buf_printf(out, " (CRL from %.*s)", SPAN_ARG(u->urls[i]));
+	}
+	buf_printf(out, "; trust anchor %s", ca_anchor_word(u->anchor));
+}
+
+static void act_upstream(struct act *a, const struct ca_upstream *u)
+{
+	a->kind = "corporate chain";
+	tell_upstream(&a->what, u);
+}
+
 static void act_bundle(struct act *a, const struct ca_bundle *b)
 {
 	a->kind = "bundle";
@@ -204,6 +224,10 @@ static void act_bundle(struct act *a, const struct ca_bundle *b)
 	for (size_t i = 0; i < b->certs_n; i++)
 		name_key(&a->what, i == 0 ? " (SHA-256 " : ", ", b->certs[i]);
 	buf_add_str(&a->what, b->certs_n > 0 ? ")" : "");
+	if (b->of == CA_BUNDLE_NEXT && b->upstream.certs_n > 0) {
+		buf_add_str(&a->what, "; ");
+		tell_upstream(&a->what, &b->upstream);
+	}
 }
 
 void acts_door_profile(struct buf *out, const struct ca_profile *p)
@@ -363,6 +387,9 @@ static void act_of(struct act *a, const struct ca_admin *c)
 		act_delegate(a, c->u.delegate.cert, c->u.delegate.cluster);
 		break;
 	case CA_ADMIN_SET_LEVEL: act_level(a, &c->u.set_level); break;
+	case CA_ADMIN_SET_UPSTREAM:
+		act_upstream(a, &c->u.set_upstream.to);
+		break;
 	case CA_ADMIN_SHUN: /* never in the log */
 		act_shun(a, c->u.shun.nodes, c->u.shun.n);
 		break;
@@ -431,6 +458,12 @@ static void list_genesis(struct listing *l, const struct ca_genesis *g)
 		act_node_issuer(&acts[5 + i], g->issuers[i], g->node.id);
 	for (size_t i = 0; i < 5 + g->issuers_n; i++)
 		add_row(l, &acts[i]);
+	if (g->upstream.certs_n > 0) {
+		struct act a = {0};
+
+		act_upstream(&a, &g->upstream);
+		add_row(l, &a);
+	}
 }
 
 /* Nobody signed it: it follows. */

@@ -42,6 +42,15 @@ struct ca_crypto {
 	 * (a certificate, or empty) must stand on it. */
 	bool (*root_crl)(void *ctx, struct span crl, struct span root,
 	    struct span lists, uint64_t *number, struct err *why);
+	/* Is u a chain from the key, subject and key identifier of root up to a
+	 * self-signed CA?  Fills in its ids, not_after_s and cas_below. */
+	bool (*upstream)(
+	    struct span root, struct ca_upstream *u, struct err *why);
+	/* Is crl a complete CRL of ca_cert that covers below_cert? */
+	bool (*upstream_crl)(struct span crl, struct span ca_cert,
+	    struct span below_cert, struct ca_crl_facts *out, struct err *why);
+	/* Does cert name ca_cert as its issuer?  No signature is checked. */
+	bool (*names_issuer)(struct span cert, struct span ca_cert);
 	/* Can cert be a trust anchor: a CA certificate? */
 	bool (*anchor)(void *ctx, struct span cert, struct err *why);
 	/* Append the TBSCertList (RFC 5280 §5.1.2) of these rows; false if it
@@ -168,6 +177,9 @@ struct ca_view {
 	uint64_t merged_ms; /* no late certificate was logged later; or 0 */
 	struct span trust_domain, root_cert, root_crl;
 	struct ca_cert_facts root;
+	struct ca_upstream upstream; /* the corporate CAs above the root */
+	struct ca_upstream_crl *upstream_crls;
+	size_t upstream_crls_n;
 	struct span roots; /* SHA-256 of each so far, one after the other */
 	uint64_t genesis_ms;
 	struct span genesis_raw; /* entry 1, exactly */
@@ -232,6 +244,19 @@ const struct ca_bundle *ca_view_bundle(
  * which signed where in the log it took over: who trusts any of them may trust
  * the last. */
 bool ca_view_had_root(const struct ca_view *v, const uint8_t sum[SHA256_LEN]);
+/* The upstreams that there are, of the root and then of the next or previous
+ * one.  Returns how many. */
+size_t ca_view_upstreams(
+    const struct ca_view *v, const struct ca_upstream *out[2]);
+/* The newest CRL that covers u->certs[i], DER; empty for the corporate root.  A
+ * replay of trust has only those that came with a chain. */
+struct span ca_view_upstream_crl(
+    const struct ca_view *v, const struct ca_upstream *u, size_t i);
+/* That of the root which certified the issuer; it may have no certificates. */
+const struct ca_upstream *ca_issuer_upstream(
+    const struct ca_view *v, const struct ca_issuer *is);
+/* When the issuer expires, or a corporate certificate above it if sooner. */
+uint64_t ca_issuer_end_s(const struct ca_view *v, const struct ca_issuer *is);
 /* The cross-certificate that belongs into our chains, or empty. */
 struct span ca_view_cross(const struct ca_view *v);
 const struct ca_profile *ca_view_profile(
@@ -329,6 +354,11 @@ enum code ca_shun_check(const struct ca *ca, const struct ca_view *v,
 bool ca_bundle_input(struct buf *out, const struct ca_bundle *b);
 /* What the next root signs to take over: for this log only. */
 bool ca_root_input(struct buf *out, const struct ca_view *v, struct span next);
+/* What the root key signs to replace its upstream: at this point of the log. */
+bool ca_upstream_input(
+    struct buf *out, const struct ca_view *v, const struct ca_upstream *u);
+/* From then on every workload has renewed since that time. */
+uint64_t ca_renewed_ms(const struct ca_view *v, uint64_t since_ms);
 /* From then on every workload has renewed since our own roots changed. */
 uint64_t ca_roots_settled_ms(const struct ca_view *v);
 

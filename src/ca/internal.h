@@ -85,6 +85,8 @@ row_fn row_crl;      /* struct ca_crl */
 row_fn row_revoked;  /* struct revoked_row */
 row_fn row_record;   /* struct record_row; read it with row_record_read */
 row_fn row_meta;     /* struct ca_meta; read it with row_meta_read */
+row_fn row_upstream;     /* struct ca_upstream */
+row_fn row_upstream_crl; /* struct ca_upstream_crl */
 enum code row_meta_read(
     struct span val, struct ca_meta *m, struct err *e) MUST_CHECK;
 /* RECORD: what was applied.  What follows the record is empty but for an issued
@@ -196,6 +198,7 @@ enum code meta_number(const struct ca *ca, const char *name, uint64_t *out,
 #define META_ROOT_CERT "root-cert"
 #define META_ROOT_CRL "root-crl"
 #define META_ROOTS "roots" /* SHA-256 of each so far */
+#define META_UPSTREAM "upstream" /* absent: no root ever had one */
 
 #define META_GENESIS "genesis"
 /* Chain value ‖ index of the last trust entry. */

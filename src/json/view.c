@@ -149,6 +149,23 @@ static json_t *crl_json(const struct ca_crl *c)
 	return o;
 }
 
+static json_t *upstream_json(const struct ca_upstream *u)
+{
+	json_t *o, *certs;
+
+	if (u->certs_n == 0)
+		return json_null();
+	o = json_object();
+	certs = json_array();
+	for (size_t i = 0; i < u->certs_n; i++)
+		json_array_append_new(certs, json_base64(u->certs[i]));
+	json_set(o, "certs", certs);
+	json_set(o, "crl_urls", json_spans(u->urls, u->certs_n - 1));
+	json_set(o, "anchor", json_string(ca_anchor_word(u->anchor)));
+	json_set(o, "not_after", json_time_s(u->not_after_s));
+	return o;
+}
+
 static json_t *bundle_json_of(const struct ca_bundle *b)
 {
 	static const char *const of[] = {
@@ -163,6 +180,7 @@ static json_t *bundle_json_of(const struct ca_bundle *b)
 	json_set(o, "trust_domain", json_span(b->trust_domain));
 	json_set(o, "certs", certs);
 	json_set(o, "cross", json_base64(b->cross));
+	json_set(o, "upstream", upstream_json(&b->upstream));
 	json_set(o, "of", json_string(of[b->of]));
 	json_set(o, "sequence", json_u64(b->sequence));
 	return o;
@@ -216,6 +234,7 @@ json_t *json_view(const struct ca_view *v)
 	json_set(o, "applied", json_u64(v->applied));
 	json_set(o, "root", json_base64(v->root_cert));
 	json_set(o, "root_crl", json_base64(v->root_crl));
+	json_set(o, "upstream", upstream_json(&v->upstream));
 	json_set(o, "genesis", json_base64(v->genesis_raw));
 	json_set(o, "genesis_time", json_time_ms(v->genesis_ms));
 	json_set(o, "policy", policy_json(&v->policy));

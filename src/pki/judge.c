@@ -3,6 +3,7 @@
 #include "pki/internal.h"
 #include "pki/ocsp.h"
 #include "pki/root.h"
+#include "pki/upstream.h"
 
 #include <string.h>
 
@@ -209,6 +210,9 @@ struct ca_crypto pki_ca_crypto(void)
 	    .root = crypto_root,
 	    .issuer = crypto_issuer,
 	    .root_crl = crypto_root_crl,
+	    .upstream = pki_upstream_links,
+	    .upstream_crl = pki_upstream_crl_holds,
+	    .names_issuer = pki_names_issuer,
 	    .anchor = crypto_anchor,
 	    .crl_tbs = crypto_crl_tbs,
 	    .leaf = crypto_leaf,

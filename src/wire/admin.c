@@ -201,6 +201,7 @@ static void bundle_fields(
 	field_bytes(f, &w->cross, &p->cross, CERT_MAX, "cross-certificate");
 	field_enum(f, &w->of, &p->of, CA_BUNDLE_OTHERS, CA_BUNDLE_LAST,
 	    "roots of a kind");
+	upstream_fields(f, &w->upstream, &p->upstream);
 }
 
 static void next_root_fields(
@@ -392,6 +393,9 @@ static void body_fields(
 		break;
 	case CA_ADMIN_SET_LEVEL:
 		level_fields(f, &w->set_level, &p->u.set_level);
+		break;
+	case CA_ADMIN_SET_UPSTREAM:
+		set_upstream_fields(f, &w->set_upstream, p);
 		break;
 	default: field_fault(f, "unknown command kind %d", (int)p->kind);
 	}

@@ -250,6 +250,7 @@ static void genesis_fields(
 	policy_fields(f, &w->policy, &p->policy);
 	if (f->reading ? w->level != NULL : p->level.level != 0)
 		level_fields(f, &w->level, &p->level);
+	upstream_fields(f, &w->upstream, &p->upstream);
 }
 
 /* The message that the signed bytes are, and what its signature is over:

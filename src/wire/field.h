@@ -109,6 +109,11 @@ void version_field(struct fields *f, ProtobufCBinaryData *w, struct span *p);
 /* Of an entry whose body is copied already. */
 void confirmations_fields(
     struct fields *f, Quorate__Entry *w, struct ca_entry *p);
+/* upstream.c; one without certificates is absent. */
+void upstream_fields(
+    struct fields *f, Quorate__Upstream **at, struct ca_upstream *p);
+void set_upstream_fields(
+    struct fields *f, Quorate__SetUpstream **at, struct ca_admin *p);
 /* mesh.c */
 void head_fields(struct fields *f, Quorate__Head **at, struct ca_head *p);
 

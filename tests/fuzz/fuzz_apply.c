@@ -383,6 +383,7 @@ static void make_command(struct play *p, struct ca_admin *c, struct buf *own)
 		c->u.set_level.level =
 		    rarely(p) ? 1 + pick(p, ca_level_max()) : ca_level_max();
 		return;
+	case CA_ADMIN_SET_UPSTREAM: /* takes other CAs: test_upstream.c */
 	case CA_ADMIN_SET_ROOT:     /* takes two roots: test_roots.c */
 	case CA_ADMIN_SHUN: return; /* none is drawn */
 	}

@@ -9,6 +9,7 @@
  * take effect or none. */
 #include <string.h>
 
+#include "ca/apply/upstream.h"
 #include "ca/internal.h"
 #include "ca/model/note_key.h"
 #include "ca/model/token_alg.h"
@@ -546,6 +547,7 @@ static const struct {
     [CA_ADMIN_DELEGATE] = {trust_delegate, true},
     [CA_ADMIN_SET_ROOT] = {trust_set_root, true},
     [CA_ADMIN_SET_LEVEL] = {upgrade_not_alone, true},
+    [CA_ADMIN_SET_UPSTREAM] = {upstream_set, true},
 };
 #define COMMANDS_LEN (sizeof(commands) / sizeof(*commands))
 
@@ -705,6 +707,7 @@ enum code apply_genesis(struct ca *ca, const struct ca_genesis *g,
 	    (rc = put_node(ca, &first, e)) != E_OK ||
 	    (rc = put_policy(ca, &g->policy, e)) != E_OK ||
 	    (rc = enter_issuers(ca, g, out, e)) != E_OK || refused(out) ||
+	    (rc = upstream_genesis(ca, g, out, e)) != E_OK || refused(out) ||
 	    (g->level.level != 0 &&
 		(rc = upgrade_enter(ca, &g->level, out, e)) != E_OK) ||
 	    (rc = chain_extend(ca, raw, row, e)) != E_OK)

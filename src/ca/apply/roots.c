@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "ca/apply/offline.h"
+#include "ca/apply/upstream.h"
 #include "ca/internal.h"
 
 bool ca_root_input(struct buf *out, const struct ca_view *v, struct span next)
@@ -20,18 +21,20 @@ bool ca_root_input(struct buf *out, const struct ca_view *v, struct span next)
 	       buf_add(out, sum, sizeof(sum));
 }
 
+uint64_t ca_renewed_ms(const struct ca_view *v, uint64_t since_ms)
+{
+	/* A node that was offline gave out the roots that it knew. */
+	uint64_t ms = (since_ms > v->merged_ms ? since_ms : v->merged_ms) +
+		      v->policy.ttl_max_s * 1000;
+
+	return ms < v->policy.longer_until_ms ? v->policy.longer_until_ms : ms;
+}
+
 uint64_t ca_roots_settled_ms(const struct ca_view *v)
 {
 	const struct ca_bundle *b = ca_view_bundle(v, v->trust_domain);
 
-	uint64_t ms;
-
-	if (b == NULL)
-		return 0;
-	/* A node that was offline gave out the roots that it knew. */
-	ms = (b->changed_ms > v->merged_ms ? b->changed_ms : v->merged_ms) +
-	     v->policy.ttl_max_s * 1000;
-	return ms < v->policy.longer_until_ms ? v->policy.longer_until_ms : ms;
+	return b == NULL ? 0 : ca_renewed_ms(v, b->changed_ms);
 }
 
 static bool all_know(
@@ -175,7 +178,7 @@ static enum code check_next(const struct ca *ca, const struct ca_view *v,
 		!c->root_crl(c->ctx, r->crl, next, SPAN_EMPTY, &number, &why)))
 		(void)refuse(out, CA_BAD_FORMAT, "%.180s", why.text);
 	else if (rc == E_OK &&
-		 !c->verify(c->ctx, f.spki, buf_span(&input), r->sig))
+		 !c->verify_issuer(c->ctx, f.spki, buf_span(&input), r->sig))
 		(void)refuse(out, CA_BAD_SIGNATURE,
 		    "the next root's key has not signed the handover");
 	buf_free(&input);
@@ -197,6 +200,18 @@ static enum code put_roots(
 	return rc;
 }
 
+/* The sequence goes on, because the SPIFFE bundle's number includes it. */
+static enum code put_upstream(struct ca *ca, const struct ca_view *v,
+    const struct ca_bundle *next, struct err *e)
+{
+	struct ca_upstream u = next->upstream;
+
+	u.sequence = v->upstream.sequence;
+	return u.certs_n > 0 || v->upstream.certs_n > 0
+		   ? upstream_put(ca, &u, e)
+		   : E_OK;
+}
+
 enum code trust_set_root(struct ca *ca, const struct ca_view *v,
     const struct ca_admin *c, struct ca_result *out, struct err *e)
 {
@@ -208,12 +223,18 @@ enum code trust_set_root(struct ca *ca, const struct ca_view *v,
 	    .crls = {v->root_crl},
 	    .crls_n = 1,
 	    .of = CA_BUNDLE_LAST,
+	    .upstream = v->upstream,
 	    .changed_ms = ca->meta.time_ms};
 	enum code rc;
 
 	if (b == NULL || b->certs_n == 0 || b->of != CA_BUNDLE_NEXT)
 		return refuse(out, CA_CONFLICT,
 		    "no next root is registered yet; run quorate root rotate");
+	if (b->upstream.certs_n > 0 &&
+	    b->upstream.not_after_s < ca->meta.time_ms / 1000)
+		return refuse(out, CA_EXPIRED,
+		    "the corporate chain of the next root has expired; run "
+		    "quorate root withdraw, and start the rotation again");
 	if (!c->force && !settled(ca, v, out))
 		return E_OK;
 	rc = check_next(ca, v, r, b->certs[0], out, e);
@@ -223,6 +244,7 @@ enum code trust_set_root(struct ca *ca, const struct ca_view *v,
 	last.cross = b->cross;
 	last.sequence = b->sequence + 1;
 	if ((rc = put_roots(ca, v, b->certs[0], e)) != E_OK ||
+	    (rc = put_upstream(ca, v, b, e)) != E_OK ||
 	    (rc = put_meta(ca, META_ROOT_CERT, b->certs[0], e)) != E_OK ||
 	    (rc = put_meta(ca, META_ROOT_CRL, r->crl, e)) != E_OK)
 		return rc;

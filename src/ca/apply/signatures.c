@@ -11,6 +11,7 @@ static uint32_t wanted_for(const struct ca_policy *p, enum ca_admin_kind kind)
 	case CA_ADMIN_REVOKE_ISSUER:
 	case CA_ADMIN_SET_TRUST_BUNDLE:
 	case CA_ADMIN_SET_ROOT_CRL:
+	case CA_ADMIN_SET_UPSTREAM:
 	case CA_ADMIN_DELEGATE: return p->node_signatures;
 	case CA_ADMIN_SET_CLUSTER:
 	case CA_ADMIN_CREATE_JOIN_TOKEN:

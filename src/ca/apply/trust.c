@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "ca/apply/upstream.h"
 #include "ca/internal.h"
 
 /* ---- Issuers ---- */
@@ -210,7 +211,9 @@ bool ca_bundle_input(struct buf *out, const struct ca_bundle *b)
 	       add_ders(out, b->certs, b->certs_n) &&
 	       add_ders(out, b->crls, b->crls_n) &&
 	       add_ders(out, &b->cross, b->cross.len > 0) &&
-	       buf_add_u8(out, (uint8_t)b->of);
+	       buf_add_u8(out, (uint8_t)b->of) &&
+	       (b->upstream.certs_n == 0 ||
+		   upstream_add_signed(out, &b->upstream));
 }
 
 static enum code bundle_check(struct ca *ca, const struct ca_view *v,
@@ -244,12 +247,31 @@ static enum code bundle_check(struct ca *ca, const struct ca_view *v,
 	/* More roots of our own need more than an operator. */
 	buf_init(&input);
 	rc = ca_bundle_input(&input, b) ? E_OK : err_nomem(e);
-	if (rc == E_OK && !ca->crypto.verify(ca->crypto.ctx, v->root.spki,
+	if (rc == E_OK && !ca->crypto.verify_issuer(ca->crypto.ctx, v->root.spki,
 			      buf_span(&input), b->root_sig))
 		(void)refuse(out, CA_BAD_SIGNATURE,
 		    "the root key did not sign these roots");
 	buf_free(&input);
 	return rc;
+}
+
+/* The next root brings its upstream, and the previous root keeps its own. */
+static bool bundle_upstream(const struct ca *ca, const struct ca_view *v,
+    struct ca_bundle *next, struct ca_result *out)
+{
+	const struct ca_bundle *had = ca_view_bundle(v, next->trust_domain);
+
+	if (next->certs_n > 0 && next->of == CA_BUNDLE_LAST) {
+		next->upstream = had->upstream;
+		return true;
+	}
+	if (next->upstream.certs_n == 0)
+		return true;
+	if (next->certs_n == 0 || next->of != CA_BUNDLE_NEXT)
+		return forbid(out, CA_BAD_FORMAT,
+		    "only the next root can come with a corporate chain");
+	return upstream_check(
+	    ca, next->certs[0], &v->upstream, &next->upstream, out);
 }
 
 enum code trust_set_bundle(struct ca *ca, const struct ca_view *v,
@@ -271,5 +293,10 @@ enum code trust_set_bundle(struct ca *ca, const struct ca_view *v,
 	if (next.certs_n == 0 && (had == NULL || had->certs_n == 0))
 		return refuse(out, CA_NOT_FOUND,
 		    "there is no bundle for that trust domain");
-	return put_bundle(ca, &next, e);
+	if (!bundle_upstream(ca, v, &next, out))
+		return E_OK;
+	if ((rc = put_bundle(ca, &next, e)) != E_OK ||
+	    (rc = upstream_take_crls(ca, &next.upstream, e)) != E_OK)
+		return rc;
+	return upstream_prune_crls(ca, e);
 }

@@ -8,6 +8,7 @@
 #include "base/buf.h"
 #include "base/sha256.h"
 #include "ca/model/levels.h"
+#include "ca/model/upstream.h"
 
 #define CA_FORMAT_VERSION 6 /* of leaves, and of entries that 1.0 reads */
 #define CA_SERIAL_LEN 16    /* top bits 01: positive, never 17 octets */
@@ -262,6 +263,7 @@ struct ca_issuer {
 	uint64_t not_before_s, not_after_s;
 	uint64_t added_ms; /* time stamped into the entry that added it */
 	enum ca_issuer_state state;
+	bool under_last; /* in a view: the previous root signed cert */
 };
 
 #define CA_WITNESSES_MAX 8
@@ -540,6 +542,7 @@ struct ca_bundle {
 	struct span cross;
 	/* Of our own trust domain: whose these are. */
 	enum ca_bundle_of of;
+	struct ca_upstream upstream; /* level 7: of the next or last root */
 	uint64_t sequence;   /* 1, 2, ...: apply takes the next one */
 	uint64_t changed_ms; /* the log's time then; apply says it */
 
@@ -565,6 +568,7 @@ enum ca_admin_kind { /* numbers are the proto's field numbers */
 	CA_ADMIN_DELEGATE = 15,
 	CA_ADMIN_SET_ROOT = 16,
 	CA_ADMIN_SET_LEVEL = 17, /* alone in its envelope: ca/apply/upgrade.h */
+	CA_ADMIN_SET_UPSTREAM = 18,
 };
 
 /* A feature level, and the first release that supports it: older builds name
@@ -622,6 +626,10 @@ struct ca_admin {
 		} delegate;
 		struct ca_next_root set_root;
 		struct ca_level set_level;
+		struct {
+			struct ca_upstream to;
+			struct span root_sig; /* over ca_upstream_input */
+		} set_upstream;
 	} u;
 };
 
@@ -662,6 +670,7 @@ struct ca_genesis {
 	size_t issuers_n;
 	struct ca_policy policy;
 	struct ca_level level; /* zeroes: CA_LEVEL_1_0 */
+	struct ca_upstream upstream;
 };
 
 /* The log up to a leaf, and the state that follows from it.  Whoever has the

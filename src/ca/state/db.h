@@ -48,7 +48,8 @@ enum ca_table_class {
 	X(ACME_KEY, 27, SMALL, "SHA-256(spki) -> its account's id")            \
 	X(ACME_ORDER, 28, SMALL, "id -> order")                                \
 	X(RESPONDER, 29, SMALL, "node BE + issuer key id -> its OCSP key")     \
-	X(LATE, 30, SMALL, "u8 + 33 bytes -> what covers late certificates")
+	X(LATE, 30, SMALL, "u8 + 33 bytes -> what covers late certificates")     \
+	X(UPSTREAM_CRL, 31, SMALL, "id of a corporate CA -> its newest CRL")
 
 enum ca_table {
 #define X(sym, n, cls, what) CA_T_##sym = n,

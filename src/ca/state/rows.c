@@ -239,6 +239,39 @@ void row_token(struct row *r, void *row)
 	u64(r, &t->expires_ms);
 }
 
+void row_upstream(struct row *r, void *row)
+{
+	struct ca_upstream *u = row;
+
+	r->kind = "upstream";
+	if (count(r, &u->certs_n) > CA_UPSTREAM_MAX) {
+		r->in.bad = true;
+		return;
+	}
+	for (size_t i = 0; i < u->certs_n; i++) {
+		text(r, &u->certs[i]);
+		text(r, &u->urls[i]);
+		bytes(r, u->ids[i], SHA256_LEN);
+	}
+	u8(r, &u->anchor);
+	u64(r, &u->not_after_s);
+	u32(r, &u->cas_below);
+	u64(r, &u->changed_ms);
+	u64(r, &u->sequence);
+}
+
+void row_upstream_crl(struct row *r, void *row)
+{
+	struct ca_upstream_crl *c = row;
+
+	r->kind = "corporate CRL";
+	bytes(r, c->id, SHA256_LEN);
+	if (r->out != NULL)
+		buf_add_span(r->out, c->der);
+	else
+		c->der = read_span(&r->in, r->in.left);
+}
+
 void row_bundle(struct row *r, void *row)
 {
 	struct ca_bundle *b = row;
@@ -251,6 +284,8 @@ void row_bundle(struct row *r, void *row)
 	u8(r, &b->of);
 	u64(r, &b->sequence);
 	u64(r, &b->changed_ms);
+	if (r->out != NULL ? b->upstream.certs_n > 0 : r->in.left > 0)
+		row_upstream(r, &b->upstream);
 }
 
 void row_profile(struct row *r, void *row)

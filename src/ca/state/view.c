@@ -50,6 +50,7 @@ void ca_view_unref(struct ca_view *v)
 	free(v->bundles);
 	free(v->profiles);
 	free(v->responders);
+	free(v->upstream_crls);
 	free(b);
 }
 
@@ -112,6 +113,32 @@ static enum code load_policy(
 	return rc == E_OK ? row_read(kept, row_policy, &b->view.policy, e) : rc;
 }
 
+static enum code load_upstream(
+    const struct ca *ca, struct view_box *b, struct err *e)
+{
+	struct span val, kept = SPAN_EMPTY;
+	enum code rc =
+	    state_get(ca, CA_T_META, span_str(META_UPSTREAM), &val, e);
+
+	if (rc == E_NOTFOUND)
+		return E_OK;
+	if (rc == E_OK)
+		rc = copies_add(&b->rows, val, &kept, e);
+	return rc == E_OK ? row_read(kept, row_upstream, &b->view.upstream, e)
+			  : rc;
+}
+
+static void mark_under_last(const struct ca *ca, struct ca_view *v)
+{
+	const struct ca_bundle *b = ca_view_bundle(v, v->trust_domain);
+
+	if (b == NULL || b->certs_n == 0 || b->of != CA_BUNDLE_LAST)
+		return;
+	for (size_t i = 0; i < v->issuers_n; i++)
+		v->issuers[i].under_last =
+		    ca->crypto.names_issuer(v->issuers[i].cert, b->certs[0]);
+}
+
 static enum code fill(const struct ca *ca, struct view_box *b, struct err *e)
 {
 	struct ca_view *v = &b->view;
@@ -130,6 +157,7 @@ static enum code fill(const struct ca *ca, struct view_box *b, struct err *e)
 	    LOADER(CA_T_BUNDLE, bundles, row_bundle),
 	    LOADER(CA_T_PROFILE, profiles, row_profile),
 	    LOADER(CA_T_RESPONDER, responders, row_responder),
+	    LOADER(CA_T_UPSTREAM_CRL, upstream_crls, row_upstream_crl),
 	};
 	uint8_t chain[META_CHAIN_LEN];
 	struct err why = {0};
@@ -146,6 +174,7 @@ static enum code fill(const struct ca *ca, struct view_box *b, struct err *e)
 	    (rc = meta_number(ca, META_MERGED, &v->merged_ms, e)) != E_OK ||
 	    (rc = meta_text(ca, b, META_GENESIS, &v->genesis_raw, e)) != E_OK ||
 	    (rc = chain_get(ca, chain, e)) != E_OK ||
+	    (rc = load_upstream(ca, b, e)) != E_OK ||
 	    (rc = load_policy(ca, b, e)) != E_OK)
 		return rc;
 	memcpy(v->chain, chain, SHA256_LEN);
@@ -158,6 +187,7 @@ static enum code fill(const struct ca *ca, struct view_box *b, struct err *e)
 		if ((rc = each_row(ca->db, loaders[i].table, SPAN_EMPTY,
 			 load_row, &loaders[i], e)) != E_OK)
 			return rc;
+	mark_under_last(ca, v);
 	return E_OK;
 }
 

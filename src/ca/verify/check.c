@@ -219,6 +219,7 @@ static const struct {
     {CA_T_ACME_ORDER, CA_ACME_ID_LEN},
     {CA_T_RESPONDER, RESPONDER_KEY_LEN},
     {CA_T_LATE, LATE_KEY_LEN},
+    {CA_T_UPSTREAM_CRL, SHA256_LEN},
 };
 
 static enum code read_crl(struct span key, struct span val, struct err *e)
@@ -229,6 +230,18 @@ static enum code read_crl(struct span key, struct span val, struct err *e)
 	if (rc == E_OK && (!span_eq(key, span_of(c.issuer, CA_KEY_ID_LEN)) ||
 			      c.signature.len > CA_ANY_SIG_MAX))
 		rc = err_set(e, E_CORRUPT, "a CRL row of another issuer");
+	return rc;
+}
+
+static enum code read_upstream_crl(
+    struct span key, struct span val, struct err *e)
+{
+	struct ca_upstream_crl c;
+	enum code rc = row_read(val, row_upstream_crl, &c, e);
+
+	if (rc == E_OK && (!span_eq(key, span_of(c.id, SHA256_LEN)) ||
+			      c.der.len == 0 || c.der.len > CA_UPSTREAM_CRL_MAX))
+		rc = err_set(e, E_CORRUPT, "a corporate CRL's row is malformed");
 	return rc;
 }
 
@@ -261,6 +274,7 @@ static enum code read_row(
 	case CA_T_RESPONDER: return row_read(val, row_responder, &responder, e);
 	case CA_T_BLOCK: return row_read(val, row_block, &block, e);
 	case CA_T_CRL: return read_crl(key, val, e);
+	case CA_T_UPSTREAM_CRL: return read_upstream_crl(key, val, e);
 	default: return E_OK;
 	}
 }

@@ -243,6 +243,24 @@ static void confirmation(struct sample *s, struct ca_confirmation *c)
 	bytes(s, &c->sig, CA_SIG_MAX);
 }
 
+static void upstream(struct sample *s, struct ca_upstream *u)
+{
+	if (s->told != NULL ? u->certs_n == 0 : !s->level_7 || sample_coin(s))
+		return;
+	ONE_OF(u->certs_n, 1, CA_UPSTREAM_MAX);
+	for (size_t i = 0; i < u->certs_n; i++) {
+		bytes(s, &u->certs[i], 300);
+		if (i + 1 == u->certs_n)
+			break;
+		bytes(s, &u->crls[i], 300);
+		if (s->told != NULL)
+			name(s, &u->urls[i], CA_UPSTREAM_URL_MAX);
+		else if (sample_coin(s))
+			u->urls[i] = span_str("http://pki.test/ca.crl");
+	}
+	ONE_OF(u->anchor, 0, 2);
+}
+
 static void genesis(struct sample *s, struct ca_genesis *g)
 {
 	bytes(s, &g->signature, CA_SIG_MAX);
@@ -259,6 +277,7 @@ static void genesis(struct sample *s, struct ca_genesis *g)
 	if (s->told != NULL ? g->level.level != 0
 			    : s->level_7 && sample_coin(s))
 		level(s, &g->level);
+	upstream(s, &g->upstream);
 }
 
 static void selection(struct sample *s, struct ca_select *m)
@@ -300,6 +319,7 @@ static void bundle(struct sample *s, struct ca_bundle *b)
 	bytes(s, &b->cross, 300);
 	bytes(s, &b->root_sig, CA_SIG_MAX);
 	ONE_OF(b->of, 0, 3);
+	upstream(s, &b->upstream);
 }
 
 static void profile(struct sample *s, struct ca_profile *p)
@@ -382,7 +402,7 @@ static void sign_crl(struct sample *s, struct ca_sign_crl *c)
 
 static void command(struct sample *s, struct ca_admin *c)
 {
-	ONE_OF(c->kind, 1, s->level_7 ? CA_ADMIN_SET_LEVEL : CA_ADMIN_SET_ROOT);
+	ONE_OF(c->kind, 1, s->level_7 ? CA_ADMIN_SET_UPSTREAM : CA_ADMIN_SET_ROOT);
 	FLAG(c->force);
 	switch (c->kind) {
 	case CA_ADMIN_SET_NODE: node(s, &c->u.set_node); break;
@@ -427,6 +447,10 @@ static void command(struct sample *s, struct ca_admin *c)
 		bytes(s, &c->u.set_root.sig, CA_SIG_MAX);
 		break;
 	case CA_ADMIN_SET_LEVEL: level(s, &c->u.set_level); break;
+	case CA_ADMIN_SET_UPSTREAM:
+		upstream(s, &c->u.set_upstream.to);
+		bytes(s, &c->u.set_upstream.root_sig, 512);
+		break;
 	}
 }
 

@@ -41,7 +41,9 @@ static bool command_is_new(const struct ca_admin *c)
 		return c->u.revoke.by == CA_REVOKE_MACHINE;
 	if (c->kind == CA_ADMIN_SET_POLICY)
 		return policy_is_new(&c->u.set_policy);
-	return c->kind == CA_ADMIN_SET_LEVEL;
+	if (c->kind == CA_ADMIN_SET_TRUST_BUNDLE)
+		return c->u.set_trust_bundle.upstream.certs_n > 0;
+	return c->kind >= CA_ADMIN_SET_LEVEL;
 }
 
 static bool has_level(const struct ca_entry *of)
@@ -51,6 +53,7 @@ static bool has_level(const struct ca_entry *of)
 
 	if (of->kind == CA_GENESIS)
 		return of->u.genesis.level.level != 0 ||
+		       of->u.genesis.upstream.certs_n > 0 ||
 		       policy_is_new(&of->u.genesis.policy);
 	if (of->kind == CA_ISSUE)
 		return i->offline_ms != 0 ||

@@ -1,0 +1,286 @@
+/* upstream.c -- Installs, renews and re-anchors the chain of a corporate CA.
+ *
+ * Every chain that nodes hand out verifies under both the corporate root and
+ * the self-signed one.  So the anchor can change at once, unless certificates
+ * are still valid that were issued under another corporate root, or none. */
+#include "ca/apply/upstream.h"
+
+#include <string.h>
+
+/* ---- Rows ---- */
+
+enum code upstream_put(
+    struct ca *ca, const struct ca_upstream *u, struct err *e)
+{
+	return view_put(
+	    ca, CA_T_META, span_str(META_UPSTREAM), row_upstream, u, e);
+}
+
+enum code upstream_crl_put(
+    struct ca *ca, const uint8_t id[SHA256_LEN], struct span der, struct err *e)
+{
+	struct ca_upstream_crl row = {.der = der};
+
+	memcpy(row.id, id, SHA256_LEN);
+	return view_put(ca, CA_T_UPSTREAM_CRL, span_of(row.id, SHA256_LEN),
+	    row_upstream_crl, &row, e);
+}
+
+static bool is_above(const struct ca_upstream *u, const uint8_t id[SHA256_LEN])
+{
+	for (size_t i = 1; i < u->certs_n; i++)
+		if (memcmp(u->ids[i], id, SHA256_LEN) == 0)
+			return true;
+	return false;
+}
+
+static bool is_in_use(const struct ca_view *v, const uint8_t id[SHA256_LEN])
+{
+	const struct ca_upstream *all[2];
+	size_t n = ca_view_upstreams(v, all);
+
+	for (size_t i = 0; i < n; i++)
+		if (is_above(all[i], id))
+			return true;
+	return false;
+}
+
+enum code upstream_prune_crls(struct ca *ca, struct err *e)
+{
+	const struct ca_view *v;
+	struct ca_view *held;
+	enum code rc = view_current(ca, &v, e);
+
+	if (rc != E_OK)
+		return rc;
+	held = ca_view_ref(ca->view);
+	for (size_t i = 0; rc == E_OK && i < v->upstream_crls_n; i++) {
+		const uint8_t *id = v->upstream_crls[i].id;
+
+		if (is_in_use(v, id))
+			continue;
+		rc = state_del(
+		    ca, CA_T_UPSTREAM_CRL, span_of(id, SHA256_LEN), e);
+		view_changed(ca);
+	}
+	ca_view_unref(held);
+	return rc;
+}
+
+/* ---- CRLs that come with a chain ---- */
+
+static bool read_crl(const struct ca *ca, const struct ca_upstream *u, size_t i,
+    struct span der, struct ca_crl_facts *f, struct err *why)
+{
+	return ca->crypto.upstream_crl(
+	    der, u->certs[i + 1], u->certs[i], f, why);
+}
+
+static enum code take_crl(
+    struct ca *ca, const struct ca_upstream *u, size_t i, struct err *e)
+{
+	struct ca_upstream_crl row;
+	struct ca_crl_facts had, next;
+	struct err why = {0};
+	enum code rc = state_get_row(ca, CA_T_UPSTREAM_CRL,
+	    span_of(u->ids[i + 1], SHA256_LEN), row_upstream_crl, &row, e);
+
+	if (rc != E_OK && rc != E_NOTFOUND)
+		return rc;
+	if (rc == E_OK && read_crl(ca, u, i, row.der, &had, &why) &&
+	    read_crl(ca, u, i, u->crls[i], &next, &why) &&
+	    ca_crl_replaces(&next, &had, &why) != E_OK)
+		return E_OK;
+	return upstream_crl_put(ca, u->ids[i + 1], u->crls[i], e);
+}
+
+enum code upstream_take_crls(
+    struct ca *ca, const struct ca_upstream *u, struct err *e)
+{
+	enum code rc = E_OK;
+
+	for (size_t i = 0; rc == E_OK && i + 1 < u->certs_n; i++)
+		if (u->crls[i].len > 0)
+			rc = take_crl(ca, u, i, e);
+	return rc;
+}
+
+/* Its dates are the command line's to check: an order may wait for signatures,
+ * and nodes fetch a newer CRL as soon as they have the chain. */
+static bool check_crl(const struct ca *ca, const struct ca_upstream *had,
+    const struct ca_upstream *u, size_t i, struct ca_result *out)
+{
+	struct ca_crl_facts f;
+	struct err why = {0};
+
+	if (u->crls[i].len == 0)
+		return is_above(had, u->ids[i + 1]) ||
+		       forbid(out, CA_BAD_FORMAT,
+			   "the CRL that covers certificate %zu of the chain "
+			   "is missing; give it with --crl",
+			   i + 1);
+	if (!read_crl(ca, u, i, u->crls[i], &f, &why))
+		return forbid(out, CA_BAD_FORMAT,
+		    "the CRL for certificate %zu of the chain: %.140s", i + 1,
+		    why.text);
+	return !f.revoked ||
+	       forbid(out, CA_NOT_ALLOWED,
+		   "certificate %zu of the chain is revoked; ask the corporate "
+		   "CA for a new one",
+		   i + 1);
+}
+
+bool upstream_check(const struct ca *ca, struct span root,
+    const struct ca_upstream *had, struct ca_upstream *u, struct ca_result *out)
+{
+	struct err why = {0};
+
+	if (u->certs_n < 2 || u->certs_n > CA_UPSTREAM_MAX)
+		return forbid(out, CA_BAD_FORMAT,
+		    "a corporate chain has the subordinate certificate and "
+		    "from 1 to %d CAs above it",
+		    CA_UPSTREAM_MAX - 1);
+	if (!ca->crypto.upstream(root, u, &why))
+		return forbid(out, CA_BAD_FORMAT, "%.190s", why.text);
+	if (u->not_after_s < ca->meta.time_ms / 1000)
+		return forbid(out, CA_EXPIRED,
+		    "a certificate of the corporate chain has expired; ask the "
+		    "corporate CA for a new one");
+	for (size_t i = 0; i + 1 < u->certs_n; i++)
+		if (!check_crl(ca, had, u, i, out))
+			return false;
+	return true;
+}
+
+/* ---- Genesis ---- */
+
+enum code upstream_genesis(struct ca *ca, const struct ca_genesis *g,
+    struct ca_result *out, struct err *e)
+{
+	static const struct ca_upstream none;
+	struct ca_upstream u = g->upstream;
+	enum code rc;
+
+	if (u.certs_n == 0 ||
+	    !upstream_check(ca, g->root_cert, &none, &u, out))
+		return E_OK;
+	rc = upstream_put(ca, &u, e);
+	return rc == E_OK ? upstream_take_crls(ca, &u, e) : rc;
+}
+
+/* ---- The command ---- */
+
+static bool add_sized(struct buf *out, struct span s)
+{
+	return buf_add_u32be(out, (uint32_t)s.len) && buf_add_span(out, s);
+}
+
+bool upstream_add_signed(struct buf *out, const struct ca_upstream *u)
+{
+	bool ok = buf_add_u8(out, (uint8_t)u->anchor) &&
+		  buf_add_u8(out, (uint8_t)u->certs_n);
+
+	for (size_t i = 0; i < u->certs_n; i++)
+		ok = ok && add_sized(out, u->certs[i]) &&
+		     add_sized(out, u->urls[i]);
+	return ok;
+}
+
+bool ca_upstream_input(
+    struct buf *out, const struct ca_view *v, const struct ca_upstream *u)
+{
+	return buf_add_str(out, "quorate upstream v1") && buf_add_u8(out, 0) &&
+	       buf_add(out, v->chain, SHA256_LEN) &&
+	       upstream_add_signed(out, u);
+}
+
+static enum code check_signed(const struct ca *ca, const struct ca_view *v,
+    const struct ca_admin *c, struct ca_result *out, struct err *e)
+{
+	struct buf input = {0};
+	enum code rc = ca_upstream_input(&input, v, &c->u.set_upstream.to)
+			   ? E_OK
+			   : err_nomem(e);
+
+	if (rc == E_OK && !ca->crypto.verify_issuer(ca->crypto.ctx,
+			      v->root.spki, buf_span(&input),
+			      c->u.set_upstream.root_sig))
+		(void)refuse(out, CA_BAD_SIGNATURE,
+		    "the root key did not sign this corporate chain");
+	buf_free(&input);
+	return rc;
+}
+
+static bool same_top(const struct ca_upstream *a, const struct ca_upstream *b)
+{
+	return a->certs_n > 0 && memcmp(a->ids[a->certs_n - 1],
+				     b->ids[b->certs_n - 1], SHA256_LEN) == 0;
+}
+
+/* Has every workload renewed since the chains or the anchor last changed? */
+static bool check_settled(
+    const struct ca *ca, const struct ca_view *v, struct ca_result *out)
+{
+	uint64_t since_ms = v->upstream.changed_ms;
+	uint64_t until_ms = ca_roots_settled_ms(v);
+
+	if (since_ms != 0 && until_ms < ca_renewed_ms(v, since_ms))
+		until_ms = ca_renewed_ms(v, since_ms);
+	return ca->meta.time_ms >= until_ms ||
+	       forbid(out, CA_CONFLICT,
+		   "some workloads have not renewed since the roots last "
+		   "changed; try again in %llu s (--force cuts those workloads "
+		   "off)",
+		   (unsigned long long)(until_ms - ca->meta.time_ms + 999) /
+		       1000);
+}
+
+/* Will old and new certificates verify under the old and the new bundle? */
+static bool check_step(const struct ca *ca, const struct ca_view *v,
+    const struct ca_upstream *u, struct ca_result *out)
+{
+	const struct ca_upstream *had = &v->upstream;
+	const struct ca_bundle *b = ca_view_bundle(v, v->trust_domain);
+
+	if (same_top(had, u) &&
+	    (!ca_upstream_anchors(u) || ca_upstream_anchors(had)))
+		return true;
+	if (!same_top(had, u) &&
+	    (ca_upstream_anchors(u) || ca_upstream_anchors(had)))
+		return forbid(out, CA_CONFLICT,
+		    "workloads do not trust this chain's corporate root yet; "
+		    "run quorate root rotate, or install it while the anchor "
+		    "is own (--force cuts workloads off until they renew)");
+	if (b != NULL && b->certs_n > 0 &&
+	    (b->of != CA_BUNDLE_OTHERS || b->cross.len > 0))
+		return forbid(out, CA_CONFLICT, "%s",
+		    b->of == CA_BUNDLE_OTHERS
+			? "a migration from another CA is in progress; run "
+			  "quorate root withdraw first"
+			: "a root rotation is in progress; continue it with "
+			  "quorate root rotate first");
+	return had->certs_n == 0 || check_settled(ca, v, out);
+}
+
+enum code upstream_set(struct ca *ca, const struct ca_view *v,
+    const struct ca_admin *c, struct ca_result *out, struct err *e)
+{
+	const struct ca_upstream *had = &v->upstream;
+	struct ca_upstream u = c->u.set_upstream.to;
+	enum code rc;
+
+	if (!upstream_check(ca, v->root_cert, had, &u, out))
+		return E_OK;
+	rc = check_signed(ca, v, c, out, e);
+	if (rc != E_OK || refused(out) ||
+	    (!c->force && !check_step(ca, v, &u, out)))
+		return rc;
+	u.changed_ms = same_top(had, &u) && had->anchor == u.anchor
+			   ? had->changed_ms
+			   : ca->meta.time_ms;
+	u.sequence = had->sequence + 1;
+	if ((rc = upstream_put(ca, &u, e)) != E_OK ||
+	    (rc = upstream_take_crls(ca, &u, e)) != E_OK)
+		return rc;
+	return upstream_prune_crls(ca, e);
+}

@@ -1,0 +1,34 @@
+/* upstream.h -- The rules for the corporate CAs above a root.  Only for src/ca.
+ *
+ * Nodes replace the corporate CRLs outside trust entries, so a replay of trust
+ * has older ones.  No outcome of a trust entry may depend on those rows. */
+#ifndef QUORATE_CA_APPLY_UPSTREAM_H
+#define QUORATE_CA_APPLY_UPSTREAM_H
+
+#include "ca/internal.h"
+
+/* Checks the upstream that an entry brings for that root, and fills in what
+ * apply assigns.  had: the root's upstream so far.  False: out says why. */
+bool upstream_check(const struct ca *ca, struct span root,
+    const struct ca_upstream *had, struct ca_upstream *u,
+    struct ca_result *out);
+/* Stores the CRLs that came with a checked upstream, unless newer ones are
+ * there. */
+enum code upstream_take_crls(
+    struct ca *ca, const struct ca_upstream *u, struct err *e) MUST_CHECK;
+/* Makes it the upstream of the current root. */
+enum code upstream_put(
+    struct ca *ca, const struct ca_upstream *u, struct err *e) MUST_CHECK;
+/* Replaces the CRL of the CA with that id, without any check. */
+enum code upstream_crl_put(struct ca *ca, const uint8_t id[SHA256_LEN],
+    struct span der, struct err *e) MUST_CHECK;
+/* Deletes the CRLs of CAs that are above no root any more. */
+enum code upstream_prune_crls(struct ca *ca, struct err *e) MUST_CHECK;
+/* Appends what the root key's signature covers of an upstream. */
+bool upstream_add_signed(struct buf *out, const struct ca_upstream *u);
+
+enum code upstream_genesis(struct ca *ca, const struct ca_genesis *g,
+    struct ca_result *out, struct err *e) MUST_CHECK;
+admin_fn upstream_set;
+
+#endif

@@ -1,0 +1,15 @@
+/* upstream.h -- What apply asks about the chain of a corporate CA.  Every node
+ * comes to the same answer.  Any thread. */
+#ifndef QUORATE_PKI_UPSTREAM_H
+#define QUORATE_PKI_UPSTREAM_H
+
+#include "ca/ca.h"
+
+/* These three are those of struct ca_crypto. */
+bool pki_upstream_links(
+    struct span root, struct ca_upstream *u, struct err *why);
+bool pki_upstream_crl_holds(struct span crl, struct span ca_cert,
+    struct span below_cert, struct ca_crl_facts *out, struct err *why);
+bool pki_names_issuer(struct span cert, struct span ca_cert);
+
+#endif
