@@ -180,16 +180,13 @@ static enum code find_pinned(
 	    "intercepted");
 }
 
-enum code client_need_root(
-    struct client *c, const struct server *s, struct err *e)
+static enum code fetch_pinned(
+    struct client *c, const struct server *s, const char *path, struct err *e)
 {
-	struct attempt a = {
-	    .method = "GET", .path = "/v1/bundle", .unverified = true};
+	struct attempt a = {.method = "GET", .path = path, .unverified = true};
 	struct buf der;
 	enum code rc = E_OK;
 
-	if (c->root.len > 0 || !c->pinned)
-		return E_OK;
 	buf_init(&der);
 	if (attempt_run(c, s, &a, e) != TRY_DONE)
 		rc = E_UNAVAILABLE;
@@ -202,6 +199,22 @@ enum code client_need_root(
 		rc = pki_pem_add(&c->root, "CERTIFICATE", buf_span(&der), e);
 	buf_free(&der);
 	attempt_free(&a);
+	return rc;
+}
+
+/* Under a corporate anchor, the trust bundle lacks the self-signed roots. */
+enum code client_need_root(
+    struct client *c, const struct server *s, struct err *e)
+{
+	struct err second = {0};
+	enum code rc;
+
+	if (c->root.len > 0 || !c->pinned)
+		return E_OK;
+	rc = fetch_pinned(c, s, "/v1/bundle", e);
+	if (rc == E_DENIED &&
+	    fetch_pinned(c, s, "/v1/bundle?format=own", &second) == E_OK)
+		rc = E_OK;
 	return rc;
 }
 

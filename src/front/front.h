@@ -7,6 +7,7 @@
 
 #include "ca/ca.h"
 #include "wire/wire.h"
+#include "pki/chain.h"
 
 /* A request for the API certificate of a registered node, and what its spans
  * borrow from besides n. */
@@ -23,11 +24,11 @@ struct front_issued {
 	bool logged;             /* a refusal: the log has it */
 	struct span cert;        /* DER */
 	struct span issuer_cert; /* DER */
-	struct span cross;       /* DER, struct ca_bundle's, or empty */
+	struct pki_chain above;  /* the issuer's, without an anchor */
 	struct span root_bundle; /* PEM, one or more roots */
 };
-/* As a server or client of TLS shows it: leaf, issuer, and the
- * cross-certificate if there is one.  PEM, appended. */
+/* As a server or client of TLS shows it: leaf, issuer, and the CAs above
+ * that.  PEM, appended. */
 enum code front_chain(
     const struct front_issued *r, struct buf *out, struct err *e) MUST_CHECK;
 /* What only the API server of a cluster knows of who asks: whether it takes the

@@ -35,16 +35,6 @@ enum code pki_pem_add(
 	return buf_check(out, e);
 }
 
-enum code pki_pem_roots(struct buf *out, const struct ca_view *v, struct err *e)
-{
-	const struct ca_bundle *more = ca_view_bundle(v, v->trust_domain);
-	enum code rc = pki_pem_add(out, "CERTIFICATE", v->root_cert, e);
-
-	for (size_t i = 0; rc == E_OK && more != NULL && i < more->certs_n; i++)
-		rc = pki_pem_add(out, "CERTIFICATE", more->certs[i], e);
-	return rc;
-}
-
 /* The next block; false at the end, or at one that is broken. */
 static bool next_block(BIO *in, const char *label, struct buf *der, bool *found)
 {

@@ -114,3 +114,10 @@ bool pki_names_issuer(struct span cert, struct span ca_cert)
 	       (by.subject_key_id.len == 0 ||
 		   span_eq(c.authority_key_id, by.subject_key_id));
 }
+
+uint64_t pki_not_after_s(struct span cert)
+{
+	struct foreign_cert c;
+
+	return foreign_cert_read(cert, &c) ? c.not_after_s : 0;
+}

@@ -12,4 +12,7 @@ bool pki_upstream_crl_holds(struct span crl, struct span ca_cert,
     struct span below_cert, struct ca_crl_facts *out, struct err *why);
 bool pki_names_issuer(struct span cert, struct span ca_cert);
 
+/* Of any CA's certificate; 0: it is malformed. */
+uint64_t pki_not_after_s(struct span cert);
+
 #endif

@@ -16,6 +16,7 @@
 #include "cli/term/output.h"
 #include "cli/session/root_key.h"
 #include "json/json.h"
+#include "pki/chain.h"
 
 #define LOOK "quorate issuer list"
 #define SECRET "cacerts"
@@ -248,16 +249,24 @@ static enum code wait_for_crl(struct delegation *d, struct err *e)
 static enum code hand_over(struct delegation *d, const struct ca_view *v,
     const struct ca_issuer *is, struct err *e)
 {
-	struct buf cert = {0}, roots = {0};
+	struct pki_chain above = {0};
+	struct buf cert = {0}, chain = {0}, roots = {0};
 	json_t *texts = NULL;
 	enum code rc = pki_pem_add(&cert, "CERTIFICATE", is->cert, e);
 
+	if (v->upstream.certs_n > 0)
+		above = pki_chain_above(v, is->cert);
+	buf_add_span(&chain, buf_span(&cert));
+	if (rc == E_OK)
+		rc = pki_chain_pem(&chain, &above, e);
+	if (rc == E_OK)
+		rc = buf_check(&chain, e);
 	if (rc == E_OK)
 		rc = pki_pem_roots(&roots, v, e);
 	if (rc == E_OK) {
 		texts = json_pack("{s:s%, s:s%, s:s%, s:s%}", KEY_FILE,
 		    d->pem.p, d->pem.len, "ca-cert.pem", cert.p, cert.len,
-		    "cert-chain.pem", cert.p, cert.len, "root-cert.pem",
+		    "cert-chain.pem", chain.p, chain.len, "root-cert.pem",
 		    roots.p, roots.len);
 		rc = texts == NULL
 			 ? err_nomem(e)
@@ -267,6 +276,7 @@ static enum code hand_over(struct delegation *d, const struct ca_view *v,
 		rc = kubectl_drop_secret(&d->istio, NEXT, e);
 	json_decref(texts);
 	buf_free(&cert);
+	buf_free(&chain);
 	buf_free(&roots);
 	return rc;
 }

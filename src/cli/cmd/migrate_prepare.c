@@ -400,9 +400,17 @@ static bool is_signer_imported(const struct plan *p)
 	return is;
 }
 
+/* Chains then go to the corporate root, and not through a cross-certificate. */
+static bool has_corporate_anchor(const struct plan *p)
+{
+	return strcmp(output_string(json_object_get(p->view, "upstream"), "anchor"),
+		   ca_anchor_word(CA_ANCHOR_CORPORATE)) == 0;
+}
+
 static bool trust_done(const struct plan *p)
 {
-	return (is_cross_signed(p) && is_signer_imported(p)) ||
+	return (is_cross_signed(p) && is_signer_imported(p) &&
+		   !has_corporate_anchor(p)) ||
 	       !plan_needs_old_ca(p);
 }
 
@@ -413,6 +421,11 @@ static bool trust_review(const struct plan *p)
 		    "Secret cacerts: step 3 is not tested with a plugged-in "
 		    "CA. "
 		    "root-key.pem is the key of the root above that CA");
+	if (has_corporate_anchor(p))
+		plan_note(p,
+		    "a mesh migrates under quorate's own trust anchor, which "
+		    "step 3 selects. After step 7, return to the corporate one "
+		    "with `quorate root renew --anchor corporate`");
 	if (!has_cross(p) || is_cross_signed(p))
 		return true;
 	if (p->roots.len == 0)
@@ -430,6 +443,10 @@ static bool trust_review(const struct plan *p)
 
 static void trust_command(struct buf *b, const struct plan *p)
 {
+	if (has_corporate_anchor(p)) {
+		mesh_command(b, "quorate root renew --anchor own");
+		plan_then(b);
+	}
 	if (p->other_ca) {
 		mesh_command(b, "quorate root import ca.pem --ca-key ca.key");
 		return;

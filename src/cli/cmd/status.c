@@ -80,6 +80,15 @@ static const struct column ends[] = {
     {NULL, NULL, 0},
 };
 
+static const struct column hierarchy[] = {
+    {"HIERARCHY", "role", AS_IS},
+    {"OF ROOT", "of", AS_IS},
+    {"ANCHOR", "anchor", AS_IS},
+    {"EXPIRES (UTC)", "not_after", AS_TIME},
+    {"SUBJECT", "subject", AS_IS},
+    {NULL, NULL, 0},
+};
+
 static const struct column clients[] = {
     {"CLIENTS", "who", AS_IS},
     {"CONNECTIONS", "connections", AS_IS},
@@ -184,6 +193,10 @@ static void print_status(FILE *f, const json_t *o)
 	if (json_array_size(json_object_get(o, "crls")) > 0) {
 		fputc('\n', f);
 		output_table(f, json_object_get(o, "crls"), crls);
+	}
+	if (json_array_size(json_object_get(o, "hierarchy")) > 0) {
+		fputc('\n', f);
+		output_table(f, json_object_get(o, "hierarchy"), hierarchy);
 	}
 	print_ends(f, json_object_get(o, "ends"));
 	fputc('\n', f);

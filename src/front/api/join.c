@@ -309,9 +309,7 @@ enum code front_chain(
 
 	if (rc == E_OK)
 		rc = pki_pem_add(out, "CERTIFICATE", r->issuer_cert, e);
-	if (rc == E_OK && r->cross.len > 0)
-		rc = pki_pem_add(out, "CERTIFICATE", r->cross, e);
-	return rc;
+	return rc == E_OK ? pki_chain_pem(out, &r->above, e) : rc;
 }
 
 struct api_ask {

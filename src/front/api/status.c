@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "ca/model/words.h"
+#include "front/api/hierarchy.h"
 #include "front/core/service.h"
 #include "pki/pki.h"
 
@@ -253,6 +254,7 @@ enum code status_get(struct exchange *x, struct err *e)
 	o = status_json(s);
 	x->front->ops.signed_head(x->front->ops.ctx, &newest);
 	json_set(o, "signed_index", json_u64(newest.head.index));
+	json_set(o, "hierarchy", hierarchy_json(x->view));
 	json_set(o, "clients", clients_json(x->front->http));
 	rc = json_finish(x, o, e);
 	free(s);

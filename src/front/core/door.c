@@ -102,7 +102,6 @@ void knock_free(struct knock *k)
 	pki_csr_free(&k->csr);
 	buf_free(&k->cert);
 	buf_free(&k->issuer_cert);
-	buf_free(&k->cross);
 	free(k->found);
 	wire_free(k->found_memory);
 	free(k->entry);
@@ -324,8 +323,7 @@ static void on_issued(void *arg, const struct front_issued *r)
 	if (r->code != E_OK)
 		x->rc = err_set(&x->err, r->code, "%s", r->why);
 	else if (!buf_add_span(&k->cert, r->cert) ||
-		 !buf_add_span(&k->issuer_cert, r->issuer_cert) ||
-		 !buf_add_span(&k->cross, r->cross))
+		 !buf_add_span(&k->issuer_cert, r->issuer_cert))
 		x->rc = err_nomem(&x->err);
 	else
 		issue_count(&k->issue);
@@ -338,38 +336,6 @@ enum code knock_issue(struct exchange *x, uint64_t ttl_s, http_handler *next)
 	exchange_then(x, next);
 	x->front->ops.issue(x->front->ops.ctx, &x->knock->issue, on_issued, x);
 	return E_OK;
-}
-
-/* While roots change, or a mesh moves, it may be another than the root. */
-static struct span other_root_of(const struct ca_view *v, struct span cert)
-{
-	const struct ca_bundle *b = ca_view_bundle(v, v->trust_domain);
-	struct span root = SPAN_EMPTY;
-	struct buf pem = {0};
-
-	for (size_t i = 0; b != NULL && cert.len > 0 && i < b->certs_n; i++) {
-		buf_clear(&pem);
-		if (pki_pem_add(&pem, "CERTIFICATE", b->certs[i], NULL) ==
-			E_OK &&
-		    pki_is_signed_by(cert, buf_span(&pem)))
-			root = b->certs[i];
-	}
-	buf_free(&pem);
-	return root;
-}
-
-size_t knock_chain(const struct exchange *x, struct span out[3])
-{
-	out[0] = buf_span(&x->knock->issuer_cert);
-	out[1] = other_root_of(x->view, out[0]);
-	if (out[1].len > 0)
-		return 2;
-	out[1] = buf_span(&x->knock->cross);
-	out[2] = other_root_of(x->view, out[1]);
-	if (out[2].len > 0)
-		return 3;
-	out[1] = x->view->root_cert;
-	return 2;
 }
 
 /* ---- One that was given before ---- */

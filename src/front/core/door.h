@@ -42,7 +42,7 @@ struct knock {
 	bool asks; /* for one: a refusal is counted as such */
 	struct pki_csr csr;
 	struct ca_issue issue; /* borrows from who, csr and x->view */
-	struct buf cert, issuer_cert, cross; /* DER; knock_issue */
+	struct buf cert, issuer_cert; /* DER; knock_issue */
 	/* One that was given before: knock_find */
 	uint8_t serial[CA_SERIAL_LEN];
 	struct ca_entry *found;
@@ -85,9 +85,6 @@ enum code knock_json(struct exchange *x, struct err *e) MUST_CHECK;
 enum code knock_ask(struct exchange *x, struct err *e) MUST_CHECK;
 /* Have it signed and logged; ttl_s 0: the profile's default. */
 enum code knock_issue(struct exchange *x, uint64_t ttl_s, http_handler *next);
-/* Above what knock_issue gave, each signed by the next; the last is a root.
- * Returns how many. */
-size_t knock_chain(const struct exchange *x, struct span out[3]);
 
 /* Into serial: hexadecimal, with or without colons.  E_NOTFOUND. */
 enum code knock_serial(

@@ -32,41 +32,39 @@ struct issued {
 	enum code code;
 	bool logged;
 	struct err err;
-	struct buf cert, issuer_cert, cross, root_bundle;
+	struct buf certs[2 + PKI_CHAIN_MAX]; /* DER, from the leaf up */
+	size_t certs_n;
+	struct buf root_bundle;
 };
 
 static void issued_free(struct issued *i)
 {
 	pki_csr_free(&i->csr);
-	buf_free(&i->cert);
-	buf_free(&i->issuer_cert);
-	buf_free(&i->cross);
+	for (size_t k = 0; k < i->certs_n; k++)
+		buf_free(&i->certs[k]);
 	buf_free(&i->root_bundle);
 	free(i);
 }
 
-/* Leaf, issuer, the cross-certificate if there is one, and all roots as the
- * last element (docs/concepts/istio-integration.md). */
+/* Leaf, issuer, the CAs above it, and all roots as the last element
+ * (docs/concepts/istio-integration.md). */
 static enum code encode_chain(
     const struct issued *i, struct buf *out, struct err *e)
 {
-	const struct buf *const certs[] = {
-	    &i->cert, &i->issuer_cert, &i->cross};
-	struct buf pem[3] = {{0}};
-	struct span chain[4];
+	struct buf pem[2 + PKI_CHAIN_MAX] = {{0}};
+	struct span chain[3 + PKI_CHAIN_MAX];
 	enum code rc = E_OK;
 	size_t n = 0;
 
-	for (size_t k = 0; k < 3 && rc == E_OK; k++) {
-		if (certs[k]->len == 0)
-			continue;
-		rc = pki_pem_add(&pem[k], "CERTIFICATE", buf_span(certs[k]), e);
-		chain[n++] = buf_span(&pem[k]);
+	for (; n < i->certs_n && rc == E_OK; n++) {
+		rc = pki_pem_add(
+		    &pem[n], "CERTIFICATE", buf_span(&i->certs[n]), e);
+		chain[n] = buf_span(&pem[n]);
 	}
 	chain[n++] = buf_span(&i->root_bundle);
 	if (rc == E_OK)
 		rc = wire_csr_response_encode(out, chain, n, e);
-	for (size_t k = 0; k < 3; k++)
+	for (size_t k = 0; k < i->certs_n; k++)
 		buf_free(&pem[k]);
 	return rc;
 }
@@ -134,6 +132,17 @@ static void on_return(struct grpc_later *l, struct grpc_call *call)
 	issued_free(i);
 }
 
+static bool copy_chain(struct issued *i, const struct front_issued *r)
+{
+	bool ok = buf_add_span(&i->certs[0], r->cert) &&
+		  buf_add_span(&i->certs[1], r->issuer_cert);
+
+	i->certs_n = 2 + r->above.n;
+	for (size_t k = 0; ok && k < r->above.n; k++)
+		ok = buf_add_span(&i->certs[2 + k], r->above.certs[k]);
+	return ok && buf_add_span(&i->root_bundle, r->root_bundle);
+}
+
 /* On the node loop's thread. */
 static void on_issued(void *arg, const struct front_issued *r)
 {
@@ -143,10 +152,7 @@ static void on_issued(void *arg, const struct front_issued *r)
 	i->logged = r->logged;
 	if (r->code != E_OK)
 		err_set(&i->err, r->code, "%s", r->why);
-	else if (!buf_add_span(&i->cert, r->cert) ||
-		 !buf_add_span(&i->issuer_cert, r->issuer_cert) ||
-		 !buf_add_span(&i->cross, r->cross) ||
-		 !buf_add_span(&i->root_bundle, r->root_bundle))
+	else if (!copy_chain(i, r))
 		i->code = err_nomem(&i->err);
 	grpc_return(&i->later);
 }

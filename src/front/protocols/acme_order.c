@@ -472,6 +472,7 @@ static enum code write_certificate(struct exchange *x, struct err *e)
 {
 	const struct ca_issue *i = found_own(x);
 	struct buf *der = &x->knock->cert;
+	struct span issuer;
 	enum code rc;
 
 	if (i == NULL)
@@ -480,10 +481,11 @@ static enum code write_certificate(struct exchange *x, struct err *e)
 	if ((rc = cert_der(der, x->view, i, e)) != E_OK)
 		return rc;
 	x->type = "application/pem-certificate-chain";
+	issuer = ca_view_issuer(x->view, i->issuer)->cert;
 	return front_chain(
 	    &(struct front_issued){.cert = buf_span(der),
-		.issuer_cert = ca_view_issuer(x->view, i->issuer)->cert,
-		.cross = ca_view_cross(x->view)},
+		.issuer_cert = issuer,
+		.above = pki_chain_above(x->view, issuer)},
 	    &x->out, e);
 }
 

@@ -109,15 +109,14 @@ static enum code write_certificate(struct exchange *x, struct err *e)
 {
 	const struct knock *k = x->knock;
 	json_t *chain = json_array();
-	struct span above[3];
-	size_t n = json_is_true(json_object_get(k->json, "include_chain"))
-		       ? knock_chain(x, above)
-		       : 0;
+	struct pki_chain above = {0};
 	enum code rc;
 
-	for (size_t i = 0; i < n; i++)
-		x->out.failed |=
-		    json_array_append_new(chain, json_base64(above[i])) != 0;
+	if (json_is_true(json_object_get(k->json, "include_chain")))
+		above = pki_chain_to_anchor(x->view, buf_span(&k->issuer_cert));
+	for (size_t i = 0; i < above.n; i++)
+		x->out.failed |= json_array_append_new(
+				     chain, json_base64(above.certs[i])) != 0;
 	rc = json_finish(x,
 	    json_pack("{s:o, s:o, s:s, s:o, s:s, s:s}", "certificate",
 		json_base64(buf_span(&k->cert)), "serial_number",

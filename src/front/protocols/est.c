@@ -34,22 +34,36 @@ static enum code write_certs(
 	return rc;
 }
 
-/* §4.1.3: the roots, and each issuer by which some node may answer. */
+static void add_once(struct buf *certs, struct span cert)
+{
+	if (certs->len == 0 ||
+	    memmem(certs->p, certs->len, cert.p, cert.len) == NULL)
+		buf_add_span(certs, cert);
+}
+
+/* §4.1.3: the roots, each issuer by which some node may answer, and the CAs in
+ * between. */
 static enum code cacerts(struct exchange *x, struct err *e)
 {
 	const struct ca_view *v = x->view;
-	const struct ca_bundle *more = ca_view_bundle(v, v->trust_domain);
+	struct span anchors[PKI_ANCHORS_MAX];
+	size_t anchors_n = pki_anchors(v, anchors);
 	uint64_t now_s = clock_unix_ms() / 1000;
 	struct buf certs = {0};
 	enum code rc;
 
-	buf_add_span(&certs, v->root_cert);
-	for (size_t i = 0; more != NULL && i < more->certs_n; i++)
-		buf_add_span(&certs, more->certs[i]);
-	buf_add_span(&certs, ca_view_cross(v));
-	for (size_t i = 0; i < v->issuers_n; i++)
-		if (ca_crl_goes_on(&v->issuers[i], now_s))
-			buf_add_span(&certs, v->issuers[i].cert);
+	for (size_t i = 0; i < anchors_n; i++)
+		buf_add_span(&certs, anchors[i]);
+	for (size_t i = 0; i < v->issuers_n; i++) {
+		struct pki_chain above;
+
+		if (!ca_crl_goes_on(&v->issuers[i], now_s))
+			continue;
+		above = pki_chain_above(v, v->issuers[i].cert);
+		for (size_t k = 0; k < above.n; k++)
+			add_once(&certs, above.certs[k]);
+		buf_add_span(&certs, v->issuers[i].cert);
+	}
 	if ((rc = buf_check(&certs, e)) == E_OK)
 		rc = write_certs(x, buf_span(&certs), e);
 	buf_free(&certs);

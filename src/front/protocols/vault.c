@@ -417,19 +417,19 @@ static enum code write_certificate(struct exchange *x, struct err *e)
 	const struct knock *k = x->knock;
 	char serial[3 * CA_SERIAL_LEN];
 	json_t *chain = json_array();
-	struct span above[3];
-	size_t n = knock_chain(x, above);
+	struct pki_chain above =
+	    pki_chain_to_anchor(x->view, buf_span(&k->issuer_cert));
 
 	for (size_t i = 0; i < CA_SERIAL_LEN; i++) {
 		hex_encode(serial + 3 * i, &k->issue.serial[i], 1);
 		serial[3 * i + 2] = i + 1 < CA_SERIAL_LEN ? ':' : '\0';
 	}
-	for (size_t i = 0; i < n; i++)
+	for (size_t i = 0; i < above.n; i++)
 		x->out.failed |=
-		    json_array_append_new(chain, pem_json(above[i])) != 0;
+		    json_array_append_new(chain, pem_json(above.certs[i])) != 0;
 	return json_finish(x,
 	    json_pack("{s:{s:o, s:o, s:o, s:s, s:o}}", "data", "certificate",
-		pem_json(buf_span(&k->cert)), "issuing_ca", pem_json(above[0]),
+		pem_json(buf_span(&k->cert)), "issuing_ca", pem_json(above.certs[0]),
 		"ca_chain", chain, "serial_number", serial, "expiration",
 		json_u64(k->issue.not_after_s)),
 	    e);

@@ -41,6 +41,14 @@ enum code bundle_federated(struct exchange *x, struct err *e)
 	return published_federated(x->view, &x->out, e);
 }
 
+static enum code bundle_own(struct exchange *x, struct err *e)
+{
+	struct pki_chain roots = pki_own_roots(x->view);
+
+	from_view(x, "application/x-pem-file");
+	return pki_chain_pem(&x->out, &roots, e);
+}
+
 enum code bundle_get(struct exchange *x, struct err *e)
 {
 	const char *format = exchange_query(x, "format");
@@ -51,7 +59,10 @@ enum code bundle_get(struct exchange *x, struct err *e)
 		return bundle_json(x, e);
 	if (strcmp(format, "federated") == 0)
 		return bundle_federated(x, e);
-	return err_set(e, E_INVAL, "format must be pem, spiffe or federated");
+	if (strcmp(format, "own") == 0)
+		return bundle_own(x, e);
+	return err_set(
+	    e, E_INVAL, "format must be pem, spiffe, federated or own");
 }
 
 /* ---- CRLs ---- */

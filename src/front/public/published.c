@@ -10,6 +10,7 @@
 
 #include "base/text.h"
 #include "json/json.h"
+#include "pki/chain.h"
 #include "pki/pki.h"
 
 #define REFRESH_HINT_S 300
@@ -138,17 +139,14 @@ static enum code add_key(json_t *keys, struct span cert, struct err *e)
 	return json_array_append_new(keys, jwk) == 0 ? E_OK : err_nomem(e);
 }
 
-/* first: empty, or before the bundle's own. */
-static enum code bundle_of(json_t **out, struct span first,
-    const struct ca_bundle *b, uint64_t sequence, struct err *e)
+static enum code bundle_of(json_t **out, const struct span *certs, size_t n,
+    uint64_t sequence, struct err *e)
 {
 	json_t *o = json_object(), *keys = json_array();
 	enum code rc = E_OK;
 
-	if (first.len > 0)
-		rc = add_key(keys, first, e);
-	for (size_t i = 0; rc == E_OK && b != NULL && i < b->certs_n; i++)
-		rc = add_key(keys, b->certs[i], e);
+	for (size_t i = 0; rc == E_OK && i < n; i++)
+		rc = add_key(keys, certs[i], e);
 	json_set(o, "keys", keys);
 	json_set(o, "spiffe_sequence", json_u64(sequence));
 	json_set(o, "spiffe_refresh_hint", json_integer(REFRESH_HINT_S));
@@ -180,9 +178,11 @@ enum code published_bundle(
     const struct ca_view *v, struct buf *out, struct err *e)
 {
 	const struct ca_bundle *more = ca_view_bundle(v, v->trust_domain);
-	uint64_t sequence = 1 + (more == NULL ? 0 : more->sequence);
+	uint64_t sequence = 1 + v->upstream.sequence + (more == NULL ? 0 : more->sequence);
+	struct span anchors[PKI_ANCHORS_MAX];
+	size_t n = pki_anchors(v, anchors);
 	json_t *o = NULL;
-	enum code rc = bundle_of(&o, v->root_cert, more, sequence, e);
+	enum code rc = bundle_of(&o, anchors, n, sequence, e);
 
 	return rc == E_OK ? dump(out, o, e) : rc;
 }
@@ -202,7 +202,7 @@ enum code published_federated(
 			rc = err_nomem(e);
 		else if (b->certs_n > 0 &&
 			 !span_eq(b->trust_domain, v->trust_domain))
-			rc = bundle_of(&one, SPAN_EMPTY, b, b->sequence, e);
+			rc = bundle_of(&one, b->certs, b->certs_n, b->sequence, e);
 		if (rc == E_OK && one != NULL)
 			json_set(domains, name, one);
 		free(name);
@@ -251,5 +251,8 @@ enum code published_crls(const struct ca *ca, const struct ca_view *v,
 	buf_free(&der);
 	for (size_t i = 0; rc == E_OK && more != NULL && i < more->crls_n; i++)
 		rc = pki_pem_add(out, "X509 CRL", more->crls[i], e);
+	/* Under either anchor, so that proxies have them before it changes. */
+	for (size_t i = 0; rc == E_OK && i < v->upstream_crls_n; i++)
+		rc = pki_pem_add(out, "X509 CRL", v->upstream_crls[i].der, e);
 	return rc;
 }

@@ -16,7 +16,7 @@ enum code published_federated(
 enum code published_crl(const struct ca *ca, const struct ca_view *v,
     const uint8_t issuer[CA_KEY_ID_LEN], struct buf *out,
     struct err *e) MUST_CHECK;
-/* The root's CRL and that of each issuer, PEM, one after the other. */
+/* The CRLs of the root, of each issuer and of the corporate CAs, as PEM. */
 enum code published_crls(const struct ca *ca, const struct ca_view *v,
     struct buf *out, struct err *e) MUST_CHECK;
 

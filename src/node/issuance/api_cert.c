@@ -22,9 +22,11 @@
 
 struct api_cert {
 	uint64_t not_before_s, not_after_s; /* 0: there is none */
-	struct buf issuer, cross; /* DER, above it; cross may be empty */
+	struct buf leaf, issuer;  /* DER */
+	struct buf above;         /* PEM: the CAs above the issuer */
 	struct buf chain;         /* PEM, all of them */
 	struct root_cross root_cross;
+	bool corporate; /* the anchor, when the chains were last set */
 	bool asking;
 	struct front_node_issue ask; /* this node's issuer; borrows from view */
 	struct ca_view *view;
@@ -67,20 +69,54 @@ static bool take_above(BIO *in, struct buf *der)
 
 /* An Envoy verifies its SDS server with the roots that it read when it first
  * subscribed.  So the gRPC port keeps the previous root's cross-certificate in
- * its chain after a rotation has ended (docs/internals/adr/0037). */
+ * its chain after a rotation has ended (docs/internals/adr/0037).  Not under a
+ * corporate anchor, which Envoy would then not find. */
+static enum code grpc_chain(
+    const struct api_cert *a, struct buf *out, struct err *e)
+{
+	struct span cross = buf_span(&a->root_cross.der);
+	struct pki_chain c = {
+	    {buf_span(&a->leaf), buf_span(&a->issuer), cross}, 2};
+	struct buf first = {0};
+	enum code rc;
+
+	(void)!pki_pem_first(buf_span(&a->above), "CERTIFICATE", &first, NULL);
+	if (cross.len > 0 && !a->corporate && !span_eq(buf_span(&first), cross))
+		c.n++;
+	rc = pki_chain_pem(out, &c, e);
+	buf_add_span(out, buf_span(&a->above));
+	buf_free(&first);
+	return rc == E_OK ? buf_check(out, e) : rc;
+}
+
 static enum code serve(struct node *n, struct span chain, struct err *e)
 {
-	struct api_cert *a = n->api_cert;
-	struct span cross = buf_span(&a->root_cross.der);
 	struct buf grpc = {0};
-	enum code rc = buf_add_span(&grpc, chain) ? E_OK : err_nomem(e);
+	enum code rc = grpc_chain(n->api_cert, &grpc, e);
 
-	if (rc == E_OK && a->cross.len == 0 && cross.len > 0)
-		rc = pki_pem_add(&grpc, "CERTIFICATE", cross, e);
 	if (rc == E_OK)
 		rc = front_set_tls(n->front, chain, buf_span(&grpc),
 		    buf_span(&n->datadir.api_key), e);
 	buf_free(&grpc);
+	return rc;
+}
+
+/* in: the rest of chain, after its leaf. */
+static enum code take_parts(
+    struct api_cert *a, struct span chain, BIO *in, struct err *e)
+{
+	struct buf der = {0};
+	enum code rc;
+
+	buf_clear(&a->leaf);
+	buf_clear(&a->issuer);
+	buf_clear(&a->above);
+	if (!take_above(in, &a->issuer))
+		return err_set(e, E_INVAL, "cannot parse the API certificate");
+	rc = pki_pem_first(chain, "CERTIFICATE", &a->leaf, e);
+	for (; rc == E_OK && take_above(in, &der); buf_clear(&der))
+		rc = pki_pem_add(&a->above, "CERTIFICATE", buf_span(&der), e);
+	buf_free(&der);
 	return rc;
 }
 
@@ -91,13 +127,11 @@ static enum code use(struct node *n, struct span chain, struct err *e)
 	BIO *in = BIO_new_mem_buf(chain.p, (int)chain.len);
 	X509 *leaf =
 	    in == NULL ? NULL : PEM_read_bio_X509(in, NULL, NULL, NULL);
-	enum code rc = E_OK;
+	enum code rc =
+	    leaf == NULL
+		? err_set(e, E_INVAL, "cannot parse the API certificate")
+		: take_parts(a, chain, in, e);
 
-	buf_clear(&a->issuer);
-	buf_clear(&a->cross);
-	if (leaf == NULL || !take_above(in, &a->issuer))
-		rc = err_set(e, E_INVAL, "cannot parse the API certificate");
-	(void)take_above(in, &a->cross);
 	if (rc == E_OK)
 		rc = serve(n, chain, e);
 	if (rc == E_OK) {
@@ -247,6 +281,18 @@ static void ask_others(struct node *n)
 
 /* ---- By the clock ---- */
 
+/* True also if memory is too short to tell. */
+static bool above_holds(const struct api_cert *a, const struct ca_view *v)
+{
+	struct pki_chain c = pki_chain_above_node(v, buf_span(&a->issuer));
+	struct buf pem = {0};
+	bool holds = pki_chain_pem(&pem, &c, NULL) != E_OK ||
+		     span_eq(buf_span(&pem), buf_span(&a->above));
+
+	buf_free(&pem);
+	return holds;
+}
+
 /* Does the log have its issuer, by that key, as it is there?  A node that is
  * behind may not know it yet. */
 static bool chain_holds(const struct api_cert *a, const struct ca_view *v)
@@ -258,7 +304,7 @@ static bool chain_holds(const struct api_cert *a, const struct ca_view *v)
 			is->spki.len) != NULL)
 			return is->state != CA_ISSUER_REVOKED &&
 			       span_eq(is->cert, buf_span(&a->issuer)) &&
-			       span_eq(ca_view_cross(v), buf_span(&a->cross));
+			       above_holds(a, v);
 	}
 	return true;
 }
@@ -281,7 +327,10 @@ static void follow_root(struct node *n)
 	struct err e = {0};
 	bool changed;
 	enum code rc = root_cross_update(&a->root_cross, n, &changed, &e);
+	bool corporate = n->view != NULL && ca_upstream_anchors(&n->view->upstream);
 
+	changed = changed || corporate != a->corporate;
+	a->corporate = corporate;
 	if (rc == E_OK && changed && a->chain.len > 0)
 		rc = serve(n, buf_span(&a->chain), &e);
 	if (rc != E_OK)
@@ -342,7 +391,8 @@ void api_cert_close(struct node *n)
 	}
 	join_close(a->join);
 	buf_free(&a->issuer);
-	buf_free(&a->cross);
+	buf_free(&a->leaf);
+	buf_free(&a->above);
 	buf_free(&a->chain);
 	buf_free(&a->root_cross.der);
 	free(a);

@@ -57,6 +57,8 @@ static void sum_inputs(
     uint8_t out[SHA256_LEN], const struct node *n, const struct ca_profile *p)
 {
 	const struct ca_issuer *is = node_newest_issuer(n);
+	struct span issuer = is != NULL ? is->cert : SPAN_EMPTY;
+	struct pki_chain above = pki_chain_above(n->view, issuer);
 	struct buf all = {0};
 
 	buf_printf(&all, "%llu", (unsigned long long)lifetime_s(n));
@@ -66,8 +68,10 @@ static void sum_inputs(
 		buf_add_str(&all, ",");
 		buf_add_span(&all, p->dns[i]);
 	}
-	buf_add_span(&all, is != NULL ? is->cert : SPAN_EMPTY);
-	buf_add_span(&all, ca_view_cross(n->view));
+	buf_add_span(&all, issuer);
+	for (size_t i = 0; i < above.n; i++)
+		buf_add_span(&all, above.certs[i]);
+	buf_add_span(&all, ca_upstream_anchor(&n->view->upstream, SPAN_EMPTY));
 	sha256_of(out, buf_span(&all));
 	buf_free(&all);
 }
@@ -181,7 +185,7 @@ bool istiod_vouches(void *ctx, struct span roots)
 	const struct ca_bundle *b =
 	    v != NULL ? ca_view_bundle(v, v->trust_domain) : NULL;
 	bool vouches = b != NULL && b->of == CA_BUNDLE_OTHERS &&
-		       b->cross.len > 0 &&
+		       b->cross.len > 0 && !ca_upstream_anchors(&v->upstream) &&
 		       (roots.len == 0 || pki_is_signed_by(b->cross, roots));
 
 	ca_view_unref(v);

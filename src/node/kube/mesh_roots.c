@@ -14,14 +14,6 @@ struct tally {
 	bool without_crl;
 };
 
-static bool bundle_has(const struct ca_bundle *b, struct span cert)
-{
-	for (size_t i = 0; b != NULL && i < b->certs_n; i++)
-		if (span_eq(b->certs[i], cert))
-			return true;
-	return false;
-}
-
 /* Proxies check the CRL against this certificate, which may lack cRLSign even
  * though the imported one has it. */
 static bool has_imported_crl(const struct ca_bundle *b, struct span cert)
@@ -34,20 +26,37 @@ static bool has_imported_crl(const struct ca_bundle *b, struct span cert)
 	return false;
 }
 
+/* Is cert the anchor of that root?  A corporate root may also be above the CA
+ * that the mesh has had so far, whose CRLs quorate lacks. */
+static bool is_anchor(struct tally *t, const struct config *c,
+    const struct ca_upstream *u, struct span root, struct span cert)
+{
+	if (!span_eq(cert, ca_upstream_anchor(u, root)))
+		return false;
+	if (ca_upstream_anchors(u) && !c->kubernetes_imported_crls_complete)
+		t->without_crl = true;
+	return true;
+}
+
 static void count(struct tally *t, const struct config *c,
     const struct ca_view *v, struct span cert)
 {
 	const struct ca_bundle *b = ca_view_bundle(v, v->trust_domain);
-	bool listed = bundle_has(b, cert);
+	bool rotates = b != NULL && b->certs_n > 0 && b->of != CA_BUNDLE_OTHERS;
+	bool current = is_anchor(t, c, &v->upstream, v->root_cert, cert);
+	bool other =
+	    rotates && is_anchor(t, c, &b->upstream, b->certs[0], cert);
 
-	if (span_eq(cert, v->root_cert))
-		t->current = true;
-	else if (listed && b->of == CA_BUNDLE_NEXT)
-		t->next = true;
-	else if (listed && b->of == CA_BUNDLE_LAST)
+	t->current |= current;
+	t->next |= other && b->of == CA_BUNDLE_NEXT;
+	t->last |= other && b->of == CA_BUNDLE_LAST;
+	if (current || other)
+		return;
+	if (span_eq(cert, v->root_cert)) { /* the anchor until it was changed */
 		t->last = true;
-	else if (!c->kubernetes_imported_crls_complete ||
-		 !has_imported_crl(b, cert))
+		return;
+	}
+	if (!c->kubernetes_imported_crls_complete || !has_imported_crl(b, cert))
 		t->without_crl = true;
 }
 

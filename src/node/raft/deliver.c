@@ -39,7 +39,9 @@ enum code deliver(
 		    .why = "",
 		    .cert = buf_span(&der),
 		    .issuer_cert = is->cert,
-		    .cross = ca_view_cross(n->view),
+		    .above = i->profile == CA_PROFILE_NODE
+				 ? pki_chain_above_node(n->view, is->cert)
+				 : pki_chain_above(n->view, is->cert),
 		    .root_bundle = buf_span(&n->root_bundle)};
 
 		n->proposals.issued++;

@@ -1,0 +1,161 @@
+/* chain.c -- Builds the bundle and the chains from a view.
+ *
+ * An issuer can have two parents besides the self-signed root: the subordinate
+ * certificate, and a cross-certificate.  OpenSSL and BoringSSL prefer a trusted
+ * parent, else take the first one that they were sent, and never go back.  So
+ * the order of the two decides who can verify a chain. */
+#include "pki/chain.h"
+
+#include "pki/pki.h"
+#include "pki/upstream.h"
+
+static const struct ca_bundle *own_bundle(const struct ca_view *v)
+{
+	const struct ca_bundle *b = ca_view_bundle(v, v->trust_domain);
+
+	return b != NULL && b->certs_n > 0 ? b : NULL;
+}
+
+/* ---- Anchors ---- */
+
+size_t pki_anchors(const struct ca_view *v, struct span out[PKI_ANCHORS_MAX])
+{
+	const struct ca_bundle *b = own_bundle(v);
+	size_t n = 0;
+
+	out[n++] = ca_upstream_anchor(&v->upstream, v->root_cert);
+	for (size_t i = 0; b != NULL && i < b->certs_n; i++) {
+		out[n] = ca_upstream_anchor(&b->upstream, b->certs[i]);
+		n += !span_eq(out[n], out[0]);
+	}
+	return n;
+}
+
+enum code pki_pem_roots(struct buf *out, const struct ca_view *v, struct err *e)
+{
+	struct span all[PKI_ANCHORS_MAX];
+	size_t n = pki_anchors(v, all);
+	enum code rc = E_OK;
+
+	for (size_t i = 0; rc == E_OK && i < n; i++)
+		rc = pki_pem_add(out, "CERTIFICATE", all[i], e);
+	return rc;
+}
+
+struct pki_chain pki_own_roots(const struct ca_view *v)
+{
+	const struct ca_bundle *b = own_bundle(v);
+	struct pki_chain c = {.certs = {v->root_cert}, .n = 1};
+
+	if (b != NULL && b->of != CA_BUNDLE_OTHERS)
+		c.certs[c.n++] = b->certs[0];
+	return c;
+}
+
+/* ---- Chains ---- */
+
+static void add(struct pki_chain *c, struct span cert)
+{
+	if (cert.len > 0)
+		c->certs[c->n++] = cert;
+}
+
+static void add_intermediates(struct pki_chain *c, const struct ca_upstream *u)
+{
+	for (size_t i = 0; i + 1 < u->certs_n; i++)
+		add(c, u->certs[i]);
+}
+
+/* The previous root's bundle, if that root certified the issuer; else NULL. */
+static const struct ca_bundle *last_over(
+    const struct ca_view *v, struct span issuer)
+{
+	const struct ca_bundle *b = own_bundle(v);
+
+	return b != NULL && b->of == CA_BUNDLE_LAST &&
+		       pki_names_issuer(issuer, b->certs[0])
+		   ? b
+		   : NULL;
+}
+
+static struct pki_chain build(
+    const struct ca_view *v, struct span issuer, bool with_cross)
+{
+	const struct ca_bundle *last = last_over(v, issuer);
+	struct pki_chain c = {0};
+
+	if (with_cross && (last == NULL || last->upstream.certs_n == 0))
+		add(&c, ca_view_cross(v));
+	add_intermediates(&c, last != NULL ? &last->upstream : &v->upstream);
+	return c;
+}
+
+/* A leaf outlives the cross-certificate's use, and would then not verify under
+ * a corporate anchor. */
+struct pki_chain pki_chain_above(const struct ca_view *v, struct span issuer)
+{
+	return build(v, issuer, !ca_upstream_anchors(&v->upstream));
+}
+
+/* While a self-signed root gives way, every client still trusts that one, and
+ * some trust nothing else. */
+struct pki_chain pki_chain_above_node(const struct ca_view *v, struct span issuer)
+{
+	const struct ca_bundle *b = own_bundle(v);
+
+	return build(v, issuer,
+	    !ca_upstream_anchors(&v->upstream) ||
+		(b != NULL && b->of == CA_BUNDLE_LAST &&
+		    !ca_upstream_anchors(&b->upstream)));
+}
+
+/* The imported or previous root that signed cert, if it is an anchor. */
+static struct span other_root_of(const struct ca_view *v, struct span cert)
+{
+	const struct ca_bundle *b = own_bundle(v);
+	struct span root = SPAN_EMPTY;
+	struct buf pem = {0};
+
+	if (b == NULL || cert.len == 0 || ca_upstream_anchors(&b->upstream))
+		return root;
+	for (size_t i = 0; i < b->certs_n; i++) {
+		buf_clear(&pem);
+		if (pki_pem_add(&pem, "CERTIFICATE", b->certs[i], NULL) ==
+			E_OK &&
+		    pki_is_signed_by(cert, buf_span(&pem)))
+			root = b->certs[i];
+	}
+	buf_free(&pem);
+	return root;
+}
+
+struct pki_chain pki_chain_to_anchor(
+    const struct ca_view *v, struct span issuer)
+{
+	const struct ca_bundle *last = last_over(v, issuer);
+	const struct ca_upstream *u =
+	    last != NULL ? &last->upstream : &v->upstream;
+	struct span root = last != NULL ? last->certs[0] : v->root_cert;
+	struct pki_chain c = {.certs = {issuer}, .n = 1};
+	struct span other;
+
+	if (ca_upstream_anchors(u)) {
+		add_intermediates(&c, u);
+	} else if (last == NULL &&
+		   (other = other_root_of(v, ca_view_cross(v))).len > 0) {
+		add(&c, ca_view_cross(v));
+		root = other;
+	}
+	add(&c, ca_upstream_anchor(u, root));
+	return c;
+}
+
+enum code pki_chain_pem(
+    struct buf *out, const struct pki_chain *c, struct err *e)
+{
+	enum code rc = E_OK;
+
+	for (size_t i = 0; rc == E_OK && i < c->n; i++)
+		rc = pki_pem_add(out, "CERTIFICATE", c->certs[i], e);
+	return rc;
+}

@@ -1,0 +1,40 @@
+/* chain.h -- The trust anchors, and the chain from an issuer to its anchor.
+ * Every protocol and every published file takes them from here (ADR 70).
+ * Spans are DER and borrow from the view.  Any thread. */
+#ifndef QUORATE_PKI_CHAIN_H
+#define QUORATE_PKI_CHAIN_H
+
+#include "ca/ca.h"
+
+#define PKI_ANCHORS_MAX (CA_LIST_MAX + 1)
+#define PKI_CHAIN_MAX (CA_UPSTREAM_MAX + 1)
+
+struct pki_chain {
+	struct span certs[PKI_CHAIN_MAX];
+	size_t n;
+};
+
+/* The trust bundle: the root's anchor, then that of the next or previous root,
+ * or the imported CAs.  None comes twice.  Returns how many there are. */
+size_t pki_anchors(const struct ca_view *v, struct span out[PKI_ANCHORS_MAX]);
+
+/* The self-signed roots, which operators and join tokens pin: the root, then
+ * the next or previous one. */
+struct pki_chain pki_own_roots(const struct ca_view *v);
+
+/* What TLS sends after a leaf and its issuer, without an anchor.  It may lead
+ * to two anchors. */
+struct pki_chain pki_chain_above(const struct ca_view *v, struct span issuer);
+/* The same for a node's own certificate, which is replaced whenever this
+ * changes and so can follow a rotation more closely. */
+struct pki_chain pki_chain_above_node(
+    const struct ca_view *v, struct span issuer);
+/* One path from the issuer to an anchor, both included. */
+struct pki_chain pki_chain_to_anchor(
+    const struct ca_view *v, struct span issuer);
+
+/* Appends its certificates as PEM. */
+enum code pki_chain_pem(
+    struct buf *out, const struct pki_chain *c, struct err *e) MUST_CHECK;
+
+#endif
