@@ -234,6 +234,7 @@ void domain_genesis(
 	g->issuers[g->issuers_n++] = buf_span(&d->issuer[0]);
 	g->policy = domain_policy();
 	g->level = d->level;
+	g->upstream = d->upstream;
 	MUST(wire_genesis_payload(&payload, g, &err));
 	MUST(wire_signature_input(
 	    &input, WIRE_CONTEXT_GENESIS, buf_span(&payload), &err));
