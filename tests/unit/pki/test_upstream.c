@@ -202,6 +202,7 @@ static const struct ca_view *view(void)
 	return v;
 }
 
+/* Any refusal of it has the outcome that 1.0 would give. */
 static enum ca_outcome genesis(struct ca_upstream u)
 {
 	FREED struct buf raw = {0};
@@ -351,7 +352,7 @@ TEST(a_chain_under_which_the_issuers_would_not_verify_is_refused)
 	REFUSES(genesis(under_issuing(&next, (struct terms){0})), CA_BAD_FORMAT,
 	    "not for the root's key");
 	REFUSES(genesis(under_issuing(&ours, (struct terms){.days = -1})),
-	    CA_EXPIRED, "has expired");
+	    CA_BAD_FORMAT, "has expired");
 	u = under_issuing(&ours, (struct terms){0});
 	u.certs[1] = certify(&issuing, &top,
 	    (struct terms){.name = "Issuing", .key_id = "01",
@@ -374,7 +375,7 @@ TEST(each_ca_above_must_have_a_crl_that_does_not_revoke_the_chain)
 	u.crls[1] = u.crls[0];
 	REFUSES(genesis(u), CA_BAD_FORMAT, "the CRL for certificate 2");
 	u.crls[1] = crl_by(&top, 6, issuing.cert);
-	REFUSES(genesis(u), CA_NOT_ALLOWED, "2 of the chain is revoked");
+	REFUSES(genesis(u), CA_BAD_FORMAT, "2 of the chain is revoked");
 }
 
 TEST(a_renewal_needs_the_root_key_and_never_brings_an_older_crl_back)
