@@ -175,6 +175,10 @@ static bool check_life(const struct issuing *s)
 	    s->i->not_before_s < is->not_before_s)
 		return forbid(s->out, CA_NOT_ALLOWED,
 		    "the certificate would outlive its issuer");
+	if (s->i->not_after_s > ca_issuer_end_s(s->v, is))
+		return forbid(s->out, CA_NOT_ALLOWED,
+		    "the certificate would outlive the corporate chain; run "
+		    "quorate root renew");
 	if (s->i->not_before_s >= s->i->not_after_s)
 		return forbid(s->out, CA_BAD_FORMAT,
 		    "notAfter does not come after notBefore");

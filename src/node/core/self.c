@@ -111,12 +111,17 @@ static bool awaits_crl(struct node *n, const struct ca_issuer *is,
 static const char *issuer_fault(
     const struct node *n, const struct ca_issuer *is)
 {
+	const struct ca_upstream *u = ca_issuer_upstream(n->view, is);
+	uint64_t needed_s = clock_unix_ms() / 1000 + n->view->policy.ttl_max_s;
+
 	if (is->state == CA_ISSUER_RETIRED)
 		return "this node's issuer is retired";
 	if (is->state == CA_ISSUER_REVOKED)
 		return "this node's issuer is revoked";
-	if (is->not_after_s <
-	    clock_unix_ms() / 1000 + n->view->policy.ttl_max_s)
+	if (u->certs_n > 0 && u->not_after_s < needed_s)
+		return "the corporate chain expires within the maximum "
+		       "certificate lifetime: run quorate root renew";
+	if (is->not_after_s < needed_s)
 		return "this node's issuer expires within the maximum "
 		       "certificate lifetime and has no successor: run quorate "
 		       "issuer rotate";

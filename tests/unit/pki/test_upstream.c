@@ -400,6 +400,29 @@ TEST(a_renewal_needs_the_root_key_and_never_brings_an_older_crl_back)
 	    ca_view_upstream_crl(view(), &view()->upstream, 1), u.crls[1]));
 }
 
+static enum ca_outcome issue_until(uint64_t not_after_s, uint64_t salt)
+{
+	FREED struct buf sig = {0}, raw = {0};
+	static struct ca_issue i;
+
+	domain_issue(&d, &i, 0, now_ms, salt);
+	i.not_after_s = not_after_s;
+	domain_leaf(&d, &i, 0, SIGN_WELL, &sig);
+	MUST(wire_issue_encode(&raw, now_ms, 1, &i, &err));
+	return apply(&raw);
+}
+
+TEST(no_leaf_outlives_the_chain_even_if_its_issuer_does)
+{
+	const uint64_t end_s = T0_S + 2 * DAY_S;
+
+	assert_int_equal(
+	    genesis(under_issuing(&ours, (struct terms){.days = 2})), CA_OK);
+	now_ms = (end_s - 600) * 1000;
+	REFUSES(issue_until(end_s + 1, 1), CA_NOT_ALLOWED, "corporate chain");
+	assert_int_equal(issue_until(end_s, 2), CA_OK);
+}
+
 /* ---- Chains ---- */
 
 /* As a TLS peer with only these anchors, who is sent the issuer and above. */
