@@ -180,13 +180,14 @@ corp_answer() { # ca name setting...
 
 # Both steps of init under that CA, with the files of corp_answer for "mesh".
 corp_domain_init() { # node ca [setting...] [option of init...]
-	local n=$1 ca=$2 settings=()
+	local n=$1 ca=$2 settings=() subject=(--subject 'CN=Mesh CA,O=Example Corp,C=US')
 	shift 2
 	while [ $# -gt 0 ] && [[ $1 != --* ]]; do
 		settings+=("$1")
 		shift
 	done
-	domain_init "$n" --subject 'CN=Mesh CA,O=Example Corp,C=US' "$@" --csr "$T/mesh.csr" &&
+	[[ " $* " != *" --subject "* ]] || subject=()
+	domain_init "$n" "${subject[@]}" "$@" --csr "$T/mesh.csr" &&
 		corp_answer "$ca" mesh "${settings[@]}" &&
 		domain_init "$n" "$@" --chain "$T/mesh-chain.pem" --crl "$T/mesh-crls.pem"
 }
