@@ -75,6 +75,11 @@ struct datadir_init {
 	const char *const *set; /* "key=value" rows for node.yaml */
 	size_t set_n;
 	struct operator_token_key root_key, operator_key;
+	/* DER: the self-signed certificate of root_key; empty: it is made. */
+	struct span root_cert;
+	struct ca_upstream upstream; /* checked, with its not_after_s */
+	bool adopted;                /* root_key was another CA's before */
+	bool pending;                /* admin_dir has root_key (pending.h) */
 	struct span passphrase;    /* seals the root key, if no token has it */
 	bool cheap;                /* less work to derive the key: tests */
 	const uint64_t *settle_ms; /* NULL: policy's default */
@@ -99,6 +104,12 @@ struct datadir_made {
  * empty; E_INVAL names what is wrong. */
 enum code datadir_init(const struct datadir_init *p, struct datadir_made *out,
     struct err *e) MUST_CHECK;
+
+/* The first of two steps: makes admin_dir with only root_key, unless it is
+ * pending already.  It checks p as datadir_init does, so that a mistake shows
+ * before a corporate CA is asked. */
+enum code datadir_init_key(
+    const struct datadir_init *p, struct err *e) MUST_CHECK;
 
 /* ---- Joining ---- */
 

@@ -62,6 +62,8 @@ static unsigned flags_of(const struct ca_view *v)
 {
 	unsigned flags = v->policy.name_constraints ? PKI_NAME_CONSTRAINTS : 0;
 
+	if (v->upstream.certs_n > 0 && v->upstream.cas_below < 2)
+		return flags;
 	for (size_t i = 0; i < v->profiles_n; i++)
 		if (v->profiles[i].usages == CA_USAGE_CA)
 			flags |= PKI_DELEGATES;
@@ -76,7 +78,25 @@ struct issuer_plan issuer_plan_of(
 	    .cluster = cluster,
 	    .flags = flags_of(v),
 	    .from_s = now_s,
+	    .end_s = v->upstream.certs_n > 0 ? v->upstream.not_after_s : 0,
 	    .until_s = now_s + CA_ISSUERS_AHEAD_S};
+}
+
+uint64_t issuer_plan_life_s(
+    const struct issuer_plan *p, uint64_t from_s, uint64_t life_s)
+{
+	if (p->end_s == 0 || from_s + life_s <= p->end_s)
+		return life_s;
+	return p->end_s > from_s ? p->end_s - from_s : 0;
+}
+
+enum code issuer_plan_check(const struct issuer_plan *p, struct err *e)
+{
+	return p->end_s == 0 || p->from_s < p->end_s
+		   ? E_OK
+		   : err_set(e, E_CONFLICT,
+			 "the corporate chain has expired, so no issuer can be "
+			 "signed; run quorate root renew first");
 }
 
 enum code issuer_certs_make(struct issuer_certs *out,
@@ -84,18 +104,23 @@ enum code issuer_certs_make(struct issuer_certs *out,
     struct err *e)
 {
 	uint64_t from_s = p->from_s;
+	uint64_t until_s =
+	    p->end_s != 0 && p->end_s < p->until_s ? p->end_s : p->until_s;
 	struct ca_cert root;
 	enum code rc = ca_cert_read(p->root_cert, &root, e);
 
 	*out = (struct issuer_certs){0};
-	for (size_t i = 0;
-	     rc == E_OK && i < keys->n &&
-	     (i == 0 || from_s + CA_ISSUER_OVERLAP_S < p->until_s) &&
-	     from_s + CA_ISSUER_OVERLAP_S < root.not_after_s;
+	if (rc == E_OK)
+		rc = issuer_plan_check(p, e);
+	for (size_t i = 0; rc == E_OK && i < keys->n &&
+			   (i == 0 || from_s + CA_ISSUER_OVERLAP_S < until_s) &&
+			   from_s + CA_ISSUER_OVERLAP_S < root.not_after_s;
 	     i++) {
 		rc = pki_issuer_make(&out->der[out->n++], p->root_key,
 		    p->root_cert, ca_issuer_spki(keys, i), p->trust_domain,
-		    p->cluster, from_s, CA_ISSUER_LIFE_S, p->flags, e);
+		    p->cluster, from_s,
+		    issuer_plan_life_s(p, from_s, CA_ISSUER_LIFE_S), p->flags,
+		    e);
 		from_s += CA_ISSUER_LIFE_S - CA_ISSUER_OVERLAP_S;
 	}
 	return rc;

@@ -30,11 +30,18 @@ struct issuer_plan {
 	struct span root_cert, trust_domain, cluster;
 	unsigned flags; /* enum pki_issuer_flags */
 	uint64_t from_s, until_s;
+	uint64_t end_s; /* of the corporate chain: none outlives it; 0: none */
 };
 /* Five years from now on, as that state wants them; it borrows from v, and has
  * no root_key yet. */
 struct issuer_plan issuer_plan_of(
     const struct ca_view *v, struct span cluster, uint64_t now_s);
+/* E_CONFLICT: the corporate chain has expired at p->from_s. */
+enum code issuer_plan_check(
+    const struct issuer_plan *p, struct err *e) MUST_CHECK;
+/* life_s, or as much of it as the corporate chain lasts from from_s on. */
+uint64_t issuer_plan_life_s(
+    const struct issuer_plan *p, uint64_t from_s, uint64_t life_s);
 struct issuer_certs {
 	struct buf der[CA_ISSUERS_AHEAD];
 	size_t n;

@@ -17,6 +17,7 @@
 #include "cli/session/root_key.h"
 #include "json/json.h"
 #include "pki/chain.h"
+#include "pki/issuer_keys.h"
 
 #define LOOK "quorate issuer list"
 #define SECRET "cacerts"
@@ -154,21 +155,25 @@ static enum code find_key(
 static enum code sign(struct delegation *d, const struct ca_view *v,
     struct buf *cert, struct buf *crl, struct err *e)
 {
-	uint64_t life_s = v->policy.delegated_ttl_s;
+	const struct issuer_plan plan =
+	    issuer_plan_of(v, span_str(d->name), clock_unix_ms() / 1000);
+	uint64_t life_s =
+	    issuer_plan_life_s(&plan, plan.from_s, v->policy.delegated_ttl_s);
 	char what[300], servers[300];
 	EVP_PKEY *root = NULL;
-	enum code rc;
+	enum code rc = issuer_plan_check(&plan, e);
 
 	snprintf(servers, sizeof(servers), "%s.svc", d->istio.ns);
 	snprintf(what, sizeof(what),
 	    "a subordinate CA for the istiod of cluster %.63s, valid for "
 	    "%llu days; the certificates that it issues are not logged",
 	    d->node.config.cluster, (unsigned long long)life_s / 86400);
-	rc = root_key_open(d->a, d->s, what, &root, e);
+	if (rc == E_OK)
+		rc = root_key_open(d->a, d->s, what, &root, e);
 	if (rc == E_OK)
 		rc = pki_delegated_make(cert, root, v->root_cert,
 		    buf_span(&d->spki), v->trust_domain, span_str(d->name),
-		    clock_unix_ms() / 1000, life_s, span_str(servers), e);
+		    plan.from_s, life_s, span_str(servers), e);
 	if (rc == E_OK)
 		rc = pki_crl_for_life(crl, d->key, buf_span(cert), e);
 	EVP_PKEY_free(root);

@@ -248,6 +248,8 @@ static bool plan_of(const struct ca_view *v, const struct batch *b,
 		out->until_s = now_s;
 		return true;
 	}
+	if (out->end_s != 0 && ends_s >= out->end_s)
+		return false;
 	if (ends_s > now_s + CA_ISSUER_OVERLAP_S)
 		out->from_s = ends_s - CA_ISSUER_OVERLAP_S;
 	if (is_new(v, n))
@@ -388,6 +390,7 @@ static bool takes_successors(const struct ca_admin *c)
 	case CA_ADMIN_ADD_ISSUER:
 	case CA_ADMIN_SET_TRUST_BUNDLE:
 	case CA_ADMIN_SET_ROOT_CRL:
+	case CA_ADMIN_SET_UPSTREAM:
 	case CA_ADMIN_DELEGATE: return true;
 	default: return false;
 	}
@@ -395,14 +398,19 @@ static bool takes_successors(const struct ca_admin *c)
 
 void successors_add(struct session *s, const struct ca_view *v, struct batch *b)
 {
+	struct ca_view after = *v;
 	struct err e = {0};
 	size_t had = b->n;
 
-	for (size_t i = 0; i < had; i++)
+	for (size_t i = 0; i < had; i++) {
 		if (!takes_successors(&b->commands[i]))
 			return;
+		if (b->commands[i].kind == CA_ADMIN_SET_UPSTREAM)
+			after.upstream = b->commands[i].u.set_upstream.to;
+	}
 	for (size_t i = 0; i < v->nodes_n; i++)
-		if (sign_for(s, v, &v->nodes[i], as_planned, b, &e) != E_OK)
+		if (sign_for(s, &after, &v->nodes[i], as_planned, b, &e) !=
+		    E_OK)
 			tell_missed(s->err, &e);
 	tell_made(s->err, b->n - had);
 }
