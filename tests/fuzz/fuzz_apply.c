@@ -46,7 +46,7 @@ static const RAND_METHOD draws = {.bytes = draw};
 /* ---- What was reached ---- */
 
 #define KINDS (CA_RESPONDER + 1)
-#define COMMANDS (CA_ADMIN_SET_LEVEL + 1)
+#define COMMANDS (CA_ADMIN_SET_UPSTREAM + 1)
 #define MEMBERS (CA_MEMBER_VOTER + 1)
 static unsigned long kinds[KINDS][2], commands[COMMANDS][2], members[MEMBERS];
 static unsigned long portions; /* of revocations that go on */
@@ -338,6 +338,8 @@ static void draw_command(struct play *p, struct ca_admin *c)
 		c->kind = CA_ADMIN_DELEGATE;
 	else if (how >= 242)
 		c->kind = CA_ADMIN_SET_LEVEL;
+	else if (how >= 240)
+		c->kind = CA_ADMIN_SET_UPSTREAM;
 }
 
 static void make_command(struct play *p, struct ca_admin *c, struct buf *own)
@@ -383,7 +385,7 @@ static void make_command(struct play *p, struct ca_admin *c, struct buf *own)
 		c->u.set_level.level =
 		    rarely(p) ? 1 + pick(p, ca_level_max()) : ca_level_max();
 		return;
-	case CA_ADMIN_SET_UPSTREAM: /* takes other CAs: test_upstream.c */
+	case CA_ADMIN_SET_UPSTREAM: make_upstream(p, c, own); return;
 	case CA_ADMIN_SET_ROOT:     /* takes two roots: test_roots.c */
 	case CA_ADMIN_SHUN: return; /* none is drawn */
 	}

@@ -62,4 +62,7 @@ static inline const char *host(struct play *p)
 void doors_open(struct play *p, struct buf *out);
 void make_at_door(struct play *p, struct buf *out);
 
+/* play_upstream.c; the command borrows from own, which is empty. */
+void make_upstream(struct play *p, struct ca_admin *c, struct buf *own);
+
 #endif

@@ -23,7 +23,7 @@ FUZZ_HELP_kube_watch := tests/unit/kube/fake.c
 # Entries that are signed, and applied with the real cryptography.
 FUZZ_TARGETS += apply:pki
 FUZZ_HELP_restore := tests/unit/pki/domain.c tests/unit/pki/nowhere.c
-FUZZ_HELP_apply := $(FUZZ_HELP_restore) tests/fuzz/play_doors.c
+FUZZ_HELP_apply := $(FUZZ_HELP_restore) tests/fuzz/play_doors.c tests/fuzz/play_upstream.c
 FUZZ_HELP_token := tests/unit/auth/world.c tests/unit/rsa.c
 
 # The doors: door.h.
