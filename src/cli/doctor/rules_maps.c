@@ -191,7 +191,8 @@ void maps_check_ztunnel(struct exam *x, struct subject *s)
 	static const struct check rejected = {"ztunnel-crl-format",
 	    SEVERITY_PROBLEM, ENFORCED_NO, false,
 	    "Import that CA again with `quorate root import --ca-key`, which "
-	    "converts its CRL. Then restart ztunnel: one that started with "
+	    "converts its CRL; a corporate CA must issue one of version 2, "
+	    "with a CRL number. Then restart ztunnel: one that started with "
 	    "this file checks nothing until it is restarted."};
 	const char *text =
 	    output_string(json_object_get(x->f->crl_maps, s->ns), "text");

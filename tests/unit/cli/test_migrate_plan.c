@@ -403,6 +403,26 @@ TEST(the_cross_certificate_of_another_mesh_does_not_count)
 	lacks("global.caAddress=");
 }
 
+#define CORPORATE ",'upstream':{'anchor':'corporate'}"
+
+TEST(under_the_corporate_anchor_a_cross_certificate_is_not_enough)
+{
+	reach(4);
+	domain.more = CORPORATE;
+	says(PLAN, 0, "next  3. ");
+	says(PLAN, 0, "quorate root renew --anchor own &&");
+	domain.more = ",'upstream':{'anchor':'own'}";
+	says(PLAN, 0, "next  4. ");
+}
+
+TEST(a_finished_mesh_keeps_the_corporate_anchor)
+{
+	reach(8);
+	domain.more = CORPORATE;
+	says(PLAN, 0, "done  3. ");
+	lacks("--anchor");
+}
+
 TEST(each_intermediate_of_a_shared_root_is_imported)
 {
 	FREED struct buf der = {0}, pem = {0};
