@@ -348,6 +348,17 @@ static void act_level(struct act *a, const struct ca_level *to)
 	    (int)to->release.len, (const char *)to->release.p);
 }
 
+static void act_import(struct act *a, const struct inventory_order *o)
+{
+	a->kind = "import";
+	buf_add_span(&a->name, o->source);
+	buf_printf(&a->what, "%llu certificates and %llu revocations, ",
+	    (unsigned long long)o->certs, (unsigned long long)o->revoked);
+	buf_add_str(&a->what, "SHA-256 ");
+	name_hex(&a->what, o->first, SHA256_LEN);
+	add_names(&a->what, "; ", &o->note, o->note.len > 0);
+}
+
 static void act_of(struct act *a, const struct ca_admin *c)
 {
 	switch (c->kind) {
@@ -385,6 +396,10 @@ static void act_of(struct act *a, const struct ca_admin *c)
 	case CA_ADMIN_SET_PROFILE: act_profile(a, &c->u.set_profile); break;
 	case CA_ADMIN_DELEGATE:
 		act_delegate(a, c->u.delegate.cert, c->u.delegate.cluster);
+		break;
+	case CA_ADMIN_IMPORT: act_import(a, &c->u.import); break;
+	case CA_ADMIN_FORMER_ISSUER:
+		act_new_issuer(a, c->u.former_issuer.cert, "an earlier log");
 		break;
 	case CA_ADMIN_SET_LEVEL: act_level(a, &c->u.set_level); break;
 	case CA_ADMIN_SET_UPSTREAM:

@@ -138,6 +138,9 @@ static void tell_kind(struct audit_event *ev, const struct ca_record *r,
 		ev->type = applied ? AUDIT_WITHDRAWN : AUDIT_ENTRY;
 		tell_withdraw(ev, &en->u.withdraw);
 		break;
+	case CA_IMPORT:
+		buf_add_str(&ev->message, "a batch of imported certificates");
+		break;
 	case CA_RESPONDER: tell_responder(ev, &en->u.responder); break;
 	case CA_MARK: buf_add_str(&ev->message, "a mark"); break;
 	}

@@ -14,6 +14,7 @@
 
 #include <string.h>
 
+#include "ca/apply/import.h"
 #include "ca/internal.h"
 
 static enum code dispatch(struct ca *ca, const struct ca_entry *en,
@@ -50,6 +51,7 @@ static enum code dispatch(struct ca *ca, const struct ca_entry *en,
 	case CA_ACME: return apply_acme(ca, en, out, e);
 	case CA_RESPONDER: return apply_responder(ca, &en->u.responder, out, e);
 	case CA_WITHDRAW: return apply_withdraw(ca, en, out, e);
+	case CA_IMPORT: return apply_import(ca, en->u.import, raw, row, out, e);
 	case CA_SET_MEMBER:
 		return apply_member(ca, &en->u.set_member, raw, row, out, e);
 	}
@@ -123,7 +125,8 @@ static enum code end_entry(struct ca *ca, struct record_row *row,
 	    (rc = put_scalars(ca, e)) != E_OK)
 		return rc;
 	out->view_changed = ca->admin_changed;
-	out->head = out->head || row->listed != 0 ||
+	out->head = out->head || row->listed == CA_T_TRUST ||
+		    row->listed == CA_T_ACT ||
 		    ca->meta.tree_size % CA_HEAD_EVERY == 0;
 	return E_OK;
 }

@@ -51,6 +51,10 @@ struct ca_crypto {
 	    struct span below_cert, struct ca_crl_facts *out, struct err *why);
 	/* Does cert name ca_cert as its issuer?  No signature is checked. */
 	bool (*names_issuer)(struct span cert, struct span ca_cert);
+	/* Did that issuer sign crl?  Sets the number, the dates, the count and
+	 * the signature of *out; that and *tbs borrow from crl. */
+	bool (*issuer_crl)(struct span crl, struct span issuer,
+	    struct ca_crl *out, struct span *tbs, struct err *why);
 	/* Can cert be a trust anchor: a CA certificate? */
 	bool (*anchor)(void *ctx, struct span cert, struct err *why);
 	/* Append the TBSCertList (RFC 5280 §5.1.2) of these rows; false if it
@@ -225,6 +229,9 @@ uint64_t ca_issuer_from_ms(const struct ca_view *v, const struct ca_issuer *is);
 /* Does an istiod have its key, and no node's signer?  What it signs is in no
  * log. */
 bool ca_is_delegated(const struct ca_issuer *is);
+/* Is it of the log from which this one was converted?  No node has its key, so
+ * the rules for delegated issuers apply; but it is never active. */
+bool ca_is_former(const struct ca_issuer *is);
 /* Should the next one take its place?  In the last third of its life. */
 bool ca_issuer_ends(const struct ca_issuer *is, uint64_t now_s);
 /* Does a node sign leaves with it at that time?  Not if it was removed. */

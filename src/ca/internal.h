@@ -101,9 +101,12 @@ struct record_row {
 	struct span profile;             /* of a door; or empty */
 	uint64_t not_after_s;
 	/* TRUST: it changed who is trusted; ACT: operators ordered something
-	 * else, which revoked so many living certificates; 0: neither. */
+	 * else, which revoked so many living certificates; IMPORT: the entry
+	 * has a batch at that offset; 0: none of these. */
 	enum ca_table listed;
-	uint64_t revoked;
+	union {
+		uint64_t revoked, batch_at;
+	};
 };
 enum code row_record_read(struct span val, uint64_t index, struct record_row *r,
     struct err *e) MUST_CHECK;

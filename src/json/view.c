@@ -71,8 +71,10 @@ static json_t *issuer_json(const struct ca_issuer *i)
 	json_t *o = json_object();
 
 	json_set(o, "key_id", json_hex(i->key_id, sizeof(i->key_id)));
-	json_set(
-	    o, "class", json_string(ca_is_delegated(i) ? "delegated" : "node"));
+	json_set(o, "class",
+	    json_string(ca_is_former(i)      ? "former"
+			: ca_is_delegated(i) ? "delegated"
+					     : "node"));
 	json_set(
 	    o, "node", ca_is_delegated(i) ? json_null() : json_u64(i->node));
 	json_set(o, "name", json_span(i->name));

@@ -335,6 +335,33 @@ static void delegate_fields(
 	    CA_SIG_MAX, "CRL's signature");
 }
 
+static void import_fields(
+    struct fields *f, Quorate__Import **at, struct inventory_order *p)
+{
+	Quorate__Import *w = field_part(f, at, &quorate__import__descriptor);
+
+	if (w == NULL)
+		return;
+	field_exact(f, &w->first, p->first, SHA256_LEN, "first batch");
+	field_u64(f, &w->certs, &p->certs);
+	field_u64(f, &w->revoked, &p->revoked);
+	field_name(f, &w->source, &p->source, INVENTORY_SOURCE_MAX, "source");
+	field_name(f, &w->note, &p->note, INVENTORY_NOTE_MAX, "note");
+}
+
+static void former_issuer_fields(
+    struct fields *f, Quorate__FormerIssuer **at, struct ca_former_issuer *p)
+{
+	Quorate__FormerIssuer *w =
+	    field_part(f, at, &quorate__former_issuer__descriptor);
+
+	if (w == NULL)
+		return;
+	field_bytes(f, &w->cert, &p->cert, CERT_MAX, "issuer");
+	field_name(f, &w->cluster, &p->cluster, CA_NAME_MAX, "cluster");
+	field_bytes(f, &w->crl, &p->crl, CA_FORMER_CRL_MAX, "CRL");
+}
+
 static void kind_field(
     const struct fields *f, Quorate__AdminCommand *w, struct ca_admin *p)
 {
@@ -396,6 +423,10 @@ static void body_fields(
 		break;
 	case CA_ADMIN_SET_UPSTREAM:
 		set_upstream_fields(f, &w->set_upstream, p);
+		break;
+	case CA_ADMIN_IMPORT: import_fields(f, &w->import, &p->u.import); break;
+	case CA_ADMIN_FORMER_ISSUER:
+		former_issuer_fields(f, &w->former_issuer, &p->u.former_issuer);
 		break;
 	default: field_fault(f, "unknown command kind %d", (int)p->kind);
 	}

@@ -403,6 +403,10 @@ static void entry_fields(
 	case CA_SET_MEMBER:
 		member_fields(f, &w->set_member, &p->u.set_member);
 		break;
+	case CA_IMPORT:
+		field_bytes(f, &w->import, &p->u.import, INVENTORY_BATCH_MAX,
+		    "imported batch");
+		break;
 	default: field_fault(f, "unknown entry kind %d", (int)p->kind);
 	}
 	if (!f->reading)

@@ -55,7 +55,8 @@ static void count(const struct ca_entry *en, const struct ca_result *r)
 {
 	bool refused = r->outcome != CA_OK;
 
-	kinds[en->kind][refused]++;
+	if (en->kind < KINDS) /* a changed byte can make an import */
+		kinds[en->kind][refused]++;
 	portions += r->revoking;
 	if (en->kind == CA_SET_MEMBER && !refused)
 		members[en->u.set_member.to]++;
@@ -63,7 +64,8 @@ static void count(const struct ca_entry *en, const struct ca_result *r)
 		return;
 	/* Which of several was refused, nobody says. */
 	for (size_t i = 0; i < en->u.admin.commands_n; i++)
-		if (!refused || en->u.admin.commands_n == 1)
+		if ((!refused || en->u.admin.commands_n == 1) &&
+		    en->u.admin.commands[i].kind < COMMANDS)
 			commands[en->u.admin.commands[i].kind][refused]++;
 }
 
@@ -386,6 +388,8 @@ static void make_command(struct play *p, struct ca_admin *c, struct buf *own)
 		    rarely(p) ? 1 + pick(p, ca_level_max()) : ca_level_max();
 		return;
 	case CA_ADMIN_SET_UPSTREAM: make_upstream(p, c, own); return;
+	case CA_ADMIN_IMPORT: /* these two: fuzz_inventory.c */
+	case CA_ADMIN_FORMER_ISSUER:
 	case CA_ADMIN_SET_ROOT:     /* takes two roots: test_roots.c */
 	case CA_ADMIN_SHUN: return; /* none is drawn */
 	}

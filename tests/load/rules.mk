@@ -20,4 +20,9 @@ FILL := $(B)/bin/quorate-fill
 $(FILL): $(patsubst %,$(B)/obj/tests/load/%.o,fill fill_node) $(call libs_of,node)
 	$(link) $(LIBS)
 
-LOAD_PROGRAMS := $(LOAD) $(GARBAGE) $(STRANGERS) $(FILL)
+# Prints another CA's certificates, for `quorate cert import`.
+INVENTORY := $(B)/bin/quorate-inventory
+$(INVENTORY): $(B)/obj/tests/load/inventory.o
+	$(link) -lcrypto
+
+LOAD_PROGRAMS := $(INVENTORY) $(LOAD) $(GARBAGE) $(STRANGERS) $(FILL)

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "ca/apply/upstream.h"
+#include "ca/apply/import.h"
 #include "ca/internal.h"
 #include "ca/model/note_key.h"
 #include "ca/model/token_alg.h"
@@ -548,6 +549,8 @@ static const struct {
     [CA_ADMIN_SET_ROOT] = {trust_set_root, true},
     [CA_ADMIN_SET_LEVEL] = {upgrade_not_alone, true},
     [CA_ADMIN_SET_UPSTREAM] = {upstream_set, true},
+    [CA_ADMIN_IMPORT] = {import_authorize, false},
+    [CA_ADMIN_FORMER_ISSUER] = {import_former_issuer, true},
 };
 #define COMMANDS_LEN (sizeof(commands) / sizeof(*commands))
 
@@ -602,7 +605,7 @@ enum code put_meta(
 }
 
 /* So that nobody passes one off as a record that was pruned. */
-static enum code count_act(struct ca *ca, struct err *e)
+enum code count_act(struct ca *ca, struct err *e)
 {
 	uint8_t row[8];
 	uint64_t n;

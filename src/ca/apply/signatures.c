@@ -7,6 +7,7 @@ static uint32_t wanted_for(const struct ca_policy *p, enum ca_admin_kind kind)
 	switch (kind) {
 	case CA_ADMIN_SET_NODE:
 	case CA_ADMIN_ADD_ISSUER:
+	case CA_ADMIN_FORMER_ISSUER:
 	case CA_ADMIN_RETIRE_ISSUER:
 	case CA_ADMIN_REVOKE_ISSUER:
 	case CA_ADMIN_SET_TRUST_BUNDLE:
@@ -16,6 +17,7 @@ static uint32_t wanted_for(const struct ca_policy *p, enum ca_admin_kind kind)
 	case CA_ADMIN_SET_CLUSTER:
 	case CA_ADMIN_CREATE_JOIN_TOKEN:
 	case CA_ADMIN_SET_PROFILE:
+	case CA_ADMIN_IMPORT:
 	case CA_ADMIN_LIFT_BLOCK: return p->cluster_signatures;
 	case CA_ADMIN_REVOKE:
 	case CA_ADMIN_SHUN: return p->revoke_signatures;

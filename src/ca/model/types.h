@@ -7,6 +7,7 @@
 
 #include "base/buf.h"
 #include "base/sha256.h"
+#include "ca/model/inventory.h"
 #include "ca/model/levels.h"
 #include "ca/model/upstream.h"
 
@@ -569,6 +570,8 @@ enum ca_admin_kind { /* numbers are the proto's field numbers */
 	CA_ADMIN_SET_ROOT = 16,
 	CA_ADMIN_SET_LEVEL = 17, /* alone in its envelope: ca/apply/upgrade.h */
 	CA_ADMIN_SET_UPSTREAM = 18,
+	CA_ADMIN_IMPORT = 27,
+	CA_ADMIN_FORMER_ISSUER = 28,
 };
 
 /* A feature level, and the first release that supports it: older builds name
@@ -589,6 +592,14 @@ struct ca_confirmation {
 struct ca_next_root {
 	struct span crl; /* its CRL, DER: lists whoever is revoked */
 	struct span sig; /* by its key, over ca_root_input */
+};
+
+/* Level 7: an issuer of the log from which this one was converted. */
+#define CA_FORMER_SUFFIX ".old"
+#define CA_FORMER_CRL_MAX (960U * 1024)
+struct ca_former_issuer {
+	struct span cert, cluster;
+	struct span crl; /* its last one, DER; may be empty */
 };
 
 struct ca_admin {
@@ -626,6 +637,8 @@ struct ca_admin {
 		} delegate;
 		struct ca_next_root set_root;
 		struct ca_level set_level;
+		struct inventory_order import;
+		struct ca_former_issuer former_issuer;
 		struct {
 			struct ca_upstream to;
 			struct span root_sig; /* over ca_upstream_input */
@@ -721,6 +734,7 @@ enum ca_kind { /* numbers are the proto's field numbers */
 	CA_WITHDRAW = 11,
 	CA_ACME = 12,
 	CA_RESPONDER = 13,
+	CA_IMPORT = 27,
 };
 
 struct ca_entry {
@@ -740,6 +754,7 @@ struct ca_entry {
 		struct ca_withdraw withdraw;
 		struct ca_acme acme;
 		struct ca_responder responder;
+		struct span import; /* a batch: ca/model/inventory.h */
 	} u;
 	/* Level 7, with CA_ADMIN: the proposer got it then, without a quorum.
 	 */

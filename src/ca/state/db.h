@@ -48,7 +48,10 @@ enum ca_table_class {
 	X(ACME_KEY, 27, SMALL, "SHA-256(spki) -> its account's id")            \
 	X(ACME_ORDER, 28, SMALL, "id -> order")                                \
 	X(RESPONDER, 29, SMALL, "node BE + issuer key id -> its OCSP key")     \
-	X(LATE, 30, SMALL, "u8 + 33 bytes -> what covers late certificates")     \
+	X(IMPORT_DUE, 40, SMALL, "SHA-256 of an authorized batch -> nothing")  \
+	X(IMPORT, 41, DERIVED, "raft index of an imported batch -> nothing")   \
+	X(IMPORTED, 42, DERIVED, "tag, hash, position -> finds an item")       \
+	X(LATE, 30, SMALL, "u8 + 33 bytes -> what covers late certificates")   \
 	X(UPSTREAM_CRL, 31, SMALL, "id of a corporate CA -> its newest CRL")
 
 enum ca_table {

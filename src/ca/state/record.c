@@ -3,6 +3,7 @@
 
 #include "ca/internal.h"
 #include "ca/model/holders.h"
+#include "ca/state/imported.h"
 
 struct span index_key(
     uint8_t key[INDEX_KEY_LEN], const uint8_t *of, uint64_t index)
@@ -74,6 +75,9 @@ enum code derived_rows(
 	uint8_t key[INDEX_KEY_LEN];
 	enum code rc;
 
+	if (row->listed == CA_T_IMPORT &&
+	    (rc = imported_rows(row, put, arg, e)) != E_OK)
+		return rc;
 	if (row->listed != 0)
 		return put(
 		    arg, row->listed, number_key(key, index), SPAN_EMPTY, e);

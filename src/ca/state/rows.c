@@ -550,7 +550,7 @@ enum code row_record_read(
 				       w->issuer.len != CA_KEY_ID_LEN)) ||
 	    (w->parent.len != 0 && w->parent.len != CA_SERIAL_LEN) ||
 	    (w->listed != 0 && w->listed != CA_T_TRUST &&
-		w->listed != CA_T_ACT))
+		w->listed != CA_T_ACT && w->listed != CA_T_IMPORT))
 		return err_set(e, E_CORRUPT,
 		    "record %llu: a row whose parts are not of its kind",
 		    (unsigned long long)index);

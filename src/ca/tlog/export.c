@@ -122,7 +122,7 @@ enum code tlog_read(
 	t->last.trust = r.listed == CA_T_TRUST;
 	t->last.act = r.listed == CA_T_ACT;
 	t->last.pruned = l.pruned ? l.n : 0;
-	t->acts += t->last.act;
+	t->acts += t->last.act || r.listed == CA_T_IMPORT;
 	if (l.pruned)
 		t->last_run = index;
 	for (size_t i = 0; i < l.n; i++)

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "base/url.h"
 #include "ca/apply/upgrade.h"
+#include "cli/cmd/imported.h"
 #include "cli/session/local.h"
 #include "cli/session/unlogged.h"
 #include "cli/term/look.h"
@@ -48,10 +49,13 @@ static const struct column fields[] = {
     {"identity", "uri", AS_IS},
     {"names", "dns", AS_IS},
     {"addresses", "ip", AS_IS},
+    {"subject", "subject", AS_IS},
+    {"email addresses", "emails", AS_IS},
     {"kind", "profile", AS_IS},
     {"door", "door", AS_IS},
     {"profile", "profile_name", AS_IS},
     {"usages", "usages", AS_IS},
+    {"key usages", "key_usages", AS_IS},
     {"key", "key", AS_IS},
     {"not before", "not_before", AS_IS},
     {"not after", "not_after", AS_IS},
@@ -108,20 +112,28 @@ static void add_offline_state(json_t *cert)
 		json_object_del(cert, "time");
 }
 
+static json_t *first_name(const json_t *cert)
+{
+	static const char *const kinds[] = {"uri", "dns", "ip", "emails"};
+
+	for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++) {
+		json_t *name = json_object_get(cert, kinds[i]);
+
+		if (json_string_length(name) + json_array_size(name) > 0)
+			return name;
+	}
+	return json_object_get(cert, "subject");
+}
+
 /* For people, beside what the node said: whose it is, and for how long. */
 static void add_state(json_t *cert)
 {
 	const json_t *revoked = json_object_get(cert, "revoked");
 	uint64_t now_s = clock_unix_ms() / 1000;
 	uint64_t end_s = seconds_of(cert, "not_after");
-	json_t *who = json_object_get(cert, "uri");
 	char left[LOOK_SIZE];
 
-	if (json_string_length(who) == 0) /* a node's */
-		who = json_object_get(cert, "dns");
-	if (json_is_array(who) && json_array_size(who) == 0)
-		who = json_object_get(cert, "ip");
-	json_object_set(cert, "who", who);
+	json_object_set(cert, "who", first_name(cert));
 	add_offline_state(cert);
 	json_object_set_new(cert, "valid",
 	    json_string(json_is_object(revoked) ? "revoked"
@@ -335,7 +347,7 @@ static enum code read_page(
 	return rc == E_OK ? select_read(&p->select, a, s, e) : rc;
 }
 
-static enum code run_list(struct cli_args *a, struct err *e)
+static enum code list_issued(struct cli_args *a, struct err *e)
 {
 	struct page p = {0};
 	json_t *all, *shown;
@@ -358,7 +370,15 @@ static enum code run_list(struct cli_args *a, struct err *e)
 		    "There are %s certificates too; use --all or --limit N "
 		    "to list them.\n",
 		    p.back ? "older" : "newer");
+	if (rc == E_OK && a->form == FORM_TABLE)
+		imported_mention(a, s);
 	return rc;
+}
+
+static enum code run_list(struct cli_args *a, struct err *e)
+{
+	return imported_are_asked(a) ? imported_list_run(a, e)
+				     : list_issued(a, e);
 }
 
 /* ---- show ---- */
@@ -382,19 +402,16 @@ static enum code print_one(struct cli_args *a, json_t *cert, struct err *e)
 	return E_OK;
 }
 
-static enum code run_show(struct cli_args *a, struct err *e)
+static enum code show_issued(
+    struct cli_args *a, struct session *s, struct err *e)
 {
 	const char *serial = a->operands[0];
 	uint8_t whole[CA_SERIAL_LEN];
 	char hex[2 * CA_SERIAL_LEN + 1], path[120];
-	struct session *s;
 	json_t *o;
-	enum code rc;
+	enum code rc = select_serial(whole, s, serial, e);
 
-	if ((rc = cli_form(a, true, e)) != E_OK ||
-	    (rc = select_check_serial(serial, e)) != E_OK ||
-	    (rc = local_open(&s, a, e)) != E_OK ||
-	    (rc = select_serial(whole, s, serial, e)) != E_OK)
+	if (rc != E_OK)
 		return rc;
 	hex_encode(hex, whole, sizeof(whole));
 	snprintf(path, sizeof(path), "/v1/certs/%s?consistency=%s", hex,
@@ -407,6 +424,45 @@ static enum code run_show(struct cli_args *a, struct err *e)
 	output_lines(a->out, output_string(o, "issuer_pem"));
 	return E_OK;
 }
+
+static enum code run_show(struct cli_args *a, struct err *e)
+{
+	const char *serial = a->operands[0];
+	struct session *s;
+	json_t *certs;
+	enum code rc = cli_form(a, true, e);
+
+	if (rc == E_OK && !imported_is_serial(serial))
+		rc = select_check_serial(serial, e);
+	if (rc != E_OK || (rc = local_open(&s, a, e)) != E_OK)
+		return rc;
+	rc = cli_flag(a, "--imported")
+		 ? err_set(e, E_NOTFOUND,
+		       "no imported certificate has that serial or SHA-256")
+		 : show_issued(a, s, e);
+	if ((rc == E_NOTFOUND || rc == E_INVAL || rc == E_CONFLICT) &&
+	    (certs = imported_find(s, serial)) != NULL)
+		return imported_print(a, certs, e);
+	return rc;
+}
+
+#define IMPORTED_OPTIONS                                                       \
+	{"--imported", NULL,                                                   \
+	    "list imported certificates instead, in the order of their "       \
+	    "import; --issuer then matches part of the issuer's name, and -o " \
+	    "pem exports them"},                                               \
+	    {"--search", "TEXT",                                               \
+		"only imported certificates with this text in their subject "  \
+		"or alternative names"},                                       \
+	    {"--source", "NAME",                                               \
+		"only certificates imported from this source"},                \
+	    {"--state", "STATE",                                               \
+		"only imported certificates that are valid, expired or "       \
+		"revoked"},                                                    \
+	{                                                                      \
+		"--expires-within", "DURATION",                                \
+		    "only imported certificates that will expire this soon"    \
+	}
 
 #define LIST_OPTIONS                                                           \
 	SELECT_OPTIONS,                                                        \
@@ -424,14 +480,24 @@ static enum code run_show(struct cli_args *a, struct err *e)
 
 const struct cli_command cli_cert[] = {
     {"cert", "list", NULL, 0, 0, "list issued certificates, newest first",
-	run_list, {LIST_OPTIONS, {NULL, NULL, NULL}}},
+	run_list, {LIST_OPTIONS, IMPORTED_OPTIONS, {NULL, NULL, NULL}}},
     {"cert", "show", "SERIAL", 1, 1,
 	"show a certificate, its requester and its log entry (-o pem prints "
 	"the chain)",
-	run_show, {LOCAL_OPTION, {NULL, NULL, NULL}}},
+	run_show,
+	{{"--imported", NULL,
+	     "look only among imported certificates, by serial or SHA-256"},
+	    LOCAL_OPTION, {NULL, NULL, NULL}}},
     {"cert", "find", "ID", 1, 1,
 	"list the certificates of one workload; ID is NAMESPACE/ACCOUNT or "
 	"a SPIFFE ID",
-	run_list, {LIST_OPTIONS, {NULL, NULL, NULL}}},
+	run_list, {LIST_OPTIONS, IMPORTED_OPTIONS, {NULL, NULL, NULL}}},
+    {"cert", "import", "PATH...", 1, CLI_VALUES_MAX,
+	"add another CA's certificates and CRLs, from files or directories, to "
+	"the inventory",
+	cert_import_run,
+	{{"--source", "NAME", "where they are from (default: another CA)"},
+	    {"--dry-run", NULL, "check and count them without importing"},
+	    {NULL, NULL, NULL}}},
     {0},
 };

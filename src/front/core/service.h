@@ -174,6 +174,7 @@ http_handler head_get, status_get, view_get, trust_get, acts_get, proof_get;
 http_handler certs_list, certs_show, certs_unmerged, revocations_unmerged;
 http_handler admin_post, admin_transfer, admin_shun, admin_mark;
 http_handler admin_revoke_offline, certs_submit;
+http_handler imported_list, imported_show, imported_known, imported_post;
 http_handler join_post, join_list;
 http_handler issuer_keys_get, log_get, log_state_get;
 http_handler page_html_get, page_css_get, page_js_get, page_icon_get;

@@ -400,6 +400,22 @@ static void sign_crl(struct sample *s, struct ca_sign_crl *c)
 	bytes(s, &c->signature, CA_SIG_MAX);
 }
 
+static void import(struct sample *s, struct inventory_order *o)
+{
+	raw(s, o->first, SHA256_LEN);
+	U64(o->certs);
+	U64(o->revoked);
+	name(s, &o->source, INVENTORY_SOURCE_MAX);
+	name(s, &o->note, INVENTORY_NOTE_MAX);
+}
+
+static void former_issuer(struct sample *s, struct ca_former_issuer *f)
+{
+	bytes(s, &f->cert, 8192);
+	name(s, &f->cluster, CA_NAME_MAX);
+	bytes(s, &f->crl, 65536);
+}
+
 static void command(struct sample *s, struct ca_admin *c)
 {
 	ONE_OF(c->kind, 1, s->level_7 ? CA_ADMIN_SET_UPSTREAM : CA_ADMIN_SET_ROOT);
@@ -446,6 +462,10 @@ static void command(struct sample *s, struct ca_admin *c)
 		bytes(s, &c->u.set_root.crl, 65536);
 		bytes(s, &c->u.set_root.sig, CA_SIG_MAX);
 		break;
+	case CA_ADMIN_IMPORT: import(s, &c->u.import); break;
+	case CA_ADMIN_FORMER_ISSUER:
+		former_issuer(s, &c->u.former_issuer);
+		break;
 	case CA_ADMIN_SET_LEVEL: level(s, &c->u.set_level); break;
 	case CA_ADMIN_SET_UPSTREAM:
 		upstream(s, &c->u.set_upstream.to);
@@ -483,6 +503,7 @@ static void entry(struct sample *s, struct ca_entry *en)
 	case CA_ACME: acme(s, &en->u.acme); break;
 	case CA_RESPONDER: responder(s, &en->u.responder); break;
 	case CA_WITHDRAW: withdraw(s, &en->u.withdraw); break;
+	case CA_IMPORT: bytes(s, &en->u.import, 8192); break;
 	case CA_MARK: U64(en->u.mark); break;
 	case CA_SET_MEMBER: member(s, &en->u.set_member); break;
 	case CA_FREEZE_CRL: freeze(s, &en->u.freeze_crl); break;
