@@ -65,7 +65,7 @@ libs_of = $(call lib,$(1)) $(foreach d,$(DEPS_$(1)),$(call lib,$(d)))
 srcs_of = $(filter-out %/main.c,$(call files_in,$(if $(filter raft,$(1)),raft,src/$(1)),*.c))
 objs_of = $(patsubst %.c,$(B)/obj/%.o,$(call srcs_of,$(1)))
 
-BINS := $(B)/bin/quorated $(B)/bin/quorate
+BINS := $(B)/bin/quorated $(B)/bin/quorate $(B)/bin/quorate-convert
 
 .PHONY: all help deps demo test test-all check lint sanitize fuzz bench bench-snapshot chaos interop mesh mesh-full image \
 	install clean format sim e2e
@@ -131,7 +131,8 @@ $(patsubst %.c,$(B)/obj/%.o,$(call files_in,tests/unit/wire,*.c)): $(GEN).h
 
 $(B)/bin/quorated: $(B)/obj/src/node/main.o $(call libs_of,node)
 $(B)/bin/quorate: $(B)/obj/src/cli/main.o $(call libs_of,cli)
-$(B)/bin/quorate $(B)/bin/quorate-docgen: LIBS += $(CLI_LIBS)
+$(B)/bin/quorate-convert: $(B)/obj/src/convert/main.o $(call libs_of,convert)
+$(B)/bin/quorate $(B)/bin/quorate-convert $(B)/bin/quorate-docgen: LIBS += $(CLI_LIBS)
 # For demos and tests: `all` leaves it out, and it is not installed.
 DEV_TOKEN := $(B)/bin/quorate-dev-token
 $(DEV_TOKEN): $(B)/obj/tools/devtoken/main.o $(call libs_of,pki)
@@ -356,7 +357,7 @@ format:
 install: all $(LIBQUORATE)
 	install -d $(addprefix $(DESTDIR)$(PREFIX)/,bin include \
 		share/man/man1 share/man/man5 share/man/man8) $(DESTDIR)$(LIBDIR)/pkgconfig
-	install -m 755 $(B)/bin/quorated $(B)/bin/quorate $(DESTDIR)$(PREFIX)/bin
+	install -m 755 $(B)/bin/quorated $(B)/bin/quorate $(B)/bin/quorate-convert $(DESTDIR)$(PREFIX)/bin
 	install -m 644 include/quorate.h $(DESTDIR)$(PREFIX)/include
 	install -m 644 $(LIBQUORATE) $(DESTDIR)$(LIBDIR)
 	printf '%s\n' 'prefix=$(PREFIX)' 'Name: quorate' \
