@@ -77,6 +77,7 @@ static const struct route plain[] = {
     {GET, "/root.crl", ROUTE_BLOCKS, 0, crl_root},
     {GET, "/crl.pem", ROUTE_BLOCKS, 0, crl_all},
     {GET, "/crl/", ROUTE_PREFIX | ROUTE_BLOCKS, 0, crl_file},
+    {GET, "/ca/", ROUTE_PREFIX | ROUTE_VIEW, 0, root_file},
     {GET, "/head", ROUTE_VIEW | ROUTE_BLOCKS, 0, head_get},
     {GET, "/log/checkpoint", ROUTE_VIEW, 0, checkpoint_get},
     {GET, "/log/tile/", ROUTE_PREFIX | ROUTE_BLOCKS | ROUTE_BULK, 0,

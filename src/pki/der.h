@@ -33,6 +33,9 @@ enum der_tag {
 	X(OID_COMMON_NAME, "\x55\x04\x03")                                     \
 	X(OID_SERIAL_NUMBER, "\x55\x04\x05")                                   \
 	X(OID_ORGANIZATION, "\x55\x04\x0a")                                    \
+	X(OID_UNIT, "\x55\x04\x0b")                                            \
+	X(OID_POLICIES, "\x55\x1d\x20")                                        \
+	X(OID_CA_ISSUERS, "\x2b\x06\x01\x05\x05\x07\x30\x02")                  \
 	X(OID_SUBJECT_KEY_ID, "\x55\x1d\x0e")                                  \
 	X(OID_KEY_USAGE, "\x55\x1d\x0f")                                       \
 	X(OID_SUBJECT_ALT_NAME, "\x55\x1d\x11")                                \

@@ -110,25 +110,37 @@ static void put_subtree(struct buf *b, unsigned kind, struct span base)
 }
 
 /* §4.2.1.10: permittedSubtrees [0], excludedSubtrees [1]. */
-void ext_name_constraints(
-    struct buf *b, struct span host, struct span dns, bool addresses)
+void ext_subtrees(struct buf *b, const struct ext_subtrees *s)
 {
 	static const uint8_t all[32]; /* address and mask */
 	struct ext x = ext_begin(b, OID_NAME_CONSTRAINTS, true);
 	size_t at = der_begin(b);
 
-	put_subtree(b, NAME_DNS, dns);
-	if (host.len > 0)
-		put_subtree(b, NAME_URI, host);
-	der_end(b, at, DER_CONSTRUCTED_0);
-	if (!addresses) {
-		at = der_begin(b);
+	if (s->dns.len > 0)
+		put_subtree(b, NAME_DNS, s->dns);
+	if (s->uri_host.len > 0)
+		put_subtree(b, NAME_URI, s->uri_host);
+	if (b->len > at)
+		der_end(b, at, DER_CONSTRUCTED_0);
+	at = der_begin(b);
+	if (s->no_uri_host.len > 0)
+		put_subtree(b, NAME_URI, s->no_uri_host);
+	if (s->no_addresses) {
 		put_subtree(b, NAME_IP, span_of(all, 8));
 		put_subtree(b, NAME_IP, span_of(all, 32));
-		der_end(b, at, DER_CONSTRUCTED_0 + 1);
 	}
+	if (b->len > at)
+		der_end(b, at, DER_CONSTRUCTED_0 + 1);
 	der_end(b, x.value, DER_SEQUENCE);
 	ext_end(b, x);
+}
+
+void ext_name_constraints(
+    struct buf *b, struct span host, struct span dns, bool addresses)
+{
+	ext_subtrees(
+	    b, &(struct ext_subtrees){
+		   .dns = dns, .uri_host = host, .no_addresses = !addresses});
 }
 
 void ext_alt_names(struct buf *b, const struct ext_names *n, bool critical)

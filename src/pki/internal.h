@@ -130,6 +130,14 @@ void ext_authority_key_id(struct buf *b, struct span id);
 void ext_name_constraints(
     struct buf *b, struct span host, struct span dns, bool addresses);
 
+/* The same in general.  What is empty is left out; not all may be. */
+struct ext_subtrees {
+	struct span dns, uri_host; /* permitted */
+	struct span no_uri_host;   /* excluded */
+	bool no_addresses;
+};
+void ext_subtrees(struct buf *b, const struct ext_subtrees *s);
+
 /* Those that are not empty. */
 void ext_status_urls(struct buf *b, const struct ca_status_urls *at,
     const uint8_t issuer[CA_KEY_ID_LEN]);
@@ -174,6 +182,7 @@ struct ca_cert {
 	unsigned pathlen;
 	unsigned usage; /* KU_ bits; 0 without the extension */
 	struct span subject_key_id, authority_key_id; /* may be empty */
+	struct span name_constraints; /* the extension's value, or empty */
 };
 /* Strictly DER, X.509 v3, any signature algorithm; no memory is taken. E_INVAL.
  */

@@ -77,6 +77,8 @@ struct issuer_plan issuer_plan_of(
 	    .trust_domain = v->trust_domain,
 	    .cluster = cluster,
 	    .flags = flags_of(v),
+	    .above = v->upstream.certs,
+	    .above_n = v->upstream.certs_n,
 	    .from_s = now_s,
 	    .end_s = v->upstream.certs_n > 0 ? v->upstream.not_after_s : 0,
 	    .until_s = now_s + CA_ISSUERS_AHEAD_S};
@@ -116,11 +118,9 @@ enum code issuer_certs_make(struct issuer_certs *out,
 			   (i == 0 || from_s + CA_ISSUER_OVERLAP_S < until_s) &&
 			   from_s + CA_ISSUER_OVERLAP_S < root.not_after_s;
 	     i++) {
-		rc = pki_issuer_make(&out->der[out->n++], p->root_key,
-		    p->root_cert, ca_issuer_spki(keys, i), p->trust_domain,
-		    p->cluster, from_s,
-		    issuer_plan_life_s(p, from_s, CA_ISSUER_LIFE_S), p->flags,
-		    e);
+		rc = issuer_cert_make(&out->der[out->n++], p,
+		    ca_issuer_spki(keys, i), from_s,
+		    issuer_plan_life_s(p, from_s, CA_ISSUER_LIFE_S), e);
 		from_s += CA_ISSUER_LIFE_S - CA_ISSUER_OVERLAP_S;
 	}
 	return rc;

@@ -3,6 +3,7 @@
 #ifndef QUORATE_PKI_ISSUER_KEYS_H
 #define QUORATE_PKI_ISSUER_KEYS_H
 
+#include "ca/model/issuer_exts.h"
 #include "pki/pki.h"
 
 #define ISSUER_PROOF_CONTEXT "quorate issuer proof v1" /* with its NUL */
@@ -31,7 +32,16 @@ struct issuer_plan {
 	unsigned flags; /* enum pki_issuer_flags */
 	uint64_t from_s, until_s;
 	uint64_t end_s; /* of the corporate chain: none outlives it; 0: none */
+	struct ca_issuer_exts exts;
+	/* The corporate chain, whose directoryName constraints apply. */
+	const struct span *above;
+	size_t above_n;
+	/* For an istiod, which signs what it likes: servers' names only below
+	 * this, and no addresses, or it could be taken for a node. */
+	struct span delegated_dns;
 };
+/* A further flag: the trust domain is excluded as a URI's host. */
+#define PKI_NO_SPIFFE 4U
 /* Five years from now on, as that state wants them; it borrows from v, and has
  * no root_key yet. */
 struct issuer_plan issuer_plan_of(
@@ -42,6 +52,16 @@ enum code issuer_plan_check(
 /* life_s, or as much of it as the corporate chain lasts from from_s on. */
 uint64_t issuer_plan_life_s(
     const struct issuer_plan *p, uint64_t from_s, uint64_t life_s);
+/* One certificate, which ends with the root at the latest.  The plan's times
+ * are not used. */
+enum code issuer_cert_make(struct buf *der, const struct issuer_plan *p,
+    struct span spki, uint64_t from_s, uint64_t life_s,
+    struct err *e) MUST_CHECK;
+/* An issuer's certificate as the next root signs it.  Key, subject, times,
+ * serial and constraints stay, so that its CRL and a root's CRL mean both.
+ * Errors: E_DENIED if the corporate chain does not permit its subject. */
+enum code issuer_cert_again(struct buf *der, const struct issuer_plan *p,
+    struct span issuer_cert, struct err *e) MUST_CHECK;
 struct issuer_certs {
 	struct buf der[CA_ISSUERS_AHEAD];
 	size_t n;

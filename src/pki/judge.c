@@ -1,6 +1,7 @@
 /* judge.c -- which CA certificates we take, and what src/ca asks of
  * cryptography. */
 #include "pki/internal.h"
+#include "pki/inventory.h"
 #include "pki/ocsp.h"
 #include "pki/root.h"
 #include "pki/upstream.h"
@@ -213,6 +214,7 @@ struct ca_crypto pki_ca_crypto(void)
 	    .upstream = pki_upstream_links,
 	    .upstream_crl = pki_upstream_crl_holds,
 	    .names_issuer = pki_names_issuer,
+	    .issuer_crl = pki_inventory_issuer_crl,
 	    .anchor = crypto_anchor,
 	    .crl_tbs = crypto_crl_tbs,
 	    .leaf = crypto_leaf,

@@ -4,6 +4,8 @@
 #include <string.h>
 
 #include "ca/model/names.h"
+#include "pki/issuer_exts.h"
+#include "pki/issuer_name.h"
 #include "pki/root.h"
 
 #define LONG_LIFE_S (3652 * 86400ULL) /* ten years */
@@ -11,13 +13,11 @@
 /* What the three differ in. */
 struct plan {
 	EVP_PKEY *signer;
-	struct cert_head head; /* with a serial of its own */
+	struct cert_head head; /* without a serial: it gets a new one */
 	bool ca;
 	unsigned pathlen;
 	struct span key_id, authority; /* its own, and the signer's */
-	/* Name constraints; dns empty: none. */
-	struct span host, dns;
-	bool addresses;
+	struct span more;              /* further extensions, in DER */
 };
 
 static uint64_t backdated(uint64_t now_s)
@@ -39,8 +39,7 @@ static void put_exts(struct buf *tbs, const struct plan *p)
 	}
 	ext_any_subject_key_id(tbs, p->key_id);
 	ext_authority_key_id(tbs, p->authority);
-	if (p->dns.len > 0)
-		ext_name_constraints(tbs, p->host, p->dns, p->addresses);
+	buf_add_span(tbs, p->more);
 	exts_end(tbs, x, 3);
 }
 
@@ -54,7 +53,8 @@ static enum code make(struct buf *der, const struct plan *p, struct err *e)
 	if (rc != E_OK)
 		return rc;
 	serial_make(serial);
-	h.serial = span_of(serial, sizeof(serial));
+	if (h.serial.len == 0)
+		h.serial = span_of(serial, sizeof(serial));
 	h.by = pki_key_kind(p->signer);
 	buf_init(&tbs);
 	put_cert_head(&tbs, &h);
@@ -140,23 +140,16 @@ enum code pki_operator_cert(struct buf *der, EVP_PKEY *key, struct span name,
 
 /* ---- Issuers ---- */
 
-static enum code issuer_check(EVP_PKEY *root_key, const struct ca_cert *root,
-    struct span spki, struct span td, struct span cluster, uint64_t now_s,
-    struct err *e)
+/* Reads the root, and checks that the plan can sign under it. */
+static enum code plan_check(
+    const struct issuer_plan *p, struct ca_cert *root, struct err *e)
 {
-	struct buf own;
-	enum code rc = name_check_domain(td, e);
+	struct buf own = {0};
+	enum code rc = ca_cert_read(p->root_cert, root, e);
 
-	buf_init(&own);
-	if (rc == E_OK)
-		rc = cert_text_check(cluster, "cluster name", e);
-	if (rc == E_OK && ca_key_kind(spki) == 0)
-		rc = err_set(
-		    e, E_INVAL, "the issuer's key type is not supported");
-	if (rc == E_OK && root->not_after_s <= now_s)
-		rc = err_set(e, E_INVAL, "the root certificate has expired");
-	if (rc == E_OK)
-		rc = pki_key_spki(&own, root_key, e);
+	if (rc != E_OK)
+		return err_wrap(e, rc, "the root certificate");
+	rc = pki_key_spki(&own, p->root_key, e);
 	if (rc == E_OK && !span_eq(buf_span(&own), root->spki))
 		rc = err_set(e, E_INVAL,
 		    "the root key is not that of the root certificate");
@@ -164,39 +157,98 @@ static enum code issuer_check(EVP_PKEY *root_key, const struct ca_cert *root,
 	return rc;
 }
 
-/* p: what its names may be. */
-static enum code make_issuer(struct buf *der, struct plan p, EVP_PKEY *root_key,
-    struct span root_cert, struct span spki, struct span td,
-    struct span cluster, uint64_t now_s, uint64_t life_s, struct err *e)
+/* c: the subject's side of the certificate.  more: its name constraints. */
+static enum code sign_issuer(struct buf *der, struct plan c, struct buf *more,
+    const struct issuer_plan *p, const struct ca_cert *root, struct err *e)
+{
+	enum code rc = issuer_exts_put(more, &p->exts, root->key_id, e);
+
+	c.signer = p->root_key;
+	c.ca = true;
+	c.head.issuer = root->subject;
+	c.authority = ca_cert_authority(root);
+	c.more = buf_span(more);
+	return rc == E_OK ? make(der, &c, e) : rc;
+}
+
+static enum code subject_check(
+    const struct issuer_plan *p, struct span spki, struct err *e)
+{
+	enum code rc = name_check_domain(p->trust_domain, e);
+
+	if (rc == E_OK)
+		rc = cert_text_check(p->cluster, "cluster name", e);
+	if (rc == E_OK && ca_key_kind(spki) == 0)
+		rc = err_set(
+		    e, E_INVAL, "the issuer's key type is not supported");
+	return rc;
+}
+
+enum code issuer_cert_make(struct buf *der, const struct issuer_plan *p,
+    struct span spki, uint64_t from_s, uint64_t life_s, struct err *e)
 {
 	uint8_t key_id[CA_KEY_ID_LEN];
-	uint64_t end_s = now_s + life_s;
+	struct plan c = {.head = {.not_before_s = backdated(from_s),
+			     .not_after_s = from_s + life_s,
+			     .spki = spki},
+	    .pathlen = (p->flags & PKI_DELEGATES) != 0 ? 1 : 0,
+	    .key_id = span_of(key_id, sizeof(key_id))};
+	struct buf name = {0}, more = {0};
 	struct ca_cert root;
-	struct buf name;
-	enum code rc = ca_cert_read(root_cert, &root, e);
+	enum code rc;
 
-	if (rc != E_OK)
-		return err_wrap(e, rc, "the root certificate");
-	if ((rc = issuer_check(root_key, &root, spki, td, cluster, now_s, e)) !=
-		E_OK ||
+	if ((rc = plan_check(p, &root, e)) != E_OK ||
+	    (rc = subject_check(p, spki, e)) != E_OK ||
 	    (rc = pki_key_id(spki, key_id, e)) != E_OK)
 		return rc;
-	buf_init(&name);
-	put_ca_name(&name, td, cluster, " issuer", key_id);
-	p.signer = root_key;
-	p.ca = true;
-	p.head.not_before_s = backdated(now_s);
-	p.head.spki = spki;
-	p.head.issuer = root.subject;
-	p.head.subject = buf_span(&name);
-	p.head.not_after_s =
-	    end_s > root.not_after_s ? root.not_after_s : end_s;
-	p.key_id = span_of(key_id, sizeof(key_id));
-	p.authority = ca_cert_authority(&root);
-	rc = buf_check(&name, e);
+	if (root.not_after_s <= from_s)
+		return err_set(e, E_INVAL, "the root certificate has expired");
+	if (c.head.not_after_s > root.not_after_s)
+		c.head.not_after_s = root.not_after_s;
+	rc = issuer_name_make(&name, p, key_id, e);
+	c.head.subject = buf_span(&name);
+	issuer_constraints_put(&more, p);
 	if (rc == E_OK)
-		rc = make(der, &p, e);
+		rc = sign_issuer(der, c, &more, p, &root, e);
 	buf_free(&name);
+	buf_free(&more);
+	return rc;
+}
+
+enum code issuer_cert_again(struct buf *der, const struct issuer_plan *p,
+    struct span issuer_cert, struct err *e)
+{
+	uint8_t serial[CA_SERIAL_LEN];
+	struct ca_cert root, was;
+	struct buf more = {0};
+	enum code rc;
+
+	if ((rc = plan_check(p, &root, e)) != E_OK ||
+	    (rc = ca_cert_read(issuer_cert, &was, e)) != E_OK ||
+	    (rc = pki_cert_serial(issuer_cert, serial, e)) != E_OK)
+		return rc;
+	if (!issuer_name_permitted(was.subject, p))
+		return err_set(e, E_DENIED,
+		    "the directoryName constraints of the corporate chain do "
+		    "not permit the subject of issuer %.*s; replace the issuer "
+		    "with quorate issuer rotate %.*s, then run this again",
+		    SPAN_ARG(p->cluster), SPAN_ARG(p->cluster));
+	if (was.name_constraints.len > 0) {
+		struct ext x = ext_begin(&more, OID_NAME_CONSTRAINTS, true);
+
+		buf_add_span(&more, was.name_constraints);
+		ext_end(&more, x);
+	}
+	rc = sign_issuer(der,
+	    (struct plan){.head = {.serial = span_of(serial, sizeof(serial)),
+			      .subject = was.subject,
+			      .not_before_s = was.not_before_s,
+			      .not_after_s = was.not_after_s,
+			      .spki = was.spki},
+		.pathlen = was.pathlen,
+		.key_id = was.subject_key_id},
+	    &more, p, &root, e);
+	buf_free(&more);
 	return rc;
 }
 
@@ -205,19 +257,11 @@ enum code pki_issuer_make(struct buf *der, EVP_PKEY *root_key,
     struct span cluster, uint64_t now_s, uint64_t life_s, unsigned flags,
     struct err *e)
 {
-	struct plan p = {.addresses = true};
+	const struct issuer_plan p = {.root_key = root_key,
+	    .root_cert = root_cert,
+	    .trust_domain = td,
+	    .cluster = cluster,
+	    .flags = flags};
 
-	p.pathlen = (flags & PKI_DELEGATES) != 0 ? 1 : 0;
-	if ((flags & PKI_NAME_CONSTRAINTS) != 0)
-		p.host = p.dns = td;
-	return make_issuer(
-	    der, p, root_key, root_cert, spki, td, cluster, now_s, life_s, e);
-}
-
-enum code pki_delegated_make(struct buf *der, EVP_PKEY *root_key,
-    struct span root_cert, struct span spki, struct span td, struct span name,
-    uint64_t now_s, uint64_t life_s, struct span dns, struct err *e)
-{
-	return make_issuer(der, (struct plan){.dns = dns}, root_key, root_cert,
-	    spki, td, name, now_s, life_s, e);
+	return issuer_cert_make(der, &p, spki, now_s, life_s, e);
 }

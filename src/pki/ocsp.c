@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "pki/internal.h"
+#include "pki/issuer_name.h"
 
 /* They only name a key, whose signature decides: SHA-1 will do. */
 static const EVP_MD *(*const hashes[])(void) = {
@@ -260,6 +261,7 @@ bool ocsp_responder_tbs(
 	put_u32be(serial + 13, (uint32_t)r->not_after_s);
 	snprintf(name, sizeof(name), "OCSP responder of node %llu",
 	    (unsigned long long)r->node);
+	buf_add_span(&subject, issuer_name_prefix(&by));
 	put_rdn(&subject, OID_COMMON_NAME, DER_UTF8_STRING, span_str(name));
 	der_end(&subject, 0, DER_SEQUENCE);
 	out->failed |= subject.failed;

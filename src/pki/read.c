@@ -110,8 +110,8 @@ static bool read_name_constraints(struct ca_cert *c, struct span v)
 {
 	struct span all;
 
-	(void)c;
-	return der_take(&v, DER_SEQUENCE, &all, NULL) && v.len == 0;
+	return der_take(&v, DER_SEQUENCE, &all, &c->name_constraints) &&
+	       v.len == 0;
 }
 
 static const struct {

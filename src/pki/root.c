@@ -97,3 +97,12 @@ enum code pki_root_plan_like(
 	p->key_id = c.subject_key_id;
 	return E_OK;
 }
+
+bool pki_root_has_key(struct span cert, const uint8_t key_id[CA_KEY_ID_LEN])
+{
+	struct ca_cert c;
+
+	return ca_cert_read(cert, &c, NULL) == E_OK &&
+	       span_eq(span_of(c.key_id, CA_KEY_ID_LEN),
+		   span_of(key_id, CA_KEY_ID_LEN));
+}

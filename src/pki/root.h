@@ -34,6 +34,9 @@ enum code pki_root_plan_like(struct pki_root_plan *p, EVP_PKEY *key,
 enum code pki_root_make_as(struct buf *der, EVP_PKEY *key,
     const struct pki_root_plan *p, struct err *e) MUST_CHECK;
 
+/* Is that a CA certificate for the key with this pki_key_id? */
+bool pki_root_has_key(struct span cert, const uint8_t key_id[CA_KEY_ID_LEN]);
+
 #define PKI_KEY_FILE_MAX (256 * 1024)
 /* Reads the one private key in a file: PKCS #8, PKCS #1 or SEC 1, in PEM or
  * DER, or PKCS #12.  password: NULL if none is known yet.  The certificates of

@@ -8,8 +8,10 @@
 #include <string.h>
 
 #include "ca/apply/offline.h"
+#include "ca/apply/upgrade.h"
 #include "ca/apply/upstream.h"
 #include "ca/internal.h"
+#include "ca/model/root_keys.h"
 
 bool ca_root_input(struct buf *out, const struct ca_view *v, struct span next)
 {
@@ -84,6 +86,9 @@ static bool is_root(const struct ca *ca, const struct ca_view *v,
 	if (!c->root(c->ctx, b->certs[0], &f, &why) ||
 	    !c->root_crl(
 		c->ctx, b->crls[0], b->certs[0], SPAN_EMPTY, &number, &why))
+		return forbid(out, CA_BAD_FORMAT, "%.180s", why.text);
+	if (ca_level_check(v->level, ca_root_level(ca_key_kind(f.spki)),
+		"a root key other than P-256", &why) != E_OK)
 		return forbid(out, CA_BAD_FORMAT, "%.180s", why.text);
 	sha256_of(sum, b->certs[0]);
 	return !ca_view_had_root(v, sum) ||

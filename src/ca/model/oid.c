@@ -1,7 +1,5 @@
 #include "ca/model/oid.h"
 
-#define OID_TEXT_MAX 255
-
 static bool take_arc(struct span *s, struct span *arc)
 {
 	size_t n = 0;
@@ -20,7 +18,7 @@ bool ca_is_oid(struct span text)
 {
 	struct span first, arc;
 
-	if (text.len > OID_TEXT_MAX || !take_arc(&text, &first) ||
+	if (text.len > CA_OID_TEXT_MAX || !take_arc(&text, &first) ||
 	    first.len != 1 || first.p[0] > '2' || !span_skip(&text, ".") ||
 	    !take_arc(&text, &arc))
 		return false;

@@ -155,7 +155,7 @@ static enum code find_key(
 static enum code sign(struct delegation *d, const struct ca_view *v,
     struct buf *cert, struct buf *crl, struct err *e)
 {
-	const struct issuer_plan plan =
+	struct issuer_plan plan =
 	    issuer_plan_of(v, span_str(d->name), clock_unix_ms() / 1000);
 	uint64_t life_s =
 	    issuer_plan_life_s(&plan, plan.from_s, v->policy.delegated_ttl_s);
@@ -170,10 +170,12 @@ static enum code sign(struct delegation *d, const struct ca_view *v,
 	    d->node.config.cluster, (unsigned long long)life_s / 86400);
 	if (rc == E_OK)
 		rc = root_key_open(d->a, d->s, what, &root, e);
+	plan.root_key = root;
+	plan.flags = 0; /* ztunnel takes no constraint of URIs */
+	plan.delegated_dns = span_str(servers);
 	if (rc == E_OK)
-		rc = pki_delegated_make(cert, root, v->root_cert,
-		    buf_span(&d->spki), v->trust_domain, span_str(d->name),
-		    plan.from_s, life_s, span_str(servers), e);
+		rc = issuer_cert_make(
+		    cert, &plan, buf_span(&d->spki), plan.from_s, life_s, e);
 	if (rc == E_OK)
 		rc = pki_crl_for_life(crl, d->key, buf_span(cert), e);
 	EVP_PKEY_free(root);

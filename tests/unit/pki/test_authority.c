@@ -1,6 +1,8 @@
 /* Root, issuers, operators: what is made, and what is taken. */
 #include "help.h"
 
+#include "pki/issuer_keys.h"
+
 #include <openssl/err.h>
 
 static struct ca_crypto crypto;
@@ -156,9 +158,13 @@ TEST(an_istiod_s_ca_names_workloads_and_itself)
 	NAME_CONSTRAINTS *limits;
 
 	spki_of(&spki, chain.issuer_key);
-	MUST(pki_delegated_make(&der, chain.root_key, buf_span(&chain.root),
-	    buf_span(&spki), span_str(TD), span_str("east.istiod"), NOW_S,
-	    86400, span_str("istio-system.svc"), &err));
+	MUST(issuer_cert_make(&der,
+	    &(struct issuer_plan){.root_key = chain.root_key,
+		.root_cert = buf_span(&chain.root),
+		.trust_domain = span_str(TD),
+		.cluster = span_str("east.istiod"),
+		.delegated_dns = span_str("istio-system.svc")},
+	    buf_span(&spki), NOW_S, 86400, &err));
 	limits =
 	    X509_get_ext_d2i(x509_of(&der), NID_name_constraints, NULL, NULL);
 	assert_non_null(limits);

@@ -1,6 +1,8 @@
 /* One root gives way to the next: what apply takes of it, with real keys. */
 #include "help.h"
 
+#include "pki/issuer_keys.h"
+
 #include "ca/state/mem.h"
 #include "domain.h"
 
@@ -201,9 +203,13 @@ static enum ca_outcome delegate(EVP_PKEY *root_key, struct span root)
 
 	MUST(pki_key_new(CA_KEY_P256, &own, &err));
 	MUST(pki_key_spki(&spki, own, &err));
-	MUST(pki_delegated_make(&der, root_key, root, buf_span(&spki),
-	    span_str(DOMAIN), span_str("east.istiod"), now_ms / 1000,
-	    90 * 86400, span_str("istio-system.svc"), &err));
+	MUST(issuer_cert_make(&der,
+	    &(struct issuer_plan){.root_key = root_key,
+		.root_cert = root,
+		.trust_domain = span_str(DOMAIN),
+		.cluster = span_str("east.istiod"),
+		.delegated_dns = span_str("istio-system.svc")},
+	    buf_span(&spki), now_ms / 1000, 90 * 86400, &err));
 	MUST(pki_crl_for_life(&sig, own, buf_span(&der), &err));
 	c.u.delegate.cert = buf_span(&der);
 	c.u.delegate.cluster = span_str("east");
