@@ -178,7 +178,10 @@ static void act_node_issuer(struct act *a, struct span cert, uint64_t node)
 	char whose[30];
 
 	snprintf(whose, sizeof(whose), "node %llu", (unsigned long long)node);
-	act_new_issuer(a, cert, whose);
+	act_new_issuer(a, cert,
+	    node == CA_NODE_SHARED
+		? "all issuing nodes, for long-lived certificates"
+		: whose);
 }
 
 /* What it signs is in no log. */

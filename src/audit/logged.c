@@ -108,6 +108,21 @@ static void tell_responder(struct audit_event *ev, const struct ca_responder *r)
 	json_set(ev->data, "not_after", json_time_s(r->not_after_s));
 }
 
+static void tell_share(struct audit_event *ev, const struct ca_share *s)
+{
+	json_set(ev->data, "issuer", json_hex(s->issuer, CA_KEY_ID_LEN));
+	json_set(ev->data, "member", json_u64(s->to));
+	if (s->from == s->to)
+		buf_printf(&ev->message,
+		    "node %llu has the shared issuer's key",
+		    (unsigned long long)s->to);
+	else
+		buf_printf(&ev->message,
+		    "the shared issuer's key, encrypted by node %llu for node "
+		    "%llu",
+		    (unsigned long long)s->from, (unsigned long long)s->to);
+}
+
 static void tell_kind(struct audit_event *ev, const struct ca_record *r,
     const struct ca_entry *en)
 {
@@ -142,6 +157,7 @@ static void tell_kind(struct audit_event *ev, const struct ca_record *r,
 		buf_add_str(&ev->message, "a batch of imported certificates");
 		break;
 	case CA_RESPONDER: tell_responder(ev, &en->u.responder); break;
+	case CA_SHARE: tell_share(ev, &en->u.share); break;
 	case CA_MARK: buf_add_str(&ev->message, "a mark"); break;
 	}
 	/* What was proposed twice was neither done twice, nor refused. */

@@ -15,6 +15,7 @@
 #include <string.h>
 
 #include "ca/apply/import.h"
+#include "ca/apply/shared.h"
 #include "ca/internal.h"
 
 static enum code dispatch(struct ca *ca, const struct ca_entry *en,
@@ -50,6 +51,7 @@ static enum code dispatch(struct ca *ca, const struct ca_entry *en,
 	case CA_MARK: return apply_mark(ca, en->u.mark, out, e);
 	case CA_ACME: return apply_acme(ca, en, out, e);
 	case CA_RESPONDER: return apply_responder(ca, &en->u.responder, out, e);
+	case CA_SHARE: return apply_share(ca, &en->u.share, out, e);
 	case CA_WITHDRAW: return apply_withdraw(ca, en, out, e);
 	case CA_IMPORT: return apply_import(ca, en->u.import, raw, row, out, e);
 	case CA_SET_MEMBER:

@@ -120,7 +120,8 @@ bool ca_skip_input(struct buf *out, struct span trust_domain, uint64_t index,
     const uint8_t entry_sha256[SHA256_LEN]);
 
 uint64_t ca_applied(const struct ca *ca); /* index of the last entry applied */
-/* Records up to that index have gone, but for what operators ordered. */
+/* Records up to that index have gone, but for what operators ordered, and
+ * long-lived certificates. */
 uint64_t ca_pruned(const struct ca *ca);
 /* Do not clear away what has gone: a snapshot is being sent. */
 void ca_keep(struct ca *ca, bool all);
@@ -205,6 +206,8 @@ struct ca_view {
 	size_t profiles_n;
 	struct ca_responder *responders;
 	size_t responders_n;
+	struct ca_share *shares;
+	size_t shares_n;
 	struct ca_policy policy;
 	/* Over all trust entries so far: SHA-256(the value before ‖ index ‖ log
 	 * time ‖ entry), numbers in 8 bytes.  The index is the last one's. */
@@ -229,12 +232,23 @@ uint64_t ca_issuer_from_ms(const struct ca_view *v, const struct ca_issuer *is);
 /* Does an istiod have its key, and no node's signer?  What it signs is in no
  * log. */
 bool ca_is_delegated(const struct ca_issuer *is);
+/* Do all issuing nodes have its key?  See ca/apply/shared.h. */
+static inline bool ca_is_shared(const struct ca_issuer *is)
+{
+	return is->node == CA_NODE_SHARED;
+}
+/* Does the shared issuer sign its certificates?  NULL is fine. */
+static inline bool ca_profile_is_long(const struct ca_profile *p)
+{
+	return p != NULL && p->ttl_max_s > CA_LEAF_LIFE_MAX_S;
+}
 /* Is it of the log from which this one was converted?  No node has its key, so
  * the rules for delegated issuers apply; but it is never active. */
 bool ca_is_former(const struct ca_issuer *is);
 /* Should the next one take its place?  In the last third of its life. */
 bool ca_issuer_ends(const struct ca_issuer *is, uint64_t now_s);
-/* Does a node sign leaves with it at that time?  Not if it was removed. */
+/* Does its one node sign leaves with it at that time?  Not if it was removed.
+ */
 bool ca_issuer_signs(
     const struct ca_view *v, const struct ca_issuer *is, uint64_t now_s);
 /* Has it a kind of key that Istio cannot use? */
@@ -448,7 +462,8 @@ enum code ca_crl_rows(const struct ca *ca, const uint8_t issuer[CA_KEY_ID_LEN],
 /* Is a next one made of this issuer?  Not before it begins, nor once it is
  * revoked or has expired, and a delegated one has one for life. */
 bool ca_crl_goes_on(const struct ca_issuer *is, uint64_t now_s);
-/* Does anybody look at it?  No more a day after its issuer has expired. */
+/* Does the mesh look at it?  No more a day after its issuer has expired, and
+ * never at a shared issuer's. */
 bool ca_crl_counts(
     const struct ca_view *v, const struct ca_crl *c, uint64_t now_s);
 /* The log's time from which on the next one may be frozen: a large one takes

@@ -100,6 +100,7 @@ struct record_row {
 	struct span pod;                 /* for holders_read; may be empty */
 	struct span profile;             /* of a door; or empty */
 	uint64_t not_after_s;
+	bool long_lived; /* of a shared issuer: ca/state/long_lived.h */
 	/* TRUST: it changed who is trusted; ACT: operators ordered something
 	 * else, which revoked so many living certificates; IMPORT: the entry
 	 * has a batch at that offset; 0: none of these. */
@@ -108,6 +109,11 @@ struct record_row {
 		uint64_t revoked, batch_at;
 	};
 };
+/* Retention does not prune it. */
+static inline bool record_stays(const struct record_row *row)
+{
+	return row->listed != 0 || row->long_lived;
+}
 enum code row_record_read(struct span val, uint64_t index, struct record_row *r,
     struct err *e) MUST_CHECK;
 /* leaves.c: the leaves of a row of RECORD, of which docs/reference/formats.md
@@ -402,6 +408,10 @@ enum code crl_dirty(
     struct ca *ca, struct span issuer, struct err *e) MUST_CHECK;
 /* A revocation goes on, and does so whenever a CRL is made. */
 enum code crl_all_due(struct ca *ca, struct err *e) MUST_CHECK;
+/* Refuses a client's own revocation unless the CRLs that it would be on have
+ * room to spare. */
+enum code crl_check_room(struct ca *ca, const struct record_row *row,
+    struct ca_result *out, struct err *e) MUST_CHECK;
 /* Every CRL's bytes are those its row names. */
 enum code crl_check_bytes(const struct ca *ca, struct err *e) MUST_CHECK;
 /* The row that issued this serial; E_NOTFOUND. */

@@ -74,9 +74,11 @@ static json_t *issuer_json(const struct ca_issuer *i)
 	json_set(o, "class",
 	    json_string(ca_is_former(i)      ? "former"
 			: ca_is_delegated(i) ? "delegated"
+			: ca_is_shared(i)    ? "shared"
 					     : "node"));
-	json_set(
-	    o, "node", ca_is_delegated(i) ? json_null() : json_u64(i->node));
+	json_set(o, "node",
+	    ca_is_delegated(i) || ca_is_shared(i) ? json_null()
+						  : json_u64(i->node));
 	json_set(o, "name", json_span(i->name));
 	json_set(o, "cert", json_base64(i->cert));
 	json_set(o, "spki", json_base64(i->spki));

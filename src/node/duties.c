@@ -231,7 +231,7 @@ static void set_time_gauges(const struct node *n)
 		if (c == NULL || !ca_crl_goes_on(is, now_s) ||
 		    c->next_s < now_s)
 			continue;
-		if (c->entries > most)
+		if (c->entries > most && !ca_is_shared(is))
 			most = c->entries;
 		if (c->number != 0 && ca_issuer_signs(n->view, is, now_s) &&
 		    now_s > c->this_s && now_s - c->this_s > age)
@@ -284,6 +284,7 @@ void duties_run(struct node *n)
 	token_keys_check(n);
 	if (n->datadir.config.kubernetes_istiod)
 		istiod_check(n);
+	shares_check(n);
 	responders_check(n);
 	set_gauges(n, &st);
 	set_time_gauges(n);

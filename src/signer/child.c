@@ -23,6 +23,7 @@
 #include "ca/apply/responder.h"
 #include "pki/issuer_keys.h"
 #include "signer/rsa_store.h"
+#include "signer/shared_keys.h"
 
 #define BATCH 32                   /* requests taken at once */
 #define SECURE_HEAP_LEN (2U << 20) /* for OpenSSL's private numbers */
@@ -260,7 +261,8 @@ static enum code find_issuer(
 
 	if (is != NULL && is == c->from.issuer)
 		return E_OK;
-	c->from = (struct leaf_issuer){.trust = c->trust};
+	c->from =
+	    (struct leaf_issuer){.trust = c->trust, .holder = own_node(c)};
 	if (is != NULL)
 		rc = keys_find(&c->keys, is->spki, &c->from_key, e);
 	if (rc == E_NOTFOUND && is_own(c, is) &&
@@ -478,7 +480,8 @@ static enum code next_keys(struct child *c, uint32_t kind,
 	if (self == NULL)
 		return err_set(
 		    e, E_CONFLICT, "this signer does not belong to any member");
-	rc = keys_next(&c->keys, kind, c->trust, self->mesh_key, out, e);
+	rc = ((kind & CA_KEY_SHARED) != 0 ? shared_keys_next : keys_next)(
+	    &c->keys, kind & ~CA_KEY_SHARED, c->trust, self->mesh_key, out, e);
 	if (rc == E_OK && !issuer_keys_text(&text, out))
 		rc = err_nomem(e);
 	if (rc == E_OK)
@@ -495,6 +498,28 @@ static enum code answer_next_keys(
 
 	take_whole(&m, sizeof(m), packet);
 	return next_keys(c, m.key_kind, &out->u.done.keys, out->u.done.sig, e);
+}
+
+static enum code answer_share(
+    struct child *c, struct span packet, struct msg_reply *out, struct err *e)
+{
+	const struct ca_node *self = own_node(c);
+	struct ca_share *s = &out->u.done.share;
+	uint64_t now_ms = clock_unix_ms();
+	struct msg_share m;
+
+	take_whole(&m, sizeof(m), packet);
+	*s = m.share;
+	if (self == NULL)
+		return err_set(
+		    e, E_CONFLICT, "this signer does not belong to any member");
+	if (m.kind == MSG_OPEN_SHARE)
+		return shared_keys_open(
+		    &c->keys, c->trust, s, now_ms / 1000, e);
+	s->from = self->id;
+	return has_new_head(c, now_ms, e) == E_OK
+		   ? shared_keys_seal(&c->keys, c->trust, s, now_ms / 1000, e)
+		   : E_UNAVAILABLE;
 }
 
 /* ---- CRLs ---- */
@@ -679,6 +704,8 @@ static enum code answer_call(
 	case MSG_NEXT_KEYS: return answer_next_keys(c, packet, out, e);
 	case MSG_RESPONDER: return answer_responder(c, packet, out, e);
 	case MSG_OCSP: return answer_ocsp(c, packet, out, e);
+	case MSG_OPEN_SHARE:
+	case MSG_SEAL_SHARE: return answer_share(c, packet, out, e);
 	default: broken("kind");
 	}
 }

@@ -283,6 +283,27 @@ enum code signer_next_keys(struct signer *s, uint32_t key_kind,
 	return E_OK;
 }
 
+enum code signer_open_share(
+    struct signer *s, const struct ca_share *share, struct err *e)
+{
+	struct msg_share m = {MSG_OPEN_SHARE, *share};
+	struct msg_reply r;
+
+	return call(s, MSG_OPEN_SHARE, &m, sizeof(m), &r, e);
+}
+
+enum code signer_seal_share(
+    struct signer *s, struct ca_share *share, struct err *e)
+{
+	struct msg_share m = {MSG_SEAL_SHARE, *share};
+	struct msg_reply r;
+	enum code rc = call(s, MSG_SEAL_SHARE, &m, sizeof(m), &r, e);
+
+	if (rc == E_OK)
+		*share = r.u.done.share;
+	return rc;
+}
+
 enum code signer_sign_crl(struct signer *s, const struct signer_crl *c,
     uint8_t sig[CA_ANY_SIG_MAX], size_t *sig_len,
     uint8_t tbs_sha256[SHA256_LEN], struct err *e)

@@ -55,6 +55,7 @@ struct issuer_key {
 };
 void issuer_key_free(struct issuer_key *is);
 struct rsa_store;
+struct shared_keys;
 struct signer_keys {
 	struct token token;
 	struct issuer_key issuers[CA_KEY_KINDS][ISSUER_KEYS];
@@ -62,6 +63,7 @@ struct signer_keys {
 	uint8_t (*seeds)[SEED_LEN];
 	uint8_t *file_key; /* seals generated keys; kept as the seeds are */
 	struct rsa_store *stored;    /* NULL until keys_open_stored */
+	struct shared_keys *shared;  /* never in a token */
 	struct issuer_key responder; /* for OCSP: P-256, never in a token */
 	uint8_t *log_secret;         /* Ed25519, 64 bytes in guarded memory */
 	uint8_t log_key[CA_LOG_KEY_LEN]; /* its public one */
@@ -89,6 +91,9 @@ enum code keys_check_file(
 enum code keys_next(struct signer_keys *k, uint32_t kind,
     const struct ca_view *v, const uint8_t mesh_key[CA_MESH_KEY_LEN],
     struct ca_issuer_keys *out, struct err *e) MUST_CHECK;
+/* Adds is to out, with its proof over text.  Frees key, its private half. */
+enum code keys_offer(const struct issuer_key *is, EVP_PKEY *key,
+    struct span text, struct ca_issuer_keys *out, struct err *e) MUST_CHECK;
 /* Another trust domain's is refused.  (Its root may come later: child.c.) */
 enum code keys_check_trust(const struct signer_anchor *a,
     const struct ca_view *v, struct err *e) MUST_CHECK;
@@ -137,6 +142,7 @@ struct leaf_issuer {
 	EVP_PKEY_CTX *signing;          /* as in struct issuer_key */
 	const struct ca_view *trust;    /* the replay's */
 	const struct ca_issuer *issuer; /* in trust */
+	const struct ca_node *holder;   /* of a shared one: the signer's node */
 	struct pki_issuer name;
 };
 
@@ -178,6 +184,8 @@ enum msg_kind {
 	MSG_RESPONDER,
 	MSG_OCSP,
 	MSG_TREE_HEAD,
+	MSG_OPEN_SHARE,
+	MSG_SEAL_SHARE,
 };
 
 /* Followed by uri, common name, key, cluster, profile, requester, two URLs, DNS
@@ -216,6 +224,11 @@ struct msg_next_keys {
 struct msg_responder {
 	uint32_t kind;
 	struct ca_responder responder; /* its signature is not read */
+};
+
+struct msg_share {
+	uint32_t kind;
+	struct ca_share share;
 };
 
 struct msg_ocsp {
@@ -258,6 +271,7 @@ struct msg_reply {
 			struct ca_head_signature by; /* MSG_HEAD */
 			struct ca_responder responder;
 			struct ocsp_answer ocsp;
+			struct ca_share share;
 			/* 64 bytes of MSG_NEXT_KEYS; MSG_CRL, MSG_RESPONDER */
 			uint8_t sig[CA_ANY_SIG_MAX];
 			size_t sig_len;

@@ -23,6 +23,7 @@
 #include "ca/model/words.h"
 #include "pki/issuer_keys.h"
 #include "signer/rsa_store.h"
+#include "signer/shared_keys.h"
 
 #define MAGIC_LEN 8
 #define NONCE_LEN crypto_aead_xchacha20poly1305_ietf_NPUBBYTES
@@ -320,6 +321,8 @@ enum code keys_find(struct signer_keys *k, struct span spki,
 	struct derivation d;
 	enum code rc = E_OK;
 
+	if (is == NULL)
+		is = shared_keys_find(k->shared, spki);
 	if (is != NULL) {
 		if (is->key == NULL)
 			rc = rsa_store_unseal(&is->key, k->stored, is, e);
@@ -415,6 +418,17 @@ static enum code responder_of_seed(
 	return rc == E_OK ? pki_key_spki(&out->spki, out->key, e) : rc;
 }
 
+static enum code shared_of_seed(
+    struct signer_keys *k, const struct secrets *s, struct err *e)
+{
+	uint8_t seed[SEED_LEN];
+
+	seed_for(seed, s, "shared issuers");
+	k->shared = shared_keys_new(seed);
+	sodium_memzero(seed, sizeof(seed));
+	return k->shared != NULL ? E_OK : err_nomem(e);
+}
+
 static enum code keys_load(struct signer_keys *k, const struct secrets *s,
     const char *token, struct err *e)
 {
@@ -423,6 +437,8 @@ static enum code keys_load(struct signer_keys *k, const struct secrets *s,
 
 	if (rc == E_OK)
 		rc = responder_of_seed(&k->responder, s, e);
+	if (rc == E_OK)
+		rc = shared_of_seed(k, s, e);
 	if (rc == E_OK)
 		rc = log_key_of(s->log_seed, k->log_key, &k->log_secret, e);
 	if (rc != E_OK)
@@ -473,6 +489,7 @@ void keys_close(struct signer_keys *k)
 			issuer_key_free(&k->issuers[kind][i]);
 	issuer_key_free(&k->responder);
 	rsa_store_close(k->stored);
+	shared_keys_free(k->shared);
 	sodium_free(k->file_key);
 	token_close(&k->token);
 	sodium_free(k->seeds);
@@ -505,8 +522,7 @@ static enum code find_unused(struct signer_keys *k, struct derivation d,
 	return E_OK;
 }
 
-/* Frees key, which is the private half of is. */
-static enum code offer(const struct issuer_key *is, EVP_PKEY *key,
+enum code keys_offer(const struct issuer_key *is, EVP_PKEY *key,
     struct span text, struct ca_issuer_keys *out, struct err *e)
 {
 	struct buf proof = {0};
@@ -536,7 +552,7 @@ static enum code offer_derived(struct signer_keys *k, struct derivation d,
 
 		d.number = numbers[i];
 		if ((rc = key_make(&key, key_at(k, &d), &d, 0, e)) == E_OK)
-			rc = offer(key_at(k, &d), key, text, out, e);
+			rc = keys_offer(key_at(k, &d), key, text, out, e);
 	}
 	return rc;
 }
@@ -552,7 +568,7 @@ static enum code offer_stored(struct rsa_store *s, uint32_t kind,
 		EVP_PKEY *key = NULL;
 
 		if ((rc = rsa_store_unseal(&key, s, unused[i], e)) == E_OK)
-			rc = offer(unused[i], key, text, out, e);
+			rc = keys_offer(unused[i], key, text, out, e);
 	}
 	return rc;
 }

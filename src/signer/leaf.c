@@ -3,6 +3,7 @@
  * byte, like one of the kinds that are signed for. */
 #include <string.h>
 
+#include "ca/apply/shared.h"
 #include "signer/internal.h"
 
 #define LEAF_ENCODER 1
@@ -24,7 +25,9 @@ static enum code check_issuer(
     const struct leaf_issuer *from, uint64_t now_s, struct err *e)
 {
 	const struct ca_issuer *is = from->issuer;
-	const struct ca_node *own = ca_view_node(from->trust, is->node);
+	const struct ca_node *own = ca_is_shared(is)
+					? from->holder
+					: ca_view_node(from->trust, is->node);
 	uint64_t ttl_s = from->trust->policy.ttl_default_s;
 
 	if (is->state != CA_ISSUER_ACTIVE)
@@ -37,7 +40,7 @@ static enum code check_issuer(
 	if (now_s < is->not_before_s)
 		return err_set(e, E_CONFLICT,
 		    "the issuer is not valid yet; check this machine's clock");
-	if (now_s + ttl_s > is->not_after_s)
+	if (now_s + ttl_s > ca_issuer_end_s(from->trust, is))
 		return err_set(e, E_CONFLICT,
 		    "this issuer expires within one certificate lifetime (%llu "
 		    "s); run quorate issuer rotate",
@@ -51,6 +54,8 @@ static enum code check_names(
 	struct ca_result r = {0};
 
 	ca_names_check(from->trust, from->issuer->node, i, &r);
+	if (r.outcome == CA_OK)
+		(void)ca_issuer_fits(from->trust, from->issuer, i, &r);
 	return r.outcome == CA_OK
 		   ? E_OK
 		   : err_set(e, r.code == E_UNAVAILABLE ? r.code : E_DENIED,
@@ -68,7 +73,8 @@ static void set_validity(
 {
 	uint64_t ttl_s = ca_life_s(from->trust, i, i->ttl_s);
 
-	i->not_after_s = smaller(now_s + ttl_s, from->issuer->not_after_s);
+	i->not_after_s =
+	    smaller(now_s + ttl_s, ca_issuer_end_s(from->trust, from->issuer));
 	i->not_before_s = now_s - ca_backdate_s(ttl_s);
 	if (i->not_before_s < from->issuer->not_before_s)
 		i->not_before_s = from->issuer->not_before_s;

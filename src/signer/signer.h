@@ -94,6 +94,17 @@ enum code signer_next_keys(struct signer *s, uint32_t key_kind,
     struct ca_issuer_keys *out, uint8_t sig[CA_HEAD_SIG_LEN],
     struct err *e) MUST_CHECK;
 
+/* Make the key of the shared issuer s->issuer ready to sign, until the signer
+ * ends: from that share, or from its own seed if s->from is 0.  Synchronous.
+ * E_NOTFOUND: another signer made it; E_DENIED: the share does not have it. */
+enum code signer_open_share(
+    struct signer *s, const struct ca_share *share, struct err *e) MUST_CHECK;
+/* Complete a share of which issuer and to are set.  Synchronous.  E_DENIED:
+ * ca_share_may_go_to; E_NOTFOUND: that key is not open; E_UNAVAILABLE:
+ * signer_until_ms has come, so it may not know of a removal. */
+enum code signer_seal_share(
+    struct signer *s, struct ca_share *share, struct err *e) MUST_CHECK;
+
 /* Ask for a leaf.  The signer reads serial (top bits 01), issuer, profile, uri,
  * dns, ip, common_name, spki, via, cluster, requester, ttl_s and what is a
  * door's, and nothing else; i is the caller's again on return.  A node's

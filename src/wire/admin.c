@@ -225,7 +225,14 @@ static void add_issuer_fields(
 	if (w == NULL)
 		return;
 	field_bytes(f, &w->cert, &p->u.add_issuer.cert, CERT_MAX, "issuer");
-	field_u64(f, &w->node, &p->u.add_issuer.node);
+	if (f->reading ? !w->shared : p->u.add_issuer.node != CA_NODE_SHARED)
+		field_u64(f, &w->node, &p->u.add_issuer.node);
+	else if (!f->reading)
+		w->shared = true;
+	else if (w->node != 0)
+		field_fault(f, "a shared issuer of one node");
+	else
+		p->u.add_issuer.node = CA_NODE_SHARED;
 }
 
 static void retire_issuer_fields(

@@ -131,6 +131,20 @@ static void responder_fields(
 	    f, &w->signature, &p->signature, CA_ANY_SIG_MAX, "signature");
 }
 
+static void share_fields(
+    struct fields *f, Quorate__Share **at, struct ca_share *p)
+{
+	Quorate__Share *w = field_part(f, at, &quorate__share__descriptor);
+
+	if (w == NULL)
+		return;
+	field_exact(f, &w->issuer, p->issuer, CA_KEY_ID_LEN, "issuer");
+	field_u64(f, &w->from, &p->from);
+	field_u64(f, &w->to, &p->to);
+	field_exact(f, &w->sealed, p->sealed, CA_SEALED_LEN, "sealed key");
+	field_exact(f, &w->sig, p->sig, CA_HEAD_SIG_LEN, "signature");
+}
+
 static void member_fields(
     struct fields *f, Quorate__SetMember **at, struct ca_set_member *p)
 {
@@ -397,6 +411,7 @@ static void entry_fields(
 	case CA_RESPONDER:
 		responder_fields(f, &w->responder, &p->u.responder);
 		break;
+	case CA_SHARE: share_fields(f, &w->share, &p->u.share); break;
 	case CA_WITHDRAW:
 		withdraw_fields(f, &w->withdraw, &p->u.withdraw);
 		break;

@@ -9,6 +9,7 @@
  * take effect or none. */
 #include <string.h>
 
+#include "ca/apply/shared.h"
 #include "ca/apply/upstream.h"
 #include "ca/apply/import.h"
 #include "ca/internal.h"
@@ -345,7 +346,7 @@ static enum code set_node(struct ca *ca, const struct ca_view *v,
 		    (unsigned long long)n->id);
 	if (n->removed)
 		return remove_node(ca, v, had, out, e);
-	if (!node_check(n, out))
+	if (!node_check(n, out) || !shared_check_node(v, had, n, out))
 		return E_OK;
 	if (had == NULL && n->id <= ca->meta.last_node_id)
 		return refuse(out, CA_NODE_ID_USED,
@@ -407,6 +408,18 @@ static enum code retire_other_kinds(struct ca *ca, const struct ca_view *v,
 	return rc;
 }
 
+static enum code add_shared(struct ca *ca, const struct ca_view *v,
+    const struct ca_admin *c, const struct ca_cert_facts *f,
+    struct ca_result *out, struct err *e)
+{
+	const struct ca_node all = {
+	    .id = CA_NODE_SHARED, .cluster = span_str(CA_SHARED_NAME)};
+
+	return ca_view_issuer(v, f->key_id) != NULL
+		   ? roots_certify_again(ca, v, c, f, out, e)
+		   : enter_issuer(ca, c->u.add_issuer.cert, f, &all, e);
+}
+
 static enum code add_issuer(struct ca *ca, const struct ca_view *v,
     const struct ca_admin *c, struct ca_result *out, struct err *e)
 {
@@ -418,6 +431,8 @@ static enum code add_issuer(struct ca *ca, const struct ca_view *v,
 
 	if (!ca->crypto.issuer(ca->crypto.ctx, cert, v->root_cert, &f, &why))
 		return refuse(out, CA_BAD_SIGNATURE, "%.180s", why.text);
+	if (c->u.add_issuer.node == CA_NODE_SHARED && v->level >= CA_LEVEL_1_1)
+		return add_shared(ca, v, c, &f, out, e);
 	if (n == NULL || n->removed)
 		return refuse(out, CA_NOT_FOUND, "there is no node %llu",
 		    (unsigned long long)c->u.add_issuer.node);

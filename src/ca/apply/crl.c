@@ -240,6 +240,57 @@ enum code ca_crl_rows(const struct ca *ca, const uint8_t issuer[CA_KEY_ID_LEN],
 	return E_OK;
 }
 
+/* ---- Room ---- */
+
+/* Counts rows of REVOKED down to none. */
+struct room {
+	const uint8_t *issuer;
+	size_t left;
+};
+
+static enum code take_room(
+    void *arg, enum ca_table t, struct span key, struct span val, struct err *e)
+{
+	struct room *r = arg;
+
+	(void)t;
+	(void)val;
+	(void)e;
+	if (key.len < CA_KEY_ID_LEN ||
+	    memcmp(key.p, r->issuer, CA_KEY_ID_LEN) != 0)
+		return E_NOTFOUND;
+	return --r->left == 0 ? E_NOTFOUND : E_OK;
+}
+
+/* A client that asks and revokes without end would fill what Istio can be given
+ * of CRLs, and operators could revoke nothing there: half of it is theirs.  A
+ * shared issuer's CRL is not among those, and has its own half. */
+enum code crl_check_room(struct ca *ca, const struct record_row *row,
+    struct ca_result *out, struct err *e)
+{
+	struct room r = {
+	    .left =
+		(row->long_lived ? CA_CRL_ROWS_MAX : CA_CRL_ENTRIES_MAX) / 2};
+	const struct ca_view *v;
+	enum code rc = view_current(ca, &v, e);
+
+	for (size_t i = 0; rc == E_OK && r.left > 0 && i < v->issuers_n; i++) {
+		struct span key_id =
+		    span_of(v->issuers[i].key_id, CA_KEY_ID_LEN);
+
+		r.issuer = key_id.p;
+		if (row->long_lived ? span_eq(key_id, row->issuer)
+				    : !ca_is_shared(&v->issuers[i]))
+			rc = each_row(
+			    ca->db, CA_T_REVOKED, key_id, take_room, &r, e);
+	}
+	if (rc != E_OK || r.left > 0)
+		return rc;
+	return refuse(out, CA_QUOTA,
+	    "the remaining CRL capacity is reserved for operators; ask an "
+	    "operator to run quorate revoke SERIAL");
+}
+
 /* ---- Freeze ---- */
 
 bool ca_crl_goes_on(const struct ca_issuer *is, uint64_t now_s)
@@ -253,7 +304,9 @@ bool ca_crl_counts(
 {
 	const struct ca_issuer *is = ca_view_issuer(v, c->issuer);
 
-	return c->number != 0 && is != NULL && now_s < is->not_after_s + 86400;
+	return c->number != 0 && is != NULL && !ca_is_shared(is) &&
+	       now_s < is->not_after_s + 86400 &&
+	       !(ca_is_former(is) && c->next_s < now_s);
 }
 
 uint64_t ca_crl_next_ms(const struct ca_crl *c)

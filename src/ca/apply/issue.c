@@ -12,8 +12,10 @@
 
 #include "base/network.h"
 #include "ca/apply/offline.h"
+#include "ca/apply/shared.h"
 #include "ca/internal.h"
 #include "ca/model/holders.h"
+#include "ca/state/long_lived.h"
 
 struct issuing {
 	struct ca *ca;
@@ -112,7 +114,7 @@ static bool check_issuer(struct issuing *s)
 		return forbid(s->out, CA_ISSUER_NOT_ACTIVE,
 		    "node %llu was removed by an operator",
 		    (unsigned long long)s->proposer);
-	if (n == NULL || is->node != s->proposer)
+	if (n == NULL || (is->node != s->proposer && !ca_is_shared(is)))
 		return forbid(s->out, CA_NOT_ALLOWED,
 		    "node %llu may not use this issuer",
 		    (unsigned long long)s->proposer);
@@ -120,6 +122,10 @@ static bool check_issuer(struct issuing *s)
 		return forbid(s->out, CA_ISSUER_NOT_ACTIVE,
 		    "issuer \"%.*s\" is retired or revoked", (int)is->name.len,
 		    (const char *)is->name.p);
+	if (!ca_issuer_fits(s->v, is, s->i, s->out) ||
+	    (ca_is_shared(is) &&
+		!shared_check_holder(s->v, is, s->proposer, s->out)))
+		return false;
 	from_ms = ca_issuer_from_ms(s->v, is);
 	if (s->now_ms < from_ms)
 		return forbid(s->out, CA_ISSUER_NOT_ACTIVE,
@@ -141,12 +147,15 @@ uint64_t ca_life_s(
 	const struct ca_profile *p = ca_view_profile(v, i->profile_name);
 	uint64_t life_s = asked_s;
 
+	if (life_s == 0 && p != NULL)
+		life_s = p->ttl_default_s;
 	if (life_s == 0)
-		life_s = p != NULL && p->ttl_default_s != 0
-			     ? p->ttl_default_s
-			     : v->policy.ttl_default_s;
+		life_s = ca_profile_is_long(p) ? CA_LONG_LIFE_DEFAULT_S
+					       : v->policy.ttl_default_s;
 	if (p != NULL)
 		life_s = at_most(life_s, p->ttl_max_s);
+	if (ca_profile_is_long(p) && i->profile == CA_PROFILE_DOOR)
+		return life_s;
 	if (i->usages == CA_USAGE_CA)
 		life_s = at_most(life_s, v->policy.delegated_ttl_s);
 	if (serving_is(v, i))
@@ -540,11 +549,13 @@ enum code quota_count(struct ca *ca, uint64_t now_ms,
 }
 
 /* Is one left of this hour's?  take: then it is gone.  Each issuer has a count
- * of its own: its node can invent callers, and spends nobody else's. */
+ * of its own, a shared one for each node: a node can invent callers, and spends
+ * nobody else's. */
 static enum code quota(const struct issuing *s, bool take, char scope,
     struct span who, uint64_t limit, struct err *e)
 {
-	uint8_t sum[SHA256_LEN];
+	const struct ca_issuer *is = ca_view_issuer(s->v, s->i->issuer);
+	uint8_t sum[SHA256_LEN], node[8];
 	struct sha256 h;
 	uint64_t used;
 	enum code rc;
@@ -554,6 +565,8 @@ static enum code quota(const struct issuing *s, bool take, char scope,
 	sha256_init(&h);
 	sha256_add(&h, &scope, 1);
 	sha256_add(&h, s->i->issuer, CA_KEY_ID_LEN);
+	if (is != NULL && ca_is_shared(is))
+		hash_field(&h, number_key(node, s->proposer));
 	sha256_add(&h, who.p, who.len);
 	sha256_end(&h, sum);
 	rc = quota_count(s->ca, s->now_ms, sum, take ? 1 : 0, &used, e);
@@ -697,5 +710,6 @@ enum code apply_issue(struct ca *ca, const struct ca_entry *en, struct span raw,
 	row->pod = s.pod;
 	if (s.i->has_parent)
 		row->parent = span_of(s.i->parent, CA_SERIAL_LEN);
-	return E_OK;
+	row->long_lived = ca_is_shared(s.issuer);
+	return row->long_lived ? long_lived_count(ca, e) : E_OK;
 }

@@ -58,7 +58,7 @@ static bool check_window(
 static bool check_kind(const struct ca_view *v, const struct ca_issue *i,
     const struct ca_issuer *is, struct ca_result *out)
 {
-	if (is == NULL || ca_is_delegated(is))
+	if (is == NULL || ca_is_delegated(is) || ca_is_shared(is))
 		return forbid(
 		    out, CA_ISSUER_NOT_ACTIVE, "the issuer is not registered");
 	if (i->profile == CA_PROFILE_DOOR ||

@@ -9,6 +9,7 @@
 
 #include "base/network.h"
 #include "base/url.h"
+#include "ca/apply/shared.h"
 #include "ca/internal.h"
 #include "ca/model/words.h"
 
@@ -268,11 +269,14 @@ static bool check_life(
 		return forbid(out, CA_BAD_FORMAT,
 		    "the profile's default lifetime exceeds its maximum "
 		    "lifetime");
+	if (ca_profile_is_long(p) && v->level >= CA_LEVEL_1_1)
+		return true; /* shared_check_profile decides */
 	if (p->ttl_max_s > v->policy.ttl_max_s ||
 	    p->ttl_default_s > v->policy.ttl_max_s)
 		return forbid(out, CA_CONFLICT,
 		    "the policy limits certificate lifetimes to %llu s; raise "
-		    "the limit with quorate policy set --ttl-max (up to 6d)",
+		    "the limit with quorate policy set --ttl-max (up to 6d). A "
+		    "profile's --ttl-max above 6d needs quorate issuer share",
 		    (unsigned long long)v->policy.ttl_max_s);
 	return true;
 }
@@ -366,9 +370,11 @@ enum code profile_set(struct ca *ca, const struct ca_view *v,
 	const struct ca_profile *p = &c->u.set_profile;
 
 	if (!p->removed)
-		return check(v, p, out) ? view_put(ca, CA_T_PROFILE, p->name,
-					      row_profile, p, e)
-					: E_OK;
+		return check(v, p, out) && shared_check_profile(v, p,
+					       ca->meta.time_ms / 1000, out)
+			   ? view_put(
+				 ca, CA_T_PROFILE, p->name, row_profile, p, e)
+			   : E_OK;
 	if (ca_view_profile(v, p->name) == NULL)
 		return refuse(out, CA_NOT_FOUND, "there is no such profile");
 	view_changed(ca);

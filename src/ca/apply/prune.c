@@ -8,7 +8,8 @@
  *
  * Their leaves stay, so that the tree is whole and whatever was kept can be
  * proved: a row has a run of them, under the index of the last.  What operators
- * ordered, and so whatever trust follows from, stays as it is. */
+ * ordered, and so whatever trust follows from, stays as it is.  So do
+ * long-lived certificates, which could outlive any retention period. */
 #include <string.h>
 
 #include "ca/internal.h"
@@ -103,7 +104,7 @@ static enum code next_of_them(const struct ca *ca, uint64_t after, uint64_t *at,
 		if (rc != E_OK || *is_run)
 			return rc;
 		rc = row_record_read(val, *at, &row, e);
-	} while (rc == E_OK && row.listed != 0);
+	} while (rc == E_OK && record_stays(&row));
 	return rc;
 }
 
@@ -144,7 +145,7 @@ static enum code gather(const struct ca *ca, struct run *r, struct err *e)
 		if (!row_is_run(val) &&
 		    (rc = row_record_read(val, at, &row, e)) != E_OK)
 			return rc;
-		if (row_is_run(val) || row.listed != 0) {
+		if (row_is_run(val) || record_stays(&row)) {
 			r->upto = r->n == 0 ? at : r->upto;
 			return E_OK;
 		}

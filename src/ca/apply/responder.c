@@ -28,7 +28,8 @@ const struct ca_responder *ca_responder_of(
 	return NULL;
 }
 
-/* So long after the last leaf that there can be now. */
+/* So long after the last leaf that there can be now.  A shared issuer's leaves
+ * live longer, but any node renews its certificate by that issuer. */
 static uint64_t after_leaves_s(const struct ca_view *v,
     const struct ca_issuer *by, uint64_t now_s, uint64_t spare_s)
 {
@@ -65,7 +66,8 @@ static bool is_wanted(const struct ca_view *v, uint64_t node,
 	       has_issuer(v, node, now_s) &&
 	       (by == NULL ||
 		   (ca_crl_goes_on(by, now_s) &&
-		       ca_node_has_doors(ca_view_node(v, by->node)) &&
+		       (ca_is_shared(by) ||
+			   ca_node_has_doors(ca_view_node(v, by->node))) &&
 		       !ca_issuer_passed_over(v, by)));
 }
 

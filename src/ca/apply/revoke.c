@@ -13,6 +13,7 @@
 #include "ca/internal.h"
 #include "ca/model/holders.h"
 #include "ca/model/words.h"
+#include "ca/state/long_lived.h"
 
 /* ---- One leaf ---- */
 
@@ -425,7 +426,9 @@ static enum code revoke_serial(struct revoking *r, const struct ca_revoke *c,
 {
 	struct record_row row;
 	uint64_t from;
-	bool device;
+	uint8_t
+	    device[1 + CA_SERIAL_LEN]; /* a row lasts until the next write */
+	bool is_device;
 	enum code rc = record_row_by_serial(
 	    r->ca, span_of(c->serial, CA_SERIAL_LEN), &row, e);
 
@@ -436,7 +439,9 @@ static enum code revoke_serial(struct revoking *r, const struct ca_revoke *c,
 		return rc;
 	r->renewals = true;
 	r->by_pod = row.pod.len != 0;
-	device = r->by_pod && row.pod.p[0] == 0;
+	is_device = row.pod.len == sizeof(device) && row.pod.p[0] == 0;
+	if (is_device)
+		memcpy(device, row.pod.p, sizeof(device));
 	sha256_of(
 	    r->hash, r->by_pod ? holders_read(row.pod).pod : row.identity);
 	rc = revoke_record(r, &row, e);
@@ -444,9 +449,11 @@ static enum code revoke_serial(struct revoking *r, const struct ca_revoke *c,
 	if (rc != E_OK || r->before != 0)
 		return rc;
 	r->from = row.record.index + 1;
-	if (device) { /* any of its certificates would renew it */
+	if (is_device) { /* any of its certificates would renew it */
 		r->renewals = false;
-		if ((rc = oldest_alive(r->ca, 0, 0, &r->from, e)) != E_OK)
+		if ((rc = oldest_alive(r->ca, 0, 0, &r->from, e)) != E_OK ||
+		    (rc = long_lived_reach_back(r->ca,
+			 span_of(device, sizeof(device)), &r->from, e)) != E_OK)
 			return rc;
 	}
 	if ((rc = walk_begun(r, &from, e)) == E_OK && from < r->from)
@@ -459,9 +466,10 @@ static enum code first_of_named(
 {
 	enum code rc = oldest_alive(r->ca, 0, 0, &r->from, e);
 
-	return rc == E_OK && !r->by_pod
-		   ? serving_reach_back(r->ca, c->what, &r->from, e)
-		   : rc;
+	if (rc != E_OK)
+		return rc;
+	return r->by_pod ? long_lived_reach_back(r->ca, c->what, &r->from, e)
+			 : serving_reach_back(r->ca, c->what, &r->from, e);
 }
 
 /* Nothing is issued since the block: a walk need not go back, and once it is

@@ -5,6 +5,7 @@
 
 #include "base/list.h"
 #include "ca/internal.h"
+#include "ca/state/long_lived.h"
 
 /* So many records an entry may have all nodes look at. */
 #define LOOKED_MAX 200000
@@ -120,7 +121,9 @@ struct selecting {
 	const struct ca *ca;
 	const struct ca_select *select;
 	struct ca_entry *entry;              /* scratch, for what no row has */
-	uint64_t now_s, looked, room, fresh; /* not revoked before */
+	uint64_t now_s, looked;
+	/* For those not revoked before: [1] on shared issuers' CRLs. */
+	uint64_t room[2], fresh[2];
 	bool has_late; /* a record may be newer than its certificate */
 	/* Indexes of all that were taken, in order; and of those that live. */
 	uint64_t *taken, *alive;
@@ -159,7 +162,7 @@ static enum code renews_taken(const struct selecting *g,
 	rc = ca_record_by_serial(g->ca, row->parent.p, &parent, e);
 	*is = rc == E_OK && bsearch(&parent.index, g->taken, g->taken_n,
 				sizeof(*g->taken), by_index) != NULL;
-	return rc;
+	return rc == E_NOTFOUND && row->long_lived ? E_OK : rc; /* pruned */
 }
 
 static enum code selects_row(const struct selecting *g,
@@ -216,10 +219,11 @@ static enum code take_record(
 	rc = ca_revoked_get(g->ca, row->issuer.p, row->serial.p, &had, e);
 	if (rc != E_OK && rc != E_NOTFOUND)
 		return rc;
-	if (rc == E_NOTFOUND && g->fresh++ == g->room)
+	if (rc == E_NOTFOUND &&
+	    g->fresh[row->long_lived]++ == g->room[row->long_lived])
 		return err_set(e, E_CONFLICT,
 		    "the CRLs have room for only %llu more certificates",
-		    (unsigned long long)g->room);
+		    (unsigned long long)g->room[row->long_lived]);
 	return add_index(
 	    &g->alive, &g->alive_n, &g->alive_cap, row->record.index, e);
 }
@@ -251,6 +255,45 @@ static enum code take_serving(
 	return rc == E_NOTFOUND ? E_OK : rc;
 }
 
+/* So can long-lived ones. */
+static enum code take_long_lived(
+    struct selecting *g, uint64_t before, struct err *e)
+{
+	struct record_row row;
+	enum code rc =
+	    long_lived_first(g->ca, SPAN_EMPTY, g->select->since_ms, &row, e);
+
+	while (rc == E_OK && row.record.index < before) {
+		if (row.not_after_s >= g->now_s &&
+		    (rc = take_record(g, &row, e)) != E_OK)
+			return rc;
+		rc = long_lived_next(
+		    g->ca, SPAN_EMPTY, row.record.index + 1, &row, e);
+	}
+	if (g->taken_n > 0) /* after istiod's */
+		qsort(g->taken, g->taken_n, sizeof(*g->taken), by_index);
+	if (g->alive_n > 0)
+		qsort(g->alive, g->alive_n, sizeof(*g->alive), by_index);
+	return rc == E_NOTFOUND ? E_OK : rc;
+}
+
+/* As many at once as for the mesh, if the fullest such CRL can take them. */
+static uint64_t shared_room(const struct ca_view *v, uint64_t now_s)
+{
+	uint64_t room = CA_CRL_ENTRIES_MAX;
+
+	for (size_t i = 0; i < v->crls_n; i++) {
+		const struct ca_issuer *is =
+		    ca_view_issuer(v, v->crls[i].issuer);
+		uint64_t left = CA_CRL_ROWS_MAX - v->crls[i].frozen_entries;
+
+		if (is != NULL && ca_is_shared(is) &&
+		    ca_crl_goes_on(is, now_s) && left < room)
+			room = left;
+	}
+	return room;
+}
+
 /* What Istio's ConfigMap has of every CRL, it has room for that much more. */
 static enum code read_view(struct selecting *g, struct err *e)
 {
@@ -264,7 +307,8 @@ static enum code read_view(struct selecting *g, struct err *e)
 	for (size_t i = 0; i < v->crls_n; i++)
 		if (ca_crl_counts(v, &v->crls[i], ca->meta.time_ms / 1000))
 			n += v->crls[i].frozen_entries;
-	g->room = n < CA_CRL_ENTRIES_MAX ? CA_CRL_ENTRIES_MAX - n : 0;
+	g->room[0] = n < CA_CRL_ENTRIES_MAX ? CA_CRL_ENTRIES_MAX - n : 0;
+	g->room[1] = shared_room(v, g->now_s);
 	g->has_late = offline_was_allowed(&v->policy);
 	ca_view_unref(v);
 	return E_OK;
@@ -299,6 +343,8 @@ enum code ca_select_alive(const struct ca *ca, const struct ca_select *s,
 		rc = oldest_alive(ca, s->since_ms, back_s(ca, s), &from, e);
 	if (rc == E_OK)
 		rc = take_serving(&g, from, e);
+	if (rc == E_OK)
+		rc = take_long_lived(&g, from, e);
 	if (rc == E_OK)
 		rc = each_row(
 		    ca->db, CA_T_RECORD, number_key(at, from), take_row, &g, e);

@@ -9,6 +9,7 @@
 #include "base/sha256.h"
 #include "ca/model/inventory.h"
 #include "ca/model/levels.h"
+#include "ca/model/share.h"
 #include "ca/model/upstream.h"
 
 #define CA_FORMAT_VERSION 6 /* of leaves, and of entries that 1.0 reads */
@@ -257,7 +258,8 @@ enum ca_issuer_state {
 struct ca_issuer {
 	uint8_t key_id[CA_KEY_ID_LEN];
 	uint64_t node;    /* raft id of the node whose signer holds the key;
-			     0: an istiod does (ca_is_delegated) */
+			     0: an istiod does (ca_is_delegated);
+			     CA_NODE_SHARED: all do (ca_is_shared) */
 	struct span name; /* = cluster name; CLUSTER.istiod if delegated */
 	struct span cert; /* DER, signed by the root */
 	struct span spki;
@@ -340,7 +342,8 @@ struct ca_profile {
 	size_t identities_n;
 	uint32_t keys;                     /* 0: ECDSA and RSA */
 	uint32_t usages;                   /* 0: server and client */
-	uint64_t ttl_default_s, ttl_max_s; /* 0: policy's, which bounds both */
+	uint64_t ttl_default_s, ttl_max_s; /* 0: policy's, which bounds both
+					      unless ca_profile_is_long */
 	struct ca_status_urls status;
 	bool removed; /* a command's: the state has none that is */
 };
@@ -735,6 +738,7 @@ enum ca_kind { /* numbers are the proto's field numbers */
 	CA_ACME = 12,
 	CA_RESPONDER = 13,
 	CA_IMPORT = 27,
+	CA_SHARE = 25, /* level 7 */
 };
 
 struct ca_entry {
@@ -754,6 +758,7 @@ struct ca_entry {
 		struct ca_withdraw withdraw;
 		struct ca_acme acme;
 		struct ca_responder responder;
+		struct ca_share share;
 		struct span import; /* a batch: ca/model/inventory.h */
 	} u;
 	/* Level 7, with CA_ADMIN: the proposer got it then, without a quorum.

@@ -52,7 +52,8 @@ enum ca_table_class {
 	X(IMPORT, 41, DERIVED, "raft index of an imported batch -> nothing")   \
 	X(IMPORTED, 42, DERIVED, "tag, hash, position -> finds an item")       \
 	X(LATE, 30, SMALL, "u8 + 33 bytes -> what covers late certificates")   \
-	X(UPSTREAM_CRL, 31, SMALL, "id of a corporate CA -> its newest CRL")
+	X(UPSTREAM_CRL, 31, SMALL, "id of a corporate CA -> its newest CRL")   \
+	X(SHARE, 35, SMALL, "issuer key id + to BE + from BE -> its sealed key")
 
 enum ca_table {
 #define X(sym, n, cls, what) CA_T_##sym = n,

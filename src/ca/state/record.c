@@ -4,6 +4,7 @@
 #include "ca/internal.h"
 #include "ca/model/holders.h"
 #include "ca/state/imported.h"
+#include "ca/state/long_lived.h"
 
 struct span index_key(
     uint8_t key[INDEX_KEY_LEN], const uint8_t *of, uint64_t index)
@@ -13,15 +14,13 @@ struct span index_key(
 	return span_of(key, INDEX_KEY_LEN);
 }
 
-enum code index_next(const struct ca *ca, enum ca_table t, const uint8_t *of,
-    uint64_t from, struct record_row *row, struct err *e)
+static enum code index_seek(const struct ca *ca, enum ca_table t,
+    const uint8_t *of, uint64_t from, struct record_row *row, struct err *e)
 {
 	uint8_t at[INDEX_KEY_LEN];
 	struct span key, val;
 	enum code rc;
 
-	if (from <= ca->pruned)
-		from = ca->pruned + 1;
 	rc = ca->db.ops->seek(
 	    ca->db.ctx, t, index_key(at, of, from), false, &key, &val, e);
 	if (rc == E_OK && key.len != INDEX_KEY_LEN)
@@ -31,6 +30,32 @@ enum code index_next(const struct ca *ca, enum ca_table t, const uint8_t *of,
 	return rc == E_OK
 		   ? record_row_get(ca, get_u64be(key.p + INDEX_OF_LEN), row, e)
 		   : rc;
+}
+
+/* What is pruned may still be on this disk, and must not be found. */
+enum code index_next(const struct ca *ca, enum ca_table t, const uint8_t *of,
+    uint64_t from, struct record_row *row, struct err *e)
+{
+	uint64_t kept;
+	enum code rc;
+
+	while ((rc = index_seek(ca, t, of, from, row, e)) == E_OK &&
+	       row->record.index <= ca->pruned && !row->long_lived) {
+		if ((rc = meta_number(ca, META_LONG_LIVED, &kept, e)) != E_OK)
+			return rc;
+		from = (kept == 0 ? ca->pruned : row->record.index) + 1;
+	}
+	return rc;
+}
+
+static enum code index_long_lived(const struct record_row *row, struct span pod,
+    ca_row_fn *put, void *arg, struct err *e)
+{
+	uint8_t key[INDEX_KEY_LEN], name[SHA256_LEN];
+
+	long_lived_name(name, pod);
+	return put(arg, CA_T_POD, index_key(key, name, row->record.index),
+	    SPAN_EMPTY, e);
 }
 
 static enum code index_put(ca_row_fn *put, void *arg, enum ca_table t,
@@ -88,6 +113,11 @@ enum code derived_rows(
 	if (rc == E_OK)
 		rc =
 		    index_put(put, arg, CA_T_IDENTITY, row->identity, index, e);
+	if (rc == E_OK && row->long_lived)
+		rc = index_long_lived(row, SPAN_EMPTY, put, arg, e);
+	if (rc == E_OK && row->long_lived && row->pod.len != 0)
+		rc = index_long_lived(
+		    row, holders_read(row->pod).pod, put, arg, e);
 	return rc == E_OK ? index_holders(row, put, arg, e) : rc;
 }
 
@@ -171,8 +201,16 @@ static enum code next_issued(
 	struct record_row row = {0};
 	enum code rc;
 
-	if (after < ca->pruned)
+	if (after < ca->pruned) {
+		rc = long_lived_next(ca, SPAN_EMPTY, after + 1, &row, e);
+		if (rc != E_OK && rc != E_NOTFOUND)
+			return rc;
+		if (rc == E_OK && row.record.index <= ca->pruned) {
+			*out = row.record;
+			return E_OK;
+		}
 		after = ca->pruned;
+	}
 	while ((rc = record_row_seek(ca, after, true, &row, e)) == E_OK &&
 	       row.serial.len == 0)
 		after = row.record.index;

@@ -7,6 +7,7 @@
  * decode is corrupt: nothing but this file wrote it. */
 #include <string.h>
 
+#include "ca/apply/shared.h"
 #include "ca/internal.h"
 
 struct row {
@@ -418,6 +419,18 @@ void row_responder(struct row *r, void *row)
 	text(r, &p->signature);
 }
 
+void row_share(struct row *r, void *row)
+{
+	struct ca_share *s = row;
+
+	r->kind = "share";
+	bytes(r, s->issuer, sizeof(s->issuer));
+	u64(r, &s->from);
+	u64(r, &s->to);
+	bytes(r, s->sealed, sizeof(s->sealed));
+	bytes(r, s->sig, sizeof(s->sig));
+}
+
 void row_meta(struct row *r, void *row)
 {
 	struct ca_meta *m = row;
@@ -494,6 +507,19 @@ static void part(struct row *r, struct span raw, struct span *v)
 		*v = span_of(r->in.p + (r->in.left - back), len);
 }
 
+/* Level 7: the top bit says that a shared issuer signed it. */
+static void expiry(struct row *r, struct record_row *w)
+{
+	const uint64_t is_long = 1ULL << 63;
+	uint64_t n = w->not_after_s | (w->long_lived ? is_long : 0);
+
+	u64(r, &n);
+	if (r->out != NULL)
+		return;
+	w->not_after_s = n & ~is_long;
+	w->long_lived = (n & is_long) != 0;
+}
+
 /* A renewal has pod and token from its parent. */
 static void issued(struct row *r, struct record_row *w)
 {
@@ -508,7 +534,7 @@ static void issued(struct row *r, struct record_row *w)
 		u64(r, &w->token_ms);
 	else if (r->out == NULL)
 		w->token_ms = w->record.time_ms;
-	u64(r, &w->not_after_s);
+	expiry(r, w);
 }
 
 void row_record(struct row *r, void *row)

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/list.h"
+#include "ca/apply/shared.h"
 #include "ca/internal.h"
 
 /* The view with its memory: copied rows, which the spans point into. */
@@ -50,6 +51,7 @@ void ca_view_unref(struct ca_view *v)
 	free(v->bundles);
 	free(v->profiles);
 	free(v->responders);
+	free(v->shares);
 	free(v->upstream_crls);
 	free(b);
 }
@@ -157,6 +159,7 @@ static enum code fill(const struct ca *ca, struct view_box *b, struct err *e)
 	    LOADER(CA_T_BUNDLE, bundles, row_bundle),
 	    LOADER(CA_T_PROFILE, profiles, row_profile),
 	    LOADER(CA_T_RESPONDER, responders, row_responder),
+	    LOADER(CA_T_SHARE, shares, row_share),
 	    LOADER(CA_T_UPSTREAM_CRL, upstream_crls, row_upstream_crl),
 	};
 	uint8_t chain[META_CHAIN_LEN];
@@ -249,12 +252,14 @@ static bool issuer_lives(const struct ca_view *v, const struct ca_issuer *is)
 {
 	const struct ca_node *n = ca_view_node(v, is->node);
 
-	return ca_is_delegated(is) || (n != NULL && !n->removed);
+	return ca_is_delegated(is) || ca_is_shared(is) ||
+	       (n != NULL && !n->removed);
 }
 
 bool ca_issuer_passed_over(const struct ca_view *v, const struct ca_issuer *is)
 {
-	if (is->state == CA_ISSUER_ACTIVE || ca_is_delegated(is))
+	if (is->state == CA_ISSUER_ACTIVE || ca_is_delegated(is) ||
+	    ca_is_shared(is))
 		return false;
 	for (size_t i = 0; i < v->issuers_n; i++) {
 		const struct ca_issuer *by = &v->issuers[i];
@@ -293,8 +298,9 @@ uint64_t ca_issuer_from_ms(const struct ca_view *v, const struct ca_issuer *is)
 {
 	uint64_t begins_ms = (is->not_before_s + CA_BACKDATE_S) * 1000;
 
-	/* The first issuer has nobody to wait for. */
-	if (begins_ms <= is->added_ms && is->added_ms == v->genesis_ms)
+	/* The first issuer has nobody to wait for, nor has a shared one. */
+	if (ca_is_shared(is) ||
+	    (begins_ms <= is->added_ms && is->added_ms == v->genesis_ms))
 		return is->added_ms;
 	return (begins_ms > is->added_ms ? begins_ms : is->added_ms) +
 	       v->policy.issuer_settle_ms;

@@ -123,6 +123,7 @@ enum code tlog_read(
 	t->last.act = r.listed == CA_T_ACT;
 	t->last.pruned = l.pruned ? l.n : 0;
 	t->acts += t->last.act || r.listed == CA_T_IMPORT;
+	t->long_lived += r.long_lived;
 	if (l.pruned)
 		t->last_run = index;
 	for (size_t i = 0; i < l.n; i++)

@@ -53,7 +53,7 @@ struct tlog_reader {
 	uint8_t tops[64][SHA256_LEN]; /* of complete subtrees, largest first */
 	size_t tops_n;
 	uint64_t last_run; /* the last index of which only the leaf came */
-	uint64_t acts;
+	uint64_t acts, long_lived; /* records that are never pruned */
 	/* What the last row is; borrows from it. */
 	struct {
 		struct ca_record record;

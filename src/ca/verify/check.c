@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/siphash.h"
+#include "ca/apply/shared.h"
 #include "ca/internal.h"
 
 #define RANGES 32 /* of records */
@@ -218,6 +219,7 @@ static const struct {
     {CA_T_ACME_KEY, SHA256_LEN},
     {CA_T_ACME_ORDER, CA_ACME_ID_LEN},
     {CA_T_RESPONDER, RESPONDER_KEY_LEN},
+    {CA_T_SHARE, SHARE_KEY_LEN},
     {CA_T_LATE, LATE_KEY_LEN},
     {CA_T_IMPORT_DUE, SHA256_LEN},
     {CA_T_UPSTREAM_CRL, SHA256_LEN},
@@ -255,6 +257,7 @@ static enum code read_row(
 	struct ca_acme_account account;
 	struct ca_acme_order order;
 	struct ca_responder responder;
+	struct ca_share share;
 	struct late_row late;
 
 	switch (t) {
@@ -273,6 +276,7 @@ static enum code read_row(
 		return row_read(val, row_acme_account, &account, e);
 	case CA_T_ACME_ORDER: return row_read(val, row_acme_order, &order, e);
 	case CA_T_RESPONDER: return row_read(val, row_responder, &responder, e);
+	case CA_T_SHARE: return row_read(val, row_share, &share, e);
 	case CA_T_BLOCK: return row_read(val, row_block, &block, e);
 	case CA_T_CRL: return read_crl(key, val, e);
 	case CA_T_UPSTREAM_CRL: return read_upstream_crl(key, val, e);

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "ca/internal.h"
+#include "ca/state/long_lived.h"
 #include "ca/state/mem.h"
 
 struct ca_replay {
@@ -245,6 +246,7 @@ static bool is_trust(enum ca_table t, struct span key)
 		return state_counts(t, key) && !span_eq_str(key, META_MARK) &&
 		       !span_eq_str(key, META_PRUNED) &&
 		       !span_eq_str(key, META_MERGED) &&
+		       !span_eq_str(key, META_LONG_LIVED) &&
 		       !span_eq_str(key, META_ACTS);
 	case CA_T_ISSUER:
 	case CA_T_CLUSTER:

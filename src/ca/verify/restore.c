@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "ca/internal.h"
+#include "ca/state/long_lived.h"
 #include "ca/state/mem.h"
 #include "ca/tlog/tlog.h"
 
@@ -135,7 +136,8 @@ enum code state_agrees(struct ca *ca, const struct ca_meta *built, bool started,
 
 	if (rc != E_OK)
 		return rc;
-	if ((rc = runs_agree(ca, last_run, e)) != E_OK)
+	if ((rc = runs_agree(ca, last_run, e)) != E_OK ||
+	    (rc = long_lived_check(ca, e)) != E_OK)
 		return rc;
 	if (started != ca->started)
 		return err_set(e, E_CORRUPT,
@@ -166,6 +168,7 @@ static enum code log_agrees(const struct ca *ca, const struct tlog_reader *log,
 		return err_set(e, E_CORRUPT,
 		    "the records do not match the signed tree head");
 	if ((rc = runs_agree(ca, log->last_run, e)) != E_OK ||
+	    (rc = long_lived_agree(ca, log->long_lived, e)) != E_OK ||
 	    (rc = meta_number(ca, META_ACTS, &acts, e)) != E_OK)
 		return rc;
 	return acts == log->acts

@@ -427,7 +427,9 @@ enum code issuer_keys_get(struct exchange *x, struct err *e)
 	const char *word = exchange_query(x, "key");
 	uint32_t kind =
 	    word == NULL ? CA_KEY_P256 : words_bit(key_words, span_str(word));
-	enum code rc = ops->next_keys(ops->ctx, kind, &keys, sig, e);
+	uint32_t shared =
+	    exchange_query(x, "shared") != NULL ? CA_KEY_SHARED : 0;
+	enum code rc = ops->next_keys(ops->ctx, kind | shared, &keys, sig, e);
 	json_t *o;
 
 	if (rc != E_OK)

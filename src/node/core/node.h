@@ -26,9 +26,11 @@
 #include "node/core/pace.h"
 #include "node/core/peers.h"
 #include "node/core/self.h"
+#include "node/core/shared_key.h"
 #include "node/duties.h"
 #include "node/issuance/crl_signing.h"
 #include "node/issuance/merge.h"
+#include "node/issuance/shares.h"
 #include "node/kube/token_keys.h"
 #include "node/node.h"
 #include "node/observe/outside.h"
@@ -118,6 +120,8 @@ struct node {
 	struct diverged diverged;
 	char alarm_members[200]; /* duties.c; empty: none */
 	struct crls crls;
+	struct shares shares;
+	uint8_t shared_key[CA_KEY_ID_LEN]; /* one that the signer has open */
 	atomic_uint_fast64_t in_touch_ms; /* when there was a leader, last */
 	atomic_uint_fast64_t followed_ms; /* and this node took its entries */
 	struct skips *skips;

@@ -1,6 +1,6 @@
 /* crl_signing.c -- CRLs by the clock: the leader has the content of each
  * issuer's next one fixed in the log, and the issuer's own node has it signed.
- */
+ * Every holder of a shared issuer signs, so that none has to be waited for. */
 #include "node/core/node.h"
 #include "node/core/peers.h"
 #include "node/core/self.h"
@@ -13,6 +13,7 @@
 
 #include "base/clock.h"
 #include "base/log_event.h"
+#include "ca/apply/shared.h"
 
 #define REFRESH_S 3600    /* though nothing was revoked */
 #define UNSIGNED_MS 10000 /* then it is frozen anew */
@@ -27,6 +28,15 @@ static bool node_heard(struct node *n, uint64_t id)
 	return id == n->id ||
 	       (p != NULL && p->heard_ms != 0 &&
 		   clock_mono_ms() - p->heard_ms < NODE_SILENT_MS);
+}
+
+static bool signer_heard(struct node *n, const struct ca_issuer *is)
+{
+	for (size_t i = 0; i < n->view->nodes_n; i++)
+		if (ca_shared_holds(n->view, is, n->view->nodes[i].id) &&
+		    node_heard(n, n->view->nodes[i].id))
+			return true;
+	return node_heard(n, is->node);
 }
 
 /* A node's offline window counts from its last CRL, so a short one needs more.
@@ -44,12 +54,12 @@ static bool due(struct node *n, const struct ca_issuer *is,
 	if (!ca_crl_goes_on(is, now_ms / 1000))
 		return false;
 	if (c == NULL || c->frozen_number == 0)
-		return true;
+		return !ca_is_shared(is) || signer_heard(n, is);
 	if (c->dirty_index > c->frozen_index)
 		return now_ms >= ca_crl_next_ms(c);
 	if (c->number != c->frozen_number)
 		return now_ms >= c->frozen_ms + UNSIGNED_MS &&
-		       node_heard(n, is->node);
+		       signer_heard(n, is);
 	return now_ms >= c->frozen_ms + refresh_ms(&n->view->policy);
 }
 
@@ -143,11 +153,12 @@ void crl_frozen(struct node *n, const struct ca_freeze_crl *f)
 	struct err e = {0};
 	enum code rc;
 
-	if (is == NULL || is->node != n->id)
+	if (is == NULL || !shared_key_signs(n, is))
 		return;
 	if (n->clock.off[0] != '\0')
 		rc = err_set(&e, E_CONFLICT, "%s", n->clock.off);
-	else if (!offline_is_complete(n)) /* the signature would state that */
+	/* With its own issuer, the signature would state that it is. */
+	else if (!ca_is_shared(is) && !offline_is_complete(n))
 		rc = err_set(&e, E_CONFLICT,
 		    "the log lacks certificates that this node issued offline");
 	else

@@ -86,9 +86,13 @@ static enum code render(const struct ca *ca, struct buf out[FILES],
 	if (rc != E_OK)
 		return rc;
 	age->index = v->applied;
-	for (size_t i = 0; i < v->crls_n; i++)
-		if (v->crls[i].signed_index > age->crl_index)
-			age->crl_index = v->crls[i].signed_index;
+	for (size_t i = 0; i < v->issuers_n; i++) {
+		const struct ca_crl *c = ca_view_crl(v, v->issuers[i].key_id);
+
+		if (c != NULL && c->signed_index > age->crl_index &&
+		    !ca_is_shared(&v->issuers[i]))
+			age->crl_index = c->signed_index;
+	}
 	rc = pki_pem_roots(&out[FILE_ROOTS], v, e);
 	if (rc == E_OK)
 		rc = published_crls(ca, v, &out[FILE_CRLS], e);

@@ -1,5 +1,6 @@
 /* responders.c -- this node's key for OCSP comes into the log, and its issuers
- * certify those of all nodes: ca/apply/responder.h.  One entry at a time. */
+ * certify those of all nodes: ca/apply/responder.h.  With a shared issuer each
+ * node certifies its own.  One entry at a time. */
 #include "node/core/node.h"
 #include "node/core/own_clock.h"
 #include "node/core/self.h"
@@ -12,13 +13,17 @@
 
 #define AGAIN_MS 3000
 
-static bool find_due(
-    const struct node *n, uint64_t now_s, struct ca_responder *out)
+static bool find_due(struct node *n, uint64_t now_s, struct ca_responder *out)
 {
 	const struct ca_view *v = n->view;
 
 	if (ca_responder_due(v, n->id, NULL, now_s, out))
 		return true;
+	for (size_t i = 0; i < v->issuers_n; i++)
+		if (ca_is_shared(&v->issuers[i]) &&
+		    ca_responder_due(v, n->id, &v->issuers[i], now_s, out) &&
+		    shared_key_signs(n, &v->issuers[i]))
+			return true;
 	for (size_t i = 0; i < v->issuers_n; i++)
 		for (size_t k = 0;
 		     v->issuers[i].node == n->id && k < v->nodes_n; k++)

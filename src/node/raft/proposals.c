@@ -358,6 +358,8 @@ static enum code may_issue(struct node *n, struct proposal *p, struct err *e)
 	if ((from = node_issuer(n, why, sizeof(why))) == NULL)
 		return err_set(e, E_UNAVAILABLE, "%s", why);
 	memcpy(p->issue->issuer, from->key_id, sizeof(p->issue->issuer));
+	if ((rc = shared_key_choose(n, p->issue, e)) != E_OK)
+		return rc;
 	return offline_may_issue(n, p->issue, &p->memory, e);
 }
 

@@ -384,6 +384,15 @@ static void responder(struct sample *s, struct ca_responder *r)
 	bytes(s, &r->signature, CA_SIG_MAX);
 }
 
+static void share(struct sample *s, struct ca_share *p)
+{
+	raw(s, p->issuer, sizeof(p->issuer));
+	U64(p->from);
+	U64(p->to);
+	raw(s, p->sealed, sizeof(p->sealed));
+	raw(s, p->sig, sizeof(p->sig));
+}
+
 static void freeze(struct sample *s, struct ca_freeze_crl *f)
 {
 	raw(s, f->issuer, CA_KEY_ID_LEN);
@@ -425,6 +434,9 @@ static void command(struct sample *s, struct ca_admin *c)
 	case CA_ADMIN_ADD_ISSUER:
 		bytes(s, &c->u.add_issuer.cert, 8192);
 		U64(c->u.add_issuer.node);
+		if (s->told == NULL && !s->level_7 &&
+		    c->u.add_issuer.node == CA_NODE_SHARED)
+			c->u.add_issuer.node--;
 		break;
 	case CA_ADMIN_SET_CLUSTER: cluster(s, &c->u.set_cluster); break;
 	case CA_ADMIN_SET_POLICY: policy(s, &c->u.set_policy); break;
@@ -502,6 +514,7 @@ static void entry(struct sample *s, struct ca_entry *en)
 	case CA_ADMIN: envelope(s, &en->u.admin); break;
 	case CA_ACME: acme(s, &en->u.acme); break;
 	case CA_RESPONDER: responder(s, &en->u.responder); break;
+	case CA_SHARE: share(s, &en->u.share); break;
 	case CA_WITHDRAW: withdraw(s, &en->u.withdraw); break;
 	case CA_IMPORT: bytes(s, &en->u.import, 8192); break;
 	case CA_MARK: U64(en->u.mark); break;

@@ -39,6 +39,8 @@ static bool command_is_new(const struct ca_admin *c)
 {
 	if (c->kind == CA_ADMIN_REVOKE || c->kind == CA_ADMIN_LIFT_BLOCK)
 		return c->u.revoke.by == CA_REVOKE_MACHINE;
+	if (c->kind == CA_ADMIN_ADD_ISSUER)
+		return c->u.add_issuer.node == CA_NODE_SHARED;
 	if (c->kind == CA_ADMIN_SET_POLICY)
 		return policy_is_new(&c->u.set_policy);
 	if (c->kind == CA_ADMIN_SET_TRUST_BUNDLE)

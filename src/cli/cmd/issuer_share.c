@@ -1,0 +1,204 @@
+/* quorate issuer share: the issuer of long-lived certificates
+ * (docs/how-to/long-lived-certificates.md). */
+#include "cli/cmd/issuer_share.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/text.h"
+#include "ca/apply/shared.h"
+#include "ca/apply/upgrade.h"
+#include "ca/model/words.h"
+#include "cli/session/root_key.h"
+#include "cli/session/shared_issuer.h"
+#include "cli/term/output.h"
+#include "json/json.h"
+
+#define WAIT_MS 10000 /* for the key to reach the nodes */
+#define PAUSE_MS 50
+
+static bool is_ready(const json_t *row)
+{
+	return json_is_true(json_object_get(row, "ready"));
+}
+
+/* That issuer in GET /v1/view.  *out is the session's. */
+static enum code read_row(
+    struct session *s, const struct ca_issuer *is, json_t **out, struct err *e)
+{
+	char key_id[2 * CA_KEY_ID_LEN + 1];
+	json_t *view;
+	enum code rc = session_get(s, "/v1/view", &view, e);
+
+	hex_encode(key_id, is->key_id, CA_KEY_ID_LEN);
+	*out = rc == E_OK ? output_find(json_object_get(view, "issuers"),
+				"key_id", key_id)
+			  : NULL;
+	return rc;
+}
+
+/* Is there an active one that will last, and whose key a member has? */
+static enum code is_there(
+    struct session *s, uint32_t *kind, bool *there, struct err *e)
+{
+	uint64_t now_s = clock_unix_ms() / 1000;
+	const struct ca_issuer *is;
+	const struct ca_view *v;
+	json_t *row = NULL;
+	enum code rc = session_trust(s, &v, e);
+
+	*there = false;
+	if (rc == E_OK)
+		rc = ca_level_check(
+		    v->level, CA_LEVEL_1_1, "a shared issuer", e);
+	if (rc != E_OK || (is = ca_shared_newest(v, now_s)) == NULL)
+		return rc;
+	if (*kind == 0)
+		*kind = ca_key_kind(is->spki);
+	rc = read_row(s, is, &row, e);
+	*there = *kind == ca_key_kind(is->spki) &&
+		 json_array_size(json_object_get(row, "holders")) > 0 &&
+		 !ca_shared_runs_out(v, is, now_s, SHARED_ISSUER_EARLY_S);
+	return rc;
+}
+
+static enum code report(
+    struct cli_args *a, const json_t *row, bool made, struct err *e)
+{
+	size_t holders = json_array_size(json_object_get(row, "holders"));
+
+	if (a->form == FORM_JSON)
+		return output_pack(a, e, "{s:s, s:s, s:s, s:O, s:b}", "issuer",
+		    CA_SHARED_NAME, "key_id", output_string(row, "key_id"),
+		    "not_after", output_string(row, "not_after"), "holders",
+		    json_object_get(row, "holders"), "created", made);
+	(void)fprintf(a->out,
+	    "The shared issuer " CA_SHARED_NAME " %s, and its key is on %zu "
+	    "node%s.\n%s",
+	    made ? "is signed" : "is already active", holders,
+	    holders == 1 ? "" : "s",
+	    made ? "Profiles can now allow up to 398 days: quorate profile set "
+		   "NAME --ttl-max 90d\n"
+		 : "Nothing was changed. Add --rotate for a new key.\n");
+	return E_OK;
+}
+
+/* Until the newest one issues. */
+static enum code await(
+    struct cli_args *a, struct session *s, bool made, struct err *e)
+{
+	uint64_t until_ms = clock_mono_ms() + WAIT_MS;
+	const struct ca_issuer *is;
+	const struct ca_view *v;
+	json_t *row = NULL;
+	enum code rc = session_trust(s, &v, e);
+
+	if (rc != E_OK)
+		return rc;
+	if ((is = ca_shared_newest(v, clock_unix_ms() / 1000)) == NULL)
+		return err_set(e, E_CONFLICT,
+		    "the shared issuer is not active; see quorate issuer list");
+	while ((rc = read_row(s, is, &row, e)) == E_OK && !is_ready(row) &&
+	       clock_mono_ms() < until_ms)
+		usleep(PAUSE_MS * 1000);
+	if (rc != E_OK || is_ready(row))
+		return rc == E_OK ? report(a, row, made, e) : rc;
+	return err_set(e, E_UNAVAILABLE,
+	    "the shared issuer is signed, but does not issue yet: its key must "
+	    "be on %llu voters, and is on %zu of the nodes. It starts by "
+	    "itself "
+	    "once enough issuing nodes run (quorate member list)",
+	    (unsigned long long)output_number(row, "holders_needed"),
+	    json_array_size(json_object_get(row, "holders")));
+}
+
+static enum code run_share(struct cli_args *a, struct err *e)
+{
+	const char *word = cli_value(a, "--key");
+	uint32_t kind = word == NULL ? 0 : words_bit(key_words, span_str(word));
+	EVP_PKEY *key = NULL;
+	struct session *s;
+	bool there;
+	enum code rc;
+
+	if (word != NULL && kind != CA_KEY_P256 && kind != CA_KEY_P384)
+		return cli_usage(e, "--key %.20s: expected p256 or p384", word);
+	if ((rc = session_open(&s, a, SESSION_OPERATOR, e)) != E_OK ||
+	    (rc = is_there(s, &kind, &there, e)) != E_OK)
+		return rc;
+	if (there && !cli_flag(a, "--rotate"))
+		return await(a, s, false, e);
+	rc = root_key_open(a, s,
+	    "a shared issuer, whose key every issuing node holds in software",
+	    &key, e);
+	if (rc == E_OK)
+		rc = shared_issuer_add(s, kind != 0 ? kind : CA_KEY_P256, e);
+	EVP_PKEY_free(key);
+	return rc == E_OK ? await(a, s, true, e) : rc;
+}
+
+void issuer_share_tell_removed(FILE *f, struct session *s, uint64_t node)
+{
+	uint64_t now_s = clock_unix_ms() / 1000;
+	const struct ca_node *n;
+	const struct ca_view *v;
+
+	if (session_seen(s, &v, NULL) != E_OK ||
+	    (n = ca_view_node(v, node)) == NULL || !n->has_issuer)
+		return;
+	for (size_t i = 0; i < v->issuers_n; i++) {
+		if (!ca_is_shared(&v->issuers[i]) ||
+		    !ca_crl_goes_on(&v->issuers[i], now_s))
+			continue;
+		(void)fputs(
+		    "The node's disk may still give access to the shared "
+		    "issuer's key: erase it. If the node was compromised, run "
+		    "quorate issuer revoke " CA_SHARED_NAME ", then quorate "
+		    "issuer share.\n",
+		    f);
+		return;
+	}
+}
+
+void issuer_share_tell_lost(FILE *f, const struct ca_view *v, uint64_t stays)
+{
+	uint64_t now_s = clock_unix_ms() / 1000;
+	char key_id[2 * CA_KEY_ID_LEN + 1];
+
+	for (size_t i = 0; i < v->issuers_n; i++) {
+		const struct ca_issuer *is = &v->issuers[i];
+
+		if (!ca_is_shared(is) || !ca_crl_goes_on(is, now_s))
+			continue;
+		hex_encode(key_id, is->key_id, CA_KEY_ID_LEN);
+		if (ca_shared_reached(v, is, stays))
+			(void)fprintf(f,
+			    "Shared issuer %.12s goes on. Long-lived "
+			    "certificates that this log lacks stay valid for "
+			    "up "
+			    "to 398 days, and can be revoked only with it.\n",
+			    key_id);
+		else
+			(void)fprintf(f,
+			    "The key of shared issuer %.12s is lost: its CRL "
+			    "will expire within seven days. Run quorate issuer "
+			    "share, and renew every long-lived certificate "
+			    "before then.\n",
+			    key_id);
+	}
+}
+
+const struct cli_command cli_issuer_share[] = {
+    {"issuer", "share", NULL, 0, 0,
+	"enable long-lived certificates: sign an issuer whose key every "
+	"issuing node holds",
+	run_share,
+	{{"--rotate", NULL,
+	     "sign a new one although one is active; the previous one still "
+	     "signs its CRL"},
+	    {"--key", "KIND",
+		"key type: p256 or p384 (default: unchanged, or p256)"},
+	    PASSPHRASE_OPTION, {NULL, NULL, NULL}}},
+    {0},
+};

@@ -1,0 +1,13 @@
+/* issuer_share.h -- What other commands say about shared issuers. */
+#ifndef QUORATE_CLI_ISSUER_SHARE_H
+#define QUORATE_CLI_ISSUER_SHARE_H
+
+#include "cli/session/session.h"
+
+/* After `member remove`: that node may still have the key. */
+void issuer_share_tell_removed(FILE *f, struct session *s, uint64_t node);
+/* Before a recovery from the state v, after which that node is the only member;
+ * 0: a new one is. */
+void issuer_share_tell_lost(FILE *f, const struct ca_view *v, uint64_t stays);
+
+#endif
