@@ -341,25 +341,32 @@ size_t pki_crl_urls(struct span cert, struct span *urls, size_t max)
 	return n;
 }
 
-/* The value of the last commonName in a Name, or empty. */
-static struct span common_name_of(struct span name)
+/* The value of the last commonName in a Name, or else of its last organization,
+ * or else of its last attribute. */
+static struct span best_part_of(struct span name)
 {
 	struct span rdns, set, pair, oid, found = SPAN_EMPTY;
+	int best = 0;
 
 	if (!der_take(&name, DER_SEQUENCE, &rdns, NULL))
 		return found;
 	while (der_take(&rdns, DER_SET, &set, NULL))
-		while (der_take(&set, DER_SEQUENCE, &pair, NULL))
-			if (der_take(&pair, DER_OID, &oid, NULL) &&
-			    span_eq(oid, der_oid_bytes(OID_COMMON_NAME)) &&
-			    pair.len > 0)
-				(void)der_take(&pair, pair.p[0], &found, NULL);
+		while (der_take(&set, DER_SEQUENCE, &pair, NULL) &&
+		       der_take(&pair, DER_OID, &oid, NULL) && pair.len > 0) {
+			int rank =
+			    2 * span_eq(oid, der_oid_bytes(OID_COMMON_NAME)) +
+			    span_eq(oid, der_oid_bytes(OID_ORGANIZATION));
+
+			if (rank >= best &&
+			    der_take(&pair, pair.p[0], &found, NULL))
+				best = rank;
+		}
 	return found;
 }
 
 static void label(char out[PKI_SUMMARY_NAME_MAX], struct span name)
 {
-	struct span text = common_name_of(name);
+	struct span text = best_part_of(name);
 	size_t n = 0;
 
 	for (size_t i = 0; i < text.len && n + 1 < PKI_SUMMARY_NAME_MAX; i++)
@@ -369,7 +376,7 @@ static void label(char out[PKI_SUMMARY_NAME_MAX], struct span name)
 			out[n++] = '?';
 	out[n] = '\0';
 	if (n == 0)
-		snprintf(out, PKI_SUMMARY_NAME_MAX, "a CA without a common name");
+		snprintf(out, PKI_SUMMARY_NAME_MAX, "a CA without a name");
 }
 
 void pki_cert_summary(struct span cert, struct pki_summary *out)

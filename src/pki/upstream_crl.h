@@ -21,7 +21,8 @@ size_t pki_crl_urls(struct span cert, struct span *urls, size_t max);
 /* For messages and tables.  What cannot be read is 0. */
 #define PKI_SUMMARY_NAME_MAX 65
 struct pki_summary {
-	/* The CA's common name, in printable ASCII; never empty. */
+	/* The CA's common name or organization, in printable ASCII; never
+	 * empty. */
 	char name[PKI_SUMMARY_NAME_MAX];
 	uint64_t from_s, until_s;
 };
