@@ -178,8 +178,7 @@ static enum code count_unlisted(
 
 static bool needs_crl(const struct conversion *c, const struct old_issuer *o)
 {
-	return !o->revoked && o->crl.len > 0 &&
-	       o->of.next_s >= c->now_ms / 1000;
+	return o->crl.len > 0 && o->of.next_s >= c->now_ms / 1000;
 }
 
 static enum code check_listed(
@@ -249,16 +248,12 @@ enum code issuers_read(struct conversion *c, struct err *e)
 
 /* ---- The new log ---- */
 
-static void report(struct conversion *c, const struct old_issuer *o)
+static void advise(struct conversion *c, const struct old_issuer *o)
 {
 	char id[2 * CA_KEY_ID_LEN + 1], until[32];
 
 	hex_encode(id, o->is.key_id, CA_KEY_ID_LEN);
 	time_text_s(until, o->used_until_s);
-	buf_printf(&c->kept, "issuer %.*s, without its key, as %.*s%s\n",
-	    SPAN_ARG(o->is.name), SPAN_ARG(o->is.name),
-	    needs_crl(c, o) ? CA_FORMER_SUFFIX ", and its last CRL"
-			    : CA_FORMER_SUFFIX);
 	if (o->used_until_s < c->now_ms / 1000)
 		buf_printf(&c->next,
 		    "Issuer %.*s has no unexpired certificate. Run:\n",
@@ -271,29 +266,39 @@ static void report(struct conversion *c, const struct old_issuer *o)
 	buf_printf(&c->next, "  quorate issuer revoke %s\n", id);
 }
 
+/* A revoked issuer's CRL stays too: some peers check only the leaf. */
+static enum code carry(
+    struct conversion *c, const struct old_issuer *o, struct err *e)
+{
+	struct ca_admin cmd = {.kind = CA_ADMIN_FORMER_ISSUER,
+	    .u.former_issuer = {.cert = o->is.cert, .cluster = o->is.name}};
+	enum code rc;
+
+	if (needs_crl(c, o) && o->crl.len <= CA_FORMER_CRL_MAX)
+		cmd.u.former_issuer.crl = buf_span(&o->crl);
+	buf_printf(&c->kept,
+	    "issuer %.*s, without its key, as %.*s" CA_FORMER_SUFFIX "%s%s\n",
+	    SPAN_ARG(o->is.name), SPAN_ARG(o->is.name),
+	    cmd.u.former_issuer.crl.len > 0 ? ", and its last CRL" : "",
+	    o->revoked ? "; it is revoked" : "");
+	rc = new_log_command(c, &cmd, e);
+	cmd = (struct ca_admin){.kind = CA_ADMIN_REVOKE_ISSUER,
+	    .u.revoke_issuer.root_crl = buf_span(&c->root_crl)};
+	memcpy(cmd.u.revoke_issuer.issuer, o->is.key_id, CA_KEY_ID_LEN);
+	if (rc == E_OK && o->revoked)
+		rc = new_log_command(c, &cmd, e);
+	else
+		advise(c, o);
+	return rc == E_OK ? new_log_flush(c, e) : rc;
+}
+
 enum code issuers_carry(struct conversion *c, struct err *e)
 {
-	struct ca_admin cmd = {.kind = CA_ADMIN_FORMER_ISSUER};
 	enum code rc = E_OK;
 
-	for (size_t i = 0; rc == E_OK && i < c->issuers_n; i++) {
-		const struct old_issuer *o = &c->issuers[i];
-
-		if (o->revoked)
-			buf_printf(&c->kept,
-			    "the revocation of issuer %.*s, on the root's "
-			    "CRL\n",
-			    SPAN_ARG(o->is.name));
-		if (o->revoked || o->is.not_after_s < c->now_ms / 1000)
-			continue;
-		cmd.u.former_issuer = (struct ca_former_issuer){
-		    .cert = o->is.cert,
-		    .cluster = o->is.name,
-		    .crl = needs_crl(c, o) ? buf_span(&o->crl) : SPAN_EMPTY};
-		report(c, o);
-		if ((rc = new_log_command(c, &cmd, e)) == E_OK)
-			rc = new_log_flush(c, e);
-	}
+	for (size_t i = 0; rc == E_OK && i < c->issuers_n; i++)
+		if (c->issuers[i].is.not_after_s >= c->now_ms / 1000)
+			rc = carry(c, &c->issuers[i], e);
 	return rc;
 }
 

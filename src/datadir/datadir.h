@@ -50,7 +50,7 @@
 #define DATADIR_AUDIT_FILE "node/audit-file.cursor"
 #define DATADIR_AUDIT_URL "node/audit-url.cursor"
 
-/* E_UNSUPPORTED, with what to do, if dir has format 1.  Only reads. */
+/* E_UNSUPPORTED, with what to do, if dir has format 1 or 3.  Only reads. */
 enum code datadir_check_format(const char *dir, struct err *e) MUST_CHECK;
 
 /* One file of those, or of an operator's folder, as a whole; out is appended

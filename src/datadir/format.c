@@ -1,29 +1,36 @@
-/* format.c -- Recognises a data directory of format 1, which has its keys in
- * keys/ and its databases at the top. */
+/* format.c -- Recognises a data directory of a release before 1.0.  Format 1
+ * has its keys in keys/, and format 3 names its number first in Genesis. */
 #include "datadir/internal.h"
 
-#define FORMAT_1_KEYS "keys/signer.sealed"
-#define FORMAT_1_MAGIC "QSIGNER1"
+static const struct {
+	unsigned format;
+	const char *file, *begins;
+} old_formats[] = {
+    {1, "keys/signer.sealed", "QSIGNER1"},
+    {3, DATADIR_GENESIS, "\x08\x03"},
+};
 
-static bool is_format_1(const char *dir)
+static bool file_begins(const char *dir, const char *file, const char *with)
 {
-	struct buf keys = {0};
-	bool is = datadir_get(dir, FORMAT_1_KEYS, &keys, NULL) == E_OK;
-	struct span rest = buf_span(&keys);
+	struct buf bytes = {0};
+	bool does = datadir_get(dir, file, &bytes, NULL) == E_OK;
+	struct span rest = buf_span(&bytes);
 
-	is = is && span_skip(&rest, FORMAT_1_MAGIC);
-	buf_free(&keys);
-	return is;
+	does = does && span_skip(&rest, with);
+	buf_free(&bytes);
+	return does;
 }
 
 enum code datadir_check_format(const char *dir, struct err *e)
 {
-	if (!is_format_1(dir))
-		return E_OK;
-	return err_set(e, E_UNSUPPORTED,
-	    "%s is a data directory of format 1, which quorate " QUORATE_VERSION
-	    " cannot open; nothing was changed. Keep running the quorated that "
-	    "made it. To move its workloads to a new trust domain, see \"From "
-	    "0.x\" in CHANGELOG.md",
-	    dir);
+	for (size_t i = 0; i < sizeof(old_formats) / sizeof(*old_formats); i++)
+		if (file_begins(
+			dir, old_formats[i].file, old_formats[i].begins))
+			return err_set(e, E_UNSUPPORTED,
+			    "%s is a data directory of format %u, from quorate "
+			    "0.x; nothing was changed. Convert it with "
+			    "quorate-convert, which keeps its root, blocks and "
+			    "certificates (docs/how-to/upgrade.md)",
+			    dir, old_formats[i].format);
+	return E_OK;
 }

@@ -106,7 +106,7 @@ for release in 9f58f83 26d4e48; do
 		tar -xpf "$ROOT/tests/releases/fixtures/$release.tar.xz" -C $release --no-same-owner
 done
 contents 9f58f83 26d4e48 >was
-named='9f58f83/east is a data directory of format 1.*nothing was changed.*Keep running'
+named='9f58f83/east is a data directory of format 1.*nothing was changed.*quorate-convert'
 while read -r line; do
 	# shellcheck disable=SC2086 # words
 	expect 1 "format 1 is named by $line" "$named" timeout 20 $line
@@ -120,7 +120,7 @@ quorate recover --data 9f58f83/east --alone --yes
 quorate recover --data east --from 9f58f83/east --yes
 quorate log skip 3 --data 9f58f83/east --passphrase-file passphrase
 ROWS
-expect 1 "format 3 is refused too" 'quorate 0.x made .*nothing was changed' \
+expect 1 "format 3 is refused too" 'of format 3.*nothing was changed.*quorate-convert' \
 	timeout 20 quorated --config 26d4e48/east/node.yaml
 check "both are untouched" diff was <(contents 9f58f83 26d4e48)
 finish
