@@ -1,5 +1,5 @@
-/* old_rows.h -- Decodes the rows of formats 1 and 3, as docs/formats.md of the
- * commits 9f58f83 and 26d4e48 describes them.  Pure.  Results borrow from the
+/* old_rows.h -- Decodes the rows of formats 1 and 3, as the manuals of the
+ * commits 9f58f83 and 26d4e48 describe them.  Pure.  Results borrow from the
  * row, and false means that it is malformed.  Lists have at most CA_LIST_MAX
  * elements. */
 #ifndef QUORATE_CONVERT_OLD_ROWS_H

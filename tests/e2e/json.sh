@@ -132,6 +132,8 @@ gives 'length >= 1 and all(.[]; '"$(fields index time serial issuer profile \
 	uri not_before not_after via cluster requester sha256 outcome)"')' \
 	cert list
 gives 'length == 1' cert find "$(identity shop cart)"
+foreign_cert "$T/foreign"
+gives '.certificates == 1 and .already_imported == 0 and (.dry_run | not)' cert import "$T/foreign/cert.pem"
 gives 'length == 0' cert find "$(identity shop nobody)"
 serial=$(q cert find "$(identity shop cart)" -o json | jq -r '.[0].serial')
 gives "$(fields entry pem issuer_pem pod_name pod_uid signer_seq)" \
