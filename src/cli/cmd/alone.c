@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "cli/cmd/issuer_share.h"
 #include "cli/cmd/lost.h"
 #include "cli/term/output.h"
 #include "datadir/recovery/alone.h"
@@ -43,6 +44,7 @@ static void tell(FILE *out, const struct alone_found *f,
 	}
 	fputs("\n", out);
 	lost_tell(out, s, v, f->last_index, f->last_time_ms);
+	issuer_share_tell_lost(out, v, f->node);
 }
 
 /* ---- The order ---- */

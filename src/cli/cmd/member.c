@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "cli/cmd/issuer_share.h"
 #include "cli/session/left.h"
 #include "cli/term/output.h"
 #include "cli/session/session.h"
@@ -247,6 +248,7 @@ static enum code run_remove(struct cli_args *a, struct err *e)
 	    (rc = session_submit(s, s->commands, 1, LOOK, &index, e)) != E_OK)
 		return rc;
 	forget_server(a, s, view, row, id);
+	issuer_share_tell_removed(a->err, s, id);
 	return print_removed(a, until, row, index, wait_left(s, id), e);
 }
 

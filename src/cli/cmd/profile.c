@@ -484,10 +484,12 @@ const struct cli_command cli_profile[] = {
 		"put a CRL distribution point below URL/crl/ into certificates "
 		"(none)"},
 	    {"--ttl-default", "DURATION",
-		"default certificate lifetime; 0: use the policy's"},
+		"default certificate lifetime; 0: use the policy's, or 90d if "
+		"--ttl-max is above 6d"},
 	    {"--ttl-max", "DURATION",
-		"maximum certificate lifetime, at most the policy's; longer "
-		"requests are shortened to it; 0: use the policy's"},
+		"maximum certificate lifetime; longer requests are shortened "
+		"to it. At most the policy's, or from above 6d to 398d after "
+		"quorate issuer share; 0: use the policy's"},
 	    DRY_RUN_OPTION, {NULL, NULL, NULL}}},
     {"profile", "admit", "NAME CLIENT", 2, 2,
 	"admit a client that has no service account, or replace its credential",

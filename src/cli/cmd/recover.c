@@ -30,7 +30,7 @@ static enum code lose(void *arg, const struct ca_trust_entry *t,
 	is = ca_view_issuer(v, entry->u.issue.issuer);
 	if (is == NULL)
 		return E_OK;
-	if (is->node == l->found->node) {
+	if ((ca_is_shared(is) ? entry->proposer : is->node) == l->found->node) {
 		l->again++;
 		return E_OK;
 	}

@@ -78,10 +78,18 @@ enum code revoke_check_issuers(struct session *s, uint64_t index, struct err *e)
 		const char *key_id = output_string(crl, "issuer");
 		const json_t *issuer = output_find(
 		    json_object_get(view, "issuers"), "key_id", key_id);
+		const json_t *holders = json_object_get(issuer, "holders");
 
-		if (is_waiting(s, crl, index) &&
-		    node_is_removed(view, issuer) &&
-		    strcmp(output_string(issuer, "state"), "revoked") != 0)
+		if (!is_waiting(s, crl, index) ||
+		    strcmp(output_string(issuer, "state"), "revoked") == 0)
+			continue;
+		if (holders != NULL && json_array_size(holders) == 0)
+			return err_set(e, E_CONFLICT,
+			    "the revocation is logged, but no member has the "
+			    "key of its shared issuer, so no CRL will list it: "
+			    "run quorate issuer revoke %.40s",
+			    key_id);
+		if (node_is_removed(view, issuer))
 			return err_set(e, E_CONFLICT,
 			    "the revocation is logged, but the node of issuer "
 			    "%.63s was removed and signs no more CRLs, so "

@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/fs.h"
 #include "ca/tlog/tlog.h"
+#include "cli/cmd/issuer_share.h"
 #include "cli/cmd/lost.h"
 #include "cli/term/output.h"
 #include "cli/session/root_key.h"
@@ -353,6 +354,7 @@ static void tell(const struct restoring *w, const struct ca_view *v,
 	    "directories.\n\n",
 	    (unsigned long long)self->id, w->config.cluster);
 	lost_tell(f, w->s, v, w->head.head.index, w->head.head.time_ms);
+	issuer_share_tell_lost(f, v, 0);
 }
 
 /* The node and its issuers come in, the root's CRL goes on far ahead of any

@@ -137,9 +137,9 @@ enum code left_without_issuer(const struct cli_args *a, struct session *s,
 	char name[80];
 	enum code rc;
 
-	/* No node signs with a delegated one. */
+	/* No node depends on a delegated or a shared one. */
 	if (cli_flag(a, "--force") ||
-	    strcmp(output_string(issuer, "class"), "delegated") == 0 ||
+	    strcmp(output_string(issuer, "class"), "node") != 0 ||
 	    strcmp(output_string(issuer, "state"), "active") != 0)
 		return E_OK;
 	if ((rc = ask(s, &members, e)) != E_OK)

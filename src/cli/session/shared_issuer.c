@@ -64,17 +64,16 @@ static enum code sign(struct session *s, const struct ca_view *v,
     struct span spki, struct buf *der, struct err *e)
 {
 	uint64_t now_s = clock_unix_ms() / 1000;
-	uint64_t end_s = ca_shared_next_end_s(v, now_s);
 	struct issuer_plan p =
 	    issuer_plan_of(v, span_str(CA_SHARED_NAME), now_s);
+	enum code rc = issuer_plan_check(&p, e);
 
-	if (end_s <= now_s)
-		return err_set(e, E_CONFLICT,
-		    "the CA certificate or its chain has expired; renew that "
-		    "first");
-	p.flags &= ~(unsigned)PKI_DELEGATES;
-	return pki_issuer_make(der, s->root_key, p.root_cert, spki,
-	    p.trust_domain, p.cluster, now_s, end_s - now_s, p.flags, e);
+	p.root_key = s->root_key;
+	p.flags = (p.flags & ~(unsigned)PKI_DELEGATES) | PKI_NO_SPIFFE;
+	return rc == E_OK
+		   ? issuer_cert_make(der, &p, spki, now_s,
+			 issuer_plan_life_s(&p, now_s, CA_SHARED_LIFE_S), e)
+		   : rc;
 }
 
 enum code shared_issuer_add(struct session *s, uint32_t kind, struct err *e)

@@ -196,7 +196,8 @@ static enum code add_again(void *arg, const struct ca_trust_entry *t,
 		? NULL
 		: ca_view_issuer(a->r->own.view, entry->u.issue.issuer);
 
-	if (is == NULL || is->node != a->r->own.id.node_id)
+	if (is == NULL || (ca_is_shared(is) ? entry->proposer : is->node) !=
+			      a->r->own.id.node_id)
 		return E_OK;
 	buf_add_u32be(&a->entries, (uint32_t)t->raw.len);
 	buf_add_span(&a->entries, t->raw);

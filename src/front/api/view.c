@@ -6,6 +6,7 @@
 #include "front/core/service.h"
 
 #include "base/clock.h"
+#include "ca/apply/shared.h"
 
 json_t *json_published(uint64_t index)
 {
@@ -36,6 +37,32 @@ static void add_issuers(json_t *nodes, const struct ca_view *v)
 	for (size_t i = 0; i < v->nodes_n && i < json_array_size(nodes); i++)
 		json_set(json_array_get(nodes, i), "issuer",
 		    current_issuer(v, v->nodes[i].id));
+}
+
+/* Who has the key of each shared issuer, which no replay of trust knows. */
+static void add_holders(json_t *issuers, const struct ca_view *v)
+{
+	for (size_t i = 0; i < v->issuers_n && i < json_array_size(issuers);
+	     i++) {
+		const struct ca_issuer *is = &v->issuers[i];
+		const struct ca_crl *crl = ca_view_crl(v, is->key_id);
+		json_t *row = json_array_get(issuers, i), *holders;
+		struct ca_holders h;
+
+		if (!ca_is_shared(is))
+			continue;
+		h = ca_shared_holders(v, is);
+		holders = json_array();
+		for (size_t k = 0; k < v->nodes_n; k++)
+			if (ca_shared_holds(v, is, v->nodes[k].id))
+				json_array_append_new(
+				    holders, json_u64(v->nodes[k].id));
+		json_set(row, "holders", holders);
+		json_set(row, "holders_needed", json_u64(h.needed));
+		json_set(row, "ready",
+		    json_boolean(h.voters >= h.needed && crl != NULL &&
+				 crl->number != 0));
+	}
 }
 
 /* Sets lacking[key] and why[key] from lines "NAME REASON".  False: memory is
@@ -96,6 +123,7 @@ enum code view_get(struct exchange *x, struct err *e)
 		json_t *o = json_view(v);
 
 		add_issuers(json_object_get(o, "nodes"), v);
+		add_holders(json_object_get(o, "issuers"), v);
 		rc = add_published(x->front, o, e);
 		if (rc == E_OK)
 			rc = json_finish(x, o, e);

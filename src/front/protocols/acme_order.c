@@ -10,6 +10,7 @@
 #include "base/network.h"
 #include "base/text.h"
 #include "base/thread.h"
+#include "ca/apply/shared.h"
 #include "ca/model/names.h"
 #include "front/protocols/acme.h"
 
@@ -548,6 +549,8 @@ static bool is_outdated(
 {
 	const struct ca_issuer *own = ca_view_issuer(v, i->issuer);
 
+	if (ca_is_shared(own))
+		return ca_shared_outdated(v, own, i);
 	for (size_t k = 0; k < v->issuers_n; k++) {
 		const struct ca_issuer *is = &v->issuers[k];
 

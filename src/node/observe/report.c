@@ -27,6 +27,7 @@
 
 #include "base/clock.h"
 #include "base/metrics.h"
+#include "node/observe/shared_alarms.h"
 
 #define STUCK_MS 3000 /* the loop has not come round for that long */
 
@@ -187,7 +188,8 @@ static void crl_alarms(const struct node *n, struct front_status *out)
 			    "the CRL of issuer \"%.*s\" is full and omits "
 			    "some revoked certificates: revoke the issuer",
 			    (int)is->name.len, (const char *)is->name.p);
-		} else if (c->entries * 10 > CA_CRL_ENTRIES_MAX * 7ULL) {
+		} else if (c->entries * 10 > CA_CRL_ENTRIES_MAX * 7ULL &&
+			   !ca_is_shared(is)) {
 			alarm(out,
 			    "the CRL of issuer \"%.*s\" has %llu entries; "
 			    "Istio's ConfigMap holds about %d",
@@ -195,6 +197,19 @@ static void crl_alarms(const struct node *n, struct front_status *out)
 			    (unsigned long long)c->entries, CA_CRL_ENTRIES_MAX);
 		}
 	}
+}
+
+static void shared_alarms(const struct ca_view *v, struct front_status *out)
+{
+	uint64_t now_s = clock_unix_ms() / 1000;
+	char text[sizeof(out->alarms[0])];
+
+	for (size_t i = 0; v != NULL && i < v->issuers_n; i++)
+		if (shared_alarm_holders(
+			v, &v->issuers[i], now_s, text, sizeof(text)))
+			alarm(out, "%s", text);
+	if (v != NULL && shared_alarm_issuer(v, now_s, text, sizeof(text)))
+		alarm(out, "%s", text);
 }
 
 static void end_alarms(struct front_status *out)
@@ -356,6 +371,7 @@ static void fill_alarms(struct node *n, struct front_status *out)
 	voter_alarms(out);
 	end_alarms(out);
 	crl_alarms(n, out);
+	shared_alarms(n->view, out);
 	alarm(out, "%s", n->token_keys.alarm);
 	if (publish_failing(n, text, sizeof(text)))
 		alarm(out, "%s", text);

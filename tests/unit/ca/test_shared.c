@@ -299,23 +299,24 @@ TEST(retention_prunes_the_mesh_around_a_long_lived_certificate)
 {
 	struct ca_entry *mesh, *en;
 	struct ca_record rec;
-	uint64_t mesh_index;
+	uint64_t mesh_index, index;
 
 	enable();
 	mesh = issued(world_issue(&w, WEB));
 	mesh_index = w.index;
 	en = issued(leaf(300));
+	index = w.index;
 	months_later();
 	REFUSED(ca_record_by_serial(w.ca, mesh->u.issue.serial, &rec, &err),
 	    E_NOTFOUND, "no certificate");
 	assert_int_equal(
 	    ca_record_get(w.ca, mesh_index, &rec, &err), E_NOTFOUND);
 	MUST(ca_record_next(w.ca, SPAN_EMPTY, 0, &rec, &err));
-	assert_int_equal(rec.index, mesh_index + 1);
+	assert_int_equal(rec.index, index);
 	MUST(ca_record_next(w.ca, SPAN_EMPTY, rec.index, &rec, &err));
 	assert_true(rec.index > ca_pruned(w.ca));
 	MUST(ca_record_prev(w.ca, span_str("a.example"), w.index, &rec, &err));
-	assert_int_equal(rec.index, mesh_index + 1);
+	assert_int_equal(rec.index, index);
 	MUST(ca_check(mem_db(&w.mem), fake_crypto(), &err));
 	must(cmd_revoke(en));
 	assert_true(is_revoked(en));
