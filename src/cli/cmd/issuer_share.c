@@ -113,7 +113,7 @@ static enum code await(
 	    json_array_size(json_object_get(row, "holders")));
 }
 
-static enum code run_share(struct cli_args *a, struct err *e)
+enum code issuer_share_run(struct cli_args *a, struct err *e)
 {
 	const char *word = cli_value(a, "--key");
 	uint32_t kind = word == NULL ? 0 : words_bit(key_words, span_str(word));
@@ -188,17 +188,3 @@ void issuer_share_tell_lost(FILE *f, const struct ca_view *v, uint64_t stays)
 			    key_id);
 	}
 }
-
-const struct cli_command cli_issuer_share[] = {
-    {"issuer", "share", NULL, 0, 0,
-	"enable long-lived certificates: sign an issuer whose key every "
-	"issuing node holds",
-	run_share,
-	{{"--rotate", NULL,
-	     "sign a new one although one is active; the previous one still "
-	     "signs its CRL"},
-	    {"--key", "KIND",
-		"key type: p256 or p384 (default: unchanged, or p256)"},
-	    PASSPHRASE_OPTION, {NULL, NULL, NULL}}},
-    {0},
-};

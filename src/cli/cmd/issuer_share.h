@@ -1,8 +1,11 @@
-/* issuer_share.h -- What other commands say about shared issuers. */
+/* issuer_share.h -- quorate issuer share, and what other commands say about
+ * shared issuers. */
 #ifndef QUORATE_CLI_ISSUER_SHARE_H
 #define QUORATE_CLI_ISSUER_SHARE_H
 
 #include "cli/session/session.h"
+
+cli_run issuer_share_run;
 
 /* After `member remove`: that node may still have the key. */
 void issuer_share_tell_removed(FILE *f, struct session *s, uint64_t node);
