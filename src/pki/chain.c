@@ -66,6 +66,41 @@ static void add_intermediates(struct pki_chain *c, const struct ca_upstream *u)
 		add(c, u->certs[i]);
 }
 
+static struct span imported_above(const struct ca_bundle *b, struct span cert)
+{
+	for (size_t i = 0; b->of == CA_BUNDLE_OTHERS && i < b->certs_n; i++)
+		if (pki_names_issuer(cert, b->certs[i]) &&
+		    !pki_names_issuer(b->certs[i], b->certs[i]))
+			return b->certs[i];
+	return SPAN_EMPTY;
+}
+
+struct pki_chain pki_cross_path(const struct ca_bundle *b)
+{
+	struct pki_chain c = {0};
+
+	for (struct span cert = b->cross;
+	     cert.len > 0 && c.n < PKI_CROSS_PATH_MAX;
+	     cert = imported_above(b, cert))
+		add(&c, cert);
+	return c;
+}
+
+bool pki_chain_reaches(const struct pki_chain *c, struct span roots_pem)
+{
+	for (size_t i = 0; i < c->n; i++)
+		if (pki_is_signed_by(c->certs[i], roots_pem))
+			return true;
+	return false;
+}
+
+static struct pki_chain cross_path(const struct ca_view *v)
+{
+	return own_bundle(v) != NULL && ca_view_cross(v).len > 0
+		   ? pki_cross_path(own_bundle(v))
+		   : (struct pki_chain){0};
+}
+
 /* The previous root's bundle, if that root certified the issuer; else NULL. */
 static const struct ca_bundle *last_over(
     const struct ca_view *v, struct span issuer)
@@ -85,7 +120,7 @@ static struct pki_chain build(
 	struct pki_chain c = {0};
 
 	if (with_cross && (last == NULL || last->upstream.certs_n == 0))
-		add(&c, ca_view_cross(v));
+		c = cross_path(v);
 	add_intermediates(&c, last != NULL ? &last->upstream : &v->upstream);
 	return c;
 }
@@ -137,13 +172,16 @@ struct pki_chain pki_chain_to_anchor(
 	    last != NULL ? &last->upstream : &v->upstream;
 	struct span root = last != NULL ? last->certs[0] : v->root_cert;
 	struct pki_chain c = {.certs = {issuer}, .n = 1};
+	struct pki_chain cross = cross_path(v);
 	struct span other;
 
 	if (ca_upstream_anchors(u)) {
 		add_intermediates(&c, u);
-	} else if (last == NULL &&
-		   (other = other_root_of(v, ca_view_cross(v))).len > 0) {
-		add(&c, ca_view_cross(v));
+	} else if (last == NULL && cross.n > 0 &&
+		   (other = other_root_of(v, cross.certs[cross.n - 1])).len >
+		       0) {
+		for (size_t i = 0; i < cross.n; i++)
+			add(&c, cross.certs[i]);
 		root = other;
 	}
 	add(&c, ca_upstream_anchor(u, root));

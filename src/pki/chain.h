@@ -7,7 +7,8 @@
 #include "ca/ca.h"
 
 #define PKI_ANCHORS_MAX (CA_LIST_MAX + 1)
-#define PKI_CHAIN_MAX (CA_UPSTREAM_MAX + 1)
+#define PKI_CROSS_PATH_MAX 3 /* the cross-certificate and two CAs above it */
+#define PKI_CHAIN_MAX (CA_UPSTREAM_MAX + PKI_CROSS_PATH_MAX)
 
 struct pki_chain {
 	struct span certs[PKI_CHAIN_MAX];
@@ -32,6 +33,12 @@ struct pki_chain pki_chain_above_node(
 /* One path from the issuer to an anchor, both included. */
 struct pki_chain pki_chain_to_anchor(
     const struct ca_view *v, struct span issuer);
+
+/* The bundle's cross-certificate, if it has one, and the imported CAs between
+ * that and their root. */
+struct pki_chain pki_cross_path(const struct ca_bundle *b);
+/* Whether one of these roots (PEM) signed a certificate of the chain. */
+bool pki_chain_reaches(const struct pki_chain *c, struct span roots_pem);
 
 /* Appends its certificates as PEM. */
 enum code pki_chain_pem(

@@ -168,29 +168,19 @@ enum code pki_issuer_again(struct buf *der, EVP_PKEY *root_key,
  * no such thing. */
 enum code pki_cross_make(struct buf *der, EVP_PKEY *ca_key, struct span ca_cert,
     struct span root_cert, struct err *e) MUST_CHECK;
-/* The CA as a root that may sign CRLs, whatever its own certificate says: the
- * same name, key and key identifier, so that its leaves are this one's. */
-enum code pki_anchor_make(struct buf *der, EVP_PKEY *ca_key,
-    struct span ca_cert, struct err *e) MUST_CHECK;
 /* Name and key are the same. */
 bool pki_same_ca(struct span a_cert, struct span b_cert);
 /* By one of them. */
 bool pki_is_signed_by(struct span cert, struct span roots_pem);
-/* Its CRL, with nothing on it, good for as long as the CA itself.
- * E_UNSUPPORTED: the certificate lacks the key usage, and no CRL counts. */
-enum code pki_other_crl_make(struct buf *der, EVP_PKEY *ca_key,
-    struct span ca_cert, uint64_t now_s, struct err *e) MUST_CHECK;
 /* Will peers that look at revocation take its leaves with this CRL?
- * E_NOTFOUND: it is another CA's; E_UNSUPPORTED: as above. */
+ * E_NOTFOUND: it is another CA's; E_UNSUPPORTED: the certificate lacks the key
+ * usage, and no CRL counts. */
 enum code pki_other_crl_check(struct span crl, struct span ca_cert,
     uint64_t now_s, struct err *e) MUST_CHECK;
 /* That CA's CRL again, with the same entries and dates, as version 2 and with
  * a CRL number.  E_NOTFOUND: the key or the CRL is another CA's. */
 enum code pki_other_crl_upgrade(struct buf *der, EVP_PKEY *ca_key,
     struct span ca_cert, struct span crl, struct err *e) MUST_CHECK;
-/* That CA signed both, and crl is complete and not older than old. */
-bool pki_other_crl_replaces(
-    struct span crl, struct span old, struct span ca_cert);
 
 /* ---- wrap.c: certificates as other protocols have them ---- */
 /* CMS SignedData of no content and no signer (RFC 5272 §4.1, "certs-only");

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "cli/cmd/import_plan.h"
 #include "cli/term/leaf.h"
 #include "cli/term/output.h"
 #include "cli/session/roots_file.h"
@@ -54,11 +55,140 @@ enum code trusted_submit(struct cli_args *a, struct session *s, struct err *e)
 		   : rc;
 }
 
+/* ---- add, remove ---- */
+
+/* Peers verify a federated chain only up to its first trust anchor. */
+static enum code choose(struct import *i, struct import_ca *ca, struct err *e)
+{
+	struct other_chain c = import_chain(i, ca->x);
+	const char *inherited = other_chain_inherits(&c);
+	char name[OTHER_NAME_MAX];
+	enum code rc = other_chain_check(&c, e);
+
+	if (rc != E_OK)
+		return err_wrap(e, rc, "%s", ca->who);
+	if (import_is_revoked(i, &c)) {
+		import_skip(i, ca->who, "is revoked by a CA above it");
+		return E_OK;
+	}
+	if (inherited != NULL) {
+		import_note_inherited(i, ca, inherited);
+		return E_OK;
+	}
+	if (c.n == 1 && !other_is_root(ca->x))
+		import_warn(i,
+		    "%s is not a root. The constraints of %s above it do not "
+		    "apply, and verifiers that need a self-signed anchor "
+		    "reject "
+		    "it",
+		    ca->who, other_name(X509_get_issuer_name(ca->x), name));
+	import_review_names(i, ca, &c);
+	ca->in_bundle = true;
+	i->accepted++;
+	return E_OK;
+}
+
+/* A SPIFFE bundle has no place for CRLs, but they can keep a CA out of it. */
+static enum code heed_crls(
+    struct import *i, const struct certfile *f, struct err *e)
+{
+	const struct certfile_item *it = NULL;
+	char text[CERTFILE_TEXT_MAX];
+
+	if (certfile_unused(f, CERTFILE_CERT, text))
+		import_warn(i, "not imported: %s%s", text,
+		    certfile_count(f, CERTFILE_CRL) > 0
+			? ". Peers do not check revocation in a federated "
+			  "trust "
+			  "domain"
+			: "");
+	while ((it = certfile_next(f, CERTFILE_CRL, it)) != NULL) {
+		struct import_crl *crl;
+		enum code rc = import_add_crl(
+		    i, it->der, certfile_place(it, text), &crl, e);
+
+		if (rc != E_OK)
+			return rc;
+		crl->only_revokes = true;
+	}
+	return E_OK;
+}
+
+static enum code read_roots(struct import *i, const char *file, struct err *e)
+{
+	struct certfile f = {0};
+	size_t other_keys;
+	enum code rc = roots_file_read(&f, file, &other_keys, e);
+
+	if (rc == E_OK && other_keys > 0)
+		import_note(i,
+		    "%s has %zu %s for other uses than x509-svid, which "
+		    "quorate "
+		    "does not publish",
+		    file, other_keys, other_keys == 1 ? "key" : "keys");
+	if (rc == E_OK)
+		rc = heed_crls(i, &f, e);
+	if (rc == E_OK)
+		rc = import_offer(i, &f, IMPORT_REQUIRED, e);
+	certfile_free(&f);
+	IMPORT_EACH_CA(i, ca)
+	{
+		if (rc == E_OK && ca->want != IMPORT_CONTEXT)
+			rc = choose(i, ca, e);
+	}
+	return rc == E_OK ? import_check_accepted(i, file, e) : rc;
+}
+
+/* The file replaces the whole list, except a newer certificate of a CA in it.
+ */
+static enum code compare(
+    struct import *i, const struct ca_bundle *had, struct err *e)
+{
+	for (size_t k = 0; had != NULL && k < had->certs_n; k++) {
+		struct import_ca *old, *now;
+		enum code rc = import_add_ca(i, had->certs[k], NULL, &old, e);
+
+		if (rc == E_INVAL ||
+		    (rc == E_OK && import_has_expired(i, old->x)))
+			continue;
+		if (rc != E_OK)
+			return rc;
+		if ((now = import_trusted(i, old->x)) == NULL) {
+			import_note(i, "%s is no longer trusted", old->who);
+		} else if (import_is_older(i, now->x, old->x)) {
+			import_warn_older(i, now);
+			now->in_bundle = false;
+			old->in_bundle = true;
+		}
+	}
+	return E_OK;
+}
+
+static enum code plan(struct import *i, struct session *s, const char *file,
+    struct ca_bundle *b, struct err *e)
+{
+	const struct ca_view *v;
+	enum code rc;
+
+	if (span_eq(b->trust_domain, buf_span(&s->trust_domain)))
+		return err_set(e, E_INVAL,
+		    "%.*s is this trust domain; to trust another CA for it, "
+		    "run "
+		    "`quorate root import`",
+		    SPAN_ARG(b->trust_domain));
+	rc = read_roots(i, file, e);
+	if (rc == E_OK)
+		rc = session_trust(s, &v, e);
+	if (rc == E_OK)
+		rc = compare(i, ca_view_bundle(v, b->trust_domain), e);
+	return rc == E_OK ? import_fill(i, b, e) : rc;
+}
+
 /* file: NULL takes it away. */
 static enum code set_bundle(
     struct cli_args *a, const char *td, const char *file, struct err *e)
 {
-	struct buf keep[CA_LIST_MAX] = {{0}}; /* what the spans point to */
+	struct import *i = NULL; /* what the bundle borrows from */
 	struct ca_bundle *b;
 	struct session *s;
 	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
@@ -68,12 +198,13 @@ static enum code set_bundle(
 	s->commands[0].kind = CA_ADMIN_SET_TRUST_BUNDLE;
 	b = &s->commands[0].u.set_trust_bundle;
 	b->trust_domain = span_str(td);
-	if (file != NULL)
-		rc = roots_file_read(file, b, keep, e);
+	if (file != NULL) {
+		i = import_new(a->err, b->trust_domain);
+		rc = i != NULL ? plan(i, s, file, b, e) : err_nomem(e);
+	}
 	if (rc == E_OK)
 		rc = trusted_submit(a, s, e);
-	for (size_t i = 0; i < CA_LIST_MAX; i++)
-		buf_free(&keep[i]);
+	import_free(i);
 	return rc;
 }
 
@@ -157,7 +288,8 @@ const struct cli_command cli_federate[] = {
 	"domain",
 	run_add,
 	{{"--bundle", "FILE",
-	     "the root certificates, as PEM or a SPIFFE bundle (JSON)"},
+	     "the root certificates, as PEM, DER, PKCS #7 or a SPIFFE bundle "
+	     "(JSON); they replace the earlier ones"},
 	    {NULL, NULL, NULL}}},
     {"federate", "remove", "TRUST-DOMAIN", 1, 1,
 	"stop trusting a federated trust domain", run_remove,

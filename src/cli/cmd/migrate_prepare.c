@@ -7,6 +7,7 @@
 #include "cli/cmd/migrate_plan.h"
 #include "cli/session/view.h"
 #include "json/json.h"
+#include "pki/chain.h"
 #include "pki/pki.h"
 
 /* ---- 1. Nodes ---- */
@@ -365,38 +366,80 @@ static bool has_cross(const struct plan *p)
 	return output_string(plan_others(p), "cross")[0] != '\0';
 }
 
+/* Decodes a list of base64 into `keep`, from which `out` borrows. */
+static size_t decode_certs(
+    const json_t *list, struct span out[CA_LIST_MAX], struct buf *keep)
+{
+	size_t n = 0;
+
+	for (; n < json_array_size(list) && n < CA_LIST_MAX; n++) {
+		const json_t *one = json_array_get(list, n);
+
+		if (base64_decode(&keep[n],
+			span_of(
+			    json_string_value(one), json_string_length(one)),
+			BASE64_STD, NULL) != E_OK)
+			break;
+		out[n] = buf_span(&keep[n]);
+	}
+	return n;
+}
+
+static void free_certs(struct buf keep[CA_LIST_MAX])
+{
+	for (size_t i = 0; i < CA_LIST_MAX; i++)
+		buf_free(&keep[i]);
+}
+
 /* The cross-certificate may be that of another cluster's CA. */
 static bool is_cross_signed(const struct plan *p)
 {
-	struct buf cross = {0};
-	bool is =
-	    has_cross(p) &&
-	    json_base64_take(plan_others(p), "cross", &cross, NULL) == E_OK &&
-	    pki_is_signed_by(buf_span(&cross), buf_span(&p->roots));
+	struct buf cross = {0}, keep[CA_LIST_MAX] = {{0}};
+	struct ca_bundle b = {0};
+	struct pki_chain path;
+	bool is;
 
+	if (json_base64_take(plan_others(p), "cross", &cross, NULL) == E_OK)
+		b.cross = buf_span(&cross);
+	b.certs_n = decode_certs(
+	    json_object_get(plan_others(p), "certs"), b.certs, keep);
+	path = pki_cross_path(&b);
+	is = pki_chain_reaches(&path, buf_span(&p->roots));
+	free_certs(keep);
 	buf_free(&cross);
 	return is;
+}
+
+/* The mesh then trusts quorate's chains without a cross-certificate. */
+static bool shares_corporate_root(const struct plan *p)
+{
+	struct buf keep[CA_LIST_MAX] = {{0}};
+	struct span certs[CA_LIST_MAX];
+	size_t n = decode_certs(
+	    json_object_get(json_object_get(p->view, "upstream"), "certs"),
+	    certs, keep);
+	bool shares = false;
+
+	for (size_t i = 0; i + 1 < n; i++)
+		shares =
+		    shares || pki_is_signed_by(certs[i], buf_span(&p->roots));
+	free_certs(keep);
+	return shares;
 }
 
 /* Under a shared root, each cluster's intermediate needs a CRL of its own,
  * which the import makes. */
 static bool is_signer_imported(const struct plan *p)
 {
-	const json_t *one;
+	struct buf keep[CA_LIST_MAX] = {{0}};
+	struct span certs[CA_LIST_MAX];
+	size_t n =
+	    decode_certs(json_object_get(plan_others(p), "certs"), certs, keep);
 	bool is = p->signer.len == 0;
-	size_t i;
 
-	json_array_foreach(json_object_get(plan_others(p), "certs"), i, one)
-	{
-		struct buf cert = {0};
-
-		is = is ||
-		     (json_is_string(one) &&
-			 base64_decode(&cert, span_str(json_string_value(one)),
-			     BASE64_STD, NULL) == E_OK &&
-			 pki_same_ca(buf_span(&cert), buf_span(&p->signer)));
-		buf_free(&cert);
-	}
+	for (size_t i = 0; i < n; i++)
+		is = is || pki_same_ca(certs[i], buf_span(&p->signer));
+	free_certs(keep);
 	return is;
 }
 
@@ -407,20 +450,29 @@ static bool has_corporate_anchor(const struct plan *p)
 		   ca_anchor_word(CA_ANCHOR_CORPORATE)) == 0;
 }
 
+static bool is_trusted_by_mesh(const struct plan *p)
+{
+	if (has_cross(p) && !has_corporate_anchor(p))
+		return is_cross_signed(p);
+	return shares_corporate_root(p) && plan_others(p) != NULL;
+}
+
 static bool trust_done(const struct plan *p)
 {
-	return (is_cross_signed(p) && is_signer_imported(p) &&
-		   !has_corporate_anchor(p)) ||
+	return (is_trusted_by_mesh(p) && is_signer_imported(p)) ||
 	       !plan_needs_old_ca(p);
 }
 
 static bool trust_review(const struct plan *p)
 {
+	bool shared = shares_corporate_root(p);
+
+	if (shared && (!has_cross(p) || has_corporate_anchor(p)))
+		return true;
 	if (p->sites[0].mesh.plugged_in)
 		plan_note(p,
-		    "Secret cacerts: step 3 is not tested with a plugged-in "
-		    "CA. "
-		    "root-key.pem is the key of the root above that CA");
+		    "Secret cacerts: root-key.pem is the key of the root above "
+		    "that CA");
 	if (has_corporate_anchor(p))
 		plan_note(p,
 		    "a mesh migrates under quorate's own trust anchor, which "
@@ -443,7 +495,9 @@ static bool trust_review(const struct plan *p)
 
 static void trust_command(struct buf *b, const struct plan *p)
 {
-	if (has_corporate_anchor(p)) {
+	bool shared = shares_corporate_root(p);
+
+	if (has_corporate_anchor(p) && !shared) {
 		mesh_command(b, "quorate root renew --anchor own");
 		plan_then(b);
 	}
@@ -455,7 +509,7 @@ static void trust_command(struct buf *b, const struct plan *p)
 	    b, "quorate root import --kube-context %q", p->sites[0].context);
 	if (strcmp(p->istio_ns, ISTIO_NS) != 0)
 		mesh_command(b, " --istio-namespace %q", p->istio_ns);
-	if (p->sites[0].mesh.plugged_in)
+	if (p->sites[0].mesh.plugged_in && !shared)
 		mesh_command(b, " --ca-key root-key.pem");
 }
 

@@ -3,10 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/text.h"
+#include "base/text_file.h"
 #include "cli/cmd/migrate_plan.h"
 #include "cli/kube/mesh_parts.h"
-#include "pki/pki.h"
+#include "pki/certfile.h"
 
 /* A Go template for when the node wrote a field of the object $m. */
 #define WRITTEN(part, field)                                                   \
@@ -76,9 +76,28 @@ static void read_old_crls(struct site *s)
 	free(text);
 }
 
+/* istiod signs with the first certificate, and prefers the layout of
+ * kubernetes.io/tls to its own. */
+static void read_signer(struct plan *p, struct site *s)
+{
+	char *text = read_one(s, "secret", "cacerts",
+	    "--output=jsonpath={.data.tls\\.crt} {.data.ca-cert\\.pem}");
+	struct span value = text_trim(span_str(text != NULL ? text : ""));
+	const uint8_t *blank = memchr(value.p, ' ', value.len);
+	const struct certfile_item *first;
+	struct certfile f = {0};
+
+	if (blank != NULL)
+		value.len = (size_t)(blank - value.p);
+	if (certfile_parse(&f, "cacerts", value, NULL) == E_OK &&
+	    (first = certfile_next(&f, CERTFILE_CERT, NULL)) != NULL)
+		buf_add_span(&p->signer, first->der);
+	certfile_free(&f);
+	free(text);
+}
+
 static void read_old_ca(struct plan *p, struct site *s)
 {
-	struct buf pem = {0};
 	char *text = s->uses_bundle
 			 ? read_one(s, "clustertrustbundle", PLAN_ROOT_BUNDLE,
 			       "--output=jsonpath={.spec.trustBundle}")
@@ -88,17 +107,8 @@ static void read_old_ca(struct plan *p, struct site *s)
 	if (text != NULL)
 		buf_add_str(&p->roots, text);
 	free(text);
-	if (!s->mesh.plugged_in)
-		return;
-	text = read_one(
-	    s, "secret", "cacerts", "--output=jsonpath={.data.ca-cert\\.pem}");
-	if (text != NULL &&
-	    base64_decode(&pem, span_str(text), BASE64_STD, NULL) == E_OK &&
-	    pki_pem_first(buf_span(&pem), "CERTIFICATE", &p->signer, NULL) !=
-		E_OK)
-		buf_clear(&p->signer);
-	buf_free(&pem);
-	free(text);
+	if (s->mesh.plugged_in)
+		read_signer(p, s);
 }
 
 static void read_serving(struct plan *p, struct site *s)

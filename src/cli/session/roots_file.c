@@ -4,58 +4,34 @@
 
 #include "base/fs.h"
 #include "base/text.h"
-#include "cli/session/session.h"
+#include "base/text_file.h"
 #include "json/join_request.h"
 #include "pki/pki.h"
 
-/* The place of the next one; NULL: E_INVAL. */
-static struct buf *next_cert(
-    const struct ca_bundle *b, struct buf keep[CA_LIST_MAX], struct err *e)
+static enum code take_key(
+    struct certfile *f, const char *name, const json_t *key, struct err *e)
 {
-	if (b->certs_n < CA_LIST_MAX)
-		return &keep[b->certs_n];
-	err_set(e, E_INVAL, "more than %d certificates", CA_LIST_MAX);
-	return NULL;
-}
+	const json_t *x5c = json_object_get(key, "x5c");
+	const json_t *text = json_array_get(x5c, 0);
+	struct buf der = {0};
+	enum code rc;
 
-static void add_cert(struct ca_bundle *b, const struct buf *cert)
-{
-	b->certs[b->certs_n++] = buf_span(cert);
-}
-
-enum code roots_pem_take(struct span pem, const char *label,
-    struct span list[CA_LIST_MAX], size_t *n, struct buf keep[CA_LIST_MAX],
-    struct err *e)
-{
-	char end[40];
-	enum code rc = E_OK;
-
-	snprintf(end, sizeof(end), "-----END %s-----", label);
-	while (rc == E_OK && pem.len > 0) {
-		const uint8_t *stop = memmem(pem.p, pem.len, end, strlen(end));
-		size_t len;
-
-		if (stop == NULL)
-			break;
-		if (*n == CA_LIST_MAX)
-			return err_set(e, E_INVAL,
-			    "more than %d PEM blocks of type %s", CA_LIST_MAX,
-			    label);
-		len = (size_t)(stop - pem.p) + strlen(end);
-		rc = pki_pem_first(span_of(pem.p, len), label, &keep[*n], e);
-		if (rc == E_OK) {
-			list[*n] = buf_span(&keep[*n]);
-			(*n)++;
-		}
-		pem = span_of(pem.p + len, pem.len - len);
-	}
+	if (json_array_size(x5c) != 1 || !json_is_string(text))
+		return err_set(
+		    e, E_INVAL, "%s: x5c is not one certificate", name);
+	rc = base64_decode(&der,
+	    span_of(json_string_value(text), json_string_length(text)),
+	    BASE64_STD, e);
+	rc = rc == E_OK ? certfile_parse(f, name, buf_span(&der), e)
+			: err_wrap(e, rc, "%s", name);
+	buf_free(&der);
 	return rc;
 }
 
 /* Keys for other uses, such as tokens, are not for us (SPIFFE Trust Domain and
  * Bundle, 4.2.2). */
-static enum code take_bundle(const json_t *bundle, struct ca_bundle *b,
-    struct buf keep[CA_LIST_MAX], struct err *e)
+static enum code take_bundle(struct certfile *f, const char *file,
+    const json_t *bundle, size_t *other_keys, struct err *e)
 {
 	const json_t *key;
 	size_t i;
@@ -63,60 +39,53 @@ static enum code take_bundle(const json_t *bundle, struct ca_bundle *b,
 	json_array_foreach(json_object_get(bundle, "keys"), i, key)
 	{
 		const json_t *use = json_object_get(key, "use");
-		const json_t *x5c = json_object_get(key, "x5c");
-		const json_t *text = json_array_get(x5c, 0);
-		struct buf *cert;
+		char name[CERTFILE_TEXT_MAX];
 		enum code rc;
 
 		if (!json_is_string(use) ||
-		    strcmp(json_string_value(use), "x509-svid") != 0)
+		    strcmp(json_string_value(use), "x509-svid") != 0) {
+			(*other_keys)++;
 			continue;
-		if (json_array_size(x5c) != 1 || !json_is_string(text))
-			return err_set(e, E_INVAL,
-			    "keys[%zu]: x5c is not one certificate", i);
-		if ((cert = next_cert(b, keep, e)) == NULL)
-			return E_INVAL;
-		rc = base64_decode(cert,
-		    span_of(json_string_value(text), json_string_length(text)),
-		    BASE64_STD, e);
-		if (rc != E_OK)
-			return err_wrap(e, rc, "keys[%zu]", i);
-		add_cert(b, cert);
+		}
+		snprintf(name, sizeof(name), "%.200s: keys[%zu]", file, i);
+		if ((rc = take_key(f, name, key, e)) != E_OK)
+			return rc;
 	}
+	if (f->n == 0)
+		return err_set(e, E_INVAL,
+		    "%s: it holds no certificate; a SPIFFE bundle needs a key "
+		    "whose use is x509-svid",
+		    file);
 	return E_OK;
 }
 
-static enum code take(struct span text, struct ca_bundle *b,
-    struct buf keep[CA_LIST_MAX], struct err *e)
+/* JSON with PEM in it, such as an answer of Vault, is text around blocks. */
+static bool is_bundle(struct span text)
 {
-	json_t *bundle = NULL;
-	enum code rc;
-
-	while (text.len > 0 && text.p[0] <= ' ')
-		text = span_of(text.p + 1, text.len - 1);
-	if (text.len == 0 || text.p[0] != '{')
-		rc = roots_pem_take(
-		    text, "CERTIFICATE", b->certs, &b->certs_n, keep, e);
-	else if ((rc = json_need_object(text, &bundle, e)) == E_OK)
-		rc = take_bundle(bundle, b, keep, e);
-	json_decref(bundle);
-	if (rc == E_OK && b->certs_n == 0)
-		rc = err_set(e, E_INVAL,
-		    "holds no certificate: expected PEM or a SPIFFE trust "
-		    "bundle (JSON)");
-	return rc;
+	return text.len > 0 && text.p[0] == '{' &&
+	       (memmem(text.p, text.len, "x509-svid", 9) != NULL ||
+		   memmem(text.p, text.len, "-----BEGIN ", 11) == NULL);
 }
 
-enum code roots_file_read(const char *file, struct ca_bundle *b,
-    struct buf keep[CA_LIST_MAX], struct err *e)
+enum code roots_file_read(
+    struct certfile *f, const char *file, size_t *other_keys, struct err *e)
 {
-	struct buf text;
-	enum code rc;
+	struct buf raw = {0}, text = {0};
+	json_t *bundle = NULL;
+	enum code rc = fs_read(file, CERTFILE_SMALL, &raw, e);
 
-	buf_init(&text);
-	rc = fs_read(file, SESSION_FILE_MAX, &text, e);
-	if (rc == E_OK && (rc = take(buf_span(&text), b, keep, e)) != E_OK)
-		rc = err_wrap(e, rc, "%s", file);
-	buf_free(&text);
-	return rc;
+	*other_keys = 0;
+	if (rc == E_OK &&
+	    text_decode(&text, file, buf_span(&raw), NULL) == E_OK &&
+	    is_bundle(text_trim(buf_span(&text)))) {
+		rc = json_need_object(buf_span(&text), &bundle, e);
+		rc = rc == E_OK ? take_bundle(f, file, bundle, other_keys, e)
+				: err_wrap(e, rc, "%s", file);
+	} else if (rc == E_OK) {
+		rc = certfile_parse(f, file, buf_span(&raw), e);
+	}
+	json_decref(bundle);
+	pki_wipe(&raw);
+	pki_wipe(&text);
+	return rc == E_OK ? certfile_need(f, CERTFILE_CERT, e) : rc;
 }

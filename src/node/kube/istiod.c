@@ -179,14 +179,29 @@ static enum code ask(struct node *n, const struct ca_profile *p, struct err *e)
 
 /* ---- A mesh that had a CA ---- */
 
+/* Chains lead to the mesh's old root through the cross-certificate, or else
+ * through the corporate CAs if the old CA is below them too. */
+static struct pki_chain path_to_old_root(const struct ca_view *v)
+{
+	const struct ca_bundle *b = ca_view_bundle(v, v->trust_domain);
+	struct pki_chain c = {0};
+
+	if (b == NULL || b->certs_n == 0 || b->of != CA_BUNDLE_OTHERS)
+		return c;
+	if (b->cross.len > 0 && !ca_upstream_anchors(&v->upstream))
+		return pki_cross_path(b);
+	for (; c.n + 1 < v->upstream.certs_n; c.n++)
+		c.certs[c.n] = v->upstream.certs[c.n];
+	return c;
+}
+
 bool istiod_vouches(void *ctx, struct span roots)
 {
 	struct ca_view *v = node_view(ctx);
-	const struct ca_bundle *b =
-	    v != NULL ? ca_view_bundle(v, v->trust_domain) : NULL;
-	bool vouches = b != NULL && b->of == CA_BUNDLE_OTHERS &&
-		       b->cross.len > 0 && !ca_upstream_anchors(&v->upstream) &&
-		       (roots.len == 0 || pki_is_signed_by(b->cross, roots));
+	struct pki_chain c =
+	    v != NULL ? path_to_old_root(v) : (struct pki_chain){0};
+	bool vouches =
+	    c.n > 0 && (roots.len == 0 || pki_chain_reaches(&c, roots));
 
 	ca_view_unref(v);
 	return vouches;

@@ -90,9 +90,18 @@ static void put_small_ca(EVP_PKEY *root_key, struct span root)
 
 TEST(an_istiod_whose_ca_cannot_vouch_is_refused)
 {
-	FREED struct buf root = {0};
+	FREED struct buf root = {0}, text = {0};
 	EVP_PKEY *key = desk_root(&root);
 
+	put_small_ca(key, buf_span(&root));
+	put_secret("secret.cacerts", true, "");
+	desk_expect(IMPORT, EXIT_FAILED, "is below quorate's own root already");
+	desk_put("secret.cacerts", SPAN_EMPTY, 0600);
+	EVP_PKEY_free(key);
+	buf_clear(&root);
+	MUST(pki_key_new(CA_KEY_P256, &key, &err));
+	MUST(pki_root_make(
+	    &root, key, span_str("old.example"), clock_unix_ms() / 1000, &err));
 	put_small_ca(key, buf_span(&root));
 	EVP_PKEY_free(key);
 	desk_expect(IMPORT, EXIT_FAILED,
@@ -102,6 +111,10 @@ TEST(an_istiod_whose_ca_cannot_vouch_is_refused)
 	put_secret("secret.istio-ca-secret", true, "");
 	desk_expect(IMPORT, EXIT_FAILED, "allows too few CAs below it");
 	put_secret("secret.cacerts", true, "bm9uZQ==");
+	desk_expect(IMPORT, EXIT_FAILED, "cacerts/root-cert.pem: it holds no");
+	assert_true(base64_encode(&text, buf_span(&root), BASE64_STD) &&
+		    buf_add_u8(&text, 0));
+	put_secret("secret.cacerts", true, (const char *)text.p);
 	desk_expect(IMPORT, EXIT_FAILED, "give that root's key with --ca-key");
 	assert_false(desk_was_posted());
 }

@@ -34,7 +34,7 @@
 	"{'name':'istiod','accounts':['istio-system/istiod'],"                 \
 	"'dns':['istiod.istio-system.svc']}"
 
-static char view[6000], was[4000];
+static char view[9000], was[4000];
 static const struct fake_route routes[] = {
     {"GET /v1/view", 200, view},
     {NULL, 0, NULL},
@@ -435,6 +435,28 @@ TEST(each_intermediate_of_a_shared_root_is_imported)
 	put("secret.cacerts", text);
 	next_is(PLAN, 3,
 	    "quorate root import --kube-context East_1 --ca-key root-key.pem");
+	to_base64(old_root, sizeof(old_root), buf_span(&der));
+	says(PLAN, 0, "next  4. ");
+}
+
+TEST(a_mesh_under_the_same_corporate_root_needs_no_cross_certificate)
+{
+	FREED struct buf der = {0}, pem = {0};
+	char text[2000], upstream[3200];
+
+	reach(4);
+	snprintf(upstream, sizeof(upstream),
+	    ",'upstream':{'anchor':'corporate','certs':['%s','%s']}", cross,
+	    old_root);
+	domain.more = upstream;
+	cross[0] = '\0';
+	EVP_PKEY_free(make_ca(&der));
+	MUST(pki_pem_add(&pem, "CERTIFICATE", buf_span(&der), &err));
+	to_base64(text, sizeof(text), buf_span(&pem));
+	put("secret.cacerts", text);
+	next_is(PLAN, 3, "quorate root import --kube-context East_1");
+	lacks("--ca-key");
+	lacks("--anchor");
 	to_base64(old_root, sizeof(old_root), buf_span(&der));
 	says(PLAN, 0, "next  4. ");
 }

@@ -689,11 +689,16 @@ TEST(importing_a_root_is_signed_with_the_root_key)
 	for (size_t i = 0; i < ROWS(rows); i++) {
 		struct ca_envelope *env;
 		struct ca_bundle *b;
+		struct said s;
 
 		set_view("", rows[i].bundles);
-		desk_says(IMPORT " --ca-key @/other.key", imported(),
+		s = desk_run(IMPORT " --ca-key @/other.key");
+		assert_string_equal(s.out, imported());
+		assert_non_null(strstr(s.err,
+		    "its key signs an empty one. If it has revoked "
+		    "certificates, import its own CRL.\n"
 		    "The root key signs the list of additional trusted roots: "
-		    "1 for corp.example.\n");
+		    "1 for corp.example.\n"));
 		env = desk_posted();
 		b = &env->commands[0].u.set_trust_bundle;
 		assert_int_equal(
@@ -714,7 +719,23 @@ TEST(importing_a_root_is_signed_with_the_root_key)
 	roots_free(&r);
 }
 
+#define FEDERATE_SPIRE "federate add spire.test --bundle @/spire.json"
+
 /* As SPIRE gives it: keys for tokens stand beside the roots. */
+static void put_spire(struct span root)
+{
+	FREED struct buf text = {0};
+
+	buf_printf(&text,
+	    "{\n    \"keys\": [{\"use\": \"x509-svid\", \"kty\": \"EC\", "
+	    "\"x5c\": [\"%.*s\"]},\n"
+	    "{\"use\": \"jwt-svid\", \"kty\": \"EC\", \"kid\": "
+	    "\"EVeDnrcQUEtzKbfMhZnNlZM31LKTUiab\"}],\n"
+	    "    \"spiffe_sequence\": 1\n}\n",
+	    SPAN_ARG(root));
+	desk_put("spire.json", buf_span(&text), 0644);
+}
+
 TEST(a_root_comes_as_a_spiffe_bundle_too)
 {
 	static const struct {
@@ -732,15 +753,9 @@ TEST(a_root_comes_as_a_spiffe_bundle_too)
 	    {"keys[0]: not valid base64",
 		"{\"keys\":[{\"use\":\"x509-svid\",\"x5c\":[\"?\"]}]}"},
 	};
-	static const char spire[] =
-	    "{\n    \"keys\": [{\"use\": \"x509-svid\", \"kty\": \"EC\", "
-	    "\"x5c\": "
-	    "[\"" SPIRE_ROOT "\"]},\n"
-	    "{\"use\": \"jwt-svid\", \"kty\": \"EC\", \"kid\": "
-	    "\"EVeDnrcQUEtzKbfMhZnNlZM31LKTUiab\"}],\n"
-	    "    \"spiffe_sequence\": 1\n}\n";
 	const struct ca_bundle *b;
 	FREED struct buf root = {0};
+	struct said s;
 
 	for (size_t i = 0; i < ROWS(rows); i++) {
 		desk_put("federated.json", span_str(rows[i].text), 0644);
@@ -748,15 +763,18 @@ TEST(a_root_comes_as_a_spiffe_bundle_too)
 			    "@/federated.json",
 		    EXIT_FAILED, rows[i].why);
 	}
-	desk_put("spire.json", span_str(spire), 0644);
-	desk_says("federate add spire.test --bundle @/spire.json",
-	    "spire.test: 1 certificate is trusted, until "
-	    "2026-12-23T06:32:47Z (log index 12).\n",
-	    "");
+	put_spire(span_str(SPIRE_ROOT));
+	desk_expect(FEDERATE_SPIRE, EXIT_FAILED,
+	    "O=SPIFFE,C=US expired at 2026-12-23T06:32:47Z");
+	assert_true(base64_encode(&root, fake_root_der(), BASE64_STD));
+	put_spire(buf_span(&root));
+	s = desk_run(FEDERATE_SPIRE);
+	assert_string_equal(s.out, trusted("spire.test", 1, fake_root_der()));
+	assert_non_null(
+	    strstr(s.err, "has 1 key for other uses than x509-svid"));
 	b = &desk_posted()->commands[0].u.set_trust_bundle;
 	assert_int_equal(b->certs_n, 1);
-	MUST(base64_decode(&root, span_str(SPIRE_ROOT), BASE64_STD, &err));
-	assert_true(span_eq(b->certs[0], buf_span(&root)));
+	assert_true(span_eq(b->certs[0], fake_root_der()));
 }
 
 TEST(a_root_without_a_crl_is_not_imported)
@@ -790,6 +808,23 @@ TEST(a_withdrawal_leaves_nothing)
 	roots_free(&r);
 }
 
+static void put_roots(const char *name, int n)
+{
+	FREED struct buf pem = {0};
+
+	for (int i = 0; i < n; i++) {
+		FREED struct buf der = {0};
+		EVP_PKEY *key;
+
+		MUST(pki_key_new(CA_KEY_P256, &key, &err));
+		MUST(pki_root_make(&der, key, span_str("other.example"),
+		    clock_unix_ms() / 1000, &err));
+		MUST(pki_pem_add(&pem, "CERTIFICATE", buf_span(&der), &err));
+		EVP_PKEY_free(key);
+	}
+	desk_put(name, buf_span(&pem), 0644);
+}
+
 TEST(federating_takes_an_operator_alone)
 {
 	struct ca_envelope *env;
@@ -798,11 +833,11 @@ TEST(federating_takes_an_operator_alone)
 
 	put_pem("other.pem", fake_root_der(), 2);
 	desk_says("federate add other.example --bundle @/other.pem",
-	    trusted("other.example", 2, fake_root_der()), "");
+	    trusted("other.example", 1, fake_root_der()), "");
 	env = desk_posted();
 	b = &env->commands[0].u.set_trust_bundle;
 	assert_true(span_eq_str(b->trust_domain, "other.example"));
-	assert_int_equal(b->certs_n, 2);
+	assert_int_equal(b->certs_n, 1); /* the copy counts once */
 	assert_int_equal(b->root_sig.len, 0);
 	s = desk_run("federate remove other.example");
 	assert_string_equal(s.err, "");
@@ -816,7 +851,7 @@ TEST(federating_takes_an_operator_alone)
 	assert_string_equal(s.out,
 	    "TRUST DOMAIN   CERTIFICATES  ENDS (UTC)        SEQUENCE\n"
 	    "other.example  2             2026-12-23 06:32  3\n");
-	put_pem("many.pem", fake_root_der(), CA_LIST_MAX + 1);
+	put_roots("many.pem", CA_LIST_MAX + 1);
 	desk_expect("federate add other.example --bundle @/many.pem",
 	    EXIT_FAILED, "more than 64");
 }

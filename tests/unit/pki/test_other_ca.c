@@ -5,6 +5,7 @@
 #include <openssl/pem.h>
 #include <openssl/x509_vfy.h>
 
+#include "pki/other_ca.h"
 #include "pki/ztunnel.h"
 
 struct other {
@@ -152,11 +153,13 @@ TEST(its_leaves_pass_where_revocation_counts)
 
 	other_make(&o, EVP_PKEY_Q_keygen(NULL, NULL, "RSA", 2048UL),
 	    "critical,CA:TRUE", SIGNS);
-	assert_int_equal(
-	    pki_other_crl_make(&none, o.key, buf_span(&o.cert), NOW_S, &err),
-	    E_UNSUPPORTED);
-	MUST(pki_anchor_make(&anchor, o.key, buf_span(&o.cert), &err));
-	MUST(pki_other_crl_make(&crl, o.key, buf_span(&anchor), NOW_S, &err));
+	REFUSED(other_crl_make(
+		    &none, o.key, x509_of(&o.cert), NULL, 0, NOW_S, &err),
+	    E_UNSUPPORTED, "lacks cRLSign");
+	MUST(other_stand_in_make(&anchor, o.key,
+	    &(struct other_chain){{x509_of(&o.cert)}, 1}, &err));
+	MUST(other_crl_make(
+	    &crl, o.key, x509_of(&anchor), NULL, 0, NOW_S, &err));
 	MUST(pki_other_crl_check(
 	    buf_span(&crl), buf_span(&anchor), NOW_S, &err));
 	assert_true(pki_same_ca(buf_span(&anchor), buf_span(&o.cert)));
@@ -346,7 +349,8 @@ TEST(each_crl_that_ztunnel_rejects_is_named)
 	}
 	assert_int_equal(
 	    ztunnel_crl_check(span_str("no CRL"), &err), E_UNSUPPORTED);
-	MUST(pki_other_crl_make(&own, o.key, buf_span(&o.cert), NOW_S, &err));
+	MUST(other_crl_make(
+	    &own, o.key, x509_of(&o.cert), NULL, 0, NOW_S, &err));
 	MUST(ztunnel_crl_check(buf_span(&own), &err));
 	no_leftovers();
 	other_free(&o);
@@ -401,8 +405,9 @@ TEST(only_a_complete_newer_crl_of_the_same_ca_replaces_one)
 
 		crl_shaped(&crl, rows[k].by_namesake ? &namesake : &o,
 		    &rows[k].shape, NOW_S - rows[k].age_s);
-		assert_int_equal(pki_other_crl_replaces(buf_span(&crl),
-				     buf_span(&old), buf_span(&o.cert)),
+		assert_int_equal(
+		    other_crl_is_of(crl_of(&crl), x509_of(&o.cert)) &&
+			other_crl_replaces(crl_of(&crl), crl_of(&old), NOW_S),
 		    rows[k].replaces);
 	}
 	no_leftovers();
