@@ -126,6 +126,12 @@ enum end_kind {
 	END_API_CERT, /* this node's */
 	END_JOIN_TOKEN,
 	END_ROOT_WAIT,
+	END_IMPORTED,
+	END_IMPORTED_CRL,
+	END_CROSS,
+	END_FEDERATED_EARLIER, /* another root of its trust domain lasts longer
+				*/
+	END_FEDERATED,
 };
 
 struct front_end { /* what ends by the clock */

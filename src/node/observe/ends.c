@@ -8,9 +8,12 @@
 #include "node/observe/ends.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "base/metrics.h"
 #include "json/json.h"
+#include "pki/upstream.h"
+#include "pki/upstream_crl.h"
 
 #define DAY_S 86400ULL
 
@@ -39,6 +42,20 @@ static const struct {
     [END_JOIN_TOKEN] = {"join token", 0, ""},
     [END_ROOT_WAIT] = {"wait in the root's rotation", 0,
 	"run quorate root rotate for the next step"},
+    /* These four warn in the last third of a life, if that is shorter. */
+    [END_IMPORTED] = {"imported CA certificate", 60 * DAY_S,
+	"peers reject that CA's certificates once it has expired; import a "
+	"renewed one with quorate root import, or run quorate root withdraw"},
+    [END_IMPORTED_CRL] = {"imported CRL", 14 * DAY_S,
+	"without a valid CRL, peers reject that CA's certificates; import the "
+	"next one with quorate root import FILE"},
+    [END_CROSS] = {"cross-certificate", 60 * DAY_S,
+	"peers that trust only that CA then reject quorate's certificates; "
+	"renew it with quorate root import, or run quorate root withdraw"},
+    [END_FEDERATED] = {"federated root", 60 * DAY_S,
+	"peers then reject that trust domain; run quorate federate add with "
+	"its current bundle, or quorate federate remove"},
+    [END_FEDERATED_EARLIER] = {"federated root", 0, ""},
 };
 
 static void add(struct front_ends *t, enum end_kind kind, struct span name,
@@ -78,6 +95,104 @@ static void add_issuer(
 	t->rows[t->n - 1].soon &= ca_issuer_ends(is, t->now_s);
 }
 
+/* ---- Other CAs ---- */
+
+#define IMPORTED_EARLY_LEAST_S (14 * DAY_S)
+
+static bool is_soon(
+    enum end_kind kind, const struct pki_summary *s, uint64_t now_s)
+{
+	uint64_t early_s =
+	    s->until_s > s->from_s ? (s->until_s - s->from_s) / 3 : 0;
+
+	/* Another CA takes its time to renew a certificate. */
+	if ((kind == END_IMPORTED || kind == END_CROSS) &&
+	    early_s < IMPORTED_EARLY_LEAST_S)
+		early_s = IMPORTED_EARLY_LEAST_S;
+	if (early_s > kinds[kind].early_s)
+		early_s = kinds[kind].early_s;
+	return s->until_s <= now_s + early_s;
+}
+
+/* A full table gives up a quiet row of another CA for one with an alarm. */
+static void add_other(struct front_ends *t, enum end_kind kind,
+    struct span name, uint64_t at_s, bool soon)
+{
+	for (size_t i = t->n; soon && t->n == FRONT_ENDS_MAX && i-- > 0;)
+		if (!t->rows[i].soon && t->rows[i].kind >= END_IMPORTED &&
+		    t->rows[i].kind <= END_FEDERATED)
+			t->rows[i] = t->rows[--t->n];
+	if (t->n == FRONT_ENDS_MAX)
+		return;
+	add(t, kind, name, 0, at_s);
+	t->rows[t->n - 1].soon = soon;
+}
+
+static void add_summary(
+    struct front_ends *t, enum end_kind kind, const struct pki_summary *s)
+{
+	add_other(
+	    t, kind, span_str(s->name), s->until_s, is_soon(kind, s, t->now_s));
+}
+
+static void add_imported(struct front_ends *t, const struct ca_bundle *b)
+{
+	struct pki_summary s, by;
+
+	for (size_t i = 0; i < b->crls_n; i++) {
+		pki_crl_summary(b->crls[i], &s);
+		add_summary(t, END_IMPORTED_CRL, &s);
+	}
+	for (size_t i = 0; i < b->certs_n; i++) {
+		pki_cert_summary(b->certs[i], &s);
+		add_summary(t, END_IMPORTED, &s);
+	}
+	if (b->cross.len == 0)
+		return;
+	pki_cert_summary(b->cross, &s);
+	for (size_t i = 0; i < b->certs_n; i++) {
+		if (!pki_names_issuer(b->cross, b->certs[i]))
+			continue;
+		pki_cert_summary(b->certs[i], &by);
+		memcpy(s.name, by.name, sizeof(s.name));
+	}
+	add_summary(t, END_CROSS, &s);
+}
+
+/* A trust domain rotates its roots, so only the last one to expire is missed.
+ */
+static void add_federated(struct front_ends *t, const struct ca_bundle *b)
+{
+	struct pki_summary s, last;
+
+	pki_cert_summary(b->certs[0], &last);
+	for (size_t i = 1; i < b->certs_n; i++) {
+		pki_cert_summary(b->certs[i], &s);
+		add_other(t, END_FEDERATED_EARLIER, b->trust_domain,
+		    s.until_s < last.until_s ? s.until_s : last.until_s, false);
+		if (s.until_s > last.until_s)
+			last = s;
+	}
+	add_other(t, END_FEDERATED, b->trust_domain, last.until_s,
+	    is_soon(END_FEDERATED, &last, t->now_s));
+}
+
+static void add_bundles(struct front_ends *t, const struct ca_view *v)
+{
+	for (size_t i = 0; i < v->bundles_n; i++) {
+		const struct ca_bundle *b = &v->bundles[i];
+
+		if (b->certs_n == 0 || b->of != CA_BUNDLE_OTHERS)
+			continue;
+		if (span_eq(b->trust_domain, v->trust_domain))
+			add_imported(t, b);
+		else
+			add_federated(t, b);
+	}
+}
+
+/* ---- The table ---- */
+
 void ends_fill(struct front_ends *t, const struct ca_view *v, uint64_t self,
     uint64_t api_cert_s, uint64_t now_s)
 {
@@ -105,6 +220,7 @@ void ends_fill(struct front_ends *t, const struct ca_view *v, uint64_t self,
 		if (v->tokens[i].expires_ms / 1000 > now_s)
 			add(t, END_JOIN_TOKEN, v->tokens[i].cluster, 0,
 			    v->tokens[i].expires_ms / 1000);
+	add_bundles(t, v);
 }
 
 static const char *verb(const struct front_end *row, uint64_t now_s)
@@ -130,14 +246,21 @@ void ends_alarm(const struct front_ends *t, size_t i, char *out, size_t size)
 
 /* ---- Metrics ---- */
 
-static uint64_t first_left(const struct front_ends *t, enum end_kind kind)
+static uint64_t first_of(
+    const struct front_ends *t, enum end_kind a, enum end_kind b)
 {
 	uint64_t first = UINT64_MAX;
 
 	for (size_t i = 0; i < t->n; i++)
-		if (t->rows[i].kind == kind && t->rows[i].at_s < first)
+		if ((t->rows[i].kind == a || t->rows[i].kind == b) &&
+		    t->rows[i].at_s < first)
 			first = t->rows[i].at_s;
 	return first == UINT64_MAX || first < t->now_s ? 0 : first - t->now_s;
+}
+
+static uint64_t first_left(const struct front_ends *t, enum end_kind kind)
+{
+	return first_of(t, kind, kind);
 }
 
 void ends_gauges(const struct front_ends *t)
@@ -151,4 +274,7 @@ void ends_gauges(const struct front_ends *t)
 	metric_set(M_issuer_ends, first_left(t, END_ISSUER));
 	metric_set(M_crl_ends, first_left(t, END_CRL));
 	metric_set(M_api_cert_ends, first_left(t, END_API_CERT));
+	metric_set(M_imported_ends, first_of(t, END_IMPORTED, END_CROSS));
+	metric_set(M_imported_crl_ends, first_left(t, END_IMPORTED_CRL));
+	metric_set(M_federated_ends, first_left(t, END_FEDERATED));
 }
