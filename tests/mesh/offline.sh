@@ -2,7 +2,7 @@
 # Primary-remote with two nodes, no witness node, and an offline window.  The nodes
 # are cut apart and restarted, and the mesh starts new workloads in both clusters.
 # One is revoked on one side only; after the heal, Envoy refuses the certificate
-# that the other side issued to it.
+# that the other side issued to it.  Then one node serves both clusters alone.
 # shellcheck disable=SC2317 # functions that check and wait_for call
 # shellcheck disable=SC2016 # variables of jq
 # shellcheck disable=SC2119 # network_new and peers_need get no option
@@ -136,4 +136,14 @@ for n in primary remote; do must "$n merges its journal" wait_for 60 is_merged $
 check "the remote's log has what the primary issued" logged_offline remote till
 check "the primary's Envoy refuses what the remote issued to cart" wait_for 60 finds_revoked till till_asks_cart
 check "with a quorum, the remote's node writes every namespace again" wait_for 10 has_crls default
+
+# ---- The remote's node stays down ----
+
+bag=$NET.123
+must "the remote's node stops for good" node_stop remote
+must "the primary's goes offline" wait_for 20 is_offline primary
+must "another pod starts in the remote" remote_workload remote bag "$bag"
+check "its sidecar is ready" wait_for 60 pod_ready remote shop/bag
+check "the primary's node signed for it" issued_by "$(identity shop bag)" primary
+check "it reaches the primary" wait_for 30 ask remote "$bag"
 finish
