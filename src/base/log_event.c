@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdarg.h>
 #include <stdatomic.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -33,20 +34,45 @@ void log_setup(enum log_level least, const char *process)
 	process_name = process;
 }
 
-/* Copy src to dst with everything but printable ASCII as \xNN. */
-static size_t escape(char *dst, size_t room, const char *src)
+#define TEXT_MAX 1024
+#define OWN_QUOTE '\''
+#define OWN_SPACE '_'
+
+/* The format with other characters for its quotes and spaces.  Where the two
+ * results differ, the character is the format's own and not a value's. */
+static void mark_format(char out[TEXT_MAX], const char *fmt)
 {
 	size_t n = 0;
 
-	for (; *src != '\0' && n + 5 < room; src++) {
-		unsigned char c = (unsigned char)*src;
+	for (; fmt[n] != '\0' && n + 1 < TEXT_MAX; n++)
+		out[n] = fmt[n] == '"'   ? OWN_QUOTE
+			 : fmt[n] == ' ' ? OWN_SPACE
+					 : fmt[n];
+	out[n] = '\0';
+}
 
-		if (c >= 0x20 && c < 0x7f)
-			dst[n++] = (char)c;
+/* Copies src so that no value can end its field or its line.  dst has room for
+ * four times TEXT_MAX. */
+static size_t escape(char *dst, const char *src, const char *marked)
+{
+	bool quoted = false;
+	size_t n = 0;
+
+	for (; *src != '\0'; src++, marked++) {
+		unsigned char c = (unsigned char)*src;
+		bool own = *src != *marked;
+
+		if (own && c == '"')
+			quoted = !quoted;
+		if (!own && (c == '"' || c == '\\'))
+			dst[n++] = '\\';
+		if (c < 0x20 || c > 0x7e || (c == ' ' && !own && !quoted))
+			n += (size_t)snprintf(dst + n, 5, "\\x%02x", c);
 		else
-			n += (size_t)snprintf(dst + n, room - n, "\\x%02x", c);
+			dst[n++] = (char)c;
 	}
-	dst[n] = '\0';
+	if (quoted) /* it was cut short */
+		dst[n++] = '"';
 	return n;
 }
 
@@ -63,7 +89,8 @@ static unsigned count(enum event_name event, time_t now_s)
 void log_event(enum event_name event, const char *fmt, ...)
 {
 	enum log_level level = events[event].level;
-	char text[1024], line[4096];
+	char text[TEXT_MAX], marked[TEXT_MAX], marking[TEXT_MAX];
+	char line[4 * TEXT_MAX + 256];
 	struct timespec now;
 	struct tm tm;
 	size_t n;
@@ -85,8 +112,12 @@ void log_event(enum event_name event, const char *fmt, ...)
 	va_start(ap, fmt);
 	vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
+	mark_format(marking, fmt);
+	va_start(ap, fmt);
+	vsnprintf(marked, sizeof(marked), marking, ap);
+	va_end(ap);
 	end = so_many == LINES_MAX ? " muted=yes\n" : "\n";
-	n += escape(line + n, sizeof(line) - n - strlen(end), text);
+	n += escape(line + n, text, marked);
 	memcpy(line + n, end, strlen(end));
 	n += strlen(end);
 	/* one write: lines of several threads do not mix */

@@ -1,7 +1,8 @@
 /* log_event.h -- diagnostics: one line an event, a stable name, key=value; the
  * events are the rows of events.def.  Thread-safe.  What a peer supplied is
  * escaped here, never by the caller: control bytes and non-ASCII become
- * \xNN. */
+ * \xNN, as does a space outside quotes, and a quote or backslash gets a
+ * backslash. */
 #ifndef QUORATE_BASE_LOG_EVENT_H
 #define QUORATE_BASE_LOG_EVENT_H
 

@@ -35,3 +35,27 @@ TEST(one_event_fills_no_disk)
 	assert_in_range(lines_with("muted=yes"), 0, 1);
 	assert_int_equal(lines_with("stopping id=1"), 1);
 }
+
+TEST(a_value_cannot_add_a_field_or_a_line)
+{
+	static char endless[2000];
+	int to = dup(STDERR_FILENO);
+	FILE *f = tmpfile();
+	char line[5000];
+
+	memset(endless, 'x', sizeof(endless) - 1);
+	assert_non_null(f);
+	assert_int_equal(dup2(fileno(f), STDERR_FILENO), STDERR_FILENO);
+	log_event(EV_issue_refused, "pod=%s why=\"%s\" n=%d", "a code=OK",
+	    "no\" by=\"admin\\\n", 1);
+	log_event(EV_issue_refused, "why=\"%s\"", endless);
+	dup2(to, STDERR_FILENO);
+	close(to);
+	rewind(f);
+	assert_non_null(fgets(line, sizeof(line), f));
+	assert_string_equal(strstr(line, "pod="),
+	    "pod=a\\x20code=OK why=\"no\\\" by=\\\"admin\\\\\\x0a\" n=1\n");
+	assert_non_null(fgets(line, sizeof(line), f));
+	assert_string_equal(line + strlen(line) - 3, "x\"\n");
+	fclose(f);
+}
