@@ -99,8 +99,10 @@ bool offline_policy_check(const struct ca_policy *p, struct ca_result *out)
 	       forbid(out, CA_BAD_FORMAT,
 		   "the offline window plus ttl_max must not exceed six days, "
 		   "because no CRL is renewed without a quorum: with this "
-		   "ttl_max, the window can be %llu s",
-		   (unsigned long long)(CA_LEAF_LIFE_MAX_S - p->ttl_max_s));
+		   "ttl_max, the window can be %llu s (%llu hours)",
+		   (unsigned long long)(CA_LEAF_LIFE_MAX_S - p->ttl_max_s),
+		   (unsigned long long)(CA_LEAF_LIFE_MAX_S - p->ttl_max_s) /
+		       3600);
 }
 
 void offline_policy_follow(
