@@ -68,6 +68,22 @@ struct span value_trim(struct span text)
 	return text;
 }
 
+bool value_has_control(struct span text)
+{
+	while (text.len > 0) {
+		uint8_t c = text.p[0];
+
+		if (take(&text, "\r\n") || take(&text, "\n") ||
+		    take(&text, "\t"))
+			continue;
+		drop(&text, 1);
+		if (c < ' ' || c == 0x7f ||
+		    (c == 0xc2 && text.len > 0 && text.p[0] < 0xa0)) /* C1 */
+			return true;
+	}
+	return false;
+}
+
 static bool begin(struct span *s)
 {
 	if (s->len > VALUE_TEXT_MAX)

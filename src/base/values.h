@@ -10,6 +10,9 @@
 
 /* The text without leading and trailing spaces, tabs and line ends. */
 struct span value_trim(struct span text);
+/* Whether it has a control character other than a tab or a line end, with which
+ * it could rewrite a terminal's display. */
+bool value_has_control(struct span text);
 
 /* Go's durations, with d for 24 hours: 1h30m, 1.5h, 7d.  A bare number is of
  * seconds.  False for a negative one, or a fraction of a millisecond. */

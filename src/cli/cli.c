@@ -142,11 +142,7 @@ static enum code find_command(struct cli_args *a, int argc, char **argv,
 
 	*family = NULL;
 	while (i < argc && argv[i][0] == '-' && rc == E_OK) {
-		int take = strchr(argv[i], '=') == NULL &&
-				   strcmp(argv[i], "--help") != 0 &&
-				   i + 1 < argc
-			       ? 2
-			       : 1;
+		int take = cli_takes_next(a, argv[i]) && i + 1 < argc ? 2 : 1;
 
 		rc = cli_parse(a, take, argv + i, e);
 		i += take;
@@ -162,7 +158,8 @@ static enum code find_command(struct cli_args *a, int argc, char **argv,
 		return no_family(argv[i], e);
 	i++;
 	a->command = find_verb(*family, i < argc ? argv[i] : NULL);
-	if (a->command == NULL && i < argc && strcmp(argv[i], "--help") != 0)
+	if (a->command == NULL && i < argc && strcmp(argv[i], "--help") != 0 &&
+	    strcmp(argv[i], "-h") != 0)
 		return no_verb(*family, argv[i], e);
 	if (a->command != NULL && a->command->verb != NULL)
 		i++;

@@ -18,14 +18,14 @@ enum cli_exit {
 
 struct cli_option {
 	const char *name; /* "--cluster" */
-	const char *arg;  /* "NAME"; NULL: a flag */
+	const char *arg;  /* "NAME"; with "...": repeatable; NULL: a flag */
 	const char *help;
 };
 
 struct cli_args;
 typedef enum code cli_run(struct cli_args *a, struct err *e);
 
-#define CLI_OPTIONS_MAX 20
+#define CLI_OPTIONS_MAX 32
 struct cli_command {
 	const char *family, *verb; /* verb NULL: the family alone */
 	const char *operands;      /* for the usage line: "SERIAL" */
@@ -72,6 +72,8 @@ int cli_main(int argc, char **argv, FILE *out, FILE *err);
 /* Fill in a; E_INVAL: usage. */
 enum code cli_parse(
     struct cli_args *a, int argc, char **argv, struct err *e) MUST_CHECK;
+/* Whether that word is an option whose value is the next word. */
+bool cli_takes_next(const struct cli_args *a, const char *word);
 int cli_exit_of(enum code rc);
 
 /* The last value of an option; NULL if it was not given. */
@@ -88,11 +90,11 @@ enum code cli_list(const struct cli_args *a, const char *name, struct span *out,
     size_t max, size_t *n, struct err *e) MUST_CHECK;
 /* A usage error: exit status 2.  Returns E_INVAL and marks e. */
 enum code cli_usage(struct err *e, const char *fmt, ...) PRINTF_LIKE(2, 3);
-/* "90s", "15m", "24h", "7d", or seconds; negative is not taken. */
+/* As duration_read, of whole seconds. */
 enum code cli_duration(
     const char *text, uint64_t *out_s, struct err *e) MUST_CHECK;
-/* When it was: a duration before now, today, yesterday, or a date with or
- * without a time, in UTC. */
+/* When it was: a duration before now, today, yesterday, a Unix time, or as
+ * time_read. */
 enum code cli_since(
     const char *text, uint64_t *out_ms, struct err *e) MUST_CHECK;
 enum code cli_number(const char *text, uint64_t *out, struct err *e) MUST_CHECK;

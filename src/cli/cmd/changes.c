@@ -144,7 +144,8 @@ void changes_print(FILE *f, const json_t *lines)
 {
 	if (json_array_size(lines) == 0)
 		fputs("Nothing changes.\n", f);
-	for (size_t i = 0; i < json_array_size(lines); i++)
-		fprintf(
-		    f, "%s.\n", json_string_value(json_array_get(lines, i)));
+	for (size_t i = 0; i < json_array_size(lines); i++) {
+		output_text(f, json_string_value(json_array_get(lines, i)));
+		fputs(".\n", f);
+	}
 }

@@ -90,7 +90,7 @@ const struct cli_command cli_log[] = {
 	{{"--keys", "FILE", "the voters' log keys, from quorate trust verify"},
 	    {"--cert", "FILE",
 		"require the proof to be for this certificate (PEM)"},
-	    {"--witness", "KEY",
+	    {"--witness", "KEY...",
 		"require this log witness's cosignature on the proof, or on "
 		"each CHECKPOINT; may be repeated"},
 	    {"--all", NULL, "FILE is a whole log, from quorate snapshot save"},

@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "base/fs.h"
 #include "base/text.h"
+#include "base/values.h"
 #include "cli/term/output.h"
 #include "cli/cmd/select.h"
 #include "json/json.h"
@@ -127,11 +128,12 @@ static enum code have_signed(struct session *s, uint64_t index, struct err *e)
 static enum code find(
     struct session *s, const char *serial, uint64_t *index, struct err *e)
 {
-	char path[80];
+	char path[80], digits[2 * CA_SERIAL_LEN + 1] = "";
 	json_t *cert;
 	enum code rc;
 
-	snprintf(path, sizeof(path), "/v1/certs/%s", serial);
+	hex_spelled(digits, sizeof(digits), span_str(serial));
+	snprintf(path, sizeof(path), "/v1/certs/%s", digits);
 	rc = session_get(s, path, &cert, e);
 	if (rc == E_OK)
 		*index = output_number(cert, "index");

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "base/values.h"
 #include "ca/model/holders.h"
 #include "cli/cmd/beyond.h"
 #include "cli/cmd/certs.h"
@@ -21,17 +22,7 @@
 enum code revoke_serial_parse(
     uint8_t out[CA_SERIAL_LEN], const char *text, struct err *e)
 {
-	char hex[2 * CA_SERIAL_LEN + 1];
-	size_t n = 0;
-
-	if (text[0] == '0' && (text[1] == 'x' || text[1] == 'X'))
-		text += 2;
-	for (; *text != '\0' && n < sizeof(hex) - 1; text++)
-		if (*text != ':')
-			hex[n++] = *text;
-	hex[n] = '\0';
-	if (*text != '\0' || n != sizeof(hex) - 1 ||
-	    hex_decode(out, CA_SERIAL_LEN, hex, NULL) != E_OK)
+	if (!hex_spelled_bytes(out, CA_SERIAL_LEN, span_str(text)))
 		return cli_usage(e,
 		    "a serial has %d hexadecimal digits, of which the first 8 "
 		    "are enough (quorate cert list shows them)",

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "base/url.h"
+#include "base/values.h"
 #include "ca/model/names.h"
 #include "cli/term/output.h"
 #include "cli/term/reason.h"
@@ -42,6 +43,15 @@ static enum code take_issuers(
 	return rc;
 }
 
+/* It would select nothing, and look like a success. */
+static enum code not_a_name(const char *option, const char *text, struct err *e)
+{
+	return cli_usage(e,
+	    "%s takes one name of lower-case letters, digits and dashes, "
+	    "not \"%.70s\"",
+	    option, text);
+}
+
 enum code select_read(struct ca_select *out, const struct cli_args *a,
     struct session *s, struct err *e)
 {
@@ -61,6 +71,10 @@ enum code select_read(struct ca_select *out, const struct cli_args *a,
 		if (v != NULL && v[0] == '\0')
 			return cli_usage(e, "%s is empty", options[i]);
 	}
+	if (ns != NULL && !name_is_label(span_str(ns)))
+		return not_a_name("--namespace", ns, e);
+	if (profile != NULL && !name_is_label(span_str(profile)))
+		return not_a_name("--profile", profile, e);
 	if (since != NULL)
 		rc = cli_since(since, &out->since_ms, e);
 	if (rc == E_OK && (cluster != NULL || issuer != NULL))
@@ -121,36 +135,36 @@ enum code select_workload(
 	return rc == E_OK ? buf_check(out, e) : rc;
 }
 
-static bool is_begun(const char *text)
+static bool is_begun(const char *text, char digits[2 * CA_SERIAL_LEN])
 {
-	size_t len = strlen(text);
-
-	return len >= DIGITS_MIN && len < 2 * CA_SERIAL_LEN &&
-	       strspn(text, "0123456789abcdefABCDEF") == len;
+	return hex_spelled(digits, 2 * CA_SERIAL_LEN, span_str(text)) >=
+	       DIGITS_MIN;
 }
 
 enum code select_check_serial(const char *text, struct err *e)
 {
 	uint8_t serial[CA_SERIAL_LEN];
+	char digits[2 * CA_SERIAL_LEN];
 
-	return is_begun(text) ? E_OK : revoke_serial_parse(serial, text, e);
+	return is_begun(text, digits) ? E_OK
+				      : revoke_serial_parse(serial, text, e);
 }
 
 enum code select_serial(uint8_t out[CA_SERIAL_LEN], struct session *s,
     const char *text, struct err *e)
 {
-	char path[80];
+	char path[80], digits[2 * CA_SERIAL_LEN];
 	json_t *o;
 	enum code rc;
 
-	if (!is_begun(text))
+	if (!is_begun(text, digits))
 		return revoke_serial_parse(out, text, e);
-	snprintf(path, sizeof(path), "/v1/certs/%s", text);
+	snprintf(path, sizeof(path), "/v1/certs/%s", digits);
 	if ((rc = session_get(s, path, &o, e)) != E_OK ||
 	    (rc = revoke_serial_parse(out, output_string(o, "serial"), e)) !=
 		E_OK)
 		return rc;
-	if (strncasecmp(output_string(o, "serial"), text, strlen(text)) != 0)
+	if (strncmp(output_string(o, "serial"), digits, strlen(digits)) != 0)
 		return err_set(e, E_DENIED,
 		    "%s returned a certificate whose serial does not start "
 		    "with %s: try another node (--server)",

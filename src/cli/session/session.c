@@ -14,6 +14,7 @@
 #include "base/clock.h"
 #include "base/fs.h"
 #include "base/text.h"
+#include "base/values.h"
 #include "ca/apply/upgrade.h"
 #include "cli/session/deliver.h"
 #include "cli/session/order.h"
@@ -206,7 +207,7 @@ static enum code load_root(struct session *s, const struct cli_args *a,
 		return fs_read(file, SESSION_FILE_MAX, &s->root_pem, e);
 	if (hex != NULL) {
 		*pinned = true;
-		if (hex_decode(pin, SHA256_LEN, hex, NULL) == E_OK)
+		if (hex_spelled_bytes(pin, SHA256_LEN, span_str(hex)))
 			return E_OK;
 		return cli_usage(e, "--root-sha256 needs %d hexadecimal digits",
 		    2 * SHA256_LEN);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/values.h"
 #include "cli/term/look.h"
 #include "cli/term/near.h"
 #include "cli/term/output.h"
@@ -95,9 +96,10 @@ enum code view_need(json_t *view, const char *list, const char *name,
 /* As tables show it, or longer. */
 static bool is_key_id(const char *id, const char *word)
 {
-	size_t len = strlen(word);
+	char digits[2 * CA_KEY_ID_LEN + 1];
+	size_t len = hex_spelled(digits, sizeof(digits), span_str(word));
 
-	return strncmp(id, word, len) == 0 &&
+	return len > 0 && strncmp(id, digits, len) == 0 &&
 	       (len >= LOOK_HASH_LEN || id[len] == '\0');
 }
 

@@ -1,10 +1,8 @@
-#include <errno.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
-#include "base/clock.h"
+#include "base/values.h"
 #include "cli/cli.h"
 #include "cli/term/near.h"
 
@@ -17,8 +15,8 @@ const struct cli_option cli_globals[] = {
     {"--identity", "DIR",
 	"operator directory (QUORATE_IDENTITY; default: the only one in "
 	"~/.config/quorate)"},
-    {"-o", "table|json", "output format"},
-    {"--help", NULL, "show this help"},
+    {"-o", "table|json", "output format (also --output)"},
+    {"--help", NULL, "show this help (also -h)"},
     {NULL, NULL, NULL},
 };
 
@@ -60,18 +58,57 @@ static enum code no_option(
 	    e, "unknown option %.60s%s", given, near_hint(&n, hint));
 }
 
+static const struct cli_option *option_named(
+    const struct cli_args *a, const char *name, size_t len)
+{
+	static const char *const synonyms[][2] = {
+	    {"-h", "--help"}, {"--output", "-o"}, {"--filename", "-f"}};
+	const struct cli_option *o;
+
+	for (size_t i = 0; i < sizeof(synonyms) / sizeof(*synonyms); i++)
+		if (span_eq_str(span_of(name, len), synonyms[i][0])) {
+			name = synonyms[i][1];
+			len = strlen(name);
+		}
+	o = find_option(cli_globals, name, len);
+	return o != NULL || a->command == NULL
+		   ? o
+		   : find_option(a->command->options, name, len);
+}
+
+/* *value: what the word itself has, as in -o=json and -ojson; or NULL. */
+static const struct cli_option *option_of(
+    const struct cli_args *a, const char *word, const char **value)
+{
+	size_t len = strcspn(word, "=");
+	const struct cli_option *o = option_named(a, word, len);
+
+	*value = word[len] == '=' ? word + len + 1 : NULL;
+	if (o == NULL &&
+	    (strcmp(word, "-ojson") == 0 || strcmp(word, "-otable") == 0 ||
+		strcmp(word, "-opem") == 0)) {
+		*value = word + 2;
+		return option_named(a, word, 2);
+	}
+	return o;
+}
+
+bool cli_takes_next(const struct cli_args *a, const char *word)
+{
+	const char *value;
+	const struct cli_option *o = option_of(a, word, &value);
+
+	return o != NULL && o->arg != NULL && value == NULL;
+}
+
 static enum code take_option(
     struct cli_args *a, int argc, char **argv, int *i, struct err *e)
 {
-	const char *word = argv[*i], *eq = strchr(word, '=');
-	size_t len = eq != NULL ? (size_t)(eq - word) : strlen(word);
-	const struct cli_option *o = find_option(cli_globals, word, len);
-	const char *value = eq != NULL ? eq + 1 : NULL;
+	const char *word = argv[*i], *value;
+	const struct cli_option *o = option_of(a, word, &value);
 
-	if (o == NULL && a->command != NULL)
-		o = find_option(a->command->options, word, len);
 	if (o == NULL)
-		return no_option(a, word, len, e);
+		return no_option(a, word, strcspn(word, "="), e);
 	if (o->arg == NULL && value != NULL)
 		return cli_usage(e, "%s takes no value", o->name);
 	if (o->arg != NULL && value == NULL) {
@@ -84,6 +121,67 @@ static enum code take_option(
 		return cli_usage(e, "too many options");
 	a->options[a->options_n].name = o->name;
 	a->options[a->options_n++].value = value;
+	return E_OK;
+}
+
+/* A script with Windows line ends, or $(cat FILE) of such a file, leaves a
+ * carriage return at the end of a word.  Commands print their arguments. */
+static enum code check_text(char *word, struct err *e)
+{
+	size_t len = strlen(word);
+
+	while (len > 0 && (word[len - 1] == '\r' || word[len - 1] == '\n'))
+		word[--len] = '\0';
+	return value_has_control(span_of(word, len))
+		   ? cli_usage(e,
+			 "the argument \"%.60s\" contains a control character",
+			 word)
+		   : E_OK;
+}
+
+/* A later value of these overrides an earlier one, as after an alias.  Any
+ * other option names something, and whoever repeats it may well mean both. */
+static bool is_setting(const struct cli_option *o)
+{
+	static const char *const kinds[] = {
+	    "DURATION", "N", "DIR", "IP", "KIND", "HOW", "VERSION", "R"};
+	static const char *const names[] = {"--server", "--out",
+	    "--passphrase-file", "--kube-namespace", "--istio-namespace"};
+	bool is =
+	    o->arg[0] >= 'a' && o->arg[0] <= 'z'; /* words to choose from */
+
+	for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++)
+		is = is || strcmp(o->arg, kinds[i]) == 0;
+	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
+		is = is || strcmp(o->name, names[i]) == 0;
+	return is;
+}
+
+static enum code check_repeats(const struct cli_args *a, struct err *e)
+{
+	for (size_t i = 0; i < a->options_n; i++) {
+		const char *name = a->options[i].name;
+		const char *value = a->options[i].value;
+		const char *last = cli_value(a, name);
+		const struct cli_option *o =
+		    option_named(a, name, strlen(name));
+
+		if (value == NULL || strcmp(value, last) == 0)
+			continue;
+		if (is_setting(o)) {
+			if (a->err != NULL)
+				fprintf(a->err,
+				    "quorate: warning: %s %s overrides the "
+				    "earlier %s\n",
+				    name, last, value);
+		} else if (strstr(o->arg, "...") == NULL &&
+			   strchr(o->arg, '=') == NULL) {
+			return cli_usage(e,
+			    "%s takes one value, but has \"%.60s\" and "
+			    "\"%.60s\"; keep one, or run the command for each",
+			    name, value, last);
+		}
+	}
 	return E_OK;
 }
 
@@ -139,6 +237,8 @@ enum code cli_parse(struct cli_args *a, int argc, char **argv, struct err *e)
 	enum code rc = E_OK;
 	bool only_operands = false;
 
+	for (int i = 0; i < argc && rc == E_OK; i++)
+		rc = check_text(argv[i], e);
 	for (int i = 0; i < argc && rc == E_OK; i++) {
 		if (!only_operands && strcmp(argv[i], "--") == 0)
 			only_operands = true;
@@ -153,7 +253,8 @@ enum code cli_parse(struct cli_args *a, int argc, char **argv, struct err *e)
 	if (rc != E_OK || a->command == NULL || cli_flag(a, "--help"))
 		return rc;
 	take_workload(a);
-	return check_operands(a, e);
+	rc = check_repeats(a, e);
+	return rc == E_OK ? check_operands(a, e) : rc;
 }
 
 const char *cli_value(const struct cli_args *a, const char *name)
@@ -198,85 +299,19 @@ enum code cli_list(const struct cli_args *a, const char *name, struct span *out,
 	for (size_t i = 0; (v = cli_nth(a, name, i)) != NULL; i++)
 		for (;;) {
 			size_t len = strcspn(v, ",");
+			struct span item = value_trim(span_of(v, len));
 
-			if (len > 0) {
+			if (item.len > 0) {
 				if (*n == max)
 					return cli_usage(e,
 					    "%s: more than %zu values", name,
 					    max);
-				out[(*n)++] = span_of(v, len);
+				out[(*n)++] = item;
 			}
 			if (v[len] == '\0')
 				break;
 			v += len + 1;
 		}
-	return E_OK;
-}
-
-enum code cli_number(const char *text, uint64_t *out, struct err *e)
-{
-	char *end;
-
-	errno = 0;
-	*out = strtoull(text, &end, 10);
-	if (text[0] < '0' || text[0] > '9' || *end != '\0' || errno != 0)
-		return cli_usage(e, "\"%.40s\" is not a whole number", text);
-	return E_OK;
-}
-
-enum code cli_duration(const char *text, uint64_t *out_s, struct err *e)
-{
-	static const struct {
-		char unit;
-		uint64_t s;
-	} units[] = {{'\0', 1}, {'s', 1}, {'m', 60}, {'h', 3600}, {'d', 86400}};
-	char *end;
-
-	errno = 0;
-	*out_s = strtoull(text, &end, 10);
-	if (text[0] >= '0' && text[0] <= '9' && errno == 0 &&
-	    (*end == '\0' || end[1] == '\0'))
-		for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++)
-			if (*end == units[i].unit &&
-			    *out_s <= UINT64_MAX / 1000 / units[i].s) {
-				*out_s *= units[i].s;
-				return E_OK;
-			}
-	return cli_usage(e,
-	    "\"%.40s\" is not a duration; write, for example, 90s, 15m, 24h or "
-	    "7d",
-	    text);
-}
-
-#define DAY_MS 86400000ULL
-
-enum code cli_since(const char *text, uint64_t *out_ms, struct err *e)
-{
-	static const char *const forms[] = {"%Y-%m-%d", "%Y-%m-%dT%H:%M",
-	    "%Y-%m-%d %H:%M", "%Y-%m-%dT%H:%M:%SZ"};
-	uint64_t now_ms = clock_unix_ms(), age_s;
-
-	if (strcmp(text, "today") == 0 || strcmp(text, "yesterday") == 0) {
-		*out_ms = now_ms - now_ms % DAY_MS;
-		*out_ms -= text[0] == 'y' ? DAY_MS : 0;
-		return E_OK;
-	}
-	for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++) {
-		struct tm tm = {0};
-		const char *end = strptime(text, forms[i], &tm);
-
-		if (end != NULL && *end == '\0' && tm.tm_year >= 70) {
-			*out_ms = (uint64_t)timegm(&tm) * 1000;
-			return E_OK;
-		}
-	}
-	if (cli_duration(text, &age_s, NULL) != E_OK)
-		return cli_usage(e,
-		    "\"%.40s\" is not a time; write, for example, 2h, 7d, "
-		    "yesterday, "
-		    "2026-01-31 or 2026-01-31T08:00 (UTC)",
-		    text);
-	*out_ms = age_s < now_ms / 1000 ? now_ms - age_s * 1000 : 0;
 	return E_OK;
 }
 

@@ -162,7 +162,7 @@ TEST(mistakes_are_told_in_words)
 		"usage: quorate token create [options]; see --help\n"},
 	    {"token create --cluster west --ttl soon", EXIT_USAGE,
 		"quorate: \"soon\" is not a duration; write, for example, 90s, "
-		"15m, 24h or 7d\n"
+		"15m, 1h30m or 7d\n"
 		"usage: quorate token create [options]; see --help\n"},
 	    {"status -o yaml", EXIT_USAGE,
 		"quorate: -o yaml: expected table or json\n"
@@ -264,8 +264,9 @@ TEST(durations_have_units)
 	    {"0", true, 0},
 	    {"", false, 0},
 	    {"-1h", false, 0},
-	    {"1.5h", false, 0},
-	    {"1h30m", false, 0},
+	    {"1.5h", true, 5400},
+	    {"1h30m", true, 5400},
+	    {"1500ms", false, 0},
 	    {"h", false, 0},
 	    {"1w", false, 0},
 	    {"99999999999999999999d", false, 0},
