@@ -19,6 +19,8 @@
 #define RAFT_TYPE_AT 12 /* in a row of the Raft log */
 #define RAFT_DATA_AT 45
 #define FIRST_CURRENT_FORMAT 6
+#define FORMAT_TAG 0x08 /* protobuf: field 1, a varint */
+#define GENESIS_MAX (2U << 20)
 
 enum code old_dir_damaged(
     const struct old_dir *d, struct err *e, const char *fmt, ...)
@@ -175,18 +177,39 @@ static enum code find_store(
 	return rc;
 }
 
+/* Genesis begins with its format, in every release.  The state cannot say: it
+ * is empty until the node first runs. */
+static enum code refuse_current(
+    const struct old_dir *d, const char *store, struct err *e)
+{
+	struct buf genesis = {0};
+	char path[PATH_MAX];
+	bool current =
+	    fs_join(path, sizeof(path), store, "genesis.bin", NULL) == E_OK &&
+	    fs_read(path, GENESIS_MAX, &genesis, NULL) == E_OK &&
+	    genesis.len > 1 && genesis.p[0] == FORMAT_TAG &&
+	    genesis.p[1] >= FIRST_CURRENT_FORMAT;
+
+	buf_free(&genesis);
+	return current ? err_set(e, E_UNSUPPORTED,
+			     "%s is from quorate 1.0 or later, and needs no "
+			     "conversion: run quorated on it",
+			     d->path)
+		       : E_OK;
+}
+
 static enum code read_scalars(struct old_dir *d, struct err *e)
 {
 	struct span row;
-	enum code rc = get_meta(d, "scalars", &row, e);
+	enum code rc = old_dir_get(d, OLD_META, span_str("scalars"), &row, e);
 
 	if (rc != E_OK)
 		return rc;
-	if (row.p[0] >= FIRST_CURRENT_FORMAT)
-		return err_set(e, E_UNSUPPORTED,
-		    "%s has format %u and needs no conversion: run quorated "
-		    "on it",
-		    d->path, row.p[0]);
+	if (row.len == 0)
+		return err_set(e, E_CONFLICT,
+		    "the node of %s has applied nothing; run it once with its "
+		    "own release, or convert another node's directory",
+		    d->path);
 	if (row.p[0] != 1 && row.p[0] != 3)
 		return err_set(e, E_UNSUPPORTED,
 		    "%s has format %u, which no release wrote; only formats 1 "
@@ -247,6 +270,7 @@ enum code old_dir_open(struct old_dir *d, const char *path, struct err *e)
 
 	*d = (struct old_dir){.path = path, .lock_fd = -1};
 	if ((rc = find_store(d, store, e)) != E_OK ||
+	    (rc = refuse_current(d, store, e)) != E_OK ||
 	    (rc = open_env(d, store, "state", &d->state, e)) != E_OK ||
 	    (rc = read_scalars(d, e)) != E_OK || (rc = old_check(d, e)) != E_OK)
 		return rc;

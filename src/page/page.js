@@ -352,8 +352,43 @@ async function find(text) {
   const query = question(text.trim());
   const turn = ++search.turn;
   search = { ...search, query, next: NEWEST, paged: false };
+  drawImported([]);
   if (query.serial) await show(query.serial);
   else await older(turn, []);
+  if (text.trim() !== '' && !query.until_ms) await findImported(turn, text.trim(), query);
+}
+
+// Other CAs' certificates, by serial or fingerprint, or else by name.
+async function findImported(turn, text, { identity }) {
+  const get = async path => (await ask(`/v1/imported${path}`)).json();
+  let rows = /^[0-9a-f][0-9a-f:]*$/i.test(text) ? (await get(`/${text.replaceAll(':', '')}`)).certs : [];
+
+  for (let after = rows.length > 0 ? null : 0; after !== null && rows.length <= ROWS && turn === search.turn;) {
+    const page = await get(`?${new URLSearchParams({ ...identity ? { identity } : { search: text }, after,
+      limit: ROWS + 1, pem: 'yes' })}`);
+    rows = rows.concat(page.certs);
+    after = page.next;
+  }
+  if (turn !== search.turn || rows.length === 0) return;
+  if (!open) $('found').textContent = '';
+  drawImported(rows);
+}
+
+function drawImported(rows) {
+  const moods = { valid: 'good', expired: 'quiet', revoked: 'bad' };
+  const more = c => [['Subject', c.subject], ['Names', c.names.join(', ')], ['Issuer', c.issuer_name],
+    ['Serial', c.serial], ['SHA-256', c.sha256],
+    ['Revoked', c.revoked && `${when(c.revoked.time)} UTC, ${c.revoked.reason}`],
+    ['Newest CRL', c.crl ? `${when(c.crl)} UTC` : 'none imported, so it may have been revoked']]
+    .filter(([, value]) => value).map(([name, value]) => h('div', null, `${name}: ${value}`));
+
+  draw('imported', rows, () => rows.length > 0 && [h('h3', null, 'Imported certificates'),
+    table(['Name', 'State', 'Expires (UTC)', 'Imported from'], rows.slice(0, ROWS).map(c => [
+      h('td', { class: 'breaks' }, h('details', null, h('summary', null, c.names[0] ?? c.subject), more(c),
+        h('a', { href: `data:application/x-pem-file,${encodeURIComponent(c.pem)}`, download: `${c.serial}.pem` },
+          'Download as PEM'))),
+      state(moods[c.state], c.state), minute(c.not_after), c.source])),
+    rows.length > ROWS && h('p', { class: 'quiet' }, withCommands('More match; `quorate cert list --search` lists all.'))]);
 }
 
 // The log has grown: what is shown of it is asked for again.  That is the newest,

@@ -142,6 +142,18 @@ expect 0 "the audit trail has the import" 'admin +import +ejbca +7 certificates'
 expect 22 "a batch that nobody signed is refused" 'no operator has authorized' \
 	https east /v1/imported --cert admin/operator.pem --key admin/operator.key --data-binary @unsigned.bin
 
+# ---- A restored backup has them ----
+
+must "a backup is saved" q snapshot save backup
+cp -a admin admin-restored
+node_name restored
+must "and restored" q snapshot restore backup --yes --data restored --cluster east \
+	--listen "${ADDR[restored]}" --passphrase-file passphrase --identity admin-restored
+node_start restored
+must "its node starts" node_wait restored 30
+same "and finds them" 02 "$(serials --state revoked --identity admin-restored --server "$(at restored)")"
+must "it stops" node_stop restored
+
 # ---- One approval covers an import, also an interrupted one ----
 
 quorate-inventory 6000 >many.pem

@@ -151,11 +151,6 @@ start_over() {
 
 must "a current trust domain" quorate init --trust-domain "$TRUST_DOMAIN" --cluster east \
 	--data current/east --admin current/admin --passphrase-file passphrase --cheap-sealing
-must "which has run" node_name current/east
-mkdir log/current && sed -i "s/127\.0\.0\.1/${ADDR[current/east]}/" current/east/node.yaml
-node_start current/east
-wait_for 20 test -s current/east/node/head.json
-node_kill current/east
 
 for release in 1:9f58f83 3:26d4e48; do
 	format=${release%:*}

@@ -111,6 +111,15 @@ expect 1 "it gets no other" 'identity is revoked' get again cart
 check "and that is counted" shows "1 refused (below)"
 browser shot "$SHOTS/page-certificate.png" >/dev/null
 
+csr "$T/imported" '/CN=<b>Mail<\/b>' DNS:mail.corp.example -x509 -set_serial 0x2a
+must "another CA's certificate is imported" q cert import "$T/imported/csr.pem" --source ejbca
+for what in mail.corp 2A; do
+	browser until "document.querySelector('#what').value = '$what'; document.querySelector('#search').requestSubmit() ?? true" >/dev/null
+	check "$what finds it, as imported" browser until \
+		"/Imported certificates.*mail.corp.example.*valid.*ejbca/s.test(document.querySelector('#imported').innerText)"
+done
+check "its subject stays text" browser until "!document.querySelector('#imported b')"
+
 # ---- A node is killed -------------------------------------------------------------
 
 node_kill south
