@@ -543,9 +543,9 @@ bool door_check(
 bool door_check_node(
     const struct ca_view *v, uint64_t node, struct ca_result *out);
 /* Refuses unless i is the same again. */
-enum code door_check_parent(const struct ca *ca, const struct ca_issue *i,
-    const struct record_row *parent, struct ca_result *out,
-    struct err *e) MUST_CHECK;
+enum code door_check_parent(const struct ca *ca, const struct ca_view *v,
+    const struct ca_issue *i, const struct record_row *parent,
+    struct ca_result *out, struct err *e) MUST_CHECK;
 enum code apply_withdraw(struct ca *ca, const struct ca_entry *en,
     struct ca_result *out, struct err *e) MUST_CHECK;
 /* responder.c */

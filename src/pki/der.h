@@ -17,6 +17,7 @@ enum der_tag {
 	DER_ENUMERATED = 0x0a,
 	DER_UTF8_STRING = 0x0c,
 	DER_PRINTABLE_STRING = 0x13,
+	DER_IA5_STRING = 0x16,
 	DER_UTC_TIME = 0x17,
 	DER_GENERALIZED_TIME = 0x18,
 	DER_SEQUENCE = 0x30,
@@ -36,6 +37,11 @@ enum der_tag {
 	X(OID_UNIT, "\x55\x04\x0b")                                            \
 	X(OID_POLICIES, "\x55\x1d\x20")                                        \
 	X(OID_CA_ISSUERS, "\x2b\x06\x01\x05\x05\x07\x30\x02")                  \
+	X(OID_COUNTRY, "\x55\x04\x06")                                         \
+	X(OID_LOCALITY, "\x55\x04\x07")                                        \
+	X(OID_STATE, "\x55\x04\x08")                                           \
+	X(OID_EMAIL_ADDRESS, "\x2a\x86\x48\x86\xf7\x0d\x01\x09\x01")           \
+	X(OID_EMAIL_PROTECTION, "\x2b\x06\x01\x05\x05\x07\x03\x04")            \
 	X(OID_SUBJECT_KEY_ID, "\x55\x1d\x0e")                                  \
 	X(OID_KEY_USAGE, "\x55\x1d\x0f")                                       \
 	X(OID_SUBJECT_ALT_NAME, "\x55\x1d\x11")                                \

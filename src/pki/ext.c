@@ -4,6 +4,8 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "ca/model/names.h"
+#include "ca/model/subject.h"
 
 struct exts exts_begin(const struct buf *b)
 {
@@ -70,6 +72,10 @@ void ext_key_purposes(struct buf *b, uint32_t usages)
 		der_oid(b, OID_SERVER_AUTH);
 	if ((usages & CA_USAGE_CLIENT) != 0)
 		der_oid(b, OID_CLIENT_AUTH);
+	if ((usages & CA_USAGE_EMAIL) != 0)
+		der_oid(b, OID_EMAIL_PROTECTION);
+	if ((usages & CA_USAGE_OCSP) != 0)
+		der_oid(b, OID_OCSP_SIGNING);
 	der_end(b, x.value, DER_SEQUENCE);
 	ext_end(b, x);
 }
@@ -99,7 +105,7 @@ void ext_authority_key_id(struct buf *b, struct span id)
 }
 
 /* GeneralName (§4.2.1.6) */
-enum { NAME_DNS = 2, NAME_URI = 6, NAME_IP = 7 };
+enum { NAME_EMAIL = 1, NAME_DNS = 2, NAME_URI = 6, NAME_IP = 7 };
 
 static void put_subtree(struct buf *b, unsigned kind, struct span base)
 {
@@ -147,7 +153,7 @@ void ext_alt_names(struct buf *b, const struct ext_names *n, bool critical)
 {
 	struct ext x;
 
-	if (n->uri.len == 0 && n->dns_n == 0 && n->ip_n == 0)
+	if (n->uri.len + n->emails.len == 0 && n->dns_n == 0 && n->ip_n == 0)
 		return;
 	x = ext_begin(b, OID_SUBJECT_ALT_NAME, critical);
 	if (n->uri.len > 0)
@@ -156,6 +162,9 @@ void ext_alt_names(struct buf *b, const struct ext_names *n, bool critical)
 		der_put(b, DER_CONTEXT_0 + NAME_DNS, n->dns[i]);
 	for (size_t i = 0; i < n->ip_n; i++)
 		der_put(b, DER_CONTEXT_0 + NAME_IP, n->ip[i]);
+	for (struct span rest = n->emails; rest.len > 0;)
+		der_put(
+		    b, DER_CONTEXT_0 + NAME_EMAIL, name_next_part(&rest, ','));
 	der_end(b, x.value, DER_SEQUENCE);
 	ext_end(b, x);
 }
@@ -224,5 +233,9 @@ enum code ext_names_check(const struct ext_names *n, struct err *e)
 			return err_set(e, E_INVAL,
 			    "IP name %zu has %zu octets, not 4 or 16", i + 1,
 			    n->ip[i].len);
+	for (struct span rest = n->emails; rest.len > 0;)
+		if (!email_is_address(name_next_part(&rest, ',')))
+			return err_set(
+			    e, E_INVAL, "an email address is not valid");
 	return E_OK;
 }

@@ -147,9 +147,21 @@ struct ext_names {
 	struct span uri;
 	const struct span *dns, *ip;
 	size_t dns_n, ip_n;
+	struct span emails; /* with commas between them */
 };
 void ext_alt_names(struct buf *b, const struct ext_names *n, bool critical);
 enum code ext_names_check(const struct ext_names *n, struct err *e) MUST_CHECK;
+
+/* ---- leaf.c, csr_content.c ---- */
+
+/* Appends the subject of a record that is no CA's: a Name. */
+enum code leaf_subject(
+    struct buf *der, const struct ca_issue *i, struct err *e) MUST_CHECK;
+/* A request's Name, and the content of its attributes.  E_INVAL. */
+enum code csr_take_subject(
+    struct span der, struct pki_csr *out, struct err *e) MUST_CHECK;
+enum code csr_take_attributes(
+    struct span attributes, struct pki_csr *out, struct err *e) MUST_CHECK;
 
 /* ---- read.c: certificates and CRLs, read ---- */
 

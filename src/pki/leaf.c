@@ -5,6 +5,8 @@
 
 #include <string.h>
 
+#include "ca/model/subject.h"
+
 #define ENCODER_VERSION 1
 
 static struct ext_names names_of(const struct ca_issue *i)
@@ -15,6 +17,7 @@ static struct ext_names names_of(const struct ca_issue *i)
 	    .dns_n = i->dns_n,
 	    .ip = i->ip,
 	    .ip_n = i->ip_n,
+	    .emails = i->emails,
 	};
 }
 
@@ -36,7 +39,8 @@ static enum code check_record(
 	if (i->not_after_s > issuer->not_after_s)
 		return err_set(
 		    e, E_INVAL, "the certificate would outlive its issuer");
-	if (i->uri.len == 0 && i->dns_n == 0 && i->ip_n == 0)
+	if (i->uri.len == 0 && subject_first_name(i).len == 0 &&
+	    i->dns_n + i->ip_n == 0)
 		return err_set(
 		    e, E_INVAL, "the certificate would name nothing");
 	if (i->usages == CA_USAGE_CA && !issuer->delegates)
@@ -46,6 +50,8 @@ static enum code check_record(
 	rc = cert_times_check(i->not_before_s, i->not_after_s, e);
 	if (rc == E_OK && i->common_name.len > 0)
 		rc = cert_text_check(i->common_name, "common name", e);
+	if (rc == E_OK)
+		rc = subject_lines_check(i->subject, e);
 	return rc == E_OK ? ext_names_check(&names, e) : rc;
 }
 
@@ -60,13 +66,54 @@ static void put_ca_rights(struct buf *b, struct span uri)
 	ext_name_constraints(b, uri, span_str("invalid"), false);
 }
 
-static void put_leaf_rights(struct buf *b, uint32_t usages, bool rsa)
+/* Bit n of enum ca_key_usage is bit n of KeyUsage (RFC 5280 §4.2.1.3). */
+static unsigned key_usage_of(const struct ca_issue *i, bool rsa)
+{
+	unsigned bits = 0;
+
+	if (i->key_usages == 0)
+		return KU_DIGITAL_SIGNATURE | (rsa ? KU_KEY_ENCIPHERMENT : 0);
+	for (unsigned n = 0; n < CA_KEY_USAGES; n++)
+		if ((i->key_usages >> n & 1) != 0)
+			bits |= 0x80U >> n;
+	return bits;
+}
+
+static void put_leaf_rights(struct buf *b, const struct ca_issue *i, bool rsa)
 {
 	ext_leaf_constraints(b);
-	ext_key_usage(b, rsa ? KU_DIGITAL_SIGNATURE | KU_KEY_ENCIPHERMENT
-			     : KU_DIGITAL_SIGNATURE);
+	ext_key_usage(b, key_usage_of(i, rsa));
 	ext_key_purposes(
-	    b, usages != 0 ? usages : CA_USAGE_SERVER | CA_USAGE_CLIENT);
+	    b, i->usages != 0 ? i->usages : CA_USAGE_SERVER | CA_USAGE_CLIENT);
+}
+
+/* One RDN for each field, in the string types of RFC 5280 Appendix A. */
+static void put_fields(struct buf *b, const struct ca_issue *i)
+{
+	static const struct {
+		enum der_oid oid;
+		unsigned tag;
+	} as[SUBJECT_TYPES] = {
+	    [SUBJECT_C] = {OID_COUNTRY, DER_PRINTABLE_STRING},
+	    [SUBJECT_ST] = {OID_STATE, DER_UTF8_STRING},
+	    [SUBJECT_L] = {OID_LOCALITY, DER_UTF8_STRING},
+	    [SUBJECT_O] = {OID_ORGANIZATION, DER_UTF8_STRING},
+	    [SUBJECT_OU] = {OID_UNIT, DER_UTF8_STRING},
+	    [SUBJECT_CN] = {OID_COMMON_NAME, DER_UTF8_STRING},
+	    [SUBJECT_EMAIL] = {OID_EMAIL_ADDRESS, DER_IA5_STRING},
+	};
+	struct subject_part parts[SUBJECT_PARTS_MAX];
+	size_t at = der_begin(b), n = subject_parts_of(i, parts);
+
+	for (const struct subject_part *p = parts; p < parts + n; p++)
+		put_rdn(b, as[p->type].oid, as[p->type].tag, p->value);
+	der_end(b, at, DER_SEQUENCE);
+}
+
+enum code leaf_subject(struct buf *der, const struct ca_issue *i, struct err *e)
+{
+	put_fields(der, i);
+	return buf_check(der, e);
 }
 
 static void put_subject(struct buf *b, const struct ca_issue *i,
@@ -74,13 +121,10 @@ static void put_subject(struct buf *b, const struct ca_issue *i,
 {
 	struct span domain = i->uri;
 
-	if (i->usages == CA_USAGE_CA && span_skip(&domain, "spiffe://")) {
+	if (i->usages == CA_USAGE_CA && span_skip(&domain, "spiffe://"))
 		put_ca_name(b, domain, i->profile_name, " delegated", key_id);
-		return;
-	}
-	if (i->common_name.len > 0)
-		put_rdn(b, OID_COMMON_NAME, DER_UTF8_STRING, i->common_name);
-	der_end(b, 0, DER_SEQUENCE);
+	else
+		put_fields(b, i);
 }
 
 static void put_exts(struct buf *b, const struct ca_issue *i, bool rsa,
@@ -93,10 +137,11 @@ static void put_exts(struct buf *b, const struct ca_issue *i, bool rsa,
 	if (ca)
 		put_ca_rights(b, i->uri);
 	else
-		put_leaf_rights(b, i->usages, rsa);
+		put_leaf_rights(b, i, rsa);
 	ext_subject_key_id(b, key_id);
 	ext_authority_key_id(b, span_of(i->issuer, CA_KEY_ID_LEN));
-	ext_alt_names(b, &names, !ca && i->common_name.len == 0);
+	ext_alt_names(
+	    b, &names, !ca && i->common_name.len + i->subject.len == 0);
 	ext_status_urls(b, &i->status, i->issuer);
 	exts_end(b, x, 3);
 }

@@ -189,6 +189,8 @@ static void read_spans(
 	i->agent_uid = read_span(r, m->agent_uid_len);
 	i->status.ocsp = read_span(r, m->ocsp_len);
 	i->status.crl = read_span(r, m->crl_len);
+	i->subject = read_span(r, m->subject_len);
+	i->emails = read_span(r, m->emails_len);
 	i->dns_n = m->dns_n;
 	for (size_t k = 0; k < i->dns_n; k++)
 		i->dns[k] = read_span(r, m->dns_len[k]);
@@ -214,6 +216,7 @@ static void read_leaf(
 	    .via = (enum ca_via)m->via,
 	    .door = m->door,
 	    .usages = m->usages,
+	    .key_usages = m->key_usages,
 	    .ttl_s = m->ttl_s,
 	};
 	memcpy(i->serial, m->serial, CA_SERIAL_LEN);

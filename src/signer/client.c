@@ -368,7 +368,8 @@ static enum code check_lengths(const struct ca_issue *i, struct err *e)
 	    i->agent_uid.len > CA_NAME_MAX ||
 	    i->status.ocsp.len > CA_STATUS_URL_MAX ||
 	    i->status.crl.len > CA_STATUS_URL_MAX || i->dns_n > CA_LIST_MAX ||
-	    i->ip_n > CA_LIST_MAX)
+	    i->ip_n > CA_LIST_MAX || i->subject.len > CA_SUBJECT_MAX ||
+	    i->emails.len > CA_EMAILS_MAX)
 		return err_set(e, E_INVAL, "a name or the key is too long");
 	for (size_t k = 0; k < i->dns_n; k++)
 		if (i->dns[k].len > MSG_DNS_MAX)
@@ -386,7 +387,7 @@ static void add_part(struct iovec *iov, size_t *n, struct span part)
 	iov[(*n)++] = (struct iovec){(void *)(uintptr_t)part.p, part.len};
 }
 
-#define LEAF_PARTS (11 + 2 * CA_LIST_MAX)
+#define LEAF_PARTS (13 + 2 * CA_LIST_MAX)
 
 /* The message, and where its parts are; returns their number. */
 static size_t write_leaf(struct msg_leaf *m, struct iovec iov[LEAF_PARTS],
@@ -400,6 +401,9 @@ static size_t write_leaf(struct msg_leaf *m, struct iovec iov[LEAF_PARTS],
 	m->via = i->via;
 	m->door = i->door;
 	m->usages = i->usages;
+	m->key_usages = i->key_usages;
+	m->subject_len = (uint16_t)i->subject.len;
+	m->emails_len = (uint16_t)i->emails.len;
 	m->id = id;
 	m->ttl_s = i->ttl_s;
 	memcpy(m->serial, i->serial, sizeof(m->serial));
@@ -427,6 +431,8 @@ static size_t write_leaf(struct msg_leaf *m, struct iovec iov[LEAF_PARTS],
 	add_part(iov, &n, i->agent_uid);
 	add_part(iov, &n, i->status.ocsp);
 	add_part(iov, &n, i->status.crl);
+	add_part(iov, &n, i->subject);
+	add_part(iov, &n, i->emails);
 	for (size_t k = 0; k < i->dns_n; k++) {
 		m->dns_len[k] = (uint8_t)i->dns[k].len;
 		add_part(iov, &n, i->dns[k]);

@@ -188,15 +188,16 @@ enum msg_kind {
 	MSG_SEAL_SHARE,
 };
 
-/* Followed by uri, common name, key, cluster, profile, requester, two URLs, DNS
- * names, addresses, without gaps. */
+/* Followed by uri, common name, key, cluster, profile, requester, two URLs,
+ * subject, email addresses, DNS names, addresses, without gaps. */
 struct msg_leaf {
 	uint32_t kind;
-	uint32_t profile, via, door, usages;
+	uint32_t profile, via, door, usages, key_usages;
 	uint64_t id, ttl_s;
 	uint8_t serial[CA_SERIAL_LEN], issuer[CA_KEY_ID_LEN];
 	uint16_t uri_len, common_name_len, spki_len, cluster_len;
 	uint16_t profile_len, requester_len, ocsp_len, crl_len, dns_n, ip_n;
+	uint16_t subject_len, emails_len;
 	uint8_t pod_uid_len, agent_uid_len;
 	uint8_t dns_len[CA_LIST_MAX], ip_len[CA_LIST_MAX];
 };

@@ -325,6 +325,15 @@ static void profile_fields(
 	field_name(f, &w->crl_url, &p->status.crl, CA_STATUS_URL_MAX, "URL");
 	field_u64(f, &w->ttl_default_s, &p->ttl_default_s);
 	field_u64(f, &w->ttl_max_s, &p->ttl_max_s);
+	field_bool(f, &w->strict, &p->strict);
+	field_names(f, &w->n_subject, &w->subject, p->subject, &p->subject_n,
+	    CA_SUBJECT_MAX, "subject field");
+	field_names(f, &w->n_allowed_subject, &w->allowed_subject,
+	    p->allowed_subject, &p->allowed_subject_n, CA_SUBJECT_MAX,
+	    "subject field");
+	field_names(f, &w->n_emails, &w->emails, p->emails, &p->emails_n,
+	    CA_EMAIL_MAX, "email address");
+	field_u32(f, &w->key_usages, &p->key_usages);
 }
 
 static void delegate_fields(

@@ -22,6 +22,9 @@ static void issue_names(struct fields *f, Quorate__Issue *w, struct ca_issue *p)
 		field_bytes(f, &w->ip[i], &p->ip[i], 16, "address");
 	}
 	field_name(f, &w->common_name, &p->common_name, 64, "common name");
+	field_name(f, &w->subject, &p->subject, CA_SUBJECT_MAX, "subject");
+	field_name(f, &w->emails, &p->emails, CA_EMAILS_MAX, "email addresses");
+	field_u32(f, &w->key_usages, &p->key_usages);
 }
 
 static void issue_fields(

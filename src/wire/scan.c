@@ -6,7 +6,7 @@
  * alone, never on memory or on a library's version. */
 #include "wire/memory.h"
 
-#define FIELDS_MAX 32 /* of one message; Issue has 22 */
+#define FIELDS_MAX 64 /* of one message; Issue has the most */
 
 /* One message while it is read. */
 struct scan {

@@ -358,7 +358,8 @@ static bool has_its_names(
 		seen |= bit_of(o, i->dns[k]);
 	for (size_t k = 0; k < i->ip_n; k++)
 		seen |= bit_of(o, span_str(octets_text(i->ip[k], text)));
-	return i->uri.len == 0 && i->dns_n + i->ip_n == o->names_n &&
+	return i->uri.len + i->emails.len == 0 &&
+	       i->dns_n + i->ip_n == o->names_n &&
 	       (size_t)__builtin_popcountll(seen) == o->names_n;
 }
 

@@ -6,7 +6,9 @@
 #include <string.h>
 
 #include "base/network.h"
+#include "base/shown.h"
 #include "base/text.h"
+#include "ca/apply/subject.h"
 #include "ca/internal.h"
 #include "ca/model/words.h"
 
@@ -115,12 +117,13 @@ bool ca_profile_gives_dns(const struct ca_view *v, const struct ca_profile *p,
 {
 	struct span host = name;
 	bool wildcard = span_skip(&host, "*."), covered = false;
+	char shown[TEXT_SHOWN_MAX];
 
-	/* It is not repeated: it may be any bytes. */
 	if (name.len > CA_DNS_MAX || !name_is_host(host))
 		return forbid(out, CA_NOT_ALLOWED,
-		    "a requested name is not a valid host name: use letters, "
-		    "digits and hyphens, separated by dots");
+		    "\"%s\" is not a valid host name: use letters, digits and "
+		    "hyphens, separated by dots",
+		    text_shown(shown, name));
 	for (size_t i = 0; i < p->dns_n; i++)
 		covered = covered || name_covers(p->dns[i], name);
 	if (!covered || (wildcard && !p->wildcards))
@@ -186,7 +189,8 @@ static bool check_names(const struct ca_view *v, const struct ca_profile *p,
 	bool repeats = i->common_name.len == 0;
 	uint8_t octets[16];
 
-	if (i->uri.len + i->dns_n + i->ip_n == 0)
+	if (i->uri.len + i->dns_n + i->ip_n == 0 &&
+	    subject_first_name(i).len == 0)
 		return forbid(
 		    out, CA_BAD_FORMAT, "the request contains no name");
 	for (size_t k = 0; k < i->dns_n; k++) {
@@ -262,6 +266,8 @@ bool door_check(
 		return forbid(out, CA_POLICY_CHANGED,
 		    "the OCSP or CRL URL of profile %.*s has changed; retry",
 		    SPAN_ARG(p->name));
+	if (!subject_check_issue(p, i, out))
+		return false;
 	return i->usages == CA_USAGE_CA ? check_ca(v, i, out)
 					: check_names(v, p, i, out);
 }
@@ -299,24 +305,33 @@ static bool lists_eq(
 
 bool ca_same_names(const struct ca_issue *a, const struct ca_issue *b)
 {
-	return span_eq(a->uri, b->uri) &&
+	return span_eq(a->uri, b->uri) && span_eq(a->emails, b->emails) &&
 	       lists_eq(a->dns, a->dns_n, b->dns, b->dns_n) &&
 	       lists_eq(a->ip, a->ip_n, b->ip, b->ip_n);
 }
 
+struct renewal {
+	const struct ca_profile *profile;
+	const struct ca_issue *issue;
+};
+
 static bool is_renewed_by(const struct ca_issue *had, const void *arg)
 {
-	const struct ca_issue *i = arg;
+	const struct renewal *r = arg;
+	const struct ca_issue *i = r->issue;
 
 	return had->door == i->door && span_eq(had->requester, i->requester) &&
-	       ca_same_names(had, i) && (i->usages & ~had->usages) == 0;
+	       ca_same_names(had, i) && (i->usages & ~had->usages) == 0 &&
+	       subject_is_renewed(r->profile, had, i);
 }
 
-enum code door_check_parent(const struct ca *ca, const struct ca_issue *i,
-    const struct record_row *parent, struct ca_result *out, struct err *e)
+enum code door_check_parent(const struct ca *ca, const struct ca_view *v,
+    const struct ca_issue *i, const struct record_row *parent,
+    struct ca_result *out, struct err *e)
 {
+	const struct renewal r = {ca_view_profile(v, i->profile_name), i};
 	bool is;
-	enum code rc = record_is(ca, parent, is_renewed_by, i, &is, e);
+	enum code rc = record_is(ca, parent, is_renewed_by, &r, &is, e);
 
 	if (rc != E_OK || is)
 		return rc;
@@ -336,36 +351,8 @@ static bool is_withdrawn_by(const struct ca_issue *had, const void *arg)
 	       span_eq(had->requester, w->requester);
 }
 
-static enum code take_room(
-    void *arg, enum ca_table t, struct span key, struct span val, struct err *e)
-{
-	size_t *room = arg;
-
-	(void)t;
-	(void)key;
-	(void)val;
-	(void)e;
-	return --*room == 0 ? E_NOTFOUND : E_OK;
-}
-
-/* A client that asks and revokes without end would fill what Istio can be given
- * of CRLs, and operators could revoke nothing there: half of it is theirs. */
-static enum code check_room(
-    const struct ca *ca, struct ca_result *out, struct err *e)
-{
-	size_t room = CA_CRL_ENTRIES_MAX / 2;
-	enum code rc =
-	    each_row(ca->db, CA_T_REVOKED, SPAN_EMPTY, take_room, &room, e);
-
-	if (rc != E_OK || room > 0)
-		return rc;
-	return refuse(out, CA_QUOTA,
-	    "the remaining CRL capacity is reserved for operators; ask an "
-	    "operator to run quorate revoke SERIAL");
-}
-
-static enum code check_withdrawn(const struct ca *ca,
-    const struct ca_withdraw *w, struct ca_result *out, struct err *e)
+static enum code check_withdrawn(struct ca *ca, const struct ca_withdraw *w,
+    struct ca_result *out, struct err *e)
 {
 	struct ca_revoked revoked;
 	struct record_row row;
@@ -389,7 +376,7 @@ static enum code check_withdrawn(const struct ca *ca,
 	if (rc == E_OK)
 		return refuse(
 		    out, CA_CONFLICT, "the certificate is already revoked");
-	return rc == E_NOTFOUND ? check_room(ca, out, e) : rc;
+	return rc == E_NOTFOUND ? crl_check_room(ca, &row, out, e) : rc;
 }
 
 bool door_check_node(

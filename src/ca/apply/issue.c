@@ -13,6 +13,7 @@
 #include "base/network.h"
 #include "ca/apply/offline.h"
 #include "ca/apply/shared.h"
+#include "ca/apply/subject.h"
 #include "ca/internal.h"
 #include "ca/model/holders.h"
 #include "ca/state/long_lived.h"
@@ -172,7 +173,7 @@ static struct span identity_of(const struct ca_issue *i)
 		return i->uri;
 	if (i->profile == CA_PROFILE_NODE)
 		return i->common_name;
-	return i->dns_n > 0 ? i->dns[0] : i->ip[0];
+	return subject_first_name(i);
 }
 
 static bool check_life(const struct issuing *s)
@@ -338,6 +339,9 @@ static bool check_profile(const struct issuing *s)
 		return forbid(s->out, CA_BAD_FORMAT,
 		    "only a request through an enrollment protocol may name a "
 		    "profile and usages");
+	if (s->i->profile != CA_PROFILE_DOOR &&
+	    !subject_check_issue(NULL, s->i, s->out))
+		return false;
 	if (s->i->agent_uid.len != 0 && s->i->via != CA_VIA_POD)
 		return forbid(s->out, CA_BAD_FORMAT,
 		    "only a request for a pod may name an agent");
@@ -490,7 +494,7 @@ static enum code check_parent(struct issuing *s, struct err *e)
 	if ((rc = keep_pod(s, parent.pod, e)) != E_OK)
 		return rc;
 	if (s->i->profile == CA_PROFILE_DOOR)
-		return door_check_parent(s->ca, s->i, &parent, s->out, e);
+		return door_check_parent(s->ca, s->v, s->i, &parent, s->out, e);
 	if (!span_eq(parent.identity, s->i->uri))
 		return refuse(s->out, CA_NOT_ALLOWED,
 		    "the presented certificate belongs to another identity");

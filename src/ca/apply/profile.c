@@ -10,6 +10,7 @@
 #include "base/network.h"
 #include "base/url.h"
 #include "ca/apply/shared.h"
+#include "ca/apply/subject.h"
 #include "ca/internal.h"
 #include "ca/model/words.h"
 
@@ -152,6 +153,11 @@ static const char *door_only_option(const struct ca_profile *p)
 	    {p->wildcards, "--wildcards"},
 	    {p->keys != 0, "--key"},
 	    {p->usages != 0, "--usage"},
+	    {p->subject_n > 0, "--subject"},
+	    {p->allowed_subject_n > 0, "--allow-subject"},
+	    {p->emails_n > 0, "--email"},
+	    {p->key_usages != 0, "--key-usage"},
+	    {p->strict, "--strict"},
 	    {p->ttl_default_s != 0, "--ttl-default"},
 	    {p->ttl_max_s != 0, "--ttl-max"},
 	};
@@ -234,7 +240,7 @@ static bool check_names(
 			   "a profile with --usage ca needs --door vault, and "
 			   "cannot have other protocols, other usages or "
 			   "names");
-	if (names == 0)
+	if (names == 0 && !p->strict)
 		return forbid(out, CA_BAD_FORMAT,
 		    "the profile allows no name (--dns, --ip, --workload)");
 	for (size_t i = 0; i < p->networks_n; i++)
@@ -309,7 +315,8 @@ static bool check_of_door(
 		return forbid(out, CA_BAD_FORMAT,
 		    "ocsp is not an enrollment protocol; enable OCSP with "
 		    "--ocsp URL");
-	return check_url(p->status.ocsp, out) &&
+	return subject_check_profile(v, p, out) &&
+	       check_url(p->status.ocsp, out) &&
 	       check_url(p->status.crl, out) && check_clients(p, out) &&
 	       check_names(v, p, out) && check_life(v, p, out);
 }

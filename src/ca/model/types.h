@@ -75,7 +75,28 @@ enum ca_usage {
 	CA_USAGE_SERVER = 1,
 	CA_USAGE_CLIENT = 2,
 	CA_USAGE_CA = 4, /* alone: it signs SPIFFE IDs, which are in no log */
+	CA_USAGE_EMAIL = 8,
+	CA_USAGE_OCSP = 16, /* alone: it answers for its whole issuer */
 };
+#define CA_USAGES_STRICT (CA_USAGE_EMAIL | CA_USAGE_OCSP) /* level 7 */
+
+/* The first bits of RFC 5280 §4.2.1.3. */
+enum ca_key_usage {
+	CA_KU_SIGNATURE = 1,
+	CA_KU_NON_REPUDIATION = 2,
+	CA_KU_KEY_ENCIPHERMENT = 4,
+	CA_KU_DATA_ENCIPHERMENT = 8,
+	CA_KU_KEY_AGREEMENT = 16,
+};
+#define CA_KEY_USAGES 5
+
+/* ca/model/subject.h */
+#define CA_SUBJECT_FIELDS_MAX 16
+#define CA_SUBJECT_MAX                                                         \
+	2048 /* bytes: a record's lines, or a profile's field                  \
+	      */
+#define CA_EMAIL_MAX 254
+#define CA_EMAILS_MAX 2048 /* a record's list */
 
 enum ca_key_kind {
 	CA_KEY_P256 = 1,
@@ -142,6 +163,10 @@ struct ca_issue {
 	struct ca_status_urls status; /* the profile's */
 	struct span
 	    order; /* ACME: the ids of account and order, which it spends */
+	/* Of a strict profile (ca/model/subject.h); else empty, and 0. */
+	struct span subject; /* lines; a host name stays in common_name */
+	struct span emails;  /* rfc822Name SANs, with commas between them */
+	uint32_t key_usages; /* enum ca_key_usage */
 	/* who asked */
 	enum ca_via via;
 	struct span cluster;   /* whose key verified the token */
@@ -345,6 +370,16 @@ struct ca_profile {
 	uint64_t ttl_default_s, ttl_max_s; /* 0: policy's, which bounds both
 					      unless ca_profile_is_long */
 	struct ca_status_urls status;
+	/* Level 7 (ca/apply/subject.h).  A strict profile refuses the subject
+	 * fields and usages that others leave out.  Only it has the rest. */
+	bool strict;
+	struct span subject[CA_LIST_MAX]; /* TYPE=VALUE, in every certificate */
+	size_t subject_n;
+	struct span allowed_subject[CA_LIST_MAX]; /* TYPE=PATTERN, on request */
+	size_t allowed_subject_n;
+	struct span emails[CA_LIST_MAX]; /* as email_covers says */
+	size_t emails_n;
+	uint32_t key_usages; /* 0: signature and key encipherment */
 	bool removed; /* a command's: the state has none that is */
 };
 

@@ -4,7 +4,10 @@
 
 const char *const door_words[] = {
     "vault", "ejbca", "est", "acme", "ocsp", NULL};
-const char *const usage_words[] = {"server", "client", "ca", NULL};
+const char *const usage_words[] = {
+    "server", "client", "ca", "email", "ocsp-signing", NULL};
+const char *const key_usage_words[] = {"digital-signature", "non-repudiation",
+    "key-encipherment", "data-encipherment", "key-agreement", NULL};
 /* These are part of a format: issuer keys are derived from them. */
 const char *const key_words[] = {"p256", "p384", "rsa2048", "rsa3072",
     "rsa4096", "ed25519", "mldsa44", "mldsa65", "mldsa87", NULL};

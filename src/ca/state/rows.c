@@ -315,6 +315,17 @@ void row_profile(struct row *r, void *row)
 	u64(r, &p->ttl_max_s);
 	text(r, &p->status.ocsp);
 	text(r, &p->status.crl);
+	if (r->out == NULL) { /* the row of any other ends here, as in 1.0 */
+		p->strict = r->in.left > 0;
+		p->subject_n = p->allowed_subject_n = p->emails_n = 0;
+		p->key_usages = 0;
+	}
+	if (!p->strict)
+		return;
+	texts(r, p->subject, &p->subject_n);
+	texts(r, p->allowed_subject, &p->allowed_subject_n);
+	texts(r, p->emails, &p->emails_n);
+	u32(r, &p->key_usages);
 }
 
 void row_acme_account(struct row *r, void *row)

@@ -118,8 +118,9 @@ TEST(clients_leave_room_on_the_crls)
 
 	must(profile());
 	w.quick = true;
+	issuer_id(&w, 1, key);
 	for (uint64_t n = 1; n < CA_CRL_ENTRIES_MAX / 2; n++) {
-		put_u64be(key, n);
+		put_u64be(key + CA_KEY_ID_LEN, n);
 		MUST(
 		    db.ops->put(db.ctx, CA_T_REVOKED, span_of(key, sizeof(key)),
 			span_of(row, sizeof(row)), &err));

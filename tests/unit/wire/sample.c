@@ -122,6 +122,9 @@ static void issue(struct sample *s, struct ca_issue *i)
 		name(s, &i->agent_name, 253);
 		name(s, &i->agent_uid, 63);
 		U64(i->offline_ms);
+		name(s, &i->subject, CA_SUBJECT_MAX);
+		name(s, &i->emails, CA_EMAILS_MAX);
+		U64(i->key_usages);
 	}
 	FLAG(i->has_parent);
 	if (i->has_parent || s->told != NULL)
@@ -345,6 +348,13 @@ static void profile(struct sample *s, struct ca_profile *p)
 	name(s, &p->status.crl, CA_STATUS_URL_MAX);
 	U64(p->ttl_default_s);
 	U64(p->ttl_max_s);
+	if (s->told == NULL && !s->level_7)
+		return;
+	FLAG(p->strict);
+	names(s, p->subject, &p->subject_n, CA_NAME_MAX);
+	names(s, p->allowed_subject, &p->allowed_subject_n, CA_NAME_MAX);
+	names(s, p->emails, &p->emails_n, CA_EMAIL_MAX);
+	U64(p->key_usages);
 }
 
 static void acme(struct sample *s, struct ca_acme *a)

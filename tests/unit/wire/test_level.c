@@ -35,6 +35,12 @@ static bool policy_is_new(const struct ca_policy *p)
 	       p->offline_window_s != 0;
 }
 
+static bool profile_is_new(const struct ca_profile *p)
+{
+	return p->strict || p->key_usages != 0 ||
+	       p->subject_n + p->allowed_subject_n + p->emails_n > 0;
+}
+
 static bool command_is_new(const struct ca_admin *c)
 {
 	if (c->kind == CA_ADMIN_REVOKE || c->kind == CA_ADMIN_LIFT_BLOCK)
@@ -43,6 +49,8 @@ static bool command_is_new(const struct ca_admin *c)
 		return c->u.add_issuer.node == CA_NODE_SHARED;
 	if (c->kind == CA_ADMIN_SET_POLICY)
 		return policy_is_new(&c->u.set_policy);
+	if (c->kind == CA_ADMIN_SET_PROFILE)
+		return profile_is_new(&c->u.set_profile);
 	if (c->kind == CA_ADMIN_SET_TRUST_BUNDLE)
 		return c->u.set_trust_bundle.upstream.certs_n > 0;
 	return c->kind >= CA_ADMIN_SET_LEVEL;
@@ -58,7 +66,8 @@ static bool has_level(const struct ca_entry *of)
 		       of->u.genesis.upstream.certs_n > 0 ||
 		       policy_is_new(&of->u.genesis.policy);
 	if (of->kind == CA_ISSUE)
-		return i->offline_ms != 0 ||
+		return i->offline_ms != 0 || i->key_usages != 0 ||
+		       i->subject.len + i->emails.len != 0 ||
 		       i->machine.len + i->agent_name.len + i->agent_uid.len !=
 			   0;
 	for (size_t k = 0; of->kind == CA_ADMIN && k < of->u.admin.commands_n;
