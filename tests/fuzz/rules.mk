@@ -15,6 +15,7 @@ FUZZ_HELP_envelope := $(FUZZ_HELP_wire_entry)
 FUZZ_TARGETS += jwks:auth config:config join_token:client token:auth restore:pki
 FUZZ_TARGETS += mesh_seal:mesh signer_feed:signer join_request:cli
 FUZZ_TARGETS += log_proof:cli declared:cli tile:ca audit:audit witness:client
+FUZZ_TARGETS += constraints:pki subject:ca
 FUZZ_TARGETS += rsa_file:signer journal:store
 FUZZ_TARGETS += dn:pki key_file:pki certfile:pki
 FUZZ_TARGETS += yaml_json:cli doctor_maps:cli selector:base
