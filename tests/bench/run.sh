@@ -779,6 +779,8 @@ figure_raft_hangs() {
 . "$ROOT/tests/bench/growth.sh"
 # shellcheck source=tests/bench/offline.sh
 . "$ROOT/tests/bench/offline.sh"
+# shellcheck source=tests/bench/import.sh
+. "$ROOT/tests/bench/import.sh"
 # shellcheck source=tests/bench/profile.sh
 . "$ROOT/tests/bench/profile.sh"
 # shellcheck source=tests/bench/release.sh

@@ -8,6 +8,7 @@
 #include "cli/cmd/beyond.h"
 #include "cli/cmd/certs.h"
 #include "cli/cmd/everywhere.h"
+#include "cli/cmd/imported.h"
 #include "cli/cmd/revoke_limits.h"
 #include "cli/session/deliver.h"
 #include "cli/session/local.h"
@@ -114,7 +115,8 @@ static enum code check_usage(const struct cli_args *a, struct err *e)
 		    "workload (NAMESPACE/ACCOUNT), --pod UID, --machine NAME, "
 		    "or every certificate of a --namespace, --cluster or "
 		    "--issuer");
-	if (names_serial(a) && select_check_serial(a->operands[0], e) != E_OK)
+	if (names_serial(a) && !imported_is_serial(a->operands[0]) &&
+	    select_check_serial(a->operands[0], e) != E_OK)
 		return E_INVAL;
 	if (wait != NULL && strcmp(wait, "all") != 0)
 		return cli_usage(e, "--wait %.20s: expected all", wait);
@@ -375,6 +377,8 @@ static enum code run(struct cli_args *a, struct err *e)
 		rc = deliver_begin(s, e);
 	if (rc == E_OK && s->local != NULL)
 		local_warn(s);
+	if (rc == E_OK && names_serial(a))
+		rc = imported_refuse_revocation(s, a->operands[0], e);
 	if (rc == E_OK)
 		rc = take_target(a, s, &r, &keep, e);
 	s->commands[0].kind =
@@ -385,6 +389,8 @@ static enum code run(struct cli_args *a, struct err *e)
 	if (rc == E_OK)
 		rc = cli_flag(a, "--dry-run") ? try_many(a, s, &r.many, e)
 					      : submit(a, s, e);
+	if (rc == E_OK && !cli_flag(a, "--lift"))
+		imported_warn_unrevoked(s, &r);
 	buf_free(&keep);
 	return rc;
 }
