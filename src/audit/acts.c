@@ -109,6 +109,7 @@ static void act_operator(struct act *a, const struct ca_operator *o)
 
 static void act_policy(struct act *a, const struct ca_policy *p)
 {
+	const struct ca_issuer_exts *x = &p->issuer_exts;
 	char fewer[120] = "", ttl[32], max[32], renew[32], settle[32];
 
 	a->kind = "policy";
@@ -151,6 +152,12 @@ static void act_policy(struct act *a, const struct ca_policy *p)
 		buf_printf(&a->what,
 		    "; certificate records are kept for %llu days",
 		    (unsigned long long)p->retention_s / 86400);
+	add_names(&a->what, "; new issuers point to the root's CRL at ",
+	    &x->crl_url, x->crl_url.len > 0);
+	add_names(&a->what, "; new issuers point to the root's certificate at ",
+	    &x->aia_url, x->aia_url.len > 0);
+	add_names(&a->what, "; new issuers carry the policy OIDs ", x->policies,
+	    x->policies_n);
 	add_names(&a->what, "; log witnesses ", p->witnesses, p->witnesses_n);
 }
 

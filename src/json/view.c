@@ -131,6 +131,10 @@ static json_t *policy_json(const struct ca_policy *p)
 	json_set(o, "delegated_ttl_s", json_u64(p->delegated_ttl_s));
 	json_set(o, "retention_s", json_u64(p->retention_s));
 	json_set(o, "witnesses", json_spans(p->witnesses, p->witnesses_n));
+	json_set(o, "issuer_crl_url", json_span(p->issuer_exts.crl_url));
+	json_set(o, "issuer_aia_url", json_span(p->issuer_exts.aia_url));
+	json_set(o, "issuer_policies",
+	    json_spans(p->issuer_exts.policies, p->issuer_exts.policies_n));
 	return o;
 }
 

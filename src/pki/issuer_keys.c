@@ -77,6 +77,7 @@ struct issuer_plan issuer_plan_of(
 	    .trust_domain = v->trust_domain,
 	    .cluster = cluster,
 	    .flags = flags_of(v),
+	    .exts = v->policy.issuer_exts,
 	    .above = v->upstream.certs,
 	    .above_n = v->upstream.certs_n,
 	    .from_s = now_s,

@@ -1,4 +1,5 @@
 /* admin.c -- what operators register: clusters, nodes, operators, policy. */
+#include "ca/model/oid.h"
 #include "wire/field.h"
 
 #define ADDRESS_MAX 299
@@ -108,6 +109,13 @@ void policy_fields(struct fields *f, Quorate__Policy **at, struct ca_policy *p)
 	field_u64(f, &w->vm_renew_max_s, &p->vm_renew_max_s);
 	field_u64(f, &w->istiod_ttl_s, &p->istiod_ttl_s);
 	field_u64(f, &w->offline_window_s, &p->offline_window_s);
+	field_name(f, &w->issuer_crl_url, &p->issuer_exts.crl_url,
+	    CA_STATUS_URL_MAX, "issuers' CRL URL");
+	field_name(f, &w->issuer_aia_url, &p->issuer_exts.aia_url,
+	    CA_STATUS_URL_MAX, "issuers' AIA URL");
+	field_names(f, &w->n_issuer_policies, &w->issuer_policies,
+	    p->issuer_exts.policies, &p->issuer_exts.policies_n,
+	    CA_OID_TEXT_MAX, "policy OID");
 	field_names(f, &w->n_witnesses, &w->witnesses, p->witnesses,
 	    &p->witnesses_n, CA_WITNESS_LEN_MAX, "witness");
 }
@@ -187,8 +195,8 @@ static void bundle_fields(
 		return;
 	field_name(f, &w->trust_domain, &p->trust_domain, CA_TRUST_DOMAIN_MAX,
 	    "trust domain");
-	field_bytes(
-	    f, &w->root_sig, &p->root_sig, CA_SIG_MAX, "root's signature");
+	field_root_sig(f, &w->root_sig, &w->long_root_sig, &p->root_sig,
+	    "root's signature");
 	n = field_list(f, &w->certs, sizeof(*w->certs), &w->n_certs,
 	    &p->certs_n, CA_LIST_MAX, "certificate");
 	for (size_t i = 0; i < n; i++)
@@ -213,7 +221,8 @@ static void next_root_fields(
 	if (w == NULL)
 		return;
 	field_bytes(f, &w->crl, &p->crl, ROOT_CRL_MAX, "root CRL");
-	field_bytes(f, &w->sig, &p->sig, CA_SIG_MAX, "next root's signature");
+	field_root_sig(
+	    f, &w->sig, &w->long_sig, &p->sig, "next root's signature");
 }
 
 static void add_issuer_fields(

@@ -229,7 +229,7 @@ static void signature_fields(
 	if (w == NULL)
 		return;
 	field_bytes(f, &w->spki, &p->spki, CA_SPKI_MAX, "signer's key");
-	field_bytes(f, &w->sig, &p->sig, CA_SIG_MAX, "signature");
+	field_root_sig(f, &w->sig, &w->long_sig, &p->sig, "signature");
 }
 
 static void signatures_fields(
@@ -313,8 +313,8 @@ static void read_genesis(
 		field_fault(f, "Genesis: %zu signatures, expected one",
 		    w->n_signatures);
 	else
-		field_bytes(f, &w->signatures[0]->sig, &p->signature,
-		    CA_SIG_MAX, "signature");
+		field_root_sig(f, &w->signatures[0]->sig,
+		    &w->signatures[0]->long_sig, &p->signature, "signature");
 	genesis_fields(f, &g, p);
 }
 

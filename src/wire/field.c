@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "ca/model/root_keys.h"
+
 static void start(struct fields *f, bool reading, struct err *e)
 {
 	*f = (struct fields){.m = memory_new(), .reading = reading, .e = e};
@@ -162,6 +164,18 @@ void field_bytes(struct fields *f, ProtobufCBinaryData *w, struct span *p,
 		field_fault(f, "%s: %zu bytes, at most %zu", what, w->len, max);
 	else
 		*p = span_of(w->data, w->len);
+}
+
+void field_root_sig(struct fields *f, ProtobufCBinaryData *w,
+    ProtobufCBinaryData *w_long, struct span *p, const char *what)
+{
+	if (f->reading ? w_long->len == 0 : p->len <= CA_SIG_MAX)
+		field_bytes(f, w, p, CA_SIG_MAX, what);
+	else if (f->reading && (w->len != 0 || w_long->len <= CA_SIG_MAX))
+		field_fault(
+		    f, "%s: it is in the wrong field for its length", what);
+	else
+		field_bytes(f, w_long, p, CA_ROOT_SIG_MAX, what);
 }
 
 void field_name(struct fields *f, ProtobufCBinaryData *w, struct span *p,

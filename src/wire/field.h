@@ -76,6 +76,10 @@ void field_bytes(struct fields *f, ProtobufCBinaryData *w, struct span *p,
 /* The same without NUL. */
 void field_name(struct fields *f, ProtobufCBinaryData *w, struct span *p,
     size_t max, const char *what);
+/* A signature that may be a root's.  One of more than CA_SIG_MAX bytes is in
+ * w_long, a field that needs level 7. */
+void field_root_sig(struct fields *f, ProtobufCBinaryData *w,
+    ProtobufCBinaryData *w_long, struct span *p, const char *what);
 /* Exactly len bytes. */
 void field_exact(struct fields *f, ProtobufCBinaryData *w, uint8_t *p,
     size_t len, const char *what);

@@ -266,6 +266,13 @@ static void set_policy(struct play *p, struct ca_policy *y)
 		y->vm_renew_max_s = nearly(p, 0);
 		y->offline_window_s = nearly(p, pick(p, 2) * 86400ULL);
 		y->istiod_ttl_s = nearly(p, CA_LEAF_LIFE_MAX_S);
+		if (rarely(p))
+			y->issuer_exts = (struct ca_issuer_exts){
+			    .crl_url =
+				span_str(rarely(p) ? "ldap://ca" : "http://ca"),
+			    .policies = {span_str("2.999.1"),
+				span_str("2.999.")},
+			    .policies_n = pick(p, 3)};
 	}
 }
 

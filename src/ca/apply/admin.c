@@ -12,7 +12,10 @@
 #include "ca/apply/shared.h"
 #include "ca/apply/upstream.h"
 #include "ca/apply/import.h"
+#include "ca/apply/upgrade.h"
 #include "ca/internal.h"
+#include "ca/model/issuer_exts.h"
+#include "ca/model/root_keys.h"
 #include "ca/model/note_key.h"
 #include "ca/model/token_alg.h"
 
@@ -262,8 +265,12 @@ static bool lifetimes_check(const struct ca_policy *p, struct ca_result *out)
 static bool policy_check(
     const struct ca_policy *p, size_t admins, struct ca_result *out)
 {
+	struct err why = {0};
+
 	if (!lifetimes_check(p, out) || !offline_policy_check(p, out))
 		return false;
+	if (ca_issuer_exts_check(&p->issuer_exts, &why) != E_OK)
+		return forbid(out, CA_BAD_FORMAT, "%.190s", why.text);
 	if (p->issuer_settle_ms > 3600000)
 		return forbid(out, CA_BAD_FORMAT,
 		    "issuer_settle must be at most one hour");
@@ -662,7 +669,11 @@ static bool genesis_check(const struct ca *ca, const struct ca_genesis *g,
 
 	if (!c->root(c->ctx, g->root_cert, root, &why))
 		return forbid(out, CA_BAD_SIGNATURE, "%.180s", why.text);
-	if (!c->verify(c->ctx, root->spki, g->signed_bytes, g->signature))
+	if (ca_level_check(level, ca_root_level(ca_key_kind(root->spki)),
+		"a root key other than P-256", &why) != E_OK)
+		return forbid(out, CA_BAD_SIGNATURE, "%.180s", why.text);
+	if (!c->verify_issuer(
+		c->ctx, root->spki, g->signed_bytes, g->signature))
 		return forbid(out, CA_BAD_SIGNATURE,
 		    "Genesis is not signed with the root key");
 	if (g->trust_domain.len == 0 || g->node.id != 1 ||

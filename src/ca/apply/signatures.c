@@ -155,7 +155,10 @@ bool check_signatures(const struct ca *ca, const struct ca_view *v,
 	if (has_node_order(env))
 		return check_node_order(ca, v, env, out);
 	if (is_appointment(v, env))
-		return verifies(ca, env, 0, out);
+		return ca->crypto.verify_issuer(ca->crypto.ctx, v->root.spki,
+			   env->signed_bytes, env->signatures[0].sig) ||
+		       forbid(out, CA_BAD_SIGNATURE,
+			   "signature 1 does not verify");
 
 	for (size_t i = 0; i < env->signatures_n; i++) {
 		const struct ca_signature *s = &env->signatures[i];

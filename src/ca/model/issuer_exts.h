@@ -7,13 +7,6 @@
 
 #define CA_POLICY_OIDS_MAX 8
 
-/* Each may be empty.  The URLs are as in struct ca_status_urls. */
-struct ca_issuer_exts {
-	struct span crl_url, aia_url;
-	struct span policies[CA_LIST_MAX]; /* dotted OIDs */
-	size_t policies_n;
-};
-
 /* Is that http://HOST[:PORT][/PATH], to which a path can be appended? */
 bool ca_is_base_url(struct span text);
 /* Is any of them set? */

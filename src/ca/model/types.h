@@ -24,7 +24,7 @@
 #define CA_DNS_MAX 253
 #define CA_ACCOUNT_MAX 317 /* NAMESPACE/SERVICE-ACCOUNT */
 #define CA_SPKI_MAX 800    /* SubjectPublicKeyInfo; RSA-4096 takes 550 */
-#define CA_SIG_MAX 104     /* ECDSA, DER: of root, operators and nodes */
+#define CA_SIG_MAX 104     /* ECDSA, DER: of operators and nodes */
 #define CA_LIST_MAX 64     /* keys, audiences, addresses ... of one object */
 #define CA_NONCE_LEN 16
 #define CA_P256_SPKI_LEN 91 /* uncompressed point, named curve */
@@ -297,6 +297,14 @@ struct ca_issuer {
 #define CA_WITNESSES_MAX 8
 #define CA_WITNESS_LEN_MAX 1400
 
+/* Level 7: what new issuer certificates carry (ca/model/issuer_exts.h); each
+ * may be empty.  The URLs are as in struct ca_status_urls. */
+struct ca_issuer_exts {
+	struct span crl_url, aia_url;
+	struct span policies[CA_LIST_MAX]; /* dotted OIDs */
+	size_t policies_n;
+};
+
 struct ca_policy {
 	uint64_t version; /* assigned in apply: 1, 2, ... */
 	/* Assigned there, too: until then there may be leaves that live longer
@@ -329,6 +337,7 @@ struct ca_policy {
 	/* Others who cosign the log's checkpoints: log_witness_read. */
 	struct span witnesses[CA_LIST_MAX];
 	size_t witnesses_n;
+	struct ca_issuer_exts issuer_exts;
 };
 
 #define CA_CHECK_MAX (2 * SHA256_LEN)

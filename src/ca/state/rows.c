@@ -9,6 +9,7 @@
 
 #include "ca/apply/shared.h"
 #include "ca/internal.h"
+#include "ca/model/issuer_exts.h"
 
 struct row {
 	struct buf *out; /* NULL: read from in */
@@ -207,6 +208,7 @@ void row_issuer(struct row *r, void *row)
 void row_policy(struct row *r, void *row)
 {
 	struct ca_policy *p = row;
+	struct ca_issuer_exts *x = &p->issuer_exts;
 	uint64_t *const added[] = {&p->vm_renew_max_s, &p->istiod_ttl_s,
 	    &p->offline_window_s, &p->window_before_s, &p->window_lowered_ms};
 
@@ -227,7 +229,19 @@ void row_policy(struct row *r, void *row)
 	u64(r, &p->retention_s);
 	u64(r, &p->longer_until_ms);
 	texts(r, p->witnesses, &p->witnesses_n);
-	later(r, added, sizeof(added) / sizeof(added[0]));
+	if (r->out == NULL || !ca_issuer_exts_any(x)) {
+		later(r, added, sizeof(added) / sizeof(added[0]));
+	} else {
+		for (size_t i = 0; i < sizeof(added) / sizeof(added[0]); i++)
+			u64(r, added[i]);
+	}
+	if (r->out != NULL ? ca_issuer_exts_any(x) : r->in.left > 0) {
+		text(r, &x->crl_url);
+		text(r, &x->aia_url);
+		texts(r, x->policies, &x->policies_n);
+	} else if (r->out == NULL) {
+		*x = (struct ca_issuer_exts){0};
+	}
 }
 
 void row_token(struct row *r, void *row)

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "cli/cmd/dry_run.h"
+#include "cli/cmd/issuer_options.h"
 #include "cli/term/output.h"
 #include "cli/session/session.h"
 #include "cli/cmd/settings.h"
@@ -28,6 +29,9 @@ static const struct column fields[] = {
     {"vm renew max", "vm_renew_max_s", AS_SPAN},
     {"istiod ttl", "istiod_ttl_s", AS_SPAN},
     {"offline window", "offline_window_s", AS_SPAN},
+    {"issuer CRL URL", "issuer_crl_url", AS_IS},
+    {"issuer AIA URL", "issuer_aia_url", AS_IS},
+    {"issuer policies", "issuer_policies", AS_IS},
     {NULL, NULL, 0},
 };
 
@@ -54,7 +58,12 @@ static void policy_from(struct ca_policy *p, const json_t *o)
 		json_is_true(json_object_get(o, "name_constraints")),
 	    .delegated_ttl_s = output_number(o, "delegated_ttl_s"),
 	    .retention_s = output_number(o, "retention_s"),
+	    .issuer_exts.crl_url = span_str(output_string(o, "issuer_crl_url")),
+	    .issuer_exts.aia_url = span_str(output_string(o, "issuer_aia_url")),
 	};
+	p->issuer_exts.policies_n =
+	    view_spans(json_object_get(o, "issuer_policies"),
+		p->issuer_exts.policies, CA_LIST_MAX);
 	p->witnesses_n = view_spans(
 	    json_object_get(o, "witnesses"), p->witnesses, CA_LIST_MAX);
 }
@@ -183,7 +192,9 @@ static int take_options(
 		if (rows[i].unit > 1)
 			*rows[i].field *= rows[i].unit;
 	}
-	return given < 0 ? -1 : given + witnesses;
+	if (given < 0 || issuer_options_take(a, &p->issuer_exts, e) != E_OK)
+		return -1;
+	return given + witnesses + issuer_options_given(a);
 }
 
 enum code policy_options(
@@ -270,6 +281,6 @@ const struct cli_command cli_policy[] = {
 	    {"--witness", "KEY@URL[,...]",
 		"log witnesses that cosign checkpoints (C2SP tlog-witness); "
 		"repeat for each, or give none"},
-	    DRY_RUN_OPTION, {NULL, NULL, NULL}}},
+	    ISSUER_EXTS_OPTIONS, DRY_RUN_OPTION, {NULL, NULL, NULL}}},
     {0},
 };

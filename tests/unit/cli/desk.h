@@ -63,7 +63,9 @@ struct ca_envelope *desk_posted(void);
 	"\"node_signatures\":0,\"cluster_signatures\":0,"                      \
 	"\"revoke_signatures\":0,"                                             \
 	"\"name_constraints\":false,\"delegated_ttl_s\":0,"                    \
-	"\"retention_s\":2592000,\"witnesses\":[\"a\",\"b\"]},"                \
+	"\"retention_s\":2592000,\"witnesses\":[\"a\",\"b\"],"                 \
+	"\"issuer_crl_url\":\"\",\"issuer_aia_url\":\"\","                     \
+	"\"issuer_policies\":[]},"                                             \
 	"\"clusters\":[{\"name\":\"east\",\"keys\":[{\"kid\":\"k1\","          \
 	"\"alg\":\"RS256\",\"spki\":\"AQID\"}],\"issuer\":\"\","               \
 	"\"audiences\":[\"istio-ca\"],\"aliases\":[\"e\"],"                    \

@@ -1,3 +1,4 @@
+#include "ca/model/oid.h"
 #include "sample.h"
 
 #include <inttypes.h>
@@ -217,6 +218,10 @@ static void policy(struct sample *s, struct ca_policy *p)
 		U64(p->vm_renew_max_s);
 		U64(p->istiod_ttl_s);
 		U64(p->offline_window_s);
+		name(s, &p->issuer_exts.crl_url, CA_STATUS_URL_MAX);
+		name(s, &p->issuer_exts.aia_url, CA_STATUS_URL_MAX);
+		names(s, p->issuer_exts.policies, &p->issuer_exts.policies_n,
+		    CA_OID_TEXT_MAX);
 	}
 	names(s, p->witnesses, &p->witnesses_n, CA_WITNESS_LEN_MAX);
 }

@@ -1,6 +1,7 @@
 /* test_level.c -- Which level an entry needs, and the messages of level 7. */
 #include "../test.h"
 #include "quorate.pb-c.h"
+#include "ca/model/issuer_exts.h"
 #include "sample.h"
 #include "wire/schema.h"
 
@@ -32,7 +33,7 @@ static void assert_comes_back(struct span bytes)
 static bool policy_is_new(const struct ca_policy *p)
 {
 	return p->vm_renew_max_s != 0 || p->istiod_ttl_s != 0 ||
-	       p->offline_window_s != 0;
+	       p->offline_window_s != 0 || ca_issuer_exts_any(&p->issuer_exts);
 }
 
 static bool profile_is_new(const struct ca_profile *p)
