@@ -144,7 +144,7 @@ def verify_ed25519(what, key, sig, data):
 
 
 class Issuer:
-    """On P-256 or P-384."""
+    """On P-256, P-384 or RSA."""
 
     def __init__(self, cert):
         self.cert = cert
@@ -153,6 +153,8 @@ class Issuer:
         p384 = oid("2b81040022") in elements(self.spki)[0]
         self.digest = "sha384" if p384 else "sha256"
         self.algorithm = seq(oid("2a8648ce3d040303" if p384 else "2a8648ce3d040302"))
+        if oid("2a864886f70d010101") in elements(self.spki)[0]:
+            self.algorithm = seq(oid("2a864886f70d01010b"), der(5))
         self.authority_key_id = extension("551d23", seq(der(0x80, self.id)))
 
     def signed(self, what, tbs, sig):
@@ -277,7 +279,9 @@ class Log:
         self.voters = {n: self.log_keys[n] for n, to in self.members.items() if to == 2}
 
     def add_issuer(self, cert):
-        issuer = Issuer(cert)
+        issuer, (tbs, _, bits) = Issuer(cert), elements(cert)
+        sig = bits[2 + (bits[1] & 0x7F if bits[1] > 0x80 else 0) + 1:]
+        need(cert == self.root.signed("an issuer", tbs, sig), "an issuer has the root's algorithm")
         self.issuers[issuer.id] = issuer
 
     def revoke(self, serial, reason):
@@ -287,7 +291,9 @@ class Log:
         g = signed.sub(1)
         self.name = g.bytes(1).decode() + "/quorate"
         self.root, self.operator, node = Issuer(g.bytes(2)), g.sub(4).bytes(2), g.sub(6)
-        verify("genesis", self.root.spki, signed.sub(2).bytes(2), b"quorate genesis v1\0" + signed.bytes(1))
+        sig = signed.sub(2).bytes(2) or signed.sub(2).bytes(3)
+        need((len(sig) > 104) == (3 in signed.sub(2)), "a signature is in the field for its length")
+        verify("genesis", self.root.spki, sig, b"quorate genesis v1\0" + signed.bytes(1), self.root.digest)
         self.crls[self.root.id] = g.bytes(3)
         self.log_keys[node.int(1)], self.members[node.int(1)] = node.bytes(7), 2
         self.api_keys[node.int(1)] = node.bytes(6)
@@ -450,11 +456,20 @@ def check(folder):
             f" {len(log.revoked)} revoked, {len(crls)} CRLs; root {ours['root'].hex()}")
 
 
+def check_log(folder):
+    log = Log([Record(*part) for part in parts((folder / "log.bin").read_bytes())])
+    need((folder / "root.pem").read_bytes() == pem("CERTIFICATE", log.root.cert), "root.pem is the root of genesis")
+    return f"level {log.level}, {len(log.certs)} certificates"
+
+
 def main(folders):
-    status = 0
+    """After --log, a folder has only log.bin and root.pem."""
+    status, how = 0, check
+    if folders[:1] == ["--log"]:
+        how, folders = check_log, folders[1:]
     for folder in folders:
         try:
-            print(f"{folder}: good: {check(Path(folder))}")
+            print(f"{folder}: good: {how(Path(folder))}")
         except (ValueError, LookupError) as e:
             print(f"{folder}: bad: {e!r}")
             status = 1
