@@ -9,10 +9,12 @@
 #include "base/fs.h"
 #include "base/list.h"
 #include "base/text_file.h"
-#include "pki/internal.h"
+#include "pki/foreign.h"
+#include "pki/upstream.h"
 
 /* Layers of base64 around a file: DER in base64, in a Secret. */
 #define BASE64_LAYERS_MAX 2
+#define CHAIN_ITEMS_MAX 256 /* certfile_leaf() compares all pairs */
 
 static const struct kind {
 	enum certfile_kind kind;
@@ -159,8 +161,10 @@ static enum code scan_layer(
 		    "with `keytool -list -rfc`");
 	rc = text_decode(&text, s->f->name, in, s->e);
 	if (rc == E_OK && !unwrap(inner, text_trim(buf_span(&text)))) {
+		rc = buf_check(inner, s->e);
 		wipe(inner);
-		rc = certfile_scan_pem(s, buf_span(&text));
+		if (rc == E_OK)
+			rc = certfile_scan_pem(s, buf_span(&text));
 	}
 	/* A few words of prose are valid base64 too. */
 	if (rc == E_INVAL && s->decoded &&
@@ -328,6 +332,72 @@ enum code certfile_one(const struct certfile *f, enum certfile_kind kind,
 			    certfile_place(other, place), row_of(kind)->noun);
 	*der = first->der;
 	return E_OK;
+}
+
+static bool is_ca(const struct certfile_item *item)
+{
+	struct foreign_cert c;
+
+	return foreign_cert_read(item->der, &c) && c.ca;
+}
+
+static bool issued_another(
+    const struct certfile *f, const struct certfile_item *item)
+{
+	const struct certfile_item *other = NULL;
+
+	while ((other = certfile_next(f, CERTFILE_CERT, other)) != NULL)
+		if (!span_eq(other->der, item->der) &&
+		    pki_names_issuer(other->der, item->der))
+			return true;
+	return false;
+}
+
+enum code certfile_leaf(
+    const struct certfile *f, struct span *der, struct err *e)
+{
+	const struct certfile_item *it = NULL, *leaf = NULL;
+	char place[CERTFILE_TEXT_MAX];
+	bool all_cas = true;
+
+	if (f->n > CHAIN_ITEMS_MAX)
+		return err_set(e, E_INVAL,
+		    "%s: it has more than %d items; give one certificate",
+		    f->name, CHAIN_ITEMS_MAX);
+	while ((it = certfile_next(f, CERTFILE_CERT, it)) != NULL)
+		all_cas = all_cas && is_ca(it);
+	while ((it = certfile_next(f, CERTFILE_CERT, it)) != NULL) {
+		if ((!all_cas && is_ca(it)) || issued_another(f, it))
+			continue;
+		if (leaf != NULL && !span_eq(leaf->der, it->der))
+			return err_set(e, E_INVAL,
+			    "%s: this is a second end-entity certificate; give "
+			    "exactly one",
+			    certfile_place(it, place));
+		leaf = it;
+	}
+	if (leaf == NULL)
+		return certfile_one(f, CERTFILE_CERT, der, e);
+	*der = leaf->der;
+	return E_OK;
+}
+
+enum code certfile_request_csr(struct buf *der, struct span body, struct err *e)
+{
+	struct certfile f = {0};
+	struct span csr = SPAN_EMPTY;
+	enum code rc = certfile_parse(&f, "input", body, e);
+
+	if (rc == E_OK && certfile_count(&f, CERTFILE_KEY) > 0)
+		rc = err_set(e, E_INVAL,
+		    "the request contains a private key, which has now left "
+		    "its machine; create a new key, and send only the CSR");
+	if (rc == E_OK)
+		rc = certfile_one(&f, CERTFILE_CSR, &csr, e);
+	if (rc == E_OK && !buf_add_span(der, csr))
+		rc = err_nomem(e);
+	certfile_free(&f);
+	return rc;
 }
 
 enum code certfile_key(const struct certfile *f, EVP_PKEY **out, struct err *e)

@@ -80,6 +80,10 @@ enum code certfile_need(const struct certfile *f, enum certfile_kind kind,
  * is none, or if there are several. */
 enum code certfile_one(const struct certfile *f, enum certfile_kind kind,
     struct span *der, struct err *e) MUST_CHECK;
+/* The end-entity certificate of a chain in any order: the only one that is not
+ * a CA's, or else the only one that issued no other.  E_INVAL. */
+enum code certfile_leaf(
+    const struct certfile *f, struct span *der, struct err *e) MUST_CHECK;
 /* The only private key, of any algorithm, for EVP_PKEY_free().  E_INVAL. */
 enum code certfile_key(
     const struct certfile *f, EVP_PKEY **out, struct err *e) MUST_CHECK;
@@ -87,6 +91,11 @@ enum code certfile_key(
  * and public keys are written. */
 enum code certfile_pem(struct buf *out, const struct certfile *f,
     unsigned kinds, struct err *e) MUST_CHECK;
+
+/* Appends the DER of the one CSR in a request's body or field.  E_INVAL, also
+ * if a private key came with it. */
+enum code certfile_request_csr(
+    struct buf *der, struct span body, struct err *e) MUST_CHECK;
 
 #define CERTFILE_TEXT_MAX 300
 /* "chain.pem:12", or "chain.p7b, item 3".  Returns `out`. */

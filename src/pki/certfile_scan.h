@@ -42,7 +42,8 @@ enum code certfile_scan_trusted(
 enum code certfile_scan_pem(
     struct certfile_scan *s, struct span text) MUST_CHECK;
 /* Appends the bytes of base64 text to `out`, which has room for text.len.
- * False if it is not base64; `*bad` is then the offset of the fault. */
+ * False if it is not base64; `*bad` is then the offset of the fault.  If
+ * memory is short, `out` is marked as failed. */
 bool certfile_base64(struct buf *out, struct span text, size_t *bad);
 
 #endif

@@ -66,6 +66,7 @@ bool certfile_base64(struct buf *out, struct span text, size_t *bad)
 		at += ok ? n : 0;
 	}
 	*bad = at;
+	out->failed |= digits.failed;
 	ok = ok && flush(out, &digits);
 	pki_wipe(&digits);
 	return ok;
@@ -152,6 +153,8 @@ static enum code take_body(
 	if (has(label, "PRIVATE KEY") && has(body, "Proc-Type: 4,ENCRYPTED"))
 		return certfile_add(c->s, CERTFILE_ENCRYPTED_KEY, SPAN_EMPTY);
 	decoded = certfile_base64(c->der, body, &bad);
+	if (c->der->failed)
+		return err_nomem(c->s->e);
 	der = span_of(c->der->p + start, c->der->len - start);
 	if (!is_known(label) &&
 	    !(decoded && certfile_is_der(der) && has(label, "CERTIFICATE")))

@@ -1,9 +1,9 @@
 /* quorate cluster: whose service-account tokens are taken. */
 #include <string.h>
 
-#include "base/fs.h"
 #include "base/text.h"
 #include "auth/jwks.h"
+#include "base/text_file.h"
 #include "cli/session/left.h"
 #include "cli/term/output.h"
 #include "cli/session/session.h"
@@ -161,9 +161,12 @@ static enum code take_jwks(const struct cli_args *a, struct ca_cluster *c,
 	}
 	c->keys_by_node = false;
 	buf_init(&text);
-	rc = fs_read(file, SESSION_FILE_MAX, &text, e);
-	if (rc == E_OK)
-		rc = jwks_parse(buf_span(&text), j, e);
+	rc = text_file_read(file, SESSION_FILE_MAX, &text, e);
+	if (rc != E_OK) {
+		buf_free(&text);
+		return rc;
+	}
+	rc = jwks_parse(buf_span(&text), j, e);
 	/* A key that was pasted wrongly may be the one in use. */
 	if (rc == E_OK && (*j)->skipped.code == E_INVAL)
 		rc = err_set(e, E_INVAL, "%s", (*j)->skipped.text);

@@ -4,6 +4,7 @@
 #include <time.h>
 
 #include "base/fs.h"
+#include "cli/term/input.h"
 #include "cli/term/output.h"
 #include "cli/session/session.h"
 #include "cli/term/terminal.h"
@@ -27,7 +28,7 @@ static enum code read_token(
 		return cli_usage(e, "give --token T or --token-file FILE");
 	buf_init(&b);
 	if (file != NULL)
-		rc = fs_read(file, TOKEN_MAX, &b, e);
+		rc = input_token(file, TOKEN_MAX, &b, e);
 	if (rc == E_OK)
 		rc = join_token_parse(
 		    file != NULL ? buf_span(&b) : span_str(text), t, e);

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/fs.h"
 #include "base/text.h"
 #include "cli/cmd/log_proof.h"
+#include "cli/term/input.h"
 #include "cli/term/output.h"
 #include "cli/session/session.h"
 #include "json/json.h"
@@ -104,7 +104,7 @@ static enum code read_files(
 		*now =
 		    (struct seen){.who = a->operands[i], .server = CLIENT_ANY};
 		c->n++;
-		rc = fs_read(now->who, NOTE_MAX, &text, e);
+		rc = input_lines(now->who, NOTE_MAX, &text, e);
 		if (rc == E_OK)
 			rc = take_note(c, now, buf_span(&text), e);
 		buf_free(&text);

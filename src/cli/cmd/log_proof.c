@@ -9,9 +9,9 @@
 #include <openssl/x509.h>
 
 #include "base/clock.h"
-#include "base/fs.h"
 #include "base/text.h"
 #include "base/values.h"
+#include "cli/term/input.h"
 #include "cli/term/output.h"
 #include "cli/cmd/select.h"
 #include "json/json.h"
@@ -245,16 +245,13 @@ static enum code same_cert(
 static enum code check_cert(
     const char *file, const struct ca_issue *i, struct err *e)
 {
-	struct buf pem = {0}, der = {0};
-	enum code rc = fs_read(file, PROOF_MAX, &pem, e);
+	struct buf der = {0};
+	enum code rc = input_leaf(file, &der, e);
 
-	if (rc == E_OK)
-		rc = pki_pem_first(buf_span(&pem), "CERTIFICATE", &der, e);
-	if (rc == E_OK)
-		rc = same_cert(buf_span(&der), i, e);
-	buf_free(&pem);
+	if (rc == E_OK && (rc = same_cert(buf_span(&der), i, e)) != E_OK)
+		err_wrap(e, rc, "%s", file);
 	buf_free(&der);
-	return rc == E_OK ? rc : err_wrap(e, rc, "%s", file);
+	return rc;
 }
 
 static enum code tell(struct cli_args *a, const struct ca_record *r,
@@ -336,9 +333,9 @@ static enum code verify(struct cli_args *a, struct err *e)
 	enum code rc = cli_need(a, "--keys", &keys_file, e);
 
 	if (rc == E_OK)
-		rc = fs_read(keys_file, PROOF_MAX, &keys, e);
+		rc = input_lines(keys_file, PROOF_MAX, &keys, e);
 	if (rc == E_OK)
-		rc = fs_read(file, PROOF_MAX, &text, e);
+		rc = input_lines(file, PROOF_MAX, &text, e);
 	if (rc == E_OK) {
 		rc = proof_check(
 		    buf_span(&text), buf_span(&keys), &row, &record, &is, e);

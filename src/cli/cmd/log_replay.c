@@ -6,13 +6,13 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "base/fs.h"
 #include "base/text.h"
 #include "cli/session/audit.h"
 #include "cli/cmd/log_coverage.h"
 #include "cli/cmd/log_proof.h"
 #include "cli/session/session.h"
 #include "cli/session/snapshot_file.h"
+#include "cli/term/input.h"
 #include "json/json.h"
 
 #define NOTE_MAX (64 * 1024) /* bytes */
@@ -44,7 +44,7 @@ static enum code read_notes(struct replay *r, struct err *e)
 	for (int i = 1; rc == E_OK && i < r->a->operands_n; i++) {
 		struct pki_note is = {0};
 
-		rc = fs_read(r->a->operands[i], NOTE_MAX, &r->notes[i], e);
+		rc = input_lines(r->a->operands[i], NOTE_MAX, &r->notes[i], e);
 		if (rc == E_OK)
 			rc =
 			    pki_note_said(buf_span(&r->notes[i]), NULL, &is, e);
@@ -249,16 +249,10 @@ static enum code tell(const struct replay *r, struct err *e)
 static enum code check_root(
     const struct replay *r, const char *file, struct err *e)
 {
-	struct buf pem = {0};
 	const struct ca_view *v;
 	enum code rc = ca_replay_view(r->trust, &v, e);
 
-	if (rc == E_OK)
-		rc = fs_read(file, SESSION_FILE_MAX, &pem, e);
-	if (rc == E_OK)
-		rc = trust_check_root(v, buf_span(&pem), e);
-	buf_free(&pem);
-	return rc == E_OK ? rc : err_wrap(e, rc, "%s", file);
+	return rc == E_OK ? trust_check_root_file(v, file, e) : rc;
 }
 
 static enum code open_list(struct replay *r, const char *file, struct err *e)

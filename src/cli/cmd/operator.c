@@ -6,6 +6,7 @@
 #include "base/fs.h"
 #include "base/text.h"
 #include "cli/session/left.h"
+#include "cli/term/input.h"
 #include "cli/term/output.h"
 #include "cli/keys/passphrase.h"
 #include "cli/keys/pkcs11.h"
@@ -93,21 +94,22 @@ static enum code take_roles(
 
 /* ---- add ---- */
 
-/* The public key of a certificate, PEM. */
-static enum code spki_of_cert(const char *file, struct buf *spki, struct err *e)
+static enum code read_public_key(
+    const struct cli_args *a, const char *file, struct buf *spki, struct err *e)
 {
+	struct certfile f = {0};
 	EVP_PKEY *key = NULL;
-	struct buf pem;
-	enum code rc;
+	struct span der;
+	enum code rc = input_items(a, file, CERTFILE_PUBLIC_KEY, 0, &f, e);
 
-	buf_init(&pem);
-	rc = fs_read(file, SESSION_FILE_MAX, &pem, e);
 	if (rc == E_OK)
-		rc = pki_pem_first(buf_span(&pem), "PUBLIC KEY", spki, e);
+		rc = certfile_one(&f, CERTFILE_PUBLIC_KEY, &der, e);
+	if (rc == E_OK && !buf_add_span(spki, der))
+		rc = err_nomem(e);
 	if (rc == E_OK)
 		rc = pki_key_from_spki(buf_span(spki), &key, e);
 	EVP_PKEY_free(key);
-	buf_free(&pem);
+	certfile_free(&f);
 	return rc == E_OK
 		   ? rc
 		   : err_wrap(e, rc,
@@ -286,7 +288,7 @@ static enum code run_add(struct cli_args *a, struct err *e)
 	buf_init(&spki);
 	if (dir != NULL) {
 		rc = add_new(a, s, dir, &op, &spki, e);
-	} else if ((rc = spki_of_cert(file, &spki, e)) == E_OK) {
+	} else if ((rc = read_public_key(a, file, &spki, e)) == E_OK) {
 		op.spki = buf_span(&spki);
 		rc = submit(a, s, &op, e);
 	}
@@ -373,7 +375,7 @@ const struct cli_command cli_operator[] = {
     {"operator", "list", NULL, 0, 0, "list the registered operators", run_list,
 	{{NULL, NULL, NULL}}},
     {"operator", "add", "NAME", 1, 1, "register an operator's key", run_add,
-	{{"--pubkey", "FILE", "an existing P-256 public key, PEM"},
+	{{"--pubkey", "FILE", "an existing P-256 public key, PEM or DER"},
 	    {"--new", "DIR", "create a key and an operator directory in DIR"},
 	    OPERATOR_KEY_OPTION,
 	    {"--role", "R[,...]", "admin, revoker, auditor (admin)"},

@@ -12,6 +12,7 @@
 #include "ca/model/names.h"
 #include "ca/model/words.h"
 #include "cli/cmd/dry_run.h"
+#include "cli/term/input.h"
 #include "cli/term/output.h"
 #include "cli/session/session.h"
 #include "cli/cmd/settings.h"
@@ -329,16 +330,12 @@ static bool drop_client(struct ca_profile *p, const char *name)
 enum code profile_cert_check(
     const char *path, uint8_t check[SHA256_LEN], struct err *e)
 {
-	struct buf pem = {0}, der = {0}, key = {0};
-	enum code rc = fs_read(path, SESSION_FILE_MAX, &pem, e);
+	struct buf der = {0}, key = {0};
+	enum code rc = input_leaf(path, &der, e);
 
-	if (rc == E_OK &&
-	    ((rc = pki_pem_first(buf_span(&pem), "CERTIFICATE", &der, e)) !=
-		    E_OK ||
-		(rc = pki_cert_spki(&key, buf_span(&der), e)) != E_OK))
+	if (rc == E_OK && (rc = pki_cert_spki(&key, buf_span(&der), e)) != E_OK)
 		err_wrap(e, rc, "%s", path);
 	sha256_of(check, buf_span(&key));
-	pki_wipe(&pem);
 	buf_free(&der);
 	buf_free(&key);
 	return rc;

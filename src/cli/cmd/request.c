@@ -5,6 +5,7 @@
 
 #include "base/fs.h"
 #include "ca/model/words.h"
+#include "cli/term/input.h"
 #include "cli/term/leaf.h"
 #include "cli/term/output.h"
 #include "cli/session/session.h"
@@ -23,9 +24,7 @@ static enum code take_token(const struct cli_args *a, char **out, struct err *e)
 	if (strcmp(file, "-") == 0)
 		file = "/dev/stdin";
 	buf_init(&text);
-	rc = fs_read(file, TOKEN_MAX, &text, e);
-	while (text.len > 0 && strchr(" \t\r\n", text.p[text.len - 1]) != NULL)
-		text.len--;
+	rc = input_token(file, TOKEN_MAX, &text, e);
 	if (rc == E_OK && (text.len == 0 || memchr(text.p, '\n', text.len)))
 		rc = err_set(e, E_INVAL,
 		    "%s does not contain a service-account token; inside a "
@@ -92,6 +91,23 @@ static enum code new_key(
 	return rc;
 }
 
+/* Only the CSR leaves this machine, whatever else its file holds. */
+static enum code read_csr(
+    const struct cli_args *a, const char *file, struct buf *pem, struct err *e)
+{
+	struct certfile f = {0};
+	struct span der;
+	enum code rc = input_items(a, file, CERTFILE_CSR,
+	    CERTFILE_KEY | CERTFILE_ENCRYPTED_KEY, &f, e);
+
+	if (rc == E_OK)
+		rc = certfile_one(&f, CERTFILE_CSR, &der, e);
+	if (rc == E_OK)
+		rc = pki_pem_add(pem, "CERTIFICATE REQUEST", der, e);
+	certfile_free(&f);
+	return rc;
+}
+
 static enum code take_csr(
     const struct cli_args *a, struct buf *csr, const char **made, struct err *e)
 {
@@ -103,7 +119,7 @@ static enum code take_csr(
 	if ((file == NULL) == (key == NULL))
 		return cli_usage(e, "give --csr FILE or --new-key FILE");
 	if (file != NULL)
-		return fs_read(file, SESSION_FILE_MAX, csr, e);
+		return read_csr(a, file, csr, e);
 	rc = new_key(a, key, csr, e);
 	if (rc == E_OK)
 		*made = key;
@@ -187,7 +203,7 @@ static enum code run(struct cli_args *a, struct err *e)
 const struct cli_command cli_request[] = {
     {"request", NULL, NULL, 0, 0,
 	"request a workload certificate with a service-account token", run,
-	{{"--csr", "FILE", "an existing CSR, PEM"},
+	{{"--csr", "FILE", "an existing CSR, PEM or DER"},
 	    {"--new-key", "FILE",
 		"generate a key in FILE (mode 600) and request a certificate "
 		"for it"},

@@ -1,5 +1,6 @@
 /* quorate trust verify: replays a file of trust entries, offline. */
 #include "base/fs.h"
+#include "base/text_file.h"
 #include "cli/session/audit.h"
 #include "json/json.h"
 
@@ -73,7 +74,7 @@ static enum code read_entries(
 	enum code rc;
 
 	buf_init(&text);
-	rc = fs_read(file, CLIENT_BODY_MAX, &text, e);
+	rc = text_file_read(file, CLIENT_BODY_MAX, &text, e);
 	if (rc == E_OK) {
 		o = json_loadb((const char *)text.p, text.len, 0, NULL);
 		head = json_object_get(o, "signed");
@@ -86,20 +87,6 @@ static enum code read_entries(
 		rc = err_set(e, E_INVAL, "it holds no trust entries");
 	json_decref(o);
 	buf_free(&text);
-	return rc == E_OK ? rc : err_wrap(e, rc, "%s", file);
-}
-
-static enum code check_root(
-    const struct ca_view *v, const char *file, struct err *e)
-{
-	struct buf pem;
-	enum code rc;
-
-	buf_init(&pem);
-	rc = fs_read(file, SESSION_FILE_MAX, &pem, e);
-	if (rc == E_OK)
-		rc = trust_check_root(v, buf_span(&pem), e);
-	buf_free(&pem);
 	return rc == E_OK ? rc : err_wrap(e, rc, "%s", file);
 }
 
@@ -181,7 +168,7 @@ static enum code run_verify(struct cli_args *a, struct err *e)
 	if (rc == E_OK)
 		rc = ca_replay_view(r, &v, e);
 	if (rc == E_OK)
-		rc = check_root(v, root, e);
+		rc = trust_check_root_file(v, root, e);
 	if (rc == E_OK)
 		rc = write_keys(a, ca_replay_state(r), e);
 	if (rc == E_OK)

@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/fs.h"
 #include "base/text.h"
+#include "base/text_file.h"
 #include "cli/session/audit.h"
 #include "cli/session/deliver.h"
 #include "cli/session/local.h"
@@ -100,7 +101,7 @@ static enum code read_order(
     struct order *o, struct session *s, const char *path, struct err *e)
 {
 	struct buf text = {0};
-	enum code rc = fs_read(path, FILE_MAX, &text, e);
+	enum code rc = text_file_read(path, FILE_MAX, &text, e);
 
 	*o = (struct order){0};
 	if (rc == E_OK)

@@ -4,6 +4,7 @@
  * The key never leaves this machine: a node gets the signed bytes and carries
  * them into the log.  Nor is its word taken for what became of them (proof.c),
  * or for what they were decided on (trust_replay.c). */
+#include "base/text_file.h"
 #include "cli/session/session.h"
 
 #include <dirent.h>
@@ -18,6 +19,7 @@
 #include "ca/apply/upgrade.h"
 #include "cli/session/deliver.h"
 #include "cli/session/order.h"
+#include "cli/term/input.h"
 #include "cli/term/output.h"
 #include "cli/keys/pkcs11.h"
 #include "cli/session/root_key.h"
@@ -171,7 +173,7 @@ static enum code find_servers(
     struct session *s, const struct cli_args *a, struct err *e)
 {
 	const char *list = cli_value(a, "--server");
-	struct buf text;
+	struct buf raw = {0}, text;
 	enum code rc;
 
 	if (list == NULL)
@@ -181,9 +183,10 @@ static enum code find_servers(
 	if (s->dir[0] == '\0')
 		return E_OK; /* client_open says what to do */
 	buf_init(&text);
-	rc = datadir_get(s->dir, "servers", &text, e);
-	if (rc == E_NOTFOUND)
-		rc = E_OK;
+	rc = datadir_get(s->dir, "servers", &raw, e);
+	if (rc == E_OK || rc == E_NOTFOUND)
+		rc = text_decode(&text, "servers", buf_span(&raw), e);
+	buf_free(&raw);
 	buf_add_u8(&text, 0);
 	if (rc == E_OK)
 		rc = buf_check(&text, e);
@@ -204,7 +207,7 @@ static enum code load_root(struct session *s, const struct cli_args *a,
 
 	*pinned = false;
 	if (file != NULL)
-		return fs_read(file, SESSION_FILE_MAX, &s->root_pem, e);
+		return input_roots(a, file, &s->root_pem, e);
 	if (hex != NULL) {
 		*pinned = true;
 		if (hex_spelled_bytes(pin, SHA256_LEN, span_str(hex)))

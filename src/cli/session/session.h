@@ -127,6 +127,9 @@ enum code session_check_mark(struct session *s, const json_t *o,
  * E_DENIED. */
 enum code trust_check_root(
     const struct ca_view *v, struct span root_pem, struct err *e) MUST_CHECK;
+/* The same for any one of the certificates in a user's file. */
+enum code trust_check_root_file(
+    const struct ca_view *v, const char *path, struct err *e) MUST_CHECK;
 /* The same as JSON: docs/reference/http-api.md, GET /v1/view, without tokens
  * and CRLs. *out is the session's, and stays. */
 enum code session_view(

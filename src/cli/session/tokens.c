@@ -10,6 +10,7 @@
 #include "base/clock.h"
 #include "base/fs.h"
 #include "base/text.h"
+#include "cli/term/input.h"
 #include "datadir/datadir.h"
 
 #define KEEP_MS (24 * 3600 * 1000ULL) /* after expiry */
@@ -68,7 +69,7 @@ enum code tokens_take(struct session *s, const char *file, struct err *e)
 	enum code rc;
 
 	buf_init(&text);
-	rc = fs_read(file, SESSION_FILE_MAX, &text, e);
+	rc = input_token(file, SESSION_FILE_MAX, &text, e);
 	if (rc == E_OK)
 		rc = join_token_parse(buf_span(&text), &t, e);
 	if (rc == E_OK)

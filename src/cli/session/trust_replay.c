@@ -13,6 +13,7 @@
 #include "cli/session/session.h"
 #include "datadir/datadir.h"
 #include "json/json.h"
+#include "pki/certfile.h"
 
 /* ---- What is kept ---- */
 
@@ -203,20 +204,45 @@ static enum code fetch(struct session *s, json_t **head, struct err *e)
 			 " holds such an entry from another server)");
 }
 
+static enum code check_root_der(
+    const struct ca_view *v, struct span der, struct err *e)
+{
+	uint8_t sum[SHA256_LEN];
+
+	sha256_of(sum, der);
+	if (ca_view_had_root(v, sum))
+		return E_OK;
+	return err_set(e, E_DENIED,
+	    "the trust entries belong to a different root; for a log from "
+	    "before a root rotation, use a copy of the operator directory from "
+	    "that time (--identity)");
+}
+
 enum code trust_check_root(
     const struct ca_view *v, struct span root_pem, struct err *e)
 {
-	uint8_t sum[SHA256_LEN];
 	struct buf der = {0};
 	enum code rc = pki_pem_first(root_pem, "CERTIFICATE", &der, e);
 
-	sha256_of(sum, buf_span(&der));
-	if (rc == E_OK && !ca_view_had_root(v, sum))
-		rc = err_set(e, E_DENIED,
-		    "the trust entries belong to a different root; for a log "
-		    "from before a root rotation, use a copy of the operator "
-		    "directory from that time (--identity)");
+	if (rc == E_OK)
+		rc = check_root_der(v, buf_span(&der), e);
 	buf_free(&der);
+	return rc;
+}
+
+enum code trust_check_root_file(
+    const struct ca_view *v, const char *path, struct err *e)
+{
+	const struct certfile_item *it = NULL;
+	struct certfile f = {0};
+	enum code rc = certfile_read(&f, path, CERTFILE_SMALL, e);
+
+	if (rc == E_OK && (rc = certfile_need(&f, CERTFILE_CERT, e)) == E_OK) {
+		while ((it = certfile_next(&f, CERTFILE_CERT, it)) != NULL &&
+		       (rc = check_root_der(v, it->der, e)) != E_OK)
+			err_wrap(e, rc, "%s", path);
+	}
+	certfile_free(&f);
 	return rc;
 }
 

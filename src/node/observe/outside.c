@@ -1,13 +1,15 @@
 #include "node/core/node.h"
 
 #include "base/fs.h"
+#include "base/text_file.h"
+#include "pki/certfile.h"
 
 #define ROOTS_MAX (4 * 1024 * 1024) /* bytes */
 #define HEADER_MAX (16 * 1024)
 
 static enum code read_header(const char *file, struct buf *out, struct err *e)
 {
-	enum code rc = fs_read(file, HEADER_MAX, out, e);
+	enum code rc = text_file_read(file, HEADER_MAX, out, e);
 
 	if (rc != E_OK)
 		return rc;
@@ -23,11 +25,23 @@ static enum code read_header(const char *file, struct buf *out, struct err *e)
 	return buf_add_u8(out, 0) ? E_OK : err_nomem(e);
 }
 
+/* A file that is damaged in part still gives the roots before the damage: it is
+ * the system's, and most nodes never use it. */
+static enum code read_roots(const char *file, struct buf *out, struct err *e)
+{
+	struct certfile f = {0};
+	enum code rc = certfile_read(&f, file, ROOTS_MAX, e);
+
+	if (rc == E_OK)
+		rc = certfile_pem(out, &f, CERTFILE_CERT, e);
+	certfile_free(&f);
+	return rc == E_INVAL ? fs_read(file, ROOTS_MAX, out, e) : rc;
+}
+
 enum code outside_read(struct node *n, struct err *e)
 {
 	const struct config *c = &n->datadir.config;
-	enum code rc =
-	    fs_read(c->outside_roots, ROOTS_MAX, &n->outside.roots, e);
+	enum code rc = read_roots(c->outside_roots, &n->outside.roots, e);
 
 	if (rc != E_OK && rc != E_NOTFOUND) /* most nodes need none */
 		return err_wrap(e, rc, "outside.roots");

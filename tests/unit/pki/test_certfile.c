@@ -306,6 +306,44 @@ TEST(what_a_caller_does_not_use_or_does_not_find_is_described)
 	assert_true(span_eq(buf_span(&out), buf_span(&want)));
 }
 
+TEST(the_end_of_a_chain_is_found_in_any_order)
+{
+	struct ca_issue record = issue_plain(&chain, der_of(PUBLIC));
+	FREED struct buf leaf = {0};
+
+	leaf_make(&leaf, &record, &chain);
+	for (size_t first = 0; first < 3; first++) {
+		const struct span all[] = {
+		    buf_span(&leaf), der_of(ISSUER), der_of(ROOT)};
+		CERTFILE struct certfile f = {0}, cas = {0};
+		struct span der;
+
+		for (size_t i = first; i < first + 3; i++) {
+			MUST(certfile_parse(&f, "f", all[i % 3], &err));
+			if (i % 3 != 0)
+				MUST(certfile_parse(
+				    &cas, "f", all[i % 3], &err));
+		}
+		MUST(certfile_leaf(&f, &der, &err));
+		assert_true(span_eq(der, buf_span(&leaf)));
+		MUST(certfile_leaf(&cas, &der, &err));
+		assert_true(span_eq(der, der_of(ISSUER)));
+	}
+}
+
+TEST(a_request_with_a_private_key_is_refused)
+{
+	FREED struct buf body = {0}, der = {0};
+
+	add_pem(&body, ROOT);
+	add_pem(&body, CSR);
+	MUST(certfile_request_csr(&der, buf_span(&body), &err));
+	assert_true(span_eq(buf_span(&der), der_of(CSR)));
+	add_pem(&body, KEY);
+	REFUSED(certfile_request_csr(&der, buf_span(&body), &err), E_INVAL,
+	    "contains a private key");
+}
+
 /* A quadratic reader would need hours. */
 TEST(a_hundred_thousand_certificates_on_one_line_are_read)
 {
