@@ -128,7 +128,7 @@ must "a new shared issuer" q issuer share --rotate "${phrase[@]}"
 must "signs from now on" gets new north
 unlike "with another key" "$(cat "$T/a/issuer.pem")" "$(cat "$T/new/issuer.pem")"
 check "the old one still answers" wait_for 10 is_good north d
-expect 0 "a selection finds what is 397 days old" '4 certificates' q revoke --profile web --yes
+expect 0 "a selection finds what is 397 days old" 'from 2 issuers' q revoke --profile web
 for c in d new; do check "$c is listed" wait_for 5 is_listed north $c; done
 
 # ---- All nodes are lost ----
@@ -154,7 +154,7 @@ check "the alarms are over" alarm_over far 'shared issuer'
 rotate() {
 	q root rotate "${phrase[@]}" "$@"
 }
-must "step 1" rotate --cheap-sealing
+must "step 1" rotate
 clock_set $((399 * DAY))
 must "step 2" wait_for 30 rotate
 clock_set $((401 * DAY))
