@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "ca/apply/offline.h"
+#include "ca/apply/shared.h"
 #include "ca/apply/upgrade.h"
 #include "ca/apply/upstream.h"
 #include "ca/internal.h"
@@ -146,7 +147,9 @@ bool roots_check_step(const struct ca *ca, const struct ca_view *v,
 
 	if (next->certs_n == 0)
 		return force || was_empty || had->of != CA_BUNDLE_LAST ||
-		       (all_certified(ca, v, out) && settled(ca, v, out));
+		       (all_certified(ca, v, out) && settled(ca, v, out) &&
+			   shared_check_last_root(
+			       v, had->changed_ms, ca->meta.time_ms, out));
 	if (was_empty ? next->of == CA_BUNDLE_LAST : next->of != had->of)
 		return forbid(out, CA_CONFLICT,
 		    !was_empty && had->of == CA_BUNDLE_OTHERS

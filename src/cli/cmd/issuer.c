@@ -5,6 +5,7 @@
 #include "cli/cmd/approve.h"
 #include "cli/cmd/delegate.h"
 #include "cli/cmd/issuer_end.h"
+#include "cli/cmd/issuer_share.h"
 #include "cli/kube/kube_node.h"
 #include "cli/session/left.h"
 #include "cli/term/output.h"
@@ -121,6 +122,16 @@ const struct cli_command cli_issuer[] = {
 		"allow Ed25519 and ML-DSA in --key; those nodes then serve "
 		"only the enrollment protocols, not Istio"},
 	    FORCE_OPTION, PASSPHRASE_OPTION, {NULL, NULL, NULL}}},
+    {"issuer", "share", NULL, 0, 0,
+	"enable long-lived certificates: sign an issuer whose key every "
+	"issuing node holds",
+	issuer_share_run,
+	{{"--rotate", NULL,
+	     "sign a new one although one is active; the previous one still "
+	     "signs its CRL"},
+	    {"--key", "KIND",
+		"key type: p256 or p384 (default: unchanged, or p256)"},
+	    PASSPHRASE_OPTION, {NULL, NULL, NULL}}},
     {"issuer", "retire", "NAME", 1, 1,
 	"stop an issuer from signing certificates; its CRL is still "
 	"published",
