@@ -8,10 +8,10 @@
 #include <string.h>
 
 #include "base/network.h"
-#include "base/url.h"
 #include "ca/apply/shared.h"
 #include "ca/apply/subject.h"
 #include "ca/internal.h"
+#include "ca/model/issuer_exts.h"
 #include "ca/model/words.h"
 
 /* ---- May it? ---- */
@@ -291,12 +291,7 @@ static bool check_life(
  * §8). */
 static bool check_url(struct span text, struct ca_result *out)
 {
-	struct url u;
-
-	return text.len == 0 ||
-	       (url_parse(text, &u, NULL) == E_OK && !u.tls &&
-		   text.p[text.len - 1] != '/' &&
-		   memchr(text.p, '?', text.len) == NULL) ||
+	return text.len == 0 || ca_is_base_url(text) ||
 	       forbid(out, CA_BAD_FORMAT,
 		   "an OCSP or CRL URL must be http://HOST[:PORT][/PATH] with "
 		   "no trailing /, and lead verifiers to the nodes' HTTP port "

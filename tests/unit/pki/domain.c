@@ -69,7 +69,7 @@ void domain_sign(const struct domain *d, struct buf *sig, enum domain_key key,
 	if (way == SIGN_NOWHERE)
 		nowhere_sign(sig, d->key[key], msg);
 	else if (way != SIGN_EMPTY)
-		MUST(pki_sign(sig, d->key[key], msg, &err));
+		MUST(pki_issuer_sign(sig, d->key[key], msg, &err));
 	if (way == SIGN_FLIPPED)
 		sig->p[sig->len - 1] ^= 1;
 }

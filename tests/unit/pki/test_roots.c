@@ -13,6 +13,7 @@ static struct mem mem;
 static struct ca *ca;
 static uint64_t now_ms;
 static char why[200];
+static uint32_t format; /* of the last entry */
 
 /* The next root. */
 static EVP_PKEY *key;
@@ -26,6 +27,7 @@ static enum ca_outcome apply(const struct buf *raw)
 
 	MUST(wire_entry_decode(buf_span(raw), &entry, &m, &err));
 	MUST(ca_apply(ca, ca_applied(ca) + 1, &entry, buf_span(raw), &r, &err));
+	format = entry.format;
 	wire_free(m);
 	memcpy(why, r.why, sizeof(why));
 	return r.outcome;
@@ -63,7 +65,7 @@ static void make_crl(EVP_PKEY *by, struct span root, struct buf *out)
 
 	MUST(pki_crl_tbs(&tbs, root, 1, DOMAIN_T0 / 1000,
 	    DOMAIN_T0 / 1000 + 10 * 86400, NULL, 0, &err));
-	MUST(pki_sign(&sig, by, buf_span(&tbs), &err));
+	MUST(pki_issuer_sign(&sig, by, buf_span(&tbs), &err));
 	MUST(pki_crl_der(out, buf_span(&tbs), buf_span(&sig), &err));
 }
 
@@ -106,7 +108,7 @@ static enum ca_outcome set_bundle(struct ca_bundle b, EVP_PKEY *by, bool force)
 	b.trust_domain = span_str(DOMAIN);
 	b.sequence = had == NULL ? 1 : had->sequence + 1;
 	assert_true(ca_bundle_input(&input, &b));
-	MUST(pki_sign(&sig, by, buf_span(&input), &err));
+	MUST(pki_issuer_sign(&sig, by, buf_span(&input), &err));
 	b.root_sig = buf_span(&sig);
 	c.u.set_trust_bundle = b;
 	return order(&c);
@@ -134,7 +136,7 @@ static enum ca_outcome take_over(EVP_PKEY *by, bool force)
 	FREED struct buf input = {0}, sig = {0};
 
 	assert_true(ca_root_input(&input, view(), buf_span(&cert)));
-	MUST(pki_sign(&sig, by, buf_span(&input), &err));
+	MUST(pki_issuer_sign(&sig, by, buf_span(&input), &err));
 	c.u.set_root = (struct ca_next_root){buf_span(&crl), buf_span(&sig)};
 	return order(&c);
 }
@@ -144,8 +146,10 @@ static enum ca_outcome certify(uint64_t node)
 	struct ca_admin c = {.kind = CA_ADMIN_ADD_ISSUER};
 	FREED struct buf again = {0};
 
-	MUST(pki_issuer_again(
-	    &again, key, buf_span(&cert), buf_span(&d.issuer[0]), &err));
+	MUST(issuer_cert_again(&again,
+	    &(struct issuer_plan){
+		.root_key = key, .root_cert = buf_span(&cert)},
+	    buf_span(&d.issuer[0]), &err));
 	c.u.add_issuer.cert = buf_span(&again);
 	c.u.add_issuer.node = node;
 	return order(&c);
@@ -388,4 +392,112 @@ TEST(who_was_revoked_stays_so)
 	assert_int_equal(take_over(key, false), CA_CONFLICT);
 	assert_non_null(strstr(why, "must still list"));
 	assert_int_equal(certify(1), CA_BAD_SIGNATURE);
+}
+
+/* ---- Other key types ---- */
+
+static const uint32_t other_kinds[] = {CA_KEY_P384, CA_KEY_RSA2048};
+
+static void root_of_kind(
+    uint32_t kind, EVP_PKEY **to, struct buf *der, struct buf *its_crl)
+{
+	EVP_PKEY_free(*to);
+	buf_clear(der);
+	buf_clear(its_crl);
+	MUST(pki_key_new(kind, to, &err));
+	MUST(pki_root_make(der, *to, span_str(DOMAIN), DOMAIN_T0 / 1000, &err));
+	make_crl(*to, buf_span(der), its_crl);
+}
+
+/* A new state, whose Genesis has a root of that kind. */
+static enum ca_outcome begin_with(
+    uint32_t kind, uint32_t level, enum domain_sign way)
+{
+	FREED struct buf genesis = {0};
+
+	ca_close(ca);
+	mem_free(&mem);
+	mem_init(&mem);
+	MUST(ca_open(&ca, mem_db(&mem), pki_ca_crypto(), &err));
+	root_of_kind(kind, &d.key[KEY_ROOT], &d.root, &d.root_crl);
+	buf_clear(&d.issuer[0]);
+	MUST(pki_issuer_make(&d.issuer[0], d.key[KEY_ROOT], buf_span(&d.root),
+	    buf_span(&d.spki[KEY_ISSUER]), span_str(DOMAIN), span_str("c"),
+	    DOMAIN_T0 / 1000, 365 * 86400, 0, &err));
+	d.level = level == CA_LEVEL_1_0
+		      ? (struct ca_level){0}
+		      : (struct ca_level){level, span_str("1.1.0")};
+	domain_genesis(&d, &genesis, way);
+	return apply(&genesis);
+}
+
+/* 1.0 cannot decode a long signature, and takes a P-384 root for a bad one. */
+TEST(at_level_6_a_root_of_another_type_has_the_outcome_of_1_0)
+{
+	root_of_kind(CA_KEY_P384, &key, &cert, &crl);
+	assert_int_equal(announce(), CA_BAD_FORMAT);
+	assert_non_null(strstr(why, "needs feature level 7"));
+	assert_int_equal(
+	    begin_with(CA_KEY_P384, CA_LEVEL_1_0, SIGN_WELL), CA_BAD_SIGNATURE);
+	assert_non_null(strstr(why, "needs feature level 7"));
+	assert_int_equal(
+	    begin_with(CA_KEY_RSA2048, CA_LEVEL_1_0, SIGN_WELL), CA_BAD_FORMAT);
+	assert_int_equal(format, CA_LEVEL_1_1);
+}
+
+TEST(a_genesis_of_another_type_needs_that_keys_signature)
+{
+	for (size_t i = 0; i < ROWS(other_kinds); i++) {
+		assert_int_equal(
+		    begin_with(other_kinds[i], CA_LEVEL_1_1, SIGN_FLIPPED),
+		    CA_BAD_FORMAT); /* as any refused Genesis of level 7 */
+		assert_non_null(strstr(why, "not signed with the root key"));
+	}
+}
+
+TEST(at_level_7_a_root_of_one_type_gives_way_to_one_of_another)
+{
+	for (size_t i = 0; i < ROWS(other_kinds); i++) {
+		assert_int_equal(
+		    begin_with(other_kinds[i], CA_LEVEL_1_1, SIGN_WELL), CA_OK);
+		root_of_kind(other_kinds[1 - i], &key, &cert, &crl);
+		assert_int_equal(announce(), CA_OK);
+		assert_int_equal(
+		    take_over(d.key[KEY_ROOT], true), CA_BAD_SIGNATURE);
+		assert_int_equal(take_over(key, true), CA_OK);
+		assert_int_equal(certify(1), CA_OK);
+		assert_int_equal(
+		    withdraw(d.key[KEY_ROOT], true), CA_BAD_SIGNATURE);
+		assert_int_equal(withdraw(key, true), CA_OK);
+	}
+}
+
+/* ---- What issuers carry ---- */
+
+TEST(the_policy_keeps_what_issuers_carry_from_level_7_on)
+{
+	struct ca_admin c = {
+	    .kind = CA_ADMIN_SET_POLICY, .u.set_policy = domain_policy()};
+	struct ca_issuer_exts *x = &c.u.set_policy.issuer_exts;
+	struct issuer_plan plan;
+
+	*x = (struct ca_issuer_exts){.aia_url = span_str("http://ca"),
+	    .policies = {span_str("2.999.1")},
+	    .policies_n = 1};
+	assert_int_equal(order(&c), CA_BAD_FORMAT);
+	assert_int_equal(format, CA_LEVEL_1_1);
+	assert_int_equal(
+	    begin_with(CA_KEY_P256, CA_LEVEL_1_1, SIGN_WELL), CA_OK);
+	assert_int_equal(order(&c), CA_OK);
+	plan = issuer_plan_of(view(), span_str("east"), now_ms / 1000);
+	assert_true(span_eq_str(plan.exts.aia_url, "http://ca"));
+	assert_int_equal(plan.exts.crl_url.len, 0);
+	assert_int_equal(plan.exts.policies_n, 1);
+	assert_true(span_eq_str(plan.exts.policies[0], "2.999.1"));
+	x->policies[0] = span_str("any");
+	assert_int_equal(order(&c), CA_BAD_FORMAT);
+	assert_non_null(strstr(why, "\"any\" is not an OID"));
+	*x = (struct ca_issuer_exts){0};
+	assert_int_equal(order(&c), CA_OK);
+	assert_false(ca_issuer_exts_any(&view()->policy.issuer_exts));
 }
