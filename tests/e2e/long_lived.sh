@@ -75,6 +75,10 @@ must "a workload's certificate" request "$T/mesh" "$(token east shop cart)" --tt
 must "is whole" chain_split "$T/mesh"
 same "and has one day" 1 "$(days_of mesh)"
 same "the mesh gets the CRLs of the root and of two nodes only" 3 "$(crl_count east)"
+expect 0 "the issuer cannot sign the trust domain's SPIFFE IDs" "Excluded: +URI:$TRUST_DOMAIN" \
+	xargs -a <(openssl x509 -in "$T/a/issuer.pem" -noout -ext nameConstraints)
+curl -fsS -o "$T/mesh.crl" "$url/crl.pem"
+expect 2 "and the mesh's CRLs reject its certificates" 'unable to get certificate CRL' chain_current "$T/a" "$T/mesh.crl"
 for n in east west; do check "$n says good" wait_for 10 is_good $n a; done
 
 # ---- The node that made the key and issued is lost for good ----
@@ -159,7 +163,7 @@ clock_set $((399 * DAY))
 must "step 2" wait_for 30 rotate
 clock_set $((401 * DAY))
 check "step 3 waits for long-lived certificates" wait_for 30 fails_with 'replace their chains' rotate
-must "a certificate under the new root" gets rotated far
+must "a certificate under the new root" wait_for 20 gets rotated far
 cp "$T/rotated/issuer.pem" "$T/again/issuer.pem"
 must "step 3 by force" rotate --force
 check "an older certificate holds with the new chain" wait_for 10 is_good far again
