@@ -114,6 +114,15 @@ unlike "and is another one" "$first" "$(serial_of "$T/got/brief/leaf.pem")"
 must "as before" q_all profile set ingress --ttl-max 0
 must "all of it" q_all cluster set east --token-check keys
 
+# ---- Its default lifetime ----
+
+must "a shared issuer" q issuer share --passphrase-file "$T/passphrase"
+must "and a long-lived profile" q_all profile set ingress --ttl-max 398d
+must "a Certificate without a duration" gets plain quorate
+same "has 90 days" 90 "$(openssl x509 -in "$T/got/plain/leaf.pem" -noout -dates | cut -d= -f2 |
+	date -f - +%s | xargs | awk '{ print int(($2 - $1) / 86400) }')"
+must "as before" q_all profile set ingress --ttl-max 0
+
 # ---- Many ----
 
 cpu_s() { # process...: theirs and their children's
