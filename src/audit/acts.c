@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "ca/model/subject.h"
 #include "ca/model/words.h"
 #include "pki/pki.h"
 #include "wire/wire.h"
@@ -240,6 +241,45 @@ static void act_bundle(struct act *a, const struct ca_bundle *b)
 	}
 }
 
+/* Each field in quotes.  A value is free text, and must not pass for the next
+ * setting or steer a terminal. */
+static void add_fields(
+    struct buf *out, const char *before, const struct span *v, size_t n)
+{
+	struct subject_field f;
+
+	for (size_t i = 0; i < n; i++) {
+		struct span value = v[i];
+
+		buf_printf(out, "%s\"", i == 0 ? before : ",");
+		if (subject_field_read(v[i], true, &f, NULL) == E_OK) {
+			buf_printf(out, "%s=", subject_type_name(f.type));
+			value = subject_value(&f);
+		}
+		for (size_t k = 0; k < value.len; k++)
+			if (value.p[k] < ' ' || value.p[k] > '~' ||
+			    strchr("\";\\", value.p[k]) != NULL)
+				buf_printf(out, "\\x%02x", value.p[k]);
+			else
+				buf_add_u8(out, value.p[k]);
+		buf_add_str(out, "\"");
+	}
+}
+
+static void add_strict(struct buf *out, const struct ca_profile *p)
+{
+	char words[WORDS_MAX];
+
+	add_names(out, "; email addresses ", p->emails, p->emails_n);
+	add_fields(out, "; subject ", p->subject, p->subject_n);
+	add_fields(out, "; subject on request ", p->allowed_subject,
+	    p->allowed_subject_n);
+	if (p->key_usages != 0)
+		buf_printf(out, "; key usages %s",
+		    words_text(key_usage_words, p->key_usages, words));
+	buf_add_str(out, p->strict ? "; strict" : "");
+}
+
 void acts_door_profile(struct buf *out, const struct ca_profile *p)
 {
 	char words[WORDS_MAX], ttl[32];
@@ -252,6 +292,7 @@ void acts_door_profile(struct buf *out, const struct ca_profile *p)
 	buf_add_str(out, p->wildcards ? "; wildcards" : "");
 	add_names(out, "; addresses ", p->networks, p->networks_n);
 	add_names(out, "; workloads ", p->identities, p->identities_n);
+	add_strict(out, p);
 	if (p->keys != 0)
 		buf_printf(
 		    out, "; keys %s", words_text(key_words, p->keys, words));

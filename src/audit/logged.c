@@ -6,8 +6,10 @@
 #include "audit/acts.h"
 #include "audit/internal.h"
 #include "base/network.h"
+#include "base/shown.h"
 #include "base/text.h"
 #include "ca/model/names.h"
+#include "ca/model/subject.h"
 #include "ca/model/words.h"
 #include "wire/wire.h"
 
@@ -18,7 +20,7 @@
 static void tell_issue(
     struct audit_event *ev, const struct ca_record *r, const struct ca_issue *i)
 {
-	char serial[2 * CA_SERIAL_LEN + 1], address[48];
+	char serial[2 * CA_SERIAL_LEN + 1], address[48], shown[TEXT_SHOWN_MAX];
 
 	hex_encode(serial, i->serial, CA_SERIAL_LEN);
 	ev->type = r->outcome == CA_OK ? AUDIT_ISSUED : AUDIT_NOT_ISSUED;
@@ -31,8 +33,11 @@ static void tell_issue(
 		buf_add_str(&ev->message, "a node's API");
 	else if (i->dns_n > 0)
 		buf_add_span(&ev->message, i->dns[0]);
-	else
+	else if (i->ip_n > 0)
 		buf_add_str(&ev->message, octets_text(i->ip[0], address));
+	else
+		buf_add_str(
+		    &ev->message, text_shown(shown, subject_first_name(i)));
 }
 
 static void tell_acme(struct audit_event *ev, const struct ca_acme *a)

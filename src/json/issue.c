@@ -1,6 +1,8 @@
 /* issue.c -- the record of a certificate. */
 #include "base/network.h"
 #include "ca/model/holders.h"
+#include "ca/model/names.h"
+#include "ca/model/subject.h"
 #include "ca/model/words.h"
 #include "json/json.h"
 
@@ -24,6 +26,21 @@ static json_t *ips_json(const struct ca_issue *i)
 		json_array_append_new(
 		    list, json_string(octets_text(i->ip[k], text)));
 	return list;
+}
+
+static void subject_json(json_t *o, const struct ca_issue *i)
+{
+	json_t *emails = json_array();
+	struct buf text = {0};
+
+	subject_add_text(&text, i);
+	json_set(o, "subject", text.failed ? NULL : json_span(buf_span(&text)));
+	buf_free(&text);
+	for (struct span rest = i->emails; rest.len > 0;)
+		json_array_append_new(
+		    emails, json_span(name_next_part(&rest, ',')));
+	json_set(o, "emails", emails);
+	json_set(o, "key_usages", json_words(key_usage_words, i->key_usages));
 }
 
 static void requester_json(json_t *o, const struct ca_issue *i)
@@ -67,6 +84,8 @@ json_t *json_issue(const struct ca_record *rec, const struct ca_issue *i)
 		json_set(o, "profile_name", json_span(i->profile_name));
 		json_set(o, "usages", json_words(usage_words, i->usages));
 	}
+	if (i->key_usages != 0)
+		subject_json(o, i);
 	json_set(o, "not_before", json_time_s(i->not_before_s));
 	json_set(o, "not_after", json_time_s(i->not_after_s));
 	requester_json(o, i);

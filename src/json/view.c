@@ -229,6 +229,12 @@ static json_t *profile_json(const struct ca_profile *p)
 	json_set(o, "workloads", json_spans(p->identities, p->identities_n));
 	json_set(o, "keys", json_words(key_words, p->keys));
 	json_set(o, "usages", json_words(usage_words, ca_profile_usages(p)));
+	json_set(o, "key_usages", json_words(key_usage_words, p->key_usages));
+	json_set(o, "subject", json_spans(p->subject, p->subject_n));
+	json_set(o, "allow_subject",
+	    json_spans(p->allowed_subject, p->allowed_subject_n));
+	json_set(o, "emails", json_spans(p->emails, p->emails_n));
+	json_set(o, "strict", json_boolean(p->strict));
 	json_set(o, "ttl_default_s", json_u64(p->ttl_default_s));
 	json_set(o, "ttl_max_s", json_u64(p->ttl_max_s));
 	return o;

@@ -55,7 +55,7 @@ const when = time => time.replace('T', ' ').replace(/(\.\d+)?Z$/, '');
 const minute = time => when(time).slice(0, 16);
 // Without the day, where that is today.
 const clock = time => when(time).replace(`${new Date().toISOString().slice(0, 10)} `, '');
-const nameOfCert = c => c.uri || [...c.dns, ...c.ip].join(', ');
+const nameOfCert = c => c.uri || [...c.dns, ...c.ip, ...c.emails || []].join(', ') || c.subject || '';
 const list = names => names.length < 2 ? names.join('')
   : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;
 const each = n => n >= 10 ? n.toFixed(0) : n.toFixed(1);

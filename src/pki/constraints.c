@@ -8,6 +8,7 @@
 #include "ca/model/subject.h"
 #include "pki/dn.h"
 #include "pki/internal.h"
+#include "pki/issuer_name.h"
 
 #define SHOWN_MAX 100 /* three such texts and a sentence fit an error */
 
@@ -168,7 +169,7 @@ static void add_cross(struct pki_path *p, const struct ca_view *v)
 	}
 }
 
-void pki_path_of(
+static void path_without_cross(
     struct pki_path *out, const struct ca_view *v, const struct ca_issuer *is)
 {
 	*out = (struct pki_path){0};
@@ -176,6 +177,12 @@ void pki_path_of(
 	pki_path_add(out, v->root_cert);
 	pki_path_add_upstream(
 	    out, is != NULL ? ca_issuer_upstream(v, is) : &v->upstream);
+}
+
+void pki_path_of(
+    struct pki_path *out, const struct ca_view *v, const struct ca_issuer *is)
+{
+	path_without_cross(out, v, is);
 	add_cross(out, v);
 }
 
@@ -563,14 +570,14 @@ static bool passes_for_host(struct span name)
 	return labels > 1;
 }
 
-static enum code check_subject(
-    const struct limiters *all, const struct ca_issue *i, struct err *e)
+static enum code check_subject(const struct limiters *all,
+    const struct ca_issue *i, struct span prefix, struct err *e)
 {
 	struct span name = i->common_name.len > 0
 			       ? i->common_name
 			       : subject_find(i->subject, SUBJECT_CN);
 	struct buf der = {0};
-	enum code rc = leaf_subject(&der, i, e);
+	enum code rc = leaf_subject(&der, i, prefix, e);
 
 	if (rc == E_OK && der.len > 2) /* an empty subject is no name */
 		rc = check_name(all,
@@ -585,8 +592,8 @@ static enum code check_subject(
 	return rc;
 }
 
-static enum code check_leaf(
-    const struct limiters *all, const struct ca_issue *i, struct err *e)
+static enum code check_leaf(const struct limiters *all,
+    const struct ca_issue *i, struct span prefix, struct err *e)
 {
 	struct span emails = i->emails;
 	enum code rc = check_usages(all, i->usages, e);
@@ -605,7 +612,7 @@ static enum code check_leaf(
 		    (struct asked){
 			PKI_NAME_EMAIL, name_next_part(&emails, ','), NULL},
 		    e);
-	return rc == E_OK ? check_subject(all, i, e) : rc;
+	return rc == E_OK ? check_subject(all, i, prefix, e) : rc;
 }
 
 enum code pki_path_allows_leaf(
@@ -614,25 +621,30 @@ enum code pki_path_allows_leaf(
 	struct limiters all;
 	enum code rc = read_path(p, &all, e);
 
-	return rc == E_OK && all.n > 0 ? check_leaf(&all, i, e) : rc;
+	return rc == E_OK && all.n > 0 ? check_leaf(&all, i, SPAN_EMPTY, e)
+				       : rc;
 }
 
 enum code pki_leaf_allowed(const struct ca_view *v, const struct ca_issuer *is,
     const struct ca_issue *i, struct err *e)
 {
+	struct pki_issuer from;
 	struct limiters all;
-	struct limits own;
 	struct pki_path p;
 	enum code rc;
 
-	pki_path_of(&p, v, is);
-	if ((rc = read_path(&p, &all, e)) != E_OK || all.n == 0)
+	path_without_cross(&p, v, is);
+	/* Operators verify a node under its own root, and must reach it to
+	 * withdraw an import. */
+	if (i->profile != CA_PROFILE_NODE)
+		add_cross(&p, v);
+	if ((rc = read_path(&p, &all, e)) != E_OK || all.n == 0 ||
+	    (rc = pki_issuer_from_cert(is->cert, &from, e)) != E_OK)
 		return rc;
 	/* Our issuers have no directoryName constraints of their own. */
-	if (read_limits(is->cert, &own))
-		rc = check_name(&all,
-		    (struct asked){
-			PKI_NAME_DIRECTORY, own.subject, "issuer's subject"},
-		    e);
-	return rc == E_OK ? check_leaf(&all, i, e) : rc;
+	rc = check_name(&all,
+	    (struct asked){PKI_NAME_DIRECTORY, from.name, "issuer's subject"},
+	    e);
+	return rc == E_OK ? check_leaf(&all, i, issuer_name_prefix(&from), e)
+			  : rc;
 }

@@ -4,8 +4,10 @@
 #include <string.h>
 
 #include <openssl/pem.h>
+#include <openssl/rsa.h>
 
 #define CSR_MAX 16384
+#define PSS_SALT_MAX 512 /* the length of the longest key */
 #define KINDS                                                                  \
 	"P-256, P-384 or RSA with 2048, 3072 or 4096 bits (enrollment "        \
 	"protocols also accept Ed25519 or ML-DSA)"
@@ -108,31 +110,96 @@ static enum code take_key(
 	return E_OK;
 }
 
-/* RFC 5758 §3.2 without parameters, RFC 4055 §5 with NULL. */
-static const EVP_MD *digest_of(struct span algorithm, bool rsa)
-{
-	static const struct {
-		bool rsa;
-		uint8_t len;
-		const char *id;
-		const EVP_MD *(*md)(void);
-	} rows[] = {
-	    {false, 10, "\x06\x08\x2a\x86\x48\xce\x3d\x04\x03\x02", EVP_sha256},
-	    {false, 10, "\x06\x08\x2a\x86\x48\xce\x3d\x04\x03\x03", EVP_sha384},
-	    {false, 10, "\x06\x08\x2a\x86\x48\xce\x3d\x04\x03\x04", EVP_sha512},
-	    {true, 13, "\x06\x09\x2a\x86\x48\x86\xf7\x0d\x01\x01\x0b\x05\x00",
-		EVP_sha256},
-	    {true, 13, "\x06\x09\x2a\x86\x48\x86\xf7\x0d\x01\x01\x0c\x05\x00",
-		EVP_sha384},
-	    {true, 13, "\x06\x09\x2a\x86\x48\x86\xf7\x0d\x01\x01\x0d\x05\x00",
-		EVP_sha512},
-	};
+/* How a request is signed. */
+struct scheme {
+	const EVP_MD *md;
+	const EVP_MD *mask; /* RSASSA-PSS; NULL: another scheme */
+	int salt_len;
+};
 
-	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
-		if (rows[i].rsa == rsa &&
-		    span_eq(algorithm, span_of(rows[i].id, rows[i].len)))
-			return rows[i].md();
-	return NULL;
+static const EVP_MD *sha2_of(int nid)
+{
+	return nid == NID_sha256   ? EVP_sha256()
+	       : nid == NID_sha384 ? EVP_sha384()
+	       : nid == NID_sha512 ? EVP_sha512()
+				   : NULL;
+}
+
+/* RFC 4055 §3.1.  A hash that is left out is SHA-1. */
+static bool take_pss(const X509_ALGOR *a, struct scheme *out)
+{
+	RSA_PSS_PARAMS *p = ASN1_TYPE_unpack_sequence(
+	    ASN1_ITEM_rptr(RSA_PSS_PARAMS), a->parameter);
+	X509_ALGOR *mask = NULL;
+	long salt_len = 20;
+
+	if (p != NULL && p->maskGenAlgorithm != NULL &&
+	    OBJ_obj2nid(p->maskGenAlgorithm->algorithm) == NID_mgf1)
+		mask = ASN1_TYPE_unpack_sequence(
+		    ASN1_ITEM_rptr(X509_ALGOR), p->maskGenAlgorithm->parameter);
+	if (mask != NULL && p->hashAlgorithm != NULL &&
+	    (p->trailerField == NULL ||
+		ASN1_INTEGER_get(p->trailerField) == 1)) {
+		out->md = sha2_of(OBJ_obj2nid(p->hashAlgorithm->algorithm));
+		out->mask = sha2_of(OBJ_obj2nid(mask->algorithm));
+		if (p->saltLength != NULL)
+			salt_len = ASN1_INTEGER_get(p->saltLength);
+	}
+	X509_ALGOR_free(mask);
+	RSA_PSS_PARAMS_free(p);
+	out->salt_len = (int)salt_len;
+	return out->md != NULL && out->mask != NULL && salt_len >= 0 &&
+	       salt_len <= PSS_SALT_MAX;
+}
+
+/* RFC 5758 §3.2 has no parameters and RFC 4055 §5 has NULL, but real tools mix
+ * them up, so both are taken with either. */
+static bool take_scheme(const X509_ALGOR *a, bool rsa, struct scheme *out)
+{
+	int nid = OBJ_obj2nid(a->algorithm), md = NID_undef, key = NID_undef;
+
+	if (nid == NID_rsassaPss)
+		return rsa && take_pss(a, out);
+	(void)OBJ_find_sigid_algs(nid, &md, &key);
+	out->md = sha2_of(md);
+	return out->md != NULL &&
+	       key == (rsa ? NID_rsaEncryption : NID_X9_62_id_ecPublicKey) &&
+	       (a->parameter == NULL || a->parameter->type == V_ASN1_NULL);
+}
+
+static enum code read_scheme(
+    struct span algorithm, bool rsa, struct scheme *out, struct err *e)
+{
+	char name[64] = "unreadable";
+	struct buf der = {0};
+	const uint8_t *p;
+	X509_ALGOR *a;
+	enum code rc;
+
+	der_put(&der, DER_SEQUENCE, algorithm);
+	if ((rc = buf_check(&der, e)) != E_OK) {
+		buf_free(&der);
+		return rc;
+	}
+	p = der.p;
+	if ((a = d2i_X509_ALGOR(NULL, &p, (long)der.len)) != NULL)
+		(void)OBJ_obj2txt(name, sizeof(name), a->algorithm, 0);
+	if (a == NULL || !take_scheme(a, rsa, out))
+		rc = err_set(e, E_INVAL,
+		    "its signature (%s) is not ECDSA or RSA (PKCS #1 v1.5 or "
+		    "PSS) with SHA-256, SHA-384 or SHA-512, has unknown "
+		    "parameters, or does not match its key type",
+		    name);
+	X509_ALGOR_free(a);
+	buf_free(&der);
+	return rc;
+}
+
+static bool use_pss(EVP_PKEY_CTX *ctx, const struct scheme *s)
+{
+	return EVP_PKEY_CTX_set_rsa_padding(ctx, RSA_PKCS1_PSS_PADDING) == 1 &&
+	       EVP_PKEY_CTX_set_rsa_pss_saltlen(ctx, s->salt_len) == 1 &&
+	       EVP_PKEY_CTX_set_rsa_mgf1_md(ctx, s->mask) == 1;
 }
 
 /* RFC 8410 §3, RFC 9881 §2: that OID, and no parameters. */
@@ -150,21 +217,21 @@ static enum code check_signature(
 	const struct signed_parts *p = &r->parts;
 	struct spki_parts own = {0};
 	bool pure = spki_pure(r->spki, &own) != NULL;
-	const EVP_MD *md = pure ? NULL : digest_of(p->algorithm, rsa);
+	struct scheme s = {0};
+	EVP_PKEY_CTX *with;
 	EVP_MD_CTX *ctx;
+	enum code rc;
 	bool ok;
 
 	if (pure && !is_only(p->algorithm, own.algorithm))
 		return err_set(e, E_INVAL,
 		    "its signature algorithm does not match its key type");
-	if (!pure && md == NULL)
-		return err_set(e, E_INVAL,
-		    "its signature is not ECDSA or RSA (PKCS #1 v1.5) with "
-		    "SHA-256, SHA-384 or SHA-512, or does not match its key "
-		    "type");
+	if (!pure && (rc = read_scheme(p->algorithm, rsa, &s, e)) != E_OK)
+		return rc;
 	ctx = EVP_MD_CTX_new();
 	ok = ctx != NULL &&
-	     EVP_DigestVerifyInit(ctx, NULL, md, NULL, key) == 1 &&
+	     EVP_DigestVerifyInit(ctx, &with, s.md, NULL, key) == 1 &&
+	     (s.mask == NULL || use_pss(with, &s)) &&
 	     EVP_DigestVerify(ctx, p->signature.p, p->signature.len, p->whole.p,
 		 p->whole.len) == 1;
 	EVP_MD_CTX_free(ctx);
@@ -193,177 +260,6 @@ static enum code take_own_key(
 	return rc;
 }
 
-static enum code take_uri(
-    const ASN1_IA5STRING *s, struct pki_csr *out, struct err *e)
-{
-	struct span uri =
-	    span_of(ASN1_STRING_get0_data(s), (size_t)ASN1_STRING_length(s));
-
-	if (uri.len == 0 || memchr(uri.p, 0, uri.len) != NULL)
-		return err_set(
-		    e, E_INVAL, "its URI name is empty or holds a NUL");
-	if (out->uri.len > 0) {
-		out->many_uris = true;
-		return E_OK;
-	}
-	buf_add_span(&out->uri, uri);
-	return buf_check(&out->uri, e);
-}
-
-static enum code take_dns(
-    const ASN1_IA5STRING *s, struct pki_csr *out, struct err *e)
-{
-	struct span name =
-	    span_of(ASN1_STRING_get0_data(s), (size_t)ASN1_STRING_length(s));
-
-	if (name.len == 0 || memchr(name.p, ',', name.len) != NULL)
-		return err_set(
-		    e, E_INVAL, "a DNS name in it is empty or holds a comma");
-	if (out->dns.len > 0)
-		buf_add_str(&out->dns, ",");
-	buf_add_span(&out->dns, name);
-	return buf_check(&out->dns, e);
-}
-
-void pki_csr_add_ip(struct pki_csr *c, struct span octets)
-{
-	buf_add_u8(&c->ip, (uint8_t)octets.len);
-	buf_add_span(&c->ip, octets);
-}
-
-static enum code take_ip(
-    const ASN1_OCTET_STRING *s, struct pki_csr *out, struct err *e)
-{
-	int len = ASN1_STRING_length(s);
-
-	if (len != 4 && len != 16)
-		return err_set(
-		    e, E_INVAL, "an address in it has %d octets", len);
-	pki_csr_add_ip(out, span_of(ASN1_STRING_get0_data(s), (size_t)len));
-	return buf_check(&out->ip, e);
-}
-
-static enum code take_alt_names(
-    const GENERAL_NAMES *names, struct pki_csr *out, struct err *e)
-{
-	enum code rc = E_OK;
-
-	for (int i = 0; rc == E_OK && i < sk_GENERAL_NAME_num(names); i++) {
-		const GENERAL_NAME *n = sk_GENERAL_NAME_value(names, i);
-
-		if (n->type == GEN_URI)
-			rc = take_uri(n->d.uniformResourceIdentifier, out, e);
-		else if (n->type == GEN_DNS)
-			rc = take_dns(n->d.dNSName, out, e);
-		else if (n->type == GEN_IPADD)
-			rc = take_ip(n->d.iPAddress, out, e);
-		else
-			out->other_names = true;
-	}
-	return rc;
-}
-
-static void take_usages(
-    const STACK_OF(X509_EXTENSION) * exts, struct pki_csr *out)
-{
-	EXTENDED_KEY_USAGE *purposes =
-	    X509V3_get_d2i(exts, NID_ext_key_usage, NULL, NULL);
-	BASIC_CONSTRAINTS *basic =
-	    X509V3_get_d2i(exts, NID_basic_constraints, NULL, NULL);
-
-	for (int i = 0; i < sk_ASN1_OBJECT_num(purposes); i++)
-		switch (OBJ_obj2nid(sk_ASN1_OBJECT_value(purposes, i))) {
-		case NID_server_auth: out->usages |= CA_USAGE_SERVER; break;
-		case NID_client_auth: out->usages |= CA_USAGE_CLIENT; break;
-		default: out->other_usages = true;
-		}
-	if (basic != NULL && basic->ca != 0)
-		out->usages |= CA_USAGE_CA;
-	EXTENDED_KEY_USAGE_free(purposes);
-	BASIC_CONSTRAINTS_free(basic);
-}
-
-/* Extensions (RFC 2985 §5.4.2): names and usages are looked at. */
-static enum code take_extensions(
-    struct span der, struct pki_csr *out, struct err *e)
-{
-	const uint8_t *p = der.p;
-	STACK_OF(X509_EXTENSION) * exts;
-	GENERAL_NAMES *names = NULL;
-	enum code rc = E_OK;
-	int found = -1;
-
-	exts = d2i_X509_EXTENSIONS(NULL, &p, (long)der.len);
-	if (exts == NULL || p != der.p + der.len)
-		rc = err_set(e, E_INVAL, "its extensions are malformed");
-	else
-		names =
-		    X509V3_get_d2i(exts, NID_subject_alt_name, &found, NULL);
-	if (names != NULL)
-		rc = take_alt_names(names, out, e);
-	else if (rc == E_OK && found != -1)
-		rc = err_set(e, E_INVAL, "its alternative names are malformed");
-	take_usages(exts, out);
-	sk_GENERAL_NAME_pop_free(names, GENERAL_NAME_free);
-	sk_X509_EXTENSION_pop_free(exts, X509_EXTENSION_free);
-	return rc;
-}
-
-static enum code take_subject(
-    struct span der, struct pki_csr *out, struct err *e)
-{
-	const uint8_t *p = der.p;
-	X509_NAME *name = d2i_X509_NAME(NULL, &p, (long)der.len);
-	const ASN1_STRING *s = NULL;
-	int at = -1;
-
-	if (name == NULL)
-		return err_set(e, E_INVAL, "its subject is malformed");
-	while ((at = X509_NAME_get_index_by_NID(name, NID_commonName, at)) >= 0)
-		s = X509_NAME_ENTRY_get_data(X509_NAME_get_entry(name, at));
-	if (s != NULL)
-		buf_add(&out->common_name, ASN1_STRING_get0_data(s),
-		    (size_t)ASN1_STRING_length(s));
-	X509_NAME_free(name);
-	return buf_check(&out->common_name, e);
-}
-
-/* What we do not look into is well formed at least. */
-static bool is_attribute(struct span der)
-{
-	const uint8_t *p = der.p;
-	X509_ATTRIBUTE *a = d2i_X509_ATTRIBUTE(NULL, &p, (long)der.len);
-
-	X509_ATTRIBUTE_free(a);
-	return a != NULL;
-}
-
-/* Attributes (RFC 2986 §4.1): of an extensionRequest, its one value. */
-static enum code take_names(
-    struct span attributes, struct pki_csr *out, struct err *e)
-{
-	struct span one, whole, type, values, exts = SPAN_EMPTY, skip;
-	enum code rc = E_OK;
-
-	while (rc == E_OK && attributes.len > 0) {
-		if (!der_take(&attributes, DER_SEQUENCE, &one, &whole) ||
-		    !der_take(&one, DER_OID, &type, NULL) ||
-		    !der_take(&one, DER_SET, &values, NULL) || one.len != 0 ||
-		    !is_attribute(whole))
-			return err_set(
-			    e, E_INVAL, "its attributes are malformed");
-		if (!span_eq(type, der_oid_bytes(OID_EXTENSION_REQUEST)))
-			continue;
-		if (exts.len > 0 ||
-		    !der_take(&values, DER_SEQUENCE, &skip, &exts) ||
-		    values.len != 0)
-			return err_set(
-			    e, E_INVAL, "its extensions are malformed");
-		rc = take_extensions(exts, out, e);
-	}
-	return rc;
-}
-
 static enum code take_request(
     const struct request *r, struct pki_csr *out, struct err *e)
 {
@@ -371,10 +267,10 @@ static enum code take_request(
 
 	if (!span_eq(r->version, span_of("\0", 1)))
 		return err_set(e, E_INVAL, "its version is not 1");
-	rc = take_subject(r->subject, out, e);
+	rc = csr_take_subject(r->subject, out, e);
 	if (rc == E_OK)
 		rc = take_own_key(r, out, e);
-	return rc == E_OK ? take_names(r->attributes, out, e) : rc;
+	return rc == E_OK ? csr_take_attributes(r->attributes, out, e) : rc;
 }
 
 enum code pki_csr_read(struct span der, struct pki_csr *out, struct err *e)
@@ -410,7 +306,11 @@ void pki_csr_free(struct pki_csr *c)
 	buf_free(&c->uri);
 	buf_free(&c->dns);
 	buf_free(&c->ip);
+	buf_free(&c->emails);
 	buf_free(&c->common_name);
+	buf_free(&c->subject);
+	buf_free(&c->extra_field);
+	buf_free(&c->extra);
 }
 
 /* ---- Made ---- */

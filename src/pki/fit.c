@@ -190,26 +190,30 @@ static enum code fit_usages(const struct fitting *f, struct err *e)
 	return err_set(e, why.code, "%s", why.text);
 }
 
-/* The fixed fields with a common name.  Only a profile that fixes a field and
- * lets requests add none is sure to have no other subject. */
+/* The fixed fields with a common name; they are the whole subject only if a
+ * request can add none.  One without C, ST, L and O is put below a permitted
+ * name when it is issued. */
 static enum code fit_subject(const struct fitting *f, struct err *e)
 {
 	const struct ca_profile *p = f->profile;
 	struct buf lines = {0}, der = {0};
 	struct ca_issue i = {0};
 	struct err why = {0};
+	bool placed = false;
 	enum code rc;
 
-	for (enum subject_type t = 0; t < SUBJECT_TYPES; t++)
+	for (enum subject_type t = 0; t < SUBJECT_TYPES; t++) {
 		ca_profile_add_fixed(&lines, p, t);
+		placed |= t <= SUBJECT_O && lines.len > 0;
+	}
 	i.subject = buf_span(&lines);
 	if (subject_find(i.subject, SUBJECT_CN).len == 0)
 		i.common_name = span_str(ANY);
-	if ((rc = buf_check(&lines, e)) == E_OK &&
-	    (rc = leaf_subject(&der, &i, e)) == E_OK &&
+	if ((rc = buf_check(&lines, e)) == E_OK && placed &&
+	    (rc = leaf_subject(&der, &i, SPAN_EMPTY, e)) == E_OK &&
 	    pki_path_allows_name(
 		f->path, PKI_NAME_DIRECTORY, buf_span(&der), &why) != E_OK) {
-		if (p->subject_n > 0 && p->allowed_subject_n == 0)
+		if (p->allowed_subject_n == 0)
 			rc = err_set(e, why.code, "%s", why.text);
 		else
 			warn(f, &why);

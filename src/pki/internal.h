@@ -154,9 +154,10 @@ enum code ext_names_check(const struct ext_names *n, struct err *e) MUST_CHECK;
 
 /* ---- leaf.c, csr_content.c ---- */
 
-/* Appends the subject of a record that is no CA's: a Name. */
-enum code leaf_subject(
-    struct buf *der, const struct ca_issue *i, struct err *e) MUST_CHECK;
+/* Appends the subject of a record as a Name, for comparing.  prefix: its
+ * issuer's, from issuer_name_prefix. */
+enum code leaf_subject(struct buf *der, const struct ca_issue *i,
+    struct span prefix, struct err *e) MUST_CHECK;
 /* A request's Name, and the content of its attributes.  E_INVAL. */
 enum code csr_take_subject(
     struct span der, struct pki_csr *out, struct err *e) MUST_CHECK;

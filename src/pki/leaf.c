@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "ca/model/subject.h"
+#include "pki/issuer_name.h"
 
 #define ENCODER_VERSION 1
 
@@ -87,8 +88,11 @@ static void put_leaf_rights(struct buf *b, const struct ca_issue *i, bool rsa)
 	    b, i->usages != 0 ? i->usages : CA_USAGE_SERVER | CA_USAGE_CLIENT);
 }
 
-/* One RDN for each field, in the string types of RFC 5280 Appendix A. */
-static void put_fields(struct buf *b, const struct ca_issue *i)
+/* One RDN for each field, in the string types of RFC 5280 Appendix A.  A
+ * subject that names no place or organization goes below the directoryName that
+ * the corporate chain demands. */
+static void put_fields(
+    struct buf *b, const struct ca_issue *i, struct span prefix)
 {
 	static const struct {
 		enum der_oid oid;
@@ -105,26 +109,31 @@ static void put_fields(struct buf *b, const struct ca_issue *i)
 	struct subject_part parts[SUBJECT_PARTS_MAX];
 	size_t at = der_begin(b), n = subject_parts_of(i, parts);
 
+	if (n > 0 && parts[0].type > SUBJECT_O)
+		buf_add_span(b, prefix);
 	for (const struct subject_part *p = parts; p < parts + n; p++)
 		put_rdn(b, as[p->type].oid, as[p->type].tag, p->value);
 	der_end(b, at, DER_SEQUENCE);
 }
 
-enum code leaf_subject(struct buf *der, const struct ca_issue *i, struct err *e)
-{
-	put_fields(der, i);
-	return buf_check(der, e);
-}
-
 static void put_subject(struct buf *b, const struct ca_issue *i,
-    const uint8_t key_id[CA_KEY_ID_LEN])
+    struct span prefix, const uint8_t key_id[CA_KEY_ID_LEN])
 {
 	struct span domain = i->uri;
 
 	if (i->usages == CA_USAGE_CA && span_skip(&domain, "spiffe://"))
 		put_ca_name(b, domain, i->profile_name, " delegated", key_id);
 	else
-		put_fields(b, i);
+		put_fields(b, i, prefix);
+}
+
+enum code leaf_subject(struct buf *der, const struct ca_issue *i,
+    struct span prefix, struct err *e)
+{
+	static const uint8_t any_key[CA_KEY_ID_LEN];
+
+	put_subject(der, i, prefix, any_key);
+	return buf_check(der, e);
 }
 
 static void put_exts(struct buf *b, const struct ca_issue *i, bool rsa,
@@ -154,7 +163,7 @@ static void put_tbs(struct buf *out, const struct ca_issue *i,
 	size_t at;
 
 	buf_init(&subject);
-	put_subject(&subject, i, key_id);
+	put_subject(&subject, i, issuer_name_prefix(issuer), key_id);
 	out->failed |= subject.failed;
 	at = der_begin(out);
 	put_cert_head(out, &(struct cert_head){

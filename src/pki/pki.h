@@ -65,10 +65,16 @@ struct pki_csr {
 	bool many_uris;   /* more than one URI SAN */
 	struct buf dns;   /* the DNS SANs asked for, with commas between them */
 	struct buf ip;    /* the addresses: 4 or 16, and so many octets, each */
-	bool other_names; /* of a kind besides these three */
-	struct buf common_name; /* the subject's last one, as it is written */
-	uint32_t usages;        /* enum ca_usage; 0: it does not say */
+	struct buf emails;      /* as dns */
+	bool other_names;       /* of a kind besides these four */
+	struct buf common_name; /* the subject's last one, in UTF-8 */
+	struct buf subject; /* lines of ca/model/subject.h, in its own order */
+	uint32_t usages, key_usages; /* 0: it does not say */
 	bool other_usages;
+	char other_name[64], other_usage[64]; /* the first, for a refusal */
+	/* The first subject field, and the first extension or key usage, that
+	 * no certificate can have: a sentence that refuses it, or empty. */
+	struct buf extra_field, extra;
 	bool rsa; /* key type, for the profile */
 };
 /* PEM of exactly one request, <= 16 KiB; signature checked; a key of enum
@@ -80,6 +86,9 @@ enum code pki_csr_read(
     struct span der, struct pki_csr *out, struct err *e) MUST_CHECK;
 /* As if it asked for that too; memory that was short is noted in c->ip. */
 void pki_csr_add_ip(struct pki_csr *c, struct span octets);
+void pki_csr_add_email(struct pki_csr *c, struct span address);
+void pki_csr_add_other(struct pki_csr *c, const char *what);
+void pki_csr_clear_subject(struct pki_csr *c);
 void pki_csr_free(struct pki_csr *c);
 /* A CSR for key with these names (any may be empty): CLI, joiners and tests. */
 enum code pki_csr_make(struct buf *pem, EVP_PKEY *key, struct span uri,

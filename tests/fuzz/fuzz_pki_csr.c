@@ -64,7 +64,10 @@ static void compare(struct span der)
 		if (req == NULL || p != der.p + der.len)
 			abort();
 		same_key(req, &csr);
-		same_names(req, &csr);
+		/* Of two lists of extensions, OpenSSL reads only one. */
+		if (X509_REQ_get_attr_by_NID(req, NID_ext_req, -1) < 0 ||
+		    X509_REQ_get_attr_by_NID(req, NID_ms_ext_req, -1) < 0)
+			same_names(req, &csr);
 		X509_REQ_free(req);
 		pki_csr_free(&csr);
 	}
@@ -92,9 +95,6 @@ static void signed_around(struct span in)
 /* The first byte says which. */
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	static int nids[] = {NID_ext_req, NID_undef};
-
-	X509_REQ_set_extension_nids(nids); /* not Microsoft's */
 	if (size == 0)
 		return 0;
 	if (data[0] == 'a')

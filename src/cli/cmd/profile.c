@@ -8,11 +8,13 @@
 #include "base/fs.h"
 #include "base/text.h"
 #include "ca/apply/acme.h"
+#include "ca/apply/subject.h"
 #include "ca/model/istiod_names.h"
 #include "ca/model/names.h"
 #include "ca/model/words.h"
 #include "cli/cmd/dry_run.h"
 #include "cli/term/input.h"
+#include "cli/cmd/profile_subject.h"
 #include "cli/term/output.h"
 #include "cli/session/session.h"
 #include "cli/cmd/settings.h"
@@ -34,6 +36,18 @@ static const struct column rows[] = {
     {NULL, NULL, 0},
 };
 
+/* For a list in which some have subject fields. */
+static const struct column subject_rows[] = {
+    {"PROFILE", "name", AS_IS},
+    {"DOORS", "where", AS_IS},
+    {"WHO", "who", AS_IS},
+    {"NAMES", "names", AS_IS},
+    {"CLUSTERS", "clusters", AS_IS},
+    {"SUBJECT", "subject", AS_IS},
+    {"ALLOWED SUBJECT", "allow_subject", AS_IS},
+    {NULL, NULL, 0},
+};
+
 static void add_columns(json_t *row)
 {
 	json_t *who = json_copy(json_object_get(row, "accounts"));
@@ -47,6 +61,7 @@ static void add_columns(json_t *row)
 	}
 	json_array_extend(names, json_object_get(row, "ip"));
 	json_array_extend(names, json_object_get(row, "workloads"));
+	json_array_extend(names, json_object_get(row, "emails"));
 	json_object_set_new(row, "who", who);
 	json_object_set_new(row, "names", names);
 	json_object_set_new(row, "where",
@@ -57,6 +72,7 @@ static void add_columns(json_t *row)
 static enum code run_list(struct cli_args *a, struct err *e)
 {
 	struct session *s;
+	const struct column *columns = rows;
 	json_t *view, *all;
 	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
 
@@ -64,9 +80,15 @@ static enum code run_list(struct cli_args *a, struct err *e)
 		return rc;
 	all = json_object_get(view, "profiles");
 	for (size_t i = 0; a->form != FORM_JSON && i < json_array_size(all);
-	     i++)
-		add_columns(json_array_get(all, i));
-	return output_list(a, all, rows,
+	     i++) {
+		json_t *row = json_array_get(all, i);
+
+		add_columns(row);
+		if (json_array_size(json_object_get(row, "subject")) > 0 ||
+		    json_array_size(json_object_get(row, "allow_subject")) > 0)
+			columns = subject_rows;
+	}
+	return output_list(a, all, columns,
 	    "No profile exists: workloads get no DNS names, and all enrollment "
 	    "protocols are disabled.",
 	    e);
@@ -147,6 +169,22 @@ static enum code take_url(const struct cli_args *a, const char *option,
 			 option, CA_STATUS_URL_MAX);
 }
 
+/* A setting that needs a strict profile makes it one. */
+static enum code take_strict(
+    const struct cli_args *a, struct ca_profile *p, struct err *e)
+{
+	if (profile_take_subject(
+		a, "--subject", p->subject, &p->subject_n, e) != E_OK ||
+	    profile_take_subject(a, "--allow-subject", p->allowed_subject,
+		&p->allowed_subject_n, e) != E_OK ||
+	    take_list(a, "--email", p->emails, &p->emails_n, e) != E_OK ||
+	    take_words(a, "--key-usage", key_usage_words, &p->key_usages, e) !=
+		E_OK)
+		return E_INVAL;
+	p->strict |= ca_profile_needs_strict(p);
+	return take_yes(a, "--strict", &p->strict, e);
+}
+
 enum code profile_options(
     const struct cli_args *a, struct ca_profile *p, struct err *e)
 {
@@ -163,7 +201,8 @@ enum code profile_options(
 	    take_url(a, "--ocsp", &p->status.ocsp, e) != E_OK ||
 	    take_url(a, "--crl", &p->status.crl, e) != E_OK ||
 	    take_duration(a, "--ttl-default", &p->ttl_default_s, e) != E_OK ||
-	    take_duration(a, "--ttl-max", &p->ttl_max_s, e) != E_OK)
+	    take_duration(a, "--ttl-max", &p->ttl_max_s, e) != E_OK ||
+	    take_strict(a, p, e) != E_OK)
 		return E_INVAL;
 	if (cli_value(a, "--key") != NULL &&
 	    (p->keys & CA_KEYS_NOT_FOR_ISTIO) != 0 &&
@@ -235,6 +274,10 @@ static void tell(
 		    "A client with such a CA certificate can "
 		    "impersonate any workload, and the certificates "
 		    "that it signs are not logged.\n");
+	if (p->usages == CA_USAGE_OCSP)
+		buf_add_str(lines,
+		    "A client with such a certificate can sign OCSP responses "
+		    "for every certificate of the same issuer.\n");
 }
 
 static enum code submit(struct cli_args *a, struct err *e)
@@ -285,6 +328,7 @@ void profile_warn(const struct cli_args *a, const struct ca_profile *p)
 
 static enum code run_set(struct cli_args *a, struct err *e)
 {
+	const struct ca_view *v;
 	struct ca_profile *p;
 	enum code rc = begin(a, true, &p, e);
 
@@ -295,7 +339,8 @@ static enum code run_set(struct cli_args *a, struct err *e)
 		return cli_usage(e,
 		    "a profile needs --door (an enrollment protocol), or, "
 		    "for Istio workloads, --account and --dns");
-	if (rc != E_OK)
+	if (rc != E_OK || (rc = session_seen(a->session, &v, e)) != E_OK ||
+	    (rc = profile_check_chain(a, v, p, e)) != E_OK)
 		return rc;
 	profile_warn(a, p);
 	return submit(a, e);
@@ -472,7 +517,21 @@ const struct cli_command cli_profile[] = {
 		"(default: these); ed25519, mldsa44, mldsa65, mldsa87"},
 	    {"--not-for-istio", NULL, "allow Ed25519 and ML-DSA in --key"},
 	    {"--usage", "USAGE[,...]",
-		"server, client (default: both); or ca, for SPIRE"},
+		"extended key usages: server, client (default: both), email; "
+		"or ocsp-signing; or ca, for SPIRE"},
+	    {"--key-usage", "USAGE[,...]",
+		"digital-signature, key-encipherment (default: both), "
+		"non-repudiation, data-encipherment, key-agreement"},
+	    {"--subject", "TYPE=VALUE[,...]",
+		"subject fields of every certificate: C, ST, L, O, OU, CN"},
+	    {"--allow-subject", "TYPE=PATTERN[,...]",
+		"subject fields that a request may add; * matches any text"},
+	    {"--email", "ADDRESS[,...]",
+		"allowed email addresses; *@DOMAIN matches any mailbox"},
+	    {"--strict", "yes|no",
+		"refuse subject fields, key usages and extensions that the "
+		"profile does not allow, instead of leaving them out (no; yes "
+		"with any of the four options above)"},
 	    {"--ocsp", "URL",
 		"put URL/ocsp into certificates as the OCSP responder; URL is "
 		"where verifiers reach the nodes, such as http://HOST:8080 "

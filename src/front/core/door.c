@@ -6,12 +6,9 @@
 #include "audit/audit.h"
 #include "base/log_event.h"
 #include "base/metrics.h"
-#include "base/network.h"
 #include "base/text.h"
-#include "ca/model/names.h"
 #include "ca/model/words.h"
-
-#define COMMON_NAME_MAX 64 /* RFC 5280, A.1 */
+#include "front/core/asked.h"
 
 /* ---- A request's beginning and end ---- */
 
@@ -199,78 +196,6 @@ enum code knock_by_secret(
 
 /* ---- A certificate ---- */
 
-static bool comes_before(struct span a, struct span b)
-{
-	size_t len = a.len < b.len ? a.len : b.len;
-	int order = len == 0 ? 0 : memcmp(a.p, b.p, len);
-
-	return order < 0 || (order == 0 && a.len < b.len);
-}
-
-/* False: the list is full. */
-static bool add_name(struct span list[CA_LIST_MAX], size_t *n, struct span name)
-{
-	size_t at = 0;
-
-	while (at < *n && comes_before(list[at], name))
-		at++;
-	if (at < *n && span_eq(list[at], name))
-		return true;
-	if (*n == CA_LIST_MAX)
-		return false;
-	memmove(list + at + 1, list + at, (*n - at) * sizeof(*list));
-	list[at] = name;
-	++*n;
-	return true;
-}
-
-/* Devices often give their name nowhere else. */
-static enum code take_common_name(
-    struct ca_issue *i, struct pki_csr *csr, struct err *e)
-{
-	struct span name = buf_span(&csr->common_name), host = name, ip;
-	uint8_t octets[16];
-
-	if (name.len == 0 || i->usages == CA_USAGE_CA || span_eq(name, i->uri))
-		return E_OK;
-	text_lower(csr->common_name.p, name.len);
-	if (name.len <= COMMON_NAME_MAX)
-		i->common_name = name;
-	if ((ip = address_octets(name, octets)).len > 0) {
-		pki_csr_add_ip(csr, ip);
-		return buf_check(&csr->ip, e);
-	}
-	(void)span_skip(&host, "*.");
-	if (!name_is_host(host))
-		return err_set(e, E_INVAL,
-		    "the common name is neither a host name nor an IP address; "
-		    "omit it");
-	i->dns[i->dns_n++] = name;
-	return E_OK;
-}
-
-static enum code take_names(
-    struct ca_issue *i, struct pki_csr *csr, struct err *e)
-{
-	struct span dns = buf_span(&csr->dns);
-	enum code rc = take_common_name(i, csr, e);
-	struct reader ip;
-	bool fit = true;
-
-	text_lower(csr->dns.p, dns.len);
-	while (fit && dns.len > 0)
-		fit = add_name(i->dns, &i->dns_n, name_next_part(&dns, ','));
-	reader_init(&ip, buf_span(&csr->ip));
-	while (fit && ip.left > 0 && !ip.bad)
-		fit = add_name(i->ip, &i->ip_n, read_span(&ip, read_u8(&ip)));
-	return fit ? rc
-		   : err_set(e, E_INVAL,
-			 "the request has more than %d names of one type",
-			 CA_LIST_MAX);
-}
-
-/* What cannot be given is refused, and not left out (docs/internals/adr/0035).
- */
 enum code knock_ask(struct exchange *x, struct err *e)
 {
 	struct knock *k = x->knock;
@@ -281,20 +206,9 @@ enum code knock_ask(struct exchange *x, struct err *e)
 	enum code rc;
 
 	k->asks = true;
-	if (k->csr.many_uris || k->csr.other_names)
-		return err_set(e, E_INVAL,
-		    "a certificate may contain only DNS names, IP addresses "
-		    "and at most one SPIFFE ID");
-	if (k->csr.other_usages)
-		return err_set(e, E_INVAL,
-		    "the only supported extended key usages are TLS server and "
-		    "TLS client authentication");
 	k->issue = (struct ca_issue){.profile = CA_PROFILE_DOOR,
 	    .profile_name = span_str(g->profile),
 	    .door = k->door->id,
-	    .usages = k->csr.usages,
-	    .uri = buf_span(&k->csr.uri),
-	    .spki = buf_span(&k->csr.spki),
 	    .via = g->via,
 	    .cluster = span_str(g->cluster),
 	    .requester = span_str(g->requester),
@@ -304,9 +218,7 @@ enum code knock_ask(struct exchange *x, struct err *e)
 	memcpy(k->issue.parent, g->parent, sizeof(g->parent));
 	if (p != NULL)
 		k->issue.status = p->status;
-	if (k->issue.usages == 0 && p != NULL) /* a CA is asked for as such */
-		k->issue.usages = ca_profile_usages(p) & ~(uint32_t)CA_USAGE_CA;
-	if ((rc = take_names(&k->issue, &k->csr, e)) != E_OK)
+	if ((rc = asked_take(&k->issue, &k->csr, x->view, p, e)) != E_OK)
 		return rc;
 	ca_names_check(
 	    x->view, x->front->ops.id(x->front->ops.ctx), &k->issue, &r);

@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "front/core/asked.h"
 #include "front/core/door.h"
 
 #define API "/ejbca/ejbca-rest-api/v1/certificate"
@@ -105,6 +106,28 @@ static enum code read_end_time(const json_t *v, uint64_t *ttl_s, struct err *e)
 	return E_OK;
 }
 
+/* subject_dn replaces the subject of the CSR. */
+static enum code read_overrides(struct exchange *x, struct err *e)
+{
+	struct knock *k = x->knock;
+	const struct ca_profile *p =
+	    ca_view_profile(x->view, span_str(k->who.profile));
+	const json_t *v = json_object_get(k->json, "subject_dn");
+	struct span name = json_text(k->json, "subject_dn");
+	enum code rc = E_OK;
+
+	if (p != NULL && p->strict &&
+	    json_array_size(json_object_get(k->json, "extension_data")) > 0)
+		return err_set(e, E_INVAL,
+		    "extension_data is not supported: no profile allows custom "
+		    "extensions");
+	if (v != NULL && !json_is_null(v) && !json_is_string(v))
+		rc = err_set(e, E_INVAL, "expected a string");
+	else if (name.len > 0)
+		rc = asked_set_subject(&k->csr, p, name, e);
+	return rc == E_OK ? rc : err_wrap(e, rc, "subject_dn");
+}
+
 static enum code write_certificate(struct exchange *x, struct err *e)
 {
 	const struct knock *k = x->knock;
@@ -142,6 +165,7 @@ static enum code enroll(struct exchange *x, struct err *e)
 		 json_object_get(k->json, "end_time"), &ttl_s, e)) != E_OK ||
 	    (rc = read_csr(json_text(k->json, "certificate_request"), &k->csr,
 		 e)) != E_OK ||
+	    (rc = read_overrides(x, e)) != E_OK ||
 	    (rc = knock_ask(x, e)) != E_OK)
 		return rc;
 	return knock_issue(x, ttl_s, write_certificate);

@@ -119,6 +119,8 @@ static enum code issue(struct exchange *x, struct err *e)
 		return err_wrap(e, rc, "the body");
 	if (k->found != NULL && k->csr.usages == 0)
 		k->csr.usages = k->found->u.issue.usages;
+	if (k->found != NULL && k->csr.key_usages == 0)
+		k->csr.key_usages = k->found->u.issue.key_usages;
 	rc = knock_ask(x, e);
 	return rc == E_OK ? knock_issue(x, 0, write_certificate) : rc;
 }

@@ -10,6 +10,7 @@
 #include "base/network.h"
 #include "base/text.h"
 #include "ca/model/names.h"
+#include "front/core/asked.h"
 #include "front/core/door.h"
 
 #define TOKEN_LIFE_S 600
@@ -346,23 +347,93 @@ static enum code read_ttl(const json_t *v, uint64_t *out_s, struct err *e)
 			"or 1h30m");
 }
 
+/* Vault's parameters for subject fields take a list, or commas. */
+static enum code add_fields(struct pki_csr *csr, const json_t *o,
+    const char *name, enum subject_type t, struct err *e)
+{
+	const json_t *v = json_object_get(o, name);
+	struct span text = json_text(o, name);
+	enum code rc = E_OK;
+
+	if (v != NULL && !json_is_null(v) && !json_is_string(v) &&
+	    !json_is_array(v))
+		rc = err_set(e, E_INVAL, "expected a string or a list");
+	while (rc == E_OK && text.len > 0) {
+		(void)span_skip(&text, " ");
+		rc = asked_add_field(csr, t, name_next_part(&text, ','), e);
+	}
+	for (size_t i = 0; rc == E_OK && i < json_array_size(v); i++)
+		rc = asked_add_field(csr, t,
+		    span_of(json_string_value(json_array_get(v, i)),
+			json_string_length(json_array_get(v, i))),
+		    e);
+	return rc == E_OK ? rc : err_wrap(e, rc, "%s", name);
+}
+
+/* For a strict profile: no parameter that shapes a certificate is ignored. */
+static enum code add_subject(
+    struct pki_csr *csr, const json_t *o, struct err *e)
+{
+	static const char *const fields[] = {[SUBJECT_C] = "country",
+	    [SUBJECT_ST] = "province",
+	    [SUBJECT_L] = "locality",
+	    [SUBJECT_O] = "organization",
+	    [SUBJECT_OU] = "ou"};
+	static const char *const refused[] = {"street_address", "postal_code",
+	    "serial_number", "user_ids", "key_usage", "ext_key_usage",
+	    "ext_key_usage_oids"};
+	struct span name = json_text(o, "common_name");
+	enum code rc = E_OK;
+
+	for (size_t i = 0; i < sizeof(refused) / sizeof(refused[0]); i++)
+		if (json_text(o, refused[i]).len > 0 ||
+		    json_array_size(json_object_get(o, refused[i])) > 0)
+			return err_set(e, E_INVAL, "%s is not supported%s",
+			    refused[i],
+			    strstr(refused[i], "usage") != NULL
+				? "; put the usages into the CSR"
+				: "");
+	if (name.len > 0 && csr->common_name.len == 0)
+		rc = asked_add_field(csr, SUBJECT_CN, name, e);
+	else if (name.len > 0 && !span_eq(name, buf_span(&csr->common_name)))
+		rc = err_set(e, E_INVAL,
+		    "common_name differs from the common name of the CSR");
+	for (enum subject_type t = 0; rc == E_OK && t <= SUBJECT_OU; t++)
+		rc = add_fields(csr, o, fields[t], t, e);
+	return rc;
+}
+
+/* Host names and email addresses. */
+static void add_alt_names(struct pki_csr *csr, struct span list)
+{
+	while (list.len > 0) {
+		struct span name = name_next_part(&list, ',');
+
+		(void)span_skip(&name, " ");
+		if (name.len > 0 && memchr(name.p, '@', name.len) != NULL) {
+			pki_csr_add_email(csr, name);
+		} else if (name.len > 0) {
+			buf_add_str(&csr->dns, csr->dns.len > 0 ? "," : "");
+			buf_add_span(&csr->dns, name);
+		}
+	}
+}
+
 /* Names may stand beside the CSR, with commas between them. */
 static enum code add_names(struct pki_csr *csr, const json_t *o, struct err *e)
 {
-	struct span dns = json_text(o, "alt_names"),
-		    uri = json_text(o, "uri_sans");
+	struct span uri = json_text(o, "uri_sans");
 	struct span ips = json_text(o, "ip_sans"), ip;
 	uint8_t octets[16];
 
 	if (csr->common_name.len == 0)
 		buf_add_span(&csr->common_name, json_text(o, "common_name"));
-	if (dns.len > 0)
-		buf_printf(&csr->dns, "%s%.*s", csr->dns.len > 0 ? "," : "",
-		    SPAN_ARG(dns));
+	add_alt_names(csr, json_text(o, "alt_names"));
 	if (csr->uri.len == 0)
 		buf_add_span(&csr->uri, uri);
 	csr->many_uris |= uri.len > 0 && !span_eq(uri, buf_span(&csr->uri));
-	csr->other_names |= json_text(o, "other_sans").len > 0;
+	if (json_text(o, "other_sans").len > 0)
+		pki_csr_add_other(csr, "other_sans");
 	while (ips.len > 0) {
 		if ((ip = address_octets(name_next_part(&ips, ','), octets))
 			.len == 0)
@@ -371,7 +442,7 @@ static enum code add_names(struct pki_csr *csr, const json_t *o, struct err *e)
 		pki_csr_add_ip(csr, ip);
 	}
 	return csr->common_name.failed || csr->dns.failed || csr->uri.failed ||
-		       csr->ip.failed
+		       csr->ip.failed || csr->emails.failed
 		   ? err_nomem(e)
 		   : E_OK;
 }
@@ -439,6 +510,7 @@ static enum code write_certificate(struct exchange *x, struct err *e)
 static enum code sign(struct exchange *x, struct err *e)
 {
 	struct knock *k = x->knock;
+	const struct ca_profile *p;
 	uint64_t left_s, ttl_s;
 	enum code rc = identify(x, &left_s, e);
 
@@ -456,6 +528,10 @@ static enum code sign(struct exchange *x, struct err *e)
 		return err_wrap(e, rc, "csr");
 	if (x->rest[0] == '\0')
 		k->csr.usages = CA_USAGE_CA;
+	p = ca_view_profile(x->view, span_str(k->who.profile));
+	if (p != NULL && p->strict &&
+	    (rc = add_subject(&k->csr, k->json, e)) != E_OK)
+		return rc;
 	if ((rc = add_names(&k->csr, k->json, e)) != E_OK ||
 	    (rc = knock_ask(x, e)) != E_OK)
 		return rc;

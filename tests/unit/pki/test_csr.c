@@ -83,7 +83,7 @@ TEST(keys_are_taken_by_kind)
 	    {"RSA-4096", true, false, NULL},
 	    {"RSA-1024", true, false, "1024 bits; use P-256"},
 	    {"RSA-2056", true, false, "2056 bits; use P-256"},
-	    {"RSA-2048", true, true, "PKCS #1 v1.5"},
+	    {"RSA-2048", true, true, NULL},
 	    {"Ed25519", false, false, NULL},
 	    {"P-521", true, false, "use P-256"},
 	    {"secp256k1", true, false, "use P-256"},
