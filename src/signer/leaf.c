@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "ca/apply/shared.h"
+#include "pki/constraints.h"
 #include "signer/internal.h"
 
 #define LEAF_ENCODER 1
@@ -57,7 +58,7 @@ static enum code check_names(
 	if (r.outcome == CA_OK)
 		(void)ca_issuer_fits(from->trust, from->issuer, i, &r);
 	return r.outcome == CA_OK
-		   ? E_OK
+		   ? pki_leaf_allowed(from->trust, from->issuer, i, e)
 		   : err_set(e, r.code == E_UNAVAILABLE ? r.code : E_DENIED,
 			 "%s", r.why);
 }

@@ -37,6 +37,7 @@
 #include "base/clock.h"
 #include "base/metrics.h"
 #include "ca/model/holders.h"
+#include "pki/constraints.h"
 
 #define BATCH_MAX 512
 #define BATCH_BYTES (1U << 20)
@@ -360,7 +361,8 @@ static enum code may_issue(struct node *n, struct proposal *p, struct err *e)
 	memcpy(p->issue->issuer, from->key_id, sizeof(p->issue->issuer));
 	if ((rc = shared_key_choose(n, p->issue, e)) != E_OK)
 		return rc;
-	return offline_may_issue(n, p->issue, &p->memory, e);
+	rc = offline_may_issue(n, p->issue, &p->memory, e);
+	return rc == E_OK ? pki_leaf_allowed(n->view, from, p->issue, e) : rc;
 }
 
 static void issue_run(struct node *n, struct task *t)
