@@ -85,6 +85,7 @@ struct datadir_init {
 	const uint64_t *settle_ms; /* NULL: policy's default */
 	uint64_t offline_window_s;
 	bool name_constraints;
+	struct ca_issuer_exts issuer_exts;
 	uint32_t level; /* its feature level; 0: the newest */
 	uint64_t now_ms;
 	/* Where the first node is elsewhere, and data_dir NULL: it is told for

@@ -7,7 +7,10 @@
  * propose or vote.
  *
  * A first node that is elsewhere makes its own keys and its own folder
- * (join.c); the operator's then has what it is to be told. */
+ * (join.c); the operator's then has what it is to be told.
+ *
+ * Under a corporate CA the operator's folder already has the key (pending.h).
+ */
 #include "datadir/datadir.h"
 
 #include <stdio.h>
@@ -17,7 +20,9 @@
 #include "base/fs.h"
 #include "ca/apply/offline.h"
 #include "datadir/internal.h"
+#include "datadir/pending.h"
 #include "json/json.h"
+#include "pki/fit.h"
 #include "pki/issuer_keys.h"
 #include "store/store.h"
 
@@ -65,7 +70,10 @@ static enum code make_root(struct first *f, struct err *e)
 		f->root_key = f->p->root_key.key;
 	else
 		rc = pki_key_new(CA_KEY_P256, &f->root_key, e);
-	if (rc == E_OK)
+	if (rc == E_OK && f->p->root_cert.len > 0)
+		rc = buf_add_span(&f->root, f->p->root_cert) ? E_OK
+							     : err_nomem(e);
+	else if (rc == E_OK)
 		rc = pki_root_make(&f->root, f->root_key,
 		    span_str(f->p->trust_domain), now_s, e);
 	if (rc == E_OK)
@@ -74,8 +82,10 @@ static enum code make_root(struct first *f, struct err *e)
 	if (rc != E_OK)
 		return rc;
 	sha256_of(f->root_sha256, buf_span(&f->root));
-	return root_crl_make(
-	    &f->crl, f->root_key, buf_span(&f->root), 1, NULL, 0, now_s, e);
+	/* An adopted key has signed CRLs before, most likely counting from 1.
+	 */
+	return root_crl_make(&f->crl, f->root_key, buf_span(&f->root),
+	    f->p->adopted ? now_s : 1, NULL, 0, now_s, e);
 }
 
 static enum code make_issuers(struct first *f, struct err *e)
@@ -87,6 +97,10 @@ static enum code make_issuers(struct first *f, struct err *e)
 	    .cluster = span_str(f->p->cluster),
 	    .flags = f->p->name_constraints ? PKI_NAME_CONSTRAINTS : 0,
 	    .from_s = now_s,
+	    .above = f->p->upstream.certs,
+	    .above_n = f->p->upstream.certs_n,
+	    .exts = f->p->issuer_exts,
+	    .end_s = f->p->upstream.not_after_s,
 	    .until_s = now_s + CA_ISSUERS_AHEAD_S};
 
 	return issuer_certs_make(&f->issuers, &plan,
@@ -111,6 +125,7 @@ static struct ca_policy first_policy(const struct datadir_init *p)
 	    .offline_window_s = p->offline_window_s,
 	    .admin_signatures = 1,
 	    .name_constraints = p->name_constraints,
+	    .issuer_exts = p->issuer_exts,
 	};
 }
 
@@ -146,11 +161,14 @@ static enum code ask_node(struct first *f, struct err *e)
 
 static enum code first_node(struct first *f, struct err *e)
 {
+	struct pki_path path = {0};
 	enum code rc = f->p->ask != NULL ? ask_node(f, e) : make_node(f, e);
 
 	f->node.id = 1;
 	f->node.has_issuer = true;
-	return rc;
+	for (size_t i = 0; i < f->p->upstream.certs_n; i++)
+		pki_path_add(&path, f->p->upstream.certs[i]);
+	return rc == E_OK ? pki_fit_node(&path, &f->node, e) : rc;
 }
 
 static enum code make_genesis(struct first *f, struct err *e)
@@ -164,6 +182,7 @@ static enum code make_genesis(struct first *f, struct err *e)
 	g->trust_domain = span_str(f->p->trust_domain);
 	g->root_cert = buf_span(&f->root);
 	g->root_crl = buf_span(&f->crl);
+	g->upstream = f->p->upstream;
 	g->op = (struct ca_operator){
 	    .name = span_str(f->p->operator_name),
 	    .spki = buf_span(&f->operator_spki),
@@ -193,14 +212,17 @@ static enum code make_genesis(struct first *f, struct err *e)
 	return rc;
 }
 
-static enum code write_root_key(struct first *f, struct err *e)
+static enum code write_root_key(
+    const struct datadir_init *p, const char *dir, EVP_PKEY *key, struct err *e)
 {
-	const char *uri = f->p->root_key.uri;
+	const char *uri = p->root_key.uri;
 
+	if (p->pending)
+		return E_OK;
 	return uri != NULL
-		   ? datadir_put(f->admin, "root.key", span_str(uri), 0600, e)
-		   : root_key_put(f->admin, "root.key", f->root_key,
-			 f->p->passphrase, f->p->cheap, e);
+		   ? datadir_put(dir, "root.key", span_str(uri), 0600, e)
+		   : root_key_put(
+			 dir, "root.key", key, p->passphrase, p->cheap, e);
 }
 
 static void server_name(const struct first *f, char out[300])
@@ -220,7 +242,7 @@ static enum code write_admin(struct first *f, struct err *e)
 	    .trust_domain = span_str(f->p->trust_domain),
 	    .root_pem = buf_span(&f->root_pem),
 	    .now_s = f->p->now_ms / 1000};
-	enum code rc = write_root_key(f, e);
+	enum code rc = write_root_key(f->p, f->admin, f->root_key, e);
 
 	server_name(f, servers);
 	servers[strlen(servers) + 1] = '\0';
@@ -320,7 +342,7 @@ static enum code init_check(const struct datadir_init *p, struct err *e)
 
 	if (rc != E_OK)
 		return rc;
-	if (p->root_key.key == NULL &&
+	if (p->root_key.uri == NULL && !p->pending &&
 	    p->passphrase.len < DATADIR_PASSPHRASE_MIN)
 		return err_set(e, E_INVAL,
 		    "the root passphrase has %zu characters, expected at "
@@ -333,7 +355,8 @@ static enum code init_check(const struct datadir_init *p, struct err *e)
 		    CA_NAME_MAX);
 	if (p->data_dir != NULL)
 		rc = datadir_must_be_free(p->data_dir, e);
-	return rc == E_OK ? datadir_must_be_free(p->admin_dir, e) : rc;
+	return rc == E_OK && !p->pending ? datadir_must_be_free(p->admin_dir, e)
+					 : rc;
 }
 
 static enum code init_stage(struct first *f, struct err *e)
@@ -357,6 +380,17 @@ static enum code init_stage(struct first *f, struct err *e)
 	if (rc != E_OK)
 		return rc;
 	return f->p->ask != NULL ? write_founding(f, e) : write_data(f, e);
+}
+
+/* Until the last step, the same command starts again from the key. */
+static enum code pending_end(struct first *f, struct err *e)
+{
+	const struct datadir_init *p = f->p;
+	enum code rc = pending_fill(f->admin, p->admin_dir, e);
+
+	if (rc == E_OK && p->data_dir != NULL)
+		rc = datadir_stage_end(f->data, p->data_dir, e);
+	return rc == E_OK ? datadir_drop(p->admin_dir, DATADIR_PENDING, e) : rc;
 }
 
 /* The operator's folder first: a node without it is of no use. */
@@ -390,7 +424,7 @@ enum code datadir_init(
 	if (rc == E_OK)
 		rc = init_stage(f, e);
 	if (rc == E_OK)
-		rc = init_end(f, e);
+		rc = p->pending ? pending_end(f, e) : init_end(f, e);
 	if (rc == E_OK) {
 		memcpy(out->root_sha256, f->root_sha256, SHA256_LEN);
 		server_name(f, out->server);
@@ -399,5 +433,29 @@ enum code datadir_init(
 		    (const char *)f->node.mesh_address.p);
 	}
 	first_free(f);
+	return rc;
+}
+
+enum code datadir_init_key(const struct datadir_init *p, struct err *e)
+{
+	char staged[PATH_MAX] = "";
+	struct config config = {0};
+	enum code rc = init_check(p, e);
+
+	if (rc == E_OK)
+		rc = config_make(&config, p->trust_domain,
+		    p->cluster != NULL ? p->cluster : "first", p->set, p->set_n,
+		    e);
+	config_free(&config);
+	if (rc != E_OK || p->pending)
+		return rc;
+	rc = datadir_stage_begin(staged, p->admin_dir, "tokens", e);
+	if (rc == E_OK)
+		rc = write_root_key(p, staged, p->root_key.key, e);
+	if (rc == E_OK)
+		rc = pending_mark(staged, e);
+	if (rc == E_OK)
+		rc = datadir_stage_end(staged, p->admin_dir, e);
+	datadir_remove(staged);
 	return rc;
 }

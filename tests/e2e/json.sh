@@ -183,6 +183,7 @@ openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 30 \
 	-keyout "$T/other.key" -out "$T/other.pem" 2>/dev/null
 gives '.certificates == 1' root import "$T/other.pem" --ca-key "$T/other.key" "${phrase[@]}"
 gives '.certificates == 0' root withdraw "${phrase[@]}"
+gives '.key == "p256" and (.subject | test("root"))' root renew --csr "$T/root.csr" "${phrase[@]}"
 gives '.step == 1 and .steps == 3 and .next_ms > 0' root rotate "${phrase[@]}"
 gives '.trust_domain == "other.test"' \
 	federate add other.test --bundle "$T/other.pem"

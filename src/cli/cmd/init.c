@@ -4,12 +4,16 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "ca/apply/upgrade.h"
+#include "cli/cmd/init_root.h"
+#include "cli/cmd/issuer_options.h"
+#include "cli/keys/ca_key.h"
 #include "cli/kube/kube_node.h"
 #include "cli/term/output.h"
 #include "cli/keys/passphrase.h"
 #include "cli/keys/pkcs11.h"
-#include "cli/session/session.h"
-#include "datadir/datadir.h"
+#include "cli/session/new_root.h"
+#include "datadir/pending.h"
 
 static enum code admin_dir(const struct cli_args *a, const char *trust_domain,
     char out[PATH_MAX], struct err *e)
@@ -37,15 +41,16 @@ static void print_next(struct cli_args *a, const struct datadir_init *p,
 	    "  node      %s%s\n"
 	    "  operator  %s  (%s)\n"
 	    "  API       %s\n"
-	    "  root      sha256:%s\n\n"
-	    "Next:\n",
+	    "  root      sha256:%s\n",
 	    p->trust_domain, p->cluster, here ? "" : "kubectl --context ",
 	    here ? p->data_dir : cli_value(a, "--kube-context"), p->admin_dir,
-	    p->root_key.key == NULL
+	    p->root_key.uri == NULL
 		? "root.key is encrypted with the passphrase; keep an "
 		  "offline backup of this directory"
 		: "the root key exists only in the HSM; back up the HSM",
 	    made->server, root);
+	corporate_print(a->out, &p->upstream);
+	fputs("\nNext:\n", a->out);
 	if (here)
 		fprintf(a->out,
 		    "  quorated --data %s\n"
@@ -77,8 +82,8 @@ static void print_next(struct cli_args *a, const struct datadir_init *p,
 }
 
 /* An address in the log changes only with a new node. */
-static void warn_loopback(
-    const struct cli_args *a, const struct datadir_made *made)
+static void warn_loopback(const struct cli_args *a,
+    const struct datadir_init *p, const struct datadir_made *made)
 {
 	const char *at = made->mesh_address;
 
@@ -89,16 +94,16 @@ static void warn_loopback(
 		    "other machine can reach,\n"
 		    "and the address cannot be changed later. Unless this "
 		    "is a trial on one machine,\n"
-		    "remove both directories and run init again with "
+		    "remove both directories%s and run init again with "
 		    "--listen or --set advertise=.\n",
-		    at);
+		    at, p->pending ? ", except for root.key," : "");
 }
 
 /* A root key in an HSM is not sealed, so the flag weakens nothing there. */
 static void warn_cheap_sealing(
     const struct cli_args *a, const struct datadir_init *p)
 {
-	if (p->cheap && p->root_key.key == NULL)
+	if (p->cheap && p->root_key.uri == NULL && !p->pending)
 		fprintf(a->err,
 		    "Warning: --cheap-sealing makes the passphrase of root.key "
 		    "much cheaper to guess.\nIt is for tests only. For real "
@@ -111,13 +116,14 @@ static enum code print_made(struct cli_args *a, const struct datadir_init *p,
 	char root[2 * SHA256_LEN + 1];
 
 	hex_encode(root, made->root_sha256, SHA256_LEN);
-	warn_loopback(a, made);
+	warn_loopback(a, p, made);
 	warn_cheap_sealing(a, p);
 	if (a->form == FORM_JSON)
-		return output_pack(a, e, "{s:s, s:s, s:s?, s:s, s:s, s:s}",
-		    "trust_domain", p->trust_domain, "cluster", p->cluster,
-		    "data", p->data_dir, "admin", p->admin_dir, "server",
-		    made->server, "root_sha256", root);
+		return output_pack(a, e,
+		    "{s:s, s:s, s:s?, s:s, s:s, s:s, s:o*}", "trust_domain",
+		    p->trust_domain, "cluster", p->cluster, "data", p->data_dir,
+		    "admin", p->admin_dir, "server", made->server,
+		    "root_sha256", root, "chain", corporate_json(&p->upstream));
 	print_next(a, p, made, root);
 	return E_OK;
 }
@@ -168,6 +174,16 @@ static enum code take_level(
 		    v, CA_LEVEL_1_0, ca_level_max());
 	p->level = (uint32_t)level;
 	return E_OK;
+}
+
+static enum code take_exts(
+    const struct cli_args *a, struct datadir_init *p, struct err *e)
+{
+	enum code rc = issuer_options_take(a, &p->issuer_exts, e);
+
+	if (rc != E_OK || p->level == 0 || !ca_issuer_exts_any(&p->issuer_exts))
+		return rc;
+	return ca_level_check(p->level, CA_LEVEL_1_1, "an --issuer- option", e);
 }
 
 size_t cli_sets(
@@ -245,6 +261,11 @@ static enum code take_place(const struct cli_args *a, struct kube_node *k,
 
 	if (!kube_node_is_meant(a)) {
 		rc = cli_need(a, "--trust-domain", &p->trust_domain, e);
+		/* A request can go out before the first node has a place. */
+		if (cli_value(a, "--csr") != NULL &&
+		    cli_value(a, "--cluster") == NULL &&
+		    cli_value(a, "--data") == NULL)
+			return rc;
 		if (rc == E_OK)
 			rc = cli_need(a, "--cluster", &p->cluster, e);
 		return rc == E_OK ? cli_need(a, "--data", &p->data_dir, e) : rc;
@@ -264,28 +285,55 @@ static enum code take_place(const struct cli_args *a, struct kube_node *k,
 
 /* ---- The command ---- */
 
-static enum code make(struct cli_args *a, struct kube_node *k,
+static enum code create(struct cli_args *a, struct kube_node *k,
     struct datadir_init *p, struct err *e)
 {
 	struct datadir_made made = {0};
-	struct buf passphrase = {0};
-	enum code rc = E_OK;
+	enum code rc = datadir_init(p, &made, e);
 
+	if (rc == E_OK && p->ask != NULL)
+		rc = hand_over(k, p->admin_dir, e);
+	return rc == E_OK ? print_made(a, p, &made, e) : rc;
+}
+
+static enum code request(struct cli_args *a, const struct datadir_init *p,
+    struct span subject, struct err *e)
+{
+	enum code rc = datadir_init_key(p, e);
+
+	if (rc != E_OK)
+		return rc;
+	warn_cheap_sealing(a, p);
+	return csr_write(a,
+	    &(struct csr_request){.key = p->root_key.key,
+		.subject = subject,
+		.dir = p->admin_dir,
+		.key_file = "root.key",
+		.command = "quorate init"},
+	    e);
+}
+
+static enum code make(struct cli_args *a, struct kube_node *k,
+    struct datadir_init *p, struct err *e)
+{
+	struct init_root root = {0};
+	enum code rc;
+
+	pending_settle(p->admin_dir, p->data_dir);
 	if (p->ask != NULL && is_half_done(p->admin_dir)) {
 		rc = hand_over(k, p->admin_dir, e);
 		if (rc == E_OK)
 			fprintf(a->out, "The node has its identity now.\n");
 		return rc;
 	}
-	if (p->root_key.key == NULL)
-		rc = passphrase_get(a, true, &passphrase, e);
-	p->passphrase = buf_span(&passphrase);
-	if (rc == E_OK)
-		rc = datadir_init(p, &made, e);
-	pki_wipe(&passphrase);
-	if (rc == E_OK && p->ask != NULL)
-		rc = hand_over(k, p->admin_dir, e);
-	return rc == E_OK ? print_made(a, p, &made, e) : rc;
+	rc = init_root_take(&root, a, p, e);
+	if (rc == E_OK && cli_value(a, "--csr") != NULL)
+		rc = request(a, p, buf_span(&root.subject), e);
+	else if (rc == E_OK && (rc = pkcs11_take(a, "--operator-key",
+				    &p->operator_key, e)) == E_OK)
+		rc = create(a, k, p, e);
+	init_root_free(&root);
+	return rc;
 }
 
 static enum code run(struct cli_args *a, struct err *e)
@@ -306,13 +354,14 @@ static enum code run(struct cli_args *a, struct err *e)
 
 	p.set_n = cli_sets(a, set, listen);
 	if ((rc = cli_form(a, false, e)) == E_OK &&
+	    (rc = corporate_usage(a, cli_value(a, "--ca-key") != NULL, e)) ==
+		E_OK &&
 	    (rc = take_level(a, &p, e)) == E_OK &&
+	    (rc = take_exts(a, &p, e)) == E_OK &&
 	    (rc = take_place(a, &k, &p, e)) == E_OK &&
 	    (rc = take_window(a, &k, &p, e)) == E_OK &&
 	    (rc = take_settle(a, &p, &settle_ms, e)) == E_OK &&
-	    (rc = admin_dir(a, p.trust_domain, admin, e)) == E_OK &&
-	    (rc = pkcs11_take(a, "--root-key", &p.root_key, e)) == E_OK &&
-	    (rc = pkcs11_take(a, "--operator-key", &p.operator_key, e)) == E_OK)
+	    (rc = admin_dir(a, p.trust_domain, admin, e)) == E_OK)
 		rc = make(a, &k, &p, e);
 	EVP_PKEY_free(p.root_key.key);
 	EVP_PKEY_free(p.operator_key.key);
@@ -341,7 +390,9 @@ const struct cli_command cli_init[] = {
 	    {"--root-key", "URI",
 		"keep the root key in an HSM (pkcs11:...) instead of a "
 		"passphrase-encrypted file"},
-	    OPERATOR_KEY_OPTION,
+	    OPERATOR_KEY_OPTION, CA_KEY_TYPE_OPTION, SUBJECT_OPTION,
+	    CORPORATE_OPTIONS, CA_KEY_ADOPT_OPTION, CA_KEY_PASSWORD_OPTION,
+	    ISSUER_EXTS_OPTIONS,
 	    {"--settle", "DURATION",
 		"how long a new issuer waits before it signs (default: 2m)"},
 	    {"--offline-window", "DURATION",

@@ -1,5 +1,9 @@
 /* quorate root: the command table, and root sign-crl. */
 #include "cli/cmd/issuer_end.h"
+#include "cli/cmd/root_renew.h"
+#include "cli/keys/ca_key.h"
+#include "cli/session/corporate.h"
+#include "cli/session/new_root.h"
 #include "cli/session/root_key.h"
 #include "cli/term/output.h"
 
@@ -57,6 +61,18 @@ const struct cli_command cli_root[] = {
 	    {"--force", NULL,
 		"do not wait; workloads that have not renewed lose "
 		"connectivity"},
+	    CA_KEY_TYPE_OPTION, SUBJECT_OPTION, CORPORATE_OPTIONS,
+	    {"--self-signed", NULL,
+		"leave the corporate CA: the new root has no CA above it"},
+	    {NULL, NULL, NULL}}},
+    {"root", "renew", NULL, 0, 0,
+	"renew the root's certificate from a corporate CA under the same key, "
+	"or change the trust anchor or the CRL URLs; needs the root key",
+	root_renew_run,
+	{PASSPHRASE_OPTION, CORPORATE_OPTIONS,
+	    {"--force", NULL,
+		"accept a chain that expires sooner, or one that cuts off "
+		"workloads until they renew"},
 	    {NULL, NULL, NULL}}},
     {"root", "withdraw", NULL, 0, 0,
 	"stop trusting all imported CAs and other roots of this trust domain; "

@@ -9,15 +9,17 @@
 #include "base/fs.h"
 #include "cli/cmd/everywhere.h"
 #include "cli/cmd/issuer_end.h"
+#include "cli/cmd/root_next.h"
 #include "cli/term/output.h"
-#include "cli/keys/pkcs11.h"
 #include "cli/session/root_key.h"
 #include "cli/session/trusted.h"
 #include "datadir/datadir.h"
 #include "datadir/operator.h"
 #include "json/json.h"
+#include "pki/issuer_keys.h"
 
 #define WAIT_S 30
+#define NOT_BEGUN_S 86400 /* an order may wait that long for signatures */
 #define LOOK "quorate status"
 /* In the operator's folder: the step that was begun there, until the operator
  * was told that it is done. */
@@ -26,7 +28,7 @@
 struct rotation {
 	struct cli_args *a;
 	struct session *s;
-	struct buf next; /* DER: from NEXT_CERT, or empty */
+	struct root_next next;
 	bool force;
 };
 
@@ -38,19 +40,6 @@ static const struct ca_bundle *own_of(const struct ca_view *v)
 }
 
 /* ---- The operator's folder ---- */
-
-static enum code read_next(struct rotation *r, struct err *e)
-{
-	struct buf pem = {0};
-	enum code rc = datadir_get(r->s->dir, NEXT_CERT, &pem, e);
-
-	if (rc == E_OK)
-		rc = pki_pem_first(buf_span(&pem), "CERTIFICATE", &r->next, e);
-	else if (rc == E_NOTFOUND)
-		rc = E_OK;
-	buf_free(&pem);
-	return rc;
-}
 
 /* The session's first n commands, which are of that step. */
 static enum code submit(
@@ -79,49 +68,15 @@ static bool is_repeated(
 
 /* ---- 1: everybody is to know it ---- */
 
-static enum code make_key(struct rotation *r, EVP_PKEY **key, struct err *e)
-{
-	struct buf phrase = {0};
-	enum code rc = pki_key_new(CA_KEY_P256, key, e);
-
-	fputs("The new root gets its own key and its own passphrase.\n",
-	    r->a->err);
-	if (rc == E_OK)
-		rc = passphrase_get(r->a, true, &phrase, e);
-	if (rc == E_OK)
-		rc = root_key_put(
-		    r->s->dir, NEXT_KEY, *key, buf_span(&phrase), false, e);
-	pki_wipe(&phrase);
-	return rc;
-}
-
-static enum code make_next(struct rotation *r, struct err *e)
-{
-	const char *dir = r->s->dir;
-	struct operator_token_key token = {0};
-	struct buf pem = {0};
-	enum code rc = pkcs11_take(r->a, "--root-key", &token, e);
-
-	if (rc == E_OK && token.uri != NULL)
-		rc = datadir_put(dir, NEXT_KEY, span_str(token.uri), 0600, e);
-	else if (rc == E_OK)
-		rc = make_key(r, &token.key, e);
-	if (rc == E_OK)
-		rc = pki_root_make(&r->next, token.key,
-		    buf_span(&r->s->trust_domain), clock_unix_ms() / 1000, e);
-	if (rc == E_OK)
-		rc = pki_pem_add(&pem, "CERTIFICATE", buf_span(&r->next), e);
-	if (rc == E_OK)
-		rc = datadir_put(dir, NEXT_CERT, buf_span(&pem), 0644, e);
-	EVP_PKEY_free(token.key);
-	buf_free(&pem);
-	return rc;
-}
-
 static enum code open_next(
     struct rotation *r, const char *what, EVP_PKEY **key, struct err *e)
 {
-	return root_key_open_file(r->a, r->s, NEXT_KEY, what, key, e);
+	if (r->next.key == NULL)
+		return root_key_open_file(r->a, r->s, NEXT_KEY, what, key, e);
+	fprintf(r->a->err, NEXT_KEY " signs %s.\n", what);
+	*key = r->next.key;
+	r->next.key = NULL;
+	return E_OK;
 }
 
 /* The root names it, and vouches for it: so its own key is not needed for what
@@ -139,29 +94,14 @@ static enum code sign_next(
 	if (rc == E_OK)
 		rc = session_seen(r->s, &v, e);
 	if (rc == E_OK)
-		rc = root_crl_of_next(next, v, buf_span(&r->next), 1, crl, e);
+		rc = root_crl_of_next(
+		    next, v, buf_span(&r->next.cert), 1, crl, e);
 	if (rc == E_OK)
 		rc = pki_cross_make(
-		    cross, key, v->root_cert, buf_span(&r->next), e);
+		    cross, key, v->root_cert, buf_span(&r->next.cert), e);
 	EVP_PKEY_free(key);
 	EVP_PKEY_free(next);
 	return rc;
-}
-
-/* A next root that stands in the log, and is known no more, was withdrawn: by
- * an order, or from another folder, and maybe for its key leaked.  One that
- * never got there stays, for an order may still name it. */
-static enum code forget_withdrawn(struct rotation *r, struct err *e)
-{
-	const struct ca *log = ca_replay_state(r->s->trust);
-	struct ca_trust_entry t = {0};
-	enum code rc = E_OK;
-
-	while (r->next.len > 0 &&
-	       (rc = ca_trust_next(log, t.index, &t, e)) == E_OK)
-		if (memmem(t.raw.p, t.raw.len, r->next.p, r->next.len) != NULL)
-			buf_clear(&r->next);
-	return rc == E_NOTFOUND ? E_OK : rc;
 }
 
 static enum code announce(struct rotation *r, struct err *e)
@@ -169,19 +109,16 @@ static enum code announce(struct rotation *r, struct err *e)
 	struct ca_admin *c = &r->s->commands[0];
 	struct ca_bundle *b = &c->u.set_trust_bundle;
 	struct buf crl = {0}, cross = {0}, sig = {0};
-	enum code rc = forget_withdrawn(r, e);
+	enum code rc = sign_next(r, &crl, &cross, e);
 
-	if (rc == E_OK && r->next.len == 0)
-		rc = make_next(r, e);
-	if (rc == E_OK)
-		rc = sign_next(r, &crl, &cross, e);
 	c->kind = CA_ADMIN_SET_TRUST_BUNDLE;
 	*b = (struct ca_bundle){.trust_domain = buf_span(&r->s->trust_domain),
-	    .certs = {buf_span(&r->next)},
+	    .certs = {buf_span(&r->next.cert)},
 	    .certs_n = 1,
 	    .crls = {buf_span(&crl)},
 	    .crls_n = 1,
 	    .cross = buf_span(&cross),
+	    .upstream = r->next.corporate.upstream,
 	    .of = CA_BUNDLE_NEXT};
 	if (rc == E_OK)
 		rc = trusted_sign(r->a, r->s, b, &sig, e);
@@ -226,7 +163,7 @@ static enum code check_evidence(struct rotation *r, struct err *e)
 static enum code sign_takeover(struct rotation *r, EVP_PKEY *key,
     struct buf *crl, struct buf *sig, struct err *e)
 {
-	struct span cert = buf_span(&r->next);
+	struct span cert = buf_span(&r->next.cert);
 	struct buf input = {0};
 	const struct ca_view *v;
 	enum code rc = session_seen(r->s, &v, e);
@@ -236,7 +173,7 @@ static enum code sign_takeover(struct rotation *r, EVP_PKEY *key,
 	if (rc == E_OK && !ca_root_input(&input, v, cert))
 		rc = err_nomem(e);
 	if (rc == E_OK)
-		rc = pki_sign(sig, key, buf_span(&input), e);
+		rc = pki_issuer_sign(sig, key, buf_span(&input), e);
 	buf_free(&input);
 	return rc;
 }
@@ -248,8 +185,10 @@ static enum code take_over(struct rotation *r, struct err *e)
 	const struct ca_view *v;
 	EVP_PKEY *key = NULL;
 	json_t *head;
-	enum code rc = session_confirm(r->s, &head, e);
+	enum code rc = root_next_recheck(r->a, r->s, e);
 
+	if (rc == E_OK)
+		rc = session_confirm(r->s, &head, e);
 	if (rc == E_OK)
 		rc = open_next(r, "the switch to the new root", &key, e);
 	if (rc == E_OK)
@@ -272,10 +211,20 @@ static enum code take_over(struct rotation *r, struct err *e)
 
 /* ---- 3: it vouches for the issuers ---- */
 
+/* It has signed nothing yet, and would outlive the corporate chain: it is
+ * retired, and a shorter one takes its place (successors.h). */
+static bool is_surplus(
+    const struct ca_view *v, const struct ca_issuer *is, uint64_t now_s)
+{
+	return v->upstream.certs_n > 0 &&
+	       is->not_after_s > v->upstream.not_after_s &&
+	       is->not_before_s > now_s + NOT_BEGUN_S;
+}
+
 /* Who signs below the root before, and lives: up to max of them.  An istiod
  * gets its certificate by another command. */
-static size_t find_left(
-    const struct ca_view *v, const struct ca_issuer *out[SESSION_COMMANDS])
+static size_t find_left(const struct ca_view *v, bool surplus,
+    const struct ca_issuer *out[SESSION_COMMANDS])
 {
 	struct ca_crypto c = pki_ca_crypto();
 	uint64_t now_s = clock_unix_ms() / 1000;
@@ -288,10 +237,34 @@ static size_t find_left(
 
 		if (is->state == CA_ISSUER_ACTIVE && !ca_is_delegated(is) &&
 		    is->not_after_s >= now_s &&
+		    is_surplus(v, is, now_s) == surplus &&
 		    !c.issuer(c.ctx, is->cert, v->root_cert, &f, &why))
 			out[n++] = is;
 	}
 	return n;
+}
+
+static enum code retire_surplus(struct rotation *r, size_t *n, struct err *e)
+{
+	const struct ca_issuer *list[SESSION_COMMANDS];
+	const struct ca_view *v;
+	size_t some;
+	enum code rc;
+
+	while ((rc = session_trust(r->s, &v, e)) == E_OK &&
+	       (some = find_left(v, true, list)) > 0) {
+		for (size_t i = 0; i < some; i++) {
+			struct ca_admin *c = &r->s->commands[i];
+
+			c->kind = CA_ADMIN_RETIRE_ISSUER;
+			memcpy(
+			    c->u.retire_issuer, list[i]->key_id, CA_KEY_ID_LEN);
+		}
+		if ((rc = submit(r, "2", some, e)) != E_OK)
+			break;
+		*n += some;
+	}
+	return rc;
 }
 
 static enum code certify(struct rotation *r, const struct ca_view *v,
@@ -302,9 +275,11 @@ static enum code certify(struct rotation *r, const struct ca_view *v,
 
 	for (size_t i = 0; i < n && rc == E_OK; i++) {
 		struct ca_admin *c = &r->s->commands[i];
+		struct issuer_plan plan =
+		    issuer_plan_of(v, list[i]->name, clock_unix_ms() / 1000);
 
-		rc = pki_issuer_again(
-		    &certs[i], r->s->root_key, v->root_cert, list[i]->cert, e);
+		plan.root_key = r->s->root_key;
+		rc = issuer_cert_again(&certs[i], &plan, list[i]->cert, e);
 		c->kind = CA_ADMIN_ADD_ISSUER;
 		c->u.add_issuer.cert = buf_span(&certs[i]);
 		c->u.add_issuer.node = list[i]->node;
@@ -316,7 +291,7 @@ static enum code certify(struct rotation *r, const struct ca_view *v,
 	return rc;
 }
 
-/* *n: so many. */
+/* Adds their number to *n. */
 static enum code certify_all(struct rotation *r, size_t *n, struct err *e)
 {
 	const struct ca_issuer *list[SESSION_COMMANDS];
@@ -325,9 +300,9 @@ static enum code certify_all(struct rotation *r, size_t *n, struct err *e)
 	size_t some;
 	enum code rc;
 
-	for (*n = 0;; *n += some) {
+	for (;; *n += some) {
 		rc = session_trust(r->s, &v, e);
-		some = rc == E_OK ? find_left(v, list) : 0;
+		some = rc == E_OK ? find_left(v, false, list) : 0;
 		if (some > 0 && r->s->root_key == NULL)
 			rc = root_key_open(r->a, r->s,
 			    "a new certificate for each issuer of the previous "
@@ -402,6 +377,7 @@ enum code root_last_revoke(struct cli_args *a, struct session *s,
 static enum code say(
     struct rotation *r, int step, const char *text, struct err *e)
 {
+	const struct ca_upstream *u;
 	const struct ca_view *v;
 	char when[32];
 	uint64_t now_ms = clock_unix_ms(), next_ms;
@@ -409,13 +385,19 @@ static enum code say(
 
 	if (rc == E_OK)
 		rc = datadir_drop(r->s->dir, BEGUN, e);
+	if (rc == E_OK && step < 3)
+		rc = datadir_drop(r->s->dir, NEXT_CSR, e);
 	if (rc != E_OK)
 		return rc;
 	next_ms = own_of(v) == NULL ? 0 : ca_roots_settled_ms(v);
+	u = step == 1 && own_of(v) != NULL ? &own_of(v)->upstream
+					   : &v->upstream;
 	if (r->a->form == FORM_JSON)
-		return output_pack(r->a, e, "{s:i, s:i, s:I}", "step", step,
-		    "steps", 3, "next_ms", (json_int_t)next_ms);
+		return output_pack(r->a, e, "{s:i, s:i, s:I, s:o*}", "step",
+		    step, "steps", 3, "next_ms", (json_int_t)next_ms, "chain",
+		    corporate_json(u));
 	fprintf(r->a->out, "Step %d of 3: %s\n", step, text);
+	corporate_print(r->a->out, u);
 	if (next_ms == 0)
 		return E_OK;
 	time_text_from(when, next_ms / 1000 + 1, now_ms / 1000);
@@ -442,44 +424,37 @@ static bool has_last_key(const struct rotation *r)
 	       access(path, F_OK) == 0;
 }
 
-static enum code go_on(struct rotation *r, struct err *e)
+static enum code say_announced(struct rotation *r, struct err *e)
 {
-	const struct ca_bundle *own;
-	const struct ca_view *v;
-	size_t n = 0;
-	enum code rc = session_trust(r->s, &v, e);
+	return say(
+	    r, 1, "the new root is being distributed to every cluster.", e);
+}
 
-	if (rc == E_OK)
-		rc = read_next(r, e);
-	if (rc != E_OK)
-		return rc;
-	own = own_of(v);
-	if (own != NULL && own->of == CA_BUNDLE_OTHERS)
-		return err_set(e, E_CONFLICT,
-		    "imported CAs are still trusted: finish the migration with "
-		    "`quorate root withdraw` first");
-	if (own == NULL && has_last_key(r))
+static enum code begin(struct rotation *r, struct err *e)
+{
+	bool csr = cli_value(r->a, "--csr") != NULL;
+	enum code rc;
+
+	if (has_last_key(r) && !csr)
 		return finish(r, e);
-	if (own == NULL ||
-	    (own->of == CA_BUNDLE_NEXT && is_repeated(r, v, "1"))) {
-		rc = own == NULL ? announce(r, e) : E_OK;
-		return rc == E_OK ? say(r, 1,
-					"the new root is being distributed to "
-					"every cluster.",
-					e)
+	if (csr) {
+		rc = datadir_drop(r->s->dir, LAST_KEY, e);
+		return rc == E_OK ? root_next_request(&r->next, r->a, r->s, e)
 				  : rc;
 	}
-	if (own->of == CA_BUNDLE_NEXT) {
-		if (!span_eq(buf_span(&r->next), own->certs[0]))
-			return err_set(e, E_NOTFOUND,
-			    "the operator who started the rotation has the new "
-			    "root's key: copy " NEXT_KEY " and " NEXT_CERT
-			    " to %s",
-			    r->s->dir);
-		rc = check_evidence(r, e);
-		if (rc == E_OK)
-			rc = take_over(r, e);
-	}
+	rc = root_next_prepare(&r->next, r->a, r->s, e);
+	if (rc == E_OK)
+		rc = announce(r, e);
+	return rc == E_OK ? say_announced(r, e) : rc;
+}
+
+/* Steps 2 and 3, from when the new root is active. */
+static enum code complete(struct rotation *r, struct err *e)
+{
+	const struct ca_view *v;
+	size_t n = 0;
+	enum code rc = retire_surplus(r, &n, e);
+
 	if (rc == E_OK)
 		rc = certify_all(r, &n, e);
 	if (rc == E_OK)
@@ -496,13 +471,56 @@ static enum code go_on(struct rotation *r, struct err *e)
 	return rc == E_OK ? finish(r, e) : rc;
 }
 
+static enum code go_on(struct rotation *r, struct err *e)
+{
+	const struct ca_bundle *own;
+	const struct ca_view *v;
+	bool newer;
+	enum code rc = session_trust(r->s, &v, e);
+
+	if (rc == E_OK)
+		rc = root_next_read(&r->next, r->s, e);
+	if (rc != E_OK)
+		return rc;
+	own = own_of(v);
+	if (own == NULL)
+		return begin(r, e);
+	if (own->of == CA_BUNDLE_OTHERS)
+		return err_set(e, E_CONFLICT,
+		    "imported CAs are still trusted: finish the migration with "
+		    "`quorate root withdraw` first");
+	if ((rc = root_next_compare(&r->next, r->a, r->s, &newer, e)) != E_OK)
+		return rc;
+	if (own->of != CA_BUNDLE_NEXT)
+		return complete(r, e);
+	if (!newer && is_repeated(r, v, "1"))
+		return say_announced(r, e);
+	if (!span_eq(buf_span(&r->next.cert), own->certs[0]))
+		return err_set(e, E_NOTFOUND,
+		    "the operator who started the rotation has the new "
+		    "root's key: copy " NEXT_KEY " and " NEXT_CERT " to %s",
+		    r->s->dir);
+	if (newer)
+		return (rc = announce(r, e)) == E_OK ? say_announced(r, e) : rc;
+	rc = check_evidence(r, e);
+	if (rc == E_OK)
+		rc = take_over(r, e);
+	return rc == E_OK ? complete(r, e) : rc;
+}
+
 enum code root_rotate_run(struct cli_args *a, struct err *e)
 {
 	struct rotation r = {.a = a, .force = cli_flag(a, "--force")};
-	enum code rc = session_open(&r.s, a, SESSION_OPERATOR, e);
+	enum code rc = corporate_usage(a, false, e);
 
+	if (rc == E_OK && cli_flag(a, "--self-signed") &&
+	    (cli_value(a, "--csr") != NULL || cli_value(a, "--chain") != NULL))
+		return cli_usage(e,
+		    "--self-signed cannot be combined with --csr or --chain");
+	if (rc == E_OK)
+		rc = session_open(&r.s, a, SESSION_OPERATOR, e);
 	if (rc == E_OK)
 		rc = go_on(&r, e);
-	buf_free(&r.next);
+	root_next_free(&r.next);
 	return rc;
 }

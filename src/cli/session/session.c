@@ -25,7 +25,7 @@
 #include "cli/session/root_key.h"
 #include "cli/session/successors.h"
 #include "cli/term/terminal.h"
-#include "datadir/datadir.h"
+#include "datadir/pending.h"
 #include "wire/schema.h"
 
 /* So long a command whose outcome is unknown may still be applied: after that
@@ -132,6 +132,11 @@ static enum code load_operator(struct session *s, const struct cli_args *a,
 		rc = datadir_get(s->dir,
 		    who == SESSION_ROOT ? "root.pem" : "operator.pem",
 		    &s->cert_pem, e);
+	if (rc == E_NOTFOUND && pending_is(s->dir))
+		return err_set(e, rc,
+		    "%s has only a CA key that waits for its certificate; "
+		    "finish with quorate init --chain FILE --crl FILE",
+		    s->dir);
 	if (rc == E_NOTFOUND)
 		return err_wrap(
 		    e, rc, "%s is not an operator directory", s->dir);

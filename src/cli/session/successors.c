@@ -10,6 +10,7 @@
 #include "cli/session/left.h"
 #include "cli/term/output.h"
 #include "cli/session/root_key.h"
+#include "cli/session/shared_issuer.h"
 #include "cli/session/view.h"
 #include "json/json.h"
 #include "pki/issuer_keys.h"
@@ -380,6 +381,7 @@ void successors_sign(struct cli_args *a, struct session *s)
 		if (sign_patiently(s, ids[i], as_planned, &made, &e) != E_OK)
 			tell_missed(a->err, &e);
 	tell_made(a->err, made);
+	shared_issuer_follow(s);
 }
 
 /* Who is to have issuers, and below which root, is the same after it. */
