@@ -21,6 +21,8 @@ static void add_value(struct buf *out, const json_t *v, int per_s)
 		changes_duration(out, json_integer_value(v) / per_s);
 	} else if (json_is_boolean(v)) {
 		buf_add_str(out, json_is_true(v) ? " yes" : " no");
+	} else if (json_is_string(v) && json_string_length(v) == 0) {
+		buf_add_str(out, " none");
 	} else {
 		char *text = json_dumps(v, JSON_ENCODE_ANY);
 
