@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "base/text.h"
+#include "base/text_file.h"
 
 #define COUNT(a) (sizeof(a) / sizeof((a)[0]))
 
@@ -60,14 +61,6 @@ static bool take_digits(struct span *s, size_t least, size_t most, int *out)
 	return n >= least;
 }
 
-struct span value_trim(struct span text)
-{
-	drop_blanks(&text);
-	while (text.len > 0 && is_blank(text.p[text.len - 1]))
-		text.len--;
-	return text;
-}
-
 bool value_has_control(struct span text)
 {
 	while (text.len > 0) {
@@ -88,7 +81,7 @@ static bool begin(struct span *s)
 {
 	if (s->len > VALUE_TEXT_MAX)
 		return false;
-	*s = value_trim(*s);
+	*s = text_trim(*s);
 	return s->len > 0;
 }
 

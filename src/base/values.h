@@ -8,8 +8,6 @@
 
 #define VALUE_TEXT_MAX 256
 
-/* The text without leading and trailing spaces, tabs and line ends. */
-struct span value_trim(struct span text);
 /* Whether it has a control character other than a tab or a line end, with which
  * it could rewrite a terminal's display. */
 bool value_has_control(struct span text);

@@ -1,8 +1,6 @@
 #include "config/config_internal.h"
 
 #include <arpa/inet.h>
-#include <ctype.h>
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,7 +8,9 @@
 #include "base/network.h"
 #include "base/selector.h"
 #include "ca/model/words.h"
+#include "base/text.h"
 #include "base/url.h"
+#include "base/values.h"
 #include "ca/model/names.h"
 
 const struct config_key config_keys[CONFIG_KEYS] = {
@@ -81,41 +81,6 @@ const char *config_expect(const struct config_key *k, char out[128])
 
 /* ---- One value ---- */
 
-static bool parse_number(const char *s, uint64_t *out, const char **rest)
-{
-	char *end;
-
-	if (!isdigit((unsigned char)s[0]))
-		return false;
-	errno = 0;
-	*out = strtoull(s, &end, 10);
-	*rest = end;
-	return errno == 0;
-}
-
-static bool parse_size(const char *s, uint64_t *out)
-{
-	static const struct {
-		const char *suffix;
-		unsigned shift;
-	} units[] = {
-	    {"", 0}, {"KiB", 10}, {"MiB", 20}, {"GiB", 30}, {"TiB", 40}};
-	const char *rest;
-
-	if (!parse_number(s, out, &rest))
-		return false;
-	while (*rest == ' ')
-		rest++;
-	for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++)
-		if (strcmp(rest, units[i].suffix) == 0) {
-			if (*out > UINT64_MAX >> units[i].shift)
-				return false;
-			*out <<= units[i].shift;
-			return true;
-		}
-	return false;
-}
-
 static bool is_ip(const char *s)
 {
 	uint8_t addr[16];
@@ -127,10 +92,13 @@ static bool is_ip(const char *s)
 static bool set_number(const struct config_key *k, void *field, const char *s)
 {
 	uint64_t v;
-	const char *rest;
 
-	if (k->kind == KIND_SIZE ? !parse_size(s, &v)
-				 : !parse_number(s, &v, &rest) || *rest != '\0')
+	/* Helm writes a large number as 1e+06. */
+	if (!decimal_read(span_str(s), &v) &&
+	    !(k->kind == KIND_MS && strpbrk(s, "smh") != NULL &&
+		duration_read(span_str(s), &v)) &&
+	    !((k->kind == KIND_SIZE || strchr(s, 'e') != NULL) &&
+		size_read(span_str(s), &v)))
 		return false;
 	if (v < k->min || v > k->max)
 		return false;
@@ -171,8 +139,11 @@ static bool set_word(enum kind kind, unsigned *field, const char *s)
 {
 	const char *const *words = config_words(kind);
 	unsigned i = 0;
+	bool on;
 
-	while (words[i] != NULL && strcmp(s, words[i]) != 0)
+	if (kind == KIND_BOOL && boolean_read(span_str(s), &on))
+		s = words[on];
+	while (words[i] != NULL && !text_is(span_str(s), words[i]))
 		i++;
 	if (words[i] != NULL)
 		*field = i;

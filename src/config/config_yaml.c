@@ -1,91 +1,17 @@
-/* config_yaml.c -- node.yaml, event by event as libyaml finds them, against the
- * rows of config.def.  Of YAML it takes keys, texts and lists of texts. */
+/* config_yaml.c -- node.yaml, against the rows of config.def. */
 #include "config/config_internal.h"
 
 #include <string.h>
 
-#include <yaml.h>
-
 #include "base/fs.h"
+#include "yamltree/tree.h"
 
 #define FILE_MAX (64 * 1024)
 
 struct reading {
 	struct config *c;
-	struct span text;
-	yaml_parser_t parser;
-	yaml_event_t event; /* the newest; its strings go with it */
-	size_t line;        /* where that begins, counted from 1 */
+	struct yaml_tree tree;
 };
-
-/* ---- Events ---- */
-
-/* Text that is not UTF-8 has an offset, all else a line. */
-static enum code not_yaml(struct reading *r, struct err *e)
-{
-	const yaml_parser_t *p = &r->parser;
-
-	if (p->error == YAML_MEMORY_ERROR)
-		return err_nomem(e);
-	r->line = p->problem_mark.line + 1;
-	if (p->error == YAML_READER_ERROR)
-		for (size_t i = 0; i < p->problem_offset && i < r->text.len;
-		     i++)
-			r->line += r->text.p[i] == '\n';
-	return err_set(e, E_INVAL, "this is not YAML: %s", p->problem);
-}
-
-/* What YAML has, somebody may have meant, and no key takes. */
-static enum code check_event(const yaml_event_t *event, struct err *e)
-{
-	const yaml_char_t *anchor = NULL, *tag = NULL;
-
-	switch (event->type) {
-	case YAML_ALIAS_EVENT:
-		return err_set(e, E_INVAL,
-		    "the alias *%.40s is not supported; write out its value",
-		    (const char *)event->data.alias.anchor);
-	case YAML_SCALAR_EVENT:
-		anchor = event->data.scalar.anchor;
-		tag = event->data.scalar.tag;
-		if (memchr(event->data.scalar.value, '\0',
-			event->data.scalar.length) != NULL)
-			return err_set(e, E_INVAL,
-			    "a string contains a NUL byte; remove it");
-		break;
-	case YAML_SEQUENCE_START_EVENT:
-		anchor = event->data.sequence_start.anchor;
-		tag = event->data.sequence_start.tag;
-		break;
-	case YAML_MAPPING_START_EVENT:
-		anchor = event->data.mapping_start.anchor;
-		tag = event->data.mapping_start.tag;
-		break;
-	default: break;
-	}
-	if (anchor != NULL)
-		return err_set(e, E_INVAL,
-		    "the anchor &%.40s is not supported; remove it",
-		    (const char *)anchor);
-	return tag == NULL ? E_OK
-			   : err_set(e, E_INVAL,
-				 "the tag %.40s is not supported; remove it",
-				 (const char *)tag);
-}
-
-/* The next event with something in it, or the end of the file. */
-static enum code next(struct reading *r, struct err *e)
-{
-	do {
-		yaml_event_delete(&r->event);
-		if (yaml_parser_parse(&r->parser, &r->event) == 0)
-			return not_yaml(r, e);
-	} while (r->event.type == YAML_STREAM_START_EVENT ||
-		 r->event.type == YAML_DOCUMENT_START_EVENT ||
-		 r->event.type == YAML_DOCUMENT_END_EVENT);
-	r->line = r->event.start_mark.line + 1;
-	return check_event(&r->event, e);
-}
 
 /* ---- Values ---- */
 
@@ -98,40 +24,46 @@ static enum code wrong_kind(
 	    config_full_name(k, name), is, config_expect(k, want));
 }
 
-static enum code take_text(
-    struct reading *r, const struct config_key *k, struct err *e)
+static enum code take_text(struct reading *r, const struct config_key *k,
+    const struct yaml_value *v, struct err *e)
 {
-	return config_set_value(
-	    r->c, k, (const char *)r->event.data.scalar.value, e);
+	size_t len = strlen(v->text);
+
+	r->tree.line = v->line;
+	/* A block scalar ends with a newline. */
+	return config_set_value(r->c, k,
+	    len > 0 && v->text[len - 1] == '\n' ? v->trimmed : v->text, e);
 }
 
-static enum code read_list(
-    struct reading *r, const struct config_key *k, struct err *e)
+static enum code read_list(struct reading *r, const struct config_key *k,
+    const struct yaml_value *list, struct err *e)
 {
-	enum code rc;
+	enum code rc = E_OK;
 
-	while ((rc = next(r, e)) == E_OK && r->event.type == YAML_SCALAR_EVENT)
-		if ((rc = take_text(r, k, e)) != E_OK)
-			return rc;
-	return rc != E_OK || r->event.type == YAML_SEQUENCE_END_EVENT
-		   ? rc
-		   : wrong_kind("has a list item that is not a string", k, e);
+	for (size_t i = 0; rc == E_OK && i < list->n; i++) {
+		r->tree.line = list->items[i].line;
+		rc = list->items[i].value->kind == YAML_TEXT
+			 ? take_text(r, k, list->items[i].value, e)
+			 : wrong_kind(
+			       "has a list item that is not a string", k, e);
+	}
+	return rc;
 }
 
-static enum code read_value(
-    struct reading *r, const struct config_key *k, struct err *e)
+/* Null leaves the default.  A text without any value is the empty text. */
+static enum code read_value(struct reading *r, const struct config_key *k,
+    const struct yaml_value *v, struct err *e)
 {
-	enum code rc = next(r, e);
-
-	if (rc != E_OK)
-		return rc;
-	if (r->event.type == YAML_MAPPING_START_EVENT)
+	if (v->kind == YAML_NOTHING &&
+	    (k->kind != KIND_TEXT || v->text[0] != '\0'))
+		return E_OK;
+	if (v->kind == YAML_MAP)
 		return wrong_kind("has nested keys", k, e);
-	if (r->event.type == YAML_SEQUENCE_START_EVENT)
-		return k->kind == KIND_LIST ? read_list(r, k, e)
+	if (v->kind == YAML_LIST)
+		return k->kind == KIND_LIST ? read_list(r, k, v, e)
 					    : wrong_kind("is a list", k, e);
 	return k->kind == KIND_LIST ? wrong_kind("is not a list", k, e)
-				    : take_text(r, k, e);
+				    : take_text(r, k, v, e);
 }
 
 /* ---- Keys ---- */
@@ -151,101 +83,55 @@ static const struct config_key *find(const char *section, const char *word)
 	return NULL;
 }
 
-/* The row of the key at hand, or NULL: E_INVAL.  had: those that stand in this
- * section already. */
-static const struct config_key *take_key(const struct reading *r,
-    const char *section, bool had[CONFIG_KEYS], struct err *e)
+/* Of a section, or of the top.  Sections have none of their own. */
+static enum code read_keys(struct reading *r, const char *section,
+    const struct yaml_value *map, struct err *e)
 {
-	const char *dot = section[0] != '\0' ? "." : "";
-	const char *word = (const char *)r->event.data.scalar.value;
-	const struct config_key *k;
+	enum code rc = E_OK;
 
-	if (r->event.type != YAML_SCALAR_EVENT) {
-		err_set(e, E_INVAL, "a key must be a word");
-		return NULL;
-	}
-	k = find(section, word);
-	if (k == NULL) {
-		err_set(e, E_INVAL,
-		    "unknown key \"%s%s%.60s\"; `quorated --help` lists the "
-		    "keys",
-		    section, dot, word);
-		return NULL;
-	}
-	if (had[k - config_keys]) {
-		err_set(e, E_INVAL, "%s%s%s is given twice; keep one", section,
-		    dot, word);
-		return NULL;
-	}
-	had[k - config_keys] = true;
-	return k;
-}
+	for (size_t i = 0; rc == E_OK && i < map->n; i++) {
+		const struct yaml_pair *p = &map->items[i];
+		const struct config_key *k = find(section, p->key);
 
-/* After the start of a section, or of the top: to its end.  Sections have none
- * of their own. */
-static enum code read_keys(
-    struct reading *r, const char *section, struct err *e)
-{
-	bool had[CONFIG_KEYS] = {false};
-	enum code rc;
-
-	while ((rc = next(r, e)) == E_OK &&
-	       r->event.type != YAML_MAPPING_END_EVENT) {
-		const struct config_key *k = take_key(r, section, had, e);
-
+		r->tree.line = p->line;
 		if (k == NULL)
-			return E_INVAL;
-		if (strcmp(k->section, section) == 0)
-			rc = read_value(r, k, e);
-		else if ((rc = next(r, e)) == E_OK)
-			rc = r->event.type == YAML_MAPPING_START_EVENT
-				 ? read_keys(r, k->section, e)
-				 : err_set(e, E_INVAL,
-				       "%s must have nested keys, such as %s",
-				       k->section, k->key);
-		if (rc != E_OK)
-			return rc;
+			rc = err_set(e, E_INVAL,
+			    "unknown key \"%s%s%.60s\"; `quorated --help` "
+			    "lists "
+			    "the keys",
+			    section, section[0] != '\0' ? "." : "", p->key);
+		else if (strcmp(k->section, section) == 0)
+			rc = read_value(r, k, p->value, e);
+		else if (p->value->kind == YAML_MAP)
+			rc = read_keys(r, k->section, p->value, e);
+		else if (p->value->kind != YAML_NOTHING)
+			rc = err_set(e, E_INVAL,
+			    "%s must have nested keys, such as %s", k->section,
+			    k->key);
 	}
 	return rc;
 }
 
 /* ---- Files ---- */
 
-static enum code read_document(struct reading *r, struct err *e)
-{
-	enum code rc = next(r, e);
-
-	if (rc != E_OK || r->event.type == YAML_STREAM_END_EVENT)
-		return rc; /* comments at most */
-	if (r->event.type != YAML_MAPPING_START_EVENT)
-		return err_set(e, E_INVAL,
-		    "expected keys and their values; `quorated --help` lists "
-		    "the keys");
-	rc = read_keys(r, "", e);
-	if (rc == E_OK)
-		rc = next(r, e);
-	return rc != E_OK || r->event.type == YAML_STREAM_END_EVENT
-		   ? rc
-		   : err_set(e, E_INVAL,
-			 "the file has more than one YAML document; keep one");
-}
-
 static enum code read_text(
     struct config *c, struct span text, const char *name, struct err *e)
 {
-	struct reading r = {.c = c, .text = text};
-	enum code rc;
+	struct reading r = {.c = c};
+	enum code rc = yaml_tree_read(&r.tree, text, e);
+	const struct yaml_value *top = r.tree.top;
 
-	if (text.len == 0)
-		return E_OK;
-	if (yaml_parser_initialize(&r.parser) == 0)
-		return err_nomem(e);
-	yaml_parser_set_input_string(&r.parser, text.p, text.len);
-	rc = read_document(&r, e);
+	if (top != NULL) {
+		r.tree.line = top->line;
+		rc = top->kind == YAML_MAP
+			 ? read_keys(&r, "", top, e)
+			 : err_set(e, E_INVAL,
+			       "expected keys and their values; `quorated "
+			       "--help` lists the keys");
+	}
 	if (rc != E_OK)
-		rc = err_wrap(e, rc, "%.200s:%zu", name, r.line);
-	yaml_event_delete(&r.event);
-	yaml_parser_delete(&r.parser);
+		rc = err_wrap(e, rc, "%.200s:%zu", name, r.tree.line);
+	yaml_tree_free(&r.tree);
 	return rc;
 }
 

@@ -3,172 +3,30 @@
 #include <stdio.h>
 #include <string.h>
 
-#include <jansson.h>
-#include <yaml.h>
-
 #include "base/text.h"
 #include "base/url.h"
+#include "base/values.h"
+#include "yamltree/tree.h"
 
-/* ---- YAML as a tree of strings ---- */
-
-struct yaml {
-	yaml_parser_t parser;
-	yaml_event_t event;
-};
-
-static enum code next(struct yaml *y, struct err *e)
+static const char *text_of(const struct yaml_value *map, const char *key)
 {
-	yaml_event_delete(&y->event);
-	if (yaml_parser_parse(&y->parser, &y->event) != 0)
-		return E_OK;
-	if (y->parser.error == YAML_MEMORY_ERROR)
-		return err_nomem(e);
-	return err_set(e, E_INVAL, "line %zu is not YAML: %s",
-	    y->parser.problem_mark.line + 1, y->parser.problem);
-}
+	const struct yaml_value *v = yaml_get(map, key);
 
-static enum code malformed(
-    const struct yaml *y, const char *what, struct err *e)
-{
-	return err_set(
-	    e, E_INVAL, "line %zu has %s", y->event.start_mark.line + 1, what);
-}
-
-static enum code read_node(
-    struct yaml *y, unsigned depth, json_t **out, struct err *e);
-
-/* NOLINTNEXTLINE(misc-no-recursion): KUBECONFIG_DEPTH_MAX bounds it */
-static enum code read_list(
-    struct yaml *y, unsigned depth, json_t *list, struct err *e)
-{
-	enum code rc;
-
-	while ((rc = next(y, e)) == E_OK &&
-	       y->event.type != YAML_SEQUENCE_END_EVENT) {
-		json_t *item;
-
-		if ((rc = read_node(y, depth, &item, e)) != E_OK)
-			return rc;
-		if (json_array_append_new(list, item) != 0)
-			return err_nomem(e);
-	}
-	return rc;
-}
-
-/* NOLINTNEXTLINE(misc-no-recursion): KUBECONFIG_DEPTH_MAX bounds it */
-static enum code read_pair(
-    struct yaml *y, unsigned depth, json_t *map, struct err *e)
-{
-	json_t *key, *value = NULL;
-	enum code rc = read_node(y, depth, &key, e);
-	const char *name = json_string_value(key);
-
-	if (rc == E_OK && name == NULL)
-		rc = malformed(y, "a key that is not a string", e);
-	else if (rc == E_OK && json_object_get(map, name) != NULL)
-		rc = malformed(y, "a duplicate key", e);
-	if (rc == E_OK)
-		rc = next(y, e);
-	if (rc == E_OK)
-		rc = read_node(y, depth, &value, e);
-	if (rc == E_OK && json_object_set_new_nocheck(map, name, value) != 0)
-		rc = err_nomem(e);
-	json_decref(key);
-	return rc;
-}
-
-static enum code read_scalar(const struct yaml *y, json_t **out, struct err *e)
-{
-	const char *text = (const char *)y->event.data.scalar.value;
-
-	if (strlen(text) != y->event.data.scalar.length)
-		return malformed(y, "a NUL byte", e);
-	if (y->event.data.scalar.style == YAML_PLAIN_SCALAR_STYLE &&
-	    (text[0] == '\0' || strcmp(text, "null") == 0 ||
-		strcmp(text, "~") == 0))
-		*out = json_null();
-	else
-		*out = json_string_nocheck(text);
-	return *out != NULL ? E_OK : err_nomem(e);
-}
-
-/* The node that begins with the current event.  *out is NULL after an error. */
-/* NOLINTNEXTLINE(misc-no-recursion): KUBECONFIG_DEPTH_MAX bounds it */
-static enum code read_node(
-    struct yaml *y, unsigned depth, json_t **out, struct err *e)
-{
-	bool is_list = y->event.type == YAML_SEQUENCE_START_EVENT;
-	enum code rc = E_OK;
-
-	*out = NULL;
-	if (y->event.type == YAML_SCALAR_EVENT)
-		return read_scalar(y, out, e);
-	if (!is_list && y->event.type != YAML_MAPPING_START_EVENT)
-		return malformed(y, "an alias; write out its value", e);
-	if (depth == KUBECONFIG_DEPTH_MAX)
-		return malformed(y, "too many levels of nesting", e);
-	if ((*out = is_list ? json_array() : json_object()) == NULL)
-		return err_nomem(e);
-	if (is_list)
-		rc = read_list(y, depth + 1, *out, e);
-	while (!is_list && rc == E_OK && (rc = next(y, e)) == E_OK &&
-	       y->event.type != YAML_MAPPING_END_EVENT)
-		rc = read_pair(y, depth + 1, *out, e);
-	if (rc != E_OK) {
-		json_decref(*out);
-		*out = NULL;
-	}
-	return rc;
-}
-
-/* Like kubectl, it reads only the first document. */
-static enum code read_document(struct span text, json_t **out, struct err *e)
-{
-	struct yaml y = {0};
-	enum code rc;
-
-	*out = NULL;
-	if (yaml_parser_initialize(&y.parser) == 0)
-		return err_nomem(e);
-	yaml_parser_set_input_string(
-	    &y.parser, text.len > 0 ? text.p : (const uint8_t *)"", text.len);
-	do
-		rc = next(&y, e);
-	while (rc == E_OK && (y.event.type == YAML_STREAM_START_EVENT ||
-				 y.event.type == YAML_DOCUMENT_START_EVENT));
-	if (rc == E_OK && y.event.type == YAML_STREAM_END_EVENT)
-		rc = err_set(e, E_INVAL, "it is empty");
-	if (rc == E_OK)
-		rc = read_node(&y, 0, out, e);
-	yaml_event_delete(&y.event);
-	yaml_parser_delete(&y.parser);
-	return rc;
-}
-
-/* ---- What it says ---- */
-
-static const char *text_of(const json_t *o, const char *key)
-{
-	const char *s = json_string_value(json_object_get(o, key));
-
-	return s != NULL ? s : "";
+	return v != NULL && v->kind == YAML_TEXT ? v->text : "";
 }
 
 /* Such as clusters: [{name: NAME, cluster: {...}}].  NULL: there is none. */
-static const json_t *entry_of(
-    const json_t *top, const char *kind, const char *name)
+static const struct yaml_value *entry_of(
+    const struct yaml_value *top, const char *kind, const char *name)
 {
 	char plural[16];
-	const json_t *list;
+	const struct yaml_value *list;
 
 	snprintf(plural, sizeof(plural), "%ss", kind);
-	list = json_object_get(top, plural);
-	for (size_t i = 0; i < json_array_size(list); i++) {
-		const json_t *one = json_array_get(list, i);
-
-		if (strcmp(text_of(one, "name"), name) == 0)
-			return json_object_get(one, kind);
-	}
+	list = yaml_get(top, plural);
+	for (size_t i = 0; list != NULL && i < list->n; i++)
+		if (strcmp(text_of(list->items[i].value, "name"), name) == 0)
+			return yaml_get(list->items[i].value, kind);
 	return NULL;
 }
 
@@ -195,22 +53,22 @@ static const struct {
     {true, "as-user-extra", "a node impersonates nobody; remove it"},
 };
 
-static bool is_set(const json_t *value)
+static bool is_set(const struct yaml_value *v)
 {
-	const char *s = json_string_value(value);
+	bool on;
 
-	if (s != NULL)
-		return s[0] != '\0' && strcmp(s, "false") != 0;
-	return value != NULL && !json_is_null(value);
+	if (v == NULL || v->kind != YAML_TEXT)
+		return v != NULL && v->kind != YAML_NOTHING;
+	return v->text[0] != '\0' &&
+	       (!boolean_read(span_str(v->text), &on) || on);
 }
 
-static enum code check_supported(
-    const json_t *cluster, const json_t *user, struct err *e)
+static enum code check_supported(const struct yaml_value *cluster,
+    const struct yaml_value *user, struct err *e)
 {
 	for (size_t i = 0; i < sizeof(unsupported) / sizeof(*unsupported); i++)
-		if (is_set(
-			json_object_get(unsupported[i].of_user ? user : cluster,
-			    unsupported[i].key)))
+		if (is_set(yaml_get(unsupported[i].of_user ? user : cluster,
+			unsupported[i].key)))
 			return err_set(e, E_UNSUPPORTED, "it sets %s, but %s",
 			    unsupported[i].key, unsupported[i].why);
 	return E_OK;
@@ -236,7 +94,7 @@ static enum code take_server(
 }
 
 static enum code take_cluster(
-    struct kubeconfig *k, const json_t *cluster, struct err *e)
+    struct kubeconfig *k, const struct yaml_value *cluster, struct err *e)
 {
 	struct span name = span_str(text_of(cluster, "tls-server-name"));
 	const char *roots = text_of(cluster, "certificate-authority-data");
@@ -259,13 +117,14 @@ static enum code take_cluster(
 }
 
 static enum code take_context(
-    struct kubeconfig *k, const json_t *top, struct err *e)
+    struct kubeconfig *k, const struct yaml_value *top, struct err *e)
 {
-	const json_t *context =
+	const struct yaml_value *context =
 	    entry_of(top, "context", text_of(top, "current-context"));
-	const json_t *cluster =
+	const struct yaml_value *cluster =
 	    entry_of(top, "cluster", text_of(context, "cluster"));
-	const json_t *user = entry_of(top, "user", text_of(context, "user"));
+	const struct yaml_value *user =
+	    entry_of(top, "user", text_of(context, "user"));
 	struct span token = span_str(text_of(user, "token"));
 	enum code rc;
 
@@ -289,19 +148,22 @@ static enum code take_context(
 enum code kubeconfig_parse(
     struct kubeconfig *out, struct span text, struct err *e)
 {
-	json_t *top;
+	struct yaml_tree t;
 	enum code rc;
 
 	*out = (struct kubeconfig){0};
 	if (text.len > KUBECONFIG_MAX)
 		return err_set(e, E_INVAL, "it is larger than %d KiB",
 		    KUBECONFIG_MAX >> 10);
-	rc = read_document(text, &top, e);
-	if (rc == E_OK)
-		rc = take_context(out, top, e);
+	if ((rc = yaml_tree_read(&t, text, e)) != E_OK)
+		err_wrap(e, rc, "line %zu", t.line);
+	else if (t.top == NULL)
+		rc = err_set(e, E_INVAL, "it is empty");
+	else
+		rc = take_context(out, t.top, e);
 	if (rc != E_OK)
 		kubeconfig_free(out);
-	json_decref(top);
+	yaml_tree_free(&t);
 	return rc;
 }
 

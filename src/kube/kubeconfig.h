@@ -7,7 +7,6 @@
 #include "base/buf.h"
 
 #define KUBECONFIG_MAX (256 << 10) /* bytes */
-#define KUBECONFIG_DEPTH_MAX 16    /* of nested lists and maps */
 
 /* The cluster and the user of the current context. */
 struct kubeconfig {

@@ -52,6 +52,17 @@ must "and no token key" request "$T/c" "$(token east shop web)"
 expect 1 "an unknown key" 'x.yaml:2: unknown key ttl-mux' applies 'policy:\n  ttl-mux: 1h'
 expect 1 "a bad value" 'x.yaml:2: .*not a duration' applies 'policy:\n  ttl-max: soon'
 expect 1 "a key twice" 'x.yaml:2: .*duplicate key' applies 'policy: {}\npolicy: {}'
+expect 1 "an empty list opens no namespace" 'x.yaml:3: .*every namespace' applies 'clusters:\n  east:\n    namespaces: []'
+expect 1 "and no cluster" 'every cluster' applies 'profiles: {ingress: {cluster: [""]}}'
+expect 1 "an escape sequence is shown, not sent" 'x\\x1b\[2K.*control character' applies 'clusters: {east: {issuer: "x\\e[2K"}}'
+expect 1 "a wildcard needs quotes" 'x.yaml:3: .*quote a value' applies 'profiles:\n  a:\n    dns: [*.a.example]'
+expect 1 "a file of comments prunes nothing" 'is empty' applies '# none\n---' --prune
+expect 0 "values lose their blanks" 'audiences.* to a, istio-ca\.$' \
+	applies 'clusters:\n  east:\n    audience: >\n      a, istio-ca' --dry-run
+expect 0 "from-node can be false" 'Nothing changes' applies 'clusters: {east: {from-node: false}}\nprofiles:\n---'
+expect 0 "booleans and merge keys are read" 'Profile b.* wildcards' applies \
+	'profiles:\n  a: &a {door: est, dns: "*.a.example", wildcards: true, not-for-istio: no}\n  b: {<<: *a}' --dry-run
+expect 0 "and so is standard input" 'to 2h' q apply -f - --dry-run <<<'policy: {ttl-default: 2h}'
 expect 1 "one refusal" 'x.yaml:2: .*no name' applies 'policy: {ttl-default: 1h}\nprofiles: {a: {door: est}}'
 expect 0 "and nothing is applied" 'Nothing changes' q apply -f "$f"
 many="clusters:$(printf '\n  c%s: {}' {1..17})"

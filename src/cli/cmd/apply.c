@@ -1,5 +1,6 @@
 /* quorate apply: signs how a file differs from what is in force. */
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/fs.h"
 #include "cli/cmd/changes.h"
@@ -95,6 +96,22 @@ static enum code submit(struct cli_args *a, const struct plan *p, struct err *e)
 	return E_OK;
 }
 
+/* The command runs again if another operator was faster, and standard input
+ * can be read only once. */
+static enum code read_file(struct declared *d, struct buf *out, struct err *e)
+{
+	static struct buf input;
+	enum code rc = E_OK;
+
+	if (strcmp(d->path, "-") != 0)
+		return fs_read(d->path, SESSION_FILE_MAX, out, e);
+	d->path = "standard input";
+	if (input.len == 0)
+		rc = fs_read("/dev/stdin", SESSION_FILE_MAX, &input, e);
+	buf_add_span(out, buf_span(&input));
+	return rc == E_OK ? buf_check(out, e) : rc;
+}
+
 static enum code run(struct cli_args *a, struct err *e)
 {
 	struct declared d = {.prune = cli_flag(a, "--prune")};
@@ -103,8 +120,7 @@ static enum code run(struct cli_args *a, struct err *e)
 	struct session *s;
 	enum code rc = cli_need(a, "-f", &d.path, e);
 
-	if (rc == E_OK &&
-	    (rc = fs_read(d.path, SESSION_FILE_MAX, &text, e)) == E_OK &&
+	if (rc == E_OK && (rc = read_file(&d, &text, e)) == E_OK &&
 	    (rc = session_open(&s, a, SESSION_OPERATOR, e)) == E_OK &&
 	    (rc = session_trust(s, &d.view, e)) == E_OK &&
 	    (rc = declared_read(&d, buf_span(&text), e)) == E_OK)
@@ -133,7 +149,9 @@ static enum code run(struct cli_args *a, struct err *e)
 const struct cli_command cli_apply[] = {
     {"apply", NULL, NULL, 0, 0,
 	"apply clusters, policy and profiles from a YAML file", run,
-	{{"-f", "FILE", "the YAML file, in the format of quorate export"},
+	{{"-f", "FILE",
+	     "the YAML file, in the format of quorate export; - for standard "
+	     "input"},
 	    DRY_RUN_OPTION,
 	    {"--prune", NULL,
 		"remove clusters, profiles and certificate clients that the "

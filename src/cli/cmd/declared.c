@@ -3,82 +3,57 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/text.h"
+#include "base/values.h"
 #include "cli/term/near.h"
 
 /* Takes one key of a mapping, and its value. */
 typedef enum code pair_fn(struct declared *d, const char *key,
-    const yaml_node_t *value, struct err *e);
+    const struct yaml_value *value, struct err *e);
 
 /* ---- YAML ---- */
 
 /* NULL: it is no text, or was left out. */
-static const char *text_of(const yaml_node_t *n)
+static const char *text_of(const struct yaml_value *v)
 {
-	const char *s;
-
-	if (n->type != YAML_SCALAR_NODE)
-		return NULL;
-	s = (const char *)n->data.scalar.value;
-	if (n->data.scalar.style == YAML_PLAIN_SCALAR_STYLE &&
-	    (s[0] == '\0' || strcmp(s, "~") == 0 || strcmp(s, "null") == 0))
-		return NULL;
-	return strlen(s) == n->data.scalar.length ? s : NULL;
+	return v->kind == YAML_TEXT ? v->trimmed : NULL;
 }
 
-static enum code each_pair(
-    struct declared *d, const yaml_node_t *map, pair_fn *fn, struct err *e)
+/* A diff shows the file's text to whoever approves it. */
+static enum code check_text(const char *key, const char *text, struct err *e)
 {
-	const yaml_node_pair_t *first;
+	return value_has_control(span_str(text)) || strchr(text, '\n') != NULL
+		   ? err_set(e, E_INVAL,
+			 "%.60s: \"%.60s\" contains a line break or a control "
+			 "character",
+			 key, text)
+		   : E_OK;
+}
+
+static enum code each_pair(struct declared *d, const struct yaml_value *map,
+    pair_fn *fn, struct err *e)
+{
 	enum code rc = E_OK;
 
-	if (map == NULL || map->type != YAML_MAPPING_NODE)
+	if (map->kind != YAML_MAP && map->kind != YAML_NOTHING)
 		return err_set(e, E_INVAL, "expected KEY: VALUE lines, or {}");
-	first = map->data.mapping.pairs.start;
-	for (const yaml_node_pair_t *p = first;
-	     rc == E_OK && p < map->data.mapping.pairs.top; p++) {
-		const yaml_node_t *key =
-		    yaml_document_get_node(&d->doc, p->key);
-		const char *name = text_of(key);
+	for (size_t i = 0; rc == E_OK && i < map->n; i++) {
+		const struct yaml_pair *p = &map->items[i];
 
-		d->line = key->start_mark.line + 1;
-		if (name == NULL)
-			return err_set(e, E_INVAL,
-			    "a mapping key must be a non-empty string");
-		for (const yaml_node_pair_t *q = first; q < p; q++)
-			if (strcmp(name, (const char *)yaml_document_get_node(
-					     &d->doc, q->key)
-					     ->data.scalar.value) == 0)
-				return err_set(
-				    e, E_INVAL, "duplicate key %.70s", name);
-		rc = fn(d, name, yaml_document_get_node(&d->doc, p->value), e);
+		d->line = p->line;
+		if ((rc = check_text("key", p->key, e)) == E_OK)
+			rc = fn(d, p->key, p->value, e);
 	}
 	return rc;
 }
 
 static enum code load(struct declared *d, struct span text, struct err *e)
 {
-	yaml_document_t more = {0};
-	yaml_parser_t p;
-	enum code rc = E_OK;
+	enum code rc = yaml_tree_read(&d->tree, text, e);
 
-	if (text.len == 0)
-		return err_set(e, E_INVAL, "the file is empty");
-	if (!yaml_parser_initialize(&p))
-		return err_nomem(e);
-	yaml_parser_set_input_string(&p, text.p, text.len);
-	if (!yaml_parser_load(&p, &d->doc) || !yaml_parser_load(&p, &more)) {
-		d->line = p.problem_mark.line + 1;
-		rc = err_set(e, E_INVAL, "invalid YAML: %s",
-		    p.problem != NULL ? p.problem : "out of memory");
-	} else if (yaml_document_get_root_node(&more) != NULL) {
-		d->line = more.start_mark.line + 1;
-		rc = err_set(e, E_INVAL,
-		    "the file has more than one YAML document; merge them");
-	}
-	yaml_document_delete(&more);
-	yaml_parser_delete(&p);
-	return rc;
+	d->line = rc == E_OK ? 1 : d->tree.line;
+	return rc == E_OK && d->tree.top == NULL
+		   ? err_set(e, E_INVAL, "the file is empty")
+		   : rc;
 }
 
 /* A file that the file names lies beside it. */
@@ -103,38 +78,68 @@ const struct cli_option *declared_options(const struct cli_command *family)
 	return family->options;
 }
 
-/* none: how that command says an empty list. */
-static enum code take_values(struct declared *d, const struct cli_option *o,
-    const yaml_node_t *v, const char *none, struct cli_args *a, struct err *e)
+/* A flag that is off is left out. */
+static enum code take_boolean(const struct cli_option *o,
+    const struct yaml_value *v, struct cli_args *a, struct err *e)
 {
-	bool list = v->type == YAML_SEQUENCE_NODE && o->arg != NULL &&
-		    strstr(o->arg, "...") != NULL;
-	size_t n = list ? (size_t)(v->data.sequence.items.top -
-				   v->data.sequence.items.start)
-			: 1;
+	bool on;
 
-	if (n > CA_LIST_MAX)
+	if (text_of(v) == NULL || !boolean_read(span_str(v->text), &on))
+		return err_set(
+		    e, E_INVAL, "%s: expected yes or no", o->name + 2);
+	a->options_n = on || o->arg != NULL;
+	a->options[0].name = o->name;
+	a->options[0].value = on ? "yes" : "no";
+	return E_OK;
+}
+
+/* Without any of these, a cluster or a profile is open to all. */
+static enum code check_empty(const struct cli_option *o, struct err *e)
+{
+	if (strcmp(o->name, "--namespaces") == 0)
+		return err_set(e, E_INVAL,
+		    "namespaces: an empty list would allow every namespace; "
+		    "write [\"*\"] for that, or name at least one");
+	if (strcmp(o->name, "--cluster") == 0)
+		return err_set(e, E_INVAL,
+		    "cluster: an empty list would allow every cluster; write "
+		    "none for no such limit, or name at least one");
+	return E_OK;
+}
+
+/* none: how that command says an empty list. */
+static enum code take_values(const struct cli_option *o,
+    const struct yaml_value *v, const char *none, struct cli_args *a,
+    struct err *e)
+{
+	bool list, blank = true;
+	size_t n;
+
+	if (o->arg == NULL || strcmp(o->arg, "yes|no") == 0)
+		return take_boolean(o, v, a, e);
+	list = v->kind == YAML_LIST && strstr(o->arg, "...") != NULL;
+	if ((n = list ? v->n : 1) > CA_LIST_MAX)
 		return err_set(e, E_INVAL, "more than %d values", CA_LIST_MAX);
 	a->options_n = n > 0 ? n : 1;
 	a->options[0].name = o->name;
 	a->options[0].value = none;
 	for (size_t i = 0; i < n; i++) {
-		const char *s =
-		    text_of(list ? yaml_document_get_node(
-				       &d->doc, v->data.sequence.items.start[i])
-				 : v);
+		const char *s = text_of(list ? v->items[i].value : v);
 
-		if (s == NULL || (o->arg == NULL && strcmp(s, "yes") != 0))
-			return err_set(e, E_INVAL, "%s: expected %s",
-			    o->name + 2, o->arg != NULL ? o->arg : "yes");
+		if (s == NULL)
+			return err_set(
+			    e, E_INVAL, "%s: expected %s", o->name + 2, o->arg);
+		if (check_text(o->name + 2, s, e) != E_OK)
+			return E_INVAL;
 		a->options[i].name = o->name;
 		a->options[i].value = s;
+		blank = blank && s[strspn(s, ", \t")] == '\0';
 	}
-	return E_OK;
+	return blank ? check_empty(o, e) : E_OK;
 }
 
-static enum code as_option(struct declared *d, const struct cli_command *family,
-    const char *key, const yaml_node_t *v, struct cli_args *a, struct err *e)
+static enum code as_option(const struct cli_command *family, const char *key,
+    const struct yaml_value *v, struct cli_args *a, struct err *e)
 {
 	struct near near = {.word = key};
 	char hint[NEAR_SIZE];
@@ -145,7 +150,7 @@ static enum code as_option(struct declared *d, const struct cli_command *family,
 			continue;
 		if (strcmp(o->name + 2, key) == 0)
 			return take_values(
-			    d, o, v, family == cli_cluster ? "" : "none", a, e);
+			    o, v, family == cli_cluster ? "" : "none", a, e);
 		near_try(&near, o->name + 2);
 	}
 	return err_set(
@@ -173,30 +178,32 @@ static enum code begin(
 	return E_OK;
 }
 
-static enum code policy_key(
-    struct declared *d, const char *key, const yaml_node_t *v, struct err *e)
+static enum code policy_key(struct declared *d, const char *key,
+    const struct yaml_value *v, struct err *e)
 {
 	struct cli_args a = {0};
-	enum code rc = as_option(d, cli_policy, key, v, &a, e);
+	enum code rc = as_option(cli_policy, key, v, &a, e);
 
 	return rc == E_OK
 		   ? policy_options(&a, &last(d)->command.u.set_policy, e)
 		   : rc;
 }
 
-static enum code cluster_key(
-    struct declared *d, const char *key, const yaml_node_t *v, struct err *e)
+static enum code cluster_key(struct declared *d, const char *key,
+    const struct yaml_value *v, struct err *e)
 {
 	struct ca_cluster *c = &last(d)->command.u.set_cluster;
 	struct cli_args a = {0};
 	char path[PATH_MAX];
-	enum code rc = as_option(d, cli_cluster, key, v, &a, e);
+	enum code rc = as_option(cli_cluster, key, v, &a, e);
 
 	if (rc == E_OK && cli_flag(&a, "--jwks")) {
 		rc = beside(d, cli_value(&a, "--jwks"), path, e);
 		a.options[0].value = path;
 		c->keys_node = 0;
 	}
+	if (rc == E_OK && a.options_n == 0 && strcmp(key, "from-node") == 0)
+		c->keys_by_node = false;
 	if (rc == E_OK &&
 	    (cli_flag(&a, "--jwks") || cli_flag(&a, "--from-node"))) {
 		if (last(d)->says_keys)
@@ -207,8 +214,8 @@ static enum code cluster_key(
 	return rc == E_OK ? cluster_options(&a, c, &last(d)->jwks, e) : rc;
 }
 
-static enum code take_cluster(
-    struct declared *d, const char *key, const yaml_node_t *v, struct err *e)
+static enum code take_cluster(struct declared *d, const char *key,
+    const struct yaml_value *v, struct err *e)
 {
 	const struct ca_cluster *had = ca_view_cluster(d->view, span_str(key));
 	const struct cli_args defaults = {0};
@@ -233,8 +240,8 @@ static enum code take_cluster(
 	return rc == E_OK ? each_pair(d, v, cluster_key, e) : rc;
 }
 
-static enum code take_client(
-    struct declared *d, const char *key, const yaml_node_t *v, struct err *e)
+static enum code take_client(struct declared *d, const char *key,
+    const struct yaml_value *v, struct err *e)
 {
 	struct ca_profile *p = &last(d)->command.u.set_profile;
 	const struct ca_client *had = ca_profile_client(p, span_str(key));
@@ -261,33 +268,39 @@ static enum code take_client(
 	    .check = span_of(check, SHA256_LEN)};
 	p->clients_n += had == NULL;
 	if (strncmp(s, DECLARED_HASH, strlen(DECLARED_HASH)) == 0)
-		return hex_decode(
-		    check, SHA256_LEN, s + strlen(DECLARED_HASH), e);
+		return hex_spelled_bytes(check, SHA256_LEN, span_str(s))
+			   ? E_OK
+			   : err_set(e, E_INVAL,
+				 "expected %d hexadecimal digits "
+				 "after " DECLARED_HASH,
+				 2 * SHA256_LEN);
 	rc = beside(d, s, path, e);
 	return rc == E_OK ? profile_cert_check(path, check, e) : rc;
 }
 
 /* It counts for the other keys, wherever it stands. */
-static enum code profile_flag(
-    struct declared *d, const char *key, const yaml_node_t *v, struct err *e)
+static enum code profile_flag(struct declared *d, const char *key,
+    const struct yaml_value *v, struct err *e)
 {
 	struct cli_args a = {0};
+	enum code rc;
 
 	if (strcmp(key, "not-for-istio") != 0)
 		return E_OK;
-	last(d)->not_for_istio = true;
-	return as_option(d, cli_profile, key, v, &a, e);
+	rc = as_option(cli_profile, key, v, &a, e);
+	last(d)->not_for_istio = a.options_n > 0;
+	return rc;
 }
 
-static enum code profile_key(
-    struct declared *d, const char *key, const yaml_node_t *v, struct err *e)
+static enum code profile_key(struct declared *d, const char *key,
+    const struct yaml_value *v, struct err *e)
 {
 	struct cli_args a = {0};
 	enum code rc;
 
 	if (strcmp(key, "clients") == 0)
 		return each_pair(d, v, take_client, e);
-	rc = as_option(d, cli_profile, key, v, &a, e);
+	rc = as_option(cli_profile, key, v, &a, e);
 	if (last(d)->not_for_istio)
 		a.options[a.options_n++].name = "--not-for-istio";
 	return rc == E_OK
@@ -295,8 +308,8 @@ static enum code profile_key(
 		   : rc;
 }
 
-static enum code take_profile(
-    struct declared *d, const char *key, const yaml_node_t *v, struct err *e)
+static enum code take_profile(struct declared *d, const char *key,
+    const struct yaml_value *v, struct err *e)
 {
 	const struct ca_profile *had = ca_view_profile(d->view, span_str(key));
 	struct ca_profile *p;
@@ -328,8 +341,8 @@ static enum code take_profile(
 /* ---- The whole ---- */
 
 /* Profiles wait: they are judged by policy and clusters. */
-static enum code first_pass(
-    struct declared *d, const char *key, const yaml_node_t *v, struct err *e)
+static enum code first_pass(struct declared *d, const char *key,
+    const struct yaml_value *v, struct err *e)
 {
 	enum code rc;
 
@@ -348,8 +361,8 @@ static enum code first_pass(
 	return each_pair(d, v, policy_key, e);
 }
 
-static enum code second_pass(
-    struct declared *d, const char *key, const yaml_node_t *v, struct err *e)
+static enum code second_pass(struct declared *d, const char *key,
+    const struct yaml_value *v, struct err *e)
 {
 	return strcmp(key, "profiles") == 0 ? each_pair(d, v, take_profile, e)
 					    : E_OK;
@@ -401,11 +414,9 @@ enum code declared_read(struct declared *d, struct span text, struct err *e)
 	d->line = 1;
 	rc = load(d, text, e);
 	if (rc == E_OK)
-		rc = each_pair(
-		    d, yaml_document_get_root_node(&d->doc), first_pass, e);
+		rc = each_pair(d, d->tree.top, first_pass, e);
 	if (rc == E_OK)
-		rc = each_pair(
-		    d, yaml_document_get_root_node(&d->doc), second_pass, e);
+		rc = each_pair(d, d->tree.top, second_pass, e);
 	if (rc == E_OK && d->prune)
 		rc = prune(d, e);
 	return rc == E_OK ? rc : err_wrap(e, rc, "%s:%zu", d->path, d->line);
@@ -417,5 +428,5 @@ void declared_free(struct declared *d)
 		jwks_free(d->items[i]->jwks);
 		free(d->items[i]);
 	}
-	yaml_document_delete(&d->doc);
+	yaml_tree_free(&d->tree);
 }

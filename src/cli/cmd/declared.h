@@ -4,9 +4,8 @@
 #ifndef QUORATE_CLI_DECLARED_H
 #define QUORATE_CLI_DECLARED_H
 
-#include <yaml.h>
-
 #include "cli/cmd/settings.h"
+#include "yamltree/tree.h"
 
 #define DECLARED_MAX 1024
 #define DECLARED_HASH "sha256:"
@@ -29,7 +28,7 @@ struct declared {
 	 * some may change nothing. */
 	struct declared_item *items[DECLARED_MAX];
 	size_t n;
-	yaml_document_t doc;
+	struct yaml_tree tree;
 	size_t line; /* that is being read */
 };
 

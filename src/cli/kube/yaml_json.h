@@ -8,11 +8,9 @@
 #include "base/buf.h"
 
 #define YAML_JSON_BYTES_MAX (256U << 10)
-#define YAML_JSON_DEPTH_MAX 40
 
 /* The one document of the text; JSON null if it has none.  The caller drops it.
- * NULL: it is not YAML, exceeds a limit, or uses aliases, tags, merge keys or
- * keys that are not scalars. */
+ * NULL: it is too long, or yaml_tree_read refuses it. */
 json_t *yaml_json(struct span text);
 
 #endif

@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "base/text_file.h"
 #include "base/values.h"
 #include "cli/cli.h"
 
@@ -67,7 +68,7 @@ static enum code since_number(
 
 enum code cli_since(const char *text, uint64_t *out_ms, struct err *e)
 {
-	struct span s = value_trim(span_str(text));
+	struct span s = text_trim(span_str(text));
 	uint64_t now_ms = clock_unix_ms(), n;
 
 	if (text_is(s, "today") || text_is(s, "yesterday")) {

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text_file.h"
 #include "base/values.h"
 #include "cli/cli.h"
 #include "cli/term/near.h"
@@ -299,7 +300,7 @@ enum code cli_list(const struct cli_args *a, const char *name, struct span *out,
 	for (size_t i = 0; (v = cli_nth(a, name, i)) != NULL; i++)
 		for (;;) {
 			size_t len = strcspn(v, ",");
-			struct span item = value_trim(span_of(v, len));
+			struct span item = text_trim(span_of(v, len));
 
 			if (item.len > 0) {
 				if (*n == max)

@@ -32,35 +32,19 @@ TEST(a_text_without_a_document_is_null)
 
 TEST(what_json_cannot_say_is_refused)
 {
-	static const char *const texts[] = {"a: &x 1\nb: *x",
-	    "a: !!binary AA==", "<<: {a: 1}", "[a]: b", "a: 1\n---\nb: 2",
-	    "a: [1", "a: \xff"};
+	static const char *const texts[] = {"a: !!binary AA==", "[a]: b",
+	    "a: 1\n---\nb: 2", "a: [1", "a: \xff"};
 
 	for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++)
 		if (yaml_json(span_str(texts[i])) != NULL)
 			fail_msg("%s is read", texts[i]);
 }
 
-static bool reads_nested(size_t depth)
-{
-	struct buf text = {0};
-	json_t *value;
-
-	for (size_t i = 0; i < 2 * depth; i++)
-		buf_add_str(&text, i < depth ? "[" : "]");
-	value = yaml_json(buf_span(&text));
-	buf_free(&text);
-	json_decref(value);
-	return value != NULL;
-}
-
-TEST(depth_and_size_are_limited)
+TEST(the_size_is_limited)
 {
 	static char text[YAML_JSON_BYTES_MAX + 1];
 	json_t *value;
 
-	assert_true(reads_nested(YAML_JSON_DEPTH_MAX));
-	assert_false(reads_nested(YAML_JSON_DEPTH_MAX + 1));
 	memset(text, 'a', sizeof(text));
 	assert_null(yaml_json(span_of(text, sizeof(text))));
 	value = yaml_json(span_of(text, sizeof(text) - 1));

@@ -126,8 +126,8 @@ TEST(errors_say_where_what_and_what_is_allowed)
 	    {BASE "log: {level: loud}\n",
 		"node.yaml:3: log.level is \"loud\", expected one of debug, "
 		"info, warn, error"},
-	    {BASE "kubernetes: {protocols_only: yes}\n",
-		"node.yaml:3: kubernetes.protocols_only is \"yes\", expected "
+	    {BASE "kubernetes: {protocols_only: 1}\n",
+		"node.yaml:3: kubernetes.protocols_only is \"1\", expected "
 		"true or false"},
 	    {BASE "raft: {reads: stale}\n",
 		"node.yaml:3: raft.reads is \"stale\", expected safe or "
@@ -171,7 +171,7 @@ TEST(errors_say_where_what_and_what_is_allowed)
 		"'}'"},
 	    {BASE "# Z\xfcrich\n",
 		"node.yaml:3: this is not YAML: invalid leading UTF-8 octet"},
-	    {BASE "log:\nraft: {}\n",
+	    {BASE "log: info\nraft: {}\n",
 		"node.yaml:3: log must have nested keys, such as level"},
 	    {BASE "log.level: info\n",
 		"node.yaml:3: unknown key \"log.level\"; `quorated --help` "
@@ -180,18 +180,13 @@ TEST(errors_say_where_what_and_what_is_allowed)
 	    {"east\n", "node.yaml:1: expected keys and their values; "
 		       "`quorated --help` lists the keys"},
 	    {BASE "log: {level: info}\nlog: {}\n",
-		"node.yaml:4: log is given twice; keep one"},
+		"node.yaml:4: duplicate key log, which line 3 has too; keep "
+		"one"},
 	    {BASE "log:\n  level: info\n  level: info\n",
-		"node.yaml:5: log.level is given twice; keep one"},
-	    {"cluster: &c east\ntrust_domain: *c\n",
-		"node.yaml:1: the anchor &c is not supported; remove it"},
-	    {"cluster: *c\n", "node.yaml:1: the alias *c is not supported; "
-			      "write out its value"},
-	    {BASE "ports: {grpc: !!int 1}\n",
-		"node.yaml:3: the tag tag:yaml.org,2002:int is not supported; "
-		"remove it"},
-	    {BASE "---\n" BASE, "node.yaml:4: the file has more than one YAML "
-				"document; keep one"},
+		"node.yaml:5: duplicate key level, which line 4 has too; keep "
+		"one"},
+	    {BASE "---\n" BASE, "node.yaml:3: the file has more than one YAML "
+				"document; merge them"},
 	    {"cluster: \"ea\\0st\"\n",
 		"node.yaml:1: a string contains a NUL byte; remove it"},
 	    {"cluster: " LONG "\n", "node.yaml:1: cluster is \"" TEN TEN TEN TEN
@@ -210,6 +205,29 @@ TEST(errors_say_where_what_and_what_is_allowed)
 	}
 }
 
+TEST(yaml_as_kubernetes_users_write_it_is_read)
+{
+	static const char text[] =
+	    "\xef\xbb\xbf---\r\ncluster: &name east\r\n"
+	    "trust_domain: >\r\n  eu.example\r\n"
+	    "advertise: *name\r\nlisten: ~\r\nlog:\r\n"
+	    "store: {reserve: 1.5Gi, map_size: 3.2e+10}\r\n"
+	    "raft:\r\n  <<: {election_ms: 9s, heartbeat_ms: !!int 200}\r\n"
+	    "  election_ms: 2s\r\n"
+	    "kubernetes: {protocols_only: No}\r\n...\r\n---\r\n";
+	struct config c;
+
+	MUST(config_parse(&c, span_str(text), "f", &err));
+	assert_string_equal(c.trust_domain, "eu.example");
+	assert_string_equal(c.advertise, "east");
+	assert_string_equal(c.listen, "127.0.0.1");
+	assert_int_equal(c.store_reserve, 3ULL << 29);
+	assert_int_equal(c.store_map_size, 32000000000);
+	assert_int_equal(c.election_ms, 2000);
+	assert_int_equal(c.heartbeat_ms, 200);
+	config_free(&c);
+}
+
 TEST(a_key_given_twice_is_refused)
 {
 	struct config c;
@@ -217,7 +235,8 @@ TEST(a_key_given_twice_is_refused)
 
 	assert_int_equal(
 	    config_parse(&c, span_str(BASE "cluster: b\n"), "f", &e), E_INVAL);
-	assert_string_equal(e.text, "f:3: cluster is given twice; keep one");
+	assert_string_equal(e.text,
+	    "f:3: duplicate key cluster, which line 2 has too; keep one");
 }
 
 TEST(what_is_saved_loads_again)

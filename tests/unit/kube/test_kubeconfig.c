@@ -94,8 +94,9 @@ TEST(an_incomplete_entry_is_refused_without_quoting_a_credential)
 	    {SERVER ROOTS "tls-server-name: a b", TOKEN, "not a host name"},
 	    {SERVER ROOTS, "", "no valid token"},
 	    {SERVER ROOTS, "token: \"s3cret\\r\\nx: y\"", "no valid token"},
-	    {SERVER ROOTS, "token: \"s3cret\\0\"", "line 10 has a NUL"},
-	    {SERVER ROOTS, TOKEN TOKEN, "line 10 has a duplicate key"},
+	    {SERVER ROOTS, "token: \"s3cret\\0\"",
+		"line 10: a string contains a NUL"},
+	    {SERVER ROOTS, TOKEN TOKEN, "line 10: duplicate key"},
 	};
 
 	for (size_t i = 0; i < ROWS(rows); i++) {
@@ -115,9 +116,8 @@ TEST(other_text_is_refused_with_the_reason)
 	    {"words", "current-context"},
 	    {"kind: Secret\nstringData: {}", "manifest of a Secret"},
 	    {"a: [", "not YAML"},
-	    {"a: &x b\nc: *x", "line 2 has an alias"},
-	    {"[a]: b", "not a string"},
-	    {"[[[[[[[[[[[[[[[[[]]]]]]]]]]]]]]]]]", "nesting"},
+	    {"a: b\nc: *x", "line 2: the alias"},
+	    {"[a]: b", "must be a word"},
 	};
 	static uint8_t large[KUBECONFIG_MAX + 1];
 
