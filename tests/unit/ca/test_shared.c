@@ -320,8 +320,6 @@ TEST(retention_prunes_the_mesh_around_a_long_lived_certificate)
 	MUST(ca_check(mem_db(&w.mem), fake_crypto(), &err));
 	must(cmd_revoke(en));
 	assert_true(is_revoked(en));
-	MUST(long_lived_check(w.ca, &err));
-	REFUSED(long_lived_agree(w.ca, 0, &err), E_CORRUPT, "0 of the 1");
 }
 
 TEST(a_selection_finds_it)
@@ -411,4 +409,56 @@ TEST(it_runs_out_only_if_a_new_one_would_last_longer)
 	v.upstream.not_after_s = is.not_after_s;
 	assert_false(ca_shared_runs_out(&v, &is, 900 * DAY_S, 60 * DAY_S));
 	assert_int_equal(ca_shared_next_end_s(&v, 900 * DAY_S), is.not_after_s);
+}
+
+TEST(clients_are_told_to_renew_once_the_issuer_is_retired_or_keyless)
+{
+	struct ca_entry *en;
+	struct ca_admin c;
+	struct ca_view *v;
+
+	for (int how = 0; how < 3; how++) {
+		enable();
+		en = issued(leaf(90));
+		add_voter(2, true);
+		c = cmd_node(&w, 1);
+		c.u.set_node.removed = true;
+		if (how > 0)
+			must(how == 1 ? cmd_retire(&w, SHARED) : c);
+		v = world_view(&w);
+		assert_int_equal(
+		    ca_shared_outdated(
+			v, ca_view_issuer(v, en->u.issue.issuer), &en->u.issue),
+		    how > 0);
+		ca_view_unref(v);
+	}
+}
+
+TEST(a_snapshot_cannot_pass_a_long_lived_record_off_as_pruned)
+{
+	struct ca_db db = mem_db(&w.mem);
+	uint8_t key[8], run[8 + LEAF_LEN];
+	struct record_row row;
+	struct world copy;
+	struct span val;
+	uint64_t index;
+
+	enable();
+	issued(leaf(300));
+	index = w.index;
+	months_later();
+	world_open(&copy);
+	MUST(world_restore(&copy, &w.mem, &err));
+	world_close(&copy);
+	MUST(db.ops->get(
+	    db.ctx, CA_T_RECORD, number_key(key, index), &val, &err));
+	MUST(row_record_read(val, index, &row, &err));
+	put_u64be(run, row.record.leaf | IS_RUN);
+	leaf_write(run + 8, &row.record, val);
+	MUST(db.ops->put(db.ctx, CA_T_RECORD, number_key(key, index),
+	    span_of(run, sizeof(run)), &err));
+	world_open(&copy);
+	REFUSED(world_restore(&copy, &w.mem, &err), E_CORRUPT,
+	    "0 of the 1 long-lived");
+	world_close(&copy);
 }
