@@ -194,7 +194,8 @@ static enum code report_token(
 	if (!old_token_read(row, &t))
 		return malformed(c, "a join token", e);
 	if (t.expires_ms > c->now_ms)
-		buf_printf(&c->left, "a join token for cluster %.*s\n",
+		buf_printf(&c->left,
+		    "a join token for cluster %.*s, used or not\n",
 		    SPAN_ARG(t.cluster));
 	return E_OK;
 }

@@ -137,7 +137,10 @@ life_goes_on() {
 	check "$format: and issues" wait_for 20 issues west west
 	check "$format: it publishes the old CRLs too" wait_for 20 verdicts_hold west
 	check "$format: there is no alarm" wait_for 20 status_of west '.alarms == []'
-	check "$format: an old issuer is revoked" q issuer revoke west.old --passphrase-file passphrase
+	expect 4 "$format: a selection cannot reach an old issuer's certificates" 'are imported, and stay valid' \
+		q revoke --issuer west.old
+	check "$format: the report's command revokes that issuer" q issuer revoke --passphrase-file passphrase \
+		"$(sed -n '/of issuer west has/ { n; s/.* //p; }' admin/conversion.txt)"
 	check "$format: which cuts its certificates off" wait_for 20 is_revoked east certs/good-west
 	check "$format: south's issuer stays revoked" is_revoked east certs/revoked-south
 	must "$format: a snapshot is saved" q snapshot save snapshot

@@ -144,7 +144,8 @@ bool inventory_batch_read(struct span in, struct inventory_batch *out)
 	out->items = span_of(r.p, r.left);
 	if (r.bad || out->source.len > INVENTORY_SOURCE_MAX)
 		return false;
-	if (memcmp(out->next, no_batch, SHA256_LEN) == 0)
+	if (span_eq(
+		span_of(out->next, SHA256_LEN), span_of(no_batch, SHA256_LEN)))
 		out->next = NULL;
 	return true;
 }

@@ -355,7 +355,7 @@ static enum code prove_last(struct import *m, struct span batch, struct err *e)
 	struct buf row = {0};
 	enum code rc;
 
-	if (m->index == 0)
+	if (m->index == 0 || batch.p == NULL)
 		return E_OK;
 	rc = session_proof(m->s, m->index, false, &p, &row, &record, e);
 	if (rc == E_OK &&

@@ -275,6 +275,7 @@ void imported_mention(const struct cli_args *a, struct session *s)
 	struct pages p = {0};
 
 	p.ended = read_filter(&p.filter, a, s, &(struct err){0}) != E_OK;
+	fflush(a->out);
 	if (has_any(s, &p))
 		fputs("Imported certificates match too; add --imported to list "
 		      "them.\n",
@@ -387,10 +388,32 @@ enum code imported_refuse_revocation(
 	    serial, output_string(cert, "issuer_name"));
 }
 
+static void warn_of_former(struct session *s, const struct ca_select *many)
+{
+	const struct ca_view *v;
+
+	if (session_seen(s, &v, NULL) != E_OK)
+		return;
+	for (size_t i = 0; i < many->issuers_n; i++) {
+		const struct ca_issuer *is =
+		    ca_view_issuer(v, many->issuers[i]);
+
+		if (is != NULL && ca_is_former(is)) {
+			fputs(
+			    "quorate: warning: that issuer's certificates are "
+			    "imported, and stay valid. " FORMER_ADVICE ".\n",
+			    s->err);
+			return;
+		}
+	}
+}
+
 void imported_warn_unrevoked(struct session *s, const struct ca_revoke *r)
 {
 	struct pages p = {0};
 
+	if (r->many.issuers_n > 0)
+		warn_of_former(s, &r->many);
 	if (r->by == CA_REVOKE_SERIAL || r->by == CA_REVOKE_MACHINE ||
 	    r->many.issuers_n > 0 || r->many.profile.len > 0)
 		return;
