@@ -65,7 +65,7 @@ issues() { # node cluster
 damage() { # text: a copy of the old node, with a bit flipped wherever its state has this text
 	local file offset
 	rm -rf damaged && cp -a old/east damaged && file=$(find damaged -path '*/state/data.mdb') || return
-	for offset in $(grep -aob "$1" "$file" | cut -d: -f1); do flip "$file" "$offset"; done
+	grep -aob "$1" "$file" | tac | while IFS=: read -r offset _; do flip "$file" "$offset"; done
 }
 
 small_files() { # command...
