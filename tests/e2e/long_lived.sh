@@ -69,6 +69,8 @@ must "with a client" q_all profile admit web robot --new-secret "$T/secret"
 must "retention of 30 days" q_all policy set --retention 30d
 must "a certificate" gets default east
 same "has 90 days by default" 90 "$(days_of default)"
+must "one with the lifetime that cert-manager sends" gets managed east '{"ttl": "2160h0m0s"}'
+same "has 90 days too" 90 "$(days_of managed)"
 for c in a b c d e f; do must "certificate $c" gets $c east '{"ttl": "9999h"}'; done
 same "and 398 at most" 398 "$(days_of a)"
 must "a workload's certificate" request "$T/mesh" "$(token east shop cart)" --ttl 90d
