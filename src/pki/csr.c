@@ -4,6 +4,8 @@
 #include <string.h>
 
 #include <openssl/pem.h>
+
+#include "pki/certfile.h"
 #include <openssl/rsa.h>
 
 #define CSR_MAX 16384
@@ -14,51 +16,13 @@
 
 /* ---- Read ---- */
 
-static size_t count_of(struct span s, const char *what)
+static enum code der_of(struct span text, struct buf *der, struct err *e)
 {
-	size_t n = 0, len = strlen(what);
-	const uint8_t *at;
-
-	while (s.len > 0 && (at = memmem(s.p, s.len, what, len)) != NULL) {
-		n++;
-		s = span_of(at + len, s.len - (size_t)(at + len - s.p));
-	}
-	return n;
-}
-
-static enum code pem_check(struct span pem, struct err *e)
-{
-	size_t blocks;
-
-	if (pem.len > CSR_MAX)
+	if (text.len > CSR_MAX)
 		return err_set(e, E_INVAL,
-		    "a certificate request of %zu bytes, at most %d", pem.len,
+		    "a certificate request of %zu bytes, at most %d", text.len,
 		    CSR_MAX);
-	if (pem.len > 0 && memchr(pem.p, 0, pem.len) != NULL)
-		return err_set(e, E_INVAL, "a NUL in the certificate request");
-	blocks = count_of(pem, "-----BEGIN ");
-	if (blocks != 1)
-		return err_set(e, E_INVAL,
-		    "%zu PEM blocks where exactly one certificate request is "
-		    "expected",
-		    blocks);
-	return E_OK;
-}
-
-/* The bytes of the request, under either of its labels. */
-static enum code pem_take(struct span pem, struct buf *der, struct err *e)
-{
-	enum code rc = pem_check(pem, e);
-
-	if (rc != E_OK)
-		return rc;
-	rc = pki_pem_first(pem, "CERTIFICATE REQUEST", der, e);
-	if (rc == E_NOTFOUND)
-		rc = pki_pem_first(pem, "NEW CERTIFICATE REQUEST", der, e);
-	return rc == E_NOTFOUND
-		   ? err_set(e, E_INVAL,
-			 "not a PEM block CERTIFICATE REQUEST, or a broken one")
-		   : rc;
+	return certfile_request_csr(der, text, e);
 }
 
 /* CertificationRequest (RFC 2986 §4), its parts borrowed.  OpenSSL's own parser
@@ -289,7 +253,7 @@ enum code pki_csr_read(struct span der, struct pki_csr *out, struct err *e)
 enum code pki_csr_parse(struct span pem, struct pki_csr *out, struct err *e)
 {
 	struct buf der = {0};
-	enum code rc = pem_take(pem, &der, e);
+	enum code rc = der_of(pem, &der, e);
 
 	*out = (struct pki_csr){0};
 	if (rc == E_OK)

@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "front/core/asked.h"
 #include "front/core/door.h"
+#include "pki/certfile.h"
 
 #define API "/ejbca/ejbca-rest-api/v1/certificate"
 
@@ -75,14 +76,13 @@ static enum code choose_profile(struct exchange *x, struct err *e)
 	return rc;
 }
 
-/* PEM, or its base64 alone. */
 static enum code read_csr(struct span text, struct pki_csr *out, struct err *e)
 {
 	struct buf der = {0};
-	enum code rc = base64_decode(&der, text, BASE64_STD, NULL) == E_OK
-			   ? pki_csr_read(buf_span(&der), out, e)
-			   : pki_csr_parse(text, out, e);
+	enum code rc = certfile_request_csr(&der, text, e);
 
+	if (rc == E_OK)
+		rc = pki_csr_read(buf_span(&der), out, e);
 	buf_free(&der);
 	return rc == E_OK ? rc : err_wrap(e, rc, "certificate_request");
 }

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "ca/model/names.h"
 #include "front/core/door.h"
+#include "pki/certfile.h"
 
 #define EST "/.well-known/est"
 
@@ -111,7 +112,7 @@ static enum code issue(struct exchange *x, struct err *e)
 		return err_set(
 		    e, E_INVAL, "the body must be application/pkcs10");
 	}
-	rc = base64_decode(&der, buf_span(&x->http.body), BASE64_STD, e);
+	rc = certfile_request_csr(&der, buf_span(&x->http.body), e);
 	if (rc == E_OK)
 		rc = pki_csr_read(buf_span(&der), &k->csr, e);
 	buf_free(&der);

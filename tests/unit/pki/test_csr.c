@@ -254,16 +254,18 @@ TEST(texts_that_are_no_request_are_refused)
 	static const struct {
 		const char *word, *text;
 	} rows[] = {
-	    {"0 PEM blocks", ""},
-	    {"0 PEM blocks", "garbage\n"},
-	    {"CERTIFICATE REQUEST",
+	    {"it is empty", ""},
+	    {"expected PEM, DER", "garbage\n"},
+	    {"truncated or damaged",
 		"-----BEGIN CERTIFICATE-----\nAAAA\n-----END "
 		"CERTIFICATE-----\n"},
-	    {"broken", "-----BEGIN CERTIFICATE REQUEST-----\nAAAA\n"},
-	    {"broken", "-----BEGIN CERTIFICATE REQUEST-----\n=!\n"
-		       "-----END CERTIFICATE REQUEST-----\n"},
-	    {"PKCS #10", "-----BEGIN CERTIFICATE REQUEST-----\nMAA=\n"
-			 "-----END CERTIFICATE REQUEST-----\n"},
+	    {"has no line -----END",
+		"-----BEGIN CERTIFICATE REQUEST-----\nAAAA\n"},
+	    {"not valid base64", "-----BEGIN CERTIFICATE REQUEST-----\n=!\n"
+				 "-----END CERTIFICATE REQUEST-----\n"},
+	    {"is not a certificate, CRL, CSR",
+		"-----BEGIN CERTIFICATE REQUEST-----\nMAA=\n"
+		"-----END CERTIFICATE REQUEST-----\n"},
 	};
 	struct pki_csr csr;
 
@@ -282,20 +284,20 @@ TEST(exactly_one_request_of_16_kib)
 
 	MUST(pki_csr_make(&pem, p256, span_str(URI), NULL, 0, &err));
 	buf_add_span(&two, buf_span(&pem));
-	buf_add_span(&two, buf_span(&pem));
+	MUST(pki_csr_make(&two, p256, SPAN_EMPTY, NULL, 0, &err));
 	REFUSED(
-	    pki_csr_parse(buf_span(&two), &csr, &err), E_INVAL, "2 PEM blocks");
+	    pki_csr_parse(buf_span(&two), &csr, &err), E_INVAL, "a second CSR");
 	buf_add_span(&both, buf_span(&pem));
-	MUST(pki_pem_add(&both, "CERTIFICATE", span_str("x"), &err));
+	MUST(pki_key_to_pem(&both, p256, &err));
 	REFUSED(pki_csr_parse(buf_span(&both), &csr, &err), E_INVAL,
-	    "2 PEM blocks");
+	    "contains a private key");
 	while (pem.len < 16384)
 		buf_add_u8(&pem, '\n');
 	MUST(pki_csr_parse(buf_span(&pem), &csr, &err));
 	pki_csr_free(&csr);
-	pem.p[pem.len - 1] = 0;
+	pem.p[pem.len - 2] = 0;
 	REFUSED(pki_csr_parse(buf_span(&pem), &csr, &err), E_INVAL, "NUL");
-	pem.p[pem.len - 1] = '\n';
+	pem.p[pem.len - 2] = '\n';
 	buf_add_u8(&pem, '\n');
 	REFUSED(pki_csr_parse(buf_span(&pem), &csr, &err), E_INVAL,
 	    "at most 16384");
