@@ -185,6 +185,16 @@ unfit() { # cause setting
 unfit 'path length 1' pathlen=1
 unfit 'lacks serverAuth or clientAuth' ext=extendedKeyUsage=serverAuth
 unfit "forbid spiffe://$TRUST_DOMAIN" 'ext=nameConstraints=critical,permitted;URI:other.example'
+must "a profile for a DNS name" q profile set web --account shop/cart --dns cart.example.com
+unfit 'cart.example.com' 'ext=nameConstraints=critical,excluded;DNS:example.com'
+
+must "a root that fits" corp_new fitting
+must "cross-signs" import_chain fitting --ca-key corp/fitting/key.pem
+must "and is renewed so that it does not" renew fitting days=8000 'ext=nameConstraints=critical,permitted;DNS:svc'
+expect 1 "that would stop issuance, and is refused" 'is above the cross-certificate.*cart.example.com' \
+	import corp/fitting/cert.pem
+must "the profile goes" q profile remove web
+must "all are withdrawn" withdraw
 
 # ---- A cross-certificate that the other CA signs ----
 

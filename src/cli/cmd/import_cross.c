@@ -4,7 +4,9 @@
 #include "cli/cmd/import_plan.h"
 
 #include "ca/model/levels.h"
+#include "cli/term/output.h"
 #include "pki/chain.h"
+#include "pki/fit.h"
 #include "pki/pki.h"
 
 static const struct import_ca *upstream_like(struct import *i, X509 *x)
@@ -58,6 +60,28 @@ bool import_vouches(struct import *i, X509 *anchor)
 	return cross_leads_to(i, anchor);
 }
 
+/* Nodes sign no certificate that the constraints of the chain reject. */
+static enum code check_profiles(
+    struct import *i, const struct other_chain *c, struct err *e)
+{
+	struct pki_path path = {0};
+	struct buf warnings = {0};
+	enum code rc;
+
+	for (size_t k = 0; k < c->n; k++) {
+		IMPORT_EACH_CA(i, ca)
+		{
+			if (ca->x == c->certs[k])
+				pki_path_add(&path, buf_span(&ca->der));
+		}
+	}
+	rc = pki_fit_view(&path, i->view, true, &warnings, e);
+	if (rc == E_OK && buf_add_u8(&warnings, 0))
+		output_lines(i->notes, (const char *)warnings.p);
+	buf_free(&warnings);
+	return rc;
+}
+
 /* levels: of quorate's CAs below the chain. */
 static enum code check_room(
     struct import *i, const struct other_chain *c, long levels, struct err *e)
@@ -76,7 +100,7 @@ static enum code check_room(
 	rc = other_chain_admits(c, i->trust_domain, ours, n, levels, e);
 	while (--n > 0)
 		X509_free(ours[n]);
-	return rc;
+	return rc == E_OK ? check_profiles(i, c, e) : rc;
 }
 
 static enum code set_cross(
@@ -97,6 +121,7 @@ static enum code set_cross(
 		return E_OK;
 	}
 	i->cross = cross;
+	cross->decided = true;
 	cross->superseded = true;
 	return E_OK;
 }
@@ -245,12 +270,32 @@ static void review_upstream(struct import *i, const char *issuer)
 		    issuer);
 }
 
-void import_review_cross(struct import *i)
+/* A renewed CA above the cross-certificate may have stricter constraints. */
+static enum code check_renewals(struct import *i, struct err *e)
+{
+	struct other_chain c = import_chain(i, i->cross->x);
+
+	for (size_t k = 1; k < c.n && !i->cross->decided; k++) {
+		const struct import_ca *ca = import_trusted(i, c.certs[k]);
+
+		if (ca == NULL || !ca->given)
+			continue;
+		if (check_room(i, &c, 1, e) == E_OK)
+			return E_OK;
+		return err_wrap(e, E_INVAL,
+		    "%s is above the cross-certificate; run `quorate root "
+		    "withdraw` first, or quorate could not issue",
+		    ca->who);
+	}
+	return E_OK;
+}
+
+enum code import_review_cross(struct import *i, struct err *e)
 {
 	char name[OTHER_NAME_MAX];
 
 	if (i->cross == NULL)
-		return;
+		return E_OK;
 	(void)other_name(X509_get_issuer_name(i->cross->x), name);
 	if (import_has_expired(i, i->cross->x)) {
 		import_warn(i,
@@ -265,5 +310,7 @@ void import_review_cross(struct import *i)
 	} else {
 		review_path(i);
 		review_upstream(i, name);
+		return check_renewals(i, e);
 	}
+	return E_OK;
 }

@@ -162,7 +162,8 @@ enum code import_cross_sign(
     struct import *i, const struct import_ca *ca, struct err *e) MUST_CHECK;
 /* Whether a peer that trusts only `anchor` accepts quorate's chains. */
 bool import_vouches(struct import *i, X509 *anchor);
-void import_review_cross(struct import *i);
+/* Warns if it does not work.  E_INVAL if it would stop issuance. */
+enum code import_review_cross(struct import *i, struct err *e) MUST_CHECK;
 
 /* ---- import_istiod.c ---- */
 

@@ -98,11 +98,10 @@ static enum code plan(const struct cli_args *a, struct import *i, struct err *e)
 		rc = k.context != NULL ? import_istiod(i, &k, key, e)
 				       : from_file(i, a->operands[0], key, e);
 	EVP_PKEY_free(key);
-	if (rc == E_OK) {
-		import_review_crls(i);
-		import_review_cross(i);
-	}
-	return rc;
+	if (rc != E_OK)
+		return rc;
+	import_review_crls(i);
+	return import_review_cross(i, e);
 }
 
 /* ---- With the root key ---- */
