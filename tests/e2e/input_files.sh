@@ -3,6 +3,8 @@
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../lib.sh"
+# shellcheck source=tests/releases/lib.sh
+. "$(dirname "$0")/../releases/lib.sh"
 world_new
 cd "$T" || exit 1
 
@@ -53,6 +55,32 @@ expect 1 "a key alone is named" 'key.pem: it holds no CSR, only 1 private key' \
 head -n -1 workload/csr.pem >cut.pem
 expect 1 "so is a truncated file" 'cut.pem:1: the block that begins here has no line -----END' \
 	q request --csr cut.pem --token-file "$tok"
+
+# ---- Passphrases ----
+
+takes "a passphrase" passphrase "$TEXT" q root sign-crl --passphrase-file variant
+echo 'another passphrase' | utf16 >wrong
+expect 1 "a wrong one stays wrong" 'wrong passphrase' q root sign-crl --passphrase-file wrong
+
+# The root key of a new trust domain, sealed by that program.
+sealed_by() { # program passphrase-file
+	rm -rf sealed && "$1" init --trust-domain "$TRUST_DOMAIN" --cluster sealed --data sealed/data \
+		--admin sealed/admin --listen "$NET.9" --passphrase-file "$2" --cheap-sealing
+}
+# A key of another root opens, and is then refused as such.
+opens_with() { # passphrase-file
+	rm -rf mixed && cp -r admin mixed && cp sealed/admin/root.key mixed/ &&
+		fails_with 'root.key is the key of a previous root' \
+			q root sign-crl --identity mixed --passphrase-file "$1"
+}
+release_need
+for form in bom utf16; do
+	"$form" <passphrase >encoded
+	must "1.0 seals with the bytes of a file: $form" sealed_by "$OLD/quorate" encoded
+	check "that file still opens the key" opens_with encoded
+	must "this build seals with its text" sealed_by "$B/bin/quorate" encoded
+	check "so the plain file opens the key" opens_with passphrase
+done
 
 # ---- The log ----
 

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/fs.h"
+#include "base/text_file.h"
 #include "pki/pki.h"
 
 #define PASSPHRASE_MAX 1024
@@ -73,10 +74,39 @@ static enum code from_terminal(const char *prompt, const char *once_more,
 	return rc == E_OK ? first_line(out, "the terminal", e) : rc;
 }
 
+/* A passphrase may be any bytes, so a file is decoded only if it announces its
+ * encoding: with a byte order mark, or as UTF-16 of ASCII. */
+static bool is_encoded(struct span s)
+{
+	return span_skip(&s, "\xef\xbb\xbf") || span_skip(&s, "\xff\xfe") ||
+	       span_skip(&s, "\xfe\xff") ||
+	       (s.len >= 4 && s.p[1] == 0 && s.p[3] == 0);
+}
+
+/* Reads the file once, because it may be a pipe.  out: the first line of its
+ * text.  raw: that of its bytes, as release 1.0 read it. */
+static enum code read_both(
+    const char *file, struct buf *out, struct buf *raw, struct err *e)
+{
+	enum code rc = fs_read(file, PASSPHRASE_MAX, raw, e);
+
+	if (rc != E_OK)
+		return rc;
+	if (!is_encoded(buf_span(raw)) ||
+	    text_decode(out, file, buf_span(raw), NULL) != E_OK) {
+		pki_wipe(out);
+		if (!buf_add_span(out, buf_span(raw)))
+			return err_nomem(e);
+	}
+	return first_line(raw, file, e);
+}
+
 static enum code from_file(const char *file, struct buf *out, struct err *e)
 {
-	enum code rc = fs_read(file, PASSPHRASE_MAX, out, e);
+	struct buf raw = {0};
+	enum code rc = read_both(file, out, &raw, e);
 
+	pki_wipe(&raw);
 	return rc == E_OK ? first_line(out, file, e) : rc;
 }
 
@@ -85,11 +115,36 @@ enum code passphrase_get(
 {
 	const char *file = cli_value(a, "--passphrase-file");
 
+	if (file != NULL && !twice) {
+		enum code rc = fs_read(file, PASSPHRASE_MAX, out, e);
+
+		return rc == E_OK ? first_line(out, file, e) : rc;
+	}
 	return file != NULL ? from_file(file, out, e)
 			    : from_terminal(twice ? "New root passphrase: "
 						  : "Root passphrase: ",
 				  twice ? "Repeat the passphrase: " : NULL,
 				  "give --passphrase-file FILE", out, e);
+}
+
+enum code passphrase_unseal(const struct cli_args *a, struct span sealed,
+    struct buf *out, struct err *e)
+{
+	const char *file = cli_value(a, "--passphrase-file");
+	struct buf phrase = {0}, raw = {0};
+	enum code rc = file != NULL ? read_both(file, &phrase, &raw, e)
+				    : passphrase_get(a, false, &phrase, e);
+
+	if (rc == E_OK && file != NULL)
+		rc = first_line(&phrase, file, e);
+	if (rc == E_OK)
+		rc = pki_unseal(out, "root key", sealed, buf_span(&phrase), e);
+	if (rc == E_DENIED && raw.len > 0 &&
+	    !span_eq(buf_span(&raw), buf_span(&phrase)))
+		rc = pki_unseal(out, "root key", sealed, buf_span(&raw), e);
+	pki_wipe(&phrase);
+	pki_wipe(&raw);
+	return rc;
 }
 
 enum code key_password_get(

@@ -12,9 +12,14 @@
 	}
 
 /* Into out, which the caller wipes (pki_wipe).  twice: a new one, typed twice.
+ * Otherwise a file is not decoded, as for the keys of releases before 1.1.
  * E_NOTFOUND: neither --passphrase-file nor a terminal. */
 enum code passphrase_get(const struct cli_args *a, bool twice, struct buf *out,
     struct err *e) MUST_CHECK;
+/* Opens a sealed root key with that passphrase; the caller wipes out.  It also
+ * tries the undecoded bytes of the file, with which release 1.0 sealed. */
+enum code passphrase_unseal(const struct cli_args *a, struct span sealed,
+    struct buf *out, struct err *e) MUST_CHECK;
 /* The password of --ca-key's file, the same way. */
 enum code key_password_get(
     const struct cli_args *a, struct buf *out, struct err *e) MUST_CHECK;

@@ -16,14 +16,11 @@
 static enum code unseal(
     const struct cli_args *a, struct span sealed, EVP_PKEY **out, struct err *e)
 {
-	struct buf phrase = {0}, pem = {0};
-	enum code rc = passphrase_get(a, false, &phrase, e);
+	struct buf pem = {0};
+	enum code rc = passphrase_unseal(a, sealed, &pem, e);
 
 	if (rc == E_OK)
-		rc = pki_unseal(&pem, "root key", sealed, buf_span(&phrase), e);
-	if (rc == E_OK)
 		rc = pki_key_from_pem(buf_span(&pem), out, e);
-	pki_wipe(&phrase);
 	pki_wipe(&pem);
 	return rc;
 }
