@@ -283,4 +283,28 @@ check "the one that is followed has no alarm" alarm_over east federated
 must "that one alone" federate corp/ending/cert.pem
 check "has one" wait_for 5 alarms east 'federated root of partner.test expires in .*federate add'
 check "and a metric" wait_for 5 gauge_within federated_ends_seconds_min 20
+
+# ---- istiod under quorate's own corporate root ----
+
+must "a company" corp_new shared
+must "with an issuing CA" corp_new parent by=shared
+must "istiod's CA below that" corp_new old by=parent "$NO_CRLS"
+must "and a sibling" corp_new sibling by=parent
+must "leaves" leaf workload old "$cart"
+must "leaves" leaf minted sibling "$cart"
+istio_layout old shared
+for anchor in corporate own; do
+	node_stop east && rm -rf east admin mesh.csr
+	must "quorate is below the same CA, with the $anchor anchor" corp_domain_new east parent --anchor $anchor
+	must "its cluster has keys" cluster_keys east
+	fails_with "istiod's workloads do not verify yet" 'unable to get' with_crls workload
+	check "the import needs no corporate key, and warns of nothing" prints_no Warning import --kube-context east
+	check "now they verify" with_crls workload
+	check "old proxies accept quorate's chain" ours_verifies_under shared
+	same "the corporate CRL is published once" 1 "$(crls_of shared)"
+done
+fails_with "under the own anchor, the sibling stays untrusted" 'verification failed' as_anchor minted
+must "the company revokes istiod's CA" corp_revoke parent corp/old/cert.pem
+expect 0 "that CRL ends the trust in it" 'old CA.* is revoked by a CA above it' import corp/parent/crl.pem
+fails_with "and in its workloads" 'verification failed' as_anchor workload
 finish
