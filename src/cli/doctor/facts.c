@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "cli/doctor/pem_compare.h"
 #include "cli/kube/mesh_commands.h"
 #include "cli/session/session.h"
 #include "cli/term/output.h"
@@ -55,6 +56,8 @@ static void read_ca(struct facts *f, struct cli_args *a)
 		    "your identity is for trust domain %.*s, but this "
 		    "cluster's node is in %s; choose another with --identity",
 		    SPAN_ARG(v->trust_domain), f->node.config.trust_domain);
+	if (rc == E_OK)
+		rc = pem_drop_unused_crls(&f->crls, v, &e);
 	if (rc == E_OK)
 		f->view = v;
 	else

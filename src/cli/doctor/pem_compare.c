@@ -8,6 +8,9 @@
 #include <openssl/x509v3.h>
 
 #include "ca/model/types.h"
+#include "pki/chain.h"
+#include "pki/pki.h"
+#include "pki/upstream_crl.h"
 #include "pki/ztunnel.h"
 
 /* A node that works needs seconds to write a new CRL everywhere. */
@@ -211,6 +214,65 @@ enum pem_state pem_compare_crls(
 	blocks_free(&have);
 	blocks_free(&want);
 	return state;
+}
+
+static bool is_under_anchor(
+    const struct ca_view *v, const struct ca_upstream *u)
+{
+	struct span anchors[PKI_ANCHORS_MAX];
+	size_t n = pki_anchors(v, anchors);
+
+	while (n-- > 0)
+		if (span_eq(anchors[n], u->certs[u->certs_n - 1]))
+			return true;
+	return false;
+}
+
+static bool is_unused(const struct ca_view *v, struct span crl)
+{
+	const struct ca_upstream *all[2];
+	size_t n = ca_view_upstreams(v, all);
+	struct ca_crl_facts facts;
+	bool unused = false;
+
+	for (size_t k = 0; k < n; k++) {
+		const struct ca_upstream *u = all[k];
+
+		for (size_t i = 0; i + 1 < u->certs_n; i++) {
+			if (pki_upstream_crl_read(crl, u->certs[i + 1],
+				u->certs[i], &facts, NULL) != E_OK)
+				continue;
+			if (is_under_anchor(v, u))
+				return false;
+			unused = true;
+		}
+	}
+	return unused;
+}
+
+enum code pem_drop_unused_crls(
+    struct buf *published, const struct ca_view *v, struct err *e)
+{
+	struct blocks crls;
+	enum code rc = E_OK;
+
+	blocks_read(&crls, buf_span(published), PEM_STRING_X509_CRL,
+	    ASN1_ITEM_rptr(X509_CRL));
+	if (!crls.malformed)
+		buf_clear(published);
+	for (size_t i = 0; !crls.malformed && i < crls.n && rc == E_OK; i++) {
+		uint8_t *der = NULL;
+		int len = i2d_X509_CRL(crls.v[i], &der);
+
+		if (len <= 0)
+			rc = err_nomem(e);
+		else if (!is_unused(v, span_of(der, (size_t)len)))
+			rc = pki_pem_add(published, PEM_STRING_X509_CRL,
+			    span_of(der, (size_t)len), e);
+		OPENSSL_free(der);
+	}
+	blocks_free(&crls);
+	return rc;
 }
 
 enum code pem_check_for_ztunnel(struct span text, struct err *e)

@@ -5,7 +5,7 @@
 #ifndef QUORATE_CLI_DOCTOR_PEM_COMPARE_H
 #define QUORATE_CLI_DOCTOR_PEM_COMPARE_H
 
-#include "base/buf.h"
+#include "ca/ca.h"
 
 #define PEM_BLOCKS_MAX 1024
 
@@ -30,6 +30,11 @@ enum pem_state pem_compare_crls(
  * one of the roots. */
 enum pem_state pem_compare_serving(
     struct span text, struct span roots, const char *name, uint64_t now_s);
+
+/* Removes from the published CRLs those of corporate CAs that are under no
+ * trust anchor.  No proxy looks at them, so they may have expired. */
+enum code pem_drop_unused_crls(
+    struct buf *published, const struct ca_view *v, struct err *e) MUST_CHECK;
 
 /* E_UNSUPPORTED: ztunnel cannot parse one of these CRLs. */
 enum code pem_check_for_ztunnel(struct span text, struct err *e) MUST_CHECK;

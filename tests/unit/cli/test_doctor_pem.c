@@ -73,6 +73,25 @@ static enum pem_state crls(const struct buf *have, const struct buf *want)
 	return pem_compare_crls(buf_span(have), buf_span(want), DOCTOR_NOW_S);
 }
 
+TEST(an_expired_corporate_crl_counts_only_under_the_corporate_anchor)
+{
+	struct buf have FREED = {0}, want FREED = {0}, sub FREED = {0};
+	struct ca_view v = {.root_cert = buf_span(&ours.der)};
+
+	MUST(pki_cross_make(
+	    &sub, foreign.key, buf_span(&foreign.der), v.root_cert, &err));
+	v.upstream = (struct ca_upstream){
+	    .certs = {buf_span(&sub), buf_span(&foreign.der)}, .certs_n = 2};
+	doctor_ca_crl(&have, &ours, HOUR_S, 0);
+	doctor_ca_crl(&have, &foreign, DOCTOR_DAY_S + 1, 0);
+	buf_add_span(&want, buf_span(&have));
+	MUST(pem_drop_unused_crls(&want, &v, &err));
+	assert_int_equal(crls(&have, &want), PEM_EXPIRED);
+	v.upstream.anchor = CA_ANCHOR_OWN;
+	MUST(pem_drop_unused_crls(&want, &v, &err));
+	assert_int_equal(crls(&have, &want), PEM_CURRENT);
+}
+
 TEST(every_ca_needs_its_own_crl_though_names_are_equal)
 {
 	struct buf have FREED = {0}, want FREED = {0};
