@@ -75,7 +75,7 @@ publishes() { # certificate-file...
 must "the company has a PKI" company_new
 for ca in issuing sibling; do must "the $ca CA signs an identity of the mesh" minted_by $ca; done
 must "a trust domain with a self-signed root" domain_new east --set publish.dir="$T/publish" \
-	--set corporate.fetch_ms=500
+	--set outside.crl_interval_s=1
 must "its service-account tokens are accepted" cluster_keys east
 must "an Envoy starts" envoy_start "$(subscription "${ADDR[east]}" "$MOUNTED")"
 must "a workload has a certificate" workload_new first

@@ -64,7 +64,7 @@ quorate() {
 END
 must "the company has a PKI, whose root is offline" company_new
 for c in primary remote; do must "the cluster $c starts" cluster_new $c; done
-must "both get the chart" typed cluster=primary 's/^helm install.*/& --set config.corporate.fetch_ms=1000/'
+must "both get the chart" typed cluster=primary 's/^helm install.*/& --set config.outside.crl_interval_s=1/'
 must "the primary's node runs" chart_runs primary "$NET.101"
 must "the remote's node runs" chart_runs remote "$NET.102"
 
@@ -109,6 +109,23 @@ must "its sidecar is ready" wait_for 60 pod_ready remote shop/bag
 check "it reaches a pod from before the renewal" wait_for 30 ask remote "$bag"
 check "with the renewed certificate" sends bag "$T/renewal.pem"
 check "the older pods still reach each other" till_asks_cart
+
+# ---- A delegated issuer ----
+
+# Istio checks its plugged-in CA in this way.
+cacerts_verify() {
+	local file
+	for file in ca-cert cert-chain root-cert; do
+		k primary GET /api/v1/namespaces/istio-system/secrets/cacerts |
+			holds --arg file "$file.pem" '.data[$file] | @base64d' >"$T/$file.pem" || return
+	done
+	grep . "$T/root-cert.pem" | diff - "$T/corp/root/cert.pem" &&
+		openssl verify -x509_strict -CAfile "$T/root-cert.pem" -untrusted "$T/cert-chain.pem" "$T/ca-cert.pem"
+}
+must "policy allows a delegated issuer" q policy set --delegated-ttl 30d
+must "the primary gets one" q issuer delegate --kube-context primary --passphrase-file "$T/passphrase"
+check "whose Secret leads to the corporate root" cacerts_verify
+must "it is not used" k primary DELETE /api/v1/namespaces/istio-system/secrets/cacerts
 
 # ---- The corporate CA revokes the mesh's CA ----
 
