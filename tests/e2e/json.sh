@@ -62,6 +62,7 @@ gives '.id == 2 and .cluster == "west" and .witness == false' \
 must "west is ready" node_wait west
 must "west votes" wait_for 20 node_voter west
 gives '.issuers == 2' issuer rotate "${phrase[@]}"
+gives '.created and .issuer == "nodes.shared" and .holders == [1, 2]' issuer share "${phrase[@]}"
 
 gives "$(fields trust_domain cluster version id leader term commit applied \
 	role quorum confined head issued uptime_s issuing_why members clients \

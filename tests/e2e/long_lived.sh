@@ -81,6 +81,7 @@ expect 0 "the issuer cannot sign the trust domain's SPIFFE IDs" "Excluded: +URI:
 	xargs -a <(openssl x509 -in "$T/a/issuer.pem" -noout -ext nameConstraints)
 curl -fsS -o "$T/mesh.crl" "$url/crl.pem"
 expect 2 "and the mesh's CRLs reject its certificates" 'unable to get certificate CRL' chain_current "$T/a" "$T/mesh.crl"
+expect 0 "its own CRL is there by name" 'BEGIN X509 CRL' q crl --issuer nodes.shared
 for n in east west; do check "$n says good" wait_for 10 is_good $n a; done
 
 # ---- The node that made the key and issued is lost for good ----
@@ -112,7 +113,7 @@ for day in 8 200 397; do
 	check "day $day: the revocation stands" is_listed north a
 done
 must "the log is pruned" wait_for 20 fails_with 'no certificate|pruned' q cert show "$(serial_of "$T/mesh/leaf.pem")"
-check "but for the long-lived certificates" q cert show "$(serial_of "$T/b/leaf.pem")"
+expect 0 "but for the long-lived certificates" 'b.shop.example' q cert list --profile web
 must "one is revoked by its serial" revoke b
 check "and listed within a second" wait_for 1 is_listed north b
 must "and one by its client" https north /v1/pki/revoke -H "X-Vault-Token: $(cat "$T/secret")" \
