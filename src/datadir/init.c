@@ -161,14 +161,22 @@ static enum code ask_node(struct first *f, struct err *e)
 
 static enum code first_node(struct first *f, struct err *e)
 {
-	struct pki_path path = {0};
 	enum code rc = f->p->ask != NULL ? ask_node(f, e) : make_node(f, e);
 
 	f->node.id = 1;
 	f->node.has_issuer = true;
+	return rc;
+}
+
+/* Otherwise the node could never get its API certificate. */
+static enum code node_fits(const struct first *f, struct err *e)
+{
+	struct pki_path path = {0};
+
+	pki_path_add(&path, buf_span(&f->issuers.der[0]));
 	for (size_t i = 0; i < f->p->upstream.certs_n; i++)
 		pki_path_add(&path, f->p->upstream.certs[i]);
-	return rc == E_OK ? pki_fit_node(&path, &f->node, e) : rc;
+	return pki_fit_node(&path, &f->node, e);
 }
 
 static enum code make_genesis(struct first *f, struct err *e)
@@ -373,6 +381,8 @@ static enum code init_stage(struct first *f, struct err *e)
 		rc = first_node(f, e);
 	if (rc == E_OK)
 		rc = make_issuers(f, e);
+	if (rc == E_OK)
+		rc = node_fits(f, e);
 	if (rc == E_OK)
 		rc = write_admin(f, e);
 	if (rc == E_OK)

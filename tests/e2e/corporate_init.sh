@@ -168,7 +168,9 @@ fresh() {
 	rm -rf "$T/east" "$T/admin"
 }
 fresh
-check "a P-384 key" corp_domain_init east issuing --key p384 --issuer-policies 1.2.3.4
+check "a P-384 key, and a directoryName constraint" corp_domain_init east issuing \
+	'ext=nameConstraints=critical,permitted;dirName:names' 'ext=[names]' ext=C=US 'ext=O=Example Corp' \
+	--key p384 --issuer-policies 1.2.3.4
 check "serves workloads" serves "$R/cert.pem"
 expect 0 "whose issuer has the policy that init was given" 'Policy: 1.2.3.4' \
 	openssl x509 -in "$T/w/issuer.pem" -noout -text
@@ -198,6 +200,8 @@ expect 0 "an existing root is adopted" 'starts with an empty one' adopt other --
 check "who trusts its old certificate accepts our workloads" serves "$T/corp/other/cert.pem"
 
 fresh
+expect 1 "our own constraints must allow the first node's name, too" 'node.elsewhere.test' \
+	init --name-constraints --set api_addresses=node.elsewhere.test
 check "a self-signed root can have a subject" init --subject "$SUBJECT"
 expect 0 "and has it" 'CN = Mesh CA' openssl x509 -in "$T/admin/root.pem" -noout -subject
 finish

@@ -300,17 +300,43 @@ static enum code check_profiles(
 	return E_OK;
 }
 
+/* An issuer keeps its subject under every root. */
+static enum code check_issuers(
+    const struct pki_path *path, const struct ca_view *v, struct err *e)
+{
+	for (size_t i = 0; i < v->issuers_n; i++) {
+		const struct ca_issuer *is = &v->issuers[i];
+		struct chain_identity id;
+		struct err why = {0};
+
+		if (is->state == CA_ISSUER_ACTIVE && !ca_is_delegated(is) &&
+		    is->not_after_s >= clock_unix_ms() / 1000 &&
+		    chain_identity_of(is->cert, &id) &&
+		    pki_path_allows_name(
+			path, PKI_NAME_DIRECTORY, id.subject, &why) != E_OK)
+			return err_set(e, E_DENIED,
+			    "the chain does not permit the subject of issuer "
+			    "%.*s; ask for directoryName constraints that do, "
+			    "or for none: %s",
+			    SPAN_ARG(is->name), why.text);
+	}
+	return E_OK;
+}
+
 /* Proxies see the chain under either anchor. */
 static enum code check_names(const struct corporate *c,
     const struct corporate_for *f, struct buf *warnings, struct err *e)
 {
 	struct pki_path path = {0};
+	enum code rc;
 
 	for (size_t i = 0; i < c->path.n; i++)
 		pki_path_add(&path, c->path.certs[i]);
-	return f->view != NULL
-		   ? pki_fit_view(&path, f->view, true, warnings, e)
-		   : pki_fit_domain(&path, f->trust_domain, true, warnings, e);
+	if (f->view == NULL)
+		return pki_fit_domain(
+		    &path, f->trust_domain, true, warnings, e);
+	rc = pki_fit_view(&path, f->view, true, warnings, e);
+	return rc == E_OK ? check_issuers(&path, f->view, e) : rc;
 }
 
 static enum code refuse_self_signed(const struct cli_args *a, struct err *e)
