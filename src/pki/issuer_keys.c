@@ -1,5 +1,6 @@
 #include "pki/internal.h"
 #include "pki/issuer_keys.h"
+#include "pki/short_root.h"
 
 #include <string.h>
 
@@ -62,7 +63,8 @@ static unsigned flags_of(const struct ca_view *v)
 {
 	unsigned flags = v->policy.name_constraints ? PKI_NAME_CONSTRAINTS : 0;
 
-	if (v->upstream.certs_n > 0 && v->upstream.cas_below < 2)
+	if ((v->upstream.certs_n > 0 && v->upstream.cas_below < 2) ||
+	    pki_root_is_short(v->root_cert))
 		return flags;
 	for (size_t i = 0; i < v->profiles_n; i++)
 		if (v->profiles[i].usages == CA_USAGE_CA)

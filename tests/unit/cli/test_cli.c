@@ -179,7 +179,7 @@ TEST(mistakes_are_told_in_words)
 	    {"cert show", EXIT_USAGE,
 		"quorate: cert show needs SERIAL\n"
 		"usage: quorate cert show SERIAL [options]; see --help\n"},
-	    {"cert show 12:34", EXIT_USAGE,
+	    {"cert show 12:xy", EXIT_USAGE,
 		"quorate: a serial has 32 hexadecimal digits, of which the "
 		"first 8 are enough (quorate cert list shows them)\n"
 		"usage: quorate cert show SERIAL [options]; see --help\n"},
