@@ -12,6 +12,7 @@
 #include "ca/model/subject.h"
 #include "ca/model/words.h"
 #include "wire/wire.h"
+#include "pki/upstream_crl.h"
 
 #define PART_BYTES (1024 * 1024)
 
@@ -128,6 +129,20 @@ static void tell_share(struct audit_event *ev, const struct ca_share *s)
 		    (unsigned long long)s->from, (unsigned long long)s->to);
 }
 
+static void tell_upstream_crl(struct audit_event *ev, struct span der)
+{
+	struct pki_summary crl;
+	uint8_t sum[SHA256_LEN];
+
+	pki_crl_summary(der, &crl);
+	sha256_of(sum, der);
+	json_set(ev->data, "ca", json_string(crl.name));
+	json_set(ev->data, "this_update", json_time_s(crl.from_s));
+	json_set(ev->data, "next_update", json_time_s(crl.until_s));
+	json_set(ev->data, "sha256", json_hex(sum, sizeof(sum)));
+	buf_printf(&ev->message, "a CRL of the corporate CA \"%s\"", crl.name);
+}
+
 static void tell_kind(struct audit_event *ev, const struct ca_record *r,
     const struct ca_entry *en)
 {
@@ -160,6 +175,10 @@ static void tell_kind(struct audit_event *ev, const struct ca_record *r,
 		break;
 	case CA_IMPORT:
 		buf_add_str(&ev->message, "a batch of imported certificates");
+		break;
+	case CA_UPSTREAM_CRL:
+		ev->type = applied ? AUDIT_CORPORATE_CRL : AUDIT_ENTRY;
+		tell_upstream_crl(ev, en->u.upstream_crl);
 		break;
 	case CA_RESPONDER: tell_responder(ev, &en->u.responder); break;
 	case CA_SHARE: tell_share(ev, &en->u.share); break;

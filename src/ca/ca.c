@@ -16,6 +16,7 @@
 
 #include "ca/apply/import.h"
 #include "ca/apply/shared.h"
+#include "ca/apply/upstream.h"
 #include "ca/internal.h"
 
 static enum code dispatch(struct ca *ca, const struct ca_entry *en,
@@ -53,6 +54,8 @@ static enum code dispatch(struct ca *ca, const struct ca_entry *en,
 	case CA_RESPONDER: return apply_responder(ca, &en->u.responder, out, e);
 	case CA_SHARE: return apply_share(ca, &en->u.share, out, e);
 	case CA_WITHDRAW: return apply_withdraw(ca, en, out, e);
+	case CA_UPSTREAM_CRL:
+		return apply_upstream_crl(ca, en->u.upstream_crl, out, e);
 	case CA_IMPORT: return apply_import(ca, en->u.import, raw, row, out, e);
 	case CA_SET_MEMBER:
 		return apply_member(ca, &en->u.set_member, raw, row, out, e);

@@ -49,6 +49,9 @@ struct ca_crypto {
 	/* Is crl a complete CRL of ca_cert that covers below_cert? */
 	bool (*upstream_crl)(struct span crl, struct span ca_cert,
 	    struct span below_cert, struct ca_crl_facts *out, struct err *why);
+	/* The same for a stored one, whose signature is not checked again. */
+	bool (*upstream_crl_facts)(struct span crl, struct span ca_cert,
+	    struct span below_cert, struct ca_crl_facts *out);
 	/* Does cert name ca_cert as its issuer?  No signature is checked. */
 	bool (*names_issuer)(struct span cert, struct span ca_cert);
 	/* Did that issuer sign crl?  Sets the number, the dates, the count and
@@ -185,6 +188,8 @@ struct ca_view {
 	struct ca_upstream upstream; /* the corporate CAs above the root */
 	struct ca_upstream_crl *upstream_crls;
 	size_t upstream_crls_n;
+	struct ca_crl_link links[CA_CRL_LINKS_MAX]; /* the root's come first */
+	size_t links_n;
 	struct span roots; /* SHA-256 of each so far, one after the other */
 	uint64_t genesis_ms;
 	struct span genesis_raw; /* entry 1, exactly */

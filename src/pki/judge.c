@@ -213,6 +213,7 @@ struct ca_crypto pki_ca_crypto(void)
 	    .root_crl = crypto_root_crl,
 	    .upstream = pki_upstream_links,
 	    .upstream_crl = pki_upstream_crl_holds,
+	    .upstream_crl_facts = pki_upstream_crl_says,
 	    .names_issuer = pki_names_issuer,
 	    .issuer_crl = pki_inventory_issuer_crl,
 	    .anchor = crypto_anchor,

@@ -105,6 +105,13 @@ bool pki_upstream_crl_holds(struct span crl, struct span ca_cert,
 	       E_OK;
 }
 
+bool pki_upstream_crl_says(struct span crl, struct span ca_cert,
+    struct span below_cert, struct ca_crl_facts *out)
+{
+	return pki_upstream_crl_facts(crl, ca_cert, below_cert, out, NULL) ==
+	       E_OK;
+}
+
 bool pki_names_issuer(struct span cert, struct span ca_cert)
 {
 	struct foreign_cert c, by;

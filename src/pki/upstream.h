@@ -5,11 +5,13 @@
 
 #include "ca/ca.h"
 
-/* These three are those of struct ca_crypto. */
+/* These four are those of struct ca_crypto. */
 bool pki_upstream_links(
     struct span root, struct ca_upstream *u, struct err *why);
 bool pki_upstream_crl_holds(struct span crl, struct span ca_cert,
     struct span below_cert, struct ca_crl_facts *out, struct err *why);
+bool pki_upstream_crl_says(struct span crl, struct span ca_cert,
+    struct span below_cert, struct ca_crl_facts *out);
 bool pki_names_issuer(struct span cert, struct span ca_cert);
 
 /* Of any CA's certificate; 0: it is malformed. */

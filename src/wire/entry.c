@@ -415,6 +415,10 @@ static void entry_fields(
 		responder_fields(f, &w->responder, &p->u.responder);
 		break;
 	case CA_SHARE: share_fields(f, &w->share, &p->u.share); break;
+	case CA_UPSTREAM_CRL:
+		field_bytes(f, &w->upstream_crl, &p->u.upstream_crl,
+		    CA_UPSTREAM_CRL_MAX, "corporate CRL");
+		break;
 	case CA_WITHDRAW:
 		withdraw_fields(f, &w->withdraw, &p->u.withdraw);
 		break;

@@ -244,6 +244,7 @@ static void status_fields(
 		    field_room(f, &p->vouched, 1, sizeof(*p->vouched)));
 	field_bool(f, &w->full, &p->full);
 	field_bool(f, &w->serves_cluster, &p->serves_cluster);
+	field_bool(f, &w->fetches_crls, &p->fetches_crls);
 	field_u64(f, &w->stop_ask, &p->stop_ask);
 	field_u64(f, &w->stays_for, &p->stays_for);
 	field_u64(f, &w->issued, &p->issued);

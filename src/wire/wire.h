@@ -106,6 +106,7 @@ struct wire_status {
 	bool doors_only;     /* with a key that Istio cannot use */
 	bool full;           /* its disk: its log takes nothing more */
 	bool serves_cluster; /* writes to its API server */
+	bool fetches_crls;   /* reaches the CRL of every corporate CA */
 	const struct ca_signed_head *heads; /* WIRE_HEADS_MAX at most */
 	size_t heads_n;
 	const struct wire_vouched *vouched; /* or NULL */

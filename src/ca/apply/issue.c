@@ -15,6 +15,7 @@
 #include "ca/apply/shared.h"
 #include "ca/apply/subject.h"
 #include "ca/internal.h"
+#include "ca/state/upstream_crl.h"
 #include "ca/model/holders.h"
 #include "ca/state/long_lived.h"
 
@@ -603,12 +604,21 @@ static enum code quotas(const struct issuing *s, bool take, struct err *e)
 			  : rc;
 }
 
+static bool check_upstream(const struct issuing *s)
+{
+	char why[sizeof(s->out->why)];
+
+	return s->i->profile == CA_PROFILE_NODE ||
+	       !ca_issuer_cut_off(s->v, s->issuer, why, sizeof(why)) ||
+	       forbid(s->out, CA_ISSUER_NOT_ACTIVE, "%s", why);
+}
+
 /* What the state has against the request, before it is signed and after. */
 static enum code check_request(struct issuing *s, struct err *e)
 {
 	enum code rc = E_OK;
 
-	if (!check_issuer(s) || !check_profile(s) ||
+	if (!check_issuer(s) || !check_upstream(s) || !check_profile(s) ||
 	    (rc = check_parent(s, e)) != E_OK || refused(s->out))
 		return rc;
 	rc = block_check(s->ca, s->i->uri, s->pod, s->out, e);

@@ -27,6 +27,9 @@ enum code upstream_prune_crls(struct ca *ca, struct err *e) MUST_CHECK;
 /* Appends what the root key's signature covers of an upstream. */
 bool upstream_add_signed(struct buf *out, const struct ca_upstream *u);
 
+/* The entry CA_UPSTREAM_CRL. */
+enum code apply_upstream_crl(struct ca *ca, struct span der,
+    struct ca_result *out, struct err *e) MUST_CHECK;
 enum code upstream_genesis(struct ca *ca, const struct ca_genesis *g,
     struct ca_result *out, struct err *e) MUST_CHECK;
 admin_fn upstream_set;

@@ -781,6 +781,7 @@ enum ca_kind { /* numbers are the proto's field numbers */
 	CA_WITHDRAW = 11,
 	CA_ACME = 12,
 	CA_RESPONDER = 13,
+	CA_UPSTREAM_CRL = 14, /* level 7 */
 	CA_IMPORT = 27,
 	CA_SHARE = 25, /* level 7 */
 };
@@ -802,6 +803,7 @@ struct ca_entry {
 		struct ca_withdraw withdraw;
 		struct ca_acme acme;
 		struct ca_responder responder;
+		struct span upstream_crl; /* DER */
 		struct ca_share share;
 		struct span import; /* a batch: ca/model/inventory.h */
 	} u;

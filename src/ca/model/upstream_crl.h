@@ -3,7 +3,7 @@
 #ifndef QUORATE_CA_MODEL_UPSTREAM_CRL_H
 #define QUORATE_CA_MODEL_UPSTREAM_CRL_H
 
-#include "base/buf.h"
+#include "ca/model/upstream.h"
 
 /* Bytes of DER.  As PEM, two such CRLs leave a third of Istio's ConfigMap. */
 #define CA_UPSTREAM_CRL_MAX (256U << 10)
@@ -27,6 +27,20 @@ struct ca_crl_facts {
 	/* Its issuer has the CA's name.  Only this is set for a refused CRL. */
 	bool same_name;
 };
+
+/* A certificate of a corporate chain, and the CRL that covers it.  Spans borrow
+ * from a view. */
+struct ca_crl_link {
+	bool current; /* above the root; else above the next or the last one */
+	bool anchors; /* its corporate root is a trust anchor */
+	bool repeats; /* an earlier link has the same CA */
+	size_t depth; /* 0: cert is the subordinate certificate */
+	uint8_t id[SHA256_LEN];    /* of the CA, as in struct ca_upstream */
+	struct span cert, ca_cert; /* DER */
+	struct span url, crl;      /* as configured, or empty; DER */
+	struct ca_crl_facts facts; /* zeroes if the CRL does not cover cert */
+};
+#define CA_CRL_LINKS_MAX (2 * (CA_UPSTREAM_MAX - 1))
 
 /* Can verifiers use it at that time?  E_STALE: it has expired.  E_UNAVAILABLE:
  * its thisUpdate has not come. */

@@ -12,6 +12,7 @@
 #include "base/list.h"
 #include "ca/apply/shared.h"
 #include "ca/internal.h"
+#include "ca/state/upstream_crl.h"
 
 /* The view with its memory: copied rows, which the spans point into. */
 struct view_box {
@@ -191,6 +192,7 @@ static enum code fill(const struct ca *ca, struct view_box *b, struct err *e)
 			 load_row, &loaders[i], e)) != E_OK)
 			return rc;
 	mark_under_last(ca, v);
+	ca_view_link_crls(v, &ca->crypto);
 	return E_OK;
 }
 

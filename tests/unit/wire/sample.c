@@ -530,6 +530,7 @@ static void entry(struct sample *s, struct ca_entry *en)
 	case CA_ACME: acme(s, &en->u.acme); break;
 	case CA_RESPONDER: responder(s, &en->u.responder); break;
 	case CA_SHARE: share(s, &en->u.share); break;
+	case CA_UPSTREAM_CRL: bytes(s, &en->u.upstream_crl, 4096); break;
 	case CA_WITHDRAW: withdraw(s, &en->u.withdraw); break;
 	case CA_IMPORT: bytes(s, &en->u.import, 8192); break;
 	case CA_MARK: U64(en->u.mark); break;
@@ -627,6 +628,7 @@ static void status_level(struct sample *s, struct wire_status *t)
 
 	version(s, &t->version);
 	U64(t->level_max);
+	FLAG(t->fetches_crls);
 	U64(t->level);
 	if (there(s, t->confirmation)) {
 		t->confirmation = c = many(s, t->confirmation, 1, sizeof(*c));
