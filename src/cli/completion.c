@@ -41,7 +41,7 @@ static void print_verbs(FILE *f)
 		if (c->verb == NULL)
 			continue;
 		fprintf(f, "\t2,%s) list=\"", c->family);
-		for (; c->family != NULL; c++)
+		for (; c->verb != NULL; c++)
 			fprintf(f, " %s", c->verb);
 		fputs("\" ;;\n", f);
 	}

@@ -391,6 +391,19 @@ uint32_t config_doors_shut(const struct config *c)
 	return doors;
 }
 
+static enum code proxy_fits(const struct config *c, struct err *e)
+{
+	struct url url;
+
+	if (c->outside_crl_proxy[0] != '\0' &&
+	    (url_parse(span_str(c->outside_crl_proxy), &url, NULL) != E_OK ||
+		url.tls || url.path.len > 1))
+		return err_set(e, E_INVAL,
+		    "outside.crl_proxy must be http://HOST:PORT, without a "
+		    "user name");
+	return E_OK;
+}
+
 static enum code audit_fits(const struct config *c, struct err *e)
 {
 	const char *file = c->audit_file;
@@ -525,6 +538,8 @@ enum code config_check(struct config *c, struct err *e)
 		rc = ports_differ(c, e);
 	if (rc == E_OK)
 		rc = audit_fits(c, e);
+	if (rc == E_OK)
+		rc = proxy_fits(c, e);
 	if (rc == E_OK)
 		rc = namespaces_fit(c, e);
 	if (rc == E_OK)

@@ -126,6 +126,9 @@ enum end_kind {
 	END_API_CERT, /* this node's */
 	END_JOIN_TOKEN,
 	END_ROOT_WAIT,
+	END_SUBORDINATE, /* ours, from a corporate CA */
+	END_CORPORATE,
+	END_CORPORATE_CRL,
 	END_IMPORTED,
 	END_IMPORTED_CRL,
 	END_CROSS,
@@ -227,6 +230,12 @@ struct front_ops {
 	 */
 	enum code (*revoke_offline)(
 	    void *ctx, struct span signed_msg, size_t *blocks, struct err *e);
+	/* As held_crls_offer of src/node.  Blocks for a sync. */
+	enum code (*offer_crl)(void *ctx, struct span der,
+	    struct ca_crl_facts *facts, struct err *e);
+	/* Appends the corporate CRLs that are not logged yet, for
+	 * crl_overlay_make.  May be NULL.  Any thread. */
+	void (*held_crls)(void *ctx, struct buf *out);
 	/* Append the next entry that waits in the journal; *cursor begins at 0.
 	 * E_NOTFOUND after the last.  May be NULL.  Any thread. */
 	enum code (*journal_next)(
@@ -319,9 +328,10 @@ enum code front_start(struct front **out, const struct front_config *c,
 enum code front_set_tls(struct front *f, struct span chain_pem,
     struct span grpc_chain_pem, struct span key_pem, struct err *e) MUST_CHECK;
 /* Roots and CRLs, PEM, as of that index: who has subscribed gets them, unless
- * it has the same.  Any thread, before front_stop. */
+ * it has the same.  held is 0 unless some corporate CRL is newer than the
+ * log's; then it grows with each newer one.  Any thread, before front_stop. */
 enum code front_trust(struct front *f, struct span roots, struct span crls,
-    uint64_t index, struct err *e) MUST_CHECK;
+    uint64_t index, uint64_t held, struct err *e) MUST_CHECK;
 /* Two-step GOAWAY, at most drain_ms for requests under way, then the threads
  * end.  Frees f. */
 void front_stop(struct front *f, unsigned drain_ms);

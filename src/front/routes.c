@@ -57,6 +57,8 @@ static const struct route https[] = {
 	admin_revoke_offline},
     {POST, "/v1/offline/certs", ROUTE_ORDER | ROUTE_VIEW, CA_ROLE_ADMIN,
 	certs_submit},
+    {POST, "/v1/crl", ROUTE_ORDER | ROUTE_VIEW | ROUTE_BLOCKS, WRITERS,
+	crl_upload},
     {POST, "/v1/mark", ROUTE_JSON, CA_ROLE_ADMIN, admin_mark},
     {POST, "/v1/transfer", ROUTE_ORDER | ROUTE_JSON | ROUTE_BLOCKS,
 	CA_ROLE_ADMIN, admin_transfer},

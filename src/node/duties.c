@@ -10,6 +10,8 @@
 #include "node/issuance/responders.h"
 #include "node/kube/istiod.h"
 #include "node/kube/token_keys.h"
+#include "node/observe/corporate_report.h"
+#include "node/observe/crl_fetch.h"
 #include "node/observe/ends.h"
 #include "node/observe/offline_report.h"
 #include "node/observe/report.h"
@@ -219,9 +221,10 @@ static void set_gauges(struct node *n, const struct raft_status *st)
 	metric_set(M_reader_age, store_oldest_read_ms(n->store));
 }
 
-static void set_time_gauges(const struct node *n)
+static void set_time_gauges(struct node *n)
 {
 	uint64_t now_s = clock_unix_ms() / 1000, age = 0, most = 0;
+	const struct ca_view *newest = held_crls_newest(n);
 	struct front_ends ends;
 
 	for (size_t i = 0; n->view != NULL && i < n->view->issuers_n; i++) {
@@ -239,8 +242,10 @@ static void set_time_gauges(const struct node *n)
 	}
 	metric_set(M_crl_age, age);
 	metric_set(M_crl_entries, most);
-	ends_fill(&ends, n->view, n->id, api_cert_ends_s(n), now_s);
+	ends_fill(&ends, newest, n->id, api_cert_ends_s(n), now_s);
 	ends_gauges(&ends);
+	if (newest != NULL)
+		corporate_gauges(&ends, newest);
 }
 
 /* The voter that should lead in this node's place; 0: none. */
@@ -286,6 +291,8 @@ void duties_run(struct node *n)
 		istiod_check(n);
 	shares_check(n);
 	responders_check(n);
+	corporate_crls_check(n);
+	crl_fetch_note_peers(n);
 	set_gauges(n, &st);
 	set_time_gauges(n);
 	offline_gauges(n);

@@ -154,6 +154,8 @@ static enum code start_front(struct node *n, struct err *e)
 	    .transfer = transfer,
 	    .shun = shun_order,
 	    .revoke_offline = offline_revoke,
+	    .offer_crl = held_crls_offer,
+	    .held_crls = held_crls_copy,
 	    .journal_next = offline_next,
 	    .journal_find = offline_find,
 	    .read_wait = reads_wait,
@@ -227,6 +229,7 @@ static enum code open_parts(
 	n->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	if (n->wake_fd < 0)
 		return err_set(e, E_IO, "eventfd: %s", strerror(errno));
+	held_crls_load(n);
 	report_not_ready(n, "starting");
 	rc = remotes_start(n, e);
 	return rc == E_OK ? start_front(n, e) : rc;
@@ -251,6 +254,7 @@ enum code node_open(
 	n->shared.inbox_end = &n->shared.inbox;
 	pthread_mutex_init(&n->shared.lock, NULL);
 	pthread_mutex_init(&n->token_keys.lock, NULL);
+	held_crls_init(&n->held_crls);
 	if (snprintf(n->dir, sizeof(n->dir), "%s", dir) >= (int)sizeof(n->dir))
 		rc = err_set(
 		    e, E_INVAL, "the data directory's path is too long");
@@ -292,6 +296,7 @@ void node_close(struct node *n)
 	store_close(n->store);
 	skip_close(n);
 	signer_stop(n->signer);
+	held_crls_close(&n->held_crls);
 	ca_view_unref(n->view);
 	ca_view_unref(n->shared.view);
 	datadir_close(&n->datadir);

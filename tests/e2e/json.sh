@@ -4,6 +4,8 @@
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../lib.sh"
+# shellcheck source=tests/corporate.sh
+. "$ROOT/tests/corporate.sh"
 world_new
 tried=" "
 
@@ -219,6 +221,13 @@ node_stop north
 mkdir "$T/copy"
 cp -a --sparse=always "$T/north/node/"{raft,state,head.json} "$T/copy"
 gives '.differ_at == 0' recover --data "$T/east" --from "$T/copy"
+
+mv "$T/admin" "$T/admin.before"
+corp_new company
+must "another trust domain, under a corporate CA" corp_domain_new below company
+corp_crl company
+gives ".[0] | .outcome == \"ok\" and $(fields ca this_update next_update entries revokes_us held_by)" \
+	crl upload "$T/corp/company/crl.der"
 
 # ---- None forgotten ----
 

@@ -1,6 +1,7 @@
 /* quorate crl: what is revoked, as peers check it. */
 #include <string.h>
 
+#include "cli/cmd/crl_upload.h"
 #include "cli/term/output.h"
 #include "cli/session/session.h"
 
@@ -44,6 +45,11 @@ static enum code run(struct cli_args *a, struct err *e)
 }
 
 const struct cli_command cli_crl[] = {
+    /* First, because the row without a verb matches any word. */
+    {"crl", "upload", "FILE...", 1, 16,
+	"give the nodes newer CRLs of the corporate CAs, DER or PEM, where "
+	"they cannot fetch them",
+	crl_upload_run, {{NULL, NULL, NULL}}},
     {"crl", NULL, NULL, 0, 0,
 	"print the CRLs of the root and all issuers, or one CRL", run,
 	{{"--issuer", "NAME",

@@ -174,7 +174,7 @@ http_handler checkpoint_get, tile_serve, past_get;
 http_handler head_get, status_get, view_get, trust_get, acts_get, proof_get;
 http_handler certs_list, certs_show, certs_unmerged, revocations_unmerged;
 http_handler admin_post, admin_transfer, admin_shun, admin_mark;
-http_handler admin_revoke_offline, certs_submit;
+http_handler admin_revoke_offline, certs_submit, crl_upload;
 http_handler imported_list, imported_show, imported_known, imported_post;
 http_handler join_post, join_list;
 http_handler issuer_keys_get, log_get, log_state_get;
@@ -251,6 +251,7 @@ struct front {
 	/* What front_trust was given last, and its hash; NULL: nothing yet. */
 	struct grpc_publication *trust;
 	uint8_t trust_sum[SHA256_LEN];
+	uint64_t trust_index, trust_held;
 };
 
 #endif

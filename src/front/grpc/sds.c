@@ -7,6 +7,8 @@
 #include <string.h>
 
 #include "base/log_event.h"
+#include "base/text.h"
+#include "ca/model/names.h"
 #include "front/core/service.h"
 #include "wire/wire.h"
 
@@ -44,12 +46,30 @@ static bool is_stale(const struct grpc_call *call)
 	return g->front->ops.stale(g->front->ops.ctx);
 }
 
+/* Has this node all that a subscriber with that version has, and a newer
+ * corporate CRL?  Without it the subscriber would soon refuse every peer. */
+static bool is_ahead_of(const struct grpc_call *call, struct span version)
+{
+	struct front *f = ((struct grpc_thread *)grpc_ctx(call))->front;
+	uint64_t index, held = 0;
+	bool ahead;
+
+	if (!decimal_read(name_next_part(&version, '.'), &index) ||
+	    (version.len > 0 && !decimal_read(version, &held)))
+		return false;
+	pthread_mutex_lock(&f->open_lock);
+	ahead = index <= f->trust_index && held < f->trust_held;
+	pthread_mutex_unlock(&f->open_lock);
+	return ahead;
+}
+
 /* What a subscriber has may be newer than what a stale node has, and it would
  * take the older.  One that has nothing is better off with old CRLs. */
 static enum code check_current(
     struct grpc_call *call, const struct wire_sds_request *r, struct err *e)
 {
-	if (r->version.len == 0 || !is_stale(call))
+	if (r->version.len == 0 || !is_stale(call) ||
+	    is_ahead_of(call, r->version))
 		return E_OK;
 	grpc_goodbye(call);
 	return err_set(e, E_UNAVAILABLE,
@@ -66,12 +86,13 @@ static enum code subscribe(
 	struct auth_identity id;
 	enum code rc = caller_identify(call, &id, e);
 
-	if (rc != E_OK || (rc = check_names(r, e)) != E_OK ||
-	    (rc = check_current(call, r, e)) != E_OK)
+	if (rc != E_OK || (rc = check_names(r, e)) != E_OK)
+		return rc;
+	ops->subscribed(ops->ctx); /* one that is refused comes back */
+	if ((rc = check_current(call, r, e)) != E_OK)
 		return rc;
 	link_known(grpc_link(call), RANK_WORKLOAD);
 	grpc_subscribe(call, is_stale);
-	ops->subscribed(ops->ctx);
 	return E_OK;
 }
 
@@ -95,15 +116,19 @@ void sds_stream(struct grpc_call *call, struct span message)
 /* ---- What is sent ---- */
 
 static enum code make(struct grpc_publication **out, struct span roots,
-    struct span crls, uint64_t index, struct err *e)
+    struct span crls, uint64_t index, uint64_t held, struct err *e)
 {
-	char version[24];
+	char version[48];
 	struct wire_sds_trust t = {
 	    .name = span_str(SECRET_NAME), .roots = roots, .crls = crls};
 	struct buf message;
 	enum code rc;
 
-	snprintf(version, sizeof(version), "%" PRIu64, index);
+	if (held == 0)
+		snprintf(version, sizeof(version), "%" PRIu64, index);
+	else
+		snprintf(version, sizeof(version), "%" PRIu64 ".%" PRIu64,
+		    index, held);
 	t.version = span_str(version);
 	buf_init(&message);
 	rc = wire_sds_response_encode(&message, &t, e);
@@ -116,7 +141,7 @@ static enum code make(struct grpc_publication **out, struct span roots,
 }
 
 enum code front_trust(struct front *f, struct span roots, struct span crls,
-    uint64_t index, struct err *e)
+    uint64_t index, uint64_t held, struct err *e)
 {
 	struct grpc_publication *p = NULL;
 	uint8_t sum[SHA256_LEN];
@@ -126,13 +151,16 @@ enum code front_trust(struct front *f, struct span roots, struct span crls,
 	sha256_init(&hash);
 	sha256_add(&hash, roots.p, roots.len);
 	sha256_add(&hash, crls.p, crls.len);
+	sha256_add(&hash, &held, sizeof(held));
 	sha256_end(&hash, sum);
 	pthread_mutex_lock(&f->open_lock);
+	f->trust_index = index;
+	f->trust_held = held;
 	if (f->trust != NULL && memcmp(f->trust_sum, sum, sizeof(sum)) == 0) {
 		pthread_mutex_unlock(&f->open_lock);
 		return E_OK;
 	}
-	rc = make(&p, roots, crls, index, e);
+	rc = make(&p, roots, crls, index, held, e);
 	for (size_t i = 0; rc == E_OK && i < f->grpc_n; i++)
 		rc = grpc_publish(f->grpc[i].server, p, e);
 	if (rc == E_OK) {

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "front/core/service.h"
 #include "front/public/published.h"
+#include "pki/crl_overlay.h"
 #include "pki/pki.h"
 
 /* ---- Roots and bundles ---- */
@@ -101,6 +102,24 @@ static enum code to_pem(struct exchange *x, struct err *e)
 	return rc;
 }
 
+static enum code all_crls(struct exchange *x, const struct ca *ca,
+    const struct ca_view *v, struct err *e)
+{
+	const struct front_ops *ops = &x->front->ops;
+	struct crl_overlay newest;
+	struct buf held = {0};
+	enum code rc;
+
+	if (ops->held_crls != NULL)
+		ops->held_crls(ops->ctx, &held);
+	crl_overlay_make(&newest, v, buf_span(&held));
+	rc = buf_check(&held, e);
+	if (rc == E_OK)
+		rc = published_crls(ca, &newest.view, &x->out, e);
+	buf_free(&held);
+	return rc;
+}
+
 /* name: NULL for all. */
 static enum code answer(
     struct exchange *x, const char *name, bool pem, struct err *e)
@@ -113,7 +132,7 @@ static enum code answer(
 		return rc;
 	rc = ca_view_load(r.ca, &v, e);
 	if (rc == E_OK)
-		rc = name == NULL ? published_crls(r.ca, v, &x->out, e)
+		rc = name == NULL ? all_crls(x, r.ca, v, e)
 				  : der_of(x, r.ca, v, name, e);
 	read_close(&r);
 	ca_view_unref(v);

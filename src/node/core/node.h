@@ -20,6 +20,7 @@
 #include "front/front.h"
 #include "kube/kube.h"
 #include "mesh/mesh.h"
+#include "node/core/held_crls.h"
 #include "node/core/inbox.h"
 #include "node/core/limits.h"
 #include "node/core/own_clock.h"
@@ -28,6 +29,7 @@
 #include "node/core/self.h"
 #include "node/core/shared_key.h"
 #include "node/duties.h"
+#include "node/issuance/corporate_crls.h"
 #include "node/issuance/crl_signing.h"
 #include "node/issuance/merge.h"
 #include "node/issuance/shares.h"
@@ -120,6 +122,8 @@ struct node {
 	struct diverged diverged;
 	char alarm_members[200]; /* duties.c; empty: none */
 	struct crls crls;
+	struct held_crls held_crls; /* has locks of its own */
+	struct corporate_crls corporate;
 	struct shares shares;
 	uint8_t shared_key[CA_KEY_ID_LEN]; /* one that the signer has open */
 	atomic_uint_fast64_t in_touch_ms; /* when there was a leader, last */

@@ -250,10 +250,19 @@ const struct ca_issuer *node_issuer(struct node *n, char *why, size_t size)
 	return NULL;
 }
 
+bool node_is_cut_off(
+    struct node *n, const struct ca_issuer *is, char *why, size_t size)
+{
+	return n->view->links_n > 0 &&
+	       ca_issuer_cut_off(held_crls_newest(n), is, why, size);
+}
+
 const struct ca_issuer *node_issuing(struct node *n, char *why, size_t size)
 {
 	const struct ca_issuer *is = node_issuer(n, why, size);
 
+	if (is != NULL && node_is_cut_off(n, is, why, size))
+		return NULL;
 	if (is == NULL || n->leader != 0 || n->offline.since_ms != 0)
 		return is;
 	snprintf(why, size,

@@ -22,6 +22,10 @@ void node_diverged(struct node *n, const char *fmt, ...) PRINTF_LIKE(2, 3);
 const struct ca_issuer *node_issuer(struct node *n, char *why, size_t size);
 /* Until then it may issue without a quorum; Unix time.  It needs a view. */
 uint64_t node_window_closes_ms(const struct node *n);
+/* Has a corporate CA revoked the chain of that issuer?  It then signs only
+ * nodes' API certificates, and the node stays ready. */
+bool node_is_cut_off(
+    struct node *n, const struct ca_issuer *is, char *why, size_t size);
 /* As node_issuer, and NULL too while no certificate could be logged: this is
  * what operators and peers are shown. */
 const struct ca_issuer *node_issuing(struct node *n, char *why, size_t size);

@@ -77,9 +77,38 @@ static enum code put(
 	return E_OK;
 }
 
-static enum code render(const struct ca *ca, struct buf out[FILES],
-    struct kube_age *age, struct err *e)
+/* How recent what is published is. */
+struct edition {
+	struct kube_age age;
+	uint64_t held; /* as for front_trust */
+};
+
+/* With the corporate CRLs that the log does not have yet. */
+static enum code render_crls(struct node *n, const struct ca *ca,
+    const struct ca_view *v, struct buf *out, struct edition *at, struct err *e)
 {
+	struct crl_overlay o;
+	struct buf held = {0};
+	enum code rc;
+
+	held_crls_copy(n, &held);
+	crl_overlay_make(&o, v, buf_span(&held));
+	for (size_t i = 0; o.newer_n > 0 && i < o.view.links_n; i++)
+		at->held += 2 * o.view.links[i].facts.this_s +
+			    o.view.links[i].facts.revoked;
+	/* Newer than what any node wrote from the same log. */
+	at->age.crl_index += o.newer_n > 0;
+	rc = buf_check(&held, e);
+	if (rc == E_OK)
+		rc = published_crls(ca, &o.view, out, e);
+	buf_free(&held);
+	return rc;
+}
+
+static enum code render(struct node *n, const struct ca *ca,
+    struct buf out[FILES], struct edition *at, struct err *e)
+{
+	struct kube_age *age = &at->age;
 	struct ca_view *v;
 	enum code rc = ca_view_load(ca, &v, e);
 
@@ -95,7 +124,7 @@ static enum code render(const struct ca *ca, struct buf out[FILES],
 	}
 	rc = pki_pem_roots(&out[FILE_ROOTS], v, e);
 	if (rc == E_OK)
-		rc = published_crls(ca, v, &out[FILE_CRLS], e);
+		rc = render_crls(n, ca, v, &out[FILE_CRLS], at, e);
 	if (rc == E_OK)
 		rc = published_bundle(v, &out[FILE_BUNDLE], e);
 	if (rc == E_OK)
@@ -106,7 +135,7 @@ static enum code render(const struct ca *ca, struct buf out[FILES],
 
 /* The state is read as it is durable, and let go before anything is written. */
 static enum code read_state(
-    struct node *n, struct buf out[FILES], struct kube_age *age, struct err *e)
+    struct node *n, struct buf out[FILES], struct edition *at, struct err *e)
 {
 	struct store_read *read = NULL;
 	struct ca *ca = NULL;
@@ -116,7 +145,7 @@ static enum code read_state(
 	if (rc == E_OK)
 		rc = ca_open(&ca, db, n->crypto, e);
 	if (rc == E_OK)
-		rc = render(ca, out, age, e);
+		rc = render(n, ca, out, at, e);
 	ca_close(ca);
 	store_read_end(read);
 	return rc;
@@ -136,21 +165,21 @@ struct readers {
 };
 
 static enum code hand_out(struct publisher *p, const struct buf out[FILES],
-    const struct kube_age *age, const struct readers *to, struct err *e)
+    const struct edition *at, const struct readers *to, struct err *e)
 {
 	enum code rc = E_OK;
 
 	/* First those who wait for it, and not for a disk. */
 	if (to->current || atomic_load(&p->provisional))
 		rc = front_trust(p->n->front, buf_span(&out[FILE_ROOTS]),
-		    buf_span(&out[FILE_CRLS]), age->index, e);
+		    buf_span(&out[FILE_CRLS]), at->age.index, at->held, e);
 	if (rc == E_OK && to->current)
 		atomic_store(&p->provisional, false);
 	for (int i = 0; i < FILES && rc == E_OK && p->dir[0] != '\0'; i++)
 		rc = put(p, i, &out[i], e);
 	if (rc == E_OK && to->cluster)
 		rc = kube_want(p->n->kube, buf_span(&out[FILE_ROOTS]),
-		    buf_span(&out[FILE_CRLS]), age, e);
+		    buf_span(&out[FILE_CRLS]), &at->age, e);
 	return rc;
 }
 
@@ -163,7 +192,7 @@ static bool is_kept(const struct publisher *p)
 static void publish(struct publisher *p)
 {
 	struct buf out[FILES] = {{0}};
-	struct kube_age age = {0};
+	struct edition at = {0};
 	struct err e = {0};
 	struct readers to;
 	enum code rc;
@@ -171,14 +200,14 @@ static void publish(struct publisher *p)
 	atomic_store(&p->again, false);
 	to.current = atomic_load(&p->current);
 	to.cluster = atomic_load(&p->keeps);
-	age.unconfirmed = atomic_load(&p->unconfirmed);
-	rc = read_state(p->n, out, &age, &e);
+	at.age.unconfirmed = atomic_load(&p->unconfirmed);
+	rc = read_state(p->n, out, &at, &e);
 	if (rc == E_NOTFOUND) /* no Genesis yet */
 		goto out;
 	if (rc == E_OK)
-		rc = hand_out(p, out, &age, &to, &e);
+		rc = hand_out(p, out, &at, &to, &e);
 	if (rc == E_OK) {
-		atomic_store(&p->done, age.index);
+		atomic_store(&p->done, at.age.index);
 		set_why(p, "");
 	} else {
 		p->retry_ms = clock_mono_ms() + RETRY_MS;
@@ -224,6 +253,14 @@ static void publish_again(struct publisher *p)
 {
 	atomic_store(&p->again, true);
 	sem_post(&p->wake);
+}
+
+void publish_refresh(struct node *n)
+{
+	struct publisher *p = n->publisher;
+
+	if (p != NULL)
+		publish_again(p);
 }
 
 /* A node that was away would send CRLs without what was revoked meanwhile, and

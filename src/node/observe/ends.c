@@ -5,12 +5,14 @@
  * one that signs no more, whose leaves its last CRL outlives
  * (docs/concepts/replicated-state.md). */
 #include "node/core/node.h"
+#include "node/observe/corporate_report.h"
 #include "node/observe/ends.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "base/metrics.h"
+#include "ca/apply/shared.h"
 #include "json/json.h"
 #include "pki/upstream.h"
 #include "pki/upstream_crl.h"
@@ -42,6 +44,17 @@ static const struct {
     [END_JOIN_TOKEN] = {"join token", 0, ""},
     [END_ROOT_WAIT] = {"wait in the root's rotation", 0,
 	"run quorate root rotate for the next step"},
+    /* corporate_report.c says when these three are alarms. */
+    [END_SUBORDINATE] = {"subordinate certificate", 0,
+	"no certificate is valid after that; run quorate root renew "
+	"(docs/runbooks/corporate-ca.md)"},
+    [END_CORPORATE] = {"corporate CA certificate", 0,
+	"no certificate is valid after that; get a new chain, and run quorate "
+	"root renew (docs/runbooks/corporate-ca.md)"},
+    [END_CORPORATE_CRL] = {"corporate CRL", 0,
+	"without it, proxies that trust the corporate root reject every peer; "
+	"have a new one published, or run quorate crl upload "
+	"(docs/runbooks/corporate-ca.md)"},
     /* These four warn in the last third of a life, if that is shorter. */
     [END_IMPORTED] = {"imported CA certificate", 60 * DAY_S,
 	"peers reject that CA's certificates once it has expired; import a "
@@ -75,12 +88,42 @@ static void add(struct front_ends *t, enum end_kind kind, struct span name,
 	    (const char *)name.p);
 }
 
+struct front_end *ends_add(
+    struct front_ends *t, enum end_kind kind, const char *name, uint64_t at_s)
+{
+	size_t n = t->n;
+
+	add(t, kind, span_str(name), 0, at_s);
+	return t->n > n ? &t->rows[n] : NULL;
+}
+
+/* Its CRL matters even once it is retired.  The alarm about its own expiry
+ * comes earlier than others, from shared_alarms.c. */
+static void add_shared(
+    struct front_ends *t, const struct ca_view *v, const struct ca_issuer *is)
+{
+	const struct ca_crl *c = ca_view_crl(v, is->key_id);
+	size_t before;
+
+	if (ca_crl_goes_on(is, t->now_s) && c != NULL && c->number != 0)
+		add(t, END_CRL, is->name, 0, c->next_s);
+	before = t->n;
+	if (is == ca_shared_newest(v, t->now_s))
+		add(t, END_ISSUER, is->name, 0, is->not_after_s);
+	if (t->n > before)
+		t->rows[before].soon = false;
+}
+
 static void add_issuer(
     struct front_ends *t, const struct ca_view *v, const struct ca_issuer *is)
 {
 	const struct ca_node *n = ca_view_node(v, is->node);
 	const struct ca_crl *c = ca_view_crl(v, is->key_id);
 
+	if (ca_is_shared(is)) {
+		add_shared(t, v, is);
+		return;
+	}
 	if (ca_issuer_signs(v, is, t->now_s) && c != NULL && c->number != 0)
 		add(t, END_CRL, is->name, is->node, c->next_s);
 	if (is->state != CA_ISSUER_ACTIVE || ca_issuer_followed(v, is))
@@ -204,6 +247,7 @@ void ends_fill(struct front_ends *t, const struct ca_view *v, uint64_t self,
 	if (v == NULL)
 		return;
 	add(t, END_ROOT, span_str(""), 0, v->root.not_after_s);
+	corporate_ends(t, v);
 	own = ca_view_bundle(v, v->trust_domain);
 	if (own != NULL && own->certs_n > 0 && own->of != CA_BUNDLE_OTHERS)
 		add(t, END_ROOT_WAIT, span_str(""), 0,
@@ -261,6 +305,11 @@ static uint64_t first_of(
 static uint64_t first_left(const struct front_ends *t, enum end_kind kind)
 {
 	return first_of(t, kind, kind);
+}
+
+uint64_t ends_left_s(const struct front_ends *t, enum end_kind kind)
+{
+	return first_left(t, kind);
 }
 
 void ends_gauges(const struct front_ends *t)

@@ -8,6 +8,11 @@
  * is none). */
 void ends_fill(struct front_ends *t, const struct ca_view *v, uint64_t self,
     uint64_t api_cert_s, uint64_t now_s);
+/* One more row, which the caller may change; NULL if the table is full. */
+struct front_end *ends_add(
+    struct front_ends *t, enum end_kind kind, const char *name, uint64_t at_s);
+/* Until the first row of that kind expires; 0 if it has, or there is none. */
+uint64_t ends_left_s(const struct front_ends *t, enum end_kind kind);
 /* What is said of a row that ends soon. */
 void ends_alarm(const struct front_ends *t, size_t i, char *out, size_t size);
 void ends_gauges(const struct front_ends *t);

@@ -115,6 +115,23 @@ static bool serves_ztunnels(const struct node *n)
 	       n->datadir.config.kubernetes_node_agents.n > 0;
 }
 
+static bool corporate_crl_alarm(const struct ca_view *v, char *out, size_t size)
+{
+	struct err why = {0};
+
+	for (size_t i = 0; i < v->upstream_crls_n; i++) {
+		if (ztunnel_crl_check(v->upstream_crls[i].der, &why) == E_OK)
+			continue;
+		snprintf(out, size,
+		    "ztunnel ignores every revocation, because %.130s: ask the "
+		    "corporate CA for a CRL that it can read, and restart "
+		    "ztunnel (docs/how-to/corporate-crls.md)",
+		    why.text);
+		return true;
+	}
+	return false;
+}
+
 bool istio_alarm_crl(const struct node *n, char *out, size_t size)
 {
 	const struct ca_bundle *b =
@@ -132,5 +149,5 @@ bool istio_alarm_crl(const struct node *n, char *out, size_t size)
 		    why.text);
 		return true;
 	}
-	return false;
+	return serves_ztunnels(n) && corporate_crl_alarm(n->view, out, size);
 }

@@ -1,4 +1,5 @@
 #include "node/core/node.h"
+#include "node/observe/crl_fetch.h"
 
 #include "base/fs.h"
 #include "base/text_file.h"
@@ -68,6 +69,8 @@ enum code outside_start(struct node *n, struct err *e)
 {
 	enum code rc = witnesses_start(n, e);
 
+	if (rc == E_OK)
+		rc = crl_fetch_start(n, e);
 	return rc == E_OK ? sinks_start(n, e) : rc;
 }
 
@@ -79,6 +82,7 @@ void outside_close(struct node *n)
 		errand_stop(&o->errands[i]);
 	witnesses_free(o->witnesses);
 	sinks_free(o->sinks);
+	crl_fetch_free(o->crl_fetcher);
 	pki_wipe(&o->authorization);
 	buf_free(&o->roots);
 }

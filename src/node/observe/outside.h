@@ -9,7 +9,13 @@
 
 struct node;
 
-enum { OUTSIDE_FILE, OUTSIDE_URL, OUTSIDE_WITNESSES, OUTSIDE_ERRANDS };
+enum {
+	OUTSIDE_FILE,
+	OUTSIDE_URL,
+	OUTSIDE_WITNESSES,
+	OUTSIDE_CRLS,
+	OUTSIDE_ERRANDS
+};
 
 struct outside {
 	struct buf roots; /* outside.roots, PEM; empty: there is no such file */
@@ -17,6 +23,9 @@ struct outside {
 	struct errand errands[OUTSIDE_ERRANDS];
 	struct witnesses *witnesses;
 	struct sink *sinks; /* the first two errands' */
+	struct crl_fetcher *crl_fetcher;
+	/* This node, and some member in reach, fetches every corporate CRL. */
+	atomic_bool fetches_crls, peer_fetches_crls;
 };
 
 /* Files that node.yaml names: before the process is confined. */

@@ -11,6 +11,7 @@
 #include "node/issuance/publish.h"
 #include "node/kube/istiod.h"
 #include "node/kube/remotes.h"
+#include "node/observe/corporate_report.h"
 #include "node/observe/ends.h"
 #include "node/observe/istio_alarms.h"
 #include "node/observe/offline_report.h"
@@ -368,6 +369,9 @@ static void fill_alarms(struct node *n, struct front_status *out)
 		    "(docs/runbooks/corruption.md); found: %.90s",
 		    store_repairing(n->store));
 	}
+	for (size_t i = 0; n->view != NULL && i < n->view->links_n; i++)
+		if (corporate_alarm(held_crls_newest(n), i, text, sizeof(text)))
+			alarm(out, "%s", text);
 	voter_alarms(out);
 	end_alarms(out);
 	crl_alarms(n, out);
@@ -422,7 +426,7 @@ static enum code fill(struct node *n, void *arg, struct err *e)
 	fill_removals(n, out);
 	offline_report(n, &out->offline);
 	fill_crls(n, out);
-	ends_fill(&out->ends, n->view, n->id, api_cert_ends_s(n),
+	ends_fill(&out->ends, held_crls_newest(n), n->id, api_cert_ends_s(n),
 	    clock_unix_ms() / 1000);
 	fill_alarms(n, out);
 	return E_OK;

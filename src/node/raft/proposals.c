@@ -356,7 +356,9 @@ static enum code may_issue(struct node *n, struct proposal *p, struct err *e)
 		own_clock_watch(n);
 	if ((rc = p->offline ? may_write(n, e) : may_propose(n, e)) != E_OK)
 		return rc;
-	if ((from = node_issuer(n, why, sizeof(why))) == NULL)
+	if ((from = node_issuer(n, why, sizeof(why))) == NULL ||
+	    (p->issue->profile != CA_PROFILE_NODE &&
+		node_is_cut_off(n, from, why, sizeof(why))))
 		return err_set(e, E_UNAVAILABLE, "%s", why);
 	memcpy(p->issue->issuer, from->key_id, sizeof(p->issue->issuer));
 	if ((rc = shared_key_choose(n, p->issue, e)) != E_OK)

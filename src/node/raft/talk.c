@@ -218,6 +218,7 @@ void talk_status(struct node *n)
 	s->doors_only = signs != NULL && ca_issuer_doors_only(signs);
 	s->full = n->space.gone;
 	s->serves_cluster = publish_keeps(n);
+	s->fetches_crls = atomic_load(&n->outside.fetches_crls);
 	s->stop_ask = n->stopping.ask;
 	s->shun = buf_span(&n->shun.signed_msg);
 	s->crl_published = published;
@@ -288,6 +289,7 @@ static void on_status(
 	p->doors_only = s->doors_only;
 	p->full = s->full;
 	p->serves_cluster = s->serves_cluster;
+	p->fetches_crls = s->fetches_crls;
 	p->issued = s->issued;
 	p->refused = s->refused;
 	p->published = s->published;

@@ -35,7 +35,7 @@ static void request(struct buf *out, const char *name, const char *fault)
 static void publish(const char *crls, uint64_t index)
 {
 	MUST(front_trust(
-	    h.front, span_str("the roots"), span_str(crls), index, &err));
+	    h.front, span_str("the roots"), span_str(crls), index, 0, &err));
 }
 
 static bool has(const struct h2 *c, const char *text)
@@ -285,6 +285,39 @@ TEST(a_stale_node_does_not_replace_the_crls_that_a_subscriber_has)
 	h2_stream(&c, SDS, ask);
 	assert_true(h2_until(&c, got, "old CRLs", 3000));
 	h2_close(&c);
+}
+
+static bool is_served(const char *version)
+{
+	FREED struct buf ask = {0};
+	int32_t stream;
+	struct h2 c;
+	bool served;
+
+	buf_add_u8(&ask, 0);
+	buf_add_u32be(&ask, (uint32_t)strlen(version) + 10);
+	buf_printf(
+	    &ask, "\x0a%c%s\x1a\x06ROOTCA", (int)strlen(version), version);
+	h2_open(&c, &h);
+	stream = h2_stream(&c, SDS, buf_span(&ask));
+	assert_true(h2_until(&c, is_done, &stream, 5000));
+	served = has(&c, "held CRLs");
+	assert_int_equal(c.streams[stream].status, served ? 0 : 14);
+	h2_close(&c);
+	return served;
+}
+
+TEST(a_stale_node_serves_who_lacks_only_a_corporate_crl_that_it_holds)
+{
+	MUST(front_trust(h.front, span_str("the roots"), span_str("held CRLs"),
+	    12, 500, &err));
+	h.stale = true;
+	assert_true(is_served("12.499"));
+	assert_false(is_served("12.500"));
+	assert_false(is_served("11.501"));
+	assert_false(is_served("13"));
+	assert_false(is_served("12.x"));
+	h.stale = false;
 }
 
 static void *stop_in_thread(void *arg)

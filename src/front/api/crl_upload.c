@@ -1,0 +1,79 @@
+/* crl_upload.c -- POST /v1/crl: an operator brings the CRL of a corporate CA
+ * that nodes cannot fetch.  The node treats it like one that it fetched. */
+#include <time.h>
+
+#include "base/clock.h"
+#include "ca/state/upstream_crl.h"
+#include "front/core/service.h"
+#include "pki/certfile.h"
+#include "pki/pki.h"
+#include "pki/upstream_crl.h"
+
+#define LOGGED_WITHIN_MS 2000
+#define LOOK_NS 10000000
+
+/* Does the log have this CRL, or a newer one? */
+static bool is_logged(const struct front_ops *ops, struct span der)
+{
+	struct ca_view *v = ops->view(ops->ctx);
+	const struct ca_crypto crypto = pki_ca_crypto();
+	struct ca_crl_verdict got;
+	enum code rc = ca_crl_judge(v, &crypto, der, &got, NULL);
+
+	ca_view_unref(v);
+	return rc == E_EXISTS || rc == E_CONFLICT;
+}
+
+static bool await_logged(const struct front_ops *ops, struct span der)
+{
+	const struct timespec pause = {.tv_nsec = LOOK_NS};
+	uint64_t until_ms = clock_mono_ms() + LOGGED_WITHIN_MS;
+
+	while (!is_logged(ops, der)) {
+		if (ops->stale(ops->ctx) || clock_mono_ms() >= until_ms)
+			return false;
+		nanosleep(&pause, NULL);
+	}
+	return true;
+}
+
+static enum code offer(struct exchange *x, struct span der, struct err *e)
+{
+	const struct front_ops *ops = &x->front->ops;
+	struct ca_crl_facts facts;
+	struct pki_summary crl;
+	enum code rc = ops->offer_crl(ops->ctx, der, &facts, e);
+	const char *outcome = rc == E_OK ? "ok" : "repeated";
+
+	/* The other codes would say that the node is at fault. */
+	if (facts.next_s != 0 && rc == E_UNAVAILABLE)
+		return e->code = E_CONFLICT;
+	if (rc == E_NOTFOUND || rc == E_UNSUPPORTED || rc == E_STALE)
+		return e->code = E_INVAL;
+	if (rc != E_OK && rc != E_EXISTS)
+		return rc;
+	if (!await_logged(ops, der))
+		outcome = "held";
+	pki_crl_summary(der, &crl);
+	return json_finish(x,
+	    json_pack("{s:s, s:s, s:o, s:o, s:I, s:b}", "outcome", outcome,
+		"ca", crl.name, "this_update", json_time_s(facts.this_s),
+		"next_update", json_time_s(facts.next_s), "entries",
+		(json_int_t)facts.entries, "revokes_us", facts.revoked),
+	    e);
+}
+
+enum code crl_upload(struct exchange *x, struct err *e)
+{
+	struct certfile file = {0};
+	struct span der;
+	enum code rc =
+	    certfile_parse(&file, "the body", buf_span(&x->http.body), e);
+
+	if (rc == E_OK)
+		rc = certfile_one(&file, CERTFILE_CRL, &der, e);
+	if (rc == E_OK)
+		rc = offer(x, der, e);
+	certfile_free(&file);
+	return rc;
+}
