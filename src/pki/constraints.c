@@ -151,8 +151,7 @@ void pki_path_add_upstream(struct pki_path *p, const struct ca_upstream *u)
 		pki_path_add(p, u->certs[i]);
 }
 
-/* The cross-certificate, and the imported CAs above it. */
-static void add_cross(struct pki_path *p, const struct ca_view *v)
+void pki_path_add_imported(struct pki_path *p, const struct ca_view *v)
 {
 	const struct ca_bundle *b = ca_view_bundle(v, v->trust_domain);
 	size_t at = p->n;
@@ -169,7 +168,7 @@ static void add_cross(struct pki_path *p, const struct ca_view *v)
 	}
 }
 
-static void path_without_cross(
+void pki_path_of(
     struct pki_path *out, const struct ca_view *v, const struct ca_issuer *is)
 {
 	*out = (struct pki_path){0};
@@ -177,13 +176,6 @@ static void path_without_cross(
 	pki_path_add(out, v->root_cert);
 	pki_path_add_upstream(
 	    out, is != NULL ? ca_issuer_upstream(v, is) : &v->upstream);
-}
-
-void pki_path_of(
-    struct pki_path *out, const struct ca_view *v, const struct ca_issuer *is)
-{
-	path_without_cross(out, v, is);
-	add_cross(out, v);
 }
 
 /* ---- Matching ---- */
@@ -633,11 +625,11 @@ enum code pki_leaf_allowed(const struct ca_view *v, const struct ca_issuer *is,
 	struct pki_path p;
 	enum code rc;
 
-	path_without_cross(&p, v, is);
+	pki_path_of(&p, v, is);
 	/* Operators verify a node under its own root, and must reach it to
 	 * withdraw an import. */
 	if (i->profile != CA_PROFILE_NODE)
-		add_cross(&p, v);
+		pki_path_add_imported(&p, v);
 	if ((rc = read_path(&p, &all, e)) != E_OK || all.n == 0 ||
 	    (rc = pki_issuer_from_cert(is->cert, &from, e)) != E_OK)
 		return rc;

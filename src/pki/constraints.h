@@ -22,8 +22,9 @@ struct pki_path {
 /* An empty certificate, and one that is there already, is left out. */
 void pki_path_add(struct pki_path *p, struct span cert);
 void pki_path_add_upstream(struct pki_path *p, const struct ca_upstream *u);
-/* The issuer, which may be NULL, and every CA through which a verifier may
- * reach it. */
+/* The cross-certificate, and the imported CAs above it. */
+void pki_path_add_imported(struct pki_path *p, const struct ca_view *v);
+/* The issuer, which may be NULL, the root and its corporate chain. */
 void pki_path_of(
     struct pki_path *out, const struct ca_view *v, const struct ca_issuer *is);
 

@@ -119,6 +119,29 @@ static void try_network(struct trial *t)
 	pki_path_each_subtree(t->path, PKI_NAME_IP, try_range, t);
 }
 
+/* ---- Paths ---- */
+
+void pki_fit_path_of(
+    struct pki_path *out, const struct ca_view *v, bool imported)
+{
+	const struct ca_bundle *b = ca_view_bundle(v, v->trust_domain);
+	const struct ca_issuer *newest = NULL;
+
+	for (size_t i = 0; i < v->issuers_n; i++) {
+		const struct ca_issuer *is = &v->issuers[i];
+
+		if (is->state == CA_ISSUER_ACTIVE &&
+		    ca_view_node(v, is->node) != NULL &&
+		    (newest == NULL || is->added_ms > newest->added_ms))
+			newest = is;
+	}
+	pki_path_of(out, v, newest);
+	if (imported)
+		pki_path_add_imported(out, v);
+	if (b != NULL && b->of == CA_BUNDLE_NEXT)
+		pki_path_add_upstream(out, &b->upstream);
+}
+
 /* ---- Profiles ---- */
 
 struct fitting {

@@ -9,6 +9,12 @@
 
 #include "pki/constraints.h"
 
+/* The CAs above whatever is issued from now on: the newest issuer of a node,
+ * the root, and the corporate chains of the root and the next one.  imported:
+ * also the cross-certificate and the CAs above it. */
+void pki_fit_path_of(
+    struct pki_path *out, const struct ca_view *v, bool imported);
+
 /* Workloads' SPIFFE IDs and usages, and istiod's usual name.
  *  in_mesh: proxies see these CAs, so ztunnel must understand them. */
 enum code pki_fit_domain(const struct pki_path *p, struct span trust_domain,

@@ -5,6 +5,8 @@
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../lib.sh"
+# shellcheck source=tests/corporate.sh
+. "$ROOT/tests/corporate.sh"
 world_new
 cd "$T" || exit 1
 must "a trust domain whose issuers are constrained" domain_new east --name-constraints
@@ -38,4 +40,49 @@ check "the address alone is issued" vault_sign east c "$(<secret)" sign/pumps
 check "and verifies" chain_verify c
 same "nothing that was refused is in the log" 3 \
 	"$(q cert list -o json | jq '[.. | objects | select(.profile and .profile != "node")] | length')"
+must "a node with a name outside asks to join" node_ask west --set api_addresses=ca.other.example
+wait_for 15 node_pending west >/dev/null
+expect 1 "and is not approved" 'cluster west: the DNS name ca.other.example violates a name constraint' \
+	q issuer approve west --passphrase-file "$T/passphrase"
+node_stop west
+
+# ---- Under a corporate CA ----
+
+must "a corporate root" corp_new root
+must "whose issuing CA is constrained" corp_new issuing by=root 'ext=extendedKeyUsage=serverAuth,clientAuth' \
+	"ext=nameConstraints=critical,permitted;DNS:$TRUST_DOMAIN,excluded;DNS:pay.shop.$TRUST_DOMAIN,permitted;email:corp.example,permitted;dirName:corp"$'\n[corp]\nC=US\nO=Example Corp'
+must "a profile that it permits in part" q profile set shop --door vault --dns "*.shop.$TRUST_DOMAIN" --wildcards yes
+must "with a client" q profile admit shop script --new-secret shop.secret
+must "and one that it does not permit" q profile set old --door vault --dns "*.pay.shop.$TRUST_DOMAIN"
+rotate() { q root rotate --passphrase-file "$T/passphrase" "$@"; }
+install() { rotate --chain mesh-chain.pem --crl mesh-crls.pem --force; }
+must "a request" rotate --subject '/C=US/O=Example Corp/CN=Mesh CA' --csr mesh.csr
+must "and its answer" corp_answer issuing mesh
+expect 1 "the chain is not installed over that profile" 'profile old: \*.pay.shop.*: the DNS name .* of the CA .*issuing' install
+for p in old wide; do must "profile $p goes" q profile remove $p; done
+expect 0 "then it is, with a warning of the other" 'Warning: some requests that profile shop .*excluded: pay.shop' install
+cp "$T/said" warnings
+check "and of ztunnel" grep 'directoryName name constraints, which ztunnel rejects' warnings
+must "the issuer is replaced by one with a permitted subject" q issuer rotate east --passphrase-file "$T/passphrase"
+must "the next root takes over" wait_for 20 install
+
+verified() { # subject names
+	csr d "$1" "$2" && vault_sign east d "$(<shop.secret)" sign/shop &&
+		openssl verify -x509_strict -purpose sslserver -CAfile corp/root/cert.pem -untrusted d/chain.pem d/leaf.pem &&
+		openssl x509 -in d/leaf.pem -noout -subject -nameopt RFC2253
+}
+must "which signs" wait_for 15 verified / "DNS:www.shop.$TRUST_DOMAIN"
+expect 0 "a common name goes below the permitted directory name, and verifies" \
+	"subject=CN=www.shop.$TRUST_DOMAIN,O=Example Corp,C=US" verified "/CN=www.shop.$TRUST_DOMAIN" ''
+expect 22 "an excluded name is refused" '\(excluded: pay.shop.*\) of the CA .*issuing' verified / "DNS:pay.shop.$TRUST_DOMAIN"
+expect 22 "and a wildcard that stands for it" 'DNS name \*.shop.*excluded: pay.shop' verified / "DNS:*.shop.$TRUST_DOMAIN"
+expect 1 "a profile cannot fix another organization" 'subject .*O=Other.* violates a name constraint' \
+	q profile set shop --subject C=US,O=Other
+expect 1 "nor allow another mail domain" 'email address .*@other.example violates' q profile set shop --email '*@other.example'
+expect 1 "nor only a usage that the chain lacks" 'emailProtection is not among the extended key usages of the CA' \
+	q profile set shop --usage email
+must "it may allow both" q_all profile set shop --usage server,email --allow-subject 'O=*'
+expect 22 "but then no certificate has that usage" 'emailProtection is not among' verified "/CN=a.shop.$TRUST_DOMAIN" ''
+must "without it" q_all profile set shop --usage server
+expect 22 "a subject outside is refused" 'subject .*O=Other.* violates' verified "/O=Other/CN=a.shop.$TRUST_DOMAIN" ''
 finish

@@ -90,9 +90,7 @@ expect 0 "an ECDSA key gets no keyEncipherment, as RFC 8813 demands" 'critical D
 	gets people /CN=john.doe '' -addext keyUsage=digitalSignature,keyEncipherment
 check "a common name alone makes no alternative name" prints_no Alternative shows -text
 expect 0 "the audit events name it" 'for CN=john.doe' q log follow --after 0 --once
-serial=$(serial_of c/leaf.pem)
-must "it is revoked" q revoke "$serial"
-check "like any other" wait_for 15 is_revoked east c
+cp -r c john
 FIELDS='{"alt_names":"bob@corp.example"}' expect 0 "Vault's alt_names may be email addresses" \
 	'email:bob@corp.example$' gets people /CN=Bob ''
 expect 22 "not those of another domain" 'email address bob@other.example' sign people /CN=Bob email:bob@other.example
@@ -160,7 +158,17 @@ expect 1 "what apply changes" 'subject from O=Acme.* to O=M' q apply -f web.yaml
 expect 0 "and sees each value as one text" 'email addresses \*@shop.example; subject "O=M\\xc3\\xbcller, S\\xc3\\xb6hne\\x3b Co","C=AT"' \
 	q sign order-*.pem --yes --identity "$T/bob"
 must "it is submitted" q_all submit order-*.pem
+rm -f order-*.pem
 expect 0 "and certificates follow" '^subject=CN=a.shop.example,O=Müller\\, Söhne\\; Co,C=AT' gets web /CN=a.shop.example ''
 must "a snapshot is saved" q snapshot save snapshot
 check "and its certificates are rebuilt and verified" q log verify --all snapshot --root admin/root.pem
+second_reader() {
+	mkdir whole && cp admin/root.pem whole &&
+		https east '/v1/log?after=0' --cert admin/operator.pem --key admin/operator.key -o whole/log.bin &&
+		python3 "$ROOT/tests/vectors/read.py" --log whole
+}
+expect 0 "also by a reader that knows only the formats" 'good: level 7' second_reader
+expect 1 "a certificate with only a common name is revoked" 'needs the signatures of 2' q revoke "$(serial_of john/leaf.pem)"
+must "by both administrators" eval 'q sign order-*.pem --yes --identity bob && q submit order-*.pem'
+check "like any other" wait_for 15 is_revoked east john
 finish

@@ -319,6 +319,8 @@ static void profile(struct play *p, struct ca_profile *f)
 	if (rarely(p))
 		f->clusters[f->clusters_n++] = span_str("west");
 	f->removed = rarely(p);
+	if (p->view->level >= CA_LEVEL_1_1 && span_eq_str(f->name, "one"))
+		doors_strict(f);
 }
 
 static void delegate(struct play *p, struct ca_admin *c, struct buf *sig)

@@ -61,6 +61,7 @@ static inline const char *host(struct play *p)
 /* play_doors.c: the envelope that opens doors, and any entry of theirs. */
 void doors_open(struct play *p, struct buf *out);
 void make_at_door(struct play *p, struct buf *out);
+void doors_strict(struct ca_profile *f); /* that envelope's profile, strict */
 
 /* play_upstream.c; the command borrows from own, which is empty. */
 void make_upstream(struct play *p, struct ca_admin *c, struct buf *own);

@@ -9,6 +9,29 @@
 
 static const uint8_t binding[2 * SHA256_LEN] = {1};
 
+static void door_profile(struct ca_profile *f)
+{
+	*f = (struct ca_profile){.name = span_str("one"),
+	    .doors = CA_DOOR_ACME,
+	    .clients = {{span_str("all"), CA_VIA_BINDING,
+		span_of(binding, sizeof(binding))}},
+	    .clients_n = 1,
+	    .dns = {span_str("*.example")},
+	    .dns_n = 1,
+	    .wildcards = true,
+	    .status.ocsp = span_str(OCSP_URL)};
+}
+
+void doors_strict(struct ca_profile *f)
+{
+	door_profile(f);
+	f->strict = true;
+	f->subject[f->subject_n++] = span_str("O=Acme");
+	f->allowed_subject[f->allowed_subject_n++] = span_str("OU=*");
+	f->allowed_subject[f->allowed_subject_n++] = span_str("CN=*");
+	f->emails[f->emails_n++] = span_str("*@*.example");
+}
+
 void doors_open(struct play *p, struct buf *out)
 {
 	static struct ca_admin c = {.kind = CA_ADMIN_SET_PROFILE};
@@ -21,15 +44,7 @@ void doors_open(struct play *p, struct buf *out)
 	    .operators = 1};
 	struct ca_view *v;
 
-	c.u.set_profile = (struct ca_profile){.name = span_str("one"),
-	    .doors = CA_DOOR_ACME,
-	    .clients = {{span_str("all"), CA_VIA_BINDING,
-		span_of(binding, sizeof(binding))}},
-	    .clients_n = 1,
-	    .dns = {span_str("*.example")},
-	    .dns_n = 1,
-	    .wildcards = true,
-	    .status.ocsp = span_str(OCSP_URL)};
+	door_profile(&c.u.set_profile);
 	MUST(ca_view_load(p->ca[0], &v, &err));
 	env.chain = span_of(v->chain, SHA256_LEN);
 	domain_admin(p->d, out, &env);
@@ -69,6 +84,21 @@ static void acme(struct play *p, struct ca_acme *a)
 	a->why = span_str(rarely(p) ? "dns it failed" : "");
 }
 
+/* It draws nothing, so that older inputs mean what they did. */
+static void strictly(const struct play *p, struct ca_issue *i)
+{
+	static const char *const subjects[] = {
+	    "O=Acme\n", "O=Acme\nOU=A\nCN=B C\n", "O=Other\n"};
+	const struct ca_profile *f = ca_view_profile(p->view, i->profile_name);
+
+	if (f == NULL || !f->strict)
+		return;
+	i->subject = span_str(subjects[p->made % 3]);
+	i->emails = span_str(p->made % 5 == 0 ? "a@b.example" : "");
+	i->key_usages =
+	    p->made % 7 == 0 ? CA_KU_KEY_AGREEMENT : CA_KU_SIGNATURE;
+}
+
 static void issue(struct play *p, struct ca_issue *i, struct buf *sig)
 {
 	static uint8_t order[2 * CA_ACME_ID_LEN];
@@ -86,6 +116,7 @@ static void issue(struct play *p, struct ca_issue *i, struct buf *sig)
 		i->dns[i->dns_n++] = span_str(host(p));
 	i->usages = (uint32_t)nearly(p, CA_USAGE_SERVER);
 	i->status.ocsp = span_str(rarely(p) ? "" : OCSP_URL);
+	strictly(p, i);
 	i->policy_version = p->view->policy.version;
 	domain_leaf(p->d, i, 0, way(p), sig);
 	memcpy(p->issued[0], i->serial, CA_SERIAL_LEN);

@@ -46,6 +46,20 @@ must "has the same client" q_all profile admit web cert-manager --cert "$T/issue
 expect 1 "which then has to say which" '2 profiles' enroll "$T/web" 'Istio Auth'
 check "by its end entity profile" enroll "$T/web" Web
 
+subject_is() { # subject-as-in-RFC-4514 end-entity-profile [end-time [subject_dn]]
+	enroll "$T/person" "${@:2}" &&
+		openssl x509 -in "$T/person/leaf.pem" -noout -subject -nameopt RFC2253 | grep -Fx "subject=$1"
+}
+must "a profile like EJBCA's ENDUSER" q profile set enduser --door ejbca --usage client,email \
+	--key-usage digital-signature,non-repudiation,key-encipherment --subject O=Acme --allow-subject 'CN=*,OU=*'
+must "has that client too" q_all profile admit enduser cert-manager --cert "$T/issuer/cert.pem"
+csr "$T/person" '/OU=Sales/CN=Ann Lee' ''
+check "a person gets the subject of the CSR" subject_is 'CN=Ann Lee,OU=Sales,O=Acme' ENDUSER
+check "or that of subject_dn" subject_is 'CN=Bob Lee,O=Acme' ENDUSER '' 'CN=Bob Lee,O=Acme'
+expect 1 "but no field beyond the profile" '403.*subject field C=' enroll "$T/person" ENDUSER '' 'CN=Bob Lee,C=US'
+expect 1 "a profile without subjects refuses them in subject_dn" '403.*subject_dn.*O=Acme' \
+	enroll "$T/person" Web '' 'CN=www.shop.example,O=Acme'
+
 dn=$(openssl x509 -in "$T/web/leaf.pem" -noout -issuer -nameopt RFC2253 | cut -d= -f2-)
 serial=$(jq -r .serial_number "$T/web/answer")
 expect 0 "another node knows it, and its issuer" "\"issuer_dn\":\"$dn\".*\"revoked\":false" \

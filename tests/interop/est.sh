@@ -50,4 +50,21 @@ expect 22 "and its first" 'revoked: enroll again' by_hand simplereenroll a.gw.ex
 check "the other device goes on" by_hand simplereenroll b.gw.example other
 must "until its client is dismissed" q_all profile dismiss gateways fleet
 expect 22 "then it ends" 'nor a client' by_hand simplereenroll b.gw.example other
+
+# ---- A device that has no host name, with strongSwan's own requests ----
+
+must "a profile with subjects" q profile set pumps --door est --usage client --subject C=DE,O=Acme --allow-subject 'CN=Pump *'
+must "and a password" q_all profile admit pumps plant --new-secret "$T/plant"
+pump() { # folder subject option of pki...
+	mkdir -p "$T/$1" && pki --gen --type ecdsa --size 256 --outform pem >"$T/$1/key.pem" &&
+		pki --req --in "$T/$1/key.pem" --dn "$2" --outform pem >"$T/$1/csr.pem" &&
+		pki --est --url "https://$(at east)" --in "$T/$1/csr.pem" "${cas[@]/#/--cacert=}" \
+			--outform pem "${@:3}" >"$T/$1/cert.pem" &&
+		openssl verify -x509_strict -purpose sslclient -CAfile <(cat "${cas[@]}") "$T/$1/cert.pem" &&
+		openssl x509 -in "$T/$1/cert.pem" -noout -subject -nameopt RFC2253
+}
+shown=(--cert "$T/pump/cert.pem" --key "$T/pump/key.pem")
+expect 0 "it enrolls" 'subject=CN=Pump 7,O=Acme,C=DE' pump pump 'O=Acme, CN=Pump 7' --userpass "plant:$(cat "$T/plant")"
+expect 0 "and renews by that certificate" 'subject=CN=Pump 7,O=Acme,C=DE' pump next 'C=DE, O=Acme, CN=Pump 7' "${shown[@]}"
+expect 1 "but not as another device" 403 pump next 'C=DE, O=Acme, CN=Pump 8' "${shown[@]}"
 finish

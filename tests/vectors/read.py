@@ -172,18 +172,32 @@ def serial_of(issue):
     return u(8, h[0] & 0x3F | 0x40) + h[1:16]
 
 
+FIELDS = {b"C": ("550406", 0x13), b"ST": ("550408", 0x0C), b"L": ("550407", 0x0C), b"O": ("55040a", 0x0C),
+          b"OU": ("55040b", 0x0C), b"CN": ("550403", 0x0C), b"emailAddress": ("2a864886f70d010901", 0x16)}
+
+
+def subject_of(issue):
+    fields = [line.split(b"=", 1) for line in issue.bytes(40).split(b"\n")[:-1]]
+    fields += [(b"CN", issue.bytes(8))] if issue.bytes(8) else []
+    fields.sort(key=lambda field: list(FIELDS).index(field[0]))
+    return [der(0x31, seq(oid(FIELDS[name][0]), der(FIELDS[name][1], value))) for name, value in fields]
+
+
 def tbs_certificate(issue, issuer):
-    spki, cn, usages = issue.bytes(9), issue.bytes(8), issue.int(26) or 3
-    rsa = oid("2a864886f70d010101") in elements(spki)[0]
+    spki, subject, usages = issue.bytes(9), subject_of(issue), issue.int(26) or 3
+    bits = issue.int(42) or (5 if oid("2a864886f70d010101") in elements(spki)[0] else 1)
     names = [der(tag, n) for f, tag in ((5, 0x86), (6, 0x82), (7, 0x87)) for n in issue.all(f)]
+    names += [der(0x81, address) for address in issue.bytes(41).split(b",") if address]
+    purposes = [oid(f"2b060105050703{n:02}") for b, n in ((1, 1), (2, 2), (8, 4), (16, 9)) if usages & b]
     extensions = [
         extension("551d13", seq(), True),  # basicConstraints
-        extension("551d0f", der(3, b"\x05\xa0" if rsa else b"\x07\x80"), True),  # keyUsage
-        extension("551d25", seq(*(oid(f"2b060105050703{b:02}") for b in (1, 2) if usages & b))),
+        extension("551d0f", der(3, u(8, 8 - bits.bit_length()), u(8, int(f"{bits:08b}"[::-1], 2))), True),  # keyUsage
+        extension("551d25", seq(*purposes)),
         extension("551d0e", der(4, key_id(spki))),
         issuer.authority_key_id,
-        extension("551d11", seq(*names), not cn),
     ]
+    if names:
+        extensions.append(extension("551d11", seq(*names), not subject))
     if 28 in issue:
         url = der(0x86, issue.bytes(28), b"/ocsp")
         extensions.append(extension("2b06010505070101", seq(seq(oid("2b06010505073001"), url))))
@@ -192,7 +206,7 @@ def tbs_certificate(issue, issuer):
         extensions.append(extension("551d1f", seq(seq(der(0xA0, der(0xA0, url))))))
     return seq(der(0xA0, der(2, b"\2")), der(2, issue.bytes(1)), issuer.algorithm, issuer.subject,
                seq(date(issue.int(10)), date(issue.int(11))),
-               seq(der(0x31, seq(oid("550403"), der(0x0C, cn))) if cn else b""),
+               seq(*subject),
                spki, der(0xA3, seq(*extensions)))
 
 

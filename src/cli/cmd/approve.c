@@ -14,6 +14,7 @@
 #include "cli/session/view.h"
 #include "datadir/datadir.h"
 #include "pki/issuer_keys.h"
+#include "pki/fit.h"
 
 #define LOOK "quorate issuer list"
 
@@ -159,17 +160,31 @@ static enum code make_issuers(const struct cli_args *a, struct session *s,
 	return rc;
 }
 
+/* A node outside the name constraints would never get its API certificate. */
+static enum code check_addresses(
+    struct session *s, const struct ca_node *n, struct err *e)
+{
+	const struct ca_view *v;
+	struct pki_path path;
+	enum code rc = session_seen(s, &v, e);
+
+	if (rc != E_OK)
+		return rc;
+	pki_fit_path_of(&path, v, false);
+	return pki_fit_node(&path, n, e);
+}
+
 static enum code submit(const struct cli_args *a, struct session *s,
     json_t *view, struct join_request *r, struct err *e)
 {
 	struct ca_admin *c = s->commands;
 	struct issuer_certs certs = {0};
-	enum code rc = E_OK;
+	enum code rc = check_addresses(s, &r->node, e);
 
 	r->node.id = view_next_node(view);
 	c[0].kind = CA_ADMIN_SET_NODE;
 	c[0].u.set_node = r->node;
-	if (r->node.has_issuer && !cli_flag(a, "--sign-later"))
+	if (rc == E_OK && r->node.has_issuer && !cli_flag(a, "--sign-later"))
 		rc = make_issuers(a, s, r, &certs, e);
 	for (size_t i = 0; i < certs.n; i++) {
 		c[i + 1].kind = CA_ADMIN_ADD_ISSUER;

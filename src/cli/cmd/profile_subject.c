@@ -2,7 +2,6 @@
 
 #include <string.h>
 
-#include "base/clock.h"
 #include "ca/model/subject.h"
 #include "pki/fit.h"
 
@@ -38,35 +37,14 @@ enum code profile_take_subject(const struct cli_args *a, const char *option,
 	return E_OK;
 }
 
-/* A long-lived profile has an issuer of its own, whose constraint apply checks;
- * the issuers of nodes all have the same constraints. */
-static const struct ca_issuer *any_issuer(const struct ca_view *v)
-{
-	uint64_t now_s = clock_unix_ms() / 1000;
-	const struct ca_issuer *found = NULL;
-
-	for (size_t i = 0; i < v->issuers_n; i++) {
-		const struct ca_issuer *is = &v->issuers[i];
-
-		if (is->state == CA_ISSUER_ACTIVE && is->not_after_s > now_s &&
-		    ca_view_node(v, is->node) != NULL &&
-		    (found == NULL || is->added_ms > found->added_ms))
-			found = is;
-	}
-	return found;
-}
-
 enum code profile_check_chain(const struct cli_args *a, const struct ca_view *v,
     const struct ca_profile *p, struct err *e)
 {
-	const struct ca_bundle *next = ca_view_bundle(v, v->trust_domain);
 	struct buf warnings = {0};
 	struct pki_path path;
 	enum code rc;
 
-	pki_path_of(&path, v, any_issuer(v));
-	if (next != NULL && next->of == CA_BUNDLE_NEXT)
-		pki_path_add_upstream(&path, &next->upstream);
+	pki_fit_path_of(&path, v, true);
 	rc = pki_fit_profile(&path, v->trust_domain, p, &warnings, e);
 	if (rc == E_OK)
 		fprintf(a->err, "%.*s", SPAN_ARG(warnings));

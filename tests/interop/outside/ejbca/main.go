@@ -1,7 +1,7 @@
 // Keyfactor's client of EJBCA, one call a run; prints what it understood.
 //
 //	ejbca HOST:PORT ROOTS CERT KEY status
-//	... enroll CSR END-ENTITY-PROFILE [END-TIME]
+//	... enroll CSR END-ENTITY-PROFILE [END-TIME [SUBJECT]]
 //	... revoke ISSUER SERIAL REASON
 //	... revoked ISSUER SERIAL
 package main
@@ -42,6 +42,9 @@ func enrolment(a []string) (r ejbca.EnrollCertificateRestRequest) {
 	r.SetIncludeChain(true)
 	if len(a) > 2 {
 		r.AdditionalProperties = map[string]any{"end_time": a[2]}
+	}
+	if len(a) > 3 {
+		r.AdditionalProperties["subject_dn"] = a[3]
 	}
 	return r
 }
