@@ -21,6 +21,8 @@ named() { # folder name
 
 expect 1 "profile set refuses istiod's usual name, with the constraint and the CA" "$reason" \
 	q profile set istiod --account istio-system/istiod --dns $outside
+printf 'profiles: {istiod: {account: istio-system/istiod, dns: "*.istio-system.svc"}}\n' >istiod.yaml
+expect 1 "and so does apply" "$reason" q apply -f istiod.yaml
 expect 0 "a pattern that is permitted in part is a warning" \
 	'^Warning: some requests that profile wide allows will be refused: the DNS name' \
 	q profile set wide --account istio-system/istiod --dns "**.${TRUST_DOMAIN#*.}"
@@ -52,7 +54,6 @@ must "a corporate root" corp_new root
 must "whose issuing CA is constrained" corp_new issuing by=root 'ext=extendedKeyUsage=serverAuth,clientAuth' \
 	"ext=nameConstraints=critical,permitted;DNS:$TRUST_DOMAIN,excluded;DNS:pay.shop.$TRUST_DOMAIN,permitted;email:corp.example,permitted;dirName:corp"$'\n[corp]\nC=US\nO=Example Corp'
 must "a profile that it permits in part" q profile set shop --door vault --dns "*.shop.$TRUST_DOMAIN" --wildcards yes
-must "with a client" q profile admit shop script --new-secret shop.secret
 must "and one that it does not permit" q profile set old --door vault --dns "*.pay.shop.$TRUST_DOMAIN"
 rotate() { q root rotate --passphrase-file "$T/passphrase" "$@"; }
 install() { rotate --chain mesh-chain.pem --crl mesh-crls.pem --force; }
@@ -63,15 +64,21 @@ for p in old wide; do must "profile $p goes" q profile remove $p; done
 expect 0 "then it is, with a warning of the other" 'Warning: some requests that profile shop .*excluded: pay.shop' install
 cp "$T/said" warnings
 check "and of ztunnel" grep 'directoryName name constraints, which ztunnel rejects' warnings
-must "the issuer is replaced by one with a permitted subject" q issuer rotate east --passphrase-file "$T/passphrase"
-must "the next root takes over" wait_for 20 install
 
+# ---- A trust domain that begins under it ----
+
+node_stop east
+mv admin admin-east
+unset QUORATE_SERVER
+must "a new trust domain" corp_domain_new south issuing
+must "with the same profile" q profile set shop --door vault --dns "*.shop.$TRUST_DOMAIN" --wildcards yes
+must "and a client" q profile admit shop script --new-secret shop.secret
 verified() { # subject names
-	csr d "$1" "$2" && vault_sign east d "$(<shop.secret)" sign/shop &&
+	csr d "$1" "$2" && vault_sign south d "$(<shop.secret)" sign/shop &&
 		openssl verify -x509_strict -purpose sslserver -CAfile corp/root/cert.pem -untrusted d/chain.pem d/leaf.pem &&
 		openssl x509 -in d/leaf.pem -noout -subject -nameopt RFC2253
 }
-must "which signs" wait_for 15 verified / "DNS:www.shop.$TRUST_DOMAIN"
+check "a permitted name verifies under the corporate root" verified / "DNS:www.shop.$TRUST_DOMAIN"
 expect 0 "a common name goes below the permitted directory name, and verifies" \
 	"subject=CN=www.shop.$TRUST_DOMAIN,O=Example Corp,C=US" verified "/CN=www.shop.$TRUST_DOMAIN" ''
 expect 22 "an excluded name is refused" '\(excluded: pay.shop.*\) of the CA .*issuing' verified / "DNS:pay.shop.$TRUST_DOMAIN"
@@ -81,8 +88,8 @@ expect 1 "a profile cannot fix another organization" 'subject .*O=Other.* violat
 expect 1 "nor allow another mail domain" 'email address .*@other.example violates' q profile set shop --email '*@other.example'
 expect 1 "nor only a usage that the chain lacks" 'emailProtection is not among the extended key usages of the CA' \
 	q profile set shop --usage email
-must "it may allow both" q_all profile set shop --usage server,email --allow-subject 'O=*'
+must "it may allow both" q profile set shop --usage server,email --allow-subject 'O=*'
 expect 22 "but then no certificate has that usage" 'emailProtection is not among' verified "/CN=a.shop.$TRUST_DOMAIN" ''
-must "without it" q_all profile set shop --usage server
+must "without it" q profile set shop --usage server
 expect 22 "a subject outside is refused" 'subject .*O=Other.* violates' verified "/O=Other/CN=a.shop.$TRUST_DOMAIN" ''
 finish

@@ -144,8 +144,8 @@ done <<'ROWS'
 1|must be strict|--strict|no
 ROWS
 expect 0 "profile list shows the subject" 'people .*\*@corp.example .*C=DE,O=Acme +CN=\*' q profile list
-q export | sed -n '/^profiles:/,$p' >all.yaml
-expect 0 "what export prints changes nothing" 'Nothing changes' q apply -f all.yaml
+q export >all.yaml
+expect 0 "what export prints changes nothing" 'Nothing changes' q apply -f all.yaml --prune
 cat >web.yaml <<'YAML'
 profiles:
   web:

@@ -6,6 +6,7 @@
 #include "cli/cmd/changes.h"
 #include "cli/cmd/declared.h"
 #include "cli/cmd/dry_run.h"
+#include "cli/cmd/profile_subject.h"
 #include "cli/cmd/settings.h"
 #include "cli/term/output.h"
 
@@ -112,6 +113,22 @@ static enum code read_file(struct declared *d, struct buf *out, struct err *e)
 	return rc == E_OK ? buf_check(out, e) : rc;
 }
 
+static enum code check_profiles(const struct cli_args *a, const struct plan *p,
+    const struct ca_view *v, struct err *e)
+{
+	enum code rc = E_OK;
+
+	for (size_t i = 0; rc == E_OK && i < p->n; i++) {
+		const struct ca_profile *set = &p->commands[i].u.set_profile;
+
+		if (p->commands[i].kind != CA_ADMIN_SET_PROFILE || set->removed)
+			continue;
+		profile_warn(a, set);
+		rc = profile_check_chain(a, v, set, e);
+	}
+	return rc;
+}
+
 static enum code run(struct cli_args *a, struct err *e)
 {
 	struct declared d = {.prune = cli_flag(a, "--prune")};
@@ -131,10 +148,8 @@ static enum code run(struct cli_args *a, struct err *e)
 		    "at most %d; nothing was signed: add --in-parts to "
 		    "apply the next %d in each run",
 		    p.n, CA_BATCH_MAX, CA_BATCH_MAX);
-	for (size_t i = 0; rc == E_OK && i < p.n; i++)
-		if (p.commands[i].kind == CA_ADMIN_SET_PROFILE &&
-		    !p.commands[i].u.set_profile.removed)
-			profile_warn(a, &p.commands[i].u.set_profile);
+	if (rc == E_OK)
+		rc = check_profiles(a, &p, d.view, e);
 	if (rc == E_OK)
 		rc = cli_flag(a, "--dry-run") ? dry_run(a, p.commands, p.n, e)
 					      : submit(a, &p, e);
