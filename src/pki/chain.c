@@ -134,7 +134,8 @@ struct pki_chain pki_chain_above(const struct ca_view *v, struct span issuer)
 
 /* While a self-signed root gives way, every client still trusts that one, and
  * some trust nothing else. */
-struct pki_chain pki_chain_above_node(const struct ca_view *v, struct span issuer)
+struct pki_chain pki_chain_above_node(
+    const struct ca_view *v, struct span issuer)
 {
 	const struct ca_bundle *b = own_bundle(v);
 

@@ -84,7 +84,8 @@ static enum code check_link(
 	return E_OK;
 }
 
-bool pki_upstream_links(struct span root, struct ca_upstream *u, struct err *why)
+bool pki_upstream_links(
+    struct span root, struct ca_upstream *u, struct err *why)
 {
 	u->not_after_s = UINT64_MAX;
 	u->cas_below = CA_UPSTREAM_LEVELS_MAX;

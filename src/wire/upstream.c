@@ -22,7 +22,8 @@ static void cert_fields(struct fields *f, Quorate__UpstreamCert **at,
 	field_bytes(f, &w->cert, &p->certs[i], CERT_MAX, "CA certificate");
 	if (f->reading && i + 1 == p->certs_n &&
 	    w->crl.len + w->crl_url.len > 0)
-		field_fault(f, "a CRL or its URL for the corporate root itself");
+		field_fault(
+		    f, "a CRL or its URL for the corporate root itself");
 	field_bytes(
 	    f, &w->crl, &p->crls[i], CA_UPSTREAM_CRL_MAX, "corporate CRL");
 	url_field(f, &w->crl_url, &p->urls[i]);

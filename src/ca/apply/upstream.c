@@ -161,8 +161,7 @@ enum code upstream_genesis(struct ca *ca, const struct ca_genesis *g,
 	struct ca_upstream u = g->upstream;
 	enum code rc;
 
-	if (u.certs_n == 0 ||
-	    !upstream_check(ca, g->root_cert, &none, &u, out))
+	if (u.certs_n == 0 || !upstream_check(ca, g->root_cert, &none, &u, out))
 		return E_OK;
 	rc = upstream_put(ca, &u, e);
 	return rc == E_OK ? upstream_take_crls(ca, &u, e) : rc;
@@ -202,9 +201,9 @@ static enum code check_signed(const struct ca *ca, const struct ca_view *v,
 			   ? E_OK
 			   : err_nomem(e);
 
-	if (rc == E_OK && !ca->crypto.verify_issuer(ca->crypto.ctx,
-			      v->root.spki, buf_span(&input),
-			      c->u.set_upstream.root_sig))
+	if (rc == E_OK &&
+	    !ca->crypto.verify_issuer(ca->crypto.ctx, v->root.spki,
+		buf_span(&input), c->u.set_upstream.root_sig))
 		(void)refuse(out, CA_BAD_SIGNATURE,
 		    "the root key did not sign this corporate chain");
 	buf_free(&input);

@@ -86,8 +86,8 @@ static struct span certify(
 		X509_set_subject_name(x, X509_get_subject_name(own));
 	X509_set_issuer_name(x, X509_get_subject_name(by != NULL ? above : x));
 	ASN1_TIME_set(X509_getm_notBefore(x), T0_S - 10 * DAY_S);
-	ASN1_TIME_set(
-	    X509_getm_notAfter(x), T0_S + (t.days != 0 ? t.days : 3650) * DAY_S);
+	ASN1_TIME_set(X509_getm_notAfter(x),
+	    T0_S + (t.days != 0 ? t.days : 3650) * DAY_S);
 	X509_set_pubkey(x, of->key);
 	add_ext(x, NID_basic_constraints,
 	    t.constraints != NULL ? t.constraints : "critical,CA:TRUE");
@@ -97,7 +97,8 @@ static struct span certify(
 	else if (own != NULL)
 		X509_add1_ext_i2d(x, NID_subject_key_identifier,
 		    (void *)X509_get0_subject_key_id(own), 0, 0);
-	assert_true(X509_sign(x, (by != NULL ? by : of)->key, EVP_sha256()) > 0);
+	assert_true(
+	    X509_sign(x, (by != NULL ? by : of)->key, EVP_sha256()) > 0);
 	len = i2d_X509(x, &der);
 	X509_free(x);
 	X509_free(own);
@@ -355,7 +356,8 @@ TEST(a_chain_under_which_the_issuers_would_not_verify_is_refused)
 	    CA_BAD_FORMAT, "has expired");
 	u = under_issuing(&ours, (struct terms){0});
 	u.certs[1] = certify(&issuing, &top,
-	    (struct terms){.name = "Issuing", .key_id = "01",
+	    (struct terms){.name = "Issuing",
+		.key_id = "01",
 		.constraints = "CA:TRUE,pathlen:1"});
 	REFUSES(genesis(u), CA_BAD_FORMAT, "must be at least 2");
 	u.certs[1] = issuing.cert;
@@ -382,7 +384,8 @@ TEST(a_renewal_needs_the_root_key_and_never_brings_an_older_crl_back)
 {
 	struct ca_upstream first =
 	    under_issuing(&ours, (struct terms){.days = 100});
-	struct ca_upstream u = under_issuing(&ours, (struct terms){.days = 700});
+	struct ca_upstream u =
+	    under_issuing(&ours, (struct terms){.days = 700});
 	struct ca_admin *c;
 
 	assert_int_equal(genesis(first), CA_OK);
@@ -547,7 +550,8 @@ TEST(another_corporate_root_comes_only_by_way_of_the_own_anchor)
 	assert_int_equal(set(u), CA_OK);
 	assert_goes_on(&w);
 	assert_int_equal(view()->upstream_crls_n, 1);
-	REFUSES(anchor_at(CA_ANCHOR_CORPORATE), CA_CONFLICT, "have not renewed");
+	REFUSES(
+	    anchor_at(CA_ANCHOR_CORPORATE), CA_CONFLICT, "have not renewed");
 	now_ms += DAY_MS;
 	assert_int_equal(anchor_at(CA_ANCHOR_CORPORATE), CA_OK);
 	assert_goes_on(&w);
@@ -643,8 +647,8 @@ static void rotate(struct ca_upstream from, struct ca_upstream to)
 	assert_int_equal(take_over(), CA_OK);
 	waiting = w;
 	assert_goes_on(&waiting);
-	assert_int_equal(ca_issuer_upstream(view(), view()->issuers)->certs_n,
-	    from.certs_n);
+	assert_int_equal(
+	    ca_issuer_upstream(view(), view()->issuers)->certs_n, from.certs_n);
 	assert_int_equal(certify_issuer(), CA_OK);
 	assert_goes_on(&w);
 	assert_int_equal(
@@ -703,8 +707,8 @@ TEST(the_root_key_signs_the_chain_of_the_next_root)
 TEST(a_next_root_whose_chain_has_expired_does_not_take_over)
 {
 	assert_int_equal(genesis((struct ca_upstream){0}), CA_OK);
-	assert_int_equal(
-	    order(announcement(under_issuing(&next, (struct terms){.days = 2}))),
+	assert_int_equal(order(announcement(
+			     under_issuing(&next, (struct terms){.days = 2}))),
 	    CA_OK);
 	now_ms += 3 * DAY_MS;
 	REFUSES(take_over(), CA_EXPIRED, "has expired");
