@@ -58,6 +58,13 @@ check "so its file is gone" not test -e "$T/none"
 
 tok=$(by_account web tools issuer "${aud[@]}")
 check "an account logs in at one node, and is served by another" asks / DNS:a.shop.example
+in_chunks() { # file
+	https west /v1/pki/sign/web --http1.1 -H "X-Vault-Token: $tok" -H 'Transfer-Encoding: chunked' -d "@$1"
+}
+jq -n --rawfile csr "$T/c/csr.pem" '{$csr}' >"$T/ask"
+expect 0 "a request may come in chunks" 'BEGIN CERTIFICATE' in_chunks "$T/ask"
+printf '%0140000d' 0 >"$T/ask"
+expect 22 "within the same limit" 'must not exceed 131072 bytes' in_chunks "$T/ask"
 check "the chain holds" chain_verify "$T/c"
 expect 0 "the log says who it was" "requested by +$(identity tools issuer)" \
 	q cert show "$(serial_of "$T/c/leaf.pem")"

@@ -19,8 +19,8 @@ FUZZ_TARGETS += constraints:pki subject:ca
 FUZZ_TARGETS += rsa_file:signer journal:store
 FUZZ_TARGETS += inventory:pki old_rows:convert
 FUZZ_TARGETS += dn:pki key_file:pki certfile:pki
-FUZZ_TARGETS += yaml_json:cli doctor_maps:cli selector:base
-FUZZ_TARGETS += proxy:http http1:http kube_watch:kube kubeconfig:kube
+FUZZ_TARGETS += yaml_json:cli doctor_maps:cli selector:base values:base
+FUZZ_TARGETS += proxy:http http1:http chunked:http kube_watch:kube kubeconfig:kube
 FUZZ_HELP_kube_watch := tests/unit/kube/fake.c
 # Entries that are signed, and applied with the real cryptography.
 FUZZ_TARGETS += apply:pki

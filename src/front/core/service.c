@@ -345,6 +345,7 @@ static enum code check_body(
 		     : x->route->roles != 0        ? LIMIT_HTTP_BODY
 						   : LIMIT_JOIN_BODY;
 
+	x->http.body_max = max;
 	if (r->body_len <= max)
 		return E_OK;
 	x->status = 413;

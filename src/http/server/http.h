@@ -87,6 +87,8 @@ struct http_exchange {
 	struct evkeyvalq *query;
 	char *if_none_match;
 	struct buf body;
+	size_t body_max; /* admit sets it; it limits a chunked body */
+	bool head_only;  /* the method is HEAD */
 	bool streams; /* the head of its answer is out */
 };
 

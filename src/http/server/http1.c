@@ -156,8 +156,12 @@ static enum code take_header(struct span line, struct http1_request *out,
 		return refuse(status, 400, e, "a header is malformed");
 	if (text_is(name, "content-length"))
 		return take_length(value, out, seen, status, e);
-	if (text_is(name, "transfer-encoding")) /* §6.3: allowed */
-		return refuse(status, 411, e, "send a Content-Length");
+	if (text_is(name, "transfer-encoding")) {
+		if (out->chunked || !text_is(value, "chunked"))
+			return refuse(status, 501, e,
+			    "chunked is the only supported Transfer-Encoding");
+		out->chunked = true;
+	}
 	if (text_is(name, "host")) {
 		if (seen->host)
 			return refuse(
@@ -210,6 +214,9 @@ enum code http1_parse(
 	if (text.len > 0 || line.len > 0)
 		return refuse(
 		    status, 400, e, "the request headers are incomplete");
+	if (out->chunked && (seen.length || !needs_host)) /* §6.1 */
+		return refuse(status, 400, e,
+		    "a chunked body needs HTTP/1.1, and no Content-Length");
 	if (!seen.host && needs_host)
 		return refuse(status, 400, e, "Host is missing");
 	return E_OK;

@@ -7,6 +7,7 @@
 #include <event2/buffer.h>
 
 #include "base/limits.h"
+#include "http/server/chunked.h"
 #include "http/server/internal.h"
 
 #define LINGER_S 2
@@ -26,7 +27,9 @@ struct http_conn {
 	enum stage stage;
 	bool begun; /* the head's first byte has come */
 	bool keep, head_only;
-	size_t body_left, gone_by;
+	size_t body_left, gone_by; /* body_left is 1 until chunks end */
+	bool is_chunked;
+	struct chunked chunks;
 	struct http_exchange *x; /* from STAGE_BODY to STAGE_PAUSE */
 	struct event *next;      /* ends the pause; NULL: x does not stream */
 };
@@ -46,9 +49,9 @@ static const char *reason(int status)
 	} rows[] = {{200, "OK"}, {201, "Created"}, {204, "No Content"},
 	    {304, "Not Modified"}, {400, "Bad Request"}, {401, "Unauthorized"},
 	    {403, "Forbidden"}, {404, "Not Found"}, {405, "Method Not Allowed"},
-	    {409, "Conflict"}, {411, "Length Required"},
-	    {413, "Content Too Large"}, {415, "Unsupported Media Type"},
-	    {429, "Too Many Requests"}, {431, "Headers Too Large"},
+	    {409, "Conflict"}, {413, "Content Too Large"},
+	    {415, "Unsupported Media Type"}, {429, "Too Many Requests"},
+	    {431, "Headers Too Large"}, {501, "Not Implemented"},
 	    {503, "Service Unavailable"}};
 
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
@@ -185,6 +188,31 @@ static void take_body(struct http_conn *c, struct evbuffer *in)
 		run(c);
 }
 
+static void take_chunks(struct http_conn *c, struct evbuffer *in)
+{
+	size_t n = evbuffer_get_length(in);
+	struct span left = span_of(evbuffer_pullup(in, -1), n);
+	struct err e = {0};
+	enum code rc;
+
+	if (left.p == NULL) {
+		link_close(&c->link);
+		return;
+	}
+	rc = chunked_feed(&c->chunks, &left, &c->x->body, &e);
+	evbuffer_drain(in, n - left.len);
+	if (rc != E_OK) {
+		exchange_free(c->x);
+		refuse(c, rc == E_EXHAUSTED ? 413 : code_http(rc), e.text);
+		return;
+	}
+	link_hold(&c->link, c->x->body.len);
+	if (c->chunks.stage == CHUNKED_DONE) {
+		c->body_left = 0;
+		run(c);
+	}
+}
+
 static void take_request(struct http_conn *c, struct span text)
 {
 	struct http1_request r;
@@ -199,15 +227,18 @@ static void take_request(struct http_conn *c, struct span text)
 	}
 	c->keep = r.keep;
 	c->head_only = r.method == HTTP1_HEAD;
-	c->body_left = r.body_len;
+	c->is_chunked = r.chunked;
+	c->body_left = r.chunked ? 1 : r.body_len;
 	c->x = exchange_new(&c->link, &r);
 	if (c->x == NULL) {
 		refuse(c, 503, "out of memory");
 		return;
 	}
+	c->x->head_only = c->head_only;
 	if (!c->x->site->admit(c->x, &r))
 		return;
-	if (r.body_len == 0) {
+	c->chunks = (struct chunked){.max = c->x->body_max};
+	if (c->body_left == 0) {
 		run(c);
 		return;
 	}
@@ -257,7 +288,7 @@ static void on_readable(struct link *l)
 	if (c->stage == STAGE_HEAD && evbuffer_get_length(in) > 0)
 		take_head(c, in);
 	if (c->stage == STAGE_BODY && evbuffer_get_length(in) > 0)
-		take_body(c, in);
+		(c->is_chunked ? take_chunks : take_body)(c, in);
 	else if (c->stage == STAGE_LINGER)
 		let_go_by(c, in);
 }

@@ -53,9 +53,16 @@ TEST(what_can_be_read_in_two_ways_is_refused)
 	    {"no host, and it ends",
 		"GET / HTTP/1.1\r\nConnection: close\r\n\r\n", 400},
 	    {"two hosts", "GET / HTTP/1.1\r\n" HOST HOST "\r\n", 400},
-	    {"chunks",
-		"POST / HTTP/1.1\r\n" HOST "Transfer-Encoding: chunked\r\n\r\n",
-		411},
+	    {"chunks and a length",
+		"POST / HTTP/1.1\r\n" HOST "Transfer-Encoding: chunked\r\n"
+		"Content-Length: 0\r\n\r\n",
+		400},
+	    {"chunks in HTTP/1.0",
+		"POST / HTTP/1.0\r\nTransfer-Encoding: chunked\r\n\r\n", 400},
+	    {"another coding",
+		"POST / HTTP/1.1\r\n" HOST
+		"Transfer-Encoding: gzip, chunked\r\n\r\n",
+		501},
 	    {"two lengths",
 		"POST / HTTP/1.1\r\n" HOST "Content-Length: 1\r\n"
 		"Content-Length: 1\r\n\r\n",
