@@ -93,6 +93,12 @@ static void act_cluster(struct act *a, const struct ca_cluster *c)
 	add_names(&a->what, ", namespaces ", c->namespaces, c->namespaces_n);
 	add_names(
 	    &a->what, ", VM namespaces ", c->vm_namespaces, c->vm_namespaces_n);
+	add_names(&a->what, ", token issuer ", &c->issuer, c->issuer.len > 0);
+	if (c->audiences_n != 1 || !span_eq_str(c->audiences[0], "istio-ca"))
+		add_names(
+		    &a->what, ", audiences ", c->audiences, c->audiences_n);
+	add_names(&a->what, ", aliases ", c->aliases, c->aliases_n);
+	buf_add_str(&a->what, c->token_review ? ", with TokenReview" : "");
 }
 
 static void act_operator(struct act *a, const struct ca_operator *o)

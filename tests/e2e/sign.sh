@@ -27,6 +27,14 @@ check "it is" eval 'q policy get -o json | holds ".ttl_max_s == 43200"'
 expect 1 "once" 'trust configuration changed after this approval request' q submit "$order"
 expect 0 "both stand in the audit" 'admin.*bob' q audit
 
+rm "$order"
+expect 1 "a cluster's token issuer is to change" 'approval required' \
+	q cluster set east --issuer https://other.example --audience a,b --api api.example:6443
+for shown in 'token issuer https://other.example, audiences a,b' 'set_cluster.audiences\[1\] +"b"$' \
+	'set_cluster.api_address +"api.example:6443"$' 'set_cluster.namespaces +none$' ' force +no$'; do
+	expect 0 "bob sees $shown" "$shown" q sign order-*.pem "${bob[@]}"
+done
+
 # What an order speaks of is there once it is done, and says which key is meant.
 both() { # command of q...: the first signs, bob looks and signs, and it is done
 	rm -f order-*.pem

@@ -10,6 +10,7 @@
 #include "cli/term/output.h"
 #include "cli/session/session.h"
 #include "cli/session/shun.h"
+#include "wire/describe.h"
 
 #define LABEL "QUORATE ORDER"
 #define FILE_MAX (2 * 1024 * 1024)
@@ -54,12 +55,14 @@ struct order {
 	struct ca_envelope env;
 	struct wire_memory *mem;
 	const struct ca_view *v;
-	json_t *acts; /* what it says, in words */
+	json_t *acts;   /* what it says, in words */
+	json_t *fields; /* all that it says */
 };
 
 static void order_free(struct order *o)
 {
 	json_decref(o->acts);
+	json_decref(o->fields);
 	wire_free(o->mem);
 	buf_free(&o->msg);
 }
@@ -81,7 +84,16 @@ static enum code check(const struct order *o, struct err *e)
 	return E_OK;
 }
 
-/* As `quorate audit` will tell it. */
+static bool add_field(
+    void *arg, size_t command, const char *path, const char *value)
+{
+	return json_array_append_new(
+		   arg, json_pack("{s:I, s:s, s:s}", "command",
+			    (json_int_t)command + 1, "field", path, "value",
+			    value)) == 0;
+}
+
+/* As `quorate audit` will tell it, and field by field. */
 static enum code describe(struct order *o, struct err *e)
 {
 	struct buf raw = {0};
@@ -94,7 +106,9 @@ static enum code describe(struct order *o, struct err *e)
 	if (rc == E_OK)
 		rc = acts_add(o->acts, o->v, &t, ACTS_UNCOUNTED, e);
 	buf_free(&raw);
-	return rc;
+	o->fields = json_array();
+	return rc == E_OK ? wire_describe(&o->env, add_field, o->fields, e)
+			  : rc;
 }
 
 static enum code read_order(
@@ -132,7 +146,13 @@ static uint32_t wanted(const struct order *o)
 
 static void print_order(FILE *f, const struct order *o)
 {
+	static const struct column fields[] = {{"COMMAND", "command", AS_IS},
+	    {"FIELD", "field", AS_IS}, {"VALUE", "value", AS_IS},
+	    {NULL, NULL, 0}};
+
 	output_table(f, o->acts, audit_columns);
+	fputs("\nYour signature covers these fields:\n", f);
+	output_table(f, o->fields, fields);
 	fprintf(f, "\n%zu of %u signatures.\n", o->env.signatures_n, wanted(o));
 }
 
@@ -177,9 +197,10 @@ static enum code run_sign(struct cli_args *a, struct err *e)
 	if (rc == E_OK && yes)
 		rc = add_signature(&o, s, path, e);
 	if (rc == E_OK && a->form == FORM_JSON)
-		rc = output_pack(a, e, "{s:O, s:I, s:I, s:b}", "orders", o.acts,
-		    "signatures", (json_int_t)o.env.signatures_n + yes,
-		    "wanted", (json_int_t)wanted(&o), "signed", yes);
+		rc = output_pack(a, e, "{s:O, s:O, s:I, s:I, s:b}", "orders",
+		    o.acts, "fields", o.fields, "signatures",
+		    (json_int_t)o.env.signatures_n + yes, "wanted",
+		    (json_int_t)wanted(&o), "signed", yes);
 	else if (rc == E_OK)
 		fprintf(a->out,
 		    yes ? "Your signature was added. Once there are enough, "
