@@ -190,7 +190,7 @@ mesh mesh-full test-all: DEBIAN += iproute2 iptables python3 python3-pip
 # A witness of the log has its key in an agent.
 interop test-all: DEBIAN += openssh-client
 # Clients of EST and ACME, and a name server for tests.
-interop test-all: DEBIAN += strongswan-pki libstrongswan-standard-plugins certbot lego pebble iproute2
+interop test-all: DEBIAN += strongswan-pki libstrongswan-standard-plugins certbot lego uacme pebble iproute2
 # For the model of offline issuance.
 test-all: DEBIAN += spin
 # For the page.

@@ -7,7 +7,8 @@ set -u
 . "$(dirname "$0")/../lib.sh"
 world_new
 cd "$T" || exit 1
-pins=$ROOT/tests/releases/pins/1.0.0.txt
+pins=$T/pins
+sed -f "$ROOT/tests/releases/pins/corrected.sed" "$ROOT/tests/releases/pins/1.0.0.txt" >"$pins"
 
 # Fails with the pins of one kind that are not among the facts.  A JSON field that
 # was null in the release may have any type.

@@ -1,9 +1,11 @@
 #!/bin/bash
-# The door acme, with certbot, lego, Caddy and Go's client: docs/protocols/acme.md.
+# The door acme, with certbot, lego, uacme, Caddy and Go's client: docs/protocols/acme.md.
 # ORDER_SECONDS=10: only how many orders three nodes complete, three times.
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../lib.sh"
+# shellcheck source=tests/releases/acme.sh
+. "$ROOT/tests/releases/acme.sh"
 need_go acme
 world_new
 must "Go's client builds" go build -C "$ROOT/tests/interop/outside" -mod=readonly \
@@ -66,6 +68,31 @@ check "certbot, by dns-01" by_certbot certonly --manual --preferred-challenges d
 check "has a wildcard" got any "$T/certbot/live/shop.example/fullchain.pem" any.shop.example
 check "lego, by tls-alpn-01" by_lego
 check "has its own" got b "$T/lego/certificates/b.shop.example.crt" b.shop.example
+
+# uacme trusts only the system's CAs, so it gets a mount namespace with others.
+by_uacme() {
+	# shellcheck disable=SC2016 # of the inner shell
+	no_proxy='*' unshare --map-root-user --mount sh -c \
+		'mount --bind "$0" /etc/ssl/certs/ca-certificates.crt && exec uacme "$@"' "$root" \
+		--acme-url "$directory" --confdir "$T/uacme" --type EC --yes --no-ocsp "$@"
+}
+cat >"$T/hook" <<EOF
+#!/bin/sh
+[ "\$2" = dns-01 ] && CERTBOT_DOMAIN=\$3 CERTBOT_VALIDATION=\$5 "$T/publish"
+EOF
+chmod +x "$T/hook"
+check "uacme registers" by_uacme --eab "$EAB_KID:$EAB_HMAC_KEY" new
+check "orders by dns-01" by_uacme --hook "$T/hook" issue u.shop.example
+check "and has its certificate" got u "$T/uacme/u.shop.example/cert.pem" u.shop.example
+
+same "a nonce comes with 204 by GET, and 200 by HEAD" "204 200" \
+	"$(for head in '' -I; do https east /acme/new-nonce $head -o /dev/null -w '%{http_code}\n'; done | xargs)"
+must "another account" acme_register east "$T/own" "$T/binding"
+expect 0 "reads the directory by POST-as-GET" '"newOrder"' acme_post east "$T/own" /acme/directory ''
+check "and gets a nonce" acme_post east "$T/own" /acme/new-nonce ''
+check "with 204" grep '^HTTP/1.1 204' "$T/own/headers"
+must "it is deactivated" acme_account east "$T/own" '{"status":"deactivated"}'
+expect 22 "and then refused" 'acme:error:unauthorized.*401' acme_account east "$T/own"
 
 # Debian's package would start a web server.
 if (cd "$T" && apt-get download -qq caddy && dpkg -x caddy*.deb caddy) 2>/dev/null; then

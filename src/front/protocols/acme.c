@@ -252,6 +252,14 @@ static enum code no_account(struct exchange *x, struct err *e)
 	    e);
 }
 
+/* §7.3.6 */
+static enum code deactivated(struct exchange *x, struct err *e)
+{
+	x->status = 401;
+	return acme_refuse(
+	    x, "unauthorized", E_UNAUTH, "the account is deactivated", e);
+}
+
 static enum code verify(struct exchange *x, struct span spki, struct err *e)
 {
 	enum code rc = jws_verify(&acme_call(x)->jws, spki, e);
@@ -273,7 +281,7 @@ static enum code check_account(struct exchange *x, struct err *e)
 	if ((rc = verify(x, c->account.spki, e)) != E_OK)
 		return rc;
 	if (c->account.deactivated)
-		return err_set(e, E_UNAUTH, "the account is deactivated");
+		return deactivated(x, e);
 	knock_as(x, b.profile->name, CA_VIA_BINDING, b.client->name);
 	if (c->wants_order && !c->has_order)
 		return err_set(e, E_NOTFOUND,
@@ -389,9 +397,8 @@ static enum code make_account(struct exchange *x, struct err *e)
 	enum code rc;
 
 	if (c->has_account)
-		return c->account.deactivated
-			   ? err_set(e, E_UNAUTH, "the account is deactivated")
-			   : write_account(x, e);
+		return c->account.deactivated ? deactivated(x, e)
+					      : write_account(x, e);
 	if (json_is_true(json_object_get(c->jws.payload, "onlyReturnExisting")))
 		return no_account(x, e);
 	if ((rc = check_binding(x, &b, e)) != E_OK)
@@ -479,26 +486,55 @@ static enum code key_change(struct exchange *x, struct err *e)
 }
 
 /* §7.1.1 */
-static enum code directory(struct exchange *x, struct err *e)
+static enum code write_directory(struct exchange *x, struct err *e)
 {
 	static const char *const rows[][2] = {{"newNonce", "new-nonce"},
 	    {"newAccount", "new-account"}, {"newOrder", "new-order"},
 	    {"revokeCert", "revoke"}, {"keyChange", "key-change"},
 	    {"renewalInfo", "renewal"}};
-	enum code rc = acme_open(x, e);
-	json_t *o;
+	json_t *o =
+	    json_pack("{s:{s:b}}", "meta", "externalAccountRequired", true);
 
-	if (rc != E_OK)
-		return rc;
-	o = json_pack("{s:{s:b}}", "meta", "externalAccountRequired", true);
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
 		json_set(o, rows[i][0], acme_url(x, rows[i][1], NULL, 0));
 	return json_finish(x, o, e);
 }
 
+/* §7.2 */
+static enum code write_nonce(struct exchange *x, struct err *e)
+{
+	(void)e;
+	x->status = x->http.head_only ? 200 : 204;
+	return E_OK;
+}
+
+/* §6.3: these two answer GET, and an account's POST-as-GET. */
+static enum code get(struct exchange *x, http_handler *write, struct err *e)
+{
+	enum code rc = acme_open(x, e);
+
+	if (rc != E_OK)
+		return rc;
+	return x->route->method == HTTP1_GET
+		   ? write(x, e)
+		   : acme_identify(x, false, write, e);
+}
+
+static enum code directory(struct exchange *x, struct err *e)
+{
+	return get(x, write_directory, e);
+}
+
+static enum code new_nonce(struct exchange *x, struct err *e)
+{
+	return get(x, write_nonce, e);
+}
+
 static const struct route routes[] = {
     {HTTP1_GET, "/acme/directory", 0, 0, directory},
-    {HTTP1_GET, "/acme/new-nonce", 0, 0, acme_open},
+    {HTTP1_GET, "/acme/new-nonce", 0, 0, new_nonce},
+    {HTTP1_POST, "/acme/directory", 0, 0, directory},
+    {HTTP1_POST, "/acme/new-nonce", 0, 0, new_nonce},
     {HTTP1_GET, "/acme/renewal/*", 0, 0, acme_renewal},
     {HTTP1_POST, "/acme/new-account", 0, 0, new_account},
     {HTTP1_POST, "/acme/account/*", 0, 0, account},
