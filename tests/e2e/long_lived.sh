@@ -40,6 +40,7 @@ is_listed() { # node folder
 revoke() { # folder
 	q revoke "$(serial_of "$T/$1/leaf.pem")"
 }
+# shellcheck disable=SC2016 # jq's variable
 holders_are() { # node JSON: of the newest shared issuer
 	https "$1" /v1/view --cert "$T/admin/operator.pem" --key "$T/admin/operator.key" |
 		holds --argjson ids "$2" '[.issuers[] | select(.class == "shared")] | max_by(.added).holders | ., . == $ids'

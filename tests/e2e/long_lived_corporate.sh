@@ -13,6 +13,9 @@ gets() { # folder
 	csr "$T/$1" / "DNS:$1.shop.example" &&
 		vault_sign east "$T/$1" "$(cat "$T/secret")" sign/web '{"ttl": "9999h"}'
 }
+by_another() { # folder: than the first certificate's issuer
+	gets "$1" && exits 1 cmp -s "$T/first/issuer.pem" "$T/$1/issuer.pem"
+}
 end_of() { # certificate file
 	date -d "$(openssl x509 -in "$1" -noout -enddate | cut -d= -f2)" +%s
 }
@@ -35,7 +38,7 @@ must "a request for renewal" q root renew --csr "$T/again.csr" "${phrase[@]}"
 must "is answered for three years" corp_answer root again days=1095
 expect 0 "the renewal signs the next shared issuer" 'signed the next shared issuer' \
 	q root renew --chain "$T/again-chain.pem" "${phrase[@]}"
-must "which takes over" wait_for 10 eval 'gets second && ! cmp -s "$T"/{first,second}/issuer.pem'
+must "which takes over" wait_for 10 by_another second
 check "its certificate verifies" verifies second
 same "and has 398 days" 398 $((($(end_of "$T/second/leaf.pem") - $(date +%s) + 3600) / 86400))
 expect 0 "the key type is kept" 'P-384' openssl x509 -in "$T/second/issuer.pem" -noout -text
