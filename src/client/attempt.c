@@ -286,6 +286,9 @@ static struct evhttp_connection *connect_http1(
 		SSL_set_info_callback(*ssl, on_tls);
 	else
 		return NULL;
+	/* Some servers end a body by closing, without TLS's close_notify. */
+	if (x->c->foreign && *ssl != NULL)
+		SSL_set_options(*ssl, SSL_OP_IGNORE_UNEXPECTED_EOF);
 	to = evhttp_connection_base_bufferevent_new(
 	    x->c->base, NULL, bev, d.address, d.port);
 	if (to == NULL) {
