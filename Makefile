@@ -332,6 +332,7 @@ e2e: deps
 years: deps
 	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
 	@B=$(B) YEARS=$(or $(YEARS),10) tests/e2e/years.sh
+	@B=$(B) WEEKS=53 tests/e2e/corporate_year.sh
 
 # Reference pages: their tables are filled from the tables of the code.  And the
 # chart installs the version that it comes with.

@@ -45,7 +45,7 @@ static const RAND_METHOD draws = {.bytes = draw};
 
 /* ---- What was reached ---- */
 
-#define KINDS (CA_RESPONDER + 1)
+#define KINDS (CA_UPSTREAM_CRL + 1)
 #define COMMANDS (CA_ADMIN_SET_UPSTREAM + 1)
 #define MEMBERS (CA_MEMBER_VOTER + 1)
 static unsigned long kinds[KINDS][2], commands[COMMANDS][2], members[MEMBERS];
@@ -590,6 +590,8 @@ static void step(struct play *p, bool doors)
 	MUST(ca_view_load(p->ca[0], &p->view, &err));
 	if (doors && !rarely(p))
 		make_at_door(p, &entry);
+	else if (p->view->links_n > 0 && p->r.left > 0 && p->r.p[0] >= 200)
+		make_upstream_crl(p, &entry);
 	else
 		makers[pick(p, sizeof(makers) / sizeof(makers[0]))](p, &entry);
 	apply(p, buf_span(&entry));

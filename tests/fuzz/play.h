@@ -65,5 +65,6 @@ void doors_strict(struct ca_profile *f); /* that envelope's profile, strict */
 
 /* play_upstream.c; the command borrows from own, which is empty. */
 void make_upstream(struct play *p, struct ca_admin *c, struct buf *own);
+void make_upstream_crl(struct play *p, struct buf *out); /* an entry */
 
 #endif

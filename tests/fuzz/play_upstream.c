@@ -1,4 +1,5 @@
-/* play_upstream.c -- Makes the command that installs a corporate chain. */
+/* play_upstream.c -- Makes the command that installs a corporate chain, and
+ * the entry that replaces its CRL. */
 #include <stdlib.h>
 
 #include "play.h"
@@ -66,4 +67,24 @@ void make_upstream(struct play *p, struct ca_admin *c, struct buf *own)
 	c->u.set_upstream.to = upstream_of(s, how);
 	c->u.set_upstream.root_sig = s[PART_SIG];
 	c->force = (how & 4) == 0;
+}
+
+void make_upstream_crl(struct play *p, struct buf *out)
+{
+	const struct ca_crl_link *l = &p->view->links[0];
+	uint64_t this_s = p->now_ms / 1000 + 4 - pick(p, 8);
+	struct ca_revoked row = {.revoked_s = this_s};
+	struct ca_entry en = {.kind = CA_UPSTREAM_CRL};
+	FREED struct buf tbs = {0}, sig = {0}, der = {0};
+	unsigned number = 1 + pick(p, 16);
+	bool lists =
+	    rarely(p) && pki_cert_serial(l->cert, row.serial, NULL) == E_OK;
+
+	if (pki_crl_tbs(&tbs, l->ca_cert, number, this_s, this_s + 86400, &row,
+		lists, NULL) == E_OK) {
+		domain_sign(p->d, &sig, KEY_LEAF, buf_span(&tbs), way(p));
+		MUST(pki_crl_der(&der, buf_span(&tbs), buf_span(&sig), &err));
+	}
+	en.u.upstream_crl = buf_span(&der);
+	MUST(wire_entry_encode(out, p->now_ms, 1, &en, &err));
 }

@@ -1,0 +1,39 @@
+# shellcheck shell=bash
+# tests/corporate_crl.sh -- the web server of tests/corporate.sh's CAs, and what
+# nodes make of its CRLs; source it after that file.
+
+# http://$NET.201:PORT/CA/crl.der is a CA's newest CRL.
+crl_server_start() { # port [PEM with a certificate and key, for https]
+	mkdir -p "$T/corp" || return
+	"${TIED[@]}" "$ROOT/tests/e2e/crl_server.py" "$NET.201" "$1" "$T/corp" "${@:2}" \
+		>>"$T/log/web-$1" 2>&1 &
+	wait_for 20 port_open "$NET.201" "$1"
+}
+
+has_crl() { # PEM-file ca: it has that CA's newest CRL
+	[[ $(<"$1") = *"$(<"$T/corp/$2/crl.pem")"* ]]
+}
+
+publishes() { # node ca
+	curl -sS --noproxy '*' --fail --max-time 5 -o "$T/$1.crls" "http://${ADDR[$1]}:8080/crl.pem" &&
+		has_crl "$T/$1.crls" "$2"
+}
+
+# As a peer that trusts only the corporate root, with the CRLs that a node serves.
+corporate_verify() { # folder node
+	curl -sS --noproxy '*' --fail --max-time 5 -o "$1/crls.pem" "http://${ADDR[$2]}:8080/crl.pem" &&
+		openssl verify -crl_check_all -CRLfile "$1/crls.pem" -CAfile "$T/corp/root/cert.pem" \
+			-untrusted "$1/chain.pem" "$1/chain.pem"
+}
+
+gauge_is() { # node metric value
+	[ "$(metric "$1" "$2")" = "$3" ]
+}
+
+# The CA signs the same key again, and the operator installs that.
+corp_renew() { # ca [setting...]
+	rm -f "$T/mesh.csr"
+	q root renew --csr "$T/mesh.csr" --passphrase-file "$T/passphrase" &&
+		corp_answer "$1" mesh "${@:2}" &&
+		q root renew --chain "$T/mesh-chain.pem" --passphrase-file "$T/passphrase"
+}

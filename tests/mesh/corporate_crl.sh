@@ -1,0 +1,60 @@
+#!/bin/bash
+# A real Envoy under a corporate root gets each new corporate CRL over SDS, also
+# from a node that has no quorum.  About 40 s.
+set -u
+# shellcheck source=tests/lib.sh
+. "$(dirname "$0")/../lib.sh"
+# shellcheck source=tests/corporate.sh
+. "$ROOT/tests/corporate.sh"
+# shellcheck source=tests/corporate_crl.sh
+. "$ROOT/tests/corporate_crl.sh"
+# shellcheck source=tests/mesh/lib.sh
+. "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/mesh/sds_lib.sh
+. "$(dirname "$0")/sds_lib.sh"
+# shellcheck disable=SC2119 # the usual peers
+peers_need
+world_new
+
+crl_until() { # seconds from now
+	corp_ca issuing -gencrl -crlsec "$1" -out "$T/corp/issuing/crl.pem"
+}
+crl_with() { # ca extension
+	printf '[more]\n%s\n' "$2" >>"$T/corp/$1/config" &&
+		corp_ca "$1" -gencrl -crldays 7 -crlexts more -out "$T/corp/$1/crl.pem"
+}
+fails_to_verify() { # name: curl misreports the alert for an expired CRL
+	! served "$1" && envoy_stats listener | grep 'ssl.fail_verify_error: [1-9]'
+}
+was_sent_away() {
+	envoy_stats sds.ROOTCA | grep 'streams_closed_14: [1-9]'
+}
+
+must "a web server" crl_server_start 8000
+must "a corporate root" corp_new root key=rsa2048 "url=http://$NET.201:8000/none"
+must "an issuing CA" corp_new issuing by=root key=rsa2048 pss=yes "url=http://$NET.201:8000/issuing/crl.pem"
+must "east runs under it" corp_domain_new east issuing --set outside.crl_interval_s=1
+must "west joins" node_join west
+must "east's tokens are taken" cluster_keys east
+must "nodes may issue offline" q_all policy set --offline-window 72h
+must "a client has a certificate" request "$T/cart" "$(token east shop cart)"
+cp "$T/cart/chain.pem" "$T/cart/client.pem"
+must "an Envoy starts" envoy_start "$(subscription "${ADDR[east]}" "$T/corp/root/cert.pem")"
+must "it serves the client" wait_for 20 served cart
+
+crl_with root "issuingDistributionPoint = critical,fullname:URI:http://$NET.201:8000/none"
+expect 1 "a root's CRL that would stop Envoy is refused" 'Envoy would reject every peer' \
+	q crl upload "$T/corp/root/crl.pem"
+
+must "the next CRL lasts only seconds" crl_until 8
+must "nodes have it" wait_for 20 publishes west issuing
+node_kill west
+check "when it expires, Envoy refuses the client" wait_for 20 fails_to_verify cart
+must "east, without a quorum, has sent the Envoy away" wait_for 30 was_sent_away
+must "the CA publishes a new CRL, as a partition" crl_with issuing \
+	"issuingDistributionPoint = critical,fullname:URI:http://$NET.201:8000/issuing/crl.pem"
+check "Envoy gets it from east all the same" wait_for 40 served cart
+must "the CA revokes us" corp_ca issuing -revoke "$T/mesh.pem"
+must "in its next CRL" crl_until 86400
+check "and Envoy refuses the mesh" wait_for 40 refused cart
+finish
