@@ -65,6 +65,27 @@ groups:
             certificates once its CRL has expired. "quorate status" names the issuer. Runbook:
             docs/runbooks/certificate-expiry.md
 
+      - alert: QuorateCorporateRevoked
+        expr: quorate_corporate_revoked == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }}: the corporate CA has revoked this trust domain"
+          description: >-
+            If the corporate root is the trust anchor, nothing is issued and proxies reject the mesh.
+            Runbook: docs/runbooks/corporate-ca.md
+
+      - alert: QuorateCorporateCrlEnds
+        # Nodes decide from each CRL's own lifetime. With the own root as anchor the mesh does not
+        # need these CRLs, and only QuorateEndsSoon fires.
+        expr: quorate_corporate_crls_due > 0 and quorate_corporate_anchor == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }}: a corporate CRL expires soon or is unusable"
+          description: >-
+            Without it, proxies reject every peer. "quorate status" names the CA. Runbook:
+            docs/runbooks/corporate-ca.md
+
       - alert: QuorateSpaceLow
         expr: quorate_space_low == 1
         labels: {severity: critical}
@@ -141,6 +162,16 @@ groups:
           description: >-
             "quorate status" shows what expires, when, and how to renew it. Runbook:
             docs/runbooks/certificate-expiry.md
+
+      - alert: QuorateCorporateCrlFetchFailing
+        expr: quorate_corporate_crl_fetch_failing == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: no node can fetch a corporate CRL"
+          description: >-
+            A revocation would go unnoticed, and the last CRL will expire. "quorate status" shows the
+            error. Runbook: docs/runbooks/corporate-ca.md
 
       - alert: QuorateAuditFailing
         expr: quorate_audit_file_failing + quorate_audit_url_failing > 0

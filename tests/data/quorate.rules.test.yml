@@ -207,3 +207,44 @@ tests:
               description: >-
                 That node may be issuing offline, also to revoked identities. "quorate status" names it.
                 Runbook: docs/runbooks/cluster-outage.md
+
+  # East's mesh trusts the corporate root, and the lab's its own: only east's CRL is critical.
+  - interval: 1m
+    input_series:
+      - {series: 'quorate_corporate_anchor{job="quorate", instance="east"}', values: 1x8}
+      - {series: 'quorate_corporate_anchor{job="quorate-lab", instance="lab"}', values: 0x8}
+      - {series: 'quorate_corporate_crls_due{job="quorate", instance="east"}', values: 0 0 1x6}
+      - {series: 'quorate_corporate_crls_due{job="quorate-lab", instance="lab"}', values: 1x8}
+      - {series: 'quorate_corporate_crl_fetch_failing{job="quorate", instance="east"}', values: 0 1x7}
+      - {series: 'quorate_corporate_revoked{job="quorate", instance="east"}', values: 0x7 1}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: QuorateCorporateCrlEnds}
+      - {eval_time: 5m, alertname: QuorateCorporateCrlFetchFailing}
+      - {eval_time: 7m, alertname: QuorateCorporateRevoked}
+      - eval_time: 3m
+        alertname: QuorateCorporateCrlEnds
+        exp_alerts:
+          - exp_labels: {job: quorate, instance: east, severity: critical}
+            exp_annotations:
+              summary: "east: a corporate CRL expires soon or is unusable"
+              description: >-
+                Without it, proxies reject every peer. "quorate status" names the CA. Runbook:
+                docs/runbooks/corporate-ca.md
+      - eval_time: 6m
+        alertname: QuorateCorporateCrlFetchFailing
+        exp_alerts:
+          - exp_labels: {job: quorate, instance: east, severity: warning}
+            exp_annotations:
+              summary: "east: no node can fetch a corporate CRL"
+              description: >-
+                A revocation would go unnoticed, and the last CRL will expire. "quorate status" shows
+                the error. Runbook: docs/runbooks/corporate-ca.md
+      - eval_time: 8m
+        alertname: QuorateCorporateRevoked
+        exp_alerts:
+          - exp_labels: {job: quorate, instance: east, severity: critical}
+            exp_annotations:
+              summary: "east: the corporate CA has revoked this trust domain"
+              description: >-
+                If the corporate root is the trust anchor, nothing is issued and proxies reject the
+                mesh. Runbook: docs/runbooks/corporate-ca.md
