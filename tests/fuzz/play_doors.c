@@ -146,16 +146,32 @@ static void responder(struct play *p, struct ca_responder *r, struct buf *sig)
 	domain_responder(p->d, r, way(p), sig);
 }
 
+static void share(struct play *p, struct ca_share *s)
+{
+	MUST(pki_key_id(
+	    buf_span(&p->d->spki[KEY_ISSUER + pick(p, DOMAIN_NODES)]),
+	    s->issuer, &err));
+	s->from = nearly(p, 1 + pick(p, DOMAIN_NODES));
+	s->to = nearly(p, 1 + pick(p, DOMAIN_NODES));
+	domain_share(s);
+	s->sealed[0] ^= rarely(p);
+}
+
 void make_at_door(struct play *p, struct buf *out)
 {
 	static const enum ca_kind kinds[] = {
 	    CA_ACME, CA_ACME, CA_ISSUE, CA_WITHDRAW, CA_RESPONDER};
 	static struct ca_entry en;
 	FREED struct buf sig = {0};
+	uint8_t how = read_u8(&p->r);
 
 	memset(&en, 0, sizeof(en));
-	en.kind = kinds[pick(p, sizeof(kinds) / sizeof(kinds[0]))];
-	if (en.kind == CA_ACME)
+	en.kind = how / 8 == 30
+		      ? CA_SHARE
+		      : kinds[how % (sizeof(kinds) / sizeof(kinds[0]))];
+	if (en.kind == CA_SHARE)
+		share(p, &en.u.share);
+	else if (en.kind == CA_ACME)
 		acme(p, &en.u.acme);
 	else if (en.kind == CA_ISSUE)
 		issue(p, &en.u.issue, &sig);

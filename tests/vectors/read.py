@@ -276,7 +276,7 @@ class Log:
         self.issuers, self.log_keys, self.members = {}, {}, {}
         self.issues, self.certs, self.revoked, self.frozen, self.crls = {}, {}, {}, {}, {}
         kinds = {2: self.genesis, 3: self.issue, 4: self.admin, 6: self.freeze_crl, 7: self.sign_crl,
-                 10: self.set_member, 11: self.withdraw, 13: self.responder}
+                 10: self.set_member, 11: self.withdraw, 13: self.responder, 25: self.share}
         for place, record in enumerate(records):
             entry = Proto(record.entry)
             need(record.place == place, "the place of a record")
@@ -371,6 +371,10 @@ class Log:
         tbs = self.frozen[m.bytes(1), m.int(2)]
         need(sha(tbs) == m.bytes(3), "a CRL has the hash that is logged")
         self.crls[m.bytes(1)] = self.issuers[m.bytes(1)].signed("a CRL", tbs, m.bytes(4))
+
+    def share(self, m):
+        verify_ed25519("a share", self.log_keys[m.int(2)], m.bytes(5),
+                       b"quorate issuer share v1\0" + m.bytes(1) + u(64, m.int(2)) + u(64, m.int(3)) + m.bytes(4))
 
     def responder(self, m):
         verify_ed25519("a responder's key", self.log_keys[m.int(1)], m.bytes(3),

@@ -21,7 +21,7 @@ static enum code run(struct cli_args *a, struct err *e)
 		    "--format must be pem or der; der also needs "
 		    "--issuer");
 	if (issuer != NULL &&
-	    strspn(issuer, "abcdefghijklmnopqrstuvwxyz0123456789-") !=
+	    strspn(issuer, "abcdefghijklmnopqrstuvwxyz0123456789-.") !=
 		strlen(issuer))
 		return cli_usage(
 		    e, "--issuer must be an issuer name, a key ID or root");

@@ -6,6 +6,7 @@
 
 #include <sodium.h>
 
+#include "ca/apply/shared.h"
 #include "nowhere.h"
 
 /* ---- Keys ---- */
@@ -285,6 +286,16 @@ void domain_member(
 		abort();
 	crypto_sign_detached(s.sig, NULL, text.p, text.len, sk);
 	MUST(wire_set_member_encode(out, 0, 0, &s, &err));
+}
+
+void domain_share(struct ca_share *s)
+{
+	uint8_t pk[CA_LOG_KEY_LEN], sk[crypto_sign_SECRETKEYBYTES],
+	    text[CA_SHARE_TEXT_LEN];
+
+	log_key(s->from, pk, sk);
+	ca_share_text(text, s);
+	crypto_sign_detached(s->sig, NULL, text, sizeof(text), sk);
 }
 
 void domain_responder(const struct domain *d, struct ca_responder *r,

@@ -91,5 +91,7 @@ struct domain_envelope {
 };
 void domain_admin(
     const struct domain *d, struct buf *out, const struct domain_envelope *env);
+/* Signs it with the log key of s->from. */
+void domain_share(struct ca_share *s);
 
 #endif

@@ -98,6 +98,26 @@ TEST(an_entry_has_format_7_exactly_if_it_has_a_field_that_1_0_lacks)
 	assert_true(new_ones > ROUNDS / 4);
 }
 
+TEST(a_share_has_format_7_and_these_bytes)
+{
+	FREED struct buf b = {0};
+	struct sample s;
+
+	sample_init(&s, 1);
+	sample_entry(&s, CA_SHARE, &en);
+	en.format = CA_LEVEL_1_1;
+	en.u.share.from = 1;
+	en.u.share.to = 2;
+	MUST(wire_entry_encode(&b, en.time_ms, en.proposer, &en, &err));
+	assert_int_equal(wire_entry_level(buf_span(&b)), CA_LEVEL_1_1);
+	assert_comes_back(buf_span(&b));
+	/* Field 25 of 174 bytes, the last: issuer, from, to, sealed, sig. */
+	assert_memory_equal(b.p + b.len - 178, "\xca\x01\xae\x01\x0a\x14", 6);
+	assert_memory_equal(b.p + b.len - 152, "\x10\x01\x18\x02\x22\x50", 6);
+	assert_memory_equal(b.p + b.len - 66, "\x2a\x40", 2);
+	sample_free(&s);
+}
+
 TEST(a_late_command_has_format_7_and_its_time_of_receipt)
 {
 	FREED struct buf plain = {0}, late = {0}, mark = {0};
