@@ -141,8 +141,8 @@ static enum code make_issuers(const struct cli_args *a, struct session *s,
 	enum code rc;
 
 	snprintf(what, sizeof(what),
-	    "five years of issuer certificates for cluster %.*s, node %llu at "
-	    "%.*s",
+	    "up to five years of issuer certificates for cluster %.*s, node "
+	    "%llu at %.*s",
 	    (int)r->node.cluster.len, (const char *)r->node.cluster.p,
 	    (unsigned long long)r->node.id, (int)r->node.mesh_address.len,
 	    (const char *)r->node.mesh_address.p);

@@ -753,7 +753,7 @@ TEST(approve_signs_node_and_issuer_in_one_envelope)
 	    EXIT_FAILED, "root.key");
 	s = desk_run("issuer approve west --passphrase-file @/phrase");
 	assert_string_equal(s.err,
-	    "The root key signs five years of issuer certificates for "
+	    "The root key signs up to five years of issuer certificates for "
 	    "cluster west, node 5 at 127.0.7.2:7700.\n");
 	assert_int_equal(s.exit, EXIT_DONE);
 	assert_non_null(strstr(s.out, "Node 5 of cluster west"));

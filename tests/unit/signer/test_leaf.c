@@ -240,6 +240,52 @@ TEST(at_a_door_the_signer_holds_to_the_profile)
 	assert_int_equal(i.not_after_s, w.now_s + 600);
 }
 
+TEST(the_signer_holds_to_a_strict_profile_and_to_name_constraints)
+{
+	struct ca_profile p = {.name = span_str("web"),
+	    .doors = CA_DOOR_VAULT,
+	    .accounts = {span_str("prod/web")},
+	    .accounts_n = 1,
+	    .dns = {span_str("a." TD), span_str("a.test")},
+	    .dns_n = 2,
+	    .strict = true,
+	    .subject = {span_str("O=Acme")},
+	    .subject_n = 1};
+	struct ca_issue i = world_leaf(&w, URI), lie;
+	FREED struct buf sig = {0}, cert = {0};
+	struct ca_issuer is = *from.issuer;
+	struct ca_view v = *from.trust;
+
+	MUST(pki_issuer_make(&cert, w.root_key, buf_span(&w.root), is.spki,
+	    span_str(TD), span_str("east"), w.now_s, 90 * DAY_S,
+	    PKI_NAME_CONSTRAINTS, &err));
+	is.cert = buf_span(&cert);
+	v.profiles = &p;
+	v.profiles_n = 1;
+	from.issuer = &is;
+	from.trust = &v;
+	i.profile = CA_PROFILE_DOOR;
+	i.profile_name = p.name;
+	i.door = CA_DOOR_VAULT;
+	i.usages = CA_USAGE_SERVER;
+	i.key_usages = CA_KU_SIGNATURE;
+	i.requester = i.uri;
+	i.uri = SPAN_EMPTY;
+	i.dns[i.dns_n++] = p.dns[0];
+	i.subject = span_str("O=Acme\n");
+	lie = i;
+	lie.subject = span_str("O=Acme\nOU=Board\n");
+	REFUSED(sign(w.now_s, &lie, &sig, &err), E_DENIED, "OU=\"Board\"");
+	lie = i;
+	lie.emails = span_str("a@" TD);
+	REFUSED(sign(w.now_s, &lie, &sig, &err), E_DENIED, "email address");
+	lie = i;
+	lie.dns[0] = p.dns[1];
+	REFUSED(sign(w.now_s, &lie, &sig, &err), E_DENIED,
+	    "a.test violates a name constraint");
+	MUST(sign(w.now_s, &i, &sig, &err));
+}
+
 /* ---- Nodes ---- */
 
 TEST(a_node_gets_its_own_names_for_its_own_key)
