@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "pki/chain.h"
 #include "pki/internal.h"
 #include "pki/issuer_name.h"
 
@@ -175,8 +176,10 @@ bool ocsp_data(struct buf *out, const struct ocsp_status *s, struct span issuer,
 }
 
 static bool put_basic(struct buf *b, const struct ocsp_answer *a,
-    const struct ca_responder *r, const struct ca_issuer *by)
+    const struct ca_responder *r, const struct ca_view *v,
+    const struct ca_issuer *by)
 {
+	struct pki_chain above = pki_chain_above(v, by->cert);
 	size_t at = der_begin(b), certs;
 
 	if (!ocsp_data(b, &a->is, by->cert, span_of(r->spki, sizeof(r->spki))))
@@ -187,6 +190,9 @@ static bool put_basic(struct buf *b, const struct ocsp_answer *a,
 	if (!ocsp_responder_tbs(b, r, by->cert))
 		return false;
 	put_signature(b, certs, ca_key_kind(by->spki), r->signature);
+	buf_add_span(b, by->cert);
+	for (size_t i = 0; i < above.n; i++)
+		buf_add_span(b, above.certs[i]);
 	der_end(b, certs, DER_SEQUENCE);
 	der_end(b, certs, DER_CONSTRUCTED_0);
 	der_end(b, at, DER_SEQUENCE);
@@ -194,7 +200,8 @@ static bool put_basic(struct buf *b, const struct ocsp_answer *a,
 }
 
 bool ocsp_response(struct buf *out, const struct ocsp_answer *a,
-    const struct ca_responder *r, const struct ca_issuer *by)
+    const struct ca_responder *r, const struct ca_view *v,
+    const struct ca_issuer *by)
 {
 	size_t at = der_begin(out), bytes, basic;
 
@@ -202,7 +209,7 @@ bool ocsp_response(struct buf *out, const struct ocsp_answer *a,
 	bytes = der_begin(out);
 	der_oid(out, OID_OCSP_BASIC);
 	basic = der_begin(out);
-	if (!put_basic(out, a, r, by))
+	if (!put_basic(out, a, r, v, by))
 		return false;
 	der_end(out, basic, DER_OCTET_STRING);
 	der_end(out, bytes, DER_SEQUENCE);

@@ -39,9 +39,11 @@ struct ocsp_answer {
 /* ResponseData (§4.2.1).  False: there is no such status. */
 bool ocsp_data(struct buf *out, const struct ocsp_status *s, struct span issuer,
     struct span responder_spki);
-/* OCSPResponse, with the responder's certificate. */
+/* OCSPResponse, with the responder's certificate and its chain: some clients
+ * verify it by their roots alone.  v has the issuer `by`. */
 bool ocsp_response(struct buf *out, const struct ocsp_answer *a,
-    const struct ca_responder *r, const struct ca_issuer *by);
+    const struct ca_responder *r, const struct ca_view *v,
+    const struct ca_issuer *by);
 /* The same of an error, which nobody signs. */
 void ocsp_refusal(struct buf *out, enum code why);
 

@@ -55,6 +55,11 @@ check "and to who sends a nonce" says ': good' west a -nonce
 asks west a -reqout "$T/request" -respout "$T/first" >/dev/null
 same "each was signed once" 2 "$(metric west ocsp_signed_total)"
 check "a GET has the same bytes" cmp "$T/first" <(curl -sS "$url/ocsp/$(base64 -w0 "$T/request" | jq -Rr @uri)")
+expect 0 "which verify by the root alone" 'Response verify OK' openssl ocsp -respin "$T/first" -CAfile "$root"
+curl -sS -o /dev/null -D "$T/headers" "$url/ocsp/$(base64 -w0 "$T/request" | jq -Rr @uri)"
+alike "and come with RFC 5019's dates" \
+	"$(openssl ocsp -respin "$T/first" -noverify -resp_text | sed -nE 's/.*(Produced At|Next Update): //p' | date -f - +%s)" \
+	"$(sed -nE 's/\r//; s/^(Last-Modified|Expires): //p' "$T/headers" | date -f - +%s)"
 same "which hold for an hour" 3600 "$(asks west a | sed -n 's/.*Update: //p' | date -f - +%s | xargs | awk '{ print $2 - $1 }')"
 for c in before mesh; do expect 1 "of $c nothing is said" unauthorized asks west $c; done
 expect 1 "nor of a serial that was never given" unauthorized openssl ocsp -issuer "$T/a/issuer.pem" \

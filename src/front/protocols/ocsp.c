@@ -86,6 +86,18 @@ static bool take_kept(struct exchange *x, uint64_t age_s)
 
 /* ---- An answer ---- */
 
+/* RFC 5019 §6.2.  max-age overrides Expires, and is short so that a revocation
+ * shows soon. */
+static void allow_caching(struct exchange *x, uint64_t produced_s)
+{
+	x->keep = HTTP_KEEP_SHORTLY;
+	http_add_date(&x->headers, "Last-Modified", produced_s);
+	http_add_date(
+	    &x->headers, "Expires", produced_s - CA_BACKDATE_S + OCSP_LIFE_S);
+	buf_add_str(
+	    &x->headers, "Cache-Control: no-transform, must-revalidate\r\n");
+}
+
 static enum code write_answer(struct exchange *x, struct err *e)
 {
 	const struct front_ops *ops = &x->front->ops;
@@ -101,12 +113,12 @@ static enum code write_answer(struct exchange *x, struct err *e)
 		    "issuer %.*s has not certified this node's OCSP responder; "
 		    "try another node",
 		    SPAN_ARG(by->name));
-	if (!ocsp_response(&x->out, &c->answer, r, by))
+	if (!ocsp_response(&x->out, &c->answer, r, x->view, by))
 		return err_set(
 		    e, E_INTERNAL, "cannot encode the OCSP response");
 	x->type = "application/ocsp-response";
 	if (x->route->method == HTTP1_GET)
-		x->keep = HTTP_KEEP_SHORTLY;
+		allow_caching(x, c->answer.is.produced_s);
 	metric_inc(M_ocsp_answered);
 	return E_OK;
 }

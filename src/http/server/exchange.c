@@ -109,21 +109,28 @@ static bool add_tag(
 	       strstr(x->if_none_match, etag) != NULL;
 }
 
+void http_add_date(struct buf *head, const char *name, uint64_t time_s)
+{
+	time_t at = (time_t)time_s;
+	char date[64];
+	struct tm tm;
+
+	gmtime_r(&at, &tm);
+	strftime(date, sizeof(date), "%a, %d %b %Y %H:%M:%S GMT", &tm);
+	buf_printf(head, "%s: %s\r\n", name, date);
+}
+
 static void add_headers(const struct http_answer *a, struct buf *head)
 {
 	static const char *const keep[] = {[HTTP_KEEP_NOT] = "no-store",
 	    [HTTP_KEEP_SHORTLY] = "public, max-age=10",
 	    [HTTP_KEEP_ALWAYS] = "public, max-age=31536000, immutable"};
-	char date[64];
-	time_t now = time(NULL);
-	struct tm tm;
 
-	gmtime_r(&now, &tm);
-	strftime(date, sizeof(date), "%a, %d %b %Y %H:%M:%S GMT", &tm);
+	http_add_date(head, "Date", (uint64_t)time(NULL));
 	buf_printf(head,
-	    "Date: %s\r\nContent-Type: %s\r\nCache-Control: %s\r\n"
+	    "Content-Type: %s\r\nCache-Control: %s\r\n"
 	    "X-Content-Type-Options: nosniff\r\n",
-	    date, a->type, keep[a->keep]);
+	    a->type, keep[a->keep]);
 	buf_add_span(head, a->headers);
 }
 

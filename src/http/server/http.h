@@ -119,6 +119,9 @@ void http_return(
 /* How long others may keep an answer, which then has an ETag. */
 enum http_keep { HTTP_KEEP_NOT, HTTP_KEEP_SHORTLY, HTTP_KEEP_ALWAYS };
 
+/* Appends a header whose value is that Unix time. */
+void http_add_date(struct buf *head, const char *name, uint64_t time_s);
+
 struct http_answer {
 	int status;
 	const char *type;
