@@ -65,7 +65,7 @@ static bool redirects(const struct attempt *a)
 		   a->status == 307 || a->status == 308);
 }
 
-/* Asks for *at.  After a redirect *at is the next URL; otherwise it is empty. */
+/* Asks for *at, which then is the next URL after a redirect, or else empty. */
 static enum code step(
     struct buf *out, struct buf *at, const struct get_options *o, struct err *e)
 {

@@ -150,6 +150,18 @@ node_start west
 check "with a quorum, west gets the root's CRL" wait_for 30 publishes west root
 check "and the issuing CA's" wait_for 20 publishes west issuing
 check "the certificates from before the revocation are logged" wait_for 20 status_of east '.offline.journal_bytes == 0'
+
+# ---- Rotating out of it ----
+
+must "the company has another issuing CA" corp_new second by=root
+must "operators ask it for a new root" q root rotate --subject 'CN=Next Mesh CA' --csr "$T/next.csr" "${phrase[@]}"
+must "it answers" corp_answer second next
+must "step 1" q root rotate --chain "$T/next-chain.pem" --crl "$T/next-crls.pem" "${phrase[@]}"
+check "nodes publish that CA's CRL too" wait_for 10 publishes west second
+must "step 2, without waiting" q root rotate --force "${phrase[@]}"
+check "issuance resumes" wait_for 20 issues west
+check "under the new chain" corporate_verify "$T/leaf" east
+check "the alarm is only about the last root" alarms east 'revoked "Example issuing CA".*next or last root'
 must "the log is saved" q snapshot save "$T/saved"
 check "and verifies" q log verify --all "$T/saved" --root "$T/admin/root.pem"
 check "a server that never answers does not keep a node from stopping" node_stop east

@@ -23,11 +23,11 @@ struct company_crl {
 	bool v1;                 /* with no extensions */
 	const long *serials;
 	size_t serials_n;
-	int reason;                        /* of each entry; 0: none */
-	const char *extension[2];          /* name and value */
-	const char *entry_extension[2];    /* likewise */
-	const char *digest;                /* NULL: SHA-256 */
-	int salt;                          /* not 0: RSASSA-PSS */
+	int reason;                     /* of each entry; 0: none */
+	const char *extension[2];       /* name and value */
+	const char *entry_extension[2]; /* likewise */
+	const char *digest;             /* NULL: SHA-256 */
+	int salt;                       /* not 0: RSASSA-PSS */
 };
 /* Replaces the content of der. */
 void company_crl_make(

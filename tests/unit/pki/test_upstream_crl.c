@@ -115,8 +115,8 @@ TEST(the_extensions_of_ad_cs_are_taken)
 {
 	MUST(ISSUING(.extension = {"1.3.6.1.4.1.311.21.1", "DER:020100"}));
 	MUST(ISSUING(.extension = {"freshestCRL", "URI:http://a/a+.crl"}));
-	MUST(ISSUING(
-	    .extension = {"1.3.6.1.4.1.311.21.4", "ASN1:UTC:261201000000Z"}));
+	MUST(ISSUING(.extension = {
+			 "1.3.6.1.4.1.311.21.4", "ASN1:UTC:261201000000Z"}));
 	assert_int_equal(facts.publish_s, 1796083200);
 }
 

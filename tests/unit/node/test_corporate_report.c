@@ -1,0 +1,73 @@
+/* When corporate CRLs become alarms. */
+#include "../test.h"
+#include "node/core/node.h"
+#include "node/observe/corporate_report.h"
+#include "node/observe/istio_alarms.h"
+
+#define HOUR_S 3600ULL
+#define DAY_S (24 * HOUR_S)
+#define T0_S (20000 * DAY_S)
+
+static struct ca_view view = {.links_n = 1, .links = {{.current = true}}};
+
+static bool is_alarm_at(uint64_t age_s)
+{
+	static struct front_ends t;
+
+	t = (struct front_ends){.now_s = T0_S + age_s};
+	corporate_ends(&t, &view);
+	assert_int_equal(t.rows[t.n - 1].kind, END_CORPORATE_CRL);
+	return t.rows[t.n - 1].soon;
+}
+
+TEST(the_alarm_follows_the_life_of_the_crl)
+{
+	static const struct {
+		uint64_t life_s, publish_s, alarm_s;
+	} rows[] = {{DAY_S, 0, 18 * HOUR_S}, {8 * DAY_S, 0, 6 * DAY_S},
+	    {365 * DAY_S, 0, 335 * DAY_S},
+	    /* AD CS: weekly, with 12 hours of overlap */
+	    {180 * HOUR_S, 168 * HOUR_S, 171 * HOUR_S},
+	    /* An offline root of AD CS needs people, whatever it announces. */
+	    {365 * DAY_S, 364 * DAY_S, 335 * DAY_S},
+	    {8 * DAY_S, 9 * DAY_S, 6 * DAY_S}};
+
+	for (size_t i = 0; i < ROWS(rows); i++) {
+		view.links[0].facts = (struct ca_crl_facts){.this_s = T0_S,
+		    .next_s = T0_S + rows[i].life_s,
+		    .publish_s = T0_S + rows[i].publish_s};
+		assert_false(is_alarm_at(rows[i].alarm_s - 1));
+		assert_true(is_alarm_at(rows[i].alarm_s));
+	}
+}
+
+TEST(a_crl_that_envoy_cannot_use_is_an_alarm_under_the_corporate_anchor)
+{
+	struct ca_crl_link *l = &view.links[0];
+	char text[320];
+
+	l->facts = (struct ca_crl_facts){.next_s = T0_S, .envoy_flaw = "salt"};
+	assert_false(corporate_alarm(&view, 0, text, sizeof(text)));
+	l->anchors = true;
+	assert_true(corporate_alarm(&view, 0, text, sizeof(text)));
+	assert_non_null(strstr(text, ": salt"));
+	l->facts = (struct ca_crl_facts){0};
+	assert_true(corporate_alarm(&view, 0, text, sizeof(text)));
+	assert_non_null(strstr(text, "does not cover"));
+}
+
+TEST(a_crl_that_ztunnel_cannot_read_is_an_alarm_where_ztunnel_runs)
+{
+	static struct ca_upstream_crl crl;
+	static struct node n;
+	char text[320];
+
+	crl.der = span_str("not for ztunnel");
+	view.upstream_crls = &crl;
+	view.upstream_crls_n = 1;
+	n.view = &view;
+	assert_false(istio_alarm_crl(&n, text, sizeof(text)));
+	n.datadir.config.kubernetes_node_agents.n = 1;
+	assert_true(istio_alarm_crl(&n, text, sizeof(text)));
+	assert_non_null(strstr(text, "ask the corporate CA"));
+}
