@@ -272,7 +272,7 @@ class Log:
 
     def __init__(self, records):
         self.chain, self.time_ms, self.trust = bytes(32), 0, []
-        self.level, self.api_keys = FORMAT, {}
+        self.level, self.api_keys, self.shared = FORMAT, {}, set()
         self.issuers, self.log_keys, self.members = {}, {}, {}
         self.issues, self.certs, self.revoked, self.frozen, self.crls = {}, {}, {}, {}, {}
         kinds = {2: self.genesis, 3: self.issue, 4: self.admin, 6: self.freeze_crl, 7: self.sign_crl,
@@ -292,11 +292,13 @@ class Log:
             need(FORMAT <= entry.int(1) <= self.level, "an entry's format is at most the level")
         self.voters = {n: self.log_keys[n] for n, to in self.members.items() if to == 2}
 
-    def add_issuer(self, cert):
+    def add_issuer(self, cert, shared=False):
         issuer, (tbs, _, bits) = Issuer(cert), elements(cert)
         sig = bits[2 + (bits[1] & 0x7F if bits[1] > 0x80 else 0) + 1:]
         need(cert == self.root.signed("an issuer", tbs, sig), "an issuer has the root's algorithm")
         self.issuers[issuer.id] = issuer
+        if shared:
+            self.shared.add(issuer.id)
 
     def revoke(self, serial, reason):
         self.revoked.setdefault((self.issues[serial].bytes(2), serial), (self.time_ms // 1000, reason))
@@ -329,7 +331,7 @@ class Log:
             elif kind == 17:
                 self.set_level(batch.bytes(1), c.int(1))
             elif kind == 2:
-                self.add_issuer(c.bytes(1))
+                self.add_issuer(c.bytes(1), c.int(3))
             elif kind == 7:
                 need(c.int(1) == 2, "a revocation is by identity")
                 for serial, issue in self.issues.items():
@@ -442,7 +444,8 @@ def check(folder):
     need(file["root.pem"] == pem("CERTIFICATE", log.root.cert), "root.pem is the root of genesis")
     for path in folder.glob("cert-*.pem"):
         need(file[path.name] in log.certs.values(), f"{path.name} follows from the log")
-    crls = sorted((pem("X509 CRL", crl) for crl in log.crls.values()), key=file["crl.pem"].find)
+    mesh = (crl for issuer, crl in log.crls.items() if issuer not in log.shared)
+    crls = sorted((pem("X509 CRL", crl) for crl in mesh), key=file["crl.pem"].find)
     need(file["crl.pem"] == b"".join(crls), "crl.pem follows from the log")
     keys = [f"{log.name}+{note_id(log.name, 1, k).hex()}+{b64(u(8, 1) + k)}\n" for k in log.voters.values()]
     need(file["voters.txt"] == "".join(keys).encode(), "voters.txt follows from the log")
