@@ -9,6 +9,7 @@
 #include "pki/issuer_name.h"
 
 #define ENCODER_VERSION 1
+#define ENCODER_VERSION_CA 2
 
 static struct ext_names names_of(const struct ca_issue *i)
 {
@@ -28,7 +29,8 @@ static enum code check_record(
 	struct ext_names names = names_of(i);
 	enum code rc;
 
-	if (i->encoder != ENCODER_VERSION)
+	if (i->encoder != ENCODER_VERSION &&
+	    (i->encoder != ENCODER_VERSION_CA || i->usages != CA_USAGE_CA))
 		return err_set(e, E_UNSUPPORTED,
 		    "encoder version %u is unknown to this build",
 		    (unsigned)i->encoder);
@@ -57,14 +59,18 @@ static enum code check_record(
 }
 
 /* It signs SPIFFE IDs, and nothing by which a server is found: no name is below
- * "invalid" (RFC 6761 §6.4). */
-static void put_ca_rights(struct buf *b, struct span uri)
+ * "invalid" (RFC 6761 §6.4).  Linters reject a constraint of one label. */
+static void put_ca_rights(struct buf *b, const struct ca_issue *i)
 {
+	const char *nowhere =
+	    i->encoder == ENCODER_VERSION_CA ? "quorate.invalid" : "invalid";
+	struct span uri = i->uri;
+
 	(void)span_skip(&uri, "spiffe://");
 	ext_ca_constraints(b, 0);
 	ext_key_usage(b, KU_KEY_CERT_SIGN | KU_CRL_SIGN);
 	ext_key_purposes(b, CA_USAGE_SERVER | CA_USAGE_CLIENT);
-	ext_name_constraints(b, uri, span_str("invalid"), false);
+	ext_name_constraints(b, uri, span_str(nowhere), false);
 }
 
 /* Bit n of enum ca_key_usage is bit n of KeyUsage (RFC 5280 §4.2.1.3). */
@@ -144,7 +150,7 @@ static void put_exts(struct buf *b, const struct ca_issue *i, bool rsa,
 	bool ca = i->usages == CA_USAGE_CA;
 
 	if (ca)
-		put_ca_rights(b, i->uri);
+		put_ca_rights(b, i);
 	else
 		put_leaf_rights(b, i, rsa);
 	ext_subject_key_id(b, key_id);

@@ -8,6 +8,7 @@
 #include "signer/internal.h"
 
 #define LEAF_ENCODER 1
+#define CA_ENCODER 2 /* from level 7 on */
 
 /* ---- Keys ---- */
 
@@ -114,7 +115,10 @@ enum code leaf_sign(const struct leaf_issuer *from, uint64_t now_s,
 	    (rc = check_names(from, i, e)) != E_OK)
 		return rc;
 	set_validity(from, now_s, i);
-	i->encoder = LEAF_ENCODER;
+	i->encoder =
+	    i->usages == CA_USAGE_CA && from->trust->level >= CA_LEVEL_1_1
+		? CA_ENCODER
+		: LEAF_ENCODER;
 	i->policy_version = from->trust->policy.version;
 	return sign(from, i, sig, e);
 }

@@ -27,6 +27,23 @@ static void issue_names(struct fields *f, Quorate__Issue *w, struct ca_issue *p)
 	field_u32(f, &w->key_usages, &p->key_usages);
 }
 
+/* Version 2 has a field of its own, which is what makes it need level 7. */
+static void encoder_fields(
+    struct fields *f, Quorate__Issue *w, struct ca_issue *p)
+{
+	if (!f->reading) {
+		w->encoder_2 = p->encoder == 2 && p->usages == CA_USAGE_CA;
+		w->encoder = w->encoder_2 ? 1 : p->encoder;
+		return;
+	}
+	if (w->encoder != 1)
+		field_fault(f, "unknown encoder version %u", w->encoder);
+	else if (w->encoder_2 && w->usages != CA_USAGE_CA)
+		field_fault(
+		    f, "encoder version 2 is only for a subordinate CA");
+	p->encoder = w->encoder_2 ? 2 : 1;
+}
+
 static void issue_fields(
     struct fields *f, Quorate__Issue **at, struct ca_issue *p)
 {
@@ -36,9 +53,7 @@ static void issue_fields(
 		return;
 	field_enum(f, &w->profile, &p->profile, CA_PROFILE_WORKLOAD,
 	    CA_PROFILE_DOOR, "a profile");
-	if (f->reading && w->encoder != 1)
-		field_fault(f, "unknown encoder version %u", w->encoder);
-	field_u32(f, &w->encoder, &p->encoder);
+	encoder_fields(f, w, p);
 	field_enum(f, &w->via, &p->via, CA_VIA_TOKEN, CA_VIA_BINDING,
 	    "a proof of identity");
 	field_exact(f, &w->serial, p->serial, CA_SERIAL_LEN, "serial");

@@ -146,7 +146,7 @@ struct ca_issue {
 	uint64_t salt;                 /* random */
 	uint8_t issuer[CA_KEY_ID_LEN]; /* key id of the issuer, = AKI */
 	enum ca_leaf_profile profile;
-	uint32_t encoder; /* version of the TBS encoder; now 1 */
+	uint32_t encoder; /* of the TBS: 1; at level 7, 2 for a CA */
 	struct span uri;  /* the SPIFFE ID, which a workload must have */
 	struct span dns[CA_LIST_MAX]; /* dNSName SANs; CA_PROFILE_WORKLOAD has
 					 none */

@@ -410,3 +410,36 @@ TEST(a_record_without_signature_is_refused)
 	    pki_leaf_der(&out, &i, &chain.from, &err), E_INVAL, "signature");
 	assert_int_equal(out.len, 0);
 }
+
+TEST(only_a_record_of_encoder_2_has_the_constraint_of_two_labels)
+{
+	static const char *const bases[] = {
+	    NULL, "\x82\x07invalid", "\x82\x0fquorate.invalid"};
+	struct pki_issuer from = chain.from;
+	FREED struct buf key = {0};
+
+	spki_of(&key, chain.issuer_key);
+	from.delegates = true;
+	for (uint32_t version = 1; version <= 2; version++) {
+		struct ca_issue i = issue_plain(&chain, buf_span(&key));
+		FREED struct buf tbs = {0}, raw = {0};
+		static struct ca_entry read;
+		struct wire_memory *m = NULL;
+
+		i.profile = CA_PROFILE_DOOR;
+		i.profile_name = span_str("spire");
+		i.door = CA_DOOR_VAULT;
+		i.via = CA_VIA_SECRET;
+		i.usages = CA_USAGE_CA;
+		i.uri = span_str("spiffe://" TD);
+		i.encoder = version;
+		MUST(wire_issue_encode(&raw, 1, 1, &i, &err));
+		MUST(wire_entry_decode(buf_span(&raw), &read, &m, &err));
+		assert_int_equal(
+		    read.format, version == 1 ? CA_LEVEL_1_0 : CA_LEVEL_1_1);
+		MUST(pki_leaf_tbs(&tbs, &read.u.issue, &from, &err));
+		assert_non_null(memmem(
+		    tbs.p, tbs.len, bases[version], strlen(bases[version])));
+		wire_free(m);
+	}
+}
