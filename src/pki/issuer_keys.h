@@ -40,8 +40,6 @@ struct issuer_plan {
 	 * this, and no addresses, or it could be taken for a node. */
 	struct span delegated_dns;
 };
-/* A further flag: the trust domain is excluded as a URI's host. */
-#define PKI_NO_SPIFFE 4U
 /* Five years from now on, as that state wants them; it borrows from v, and has
  * no root_key yet. */
 struct issuer_plan issuer_plan_of(

@@ -126,6 +126,7 @@ enum code pki_root_make(struct buf *der, EVP_PKEY *key, struct span td,
 enum pki_issuer_flags {
 	PKI_NAME_CONSTRAINTS = 1, /* URI and DNS permitted subtree of td */
 	PKI_DELEGATES = 2,        /* pathlen 1, for CA_USAGE_CA; else 0 */
+	PKI_NO_SPIFFE = 4,        /* td is excluded as the host of a URI */
 };
 /* Issuer: DN unique per key, signed by the root key; spki is the node signer's.
  */
@@ -133,12 +134,6 @@ enum code pki_issuer_make(struct buf *der, EVP_PKEY *root_key,
     struct span root_cert, struct span spki, struct span td,
     struct span cluster, uint64_t now_s, uint64_t life_s, unsigned flags,
     struct err *e) MUST_CHECK;
-/* The same for an istiod, which signs what it likes: servers' names only below
- * dns, and no addresses, or it could be taken for a node.  (ztunnel takes no
- * constraint of URIs.) */
-enum code pki_delegated_make(struct buf *der, EVP_PKEY *root_key,
-    struct span root_cert, struct span spki, struct span td, struct span name,
-    uint64_t now_s, uint64_t life_s, struct span dns, struct err *e) MUST_CHECK;
 /* A CRL (RFC 5280 §5) with the given entries, signed by key. */
 enum code pki_crl_tbs(struct buf *out, struct span issuer_cert, uint64_t number,
     uint64_t this_s, uint64_t next_s, const struct ca_revoked *rows, size_t n,

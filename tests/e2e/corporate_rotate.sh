@@ -92,8 +92,6 @@ corp_answer issuing g1 pathlen=0
 # shellcheck disable=SC2046 # words, here and below
 {
 	expect 1 "an unusable answer starts nothing" 'path length 0' rotate $(answer g1)
-	corp_answer issuing g1 'ext=nameConstraints=critical,permitted;dirName:names' 'ext=[names]' ext=O=Corp
-	expect 1 "nor does one that excludes our issuers' names" 'subject of issuer east' rotate $(answer g1)
 	corp_answer issuing g1 days=400
 	must "load" busy
 	expect 0 "step 1" 'under +CN=Example root CA' rotate $(answer g1)
@@ -117,6 +115,8 @@ corp_answer issuing g1 pathlen=0
 	expect 1 "another key identifier is refused" 'key identifier differs' renew_ca $(answer again)
 	corp_answer issuing again 'subject=/O=Corp/CN=Mesh CA 2'
 	expect 1 "so is another subject" 'subject differs' renew_ca $(answer again)
+	corp_answer issuing again 'ext=nameConstraints=critical,permitted;dirName:names' 'ext=[names]' ext=O=Corp
+	expect 1 "and a constraint that excludes the issuers' names" 'subject of issuer east' renew_ca $(answer again)
 	corp_answer second again
 	expect 1 "and a root that workloads do not trust" 'do not trust' renew_ca $(answer again)
 	corp_answer issuing again days=100

@@ -12,11 +12,12 @@
 #include "cli/cmd/root_next.h"
 #include "cli/term/output.h"
 #include "cli/session/root_key.h"
+#include "cli/session/successors.h"
 #include "cli/session/trusted.h"
 #include "datadir/datadir.h"
 #include "datadir/operator.h"
 #include "json/json.h"
-#include "pki/issuer_keys.h"
+#include "pki/issuer_name.h"
 
 #define WAIT_S 30
 #define NOT_BEGUN_S 86400 /* an order may wait that long for signatures */
@@ -211,19 +212,34 @@ static enum code take_over(struct rotation *r, struct err *e)
 
 /* ---- 3: it vouches for the issuers ---- */
 
-/* It has signed nothing yet, and would outlive the corporate chain: it is
- * retired, and a shorter one takes its place (successors.h). */
-static bool is_surplus(
+/* What becomes of an issuer of the previous root. */
+enum fate {
+	CERTIFY,
+	/* It has signed nothing yet, and does not fit the corporate chain: it
+	 * is retired, and one that fits takes its place (successors.h). */
+	SURPLUS,
+	/* The chain does not permit its subject, which is in every leaf: a new
+	 * issuer takes over, and it is retired in the last step. */
+	REPLACE,
+};
+
+static enum fate fate_of(
     const struct ca_view *v, const struct ca_issuer *is, uint64_t now_s)
 {
-	return v->upstream.certs_n > 0 &&
-	       is->not_after_s > v->upstream.not_after_s &&
-	       is->not_before_s > now_s + NOT_BEGUN_S;
+	const struct issuer_plan plan = issuer_plan_of(v, is->name, now_s);
+	struct pki_issuer named;
+	bool fits = pki_issuer_from_cert(is->cert, &named, NULL) != E_OK ||
+		    issuer_name_permitted(named.name, &plan);
+
+	if (v->upstream.certs_n > 0 && is->not_before_s > now_s + NOT_BEGUN_S &&
+	    (!fits || is->not_after_s > v->upstream.not_after_s))
+		return SURPLUS;
+	return fits || ca_is_shared(is) ? CERTIFY : REPLACE;
 }
 
 /* Who signs below the root before, and lives: up to max of them.  An istiod
  * gets its certificate by another command. */
-static size_t find_left(const struct ca_view *v, bool surplus,
+static size_t find_left(const struct ca_view *v, enum fate fate,
     const struct ca_issuer *out[SESSION_COMMANDS])
 {
 	struct ca_crypto c = pki_ca_crypto();
@@ -236,15 +252,15 @@ static size_t find_left(const struct ca_view *v, bool surplus,
 		struct err why = {0};
 
 		if (is->state == CA_ISSUER_ACTIVE && !ca_is_delegated(is) &&
-		    is->not_after_s >= now_s &&
-		    is_surplus(v, is, now_s) == surplus &&
+		    is->not_after_s >= now_s && fate_of(v, is, now_s) == fate &&
 		    !c.issuer(c.ctx, is->cert, v->root_cert, &f, &why))
 			out[n++] = is;
 	}
 	return n;
 }
 
-static enum code retire_surplus(struct rotation *r, size_t *n, struct err *e)
+static enum code retire(
+    struct rotation *r, enum fate fate, size_t *n, struct err *e)
 {
 	const struct ca_issuer *list[SESSION_COMMANDS];
 	const struct ca_view *v;
@@ -252,7 +268,7 @@ static enum code retire_surplus(struct rotation *r, size_t *n, struct err *e)
 	enum code rc;
 
 	while ((rc = session_trust(r->s, &v, e)) == E_OK &&
-	       (some = find_left(v, true, list)) > 0) {
+	       (some = find_left(v, fate, list)) > 0) {
 		for (size_t i = 0; i < some; i++) {
 			struct ca_admin *c = &r->s->commands[i];
 
@@ -260,7 +276,8 @@ static enum code retire_surplus(struct rotation *r, size_t *n, struct err *e)
 			memcpy(
 			    c->u.retire_issuer, list[i]->key_id, CA_KEY_ID_LEN);
 		}
-		if ((rc = submit(r, "2", some, e)) != E_OK)
+		if ((rc = submit(r, fate == SURPLUS ? "2" : "3", some, e)) !=
+		    E_OK)
 			break;
 		*n += some;
 	}
@@ -302,7 +319,7 @@ static enum code certify_all(struct rotation *r, size_t *n, struct err *e)
 
 	for (;; *n += some) {
 		rc = session_trust(r->s, &v, e);
-		some = rc == E_OK ? find_left(v, false, list) : 0;
+		some = rc == E_OK ? find_left(v, CERTIFY, list) : 0;
 		if (some > 0 && r->s->root_key == NULL)
 			rc = root_key_open(r->a, r->s,
 			    "a new certificate for each issuer of the previous "
@@ -317,7 +334,91 @@ static enum code certify_all(struct rotation *r, size_t *n, struct err *e)
 	return rc;
 }
 
+/* When the new root first gave that node an issuer that has begun; 0: never. */
+static uint64_t replaced_ms(const struct ca_view *v, uint64_t node)
+{
+	struct ca_crypto c = pki_ca_crypto();
+	uint64_t now_s = clock_unix_ms() / 1000, first_ms = 0;
+	struct ca_cert_facts f;
+
+	for (size_t i = 0; i < v->issuers_n; i++) {
+		const struct ca_issuer *is = &v->issuers[i];
+
+		if (is->node == node && is->state == CA_ISSUER_ACTIVE &&
+		    is->not_before_s <= now_s + NOT_BEGUN_S &&
+		    (first_ms == 0 || is->added_ms < first_ms) &&
+		    c.issuer(c.ctx, is->cert, v->root_cert, &f, NULL))
+			first_ms = is->added_ms;
+	}
+	return first_ms;
+}
+
+/* A node that still needs its new issuer, or 0. */
+static uint64_t find_unreplaced(const struct ca_view *v)
+{
+	const struct ca_issuer *list[SESSION_COMMANDS];
+	size_t n = find_left(v, REPLACE, list);
+
+	for (size_t i = 0; i < n; i++)
+		if (replaced_ms(v, list[i]->node) == 0)
+			return list[i]->node;
+	return 0;
+}
+
+/* Adds their number to *n. */
+static enum code replace_all(struct rotation *r, size_t *n, struct err *e)
+{
+	const struct ca_view *v;
+	EVP_PKEY *key = NULL;
+	uint64_t node, done = 0;
+	enum code rc;
+
+	while ((rc = session_trust(r->s, &v, e)) == E_OK &&
+	       (node = find_unreplaced(v)) != 0 && node != done) {
+		if (r->s->root_key == NULL)
+			rc = root_key_open(r->a, r->s,
+			    "new issuers, whose subjects the corporate chain "
+			    "permits",
+			    &key, e);
+		if (rc != E_OK ||
+		    (rc = successors_replace(r->s, node, n, e)) != E_OK)
+			break;
+		done = node;
+	}
+	EVP_PKEY_free(key);
+	return rc;
+}
+
 /* ---- 4: the root before goes ---- */
+
+/* Their leaves verify only under the previous root, so they must have expired.
+ */
+static enum code retire_replaced(struct rotation *r, struct err *e)
+{
+	const struct ca_issuer *list[SESSION_COMMANDS];
+	uint64_t now_ms = clock_unix_ms();
+	const struct ca_view *v;
+	char when[32];
+	enum code rc = session_seen(r->s, &v, e);
+	size_t n = rc == E_OK && !r->force ? find_left(v, REPLACE, list) : 0;
+
+	for (size_t i = 0; i < n; i++) {
+		uint64_t due_ms = replaced_ms(v, list[i]->node) +
+				  v->policy.issuer_settle_ms +
+				  v->policy.ttl_max_s * 1000;
+
+		if (now_ms >= due_ms)
+			continue;
+		time_text_from(when, due_ms / 1000 + 1, now_ms / 1000);
+		return err_set(e, E_CONFLICT,
+		    "certificates of the replaced issuer %.*s verify only "
+		    "under "
+		    "the previous root; the last one expires %s. Run this "
+		    "command again then (--force cuts those workloads off)",
+		    SPAN_ARG(list[i]->name), when);
+	}
+	return rc == E_OK ? retire(r, REPLACE, &n, e) : rc;
+}
 
 static enum code withdraw(struct rotation *r, struct err *e)
 {
@@ -453,8 +554,10 @@ static enum code complete(struct rotation *r, struct err *e)
 {
 	const struct ca_view *v;
 	size_t n = 0;
-	enum code rc = retire_surplus(r, &n, e);
+	enum code rc = retire(r, SURPLUS, &n, e);
 
+	if (rc == E_OK)
+		rc = replace_all(r, &n, e);
 	if (rc == E_OK)
 		rc = certify_all(r, &n, e);
 	if (rc == E_OK)
@@ -466,6 +569,8 @@ static enum code complete(struct rotation *r, struct err *e)
 		    e);
 	if (rc == E_OK)
 		rc = check_evidence(r, e);
+	if (rc == E_OK)
+		rc = retire_replaced(r, e);
 	if (rc == E_OK)
 		rc = withdraw(r, e);
 	return rc == E_OK ? finish(r, e) : rc;

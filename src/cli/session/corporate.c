@@ -300,7 +300,7 @@ static enum code check_profiles(
 	return E_OK;
 }
 
-/* An issuer keeps its subject under every root. */
+/* A renewal keeps the issuers; a rotation replaces those that do not fit. */
 static enum code check_issuers(
     const struct pki_path *path, const struct ca_view *v, struct err *e)
 {
@@ -336,7 +336,9 @@ static enum code check_names(const struct corporate *c,
 		return pki_fit_domain(
 		    &path, f->trust_domain, true, warnings, e);
 	rc = pki_fit_view(&path, f->view, true, warnings, e);
-	return rc == E_OK ? check_issuers(&path, f->view, e) : rc;
+	return rc == E_OK && span_eq(f->spki, f->view->root.spki)
+		   ? check_issuers(&path, f->view, e)
+		   : rc;
 }
 
 static enum code refuse_self_signed(const struct cli_args *a, struct err *e)

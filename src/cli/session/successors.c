@@ -338,6 +338,12 @@ static enum code sign_patiently(struct session *s, uint64_t node, struct wish w,
 	return rc;
 }
 
+enum code successors_replace(
+    struct session *s, uint64_t node, size_t *made, struct err *e)
+{
+	return sign_patiently(s, node, (struct wish){.at_once = true}, made, e);
+}
+
 /* The ids of those that are members, of that cluster; NULL: of all. */
 static enum code members(struct session *s, const char *cluster, uint64_t *ids,
     size_t max, size_t *n, struct err *e)

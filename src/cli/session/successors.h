@@ -25,6 +25,11 @@ void batch_free(struct batch *b); /* NULL is fine */
 void successors_add(
     struct session *s, const struct ca_view *v, struct batch *b);
 
+/* Gives that node an issuer that is valid from now, and adds one to *made.  The
+ * session's root key is open. */
+enum code successors_replace(
+    struct session *s, uint64_t node, size_t *made, struct err *e) MUST_CHECK;
+
 /* quorate issuer rotate */
 cli_run rotate_run;
 

@@ -309,16 +309,28 @@ static bool chain_holds(const struct api_cert *a, const struct ca_view *v)
 	return true;
 }
 
+/* Did a root rotation replace its issuer, instead of certifying that again? */
+static bool is_left_behind(struct node *n)
+{
+	struct span root = n->view->root_cert;
+	const struct ca_issuer *now;
+	char why[200];
+
+	return !n->crypto.names_issuer(buf_span(&n->api_cert->issuer), root) &&
+	       (now = node_issuer(n, why, sizeof(why))) != NULL &&
+	       n->crypto.names_issuer(now->cert, root);
+}
+
 /* At half its life: the rest is there to notice that it is not renewed.  And
  * when another root vouches for its issuer, or does no more. */
-static bool is_due(const struct node *n)
+static bool is_due(struct node *n)
 {
 	const struct api_cert *a = n->api_cert;
 
 	return a->not_after_s == 0 ||
 	       clock_unix_ms() / 1000 >=
 		   a->not_before_s + (a->not_after_s - a->not_before_s) / 2 ||
-	       !chain_holds(a, n->view);
+	       !chain_holds(a, n->view) || is_left_behind(n);
 }
 
 static void follow_root(struct node *n)

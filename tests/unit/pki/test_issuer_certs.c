@@ -202,7 +202,7 @@ TEST(an_issuer_is_named_within_what_every_ca_above_permits)
 			REFUSED(make(&der), E_DENIED, "permit no subject");
 			REFUSED(issuer_cert_again(
 				    &der, &plan, buf_span(&chain.issuer), &err),
-			    E_DENIED, "quorate issuer rotate east");
+			    E_DENIED, "the subject of issuer east");
 			continue;
 		}
 		MUST(make(&der));

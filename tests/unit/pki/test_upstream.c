@@ -5,6 +5,7 @@
 #include "ca/state/mem.h"
 #include "domain.h"
 #include "pki/chain.h"
+#include "pki/issuer_keys.h"
 
 #define DAY_S (24 * 3600L)
 #define DAY_MS (DAY_S * 1000ULL)
@@ -628,8 +629,9 @@ static enum ca_outcome certify_issuer(void)
 	struct ca_admin c = {.kind = CA_ADMIN_ADD_ISSUER};
 	FREED struct buf again = {0};
 
-	MUST(pki_issuer_again(
-	    &again, next.key, next.cert, buf_span(&d.issuer[0]), &err));
+	MUST(issuer_cert_again(&again,
+	    &(struct issuer_plan){.root_key = next.key, .root_cert = next.cert},
+	    buf_span(&d.issuer[0]), &err));
 	c.u.add_issuer.cert = buf_span(&again);
 	c.u.add_issuer.node = 1;
 	return order(&c);
