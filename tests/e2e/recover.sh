@@ -7,7 +7,7 @@ set -u
 . "$(dirname "$0")/../lib.sh"
 world_new
 
-must "a trust domain in east" domain_new east
+must "a trust domain in east" domain_new east --key rsa3072
 must "west joins" node_join west
 must "south joins" node_join south
 must "east's tokens are taken" cluster_keys east

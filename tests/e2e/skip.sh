@@ -14,7 +14,7 @@ node_start() { # node
 	PID[$1]=$!
 }
 
-must "a trust domain in east" domain_new east
+must "a trust domain in east" domain_new east --key rsa4096
 must "west joins" node_join west
 must "south joins" node_join south
 must "east's tokens are taken" cluster_keys east

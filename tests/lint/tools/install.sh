@@ -3,7 +3,7 @@
 # prints the folder that has their programs.  Debian 12 lacks ruff, and its
 # eslint cannot read the configuration format of current versions.
 #
-# usage: tests/lint/tools/install.sh python|clang-format|node
+# usage: tests/lint/tools/install.sh python|clang-format|node|pkilint
 set -eu -o pipefail
 cd "$(dirname "$0")"
 
@@ -24,9 +24,10 @@ python=/usr/bin/python3
 case ${1-} in
 python) install=with_pip pins=(requirements.txt) ;;
 clang-format) install=with_pip pins=(requirements-clang-format.txt) ;;
+pkilint) install=with_pip pins=(../../interop/pkilint/requirements.txt) ;;
 node) install=with_npm pins=(package.json package-lock.json eslint.config.cjs) ;;
 *)
-	echo "usage: $0 python|clang-format|node" >&2
+	echo "usage: $0 python|clang-format|node|pkilint" >&2
 	exit 2
 	;;
 esac
