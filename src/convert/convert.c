@@ -138,7 +138,7 @@ static enum code read_config(struct conversion *c, struct err *e)
 
 static enum code open_root_key(struct conversion *c, struct err *e)
 {
-	struct buf sealed = {0}, phrase = {0}, pem = {0};
+	struct buf sealed = {0}, pem = {0};
 	enum code rc = datadir_get(c->old_admin, "root.key", &sealed, e);
 
 	if (rc == E_NOTFOUND)
@@ -146,15 +146,12 @@ static enum code open_root_key(struct conversion *c, struct err *e)
 		    "%s has no root.key; use the operator directory that "
 		    "quorate init created",
 		    c->old_admin);
-	if (rc == E_OK)
-		rc = passphrase_get(c->a, false, &phrase, e);
-	if (rc == E_OK && (rc = pki_unseal(&pem, "root key", buf_span(&sealed),
-			       buf_span(&phrase), e)) != E_OK)
+	if (rc == E_OK &&
+	    (rc = passphrase_unseal(c->a, buf_span(&sealed), &pem, e)) != E_OK)
 		err_wrap(e, rc, "opening %s/root.key", c->old_admin);
 	if (rc == E_OK)
 		rc = pki_key_from_pem(buf_span(&pem), &c->root_key, e);
 	buf_free(&sealed);
-	pki_wipe(&phrase);
 	pki_wipe(&pem);
 	return rc;
 }

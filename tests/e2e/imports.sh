@@ -156,8 +156,10 @@ must "with a leaf" leaf below issuing "$cart"
 cat corp/issuing/{cert,crl}.pem >alone.pem
 expect 1 "an issuing CA without its root is refused" 'not a root, and CN=Example top CA.* is not imported' \
 	import alone.pem
-check "with it, and with its key, there is no warning" prints_no Warning \
-	import_chain issuing --ca-key corp/issuing/key.pem
+echo 'a password' >password
+must "its key is encrypted" openssl pkey -in corp/issuing/key.pem -aes128 -passout file:password -out locked.key
+check "with the root, and with that key, there is no warning" prints_no Warning \
+	import_chain issuing --ca-key locked.key --ca-key-password-file password
 check "its leaf verifies" with_crls below
 check "a peer that trusts only the root accepts quorate's chain" ours_verifies_under top
 must "the root revokes the issuing CA" corp_revoke top corp/issuing/cert.pem

@@ -76,7 +76,10 @@ expect 2 "doctor with a version that is none" 'assume-version latest: expected' 
 	q doctor --kube-context east --assume-version latest
 expect 1 "a CSR that is none" 'CSR' \
 	q request --csr "$tok" --token-file "$tok"
-head -c 400000 /dev/zero | base64 >"$T/large.csr"
+{ printf '[req]\ndistinguished_name=req\nreq_extensions=more\n[more]\nsubjectAltName=@names\n[names]\n' &&
+	seq -f '%0198.0f' 2000 | awk '{ print "DNS." NR "=" $0 }'; } >"$T/large.cnf"
+openssl req -new -newkey ed25519 -nodes -keyout /dev/null -subj /O=large -config "$T/large.cnf" \
+	-out "$T/large.csr" 2>/dev/null
 expect 1 "a CSR of half a megabyte" 'quorate: the CSR is 5.. KiB, but a node accepts at most 64' \
 	q request --csr "$T/large.csr" --token-file "$tok"
 same "none of that was issued" 0 \

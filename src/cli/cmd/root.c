@@ -41,16 +41,17 @@ const struct cli_command cli_root[] = {
 	{PASSPHRASE_OPTION, {NULL, NULL, NULL}}},
     {"root", "import", "[FILE]", 0, 1,
 	"trust an additional CA for this trust domain; FILE holds its "
-	"certificate and CRL, PEM; needs the root key",
+	"chain and CRLs, or only a newer CRL; needs the root key",
 	root_import_run,
 	{{"--kube-context", "CONTEXT",
 	     "instead of FILE: import istiod's CA from the cluster of this "
 	     "kubectl context, to migrate its mesh"},
 	    {"--istio-namespace", "NS", "namespace of istiod (istio-system)"},
 	    {"--ca-key", "FILE",
-		"private key of the imported root, PEM; it signs that root's "
-		"CRL and cross-signs quorate's root"},
-	    PASSPHRASE_OPTION, {NULL, NULL, NULL}}},
+		"private key of an imported CA; it signs that CA's CRL if "
+		"there "
+		"is none, and cross-signs quorate's root"},
+	    CA_KEY_PASSWORD_OPTION, PASSPHRASE_OPTION, {NULL, NULL, NULL}}},
     {"root", "rotate", NULL, 0, 0,
 	"run the next of the three steps of a root rotation; steps 1 and 2 "
 	"print when the next one is due",

@@ -3,6 +3,7 @@
  * (docs/how-to/migrate-from-istiod.md). */
 #include "cli/cmd/import_plan.h"
 #include "cli/cmd/issuer_end.h"
+#include "cli/keys/ca_key.h"
 #include "cli/kube/mesh.h"
 #include "cli/session/root_key.h"
 #include "cli/session/trusted.h"
@@ -72,17 +73,6 @@ static enum code from_file(
 
 /* ---- From either ---- */
 
-static enum code read_key(const char *path, EVP_PKEY **out, struct err *e)
-{
-	struct certfile f = {0};
-	enum code rc = certfile_read(&f, path, CERTFILE_SMALL, e);
-
-	if (rc == E_OK)
-		rc = certfile_key(&f, out, e);
-	certfile_free(&f);
-	return rc;
-}
-
 static enum code plan(const struct cli_args *a, struct import *i, struct err *e)
 {
 	const char *key_file = cli_value(a, "--ca-key");
@@ -90,8 +80,12 @@ static enum code plan(const struct cli_args *a, struct import *i, struct err *e)
 	const struct kubectl k = {
 	    cli_value(a, "--kube-context"), ns != NULL ? ns : ISTIO_NS};
 	EVP_PKEY *key = NULL;
-	enum code rc = key_file != NULL ? read_key(key_file, &key, e) : E_OK;
+	struct buf beside = {0};
+	enum code rc = key_file != NULL
+			   ? ca_key_read_file(a, key_file, &key, &beside, e)
+			   : E_OK;
 
+	buf_free(&beside);
 	if (k.context == NULL && ns != NULL)
 		import_warn(i, "--istio-namespace has no effect with FILE");
 	if (rc == E_OK)

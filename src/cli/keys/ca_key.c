@@ -26,7 +26,7 @@ static enum code take_kind(
 	return ca_level_check(level, ca_root_level(*kind), what, e);
 }
 
-static enum code read_file(const struct cli_args *a, const char *path,
+enum code ca_key_read_file(const struct cli_args *a, const char *path,
     EVP_PKEY **out, struct buf *certs, struct err *e)
 {
 	struct buf file = {0}, typed = {0};
@@ -60,7 +60,7 @@ static enum code adopt(const struct cli_args *a, const char *from,
 		out->uri = from;
 		return pkcs11_open_root(span_str(from), 0, &out->key, e);
 	}
-	rc = read_file(
+	rc = ca_key_read_file(
 	    a, from, &out->key, certs_pem != NULL ? certs_pem : &unwanted, e);
 	buf_free(&unwanted);
 	return rc;

@@ -33,5 +33,9 @@
 enum code ca_key_take(const struct cli_args *a, uint32_t level,
     struct operator_token_key *out, struct buf *certs_pem,
     struct err *e) MUST_CHECK;
+/* Reads a private key of any type from a file, with its password if it has one.
+ * The file's certificates are appended to certs, as PEM. */
+enum code ca_key_read_file(const struct cli_args *a, const char *path,
+    EVP_PKEY **out, struct buf *certs, struct err *e) MUST_CHECK;
 
 #endif

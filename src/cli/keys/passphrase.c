@@ -115,11 +115,6 @@ enum code passphrase_get(
 {
 	const char *file = cli_value(a, "--passphrase-file");
 
-	if (file != NULL && !twice) {
-		enum code rc = fs_read(file, PASSPHRASE_MAX, out, e);
-
-		return rc == E_OK ? first_line(out, file, e) : rc;
-	}
 	return file != NULL ? from_file(file, out, e)
 			    : from_terminal(twice ? "New root passphrase: "
 						  : "Root passphrase: ",

@@ -12,7 +12,6 @@
 	}
 
 /* Into out, which the caller wipes (pki_wipe).  twice: a new one, typed twice.
- * Otherwise a file is not decoded, as for the keys of releases before 1.1.
  * E_NOTFOUND: neither --passphrase-file nor a terminal. */
 enum code passphrase_get(const struct cli_args *a, bool twice, struct buf *out,
     struct err *e) MUST_CHECK;
