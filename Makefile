@@ -189,6 +189,8 @@ DEBIAN := build-essential pkg-config protobuf-c-compiler libprotobuf-c-dev \
 mesh mesh-full test-all: DEBIAN += iproute2 iptables python3 python3-pip
 # A witness of the log has its key in an agent.
 interop test-all: DEBIAN += openssh-client
+# pkilint is installed into a virtual environment.
+interop test-all: DEBIAN += python3-venv
 # Clients of EST and ACME, and a name server for tests.
 interop test-all: DEBIAN += strongswan-pki libstrongswan-standard-plugins certbot lego uacme pebble iproute2
 # For the model of offline issuance.
