@@ -30,7 +30,8 @@ expect 1 "a name in the other part is not issued" \
 	"DNS name istiod.other.${TRUST_DOMAIN#*.} violates a name constraint" named a "istiod.other.${TRUST_DOMAIN#*.}"
 check "one below the trust domain is" named a "istiod.$TRUST_DOMAIN"
 check "and verifies" chain_verify a
-check "as does a workload's" eval 'request b "$istiod" && chain_verify b'
+check "a workload's is issued" request b "$istiod"
+check "and verifies" chain_verify b
 
 must "a profile for addresses" q profile set pumps --door vault --ip 10.1.0.0/16
 must "with a client" q_all profile admit pumps script --new-secret secret
@@ -52,7 +53,7 @@ node_stop west
 
 must "a corporate root" corp_new root
 must "whose issuing CA is constrained" corp_new issuing by=root 'ext=extendedKeyUsage=serverAuth,clientAuth' \
-	"ext=nameConstraints=critical,permitted;DNS:$TRUST_DOMAIN,excluded;DNS:pay.shop.$TRUST_DOMAIN,permitted;email:corp.example,permitted;dirName:corp"$'\n[corp]\nC=US\nO=Example Corp'
+	"ext=nameConstraints=critical,permitted;DNS:$TRUST_DOMAIN,excluded;DNS:pay.shop.$TRUST_DOMAIN,permitted;email:corp.example"
 must "a profile that it permits in part" q profile set shop --door vault --dns "*.shop.$TRUST_DOMAIN" --wildcards yes
 must "and one that it does not permit" q profile set old --door vault --dns "*.pay.shop.$TRUST_DOMAIN"
 rotate() { q root rotate --passphrase-file "$T/passphrase" "$@"; }
@@ -62,15 +63,16 @@ must "and its answer" corp_answer issuing mesh
 expect 1 "the chain is not installed over that profile" 'profile old: \*.pay.shop.*: the DNS name .* of the CA .*issuing' install
 for p in old wide; do must "profile $p goes" q profile remove $p; done
 expect 0 "then it is, with a warning of the other" 'Warning: some requests that profile shop .*excluded: pay.shop' install
-cp "$T/said" warnings
-check "and of ztunnel" grep 'directoryName name constraints, which ztunnel rejects' warnings
 
 # ---- A trust domain that begins under it ----
 
 node_stop east
 mv admin admin-east
 unset QUORATE_SERVER
-must "a new trust domain" corp_domain_new south issuing
+rm -f mesh.csr
+expect 0 "a new one, whose own certificate limits subjects, is warned of ztunnel" \
+	'directoryName name constraints, which ztunnel rejects' corp_domain_new south issuing \
+	$'ext=nameConstraints=critical,permitted;dirName:corp\n[corp]\nC=US\nO=Example Corp'
 must "with the same profile" q profile set shop --door vault --dns "*.shop.$TRUST_DOMAIN" --wildcards yes
 must "and a client" q profile admit shop script --new-secret shop.secret
 verified() { # subject names

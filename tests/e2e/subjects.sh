@@ -99,8 +99,8 @@ expect 22 "a request needs some name" 'contains no name' sign people /O=Acme ''
 foreign_cert ra
 must "EJBCA's client is admitted" q_all profile admit people ra --cert ra/cert.pem
 by_ejbca() { # subject_dn
-	csr c /CN=ignored/street=Main '' &&
-		jq -n --rawfile csr c/csr.pem --arg dn "$1" '{certificate_request: $csr, subject_dn: $dn}' |
+	csr c /CN=ignored/street=Main '' || return
+	jq -n --rawfile csr c/csr.pem --arg dn "$1" '{certificate_request: $csr, subject_dn: $dn}' |
 		https east /ejbca/ejbca-rest-api/v1/certificate/pkcs10enroll --cert ra/cert.pem --key ra/key.pem \
 			-d @- >answer || { cat answer; return 22; }
 	jq -r .certificate answer | base64 -d | openssl x509 -inform der -out c/leaf.pem && shows -subject

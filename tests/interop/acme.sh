@@ -123,8 +123,10 @@ must "that node was killed" wait_for 5 node_gone east
 node_start east
 check "and finds its state whole" node_wait east
 check "as the others'" wait_for 15 heads_equal east,west,south
+must "the profile fixes a subject" q_all profile set web --subject O=Acme
 directory=https://$(at south)/acme/directory must "a third node's certificate" by_lego
 must "is there" got c "$T/lego/certificates/b.shop.example.crt" b.shop.example
+expect 0 "with that subject" 'O = Acme, CN = b.shop.example' openssl x509 -in "$T/c/leaf.pem" -noout -subject
 check "to be renewed later" wait_for 5 renews c later
 must "its issuer is revoked" q issuer revoke south --passphrase-file "$T/passphrase"
 check "and then at once" wait_for 5 renews c now

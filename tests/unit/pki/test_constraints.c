@@ -155,7 +155,7 @@ static void draw_names(struct ca_issue *i, uint8_t octets[16])
 	    "CN=a..test\n", "CN=*.other.test\n", "CN=intranet\n",
 	    "C=DE\nO=Acme Corp\nCN=x\n", "C=DE\nO=acme corp\nOU=Sales\nCN=x\n",
 	    "C=DE\nL=Ulm\nO=Acme Corp\nCN=x\n", "C=DE\nO=Acme\nCN=x\n",
-	    "O=" TD "\nCN=x\n", "O=" TD "\nCN=x.other.test\n"};
+	    "O=corp.example\nCN=x\n", "O=corp.example\nCN=x.other.test\n"};
 
 	for (unsigned n = draw(4); n > 1; n--)
 		i->dns[i->dns_n++] = span_str(ONE(hosts));
