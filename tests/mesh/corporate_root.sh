@@ -54,6 +54,10 @@ sends() { # pod certificate-file: its chain has that one
 	[[ $(secret_of "$1" default .tls_certificate.certificate_chain) = *"$(cat "$2")"* ]]
 }
 
+till_sees_cart() {
+	ask remote "$cart" | grep "URI=$(identity shop cart)"
+}
+
 must "a reader has the charts and images" remote_reader_new
 cat >>"$T/stand-ins" <<END
 eval "tutorial_\$(declare -f quorate)"
@@ -64,7 +68,7 @@ quorate() {
 END
 must "the company has a PKI, whose root is offline" company_new
 for c in primary remote; do must "the cluster $c starts" cluster_new $c; done
-must "both get the chart" typed cluster=primary 's/^helm install.*/& --set config.outside.crl_interval_s=1/'
+must "both get the chart" typed cluster=primary 's/--create-namespace/& --set config.outside.crl_interval_s=1/'
 must "the primary's node runs" chart_runs primary "$NET.101"
 must "the remote's node runs" chart_runs remote "$NET.102"
 
@@ -75,13 +79,14 @@ must "the issuing CA signs it for a year" company_signs mesh-ca 365
 must "init takes the chain, and the second node joins" typed_here mesh-ca.p7b
 expect 0 "status shows the hierarchy" 'corporate root +current +yes .*Example root CA' typed_here 'quorate status'
 remote_mesh_new
+must "istiod's connections are exempted from the tutorial's limit" typed DestinationRule
+must "which ends all others, so that a revocation reaches them" typed_shared DestinationRule s/60s/2s/
 for c in primary remote; do must "$c has a namespace with injection" shop_with_cart $c; done
 must "a pod starts in the primary" remote_workload primary till "$till"
 must "a pod starts in the remote" remote_workload remote cart "$cart"
 must "the primary's sidecar is ready" wait_for 60 pod_ready primary shop/till
 must "so is the remote's" wait_for 60 pod_ready remote shop/cart
-check "the remote reaches the primary" wait_for 30 ask remote "$cart"
-expect 0 "with mTLS" "URI=$(identity shop cart)" ask remote "$cart"
+check "the remote reaches the primary with mTLS" wait_for 30 till_sees_cart
 check "the primary reaches the remote" wait_for 30 till_asks_cart
 for pod in till cart; do
 	check "$pod's Envoy trusts only the corporate root" trusts_only_the_corporate_root $pod
@@ -108,7 +113,7 @@ must "another pod starts in the remote" remote_workload remote bag "$bag"
 must "its sidecar is ready" wait_for 60 pod_ready remote shop/bag
 check "it reaches a pod from before the renewal" wait_for 30 ask remote "$bag"
 check "with the renewed certificate" sends bag "$T/renewal.pem"
-check "the older pods still reach each other" till_asks_cart
+check "the older pods still reach each other" wait_for 10 till_asks_cart
 
 # ---- A delegated issuer ----
 
