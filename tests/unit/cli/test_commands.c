@@ -63,7 +63,10 @@ TEST(lists_are_tables)
 			   "log witnesses       a,b\n"
 			   "vm renew max        0s\n"
 			   "istiod ttl          0s\n"
-			   "offline window      0s\n"},
+			   "offline window      0s\n"
+			   "issuer CRL URL      -\n"
+			   "issuer AIA URL      -\n"
+			   "issuer policies     -\n"},
 	};
 
 	for (size_t i = 0; i < ROWS(rows); i++) {
