@@ -64,7 +64,19 @@ expect 1 "the chain is not installed over that profile" 'profile old: \*.pay.sho
 for p in old wide; do must "profile $p goes" q profile remove $p; done
 expect 0 "then it is, with a warning of the other" 'Warning: some requests that profile shop .*excluded: pay.shop' install
 
-# ---- A trust domain that begins under it ----
+# ---- Without a quorum ----
+
+must "a second node" node_join north
+must "and an offline window" q_all policy set --offline-window 1h
+must "a profile that is permitted in part" q_all profile set wide --account istio-system/istiod \
+	--dns "**.${TRUST_DOMAIN#*.}"
+node_kill north
+must "without that node, the other goes offline" wait_for 20 status_of east '.offline.since != null'
+QUORATE_SERVER=$(at east) && export QUORATE_SERVER
+check "it issues a permitted name" named a "istiod.$TRUST_DOMAIN"
+expect 1 "and no other" 'violates a name constraint' named a "istiod.other.${TRUST_DOMAIN#*.}"
+
+# ---- A trust domain that begins under that CA ----
 
 node_stop east
 mv admin admin-east
