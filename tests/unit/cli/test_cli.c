@@ -204,7 +204,8 @@ TEST(mistakes_are_told_in_words)
 		"quorate: /dev/null does not contain a service-account token; "
 		"inside a pod, use /var/run/secrets/tokens/istio-token\n"},
 	    {"audit --since soon", EXIT_USAGE,
-		"quorate: \"soon\" is not a time; write, for example, 2h, 7d, "
+		"quorate: \"soon\" is not a time, or no such day exists; "
+		"write, for example, 2h, 7d, "
 		"yesterday, 2026-01-31 or 2026-01-31T08:00 (UTC)\n"
 		"usage: quorate audit [options]; see --help\n"},
 	    {"policy set", EXIT_USAGE,
@@ -233,6 +234,10 @@ TEST(mistakes_are_told_in_words)
 		"quorate: --root-sha256 needs 64 hexadecimal digits\n"
 		"usage: quorate bundle [options]; see --help\n"},
 	    {"bundle --root /dev/null", EXIT_FAILED,
+		"quorate: /dev/null: it is empty\n"},
+	    {"bundle --root-sha256 0123456789abcdef0123456789abcdef"
+	     "0123456789abcdef0123456789abcdef",
+		EXIT_FAILED,
 		"quorate: no server is known: give --server HOST:PORT or set "
 		"QUORATE_SERVER\n"},
 	    {"init --trust-domain t --cluster c", EXIT_USAGE,
