@@ -264,12 +264,16 @@ static void copies_begun(void *arg)
 		f->o->places[i].copies[f->kind].found = false;
 }
 
-static uint64_t crl_index_of(const json_t *metadata)
+/* INDEX, or INDEX.CORPORATE. */
+static void take_age(struct copy *c, const json_t *metadata)
 {
 	const char *text = json_string_value(json_object_get(
 	    json_object_get(metadata, "annotations"), CRL_INDEX));
+	char *end = NULL;
 
-	return text != NULL ? strtoull(text, NULL, 10) : 0;
+	c->crl_index = text != NULL ? strtoull(text, &end, 10) : 0;
+	c->corporate =
+	    end != NULL && *end == '.' ? strtoull(end + 1, NULL, 10) : 0;
 }
 
 static void copy_seen(void *arg, const json_t *object, bool gone)
@@ -287,7 +291,7 @@ static void copy_seen(void *arg, const json_t *object, bool gone)
 		return; /* it is written when its namespace is seen */
 	set_owner(f->o, p, f->kind, gone ? NULL : object, by);
 	c->found = !gone;
-	c->crl_index = f->kind == CRL_MAP ? crl_index_of(metadata) : 0;
+	take_age(c, f->kind == CRL_MAP ? metadata : NULL);
 	snprintf(c->seen, sizeof(c->seen), "%s",
 	    gone || version == NULL ? "" : version);
 	c->touched = true;
@@ -415,12 +419,16 @@ static void on_put(void *arg, const struct api_answer *a)
 
 /* Every node with these CRLs writes the same number, so a second write of them
  * still changes nothing. */
-static bool annotate(json_t *body, uint64_t crl_index)
+static bool annotate(json_t *body, const struct kube_age *age)
 {
-	char text[24];
+	char text[48];
 
-	snprintf(text, sizeof(text), "%llu", (unsigned long long)crl_index);
-	return crl_index == 0 ||
+	snprintf(text, sizeof(text), "%llu.%llu",
+	    (unsigned long long)age->crl_index,
+	    (unsigned long long)age->corporate);
+	if (age->corporate == 0)
+		*strchr(text, '.') = '\0';
+	return age->crl_index == 0 ||
 	       json_object_set_new(json_object_get(body, "metadata"),
 		   "annotations", json_pack("{s:s}", CRL_INDEX, text)) == 0;
 }
@@ -448,8 +456,7 @@ static bool render(struct objects *o, enum kind kind)
 		      "name", object_kinds[kind].name, "labels",
 		      "istio.io/config", "true", "data", object_kinds[kind].key,
 		      (const char *)pem->p, pem->len);
-	text = body == NULL ||
-		       (kind == CRL_MAP && !annotate(body, o->age.crl_index))
+	text = body == NULL || (kind == CRL_MAP && !annotate(body, &o->age))
 		   ? NULL
 		   : json_dumps(body, JSON_COMPACT);
 	json_decref(body);

@@ -133,7 +133,9 @@ bool objects_may_be_newer(
 		return false;
 	if (object_kinds[kind].is_istio_s && !c->ours)
 		return false;
-	return c->crl_index == 0 || c->crl_index >= o->age.crl_index;
+	if (c->crl_index == o->age.crl_index && c->crl_index != 0)
+		return c->corporate >= o->age.corporate;
+	return c->crl_index == 0 || c->crl_index > o->age.crl_index;
 }
 
 /* ---- How it is ---- */

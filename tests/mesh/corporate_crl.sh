@@ -1,6 +1,6 @@
 #!/bin/bash
-# A real Envoy under a corporate root gets each new corporate CRL over SDS, also
-# from a node that has no quorum.  About 40 s.
+# A real Envoy and the ConfigMaps get each new corporate CRL, also from a node
+# that has no quorum.  About a minute.
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../lib.sh"
@@ -26,6 +26,10 @@ crl_with() { # ca extension
 fails_to_verify() { # name: curl misreports the alert for an expired CRL
 	! served "$1" && envoy_stats listener | grep 'ssl.fail_verify_error: [1-9]'
 }
+map_has_crl() {
+	k east GET /api/v1/namespaces/default/configmaps/istio-ca-crl | holds -j '.data[]' >"$T/map" &&
+		has_crl "$T/map" issuing
+}
 was_sent_away() {
 	envoy_stats sds.ROOTCA | grep 'streams_closed_14: [1-9]'
 }
@@ -33,7 +37,8 @@ was_sent_away() {
 must "a web server" crl_server_start 8000
 must "a corporate root" corp_new root key=rsa2048 "url=http://$NET.201:8000/none"
 must "an issuing CA" corp_new issuing by=root key=rsa2048 pss=yes "url=http://$NET.201:8000/issuing/crl.pem"
-must "east runs under it" corp_domain_new east issuing --set outside.crl_interval_s=1
+must "a cluster that a node may write to" cluster_for_node east
+must "east runs under it" corp_domain_new east issuing --set outside.crl_interval_s=1 "${kubernetes[@]}"
 must "west joins" node_join west
 must "east's tokens are taken" cluster_keys east
 must "nodes may issue offline" q_all policy set --offline-window 72h
@@ -48,13 +53,19 @@ expect 1 "a root's CRL that would stop Envoy is refused" 'Envoy would reject eve
 
 must "the next CRL lasts only seconds" crl_until 8
 must "nodes have it" wait_for 20 publishes west issuing
+must "and so has the ConfigMap" wait_for 20 map_has_crl
 node_kill west
 check "when it expires, Envoy refuses the client" wait_for 20 fails_to_verify cart
 must "east, without a quorum, has sent the Envoy away" wait_for 30 was_sent_away
+node_kill east && node_start east
+must "it restarts offline" wait_for 30 status_of east '.offline.since != null'
 must "the CA publishes a new CRL, as a partition" crl_with issuing \
 	"issuingDistributionPoint = critical,fullname:URI:http://$NET.201:8000/issuing/crl.pem"
-check "Envoy gets it from east all the same" wait_for 40 served cart
+check "Envoy gets it from east all the same" wait_for 60 served cart
+check "and so does the ConfigMap" wait_for 20 map_has_crl
+node_kill east && node_start east
 must "the CA revokes us" corp_ca issuing -revoke "$T/mesh.pem"
 must "in its next CRL" crl_until 86400
-check "and Envoy refuses the mesh" wait_for 40 refused cart
+check "and Envoy refuses the mesh" wait_for 60 refused cart
+check "the ConfigMap has that CRL too" wait_for 20 map_has_crl
 finish

@@ -93,11 +93,10 @@ static enum code render_crls(struct node *n, const struct ca *ca,
 
 	held_crls_copy(n, &held);
 	crl_overlay_make(&o, v, buf_span(&held));
-	for (size_t i = 0; o.newer_n > 0 && i < o.view.links_n; i++)
-		at->held += 2 * o.view.links[i].facts.this_s +
-			    o.view.links[i].facts.revoked;
-	/* Newer than what any node wrote from the same log. */
-	at->age.crl_index += o.newer_n > 0;
+	for (size_t i = 0; i < o.view.links_n; i++)
+		at->age.corporate += 2 * o.view.links[i].facts.this_s +
+				     o.view.links[i].facts.revoked;
+	at->held = o.newer_n > 0 ? at->age.corporate : 0;
 	rc = buf_check(&held, e);
 	if (rc == E_OK)
 		rc = published_crls(ca, &o.view, out, e);
