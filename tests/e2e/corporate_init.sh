@@ -1,6 +1,7 @@
 #!/bin/bash
 # init under a corporate CA: both steps, the answers that such CAs give, and the
 # answers under which no workload certificate would verify.
+# shellcheck disable=SC2016 # jq's variables, and eval
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../lib.sh"

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Both steps of init under a corporate CA, for a first node that the Helm chart
 # installed.  The API server is real, and the pod runs.  About 25 s.
+# shellcheck disable=SC2119 # these functions take no argument
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../lib.sh"
