@@ -1,6 +1,7 @@
 #!/bin/bash
 # A running trust domain moves under a corporate CA, renews its certificate,
 # moves to another corporate CA and leaves it, while no request fails.
+# shellcheck disable=SC2016 # jq's variables, and eval
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../lib.sh"
@@ -99,6 +100,8 @@ corp_answer issuing g1 pathlen=0
 	expect 1 "no second rotation begins" 'in progress' rotate --subject CN=G2 --csr g2.csr
 
 	corp_revoke issuing g1.pem
+	must "the corporate CA revokes the certificate" q_all crl upload corp/issuing/crl.pem
+	expect 1 "so the new root does not take over" 'cannot take over now.*revoked' rotate --force
 	corp_answer issuing g1 days=500
 	expect 0 "it gets another certificate" 'Step 1 of 3' rotate $(answer g1)
 	steps "to corporate" 2 $(answer g1)
@@ -116,7 +119,7 @@ corp_answer issuing g1 pathlen=0
 	corp_answer issuing again 'subject=/O=Corp/CN=Mesh CA 2'
 	expect 1 "so is another subject" 'subject differs' renew_ca $(answer again)
 	corp_answer issuing again 'ext=nameConstraints=critical,permitted;dirName:names' 'ext=[names]' ext=O=Corp
-	expect 1 "and a constraint that excludes the issuers' names" 'subject of issuer east' renew_ca $(answer again)
+	expect 1 "and a constraint that excludes the issuers' names" 'subject of issuer (east|west)' renew_ca $(answer again)
 	corp_answer second again
 	expect 1 "and a root that workloads do not trust" 'do not trust' renew_ca $(answer again)
 	corp_answer issuing again days=100

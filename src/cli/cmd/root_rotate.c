@@ -17,6 +17,7 @@
 #include "datadir/datadir.h"
 #include "datadir/operator.h"
 #include "json/json.h"
+#include "pki/short_root.h"
 #include "pki/issuer_name.h"
 
 #define WAIT_S 30
@@ -98,7 +99,7 @@ static enum code sign_next(
 		rc = root_crl_of_next(
 		    next, v, buf_span(&r->next.cert), 1, crl, e);
 	if (rc == E_OK)
-		rc = pki_cross_make(
+		rc = pki_next_root_cross(
 		    cross, key, v->root_cert, buf_span(&r->next.cert), e);
 	EVP_PKEY_free(key);
 	EVP_PKEY_free(next);

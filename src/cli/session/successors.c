@@ -19,6 +19,9 @@
 #define ANSWER_MS 5000
 #define MAKING_MS 120000 /* of six RSA keys; some ten seconds as a rule */
 #define MAKING_PAUSE_MS 50
+#define GAIN_MIN_S                                                             \
+	(3 * 86400ULL) /* under a chain that lasts a little longer             \
+			*/
 #define TRIES 5 /* while others change trust at the same time */
 
 /* ---- Its next keys ---- */
@@ -249,7 +252,10 @@ static bool plan_of(const struct ca_view *v, const struct batch *b,
 		out->until_s = now_s;
 		return true;
 	}
-	if (out->end_s != 0 && ends_s >= out->end_s)
+	/* Each issuer uses up one of the node's keys. */
+	if (out->end_s != 0 &&
+	    ends_s + (ends_s > now_s + CA_ISSUER_OVERLAP_S ? GAIN_MIN_S : 0) >=
+		out->end_s)
 		return false;
 	if (ends_s > now_s + CA_ISSUER_OVERLAP_S)
 		out->from_s = ends_s - CA_ISSUER_OVERLAP_S;
