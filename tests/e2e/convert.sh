@@ -62,6 +62,12 @@ issues() { # node cluster
 		openssl verify -CAfile old/admin/root.pem -untrusted new/issuer.pem new/leaf.pem
 }
 
+issues_with_bundle() { # node
+	request new "$(token east shop cart)" --server "$(at "$1")" && chain_split new &&
+		curl -sSf --noproxy '*' -o bundle.pem "http://${ADDR[$1]}:8080/bundle.pem" &&
+		openssl verify -CAfile bundle.pem -untrusted new/chain.pem new/leaf.pem
+}
+
 damage() { # text: a copy of the old node, with a bit flipped wherever its state has this text
 	local file offset
 	rm -rf damaged && cp -a old/east damaged && file=$(find damaged -path '*/state/data.mdb') || return
@@ -132,6 +138,24 @@ history_holds() {
 		q revoke "$(serial_of certs/good-west/leaf.pem)"
 }
 
+rotation_ends() {
+	q root rotate --force --passphrase-file passphrase
+	curl -sSf --noproxy '*' -o bundle.pem "http://${ADDR[east]}:8080/bundle.pem" &&
+		[ "$(grep -c BEGIN bundle.pem)" = 1 ] && ! cmp -s bundle.pem old/admin/root.pem
+}
+
+# Although its path length leaves no room for a cross-certificate.
+root_rotates() {
+	must "$format: the additional root goes" q root withdraw --passphrase-file passphrase
+	must "$format: a next root is announced" q root rotate --passphrase-file passphrase
+	must "$format: the other administrator learns of it" q audit --identity bob --server "$(at east)"
+	must "$format: it takes over" q root rotate --force --passphrase-file passphrase
+	check "$format: workloads get chains that verify" wait_for 20 issues_with_bundle west
+	check "$format: the rotation ends" wait_for 20 rotation_ends
+	check "$format: and they still do" wait_for 20 issues_with_bundle west
+	check "$format: the other administrator follows" q audit --identity bob --server "$(at east)"
+}
+
 life_goes_on() {
 	must "$format: west joins again" node_join west
 	check "$format: and issues" wait_for 20 issues west west
@@ -145,6 +169,7 @@ life_goes_on() {
 	check "$format: south's issuer stays revoked" is_revoked east certs/revoked-south
 	must "$format: a snapshot is saved" q snapshot save snapshot
 	check "$format: it verifies under the old root" q log verify --all snapshot --root old/admin/root.pem
+	root_rotates
 	must "$format: west stops" node_stop west
 }
 
