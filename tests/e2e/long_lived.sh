@@ -70,6 +70,10 @@ must "with a client" q_all profile admit web robot --new-secret "$T/secret"
 must "retention of 30 days" q_all policy set --retention 30d
 must "a certificate" gets default east
 same "has 90 days by default" 90 "$(days_of default)"
+must "a request with an organization" csr "$T/named" /O=Shop DNS:named.shop.example
+expect 22 "is refused, not changed" 'does not allow the subject field O' \
+	vault_sign east "$T/named" "$(cat "$T/secret")" sign/web
+expect 2 "and the profile cannot be made to drop it" 'always strict' q profile set web --strict no
 must "one with the lifetime that cert-manager sends" gets managed east '{"ttl": "2160h0m0s"}'
 same "has 90 days too" 90 "$(days_of managed)"
 for c in a b c d e f; do must "certificate $c" gets $c east '{"ttl": "9999h"}'; done

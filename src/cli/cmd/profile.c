@@ -181,8 +181,13 @@ static enum code take_strict(
 	    take_words(a, "--key-usage", key_usage_words, &p->key_usages, e) !=
 		E_OK)
 		return E_INVAL;
-	p->strict |= ca_profile_needs_strict(p);
-	return take_yes(a, "--strict", &p->strict, e);
+	p->strict |= ca_profile_needs_strict(p) || ca_profile_is_long(p);
+	if (take_yes(a, "--strict", &p->strict, e) != E_OK)
+		return E_INVAL;
+	return p->strict || !ca_profile_is_long(p)
+		   ? E_OK
+		   : cli_usage(e, "a profile with --ttl-max above six days is "
+				  "always strict; use --allow-subject");
 }
 
 enum code profile_options(
