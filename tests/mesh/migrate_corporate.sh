@@ -9,7 +9,9 @@ set -u
 . "$(dirname "$0")/../corporate.sh"
 # shellcheck source=tests/mesh/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck disable=SC2119 # the usual network
 network_new
+# shellcheck disable=SC2119 # the usual peers
 peers_need
 world_new
 cd "$ROOT" || exit
