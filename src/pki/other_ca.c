@@ -238,33 +238,6 @@ enum code pki_cross_make(struct buf *der, EVP_PKEY *ca_key, struct span ca_cert,
 	return openssl_done(rc);
 }
 
-/* The same certificate, serial and all, but for who signed it. */
-static bool fill_again(X509 *to, X509 *root, EVP_PKEY *root_key)
-{
-	int at = X509_get_ext_by_NID(to, NID_authority_key_identifier, -1);
-
-	X509_EXTENSION_free(at < 0 ? NULL : X509_delete_ext(to, at));
-	return X509_set_issuer_name(to, X509_get_subject_name(root)) == 1 &&
-	       put_ext(to, root, NID_authority_key_identifier, "keyid") &&
-	       X509_sign(to, root_key, digest_of(root_key)) > 0;
-}
-
-enum code pki_issuer_again(struct buf *der, EVP_PKEY *root_key,
-    struct span root_cert, struct span issuer_cert, struct err *e)
-{
-	X509 *root = NULL, *to = other_cert_parse(issuer_cert);
-	enum code rc = open_ca(&root, root_cert, root_key, e);
-
-	if (rc == E_OK && (to == NULL || !fill_again(to, root, root_key)))
-		rc = err_set(e, E_INVAL,
-		    "cannot parse or re-sign the issuer's certificate");
-	if (rc == E_OK)
-		rc = add_cert(der, to, e);
-	X509_free(root);
-	X509_free(to);
-	return openssl_done(rc);
-}
-
 bool pki_same_ca(struct span a_cert, struct span b_cert)
 {
 	X509 *a = other_cert_parse(a_cert), *b = other_cert_parse(b_cert);

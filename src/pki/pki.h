@@ -163,10 +163,6 @@ enum code pki_operator_cert(struct buf *der, EVP_PKEY *key, struct span name,
     uint64_t now_s, struct err *e) MUST_CHECK;
 
 /* ---- Another CA, whatever its key, from which a mesh moves to us ---- */
-/* An issuer's certificate as the next root signs it: key, names, times and
- * serial are the same, so that its CRL and a root's CRL mean both. */
-enum code pki_issuer_again(struct buf *der, EVP_PKEY *root_key,
-    struct span root_cert, struct span issuer_cert, struct err *e) MUST_CHECK;
 /* Our root as that CA certifies it: who trusts only that one then takes our
  * chains.  E_NOTFOUND: it is another CA's key; E_DENIED: the certificate allows
  * no such thing. */
