@@ -139,7 +139,8 @@ enum code left_without_issuer(const struct cli_args *a, struct session *s,
 
 	/* No node depends on a delegated or a shared one. */
 	if (cli_flag(a, "--force") ||
-	    strcmp(output_string(issuer, "class"), "node") != 0 ||
+	    strcmp(output_string(issuer, "class"), "delegated") == 0 ||
+	    strcmp(output_string(issuer, "class"), "shared") == 0 ||
 	    strcmp(output_string(issuer, "state"), "active") != 0)
 		return E_OK;
 	if ((rc = ask(s, &members, e)) != E_OK)
