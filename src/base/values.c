@@ -325,7 +325,8 @@ size_t hex_spelled(char *out, size_t size, struct span text)
 		uint8_t c = text.p[i];
 
 		text_lower(&c, 1);
-		if ((c == ':' || c == '-' || is_blank(c)) && n > 0)
+		if ((c == ':' || c == '-' || is_blank(c)) && n > 0 &&
+		    i + 1 < text.len)
 			continue;
 		if (c == 0 || strchr("0123456789abcdef", c) == NULL ||
 		    n + 1 >= size)
