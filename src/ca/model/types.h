@@ -7,49 +7,13 @@
 
 #include "base/buf.h"
 #include "base/sha256.h"
+#include "ca/model/acme_types.h"
 #include "ca/model/inventory.h"
 #include "ca/model/levels.h"
+#include "ca/model/outcome.h"
 #include "ca/model/share.h"
+#include "ca/model/sizes.h"
 #include "ca/model/upstream.h"
-
-#define CA_FORMAT_VERSION 6 /* of leaves, and of entries that 1.0 reads */
-#define CA_SERIAL_LEN 16    /* top bits 01: positive, never 17 octets */
-#define CA_KEY_ID_LEN                                                          \
-	20             /* leftmost 160 bits of SHA-256 of the key's            \
-			  subjectPublicKey bits (RFC 7093 §2, method 1) */
-#define CA_NAME_MAX 63 /* cluster, operator: a DNS label */
-#define CA_ISSUER_NAME_MAX (CA_NAME_MAX + 7) /* CLUSTER.istiod */
-#define CA_URI_MAX 640 /* a SPIFFE ID: td 255, ns 63, sa 253 */
-#define CA_TRUST_DOMAIN_MAX 255
-#define CA_DNS_MAX 253
-#define CA_ACCOUNT_MAX 317 /* NAMESPACE/SERVICE-ACCOUNT */
-#define CA_SPKI_MAX 800    /* SubjectPublicKeyInfo; RSA-4096 takes 550 */
-#define CA_SIG_MAX 104     /* ECDSA, DER: of operators and nodes */
-#define CA_LIST_MAX 64     /* keys, audiences, addresses ... of one object */
-#define CA_NONCE_LEN 16
-#define CA_P256_SPKI_LEN 91 /* uncompressed point, named curve */
-#define CA_P384_SPKI_LEN 120
-/* The longest life of any leaf: a CRL lives for seven days, and a lost node's
- * last one must outlive its leaves (docs/concepts/replicated-state.md). */
-#define CA_LEAF_LIFE_MAX_S (6 * 86400)
-/* Whatever was renewed from an older record has ended long since. */
-#define CA_RETENTION_MIN_S (30 * 86400)
-#define CA_BACKDATE_S 120 /* of notBefore: clocks differ */
-#define CA_VM_RENEW_MAX_S (3650 * 86400ULL)
-/* An issuer signs for a year.  The next one takes over a month before its end,
- * and the root signs them for five years ahead (issuer_certs_make). */
-#define CA_ISSUER_LIFE_S (365 * 86400ULL)
-#define CA_ISSUER_OVERLAP_S (30 * 86400ULL)
-#define CA_ISSUERS_AHEAD_S (5 * 365 * 86400ULL)
-#define CA_ISSUERS_AHEAD 6 /* that many certificates, for one node */
-#define CA_ENVELOPE_LIFE_MAX_MS (24 * 3600 * 1000ULL)
-#define CA_TOKEN_LIFE_MAX_MS (7 * 24 * 3600 * 1000ULL)
-#define CA_MESH_KEY_LEN 32 /* X25519 */
-#define CA_LOG_KEY_LEN 32  /* Ed25519 */
-#define CA_HEAD_SIG_LEN 64 /* by that */
-/* The end of 9998: certificates and CRLs can date what lives a year from then
- * (RFC 5280 §4.1.2.5). */
-#define CA_TIME_MAX_MS 253370764799999ULL
 
 /* ---- What a certificate is for ---- */
 
@@ -396,55 +360,6 @@ struct ca_join_token {
 	uint8_t secret_hash[SHA256_LEN]; /* SHA-256 of the secret */
 	struct span cluster;
 	uint64_t expires_ms;
-};
-
-/* ---- ACME (RFC 8555): ca/apply/acme.h ---- */
-
-#define CA_ACME_ID_LEN 16
-#define CA_ACME_WHY_MAX 200
-
-struct ca_acme_account {
-	struct span spki;
-	uint8_t thumbprint[SHA256_LEN]; /* of the same key: RFC 7638 */
-	bool deactivated;
-	uint64_t changed_s; /* the time in the nonce of its last key change */
-};
-
-/* Of one name of an order, in a byte; 0: pending. */
-enum ca_acme_proof {
-	CA_PROOF_HTTP = 1, /* valid by that challenge */
-	CA_PROOF_DNS = 2,
-	CA_PROOF_ALPN = 3,
-	CA_PROOF_FAILED =
-	    4, /* with one of those: invalid; alone: deactivated */
-};
-
-struct ca_acme_order {
-	uint8_t account[CA_ACME_ID_LEN];
-	uint8_t seed[CA_ACME_ID_LEN];   /* of its challenges' tokens */
-	struct span names[CA_LIST_MAX]; /* hosts, *.HOST, addresses as text */
-	size_t names_n;
-	uint8_t proofs[CA_LIST_MAX];
-	struct span why; /* the last challenge that failed did: its problem, a
-			    space, a sentence */
-	bool spent;
-	uint8_t serial[CA_SERIAL_LEN]; /* on that */
-};
-
-enum ca_acme_step { CA_ACME_ACCOUNT = 1, CA_ACME_ORDER = 2, CA_ACME_PROOF = 3 };
-
-/* What an account did, on a node's word. */
-struct ca_acme {
-	enum ca_acme_step step;
-	uint8_t account[CA_ACME_ID_LEN];
-	struct span signer; /* the account's key so far; empty: it is new */
-	struct ca_acme_account becomes; /* CA_ACME_ACCOUNT */
-	uint8_t order[CA_ACME_ID_LEN];  /* the other two */
-	uint8_t seed[CA_ACME_ID_LEN];   /* CA_ACME_ORDER */
-	struct span names[CA_LIST_MAX];
-	size_t names_n;
-	uint32_t name, proof; /* CA_ACME_PROOF: of which, from 0 */
-	struct span why;
 };
 
 /* ---- Revocation ---- */
@@ -813,52 +728,6 @@ struct ca_entry {
 	/* Only with CA_ADMIN_SET_LEVEL; operators do not sign them. */
 	struct ca_confirmation *confirmations;
 	size_t confirmations_n;
-};
-
-/* ---- Outcomes ---- */
-
-/* In the Merkle leaf: never renumber. */
-enum ca_outcome {
-	CA_OK = 0,
-	CA_REPEATED = 1, /* the same record again: success, no new row */
-	CA_BAD_FORMAT = 2,
-	CA_NOT_FIRST = 3, /* Genesis not at the start, or before it */
-	CA_BAD_SIGNATURE = 4,
-	CA_NOT_OPERATOR = 5,
-	CA_EXPIRED = 6,
-	CA_REPLAYED = 7, /* nonce seen */
-	CA_WRONG_DOMAIN = 8,
-	CA_CONFLICT = 9, /* state does not allow it */
-	CA_NOT_FOUND = 10,
-	CA_SERIAL_USED = 11,
-	CA_ISSUER_NOT_ACTIVE = 12,
-	CA_POLICY_CHANGED = 13,
-	CA_NOT_ALLOWED = 14,
-	CA_BLOCKED = 15,
-	CA_PARENT_REVOKED = 16,
-	CA_QUOTA = 17,
-	CA_NODE_ID_USED = 18,
-	/* 19 was a checkpoint that did not match */
-	CA_STALE = 20,   /* trust has changed since it was signed */
-	CA_SKIPPED = 21, /* not looked at: the root key says so (ca_skip) */
-};
-#define CA_OUTCOMES (CA_SKIPPED + 1)
-
-struct ca_result {
-	uint64_t index;
-	enum ca_outcome outcome;
-	enum code code; /* what the edge answers; E_OK for OK and REPEATED */
-	char why[200];  /* for people; empty when OK */
-	/* Living certificates: those that this entry revoked, and those that it
-	 * named and that were revoked before. */
-	uint64_t revoked, revoked_before;
-	uint64_t issuers;  /* of those it revoked */
-	bool revoking;     /* more are, with the next CRLs */
-	bool view_changed; /* an administrative row changed: reload views */
-	bool head;         /* voters sign the head of this leaf */
-	/* With E_UNSUPPORTED: the entry begins this feature level, which the
-	 * build does not support.  No row has changed. */
-	uint32_t unknown_level;
 };
 
 #endif
