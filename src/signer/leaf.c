@@ -80,6 +80,12 @@ static void set_validity(
 	i->not_before_s = now_s - ca_backdate_s(ttl_s);
 	if (i->not_before_s < from->issuer->not_before_s)
 		i->not_before_s = from->issuer->not_before_s;
+	/* cert-manager obeys a renewBefore that is less than the whole
+	 * validity. With 24h, a certificate of 24h and its backdating would be
+	 * due at once, and so would each renewal. */
+	if (i->profile == CA_PROFILE_DOOR && i->ttl_s > ttl_s)
+		i->not_after_s =
+		    smaller(i->not_after_s, i->not_before_s + ttl_s);
 }
 
 /* ---- The signature ---- */
