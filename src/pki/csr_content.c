@@ -273,7 +273,9 @@ static void take_usages(
 
 	for (int i = 0; i < sk_ASN1_OBJECT_num(purposes); i++)
 		take_purpose(sk_ASN1_OBJECT_value(purposes, i), out);
-	if (basic != NULL && basic->ca != 0)
+	/* cert-manager says isCA by keyCertSign alone. */
+	if ((basic != NULL && basic->ca != 0) ||
+	    (bits != NULL && ASN1_BIT_STRING_get_bit(bits, CA_KEY_USAGES) != 0))
 		out->usages |= CA_USAGE_CA;
 	for (int i = 0; bits != NULL && i < CA_KEY_USAGES + 4; i++) {
 		if (ASN1_BIT_STRING_get_bit(bits, i) == 0)

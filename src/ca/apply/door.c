@@ -258,7 +258,10 @@ bool door_check(
 		    SPAN_ARG(p->name), words_text(key_words, kind, words));
 	if (i->usages == 0 || (i->usages & ~ca_profile_usages(p)) != 0)
 		return forbid(out, CA_NOT_ALLOWED,
-		    "profile %.*s allows only these usages: %s",
+		    "%sprofile %.*s allows only these usages: %s",
+		    (i->usages & CA_USAGE_CA) != 0
+			? "the request is for a CA, but "
+			: "",
 		    SPAN_ARG(p->name),
 		    words_text(usage_words, ca_profile_usages(p), words));
 	if (!span_eq(i->status.ocsp, p->status.ocsp) ||
