@@ -103,7 +103,10 @@ same "it lives as the profile says" 60 "$(life)"
 MORE='{"ttl":"1h30m0s"}' asks / IP:10.0.0.1
 same "or as long as was asked" 90 "$(life)"
 MORE='{"ttl":"2160h0m0s"}' asks / IP:10.0.0.1
-same "up to the longest" 120 "$(life)"
+same "up to the longest, from its backdated start" 118 "$(life)"
+expect 22 "pki/issue says what to do instead" '^{"errors":.*pki/sign/ROLE' https east /v1/pki/issue/web -d '{}'
+expect 22 "an unknown path has Vault's form of an error" '^{"errors":' https east /v1/pki_int/cert/ca
+expect 22 "so has any path of a client with a token" '^{"errors":' https east /v1/secret/x -H 'X-Vault-Token: a'
 while IFS='|' read -r what why subject names more; do
 	# shellcheck disable=SC2086 # words
 	expect 22 "refused: $what" "$why" asks "$subject" "$names" $more

@@ -39,6 +39,19 @@ check "istiod, with an end" enroll "$T/istiod" 'Istio Auth' "$(date -u -d '1 hou
 check "which it keeps" ends_in "$T/istiod" 3700
 check "and not much earlier" openssl x509 -in "$T/istiod/leaf.pem" -noout -checkend 3400
 expect 1 "an end that has passed" '400.*end_time' enroll "$T/istiod" '' '2020-01-01 00:00:00'
+enroll_with() { # JSON with more fields
+	jq --rawfile csr "$T/istiod/csr.pem" '.certificate_request = $csr' <<<"$1" |
+		https east /ejbca/ejbca-rest-api/v1/certificate/pkcs10enroll -d @- \
+			--cert "$T/issuer/cert.pem" --key "$T/issuer/key.pem"
+}
+check "a start that is now" enroll_with "{\"start_time\": \"$(date -Iseconds)\", \"response_format\": \"DER\"}"
+expect 22 "no other start" 'start_time can only' enroll_with "{\"start_time\": \"$(date -u -d tomorrow '+%F %T')\"}"
+expect 22 "and no other format" 'only be DER' enroll_with '{"response_format": "PKCS7"}'
+same "a load balancer needs no certificate" ALLOK "$(https west /ejbca/publicweb/healthcheck/ejbcahealth)"
+expect 22 "an unknown path has EJBCA's form of an error" '"error_code":404' https west /ejbca/x
+must "a request for a CA, as cert-manager's isCA" csr "$T/ca" /CN=ca.istio-system.svc '' \
+	-addext keyUsage=digitalSignature,keyCertSign
+expect 1 "gets no leaf instead" '403.*CA' enroll "$T/ca" ''
 csr "$T/web" /CN=www.shop.example ''
 expect 1 "a name beyond the profile" '403.*www.shop.example' enroll "$T/web" 'Istio Auth'
 must "a second profile" q profile set web --door ejbca --dns '*.shop.example'

@@ -16,6 +16,8 @@ must "cacerts" pki --estca --url "https://$(at east)" --cacert "$T/admin/root.pe
 	--caout "$T/ca/ca.pem" --outform pem
 same "has the root and both nodes' issuers" 3 "$(cat "$T"/ca/* | grep -c BEGIN)"
 cas=("$T"/ca/*)
+same "curl and openssl read the same" 3 "$(https east /.well-known/est/cacerts | openssl base64 -d |
+	openssl pkcs7 -inform der -print_certs | grep -c BEGIN)"
 
 enroll() { # node folder name option of pki...
 	csr "$T/$2" "/CN=$3" '' &&

@@ -7,6 +7,7 @@
 #include "base/log_event.h"
 #include "base/metrics.h"
 #include "base/text.h"
+#include "base/values.h"
 #include "ca/model/words.h"
 #include "front/core/asked.h"
 
@@ -45,6 +46,7 @@ enum code knock_admit(struct exchange *x, const struct door *d,
 	if (k == NULL)
 		return err_nomem(e);
 	k->door = d;
+	k->has_user_agent = r->has_user_agent;
 	if ((rc = check_open(x, d, e)) != E_OK)
 		return rc;
 	if (!buf_add_span(&k->authorization, r->authorization) ||
@@ -254,13 +256,7 @@ enum code knock_issue(struct exchange *x, uint64_t ttl_s, http_handler *next)
 
 enum code knock_serial(struct exchange *x, struct span text, struct err *e)
 {
-	char hex[2 * CA_SERIAL_LEN + 2] = "";
-	size_t len = 0;
-
-	for (size_t i = 0; i < text.len && len + 1 < sizeof(hex); i++)
-		if (text.p[i] != ':')
-			hex[len++] = (char)text.p[i];
-	return hex_decode(x->knock->serial, CA_SERIAL_LEN, hex, NULL) == E_OK
+	return hex_spelled_bytes(x->knock->serial, CA_SERIAL_LEN, text)
 		   ? E_OK
 		   : err_set(e, E_NOTFOUND,
 			 "not a serial of this CA: expected %d hexadecimal "

@@ -14,6 +14,9 @@ struct door {
 	enum ca_door id;
 	const struct route *routes;
 	size_t routes_n;
+	/* Whether a request that no route has is this protocol's, and so gets
+	 * its form of an error.  May be NULL. */
+	bool (*owns)(const struct http1_request *r);
 	/* x->rc into x->out, as its clients read it; may set x->status. */
 	void (*write_error)(struct exchange *x, const char *why);
 	void (*free_own)(void *own); /* struct knock's; any thread */
@@ -35,6 +38,7 @@ struct knock {
 	const struct door *door;
 	struct buf authorization, vault_token, content_type, host; /* headers */
 	struct buf path;
+	bool has_user_agent;
 	void *own;    /* the door's */
 	json_t *json; /* knock_json */
 	struct guest who;
@@ -86,7 +90,7 @@ enum code knock_ask(struct exchange *x, struct err *e) MUST_CHECK;
 /* Have it signed and logged; ttl_s 0: the profile's default. */
 enum code knock_issue(struct exchange *x, uint64_t ttl_s, http_handler *next);
 
-/* Into serial: hexadecimal, with or without colons.  E_NOTFOUND. */
+/* Into serial: as hex_spelled reads it.  E_NOTFOUND. */
 enum code knock_serial(
     struct exchange *x, struct span text, struct err *e) MUST_CHECK;
 /* The record of serial, as a quorum knows it: not for strangers. */

@@ -263,6 +263,11 @@ static enum code find_route(
 			return open;
 		}
 	}
+	for (d = s->doors; rc == E_NOTFOUND && d != NULL && *d != NULL; d++)
+		if ((*d)->owns != NULL && (*d)->owns(r)) {
+			open = knock_admit(x, *d, r, e);
+			return open != E_OK ? open : rc;
+		}
 	return rc;
 }
 

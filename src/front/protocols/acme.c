@@ -548,8 +548,16 @@ static const struct route routes[] = {
     {HTTP1_POST, "/acme/revoke", 0, 0, acme_revoke},
 };
 
+static bool owns(const struct http1_request *r)
+{
+	struct span path = r->path;
+
+	return span_skip(&path, "/acme/");
+}
+
 const struct door door_acme = {.id = CA_DOOR_ACME,
     .routes = routes,
     .routes_n = sizeof(routes) / sizeof(routes[0]),
+    .owns = owns,
     .write_error = write_error,
     .free_own = free_call};

@@ -4,10 +4,10 @@
  * nothing. */
 #include <ctype.h>
 #include <string.h>
-#include <time.h>
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "base/values.h"
 #include "front/core/asked.h"
 #include "front/core/door.h"
 #include "pki/certfile.h"
@@ -56,6 +56,14 @@ static enum code status(struct exchange *x, struct err *e)
 	    e);
 }
 
+/* What load balancers ask, without a client certificate. */
+static enum code health(struct exchange *x, struct err *e)
+{
+	x->type = "text/plain";
+	buf_add_str(&x->out, "ALLOK");
+	return knock_ready(x, e);
+}
+
 /* ---- Enrolment ---- */
 
 /* Only a client that several profiles have needs to name one. */
@@ -87,23 +95,47 @@ static enum code read_csr(struct span text, struct pki_csr *out, struct err *e)
 	return rc == E_OK ? rc : err_wrap(e, rc, "certificate_request");
 }
 
-static enum code read_end_time(const json_t *v, uint64_t *ttl_s, struct err *e)
+/* *out_s is 0 if it is not given. */
+static bool read_time(const json_t *o, const char *name, uint64_t *out_s)
 {
-	time_t now_s = (time_t)(clock_unix_ms() / 1000);
-	const char *text = json_string_value(v);
-	struct tm tm = {0};
+	const json_t *v = json_object_get(o, name);
+	uint64_t ms = 0;
+	bool ok =
+	    v == NULL || json_is_null(v) ||
+	    (json_is_string(v) && (json_string_length(v) == 0 ||
+				      time_read(json_text(o, name), &ms)));
 
-	*ttl_s = 0;
-	if (v == NULL || json_is_null(v) || (text != NULL && text[0] == '\0'))
-		return E_OK;
-	if (text != NULL)
-		text = strptime(text, "%Y-%m-%d %H:%M:%S", &tm);
-	if (text == NULL || *text != '\0' || timegm(&tm) <= now_s)
+	*out_s = ms / 1000;
+	return ok;
+}
+
+static enum code read_validity(const json_t *o, uint64_t *ttl_s, struct err *e)
+{
+	uint64_t now_s = clock_unix_ms() / 1000, start_s, end_s;
+
+	if (!read_time(o, "start_time", &start_s) ||
+	    (start_s != 0 && (start_s > now_s + CA_BACKDATE_S ||
+				 start_s + CA_BACKDATE_S < now_s)))
+		return err_set(e, E_INVAL,
+		    "start_time can only be the current time, because a "
+		    "certificate is valid from its issuance; leave it out");
+	if (!read_time(o, "end_time", &end_s) || (end_s != 0 && end_s <= now_s))
 		return err_set(e, E_INVAL,
 		    "end_time must be a future time, as YYYY-MM-DD HH:MM:SS in "
 		    "UTC");
-	*ttl_s = (uint64_t)(timegm(&tm) - now_s);
+	*ttl_s = end_s != 0 ? end_s - now_s : 0;
 	return E_OK;
+}
+
+static enum code check_format(const json_t *o, struct err *e)
+{
+	struct span format = json_text(o, "response_format");
+
+	return format.len == 0 || text_is(format, "DER")
+		   ? E_OK
+		   : err_set(e, E_INVAL,
+			 "response_format can only be DER; include_chain adds "
+			 "the CA certificates");
 }
 
 /* subject_dn replaces the subject of the CSR. */
@@ -155,14 +187,14 @@ static enum code write_certificate(struct exchange *x, struct err *e)
 static enum code enroll(struct exchange *x, struct err *e)
 {
 	struct knock *k = x->knock;
-	uint64_t ttl_s;
+	uint64_t ttl_s = 0;
 	enum code rc = need_client(x, e);
 
 	k->asks = true;
 	if (rc != E_OK || (rc = knock_json(x, e)) != E_OK ||
 	    (rc = choose_profile(x, e)) != E_OK ||
-	    (rc = read_end_time(
-		 json_object_get(k->json, "end_time"), &ttl_s, e)) != E_OK ||
+	    (rc = read_validity(k->json, &ttl_s, e)) != E_OK ||
+	    (rc = check_format(k->json, e)) != E_OK ||
 	    (rc = read_csr(json_text(k->json, "certificate_request"), &k->csr,
 		 e)) != E_OK ||
 	    (rc = read_overrides(x, e)) != E_OK ||
@@ -256,13 +288,22 @@ static enum code revocation(struct exchange *x, struct err *e)
 }
 
 static const struct route routes[] = {
+    {HTTP1_GET, "/ejbca/publicweb/healthcheck/ejbcahealth", 0, 0, health},
     {HTTP1_GET, API "/status", 0, 0, status},
     {HTTP1_POST, API "/pkcs10enroll", 0, 0, enroll},
     {HTTP1_GET, API "/*/*/revocationstatus", 0, 0, revocation_status},
     {HTTP1_PUT, API "/*/*/revoke", 0, 0, revocation},
 };
 
+static bool owns(const struct http1_request *r)
+{
+	struct span path = r->path;
+
+	return span_skip(&path, "/ejbca/");
+}
+
 const struct door door_ejbca = {.id = CA_DOOR_EJBCA,
     .routes = routes,
     .routes_n = sizeof(routes) / sizeof(routes[0]),
+    .owns = owns,
     .write_error = write_error};

@@ -9,6 +9,7 @@
 #include "pki/certfile.h"
 
 #define EST "/.well-known/est"
+#define LINE_BYTES 48 /* 64 characters */
 
 /* §4.2.3: plain text, for people. */
 static void write_error(struct exchange *x, const char *why)
@@ -20,15 +21,29 @@ static void write_error(struct exchange *x, const char *why)
 	buf_printf(&x->out, "%s\n", why);
 }
 
-/* Clients from before RFC 8951 want the header; strongSwan 5.9.8 takes no line
- * break. */
+/* OpenSSL's base64 reader, and so libest, needs short lines.  strongSwan 5.9.8
+ * takes no line break, and unlike them it sends no User-Agent. */
+static void add_base64(struct exchange *x, struct span der)
+{
+	size_t line = x->knock->has_user_agent ? LINE_BYTES : der.len;
+
+	for (size_t at = 0; at < der.len; at += line) {
+		size_t left = der.len - at;
+
+		base64_encode(&x->out,
+		    span_of(der.p + at, left < line ? left : line), BASE64_STD);
+		buf_add_str(&x->out, x->knock->has_user_agent ? "\n" : "");
+	}
+}
+
+/* Clients from before RFC 8951 want the header. */
 static enum code write_certs(
     struct exchange *x, struct span certs, struct err *e)
 {
 	struct buf der = {0};
 	enum code rc = pki_certs_only(&der, certs, e);
 
-	base64_encode(&x->out, buf_span(&der), BASE64_STD);
+	add_base64(x, buf_span(&der));
 	buf_free(&der);
 	x->type = "application/pkcs7-mime; smime-type=certs-only";
 	buf_add_str(&x->headers, "Content-Transfer-Encoding: base64\r\n");
@@ -180,7 +195,15 @@ static const struct route routes[] = {
     {HTTP1_POST, EST "/*/simplereenroll", 0, 0, reenroll},
 };
 
+static bool owns(const struct http1_request *r)
+{
+	struct span path = r->path;
+
+	return span_skip(&path, EST "/");
+}
+
 const struct door door_est = {.id = CA_DOOR_EST,
     .routes = routes,
     .routes_n = sizeof(routes) / sizeof(routes[0]),
+    .owns = owns,
     .write_error = write_error};

@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/network.h"
 #include "base/text.h"
+#include "base/values.h"
 #include "ca/model/names.h"
 #include "front/core/asked.h"
 #include "front/core/door.h"
@@ -321,25 +322,14 @@ static enum code login_kubernetes(struct exchange *x, struct err *e)
 /* Seconds, or as Go writes it: 2160h0m0s. */
 static enum code read_ttl(const json_t *v, uint64_t *out_s, struct err *e)
 {
-	static const char units[] = "dhms";
-	static const uint64_t unit_s[] = {86400, 3600, 60, 1, 1};
-	const char *text = json_is_string(v) ? json_string_value(v) : "";
-	bool ok = v == NULL || json_is_string(v) ||
-		  (json_is_integer(v) && json_integer_value(v) >= 0);
+	struct span text = span_of(json_string_value(v), json_string_length(v));
+	uint64_t ms = 0;
+	bool ok =
+	    v == NULL || json_is_null(v) ||
+	    (json_is_integer(v) && json_integer_value(v) >= 0) ||
+	    (json_is_string(v) && (text.len == 0 || duration_read(text, &ms)));
 
-	*out_s = (uint64_t)json_integer_value(v);
-	while (ok && *text != '\0') {
-		size_t digits = strspn(text, "0123456789");
-		const char *unit = strchr(units, text[digits]);
-		uint64_t n = 0;
-
-		ok = unit != NULL && decimal_read(span_of(text, digits), &n) &&
-		     n <= UINT32_MAX;
-		if (ok) {
-			*out_s += n * unit_s[unit - units];
-			text += digits + (*unit != '\0');
-		}
-	}
+	*out_s = (uint64_t)json_integer_value(v) + (ms + 999) / 1000;
 	return ok ? E_OK
 		  : err_set(e, E_INVAL,
 			"ttl must be a number of seconds or a duration such as "
@@ -558,6 +548,14 @@ static enum code revoke_serial(struct exchange *x, struct err *e)
 	return knock_withdraw(x, CA_REASON_UNSPECIFIED, write_revoked, e);
 }
 
+static enum code no_keys(struct exchange *x, struct err *e)
+{
+	(void)x;
+	return err_set(e, E_INVAL,
+	    "quorate generates no private keys: make a key and a CSR, and send "
+	    "that to pki/sign/ROLE");
+}
+
 static const struct route routes[] = {
     {HTTP1_GET, "/v1/sys/health", 0, 0, health},
     {HTTP1_POST, "/v1/auth/kubernetes/login", ROUTE_PUT, 0, login_kubernetes},
@@ -566,11 +564,22 @@ static const struct route routes[] = {
     {HTTP1_GET, "/v1/auth/token/lookup-self", 0, 0, token_lookup},
     {HTTP1_POST, "/v1/auth/token/renew-self", ROUTE_PUT, 0, token_renew},
     {HTTP1_POST, "/v1/pki/sign/*", ROUTE_PUT, 0, sign},
+    {HTTP1_POST, "/v1/pki/issue/*", ROUTE_PUT, 0, no_keys},
     {HTTP1_POST, "/v1/pki/root/sign-intermediate", ROUTE_PUT, 0, sign},
     {HTTP1_POST, "/v1/pki/revoke", ROUTE_PUT, 0, revoke_serial},
 };
 
+/* Vault's Go client takes a 404 for a secret, unless it has `errors`. */
+static bool owns(const struct http1_request *r)
+{
+	struct span path = r->path;
+
+	return r->vault_token.len > 0 || span_skip(&path, "/v1/pki") ||
+	       span_skip(&path, "/v1/auth/") || span_skip(&path, "/v1/sys/");
+}
+
 const struct door door_vault = {.id = CA_DOOR_VAULT,
     .routes = routes,
     .routes_n = sizeof(routes) / sizeof(routes[0]),
+    .owns = owns,
     .write_error = write_error};

@@ -16,6 +16,7 @@ struct http1_request {
 	struct span content_type, if_none_match, authorization;
 	struct span vault_token;              /* X-Vault-Token */
 	struct span host, origin, fetch_site; /* who sends a browser here */
+	bool has_user_agent;
 	size_t body_len;
 	bool chunked; /* then body_len is 0 */
 	bool keep;    /* the connection goes on after the answer */
