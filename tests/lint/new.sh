@@ -85,15 +85,17 @@ run_clang-tidy() {
 
 # Compiled in full, because some warnings come from the optimiser.
 run_-Werror() {
-	local file rc=0
+	local file rc=0 sources=()
 	for file; do
 		if [[ $file == *.h ]]; then
 			printf '#include "%s"\nextern int not_empty;\n' "$file" |
 				"$cc" "${cflags[@]}" -Werror -fsyntax-only -x c - || rc=1
 		else
-			"$cc" "${cflags[@]}" -Werror -S -o "$work/out.s" "$file" || rc=1
+			sources+=("$file")
 		fi
 	done
+	[ ${#sources[@]} = 0 ] || printf '%s\0' "${sources[@]}" |
+		xargs -0 -n 1 -P "$(nproc)" "$cc" "${cflags[@]}" -Werror -S -o - >/dev/null || rc=1
 	return "$rc"
 }
 
