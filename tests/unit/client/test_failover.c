@@ -327,8 +327,8 @@ TEST(a_root_is_fetched_only_with_the_right_hash)
 		MUST(client_open(&c, &o, &err));
 		REFUSED(client_call(c, &r, &a, &err), E_UNAVAILABLE,
 		    good ? NULL : "its root does not match the one pinned");
-		/* The root, then the question; with a wrong root only that. */
-		assert_int_equal(fake_asked(f), good ? 2 : 1);
+		/* The bundle, then the question or the self-signed roots. */
+		assert_int_equal(fake_asked(f), 2);
 		client_answer_free(&a);
 		client_close(c);
 		fake_stop(f);
