@@ -295,9 +295,8 @@ bool time_read(struct span text, uint64_t *out_ms)
 	if (!begin(&text) ||
 	    (!is_rfc3339(text, &m) && !is_openssl_time(text, &m)))
 		return false;
-	tm = (struct tm){.tm_year = m.year - 1900,
-	    .tm_mon = m.month - 1,
-	    .tm_mday = m.day};
+	tm = (struct tm){
+	    .tm_year = m.year - 1900, .tm_mon = m.month - 1, .tm_mday = m.day};
 	s = timegm(&tm); /* it turns February 31 into March 3 */
 	if (tm.tm_mon != m.month - 1 || tm.tm_mday != m.day || m.hour > 23 ||
 	    m.minute > 59 || m.second > 60)

@@ -18,7 +18,8 @@ bool duration_read(struct span text, uint64_t *out_ms) MUST_CHECK;
 
 /* RFC 3339, also with a space for the T and without seconds or a time; Go's
  * time.String; OpenSSL's "Jan 31 08:00:00 2026 GMT".  Without a zone it is UTC.
- * False for a day that does not exist, or one outside the years 1970 to 9999. */
+ * False for a day that does not exist, or one outside the years 1970 to 9999.
+ */
 bool time_read(struct span text, uint64_t *out_ms) MUST_CHECK;
 
 /* A Kubernetes quantity of whole bytes, with an optional B: 256Mi, 1.5 GiB,

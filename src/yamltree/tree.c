@@ -153,11 +153,12 @@ static enum code read_alias(struct reading *r, size_t depth,
 
 	while (i > 0 && strcmp(r->anchors[i - 1].key, name) != 0)
 		i--;
-	if (i == 0 || (*out = r->anchors[i - 1].value) == NULL)
+	if (i == 0 || r->anchors[i - 1].value == NULL)
 		return err_set(e, E_INVAL,
 		    "the alias *%.40s has no complete anchor before it; quote "
 		    "a value that begins with *",
 		    name);
+	*out = r->anchors[i - 1].value;
 	return count(r, (*out)->nodes, depth + (*out)->depth, e);
 }
 
@@ -210,7 +211,7 @@ static int by_key_and_place(const void *a, const void *b)
 static enum code keep_distinct(struct reading *r, struct yaml_pair *pairs,
     size_t *n, size_t own, struct err *e)
 {
-	struct yaml_pair **sorted = (void *)calloc(*n + 1, sizeof(*sorted));
+	struct yaml_pair **sorted = (void *)calloc(*n + 1, sizeof(void *));
 	enum code rc = E_OK;
 	size_t kept = 0;
 
@@ -218,7 +219,7 @@ static enum code keep_distinct(struct reading *r, struct yaml_pair *pairs,
 		return err_nomem(e);
 	for (size_t i = 0; i < *n; i++)
 		sorted[i] = &pairs[i];
-	qsort((void *)sorted, *n, sizeof(*sorted), by_key_and_place);
+	qsort((void *)sorted, *n, sizeof(void *), by_key_and_place);
 	for (size_t i = 1; i < *n && rc == E_OK; i++) {
 		if (strcmp(sorted[i]->key, sorted[i - 1]->key) != 0)
 			continue;
@@ -320,6 +321,7 @@ static enum code read_items(
 static enum code read_value(struct reading *r, size_t depth,
     const struct yaml_value **out, struct err *e)
 {
+	static const struct yaml_value nothing;
 	const yaml_event_t *ev = &r->event;
 	bool is_scalar = ev->type == YAML_SCALAR_EVENT;
 	bool is_map = ev->type == YAML_MAPPING_START_EVENT;
@@ -329,6 +331,7 @@ static enum code read_value(struct reading *r, size_t depth,
 	struct yaml_value *v;
 	enum code rc;
 
+	*out = &nothing;
 	if (ev->type == YAML_ALIAS_EVENT)
 		return read_alias(r, depth, out, e);
 	name = is_scalar ? ev->data.scalar.anchor
@@ -337,12 +340,13 @@ static enum code read_value(struct reading *r, size_t depth,
 	tag = is_scalar ? ev->data.scalar.tag
 	      : is_map  ? ev->data.mapping_start.tag
 			: ev->data.sequence_start.tag;
-	*out = v = keep(r->t,
+	v = keep(r->t,
 	    &(struct yaml_value){
 		.kind = is_map ? YAML_MAP : YAML_LIST, .line = r->t->line},
 	    sizeof(*v));
 	if (v == NULL)
 		return err_nomem(e);
+	*out = v;
 	if ((rc = check_tag(tag, e)) != E_OK ||
 	    (rc = count(r, 1, depth + !is_scalar, e)) != E_OK ||
 	    (rc = open_anchor(r, name, &anchor, e)) != E_OK)

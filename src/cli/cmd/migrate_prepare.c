@@ -446,7 +446,8 @@ static bool is_signer_imported(const struct plan *p)
 /* Chains then go to the corporate root, and not through a cross-certificate. */
 static bool has_corporate_anchor(const struct plan *p)
 {
-	return strcmp(output_string(json_object_get(p->view, "upstream"), "anchor"),
+	return strcmp(output_string(
+			  json_object_get(p->view, "upstream"), "anchor"),
 		   ca_anchor_word(CA_ANCHOR_CORPORATE)) == 0;
 }
 

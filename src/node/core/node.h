@@ -56,7 +56,6 @@ struct node {
 	struct datadir datadir;
 	uint64_t id; /* raft id; 0 while it joins */
 	uint64_t started_ms;
-	bool confined; /* the signer's files are out of reach */
 	struct signer *signer;
 	struct store *store;
 	struct mesh *mesh;
@@ -86,8 +85,10 @@ struct node {
 	/* the loop's own */
 	struct ca_view *view; /* NULL before Genesis */
 	bool view_dirty;
-	struct buf root_bundle; /* PEM */
-	uint64_t signer_fed;    /* index of the last entry it was told */
+	bool confined; /* the signer's files are out of reach */
+	uint8_t shared_key[CA_KEY_ID_LEN]; /* one that the signer has open */
+	struct buf root_bundle;            /* PEM */
+	uint64_t signer_fed; /* index of the last entry it was told */
 
 	unsigned tick_ms, configured_tick_ms;
 	struct { /* when what is due, monotonic */
@@ -125,7 +126,6 @@ struct node {
 	struct held_crls held_crls; /* has locks of its own */
 	struct corporate_crls corporate;
 	struct shares shares;
-	uint8_t shared_key[CA_KEY_ID_LEN]; /* one that the signer has open */
 	atomic_uint_fast64_t in_touch_ms; /* when there was a leader, last */
 	atomic_uint_fast64_t followed_ms; /* and this node took its entries */
 	struct skips *skips;

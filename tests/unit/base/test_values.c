@@ -14,8 +14,8 @@ struct row {
 	uint64_t value;
 };
 
-static void all_read(bool (*read)(struct span, uint64_t *),
-    const struct row *rows, size_t n)
+static void all_read(
+    bool (*read)(struct span, uint64_t *), const struct row *rows, size_t n)
 {
 	for (size_t i = 0; i < n; i++) {
 		uint64_t got;
