@@ -447,7 +447,6 @@ TEST(a_snapshot_cannot_pass_a_long_lived_record_off_as_pruned)
 	issued(leaf(300));
 	index = w.index;
 	months_later();
-	world_open(&copy);
 	MUST(world_restore(&copy, &w.mem, &err));
 	world_close(&copy);
 	MUST(db.ops->get(
@@ -457,7 +456,6 @@ TEST(a_snapshot_cannot_pass_a_long_lived_record_off_as_pruned)
 	leaf_write(run + 8, &row.record, val);
 	MUST(db.ops->put(db.ctx, CA_T_RECORD, number_key(key, index),
 	    span_of(run, sizeof(run)), &err));
-	world_open(&copy);
 	REFUSED(world_restore(&copy, &w.mem, &err), E_CORRUPT,
 	    "0 of the 1 long-lived");
 	world_close(&copy);

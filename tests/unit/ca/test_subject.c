@@ -209,11 +209,12 @@ TEST(apply_takes_only_what_the_profile_allows)
 
 TEST(a_workload_and_a_profile_that_is_not_strict_get_no_subject)
 {
-	struct ca_admin c = profile();
+	struct ca_admin c;
 	struct ca_profile *p = &c.u.set_profile;
 	struct ca_entry *en;
 
 	start_at_level_7();
+	c = profile();
 	en = world_issue(&w, "spiffe://td/ns/app/sa/web");
 	en->u.issue.subject = span_str("O=Acme\n");
 	expect(world_apply(&w, en), CA_NOT_ALLOWED, "only a strict profile");
