@@ -97,13 +97,21 @@ static void advance(struct cursor *c, size_t n)
 	c->in = span_of(c->in.p + n, c->in.len - n);
 }
 
-/* The offset of `word`, or s.len. */
+/* The offset of `word`, or s.len.  Under AddressSanitizer memmem checks all of
+ * s for each call, which would make reading a file quadratic. */
 static size_t find(struct span s, const char *word)
 {
-	const uint8_t *at =
-	    s.len == 0 ? NULL : memmem(s.p, s.len, word, strlen(word));
+	size_t len = strlen(word);
 
-	return at == NULL ? s.len : (size_t)(at - s.p);
+	for (size_t at = 0; at + len <= s.len; at++) {
+		const uint8_t *p = memchr(s.p + at, word[0], s.len - at);
+
+		if (p == NULL || (at = (size_t)(p - s.p)) + len > s.len)
+			break;
+		if (memcmp(p, word, len) == 0)
+			return at;
+	}
+	return s.len;
 }
 
 static bool has(struct span s, const char *word)
