@@ -25,7 +25,7 @@ offers() { (
 	echo "${COMPREPLY[*]}"
 ) }
 same "bash completes a command" cert "$(offers quorate ce)"
-same "and what it may do" "list show find" "$(offers quorate cert '')"
+same "and what it may do" "list show find import" "$(offers quorate cert '')"
 same "and its options" --limit "$(offers quorate cert list --li)"
 check "and files elsewhere" prints_nothing offers quorate cert show ''
 check "quorate-dev-token is not" not test -e "$prefix/bin/quorate-dev-token"

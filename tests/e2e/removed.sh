@@ -65,7 +65,7 @@ node_kill south
 node_start_as south new
 told='^node [12] \((east|west)\) says that this node was removed'
 check "this release is told" wait_for 10 alarms south "$told"
-expect 1 "its /readyz says so" "$told" node_ready south
+check "its /readyz says so, at its next update" wait_for 5 fails_with "$told" node_ready south
 check "and its log" wait_for 5 grep told_removed "$T/log/south"
 check "and a metric" wait_for 10 gauge_is south removed_by_nodes 2
 check "without a quorum that is no split brain" stays 7 status_of south '.split_brain == false'
