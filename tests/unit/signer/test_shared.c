@@ -207,6 +207,5 @@ TEST(only_the_shared_issuer_signs_for_long_and_never_for_the_mesh)
 	    strstr(answer_to(&i, first_issuer())->why, "only the shared"));
 	a = answer_to(&i, share.issuer);
 	assert_int_equal(a->code, E_OK);
-	assert_in_range(
-	    a->not_after_s - w.now_s, 398 * DAY_S, 398 * DAY_S + 60);
+	assert_int_equal(a->not_after_s - a->not_before_s, 398 * DAY_S);
 }
