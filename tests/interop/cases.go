@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"encoding/pem"
 	"fmt"
 	"os"
@@ -167,11 +166,12 @@ func (w *world) refusals(n node, good ask) {
 				return der
 			})
 		})
+	root, err := os.ReadFile(filepath.Join(w.dir, "root.pem"))
+	if err != nil {
+		panic(err)
+	}
 	refused("a certificate in place of the CSR", codes.InvalidArgument,
-		func(a *ask) {
-			a.csr = bytes.ReplaceAll(a.csr, []byte("CERTIFICATE REQUEST"),
-				[]byte("CERTIFICATE"))
-		})
+		func(a *ask) { a.csr = root })
 	refused("a negative lifetime", codes.InvalidArgument,
 		func(a *ask) { a.ttl = -time.Hour })
 }
