@@ -147,7 +147,8 @@ static bool is_setting(const struct cli_option *o)
 	static const char *const kinds[] = {
 	    "DURATION", "N", "DIR", "IP", "KIND", "HOW", "VERSION", "R"};
 	static const char *const names[] = {"--server", "--out",
-	    "--passphrase-file", "--kube-namespace", "--istio-namespace"};
+	    "--passphrase-file", "--kube-context", "--kube-namespace",
+	    "--istio-namespace"};
 	bool is =
 	    o->arg[0] >= 'a' && o->arg[0] <= 'z'; /* words to choose from */
 
