@@ -144,6 +144,6 @@ must "the remote's node stops for good" node_stop remote
 must "the primary's goes offline" wait_for 20 is_offline primary
 must "another pod starts in the remote" remote_workload remote bag "$bag"
 check "its sidecar is ready" wait_for 60 pod_ready remote shop/bag
-check "the primary's node signed for it" issued_by "$(identity shop bag)" primary
+check "the primary's node has journaled its certificate" logged_offline primary bag
 check "it reaches the primary" wait_for 30 ask remote "$bag"
 finish
