@@ -264,8 +264,10 @@ static enum code step(struct cursor *c)
 enum code certfile_scan_pem(struct certfile_scan *s, struct span text)
 {
 	struct cursor c = {s, text, 1, certfile_own(s->f, text.len)};
-	enum code rc = c.der == NULL ? err_nomem(s->e) : E_OK;
+	enum code rc = E_OK;
 
+	if (c.der == NULL)
+		return err_nomem(s->e);
 	skip_comment(&c);
 	while (rc == E_OK && c.in.len > 0)
 		rc = step(&c);
