@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "base/url.h"
+#include "base/values.h"
 #include "ca/apply/upgrade.h"
 #include "cli/cmd/imported.h"
 #include "cli/session/local.h"
@@ -83,9 +84,8 @@ static uint64_t seconds_of(const json_t *cert, const char *field)
 {
 	uint64_t ms = 0;
 
-	return cli_since(output_string(cert, field), &ms, NULL) == E_OK
-		   ? ms / 1000
-		   : 0;
+	return time_read(span_str(output_string(cert, field)), &ms) ? ms / 1000
+								    : 0;
 }
 
 bool certs_is_valid(const json_t *cert)

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/values.h"
 #include "cli/session/deliver.h"
 #include "cli/term/output.h"
 
@@ -24,7 +25,7 @@ static void print_limit(FILE *f, const json_t *row)
 	} else if (until[0] == '\0') {
 		fputs("    It cannot issue without a quorum.\n", f);
 	} else {
-		fputs(cli_since(until, &until_ms, NULL) == E_OK &&
+		fputs(time_read(span_str(until), &until_ms) &&
 			      until_ms < clock_unix_ms()
 			  ? "    Its offline window closed at "
 			  : "    It may issue until ",
