@@ -140,23 +140,34 @@ static enum code check_text(char *word, struct err *e)
 		   : E_OK;
 }
 
-/* A later value of these overrides an earlier one, as after an alias.  Any
- * other option names something, and whoever repeats it may well mean both. */
-static bool is_setting(const struct cli_option *o)
+static bool is_among(const char *word, const char *const *words)
 {
-	static const char *const kinds[] = {
-	    "DURATION", "N", "DIR", "IP", "KIND", "HOW", "VERSION", "R"};
-	static const char *const names[] = {"--server", "--out",
-	    "--passphrase-file", "--kube-context", "--kube-namespace",
-	    "--istio-namespace"};
-	bool is =
-	    o->arg[0] >= 'a' && o->arg[0] <= 'z'; /* words to choose from */
+	while (*words != NULL && strcmp(word, *words) != 0)
+		words++;
+	return *words != NULL;
+}
 
-	for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++)
-		is = is || strcmp(o->arg, kinds[i]) == 0;
-	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
-		is = is || strcmp(o->name, names[i]) == 0;
-	return is;
+/* These name what a command acts on, and whoever repeats one may well mean
+ * both.  For any other option, a later value overrides, as after an alias. */
+static bool is_target(const struct cli_command *c, const char *name)
+{
+	static const char *const anywhere[] = {"-f", "--bundle", "--ca-key",
+	    "--cert", "--cosigners", "--csr", "--jwks", "--keys", "--list",
+	    "--machine", "--namespace", "--operator", "--pod", "--profile",
+	    "--pubkey", "--search", "--source", "--state", NULL};
+	static const char *const selecting[] = {"revoke", "cert", NULL};
+
+	return is_among(name, anywhere) ||
+	       (is_among(c->family, selecting) &&
+		   (strcmp(name, "--cluster") == 0 ||
+		       strcmp(name, "--issuer") == 0));
+}
+
+/* --server takes a list, but only the last one. */
+static bool is_list(const struct cli_option *o)
+{
+	return strcmp(o->name, "--server") != 0 &&
+	       (strstr(o->arg, "...") != NULL || strchr(o->arg, '=') != NULL);
 }
 
 static enum code check_repeats(const struct cli_args *a, struct err *e)
@@ -168,21 +179,18 @@ static enum code check_repeats(const struct cli_args *a, struct err *e)
 		const struct cli_option *o =
 		    option_named(a, name, strlen(name));
 
-		if (value == NULL || strcmp(value, last) == 0)
+		if (value == NULL || strcmp(value, last) == 0 || is_list(o))
 			continue;
-		if (is_setting(o)) {
-			if (a->err != NULL)
-				fprintf(a->err,
-				    "quorate: warning: %s %s overrides the "
-				    "earlier %s\n",
-				    name, last, value);
-		} else if (strstr(o->arg, "...") == NULL &&
-			   strchr(o->arg, '=') == NULL) {
+		if (is_target(a->command, name))
 			return cli_usage(e,
 			    "%s takes one value, but has \"%.60s\" and "
 			    "\"%.60s\"; keep one, or run the command for each",
 			    name, value, last);
-		}
+		if (a->err != NULL)
+			fprintf(a->err,
+			    "quorate: warning: %s %s overrides the earlier "
+			    "%s\n",
+			    name, last, value);
 	}
 	return E_OK;
 }
