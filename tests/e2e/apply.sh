@@ -60,6 +60,16 @@ expect 1 "a file of comments prunes nothing" 'is empty' applies '# none\n---' --
 expect 0 "values lose their blanks" 'audiences.* to a, istio-ca\.$' \
 	applies 'clusters:\n  east:\n    audience: >\n      a, istio-ca' --dry-run
 expect 0 "from-node can be false" 'Nothing changes' applies 'clusters: {east: {from-node: false}}\nprofiles:\n---'
+must "a cluster whose node brings its keys" applies 'clusters: {north: {}}'
+expect 0 "and then it keeps the keys that it has" 'north: .*from.* to no' applies 'clusters: {north: {from-node: false}}'
+must "that cluster is removed" q cluster remove north
+for keys in 'strict: no, ttl-max: 90d' 'ttl-max: 90d, strict: no'; do
+	expect 1 "a contradiction is refused in either order" 'always strict' \
+		applies "profiles: {a: {door: est, dns: a.example, $keys}}"
+done
+for keys in 'strict: no, email: me@a.example' 'email: me@a.example, strict: no'; do
+	expect 1 "also one that the log refuses" 'strict' applies "profiles: {a: {door: est, dns: a.example, $keys}}"
+done
 expect 0 "booleans and merge keys are read" 'Profile b.* wildcards' applies \
 	'profiles:\n  a: &a {door: est, dns: "*.a.example", wildcards: true, not-for-istio: no}\n  b: {<<: *a}' --dry-run
 expect 0 "and so is standard input" 'to 2h' q apply -f - --dry-run <<<'policy: {ttl-default: 2h}'

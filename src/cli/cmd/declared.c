@@ -308,6 +308,19 @@ static enum code profile_key(struct declared *d, const char *key,
 		   : rc;
 }
 
+/* Other keys can make a profile strict, so `strict` is read after them. */
+static enum code profile_early(struct declared *d, const char *key,
+    const struct yaml_value *v, struct err *e)
+{
+	return strcmp(key, "strict") != 0 ? profile_key(d, key, v, e) : E_OK;
+}
+
+static enum code profile_late(struct declared *d, const char *key,
+    const struct yaml_value *v, struct err *e)
+{
+	return strcmp(key, "strict") == 0 ? profile_key(d, key, v, e) : E_OK;
+}
+
 static enum code take_profile(struct declared *d, const char *key,
     const struct yaml_value *v, struct err *e)
 {
@@ -326,8 +339,9 @@ static enum code take_profile(struct declared *d, const char *key,
 	} else if (had != NULL) {
 		*p = *had;
 	}
-	if ((rc = each_pair(d, v, profile_flag, e)) == E_OK)
-		rc = each_pair(d, v, profile_key, e);
+	if ((rc = each_pair(d, v, profile_flag, e)) == E_OK &&
+	    (rc = each_pair(d, v, profile_early, e)) == E_OK)
+		rc = each_pair(d, v, profile_late, e);
 	for (size_t i = 0; i < p->clients_n; i++) {
 		bool named = p->clients[i].check.p == last(d)->checks[i];
 
