@@ -3,6 +3,7 @@
 #include <libgen.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/fs.h"
@@ -99,6 +100,14 @@ static enum code check_not_behind(const struct conversion *c, struct err *e)
 		return rc;
 	o = json_load_file(path, 0, NULL);
 	entries = json_object_get(o, "entries");
+	if (!json_is_array(entries) && access(path, F_OK) == 0) {
+		json_decref(o);
+		return err_set(e, E_CORRUPT,
+		    "%s is damaged, so it cannot show that the node is up to "
+		    "date; restore it, or delete it to convert without that "
+		    "check",
+		    path);
+	}
 	seen = output_number(
 	    json_array_get(entries, json_array_size(entries) - 1), "index");
 	json_decref(o);

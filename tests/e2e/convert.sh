@@ -99,8 +99,10 @@ bad_input_is_refused() {
 	refused "entries that were not applied" 'had not applied' convert old/unapplied old/unapplied-admin
 	refused "a revocation that is on no CRL" 'CRL of issuer west lacks revoked' \
 		convert old/unlisted old/unlisted-admin
-	[ "$format" = 1 ] ||
-		refused "a node that is behind its operator" 'has seen index' convert old/unlisted old/later-admin
+	[ "$format" != 1 ] || return 0
+	refused "a node that is behind its operator" 'has seen index' convert old/unlisted old/later-admin
+	cp -a old/later-admin cut-admin && truncate -s 100 cut-admin/trust.json
+	refused "an operator's damaged trust.json" 'trust.json is damaged' convert old/east cut-admin
 }
 
 settings_hold() {
