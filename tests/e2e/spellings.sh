@@ -58,6 +58,44 @@ expect 2 "and a name that no namespace can have" 'lower-case' q revoke --namespa
 expect 2 "two files are refused" 'takes one value' q apply -f a.yaml -f b.yaml
 expect 0 "a setting can be overridden, with a warning" 'ttl-default 2h overrides the earlier 1h' \
 	q policy set --ttl-default 1h --ttl-default 2h
+csr "$T/cart" / ''
+expect 0 "and so can a wrapper's credentials" 'token-file .* overrides the earlier missing' \
+	q request --csr "$T/cart/csr.pem" --token-file missing --token-file "$tok" --cluster west --cluster east
+expect 2 "a cluster that selects cannot" 'has "west" and "east"' q revoke --cluster west --cluster east
+expect 0 "an empty list of namespaces is taken as in 1.0, with a warning" 'namespaces is empty, so .*every namespace' \
+	q cluster set east --namespaces ''
 expect 2 "an escape sequence is shown, not sent" '"x\\x1b\[31m" contains a control' q revoke --pod $'x\e[31m'
+
+# ---- Text from other people's files ----
+
+openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout "$T/odd.key" -utf8 \
+	-subj $'/O=a\e[2Kb/CN=c\xc2\x9b2Kd\xe2\x80\xaee\rf' -out "$T/odd.pem" 2>/dev/null
+jq '.keys[0].kid = "a\u001b[2Kb"' "$T/tokens/east.jwks" >"$T/odd.jwks"
+odd() {
+	q federate add partner.test --bundle "$T/odd.pem"
+	q federate list
+	q root import "$T/odd.pem"
+	q trust verify "$T/admin/trust.json"
+	q cert import "$T/odd.pem" --source old
+	q cert list --source old
+	q cert show "$(serial_of "$T/odd.pem")"
+	q cluster set-jwks east --jwks "$T/odd.jwks"
+	q cluster list
+	q export
+	q audit
+	q status
+	cat "$T/log/east"
+}
+odd >"$T/odd.txt" 2>&1
+check "names with control characters are shown" grep -q '2Kb' "$T/odd.txt"
+check "and none of those characters is sent" no_match -P $'\e|\r|\xc2\x9b|\xe2\x80\xae' "$T/odd.txt"
+
+# ---- A node's files ----
+
+head -n -1 "$T/odd.pem" | cat "$T/admin/root.pem" - >"$T/roots.pem"
+printf 'outside:\n  roots: %s\n' "$T/roots.pem" >>"$T/east/node.yaml"
+must "the node restarts" eval 'node_stop east && node_start east && node_wait east'
+check "a damaged certificate in outside.roots is reported" \
+	grep -q 'outside_roots_damaged.*roots.pem:[0-9]*: .*no line -----END' "$T/log/east"
 check "nothing was revoked" holds '.revoked == null' < <(q cert show "$serial" -o json)
 finish

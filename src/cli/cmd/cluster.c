@@ -112,6 +112,12 @@ static enum code take_options(
 	if (rc == E_OK)
 		rc = list_option(
 		    a, "--namespaces", c->namespaces, &c->namespaces_n, e);
+	if (rc == E_OK && a->err != NULL && c->namespaces_n == 0 &&
+	    cli_flag(a, "--namespaces"))
+		fputs("quorate: warning: --namespaces is empty, so the cluster "
+		      "may request certificates for every namespace except "
+		      "kube-system and istio-system\n",
+		    a->err);
 	if (rc == E_OK)
 		rc = list_option(a, "--vm-namespaces", c->vm_namespaces,
 		    &c->vm_namespaces_n, e);

@@ -2,6 +2,7 @@
 #include "node/observe/crl_fetch.h"
 
 #include "base/fs.h"
+#include "base/log_event.h"
 #include "base/text_file.h"
 #include "pki/certfile.h"
 
@@ -36,7 +37,10 @@ static enum code read_roots(const char *file, struct buf *out, struct err *e)
 	if (rc == E_OK)
 		rc = certfile_pem(out, &f, CERTFILE_CERT, e);
 	certfile_free(&f);
-	return rc == E_INVAL ? fs_read(file, ROOTS_MAX, out, e) : rc;
+	if (rc != E_INVAL)
+		return rc;
+	log_event(EV_outside_roots_damaged, "why=\"%s\"", e->text);
+	return fs_read(file, ROOTS_MAX, out, e);
 }
 
 enum code outside_read(struct node *n, struct err *e)
