@@ -5,6 +5,7 @@
 #ifndef QUORATE_FRONT_FRONT_H
 #define QUORATE_FRONT_FRONT_H
 
+#include "base/history.h"
 #include "ca/ca.h"
 #include "wire/wire.h"
 #include "pki/chain.h"
@@ -159,6 +160,8 @@ struct front_removed { /* a removed node that is still heard */
 	bool may_issue; /* false: it says that its own log has the removal */
 };
 
+struct alarm_advice;
+
 struct front_status {
 	char trust_domain[256], cluster[CA_NAME_MAX + 1];
 	char version[CA_VERSION_MAX + 1];
@@ -183,7 +186,9 @@ struct front_status {
 	size_t crls_n;
 	struct front_ends ends;
 	char alarms[16][320];
+	const struct alarm_advice *advice[16]; /* for each of those */
 	size_t alarms_n;
+	struct history history;
 };
 
 struct auth_unlogged;

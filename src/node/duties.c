@@ -297,5 +297,6 @@ void duties_run(struct node *n)
 	set_time_gauges(n);
 	offline_gauges(n);
 	publish_keep(n, &st);
+	report_history(n, &st);
 	report_publish(n, &st);
 }

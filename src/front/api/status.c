@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 
+#include "base/alarms.h"
 #include "base/clock.h"
 #include "base/text.h"
 #include "ca/model/words.h"
@@ -149,6 +150,22 @@ static json_t *end_json(const struct front_end *end, uint64_t now_s)
 	return o;
 }
 
+static json_t *advice_json(const struct front_status *s)
+{
+	json_t *list = json_array();
+
+	for (size_t i = 0; i < s->alarms_n; i++) {
+		json_t *o = json_object();
+
+		json_set(o, "kind", json_string(s->advice[i]->kind));
+		json_set(o, "message", json_span(span_str(s->alarms[i])));
+		json_set(o, "action", json_string(s->advice[i]->action));
+		json_set(o, "runbook", json_string(s->advice[i]->runbook));
+		json_array_append_new(list, o);
+	}
+	return list;
+}
+
 static json_t *lists_json(json_t *o, const struct front_status *s)
 {
 	json_t *members = json_array(), *alarms = json_array();
@@ -169,6 +186,7 @@ static json_t *lists_json(json_t *o, const struct front_status *s)
 	json_set(o, "crls", crls);
 	json_set(o, "ends", ends);
 	json_set(o, "alarms", alarms);
+	json_set(o, "advice", advice_json(s));
 	return o;
 }
 

@@ -122,6 +122,8 @@ struct node {
 	struct own_level level;
 	struct diverged diverged;
 	char alarm_members[200]; /* duties.c; empty: none */
+	char alarm_clocks[200];  /* own_clock.c; likewise */
+	struct history history;
 	struct crls crls;
 	struct held_crls held_crls; /* has locks of its own */
 	struct corporate_crls corporate;

@@ -244,12 +244,13 @@ bool own_clock_peer_off(const struct node *n, const struct peer *p)
 /* Where there are two, nobody can say whose clock is wrong. */
 void own_clock_compare(struct node *n)
 {
+	n->alarm_clocks[0] = '\0';
 	for (size_t i = 0; i < n->peers_n; i++) {
 		const struct peer *p = &n->peers[i];
 
 		if (n->clock.off[0] == '\0' && tells_time(n, p) &&
 		    !own_clock_agrees(p))
-			snprintf(n->alarm_members, sizeof(n->alarm_members),
+			snprintf(n->alarm_clocks, sizeof(n->alarm_clocks),
 			    "the clocks of node %llu and this node are %lld "
 			    "s apart, so they reject each other's log "
 			    "entries: check NTP on both "

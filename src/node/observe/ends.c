@@ -288,6 +288,28 @@ void ends_alarm(const struct front_ends *t, size_t i, char *out, size_t size)
 	    verb(row, t->now_s), when, kinds[row->kind].then);
 }
 
+enum alarm_kind ends_alarm_kind(enum end_kind kind)
+{
+	switch (kind) {
+	case END_ISSUER: return ALARM_issuer_expiry;
+	case END_DELEGATED: return ALARM_delegated_expiry;
+	case END_CRL: return ALARM_crl_expiry;
+	case END_API_CERT: return ALARM_api_certificate_expiry;
+	case END_SUBORDINATE:
+	case END_CORPORATE: return ALARM_corporate_expiry;
+	case END_CORPORATE_CRL: return ALARM_corporate_crl;
+	case END_IMPORTED:
+	case END_IMPORTED_CRL:
+	case END_CROSS: return ALARM_imported_expiry;
+	case END_FEDERATED_EARLIER:
+	case END_FEDERATED: return ALARM_federated_expiry;
+	case END_JOIN_TOKEN: /* raises none */
+	case END_ROOT:
+	case END_ROOT_WAIT: break;
+	}
+	return ALARM_root_expiry;
+}
+
 /* ---- Metrics ---- */
 
 static uint64_t first_of(

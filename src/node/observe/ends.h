@@ -2,6 +2,7 @@
 #ifndef QUORATE_NODE_OBSERVE_ENDS_H
 #define QUORATE_NODE_OBSERVE_ENDS_H
 
+#include "base/alarms.h"
 #include "front/front.h"
 
 /* As of now_s, as node self sees it, whose API certificate ends then (0: there
@@ -15,6 +16,7 @@ struct front_end *ends_add(
 uint64_t ends_left_s(const struct front_ends *t, enum end_kind kind);
 /* What is said of a row that ends soon. */
 void ends_alarm(const struct front_ends *t, size_t i, char *out, size_t size);
+enum alarm_kind ends_alarm_kind(enum end_kind kind);
 void ends_gauges(const struct front_ends *t);
 
 #endif

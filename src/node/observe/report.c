@@ -20,12 +20,14 @@
 #include "node/raft/heads.h"
 #include "node/raft/removed.h"
 #include "node/raft/snapshot_in.h"
+#include "node/recovery/skip.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/alarms.h"
 #include "base/clock.h"
 #include "base/metrics.h"
 #include "node/observe/shared_alarms.h"
@@ -157,8 +159,8 @@ static void fill_removals(const struct node *n, struct front_status *out)
 }
 
 /* An empty one is none. */
-static void PRINTF_LIKE(2, 3)
-    alarm(struct front_status *out, const char *fmt, ...)
+static void PRINTF_LIKE(3, 4)
+    alarm(struct front_status *out, enum alarm_kind kind, const char *fmt, ...)
 {
 	const size_t max = sizeof(out->alarms) / sizeof(out->alarms[0]);
 	va_list ap;
@@ -168,7 +170,7 @@ static void PRINTF_LIKE(2, 3)
 	va_start(ap, fmt);
 	if (vsnprintf(out->alarms[out->alarms_n], sizeof(out->alarms[0]), fmt,
 		ap) > 0)
-		out->alarms_n++;
+		out->advice[out->alarms_n++] = alarm_advice(kind);
 	va_end(ap);
 }
 
@@ -185,13 +187,13 @@ static void crl_alarms(const struct node *n, struct front_status *out)
 		    c->next_s < now_s)
 			continue;
 		if (c->entries >= CA_CRL_ROWS_MAX) {
-			alarm(out,
+			alarm(out, ALARM_crl_full,
 			    "the CRL of issuer \"%.*s\" is full and omits "
 			    "some revoked certificates: revoke the issuer",
 			    (int)is->name.len, (const char *)is->name.p);
 		} else if (c->entries * 10 > CA_CRL_ENTRIES_MAX * 7ULL &&
 			   !ca_is_shared(is)) {
-			alarm(out,
+			alarm(out, ALARM_crl_large,
 			    "the CRL of issuer \"%.*s\" has %llu entries; "
 			    "Istio's ConfigMap holds about %d",
 			    (int)is->name.len, (const char *)is->name.p,
@@ -208,9 +210,9 @@ static void shared_alarms(const struct ca_view *v, struct front_status *out)
 	for (size_t i = 0; v != NULL && i < v->issuers_n; i++)
 		if (shared_alarm_holders(
 			v, &v->issuers[i], now_s, text, sizeof(text)))
-			alarm(out, "%s", text);
+			alarm(out, ALARM_shared_key, "%s", text);
 	if (v != NULL && shared_alarm_issuer(v, now_s, text, sizeof(text)))
-		alarm(out, "%s", text);
+		alarm(out, ALARM_shared_issuer, "%s", text);
 }
 
 static void end_alarms(struct front_status *out)
@@ -221,7 +223,7 @@ static void end_alarms(struct front_status *out)
 		if (!out->ends.rows[i].soon)
 			continue;
 		ends_alarm(&out->ends, i, text, sizeof(text));
-		alarm(out, "%s", text);
+		alarm(out, ends_alarm_kind(out->ends.rows[i].kind), "%s", text);
 	}
 }
 
@@ -264,7 +266,7 @@ static void shun_alarms(const struct node *n, struct front_status *out)
 
 		if (!m->shunned || strcmp(m->state, "removed") == 0)
 			continue;
-		alarm(out,
+		alarm(out, ALARM_shunned,
 		    "node %llu (%s) is isolated (shunned) for another %llu "
 		    "min: remove it before then (quorate member remove %llu)",
 		    (unsigned long long)m->id, m->cluster,
@@ -299,7 +301,7 @@ static void voter_alarms(struct front_status *out)
 		if (m->reachable || strcmp(m->state, "voter") != 0 ||
 		    peers_among(out->removed_by, out->removed_by_n, m->id))
 			continue;
-		alarm(out,
+		alarm(out, ALARM_voter_unreachable,
 		    "node %llu (%s) is unreachable: %s %s. Start it, "
 		    "or replace it (quorate member remove %llu)%s",
 		    (unsigned long long)m->id, m->cluster, stop,
@@ -315,17 +317,19 @@ static void voter_alarms(struct front_status *out)
 static void removal_alarms(const struct node *n, struct front_status *out)
 {
 	const struct ca_node *self = node_self(n);
+	enum alarm_kind kind =
+	    out->split_brain ? ALARM_split_brain : ALARM_removed_running;
 	char text[sizeof(out->alarms[0])];
 
 	if (self != NULL && self->removed)
-		alarm(out,
+		alarm(out, ALARM_removed_running,
 		    "this node was removed by an operator: stop it once "
 		    "`quorate member list` no longer shows it as leaving");
 	if (removed_told(n, text, sizeof(text)))
-		alarm(out, "%s", text);
+		alarm(out, kind, "%s", text);
 	for (size_t i = 0; i < n->removed.nodes_n; i++)
 		if (removed_alarm(n, i, text, sizeof(text)))
-			alarm(out, "%s", text);
+			alarm(out, kind, "%s", text);
 }
 
 static void istio_alarms(const struct node *n, struct front_status *out)
@@ -333,37 +337,77 @@ static void istio_alarms(const struct node *n, struct front_status *out)
 	char text[sizeof(out->alarms[0])];
 
 	if (n->istiod != NULL)
-		alarm(out, "%s", n->istiod->alarm);
+		alarm(out, ALARM_istiod_certificate, "%s", n->istiod->alarm);
 	if (istio_alarm_crl(n, text, sizeof(text)))
-		alarm(out, "%s", text);
+		alarm(out, ALARM_ztunnel_crl, "%s", text);
 	for (size_t i = 0; i < out->members_n; i++)
 		if (istio_alarm_unattended(n, out, i, text, sizeof(text)))
-			alarm(out, "%s", text);
+			alarm(out, ALARM_istiod_unattended, "%s", text);
 	for (size_t i = 0; i < remotes_count(n); i++)
 		if (remotes_alarm(n, i, text, sizeof(text)))
-			alarm(out, "%s", text);
+			alarm(out, ALARM_remote_access, "%s", text);
+}
+
+/* Why this node has stopped serving, if it has. */
+static enum alarm_kind stopped_kind(const struct node *n)
+{
+	return n->level.unknown != 0     ? ALARM_feature_level
+	       : skip_held(n)            ? ALARM_poison_entry
+	       : n->diverged.forked != 0 ? ALARM_split_brain
+					 : ALARM_diverged;
+}
+
+static void outside_alarms(struct node *n, struct front_status *out)
+{
+	static const enum alarm_kind kinds[OUTSIDE_ERRANDS] = {
+	    [OUTSIDE_FILE] = ALARM_audit_sink,
+	    [OUTSIDE_URL] = ALARM_audit_sink,
+	    [OUTSIDE_WITNESSES] = ALARM_log_witness,
+	    [OUTSIDE_CRLS] = ALARM_corporate_crl};
+	char text[sizeof(out->alarms[0])];
+
+	for (size_t i = 0; i < OUTSIDE_ERRANDS; i++)
+		if (errand_alarm(&n->outside.errands[i], text, sizeof(text)))
+			alarm(out, kinds[i], "%s", text);
+}
+
+static void quorum_alarms(const struct node *n, struct front_status *out)
+{
+	static const enum alarm_kind kinds[OFFLINE_ALARMS] = {
+	    ALARM_offline, ALARM_journal_damaged, ALARM_revocation_refused};
+	char text[sizeof(out->alarms[0])];
+
+	for (int i = 0; i < OFFLINE_ALARMS; i++)
+		if (offline_alarm(n, out, i, text, sizeof(text)))
+			alarm(out, kinds[i], "%s", text);
+	if (!out->quorum && out->offline.since_ms == 0)
+		alarm(out, ALARM_no_quorum,
+		    "no leader: a quorum of voters is not reachable, so no "
+		    "certificates are issued (docs/runbooks/no-quorum.md)");
 }
 
 static void fill_alarms(struct node *n, struct front_status *out)
 {
 	char text[320];
 
-	alarm(out, "%s", n->diverged.why);
+	alarm(out, stopped_kind(n), "%s", n->diverged.why);
 	if (fork_led(n, text, sizeof(text)))
-		alarm(out, "%s", text);
+		alarm(out, ALARM_false_leader, "%s", text);
 	removal_alarms(n, out);
-	alarm(out, "%s", n->alarm_members);
-	alarm(out, "%s", own_clock_fault(n));
+	alarm(out, ALARM_leader_leaving, "%s", n->alarm_members);
+	alarm(out, ALARM_clock, "%s", n->alarm_clocks);
+	alarm(out, ALARM_clock, "%s", own_clock_fault(n));
 	for (size_t i = 0; i < n->peers_n; i++)
 		if (level_alarm(n, &n->peers[i], text, sizeof(text)))
-			alarm(out, "%s", text);
+			alarm(out, ALARM_feature_level, "%s", text);
 	shun_alarms(n, out);
 	if (n->space.low)
-		alarm(out, "free disk space is below store.reserve: this node "
-			   "accepts no writes; free some space "
-			   "(docs/runbooks/disk-full.md)");
+		alarm(out, ALARM_disk_full,
+		    "free disk space is below store.reserve: this node "
+		    "accepts no writes; free some space "
+		    "(docs/runbooks/disk-full.md)");
 	if (n->repair.ask != 0) {
-		alarm(out,
+		alarm(out, ALARM_log_damaged,
 		    "this node's log was damaged: it does not vote until it "
 		    "has fetched the lost entries from its peers "
 		    "(docs/runbooks/corruption.md); found: %.90s",
@@ -371,24 +415,20 @@ static void fill_alarms(struct node *n, struct front_status *out)
 	}
 	for (size_t i = 0; n->view != NULL && i < n->view->links_n; i++)
 		if (corporate_alarm(held_crls_newest(n), i, text, sizeof(text)))
-			alarm(out, "%s", text);
+			alarm(out,
+			    n->view->links[i].facts.revoked
+				? ALARM_corporate_revoked
+				: ALARM_corporate_crl,
+			    "%s", text);
 	voter_alarms(out);
 	end_alarms(out);
 	crl_alarms(n, out);
 	shared_alarms(n->view, out);
-	alarm(out, "%s", n->token_keys.alarm);
+	alarm(out, ALARM_token_keys, "%s", n->token_keys.alarm);
 	if (publish_failing(n, text, sizeof(text)))
-		alarm(out, "%s", text);
-	for (size_t i = 0; i < OUTSIDE_ERRANDS; i++)
-		if (errand_alarm(&n->outside.errands[i], text, sizeof(text)))
-			alarm(out, "%s", text);
-	for (int i = 0; i < OFFLINE_ALARMS; i++)
-		if (offline_alarm(n, out, i, text, sizeof(text)))
-			alarm(out, "%s", text);
-	if (!out->quorum && out->offline.since_ms == 0)
-		alarm(out,
-		    "no leader: a quorum of voters is not reachable, so no "
-		    "certificates are issued (docs/runbooks/no-quorum.md)");
+		alarm(out, ALARM_publishing, "%s", text);
+	outside_alarms(n, out);
+	quorum_alarms(n, out);
 	istio_alarms(n, out);
 }
 
@@ -429,6 +469,7 @@ static enum code fill(struct node *n, void *arg, struct err *e)
 	ends_fill(&out->ends, held_crls_newest(n), n->id, api_cert_ends_s(n),
 	    clock_unix_ms() / 1000);
 	fill_alarms(n, out);
+	out->history = n->history;
 	return E_OK;
 }
 
@@ -467,6 +508,27 @@ bool report_clock_off(void *ctx)
 	struct node *n = ctx;
 
 	return atomic_load(&n->clock.is_off);
+}
+
+/* ---- History ---- */
+
+void report_history(struct node *n, const struct raft_status *st)
+{
+	uint64_t now_s = clock_unix_ms() / 1000, now_ms = clock_mono_ms();
+
+	/* The election after a start is no outage. */
+	history_note(&n->history, now_s,
+	    st->leader != 0 || now_ms - n->started_ms < NODE_SILENT_MS);
+	history_count(&n->history, now_s, n->id,
+	    (struct history_counts){
+		n->proposals.issued, metric_get(M_issue_refused)});
+	for (size_t i = 0; i < n->peers_n; i++) {
+		const struct peer *p = &n->peers[i];
+
+		if (p->status_ms != 0 && now_ms - p->status_ms < NODE_SILENT_MS)
+			history_count(&n->history, now_s, p->id,
+			    (struct history_counts){p->issued, p->refused});
+	}
 }
 
 /* ---- Readiness ---- */

@@ -13,6 +13,8 @@ bool report_stale(void *ctx);
 bool report_clock_off(void *ctx);
 /* What report_ready answers from now on. */
 void report_not_ready(struct node *n, const char *why);
+/* Adds what the members have issued and refused to the history. */
+void report_history(struct node *n, const struct raft_status *st);
 void report_publish(struct node *n, const struct raft_status *st);
 
 #endif
