@@ -12,6 +12,7 @@
 #include "cli/cmd/restore.h"
 #include "cli/term/output.h"
 #include "cli/term/progress.h"
+#include "cli/session/session.h"
 #include "cli/session/snapshot_file.h"
 #include "json/json.h"
 
