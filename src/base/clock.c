@@ -3,6 +3,8 @@
 #include <sodium.h>
 #include <time.h>
 
+#include "base/platform.h"
+
 static uint64_t read_us(clockid_t id)
 {
 	struct timespec t;
@@ -33,7 +35,7 @@ uint64_t clock_mono_us(void)
 
 uint64_t clock_boot_ms(void)
 {
-	return read_us(CLOCK_BOOTTIME) / 1000;
+	return read_us(PLATFORM_BOOT_CLOCK) / 1000;
 }
 
 void random_bytes(void *p, size_t len)

@@ -1,7 +1,6 @@
 #include "base/thread.h"
 
 #include <signal.h>
-#include <time.h>
 #include <string.h>
 
 enum code thread_start(
@@ -19,13 +18,7 @@ enum code thread_start(
 			     strerror(rc));
 }
 
-void thread_pause(sem_t *wake, unsigned ms)
+void thread_pause(platform_semaphore *wake, unsigned ms)
 {
-	struct timespec until;
-
-	clock_gettime(CLOCK_MONOTONIC, &until);
-	until.tv_nsec += ms % 1000 * 1000000L;
-	until.tv_sec += ms / 1000 + until.tv_nsec / 1000000000L;
-	until.tv_nsec %= 1000000000L;
-	(void)sem_clockwait(wake, CLOCK_MONOTONIC, &until);
+	platform_semaphore_wait(wake, ms);
 }

@@ -5,10 +5,10 @@
 #include <limits.h>
 #include <spawn.h>
 #include <string.h>
-#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/platform.h"
 #include "pki/far_key.h"
 #include "signer/internal.h"
 
@@ -18,13 +18,12 @@
 static enum code find_program(char path[PATH_MAX], struct err *e)
 {
 	static const char name[] = "quorate";
-	ssize_t n = readlink("/proc/self/exe", path, PATH_MAX - sizeof(name));
 	char *last;
 
-	path[n > 0 ? n : 0] = '\0';
+	if (platform_own_program(path, PATH_MAX - sizeof(name)) != 0)
+		return err_set(e, E_IO, "cannot find this program's path: %s",
+		    strerror(errno));
 	last = strrchr(path, '/');
-	if (last == NULL)
-		return err_set(e, E_IO, "cannot read /proc/self/exe");
 	memcpy(last + 1, name, sizeof(name));
 	return E_OK;
 }
@@ -57,7 +56,7 @@ enum code token_open(struct token *t, const char *uri, struct err *e)
 	int pair[2];
 	enum code rc;
 
-	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, pair) != 0)
+	if (platform_packet_pair(pair) != 0)
 		return err_set(
 		    e, E_IO, "cannot make a socket: %s", strerror(errno));
 	t->fd = pair[0];

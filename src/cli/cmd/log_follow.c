@@ -23,7 +23,7 @@ struct source {
 	char server[300];
 	struct client *client; /* NULL: this place is free */
 	pthread_t thread;
-	sem_t wake;
+	platform_semaphore wake;
 	atomic_bool stop;
 	bool wanted;
 	bool begun; /* own says from where */
@@ -40,7 +40,7 @@ struct following {
 	struct session *s;
 	bool once;
 	uint64_t met; /* the members as of this index */
-	sem_t wake;
+	platform_semaphore wake;
 	struct source sources[SESSION_SERVERS_MAX];
 	pthread_mutex_t lock; /* of the output, and all below */
 	bool begun;           /* at says from where */
@@ -245,7 +245,7 @@ static bool ask(struct source *from)
 	if (!atomic_load(&from->stop))
 		judge(from, rc, &why);
 	if (f->end.code != E_OK)
-		sem_post(&f->wake);
+		platform_semaphore_post(&f->wake);
 	pthread_mutex_unlock(&f->lock);
 	json_decref(o);
 	return more;
@@ -267,7 +267,7 @@ static void *source_main(void *arg)
 	f->running--;
 	f->refusing -= from->refuses;
 	pthread_mutex_unlock(&f->lock);
-	sem_post(&f->wake);
+	platform_semaphore_post(&f->wake);
 	return NULL;
 }
 
@@ -298,7 +298,7 @@ static enum code want(struct following *f, const char *server, struct err *e)
 	    E_OK)
 		return rc;
 	client_in_background(from->client, &from->stop);
-	sem_init(&from->wake, 0, 0);
+	platform_semaphore_init(&from->wake);
 	if ((rc = thread_start(&from->thread, source_main, from, e)) == E_OK) {
 		f->running++;
 	} else {
@@ -316,9 +316,9 @@ static void drop_others(struct following *f)
 
 		if (from->client != NULL && !from->wanted) {
 			atomic_store(&from->stop, true);
-			sem_post(&from->wake);
+			platform_semaphore_post(&from->wake);
 			pthread_join(from->thread, NULL);
-			sem_destroy(&from->wake);
+			platform_semaphore_destroy(&from->wake);
 			client_close(from->client);
 			from->client = NULL;
 		}
@@ -430,8 +430,8 @@ enum code run_log_follow(struct cli_args *a, struct err *e)
 		    e, "--after takes a logged event's id, or a log index");
 	if ((rc = session_open(&f.s, a, SESSION_OPERATOR, e)) != E_OK)
 		return rc;
-	sem_init(&f.wake, 0, 0);
+	platform_semaphore_init(&f.wake);
 	rc = follow(&f, e);
-	sem_destroy(&f.wake);
+	platform_semaphore_destroy(&f.wake);
 	return rc;
 }

@@ -1,9 +1,9 @@
 #include "cli/keys/token_keys.h"
 
 #include <string.h>
-#include <sys/prctl.h>
 #include <unistd.h>
 
+#include "base/platform.h"
 #include "cli/cli.h"
 #include "cli/keys/pkcs11.h"
 #include "pki/far_key.h"
@@ -65,7 +65,7 @@ int token_keys_serve(void)
 	struct far_answer a;
 
 	/* The node process runs as the same user. */
-	if (prctl(PR_SET_DUMPABLE, 0) != 0 ||
+	if (platform_hide_memory() != 0 ||
 	    read(FAR_KEYS_FD, k.uri, sizeof(k.uri) - 1) <= 0)
 		return EXIT_USAGE;
 	while (read(FAR_KEYS_FD, &q, sizeof(q)) == sizeof(q)) {

@@ -5,6 +5,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include <sodium.h>
+
 #include "cli/kube/kubectl_process.h"
 #include "pki/pki.h"
 
@@ -160,7 +162,7 @@ enum code kubectl_put_secret(const struct kubectl *k, const char *name,
 	if (text == NULL)
 		return err_nomem(e);
 	rc = send(k, rc == E_OK ? "replace" : "create", span_str(text), e);
-	explicit_bzero(text, strlen(text));
+	sodium_memzero(text, strlen(text));
 	free(text);
 	return rc;
 }

@@ -6,12 +6,12 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "base/fs.h"
+#include "base/platform.h"
 #include "cli/term/terminal.h"
 
 #define OUTPUT_MAX (4U << 20)
@@ -29,10 +29,10 @@ enum { INPUT, OUTPUT, SAID_READ, SAID_WRITE, STREAMS };
 
 static enum code streams_open(int fd[STREAMS], struct span input, struct err *e)
 {
-	fd[INPUT] = memfd_create("kubectl", MFD_CLOEXEC);
-	fd[OUTPUT] = memfd_create("kubectl", MFD_CLOEXEC);
+	fd[INPUT] = platform_memory_file();
+	fd[OUTPUT] = platform_memory_file();
 	if (fd[INPUT] < 0 || fd[OUTPUT] < 0 ||
-	    pipe2(&fd[SAID_READ], O_CLOEXEC) != 0 ||
+	    platform_pipe(&fd[SAID_READ]) != 0 ||
 	    (input.len > 0 &&
 		write(fd[INPUT], input.p, input.len) != (ssize_t)input.len) ||
 	    lseek(fd[INPUT], 0, SEEK_SET) != 0)
@@ -45,7 +45,8 @@ static enum code read_back(int fd, struct buf *out, struct err *e)
 {
 	char path[32];
 
-	snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
+	(void)lseek(fd, 0, SEEK_SET); /* on some systems, opening it is a dup */
+	snprintf(path, sizeof(path), "/dev/fd/%d", fd);
 	return fs_read(path, OUTPUT_MAX, out, e);
 }
 

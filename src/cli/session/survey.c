@@ -13,7 +13,7 @@ struct worker {
 struct crew {
 	const struct survey *survey;
 	atomic_bool done;
-	sem_t wake; /* ends the head start */
+	platform_semaphore wake; /* ends the head start */
 	struct worker workers[SESSION_SERVERS_MAX];
 };
 
@@ -21,7 +21,7 @@ static void crew_stop(struct crew *c)
 {
 	atomic_store(&c->done, true);
 	for (size_t i = 0; i < c->survey->servers_n; i++)
-		sem_post(&c->wake);
+		platform_semaphore_post(&c->wake);
 }
 
 static void *work(void *arg)
@@ -62,7 +62,7 @@ enum code survey_run(
 	enum code rc = E_OK;
 	size_t started = 0;
 
-	sem_init(&c.wake, 0, 0);
+	platform_semaphore_init(&c.wake);
 	while (started < v->servers_n &&
 	       (rc = worker_start(&c, started, s, e)) == E_OK)
 		started++;
@@ -72,6 +72,6 @@ enum code survey_run(
 		pthread_join(c.workers[i].thread, NULL);
 		client_close(c.workers[i].client);
 	}
-	sem_destroy(&c.wake);
+	platform_semaphore_destroy(&c.wake);
 	return rc;
 }

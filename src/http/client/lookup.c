@@ -7,8 +7,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
+#include "base/clock.h"
 #include "base/thread.h"
 
 /* Whoever is done last frees it: the thread may be the one. */
@@ -54,17 +54,11 @@ static void *ask(void *arg)
 /* False: there was no answer in time, and a is the thread's. */
 static bool wait_for(struct asked *a, unsigned ms)
 {
-	struct timespec until;
+	uint64_t until_ms = clock_mono_ms() + ms + 1; /* never less than ms */
 	bool done;
 
-	clock_gettime(CLOCK_MONOTONIC, &until);
-	until.tv_sec += ms / 1000;
-	until.tv_nsec += (long)(ms % 1000) * 1000000;
-	until.tv_sec += until.tv_nsec / 1000000000;
-	until.tv_nsec %= 1000000000;
 	pthread_mutex_lock(&a->lock);
-	while (!a->done && pthread_cond_clockwait(&a->answered, &a->lock,
-			       CLOCK_MONOTONIC, &until) == 0)
+	while (!a->done && platform_cond_wait(&a->answered, &a->lock, until_ms))
 		;
 	done = a->done;
 	a->left = !done;

@@ -1,0 +1,97 @@
+/* platform.c -- platform.h on Linux. */
+#include "base/platform.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+
+int platform_memory_file(void)
+{
+	return memfd_create("quorate", MFD_CLOEXEC);
+}
+
+int platform_pipe(int fd[2])
+{
+	return pipe2(fd, O_CLOEXEC);
+}
+
+int platform_packet_pair(int fd[2])
+{
+	return socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, fd);
+}
+
+int platform_sync_data(int fd)
+{
+	return fdatasync(fd);
+}
+
+int platform_exchange(const char *a, const char *b)
+{
+	return renameat2(AT_FDCWD, a, AT_FDCWD, b, RENAME_EXCHANGE);
+}
+
+void platform_read_ahead(int fd, off_t len)
+{
+	(void)posix_fadvise(fd, 0, len, POSIX_FADV_WILLNEED);
+}
+
+int platform_own_program(char *path, size_t room)
+{
+	ssize_t n = readlink("/proc/self/exe", path, room);
+
+	if (n < 0)
+		return -1;
+	if ((size_t)n == room) {
+		errno = ENAMETOOLONG;
+		return -1;
+	}
+	path[n] = '\0';
+	return 0;
+}
+
+int platform_hide_memory(void)
+{
+	return prctl(PR_SET_DUMPABLE, 0);
+}
+
+static struct timespec moment_of(uint64_t mono_us)
+{
+	return (struct timespec){.tv_sec = (time_t)(mono_us / 1000000),
+	    .tv_nsec = (long)(mono_us % 1000000) * 1000};
+}
+
+void platform_semaphore_init(platform_semaphore *s)
+{
+	sem_init(s, 0, 0);
+}
+
+void platform_semaphore_post(platform_semaphore *s)
+{
+	sem_post(s);
+}
+
+void platform_semaphore_wait(platform_semaphore *s, unsigned ms)
+{
+	struct timespec until = moment_of(clock_mono_us() + ms * 1000ULL);
+
+	(void)sem_clockwait(s, CLOCK_MONOTONIC, &until);
+}
+
+void platform_semaphore_destroy(platform_semaphore *s)
+{
+	sem_destroy(s);
+}
+
+bool platform_cond_wait(
+    pthread_cond_t *cond, pthread_mutex_t *lock, uint64_t until_ms)
+{
+	struct timespec until = moment_of(until_ms * 1000);
+
+	return pthread_cond_clockwait(cond, lock, CLOCK_MONOTONIC, &until) == 0;
+}
