@@ -295,7 +295,7 @@ servers() { # node[,node...]
 
 metric() { # node name
 	curl -sS --noproxy '*' --max-time 5 "http://${ADDR[$1]}:9090/metrics" |
-		awk -v name="quorate_$2" '$1 == name { print $2 }'
+		awk -v name="quorate_$2 " 'index($0, name) == 1 { print $NF }'
 }
 
 # One field of `quorate status`, as that node sees it.

@@ -134,7 +134,7 @@ groups:
             Runbook: docs/runbooks/health-checks.md
 
       - alert: QuorateOpenInterval
-        expr: quorate_open_interval_seconds_max > 0 and quorate_offline == 0
+        expr: quorate_open_interval_max_age_seconds > 0 and quorate_offline == 0
         for: 15m
         labels: {severity: warning}
         annotations:

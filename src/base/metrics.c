@@ -2,37 +2,41 @@
 
 #include <inttypes.h>
 #include <pthread.h>
-#include <stdatomic.h>
+#include <stdio.h>
+
+#include "base/exposition.h"
+#include "base/request_metrics.h"
+
+enum form {
+	FORM_PLAIN,
+	FORM_MS, /* kept in milliseconds, written in seconds */
+	FORM_HISTOGRAM,
+	FORM_SERIES,
+	FORM_REQUEST,
+	FORM_VERSION,
+};
+
+static const struct row {
+	enum metric source; /* whose value it shows */
+	enum form form;
+	const char *type, *name, *labels, *help;
+} rows[] = {
+#define METRIC(sym, source, form, type, name, labels, help)                    \
+	{M_##source, FORM_##form, type, name, labels, help},
+#include "base/metrics.def"
+#undef METRIC
+};
 
 static _Atomic uint64_t values[METRIC_COUNT];
+static struct histogram histograms[METRIC_COUNT];
 
-static const struct {
-	const char *name, *type, *help;
-} rows[] = {
-#define COUNTER(sym, name, help) {"quorate_" name, "counter", help},
-#define GAUGE(sym, name, help) {"quorate_" name, "gauge", help},
-#define MEMBER_GAUGE(sym, name, help)
-#include "base/metrics.def"
-#undef COUNTER
-#undef GAUGE
-#undef MEMBER_GAUGE
-};
+static pthread_mutex_t series_lock = PTHREAD_MUTEX_INITIALIZER;
+static struct buf series[METRIC_COUNT]; /* the lines of each LABELED_GAUGE */
 
-static pthread_mutex_t members_lock = PTHREAD_MUTEX_INITIALIZER;
 static struct {
-	const char *name, *help;
-	struct member_value v[METRIC_MEMBERS_MAX];
-	size_t n;
-} members[] = {
-#define COUNTER(sym, name, help)
-#define GAUGE(sym, name, help)
-#define MEMBER_GAUGE(sym, suffix, text)                                        \
-	{.name = "quorate_" suffix, .help = text},
-#include "base/metrics.def"
-#undef COUNTER
-#undef GAUGE
-#undef MEMBER_GAUGE
-};
+	void (*call)(void *ctx);
+	void *ctx;
+} on_write;
 
 void metric_add(enum metric m, uint64_t n)
 {
@@ -54,44 +58,88 @@ uint64_t metric_get(enum metric m)
 	return atomic_load_explicit(&values[m], memory_order_relaxed);
 }
 
-void metric_set_members(
-    enum member_metric m, const struct member_value *v, size_t n)
+void metric_observe_us(enum metric m, uint64_t us)
 {
-	pthread_mutex_lock(&members_lock);
-	members[m].n = n < METRIC_MEMBERS_MAX ? n : METRIC_MEMBERS_MAX;
-	for (size_t i = 0; i < members[m].n; i++)
-		members[m].v[i] = v[i];
-	pthread_mutex_unlock(&members_lock);
+	histogram_observe(&histograms[m], us);
 }
 
-static void write_members(struct buf *out)
+void metric_set_series(enum metric m, const struct metric_series *v, size_t n)
 {
-	pthread_mutex_lock(&members_lock);
-	for (size_t m = 0; m < MEMBER_METRIC_COUNT; m++) {
-		const char *name = members[m].name;
+	struct buf lines = {0};
 
-		buf_printf(out, "# HELP %s %s\n# TYPE %s gauge\n", name,
-		    members[m].help, name);
-		for (size_t i = 0; i < members[m].n; i++)
-			buf_printf(out,
-			    "%s{member=\"%" PRIu64 "\"} %" PRIu64 "\n", name,
-			    members[m].v[i].member, members[m].v[i].value);
+	for (size_t i = 0; i < n; i++)
+		exposition_sample(&lines, rows[m].name,
+		    (struct labels){rows[m].labels, v[i].labels}, v[i].value);
+	if (!lines.failed) { /* otherwise the previous series stay */
+		struct buf old;
+
+		pthread_mutex_lock(&series_lock);
+		old = series[m];
+		series[m] = lines;
+		pthread_mutex_unlock(&series_lock);
+		lines = old;
 	}
-	pthread_mutex_unlock(&members_lock);
+	buf_free(&lines);
+}
+
+void metric_set_members(enum metric m, const struct member_value *v, size_t n)
+{
+	struct metric_series all[METRIC_MEMBERS_MAX];
+	char ids[METRIC_MEMBERS_MAX][24];
+	size_t i = 0;
+
+	for (; i < n && i < METRIC_MEMBERS_MAX; i++) {
+		snprintf(ids[i], sizeof(ids[i]), "%" PRIu64, v[i].member);
+		all[i] = (struct metric_series){{ids[i]}, v[i].value};
+	}
+	metric_set_series(m, i > 0 ? all : NULL, i);
+}
+
+void metrics_on_write(void (*refresh)(void *ctx), void *ctx)
+{
+	on_write.call = refresh;
+	on_write.ctx = ctx;
+}
+
+static void write_samples(struct buf *out, const struct row *r)
+{
+	static const char *const version[] = {QUORATE_VERSION};
+	const struct labels none = {"", NULL};
+	uint64_t value = metric_get(r->source);
+
+	switch (r->form) {
+	case FORM_PLAIN: exposition_sample(out, r->name, none, value); break;
+	case FORM_MS:
+		buf_printf(out, "%s %" PRIu64 ".%03" PRIu64 "\n", r->name,
+		    value / 1000, value % 1000);
+		break;
+	case FORM_HISTOGRAM:
+		exposition_histogram(
+		    out, r->name, none, &histograms[r->source]);
+		break;
+	case FORM_SERIES:
+		pthread_mutex_lock(&series_lock);
+		buf_add_span(out, buf_span(&series[r->source]));
+		pthread_mutex_unlock(&series_lock);
+		break;
+	case FORM_REQUEST:
+		request_metrics_write(out, r->source, r->name, r->labels);
+		break;
+	case FORM_VERSION:
+		exposition_sample(
+		    out, r->name, (struct labels){r->labels, version}, 1);
+		break;
+	}
 }
 
 bool metrics_write(struct buf *out)
 {
-	for (size_t i = 0; i < METRIC_COUNT; i++) {
-		buf_printf(out, "# HELP %s %s\n# TYPE %s %s\n%s", rows[i].name,
-		    rows[i].help, rows[i].name, rows[i].type, rows[i].name);
-		if (i == M_build_info)
-			buf_add_str(
-			    out, "{version=\"" QUORATE_VERSION "\"} 1\n");
-		else
-			buf_printf(
-			    out, " %" PRIu64 "\n", metric_get((enum metric)i));
+	if (on_write.call != NULL)
+		on_write.call(on_write.ctx);
+	for (const struct row *r = rows; r < rows + METRIC_COUNT; r++) {
+		buf_printf(out, "# HELP %s %s\n# TYPE %s %s\n", r->name,
+		    r->help, r->name, r->type);
+		write_samples(out, r);
 	}
-	write_members(out);
 	return !out->failed;
 }

@@ -137,3 +137,24 @@ void time_text_s(char out[32], uint64_t unix_s)
 	if (strftime(out, 32, "%Y-%m-%dT%H:%M:%SZ", &tm) == 0)
 		out[0] = '\0';
 }
+
+size_t utf8_read(struct span s, uint32_t *c)
+{
+	static const uint32_t least[] = {0, 0x80, 0x800, 0x10000};
+	uint8_t first = s.len > 0 ? s.p[0] : 0;
+	size_t more = (size_t)(first >= 0xc0) + (size_t)(first >= 0xe0) +
+		      (size_t)(first >= 0xf0);
+	uint32_t v = more == 0 ? first : first & (0x3fU >> more);
+
+	if ((first & 0xc0) == 0x80 || first > 0xf4 || more >= s.len)
+		return 0;
+	for (size_t i = 1; i <= more; i++) {
+		if ((s.p[i] & 0xc0) != 0x80)
+			return 0;
+		v = v << 6 | (s.p[i] & 0x3fU);
+	}
+	if (v < least[more] || v > 0x10ffff || (v >= 0xd800 && v <= 0xdfff))
+		return 0;
+	*c = v;
+	return more + 1;
+}

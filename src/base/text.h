@@ -18,6 +18,10 @@ enum code base64_decode(struct buf *out, struct span in, enum base64_kind kind,
 /* BASE64_STD of so many bytes, and nothing else.  Takes no memory. */
 bool base64_exactly(uint8_t *out, size_t len, struct span in) MUST_CHECK;
 
+/* The length of the UTF-8 character that s starts with, which goes to *c.
+ * 0: s is empty or starts with none (RFC 3629 §3). */
+size_t utf8_read(struct span s, uint32_t *c);
+
 /* Digits, and nothing else; less than 10^18. */
 bool decimal_read(struct span s, uint64_t *out) MUST_CHECK;
 /* Not empty, and printable ASCII without a space. */

@@ -9,6 +9,7 @@
 #include "node/issuance/publish.h"
 #include "node/issuance/responders.h"
 #include "node/kube/istiod.h"
+#include "node/kube/remotes.h"
 #include "node/kube/token_keys.h"
 #include "node/observe/corporate_report.h"
 #include "node/observe/crl_fetch.h"
@@ -217,7 +218,7 @@ static void set_gauges(struct node *n, const struct raft_status *st)
 	metric_set(M_tree_size, head.tree_size);
 	metric_set(M_peers_reachable, reachable(n));
 	metric_set(M_voters_away, voters_away(n, st));
-	metric_set(M_state_age, report_age_ms(n));
+	metric_set(M_remote_access_failing, remotes_failing(n));
 	metric_set(M_reader_age, store_oldest_read_ms(n->store));
 }
 

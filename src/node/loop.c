@@ -23,6 +23,7 @@
 #include "node/joining.h"
 #include "node/kube/istiod.h"
 #include "node/kube/pods.h"
+#include "node/observe/report.h"
 #include "node/raft/apply.h"
 #include "node/raft/dead_leader.h"
 #include "node/raft/doubt.h"
@@ -457,6 +458,7 @@ static enum code start(struct node *n, struct err *e)
 	    (rc = outside_start(n, e)) != E_OK ||
 	    (rc = publish_start(n, e)) != E_OK)
 		return rc;
+	report_start_age(n);
 	log_event(EV_started,
 	    "trust_domain=%s cluster=%s id=%llu applied=%llu last=%llu",
 	    n->datadir.config.trust_domain, n->datadir.config.cluster,

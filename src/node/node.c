@@ -11,6 +11,7 @@
 #include "node/kube/istiod.h"
 #include "node/kube/remotes.h"
 #include "node/kube/token_keys.h"
+#include "node/observe/process_metrics.h"
 #include "node/observe/report.h"
 #include "node/raft/heads.h"
 #include "node/raft/proposals.h"
@@ -35,6 +36,7 @@
 #include "base/fs.h"
 #include "base/log_event.h"
 #include "base/metrics.h"
+#include "base/request_metrics.h"
 #include "node/confine.h"
 
 /* ---- What the front asks for ---- */
@@ -213,10 +215,18 @@ static enum code open_data(
 		rc = start_signer(n, e);
 	if (rc == E_OK)
 		rc = outside_read(n, e);
+	process_metrics_open();
 	if (rc == E_OK)
 		rc = confine_node(n, e);
 	metric_set(M_confined, n->confined);
 	return rc == E_OK ? datadir_read(&n->datadir, n->dir, e) : rc;
+}
+
+/* On the thread that answers a scrape. */
+static void refresh_metrics(void *ctx)
+{
+	metric_set(M_state_age, report_age_ms(ctx));
+	process_metrics_refresh();
 }
 
 static enum code open_parts(
@@ -230,6 +240,9 @@ static enum code open_parts(
 	if (n->wake_fd < 0)
 		return err_set(e, E_IO, "eventfd: %s", strerror(errno));
 	held_crls_load(n);
+	metrics_on_write(refresh_metrics, n);
+	request_expect(REQUEST_ISTIO, "");
+	request_expect(REQUEST_ISTIO, n->datadir.config.cluster);
 	report_not_ready(n, "starting");
 	rc = remotes_start(n, e);
 	return rc == E_OK ? start_front(n, e) : rc;

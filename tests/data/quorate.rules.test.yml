@@ -155,8 +155,8 @@ tests:
       - {series: 'quorate_journal_revocations{job="quorate", instance="east"}', values: 1x20}
       - {series: 'quorate_journal_failing{job="quorate", instance="west"}', values: 0x20}
       - {series: 'quorate_journal_failing{job="quorate", instance="east"}', values: 0x9 1x10}
-      - {series: 'quorate_open_interval_seconds_max{job="quorate", instance="west"}', values: 600+60x20}
-      - {series: 'quorate_open_interval_seconds_max{job="quorate", instance="east"}', values: 600+60x20}
+      - {series: 'quorate_open_interval_max_age_seconds{job="quorate", instance="west"}', values: 600+60x20}
+      - {series: 'quorate_open_interval_max_age_seconds{job="quorate", instance="east"}', values: 600+60x20}
     alert_rule_test:
       - {eval_time: 5m, alertname: QuorateOfflineWindowCloses}
       - {eval_time: 5m, alertname: QuorateJournalFailing}

@@ -139,12 +139,13 @@ must "a CA and a CRL near their end" corp_crl ending from=-6
 must "are imported" import_chain ending
 check "the certificate has an alarm" wait_for 5 alarms east 'imported CA certificate of Example ending CA expires in'
 check "so has the CRL" alarms east 'imported CRL of Example ending CA expires in .*root import'
-gauge_within() { # metric days
-	local left
-	left=$(metric east "$1") && [ "$left" -le $(($2 * 86400)) ] && [ "$left" -gt $((($2 - 1) * 86400)) ]
+gauge_within() { # kind name days
+	local at left
+	at=$(metric east "expiry_timestamp_seconds{kind=\"$1\",name=\"$2\"}") &&
+		left=$((at - $(date +%s))) && [ "$left" -le $(($3 * 86400)) ] && [ "$left" -gt $((($3 - 1) * 86400)) ]
 }
-check "a metric counts down to the first" wait_for 5 gauge_within imported_ends_seconds_min 20
-check "and one to the second" gauge_within imported_crl_ends_seconds_min 1
+check "a metric dates the first" wait_for 5 gauge_within imported-ca "Example ending CA" 20
+check "and one the second" gauge_within imported-crl "Example ending CA" 1
 must "all are withdrawn" withdraw
 check "the alarms end" wait_for 5 alarm_over east imported
 
@@ -284,7 +285,7 @@ check "both are in the expiry table" status_of east '[.ends[] | select(.what == 
 check "the one that is followed has no alarm" alarm_over east federated
 must "that one alone" federate corp/ending/cert.pem
 check "has one" wait_for 5 alarms east 'federated root of partner.test expires in .*federate add'
-check "and a metric" wait_for 5 gauge_within federated_ends_seconds_min 20
+check "and a metric" wait_for 5 gauge_within federated-root partner.test 20
 
 # ---- istiod under quorate's own corporate root ----
 

@@ -14,9 +14,60 @@ need_prometheus() {
 		>"$T/said" 2>&1 && PATH=$T/prometheus/usr/bin:$PATH && promtool --version >/dev/null
 }
 
+scrape() { # node
+	curl -sS --noproxy '*' --max-time 5 "http://${ADDR[$1]}:9090/metrics"
+}
+value() { # series jq-expression: of east
+	scrape east | awk -v name="$1 " 'index($0, name) == 1 { print $NF }' | holds "$2"
+}
+issued() { # protocol cluster count
+	value "quorate_certificates_issued_total{protocol=\"$1\",cluster=\"$2\"}" ". == $3"
+}
+refused() { # protocol cluster reason count
+	value "quorate_certificate_refusals_total{protocol=\"$1\",cluster=\"$2\",reason=\"$3\"}" ". == $4"
+}
+
+# ---- Metrics ----
+
+started_s=$(date +%s)
 must "a node runs" domain_new east
-curl -sS --noproxy '*' "http://${ADDR[east]}:9090/metrics" |
-	sed -n 's/^\(quorate_[a-z_]*\) .*/\1/p' | sort -u >"$T/served"
+must "its cluster has keys" cluster_keys east --namespaces shop >/dev/null
+check "the cluster's series exist before its first request" issued istio east 0
+must "a workload gets a certificate" request "$T/web" "$(token east shop web)"
+check "which is counted by protocol and cluster" issued istio east 1
+for what in 'issuance_duration_seconds_sum{protocol="istio"}' {commit,log_sync}_duration_seconds_sum; do
+	check "and timed in $what" value "quorate_$what" '. > 0 and . < 30'
+done
+check "another namespace is refused" fails_with 'may not request' request "$T/pay" "$(token east pay web)"
+check "which is counted with its reason" refused istio east denied 1
+quorate-dev-token --key "$T/tokens/invented.key" --new-key --jwks "$T/tokens/invented.jwks"
+check "so is a token of an unknown cluster" fails_with 'no registered signing key' \
+	request "$T/pay" "$(token invented shop web)" --cluster invented
+check "which is counted without a cluster" refused istio '' unauthenticated 1
+check "and creates no label value" prints_no invented scrape east
+
+must "a profile takes Vault's protocol" q profile set web --door vault --dns '*.shop.test' >/dev/null
+must "and a client" q profile admit web ci --new-secret "$T/secret" >/dev/null
+csr "$T/vault" /CN=a.shop.test DNS:a.shop.test
+must "which gets a certificate" vault_sign east "$T/vault" "$(cat "$T/secret")" sign/web
+check "a wrong secret is refused" fails_with 'no client of' vault_sign east "$T/vault" wrong sign/web
+check "both are counted under that protocol" issued vault '' 1
+check "the second as unauthenticated" refused vault '' unauthenticated 1
+
+root_s=$(date +%s -d "$(https east /v1/root | openssl x509 -noout -enddate | cut -d= -f2)")
+check "the root's expiry is a timestamp" \
+	value 'quorate_expiry_timestamp_seconds{kind="root",name=""}' ". == $root_s"
+resident=$(($(cut -d' ' -f2 "/proc/${PID[east]}/statm") * $(getconf PAGESIZE)))
+check "the confined node knows its memory" \
+	value process_resident_memory_bytes ". > $resident / 2 and . < $resident * 2"
+check "its descriptors" value process_open_fds '. > 10 and . < 200'
+check "their limit" value process_max_fds ". == $(ulimit -Hn)"
+check "its CPU time" value process_cpu_seconds_total '. > 0 and . < 60'
+check "and when it started" value process_start_time_seconds ". >= $started_s and . <= now"
+
+scrape east >"$T/metrics"
+sed -n 's/^# TYPE \([a-z_]*\) histogram/\1_bucket\n\1_count/p; s/^# TYPE \([a-z_]*\) .*/\1/p' \
+	"$T/metrics" >"$T/served"
 check "it serves metrics" test -s "$T/served"
 for f in quorate.rules.yml board.json; do
 	grep -o 'quorate_[a-z_]*' "$from/$f" >"$T/named" || not_ok "$f names metrics"
@@ -27,6 +78,10 @@ if ! need_prometheus; then
 	echo "skip what Prometheus says: it is not installed, and cannot be had: $(tail -n 1 "$T/said")"
 	finish
 fi
+# Release 1.0.0 has these names, and keeps them.
+same "promtool objects to the units of released metrics only" "$(printf 'quorate_%s_milliseconds\n' \
+	clock_offset mesh_round_trip raft_election_timeout state_age state_reader)" \
+	"$(promtool check metrics <"$T/metrics" 2>&1 | cut -d' ' -f1 | sort -u)"
 cp "$from/quorate.rules.yml" "$ROOT/tests/data/quorate.rules.test.yml" "$T"
 expect 0 "promtool takes the rules" 'SUCCESS' promtool check rules "$T/quorate.rules.yml"
 expect 0 "they tell what is to be told, and nothing else" 'SUCCESS' \
@@ -61,4 +116,20 @@ check "and a healthy node raises no alert" wait_for 10 \
 node_stop east
 check "one that is gone does" wait_for 20 \
 	rules 'any(.name == "QuorateNodeDown" and .state == "pending")'
+
+# ---- A restart without a quorum ----
+
+node_start east
+must "the node is back" node_wait east
+must "a second voter joins" node_join west
+node_kill west
+must "east's state ages" wait_for 20 value quorate_state_age_milliseconds '. > 1500'
+age_ms=$(metric east state_age_milliseconds)
+node_kill east
+: >"$T/log/east"
+node_start east
+must "east starts again" wait_for 20 grep -q 'started' "$T/log/east"
+check "its state is no younger for that" value quorate_state_age_milliseconds ". > $age_ms and . < 600000"
+node_start west
+check "until it has a quorum" wait_for 20 value quorate_state_age_seconds '. < 1'
 finish

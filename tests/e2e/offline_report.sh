@@ -83,7 +83,7 @@ check "the metrics say offline" gauge east offline '. == 1'
 check "for how long" wait_for 5 gauge east offline_seconds '. > 0 and . < 600'
 check "for how much longer" gauge east offline_window_left_seconds '. > 428000 and . <= 432000'
 check "what is journaled" wait_for 5 gauge east journal_certificates '. == 2'
-check "and how old west's record is" gauge east open_interval_seconds_max '. > 0 and . < 3600'
+check "and how old west's record is" gauge east open_interval_max_age_seconds '. > 0 and . < 3600'
 for end in start:from end:until; do
 	check "and the ${end%:*} of west's interval" gauge east "open_interval_${end%:*}_timestamp_seconds{member=\"2\"}" \
 		". == $(date +%s -d "$(status_of east ".offline.open_intervals[0].${end#*:}" | tr -d '"')")"

@@ -99,16 +99,11 @@ static void man_limits(void)
 
 static void md_metrics(void)
 {
-	puts("\n| metric | kind | meaning |\n|---|---|---|");
-#define COUNTER(sym, name, help)                                               \
-	puts("| `quorate_" name "` | counter | " help " |");
-#define GAUGE(sym, name, help)                                                 \
-	puts("| `quorate_" name "` | gauge | " help " |");
-#define MEMBER_GAUGE GAUGE
+	puts("\n| metric | kind | labels | meaning |\n|---|---|---|---|");
+#define METRIC(sym, source, form, type, name, labels, help)                    \
+	puts("| `" name "` | " type " | " labels " | " help " |");
 #include "base/metrics.def"
-#undef COUNTER
-#undef GAUGE
-#undef MEMBER_GAUGE
+#undef METRIC
 	putchar('\n');
 }
 

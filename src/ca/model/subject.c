@@ -49,25 +49,12 @@ static bool is_digit(uint8_t c)
 
 /* ---- Values ---- */
 
-/* RFC 3629 §3.  s is not empty. */
 static bool take_character(struct span *s, uint32_t *c)
 {
-	static const uint32_t least[] = {0, 0x80, 0x800, 0x10000};
-	uint8_t first = s->p[0];
-	size_t more = (size_t)(first >= 0xc0) + (size_t)(first >= 0xe0) +
-		      (size_t)(first >= 0xf0);
+	size_t n = utf8_read(*s, c);
 
-	if ((first & 0xc0) == 0x80 || first > 0xf4 || more >= s->len)
-		return false;
-	*c = more == 0 ? first : first & (0x3fU >> more);
-	for (size_t i = 1; i <= more; i++) {
-		if ((s->p[i] & 0xc0) != 0x80)
-			return false;
-		*c = *c << 6 | (s->p[i] & 0x3fU);
-	}
-	*s = after(*s, more + 1);
-	return *c >= least[more] && *c <= 0x10ffff &&
-	       (*c < 0xd800 || *c > 0xdfff);
+	*s = after(*s, n);
+	return n > 0;
 }
 
 /* Also those that break a line, hide, or change the direction of text.  The

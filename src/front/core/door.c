@@ -4,8 +4,9 @@
 #include <string.h>
 
 #include "audit/audit.h"
+#include "base/clock.h"
 #include "base/log_event.h"
-#include "base/metrics.h"
+#include "base/request_metrics.h"
 #include "base/text.h"
 #include "base/values.h"
 #include "ca/model/words.h"
@@ -58,6 +59,20 @@ enum code knock_admit(struct exchange *x, const struct door *d,
 	return browser_check(x, r, e);
 }
 
+static void count(const struct knock *k, enum code rc)
+{
+	enum request_protocol p;
+
+	switch (k->door->id) {
+	case CA_DOOR_VAULT: p = REQUEST_VAULT; break;
+	case CA_DOOR_EJBCA: p = REQUEST_EJBCA; break;
+	case CA_DOOR_EST: p = REQUEST_EST; break;
+	case CA_DOOR_ACME: p = REQUEST_ACME; break;
+	default: return; /* OCSP issues nothing */
+	}
+	request_count(p, k->who.cluster, rc, k->asked_us);
+}
+
 void knock_audit(const struct exchange *x)
 {
 	const struct knock *k = x->knock;
@@ -66,13 +81,16 @@ void knock_audit(const struct exchange *x)
 	if (x->rc == E_OK || x->route == NULL)
 		return;
 	if (x->rc == E_UNAVAILABLE) {
-		if (asks)
+		if (asks) {
 			metric_inc(M_issue_unknown);
+			count(k, x->rc);
+		}
 		return;
 	}
 	if (!asks && x->rc != E_UNAUTH && x->rc != E_DENIED)
 		return;
 	metric_inc(asks ? M_issue_refused : M_auth_failed);
+	count(k, x->rc);
 	log_event(asks ? EV_issue_refused : EV_auth_failed,
 	    "client=%s code=%s why=\"%s\"", x->client, code_name(x->rc),
 	    x->err.text);
@@ -208,6 +226,7 @@ enum code knock_ask(struct exchange *x, struct err *e)
 	enum code rc;
 
 	k->asks = true;
+	k->asked_us = clock_mono_us();
 	k->issue = (struct ca_issue){.profile = CA_PROFILE_DOOR,
 	    .profile_name = span_str(g->profile),
 	    .door = k->door->id,
@@ -239,8 +258,10 @@ static void on_issued(void *arg, const struct front_issued *r)
 	else if (!buf_add_span(&k->cert, r->cert) ||
 		 !buf_add_span(&k->issuer_cert, r->issuer_cert))
 		x->rc = err_nomem(&x->err);
-	else
+	else {
 		issue_count(&k->issue);
+		count(k, E_OK);
+	}
 	exchange_return(x);
 }
 

@@ -44,6 +44,7 @@ struct knock {
 	struct guest who;
 	/* A certificate */
 	bool asks; /* for one: a refusal is counted as such */
+	uint64_t asked_us;
 	struct pki_csr csr;
 	struct ca_issue issue; /* borrows from who, csr and x->view */
 	struct buf cert, issuer_cert; /* DER; knock_issue */

@@ -6,8 +6,9 @@
 #include <openssl/err.h>
 
 #include "audit/audit.h"
+#include "base/clock.h"
 #include "base/log_event.h"
-#include "base/metrics.h"
+#include "base/request_metrics.h"
 #include "ca/model/names.h"
 #include "front/core/service.h"
 #include "pki/pki.h"
@@ -28,6 +29,8 @@ struct issued {
 	struct span token; /* to be reviewed, the call's; empty: it is not */
 	const struct ca_cluster *cluster; /* the view's */
 	const struct front_ops *ops;
+	enum request_protocol protocol;
+	uint64_t started_us;
 	/* The answer */
 	enum code code;
 	bool logged;
@@ -37,8 +40,11 @@ struct issued {
 	struct buf root_bundle;
 };
 
-static void issued_free(struct issued *i)
+/* Every request ends here.  id.cluster is empty until a credential has been
+ * verified, and then a name from the log. */
+static void issued_end(struct issued *i, enum code rc)
 {
+	request_count(i->protocol, i->id.cluster, rc, i->started_us);
 	pki_csr_free(&i->csr);
 	for (size_t k = 0; k < i->certs_n; k++)
 		buf_free(&i->certs[k]);
@@ -129,7 +135,7 @@ static void on_return(struct grpc_later *l, struct grpc_call *call)
 	note_refusal(i, i->code, &i->err); /* also if the caller has left */
 	if (call != NULL)
 		answer(call, i);
-	issued_free(i);
+	issued_end(i, i->code);
 }
 
 static bool copy_chain(struct issued *i, const struct front_issued *r)
@@ -348,8 +354,10 @@ static enum code create(
 
 	if ((i = calloc(1, sizeof(*i))) == NULL)
 		return err_nomem(e);
+	i->protocol = r->impersonated.len > 0 ? REQUEST_ZTUNNEL : REQUEST_ISTIO;
+	i->started_us = clock_mono_us();
 	if ((rc = caller_identify(call, &i->id, e)) != E_OK) {
-		issued_free(i);
+		issued_end(i, rc);
 		return rc;
 	}
 	link_known(grpc_link(call), RANK_WORKLOAD);
@@ -365,7 +373,7 @@ static enum code create(
 		rc = ask(call, i, (uint64_t)r->validity_s, e);
 	if (rc != E_OK) {
 		note_refusal(i, rc, e);
-		issued_free(i);
+		issued_end(i, rc);
 	}
 	return rc;
 }
@@ -377,8 +385,10 @@ void istio_create_certificate(struct grpc_call *call, struct span message)
 	struct err err = {0};
 	enum code rc = wire_csr_request_decode(message, &r, &mem, &err);
 
-	if (rc == E_OK && (rc = create(call, &r, &err)) == E_UNAVAILABLE &&
-	    r.impersonated.len > 0)
+	if (rc != E_OK)
+		request_count(REQUEST_ISTIO, "", rc, 0);
+	else if ((rc = create(call, &r, &err)) == E_UNAVAILABLE &&
+		 r.impersonated.len > 0)
 		grpc_goodbye(call); /* as in on_return */
 	if (rc != E_OK)
 		refuse(call, rc, &err);

@@ -13,7 +13,9 @@
 #include <string.h>
 
 #include "audit/audit.h"
+#include "base/clock.h"
 #include "base/log_event.h"
+#include "base/request_metrics.h"
 
 #define LIFE_MIN_S 3600 /* the API server takes nothing shorter */
 
@@ -24,9 +26,16 @@ struct pod_issue {
 	char uri[CA_URI_MAX + 1], requester[CA_URI_MAX + 1];
 	char pod_name[254], pod_uid[64], machine[254];
 	struct buf dns;
+	uint64_t started_us;
 	bool logged;           /* its refusal */
 	struct ca_issue issue; /* borrows from all of these */
 };
+
+static void count(const struct pod_issue *i, enum code rc)
+{
+	request_count(REQUEST_POD_CERTIFICATE, i->n->datadir.config.cluster, rc,
+	    i->started_us);
+}
 
 static void tell(struct pod_issue *i, enum code rc, const char *why)
 {
@@ -68,6 +77,7 @@ static void on_issued(void *arg, const struct front_issued *r)
 	if (rc == E_OK)
 		rc = front_chain(r, &chain, &e);
 	c.chain = buf_span(&chain);
+	count(i, rc);
 	if (rc == E_OK)
 		kube_signed(i->n->kube, i->request, &c);
 	else
@@ -169,6 +179,7 @@ static void on_pod(void *ctx, const struct kube_pod *pod, void *request)
 	}
 	i->n = n;
 	i->request = request;
+	i->started_us = clock_mono_us();
 	snprintf(i->uri, sizeof(i->uri), "spiffe://%s/ns/%s/sa/%s",
 	    i->n->datadir.config.trust_domain, pod->ns, pod->account);
 	snprintf(i->requester, sizeof(i->requester),
@@ -185,6 +196,7 @@ static void on_pod(void *ctx, const struct kube_pod *pod, void *request)
 		rc = ask(i, pod, &e);
 	if (rc == E_OK)
 		return;
+	count(i, rc);
 	tell(i, rc, e.text);
 	pod_issue_free(i);
 }

@@ -205,6 +205,15 @@ bool remotes_alarm(const struct node *n, size_t i, char *out, size_t size)
 	return rc != E_OK;
 }
 
+size_t remotes_failing(const struct node *n)
+{
+	size_t failing = 0;
+
+	for (size_t i = 0; i < remotes_count(n); i++)
+		failing += remotes_alarm(n, i, NULL, 0);
+	return failing;
+}
+
 /* ---- Life ---- */
 
 /* config_check has accepted the rows. */

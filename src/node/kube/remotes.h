@@ -22,5 +22,6 @@ enum code remotes_choose(struct node *n, const struct front_neighbour *of,
 size_t remotes_count(const struct node *n);
 /* The alarm for one of them; false: there is none.  On the node loop. */
 bool remotes_alarm(const struct node *n, size_t i, char *out, size_t size);
+size_t remotes_failing(const struct node *n); /* how many have that alarm */
 
 #endif

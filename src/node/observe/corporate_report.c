@@ -142,7 +142,6 @@ bool corporate_alarm(const struct ca_view *v, size_t i, char *out, size_t size)
 
 void corporate_gauges(const struct front_ends *t, const struct ca_view *v)
 {
-	uint64_t ours = ends_left_s(t, END_SUBORDINATE);
 	uint64_t due = 0, revoked = 0;
 
 	for (size_t i = 0; i < t->n; i++)
@@ -154,7 +153,4 @@ void corporate_gauges(const struct front_ends *t, const struct ca_view *v)
 	metric_set(M_corporate_anchor, ca_upstream_anchors(&v->upstream));
 	metric_set(M_corporate_revoked, revoked);
 	metric_set(M_corporate_crls_due, due);
-	metric_set(M_corporate_crl_ends, ends_left_s(t, END_CORPORATE_CRL));
-	metric_set(
-	    M_corporate_chain_ends, least(ours, ends_left_s(t, END_CORPORATE)));
 }

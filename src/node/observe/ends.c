@@ -312,26 +312,53 @@ enum alarm_kind ends_alarm_kind(enum end_kind kind)
 
 /* ---- Metrics ---- */
 
-static uint64_t first_of(
-    const struct front_ends *t, enum end_kind a, enum end_kind b)
+static uint64_t first_left(const struct front_ends *t, enum end_kind kind)
 {
 	uint64_t first = UINT64_MAX;
 
 	for (size_t i = 0; i < t->n; i++)
-		if ((t->rows[i].kind == a || t->rows[i].kind == b) &&
-		    t->rows[i].at_s < first)
+		if (t->rows[i].kind == kind && t->rows[i].at_s < first)
 			first = t->rows[i].at_s;
 	return first == UINT64_MAX || first < t->now_s ? 0 : first - t->now_s;
 }
 
-static uint64_t first_left(const struct front_ends *t, enum end_kind kind)
-{
-	return first_of(t, kind, kind);
-}
+/* The label "kind"; NULL where nothing breaks at that time. */
+static const char *const kind_labels[sizeof(kinds) / sizeof(*kinds)] = {
+    [END_ROOT] = "root",
+    [END_ISSUER] = "issuer",
+    [END_DELEGATED] = "delegated-ca",
+    [END_CRL] = "crl",
+    [END_API_CERT] = "api-certificate",
+    [END_SUBORDINATE] = "subordinate",
+    [END_CORPORATE] = "corporate-ca",
+    [END_CORPORATE_CRL] = "corporate-crl",
+    [END_IMPORTED] = "imported-ca",
+    [END_IMPORTED_CRL] = "imported-crl",
+    [END_CROSS] = "cross-certificate",
+    [END_FEDERATED] = "federated-root",
+};
 
-uint64_t ends_left_s(const struct front_ends *t, enum end_kind kind)
+/* Rows of the same kind and name share a series, which shows the earliest. */
+static void set_timestamps(const struct front_ends *t)
 {
-	return first_left(t, kind);
+	struct metric_series all[FRONT_ENDS_MAX] = {0};
+	size_t n = 0;
+
+	for (const struct front_end *r = t->rows; r < t->rows + t->n; r++) {
+		const char *kind = kind_labels[r->kind];
+		size_t i = 0;
+
+		if (kind == NULL)
+			continue;
+		while (i < n && (all[i].labels[0] != kind ||
+				    strcmp(all[i].labels[1], r->name) != 0))
+			i++;
+		if (i == n || r->at_s < all[i].value)
+			all[i] =
+			    (struct metric_series){{kind, r->name}, r->at_s};
+		n += i == n;
+	}
+	metric_set_series(M_expiry, all, n);
 }
 
 void ends_gauges(const struct front_ends *t)
@@ -345,7 +372,5 @@ void ends_gauges(const struct front_ends *t)
 	metric_set(M_issuer_ends, first_left(t, END_ISSUER));
 	metric_set(M_crl_ends, first_left(t, END_CRL));
 	metric_set(M_api_cert_ends, first_left(t, END_API_CERT));
-	metric_set(M_imported_ends, first_of(t, END_IMPORTED, END_CROSS));
-	metric_set(M_imported_crl_ends, first_left(t, END_IMPORTED_CRL));
-	metric_set(M_federated_ends, first_left(t, END_FEDERATED));
+	set_timestamps(t);
 }

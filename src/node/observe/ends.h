@@ -12,8 +12,6 @@ void ends_fill(struct front_ends *t, const struct ca_view *v, uint64_t self,
 /* One more row, which the caller may change; NULL if the table is full. */
 struct front_end *ends_add(
     struct front_ends *t, enum end_kind kind, const char *name, uint64_t at_s);
-/* Until the first row of that kind expires; 0 if it has, or there is none. */
-uint64_t ends_left_s(const struct front_ends *t, enum end_kind kind);
 /* What is said of a row that ends soon. */
 void ends_alarm(const struct front_ends *t, size_t i, char *out, size_t size);
 enum alarm_kind ends_alarm_kind(enum end_kind kind);

@@ -479,11 +479,26 @@ void report_status(void *ctx, struct front_status *out)
 	(void)inbox_call(ctx, fill, out, NULL);
 }
 
+/* How old the state was when this process started. */
+static atomic_uint_fast64_t start_age_ms;
+
 uint64_t report_age_ms(void *ctx)
 {
 	struct node *n = ctx;
+	uint64_t in_touch_ms = atomic_load(&n->in_touch_ms);
 
-	return clock_mono_ms() - atomic_load(&n->in_touch_ms);
+	return clock_mono_ms() - in_touch_ms +
+	       (in_touch_ms == n->started_ms ? atomic_load(&start_age_ms) : 0);
+}
+
+void report_start_age(struct node *n)
+{
+	uint64_t logged_ms = n->ca != NULL ? ca_time_ms(n->ca) : 0;
+	uint64_t started_ms =
+	    clock_unix_ms() - (clock_mono_ms() - n->started_ms);
+
+	if (logged_ms != 0 && logged_ms < started_ms)
+		atomic_store(&start_age_ms, started_ms - logged_ms);
 }
 
 static void note_following(struct node *n, const struct raft_status *st)

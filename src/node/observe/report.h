@@ -9,6 +9,9 @@ struct node;
 void report_status(void *ctx, struct front_status *out);
 enum code report_ready(void *ctx, struct buf *why);
 uint64_t report_age_ms(void *ctx);
+/* Once the store is open.  Until a restarted node has a leader, its state is as
+ * old as the newest entry in it. */
+void report_start_age(struct node *n);
 bool report_stale(void *ctx);
 bool report_clock_off(void *ctx);
 /* What report_ready answers from now on. */

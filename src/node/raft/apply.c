@@ -166,19 +166,24 @@ enum code apply_append(
 	    .term = m->term, .vote = m->vote, .commit = m->commit};
 	const struct raft_hard_state *new_hs = m->term != 0 ? &hs : NULL;
 	enum code rc = E_OK;
+	uint64_t started_us;
 
 	expect(n, m);
 	if (m->snapshot != NULL)
 		rc = install(n, m, new_hs, e);
 	if (rc == E_OK)
 		rc = fence_append(n, m, e);
+	started_us = clock_mono_us();
 	if (rc == E_OK)
 		rc =
 		    store_append(n->store, new_hs, m->entries, m->entries_n, e);
 	if (rc != E_OK)
 		return err_wrap(e, rc, "the raft log");
-	if (m->entries_n > 0)
+	if (m->entries_n > 0) {
 		metric_inc(M_log_synced);
+		metric_observe_us(
+		    M_sync_duration, clock_mono_us() - started_us);
+	}
 	/* The state keeps a copy of term and vote. */
 	if (new_hs != NULL && n->next.commit_ms == 0)
 		n->next.commit_ms = clock_mono_ms() + NODE_COMMIT_MS;

@@ -25,6 +25,7 @@
 
 #include "base/clock.h"
 #include "base/log_event.h"
+#include "base/metrics.h"
 
 #define AGAIN_MS 1000
 #define SHOW_EVERY_MS 5000 /* the signer writes each one down */
@@ -230,6 +231,7 @@ static void differs(struct node *n, struct peer *p, struct own_head *own,
 	if (own->against_n == CA_LIST_MAX)
 		return;
 	own->against[own->against_n++] = p->id;
+	metric_inc(M_head_differs);
 	if (!p->differs)
 		log_event(EV_head_differs, "peer=%llu index=%llu",
 		    (unsigned long long)p->id,

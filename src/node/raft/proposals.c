@@ -182,6 +182,9 @@ void proposals_applied(struct node *n, struct span raw,
 		p = p->chain;
 	if (p == NULL)
 		return;
+	if (p->was_proposed && p->state != PROPOSAL_LOGGED)
+		metric_observe_us(
+		    M_commit_duration, clock_mono_us() - p->first_proposed_us);
 	if (p->kind == PROPOSAL_MARK && r->code == E_OK) {
 		set_state(n, p, PROPOSAL_LOGGED); /* proposals_marked answers */
 		return;
@@ -680,7 +683,7 @@ enum code proposals_sign(struct node *n, struct err *e)
 static bool submit_batch(struct node *n, struct proposal **batch, size_t count)
 {
 	struct raft_span spans[BATCH_MAX];
-	uint64_t now = clock_mono_ms();
+	uint64_t now_us = clock_mono_us();
 
 	for (size_t i = 0; i < count; i++)
 		spans[i] =
@@ -689,7 +692,9 @@ static bool submit_batch(struct node *n, struct proposal **batch, size_t count)
 		return false;
 	for (size_t i = 0; i < count; i++) {
 		set_state(n, batch[i], PROPOSAL_PROPOSED);
-		batch[i]->proposed_ms = now;
+		batch[i]->proposed_ms = now_us / 1000;
+		if (!batch[i]->was_proposed)
+			batch[i]->first_proposed_us = now_us;
 		batch[i]->was_proposed = true;
 	}
 	return true;

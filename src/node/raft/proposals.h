@@ -33,7 +33,7 @@ struct proposal {
 	enum proposal_kind kind;
 	enum proposal_state state;
 	uint64_t id; /* low bits: its slot */
-	uint64_t deadline_ms, proposed_ms;
+	uint64_t deadline_ms, proposed_ms, first_proposed_us;
 	bool was_proposed;      /* it may be in the log, or still come */
 	bool was_applied;       /* it is */
 	struct ca_issue *issue; /* the asker's, until it is answered */
