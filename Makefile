@@ -135,7 +135,7 @@ $(B)/bin/quorate-convert: $(B)/obj/src/convert/main.o $(call libs_of,convert)
 $(B)/bin/quorate $(B)/bin/quorate-convert $(B)/bin/quorate-docgen: LIBS += $(CLI_LIBS)
 # For demos and tests: `all` leaves it out, and it is not installed.
 DEV_TOKEN := $(B)/bin/quorate-dev-token
-$(DEV_TOKEN): $(B)/obj/tools/devtoken/main.o $(call libs_of,pki)
+$(DEV_TOKEN): $(B)/obj/tools/devtoken/main.o $(call libs_of,auth)
 BINS += $(DEV_TOKEN)
 # Fills the tables of the reference pages; not installed either.
 DOCGEN := $(B)/bin/quorate-docgen
