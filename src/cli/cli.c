@@ -14,7 +14,7 @@ static const struct cli_command *const families[] = {cli_init, cli_token,
     cli_operator, cli_head, cli_revoke, cli_blocked, cli_crl, cli_root,
     cli_federate, cli_migrate, cli_doctor, cli_audit, cli_trust, cli_log,
     cli_recover, cli_snapshot, cli_journal, cli_sign, cli_submit, cli_page,
-    cli_upgrade, cli_completion};
+    cli_upgrade, cli_dev, cli_completion};
 
 #define FAMILIES (sizeof(families) / sizeof(families[0]))
 

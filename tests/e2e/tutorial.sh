@@ -12,8 +12,7 @@ world_new
 	echo 'set -v'
 	awk '/^```sh$/ { on = 1; next } /^```$/ { on = 0 } on' \
 		"$ROOT/docs/tutorials/first-hour.md" |
-		sed -e "s/127\.0\.1\./$NET./g" -e '/^export PATH=/d' \
-			-e "s|~/quorate-tutorial|$T/tutorial|g"
+		sed -e "s/127\.0\.1\./$NET./g" -e "s|~/quorate-tutorial|$T/tutorial|g"
 } >"$T/script"
 if timeout 120 bash "$T/script" >"$T/shown" 2>&1; then
 	ok "every command of the tutorial succeeds"
