@@ -416,6 +416,15 @@ static void act_import(struct act *a, const struct inventory_order *o)
 	add_names(&a->what, "; ", &o->note, o->note.len > 0);
 }
 
+static void act_address(struct act *a, const struct ca_address *to)
+{
+	a->kind = "node";
+	buf_printf(&a->name, "%llu", (unsigned long long)to->node);
+	buf_printf(&a->what, "new addresses: peer %.*s, API port %u",
+	    SPAN_ARG(to->mesh_address), to->api_port);
+	add_names(&a->what, " at ", to->api_addresses, to->api_addresses_n);
+}
+
 static void act_of(struct act *a, const struct ca_admin *c)
 {
 	switch (c->kind) {
@@ -454,6 +463,7 @@ static void act_of(struct act *a, const struct ca_admin *c)
 	case CA_ADMIN_DELEGATE:
 		act_delegate(a, c->u.delegate.cert, c->u.delegate.cluster);
 		break;
+	case CA_ADMIN_SET_ADDRESS: act_address(a, &c->u.set_address); break;
 	case CA_ADMIN_IMPORT: act_import(a, &c->u.import); break;
 	case CA_ADMIN_FORMER_ISSUER:
 		act_new_issuer(a, c->u.former_issuer.cert, "an earlier log");

@@ -227,6 +227,10 @@ struct front_ops {
 	/* Signed bytes with a CA_ADMIN_SHUN: this node holds to it at once, and
 	 * passes it on.  Blocks for a turn of the loop. */
 	enum code (*shun)(void *ctx, struct span signed_msg, struct err *e);
+	/* The same with a CA_ADMIN_SET_ADDRESS: this node dials that address
+	 * from now on, and has the command logged once there is a quorum. */
+	enum code (*set_address)(
+	    void *ctx, struct span signed_msg, struct err *e);
 	/* Tell once what everybody had acknowledged before the call can be
 	 * read here.  Any thread; does not block. */
 	void (*read_wait)(void *ctx, front_read_done *done, void *arg);

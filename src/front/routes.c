@@ -63,6 +63,8 @@ static const struct route https[] = {
     {POST, "/v1/transfer", ROUTE_ORDER | ROUTE_JSON | ROUTE_BLOCKS,
 	CA_ROLE_ADMIN, admin_transfer},
     {POST, "/v1/shun", ROUTE_ORDER | ROUTE_BLOCKS, CA_ROLE_ADMIN, admin_shun},
+    {POST, "/v1/address", ROUTE_ORDER | ROUTE_BLOCKS, CA_ROLE_ADMIN,
+	admin_address},
     {POST, "/v1/join", ROUTE_VIEW | ROUTE_JSON, 0, join_post},
     {GET, "/v1/join", 0, READERS, join_list},
 };

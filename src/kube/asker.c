@@ -14,6 +14,7 @@ struct asker {
 	struct api_config config;
 	char credentials[PATH_MAX];
 	char host[256];
+	const atomic_bool *give_up; /* or NULL */
 };
 
 struct question {
@@ -64,7 +65,8 @@ static enum code wait_for(
 		rc = api_open(&a->api, &a->config, e);
 	if (rc != E_OK)
 		return rc;
-	while (!q->answered && clock_mono_ms() < until) {
+	while (!q->answered && clock_mono_ms() < until &&
+	       (a->give_up == NULL || !atomic_load(a->give_up))) {
 		api_tick(a->api);
 		asked = asked || api_ask(a->api, r);
 		event_base_loopexit(a->base, &pause);
@@ -162,6 +164,11 @@ enum code asker_open(struct asker **out, const char *server,
 	else
 		asker_close(a);
 	return rc;
+}
+
+void asker_give_up_when(struct asker *a, const atomic_bool *flag)
+{
+	a->give_up = flag;
 }
 
 void asker_close(struct asker *a)

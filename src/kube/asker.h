@@ -3,6 +3,8 @@
 #ifndef QUORATE_KUBE_ASKER_H
 #define QUORATE_KUBE_ASKER_H
 
+#include <stdatomic.h>
+
 #include <jansson.h>
 
 #include "base/buf.h"
@@ -12,6 +14,8 @@ struct asker;
 enum code asker_open(struct asker **out, const char *server,
     const char *credentials, struct err *e) MUST_CHECK;
 void asker_close(struct asker *a); /* NULL is fine */
+/* Once another thread sets *flag, a question fails without waiting. */
+void asker_give_up_when(struct asker *a, const atomic_bool *flag);
 
 /* An object of the namespace that the credentials are for: kind as it stands in
  * paths ("secrets").  Blocks, for at most ASKER_MS.  E_NOTFOUND: there is none;

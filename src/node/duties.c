@@ -15,10 +15,12 @@
 #include "node/observe/crl_fetch.h"
 #include "node/observe/ends.h"
 #include "node/observe/offline_report.h"
+#include "node/observe/own_address.h"
 #include "node/observe/report.h"
 #include "node/raft/fork.h"
 #include "node/raft/heads.h"
 #include "node/raft/marks.h"
+#include "node/raft/moves.h"
 #include "node/raft/snapshot_out.h"
 #include "node/raft/talk.h"
 #include "node/recovery/relog.h"
@@ -286,6 +288,8 @@ void duties_run(struct node *n)
 		fork_keep(n);
 	relog_run(n);
 	snapshot_out_tick(n);
+	moves_run(n);
+	own_address_check(n);
 	api_cert_check(n);
 	token_keys_check(n);
 	if (n->datadir.config.kubernetes_istiod)

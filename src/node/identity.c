@@ -13,6 +13,7 @@
 #include "base/fs.h"
 #include "base/log_event.h"
 #include "front/front.h"
+#include "json/balancer.h"
 #include "json/join_request.h"
 #include "kube/asker.h"
 #include "pki/pki.h"
@@ -103,7 +104,7 @@ static void say(struct waiting *w, const struct err *e)
 static enum code find_address(struct waiting *w, struct err *e)
 {
 	const char *service = w->config.kubernetes_load_balancer, *at;
-	json_t *o, *first;
+	json_t *o;
 	enum code rc;
 
 	if (w->config.advertise[0] != '\0' || service[0] == '\0')
@@ -111,14 +112,7 @@ static enum code find_address(struct waiting *w, struct err *e)
 	rc = asker_get(w->i.asker, "services", service, &o, e);
 	if (rc != E_OK)
 		return rc;
-	first = json_array_get(
-	    json_object_get(
-		json_object_get(json_object_get(o, "status"), "loadBalancer"),
-		"ingress"),
-	    0);
-	at = json_string_value(json_object_get(first, "ip"));
-	if (at == NULL)
-		at = json_string_value(json_object_get(first, "hostname"));
+	at = json_balancer_address(o, SPAN_EMPTY);
 	if (at != NULL)
 		rc = config_set(&w->config, "advertise", at, e);
 	else
@@ -237,24 +231,36 @@ static bool is_elsewhere(const struct config *c, const struct datadir_joined *j)
 	       c->port_https != j->port_https;
 }
 
-/* Others dial a member where it is registered, whatever file says now. */
-static enum code keep_registered(
-    struct waiting *w, const struct datadir_joined *j, struct err *e)
+static enum code check_names(
+    const struct config *c, const struct datadir_joined *j, struct err *e)
 {
-	struct config *c = &w->config;
-
-	if (strcmp(c->trust_domain, j->trust_domain) != 0 ||
-	    strcmp(c->cluster, j->cluster) != 0)
-		return err_set(e, E_CONFLICT,
-		    "this node permanently belongs to cluster %s of trust "
-		    "domain %s, but is configured for cluster %s of %s: "
-		    "restore the original names",
-		    j->cluster, j->trust_domain, c->cluster, c->trust_domain);
-	if (!is_elsewhere(c, j))
+	if (strcmp(c->trust_domain, j->trust_domain) == 0 &&
+	    strcmp(c->cluster, j->cluster) == 0)
 		return E_OK;
-	log_event(EV_address_kept, "registered=%s configured=%s",
-	    j->mesh_address, c->mesh_address);
-	return config_set(c, "mesh_address", j->mesh_address, e);
+	return err_set(e, E_CONFLICT,
+	    "this node permanently belongs to cluster %s of trust domain %s, "
+	    "but is configured for cluster %s of %s: restore the original "
+	    "names",
+	    j->cluster, j->trust_domain, c->cluster, c->trust_domain);
+}
+
+/* Does the file give the node's addresses without `advertise`? */
+static bool has_addresses(const struct config *c)
+{
+	return c->kubernetes_load_balancer[0] == '\0' &&
+	       (address_is_host(span_str(c->listen)) ||
+		   (c->mesh_address[0] != '\0' && c->api_addresses.n > 0));
+}
+
+/* The saved configuration names a load balancer only if `advertise` comes from
+ * there, so that own_address.c knows which of them to compare with the log. */
+static enum code read_config(struct config *c, const char *file, struct err *e)
+{
+	enum code rc = config_read_file(c, file, e);
+
+	return rc == E_OK && c->advertise[0] != '\0'
+		   ? config_set(c, "kubernetes.load_balancer", "", e)
+		   : rc;
 }
 
 static enum code save_config(struct waiting *w, struct err *e)
@@ -272,14 +278,15 @@ static enum code renew_config(struct waiting *w, bool *begins, struct err *e)
 	struct datadir_joined j;
 	enum code rc = datadir_joined(w->i.dir, &j, e);
 
-	if (rc == E_OK && w->config.advertise[0] == '\0')
+	if (rc == E_OK && w->config.advertise[0] == '\0' &&
+	    !(datadir_is_approved(w->i.dir) && has_addresses(&w->config)))
 		rc = config_set(&w->config, "advertise", j.host, e);
 	if (rc == E_OK)
 		rc = config_check(&w->config, e);
 	if (rc != E_OK)
 		return rc;
 	if (datadir_is_approved(w->i.dir))
-		rc = keep_registered(w, &j, e);
+		rc = check_names(&w->config, &j, e);
 	else
 		*begins = is_elsewhere(&w->config, &j);
 	return rc == E_OK ? save_config(w, e) : rc;
@@ -320,7 +327,7 @@ static enum code need(
 		datadir_remove(dir);
 		*waited = true;
 		config_free(&w->config); /* it was filled in for the old one */
-		rc = config_read_file(&w->config, file, e);
+		rc = read_config(&w->config, file, e);
 	}
 	return rc == E_OK && *waited ? wait_for_operator(w, e) : rc;
 }
@@ -329,7 +336,7 @@ enum code identity_need(
     const char *dir, const char *file, bool *waited, struct err *e)
 {
 	struct waiting w = {.i = {.dir = dir, .config = &w.config}};
-	enum code rc = config_read_file(&w.config, file, e);
+	enum code rc = read_config(&w.config, file, e);
 
 	*waited = false;
 	pthread_mutex_init(&w.lock, NULL);

@@ -23,6 +23,7 @@
 #include "node/joining.h"
 #include "node/kube/istiod.h"
 #include "node/kube/pods.h"
+#include "node/observe/own_address.h"
 #include "node/observe/report.h"
 #include "node/raft/apply.h"
 #include "node/raft/dead_leader.h"
@@ -456,6 +457,7 @@ static enum code start(struct node *n, struct err *e)
 	    (rc = pods_start(n, e)) != E_OK ||
 	    (rc = istiod_start(n, e)) != E_OK ||
 	    (rc = outside_start(n, e)) != E_OK ||
+	    (rc = own_address_start(n, e)) != E_OK ||
 	    (rc = publish_start(n, e)) != E_OK)
 		return rc;
 	report_start_age(n);

@@ -12,8 +12,10 @@
 #include "node/kube/remotes.h"
 #include "node/kube/token_keys.h"
 #include "node/observe/process_metrics.h"
+#include "node/observe/own_address.h"
 #include "node/observe/report.h"
 #include "node/raft/heads.h"
+#include "node/raft/moves.h"
 #include "node/raft/proposals.h"
 #include "node/raft/reads.h"
 #include "node/raft/shun.h"
@@ -155,6 +157,7 @@ static enum code start_front(struct node *n, struct err *e)
 	    .mark = proposals_mark,
 	    .transfer = transfer,
 	    .shun = shun_order,
+	    .set_address = moves_order,
 	    .revoke_offline = offline_revoke,
 	    .offer_crl = held_crls_offer,
 	    .held_crls = held_crls_copy,
@@ -292,6 +295,7 @@ void node_close(struct node *n)
 	proposals_close(n); /* answers api_cert.c too */
 	api_cert_close(n);
 	outside_close(n);
+	own_address_close(n);
 	verify_stop(n);
 	publish_free(n);
 	kube_free(n->kube);

@@ -59,13 +59,27 @@ enum code pki_envelope_sign(struct buf *out, EVP_PKEY *operator_key,
 	return rc;
 }
 
+/* What is signed is the payload with its context before it. */
+static struct span payload_of(const struct ca_envelope *env)
+{
+	size_t before = sizeof(WIRE_CONTEXT_ADMIN);
+
+	return span_of(
+	    env->signed_bytes.p + before, env->signed_bytes.len - before);
+}
+
+enum code pki_envelope_encode(
+    struct buf *out, const struct ca_envelope *env, struct err *e)
+{
+	return wire_signed_encode(
+	    out, payload_of(env), env->signatures, env->signatures_n, e);
+}
+
 enum code pki_envelope_add(struct buf *out, EVP_PKEY *operator_key,
     const struct ca_envelope *env, struct err *e)
 {
 	struct ca_signature all[ENVELOPE_SIGNATURES_MAX];
 	size_t n = env->signatures_n;
-	/* What is signed is the payload with its context before it. */
-	size_t before = sizeof(WIRE_CONTEXT_ADMIN);
 	struct buf spki = {0}, sig = {0};
 	enum code rc;
 
@@ -78,10 +92,7 @@ enum code pki_envelope_add(struct buf *out, EVP_PKEY *operator_key,
 		all[i] = env->signatures[i];
 	all[n] = (struct ca_signature){buf_span(&spki), buf_span(&sig)};
 	if (rc == E_OK)
-		rc = wire_signed_encode(out,
-		    span_of(env->signed_bytes.p + before,
-			env->signed_bytes.len - before),
-		    all, n + 1, e);
+		rc = wire_signed_encode(out, payload_of(env), all, n + 1, e);
 	buf_free(&spki);
 	buf_free(&sig);
 	return rc;

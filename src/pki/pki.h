@@ -268,6 +268,9 @@ enum code pki_envelope_sign(struct buf *out, EVP_PKEY *operator_key,
 /* The same envelope with one signature more. */
 enum code pki_envelope_add(struct buf *out, EVP_PKEY *operator_key,
     const struct ca_envelope *env, struct err *e) MUST_CHECK;
+/* The Signed bytes from which it was decoded. */
+enum code pki_envelope_encode(
+    struct buf *out, const struct ca_envelope *env, struct err *e) MUST_CHECK;
 /* Genesis signed with the root key: Signed bytes. */
 enum code pki_genesis_sign(struct buf *out, EVP_PKEY *root_key,
     const struct ca_genesis *g, struct err *e) MUST_CHECK;

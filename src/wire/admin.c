@@ -387,6 +387,23 @@ static void former_issuer_fields(
 	field_bytes(f, &w->crl, &p->crl, CA_FORMER_CRL_MAX, "CRL");
 }
 
+static void address_fields(
+    struct fields *f, Quorate__SetAddress **at, struct ca_address *p)
+{
+	Quorate__SetAddress *w =
+	    field_part(f, at, &quorate__set_address__descriptor);
+
+	if (w == NULL)
+		return;
+	field_u64(f, &w->node, &p->node);
+	field_u64(f, &w->revision, &p->revision);
+	field_name(
+	    f, &w->mesh_address, &p->mesh_address, ADDRESS_MAX, "peer address");
+	field_names(f, &w->n_api_addresses, &w->api_addresses, p->api_addresses,
+	    &p->api_addresses_n, 255, "api address");
+	field_u32(f, &w->api_port, &p->api_port);
+}
+
 static void kind_field(
     const struct fields *f, Quorate__AdminCommand *w, struct ca_admin *p)
 {
@@ -448,6 +465,9 @@ static void body_fields(
 		break;
 	case CA_ADMIN_SET_UPSTREAM:
 		set_upstream_fields(f, &w->set_upstream, p);
+		break;
+	case CA_ADMIN_SET_ADDRESS:
+		address_fields(f, &w->set_address, &p->u.set_address);
 		break;
 	case CA_ADMIN_IMPORT: import_fields(f, &w->import, &p->u.import); break;
 	case CA_ADMIN_FORMER_ISSUER:

@@ -238,6 +238,7 @@ static void status_fields(
 	field_u64(f, &w->repair_term, &p->repair_term);
 	field_u64(f, &w->repair_upto, &p->repair_upto);
 	field_bytes(f, &w->shun, &p->shun, SIZE_MAX, "shun");
+	field_bytes(f, &w->address, &p->address, SIZE_MAX, "address");
 	status_lists(f, w, p);
 	if (field_has(f, w->vouched, p->vouched))
 		vouched_fields(f, &w->vouched,

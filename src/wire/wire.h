@@ -119,6 +119,7 @@ struct wire_status {
 	uint64_t stop_ask;  /* the sender is told to stop; 0: it is not */
 	uint64_t stays_for; /* the recipient's: the sender stays meanwhile */
 	struct span shun;   /* a Signed, for wire_envelope_decode; or empty */
+	struct span address; /* likewise, with a CA_ADMIN_SET_ADDRESS */
 	uint64_t issued, refused;      /* since the sender started */
 	uint64_t published;            /* as front_ops gives it */
 	const struct wire_link *links; /* WIRE_LINKS_MAX at most */

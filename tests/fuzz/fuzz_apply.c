@@ -13,6 +13,7 @@
 #include <openssl/rand.h>
 
 #include "ca/internal.h"
+#include "ca/apply/address.h"
 #include "ca/apply/upgrade.h"
 #include "fuzz.h"
 #include "play.h"
@@ -46,7 +47,7 @@ static const RAND_METHOD draws = {.bytes = draw};
 /* ---- What was reached ---- */
 
 #define KINDS (CA_UPSTREAM_CRL + 1)
-#define COMMANDS (CA_ADMIN_SET_UPSTREAM + 1)
+#define COMMANDS (CA_ADMIN_SET_ADDRESS + 1)
 #define MEMBERS (CA_MEMBER_VOTER + 1)
 static unsigned long kinds[KINDS][2], commands[COMMANDS][2], members[MEMBERS];
 static unsigned long portions; /* of revocations that go on */
@@ -351,6 +352,24 @@ static void draw_command(struct play *p, struct ca_admin *c)
 		c->kind = CA_ADMIN_SET_LEVEL;
 	else if (how >= 240)
 		c->kind = CA_ADMIN_SET_UPSTREAM;
+	else if (how >= 238)
+		c->kind = CA_ADMIN_SET_ADDRESS;
+}
+
+static void make_address(struct play *p, struct ca_address *a)
+{
+	static const char *const peers[] = {
+	    "moved.example:7700", "[::1]:7700", "::1:7700", "moved.example"};
+	static const char *const hosts[] = {
+	    "node.example", "10.0.0.1", "moved.example", "0.0.0.0"};
+
+	a->node = nearly(p, 1 + pick(p, DOMAIN_NODES));
+	a->revision = nearly(p, p->now_ms);
+	a->mesh_address = span_str(peers[pick(p, 4)]);
+	a->api_port = (uint32_t)nearly(p, 8444);
+	for (unsigned n = rarely(p) ? 0 : 1 + pick(p, 2); n > 0; n--)
+		a->api_addresses[a->api_addresses_n++] =
+		    span_str(hosts[pick(p, 4)]);
 }
 
 static void make_command(struct play *p, struct ca_admin *c, struct buf *own)
@@ -397,6 +416,7 @@ static void make_command(struct play *p, struct ca_admin *c, struct buf *own)
 		    rarely(p) ? 1 + pick(p, ca_level_max()) : ca_level_max();
 		return;
 	case CA_ADMIN_SET_UPSTREAM: make_upstream(p, c, own); return;
+	case CA_ADMIN_SET_ADDRESS: make_address(p, &c->u.set_address); return;
 	case CA_ADMIN_IMPORT: /* these two: fuzz_inventory.c */
 	case CA_ADMIN_FORMER_ISSUER:
 	case CA_ADMIN_SET_ROOT:     /* takes two roots: test_roots.c */
@@ -437,7 +457,9 @@ static void make_admin(struct play *p, struct buf *out)
 	for (size_t i = 0; i < env.n; i++)
 		make_command(p, &list[i], &p->crls[i]);
 	if (ca_changes_trust(list[0].kind) != rarely(p))
-		env.chain = span_of(p->view->chain, SHA256_LEN);
+		env.chain = list[0].kind == CA_ADMIN_SET_ADDRESS
+				? ca_address_base(p->view)
+				: span_of(p->view->chain, SHA256_LEN);
 	domain_admin(p->d, out, &env);
 	if (list[0].kind == CA_ADMIN_SET_LEVEL)
 		confirm(p, out);

@@ -9,6 +9,7 @@
  * take effect or none. */
 #include <string.h>
 
+#include "ca/apply/address.h"
 #include "ca/apply/shared.h"
 #include "ca/apply/upstream.h"
 #include "ca/apply/import.h"
@@ -377,6 +378,7 @@ static enum code set_node(struct ca *ca, const struct ca_view *v,
 		ca->meta.last_node_id = n->id;
 	next = *n;
 	next.member = had == NULL ? CA_MEMBER_NONE : had->member;
+	next.moved = had == NULL ? (struct ca_moved){0} : had->moved;
 	return put_node(ca, &next, e);
 }
 
@@ -571,6 +573,7 @@ static const struct {
     [CA_ADMIN_SET_ROOT] = {trust_set_root, true},
     [CA_ADMIN_SET_LEVEL] = {upgrade_not_alone, true},
     [CA_ADMIN_SET_UPSTREAM] = {upstream_set, true},
+    [CA_ADMIN_SET_ADDRESS] = {address_set, true},
     [CA_ADMIN_IMPORT] = {import_authorize, false},
     [CA_ADMIN_FORMER_ISSUER] = {import_former_issuer, true},
 };
@@ -724,6 +727,7 @@ enum code apply_genesis(struct ca *ca, const struct ca_genesis *g,
 	ca->meta.genesis_ms = ca->meta.time_ms;
 	ca->meta.last_node_id = first.id;
 	first.member = CA_MEMBER_VOTER;
+	first.moved = (struct ca_moved){0};
 	if ((rc = put_meta(ca, META_TRUST_DOMAIN, g->trust_domain, e)) !=
 		E_OK ||
 	    (rc = put_meta(ca, META_ROOT_CERT, g->root_cert, e)) != E_OK ||

@@ -2,6 +2,7 @@
  * their nonce, and the trust that they were decided on. */
 #include <string.h>
 
+#include "ca/apply/address.h"
 #include "ca/apply/offline.h"
 #include "ca/internal.h"
 
@@ -14,12 +15,21 @@ static struct span nonce_key(
 }
 
 /* What changes trust was decided on the trust that it changes: nobody can leave
- * an entry out of the middle, or bring one back. */
+ * an entry out of the middle, or bring one back.  Only consecutive changes of
+ * address do not depend on each other. */
 static bool check_chain(const struct ca_view *v, const struct ca_envelope *env,
     struct ca_result *out)
 {
 	bool trust = ca_changes_trust(env->commands[0].kind);
+	struct span chain = ca_address_in(env) != NULL
+				? ca_address_base(v)
+				: span_of(v->chain, SHA256_LEN);
 
+	for (size_t i = 0; env->commands_n > 1 && i < env->commands_n; i++)
+		if (env->commands[i].kind == CA_ADMIN_SET_ADDRESS)
+			return forbid(out, CA_BAD_FORMAT,
+			    "a change of address cannot be signed together "
+			    "with other commands");
 	for (size_t i = 1; i < env->commands_n; i++)
 		if (ca_changes_trust(env->commands[i].kind) != trust)
 			return forbid(out, CA_BAD_FORMAT,
@@ -29,7 +39,7 @@ static bool check_chain(const struct ca_view *v, const struct ca_envelope *env,
 		return forbid(out, CA_BAD_FORMAT,
 		    "a command that does not change trust must not carry a "
 		    "trust chain value");
-	if (trust && !span_eq(env->chain, span_of(v->chain, SHA256_LEN)))
+	if (trust && !span_eq(env->chain, chain))
 		return forbid(out, CA_STALE,
 		    "the trust configuration changed at log index %llu, after "
 		    "this command was prepared; review it and sign it again",

@@ -8,6 +8,7 @@
 #include "base/buf.h"
 #include "base/sha256.h"
 #include "ca/model/acme_types.h"
+#include "ca/model/address.h"
 #include "ca/model/inventory.h"
 #include "ca/model/levels.h"
 #include "ca/model/outcome.h"
@@ -236,6 +237,7 @@ struct ca_node {
 	bool has_issuer;                 /* one or more; a witness has none */
 	bool removed;
 	enum ca_member member;
+	struct ca_moved moved; /* level 7; apply assigns it */
 };
 
 enum ca_issuer_state {
@@ -532,6 +534,7 @@ enum ca_admin_kind { /* numbers are the proto's field numbers */
 	CA_ADMIN_SET_ROOT = 16,
 	CA_ADMIN_SET_LEVEL = 17, /* alone in its envelope: ca/apply/upgrade.h */
 	CA_ADMIN_SET_UPSTREAM = 18,
+	CA_ADMIN_SET_ADDRESS = 19, /* alone, too: ca/apply/address.h */
 	CA_ADMIN_IMPORT = 27,
 	CA_ADMIN_FORMER_ISSUER = 28,
 };
@@ -599,6 +602,7 @@ struct ca_admin {
 		} delegate;
 		struct ca_next_root set_root;
 		struct ca_level set_level;
+		struct ca_address set_address;
 		struct inventory_order import;
 		struct ca_former_issuer former_issuer;
 		struct {

@@ -187,6 +187,13 @@ void row_node(struct row *r, void *row)
 	flag(r, &n->has_issuer);
 	flag(r, &n->removed);
 	u8(r, &n->member);
+	if (r->out != NULL ? n->moved.revision != 0 : r->in.left > 0) {
+		u64(r, &n->moved.revision);
+		u64(r, &n->moved.index);
+		bytes(r, n->moved.base, sizeof(n->moved.base));
+	} else if (r->out == NULL) {
+		n->moved = (struct ca_moved){0};
+	}
 }
 
 void row_issuer(struct row *r, void *row)

@@ -103,6 +103,15 @@ enum code admin_shun(struct exchange *x, struct err *e)
 	return rc == E_OK ? json_finish(x, json_object(), e) : rc;
 }
 
+/* Beside the log, which may have no quorum until nodes dial that address. */
+enum code admin_address(struct exchange *x, struct err *e)
+{
+	const struct front_ops *ops = &x->front->ops;
+	enum code rc = ops->set_address(ops->ctx, buf_span(&x->http.body), e);
+
+	return rc == E_OK ? json_finish(x, json_object(), e) : rc;
+}
+
 enum code admin_revoke_offline(struct exchange *x, struct err *e)
 {
 	const struct front_ops *ops = &x->front->ops;

@@ -35,6 +35,7 @@ struct pending {
 	uint64_t heard_ms;   /* CLOCK_MONOTONIC */
 	bool asking;         /* for the API certificate: it is kept that long */
 	struct buf api_cert; /* PEM chain, once issued */
+	uint64_t revision;   /* of the addresses in it */
 };
 
 struct joins {
@@ -398,6 +399,10 @@ enum code join_post(struct exchange *x, struct err *e)
 	p = keep(x->front->joins, &r, &rc, e);
 	if (p == NULL)
 		goto out;
+	if (n != NULL && !p->asking && p->revision != n->moved.revision) {
+		p->revision = n->moved.revision;
+		buf_clear(&p->api_cert);
+	}
 	if (n == NULL) {
 		json_t *o = json_object();
 

@@ -115,6 +115,7 @@ struct node {
 	struct ca_replay *ahead; /* hello.c; NULL: nobody had to be asked */
 	struct incoming incoming;
 	struct shun shun;
+	struct moves *moves; /* moves.c; NULL before talk_start */
 	struct removed removed;
 	struct repair repair;
 	struct space space;
@@ -144,6 +145,7 @@ struct node {
 	struct offline_state offline;
 	struct merge merge;
 	struct api_cert *api_cert;
+	struct own_address *own_address;
 	struct istiod *istiod;
 	struct outside outside;
 };

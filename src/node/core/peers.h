@@ -35,6 +35,7 @@ struct peer {
 	uint64_t snapshot_ms;  /* when it last began or was refused; 0: never */
 	uint64_t repair;       /* it lost its log, and asks with this number */
 	uint64_t no_shun_ms;   /* when it told of a list that does not hold */
+	uint64_t no_move_ms;   /* likewise, of a change of address */
 	uint64_t no_head_ms;   /* when it signed a head that cannot be */
 	uint64_t removed_ms;   /* when it last said that it removed this node */
 	uint64_t vouched_size; /* tree size of the signed head that it told */

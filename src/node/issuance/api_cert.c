@@ -13,9 +13,11 @@
 
 #include <openssl/err.h>
 #include <openssl/pem.h>
+#include <openssl/x509v3.h>
 
 #include "base/clock.h"
 #include "base/log_event.h"
+#include "base/network.h"
 #include "client/join.h"
 
 #define RETRY_MS 2000
@@ -28,6 +30,8 @@ struct api_cert {
 	struct root_cross root_cross;
 	bool corporate; /* the anchor, when the chains were last set */
 	bool asking;
+	/* The last moved.revision whose addresses the leaf was seen to name. */
+	uint64_t names_revision;
 	struct front_node_issue ask; /* this node's issuer; borrows from view */
 	struct ca_view *view;
 	uint64_t retry_ms;
@@ -52,6 +56,57 @@ static uint64_t unix_of(const ASN1_TIME *t)
 	struct tm tm;
 
 	return ASN1_TIME_to_tm(t, &tm) == 1 ? (uint64_t)timegm(&tm) : 0;
+}
+
+static bool has_name(const GENERAL_NAMES *names, struct span host)
+{
+	uint8_t octets[16];
+	struct span ip = address_octets(host, octets);
+
+	for (int i = 0; i < sk_GENERAL_NAME_num(names); i++) {
+		int type;
+		const ASN1_STRING *s = GENERAL_NAME_get0_value(
+		    sk_GENERAL_NAME_value(names, i), &type);
+
+		if (type == (ip.len > 0 ? GEN_IPADD : GEN_DNS) &&
+		    span_eq(ip.len > 0 ? ip : host,
+			span_of(ASN1_STRING_get0_data(s),
+			    (size_t)ASN1_STRING_length(s))))
+			return true;
+	}
+	return false;
+}
+
+/* Does it name that node's API addresses, and no others? */
+static bool names_match(const X509 *leaf, const struct ca_node *self)
+{
+	GENERAL_NAMES *names =
+	    leaf == NULL
+		? NULL
+		: X509_get_ext_d2i(leaf, NID_subject_alt_name, NULL, NULL);
+	bool all = names != NULL &&
+		   (size_t)sk_GENERAL_NAME_num(names) <= self->api_addresses_n;
+
+	for (size_t i = 0; all && i < self->api_addresses_n; i++)
+		all = has_name(names, self->api_addresses[i]);
+	GENERAL_NAMES_free(names);
+	return all;
+}
+
+/* False once operators have changed the names that the certificate needs. */
+static bool names_hold(struct api_cert *a, const struct ca_node *self)
+{
+	const uint8_t *der = a->leaf.p;
+	X509 *leaf;
+
+	if (self == NULL || self->moved.revision == 0 ||
+	    self->moved.revision == a->names_revision)
+		return true;
+	leaf = der == NULL ? NULL : d2i_X509(NULL, &der, (long)a->leaf.len);
+	if (names_match(leaf, self))
+		a->names_revision = self->moved.revision;
+	X509_free(leaf);
+	return self->moved.revision == a->names_revision;
 }
 
 static bool take_above(BIO *in, struct buf *der)
@@ -141,6 +196,7 @@ static enum code use(struct node *n, struct span chain, struct err *e)
 	if (rc == E_OK) {
 		a->not_before_s = unix_of(X509_get0_notBefore(leaf));
 		a->not_after_s = unix_of(X509_get0_notAfter(leaf));
+		a->names_revision = 0;
 		log_event(EV_api_certificate, "until=%llu",
 		    (unsigned long long)a->not_after_s);
 	}
@@ -210,17 +266,20 @@ static bool chain_holds(const struct api_cert *a, const struct ca_view *v);
 /* Another node may answer with a certificate that it made for us long ago. */
 static bool is_better(const struct node *n, struct span chain)
 {
-	const struct api_cert *a = n->api_cert;
+	struct api_cert *a = n->api_cert;
+	const struct ca_node *self = node_self(n);
 	BIO *in = BIO_new_mem_buf(chain.p, (int)chain.len);
 	X509 *leaf =
 	    in == NULL ? NULL : PEM_read_bio_X509(in, NULL, NULL, NULL);
 	uint64_t end_s = leaf == NULL ? 0 : unix_of(X509_get0_notAfter(leaf));
+	bool renamed = !names_hold(a, self) && names_match(leaf, self);
 
 	X509_free(leaf);
 	BIO_free(in);
 	ERR_clear_error();
 	return end_s > a->not_after_s ||
-	       (end_s > clock_unix_ms() / 1000 && !chain_holds(a, n->view));
+	       (end_s > clock_unix_ms() / 1000 &&
+		   (renamed || !chain_holds(a, n->view)));
 }
 
 static void heard_run(struct node *n, struct task *t)
@@ -252,19 +311,46 @@ static void *ask_main(void *arg)
 	return NULL;
 }
 
+/* The join token's servers, after the nodes that have moved since. */
+static enum code open_join(struct node *n, struct err *e)
+{
+	const struct config_list *token = &n->datadir.servers;
+	struct buf moved[JOIN_SERVERS_MAX] = {{0}};
+	const char *servers[2 * JOIN_SERVERS_MAX];
+	uint8_t root[SHA256_LEN];
+	size_t k = 0;
+	enum code rc;
+
+	for (size_t i = 0; i < n->view->nodes_n && k < JOIN_SERVERS_MAX; i++) {
+		const struct ca_node *one = &n->view->nodes[i];
+
+		if (one->id == n->id || one->removed || !one->has_issuer ||
+		    one->moved.revision == 0)
+			continue;
+		address_join(&moved[k], one->api_addresses[0], one->api_port);
+		if (buf_add_u8(&moved[k], 0)) {
+			servers[k] = (const char *)moved[k].p;
+			k++;
+		}
+	}
+	for (size_t i = 0; i < token->n && i < JOIN_SERVERS_MAX; i++)
+		servers[k++] = token->v[i];
+	sha256_of(root, n->view->root_cert);
+	rc = join_open(&n->api_cert->join, servers, k, root, e);
+	for (size_t i = 0; i < JOIN_SERVERS_MAX; i++)
+		buf_free(&moved[i]);
+	return rc;
+}
+
 static void ask_others(struct node *n)
 {
 	struct api_cert *a = n->api_cert;
-	struct datadir *p = &n->datadir;
-	uint8_t root[SHA256_LEN];
 	struct heard *h;
 	struct err e = {0};
 
 	join_close(a->join);
 	a->join = NULL;
-	sha256_of(root, n->view->root_cert);
-	if (join_open(&a->join, (const char *const *)p->servers.v, p->servers.n,
-		root, &e) != E_OK) {
+	if (open_join(n, &e) != E_OK) {
 		log_event(EV_api_certificate_failed, "why=\"%s\"", e.text);
 		return;
 	}
@@ -322,15 +408,17 @@ static bool is_left_behind(struct node *n)
 }
 
 /* At half its life: the rest is there to notice that it is not renewed.  And
- * when another root vouches for its issuer, or does no more. */
+ * when another root vouches for its issuer, or does no more, or the node has
+ * other addresses. */
 static bool is_due(struct node *n)
 {
-	const struct api_cert *a = n->api_cert;
+	struct api_cert *a = n->api_cert;
 
 	return a->not_after_s == 0 ||
 	       clock_unix_ms() / 1000 >=
 		   a->not_before_s + (a->not_after_s - a->not_before_s) / 2 ||
-	       !chain_holds(a, n->view) || is_left_behind(n);
+	       !chain_holds(a, n->view) || is_left_behind(n) ||
+	       !names_hold(a, node_self(n));
 }
 
 static void follow_root(struct node *n)

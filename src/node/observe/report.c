@@ -15,6 +15,7 @@
 #include "node/observe/ends.h"
 #include "node/observe/istio_alarms.h"
 #include "node/observe/offline_report.h"
+#include "node/observe/own_address.h"
 #include "node/observe/report.h"
 #include "node/raft/fork.h"
 #include "node/raft/heads.h"
@@ -332,6 +333,17 @@ static void removal_alarms(const struct node *n, struct front_status *out)
 			alarm(out, kind, "%s", text);
 }
 
+static void address_alarms(const struct node *n, struct front_status *out)
+{
+	char text[sizeof(out->alarms[0])];
+
+	alarm(out, ALARM_address, "%s", own_address_alarm(n));
+	for (size_t i = 0; n->view != NULL && i < n->view->nodes_n; i++)
+		if (own_address_stranded(
+			n, &n->view->nodes[i], text, sizeof(text)))
+			alarm(out, ALARM_address, "%s", text);
+}
+
 static void istio_alarms(const struct node *n, struct front_status *out)
 {
 	char text[sizeof(out->alarms[0])];
@@ -394,6 +406,7 @@ static void fill_alarms(struct node *n, struct front_status *out)
 	if (fork_led(n, text, sizeof(text)))
 		alarm(out, ALARM_false_leader, "%s", text);
 	removal_alarms(n, out);
+	address_alarms(n, out);
 	alarm(out, ALARM_leader_leaving, "%s", n->alarm_members);
 	alarm(out, ALARM_clock, "%s", n->alarm_clocks);
 	alarm(out, ALARM_clock, "%s", own_clock_fault(n));
@@ -609,6 +622,10 @@ void report_publish(struct node *n, const struct raft_status *st)
 	    n->diverged.why[0] == '\0' && !n->space.low &&
 	    node_issuer(n, issuing, sizeof(issuing)) == NULL)
 		buf_printf(&why, "%s\n", issuing);
+	/* The likely cause, but a node that has a quorum serves all the same.
+	 */
+	if (why.len > 0 && own_address_alarm(n)[0] != '\0')
+		buf_printf(&why, "%s\n", own_address_alarm(n));
 	/* A member that lies can bring these about: told beside another reason,
 	 * they are none by themselves. */
 	if (why.len > 0 && removed_told(n, led, sizeof(led)))

@@ -17,6 +17,7 @@
 #include "node/raft/fork.h"
 #include "node/raft/heads.h"
 #include "node/raft/hello.h"
+#include "node/raft/moves.h"
 #include "node/raft/removed.h"
 #include "node/raft/shun.h"
 #include "node/raft/snapshot_in.h"
@@ -50,7 +51,7 @@ static struct peer *find_or_add(struct node *n, uint64_t id)
 }
 
 static void set_peer(struct node *n, uint64_t id,
-    const uint8_t key[MESH_KEY_LEN], struct span address)
+    const uint8_t key[MESH_KEY_LEN], struct span address, uint64_t revision)
 {
 	struct peer *p = find_or_add(n, id);
 	struct err e = {0};
@@ -58,7 +59,8 @@ static void set_peer(struct node *n, uint64_t id,
 
 	if (p == NULL)
 		return;
-	rc = mesh_peer_set(n->mesh, id, key, address, &e);
+	rc = mesh_peer_set(
+	    n->mesh, id, key, moves_dial(n, id, address, revision), &e);
 	p->in_mesh = rc == E_OK;
 	if (rc != E_OK)
 		log_event(EV_peer_refused, "id=%llu why=\"%s\"",
@@ -93,6 +95,7 @@ void talk_sync(struct node *n)
 		return;
 	keep(n);
 	shun_review(n);
+	moves_review(n);
 	store_state_conf(n->store, &conf);
 	for (size_t i = 0; i < n->view->nodes_n; i++) {
 		const struct ca_node *one = &n->view->nodes[i];
@@ -104,7 +107,8 @@ void talk_sync(struct node *n)
 		    (one->removed && !peers_is_member(&conf, one->id)))
 			remove_peer(n, one->id);
 		else
-			set_peer(n, one->id, one->mesh_key, one->mesh_address);
+			set_peer(n, one->id, one->mesh_key, one->mesh_address,
+			    one->moved.revision);
 	}
 	removed_sync(n);
 }
@@ -117,7 +121,8 @@ void talk_meet(struct node *n, const struct ca_view *ahead)
 		if (one->id != n->id && !one->removed &&
 		    !peers_shunned(n, one->id) &&
 		    ca_view_node(n->view, one->id) == NULL)
-			set_peer(n, one->id, one->mesh_key, one->mesh_address);
+			set_peer(n, one->id, one->mesh_key, one->mesh_address,
+			    one->moved.revision);
 	}
 }
 
@@ -132,6 +137,8 @@ enum code talk_start(struct node *n, struct err *e)
 	};
 	enum code rc;
 
+	if ((rc = moves_start(n, e)) != E_OK)
+		return rc;
 	memcpy(c.secret, p->mesh_secret, sizeof(c.secret));
 	memcpy(c.public, p->mesh_public, sizeof(c.public));
 	rc = mesh_start(&n->mesh, &c, e);
@@ -143,7 +150,7 @@ enum code talk_start(struct node *n, struct err *e)
 		if (p->peers[i].id != n->id &&
 		    !peers_shunned(n, p->peers[i].id))
 			set_peer(n, p->peers[i].id, p->peers[i].mesh_key,
-			    span_str(p->peers[i].mesh_address));
+			    span_str(p->peers[i].mesh_address), 0);
 	talk_sync(n);
 	return E_OK;
 }
@@ -153,6 +160,7 @@ void talk_close(struct node *n)
 	for (size_t i = 0; i < n->peers_n; i++)
 		snapshot_out_stop(n, &n->peers[i], false);
 	hello_close(n);
+	moves_close(n);
 	mesh_stop(n->mesh);
 	n->mesh = NULL;
 }
@@ -240,6 +248,7 @@ void talk_status(struct node *n)
 		s->echo_ms = p->sent_ms;
 		s->held_ms = p->sent_ms == 0 ? 0 : s->sent_ms - p->status_ms;
 		s->stays_for = stop_answer(n, p);
+		s->address = moves_tell(n, p);
 		repair_tell(n, p, s);
 		s->vouched = fork_tell(n, p, &vouched) ? &vouched : NULL;
 		peers_tell(n, p->id, MESH_MESSAGES, &w);
@@ -277,6 +286,8 @@ static void note_head(struct peer *p, const struct ca_signed_head *newest)
 static void on_status(
     struct node *n, struct peer *p, const struct wire_status *s)
 {
+	uint64_t id = p->id;
+
 	p->status_ms = clock_mono_ms();
 	p->sent_ms = s->sent_ms;
 	if (s->echo_ms != 0 && s->echo_ms + s->held_ms <= p->status_ms)
@@ -306,6 +317,8 @@ static void on_status(
 		heads_hear(n, p, &s->heads[i]);
 	fork_hear(n, p, s->vouched);
 	shun_hear(n, p, s->shun);
+	if ((p = peers_find(n, id)) != NULL)
+		moves_hear(n, p, s->address);
 }
 
 /* A few bytes can have a leader read its log for the sender, and raft holds

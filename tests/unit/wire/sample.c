@@ -440,9 +440,19 @@ static void former_issuer(struct sample *s, struct ca_former_issuer *f)
 	bytes(s, &f->crl, 65536);
 }
 
+static void address(struct sample *s, struct ca_address *a)
+{
+	U64(a->node);
+	U64(a->revision);
+	name(s, &a->mesh_address, 299);
+	names(s, a->api_addresses, &a->api_addresses_n, 255);
+	NUM(a->api_port, (uint32_t)sample_u64(s));
+}
+
 static void command(struct sample *s, struct ca_admin *c)
 {
-	ONE_OF(c->kind, 1, s->level_7 ? CA_ADMIN_SET_UPSTREAM : CA_ADMIN_SET_ROOT);
+	ONE_OF(
+	    c->kind, 1, s->level_7 ? CA_ADMIN_SET_ADDRESS : CA_ADMIN_SET_ROOT);
 	FLAG(c->force);
 	switch (c->kind) {
 	case CA_ADMIN_SET_NODE: node(s, &c->u.set_node); break;
@@ -489,6 +499,7 @@ static void command(struct sample *s, struct ca_admin *c)
 		bytes(s, &c->u.set_root.crl, 65536);
 		bytes(s, &c->u.set_root.sig, CA_SIG_MAX);
 		break;
+	case CA_ADMIN_SET_ADDRESS: address(s, &c->u.set_address); break;
 	case CA_ADMIN_IMPORT: import(s, &c->u.import); break;
 	case CA_ADMIN_FORMER_ISSUER:
 		former_issuer(s, &c->u.former_issuer);
@@ -659,6 +670,8 @@ static void status(struct sample *s, struct wire_status *t)
 	if (s->told != NULL || s->level_7)
 		status_level(s, t);
 	bytes(s, &t->shun, 400);
+	if (s->told != NULL || s->level_7)
+		bytes(s, &t->address, 400);
 	COUNT(t->heads_n, WIRE_HEADS_MAX);
 	t->heads = heads = many(s, t->heads, t->heads_n, sizeof(*heads));
 	for (size_t i = 0; i < t->heads_n; i++)
