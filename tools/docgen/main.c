@@ -77,14 +77,21 @@ static void man_config(void)
 /* As people write it: 40 KiB, 10 seconds. */
 enum unit { COUNT, BYTES, SECONDS };
 
-static void man_limit(enum unit unit, unsigned long value, const char *help)
+static void print_amount(enum unit unit, unsigned long value)
 {
 	if (unit == BYTES && value % (1024 * 1024) == 0)
-		printf(".It %lu MiB\n", value / (1024 * 1024));
+		printf("%lu MiB", value / (1024 * 1024));
 	else if (unit == BYTES)
-		printf(".It %lu KiB\n", value / 1024);
+		printf("%lu KiB", value / 1024);
 	else
-		printf(".It %lu%s\n", value, unit == SECONDS ? " s" : "");
+		printf("%lu%s", value, unit == SECONDS ? " s" : "");
+}
+
+static void man_limit(enum unit unit, unsigned long value, const char *help)
+{
+	fputs(".It ", stdout);
+	print_amount(unit, value);
+	putchar('\n');
 	man_sentence(help);
 }
 
@@ -96,6 +103,22 @@ static void man_limits(void)
 }
 
 /* ---- Markdown ---- */
+
+static void md_limit(enum unit unit, unsigned long value, const char *help)
+{
+	printf("| %s | ", help);
+	print_amount(unit, value);
+	puts(" |");
+}
+
+static void md_limits(void)
+{
+	puts("\n| item | limit |\n|---|---|");
+#define LIMIT(symbol, unit, value, help) md_limit(unit, value, help);
+#include "base/limits.def"
+#undef LIMIT
+	putchar('\n');
+}
 
 static void md_metrics(void)
 {
@@ -147,6 +170,7 @@ static const struct table {
     {"globals", man_globals},
     {"config", man_config},
     {"limits", man_limits},
+    {"connections", md_limits},
     {"metrics", md_metrics},
     {"events", md_events},
     {"audit", md_audit},
