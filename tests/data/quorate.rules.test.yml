@@ -19,7 +19,8 @@ tests:
             exp_annotations:
               summary: "west is not ready"
               description: >-
-                http://west/readyz gives the reason. Runbook: docs/runbooks/health-checks.md
+                http://west/readyz gives the reason.
+              runbook_url: file:///usr/share/doc/quorate/docs/runbooks/health-checks.md#reasons-in-readyz
       - eval_time: 2m
         alertname: QuorateNodeDown
         exp_alerts:
@@ -28,25 +29,27 @@ tests:
               summary: "south is down"
               description: >-
                 Prometheus cannot scrape the node. The quorum lasts only while a majority of the
-                voters is up. Runbook: docs/runbooks/cluster-outage.md
+                voters is up.
+              runbook_url: file:///usr/share/doc/quorate/docs/runbooks/cluster-outage.md#diagnosis
 
   # No node has a leader. A healthy second trust domain does not mask the alert.
   - interval: 1m
     input_series:
-      - {series: 'quorate_state_age_milliseconds{job="quorate", instance="east"}', values: 20 30000}
-      - {series: 'quorate_state_age_milliseconds{job="quorate", instance="west"}', values: 20 30000}
-      - {series: 'quorate_state_age_milliseconds{job="quorate-lab", instance="lab"}', values: 20 20}
+      - {series: 'quorate_state_age_milliseconds{job="quorate", instance="east"}', values: 20 30000 90000}
+      - {series: 'quorate_state_age_milliseconds{job="quorate", instance="west"}', values: 20 30000 90000}
+      - {series: 'quorate_state_age_milliseconds{job="quorate-lab", instance="lab"}', values: 20 20 20}
     alert_rule_test:
-      - {eval_time: 0m, alertname: QuorateNoQuorum}
-      - eval_time: 1m
+      - {eval_time: 1m, alertname: QuorateNoQuorum}
+      - eval_time: 2m
         alertname: QuorateNoQuorum
         exp_alerts:
           - exp_labels: {job: quorate, severity: critical}
             exp_annotations:
               summary: "quorate: the CA has no quorum"
               description: >-
-                No node has a leader, so no CRL changes. Nodes issue only while an offline window is
-                open. Existing certificates work until they expire. Runbook: docs/runbooks/no-quorum.md
+                No node that this Prometheus scrapes has a leader. Nodes issue only while an offline
+                window is open. Existing certificates work until they expire.
+              runbook_url: file:///usr/share/doc/quorate/docs/runbooks/no-quorum.md#diagnosis
 
   # A CRL that was not renewed for three days fires before and after its expiry. A new
   # node without any CRL does not.
@@ -67,7 +70,7 @@ tests:
               description: >-
                 The issuer's node is down, or a delegated CA is expiring. Workloads reject the
                 issuer's certificates once its CRL has expired. "quorate status" names the issuer.
-                Runbook: docs/runbooks/certificate-expiry.md
+              runbook_url: file:///usr/share/doc/quorate/docs/runbooks/certificate-expiry.md#diagnosis
       - eval_time: 4m
         alertname: QuorateCrlEnds
         exp_alerts:
@@ -77,7 +80,7 @@ tests:
               description: >-
                 The issuer's node is down, or a delegated CA is expiring. Workloads reject the
                 issuer's certificates once its CRL has expired. "quorate status" names the issuer.
-                Runbook: docs/runbooks/certificate-expiry.md
+              runbook_url: file:///usr/share/doc/quorate/docs/runbooks/certificate-expiry.md#diagnosis
 
   # One node falls behind the others of its trust domain.
   - interval: 1m
@@ -96,7 +99,8 @@ tests:
             exp_annotations:
               summary: "west is 20000 log entries behind"
               description: >-
-                Check the node's disk and network. Runbook: docs/runbooks/health-checks.md
+                Check the node's disk and network.
+              runbook_url: file:///usr/share/doc/quorate/docs/runbooks/slow-requests.md#issuance-is-slow
 
   # East is in a split brain, which raises only that alert. West hears a removed node, and south
   # is one. North's removed node is stopped after two minutes, as in a planned replacement.
@@ -123,7 +127,8 @@ tests:
               summary: "east: two groups of nodes keep different logs"
               description: >-
                 A revocation on one side does not reach the other. "quorate status" names the other
-                side. Runbook: docs/runbooks/divergence-and-split-brain.md
+                side.
+              runbook_url: file:///usr/share/doc/quorate/docs/runbooks/divergence-and-split-brain.md#diagnosis
       - eval_time: 6m
         alertname: QuorateRemovedNodeRunning
         exp_alerts:
@@ -132,13 +137,13 @@ tests:
               summary: "west hears from a removed node, or was removed itself"
               description: >-
                 Revocations do not reach a removed node. "quorate status" names the node to stop.
-                Runbook: docs/runbooks/divergence-and-split-brain.md
+              runbook_url: file:///usr/share/doc/quorate/docs/runbooks/divergence-and-split-brain.md#stop-a-removed-node
           - exp_labels: {job: quorate, instance: south, severity: warning}
             exp_annotations:
               summary: "south hears from a removed node, or was removed itself"
               description: >-
                 Revocations do not reach a removed node. "quorate status" names the node to stop.
-                Runbook: docs/runbooks/divergence-and-split-brain.md
+              runbook_url: file:///usr/share/doc/quorate/docs/runbooks/divergence-and-split-brain.md#stop-a-removed-node
 
   # west is offline, and its window runs low. east is online, with a journal that it does not merge.
   - interval: 1m
@@ -170,8 +175,9 @@ tests:
             exp_annotations:
               summary: "west: 5h 50m 0s of the offline window is left"
               description: >-
-                When it closes, the node stops issuing and new pods cannot start. Restore the quorum.
-                Runbook: docs/runbooks/no-quorum.md
+                When it closes, the node stops issuing and new pods cannot start. Restore the
+                quorum.
+              runbook_url: file:///usr/share/doc/quorate/docs/runbooks/no-quorum.md#the-offline-window-is-closing
       - eval_time: 20m
         alertname: QuorateJournalFailing
         exp_alerts:
@@ -179,7 +185,8 @@ tests:
             exp_annotations:
               summary: "east could not log a journaled certificate or revocation"
               description: >-
-                "quorate status" on that node says which, and why. Runbook: docs/runbooks/health-checks.md
+                "quorate status" on that node says which, and why.
+              runbook_url: file:///usr/share/doc/quorate/docs/runbooks/health-checks.md#offline-issuance
       - eval_time: 20m
         alertname: QuorateOffline
         exp_alerts:
@@ -187,8 +194,9 @@ tests:
             exp_annotations:
               summary: "west has been offline for 20m 0s"
               description: >-
-                It has no quorum, and issues to the mesh until its offline window closes. Revocations
-                do not reach its CRLs. Runbook: docs/runbooks/no-quorum.md
+                It has no quorum, and issues to the mesh until its offline window closes.
+                Revocations do not reach its CRLs.
+              runbook_url: file:///usr/share/doc/quorate/docs/runbooks/no-quorum.md#diagnosis
       - eval_time: 20m
         alertname: QuorateJournalNotMerged
         exp_alerts:
@@ -196,8 +204,9 @@ tests:
             exp_annotations:
               summary: "east has 3 journaled records that the log lacks"
               description: >-
-                The node is no longer offline, but has not merged its journal, so its CRL is not updated.
-                Runbook: docs/runbooks/health-checks.md
+                The node is no longer offline, but has not merged its journal, so its CRL is not
+                updated.
+              runbook_url: file:///usr/share/doc/quorate/docs/runbooks/health-checks.md#offline-issuance
       - eval_time: 20m
         alertname: QuorateOpenInterval
         exp_alerts:
@@ -205,8 +214,9 @@ tests:
             exp_annotations:
               summary: "east: the log may lack 30m 0s of an absent node's certificates"
               description: >-
-                That node may be issuing offline, also to revoked identities. "quorate status" names it.
-                Runbook: docs/runbooks/cluster-outage.md
+                That node may be issuing offline, also to revoked identities. "quorate status" names
+                it.
+              runbook_url: file:///usr/share/doc/quorate/docs/runbooks/cluster-outage.md#impact
 
   # East's mesh trusts the corporate root, and the lab's its own: only east's CRL is critical.
   - interval: 1m
@@ -228,8 +238,8 @@ tests:
             exp_annotations:
               summary: "east: a corporate CRL expires soon or is unusable"
               description: >-
-                Without it, proxies reject every peer. "quorate status" names the CA. Runbook:
-                docs/runbooks/corporate-ca.md
+                Without it, proxies reject every peer. "quorate status" names the CA.
+              runbook_url: file:///usr/share/doc/quorate/docs/runbooks/corporate-ca.md#a-crl-is-about-to-expire-or-cannot-be-fetched
       - eval_time: 6m
         alertname: QuorateCorporateCrlFetchFailing
         exp_alerts:
@@ -237,8 +247,9 @@ tests:
             exp_annotations:
               summary: "east: no node can fetch a corporate CRL"
               description: >-
-                A revocation would go unnoticed, and the last CRL will expire. "quorate status" shows
-                the error. Runbook: docs/runbooks/corporate-ca.md
+                A revocation would go unnoticed, and the last CRL will expire. "quorate status"
+                shows the error.
+              runbook_url: file:///usr/share/doc/quorate/docs/runbooks/corporate-ca.md#a-crl-is-about-to-expire-or-cannot-be-fetched
       - eval_time: 8m
         alertname: QuorateCorporateRevoked
         exp_alerts:
@@ -247,4 +258,47 @@ tests:
               summary: "east: the corporate CA has revoked this trust domain"
               description: >-
                 If the corporate root is the trust anchor, nothing is issued and proxies reject the
-                mesh. Runbook: docs/runbooks/corporate-ca.md
+                mesh.
+              runbook_url: file:///usr/share/doc/quorate/docs/runbooks/corporate-ca.md#the-corporate-ca-has-revoked-us
+
+  # One trust domain's targets fail and then vanish. The change does not restart the wait, and the
+  # healthy second trust domain does not mask it.
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="quorate", instance="east"}', values: 1 0 0 stale}
+      - {series: 'up{job="quorate-lab", instance="lab"}', values: 1x10}
+    alert_rule_test:
+      - {eval_time: 2m, alertname: QuorateAllNodesDown}
+      - eval_time: 3m
+        alertname: QuorateAllNodesDown
+        exp_alerts:
+          - exp_labels: {job: quorate, severity: critical}
+            exp_annotations: &all_down
+              summary: "quorate: no node is up"
+              description: >-
+                Every node that this Prometheus scrapes is down, or has vanished from service
+                discovery. Unless nodes elsewhere have a quorum, nothing is issued and new pods
+                cannot start.
+              runbook_url: file:///usr/share/doc/quorate/docs/runbooks/nodes-down.md#no-node-is-up
+
+  # Prometheus has never seen a node, or has lost its own data.
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="prometheus", instance="localhost"}', values: 1x10}
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: QuorateAllNodesDown
+        exp_alerts:
+          - {exp_labels: {severity: critical}, exp_annotations: *all_down}
+
+  # On an idle node, one failed request and one slow sync page nobody.
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="quorate", instance="east"}', values: 1x30}
+      - {series: 'quorate_issue_unknown_total{job="quorate", instance="east"}', values: 0x4 1x25}
+      - {series: 'quorate_issue_total{job="quorate", instance="east"}', values: 7x30}
+      - {series: 'quorate_log_sync_duration_seconds_bucket{job="quorate", instance="east", le="1"}', values: 9x30}
+      - {series: 'quorate_log_sync_duration_seconds_bucket{job="quorate", instance="east", le="+Inf"}', values: 9x4 10x25}
+    promql_expr_test:
+      - expr: max_over_time(ALERTS{alertname=~"Quorate(IssuanceStopped|DiskSlow)", alertstate="firing"}[1h])
+        eval_time: 30m

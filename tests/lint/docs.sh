@@ -3,6 +3,7 @@
 #   - each relative Markdown link names a file, and a heading if it has an anchor
 #   - each path of this repository that a page has in backquotes exists
 #   - each docs/ path in a source, message, script or alert rule exists
+#   - each runbook_url of an alert names a page and a heading
 #   - the index links to each page, or to the index of that page's subdirectory
 set -eu -o pipefail
 cd "$(dirname "$0")/../.."
@@ -51,6 +52,8 @@ git ls-files --cached --others --exclude-standard | LC_ALL=C awk '
 	function scan(file,    line, fenced) {
 		while ((getline line <file) > 0) {
 			add_paths(file, line, "[^a-z/]docs/[a-z0-9/-]+[.](md|c|py)[^a-z]")
+			if (match(line, /runbook_url: file:[/]+usr.share.doc.quorate./))
+				wanted[file, substr(line, RSTART + RLENGTH)]
 			if (file !~ /\.md$/) continue
 			if (line ~ /^ *```/) fenced = !fenced
 			if (fenced) continue

@@ -11,6 +11,8 @@ set -u
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/releases/lib.sh
 . "$ROOT/tests/releases/lib.sh"
+# shellcheck source=tests/prometheus.sh
+. "$ROOT/tests/prometheus.sh"
 peers_need
 release_need
 world_new
@@ -53,6 +55,37 @@ same "all that have a namespace are in the release's" \
 same "so are the Service and the ServiceMonitor for metrics" 2 \
 	"$(render --set serviceMonitor.enabled=true -s templates/servicemonitor.yaml |
 		grep -c '^  namespace: "pki"$')"
+
+# ---- Monitoring ----
+
+check "by default there are no alerts and no dashboard" prints_no 'PrometheusRule\|-dashboard' render
+check "and node.yaml has no log.format, which 1.0.0 would refuse" prints_no 'format' node_yaml
+expect 0 "log.format reaches node.yaml" 'format: json' node_yaml --set log.format=json
+refused "no other format does" 'log.format' log.format=xml
+refused "alerts need a job to look at" 'nothing scrapes the node' prometheusRule.enabled=true
+rendered dashboard --set dashboard.enabled=true >"$T/dashboard.json"
+check "the dashboard's ConfigMap has the file, and the sidecar's label" \
+	file_holds "$T/dashboard.json" --rawfile board "$ROOT/deploy/prometheus/board.json" \
+	'.data["quorate.json"] == $board and .metadata.labels.grafana_dashboard == "1"'
+
+# The PrometheusRule's spec, as a file of rules.
+chart_rules() { # values
+	render -s templates/prometheusrule.yaml --set "prometheusRule.enabled=true,$1" |
+		sed '1,/^spec:/d; s/^  //'
+}
+chart_rules serviceMonitor.enabled=true,prometheusRule.runbookBaseURL=https://git.test/runbooks/ >"$T/rules.yml"
+same "each alert links to its runbook below the given URL" \
+	"$(sed -n 's|.*runbook_url: .*/|https://git.test/runbooks/|p' "$ROOT/deploy/prometheus/quorate.rules.yml")" \
+	"$(sed -n 's/.*runbook_url: //p' "$T/rules.yml")"
+check "and looks only at this release, whatever its name" no_match -P \
+	'\b(quorate_[a-z_]++(?!\{job="ca-metrics",namespace="pki")|job=~)' "$T/rules.yml"
+if prometheus_need; then
+	cp "$T/rules.yml" "$T/quorate.rules.yml"
+	sed 's/job="quorate"/job="ca-metrics", namespace="pki"/' \
+		"$ROOT/tests/data/failure-modes.test.yml" >"$T/cases.yml"
+	expect 0 "the chart's rules pass every failure mode" SUCCESS promtool test rules "$T/cases.yml"
+fi
+expect 0 "another job can be named" 'up{job="mine"}' chart_rules prometheusRule.job=mine
 
 # ---- A cluster without an istiod ----
 

@@ -127,6 +127,30 @@ serviceMonitor:
   # The labels by which Prometheus selects it, such as {release: prometheus}.
   labels: {}
 
+prometheusRule:
+  # Create a PrometheusRule with the alerts for this node (docs/how-to/monitor.md).
+  enabled: false
+  # The labels by which Prometheus selects it, such as {release: prometheus}.
+  labels: {}
+  # Where you publish docs/runbooks; each alert's runbook_url starts with it.  Default: the
+  # packages' copy, file:///usr/share/doc/quorate/docs/runbooks.
+  runbookBaseURL: ""
+  # The Prometheus job that scrapes the node.  Default: that of the ServiceMonitor.
+  job: ""
+
+dashboard:
+  # Create a ConfigMap with the Grafana dashboard, for Grafana's sidecar.
+  enabled: false
+  # The labels by which the sidecar selects it.  Default: {grafana_dashboard: "1"}.
+  labels: {}
+  annotations: {}
+  # A namespace that the sidecar watches.  Default: that of the other objects.
+  namespace: ""
+
+log:
+  # text, or json for one JSON object per line.
+  format: text
+
 # Standard pod settings.
 podLabels: {}
 podAnnotations: {}

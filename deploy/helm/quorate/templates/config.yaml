@@ -70,6 +70,10 @@ kubernetes:
   {{- with .Values.excludeNamespaces }}
   exclude_namespaces: {{ toJson . }}
   {{- end }}
+{{- if eq (toString (.Values.log).format) "json" }}
+log:
+  format: json
+{{- end }}
 stop:
   wait_ms: 85000 # below terminationGracePeriodSeconds (90)
 {{- end -}}
