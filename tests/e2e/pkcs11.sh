@@ -29,15 +29,16 @@ check "the root's key approves a node" node_join west
 check "and signs the root's CRL" q root sign-crl
 
 # A node's issuers sign in a token too; only a process of its own speaks to it.
+module=$(sed -n 's/^module: //p' /usr/share/p11-kit/modules/softhsm2.module)
 must "a token for a node" token_new south 161803
 echo 161803 >"$T/south.pin"
 check "makes the keys of its issuers" node_join south \
-	--set "issuer_key=pkcs11:token=south;object=issuer?pin-source=$T/south.pin"
+	--set "issuer_key=pkcs11:token=south;object=issuer?pin-source=$T/south.pin&module-path=$module"
 check "which issue" eval 'cluster_keys south --namespaces shop &&
 	request "$T/cart" "$(token south shop cart)" --server "$(at south)" && chain_verify "$T/cart"'
 speaker=$(pgrep -P "$(pgrep -P "${PID[south]}")")
 check "the signer's child alone has a module for tokens" \
-	eval "grep -q softhsm /proc/$speaker/maps && no_match p11 /proc/${PID[south]}/maps"
+	eval "grep -q softhsm /proc/$speaker/maps && no_match -E 'p11|softhsm' /proc/${PID[south]}/maps"
 kill -KILL "$speaker"
 request "$T/cart" "$(token south shop cart)" --server "$(at south)" >/dev/null 2>&1
 check "without it the node ends" wait_for 10 node_gone south

@@ -20,7 +20,7 @@ FUZZ_TARGETS += rsa_file:signer journal:store
 FUZZ_TARGETS += upstream_crl:pki
 FUZZ_TARGETS += inventory:pki old_rows:convert
 FUZZ_TARGETS += dn:pki key_file:pki certfile:pki
-FUZZ_TARGETS += yaml_json:cli doctor_maps:cli selector:base values:base
+FUZZ_TARGETS += yaml_json:cli doctor_maps:cli selector:base values:base pkcs11_uri:cli
 FUZZ_TARGETS += proxy:http http1:http chunked:http kube_watch:kube kubeconfig:kube
 FUZZ_HELP_kube_watch := tests/unit/kube/fake.c
 # Entries that are signed, and applied with the real cryptography.
@@ -51,9 +51,8 @@ $(B)/tests/fuzz/fuzz_$(1): $$(call fuzz_objs,$(1)) $$(call libs_of,$(2))
 endef
 $(foreach t,$(FUZZ_TARGETS),$(eval $(call fuzz_rules,$(firstword $(subst :, ,$(t))),$(lastword $(subst :, ,$(t))))))
 
-# What only the command line links, or a door.
-fuzz_libs = $(LIBS) $(if $(filter %/cli.a,$^),$(CLI_LIBS)) \
-	$(if $(filter %/fuzz/door.o,$^),$(DOOR_WRAPS))
+# What only a door links.
+fuzz_libs = $(LIBS) $(if $(filter %/fuzz/door.o,$^),$(DOOR_WRAPS))
 
 $(FUZZ_REPLAYS):
 	$(link) $(fuzz_libs)

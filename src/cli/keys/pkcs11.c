@@ -1,4 +1,4 @@
-/* pkcs11.c -- p11-kit reads the URIs and loads what speaks to the tokens. */
+/* pkcs11.c -- Finds, generates and uses keys through a PKCS #11 module. */
 #include "cli/keys/pkcs11.h"
 
 #include <pthread.h>
@@ -6,11 +6,11 @@
 #include <string.h>
 
 #include <openssl/ec.h>
-#include <p11-kit/p11-kit.h>
-#include <p11-kit/uri.h>
 
 #include "base/clock.h"
 #include "cli/keys/passphrase.h"
+#include "cli/keys/pkcs11_module.h"
+#include "cli/keys/pkcs11_uri.h"
 #include "pki/far_key.h"
 #include "pki/root.h"
 
@@ -33,27 +33,10 @@ static enum code refused(
     const struct token *t, CK_RV rv, const char *what, struct err *e)
 {
 	return err_set(e, E_DENIED, "HSM \"%s\": %s: %s", t->name, what,
-	    p11_kit_strerror(rv));
+	    pkcs11_result_text(rv));
 }
 
 /* ---- The token ---- */
-
-/* Loaded once, and there until the process ends. */
-static CK_FUNCTION_LIST **modules_for(const P11KitUri *uri)
-{
-	static CK_FUNCTION_LIST **all, *one[2];
-	const char *path = p11_kit_uri_get_module_path(uri);
-
-	if (path == NULL) {
-		if (all == NULL)
-			all = p11_kit_modules_load_and_initialize(0);
-		return all;
-	}
-	one[0] = p11_kit_module_load(path, 0);
-	return one[0] != NULL && p11_kit_module_initialize(one[0]) == CKR_OK
-		   ? one
-		   : NULL;
-}
 
 static void take_name(struct token *t, const CK_TOKEN_INFO *info)
 {
@@ -66,8 +49,8 @@ static void take_name(struct token *t, const CK_TOKEN_INFO *info)
 }
 
 /* Adds to *n how many of that module's tokens match; t is the last of them. */
-static void look_into(
-    CK_FUNCTION_LIST *module, P11KitUri *uri, struct token *t, size_t *n)
+static void look_into(CK_FUNCTION_LIST *module, const struct pkcs11_uri *uri,
+    struct token *t, size_t *n)
 {
 	CK_SLOT_ID slots[SLOTS_MAX];
 	CK_ULONG slots_n = SLOTS_MAX;
@@ -78,7 +61,7 @@ static void look_into(
 	for (CK_ULONG i = 0; i < slots_n; i++) {
 		if (module->C_GetTokenInfo(slots[i], &info) != CKR_OK ||
 		    (info.flags & CKF_TOKEN_INITIALIZED) == 0 ||
-		    p11_kit_uri_match_token_info(uri, &info) != 1)
+		    !pkcs11_uri_matches(uri, &info))
 			continue;
 		t->module = module;
 		t->slot = slots[i];
@@ -87,15 +70,16 @@ static void look_into(
 	}
 }
 
-static enum code find_token(struct token *t, P11KitUri *uri, struct err *e)
+static enum code find_token(
+    struct token *t, const struct pkcs11_uri *uri, struct err *e)
 {
-	CK_FUNCTION_LIST **modules = modules_for(uri);
+	CK_FUNCTION_LIST **modules = NULL;
+	enum code rc =
+	    pkcs11_modules((const char *)uri->module_path.p, &modules, e);
 	size_t n = 0;
 
-	if (modules == NULL) {
-		err_set(e, E_NOTFOUND, "%s", p11_kit_message());
-		return E_NOTFOUND;
-	}
+	if (rc != E_OK)
+		return rc;
 	for (; *modules != NULL; modules++)
 		look_into(*modules, uri, t, &n);
 	if (n == 1)
@@ -106,15 +90,16 @@ static enum code find_token(struct token *t, P11KitUri *uri, struct err *e)
 		return E_CONFLICT;
 	}
 	err_set(e, E_NOTFOUND,
-	    "no HSM matches the URI; check that it is connected and that "
-	    "`p11-kit list-modules` shows it");
+	    "no HSM matches the URI; check that it is connected and that %s",
+	    uri->module_path.p == NULL ? "`p11-kit list-modules` shows it"
+				       : "module-path names its module");
 	return E_NOTFOUND;
 }
 
 static enum code log_in(
-    const struct token *t, const P11KitUri *uri, struct err *e)
+    const struct token *t, const struct pkcs11_uri *uri, struct err *e)
 {
-	const char *value = p11_kit_uri_get_pin_value(uri);
+	const char *value = (const char *)uri->pin_value.p;
 	struct buf pin = {0};
 	enum code rc = E_OK;
 	CK_RV rv;
@@ -122,10 +107,11 @@ static enum code log_in(
 	if (value != NULL)
 		rc = buf_add_str(&pin, value) ? E_OK : err_nomem(e);
 	else
-		rc = pin_get(p11_kit_uri_get_pin_source(uri), t->name, &pin, e);
+		rc = pin_get((const char *)uri->pin_source.p, t->name, &pin, e);
 	if (rc == E_OK) {
 		rv = t->module->C_Login(t->session, CKU_USER, pin.p, pin.len);
-		if (rv != CKR_OK)
+		/* Two keys' URIs may reach one HSM by different paths. */
+		if (rv != CKR_OK && rv != CKR_USER_ALREADY_LOGGED_IN)
 			rc = refused(t, rv, "cannot log in with the PIN", e);
 	}
 	pki_wipe(&pin);
@@ -135,7 +121,7 @@ static enum code log_in(
 /* One for all keys of a token, until the process ends: it asks for its PIN
  * once, and some tokens have room for a few only. */
 static enum code open_session(
-    struct token *t, const P11KitUri *uri, struct err *e)
+    struct token *t, const struct pkcs11_uri *uri, struct err *e)
 {
 	static struct token open[TOKENS_MAX];
 	static size_t n;
@@ -164,21 +150,22 @@ static enum code open_session(
 
 /* ---- The key ---- */
 
+static CK_ATTRIBUTE attribute_of(CK_ATTRIBUTE_TYPE type, struct span value)
+{
+	return (CK_ATTRIBUTE){type, (void *)(uintptr_t)value.p, value.len};
+}
+
 /* What the URI says of it, and of which class; how many attributes. */
 static CK_ULONG describe(
-    P11KitUri *uri, CK_OBJECT_CLASS *class, CK_ATTRIBUTE out[3])
+    const struct pkcs11_uri *uri, CK_OBJECT_CLASS *class, CK_ATTRIBUTE out[3])
 {
-	static const CK_ATTRIBUTE_TYPE known[] = {CKA_LABEL, CKA_ID};
 	CK_ULONG n = 0;
 
 	out[n++] = (CK_ATTRIBUTE){CKA_CLASS, class, sizeof(*class)};
-	for (size_t i = 0; i < 2; i++) {
-		const CK_ATTRIBUTE *a =
-		    p11_kit_uri_get_attribute(uri, known[i]);
-
-		if (a != NULL)
-			out[n++] = *a;
-	}
+	if (uri->object.p != NULL)
+		out[n++] = attribute_of(CKA_LABEL, uri->object);
+	if (uri->id.p != NULL)
+		out[n++] = attribute_of(CKA_ID, uri->id);
 	return n;
 }
 
@@ -289,18 +276,15 @@ static CK_ULONG parameters(uint32_t kind, CK_ULONG *bits, CK_ATTRIBUTE out[2])
 	return 2;
 }
 
-static enum code make_pair(
-    const struct token *t, P11KitUri *uri, uint32_t kind, struct err *e)
+static enum code make_pair(const struct token *t, const struct pkcs11_uri *uri,
+    uint32_t kind, struct err *e)
 {
-	const CK_ATTRIBUTE *label = p11_kit_uri_get_attribute(uri, CKA_LABEL);
-	const CK_ATTRIBUTE *given = p11_kit_uri_get_attribute(uri, CKA_ID);
 	CK_MECHANISM how = {CKM_EC_KEY_PAIR_GEN, NULL, 0};
 	CK_BBOOL yes = CK_TRUE, no = CK_FALSE;
 	uint8_t drawn[ID_LEN];
-	CK_ATTRIBUTE none = {CKA_LABEL, NULL, 0};
-	CK_ATTRIBUTE name = label != NULL ? *label : none;
-	CK_ATTRIBUTE fresh = {CKA_ID, drawn, ID_LEN};
-	CK_ATTRIBUTE id = given != NULL ? *given : fresh;
+	CK_ATTRIBUTE name = attribute_of(CKA_LABEL, uri->object);
+	CK_ATTRIBUTE id = attribute_of(
+	    CKA_ID, uri->id.p != NULL ? uri->id : span_of(drawn, ID_LEN));
 	CK_ATTRIBUTE public[6] = {name, id, {CKA_TOKEN, &yes, sizeof(yes)},
 	    {CKA_VERIFY, &yes, sizeof(yes)}};
 	CK_ATTRIBUTE private[] = {name, id, {CKA_TOKEN, &yes, sizeof(yes)},
@@ -321,7 +305,7 @@ static enum code make_pair(
 
 /* make: the kind of key to generate if there is none, or 0. */
 static enum code find_key(
-    struct token *t, P11KitUri *uri, uint32_t make, struct err *e)
+    struct token *t, const struct pkcs11_uri *uri, uint32_t make, struct err *e)
 {
 	CK_OBJECT_CLASS class = CKO_PRIVATE_KEY;
 	CK_ATTRIBUTE like[3];
@@ -384,7 +368,7 @@ bool pkcs11_is_uri(struct span file)
 }
 
 static enum code open_key(
-    P11KitUri *uri, uint32_t make, EVP_PKEY **out, struct err *e)
+    const struct pkcs11_uri *uri, uint32_t make, EVP_PKEY **out, struct err *e)
 {
 	struct token *t = calloc(1, sizeof(*t));
 	struct far_signer k = {.sign = sign, .close = free, .ctx = t};
@@ -412,25 +396,18 @@ static enum code open_key(
 static enum code take(const char *text, const uint8_t *number, uint32_t make,
     EVP_PKEY **out, struct err *e)
 {
-	P11KitUri *uri = p11_kit_uri_new();
-	CK_ATTRIBUTE id = {
-	    CKA_ID, (void *)(uintptr_t)number, number != NULL ? 1 : 0};
-	enum code rc = E_OK;
+	struct pkcs11_uri uri;
+	enum code rc = pkcs11_uri_read(text, &uri, e);
 
 	*out = NULL;
-	if (p11_kit_uri_parse(text, P11_KIT_URI_FOR_ANY, uri) !=
-		P11_KIT_URI_OK ||
-	    p11_kit_uri_any_unrecognized(uri))
-		rc = err_set(e, E_INVAL, "not a valid PKCS#11 URI (RFC 7512)");
-	else if (p11_kit_uri_get_attribute(uri, CKA_LABEL) == NULL &&
-		 p11_kit_uri_get_attribute(uri, CKA_ID) == NULL)
+	if (rc == E_OK && uri.object.p == NULL && uri.id.p == NULL)
 		rc = err_set(
 		    e, E_INVAL, "the URI names no key; add object=NAME");
-	if (rc == E_OK && number != NULL)
-		(void)p11_kit_uri_set_attribute(uri, &id);
+	if (number != NULL)
+		uri.id = span_of(number, 1);
 	if (rc == E_OK)
-		rc = open_key(uri, make, out, e);
-	p11_kit_uri_free(uri);
+		rc = open_key(&uri, make, out, e);
+	OPENSSL_cleanse(&uri, sizeof(uri));
 	/* What follows the ? may be a PIN. */
 	return rc == E_OK
 		   ? rc

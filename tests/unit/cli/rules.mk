@@ -6,4 +6,5 @@ DESK_VIEW := -Wl,--wrap=session_trust,--wrap=session_view,--wrap=session_confirm
 # signs comes into a log, and nobody waits.
 DESK_MARK := -Wl,--wrap=random_u64,--wrap=pki_envelope_sign,--wrap=nanosleep
 $(foreach t,$(notdir $(TESTS_cli)),$(eval LDFLAGS_$(t) := $(if $(filter test_session,$(t)),$(DESK_MARK),$(DESK_VIEW))))
-$(TESTS_cli): LIBS += $(CLI_LIBS)
+# It compares our reading of URIs with p11-kit's.
+$(B)/tests/cli/test_pkcs11_uri: LIBS += -lp11-kit

@@ -1,0 +1,31 @@
+/* pkcs11_uri.h -- Reads a PKCS #11 URI (RFC 7512).  Pure.
+ *
+ * Operator directories hold URIs that p11-kit has accepted, so this reads them
+ * as p11-kit does: spaces and line breaks are dropped, the last of two values
+ * wins, and the PIN's attributes may also be in the path. */
+#ifndef QUORATE_CLI_PKCS11_URI_H
+#define QUORATE_CLI_PKCS11_URI_H
+
+#include <p11-kit/pkcs11.h>
+
+#include "base/buf.h"
+#include "pki/far_key.h"
+
+/* Each value is decoded, is followed by a NUL, and points into `decoded`; its
+ * p is NULL if the URI lacks it.  Do not copy the struct; wipe it after use. */
+struct pkcs11_uri {
+	struct span token, manufacturer, model, serial; /* select the HSM */
+	struct span object, id;                         /* select the key */
+	struct span pin_source, pin_value, module_path;
+	char decoded[FAR_URI_MAX];
+};
+
+/* text has fewer than FAR_URI_MAX bytes, or it is refused.  The attributes of
+ * libraries and slots, `type`, and other query attributes select nothing.
+ * E_INVAL, with a text that quotes no value. */
+enum code pkcs11_uri_read(
+    const char *text, struct pkcs11_uri *out, struct err *e) MUST_CHECK;
+
+bool pkcs11_uri_matches(const struct pkcs11_uri *u, const CK_TOKEN_INFO *token);
+
+#endif
