@@ -41,9 +41,6 @@ endef
 MODULES :=
 $(foreach row,$(LAYERS),$(eval $(call layer,$(subst :, ,$(row)))))
 
-# The command line alone speaks to tokens.
-CLI_LIBS := -lp11-kit
-
 LIBS := -ljansson -lyaml -lnghttp2 -levent_openssl \
 	-levent_pthreads -levent -lnng -llmdb -lprotobuf-c -lseccomp -lssl \
 	-lcrypto -lsodium -lresolv
@@ -67,8 +64,8 @@ objs_of = $(patsubst %.c,$(B)/obj/%.o,$(call srcs_of,$(1)))
 
 BINS := $(B)/bin/quorated $(B)/bin/quorate $(B)/bin/quorate-convert
 
-.PHONY: all help deps demo test test-all check lint sanitize fuzz bench bench-snapshot chaos interop mesh mesh-full image \
-	install clean format sim e2e
+.PHONY: all help deps demo test test-all check lint sanitize fuzz bench bench-snapshot chaos interop mesh mesh-full \
+	install install-manual clean format sim e2e
 all: $(BINS)
 
 # ---- Libraries --------------------------------------------------------------
@@ -132,7 +129,6 @@ $(patsubst %.c,$(B)/obj/%.o,$(call files_in,tests/unit/wire,*.c)): $(GEN).h
 $(B)/bin/quorated: $(B)/obj/src/node/main.o $(call libs_of,node)
 $(B)/bin/quorate: $(B)/obj/src/cli/main.o $(call libs_of,cli)
 $(B)/bin/quorate-convert: $(B)/obj/src/convert/main.o $(call libs_of,convert)
-$(B)/bin/quorate $(B)/bin/quorate-convert $(B)/bin/quorate-docgen: LIBS += $(CLI_LIBS)
 # For demos and tests: `all` leaves it out, and it is not installed.
 DEV_TOKEN := $(B)/bin/quorate-dev-token
 $(DEV_TOKEN): $(B)/obj/tools/devtoken/main.o $(call libs_of,auth)
@@ -164,26 +160,14 @@ $(LIBQUORATE): $(call libs_of,client) include/quorate.h
 clean:
 	rm -rf build
 
-# A container image and its SPDX document, in the build folder.
-image: all
-	@deploy/image.sh $(B) $(VERSION)
-
-# Debian packages in the build folder's deb/.
-.PHONY: deb
-deb: $(if $(SUITE),,deps)
-	@$(if $(SUITE),,$(MAKE) --no-print-directory -j$$(nproc) all $(LIBQUORATE))
-	@SUITE=$(SUITE) deploy/deb.sh $(B) $(VERSION)
-
-.PHONY: release
-release:
-	@deploy/release.sh $(B) $(VERSION)
-
 # ---- What is installed --------------------------------------------------------
 
-DEBIAN := build-essential pkg-config protobuf-c-compiler libprotobuf-c-dev \
+# Debian's names.  A system without apt is searched by the table in tools/deps.sh.
+TO_BUILD := build-essential protobuf-c-compiler libprotobuf-c-dev \
 	libssl-dev libnng-dev liblmdb-dev libsodium-dev libnghttp2-dev \
-	libevent-dev libjansson-dev libcurl4-openssl-dev \
-	libyaml-dev libp11-kit-dev libseccomp-dev libcmocka-dev openssl curl jq procps softhsm2 git
+	libevent-dev libjansson-dev libyaml-dev libp11-kit-dev libseccomp-dev
+TO_DEMO := $(TO_BUILD) openssl curl jq procps util-linux
+DEBIAN := $(TO_DEMO) pkg-config libcurl4-openssl-dev libcmocka-dev softhsm2 git
 
 # For pods with networks of their own, and Envoy.
 mesh mesh-full test-all: DEBIAN += iproute2 iptables python3 python3-pip
@@ -210,17 +194,11 @@ deb test-all: DEBIAN += debhelper
 check-production test-all: DEBIAN += debootstrap systemd-container
 
 # Quiet where nothing is missing.  Needs root only if something is.
+DEPS = CC='$(CC)' CFLAGS='$(CFLAGS)' LDFLAGS='$(LDFLAGS)' tools/deps.sh
 deps:
-	@missing=$$(dpkg-query -W -f='$${Package} $${db:Status-Status}\n' $(DEBIAN) 2>/dev/null \
-		| awk '$$2 == "installed" { have[$$1] = 1 } END { n = split("$(DEBIAN)", want, " "); \
-		for (i = 1; i <= n; i++) if (!(want[i] in have)) printf "%s ", want[i] }'); \
-	[ -n "$$missing" ] || exit 0; \
-	install="apt-get update && apt-get install -y --no-install-recommends $$missing"; \
-	sudo=; [ "$$(id -u)" = 0 ] || sudo=sudo; \
-	echo "installing: $$missing"; \
-	$$sudo env DEBIAN_FRONTEND=noninteractive sh -c "$$install" >/dev/null || { \
-		printf 'That did not work.  What is missing, as root:\n\n%s\n\n' \
-			"  $$install" >&2; exit 1; }
+	@$(DEPS) $(DEBIAN)
+
+-include deploy/rules.mk
 
 # ---- Tests ----------------------------------------------------------------------
 
@@ -240,7 +218,8 @@ TEST_PROGRAMS = $(ALL_TESTS) $(SIM_PROGRAM) $(SIM_STORE) $(MUTANT_PROGRAMS) \
 CORPORA := $(if $(SAN),$(B),$(B)/address-undefined)
 
 # `deps` runs first and alone: what it installs decides how the rest builds.
-demo: deps
+demo:
+	@$(DEPS) $(TO_DEMO)
 	@$(MAKE) --no-print-directory -j$$(nproc) all $(DEV_TOKEN)
 	@B=$(B) KEEP=$(KEEP) tests/demo/demo.sh
 
@@ -356,10 +335,9 @@ docs-check: $(DOCGEN)
 format:
 	@tests/lint/tools/clang-format -i $(SOURCES)
 
-# Programs, manual pages, libquorate with its header and pkg-config file.
-install: all $(LIBQUORATE)
-	install -d $(addprefix $(DESTDIR)$(PREFIX)/,bin include \
-		share/man/man1 share/man/man5 share/man/man8) $(DESTDIR)$(LIBDIR)/pkgconfig
+# Programs, the manual, libquorate with its header and pkg-config file.
+install: all $(LIBQUORATE) install-manual
+	install -d $(addprefix $(DESTDIR)$(PREFIX)/,bin include) $(DESTDIR)$(LIBDIR)/pkgconfig
 	install -m 755 $(B)/bin/quorated $(B)/bin/quorate $(B)/bin/quorate-convert $(DESTDIR)$(PREFIX)/bin
 	install -m 644 include/quorate.h $(DESTDIR)$(PREFIX)/include
 	install -m 644 $(LIBQUORATE) $(DESTDIR)$(LIBDIR)
@@ -368,6 +346,15 @@ install: all $(LIBQUORATE)
 		'Version: $(VERSION)' 'Cflags: -I$${prefix}/include' \
 		'Libs: -L$(LIBDIR) -lquorate $(LIBQUORATE_NEEDS)' \
 		>$(DESTDIR)$(LIBDIR)/pkgconfig/quorate.pc
+
+# What is the same on every architecture.  The files that messages name keep the paths
+# that they have here, under share/doc/quorate.
+MANUAL := README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md LICENSE docs \
+	$(addprefix deploy/,README.md haproxy.cfg helm istio prometheus systemd)
+install-manual: $(B)/bin/quorate
+	install -d $(addprefix $(DESTDIR)$(PREFIX)/share/,doc/quorate man/man1 man/man5 man/man8)
+	tar -ch --hard-dereference --mode=u=rwX,go=rX -f - $(MANUAL) | \
+		(umask 022 && tar -x --no-same-owner -f - -C $(DESTDIR)$(PREFIX)/share/doc/quorate)
 	for s in 1 5 8; do install -m 644 docs/reference/man/*.$$s \
 		$(DESTDIR)$(PREFIX)/share/man/man$$s || exit 1; done
 	for s in bash:bash-completion/completions/quorate \
@@ -377,13 +364,16 @@ install: all $(LIBQUORATE)
 		$(B)/bin/quorate completion $${s%%:*} >$$f || exit 1; done
 
 help:
-	@echo "make [all]     build quorated and quorate into build/bin"
-	@echo "make install   programs, manual pages, libquorate; DESTDIR, PREFIX"
-	@echo "make image     a container image (OCI archive) and its SBOM (SPDX)"
+	@echo "make [all]     build quorated, quorate and quorate-convert into build/bin"
+	@echo "make install   programs, the manual, alerts, libquorate; DESTDIR, PREFIX"
+	@echo "make image     a container image (OCI archive) and its SBOMs (SPDX)"
+	@echo "make portable  archives of a quorate that needs only the C library;"
+	@echo "               both are for ARCHES='amd64 arm64', or one of them"
 	@echo "make deb       Debian packages: daemon, command, library; SUITE=trixie"
 	@echo "               builds them in a Debian 13 chroot, as root"
 	@echo "make release   all of that, chart and signed checksums: KEY=FILE (deploy/README.md)"
-	@echo "make deps      install what is missing, from Debian's packages"
+	@echo "make check-release  test that image and those archives, with qemu-user, as root"
+	@echo "make deps      install what is missing with apt; without apt, list it"
 	@echo "make clean     remove build/"
 	@echo
 	@echo "make years     simulate ten years of a trust domain; YEARS=n"

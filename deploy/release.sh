@@ -1,7 +1,7 @@
 #!/bin/bash
 # `make release`: all that is handed out of the tagged commit, with signed checksums,
 # in the build folder's release/.  Packages are for this machine's Debian, and for
-# those in SUITES.
+# those in SUITES.  The image and the portable command are for amd64 and arm64.
 # usage: KEY=SSH-KEY [SUITES=trixie] release.sh BUILD-FOLDER VERSION
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -28,11 +28,11 @@ tagged=$(git rev-parse "refs/tags/v$VERSION^{commit}") # a branch may have that 
 git clone -q --no-checkout . "$source"
 cd "$source"
 git checkout -q --detach "$tagged"
-unset MAKEFLAGS CC CFLAGS LDFLAGS SAN "${!DEB_@}"
+unset MAKEFLAGS CC CFLAGS LDFLAGS SAN ARCHES "${!DEB_@}"
 for suite in '' ${SUITES-}; do make --no-print-directory B=build SUITE="$suite" deb; done
-make --no-print-directory B=build image docs-check
+make --no-print-directory B=build image portable docs-check
 mkdir "$new"
-cp build/deb/*.deb "build/quorate-$VERSION-$(dpkg --print-architecture)".{oci.tar,spdx.json} "$new"
+cp build/deb/*.deb "build/quorate-$VERSION"{.oci.tar,-*.spdx.json,-linux-*.tar.gz} "$new"
 git archive --prefix="quorate-$VERSION/" -o "$new/quorate-$VERSION.tar.gz" HEAD
 git -C deploy/helm archive --format=tgz HEAD quorate >"$new/quorate-chart-$VERSION.tgz"
 cd "$new"
@@ -42,3 +42,4 @@ ssh-keygen -q -Y sign -f "$KEY" -n quorate-release SHA256SUMS
 mv "$new" "$B/release"
 rm -rf "$source"
 ls -d "$B"/release/*
+echo "Before you publish these, test them on both architectures, as root: make check-release"

@@ -37,6 +37,9 @@ expect 0 "systemd finds nothing wrong with the unit" '^$' \
 expect 0 "nor much that it could still take away" . \
 	m systemd-analyze security --no-pager --threshold=20 quorated
 same "its folder is its user's" "quorate quorate 700" "$(m stat -c '%U %G %a' /var/lib/quorate)"
+for f in docs/runbooks/no-quorum.md deploy/prometheus/{quorate.rules.yml,board.json}; do
+	check "$f is installed, under that name" m cmp "/usr/share/doc/quorate/$f" - <"$ROOT/$f"
+done
 
 # ---- A node ----
 

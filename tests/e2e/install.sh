@@ -16,6 +16,18 @@ for f in bin/quorate-convert share/man/man1/quorate-convert.1 \
 	check "$f is installed" test -s "$prefix/$f"
 done
 
+# Messages, alerts and manual pages name files by their paths in the sources.
+named=$(cd "$ROOT" && {
+	strings "$prefix"/bin/* && cat deploy/prometheus/*.yml deploy/helm/quorate/templates/* docs/reference/man/*
+} | grep -oE '\b(docs|deploy)/[a-z][a-zA-Z0-9_./-]*[a-z0-9]' | sort -u)
+all_installed() { # path...
+	(cd "$prefix/share/doc/quorate" && ls -d "$@" >/dev/null)
+}
+check "messages name runbooks" grep -qx docs/runbooks/no-quorum.md <<<"$named"
+# shellcheck disable=SC2086 # words
+check "and each file that they name is installed" all_installed $named
+check "so are the alerts and the dashboard" all_installed deploy/prometheus/{quorate.rules.yml,board.json}
+
 # What bash offers for the last of these words.
 # shellcheck disable=SC1091,SC2030
 offers() { (

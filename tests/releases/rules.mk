@@ -5,4 +5,4 @@ NEXT_LEVELS := $(B)/obj/tests/releases/next_levels.o
 $(B)/bin/quorated-next: $(B)/obj/src/node/main.o $(NEXT_LEVELS) $(call libs_of,node)
 	$(link) $(LIBS)
 $(B)/bin/quorate-next: $(B)/obj/src/cli/main.o $(NEXT_LEVELS) $(call libs_of,cli)
-	$(link) $(LIBS) $(CLI_LIBS)
+	$(link) $(LIBS)

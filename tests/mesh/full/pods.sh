@@ -14,7 +14,7 @@ machine_new
 peers_need kubelet
 world_new
 trap machine_end EXIT
-must "our image" make -s -C "$ROOT" B="$B" image
+must "our image" make -s -C "$ROOT" B="$B" ARCHES="$(dpkg --print-architecture)" image
 must "a cluster with all that belongs to it" cluster_full east
 must "an image to look around with" busybox_import
 image=$(ls -t "$B"/quorate-*.oci.tar | head -n 1)
