@@ -50,7 +50,7 @@ extern const struct cli_command cli_init[], cli_token[], cli_join[],
 const struct cli_command *cli_family(size_t i);
 extern const struct cli_option cli_globals[];
 
-enum cli_form { FORM_UNASKED, FORM_TABLE, FORM_JSON, FORM_PEM };
+enum cli_form { FORM_UNASKED, FORM_TABLE, FORM_JSON, FORM_PEM, FORM_CSV };
 
 #define CLI_VALUES_MAX 128
 struct cli_args {

@@ -32,6 +32,7 @@ static const struct route https[] = {
     {GET, "/v1/view", ROUTE_BLOCKS, READERS, view_get},
     {GET, "/v1/trust", ROUTE_BLOCKS, READERS, trust_get},
     {GET, "/v1/acts", ROUTE_BLOCKS, READERS, acts_get},
+    {GET, "/v1/trail", ROUTE_PAGE | ROUTE_BLOCKS, READERS, trail_get},
     {GET, "/v1/audit", ROUTE_BLOCKS, READERS, audit_get},
     {GET, "/v1/proof", ROUTE_PAGE | ROUTE_BLOCKS, READERS, proof_get},
     {GET, "/v1/past", ROUTE_VIEW | ROUTE_BLOCKS, READERS, past_get},

@@ -16,7 +16,7 @@ import_once() { # file count
 	QUORATE_SERVER=$(at west)
 	import_timed import_s q cert import "$1"
 	import_timed repeat_s q cert import "$1"
-	import_timed search_s q cert list --search "host-$2.corp"
+	import_timed search_s q cert list --imported --search "host-$2.corp"
 	import_timed export_s q cert list --imported -o pem
 	[ "$(q cert list --imported -o pem | grep -c BEGIN)" -eq $(($2 + 1)) ] || exit 1
 	echo "{\"state_mb\": $(du -sm "$T/west/node/state" | cut -f1)}"

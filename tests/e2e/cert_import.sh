@@ -101,11 +101,15 @@ same "a subject in UTF-8" 01 "$(serials --search Müller)"
 same "an issuer" 02 "$(serials --issuer CN=Other)"
 same "a namespace" 5fffffffffffffffffffffffffffffff "$(serials --namespace shop)"
 same "a source" '02 02' "$(serials --source 'another CA')"
-same "what expires soon" 80 "$(serials --expires-within 30d)"
+same "what expires soon" 80 "$(serials --expiring 30d)"
 same "what has expired, with its 24-byte serial" "$long" "$(serials --state expired)"
 check "the CRL revokes only its own CA's certificates" imported \
 	'map([.subject, .revoked.reason, .revoked.time]) == [["CN=stolen", "keyCompromise",
 	"2025-01-02T03:04:05Z"], ["CN=held", "certificateHold", "2025-01-02T03:04:05Z"]]' --state revoked
+same "a search has them among ours" "$(q cert list --imported -o json | jq -c 'map(.sha256)')" \
+	"$(q cert list --include-imported -o json | jq -c 'map(select(.imported).sha256)')"
+expect 0 "with the same filters" '80 .*imported' q cert list --include-imported --expiring 30d
+expect 0 "and in CSV" '^0x02,revoked,.*,CN=stolen,.*,keyCompromise,.*,ejbca,' q cert list --imported --revoked -o csv
 expect 0 "--limit says that there are more" 'There are more' q cert list --imported --limit 2
 check "a subject cannot clear the terminal" prints_no $'\e' q cert list --imported
 expect 0 "cert show finds a short serial" 'subject +CN=Web Shop,O=M' q cert show 1
@@ -115,7 +119,7 @@ sum=$(openssl x509 -in same-serial/leaf.pem -outform DER | sha256sum)
 expect 0 "its fingerprint is not, and no CRL is known" 'none imported' q cert show "${sum:0:12}"
 expect 1 "an unknown serial is not found" 'no imported certificate' q cert show 04 --imported
 check "cert show exports the same bytes" cmp web/leaf.pem <(q cert show 01 -o pem)
-check "so does cert list" cmp <(cat {stolen,held}/leaf.pem) <(q cert list --state revoked -o pem)
+check "so does cert list" cmp <(cat {stolen,held}/leaf.pem) <(q cert list --imported --state revoked -o pem)
 
 crl corp newer.crl 1
 must "a newer CRL lists nothing" q cert import corp/cert.pem newer.crl

@@ -4,10 +4,11 @@
 #include "cli/cmd/select.h"
 #include "cli/session/local.h"
 #include "cli/session/unlogged.h"
+#include "cli/term/output_csv.h"
 #include "json/json.h"
 
-static enum code list_log(
-    struct session *s, uint64_t since_ms, json_t **rows, struct err *e)
+static enum code list_log(struct session *s, const struct period *period,
+    json_t **rows, struct err *e)
 {
 	json_t *others = json_array();
 	const struct ca_view *v;
@@ -17,14 +18,14 @@ static enum code list_log(
 	if (rc == E_OK)
 		rc = session_trust(s, &v, e);
 	if (rc == E_OK)
-		rc = list_acts(s->trust, others, since_ms, rows, e);
+		rc = list_acts(s->trust, others, period, rows, e);
 	json_decref(others);
 	return rc;
 }
 
 /* The signatures are checked as of the trust that the session has. */
 static enum code list_journaled(struct session *s, const json_t *o,
-    uint64_t since_ms, json_t *rows, struct err *e)
+    const struct period *period, json_t *rows, struct err *e)
 {
 	const struct ca *state = ca_replay_state(s->trust);
 	size_t first = json_array_size(rows);
@@ -39,7 +40,8 @@ static enum code list_journaled(struct session *s, const json_t *o,
 	    t.raw};
 	if (rc == E_OK && (rc = ca_replay_copy(&copy, s->trust, e)) == E_OK &&
 	    (rc = ca_replay_act(copy, &next, e)) == E_OK &&
-	    (rc = ca_replay_view(copy, &v, e)) == E_OK && t.time_ms >= since_ms)
+	    (rc = ca_replay_view(copy, &v, e)) == E_OK &&
+	    period_has(period, t.time_ms))
 		rc = acts_add(rows, v, &t, ACTS_UNCOUNTED, e);
 	for (size_t i = first; i < json_array_size(rows); i++) {
 		json_t *row = json_array_get(rows, i);
@@ -57,7 +59,7 @@ static enum code list_journaled(struct session *s, const json_t *o,
 /* The node may lack a trust change that invalidates one: the rest still counts.
  */
 static enum code list_journal(
-    struct session *s, uint64_t since_ms, json_t *rows, struct err *e)
+    struct session *s, const struct period *period, json_t *rows, struct err *e)
 {
 	json_t *journal = NULL, *o;
 	enum code rc = unlogged_revocations(s, &journal, e);
@@ -67,7 +69,7 @@ static enum code list_journal(
 	{
 		struct err why = {0};
 
-		if (list_journaled(s, o, since_ms, rows, &why) == E_OK)
+		if (list_journaled(s, o, period, rows, &why) == E_OK)
 			continue;
 		err_wrap(&why, why.code,
 		    "warning: a journaled revocation is left out, because it "
@@ -77,38 +79,43 @@ static enum code list_journal(
 	return rc;
 }
 
-static enum code read_since(
-    const struct cli_args *a, uint64_t *out_ms, struct err *e)
+static enum code print_acts(
+    const struct cli_args *a, const json_t *rows, struct err *e)
 {
-	const char *since = cli_value(a, "--since");
+	struct output_csv csv = {.f = a->out, .columns = csv_acts};
 
-	*out_ms = 0;
-	return since == NULL ? E_OK : cli_since(since, out_ms, e);
+	return a->form == FORM_CSV
+		   ? output_csv_rows(&csv, rows, e)
+		   : output_list(a, rows, audit_columns,
+			 "No operator actions in that period.", e);
 }
 
 static enum code run_audit(struct cli_args *a, struct err *e)
 {
-	uint64_t since_ms;
+	struct period period;
 	json_t *rows = NULL;
 	struct session *s;
-	enum code rc = read_since(a, &since_ms, e);
+	enum code rc = period_read(a, &period, e);
 
-	if (rc != E_OK || (rc = local_open(&s, a, e)) != E_OK)
+	if (rc != E_OK || (rc = output_csv_form(a, false, e)) != E_OK ||
+	    (rc = local_open(&s, a, e)) != E_OK)
 		return rc;
-	rc = list_log(s, since_ms, &rows, e);
+	rc = list_log(s, &period, &rows, e);
 	if (rc == E_OK)
-		rc = list_journal(s, since_ms, rows, e);
+		rc = list_journal(s, &period, rows, e);
 	if (rc == E_OK)
-		rc = output_list(a, rows, audit_columns,
-		    "No operator actions in that period.", e);
+		rc = print_acts(a, rows, e);
 	json_decref(rows);
 	return rc;
 }
 
 const struct cli_command cli_audit[] = {
     {"audit", NULL, NULL, 0, 0,
-	"list every operator action, with its signers and time", run_audit,
+	"list every operator action, with its signers and time (-o csv for a "
+	"spreadsheet)",
+	run_audit,
 	{{"--since", "WHEN", "only actions since this time: " SINCE_HELP},
+	    {"--until", "WHEN", "only actions until this time, " UNTIL_HELP},
 	    LOCAL_OPTION, {NULL, NULL, NULL}}},
     {0},
 };

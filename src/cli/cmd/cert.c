@@ -8,11 +8,13 @@
 #include "base/url.h"
 #include "base/values.h"
 #include "ca/apply/upgrade.h"
+#include "cli/cmd/cert_filter.h"
 #include "cli/cmd/imported.h"
 #include "cli/session/local.h"
 #include "cli/session/unlogged.h"
 #include "cli/term/look.h"
 #include "cli/term/output.h"
+#include "cli/term/output_csv.h"
 #include "cli/term/terminal.h"
 
 #define PAGE 1000
@@ -43,10 +45,24 @@ static const struct column offline_rows[] = {
     {NULL, NULL, 0},
 };
 
+static const struct column revoked_rows[] = {
+    {"ISSUED (UTC)", "issued_at", AS_TIME},
+    {"SERIAL", "serial", AS_NAME},
+    {"WORKLOAD", "who", AS_NAME},
+    {"REVOKED", "revoked_at", AS_TIME},
+    {"BY", "revoked_by", AS_IS},
+    {"REASON", "reason", AS_IS},
+    {"CLUSTER", "cluster", SPARE},
+    {"INDEX", "index", SPARE},
+    {NULL, NULL, 0},
+};
+
 static const struct column fields[] = {
     {"serial", "serial", AS_IS},
     {"valid", "valid", AS_STATE},
     {"revoked", "ended", AS_IS},
+    {"revoked by", "revoked_by", AS_IS},
+    {"revocation", "revocation", AS_IS},
     {"identity", "uri", AS_IS},
     {"names", "dns", AS_IS},
     {"addresses", "ip", AS_IS},
@@ -114,7 +130,8 @@ static void add_offline_state(json_t *cert)
 
 static json_t *first_name(const json_t *cert)
 {
-	static const char *const kinds[] = {"uri", "dns", "ip", "emails"};
+	static const char *const kinds[] = {
+	    "uri", "dns", "ip", "emails", "names"};
 
 	for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++) {
 		json_t *name = json_object_get(cert, kinds[i]);
@@ -125,24 +142,65 @@ static json_t *first_name(const json_t *cert)
 	return json_object_get(cert, "subject");
 }
 
+/* A node of 1.0 does not say it. */
+static const char *state_of(const json_t *cert)
+{
+	if (json_is_string(json_object_get(cert, "state")))
+		return output_string(cert, "state");
+	return json_is_object(json_object_get(cert, "revoked")) ? "revoked"
+	       : certs_is_valid(cert)                           ? "valid"
+								: "expired";
+}
+
+static void add_revocation(json_t *cert)
+{
+	json_t *revoked = json_object_get(cert, "revoked");
+
+	if (!json_is_object(revoked)) {
+		json_object_set_new(
+		    cert, "ended", json_string("its issuer is revoked"));
+		json_object_set(cert, "reason", json_object_get(cert, "ended"));
+		return;
+	}
+	json_object_set_new(cert, "ended",
+	    json_sprintf("%s (%s)", output_string(revoked, "time"),
+		output_string(revoked, "reason")));
+	json_object_set(cert, "revoked_at", json_object_get(revoked, "time"));
+	json_object_set(cert, "reason", json_object_get(revoked, "reason"));
+	json_object_set(cert, "revoked_by", json_object_get(revoked, "by"));
+	if (json_is_string(json_object_get(revoked, "what")))
+		json_object_set_new(cert, "revocation",
+		    json_sprintf("log index %llu, %s",
+			(unsigned long long)output_number(revoked, "index"),
+			output_string(revoked, "what")));
+}
+
+/* Its record's time is that of the import. */
+static void add_imported(json_t *cert)
+{
+	json_object_set(cert, "time", json_object_get(cert, "not_before"));
+	json_object_set_new(cert, "via", json_string("imported"));
+	json_object_update_missing(cert, json_object_get(cert, "record"));
+}
+
 /* For people, beside what the node said: whose it is, and for how long. */
 static void add_state(json_t *cert)
 {
-	const json_t *revoked = json_object_get(cert, "revoked");
+	const char *state = state_of(cert);
 	uint64_t now_s = clock_unix_ms() / 1000;
 	uint64_t end_s = seconds_of(cert, "not_after");
 	char left[LOOK_SIZE];
 
 	json_object_set(cert, "who", first_name(cert));
+	if (json_is_true(json_object_get(cert, "imported")))
+		add_imported(cert);
 	add_offline_state(cert);
 	json_object_set_new(cert, "valid",
-	    json_string(json_is_object(revoked) ? "revoked"
-			: end_s < now_s         ? "expired"
+	    json_string(strcmp(state, "valid") != 0 ? state
+			: end_s < now_s             ? "expired"
 					: look_age(left, end_s - now_s)));
-	if (json_is_object(revoked))
-		json_object_set_new(cert, "ended",
-		    json_sprintf("%s (%s)", output_string(revoked, "time"),
-			output_string(revoked, "reason")));
+	if (strcmp(state, "revoked") == 0)
+		add_revocation(cert);
 }
 
 /* ---- list and find ---- */
@@ -153,13 +211,18 @@ struct page {
 	struct buf identity;
 	struct span machine, pod, pod_uid; /* empty: any */
 	bool back;                         /* the newest first */
-	bool revocable;
+	bool revocable, with_imported;
+	struct cert_filter filter;
 	uint64_t at, limit;
+	char cursor[32];       /* of a search; empty: it begins at `at` */
+	uint64_t pruned;       /* as the last answer said */
+	struct output_csv csv; /* f NULL: the certificates are kept */
 };
 
 static void add_filter(struct buf *path, const struct page *p)
 {
 	select_query(path, &p->select);
+	cert_filter_query(path, &p->filter);
 	if (p->identity.len > 0)
 		url_query_add(
 		    path, "identity", span_str((const char *)p->identity.p));
@@ -169,6 +232,21 @@ static void add_filter(struct buf *path, const struct page *p)
 		url_query_add(path, "pod", p->pod);
 	if (p->pod_uid.len > 0)
 		url_query_add(path, "pod_uid", p->pod_uid);
+}
+
+/* A node of 1.0 ignores what it does not know, and would list too much. */
+static enum code check_understood(
+    struct session *s, const struct page *p, const json_t *o, struct err *e)
+{
+	const char *option =
+	    p->with_imported ? "--include-imported" : p->filter.given;
+
+	if (option == NULL || json_is_boolean(json_object_get(o, "incomplete")))
+		return E_OK;
+	return err_set(e, E_UNSUPPORTED,
+	    "%s runs quorate 1.0, which does not support %s: ask an upgraded "
+	    "node with --server",
+	    client_answered(s->client), option);
 }
 
 /* One page onto all; *more: that was not the last. */
@@ -185,14 +263,21 @@ static enum code get_page(
 	    (unsigned long long)(p->limit < PAGE ? p->limit : PAGE),
 	    p->back ? "before" : "after", (unsigned long long)p->at,
 	    p->revocable ? "&revocable=yes" : "");
+	if (p->back && !p->revocable)
+		url_query_add(&path, "cursor",
+		    span_str(p->cursor[0] != '\0' ? p->cursor : "start"));
+	buf_add_str(&path, p->with_imported ? "&origin=all" : "");
 	add_filter(&path, p);
 	buf_add_u8(&path, 0);
 	rc = buf_check(&path, e);
 	if (rc == E_OK)
 		rc = session_why(s,
 		    client_get_json(s->client, (const char *)path.p, &o, e), e);
-	if (rc == E_OK) {
+	if (rc == E_OK && (rc = check_understood(s, p, o, e)) == E_OK) {
 		json_array_extend(all, json_object_get(o, "certs"));
+		snprintf(p->cursor, sizeof(p->cursor), "%s",
+		    output_string(o, "cursor"));
+		p->pruned = output_number(o, "pruned");
 		p->at = output_number(o, "next");
 		*more = json_is_integer(json_object_get(o, "next"));
 	}
@@ -227,6 +312,24 @@ static enum code get_journaled(
 	return rc;
 }
 
+/* Empties the list: a million certificates would not fit in memory. */
+static enum code print_csv(struct page *p, json_t *certs, struct err *e)
+{
+	json_t *cert;
+	enum code rc;
+	size_t i;
+
+	json_array_foreach(certs, i, cert)
+	{
+		json_object_set_new(cert, "state", json_string(state_of(cert)));
+		if (!json_is_integer(json_object_get(cert, "index")))
+			json_object_del(cert, "time");
+	}
+	rc = output_csv_rows(&p->csv, certs, e);
+	json_array_clear(certs);
+	return rc;
+}
+
 static enum code get_all(
     struct session *s, struct page *p, bool *more, json_t *all, struct err *e)
 {
@@ -239,7 +342,10 @@ static enum code get_all(
 		p->limit = limit - json_array_size(all);
 		p->limit += p->limit < UINT64_MAX;
 		rc = get_page(s, p, more, all, e);
-		terminal_waits("reading the log");
+		if (rc == E_OK && p->csv.f != NULL && limit == UINT64_MAX)
+			rc = print_csv(p, all, e);
+		else
+			terminal_waits("reading the log");
 	}
 	terminal_waited();
 	*more = json_array_size(all) > limit;
@@ -335,7 +441,14 @@ static enum code read_page(
 
 	p->back = after == NULL;
 	p->at = UINT64_MAX;
-	p->limit = cli_flag(a, "--all") ? UINT64_MAX : 100;
+	p->limit =
+	    cli_flag(a, "--all") || a->form == FORM_CSV ? UINT64_MAX : 100;
+	p->with_imported = cli_flag(a, "--include-imported");
+	if (p->with_imported && !p->back)
+		return cli_usage(
+		    e, "--after cannot be combined with --include-imported");
+	if (a->form == FORM_CSV)
+		p->csv = (struct output_csv){.f = a->out, .columns = csv_certs};
 	if (limit != NULL)
 		rc = cli_number(limit, &p->limit, e);
 	if (rc == E_OK && after != NULL)
@@ -347,30 +460,69 @@ static enum code read_page(
 	return rc == E_OK ? select_read(&p->select, a, s, e) : rc;
 }
 
-static enum code list_issued(struct cli_args *a, struct err *e)
+static enum code print_list(
+    struct cli_args *a, struct page *p, json_t *all, struct err *e)
 {
-	struct page p = {0};
-	json_t *all, *shown;
-	struct session *s;
-	bool more = false;
-	enum code rc = local_open(&s, a, e);
+	static const char none[] = "No certificate in the log matches.";
+	json_t *shown;
+	enum code rc;
 
-	if (rc == E_OK && (rc = read_page(&p, a, s, e)) == E_OK &&
-	    (rc = session_keep(s, all = json_array(), e)) == E_OK &&
-	    (rc = get_all(s, &p, &more, all, e)) == E_OK) {
-		shown = a->form == FORM_JSON && p.back ? turned(all)
-						       : json_incref(all);
-		rc = certs_print(
-		    a, shown, "No certificate in the log matches.", e);
-		json_decref(shown);
+	if (a->form == FORM_CSV)
+		return print_csv(p, all, e);
+	if (a->form == FORM_TABLE && p->filter.state == CERT_REVOKED) {
+		for (size_t i = 0; i < json_array_size(all); i++)
+			add_state(json_array_get(all, i));
+		return output_list(a, all, revoked_rows, none, e);
 	}
-	buf_free(&p.identity);
-	if (rc == E_OK && more)
+	shown =
+	    a->form == FORM_JSON && p->back ? turned(all) : json_incref(all);
+	rc = certs_print(a, shown, none, e);
+	json_decref(shown);
+	return rc;
+}
+
+/* What the list cannot have, for whoever would take it to be complete. */
+static void tell_limits(
+    const struct cli_args *a, const struct page *p, bool more)
+{
+	fflush(a->out);
+	if (more)
 		fprintf(a->err,
 		    "There are %s certificates too; use --all or --limit N "
 		    "to list them.\n",
-		    p.back ? "older" : "newer");
-	if (rc == E_OK && a->form == FORM_TABLE)
+		    p->back ? "older" : "newer");
+	if (more || a->form == FORM_JSON || p->filter.state == CERT_VALID)
+		return;
+	if (p->filter.state == CERT_REVOKED)
+		fputs("Revoked certificates leave this list after they expire; "
+		      "`quorate audit` has every operator's revocation.\n",
+		    a->err);
+	else if (p->pruned > 0)
+		fprintf(a->err,
+		    "The retention policy has pruned the records up to log "
+		    "index %llu, except those of long-lived certificates.\n",
+		    (unsigned long long)p->pruned);
+}
+
+static enum code list_issued(struct cli_args *a, struct err *e)
+{
+	struct page p = {0};
+	struct session *s;
+	bool more = false;
+	json_t *all;
+	enum code rc = output_csv_form(a, false, e);
+
+	if (rc != E_OK || (rc = cert_filter_read(&p.filter, a, e)) != E_OK ||
+	    (rc = local_open(&s, a, e)) != E_OK)
+		return rc;
+	if ((rc = read_page(&p, a, s, e)) == E_OK &&
+	    (rc = session_keep(s, all = json_array(), e)) == E_OK &&
+	    (rc = get_all(s, &p, &more, all, e)) == E_OK)
+		rc = print_list(a, &p, all, e);
+	buf_free(&p.identity);
+	if (rc == E_OK)
+		tell_limits(a, &p, more);
+	if (rc == E_OK && a->form != FORM_JSON && !p.with_imported)
 		imported_mention(a, s);
 	return rc;
 }
@@ -451,26 +603,22 @@ static enum code run_show(struct cli_args *a, struct err *e)
 	    "list imported certificates instead, in the order of their "       \
 	    "import; --issuer then matches part of the issuer's name, and -o " \
 	    "pem exports them"},                                               \
-	    {"--search", "TEXT",                                               \
-		"only imported certificates with this text in their subject "  \
-		"or alternative names"},                                       \
-	    {"--source", "NAME",                                               \
-		"only certificates imported from this source"},                \
-	    {"--state", "STATE",                                               \
-		"only imported certificates that are valid, expired or "       \
-		"revoked"},                                                    \
+	    {"--include-imported", NULL,                                       \
+		"list imported certificates among the issued ones"},           \
 	{                                                                      \
-		"--expires-within", "DURATION",                                \
-		    "only imported certificates that will expire this soon"    \
+		"--source", "NAME",                                            \
+		    "only certificates imported from this source"              \
 	}
 
 #define LIST_OPTIONS                                                           \
-	SELECT_OPTIONS,                                                        \
+	SELECT_OPTIONS, CERT_FILTER_OPTIONS,                                   \
 	    {"--machine", "NAME",                                              \
 		"only certificates of pods on this Kubernetes node"},          \
 	    {"--pod", "NAME|UID",                                              \
 		"only certificates that this pod has or requested"},           \
-	    {"--limit", "N", "list at most N certificates (default: 100)"},    \
+	    {"--limit", "N",                                                   \
+		"list at most N certificates (default: 100, or all with -o "   \
+		"csv)"},                                                       \
 	    {"--all", NULL, "list all matching certificates"}, LOCAL_OPTION,   \
 	{                                                                      \
 		"--after", "INDEX",                                            \
@@ -479,7 +627,8 @@ static enum code run_show(struct cli_args *a, struct err *e)
 	}
 
 const struct cli_command cli_cert[] = {
-    {"cert", "list", NULL, 0, 0, "list issued certificates, newest first",
+    {"cert", "list", NULL, 0, 0,
+	"list issued certificates, newest first (-o csv for a spreadsheet)",
 	run_list, {LIST_OPTIONS, IMPORTED_OPTIONS, {NULL, NULL, NULL}}},
     {"cert", "show", "SERIAL", 1, 1,
 	"show a certificate, its requester and its log entry (-o pem prints "

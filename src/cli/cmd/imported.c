@@ -4,10 +4,11 @@
 
 #include <string.h>
 
-#include "base/clock.h"
 #include "base/url.h"
+#include "cli/cmd/cert_filter.h"
 #include "cli/session/local.h"
 #include "cli/term/output.h"
+#include "cli/term/output_csv.h"
 #include "cli/term/terminal.h"
 
 #define PAGE 1000
@@ -136,40 +137,29 @@ static bool has_any(struct session *s, struct pages *p)
 
 bool imported_are_asked(const struct cli_args *a)
 {
-	static const char *const options[] = {
-	    "--search", "--source", "--state", "--expires-within"};
-	bool asked = cli_flag(a, "--imported");
-
-	for (size_t i = 0; i < sizeof(options) / sizeof(*options); i++)
-		asked = asked || cli_value(a, options[i]) != NULL;
-	return asked;
+	return cli_flag(a, "--imported") || cli_value(a, "--source") != NULL;
 }
 
-static enum code add_times(
+static enum code add_shared(
     struct buf *filter, const struct cli_args *a, struct err *e)
 {
-	const char *since = cli_value(a, "--since");
-	const char *within = cli_value(a, "--expires-within");
-	uint64_t n = 0;
-	enum code rc = E_OK;
+	struct cert_filter f;
+	enum code rc = cert_filter_read(&f, a, e);
 
-	if (since != NULL && (rc = cli_since(since, &n, e)) == E_OK)
-		buf_printf(filter, "&since_ms=%llu", (unsigned long long)n);
-	if (rc == E_OK && within != NULL &&
-	    (rc = cli_duration(within, &n, e)) == E_OK)
-		buf_printf(filter, "&expires_ms=%llu",
-		    (unsigned long long)clock_unix_ms() + n * 1000);
+	cert_filter_query(filter, &f);
+	buf_printf(
+	    filter, "&since_ms=%llu", (unsigned long long)f.period.since_ms);
 	return rc;
 }
 
 static enum code read_filter(struct buf *filter, const struct cli_args *a,
     const struct session *s, struct err *e)
 {
-	static const char *const texts[] = {"--search", "--source", "--state",
-	    "--issuer", "--namespace", "--cluster", "--pod"};
+	static const char *const texts[] = {
+	    "--source", "--issuer", "--namespace", "--cluster", "--pod"};
 	static const char *const ours[] = {"--profile", "--machine", "--after"};
 	struct buf id = {0};
-	enum code rc = add_times(filter, a, e);
+	enum code rc = add_shared(filter, a, e);
 
 	for (size_t i = 0; i < sizeof(ours) / sizeof(*ours); i++)
 		if (cli_value(a, ours[i]) != NULL)
@@ -197,10 +187,11 @@ static void print_pems(FILE *f, const json_t *certs)
 		output_lines(f, output_string(json_array_get(certs, i), "pem"));
 }
 
-/* PEM is printed page by page, and not kept in `all`. */
+/* PEM and CSV are printed page by page, and not kept in `all`. */
 static enum code get_all(struct cli_args *a, struct session *s, struct pages *p,
     uint64_t limit, json_t *all, bool *more, struct err *e)
 {
+	struct output_csv csv = {.f = a->out, .columns = csv_certs};
 	uint64_t left = limit;
 	enum code rc = E_OK;
 
@@ -216,6 +207,9 @@ static enum code get_all(struct cli_args *a, struct session *s, struct pages *p,
 		if (a->form == FORM_PEM) {
 			print_pems(a->out, all);
 			json_array_clear(all);
+		} else if (a->form == FORM_CSV && rc == E_OK) {
+			rc = output_csv_rows(&csv, all, e);
+			json_array_clear(all);
 		} else {
 			terminal_waits("reading the imported certificates");
 		}
@@ -227,14 +221,13 @@ static enum code get_all(struct cli_args *a, struct session *s, struct pages *p,
 static enum code read_usage(struct cli_args *a, uint64_t *limit, struct err *e)
 {
 	const char *text = cli_value(a, "--limit");
-	const char *state = cli_value(a, "--state");
-	enum code rc = cli_form(a, true, e);
+	struct cert_filter f;
+	enum code rc = output_csv_form(a, true, e);
+	bool exports = a->form == FORM_PEM || a->form == FORM_CSV;
 
-	*limit = cli_flag(a, "--all") || a->form == FORM_PEM ? UINT64_MAX : 100;
-	if (state != NULL && strcmp(state, "valid") != 0 &&
-	    strcmp(state, "expired") != 0 && strcmp(state, "revoked") != 0)
-		return cli_usage(e,
-		    "--state %.20s: expected valid, expired or revoked", state);
+	*limit = cli_flag(a, "--all") || exports ? UINT64_MAX : 100;
+	if (rc == E_OK)
+		rc = cert_filter_read(&f, a, e);
 	return rc == E_OK && text != NULL ? cli_number(text, limit, e) : rc;
 }
 
@@ -260,7 +253,7 @@ enum code imported_list_run(struct cli_args *a, struct err *e)
 	buf_free(&p.filter);
 	if (a->form == FORM_TABLE)
 		add_words_to_all(all);
-	if (rc == E_OK && a->form != FORM_PEM)
+	if (rc == E_OK && a->form != FORM_PEM && a->form != FORM_CSV)
 		rc = output_list(
 		    a, all, rows, "No imported certificate matches.", e);
 	if (rc == E_OK && more)

@@ -172,7 +172,7 @@ static enum code run_verify(struct cli_args *a, struct err *e)
 	if (rc == E_OK)
 		rc = write_keys(a, ca_replay_state(r), e);
 	if (rc == E_OK)
-		rc = list_acts(r, NULL, 0, &acts, e);
+		rc = list_acts(r, NULL, &(struct period){0}, &acts, e);
 	if (rc == E_OK) {
 		rows = standing(acts);
 		rc = output_list(a, rows, audit_columns, "", e);

@@ -29,7 +29,7 @@ enum code fetch_acts(struct session *s, json_t *out, struct err *e)
 
 struct listing {
 	json_t *rows;
-	uint64_t since_ms;
+	const struct period *period;
 	const json_t *others; /* entries that change no trust */
 	size_t others_n;      /* so many of them are listed */
 	struct ca_replay *then;
@@ -42,7 +42,7 @@ static enum code list_entry(struct listing *l, const struct ca_trust_entry *t,
 	const struct ca_view *v;
 	enum code rc = ca_replay_view(l->then, &v, e);
 
-	return rc != E_OK || t->time_ms < l->since_ms
+	return rc != E_OK || !period_has(l->period, t->time_ms)
 		   ? rc
 		   : acts_add(l->rows, v, t, revoked, e);
 }
@@ -95,10 +95,10 @@ static enum code list_all(
 }
 
 enum code list_acts(const struct ca_replay *trust, const json_t *others,
-    uint64_t since_ms, json_t **out, struct err *e)
+    const struct period *period, json_t **out, struct err *e)
 {
 	struct listing l = {
-	    .rows = json_array(), .others = others, .since_ms = since_ms};
+	    .rows = json_array(), .others = others, .period = period};
 	enum code rc = ca_replay_open(&l.then, pki_ca_crypto(), e);
 
 	*out = l.rows;

@@ -4,26 +4,52 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "audit/acts.h"
+#include "base/clock.h"
 #include "base/text.h"
+#include "front/api/search.h"
 #include "front/api/unmerged.h"
 #include "front/core/service.h"
 #include "pki/pki.h"
 
-#define LIMIT_DEFAULT 100
-#define LIMIT_MAX 1000
 #define LOOKED_MAX 10000
 #define SERIAL_DIGITS_MIN 8
 
-static json_t *revoked_json(const struct ca *ca, const struct ca_issue *i)
+/* The row of the audit trail; NULL: out of memory. */
+static json_t *revoker_row(const struct ca_view *v, const struct ca_issue *i,
+    const struct revoker *who)
 {
-	struct ca_revoked r;
-	json_t *o;
+	json_t *rows, *row = NULL;
 
-	if (ca_revoked_get(ca, i->issuer, i->serial, &r, NULL) != E_OK)
-		return json_null();
-	o = json_object();
-	json_set(o, "time", json_time_s(r.revoked_s));
-	json_set(o, "reason", json_string(ca_reason_name(r.reason)));
+	if (who->by_holder)
+		return json_pack("{s:[o], s:s}", "by", json_span(i->requester),
+		    "what", "revoked by its holder");
+	rows = json_array();
+	if (acts_add(rows, v, &who->entry, who->revoked, NULL) == E_OK)
+		row = json_incref(json_array_get(rows, who->command));
+	json_decref(rows);
+	return row;
+}
+
+static json_t *revoked_json(const struct ca *ca, const struct ca_view *v,
+    uint64_t index, const struct ca_issue *i, const struct ca_revoked *r)
+{
+	json_t *o = json_object(), *row = NULL;
+	struct revoker who;
+
+	if (revoker_find(ca, index, i, r, &who, NULL) == E_OK)
+		row = revoker_row(v, i, &who);
+	json_set(o, "time", json_time_s(r->revoked_s));
+	json_set(o, "reason", json_string(ca_reason_name(r->reason)));
+	json_set(o, "by",
+	    row == NULL ? json_null()
+			: json_incref(json_object_get(row, "by")));
+	json_set(
+	    o, "index", row == NULL ? json_null() : json_u64(who.entry.index));
+	json_set(o, "what",
+	    row == NULL ? json_null()
+			: json_incref(json_object_get(row, "what")));
+	json_decref(row);
 	return o;
 }
 
@@ -55,28 +81,43 @@ static json_t *sha256_json(const struct ca_view *v, const struct ca_issue *i)
 	return rc == E_OK ? json_hex(sum, sizeof(sum)) : json_null();
 }
 
-static json_t *cert_json(const struct ca *ca, const struct ca_view *v,
-    const struct ca_record *rec, const struct ca_issue *i)
+json_t *cert_json(const struct ca *ca, const struct ca_view *v,
+    const struct ca_record *rec, const struct ca_issue *i,
+    const struct issued_status *status)
 {
 	json_t *o = json_issue(rec, i);
 
 	json_set(o, "sha256", sha256_json(v, i));
-	json_set(o, "revoked", revoked_json(ca, i));
+	json_set(o, "revoked",
+	    status->listed
+		? revoked_json(ca, v, rec->index, i, &status->revoked)
+		: json_null());
 	json_set(o, "outcome",
 	    json_string(rec->outcome == CA_OK ? "ok" : "refused"));
+	json_set(o, "state", json_string(cert_state_name(status->state)));
+	json_set(o, "issuer_revoked", json_boolean(status->issuer_revoked));
 	return o;
 }
 
-/* It has no log index yet, and only the log can revoke it. */
+/* Only the log can revoke a certificate. */
+static struct issued_status unmerged_status(
+    const struct ca_view *v, const struct ca_issue *i)
+{
+	struct issued_status status;
+	enum code rc =
+	    search_status(NULL, v, i, clock_unix_ms() / 1000, &status, NULL);
+
+	return rc == E_OK ? status : (struct issued_status){0};
+}
+
+/* It has no log index yet. */
 static json_t *unmerged_json(const struct ca_view *v, const struct ca_issue *i)
 {
-	json_t *o =
-	    json_issue(&(struct ca_record){.time_ms = i->offline_ms}, i);
+	const struct issued_status status = unmerged_status(v, i);
+	json_t *o = cert_json(
+	    NULL, v, &(struct ca_record){.time_ms = i->offline_ms}, i, &status);
 
 	json_set(o, "index", json_null());
-	json_set(o, "sha256", sha256_json(v, i));
-	json_set(o, "revoked", json_null());
-	json_set(o, "outcome", json_string("ok"));
 	return o;
 }
 
@@ -84,11 +125,9 @@ static json_t *unmerged_json(const struct ca_view *v, const struct ca_issue *i)
 
 /* What is asked for, and how far that has come. */
 struct listing {
-	struct span identity, pod, machine; /* empty: any */
+	struct search query;
 	struct span pod_uid; /* by the index, oldest first; empty: any */
-	struct ca_select select;
-	uint64_t until_ms; /* 0: until now */
-	bool back;         /* the newest first */
+	bool back;           /* the newest first */
 	uint64_t at, limit;
 	/* What a revocation of them would take, and only that. */
 	bool revocable;
@@ -97,13 +136,6 @@ struct listing {
 	json_t *certs;
 	struct ca_view *v;
 };
-
-static struct span query_span(const struct exchange *x, const char *name)
-{
-	const char *v = exchange_query(x, name);
-
-	return v == NULL ? SPAN_EMPTY : span_str(v);
-}
 
 /* Key ids, with commas between them. */
 static enum code read_issuers(
@@ -127,67 +159,54 @@ static enum code read_issuers(
 	}
 }
 
+static bool is_search(const struct exchange *x)
+{
+	return exchange_query(x, "cursor") != NULL;
+}
+
 static enum code read_query(
     struct listing *l, const struct exchange *x, struct err *e)
 {
 	const char *issuers = exchange_query(x, "issuer");
 	enum code rc;
 
-	*l = (struct listing){.identity = query_span(x, "identity"),
-	    .pod = query_span(x, "pod"),
-	    .machine = query_span(x, "machine"),
-	    .pod_uid = query_span(x, "pod_uid"),
-	    .select = {.ns = query_span(x, "namespace"),
-		.cluster = query_span(x, "cluster"),
-		.profile = query_span(x, "profile")},
+	*l = (struct listing){.pod_uid = query_span(x, "pod_uid"),
 	    .back = exchange_query(x, "before") != NULL,
 	    .revocable = exchange_query(x, "revocable") != NULL,
-	    .limit = LIMIT_DEFAULT};
-	if ((rc = query_u64(x, "after", UINT64_MAX, &l->at, e)) != E_OK ||
+	    .limit = LIST_LIMIT_DEFAULT};
+	if ((rc = query_search(x, &l->query, e)) != E_OK ||
+	    (rc = query_u64(x, "after", UINT64_MAX, &l->at, e)) != E_OK ||
 	    (rc = query_u64(x, "before", UINT64_MAX, &l->at, e)) != E_OK ||
-	    (rc = query_u64(
-		 x, "since_ms", UINT64_MAX, &l->select.since_ms, e)) != E_OK ||
-	    (rc = query_u64(x, "until_ms", UINT64_MAX, &l->until_ms, e)) !=
-		E_OK ||
-	    (rc = query_u64(x, "limit", LIMIT_MAX, &l->limit, e)) != E_OK)
+	    (rc = query_u64(x, "limit", LIST_LIMIT_MAX, &l->limit, e)) != E_OK)
 		return rc;
 	if (l->pod_uid.len > 0 &&
-	    (l->back || l->revocable || l->identity.len > 0))
+	    (l->back || l->revocable || l->query.identity.len > 0))
 		return err_set(e, E_INVAL,
 		    "pod_uid cannot be combined with before, revocable or "
 		    "identity; use pod");
-	return issuers == NULL ? E_OK : read_issuers(&l->select, issuers, e);
-}
-
-/* Is it for that pod, or did that pod request it? */
-static bool names_pod(const struct ca_issue *i, struct span pod)
-{
-	return span_eq(pod, i->pod_name) || span_eq(pod, i->pod_uid) ||
-	       span_eq(pod, i->agent_name) || span_eq(pod, i->agent_uid);
-}
-
-static bool is_wanted(
-    const struct listing *l, const struct ca_issue *i, uint64_t time_ms)
-{
-	return l->revocable ||
-	       (ca_selects(&l->select, i, time_ms) &&
-		   (l->pod.len == 0 || names_pod(i, l->pod)) &&
-		   (l->machine.len == 0 || span_eq(l->machine, i->machine)));
+	return issuers == NULL || (issuers[0] == '\0' && is_search(x))
+		   ? E_OK
+		   : read_issuers(&l->query.select, issuers, e);
 }
 
 /* If it is one of those that are asked for. */
 static enum code add_cert(struct listing *l, const struct ca *ca,
     const struct ca_record *rec, struct err *e)
 {
+	const struct search *q = &l->query;
+	struct issued_status status;
 	struct wire_memory *mem;
 	enum code rc;
 	struct ca_entry *en = issue_decode(rec, &mem, &rc, e);
 
 	if (en == NULL)
 		return rc;
-	if (is_wanted(l, &en->u.issue, rec->time_ms) &&
+	if ((l->revocable || search_matches(q, &en->u.issue, rec->time_ms)) &&
+	    (rc = search_status(
+		 ca, l->v, &en->u.issue, q->now_s, &status, e)) == E_OK &&
+	    search_wants(q, status.state) &&
 	    json_array_append_new(
-		l->certs, cert_json(ca, l->v, rec, &en->u.issue)) != 0)
+		l->certs, cert_json(ca, l->v, rec, &en->u.issue, &status)) != 0)
 		rc = err_nomem(e);
 	wire_free(mem);
 	free(en);
@@ -213,11 +232,11 @@ static enum code next_record(struct listing *l, const struct ca *ca,
 	    l->revocable ? next_alive(l, ca, rec, e)
 	    : l->pod_uid.len > 0
 		? ca_record_next_of_pod(ca, l->pod_uid, l->at, rec, e)
-	    : l->back ? ca_record_prev(ca, l->identity, l->at, rec, e)
-		      : ca_record_next(ca, l->identity, l->at, rec, e);
+	    : l->back ? ca_record_prev(ca, l->query.identity, l->at, rec, e)
+		      : ca_record_next(ca, l->query.identity, l->at, rec, e);
 
 	/* Records' times only grow. */
-	if (rc == E_OK && l->back && rec->time_ms < l->select.since_ms)
+	if (rc == E_OK && l->back && rec->time_ms < l->query.select.since_ms)
 		return E_NOTFOUND;
 	return rc;
 }
@@ -232,7 +251,7 @@ static void skip_newer(struct listing *l, const struct ca *ca)
 		uint64_t mid = low + (high - low) / 2;
 
 		if (ca_record_next(ca, SPAN_EMPTY, mid, &rec, NULL) == E_OK &&
-		    rec.time_ms <= l->until_ms)
+		    rec.time_ms <= l->query.until_ms)
 			low = rec.index;
 		else
 			high = mid;
@@ -260,29 +279,48 @@ static enum code list_page(
 	return rc;
 }
 
+static enum code search_page(
+    struct exchange *x, const struct listing *l, struct err *e)
+{
+	if (l->revocable || l->pod_uid.len > 0 ||
+	    exchange_query(x, "after") != NULL)
+		return err_set(e, E_INVAL,
+		    "cursor cannot be combined with after, revocable or "
+		    "pod_uid");
+	return certs_search(x, &l->query, l->back ? l->at : UINT64_MAX, e);
+}
+
 enum code certs_list(struct exchange *x, struct err *e)
 {
 	struct listing l;
 	struct read r;
+	bool incomplete;
 	json_t *o;
 	enum code rc = read_query(&l, x, e);
 
+	if (rc == E_OK && is_search(x))
+		return search_page(x, &l, e);
+	if (rc == E_OK && query_span(x, "origin").len > 0)
+		return err_set(e, E_INVAL, "origin needs cursor=start");
 	if (rc != E_OK || (rc = read_open(&r, x, e)) != E_OK)
 		return rc;
 	l.certs = json_array();
 	rc = ca_view_load(r.ca, &l.v, e);
 	if (rc == E_OK && l.revocable)
-		rc = ca_select_alive(r.ca, &l.select, &l.alive, &l.alive_n, e);
-	if (l.back && l.until_ms != 0)
+		rc = ca_select_alive(
+		    r.ca, &l.query.select, &l.alive, &l.alive_n, e);
+	if (l.back && l.query.until_ms != 0)
 		skip_newer(&l, r.ca);
 	if (rc == E_OK)
 		rc = list_page(&l, r.ca, e);
 	read_close(&r);
 	ca_view_unref(l.v);
 	free(l.alive);
+	incomplete = rc == E_OK && json_array_size(l.certs) < l.limit;
 	o = json_object();
 	json_set(o, "certs", l.certs);
 	json_set(o, "next", rc == E_OK ? json_u64(l.at) : json_null());
+	json_set(o, "incomplete", json_boolean(incomplete));
 	if (rc == E_OK || rc == E_NOTFOUND)
 		return json_finish(x, o, e);
 	json_decref(o);
@@ -299,8 +337,10 @@ static enum code next_unmerged(const struct listing *l, const struct front *f,
 	while ((rc = unmerged_next(u, f, CA_ISSUE, e)) == E_OK) {
 		const struct ca_issue *i = &u->entry->u.issue;
 
-		if (is_wanted(l, i, i->offline_ms) &&
-		    (l->identity.len == 0 || span_eq(l->identity, i->uri)) &&
+		if (search_matches(&l->query, i, i->offline_ms) &&
+		    search_wants(&l->query, unmerged_status(l->v, i).state) &&
+		    (l->query.identity.len == 0 ||
+			span_eq(l->query.identity, i->uri)) &&
 		    (l->pod_uid.len == 0 || span_eq(l->pod_uid, i->pod_uid)))
 			break;
 	}
@@ -311,7 +351,7 @@ static enum code next_unmerged(const struct listing *l, const struct front *f,
 static enum code skip_older(const struct listing *l, const struct front *f,
     struct unmerged *u, struct err *e)
 {
-	uint64_t starts[LIMIT_MAX + 1] = {u->cursor}, n = 0;
+	uint64_t starts[LIST_LIMIT_MAX + 1] = {u->cursor}, n = 0;
 	enum code rc;
 
 	while ((rc = next_unmerged(l, f, u, e)) == E_OK)
@@ -334,6 +374,7 @@ enum code certs_unmerged(struct exchange *x, struct err *e)
 		return err_set(e, E_INVAL,
 		    "before and revocable do not apply to the journal");
 	u.cursor = l.at;
+	l.v = x->view;
 	l.certs = json_array();
 	if (newest)
 		rc = skip_older(&l, x->front, &u, e);
@@ -382,6 +423,7 @@ static enum code show(struct exchange *x, const struct ca *ca,
 	struct wire_memory *mem = NULL;
 	struct ca_entry *en = NULL;
 	struct ca_view *v = NULL;
+	struct issued_status status;
 	struct ca_record rec;
 	json_t *o = NULL;
 	enum code rc;
@@ -391,8 +433,10 @@ static enum code show(struct exchange *x, const struct ca *ca,
 		en = issue_decode(&rec, &mem, &rc, e);
 	if (en == NULL)
 		return rc;
-	if ((rc = ca_view_load(ca, &v, e)) == E_OK) {
-		o = cert_json(ca, v, &rec, &en->u.issue);
+	if ((rc = ca_view_load(ca, &v, e)) == E_OK &&
+	    (rc = search_status(ca, v, &en->u.issue, clock_unix_ms() / 1000,
+		 &status, e)) == E_OK) {
+		o = cert_json(ca, v, &rec, &en->u.issue, &status);
 		json_set(o, "entry", json_base64(rec.raw));
 		rc = add_pems(o, v, &en->u.issue, e);
 	}

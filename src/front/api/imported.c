@@ -8,12 +8,9 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "ca/apply/upgrade.h"
-#include "ca/model/names.h"
-#include "front/core/service.h"
+#include "front/api/search.h"
 #include "pki/pki.h"
 
-#define LIMIT_DEFAULT 100
-#define LIMIT_MAX 1000
 #define BATCHES_MAX 64        /* read for one page */
 #define ANSWER_MAX (8U << 20) /* bytes of items in one answer */
 #define FINGERPRINT_DIGITS_MIN 8
@@ -21,11 +18,9 @@
 struct listing {
 	const struct ca *ca;
 	const struct ca_view *v;
-	/* What is empty or 0 matches any. */
-	struct span search, issuer, identity, ns, cluster, pod, source, state;
-	uint64_t since_ms, expires_ms;
+	struct search query;
 	bool pem;
-	uint64_t limit, now_s;
+	uint64_t limit;
 	size_t bytes;
 	json_t *certs;
 };
@@ -77,10 +72,12 @@ static json_t *pem_json(struct span der)
 	return text;
 }
 
-static json_t *cert_json(const struct imported *cert,
-    const struct imported_status *st, const char *state)
+json_t *imported_json(const struct imported *cert,
+    const struct imported_status *st, uint64_t now_s)
 {
 	const struct inventory_item *it = &cert->item;
+	const char *state =
+	    cert_state_name(search_imported_state(it, st, now_s));
 	json_t *o = json_object();
 	uint8_t id[SHA256_LEN];
 
@@ -109,16 +106,14 @@ static enum code add_cert(void *arg, const struct imported *cert, struct err *e)
 {
 	struct listing *l = arg;
 	struct imported_status st;
-	const char *state;
 	json_t *o;
 	enum code rc = imported_status(l->ca, &cert->item, &st, e);
 
-	state = st.revoked                      ? "revoked"
-		: cert->item.until_s < l->now_s ? "expired"
-						: "valid";
-	if (rc != E_OK || (l->state.len > 0 && !span_eq_str(l->state, state)))
+	if (rc != E_OK ||
+	    !search_wants(&l->query,
+		search_imported_state(&cert->item, &st, l->query.now_s)))
 		return rc;
-	o = cert_json(cert, &st, state);
+	o = imported_json(cert, &st, l->query.now_s);
 	if (l->pem)
 		json_set(o, "pem", pem_json(cert->item.der));
 	if (json_failed(o)) {
@@ -133,87 +128,20 @@ static enum code add_cert(void *arg, const struct imported *cert, struct err *e)
 		   : E_EXHAUSTED;
 }
 
-/* ---- Filters ---- */
-
-static uint8_t lower(uint8_t c)
-{
-	return c >= 'A' && c <= 'Z' ? (uint8_t)(c + 'a' - 'A') : c;
-}
-
-/* Ignores the case of ASCII letters. */
-static bool contains(struct span text, struct span part)
-{
-	for (size_t at = 0; at + part.len <= text.len; at++) {
-		size_t i = 0;
-
-		while (
-		    i < part.len && lower(text.p[at + i]) == lower(part.p[i]))
-			i++;
-		if (i == part.len)
-			return true;
-	}
-	return false;
-}
-
-static bool has_workload(const struct listing *l, struct span names)
-{
-	struct spiffe_id id;
-	struct span name;
-
-	if (l->identity.len == 0 && l->ns.len == 0)
-		return true;
-	while (span_line(&names, &name))
-		if ((l->identity.len == 0 || span_eq(name, l->identity)) &&
-		    (l->ns.len == 0 || (spiffe_parse(name, l->v->trust_domain,
-					    &id, NULL) == E_OK &&
-					   span_eq(id.ns, l->ns))))
-			return true;
-	return false;
-}
-
-static bool has_note(
-    const struct inventory_item *it, const char *name, struct span value)
-{
-	return value.len == 0 || span_eq(value, inventory_note(it, name));
-}
-
-static bool matches(const struct listing *l, const struct imported *cert)
-{
-	const struct inventory_item *it = &cert->item;
-
-	return it->from_s >= l->since_ms / 1000 &&
-	       (l->expires_ms == 0 ||
-		   (it->until_s >= l->now_s &&
-		       it->until_s <= l->expires_ms / 1000)) &&
-	       (l->source.len == 0 || span_eq(l->source, cert->source)) &&
-	       contains(it->issuer, l->issuer) &&
-	       (contains(it->subject, l->search) ||
-		   contains(it->names, l->search)) &&
-	       has_workload(l, it->names) &&
-	       has_note(it, "cluster", l->cluster) &&
-	       (has_note(it, "pod_name", l->pod) ||
-		   has_note(it, "pod_uid", l->pod));
-}
-
 static enum code add_matching(
     void *arg, const struct imported *cert, struct err *e)
 {
 	const struct listing *l = arg;
 	bool first = false;
 	enum code rc =
-	    matches(l, cert) ? imported_is_first(l->ca, cert, &first, e) : E_OK;
+	    search_matches_imported(&l->query, l->v->trust_domain, cert)
+		? imported_is_first(l->ca, cert, &first, e)
+		: E_OK;
 
 	return rc == E_OK && first ? add_cert(arg, cert, e) : rc;
 }
 
 /* ---- GET /v1/imported ---- */
-
-static struct span query_text(const struct exchange *x, const char *name)
-{
-	const char *v = exchange_query(x, name);
-
-	return v == NULL ? SPAN_EMPTY : span_str(v);
-}
 
 static enum code read_query(
     struct listing *l, const struct exchange *x, uint64_t *at, struct err *e)
@@ -221,29 +149,15 @@ static enum code read_query(
 	enum code rc;
 
 	*l = (struct listing){.v = x->view,
-	    .search = query_text(x, "search"),
-	    .issuer = query_text(x, "issuer"),
-	    .identity = query_text(x, "identity"),
-	    .ns = query_text(x, "namespace"),
-	    .cluster = query_text(x, "cluster"),
-	    .pod = query_text(x, "pod"),
-	    .source = query_text(x, "source"),
-	    .state = query_text(x, "state"),
 	    .pem = exchange_query(x, "pem") != NULL,
-	    .limit = LIMIT_DEFAULT,
-	    .now_s = clock_unix_ms() / 1000};
-	if (l->state.len > 0 && !span_eq_str(l->state, "valid") &&
-	    !span_eq_str(l->state, "expired") &&
-	    !span_eq_str(l->state, "revoked"))
-		return err_set(
-		    e, E_INVAL, "state must be valid, expired or revoked");
-	if ((rc = query_u64(x, "after", INT64_MAX, at, e)) != E_OK ||
-	    (rc = query_u64(x, "since_ms", UINT64_MAX, &l->since_ms, e)) !=
-		E_OK ||
-	    (rc = query_u64(x, "expires_ms", UINT64_MAX, &l->expires_ms, e)) !=
-		E_OK)
+	    .limit = LIST_LIMIT_DEFAULT};
+	if ((rc = query_search(x, &l->query, e)) != E_OK ||
+	    (rc = query_u64(x, "after", INT64_MAX, at, e)) != E_OK)
 		return rc;
-	return query_u64(x, "limit", LIMIT_MAX, &l->limit, e);
+	l->query.issuer_name = query_span(x, "issuer");
+	if (l->query.name.len == 0)
+		l->query.name = query_span(x, "search");
+	return query_u64(x, "limit", LIST_LIMIT_MAX, &l->limit, e);
 }
 
 enum code imported_list(struct exchange *x, struct err *e)
@@ -290,8 +204,9 @@ static bool read_hex(
 
 enum code imported_show(struct exchange *x, struct err *e)
 {
-	struct listing l = {
-	    .pem = true, .limit = LIMIT_MAX, .now_s = clock_unix_ms() / 1000};
+	struct listing l = {.pem = true,
+	    .limit = LIST_LIMIT_MAX,
+	    .query.now_s = clock_unix_ms() / 1000};
 	uint8_t bytes[INVENTORY_ID_MAX];
 	struct span id;
 	struct read r;

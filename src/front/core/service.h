@@ -169,7 +169,7 @@ void passes_free(struct passes *p); /* NULL is fine */
 http_handler bundle_root, bundle_get, bundle_pem, bundle_json, bundle_federated;
 http_handler crl_get, crl_root, crl_all, crl_file;
 http_handler root_file;
-http_handler blocks_list, audit_get;
+http_handler blocks_list, audit_get, trail_get;
 http_handler checkpoint_get, tile_serve, past_get;
 http_handler head_get, status_get, view_get, trust_get, acts_get, proof_get;
 http_handler certs_list, certs_show, certs_unmerged, revocations_unmerged;
