@@ -68,6 +68,14 @@ static void tell_withdraw(struct audit_event *ev, const struct ca_withdraw *w)
 	    SPAN_ARG(w->requester));
 }
 
+static void tell_logout(struct audit_event *ev, const struct ca_logout *l)
+{
+	json_set(ev->data, "profile_name", json_span(l->profile_name));
+	json_set(ev->data, "requester", json_span(l->requester));
+	buf_printf(&ev->message, "a Vault token of %.*s is revoked",
+	    SPAN_ARG(l->requester));
+}
+
 static void tell_envelope(
     struct audit_event *ev, bool applied, const struct ca_envelope *env)
 {
@@ -181,6 +189,7 @@ static void tell_kind(struct audit_event *ev, const struct ca_record *r,
 		tell_upstream_crl(ev, en->u.upstream_crl);
 		break;
 	case CA_RESPONDER: tell_responder(ev, &en->u.responder); break;
+	case CA_LOGOUT: tell_logout(ev, &en->u.logout); break;
 	case CA_SHARE: tell_share(ev, &en->u.share); break;
 	case CA_MARK: buf_add_str(&ev->message, "a mark"); break;
 	}

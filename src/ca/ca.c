@@ -15,6 +15,7 @@
 #include <string.h>
 
 #include "ca/apply/import.h"
+#include "ca/apply/logout.h"
 #include "ca/apply/shared.h"
 #include "ca/apply/upstream.h"
 #include "ca/internal.h"
@@ -54,6 +55,7 @@ static enum code dispatch(struct ca *ca, const struct ca_entry *en,
 	case CA_RESPONDER: return apply_responder(ca, &en->u.responder, out, e);
 	case CA_SHARE: return apply_share(ca, &en->u.share, out, e);
 	case CA_WITHDRAW: return apply_withdraw(ca, en, out, e);
+	case CA_LOGOUT: return apply_logout(ca, en, out, e);
 	case CA_UPSTREAM_CRL:
 		return apply_upstream_crl(ca, en->u.upstream_crl, out, e);
 	case CA_IMPORT: return apply_import(ca, en->u.import, raw, row, out, e);

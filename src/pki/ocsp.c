@@ -232,6 +232,19 @@ void ocsp_refusal(struct buf *out, enum code why)
 
 /* ---- A responder's certificate ---- */
 
+/* The hash of the ResponderID, by which clients look for the certificate. */
+static void put_responder_key_id(struct buf *b, const struct ca_responder *r)
+{
+	uint8_t sum[CA_KEY_ID_LEN] = {0};
+	struct spki_parts key;
+
+	b->failed |=
+	    spki_split(span_of(r->spki, sizeof(r->spki)), &key, NULL) != E_OK ||
+	    EVP_Digest(key.bits.p, key.bits.len, sum, NULL, EVP_sha1(), NULL) !=
+		1;
+	ext_subject_key_id(b, sum);
+}
+
 static void put_responder_exts(struct buf *b, const struct ca_responder *r)
 {
 	struct exts all = exts_begin(b);
@@ -243,6 +256,8 @@ static void put_responder_exts(struct buf *b, const struct ca_responder *r)
 	der_oid(b, OID_OCSP_SIGNING);
 	der_end(b, x.value, DER_SEQUENCE);
 	ext_end(b, x);
+	if (r->key_id != 0)
+		put_responder_key_id(b, r);
 	ext_authority_key_id(b, span_of(r->issuer, CA_KEY_ID_LEN));
 	x = ext_begin(b, OID_OCSP_NO_CHECK, false);
 	der_put(b, DER_NULL, SPAN_EMPTY);
@@ -250,13 +265,13 @@ static void put_responder_exts(struct buf *b, const struct ca_responder *r)
 	exts_end(b, all, 3);
 }
 
-/* Its serial is node, beginning and end: longer than any leaf's. */
+/* Its serial is form, node, beginning and end: longer than any leaf's. */
 bool ocsp_responder_tbs(
     struct buf *out, const struct ca_responder *r, struct span issuer)
 {
 	size_t at = der_begin(out);
 	struct buf subject = {0};
-	uint8_t serial[1 + 8 + 4 + 4] = {1};
+	uint8_t serial[1 + 8 + 4 + 4] = {r->key_id != 0 ? 2 : 1};
 	struct pki_issuer by;
 	char name[48];
 

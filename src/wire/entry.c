@@ -131,6 +131,20 @@ static void withdraw_fields(
 	field_name(f, &w->requester, &p->requester, CA_URI_MAX, "requester");
 }
 
+static void logout_fields(
+    struct fields *f, Quorate__Logout **at, struct ca_logout *p)
+{
+	Quorate__Logout *w = field_part(f, at, &quorate__logout__descriptor);
+
+	if (w == NULL)
+		return;
+	field_exact(f, &w->token, p->token, SHA256_LEN, "token");
+	field_u64(f, &w->expires_s, &p->expires_s);
+	field_name(
+	    f, &w->profile_name, &p->profile_name, CA_NAME_MAX, "profile");
+	field_name(f, &w->requester, &p->requester, CA_URI_MAX, "requester");
+}
+
 static void responder_fields(
     struct fields *f, Quorate__Responder **at, struct ca_responder *p)
 {
@@ -147,6 +161,7 @@ static void responder_fields(
 	field_u64(f, &w->not_after_s, &p->not_after_s);
 	field_bytes(
 	    f, &w->signature, &p->signature, CA_ANY_SIG_MAX, "signature");
+	field_u64(f, &w->key_id, &p->key_id);
 }
 
 static void share_fields(
@@ -429,6 +444,7 @@ static void entry_fields(
 	case CA_RESPONDER:
 		responder_fields(f, &w->responder, &p->u.responder);
 		break;
+	case CA_LOGOUT: logout_fields(f, &w->logout, &p->u.logout); break;
 	case CA_SHARE: share_fields(f, &w->share, &p->u.share); break;
 	case CA_UPSTREAM_CRL:
 		field_bytes(f, &w->upstream_crl, &p->u.upstream_crl,

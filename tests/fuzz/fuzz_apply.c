@@ -46,7 +46,7 @@ static const RAND_METHOD draws = {.bytes = draw};
 
 /* ---- What was reached ---- */
 
-#define KINDS (CA_UPSTREAM_CRL + 1)
+#define KINDS (CA_LOGOUT + 1)
 #define COMMANDS (CA_ADMIN_SET_ADDRESS + 1)
 #define MEMBERS (CA_MEMBER_VOTER + 1)
 static unsigned long kinds[KINDS][2], commands[COMMANDS][2], members[MEMBERS];

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "ca/apply/acme.h"
+#include "ca/apply/logout.h"
 #include "play.h"
 
 #define OCSP_URL "http://ca.example"
@@ -12,7 +13,7 @@ static const uint8_t binding[2 * SHA256_LEN] = {1};
 static void door_profile(struct ca_profile *f)
 {
 	*f = (struct ca_profile){.name = span_str("one"),
-	    .doors = CA_DOOR_ACME,
+	    .doors = CA_DOOR_ACME | CA_DOOR_VAULT,
 	    .clients = {{span_str("all"), CA_VIA_BINDING,
 		span_of(binding, sizeof(binding))}},
 	    .clients_n = 1,
@@ -139,11 +140,20 @@ static void responder(struct play *p, struct ca_responder *r, struct buf *sig)
 	if (pick(p, 2) == 1) {
 		MUST(pki_key_id(
 		    buf_span(&p->d->spki[KEY_ISSUER]), r->issuer, &err));
+		r->key_id = p->view->level >= CA_LEVEL_1_1 && p->made % 2 == 0;
 		r->not_before_s = nearly(p, now_s - CA_BACKDATE_S);
 		r->not_after_s =
 		    nearly(p, now_s + p->view->policy.ttl_max_s + 86400);
 	}
 	domain_responder(p->d, r, way(p), sig);
+}
+
+static void logout(struct play *p, struct ca_logout *l)
+{
+	l->token[0] = (uint8_t)pick(p, 4);
+	l->expires_s = nearly(p, p->now_ms / 1000 + CA_LOGIN_LIFE_S);
+	l->profile_name = span_str(rarely(p) ? "two" : "one");
+	l->requester = span_str("all");
 }
 
 static void share(struct play *p, struct ca_share *s)
@@ -169,7 +179,11 @@ void make_at_door(struct play *p, struct buf *out)
 	en.kind = how / 8 == 30
 		      ? CA_SHARE
 		      : kinds[how % (sizeof(kinds) / sizeof(kinds[0]))];
-	if (en.kind == CA_SHARE)
+	if (how / 8 == 29)
+		en.kind = CA_LOGOUT;
+	if (en.kind == CA_LOGOUT)
+		logout(p, &en.u.logout);
+	else if (en.kind == CA_SHARE)
 		share(p, &en.u.share);
 	else if (en.kind == CA_ACME)
 		acme(p, &en.u.acme);

@@ -121,6 +121,8 @@ static const struct {
     {"wire_mesh", "raft7", mesh_7, WIRE_RAFT},
     {"wire_mesh", "status7", mesh_7, WIRE_STATUS},
     {"wire_mesh", "removal", mesh, WIRE_REMOVAL},
+    {"wire_entry", "logout7", entry_7, CA_LOGOUT},
+    {"audit", "logout7", entry_7, CA_LOGOUT},
 };
 
 /* Three small ones of each. */

@@ -276,7 +276,7 @@ class Log:
         self.issuers, self.log_keys, self.members = {}, {}, {}
         self.issues, self.certs, self.revoked, self.frozen, self.crls = {}, {}, {}, {}, {}
         kinds = {2: self.genesis, 3: self.issue, 4: self.admin, 6: self.freeze_crl, 7: self.sign_crl,
-                 10: self.set_member, 11: self.withdraw, 13: self.responder, 25: self.share}
+                 10: self.set_member, 11: self.withdraw, 13: self.responder, 15: self.logout, 25: self.share}
         for place, record in enumerate(records):
             entry = Proto(record.entry)
             need(record.place == place, "the place of a record")
@@ -365,6 +365,9 @@ class Log:
 
     def withdraw(self, m):
         self.revoke(m.bytes(1), m.int(2))
+
+    def logout(self, m):
+        need(len(m.bytes(1)) == 32 and m.int(2) <= self.time_ms // 1000 + 720, "a revoked Vault token")
 
     def freeze_crl(self, m):
         self.frozen[m.bytes(1), m.int(2)] = tbs_cert_list(m, self.issuers[m.bytes(1)], self.revoked)

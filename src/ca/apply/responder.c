@@ -71,18 +71,26 @@ static bool is_wanted(const struct ca_view *v, uint64_t node,
 		       !ca_issuer_passed_over(v, by)));
 }
 
+/* From level 7 on, a certificate has a subject key identifier. */
+static uint64_t key_id_of(const struct ca_view *v, const struct ca_issuer *by)
+{
+	return by != NULL && v->level >= CA_LEVEL_1_1;
+}
+
 bool ca_responder_due(const struct ca_view *v, uint64_t node,
     const struct ca_issuer *by, uint64_t now_s, struct ca_responder *out)
 {
 	const struct ca_responder *shown = ca_responder_of(v, node, NULL);
+	const struct ca_responder *had = ca_responder_of(v, node, by);
 
 	if (!is_wanted(v, node, by, now_s) ||
-	    lasts(v, ca_responder_of(v, node, by), by, now_s))
+	    (lasts(v, had, by, now_s) && had->key_id >= key_id_of(v, by)))
 		return false;
 	*out = shown != NULL ? *shown : (struct ca_responder){.node = node};
 	if (by == NULL)
 		return true;
 	memcpy(out->issuer, by->key_id, CA_KEY_ID_LEN);
+	out->key_id = key_id_of(v, by);
 	out->not_before_s = now_s - CA_BACKDATE_S;
 	out->not_after_s = after_leaves_s(v, by, now_s, SPARE_S);
 	return shown != NULL;
@@ -98,6 +106,9 @@ bool ca_responder_check(const struct ca_crypto *c, const struct ca_view *v,
 		return forbid(out, CA_NOT_ALLOWED,
 		    "no profile uses OCSP, or that node or issuer is no longer "
 		    "in use");
+	if (r->key_id > key_id_of(v, by))
+		return forbid(out, CA_BAD_FORMAT,
+		    "that form of an OCSP responder certificate is unknown");
 	ca_vouch_text(text, r->spki);
 	if (ca_key_kind(span_of(r->spki, sizeof(r->spki))) != CA_KEY_P256 ||
 	    !c->verify_log(c->ctx, ca_view_node(v, r->node)->log_key,
@@ -178,7 +189,9 @@ enum code apply_responder(struct ca *ca, const struct ca_responder *r,
 		return rc;
 	by = ca_view_issuer(v, r->issuer);
 	/* Each that counts makes every node load a view. */
-	if (!ca_responder_due(v, r->node, by, now_s, &due))
+	if (!ca_responder_due(v, r->node, by, now_s, &due) ||
+	    (r->key_id == 0 &&
+		lasts(v, ca_responder_of(v, r->node, by), by, now_s)))
 		return refuse(out, CA_CONFLICT,
 		    "no such OCSP responder certificate is due");
 	if (by != NULL && r->not_after_s + CA_BACKDATE_S < due.not_after_s)

@@ -417,6 +417,13 @@ struct ca_withdraw {
 	struct span profile_name, requester;
 };
 
+/* Level 7: a client revokes its Vault token.  That is a node's word too. */
+struct ca_logout {
+	uint8_t token[SHA256_LEN]; /* the hash of its claims */
+	uint64_t expires_s;
+	struct span profile_name, requester;
+};
+
 /* One line of a CRL. */
 struct ca_revoked {
 	uint8_t serial[CA_SERIAL_LEN];
@@ -473,6 +480,7 @@ struct ca_responder {
 					  only shows its key */
 	uint64_t not_before_s, not_after_s;
 	struct span signature; /* the issuer's, over the TBSCertificate */
+	uint64_t key_id; /* level 7: 1 if that has a subject key identifier */
 };
 
 /* An identity, a pod or a machine that gets no certificate. */
@@ -701,6 +709,7 @@ enum ca_kind { /* numbers are the proto's field numbers */
 	CA_ACME = 12,
 	CA_RESPONDER = 13,
 	CA_UPSTREAM_CRL = 14, /* level 7 */
+	CA_LOGOUT = 15,       /* level 7 */
 	CA_IMPORT = 27,
 	CA_SHARE = 25, /* level 7 */
 };
@@ -720,6 +729,7 @@ struct ca_entry {
 		uint64_t mark; /* who drew it knows it again; not 0 */
 		struct ca_set_member set_member;
 		struct ca_withdraw withdraw;
+		struct ca_logout logout;
 		struct ca_acme acme;
 		struct ca_responder responder;
 		struct span upstream_crl; /* DER */

@@ -449,6 +449,7 @@ void row_responder(struct row *r, void *row)
 	u64(r, &p->not_before_s);
 	u64(r, &p->not_after_s);
 	text(r, &p->signature);
+	later(r, (uint64_t *const[]){&p->key_id}, 1);
 }
 
 void row_share(struct row *r, void *row)

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/siphash.h"
+#include "ca/apply/logout.h"
 #include "ca/apply/shared.h"
 #include "ca/internal.h"
 
@@ -219,6 +220,7 @@ static const struct {
     {CA_T_ACME_KEY, SHA256_LEN},
     {CA_T_ACME_ORDER, CA_ACME_ID_LEN},
     {CA_T_RESPONDER, RESPONDER_KEY_LEN},
+    {CA_T_LOGOUT, CA_LOGOUT_KEY_LEN},
     {CA_T_SHARE, SHARE_KEY_LEN},
     {CA_T_LATE, LATE_KEY_LEN},
     {CA_T_IMPORT_DUE, SHA256_LEN},

@@ -287,8 +287,8 @@ TEST(a_record_that_is_missing_is_noticed)
 }
 
 /* life_h 0: the node shows its key. */
-static enum ca_outcome responder(
-    uint64_t hour, uint64_t life_h, enum domain_sign way)
+static enum ca_outcome responder_as(
+    uint64_t key_id, uint64_t hour, uint64_t life_h, enum domain_sign way)
 {
 	struct ca_entry en = {.kind = CA_RESPONDER, .u.responder.node = 1};
 	struct ca_responder *r = &en.u.responder;
@@ -301,19 +301,54 @@ static enum ca_outcome responder(
 		r->not_before_s = now_s;
 		r->not_after_s = now_s + life_h * 3600;
 	}
+	r->key_id = key_id;
 	domain_responder(&d, r, way, &sig);
 	MUST(wire_entry_encode(&raw, now_s * 1000, 1, &en, &err));
 	return apply(&raw);
 }
 
-TEST(a_responder_counts_when_it_is_due_and_signed)
+static enum ca_outcome responder(
+    uint64_t hour, uint64_t life_h, enum domain_sign way)
 {
-	const struct ca_admin c = {.kind = CA_ADMIN_SET_PROFILE,
+	return responder_as(0, hour, life_h, way);
+}
+
+static struct ca_admin ocsp_profile(void)
+{
+	return (struct ca_admin){.kind = CA_ADMIN_SET_PROFILE,
 	    .u.set_profile = {.name = span_str("web"),
 		.doors = CA_DOOR_EST,
 		.dns = {span_str("a.example")},
 		.dns_n = 1,
 		.status.ocsp = span_str("http://ca")}};
+}
+
+TEST(at_level_7_a_responder_with_a_key_identifier_replaces_one_without)
+{
+	const struct ca_admin c = ocsp_profile();
+	FREED struct buf genesis = {0};
+
+	ca_close(ca);
+	mem_free(&mem);
+	mem_init(&mem);
+	MUST(ca_open(&ca, mem_db(&mem), pki_ca_crypto(), &err));
+	d.level = (struct ca_level){CA_LEVEL_1_1, span_str("1.1.0")};
+	domain_genesis(&d, &genesis, SIGN_WELL);
+	assert_int_equal(apply(&genesis), CA_OK);
+	assert_int_equal(order_this(&c, SIGN_WELL), CA_OK);
+	assert_int_equal(responder_as(1, 0, 0, SIGN_WELL), CA_BAD_FORMAT);
+	assert_int_equal(responder_as(0, 0, 0, SIGN_WELL), CA_OK);
+	assert_int_equal(responder_as(0, 0, 48, SIGN_WELL), CA_OK);
+	assert_int_equal(responder_as(0, 0, 48, SIGN_WELL), CA_CONFLICT);
+	assert_int_equal(responder_as(2, 0, 48, SIGN_WELL), CA_BAD_FORMAT);
+	assert_int_equal(responder_as(1, 0, 48, SIGN_WELL), CA_OK);
+	assert_int_equal(responder_as(1, 0, 48, SIGN_WELL), CA_CONFLICT);
+	assert_int_equal(responder_as(0, 0, 48, SIGN_WELL), CA_CONFLICT);
+}
+
+TEST(a_responder_counts_when_it_is_due_and_signed)
+{
+	const struct ca_admin c = ocsp_profile();
 
 	assert_int_equal(responder(0, 0, SIGN_WELL), CA_NOT_ALLOWED);
 	assert_int_equal(order_this(&c, SIGN_WELL), CA_OK);
@@ -322,6 +357,7 @@ TEST(a_responder_counts_when_it_is_due_and_signed)
 	assert_int_equal(responder(0, 0, SIGN_WELL), CA_CONFLICT);
 	for (enum domain_sign way = SIGN_NOWHERE; way < SIGN_WAYS; way++)
 		assert_int_equal(responder(0, 48, way), CA_BAD_SIGNATURE);
+	assert_int_equal(responder_as(1, 0, 48, SIGN_WELL), CA_BAD_FORMAT);
 	assert_int_equal(responder(0, 49, SIGN_WELL), CA_NOT_ALLOWED);
 	assert_int_equal(responder(0, 47, SIGN_WELL), CA_EXPIRED);
 	assert_int_equal(responder(0, 48, SIGN_WELL), CA_OK);

@@ -397,6 +397,16 @@ static void responder(struct sample *s, struct ca_responder *r)
 	U64(r->not_before_s);
 	U64(r->not_after_s);
 	bytes(s, &r->signature, CA_SIG_MAX);
+	if (s->level_7 || s->told != NULL)
+		U64(r->key_id);
+}
+
+static void logout(struct sample *s, struct ca_logout *l)
+{
+	raw(s, l->token, sizeof(l->token));
+	U64(l->expires_s);
+	name(s, &l->profile_name, CA_NAME_MAX);
+	name(s, &l->requester, CA_URI_MAX);
 }
 
 static void share(struct sample *s, struct ca_share *p)
@@ -540,6 +550,7 @@ static void entry(struct sample *s, struct ca_entry *en)
 	case CA_ADMIN: envelope(s, &en->u.admin); break;
 	case CA_ACME: acme(s, &en->u.acme); break;
 	case CA_RESPONDER: responder(s, &en->u.responder); break;
+	case CA_LOGOUT: logout(s, &en->u.logout); break;
 	case CA_SHARE: share(s, &en->u.share); break;
 	case CA_UPSTREAM_CRL: bytes(s, &en->u.upstream_crl, 4096); break;
 	case CA_WITHDRAW: withdraw(s, &en->u.withdraw); break;

@@ -66,6 +66,8 @@ static bool has_level(const struct ca_entry *of)
 		return of->u.genesis.level.level != 0 ||
 		       of->u.genesis.upstream.certs_n > 0 ||
 		       policy_is_new(&of->u.genesis.policy);
+	if (of->kind == CA_RESPONDER)
+		return of->u.responder.key_id != 0;
 	if (of->kind == CA_ISSUE)
 		return i->offline_ms != 0 || i->key_usages != 0 ||
 		       i->subject.len + i->emails.len != 0 ||
@@ -116,6 +118,27 @@ TEST(a_share_has_format_7_and_these_bytes)
 	assert_memory_equal(b.p + b.len - 152, "\x10\x01\x18\x02\x22\x50", 6);
 	assert_memory_equal(b.p + b.len - 66, "\x2a\x40", 2);
 	sample_free(&s);
+}
+
+TEST(a_logout_has_format_7_and_these_bytes)
+{
+	static const char want[] = "\x08\x07\x7a\x2a\x0a\x20"
+				   "0123456789abcdefghijklmnopqrstuv"
+				   "\x10\x09\x1a\x01p\x22\x01r"
+				   "\x80\x01\x05\x88\x01\x01";
+	FREED struct buf b = {0};
+
+	en = (struct ca_entry){.kind = CA_LOGOUT,
+	    .format = CA_LEVEL_1_1,
+	    .time_ms = 5,
+	    .proposer = 1,
+	    .u.logout = {.expires_s = 9,
+		.profile_name = span_str("p"),
+		.requester = span_str("r")}};
+	memcpy(en.u.logout.token, want + 6, SHA256_LEN);
+	MUST(wire_entry_encode(&b, en.time_ms, en.proposer, &en, &err));
+	assert_true(span_eq(buf_span(&b), span_of(want, sizeof(want) - 1)));
+	assert_comes_back(buf_span(&b));
 }
 
 TEST(a_late_command_has_format_7_and_its_time_of_receipt)
