@@ -12,6 +12,7 @@
 #include "base/url.h"
 #include "base/values.h"
 #include "ca/model/names.h"
+#include "config/mounts.h"
 
 const struct config_key config_keys[CONFIG_KEYS] = {
 #define KEY(field, section, key, kind, def, min, max, help)                    \
@@ -532,6 +533,8 @@ enum code config_check(struct config *c, struct err *e)
 	rc = proxies_parse(c, e);
 	if (rc == E_OK)
 		rc = doors_known(c, e);
+	if (rc == E_OK)
+		rc = config_mounts_check(c, e);
 	if (rc == E_OK)
 		rc = addresses_fit(c, e);
 	if (rc == E_OK)

@@ -312,6 +312,14 @@ struct front_ops {
 	    void *ctx, struct ca_signed_head *out, struct buf *cosignatures);
 };
 
+enum front_mount_kind {
+	FRONT_MOUNT_PKI,
+	FRONT_MOUNT_KUBERNETES,
+	FRONT_MOUNT_APPROLE,
+	FRONT_MOUNT_CERT,
+	FRONT_MOUNT_KINDS
+};
+
 struct front_config {
 	const char *listen; /* an IP address */
 	uint16_t grpc_port, https_port, http_port, metrics_port;
@@ -321,6 +329,12 @@ struct front_config {
 	char *const *proxies;
 	size_t proxies_n;
 	uint32_t doors_shut; /* enum ca_door: shut, whatever profiles say */
+	/* More names for the mounts of Vault's API; borrowed until front_stop.
+	 */
+	struct front_mounts {
+		char *const *names;
+		size_t n;
+	} vault_mounts[FRONT_MOUNT_KINDS];
 	/* Where ACME's challenges are looked for: struct probe_config. */
 	const char *acme_resolver; /* may be NULL */
 	uint16_t acme_resolver_port, acme_http_port, acme_tls_port;

@@ -132,6 +132,11 @@ static bool is_stale(void *ctx)
 	return report_stale(ctx) || publish_is_provisional(ctx);
 }
 
+static struct front_mounts mounts_of(struct config_list names)
+{
+	return (struct front_mounts){names.v, names.n};
+}
+
 static enum code start_front(struct node *n, struct err *e)
 {
 	const struct config *c = &n->datadir.config;
@@ -141,6 +146,14 @@ static enum code start_front(struct node *n, struct err *e)
 	    .http_port = c->port_http,
 	    .metrics_port = c->port_metrics,
 	    .doors_shut = config_doors_shut(c),
+	    .vault_mounts =
+		{
+		    [FRONT_MOUNT_PKI] = mounts_of(c->vault_pki_mounts),
+		    [FRONT_MOUNT_KUBERNETES] =
+			mounts_of(c->vault_kubernetes_mounts),
+		    [FRONT_MOUNT_APPROLE] = mounts_of(c->vault_approle_mounts),
+		    [FRONT_MOUNT_CERT] = mounts_of(c->vault_cert_mounts),
+		},
 	    .acme_resolver = c->acme_resolver,
 	    .acme_resolver_port = (uint16_t)c->acme_resolver_port,
 	    .acme_http_port = (uint16_t)c->acme_http_port,
