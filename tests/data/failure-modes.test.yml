@@ -222,6 +222,23 @@ tests:
         exp_samples:
           - {labels: '{alertname="QuorateIssuanceSlow", severity="warning", instance="west"}', value: 1}
 
+  - name: "A node's address changes, as with a new load balancer."
+    interval: 1m
+    input_series: [
+      *east_up, *east_ready, *east_age, *west_up, *west_ready, *west_age, *south_up, *south_ready,
+      *south_age,
+      {series: 'quorate_address_mismatch{job="quorate", instance="east"}', values: 0x4 1x25},
+      {series: 'quorate_voters_away{job="quorate", instance="west"}', values: 0x4 1x25},
+      {series: 'quorate_voters_away{job="quorate", instance="south"}', values: 0x4 1x25},
+    ]
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 25m
+        exp_samples:
+          - {labels: '{alertname="QuorateAddressMismatch", severity="warning", instance="east"}', value: 1}
+          - {labels: '{alertname="QuorateVoterAway", severity="warning", instance="west"}', value: 1}
+          - {labels: '{alertname="QuorateVoterAway", severity="warning", instance="south"}', value: 1}
+
   - name: "The clock jumps or drifts."
     interval: 1m
     input_series: [

@@ -405,3 +405,14 @@ groups:
           description: >-
             One of the two has diverged or is compromised. The event "head_differs" names the peer.
           runbook_url: file:///usr/share/doc/quorate/docs/runbooks/divergence-and-split-brain.md#diagnosis
+
+      - alert: QuorateAddressMismatch
+        expr: quorate_address_mismatch == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: a node's address differs from the one in the log"
+          description: >-
+            Peers and clients keep using the logged address. "quorate status" shows the command
+            that changes it.
+          runbook_url: file:///usr/share/doc/quorate/docs/runbooks/address-change.md#fix
