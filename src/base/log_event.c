@@ -9,6 +9,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/log_json.h"
+
 static const char *const names[] = {"debug", "info", "warn", "error"};
 static const struct {
 	enum log_level level;
@@ -26,6 +28,7 @@ static struct {
 	atomic_uint lines;
 } written[EVENT_COUNT];
 static enum log_level floor_level = LOG_INFO;
+static enum log_format line_format = LOG_TEXT;
 static const char *process_name = "quorate";
 
 void log_setup(enum log_level least, const char *process)
@@ -34,7 +37,14 @@ void log_setup(enum log_level least, const char *process)
 	process_name = process;
 }
 
+void log_set_format(enum log_format format)
+{
+	line_format = format;
+}
+
 #define TEXT_MAX 1024
+#define LINE_SIZE (4 * TEXT_MAX + 256)
+_Static_assert(LINE_SIZE >= LOG_JSON_MAX, "a line has room for either format");
 #define OWN_QUOTE '\''
 #define OWN_SPACE '_'
 
@@ -86,16 +96,41 @@ static unsigned count(enum event_name event, time_t now_s)
 	return atomic_fetch_add(&written[event].lines, 1) + 1;
 }
 
+static size_t text_line(char out[LINE_SIZE], const struct log_line *l)
+{
+	const char *end = l->muted ? " muted=yes\n" : "\n";
+	size_t n = (size_t)snprintf(out, LINE_SIZE, "%s %s %s %s ", l->time,
+	    l->level, l->process, l->event);
+
+	n += escape(out + n, l->text, l->marked);
+	memcpy(out + n, end, strlen(end));
+	return n + strlen(end);
+}
+
+/* One write: lines of several threads do not mix. */
+static void write_line(const char *line, size_t len)
+{
+	if (write(STDERR_FILENO, line, len) < 0) {
+		/* nowhere left to say so */
+	}
+}
+
 void log_event(enum event_name event, const char *fmt, ...)
 {
 	enum log_level level = events[event].level;
 	char text[TEXT_MAX], marked[TEXT_MAX], marking[TEXT_MAX];
-	char line[4 * TEXT_MAX + 256];
+	char line[LINE_SIZE], time[48];
+	struct log_line l = {.time = time,
+	    .level = names[level],
+	    .process = process_name,
+	    .event = events[event].name,
+	    .format = fmt,
+	    .text = text,
+	    .marked = marked};
 	struct timespec now;
 	struct tm tm;
 	size_t n;
 	unsigned so_many;
-	const char *end;
 	int saved = errno;
 	va_list ap;
 
@@ -105,24 +140,29 @@ void log_event(enum event_name event, const char *fmt, ...)
 	if ((so_many = count(event, now.tv_sec)) > LINES_MAX)
 		return;
 	gmtime_r(&now.tv_sec, &tm);
-	n = strftime(line, sizeof(line), "%Y-%m-%dT%H:%M:%S", &tm);
-	n += (size_t)snprintf(line + n, sizeof(line) - n, ".%03ldZ %s %s %s ",
-	    now.tv_nsec / 1000000, names[level], process_name,
-	    events[event].name);
+	n = strftime(time, sizeof(time), "%Y-%m-%dT%H:%M:%S", &tm);
+	snprintf(time + n, sizeof(time) - n, ".%03ldZ", now.tv_nsec / 1000000);
 	va_start(ap, fmt);
-	vsnprintf(text, sizeof(text), fmt, ap);
+	l.cut = vsnprintf(text, sizeof(text), fmt, ap) >= TEXT_MAX;
 	va_end(ap);
 	mark_format(marking, fmt);
 	va_start(ap, fmt);
 	vsnprintf(marked, sizeof(marked), marking, ap);
 	va_end(ap);
-	end = so_many == LINES_MAX ? " muted=yes\n" : "\n";
-	n += escape(line + n, text, marked);
-	memcpy(line + n, end, strlen(end));
-	n += strlen(end);
-	/* one write: lines of several threads do not mix */
-	if (write(STDERR_FILENO, line, n) < 0) {
-		/* nowhere left to say so */
-	}
+	l.muted = so_many == LINES_MAX;
+	n = line_format == LOG_JSON ? log_json(line, &l) : text_line(line, &l);
+	write_line(line, n);
 	errno = saved;
+}
+
+void log_last_words(enum code rc, const char *why)
+{
+	char line[TEXT_MAX];
+
+	if (line_format == LOG_JSON) {
+		log_event(EV_ended, "code=%s why=\"%s\"", code_name(rc), why);
+		return;
+	}
+	snprintf(line, sizeof(line), "%.40s: %.900s\n", process_name, why);
+	write_line(line, strlen(line));
 }

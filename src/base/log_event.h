@@ -9,6 +9,7 @@
 #include "base/err.h"
 
 enum log_level { LOG_DEBUG, LOG_INFO, LOG_WARN, LOG_ERROR };
+enum log_format { LOG_TEXT, LOG_JSON };
 
 enum event_name {
 #define EVENT(name, level, meaning) EV_##name,
@@ -19,8 +20,17 @@ enum event_name {
 
 /* Least level written (default LOG_INFO), and this process's name. */
 void log_setup(enum log_level least, const char *process);
+/* Default LOG_TEXT.  Set it before threads start; a forked signer keeps it. */
+void log_set_format(enum log_format format);
 /* A line on stderr: time level process event key=value...  Of one event there
- * are at most 100 in ten seconds; the last of them says muted=yes. */
+ * are at most 100 in ten seconds; the last of them says muted=yes.
+ *
+ * fmt is key=value pairs and nothing else, with quotes around a value that has
+ * spaces.  In JSON each pair is a member (log_json.h), so a key has the same
+ * type in every event, and is none of time, level, process and event. */
 void log_event(enum event_name event, const char *fmt, ...) PRINTF_LIKE(2, 3);
+/* Why the process exits at once: a plain line, or in JSON the event "ended".
+ * Does not allocate. */
+void log_last_words(enum code rc, const char *why);
 
 #endif

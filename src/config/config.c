@@ -28,10 +28,13 @@ const char *const *config_words(enum kind kind)
 	    "debug", "info", "warn", "error", NULL};
 	static const char *const reads[] = {"safe", "lease", NULL};
 	static const char *const roles[] = {"issuer", "witness", NULL};
+	static const char *const formats[] = {"text", "json", NULL};
 	static const char *const bools[] = {"false", "true", NULL};
 
 	if (kind == KIND_BOOL)
 		return bools;
+	if (kind == KIND_FORMAT)
+		return formats;
 	return kind == KIND_LEVEL ? levels : kind == KIND_READS ? reads : roles;
 }
 
@@ -67,6 +70,7 @@ const char *config_expect(const struct config_key *k, char out[128])
 		    (unsigned long long)k->max);
 		break;
 	case KIND_LEVEL: return "one of debug, info, warn, error";
+	case KIND_FORMAT: return "text or json";
 	case KIND_READS: return "safe or lease";
 	case KIND_BOOL: return "true or false";
 	case KIND_ROLE: return "issuer or witness";
@@ -191,6 +195,7 @@ enum code config_set_value(
 	case KIND_MS:
 	case KIND_SIZE: ok = set_number(k, field, s); break;
 	case KIND_LEVEL:
+	case KIND_FORMAT:
 	case KIND_READS:
 	case KIND_BOOL:
 	case KIND_ROLE: ok = set_word(k->kind, field, s); break;

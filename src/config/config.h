@@ -30,6 +30,7 @@ struct config {
 #define CONFIG_SIZE uint64_t /* bytes */
 #define CONFIG_LIST struct config_list
 #define CONFIG_LEVEL enum log_level
+#define CONFIG_FORMAT enum log_format
 #define CONFIG_READS enum config_reads
 #define CONFIG_ROLE enum config_role
 #define CONFIG_BOOL unsigned /* 0 or 1 */
@@ -56,6 +57,10 @@ enum code config_read(struct config *c, struct span text, const char *name,
     struct err *e) MUST_CHECK;
 enum code config_read_file(
     struct config *c, const char *path, struct err *e) MUST_CHECK;
+
+/* The file's log.format, even if other keys are wrong, for reporting that they
+ * are.  LOG_TEXT if the file is unreadable or is not YAML. */
+enum log_format config_log_format(const char *path);
 
 /* Set one key by its full name ("raft.heartbeat_ms"); a list: one more row. */
 enum code config_set(struct config *c, const char *name, const char *value,

@@ -14,6 +14,7 @@ enum kind {
 	KIND_SIZE,
 	KIND_LIST,
 	KIND_LEVEL, /* these are words */
+	KIND_FORMAT,
 	KIND_READS,
 	KIND_BOOL,
 	KIND_ROLE

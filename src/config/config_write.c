@@ -62,6 +62,7 @@ static void write_value(
 	case KIND_SIZE: write_size(out, *(const uint64_t *)field); break;
 	case KIND_LIST: write_list(out, field); break;
 	case KIND_LEVEL:
+	case KIND_FORMAT:
 	case KIND_READS:
 	case KIND_BOOL:
 	case KIND_ROLE:

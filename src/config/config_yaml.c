@@ -183,3 +183,22 @@ enum code config_load(struct config *c, const char *path, struct err *e)
 
 	return rc == E_OK ? check(c, path, e) : rc;
 }
+
+enum log_format config_log_format(const char *path)
+{
+	const struct config_key *k = find("log", "format");
+	const struct yaml_value *v = NULL;
+	struct config c = {.log_format = LOG_TEXT};
+	struct reading r = {.c = &c};
+	struct buf text = {0};
+	struct err e = {0};
+
+	if (fs_read(path, FILE_MAX, &text, &e) == E_OK &&
+	    yaml_tree_read(&r.tree, buf_span(&text), &e) == E_OK)
+		v = yaml_get(yaml_get(r.tree.top, k->section), k->key);
+	if (v != NULL)
+		(void)read_value(&r, k, v, &e); /* config_load reports it */
+	yaml_tree_free(&r.tree);
+	buf_free(&text);
+	return c.log_format;
+}

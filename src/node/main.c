@@ -138,15 +138,12 @@ static enum code have_identity(char **argv, const struct args *a, struct err *e)
  * file that somebody cut short, is this signal. */
 static void on_bus_error(int signo)
 {
-	static const char text[] =
-	    "quorated: SIGBUS: cannot read a page of raft/data.mdb or "
+	(void)signo;
+	log_last_words(E_IO,
+	    "SIGBUS: cannot read a page of raft/data.mdb or "
 	    "state/data.mdb: the disk failed, or the file was truncated. "
 	    "Restart the node: it detects damage at start-up and repairs it "
-	    "from its peers.\n";
-	ssize_t ignored = write(STDERR_FILENO, text, sizeof(text) - 1);
-
-	(void)signo;
-	(void)ignored;
+	    "from its peers.");
 	_Exit(EXIT_FAILURE);
 }
 
@@ -179,6 +176,19 @@ static void raise_files(void)
 	(void)setrlimit(RLIMIT_NOFILE, &files);
 }
 
+/* Before anything can fail, so that the reason has the configured format. */
+static void start_log(const struct args *a)
+{
+	char path[PATH_MAX];
+
+	log_setup(LOG_INFO, "quorated");
+	if (a->config != NULL)
+		log_set_format(config_log_format(a->config));
+	else if (fs_join(path, sizeof(path), a->data, DATADIR_CONFIG, NULL) ==
+		 E_OK)
+		log_set_format(config_log_format(path));
+}
+
 int main(int argc, char **argv)
 {
 	struct err e = {0};
@@ -189,11 +199,10 @@ int main(int argc, char **argv)
 
 	if (!take_args(argc, argv, &a, &status))
 		return status;
-	log_setup(LOG_INFO, "quorated");
+	start_log(&a);
 	if (sodium_init() < 0 || pki_start(&e) != E_OK) {
-		fprintf(stderr,
-		    "quorated: cannot start libsodium or OpenSSL%s%s\n",
-		    e.text[0] == '\0' ? "" : ": ", e.text);
+		err_wrap(&e, E_INTERNAL, "cannot start libsodium or OpenSSL");
+		log_last_words(E_INTERNAL, e.text);
 		return EXIT_FAILURE;
 	}
 	raise_files();

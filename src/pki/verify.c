@@ -16,19 +16,17 @@
 #include <openssl/rsa.h>
 #include <openssl/x509.h>
 
+#include "base/log_event.h"
+
 /* ---- Memory ---- */
 
 static void *or_end(void *p)
 {
-	static const char text[] =
-	    "out of memory: exiting, because signatures can no longer be "
-	    "verified. Give the process more memory, or restart it.\n";
-	ssize_t ignored;
-
 	if (p != NULL)
 		return p;
-	ignored = write(STDERR_FILENO, text, sizeof(text) - 1);
-	(void)ignored;
+	log_last_words(E_NOMEM,
+	    "out of memory: exiting, because signatures can no longer be "
+	    "verified. Give the process more memory, or restart it.");
 	_Exit(EXIT_FAILURE);
 }
 

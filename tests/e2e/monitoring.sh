@@ -80,8 +80,37 @@ node_kill east
 node_start east
 must "east starts again" wait_for 20 grep -q 'started' "$T/log/east"
 check "its state is no younger for that" value quorate_state_age_milliseconds ". > $age_ms and . < 600000"
+echo 'log: {format: json}' >>"$T/west/node.yaml"
+echo damaged >"$T/west/signer/head" # which the signer reports
+: >"$T/log/west"
 node_start west
 check "until it has a quorum" wait_for 20 value quorate_state_age_seconds '. < 1'
+
+# ---- JSON logs ----
+
+# Every line is an object, and one of them is like that.
+json_line() { # file jq-expression
+	jq -cR 'fromjson | objects // error' "$1" >"$T/lines" &&
+		file_holds "$T/lines" --slurp "any($2)"
+}
+check "with log.format json, numbers are numbers" wait_for 10 json_line "$T/log/west" \
+	'.event == "started" and .level == "info" and .cluster == "west" and .id == 2'
+check "the signer's lines are JSON" json_line "$T/log/west" '.event == "signer_head_file"'
+must "west is ready" node_wait west
+check "it refuses a namespace" fails_with 'may not request' \
+	request "$T/pay" "$(token east pay web)" --server "${ADDR[west]}:8443"
+check "and logs the message with its quotes" json_line "$T/log/west" \
+	'.event == "issue_refused" and .code == "denied" and (.why | endswith("namespace \"pay\""))'
+
+cannot_start() { # jq-expression option...
+	exits 1 quorated "${@:2}" >"$T/said.json" 2>&1 && json_line "$T/said.json" ".event == \"ended\" and ($1)"
+}
+odd=$T/$'a"b\n\xff'
+mkdir "$odd"
+printf 'colour: red\nlog: {format: json}\n' >"$odd/node.yaml"
+check "a mistake in node.yaml is JSON too, with an odd path as text" cannot_start \
+	'.why | contains("a\"b\n\\xff") and contains("unknown key \"colour\"")' --data "$odd"
+check "also with --config" cannot_start '.code == "invalid"' --data "$T/new" --config "$odd/node.yaml"
 
 # ---- promtool ----
 

@@ -7,6 +7,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#include "base/log_event.h"
 #include "base/thread.h"
 #include "http/server/internal.h"
 
@@ -123,9 +124,17 @@ static struct mailbox *mailbox_new(
 	return b;
 }
 
+/* libevent would write lines of its own form to stderr. */
+static void on_library_message(int severity, const char *text)
+{
+	(void)severity;
+	log_event(EV_library_message, "why=\"%s\"", text);
+}
+
 enum code loop_init(struct loop *l, struct server *owner, struct err *e)
 {
 	*l = (struct loop){0};
+	event_set_log_callback(on_library_message);
 	l->base = event_base_new();
 	if (l->base != NULL)
 		l->box = mailbox_new(l->base, owner);

@@ -207,7 +207,7 @@ static void note_told(struct node *n)
 
 	if (by != 0 && n->removed.told_since_ms == 0) {
 		n->removed.told_since_ms = clock_mono_ms();
-		log_event(EV_told_removed, "by=%llu", (unsigned long long)by);
+		log_event(EV_told_removed, "peer=%llu", (unsigned long long)by);
 	} else if (by == 0) {
 		n->removed.told_since_ms = 0;
 	}
