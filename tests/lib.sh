@@ -276,6 +276,14 @@ logs_show() {
 	done
 }
 
+# Prints the one code block of a page of the manual that has that text.
+block_of() { # page text
+	awk -v text="$2" '
+		/^ *```/ { if (on && index(it, text)) { found++; printf "%s", it }; on = !on; it = ""; next }
+		{ it = it $0 "\n" }
+		END { exit found != 1 }' "$1"
+}
+
 # ---- The operator -----------------------------------------------------------
 
 q() {

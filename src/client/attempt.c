@@ -107,6 +107,7 @@ static struct dial dial_of(const struct exchange *x, const struct server *s)
 	    .roots = buf_span(&c->root),
 	    .unverified = a->unverified,
 	    .known = &c->known,
+	    .former_names = c->moved ? &c->former_names : NULL,
 	    .chain = a->unverified ? SPAN_EMPTY : buf_span(&c->cert),
 	    .key = c->key};
 }

@@ -28,6 +28,10 @@ struct client_options {
 	/* Keys of the nodes' own certificates (DER, one behind the other): with
 	 * them an ended one will do.  May be empty. */
 	struct span known_keys;
+	/* A server need not have a certificate for its own name then, but one
+	 * with a known key, or for one of these hosts (each with a NUL). */
+	bool moved;
+	struct span former_names;
 	struct span cert_pem;           /* client certificate; may be empty */
 	EVP_PKEY *key;                  /* its key */
 	unsigned connect_ms, answer_ms; /* 0: as above */

@@ -22,7 +22,8 @@ struct client {
 	struct line *lines; /* one a server */
 	struct server *servers;
 	size_t servers_n, first; /* who answered last is asked first */
-	struct buf root, cert, known;
+	struct buf root, cert, known, former_names;
+	bool moved;
 	EVP_PKEY *key;
 	bool pinned;
 	uint8_t pin[SHA256_LEN];

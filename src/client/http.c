@@ -79,6 +79,7 @@ enum code client_open(
 	c->connect_ms = o->connect_ms > 0 ? o->connect_ms : CLIENT_CONNECT_MS;
 	c->answer_ms = o->answer_ms > 0 ? o->answer_ms : CLIENT_ANSWER_MS;
 	c->waits = o->waits;
+	c->moved = o->moved;
 	c->body_max = CLIENT_BODY_MAX;
 	c->pinned = o->root_sha256 != NULL;
 	if (c->pinned)
@@ -90,6 +91,7 @@ enum code client_open(
 	if (rc == E_OK &&
 	    (c->base == NULL || !buf_add_span(&c->root, o->root_pem) ||
 		!buf_add_span(&c->known, o->known_keys) ||
+		!buf_add_span(&c->former_names, o->former_names) ||
 		!buf_add_span(&c->cert, o->cert_pem)))
 		rc = err_nomem(e);
 	if (rc != E_OK) {
@@ -112,6 +114,7 @@ void client_close(struct client *c)
 	buf_free(&c->root);
 	buf_free(&c->cert);
 	buf_free(&c->known);
+	buf_free(&c->former_names);
 	EVP_PKEY_free(c->key);
 	free(c);
 }

@@ -208,6 +208,8 @@ gives '.yaml | startswith("policy:")' export
 q export >"$T/trust.yaml"
 gives '.changes == [] and .left == 0' apply -f "$T/trust.yaml"
 must "north joins" node_join north
+gives '.id == 1 and .logged and .index > 0 and .serving and .api_port == 8444 and .notes == []' \
+	member set-address east "${ADDR[east]}"
 gives '.shunned == [2] and (.taken_by | length) > 0' member shun 2
 gives '.shunned == []' member unshun
 gives '.id == 2 and .removed and .left' member remove 2

@@ -89,6 +89,12 @@ same "none of that was issued" 0 \
 
 expect 1 "a serial that was never issued" 'no certificate' \
 	q cert show 40000000000000000000000000000000
+expect 2 "a change of address without one" 'give the node and its new address' q member set-address east
+expect 2 "an address with a port" 'without brackets or a port' q member set-address east "$(at east)"
+expect 2 "a peer address without one" 'needs HOST:PORT' q member set-address east --peer-address "${ADDR[east]}"
+expect 2 "a port that there is not" 'from 1 to 65535' q member set-address east --api-port 65536
+expect 2 "addresses from two sources" 'give no others' q member set-address east "${ADDR[east]}" --kube-context east
+expect 1 "an API address with a wildcard" 'API address "\*.test" is not' q member set-address east --api-address '*.test'
 expect 1 "a member that does not exist" 'no node 7' q member remove 7
 expect 1 "a misspelt member" 'no node eats: did you mean east' \
 	q member remove eats

@@ -81,9 +81,8 @@ static void print_next(struct cli_args *a, const struct datadir_init *p,
 	    here ? "quorate join --witness" : "the chart's witness=true");
 }
 
-/* An address in the log changes only with a new node. */
-static void warn_loopback(const struct cli_args *a,
-    const struct datadir_init *p, const struct datadir_made *made)
+static void warn_loopback(
+    const struct cli_args *a, const struct datadir_made *made)
 {
 	const char *at = made->mesh_address;
 
@@ -91,12 +90,12 @@ static void warn_loopback(const struct cli_args *a,
 	    strncmp(at, "localhost:", 10) == 0)
 		fprintf(a->err,
 		    "Warning: this node's peer address is %s, which no "
-		    "other machine can reach,\n"
-		    "and the address cannot be changed later. Unless this "
-		    "is a trial on one machine,\n"
-		    "remove both directories%s and run init again with "
-		    "--listen or --set advertise=.\n",
-		    at, p->pending ? ", except for root.key," : "");
+		    "other machine can reach.\n"
+		    "Unless this is a trial on one machine, replace that "
+		    "address throughout its node.yaml,\n"
+		    "start it, and run quorate member set-address 1 "
+		    "ADDRESS.\n",
+		    at);
 }
 
 /* A root key in an HSM is not sealed, so the flag weakens nothing there. */
@@ -116,7 +115,7 @@ static enum code print_made(struct cli_args *a, const struct datadir_init *p,
 	char root[2 * SHA256_LEN + 1];
 
 	hex_encode(root, made->root_sha256, SHA256_LEN);
-	warn_loopback(a, p, made);
+	warn_loopback(a, made);
 	warn_cheap_sealing(a, p);
 	if (a->form == FORM_JSON)
 		return output_pack(a, e,

@@ -5,6 +5,8 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "cli/cmd/issuer_share.h"
+#include "cli/cmd/member_address.h"
+#include "cli/kube/kube_node.h"
 #include "cli/session/left.h"
 #include "cli/term/output.h"
 #include "cli/session/session.h"
@@ -339,6 +341,19 @@ const struct cli_command cli_member[] = {
 	"remove a node, by ID or cluster name; it stops voting and receives no "
 	"more log entries",
 	run_remove, {FORCE_OPTION, {NULL, NULL, NULL}}},
+    {"member", "set-address", "[NODE [ADDRESS]]", 0, 2,
+	"change a node's addresses, with or without a quorum; ADDRESS replaces "
+	"its first API address, also in its peer address",
+	member_set_address,
+	{{"--peer-address", "HOST:PORT",
+	     "address that the other nodes connect to"},
+	    {"--api-address", "HOST...",
+		"all names and IP addresses of its API certificate; clients "
+		"connect to the first"},
+	    {"--api-port", "PORT", "HTTPS port of its API"}, KUBE_NODE_OPTIONS,
+	    {"--force", NULL,
+		"go on although the node does not answer at the new address"},
+	    {NULL, NULL, NULL}}},
     {"member", "shun", "ID...", 1, CA_LIST_MAX,
 	"isolate compromised nodes: the other nodes ignore them, immediately "
 	"and for 24h",

@@ -40,6 +40,18 @@ static bool probe_server(struct client *c, size_t server, void *arg)
 	return p->quorum;
 }
 
+static bool glance_at_server(struct client *c, size_t server, void *arg)
+{
+	struct probe *p = (struct probe *)arg + server;
+
+	if (client_get_json(c, "/v1/status", &p->status, NULL) != E_OK ||
+	    !json_is_true(json_object_get(p->status, "quorum")))
+		return false;
+	json_decref(p->status);
+	p->status = NULL;
+	return probe_server(c, server, arg);
+}
+
 static bool is_better(const struct probe *p, const struct local_choice *best)
 {
 	return p->status != NULL && !best->quorum &&
@@ -58,14 +70,14 @@ static enum code use_servers(
 	return session_use(s, servers, n, e);
 }
 
-enum code local_choose(
-    struct session *s, struct local_choice *out, struct err *e)
+static enum code choose(
+    struct session *s, survey_ask *ask, struct local_choice *out, struct err *e)
 {
 	struct probe probes[SESSION_SERVERS_MAX] = {{0}};
 	const struct survey v = {.servers = (const char *const *)s->servers,
 	    .servers_n = s->servers_n,
 	    .head_start_ms = HEAD_START_MS,
-	    .ask = probe_server,
+	    .ask = ask,
 	    .arg = probes};
 	enum code rc = survey_run(s, &v, e);
 
@@ -81,6 +93,18 @@ enum code local_choose(
 	return rc == E_OK && out->quorum
 		   ? use_servers(s, out->server, s->servers_n, e)
 		   : rc;
+}
+
+enum code local_choose(
+    struct session *s, struct local_choice *out, struct err *e)
+{
+	return choose(s, probe_server, out, e);
+}
+
+enum code local_choose_now(
+    struct session *s, struct local_choice *out, struct err *e)
+{
+	return choose(s, glance_at_server, out, e);
 }
 
 enum code local_enter(

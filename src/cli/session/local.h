@@ -26,6 +26,10 @@ struct local_choice {
 enum code local_choose(
     struct session *s, struct local_choice *out, struct err *e) MUST_CHECK;
 
+/* The same, without waiting for an election to end. */
+enum code local_choose_now(
+    struct session *s, struct local_choice *out, struct err *e) MUST_CHECK;
+
 /* From now on the session reads only that server's local state, saves nothing
  * in the operator directory, and submits nothing to the log. */
 enum code local_enter(

@@ -4,6 +4,8 @@
 #include "base/fs.h"
 #include "base/text.h"
 #include "base/text_file.h"
+#include "ca/apply/address.h"
+#include "cli/session/address.h"
 #include "cli/session/audit.h"
 #include "cli/session/deliver.h"
 #include "cli/session/local.h"
@@ -77,7 +79,9 @@ static enum code check(const struct order *o, struct err *e)
 		    "the approval request has expired: run the original "
 		    "command again");
 	if (o->env.chain.len != 0 &&
-	    !span_eq(o->env.chain, span_of(o->v->chain, SHA256_LEN)))
+	    !span_eq(o->env.chain, ca_address_in(&o->env) != NULL
+				       ? ca_address_base(o->v)
+				       : span_of(o->v->chain, SHA256_LEN)))
 		return err_set(e, E_CONFLICT,
 		    "the trust configuration changed after this approval "
 		    "request was created: run the original command again");
@@ -114,6 +118,7 @@ static enum code describe(struct order *o, struct err *e)
 static enum code read_order(
     struct order *o, struct session *s, const char *path, struct err *e)
 {
+	const struct ca_address *to;
 	struct buf text = {0};
 	enum code rc = text_file_read(path, FILE_MAX, &text, e);
 
@@ -124,7 +129,11 @@ static enum code read_order(
 		rc = wire_envelope_decode(
 		    buf_span(&o->msg), &o->env, &o->mem, e);
 	buf_free(&text);
-	/* Only a revocation can be signed and submitted without a quorum. */
+	/* Only these two can be signed and submitted without a quorum. */
+	if (rc == E_OK && (to = ca_address_in(&o->env)) != NULL)
+		rc = address_connect(s,
+		    to->api_addresses_n > 0 ? to->api_addresses[0] : SPAN_EMPTY,
+		    to->api_port, e);
 	if (rc == E_OK && deliver_takes(o->env.commands, o->env.commands_n))
 		rc = deliver_begin(s, e);
 	if (rc == E_OK && s->local != NULL)
@@ -256,7 +265,9 @@ static enum code run_submit(struct cli_args *a, struct err *e)
 		order_free(&o);
 		return rc;
 	}
-	if (rc == E_OK)
+	if (rc == E_OK && ca_address_in(&o.env) != NULL)
+		rc = address_submit(a, s, &o.env, buf_span(&o.msg), o.acts, e);
+	else if (rc == E_OK)
 		rc = submit(a, s, &o, e);
 	order_free(&o);
 	return rc;

@@ -234,6 +234,8 @@ static struct client_options options_of(
 	    .servers_n = n,
 	    .root_pem = buf_span(&s->root_pem),
 	    .known_keys = buf_span(&s->known_keys),
+	    .moved = s->moved,
+	    .former_names = buf_span(&s->former_names),
 	    .waits = terminal_asks,
 	    .cert_pem = buf_span(&s->cert_pem),
 	    .key = s->key};
@@ -293,6 +295,17 @@ enum code session_client(const struct session *s, const char *const *servers,
 	return client_open(out, &o, e);
 }
 
+enum code session_client_of(const struct session *s, const char *server,
+    struct span api_key, struct client **out, struct err *e)
+{
+	struct client_options o = options_of(s, &server, 1);
+
+	o.known_keys = api_key;
+	o.moved = api_key.len > 0;
+	o.former_names = SPAN_EMPTY;
+	return client_open(out, &o, e);
+}
+
 enum code session_use(
     struct session *s, const char *const *servers, size_t n, struct err *e)
 {
@@ -328,6 +341,7 @@ void session_close(struct session *s)
 	buf_free(&s->root_pem);
 	buf_free(&s->cert_pem);
 	buf_free(&s->known_keys);
+	buf_free(&s->former_names);
 	free(s);
 }
 

@@ -21,6 +21,8 @@ struct session {
 	char dir[PATH_MAX]; /* the operator's folder; "" if there is none */
 	struct buf trust_domain, root_pem, cert_pem;
 	struct buf known_keys; /* of the nodes' APIs, as it saw them last */
+	bool moved;            /* address_connect: as in client_options */
+	struct buf former_names;
 	EVP_PKEY *key;
 	bool by_root;       /* that is the root's (SESSION_ROOT) */
 	EVP_PKEY *root_key; /* root_key_open did; NULL: nothing needed it */
@@ -80,6 +82,10 @@ void session_close(struct session *s); /* NULL is fine */
 enum code session_client(const struct session *s, const char *const *servers,
     size_t n, unsigned answer_ms, struct client **out,
     struct err *e) MUST_CHECK;
+/* The same for one server, which must have that API key under any name; or, if
+ * api_key is empty, a certificate for its own name. */
+enum code session_client_of(const struct session *s, const char *server,
+    struct span api_key, struct client **out, struct err *e) MUST_CHECK;
 /* Replaces s->client with one for these servers. */
 enum code session_use(struct session *s, const char *const *servers, size_t n,
     struct err *e) MUST_CHECK;

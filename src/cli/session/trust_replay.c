@@ -10,6 +10,7 @@
 #include "base/fs.h"
 #include "cli/term/output.h"
 #include "cli/session/root_key.h"
+#include "cli/session/servers_file.h"
 #include "cli/session/session.h"
 #include "datadir/datadir.h"
 #include "json/json.h"
@@ -130,12 +131,19 @@ static enum code check_kept(struct session *s, struct err *e)
 			  s->dir);
 }
 
+static bool vouches(const json_t *head, const struct ca_view *v)
+{
+	struct ca_signed_head is;
+
+	return json_signed_head_take(head, &is, NULL) == E_OK &&
+	       pki_head_check(v, &is, NULL) == E_OK;
+}
+
 /* head: as a server showed it.  One that does not vouch for v leaves the last
  * that did. */
 static enum code save(
     struct session *s, const struct ca_view *v, json_t *head, struct err *e)
 {
-	struct ca_signed_head is;
 	json_t *entries, *all;
 	char *text = NULL;
 	enum code rc =
@@ -143,8 +151,7 @@ static enum code save(
 
 	if (rc != E_OK)
 		return rc;
-	if (json_signed_head_take(head, &is, NULL) != E_OK ||
-	    pki_head_check(v, &is, NULL) != E_OK)
+	if (!vouches(head, v))
 		head = json_object_get(s->kept, "signed");
 	all = json_pack("{s:o, s:O?}", "entries", entries, "signed", head);
 	if (!json_equal(all, s->kept)) {
@@ -280,6 +287,8 @@ static enum code keep(
 {
 	enum code rc = save(s, v, head, e);
 
+	if (rc == E_OK && s->key != NULL && vouches(head, v))
+		servers_file_follow(s, v);
 	if (rc == E_OK && s->key != NULL)
 		rc = root_key_follow(s->dir, v->root_cert, e);
 	return rc == E_OK ? keep_root(s, v, e) : rc;

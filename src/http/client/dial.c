@@ -32,29 +32,68 @@ static enum code take_roots(SSL_CTX *ctx, struct span pem, struct err *e)
 		     : err_set(e, E_INVAL, "no trusted root is configured");
 }
 
-/* A chain that has ended, or whose root has come since, is taken if the key is
- * that of a server which is known: else nobody could order the next chain, or
- * learn of that root. */
-static int on_verified(int good, X509_STORE_CTX *ctx)
+static bool has_known_key(X509_STORE_CTX *ctx)
 {
 	const SSL *ssl = X509_STORE_CTX_get_ex_data(
 	    ctx, SSL_get_ex_data_X509_STORE_CTX_idx());
 	const struct buf *known = SSL_CTX_get_app_data(SSL_get_SSL_CTX(ssl));
 	X509 *leaf = X509_STORE_CTX_get0_cert(ctx);
 	unsigned char *spki = NULL;
-	int why = X509_STORE_CTX_get_error(ctx), len;
+	bool found;
+	int len;
 
-	/* A known server is not taken for another one. */
-	if (good || known == NULL || known->len == 0 ||
-	    why == X509_V_ERR_HOSTNAME_MISMATCH ||
-	    why == X509_V_ERR_IP_ADDRESS_MISMATCH)
-		return good;
+	if (known == NULL || known->len == 0)
+		return false;
 	len = i2d_X509_PUBKEY(X509_get_X509_PUBKEY(leaf), &spki);
-	good =
+	found =
 	    len > 0 && memmem(known->p, known->len, spki, (size_t)len) != NULL;
 	OPENSSL_free(spki);
-	if (good)
-		X509_STORE_CTX_set_error(ctx, X509_V_OK);
+	return found;
+}
+
+/* A chain that has ended, or whose root has come since, is taken if the key is
+ * that of a server which is known: else nobody could order the next chain, or
+ * learn of that root. */
+static int on_verified(int good, X509_STORE_CTX *ctx)
+{
+	int why = X509_STORE_CTX_get_error(ctx);
+
+	/* A known server is not taken for another one. */
+	if (good || why == X509_V_ERR_HOSTNAME_MISMATCH ||
+	    why == X509_V_ERR_IP_ADDRESS_MISMATCH || !has_known_key(ctx))
+		return good;
+	X509_STORE_CTX_set_error(ctx, X509_V_OK);
+	return 1;
+}
+
+static bool is_for(X509 *leaf, const char *host)
+{
+	int as_ip = X509_check_ip_asc(leaf, host, 0);
+
+	/* -2: it is no IP address. */
+	return as_ip == -2 ? X509_check_host(leaf, host, 0,
+				 X509_CHECK_FLAG_NEVER_CHECK_SUBJECT, NULL) == 1
+			   : as_ip == 1;
+}
+
+/* The chain as always; arg, the former names, stands in for the host. */
+static int verify_moved(X509_STORE_CTX *ctx, void *arg)
+{
+	const struct buf *names = arg;
+	bool good;
+
+	if (X509_verify_cert(ctx) != 1)
+		return 0;
+	good = has_known_key(ctx);
+	for (size_t at = 0; !good && at < names->len;) {
+		const char *host = (const char *)names->p + at;
+
+		good = is_for(X509_STORE_CTX_get0_cert(ctx), host);
+		at += strlen(host) + 1;
+	}
+	if (!good)
+		X509_STORE_CTX_set_error(
+		    ctx, X509_V_ERR_APPLICATION_VERIFICATION);
 	return good;
 }
 
@@ -71,6 +110,9 @@ static enum code make_context(
 	SSL_CTX_set_verify(ctx,
 	    d->unverified ? SSL_VERIFY_NONE : SSL_VERIFY_PEER, on_verified);
 	SSL_CTX_set_app_data(ctx, (void *)(uintptr_t)d->known);
+	if (d->former_names != NULL)
+		SSL_CTX_set_cert_verify_callback(
+		    ctx, verify_moved, (void *)(uintptr_t)d->former_names);
 	if (!d->unverified)
 		rc = take_roots(ctx, d->roots, e);
 	if (rc == E_OK && d->chain.len > 0)
@@ -107,7 +149,8 @@ enum code dial_new(
 	SSL_CTX_free(ctx);
 	if (rc != E_OK)
 		return rc;
-	if (*ssl != NULL && expect_host(*ssl, d->host) &&
+	if (*ssl != NULL &&
+	    (d->former_names != NULL || expect_host(*ssl, d->host)) &&
 	    SSL_set_alpn_protos(*ssl, d->h2 ? h2 : http1,
 		d->h2 ? sizeof(h2) - 1 : sizeof(http1) - 1) == 0)
 		*bev = bufferevent_openssl_socket_new(d->base, -1, *ssl,
@@ -139,6 +182,9 @@ const char *dial_why(struct bufferevent *bev, SSL *ssl)
 	const char *text = tls != 0 ? ERR_reason_error_string(tls) : NULL;
 
 	ERR_clear_error();
+	if (verified == X509_V_ERR_APPLICATION_VERIFICATION)
+		return "the server's certificate does not belong to the "
+		       "expected node";
 	if (verified != X509_V_OK)
 		return X509_verify_cert_error_string(verified);
 	if (speaks_no_tls(tls))

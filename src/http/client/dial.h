@@ -22,6 +22,10 @@ struct dial {
 	 * certificate with one of them will do.  NULL: none.  The caller's, for
 	 * as long as the connection. */
 	const struct buf *known;
+	/* Not NULL: the server may have moved.  In place of `host`, its
+	 * certificate must have a known key, or be for one of these hosts, each
+	 * with a NUL.  The caller's, likewise. */
+	const struct buf *former_names;
 	struct span chain; /* a client certificate, PEM; empty: none */
 	EVP_PKEY *key;
 };

@@ -30,7 +30,8 @@ static void add_word(struct buf *out, struct span word)
 	bool plain = word.len > 0;
 
 	for (size_t i = 0; i < word.len; i++)
-		plain &= isalnum(word.p[i]) || memchr(".:-_", word.p[i], 4);
+		plain &= isalnum(word.p[i]) ||
+			 (word.p[i] != '\0' && strchr(".:-_", word.p[i]));
 	buf_add_str(out, plain ? " " : " '");
 	for (size_t i = 0; i < word.len; i++)
 		if (word.p[i] == '\'')

@@ -339,10 +339,11 @@ static enum code read_logged(
 	struct ca_entry *en = malloc(sizeof(*en));
 	struct wire_memory *mem = NULL;
 	struct ca_trust_entry t = {0};
-	enum code rc =
-	    en == NULL ? err_nomem(e) : ca_trust_next(n->ca, index - 1, &t, e);
+	enum code rc;
 
-	if (rc == E_OK)
+	if (en == NULL)
+		return err_nomem(e);
+	if ((rc = ca_trust_next(n->ca, index - 1, &t, e)) == E_OK)
 		rc = wire_entry_decode(t.raw, en, &mem, e);
 	if (rc == E_OK && en->kind == CA_ADMIN)
 		rc = pki_envelope_encode(out, &en->u.admin, e);
