@@ -107,8 +107,8 @@ $(B)/obj/%.o: %.c
 # Another VERSION is another text in these.
 $(patsubst %.c,$(B)/obj/%.o,$(shell grep -rl --include=*.c QUORATE_VERSION src tools tests)): Makefile
 
-# The page's files are in it.
-$(patsubst %.c,$(B)/obj/%.o,$(call files_in,src/front,browser.c)): $(call files_in,src/page,*)
+# The page's files and the runbooks are in it.
+$(patsubst %.c,$(B)/obj/%.o,$(call files_in,src/front,browser.c)): $(call files_in,src/page docs/runbooks,*)
 
 # Generated protobuf code: included by src/wire only, compiled without our
 # warnings.

@@ -6,12 +6,20 @@ pipe, in its own protocol: nothing but Python's library is needed.
     until EXPRESSION         wait up to ten seconds until that is true
     size WIDTH HEIGHT light|dark
     shot FILE                a picture (PNG) of what is to be seen
-    keys TEXT                type it; \\n is Enter
+    whole FILE               the same of the whole page
+    keys TEXT                type it; \\n is Enter, and \\t is Tab
+    click SELECTOR           with the mouse, once it is there
+    download FILE SELECTOR   click, and move what the browser saves to FILE
+    flaws                    what page_flaws.js finds at this size
+    block [PATTERN]          requests for such URLs fail from now on
+    delay MILLISECONDS       every response takes that long
+    tab                      go on in a new tab
     hosts                    who was asked for anything, and what was complained of
 """
 import base64
 import json
 import os
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -43,6 +51,13 @@ class Browser:
         self.to, self.back = os.fdopen(ours[1], "wb"), os.fdopen(theirs[0], "rb")
         self.number, self.unread = 0, b""
         self.hosts, self.complaints = set(), []
+        self.session, self.width = None, 0
+        self.downloads = os.path.join(folder, "downloads")
+        os.mkdir(self.downloads)
+        self.call("Browser.setDownloadBehavior", behavior="allow", downloadPath=self.downloads)
+        self.do_tab("")
+
+    def do_tab(self, _):
         self.session = None
         target = self.call("Target.createTarget", url="about:blank")["targetId"]
         self.session = self.call(
@@ -53,7 +68,9 @@ class Browser:
     def heard(self, event):
         params = event.get("params", {})
         if event.get("method") == "Network.requestWillBeSent":
-            self.hosts.add(params["request"]["url"].split("/")[2])
+            url = params["request"]["url"]
+            if not url.startswith("data:"):  # the browser's own icons
+                self.hosts.add(url.split("/")[2])
         elif event.get("method") == "Log.entryAdded":
             self.complaints.append(params["entry"]["text"])
         elif event.get("method") == "Runtime.exceptionThrown":
@@ -106,21 +123,60 @@ class Browser:
 
     def do_size(self, text):
         width, height, colours = text.split()
+        self.width = int(width)
         self.call("Emulation.setDeviceMetricsOverride", width=int(width),
                   height=int(height), deviceScaleFactor=1, mobile=int(width) < 600)
         self.call("Emulation.setEmulatedMedia", features=[
             {"name": "prefers-color-scheme", "value": colours}])
 
-    def do_shot(self, file):
-        shot = self.call("Page.captureScreenshot")
+    def do_whole(self, file):
+        height = self.value("document.documentElement.scrollHeight")
+        self.do_shot(file, captureBeyondViewport=True, clip={
+            "x": 0, "y": 0, "width": self.width, "height": height, "scale": 1})
+
+    def do_shot(self, file, **how):
+        shot = self.call("Page.captureScreenshot", **how)
         with open(file, "wb") as out:
             out.write(base64.b64decode(shot["data"]))
 
     def do_keys(self, text):
-        for key in text.replace("\\n", "\r"):
-            name = {"\r": "Enter", "\x1b": "Escape"}.get(key, key)
-            self.call("Input.dispatchKeyEvent", type="keyDown", key=name, text=key)
+        for key in text.replace("\\n", "\r").replace("\\t", "\t"):
+            name, code = {"\r": ("Enter", 13), "\t": ("Tab", 9)}.get(key, (key, 0))
+            self.call("Input.dispatchKeyEvent", type="keyDown", key=name, text=key,
+                      windowsVirtualKeyCode=code)
             self.call("Input.dispatchKeyEvent", type="keyUp", key=name)
+
+    def do_click(self, selector):
+        x, y = self.do_until(
+            "{ const e = document.querySelector(%s); e.scrollIntoView({block: 'nearest'});"
+            "const r = e.getClientRects()[0]; [r.x + r.width / 2, r.y + r.height / 2] }"
+            % json.dumps(selector))
+        for kind in "mousePressed", "mouseReleased":
+            self.call("Input.dispatchMouseEvent", type=kind, x=x, y=y, button="left", clickCount=1)
+        self.call("Input.dispatchMouseEvent", type="mouseMoved", x=0, y=0)
+
+    def do_download(self, text):
+        file, _, selector = text.partition(" ")
+        self.do_click(selector)
+        end = time.monotonic() + 10
+        while time.monotonic() < end:
+            for name in os.listdir(self.downloads):
+                if name.endswith((".pem", ".csv")):
+                    shutil.move(os.path.join(self.downloads, name), file)
+                    return name
+            time.sleep(0.02)
+        raise RuntimeError("nothing was saved: %s" % self.value("document.body.innerText"))
+
+    def do_flaws(self, _):
+        with open(os.path.join(os.path.dirname(__file__), "page_flaws.js")) as source:
+            return self.value("{ %s; flaws(%d) }" % (source.read(), self.width))
+
+    def do_block(self, pattern):
+        self.call("Network.setBlockedURLs", urls=pattern.split())
+
+    def do_delay(self, ms):
+        self.call("Network.emulateNetworkConditions", offline=False, latency=int(ms),
+                  downloadThroughput=-1, uploadThroughput=-1)
 
     def do_hosts(self, _):
         return [sorted(self.hosts), self.complaints]

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/fs.h"
+#include "base/platform.h"
 #include "cli/term/output.h"
 #include "cli/session/session.h"
 
@@ -13,7 +14,7 @@ extern char **environ;
 /* What it says goes nowhere, and it stays when this command has ended. */
 static bool start_browser(const char *file)
 {
-	char *const argv[] = {"xdg-open", (char *)(uintptr_t)file, NULL};
+	char *const argv[] = {PLATFORM_OPENER, (char *)(uintptr_t)file, NULL};
 	posix_spawn_file_actions_t quiet;
 	posix_spawnattr_t alone;
 	pid_t pid;

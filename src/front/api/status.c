@@ -258,6 +258,19 @@ static json_t *clients_json(struct http *h)
 	return list;
 }
 
+/* A witness node has no issuer: it is not meant to issue. */
+static void add_witnesses(
+    json_t *members, const struct front_status *s, const struct ca_view *v)
+{
+	for (size_t i = 0; i < s->members_n && i < json_array_size(members);
+	     i++) {
+		const struct ca_node *one = ca_view_node(v, s->members[i].id);
+
+		json_set(json_array_get(members, i), "witness",
+		    json_boolean(one != NULL && !one->has_issuer));
+	}
+}
+
 enum code status_get(struct exchange *x, struct err *e)
 {
 	struct front_status *s = calloc(1, sizeof(*s));
@@ -270,6 +283,7 @@ enum code status_get(struct exchange *x, struct err *e)
 	x->front->ops.status(x->front->ops.ctx, s);
 	x->applied = s->applied;
 	o = status_json(s);
+	add_witnesses(json_object_get(o, "members"), s, x->view);
 	x->front->ops.signed_head(x->front->ops.ctx, &newest);
 	json_set(o, "signed_index", json_u64(newest.head.index));
 	json_set(o, "hierarchy", hierarchy_json(x->view));

@@ -178,7 +178,7 @@ http_handler admin_revoke_offline, certs_submit, crl_upload;
 http_handler imported_list, imported_show, imported_known, imported_post;
 http_handler join_post, join_list;
 http_handler issuer_keys_get, log_get, log_state_get;
-http_handler page_html_get, page_css_get, page_js_get, page_icon_get;
+http_handler page_file_get, history_get, hierarchy_get;
 http_handler page_link, page_visit, events_get;
 http_handler health_live, health_ready, health_metrics;
 

@@ -1,34 +1,97 @@
 /* The page for operators: who may see it, live, and what other sites' pages may
  * not do with the certificate of whoever looks at them. */
+#include <glob.h>
 #include <unistd.h>
 
 #include "ask.h"
+#include "front/core/service.h"
+
+/* Returns its size. */
+static size_t expect_file(const char *path, const char *type)
+{
+	struct reply r;
+
+	https(NOBODY, path, NULL, SPAN_EMPTY, &r);
+	if (r.http != 200)
+		fail_msg("%s: %ld; see browser_files.def", path, r.http);
+	assert_string_equal(r.type, type);
+	assert_true(r.body.len > 0);
+	assert_non_null(strstr(r.policy, "default-src 'none'"));
+	assert_non_null(strstr(r.policy, "trusted-types 'none'"));
+	assert_null(strstr(r.policy, "unsafe"));
+	if (strstr(path, ".md") == NULL)
+		assert_null(memmem(r.body.p, r.body.len, "https://", 8));
+	return r.body.len;
+}
+
+/* Each file of the repository that matches is served, under its path in dir. */
+static size_t expect_files(
+    const char *dir, const char *pattern, const char *type)
+{
+	size_t all = 0;
+	glob_t found;
+
+	assert_int_equal(glob(pattern, GLOB_BRACE, NULL, &found), 0);
+	for (size_t i = 0; i < found.gl_pathc; i++)
+		if (strstr(found.gl_pathv[i], "/types.js") == NULL)
+			all += expect_file(found.gl_pathv[i] + strlen(dir), type);
+	globfree(&found);
+	return all;
+}
 
 TEST(the_page_is_small_and_runs_nothing_but_itself)
 {
-	static const struct {
-		const char *path, *type;
-	} rows[] = {
-	    {"/", "text/html; charset=utf-8"},
-	    {"/page.css", "text/css; charset=utf-8"},
-	    {"/page.js", "text/javascript; charset=utf-8"},
-	    {"/icon.svg", "image/svg+xml"},
-	};
-	size_t all = 0;
+	size_t all = expect_file("/", "text/html; charset=utf-8") +
+		     expect_file("/page.css", "text/css; charset=utf-8") +
+		     expect_file("/icon.svg", "image/svg+xml") +
+		     expect_files("src/page", "src/page/{,ui/,ui/views/}*.js",
+			 "text/javascript; charset=utf-8");
 
-	for (size_t i = 0; i < ROWS(rows); i++) {
-		struct reply r;
-
-		https(NOBODY, rows[i].path, NULL, SPAN_EMPTY, &r);
-		assert_int_equal(r.http, 200);
-		assert_string_equal(r.type, rows[i].type);
-		assert_true(r.body.len > 0);
-		all += r.body.len;
-		assert_non_null(strstr(r.policy, "default-src 'none'"));
-		assert_null(strstr(r.policy, "unsafe"));
-		assert_null(memmem(r.body.p, r.body.len, "https://", 8));
-	}
 	assert_true(all < 150 * 1000);
+}
+
+TEST(every_runbook_is_served_and_no_other_file)
+{
+	static const char *const absent[] = {"/runbooks/", "/runbooks/none.md",
+	    "/runbooks/no-quorum", "/ui/", "/ui/page.css"};
+
+	expect_files("docs", "docs/runbooks/*.md", "text/plain; charset=utf-8");
+	for (size_t i = 0; i < ROWS(absent); i++)
+		assert_string_equal(
+		    text(get_json(NOBODY, absent[i], 404), "why"),
+		    "the web UI has no such file");
+}
+
+TEST(a_session_only_reads_and_only_what_every_role_may)
+{
+	size_t open = 0;
+
+	for (size_t i = 0; i < site_https.n; i++) {
+		const struct route *r = &site_https.routes[i];
+
+		if ((r->flags & ROUTE_PAGE) == 0)
+			continue;
+		open++;
+		if (r->method != HTTP1_GET || r->roles != READERS ||
+		    (r->flags & ROUTE_ORDER) != 0)
+			fail_msg("%s is open to a session", r->path);
+	}
+	assert_true(open > 0);
+}
+
+TEST(the_hierarchy_has_each_issuer_under_its_root)
+{
+	json_t *o = get_json(OPERATOR, "/v1/hierarchy", 200);
+	json_t *root = json_array_get(json_object_get(o, "roots"), 0);
+	json_t *issuer = json_array_get(json_object_get(o, "issuers"), 0);
+
+	assert_int_equal(json_array_size(json_object_get(o, "roots")), 1);
+	assert_string_equal(text(root, "role"), "self-signed");
+	assert_true(json_is_true(json_object_get(root, "anchor")));
+	assert_string_equal(text(issuer, "of"), text(root, "of"));
+	assert_string_equal(text(issuer, "key"), "p256");
+	assert_non_null(strstr(text(issuer, "pem"), "BEGIN CERTIFICATE"));
+	assert_string_not_equal(text(issuer, "pem"), text(root, "pem"));
 }
 
 /* What somebody has after he followed a link: "Bearer ...". */
@@ -53,7 +116,10 @@ TEST(a_link_is_good_once_and_only_to_look)
 	} rows[] = {
 	    {"/v1/certs", NULL, 200},
 	    {"/v1/certs/40000000000000000000000000000000", NULL, 404},
-	    {"/v1/view", NULL, 401},
+	    {"/v1/view", NULL, 200},
+	    {"/v1/history", NULL, 200},
+	    {"/v1/log", NULL, 401},
+	    {"/v1/issuer-keys", NULL, 401},
 	    {"/v1/state?number=7", NULL, 401},
 	    {"/v1/page", "application/json", 401},
 	    {"/v1/admin", "application/octet-stream", 401},

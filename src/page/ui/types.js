@@ -1,0 +1,83 @@
+// The node's JSON, as far as the web UI reads it (docs/reference/http-api.md).
+// Times are RFC 3339 strings.  Only the type checker loads this file.
+
+/** @typedef {'good' | 'warn' | 'bad' | 'quiet'} Mood */
+/** @typedef {[mood: Mood, words: string]} State */
+
+/**
+ * @typedef {{ id: number, cluster: string, mesh_address: string, state: string, self: boolean,
+ *   leader: boolean, reachable: boolean, shunned: boolean, witness: boolean, issuing: boolean,
+ *   applied: number, published: number | null, clock_offset_ms: number,
+ *   heard_ms_ago: number | null, issued: number, refused: number, version: string | null,
+ *   links: { node: number, rtt_ms: number }[] }} Member
+ * @typedef {{ kind: string, message: string, action: string, runbook: string }} Advice
+ * @typedef {{ issuer: string, key_id: string, state: string, number: number, entries: number,
+ *   signed_index: number, due: boolean }} Crl
+ * @typedef {{ window_s: number, since: string | null, closes: string | null, journaled: number,
+ *   revocations: number,
+ *   open_intervals: { node: number, cluster: string, from: string, until: string }[] }} Offline
+ * @typedef {{ what: string, name: string, ends: string, ends_in_s: number, soon: boolean }} Expiry
+ * @typedef {{ trust_domain: string, cluster: string, id: number, version: string,
+ *   level: number | null, quorum: boolean, applied: number, signed_index: number,
+ *   issuing_why: string, split_brain: boolean, removed_by: number[], offline: Offline,
+ *   members: Member[], advice: Advice[], crls: Crl[], ends: Expiry[] }} Status
+ */
+
+/**
+ * @typedef {{ from: string, issued: number | null, refused: number | null,
+ *   no_quorum: boolean }} Step
+ * @typedef {{ step_s: number, steps: Step[] }} History
+ */
+
+/**
+ * @typedef {{ time: string, reason: string, by?: string[] | null, index?: number | null,
+ *   what?: string | null }} Revocation
+ * @typedef {{ imported?: undefined, index: number | null, time: string, serial: string,
+ *   issuer: string, uri: string, dns: string[], ip: string[], emails?: string[], subject?: string,
+ *   key: string, door?: string, profile: string, profile_name?: string, not_before: string,
+ *   not_after: string, via: string, cluster: string, requester: string, pod_name: string,
+ *   pod_uid: string, machine: string, agent_name: string, agent_uid: string,
+ *   offline: string | null, parent: string | null, sha256: string, outcome: string, state: string,
+ *   issuer_revoked: boolean, revoked: Revocation | null, pem?: string,
+ *   issuer_pem?: string }} Issued
+ * @typedef {{ imported: true, serial: string, sha256: string, subject: string, names: string[],
+ *   issuer_name: string, not_before: string, not_after: string, state: string,
+ *   revoked: Revocation | null, crl: string | null, source: string, time: string,
+ *   pem?: string }} Imported
+ * @typedef {Issued | Imported} Certificate
+ * @typedef {{ certs: Certificate[], cursor: string | null, searched_to: string | null,
+ *   pruned: number }} CertificatePage
+ * @typedef {{ path: string[],
+ *   signed: { tree_size: number, root: string, signatures: { node: number }[] } }} Proof
+ */
+
+/**
+ * @typedef {{ key_id: string, name: string, class: string, node: number | null, state: string,
+ *   not_before: string, not_after: string, holders?: number[] }} Issuer
+ * @typedef {{ name: string, roles: string[], spki: string, removed: boolean }} Operator
+ * @typedef {{ name: string, doors: string[], clusters: string[], accounts: string[],
+ *   clients: { name: string, via: string }[], dns: string[], wildcards: boolean, ip: string[],
+ *   workloads: string[], emails: string[], keys: string[], usages: string[],
+ *   key_usages: string[], subject: string[], allow_subject: string[], strict: boolean,
+ *   ocsp: string, crl: string, ttl_default_s: number, ttl_max_s: number }} Profile
+ * @typedef {{ ttl_default_s: number, ttl_max_s: number, offline_window_s: number,
+ *   retention_s: number, quota_identity_per_h: number, quota_cluster_per_h: number,
+ *   admin_signatures: number, node_signatures: number, cluster_signatures: number,
+ *   revoke_signatures: number }} Policy
+ * @typedef {{ policy: Policy, clusters: { name: string, removed: boolean }[],
+ *   nodes: { id: number, cluster: string }[], issuers: Issuer[], operators: Operator[],
+ *   profiles: Profile[] }} Configuration
+ */
+
+/**
+ * @typedef {{ role: string, of: string, anchor: boolean, subject: string | null, key: string,
+ *   not_before: string, not_after: string, sha256: string, pem: string }} Ca
+ * @typedef {{ roots: Ca[], issuers: (Ca & { key_id: string })[], others: Ca[] }} Hierarchy
+ * @typedef {{ kind: string, what: string, since: string, reason: string,
+ *   comment?: string | null }} Block
+ * @typedef {{ cluster: string, mesh_key: string, body: string, heard: string }} Pending
+ * @typedef {{ index: number, time: string, by: string[], kind: string, name: string,
+ *   what: string }} Act
+ */
+
+export {};

@@ -1,0 +1,121 @@
+// The CA hierarchy: corporate CAs, roots and issuers, and other trusted roots.
+import { get } from '../api.js';
+import { h } from '../dom.js';
+import { capitalize, count, day, list, second, secondsTo } from '../format.js';
+import { afterCommands, loadPart } from '../loader.js';
+import { href } from '../router.js';
+import { code, facts, hint, panel, pemButton, state } from '../widgets.js';
+
+/** @import { Child } from '../dom.js' */
+/** @import { Page } from '../loader.js' */
+/** @import { Ca, Configuration, Hierarchy, Issuer, State } from '../types.js' */
+/** @typedef {Ca & Issuer} IssuingCa */
+
+/** @type {Record<string, string>} */
+const ROOT_TITLES = {
+  current: 'Current root', next: 'Next root (signs nothing yet)', previous: 'Previous root', earlier: 'Issuers of earlier roots',
+};
+/** @type {Record<string, string>} */
+const ROLES = { 'self-signed': 'quorate root', subordinate: 'quorate root, certified by the corporate CA' };
+
+/**
+ * @param {Ca & { state?: string }} ca
+ * @returns {State}
+ */
+function caState(ca) {
+  if (ca.state === 'revoked') return ['bad', 'revoked'];
+  if (secondsTo(ca.not_after) < 0) return ['quiet', `expired ${day(ca.not_after)}`];
+  if (ca.state === 'retired') return ['quiet', 'retired'];
+  if (secondsTo(ca.not_before) > 0) return ['quiet', `starts ${day(ca.not_before)}`];
+  return ['good', `valid until ${day(ca.not_after)}`];
+}
+
+/**
+ * @param {Ca} ca
+ * @param {string} name
+ * @param {string} role
+ * @param {[string, Child][]} [more]
+ */
+const caItem = (ca, name, role, more = []) => h('details', null,
+  h('summary', null, h('span', { class: 'row' }, h('strong', null, name),
+    h('span', { class: 'quiet' }, [role, ca.anchor && 'trust anchor', ca.key].filter(Boolean).join(' · ')), state(caState(ca)))),
+  facts([
+    ['Subject', ca.subject],
+    ['Valid', `${second(ca.not_before)} to ${second(ca.not_after)} UTC`],
+    ['SHA-256', code(ca.sha256)],
+    ...more,
+  ]),
+  pemButton('Download PEM', `ca-${ca.sha256.slice(0, 12)}`, ca.pem));
+
+/**
+ * @param {IssuingCa} is
+ * @param {Configuration} configuration
+ */
+function issuerItem(is, { nodes }) {
+  /** @param {number | null} id */
+  const node = id => `node ${id} (${nodes.find(one => one.id === id)?.cluster})`;
+  /** @type {Record<string, string>} */
+  const keepers = {
+    node: `key on ${node(is.node)}`,
+    shared: is.holders?.length ? `key on ${list(is.holders.map(node))}` : 'key on no node',
+    delegated: 'key in istiod, which logs nothing',
+    former: 'of an earlier log',
+  };
+  return h('li', null, caItem(is, is.name, `issuer · ${keepers[is.class]}`, [
+    ['Key ID', code(is.key_id)],
+    ['Certificates', h('a', { href: href('certificates', { issuer: is.key_id }) }, 'List what it issued')],
+  ]));
+}
+
+/**
+ * Issuers are signed years ahead; those that are not in use are folded away.
+ * @param {IssuingCa[]} issuers
+ * @param {Configuration} configuration
+ */
+function issuerItems(issuers, configuration) {
+  const future = issuers.filter(is => secondsTo(is.not_before) > 0);
+  const expired = issuers.filter(is => secondsTo(is.not_after) < 0);
+  /** @type {[IssuingCa[], string][]} */
+  const folded = [[future, 'future issuer'], [expired, 'expired issuer']];
+  return [
+    issuers.filter(is => !future.includes(is) && !expired.includes(is)).map(is => issuerItem(is, configuration)),
+    folded.map(([some, noun]) => some.length > 0 && h('li', null, h('details', null,
+      h('summary', { class: 'quiet' }, count(some.length, noun)), h('ul', null, some.map(is => issuerItem(is, configuration)))))),
+  ];
+}
+
+/**
+ * The subordinate and the self-signed certificate have one key, so they share a level.
+ * @param {Ca[]} chain from the top down
+ * @param {Child} below
+ * @returns {Child}
+ */
+function tree([ca, ...rest], below) {
+  if (ca === undefined) return below;
+  const item = caItem(ca, ca.subject ?? ca.sha256, ROLES[ca.role] ?? ca.role);
+  return ca.role === 'subordinate' ? [h('li', null, item), tree(rest, below)]
+    : h('li', null, item, h('ul', null, tree(rest, below)));
+}
+
+/** @param {[Hierarchy, Configuration]} both */
+function draw([{ roots, issuers, others }, configuration]) {
+  const all = issuers.flatMap(ca => configuration.issuers.filter(is => is.key_id === ca.key_id).map(is => ({ ...ca, ...is })))
+    .sort((a, b) => a.name.localeCompare(b.name) || a.not_before.localeCompare(b.not_before));
+  return [
+    Object.entries(ROOT_TITLES).map(([of, title]) => {
+      const chain = roots.filter(ca => ca.of === of), below = all.filter(is => is.of === of);
+      return chain.length + below.length > 0 && panel(title, h('ul', { class: 'tree' }, tree(chain, issuerItems(below, configuration))));
+    }),
+    panel('Other trusted CAs', others.length === 0 ? hint('No CA is imported, and no trust domain is federated.')
+      : h('ul', { class: 'tree' }, others.map(ca => h('li', null, caItem(ca, ca.subject ?? ca.sha256, `${capitalize(ca.role)}, for ${ca.of}`))))),
+  ];
+}
+
+/** @param {Page} page */
+export function hierarchyView(page) {
+  return loadPart(page, {
+    load: () => Promise.all([get('/v1/hierarchy', page.signal), get('/v1/view', page.signal)]),
+    draw,
+    version: afterCommands,
+  });
+}
