@@ -118,7 +118,10 @@ static enum code lock(const struct rule *rules, size_t n, struct err *e)
 	int failure;
 
 	if (f == NULL)
-		return err_nomem(e);
+		return err_set(e, E_INTERNAL,
+		    "cannot create a seccomp filter; the signer needs Linux "
+		    "4.14 or later with seccomp, which emulators such as "
+		    "qemu-user lack: use the build for this processor");
 	/* What is prepared the first time, by calls that are then forbidden:
 	 * the time zone is a file.  From 2.41 on, glibc blocks all signals
 	 * while a thread's first getrandom() maps memory for the vDSO's
