@@ -34,7 +34,7 @@ check_portable() { # program
 # the C library's start-up code may be linked without a notice.
 linked_packages() { # link map
 	local archive
-	grep -oE '^/[^ (]*/lib[^/ (]*\.a\(' "$1" | tr -d '(' | sort -u | sed '/\/lib\(gcc\|c_nonshared\)\.a$/d' |
+	grep -oE '^[^ (]*/lib[^/ (]*\.a\(' "$1" | tr -d '(' | sort -u | sed '/\/lib\(gcc\|c_nonshared\)\.a$/d' |
 		while read -r archive; do package_of "$archive"; done | sort -u
 }
 
@@ -47,6 +47,7 @@ for arch; do
 	cp -r "$work/shared" "$root"
 	install -D -s --strip-program="$TRIPLET-strip" "$BUILT/portable/quorate" "$root/bin/quorate"
 	packages=$(linked_packages "$BUILT/portable/quorate.map")
+	[ -n "$packages" ] || die "$BUILT/portable/quorate.map names no library"
 	# shellcheck disable=SC2086 # words
 	notices $packages >"$docs/THIRD-PARTY-NOTICES"
 	# shellcheck disable=SC2086 # words
