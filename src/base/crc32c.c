@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "base/platform.h"
+
 static uint32_t nibble(uint32_t crc)
 {
 	/* polynomial 0x1edc6f41, bits reversed, over four bits */
@@ -30,6 +32,20 @@ __attribute__((target("sse4.2"))) static uint32_t crc_hw(
 		crc = __builtin_ia32_crc32qi(crc, *p);
 	return crc;
 }
+#elif defined(__aarch64__)
+__attribute__((target("+crc"))) static uint32_t crc_hw(
+    uint32_t crc, const uint8_t *p, size_t len)
+{
+	for (; len >= 8; len -= 8, p += 8) {
+		uint64_t v;
+
+		memcpy(&v, p, 8);
+		__asm__("crc32cx %w0, %w0, %x1" : "+r"(crc) : "r"(v));
+	}
+	for (; len > 0; len--, p++)
+		__asm__("crc32cb %w0, %w0, %w1" : "+r"(crc) : "r"(*p));
+	return crc;
+}
 #endif
 
 static uint32_t crc_sw(uint32_t crc, const uint8_t *p, size_t len)
@@ -42,8 +58,8 @@ static uint32_t crc_sw(uint32_t crc, const uint8_t *p, size_t len)
 uint32_t crc32c(uint32_t crc, const void *p, size_t len)
 {
 	crc = ~crc;
-#if defined(__x86_64__)
-	if (__builtin_cpu_supports("sse4.2"))
+#if defined(__x86_64__) || defined(__aarch64__)
+	if (platform_has_crc32c())
 		return ~crc_hw(crc, p, len);
 #endif
 	return ~crc_sw(crc, p, len);

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <sys/auxv.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
@@ -58,6 +59,17 @@ int platform_own_program(char *path, size_t room)
 int platform_hide_memory(void)
 {
 	return prctl(PR_SET_DUMPABLE, 0);
+}
+
+bool platform_has_crc32c(void)
+{
+#if defined(__x86_64__)
+	return __builtin_cpu_supports("sse4.2");
+#elif defined(__aarch64__)
+	return (getauxval(AT_HWCAP) & HWCAP_CRC32) != 0;
+#else
+	return false;
+#endif
 }
 
 static struct timespec moment_of(uint64_t mono_us)
