@@ -50,6 +50,7 @@ notices() { # package...
 		arch_query -W -f '\n======== ${Package} ${Version} ========\n\n' "$package"
 		cat "$SYSROOT/usr/share/doc/${package%:*}/copyright"
 	done
+	# shellcheck disable=SC2013 # the names have no spaces
 	for license in $(grep -ohE '/usr/share/common-licenses/[A-Za-z0-9.-]*[A-Za-z0-9]' "${files[@]}" | sort -u); do
 		[ ! -e "$license" ] || printf '\n======== %s ========\n\n%s\n' "$license" "$(<"$license")"
 	done

@@ -1,4 +1,4 @@
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2034,SC2016 # variables for other scripts, and jq's
 # tests/image.sh -- reads the archive of `make image`, for scripts that source it after
 # tests/lib.sh.  FROM names the folder of that archive and of `make portable`'s, if they
 # are already built: build/release, for example.
@@ -19,7 +19,6 @@ image_open() {
 }
 
 # Sets CONFIG and LAYER to the files of that architecture's image, and unpacks it.
-# shellcheck disable=SC2034 # for the scripts that source this
 image_unpack() { # architecture folder
 	local digest
 	digest=$(file_holds "$INDEX" --arg arch "$1" \

@@ -69,6 +69,15 @@ flags=$(PKG_CONFIG_PATH=$prefix/lib/pkgconfig pkg-config --cflags --libs quorate
 must "the example compiles against it" cc -std=c11 -Wall -Werror \
 	"$ROOT/docs/examples/request.c" -o "$T/request" $flags
 
+# With nothing of the checkout: a first certificate, by the commands that it prints.
+installed=(env -i -C "$T" HOME="$T" TMPDIR="$T" PATH="$prefix/bin:/usr/bin:/bin")
+"${TIED[@]}" "${installed[@]}" quorate dev >"$T/dev.out" 2>&1 &
+dev=$!
+must "the installed quorate dev starts" wait_for 30 grep -q Ctrl-C "$T/dev.out"
+expect 0 "and its commands get a certificate" '^identity +spiffe://' \
+	"${installed[@]}" bash -ec "$(sed -n 's/^  //p' "$T/dev.out")"
+kill "$dev" && wait "$dev"
+
 PATH=$prefix/bin:$PATH
 must "the installed programs make a node" domain_new east
 must "whose tokens are taken" cluster_keys east
