@@ -87,10 +87,25 @@ check "and has its certificate" got u "$T/uacme/u.shop.example/cert.pem" u.shop.
 
 same "a nonce comes with 204 by GET, and 200 by HEAD" "204 200" \
 	"$(for head in '' -I; do https east /acme/new-nonce $head -o /dev/null -w '%{http_code}\n'; done | xargs)"
-must "another account" acme_register east "$T/own" "$T/binding"
+expect 0 "a new account has its binding" '"externalAccountBinding":\{"protected"' acme_register east "$T/own" "$T/binding"
 expect 0 "reads the directory by POST-as-GET" '"newOrder"' acme_post east "$T/own" /acme/directory ''
 check "and gets a nonce" acme_post east "$T/own" /acme/new-nonce ''
 check "with 204" grep '^HTTP/1.1 204' "$T/own/headers"
+with_header() { # path members-of-the-header payload
+	local header
+	header=$(jq -c --arg nonce "$(https east /acme/new-nonce -I | header_of replay-nonce)" --arg url "https://$(at east)$1" \
+		--arg kid "$(<"$T/own/url")" '{alg: "RS256", $nonce, $url, $kid} + . | del(.[] | nulls)' <<<"{$2}")
+	https east "$1" -H 'Content-Type: Application/JOSE+JSON; charset=utf-8' -d "$(acme_jws "$header" "$3" -sign "$T/own/key.pem")"
+}
+while IFS='|' read -r what problem members; do
+	expect 22 "new-account with $what" "acme:error:$problem" with_header /acme/new-account "$members" '{}'
+done <<EOF
+kid|malformed.*jwk and no kid|
+a nonce that is not base64url|malformed.*not base64url|"nonce": "a+b="
+an unknown nonce|badNonce|"nonce": "abc"
+a short RSA key|badPublicKey|"kid": null, "jwk": {"kty": "RSA", "e": "AQAB", "n": "$(printf %0128d 0 | tr 0 '\377' | base64url)"}
+EdDSA|badSignatureAlgorithm.*ES256|"kid": null, "alg": "EdDSA", "jwk": {"kty": "OKP", "crv": "Ed25519", "x": "AA"}
+EOF
 must "it is deactivated" acme_account east "$T/own" '{"status":"deactivated"}'
 expect 22 "and then refused" 'acme:error:unauthorized.*401' acme_account east "$T/own"
 

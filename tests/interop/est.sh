@@ -41,6 +41,14 @@ expect 1 "not with another password" 401 enroll east none a.gw.example --userpas
 expect 1 "nor for another name" 403 enroll east none www.example "${password[@]}"
 check "by a maker's certificate, and with a label" by_hand gateways/simpleenroll c.gw.example factory
 expect 22 "not another label" 'no client of that profile' by_hand other/simpleenroll c.gw.example factory
+in_form() { # command that rewrites the last CSR
+	"$@" <"$T/c/csr.pem" | https west /.well-known/est/simpleenroll -H 'Content-Type: Application/PKCS10 ; a=b' \
+		--data-binary @- -u "fleet:$(cat "$T/secret")" | openssl base64 -d | openssl pkcs7 -inform der -print_certs
+}
+for form in cat 'sed s/$/\r/' 'openssl req -text' 'openssl req -newhdr' 'openssl req -outform der' base64; do
+	# shellcheck disable=SC2086 # words
+	expect 0 "a CSR through $form" 'subject=CN ?= ?c.gw.example' in_form $form
+done
 must "the password is changed" q_all profile admit gateways fleet --new-secret "$T/second-secret"
 check "simplereenroll needs none, at any node" reenroll west second a.gw.example first
 check "again and again" reenroll east third a.gw.example second

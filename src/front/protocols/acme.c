@@ -10,6 +10,8 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "base/text_file.h"
+#include "ca/model/names.h"
 
 #define NONCE_LEN 16
 #define NONCE_LIFE_S 600
@@ -156,6 +158,38 @@ static bool take_nonce(struct exchange *x)
 	return true;
 }
 
+/* §6.5.2: a nonce that is no base64url is malformed, and any other one bad. */
+static enum code refuse_nonce(struct exchange *x, struct err *e)
+{
+	const char *nonce = json_string_value(
+	    json_object_get(acme_call(x)->jws.header, "nonce"));
+
+	if (nonce != NULL &&
+	    nonce[strspn(nonce, "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
+				"abcdefghijklmnopqrstuvwxyz0123456789-_")] !=
+		'\0')
+		return err_set(e, E_INVAL, "the nonce is not base64url");
+	return acme_refuse(x, "badNonce", E_INVAL,
+	    "the nonce has expired or was already used", e);
+}
+
+/* §6.2: a key that is not supported has a problem type of its own, and so has
+ * an algorithm.  jws_read looks at the key after it has made the input. */
+static enum code read_jws(
+    struct exchange *x, const json_t *o, struct jws *out, struct err *e)
+{
+	enum code rc = jws_read(o, out, e);
+	struct span alg = json_text(out->header, "alg");
+
+	if (rc == E_INVAL && out->input.len > 0)
+		acme_call(x)->problem = span_eq_str(alg, "ES256") ||
+						span_eq_str(alg, "ES384") ||
+						span_skip(&alg, "RS")
+					    ? "badPublicKey"
+					    : "badSignatureAlgorithm";
+	return rc;
+}
+
 enum code acme_open(struct exchange *x, struct err *e)
 {
 	struct knock *k = x->knock;
@@ -172,21 +206,19 @@ enum code acme_open(struct exchange *x, struct err *e)
 	    x, "Link: <", acme_url(x, "directory", NULL, 0), ">;rel=\"index\"");
 	if (x->route->method == HTTP1_GET)
 		return E_OK;
-	if (!span_skip(&type, "application/jose+json")) {
+	if (!text_is(text_trim(name_next_part(&type, ';')),
+		"application/jose+json")) {
 		x->status = 415;
 		return err_set(
 		    e, E_INVAL, "the body must be application/jose+json");
 	}
 	if ((rc = knock_json(x, e)) != E_OK ||
-	    (rc = jws_read(k->json, &c->jws, e)) != E_OK)
+	    (rc = read_jws(x, k->json, &c->jws, e)) != E_OK)
 		return rc;
 	if (!is_for_here(x, &c->jws))
 		return err_set(
 		    e, E_UNAUTH, "the request was signed for another URL");
-	return take_nonce(x)
-		   ? E_OK
-		   : acme_refuse(x, "badNonce", E_INVAL,
-			 "the nonce has expired or was already used", e);
+	return take_nonce(x) ? E_OK : refuse_nonce(x, e);
 }
 
 static enum code read_rows(
@@ -336,14 +368,17 @@ enum code acme_identify(
 static enum code write_account(struct exchange *x, struct err *e)
 {
 	const struct acme_call *c = acme_call(x);
+	json_t *o = json_pack("{s:s}", "status",
+	    c->account.deactivated ? "deactivated" : "valid");
 
+	if (x->status == 201) /* §7.3.4 */
+		json_set(o, "externalAccountBinding",
+		    json_incref(json_object_get(
+			c->jws.payload, "externalAccountBinding")));
 	acme_header(x,
 	    "Location: ", acme_url(x, "account/", c->ids[0], CA_ACME_ID_LEN),
 	    "");
-	return json_finish(x,
-	    json_pack("{s:s}", "status",
-		c->account.deactivated ? "deactivated" : "valid"),
-	    e);
+	return json_finish(x, o, e);
 }
 
 static enum code take_key(
@@ -396,6 +431,9 @@ static enum code make_account(struct exchange *x, struct err *e)
 	struct acme_binding b = {0};
 	enum code rc;
 
+	if (c->jws.spki.len == 0) /* §6.2 */
+		return err_set(e, E_INVAL,
+		    "a request for a new account must have jwk and no kid");
 	if (c->has_account)
 		return c->account.deactivated ? deactivated(x, e)
 					      : write_account(x, e);
@@ -446,7 +484,7 @@ static enum code take_free_key(struct exchange *x, struct err *e)
 static enum code change_key(struct exchange *x, struct err *e)
 {
 	struct acme_call *c = acme_call(x);
-	enum code rc = jws_read(c->jws.payload, &c->inner, e);
+	enum code rc = read_jws(x, c->jws.payload, &c->inner, e);
 
 	if (rc != E_OK)
 		return rc;

@@ -505,8 +505,11 @@ enum code acme_certificate(struct exchange *x, struct err *e)
 static enum code withdraw(struct exchange *x, struct err *e)
 {
 	struct acme_call *c = acme_call(x);
+	const json_t *given = json_object_get(c->jws.payload, "reason");
 	json_int_t reason =
-	    json_integer_value(json_object_get(c->jws.payload, "reason"));
+	    given == NULL || json_is_null(given) || json_is_integer(given)
+		? json_integer_value(given)
+		: -1;
 	const struct ca_issue *i = found_own(x);
 
 	if (!c->wants_record)

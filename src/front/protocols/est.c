@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "base/text_file.h"
 #include "ca/model/names.h"
 #include "front/core/door.h"
 #include "pki/certfile.h"
@@ -122,7 +123,8 @@ static enum code issue(struct exchange *x, struct err *e)
 	enum code rc;
 
 	k->asks = true;
-	if (!text_is(name_next_part(&type, ';'), "application/pkcs10")) {
+	if (!text_is(
+		text_trim(name_next_part(&type, ';')), "application/pkcs10")) {
 		x->status = 415;
 		return err_set(
 		    e, E_INVAL, "the body must be application/pkcs10");
