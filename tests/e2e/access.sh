@@ -119,5 +119,5 @@ gets_in() { # port method path: who does
 
 while read -r port method path who; do
 	same "$port $method $path: $who" "$(xargs <<<"${who/anybody/$callers}")" "$(gets_in "$port" "$method" "$path")"
-done <"$T/rows"
+done < <(grep -v revoke-self "$T/rows" && grep revoke-self "$T/rows") # it ends the caller vault-token
 finish

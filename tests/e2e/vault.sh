@@ -6,7 +6,7 @@ set -u
 . "$(dirname "$0")/../lib.sh"
 world_new
 must "a trust domain" domain_new east
-must "a second node" node_join west
+must "a second node" node_join west --set vault.pki_mounts=pki/int --set vault.pki_mounts=corp --set vault.cert_mounts=tls
 must "and one that keeps the door shut" node_join south --set doors.shut=vault \
 	--set "advertise=$NET.3" --set api_addresses=CA.nodes.example
 must "its cluster has keys" cluster_keys east
@@ -133,12 +133,104 @@ expect 22 "not one that a node is among" 'impersonate node 3' asks / 'DNS:*.node
 check "another one" asks / 'DNS:*.shop.example'
 expect 0 "for servers" 'Usage: TLS Web Server Authentication X509v3' text
 
+# ---- Parameters as clients write them ----
+
+answer() { # jq-expression
+	jq -r "$1" "$T/c/answer"
+}
+again() { # JSON with more fields: for the last CSR
+	vault_sign west "$T/c" "$tok" sign/web "$1"
+}
+posted() { # jq-expression for the body, with the last CSR as $csr
+	jq -n --rawfile csr "$T/c/csr.pem" "$1" | https west /v1/pki/sign/web -H "X-Vault-Token: $tok" -d @-
+}
+csr "$T/c" /CN=a.shop.example ''
+for lists in '{"alt_names":"b.shop.example , c.shop.example,","ip_sans":"10.0.0.1, 10.0.0.2"}' \
+	'{"alt_names":["b.shop.example","c.shop.example"],"ip_sans":["10.0.0.1,10.0.0.2"],"uri_sans":[],"other_sans":[]}'; do
+	again "$lists"
+	expect 0 "lists: $lists" 'DNS:b.shop.example, DNS:c.shop.example, IP Address:10.0.0.1, IP Address:10.0.0.2' text
+done
+for lifetime in '"ttl":5400' '"ttl":5400.0' '"ttl":"5400"' '"ttl":"1.5h"' '"ttl":"90m"' \
+	"\"not_after\":\"$(TZ=UTC-2 date -d '90 min 20 sec' +%FT%T.5%:z)\""; do
+	again "{$lifetime}"
+	same "90 minutes, without a warning: $lifetime" "90 null" "$(life) $(answer .warnings)"
+done
+while IFS='|' read -r more warning; do
+	again "$more"
+	expect 0 "a warning for $more" "$warning" answer '.warnings[]'
+done <<EOF
+{"ttl":"7d"}|^TTL 7d is longer than the maximum of 2h for role web, so the certificate expires at 20
+{"not_after":"9999-12-31T23:59:59Z"}|maximum of 2h
+{"ou":["Sales"],"colour":"red","country":""}|ignored: ou, colour$
+{"common_name":"b.shop.example"}|common_name was ignored
+{"exclude_cn_from_sans":"true"}|exclude_cn_from_sans was ignored
+EOF
+while IFS='|' read -r more why; do expect 22 "refused: $more" "$why" again "$more"; done <<EOF
+{"alt_names":["b.shop.example","bank.example"]}|not allow the name bank.example
+{"alt_names":[1]}|alt_names: expected a string or an array of strings
+{"ip_sans":["10.0.0"]}|ip_sans: .*10.0.0.* is not an IP address
+{"uri_sans":["$(identity shop a)","$(identity shop b)"]}|several URIs
+{"other_sans":["1.2.3;UTF8:x"]}|other_sans
+{"ttl":"1h","not_after":"2099-01-01T00:00:00Z"}|either ttl or not_after
+{"not_after":"2020-01-01T00:00:00Z"}|future time
+{"ttl":-1}|number of seconds
+{"format":"p12"}|pem, der or pem_bundle
+{"remove_roots_from_chain":"perhaps"}|true or false
+EOF
+# shellcheck disable=SC2016 # jq's variable
+{
+	for form in '$csr | gsub("\n"; "\r\n")' '$csr | gsub("\n"; " ")' '$csr | gsub("\n"; "\\n")' '$csr | @base64' \
+		'$csr | gsub("-----[A-Z ]*-----"; "")' '"Request:\n" + ($csr | gsub("CERT"; "NEW CERT"))'; do
+		expect 0 "a CSR as $form" 'BEGIN CERTIFICATE' posted "{csr: ($form)}"
+	done
+	posted '{$csr, format: "der", remove_roots_from_chain: true}' >"$T/c/answer"
+	expect 0 "the format der" a.shop.example openssl x509 -inform der -noout -subject -in <(answer .data.certificate | base64 -d)
+	same "and a chain without the root" true "$(answer '.data | .ca_chain == [.issuing_ca]')"
+	posted '{$csr, format: "pem_bundle"}' >"$T/c/answer"
+	same "pem_bundle has the issuer too" 2 "$(answer .data.certificate | grep -c BEGIN)"
+}
+
+# ---- What is read without a token ----
+
+read_json() { # path
+	https west "/v1/$1" | jq -r .data.certificate
+}
+must "one more certificate" again '{}'
+root=$(cat "$T/admin/root.pem") leaf=$(cat "$T/c/leaf.pem") serial=$(answer .data.serial_number)
+for mount in pki pki/int corp; do same "$mount/cert/ca is the root" "$root" "$(read_json $mount/cert/ca)"; done
+same "so are ca/pem and ca" "$root$root" "$(https west /v1/pki/ca/pem)$(https west /v1/pki/ca | openssl x509 -inform der)"
+expect 22 "a mount is the node's own setting" '^{"errors":.*node.yaml' https east /v1/corp/cert/ca -H 'X-Vault-Request: true'
+expect 22 "errors below one have Vault's form" '^{"errors":' https west /v1/corp/roles
+check "a login at another mount" login west tls '' --cert "$T/robot/cert.pem" --key "$T/robot/key.pem"
+https west /v1/pki/ca_chain >"$T/chain.pem"
+same "ca_chain begins with the node's issuer" "$(cat "$T/c/issuer.pem")" "$(openssl x509 -in "$T/chain.pem")"
+same "and has the two others and the root" 4 "$(grep -c BEGIN "$T/chain.pem")"
+alike "cert/ca_chain is the same" "$(cat "$T/chain.pem")" "$(read_json pki/cert/ca_chain)"
+alike "crl is the CRL of that issuer" "$(openssl x509 -in "$T/c/issuer.pem" -noout -subject | cut -d= -f2-)" \
+	"$(https west /v1/pki/crl | openssl crl -inform der -noout -issuer | cut -d= -f2-)"
+alike "crl/pem begins with it" "$(https west /v1/pki/crl | openssl crl -inform der)" "$(https west /v1/pki/crl/pem | openssl crl)"
+same "and has all four, like cert/crl" "4 4" \
+	"$(https west /v1/pki/crl/pem | grep -c BEGIN) $(read_json pki/cert/crl | grep -c BEGIN)"
+for spelled in "$serial" "${serial//:/-}" "${serial//:/%3A}" "${serial//:/%20}" "0x${serial//:/}" "${serial^^}"; do
+	same "cert/$spelled" "$leaf" "$(read_json "pki/cert/$spelled")"
+done
+same "raw and raw/pem" "$leaf$leaf" \
+	"$(https west "/v1/pki/cert/$serial/raw/pem")$(https west "/v1/pki/cert/$serial/raw" | openssl x509 -inform der)"
+expect 0 "the node is unsealed" '"sealed":false' https west /v1/sys/seal-status
+expect 22 "a wrong method is told the right ones" '^Allow: POST, PUT' https west /v1/pki/revoke -i
+
 # ---- The end of certificates and clients ----
 
 request "$T/cart" "$(token east shop cart)" >/dev/null 2>&1 && chain_split "$T/cart"
 expect 22 "a client revokes nothing of the mesh" 'client that obtained the certificate' revoke "$tok" "$T/cart"
+alike "which it cannot tell from an invented serial" "$(https east "/v1/pki/cert/4$(printf %031d 1)" 2>/dev/null)" \
+	"$(https east "/v1/pki/cert/$(serial_of "$T/cart/leaf.pem")" -H "X-Vault-Token: $tok" 2>/dev/null)"
 expect 22 "nor another client's" 'client that obtained the certificate' revoke "$robot" "$T/c"
-check "but its own" revoke "$tok" "$T/c"
+revoke "$tok" "$T/c" >"$T/revoked"
+expect 0 "but its own" '"revocation_time":[1-9]' cat "$T/revoked"
+alike "also again, and by its certificate" "$(cat "$T/revoked")" \
+	"$(jq -Rs '{certificate: .}' "$T/c/chain.pem" | https west /v1/pki/revoke -H "X-Vault-Token: $tok" -d @-)"
+expect 22 "which another client still cannot" 'client that obtained the certificate' revoke "$robot" "$T/c"
 check "on every node's CRL" wait_for 15 is_revoked south "$T/c"
 q log follow --once --after 0 -o json >"$T/events" 2>/dev/null
 check "that is an event" event_in "$T/events" certificate.withdrawn '.requester == "script"'
@@ -177,8 +269,16 @@ expect 2 "nor another trust domain's ID" 'subtree violation' below URI:spiffe://
 expect 0 "and only for TLS" 'Extended Key Usage: TLS Web Server' text "$T/spire"
 
 tok=$(login east approle "{\"role_id\":\"web\",\"secret_id\":\"$(cat "$T/second")\"}")
+ended=$(login east approle "{\"role_id\":\"web\",\"secret_id\":\"$(cat "$T/second")\"}")
+check "a token revokes itself" https east /v1/auth/token/revoke-self -X PUT -H "X-Vault-Token: $ended"
 node_kill east
 check "a token outlives the node that made it" wait_for 15 asks / DNS:a.shop.example
+expect 22 "and so does a revocation" 'token was revoked' vault_sign west "$T/c" "$ended" sign/web
 must "that node is removed" q_all member remove east --force --server "$(at west)"
 expect 22 "and its word counts no more" 'Vault token is not valid' asks / DNS:a.shop.example
+tok=$(login west approle "{\"role_id\":\"web\",\"secret_id\":\"$(cat "$T/second")\"}")
+node_kill south
+expect 22 "without a quorum no token is reported as revoked" 'no quorum confirmed' \
+	https west /v1/auth/token/revoke-self -X PUT -H "X-Vault-Token: $tok"
+expect 0 "and a certificate is still read" 'BEGIN CERTIFICATE' read_json "pki/cert/$serial"
 finish

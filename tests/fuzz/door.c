@@ -376,12 +376,18 @@ static void prepare_ocsp(void)
 
 static void begin(enum ca_door door)
 {
+	static char *const pki_mounts[] = {"corp/int", "corp"};
+	static char *const approle_mounts[] = {"robots"};
 	char *claims = world_claims(clock_unix_ms() / 1000 + 3600, "shop",
 	    "cart", "istio-ca", "spiffe://" WORLD_TD);
 
 	if (w.ca != NULL)
 		world_free(&w);
+	if (door == CA_DOOR_VAULT)
+		world_level =
+		    (struct ca_level){CA_LEVEL_1_1, span_str("1.1.0")};
 	world_make(&w);
+	world_crl(&w);
 	buf_free(&client_key);
 	world_spki(&client_key, w.stranger_key);
 	free(jwt);
@@ -391,6 +397,10 @@ static void begin(enum ca_door door)
 	add_profile(door == CA_DOOR_OCSP ? CA_DOOR_EST : door);
 	if (door == CA_DOOR_OCSP)
 		prepare_ocsp();
+	front.config.vault_mounts[FRONT_MOUNT_PKI] =
+	    (struct front_mounts){pki_mounts, 2};
+	front.config.vault_mounts[FRONT_MOUNT_APPROLE] =
+	    (struct front_mounts){approle_mounts, 1};
 	front.api_key = w.operator_key; /* the world's node has that one */
 	acme_free(front.acme);
 	front.acme = acme_new(&front.config);

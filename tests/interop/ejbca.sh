@@ -45,6 +45,12 @@ enroll_with() { # JSON with more fields
 			--cert "$T/issuer/cert.pem" --key "$T/issuer/key.pem"
 }
 check "a start that is now" enroll_with "{\"start_time\": \"$(date -Iseconds)\", \"response_format\": \"DER\"}"
+for end in "$(date -u -d '1 hour' +%FT%T.123Z)" "$(TZ=UTC+5 date -d '1 hour' '+%F %T%:z')"; do
+	enroll_with "{\"end_time\": \"$end\", \"include_chain\": \"true\"}" >"$T/answer"
+	jq -r .certificate "$T/answer" | base64 -d | openssl x509 -inform der -enddate -noout | cut -d= -f2 >"$T/end"
+	check "an end as $end" test $((($(date -f "$T/end" +%s) - $(date -d "$end" +%s)) / 5)) = 0
+done
+same "include_chain may be a string" 2 "$(jq '.certificate_chain | length' "$T/answer")"
 expect 22 "no other start" 'start_time can only' enroll_with "{\"start_time\": \"$(date -u -d tomorrow '+%F %T')\"}"
 expect 22 "and no other format" 'only be DER' enroll_with '{"response_format": "PKCS7"}'
 same "a load balancer needs no certificate" ALLOK "$(https west /ejbca/publicweb/healthcheck/ejbcahealth)"
@@ -77,7 +83,28 @@ dn=$(openssl x509 -in "$T/web/leaf.pem" -noout -issuer -nameopt RFC2253 | cut -d
 serial=$(jq -r .serial_number "$T/web/answer")
 expect 0 "another node knows it, and its issuer" "\"issuer_dn\":\"$dn\".*\"revoked\":false" \
 	as issuer west revoked "$dn" "$serial"
-expect 1 "and no other serial" 404 as issuer west revoked "$dn" "00${serial:2}"
+expect 0 "also by a serial with colons" '"revoked":false' \
+	as issuer west revoked "$dn" "$(fold -w 2 <<<"${serial,,}" | paste -sd:)"
+
+as issuer west cas >"$T/cas"
+same "the CAs are both issuers and the root" 3 "$(jq '[.certificate_authorities[].id] | unique | length' "$T/cas")"
+ca() { # member: of the issuer
+	jq -r --arg dn "$dn" ".certificate_authorities[] | select(.subject_dn == \$dn).$1" "$T/cas"
+}
+alike "each with its expiry" "$(openssl x509 -in "$T/web/issuer.pem" -noout -enddate | cut -d= -f2 | date -f - +%s)" \
+	"$(ca expiration_date | date -f - +%s)"
+for subject in "$dn" "$(tr , '\n' <<<"${dn,,}" | tac | paste -sd, | sed 's/,/, /g')"; do
+	same "the chain of $subject" "$(cat "$T/web/issuer.pem" "$T/admin/root.pem")" "$(as issuer west download "$subject")"
+done
+same "and of its issuer" "$(cat "$T/admin/root.pem")" "$(as issuer west download "$(ca issuer_dn)")"
+expect 1 "a part of a subject is none" '404.*no CA has the subject' as issuer west download "${dn%%,*}"
+expect 1 "a stranger lists no CAs" '403.*profile admit' as stranger west cas
+crl_of() { # subject
+	as issuer west crl "$1" | jq -r .crl | base64 -d | openssl crl -inform der -noout -issuer -nameopt RFC2253
+}
+for subject in "$dn" "$(ca issuer_dn)"; do same "the CRL of $subject" "issuer=$subject" "$(crl_of "$subject")"; done
+
+expect 1 "no other serial is known" 404 as issuer west revoked "$dn" "00${serial:2}"
 expect 1 "a client of another profile does not revoke it" 403 as other west revoke "$dn" "$serial" SUPERSEDED
 expect 1 "nor one of the same profile what it was not given" 403 \
 	as other west revoke "$dn" "$(serial_of "$T/cart/leaf.pem")" SUPERSEDED

@@ -5,9 +5,11 @@
 
 #include "audit/audit.h"
 #include "base/clock.h"
+#include "base/clock.h"
 #include "base/log_event.h"
 #include "base/request_metrics.h"
 #include "base/text.h"
+#include "base/text_file.h"
 #include "base/values.h"
 #include "ca/model/words.h"
 #include "front/core/asked.h"
@@ -38,6 +40,26 @@ static enum code check_open(
 	return E_OK;
 }
 
+/* RFC 3986 §2.1, in place.  What is no escape, or that of a NUL, stays. */
+static void unescape(char *text)
+{
+	size_t len = 0;
+
+	for (const char *at = text; *at != '\0'; at++) {
+		uint8_t byte = 0;
+
+		if (*at == '%' && at[1] != '\0' &&
+		    hex_decode(&byte, 1, (const char[]){at[1], at[2], '\0'},
+			NULL) == E_OK &&
+		    byte != 0)
+			at += 2;
+		else
+			byte = (uint8_t)*at;
+		text[len++] = (char)byte;
+	}
+	text[len] = '\0';
+}
+
 enum code knock_admit(struct exchange *x, const struct door *d,
     const struct http1_request *r, struct err *e)
 {
@@ -48,6 +70,8 @@ enum code knock_admit(struct exchange *x, const struct door *d,
 		return err_nomem(e);
 	k->door = d;
 	k->has_user_agent = r->has_user_agent;
+	if (x->rest != NULL)
+		unescape(x->rest);
 	if ((rc = check_open(x, d, e)) != E_OK)
 		return rc;
 	if (!buf_add_span(&k->authorization, r->authorization) ||
@@ -139,15 +163,34 @@ enum code knock_ready(const struct exchange *x, struct err *e)
 
 enum code knock_json(struct exchange *x, struct err *e)
 {
-	const struct buf *body = &x->http.body;
+	struct span body = buf_span(&x->http.body);
 
-	x->knock->json = body->len == 0
+	/* A byte order mark (RFC 8259 §8.1); Go writes a nil map as null. */
+	(void)span_skip(&body, "\xef\xbb\xbf");
+	body = text_trim(body);
+	x->knock->json = body.len == 0 || span_eq_str(body, "null")
 			     ? json_object()
-			     : json_loadb((const char *)body->p, body->len,
+			     : json_loadb((const char *)body.p, body.len,
 				   JSON_REJECT_DUPLICATES, NULL);
 	return json_is_object(x->knock->json)
 		   ? E_OK
 		   : err_set(e, E_INVAL, "the body is not a JSON object");
+}
+
+enum code knock_flag(
+    const struct exchange *x, const char *name, bool *out, struct err *e)
+{
+	const json_t *v = json_object_get(x->knock->json, name);
+	struct span text = json_text(x->knock->json, name);
+
+	*out = json_is_true(v) || json_integer_value(v) != 0 ||
+	       span_eq_str(text, "1");
+	if (*out || v == NULL || json_is_null(v) || json_is_false(v) ||
+	    json_is_integer(v) ||
+	    (json_is_string(v) && (text.len == 0 || span_eq_str(text, "0") ||
+				      boolean_read(text, out))))
+		return E_OK;
+	return err_set(e, E_INVAL, "%s must be true or false", name);
 }
 
 /* ---- Who ---- */
@@ -273,6 +316,16 @@ enum code knock_issue(struct exchange *x, uint64_t ttl_s, http_handler *next)
 	return E_OK;
 }
 
+const struct ca_issuer *knock_own_issuer(const struct exchange *x)
+{
+	const struct ca_node *n =
+	    ca_view_node(x->view, x->front->ops.id(x->front->ops.ctx));
+
+	return n == NULL ? NULL
+			 : ca_view_issuer_named(
+			       x->view, n->cluster, clock_unix_ms() / 1000);
+}
+
 /* ---- One that was given before ---- */
 
 enum code knock_serial(struct exchange *x, struct span text, struct err *e)
@@ -310,6 +363,14 @@ enum code knock_find_in(struct exchange *x, const struct ca *ca, struct err *e)
 	    (rc = ca_record_by_serial(ca, k->serial, &rec, e)) == E_OK)
 		k->found = issue_decode(&rec, &k->found_memory, &rc, e);
 	return k->found != NULL ? read_revocation(k, ca, x->view, e) : rc;
+}
+
+uint64_t knock_revoked_s(const struct knock *k)
+{
+	if (!k->is_revoked)
+		return 0;
+	return k->revoked.revoked_s != 0 ? k->revoked.revoked_s
+					 : k->found->u.issue.not_before_s;
 }
 
 /* On the worker's thread. */

@@ -14,9 +14,14 @@ struct door {
 	enum ca_door id;
 	const struct route *routes;
 	size_t routes_n;
+	/* True: path is another name for the one that out gets.  May be NULL.
+	 */
+	bool (*standard_path)(
+	    const struct front_config *c, struct span path, struct buf *out);
 	/* Whether a request that no route has is this protocol's, and so gets
 	 * its form of an error.  May be NULL. */
 	bool (*owns)(const struct http1_request *r);
+	const char *unknown; /* that error's text; may be NULL */
 	/* x->rc into x->out, as its clients read it; may set x->status. */
 	void (*write_error)(struct exchange *x, const char *why);
 	void (*free_own)(void *own); /* struct knock's; any thread */
@@ -85,11 +90,18 @@ void knock_as(struct exchange *x, struct span profile, enum ca_via via,
 enum code knock_ready(const struct exchange *x, struct err *e) MUST_CHECK;
 /* The body is an object, or empty.  E_INVAL. */
 enum code knock_json(struct exchange *x, struct err *e) MUST_CHECK;
+/* A boolean member of that object, also as a string such as "true" or "1";
+ * false if it is absent.  E_INVAL. */
+enum code knock_flag(const struct exchange *x, const char *name, bool *out,
+    struct err *e) MUST_CHECK;
 /* issue becomes what csr asks for: each name once, in lower case and in order,
  * the common name among them.  E_DENIED: who asks may not have that. */
 enum code knock_ask(struct exchange *x, struct err *e) MUST_CHECK;
 /* Have it signed and logged; ttl_s 0: the profile's default. */
 enum code knock_issue(struct exchange *x, uint64_t ttl_s, http_handler *next);
+
+/* The newest of this node's issuers that has begun; NULL: there is none. */
+const struct ca_issuer *knock_own_issuer(const struct exchange *x);
 
 /* Into serial: as hex_spelled reads it.  E_NOTFOUND. */
 enum code knock_serial(
@@ -99,6 +111,8 @@ enum code knock_find(struct exchange *x, http_handler *next);
 /* The same, now, of that state.  Any thread that has x. */
 enum code knock_find_in(
     struct exchange *x, const struct ca *ca, struct err *e) MUST_CHECK;
+/* When what was found was revoked; with its issuer, from its start.  0: not. */
+uint64_t knock_revoked_s(const struct knock *k);
 /* Have it logged, unless the newest state refuses it.  en is copied; what it
  * borrows from lives as long as x. */
 enum code knock_propose(struct exchange *x, const struct ca_entry *en,

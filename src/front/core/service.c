@@ -225,27 +225,72 @@ static bool has_method(const struct route *r, enum http1_method method)
 	       ((r->flags & ROUTE_PUT) != 0 && method == HTTP1_PUT);
 }
 
+/* RFC 9110 §15.5.6 */
+static enum code refuse_method(
+    struct exchange *x, unsigned allowed, struct err *e)
+{
+	const char *before = "Allow: ";
+
+	for (unsigned m = 0; m < HTTP1_OTHER; m++)
+		if ((allowed & 1U << m) != 0) {
+			buf_printf(
+			    &x->headers, "%s%s", before, http1_methods[m]);
+			before = ", ";
+		}
+	buf_add_str(&x->headers, "\r\n");
+	x->status = 405;
+	return err_set(e, E_UNSUPPORTED, "method not allowed");
+}
+
 /* E_NOTFOUND: none of these has the path. */
 static enum code find_among(struct exchange *x, const struct route *routes,
     size_t n, const struct http1_request *r, struct err *e)
 {
-	bool known = false;
+	unsigned allowed = 0; /* a bit for each method */
 
 	for (size_t i = 0; i < n; i++) {
 		struct span rest = SPAN_EMPTY;
 
 		if (!has_path(&routes[i], r->path, &rest))
 			continue;
-		known = true;
+		for (enum http1_method m = 0; m < HTTP1_OTHER; m++)
+			allowed |= (unsigned)has_method(&routes[i], m) << m;
 		if (!has_method(&routes[i], r->method))
 			continue;
 		x->route = &routes[i];
 		x->rest = span_dup_str(rest);
 		return x->rest != NULL ? E_OK : err_nomem(e);
 	}
-	x->status = known ? 405 : 0;
-	return known ? err_set(e, E_UNSUPPORTED, "method not allowed")
-		     : err_set(e, E_NOTFOUND, "no such path");
+	return allowed != 0 ? refuse_method(x, allowed, e)
+			    : err_set(e, E_NOTFOUND, "no such path");
+}
+
+static enum code find_at_door(struct exchange *x, const struct door *d,
+    const struct http1_request *r, struct err *e)
+{
+	struct http1_request standard = *r;
+	struct buf path = {0};
+	enum code rc;
+
+	if (d->standard_path != NULL &&
+	    d->standard_path(&x->front->config, r->path, &path))
+		standard.path = buf_span(&path);
+	if ((rc = buf_check(&path, e)) == E_OK)
+		rc = find_among(x, d->routes, d->routes_n, &standard, e);
+	buf_free(&path);
+	return rc;
+}
+
+static bool is_owned(const struct exchange *x, const struct door *d,
+    const struct http1_request *r)
+{
+	struct buf path = {0};
+	bool is = (d->owns != NULL && d->owns(r)) ||
+		  (d->standard_path != NULL &&
+		      d->standard_path(&x->front->config, r->path, &path));
+
+	buf_free(&path);
+	return is;
 }
 
 static enum code find_route(
@@ -256,7 +301,7 @@ static enum code find_route(
 	enum code rc = find_among(x, s->routes, s->n, r, e), open;
 
 	for (; rc == E_NOTFOUND && d != NULL && *d != NULL; d++) {
-		rc = find_among(x, (*d)->routes, (*d)->routes_n, r, e);
+		rc = find_at_door(x, *d, r, e);
 		if (rc != E_NOTFOUND &&
 		    (open = knock_admit(x, *d, r, e)) != E_OK) {
 			x->status = 0;
@@ -264,7 +309,9 @@ static enum code find_route(
 		}
 	}
 	for (d = s->doors; rc == E_NOTFOUND && d != NULL && *d != NULL; d++)
-		if ((*d)->owns != NULL && (*d)->owns(r)) {
+		if (is_owned(x, *d, r)) {
+			if ((*d)->unknown != NULL)
+				rc = err_set(e, rc, "%s", (*d)->unknown);
 			open = knock_admit(x, *d, r, e);
 			return open != E_OK ? open : rc;
 		}

@@ -10,9 +10,11 @@
 #include "base/values.h"
 #include "front/core/asked.h"
 #include "front/core/door.h"
+#include "front/protocols/ejbca_ca.h"
 #include "pki/certfile.h"
 
 #define API "/ejbca/ejbca-rest-api/v1/certificate"
+#define CA_API "/ejbca/ejbca-rest-api/v1/ca"
 
 static void write_error(struct exchange *x, const char *why)
 {
@@ -165,9 +167,11 @@ static enum code write_certificate(struct exchange *x, struct err *e)
 	const struct knock *k = x->knock;
 	json_t *chain = json_array();
 	struct pki_chain above = {0};
+	bool with_chain;
 	enum code rc;
 
-	if (json_is_true(json_object_get(k->json, "include_chain")))
+	if (knock_flag(x, "include_chain", &with_chain, NULL) == E_OK &&
+	    with_chain)
 		above = pki_chain_to_anchor(x->view, buf_span(&k->issuer_cert));
 	for (size_t i = 0; i < above.n; i++)
 		x->out.failed |= json_array_append_new(
@@ -188,6 +192,7 @@ static enum code enroll(struct exchange *x, struct err *e)
 {
 	struct knock *k = x->knock;
 	uint64_t ttl_s = 0;
+	bool with_chain;
 	enum code rc = need_client(x, e);
 
 	k->asks = true;
@@ -195,6 +200,7 @@ static enum code enroll(struct exchange *x, struct err *e)
 	    (rc = choose_profile(x, e)) != E_OK ||
 	    (rc = read_validity(k->json, &ttl_s, e)) != E_OK ||
 	    (rc = check_format(k->json, e)) != E_OK ||
+	    (rc = knock_flag(x, "include_chain", &with_chain, e)) != E_OK ||
 	    (rc = read_csr(json_text(k->json, "certificate_request"), &k->csr,
 		 e)) != E_OK ||
 	    (rc = read_overrides(x, e)) != E_OK ||
@@ -214,6 +220,15 @@ static const char *const reasons[] = {
     [CA_REASON_CESSATION] = "CESSATION_OF_OPERATION",
     [CA_REASON_PRIVILEGE_WITHDRAWN] = "PRIVILEGES_WITHDRAWN",
 };
+
+/* Refusing a date would leave the certificate valid. */
+static const char *revoked_message(const struct exchange *x)
+{
+	return exchange_query(x, "date") == NULL &&
+		       exchange_query(x, "invalidity_date") == NULL
+		   ? "Successfully revoked"
+		   : "Revoked as of now; date and invalidity_date are ignored";
+}
 
 static enum code write_status(struct exchange *x, struct err *e)
 {
@@ -239,6 +254,8 @@ static enum code write_status(struct exchange *x, struct err *e)
 	if (k->revoked.revoked_s != 0)
 		json_set(
 		    o, "revocation_date", json_time_s(k->revoked.revoked_s));
+	if (x->route->method == HTTP1_PUT)
+		json_set(o, "message", json_string(revoked_message(x)));
 	return json_finish(x, o, e);
 }
 
@@ -287,12 +304,39 @@ static enum code revocation(struct exchange *x, struct err *e)
 	return find(x, withdraw, e);
 }
 
+/* ---- CAs ---- */
+
+static enum code list_cas(struct exchange *x, struct err *e)
+{
+	enum code rc = need_client(x, e);
+
+	return rc == E_OK ? ejbca_ca_list(x, e) : rc;
+}
+
+static enum code download(struct exchange *x, struct err *e)
+{
+	enum code rc = need_client(x, e);
+
+	return rc == E_OK ? ejbca_ca_download(x, e) : rc;
+}
+
+static enum code latest_crl(struct exchange *x, struct err *e)
+{
+	enum code rc = need_client(x, e);
+
+	return rc == E_OK ? exchange_work(x, ejbca_ca_crl, NULL, e) : rc;
+}
+
 static const struct route routes[] = {
     {HTTP1_GET, "/ejbca/publicweb/healthcheck/ejbcahealth", 0, 0, health},
     {HTTP1_GET, API "/status", 0, 0, status},
     {HTTP1_POST, API "/pkcs10enroll", 0, 0, enroll},
     {HTTP1_GET, API "/*/*/revocationstatus", 0, 0, revocation_status},
     {HTTP1_PUT, API "/*/*/revoke", 0, 0, revocation},
+    {HTTP1_GET, CA_API, 0, 0, list_cas},
+    {HTTP1_GET, CA_API "/status", 0, 0, status},
+    {HTTP1_GET, CA_API "/*/certificate/download", 0, 0, download},
+    {HTTP1_GET, CA_API "/*/getLatestCrl", 0, 0, latest_crl},
 };
 
 static bool owns(const struct http1_request *r)

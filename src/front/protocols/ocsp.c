@@ -167,8 +167,7 @@ static enum code take_status(struct exchange *x, struct err *e)
 	if (i->not_after_s < clock_unix_ms() / 1000)
 		return err_set(e, E_NOTFOUND, "the certificate has expired");
 	if (k->is_revoked) {
-		s->revoked_s = k->revoked.revoked_s != 0 ? k->revoked.revoked_s
-							 : i->not_before_s;
+		s->revoked_s = knock_revoked_s(k);
 		s->reason = k->revoked.reason;
 	}
 	return E_OK;
@@ -252,22 +251,10 @@ static enum code by_post(struct exchange *x, struct err *e)
 	return look(x, e);
 }
 
-/* Clients escape base64's three marks, or do not. */
 static enum code by_get(struct exchange *x, struct err *e)
 {
-	size_t len = 0;
-
-	for (const char *at = x->rest; *at != '\0'; at++) {
-		uint8_t byte = (uint8_t)*at;
-
-		if (byte == '%' && at[1] != '\0' &&
-		    hex_decode(&byte, 1, (const char[]){at[1], at[2], '\0'},
-			NULL) == E_OK)
-			at += 2;
-		x->rest[len++] = (char)byte;
-	}
-	return base64_decode(&x->http.body, span_of(x->rest, len), BASE64_STD,
-		   NULL) == E_OK
+	return base64_decode(
+		   &x->http.body, span_str(x->rest), BASE64_STD, NULL) == E_OK
 		   ? by_post(x, e)
 		   : err_set(e, E_INVAL, "the path does not end with base64");
 }

@@ -4,7 +4,8 @@
 
 #include "base/clock.h"
 #include "base/text.h"
-#include "front/core/service.h"
+#include "front/core/door.h"
+#include "front/public/downloads.h"
 #include "front/public/published.h"
 #include "pki/crl_overlay.h"
 #include "pki/pki.h"
@@ -102,6 +103,7 @@ static enum code to_pem(struct exchange *x, struct err *e)
 	return rc;
 }
 
+/* Those of the mesh, or all for a client of an enrollment protocol. */
 static enum code all_crls(struct exchange *x, const struct ca *ca,
     const struct ca_view *v, struct err *e)
 {
@@ -114,7 +116,10 @@ static enum code all_crls(struct exchange *x, const struct ca *ca,
 		ops->held_crls(ops->ctx, &held);
 	crl_overlay_make(&newest, v, buf_span(&held));
 	rc = buf_check(&held, e);
-	if (rc == E_OK)
+	if (rc == E_OK && x->knock != NULL)
+		rc = published_every_crl(
+		    ca, &newest.view, knock_own_issuer(x), &x->out, e);
+	else if (rc == E_OK)
 		rc = published_crls(ca, &newest.view, &x->out, e);
 	buf_free(&held);
 	return rc;
@@ -162,6 +167,18 @@ enum code crl_root(struct exchange *x, struct err *e)
 enum code crl_all(struct exchange *x, struct err *e)
 {
 	return answer(x, NULL, true, e);
+}
+
+enum code crl_own(struct exchange *x, struct err *e)
+{
+	const struct ca_issuer *own = knock_own_issuer(x);
+	char hex[2 * CA_KEY_ID_LEN + 1];
+
+	if (own == NULL)
+		return err_set(e, E_UNAVAILABLE,
+		    "this node has no issuer yet; try another node");
+	hex_encode(hex, own->key_id, CA_KEY_ID_LEN);
+	return answer(x, hex, false, e);
 }
 
 /* /crl/NAME.crl or /crl/NAME.pem */

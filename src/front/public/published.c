@@ -231,28 +231,61 @@ enum code published_crl(const struct ca *ca, const struct ca_view *v,
 	return rc == E_OK ? pki_crl_der(out, tbs, c->signature, e) : rc;
 }
 
-enum code published_crls(const struct ca *ca, const struct ca_view *v,
-    struct buf *out, struct err *e)
+static enum code add_crl(const struct ca *ca, const struct ca_view *v,
+    const struct ca_crl *c, struct buf *out, struct err *e)
+{
+	struct buf der = {0};
+	enum code rc = published_crl(ca, v, c->issuer, &der, e);
+
+	if (rc == E_OK)
+		rc = pki_pem_add(out, "X509 CRL", buf_span(&der), e);
+	buf_free(&der);
+	return rc;
+}
+
+/* done: one that out has already, or NULL. */
+static enum code add_crls(const struct ca *ca, const struct ca_view *v,
+    const struct ca_crl *done, struct buf *out, struct err *e)
 {
 	const struct ca_bundle *more = ca_view_bundle(v, v->trust_domain);
 	enum code rc = pki_pem_add(out, "X509 CRL", v->root_crl, e);
-	struct buf der;
 
-	buf_init(&der);
-	for (size_t i = 0; rc == E_OK && i < v->crls_n; i++) {
-		buf_clear(&der);
-		/* None yet: no leaf of it is out. */
-		if (!ca_crl_counts(v, &v->crls[i], ca_time_ms(ca) / 1000))
-			continue;
-		rc = published_crl(ca, v, v->crls[i].issuer, &der, e);
-		if (rc == E_OK)
-			rc = pki_pem_add(out, "X509 CRL", buf_span(&der), e);
-	}
-	buf_free(&der);
+	/* None yet: no leaf of it is out. */
+	for (size_t i = 0; rc == E_OK && i < v->crls_n; i++)
+		if (&v->crls[i] != done &&
+		    ca_crl_counts(v, &v->crls[i], ca_time_ms(ca) / 1000))
+			rc = add_crl(ca, v, &v->crls[i], out, e);
 	for (size_t i = 0; rc == E_OK && more != NULL && i < more->crls_n; i++)
 		rc = pki_pem_add(out, "X509 CRL", more->crls[i], e);
 	/* Under either anchor, so that proxies have them before it changes. */
 	for (size_t i = 0; rc == E_OK && i < v->upstream_crls_n; i++)
 		rc = pki_pem_add(out, "X509 CRL", v->upstream_crls[i].der, e);
 	return rc;
+}
+
+enum code published_crls(const struct ca *ca, const struct ca_view *v,
+    struct buf *out, struct err *e)
+{
+	return add_crls(ca, v, NULL, out, e);
+}
+
+enum code published_every_crl(const struct ca *ca, const struct ca_view *v,
+    const struct ca_issuer *first, struct buf *out, struct err *e)
+{
+	const struct ca_crl *own =
+	    first != NULL ? ca_view_crl(v, first->key_id) : NULL;
+	uint64_t now_s = ca_time_ms(ca) / 1000;
+	enum code rc = E_OK;
+
+	if (own != NULL && ca_crl_counts(v, own, now_s))
+		rc = add_crl(ca, v, own, out, e);
+	for (size_t i = 0; rc == E_OK && i < v->crls_n; i++) {
+		const struct ca_crl *c = &v->crls[i];
+		const struct ca_issuer *is = ca_view_issuer(v, c->issuer);
+
+		if (c->number != 0 && is != NULL && ca_is_shared(is) &&
+		    ca_crl_goes_on(is, now_s))
+			rc = add_crl(ca, v, c, out, e);
+	}
+	return rc == E_OK ? add_crls(ca, v, own, out, e) : rc;
 }

@@ -19,5 +19,9 @@ enum code published_crl(const struct ca *ca, const struct ca_view *v,
 /* The CRLs of the root, of each issuer and of the corporate CAs, as PEM. */
 enum code published_crls(const struct ca *ca, const struct ca_view *v,
     struct buf *out, struct err *e) MUST_CHECK;
+/* The same for verifiers outside the mesh: also those of shared issuers, and
+ * beginning with that of `first`, which may be NULL. */
+enum code published_every_crl(const struct ca *ca, const struct ca_view *v,
+    const struct ca_issuer *first, struct buf *out, struct err *e) MUST_CHECK;
 
 #endif

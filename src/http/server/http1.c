@@ -180,6 +180,8 @@ static enum code take_header(struct span line, struct http1_request *out,
 		out->authorization = value;
 	} else if (text_is(name, "x-vault-token")) {
 		out->vault_token = value;
+	} else if (text_is(name, "x-vault-request")) {
+		out->vault_request = true;
 	} else if (text_is(name, "user-agent")) {
 		out->has_user_agent = true;
 	} else if (text_is(name, "origin")) {

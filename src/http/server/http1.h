@@ -17,6 +17,7 @@ struct http1_request {
 	struct span vault_token;              /* X-Vault-Token */
 	struct span host, origin, fetch_site; /* who sends a browser here */
 	bool has_user_agent;
+	bool vault_request; /* X-Vault-Request, which Vault's clients send */
 	size_t body_len;
 	bool chunked; /* then body_len is 0 */
 	bool keep;    /* the connection goes on after the answer */

@@ -284,6 +284,8 @@ static void add_key(struct ca_cluster *c, const char *kid, const char *alg,
 	    (struct ca_token_key){span_str(kid), span_str(alg), buf_span(spki)};
 }
 
+struct ca_level world_level;
+
 static void genesis(struct world *w)
 {
 	struct ca_entry *en = calloc(1, sizeof(*en));
@@ -300,6 +302,7 @@ static void genesis(struct world *w)
 	en->time_ms = w->log_s * 1000;
 	en->proposer = 1;
 	en->kind = CA_GENESIS;
+	g->level = world_level;
 	g->trust_domain = span_str(WORLD_TD);
 	g->root_cert = buf_span(&w->root);
 	g->root_crl = span_str("a CRL");

@@ -25,6 +25,7 @@ struct world {
 	uint64_t index;
 	uint64_t log_s; /* the log's time: an hour ago */
 };
+extern struct ca_level world_level; /* of the next one; zeroes: 1.0's */
 void world_make(struct world *w);
 void world_free(struct world *w);
 /* Apply one administrative command and load the view again. */

@@ -4,12 +4,16 @@
 //	... enroll CSR END-ENTITY-PROFILE [END-TIME [SUBJECT]]
 //	... revoke ISSUER SERIAL REASON
 //	... revoked ISSUER SERIAL
+//	... cas
+//	... download SUBJECT
+//	... crl ISSUER
 package main
 
 import (
 	"context"
 	"encoding/json"
 	"errors"
+	"io"
 	"log"
 	"net/http"
 	"os"
@@ -54,7 +58,8 @@ func main() {
 	config.Host = os.Args[1]
 	config.SetAuthenticator(must(ejbca.NewMTLSAuthenticatorBuilder().WithCaCertificatePath(os.Args[2]).
 		WithClientCertificatePath(os.Args[3]).WithClientCertificateKeyPath(os.Args[4]).Build()))
-	api, ctx, a := must(ejbca.NewAPIClient(config)).V1CertificateApi, context.Background(), os.Args[6:]
+	client := must(ejbca.NewAPIClient(config))
+	api, ctx, a := client.V1CertificateApi, context.Background(), os.Args[6:]
 	switch os.Args[5] {
 	case "status":
 		show(api.Status2(ctx).Execute())
@@ -64,6 +69,12 @@ func main() {
 		show(api.RevokeCertificate(ctx, a[0], a[1]).Reason(a[2]).Execute())
 	case "revoked":
 		show(api.RevocationStatus(ctx, a[0], a[1]).Execute())
+	case "cas":
+		show(client.V1CaApi.ListCas(ctx).Execute())
+	case "download":
+		must(io.Copy(os.Stdout, must(client.V1CaApi.GetCertificateAsPem(ctx, a[0]).Execute()).Body))
+	case "crl":
+		show(client.V1CaApi.GetLatestCrl(ctx, a[0]).DeltaCrl(false).CrlPartitionIndex(0).Execute())
 	default:
 		log.Fatal("no such call")
 	}
