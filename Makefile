@@ -177,6 +177,7 @@ interop test-all: DEBIAN += openssh-client
 interop test-all: DEBIAN += python3-venv
 # Clients of EST and ACME, and a name server for tests.
 interop test-all: DEBIAN += strongswan-pki libstrongswan-standard-plugins certbot lego uacme pebble iproute2
+interop test-all: DEBIAN += python3-hvac apache2-bin
 # For the model of offline issuance.
 test-all: DEBIAN += spin
 # For the page.
