@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "ca/model/subject.h"
+#include "ca/model/scopes.h"
 #include "ca/model/words.h"
 #include "pki/pki.h"
 #include "wire/wire.h"
@@ -373,7 +374,7 @@ static void tell_selection(struct buf *out, const struct ca_select *s)
 static void act_revocation(
     struct act *a, const struct ca_revoke *r, bool lifted)
 {
-	a->ended = !lifted;
+	a->ended = !lifted && !scope_is_kind(r->by);
 	a->kind = revoke_word(r->by);
 	if (r->by == CA_REVOKE_SERIAL)
 		name_hex(&a->name, r->serial, CA_SERIAL_LEN);
@@ -382,9 +383,15 @@ static void act_revocation(
 	if (lifted)
 		buf_add_str(&a->what, "may request certificates again");
 	else
-		buf_printf(&a->what, "revoked (%s)", ca_reason_name(r->reason));
+		buf_printf(&a->what, "%s (%s)",
+		    scope_is_kind(r->by) ? "blocked from new certificates"
+					 : "revoked",
+		    ca_reason_name(r->reason));
 	if (r->by == CA_REVOKE_MANY)
 		tell_selection(&a->what, &r->many);
+	if (r->comment.len > 0)
+		buf_printf(
+		    &a->what, ", comment \"%.*s\"", SPAN_ARG(r->comment));
 }
 
 static void act_shun(struct act *a, const uint64_t *nodes, size_t n)
@@ -580,6 +587,16 @@ static void add_offline(struct act *a, const struct listing *l)
 	    (unsigned long long)l->node, time);
 }
 
+/* Is the envelope's count of revoked certificates that command's? */
+static bool alone_revokes(const struct ca_envelope *env, size_t at)
+{
+	for (size_t i = 0; i < env->commands_n; i++)
+		if (env->commands[i].kind != CA_ADMIN_REVOKE ||
+		    scope_is_kind(env->commands[i].u.revoke.by) == (i == at))
+			return false;
+	return true;
+}
+
 static void list_envelope(
     struct listing *l, const struct ca_view *v, const struct ca_envelope *env)
 {
@@ -598,8 +615,7 @@ static void list_envelope(
 		act_of(&a, &env->commands[i]);
 		if (env->commands[i].force)
 			buf_add_str(&a.what, ", with --force");
-		if (env->commands[i].kind == CA_ADMIN_REVOKE &&
-		    env->commands_n == 1 && l->revoked != ACTS_UNCOUNTED)
+		if (alone_revokes(env, i) && l->revoked != ACTS_UNCOUNTED)
 			buf_printf(&a.what, ": %llu certificate%s revoked %s",
 			    (unsigned long long)l->revoked,
 			    l->revoked == 1 ? "" : "s",

@@ -300,6 +300,9 @@ enum code block_check_one(struct ca *ca, enum ca_revoke_by by, struct span what,
 /* agent.c: refuses unless the request's agent holds the parent. */
 bool agent_check_held(const struct ca_issue *i, const struct record_row *parent,
     struct ca_result *out);
+/* Refuses if the cluster or a namespace of a request is blocked. */
+enum code block_check_scopes(struct ca *ca, const struct ca_issue *i,
+    struct ca_result *out, struct err *e) MUST_CHECK;
 /* Refuses if the agent's identity is blocked. */
 enum code agent_check_blocks(struct ca *ca, const struct ca_view *v,
     const struct ca_issue *i, struct ca_result *out, struct err *e) MUST_CHECK;

@@ -160,6 +160,15 @@ static void machine_fields(
 	    f, &w->machine, &p->what, CA_URI_MAX, "the machine to revoke");
 }
 
+static void scope_fields(
+    struct fields *f, Quorate__Revoke *w, struct ca_revoke *p)
+{
+	if (f->reading && w->scope.len == 0)
+		field_fault(f, "a block without its namespace or cluster");
+	field_name(f, &w->scope, &p->what, CA_URI_MAX,
+	    "the namespace or cluster to block");
+}
+
 static void revoke_fields(
     struct fields *f, Quorate__Revoke **at, struct ca_revoke *p)
 {
@@ -167,16 +176,19 @@ static void revoke_fields(
 
 	if (w == NULL)
 		return;
-	field_enum(f, &w->by, &p->by, CA_REVOKE_SERIAL, CA_REVOKE_MACHINE,
+	field_enum(f, &w->by, &p->by, CA_REVOKE_SERIAL, CA_REVOKE_CLUSTER,
 	    "a revocation of a kind");
 	field_enum(f, &w->reason, &p->reason, CA_REASON_UNSPECIFIED,
 	    CA_REASON_PRIVILEGE_WITHDRAWN, "a reason");
+	field_name(f, &w->comment, &p->comment, CA_COMMENT_MAX, "the comment");
 	if (p->by == CA_REVOKE_SERIAL)
 		field_exact(f, &w->serial, p->serial, CA_SERIAL_LEN, "serial");
 	else if (p->by == CA_REVOKE_MANY)
 		select_fields(f, w, &p->many);
 	else if (p->by == CA_REVOKE_MACHINE)
 		machine_fields(f, w, p);
+	else if (p->by > CA_REVOKE_MACHINE)
+		scope_fields(f, w, p);
 	else if (f->reading && w->what.len == 0)
 		field_fault(f, "a revocation without identity or pod");
 	else

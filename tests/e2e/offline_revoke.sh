@@ -117,6 +117,11 @@ for n in east west; do
 	check "$n is reported" shows "\($n\): journaled it, and has stopped issuing"
 	expect 1 "and has stopped" 'blocked|revoked' issue none $n shop cart
 done
+check "a namespace is blocked at both nodes" run revoke --namespace lab --block --comment INC-1
+for n in east west; do
+	expect 1 "$n has stopped issuing for it" 'the namespace is blocked' issue none $n lab api
+done
+expect 0 "the journaled block is listed" 'namespace +lab .*not yet logged +INC-1' q blocked
 check "with --wait all the status is 1" exits 1 run revoke --pod uid-1 --wait all -o json
 check "and the JSON claims nothing" file_holds "$T/out" '.index == null and .revoked == 0 and
 	.logged == false and .published_everywhere == false and all(.nodes[]; .in_force)'
@@ -136,7 +141,7 @@ check "with the end of its window" shows "It may issue until $until"
 must "and it does issue" issue late west shop late
 
 expect 0 "blocked shows the journal" 'identity +shop/late .* not yet logged' q blocked --server "$(at east)"
-check "only of that node" json_of 'map(select(.logged == false).kind) | sort == ["identity", "machine", "pod"]' \
+check "only of that node" json_of 'map(select(.logged == false).kind) | sort == ["identity", "machine", "namespace", "pod"]' \
 	blocked --server "$(at west)"
 check "audit too, with the signer" json_of \
 	'.[-1] | .index == null and .offline != null and (.by | length) == 1 and (.what | test("not yet logged"))' \

@@ -204,9 +204,15 @@ static void revocation(struct play *p, struct ca_revoke *r)
 		selection(p, &r->many);
 	else
 		r->what = r->by == CA_REVOKE_POD ? pod(p) : identity(p);
-	if (p->view->level >= CA_LEVEL_1_1 && pick(p, 4) == 1)
+	if (p->view->level >= CA_LEVEL_1_1 && pick(p, 4) == 1) {
+		static const char *const names[] = {"east/m1", "app", "east"};
+		size_t k = pick(p, 3);
+
 		*r = (struct ca_revoke){
-		    .by = CA_REVOKE_MACHINE, .what = span_str("east/m1")};
+		    .by = (enum ca_revoke_by)(CA_REVOKE_MACHINE + k),
+		    .what = span_str(names[k]),
+		    .comment = span_str(k == 1 ? "INC-1" : "")};
+	}
 	r->reason = (enum ca_reason)(rarely(p) ? pick(p, 11) : 1);
 }
 

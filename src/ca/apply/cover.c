@@ -7,7 +7,7 @@
 
 #include "ca/apply/offline.h"
 #include "ca/internal.h"
-#include "ca/model/holders.h"
+#include "ca/model/scopes.h"
 
 /* The first byte of a key. */
 enum { LIFTED = 1, SELECTED = 2 };
@@ -169,11 +169,16 @@ static enum code by_blocks(const struct ca *ca, const struct ca_issue *i,
     struct span holders, enum ca_reason *reason, struct err *e)
 {
 	struct blockable names[BLOCKABLES];
+	struct scopes s;
 	enum code rc = E_NOTFOUND;
 
 	holders_blockables(names, i->uri, holders);
 	for (size_t k = 0; k < BLOCKABLES && rc == E_NOTFOUND; k++)
 		rc = by_block(ca, names[k].by, names[k].what, false,
+		    i->offline_ms, reason, e);
+	scopes_of(&s, i);
+	for (size_t k = 0; k < s.n && rc == E_NOTFOUND; k++)
+		rc = by_block(ca, s.names[k].by, s.names[k].what, true,
 		    i->offline_ms, reason, e);
 	return rc;
 }

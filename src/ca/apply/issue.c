@@ -622,6 +622,8 @@ static enum code check_request(struct issuing *s, struct err *e)
 	    (rc = check_parent(s, e)) != E_OK || refused(s->out))
 		return rc;
 	rc = block_check(s->ca, s->i->uri, s->pod, s->out, e);
+	if (rc == E_OK && !refused(s->out))
+		rc = block_check_scopes(s->ca, s->i, s->out, e);
 	if (rc != E_OK || refused(s->out))
 		return rc;
 	if (s->i->agent_uid.len != 0)

@@ -10,8 +10,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "ca/internal.h"
-#include "ca/model/holders.h"
+#include "ca/model/scopes.h"
 #include "ca/model/words.h"
 #include "ca/state/long_lived.h"
 
@@ -325,7 +326,8 @@ static enum code put_block(
 	const struct ca_block b = {.by = r->by,
 	    .what = r->what,
 	    .since_ms = revoke_time_ms(ca),
-	    .reason = r->reason};
+	    .reason = r->reason,
+	    .comment = r->comment};
 	uint8_t key[CA_BLOCK_KEY_LEN];
 	struct span at = block_key(key, r->by, r->what), val;
 	enum code rc = state_get(ca, CA_T_BLOCK, at, &val, e);
@@ -371,9 +373,10 @@ enum code block_check_one(struct ca *ca, enum ca_revoke_by by, struct span what,
 	if (rc != E_OK)
 		return rc == E_NOTFOUND ? E_OK : rc;
 	return refuse(out, CA_BLOCKED,
-	    "%s is revoked (%s) and cannot get certificates until an operator "
+	    "%s is %s (%s) and cannot get certificates until an operator "
 	    "lifts the block (quorate revoke --lift)",
-	    who, ca_reason_name(block.reason));
+	    who, scope_is_kind(by) ? "blocked" : "revoked",
+	    ca_reason_name(block.reason));
 }
 
 enum code block_check(struct ca *ca, struct span identity, struct span holders,
@@ -386,6 +389,19 @@ enum code block_check(struct ca *ca, struct span identity, struct span holders,
 	for (size_t i = 0; i < BLOCKABLES && rc == E_OK && !refused(out); i++)
 		rc = block_check_one(
 		    ca, names[i].by, names[i].what, names[i].who, out, e);
+	return rc;
+}
+
+enum code block_check_scopes(struct ca *ca, const struct ca_issue *i,
+    struct ca_result *out, struct err *e)
+{
+	struct scopes s;
+	enum code rc = E_OK;
+
+	scopes_of(&s, i);
+	for (size_t k = 0; k < s.n && rc == E_OK && !refused(out); k++)
+		rc = block_check_one(
+		    ca, s.names[k].by, s.names[k].what, s.names[k].who, out, e);
 	return rc;
 }
 
@@ -539,6 +555,13 @@ static enum code check_named(struct ca *ca, const struct ca_revoke *c,
 
 	if (rc != E_OK)
 		return rc;
+	if (scope_is_kind(c->by))
+		return scope_is_name(c->by, c->what)
+			   ? E_OK
+			   : refuse(out, CA_BAD_FORMAT,
+				 "the name of a %s has lower-case letters, "
+				 "digits and dashes",
+				 revoke_word(c->by));
 	if (c->by == CA_REVOKE_MACHINE)
 		return holders_is_machine(c->what)
 			   ? E_OK
@@ -558,9 +581,24 @@ static enum code check_named(struct ca *ca, const struct ca_revoke *c,
 	return E_OK;
 }
 
+static bool check_comment(struct span rest, struct ca_result *out)
+{
+	uint32_t c;
+
+	for (size_t n; rest.len > 0; rest = span_of(rest.p + n, rest.len - n))
+		if ((n = utf8_read(rest, &c)) == 0 || c < ' ' ||
+		    (c >= 0x7f && c < 0xa0))
+			return forbid(out, CA_BAD_FORMAT,
+			    "a comment is one line of UTF-8 text, without "
+			    "control characters");
+	return true;
+}
+
 enum code revoke_check(struct ca *ca, const struct ca_revoke *c,
     struct ca_result *out, struct err *e)
 {
+	if (!check_comment(c->comment, out))
+		return E_OK;
 	if (!reason_known(c->reason))
 		return refuse(out, CA_BAD_FORMAT,
 		    "reason code %d is not valid for permanently revoking a "
@@ -580,10 +618,13 @@ enum code apply_revoke(struct ca *ca, const struct ca_revoke *c,
 {
 	struct revoking r = {.ca = ca, .reason = c->reason};
 	uint64_t from;
+	bool had;
 	enum code rc = revoke_check(ca, c, out, e);
 
 	if (rc != E_OK || out->outcome != CA_OK)
 		return rc;
+	if (scope_is_kind(c->by))
+		return put_block(ca, c, &had, e);
 	rc = c->by == CA_REVOKE_SERIAL ? revoke_serial(&r, c, out, e)
 	     : c->by == CA_REVOKE_MANY ? revoke_many(&r, c, out, e)
 				       : revoke_named(&r, c, out, e);
@@ -605,6 +646,8 @@ enum code apply_lift(struct ca *ca, const struct ca_revoke *c,
 	uint64_t from;
 	enum code rc;
 
+	if (!check_comment(c->comment, out))
+		return E_OK;
 	if (c->by == CA_REVOKE_SERIAL || c->by == CA_REVOKE_MANY)
 		return refuse(out, CA_BAD_FORMAT,
 		    "a certificate's revocation cannot be lifted; request a "
@@ -617,7 +660,7 @@ enum code apply_lift(struct ca *ca, const struct ca_revoke *c,
 		return rc;
 	/* What is not revoked yet would renew itself. */
 	sha256_of(r.hash, c->what);
-	rc = walk_begun(&r, &from, e);
+	rc = scope_is_kind(c->by) ? E_NOTFOUND : walk_begun(&r, &from, e);
 	if (rc == E_OK)
 		return refuse(out, CA_CONFLICT,
 		    "its certificates are still being revoked; lift the block "

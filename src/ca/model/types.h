@@ -397,7 +397,12 @@ enum ca_revoke_by {
 	CA_REVOKE_MANY = 4, /* all that live of a selection; no block: each may
 			       have a new one */
 	CA_REVOKE_MACHINE = 5, /* level 7: as a pod, by CLUSTER/MACHINE */
+	/* Level 7 (ca/model/scopes.h): these block, and revoke nothing. */
+	CA_REVOKE_NAMESPACE = 6,
+	CA_REVOKE_CLUSTER = 7,
 };
+
+#define CA_COMMENT_MAX 200 /* bytes */
 
 struct ca_revoke {
 	enum ca_revoke_by by;
@@ -405,6 +410,7 @@ struct ca_revoke {
 	struct span what;              /* SPIFFE ID, pod UID or machine */
 	enum ca_reason reason;
 	struct ca_select many; /* CA_REVOKE_MANY: not all of it is empty */
+	struct span comment;   /* level 7: for the audit trail; may be empty */
 };
 
 /* Who got a certificate at a door has it revoked there.  That is a node's word,
@@ -483,12 +489,13 @@ struct ca_responder {
 	uint64_t key_id; /* level 7: 1 if that has a subject key identifier */
 };
 
-/* An identity, a pod or a machine that gets no certificate. */
+/* Who gets no certificate. */
 struct ca_block {
 	enum ca_revoke_by by;
 	struct span what;
 	uint64_t since_ms;
 	enum ca_reason reason;
+	struct span comment;
 };
 
 /* The root gives way to the next one in steps

@@ -64,6 +64,8 @@ const char *revoke_word(enum ca_revoke_by by)
 	case CA_REVOKE_POD: return "pod";
 	case CA_REVOKE_MANY: return "certificates";
 	case CA_REVOKE_MACHINE: return "machine";
+	case CA_REVOKE_NAMESPACE: return "namespace";
+	case CA_REVOKE_CLUSTER: return "cluster";
 	}
 	return "unknown";
 }

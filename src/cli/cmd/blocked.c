@@ -8,6 +8,7 @@ static const struct column rows[] = {
     {"WHO", "what", AS_NAME},
     {"SINCE (UTC)", "since", AS_TIME},
     {"REASON", "reason", AS_IS},
+    {"COMMENT", "comment", AS_IS},
     {NULL, NULL, 0},
 };
 
@@ -17,8 +18,26 @@ static const struct column journal_rows[] = {
     {"SINCE (UTC)", "since", AS_TIME},
     {"REASON", "reason", AS_IS},
     {"STATE", "state", AS_IS},
+    {"COMMENT", "comment", AS_IS},
     {NULL, NULL, 0},
 };
+
+/* A namespace and a cluster can have the same name. */
+static bool has_block(const json_t *blocks, const json_t *block)
+{
+	const json_t *row;
+	size_t i;
+
+	json_array_foreach(blocks, i, row)
+	{
+		if (json_equal(json_object_get(row, "kind"),
+			json_object_get(block, "kind")) &&
+		    json_equal(json_object_get(row, "what"),
+			json_object_get(block, "what")))
+			return true;
+	}
+	return false;
+}
 
 /* The journal's blocks follow the log's, unless the log has them already. */
 static enum code print_blocks(
@@ -29,8 +48,7 @@ static enum code print_blocks(
 
 	json_array_foreach(journaled, i, row)
 	{
-		if (output_find(blocks, "what", output_string(row, "what")) !=
-		    NULL)
+		if (has_block(blocks, row))
 			continue;
 		if (json_object_set_new(row, "logged", json_false()) != 0 ||
 		    json_array_append(blocks, row) != 0)
@@ -68,8 +86,8 @@ static enum code run_list(struct cli_args *a, struct err *e)
 
 const struct cli_command cli_blocked[] = {
     {"blocked", NULL, NULL, 0, 0,
-	"list the revoked workloads, pods and machines, which are blocked "
-	"from new certificates",
+	"list the workloads, pods, machines, namespaces and clusters that are "
+	"blocked from new certificates",
 	run_list, {LOCAL_OPTION, {NULL, NULL, NULL}}},
     {0},
 };

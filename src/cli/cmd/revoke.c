@@ -3,12 +3,14 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "base/text_file.h"
 #include "base/values.h"
 #include "ca/model/holders.h"
 #include "cli/cmd/beyond.h"
 #include "cli/cmd/certs.h"
 #include "cli/cmd/everywhere.h"
 #include "cli/cmd/imported.h"
+#include "cli/cmd/revoke_block.h"
 #include "cli/cmd/revoke_limits.h"
 #include "cli/session/deliver.h"
 #include "cli/session/local.h"
@@ -95,14 +97,21 @@ static enum code take_target(const struct cli_args *a, struct session *s,
 static enum code check_usage(const struct cli_args *a, struct err *e)
 {
 	const char *wait = cli_value(a, "--wait");
+	const char *comment = cli_value(a, "--comment");
 	bool machine = cli_value(a, "--machine") != NULL;
 	bool pod = cli_value(a, "--pod") != NULL;
 	bool many = select_given(a) && !machine, lift = cli_flag(a, "--lift");
 	int named = a->operands_n + pod + machine;
 
-	if (lift && named == 0)
+	if (revoke_block_usage(a, e) != E_OK)
+		return E_INVAL;
+	if (lift && named == 0 && !revoke_block_given(a))
+		return cli_usage(e,
+		    "--lift needs a workload, --pod, --machine, "
+		    "--namespace or --cluster");
+	if (comment != NULL && strlen(comment) > CA_COMMENT_MAX)
 		return cli_usage(
-		    e, "--lift needs a workload, --pod or --machine");
+		    e, "--comment is longer than %d bytes", CA_COMMENT_MAX);
 	if (machine && cli_value(a, "--cluster") == NULL)
 		return cli_usage(e,
 		    "--machine needs --cluster, because two clusters can have "
@@ -224,7 +233,9 @@ static void tell(struct cli_args *a, const struct session *s,
 	const char *name =
 	    a->operands_n > 0 ? a->operands[0] : (const char *)r->what.p;
 
-	if (cmd->kind == CA_ADMIN_LIFT_BLOCK)
+	if (scope_is_kind(r->by))
+		revoke_block_tell(a->out, cmd);
+	else if (cmd->kind == CA_ADMIN_LIFT_BLOCK)
 		fprintf(a->out,
 		    "%s may request certificates again; revoked certificates "
 		    "stay revoked",
@@ -236,6 +247,16 @@ static void tell(struct cli_args *a, const struct session *s,
 	else
 		tell_named(a->out, s, name);
 	fprintf(a->out, " (log index %llu).\n", (unsigned long long)index);
+	if (r->by == CA_REVOKE_MANY && revoke_block_given(a)) {
+		revoke_block_tell(a->out, cmd + 1);
+		fputs(".\n", a->out);
+	} else if (r->by == CA_REVOKE_MANY &&
+		   r->many.ns.len + r->many.cluster.len > 0 &&
+		   r->many.profile.len + r->many.issuers_n == 0) {
+		fputs(
+		    "New certificates are still issued; --block stops that.\n",
+		    a->out);
+	}
 	if (s->revoking)
 		fprintf(a->out,
 		    "The remaining certificates are being revoked. Run the "
@@ -243,7 +264,8 @@ static void tell(struct cli_args *a, const struct session *s,
 	deliver_print(a->out, s);
 	if (waited && a->exit == EXIT_DONE)
 		tell_published(a->out, lacking, idle);
-	if (a->exit == EXIT_NOBODY && r->what.len > 0)
+	if (a->exit == EXIT_NOBODY &&
+	    (r->what.len > 0 || revoke_block_given(a)))
 		tell_nobody(a->err, r->by, name);
 }
 
@@ -260,15 +282,22 @@ static enum code tell_unlogged(
 	    "until a node that has it reaches a quorum");
 }
 
-static enum code submit_and_tell(
-    struct cli_args *a, struct session *s, json_t *lacking, struct err *e)
+static enum code submit_and_tell(struct cli_args *a, struct session *s,
+    size_t commands, json_t *lacking, struct err *e)
 {
 	bool lift = s->commands[0].kind == CA_ADMIN_LIFT_BLOCK;
+	bool revokes = !lift && !cli_flag(a, "--block-only");
 	bool wait = cli_value(a, "--wait") != NULL;
 	bool idle = false; /* a removed node runs, with old CRLs */
 	uint64_t index = 0;
-	enum code rc = session_submit(s, s->commands, 1, LOOK, &index, e);
+	enum code rc =
+	    session_submit(s, s->commands, commands, LOOK, &index, e);
 
+	if (rc == E_CONFLICT && commands > 1)
+		fputs(
+		    "quorate: nothing was blocked either; --block-only blocks "
+		    "without revoking.\n",
+		    a->err);
 	if (rc == E_OK && s->delivery != NULL && index == 0)
 		return tell_unlogged(a, s, e);
 	if (rc == E_OK && !lift)
@@ -289,7 +318,7 @@ static enum code submit_and_tell(
 		deliver_print(a->err, s);
 		return rc;
 	}
-	if (!lift && s->revoked + s->revoked_before == 0 && !s->revoking)
+	if (revokes && s->revoked + s->revoked_before == 0 && !s->revoking)
 		a->exit = EXIT_NOBODY;
 	if (a->form == FORM_JSON)
 		return output_pack(a, e,
@@ -308,9 +337,11 @@ static enum code submit_and_tell(
 
 static enum code submit(struct cli_args *a, struct session *s, struct err *e)
 {
+	char scope[SCOPE_LEN + 1];
+	size_t n = revoke_block_given(a) ? revoke_block_add(a, s, scope) : 1;
 	json_t *lacking = json_array();
-	enum code rc =
-	    lacking == NULL ? err_nomem(e) : submit_and_tell(a, s, lacking, e);
+	enum code rc = lacking == NULL ? err_nomem(e)
+				       : submit_and_tell(a, s, n, lacking, e);
 
 	json_decref(lacking);
 	return rc;
@@ -334,10 +365,20 @@ static size_t count_issuers(const json_t *certs)
 	return n;
 }
 
+static size_t count_revoked(const json_t *certs)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < json_array_size(certs); i++)
+		n += json_is_object(
+		    json_object_get(json_array_get(certs, i), "revoked"));
+	return n;
+}
+
 static enum code try_many(struct cli_args *a, struct session *s,
     const struct ca_select *many, struct err *e)
 {
-	size_t n, issuers;
+	size_t n, issuers, before;
 	json_t *certs;
 	enum code rc = certs_get(s, many, &certs, e);
 
@@ -350,10 +391,15 @@ static enum code try_many(struct cli_args *a, struct session *s,
 		    "certificates", (json_int_t)n, "issuers",
 		    (json_int_t)issuers, "certs", certs);
 	rc = certs_print(a, certs, "No unexpired certificate matches.", e);
-	if (rc == E_OK && n > 0)
-		fprintf(a->out,
-		    "%zu certificate%s would be revoked, from %zu issuer%s.\n",
-		    n, n == 1 ? "" : "s", issuers, issuers == 1 ? "" : "s");
+	if (rc != E_OK || n == 0)
+		return rc;
+	before = count_revoked(certs);
+	fprintf(a->out, "%zu certificate%s would be revoked, from %zu issuer%s",
+	    n - before, n - before == 1 ? "" : "s", issuers,
+	    issuers == 1 ? "" : "s");
+	if (before > 0)
+		fprintf(a->out, " (%zu already revoked)", before);
+	fputs(".\n", a->out);
 	return rc;
 }
 
@@ -381,15 +427,20 @@ static enum code run(struct cli_args *a, struct err *e)
 		rc = imported_refuse_revocation(s, a->operands[0], e);
 	if (rc == E_OK)
 		rc = take_target(a, s, &r, &keep, e);
+	if (cli_flag(a, "--comment"))
+		r.comment = text_trim(span_str(cli_value(a, "--comment")));
 	s->commands[0].kind =
 	    cli_flag(a, "--lift") ? CA_ADMIN_LIFT_BLOCK : CA_ADMIN_REVOKE;
 	s->commands[0].u.revoke = r;
 	if (rc == E_OK)
 		revoke_warn_of_vms(s, &r.many);
+	if (rc == E_OK && revoke_block_given(a) && !cli_flag(a, "--lift"))
+		revoke_block_warn(s, &r.many);
 	if (rc == E_OK)
 		rc = cli_flag(a, "--dry-run") ? try_many(a, s, &r.many, e)
 					      : submit(a, s, e);
-	if (rc == E_OK && !cli_flag(a, "--lift"))
+	if (rc == E_OK && !cli_flag(a, "--lift") &&
+	    !cli_flag(a, "--block-only"))
 		imported_warn_unrevoked(s, &r);
 	buf_free(&keep);
 	return rc;
@@ -412,6 +463,12 @@ const struct cli_command cli_revoke[] = {
 		"node's "
 		"pods, and block new ones"},
 	    SELECT_OPTIONS,
+	    {"--block", NULL,
+		"with --namespace, --cluster or both: also block new "
+		"certificates"},
+	    {"--block-only", NULL, "the same, but revoke nothing"},
+	    {"--comment", "TEXT",
+		"a note for the audit trail, such as a ticket number"},
 	    {"--dry-run", NULL,
 		"list the selected certificates without revoking them"},
 	    {"--reason", "R", REASON_HELP},
@@ -420,8 +477,8 @@ const struct cli_command cli_revoke[] = {
 		"also save the signed revocation, for `quorate submit` at a "
 		"node that cannot be reached from here"},
 	    {"--lift", NULL,
-		"unblock a workload, pod or machine; revoked certificates "
-		"stay revoked"},
+		"unblock a workload, pod, machine, namespace or cluster; "
+		"revoked certificates stay revoked"},
 	    {NULL, NULL, NULL}}},
     {0},
 };

@@ -279,6 +279,8 @@ static json_t *block_json(const struct ca_block *b)
 	json_set(o, "what", json_span(b->what));
 	json_set(o, "since", json_time_ms(b->since_ms));
 	json_set(o, "reason", json_string(ca_reason_name(b->reason)));
+	if (b->comment.len > 0)
+		json_set(o, "comment", json_span(b->comment));
 	return o;
 }
 
@@ -320,7 +322,8 @@ static bool add_revocation(
 		const struct ca_block b = {.by = r->by,
 		    .what = r->what,
 		    .since_ms = t.time_ms,
-		    .reason = r->reason};
+		    .reason = r->reason,
+		    .comment = r->comment};
 
 		if (r->by != CA_REVOKE_SERIAL && r->by != CA_REVOKE_MANY)
 			ok = json_array_append_new(blocks, block_json(&b)) == 0;

@@ -7,7 +7,7 @@
 
 #include "base/clock.h"
 #include "base/log_event.h"
-#include "ca/model/holders.h"
+#include "ca/model/scopes.h"
 
 /* Between a certificate's end and its CRL's, for the time that signing takes.
  */
@@ -27,9 +27,9 @@ static enum code check_name(const struct offline_state *o, enum ca_revoke_by by,
 		if (o->blocks[k].at >= o->merged && o->blocks[k].by == by &&
 		    memcmp(o->blocks[k].name, name, sizeof(name)) == 0)
 			return err_set(e, E_DENIED,
-			    "%s is revoked; this node got the revocation "
+			    "%s is %s; this node got the revocation "
 			    "without a quorum, and has not logged it yet",
-			    who);
+			    who, scope_is_kind(by) ? "blocked" : "revoked");
 	return E_OK;
 }
 
@@ -39,6 +39,7 @@ static enum code check_blocks(const struct node *n, const struct ca_issue *i,
 	const struct offline_state *o = &n->offline;
 	struct blockable names[BLOCKABLES];
 	struct buf agent = {0};
+	struct scopes s;
 	enum code rc = E_OK;
 
 	if (o->blocks_n == 0)
@@ -46,6 +47,10 @@ static enum code check_blocks(const struct node *n, const struct ca_issue *i,
 	holders_blockables(names, i->uri, holders);
 	for (size_t k = 0; k < BLOCKABLES && rc == E_OK; k++)
 		rc = check_name(o, names[k].by, names[k].what, names[k].who, e);
+	scopes_of(&s, i);
+	for (size_t k = 0; k < s.n && rc == E_OK; k++)
+		rc = check_name(
+		    o, s.names[k].by, s.names[k].what, s.names[k].who, e);
 	if (rc == E_OK && i->has_parent)
 		rc = check_name(o, CA_REVOKE_SERIAL,
 		    span_of(i->parent, CA_SERIAL_LEN),

@@ -274,6 +274,26 @@ TEST(a_blocked_machine_covers_a_late_certificate_and_its_renewal)
 	assert_true(merge_revokes(second));
 }
 
+TEST(a_blocked_namespace_covers_what_was_issued_while_it_was_blocked)
+{
+	struct ca_entry *before, *during, *after, *still;
+
+	start(72);
+	before = journal(WEB, NULL);
+	pass_ms(1000);
+	order(cmd_revoke_all(CA_REVOKE_NAMESPACE, "app"));
+	during = journal(WEB, NULL);
+	order(cmd_lift(CA_REVOKE_NAMESPACE, "app"));
+	after = journal(WEB, NULL);
+	pass_ms(1000);
+	order(cmd_revoke_all(CA_REVOKE_CLUSTER, "east"));
+	still = journal(WEB, NULL);
+	assert_false(merge_revokes(before));
+	assert_true(merge_revokes(during));
+	assert_false(merge_revokes(after));
+	assert_true(merge_revokes(still));
+}
+
 TEST(a_revoked_serial_covers_renewals_after_it_has_expired)
 {
 	struct ca_entry *first, *second, *third;

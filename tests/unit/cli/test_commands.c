@@ -316,9 +316,10 @@ TEST(lift_names_what_is_missing_or_does_not_apply)
 	static const struct {
 		const char *line, *err;
 	} rows[] = {
-	    {"revoke --lift", "--lift needs a workload, --pod or --machine"},
-	    {"revoke --lift --namespace shop",
-		"--lift needs a workload, --pod or --machine"},
+	    {"revoke --lift", "--lift needs a workload, --pod, --machine, "
+			      "--namespace or --cluster"},
+	    {"revoke --lift --namespace shop --since 1h",
+		"--since does not apply to --lift"},
 	    {"revoke --lift --pod p --reason superseded",
 		"--reason does not apply to --lift"},
 	    {"revoke --lift shop/cart --wait all",

@@ -102,8 +102,8 @@ TEST(mistakes_are_told_before_anything_is_sent)
 	    {"revoke --pod p --identity " ID, "say what to revoke", EXIT_USAGE},
 	    {"revoke " ID " --namespace shop", "one at a time", EXIT_USAGE},
 	    {"revoke " ID " --dry-run", "--dry-run needs", EXIT_USAGE},
-	    {"revoke --lift --namespace shop",
-		"--lift needs a workload, --pod or --machine", EXIT_USAGE},
+	    {"revoke --lift --issuer east", "--lift needs a workload",
+		EXIT_USAGE},
 	    {"revoke --cluster eats", "no cluster eats", EXIT_FAILED},
 	    {"revoke --issuer twin", "issuers of several nodes are named twin",
 		EXIT_FAILED},
@@ -427,9 +427,9 @@ TEST(what_is_blocked_is_a_table)
 
 	assert_string_equal(s.err, "");
 	assert_string_equal(s.out,
-	    "KIND      WHO        SINCE (UTC)       REASON\n"
-	    "identity  shop/cart  2026-11-25 21:00  keyCompromise\n"
-	    "pod       p-1        2026-11-25 21:00  unspecified\n");
+	    "KIND      WHO        SINCE (UTC)       REASON         COMMENT\n"
+	    "identity  shop/cart  2026-11-25 21:00  keyCompromise  -\n"
+	    "pod       p-1        2026-11-25 21:00  unspecified    -\n");
 }
 
 /* ---- crl ---- */

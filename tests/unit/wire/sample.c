@@ -301,8 +301,10 @@ static void selection(struct sample *s, struct ca_select *m)
 
 static void revocation(struct sample *s, struct ca_revoke *r)
 {
-	ONE_OF(r->by, 1, s->level_7 ? CA_REVOKE_MACHINE : CA_REVOKE_MANY);
+	ONE_OF(r->by, 1, s->level_7 ? CA_REVOKE_CLUSTER : CA_REVOKE_MANY);
 	ONE_OF(r->reason, 0, 10);
+	if (s->level_7 || s->told != NULL)
+		name(s, &r->comment, CA_COMMENT_MAX);
 	if (r->by == CA_REVOKE_MANY || s->told != NULL)
 		selection(s, &r->many);
 	if (r->by == CA_REVOKE_MANY && s->told == NULL)

@@ -45,7 +45,8 @@ static bool profile_is_new(const struct ca_profile *p)
 static bool command_is_new(const struct ca_admin *c)
 {
 	if (c->kind == CA_ADMIN_REVOKE || c->kind == CA_ADMIN_LIFT_BLOCK)
-		return c->u.revoke.by == CA_REVOKE_MACHINE;
+		return c->u.revoke.by >= CA_REVOKE_MACHINE ||
+		       c->u.revoke.comment.len > 0;
 	if (c->kind == CA_ADMIN_ADD_ISSUER)
 		return c->u.add_issuer.node == CA_NODE_SHARED;
 	if (c->kind == CA_ADMIN_SET_POLICY)
