@@ -9,6 +9,7 @@
 
 #include "base/fs.h"
 #include "store/internal.h"
+#include "store/ranges.h"
 
 #define MAX_READERS 512
 
@@ -74,9 +75,17 @@ enum code env_begin(
 
 enum code env_commit(const struct env *v, MDB_txn **txn, struct err *e)
 {
-	int rc = mdb_txn_commit(*txn);
+	pthread_mutex_t *committing = (pthread_mutex_t *)&v->committing;
+	int rc;
 
+	pthread_mutex_lock(committing);
+	rc = mdb_txn_commit(*txn);
+	pthread_mutex_unlock(committing);
 	*txn = NULL;
+	if (rc == 0)
+		ranges_commit(v);
+	else
+		ranges_rollback(v, 0);
 	return rc == 0 ? E_OK : env_fail(v, rc, "writing", e);
 }
 
@@ -114,11 +123,15 @@ static enum code open_tables(
 
 	if (rc != E_OK)
 		return rc;
-	lrc = mdb_dbi_open(txn, "meta", make, &v->meta);
+	lrc = mdb_dbi_open(txn, NULL, 0, &v->tables);
+	if (lrc == 0)
+		lrc = mdb_dbi_open(txn, "meta", make, &v->meta);
 	if (lrc == 0 && !read_only)
 		lrc = mdb_dbi_open(txn, "rows", make | keys, &v->rows);
 	rc = lrc == 0 ? format_check(v, txn, kind, e)
 		      : env_fail(v, lrc, "opening the tables of", e);
+	if (rc == E_OK && kind == ENV_STATE && !read_only)
+		rc = ranges_open(v, txn, e);
 	if (rc == E_OK) /* the tables' handles last */
 		rc = env_commit(v, &txn, e);
 	mdb_txn_abort(txn);
@@ -152,6 +165,8 @@ enum code env_open(struct env **out, struct store *s, const char *name,
 	enum code rc;
 
 	*out = NULL;
+	if (v != NULL)
+		pthread_mutex_init(&v->committing, NULL);
 	if (v == NULL || (v->path = store_path(s, name)) == NULL) {
 		rc = err_nomem(e);
 		goto out;
@@ -177,6 +192,8 @@ void env_close(struct env *v)
 		return;
 	if (v->mdb != NULL)
 		mdb_env_close(v->mdb);
+	ranges_free(v->ranges);
+	pthread_mutex_destroy(&v->committing);
 	free(v->path);
 	free(v);
 }

@@ -18,6 +18,7 @@
 #include <stdlib.h>
 
 #include "store/internal.h"
+#include "store/ranges.h"
 
 #define LIVE "state"
 #define FRESH "state.new"
@@ -285,6 +286,7 @@ enum code store_install_finish(struct store *s,
     const struct raft_snapshot *meta, const struct raft_hard_state *hs,
     struct err *e)
 {
+	struct ranges *ranges;
 	struct env *fresh;
 	enum code rc;
 
@@ -297,12 +299,18 @@ enum code store_install_finish(struct store *s,
 		    (unsigned long long)s->applied.index);
 	if ((rc = seal_fresh(s, meta, e)) != E_OK)
 		return err_wrap(e, rc, "installing a snapshot");
+	ranges = s->install->env->ranges; /* the same rows, opened again */
+	s->install->env->ranges = NULL;
 	install_free(s);
 	state_drop(s);
 	if ((rc = log_restart(s, meta, hs, e)) != E_OK ||
 	    (rc = swap_folders(s, e)) != E_OK ||
-	    (rc = env_open(&fresh, s, LIVE, ENV_STATE, 0, e)) != E_OK)
+	    (rc = env_open(&fresh, s, LIVE, ENV_STATE, 0, e)) != E_OK) {
+		ranges_free(ranges);
 		return err_wrap(e, rc, "installing a snapshot");
+	}
+	ranges_free(fresh->ranges);
+	fresh->ranges = ranges;
 	replace_state(s, fresh);
 	if ((rc = state_load(s, e)) != E_OK ||
 	    (rc = install_settle(s, e)) != E_OK)

@@ -15,7 +15,9 @@ enum env_kind { ENV_RAFT = 1, ENV_STATE = 2 }; /* on disk */
 
 struct env {
 	MDB_env *mdb;
-	MDB_dbi rows, meta;
+	MDB_dbi rows, meta, tables; /* tables: LMDB's own, which names those */
+	struct ranges *ranges;      /* of a state; else NULL */
+	pthread_mutex_t committing; /* held while a meta page may be written */
 	unsigned refs; /* under store.lock */
 	char *path;
 	uint32_t level; /* that its META_FORMAT names */
@@ -149,6 +151,8 @@ struct store {
 	uint64_t map_size, reserve;
 	unsigned raft_flags, state_flags;
 	bool has_peers;
+	bool use_summary, summarized; /* may; did, at this start */
+	uint64_t full_check_max;
 	int lock_fd; /* DIR/store.lock */
 
 	/* Of `state` as readers see it, env.refs, and the readers. */
@@ -225,6 +229,9 @@ enum code log_restart(struct store *s, const struct raft_snapshot *meta,
 
 enum code state_load(struct store *s, struct err *e) MUST_CHECK;
 void state_drop(struct store *s); /* the open transaction */
+/* The value in a row as it lies on the disk; E_CORRUPT. */
+enum code row_value(const struct env *v, struct span key, struct span row,
+    struct span *val, struct err *e) MUST_CHECK;
 /* The rows of any transaction. */
 enum code rows_get(const struct env *v, MDB_txn *txn, enum ca_table t,
     struct span key, struct span *val, struct err *e) MUST_CHECK;

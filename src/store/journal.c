@@ -20,6 +20,7 @@
 #include "base/crc32c.h"
 #include "base/fs.h"
 #include "base/list.h"
+#include "base/platform.h"
 
 #define MAGIC "QJR1"
 #define MAGIC_LEN 4
@@ -184,7 +185,7 @@ static enum code load(struct journal *j, bool writes, struct err *e)
 	if (j->size < len && ftruncate(j->fd, (off_t)j->size) != 0)
 		return failed(j, "truncate", e);
 	/* The last process may have died before its sync. */
-	return fdatasync(j->fd) != 0 ? failed(j, "sync", e) : E_OK;
+	return platform_sync_data(j->fd) != 0 ? failed(j, "sync", e) : E_OK;
 }
 
 static enum code open_file(
@@ -293,7 +294,7 @@ static enum code write_batch(struct journal *j, struct err *e)
 		return rc;
 	if (!write_at(j->fd, buf_span(&j->batch), j->size))
 		return failed(j, "write", e);
-	return fdatasync(j->fd) == 0 ? E_OK : failed(j, "sync", e);
+	return platform_sync_data(j->fd) == 0 ? E_OK : failed(j, "sync", e);
 }
 
 /* It is not synced, and may be missing: it only helps to recognize damage. */

@@ -7,6 +7,8 @@
  * nodes within the page, keys in order and as many as their table says, reached
  * once, and not on the free list.  What the rows hold is for their CRCs.
  *
+ * After a clean stop the same checks are made piece by piece (pages.h).
+ *
  * The format is that of LMDB 0.9 (MDB_DATA_VERSION 1), which is the machine's
  * own: its byte order and its size of a pointer. */
 #include <errno.h>
@@ -17,7 +19,9 @@
 #include <unistd.h>
 
 #include "base/list.h"
+#include "base/platform.h"
 #include "store/internal.h"
+#include "store/pages.h"
 
 #define MAGIC 0xBEEFC0DEU
 #define DATA_VERSION 1U
@@ -80,6 +84,11 @@ struct walk {
 	size_t key_len;
 	bool any_key, may_equal; /* it was a branch's: a leaf may repeat it */
 	struct subtrees *split;  /* subtrees at SPLIT_DEPTH go there; or NULL */
+	bool one_thread;
+	const atomic_bool *cancel;       /* or NULL */
+	struct sha256 *hash;             /* of all that is read; or NULL */
+	const struct pages_range *range; /* NULL: the whole table */
+	bool past_range;                 /* a row behind it was seen */
 };
 
 /* A large table's subtrees, which threads walk. */
@@ -128,6 +137,8 @@ static enum code read_at(
 			return bad(w, page, "is past the end of the file");
 		done += (size_t)n;
 	}
+	if (w->hash != NULL)
+		sha256_add(w->hash, out, len);
 	return E_OK;
 }
 
@@ -155,7 +166,8 @@ static enum code use(struct walk *w, size_t page, size_t n)
 
 		if (i < 2 || i > w->meta.last_page)
 			return bad(w, i, "is not one of the file's");
-		if ((atomic_fetch_or(&w->seen[i / 8], bit) & bit) != 0)
+		if (w->seen != NULL &&
+		    (atomic_fetch_or(&w->seen[i / 8], bit) & bit) != 0)
 			return bad(w, i, "is used twice");
 	}
 	return E_OK;
@@ -163,18 +175,24 @@ static enum code use(struct walk *w, size_t page, size_t n)
 
 /* ---- Keys ---- */
 
+int pages_key_order(struct span a, struct span b)
+{
+	size_t least = a.len < b.len ? a.len : b.len;
+	int c = least == 0 ? 0 : memcmp(a.p, b.p, least);
+
+	return c != 0 ? c : (a.len > b.len) - (a.len < b.len);
+}
+
 static int compare(const struct walk *w, const uint8_t *key, size_t len)
 {
-	size_t least = len < w->key_len ? len : w->key_len, a, b;
-	int c;
+	size_t a, b;
 
 	if ((w->table.flags & T_INTEGER) != 0) {
 		a = word_at(key, 0);
 		b = word_at(w->key, 0);
 		return (a > b) - (a < b);
 	}
-	c = memcmp(key, w->key, least);
-	return c != 0 ? c : (len > w->key_len) - (len < w->key_len);
+	return pages_key_order(span_of(key, len), span_of(w->key, w->key_len));
 }
 
 static enum code next_key(
@@ -193,6 +211,43 @@ static enum code next_key(
 	w->any_key = true;
 	w->may_equal = branch;
 	return E_OK;
+}
+
+/* ---- A range of the rows ---- */
+
+/* Is the last key in the range? */
+static bool in_range(struct walk *w)
+{
+	const struct pages_range *r = w->range;
+
+	if (r == NULL || compare(w, r->from.p, r->from.len) > 0)
+		return false;
+	if (r->until.len > 0 && compare(w, r->until.p, r->until.len) <= 0)
+		w->past_range = true;
+	return !w->past_range;
+}
+
+/* May the child of node i hold rows of the range, or the first behind it?  Not
+ * if the next node's key is at most the range's first.  A next node that leaves
+ * the page is reported in its turn. */
+static bool child_matters(const struct walk *w, const uint8_t *p, size_t i)
+{
+	size_t slot = PAGE_HEAD + 2 * (i + 1), at;
+
+	if (w->range == NULL || w->past_range || slot >= u16_at(p, 12))
+		return !w->past_range;
+	at = u16_at(p, slot);
+	if (at > w->page_size - NODE_HEAD ||
+	    u16_at(p, at + 6) > w->page_size - NODE_HEAD - at)
+		return false;
+	return pages_key_order(span_of(p + at + NODE_HEAD, u16_at(p, at + 6)),
+		   w->range->from) > 0;
+}
+
+static enum code take_row(struct walk *w, const uint8_t *data, size_t len)
+{
+	return w->range->take(w->range->arg, span_of(w->key, w->key_len),
+	    span_of(data, len), w->e);
 }
 
 /* ---- Data of a leaf ---- */
@@ -239,16 +294,19 @@ static enum code data_of(struct walk *w, size_t page, uint16_t flags,
 		return bad(w, page, "has a node of an unknown kind");
 	if (main)
 		return named_table(w, page, data, len);
+	if (in_range(w))
+		return take_row(w, data, len);
 	return strcmp(w->name, "free list") == 0
 		   ? free_pages(w, page, data, len)
 		   : E_OK;
 }
 
-/* A value of its own pages; the free list's are read. */
+/* A value of its own pages; the free list's are read, and a range's. */
 static enum code overflow(struct walk *w, size_t page, size_t len)
 {
 	uint8_t head[PAGE_HEAD], *all = NULL;
 	size_t need = (PAGE_HEAD - 1 + len) / w->page_size + 1;
+	bool wanted = in_range(w);
 	uint32_t n;
 	enum code rc = read_at(w, head, sizeof(head), page);
 
@@ -260,13 +318,15 @@ static enum code overflow(struct walk *w, size_t page, size_t len)
 		return bad(w, page, "is not the value's that points to it");
 	if (page + n > w->pages)
 		return bad(w, page, "extends past the end of the file");
-	if ((rc = use(w, page, n)) != E_OK || strcmp(w->name, "free list") != 0)
+	if ((rc = use(w, page, n)) != E_OK ||
+	    (!wanted && strcmp(w->name, "free list") != 0))
 		return rc;
 	if ((all = malloc(PAGE_HEAD + len)) == NULL)
 		return err_nomem(w->e);
 	rc = read_at(w, all, PAGE_HEAD + len, page);
 	if (rc == E_OK)
-		rc = free_pages(w, page, all + PAGE_HEAD, len);
+		rc = wanted ? take_row(w, all + PAGE_HEAD, len)
+			    : free_pages(w, page, all + PAGE_HEAD, len);
 	free(all);
 	return rc;
 }
@@ -312,22 +372,25 @@ static enum code split_off(struct walk *w, size_t page)
 	return E_OK;
 }
 
-static enum code branch_node(struct walk *w, size_t page, const uint8_t *node,
-    size_t room, size_t i, unsigned depth)
+static enum code branch_node(struct walk *w, size_t page, const uint8_t *p,
+    size_t at, size_t i, unsigned depth)
 {
+	const uint8_t *node = p + at;
 	size_t child = u16_at(node, LOW) | (size_t)u16_at(node, HIGH) << 16;
 	uint16_t key_len = u16_at(node, 6);
 	enum code rc = E_OK;
 
 	if (sizeof(size_t) > 4)
 		child |= (size_t)u16_at(node, 4) << 16 << 16;
-	if (NODE_HEAD + key_len > room)
+	if (NODE_HEAD + key_len > w->page_size - at)
 		return bad(w, page, "has a node that leaves the page");
 	if (i > 0) /* the first one's key is not used */
 		rc = next_key(w, page, node + NODE_HEAD, key_len, true);
 	if (rc == E_OK && w->split != NULL && depth + 1 == SPLIT_DEPTH)
 		return split_off(w, child);
-	return rc == E_OK ? walk_page(w, child, depth + 1) : rc;
+	if (rc != E_OK || !child_matters(w, p, i))
+		return rc;
+	return walk_page(w, child, depth + 1);
 }
 
 static enum code walk_nodes(
@@ -348,8 +411,7 @@ static enum code walk_nodes(
 		if (at < upper || at > w->page_size - NODE_HEAD)
 			return bad(w, page, "has a node that leaves the page");
 		rc = leaf ? leaf_node(w, page, p + at, w->page_size - at)
-			  : branch_node(
-				w, page, p + at, w->page_size - at, i, depth);
+			  : branch_node(w, page, p, at, i, depth);
 	}
 	return rc;
 }
@@ -360,6 +422,8 @@ static enum code walk_page(struct walk *w, size_t page, unsigned depth)
 	bool leaf;
 	enum code rc;
 
+	if (w->cancel != NULL && atomic_load(w->cancel))
+		return err_set(w->e, E_UNAVAILABLE, "the check was canceled");
 	if (depth > w->table.depth || depth > DEPTH_MAX)
 		return bad(w, page, "lies too deep");
 	if ((rc = use(w, page, 1)) != E_OK)
@@ -499,8 +563,10 @@ static enum code walk_table(
 	if (t->root == NO_PAGE)
 		return t->entries == 0 ? E_OK
 				       : bad(w, 0, "lost the table's root");
-	rc = t->depth > SPLIT_DEPTH ? walk_large(w) : walk_page(w, t->root, 1);
-	if (rc != E_OK)
+	rc = t->depth > SPLIT_DEPTH && !w->one_thread
+		 ? walk_large(w)
+		 : walk_page(w, t->root, 1);
+	if (rc != E_OK || w->range != NULL)
 		return rc;
 	if (w->entries != t->entries)
 		return err_set(w->e, E_CORRUPT,
@@ -562,50 +628,143 @@ static enum code read_metas(struct walk *w, off_t file_size)
 
 /* ---- The file ---- */
 
+/* With a hash, the table of rows is left out. */
 static enum code walk_all(struct walk *w, bool *meta_whole)
 {
-	enum code rc = walk_table(w, "tables", &w->meta.main);
+	enum code rc;
 
+	if ((w->seen = calloc(w->meta.last_page / 8 + 1, 1)) == NULL)
+		return err_nomem(w->e);
+	rc = walk_table(w, "tables", &w->meta.main);
 	if (rc == E_OK && w->has_meta)
 		rc = walk_table(w, "meta", &w->named);
-	if (rc != E_OK)
-		return rc;
-	*meta_whole = w->has_meta;
-	if (w->has_rows)
+	*meta_whole = rc == E_OK && w->has_meta;
+	if (rc == E_OK && w->has_rows && w->hash == NULL)
 		rc = walk_table(w, "rows", &w->rows);
-	return rc == E_OK ? walk_table(w, "free list", &w->meta.free) : rc;
+	if (rc == E_OK)
+		rc = walk_table(w, "free list", &w->meta.free);
+	free((void *)w->seen);
+	return rc;
 }
 
 /* Pages are read in the order of the keys, which on a cold file is any order:
  * once through it, in the file's, is faster.  If it fits into memory. */
-static void read_ahead(const struct walk *w, off_t size)
+void pages_read_ahead(int fd)
 {
 	long pages = sysconf(_SC_PHYS_PAGES), page = sysconf(_SC_PAGESIZE);
+	struct stat st;
 
-	if (pages > 0 && page > 0 && size / page < pages / 2)
-		(void)posix_fadvise(w->fd, 0, size, POSIX_FADV_WILLNEED);
+	if (pages > 0 && page > 0 && fstat(fd, &st) == 0 &&
+	    st.st_size / page < pages / 2)
+		platform_read_ahead(fd, st.st_size);
+}
+
+static enum code walk_file(struct walk *w, bool *meta_whole)
+{
+	struct stat st;
+	enum code rc = E_OK;
+
+	*meta_whole = false;
+	w->fd = open(w->path, O_RDONLY | O_CLOEXEC);
+	if (w->fd < 0 && errno == ENOENT)
+		return E_OK;
+	if (w->fd < 0 || fstat(w->fd, &st) != 0)
+		rc = err_set(w->e, errno == EACCES ? E_DENIED : E_IO,
+		    "opening %s: %s", w->path, strerror(errno));
+	else if (st.st_size > 0 && (rc = read_metas(w, st.st_size)) == E_OK) {
+		if (w->hash == NULL)
+			pages_read_ahead(w->fd);
+		rc = walk_all(w, meta_whole);
+	}
+	if (w->fd >= 0)
+		close(w->fd);
+	return rc;
 }
 
 enum code pages_check(const char *path, bool *meta_whole, struct err *e)
 {
 	struct walk w = {.path = path, .e = e, .name = "file"};
-	struct stat st;
-	enum code rc = E_OK;
 
-	*meta_whole = false;
-	w.fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (w.fd < 0 && errno == ENOENT)
-		return E_OK;
-	if (w.fd < 0 || fstat(w.fd, &st) != 0)
-		rc = err_set(e, errno == EACCES ? E_DENIED : E_IO,
-		    "opening %s: %s", path, strerror(errno));
-	else if (st.st_size > 0 && (rc = read_metas(&w, st.st_size)) == E_OK) {
-		read_ahead(&w, st.st_size);
-		w.seen = calloc(w.meta.last_page / 8 + 1, 1);
-		rc = w.seen == NULL ? err_nomem(e) : walk_all(&w, meta_whole);
-	}
-	free((void *)w.seen);
-	if (w.fd >= 0)
-		close(w.fd);
+	return walk_file(&w, meta_whole);
+}
+
+enum code pages_fingerprint(
+    const char *path, uint8_t out[SHA256_LEN], struct err *e)
+{
+	struct sha256 h;
+	struct walk w = {.path = path,
+	    .e = e,
+	    .name = "file",
+	    .one_thread = true,
+	    .hash = &h};
+	bool meta_whole;
+	enum code rc;
+
+	sha256_init(&h);
+	rc = walk_file(&w, &meta_whole);
+	sha256_add(&h, &w.pages, sizeof(w.pages));
+	sha256_end(&h, out);
+	return rc;
+}
+
+/* ---- An environment that is open ---- */
+
+/* After the transaction began: the file is then as long as it needs. */
+static enum code attach(struct walk *w, const struct env *v, off_t *size)
+{
+	MDB_envinfo info;
+	MDB_stat env;
+	struct stat st;
+	int lrc;
+
+	if ((lrc = mdb_env_get_fd(v->mdb, &w->fd)) != 0 ||
+	    (lrc = mdb_env_info(v->mdb, &info)) != 0 ||
+	    (lrc = mdb_env_stat(v->mdb, &env)) != 0 ||
+	    (lrc = fstat(w->fd, &st) == 0 ? 0 : errno) != 0)
+		return env_fail(v, lrc, "measuring", w->e);
+	*size = st.st_size;
+	w->page_size = env.ms_psize;
+	w->pages = (size_t)st.st_size / w->page_size;
+	w->meta.last_page = info.me_last_pgno;
+	return E_OK;
+}
+
+enum code pages_check_range(const struct env *v, MDB_txn *txn,
+    const struct pages_range *range, struct err *e)
+{
+	struct walk w = {
+	    .path = v->path, .e = e, .one_thread = true, .range = range};
+	MDB_val name = {4, (void *)"rows"}, table;
+	off_t size;
+	int lrc = mdb_get(txn, v->tables, &name, &table);
+	enum code rc;
+
+	if (lrc == 0 && table.mv_size != sizeof(w.rows))
+		lrc = MDB_CORRUPTED;
+	if (lrc != 0)
+		return env_fail(v, lrc, "reading", e);
+	memcpy(&w.rows, table.mv_data, sizeof(w.rows));
+	rc = attach(&w, v, &size);
+	return rc == E_OK ? walk_table(&w, "rows", &w.rows) : rc;
+}
+
+enum code pages_check_open(
+    struct env *v, const atomic_bool *cancel, struct err *e)
+{
+	struct walk w = {
+	    .path = v->path, .e = e, .one_thread = true, .cancel = cancel};
+	bool meta_whole;
+	MDB_txn *txn; /* keeps the pages of that meta page from being reused */
+	off_t size = 0;
+	enum code rc;
+
+	pthread_mutex_lock(&v->committing);
+	if ((rc = env_begin(v, MDB_RDONLY, &txn, e)) == E_OK &&
+	    (rc = attach(&w, v, &size)) == E_OK)
+		rc = read_metas(&w, size);
+	pthread_mutex_unlock(&v->committing);
+	if (rc == E_OK)
+		rc = walk_all(&w, &meta_whole);
+	mdb_txn_abort(txn);
 	return rc;
 }

@@ -17,6 +17,7 @@
 #include "base/clock.h"
 #include "base/crc32c.h"
 #include "store/internal.h"
+#include "store/ranges.h"
 
 #define CRC_LEN 4
 
@@ -63,12 +64,55 @@ static enum code row_parse(const struct env *v, const MDB_val *key,
 	    v->path, key->mv_size > 0 ? *(const uint8_t *)key->mv_data : 0);
 }
 
+static struct span span_at(const MDB_val *v)
+{
+	return span_of(v->mv_data, v->mv_size);
+}
+
+enum code row_value(const struct env *v, struct span key, struct span row,
+    struct span *val, struct err *e)
+{
+	return row_parse(v, &(MDB_val){key.len, (void *)key.p},
+	    &(MDB_val){row.len, (void *)row.p}, val, e);
+}
+
+/* The key, once LMDB may be trusted with it. */
+static enum code key_checked(const struct env *v, struct row_key *k,
+    enum ca_table t, struct span key, struct err *e)
+{
+	enum code rc = key_make(v, k, t, key, e);
+
+	return rc == E_OK
+		   ? ranges_need(v, span_at(&k->val), span_at(&k->val), e)
+		   : rc;
+}
+
+/* Move a cursor from *at, whose range is checked, to a row of table t.  No row
+ * was lost on the way; E_NOTFOUND if the table has no more. */
+static enum code move(const struct env *v, MDB_cursor *c, MDB_cursor_op op,
+    enum ca_table t, MDB_val *at, MDB_val *row, struct err *e)
+{
+	const struct span from = span_at(at);
+	const uint8_t next_table = (uint8_t)(t + 1);
+	struct span upto =
+	    next_table == 0 ? SPAN_EMPTY : span_of(&next_table, 1);
+	int lrc = mdb_cursor_get(c, at, row, op);
+	bool found = lrc == 0 && at->mv_size >= 1 &&
+		     *(const uint8_t *)at->mv_data == (uint8_t)t;
+	enum code rc;
+
+	if (lrc != 0 && lrc != MDB_NOTFOUND)
+		return env_fail(v, lrc, "reading", e);
+	rc = ranges_need(v, from, found ? span_at(at) : upto, e);
+	return rc == E_OK && !found ? E_NOTFOUND : rc;
+}
+
 enum code rows_get(const struct env *v, MDB_txn *txn, enum ca_table t,
     struct span key, struct span *val, struct err *e)
 {
 	struct row_key k;
 	MDB_val out;
-	enum code rc = key_make(v, &k, t, key, e);
+	enum code rc = key_checked(v, &k, t, key, e);
 	int lrc;
 
 	*val = SPAN_EMPTY;
@@ -82,12 +126,24 @@ enum code rows_get(const struct env *v, MDB_txn *txn, enum ca_table t,
 	return row_parse(v, &k.val, &out, val, e);
 }
 
+static int put_anywhere(
+    const struct env *v, MDB_txn *txn, MDB_val *key, MDB_val *row)
+{
+	MDB_val old = *row;
+	int lrc = mdb_put(txn, v->rows, key, &old, MDB_NOOVERWRITE);
+
+	if (lrc != MDB_KEYEXIST)
+		return lrc;
+	ranges_remove(v, span_at(key), span_at(&old));
+	return mdb_put(txn, v->rows, key, row, 0);
+}
+
 enum code rows_put(const struct env *v, MDB_txn *txn, struct buf *scratch,
     enum ca_table t, struct span key, struct span val, struct err *e)
 {
 	struct row_key k;
 	MDB_val in;
-	enum code rc = key_make(v, &k, t, key, e);
+	enum code rc = key_checked(v, &k, t, key, e);
 	int lrc;
 
 	if (rc != E_OK)
@@ -99,24 +155,34 @@ enum code rows_put(const struct env *v, MDB_txn *txn, struct buf *scratch,
 	if ((rc = buf_check(scratch, e)) != E_OK)
 		return rc;
 	in = (MDB_val){.mv_size = scratch->len, .mv_data = scratch->p};
-	/* Else LMDB leaves room in each page for what comes between. */
+	/* Else LMDB leaves room in each page for what comes between.  It then
+	 * reads the last page. */
+	if (t == CA_T_RECORD && (rc = ranges_need_last(v, e)) != E_OK)
+		return rc;
 	lrc = t == CA_T_RECORD ? mdb_put(txn, v->rows, &k.val, &in, MDB_APPEND)
 			       : MDB_KEYEXIST;
 	if (lrc == MDB_KEYEXIST)
-		lrc = mdb_put(txn, v->rows, &k.val, &in, 0);
-	return lrc == 0 ? E_OK : env_fail(v, lrc, "writing", e);
+		lrc = put_anywhere(v, txn, &k.val, &in);
+	if (lrc != 0)
+		return env_fail(v, lrc, "writing", e);
+	ranges_add(v, span_at(&k.val), buf_span(scratch));
+	return E_OK;
 }
 
 enum code rows_del(const struct env *v, MDB_txn *txn, enum ca_table t,
     struct span key, struct err *e)
 {
 	struct row_key k;
-	enum code rc = key_make(v, &k, t, key, e);
+	MDB_val old;
+	enum code rc = key_checked(v, &k, t, key, e);
 	int lrc;
 
 	if (rc != E_OK)
 		return rc;
-	lrc = mdb_del(txn, v->rows, &k.val, NULL);
+	if ((lrc = mdb_get(txn, v->rows, &k.val, &old)) == 0) {
+		ranges_remove(v, span_at(&k.val), span_at(&old));
+		lrc = mdb_del(txn, v->rows, &k.val, NULL);
+	}
 	return lrc == 0 || lrc == MDB_NOTFOUND ? E_OK
 					       : env_fail(v, lrc, "writing", e);
 }
@@ -128,7 +194,7 @@ enum code rows_seek(const struct env *v, MDB_txn *txn, enum ca_table t,
 	struct row_key k;
 	MDB_cursor *c;
 	MDB_val at, out;
-	enum code rc = key_make(v, &k, t, from, e);
+	enum code rc = key_checked(v, &k, t, from, e);
 	int lrc;
 
 	*key = *val = SPAN_EMPTY;
@@ -137,16 +203,12 @@ enum code rows_seek(const struct env *v, MDB_txn *txn, enum ca_table t,
 	if ((lrc = mdb_cursor_open(txn, v->rows, &c)) != 0)
 		return env_fail(v, lrc, "reading", e);
 	at = k.val;
-	lrc = mdb_cursor_get(c, &at, &out, MDB_SET_RANGE);
-	if (lrc == 0 && after && at.mv_size == k.val.mv_size &&
-	    memcmp(at.mv_data, k.p, at.mv_size) == 0)
-		lrc = mdb_cursor_get(c, &at, &out, MDB_NEXT);
+	rc = move(v, c, MDB_SET_RANGE, t, &at, &out, e);
+	if (rc == E_OK && after && span_eq(span_at(&at), span_at(&k.val)))
+		rc = move(v, c, MDB_NEXT, t, &at, &out, e);
 	mdb_cursor_close(c);
-	if (lrc != 0)
-		return lrc == MDB_NOTFOUND ? E_NOTFOUND
-					   : env_fail(v, lrc, "reading", e);
-	if (at.mv_size < 1 || *(const uint8_t *)at.mv_data != (uint8_t)t)
-		return E_NOTFOUND;
+	if (rc != E_OK)
+		return rc;
 	*key = span_of((const uint8_t *)at.mv_data + 1, at.mv_size - 1);
 	return row_parse(v, &at, &out, val, e);
 }
@@ -158,7 +220,7 @@ enum code rows_scan(const struct env *v, MDB_txn *txn, enum ca_table t,
 	MDB_cursor *c;
 	MDB_val at, out;
 	struct span val = SPAN_EMPTY;
-	enum code rc = key_make(v, &k, t, from, e);
+	enum code rc = key_checked(v, &k, t, from, e);
 	int lrc;
 
 	if (rc != E_OK)
@@ -166,21 +228,14 @@ enum code rows_scan(const struct env *v, MDB_txn *txn, enum ca_table t,
 	if ((lrc = mdb_cursor_open(txn, v->rows, &c)) != 0)
 		return env_fail(v, lrc, "reading", e);
 	at = k.val;
-	lrc = mdb_cursor_get(c, &at, &out, MDB_SET_RANGE);
-	while (lrc == 0 && at.mv_size >= 1 &&
-	       *(const uint8_t *)at.mv_data == (uint8_t)t) {
-		if ((rc = row_parse(v, &at, &out, &val, e)) != E_OK ||
-		    (rc = fn(arg, t,
-			 span_of(
-			     (const uint8_t *)at.mv_data + 1, at.mv_size - 1),
-			 val, e)) != E_OK)
-			break;
-		lrc = mdb_cursor_get(c, &at, &out, MDB_NEXT);
-	}
+	rc = move(v, c, MDB_SET_RANGE, t, &at, &out, e);
+	while (rc == E_OK && (rc = row_parse(v, &at, &out, &val, e)) == E_OK &&
+	       (rc = fn(arg, t,
+		    span_of((const uint8_t *)at.mv_data + 1, at.mv_size - 1),
+		    val, e)) == E_OK)
+		rc = move(v, c, MDB_NEXT, t, &at, &out, e);
 	mdb_cursor_close(c);
-	if (rc == E_OK && lrc != 0 && lrc != MDB_NOTFOUND)
-		return env_fail(v, lrc, "reading", e);
-	return rc == E_OK ? E_NOTFOUND : rc;
+	return rc;
 }
 
 /* ---- struct ca_db ---- */
@@ -298,6 +353,8 @@ void state_drop(struct store *s)
 {
 	mdb_txn_abort(s->txn);
 	s->txn = NULL;
+	if (s->state != NULL)
+		ranges_rollback(s->state, 0);
 	s->dirty = false;
 	s->applied = s->durable;
 }
@@ -326,6 +383,7 @@ enum code store_state_try(struct store *s,
 	bool dirty = s->dirty;
 	enum code rc = open_txn(s, e);
 	MDB_txn *open = s->txn;
+	size_t changes = ranges_changes(s->state);
 	int lrc;
 
 	if (rc != E_OK)
@@ -334,6 +392,7 @@ enum code store_state_try(struct store *s,
 	if (lrc == 0) {
 		rc = fn(arg, e);
 		mdb_txn_abort(s->txn);
+		ranges_rollback(s->state, changes);
 	} else {
 		rc = env_fail(s->state, lrc, "trying", e);
 	}

@@ -284,6 +284,8 @@ enum code store_open(
 	s->raft_flags = config->raft_flags;
 	s->state_flags = config->state_flags;
 	s->has_peers = config->has_peers;
+	s->use_summary = config->use_summary;
+	s->full_check_max = config->full_check_max;
 	pthread_mutex_init(&s->lock, NULL);
 	s->dir = strdup(config->dir);
 	rc = s->dir == NULL ? err_nomem(e) : open_all(s, e);

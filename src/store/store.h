@@ -5,6 +5,7 @@
  *               durability (docs/internals/storage.md)
  *   DIR/state   the state machine's rows and the applied index, in one
  *               transaction; may lag the log and is replayed from it
+ *   DIR/state.summary   from a clean stop to the next start (store/summary.h)
  *   DIR/store.lock   held while a process has the store open; not empty once
  *               the directory is bound to a node
  *
@@ -35,6 +36,10 @@ struct store_config {
 	unsigned raft_flags, state_flags; /* more of LMDB's: tests only */
 	bool has_peers; /* what is damaged can be had from them */
 	uint32_t level; /* store_bootstrap: for store_set_level; 0: level 6 */
+	/* A state/ of more than full_check_max bytes that has a summary is
+	 * checked as it is used (store/summary.h). */
+	bool use_summary;
+	uint64_t full_check_max;
 };
 
 /* Open, finish an interrupted snapshot installation, verify the pages of both

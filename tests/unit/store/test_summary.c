@@ -1,0 +1,482 @@
+/* test_summary.c -- After a clean stop the state is checked as it is used, and
+ * no damage is ever read as data. */
+#include <sys/stat.h>
+
+#include "base/crc32c.h"
+#include "base/fs.h"
+#include "help.h"
+#include "store/summary.h"
+#include "store/summary_file.h"
+
+#define PAGE 4096
+#define KEYS 3000
+#define STATE "state/data.mdb"
+#define SUMMARY "state.summary"
+
+/* ---- A model: row i has a version, or 0 if it is absent ---- */
+
+static const enum ca_table tables[] = {CA_T_SERIAL, CA_T_REVOKED, CA_T_RECORD};
+static uint32_t model[KEYS];
+static uint64_t seed;
+static const atomic_bool never;
+
+static uint32_t draw(uint32_t below)
+{
+	seed = seed * 6364136223846793005ULL + 1442695040888963407ULL;
+	return (uint32_t)(seed >> 33) % below;
+}
+
+static enum ca_table table_of(size_t i)
+{
+	return tables[i * 3 / KEYS];
+}
+
+static struct span key_of(size_t i, uint8_t key[8])
+{
+	put_u64be(key, i * 1021);
+	return span_of(key, 8);
+}
+
+/* Some are larger than a page. */
+static struct span value_of(size_t i, uint32_t version)
+{
+	static _Thread_local uint8_t val[6000];
+	size_t len = i % 250 == 0 ? sizeof(val) : 200 + version % 100;
+
+	memset(val, (int)(i + version), len);
+	put_u32be(val, version);
+	return span_of(val, len);
+}
+
+static enum code write_row(struct store *s, size_t i, uint32_t version)
+{
+	uint8_t key[8];
+	struct ca_db db;
+
+	store_state_db(s, &db);
+	return version == 0
+		   ? db.ops->del(db.ctx, table_of(i), key_of(i, key), &err)
+		   : db.ops->put(db.ctx, table_of(i), key_of(i, key),
+			 value_of(i, version), &err);
+}
+
+static void change(struct store *s, size_t rows)
+{
+	while (rows-- > 0) {
+		size_t i = draw(KEYS);
+
+		model[i] = draw(5) == 0 ? 0 : 1 + draw(1000);
+		MUST(write_row(s, i, model[i]));
+	}
+	MUST(store_state_commit(s, &err));
+}
+
+/* Each of these gives what the model has, or E_CORRUPT. */
+
+static enum code get_row(struct ca_db db, size_t i)
+{
+	uint8_t key[8];
+	struct span val;
+	enum code rc =
+	    db.ops->get(db.ctx, table_of(i), key_of(i, key), &val, NULL);
+
+	if (rc == E_CORRUPT)
+		return rc;
+	assert_int_equal(rc, model[i] == 0 ? E_NOTFOUND : E_OK);
+	assert_true(rc != E_OK || span_eq(val, value_of(i, model[i])));
+	return E_OK;
+}
+
+static size_t next_in(enum ca_table t, size_t i)
+{
+	while (i < KEYS && table_of(i) == t && model[i] == 0)
+		i++;
+	return i < KEYS && table_of(i) == t ? i : KEYS;
+}
+
+static enum code seek_row(struct ca_db db, size_t i)
+{
+	size_t next = next_in(table_of(i), i + 1);
+	uint8_t from[8], want[8];
+	struct span key, val;
+	enum code rc = db.ops->seek(
+	    db.ctx, table_of(i), key_of(i, from), true, &key, &val, NULL);
+
+	if (rc == E_CORRUPT)
+		return rc;
+	assert_int_equal(rc, next == KEYS ? E_NOTFOUND : E_OK);
+	assert_true(
+	    rc != E_OK || (span_eq(key, key_of(next, want)) &&
+			      span_eq(val, value_of(next, model[next]))));
+	return E_OK;
+}
+
+static enum code expect_row(
+    void *arg, enum ca_table t, struct span key, struct span val, struct err *e)
+{
+	size_t *at = arg;
+	uint8_t want[8];
+
+	(void)e;
+	*at = next_in(t, *at);
+	assert_true(*at < KEYS && span_eq(key, key_of(*at, want)) &&
+		    span_eq(val, value_of(*at, model[*at])));
+	++*at;
+	return E_OK;
+}
+
+static enum code scan_rows(struct ca_db db, size_t i)
+{
+	uint8_t from[8];
+	size_t at = i;
+	enum code rc = db.ops->scan(
+	    db.ctx, table_of(i), key_of(i, from), expect_row, &at, NULL);
+
+	if (rc == E_CORRUPT)
+		return rc;
+	assert_int_equal(rc, E_NOTFOUND);
+	assert_int_equal(next_in(table_of(i), at), KEYS);
+	return E_OK;
+}
+
+/* ---- Stops and starts ---- */
+
+static struct store *start_above(uint64_t full_check_max)
+{
+	struct store_config c = test_config();
+	struct store *s;
+
+	c.use_summary = c.has_peers = true;
+	c.full_check_max = full_check_max;
+	MUST(store_open(&s, &c, &err));
+	return s;
+}
+
+static struct store *start(void)
+{
+	return start_above(0);
+}
+
+static void stop(struct store *s)
+{
+	MUST(store_summary_write(s, &err));
+	store_close(s);
+}
+
+static void all_is_well(struct store *s)
+{
+	struct ca_db db;
+
+	assert_true(store_summary_used(s));
+	MUST(store_check_ranges(s, &never, &err));
+	assert_int_equal(store_unchecked_bytes(s), 0);
+	MUST(store_check_pages(s, &never, &err));
+	store_state_db(s, &db);
+	for (size_t i = 0; i < KEYS; i += KEYS / 3)
+		MUST(scan_rows(db, i));
+	MUST(store_damaged(s, &err));
+}
+
+static struct buf state_now, state_old, summary;
+
+static void get(const char *name, struct buf *out)
+{
+	buf_clear(out);
+	MUST(fs_read(test_path(name), TEST_MAP, out, &err));
+}
+
+static void put(const char *name, const struct buf *b)
+{
+	MUST(fs_write(test_path(name), buf_span(b), 0600, &err));
+}
+
+void before_each(void)
+{
+	struct store *s;
+
+	test_in_memory();
+	test_begin();
+	seed = 80;
+	memset(model, 0, sizeof(model));
+	s = start();
+	for (int i = 0; i < 30; i++)
+		change(s, 300);
+	get(STATE, &state_old);
+	for (int i = 0; i < 8; i++)
+		change(s, 100);
+	stop(s);
+	get(STATE, &state_now);
+	get(SUMMARY, &summary);
+}
+
+void after_each(void)
+{
+	buf_free(&state_now);
+	buf_free(&state_old);
+	buf_free(&summary);
+	test_end();
+}
+
+TEST(a_read_checks_only_the_rows_around_it)
+{
+	struct store *s = start();
+	uint64_t all = store_unchecked_bytes(s);
+	struct ca_db db;
+
+	assert_true(all > 8ULL * RANGE_BYTES);
+	store_state_db(s, &db);
+	MUST(get_row(db, KEYS / 2));
+	assert_in_range(all - store_unchecked_bytes(s), 1, 6ULL * RANGE_BYTES);
+	all_is_well(s);
+	store_close(s);
+}
+
+static enum code write_and_fail(void *arg, struct err *e)
+{
+	MUST(write_row(arg, draw(KEYS), draw(2)));
+	return err_set(e, E_INVAL, "only tried");
+}
+
+TEST(the_sums_follow_writes_through_any_number_of_clean_stops)
+{
+	struct store *s;
+
+	for (int round = 0; round < 20; round++) {
+		s = start();
+		assert_true(store_summary_used(s));
+		change(s, draw(3)); /* most stops come before all is checked */
+		if (round % 5 == 0)
+			all_is_well(s);
+		REFUSED(store_state_try(s, write_and_fail, s, &err), E_INVAL,
+		    "only tried");
+		change(s, round % 5 == 0 ? 1000 : 1);
+		MUST(write_row(s, draw(KEYS), 7)); /* and never committed */
+		stop(s);
+	}
+	s = start();
+	all_is_well(s);
+	store_close(s);
+}
+
+TEST(the_start_after_a_crash_checks_everything_and_makes_new_sums)
+{
+	struct store *s = start();
+
+	store_close(s); /* not even a write */
+	s = start();
+	assert_false(store_summary_used(s));
+	REFUSED(store_summary_write(s, &err), E_UNAVAILABLE, "not known");
+	MUST(store_summary_build(s, &err));
+	change(s, 50);
+	stop(s);
+	s = start();
+	all_is_well(s);
+	store_close(s);
+}
+
+TEST(a_summary_is_void_once_a_program_that_ignores_it_has_written)
+{
+	struct store *s = test_open(); /* as 1.0 does */
+
+	change(s, 1);
+	store_close(s);
+	assert_true(test_exists(SUMMARY));
+	s = start();
+	assert_false(store_summary_used(s));
+	assert_false(test_exists(SUMMARY));
+	store_close(s);
+}
+
+TEST(a_small_state_is_checked_in_full)
+{
+	struct store *s = start_above(state_now.len);
+
+	assert_false(store_summary_used(s));
+	assert_false(test_exists(SUMMARY));
+	store_close(s);
+}
+
+TEST(a_state_from_a_snapshot_has_sums_too)
+{
+	const struct raft_snapshot meta = {.index = 9, .term = 1};
+	struct store *s = start();
+	struct ca_db db;
+	uint8_t key[8];
+
+	MUST(store_install_begin(s, &err));
+	MUST(store_install_db(s, &db, &err));
+	for (size_t i = 0; i < KEYS; i++) {
+		model[i] = 3;
+		MUST(db.ops->put(
+		    db.ctx, table_of(i), key_of(i, key), value_of(i, 3), &err));
+	}
+	MUST(store_install_finish(s, &meta, NULL, &err));
+	change(s, 10);
+	stop(s);
+	s = start();
+	all_is_well(s);
+	store_close(s);
+}
+
+TEST(a_canceled_check_says_so)
+{
+	const atomic_bool now = true;
+	struct store *s = start();
+
+	REFUSED(store_check_ranges(s, &now, &err), E_UNAVAILABLE, "canceled");
+	REFUSED(store_check_pages(s, &now, &err), E_UNAVAILABLE, "canceled");
+	all_is_well(s);
+	store_close(s);
+}
+
+static void *check_main(void *s)
+{
+	enum code rc = store_check_ranges(s, &never, NULL);
+
+	for (int i = 0; i < 5 && rc == E_OK; i++)
+		rc = store_check_pages(s, &never, NULL);
+	return rc == E_OK ? s : NULL;
+}
+
+TEST(threads_may_check_while_the_loop_writes)
+{
+	for (int round = 0; round < 5; round++) {
+		struct store *s = start();
+		pthread_t threads[2];
+		void *ok;
+
+		for (size_t i = 0; i < 2; i++)
+			assert_int_equal(
+			    pthread_create(&threads[i], NULL, check_main, s),
+			    0);
+		for (int i = 0; i < 40; i++)
+			change(s, 3);
+		for (size_t i = 0; i < 2; i++) {
+			assert_int_equal(pthread_join(threads[i], &ok), 0);
+			assert_non_null(ok);
+		}
+		all_is_well(s);
+		stop(s);
+	}
+}
+
+/* ---- Damage while the node is stopped ---- */
+
+enum harm { FLIP, FLIP_HEAD, LOSE_ROW, OLD_PAGE, OTHER_PAGE, HARMS };
+
+static void do_harm(enum harm h, size_t page, uint8_t *p)
+{
+	uint16_t lower;
+
+	memcpy(&lower, p + 12, sizeof(lower));
+	lower -= 2;
+	if (h == FLIP || h == FLIP_HEAD)
+		p[draw(h == FLIP ? PAGE : 40)] ^= (uint8_t)(1U << draw(8));
+	else if (h == LOSE_ROW) /* and the page is well formed */
+		memcpy(p + 12, &lower, sizeof(lower));
+	else if (h == OLD_PAGE && (page + 1) * PAGE <= state_old.len)
+		memcpy(p, state_old.p + page * PAGE, PAGE);
+	else
+		memcpy(p, state_now.p + (page / 2) * PAGE, PAGE);
+}
+
+/* As a node does: until something is found damaged. */
+static enum code use(struct store *s, enum harm h)
+{
+	enum code (*const reads[])(struct ca_db, size_t) = {
+	    get_row, seek_row, scan_rows};
+	enum code rc = E_OK;
+	size_t first = draw(KEYS), how = draw(3);
+	struct ca_db db;
+
+	store_state_db(s, &db);
+	for (size_t n = 0; n < 30 && rc == E_OK && h != LOSE_ROW; n++) {
+		size_t i = (first + n) % KEYS;
+
+		model[i] = how == 0 ? 0 : 5;
+		rc = write_row(s, i, model[i]);
+	}
+	for (size_t n = 0; n < KEYS && rc == E_OK; n += how == 2 ? 250 : 1)
+		rc = reads[how](db, (first + n) % KEYS);
+	return rc == E_OK ? store_check_ranges(s, &never, NULL) : rc;
+}
+
+TEST(no_damage_to_any_page_is_read_as_data)
+{
+	static uint32_t whole[KEYS];
+	size_t found[HARMS] = {0};
+	struct buf file = {0};
+
+	memcpy(whole, model, sizeof(model));
+	for (size_t n = 0; n < state_now.len / PAGE * 2; n++) {
+		enum harm h = (enum harm)draw(HARMS);
+		struct store *s;
+		enum code rc;
+
+		buf_clear(&file);
+		assert_true(buf_add_span(&file, buf_span(&state_now)));
+		do_harm(h, n / 2, file.p + n / 2 * PAGE);
+		put(STATE, &file);
+		put(SUMMARY, &summary);
+		memcpy(model, whole, sizeof(model));
+		s = start();
+		/* If not, test_heal.c has the rest. */
+		rc = store_summary_used(s) ? use(s, h) : E_OK;
+		if (rc != E_OK) {
+			assert_int_equal(rc, E_CORRUPT);
+			REFUSED(
+			    store_summary_write(s, &err), E_CORRUPT, "corrupt");
+			found[h]++;
+		}
+		assert_false(test_exists(SUMMARY));
+		store_close(s);
+	}
+	buf_free(&file);
+	for (size_t h = 0; h < HARMS; h++)
+		assert_true(found[h] > 10);
+}
+
+TEST(a_cut_file_or_an_older_one_is_not_taken_on_trust)
+{
+	struct store *s;
+
+	put(STATE, &state_old);
+	s = start();
+	assert_false(store_summary_used(s));
+	store_close(s);
+	state_now.len -= PAGE;
+	put(STATE, &state_now);
+	put(SUMMARY, &summary);
+	s = start();
+	assert_false(store_summary_used(s));
+	store_close(s);
+}
+
+/* ---- The file ---- */
+
+TEST(a_damaged_summary_is_refused_or_still_in_order)
+{
+	uint8_t fingerprint[SHA256_LEN];
+	size_t body = summary.len - 4, taken = 0;
+	struct range_list l;
+
+	for (size_t i = 0; i < summary.len; i++) {
+		uint8_t bit = (uint8_t)(1U << draw(8));
+		uint32_t crc = get_u32be(summary.p + body);
+
+		assert_false(
+		    summary_decode(span_of(summary.p, i), fingerprint, &l));
+		summary.p[i] ^= bit;
+		assert_false(
+		    summary_decode(buf_span(&summary), fingerprint, &l));
+		put_u32be(summary.p + body, crc32c(0, summary.p, body));
+		taken += summary_decode(buf_span(&summary), fingerprint, &l);
+		for (size_t j = 1; j < l.n; j++)
+			assert_true(memcmp(l.v[j - 1].key, l.v[j].key,
+					RANGE_KEY_MAX) <= 0);
+		free(l.v);
+		summary.p[i] ^= bit;
+		put_u32be(summary.p + body, crc);
+	}
+	assert_in_range(taken, 1, summary.len - 1);
+}
