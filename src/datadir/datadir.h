@@ -9,7 +9,7 @@
  *                     id  genesis.bin (entry 1, exact bytes)  root.pem
  *                     peers.json (once it is approved)
  *                     raft/  state/ (src/store)
- *                     skips/  applying  head.json  relog.bin
+ *                     skips/  applying  head.json  relog.bin  backup.time
  *   ADMIN (0700)      root.key (sealed)  root.pem  operator.key  operator.pem
  *                     (each key, or the PKCS#11 URI of it)
  *                     servers  trust-domain  tokens/
@@ -44,6 +44,7 @@
 #define DATADIR_API_KEY "node/api.key"
 #define DATADIR_SKIPS "node/skips"       /* a file for each */
 #define DATADIR_APPLYING "node/applying" /* which entry is being applied */
+#define DATADIR_BACKUP "node/backup.time" /* of the newest: u64, seconds */
 #define DATADIR_HEAD "node/head.json"    /* the newest by a majority */
 #define DATADIR_RELOG "node/relog.bin"   /* certificates to log again */
 #define DATADIR_JOURNAL "node/journal.bin" /* issued without a quorum */
@@ -66,6 +67,9 @@ enum code datadir_drop(
 /* The same as datadir_get of one that others must not read: E_DENIED, with what
  * to do. */
 enum code datadir_get_private(const char *dir, const char *name,
+    struct buf *out, struct err *e) MUST_CHECK;
+/* The same, but its group may read it. */
+enum code datadir_get_group_private(const char *dir, const char *name,
     struct buf *out, struct err *e) MUST_CHECK;
 
 /* ---- A new trust domain ---- */

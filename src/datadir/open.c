@@ -14,8 +14,8 @@
 
 /* ---- Reading ---- */
 
-enum code datadir_get_private(
-    const char *dir, const char *name, struct buf *out, struct err *e)
+static enum code get_guarded(const char *dir, const char *name,
+    mode_t forbidden, struct buf *out, struct err *e)
 {
 	char path[PATH_MAX];
 	struct stat st;
@@ -23,12 +23,24 @@ enum code datadir_get_private(
 
 	if (rc != E_OK)
 		return rc;
-	if (stat(path, &st) == 0 && (st.st_mode & 077) != 0)
+	if (stat(path, &st) == 0 && (st.st_mode & forbidden) != 0)
 		return err_set(e, E_DENIED,
 		    "%s is accessible to other users (mode %03o): chmod 600 "
 		    "it, and replace the key if it may have been read",
 		    path, (unsigned)st.st_mode & 0777);
 	return fs_read(path, DATADIR_FILE_MAX, out, e);
+}
+
+enum code datadir_get_private(
+    const char *dir, const char *name, struct buf *out, struct err *e)
+{
+	return get_guarded(dir, name, 077, out, e);
+}
+
+enum code datadir_get_group_private(
+    const char *dir, const char *name, struct buf *out, struct err *e)
+{
+	return get_guarded(dir, name, 037, out, e);
 }
 
 static enum code open_mesh_key(

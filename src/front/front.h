@@ -173,6 +173,9 @@ struct front_status {
 	struct ca_head head;
 	uint64_t issued; /* certificates released by this process */
 	uint64_t uptime_s;
+	const char *data_check; /* running, postponed or done; static */
+	uint64_t unverified_bytes;
+	uint64_t backup_s; /* the newest backup's time; 0: none is known */
 	struct front_offline offline;
 	char issuing_why[200]; /* empty if this node's issuer signs */
 	struct front_member members[64];
@@ -231,6 +234,9 @@ struct front_ops {
 	 * from now on, and has the command logged once there is a quorum. */
 	enum code (*set_address)(
 	    void *ctx, struct span signed_msg, struct err *e);
+	/* A backup of the log up to that Unix time is complete.  Blocks for a
+	 * sync. */
+	enum code (*backup_saved)(void *ctx, uint64_t time_s, struct err *e);
 	/* Tell once what everybody had acknowledged before the call can be
 	 * read here.  Any thread; does not block. */
 	void (*read_wait)(void *ctx, front_read_done *done, void *arg);

@@ -1,5 +1,6 @@
 /* routes.c -- what each port answers, and to whom.  docs/reference/http-api.md
  * is the contract. */
+#include "front/api/backup.h"
 #include "front/core/door.h"
 
 #define WRITERS (CA_ROLE_ADMIN | CA_ROLE_REVOKER)
@@ -41,7 +42,8 @@ static const struct route https[] = {
     {GET, "/v1/proof", ROUTE_PAGE | ROUTE_BLOCKS, READERS, proof_get},
     {GET, "/v1/past", ROUTE_VIEW | ROUTE_BLOCKS, READERS, past_get},
     {GET, "/v1/log", ROUTE_BLOCKS, READERS, log_get},
-    {GET, "/v1/state", ROUTE_BLOCKS, CA_ROLE_ADMIN, log_state_get},
+    {GET, "/v1/state", ROUTE_BLOCKS, READERS, backup_state_get},
+    {POST, "/v1/backup", ROUTE_JSON | ROUTE_BLOCKS, READERS, backup_post},
     {GET, "/v1/issuer-keys", ROUTE_BLOCKS, CA_ROLE_ADMIN, issuer_keys_get},
     {GET, "/v1/certs", ROUTE_PAGE | ROUTE_BLOCKS, READERS, certs_list},
     {GET, "/v1/certs/", ROUTE_PAGE | ROUTE_PREFIX | ROUTE_BLOCKS, READERS,

@@ -38,6 +38,7 @@
 #include "node/raft/stop.h"
 #include "node/raft/talk.h"
 #include "node/raft/verify.h"
+#include "node/recovery/integrity.h"
 #include "node/recovery/relog.h"
 #include "node/recovery/repair.h"
 #include "node/recovery/skip.h"
@@ -311,6 +312,7 @@ static enum code turn(struct node *n, struct err *e)
 	merge_run(n);
 	by_clock(n);
 	if ((rc = repair_run(n, e)) != E_OK ||
+	    (rc = integrity_run(n, e)) != E_OK ||
 	    (rc = store_damaged(n->store, e)) != E_OK)
 		return rc;
 	return skip_again(n, e);
@@ -333,7 +335,9 @@ static enum code start_store(struct node *n, struct err *e)
 	const struct store_config sc = {.dir = dir,
 	    .map_size = c->store_map_size,
 	    .reserve = c->store_reserve,
-	    .has_peers = knows_peers(n)};
+	    .has_peers = knows_peers(n),
+	    .use_summary = true,
+	    .full_check_max = c->store_full_check_max};
 	struct store_identity id = {.node_id = n->id};
 	enum code rc = fs_join(dir, sizeof(dir), n->dir, DATADIR_NODE, e);
 
@@ -574,5 +578,7 @@ enum code node_run(struct node *n, struct err *e)
 		rc = stopped;
 	if (rc == E_OK)
 		rc = store_state_commit(n->store, e);
-	return rc == E_OK ? fence_review(n, e) : rc;
+	if (rc == E_OK)
+		rc = fence_review(n, e);
+	return rc == E_OK ? integrity_stop(n, e) : rc;
 }

@@ -170,6 +170,7 @@ static enum code start_front(struct node *n, struct err *e)
 	    .mark = proposals_mark,
 	    .transfer = transfer,
 	    .shun = shun_order,
+	    .backup_saved = backups_saved,
 	    .set_address = moves_order,
 	    .revoke_offline = offline_revoke,
 	    .offer_crl = held_crls_offer,
@@ -259,6 +260,7 @@ static enum code open_parts(
 	metrics_on_write(refresh_metrics, n);
 	request_expect(REQUEST_ISTIO, "");
 	request_expect(REQUEST_ISTIO, n->datadir.config.cluster);
+	backups_load(n);
 	report_not_ready(n, "starting");
 	rc = remotes_start(n, e);
 	return rc == E_OK ? start_front(n, e) : rc;

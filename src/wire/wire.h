@@ -121,6 +121,7 @@ struct wire_status {
 	struct span shun;   /* a Signed, for wire_envelope_decode; or empty */
 	struct span address; /* likewise, with a CA_ADMIN_SET_ADDRESS */
 	uint64_t issued, refused;      /* since the sender started */
+	uint64_t backup_s;             /* of the newest backup; 0: none */
 	uint64_t published;            /* as front_ops gives it */
 	const struct wire_link *links; /* WIRE_LINKS_MAX at most */
 	size_t links_n;

@@ -24,6 +24,8 @@ static const struct column summary[] = {
     {"tree root", "head.root", AS_IS},
     {"issued here", "issued", AS_IS},
     {"up", "uptime_s", AS_AGE},
+    {"data check", "data_check.state", AS_IS},
+    {"last backup", "last_backup", AS_TIME},
     {"confined", "confined", AS_IS},
     {"version", "version", AS_IS},
     {"feature level", "level", AS_IS},

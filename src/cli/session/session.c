@@ -102,10 +102,14 @@ static enum code find_dir(
 
 /* ---- Its files ---- */
 
-enum code session_key(const char *dir, EVP_PKEY **out, struct err *e)
+/* Kubernetes gives a Secret's files to root and to the pod's group. */
+static enum code read_key(
+    const char *dir, bool mounted, EVP_PKEY **out, struct err *e)
 {
 	struct buf file = {0};
-	enum code rc = datadir_get_private(dir, "operator.key", &file, e);
+	enum code rc =
+	    mounted ? datadir_get_group_private(dir, "operator.key", &file, e)
+		    : datadir_get_private(dir, "operator.key", &file, e);
 
 	if (rc == E_OK)
 		rc = pkcs11_is_uri(buf_span(&file))
@@ -113,6 +117,11 @@ enum code session_key(const char *dir, EVP_PKEY **out, struct err *e)
 			 : pki_key_from_pem(buf_span(&file), out, e);
 	pki_wipe(&file);
 	return rc;
+}
+
+enum code session_key(const char *dir, EVP_PKEY **out, struct err *e)
+{
+	return read_key(dir, false, out, e);
 }
 
 static enum code load_operator(struct session *s, const struct cli_args *a,
@@ -144,7 +153,7 @@ static enum code load_operator(struct session *s, const struct cli_args *a,
 		rc = who == SESSION_ROOT
 			 ? root_key_open_alone(a, s,
 			       "a change to the list of operators", &s->key, e)
-			 : session_key(s->dir, &s->key, e);
+			 : read_key(s->dir, s->unkept, &s->key, e);
 	while (s->trust_domain.len > 0 &&
 	       s->trust_domain.p[s->trust_domain.len - 1] == '\n')
 		s->trust_domain.len--;
@@ -280,6 +289,7 @@ enum code session_open(struct session **out, struct cli_args *a,
 	if (*out == NULL)
 		return err_nomem(e);
 	(*out)->err = a->err;
+	(*out)->unkept = cli_flag(a, "--read-only-identity");
 	(*out)->answers = json_array();
 	for (size_t i = 0; i < SESSION_COMMANDS; i++)
 		(*out)->commands[i].force = cli_flag(a, "--force");

@@ -82,6 +82,12 @@ static json_t *offline_json(const struct front_status *s)
 	return o;
 }
 
+static json_t *data_check_json(const struct front_status *s)
+{
+	return json_pack("{s:s?, s:I}", "state", s->data_check,
+	    "unverified_bytes", (json_int_t)s->unverified_bytes);
+}
+
 static json_t *member_json(const struct front_member *m, uint64_t uptime_s)
 {
 	json_t *o = json_object();
@@ -229,6 +235,8 @@ static json_t *status_json(const struct front_status *s)
 	json_set(o, "role", json_span(span_str(s->role)));
 	json_set(o, "quorum", json_boolean(s->quorum));
 	json_set(o, "offline", offline_json(s));
+	json_set(o, "data_check", data_check_json(s));
+	json_set(o, "last_backup", time_or_null(s->backup_s * 1000));
 	json_set(o, "confined", json_boolean(s->confined));
 	json_set(o, "head", json_head(&s->head));
 	json_set(o, "issued", json_u64(s->issued));

@@ -46,6 +46,7 @@
 #include "node/raft/shun.h"
 #include "node/raft/snapshot_in.h"
 #include "node/raft/stop.h"
+#include "node/recovery/backups.h"
 #include "node/recovery/repair.h"
 #include "pki/pki.h"
 #include "signer/signer.h"
@@ -118,6 +119,8 @@ struct node {
 	struct moves *moves; /* moves.c; NULL before talk_start */
 	struct removed removed;
 	struct repair repair;
+	struct integrity *integrity; /* NULL: the state is checked */
+	struct backups backups;
 	struct space space;
 	struct own_clock clock;
 	struct own_level level;

@@ -21,6 +21,7 @@
 #include "node/raft/heads.h"
 #include "node/raft/removed.h"
 #include "node/raft/snapshot_in.h"
+#include "node/recovery/integrity.h"
 #include "node/recovery/skip.h"
 
 #include <stdarg.h>
@@ -31,6 +32,7 @@
 #include "base/alarms.h"
 #include "base/clock.h"
 #include "base/metrics.h"
+#include "store/summary.h"
 #include "node/observe/shared_alarms.h"
 
 #define STUCK_MS 3000 /* the loop has not come round for that long */
@@ -469,6 +471,9 @@ static enum code fill(struct node *n, void *arg, struct err *e)
 	snprintf(out->role, sizeof(out->role), "%s", role_name(n, &st));
 	out->quorum = st.leader != 0;
 	out->confined = n->confined;
+	out->data_check = integrity_state(n);
+	out->unverified_bytes = store_unchecked_bytes(n->store);
+	out->backup_s = n->backups.last_s;
 	report_head(n, &out->head);
 	out->issued = n->proposals.issued;
 	out->uptime_s = (clock_mono_ms() - n->started_ms) / 1000;

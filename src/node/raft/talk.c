@@ -234,6 +234,7 @@ void talk_status(struct node *n)
 	s->issued = n->proposals.issued;
 	s->refused = metric_get(M_issue_refused);
 	s->published = publish_upto(n);
+	s->backup_s = n->backups.last_s;
 	s->links = links;
 	s->links_n = peers_links(n, links);
 	s->heads = heads;
@@ -309,6 +310,7 @@ static void on_status(
 		memcpy(p->links, s->links, s->links_n * sizeof(p->links[0]));
 	level_hear(p, s);
 	stop_heard(p, s);
+	backups_hear(n, s->backup_s);
 	repair_heard(n, p, s);
 	crl_note_published(n, p, s);
 	if (s->heads_n > 0)

@@ -682,6 +682,8 @@ static void status(struct sample *s, struct wire_status *t)
 	FLAG(t->full);
 	if (s->told != NULL || s->level_7)
 		status_level(s, t);
+	if (s->told != NULL || s->level_7)
+		U64(t->backup_s);
 	bytes(s, &t->shun, 400);
 	if (s->told != NULL || s->level_7)
 		bytes(s, &t->address, 400);
