@@ -24,7 +24,7 @@ LC_ALL=C awk -v rules=$rules -v page=$page -v cases=$cases '
 
 	FILENAME == rules && $2 == "alert:" { unlinked[alert = $3] }
 	FILENAME == rules && $1 == "runbook_url:" &&
-	    $2 ~ /^file:\/\/\/usr\/share\/doc\/quorate\/docs\/runbooks\/[a-z-]+\.md#./ { delete unlinked[alert] }
+	    $2 ~ /^file:\/\/\/usr\/share\/doc\/quorate\/docs\/[a-z-]+\/[a-z-]+\.md#./ { delete unlinked[alert] }
 
 	FILENAME == page && !/^\|/ { in_table = 0 }
 	FILENAME == page && in_table { add_row($0) }

@@ -6,6 +6,7 @@
 set -eu -o pipefail
 cd "$(dirname "$0")/../.."
 
+# shellcheck disable=SC2016 # a program of awk
 find src -name '*.c' ! -name log_event.c -print0 | LC_ALL=C xargs -0 awk '
 	function fail(text) { print FILENAME ": " text; bad = 1 }
 

@@ -64,6 +64,7 @@ expect 0 "log.format reaches node.yaml" 'format: json' node_yaml --set log.forma
 refused "no other format does" 'log.format' log.format=xml
 refused "alerts need a job to look at" 'nothing scrapes the node' prometheusRule.enabled=true
 rendered dashboard --set dashboard.enabled=true >"$T/dashboard.json"
+# shellcheck disable=SC2016 # a variable of jq
 check "the dashboard's ConfigMap has the file, and the sidecar's label" \
 	file_holds "$T/dashboard.json" --rawfile board "$ROOT/deploy/prometheus/board.json" \
 	'.data["quorate.json"] == $board and .metadata.labels.grafana_dashboard == "1"'
@@ -73,9 +74,9 @@ chart_rules() { # values
 	render -s templates/prometheusrule.yaml --set "prometheusRule.enabled=true,$1" |
 		sed '1,/^spec:/d; s/^  //'
 }
-chart_rules serviceMonitor.enabled=true,prometheusRule.runbookBaseURL=https://git.test/runbooks/ >"$T/rules.yml"
+chart_rules serviceMonitor.enabled=true,prometheusRule.runbookBaseURL=https://git.test/docs/ >"$T/rules.yml"
 same "each alert links to its runbook below the given URL" \
-	"$(sed -n 's|.*runbook_url: .*/|https://git.test/runbooks/|p' "$ROOT/deploy/prometheus/quorate.rules.yml")" \
+	"$(sed -n 's|.*runbook_url: .*/docs/|https://git.test/docs/|p' "$ROOT/deploy/prometheus/quorate.rules.yml")" \
 	"$(sed -n 's/.*runbook_url: //p' "$T/rules.yml")"
 check "and looks only at this release, whatever its name" no_match -P \
 	'\b(quorate_[a-z_]++(?!\{job="ca-metrics",namespace="pki")|job=~)' "$T/rules.yml"

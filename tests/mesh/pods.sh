@@ -33,6 +33,8 @@ check "it is answered" wait_for 5 answered first
 same "with a certificate" Issued "$(status first '.conditions[0].type')"
 mkdir -p "$T/cart" && status first .certificateChain >"$T/cart/issued.pem"
 cat "$T/cart/issued.pem" "$T/admin/root.pem" >"$T/cart/chain.pem"
+same "it is counted under its protocol" 1 \
+	"$(metric east 'certificates_issued_total{protocol="pod-certificate",cluster="east"}')"
 check "the chain holds" chain_verify "$T/cart"
 expect 0 "it names the pod's account" 'URI:spiffe://.*/ns/shop/sa/cart' \
 	openssl x509 -in "$T/cart/leaf.pem" -noout -ext subjectAltName

@@ -98,6 +98,10 @@ check "ztunnel is sent elsewhere, and not denied" is_refused '^status 14: .*sign
 must "the kubeconfig is right again" access_is east quorate-reader
 check "the access works again" access_works
 check "west issues for east's ztunnel" gets west far cart
+check "and counts that under the ztunnel's cluster" \
+	test "$(metric west 'certificates_issued_total{protocol="ztunnel",cluster="east"}')" -gt 0
+failing() { [ "$(metric west remote_access_failing)" = "$1" ]; }
+check "only the misspelled cluster counts as failing" wait_for 5 failing 1
 
 # ---- Each cluster has its own agents ----
 

@@ -132,8 +132,8 @@ prometheusRule:
   enabled: false
   # The labels by which Prometheus selects it, such as {release: prometheus}.
   labels: {}
-  # Where you publish docs/runbooks; each alert's runbook_url starts with it.  Default: the
-  # packages' copy, file:///usr/share/doc/quorate/docs/runbooks.
+  # Where you publish the directory docs; each alert's runbook_url starts with it.
+  # Default: the packages' copy, file:///usr/share/doc/quorate/docs.
   runbookBaseURL: ""
   # The Prometheus job that scrapes the node.  Default: that of the ServiceMonitor.
   job: ""

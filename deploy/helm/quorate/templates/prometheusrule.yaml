@@ -18,7 +18,7 @@ repeat or mask each other's alerts. */}}
 {{- /* An AlertmanagerConfig routes only the alerts that have its namespace as a label. */}}
 {{- $_ = set .labels "namespace" (include "quorate.namespace" $) }}
 {{- if $values.runbookBaseURL }}
-{{- $_ = set .annotations "runbook_url" (printf "%s/%s" (trimSuffix "/" $values.runbookBaseURL) (base .annotations.runbook_url)) }}
+{{- $_ = set .annotations "runbook_url" (replace "file:///usr/share/doc/quorate/docs" (trimSuffix "/" $values.runbookBaseURL) .annotations.runbook_url) }}
 {{- end }}
 {{- end }}
 {{- end }}
