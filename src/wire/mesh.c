@@ -251,6 +251,7 @@ static void status_fields(
 	field_u64(f, &w->issued, &p->issued);
 	field_u64(f, &w->refused, &p->refused);
 	field_u64(f, &w->published, &p->published);
+	field_u64(f, &w->backup_s, &p->backup_s);
 	version_field(f, &w->version, &p->version);
 	field_u32(f, &w->level_max, &p->level_max);
 	field_u32(f, &w->level, &p->level);
