@@ -71,3 +71,35 @@ ipFamilyPolicy: {{ len . | eq 2 | ternary "RequireDualStack" "SingleStack" }}
 {{- end }}
 {{- merge (deepCopy .Values.ports) $ports | toYaml }}
 {{- end }}
+
+{{- /* What the pods of the node and of the backup job share. */}}
+{{- define "quorate.podSecurity" -}}
+runAsNonRoot: true
+{{- if not .Values.openshift }}
+runAsUser: 65532
+runAsGroup: 65532
+fsGroup: 65532
+{{- end }}
+# "Always" would make the keys group-readable at each start.
+fsGroupChangePolicy: OnRootMismatch
+seccompProfile:
+  type: RuntimeDefault
+{{- end }}
+
+{{- define "quorate.containerSecurity" -}}
+allowPrivilegeEscalation: false
+readOnlyRootFilesystem: true
+capabilities:
+  drop: [ALL]
+{{- end }}
+
+{{- define "quorate.image" -}}
+{{- if .Values.image.digest -}}
+image: {{ .Values.image.repository }}@{{ .Values.image.digest }}
+{{- else -}}
+image: {{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
+{{- end }}
+{{- with .Values.image.pullPolicy }}
+imagePullPolicy: {{ . }}
+{{- end }}
+{{- end }}

@@ -27,32 +27,13 @@ spec:
       # On SIGTERM, the node waits until the others have a quorum without it.
       terminationGracePeriodSeconds: 90
       securityContext:
-        runAsNonRoot: true
-        {{- if not .Values.openshift }}
-        runAsUser: 65532
-        runAsGroup: 65532
-        fsGroup: 65532
-        {{- end }}
-        # "Always" would make the keys group-readable at each start.
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile:
-          type: RuntimeDefault
+        {{- include "quorate.podSecurity" . | nindent 8 }}
       containers:
       - name: quorated
-        {{- if .Values.image.digest }}
-        image: {{ .Values.image.repository }}@{{ .Values.image.digest }}
-        {{- else }}
-        image: {{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
-        {{- end }}
-        {{- with .Values.image.pullPolicy }}
-        imagePullPolicy: {{ . }}
-        {{- end }}
+        {{- include "quorate.image" . | nindent 8 }}
         command: [quorated, --data, /var/lib/quorate/node, --config, /etc/quorate/node.yaml]
         securityContext:
-          allowPrivilegeEscalation: false
-          readOnlyRootFilesystem: true
-          capabilities:
-            drop: [ALL]
+          {{- include "quorate.containerSecurity" . | nindent 10 }}
         ports:
         - name: metrics
           containerPort: 9090
