@@ -11,14 +11,29 @@ lookups() { # name
 		spread "$1_us" <"$T/times"
 }
 
-# Records are drawn at random from all of the log.
-grown() { # records
-	local began
-	node_stop east
+# Until it is ready: the time, and the CPU time and the bytes read by the thread that starts it.
+start_up() { # name
+	local began ms
 	began=$(now_ms)
 	node_start east
 	node_wait east 600 || return
-	echo "{\"start_ms\":$(($(now_ms) - began))}"
+	ms=$(($(now_ms) - began))
+	awk -v n="$1" -v ms="$ms" 'FNR == NR { cpu = $1 / 1e6; next } $1 == "rchar:" {
+		printf "{\"%s_ms\":%d,\"%s_cpu_ms\":%d,\"%s_read_kib\":%d}\n", n, ms, n, cpu, n, $2 / 1024 }' \
+		"/proc/${PID[east]}/task/${PID[east]}/"{schedstat,io}
+}
+
+# Records are drawn at random from all of the log.
+grown() { # records
+	local began
+	node_kill east
+	start_up start_after_kill || return
+	began=$(now_ms)
+	node_stop east
+	echo "{\"stop_ms\":$(($(now_ms) - began))}"
+	began=$(now_ms)
+	start_up start && wait_for 600 status_of east '.data_check.state == "done"' || return
+	echo "{\"checked_ms\":$(($(now_ms) - began))}"
 	shuf -n 1000 -i "100-$1" | sed 's|^|proof?index=|' | lookups proof &&
 		shuf -n 1000 -i "100-$1" | sed 's|^|certs?limit=1\&after=|' | lookups index &&
 		jq -c '.certs[0] // empty' "$T/answers" >"$T/drawn" &&
