@@ -114,4 +114,40 @@ for c in east west south; do check "$c is back: its volume is its identity" node
 touch "$T/stop"
 wait_for 10 test -s "$T/asked"
 expect 0 "certificates were issued all the while" '^0 of [1-9][0-9]* failed' cat "$T/asked"
+
+# ---- East is installed again, and later its load balancer has another address ----
+
+unset QUORATE_SERVER
+balancer() { # the identity of east's Service, and its address
+	kubectl --context east -n quorate-system get service quorate-clusters -o json |
+		holds '.metadata.uid + " " + .status.loadBalancer.ingress[0].ip'
+}
+typed() { # text: runs the runbook's block that has it
+	local commands
+	commands=$(block_of "$ROOT/docs/runbooks/address-change.md" "$1") && bash -e -c "$commands"
+}
+before=$(balancer)
+must "east's node stops" node_stop east
+must "its release is uninstalled" helm uninstall quorate --kube-context east --namespace quorate-system
+alike "which keeps the Service" "$before" "$(balancer)"
+must "the next install adopts it" helm install quorate "$CHART" --kube-context east \
+	--namespace quorate-system --set "trustDomain=$TRUST_DOMAIN,cluster=east"
+alike "with its address" "$before" "$(balancer)"
+pod_start east east quorate-system/quorate-0 $NET.111
+must "the node runs again" wait_for 20 says east .
+must "the load balancer changes the address" balancer_gives east $NET.111
+check "the node notices, and logs the command" wait_for 20 grep \
+	"address_kept .*\"quorate member set-address 1 $NET.111\"" "$T/log/east"
+expect 1 "a release is not taken for another cluster's node" 'node 2 is in cluster west' \
+	q member set-address west --kube-context east
+expect 0 "the runbook's command reads the Service" "API address $NET.111:8444" typed 'set-address --kube-context'
+check "the node is ready" node_wait east
+check "and has no alarm about it" wait_for 10 alarm_over east address
+check "its certificate keeps the Service's name" curl -sS --noproxy '*' --cacert "$T/admin/root.pem" \
+	--resolve "quorate.quorate-system.svc:8444:$NET.111" https://quorate.quorate-system.svc:8444/v1/root
+check "west, whose address is a value of the chart, has none" alarm_over west address
+must "east's node stops again" node_stop east
+pod_start east east quorate-system/quorate-0 $NET.111
+check "it comes back" node_wait east
+check "and does not miss the address with which it joined" alarm_over east address
 finish

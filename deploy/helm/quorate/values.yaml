@@ -8,7 +8,8 @@ trustDomain:
 # This cluster's name in the trust domain: a DNS label, such as east.
 cluster:
 # The host name or IP address at which other clusters reach this node.  Default: the
-# address of the Service's load balancer.  It cannot change after the node is approved.
+# address of the Service's load balancer.  After a change, run
+# `quorate member set-address --kube-context CONTEXT`.
 address: ""
 # Install a witness node, which votes and stores the log but issues no certificates.
 # Two clusters need one at a third site to keep a quorum after the loss of either.
@@ -51,8 +52,8 @@ discoverySelectors: []
 # [kube-system, "gke-*"].
 excludeNamespaces: []
 # Other node.yaml settings (man 5 quorate-node.yaml), such as {log: {level: debug}}.
-# The chart adds NAME.NAMESPACE.svc to api_addresses, which cannot change after the node
-# is approved.  Any other list replaces the chart's.
+# The chart adds NAME.NAMESPACE.svc to api_addresses; a change there also needs
+# `quorate member set-address`.  Any other list replaces the chart's.
 config: {}
 # A Secret to mount at /etc/quorate-files, for settings that name a file, such as outside.roots.
 filesFrom: ""
@@ -93,9 +94,9 @@ service:
   # primary family, which must then be IPv4.
   ipFamilies: []
 
-# The ports that the node listens on and other clusters connect to.  They cannot change
-# after the first install.  Workloads fail over to another cluster's node only if the
-# ports are the same there.
+# The ports that the node listens on and other clusters connect to.  A change of https or
+# mesh needs `quorate member set-address`.  Workloads fail over to another cluster's node
+# only if the ports are the same there.
 # Defaults: grpc 8443, https 8444, http 8080, mesh 7700; with NodePort 30443, 30444, 30080, 30700.
 # `mesh` is the peer transport between nodes.  It also uses the next port, for snapshots.
 ports: {}

@@ -27,9 +27,9 @@ metadata:
   name: {{ include "quorate.name" . }}-clusters
   namespace: {{ include "quorate.namespace" . | quote }}
   labels: {{- include "quorate.labels" . | nindent 4 }}
-  {{- with .Values.service.annotations }}
-  annotations: {{- toYaml . | nindent 4 }}
-  {{- end }}
+  # The log has this Service's address, and a new Service may get another. So it outlives
+  # the release, like the volume, and the next install with the same name adopts it.
+  annotations: {{- merge (dict "helm.sh/resource-policy" "keep") (.Values.service.annotations | default dict) | toYaml | nindent 4 }}
 spec:
   type: {{ .Values.service.type }}
   selector: {{- include "quorate.selector" . | nindent 4 }}
