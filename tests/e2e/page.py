@@ -53,8 +53,9 @@ class Browser:
         self.hosts, self.complaints = set(), []
         self.session, self.width = None, 0
         self.downloads = os.path.join(folder, "downloads")
-        os.mkdir(self.downloads)
-        self.call("Browser.setDownloadBehavior", behavior="allow", downloadPath=self.downloads)
+        self.saved = []
+        self.call("Browser.setDownloadBehavior", behavior="allowAndName",
+                  downloadPath=self.downloads, eventsEnabled=True)
         self.do_tab("")
 
     def do_tab(self, _):
@@ -71,6 +72,9 @@ class Browser:
             url = params["request"]["url"]
             if not url.startswith("data:"):  # the browser's own icons
                 self.hosts.add(url.split("/")[2])
+        elif event.get("method") == "Browser.downloadProgress":
+            if params["state"] == "completed":
+                self.saved.append(params["guid"])
         elif event.get("method") == "Log.entryAdded":
             self.complaints.append(params["entry"]["text"])
         elif event.get("method") == "Runtime.exceptionThrown":
@@ -159,13 +163,12 @@ class Browser:
         file, _, selector = text.partition(" ")
         self.do_click(selector)
         end = time.monotonic() + 10
-        while time.monotonic() < end:
-            for name in os.listdir(self.downloads):
-                if name.endswith((".pem", ".csv")):
-                    shutil.move(os.path.join(self.downloads, name), file)
-                    return name
+        while not self.saved:
+            text = self.value("document.body.innerText")  # and reads the events
+            if time.monotonic() > end:
+                raise RuntimeError("nothing was saved; the page says: %s" % text)
             time.sleep(0.02)
-        raise RuntimeError("nothing was saved: %s" % self.value("document.body.innerText"))
+        shutil.move(os.path.join(self.downloads, self.saved.pop()), file)
 
     def do_flaws(self, _):
         with open(os.path.join(os.path.dirname(__file__), "page_flaws.js")) as source:

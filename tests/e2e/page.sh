@@ -152,6 +152,9 @@ $(sed 's/../&:/g; s/:$//' <<<"${serial^^}") 1 sa.cart
 pay 5 ns.pay.sa
 EOF
 check "the results look right" looks_right search
+browser until "document.querySelector('tbody a').style = 'display: inline-block; width: 99rem; color: #bbb'" >/dev/null
+expect 0 "a flaw would be noticed" 'clipped: table .*faint: a ' browser flaws
+browser until "document.querySelector('tbody a').removeAttribute('style') ?? true" >/dev/null
 browser shot "$SHOTS/web-ui-search.png" >/dev/null
 browser click 'a[href*="as=name"]' >/dev/null
 check "the same word as part of a name finds more" lists 6 ns.pay
@@ -235,7 +238,7 @@ while read -r path pattern; do
 	check "$path has $pattern" matches "$pattern"
 	check "and looks right" looks_right "${path##*/}"
 done <<EOF
-hierarchy Current root.*trust anchor.*east.*key on node 1.*west.*future issuers
+hierarchy Current root\s+quorate.test root.*trust anchor.*east.*key on node 1.*west.*future issuers
 blocks sa.cart\s+identity.*keyCompromise
 profiles web.*est.*$long.example.*Policy
 operators admin.*ines\s+auditor
@@ -280,6 +283,9 @@ check "a certificate's URL opens in a new tab without a new link" shows "Revoked
 # ---- Nodes are killed -----------------------------------------------------------
 
 visit '' >/dev/null
+must "south's issuer is retired" q issuer retire south
+check "a node that is up but issues nothing has no green tick" matches 'south\s+✕\snot issuing\s+(voter|leader)'
+check "and there is something to do" browser until "document.querySelector('[data-alarm=not_issuing] .action') !== null"
 node_kill south
 check "what is wrong stands first" browser until \
 	"document.querySelector('.verdict strong')?.textContent === 'south is unreachable'"
@@ -312,7 +318,7 @@ check "when its own node is gone, that this is old" shows "east is not respondin
 node_start east
 node_start west
 must "two nodes are back" node_wait east
-check "the restart has ended the session" shows "Operator sign-in required"
+check "the restart has ended the session" matches "Operator sign-in required.*The session has ended"
 must "operators allow a window" q policy set --offline-window 72h --server "$(at east)"
 node_kill west
 must "east goes offline" wait_for 15 status_of east '.offline.since != null'

@@ -23,6 +23,7 @@ static void add_details(json_t *o, struct span cert)
 	if (pki_cert_spki(&spki, cert, NULL) == E_OK &&
 	    ca_key_kind(buf_span(&spki)) != 0)
 		words_text(key_words, ca_key_kind(buf_span(&spki)), key);
+	json_set(o, "name", json_string(summary.name));
 	json_set(o, "key", json_string(key));
 	json_set(o, "not_before", json_time_s(summary.from_s));
 	json_set(o, "pem",

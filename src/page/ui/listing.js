@@ -72,5 +72,5 @@ export function exportButton(page, path, filters, label = 'Export CSV') {
     button.textContent = label;
     running = null;
   });
-  return h('span', { class: 'row' }, said, button);
+  return h('span', { class: 'row export' }, said, button);
 }

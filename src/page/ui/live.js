@@ -10,6 +10,7 @@ const RETRY_MS = 1000;
 // A browser opens six connections to a node, so hidden tabs must not hold one each.
 const HIDDEN_POLL_MS = 10000;
 const OTHER_TABS_MS = 150;
+const SESSION_ENDED = 'The session has ended: it expired, the node restarted, or its operator was removed';
 
 let heardMs = performance.now();
 let expectedMs = heardMs; // no status was due before then
@@ -61,6 +62,13 @@ async function listen(take) {
   }
 }
 
+/** Between the polls of a hidden tab, silence is not the node's fault. */
+async function rest() {
+  expectedMs = Infinity;
+  await event(document, 'visibilitychange', HIDDEN_POLL_MS);
+  expectedMs = performance.now();
+}
+
 /**
  * Waits for other credentials after a refusal.  Without a session, the
  * browser's certificate gets a turn.
@@ -83,18 +91,19 @@ async function awaitCredentials(signedOut) {
 export async function followStatus(take, signedOut) {
   /** @type {string | null} */
   let why = null;
+  /** @type {string | null} the last secret that the node accepted */
+  let accepted = null;
   for (;;) {
     const used = secret();
     try {
-      await listen(take);
-      expectedMs = Infinity;
-      await event(document, 'visibilitychange', document.hidden ? HIDDEN_POLL_MS : RETRY_MS);
-      expectedMs = performance.now();
+      await listen(status => { accepted = used; take(status); });
+      await (document.hidden ? rest() : event(document, 'visibilitychange', RETRY_MS));
     } catch (error) {
       if (!hasStatus(error, 401, 403)) {
         await event(document, 'visibilitychange', RETRY_MS);
       } else if (used === secret()) {
-        if (used !== null || hasStatus(error, 403)) why = messageOf(error);
+        if (used !== null && used === accepted) why = SESSION_ENDED;
+        else if (used !== null || hasStatus(error, 403)) why = messageOf(error);
         await awaitCredentials(() => signedOut(why));
       }
     }

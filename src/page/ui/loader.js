@@ -34,7 +34,7 @@ const failure = (error, retry) => h('div', { class: 'panel failure', role: 'aler
  * @template Data
  * @param {Page} page
  * @param {object} part
- * @param {(progress: (text: string) => void) => Promise<Data>} part.load
+ * @param {(progress: (text: string, partial?: Data) => void) => Promise<Data>} part.load
  * @param {(data: Data) => Child} part.draw
  * @param {(status: Status, element: HTMLElement) => unknown} [part.version] when it changes, the
  *   part is loaded again, at most once a second; null postpones that
@@ -48,8 +48,9 @@ export async function loadPart(page, { load, draw, version, into = page.body }) 
 
   /** @param {boolean} visibly */
   async function run(visibly) {
-    /** @param {string} text */
-    const progress = text => visibly && show(element, h('div', { class: 'panel' }, note(text)));
+    /** @type {(text: string, partial?: Data) => unknown} */
+    const progress = (text, partial) => visibly &&
+      show(element, partial !== undefined && draw(partial), h('div', { class: 'panel' }, note(text)));
     busy = true;
     loaded = version?.(page.status(), element);
     element.setAttribute('aria-busy', String(visibly));

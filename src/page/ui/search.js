@@ -108,7 +108,7 @@ export async function findBySerial(text, signal) {
  * @property {Parameters} filters
  * @property {string | null} cursor null: from the newest
  * @property {AbortSignal} signal
- * @property {(text: string) => void} progress
+ * @property {(text: string, partial?: Found) => void} progress
  */
 
 /**
@@ -122,8 +122,9 @@ async function advance(found, { filters, signal, progress }) {
     ...filters, ...found.reading.filter, origin: 'all', cursor: found.cursor, limit: PAGE_SIZE - found.certs.length,
   });
   Object.assign(found, page, { certs: [...found.certs, ...page.certs] });
-  if (page.cursor !== null && page.searched_to && found.certs.length < PAGE_SIZE)
-    progress(`Searching… ${found.certs.length} found back to ${minute(page.searched_to)} UTC`);
+  if (page.cursor === null || found.certs.length === PAGE_SIZE) return;
+  progress(page.searched_to ? `Searching before ${minute(page.searched_to)} UTC…` : 'Searching…',
+    found.certs.length > 0 ? found : undefined);
 }
 
 /**

@@ -129,6 +129,6 @@ export function filterForm(path, fields, current, kept = () => ({})) {
     const values = [...new FormData(form)].map(([name, value]) => [name, String(value).trim()]);
     go(path, { ...kept(), ...Object.fromEntries(values) });
   });
-  return h('details', { class: 'panel filters', open: set > 0 || matchMedia('(min-width: 40rem)').matches },
+  return h('details', { class: 'panel filters', open: matchMedia('(min-width: 40rem)').matches },
     h('summary', null, set > 0 ? `Filters (${set} set)` : 'Filters'), form);
 }

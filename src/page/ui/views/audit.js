@@ -57,7 +57,7 @@ function draw(page, { acts, cursor }) {
         ['Time (UTC)', act => second(act.time), 'short'],
         ['By', act => act.by.join(', ') || h('span', { class: 'quiet' }, 'the nodes')],
         ['Action', act => [h('strong', null, capitalize(`${act.kind} ${act.name}`.trim())), h('div', null, act.what)]],
-        ['Log index', act => act.index, 'number'],
+        ['Index', act => act.index, 'number'],
       ]),
     ],
     pager(page, cursor),

@@ -57,7 +57,7 @@ const certificateTable = (certs, trustDomain) => table(certs, [
 /**
  * @param {Page} page
  * @param {Configuration} configuration
- * @param {(text: string) => void} progress
+ * @param {(text: string, partial?: Results) => void} progress
  * @returns {Promise<Results>}
  */
 async function search({ route: { parameters: url }, signal, status }, configuration, progress) {
@@ -67,8 +67,10 @@ async function search({ route: { parameters: url }, signal, status }, configurat
   const chosen = readings.filter(({ id }) => id === url.get('as'));
   const bySerial = chosen.length > 0 || cursor ? [] : await findBySerial(text, signal);
   // A short word such as "db" can be both a serial and a name.
-  const found = bySerial.length > 0 && text.length >= 8 ? null
-    : await findPage({ readings: chosen.length > 0 ? chosen : readings, filters, cursor, signal, progress }, status());
+  const found = bySerial.length > 0 && text.length >= 8 ? null : await findPage({
+    readings: chosen.length > 0 ? chosen : readings, filters, cursor, signal,
+    progress: (said, partial) => progress(said, partial && { bySerial, found: partial, readings, filters }),
+  }, status());
   return { bySerial, found, readings, filters };
 }
 
@@ -115,7 +117,8 @@ function foundPanel(page, found, results) {
       h('div', { class: 'row spread' },
         h('h2', { role: 'status' }, how, reading.id && ` for ${reading.label} “${url.get('q')}”`),
         exportButton(page, '/v1/certs', { ...results.filters, ...reading.filter, origin: 'all' })),
-      otherReadings(page, found, results.readings),
+      reading.id ? otherReadings(page, found, results.readings)
+        : hint('The search box takes a namespace, a SPIFFE ID, a DNS name, a pod or a serial number.'),
       certificateTable(certs, page.status().trust_domain),
     ],
     pager(page, cursor, { as: reading.id }),

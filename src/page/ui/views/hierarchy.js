@@ -32,12 +32,11 @@ function caState(ca) {
 
 /**
  * @param {Ca} ca
- * @param {string} name
  * @param {string} role
  * @param {[string, Child][]} [more]
  */
-const caItem = (ca, name, role, more = []) => h('details', null,
-  h('summary', null, h('span', { class: 'row' }, h('strong', null, name),
+const caItem = (ca, role, more = []) => h('details', null,
+  h('summary', null, h('span', { class: 'row' }, h('strong', null, ca.name),
     h('span', { class: 'quiet' }, [role, ca.anchor && 'trust anchor', ca.key].filter(Boolean).join(' · ')), state(caState(ca)))),
   facts([
     ['Subject', ca.subject],
@@ -61,7 +60,7 @@ function issuerItem(is, { nodes }) {
     delegated: 'key in istiod, which logs nothing',
     former: 'of an earlier log',
   };
-  return h('li', null, caItem(is, is.name, `issuer · ${keepers[is.class]}`, [
+  return h('li', null, caItem(is, `issuer · ${keepers[is.class]}`, [
     ['Key ID', code(is.key_id)],
     ['Certificates', h('a', { href: href('certificates', { issuer: is.key_id }) }, 'List what it issued')],
   ]));
@@ -92,7 +91,7 @@ function issuerItems(issuers, configuration) {
  */
 function tree([ca, ...rest], below) {
   if (ca === undefined) return below;
-  const item = caItem(ca, ca.subject ?? ca.sha256, ROLES[ca.role] ?? ca.role);
+  const item = caItem(ca, ROLES[ca.role] ?? ca.role);
   return ca.role === 'subordinate' ? [h('li', null, item), tree(rest, below)]
     : h('li', null, item, h('ul', null, tree(rest, below)));
 }
@@ -107,7 +106,7 @@ function draw([{ roots, issuers, others }, configuration]) {
       return chain.length + below.length > 0 && panel(title, h('ul', { class: 'tree' }, tree(chain, issuerItems(below, configuration))));
     }),
     panel('Other trusted CAs', others.length === 0 ? hint('No CA is imported, and no trust domain is federated.')
-      : h('ul', { class: 'tree' }, others.map(ca => h('li', null, caItem(ca, ca.subject ?? ca.sha256, `${capitalize(ca.role)}, for ${ca.of}`))))),
+      : h('ul', { class: 'tree' }, others.map(ca => h('li', null, caItem(ca, `${capitalize(ca.role)}, for ${ca.of}`))))),
   ];
 }
 

@@ -17,21 +17,19 @@ const PENDING_POLL_MS = 2000; // join requests are in no log, so no status annou
  * @param {boolean} detailed
  */
 export function memberTable(s, detailed) {
-  /** @type {Column<Member>[]} */
+  /** @type {(Column<Member> | false)[]} */
   const columns = [
     ['Node', m => [nodeName(s, m), m.self && h('span', { class: 'quiet' }, ' (this node)')]],
+    detailed && ['ID', m => m.id, 'short'],
     ['State', m => [state(nodeState(s, m)), silentFor(m) && h('small', null, silentFor(m))], 'short'],
     ['Role', m => m.leader && s.quorum ? 'leader' : m.state, 'short'],
+    detailed && ['Peer address', m => m.mesh_address],
     ['Version', m => m.version],
     ['Clock offset', m => m.reachable && `${m.clock_offset_ms > 0 ? '+' : ''}${number(m.clock_offset_ms)} ms`, 'number'],
+    detailed && ['Issued', m => m.reachable && number(m.issued), 'number'],
+    detailed && ['Refused', m => m.reachable && number(m.refused), 'number'],
   ];
-  /** @type {Column<Member>[]} */
-  const details = [
-    ['Peer address', m => [m.mesh_address, h('small', null, `node ${m.id}`)]],
-    ['Issued since start', m => m.reachable && number(m.issued), 'number'],
-    ['Refused', m => m.reachable && number(m.refused), 'number'],
-  ];
-  return table(nodesOf(s), detailed ? [...columns, ...details] : columns);
+  return table(nodesOf(s), columns.filter(column => column !== false));
 }
 
 /** @param {Pending} pending */
@@ -58,6 +56,6 @@ export async function nodesView(page) {
     version: () => Math.floor(Date.now() / PENDING_POLL_MS),
   });
   page.body.append(members);
-  page.onStatus(s => show(members, panel('Members', memberTable(s, true))));
+  page.onStatus(s => show(members, panel('Members', memberTable(s, true), hint('Each node counts from its own start.'))));
   await pending;
 }

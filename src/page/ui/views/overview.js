@@ -12,7 +12,7 @@ import { memberTable } from './nodes.js';
 
 /** @import { Child } from '../dom.js' */
 /** @import { Page } from '../loader.js' */
-/** @import { Mood, Status } from '../types.js' */
+/** @import { Crl, Mood, Status } from '../types.js' */
 
 const EXPIRIES_SHOWN = 6;
 const CHART_IDLE_MS = 10000;
@@ -67,17 +67,18 @@ function offlinePanel({ cluster, offline }) {
 /** @param {Status} s */
 function crlPanel(s) {
   const nodes = nodesOf(s);
-  /** @param {Status['crls'][number]} crl */
+  const crls = [...s.crls].sort((a, b) => a.issuer.localeCompare(b.issuer));
+  /** @param {Crl} crl */
   const where = crl => {
     const states = nodes.map(m => crlState(s, crl, m));
     const distinct = states.filter(([, words], i) => states.findIndex(other => other[1] === words) === i);
     return distinct.map(how => h('div', null, state(how), ': ',
       nodes.filter((_, i) => states[i][1] === how[1]).map(m => nodeName(s, m)).join(', ')));
   };
-  return panel('Revocation lists', s.crls.length === 0 ? hint('No issuer has a CRL yet.') : table(s.crls, [
+  return panel('Revocation lists', s.crls.length === 0 ? hint('No issuer has a CRL yet.') : table(crls, [
     ['Issuer', crl => crl.state === 'active' ? crl.issuer : `${crl.issuer} (${crl.state})`],
-    ['Revoked', crl => number(crl.entries), 'number'],
     ['Newest CRL', where],
+    ['Revoked', crl => number(crl.entries), 'number'],
   ]));
 }
 
