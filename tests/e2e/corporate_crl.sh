@@ -124,6 +124,11 @@ check "and the certificate verifies" corporate_verify "$T/leaf" west
 
 must "the corporate CA revokes us" corp_revoke issuing "$T/mesh.pem"
 check "east stops issuing" wait_for 20 fails_with 'corporate CA has revoked.*cACompromise' request "$T/none" "$tok" --server "$(at east)"
+hierarchy_marks() { # node role: only that certificate is revoked
+	https "$1" /v1/hierarchy --cert "$T/admin/operator.pem" --key "$T/admin/operator.key" |
+		holds "[.roots[] | select(.revoked).role] == [\"$2\"]"
+}
+check "the web UI's hierarchy marks the certificate" wait_for 10 hierarchy_marks east subordinate
 expect 2 "peers refuse what was issued" 'certificate revoked' corporate_verify "$T/leaf" east
 check "a new node still gets its API certificate" node_join south --witness
 must "and leaves" q member remove south

@@ -175,6 +175,10 @@ namespace=pay&expires=1h 0 .
 namespace=pay&state=expired 0 .
 namespace=pay&until=2020-01-01T00:00 0 .
 EOF
+browser size 390 844 dark >/dev/null
+visit 'certificates?q=pay' >/dev/null
+check "on a phone the results are in sight" browser until "document.querySelector('tbody tr').getBoundingClientRect().bottom < 844"
+browser size 1200 860 light >/dev/null
 visit 'certificates?q=<i>nothing' >/dev/null
 check "no match is explained, and the text stays text" shows "No certificate matches “<i>nothing”"
 visit 'certificates?issuer=north' >/dev/null

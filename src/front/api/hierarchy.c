@@ -10,6 +10,7 @@
 
 struct rows {
 	json_t *list;
+	const struct ca_view *v;
 	bool detailed;
 };
 
@@ -57,18 +58,34 @@ static json_t *row_json(const char *role, struct span of, struct span cert,
 	return o;
 }
 
+/* By the newest corporate CRL in the log. */
+static bool is_revoked(const struct ca_view *v, struct span cert)
+{
+	for (size_t i = 0; i < v->links_n; i++) {
+		const struct ca_crl_link *l = &v->links[i];
+
+		if (l->facts.revoked &&
+		    span_eq(cert, l->facts.root_revoked ? l->ca_cert : l->cert))
+			return true;
+	}
+	return false;
+}
+
 static void add_root(const struct rows *rows, const char *of, struct span root,
     const struct ca_upstream *u)
 {
 	for (size_t i = u->certs_n; i-- > 0;) {
 		bool top = i + 1 == u->certs_n;
+		json_t *o = row_json(top     ? "corporate root"
+				     : i > 0 ? "corporate CA"
+					     : "subordinate",
+		    span_str(of), u->certs[i], top && ca_upstream_anchors(u),
+		    rows->detailed);
 
-		json_array_append_new(rows->list,
-		    row_json(top     ? "corporate root"
-			     : i > 0 ? "corporate CA"
-				     : "subordinate",
-			span_str(of), u->certs[i],
-			top && ca_upstream_anchors(u), rows->detailed));
+		if (rows->detailed)
+			json_set(o, "revoked",
+			    json_boolean(is_revoked(rows->v, u->certs[i])));
+		json_array_append_new(rows->list, o);
 	}
 	json_array_append_new(
 	    rows->list, row_json("self-signed", span_str(of), root,
@@ -83,7 +100,7 @@ static bool is_rotation(const struct ca_bundle *b)
 static json_t *roots_json(const struct ca_view *v, bool detailed)
 {
 	const struct ca_bundle *b = ca_view_bundle(v, v->trust_domain);
-	const struct rows rows = {json_array(), detailed};
+	const struct rows rows = {json_array(), v, detailed};
 
 	add_root(&rows, "current", v->root_cert, &v->upstream);
 	if (is_rotation(b))

@@ -71,7 +71,8 @@
 
 /**
  * @typedef {{ role: string, of: string, anchor: boolean, name: string, subject: string | null,
- *   key: string, not_before: string, not_after: string, sha256: string, pem: string }} Ca
+ *   key: string, not_before: string, not_after: string, sha256: string, pem: string,
+ *   revoked?: boolean }} Ca
  * @typedef {{ roots: Ca[], issuers: (Ca & { key_id: string })[], others: Ca[] }} Hierarchy
  * @typedef {{ kind: string, what: string, since: string, reason: string,
  *   comment?: string | null }} Block

@@ -37,6 +37,13 @@ const fieldsOf = ({ clusters, issuers }) => [
   ['until', 'Issued until (UTC)', 'datetime-local'],
 ];
 
+/** @param {Certificate} c */
+function origin(c) {
+  if (c.imported) return `imported from ${c.source}`;
+  const detail = c.profile === 'node' ? `API of node ${c.requester}` : c.pod_name || c.profile_name;
+  return [c.cluster || c.door, detail && h('small', null, detail)];
+}
+
 /**
  * @param {Certificate[]} certs
  * @param {string} trustDomain
@@ -44,7 +51,7 @@ const fieldsOf = ({ clusters, issuers }) => [
 const certificateTable = (certs, trustDomain) => table(certs, [
   ['Name', c => h('a', { href: certificateHref(c) }, certificateName(c).replace(`spiffe://${trustDomain}/`, ''))],
   ['State', c => [state(certificateState(c)), !c.imported && c.index === null && h('small', null, 'not yet logged')], 'short'],
-  ['Origin', c => c.imported ? `imported from ${c.source}` : [c.cluster || c.door, c.pod_name && h('small', null, c.pod_name)]],
+  ['Origin', origin],
   ['Issued (UTC)', c => second(c.imported ? c.not_before : c.offline ?? c.time), 'short'],
   ['Expires (UTC)', c => minute(c.not_after), 'short'],
   ['Serial', c => h('code', null, c.serial.slice(0, 8)), 'short'],

@@ -1,7 +1,7 @@
 // The CA hierarchy: corporate CAs, roots and issuers, and other trusted roots.
 import { get } from '../api.js';
 import { h } from '../dom.js';
-import { capitalize, count, day, list, second, secondsTo } from '../format.js';
+import { count, day, list, second, secondsTo } from '../format.js';
 import { afterCommands, loadPart } from '../loader.js';
 import { href } from '../router.js';
 import { code, facts, hint, panel, pemButton, state } from '../widgets.js';
@@ -16,14 +16,14 @@ const ROOT_TITLES = {
   current: 'Current root', next: 'Next root (signs nothing yet)', previous: 'Previous root', earlier: 'Issuers of earlier roots',
 };
 /** @type {Record<string, string>} */
-const ROLES = { 'self-signed': 'quorate root', subordinate: 'quorate root, certified by the corporate CA' };
+const ROLES = { 'self-signed': 'quorate root, self-signed', subordinate: 'quorate root, certified by the corporate CA' };
 
 /**
  * @param {Ca & { state?: string }} ca
  * @returns {State}
  */
 function caState(ca) {
-  if (ca.state === 'revoked') return ['bad', 'revoked'];
+  if (ca.revoked || ca.state === 'revoked') return ['bad', 'revoked'];
   if (secondsTo(ca.not_after) < 0) return ['quiet', `expired ${day(ca.not_after)}`];
   if (ca.state === 'retired') return ['quiet', 'retired'];
   if (secondsTo(ca.not_before) > 0) return ['quiet', `starts ${day(ca.not_before)}`];
@@ -106,7 +106,7 @@ function draw([{ roots, issuers, others }, configuration]) {
       return chain.length + below.length > 0 && panel(title, h('ul', { class: 'tree' }, tree(chain, issuerItems(below, configuration))));
     }),
     panel('Other trusted CAs', others.length === 0 ? hint('No CA is imported, and no trust domain is federated.')
-      : h('ul', { class: 'tree' }, others.map(ca => h('li', null, caItem(ca, `${capitalize(ca.role)}, for ${ca.of}`))))),
+      : h('ul', { class: 'tree' }, others.map(ca => h('li', null, caItem(ca, `${ca.role}, for ${ca.of}`))))),
   ];
 }
 
