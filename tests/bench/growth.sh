@@ -58,3 +58,33 @@ figure_growth() {
 		have=$((records + RUNS * 1000))
 	done
 }
+
+# Follows the cursor to a full page or the start of the log.  Prints a line for each request.
+searched() { # filter
+	local cursor=start found=0
+	while [ "$cursor" != null ] && [ $found -lt 100 ]; do
+		https east "/v1/certs?origin=all&cursor=$cursor&$1" --cert "$T/admin/operator.pem" \
+			--key "$T/admin/operator.key" -o "$T/answer" -w '%{time_total}e3\n' || return
+		cursor=$(jq -r .cursor "$T/answer")
+		found=$((found + $(jq '.certs | length' "$T/answer")))
+	done
+	[ $found -gt 0 ] || [ "$1" = cluster=none ]
+}
+
+# The oldest five certificates are the only ones in their namespace, and one of them is revoked.
+figure_search() {
+	local i filter records=${RECORDS:-1000000}
+	world_new
+	domain_new east --set store.map_size=64GiB 2>/dev/null && cluster_keys east >/dev/null || exit 1
+	for i in 1 2 3 4 5; do request "$T/rare" "$(token east pay "api$i")" >/dev/null || exit 1; done
+	q revoke "$(serial_of "$T/rare/chain.pem")" >/dev/null || exit 1
+	fill "${records##* }" east
+	for filter in limit=100 limit=1000 namespace=pay 'namespace=pay&account=api1' account=api1 \
+		name=/PAY/ cluster=none state=revoked; do
+		for ((i = 0; i < RUNS; i++)); do
+			searched "$filter" >"$T/times" || exit 1
+			jq -sc '{requests: length, slowest_ms: max, total_ms: add}' "$T/times"
+		done >"$T/runs"
+		figure search "{\"records\":${records##* },\"filter\":\"$filter\"}" <"$T/runs"
+	done
+}
