@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/control_chars.h"
 #include "ca/model/names.h"
 
 #define EXACT_DIGITS_MAX 11 /* Excel shows more with an exponent */
@@ -86,22 +87,6 @@ static bool would_change(struct span text)
 	return digits > 0 && exponents < 2 && dots < 3; /* not an address */
 }
 
-/* The length of a control character at the front, or of one that reorders text
- * (U+202A to U+202E, U+2066 to U+2069); else 0. */
-static size_t control_len(const uint8_t *p, size_t left)
-{
-	if (p[0] < ' ' || p[0] == 0x7f)
-		return 1;
-	if (left >= 2 && p[0] == 0xc2 && p[1] < 0xa0)
-		return 2;
-	if (left < 3 || p[0] != 0xe2)
-		return 0;
-	return (p[1] == 0x80 && p[2] >= 0xaa && p[2] <= 0xae) ||
-		       (p[1] == 0x81 && p[2] >= 0xa6 && p[2] <= 0xa9)
-		   ? 3
-		   : 0;
-}
-
 static bool needs_quotes(struct span text)
 {
 	for (size_t i = 0; i < text.len; i++)
@@ -115,18 +100,16 @@ static bool needs_quotes(struct span text)
 void csv_add_cell(struct buf *out, struct span text)
 {
 	bool quoted = needs_quotes(text);
-	size_t escaping = 0;
 
 	buf_add_str(out, quoted ? "\"" : "");
 	buf_add_str(out, is_formula(text) || would_change(text) ? "'" : "");
 	for (size_t i = 0; i < text.len; i++) {
+		size_t escaped =
+		    control_escape(out, span_of(text.p + i, text.len - i));
 		uint8_t c = text.p[i];
 
-		if (escaping == 0)
-			escaping = control_len(text.p + i, text.len - i);
-		if (escaping > 0) {
-			buf_printf(out, "\\x%02x", c);
-			escaping--;
+		if (escaped > 0) {
+			i += escaped - 1;
 			continue;
 		}
 		buf_add_u8(out, c);

@@ -119,6 +119,8 @@ enum code tlog_read(
 	t->last.record = r.record;
 	t->last.serial = r.serial;
 	t->last.identity = r.identity;
+	t->last.holders = r.pod;
+	t->last.revoked = r.listed == CA_T_ACT ? r.revoked : 0;
 	t->last.trust = r.listed == CA_T_TRUST;
 	t->last.act = r.listed == CA_T_ACT;
 	t->last.pruned = l.pruned ? l.n : 0;
