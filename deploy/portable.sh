@@ -26,7 +26,7 @@ check_portable() { # program
 			nm -D -j "$1" | grep -F "@GLIBC_$found" | xargs)"
 
 	# A module that loads its own libcrypto would be bound to any of ours that it saw.
-	found=$(nm -D -j --defined-only "$1" | sed '/@GLIBC_/d' | head -n 5 | xargs)
+	found=$(nm -D -j --defined-only "$1" | sed '/@GLIBC_/d' | sed -n 1,5p | xargs)
 	[ -z "$found" ] || die "$1 exports symbols to the modules that it loads: $found"
 }
 
