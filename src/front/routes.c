@@ -70,8 +70,7 @@ static const struct route https[] = {
     {POST, "/v1/transfer", ROUTE_ORDER | ROUTE_JSON | ROUTE_BLOCKS,
 	CA_ROLE_ADMIN, admin_transfer},
     {POST, "/v1/shun", ROUTE_ORDER | ROUTE_BLOCKS, CA_ROLE_ADMIN, admin_shun},
-    {POST, "/v1/address", ROUTE_ORDER | ROUTE_BLOCKS, CA_ROLE_ADMIN,
-	admin_address},
+    {POST, "/v1/address", ROUTE_ORDER | ROUTE_BLOCKS, WRITERS, admin_address},
     {POST, "/v1/join", ROUTE_VIEW | ROUTE_JSON, 0, join_post},
     {GET, "/v1/join", ROUTE_PAGE, READERS, join_list},
 };

@@ -57,6 +57,31 @@ post() { # node approval-request: past the checks of the command line
 		-H 'content-type: application/octet-stream'
 }
 
+# Serves TLS with that folder's cert.pem, and is given as the node's new address.
+impostor() { # folder [option of s_server...]
+	local pid rc=0
+	"${TIED[@]}" openssl s_server -quiet -www -accept "$NET.96:8444" \
+		-cert "$1/cert.pem" -key "$1/key.pem" "${@:2}" >/dev/null 2>&1 &
+	pid=$!
+	wait_for 10 port_open "$NET.96" 8444 &&
+		q member set-address east "$NET.96" --force --server "$NET.96:8444" || rc=$?
+	kill "$pid"
+	wait "$pid"
+	return $rc
+}
+
+# ---- Level 6 ----
+
+export QUORATE_IDENTITY=$T/admin6
+must "a node starts at level 6" domain_new six --level 6 --admin "$T/admin6"
+sed -i 's/^api_addresses: .*"/&, "six.test"/' six/node.yaml
+must "and again with one more name" restart six
+expect 1 "the command needs level 7" 'upgrade finalize' q member set-address six "${ADDR[six]}"
+expect 0 "so the alarm's command raises the level first" 'The change is logged' \
+	run_alarm six 'run quorate upgrade finalize && quorate member set-address 1 --api-address'
+node_kill six
+export QUORATE_IDENTITY=$T/admin
+
 # ---- One node, whose operator has never read the log ----
 
 must "east starts" domain_new east "${small[@]}"
@@ -158,9 +183,18 @@ expect 0 "which says where else to look" "Look for ca.corp.example in Istio's ca
 check "and the certificate loses it" wait_for 10 fails_with 'subject name' curl -sS --noproxy '*' \
 	--cacert admin/root.pem --resolve "ca.corp.example:8444:$NET.21" https://ca.corp.example:8444/v1/root
 
-# ---- A node is down meanwhile, and needs a snapshot ----
+# ---- Servers that are no node ----
 
 must "east has keys" cluster_keys east
+csr forged /CN=east "IP:$NET.21,IP:$NET.96" -x509 && mv forged/csr.pem forged/cert.pem
+expect 1 "the right names under another root are refused" 'self.signed certificate' impostor forged
+must "a workload has a certificate" request cart "$(token east shop cart)"
+chain_split cart && cp cart/leaf.pem cart/cert.pem
+expect 1 "which is under our root, and is refused too" 'does not belong to the expected node' \
+	impostor cart -cert_chain cart/issuer.pem
+
+# ---- A node is down meanwhile, and needs a snapshot ----
+
 behind=$(status_of south .last_index)
 node_kill south
 move east 41

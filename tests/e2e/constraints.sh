@@ -47,6 +47,8 @@ must "a node with a name outside asks to join" node_ask west --set api_addresses
 wait_for 15 node_pending west >/dev/null
 expect 1 "and is not approved" 'cluster west: the DNS name ca.other.example violates a name constraint' \
 	q issuer approve west --passphrase-file "$T/passphrase"
+expect 1 "nor can a node be given such a name later" 'ca.other.example violates a name constraint' \
+	q member set-address east --api-address "${ADDR[east]},ca.other.example"
 node_stop west
 
 # ---- Under a corporate CA ----

@@ -192,6 +192,29 @@ static void make_finalize(struct buf *b, const char *release)
 	MUST(sample_encode(b, &en, &err));
 }
 
+TEST(a_change_of_address_is_these_bytes)
+{
+	static struct ca_admin c = {.kind = CA_ADMIN_SET_ADDRESS};
+	static const char want[] = "\x9a\x01\x0f\x08\x02\x10\x05\x1a\x03"
+				   "a:1\x22\x01"
+				   "b\x28\xfc\x41";
+	FREED struct buf b = {0};
+
+	c.u.set_address = (struct ca_address){.node = 2,
+	    .revision = 5,
+	    .mesh_address = span_str("a:1"),
+	    .api_addresses = {span_str("b")},
+	    .api_addresses_n = 1,
+	    .api_port = 8444};
+	en = (struct ca_entry){.kind = CA_ADMIN,
+	    .u.admin = {.trust_domain = span_str("td"),
+		.commands = &c,
+		.commands_n = 1}};
+	MUST(sample_encode(&b, &en, &err));
+	assert_int_equal(wire_entry_level(buf_span(&b)), CA_LEVEL_1_1);
+	assert_non_null(memmem(b.p, b.len, want, sizeof(want) - 1));
+}
+
 /* Every later release must read these: docs/reference/formats.md. */
 TEST(the_entry_that_raises_the_level_is_these_bytes)
 {
