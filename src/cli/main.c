@@ -5,6 +5,7 @@
 
 #include "cli/cli.h"
 #include "cli/keys/token_keys.h"
+#include "cli/session/disk.h"
 #include "pki/far_key.h"
 
 int main(int argc, char **argv)
@@ -19,5 +20,7 @@ int main(int argc, char **argv)
 	}
 	if (argc == 2 && strcmp(argv[1], FAR_KEYS_ARGUMENT) == 0)
 		return token_keys_serve();
+	if (argc >= 2 && strcmp(argv[1], DISK_AGENT_ARGUMENT) == 0)
+		return disk_agent(argc - 2, argv + 2);
 	return cli_main(argc, argv, stdout, stderr);
 }

@@ -1,17 +1,16 @@
 #include "node/identity.h"
 
-#include <ftw.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <pthread.h>
 
 #include "base/fs.h"
 #include "base/log_event.h"
+#include "datadir/group.h"
 #include "front/front.h"
 #include "json/balancer.h"
 #include "json/join_request.h"
@@ -202,27 +201,6 @@ static enum code wait_for_operator(struct waiting *w, struct err *e)
 
 /* ---- The folder ---- */
 
-/* On OpenShift a pod's primary group is 0, and its fsGroup is supplementary.
- * Outside a pod, a supplementary group is likely to have other members. */
-static bool is_own_group(gid_t group)
-{
-	return group == getegid() ||
-	       (getenv("KUBERNETES_SERVICE_HOST") != NULL &&
-		   group_member(group));
-}
-
-/* Kubernetes gives a volume's files to a group of the pod alone, and lets it
- * read them: then nobody else had their keys. */
-static int take_from_group(
-    const char *path, const struct stat *st, int flag, struct FTW *ftw)
-{
-	(void)ftw;
-	if ((flag == FTW_F || flag == FTW_D) && st->st_uid == geteuid() &&
-	    is_own_group(st->st_gid) && (st->st_mode & 070) != 0)
-		(void)chmod(path, st->st_mode & 07707);
-	return 0;
-}
-
 /* The addresses with which others know it, or are about to. */
 static bool is_elsewhere(const struct config *c, const struct datadir_joined *j)
 {
@@ -340,7 +318,7 @@ enum code identity_need(
 
 	*waited = false;
 	pthread_mutex_init(&w.lock, NULL);
-	(void)nftw(dir, take_from_group, 16, FTW_PHYS);
+	datadir_take_from_group(dir);
 	if (rc == E_OK)
 		rc = need(&w, file, waited, e);
 	asker_close(w.i.asker);

@@ -17,6 +17,7 @@ FUZZ_TARGETS += mesh_seal:mesh signer_feed:signer join_request:cli
 FUZZ_TARGETS += log_proof:cli declared:cli tile:ca audit:audit witness:client
 FUZZ_TARGETS += constraints:pki subject:ca
 FUZZ_TARGETS += rsa_file:signer journal:store summary:store
+FUZZ_TARGETS += file_copy:cli
 FUZZ_TARGETS += upstream_crl:pki
 FUZZ_TARGETS += inventory:pki old_rows:convert
 FUZZ_TARGETS += dn:pki key_file:pki certfile:pki

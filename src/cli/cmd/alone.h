@@ -6,6 +6,6 @@
 
 /* dir: the node's data directory. */
 enum code alone_run(
-    struct cli_args *a, const char *dir, struct err *e) MUST_CHECK;
+    struct cli_args *a, struct err *e) MUST_CHECK;
 
 #endif

@@ -160,31 +160,3 @@ void issuer_share_tell_removed(FILE *f, struct session *s, uint64_t node)
 		return;
 	}
 }
-
-void issuer_share_tell_lost(FILE *f, const struct ca_view *v, uint64_t stays)
-{
-	uint64_t now_s = clock_unix_ms() / 1000;
-	char key_id[2 * CA_KEY_ID_LEN + 1];
-
-	for (size_t i = 0; i < v->issuers_n; i++) {
-		const struct ca_issuer *is = &v->issuers[i];
-
-		if (!ca_is_shared(is) || !ca_crl_goes_on(is, now_s))
-			continue;
-		hex_encode(key_id, is->key_id, CA_KEY_ID_LEN);
-		if (ca_shared_reached(v, is, stays))
-			(void)fprintf(f,
-			    "Shared issuer %.12s goes on. Long-lived "
-			    "certificates that this log lacks stay valid for "
-			    "up "
-			    "to 398 days, and can be revoked only with it.\n",
-			    key_id);
-		else
-			(void)fprintf(f,
-			    "The key of shared issuer %.12s is lost: its CRL "
-			    "will expire within seven days. Run quorate issuer "
-			    "share, and renew every long-lived certificate "
-			    "before then.\n",
-			    key_id);
-	}
-}

@@ -9,8 +9,5 @@ cli_run issuer_share_run;
 
 /* After `member remove`: that node may still have the key. */
 void issuer_share_tell_removed(FILE *f, struct session *s, uint64_t node);
-/* Before a recovery from the state v, after which that node is the only member;
- * 0: a new one is. */
-void issuer_share_tell_lost(FILE *f, const struct ca_view *v, uint64_t stays);
 
 #endif

@@ -2,9 +2,12 @@
 #include <string.h>
 
 #include "audit/acts.h"
+#include "base/fs.h"
+#include "cli/kube/volume.h"
 #include "cli/session/session.h"
 #include "cli/term/output.h"
 #include "cli/term/terminal.h"
+#include "datadir/recovery/file_copy.h"
 #include "datadir/recovery/journal_copy.h"
 #include "json/json.h"
 
@@ -114,16 +117,15 @@ static enum code verdict(const struct submission *w, struct err *e)
 	return E_OK;
 }
 
-static enum code run_submit(struct cli_args *a, struct err *e)
+static enum code submit_all(
+    struct cli_args *a, struct session *s, const char *path, struct err *e)
 {
-	struct submission w = {0};
-	enum code rc = session_open(&w.s, a, SESSION_OPERATOR, e);
+	struct submission w = {.s = s, .revocations = json_array()};
+	enum code rc;
 
-	if (rc != E_OK)
-		return rc;
-	if ((w.revocations = json_array()) == NULL)
+	if (w.revocations == NULL)
 		return err_nomem(e);
-	rc = journal_copy_walk(a->operands[0], submit, &w, &w.damaged, e);
+	rc = journal_copy_walk(path, submit, &w, &w.damaged, e);
 	terminal_waited();
 	if (rc == E_OK)
 		rc = print(a, &w, e);
@@ -131,10 +133,57 @@ static enum code run_submit(struct cli_args *a, struct err *e)
 	return rc == E_OK ? verdict(&w, e) : rc;
 }
 
+/* Into dir/node.  The node is as it was before anything is submitted. */
+static enum code fetch(const struct cli_args *a, const struct session *s,
+    const char *dir, struct err *e)
+{
+	struct disk_call c = {.operation = "copy-journal"};
+	struct volume v;
+	char folder[PATH_MAX];
+	enum code rc = volume_find(&v, a, "--data", "--kube-context", e);
+
+	if (rc == E_OK)
+		rc = volume_check_domain(&v, buf_span(&s->trust_domain), e);
+	if (rc == E_OK)
+		rc = disk_scratch(&c.out, e);
+	if (rc == E_OK)
+		rc = volume_run(&v, &c, json_object(), e);
+	json_decref(c.reply);
+	rc = volume_close(&v, rc, e);
+	if (rc == E_OK)
+		rc = fs_join(folder, sizeof(folder), dir, DATADIR_NODE, e);
+	if (rc == E_OK)
+		rc = file_copy_read(c.out, folder, FILE_COPY_JOURNAL, e);
+	if (c.out != NULL)
+		(void)fclose(c.out);
+	return rc;
+}
+
+static enum code run_submit(struct cli_args *a, struct err *e)
+{
+	char dir[PATH_MAX];
+	struct session *s;
+	enum code rc;
+
+	if (kube_node_is_meant(a) == (a->operands_n > 0))
+		return cli_usage(e, "give either PATH or --kube-context");
+	if ((rc = session_open(&s, a, SESSION_OPERATOR, e)) != E_OK)
+		return rc;
+	if (a->operands_n > 0)
+		return submit_all(a, s, a->operands[0], e);
+	rc = disk_scratch_dir(dir, e);
+	if (rc == E_OK)
+		rc = fetch(a, s, dir, e);
+	if (rc == E_OK)
+		rc = submit_all(a, s, dir, e);
+	datadir_remove(dir);
+	return rc;
+}
+
 const struct cli_command cli_journal[] = {
-    {"journal", "submit", "PATH", 1, 1,
+    {"journal", "submit", "[PATH]", 0, 1,
 	"log the certificates that a removed or dead node issued offline; PATH "
 	"is its data directory or its journal.bin",
-	run_submit, {{NULL, NULL, NULL}}},
+	run_submit, {KUBE_NODE_OPTIONS, {NULL, NULL, NULL}}},
     {0},
 };

@@ -1,79 +1,8 @@
-/* quorate log: what it proves (log_proof.c), and skip, the way back from an
- * entry that ends nodes. */
-#include "base/text.h"
+/* quorate log: what it proves (log_proof.c), and skip (log_skip.c). */
 #include "cli/cmd/log_proof.h"
-#include "cli/term/output.h"
-#include "cli/session/root_key.h"
-#include "datadir/recovery/skip.h"
-
-static enum code sign(const struct cli_args *a, struct session *s,
-    const char *what, struct span input, struct buf *sig, struct err *e)
-{
-	EVP_PKEY *root = NULL;
-	enum code rc = root_key_open_alone(a, s, what, &root, e);
-
-	if (rc == E_OK)
-		rc = pki_issuer_sign(sig, root, input, e);
-	EVP_PKEY_free(root);
-	return rc;
-}
-
-static enum code tell(struct cli_args *a, uint64_t index,
-    const uint8_t sum[SHA256_LEN], const char *path, struct err *e)
-{
-	char hex[2 * SHA256_LEN + 1];
-
-	hex_encode(hex, sum, SHA256_LEN);
-	if (a->form == FORM_JSON)
-		return output_pack(a, e, "{s:I, s:s, s:s}", "index",
-		    (json_int_t)index, "sha256", hex, "file", path);
-	fprintf(a->out,
-	    "Log entry %llu (SHA-256 %s) will be skipped and will have no "
-	    "effect.\n"
-	    "Copy %s to the same place in the data directory of every other "
-	    "node, then start the nodes.\n",
-	    (unsigned long long)index, hex, path);
-	return E_OK;
-}
-
-static enum code skip(struct cli_args *a, struct err *e)
-{
-	char path[PATH_MAX], what[60];
-	uint8_t sum[SHA256_LEN];
-	struct buf raw, input, sig;
-	struct session *s;
-	const char *dir;
-	uint64_t index;
-	enum code rc = cli_need(a, "--data", &dir, e);
-
-	if (rc != E_OK ||
-	    (rc = cli_number(a->operands[0], &index, e)) != E_OK ||
-	    (rc = session_open(&s, a, SESSION_OPERATOR, e)) != E_OK)
-		return rc;
-	buf_init(&raw);
-	buf_init(&input);
-	buf_init(&sig);
-	rc = skip_entry(dir, buf_span(&s->trust_domain), index, &raw, e);
-	if (rc == E_OK) {
-		sha256_of(sum, buf_span(&raw));
-		if (!ca_skip_input(
-			&input, buf_span(&s->trust_domain), index, sum))
-			rc = err_nomem(e);
-	}
-	snprintf(what, sizeof(what), "the instruction to skip log entry %llu",
-	    (unsigned long long)index);
-	if (rc == E_OK)
-		rc = sign(a, s, what, buf_span(&input), &sig, e);
-	if (rc == E_OK)
-		rc = skip_put(
-		    dir, index, buf_span(&input), buf_span(&sig), path, e);
-	if (rc == E_OK)
-		rc = tell(a, index, sum, path, e);
-	buf_free(&raw);
-	buf_free(&input);
-	buf_free(&sig);
-	return rc;
-}
+#include "cli/cmd/log_skip.h"
+#include "cli/keys/passphrase.h"
+#include "cli/kube/kube_node.h"
 
 const struct cli_command cli_log[] = {
     {"log", "prove", "SERIAL", 1, 1,
@@ -115,8 +44,9 @@ const struct cli_command cli_log[] = {
 		"with --after: exit after printing the existing events"},
 	    {NULL, NULL, NULL}}},
     {"log", "skip", "INDEX", 1, 1,
-	"skip a poison log entry that crashes nodes; needs the root key", skip,
+	"skip a poison log entry that crashes nodes; needs the root key",
+	log_skip_run,
 	{{"--data", "DIR", "data directory of a stopped node"},
-	    PASSPHRASE_OPTION, {NULL, NULL, NULL}}},
+	    KUBE_NODE_OPTIONS, PASSPHRASE_OPTION, {NULL, NULL, NULL}}},
     {0},
 };

@@ -1,78 +1,10 @@
 /* quorate recover: of two logs one goes on, and a node takes it over. */
-#include <limits.h>
-#include <stdlib.h>
+#include <string.h>
 
 #include "cli/cmd/alone.h"
+#include "cli/cmd/lost.h"
+#include "cli/kube/volume.h"
 #include "cli/session/audit.h"
-#include "datadir/recovery/recover.h"
-#include "json/json.h"
-
-/* ---- What would be lost ---- */
-
-struct losing {
-	struct recover *r;
-	const struct recover_found *found;
-	uint64_t again; /* certificates of this node's own issuer */
-	json_t *others; /* issuer -> how many */
-	json_t *commands;
-};
-
-static enum code lose(void *arg, const struct ca_trust_entry *t,
-    const struct ca_entry *entry, struct err *e)
-{
-	struct losing *l = arg;
-	const struct ca_view *v = recover_view(l->r);
-	const struct ca_issuer *is;
-	char name[CA_NAME_MAX + 1];
-
-	if (entry->kind != CA_ISSUE)
-		return acts_add(l->commands, v, t, ACTS_UNCOUNTED, e);
-	is = ca_view_issuer(v, entry->u.issue.issuer);
-	if (is == NULL)
-		return E_OK;
-	if ((ca_is_shared(is) ? entry->proposer : is->node) == l->found->node) {
-		l->again++;
-		return E_OK;
-	}
-	snprintf(name, sizeof(name), "%.*s", (int)is->name.len,
-	    (const char *)is->name.p);
-	json_object_set_new(
-	    l->others, name, json_u64(output_number(l->others, name) + 1));
-	return E_OK;
-}
-
-static json_t *numbers(const uint64_t *v, size_t n)
-{
-	json_t *list = json_array();
-
-	for (size_t i = 0; i < n; i++)
-		json_array_append_new(list, json_u64(v[i]));
-	return list;
-}
-
-static enum code look(struct recover *r, const struct recover_found *found,
-    json_t **out, struct err *e)
-{
-	struct losing l = {.r = r,
-	    .found = found,
-	    .others = json_object(),
-	    .commands = json_array()};
-	enum code rc = recover_lost(r, lose, &l, e);
-
-	*out = json_object();
-	json_set(*out, "node", json_u64(found->node));
-	json_set(*out, "from", json_u64(found->other));
-	json_set(*out, "differ_at", json_u64(found->differ));
-	json_set(*out, "signed_both",
-	    numbers(found->signed_both, found->signed_both_n));
-	json_set(*out, "certificates_again", json_u64(l.again));
-	json_set(*out, "certificates_lost", l.others);
-	json_set(*out, "commands_lost", l.commands);
-	json_set(*out, "done", json_false());
-	return rc;
-}
-
-/* ---- Output ---- */
 
 static void tell(FILE *f, const json_t *o)
 {
@@ -117,69 +49,116 @@ static void tell(FILE *f, const json_t *o)
 		   "have, delete trust.json in your operator directory.\n");
 }
 
-/* ---- quorate recover ---- */
-
-static const char *why_not(const struct recover_found *found)
+static const char *why_not(const json_t *o)
 {
-	if (found->applied < found->other_applied)
+	uint64_t own = output_number(o, "applied");
+	uint64_t other = output_number(o, "other_applied");
+
+	if (own < other)
 		return "The logs have not forked; this node is only behind. "
 		       "Start it, and it will catch up.";
-	if (found->applied > found->other_applied)
+	if (own > other)
 		return "The logs have not forked; the other node is only "
 		       "behind. Start it, and it will catch up.";
 	return "Both nodes have the same log.";
 }
 
-static enum code take(
-    struct cli_args *a, struct recover *r, json_t *o, struct err *e)
+static enum code report(
+    struct cli_args *a, const struct volume *own, json_t *o, struct err *e)
 {
-	char kept[PATH_MAX];
-	enum code rc;
-
-	if (!cli_flag(a, "--yes")) {
-		if (a->form != FORM_JSON)
-			fprintf(a->out, "\nDry run. Add --yes to replace this "
-					"node's log with the other node's.\n");
+	if (a->form == FORM_JSON) {
+		json_object_del(o, "applied");
+		json_object_del(o, "other_applied");
+		return output_json(a->out, o, e);
+	}
+	if (output_number(o, "differ_at") == 0) {
+		fprintf(a->out, "%s Nothing was changed.\n", why_not(o));
 		return E_OK;
 	}
-	if ((rc = recover_take(r, kept, e)) != E_OK)
-		return rc;
-	json_set(o, "done", json_true());
-	json_set(o, "kept", json_string(kept));
-	if (a->form != FORM_JSON)
-		fprintf(a->out,
-		    "\nThis node now has the other node's log; start it. Its "
-		    "previous data is kept in %s.\n",
-		    kept);
+	tell(a->out, o);
+	if (!cli_flag(a, "--yes")) {
+		fprintf(a->out, "\nDry run. Add --yes to replace this node's "
+				"log with the other node's.\n");
+		return E_OK;
+	}
+	fprintf(a->out,
+	    "\nThis node now has the other node's log%s. Its previous data is "
+	    "kept in ",
+	    own->restarts ? "" : "; start it");
+	output_text(a->out, output_string(o, "kept"));
+	fputs(".\n", a->out);
+	return E_OK;
+}
+
+/* ---- quorate recover ---- */
+
+/* Only one of the two nodes is stopped at a time. */
+static enum code copy_other(struct volume *other, FILE **copy, struct err *e)
+{
+	struct disk_call c = {.operation = "copy-log"};
+	enum code rc = disk_scratch(copy, e);
+
+	c.out = *copy;
+	if (rc == E_OK)
+		rc = volume_run(other, &c, json_object(), e);
+	json_decref(c.reply);
+	return volume_close(other, rc, e);
+}
+
+static enum code adopt(
+    struct cli_args *a, struct volume *own, struct volume *other, struct err *e)
+{
+	bool copies = own->in_cluster || other->in_cluster;
+	struct disk_call c = {.operation = copies ? "adopt-copy" : "adopt"};
+	enum code rc = copies ? copy_other(other, &c.in, e) : E_OK;
+
+	if (rc == E_OK)
+		rc = volume_run(own, &c,
+		    json_pack("{s:s*, s:b}", "from", copies ? NULL : other->dir,
+			"yes", cli_flag(a, "--yes")),
+		    e);
+	if (rc == E_OK)
+		rc = report(a, own, c.reply, e);
+	json_decref(c.reply);
+	if (c.in != NULL)
+		fclose(c.in);
+	return rc;
+}
+
+static enum code check_usage(const struct cli_args *a, struct err *e)
+{
+	const char *own = cli_value(a, "--kube-context");
+	const char *other = cli_value(a, "--from-kube-context");
+	bool alone = cli_flag(a, "--alone");
+
+	if (alone && other != NULL)
+		return cli_usage(
+		    e, "give --alone or --from-kube-context, not both");
+	if (!alone && cli_value(a, "--approval") != NULL)
+		return cli_usage(e, "--approval is only for --alone");
+	if (own != NULL && other != NULL && strcmp(own, other) == 0)
+		return cli_usage(e,
+		    "--from-kube-context must name another cluster than "
+		    "--kube-context");
 	return E_OK;
 }
 
 static enum code run(struct cli_args *a, struct err *e)
 {
-	struct recover_found found;
-	struct recover *r = NULL;
-	const char *dir, *from;
-	json_t *o = NULL;
-	enum code rc = cli_need(a, "--data", &dir, e);
+	struct volume own = {0}, other = {0};
+	enum code rc = check_usage(a, e);
 
 	if (rc == E_OK && cli_flag(a, "--alone"))
-		return alone_run(a, dir, e);
-	if (rc != E_OK || (rc = cli_need(a, "--from", &from, e)) != E_OK ||
-	    (rc = cli_form(a, false, e)) != E_OK ||
-	    (rc = recover_open(&r, dir, from, &found, e)) != E_OK)
-		return rc;
-	rc = look(r, &found, &o, e);
-	if (rc == E_OK && a->form != FORM_JSON && found.differ == 0)
-		fprintf(a->out, "%s Nothing was changed.\n", why_not(&found));
-	else if (rc == E_OK && a->form != FORM_JSON)
-		tell(a->out, o);
-	if (rc == E_OK && found.differ != 0)
-		rc = take(a, r, o, e);
-	if (rc == E_OK && a->form == FORM_JSON)
-		rc = output_json(a->out, o, e);
-	json_decref(o);
-	recover_close(r);
-	return rc;
+		return alone_run(a, e);
+	if (rc == E_OK)
+		rc = volume_find(&own, a, "--data", "--kube-context", e);
+	if (rc == E_OK)
+		rc = volume_find(&other, a, "--from", "--from-kube-context", e);
+	if (rc == E_OK)
+		rc = cli_form(a, false, e);
+	if (rc == E_OK)
+		rc = adopt(a, &own, &other, e);
+	return volume_close(&own, volume_close(&other, rc, e), e);
 }
 
 const struct cli_command cli_recover[] = {
@@ -192,9 +171,14 @@ const struct cli_command cli_recover[] = {
 		"data directory of a stopped node that has the log to keep, or "
 		"a copy of raft, state and head.json from its node "
 		"subdirectory"},
+	    KUBE_NODE_OPTIONS,
+	    {"--from-kube-context", "CONTEXT",
+		"instead of --from: kubectl context of the node that has the "
+		"log to keep"},
 	    {"--alone", NULL,
 		"instead of --from: continue as the only voter, because no "
 		"other voter will return"},
+	    APPROVAL_OPTION,
 	    {"--yes", NULL, "make the change (default: dry run)"},
 	    {NULL, NULL, NULL}}},
     {0},

@@ -2,6 +2,7 @@
 #ifndef QUORATE_CLI_RESTORE_H
 #define QUORATE_CLI_RESTORE_H
 
+#include "cli/cmd/lost.h"
 #include "cli/keys/passphrase.h"
 
 #define RESTORE_OPTIONS                                                        \
@@ -9,7 +10,7 @@
 	    {"--cluster", "NAME", "cluster in which the new node runs"},       \
 	    {"--listen", "IP", "listen address for all ports (127.0.0.1)"},    \
 	    {"--set", "KEY=VALUE", "set a key in node.yaml; may be repeated"}, \
-	    PASSPHRASE_OPTION,                                                 \
+	    KUBE_NODE_OPTIONS, APPROVAL_OPTION, PASSPHRASE_OPTION,             \
 	{                                                                      \
 		"--yes", NULL, "make the change (default: dry run)"            \
 	}

@@ -60,7 +60,7 @@ static enum code from_terminal(const char *prompt, const char *once_more,
 
 	if (tty < 0)
 		return err_set(e, E_NOTFOUND,
-		    "%sthere is no terminal to prompt on; %s", prompt, instead);
+		    "%s" PASSPHRASE_NO_TERMINAL "; %s", prompt, instead);
 	buf_init(&again);
 	rc = ask(tty, prompt, out, e);
 	if (rc == E_OK && once_more != NULL)

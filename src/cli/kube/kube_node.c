@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "cli/session/join_request.h"
 #include "cli/term/output.h"
+#include "json/balancer.h"
 #include "json/json.h"
 #include "pki/pki.h"
 
@@ -98,6 +99,27 @@ enum code kube_node_open_in(struct kube_node *k, const struct cli_args *a,
 void kube_node_close(struct kube_node *k)
 {
 	config_free(&k->config);
+}
+
+enum code kube_node_host(
+    const struct kube_node *k, char host[256], struct err *e)
+{
+	const char *name = k->config.kubernetes_load_balancer, *at;
+	json_t *service = NULL;
+	enum code rc = E_OK;
+
+	at = k->config.advertise;
+	if (at[0] == '\0' && name[0] != '\0') {
+		rc = kubectl_get(&k->kubectl, "service", name, &service, e);
+		at = json_balancer_address(service, SPAN_EMPTY);
+	}
+	if (rc == E_OK && (at == NULL || !span_copy(host, 256, span_str(at))))
+		rc = err_set(e, E_UNAVAILABLE,
+		    "Service %s in context %s has no address yet: wait for the "
+		    "load balancer, or set the chart's value address",
+		    name, k->kubectl.context);
+	json_decref(service);
+	return rc;
 }
 
 /* ---- The Secret ---- */

@@ -41,6 +41,9 @@ enum code kube_node_open_in(struct kube_node *k, const struct cli_args *a,
     const char *context, struct err *e) MUST_CHECK;
 /* It has its identity, for who waits for one is never ready. */
 bool kube_node_is_ready(const struct kube_node *k);
+/* Where other clusters reach it: `advertise`, or its load balancer. */
+enum code kube_node_host(
+    const struct kube_node *k, char host[256], struct err *e) MUST_CHECK;
 void kube_node_close(struct kube_node *k); /* all zeroes are fine */
 
 /* It makes its keys for that token, and asks whom the token names. */

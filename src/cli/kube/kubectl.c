@@ -10,7 +10,7 @@
 #include "cli/kube/kubectl_process.h"
 #include "pki/pki.h"
 
-#define ARGS_MAX 12
+#define ARGS_MAX 14
 
 /* A kuberc file sets defaults for any flag that a command line omits, so writes
  * name the flags that matter.  KUBERC=off is no alternative: it would also turn
@@ -76,10 +76,10 @@ enum code kubectl_read(const struct kubectl *k, const char *const *words,
 
 /* ---- Deleting ---- */
 
-static enum code delete_secret(
-    const struct kubectl *k, const char *name, struct err *e)
+enum code kubectl_delete(
+    const struct kubectl *k, const char *kind, const char *name, struct err *e)
 {
-	const char *verb[] = {"delete", "secret", name, "--ignore-not-found",
+	const char *verb[] = {"delete", kind, name, "--ignore-not-found",
 	    FOR_REAL, "--interactive=false", NULL};
 	struct kubectl_process p = {0};
 	enum code rc = run(k, verb, &p, e);
@@ -98,7 +98,7 @@ enum code kubectl_drop_secret(
     const struct kubectl *k, const char *name, struct err *e)
 {
 	json_t *left;
-	enum code rc = delete_secret(k, name, e);
+	enum code rc = kubectl_delete(k, "secret", name, e);
 
 	if (rc != E_OK)
 		return rc;
@@ -118,11 +118,11 @@ enum code kubectl_drop_secret(
 /* action: "create" or "replace".  --save-config would copy a private key into
  * an annotation. */
 static enum code send(const struct kubectl *k, const char *action,
-    struct span manifest, struct err *e)
+    const char *dry_run, struct span manifest, struct err *e)
 {
 	static const char beside[] = "--filename=" KUBECTL_INPUT_PATH;
 	const char *verb[] = {
-	    action, "--filename=-", FOR_REAL, "--save-config=false", NULL};
+	    action, "--filename=-", dry_run, "--save-config=false", NULL};
 	struct kubectl_process p = {
 	    .input = manifest, .input_as_file = isatty(STDIN_FILENO)};
 	enum code rc;
@@ -161,8 +161,46 @@ enum code kubectl_put_secret(const struct kubectl *k, const char *name,
 	json_decref(o);
 	if (text == NULL)
 		return err_nomem(e);
-	rc = send(k, rc == E_OK ? "replace" : "create", span_str(text), e);
+	rc = send(
+	    k, rc == E_OK ? "replace" : "create", FOR_REAL, span_str(text), e);
 	sodium_memzero(text, strlen(text));
 	free(text);
 	return rc;
+}
+
+enum code kubectl_create(
+    const struct kubectl *k, const json_t *object, bool dry_run, struct err *e)
+{
+	char *text = json_dumps(object, JSON_COMPACT);
+	enum code rc =
+	    text == NULL
+		? err_nomem(e)
+		: send(k, "create", dry_run ? "--dry-run=server" : FOR_REAL,
+		      span_str(text), e);
+
+	free(text);
+	return rc;
+}
+
+enum code kubectl_patch(const struct kubectl *k, const char *kind,
+    const char *name, const char *patch, struct err *e)
+{
+	const char *const verb[] = {"patch", kind, name, "--type=merge",
+	    FOR_REAL, "--patch", patch, NULL};
+
+	return call(k, verb, NULL, e);
+}
+
+/* ---- Programs in a pod ---- */
+
+enum code kubectl_exec(const struct kubectl *k, const char *pod,
+    const char *container, const char *const *command,
+    struct kubectl_process *p, struct err *e)
+{
+	const char *verb[ARGS_MAX] = {"exec", pod, "--container", container,
+	    "--stdin=true", "--tty=false", "--"};
+
+	for (size_t i = 0; i + 8 < ARGS_MAX && command[i] != NULL; i++)
+		verb[7 + i] = command[i];
+	return run(k, verb, p, e);
 }

@@ -25,4 +25,20 @@ enum code kubectl_put_secret(const struct kubectl *k, const char *name,
 /* E_OK: the Secret is verified to be gone.  It need not have existed. */
 enum code kubectl_drop_secret(
     const struct kubectl *k, const char *name, struct err *e) MUST_CHECK;
+
+/* The object need not exist, and may be there still: look. */
+enum code kubectl_delete(const struct kubectl *k, const char *kind,
+    const char *name, struct err *e) MUST_CHECK;
+/* dry_run: the API server only checks it. */
+enum code kubectl_create(const struct kubectl *k, const json_t *object,
+    bool dry_run, struct err *e) MUST_CHECK;
+/* patch: a JSON merge patch, which other users of this machine can see. */
+enum code kubectl_patch(const struct kubectl *k, const char *kind,
+    const char *name, const char *patch, struct err *e) MUST_CHECK;
+/* command: at most 6 words, then NULL.  p has its input and output. */
+struct kubectl_process;
+enum code kubectl_exec(const struct kubectl *k, const char *pod,
+    const char *container, const char *const *command,
+    struct kubectl_process *p, struct err *e) MUST_CHECK;
+
 #endif

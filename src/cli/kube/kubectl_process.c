@@ -63,6 +63,9 @@ static _Noreturn void become(const struct kubectl_process *p,
 	if ((p->input.len > 0 || !isatty(STDIN_FILENO)) &&
 	    (dup2(fd[INPUT], input) < 0 || fcntl(input, F_SETFD, 0) < 0))
 		_exit(NO_PROGRAM);
+	if ((p->from != NULL && dup2(fileno(p->from), STDIN_FILENO) < 0) ||
+	    (p->to != NULL && dup2(fileno(p->to), STDOUT_FILENO) < 0))
+		_exit(NO_PROGRAM);
 	execvp("kubectl", (char *const *)(uintptr_t)args);
 	_exit(NO_PROGRAM);
 }

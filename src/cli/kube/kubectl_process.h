@@ -7,6 +7,8 @@
 #ifndef QUORATE_CLI_KUBECTL_PROCESS_H
 #define QUORATE_CLI_KUBECTL_PROCESS_H
 
+#include <stdio.h>
+
 #include "base/buf.h"
 
 #define KUBECTL_INPUT_FD 63
@@ -17,6 +19,9 @@ struct kubectl_process {
 	struct span input;  /* on standard input, in place of the terminal */
 	bool input_as_file; /* at KUBECTL_INPUT_PATH instead */
 	struct buf *out;    /* gets standard output; NULL: discard it */
+	/* For what is too large for memory; NULL: as above.  kubectl uses their
+	 * descriptors. */
+	FILE *from, *to; /* standard input and output */
 	/* Its own: */
 	struct buf said; /* standard error of the last run */
 	size_t shown;    /* so much of it went to the user */

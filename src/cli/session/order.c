@@ -2,25 +2,22 @@
 
 #include "base/clock.h"
 #include "base/fs.h"
-#include "base/text.h"
-#include "base/text_file.h"
 #include "ca/apply/address.h"
 #include "cli/session/address.h"
 #include "cli/session/audit.h"
 #include "cli/session/deliver.h"
 #include "cli/session/local.h"
+#include "cli/session/order_file.h"
+#include "cli/session/recovery.h"
 #include "cli/term/output.h"
 #include "cli/session/session.h"
 #include "cli/session/shun.h"
 #include "wire/describe.h"
 
-#define LABEL "QUORATE ORDER"
-#define FILE_MAX (2 * 1024 * 1024)
-
 enum code order_save(const char *path, struct span signed_msg, struct err *e)
 {
 	struct buf pem = {0};
-	enum code rc = pki_pem_add(&pem, LABEL, signed_msg, e);
+	enum code rc = order_file_text(&pem, signed_msg, SPAN_EMPTY, e);
 
 	if (rc == E_OK)
 		rc = fs_create(path, buf_span(&pem), 0644, e);
@@ -31,16 +28,11 @@ enum code order_save(const char *path, struct span signed_msg, struct err *e)
 enum code order_put(
     struct span signed_msg, uint32_t wanted, bool *put, struct err *e)
 {
-	uint8_t sum[SHA256_LEN];
-	char name[40], hex[9];
-	enum code rc;
+	char name[ORDER_NAME_MAX];
+	enum code rc = order_file_create(signed_msg, SPAN_EMPTY, name, e);
 
-	sha256_of(sum, signed_msg);
-	hex_encode(hex, sum, 4);
-	snprintf(name, sizeof(name), "order-%s.pem", hex);
-	rc = order_save(name, signed_msg, e);
 	if (rc != E_OK)
-		return err_wrap(e, rc, "cannot write the approval request");
+		return rc;
 	*put = true;
 	return err_set(e, E_DENIED,
 	    "approval required: the policy needs the signatures of %u "
@@ -53,9 +45,8 @@ enum code order_put(
 /* ---- An order that was begun ---- */
 
 struct order {
-	struct buf msg; /* Signed bytes */
-	struct ca_envelope env;
-	struct wire_memory *mem;
+	struct order_file file;
+	struct recovery recovery; /* if the file is for one */
 	const struct ca_view *v;
 	json_t *acts;   /* what it says, in words */
 	json_t *fields; /* all that it says */
@@ -65,23 +56,24 @@ static void order_free(struct order *o)
 {
 	json_decref(o->acts);
 	json_decref(o->fields);
-	wire_free(o->mem);
-	buf_free(&o->msg);
+	recovery_free(&o->recovery);
+	order_file_free(&o->file);
+}
+
+static bool is_recovery(const struct order *o)
+{
+	return o->file.recovery.len > 0;
 }
 
 static enum code check(const struct order *o, struct err *e)
 {
-	if (!span_eq(o->env.trust_domain, o->v->trust_domain))
+	if (!span_eq(o->file.env.trust_domain, o->v->trust_domain))
 		return err_set(e, E_INVAL,
 		    "the approval request is for another trust domain");
-	if (o->env.expires_ms < clock_unix_ms())
-		return err_set(e, E_CONFLICT,
-		    "the approval request has expired: run the original "
-		    "command again");
-	if (o->env.chain.len != 0 &&
-	    !span_eq(o->env.chain, ca_address_in(&o->env) != NULL
-				       ? ca_address_base(o->v)
-				       : span_of(o->v->chain, SHA256_LEN)))
+	if (o->file.env.chain.len != 0 &&
+	    !span_eq(o->file.env.chain, ca_address_in(&o->file.env) != NULL
+					    ? ca_address_base(o->v)
+					    : span_of(o->v->chain, SHA256_LEN)))
 		return err_set(e, E_CONFLICT,
 		    "the trust configuration changed after this approval "
 		    "request was created: run the original command again");
@@ -103,7 +95,7 @@ static enum code describe(struct order *o, struct err *e)
 	struct buf raw = {0};
 	struct ca_trust_entry t = {.time_ms = clock_unix_ms()};
 	enum code rc = wire_signed_entry(
-	    &raw, CA_ADMIN, t.time_ms, 1, buf_span(&o->msg), e);
+	    &raw, CA_ADMIN, t.time_ms, 1, buf_span(&o->file.msg), e);
 
 	t.raw = buf_span(&raw);
 	o->acts = json_array();
@@ -111,37 +103,43 @@ static enum code describe(struct order *o, struct err *e)
 		rc = acts_add(o->acts, o->v, &t, ACTS_UNCOUNTED, e);
 	buf_free(&raw);
 	o->fields = json_array();
-	return rc == E_OK ? wire_describe(&o->env, add_field, o->fields, e)
+	return rc == E_OK ? wire_describe(&o->file.env, add_field, o->fields, e)
 			  : rc;
 }
 
-static enum code read_order(
-    struct order *o, struct session *s, const char *path, struct err *e)
+static enum code ask_nodes(struct order *o, struct session *s, struct err *e)
 {
-	const struct ca_address *to;
-	struct buf text = {0};
-	enum code rc = text_file_read(path, FILE_MAX, &text, e);
+	const struct ca_address *to = ca_address_in(&o->file.env);
+	enum code rc = E_OK;
 
-	*o = (struct order){0};
-	if (rc == E_OK)
-		rc = pki_pem_first(buf_span(&text), LABEL, &o->msg, e);
-	if (rc == E_OK)
-		rc = wire_envelope_decode(
-		    buf_span(&o->msg), &o->env, &o->mem, e);
-	buf_free(&text);
 	/* Only these two can be signed and submitted without a quorum. */
-	if (rc == E_OK && (to = ca_address_in(&o->env)) != NULL)
+	if (to != NULL)
 		rc = address_connect(s,
 		    to->api_addresses_n > 0 ? to->api_addresses[0] : SPAN_EMPTY,
 		    to->api_port, e);
-	if (rc == E_OK && deliver_takes(o->env.commands, o->env.commands_n))
+	if (rc == E_OK &&
+	    deliver_takes(o->file.env.commands, o->file.env.commands_n))
 		rc = deliver_begin(s, e);
 	if (rc == E_OK && s->local != NULL)
 		local_warn(s);
 	if (rc == E_OK)
 		rc = session_trust(s, &o->v, e);
-	if (rc == E_OK)
-		rc = check(o, e);
+	return rc == E_OK ? check(o, e) : rc;
+}
+
+/* The file has all that a recovery is decided on, and no node is asked. */
+static enum code read_order(
+    struct order *o, struct session *s, const char *path, struct err *e)
+{
+	enum code rc = order_file_read(&o->file, path, e);
+
+	if (rc == E_OK && is_recovery(o)) {
+		rc = recovery_read_request(&o->recovery, s,
+		    buf_span(&o->file.recovery), &o->file.env, e);
+		o->v = o->recovery.view;
+	} else if (rc == E_OK) {
+		rc = ask_nodes(o, s, e);
+	}
 	if (rc == E_OK)
 		rc = describe(o, e);
 	return rc == E_OK ? rc : err_wrap(e, rc, "%s", path);
@@ -150,7 +148,7 @@ static enum code read_order(
 static uint32_t wanted(const struct order *o)
 {
 	return ca_signatures_for(
-	    &o->v->policy, o->env.commands, o->env.commands_n);
+	    &o->v->policy, o->file.env.commands, o->file.env.commands_n);
 }
 
 static void print_order(FILE *f, const struct order *o)
@@ -162,7 +160,8 @@ static void print_order(FILE *f, const struct order *o)
 	output_table(f, o->acts, audit_columns);
 	fputs("\nYour signature covers these fields:\n", f);
 	output_table(f, o->fields, fields);
-	fprintf(f, "\n%zu of %u signatures.\n", o->env.signatures_n, wanted(o));
+	fprintf(f, "\n%zu of %u signatures.\n", o->file.env.signatures_n,
+	    wanted(o));
 }
 
 /* ---- quorate sign ---- */
@@ -173,22 +172,56 @@ static enum code add_signature(
 	struct buf spki = {0}, msg = {0}, pem = {0};
 	enum code rc = pki_key_spki(&spki, s->key, e);
 
-	for (size_t i = 0; rc == E_OK && i < o->env.signatures_n; i++)
-		if (span_eq(o->env.signatures[i].spki, buf_span(&spki)))
+	for (size_t i = 0; rc == E_OK && i < o->file.env.signatures_n; i++)
+		if (span_eq(o->file.env.signatures[i].spki, buf_span(&spki)))
 			rc = err_set(e, E_EXISTS,
 			    "%s already has your signature: another "
 			    "administrator must sign it",
 			    path);
 	if (rc == E_OK)
-		rc = pki_envelope_add(&msg, s->key, &o->env, e);
+		rc = pki_envelope_add(&msg, s->key, &o->file.env, e);
 	if (rc == E_OK)
-		rc = pki_pem_add(&pem, LABEL, buf_span(&msg), e);
+		rc = order_file_text(
+		    &pem, buf_span(&msg), buf_span(&o->file.recovery), e);
 	if (rc == E_OK)
 		rc = fs_write(path, buf_span(&pem), 0644, e);
 	buf_free(&spki);
 	buf_free(&msg);
 	buf_free(&pem);
 	return rc;
+}
+
+static enum code tell_signed(
+    struct cli_args *a, const struct order *o, bool yes, struct err *e)
+{
+	const char *path = a->operands[0];
+
+	if (a->form == FORM_JSON)
+		return output_pack(a, e, "{s:O, s:O, s:I, s:I, s:b, s:o*}",
+		    "orders", o->acts, "fields", o->fields, "signatures",
+		    (json_int_t)o->file.env.signatures_n + yes, "wanted",
+		    (json_int_t)wanted(o), "signed", yes, "recovery",
+		    is_recovery(o) ? recovery_json(&o->recovery, &o->file.env)
+				   : NULL);
+	if (!yes)
+		fprintf(a->out,
+		    "Dry run. To sign, run: quorate sign %s --yes\n", path);
+	else if (!is_recovery(o))
+		fprintf(a->out,
+		    "Your signature was added. Once there are enough, run: "
+		    "quorate submit %s\n",
+		    path);
+	else
+		fprintf(a->out,
+		    "Your signature was added. Once there are enough, the "
+		    "recovery is run again with --approval %s\n%s",
+		    path,
+		    o->recovery.trust_lost == 0
+			? ""
+			: "After the recovery, delete " SESSION_TRUST
+			  " in your operator "
+			  "directory: it has the changes that are undone.\n");
+	return E_OK;
 }
 
 static enum code run_sign(struct cli_args *a, struct err *e)
@@ -201,21 +234,14 @@ static enum code run_sign(struct cli_args *a, struct err *e)
 
 	if (rc == E_OK)
 		rc = read_order(&o, s, path, e);
+	if (rc == E_OK && a->form != FORM_JSON && is_recovery(&o))
+		recovery_print_request(a->out, &o.recovery, s, &o.file.env);
 	if (rc == E_OK && a->form != FORM_JSON)
 		print_order(a->out, &o);
 	if (rc == E_OK && yes)
 		rc = add_signature(&o, s, path, e);
-	if (rc == E_OK && a->form == FORM_JSON)
-		rc = output_pack(a, e, "{s:O, s:O, s:I, s:I, s:b}", "orders",
-		    o.acts, "fields", o.fields, "signatures",
-		    (json_int_t)o.env.signatures_n + yes, "wanted",
-		    (json_int_t)wanted(&o), "signed", yes);
-	else if (rc == E_OK)
-		fprintf(a->out,
-		    yes ? "Your signature was added. Once there are enough, "
-			  "run: quorate submit %s\n"
-			: "Dry run. To sign, run: quorate sign %s --yes\n",
-		    path);
+	if (rc == E_OK)
+		rc = tell_signed(a, &o, yes, e);
 	order_free(&o);
 	return rc;
 }
@@ -227,7 +253,7 @@ static enum code submit(
 {
 	uint64_t index = 0;
 	enum code rc = (s->delivery != NULL ? deliver_send : session_send)(
-	    s, buf_span(&o->msg), "quorate audit", &index, e);
+	    s, buf_span(&o->file.msg), "quorate audit", &index, e);
 
 	if (rc != E_OK) {
 		deliver_print(a->err, s);
@@ -258,15 +284,24 @@ static enum code run_submit(struct cli_args *a, struct err *e)
 
 	if (rc == E_OK)
 		rc = read_order(&o, s, a->operands[0], e);
+	if (rc == E_OK && is_recovery(&o))
+		rc = err_set(e, E_INVAL,
+		    "%s approves a recovery, which is not submitted to running "
+		    "nodes: run quorate %s again, and add --approval %s",
+		    a->operands[0],
+		    o.recovery.restores ? "snapshot restore"
+					: "recover --alone",
+		    a->operands[0]);
 	/* That is in no log, and each node is told. */
-	if (rc == E_OK && o.env.commands_n > 0 &&
-	    o.env.commands[0].kind == CA_ADMIN_SHUN) {
-		rc = shun_submit(a, s, &o.env, buf_span(&o.msg), e);
+	if (rc == E_OK && o.file.env.commands_n > 0 &&
+	    o.file.env.commands[0].kind == CA_ADMIN_SHUN) {
+		rc = shun_submit(a, s, &o.file.env, buf_span(&o.file.msg), e);
 		order_free(&o);
 		return rc;
 	}
-	if (rc == E_OK && ca_address_in(&o.env) != NULL)
-		rc = address_submit(a, s, &o.env, buf_span(&o.msg), o.acts, e);
+	if (rc == E_OK && ca_address_in(&o.file.env) != NULL)
+		rc = address_submit(
+		    a, s, &o.file.env, buf_span(&o.file.msg), o.acts, e);
 	else if (rc == E_OK)
 		rc = submit(a, s, &o, e);
 	order_free(&o);

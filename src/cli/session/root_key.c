@@ -109,14 +109,12 @@ enum code root_key_follow(const char *dir, struct span root, struct err *e)
 }
 
 /* Another folder may have rotated the root. */
-static enum code check_is_root(struct session *s, EVP_PKEY *key, struct err *e)
+enum code root_key_check(const struct session *s, const struct ca_view *v,
+    EVP_PKEY *key, struct err *e)
 {
-	const struct ca_view *v;
 	struct buf spki = {0};
-	enum code rc = session_seen(s, &v, e);
+	enum code rc = pki_key_spki(&spki, key, e);
 
-	if (rc == E_OK)
-		rc = pki_key_spki(&spki, key, e);
 	if (rc == E_OK && !span_eq(buf_span(&spki), v->root.spki))
 		rc = err_set(e, E_CONFLICT,
 		    "%s/" ROOT_KEY
@@ -130,6 +128,7 @@ static enum code check_is_root(struct session *s, EVP_PKEY *key, struct err *e)
 enum code root_key_open(const struct cli_args *a, struct session *s,
     const char *what, EVP_PKEY **out, struct err *e)
 {
+	const struct ca_view *v;
 	json_t *head;
 	enum code rc = session_confirm(s, &head, e);
 
@@ -137,8 +136,8 @@ enum code root_key_open(const struct cli_args *a, struct session *s,
 		say(a, ROOT_KEY, what);
 	else if (rc == E_OK)
 		rc = root_key_open_alone(a, s, what, &s->root_key, e);
-	if (rc == E_OK)
-		rc = check_is_root(s, s->root_key, e);
+	if (rc == E_OK && (rc = session_seen(s, &v, e)) == E_OK)
+		rc = root_key_check(s, v, s->root_key, e);
 	if (rc != E_OK)
 		return rc;
 	*out = s->root_key;

@@ -15,6 +15,9 @@ enum code root_key_open(const struct cli_args *a, struct session *s,
 /* For what is decided without the nodes, which are down. */
 enum code root_key_open_alone(const struct cli_args *a, struct session *s,
     const char *what, EVP_PKEY **out, struct err *e) MUST_CHECK;
+/* E_CONFLICT unless it is the key of v's root. */
+enum code root_key_check(const struct session *s, const struct ca_view *v,
+    EVP_PKEY *key, struct err *e) MUST_CHECK;
 /* Another one of the folder's: the next root's, say. */
 #define ROOT_KEY "root.key"
 #define NEXT_KEY "next-root.key"

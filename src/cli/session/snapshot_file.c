@@ -6,16 +6,30 @@
 #include "client/client.h"
 #include "json/json.h"
 
+enum code snapshot_file_find(
+    struct snapshot_file *s, const char *path, struct err *e)
+{
+	s->path = path;
+	s->f = fopen(path, "rb");
+	return s->f != NULL ? E_OK
+			    : err_set(e, errno == ENOENT ? E_NOTFOUND : E_IO,
+				  "%s: %s", path, strerror(errno));
+}
+
 enum code snapshot_file_open(
     struct snapshot_file *s, const char *path, struct err *e)
 {
+	enum code rc = snapshot_file_find(s, path, e);
+
+	return rc == E_OK ? snapshot_file_begin(s, s->f, path, e) : rc;
+}
+
+enum code snapshot_file_begin(
+    struct snapshot_file *s, FILE *f, const char *path, struct err *e)
+{
 	char magic[sizeof(SNAPSHOT_MAGIC) - 1];
 
-	s->path = path;
-	s->f = fopen(path, "rb");
-	if (s->f == NULL)
-		return err_set(e, errno == ENOENT ? E_NOTFOUND : E_IO, "%s: %s",
-		    path, strerror(errno));
+	*s = (struct snapshot_file){.path = path, .f = f};
 	return fread(magic, 1, sizeof(magic), s->f) == sizeof(magic) &&
 		       memcmp(magic, SNAPSHOT_MAGIC, sizeof(magic)) == 0
 		   ? E_OK

@@ -20,6 +20,11 @@ struct snapshot_file {
 /* path is borrowed.  E_INVAL: it is no snapshot. */
 enum code snapshot_file_open(
     struct snapshot_file *s, const char *path, struct err *e) MUST_CHECK;
+/* Its two halves: the first reads nothing, and the second takes any stream. */
+enum code snapshot_file_find(
+    struct snapshot_file *s, const char *path, struct err *e) MUST_CHECK;
+enum code snapshot_file_begin(struct snapshot_file *s, FILE *f,
+    const char *path, struct err *e) MUST_CHECK;
 void snapshot_file_close(struct snapshot_file *s);
 /* The next part, in place of what is in it. */
 enum code snapshot_file_part(struct snapshot_file *s, uint64_t *number,

@@ -1,97 +1,73 @@
 #include "datadir/recovery/alone.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #include "base/fs.h"
 #include "datadir/internal.h"
 #include "datadir/recovery/offline.h"
 
-struct alone {
-	struct offline node;
-	struct ca_view *view;         /* of its log */
-	uint64_t others[CA_LIST_MAX]; /* who goes */
-	size_t others_n;
-};
-
-static enum code find_others(
-    struct alone *a, uint64_t time_ms, struct alone_found *found, struct err *e)
+bool alone_removes(const struct ca_node *n, uint64_t stays)
 {
-	uint64_t self_id = a->node.id.node_id;
-	const struct ca_node *self = ca_view_node(a->view, self_id);
+	return n->id != stays && (!n->removed || n->member != CA_MEMBER_NONE);
+}
 
+static enum code open_voter(struct offline *node, const char *dir,
+    struct ca_view **v, json_t **facts, struct err *e)
+{
+	char folder[PATH_MAX];
+	const struct ca_node *self;
+	enum code rc = fs_join(folder, sizeof(folder), dir, DATADIR_NODE, e);
+
+	if (rc != E_OK || (rc = offline_open(node, folder, e)) != E_OK ||
+	    (rc = offline_describe(node, v, facts, e)) != E_OK)
+		return rc;
+	self = ca_view_node(*v, node->id.node_id);
 	if (self == NULL || self->removed || self->member != CA_MEMBER_VOTER)
 		return err_set(e, E_DENIED,
 		    "node %llu is not a voter, so it may lack acknowledged "
 		    "entries; use a voter's data directory",
-		    (unsigned long long)self_id);
-	*found = (struct alone_found){.node = self_id,
-	    .last_index = store_last_index(a->node.store),
-	    .last_time_ms = time_ms};
-	for (size_t i = 0; i < a->view->nodes_n; i++) {
-		const struct ca_node *n = &a->view->nodes[i];
-
-		found->voters += n->member == CA_MEMBER_VOTER;
-		if (n->id == self_id || found->others_n == CA_LIST_MAX ||
-		    (n->removed && n->member == CA_MEMBER_NONE))
-			continue;
-		found->others[found->others_n++] = n->id;
-	}
-	memcpy(a->others, found->others, sizeof(a->others));
-	a->others_n = found->others_n;
+		    (unsigned long long)node->id.node_id);
 	return E_OK;
 }
 
-enum code alone_open(struct alone **out, const char *dir,
-    struct alone_found *found, struct err *e)
+enum code alone_describe(const char *dir, json_t **facts, struct err *e)
 {
-	struct alone *a = calloc(1, sizeof(*a));
-	char folder[PATH_MAX];
-	uint64_t time_ms;
-	enum code rc;
+	struct offline node = {0};
+	struct ca_view *v = NULL;
+	enum code rc = open_voter(&node, dir, &v, facts, e);
 
-	if (a == NULL)
-		return err_nomem(e);
-	rc = fs_join(folder, sizeof(folder), dir, DATADIR_NODE, e);
-	if (rc == E_OK)
-		rc = offline_open(&a->node, folder, e);
-	if (rc == E_OK)
-		rc = offline_look(&a->node, &a->view, &time_ms, e);
-	if (rc == E_OK)
-		rc = find_others(a, time_ms, found, e);
-	if (rc != E_OK) {
-		alone_close(a);
-		a = NULL;
-	}
-	*out = a;
+	ca_view_unref(v);
+	offline_close(&node);
 	return rc;
 }
 
-void alone_close(struct alone *a)
+static enum code take(struct offline *node, const struct ca_view *v,
+    const json_t *entries, struct err *e)
 {
-	if (a == NULL)
-		return;
-	ca_view_unref(a->view);
-	offline_close(&a->node);
-	free(a);
+	struct log_tail *tail = &node->tail;
+	enum code rc = offline_orders(node, entries, e);
+
+	for (size_t i = 0; i < v->nodes_n && tail->n < CA_LIST_MAX; i++)
+		if (alone_removes(&v->nodes[i], node->id.node_id))
+			tail->changes[tail->n++] = (struct raft_conf_change){
+			    .n = 1, .changes = {{RAFT_REMOVE, v->nodes[i].id}}};
+	return rc == E_OK ? offline_take(node, e) : rc;
 }
 
-const struct ca_view *alone_view(const struct alone *a)
+enum code alone_take(
+    const char *dir, uint64_t last_index, const json_t *entries, struct err *e)
 {
-	return a->view;
-}
+	struct offline node = {0};
+	struct ca_view *v = NULL;
+	json_t *facts = NULL;
+	enum code rc = open_voter(&node, dir, &v, &facts, e);
 
-struct offline *alone_log(struct alone *a)
-{
-	return &a->node;
-}
-
-enum code alone_take(struct alone *a, struct err *e)
-{
-	struct log_tail *tail = &a->node.tail;
-
-	for (size_t i = 0; i < a->others_n; i++)
-		tail->changes[tail->n++] = (struct raft_conf_change){
-		    .n = 1, .changes = {{RAFT_REMOVE, a->others[i]}}};
-	return offline_take(&a->node, e);
+	if (rc == E_OK && store_last_index(node.store) != last_index)
+		rc = err_set(e, E_CONFLICT,
+		    "the node ran during the recovery, and its log has grown; "
+		    "keep it stopped, and run the command again");
+	if (rc == E_OK)
+		rc = take(&node, v, entries, e);
+	json_decref(facts);
+	ca_view_unref(v);
+	offline_close(&node);
+	return rc;
 }

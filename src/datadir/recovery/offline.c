@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/clock.h"
+#include "ca/apply/shared.h"
 #include "datadir/internal.h"
 
 #define BATCH_BYTES (1024 * 1024)
@@ -27,7 +27,6 @@ void offline_close(struct offline *o)
 {
 	for (size_t i = 0; i < o->tail.orders_n; i++)
 		buf_free(&o->tail.orders[i]);
-	ca_view_unref(o->after);
 	store_close(o->store);
 	*o = (struct offline){0};
 }
@@ -48,6 +47,7 @@ struct looking {
 	struct ca_result result;
 	struct ca_view *view;
 	uint64_t time_ms;
+	json_t **trust; /* NULL: not wanted */
 };
 
 static enum code apply_raw(
@@ -160,12 +160,16 @@ static enum code look(void *arg, struct err *e)
 		l->time_ms = ca_time_ms(l->ca);
 		rc = ca_view_load(l->ca, &l->view, e);
 	}
+	if (rc == E_OK && l->trust != NULL)
+		rc = json_trust(l->ca, 0, SIZE_MAX, l->trust, e);
 	ca_close(l->ca);
 	return rc;
 }
 
-enum code offline_look(
-    struct offline *o, struct ca_view **view, uint64_t *time_ms, struct err *e)
+/* Fails with the reason if any of the tail would be refused.  view and trust
+ * may be NULL. */
+static enum code try_tail(
+    struct offline *o, struct ca_view **view, json_t **trust, struct err *e)
 {
 	struct looking *l = calloc(1, sizeof(*l));
 	enum code rc;
@@ -174,34 +178,61 @@ enum code offline_look(
 		return err_nomem(e);
 	l->o = o;
 	l->tail = &o->tail;
+	l->trust = trust;
 	rc = store_state_try(o->store, look, l, e);
-	if (rc == E_OK) {
+	o->tail.time_ms = l->time_ms;
+	if (rc == E_OK && view != NULL)
 		*view = l->view;
-		*time_ms = l->time_ms;
-	}
+	else
+		ca_view_unref(l->view);
 	free(l);
 	return rc;
 }
 
-enum code offline_order(struct offline *o, struct span signed_msg,
-    const struct ca_view **v, struct err *e)
+static json_t *held_keys(const struct ca_view *v, uint64_t node)
 {
-	struct log_tail *tail = &o->tail;
-	struct ca_view *after = NULL;
-	enum code rc;
+	json_t *list = json_array();
 
-	if (tail->orders_n == LOG_TAIL_ORDERS)
-		return err_set(e, E_INVAL,
-		    "more than %d signed commands at once", LOG_TAIL_ORDERS);
-	rc = wire_signed_entry(&tail->orders[tail->orders_n++], CA_ADMIN,
-	    clock_unix_ms(), o->id.node_id, signed_msg, e);
-	if (rc == E_OK)
-		rc = offline_look(o, &after, &tail->time_ms, e);
+	for (size_t i = 0; i < v->issuers_n; i++) {
+		const struct ca_issuer *is = &v->issuers[i];
+
+		if (ca_is_shared(is) && ca_shared_reached(v, is, node))
+			json_array_append_new(
+			    list, json_hex(is->key_id, CA_KEY_ID_LEN));
+	}
+	return list;
+}
+
+enum code offline_describe(
+    struct offline *o, struct ca_view **view, json_t **facts, struct err *e)
+{
+	json_t *trust = NULL;
+	enum code rc = try_tail(o, view, &trust, e);
+
 	if (rc != E_OK)
 		return rc;
-	ca_view_unref(o->after);
-	*v = o->after = after;
-	return E_OK;
+	*facts = json_object();
+	json_set(*facts, "node", json_u64(o->id.node_id));
+	json_set(*facts, "last_index", json_u64(store_last_index(o->store)));
+	json_set(*facts, "last_time_ms", json_u64(o->tail.time_ms));
+	json_set(*facts, "trust", trust);
+	json_set(*facts, "holds", held_keys(*view, o->id.node_id));
+	return json_failed(*facts) ? err_nomem(e) : E_OK;
+}
+
+enum code offline_orders(
+    struct offline *o, const json_t *entries, struct err *e)
+{
+	struct log_tail *tail = &o->tail;
+	enum code rc = E_OK;
+
+	if (json_array_size(entries) > LOG_TAIL_ORDERS - tail->orders_n)
+		return err_set(e, E_INVAL,
+		    "more than %d signed commands at once", LOG_TAIL_ORDERS);
+	for (size_t i = 0; rc == E_OK && i < json_array_size(entries); i++)
+		rc = json_base64_take(json_array_get(entries, i), "entry",
+		    &tail->orders[tail->orders_n++], e);
+	return rc == E_OK ? try_tail(o, NULL, NULL, e) : rc;
 }
 
 /* ---- Doing it ---- */
@@ -241,10 +272,7 @@ static enum code append(struct offline *o, struct err *e)
 
 enum code offline_take(struct offline *o, struct err *e)
 {
-	struct ca_view *after = NULL;
-	uint64_t time_ms;
-	enum code rc = offline_look(o, &after, &time_ms, e);
+	enum code rc = try_tail(o, NULL, NULL, e);
 
-	ca_view_unref(after);
 	return rc == E_OK ? append(o, e) : rc;
 }

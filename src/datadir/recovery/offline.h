@@ -3,6 +3,8 @@
 #ifndef QUORATE_DATADIR_OFFLINE_H
 #define QUORATE_DATADIR_OFFLINE_H
 
+#include <jansson.h>
+
 #include "raft.h"
 #include "store/store.h"
 #include "wire/wire.h"
@@ -23,8 +25,7 @@ struct offline {
 	struct store *store;
 	struct store_identity id;
 	struct ca_db db;
-	struct log_tail tail;  /* what is to be put behind its log */
-	struct ca_view *after; /* the state behind the tail's orders */
+	struct log_tail tail; /* what is to be put behind its log */
 };
 
 /* folder: a data directory's node/.  E_NOTFOUND: it has no log; E_CONFLICT: the
@@ -32,15 +33,16 @@ struct offline {
 enum code offline_open(
     struct offline *o, const char *folder, struct err *e) MUST_CHECK;
 void offline_close(struct offline *o);
-/* The state once all of the log counts, and the tail behind it, and the log's
- * time by then.  Nothing is changed.  The reason if any of the tail would be
- * refused. */
-enum code offline_look(struct offline *o, struct ca_view **view,
-    uint64_t *time_ms, struct err *e) MUST_CHECK;
-/* One more order (Signed bytes), before there are changes.  *v: the state
- * that it leads to, on which the next is decided; o's, until then. */
-enum code offline_order(struct offline *o, struct span signed_msg,
-    const struct ca_view **v, struct err *e) MUST_CHECK;
+/* The state once all of the log counts, and what an operator decides on:
+ * {node, last_index, last_time_ms, trust, holds}.  trust: as json_trust. holds:
+ * the key IDs of the shared issuers whose key has reached the node.  Nothing is
+ * changed.  The caller drops both. */
+enum code offline_describe(struct offline *o, struct ca_view **view,
+    json_t **facts, struct err *e) MUST_CHECK;
+/* Adds the operators' entries, [{entry}...], to the tail, before any changes.
+ * Fails with the reason if one of them would be refused. */
+enum code offline_orders(
+    struct offline *o, const json_t *entries, struct err *e) MUST_CHECK;
 /* Put the tail there, unless any of it would be refused. */
 enum code offline_take(struct offline *o, struct err *e) MUST_CHECK;
 

@@ -33,8 +33,9 @@ enum code recover_lost(
 
 /* Take over the other log.  What was there is kept beside it, whole: kept has
  * the folder's name.  A crash leaves the one or the other.  Certificates of
- * this node's issuer that it alone had wait in DATADIR_RELOG. */
+ * this node's issuer that it alone had wait in DATADIR_RELOG.  kept NULL is a
+ * dry run, which does everything but the exchange of the folders. */
 enum code recover_take(
-    struct recover *r, char kept[PATH_MAX], struct err *e) MUST_CHECK;
+    struct recover *r, char *kept, struct err *e) MUST_CHECK;
 
 #endif

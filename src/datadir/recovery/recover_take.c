@@ -4,7 +4,6 @@
 
 #include <dirent.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,10 +11,12 @@
 #include <unistd.h>
 
 #include "base/fs.h"
+#include "base/platform.h"
 #include "datadir/internal.h"
 #include "signer/signer.h"
 
 #define KEPT "node.replaced"
+#define FRESH "node.adopting"
 #define BATCH_BYTES (4U << 20)
 
 /* ---- The state ---- */
@@ -276,34 +277,64 @@ static enum code forget_head(const struct recover *r, struct err *e)
 	return datadir_drop(r->dir, DATADIR_SIGNER "/" SIGNER_HEAD, e);
 }
 
-enum code recover_take(struct recover *r, char kept[PATH_MAX], struct err *e)
+/* The first of node.replaced, node.replaced.2 and so on that is free.  A pod has
+ * no shell with which to remove an earlier one. */
+static enum code name_kept(
+    const struct recover *r, char kept[PATH_MAX], struct err *e)
 {
-	char fresh[PATH_MAX] = "";
+	enum code rc = fs_join(kept, PATH_MAX, r->dir, KEPT, e);
+
+	for (unsigned i = 2; rc == E_OK && access(kept, F_OK) == 0; i++) {
+		char name[40];
+
+		snprintf(name, sizeof(name), KEPT ".%u", i);
+		rc = fs_join(kept, PATH_MAX, r->dir, name, e);
+	}
+	return rc;
+}
+
+/* The old log never has the name FRESH, so the next run may remove that. */
+static enum code exchange(const struct recover *r, const char *fresh,
+    char kept[PATH_MAX], struct err *e)
+{
+	enum code rc = name_kept(r, kept, e);
+
+	if (rc == E_OK)
+		rc = forget_head(r, e);
+	if (rc != E_OK)
+		return rc;
+	if (rename(fresh, kept) != 0)
+		return err_set(e, E_IO, "cannot move %s to %s: %s", fresh, kept,
+		    strerror(errno));
+	rc = fs_sync_parent(kept, e);
+	if (rc == E_OK && platform_exchange(kept, r->own.folder) != 0)
+		rc = err_set(e, E_IO, "exchanging %s and %s: %s", kept,
+		    r->own.folder, strerror(errno));
+	if (rc != E_OK) {
+		datadir_remove(kept);
+		return rc;
+	}
+	return fs_sync_parent(kept, e);
+}
+
+enum code recover_take(struct recover *r, char *kept, struct err *e)
+{
+	char fresh[PATH_MAX], skips[PATH_MAX];
 	enum code rc = check_user(r, e);
 
 	if (rc == E_OK)
-		rc = fs_join(kept, PATH_MAX, r->dir, KEPT, e);
+		rc = fs_join(fresh, sizeof(fresh), r->dir, FRESH, e);
 	if (rc == E_OK)
-		rc = datadir_must_be_free(kept, e);
-	if (rc == E_OK)
-		rc = datadir_stage_begin(
-		    fresh, kept, RECOVER_NAME(DATADIR_SKIPS), e);
+		rc = fs_join(skips, sizeof(skips), fresh,
+		    RECOVER_NAME(DATADIR_SKIPS), e);
+	if (rc != E_OK)
+		return rc;
+	datadir_remove(fresh);
+	rc = fs_mkdirs(skips, 0700, e);
 	if (rc == E_OK)
 		rc = make_folder(r, fresh, e);
-	if (rc == E_OK)
-		rc = fs_sync_parent(fresh, e);
-	if (rc == E_OK)
-		rc = forget_head(r, e);
-	if (rc == E_OK && renameat2(AT_FDCWD, fresh, AT_FDCWD, r->own.folder,
-			      RENAME_EXCHANGE) != 0)
-		rc = err_set(e, E_IO, "exchanging %s and %s: %s", fresh,
-		    r->own.folder, strerror(errno));
-	if (rc != E_OK) {
-		datadir_remove(fresh);
-		return rc;
-	}
-	/* It is done, and that folder has the old log now. */
-	if (rename(fresh, kept) != 0)
-		snprintf(kept, PATH_MAX, "%s", fresh);
-	return fs_sync_parent(kept, e);
+	if (rc == E_OK && kept != NULL)
+		rc = exchange(r, fresh, kept, e);
+	datadir_remove(fresh);
+	return rc;
 }

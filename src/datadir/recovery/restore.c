@@ -2,21 +2,28 @@
  * records applied to it anew.  A majority has signed what comes of that. */
 #include "datadir/recovery/restore.h"
 
+#include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
+#include "base/clock.h"
 #include "base/fs.h"
 #include "ca/tlog/tlog.h"
 #include "datadir/internal.h"
 #include "datadir/recovery/offline.h"
 
 #define NOT_SEEN "the log in this file is not what a majority signed: "
+#define FACTS "restore.json" /* in a stage whose log is complete */
+#define FACTS_MAX (64U << 20)
 
 struct restore {
 	const struct config *config; /* the caller's */
-	char dir[PATH_MAX], stage[PATH_MAX], folder[PATH_MAX];
-	struct node_keys keys;
-	struct ca_node self;
+	char stage[PATH_MAX], folder[PATH_MAX];
+	bool staged; /* the stage is complete, and stays */
+	uint64_t id; /* of the new node */
 	struct store *store;
 	struct ca_db db;
 	struct ca *ca;
@@ -24,8 +31,81 @@ struct restore {
 	struct ca_view *view; /* of the file */
 	struct ca_head head;
 	uint64_t term;
-	struct offline node; /* once it has the log */
 };
+
+/* ---- Stages ---- */
+
+static enum code stage_path(char out[PATH_MAX], const char *dir,
+    enum restore_stage which, struct err *e)
+{
+	size_t len = strlen(dir);
+
+	while (len > 1 && dir[len - 1] == '/')
+		len--;
+	if (len > PATH_MAX - 100)
+		return err_set(e, E_INVAL, "path is too long: %.100s", dir);
+	snprintf(out, PATH_MAX, "%.*s.%s", (int)len, dir,
+	    which == RESTORE_NEW ? "restore-new" : "restore-pending");
+	return E_OK;
+}
+
+void restore_discard(const char *dir, enum restore_stage which)
+{
+	char stage[PATH_MAX];
+
+	if (stage_path(stage, dir, which, NULL) == E_OK)
+		datadir_remove(stage);
+}
+
+static enum code move(const char *from, const char *to, struct err *e)
+{
+	return rename(from, to) == 0
+		   ? fs_sync_parent(to, e)
+		   : err_set(e, E_IO, "cannot move %s to %s: %s", from, to,
+			 strerror(errno));
+}
+
+enum code restore_keep(const char *dir, struct err *e)
+{
+	char from[PATH_MAX], to[PATH_MAX];
+	enum code rc = stage_path(from, dir, RESTORE_NEW, e);
+
+	if (rc != E_OK ||
+	    (rc = stage_path(to, dir, RESTORE_PENDING, e)) != E_OK)
+		return rc;
+	datadir_remove(to);
+	return move(from, to, e);
+}
+
+/* Also the answer to a restore that was interrupted after its last step. */
+static enum code check_free(const char *dir, struct err *e)
+{
+	struct datadir_joined j;
+	enum code rc = datadir_must_be_free(dir, e);
+
+	if (rc != E_EXISTS || !datadir_is_approved(dir) ||
+	    datadir_joined(dir, &j, NULL) != E_OK)
+		return rc;
+	return err_set(e, rc,
+	    "%.80s already exists and holds a node of cluster %s at "
+	    "%.80s:%u; nothing was changed. If an interrupted restore created "
+	    "it, put that address in the file servers of your operator "
+	    "directory. Otherwise use quorate recover --alone, or remove it",
+	    dir, j.cluster, j.host, (unsigned)j.port_https);
+}
+
+/* rename() cannot replace a mount point. */
+static enum code check_movable(
+    const char *stage, const char *dir, struct err *e)
+{
+	struct stat from, to;
+
+	if (stat(stage, &from) != 0 || stat(dir, &to) != 0 ||
+	    from.st_dev == to.st_dev)
+		return E_OK;
+	return err_set(
+	    e, E_INVAL, "%s is a mount point; give a directory below it", dir);
+}
 
 /* ---- Beginning ---- */
 
@@ -45,21 +125,31 @@ static enum code open_state(struct restore *r, struct err *e)
 	return rc == E_OK ? ca_open(&r->ca, r->db, pki_ca_crypto(), e) : rc;
 }
 
+/* The node makes its keys and its request like the first node of a trust
+ * domain, which has no server to ask either. */
 static enum code begin(struct restore *r, const char *dir,
     const uint8_t root_sha256[SHA256_LEN], struct err *e)
 {
-	enum code rc = datadir_must_be_free(dir, e);
+	uint8_t secret[DATADIR_SECRET_LEN];
+	const struct datadir_join p = {.root_sha256 = root_sha256,
+	    .data_dir = r->stage,
+	    .secret = secret,
+	    .config = r->config};
+	enum code rc = check_free(dir, e);
 
-	snprintf(r->dir, sizeof(r->dir), "%s", dir);
-	if (rc == E_OK)
-		rc = datadir_stage_begin(r->stage, dir, DATADIR_NODE, e);
-	if (rc == E_OK)
-		rc = datadir_keys_make(
-		    &r->keys, r->stage, r->config, root_sha256, e);
-	if (rc != E_OK)
+	if (rc == E_OK && r->config->role == ROLE_WITNESS)
+		rc = err_set(e, E_INVAL,
+		    "a witness node cannot issue certificates; restore the "
+		    "backup to a node with an issuer");
+	if (rc != E_OK ||
+	    (rc = stage_path(r->stage, dir, RESTORE_NEW, e)) != E_OK)
 		return rc;
-	datadir_node_of(&r->keys, r->config, &r->self);
-	return open_state(r, e);
+	datadir_remove(r->stage);
+	random_bytes(secret, sizeof(secret));
+	rc = datadir_join(&p, e);
+	if (rc == E_OK)
+		rc = check_movable(r->stage, dir, e);
+	return rc == E_OK ? open_state(r, e) : rc;
 }
 
 enum code restore_begin(struct restore **out, const char *dir,
@@ -86,11 +176,10 @@ void restore_end(struct restore *r)
 	if (r == NULL)
 		return;
 	ca_view_unref(r->view);
-	offline_close(&r->node);
 	ca_close(r->ca);
 	store_close(r->store);
-	datadir_keys_free(&r->keys);
-	datadir_remove(r->stage);
+	if (!r->staged)
+		datadir_remove(r->stage);
 	free(r);
 }
 
@@ -148,7 +237,7 @@ static enum code install(struct restore *r, struct err *e)
 {
 	struct raft_snapshot meta = {.index = r->head.index, .term = r->term};
 	const struct raft_hard_state hard = {.term = r->term};
-	struct store_identity id = {.node_id = r->self.id};
+	struct store_identity id = {.node_id = r->id};
 	enum code rc;
 
 	for (size_t i = 0; i < r->view->nodes_n; i++) {
@@ -173,10 +262,60 @@ static enum code install(struct restore *r, struct err *e)
 	return rc;
 }
 
-enum code restore_check(struct restore *r, const struct ca_signed_head *head,
-    const struct ca_view **v, const struct ca_node **self,
-    const struct ca_issuer_keys **keys, struct err *e)
+static enum code put_files(struct restore *r, struct err *e)
 {
+	struct buf pem = {0};
+	enum code rc = pki_pem_add(&pem, "CERTIFICATE", r->view->root_cert, e);
+
+	if (rc == E_OK)
+		rc = datadir_put(
+		    r->stage, DATADIR_ROOT, buf_span(&pem), 0644, e);
+	if (rc == E_OK)
+		rc = datadir_put(
+		    r->stage, DATADIR_GENESIS, r->view->genesis_raw, 0644, e);
+	buf_free(&pem);
+	return rc == E_OK ? datadir_id_put(r->id, r->stage, e) : rc;
+}
+
+static enum code get_json(
+    const char *stage, const char *name, json_t **out, struct err *e)
+{
+	char path[PATH_MAX];
+	struct buf text = {0};
+	enum code rc = fs_join(path, sizeof(path), stage, name, e);
+
+	if (rc == E_OK)
+		rc = fs_read(path, FACTS_MAX, &text, e);
+	if (rc == E_OK)
+		rc = json_need_object(buf_span(&text), out, e);
+	buf_free(&text);
+	return rc;
+}
+
+static enum code put_facts(const char *stage, json_t *facts,
+    const struct ca_signed_head *head, struct err *e)
+{
+	json_t *join = NULL;
+	char *text;
+	enum code rc = get_json(stage, DATADIR_JOIN, &join, e);
+
+	if (rc != E_OK)
+		return rc;
+	json_set(facts, "request", json_incref(json_object_get(join, "body")));
+	json_set(facts, "head", json_signed_head(head));
+	json_decref(join);
+	text = json_failed(facts) ? NULL : json_dumps(facts, JSON_COMPACT);
+	rc = text == NULL ? err_nomem(e)
+			  : datadir_put(stage, FACTS, span_str(text), 0600, e);
+	free(text);
+	return rc;
+}
+
+enum code restore_check(struct restore *r, const struct ca_signed_head *head,
+    json_t **facts, struct err *e)
+{
+	struct offline node = {0};
+	struct ca_view *view = NULL;
 	enum code rc = check_head(r, &head->head, e);
 
 	if (rc == E_OK)
@@ -186,14 +325,48 @@ enum code restore_check(struct restore *r, const struct ca_signed_head *head,
 	if (rc != E_OK)
 		return rc;
 	for (size_t i = 0; i < r->view->nodes_n; i++)
-		if (r->view->nodes[i].id >= r->self.id)
-			r->self.id = r->view->nodes[i].id + 1;
+		if (r->view->nodes[i].id >= r->id)
+			r->id = r->view->nodes[i].id + 1;
 	r->term = head->head.term;
-	*v = r->view;
-	*self = &r->self;
-	*keys = &r->keys.issuers;
 	rc = install(r, e);
-	return rc == E_OK ? offline_open(&r->node, r->folder, e) : rc;
+	if (rc == E_OK)
+		rc = put_files(r, e);
+	if (rc == E_OK)
+		rc = offline_open(&node, r->folder, e);
+	if (rc == E_OK)
+		rc = offline_describe(&node, &view, facts, e);
+	if (rc == E_OK)
+		rc = put_facts(r->stage, *facts, head, e);
+	ca_view_unref(view);
+	offline_close(&node);
+	r->staged = rc == E_OK;
+	return rc;
+}
+
+enum code restore_resume(
+    const char *dir, const struct config *c, json_t **facts, struct err *e)
+{
+	char stage[PATH_MAX];
+	struct datadir_joined j;
+	enum code rc = check_free(dir, e);
+
+	if (rc == E_OK)
+		rc = stage_path(stage, dir, RESTORE_PENDING, e);
+	if (rc == E_OK && (rc = get_json(stage, FACTS, facts, e)) == E_NOTFOUND)
+		return err_set(e, rc,
+		    "no restore waits for approval in %s: run the command "
+		    "with --yes and without --approval to start one",
+		    stage);
+	if (rc == E_OK)
+		rc = datadir_joined(stage, &j, e);
+	if (rc == E_OK && (strcmp(j.cluster, c->cluster) != 0 ||
+			      strcmp(j.mesh_address, c->mesh_address) != 0))
+		return err_set(e, E_CONFLICT,
+		    "the pending restore is for a node of cluster %s at %.80s, "
+		    "not of cluster %s at %.80s: give the same options as "
+		    "before, or start again without --approval",
+		    j.cluster, j.mesh_address, c->cluster, c->mesh_address);
+	return rc == E_OK ? check_movable(stage, dir, e) : rc;
 }
 
 /* ---- Its only member ---- */
@@ -204,70 +377,85 @@ static struct raft_conf_change change(enum raft_change_type type, uint64_t id)
 }
 
 /* Who is to vote has signed a head: this one, of all that there is. */
-static enum code add_vote(
-    struct restore *r, struct log_tail *tail, struct buf *with, struct err *e)
+static enum code add_vote(struct offline *node, const char *stage,
+    struct span trust_domain, const struct ca_head *head, struct buf *with,
+    struct err *e)
 {
+	struct log_tail *tail = &node->tail;
 	struct ca_set_member s = {
-	    .node = r->self.id, .to = CA_MEMBER_VOTER, .head = r->head};
+	    .node = node->id.node_id, .to = CA_MEMBER_VOTER, .head = *head};
+	char signer[PATH_MAX];
 	struct buf text = {0};
-	enum code rc = E_OK;
+	enum code rc =
+	    fs_join(signer, sizeof(signer), stage, DATADIR_SIGNER, e);
 
 	s.head.time_ms = tail->time_ms;
-	if (!ca_head_text(&text, r->view->trust_domain, &s.head))
+	s.head.term = 0;
+	if (rc == E_OK && !ca_head_text(&text, trust_domain, &s.head))
 		rc = err_nomem(e);
 	if (rc == E_OK)
-		rc = signer_keys_vote(
-		    r->keys.signer_dir, buf_span(&text), s.sig, e);
+		rc = signer_keys_vote(signer, buf_span(&text), s.sig, e);
 	if (rc == E_OK)
 		rc = wire_set_member_encode(with, 0, 0, &s, e);
 	buf_free(&text);
-	tail->changes[tail->n] = change(RAFT_ADD_VOTER, r->self.id);
+	tail->changes[tail->n] = change(RAFT_ADD_VOTER, s.node);
 	tail->changes[tail->n++].context =
 	    (struct raft_span){with->p, with->len};
 	return rc;
 }
 
-static enum code put_files(struct restore *r, struct err *e)
+static enum code append(struct offline *node, const char *stage,
+    const struct ca_head *head, const json_t *entries, struct err *e)
 {
-	struct buf pem = {0};
-	enum code rc = datadir_config_put(r->config, r->stage, e);
-
-	if (rc == E_OK)
-		rc = pki_pem_add(&pem, "CERTIFICATE", r->view->root_cert, e);
-	if (rc == E_OK)
-		rc = datadir_put(
-		    r->stage, DATADIR_ROOT, buf_span(&pem), 0644, e);
-	if (rc == E_OK)
-		rc = datadir_put(
-		    r->stage, DATADIR_GENESIS, r->view->genesis_raw, 0644, e);
-	buf_free(&pem);
-	return rc == E_OK ? datadir_id_put(r->self.id, r->stage, e) : rc;
-}
-
-struct offline *restore_log(struct restore *r)
-{
-	return &r->node;
-}
-
-enum code restore_take(struct restore *r, struct err *e)
-{
-	struct log_tail *tail = &r->node.tail;
+	struct log_tail *tail = &node->tail;
+	struct ca_view *v = NULL;
 	struct buf with = {0};
-	enum code rc;
+	json_t *facts = NULL;
+	enum code rc = offline_describe(node, &v, &facts, e);
 
-	tail->changes[tail->n++] = change(RAFT_ADD_LEARNER, r->self.id);
-	rc = add_vote(r, tail, &with, e);
-	for (size_t i = 0; rc == E_OK && i < r->view->nodes_n; i++)
-		if (r->view->nodes[i].member != CA_MEMBER_NONE)
+	json_decref(facts);
+	if (rc == E_OK)
+		rc = offline_orders(node, entries, e);
+	tail->changes[tail->n++] = change(RAFT_ADD_LEARNER, node->id.node_id);
+	if (rc == E_OK)
+		rc = add_vote(node, stage, v->trust_domain, head, &with, e);
+	for (size_t i = 0; rc == E_OK && i < v->nodes_n; i++)
+		if (v->nodes[i].member != CA_MEMBER_NONE)
 			tail->changes[tail->n++] =
-			    change(RAFT_REMOVE, r->view->nodes[i].id);
+			    change(RAFT_REMOVE, v->nodes[i].id);
 	if (rc == E_OK)
-		rc = offline_take(&r->node, e);
-	offline_close(&r->node);
-	if (rc == E_OK)
-		rc = put_files(r, e);
-	if (rc == E_OK)
-		rc = datadir_stage_end(r->stage, r->dir, e);
+		rc = offline_take(node, e);
+	ca_view_unref(v);
 	buf_free(&with);
 	return rc;
+}
+
+enum code restore_take(const char *dir, enum restore_stage which,
+    const json_t *entries, struct err *e)
+{
+	char stage[PATH_MAX], folder[PATH_MAX];
+	struct ca_signed_head head;
+	struct offline node = {0};
+	json_t *facts = NULL;
+	enum code rc = stage_path(stage, dir, which, e);
+
+	if (rc == E_OK)
+		rc = get_json(stage, FACTS, &facts, e);
+	if (rc == E_OK)
+		rc = json_signed_head_take(
+		    json_object_get(facts, "head"), &head, e);
+	json_decref(facts);
+	if (rc == E_OK)
+		rc = fs_join(folder, sizeof(folder), stage, DATADIR_NODE, e);
+	if (rc == E_OK)
+		rc = offline_open(&node, folder, e);
+	/* An interrupted run may have got past this. */
+	if (rc == E_OK && store_last_index(node.store) == head.head.index)
+		rc = append(&node, stage, &head.head, entries, e);
+	offline_close(&node);
+	if (rc != E_OK || (rc = move(stage, dir, e)) != E_OK)
+		return rc;
+	restore_discard(dir, RESTORE_NEW);
+	restore_discard(dir, RESTORE_PENDING);
+	return datadir_drop(dir, FACTS, e);
 }

@@ -1,0 +1,353 @@
+#include "cli/session/recovery.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "cli/session/audit.h"
+#include "json/join_request.h"
+
+#define NONCE_CONTEXT "quorate recovery v1" /* with its NUL */
+
+/* ---- The log's trust, and what the operator knows beyond it ---- */
+
+/* The operator directory's entries were verified when they were saved. */
+static enum code find_undone(struct recovery *r, const struct session *s,
+    const json_t *logged, struct err *e)
+{
+	const json_t *known = json_object_get(s->kept, "entries");
+	const struct ca_view *v;
+	size_t i = 0;
+	enum code rc;
+
+	while (i < json_array_size(known) &&
+	       json_equal(json_object_get(json_array_get(known, i), "entry"),
+		   json_object_get(json_array_get(logged, i), "entry")))
+		i++;
+	if (i == json_array_size(known))
+		return E_OK;
+	for (rc = ca_replay_view(s->trust, &v, e);
+	     rc == E_OK && i < json_array_size(known); i++) {
+		struct ca_trust_entry t;
+		struct buf raw = {0};
+
+		rc = json_entry_read(json_array_get(known, i), &t, &raw, e);
+		if (rc == E_OK)
+			rc = acts_add(r->undone, v, &t, ACTS_UNCOUNTED, e);
+		r->trust_lost = t.index;
+		buf_free(&raw);
+	}
+	return rc;
+}
+
+enum code recovery_read(struct recovery *r, const struct session *s,
+    const json_t *facts, bool restores, struct err *e)
+{
+	const json_t *logged = json_object_get(facts, "trust");
+	enum code rc;
+
+	*r = (struct recovery){.restores = restores,
+	    .node = output_number(facts, "node"),
+	    .last_index = output_number(facts, "last_index"),
+	    .last_time_ms = output_number(facts, "last_time_ms"),
+	    .undone = json_array()};
+	if ((rc = ca_replay_open(&r->trust, pki_ca_crypto(), e)) != E_OK ||
+	    (rc = json_trust_take(r->trust, logged, e)) != E_OK ||
+	    (rc = ca_replay_view(r->trust, &r->view, e)) != E_OK)
+		return err_wrap(e, rc, "the log's trust entries do not verify");
+	rc = trust_check_root(r->view, buf_span(&s->root_pem), e);
+	return rc == E_OK ? find_undone(r, s, logged, e) : rc;
+}
+
+void recovery_free(struct recovery *r)
+{
+	ca_replay_close(r->trust);
+	json_decref(r->undone);
+	*r = (struct recovery){0};
+}
+
+/* ---- Orders ---- */
+
+void recovery_nonce(const struct recovery *r, uint8_t out[CA_NONCE_LEN])
+{
+	uint8_t text[sizeof(NONCE_CONTEXT) + 25], sum[SHA256_LEN];
+	uint8_t *at = text + sizeof(NONCE_CONTEXT);
+
+	memcpy(text, NONCE_CONTEXT, sizeof(NONCE_CONTEXT));
+	at[0] = r->restores;
+	put_u64be(at + 1, r->node);
+	put_u64be(at + 9, r->last_index);
+	put_u64be(at + 17, r->last_time_ms);
+	sha256_of(sum, span_of(text, sizeof(text)));
+	memcpy(out, sum, CA_NONCE_LEN);
+}
+
+static bool is_admin(const struct ca_view *v, struct span spki)
+{
+	const struct ca_operator *o = ca_view_operator(v, spki);
+
+	return o != NULL && !o->removed && (o->roles & CA_ROLE_ADMIN) != 0;
+}
+
+enum code recovery_check_signer(
+    const struct recovery *r, const struct session *s, struct err *e)
+{
+	struct buf spki = {0};
+	enum code rc = pki_key_spki(&spki, s->key, e);
+
+	if (rc == E_OK && !is_admin(r->view, buf_span(&spki)))
+		rc = err_set(e, E_DENIED,
+		    "the operator of %.200s does not have the role admin in "
+		    "this log; use the directory of an operator who had it at "
+		    "the log's end (--identity)",
+		    s->dir);
+	buf_free(&spki);
+	return rc;
+}
+
+static bool belongs(const struct recovery *r, const struct ca_admin *c)
+{
+	if (c->kind == CA_ADMIN_SET_NODE)
+		return c->u.set_node.id == r->node
+			   ? r->restores && !c->u.set_node.removed
+			   : c->u.set_node.removed;
+	if (c->kind == CA_ADMIN_ADD_ISSUER)
+		return r->restores && c->u.add_issuer.node == r->node;
+	return r->restores && c->kind == CA_ADMIN_SET_ROOT_CRL;
+}
+
+enum code recovery_check_order(const struct recovery *r,
+    const struct ca_view *v, const struct ca_envelope *env, struct err *e)
+{
+	uint8_t nonce[CA_NONCE_LEN];
+
+	recovery_nonce(r, nonce);
+	if (memcmp(nonce, env->nonce, sizeof(nonce)) != 0 ||
+	    !span_eq(env->chain, span_of(v->chain, SHA256_LEN)))
+		return err_set(e, E_CONFLICT,
+		    "the approval request is not for %s node %llu with this "
+		    "log, which ends at entry %llu; run the recovery again "
+		    "without --approval",
+		    r->restores ? "a restore to" : "the recovery of",
+		    (unsigned long long)r->node,
+		    (unsigned long long)r->last_index);
+	for (size_t i = 0; i < env->commands_n; i++)
+		if (!belongs(r, &env->commands[i]))
+			return err_set(e, E_DENIED,
+			    "command %zu of the approval request is not part "
+			    "of a recovery; do not sign it",
+			    i + 1);
+	for (size_t i = 0; i < env->signatures_n; i++)
+		if (!is_admin(v, env->signatures[i].spki) ||
+		    !pki_issuer_verify(env->signatures[i].spki,
+			env->signed_bytes, env->signatures[i].sig))
+			return err_set(e, E_DENIED,
+			    "signature %zu of the approval request is not an "
+			    "administrator's, or the request was altered",
+			    i + 1);
+	return E_OK;
+}
+
+/* ---- In words ---- */
+
+static void print_span(FILE *f, struct span s)
+{
+	char text[300];
+
+	(void)snprintf(text, sizeof(text), "%.*s", (int)s.len,
+	    s.len > 0 ? (const char *)s.p : "");
+	output_text(f, text);
+}
+
+void recovery_print_node(FILE *f, const struct ca_node *n)
+{
+	(void)fprintf(f, "node %llu of cluster ", (unsigned long long)n->id);
+	print_span(f, n->cluster);
+	(void)fputs(" at ", f);
+	print_span(f, n->mesh_address);
+}
+
+void recovery_print_lost(
+    FILE *f, const struct recovery *r, const struct session *s)
+{
+	char last[32];
+
+	time_text_s(last, r->last_time_ms / 1000);
+	(void)fprintf(f,
+	    "This log ends at entry %llu (%s). Anything that other nodes "
+	    "committed later is lost:\n"
+	    "  certificates: they stay valid until they expire, at most "
+	    "%llu h after issuance\n"
+	    "  revocations and other operator commands: you must repeat "
+	    "them\n",
+	    (unsigned long long)r->last_index, last,
+	    (unsigned long long)(r->view->policy.ttl_max_s + 3599) / 3600);
+	if (r->trust_lost == 0)
+		return;
+	(void)fprintf(f,
+	    "Entries are definitely lost: %s has trust changes up to entry "
+	    "%llu, but this log has them only up to entry %llu. The recovery "
+	    "undoes these:\n",
+	    s->dir, (unsigned long long)r->trust_lost,
+	    (unsigned long long)r->view->trust_index);
+	output_table(f, r->undone, audit_columns);
+}
+
+bool recovery_is_shared(const struct ca_issuer *is)
+{
+	return ca_is_shared(is) && ca_crl_goes_on(is, clock_unix_ms() / 1000);
+}
+
+/* ---- Approval requests ---- */
+
+static const char *kind_name(const struct recovery *r)
+{
+	return r->restores ? "restore" : "alone";
+}
+
+static json_t *statement(const struct recovery *r)
+{
+	json_t *o = json_object();
+
+	json_set(o, "kind", json_string(kind_name(r)));
+	json_set(o, "node", json_u64(r->node));
+	json_set(o, "last_index", json_u64(r->last_index));
+	return o;
+}
+
+enum code recovery_block(struct buf *out, const struct recovery *r,
+    const struct ca_replay *trust, struct err *e)
+{
+	json_t *list, *o;
+	char *text;
+	enum code rc =
+	    json_trust(ca_replay_state(trust), 0, SIZE_MAX, &list, e);
+
+	if (rc != E_OK)
+		return rc;
+	o = statement(r);
+	json_set(o, "last_time_ms", json_u64(r->last_time_ms));
+	json_set(o, "trust", list);
+	text = json_failed(o) ? NULL : json_dumps(o, JSON_COMPACT);
+	rc = text != NULL && buf_add_str(out, text) ? E_OK : err_nomem(e);
+	free(text);
+	json_decref(o);
+	return rc;
+}
+
+/* The node that stays: the one that env registers, or else the log's. */
+static const struct ca_node *staying(
+    const struct recovery *r, const struct ca_envelope *env)
+{
+	for (size_t i = env->commands_n; i-- > 0;)
+		if (env->commands[i].kind == CA_ADMIN_SET_NODE &&
+		    env->commands[i].u.set_node.id == r->node)
+			return &env->commands[i].u.set_node;
+	return ca_view_node(r->view, r->node);
+}
+
+enum code recovery_read_request(struct recovery *r, const struct session *s,
+    struct span block, const struct ca_envelope *env, struct err *e)
+{
+	json_t *o = NULL;
+	enum code rc = json_need_object(block, &o, e);
+
+	if (rc == E_OK)
+		rc = recovery_read(r, s, o,
+		    strcmp(output_string(o, "kind"), "restore") == 0, e);
+	json_decref(o);
+	if (rc == E_OK)
+		rc = recovery_check_order(r, r->view, env, e);
+	if (rc == E_OK && staying(r, env) == NULL)
+		rc = err_set(e, E_INVAL,
+		    "the approval request keeps node %llu, which is not in the "
+		    "log; do not sign it",
+		    (unsigned long long)r->node);
+	return rc == E_OK ? recovery_check_signer(r, s, e) : rc;
+}
+
+static bool removes(const struct ca_envelope *env, uint64_t node)
+{
+	for (size_t i = 0; i < env->commands_n; i++)
+		if (env->commands[i].kind == CA_ADMIN_SET_NODE &&
+		    env->commands[i].u.set_node.id == node &&
+		    env->commands[i].u.set_node.removed)
+			return true;
+	return false;
+}
+
+static void print_removed(
+    FILE *f, const struct recovery *r, const struct ca_envelope *env)
+{
+	(void)fputs("These nodes are removed. Sign only if they are lost or "
+		    "stopped for good, or there will be two CAs:\n",
+	    f);
+	for (size_t i = 0; i < r->view->nodes_n; i++) {
+		const struct ca_node *n = &r->view->nodes[i];
+
+		if (n->id == r->node || n->removed)
+			continue;
+		(void)fputs("  ", f);
+		recovery_print_node(f, n);
+		(void)fputs(
+		    removes(env, n->id) ? "\n" : " (in a later request)\n", f);
+	}
+}
+
+static void print_admins(FILE *f, const struct ca_view *v)
+{
+	const char *gap = "";
+
+	(void)fputs("The administrators afterwards are ", f);
+	for (size_t i = 0; i < v->operators_n; i++) {
+		if (!is_admin(v, v->operators[i].spki))
+			continue;
+		(void)fputs(gap, f);
+		print_span(f, v->operators[i].name);
+		gap = ", ";
+	}
+	(void)fputs(".\n", f);
+}
+
+void recovery_print_request(FILE *f, const struct recovery *r,
+    const struct session *s, const struct ca_envelope *env)
+{
+	(void)fprintf(f,
+	    "This is a disaster recovery (quorate %s) of trust domain ",
+	    r->restores ? "snapshot restore" : "recover --alone");
+	print_span(f, r->view->trust_domain);
+	(void)fputs(r->restores ? ".\nA backup is restored to the new "
+				: ".\nThe log goes on from ",
+	    f);
+	recovery_print_node(f, staying(r, env));
+	(void)fputs(", which becomes the only member.\n", f);
+	print_removed(f, r, env);
+	(void)fputc('\n', f);
+	recovery_print_lost(f, r, s);
+	for (size_t i = 0; r->restores && i < r->view->issuers_n; i++) {
+		char key_id[2 * CA_KEY_ID_LEN + 1];
+
+		hex_encode(key_id, r->view->issuers[i].key_id, CA_KEY_ID_LEN);
+		if (recovery_is_shared(&r->view->issuers[i]))
+			(void)fprintf(f,
+			    "The key of shared issuer %.12s is lost: every "
+			    "long-lived certificate must be renewed.\n",
+			    key_id);
+	}
+	print_admins(f, r->view);
+	(void)fputc('\n', f);
+}
+
+json_t *recovery_json(const struct recovery *r, const struct ca_envelope *env)
+{
+	json_t *o = statement(r), *removed = json_array();
+
+	for (size_t i = 0; i < r->view->nodes_n; i++)
+		if (removes(env, r->view->nodes[i].id))
+			json_array_append_new(
+			    removed, json_u64(r->view->nodes[i].id));
+	json_set(o, "last_time", json_time_ms(r->last_time_ms));
+	json_set(o, "removed", removed);
+	json_set(o, "undone", json_incref(r->undone));
+	return o;
+}

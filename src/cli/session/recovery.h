@@ -1,0 +1,61 @@
+/* recovery.h -- A recovery that administrators sign: `recover --alone` or
+ * `snapshot restore`.  No node runs, so all that they see follows from the
+ * signed trust entries of the log that goes on (ADR 78). */
+#ifndef QUORATE_CLI_RECOVERY_H
+#define QUORATE_CLI_RECOVERY_H
+
+#include "cli/session/session.h"
+
+/* Starts as {0}. */
+struct recovery {
+	bool restores;                     /* from a backup, to a new node */
+	uint64_t node;                     /* the only member afterwards */
+	uint64_t last_index, last_time_ms; /* where the log ends */
+	struct ca_replay *trust;
+	const struct ca_view *view; /* of trust */
+	/* The trust changes that the operator directory has and the log lacks,
+	 * as acts_add lists them, and the index of the last; or 0. */
+	json_t *undone;
+	uint64_t trust_lost;
+};
+
+/* facts: {node, last_index, last_time_ms, trust}.  The trust entries must
+ * follow from the session's root. */
+enum code recovery_read(struct recovery *r, const struct session *s,
+    const json_t *facts, bool restores, struct err *e) MUST_CHECK;
+void recovery_free(struct recovery *r);
+
+/* An order for a recovery has this nonce, so its signatures cover the kind of
+ * recovery, the node, and where the log ends. */
+void recovery_nonce(const struct recovery *r, uint8_t out[CA_NONCE_LEN]);
+/* Is the session's operator an administrator in that log? */
+enum code recovery_check_signer(const struct recovery *r,
+    const struct session *s, struct err *e) MUST_CHECK;
+/* Is env an order for r, and for nothing else?  v: the trust that it is for. */
+enum code recovery_check_order(const struct recovery *r,
+    const struct ca_view *v, const struct ca_envelope *env,
+    struct err *e) MUST_CHECK;
+
+/* "node 2 of cluster west at ADDRESS" */
+void recovery_print_node(FILE *f, const struct ca_node *n);
+/* What is lost when the log goes on where it ends. */
+void recovery_print_lost(
+    FILE *f, const struct recovery *r, const struct session *s);
+/* Is it a shared issuer whose certificates may be in use? */
+bool recovery_is_shared(const struct ca_issuer *is);
+
+/* ---- Approval requests ---- */
+
+/* Appends what follows the order in a request's file.  trust: the
+ * entries that the order is to follow. */
+enum code recovery_block(struct buf *out, const struct recovery *r,
+    const struct ca_replay *trust, struct err *e) MUST_CHECK;
+/* Reads such a block, and checks env against it. */
+enum code recovery_read_request(struct recovery *r, const struct session *s,
+    struct span block, const struct ca_envelope *env, struct err *e) MUST_CHECK;
+/* For `quorate sign`, after recovery_read_request. */
+void recovery_print_request(FILE *f, const struct recovery *r,
+    const struct session *s, const struct ca_envelope *env);
+json_t *recovery_json(const struct recovery *r, const struct ca_envelope *env);
+
+#endif
