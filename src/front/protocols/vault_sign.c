@@ -117,18 +117,9 @@ static enum code take_other_name(
 	return E_OK;
 }
 
-static enum code refuse_item(
-    struct pki_csr *csr, struct span item, int type, struct err *e)
-{
-	(void)csr;
-	(void)item;
-	return err_set(e, E_INVAL, "this parameter is not supported%s",
-	    type != 0 ? "; put the usages into the CSR" : "");
-}
-
 static const struct list {
 	const char *name;
-	item_fn *take;
+	item_fn *take; /* NULL: it is refused */
 	int type;
 	bool strict; /* only a strict profile looks at it */
 } lists[] = {
@@ -141,24 +132,32 @@ static const struct list {
     {"locality", take_field, SUBJECT_L, true},
     {"organization", take_field, SUBJECT_O, true},
     {"ou", take_field, SUBJECT_OU, true},
-    {"street_address", refuse_item, 0, true},
-    {"postal_code", refuse_item, 0, true},
-    {"serial_number", refuse_item, 0, true},
-    {"user_ids", refuse_item, 0, true},
-    {"key_usage", refuse_item, 1, true},
-    {"ext_key_usage", refuse_item, 1, true},
-    {"ext_key_usage_oids", refuse_item, 1, true},
+    {"street_address", NULL, 0, true},
+    {"postal_code", NULL, 0, true},
+    {"serial_number", NULL, 0, true},
+    {"user_ids", NULL, 0, true},
+    {"key_usage", NULL, 0, true},
+    {"ext_key_usage", NULL, 0, true},
+    {"ext_key_usage_oids", NULL, 0, true},
 };
 
 static enum code take_lists(
     struct pki_csr *csr, const json_t *o, bool strict, struct err *e)
 {
 	for (const struct list *l = lists; l < lists + COUNT(lists); l++) {
-		enum code rc = E_OK;
+		const json_t *v = json_object_get(o, l->name);
+		enum code rc;
 
-		if (strict || !l->strict)
-			rc = each_item(csr, json_object_get(o, l->name),
-			    l->take == take_field, l->take, l->type, e);
+		if (!is_given(v) || (l->strict && !strict))
+			continue;
+		if (l->take == NULL)
+			return err_set(e, E_INVAL, "%s is not supported%s",
+			    l->name,
+			    strstr(l->name, "usage") != NULL
+				? "; put the usages into the CSR"
+				: "");
+		rc = each_item(
+		    csr, v, l->take == take_field, l->take, l->type, e);
 		if (rc != E_OK)
 			return err_wrap(e, rc, "%s", l->name);
 	}
