@@ -91,6 +91,20 @@ expect 0 "a new account has its binding" '"externalAccountBinding":\{"protected"
 expect 0 "reads the directory by POST-as-GET" '"newOrder"' acme_post east "$T/own" /acme/directory ''
 check "and gets a nonce" acme_post east "$T/own" /acme/new-nonce ''
 check "with 204" grep '^HTTP/1.1 204' "$T/own/headers"
+at_url() { # url [payload]
+	acme_post east "$T/own" "/${1#https://*/}" "${2-}"
+}
+orders=$(acme_account east "$T/own" | jq -r .orders)
+same "it has no orders yet" '{"orders":[]}' "$(at_url "$orders")"
+must "it makes one" acme_order east "$T/own" o.shop.example
+same "which is listed" "https://$(at east)$(<"$T/own/order")" "$(at_url "$orders" | jq -r '.orders[]')"
+expect 22 "for that account alone" 'another account' at_url "${orders%/*}/$(printf %032d 0)"
+at_url "$(at_url "$(at_url "$orders" | jq -r '.orders[0]')" | jq -r '.authorizations[0]')" |
+	jq '.challenges[] | select(.type == "dns-01")' >"$T/challenge"
+digest() { openssl dgst -sha256 -binary | base64url; }
+CERTBOT_DOMAIN=o.shop.example CERTBOT_VALIDATION=$(printf %s.%s "$(jq -r .token "$T/challenge")" \
+	"$(acme_jwk "$T/own" | tr -d '\n' | digest)" | digest) "$T/publish"
+expect 0 "a valid challenge says since when" '"status":"valid","validated":"20' at_url "$(jq -r .url "$T/challenge")" '{}'
 with_header() { # path members-of-the-header payload
 	local header
 	header=$(jq -c --arg nonce "$(https east /acme/new-nonce -I | header_of replay-nonce)" --arg url "https://$(at east)$1" \

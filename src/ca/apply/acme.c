@@ -140,6 +140,40 @@ enum acme_status acme_order_status(const struct ca_acme_order *o)
 	return status;
 }
 
+struct listing {
+	const uint8_t *account;
+	uint64_t now_s;
+	size_t max;
+	struct buf *ids;
+};
+
+static enum code list_order(
+    void *arg, enum ca_table t, struct span key, struct span val, struct err *e)
+{
+	const struct listing *l = arg;
+	struct ca_acme_order o;
+	enum code rc;
+
+	(void)t;
+	if (key.len != CA_ACME_ID_LEN || get_u64be(key.p) < l->now_s)
+		return E_OK;
+	if ((rc = row_read(val, row_acme_order, &o, e)) != E_OK)
+		return rc;
+	if (span_eq(ID(o.account), ID(l->account)) &&
+	    acme_order_status(&o) != ACME_INVALID && !buf_add_span(l->ids, key))
+		return err_nomem(e);
+	return l->ids->len < l->max * CA_ACME_ID_LEN ? E_OK : E_NOTFOUND;
+}
+
+enum code acme_orders_of(const struct ca *ca,
+    const uint8_t account[CA_ACME_ID_LEN], const uint8_t from[CA_ACME_ID_LEN],
+    size_t max, struct buf *ids, struct err *e)
+{
+	struct listing l = {account, ca->meta.time_ms / 1000, max, ids};
+
+	return each_row(ca->db, CA_T_ACME_ORDER, ID(from), list_order, &l, e);
+}
+
 /* ---- Apply ---- */
 
 struct acting {
@@ -309,6 +343,8 @@ static enum code add_proof(
 	    (o->proofs[a->name] != 0 && a->proof != CA_PROOF_FAILED))
 		return refuse(s->out, CA_REPEATED, "%s", "");
 	o->proofs[a->name] = (uint8_t)a->proof;
+	if (a->proof < CA_PROOF_FAILED && s->ca->meta.level >= CA_LEVEL_1_1)
+		o->proven_s[a->name] = s->ca->meta.time_ms / 1000;
 	if (a->why.len > 0)
 		o->why = a->why;
 	return put_order(s, a->order, e);

@@ -39,6 +39,11 @@ enum code acme_order_get(const struct ca *ca, const uint8_t id[CA_ACME_ID_LEN],
 /* The account with that key whose binding is in force. */
 enum code acme_account_of(const struct ca *ca, const struct ca_view *v,
     struct span spki, uint8_t id[CA_ACME_ID_LEN], struct err *e) MUST_CHECK;
+/* Fills the empty ids with those of its orders that have neither expired nor
+ * failed, from that id on, and at most max.  It reads all accounts' orders. */
+enum code acme_orders_of(const struct ca *ca,
+    const uint8_t account[CA_ACME_ID_LEN], const uint8_t from[CA_ACME_ID_LEN],
+    size_t max, struct buf *ids, struct err *e) MUST_CHECK;
 
 enum acme_status { ACME_PENDING, ACME_READY, ACME_VALID, ACME_INVALID };
 enum acme_status acme_order_status(const struct ca_acme_order *o); /* §7.1.6 */

@@ -32,6 +32,7 @@ struct ca_acme_order {
 	struct span names[CA_LIST_MAX]; /* hosts, *.HOST, addresses as text */
 	size_t names_n;
 	uint8_t proofs[CA_LIST_MAX];
+	uint64_t proven_s[CA_LIST_MAX]; /* level 7: when; else 0 */
 	struct span why; /* the last challenge that failed did: its problem, a
 			    space, a sentence */
 	bool spent;

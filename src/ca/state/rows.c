@@ -363,6 +363,7 @@ void row_acme_account(struct row *r, void *row)
 void row_acme_order(struct row *r, void *row)
 {
 	struct ca_acme_order *o = row;
+	uint64_t *proven[CA_LIST_MAX];
 
 	r->kind = "order";
 	bytes(r, o->account, sizeof(o->account));
@@ -372,6 +373,9 @@ void row_acme_order(struct row *r, void *row)
 	text(r, &o->why);
 	flag(r, &o->spent);
 	bytes(r, o->serial, sizeof(o->serial));
+	for (size_t i = 0; i < o->names_n; i++)
+		proven[i] = &o->proven_s[i];
+	later(r, proven, o->names_n);
 }
 
 void row_revoked(struct row *r, void *row)

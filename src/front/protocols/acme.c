@@ -99,7 +99,7 @@ static void write_error(struct exchange *x, const char *why)
 json_t *acme_url(
     const struct exchange *x, const char *what, const uint8_t *id, size_t len)
 {
-	char hex[4 * CA_ACME_ID_LEN] = "";
+	char hex[4 * CA_ACME_ID_LEN + 1] = "";
 
 	if (len > 0)
 		hex_encode(hex, id, len);
@@ -371,6 +371,8 @@ static enum code write_account(struct exchange *x, struct err *e)
 	json_t *o = json_pack("{s:s}", "status",
 	    c->account.deactivated ? "deactivated" : "valid");
 
+	json_set(
+	    o, "orders", acme_url(x, "orders/", c->ids[0], CA_ACME_ID_LEN));
 	if (x->status == 201) /* §7.3.4 */
 		json_set(o, "externalAccountBinding",
 		    json_incref(json_object_get(
@@ -579,6 +581,7 @@ static const struct route routes[] = {
     {HTTP1_POST, "/acme/key-change", 0, 0, key_change},
     {HTTP1_POST, "/acme/new-order", 0, 0, acme_new_order},
     {HTTP1_POST, "/acme/order/*", 0, 0, acme_order},
+    {HTTP1_POST, "/acme/orders/*", 0, 0, acme_orders},
     {HTTP1_POST, "/acme/authz/*", 0, 0, acme_authorization},
     {HTTP1_POST, "/acme/challenge/*", 0, 0, acme_challenge},
     {HTTP1_POST, "/acme/finalize/*", 0, 0, acme_finalize},

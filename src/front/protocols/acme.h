@@ -68,6 +68,7 @@ void acme_header(struct exchange *x, const char *before, json_t *url,
     const char *after); /* takes url */
 
 http_handler acme_new_order, acme_order, acme_authorization, acme_challenge;
+http_handler acme_orders;
 http_handler acme_finalize, acme_certificate, acme_revoke, acme_renewal;
 
 #endif

@@ -14,6 +14,8 @@
 #include "ca/model/names.h"
 #include "front/protocols/acme.h"
 
+#define ORDERS_PAGE 100
+
 static const struct {
 	const char *type;
 	probe_fn *probe;
@@ -192,6 +194,66 @@ enum code acme_order(struct exchange *x, struct err *e)
 	return of_order(x, 0, write_order, e);
 }
 
+/* On the worker's thread.  One more than a page holds begins the next. */
+static enum code find_orders(struct exchange *x, struct err *e)
+{
+	struct acme_call *c = acme_call(x);
+	struct read r;
+	enum code rc = read_open(&r, x, e);
+
+	if (rc == E_OK)
+		rc = acme_orders_of(r.ca, c->ids[0], c->ids[1], ORDERS_PAGE + 1,
+		    &c->held[1], e);
+	read_close(&r);
+	return rc;
+}
+
+static enum code write_orders(struct exchange *x, struct err *e)
+{
+	struct acme_call *c = acme_call(x);
+	const struct buf *ids = &c->held[1];
+	size_t n = ids->len / CA_ACME_ID_LEN;
+	json_t *urls = json_array();
+
+	if (n > ORDERS_PAGE) {
+		memcpy(
+		    c->ids[1], ids->p + --n * CA_ACME_ID_LEN, CA_ACME_ID_LEN);
+		acme_header(x, "Link: <",
+		    acme_url(
+			x, "orders/", (const uint8_t *)c->ids, sizeof(c->ids)),
+		    ">;rel=\"next\"");
+	}
+	for (size_t i = 0; i < n; i++)
+		x->out.failed |=
+		    json_array_append_new(
+			urls, acme_url(x, "order/", ids->p + i * CA_ACME_ID_LEN,
+				  CA_ACME_ID_LEN)) != 0;
+	return json_finish(x, json_pack("{s:o}", "orders", urls), e);
+}
+
+/* §7.1.2.1.  The path has the account's id, and on later pages an order's. */
+static enum code list_orders(struct exchange *x, struct err *e)
+{
+	struct acme_call *c = acme_call(x);
+	uint8_t ids[2 * CA_ACME_ID_LEN] = {0};
+	size_t len =
+	    strlen(x->rest) > sizeof(ids) ? sizeof(ids) : CA_ACME_ID_LEN;
+
+	if (hex_decode(ids, len, x->rest, NULL) != E_OK ||
+	    memcmp(ids, c->ids[0], CA_ACME_ID_LEN) != 0)
+		return err_set(
+		    e, E_DENIED, "the URL belongs to another account");
+	memcpy(c->ids[1], ids + CA_ACME_ID_LEN, CA_ACME_ID_LEN);
+	return exchange_work(x, find_orders, write_orders, e);
+}
+
+enum code acme_orders(struct exchange *x, struct err *e)
+{
+	enum code rc = acme_open(x, e);
+
+	return rc == E_OK ? acme_identify(x, false, list_orders, e) : rc;
+}
+
 /* ---- Authorizations ---- */
 
 static void add_token(struct buf *out, const struct acme_call *c)
@@ -225,6 +287,9 @@ static json_t *challenge_json(const struct exchange *x, unsigned proof)
 	o = json_pack("{s:s, s:o, s:o, s:s}", "type", challenges[proof].type,
 	    "url", name_url(x, c->name, proof), "token",
 	    json_span(buf_span(&token)), "status", proof_status(had));
+	if (had == proof && c->order.proven_s[c->name] != 0)
+		json_set(
+		    o, "validated", json_time_s(c->order.proven_s[c->name]));
 	if (had > CA_PROOF_FAILED)
 		json_set(o, "error",
 		    json_pack("{s:o, s:o}", "type",

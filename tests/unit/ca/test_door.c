@@ -1,6 +1,7 @@
 /* What a node that lies gets of a door's profile, in apply. */
 #include <string.h>
 
+#include "ca/apply/acme.h"
 #include "one.h"
 
 static struct ca_admin profile(void)
@@ -219,6 +220,75 @@ TEST(an_order_is_proven_spent_once_and_forgotten)
 	w.now_ms += 120000;
 	expect(order("b.example"), CA_OK, "");
 	assert_int_equal(mem_count(&w.mem, CA_T_ACME_ORDER), 1);
+}
+
+static void open_account(void)
+{
+	struct ca_admin c = profile();
+	struct ca_client *robot = c.u.set_profile.clients;
+	uint8_t sum[SHA256_LEN];
+
+	c.u.set_profile.doors |= CA_DOOR_ACME;
+	robot->via = CA_VIA_BINDING;
+	robot->check = span_of(world_get(&w, CA_CHECK_MAX), CA_CHECK_MAX);
+	must(c);
+	sha256_of(sum, robot->check);
+	memcpy(ids[0], sum, CA_ACME_ID_LEN);
+	expect(step((struct ca_acme){
+		   .step = CA_ACME_ACCOUNT, .becomes.spki = span_str("key")}),
+	    CA_OK, "");
+}
+
+static uint64_t proven_s(void)
+{
+	FREED struct buf held = {0};
+	struct ca_acme_order o;
+
+	open_account();
+	expect(order("a.example"), CA_OK, "");
+	expect(step((struct ca_acme){
+		   .step = CA_ACME_PROOF, .proof = CA_PROOF_DNS}),
+	    CA_OK, "");
+	MUST(acme_order_get(w.ca, ids[1], &held, &o, &err));
+	return o.proven_s[0];
+}
+
+TEST(only_level_7_keeps_the_time_of_a_proof)
+{
+	uint64_t at_s;
+
+	assert_int_equal(proven_s(), 0);
+	start_at_level_7();
+	at_s = proven_s();
+	assert_int_equal(at_s, ca_time_ms(w.ca) / 1000);
+}
+
+static size_t listed(const uint8_t *from, size_t max)
+{
+	FREED struct buf found = {0};
+
+	MUST(acme_orders_of(w.ca, ids[0], from, max, &found, &err));
+	return found.len / CA_ACME_ID_LEN;
+}
+
+TEST(an_account_lists_its_own_orders_that_have_not_failed)
+{
+	static const uint8_t start[CA_ACME_ID_LEN];
+
+	open_account();
+	for (uint8_t i = 1; i <= 3; i++) {
+		ids[1][CA_ACME_ID_LEN - 1] = i;
+		expect(order("a.example"), CA_OK, "");
+	}
+	assert_int_equal(listed(start, 9), 3);
+	assert_int_equal(listed(start, 2), 2);
+	assert_int_equal(listed(ids[1], 9), 1);
+	expect(step((struct ca_acme){
+		   .step = CA_ACME_PROOF, .proof = CA_PROOF_FAILED}),
+	    CA_OK, "");
+	assert_int_equal(listed(start, 9), 2);
+	ids[0][CA_ACME_ID_LEN - 1] ^= 1;
+	assert_int_equal(listed(start, 9), 0);
 }
 
 TEST(a_node_names_no_responder_of_its_own_choice)
