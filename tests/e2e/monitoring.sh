@@ -119,10 +119,10 @@ prometheus_need || finish
 same "promtool objects to the units of released metrics only" "$(printf 'quorate_%s_milliseconds\n' \
 	clock_offset mesh_round_trip raft_election_timeout state_age state_reader)" \
 	"$(promtool check metrics <"$T/metrics" 2>&1 | cut -d' ' -f1 | sort -u)"
-cp "$from/quorate.rules.yml" "$ROOT"/tests/data/{quorate.rules,failure-modes}.test.yml "$T"
+cp "$from/quorate.rules.yml" "$ROOT"/tests/data/{quorate.rules,backups,failure-modes}.test.yml "$T"
 expect 0 "promtool takes the rules" 'SUCCESS' promtool check rules "$T/quorate.rules.yml"
 expect 0 "they tell what is to be told, and nothing else" 'SUCCESS' \
-	promtool test rules "$T/quorate.rules.test.yml"
+	promtool test rules "$T/quorate.rules.test.yml" "$T/backups.test.yml"
 expect 0 "each failure mode raises its alerts, and no others" 'SUCCESS' \
 	promtool test rules "$T/failure-modes.test.yml"
 
@@ -143,6 +143,7 @@ busy_query() { # expression
 	request "$T/web" "$web" >/dev/null && ! request "$T/pay" "$pay" && query "$1"
 }
 web=$(token east shop web) pay=$(token east pay web)
+must "a backup is saved" q snapshot save "$T/backup" >/dev/null
 must "Prometheus reads the node" wait_for 20 query 'quorate_ready == 1'
 # What becomes of each rule: inactive, pending, firing; health unknown: not yet tried.
 rules() { # jq-expression

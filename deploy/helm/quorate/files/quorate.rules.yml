@@ -416,3 +416,23 @@ groups:
             Peers and clients keep using the logged address. "quorate status" shows the command
             that changes it.
           runbook_url: file:///usr/share/doc/quorate/docs/runbooks/address-change.md#fix
+
+      - alert: QuorateBackupOld
+        expr: time() - (max by (job) (quorate_backup_last_success_timestamp_seconds) > 0) > 36 * 3600
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: the newest backup is {{ $value | humanizeDuration }} old"
+          description: >-
+            A restore would lose every later revocation. Check the backup job, and save one by hand.
+          runbook_url: file:///usr/share/doc/quorate/docs/how-to/back-up-and-restore.md#monitor-backups
+
+      - alert: QuorateNoBackup
+        expr: max by (job) (quorate_backup_last_success_timestamp_seconds) == 0
+        for: 2d
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: no backup has been saved"
+          description: >-
+            If every disk is lost, so is the log. Schedule backups.
+          runbook_url: file:///usr/share/doc/quorate/docs/how-to/back-up-and-restore.md#monitor-backups
