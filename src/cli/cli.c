@@ -12,9 +12,9 @@ static const struct cli_command *const families[] = {cli_init, cli_token,
     cli_join, cli_status, cli_request, cli_cert, cli_bundle, cli_cluster,
     cli_issuer, cli_member, cli_policy, cli_profile, cli_apply, cli_export,
     cli_operator, cli_head, cli_revoke, cli_blocked, cli_crl, cli_root,
-    cli_federate, cli_migrate, cli_doctor, cli_audit, cli_trust, cli_log,
-    cli_recover, cli_snapshot, cli_journal, cli_sign, cli_submit, cli_page,
-    cli_upgrade, cli_dev, cli_completion};
+    cli_federate, cli_migrate, cli_doctor, cli_audit, cli_report, cli_trust,
+    cli_log, cli_recover, cli_snapshot, cli_journal, cli_sign, cli_submit,
+    cli_page, cli_upgrade, cli_dev, cli_completion};
 
 #define FAMILIES (sizeof(families) / sizeof(families[0]))
 

@@ -41,9 +41,9 @@ extern const struct cli_command cli_init[], cli_token[], cli_join[],
     cli_issuer[], cli_member[], cli_policy[], cli_profile[], cli_apply[],
     cli_export[], cli_operator[], cli_head[], cli_revoke[], cli_blocked[],
     cli_crl[], cli_root[], cli_federate[], cli_migrate[], cli_audit[],
-    cli_trust[], cli_log[], cli_recover[], cli_snapshot[], cli_sign[],
-    cli_submit[], cli_page[], cli_upgrade[], cli_doctor[], cli_journal[],
-    cli_dev[], cli_completion[];
+    cli_report[], cli_trust[], cli_log[], cli_recover[], cli_snapshot[],
+    cli_sign[], cli_submit[], cli_page[], cli_upgrade[], cli_doctor[],
+    cli_journal[], cli_dev[], cli_completion[];
 
 /* The i-th of them, NULL past the last; what every command takes: help and
  * the manual page are made from these. */

@@ -1,9 +1,12 @@
 #!/bin/bash
-# What an auditor asks: cert list and audit with their filters and as CSV.
+# What an auditor asks: cert list and audit with their filters and as CSV, and the report.
+# The scripts for pruning, offline issuance and the like check the report in their own worlds.
 # shellcheck disable=SC2317 # functions that check and wait_for call
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../lib.sh"
+# shellcheck source=tests/report.sh
+. "$ROOT/tests/report.sh"
 world_new
 cd "$T" || exit 1
 
@@ -85,5 +88,66 @@ alike "the console's trail has the same rows" "$(auditor audit -o json | holds r
 	"$(api 'trail?cursor=start' | holds .acts)"
 same "in pages" certificate \
 	"$(api "trail?limit=1&cursor=$(api 'trail?limit=1' | holds .cursor)" | holds '.acts[].kind')"
+
+# ---- report ----
+
+# Runs that block of the report as a reader would, in a directory that has only root.pem at first.
+follow() { # report id
+	mkdir -p reader && cp admin/root.pem reader &&
+		python3 -c 'import html, re, sys
+print(html.unescape(re.search(f"<pre id=\"{sys.argv[1]}\">(.*?)</pre>", sys.stdin.read(), re.S)[1]))' \
+			"$2" <"$1" >reader/commands && (cd reader && QUORATE_IDENTITY=$T/carol bash -e commands)
+}
+
+figures() { # report
+	report_text "$1" | sed -n '/^1\. CA/,/^6\. Completeness/p'
+}
+
+must "another cluster" q cluster add west
+must "with its keys" cluster_keys west
+must "west/pay" request far "$(token west pay api)" --cluster west --type rsa2048
+must "a profile" q profile set web --door vault --dns '*.shop.example' --account shop/cart
+must "pay is revoked everywhere, and blocked" q revoke --namespace pay --block --comment '<script>T-1</script>'
+changed=$(now_ms)
+must "the policy changes" q policy set --ttl-default 2h
+
+expect 0 "an auditor writes the report" 'issued: 6; revoked: 4' auditor report --since 1h --until today
+expect 1 "an earlier one is kept" 'already exists' auditor report
+same "nothing else is left" report.html "$(echo report.html*)"
+report_text report.html >report.txt
+while IFS='#' read -r claim pattern; do
+	expect 0 "it has $claim" "$pattern" cat report.txt
+done <<'END'
+the root#^Root \(trust anchor\) \| Operators \| ECDSA P-256 \|
+the issuer and its holder#^east \| active \|.*\| The signer of node 1, in cluster east$
+what it cannot know of keys#Whether a private key is in a file or in an HSM
+the leaves' algorithms#^Keys of certificates issued in the period \| RSA-2048 \| 1$
+the policy#^Default lifetime of a certificate \| 2h$
+a profile#^web \|.*\*.shop.example
+a block#^namespace \|.*\| pay$
+an operator with the count of actions#^bob \| revoker \|.*\| 1 \| [0-9a-f]{64}$
+an action with its comment#\| admin \|.*namespace pay.*<script>T-1</script>
+one cluster's counts#^east \| 4 \| 0 \| 0 \| 3 \| 24h$
+the other's#^west \| 1 \| 0 \| 0 \| 1 \| 24h$
+the reasons#^keyCompromise \| 1$
+the log's completeness#None is missing or changed
+that the period is cut to the log#The log ends at .*, before the end of the period
+END
+check "no text became markup, and nothing is fetched" no_match -iE '<(script|b>|img|link)|src=|href="[^#]|url\(' report.html
+sed -E '/id="verify"/{n;n;s/$/0/}' report.html >forged.html
+expect 1 "its command refuses a changed checkpoint" 'checkpoint.txt' follow forged.html verify
+rm -r reader
+expect 0 "and verifies the real one" 'The log is complete up to' follow report.html verify
+must "its other command writes it again, without a node" follow report.html repeat
+alike "with the same content" "$(figures report.html)" "$(figures reader/again.html)"
+
+check "a report is of the end of its period" report_says '^Default lifetime of a certificate \| 24h$' --until "$changed"
+check "and counts what happened in it" report_says '^east \| 2 \| 0 \| 0 \| 3 \|' --since "$middle"
+check "and nothing later" report_says '^Total \| 3 \| 0 \| 0 \| 0 \|' --until "$middle"
+expect 1 "a period outside the log is refused" 'no part of that period' q report --until 2020-01-01 --out none.html
+expect 1 "so is another root's log" 'root' q report --snapshot reader/log.snapshot --root other/csr.pem --out none.html
+flip reader/log.snapshot "$(grep -abo ns/shop/sa/cart reader/log.snapshot | sed 's/:.*//;q')"
+expect 1 "and a changed log" 'log.snapshot: ' q report --snapshot reader/log.snapshot --root admin/root.pem --out none.html
+check "none of which leaves a report" test ! -e none.html
 
 finish
