@@ -177,6 +177,7 @@ gives '(.code | length) == 64 and .link[-66:] == "/#" + .code' page
 gives '.signed and .signatures == 2 and .wanted == 2' sign "$order" --yes --identity "$T/dora"
 gives '.index > 1 and (.orders | length) == 1' submit "$order"
 gives '.entries > 9 and .index >= .entries' snapshot save "$T/saved"
+gives '.issued > 0 and (.limits | type) == "array" and .index > 9' report --out "$T/report.html"
 gives '.signers == 2 and .outcomes.ok > 9 and (.acts | length) > 9' \
 	log verify --all "$T/saved" --root "$T/admin/root.pem"
 gives '.node > 2 and .done == false' snapshot restore "$T/saved" --data "$T/again" --cluster east

@@ -386,8 +386,11 @@ void review_checkpoint(struct review *r)
 		"anchor", json_hex(sum, sizeof(sum))),
 	    columns, "");
 	html_element(&r->html, "p",
-	    "Run this in an empty directory with your own trusted copy of "
-	    "root.pem. It has the signed checkpoint. Saving the log needs an "
-	    "operator key of any role; verifying it needs none.");
+	    "These commands contain the signed checkpoint. Copy them from the "
+	    "HTML file, because a printout breaks long lines, and run them in "
+	    "a "
+	    "directory that has only your own trusted copy of root.pem. Saving "
+	    "the log needs an operator key of any role; verifying it needs "
+	    "none.");
 	add_commands(r);
 }

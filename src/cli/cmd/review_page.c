@@ -33,6 +33,7 @@ static const char head[] =
     ".id, pre { font-family: ui-monospace, monospace; font-size: .88em;\n"
     "  overflow-wrap: anywhere }\n"
     ".id { min-width: 11em }\n"
+    "#operators h3 ~ table .id { width: 13em }\n"
     "pre { white-space: pre-wrap; background: #f5f6f8; padding: .8em;\n"
     "  border: 1px solid #c9ced6 }\n"
     ".limits { border: 1px solid #9a6700; border-left-width: 5px;\n"
@@ -40,7 +41,7 @@ static const char head[] =
     ".note { color: #4a535e; font-size: .92em }\n"
     "@page { margin: 16mm }\n"
     "@media print { body { font-size: 9.5pt; max-width: none; margin: 0;\n"
-    "  padding: 0 } nav { display: none } }\n"
+    "  padding: 0 1px } nav { display: none } }\n"
     "</style>\n";
 
 static const struct part {
