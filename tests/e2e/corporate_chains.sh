@@ -50,6 +50,11 @@ by_grpc() { # folder
 by_vault() {
 	csr "$T/vault" /CN=a.shop.example '' && vault_sign east "$T/vault" "$(cat "$T/secret")" sign/web
 }
+ejbca_download() {
+	local api=/ejbca/ejbca-rest-api/v1/ca as=(--cert "$T/client/cert.pem" --key "$T/client/key.pem") subject
+	subject=$(https east $api "${as[@]}" | jq -r '.certificate_authorities[0].subject_dn | @uri') &&
+		https east "$api/$subject/certificate/download" "${as[@]}"
+}
 by_ejbca() {
 	csr "$T/ejbca" /CN=b.shop.example '' &&
 		jq -n --rawfile csr "$T/ejbca/csr.pem" '{certificate_request: $csr, include_chain: true}' |
@@ -73,6 +78,10 @@ all_lead_to() { # name anchor-file
 	check "its chain leads there" ends_at "$T/$1/chain.pem" "$2"
 	for how in vault ejbca est; do must "$1: so does a client of $how" "by_$how"; done
 	for how in vault ejbca; do check "the chain of $how ends there" ends_at "$T/$how/chain.pem" "$2"; done
+	https east /v1/pki/ca_chain >"$T/ca_chain.pem"
+	ejbca_download >"$T/download.pem"
+	check "Vault's ca_chain ends there" ends_at "$T/ca_chain.pem" "$2"
+	check "and so does EJBCA's download of an issuer" ends_at "$T/download.pem" "$2"
 	check "cacerts of est has every CA on the way" verifies "$T/est/chain.pem" "$2"
 }
 

@@ -86,6 +86,8 @@ expect 0 "the issuer cannot sign the trust domain's SPIFFE IDs" "Excluded: +URI:
 	xargs -a <(openssl x509 -in "$T/a/issuer.pem" -noout -ext nameConstraints)
 curl -fsS -o "$T/mesh.crl" "$url/crl.pem"
 expect 2 "and the mesh's CRLs reject its certificates" 'unable to get certificate CRL' chain_current "$T/a" "$T/mesh.crl"
+https east /v1/pki/crl/pem >"$T/vault.crl"
+check "those of Vault's API accept them" chain_current "$T/a" "$T/vault.crl"
 expect 0 "its own CRL is there by name" 'BEGIN X509 CRL' q crl --issuer nodes.shared
 for n in east west; do check "$n says good" wait_for 10 is_good $n a; done
 
