@@ -26,6 +26,7 @@ struct ranges {
 	struct range_list list;
 	atomic_size_t unchecked; /* ranges */
 	_Atomic uint64_t unchecked_bytes;
+	atomic_bool failed; /* a range is damaged */
 	bool known;
 	struct change *changes; /* of the open transaction */
 	size_t changes_n, changes_cap;
@@ -184,8 +185,10 @@ static enum code check_range(const struct env *v, size_t i, struct err *e)
 	mdb_txn_abort(txn);
 	if (rc == E_OK)
 		set_checked(v->ranges, i);
-	if (rc == E_CORRUPT)
+	if (rc == E_CORRUPT) {
+		atomic_store(&v->ranges->failed, true);
 		atomic_store(v->damaged, true);
+	}
 	return rc;
 }
 
@@ -215,6 +218,11 @@ enum code ranges_need(
 	enum code rc = E_OK;
 	size_t i = 0;
 
+	/* A caller that took the first error for a missing row must not go on
+	 * to a wrong answer. */
+	if (atomic_load(&v->ranges->failed))
+		return err_set(
+		    e, E_CORRUPT, "%s: the data on disk is corrupt", v->path);
 	while (
 	    rc == E_OK && (i = next_needed(v->ranges, i, from, upto)) != NONE)
 		rc = check_range(v, i, e);

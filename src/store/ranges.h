@@ -46,7 +46,8 @@ enum code ranges_build(const struct env *v, struct err *e) MUST_CHECK;
 const struct range_list *ranges_known(const struct env *v);
 
 /* Check the ranges of the keys from `from` up to and including `upto` (empty:
- * to the end), unless that was done.  E_CORRUPT also sets v->damaged. */
+ * to the end), unless that was done.  E_CORRUPT also sets v->damaged, and is
+ * the result for every key from then on. */
 enum code ranges_need(const struct env *v, struct span from, struct span upto,
     struct err *e) MUST_CHECK;
 enum code ranges_need_last(const struct env *v, struct err *e) MUST_CHECK;

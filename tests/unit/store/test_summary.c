@@ -411,6 +411,7 @@ TEST(no_damage_to_any_page_is_read_as_data)
 	for (size_t n = 0; n < state_now.len / PAGE * 2; n++) {
 		enum harm h = (enum harm)draw(HARMS);
 		struct store *s;
+		struct ca_db db;
 		enum code rc;
 
 		buf_clear(&file);
@@ -426,6 +427,8 @@ TEST(no_damage_to_any_page_is_read_as_data)
 			assert_int_equal(rc, E_CORRUPT);
 			REFUSED(
 			    store_summary_write(s, &err), E_CORRUPT, "corrupt");
+			store_state_db(s, &db);
+			assert_int_equal(get_row(db, draw(KEYS)), E_CORRUPT);
 			found[h]++;
 		}
 		assert_false(test_exists(SUMMARY));
