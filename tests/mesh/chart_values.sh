@@ -262,7 +262,7 @@ expect 1 "a missing value is named as the parent sets it" '--set witness.trustDo
 
 backup=backup.enabled=true,backup.secretName=auditor,backup.claimName=files
 job() { # jq-expression of the pod template
-	get backups cronjob/ca-backup ".spec.jobTemplate.spec.template | $1"
+	get backups cronjob/kept-backup ".spec.jobTemplate.spec.template | $1"
 }
 job_pod() {
 	job '. + {apiVersion: "v1", kind: "Pod"} | .metadata.name = "job"' | kubectl --namespace backups create -f -
@@ -274,22 +274,22 @@ refused "but not the node's" "the node's own volume" "$backup,backup.claimName=d
 refused "it keeps at least one" 'backup/keep' "$backup,backup.keep=0"
 must "a namespace" kubectl create namespace backups
 must "that admits only restricted pods" kubectl label namespace backups pod-security.kubernetes.io/enforce=restricted
-must "1.0.0's chart is installed" helm install ca "$OLD/../../deploy/helm/quorate" --namespace backups \
-	--set "$needed" --take-ownership
-must "an upgrade enables backups" helm upgrade ca "$CHART" --namespace backups --reuse-values --set "$backup"
+must "1.0.0's chart is installed" helm install kept "$OLD/../../deploy/helm/quorate" --namespace backups \
+	--set "$needed"
+must "an upgrade enables backups" helm upgrade kept "$CHART" --namespace backups --reuse-values --set "$backup"
 same "the job runs the command that tests/e2e/restart.sh tests" \
-	'"quorate snapshot save /backups --keep 7 --identity /etc/quorate-auditor --read-only-identity --server ca.backups.svc:8444"' \
+	'"quorate snapshot save /backups --keep 7 --identity /etc/quorate-auditor --read-only-identity --server kept.backups.svc:8444"' \
 	"$(job '.spec.containers[0].command | join(" ")')"
 secured='.spec | [.securityContext, (.containers[0] | .securityContext, .image)]'
-alike "with the node's image and security context" "$(get backups statefulset/ca ".spec.template | $secured")" "$(job "$secured")"
+alike "with the node's image and security context" "$(get backups statefulset/kept ".spec.template | $secured")" "$(job "$secured")"
 kubectl --namespace backups create serviceaccount default >/dev/null 2>&1
 check "its pod is admitted" job_pod
 pods_of() { # kind/name path-of-the-selector
 	kubectl --namespace backups get pods -o name --field-selector metadata.name=job \
 		--selector "$(get backups "$1" "$2"' | to_entries | map("\(.key)=\(.value)") | join(",")' | tr -d '"')"
 }
-same "its NetworkPolicy selects it" pod/job "$(pods_of networkpolicy/ca-backup .spec.podSelector.matchLabels)"
-check "the node's Service does not" prints_nothing pods_of service/ca .spec.selector
+same "its NetworkPolicy selects it" pod/job "$(pods_of networkpolicy/kept-backup .spec.podSelector.matchLabels)"
+check "the node's Service does not" prints_nothing pods_of service/kept .spec.selector
 expect 0 "a long name is shortened" "name: $(printf 'a%.0s' {1..45})-backup$" \
 	render --set "$backup,fullnameOverride=$(printf 'a%.0s' {1..52})"
 

@@ -152,7 +152,23 @@ log:
   # text, or json for one JSON object per line.
   format: text
 
-# Standard pod settings.
+backup:
+  # Create a CronJob that saves verified backups; see docs/how-to/back-up-and-restore.md.
+  enabled: false
+  # A Secret in this namespace with the files of an auditor's operator directory.
+  secretName: ""
+  # A PersistentVolumeClaim in this namespace for the files.  The chart does not create it.
+  claimName: ""
+  # When to run, in the time zone of the cluster's controller manager.
+  schedule: "17 2 * * *"
+  # How many backups to keep.  Older ones are deleted after a new one is saved.
+  keep: 7
+  resources:
+    requests:
+      cpu: 50m
+      memory: 64Mi
+
+# Standard pod settings.  All but podAnnotations also apply to the backup job.
 podLabels: {}
 podAnnotations: {}
 nodeSelector: {}
