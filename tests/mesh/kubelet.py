@@ -11,6 +11,7 @@ CLUSTER: a folder with ca.crt, admin.crt, admin.key.  IP: the pod's, on the
 bridge br0.  STATE: a folder for its volumes, which outlives the pod.  NAME=IP:
 hosts that the pod knows besides the Services.  SIGTERM ends the pod.
 """
+import _thread
 import base64
 import http.client
 import json
@@ -460,7 +461,8 @@ def make_network(pod):
 
 
 def main():
-    signal.signal(signal.SIGTERM, lambda *_: ending.set())
+    # A handler may run while this thread holds the event's lock in wait().
+    signal.signal(signal.SIGTERM, lambda *_: _thread.start_new_thread(ending.set, ()))
     os.makedirs(STATE, exist_ok=True)
     pod = api("GET", core("pods", NAME))
     make_network(pod)
