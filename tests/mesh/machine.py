@@ -170,7 +170,8 @@ def scale(pods, wanted):
     elif wanted and not pods and provision(wanted):
         pod = wanted["template"]
         pod["metadata"]["name"] = "quorate-0"
-        pod["spec"]["volumes"].append({"name": "data", "persistentVolumeClaim": {"claimName": CLAIM}})
+        pod["spec"]["volumes"].append(
+            {"name": "data", "persistentVolumeClaim": {"claimName": CLAIM}})
         api("POST", f"{CORE}/pods", pod)
     elif not pods:
         provision(None)

@@ -4,6 +4,7 @@
 # machine.py stands in for the controllers.  About 70 s.
 # shellcheck disable=SC2317 # functions that check and wait_for call
 # shellcheck disable=SC2119 # network_new and peers_need get no option
+# shellcheck disable=SC2016 # for eval
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../lib.sh"
@@ -116,7 +117,9 @@ must "the runbook stops the nodes" runbook divergence-and-split-brain replicas=0
 must "they stop" scale 0 remote
 put_back remote forked
 expect 0 "its dry run finds the fork" 'own issuer: 1 ' runbook divergence-and-split-brain 'primary # dry run'
-check "and replaces nothing" not test -e "$(data remote)/node.replaced"
+expect 0 "so does one against a copy on this machine" 'own issuer: 1 ' \
+	q recover --kube-context remote --from "$(data primary)"
+check "neither replaces anything" not test -e "$(data remote)/node.replaced"
 expect 0 "the remote adopts the primary's log" "now has the other node's log" \
 	runbook divergence-and-split-brain 'primary --yes'
 must "both nodes are ready" ready primary remote

@@ -44,7 +44,9 @@ static enum code take(struct lost *l, const struct ca_node *self, struct err *e)
 		(json_int_t)l->recovery.last_index, "entries", l->entries),
 	    e);
 
-	return rc == E_OK ? lost_follow(l->s, &l->recovery, self, e) : rc;
+	if (rc == E_OK)
+		lost_follow(l->s, &l->recovery, self);
+	return rc;
 }
 
 static enum code report(const struct lost *l, const struct ca_node *self,
@@ -76,7 +78,8 @@ static enum code go_on(struct lost *l, json_t *found, struct err *e)
 	if (json_array_size(json_object_get(found, "removed")) == 0)
 		return err_set(e, E_CONFLICT,
 		    "node %llu is already the only member and needs no "
-		    "recovery%s",
+		    "recovery%s. If an interrupted run recovered it, go on at "
+		    "docs/runbooks/disaster-recovery.md#afterwards",
 		    (unsigned long long)r->node,
 		    l->volume.restarts ? "" : "; start it");
 	if (l->a->form != FORM_JSON)

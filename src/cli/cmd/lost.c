@@ -66,7 +66,6 @@ static void keep_servers(struct buf *kept, char *list, const struct ca_view *v,
 	buf_free(&rest);
 }
 
-/* The recovery is done by then, so a failure is only a warning. */
 static void put_servers(const struct session *s, const struct ca_view *v,
     const struct ca_node *stays)
 {
@@ -93,13 +92,19 @@ static void put_servers(const struct session *s, const struct ca_view *v,
 	buf_free(&kept);
 }
 
-enum code lost_follow(const struct session *s, const struct recovery *r,
-    const struct ca_node *stays, struct err *e)
+void lost_follow(const struct session *s, const struct recovery *r,
+    const struct ca_node *stays)
 {
+	struct err why = {0};
+
 	put_servers(s, r->view, stays);
 	/* Or the directory would take the log for a lie. */
-	return r->trust_lost != 0 ? datadir_drop(s->dir, SESSION_TRUST, e)
-				  : E_OK;
+	if (r->trust_lost == 0 ||
+	    datadir_drop(s->dir, SESSION_TRUST, &why) == E_OK)
+		return;
+	(void)err_wrap(
+	    &why, why.code, "warning: delete " SESSION_TRUST " yourself");
+	output_error(s->err, why.text);
 }
 
 /* ---- Orders ---- */
@@ -354,9 +359,9 @@ void lost_tell(const struct lost *l)
 		else
 			fprintf(f,
 			    "The key of shared issuer %.12s is lost: its CRL "
-			    "will expire within seven days, and every "
-			    "long-lived certificate must be renewed before "
-			    "then.\n",
+			    "will expire within seven days. Run quorate issuer "
+			    "share, and renew every long-lived certificate "
+			    "before then.\n",
 			    key_id);
 	}
 }

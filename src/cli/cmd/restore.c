@@ -271,7 +271,8 @@ static enum code take(struct restoring *w, struct err *e)
 	if (rc != E_OK)
 		return rc;
 	w->staged = false;
-	return lost_follow(l->s, &l->recovery, &w->request.node, e);
+	lost_follow(l->s, &l->recovery, &w->request.node);
+	return E_OK;
 }
 
 static enum code report(const struct restoring *w, struct err *e)

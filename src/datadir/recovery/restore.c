@@ -87,10 +87,11 @@ static enum code check_free(const char *dir, struct err *e)
 	    datadir_joined(dir, &j, NULL) != E_OK)
 		return rc;
 	return err_set(e, rc,
-	    "%.80s already exists and holds a node of cluster %s at "
-	    "%.80s:%u; nothing was changed. If an interrupted restore created "
-	    "it, put that address in the file servers of your operator "
-	    "directory. Otherwise use quorate recover --alone, or remove it",
+	    "%.60s already exists and holds a node of cluster %.30s at "
+	    "%.60s:%u; nothing was changed. If an interrupted restore created "
+	    "it, put that address in the file servers, and go on at "
+	    "docs/runbooks/disaster-recovery.md#afterwards. Otherwise use "
+	    "recover --alone, or remove it",
 	    dir, j.cluster, j.host, (unsigned)j.port_https);
 }
 
