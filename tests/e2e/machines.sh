@@ -5,6 +5,8 @@
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../lib.sh"
+# shellcheck source=tests/report.sh
+. "$ROOT/tests/report.sh"
 world_new
 cd "$T" || exit 1
 
@@ -79,6 +81,9 @@ done
 check "other revocations are not concerned" q revoke shop/fresh
 must "the issuer is revoked" q issuer revoke north --passphrase-file "$T/passphrase"
 check "then the command succeeds" q revoke shop/orphan
+check "a report counts the revoked as the state does" report_counts_revoked
+check "each revoked certificate names who revoked it" holds 'all(.revoked == null or .revoked.by != null)' \
+	< <(q cert list --revoked --all -o json)
 
 # ---- VMs ----
 

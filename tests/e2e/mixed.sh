@@ -68,6 +68,10 @@ done
 # ---- Two builds side by side ----
 
 must "east is upgraded" node_switch east new
+expect 1 "an old node's answer to a new filter is refused" 'runs quorate 1.0, which does not support --revoked' \
+	q cert list --revoked --server "$(at west)"
+expect 0 "a new node answers it" 'shop/revoked' q cert list --revoked --server "$(at east)"
+expect 0 "an old node's list becomes CSV" ',revoked,.*/sa/revoked,' q cert find shop/revoked -o csv --server "$(at west)"
 check "a new leader leads two old nodes" leads east
 check "an old node takes a snapshot from a new one" catches_up_by_snapshot south east
 check "a new node takes a snapshot from an old one" catches_up_by_snapshot east west

@@ -5,6 +5,8 @@
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../lib.sh"
+# shellcheck source=tests/report.sh
+. "$ROOT/tests/report.sh"
 world_new
 cd "$T" || exit 1
 must "a clock that the test sets" clock_make
@@ -111,6 +113,7 @@ agrees() {
 	audited ".nodes == $(stated)"
 }
 check "it shows each node's record to be as complete as the nodes say" wait_for 15 agrees
+check "a report warns of what journals may hold" report_says 'Node 2 \(west\) may issue without a quorum.*its journal'
 
 must "west stops again" node_stop west
 must "east is offline" wait_for 15 status_of east '.offline.since != null'
@@ -135,4 +138,8 @@ expect 0 "and names the remedy" 'quorate issuer revoke NAME' cat removed
 must "the window is turned off afterward" q policy set --offline-window 0
 check "its open interval stays in the log as a gap" audited ".gaps == [$interval + {issuers_revoked: false}]"
 expect 0 "which the auditor reads" "^3 +south +$minute +$minute +no" verified
+check "a report names the gap" report_says "Node 3 \(south\) was removed.*issuers are not revoked"
+report_text said.html >report.txt
+expect 0 "the implausible record" 'implausible time of offline issuance: 1' cat report.txt
+expect 0 "and the late certificates" '^east \| 5 \| 3 \|' cat report.txt
 finish

@@ -5,6 +5,8 @@
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../lib.sh"
+# shellcheck source=tests/report.sh
+. "$ROOT/tests/report.sh"
 world_new
 must "a partition can be made" preload_make cut
 # A node is cut off while the file $T/NODE.cut exists.
@@ -102,6 +104,8 @@ check "cert find filters it" json_of 'map(.index == null) == [false, true]' \
 	cert find shop/cart --server "$(at east)"
 check "--limit keeps the newest" json_of 'map(.pod_name) == ["web-1", "db-1"]' \
 	cert list --limit 2 --server "$(at east)"
+check "the search's filters apply to it" json_of 'map(.index) == [null]' \
+	cert list --account db --expiring 2d --server "$(at east)"
 check "--after lists only the log" json_of 'length > 0 and all(.index != null)' \
 	cert list --after 0 --server "$(at east)"
 expect 0 "cert show finds it by a prefix" "in this node's journal, and not yet logged" \
@@ -202,6 +206,9 @@ done
 check "the audit trail says that the merge did" events \
 	"any(.data.serial == \"$(serial gone)\" and .data.revoked_at_merge and
 	     (.data.message | test(\"revoked at the merge\")))"
+check "a report counts what the merges revoked" report_counts_revoked
+check "each revoked certificate names who revoked it" holds 'all(.revoked == null or .revoked.by != null)' \
+	< <(q cert list --revoked --all -o json)
 
 # ---- Two signatures, without a quorum ----
 

@@ -6,6 +6,8 @@
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../lib.sh"
+# shellcheck source=tests/report.sh
+. "$ROOT/tests/report.sh"
 world_new
 OLD=20000
 nodes=(east west south)
@@ -61,6 +63,8 @@ must "all stop once more" all_stop
 must "there are new ones" fill 8000 2
 must "all start on what is left" all_start
 expect 0 "the log is saved" 'a majority of the nodes signed' q snapshot save "$T/saved"
+check "a report says that its counts are too low" report_says 'Retention has pruned.*too low' \
+	--snapshot "$T/saved" --root "$T/admin/root.pem"
 size=$(stat -c %s "$T/saved")
 check "which takes less ($full bytes, now $size)" test $((size * 4)) -lt $((full * 3))
 expect 0 "who did what is still known" 'retention|are kept for 30 days' q audit

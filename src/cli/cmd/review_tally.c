@@ -453,7 +453,9 @@ static enum code take_issued(struct tally *t, const struct ca_view *trust,
 	t->held = h;
 	h += t->held_n++;
 	*h = held_of(t, trust, log);
-	if (period_has(&t->period, h->issued_ms))
+	/* A time after its record's comes from a wrong clock. */
+	if (period_has(&t->period,
+		h->issued_ms < t->now_ms ? h->issued_ms : t->now_ms))
 		count_issued(t, trust, h);
 	return t->entry.u.issue.offline_ms != 0 ? take_late(t, h, e) : E_OK;
 }
