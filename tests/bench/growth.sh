@@ -71,9 +71,13 @@ searched() { # filter
 	[ $found -gt 0 ] || [ "$1" = cluster=none ]
 }
 
+cpu_ms() { # pid
+	awk -v hz="$(getconf CLK_TCK)" '{ print int(($14 + $15) * 1000 / hz) }' "/proc/$1/stat"
+}
+
 # The oldest five certificates are the only ones in their namespace, and one of them is revoked.
 figure_search() {
-	local i filter records=${RECORDS:-1000000}
+	local i filter had records=${RECORDS:-1000000}
 	world_new
 	domain_new east --set store.map_size=64GiB 2>/dev/null && cluster_keys east >/dev/null || exit 1
 	for i in 1 2 3 4 5; do request "$T/rare" "$(token east pay "api$i")" >/dev/null || exit 1; done
@@ -82,9 +86,14 @@ figure_search() {
 	for filter in limit=100 limit=1000 namespace=pay 'namespace=pay&account=api1' account=api1 \
 		name=/PAY/ cluster=none state=revoked; do
 		for ((i = 0; i < RUNS; i++)); do
+			had=$(cpu_ms "${PID[east]}")
 			searched "$filter" >"$T/times" || exit 1
-			jq -sc '{requests: length, slowest_ms: max, total_ms: add}' "$T/times"
+			jq -sc --argjson cpu "$(($(cpu_ms "${PID[east]}") - had))" \
+				'{requests: length, slowest_ms: max, total_ms: add, node_cpu_ms: $cpu}' "$T/times"
 		done >"$T/runs"
 		figure search "{\"records\":${records##* },\"filter\":\"$filter\"}" <"$T/runs"
 	done
+	TIMEFORMAT='{"total_s":%R,"user_cpu_s":%U}'
+	{ time q report --out "$T/report.html" >/dev/null; } 2>"$T/runs" || exit 1
+	figure report "{\"records\":${records##* }}" <"$T/runs"
 }

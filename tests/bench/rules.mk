@@ -1,6 +1,6 @@
 # `make bench`: figures, as JSON lines; FIGURES="issue_core size" picks some.
 FIGURES ?= issue_core issue_e2e issue_release first_certificate restart failover revoke_visible refused crl config_maps pods size \
-	offline import peers growth profile auditors audit_delay raft_alone raft_disk raft_etcd raft_kills raft_hangs
+	offline import peers growth search profile auditors audit_delay raft_alone raft_disk raft_etcd raft_kills raft_hangs
 # What each of them runs, and so what is built for it.
 BENCH_NODES = $(B)/bin/quorated $(B)/bin/quorate $(DEV_TOKEN) $(LOAD)
 RUNS_issue_core = $(B)/bench/issue_core
@@ -20,6 +20,7 @@ RUNS_peers = $(BENCH_NODES) $(B)/bench/peers
 RUNS_profile = $(BENCH_NODES)
 RUNS_size = $(BENCH_NODES)
 RUNS_growth = $(BENCH_NODES) $(LOAD_PROGRAMS)
+RUNS_search = $(RUNS_growth)
 RUNS_auditors = $(RUNS_growth)
 RUNS_audit_delay = $(BENCH_NODES)
 RUNS_raft_alone = $(B)/bench/raft_alone
