@@ -184,6 +184,18 @@ check "no match is explained, and the text stays text" shows "No certificate mat
 visit 'certificates?issuer=north' >/dev/null
 check "a wrong filter is an error" shows 'There is no issuer "north"'
 
+# As on a large log: the first answer is empty, and the next ones are short.
+browser until "{ const real = fetch; let asked = 0; window.restore = () => window.fetch = real;
+	window.fetch = async (url, how) => !url.startsWith('/v1/certs?namespace') ? real(url, how)
+		: ++asked === 1 ? Response.json({certs: [], cursor: 'start'})
+		: real(url.replace(/limit=[0-9]+/, 'limit=2'), await (asked === 3 ? new Promise(go => window.go = () => go(how)) : how));
+	true }" >/dev/null
+browser until "location.hash = '#/certificates?namespace=pay'" >/dev/null
+check "matches are shown while the search goes on" matches 'The newest 2 certificates.*Searching'
+browser until "go() ?? true" >/dev/null
+check "and it reaches the end" lists 5 ns.pay.sa
+browser until "Boolean(restore())" >/dev/null
+
 must "a job gets many certificates" quorate-load --server "${ADDR[east]}:8443" --root "$T/admin/root.pem" \
 	--token "$(token east bulk job)" --connections 1 --streams 8 --count 1030
 visit 'certificates?q=bulk' >/dev/null
@@ -209,8 +221,8 @@ check "it has a URL" browser until "location.hash === '#/certificates/$serial'"
 check "how to get its proof" shows "quorate log prove"
 must "it is downloaded" browser download "$T/download.pem" 'main button'
 same "as it was issued" "$(openssl x509 -in "$T/cart/chain.pem")" "$(cat "$T/download.pem")"
-must "it is revoked" q revoke "$(identity shop cart)" --reason key-compromise --wait=all
-check "the open page says by whom" matches 'Revoked by\s+admin\s.*keyCompromise'
+must "it is revoked" q revoke "$(identity shop cart)" --reason key-compromise --comment INC-4711 --wait=all
+check "the open page says by whom" matches 'Revoked by\s+admin\s.*keyCompromise.*INC-4711'
 check "and where it is refused" matches 'south: ✓\spublished'
 check "and the proof, now that a head covers it" shows "entries signed by"
 check "the certificate looks right" looks_right certificate
@@ -236,14 +248,17 @@ check "its subject stays text" matches 'Subject.*<b.?>Mail'
 
 long=a-name-as-long-as-kubernetes-allows-for-a-namespace-0123456789x
 must "a profile is set" q profile set web --door est --dns "*.$long.example"
+must "a long name has a certificate" get long $long $long west
+must "its namespace is blocked" q revoke --namespace $long --cluster west --block --comment '<b>INC-4712</b>'
 must "a node asks to join" node_ask north
 while read -r path pattern; do
 	visit "$path" >/dev/null
 	check "$path has $pattern" matches "$pattern"
-	check "and looks right" looks_right "${path##*/}"
+	check "and looks right" looks_right "${path//[^a-z-]/-}"
 done <<EOF
 hierarchy Current root\s+quorate.test root.*trust anchor.*east.*key on node 1.*west.*future issuers
-blocks sa.cart\s+identity.*keyCompromise
+blocks west.$long\s+namespace.*<b>INC-4712<.b>.*sa.cart\s+identity.*keyCompromise
+certificates?namespace=$long sa.$long\s+✕\srevoked
 profiles web.*est.*$long.example.*Policy
 operators admin.*ines\s+auditor
 nodes north is waiting for approval.*quorate issuer approve north.*Members.*south
@@ -252,10 +267,13 @@ runbooks/health-checks Health checks.*Reasons in .readyz.*log witnesses
 runbooks/divergence-and-split-brain Nodes disagree.*When there is no alarm
 EOF
 node_stop north >/dev/null
-visit 'audit?q=keyCompromise' >/dev/null
+visit blocks >/dev/null
+browser click 'tbody a[href^="#/audit"]' >/dev/null
+check "a block leads to who ordered it" lists 1 'admin.*INC-4712'
+visit 'audit?q=INC-4711' >/dev/null
 check "the audit trail is searched" lists 1 'admin.*sa.cart'
 must "and exported" browser download "$T/audit.csv" '[name=export]'
-check "with that action" grep -q keyCompromise "$T/audit.csv"
+check "with that action" grep -q INC-4711 "$T/audit.csv"
 for runbook in "$ROOT"/docs/runbooks/*.md; do
 	visit "runbooks/$(basename "$runbook" .md)" >/dev/null
 	browser until "(text => !/\\*\\*|\\]\\(|\`|^#|^\\|/m.test(text))([...document.querySelectorAll('.prose :is(p, td)')]
@@ -276,7 +294,7 @@ browser block >/dev/null
 browser delay 500 >/dev/null
 browser click '.failure button' >/dev/null
 check "a slow one shows that it is loading" shows "Loading…"
-check "and trying again works" lists 1 .
+check "and trying again works" lists 2 .
 browser delay 0 >/dev/null
 
 browser tab >/dev/null
@@ -299,6 +317,7 @@ check "and what to do" shows "Start that node, or repair its network"
 wait_for 15 status_of east .quorum >/dev/null
 check "east and west are in touch" browser until "document.querySelectorAll('.map .rtt').length === 1"
 check "that looks right" looks_right degraded
+browser size 1200 905 light >/dev/null
 browser shot "$SHOTS/web-ui.png" >/dev/null
 
 node_kill west

@@ -34,7 +34,7 @@ export function readingsOf(text, filters, configuration) {
     [namespace !== undefined, 'account', 'namespace and account', { namespace, account }],
     [/^[a-z0-9-]{1,63}$/i.test(text), 'namespace', 'namespace', { namespace: text.toLowerCase() }],
     [true, 'name', 'part of a name', { name: text }],
-    [/^[a-z0-9.-]+$/.test(text), 'pod', 'pod', { pod: text }],
+    [/^[a-z0-9.-]+$/i.test(text), 'pod', 'pod', { pod: text }],
     [configuration.clusters.some(({ name }) => name === text), 'cluster', 'cluster', { cluster: text }],
   ];
   const readings = all.filter(([applies, , , filter]) => applies && Object.keys(filter).every(key => !filters[key]));

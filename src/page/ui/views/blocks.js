@@ -30,7 +30,7 @@ const draw = rows => rows.length === 0 ? panel(null, note('Nothing is blocked.')
     ['Since (UTC)', b => [minute(b.since), b.journaled && h('small', null, 'not yet logged')], 'short'],
     ['Reason', b => b.reason, 'short'],
     ['Comment', b => b.comment],
-    ['Who', b => !b.journaled && h('a', { href: href('audit', { q: b.what }) }, 'Audit trail'), 'short'],
+    ['Who', b => !b.journaled && h('a', { href: href('audit', { q: `${b.kind} ${b.what}` }) }, 'Audit trail'), 'short'],
   ]),
   hint('These get no certificates until an operator runs ', code('quorate revoke --lift'), ' for them.'));
 
