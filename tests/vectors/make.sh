@@ -62,6 +62,9 @@ must "at the door" at_door door web /CN=a.shop.example DNS:a.shop.example,DNS:b.
 must "an Ed25519 key" at_door ed25519 devices / DNS:pump.plant.example -newkey ed25519
 
 must "the level is raised" wait_for 10 q upgrade finalize
+for c in east south; do
+	must "$c gets one more name" q member set-address $c --api-address "${ADDR[$c]},$c.example"
+done
 must "a shared issuer" q issuer share --passphrase-file "$T/passphrase"
 must "an operator revokes" q revoke shop/pay --reason keyCompromise
 must "a client withdraws" https east /v1/pki/revoke -H "X-Vault-Token: $(cat "$T/devices.secret")" \

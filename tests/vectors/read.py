@@ -286,9 +286,12 @@ class Log:
             if record.outcome == 0:
                 self.time_ms = max(self.time_ms, entry.int(16))
             need(record.time_ms == self.time_ms, "a record has the log's time")
+            self.moves = False
             if record.outcome == 0 and kind != 9 and kinds[kind](entry.sub(kind)):
                 self.chain = sha(self.chain, u(64, record.index), u(64, self.time_ms), record.entry)
                 self.trust.append(record)
+                if not self.moves:
+                    self.address_base = self.chain
             need(FORMAT <= entry.int(1) <= self.level, "an entry's format is at most the level")
         self.voters = {n: self.log_keys[n] for n, to in self.members.items() if to == 2}
 
@@ -325,7 +328,9 @@ class Log:
         for command in map(Proto, batch.all(4)):
             (kind,) = set(command) - {32}
             c = command.sub(kind)
-            need(batch.bytes(5) == (b"" if kind in (5, 7, 11) else self.chain), "an envelope names the chain")
+            chain = self.address_base if kind == 19 else self.chain
+            need(batch.bytes(5) == (b"" if kind in (5, 7, 11) else chain), "an envelope names the chain")
+            self.moves = kind == 19
             if kind == 1:
                 self.log_keys[c.int(1)], self.api_keys[c.int(1)] = c.bytes(7), c.bytes(6)
             elif kind == 17:
