@@ -278,7 +278,7 @@ must "1.0.0's chart is installed" helm install kept "$OLD/../../deploy/helm/quor
 	--set "$needed"
 must "an upgrade enables backups" helm upgrade kept "$CHART" --namespace backups --reuse-values --set "$backup"
 same "the job runs the command that tests/e2e/restart.sh tests" \
-	'"quorate snapshot save /backups --keep 7 --identity /etc/quorate-auditor --read-only-identity --server kept.backups.svc:8444"' \
+	'quorate snapshot save /backups --keep 7 --identity /etc/quorate-auditor --read-only-identity --server kept.backups.svc:8444' \
 	"$(job '.spec.containers[0].command | join(" ")')"
 secured='.spec | [.securityContext, (.containers[0] | .securityContext, .image)]'
 alike "with the node's image and security context" "$(get backups statefulset/kept ".spec.template | $secured")" "$(job "$secured")"
