@@ -27,7 +27,7 @@ static uint64_t seed;
 static uint64_t draw(uint64_t n)
 {
 	seed = seed * 6364136223846793005ULL + 1442695040888963407ULL;
-	return (seed >> 33) % n;
+	return n == 0 ? 0 : (seed >> 33) % n;
 }
 
 /* ---- Entries whose bytes have their text, as protobuf's do ---- */
