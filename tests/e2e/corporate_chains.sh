@@ -9,8 +9,6 @@ set -u
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/report.sh
 . "$ROOT/tests/report.sh"
-# shellcheck source=tests/report.sh
-. "$ROOT/tests/report.sh"
 # shellcheck source=tests/corporate.sh
 . "$(dirname "$0")/../corporate.sh"
 world_new
@@ -144,7 +142,6 @@ check "the first company's CRLs are gone" prints_no 'Example (root|issuing) CA' 
 
 must "the log is saved" q snapshot save "$T/saved"
 check "and verifies" q log verify --all "$T/saved" --root "$OWN"
-check "a report has the corporate root" report_says '^Corporate root.* \| The corporate PKI \|'
 check "a report has the corporate root" report_says '^Corporate root.* \| The corporate PKI \|'
 must "a third node joins" node_join south
 check "with the same tree" wait_for 10 heads_equal east,west,south

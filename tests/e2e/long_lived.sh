@@ -6,8 +6,6 @@ set -u
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/report.sh
 . "$ROOT/tests/report.sh"
-# shellcheck source=tests/report.sh
-. "$ROOT/tests/report.sh"
 world_new
 export no_proxy='*'
 DAY=86400
@@ -130,9 +128,6 @@ check "and listed within a second" wait_for 1 is_listed north b
 must "and one by its client" https north /v1/pki/revoke -H "X-Vault-Token: $(cat "$T/secret")" \
 	-d "{\"serial_number\": \"$(serial_of "$T/c/leaf.pem")\"}"
 check "likewise" wait_for 5 is_listed north c
-check "a report counts that one apart" report_says 'Revoked by their own holders.*: 1\.'
-expect 0 "and says who has the shared key" 'nodes.shared .*every issuing node; at the checkpoint: node' report_text "$T/said.html"
-expect 0 "cert show names the client" 'revoked by its holder' q cert show "$(serial_of "$T/c/leaf.pem")"
 check "a report counts that one apart" report_says 'Revoked by their own holders.*: 1\.'
 expect 0 "and says who has the shared key" 'nodes.shared .*every issuing node; at the checkpoint: node' report_text "$T/said.html"
 expect 0 "cert show names the client" 'revoked by its holder' q cert show "$(serial_of "$T/c/leaf.pem")"

@@ -92,7 +92,7 @@ enum code search_run(struct search_walk *w, struct err *e) MUST_CHECK;
 enum code search_listed_before(const struct ca *ca, enum ca_table t,
     uint64_t before, uint64_t *index, struct err *e) MUST_CHECK;
 
-/* ---- revoker.c ---- */
+/* ---- ca/verify/revoker.c ---- */
 
 struct revoker {
 	struct ca_trust_entry entry;

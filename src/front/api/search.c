@@ -5,7 +5,7 @@
 #include "base/clock.h"
 
 /* With the time to write a full page, an answer stays under 200 ms. */
-#define BUDGET_MS 100
+#define BUDGET_MS 130
 #define NAME_MAX_LEN CA_URI_MAX
 
 /* ---- The query ---- */
