@@ -67,7 +67,7 @@ impostor() { # folder [option of s_server...]
 		q member set-address east "$NET.96" --force --server "$NET.96:8444" || rc=$?
 	kill "$pid"
 	wait "$pid"
-	return $rc
+	return "$rc"
 }
 
 # ---- Level 6 ----
