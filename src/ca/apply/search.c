@@ -44,8 +44,7 @@ struct walking {
 
 /* ---- Listed entries ---- */
 
-/* 0: there is none from that index on. */
-static enum code listed_from(const struct ca *ca, enum ca_table t,
+enum code search_listed_from(const struct ca *ca, enum ca_table t,
     uint64_t from, uint64_t *index, struct err *e)
 {
 	struct span key, val;
@@ -70,7 +69,7 @@ enum code search_listed_before(const struct ca *ca, enum ca_table t,
 	uint64_t from = end - 1, found;
 
 	for (*index = 0; *index + 1 < end; from = *index + (end - *index) / 2) {
-		enum code rc = listed_from(ca, t, from, &found, e);
+		enum code rc = search_listed_from(ca, t, from, &found, e);
 
 		if (rc != E_OK)
 			return rc;

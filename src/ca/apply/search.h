@@ -91,8 +91,11 @@ enum code search_run(struct search_walk *w, struct err *e) MUST_CHECK;
  * there is none. */
 enum code search_listed_before(const struct ca *ca, enum ca_table t,
     uint64_t before, uint64_t *index, struct err *e) MUST_CHECK;
+/* The lowest one from that index on; 0: there is none. */
+enum code search_listed_from(const struct ca *ca, enum ca_table t,
+    uint64_t from, uint64_t *index, struct err *e) MUST_CHECK;
 
-/* ---- ca/verify/revoker.c ---- */
+/* ---- revoker.c ---- */
 
 struct revoker {
 	struct ca_trust_entry entry;

@@ -116,7 +116,18 @@ static enum code judge_act(struct finding *f, struct err *e)
 
 static enum code act_after(struct finding *f, uint64_t after, struct err *e)
 {
-	return ca_act_next(f->ca, after, &f->out->entry, &f->out->revoked, e);
+	struct record_row row;
+	uint64_t index;
+	enum code rc =
+	    search_listed_from(f->ca, CA_T_ACT, after + 1, &index, e);
+
+	if (rc != E_OK || index == 0)
+		return rc == E_OK ? E_NOTFOUND : rc;
+	rc = record_row_get(f->ca, index, &row, e);
+	f->out->entry =
+	    (struct ca_trust_entry){index, row.record.time_ms, row.record.raw};
+	f->out->revoked = row.revoked;
+	return rc;
 }
 
 /* The last act from before that second; 0: none.  Unlike other records, acts
