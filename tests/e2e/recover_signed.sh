@@ -33,6 +33,9 @@ must "a trust domain" domain_new east
 must "west joins" node_join west
 for who in bob carol; do must "$who is an administrator" q operator add $who --new $who; done
 must "eve is an auditor" q operator add eve --new eve --role auditor
+must "a shared issuer" q issuer share --passphrase-file passphrase
+must "and a long-lived profile" q profile set slow --door vault --dns '*.corp.test' --ttl-max 90d \
+	--crl "http://${ADDR[east]}:8080"
 must "a backup under one signature" q snapshot save one
 must "two must sign" q policy set --admin-signatures 2
 must "a backup under two" q snapshot save two
@@ -68,7 +71,8 @@ request_to alone.pem
 fails_alike "one signature" '1 of the 2 signatures' alone --approval alone.pem
 for shown in 'quorate recover --alone' "goes on from node 1 of cluster east at ${ADDR[east]}:7700" \
 	"^  node 2 of cluster west at ${ADDR[west]}:7700$" 'This log ends at entry [0-9]+ ' \
-	'administrators afterwards are (admin, bob|bob, admin)\.' '1 of 2 signatures'; do
+	'administrators afterwards are (admin, bob|bob, admin)\.' 'at most 90d after issuance' \
+	'1 of 2 signatures'; do
 	expect 0 "bob sees $shown" "$shown" q sign alone.pem --identity bob
 done
 for change in '.last_index += 1' '.last_time_ms += 1' '.node = 2' '.kind = "restore"' '.trust |= .[:-1]'; do

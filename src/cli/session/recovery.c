@@ -167,21 +167,32 @@ void recovery_print_node(FILE *f, const struct ca_node *n)
 	print_span(f, n->mesh_address);
 }
 
+/* A profile for long-lived certificates may exceed the policy's maximum. */
+static uint64_t longest_life_s(const struct ca_view *v)
+{
+	uint64_t most_s = v->policy.ttl_max_s;
+
+	for (size_t i = 0; i < v->profiles_n; i++)
+		if (v->profiles[i].ttl_max_s > most_s)
+			most_s = v->profiles[i].ttl_max_s;
+	return most_s;
+}
+
 void recovery_print_lost(
     FILE *f, const struct recovery *r, const struct session *s)
 {
-	char last[32];
+	char last[32], life[32];
 
 	time_text_s(last, r->last_time_ms / 1000);
 	(void)fprintf(f,
 	    "This log ends at entry %llu (%s). Anything that other nodes "
 	    "committed later is lost:\n"
 	    "  certificates: they stay valid until they expire, at most "
-	    "%llu h after issuance\n"
+	    "%s after issuance\n"
 	    "  revocations and other operator commands: you must repeat "
 	    "them\n",
 	    (unsigned long long)r->last_index, last,
-	    (unsigned long long)(r->view->policy.ttl_max_s + 3599) / 3600);
+	    duration_text(life, longest_life_s(r->view)));
 	if (r->trust_lost == 0)
 		return;
 	(void)fprintf(f,
