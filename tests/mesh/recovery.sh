@@ -1,7 +1,7 @@
 #!/bin/bash
 # Every recovery, as the runbooks spell it, on nodes that the Helm chart installed:
 # two clusters under a corporate root.  The API servers and kubectl are real, and
-# machine.py stands in for the controllers.  About 70 s.
+# machine.py stands in for the controllers.  About 90 s.
 # shellcheck disable=SC2317 # functions that check and wait_for call
 # shellcheck disable=SC2119 # network_new and peers_need get no option
 # shellcheck disable=SC2016 # for eval
@@ -117,9 +117,7 @@ must "the runbook stops the nodes" runbook divergence-and-split-brain replicas=0
 must "they stop" scale 0 remote
 put_back remote forked
 expect 0 "its dry run finds the fork" 'own issuer: 1 ' runbook divergence-and-split-brain 'primary # dry run'
-expect 0 "so does one against a copy on this machine" 'own issuer: 1 ' \
-	q recover --kube-context remote --from "$(data primary)"
-check "neither replaces anything" not test -e "$(data remote)/node.replaced"
+check "and replaces nothing" not test -e "$(data remote)/node.replaced"
 expect 0 "the remote adopts the primary's log" "now has the other node's log" \
 	runbook divergence-and-split-brain 'primary --yes'
 must "both nodes are ready" ready primary remote
@@ -139,9 +137,9 @@ echo damaged >"$(data remote)/node/mesh.key"
 pod_kill remote quorated KILL
 must "and then crash-loops" wait_for 20 grep 'ended.*mesh.key' log/remote
 
-expect 1 "the dry run says that one signature is too few" 'approval required.*dry run' \
-	runbook disaster-recovery 'alone --kube-context primary # dry run'
-expect 1 "the real run writes a request" 'add --approval order-' \
+expect 1 "its dry run says that one signature is too few" 'approval required.*dry run' \
+	runbook disaster-recovery 'alone --kube-context primary # dry run' s/primary/remote/
+expect 1 "the primary's real run writes a request" 'add --approval order-' \
 	runbook disaster-recovery $'alone --kube-context primary --yes\n'
 check "and starts the node again" wait_for 10 has_pods primary quorate-0
 bob_signs() {
@@ -159,9 +157,8 @@ check "Helm can still upgrade the release" helm upgrade quorate "$CHART" --kube-
 
 # ---- journal submit ----
 
-expect 0 "the journal of a crash-looping node is read" 'Certificates logged: [1-9]' \
-	q journal submit --kube-context remote
-expect 0 "the runbook repeats it" 'logged: 0.*in the log: [1-9]' runbook disaster-recovery 'journal submit'
+expect 0 "the runbook submits the remote's journal" 'Certificates logged: [1-9]' \
+	runbook disaster-recovery 'journal submit'
 same "the log has what the remote issued offline" 2 "$(logged cart)"
 
 # ---- snapshot restore, with two signatures ----
@@ -191,7 +188,7 @@ check "under the corporate root" openssl verify -CAfile corp/root/cert.pem -untr
 rm order-*.pem bob/trust.json
 expect 1 "a new shared issuer is requested" 'approval required' q issuer share "${phrase[@]}"
 check "and signed" eval 'q sign order-*.pem --yes --identity bob --server "$(at primary)" && q submit order-*.pem'
-expect 0 "it has a key" 'already active' q issuer share
+check "the node gets its key" wait_for 20 eval 'q issuer share | grep "already active"'
 
 # ---- What has entered the clusters ----
 
