@@ -59,7 +59,7 @@ command -v python3 >/dev/null || { echo "skip vectors: the second reader needs p
 # One call, so that it checks no signature twice.
 python3 "$ROOT/tests/vectors/read.py" "$vectors" "$vectors-7" "$T"/changed/* >"$T/read" 2>&1
 expect 0 "the second reader takes them all" 'vectors: good: .* [1-9] refused' cat "$T/read"
-expect 0 "and those of level 7" 'vectors-7: good: level 7' cat "$T/read"
+expect 0 "and those of level 7" 'vectors-7: good: level 7.* 2 blocks, 1 logouts, 1 imported' cat "$T/read"
 for d in "$T"/changed/*; do
 	expect 0 "and notices a changed ${d##*/}" "/${d##*/}: bad" cat "$T/read"
 done

@@ -25,6 +25,11 @@ by_p384() {
 	in_mesh p384 stock west p384 &&
 		openssl x509 -in "$T/p384/chain.pem" -noout -text | grep ecdsa-with-SHA384
 }
+logout() {
+	local token
+	token=$(https east /v1/auth/approle/login -d "{\"role_id\":\"web\",\"secret_id\":\"$(cat "$T/web.secret")\"}" |
+		jq -er .auth.client_token) && https east /v1/auth/token/revoke-self -X PUT -H "X-Vault-Token: $token"
+}
 # Fails if the log grew meanwhile: all files are of one head.
 save() {
 	local size
@@ -66,6 +71,25 @@ for c in east south; do
 	must "$c gets one more name" q member set-address $c --api-address "${ADDR[$c]},$c.example"
 done
 must "a shared issuer" q issuer share --passphrase-file "$T/passphrase"
+must "a long-lived profile" q profile set people --door vault --usage client,email --ttl-max 90d \
+	--subject 'O=Acme,C=DE' --allow-subject 'CN=*' --email '*@acme.example' --key-usage digital-signature,non-repudiation \
+	--ocsp $url --crl $url
+must "people has a client" q_all profile admit people robot --new-secret "$T/people.secret"
+must "a certificate with a subject" wait_for 15 at_door strict people /CN=Ann email:ann@acme.example
+must "a Vault token is revoked" logout
+must "another CA's certificate" foreign_cert "$T/foreign"
+must "is imported" q cert import "$T/foreign/cert.pem" --source elsewhere
+
+must "an offline window" q_all policy set --offline-window 1h
+for n in west south; do node_kill $n; done
+must "a certificate without a quorum" wait_for 30 in_mesh offline till east p256
+for n in west south; do node_start $n; done
+must "it is merged" wait_for 30 status_of east '.quorum and .offline.journaled == 0'
+for n in east west south; do must "$n is ready" node_wait $n; done
+
+must "a namespace is blocked" q revoke --namespace old --cluster east --block-only --comment INC-1
+must "a cluster is blocked" q revoke --cluster south --block-only
+must "and that is lifted" q revoke --cluster south --lift
 must "an operator revokes" q revoke shop/pay --reason keyCompromise
 must "a client withdraws" https east /v1/pki/revoke -H "X-Vault-Token: $(cat "$T/devices.secret")" \
 	-d "{\"serial_number\":\"$(serial_of "$T/ed25519/leaf.pem")\"}"
@@ -76,7 +100,8 @@ must "a mark" operator /v1/mark -H 'content-type: application/json' -d '{"number
 must "the log is saved" wait_for 15 save
 cp "$T/admin/root.pem" "$T/admin/trust.json" "$out"
 must "the voters' keys" q trust verify "$out/trust.json" --root "$out/root.pem" --keys "$out/voters.txt"
-for c in workload renewal rsa p384 named door ed25519; do cp "$T/$c/chain.pem" "$out/cert-$c.pem"; done
-must "no secret is among them" no_match -rlF -e 'PRIVATE KEY' -f "$T/web.secret" -f "$T/devices.secret" "$out"
+for c in workload renewal rsa p384 named door ed25519 strict offline; do cp "$T/$c/chain.pem" "$out/cert-$c.pem"; done
+must "no secret is among them" no_match -rlF -e 'PRIVATE KEY' -f "$T/web.secret" -f "$T/devices.secret" \
+	-f "$T/people.secret" "$out"
 must "docs/reference/vectors-7 is written" install -D -m 644 -t "$ROOT/docs/reference/vectors-7" "$out"/*
 finish

@@ -48,6 +48,9 @@ class Reader:
     def u(self, bits):
         return int.from_bytes(self.take(bits // 8), "big")
 
+    def text(self):
+        return self.take(self.u(16))
+
     def varint(self):
         byte = self.u(8)
         return byte if byte < 128 else byte - 128 + (self.varint() << 7)
@@ -168,6 +171,8 @@ def serial_of(issue):
     parts = [u(8, issue.int(12))] + [issue.bytes(f) for f in (13, 14, 15, 16, 17)]
     if issue.int(3) == 4:
         parts += [u(8, issue.int(25)), issue.bytes(24), issue.bytes(27)]
+    if 33 in issue:
+        parts.append(u(64, issue.int(33)))
     h = sha(u(64, issue.int(23)), *(u(32, len(p)) + p for p in parts))
     return u(8, h[0] & 0x3F | 0x40) + h[1:16]
 
@@ -275,19 +280,22 @@ class Log:
         self.level, self.api_keys, self.shared = FORMAT, {}, set()
         self.issuers, self.log_keys, self.members = {}, {}, {}
         self.issues, self.certs, self.revoked, self.frozen, self.crls = {}, {}, {}, {}, {}
+        self.blocks, self.logouts, self.batches_due, self.imported = {}, set(), set(), []
         kinds = {2: self.genesis, 3: self.issue, 4: self.admin, 6: self.freeze_crl, 7: self.sign_crl,
                  10: self.set_member, 11: self.withdraw, 13: self.responder, 15: self.logout, 25: self.share}
         for place, record in enumerate(records):
             entry = Proto(record.entry)
             need(record.place == place, "the place of a record")
-            (kind,) = set(entry) - {1, 16, 17, 18}
+            (kind,) = set(entry) - {1, 16, 17, 18, 19}
             self.confirmations = [Proto(c) for c in entry.all(18)]
             self.mark = entry.int(9)
             if record.outcome == 0:
                 self.time_ms = max(self.time_ms, entry.int(16))
             need(record.time_ms == self.time_ms, "a record has the log's time")
             self.moves = False
-            if record.outcome == 0 and kind != 9 and kinds[kind](entry.sub(kind)):
+            if record.outcome == 0 and kind == 27:
+                self.import_batch(entry.bytes(27))
+            elif record.outcome == 0 and kind != 9 and kinds[kind](entry.sub(kind)):
                 self.chain = sha(self.chain, u(64, record.index), u(64, self.time_ms), record.entry)
                 self.trust.append(record)
                 if not self.moves:
@@ -329,7 +337,7 @@ class Log:
             (kind,) = set(command) - {32}
             c = command.sub(kind)
             chain = self.address_base if kind == 19 else self.chain
-            need(batch.bytes(5) == (b"" if kind in (5, 7, 11) else chain), "an envelope names the chain")
+            need(batch.bytes(5) == (b"" if kind in (5, 7, 11, 27) else chain), "an envelope names the chain")
             self.moves = kind == 19
             if kind == 1:
                 self.log_keys[c.int(1)], self.api_keys[c.int(1)] = c.bytes(7), c.bytes(6)
@@ -338,11 +346,38 @@ class Log:
             elif kind == 2:
                 self.add_issuer(c.bytes(1), c.int(3))
             elif kind == 7:
-                need(c.int(1) == 2, "a revocation is by identity")
-                for serial, issue in self.issues.items():
-                    if issue.bytes(5) == c.bytes(3):
-                        self.revoke(serial, c.int(4))
+                self.block(c)
+            elif kind == 11:
+                del self.blocks[u(8, c.int(1)) + sha(c.bytes(3) or c.bytes(6))]
+            elif kind == 27:
+                self.batches_due.add(c.bytes(1))
         return 5 in batch
+
+    def block(self, c):
+        by, what, comment = c.int(1), c.bytes(3) or c.bytes(6), c.bytes(7)
+        need(by in (2, 6, 7), "a revocation is by identity, namespace or cluster")
+        row = u(8, by) + u(16, len(what)) + what + u(64, self.time_ms) + u(8, c.int(4))
+        self.blocks.setdefault(u(8, by) + sha(what), row + (u(16, len(comment)) + comment if comment else b""))
+        for serial, issue in self.issues.items():
+            if by == 2 and issue.bytes(5) == what:
+                self.revoke(serial, c.int(4))
+
+    def import_batch(self, batch):
+        need(sha(batch) in self.batches_due, "a batch is authorized")
+        r = Reader(batch)
+        need(r.u(32) == len(batch), "a batch has its length")
+        self.batches_due = self.batches_due - {sha(batch)} | {r.take(32)} - {bytes(32)}
+        r.text()  # source
+        while r.rest:
+            kind, serial, _issuer, _key_id = r.u(8), r.text(), r.text(), r.text()
+            validity = seq(date(r.u(64)), date(r.u(64)))
+            r.u(8)  # reason
+            *_, cert = (r.text() for _ in range(5))
+            if kind == 1:
+                tbs = elements(elements(cert)[0])
+                need(content(Reader(tbs[1])).lstrip(b"\0") == serial and tbs[4] == validity,
+                     "an imported item has the serial and validity of its certificate")
+                self.imported.append(cert)
 
     def set_level(self, trust_domain, level):
         by = {c.int(1): c for c in self.confirmations}
@@ -373,6 +408,7 @@ class Log:
 
     def logout(self, m):
         need(len(m.bytes(1)) == 32 and m.int(2) <= self.time_ms // 1000 + 720, "a revoked Vault token")
+        self.logouts.add(u(64, m.int(2)) + m.bytes(1))
 
     def freeze_crl(self, m):
         self.frozen[m.bytes(1), m.int(2)] = tbs_cert_list(m, self.issuers[m.bytes(1)], self.revoked)
@@ -393,12 +429,25 @@ class Log:
 
 # ---- State and heads --------------------------------------------------------
 
-def state_digest(data):
-    r, rows, total = Reader(data), {}, [0] * 1024
+def state_rows(data):
+    r, rows = Reader(data), {}
     while r.rest:
         table, key_len, value_len = r.u(8), r.u(16), r.u(32)
         key = r.take(key_len)
         rows[table, key] = r.take(value_len)
+    return rows
+
+
+def check_rows(log, rows):
+    """The history is too short for any of these rows to expire."""
+    for table, ours in ((16, log.blocks), (32, dict.fromkeys(log.logouts, b"")),
+                        (40, dict.fromkeys(log.batches_due, b""))):
+        need(ours == {key: value for (t, key), value in rows.items() if t == table},
+             f"table {table} follows from the log")
+
+
+def state_digest(rows):
+    total = [0] * 1024
     for (table, key), value in rows.items():
         if table == 18:
             need(sha(value) in rows[17, key[:20]], "table 17 has the hashes of table 18")
@@ -464,9 +513,10 @@ def check(folder):
     need(file["snapshot.bin"].startswith(start), "the snapshot begins with the log")
     rest = dict(parts(file["snapshot.bin"][len(start):]))
     need(list(rest) == [2**64 - 1, 0], "the snapshot ends with state and head")
-    head = json.loads(rest[0])
+    head, rows = json.loads(rest[0]), state_rows(rest[2**64 - 1])
+    check_rows(log, rows)
     ours = {"tree_size": len(records), "root": tree_root(records),
-            "state_digest": state_digest(rest[2**64 - 1]), "chain": log.chain, "index": records[-1].index,
+            "state_digest": state_digest(rows), "chain": log.chain, "index": records[-1].index,
             "term": head["term"], "time_ms": log.time_ms, "mark": str(log.mark)}  # no record has a term
     for name, value in ours.items():
         need(head[name] == (value.hex() if isinstance(value, bytes) else value), f"the head has our {name}")
@@ -482,7 +532,8 @@ def check(folder):
     need(proof == "\n".join(lines).encode(), "the proof follows from the log")
     check_checkpoint(log, text, note)
     return (f"level {log.level}, {len(records)} entries, {sum(r.outcome > 1 for r in records)} refused, {len(log.certs)} certificates,"
-            f" {len(log.revoked)} revoked, {len(crls)} CRLs; root {ours['root'].hex()}")
+            f" {len(log.revoked)} revoked, {len(crls)} CRLs, {len(log.blocks)} blocks, {len(log.logouts)} logouts,"
+            f" {len(log.imported)} imported; root {ours['root'].hex()}")
 
 
 def check_log(folder):
