@@ -140,7 +140,7 @@ TEST(a_removed_cluster_still_has_certificates)
 {
 	static const struct fake_route none[] = {{"GET /v1/view", 200, VIEW},
 	    {"GET /v1/certs?consistency=linearizable&limit=101&before="
-	     "18446744073709551615&cluster=gone ",
+	     "18446744073709551615&cursor=start&cluster=gone ",
 		200, "{\"certs\":[],\"next\":null}"},
 	    {NULL, 0, NULL}};
 
