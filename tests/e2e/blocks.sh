@@ -1,5 +1,5 @@
 #!/bin/bash
-# Blocks of namespaces and clusters, and comments (docs/how-to/revoke.md).
+# Blocks of namespaces and clusters, comments, and what a revocation cannot do (docs/how-to/revoke.md).
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../lib.sh"
@@ -56,4 +56,18 @@ expect 2 "and no issuer" 'no --profile or --issuer' q revoke --cluster east --is
 expect 2 "a block is lifted whole" 'since does not apply to --lift' q revoke --namespace later --since 1h --lift
 expect 2 "a comment is short" 'longer than 200' q revoke shop/cart --comment "$(printf 'x%.0s' {1..201})"
 expect 1 "and one line" 'one line' q revoke shop/cart --comment $'a\nb'
+
+# ---- A revocation that no CRL will list ----
+
+cd "$T" || exit 1
+must "south joins" node_join south
+must "and issues" request "$T/last" "$shop" --server "$(at south)"
+must "it is removed" q member remove 2
+must "a second administrator" q operator add bob --new "$T/bob"
+must "who has to sign" q policy set --admin-signatures 2 --server "$(at east)"
+q revoke "$(serial_of "$T/last/chain.pem")" --server "$(at east)" 2>"$T/said"
+expect 0 "his signature completes the request" '2 of 2 signatures. Now run: quorate submit' \
+	q sign order-*.pem --yes --identity "$T/bob" --server "$(at east)"
+expect 1 "submit says what revoke would" 'issuer south was removed and signs no more CRLs' \
+	q submit order-*.pem --server "$(at east)"
 finish

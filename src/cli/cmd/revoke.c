@@ -14,6 +14,7 @@
 #include "cli/cmd/revoke_limits.h"
 #include "cli/session/deliver.h"
 #include "cli/session/local.h"
+#include "cli/session/unlisted.h"
 #include "cli/term/output.h"
 #include "cli/term/reason.h"
 

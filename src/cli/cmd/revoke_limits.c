@@ -38,69 +38,6 @@ enum code revoke_check_pod(struct session *s, struct span uid, struct err *e)
 	    machine[0] != '\0' ? machine : "its machine");
 }
 
-static bool node_is_removed(const json_t *view, const json_t *issuer)
-{
-	const json_t *node;
-	size_t i;
-
-	json_array_foreach(json_object_get(view, "nodes"), i, node)
-	{
-		if (json_equal(json_object_get(node, "id"),
-			json_object_get(issuer, "node")))
-			return json_is_true(json_object_get(node, "removed"));
-	}
-	return false;
-}
-
-/* A repeated command changes no CRL, so then any unpublished change counts. */
-static bool is_waiting(
-    const struct session *s, const json_t *crl, uint64_t index)
-{
-	uint64_t dirty = output_number(crl, "dirty_index");
-
-	return dirty >= index ||
-	       (s->revoked_before > 0 &&
-		   dirty > output_number(crl, "content_index"));
-}
-
-enum code revoke_check_issuers(struct session *s, uint64_t index, struct err *e)
-{
-	const json_t *crl;
-	json_t *view;
-	size_t i;
-
-	/* The revocation is logged, whether or not this can be read. */
-	if (s->revoked + s->revoked_before == 0 ||
-	    session_get(s, "/v1/view", &view, NULL) != E_OK)
-		return E_OK;
-	json_array_foreach(json_object_get(view, "crls"), i, crl)
-	{
-		const char *key_id = output_string(crl, "issuer");
-		const json_t *issuer = output_find(
-		    json_object_get(view, "issuers"), "key_id", key_id);
-		const json_t *holders = json_object_get(issuer, "holders");
-
-		if (!is_waiting(s, crl, index) ||
-		    strcmp(output_string(issuer, "state"), "revoked") == 0)
-			continue;
-		if (holders != NULL && json_array_size(holders) == 0)
-			return err_set(e, E_CONFLICT,
-			    "the revocation is logged, but no member has the "
-			    "key of its shared issuer, so no CRL will list it: "
-			    "run quorate issuer revoke %.40s",
-			    key_id);
-		if (node_is_removed(view, issuer))
-			return err_set(e, E_CONFLICT,
-			    "the revocation is logged, but the node of issuer "
-			    "%.63s was removed and signs no more CRLs, so "
-			    "peers "
-			    "accept that issuer's certificates until they "
-			    "expire: run quorate issuer revoke %.40s",
-			    output_string(issuer, "name"), key_id);
-	}
-	return E_OK;
-}
-
 void revoke_warn_of_vms(struct session *s, const struct ca_select *many)
 {
 	const struct ca_view *v;

@@ -10,11 +10,6 @@
 enum code revoke_check_pod(
     struct session *s, struct span uid, struct err *e) MUST_CHECK;
 
-/* After the revocation at that log index.  Errors: E_CONFLICT if it concerns an
- * issuer whose node was removed, so that no CRL will list it. */
-enum code revoke_check_issuers(
-    struct session *s, uint64_t index, struct err *e) MUST_CHECK;
-
 /* Warns if a selection by issuer can miss renewals of VMs. */
 void revoke_warn_of_vms(struct session *s, const struct ca_select *many);
 

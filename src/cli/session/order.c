@@ -9,6 +9,7 @@
 #include "cli/session/local.h"
 #include "cli/session/order_file.h"
 #include "cli/session/recovery.h"
+#include "cli/session/unlisted.h"
 #include "cli/term/output.h"
 #include "cli/session/session.h"
 #include "cli/session/shun.h"
@@ -195,27 +196,27 @@ static enum code tell_signed(
     struct cli_args *a, const struct order *o, bool yes, struct err *e)
 {
 	const char *path = a->operands[0];
+	size_t n = o->file.env.signatures_n + yes;
 
 	if (a->form == FORM_JSON)
 		return output_pack(a, e, "{s:O, s:O, s:I, s:I, s:b, s:o*}",
 		    "orders", o->acts, "fields", o->fields, "signatures",
-		    (json_int_t)o->file.env.signatures_n + yes, "wanted",
-		    (json_int_t)wanted(o), "signed", yes, "recovery",
+		    (json_int_t)n, "wanted", (json_int_t)wanted(o), "signed",
+		    yes, "recovery",
 		    is_recovery(o) ? recovery_json(&o->recovery, &o->file.env)
 				   : NULL);
-	if (!yes)
+	if (!yes) {
 		fprintf(a->out,
 		    "Dry run. To sign, run: quorate sign %s --yes\n", path);
-	else if (!is_recovery(o))
-		fprintf(a->out,
-		    "Your signature was added. Once there are enough, run: "
-		    "quorate submit %s\n",
-		    path);
+		return E_OK;
+	}
+	fprintf(a->out, "Your signature was added: %zu of %u signatures. %s", n,
+	    wanted(o), n < wanted(o) ? "Once there are enough," : "Now");
+	if (!is_recovery(o))
+		fprintf(a->out, " run: quorate submit %s\n", path);
 	else
 		fprintf(a->out,
-		    "Your signature was added. Once there are enough, the "
-		    "recovery is run again with --approval %s\n%s",
-		    path,
+		    " the recovery is run again with --approval %s\n%s", path,
 		    o->recovery.trust_lost == 0
 			? ""
 			: "After the recovery, delete " SESSION_TRUST
@@ -255,6 +256,9 @@ static enum code submit(
 	enum code rc = (s->delivery != NULL ? deliver_send : session_send)(
 	    s, buf_span(&o->file.msg), "quorate audit", &index, e);
 
+	if (rc == E_OK && index != 0 &&
+	    deliver_takes(o->file.env.commands, o->file.env.commands_n))
+		rc = revoke_check_issuers(s, index, e);
 	if (rc != E_OK) {
 		deliver_print(a->err, s);
 		return rc;
