@@ -1,5 +1,6 @@
 #include "ca/model/oid.h"
 #include "sample.h"
+#include "sample_visit.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -8,90 +9,6 @@
 #include "base/text.h"
 
 /* ---- Each field, once: where it is visited it is made up, or told ---- */
-
-static void tell(struct sample *s, const void *p, size_t len)
-{
-	buf_printf(s->told, "[%zu] ", len);
-	if (buf_reserve(s->told, 2 * len + 1)) {
-		hex_encode((char *)s->told->p + s->told->len, p, len);
-		s->told->len += 2 * len;
-	}
-	buf_add_str(s->told, "\n");
-}
-
-/* Any number: the value made up is one of n from `from` on. */
-#define NUM(field, made)                                                       \
-	do {                                                                   \
-		if (s->told != NULL)                                           \
-			buf_printf(                                            \
-			    s->told, "%" PRIu64 "\n", (uint64_t)(field));      \
-		else                                                           \
-			(field) = (__typeof__(field))(made);                   \
-	} while (0)
-#define U64(field) NUM(field, sample_u64(s))
-#define FLAG(field) NUM(field, sample_coin(s))
-#define ONE_OF(field, from, n) NUM(field, (from) + sample_below(s, n))
-#define COUNT(field, max) NUM(field, sample_length(s, max))
-
-static void raw(struct sample *s, uint8_t *p, size_t len)
-{
-	if (s->told != NULL)
-		tell(s, p, len);
-	else
-		sample_fill(s, p, len);
-}
-
-static void bytes(struct sample *s, struct span *v, size_t max)
-{
-	if (s->told != NULL)
-		tell(s, v->p, v->len);
-	else
-		*v = sample_bytes(s, max);
-}
-
-static void name(struct sample *s, struct span *v, size_t max)
-{
-	if (s->told != NULL)
-		tell(s, v->p, v->len);
-	else
-		*v = sample_name(s, max);
-}
-
-static void fixed(struct sample *s, struct span *v, size_t len)
-{
-	uint8_t *p;
-
-	if (s->told != NULL) {
-		tell(s, v->p, v->len);
-		return;
-	}
-	p = sample_get(s, len, 1);
-	sample_fill(s, p, len);
-	*v = span_of(p, len);
-}
-
-/* The n structs of a list: new ones, or those that it has. */
-static void *many(struct sample *s, const void *had, size_t n, size_t size)
-{
-	return s->told != NULL ? (void *)(uintptr_t)had
-			       : sample_get(s, n, size);
-}
-
-/* Whether something is there that may be missing. */
-static bool there(struct sample *s, const void *had)
-{
-	bool is = had != NULL;
-
-	FLAG(is);
-	return is;
-}
-
-static void names(struct sample *s, struct span *v, size_t *n, size_t max)
-{
-	COUNT(*n, CA_LIST_MAX);
-	for (size_t i = 0; i < *n; i++)
-		name(s, &v[i], max);
-}
 
 static void issue(struct sample *s, struct ca_issue *i)
 {
