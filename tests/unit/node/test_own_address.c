@@ -55,7 +55,7 @@ TEST(the_command_has_only_what_differs_and_is_safe_in_a_shell)
 		assert_true(buf_add_u8(&got, 0));
 		(void)snprintf(want, sizeof(want),
 		    "quorate member set-address 2 %s", rows[i].words);
-		assert_string_equal(got.p, want);
+		assert_string_equal((const char *)got.p, want);
 	}
 }
 
