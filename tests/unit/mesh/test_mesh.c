@@ -537,11 +537,17 @@ TEST(a_stalled_peer_does_not_slow_another)
 		net_event_of(&nodes[0], MESH_REACHABLE, &ev);
 	while (ev.peer != 3);
 	for (int i = 0; i < ROUNDS; i++) {
+		enum code rc;
+
 		full |= mesh_send(nodes[0].mesh, 3, MESH_MESSAGES,
 			    span_of(bulk, sizeof(bulk))) == E_EXHAUSTED;
 		net_send(&nodes[0], 2, MESH_MESSAGES, "on time");
 		net_expect(&nodes[1], 1, MESH_MESSAGES, "on time");
-		net_send(&nodes[1], 1, MESH_MESSAGES, "heard");
+		/* Keeps the link alive.  Nothing waits for these, so they can
+		 * fill their own queue. */
+		rc = mesh_send(
+		    nodes[1].mesh, 1, MESH_MESSAGES, span_str("heard"));
+		assert_true(rc == E_OK || rc == E_EXHAUSTED);
 	}
 	assert_true(full);
 	net_event_of(&nodes[0], MESH_UNREACHABLE, &ev);
