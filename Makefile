@@ -167,10 +167,10 @@ TO_BUILD := build-essential protobuf-c-compiler libprotobuf-c-dev \
 	libssl-dev libnng-dev liblmdb-dev libsodium-dev libnghttp2-dev \
 	libevent-dev libjansson-dev libyaml-dev libp11-kit-dev libseccomp-dev
 TO_DEMO := $(TO_BUILD) openssl curl jq procps util-linux
-DEBIAN := $(TO_DEMO) pkg-config libcurl4-openssl-dev libcmocka-dev softhsm2 git
+DEBIAN := $(TO_DEMO) pkg-config libcurl4-openssl-dev libcmocka-dev softhsm2 git python3
 
 # For pods with networks of their own, and Envoy.
-mesh mesh-full test-all: DEBIAN += iproute2 iptables python3 python3-pip
+mesh mesh-full test-all: DEBIAN += iproute2 iptables python3-pip
 # A witness of the log has its key in an agent.
 interop test-all: DEBIAN += openssh-client
 # pkilint is installed into a virtual environment.
@@ -188,7 +188,7 @@ lint lint-new test-all: DEBIAN += clang-format clang-tidy shellcheck python3-ven
 	$(if $(shell command -v npm),,npm)
 lint: DEBIAN += cppcheck mandoc universal-ctags
 # In CI a skip fails, so `make test` needs what it otherwise does without.
-test-all $(if $(CI),test): DEBIAN += haproxy systemd python3
+test-all $(if $(CI),test): DEBIAN += haproxy systemd
 
 deb test-all: DEBIAN += debhelper
 # For machines in folders.

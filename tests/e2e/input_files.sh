@@ -9,7 +9,7 @@ world_new
 cd "$T" || exit 1
 
 bom() { printf '\xef\xbb\xbf' && cat; }
-utf16() { printf '\xff\xfe' && sed 's/$/\r/' | iconv -t UTF-16LE; }
+utf16() { printf '\xff\xfe' && sed 's/$/\r/' | iconv -f UTF-8 -t UTF-16LE; }
 secret() { base64 -w0; }
 indented() { sed 's/^/    /'; }
 one_line() { tr '\n' ' '; }
