@@ -53,7 +53,12 @@ issue web corp 01 '/O=Müller GmbH/CN=Web Shop' DNS:www.corp.example,IP:192.0.2.
 issue stolen corp 02 /CN=stolen DNS:stolen.corp.example
 issue held corp 03 /CN=held DNS:held.corp.example
 issue soon corp 80 /CN=soon DNS:soon.corp.example -days 5
-issue old corp "$long" $'/CN=old\e[2J' '' -days -1
+expired=(-days -1) # which OpenSSL refuses since it has -not_after
+if openssl x509 -help 2>&1 | grep -q -- -not_after; then
+	expired=(-not_before "$(date -u -d '2 days ago' +%Y%m%d%H%M%SZ)"
+		-not_after "$(date -u -d '1 day ago' +%Y%m%d%H%M%SZ)")
+fi
+must "an expired certificate" issue old corp "$long" $'/CN=old\e[2J' '' "${expired[@]}"
 issue cart corp 5fffffffffffffffffffffffffffffff / "URI:$(identity shop cart)"
 issue same-name twin 02 /CN=same-name DNS:twin.corp.example
 issue same-serial other 02 /CN=same-serial DNS:other.example

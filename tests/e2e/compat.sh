@@ -9,6 +9,8 @@ world_new
 cd "$T" || exit 1
 pins=$T/pins
 sed -f "$ROOT/tests/releases/pins/corrected.sed" "$ROOT/tests/releases/pins/1.0.0.txt" >"$pins"
+# With ML-DSA, a node lacks no kind of key, so that list has no element to compare.
+if openssl list -signature-algorithms | grep -q ML-DSA; then sed -i '/ \.lacks\.\[\] /d' "$pins"; fi
 
 # Fails with the pins of one kind that are not among the facts.  A JSON field that
 # was null in the release may have any type.
