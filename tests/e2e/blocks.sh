@@ -12,7 +12,7 @@ pay=$(token east pay web) west_pay=$(token west pay web) shop=$(token east shop 
 must "pay has a certificate" request "$T/pay" "$pay"
 must "so has shop" request "$T/shop" "$shop"
 
-expect 0 "without --block, the command says that issuance goes on" 'still issued; --block stops that' \
+expect 0 "without --block, the command says that it blocks nothing" 'does not block new certificates; --block does' \
 	q revoke --namespace pay
 check "and it does" request "$T/pay" "$pay"
 expect 0 "a dry run blocks nothing" '1 certificate would be revoked.*1 already' q revoke --namespace pay --block --dry-run

@@ -254,8 +254,7 @@ static void tell(struct cli_args *a, const struct session *s,
 	} else if (r->by == CA_REVOKE_MANY &&
 		   r->many.ns.len + r->many.cluster.len > 0 &&
 		   r->many.profile.len + r->many.issuers_n == 0) {
-		fputs(
-		    "New certificates are still issued; --block stops that.\n",
+		fputs("This does not block new certificates; --block does.\n",
 		    a->out);
 	}
 	if (s->revoking)
