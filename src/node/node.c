@@ -137,10 +137,9 @@ static struct front_mounts mounts_of(struct config_list names)
 	return (struct front_mounts){names.v, names.n};
 }
 
-static enum code start_front(struct node *n, struct err *e)
+static struct front_config front_config_of(const struct config *c)
 {
-	const struct config *c = &n->datadir.config;
-	const struct front_config fc = {.listen = c->listen,
+	return (struct front_config){.listen = c->listen,
 	    .grpc_port = c->port_grpc,
 	    .https_port = c->port_https,
 	    .http_port = c->port_http,
@@ -160,6 +159,11 @@ static enum code start_front(struct node *n, struct err *e)
 	    .acme_tls_port = (uint16_t)c->acme_tls_port,
 	    .proxies = c->proxy_from.v,
 	    .proxies_n = c->proxy_from.n};
+}
+
+static enum code start_front(struct node *n, struct err *e)
+{
+	const struct front_config fc = front_config_of(&n->datadir.config);
 	const struct front_ops ops = {.ctx = n,
 	    .id = id_of,
 	    .view = node_view,

@@ -425,6 +425,27 @@ static void kind_field(
 		w->command_case = (Quorate__AdminCommand__CommandCase)p->kind;
 }
 
+static void level_7_fields(
+    struct fields *f, Quorate__AdminCommand *w, struct ca_admin *p)
+{
+	switch (p->kind) {
+	case CA_ADMIN_SET_LEVEL:
+		level_fields(f, &w->set_level, &p->u.set_level);
+		break;
+	case CA_ADMIN_SET_UPSTREAM:
+		set_upstream_fields(f, &w->set_upstream, p);
+		break;
+	case CA_ADMIN_SET_ADDRESS:
+		address_fields(f, &w->set_address, &p->u.set_address);
+		break;
+	case CA_ADMIN_IMPORT: import_fields(f, &w->import, &p->u.import); break;
+	case CA_ADMIN_FORMER_ISSUER:
+		former_issuer_fields(f, &w->former_issuer, &p->u.former_issuer);
+		break;
+	default: field_fault(f, "unknown command kind %d", (int)p->kind);
+	}
+}
+
 static void body_fields(
     struct fields *f, Quorate__AdminCommand *w, struct ca_admin *p)
 {
@@ -472,20 +493,7 @@ static void body_fields(
 	case CA_ADMIN_SET_ROOT:
 		next_root_fields(f, &w->set_root, &p->u.set_root);
 		break;
-	case CA_ADMIN_SET_LEVEL:
-		level_fields(f, &w->set_level, &p->u.set_level);
-		break;
-	case CA_ADMIN_SET_UPSTREAM:
-		set_upstream_fields(f, &w->set_upstream, p);
-		break;
-	case CA_ADMIN_SET_ADDRESS:
-		address_fields(f, &w->set_address, &p->u.set_address);
-		break;
-	case CA_ADMIN_IMPORT: import_fields(f, &w->import, &p->u.import); break;
-	case CA_ADMIN_FORMER_ISSUER:
-		former_issuer_fields(f, &w->former_issuer, &p->u.former_issuer);
-		break;
-	default: field_fault(f, "unknown command kind %d", (int)p->kind);
+	default: level_7_fields(f, w, p);
 	}
 }
 

@@ -577,12 +577,27 @@ static void set_ready(struct node *n, struct buf *why)
 	buf_init(why);
 }
 
+/* Told beside another reason, these are none by themselves: a node that has
+ * moved may still have a quorum, and a member that lies can bring the others
+ * about. */
+static void add_likely_causes(struct node *n, struct buf *why)
+{
+	char led[320];
+
+	if (own_address_alarm(n)[0] != '\0')
+		buf_printf(why, "%s\n", own_address_alarm(n));
+	if (removed_told(n, led, sizeof(led)))
+		buf_printf(why, "%s\n", led);
+	if (fork_led(n, led, sizeof(led)))
+		buf_printf(why, "%s\n", led);
+}
+
 void report_publish(struct node *n, const struct raft_status *st)
 {
 	const struct ca_node *self = node_self(n);
 	bool online = n->offline.since_ms == 0;
 	uint64_t have, of;
-	char issuing[200], led[320];
+	char issuing[200];
 	struct buf why = {0};
 
 	note_following(n, st);
@@ -627,16 +642,8 @@ void report_publish(struct node *n, const struct raft_status *st)
 	    n->diverged.why[0] == '\0' && !n->space.low &&
 	    node_issuer(n, issuing, sizeof(issuing)) == NULL)
 		buf_printf(&why, "%s\n", issuing);
-	/* The likely cause, but a node that has a quorum serves all the same.
-	 */
-	if (why.len > 0 && own_address_alarm(n)[0] != '\0')
-		buf_printf(&why, "%s\n", own_address_alarm(n));
-	/* A member that lies can bring these about: told beside another reason,
-	 * they are none by themselves. */
-	if (why.len > 0 && removed_told(n, led, sizeof(led)))
-		buf_printf(&why, "%s\n", led);
-	if (why.len > 0 && fork_led(n, led, sizeof(led)))
-		buf_printf(&why, "%s\n", led);
+	if (why.len > 0)
+		add_likely_causes(n, &why);
 	set_ready(n, &why);
 }
 
