@@ -17,6 +17,10 @@ expect 0 "without --block, the command says that it blocks nothing" 'does not bl
 check "and it does" request "$T/pay" "$pay"
 expect 0 "a dry run blocks nothing" '1 certificate would be revoked.*1 already' q revoke --namespace pay --block --dry-run
 check "so issuance goes on" request "$T/pay" "$pay"
+expect 0 "and says what it would block" 'Namespace pay would be blocked' q revoke --namespace pay --block --dry-run
+expect 0 "also where it would revoke nothing" 'Namespace idle of cluster west would be blocked' \
+	q revoke --namespace idle --cluster west --block --dry-run
+check "and in JSON" holds '.dry_run and .blocked' < <(q revoke --namespace pay --block --dry-run -o json)
 
 expect 0 "--block revokes and blocks" 'Namespace pay is blocked' \
 	q revoke --namespace pay --block --reason keyCompromise --comment 'INC-4711 "für" <b>' --wait all
@@ -37,6 +41,7 @@ expect 0 "an administrator can" 'Namespace pay is no longer blocked' q revoke --
 expect 0 "with a comment too" 'again, comment "INC-4711 closed"' q audit
 check "pay is served again" request "$T/pay" "$pay"
 
+must "also in west" request "$T/west-pay" "$west_pay" --cluster west
 expect 0 "a namespace is blocked in one cluster" 'Namespace pay of cluster west is blocked' \
 	q revoke --namespace pay --cluster west --block-only --identity "$T/oncall"
 expect 1 "there it is refused" 'the namespace is blocked' request "$T/no" "$west_pay" --cluster west
@@ -51,6 +56,11 @@ expect 0 "so the block can be lifted" 'Cluster east is no longer blocked' q revo
 
 expect 4 "a namespace without certificates is blocked anyway" 'Check the spelling' q revoke --namespace later --block
 expect 1 "which stops its first" 'the namespace is blocked' request "$T/no" "$(token east later web)"
+expect 4 "--block-only says so too" 'Check the spelling' q revoke --namespace shopp --block-only
+check "JSON says that a block was lifted" holds '.lifted and .blocked == false' < <(q revoke --namespace shopp --lift -o json)
+check "that a selection set none" holds '.blocked == false' < <(q revoke --namespace idle -o json)
+check "that --block set one" holds '.blocked' < <(q revoke --namespace idle --block -o json)
+check "and that a workload's revocation did" holds '.blocked' < <(q revoke idle/web -o json)
 expect 2 "--block needs a namespace or cluster" 'always blocks it' q revoke shop/cart --block
 expect 2 "and no issuer" 'no --profile or --issuer' q revoke --cluster east --issuer east --block
 expect 2 "a block is lifted whole" 'since does not apply to --lift' q revoke --namespace later --since 1h --lift

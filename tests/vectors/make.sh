@@ -87,8 +87,8 @@ for n in west south; do node_start $n; done
 must "it is merged" wait_for 30 status_of east '.quorum and .offline.journaled == 0'
 for n in east west south; do must "$n is ready" node_wait $n; done
 
-must "a namespace is blocked" q revoke --namespace old --cluster east --block-only --comment INC-1
-must "a cluster is blocked" q revoke --cluster south --block-only
+expect 4 "a namespace is blocked before its first certificate" "is blocked" q revoke --namespace old --cluster east --block-only --comment INC-1
+expect 4 "so is a cluster" "is blocked" q revoke --cluster south --block-only
 must "and that is lifted" q revoke --cluster south --lift
 must "an operator revokes" q revoke shop/pay --reason keyCompromise
 must "a client withdraws" https east /v1/pki/revoke -H "X-Vault-Token: $(cat "$T/devices.secret")" \

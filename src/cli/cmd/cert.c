@@ -354,18 +354,33 @@ static enum code get_all(
 	return rc;
 }
 
-enum code certs_get(struct session *s, const struct ca_select *select,
-    json_t **out, struct err *e)
+static enum code get_revocable(struct session *s,
+    const struct ca_select *select, uint64_t limit, json_t **out, struct err *e)
 {
 	struct page p = {.select = *select,
 	    .revocable = true,
 	    .back = true,
 	    .at = UINT64_MAX,
-	    .limit = UINT64_MAX};
+	    .limit = limit};
 	enum code rc = session_keep(s, *out = json_array(), e);
 	bool more;
 
 	return rc == E_OK ? get_all(s, &p, &more, *out, e) : rc;
+}
+
+enum code certs_get(struct session *s, const struct ca_select *select,
+    json_t **out, struct err *e)
+{
+	return get_revocable(s, select, UINT64_MAX, out, e);
+}
+
+bool certs_none(struct session *s, const struct ca_select *select)
+{
+	struct err ignored = {0};
+	json_t *certs;
+
+	return get_revocable(s, select, 1, &certs, &ignored) == E_OK &&
+	       json_array_size(certs) == 0;
 }
 
 enum code certs_of_pod(

@@ -9,6 +9,8 @@
 /* What a revocation of these would take, the newest first; the session's. */
 enum code certs_get(struct session *s, const struct ca_select *select,
     json_t **out, struct err *e) MUST_CHECK;
+/* Is it certain that a revocation of these would take nothing? */
+bool certs_none(struct session *s, const struct ca_select *select);
 /* All in the name of the pod with that UID; the session's. */
 enum code certs_of_pod(
     struct session *s, struct span uid, json_t **out, struct err *e) MUST_CHECK;

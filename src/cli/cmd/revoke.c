@@ -269,6 +269,13 @@ static void tell(struct cli_args *a, const struct session *s,
 		tell_nobody(a->err, r->by, name);
 }
 
+/* Does the command end with a block in place? */
+static bool blocks(const struct cli_args *a, const struct ca_revoke *r)
+{
+	return !cli_flag(a, "--lift") && r->by != CA_REVOKE_SERIAL &&
+	       (r->by != CA_REVOKE_MANY || revoke_block_given(a));
+}
+
 /* No CRL can change before the merge, so there is nothing to wait for. */
 static enum code tell_unlogged(
     struct cli_args *a, struct session *s, struct err *e)
@@ -282,11 +289,20 @@ static enum code tell_unlogged(
 	    "until a node that has it reaches a quorum");
 }
 
+/* A block alone counts no certificates, so a misspelled name needs a look. */
+static bool matched_nothing(const struct cli_args *a, struct session *s,
+    const struct ca_select *selected)
+{
+	if (cli_flag(a, "--block-only"))
+		return certs_none(s, selected);
+	return s->revoked + s->revoked_before == 0 && !s->revoking;
+}
+
 static enum code submit_and_tell(struct cli_args *a, struct session *s,
-    size_t commands, json_t *lacking, struct err *e)
+    const struct ca_select *selected, size_t commands, json_t *lacking,
+    struct err *e)
 {
 	bool lift = s->commands[0].kind == CA_ADMIN_LIFT_BLOCK;
-	bool revokes = !lift && !cli_flag(a, "--block-only");
 	bool wait = cli_value(a, "--wait") != NULL;
 	bool idle = false; /* a removed node runs, with old CRLs */
 	uint64_t index = 0;
@@ -318,12 +334,14 @@ static enum code submit_and_tell(struct cli_args *a, struct session *s,
 		deliver_print(a->err, s);
 		return rc;
 	}
-	if (revokes && s->revoked + s->revoked_before == 0 && !s->revoking)
+	if (!lift && matched_nothing(a, s, selected))
 		a->exit = EXIT_NOBODY;
 	if (a->form == FORM_JSON)
 		return output_pack(a, e,
-		    "{s:I, s:b, s:I, s:I, s:b, s:b, s:I, s:O*, s:O*, s:O*}",
-		    "index", (json_int_t)index, "lifted", lift, "revoked",
+		    "{s:I, s:b, s:b, s:I, s:I, s:b, s:b, s:I, s:O*, s:O*, "
+		    "s:O*}",
+		    "index", (json_int_t)index, "lifted", lift, "blocked",
+		    blocks(a, &s->commands[0].u.revoke), "revoked",
 		    (json_int_t)s->revoked, "revoked_before",
 		    (json_int_t)s->revoked_before, "revoking", s->revoking,
 		    "published_everywhere",
@@ -335,13 +353,15 @@ static enum code submit_and_tell(struct cli_args *a, struct session *s,
 	return E_OK;
 }
 
-static enum code submit(struct cli_args *a, struct session *s, struct err *e)
+static enum code submit(struct cli_args *a, struct session *s,
+    const struct ca_select *selected, struct err *e)
 {
 	char scope[SCOPE_LEN + 1];
 	size_t n = revoke_block_given(a) ? revoke_block_add(a, s, scope) : 1;
 	json_t *lacking = json_array();
-	enum code rc = lacking == NULL ? err_nomem(e)
-				       : submit_and_tell(a, s, n, lacking, e);
+	enum code rc = lacking == NULL
+			   ? err_nomem(e)
+			   : submit_and_tell(a, s, selected, n, lacking, e);
 
 	json_decref(lacking);
 	return rc;
@@ -375,10 +395,22 @@ static size_t count_revoked(const json_t *certs)
 	return n;
 }
 
+static void tell_would_revoke(FILE *f, const json_t *certs)
+{
+	size_t before = count_revoked(certs), issuers = count_issuers(certs);
+	size_t n = json_array_size(certs) - before;
+
+	fprintf(f, "%zu certificate%s would be revoked, from %zu issuer%s", n,
+	    n == 1 ? "" : "s", issuers, issuers == 1 ? "" : "s");
+	if (before > 0)
+		fprintf(f, " (%zu already revoked)", before);
+	fputs(".\n", f);
+}
+
 static enum code try_many(struct cli_args *a, struct session *s,
     const struct ca_select *many, struct err *e)
 {
-	size_t n, issuers, before;
+	size_t n, issuers;
 	json_t *certs;
 	enum code rc = certs_get(s, many, &certs, e);
 
@@ -387,19 +419,15 @@ static enum code try_many(struct cli_args *a, struct session *s,
 	n = json_array_size(certs);
 	issuers = count_issuers(certs);
 	if (a->form == FORM_JSON)
-		return output_pack(a, e, "{s:b, s:I, s:I, s:O}", "dry_run", 1,
-		    "certificates", (json_int_t)n, "issuers",
-		    (json_int_t)issuers, "certs", certs);
+		return output_pack(a, e, "{s:b, s:b, s:I, s:I, s:O}", "dry_run",
+		    1, "blocked", revoke_block_given(a), "certificates",
+		    (json_int_t)n, "issuers", (json_int_t)issuers, "certs",
+		    certs);
 	rc = certs_print(a, certs, "No unexpired certificate matches.", e);
-	if (rc != E_OK || n == 0)
-		return rc;
-	before = count_revoked(certs);
-	fprintf(a->out, "%zu certificate%s would be revoked, from %zu issuer%s",
-	    n - before, n - before == 1 ? "" : "s", issuers,
-	    issuers == 1 ? "" : "s");
-	if (before > 0)
-		fprintf(a->out, " (%zu already revoked)", before);
-	fputs(".\n", a->out);
+	if (rc == E_OK && n > 0)
+		tell_would_revoke(a->out, certs);
+	if (rc == E_OK && revoke_block_given(a))
+		revoke_block_tell_dry_run(a->out, many);
 	return rc;
 }
 
@@ -438,7 +466,7 @@ static enum code run(struct cli_args *a, struct err *e)
 		revoke_block_warn(s, &r.many);
 	if (rc == E_OK)
 		rc = cli_flag(a, "--dry-run") ? try_many(a, s, &r.many, e)
-					      : submit(a, s, e);
+					      : submit(a, s, &r.many, e);
 	if (rc == E_OK && !cli_flag(a, "--lift") &&
 	    !cli_flag(a, "--block-only"))
 		imported_warn_unrevoked(s, &r);

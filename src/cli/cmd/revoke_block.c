@@ -67,9 +67,8 @@ size_t revoke_block_add(
 	return at + 1;
 }
 
-void revoke_block_tell(FILE *f, const struct ca_admin *command)
+static void tell_scope(FILE *f, const struct ca_revoke *r)
 {
-	const struct ca_revoke *r = &command->u.revoke;
 	struct span rest = r->what;
 	struct span first = name_next_part(&rest, '/');
 
@@ -80,6 +79,21 @@ void revoke_block_tell(FILE *f, const struct ca_admin *command)
 	else
 		fprintf(f, "Namespace %.*s of cluster %.*s", SPAN_ARG(rest),
 		    SPAN_ARG(first));
+}
+
+void revoke_block_tell_dry_run(FILE *f, const struct ca_select *many)
+{
+	char text[SCOPE_LEN + 1];
+	struct ca_revoke block = {0};
+
+	scope_of_selection(&block, many, text);
+	tell_scope(f, &block);
+	fputs(" would be blocked from new certificates.\n", f);
+}
+
+void revoke_block_tell(FILE *f, const struct ca_admin *command)
+{
+	tell_scope(f, &command->u.revoke);
 	fputs(command->kind == CA_ADMIN_LIFT_BLOCK
 		  ? " is no longer blocked; revoked certificates stay revoked"
 		  : " is blocked from new certificates until you run revoke "

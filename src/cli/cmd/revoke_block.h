@@ -20,6 +20,8 @@ size_t revoke_block_add(
 
 /* Prints "Namespace pay is blocked ..." or the like, without a period. */
 void revoke_block_tell(FILE *f, const struct ca_admin *command);
+/* Prints a line on the block that this selection would get. */
+void revoke_block_tell_dry_run(FILE *f, const struct ca_select *many);
 /* Warns about istiods that sign by themselves, which no block stops. */
 void revoke_block_warn(struct session *s, const struct ca_select *many);
 

@@ -87,10 +87,11 @@ enum code deliver_print_unlogged(
 {
 	if (a->form == FORM_JSON)
 		return output_pack(a, e,
-		    "{s:n, s:b, s:i, s:i, s:b, s:b, s:i, s:b, s:O}", "index",
-		    "lifted", false, "revoked", 0, "revoked_before", 0,
-		    "revoking", false, "published_everywhere", false, "issuers",
-		    0, "logged", false, "nodes", s->delivery);
+		    "{s:n, s:b, s:b, s:i, s:i, s:b, s:b, s:i, s:b, s:O}",
+		    "index", "lifted", false, "blocked", false, "revoked", 0,
+		    "revoked_before", 0, "revoking", false,
+		    "published_everywhere", false, "issuers", 0, "logged",
+		    false, "nodes", s->delivery);
 	fputs("No certificate is revoked yet: the revocation is journaled, but "
 	      "not logged.\n",
 	    a->out);
