@@ -242,22 +242,26 @@ static enum code next_record(struct listing *l, const struct ca *ca,
 }
 
 /* Backwards from that time on.  Records' times only grow. */
-static void skip_newer(struct listing *l, const struct ca *ca)
+static enum code skip_newer(
+    struct listing *l, const struct ca *ca, struct err *e)
 {
 	uint64_t low = 0, high = l->at;
 	struct ca_record rec;
 
 	while (low < high) {
 		uint64_t mid = low + (high - low) / 2;
+		enum code rc = ca_record_next(ca, SPAN_EMPTY, mid, &rec, e);
 
-		if (ca_record_next(ca, SPAN_EMPTY, mid, &rec, NULL) == E_OK &&
-		    rec.time_ms <= l->query.until_ms)
+		if (rc != E_OK && rc != E_NOTFOUND)
+			return rc;
+		if (rc == E_OK && rec.time_ms <= l->query.until_ms)
 			low = rec.index;
 		else
 			high = mid;
 	}
 	if (low < l->at)
 		l->at = low + 1;
+	return E_OK;
 }
 
 /* Until there are enough, or so many were looked at that somebody else is to
@@ -309,8 +313,8 @@ enum code certs_list(struct exchange *x, struct err *e)
 	if (rc == E_OK && l.revocable)
 		rc = ca_select_alive(
 		    r.ca, &l.query.select, &l.alive, &l.alive_n, e);
-	if (l.back && l.query.until_ms != 0)
-		skip_newer(&l, r.ca);
+	if (rc == E_OK && l.back && l.query.until_ms != 0)
+		rc = skip_newer(&l, r.ca, e);
 	if (rc == E_OK)
 		rc = list_page(&l, r.ca, e);
 	read_close(&r);

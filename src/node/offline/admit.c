@@ -186,13 +186,18 @@ static enum code check_serials(
 	for (size_t i = 0; i < env->commands_n; i++) {
 		const struct ca_revoke *r = &env->commands[i].u.revoke;
 		struct ca_record rec;
+		enum code rc;
 		size_t at;
 
-		if (r->by == CA_REVOKE_SERIAL &&
-		    !journal_find(n->offline.journal, r->serial, &at) &&
-		    ca_record_by_serial(n->ca, r->serial, &rec, NULL) != E_OK)
-			return err_set(e, E_NOTFOUND,
+		if (r->by != CA_REVOKE_SERIAL ||
+		    journal_find(n->offline.journal, r->serial, &at))
+			continue;
+		rc = ca_record_by_serial(n->ca, r->serial, &rec, e);
+		if (rc == E_NOTFOUND)
+			return err_set(e, rc,
 			    "this node knows no certificate with that serial");
+		if (rc != E_OK)
+			return rc;
 	}
 	return E_OK;
 }
