@@ -2,7 +2,9 @@
  * jumps leaves a gap and never moves counts to another minute. */
 #include "base/history.h"
 
-#include <stddef.h>
+#include "base/crc32c.h"
+
+#define CRC_LEN 4
 
 static size_t slot_of(uint64_t at_s)
 {
@@ -59,4 +61,40 @@ void history_count(struct history *h, uint64_t now_s, uint64_t member,
 		sum->refused += totals.refused - before.refused;
 	}
 	*m = (struct history_member){member, now_s, totals};
+}
+
+void history_write(const struct history *h, struct buf *out)
+{
+	size_t start = out->len;
+
+	for (size_t i = 0; i < HISTORY_STEPS; i++) {
+		buf_add_u64be(out, h->steps[i].from_s);
+		buf_add_u64be(out, h->steps[i].counts.issued);
+		buf_add_u64be(out, h->steps[i].counts.refused);
+		buf_add_u8(out, h->steps[i].no_quorum);
+	}
+	if (!out->failed)
+		buf_add_u32be(out, crc32c(0, out->p + start, out->len - start));
+}
+
+/* A step in the wrong slot is harmless: history_at never finds it. */
+bool history_read(struct history *h, struct span bytes)
+{
+	struct reader r;
+	uint32_t crc;
+
+	*h = (struct history){0};
+	reader_init(&r, bytes);
+	for (size_t i = 0; i < HISTORY_STEPS; i++) {
+		h->steps[i].from_s = read_u64be(&r);
+		h->steps[i].counts.issued = read_u64be(&r);
+		h->steps[i].counts.refused = read_u64be(&r);
+		h->steps[i].no_quorum = read_u8(&r) != 0;
+	}
+	crc = read_u32be(&r);
+	if (!r.bad && r.left == 0 &&
+	    crc == crc32c(0, bytes.p, bytes.len - CRC_LEN))
+		return true;
+	*h = (struct history){0};
+	return false;
 }

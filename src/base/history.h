@@ -1,11 +1,10 @@
 /* history.h -- Certificates issued and requests refused in each minute of the
- * last hour, summed from the counters that the members report.  It is in memory
- * only.  Not thread-safe; all zeroes is an empty history. */
+ * last hour, summed from the counters that the members report.  Not
+ * thread-safe; all zeroes is an empty history. */
 #ifndef QUORATE_BASE_HISTORY_H
 #define QUORATE_BASE_HISTORY_H
 
-#include <stdbool.h>
-#include <stdint.h>
+#include "base/buf.h"
 
 #define HISTORY_STEP_S 60
 #define HISTORY_STEPS 61 /* a whole hour, and the current minute */
@@ -40,5 +39,10 @@ void history_count(struct history *h, uint64_t now_s, uint64_t member,
 /* The step that contains that time.  NULL: nothing was noted in it, or it is
  * too old. */
 const struct history_step *history_at(const struct history *h, uint64_t at_s);
+
+/* Appends the steps, in the format of docs/reference/formats/disk.md. */
+void history_write(const struct history *h, struct buf *out);
+/* Replaces h.  False: those are not such bytes, and h is empty. */
+bool history_read(struct history *h, struct span bytes);
 
 #endif

@@ -10,6 +10,7 @@
  *                     peers.json (once it is approved)
  *                     raft/  state/ (src/store)
  *                     skips/  applying  head.json  relog.bin  backup.time
+ *                     history.bin
  *   ADMIN (0700)      root.key (sealed)  root.pem  operator.key  operator.pem
  *                     (each key, or the PKCS#11 URI of it)
  *                     servers  trust-domain  tokens/
@@ -45,6 +46,7 @@
 #define DATADIR_SKIPS "node/skips"       /* a file for each */
 #define DATADIR_APPLYING "node/applying" /* which entry is being applied */
 #define DATADIR_BACKUP "node/backup.time" /* of the newest: u64, seconds */
+#define DATADIR_HISTORY "node/history.bin" /* for the web UI's chart */
 #define DATADIR_HEAD "node/head.json"    /* the newest by a majority */
 #define DATADIR_RELOG "node/relog.bin"   /* certificates to log again */
 #define DATADIR_JOURNAL "node/journal.bin" /* issued without a quorum */

@@ -23,6 +23,7 @@
 #include "node/joining.h"
 #include "node/kube/istiod.h"
 #include "node/kube/pods.h"
+#include "node/observe/history_file.h"
 #include "node/observe/own_address.h"
 #include "node/observe/report.h"
 #include "node/raft/apply.h"
@@ -450,6 +451,7 @@ static enum code start(struct node *n, struct err *e)
 
 	n->id = n->datadir.id;
 	own_clock_start(n);
+	history_file_load(n);
 	if ((rc = start_store(n, e)) != E_OK ||
 	    (rc = check_identity(n, e)) != E_OK ||
 	    (rc = offline_start(n, e)) != E_OK ||
@@ -580,5 +582,6 @@ enum code node_run(struct node *n, struct err *e)
 		rc = store_state_commit(n->store, e);
 	if (rc == E_OK)
 		rc = fence_review(n, e);
+	history_file_save(n);
 	return rc == E_OK ? integrity_stop(n, e) : rc;
 }

@@ -164,6 +164,22 @@ states() { # operator-directory count: the status codes
 same "an auditor's requests for the state are rationed" "200 429" "$(states "$T/auditor" 17)"
 same "which leaves an administrator enough" 200 "$(states "$T/admin" 3)"
 
+# ---- The console's chart ----
+
+charted() { # filter on the number of certificates in the last hour
+	https west /v1/history --cert "$T/auditor/operator.pem" --key "$T/auditor/operator.key" |
+		holds "[.steps[].issued // 0] | add | $1"
+}
+must "west issues" request "$T/charted" "$tok" --server "$(at west)"
+must "its chart has that" wait_for 10 charted '. > 0'
+must "west stops" node_stop west
+must "and starts" started west
+check "the chart still has it" charted '. > 0'
+must "west stops again" node_stop west
+printf x | dd of="$T/west/node/history.bin" bs=1 seek=100 conv=notrunc status=none
+check "a damaged history does not keep it from starting" started west
+check "and is not shown" charted '. == 0'
+
 for n in "${nodes[@]}"; do node_kill "$n"; done
 start south
 check "a node that did not serve the backup knows it alone, after a crash" \

@@ -4,7 +4,7 @@
 #include "base/clock.h"
 #include "front/core/service.h"
 
-/* The counts are null for a minute in which this process was not running. */
+/* The counts are null for a minute of which the node has no record. */
 static json_t *step_json(const struct history *h, uint64_t from_s)
 {
 	const struct history_step *step = history_at(h, from_s);

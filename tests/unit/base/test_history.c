@@ -80,3 +80,50 @@ TEST(a_moment_without_a_quorum_marks_its_minute)
 	assert_true(history_at(&h, T0)->no_quorum);
 	assert_false(history_at(&h, T0 + 60)->no_quorum);
 }
+
+static uint64_t draw(uint64_t *seed, uint64_t n)
+{
+	*seed = *seed * 6364136223846793005ULL + 1442695040888963407ULL;
+	return (*seed >> 33) % n;
+}
+
+static void expect_same_step(const struct history *other, uint64_t at_s)
+{
+	const struct history_step *step = history_at(other, at_s);
+
+	if (step == NULL) {
+		assert_null(history_at(&h, at_s));
+		return;
+	}
+	expect(at_s, step->counts.issued, step->counts.refused);
+	assert_int_equal(history_at(&h, at_s)->no_quorum, step->no_quorum);
+}
+
+TEST(a_history_is_read_as_it_was_written_or_not_at_all)
+{
+	for (uint64_t round = 0; round < 200; round++) {
+		uint64_t seed = round, at_s = T0, issued = 0;
+		struct buf file = {0};
+		struct history written;
+
+		h = (struct history){0};
+		for (uint64_t n = 1 + draw(&seed, 900); n > 0; n--) {
+			at_s += draw(&seed, 50) == 0 ? 300 : draw(&seed, 6);
+			issued += draw(&seed, 5000);
+			count(at_s, 1, issued, issued / 7);
+			history_note(&h, at_s, draw(&seed, 30) != 0);
+		}
+		written = h;
+		history_write(&written, &file);
+		assert_true(history_read(&h, buf_span(&file)));
+		for (uint64_t s = T0; s <= at_s; s += HISTORY_STEP_S)
+			expect_same_step(&written, s);
+		assert_false(
+		    history_read(&h, span_of(file.p, draw(&seed, file.len))));
+		file.p[draw(&seed, file.len)] ^=
+		    (uint8_t)(1U << draw(&seed, 8));
+		assert_false(history_read(&h, buf_span(&file)));
+		assert_null(history_at(&h, at_s));
+		buf_free(&file);
+	}
+}

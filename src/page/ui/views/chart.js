@@ -11,7 +11,7 @@ const LEAST = 2; // so that one refusal among thousands of certificates is visib
 const clock = step => minute(step.from).slice(11);
 
 /** @param {Step} step */
-const describe = step => `${clock(step)} UTC: ${step.issued === null ? 'this node was not running'
+const describe = step => `${clock(step)} UTC: ${step.issued === null ? 'no data'
   : `${number(step.issued)} issued, ${number(step.refused ?? 0)} refused${step.no_quorum ? ', no quorum' : ''}`}`;
 
 /**
@@ -38,7 +38,7 @@ export function historyChart({ steps }) {
     [true, 'issued', `${total('issued')} issued`],
     [true, 'refused', `${total('refused')} refused`],
     [steps.some(step => step.no_quorum), 'no-quorum', 'no quorum'],
-    [steps.some(step => step.issued === null), 'no-data', 'before this node started'],
+    [steps.some(step => step.issued === null), 'no-data', 'no data from this node'],
   ];
   return [
     h('p', { class: 'row' }, keys.map(([shown, tone, text]) => shown && h('span', { class: `key ${tone}` }, text))),
