@@ -197,8 +197,10 @@ struct front_status {
 struct auth_unlogged;
 
 struct ocsp_answer;
+struct search_index;
 struct front_ops {
 	void *ctx;
+	struct search_index *search_index; /* may be NULL */
 	/* This node's, once it serves.  Any thread. */
 	uint64_t (*id)(void *ctx);
 	/* The newest view, referenced for the caller; NULL before Genesis is

@@ -24,6 +24,7 @@
 #include "node/kube/istiod.h"
 #include "node/kube/pods.h"
 #include "node/observe/history_file.h"
+#include "node/observe/indexer.h"
 #include "node/observe/own_address.h"
 #include "node/observe/report.h"
 #include "node/raft/apply.h"
@@ -311,6 +312,7 @@ static enum code turn(struct node *n, struct err *e)
 		return rc;
 	reads_settle(n);
 	merge_run(n);
+	indexer_run(n);
 	by_clock(n);
 	if ((rc = repair_run(n, e)) != E_OK ||
 	    (rc = integrity_run(n, e)) != E_OK ||
@@ -583,5 +585,6 @@ enum code node_run(struct node *n, struct err *e)
 	if (rc == E_OK)
 		rc = fence_review(n, e);
 	history_file_save(n);
+	indexer_stop(n);
 	return rc == E_OK ? integrity_stop(n, e) : rc;
 }

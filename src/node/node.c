@@ -1,5 +1,6 @@
 /* node.c -- what a node is made of, and in which order it comes and goes. */
 #include "node/core/node.h"
+#include "front/api/search_index.h"
 #include "node/core/peers.h"
 #include "node/core/self.h"
 #include "node/core/trace.h"
@@ -11,6 +12,7 @@
 #include "node/kube/istiod.h"
 #include "node/kube/remotes.h"
 #include "node/kube/token_keys.h"
+#include "node/observe/indexer.h"
 #include "node/observe/process_metrics.h"
 #include "node/observe/own_address.h"
 #include "node/observe/report.h"
@@ -165,6 +167,7 @@ static enum code start_front(struct node *n, struct err *e)
 {
 	const struct front_config fc = front_config_of(&n->datadir.config);
 	const struct front_ops ops = {.ctx = n,
+	    .search_index = n->search_index,
 	    .id = id_of,
 	    .view = node_view,
 	    .issue = proposals_issue,
@@ -260,6 +263,8 @@ static enum code open_parts(
 	n->wake_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	if (n->wake_fd < 0)
 		return err_set(e, E_IO, "eventfd: %s", strerror(errno));
+	if ((n->search_index = search_index_new()) == NULL)
+		return err_nomem(e);
 	held_crls_load(n);
 	metrics_on_write(refresh_metrics, n);
 	request_expect(REQUEST_ISTIO, "");
@@ -311,6 +316,8 @@ void node_close(struct node *n)
 	publish_stop(n);
 	if (n->front != NULL)
 		front_stop(n->front, 0);
+	indexer_stop(n);
+	search_index_free(n->search_index);
 	proposals_close(n); /* answers api_cert.c too */
 	api_cert_close(n);
 	outside_close(n);

@@ -34,6 +34,7 @@ grown() { # records
 	began=$(now_ms)
 	start_up start && wait_for 600 status_of east '.data_check.state == "done"' || return
 	echo "{\"checked_ms\":$(($(now_ms) - began))}"
+	wait_for 600 is_idle "${PID[east]}" || return
 	shuf -n 1000 -i "100-$1" | sed 's|^|proof?index=|' | lookups proof &&
 		shuf -n 1000 -i "100-$1" | sed 's|^|certs?limit=1\&after=|' | lookups index &&
 		jq -c '.certs[0] // empty' "$T/answers" >"$T/drawn" &&
@@ -68,11 +69,19 @@ searched() { # filter
 		cursor=$(jq -r .cursor "$T/answer")
 		found=$((found + $(jq '.certs | length' "$T/answer")))
 	done
-	[ $found -gt 0 ] || [ "$1" = cluster=none ]
+	[ $found -gt 0 ] || [ "$1" = cluster=none ] || [ "$1" = state=expired ]
 }
 
 cpu_ms() { # pid
 	awk -v hz="$(getconf CLK_TCK)" '{ print int(($14 + $15) * 1000 / hz) }' "/proc/$1/stat"
+}
+
+# After a start, a node checks its data and builds its search index.
+is_idle() { # pid
+	local had
+	had=$(cpu_ms "$1")
+	sleep 1
+	[ $(($(cpu_ms "$1") - had)) -lt 100 ]
 }
 
 # The oldest five certificates are the only ones in their namespace, and one of them is revoked.
@@ -83,8 +92,9 @@ figure_search() {
 	for i in 1 2 3 4 5; do request "$T/rare" "$(token east pay "api$i")" >/dev/null || exit 1; done
 	q revoke "$(serial_of "$T/rare/chain.pem")" >/dev/null || exit 1
 	fill "${records##* }" east
+	wait_for 600 is_idle "${PID[east]}" || exit 1
 	for filter in limit=100 limit=1000 namespace=pay 'namespace=pay&account=api1' account=api1 \
-		name=/PAY/ cluster=none state=revoked; do
+		name=/PAY/ name=pa name=service-12345 namespace=team-7 cluster=none state=revoked state=expired; do
 		for ((i = 0; i < RUNS; i++)); do
 			had=$(cpu_ms "${PID[east]}")
 			searched "$filter" >"$T/times" || exit 1

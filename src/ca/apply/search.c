@@ -3,14 +3,15 @@
  * The tables can only be read forward, so the walk takes windows of log
  * indexes, each below the last.  It reads a window forward and notes the
  * records that may match, judging by their rows alone.  Only those are decoded,
- * last first.  A batch of imported certificates is large, and is a step of its
- * own. */
+ * last first.  A window leaves out the blocks whose summary excludes a match.
+ * A batch of imported certificates is large, and is a step of its own. */
 #include "ca/apply/search.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/list.h"
+#include "ca/apply/search_block.h"
 #include "ca/internal.h"
 #include "ca/state/long_lived.h"
 
@@ -19,6 +20,8 @@
 #define CLOCK_SLACK_S 3600      /* between a notBefore and the log's time */
 #define REVOKED_BITS (1U << 20) /* a power of two */
 #define REVOKED_READ_MAX 200000 /* with more rows, each is looked up */
+#define REVOKED_PLACED_MAX 5000 /* with more rows, any block may have one */
+#define REVOKED_BLOCK_BITS (1U << 16)
 
 struct walking {
 	struct search_walk *w;
@@ -26,6 +29,7 @@ struct walking {
 	/* What a row can answer of q, and a certificate made from a row. */
 	struct search by_row;
 	struct ca_issue partial;
+	struct search by_block; /* q, with the expiry of by_row */
 	struct ca_entry entry;
 	struct buf identity; /* not empty: its index is used */
 	/* Issued certificates can match only in [first, end), and below `dense`
@@ -36,6 +40,9 @@ struct walking {
 	bool issuer_revoked; /* any */
 	uint8_t *revoked;    /* a bit for each revoked serial; may be NULL */
 	size_t revoked_n;
+	/* If `placed`, a bit for each block with a revoked serial. */
+	uint8_t revoked_blocks[REVOKED_BLOCK_BITS / 8];
+	bool placed;
 	uint64_t window_end, noted[WINDOW_MAX];
 	size_t noted_n;
 	struct imported *certs; /* of one batch */
@@ -104,6 +111,24 @@ static enum code note_revoked(
 	return ++g->revoked_n < REVOKED_READ_MAX ? E_OK : E_NOTFOUND;
 }
 
+static enum code place_revoked(
+    void *arg, enum ca_table t, struct span key, struct span val, struct err *e)
+{
+	struct walking *g = arg;
+	struct record_row row;
+	uint64_t bit;
+	enum code rc = record_row_by_serial(
+	    g->w->ca, span_of(key.p + CA_KEY_ID_LEN, CA_SERIAL_LEN), &row, e);
+
+	(void)t;
+	(void)val;
+	if (rc != E_OK)
+		return rc == E_NOTFOUND ? E_OK : rc;
+	bit = row.record.index / SEARCH_BLOCK_LEN % REVOKED_BLOCK_BITS;
+	g->revoked_blocks[bit / 8] |= (uint8_t)(1U << bit % 8);
+	return E_OK;
+}
+
 /* A lookup for each record would take longer than the rest of the walk. */
 static enum code load_revoked(struct walking *g, struct err *e)
 {
@@ -120,7 +145,31 @@ static enum code load_revoked(struct walking *g, struct err *e)
 		memset(g->revoked, 0xff, REVOKED_BITS / 8);
 	if (g->revoked_n == 0 && !g->issuer_revoked)
 		g->end = 0;
-	return rc;
+	g->placed = rc == E_OK && g->revoked_n <= REVOKED_PLACED_MAX;
+	return g->placed ? each_row(g->w->ca->db, CA_T_REVOKED, SPAN_EMPTY,
+			       place_revoked, g, e)
+			 : rc;
+}
+
+static bool block_may_be_revoked(
+    const struct walking *g, uint64_t number, const struct search_block *b)
+{
+	const struct ca_view *v = g->w->view;
+	uint64_t bit = number % REVOKED_BLOCK_BITS;
+	struct search of = {
+	    .select.issuers_n = 1, .expires_after_s = g->q->now_s};
+
+	if ((g->revoked_blocks[bit / 8] & 1U << bit % 8) != 0)
+		return true;
+	for (size_t i = 0; i < v->issuers_n; i++) {
+		if (v->issuers[i].state != CA_ISSUER_REVOKED)
+			continue;
+		memcpy(
+		    of.select.issuers[0], v->issuers[i].key_id, CA_KEY_ID_LEN);
+		if (b == NULL || search_block_may_match(b, &of))
+			return true;
+	}
+	return false;
 }
 
 static bool may_be_revoked(
@@ -156,6 +205,9 @@ static void plan_rows(struct walking *g)
 	if (q->state == CERT_EXPIRED &&
 	    (r->expires_before_s == 0 || r->expires_before_s > q->now_s))
 		r->expires_before_s = q->now_s;
+	g->by_block = *q;
+	g->by_block.expires_after_s = r->expires_after_s;
+	g->by_block.expires_before_s = r->expires_before_s;
 }
 
 static enum code plan_identity(struct walking *g, struct err *e)
@@ -267,6 +319,17 @@ static enum code note_indexed(struct walking *g, uint64_t from, struct err *e)
 	}
 }
 
+enum code search_decode(const struct ca *ca, const struct ca_record *record,
+    struct ca_entry *out, struct wire_memory **mem, struct err *e)
+{
+	enum code rc = ca->crypto.decode(record->raw, out, mem, e);
+
+	if (rc == E_INVAL || (rc == E_OK && out->kind != CA_ISSUE))
+		return err_set(e, E_CORRUPT, "record %llu is not a certificate",
+		    (unsigned long long)record->index);
+	return rc;
+}
+
 static enum code offer_issued(struct walking *g, uint64_t index, struct err *e)
 {
 	struct search_walk *w = g->w;
@@ -277,10 +340,7 @@ static enum code offer_issued(struct walking *g, uint64_t index, struct err *e)
 	enum code rc = ca_record_get(w->ca, index, &record, e);
 
 	if (rc == E_OK)
-		rc = w->ca->crypto.decode(record.raw, &g->entry, &mem, e);
-	if (rc == E_INVAL || (rc == E_OK && g->entry.kind != CA_ISSUE))
-		rc = err_set(e, E_CORRUPT, "record %llu is not a certificate",
-		    (unsigned long long)index);
+		rc = search_decode(w->ca, &record, &g->entry, &mem, e);
 	w->cursor = search_position(index);
 	if (rc == E_OK && search_matches(g->q, i, record.time_ms) &&
 	    (rc = search_status(w->ca, w->view, i, g->q->now_s, &status, e)) ==
@@ -291,15 +351,38 @@ static enum code offer_issued(struct walking *g, uint64_t index, struct err *e)
 	return rc;
 }
 
-/* A window that ends before `end`, and begins at `least` or later. */
+/* May the block that has the index before `end` have a match? */
+static bool block_may_match(const struct walking *g, uint64_t end)
+{
+	uint64_t number = (end - 1) / SEARCH_BLOCK_LEN;
+	const struct search_block *b =
+	    g->w->block == NULL ? NULL : g->w->block(g->w->blocks, number);
+
+	return (b == NULL || search_block_may_match(b, &g->by_block)) &&
+	       (!g->placed || block_may_be_revoked(g, number, b));
+}
+
+/* Back from `end` over blocks with that verdict, but not below `least`. */
+static uint64_t back_over(
+    const struct walking *g, uint64_t least, uint64_t end, bool may_match)
+{
+	while (end > least && block_may_match(g, end) == may_match)
+		end = (end - 1) / SEARCH_BLOCK_LEN * SEARCH_BLOCK_LEN;
+	return end < least ? least : end;
+}
+
+/* A window that ends at `end` or earlier, and begins at `least` or later. */
 static enum code step_issued(
     struct walking *g, uint64_t least, uint64_t end, struct err *e)
 {
 	struct search_walk *w = g->w;
-	uint64_t from = end - least > g->window ? end - g->window : least;
+	uint64_t from;
 	uint8_t key[8];
 	enum code rc;
 
+	end = back_over(g, least, end, false);
+	from = end - least > g->window ? end - g->window : least;
+	from = back_over(g, from, end, true);
 	if (from < g->dense && end > g->dense)
 		from = g->dense;
 	g->window = g->window < WINDOW_MAX ? 2 * g->window : WINDOW_MAX;

@@ -44,6 +44,13 @@ bool search_matches_imported(const struct search *q, struct span trust_domain,
 /* False only if the entry with these bytes cannot match. */
 bool search_may_match(const struct search *q, struct span raw);
 
+/* The last part of spiffe://TD/ns/NS/sa/ACCOUNT. */
+struct span search_account_of(struct span uri);
+/* The octets of a name that is an IP address, in out; else empty. */
+struct span search_as_address(struct span name, uint8_t out[16]);
+/* Could the name span the fields of a subject, which a record keeps apart? */
+bool search_spans_fields(struct span name);
+
 /* ca NULL: the certificate is not in the log yet. */
 enum code search_status(const struct ca *ca, const struct ca_view *v,
     const struct ca_issue *i, uint64_t now_s, struct issued_status *out,
@@ -66,6 +73,8 @@ static inline uint64_t search_position(uint64_t index)
 		   : index << IMPORTED_OFFSET_BITS;
 }
 
+struct search_block;
+
 struct search_walk {
 	const struct ca *ca;
 	const struct ca_view *view; /* of ca */
@@ -80,12 +89,21 @@ struct search_walk {
 	/* Asked after each step of a few milliseconds at most. */
 	bool (*must_stop)(void *arg);
 	void *arg;
+	/* The summary of that block, or NULL.  May be NULL itself. */
+	const struct search_block *(*block)(
+	    const void *blocks, uint64_t number);
+	const void *blocks;
 	uint64_t cursor; /* what is left has a lower position */
 };
 
 /* E_OK: the log has no more matches.  E_EXHAUSTED, without a text: it stopped,
  * and can go on from w->cursor, which has moved. */
 enum code search_run(struct search_walk *w, struct err *e) MUST_CHECK;
+
+/* The entry of a record that issued a certificate.  The caller releases *mem,
+ * also after an error. */
+enum code search_decode(const struct ca *ca, const struct ca_record *record,
+    struct ca_entry *out, struct wire_memory **mem, struct err *e) MUST_CHECK;
 
 /* The highest index below `before` in CA_T_TRUST, CA_T_ACT or CA_T_IMPORT; 0:
  * there is none. */

@@ -110,7 +110,7 @@ static bool contains(struct span text, struct span part)
 }
 
 /* Only an address begins so; most names need no parsing. */
-static struct span as_address(struct span name, uint8_t out[16])
+struct span search_as_address(struct span name, uint8_t out[16])
 {
 	return name.len > 0 && ((name.p[0] >= '0' && name.p[0] <= '9') ||
 				   memchr(name.p, ':', name.len) != NULL)
@@ -118,8 +118,7 @@ static struct span as_address(struct span name, uint8_t out[16])
 		   : SPAN_EMPTY;
 }
 
-/* Such text can span the fields of a subject, which a record keeps apart. */
-static bool spans_fields(struct span name)
+bool search_spans_fields(struct span name)
 {
 	for (size_t i = 0; i < name.len; i++)
 		if (name.p[i] == '=' || name.p[i] == ',' || name.p[i] == '\\')
@@ -154,7 +153,7 @@ static bool subject_contains(const struct ca_issue *i, struct span name)
 static bool has_name(const struct ca_issue *i, struct span name)
 {
 	uint8_t octets[16];
-	struct span address = as_address(name, octets);
+	struct span address = search_as_address(name, octets);
 
 	if (contains(i->uri, name) || contains(i->common_name, name) ||
 	    contains(i->emails, name))
@@ -165,8 +164,8 @@ static bool has_name(const struct ca_issue *i, struct span name)
 	for (size_t k = 0; k < i->ip_n; k++)
 		if (span_eq(i->ip[k], address))
 			return true;
-	return spans_fields(name) ? subject_contains(i, name)
-				  : contains(i->subject, name);
+	return search_spans_fields(name) ? subject_contains(i, name)
+					 : contains(i->subject, name);
 }
 
 /* Is it for that pod, or did that pod request it? */
@@ -176,14 +175,13 @@ static bool names_pod(const struct ca_issue *i, struct span pod)
 	       span_eq(pod, i->agent_name) || span_eq(pod, i->agent_uid);
 }
 
-/* spiffe://TD/ns/NS/sa/ACCOUNT */
-static bool has_account(struct span uri, struct span account)
+struct span search_account_of(struct span uri)
 {
-	return uri.len > account.len &&
-	       uri.p[uri.len - account.len - 1] == '/' &&
-	       memcmp(uri.p + uri.len - account.len, account.p, account.len) ==
-		   0 &&
-	       memchr(account.p, '/', account.len) == NULL;
+	size_t at = uri.len;
+
+	while (at > 0 && uri.p[at - 1] != '/')
+		at--;
+	return at == 0 ? SPAN_EMPTY : span_of(uri.p + at, uri.len - at);
 }
 
 bool search_matches(
@@ -194,7 +192,8 @@ bool search_matches(
 	return expires_as_asked(q, i->not_after_s) &&
 	       (q->until_ms == 0 || issued_ms <= q->until_ms) &&
 	       q->source.len + q->issuer_name.len == 0 &&
-	       (q->account.len == 0 || has_account(i->uri, q->account)) &&
+	       (q->account.len == 0 ||
+		   span_eq(q->account, search_account_of(i->uri))) &&
 	       (q->pod.len == 0 || names_pod(i, q->pod)) &&
 	       is_any_or(q->machine, i->machine) &&
 	       ca_selects(&q->select, i, time_ms) &&
@@ -206,9 +205,9 @@ static bool may_have_name(struct span raw, struct span name)
 	uint8_t octets[16];
 	struct span address;
 
-	if (contains(raw, name) || spans_fields(name))
+	if (contains(raw, name) || search_spans_fields(name))
 		return true;
-	address = as_address(name, octets);
+	address = search_as_address(name, octets);
 	return address.len > 0 && contains(raw, address);
 }
 

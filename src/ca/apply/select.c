@@ -21,17 +21,12 @@ bool select_has_issuer(const struct ca_select *s, const uint8_t *key_id)
 bool ca_selects(
     const struct ca_select *s, const struct ca_issue *i, uint64_t time_ms)
 {
-	struct span rest = i->uri;
-
 	if ((i->offline_ms != 0 ? i->offline_ms : time_ms) < s->since_ms ||
 	    (s->cluster.len != 0 && !span_eq(s->cluster, i->cluster)) ||
 	    (s->profile.len != 0 && !span_eq(s->profile, i->profile_name)) ||
 	    !select_has_issuer(s, i->issuer))
 		return false;
-	/* spiffe://TD/ns/NS/sa/SA: as it was judged when it was logged. */
-	for (int part = 0; part < 4; part++)
-		(void)name_next_part(&rest, '/');
-	return s->ns.len == 0 || span_eq(s->ns, name_next_part(&rest, '/'));
+	return s->ns.len == 0 || span_eq(s->ns, spiffe_namespace_of(i->uri));
 }
 
 enum code ca_record_prev(const struct ca *ca, struct span identity,

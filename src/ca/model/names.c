@@ -241,3 +241,10 @@ enum code spiffe_format(struct buf *out, struct span td, struct span ns,
 	buf_add_span(out, sa);
 	return buf_check(out, e);
 }
+
+struct span spiffe_namespace_of(struct span uri)
+{
+	for (int part = 0; part < 4; part++)
+		(void)name_next_part(&uri, '/');
+	return name_next_part(&uri, '/');
+}

@@ -38,6 +38,8 @@ struct spiffe_id {
  * rules for names).  E_INVAL with what is wrong with it. */
 enum code spiffe_parse(struct span uri, struct span trust_domain,
     struct spiffe_id *out, struct err *e) MUST_CHECK;
+/* The namespace of an identity that was checked before; empty if uri is. */
+struct span spiffe_namespace_of(struct span uri);
 /* NAMESPACE/SERVICE-ACCOUNT, by the same rules.  False: it is none. */
 bool account_parse(struct span text, struct spiffe_id *out);
 /* The same, with a star in place of either for any. */

@@ -15,16 +15,14 @@ static struct span in_cluster(
 /* Of spiffe://TD/ns/NS/sa/SA or system:serviceaccount:NS:SA; else empty. */
 static struct span namespace_of(struct span name)
 {
-	struct span scheme = name_next_part(&name, ':');
+	struct span rest = name;
+	struct span scheme = name_next_part(&rest, ':');
 
 	if (span_eq_str(scheme, "system") &&
-	    span_eq_str(name_next_part(&name, ':'), "serviceaccount"))
-		return name_next_part(&name, ':');
-	if (!span_eq_str(scheme, "spiffe"))
-		return SPAN_EMPTY;
-	for (int part = 0; part < 4; part++)
-		(void)name_next_part(&name, '/');
-	return name_next_part(&name, '/');
+	    span_eq_str(name_next_part(&rest, ':'), "serviceaccount"))
+		return name_next_part(&rest, ':');
+	return span_eq_str(scheme, "spiffe") ? spiffe_namespace_of(name)
+					     : SPAN_EMPTY;
 }
 
 static void add_namespace(struct scopes *s, char text[SCOPE_LEN + 1],

@@ -3,6 +3,7 @@
 #include "front/api/search.h"
 
 #include "base/clock.h"
+#include "front/api/search_index.h"
 
 /* With the time to write a full page, an answer stays under 200 ms. */
 #define BUDGET_MS 130
@@ -216,7 +217,7 @@ enum code certs_search(
 	s.walk.ca = r.ca;
 	if ((rc = ca_view_load(r.ca, &v, e)) == E_OK) {
 		s.walk.view = v;
-		rc = search_run(&s.walk, e);
+		rc = search_index_run(x->front->ops.search_index, &s.walk, e);
 	}
 	if (rc == E_OK || rc == E_EXHAUSTED)
 		o = progress_json(&s, rc == E_EXHAUSTED);

@@ -128,6 +128,9 @@ struct node {
 	char alarm_members[200]; /* duties.c; empty: none */
 	char alarm_clocks[200];  /* own_clock.c; likewise */
 	struct history history;
+	struct search_index *search_index; /* has a lock of its own */
+	struct indexer *indexer;           /* NULL: it has not started */
+	uint64_t indexed_blocks; /* full ones, when it was last woken */
 	struct crls crls;
 	struct held_crls held_crls; /* has locks of its own */
 	struct corporate_crls corporate;

@@ -1,6 +1,6 @@
 /* test_search.c -- A search finds what a look at every certificate would, in
  * order and once, wherever it is interrupted; and it tells who revoked. */
-#include "ca/apply/search.h"
+#include "ca/apply/search_block.h"
 #include "ca/apply/shared.h"
 #include "one.h"
 
@@ -23,6 +23,9 @@ static size_t known_n;
 static const struct ca_entry *entries[CERTS_MAX];
 static size_t entries_n;
 static uint64_t seed;
+/* Summaries outlast the pruning of their records. */
+static struct search_block blocks[2 * CERTS_MAX / SEARCH_BLOCK_LEN];
+static uint32_t blocks_made, blocks_used; /* a bit for each */
 
 static uint64_t draw(uint64_t n)
 {
@@ -191,6 +194,7 @@ static void start(void)
 	start_at_level_7();
 	w.quick = true;
 	known_n = entries_n = 0;
+	blocks_made = blocks_used = 0;
 	w.now_ms += 200000;
 	shared = cmd_issuer(&w, SHARED);
 	shared.u.add_issuer.node = CA_NODE_SHARED;
@@ -261,6 +265,26 @@ static struct ca *reader(void)
 	return ca;
 }
 
+static void summarize(void)
+{
+	struct ca *ca = reader();
+	uint64_t n, end;
+
+	for (search_blocks_range(ca, &n, &end); n < end; n++) {
+		MUST(search_block_read(&blocks[n], ca, n, &err));
+		blocks_made |= 1U << n;
+	}
+	blocks_used = blocks_made;
+	ca_close(ca);
+}
+
+static const struct search_block *block_of(const void *all, uint64_t n)
+{
+	return (blocks_used >> n & 1) != 0
+		   ? (const struct search_block *)all + n
+		   : NULL;
+}
+
 /* Interrupted at one step in `odds`, and after each page. */
 static void search(struct search *q, bool issued, bool imported, uint64_t odds)
 {
@@ -273,6 +297,8 @@ static void search(struct search *q, bool issued, bool imported, uint64_t odds)
 	    .imported = imported ? found_imported : NULL,
 	    .must_stop = stop_at_random,
 	    .arg = &odds,
+	    .block = block_of,
+	    .blocks = blocks,
 	    .cursor = UINT64_MAX};
 	enum code rc;
 
@@ -366,6 +392,8 @@ static void fill_log(void)
 			must(cmd_revoke(k->entry));
 		if (n % 400 == 100)
 			import(1 + draw(10), &number);
+		if (n % 300 == 299)
+			summarize();
 	}
 	mark = world_entry(&w, CA_MARK);
 	mark->u.mark = 1;
@@ -387,6 +415,7 @@ TEST(any_filters_find_each_match_once_and_newest_first)
 		uint64_t origins = 1 + draw(3);
 		size_t n = 0;
 
+		blocks_used = blocks_made & (uint32_t)draw(1U << 24);
 		search(&q, origins & 1, origins & 2, 1 + draw(50));
 		for (size_t k = known_n; k-- > 0;)
 			if ((origins & (known[k].entry != NULL ? 1 : 2)) != 0 &&
@@ -410,6 +439,52 @@ TEST(a_search_that_has_no_time_still_moves_on)
 	search(&q, true, true, 1);
 	assert_int_equal(got.n, 1);
 	assert_in_range(got.runs, 3, 10);
+}
+
+/* Each run takes one step, so their number shows how much was read. */
+static void expect_runs(struct search q, size_t matches, unsigned most)
+{
+	search(&q, true, false, 1);
+	assert_int_equal(got.n, matches);
+	assert_in_range(got.runs, 1, most);
+}
+
+TEST(a_search_skips_the_blocks_that_have_no_match)
+{
+	struct search pay = {.select.ns = span_str("pay")};
+
+	start();
+	must(cmd_revoke(workload("pay", "ledger")->entry));
+	for (int n = 0; n < 2900; n++)
+		workload("shop", "web");
+	search(&pay, true, false, 1);
+	assert_true(got.runs > 40);
+	summarize();
+	expect_runs(pay, 1, 5);
+	expect_runs((struct search){.account = span_str("ledger")}, 1, 5);
+	expect_runs((struct search){.name = span_str("LEDG")}, 1, 5);
+	expect_runs((struct search){.state = CERT_REVOKED}, 1, 5);
+	expect_runs((struct search){.state = CERT_EXPIRED}, 0, 3);
+	expect_runs((struct search){.select.cluster = span_str("west")}, 0, 3);
+}
+
+TEST(a_match_at_either_edge_of_a_block_is_found)
+{
+	struct search q = {.select.ns = span_str("pay")};
+
+	start();
+	w.no_gaps = true;
+	while (w.index < 8 * SEARCH_BLOCK_LEN - 1)
+		workload(w.index + 1 == 2 * SEARCH_BLOCK_LEN - 1 ||
+				 w.index + 1 == 4 * SEARCH_BLOCK_LEN ||
+				 w.index + 1 == 8 * SEARCH_BLOCK_LEN - 1
+			     ? "pay"
+			     : "shop",
+		    "web");
+	summarize();
+	assert_int_equal(blocks_made, 0xff);
+	search(&q, true, false, 2);
+	assert_int_equal(got.n, 3);
 }
 
 static struct known *late(uint64_t age_ms)
@@ -442,10 +517,14 @@ TEST(a_revoked_issuer_takes_its_unexpired_certificates_along)
 	w.now_ms += 2 * HOUR_MS;
 	workload("shop", "web");
 	must_by_force(cmd_revoke_issuer(&w, 1, fake_root_crl(&w, 2, 1)));
+	while (w.index < SEARCH_BLOCK_LEN)
+		long_lived("a.example");
+	summarize();
 	search(&q, true, false, 1000);
 	assert_int_equal(got.n, 1);
 	assert_int_equal(got.found[0], 1);
 	q.state = CERT_VALID;
+	q.select.ns = span_str("shop");
 	search(&q, true, false, 1000);
 	assert_int_equal(got.n, 0);
 }

@@ -529,7 +529,8 @@ enum ca_outcome world_apply_raw(
 	if (issue && ca_may_issue(w->ca, en->proposer, en->time_ms,
 			 &en->u.issue, &asked, &err) != E_OK)
 		fail_msg("asking: %s", err.text);
-	w->index += 1 + w->index % 2; /* raft has entries of its own */
+	/* raft has entries of its own */
+	w->index += w->no_gaps ? 1 : 1 + w->index % 2;
 	w->leaves++;
 	fake_remember(w, raw, en);
 	if (ca_apply(w->ca, w->index, en, raw, &w->result, &err) != E_OK)

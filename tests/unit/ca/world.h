@@ -17,6 +17,7 @@ struct world {
 	uint64_t leaves; /* entries applied */
 	uint64_t now_ms; /* stamped into what is made */
 	uint64_t made;   /* serials, nonces and entries so far */
+	bool no_gaps;    /* between the indexes of entries */
 	bool quick;      /* leave out the digest of all rows */
 	struct ca_result result;
 	struct world_block *blocks;
