@@ -51,11 +51,11 @@ static enum code add_block(
 {
 	struct slot **at = &x->slots[number % SEARCH_INDEX_BLOCKS];
 	struct slot *made = malloc(sizeof(*made)), *unused = made;
-	enum code rc = made == NULL
-			   ? err_nomem(e)
-			   : search_block_read(&made->block, ca, number, e);
+	enum code rc;
 
-	if (rc == E_OK) {
+	if (made == NULL)
+		return err_nomem(e);
+	if ((rc = search_block_read(&made->block, ca, number, e)) == E_OK) {
 		made->number = number;
 		pthread_mutex_lock(&x->lock);
 		unused = *at;
