@@ -32,7 +32,7 @@ $(foreach a,$(ARCHES),$(if $(TRIPLET_$(a)),,$(error ARCHES has "$(a)"; name amd6
 		CC='$(TRIPLET_$(a))-gcc --sysroot=$(B)/$(a)/sysroot' $(addprefix $(B)/$(a)/,$(1));)
 endef
 
-.PHONY: image portable deb release check-release
+.PHONY: image portable deb release check-release check-upgrade
 image:
 	$(call build_arches,bin/quorate bin/quorated)
 	@deploy/image.sh $(B) $(VERSION) $(ARCHES)
@@ -56,3 +56,9 @@ check-release: deps
 	@$(MAKE) -s --no-print-directory -j$$(nproc) all $(DEV_TOKEN)
 	@$(if $(RELEASED),,$(MAKE) --no-print-directory image portable)
 	@FROM=$(B)$(if $(RELEASED),/release) tests/run $(B) release
+
+# The same for an upgrade from 1.0.0's packages.
+check-upgrade: DEBIAN += debhelper debootstrap systemd-container
+check-upgrade: deps
+	@$(MAKE) -s --no-print-directory -j$$(nproc) node-programs $(if $(RELEASED),,deb)
+	@B=$(B) FROM=$(B)/$(if $(RELEASED),release,deb) tests/upgrade.sh

@@ -1,0 +1,96 @@
+#!/bin/bash
+# `make check-upgrade`: three Debian machines go from the packages of 1.0.0 to
+# those in FROM, back and forth again, with the commands of docs/how-to/upgrade.md.
+# Clients retry as Istio's do, and none may fail.  As root; some minutes.
+# shellcheck disable=SC2317 # functions that check and wait_for call
+set -u
+# shellcheck source=tests/lib.sh
+. "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/debian.sh
+. "$ROOT/tests/debian.sh"
+# shellcheck source=tests/releases/lib.sh
+. "$ROOT/tests/releases/lib.sh"
+why=$(debian_lacks)$(machines_lack)
+[ -z "$why" ] || { echo "check-upgrade: $why" >&2; exit 1; }
+release_need
+debian_apart "$@"
+world_new
+# shellcheck source=/dev/null
+. /etc/os-release
+machines=(east west south)
+old=$(dirname "$OLD")/deb
+
+old_packages() {
+	[ -n "$(compgen -G "$old/quorated_*.deb")" ] ||
+		env -u MAKEFLAGS -u MAKELEVEL -u B -u CI make -C "$OLD/../.." deb
+}
+
+# The line of the page that begins so.
+documented() { # pattern
+	grep -m 1 "^$1" "$ROOT/docs/how-to/upgrade.md"
+}
+
+runs() { # machine version
+	curl -fsS --noproxy '*' "http://${ADDR[$1]}:9090/readyz" &&
+		on "$1" sh -c '"/proc/$(systemctl show -P MainPID quorated)/exe" --version' | grep -F " $2"
+}
+
+installs() { # machine folder command version
+	on "$1" env DEBIAN_FRONTEND=noninteractive bash -c "cd $2 && $3" && wait_for 60 runs "$1" "$4"
+}
+
+upgrades() { # machine
+	installs "$1" /root/new "$(documented 'apt-get install -y \./')" "$NEW_VERSION"
+}
+
+rolls_back() { # machine
+	installs "$1" /root/old "$(documented 'apt-get install -y --allow-downgrades')" 1.0.0
+}
+
+# Moves the data directory to its machine.
+deploy() { # machine
+	on "$1" bash -c 'apt-get install -y /root/old/*.deb' &&
+		tar -c -C "$T" --transform "s/^$1/data/" "$1" |
+		on "$1" runuser -u quorate -- tar -x -C /var/lib/quorate &&
+		on "$1" systemctl start quorated
+}
+
+served() {
+	local had
+	had=$(wc -l <"$T/ack")
+	sleep 1
+	[ "$(wc -l <"$T/ack")" -gt "$had" ]
+}
+
+must "1.0.0's packages" old_packages
+must "a fresh $VERSION_CODENAME" debian_new "$VERSION_CODENAME" systemd-sysv
+mkdir "$DEBIAN/root/old" "$DEBIAN/root/new"
+must "it has those packages" cp "$old"/quorate{,d}_*.deb "$DEBIAN/root/old"
+must "and the new ones" cp "$FROM"/quorate{,d}_"${NEW_VERSION/-/\~}"-*"~deb${VERSION_ID}_"*.deb "$DEBIAN/root/new"
+must "and a list of the others" inside apt-get update
+
+must "1.0 makes a trust domain" domain_of_1_0 east,west,south
+must "it issues a certificate" with_1_0 request "$T/revoked" "$(token east shop revoked)"
+must "and revokes it" with_1_0 q revoke shop/revoked --wait all
+for m in "${machines[@]}"; do must "$m stops" node_stop "$m"; done
+for m in "${machines[@]}"; do must "$m moves to a machine" eval "machine_new $m && deploy $m"; done
+for m in "${machines[@]}"; do must "$m runs 1.0.0 there" wait_for 60 runs "$m" 1.0.0; done
+
+"${TIED[@]}" quorate-load --server "${ADDR[east]}:8443,${ADDR[west]}:8443,${ADDR[south]}:8443" \
+	--root "$T/admin/root.pem" --token "$(token east shop cart)" --connections 6 --streams 2 \
+	--pause-ms 40 --istio-retries --seconds 800 --ack "$T/ack" --json >"$T/load.json" 2>"$T/log/load" &
+PID["load"]=$!
+must "workloads get certificates" wait_for 10 test -s "$T/ack"
+
+for m in "${machines[@]}"; do must "$m is upgraded" upgrades "$m"; done
+for m in "${machines[@]}"; do must "$m is rolled back" rolls_back "$m"; done
+for m in "${machines[@]}"; do must "$m is upgraded again" upgrades "$m"; done
+must "every member supports level 7" wait_for 10 upgrade_status .can_finalize
+expect 0 "the level is finalized" 'Feature level 7 is active' q upgrade finalize
+check "workloads still get certificates" served
+check "the load ends" node_stop load
+check "no request failed" file_holds "$T/load.json" '.given_up == 0 and .acknowledged > 1000'
+echo "# $(jq -c '{acknowledged, given_up}' "$T/load.json")"
+books_compare "${machines[@]}"
+for m in "${machines[@]}"; do check "$m lists what 1.0 revoked" is_revoked "$m" "$T/revoked"; done
+finish
