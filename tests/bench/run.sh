@@ -547,7 +547,9 @@ config_maps() { # namespaces in each
 	world_new
 	{ beside_kubernetes east "$1" && beside_kubernetes west "$1"; } >"$T/log/setup" ||
 		{ tail -n 5 "$T/log/setup" >&2; exit 1; }
-	all=$((2 * $(k east GET /api/v1/namespaces | jq '.items | length')))
+	# A node leaves out some of Kubernetes' own namespaces.
+	all=$((2 * $(k east GET '/api/v1/configmaps?fieldSelector=metadata.name%3Distio-ca-crl' | jq '.items | length')))
+	[ "$all" -ge $((2 * $1)) ] || { echo "only $all namespaces have the CRL" >&2; exit 1; }
 	tok=$(token east shop cart)
 	load "${ADDR[east]}:8443" --count "$RUNS" --ack "$T/ack" >/dev/null
 	maps_watch east
