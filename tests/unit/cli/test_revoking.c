@@ -219,6 +219,7 @@ TEST(what_is_signed_is_what_was_said)
 		CA_ADMIN_REVOKE, CA_REVOKE_IDENTITY, CA_REASON_UNSPECIFIED, ID},
 	    {"revoke --pod p-1 --reason superseded -o json",
 		"{\n  \"index\": 12,\n  \"lifted\": false,\n  "
+		"\"blocked\": true,\n  "
 		"\"revoked\": 1,\n  \"revoked_before\": 0,\n  "
 		"\"revoking\": false,\n  \"published_everywhere\": false,\n"
 		"  \"issuers\": 0\n}\n",
