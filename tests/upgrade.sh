@@ -10,6 +10,7 @@ set -u
 . "$ROOT/tests/debian.sh"
 # shellcheck source=tests/releases/lib.sh
 . "$ROOT/tests/releases/lib.sh"
+FROM=${FROM:?set FROM to the folder that make release wrote}
 why=$(debian_lacks)$(machines_lack)
 [ -z "$why" ] || { echo "check-upgrade: $why" >&2; exit 1; }
 release_need
@@ -30,6 +31,7 @@ documented() { # pattern
 	grep -m 1 "^$1" "$ROOT/docs/how-to/upgrade.md"
 }
 
+# shellcheck disable=SC2016 # the machine's shell expands it
 runs() { # machine version
 	curl -fsS --noproxy '*' "http://${ADDR[$1]}:9090/readyz" &&
 		on "$1" sh -c '"/proc/$(systemctl show -P MainPID quorated)/exe" --version' | grep -F " $2"
