@@ -94,7 +94,7 @@ figure_peers() {
 	local i who ours pids
 	# By default it lets its API server check 80 tokens a second.
 	local istiod_options=(--kubernetesApiQPS 100000 --kubernetesApiBurst 100000)
-	beside_istiod spire
+	beside_istiod spire-server
 	{ step_start && spire_start; } >"$T/log/setup" 2>&1 || { tail "$T"/log/s* >&2; exit 1; }
 	mapfile -t ours < <(our_processes)
 	for ((i = 0; i < RUNS; i++)); do

@@ -3,7 +3,7 @@
 # modules into a folder that outlives the build folder; Envoy comes built, from
 # PyPI.  The first time takes 20 minutes on two cores, and 6 GB.  Prints the
 # folder.
-# usage: tests/mesh/peers.sh [kubelet] [spire] [cert-manager]
+# usage: tests/mesh/peers.sh [kubelet] [spire | spire-server] [cert-manager]
 # (what `make mesh-full` needs besides: 20 minutes more, 30, and 10)
 set -eu
 . "$(dirname "$0")/../lib.sh"
@@ -78,9 +78,10 @@ for more in "$@"; do
 		ln -sfn "$(go list -C "$ROOT/tests/mesh/cert-manager" -mod=readonly -m -f '{{.Dir}}' $module)/deploy/crds" \
 			"$dir/cert-manager-crds"
 		;;
-	spire)
+	spire | spire-server)
 		spire=$(version spire github.com/spiffe/spire)
 		for program in spire-server spire-agent; do
+			[[ $program == "$more"* ]] || continue
 			build spire "$program-$spire" "github.com/spiffe/spire/cmd/$program"
 			ln -sf "$program-$spire" "$dir/$program"
 		done
