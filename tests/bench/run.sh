@@ -5,6 +5,7 @@
 set -u
 . "$(dirname "$0")/../lib.sh"
 RUNS=${RUNS:-5}
+export OPTIMIZED=yes # for tests/mesh/peers.sh
 
 machine() {
 	jq -nc --arg cpu "$(sed -n 's/^model name.*: //p' /proc/cpuinfo | head -1)" \
