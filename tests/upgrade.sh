@@ -76,6 +76,7 @@ must "it issues a certificate" with_1_0 request "$T/revoked" "$(token east shop 
 must "and revokes it" with_1_0 q revoke shop/revoked --wait all
 for m in "${machines[@]}"; do must "$m stops" node_stop "$m"; done
 for m in "${machines[@]}"; do must "$m moves to a machine" eval "machine_new $m && deploy $m"; done
+for m in "${machines[@]}"; do PID[$m]=${MACHINE[$m]}; done # for node_wait
 for m in "${machines[@]}"; do must "$m runs 1.0.0 there" wait_for 60 runs "$m" 1.0.0; done
 
 "${TIED[@]}" quorate-load --server "${ADDR[east]}:8443,${ADDR[west]}:8443,${ADDR[south]}:8443" \
