@@ -339,8 +339,6 @@ enum code envelope_applied(
 enum code envelope_check(struct ca *ca, const struct ca_envelope *env,
     uint64_t time_ms, struct ca_result *out, struct err *e) MUST_CHECK;
 
-/* offline.c: was a window ever in force? */
-bool offline_was_allowed(const struct ca_policy *p);
 /* The member with the oldest statement, of those that may have a journal. */
 const struct ca_node *offline_oldest(const struct ca_view *v, uint64_t now_ms);
 /* No member can log a revocation that it received before this time. */

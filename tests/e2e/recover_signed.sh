@@ -36,6 +36,7 @@ must "eve is an auditor" q operator add eve --new eve --role auditor
 must "a shared issuer" q issuer share --passphrase-file passphrase
 must "and a long-lived profile" q profile set slow --door vault --dns '*.corp.test' --ttl-max 90d \
 	--crl "http://${ADDR[east]}:8080"
+must "an offline window" q_all policy set --offline-window 1h
 must "a backup under one signature" q snapshot save one
 must "two must sign" q policy set --admin-signatures 2
 must "a backup under two" q snapshot save two
@@ -85,7 +86,10 @@ expect 0 "bob signs" 'again with --approval alone.pem' q sign alone.pem --yes --
 expect 1 "it is not submitted" 'run quorate recover --alone again' q submit alone.pem
 fails_alike "another node" 'not for the recovery of node 2' alone --approval alone.pem --data west
 expect 0 "the dry run passes now" 'Dry run' alone --approval alone.pem
-expect 0 "and so does the recovery" 'Recovery is complete' alone --approval alone.pem --yes
+check "and so does the recovery" eval 'alone --approval alone.pem --yes >recovered'
+check "which is complete" grep 'Recovery is complete' recovered
+same "west's journal is to be logged before its node is replaced" "journal submit,token create" \
+	"$(grep -oE 'journal submit|token create' recovered | paste -sd,)"
 node_start east
 must "east is ready" node_wait east
 expect 0 "the audit trail has both signers" 'admin.*bob.*remove' env COLUMNS=200 quorate audit

@@ -17,6 +17,8 @@ uint64_t ca_complete_ms(const struct ca_view *v, uint64_t node);
 uint64_t ca_offline_window_s(const struct ca_view *v, uint64_t node);
 /* Until then it may issue certificates that the log lacks.  0: it may not. */
 uint64_t ca_offline_until_ms(const struct ca_view *v, uint64_t node);
+/* Was a window ever in force? */
+bool offline_was_allowed(const struct ca_policy *p);
 
 /* What a renewal inherits from its parent. */
 struct ca_lineage {

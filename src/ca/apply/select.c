@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/list.h"
+#include "ca/apply/offline.h"
 #include "ca/internal.h"
 #include "ca/state/long_lived.h"
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "ca/apply/offline.h"
 #include "cli/kube/mesh_commands.h"
 #include "cli/session/order.h"
 #include "cli/session/order_file.h"
@@ -397,6 +398,36 @@ static void add_shared_steps(
 		add_step(steps, text);
 }
 
+static bool may_have_journal(const struct ca_view *v, uint64_t node)
+{
+	for (size_t i = 0; i < v->issuers_n; i++)
+		if (v->issuers[i].node == node)
+			return offline_was_allowed(&v->policy);
+	return false;
+}
+
+/* These come before the steps that replace the nodes and their disks. */
+static void add_journal_steps(
+    const struct lost *l, json_t *steps, struct buf *text)
+{
+	const struct ca_view *v = l->recovery.view;
+
+	for (size_t i = 0; i < v->nodes_n; i++) {
+		const struct ca_node *n = &v->nodes[i];
+
+		if (!alone_removes(n, l->recovery.node) ||
+		    !may_have_journal(v, n->id))
+			continue;
+		buf_printf(text,
+		    "Node %llu may have issued offline. If its data is still "
+		    "there, keep the node stopped, and log its journal before "
+		    "you delete the data: quorate journal submit %s",
+		    (unsigned long long)n->id,
+		    l->volume.in_cluster ? "--kube-context CONTEXT" : "DIR");
+		add_step(steps, text);
+	}
+}
+
 /* Is v->nodes[at] the first removed node of a cluster that has none left? */
 static bool needs_node(
     const struct ca_view *v, size_t at, const struct ca_node *stays)
@@ -457,6 +488,7 @@ json_t *lost_steps(const struct lost *l, const struct ca_node *stays)
 	    words);
 	add_step(steps, &text);
 	add_shared_steps(l, steps, &text);
+	add_journal_steps(l, steps, &text);
 	add_join_steps(l, stays, steps, &text);
 	buf_add_str(&text,
 	    "Give the other operators your file servers, and save "
