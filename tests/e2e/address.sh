@@ -106,6 +106,8 @@ echo "$NET.99:8444" >>bob/servers
 move west 12
 must "west starts elsewhere" start west
 must "east loses its quorum" wait_for 20 status_of east '.quorum == false'
+check "east hears west all the same, and says what is wrong" wait_for 20 alarms east \
+	"^node 2 \\(west\\) reaches this node, but does not hear it: .* $NET.[0-9]+:7700, .*set-address 2"
 expect 0 "/readyz names the command" "run quorate member set-address 2 $NET.12$" \
 	curl -sS --noproxy '*' "http://$NET.12:9090/readyz"
 expect 1 "an address where nobody answers is refused" 'node 2 does not answer at that address.*--force' \

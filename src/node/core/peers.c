@@ -29,6 +29,31 @@ size_t peers_links(const struct node *n, struct wire_link out[WIRE_LINKS_MAX])
 	return k;
 }
 
+void peers_note_links(
+    const struct node *n, struct peer *p, const struct wire_status *s)
+{
+	uint64_t now = clock_mono_ms();
+	/* A full list may have left this node out. */
+	bool hears = s->links_n == WIRE_LINKS_MAX;
+
+	p->links_n = s->links_n;
+	for (size_t i = 0; i < s->links_n; i++) {
+		p->links[i] = s->links[i];
+		hears |= s->links[i].node == n->id;
+	}
+	if (hears)
+		p->unheard_ms = 0;
+	else if (p->unheard_ms == 0 || now - p->status_ms >= NODE_SILENT_MS)
+		p->unheard_ms = now;
+}
+
+bool peers_one_way(const struct peer *p)
+{
+	return p->unheard_ms != 0 &&
+	       clock_mono_ms() - p->status_ms < NODE_SILENT_MS &&
+	       p->status_ms >= p->unheard_ms + NODE_SILENT_MS;
+}
+
 bool peers_among(const raft_id *ids, size_t count, raft_id id)
 {
 	for (size_t i = 0; i < count; i++)

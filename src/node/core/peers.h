@@ -24,6 +24,7 @@ struct peer {
 	struct peer_level level;
 	struct wire_link links[WIRE_LINKS_MAX];
 	size_t links_n;
+	uint64_t unheard_ms; /* since when its links lack this node, or 0 */
 	/* Of this node's newest issuer, if it publishes that one's CRL. */
 	uint8_t has_crl[CA_KEY_ID_LEN];
 	uint64_t stop_ask, stays_for;   /* stop.c */
@@ -60,6 +61,12 @@ struct peer {
 struct peer *peers_find(struct node *n, uint64_t id); /* or NULL */
 /* Whom this node hears; how many. */
 size_t peers_links(const struct node *n, struct wire_link out[WIRE_LINKS_MAX]);
+/* Takes the links from p's status.  Call it before status_ms is updated. */
+void peers_note_links(
+    const struct node *n, struct peer *p, const struct wire_status *s);
+/* Does this node hear p, while p has not heard this node for longer than a
+ * reconnection takes? */
+bool peers_one_way(const struct peer *p);
 bool peers_among(const raft_id *ids, size_t count, raft_id id);
 /* How far a leader knows its log to be; NULL: it is no member. */
 const struct raft_peer_status *peers_progress(

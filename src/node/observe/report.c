@@ -317,6 +317,30 @@ static void voter_alarms(struct front_status *out)
 	}
 }
 
+/* A node that has moved can still connect to the others, so it looks reachable
+ * to them. */
+static void one_way_alarms(struct node *n, struct front_status *out)
+{
+	const struct ca_node *self = node_self(n);
+
+	if (self == NULL || self->removed || peers_shunned(n, n->id))
+		return;
+	for (size_t i = 0; i < out->members_n; i++) {
+		const struct front_member *m = &out->members[i];
+		const struct peer *p = peers_find(n, m->id);
+
+		if (p == NULL || !m->reachable ||
+		    strcmp(m->state, "voter") != 0 || !peers_one_way(p))
+			continue;
+		alarm(out, ALARM_one_way_link,
+		    "node %llu (%s) reaches this node, but does not hear it: "
+		    "check the route to %.80s, or if it has moved, run quorate "
+		    "member set-address %llu ADDRESS",
+		    (unsigned long long)m->id, m->cluster, m->mesh_address,
+		    (unsigned long long)m->id);
+	}
+}
+
 static void removal_alarms(const struct node *n, struct front_status *out)
 {
 	const struct ca_node *self = node_self(n);
@@ -436,6 +460,7 @@ static void fill_alarms(struct node *n, struct front_status *out)
 				: ALARM_corporate_crl,
 			    "%s", text);
 	voter_alarms(out);
+	one_way_alarms(n, out);
 	end_alarms(out);
 	crl_alarms(n, out);
 	shared_alarms(n->view, out);

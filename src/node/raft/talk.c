@@ -289,6 +289,7 @@ static void on_status(
 {
 	uint64_t id = p->id;
 
+	peers_note_links(n, p, s);
 	p->status_ms = clock_mono_ms();
 	p->sent_ms = s->sent_ms;
 	if (s->echo_ms != 0 && s->echo_ms + s->held_ms <= p->status_ms)
@@ -305,9 +306,6 @@ static void on_status(
 	p->issued = s->issued;
 	p->refused = s->refused;
 	p->published = s->published;
-	p->links_n = s->links_n;
-	if (s->links_n > 0)
-		memcpy(p->links, s->links, s->links_n * sizeof(p->links[0]));
 	level_hear(p, s);
 	stop_heard(p, s);
 	backups_hear(n, s->backup_s);
