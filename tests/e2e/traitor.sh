@@ -96,8 +96,9 @@ goes_on() { # lie
 		check "$1: $n issues within five seconds" wait_for 5 issues "$n"
 		check "$1: $n is ready" node_wait "$n"
 		# Its random statuses name any feature level, and that alarm names it.
+		# They also say that it hears nobody.
 		expect 0 "$1: $n sees no alarm but about south" '^\[\]$' \
-			status_of "$n" '.alarms | map(select(test("\\(south\\) is unreachable|^node 3 (runs quorate|reports feature level)") | not)) | tostring'
+			status_of "$n" '.alarms | map(select(test("\\(south\\) (is unreachable|reaches this node)|^node 3 (runs quorate|reports feature level)") | not)) | tostring'
 		same "$1: $n knows three voters" 3 "$(voters "$n")"
 		alike "$1: $n trusts whom operators signed" "$trust" "$(trusted "$n")"
 	done
