@@ -12,7 +12,7 @@
 #include "ca/model/subject.h"
 #include "ca/model/words.h"
 #include "wire/wire.h"
-#include "pki/upstream_crl.h"
+#include "pki/foreign/upstream_crl.h"
 
 #define PART_BYTES (1024 * 1024)
 

@@ -5,7 +5,7 @@
 
 #include "cli/cli.h"
 #include "cli/keys/token_keys.h"
-#include "cli/session/disk.h"
+#include "cli/recovery/disk.h"
 #include "pki/far_key.h"
 
 int main(int argc, char **argv)

@@ -7,7 +7,7 @@
 #include "ca/model/words.h"
 #include "convert/conversion.h"
 #include "json/json.h"
-#include "pki/inventory.h"
+#include "pki/foreign/inventory.h"
 
 #define IMPORT_BYTES (64U << 20) /* of items in memory */
 

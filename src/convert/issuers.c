@@ -8,7 +8,7 @@
 #include "base/text.h"
 #include "convert/conversion.h"
 #include "json/json.h"
-#include "pki/inventory.h"
+#include "pki/foreign/inventory.h"
 
 static enum code read_crl(
     struct conversion *c, struct old_issuer *o, struct err *e)

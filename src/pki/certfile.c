@@ -9,8 +9,8 @@
 #include "base/fs.h"
 #include "base/list.h"
 #include "base/text_file.h"
-#include "pki/foreign.h"
-#include "pki/upstream.h"
+#include "pki/foreign/foreign.h"
+#include "pki/foreign/upstream.h"
 
 /* Layers of base64 around a file: DER in base64, in a Secret. */
 #define BASE64_LAYERS_MAX 2

@@ -4,7 +4,7 @@
 #include "pki/certfile_scan.h"
 
 #include "base/text_file.h"
-#include "pki/der.h"
+#include "pki/x509/der.h"
 
 /* Nested values of indefinite length; SignedData needs six. */
 #define BER_DEPTH_MAX 12

@@ -7,7 +7,7 @@
 #include "pki/chain.h"
 
 #include "pki/pki.h"
-#include "pki/upstream.h"
+#include "pki/foreign/upstream.h"
 
 static const struct ca_bundle *own_bundle(const struct ca_view *v)
 {

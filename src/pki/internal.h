@@ -4,7 +4,7 @@
 
 #include <openssl/x509v3.h>
 
-#include "pki/der.h"
+#include "pki/x509/der.h"
 #include "pki/pki.h"
 
 /* ---- key.c ---- */

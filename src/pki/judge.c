@@ -1,10 +1,10 @@
 /* judge.c -- which CA certificates we take, and what src/ca asks of
  * cryptography. */
 #include "pki/internal.h"
-#include "pki/inventory.h"
+#include "pki/foreign/inventory.h"
 #include "pki/ocsp.h"
 #include "pki/root.h"
-#include "pki/upstream.h"
+#include "pki/foreign/upstream.h"
 
 #include <string.h>
 

@@ -2,8 +2,8 @@
  * CRLs and a server's certificate: none is current without the CA's. */
 #include <stdlib.h>
 
-#include "cli/doctor/facts.h"
-#include "cli/doctor/pem_compare.h"
+#include "cli/mesh/doctor/facts.h"
+#include "cli/mesh/doctor/pem_compare.h"
 #include "fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

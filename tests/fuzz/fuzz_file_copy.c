@@ -2,7 +2,7 @@
  * the output of a recovery pod.  What is accepted can be copied again. */
 #include <limits.h>
 
-#include "cli/session/disk.h"
+#include "cli/recovery/disk.h"
 #include "datadir/datadir.h"
 #include "datadir/recovery/file_copy.h"
 #include "fuzz.h"

@@ -3,7 +3,7 @@
 #include "ca/internal.h"
 #include "ca/state/imported.h"
 #include "fuzz.h"
-#include "pki/inventory.h"
+#include "pki/foreign/inventory.h"
 
 static enum code take_row(
     void *arg, enum ca_table t, struct span key, struct span val, struct err *e)

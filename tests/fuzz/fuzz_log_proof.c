@@ -2,7 +2,7 @@
  * key: so what nobody signs, the record and the path to it, is looked at. */
 #include <stdlib.h>
 
-#include "cli/cmd/log_proof.h"
+#include "cli/log/log_proof.h"
 #include "fuzz.h"
 
 #define KEY                                                                    \

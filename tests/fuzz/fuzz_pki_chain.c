@@ -5,7 +5,7 @@
 
 #include "fuzz.h"
 #include "pki/certfile.h"
-#include "pki/chain_check.h"
+#include "pki/foreign/chain_check.h"
 #include "pki/pki.h"
 
 #define NOW_S 1798400000ULL /* the corpus is valid then */

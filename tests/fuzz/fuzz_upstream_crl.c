@@ -7,8 +7,8 @@
 
 #include "base/url.h"
 #include "fuzz.h"
-#include "pki/foreign.h"
-#include "pki/upstream_crl.h"
+#include "pki/foreign/foreign.h"
+#include "pki/foreign/upstream_crl.h"
 
 static bool lists(X509_CRL *crl, const X509 *cert)
 {

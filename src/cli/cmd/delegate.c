@@ -11,7 +11,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
-#include "cli/cmd/everywhere.h"
+#include "cli/session/everywhere.h"
 #include "cli/kube/kube_node.h"
 #include "cli/term/output.h"
 #include "cli/session/root_key.h"

@@ -5,14 +5,14 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "ca/apply/upgrade.h"
-#include "cli/cmd/init_root.h"
-#include "cli/cmd/issuer_options.h"
+#include "cli/roots/init_root.h"
+#include "cli/policy/issuer_options.h"
 #include "cli/keys/ca_key.h"
 #include "cli/kube/kube_node.h"
 #include "cli/term/output.h"
 #include "cli/keys/passphrase.h"
 #include "cli/keys/pkcs11.h"
-#include "cli/session/new_root.h"
+#include "cli/roots/new_root.h"
 #include "datadir/pending.h"
 
 static enum code admin_dir(const struct cli_args *a, const char *trust_domain,

@@ -7,7 +7,7 @@
 #include "front/core/service.h"
 #include "pki/certfile.h"
 #include "pki/pki.h"
-#include "pki/upstream_crl.h"
+#include "pki/foreign/upstream_crl.h"
 
 #define LOGGED_WITHIN_MS 2000
 #define LOOK_NS 10000000

@@ -5,8 +5,8 @@
 #include "ca/model/words.h"
 #include "front/core/service.h"
 #include "pki/pki.h"
-#include "pki/upstream.h"
-#include "pki/upstream_crl.h"
+#include "pki/foreign/upstream.h"
+#include "pki/foreign/upstream_crl.h"
 
 struct rows {
 	json_t *list;

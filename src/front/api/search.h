@@ -2,7 +2,7 @@
 #ifndef QUORATE_FRONT_SEARCH_H
 #define QUORATE_FRONT_SEARCH_H
 
-#include "ca/apply/search.h"
+#include "ca/query/search.h"
 #include "front/core/service.h"
 #include "json/csv.h"
 

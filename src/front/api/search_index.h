@@ -3,7 +3,7 @@
 #ifndef QUORATE_FRONT_SEARCH_INDEX_H
 #define QUORATE_FRONT_SEARCH_INDEX_H
 
-#include "ca/apply/search_block.h"
+#include "ca/query/search_block.h"
 
 /* Two million log indexes, in 24 MiB. */
 #define SEARCH_INDEX_BLOCKS 8192

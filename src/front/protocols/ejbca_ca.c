@@ -13,7 +13,7 @@
 #include "front/public/published.h"
 #include "pki/dn.h"
 #include "pki/root.h"
-#include "pki/upstream_crl.h"
+#include "pki/foreign/upstream_crl.h"
 
 /* ---- Names ---- */
 

@@ -4,7 +4,7 @@
 #include "base/log_event.h"
 #include "node/core/node.h"
 #include "node/issuance/publish.h"
-#include "pki/upstream_crl.h"
+#include "pki/foreign/upstream_crl.h"
 
 #define AGAIN_MS 3000
 

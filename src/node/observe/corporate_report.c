@@ -5,7 +5,7 @@
 #include "base/metrics.h"
 #include "base/text.h"
 #include "node/observe/ends.h"
-#include "pki/upstream_crl.h"
+#include "pki/foreign/upstream_crl.h"
 
 #define DAY_S 86400ULL
 /* A corporate CA may take weeks to answer a request. */

@@ -10,7 +10,7 @@
 #include "client/get.h"
 #include "node/core/node.h"
 #include "pki/certfile.h"
-#include "pki/upstream_crl.h"
+#include "pki/foreign/upstream_crl.h"
 
 #define LOOK_MS 250
 #define ANSWER_MS 20000

@@ -14,8 +14,8 @@
 #include "base/metrics.h"
 #include "ca/apply/shared.h"
 #include "json/json.h"
-#include "pki/upstream.h"
-#include "pki/upstream_crl.h"
+#include "pki/foreign/upstream.h"
+#include "pki/foreign/upstream_crl.h"
 
 #define DAY_S 86400ULL
 

@@ -8,7 +8,7 @@
 #include "base/clock.h"
 #include "ca/model/istiod_names.h"
 #include "json/json.h"
-#include "pki/ztunnel.h"
+#include "pki/foreign/ztunnel.h"
 
 /* Each cluster adds one an hour, and the node loop waits for the search. */
 #define RECORDS_MAX 2000

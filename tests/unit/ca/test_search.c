@@ -1,6 +1,6 @@
 /* test_search.c -- A search finds what a look at every certificate would, in
  * order and once, wherever it is interrupted; and it tells who revoked. */
-#include "ca/apply/search_block.h"
+#include "ca/query/search_block.h"
 #include "ca/apply/shared.h"
 #include "one.h"
 

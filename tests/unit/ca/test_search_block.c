@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "../test.h"
-#include "ca/apply/search_block.h"
+#include "ca/query/search_block.h"
 
 static uint64_t seed;
 

@@ -1,6 +1,6 @@
 /* The rules of quorate doctor.  Each test changes the facts of a correct mesh
  * with one sidecar.  tests/mesh/doctor*.sh read such facts from a cluster. */
-#include "cli/doctor/rules.h"
+#include "cli/mesh/doctor/rules.h"
 #include "cli/term/output.h"
 #include "doctor_ca.h"
 

@@ -1,6 +1,6 @@
 /* How quorate doctor reads ConfigMaps, and compares them with the CA's. */
-#include "cli/doctor/facts.h"
-#include "cli/doctor/pem_compare.h"
+#include "cli/mesh/doctor/facts.h"
+#include "cli/mesh/doctor/pem_compare.h"
 #include "cli/term/output.h"
 #include "doctor_ca.h"
 

@@ -1,6 +1,6 @@
 /* test_log_coverage.c -- Implausible late records, and pruned statements.
  */
-#include "cli/cmd/log_coverage.h"
+#include "cli/log/log_coverage.h"
 #include "desk.h"
 
 #define HOUR_MS 3600000ULL

@@ -2,7 +2,7 @@
  * is printed, and what is signed. */
 #include "cli/term/leaf.h"
 #include "cli/term/reason.h"
-#include "cli/cmd/everywhere.h"
+#include "cli/session/everywhere.h"
 #include "desk.h"
 
 #define ID "spiffe://corp.example/ns/shop/sa/cart"

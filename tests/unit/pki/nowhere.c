@@ -7,7 +7,7 @@
 #include <openssl/ec.h>
 #include <openssl/obj_mac.h>
 
-#include "pki/der.h"
+#include "pki/x509/der.h"
 
 void nowhere_sign(struct buf *sig, EVP_PKEY *key, struct span msg)
 {

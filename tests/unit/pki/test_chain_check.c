@@ -2,7 +2,7 @@
  * tests/e2e/corporate_init.sh has each cause of a refusal. */
 #include "help.h"
 
-#include "pki/chain_check.h"
+#include "pki/foreign/chain_check.h"
 
 #define DAY_S 86400
 #define ROUNDS 150

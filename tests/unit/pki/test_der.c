@@ -2,7 +2,7 @@
 #include "help.h"
 
 #include "base/text.h"
-#include "pki/der.h"
+#include "pki/x509/der.h"
 
 static void expect_hex(struct buf *b, const char *want)
 {

@@ -4,7 +4,7 @@
 
 #include "ca/state/mem.h"
 #include "domain.h"
-#include "pki/inventory.h"
+#include "pki/foreign/inventory.h"
 
 #define ROUNDS 3000
 

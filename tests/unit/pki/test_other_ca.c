@@ -5,8 +5,8 @@
 #include <openssl/pem.h>
 #include <openssl/x509_vfy.h>
 
-#include "pki/other_ca.h"
-#include "pki/ztunnel.h"
+#include "pki/foreign/other_ca.h"
+#include "pki/foreign/ztunnel.h"
 
 struct other {
 	EVP_PKEY *key;

@@ -2,7 +2,7 @@
  * OpenSSL's verifier judges both. */
 #include "company.h"
 
-#include "pki/other_ca.h"
+#include "pki/foreign/other_ca.h"
 
 #define LEVELS 3
 

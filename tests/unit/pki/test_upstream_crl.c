@@ -1,7 +1,7 @@
-/* The CRLs of corporate CAs, as pki/upstream_crl.h judges them. */
+/* The CRLs of corporate CAs, as pki/foreign/upstream_crl.h judges them. */
 #include "../rsa.h"
 #include "company.h"
-#include "pki/upstream_crl.h"
+#include "pki/foreign/upstream_crl.h"
 
 #define WEEK_S (7 * 86400ULL)
 #define ROOT_SERIAL 7

@@ -1,0 +1,83 @@
+/* beyond.c -- Asks the members about running nodes that their log does not
+ * reach.  A member of 1.0 knows of none. */
+#include "cli/certs/beyond.h"
+
+#include <time.h>
+
+#include "base/clock.h"
+#include "cli/session/everywhere.h"
+#include "cli/term/output.h"
+#include "cli/term/terminal.h"
+
+#define POLL_MS 250
+#define RUNBOOK "docs/runbooks/divergence-and-split-brain.md"
+
+/* The report may come from the other side, if this log has not removed it.
+ * *idle becomes the id of a removed node that runs and does not issue. */
+static enum code judge(const json_t *status, uint64_t *idle, struct err *e)
+{
+	json_t *row;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "removed_running"), i, row)
+	{
+		if (!json_is_false(json_object_get(row, "may_issue")))
+			return err_set(e, E_UNAVAILABLE,
+			    "node %llu has removed node %llu (%.63s), which is "
+			    "still running and may issue, and revocations do "
+			    "not pass between them: see " RUNBOOK,
+			    (unsigned long long)output_number(status, "id"),
+			    (unsigned long long)output_number(row, "id"),
+			    output_string(row, "cluster"));
+		*idle = output_number(row, "id");
+	}
+	return E_OK;
+}
+
+static enum code ask_all(struct client *c, uint64_t *idle, struct err *e)
+{
+	enum code rc = E_OK;
+
+	*idle = 0;
+	for (size_t i = 0; i < client_servers(c) && rc == E_OK; i++) {
+		json_t *status = NULL;
+
+		rc = client_get_json_at(c, i, "/v1/status", &status, e);
+		if (rc == E_OK)
+			rc = judge(status, idle, e);
+		json_decref(status);
+	}
+	return rc;
+}
+
+enum code beyond_wait(struct session *s, unsigned patience_s, const char *done,
+    bool *idle, struct err *e)
+{
+	const struct timespec pause = {0, POLL_MS * 1000000L};
+	uint64_t until = clock_mono_ms() + patience_s * 1000ULL, id = 0;
+	struct client *c = NULL;
+	struct err why = {0};
+	json_t *view;
+	enum code rc = session_view(s, &view, &why);
+
+	if (rc == E_OK)
+		rc = everywhere_client(s, view, &c, &why);
+	while (c != NULL && (rc = ask_all(c, &id, &why)) != E_OK &&
+	       clock_mono_ms() < until) {
+		terminal_waits("Waiting for a removed node to stop");
+		nanosleep(&pause, NULL);
+	}
+	terminal_waited();
+	client_close(c);
+	*idle = id != 0;
+	if (rc != E_OK)
+		return err_set(e, E_UNAVAILABLE, "%s, but %s", done, why.text);
+	if (*idle)
+		fprintf(s->err,
+		    "quorate: warning: node %llu was removed and is still "
+		    "running. It issues nothing, but its CRLs lack this "
+		    "change: "
+		    "stop it.\n",
+		    (unsigned long long)id);
+	return E_OK;
+}

@@ -1,0 +1,62 @@
+/* quorate crl: what is revoked, as peers check it. */
+#include <string.h>
+
+#include "cli/certs/crl_upload.h"
+#include "cli/term/output.h"
+#include "cli/session/session.h"
+
+static enum code run(struct cli_args *a, struct err *e)
+{
+	const char *issuer = cli_value(a, "--issuer");
+	const char *format = cli_value(a, "--format");
+	struct client_request r = {.method = "GET"};
+	struct client_answer answer;
+	struct session *s;
+	char path[200];
+	enum code rc;
+
+	if (format != NULL && strcmp(format, "pem") != 0 &&
+	    (strcmp(format, "der") != 0 || issuer == NULL))
+		return cli_usage(e,
+		    "--format must be pem or der; der also needs "
+		    "--issuer");
+	if (issuer != NULL &&
+	    strspn(issuer, "abcdefghijklmnopqrstuvwxyz0123456789-.") !=
+		strlen(issuer))
+		return cli_usage(
+		    e, "--issuer must be an issuer name, a key ID or root");
+	if ((rc = cli_form(a, false, e)) != E_OK)
+		return rc;
+	if (a->form == FORM_JSON && format != NULL &&
+	    strcmp(format, "der") == 0)
+		return cli_usage(
+		    e, "--format der cannot be combined with -o json");
+	if ((rc = session_open(&s, a, SESSION_ANYONE, e)) != E_OK)
+		return rc;
+	snprintf(path, sizeof(path), "/v1/crl?format=%s%s%.100s",
+	    format != NULL ? format : "pem", issuer != NULL ? "&issuer=" : "",
+	    issuer != NULL ? issuer : "");
+	r.path = path;
+	rc = client_call(s->client, &r, &answer, e);
+	if (rc == E_OK)
+		rc = output_document(a, buf_span(&answer.body), e);
+	client_answer_free(&answer);
+	return rc;
+}
+
+const struct cli_command cli_crl[] = {
+    /* First, because the row without a verb matches any word. */
+    {"crl", "upload", "FILE...", 1, 16,
+	"give the nodes newer CRLs of the corporate CAs, DER or PEM, where "
+	"they cannot fetch them",
+	crl_upload_run, {{NULL, NULL, NULL}}},
+    {"crl", NULL, NULL, 0, 0,
+	"print the CRLs of the root and all issuers, or one CRL", run,
+	{{"--issuer", "NAME",
+	     "print only this CRL: an issuer name, a key ID or root"},
+	    {"--format", "pem|der",
+		"output encoding; der needs --issuer (default: pem)"},
+	    {"--out", "FILE", "write to FILE instead of stdout"},
+	    SESSION_ROOT_OPTIONS, {NULL, NULL, NULL}}},
+    {0},
+};

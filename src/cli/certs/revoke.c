@@ -1,0 +1,512 @@
+/* quorate revoke: a certificate, an identity, a pod or a machine, for good; and
+ * the lifting of what keeps them from asking again. */
+#include <string.h>
+
+#include "base/text.h"
+#include "base/text_file.h"
+#include "base/values.h"
+#include "ca/model/holders.h"
+#include "cli/certs/beyond.h"
+#include "cli/certs/certs.h"
+#include "cli/session/everywhere.h"
+#include "cli/certs/imported.h"
+#include "cli/certs/revoke_block.h"
+#include "cli/certs/revoke_limits.h"
+#include "cli/session/deliver.h"
+#include "cli/session/local.h"
+#include "cli/session/unlisted.h"
+#include "cli/term/output.h"
+#include "cli/term/reason.h"
+
+#define LOOK "quorate cert show SERIAL"
+#define WAIT_S 10
+
+/* ---- Arguments ---- */
+
+enum code revoke_serial_parse(
+    uint8_t out[CA_SERIAL_LEN], const char *text, struct err *e)
+{
+	if (!hex_spelled_bytes(out, CA_SERIAL_LEN, span_str(text)))
+		return cli_usage(e,
+		    "a serial has %d hexadecimal digits, of which the first 8 "
+		    "are enough (quorate cert list shows them)",
+		    2 * CA_SERIAL_LEN);
+	return E_OK;
+}
+
+/* A workload's name has a slash; a serial has none. */
+static bool names_serial(const struct cli_args *a)
+{
+	return a->operands_n > 0 && strchr(a->operands[0], '/') == NULL;
+}
+
+static enum code take_machine(const struct cli_args *a, struct session *s,
+    struct ca_revoke *r, struct buf *keep, struct err *e)
+{
+	const char *machine = cli_value(a, "--machine");
+	struct ca_select of;
+	enum code rc = select_read(&of, a, s, e);
+
+	if (rc != E_OK)
+		return rc;
+	if (of.ns.len + of.profile.len + of.issuers_n + of.since_ms != 0)
+		return cli_usage(
+		    e, "--machine takes no selection but --cluster");
+	buf_printf(keep, "%.*s/%s", SPAN_ARG(of.cluster), machine);
+	if (!buf_add_u8(keep, 0))
+		return err_nomem(e);
+	r->by = CA_REVOKE_MACHINE;
+	r->what = span_str((const char *)keep->p);
+	return holders_is_machine(r->what)
+		   ? E_OK
+		   : cli_usage(e,
+			 "--machine %.100s: expected a name as `kubectl get "
+			 "nodes` shows it",
+			 machine);
+}
+
+/* What the command is about: r, and in keep what it points to. */
+static enum code take_target(const struct cli_args *a, struct session *s,
+    struct ca_revoke *r, struct buf *keep, struct err *e)
+{
+	const char *pod = cli_value(a, "--pod");
+	const char *who = a->operands_n > 0 ? a->operands[0] : NULL;
+
+	if (cli_value(a, "--machine") != NULL)
+		return take_machine(a, s, r, keep, e);
+	if (select_given(a)) {
+		r->by = CA_REVOKE_MANY;
+		return select_read(&r->many, a, s, e);
+	}
+	r->by = pod != NULL       ? CA_REVOKE_POD
+		: names_serial(a) ? CA_REVOKE_SERIAL
+				  : CA_REVOKE_IDENTITY;
+	r->what = span_str(pod != NULL ? pod : "");
+	if (r->by == CA_REVOKE_SERIAL)
+		return select_serial(r->serial, s, who, e);
+	if (r->by == CA_REVOKE_POD)
+		return r->what.len == 0 || cli_flag(a, "--lift") ||
+			       cli_flag(a, "--force")
+			   ? E_OK
+			   : revoke_check_pod(s, r->what, e);
+	if (select_workload(keep, s, who, e) != E_OK)
+		return err_wrap(e, E_INVAL, "nothing is revoked");
+	r->what = span_str((const char *)keep->p);
+	return E_OK;
+}
+
+static enum code check_usage(const struct cli_args *a, struct err *e)
+{
+	const char *wait = cli_value(a, "--wait");
+	const char *comment = cli_value(a, "--comment");
+	bool machine = cli_value(a, "--machine") != NULL;
+	bool pod = cli_value(a, "--pod") != NULL;
+	bool many = select_given(a) && !machine, lift = cli_flag(a, "--lift");
+	int named = a->operands_n + pod + machine;
+
+	if (revoke_block_usage(a, e) != E_OK)
+		return E_INVAL;
+	if (lift && named == 0 && !revoke_block_given(a))
+		return cli_usage(e,
+		    "--lift needs a workload, --pod, --machine, "
+		    "--namespace or --cluster");
+	if (comment != NULL && strlen(comment) > CA_COMMENT_MAX)
+		return cli_usage(
+		    e, "--comment is longer than %d bytes", CA_COMMENT_MAX);
+	if (machine && cli_value(a, "--cluster") == NULL)
+		return cli_usage(e,
+		    "--machine needs --cluster, because two clusters can have "
+		    "machines of the same name");
+	if (cli_flag(a, "--force") && !pod)
+		return cli_usage(e, "--force applies only to --pod");
+	if (named + many != 1)
+		return cli_usage(e,
+		    "say what to revoke, one at a time: a SERIAL, a "
+		    "workload (NAMESPACE/ACCOUNT), --pod UID, --machine NAME, "
+		    "or every certificate of a --namespace, --cluster or "
+		    "--issuer");
+	if (names_serial(a) && !imported_is_serial(a->operands[0]) &&
+	    select_check_serial(a->operands[0], e) != E_OK)
+		return E_INVAL;
+	if (wait != NULL && strcmp(wait, "all") != 0)
+		return cli_usage(e, "--wait %.20s: expected all", wait);
+	if (lift && (cli_value(a, "--reason") != NULL || wait != NULL))
+		return cli_usage(e, "%s does not apply to --lift",
+		    wait != NULL ? "--wait" : "--reason");
+	if (cli_value(a, "--out") != NULL && (lift || cli_flag(a, "--dry-run")))
+		return cli_usage(e, "--out does not apply to %s",
+		    lift ? "--lift" : "--dry-run");
+	if (cli_flag(a, "--dry-run") && !many)
+		return cli_usage(e,
+		    "--dry-run needs --namespace, --cluster, --profile, "
+		    "--issuer or --since; to list the certificates of a "
+		    "workload, pod or machine, use `quorate cert find` or "
+		    "`quorate cert list`");
+	return E_OK;
+}
+
+/* ---- The command ---- */
+
+static void tell_serial(FILE *f, const struct session *s, const char *serial)
+{
+	if (s->revoked > 0)
+		fprintf(f,
+		    "%s is revoked, including its renewals: %llu certificate%s",
+		    serial, (unsigned long long)s->revoked,
+		    s->revoked == 1 ? "" : "s");
+	else if (s->revoked_before > 0)
+		fprintf(f, "%s was already revoked", serial);
+	else
+		fprintf(f, "%s has expired, so nothing was revoked", serial);
+}
+
+static void tell_named(FILE *f, const struct session *s, const char *name)
+{
+	if (s->revoked > 0)
+		fprintf(f, "%s: %llu certificate%s revoked", name,
+		    (unsigned long long)s->revoked,
+		    s->revoked == 1 ? " is" : "s are");
+	else if (s->revoked_before > 0)
+		fprintf(f, "%s was already revoked", name);
+	else
+		fprintf(f, "%s: no certificate was revoked", name);
+	if (s->revoked > 0 && s->revoked_before > 0)
+		fprintf(f, " (%llu already revoked)",
+		    (unsigned long long)s->revoked_before);
+	fprintf(f, ", and it is blocked from new certificates until you run "
+		   "revoke --lift");
+}
+
+static void tell_many(FILE *f, const struct session *s)
+{
+	if (s->revoked > 0)
+		fprintf(f, "%llu certificate%s revoked, from %llu issuer%s",
+		    (unsigned long long)s->revoked, s->revoked == 1 ? "" : "s",
+		    (unsigned long long)s->issuers, s->issuers == 1 ? "" : "s");
+	else
+		fprintf(f, "No certificate was revoked");
+	if (s->revoked_before > 0)
+		fprintf(f, " (%llu already revoked)",
+		    (unsigned long long)s->revoked_before);
+}
+
+/* Nodes know what they publish, and not what proxies do with it. */
+static void tell_published(FILE *f, size_t lacking, bool idle)
+{
+	if (lacking > 0)
+		fputs("The revocation did not reach every namespace; see the "
+		      "warning.\n",
+		    f);
+	else if (idle)
+		fputs("The members publish the revocation, but a removed node "
+		      "does not; see the warning.\n",
+		    f);
+	else
+		fputs("Every node publishes the revocation.\n", f);
+	fputs("Proxies that mount the CRLs receive it at their kubelet's next "
+	      "sync, in about a\nminute. No proxy was asked: `quorate doctor` "
+	      "shows which ones enforce it.\n",
+	    f);
+}
+
+static void tell_nobody(FILE *f, enum ca_revoke_by by, const char *name)
+{
+	fputs("quorate: no unexpired certificate matched that name. Check the "
+	      "spelling with `quorate cert list`; --lift removes the block.\n",
+	    f);
+	if (by == CA_REVOKE_POD)
+		fputs(
+		    "In ambient mode, a pod has no certificate of its own, so "
+		    "this does not cut it off: lift the block, and revoke its "
+		    "workload or its --machine.\n",
+		    f);
+	if (by == CA_REVOKE_IDENTITY && strstr(name, "ztunnel") != NULL)
+		fputs("The certificates that ztunnel holds for pods "
+		      "stay valid: revoke its --pod or its --machine.\n",
+		    f);
+}
+
+static void tell(struct cli_args *a, const struct session *s,
+    const struct ca_admin *cmd, bool waited, size_t lacking, bool idle,
+    uint64_t index)
+{
+	const struct ca_revoke *r = &cmd->u.revoke;
+	const char *name =
+	    a->operands_n > 0 ? a->operands[0] : (const char *)r->what.p;
+
+	if (scope_is_kind(r->by))
+		revoke_block_tell(a->out, cmd);
+	else if (cmd->kind == CA_ADMIN_LIFT_BLOCK)
+		fprintf(a->out,
+		    "%s may request certificates again; revoked certificates "
+		    "stay revoked",
+		    name);
+	else if (r->by == CA_REVOKE_MANY)
+		tell_many(a->out, s);
+	else if (r->by == CA_REVOKE_SERIAL)
+		tell_serial(a->out, s, name);
+	else
+		tell_named(a->out, s, name);
+	fprintf(a->out, " (log index %llu).\n", (unsigned long long)index);
+	if (r->by == CA_REVOKE_MANY && revoke_block_given(a)) {
+		revoke_block_tell(a->out, cmd + 1);
+		fputs(".\n", a->out);
+	} else if (r->by == CA_REVOKE_MANY &&
+		   r->many.ns.len + r->many.cluster.len > 0 &&
+		   r->many.profile.len + r->many.issuers_n == 0) {
+		fputs("This does not block new certificates; --block does.\n",
+		    a->out);
+	}
+	if (s->revoking)
+		fprintf(a->out,
+		    "The remaining certificates are being revoked. Run the "
+		    "same command again to see whether that has finished.\n");
+	deliver_print(a->out, s);
+	if (waited && a->exit == EXIT_DONE)
+		tell_published(a->out, lacking, idle);
+	if (a->exit == EXIT_NOBODY &&
+	    (r->what.len > 0 || revoke_block_given(a)))
+		tell_nobody(a->err, r->by, name);
+}
+
+/* Does the command end with a block in place? */
+static bool blocks(const struct cli_args *a, const struct ca_revoke *r)
+{
+	return !cli_flag(a, "--lift") && r->by != CA_REVOKE_SERIAL &&
+	       (r->by != CA_REVOKE_MANY || revoke_block_given(a));
+}
+
+/* No CRL can change before the merge, so there is nothing to wait for. */
+static enum code tell_unlogged(
+    struct cli_args *a, struct session *s, struct err *e)
+{
+	enum code rc = deliver_print_unlogged(a, s, e);
+
+	if (rc != E_OK || cli_value(a, "--wait") == NULL)
+		return rc;
+	return err_set(e, E_UNAVAILABLE,
+	    "--wait all: the revocation is journaled, but no CRL lists it "
+	    "until a node that has it reaches a quorum");
+}
+
+/* A block alone counts no certificates, so a misspelled name needs a look. */
+static bool matched_nothing(const struct cli_args *a, struct session *s,
+    const struct ca_select *selected)
+{
+	if (cli_flag(a, "--block-only"))
+		return certs_none(s, selected);
+	return s->revoked + s->revoked_before == 0 && !s->revoking;
+}
+
+static enum code submit_and_tell(struct cli_args *a, struct session *s,
+    const struct ca_select *selected, size_t commands, json_t *lacking,
+    struct err *e)
+{
+	bool lift = s->commands[0].kind == CA_ADMIN_LIFT_BLOCK;
+	bool wait = cli_value(a, "--wait") != NULL;
+	bool idle = false; /* a removed node runs, with old CRLs */
+	uint64_t index = 0;
+	enum code rc =
+	    session_submit(s, s->commands, commands, LOOK, &index, e);
+
+	if (rc == E_CONFLICT && commands > 1)
+		fputs(
+		    "quorate: nothing was blocked either; --block-only blocks "
+		    "without revoking.\n",
+		    a->err);
+	if (rc == E_OK && s->delivery != NULL && index == 0)
+		return tell_unlogged(a, s, e);
+	if (rc == E_OK && !lift)
+		rc = revoke_check_issuers(s, index, e);
+	if (rc == E_OK && wait && s->revoking)
+		rc = err_set(e, E_UNAVAILABLE,
+		    "%llu certificates are revoked, and the rest are still "
+		    "being revoked: run the same command again",
+		    (unsigned long long)s->revoked);
+	else if (rc == E_OK && wait)
+		rc = everywhere_wait_lacking(s, index,
+		    s->revoked_before > 0 ? EVERYWHERE_ALL_CRLS
+					  : EVERYWHERE_CRLS,
+		    WAIT_S, "revoked and logged", lacking, e);
+	if (rc == E_OK && wait)
+		rc = beyond_wait(s, WAIT_S, "revoked and logged", &idle, e);
+	if (rc != E_OK) {
+		deliver_print(a->err, s);
+		return rc;
+	}
+	if (!lift && matched_nothing(a, s, selected))
+		a->exit = EXIT_NOBODY;
+	if (a->form == FORM_JSON)
+		return output_pack(a, e,
+		    "{s:I, s:b, s:b, s:I, s:I, s:b, s:b, s:I, s:O*, s:O*, "
+		    "s:O*}",
+		    "index", (json_int_t)index, "lifted", lift, "blocked",
+		    blocks(a, &s->commands[0].u.revoke), "revoked",
+		    (json_int_t)s->revoked, "revoked_before",
+		    (json_int_t)s->revoked_before, "revoking", s->revoking,
+		    "published_everywhere",
+		    wait && !idle && json_array_size(lacking) == 0, "issuers",
+		    (json_int_t)s->issuers, "lacking", wait ? lacking : NULL,
+		    "logged", s->delivery != NULL ? json_true() : NULL, "nodes",
+		    s->delivery);
+	tell(a, s, s->commands, wait, json_array_size(lacking), idle, index);
+	return E_OK;
+}
+
+static enum code submit(struct cli_args *a, struct session *s,
+    const struct ca_select *selected, struct err *e)
+{
+	char scope[SCOPE_LEN + 1];
+	size_t n = revoke_block_given(a) ? revoke_block_add(a, s, scope) : 1;
+	json_t *lacking = json_array();
+	enum code rc = lacking == NULL
+			   ? err_nomem(e)
+			   : submit_and_tell(a, s, selected, n, lacking, e);
+
+	json_decref(lacking);
+	return rc;
+}
+
+/* ---- All of a selection ---- */
+
+static size_t count_issuers(const json_t *certs)
+{
+	json_t *seen = json_object();
+	const json_t *cert;
+	size_t i, n;
+
+	json_array_foreach(certs, i, cert)
+	{
+		json_object_set_new(
+		    seen, output_string(cert, "issuer"), json_true());
+	}
+	n = json_object_size(seen);
+	json_decref(seen);
+	return n;
+}
+
+static size_t count_revoked(const json_t *certs)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < json_array_size(certs); i++)
+		n += json_is_object(
+		    json_object_get(json_array_get(certs, i), "revoked"));
+	return n;
+}
+
+static void tell_would_revoke(FILE *f, const json_t *certs)
+{
+	size_t before = count_revoked(certs), issuers = count_issuers(certs);
+	size_t n = json_array_size(certs) - before;
+
+	fprintf(f, "%zu certificate%s would be revoked, from %zu issuer%s", n,
+	    n == 1 ? "" : "s", issuers, issuers == 1 ? "" : "s");
+	if (before > 0)
+		fprintf(f, " (%zu already revoked)", before);
+	fputs(".\n", f);
+}
+
+static enum code try_many(struct cli_args *a, struct session *s,
+    const struct ca_select *many, struct err *e)
+{
+	size_t n, issuers;
+	json_t *certs;
+	enum code rc = certs_get(s, many, &certs, e);
+
+	if (rc != E_OK)
+		return rc;
+	n = json_array_size(certs);
+	issuers = count_issuers(certs);
+	if (a->form == FORM_JSON)
+		return output_pack(a, e, "{s:b, s:b, s:I, s:I, s:O}", "dry_run",
+		    1, "blocked", revoke_block_given(a), "certificates",
+		    (json_int_t)n, "issuers", (json_int_t)issuers, "certs",
+		    certs);
+	rc = certs_print(a, certs, "No unexpired certificate matches.", e);
+	if (rc == E_OK && n > 0)
+		tell_would_revoke(a->out, certs);
+	if (rc == E_OK && revoke_block_given(a))
+		revoke_block_tell_dry_run(a->out, many);
+	return rc;
+}
+
+/* ---- Both ---- */
+
+static enum code run(struct cli_args *a, struct err *e)
+{
+	const char *reason = cli_value(a, "--reason");
+	struct buf keep = {0};
+	struct ca_revoke r = {0};
+	struct session *s;
+	enum code rc = check_usage(a, e);
+
+	if (rc != E_OK ||
+	    (reason != NULL &&
+		(rc = reason_parse(reason, &r.reason, e)) != E_OK) ||
+	    (rc = session_open(&s, a, SESSION_OPERATOR, e)) != E_OK)
+		return rc;
+	s->copy_to = cli_value(a, "--out");
+	if (!cli_flag(a, "--lift"))
+		rc = deliver_begin(s, e);
+	if (rc == E_OK && s->local != NULL)
+		local_warn(s);
+	if (rc == E_OK && names_serial(a))
+		rc = imported_refuse_revocation(s, a->operands[0], e);
+	if (rc == E_OK)
+		rc = take_target(a, s, &r, &keep, e);
+	if (cli_flag(a, "--comment"))
+		r.comment = text_trim(span_str(cli_value(a, "--comment")));
+	s->commands[0].kind =
+	    cli_flag(a, "--lift") ? CA_ADMIN_LIFT_BLOCK : CA_ADMIN_REVOKE;
+	s->commands[0].u.revoke = r;
+	if (rc == E_OK)
+		revoke_warn_of_vms(s, &r.many);
+	if (rc == E_OK && revoke_block_given(a) && !cli_flag(a, "--lift"))
+		revoke_block_warn(s, &r.many);
+	if (rc == E_OK)
+		rc = cli_flag(a, "--dry-run") ? try_many(a, s, &r.many, e)
+					      : submit(a, s, &r.many, e);
+	if (rc == E_OK && !cli_flag(a, "--lift") &&
+	    !cli_flag(a, "--block-only"))
+		imported_warn_unrevoked(s, &r);
+	buf_free(&keep);
+	return rc;
+}
+
+const struct cli_command cli_revoke[] = {
+    {"revoke", NULL, "[SERIAL|ID]", 0, 1,
+	"permanently revoke a certificate, or all certificates of a workload "
+	"(NAMESPACE/ACCOUNT or its SPIFFE ID), of a pod or a machine, or that "
+	"the options select",
+	run,
+	{{"--pod", "UID",
+	     "revoke all certificates of a pod, and block new ones"},
+	    {"--force", NULL,
+		"with --pod: revoke a certificate that other pods share "
+		"(ambient "
+		"mode)"},
+	    {"--machine", "NAME",
+		"with --cluster: revoke all certificates of a Kubernetes "
+		"node's "
+		"pods, and block new ones"},
+	    SELECT_OPTIONS,
+	    {"--block", NULL,
+		"with --namespace, --cluster or both: also block new "
+		"certificates"},
+	    {"--block-only", NULL, "the same, but revoke nothing"},
+	    {"--comment", "TEXT",
+		"a note for the audit trail, such as a ticket number"},
+	    {"--dry-run", NULL,
+		"list the selected certificates without revoking them"},
+	    {"--reason", "R", REASON_HELP},
+	    {"--wait", "all", "wait until every node publishes the revocation"},
+	    {"--out", "FILE",
+		"also save the signed revocation, for `quorate submit` at a "
+		"node that cannot be reached from here"},
+	    {"--lift", NULL,
+		"unblock a workload, pod, machine, namespace or cluster; "
+		"revoked certificates stay revoked"},
+	    {NULL, NULL, NULL}}},
+    {0},
+};

@@ -1,0 +1,173 @@
+#include "cli/certs/select.h"
+
+#include <string.h>
+
+#include "base/text.h"
+#include "base/url.h"
+#include "base/values.h"
+#include "ca/model/names.h"
+#include "cli/term/output.h"
+#include "cli/term/reason.h"
+#include "cli/session/view.h"
+
+#define DIGITS_MIN 8 /* of a serial that is not whole */
+
+/* ---- The options ---- */
+
+static const char *const options[] = {
+    "--namespace", "--cluster", "--profile", "--issuer", "--since"};
+
+bool select_given(const struct cli_args *a)
+{
+	bool given = false;
+
+	for (size_t i = 0; i < sizeof(options) / sizeof(options[0]); i++)
+		given = given || cli_value(a, options[i]) != NULL;
+	return given;
+}
+
+static enum code take_issuers(
+    struct ca_select *out, json_t *view, const char *name, struct err *e)
+{
+	json_t *rows = json_array(), *row;
+	enum code rc = view_issuers(view, name, "", rows, e);
+	size_t i;
+
+	json_array_foreach(rows, i, row)
+	{
+		if (rc == E_OK && i < CA_LIST_MAX)
+			rc = hex_decode(out->issuers[out->issuers_n++],
+			    CA_KEY_ID_LEN, output_string(row, "key_id"), e);
+	}
+	json_decref(rows);
+	return rc;
+}
+
+/* It would select nothing, and look like a success. */
+static enum code not_a_name(const char *option, const char *text, struct err *e)
+{
+	return cli_usage(e,
+	    "%s takes one name of lower-case letters, digits and dashes, "
+	    "not \"%.70s\"",
+	    option, text);
+}
+
+enum code select_read(struct ca_select *out, const struct cli_args *a,
+    struct session *s, struct err *e)
+{
+	const char *ns = cli_value(a, "--namespace");
+	const char *cluster = cli_value(a, "--cluster");
+	const char *profile = cli_value(a, "--profile");
+	const char *issuer = cli_value(a, "--issuer");
+	const char *since = cli_value(a, "--since");
+	json_t *view = NULL, *row;
+	enum code rc = E_OK;
+
+	*out = (struct ca_select){0};
+	/* Empty takes any: an unset variable would revoke far more. */
+	for (size_t i = 0; i < sizeof(options) / sizeof(options[0]); i++) {
+		const char *v = cli_value(a, options[i]);
+
+		if (v != NULL && v[0] == '\0')
+			return cli_usage(e, "%s is empty", options[i]);
+	}
+	if (ns != NULL && !name_is_label(span_str(ns)))
+		return not_a_name("--namespace", ns, e);
+	if (profile != NULL && !name_is_label(span_str(profile)))
+		return not_a_name("--profile", profile, e);
+	if (since != NULL)
+		rc = cli_since(since, &out->since_ms, e);
+	if (rc == E_OK && (cluster != NULL || issuer != NULL))
+		rc = session_view(s, &view, e);
+	/* One that was removed may be the very one. */
+	if (rc == E_OK && cluster != NULL &&
+	    output_find(json_object_get(view, "clusters"), "name", cluster) ==
+		NULL)
+		rc = view_need(view, "clusters", cluster, &row, e);
+	if (rc == E_OK && issuer != NULL)
+		rc = take_issuers(out, view, issuer, e);
+	if (ns != NULL)
+		out->ns = span_str(ns);
+	if (cluster != NULL)
+		out->cluster = span_str(cluster);
+	if (profile != NULL)
+		out->profile = span_str(profile);
+	return rc;
+}
+
+/* ---- A query ---- */
+
+void select_query(struct buf *path, const struct ca_select *s)
+{
+	char hex[2 * CA_KEY_ID_LEN + 1];
+
+	if (s->ns.len > 0)
+		url_query_add(path, "namespace", s->ns);
+	if (s->cluster.len > 0)
+		url_query_add(path, "cluster", s->cluster);
+	if (s->profile.len > 0)
+		url_query_add(path, "profile", s->profile);
+	for (size_t i = 0; i < s->issuers_n; i++) {
+		hex_encode(hex, s->issuers[i], CA_KEY_ID_LEN);
+		buf_printf(path, "%s%s", i == 0 ? "&issuer=" : ",", hex);
+	}
+	if (s->since_ms > 0)
+		buf_printf(
+		    path, "&since_ms=%llu", (unsigned long long)s->since_ms);
+}
+
+/* ---- One of them ---- */
+
+enum code select_workload(
+    struct buf *out, const struct session *s, const char *text, struct err *e)
+{
+	struct span td = buf_span(&s->trust_domain);
+	struct spiffe_id id;
+	enum code rc = E_OK;
+
+	if (account_parse(span_str(text), &id))
+		rc = spiffe_format(out, td, id.ns, id.sa, e);
+	else if ((rc = spiffe_parse(span_str(text), td, &id, e)) == E_OK)
+		buf_add_str(out, text);
+	else
+		err_wrap(e, rc, "%.100s", text);
+	buf_add_u8(out, 0);
+	return rc == E_OK ? buf_check(out, e) : rc;
+}
+
+static bool is_begun(const char *text, char digits[2 * CA_SERIAL_LEN])
+{
+	return hex_spelled(digits, 2 * CA_SERIAL_LEN, span_str(text)) >=
+	       DIGITS_MIN;
+}
+
+enum code select_check_serial(const char *text, struct err *e)
+{
+	uint8_t serial[CA_SERIAL_LEN];
+	char digits[2 * CA_SERIAL_LEN];
+
+	return is_begun(text, digits) ? E_OK
+				      : revoke_serial_parse(serial, text, e);
+}
+
+enum code select_serial(uint8_t out[CA_SERIAL_LEN], struct session *s,
+    const char *text, struct err *e)
+{
+	char path[80], digits[2 * CA_SERIAL_LEN];
+	json_t *o;
+	enum code rc;
+
+	if (!is_begun(text, digits))
+		return revoke_serial_parse(out, text, e);
+	snprintf(path, sizeof(path), "/v1/certs/%s", digits);
+	if ((rc = session_get(s, path, &o, e)) != E_OK ||
+	    (rc = revoke_serial_parse(out, output_string(o, "serial"), e)) !=
+		E_OK)
+		return rc;
+	if (strncmp(output_string(o, "serial"), digits, strlen(digits)) != 0)
+		return err_set(e, E_DENIED,
+		    "%s returned a certificate whose serial does not start "
+		    "with %s: try another node (--server)",
+		    client_answered(s->client), text);
+	return E_OK;
+}

@@ -1,0 +1,298 @@
+/* quorate federate: trust bundles of other trust domains. */
+#include <string.h>
+
+#include "base/text.h"
+#include "cli/foreign/plan.h"
+#include "cli/term/leaf.h"
+#include "cli/term/output.h"
+#include "cli/session/roots_file.h"
+#include "cli/session/trusted.h"
+
+/* ---- Submitting ---- */
+
+/* until: "", or the end of a certificate (RFC 3339); that of this one, if it is
+ * later. */
+static void later(char until[32], struct span cert)
+{
+	struct leaf l;
+	struct err e = {0};
+
+	if (leaf_read_der(cert, &l, &e) == E_OK &&
+	    strcmp(l.not_after, until) > 0)
+		memcpy(until, l.not_after, sizeof(l.not_after));
+}
+
+static enum code print_set(struct cli_args *a, const struct ca_bundle *b,
+    uint64_t index, struct err *e)
+{
+	char until[32] = "";
+
+	for (size_t i = 0; i < b->certs_n; i++)
+		later(until, b->certs[i]);
+	if (a->form == FORM_JSON)
+		return output_pack(a, e, "{s:s%, s:I, s:s, s:I}",
+		    "trust_domain", (const char *)b->trust_domain.p,
+		    b->trust_domain.len, "certificates", (json_int_t)b->certs_n,
+		    "not_after", until, "index", (json_int_t)index);
+	fprintf(a->out, "%.*s: %zu %s%s%s (log index %llu).\n",
+	    (int)b->trust_domain.len, (const char *)b->trust_domain.p,
+	    b->certs_n,
+	    b->certs_n == 1 ? "certificate is trusted"
+			    : "certificates are trusted",
+	    until[0] != '\0' ? ", until " : "", until,
+	    (unsigned long long)index);
+	return E_OK;
+}
+
+enum code trusted_submit(struct cli_args *a, struct session *s, struct err *e)
+{
+	uint64_t index = 0;
+	enum code rc = session_submit(
+	    s, s->commands, 1, "quorate federate list", &index, e);
+
+	return rc == E_OK
+		   ? print_set(a, &s->commands[0].u.set_trust_bundle, index, e)
+		   : rc;
+}
+
+/* ---- add, remove ---- */
+
+/* Peers verify a federated chain only up to its first trust anchor. */
+static enum code choose(struct import *i, struct import_ca *ca, struct err *e)
+{
+	struct other_chain c = import_chain(i, ca->x);
+	const char *inherited = other_chain_inherits(&c);
+	char name[OTHER_NAME_MAX];
+	enum code rc = other_chain_check(&c, e);
+
+	if (rc != E_OK)
+		return err_wrap(e, rc, "%s", ca->who);
+	if (import_is_revoked(i, &c)) {
+		import_skip(i, ca->who, "is revoked by a CA above it");
+		return E_OK;
+	}
+	if (inherited != NULL) {
+		import_note_inherited(i, ca, inherited);
+		return E_OK;
+	}
+	if (c.n == 1 && !other_is_root(ca->x))
+		import_warn(i,
+		    "%s is not a root. The constraints of %s above it do not "
+		    "apply, and verifiers that need a self-signed anchor "
+		    "reject "
+		    "it",
+		    ca->who, other_name(X509_get_issuer_name(ca->x), name));
+	import_review_names(i, ca, &c);
+	ca->in_bundle = true;
+	i->accepted++;
+	return E_OK;
+}
+
+/* A SPIFFE bundle has no place for CRLs, but they can keep a CA out of it. */
+static enum code heed_crls(
+    struct import *i, const struct certfile *f, struct err *e)
+{
+	const struct certfile_item *it = NULL;
+	char text[CERTFILE_TEXT_MAX];
+
+	if (certfile_unused(f, CERTFILE_CERT, text))
+		import_warn(i, "not imported: %s%s", text,
+		    certfile_count(f, CERTFILE_CRL) > 0
+			? ". Peers do not check revocation in a federated "
+			  "trust "
+			  "domain"
+			: "");
+	while ((it = certfile_next(f, CERTFILE_CRL, it)) != NULL) {
+		struct import_crl *crl;
+		enum code rc = import_add_crl(
+		    i, it->der, certfile_place(it, text), &crl, e);
+
+		if (rc != E_OK)
+			return rc;
+		crl->only_revokes = true;
+	}
+	return E_OK;
+}
+
+static enum code read_roots(struct import *i, const char *file, struct err *e)
+{
+	struct certfile f = {0};
+	size_t other_keys;
+	enum code rc = roots_file_read(&f, file, &other_keys, e);
+
+	if (rc == E_OK && other_keys > 0)
+		import_note(i,
+		    "%s has %zu %s for other uses than x509-svid, which "
+		    "quorate "
+		    "does not publish",
+		    file, other_keys, other_keys == 1 ? "key" : "keys");
+	if (rc == E_OK)
+		rc = heed_crls(i, &f, e);
+	if (rc == E_OK)
+		rc = import_offer(i, &f, IMPORT_REQUIRED, e);
+	certfile_free(&f);
+	IMPORT_EACH_CA(i, ca)
+	{
+		if (rc == E_OK && ca->want != IMPORT_CONTEXT)
+			rc = choose(i, ca, e);
+	}
+	return rc == E_OK ? import_check_accepted(i, file, e) : rc;
+}
+
+/* The file replaces the whole list, except a newer certificate of a CA in it.
+ */
+static enum code compare(
+    struct import *i, const struct ca_bundle *had, struct err *e)
+{
+	for (size_t k = 0; had != NULL && k < had->certs_n; k++) {
+		struct import_ca *old, *now;
+		enum code rc = import_add_ca(i, had->certs[k], NULL, &old, e);
+
+		if (rc == E_INVAL ||
+		    (rc == E_OK && import_has_expired(i, old->x)))
+			continue;
+		if (rc != E_OK)
+			return rc;
+		if ((now = import_trusted(i, old->x)) == NULL) {
+			import_note(i, "%s is no longer trusted", old->who);
+		} else if (import_is_older(i, now->x, old->x)) {
+			import_warn_older(i, now);
+			now->in_bundle = false;
+			old->in_bundle = true;
+		}
+	}
+	return E_OK;
+}
+
+static enum code plan(struct import *i, struct session *s, const char *file,
+    struct ca_bundle *b, struct err *e)
+{
+	const struct ca_view *v;
+	enum code rc;
+
+	if (span_eq(b->trust_domain, buf_span(&s->trust_domain)))
+		return err_set(e, E_INVAL,
+		    "%.*s is this trust domain; to trust another CA for it, "
+		    "run "
+		    "`quorate root import`",
+		    SPAN_ARG(b->trust_domain));
+	rc = read_roots(i, file, e);
+	if (rc == E_OK)
+		rc = session_trust(s, &v, e);
+	if (rc == E_OK)
+		rc = compare(i, ca_view_bundle(v, b->trust_domain), e);
+	return rc == E_OK ? import_fill(i, b, e) : rc;
+}
+
+/* file: NULL takes it away. */
+static enum code set_bundle(
+    struct cli_args *a, const char *td, const char *file, struct err *e)
+{
+	struct import *i = NULL; /* what the bundle borrows from */
+	struct ca_bundle *b;
+	struct session *s;
+	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
+
+	if (rc != E_OK)
+		return rc;
+	s->commands[0].kind = CA_ADMIN_SET_TRUST_BUNDLE;
+	b = &s->commands[0].u.set_trust_bundle;
+	b->trust_domain = span_str(td);
+	if (file != NULL) {
+		i = import_new(a->err, b->trust_domain);
+		rc = i != NULL ? plan(i, s, file, b, e) : err_nomem(e);
+	}
+	if (rc == E_OK)
+		rc = trusted_submit(a, s, e);
+	import_free(i);
+	return rc;
+}
+
+static enum code run_add(struct cli_args *a, struct err *e)
+{
+	const char *file;
+	enum code rc = cli_need(a, "--bundle", &file, e);
+
+	return rc == E_OK ? set_bundle(a, a->operands[0], file, e) : rc;
+}
+
+static enum code run_remove(struct cli_args *a, struct err *e)
+{
+	return set_bundle(a, a->operands[0], NULL, e);
+}
+
+/* ---- list ---- */
+
+static const struct column rows[] = {
+    {"TRUST DOMAIN", "trust_domain", AS_IS},
+    {"CERTIFICATES", "count", AS_IS},
+    {"ENDS (UTC)", "not_after", AS_TIME},
+    {"SEQUENCE", "sequence", AS_IS},
+    {NULL, NULL, 0},
+};
+
+/* The end of the last one of these, in base64. */
+static json_t *end_of(const json_t *certs)
+{
+	char until[32] = "";
+	const json_t *cert;
+	size_t i;
+
+	json_array_foreach(certs, i, cert)
+	{
+		struct err e = {0};
+		struct buf der;
+
+		buf_init(&der);
+		if (base64_decode(&der,
+			span_of(
+			    json_string_value(cert), json_string_length(cert)),
+			BASE64_STD, &e) == E_OK)
+			later(until, buf_span(&der));
+		buf_free(&der);
+	}
+	return json_string(until);
+}
+
+static enum code run_list(struct cli_args *a, struct err *e)
+{
+	json_t *view, *row, *live;
+	struct session *s;
+	size_t i;
+	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
+
+	if (rc != E_OK || (rc = session_view(s, &view, e)) != E_OK ||
+	    (rc = session_keep(s, live = json_array(), e)) != E_OK)
+		return rc;
+	json_array_foreach(json_object_get(view, "bundles"), i, row)
+	{
+		const json_t *certs = json_object_get(row, "certs");
+		size_t n = json_array_size(certs);
+
+		json_object_set_new(row, "count", json_integer((json_int_t)n));
+		json_object_set_new(row, "not_after", end_of(certs));
+		if (n > 0)
+			json_array_append(live, row);
+	}
+	return output_list(a, live, rows,
+	    "No federated trust domains or additional roots.", e);
+}
+
+const struct cli_command cli_federate[] = {
+    {"federate", "list", NULL, 0, 0,
+	"list federated trust domains and additional roots of this trust "
+	"domain",
+	run_list, {{NULL, NULL, NULL}}},
+    {"federate", "add", "TRUST-DOMAIN", 1, 1,
+	"trust another trust domain's roots for identities in that trust "
+	"domain",
+	run_add,
+	{{"--bundle", "FILE",
+	     "the root certificates, as PEM, DER, PKCS #7 or a SPIFFE bundle "
+	     "(JSON); they replace the earlier ones"},
+	    {NULL, NULL, NULL}}},
+    {"federate", "remove", "TRUST-DOMAIN", 1, 1,
+	"stop trusting a federated trust domain", run_remove,
+	{{NULL, NULL, NULL}}},
+    {0},
+};

@@ -1,0 +1,360 @@
+/* log_coverage.c -- Follows each node's completeness statements through a log.
+ *
+ * The trust replay has no CRLs, so they are rebuilt here from the entries that
+ * froze and signed them.  The nodes' own rules then apply to the result. */
+#include "cli/log/log_coverage.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/list.h"
+#include "ca/apply/offline.h"
+#include "cli/term/output.h"
+#include "json/json.h"
+#include "wire/wire.h"
+
+#define SKEW_MS 60000 /* between the clocks of a node and its leader */
+#define LISTED_MAX 1000
+
+/* A removed node's open interval.  until_ms 0: it had none; from_ms 0: its last
+ * statement was pruned. */
+struct removal {
+	uint64_t node, from_ms, until_ms;
+};
+
+struct coverage {
+	struct ca_entry entry;
+	struct ca_crl *crls;
+	size_t crls_n, crls_cap;
+	struct removal *removals;
+	size_t removals_n, removals_cap;
+	bool pruned;
+	uint64_t late, implausible_n;
+	json_t *implausible; /* the first LISTED_MAX */
+};
+
+struct coverage *coverage_new(void)
+{
+	struct coverage *c = calloc(1, sizeof(*c));
+
+	if (c != NULL && (c->implausible = json_array()) == NULL) {
+		free(c);
+		return NULL;
+	}
+	return c;
+}
+
+void coverage_free(struct coverage *c)
+{
+	if (c == NULL)
+		return;
+	json_decref(c->implausible);
+	free(c->crls);
+	free(c->removals);
+	free(c);
+}
+
+void coverage_skip(struct coverage *c)
+{
+	c->pruned = true;
+}
+
+/* ---- Statements ---- */
+
+static struct ca_crl *find_crl(const struct coverage *c, const uint8_t *issuer)
+{
+	for (size_t i = 0; i < c->crls_n; i++)
+		if (memcmp(c->crls[i].issuer, issuer, CA_KEY_ID_LEN) == 0)
+			return &c->crls[i];
+	return NULL;
+}
+
+static enum code take_freeze(
+    struct coverage *c, const struct ca_freeze_crl *f, struct err *e)
+{
+	struct ca_crl *crl = find_crl(c, f->issuer);
+
+	if (crl == NULL) {
+		crl = list_grow(c->crls, c->crls_n, &c->crls_cap, sizeof(*crl));
+		if (crl == NULL)
+			return err_nomem(e);
+		c->crls = crl;
+		crl += c->crls_n++;
+		*crl = (struct ca_crl){0};
+		memcpy(crl->issuer, f->issuer, CA_KEY_ID_LEN);
+	}
+	crl->frozen_number = f->number;
+	crl->frozen_this_s = f->this_s;
+	return E_OK;
+}
+
+static void take_signature(struct coverage *c, const struct ca_sign_crl *s)
+{
+	struct ca_crl *crl = find_crl(c, s->issuer);
+
+	if (crl == NULL || crl->frozen_number != s->number)
+		return; /* its freeze was pruned */
+	crl->number = s->number;
+	crl->this_s = crl->frozen_this_s;
+}
+
+/* The node's open interval at now_ms. */
+static struct removal interval(const struct coverage *c,
+    const struct ca_view *trust, uint64_t node, uint64_t now_ms)
+{
+	const struct ca_policy *p = &trust->policy;
+	uint64_t most_s = p->offline_window_s > p->window_before_s
+			      ? p->offline_window_s
+			      : p->window_before_s;
+	struct ca_view v = *trust;
+	struct removal out = {.node = node};
+
+	v.crls = c->crls;
+	v.crls_n = c->crls_n;
+	out.from_ms = ca_complete_ms(&v, node);
+	out.until_ms = ca_offline_until_ms(&v, node);
+	if (out.from_ms == 0 && c->pruned && most_s != 0)
+		out.until_ms = now_ms + most_s * 1000;
+	return out;
+}
+
+/* ---- Removals ---- */
+
+static const struct removal *find_removal(const struct coverage *c, uint64_t id)
+{
+	for (size_t i = 0; i < c->removals_n; i++)
+		if (c->removals[i].node == id)
+			return &c->removals[i];
+	return NULL;
+}
+
+/* A later change of the window does not reach a removed node. */
+static enum code take_removals(struct coverage *c, const struct ca_view *trust,
+    uint64_t now_ms, struct err *e)
+{
+	for (size_t i = 0; i < trust->nodes_n; i++) {
+		const struct ca_node *n = &trust->nodes[i];
+		struct removal *all;
+
+		if (!n->removed || find_removal(c, n->id) != NULL)
+			continue;
+		all = list_grow(
+		    c->removals, c->removals_n, &c->removals_cap, sizeof(*all));
+		if (all == NULL)
+			return err_nomem(e);
+		c->removals = all;
+		all[c->removals_n++] = interval(c, trust, n->id, now_ms);
+	}
+	return E_OK;
+}
+
+/* ---- Late records ---- */
+
+const char *coverage_doubt(const struct late_times *t)
+{
+	if (t->claimed_ms > t->logged_ms + SKEW_MS)
+		return "future";
+	if (t->claimed_ms + SKEW_MS < t->from_ms)
+		return "before_statement";
+	if (t->until_ms != 0 && t->claimed_ms > t->until_ms + SKEW_MS)
+		return "after_window";
+	return NULL;
+}
+
+static json_t *time_or_null(uint64_t ms)
+{
+	return ms == 0 ? json_null() : json_time_ms(ms);
+}
+
+static enum code take_late(struct coverage *c, const struct ca_view *trust,
+    const struct ca_record *record, uint64_t node, struct err *e)
+{
+	bool is_issue = c->entry.kind == CA_ISSUE;
+	struct removal open = interval(c, trust, node, record->time_ms);
+	/* A node accepts revocations after its window has closed, too. */
+	const struct late_times t = {
+	    .claimed_ms =
+		is_issue ? c->entry.u.issue.offline_ms : c->entry.offline_ms,
+	    .logged_ms = record->time_ms,
+	    .from_ms = open.from_ms,
+	    .until_ms = is_issue ? open.until_ms : 0};
+	const char *doubt = coverage_doubt(&t);
+	json_t *row;
+
+	c->late++;
+	if (doubt == NULL || c->implausible_n++ >= LISTED_MAX)
+		return E_OK;
+	row = json_pack("{s:I, s:I, s:o, s:o, s:s}", "index",
+	    (json_int_t)record->index, "node", (json_int_t)node, "offline",
+	    json_time_ms(t.claimed_ms), "logged", json_time_ms(t.logged_ms),
+	    "why", doubt);
+	return json_array_append_new(c->implausible, row) == 0 ? E_OK
+							       : err_nomem(e);
+}
+
+static enum code take_entry(struct coverage *c, const struct ca_view *trust,
+    const struct ca_record *record, struct err *e)
+{
+	const struct ca_entry *en = &c->entry;
+	const struct ca_issuer *is;
+
+	if (en->kind == CA_FREEZE_CRL)
+		return take_freeze(c, &en->u.freeze_crl, e);
+	if (en->kind == CA_SIGN_CRL)
+		take_signature(c, &en->u.sign_crl);
+	if (en->kind == CA_ADMIN)
+		return en->offline_ms != 0
+			   ? take_late(c, trust, record, en->proposer, e)
+			   : take_removals(c, trust, record->time_ms, e);
+	if (en->kind != CA_ISSUE || en->u.issue.offline_ms == 0)
+		return E_OK;
+	is = ca_view_issuer(trust, en->u.issue.issuer);
+	return take_late(
+	    c, trust, record, is != NULL ? is->node : en->proposer, e);
+}
+
+enum code coverage_take(struct coverage *c, const struct ca_view *trust,
+    const struct ca_record *record, struct err *e)
+{
+	struct wire_memory *mem = NULL;
+	enum code rc = wire_entry_decode(record->raw, &c->entry, &mem, e);
+
+	if (rc == E_OK)
+		rc = take_entry(c, trust, record, e);
+	wire_free(mem);
+	return rc == E_OK ? rc
+			  : err_wrap(e, rc, "record %llu",
+				(unsigned long long)record->index);
+}
+
+/* ---- The result ---- */
+
+/* False if a certificate that the log lacks could still be accepted. */
+static bool issuers_revoked(const struct ca_view *v, const struct removal *gap)
+{
+	for (size_t i = 0; i < v->issuers_n; i++) {
+		const struct ca_issuer *is = &v->issuers[i];
+
+		if (is->node == gap->node && is->state != CA_ISSUER_REVOKED &&
+		    is->not_before_s * 1000 <= gap->until_ms &&
+		    is->not_after_s * 1000 >= gap->from_ms)
+			return false;
+	}
+	return true;
+}
+
+static bool had_issuer(const struct ca_view *v, uint64_t node)
+{
+	for (size_t i = 0; i < v->issuers_n; i++)
+		if (v->issuers[i].node == node)
+			return true;
+	return false;
+}
+
+static json_t *node_json(
+    const struct ca_node *n, const struct removal *open, uint64_t end_ms)
+{
+	/* Without a window, the log has a certificate before its owner does. */
+	return json_pack("{s:I, s:o, s:o, s:o}", "node", (json_int_t)n->id,
+	    "cluster", json_span(n->cluster), "complete_until",
+	    time_or_null(open->until_ms == 0 ? end_ms : open->from_ms),
+	    "may_issue_until", time_or_null(open->until_ms));
+}
+
+static json_t *gap_json(const struct ca_view *trust, const struct ca_node *n,
+    const struct removal *gap)
+{
+	return json_pack("{s:I, s:o, s:o, s:o, s:b}", "node", (json_int_t)n->id,
+	    "cluster", json_span(n->cluster), "from",
+	    time_or_null(gap->from_ms), "until", json_time_ms(gap->until_ms),
+	    "issuers_revoked", issuers_revoked(trust, gap));
+}
+
+json_t *coverage_json(
+    const struct coverage *c, const struct ca_view *trust, uint64_t end_ms)
+{
+	json_t *nodes = json_array(), *gaps = json_array();
+	int failed = 0;
+
+	for (size_t i = 0; i < trust->nodes_n; i++) {
+		const struct ca_node *n = &trust->nodes[i];
+		const struct removal *gap = find_removal(c, n->id);
+		struct removal open = interval(c, trust, n->id, end_ms);
+
+		if (!had_issuer(trust, n->id))
+			continue;
+		if (gap == NULL)
+			failed |= json_array_append_new(
+			    nodes, node_json(n, &open, end_ms));
+		else if (gap->until_ms != 0)
+			failed |= json_array_append_new(
+			    gaps, gap_json(trust, n, gap));
+	}
+	if (failed != 0) {
+		json_decref(nodes);
+		json_decref(gaps);
+		return NULL;
+	}
+	return json_pack("{s:b, s:o, s:o, s:I, s:O, s:I}", "allowed",
+	    trust->policy.offline_window_s != 0 ||
+		trust->policy.window_before_s != 0,
+	    "nodes", nodes, "gaps", gaps, "late", (json_int_t)c->late,
+	    "implausible", c->implausible, "implausible_count",
+	    (json_int_t)c->implausible_n);
+}
+
+static const struct column node_columns[] = {
+    {"NODE", "node", AS_IS},
+    {"CLUSTER", "cluster", AS_IS},
+    {"COMPLETE UNTIL (UTC)", "complete_until", AS_TIME},
+    {"MAY ISSUE OFFLINE UNTIL", "may_issue_until", AS_TIME},
+    {NULL, NULL, 0},
+};
+
+static const struct column gap_columns[] = {
+    {"NODE", "node", AS_IS},
+    {"CLUSTER", "cluster", AS_IS},
+    {"FROM (UTC)", "from", AS_TIME},
+    {"UNTIL", "until", AS_TIME},
+    {"ISSUERS REVOKED", "issuers_revoked", AS_IS},
+    {NULL, NULL, 0},
+};
+
+static const struct column implausible_columns[] = {
+    {"INDEX", "index", AS_IS},
+    {"NODE", "node", AS_IS},
+    {"CLAIMED (UTC)", "offline", AS_TIME},
+    {"LOGGED", "logged", AS_TIME},
+    {"WHY", "why", AS_IS},
+    {NULL, NULL, 0},
+};
+
+void coverage_print(FILE *f, const json_t *o)
+{
+	const json_t *gaps = json_object_get(o, "gaps");
+	uint64_t implausible = output_number(o, "implausible_count");
+
+	if (!json_is_true(json_object_get(o, "allowed")))
+		return;
+	fprintf(f,
+	    "Offline issuance was allowed. Records logged late: %llu. The log "
+	    "has each node's\ncertificates up to this time:\n\n",
+	    (unsigned long long)output_number(o, "late"));
+	output_table(f, json_object_get(o, "nodes"), node_columns);
+	if (json_array_size(gaps) > 0) {
+		fputs("\nGaps: these removed nodes may have issued "
+		      "certificates that the log lacks.\n\n",
+		    f);
+		output_table(f, gaps, gap_columns);
+	}
+	if (implausible > 0) {
+		fprintf(f,
+		    "\nLate records with an implausible time: %llu. The node's "
+		    "clock was wrong, or the\nnode is faulty or "
+		    "compromised.\n\n",
+		    (unsigned long long)implausible);
+		output_table(
+		    f, json_object_get(o, "implausible"), implausible_columns);
+	}
+	fputc('\n', f);
+}

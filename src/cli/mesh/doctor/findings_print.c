@@ -1,0 +1,227 @@
+/* Prints the report of `quorate doctor` so that it fits a terminal. */
+#include <string.h>
+
+#include "cli/mesh/doctor/findings.h"
+#include "cli/term/look.h"
+#include "cli/term/output.h"
+#include "cli/term/terminal.h"
+
+#define SHOWN 5          /* of equal rows, of components and of commands */
+#define OTHER_COLUMNS 47 /* the width of those that are never left out */
+#define NAME_LEAST 20
+#define INDENT 3
+
+static const struct column columns[] = {{"KIND", "kind", AS_IS},
+    {"NAME", "name", AS_IS}, {"VERSION", "version", AS_IS | SPARE},
+    {"CERTIFICATES", "certificates", AS_IS},
+    {"REVOCATION", "revocation", AS_IS}, {"FINDINGS", "findings", AS_IS},
+    {NULL, NULL, AS_IS}};
+
+/* ---- The table ---- */
+
+/* "NAMESPACE/NAME" without the kind of workload, in at most `room` bytes. */
+static json_t *name_cell(const json_t *row, size_t room)
+{
+	const char *name = output_string(row, "name");
+	const char *slash = strchr(name, '/');
+	struct buf b = {0};
+	json_t *cell;
+
+	look_add_text(&b, output_string(row, "namespace"));
+	if (name[0] != '\0') {
+		buf_add_str(&b, "/");
+		look_add_text(&b, slash != NULL ? slash + 1 : name);
+	}
+	if (b.len <= room)
+		cell = json_sprintf("%.*s", SPAN_ARG(buf_span(&b)));
+	else
+		cell = json_sprintf("%.*s..%.*s", (int)(room / 2 - 1),
+		    (const char *)b.p, (int)(room / 2 - 1),
+		    (const char *)b.p + b.len - (room / 2 - 1));
+	buf_free(&b);
+	return cell;
+}
+
+/* The texts or numbers of a list, with commas; "-" if it is empty. */
+static json_t *list_cell(const json_t *list)
+{
+	struct buf b = {0};
+	const json_t *one;
+	json_t *cell;
+	size_t i;
+
+	json_array_foreach(list, i, one)
+	{
+		buf_add_str(&b, i > 0 ? "," : "");
+		if (json_is_string(one))
+			buf_add_str(&b, json_string_value(one));
+		else
+			buf_printf(&b, "%lld", json_integer_value(one));
+	}
+	cell = b.len == 0 ? json_string("-")
+			  : json_stringn((const char *)b.p, b.len);
+	buf_free(&b);
+	return cell;
+}
+
+/* Rows that differ only in their names: {KEY: [LINE]}, in the rows' order. */
+static json_t *group_rows(const json_t *rows, size_t room)
+{
+	json_t *groups = json_object();
+	const json_t *row;
+	size_t i;
+
+	json_array_foreach(rows, i, row)
+	{
+		json_t *line = json_pack("{s:s, s:o, s:o, s:s, s:s, s:o}",
+		    "kind", output_string(row, "kind"), "name",
+		    name_cell(row, room), "version",
+		    list_cell(json_object_get(row, "versions")), "certificates",
+		    output_string(row, "certificates"), "revocation",
+		    output_string(row, "revocation"), "findings",
+		    list_cell(json_object_get(row, "findings")));
+		char key[300];
+
+		snprintf(key, sizeof(key), "%s %s %s %s %s",
+		    output_string(line, "kind"),
+		    output_string(line, "certificates"),
+		    output_string(line, "revocation"),
+		    output_string(line, "version"),
+		    output_string(line, "findings"));
+		if (json_object_get(groups, key) == NULL)
+			json_object_set_new(groups, key, json_array());
+		json_array_append_new(json_object_get(groups, key), line);
+	}
+	return groups;
+}
+
+/* How many of n entries are shown. */
+static size_t shown_of(size_t n, bool all)
+{
+	return all || n <= SHOWN ? n : SHOWN - 2;
+}
+
+static void add_lines(json_t *lines, json_t *groups, const char *kind, bool all)
+{
+	const char *key;
+	json_t *group;
+
+	json_object_foreach(groups, key, group)
+	{
+		size_t n = json_array_size(group), shown = shown_of(n, all);
+		json_t *rest = json_array_get(group, shown);
+
+		if (strncmp(key, kind, strlen(kind)) != 0)
+			continue;
+		for (size_t i = 0; i < shown; i++)
+			json_array_append(lines, json_array_get(group, i));
+		if (rest == NULL)
+			continue;
+		json_object_set_new(
+		    rest, "name", json_sprintf("(%zu more)", n - shown));
+		json_array_append(lines, rest);
+	}
+}
+
+static void print_table(FILE *f, const json_t *rows, bool all)
+{
+	static const char *const kinds[] = {
+	    "istiod", "ztunnel", "gateway", "waypoint", "namespace"};
+	size_t room = terminal_room(f);
+	json_t *lines = json_array(), *groups;
+
+	room = room > OTHER_COLUMNS + NAME_LEAST ? room - OTHER_COLUMNS
+						 : NAME_LEAST;
+	groups = group_rows(rows, all ? SIZE_MAX : room);
+	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
+		add_lines(lines, groups, kinds[i], all);
+	output_table(f, lines, columns);
+	json_decref(groups);
+	json_decref(lines);
+}
+
+/* ---- Findings ---- */
+
+/* Prints the text, which is escaped already, and empties it. */
+static void print_paragraph(FILE *f, size_t at, struct buf *text)
+{
+	if (buf_add_u8(text, 0)) {
+		fprintf(f, "%*s", (int)at, "");
+		terminal_wrap(f, at, INDENT, (const char *)text->p);
+		fputc('\n', f);
+	}
+	buf_clear(text);
+}
+
+static void add_affects(struct buf *b, const json_t *affects, bool all)
+{
+	size_t n = json_array_size(affects), shown = shown_of(n, all);
+
+	buf_add_str(b, "Affects: ");
+	for (size_t i = 0; i < shown; i++) {
+		buf_add_str(b, i > 0 ? ", " : "");
+		look_add_text(b, json_string_value(json_array_get(affects, i)));
+	}
+	if (shown < n)
+		buf_printf(b, " and %zu more", n - shown);
+}
+
+/* A command is never wrapped, so that it can be copied. */
+static void print_commands(FILE *f, const json_t *commands, bool all)
+{
+	size_t n = json_array_size(commands), shown = shown_of(n, all);
+
+	for (size_t i = 0; i < shown; i++) {
+		fputs("     ", f);
+		output_text(f, json_string_value(json_array_get(commands, i)));
+		fputc('\n', f);
+	}
+	if (shown < n)
+		fprintf(f, "     # and %zu more: add --all\n", n - shown);
+}
+
+static void print_finding(FILE *f, const json_t *finding, bool all)
+{
+	const json_t *affects = json_object_get(finding, "affects");
+	struct buf b = {0};
+
+	fputc('\n', f);
+	buf_printf(&b, "%llu. %s (%s): ",
+	    (unsigned long long)output_number(finding, "number"),
+	    output_string(finding, "severity"),
+	    output_string(finding, "check"));
+	look_add_text(&b, output_string(finding, "message"));
+	print_paragraph(f, 0, &b);
+	if (json_array_size(affects) > 0) {
+		add_affects(&b, affects, all);
+		print_paragraph(f, INDENT, &b);
+	}
+	buf_printf(&b, "Fix: %s", output_string(finding, "fix"));
+	print_paragraph(f, INDENT, &b);
+	print_commands(f, json_object_get(finding, "commands"), all);
+	buf_free(&b);
+}
+
+void report_print(FILE *f, const struct report *r, bool all)
+{
+	size_t problems = report_count(r, SEVERITY_PROBLEM);
+	size_t unknown = report_count(r, SEVERITY_UNKNOWN);
+	const json_t *finding;
+	size_t i;
+
+	if (json_array_size(r->rows) > 0)
+		print_table(f, r->rows, all);
+	json_array_foreach(r->findings, i, finding)
+	{
+		print_finding(f, finding, all);
+	}
+	if (problems == 0)
+		fputs("\nNo problems found", f);
+	else
+		fprintf(f, "\n%zu problem%s found", problems,
+		    problems == 1 ? "" : "s");
+	if (unknown > 0)
+		fprintf(f, ", but %zu check%s could not be completed", unknown,
+		    unknown == 1 ? "" : "s");
+	fputs(".\n", f);
+}

@@ -1,0 +1,351 @@
+/* Goes through the components of a mesh, and applies the rules that concern
+ * each.  Templates come before pods, so that fixes are in the order of their
+ * use; namespaces come last, because they depend on the others. */
+#include <string.h>
+
+#include "cli/mesh/doctor/rules_parts.h"
+
+#define CRL_FILE CRL_DIRECTORY "/ca-crl.pem"
+
+/* ---- What pods mount ---- */
+
+static void check_root_mount(struct exam *x, struct proxy *p)
+{
+	static const struct check other = {"root-mount", SEVERITY_PROBLEM,
+	    ENFORCED_UNKNOWN, false,
+	    "Remove trustBundleName from the values of Istio's charts, then "
+	    "restart the pods."};
+	const char *source = output_string(p->row, "root_map");
+
+	if (strcmp(source, ROOT_MAP) == 0)
+		maps_check_roots(x, &p->s);
+	else if (strcmp(source, "ClusterTrustBundle/" ROOT_BUNDLE) == 0)
+		maps_check_bundle(x, &p->s);
+	else
+		proxy_fix(x, p,
+		    report_find(x->r, &p->s, &other,
+			"Pods mount their roots from %s, which quorate does "
+			"not write.",
+			source[0] != '\0' ? source : "another volume"),
+		    NULL);
+}
+
+/* The agent looks for the file only when it gives Envoy the roots. */
+static void check_start(struct exam *x, struct proxy *p)
+{
+	static const struct check early = {"started-before-crls",
+	    SEVERITY_PROBLEM, ENFORCED_UNKNOWN, false, "Restart the pods."};
+	const char *running = output_string(p->row, "running");
+	const char *created =
+	    output_string(json_object_get(x->f->crl_maps, p->s.ns), "created");
+
+	if (running[0] != '\0' && strcmp(running, created) < 0)
+		proxy_fix(x, p,
+		    report_find(x->r, &p->s, &early,
+			"Sidecars started before the ConfigMap " CRL_MAP
+			" was created. A sidecar that found no CRLs at its "
+			"start keeps running without them."),
+		    NULL);
+}
+
+static void check_crl_mount(struct exam *x, struct proxy *p)
+{
+	static const struct check unmounted = {"crl-mount", SEVERITY_PROBLEM,
+	    ENFORCED_NO, false,
+	    "Restart the pods, so that they are injected again. If that does "
+	    "not help, add the volume of deploy/istio/gateway.yaml to their "
+	    "injection template."};
+	static const struct check frozen = {"crl-mount", SEVERITY_PROBLEM,
+	    ENFORCED_NO, false,
+	    "Mount the whole ConfigMap, as deploy/istio/gateway.yaml does."};
+	bool sidecar = row_has(p->row, "role", "sidecar");
+
+	if (row_is(p->row, "crl_sub_path"))
+		report_find(x->r, &p->s, &frozen,
+		    "Pods mount the CRLs with subPath, so the kubelet never "
+		    "updates them.");
+	else if (row_has(p->row, "crl_map", CRL_MAP))
+		maps_check_crls(x, &p->s);
+	else if (sidecar || p->ztunnel)
+		proxy_fix(x, p,
+		    report_find(x->r, &p->s, &unmounted,
+			"Pods do not mount the ConfigMap " CRL_MAP
+			", so they accept revoked peers."),
+		    NULL);
+	else
+		gateway_lacks_crls(x, p);
+	if (sidecar && row_has(p->row, "crl_map", CRL_MAP))
+		check_start(x, p);
+}
+
+/* ---- Pods ---- */
+
+static bool is_envoy_or_ztunnel(struct exam *x, struct proxy *p)
+{
+	static const struct check proxyless = {"no-envoy", SEVERITY_PROBLEM,
+	    ENFORCED_NO, false,
+	    "Give the pods a sidecar, or keep certificate lifetimes short."};
+	static const struct check other = {"other-proxy", SEVERITY_UNKNOWN,
+	    ENFORCED_UNKNOWN, false,
+	    "Revoke a test workload, and check that the proxy refuses it."};
+
+	if (row_has(p->row, "role", "agentgateway"))
+		report_find(x->r, &p->s, &other,
+		    "It is not known whether agentgateway checks CRLs.");
+	else if (mesh_env_is_on(p->row, "DISABLE_ENVOY", false))
+		report_find(x->r, &p->s, &proxyless,
+		    "Pods run without Envoy (proxyless gRPC), and Istio gives "
+		    "their applications no CRLs.");
+	else
+		return true;
+	return false;
+}
+
+static void check_running(struct exam *x, struct proxy *p)
+{
+	bool has_token = strcmp(p->s.certificates, "quorate") == 0;
+	bool mounts = p->cert_provider[0] == '\0' ||
+		      strcmp(p->cert_provider, "istiod") == 0;
+
+	if (!is_envoy_or_ztunnel(x, p))
+		return;
+	proxy_check_settings(x, p);
+	if (!p->ztunnel &&
+	    (has_token || strcmp(p->s.certificates, "kubelet") == 0))
+		cluster_check_namespace(x, &p->s, p->cluster);
+	if (mounts)
+		check_root_mount(x, p);
+	if (mounts && !p->crl_disabled &&
+	    (p->version == 0 || p->version >= MESH_VERSION(1, 27, 0)))
+		check_crl_mount(x, p);
+	if (p->ztunnel)
+		maps_check_ztunnel(x, &p->s);
+	else if (!row_has(p->row, "role", "waypoint"))
+		sds_check(x, &p->s);
+}
+
+/* Sidecars count for their namespace, and ztunnels for their DaemonSet. */
+static struct subject subject_of(const json_t *row)
+{
+	struct subject s = {.kind = "gateway",
+	    .ns = output_string(row, "namespace"),
+	    .name = output_string(row, "name"),
+	    .ca_address = output_string(row, "ca_address"),
+	    .version = output_string(row, "istio_version")};
+
+	if (row_has(row, "role", "sidecar")) {
+		s.kind = "namespace";
+		s.name = "";
+	} else if (row_has(row, "role", "ztunnel")) {
+		s.kind = "ztunnel";
+		s.name += strcspn(s.name, "/") + (strchr(s.name, '/') != NULL);
+	} else if (row_has(row, "role", "waypoint")) {
+		s.kind = "waypoint";
+	}
+	return s;
+}
+
+static void check_pods(struct exam *x, const json_t *row)
+{
+	struct proxy p = {.s = subject_of(row),
+	    .origin = OF_PODS,
+	    .row = row,
+	    .ztunnel = row_has(row, "role", "ztunnel"),
+	    .version = proxy_version(x, row),
+	    .trust_domain = mesh_env(row, "TRUST_DOMAIN"),
+	    .cluster = output_string(row, "cluster"),
+	    .cert_provider = mesh_env(row, "PILOT_CERT_PROVIDER"),
+	    .audience = output_string(row, "audience")};
+
+	p.crl_disabled =
+	    p.ztunnel ? strcmp(mesh_env(row, "CRL_PATH"), CRL_FILE) != 0
+		      : !mesh_env_is_on(row, "PILOT_ENABLE_CA_CRL", true);
+	if (proxy_check_source(x, &p))
+		check_running(x, &p);
+	report_add(x->r, &p.s);
+}
+
+/* ---- ztunnel ---- */
+
+static void check_ztunnel_template(struct exam *x, struct proxy *p)
+{
+	if (strcmp(p->s.certificates, "delegated") != 0 &&
+	    strcmp(p->s.certificates, "istio-csr") != 0) {
+		cluster_check_agent(x, &p->s, output_string(p->row, "account"));
+		cluster_check_namespace(x, &p->s, p->cluster);
+	}
+	proxy_check_settings(x, p);
+	if (!mesh_env_is_on(p->row, "ENABLE_CLUSTER_TRUST_BUNDLE_API", false))
+		maps_check_roots(x, &p->s);
+	maps_check_crls(x, &p->s);
+	maps_check_ztunnel(x, &p->s);
+}
+
+static void check_ztunnel(struct exam *x, const json_t *row)
+{
+	struct proxy p = {.origin = OF_ZTUNNEL,
+	    .row = row,
+	    .s = {.kind = "ztunnel",
+		.ns = output_string(row, "namespace"),
+		.name = output_string(row, "name"),
+		.ca_address = output_string(row, "ca_address"),
+		.version = output_string(row, "istio_version")},
+	    .ztunnel = true,
+	    .version = proxy_version(x, row),
+	    .trust_domain = "",
+	    .cluster = output_string(row, "cluster"),
+	    .cert_provider = "",
+	    .audience = "",
+	    .crl_disabled = strcmp(mesh_env(row, "CRL_PATH"), CRL_FILE) != 0};
+
+	if (proxy_check_source(x, &p))
+		check_ztunnel_template(x, &p);
+	if (!x->m->has_pods)
+		subject_limit(&p.s, ENFORCED_UNKNOWN);
+	report_add(x->r, &p.s);
+}
+
+/* ---- Namespaces ---- */
+
+/* Istio's name for this cluster. */
+static const char *cluster_id(const struct exam *x)
+{
+	return output_string(x->m->remote != NULL
+				 ? x->m->remote
+				 : json_array_get(x->m->istiods, 0),
+	    "cluster");
+}
+
+static void check_ambient(struct exam *x, const char *ns)
+{
+	static const struct check alone = {"no-ztunnel", SEVERITY_PROBLEM,
+	    ENFORCED_NO, true,
+	    "Install ztunnel, or remove the label istio.io/dataplane-mode."};
+	struct subject s = {.kind = "namespace",
+	    .ns = ns,
+	    .name = "",
+	    .certificates = "unknown"};
+	bool found = report_inherit(x->r, &s, "ztunnel", NULL);
+
+	if (!x->m->has_ztunnels)
+		subject_limit(&s, ENFORCED_UNKNOWN);
+	else if (!found)
+		report_find(x->r, &s, &alone,
+		    "Pods are labeled for ambient mode, but the cluster has no "
+		    "ztunnel.");
+	if (strcmp(s.certificates, "quorate") == 0)
+		cluster_check_namespace(x, &s, cluster_id(x));
+	report_add(x->r, &s);
+}
+
+/* What a sidecar would get if it started now.  A label may also name a revision
+ * tag, which could stand for any revision. */
+static void check_injected(struct exam *x, const char *ns, const char *revision)
+{
+	const json_t *istiod = output_find(x->m->istiods, "revision", revision);
+	struct subject s = {.kind = "namespace",
+	    .ns = ns,
+	    .name = "",
+	    .certificates = "unknown"};
+	bool known = report_inherit(x->r, &s, "istiod",
+	    istiod != NULL ? output_string(istiod, "name") : NULL);
+
+	if (!known || !x->m->has_pods)
+		subject_limit(&s, ENFORCED_UNKNOWN);
+	if (!known || strcmp(s.certificates, "quorate") == 0)
+		cluster_check_namespace(x, &s, cluster_id(x));
+	if (strcmp(s.certificates, "istiod") != 0 &&
+	    strcmp(s.certificates, "other") != 0) {
+		maps_check_roots(x, &s);
+		maps_check_crls(x, &s);
+		sds_check(x, &s);
+	}
+	report_add(x->r, &s);
+}
+
+/* The label istio-injection overrides istio.io/rev.  NULL: none. */
+static const char *injected_by(const json_t *labels)
+{
+	if (json_object_get(labels, "istio-injection") != NULL)
+		return row_has(labels, "istio-injection", "enabled") ? "default"
+								     : NULL;
+	return json_string_value(json_object_get(labels, "istio.io/rev"));
+}
+
+/* with_sidecars: those whose pods were judged. */
+static void check_namespaces(struct exam *x, const json_t *with_sidecars)
+{
+	const char *ns;
+	json_t *labels;
+
+	json_object_foreach(x->f->namespaces, ns, labels)
+	{
+		const char *revision = injected_by(labels);
+
+		if (row_has(labels, "istio.io/dataplane-mode", "ambient") ||
+		    json_object_get(x->f->ambient, ns) != NULL)
+			check_ambient(x, ns);
+		if (revision != NULL &&
+		    json_object_get(with_sidecars, ns) == NULL)
+			check_injected(x, ns, revision);
+	}
+}
+
+/* ---- The whole ---- */
+
+static void report_unseen(struct exam *x)
+{
+	static const struct check unread = {"unread", SEVERITY_UNKNOWN,
+	    ENFORCED_UNKNOWN, false,
+	    "Restore access, and run this command again. "
+	    "docs/how-to/check-a-mesh.md lists what it needs."};
+	static const struct check machines = {"virtual-machines", SEVERITY_NOTE,
+	    ENFORCED_YES, false,
+	    "Each machine needs quorate as CA_ADDR, and the current CRLs "
+	    "in " CRL_FILE "."};
+	const json_t *text;
+	size_t i;
+
+	json_array_foreach(x->m->unseen, i, text)
+	{
+		report_find(x->r, NULL, &unread, "%s", json_string_value(text));
+	}
+	if (x->m->machines > 0)
+		report_find(x->r, NULL, &machines,
+		    "The mesh has workloads outside the cluster "
+		    "(WorkloadEntries), which are not checked.");
+}
+
+enum code rules_apply(struct report *r, const struct facts *f, struct err *e)
+{
+	struct exam x = {.f = f, .m = &f->mesh, .r = r};
+	json_t *with_sidecars = json_object();
+	const json_t *row;
+	size_t i;
+
+	if (f->view != NULL) {
+		x.roots = buf_span(&f->roots);
+		x.crls = buf_span(&f->crls);
+	}
+	cluster_describe(&x);
+	cluster_check_node(&x);
+	istiod_check_all(&x);
+	json_array_foreach(f->mesh.ztunnels, i, row)
+	{
+		check_ztunnel(&x, row);
+	}
+	json_array_foreach(f->mesh.workloads, i, row)
+	{
+		check_pods(&x, row);
+		if (row_has(row, "role", "sidecar") &&
+		    json_object_set_new(with_sidecars,
+			output_string(row, "namespace"), json_true()) != 0)
+			r->failed = true;
+	}
+	check_namespaces(&x, with_sidecars);
+	gateway_check_defaults(&x);
+	sds_check(&x, NULL);
+	report_unseen(&x);
+	json_decref(with_sidecars);
+	return r->failed ? err_nomem(e) : E_OK;
+}

@@ -1,0 +1,374 @@
+/* Rules for istiod's revisions: what they give to new pods, their own CA, and
+ * their serving certificate. */
+#include <string.h>
+
+#include "ca/model/istiod_names.h"
+#include "cli/mesh/doctor/rules_parts.h"
+#include "cli/kube/yaml_json.h"
+
+static const json_t *below(const json_t *o, const char *a, const char *b)
+{
+	return json_object_get(json_object_get(o, a), b);
+}
+
+/* ---- Its own CA ---- */
+
+static bool all_pods_have_moved(const struct exam *x)
+{
+	const json_t *row;
+	size_t i;
+
+	json_array_foreach(x->m->workloads, i, row)
+	{
+		if (!address_is_ours(x, output_string(row, "ca_address")))
+			return false;
+	}
+	return x->m->has_pods;
+}
+
+/* With its CA on, istiod writes both ConfigMaps in every namespace. */
+static void check_own_ca(struct exam *x, struct proxy *p, bool delegated)
+{
+	static const struct check turn_off = {"istiod-ca", SEVERITY_PROBLEM,
+	    ENFORCED_PARTLY, false, "Turn off istiod's CA."};
+	static const struct check migrate = {"istiod-ca", SEVERITY_PROBLEM,
+	    ENFORCED_PARTLY, false,
+	    "Finish the migration, which turns off istiod's CA."};
+	static const struct check empties = {"istiod-crl", SEVERITY_PROBLEM,
+	    ENFORCED_PARTLY, false, "Stop istiod from writing CRLs."};
+	static const char text[] =
+	    "istiod's own CA is on. It issues certificates that quorate cannot "
+	    "revoke, and overwrites the roots and CRLs in every namespace.";
+
+	if (!row_is(p->row, "ca"))
+		return;
+	if (!delegated && x->m->serving && all_pods_have_moved(x))
+		proxy_fix(x, p, report_find(x->r, &p->s, &turn_off, text),
+		    "env.ENABLE_CA_SERVER=false");
+	else if (!delegated)
+		cluster_plan_fix(x, report_find(x->r, &p->s, &migrate, text));
+	else if (mesh_env_is_on(p->row, "PILOT_ENABLE_CA_CRL", true))
+		proxy_fix(x, p,
+		    report_find(x->r, &p->s, &empties,
+			"istiod keeps emptying the ConfigMap " CRL_MAP
+			" in every namespace."),
+		    "env.PILOT_ENABLE_CA_CRL=false");
+}
+
+/* ---- Its serving certificate ---- */
+
+static bool profile_gives(const struct ca_profile *profile, const char *host)
+{
+	struct istiod_names names;
+
+	istiod_names_of(&names, profile);
+	for (size_t i = 0; i < names.dns_n; i++)
+		if (span_eq_str(names.dns[i], host))
+			return true;
+	return false;
+}
+
+/* " OPTION A,B": what the profile has, and what is needed. */
+static void add_list(struct buf *b, const char *option, const struct span *had,
+    size_t n, const json_t *needed)
+{
+	json_t *all = json_object(), *one;
+	const char *text;
+	char word[400];
+	size_t i;
+
+	for (i = 0; i < n; i++)
+		if (span_copy(word, sizeof(word), had[i]))
+			json_object_set_new(all, word, json_true());
+	json_array_foreach(needed, i, one)
+	{
+		json_object_set_new(all, json_string_value(one), json_true());
+	}
+	mesh_command(b, " %s", option);
+	i = 0;
+	json_object_foreach(all, text, one)
+	{
+		mesh_command(b, "%s%q", i++ == 0 ? " " : ",", text);
+	}
+	b->failed = b->failed || i == 0;
+	json_decref(all);
+}
+
+/* The names by which proxies and API servers reach a revision. */
+static json_t *hosts_of(const json_t *istiod)
+{
+	json_t *hosts = json_pack(
+	    "[o]", json_sprintf("%s.%s.svc", output_string(istiod, "name"),
+		       output_string(istiod, "namespace")));
+	const char *custom = mesh_env(istiod, "ISTIOD_CUSTOM_HOST");
+
+	while (*custom != '\0') {
+		size_t len = strcspn(custom, ",");
+
+		/* A profile has no addresses. */
+		if (strspn(custom, "0123456789.") < len &&
+		    memchr(custom, ':', len) == NULL)
+			json_array_append_new(hosts, json_stringn(custom, len));
+		custom += len + (custom[len] == ',');
+	}
+	return hosts;
+}
+
+/* One command for all revisions, because each option replaces its list. */
+static void fix_profile(
+    struct exam *x, json_t *finding, const struct ca_profile *profile)
+{
+	static const struct ca_profile none;
+	json_t *accounts = json_array(), *hosts = json_array(), *istiod;
+	struct buf b = {0};
+	size_t i;
+
+	json_array_foreach(x->m->istiods, i, istiod)
+	{
+		json_t *own = hosts_of(istiod);
+
+		json_array_append_new(accounts,
+		    json_sprintf("%s/%s", output_string(istiod, "namespace"),
+			output_string(istiod, "account")));
+		json_array_extend(hosts, own);
+		json_decref(own);
+	}
+	if (profile == NULL)
+		profile = &none;
+	mesh_command(&b, "quorate profile set " ISTIOD_PROFILE);
+	add_list(
+	    &b, "--account", profile->accounts, profile->accounts_n, accounts);
+	add_list(&b, "--dns", profile->dns, profile->dns_n, hosts);
+	report_command(x->r, finding, &b);
+	json_decref(accounts);
+	json_decref(hosts);
+}
+
+/* False: the node will not put that name into istiod-tls. */
+static bool check_profile(struct exam *x, struct proxy *p, const char *host)
+{
+	static const struct check lacks = {"istiod-profile", SEVERITY_PROBLEM,
+	    ENFORCED_YES, false,
+	    "Add the name. The node then renews the Secret by itself."};
+	static const struct check elsewhere = {"istiod-profile",
+	    SEVERITY_PROBLEM, ENFORCED_YES, false,
+	    "Change it with `quorate profile set istiod`."};
+	const struct ca_cluster *c = cluster_of(x, p->cluster);
+	const struct ca_profile *profile;
+
+	if (c == NULL)
+		return true;
+	profile = ca_view_profile(x->f->view, span_str(ISTIOD_PROFILE));
+	if (profile == NULL || !profile_gives(profile, host)) {
+		fix_profile(x,
+		    report_find(x->r, &p->s, &lacks,
+			"The profile istiod does not give the Secret "
+			"istiod-tls "
+			"the name %s, which this istiod needs.",
+			host),
+		    profile);
+		return false;
+	}
+	if (profile->doors == 0 && ca_profile_is_in(profile, c->name))
+		return true;
+	report_find(x->r, &p->s, &elsewhere,
+	    "The profile istiod has --door or omits cluster %.*s, so the node "
+	    "does not renew the Secret istiod-tls.",
+	    SPAN_ARG(c->name));
+	return false;
+}
+
+static void report_no_secret(struct exam *x, struct proxy *p)
+{
+	static const struct check absent = {"istiod-tls", SEVERITY_PROBLEM,
+	    ENFORCED_YES, false,
+	    "Create it empty, wait until the node has filled it, and restart "
+	    "istiod."};
+	json_t *finding = report_find(x->r, &p->s, &absent,
+	    "There is no Secret istiod-tls, so istiod has no serving "
+	    "certificate and proxies cannot start.");
+	struct buf b = {0};
+
+	mesh_kubectl_command(&b, x->m, p->s.ns);
+	mesh_command(&b, "create secret generic istiod-tls && ");
+	mesh_kubectl_command(&b, x->m, p->s.ns);
+	mesh_command(&b, "wait --timeout=3m --for='jsonpath={.data.ca\\.crt}' "
+			 "secret/istiod-tls");
+	report_command(x->r, finding, &b);
+	mesh_kubectl_command(&b, x->m, p->s.ns);
+	mesh_command(&b, "rollout restart deployment/%q", p->s.name);
+	report_command(x->r, finding, &b);
+}
+
+static void check_secret(struct exam *x, struct proxy *p, const char *host)
+{
+	static const struct check bad = {"istiod-tls", SEVERITY_PROBLEM,
+	    ENFORCED_YES, false,
+	    "This cluster's node fills and renews the Secret. Its alarms show "
+	    "why it does not."};
+	static const char *const faults[PEM_CURRENT + 1] = {
+	    [PEM_MISSING] = "is empty",
+	    [PEM_MALFORMED] = "has no readable certificate",
+	    [PEM_FOREIGN] = "has a certificate of another CA",
+	    [PEM_EXPIRED] = "has an expired certificate",
+	    [PEM_INCOMPLETE] = "has a certificate without that name"};
+	const char *fault;
+	struct buf b = {0};
+
+	if (!json_is_string(x->f->serving))
+		return;
+	fault = faults[pem_compare_serving(
+	    span_str(json_string_value(x->f->serving)), x->roots, host,
+	    x->f->now_s)];
+	if (fault == NULL)
+		return;
+	mesh_command(&b, "quorate status");
+	report_command(x->r,
+	    report_find(x->r, &p->s, &bad,
+		"Proxies cannot connect to %s: the Secret istiod-tls %s.", host,
+		fault),
+	    &b);
+}
+
+static void check_serving(struct exam *x, struct proxy *p)
+{
+	json_t *hosts = hosts_of(p->row), *host;
+	size_t i;
+
+	json_array_foreach(hosts, i, host)
+	{
+		if (check_profile(x, p, json_string_value(host)))
+			check_secret(x, p, json_string_value(host));
+	}
+	if (json_is_null(x->f->serving))
+		report_no_secret(x, p);
+	x->r->failed = x->r->failed || hosts == NULL;
+	json_decref(hosts);
+}
+
+/* ---- Revisions ---- */
+
+static const char *trust_domain_of(const json_t *config)
+{
+	const char *name = output_string(config, "trustDomain");
+
+	return name[0] != '\0' ? name : "cluster.local";
+}
+
+/* New pods get the image with the tag in the values, whatever istiod runs. */
+static unsigned version_of(const struct exam *x, const json_t *istiod)
+{
+	json_t *tag = json_pack("{s:O?}", "istio_version",
+	    below(json_object_get(istiod, "values"), "global", "tag"));
+	unsigned own = proxy_version(x, istiod), pods = proxy_version(x, tag);
+
+	json_decref(tag);
+	return pods != 0 && pods < own ? pods : own;
+}
+
+static void check_settings(
+    struct exam *x, struct proxy *p, const json_t *config)
+{
+	const json_t *global = below(p->row, "values", "global");
+	json_t *proxy = json_pack(
+	    "{s:O?}", "env", below(config, "defaultConfig", "proxyMetadata"));
+	bool delegated, by_csr;
+
+	if (output_string(config, "rootNamespace")[0] != '\0')
+		snprintf(x->root_namespace, sizeof(x->root_namespace), "%s",
+		    output_string(config, "rootNamespace"));
+	p->version = version_of(x, p->row);
+	p->trust_domain = trust_domain_of(config);
+	p->cluster = output_string(p->row, "cluster");
+	p->cert_provider = output_string(global, "pilotCertProvider");
+	p->audience = output_string(below(global, "sds", "token"), "aud");
+	p->crl_disabled = !mesh_env_is_on(proxy, "PILOT_ENABLE_CA_CRL", true);
+	json_decref(proxy);
+	if (!proxy_check_source(x, p))
+		return;
+	delegated = strcmp(p->s.certificates, "delegated") == 0;
+	by_csr = strcmp(p->s.certificates, "istio-csr") == 0;
+	proxy_check_settings(x, p);
+	check_own_ca(x, p, delegated);
+	/* Those two make istiod's certificate themselves. */
+	if (row_is(p->row, "ca") || by_csr)
+		return;
+	cluster_check_namespace(x, &p->s, p->cluster);
+	check_serving(x, p);
+}
+
+static void check_revision(struct exam *x, const json_t *istiod)
+{
+	static const struct check unreadable = {"unread", SEVERITY_UNKNOWN,
+	    ENFORCED_UNKNOWN, false,
+	    "Check that they exist, are valid, and that you may read them."};
+	json_t *config = yaml_json(span_str(output_string(istiod, "mesh")));
+	struct proxy p = {.origin = OF_ISTIOD,
+	    .row = istiod,
+	    .s = {.kind = "istiod",
+		.ns = output_string(istiod, "namespace"),
+		.name = output_string(istiod, "name"),
+		.certificates = "unknown",
+		.ca_address = output_string(istiod, "ca_address"),
+		.version = output_string(istiod, "istio_version")}};
+
+	if (json_is_object(config) && json_object_get(istiod, "values") != NULL)
+		check_settings(x, &p, config);
+	else
+		report_find(x->r, &p.s, &unreadable,
+		    "The ConfigMaps with istiod's mesh configuration and "
+		    "injector values could not be read.");
+	report_add(x->r, &p.s);
+	json_decref(config);
+}
+
+/* ---- A remote cluster ---- */
+
+/* The primary's istiod reads the remote's trust domain in the remote. */
+static void check_remote(struct exam *x)
+{
+	static const struct check remote = {"remote-cluster", SEVERITY_NOTE,
+	    ENFORCED_YES, false,
+	    "Run this command for the primary cluster too. Istio's settings, "
+	    "Gateway defaults and EnvoyFilters are checked and changed there."};
+	static const struct check wrong = {"trust-domain", SEVERITY_PROBLEM,
+	    ENFORCED_YES, false,
+	    "Upgrade this cluster's istiod chart with configMap=true and "
+	    "quorate's trust domain as meshConfig.trustDomain. Then restart "
+	    "the primary's istiod."};
+	const char *text = json_string_value(x->f->remote_config);
+	json_t *config = text == NULL ? NULL : yaml_json(span_str(text));
+
+	report_find(x->r, NULL, &remote,
+	    "An istiod in another cluster serves this one.");
+	if (config != NULL && x->trust_domain[0] != '\0' &&
+	    strcmp(trust_domain_of(config), x->trust_domain) != 0)
+		report_find(x->r, NULL, &wrong,
+		    "The primary's istiod takes %s for this cluster's trust "
+		    "domain, but quorate issues for %s, so calls into this "
+		    "cluster fail.",
+		    trust_domain_of(config), x->trust_domain);
+	json_decref(config);
+}
+
+void istiod_check_all(struct exam *x)
+{
+	static const struct check none = {"no-istiod", SEVERITY_PROBLEM,
+	    ENFORCED_YES, false,
+	    "Install Istio (docs/tutorials/istio.md), or name its namespace "
+	    "with --istio-namespace."};
+	const json_t *istiod;
+	size_t i;
+
+	json_array_foreach(x->m->istiods, i, istiod)
+	{
+		check_revision(x, istiod);
+	}
+	if (x->m->remote != NULL)
+		check_remote(x);
+	else if (i == 0)
+		report_find(x->r, NULL, &none,
+		    "No istiod was found in namespace %s, nor a link to one in "
+		    "another cluster.",
+		    x->m->kubectl.ns);
+}

@@ -1,0 +1,125 @@
+/* Rules for EnvoyFilters that make Envoy subscribe to quorate's roots and CRLs,
+ * as deploy/istio/revocation.yaml does. */
+#include <string.h>
+
+#include "cli/mesh/doctor/rules_parts.h"
+
+#define OUR_FILTER "deploy/istio/revocation.yaml"
+#define OUR_ADDRESS "quorate.quorate-system.svc:8443" /* in that file */
+
+struct faults {
+	bool no_pings;
+	const char *address; /* one that is not quorate's; NULL: none */
+};
+
+static bool has_pings(const json_t *service)
+{
+	const json_t *args =
+	    json_object_get(json_object_get(service, "channel_args"), "args");
+
+	/* Without the second, gRPC stops after two pings. */
+	return json_object_get(args, "grpc.keepalive_time_ms") != NULL &&
+	       json_object_get(args, "grpc.http2.max_pings_without_data") !=
+		   NULL;
+}
+
+static void check_service(
+    const struct exam *x, const json_t *service, struct faults *out)
+{
+	const char *address = output_string(service, "target_uri");
+	bool ours = address_is_ours(x, address);
+
+	if (!ours && !row_has(service, "stat_prefix", "quorate"))
+		return;
+	out->no_pings = out->no_pings || !has_pings(service);
+	if (!ours && x->f->view != NULL)
+		out->address = address;
+}
+
+/* The JSON parser limits the depth. */
+static void search(const struct exam *x, json_t *o, struct faults *out)
+{
+	const char *key;
+	json_t *value;
+	size_t i;
+
+	json_array_foreach(o, i, value)
+	{
+		search(x, value, out);
+	}
+	json_object_foreach(o, key, value)
+	{
+		if (strcmp(key, "google_grpc") == 0)
+			check_service(x, value, out);
+		else
+			search(x, value, out);
+	}
+}
+
+/* There is a command only if the file's filter replaces this one. */
+static void fix_filter(struct exam *x, json_t *finding, const json_t *metadata)
+{
+	struct buf b = {0};
+
+	if (!row_has(metadata, "name", "quorate-trust") ||
+	    !row_has(metadata, "namespace", ISTIO_NS))
+		return;
+	if (strcmp(x->address, OUR_ADDRESS) == 0)
+		mesh_command(&b,
+		    "kubectl --context %q apply --filename " OUR_FILTER,
+		    x->m->kubectl.context);
+	else
+		mesh_command(&b,
+		    "sed s/" OUR_ADDRESS "/%q/ " OUR_FILTER
+		    " | kubectl --context %q apply --filename -",
+		    x->address, x->m->kubectl.context);
+	report_command(x->r, finding, &b);
+}
+
+static void check_filter(struct exam *x, struct subject *s, json_t *filter)
+{
+	static const struct check pings = {"sds-keepalive", SEVERITY_PROBLEM,
+	    ENFORCED_PARTLY, false,
+	    "Give it the channel_args of " OUR_FILTER "."};
+	static const struct check address = {"sds-address", SEVERITY_PROBLEM,
+	    ENFORCED_PARTLY, false, "Set target_uri to quorate's address."};
+	const json_t *metadata = json_object_get(filter, "metadata");
+	const char *ns = output_string(metadata, "namespace");
+	const char *name = output_string(metadata, "name");
+	struct faults faults = {0};
+
+	if (s != NULL && strcmp(ns, s->ns) != 0 &&
+	    strcmp(ns, x->m->kubectl.ns) != 0 &&
+	    strcmp(ns, x->root_namespace) != 0)
+		return;
+	search(x, json_object_get(filter, "spec"), &faults);
+	if (faults.no_pings)
+		fix_filter(x,
+		    report_find(x->r, s, &pings,
+			"The EnvoyFilter %s/%s subscribes without keepalives. "
+			"If a node's machine dies, Envoy keeps waiting for it "
+			"and misses every revocation.",
+			ns, name),
+		    metadata);
+	if (faults.address != NULL)
+		fix_filter(x,
+		    report_find(x->r, s, &address,
+			"The EnvoyFilter %s/%s subscribes at %s, which is not "
+			"an address of quorate, so Envoy gets no roots or "
+			"CRLs.",
+			ns, name, faults.address),
+		    metadata);
+}
+
+void sds_check(struct exam *x, struct subject *s)
+{
+	json_t *filter;
+	size_t i;
+
+	if (s != NULL && x->f->envoy_filters == NULL)
+		subject_limit(s, ENFORCED_UNKNOWN);
+	json_array_foreach(x->f->envoy_filters, i, filter)
+	{
+		check_filter(x, s, filter);
+	}
+}

@@ -1,0 +1,146 @@
+/* quorate migrate: how the running mesh of a cluster moves from the CA that it
+ * has to ours, without a failed request.  What each step rests on is in
+ * docs/how-to/migrate-from-istiod.md. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "cli/mesh/migrate/migrate_plan.h"
+
+/* ---- The steps ---- */
+
+static const struct step *const steps[] = {&step_nodes, &step_names,
+    &step_trust, &step_address, &step_restarts, &step_istiod, &step_withdraw};
+#define STEPS (sizeof(steps) / sizeof(steps[0]))
+
+static json_t *step_json(
+    const struct plan *p, size_t i, const char *state, bool blocked)
+{
+	const struct step *s = steps[i];
+	struct buf command = {0};
+	json_t *o = NULL;
+
+	if (strcmp(state, "done") != 0 && !blocked)
+		s->command(&command, p);
+	if (!command.failed)
+		o = json_pack("{s:I, s:s, s:s, s:b, s:s%, s:s, s:s}", "number",
+		    (json_int_t)i + 1, "name", s->name, "state", state,
+		    "blocked", blocked, "command",
+		    command.len > 0 ? (const char *)command.p : "", command.len,
+		    "see", s->see, "back", s->back);
+	buf_free(&command);
+	return o;
+}
+
+static enum code make_steps(const struct plan *p, json_t *list, struct err *e)
+{
+	bool found = false, blocked = false;
+
+	for (size_t i = 0; i < STEPS; i++) {
+		bool done = steps[i]->is_done(p);
+		json_t *o;
+
+		if (!done && !steps[i]->review(p))
+			blocked = true;
+		o = step_json(p, i,
+		    done    ? "done"
+		    : found ? "later"
+			    : "next",
+		    blocked && !done);
+		if (o == NULL || json_array_append_new(list, o) != 0)
+			return err_nomem(e);
+		found = found || !done;
+	}
+	return E_OK;
+}
+
+/* ---- The command ---- */
+
+static void print_command(FILE *f, const char *text)
+{
+	char *copy = strdup(text), *rest = copy, *line;
+
+	while (copy != NULL && (line = strsep(&rest, "\n")) != NULL) {
+		fputs("     ", f);
+		output_text(f, line);
+		fputc('\n', f);
+	}
+	free(copy);
+}
+
+static void print_state(FILE *f, const json_t *list, const char *state)
+{
+	const json_t *o;
+	size_t i;
+
+	json_array_foreach(list, i, o)
+	{
+		if (strcmp(output_string(o, "state"), state) != 0)
+			continue;
+		fprintf(f, "%-5s %llu. %s\n", state,
+		    (unsigned long long)output_number(o, "number"),
+		    output_string(o, "name"));
+		if (strcmp(state, "done") == 0)
+			continue;
+		if (output_string(o, "command")[0] != '\0')
+			print_command(f, output_string(o, "command"));
+		else
+			fprintf(f, "     # %s: see the notes below\n",
+			    json_is_true(json_object_get(o, "blocked"))
+				? "not safe yet"
+				: "no command");
+		fprintf(f, "   see:  %s\n   back: %s\n\n",
+		    output_string(o, "see"), output_string(o, "back"));
+	}
+}
+
+static enum code print_plan(
+    struct cli_args *a, const struct plan *p, json_t *list, struct err *e)
+{
+	const json_t *o;
+	size_t i;
+
+	if (a->form == FORM_JSON)
+		return output_pack(a, e, "{s:s, s:O, s:O}", "context",
+		    p->sites[0].context, "steps", list, "notes", p->notes);
+	print_state(a->out, list, "next");
+	print_state(a->out, list, "later");
+	print_state(a->out, list, "done");
+	json_array_foreach(p->notes, i, o)
+	{
+		fputs("note  ", a->out);
+		output_text(a->out, json_string_value(o));
+		fputc('\n', a->out);
+	}
+	return E_OK;
+}
+
+static enum code run_plan(struct cli_args *a, struct err *e)
+{
+	struct plan p = {0};
+	json_t *list = json_array();
+	enum code rc = cli_form(a, false, e);
+
+	if (rc == E_OK)
+		rc = plan_read(&p, a, e);
+	if (rc == E_OK)
+		rc = make_steps(&p, list, e);
+	if (rc == E_OK)
+		rc = print_plan(a, &p, list, e);
+	json_decref(list);
+	plan_free(&p);
+	return rc;
+}
+
+const struct cli_command cli_migrate[] = {
+    {"migrate", "plan", NULL, 0, 0,
+	"show the steps that migrate a cluster's running mesh from its current "
+	"CA to quorate, next step first; changes nothing",
+	run_plan,
+	{KUBE_NODE_OPTIONS,
+	    {"--istio-namespace", "NS", "namespace of istiod (istio-system)"},
+	    {"--remote-context", "CONTEXT[,...]",
+		"kubectl contexts of the remote clusters that this cluster's "
+		"istiod serves"},
+	    {NULL, NULL, NULL}}},
+    {0},
+};

@@ -1,0 +1,312 @@
+/* Steps 4 and 5 of a migration, in which proxies move to quorate: the CA
+ * address for new pods and ztunnels, and the restart of every workload. */
+#include <string.h>
+
+#include "cli/mesh/migrate/migrate_plan.h"
+
+#define ZTUNNEL_HAS_CRLS MESH_VERSION(1, 29, 0)
+#define PROXY_HAS_CRLS MESH_VERSION(1, 27, 0)
+
+/* ---- 4. The CA address ---- */
+
+static bool lacks_crls(const json_t *ztunnel)
+{
+	return !json_is_true(json_object_get(ztunnel, "crl"));
+}
+
+static bool is_configured(const struct plan *p, const json_t *ztunnel)
+{
+	return plan_is_ours(p, ztunnel) &&
+	       !(lacks_crls(ztunnel) &&
+		   mesh_version(ztunnel) >= ZTUNNEL_HAS_CRLS);
+}
+
+/* A row of the DaemonSet's pods that still asks the old CA; NULL. */
+static const json_t *old_pods(
+    const struct plan *p, const struct site *s, const json_t *ztunnel)
+{
+	const json_t *one;
+	size_t i;
+
+	json_array_foreach(s->mesh.workloads, i, one)
+	{
+		if (plan_is_pod_of(one, ztunnel) && !plan_is_ours(p, one))
+			return one;
+	}
+	return NULL;
+}
+
+static bool has_moved(
+    const struct plan *p, const struct site *s, const json_t *ztunnel)
+{
+	return is_configured(p, ztunnel) && old_pods(p, s, ztunnel) == NULL &&
+	       json_is_true(json_object_get(ztunnel, "rolled_out"));
+}
+
+static bool address_done(const struct plan *p)
+{
+	const json_t *one;
+	size_t i;
+
+	json_array_foreach(plan_istiods(p), i, one)
+	{
+		if (!plan_is_ours(p, one))
+			return false;
+	}
+	EACH_SITE(p, s)
+	{
+		if (!s->mesh.has_ztunnels)
+			return false;
+		json_array_foreach(s->mesh.ztunnels, i, one)
+		{
+			if (!has_moved(p, s, one))
+				return false;
+		}
+	}
+	return true;
+}
+
+/* The node writes roots under Istio's default names only, so a proxy that reads
+ * others would lose istiod and the node at step 7. */
+static bool review_root_sources(const struct plan *p, const struct site *s)
+{
+	const json_t *one;
+	size_t i;
+
+	json_array_foreach(s->mesh.istiods, i, one)
+	{
+		const char *provider = mesh_env(one, "PILOT_CERT_PROVIDER");
+
+		if (provider[0] == '\0' || strcmp(provider, "istiod") == 0)
+			continue;
+		plan_note(p,
+		    "%s has global.pilotCertProvider=%s, so its proxies mount "
+		    "neither quorate's roots nor its CRLs. Step 4 needs the "
+		    "value istiod",
+		    output_string(one, "name"), provider);
+		return false;
+	}
+	json_array_foreach(s->mesh.workloads, i, one)
+	{
+		const char *source = output_string(one, "root_map");
+
+		if (source[0] == '\0' || strcmp(source, PLAN_ROOT_MAP) == 0 ||
+		    strcmp(source, PLAN_BUNDLE_SOURCE) == 0)
+			continue;
+		plan_note(p,
+		    "%s in namespace %s of context %s reads its roots from %s, "
+		    "which quorate does not write. Before step 4, remove "
+		    "trustBundleName from Istio's values and restart it",
+		    output_string(one, "name"), output_string(one, "namespace"),
+		    s->context, source);
+		return false;
+	}
+	return true;
+}
+
+static void review_ztunnel(
+    const struct plan *p, const struct site *s, const json_t *ztunnel)
+{
+	const json_t *old = old_pods(p, s, ztunnel);
+	const char *obstacle = old != NULL ? mesh_restart_obstacle(old) : NULL;
+	unsigned version = mesh_version(ztunnel);
+
+	if (obstacle != NULL)
+		plan_note(p,
+		    "step 4: ztunnel in namespace %s of context %s: %s",
+		    output_string(ztunnel, "namespace"), s->context, obstacle);
+	if (version != 0 && version < ZTUNNEL_HAS_CRLS)
+		plan_note(p,
+		    "ztunnel %s ignores every revocation. Upgrade it to 1.29 "
+		    "or "
+		    "later, with peerCaCrl.enabled=true",
+		    output_string(ztunnel, "istio_version"));
+	plan_note(p, "ztunnel: these steps are not tested with a running "
+		     "ztunnel. Its restart closes the connections of ambient "
+		     "pods, and it stays ready even without certificates, so "
+		     "check its log");
+}
+
+static bool address_review(const struct plan *p)
+{
+	const json_t *one;
+	bool safe = true;
+	size_t i;
+
+	json_array_foreach(plan_istiods(p), i, one)
+	{
+		if (mesh_version(one) != 0 &&
+		    mesh_version(one) < PROXY_HAS_CRLS)
+			plan_note(p,
+			    "Istio %s ignores CRLs, so step 7 does not enforce "
+			    "revocation until you upgrade to 1.27 or later",
+			    output_string(one, "istio_version"));
+	}
+	EACH_SITE(p, s)
+	{
+		json_array_foreach(s->mesh.ztunnels, i, one)
+		{
+			review_ztunnel(p, s, one);
+		}
+		/* Envoy wants a CRL for every CA of a chain once it has any. */
+		if (s->has_old_crls)
+			plan_note(p,
+			    "the old CA publishes CRLs in context %s, so its "
+			    "sidecars would reject quorate's certificates, for "
+			    "which they have none. Before step 4, remove "
+			    "ca-crl.pem from the Secret cacerts, restart "
+			    "istiod, "
+			    "check that istio-ca-crl is empty, and restart the "
+			    "workloads",
+			    s->context);
+		safe = review_root_sources(p, s) && !s->has_old_crls && safe;
+	}
+	return safe;
+}
+
+static void ztunnel_command(struct buf *b, const struct plan *p,
+    const struct site *s, const json_t *ztunnel)
+{
+	unsigned version = mesh_version(ztunnel);
+	/* A chart that lacks the value ignores it. */
+	bool crls = version == 0 || version >= ZTUNNEL_HAS_CRLS;
+	char values[sizeof(p->ca) + 40];
+
+	if (!is_configured(p, ztunnel)) {
+		snprintf(values, sizeof(values), "caAddress=%s%s", p->ca,
+		    crls ? ",peerCaCrl.enabled=true" : "");
+		plan_then(b);
+		mesh_ztunnel_command(b, &s->mesh, ztunnel, values);
+	}
+	plan_kubectl(b, s, output_string(ztunnel, "namespace"));
+	mesh_command(
+	    b, "rollout status daemonset/%q", output_string(ztunnel, "name"));
+}
+
+static void address_command(struct buf *b, const struct plan *p)
+{
+	char value[sizeof(p->ca) + 40];
+	const json_t *one;
+	size_t i;
+
+	snprintf(value, sizeof(value), "global.caAddress=%s", p->ca);
+	json_array_foreach(plan_istiods(p), i, one)
+	{
+		if (plan_is_ours(p, one))
+			continue;
+		plan_then(b);
+		mesh_istiod_command(b, &p->sites[0].mesh, one, value);
+	}
+	EACH_SITE(p, s)
+	{
+		json_array_foreach(s->mesh.ztunnels, i, one)
+		{
+			if (!has_moved(p, s, one))
+				ztunnel_command(b, p, s, one);
+		}
+	}
+}
+
+const struct step step_address = {
+    "make new pods request their certificates from quorate", address_done,
+    address_review, address_command,
+    "new pods become ready. Running pods are not affected, except that "
+    "ztunnels and the gateways and waypoints of the Gateway API restart",
+    "run the same command with the old address (empty if it was istiod), then "
+    "restart the pods that started in the meantime"};
+
+/* ---- 5. Restarts ---- */
+
+/* Step 4 moves the pods of a ztunnel's DaemonSet. */
+static bool must_restart(
+    const struct plan *p, const struct site *s, const json_t *workload)
+{
+	const json_t *one;
+	size_t i;
+
+	json_array_foreach(s->mesh.ztunnels, i, one)
+	{
+		if (plan_is_pod_of(workload, one))
+			return false;
+	}
+	return !plan_is_ours(p, workload);
+}
+
+static bool restarts_done(const struct plan *p)
+{
+	return plan_have_proxies_moved(p) && address_done(p);
+}
+
+static void review_workload(
+    const struct plan *p, const struct site *s, const json_t *workload)
+{
+	const char *text = mesh_restart_obstacle(workload);
+
+	if (text == NULL && mesh_restart_interrupts(workload))
+		text =
+		    "it has no ready pod while it restarts. Choose the time, "
+		    "or add a replica or a rolling strategy";
+	if (text != NULL)
+		plan_note(p, "%s in namespace %s%s%s: %s (step 5)",
+		    output_string(workload, "name"),
+		    output_string(workload, "namespace"),
+		    p->sites_n > 1 ? " of context " : "",
+		    p->sites_n > 1 ? s->context : "", text);
+}
+
+static bool restarts_review(const struct plan *p)
+{
+	const json_t *one;
+	size_t i;
+
+	EACH_SITE(p, s)
+	{
+		json_array_foreach(s->mesh.workloads, i, one)
+		{
+			if (must_restart(p, s, one))
+				review_workload(p, s, one);
+		}
+	}
+	return true;
+}
+
+/* One after the other, and no further than one that does not get ready.  A
+ * workload can have several rows. */
+static void restart_site(
+    struct buf *b, const struct plan *p, const struct site *s)
+{
+	json_t *seen = json_object();
+	const json_t *one;
+	size_t i;
+
+	json_array_foreach(s->mesh.workloads, i, one)
+	{
+		char key[400];
+
+		snprintf(key, sizeof(key), "%s %s",
+		    output_string(one, "namespace"),
+		    output_string(one, "name"));
+		if (!must_restart(p, s, one) ||
+		    mesh_restart_obstacle(one) != NULL ||
+		    json_object_get(seen, key) != NULL)
+			continue;
+		json_object_set_new(seen, key, json_true());
+		plan_then(b);
+		mesh_restart_command(b, &s->mesh, one);
+	}
+	json_decref(seen);
+}
+
+static void restarts_command(struct buf *b, const struct plan *p)
+{
+	EACH_SITE(p, s)
+	{
+		restart_site(b, p, s);
+	}
+}
+
+const struct step step_restarts = {"restart every workload, one at a time",
+    restarts_done, restarts_review, restarts_command,
+    "each workload becomes ready, with an unchanged error rate. This step may "
+    "take hours or weeks: old and new workloads can connect to each other",
+    "as in step 4"};

@@ -1,0 +1,170 @@
+/* Questions and pieces of commands that several steps of a migration share. */
+#include "cli/mesh/migrate/migrate_plan.h"
+
+#include <stdarg.h>
+#include <string.h>
+
+#include "cli/kube/yaml_json.h"
+
+/* ---- Lists of texts ---- */
+
+bool texts_have(const json_t *texts, const char *text)
+{
+	const json_t *one;
+	size_t i;
+
+	json_array_foreach(texts, i, one)
+	{
+		if (json_is_string(one) &&
+		    strcmp(json_string_value(one), text) == 0)
+			return true;
+	}
+	return false;
+}
+
+void texts_add(json_t *texts, const char *text)
+{
+	if (text != NULL && text[0] != '\0' && !texts_have(texts, text))
+		json_array_append_new(texts, json_string(text));
+}
+
+/* ---- Output ---- */
+
+void plan_note(const struct plan *p, const char *format, ...)
+{
+	va_list ap;
+	json_t *text;
+
+	va_start(ap, format);
+	text = json_vsprintf(format, ap);
+	va_end(ap);
+	texts_add(p->notes, json_string_value(text));
+	json_decref(text);
+}
+
+void plan_then(struct buf *b)
+{
+	if (b->len > 0)
+		buf_printf(b, " &&\n");
+}
+
+void plan_kubectl(struct buf *b, const struct site *s, const char *ns)
+{
+	plan_then(b);
+	mesh_kubectl_command(b, &s->mesh, ns);
+}
+
+void plan_list_option(struct buf *b, const char *option, const json_t *texts)
+{
+	struct buf list = {0};
+	const json_t *one;
+	size_t i;
+
+	json_array_foreach(texts, i, one)
+	{
+		if (json_is_string(one))
+			buf_printf(&list, "%s%s", list.len > 0 ? "," : "",
+			    json_string_value(one));
+	}
+	if (buf_add_u8(&list, 0) && !list.failed)
+		mesh_command(b, " %s %q", option, (const char *)list.p);
+	else
+		b->failed = true;
+	buf_free(&list);
+}
+
+/* ---- The mesh ---- */
+
+const json_t *plan_istiods(const struct plan *p)
+{
+	return p->sites[0].mesh.istiods;
+}
+
+const char *plan_trust_domain(const json_t *istiod)
+{
+	const char *name = output_string(istiod, "trust_domain");
+
+	return name[0] != '\0' ? name : "cluster.local";
+}
+
+json_t *plan_mesh_config(const json_t *istiod)
+{
+	const char *text = output_string(istiod, "mesh");
+
+	return text[0] == '\0' ? NULL : yaml_json(span_str(text));
+}
+
+bool plan_is_ours(const struct plan *p, const json_t *row)
+{
+	return strcmp(output_string(row, "ca_address"), p->ca) == 0;
+}
+
+bool plan_istiod_signs(const struct plan *p)
+{
+	const json_t *one;
+	size_t i;
+
+	json_array_foreach(plan_istiods(p), i, one)
+	{
+		if (json_is_true(json_object_get(one, "ca")))
+			return true;
+	}
+	return false;
+}
+
+bool plan_is_pod_of(const json_t *workload, const json_t *ztunnel)
+{
+	const char *name = output_string(workload, "name");
+
+	return strcmp(output_string(workload, "namespace"),
+		   output_string(ztunnel, "namespace")) == 0 &&
+	       strncmp(name, "DaemonSet/", 10) == 0 &&
+	       strcmp(name + 10, output_string(ztunnel, "name")) == 0;
+}
+
+const json_t *plan_others(const struct plan *p)
+{
+	const json_t *b = output_find(json_object_get(p->view, "bundles"),
+	    "trust_domain", output_string(p->view, "trust_domain"));
+
+	return json_array_size(json_object_get(b, "certs")) > 0 &&
+		       strstr(output_string(b, "of"), "root") == NULL
+		   ? b
+		   : NULL;
+}
+
+bool plan_has_taken_over(const struct plan *p, const struct site *s)
+{
+	const char *where = s->uses_bundle ? "" : p->istio_ns;
+
+	return output_string(s->roots, where)[0] != '\0';
+}
+
+bool plan_have_proxies_moved(const struct plan *p)
+{
+	const json_t *one;
+	size_t i;
+
+	EACH_SITE(p, s)
+	{
+		if (!s->mesh.has_pods)
+			return false;
+		json_array_foreach(s->mesh.workloads, i, one)
+		{
+			if (!plan_is_ours(p, one))
+				return false;
+		}
+	}
+	return true;
+}
+
+bool plan_needs_old_ca(const struct plan *p)
+{
+	EACH_SITE(p, s)
+	{
+		if (!plan_has_taken_over(p, s))
+			return true;
+	}
+	return plan_istiod_signs(p) || !p->serves_ours ||
+	       !plan_have_proxies_moved(p);
+}

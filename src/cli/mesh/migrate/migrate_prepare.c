@@ -1,0 +1,521 @@
+/* Steps 1 to 3 of a migration, which no workload notices: a node in each
+ * cluster, the clusters' names, and trust between the two CAs. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "cli/mesh/migrate/migrate_plan.h"
+#include "cli/session/view.h"
+#include "json/json.h"
+#include "pki/chain.h"
+#include "pki/pki.h"
+
+/* ---- 1. Nodes ---- */
+
+/* NAMESPACE/ACCOUNT of the node agents that the node has, then of the ztunnels
+ * that it lacks.  Returns how many it lacks. */
+static size_t list_agents(const struct site *s, json_t *agents)
+{
+	const struct config_list *has = &s->node.config.kubernetes_node_agents;
+	const json_t *one;
+	size_t i, before;
+
+	for (i = 0; s->has_chart && i < has->n; i++)
+		texts_add(agents, has->v[i]);
+	before = json_array_size(agents);
+	json_array_foreach(s->mesh.ztunnels, i, one)
+	{
+		char name[330];
+
+		snprintf(name, sizeof(name), "%s/%s",
+		    output_string(one, "namespace"),
+		    output_string(one, "account"));
+		texts_add(agents, name);
+	}
+	return json_array_size(agents) - before;
+}
+
+static void json_value(struct buf *b, const char *key, const json_t *value)
+{
+	char *text = json_dumps(value, JSON_COMPACT | JSON_ENSURE_ASCII);
+
+	if (text != NULL)
+		mesh_command(b, " --set-json %s=%q", key, text);
+	else
+		b->failed = true;
+	free(text);
+}
+
+static void ambient_values(struct buf *b, const struct site *s)
+{
+	const json_t *first = json_array_get(s->mesh.ztunnels, 0);
+	json_t *agents = json_array();
+
+	if (list_agents(s, agents) > 0) {
+		mesh_command(b, " --set ambient=true");
+		/* The chart's own value knows one account, named ztunnel. */
+		if (json_array_size(agents) == 1 &&
+		    strcmp(output_string(first, "account"), "ztunnel") == 0)
+			mesh_command(b, " --set-string ztunnelNamespace=%q",
+			    output_string(first, "namespace"));
+		else
+			json_value(b, "config.kubernetes.node_agents", agents);
+	}
+	json_decref(agents);
+}
+
+/* Without them the node would also write to the namespaces of another mesh.  A
+ * revision that has none watches every namespace. */
+static void selector_values(
+    struct buf *b, const struct plan *p, const struct site *s)
+{
+	json_t *all = json_array();
+	const json_t *one;
+	bool everywhere =
+	    s->has_chart && s->node.config.kubernetes_namespace_selectors.n > 0;
+	size_t i;
+
+	json_array_foreach(plan_istiods(p), i, one)
+	{
+		json_t *config = plan_mesh_config(one), *selector;
+		json_t *list = json_object_get(config, "discoverySelectors");
+		size_t k;
+
+		everywhere = everywhere || json_array_size(list) == 0;
+		json_array_foreach(list, k, selector)
+		{
+			everywhere =
+			    everywhere ||
+			    json_object_size(
+				json_object_get(selector, "matchLabels")) +
+				    json_array_size(json_object_get(
+					selector, "matchExpressions")) ==
+				0;
+			json_array_append(all, selector);
+		}
+		json_decref(config);
+	}
+	if (!everywhere)
+		json_value(b, "discoverySelectors", all);
+	json_decref(all);
+}
+
+/* The options of Helm that the site's chart lacks. */
+static void chart_values(
+    struct buf *b, const struct plan *p, const struct site *s)
+{
+	if (s->has_chart && s->node.config.kubernetes_protocols_only)
+		mesh_command(b, " --set protocolsOnly=false");
+	if (s->has_chart && s == p->sites && !s->node.config.kubernetes_istiod)
+		mesh_command(b, " --set istiod=true");
+	ambient_values(b, s);
+	selector_values(b, p, s);
+}
+
+static bool lacks_values(const struct plan *p, const struct site *s)
+{
+	struct buf values = {0};
+	bool lacks;
+
+	chart_values(&values, p, s);
+	lacks = values.len > 0 || values.failed;
+	buf_free(&values);
+	return lacks;
+}
+
+static bool is_witness(const struct site *s)
+{
+	return s->has_chart && s->node.config.role == ROLE_WITNESS;
+}
+
+static bool nodes_done(const struct plan *p)
+{
+	EACH_SITE(p, s)
+	{
+		if (!s->is_ready || is_witness(s) || lacks_values(p, s))
+			return false;
+	}
+	return true;
+}
+
+static bool nodes_review(const struct plan *p)
+{
+	const json_t *one;
+	bool safe = true;
+	size_t i;
+
+	json_array_foreach(plan_istiods(p), i, one)
+	{
+		json_t *config = plan_mesh_config(one);
+
+		if (config == NULL)
+			plan_note(p,
+			    "step 1 needs the trust domain and "
+			    "discoverySelectors "
+			    "of %s, but its mesh configuration cannot be read",
+			    output_string(one, "name"));
+		safe = safe && config != NULL;
+		json_decref(config);
+	}
+	EACH_SITE(p, s)
+	{
+		if (is_witness(s))
+			plan_note(p,
+			    "the node in context %s is a witness node, which "
+			    "issues no certificates. Install another one, and "
+			    "name it with --kube-release",
+			    s->context);
+		safe = safe && !is_witness(s);
+	}
+	if (p->sites_n == 2)
+		plan_note(p, "with only two nodes, the loss of either stops "
+			     "issuance in both clusters. Add a witness node "
+			     "before step 4 (docs/tutorials/istio.md)");
+	return safe;
+}
+
+static void chart_command(
+    struct buf *b, const struct plan *p, const struct site *s)
+{
+	plan_then(b);
+	mesh_command(b,
+	    "helm %s %q deploy/helm/quorate --kube-context %q --namespace %q ",
+	    s->has_chart ? "upgrade" : "install", s->node.release, s->context,
+	    s->node.kubectl.ns);
+	if (s->has_chart)
+		mesh_command(b, "--reuse-values");
+	else
+		mesh_command(b,
+		    "--create-namespace --set trustDomain=%q,cluster=%q%s",
+		    plan_trust_domain(json_array_get(plan_istiods(p), 0)),
+		    s->name, s != p->sites ? ",istiod=false" : "");
+	chart_values(b, p, s);
+}
+
+static void approve_command(
+    struct buf *b, const struct plan *p, const struct site *s)
+{
+	plan_then(b);
+	if (!p->has_domain && s == p->sites)
+		mesh_command(b, "quorate init");
+	else
+		mesh_command(b, "quorate issuer approve %q", s->name);
+	mesh_command(b, " --kube-context %q", s->context);
+	if (strcmp(s->node.kubectl.ns, "quorate-system") != 0)
+		mesh_command(b, " --kube-namespace %q", s->node.kubectl.ns);
+	if (strcmp(s->node.release, "quorate") != 0)
+		mesh_command(b, " --kube-release %q", s->node.release);
+}
+
+/* An approved node is ready only once its issuer signs. */
+static void nodes_command(struct buf *b, const struct plan *p)
+{
+	EACH_SITE(p, s)
+	{
+		bool changes = !s->has_chart || lacks_values(p, s);
+		bool approved =
+		    s->is_ready ||
+		    (s->has_chart && output_find(view_live(p->view, "nodes"),
+					 "cluster", s->name) != NULL);
+
+		if (changes)
+			chart_command(b, p, s);
+		if (!approved)
+			approve_command(b, p, s);
+		if (s->has_chart && changes) {
+			plan_kubectl(b, s, s->node.kubectl.ns);
+			mesh_command(b, "rollout status statefulset/%q",
+			    s->node.release);
+		} else if (!s->is_ready) {
+			plan_kubectl(b, s, s->node.kubectl.ns);
+			mesh_command(b,
+			    "wait --timeout=5m --for=condition=Ready pod/%q-0",
+			    s->node.release);
+		}
+	}
+}
+
+const struct step step_nodes = {"run a quorate node in this cluster",
+    nodes_done, nodes_review, nodes_command,
+    "`quorate status` shows ISSUING yes. The mesh is not affected: its current "
+    "CA stays in place until step 6",
+    "uninstall the chart"};
+
+/* ---- 2. Names ---- */
+
+/* An option replaces its list, so each starts with what is registered.  These
+ * return whether they added to that. */
+static bool list_aliases(const json_t *c, const struct site *s, json_t *aliases)
+{
+	const json_t *one;
+	size_t i, before;
+
+	json_array_extend(aliases, json_object_get(c, "aliases"));
+	before = json_array_size(aliases);
+	json_array_foreach(s->ids, i, one)
+	{
+		if (strcmp(json_string_value(one), s->name) != 0)
+			texts_add(aliases, json_string_value(one));
+	}
+	return json_array_size(aliases) > before;
+}
+
+static bool list_namespaces(const json_t *c, const struct site *s, json_t *list)
+{
+	struct ca_cluster rule = {0};
+	const json_t *one;
+	size_t i, before;
+
+	rule.namespaces_n = view_spans(
+	    json_object_get(c, "namespaces"), rule.namespaces, CA_LIST_MAX);
+	json_array_extend(list, json_object_get(c, "namespaces"));
+	if (rule.namespaces_n == 0)
+		texts_add(list, "*");
+	before = json_array_size(list);
+	json_array_foreach(s->namespaces, i, one)
+	{
+		if (!ca_namespace_allowed(
+			&rule, span_str(json_string_value(one))))
+			texts_add(list, json_string_value(one));
+	}
+	return json_array_size(list) > before;
+}
+
+/* Nothing if the cluster is registered as it must be. */
+static void register_command(
+    struct buf *b, const struct plan *p, const struct site *s)
+{
+	const json_t *c = view_named(p->view, "clusters", s->name);
+	json_t *aliases = json_array(), *namespaces = json_array();
+	bool has_keys = json_array_size(json_object_get(c, "keys")) > 0;
+	bool more_aliases = list_aliases(c, s, aliases);
+	bool more_namespaces = list_namespaces(c, s, namespaces);
+
+	if (!has_keys || more_aliases || more_namespaces) {
+		plan_then(b);
+		/* Keys that operators manage stay theirs. */
+		if (has_keys &&
+		    json_is_false(json_object_get(c, "keys_by_node")))
+			mesh_command(b, "quorate cluster set %q", s->name);
+		else
+			mesh_command(b,
+			    "quorate cluster set-jwks %q --from-node", s->name);
+	}
+	if (more_aliases)
+		plan_list_option(b, "--alias", aliases);
+	if (more_namespaces)
+		plan_list_option(b, "--namespaces", namespaces);
+	json_decref(aliases);
+	json_decref(namespaces);
+}
+
+static void names_command(struct buf *b, const struct plan *p)
+{
+	EACH_SITE(p, s)
+	{
+		register_command(b, p, s);
+	}
+}
+
+static bool names_done(const struct plan *p)
+{
+	struct buf command = {0};
+	bool done;
+
+	names_command(&command, p);
+	done = command.len == 0 && !command.failed;
+	buf_free(&command);
+	EACH_SITE(p, s)
+	{
+		done = done && s->has_chart && s->mesh.has_pods;
+	}
+	return done;
+}
+
+static bool names_review(const struct plan *p)
+{
+	bool safe = p->view != NULL || !p->has_domain;
+
+	if (!safe)
+		plan_note(p, "steps 2 and 6 replace lists of the trust domain, "
+			     "so the plan must read it first. Run it as an "
+			     "operator (--identity), while a node answers");
+	EACH_SITE(p, s)
+	{
+		if (!s->mesh.has_pods || !s->mesh.has_ztunnels) {
+			plan_note(p,
+			    "steps 2 to 7 need the pods and DaemonSets of all "
+			    "namespaces in context %s. Run the plan with the "
+			    "permission to list them",
+			    s->context);
+			safe = false;
+		}
+	}
+	return safe;
+}
+
+const struct step step_names = {
+    "register the cluster under the name that Istio uses for it", names_done,
+    names_review, names_command, "`quorate cluster list` shows the alias",
+    "no rollback is needed"};
+
+/* ---- 3. Trust ---- */
+
+static bool has_cross(const struct plan *p)
+{
+	return output_string(plan_others(p), "cross")[0] != '\0';
+}
+
+/* Decodes a list of base64 into `keep`, from which `out` borrows. */
+static size_t decode_certs(
+    const json_t *list, struct span out[CA_LIST_MAX], struct buf *keep)
+{
+	size_t n = 0;
+
+	for (; n < json_array_size(list) && n < CA_LIST_MAX; n++) {
+		const json_t *one = json_array_get(list, n);
+
+		if (base64_decode(&keep[n],
+			span_of(
+			    json_string_value(one), json_string_length(one)),
+			BASE64_STD, NULL) != E_OK)
+			break;
+		out[n] = buf_span(&keep[n]);
+	}
+	return n;
+}
+
+static void free_certs(struct buf keep[CA_LIST_MAX])
+{
+	for (size_t i = 0; i < CA_LIST_MAX; i++)
+		buf_free(&keep[i]);
+}
+
+/* The cross-certificate may be that of another cluster's CA. */
+static bool is_cross_signed(const struct plan *p)
+{
+	struct buf cross = {0}, keep[CA_LIST_MAX] = {{0}};
+	struct ca_bundle b = {0};
+	struct pki_chain path;
+	bool is;
+
+	if (json_base64_take(plan_others(p), "cross", &cross, NULL) == E_OK)
+		b.cross = buf_span(&cross);
+	b.certs_n = decode_certs(
+	    json_object_get(plan_others(p), "certs"), b.certs, keep);
+	path = pki_cross_path(&b);
+	is = pki_chain_reaches(&path, buf_span(&p->roots));
+	free_certs(keep);
+	buf_free(&cross);
+	return is;
+}
+
+/* The mesh then trusts quorate's chains without a cross-certificate. */
+static bool shares_corporate_root(const struct plan *p)
+{
+	struct buf keep[CA_LIST_MAX] = {{0}};
+	struct span certs[CA_LIST_MAX];
+	size_t n = decode_certs(
+	    json_object_get(json_object_get(p->view, "upstream"), "certs"),
+	    certs, keep);
+	bool shares = false;
+
+	for (size_t i = 0; i + 1 < n; i++)
+		shares =
+		    shares || pki_is_signed_by(certs[i], buf_span(&p->roots));
+	free_certs(keep);
+	return shares;
+}
+
+/* Under a shared root, each cluster's intermediate needs a CRL of its own,
+ * which the import makes. */
+static bool is_signer_imported(const struct plan *p)
+{
+	struct buf keep[CA_LIST_MAX] = {{0}};
+	struct span certs[CA_LIST_MAX];
+	size_t n =
+	    decode_certs(json_object_get(plan_others(p), "certs"), certs, keep);
+	bool is = p->signer.len == 0;
+
+	for (size_t i = 0; i < n; i++)
+		is = is || pki_same_ca(certs[i], buf_span(&p->signer));
+	free_certs(keep);
+	return is;
+}
+
+/* Chains then go to the corporate root, and not through a cross-certificate. */
+static bool has_corporate_anchor(const struct plan *p)
+{
+	return strcmp(output_string(
+			  json_object_get(p->view, "upstream"), "anchor"),
+		   ca_anchor_word(CA_ANCHOR_CORPORATE)) == 0;
+}
+
+static bool is_trusted_by_mesh(const struct plan *p)
+{
+	if (has_cross(p) && !has_corporate_anchor(p))
+		return is_cross_signed(p);
+	return shares_corporate_root(p) && plan_others(p) != NULL;
+}
+
+static bool trust_done(const struct plan *p)
+{
+	return (is_trusted_by_mesh(p) && is_signer_imported(p)) ||
+	       !plan_needs_old_ca(p);
+}
+
+static bool trust_review(const struct plan *p)
+{
+	bool shared = shares_corporate_root(p);
+
+	if (shared && (!has_cross(p) || has_corporate_anchor(p)))
+		return true;
+	if (p->sites[0].mesh.plugged_in)
+		plan_note(p,
+		    "Secret cacerts: root-key.pem is the key of the root above "
+		    "that CA");
+	if (has_corporate_anchor(p))
+		plan_note(p,
+		    "a mesh migrates under quorate's own trust anchor, which "
+		    "step 3 selects. After step 7, return to the corporate one "
+		    "with `quorate root renew --anchor corporate`");
+	if (!has_cross(p) || is_cross_signed(p))
+		return true;
+	if (p->roots.len == 0)
+		plan_note(p,
+		    "a CA has cross-signed quorate's root, but whether it is "
+		    "this mesh's is unknown: no roots were found "
+		    "in " PLAN_ROOT_MAP " of namespace %s",
+		    p->istio_ns);
+	else
+		plan_note(p,
+		    "the CA that has cross-signed quorate's root is not this "
+		    "mesh's. Finish that CA's migration through step 7 first");
+	return false;
+}
+
+static void trust_command(struct buf *b, const struct plan *p)
+{
+	bool shared = shares_corporate_root(p);
+
+	if (has_corporate_anchor(p) && !shared) {
+		mesh_command(b, "quorate root renew --anchor own");
+		plan_then(b);
+	}
+	if (p->other_ca) {
+		mesh_command(b, "quorate root import ca.pem --ca-key ca.key");
+		return;
+	}
+	mesh_command(
+	    b, "quorate root import --kube-context %q", p->sites[0].context);
+	if (strcmp(p->istio_ns, ISTIO_NS) != 0)
+		mesh_command(b, " --istio-namespace %q", p->istio_ns);
+	if (p->sites[0].mesh.plugged_in && !shared)
+		mesh_command(b, " --ca-key root-key.pem");
+}
+
+const struct step step_trust = {"make the old CA and quorate trust each other",
+    trust_done, trust_review, trust_command,
+    "`quorate federate list` shows your trust domain. Workloads are not "
+    "affected yet",
+    "quorate root withdraw"};

@@ -1,0 +1,163 @@
+/* Reads who writes a mesh's roots, CRLs and istiod-tls.  The API server records
+ * the last writer of each field in managedFields.  No private key is read. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/text_file.h"
+#include "cli/mesh/migrate/migrate_plan.h"
+#include "cli/kube/mesh_parts.h"
+#include "pki/certfile.h"
+
+/* A Go template for when the node wrote a field of the object $m. */
+#define WRITTEN(part, field)                                                   \
+	"{{range $m.managedFields}}{{if eq .manager \"quorate\"}}"             \
+	"{{$t := .time}}{{with index .fieldsV1 \"f:" part "\"}}"               \
+	"{{range $k, $_ := .}}{{if eq $k \"f:" field "\"}}{{$t}}"              \
+	"{{end}}{{end}}{{end}}{{end}}{{end}}"
+#define OF_ONE "--output=go-template={{$m := .metadata}}"
+
+static char *read_one(
+    struct site *s, const char *kind, const char *name, const char *output)
+{
+	const char *const words[] = {kind, name, "--ignore-not-found", output,
+	    "--allow-missing-template-keys=true", NULL};
+
+	return mesh_get_text(&s->mesh, name, words);
+}
+
+static bool reads_bundle(const struct plan *p, const struct site *s)
+{
+	const json_t *one;
+	size_t i;
+
+	json_array_foreach(plan_istiods(p), i, one)
+	{
+		if (mesh_env_is_on(
+			one, "ENABLE_CLUSTER_TRUST_BUNDLE_API", false))
+			return true;
+	}
+	return output_find(s->mesh.workloads, "root_map", PLAN_BUNDLE_SOURCE) !=
+	       NULL;
+}
+
+static void read_root_writers(struct site *s)
+{
+	static const char *const words[] = {"configmaps", "--all-namespaces",
+	    ("--field-selector=metadata.name=" PLAN_ROOT_MAP),
+	    ("--output=go-template={{range .items}}{{$m := .metadata}}"
+	     "{{$m.namespace}}" TAB WRITTEN(
+		 "data", "root-cert.pem") "{{\"\\n\"}}{{end}}"),
+	    "--allow-missing-template-keys=true", NULL};
+	char *text = mesh_get_text(&s->mesh, "the root ConfigMaps", words);
+	char *rest = text, *line;
+
+	while ((line = strsep(&rest, "\n")) != NULL) {
+		const char *ns = strsep(&line, "\t");
+
+		if (line != NULL)
+			json_object_set_new(s->roots, ns, json_string(line));
+	}
+	free(text);
+	if (!s->uses_bundle)
+		return;
+	text = read_one(s, "clustertrustbundle", PLAN_ROOT_BUNDLE,
+	    OF_ONE WRITTEN("spec", "trustBundle"));
+	json_object_set_new(s->roots, "", json_string(text));
+	free(text);
+}
+
+static void read_old_crls(struct site *s)
+{
+	char *text = read_one(s, "configmap", "istio-ca-crl",
+	    OF_ONE "{{with .data}}{{if index . \"ca-crl.pem\"}}CRLs{{end}}"
+		   "{{end}}" WRITTEN("data", "ca-crl.pem"));
+
+	s->has_old_crls = text != NULL && strcmp(text, "CRLs") == 0;
+	free(text);
+}
+
+/* istiod signs with the first certificate, and prefers the layout of
+ * kubernetes.io/tls to its own. */
+static void read_signer(struct plan *p, struct site *s)
+{
+	char *text = read_one(s, "secret", "cacerts",
+	    "--output=jsonpath={.data.tls\\.crt} {.data.ca-cert\\.pem}");
+	struct span value = text_trim(span_str(text != NULL ? text : ""));
+	const uint8_t *blank = memchr(value.p, ' ', value.len);
+	const struct certfile_item *first;
+	struct certfile f = {0};
+
+	if (blank != NULL)
+		value.len = (size_t)(blank - value.p);
+	if (certfile_parse(&f, "cacerts", value, NULL) == E_OK &&
+	    (first = certfile_next(&f, CERTFILE_CERT, NULL)) != NULL)
+		buf_add_span(&p->signer, first->der);
+	certfile_free(&f);
+	free(text);
+}
+
+static void read_old_ca(struct plan *p, struct site *s)
+{
+	char *text = s->uses_bundle
+			 ? read_one(s, "clustertrustbundle", PLAN_ROOT_BUNDLE,
+			       "--output=jsonpath={.spec.trustBundle}")
+			 : read_one(s, "configmap", PLAN_ROOT_MAP,
+			       "--output=jsonpath={.data.root-cert\\.pem}");
+
+	if (text != NULL)
+		buf_add_str(&p->roots, text);
+	free(text);
+	if (s->mesh.plugged_in)
+		read_signer(p, s);
+}
+
+static void read_serving(struct plan *p, struct site *s)
+{
+	char *text = read_one(s, "secret", "istiod-tls",
+	    OF_ONE WRITTEN("data", "tls.crt")
+		TAB META("annotations", "cert-manager.io/certificate-name"));
+	char *certificate = text;
+	const char *written = strsep(&certificate, "\t");
+
+	p->serves_ours = certificate != NULL && written[0] != '\0';
+	if (certificate != NULL && !p->serves_ours)
+		snprintf(
+		    p->certificate, sizeof(p->certificate), "%s", certificate);
+	free(text);
+}
+
+/* istiod's own CA listens on the port of its xDS server. */
+static bool asks_another(const struct plan *p, const json_t *rows)
+{
+	const json_t *one;
+	size_t i;
+
+	json_array_foreach(rows, i, one)
+	{
+		const char *address = output_string(one, "ca_address");
+		const char *port = strrchr(address, ':');
+
+		if (port != NULL && strcmp(port, ":15012") != 0 &&
+		    !plan_is_ours(p, one))
+			return true;
+	}
+	return false;
+}
+
+void plan_read_trust(struct plan *p)
+{
+	struct site *primary = &p->sites[0];
+
+	for (size_t i = 0; i < p->sites_n; i++) {
+		p->sites[i].uses_bundle = reads_bundle(p, &p->sites[i]);
+		read_root_writers(&p->sites[i]);
+		read_old_crls(&p->sites[i]);
+	}
+	read_old_ca(p, primary);
+	if (primary->mesh.has_serving)
+		read_serving(p, primary);
+	p->other_ca = !plan_istiod_signs(p) &&
+		      (p->certificate[0] != '\0' ||
+			  asks_another(p, primary->mesh.istiods) ||
+			  asks_another(p, primary->mesh.workloads));
+}

@@ -1,0 +1,151 @@
+/* The views are compared as JSON, so that a new field needs nothing here. */
+#include "cli/policy/changes.h"
+
+#include <string.h>
+
+#include "cli/term/output.h"
+#include "cli/session/view.h"
+
+void changes_duration(struct buf *out, long long s)
+{
+	if (s > 0 && s % 86400 == 0)
+		buf_printf(out, " %lldd", s / 86400);
+	else if (s > 0 && s % 3600 == 0)
+		buf_printf(out, " %lldh", s / 3600);
+	else if (s > 0 && s % 60 == 0)
+		buf_printf(out, " %lldm", s / 60);
+	else
+		buf_printf(out, " %llds", s);
+}
+
+/* per_s: so many of it are a second; 0: it is no duration. */
+static void add_value(struct buf *out, const json_t *v, int per_s)
+{
+	if (json_object_get(v, "via") != NULL) /* a client */
+		buf_printf(out, " %s (%.8s)", output_string(v, "name"),
+		    output_string(v, "sha256"));
+	else if (json_is_object(v)) /* a token key */
+		buf_printf(out, " %s:%s", output_string(v, "alg"),
+		    output_string(v, "kid"));
+	else if (json_is_boolean(v))
+		buf_add_str(out, json_is_true(v) ? " yes" : " no");
+	else if (per_s != 0)
+		changes_duration(out, json_integer_value(v) / per_s);
+	else if (json_is_integer(v))
+		buf_printf(out, " %lld", (long long)json_integer_value(v));
+	else
+		buf_printf(out, " %s",
+		    json_string_length(v) > 0 ? json_string_value(v)
+					      : "(not set)");
+}
+
+static void add_values(struct buf *out, const json_t *v, int per_s)
+{
+	if (json_array_size(v) == 0)
+		add_value(out, v, per_s);
+	for (size_t i = 0; i < json_array_size(v); i++) {
+		buf_add_str(out, i > 0 ? "," : "");
+		add_value(out, json_array_get(v, i), per_s);
+	}
+}
+
+bool changes_is_set(const json_t *v)
+{
+	return json_is_true(v) || json_integer_value(v) != 0 ||
+	       json_string_length(v) + json_array_size(v) > 0;
+}
+
+/* These return false if memory is short. */
+static bool add_field(json_t *lines, const char *of, const char *key,
+    const json_t *was, const json_t *is)
+{
+	const char *unit = strrchr(key, '_');
+	int per_s = unit == NULL               ? 0
+		    : strcmp(unit, "_ms") == 0 ? 1000
+					       : strcmp(unit, "_s") == 0;
+	struct buf line = {0};
+	bool ok;
+
+	buf_printf(&line, "%s: ", of);
+	for (; *key != '\0' && (per_s == 0 || key != unit); key++)
+		buf_add_u8(&line, (uint8_t)(*key == '_' ? ' ' : *key));
+	if (was != NULL) {
+		buf_add_str(&line, " from");
+		add_values(&line, was, per_s);
+		buf_add_str(&line, " to");
+	}
+	add_values(&line, is, per_s);
+	ok = !line.failed &&
+	     json_array_append_new(lines, json_span(buf_span(&line))) == 0;
+	buf_free(&line);
+	return ok;
+}
+
+static bool add_object(
+    json_t *lines, const char *of, const json_t *was, json_t *is)
+{
+	const char *key;
+	json_t *v;
+	bool ok = (was != NULL && is != NULL) ||
+		  json_array_append_new(
+		      lines, json_sprintf("%s is %s", of,
+				 was == NULL ? "new" : "removed")) == 0;
+
+	json_object_foreach(is, key, v)
+	{
+		const json_t *had = json_object_get(was, key);
+
+		if (strcmp(key, "name") != 0 && strcmp(key, "version") != 0 &&
+		    (had == NULL ? changes_is_set(v) : !json_equal(had, v)))
+			ok = ok && add_field(lines, of, key, had, v);
+	}
+	return ok;
+}
+
+static bool add_list(
+    json_t *lines, const char *list, const char *kind, json_t *was, json_t *is)
+{
+	bool ok = true;
+
+	for (int fresh = 0; fresh <= 1; fresh++) {
+		const json_t *rows = json_object_get(fresh ? is : was, list);
+
+		for (size_t i = 0; ok && i < json_array_size(rows); i++) {
+			const char *name =
+			    output_string(json_array_get(rows, i), "name");
+			const json_t *had = view_named(was, list, name);
+			json_t *has = view_named(is, list, name);
+			char of[100];
+
+			snprintf(of, sizeof(of), "%.20s %.70s", kind, name);
+			if (fresh ? had == NULL && has != NULL : had != NULL)
+				ok = add_object(lines, of, had, has);
+		}
+	}
+	return ok;
+}
+
+enum code changes_add(json_t *lines, const struct ca_view *was,
+    const struct ca_view *is, struct err *e)
+{
+	json_t *a = json_view(was), *b = json_view(is);
+	bool ok = !json_failed(a) && !json_failed(b) &&
+		  add_object(lines, "Policy", json_object_get(a, "policy"),
+		      json_object_get(b, "policy")) &&
+		  add_list(lines, "clusters", "Cluster", a, b) &&
+		  add_list(lines, "profiles", "Profile", a, b);
+
+	json_decref(a);
+	json_decref(b);
+	return ok ? E_OK : err_nomem(e);
+}
+
+void changes_print(FILE *f, const json_t *lines)
+{
+	if (json_array_size(lines) == 0)
+		fputs("Nothing changes.\n", f);
+	for (size_t i = 0; i < json_array_size(lines); i++) {
+		output_text(f, json_string_value(json_array_get(lines, i)));
+		fputs(".\n", f);
+	}
+}

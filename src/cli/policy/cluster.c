@@ -1,0 +1,401 @@
+/* quorate cluster: whose service-account tokens are taken. */
+#include <string.h>
+
+#include "base/text.h"
+#include "auth/jwks.h"
+#include "base/text_file.h"
+#include "cli/session/left.h"
+#include "cli/term/output.h"
+#include "cli/session/session.h"
+#include "cli/policy/settings.h"
+#include "cli/session/view.h"
+
+#define LOOK "quorate cluster list"
+
+static const struct column rows[] = {
+    {"CLUSTER", "name", AS_IS},
+    {"KEYS", "kids", AS_IS},
+    {"AUDIENCES", "audiences", AS_IS},
+    {"ISSUER", "issuer", SPARE},
+    {"NAMESPACES", "namespaces", AS_IS},
+    {"ALIASES", "aliases", SPARE},
+    {NULL, NULL, 0},
+};
+
+/* ---- list ---- */
+
+/* Key ids in place of whole keys, for the table. */
+static void add_kids(json_t *cluster)
+{
+	json_t *kids = json_array(), *row;
+	json_t *keys = json_object_get(cluster, "keys");
+	size_t i;
+
+	json_array_foreach(keys, i, row)
+	{
+		const char *kid = output_string(row, "kid");
+		char text[40];
+
+		snprintf(text, sizeof(text), "%s%s%.12s",
+		    output_string(row, "alg"), kid[0] != '\0' ? ":" : "", kid);
+		json_array_append_new(kids, json_string(text));
+	}
+	json_object_set_new(cluster, "kids", kids);
+}
+
+static enum code run_list(struct cli_args *a, struct err *e)
+{
+	struct session *s;
+	json_t *view, *live, *row;
+	size_t i;
+	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
+
+	if (rc != E_OK || (rc = session_view(s, &view, e)) != E_OK)
+		return rc;
+	live = view_live(view, "clusters");
+	json_array_foreach(live, i, row)
+	{
+		if (a->form == FORM_TABLE)
+			add_kids(row);
+	}
+	return output_list(a, live, rows, "No cluster is registered.", e);
+}
+
+/* ---- add, set-jwks, remove ---- */
+
+/* What is registered, without the keys; spans borrow from row. */
+static void cluster_from(struct ca_cluster *c, const json_t *row)
+{
+	c->name = span_str(output_string(row, "name"));
+	c->issuer = span_str(output_string(row, "issuer"));
+	c->api_address = span_str(output_string(row, "api_address"));
+	c->audiences_n = view_spans(
+	    json_object_get(row, "audiences"), c->audiences, CA_LIST_MAX);
+	c->aliases_n = view_spans(
+	    json_object_get(row, "aliases"), c->aliases, CA_LIST_MAX);
+	c->namespaces_n = view_spans(
+	    json_object_get(row, "namespaces"), c->namespaces, CA_LIST_MAX);
+	c->vm_namespaces_n = view_spans(json_object_get(row, "vm_namespaces"),
+	    c->vm_namespaces, CA_LIST_MAX);
+	c->keys_by_node = json_is_true(json_object_get(row, "keys_by_node"));
+	c->token_review = json_is_true(json_object_get(row, "token_review"));
+}
+
+/* An option that is given replaces what is registered. */
+static enum code list_option(const struct cli_args *a, const char *name,
+    struct span out[CA_LIST_MAX], size_t *n, struct err *e)
+{
+	if (cli_value(a, name) == NULL)
+		return E_OK;
+	return cli_list(a, name, out, CA_LIST_MAX, n, e);
+}
+
+static enum code take_options(
+    const struct cli_args *a, struct ca_cluster *c, struct err *e)
+{
+	const char *issuer = cli_value(a, "--issuer");
+	const char *api = cli_value(a, "--api");
+	const char *check = cli_value(a, "--token-check");
+	enum code rc;
+
+	if (check != NULL && strcmp(check, "keys") != 0 &&
+	    strcmp(check, "review") != 0)
+		return cli_usage(e, "--token-check must be keys or review");
+	if (check != NULL)
+		c->token_review = check[0] == 'r';
+
+	if (issuer != NULL)
+		c->issuer = span_str(issuer);
+	if (api != NULL)
+		c->api_address = span_str(api);
+	rc = list_option(a, "--audience", c->audiences, &c->audiences_n, e);
+	if (rc == E_OK)
+		rc = list_option(
+		    a, "--namespaces", c->namespaces, &c->namespaces_n, e);
+	if (rc == E_OK && a->err != NULL && c->namespaces_n == 0 &&
+	    cli_flag(a, "--namespaces"))
+		fputs("quorate: warning: --namespaces is empty, so the cluster "
+		      "may request certificates for every namespace except "
+		      "kube-system and istio-system\n",
+		    a->err);
+	if (rc == E_OK)
+		rc = list_option(a, "--vm-namespaces", c->vm_namespaces,
+		    &c->vm_namespaces_n, e);
+	if (rc == E_OK)
+		rc = list_option(a, "--alias", c->aliases, &c->aliases_n, e);
+	if (c->audiences_n == 0) {
+		c->audiences[0] = span_str("istio-ca");
+		c->audiences_n = 1;
+	}
+	return rc;
+}
+
+/* The keys that are registered; keep holds what they point to. */
+static enum code keep_keys(
+    struct ca_cluster *c, const json_t *had, struct buf *keep, struct err *e)
+{
+	const json_t *keys = json_object_get(had, "keys"), *row;
+	enum code rc = E_OK;
+	size_t i;
+
+	json_array_foreach(keys, i, row)
+	{
+		struct ca_token_key *k = &c->keys[c->keys_n];
+
+		if (rc != E_OK || c->keys_n == CA_LIST_MAX)
+			break;
+		k->kid = span_str(output_string(row, "kid"));
+		k->alg = span_str(output_string(row, "alg"));
+		rc = base64_decode(&keep[c->keys_n],
+		    span_str(output_string(row, "spki")), BASE64_STD, e);
+		k->spki = buf_span(&keep[c->keys_n++]);
+	}
+	return rc;
+}
+
+/* What is given is to stay; what its node brings is not. */
+static enum code take_jwks(const struct cli_args *a, struct ca_cluster *c,
+    struct jwks **j, struct err *e)
+{
+	const char *file = cli_value(a, "--jwks");
+	struct buf text;
+	enum code rc;
+
+	if (file == NULL) {
+		c->keys_by_node = c->keys_by_node || cli_flag(a, "--from-node");
+		return E_OK;
+	}
+	c->keys_by_node = false;
+	buf_init(&text);
+	rc = text_file_read(file, SESSION_FILE_MAX, &text, e);
+	if (rc != E_OK) {
+		buf_free(&text);
+		return rc;
+	}
+	rc = jwks_parse(buf_span(&text), j, e);
+	/* A key that was pasted wrongly may be the one in use. */
+	if (rc == E_OK && (*j)->skipped.code == E_INVAL)
+		rc = err_set(e, E_INVAL, "%s", (*j)->skipped.text);
+	if (rc == E_INVAL)
+		rc = err_wrap(e, rc, "%s", file);
+	if (rc == E_OK && *j != NULL) {
+		memcpy(c->keys, (*j)->keys, sizeof(c->keys));
+		c->keys_n = (*j)->n;
+	}
+	buf_free(&text);
+	return rc;
+}
+
+/* A file of declared settings holds as a whole, so no key is skipped. */
+enum code cluster_options(const struct cli_args *a, struct ca_cluster *c,
+    struct jwks **j, struct err *e)
+{
+	enum code rc = take_options(a, c, e);
+
+	if (rc == E_OK)
+		rc = take_jwks(a, c, j, e);
+	if (rc == E_OK && cli_value(a, "--jwks") != NULL &&
+	    (*j)->skipped.code != E_OK)
+		return err_set(e, E_INVAL, "%s: %s; remove it from the file",
+		    cli_value(a, "--jwks"), (*j)->skipped.text);
+	return rc;
+}
+
+/* Registers the keys that can be used, and warns if there are others. */
+static enum code select_keys(const struct cli_args *a, struct session *s,
+    const struct jwks *j, struct ca_cluster *c, struct err *e)
+{
+	const char *file = cli_value(a, "--jwks");
+	const struct ca_view *v;
+	struct err why;
+	enum code rc = session_seen(s, &v, e);
+
+	if (rc != E_OK || jwks_select(j, v->level, c, &why))
+		return rc;
+	if (c->keys_n == 0)
+		return err_set(e, why.code, "%s: %s", file, why.text);
+	fprintf(a->err,
+	    "Warning: %s has a key that is skipped, and tokens signed with it "
+	    "are refused: %s\n",
+	    file, why.text);
+	return E_OK;
+}
+
+enum change { CHANGE_ADD, CHANGE_SET, CHANGE_REMOVE };
+
+/* With the node that set them, which may have been captured: an operator's
+ * signature must not bring them back. */
+static bool keys_ended(json_t *view, const json_t *cluster)
+{
+	uint64_t by = output_number(cluster, "keys_node");
+
+	return by != 0 && view_node(view, by) == NULL;
+}
+
+/* Does the registry allow the change?  Fills in what stays. */
+static enum code start_from(struct ca_cluster *c, json_t *view,
+    const char *name, enum change change, struct buf *keep, struct err *e)
+{
+	json_t *had = view_named(view, "clusters", name);
+	enum code rc = E_OK;
+
+	c->name = span_str(name);
+	c->keys_by_node = change == CHANGE_ADD;
+	if (change == CHANGE_ADD && had != NULL)
+		return err_set(e, E_EXISTS,
+		    "cluster %s is already registered; use `quorate cluster "
+		    "set %s` to change it",
+		    name, name);
+	if (change != CHANGE_ADD)
+		rc = view_need(view, "clusters", name, &had, e);
+	if (rc != E_OK || change == CHANGE_ADD)
+		return rc;
+	cluster_from(c, had);
+	c->removed = change == CHANGE_REMOVE;
+	return c->removed || keys_ended(view, had) ? E_OK
+						   : keep_keys(c, had, keep, e);
+}
+
+static enum code print_change(struct cli_args *a, const struct ca_cluster *c,
+    uint64_t index, struct err *e)
+{
+	const char *name = a->operands[0];
+
+	if (a->form == FORM_JSON)
+		return output_pack(a, e, "{s:s, s:b, s:I, s:I}", "cluster",
+		    name, "removed", c->removed, "keys", (json_int_t)c->keys_n,
+		    "index", (json_int_t)index);
+	fprintf(
+	    a->out, "Cluster %s %s", name, c->removed ? "is removed" : "has");
+	if (!c->removed)
+		fprintf(a->out, " %zu service-account signing key%s", c->keys_n,
+		    c->keys_n == 1 ? "" : "s");
+	fprintf(a->out, " (log index %llu).\n", (unsigned long long)index);
+	if (!c->removed && c->keys_n == 0)
+		fprintf(a->err,
+		    "The cluster's node registers the keys if its node.yaml "
+		    "sets kubernetes.server. Otherwise run: quorate cluster "
+		    "set-jwks %s --jwks FILE\n",
+		    name);
+	return E_OK;
+}
+
+static enum code run_change(
+    struct cli_args *a, enum change change, struct err *e)
+{
+	const char *name = a->operands[0];
+	struct session *s;
+	struct ca_cluster *c;
+	struct buf keep[CA_LIST_MAX] = {{0}};
+	struct jwks *j = NULL;
+	json_t *view;
+	uint64_t index = 0;
+	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
+
+	if (rc != E_OK || (rc = session_view(s, &view, e)) != E_OK)
+		return rc;
+	s->commands[0].kind = CA_ADMIN_SET_CLUSTER;
+	c = &s->commands[0].u.set_cluster;
+	rc = start_from(c, view, name, change, keep, e);
+	if (rc == E_OK && change != CHANGE_REMOVE)
+		rc = take_options(a, c, e);
+	if (rc == E_OK && change != CHANGE_REMOVE)
+		rc = take_jwks(a, c, &j, e);
+	if (rc == E_OK && j != NULL)
+		rc = select_keys(a, s, j, c, e);
+	if (rc == E_OK)
+		rc = session_submit(s, s->commands, 1, LOOK, &index, e);
+	if (rc == E_OK)
+		rc = print_change(a, c, index, e);
+	jwks_free(j);
+	for (size_t i = 0; i < CA_LIST_MAX; i++)
+		buf_free(&keep[i]);
+	return rc;
+}
+
+static enum code run_add(struct cli_args *a, struct err *e)
+{
+	return run_change(a, CHANGE_ADD, e);
+}
+
+static enum code run_jwks(struct cli_args *a, struct err *e)
+{
+	if ((cli_value(a, "--jwks") != NULL) == cli_flag(a, "--from-node"))
+		return cli_usage(e, "give either --jwks FILE or --from-node");
+	return run_change(a, CHANGE_SET, e);
+}
+
+static enum code run_set(struct cli_args *a, struct err *e)
+{
+	static const char *const of_all[] = {
+	    "--server", "--identity", "-o"}; /* change nothing */
+	size_t given = a->options_n;
+
+	for (size_t i = 0; i < a->options_n; i++)
+		for (size_t k = 0; k < sizeof(of_all) / sizeof(*of_all); k++)
+			given -= strcmp(a->options[i].name, of_all[k]) == 0;
+	if (given == 0)
+		return cli_usage(
+		    e, "cluster set needs at least one option to change");
+	if (cli_value(a, "--jwks") != NULL && cli_flag(a, "--from-node"))
+		return cli_usage(e, "give either --jwks FILE or --from-node");
+	return run_change(a, CHANGE_SET, e);
+}
+
+static enum code run_remove(struct cli_args *a, struct err *e)
+{
+	return run_change(a, CHANGE_REMOVE, e);
+}
+
+#define CLUSTER_OPTIONS                                                        \
+	{"--jwks", "FILE",                                                     \
+	    "the cluster's service-account signing keys, as a JSON Web "       \
+	    "Key Set"},                                                        \
+	    {"--issuer", "URL",                                                \
+		"required `iss` claim of service-account tokens (default: "    \
+		"any)"},                                                       \
+	    {"--audience", "A[,...]",                                          \
+		"accepted audiences (default: istio-ca)"},                     \
+	    {"--namespaces", "NS[,...]",                                       \
+		"namespaces for which the cluster may request "                \
+		"certificates (default: all except kube-system and "           \
+		"istio-system, which must be named)"},                         \
+	    {"--vm-namespaces", "NS[,...]",                                    \
+		"namespaces of virtual machines, whose service-account "       \
+		"tokens need not be bound to a pod (default: none)"},          \
+	    {"--token-check", "HOW",                                           \
+		"how service-account tokens are validated; keys "              \
+		"(default): any node checks the signature offline; "           \
+		"review: the cluster's own node also sends a TokenReview "     \
+		"to the API server"},                                          \
+	    {"--alias", "NAME[,...]",                                          \
+		"other Istio cluster IDs that mean this cluster"},             \
+	{                                                                      \
+		"--api", "HOST:PORT",                                          \
+		    "the cluster's API server, for information only; no "      \
+		    "node connects to this address"                            \
+	}
+
+const struct cli_command cli_cluster[] = {
+    {"cluster", "list", NULL, 0, 0,
+	"list registered clusters and their service-account signing keys",
+	run_list, {{NULL, NULL, NULL}}},
+    {"cluster", "add", "NAME", 1, 1, "register a cluster", run_add,
+	{CLUSTER_OPTIONS, {NULL, NULL, NULL}}},
+    {"cluster", "set", "NAME", 1, 1,
+	"change the given settings of a cluster; other settings and its "
+	"service-account signing keys stay unchanged",
+	run_set,
+	{{"--from-node", NULL,
+	     "let the cluster's own node keep the signing keys up to date"},
+	    CLUSTER_OPTIONS, {NULL, NULL, NULL}}},
+    {"cluster", "set-jwks", "NAME", 1, 1,
+	"replace a cluster's service-account signing keys (JWKS)", run_jwks,
+	{{"--from-node", NULL,
+	     "let the cluster's own node keep the signing keys up to date"},
+	    CLUSTER_OPTIONS, {NULL, NULL, NULL}}},
+    {"cluster", "remove", "NAME", 1, 1,
+	"remove a cluster and stop accepting its service-account tokens",
+	run_remove, {FORCE_OPTION, {NULL, NULL, NULL}}},
+    {0},
+};

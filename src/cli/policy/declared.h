@@ -1,0 +1,42 @@
+/* declared.h -- clusters, policy and profiles in a YAML file
+ * (docs/how-to/gitops.md).
+ */
+#ifndef QUORATE_CLI_DECLARED_H
+#define QUORATE_CLI_DECLARED_H
+
+#include "cli/policy/settings.h"
+#include "yamltree/tree.h"
+
+#define DECLARED_MAX 1024
+#define DECLARED_HASH "sha256:"
+
+struct declared_item {
+	struct ca_admin command;
+	size_t line;
+	struct jwks *jwks;
+	bool says_keys; /* jwks, or from-node */
+	bool not_for_istio;
+	uint8_t checks[CA_LIST_MAX][SHA256_LEN];
+};
+
+struct declared {
+	/* The caller's; all else is zero at first. */
+	const char *path;
+	const struct ca_view *view;
+	bool prune;
+	/* In an order in which they can be applied.  They borrow from the view;
+	 * some may change nothing. */
+	struct declared_item *items[DECLARED_MAX];
+	size_t n;
+	struct yaml_tree tree;
+	size_t line; /* that is being read */
+};
+
+/* Errors name file and line.  declared_free follows either way. */
+enum code declared_read(
+    struct declared *d, struct span text, struct err *e) MUST_CHECK;
+void declared_free(struct declared *d);
+/* The options of that family's `set`: keys of the file, but for --dry-run. */
+const struct cli_option *declared_options(const struct cli_command *family);
+
+#endif

@@ -1,0 +1,151 @@
+/* quorate export: the file that quorate apply would change nothing by. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "cli/policy/changes.h"
+#include "cli/policy/declared.h"
+#include "cli/term/output.h"
+
+/* A member of the view is called as its option, with one of these ends. */
+static const struct {
+	const char *end;
+	int per_s; /* of a duration */
+} ends[] = {{"", 0}, {"s", 0}, {"es", 0}, {"_per_h", 0}, {"_address", 0},
+    {"_s", 1}, {"_ms", 1000}};
+
+/* JSON is YAML. */
+static void add_value(struct buf *out, const json_t *v, int per_s)
+{
+	if (per_s != 0) {
+		changes_duration(out, json_integer_value(v) / per_s);
+	} else if (json_is_boolean(v)) {
+		buf_add_str(out, json_is_true(v) ? " yes" : " no");
+	} else if (json_is_string(v) && json_string_length(v) == 0) {
+		buf_add_str(out, " none");
+	} else {
+		char *text = json_dumps(v, JSON_ENCODE_ANY);
+
+		if (text == NULL)
+			out->failed = true;
+		else
+			buf_printf(out, " %s", text);
+		free(text);
+	}
+}
+
+/* all: also what is not set. */
+static enum code add_key(struct buf *out, const char *key, const json_t *row,
+    bool all, struct err *e)
+{
+	for (size_t i = 0; i < sizeof(ends) / sizeof(*ends); i++) {
+		const json_t *v;
+		char name[60];
+
+		snprintf(name, sizeof(name), "%.40s%.10s", key, ends[i].end);
+		for (char *c = name; (c = strchr(c, '-')) != NULL;)
+			*c = '_';
+		if ((v = json_object_get(row, name)) == NULL)
+			continue;
+		if (all || changes_is_set(v)) {
+			buf_printf(out, "\n%s%s:", all ? "  " : "    ", key);
+			add_value(out, v, ends[i].per_s);
+		}
+		return E_OK;
+	}
+	return err_set(e, E_NOTFOUND, "%s cannot be exported", key);
+}
+
+static enum code add_keys(struct buf *out, const struct cli_command *family,
+    const json_t *row, struct err *e)
+{
+	enum code rc = E_OK;
+
+	for (const struct cli_option *o = declared_options(family);
+	     rc == E_OK && o->name != NULL; o++)
+		if (strcmp(o->name, "--dry-run") != 0 &&
+		    strcmp(o->name, "--jwks") != 0)
+			rc = add_key(
+			    out, o->name + 2, row, family == cli_policy, e);
+	return rc;
+}
+
+static enum code add_cluster(
+    struct buf *out, const struct ca_cluster *c, json_t *row, struct err *e)
+{
+	buf_printf(out, "\n  %.*s:", SPAN_ARG(c->name));
+	json_set(row, "from_node", json_boolean(c->keys_by_node));
+	json_set(row, "token_check",
+	    json_string(c->token_review ? "review" : "keys"));
+	return add_keys(out, cli_cluster, row, e);
+}
+
+static enum code add_profile(
+    struct buf *out, const struct ca_profile *p, json_t *row, struct err *e)
+{
+	const char *head = "\n    clients:";
+	enum code rc;
+
+	buf_printf(out, "\n  %.*s:", SPAN_ARG(p->name));
+	if (p->usages == 0)
+		json_array_clear(json_object_get(row, "usages"));
+	json_set(row, "not_for_istio",
+	    json_boolean((p->keys & CA_KEYS_NOT_FOR_ISTIO) != 0));
+	rc = add_keys(out, cli_profile, row, e);
+	for (size_t i = 0; i < p->clients_n; i++) {
+		char hex[2 * SHA256_LEN + 1];
+
+		if (p->clients[i].via != CA_VIA_KEY)
+			continue;
+		hex_encode(hex, p->clients[i].check.p, SHA256_LEN);
+		buf_printf(out, "%s\n      %.*s: " DECLARED_HASH "%s", head,
+		    SPAN_ARG(p->clients[i].name), hex);
+		head = "";
+	}
+	return rc;
+}
+
+static enum code run(struct cli_args *a, struct err *e)
+{
+	const struct ca_view *v;
+	struct buf out = {0};
+	struct session *s;
+	json_t *view;
+	size_t len;
+	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
+
+	if (rc != E_OK || (rc = session_view(s, &view, e)) != E_OK ||
+	    (rc = session_seen(s, &v, e)) != E_OK)
+		return rc;
+	buf_add_str(&out, "policy:");
+	rc = add_keys(&out, cli_policy, json_object_get(view, "policy"), e);
+	buf_add_str(&out, "\nclusters:");
+	len = out.len;
+	for (size_t i = 0; rc == E_OK && i < v->clusters_n; i++)
+		if (!v->clusters[i].removed)
+			rc = add_cluster(&out, &v->clusters[i],
+			    json_array_get(
+				json_object_get(view, "clusters"), i),
+			    e);
+	buf_printf(&out, "%s\nprofiles:%s", len == out.len ? " {}" : "",
+	    v->profiles_n == 0 ? " {}" : "");
+	for (size_t i = 0; rc == E_OK && i < v->profiles_n; i++)
+		rc = add_profile(&out, &v->profiles[i],
+		    json_array_get(json_object_get(view, "profiles"), i), e);
+	if (rc == E_OK)
+		rc = buf_check(&out, e);
+	if (rc == E_OK && a->form == FORM_JSON)
+		rc = output_pack(
+		    a, e, "{s:o}", "yaml", json_span(buf_span(&out)));
+	else if (rc == E_OK)
+		fprintf(a->out, "%.*s\n", SPAN_ARG(out));
+	buf_free(&out);
+	return rc;
+}
+
+const struct cli_command cli_export[] = {
+    {"export", NULL, NULL, 0, 0,
+	"print clusters, policy and profiles as YAML for quorate apply", run,
+	{{NULL, NULL, NULL}}},
+    {0},
+};

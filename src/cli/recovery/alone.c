@@ -1,0 +1,111 @@
+#include "cli/recovery/alone.h"
+
+#include "cli/recovery/lost.h"
+#include "cli/term/output.h"
+#include "datadir/recovery/alone.h"
+#include "json/json.h"
+
+static json_t *found_json(const struct recovery *r)
+{
+	json_t *o = json_object(), *gone = json_array();
+	size_t voters = 0;
+
+	for (size_t i = 0; i < r->view->nodes_n; i++) {
+		const struct ca_node *n = &r->view->nodes[i];
+
+		voters += n->member == CA_MEMBER_VOTER;
+		if (alone_removes(n, r->node))
+			json_array_append_new(gone, json_u64(n->id));
+	}
+	json_set(o, "node", json_u64(r->node));
+	json_set(o, "voters", json_u64(voters));
+	json_set(o, "removed", gone);
+	json_set(o, "last_index", json_u64(r->last_index));
+	json_set(o, "last_time", json_time_ms(r->last_time_ms));
+	json_set(o, "trust_lost", json_u64(r->trust_lost));
+	return o;
+}
+
+static void tell(const struct lost *l, const json_t *found)
+{
+	fprintf(l->a->out,
+	    "Recovery makes node %llu the only voter (there are %llu now). "
+	    "It removes these nodes, which must never start again with "
+	    "their existing data:\n",
+	    (unsigned long long)l->recovery.node,
+	    (unsigned long long)output_number(found, "voters"));
+	lost_tell(l);
+}
+
+static enum code take(struct lost *l, const struct ca_node *self, struct err *e)
+{
+	enum code rc = volume_do(&l->volume, "alone",
+	    json_pack("{s:I, s:O}", "last_index",
+		(json_int_t)l->recovery.last_index, "entries", l->entries),
+	    e);
+
+	if (rc == E_OK)
+		lost_follow(l->s, &l->recovery, self);
+	return rc;
+}
+
+static enum code report(const struct lost *l, const struct ca_node *self,
+    json_t *found, struct err *e)
+{
+	bool yes = cli_flag(l->a, "--yes");
+
+	json_set(found, "done", json_boolean(yes));
+	json_set(found, "next", lost_steps(l, self));
+	if (l->a->form == FORM_JSON)
+		return output_json(l->a->out, found, e);
+	fputs(yes ? "\nRecovery is complete.\n"
+		  : "\nDry run. Add --yes to recover the node.\n",
+	    l->a->out);
+	if (yes)
+		lost_tell_steps(l, json_object_get(found, "next"));
+	return E_OK;
+}
+
+static enum code go_on(struct lost *l, json_t *found, struct err *e)
+{
+	const struct recovery *r = &l->recovery;
+	const struct ca_node *self = ca_view_node(r->view, r->node);
+	enum code rc;
+
+	if (self == NULL)
+		return err_set(e, E_CORRUPT, "node %llu is not in its own log",
+		    (unsigned long long)r->node);
+	if (json_array_size(json_object_get(found, "removed")) == 0)
+		return err_set(e, E_CONFLICT,
+		    "node %llu is already the only member and needs no "
+		    "recovery%s. If an interrupted run recovered it, go on at "
+		    "docs/runbooks/disaster-recovery.md#afterwards",
+		    (unsigned long long)r->node,
+		    l->volume.restarts ? "" : "; start it");
+	if (l->a->form != FORM_JSON)
+		tell(l, found);
+	rc = recovery_check_signer(r, l->s, e);
+	if (rc == E_OK)
+		rc = lost_order(l, self, NULL, 0, e);
+	if (rc == E_OK && cli_flag(l->a, "--yes"))
+		rc = take(l, self, e);
+	return rc == E_OK ? report(l, self, found, e) : rc;
+}
+
+enum code alone_run(struct cli_args *a, struct err *e)
+{
+	struct disk_call c = {.operation = "describe"};
+	struct lost l = {0};
+	json_t *found = NULL;
+	enum code rc = lost_open(&l, a, e);
+
+	if (rc == E_OK)
+		rc = volume_run(&l.volume, &c, json_object(), e);
+	l.facts = c.reply;
+	if (rc == E_OK)
+		rc = recovery_read(&l.recovery, l.s, l.facts, false, e);
+	if (rc == E_OK)
+		rc = go_on(&l, found = found_json(&l.recovery), e);
+	json_decref(found);
+	return lost_close(&l, rc, e);
+}

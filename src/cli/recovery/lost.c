@@ -1,0 +1,535 @@
+#include "cli/recovery/lost.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "ca/apply/offline.h"
+#include "cli/kube/mesh_commands.h"
+#include "cli/session/order.h"
+#include "cli/session/order_file.h"
+#include "cli/session/view.h"
+#include "cli/term/output.h"
+#include "datadir/datadir.h"
+#include "datadir/recovery/alone.h"
+#include "json/json.h"
+#include "wire/wire.h"
+
+/* ---- The operator directory ---- */
+
+/* Does the line name that node?  Nodes may share a host, and a port may be
+ * left out. */
+static bool names(const char *line, const struct ca_node *n, bool exactly)
+{
+	char name[300];
+
+	for (size_t i = 0; i < n->api_addresses_n; i++)
+		if (server_name(
+			n->api_addresses[i], n->api_port, name, sizeof(name)) &&
+		    (exactly ? strcmp(line, name) == 0
+			     : server_same_host(line, name)))
+			return true;
+	return false;
+}
+
+static bool names_another(
+    const char *line, const struct ca_view *v, const struct ca_node *stays)
+{
+	for (size_t i = 0; i < v->nodes_n; i++)
+		if (v->nodes[i].id != stays->id &&
+		    names(line, &v->nodes[i], false))
+			return true;
+	return false;
+}
+
+/* What is no node's address stays: it may be a load balancer's. */
+static void keep_servers(struct buf *kept, char *list, const struct ca_view *v,
+    const struct ca_node *stays)
+{
+	static const char gaps[] = ", \t\r\n";
+	struct buf rest = {0};
+	bool named = false;
+	char name[300], *at;
+
+	for (char *line = strtok_r(list, gaps, &at); line != NULL;
+	     line = strtok_r(NULL, gaps, &at)) {
+		if (!names(line, stays, true) && names_another(line, v, stays))
+			continue;
+		named |= names(line, stays, false);
+		buf_printf(&rest, "%s\n", line);
+	}
+	if (!named && stays->api_addresses_n > 0 &&
+	    server_name(
+		stays->api_addresses[0], stays->api_port, name, sizeof(name)))
+		buf_printf(kept, "%s\n", name);
+	buf_add_span(kept, buf_span(&rest));
+	kept->failed |= rest.failed;
+	buf_free(&rest);
+}
+
+static void put_servers(const struct session *s, const struct ca_view *v,
+    const struct ca_node *stays)
+{
+	struct buf text = {0}, kept = {0};
+	struct err why = {0};
+	enum code rc = datadir_get(s->dir, "servers", &text, &why);
+
+	if (rc == E_OK && !buf_add_u8(&text, 0))
+		rc = err_nomem(&why);
+	if (rc == E_OK) {
+		keep_servers(&kept, (char *)text.p, v, stays);
+		rc = buf_check(&kept, &why);
+	}
+	if (rc == E_OK)
+		rc =
+		    datadir_put(s->dir, "servers", buf_span(&kept), 0644, &why);
+	if (rc != E_OK && rc != E_NOTFOUND) {
+		(void)err_wrap(&why, rc,
+		    "warning: the file servers still names removed nodes; "
+		    "edit it");
+		output_error(s->err, why.text);
+	}
+	buf_free(&text);
+	buf_free(&kept);
+}
+
+void lost_follow(const struct session *s, const struct recovery *r,
+    const struct ca_node *stays)
+{
+	struct err why = {0};
+
+	put_servers(s, r->view, stays);
+	/* Or the directory would take the log for a lie. */
+	if (r->trust_lost == 0 ||
+	    datadir_drop(s->dir, SESSION_TRUST, &why) == E_OK)
+		return;
+	(void)err_wrap(
+	    &why, why.code, "warning: delete " SESSION_TRUST " yourself");
+	output_error(s->err, why.text);
+}
+
+/* ---- Orders ---- */
+
+struct ordering {
+	struct lost *l;
+	struct ca_replay *trust; /* with the orders so far */
+	const struct ca_view *view;
+	uint64_t index, time_ms; /* of the last of them */
+};
+
+static size_t others_left(const struct ca_view *v, uint64_t stays)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < v->nodes_n; i++)
+		n += v->nodes[i].id != stays && !v->nodes[i].removed;
+	return n;
+}
+
+/* As many as fit into one envelope. */
+static size_t remove_some(const struct ca_view *v, uint64_t stays,
+    struct ca_admin c[CA_BATCH_MAX], size_t n)
+{
+	for (size_t i = 0; i < v->nodes_n && n < CA_BATCH_MAX; i++) {
+		if (v->nodes[i].id == stays || v->nodes[i].removed)
+			continue;
+		/* force: who stays may not vote or issue yet. */
+		c[n++] = (struct ca_admin){.kind = CA_ADMIN_SET_NODE,
+		    .force = true,
+		    .u.set_node = {.id = v->nodes[i].id, .removed = true}};
+	}
+	return n;
+}
+
+/* The replay applies it by the rules that the node will. */
+static enum code add_entry(
+    struct ordering *o, struct span signed_msg, uint64_t time_ms, struct err *e)
+{
+	struct buf raw = {0};
+	struct ca_trust_entry t = {.index = ++o->index};
+	enum code rc = wire_signed_entry(
+	    &raw, CA_ADMIN, time_ms, o->l->recovery.node, signed_msg, e);
+
+	if (time_ms > o->time_ms)
+		o->time_ms = time_ms;
+	t.time_ms = o->time_ms;
+	t.raw = buf_span(&raw);
+	if (rc == E_OK && (rc = ca_replay_take(o->trust, &t, e)) != E_OK)
+		rc = err_wrap(e, rc, "the log would refuse the recovery");
+	if (rc == E_OK &&
+	    json_array_append_new(o->l->entries, json_entry(&t)) != 0)
+		rc = err_nomem(e);
+	buf_free(&raw);
+	return rc == E_OK ? ca_replay_view(o->trust, &o->view, e) : rc;
+}
+
+static enum code sign(const struct ordering *o, const struct ca_admin *c,
+    size_t n, uint64_t life_ms, struct buf *out, struct err *e)
+{
+	uint8_t nonce[CA_NONCE_LEN];
+	struct buf payload = {0}, input = {0};
+	enum code rc;
+
+	recovery_nonce(&o->l->recovery, nonce);
+	rc = wire_admin_payload(&payload, o->view->trust_domain,
+	    span_of(o->view->chain, SHA256_LEN), nonce,
+	    clock_unix_ms() + life_ms, c, n, e);
+	if (rc == E_OK)
+		rc = wire_signature_input(
+		    &input, WIRE_CONTEXT_ADMIN, buf_span(&payload), e);
+	if (rc == E_OK)
+		rc = pki_envelope_add(out, o->l->s->key,
+		    &(struct ca_envelope){.signed_bytes = buf_span(&input)}, e);
+	buf_free(&payload);
+	buf_free(&input);
+	return rc;
+}
+
+/* Never E_OK. */
+static enum code request(const struct ordering *o, struct span signed_msg,
+    uint32_t wanted, struct err *e)
+{
+	char name[ORDER_NAME_MAX];
+	struct buf block = {0};
+	enum code rc;
+
+	if (!cli_flag(o->l->a, "--yes"))
+		return err_set(e, E_DENIED,
+		    "approval required: the policy needs the signatures of %u "
+		    "administrators. This was a dry run; add --yes to write "
+		    "the approval request",
+		    wanted);
+	rc = recovery_block(&block, &o->l->recovery, o->trust, e);
+	if (rc == E_OK)
+		rc = order_file_create(signed_msg, buf_span(&block), name, e);
+	buf_free(&block);
+	if (rc != E_OK)
+		return rc;
+	o->l->requested = true;
+	return err_set(e, E_DENIED,
+	    "approval required: the policy needs the signatures of %u "
+	    "administrators, and the approval request %s has only yours. The "
+	    "others must sign it within 23h, which needs no node (quorate sign "
+	    "%s); then run this command again, and add --approval %s",
+	    wanted, name, name, name);
+}
+
+static enum code add_own(struct ordering *o, struct ca_admin c[CA_BATCH_MAX],
+    size_t n, struct err *e)
+{
+	struct buf msg = {0};
+	uint32_t wanted;
+	enum code rc;
+
+	n = remove_some(o->view, o->l->recovery.node, c, n);
+	wanted = ca_signatures_for(&o->view->policy, c, n);
+	rc = sign(o, c, n,
+	    wanted > 1 ? ORDER_LIFE_MS : CA_ENVELOPE_LIFE_MAX_MS / 2, &msg, e);
+	if (rc == E_OK && wanted > 1)
+		rc = request(o, buf_span(&msg), wanted, e);
+	else if (rc == E_OK)
+		rc = add_entry(
+		    o, buf_span(&msg), volume_now_ms(&o->l->volume), e);
+	buf_free(&msg);
+	return rc;
+}
+
+/* The next order's signatures cover this entry's time.  So an entry that has a
+ * next one gets the time of its request, which is the same in every run. */
+static uint64_t time_of(const struct ordering *o, const struct ca_envelope *env)
+{
+	size_t removed = 0;
+
+	for (size_t i = 0; i < env->commands_n; i++)
+		removed += env->commands[i].kind == CA_ADMIN_SET_NODE &&
+			   env->commands[i].u.set_node.removed;
+	return removed < others_left(o->view, o->l->recovery.node)
+		   ? env->expires_ms - ORDER_LIFE_MS
+		   : volume_now_ms(&o->l->volume);
+}
+
+static enum code add_approved(
+    struct ordering *o, const char *path, struct err *e)
+{
+	struct order_file f = {0};
+	enum code rc = order_file_read(&f, path, e);
+
+	if (rc == E_OK)
+		rc = recovery_check_order(&o->l->recovery, o->view, &f.env, e);
+	if (rc == E_OK)
+		rc = add_entry(o, buf_span(&f.msg), time_of(o, &f.env), e);
+	order_file_free(&f);
+	return rc == E_OK ? rc : err_wrap(e, rc, "%s", path);
+}
+
+static enum code add_all(struct ordering *o, struct ca_admin c[CA_BATCH_MAX],
+    size_t n, struct err *e)
+{
+	const struct lost *l = o->l;
+	enum code rc = ca_replay_view(o->trust, &o->view, e);
+
+	for (size_t i = 0;
+	     rc == E_OK && others_left(o->view, l->recovery.node) > 0; i++) {
+		const char *approval = cli_nth(l->a, "--approval", i);
+
+		rc = approval != NULL ? add_approved(o, approval, e)
+				      : add_own(o, c, i == 0 ? n : 0, e);
+	}
+	return rc;
+}
+
+/* A restore that was started again has other keys. */
+static enum code check_keys(
+    const struct ordering *o, const struct ca_node *stays, struct err *e)
+{
+	const struct ca_node *n = ca_view_node(o->view, stays->id);
+
+	if (n != NULL &&
+	    memcmp(n->mesh_key, stays->mesh_key, CA_MESH_KEY_LEN) == 0)
+		return E_OK;
+	return err_set(e, E_CONFLICT,
+	    "the approval request is for other keys than the pending restore "
+	    "has; use the request that the last run with --yes wrote");
+}
+
+enum code lost_order(struct lost *l, const struct ca_node *stays,
+    const struct ca_admin *first, size_t n, struct err *e)
+{
+	struct ca_admin *c = calloc(CA_BATCH_MAX, sizeof(*c));
+	struct ordering o = {.l = l,
+	    .index = l->recovery.last_index,
+	    .time_ms = l->recovery.last_time_ms};
+	enum code rc;
+
+	if (c == NULL)
+		return err_nomem(e);
+	for (size_t i = 0; i < n; i++)
+		c[i] = first[i];
+	l->entries = json_array();
+	rc = ca_replay_copy(&o.trust, l->recovery.trust, e);
+	if (rc == E_OK)
+		rc = add_all(&o, c, n, e);
+	if (rc == E_OK)
+		rc = check_keys(&o, stays, e);
+	ca_replay_close(o.trust);
+	free(c);
+	return rc;
+}
+
+/* ---- In words ---- */
+
+static bool holds(const struct lost *l, const char *key_id)
+{
+	const json_t *list = json_object_get(l->facts, "holds");
+
+	for (size_t i = 0; i < json_array_size(list); i++) {
+		const char *one = json_string_value(json_array_get(list, i));
+
+		if (one != NULL && strcmp(one, key_id) == 0)
+			return true;
+	}
+	return false;
+}
+
+void lost_tell(const struct lost *l)
+{
+	const struct ca_view *v = l->recovery.view;
+	char key_id[2 * CA_KEY_ID_LEN + 1];
+	FILE *f = l->a->out;
+
+	for (size_t i = 0; i < v->nodes_n; i++) {
+		if (!alone_removes(&v->nodes[i], l->recovery.node))
+			continue;
+		fputs("  ", f);
+		recovery_print_node(f, &v->nodes[i]);
+		fputc('\n', f);
+	}
+	fputc('\n', f);
+	recovery_print_lost(f, &l->recovery, l->s);
+	for (size_t i = 0; i < v->issuers_n; i++) {
+		if (!recovery_is_shared(&v->issuers[i]))
+			continue;
+		hex_encode(key_id, v->issuers[i].key_id, CA_KEY_ID_LEN);
+		if (holds(l, key_id))
+			fprintf(f,
+			    "Shared issuer %.12s goes on. Long-lived "
+			    "certificates that this log lacks stay valid for "
+			    "up to 398 days, and can be revoked only with "
+			    "it.\n",
+			    key_id);
+		else
+			fprintf(f,
+			    "The key of shared issuer %.12s is lost: its CRL "
+			    "will expire within seven days. Run quorate issuer "
+			    "share, and renew every long-lived certificate "
+			    "before then.\n",
+			    key_id);
+	}
+}
+
+/* Empties text. */
+static void add_step(json_t *steps, struct buf *text)
+{
+	json_array_append_new(steps, json_span(buf_span(text)));
+	buf_clear(text);
+}
+
+static void add_shared_steps(
+    const struct lost *l, json_t *steps, struct buf *text)
+{
+	const struct ca_view *v = l->recovery.view;
+	char key_id[2 * CA_KEY_ID_LEN + 1];
+
+	for (size_t i = 0; i < v->issuers_n; i++) {
+		hex_encode(key_id, v->issuers[i].key_id, CA_KEY_ID_LEN);
+		if (!recovery_is_shared(&v->issuers[i]) || holds(l, key_id))
+			continue;
+		if (text->len == 0)
+			buf_add_str(text,
+			    "Replace the shared issuer, whose key is lost: "
+			    "quorate issuer share. Renew every long-lived "
+			    "certificate before its CRL expires, which is "
+			    "within seven days of the loss, and then run: ");
+		else
+			buf_add_str(text, "; ");
+		buf_printf(text, "quorate issuer revoke %s", key_id);
+	}
+	if (text->len > 0)
+		add_step(steps, text);
+}
+
+static bool may_have_journal(const struct ca_view *v, uint64_t node)
+{
+	for (size_t i = 0; i < v->issuers_n; i++)
+		if (v->issuers[i].node == node)
+			return offline_was_allowed(&v->policy);
+	return false;
+}
+
+/* These come before the steps that replace the nodes and their disks. */
+static void add_journal_steps(
+    const struct lost *l, json_t *steps, struct buf *text)
+{
+	const struct ca_view *v = l->recovery.view;
+
+	for (size_t i = 0; i < v->nodes_n; i++) {
+		const struct ca_node *n = &v->nodes[i];
+
+		if (!alone_removes(n, l->recovery.node) ||
+		    !may_have_journal(v, n->id))
+			continue;
+		buf_printf(text,
+		    "Node %llu may have issued offline. If its data is still "
+		    "there, keep the node stopped, and log its journal before "
+		    "you delete the data: quorate journal submit %s",
+		    (unsigned long long)n->id,
+		    l->volume.in_cluster ? "--kube-context CONTEXT" : "DIR");
+		add_step(steps, text);
+	}
+}
+
+/* Is v->nodes[at] the first removed node of a cluster that has none left? */
+static bool needs_node(
+    const struct ca_view *v, size_t at, const struct ca_node *stays)
+{
+	const struct ca_node *n = &v->nodes[at];
+
+	for (size_t i = 0; i < at; i++)
+		if (!v->nodes[i].removed &&
+		    span_eq(v->nodes[i].cluster, n->cluster))
+			return false;
+	return !n->removed && !span_eq(n->cluster, stays->cluster);
+}
+
+static void add_join_steps(const struct lost *l, const struct ca_node *stays,
+    json_t *steps, struct buf *text)
+{
+	const struct ca_view *v = l->recovery.view;
+	char name[CA_NAME_MAX + 1];
+
+	for (size_t i = 0; i < v->nodes_n; i++) {
+		if (!needs_node(v, i, stays) ||
+		    !span_copy(name, sizeof(name), v->nodes[i].cluster))
+			continue;
+		mesh_command(text,
+		    l->volume.in_cluster
+			? "Install the chart with an empty volume in cluster "
+			  "%q, and run: quorate issuer approve %q "
+			  "--kube-context CONTEXT"
+			: "Join a new node in cluster %q: quorate token create "
+			  "--cluster %q",
+		    name, name);
+		add_step(steps, text);
+	}
+}
+
+json_t *lost_steps(const struct lost *l, const struct ca_node *stays)
+{
+	const struct ca_view *v = l->recovery.view;
+	json_t *steps = json_array();
+	struct buf text = {0};
+	char words[32];
+
+	buf_add_str(&text, "Wait until the node is ready");
+	if (l->recovery.restores && v->policy.issuer_settle_ms >= 1000)
+		buf_printf(&text, ", which takes %s",
+		    duration_text(words, v->policy.issuer_settle_ms / 1000));
+	buf_add_str(&text, ": quorate status");
+	add_step(steps, &text);
+	if (v->upstream.certs_n > 0) {
+		buf_add_str(&text,
+		    "The corporate CRLs in this log may have expired. If the "
+		    "node cannot fetch new ones, run: quorate crl upload FILE");
+		add_step(steps, &text);
+	}
+	time_text_s(words, l->recovery.last_time_ms / 1000);
+	buf_printf(&text,
+	    "Repeat the revocations and other operator commands since %s.",
+	    words);
+	add_step(steps, &text);
+	add_shared_steps(l, steps, &text);
+	add_journal_steps(l, steps, &text);
+	add_join_steps(l, stays, steps, &text);
+	buf_add_str(&text,
+	    "Give the other operators your file servers, and save "
+	    "a new backup: quorate snapshot save FILE");
+	add_step(steps, &text);
+	buf_free(&text);
+	return steps;
+}
+
+void lost_tell_steps(const struct lost *l, const json_t *steps)
+{
+	FILE *f = l->a->out;
+
+	volume_tell_start(&l->volume, f);
+	fputs("\nWhat to do next:\n", f);
+	for (size_t i = 0; i < json_array_size(steps); i++) {
+		fprintf(f, "%2zu. ", i + 1);
+		output_text(f, json_string_value(json_array_get(steps, i)));
+		fputc('\n', f);
+	}
+}
+
+/* ---- A command's life ---- */
+
+enum code lost_open(struct lost *l, struct cli_args *a, struct err *e)
+{
+	enum code rc =
+	    volume_find(&l->volume, a, "--data", "--kube-context", e);
+
+	l->a = a;
+	if (rc == E_OK)
+		rc = session_open(&l->s, a, SESSION_OPERATOR, e);
+	return rc == E_OK ? volume_check_domain(
+				&l->volume, buf_span(&l->s->trust_domain), e)
+			  : rc;
+}
+
+enum code lost_close(struct lost *l, enum code rc, struct err *e)
+{
+	recovery_free(&l->recovery);
+	json_decref(l->facts);
+	json_decref(l->entries);
+	return volume_close(&l->volume, rc, e);
+}

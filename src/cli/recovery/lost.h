@@ -1,0 +1,52 @@
+/* lost.h -- a log goes on where it ends here, though others may have had more:
+ * what that means, and who leaves. */
+#ifndef QUORATE_CLI_LOST_H
+#define QUORATE_CLI_LOST_H
+
+#include "cli/recovery/volume.h"
+#include "cli/session/recovery.h"
+
+#define APPROVAL_OPTION                                                        \
+	{                                                                      \
+		"--approval", "FILE...",                                       \
+		    "the approval request that an earlier run wrote, once "    \
+		    "enough "                                                  \
+		    "administrators have signed it (quorate sign)"             \
+	}
+
+/* What `recover --alone` and `snapshot restore` share.  A dry run takes every
+ * step but the last, which stores the entries.  Starts as {0}. */
+struct lost {
+	struct cli_args *a;
+	struct session *s;
+	struct volume volume;
+	json_t *facts; /* as offline_describe */
+	struct recovery recovery;
+	json_t *entries; /* from lost_order, for the volume */
+	bool requested;  /* lost_order failed, and wrote an approval request */
+};
+
+enum code lost_open(
+    struct lost *l, struct cli_args *a, struct err *e) MUST_CHECK;
+/* Returns as volume_close. */
+enum code lost_close(struct lost *l, enum code rc, struct err *e) MUST_CHECK;
+
+/* Prints the nodes that are removed, and what may be missing. */
+void lost_tell(const struct lost *l);
+/* Makes the entries that remove every member but one, and checks each against
+ * the trust after the one before.  The first begins with these n commands. Each
+ * is an --approval if there is one left, and is otherwise signed here.  Nothing
+ * is sent to the volume. */
+enum code lost_order(struct lost *l, const struct ca_node *stays,
+    const struct ca_admin *first, size_t n, struct err *e) MUST_CHECK;
+/* After the recovery: the file `servers` names the node that stays and none of
+ * the others, and the directory forgets the trust changes that were undone.
+ * The recovery is done by then, so a failure is only a warning. */
+void lost_follow(const struct session *s, const struct recovery *r,
+    const struct ca_node *stays);
+/* What the operator must do next, as a list of sentences; the caller drops it.
+ */
+json_t *lost_steps(const struct lost *l, const struct ca_node *stays);
+void lost_tell_steps(const struct lost *l, const json_t *steps);
+
+#endif

@@ -1,0 +1,185 @@
+/* quorate recover: of two logs one goes on, and a node takes it over. */
+#include <string.h>
+
+#include "cli/recovery/alone.h"
+#include "cli/recovery/lost.h"
+#include "cli/recovery/volume.h"
+#include "cli/session/audit.h"
+
+static void tell(FILE *f, const json_t *o)
+{
+	const json_t *commands = json_object_get(o, "commands_lost");
+	const json_t *both = json_object_get(o, "signed_both"), *row;
+	json_t *lost = json_object_get(o, "certificates_lost"), *count;
+	const char *name;
+	size_t i;
+
+	fprintf(f,
+	    "The logs of node %llu (this node) and node %llu fork at Raft "
+	    "index %llu.\n",
+	    (unsigned long long)output_number(o, "node"),
+	    (unsigned long long)output_number(o, "from"),
+	    (unsigned long long)output_number(o, "differ_at"));
+	json_array_foreach(both, i, row)
+	{
+		fprintf(f,
+		    "Node %lld signed both logs: it is compromised, or its "
+		    "disk was restored from a backup. Shun it and remove it.\n",
+		    (long long)json_integer_value(row));
+	}
+	fprintf(f,
+	    "\nOnly this node's log has:\n"
+	    "  certificates of its own issuer: %llu (it will log them again)\n",
+	    (unsigned long long)output_number(o, "certificates_again"));
+	json_object_foreach(lost, name, count)
+	{
+		fprintf(f, "  certificates of issuer ");
+		output_text(f, name);
+		fprintf(f,
+		    ": %lld (this node cannot log them again: revoke that "
+		    "issuer, or wait until they expire)\n",
+		    (long long)json_integer_value(count));
+	}
+	fprintf(f, "  operator commands: %zu\n", json_array_size(commands));
+	if (json_array_size(commands) == 0)
+		return;
+	output_table(f, commands, audit_columns);
+	fprintf(f, "Run these commands again once the nodes are up. If quorate "
+		   "then reports a trust change that another node does not "
+		   "have, delete trust.json in your operator directory.\n");
+}
+
+static const char *why_not(const json_t *o)
+{
+	uint64_t own = output_number(o, "applied");
+	uint64_t other = output_number(o, "other_applied");
+
+	if (own < other)
+		return "The logs have not forked; this node is only behind. "
+		       "Start it, and it will catch up.";
+	if (own > other)
+		return "The logs have not forked; the other node is only "
+		       "behind. Start it, and it will catch up.";
+	return "Both nodes have the same log.";
+}
+
+static enum code report(
+    struct cli_args *a, const struct volume *own, json_t *o, struct err *e)
+{
+	if (a->form == FORM_JSON) {
+		json_object_del(o, "applied");
+		json_object_del(o, "other_applied");
+		return output_json(a->out, o, e);
+	}
+	if (output_number(o, "differ_at") == 0) {
+		fprintf(a->out, "%s Nothing was changed.\n", why_not(o));
+		return E_OK;
+	}
+	tell(a->out, o);
+	if (!cli_flag(a, "--yes")) {
+		fprintf(a->out, "\nDry run. Add --yes to replace this node's "
+				"log with the other node's.\n");
+		return E_OK;
+	}
+	fprintf(a->out,
+	    "\nThis node now has the other node's log%s. Its previous data is "
+	    "kept in ",
+	    own->restarts ? "" : "; start it");
+	output_text(a->out, output_string(o, "kept"));
+	fputs(".\n", a->out);
+	return E_OK;
+}
+
+/* ---- quorate recover ---- */
+
+/* Only one of the two nodes is stopped at a time. */
+static enum code copy_other(struct volume *other, FILE **copy, struct err *e)
+{
+	struct disk_call c = {.operation = "copy-log"};
+	enum code rc = disk_scratch(copy, e);
+
+	c.out = *copy;
+	if (rc == E_OK)
+		rc = volume_run(other, &c, json_object(), e);
+	json_decref(c.reply);
+	return volume_close(other, rc, e);
+}
+
+static enum code adopt(
+    struct cli_args *a, struct volume *own, struct volume *other, struct err *e)
+{
+	bool copies = own->in_cluster || other->in_cluster;
+	struct disk_call c = {.operation = copies ? "adopt-copy" : "adopt"};
+	enum code rc = copies ? copy_other(other, &c.in, e) : E_OK;
+
+	if (rc == E_OK)
+		rc = volume_run(own, &c,
+		    json_pack("{s:s*, s:b}", "from", copies ? NULL : other->dir,
+			"yes", cli_flag(a, "--yes")),
+		    e);
+	if (rc == E_OK)
+		rc = report(a, own, c.reply, e);
+	json_decref(c.reply);
+	if (c.in != NULL)
+		fclose(c.in);
+	return rc;
+}
+
+static enum code check_usage(const struct cli_args *a, struct err *e)
+{
+	const char *own = cli_value(a, "--kube-context");
+	const char *other = cli_value(a, "--from-kube-context");
+	bool alone = cli_flag(a, "--alone");
+
+	if (alone && other != NULL)
+		return cli_usage(
+		    e, "give --alone or --from-kube-context, not both");
+	if (!alone && cli_value(a, "--approval") != NULL)
+		return cli_usage(e, "--approval is only for --alone");
+	if (own != NULL && other != NULL && strcmp(own, other) == 0)
+		return cli_usage(e,
+		    "--from-kube-context must name another cluster than "
+		    "--kube-context");
+	return E_OK;
+}
+
+static enum code run(struct cli_args *a, struct err *e)
+{
+	struct volume own = {0}, other = {0};
+	enum code rc = check_usage(a, e);
+
+	if (rc == E_OK && cli_flag(a, "--alone"))
+		return alone_run(a, e);
+	if (rc == E_OK)
+		rc = volume_find(&own, a, "--data", "--kube-context", e);
+	if (rc == E_OK)
+		rc = volume_find(&other, a, "--from", "--from-kube-context", e);
+	if (rc == E_OK)
+		rc = cli_form(a, false, e);
+	if (rc == E_OK)
+		rc = adopt(a, &own, &other, e);
+	return volume_close(&own, volume_close(&other, rc, e), e);
+}
+
+const struct cli_command cli_recover[] = {
+    {"recover", NULL, NULL, 0, 0,
+	"recover a stopped node: after a split brain, adopt another node's "
+	"log; after a permanent loss of quorum, continue as the only voter",
+	run,
+	{{"--data", "DIR", "data directory of the node to recover"},
+	    {"--from", "DIR",
+		"data directory of a stopped node that has the log to keep, or "
+		"a copy of raft, state and head.json from its node "
+		"subdirectory"},
+	    KUBE_NODE_OPTIONS,
+	    {"--from-kube-context", "CONTEXT",
+		"instead of --from: kubectl context of the node that has the "
+		"log to keep"},
+	    {"--alone", NULL,
+		"instead of --from: continue as the only voter, because no "
+		"other voter will return"},
+	    APPROVAL_OPTION,
+	    {"--yes", NULL, "make the change (default: dry run)"},
+	    {NULL, NULL, NULL}}},
+    {0},
+};

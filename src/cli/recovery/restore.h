@@ -1,0 +1,20 @@
+/* restore.h -- quorate snapshot restore. */
+#ifndef QUORATE_CLI_RESTORE_H
+#define QUORATE_CLI_RESTORE_H
+
+#include "cli/recovery/lost.h"
+#include "cli/keys/passphrase.h"
+
+#define RESTORE_OPTIONS                                                        \
+	{"--data", "DIR", "data directory to create for the new node"},        \
+	    {"--cluster", "NAME", "cluster in which the new node runs"},       \
+	    {"--listen", "IP", "listen address for all ports (127.0.0.1)"},    \
+	    {"--set", "KEY=VALUE", "set a key in node.yaml; may be repeated"}, \
+	    KUBE_NODE_OPTIONS, APPROVAL_OPTION, PASSPHRASE_OPTION,             \
+	{                                                                      \
+		"--yes", NULL, "make the change (default: dry run)"            \
+	}
+
+cli_run restore_run;
+
+#endif

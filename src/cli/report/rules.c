@@ -1,0 +1,304 @@
+/* review_rules.c -- The report's policy, and its operators with their actions.
+ */
+#include <string.h>
+
+#include "audit/acts.h"
+#include "ca/model/words.h"
+#include "cli/report/report.h"
+
+/* ---- Policy ---- */
+
+/* Takes the value. */
+static void add_setting(
+    struct review *r, json_t *rows, const char *name, json_t *value)
+{
+	review_add(
+	    r, rows, json_pack("{s:s, s:o}", "name", name, "value", value));
+}
+
+static json_t *duration_or(uint64_t s, const char *if_zero)
+{
+	char text[32];
+
+	return json_string(s == 0 ? if_zero : duration_text(text, s));
+}
+
+static json_t *number_or(uint64_t n, const char *if_zero)
+{
+	return n == 0 ? json_string(if_zero)
+		      : json_sprintf("%llu", (unsigned long long)n);
+}
+
+static json_t *list_or(const struct span *v, size_t n, const char *if_none)
+{
+	return n == 0 ? json_string(if_none) : json_spans(v, n);
+}
+
+static void add_lifetimes(
+    struct review *r, json_t *rows, const struct ca_policy *p)
+{
+	const struct {
+		const char *name, *if_zero;
+		uint64_t s;
+	} all[] = {
+	    {"Default lifetime of a certificate", "0", p->ttl_default_s},
+	    {"Maximum lifetime, unless a long-lived profile applies", "0",
+		p->ttl_max_s},
+	    {"Lifetime of istiod's own certificate", "as for others",
+		p->istiod_ttl_s},
+	    {"Renewal without a service-account token", "not allowed",
+		p->renew_max_s},
+	    {"The same for VMs", "as for others", p->vm_renew_max_s},
+	    {"Issuance without a quorum", "not allowed", p->offline_window_s},
+	    {"Lifetime of a delegated CA", "not allowed", p->delegated_ttl_s},
+	    {"Wait before a new issuer signs", "none",
+		p->issuer_settle_ms / 1000},
+	    {"Retention of certificate records", "forever", p->retention_s},
+	};
+
+	for (size_t i = 0; i < sizeof(all) / sizeof(*all); i++)
+		add_setting(r, rows, all[i].name,
+		    duration_or(all[i].s, all[i].if_zero));
+}
+
+static void add_signatures(
+    struct review *r, json_t *rows, const struct ca_policy *p)
+{
+	static const struct {
+		const char *name;
+		enum ca_admin_kind kind;
+	} all[] = {
+	    {"Signatures to change policy or operators", CA_ADMIN_SET_POLICY},
+	    {"Signatures to change nodes or issuers", CA_ADMIN_ADD_ISSUER},
+	    {"Signatures to change clusters or profiles", CA_ADMIN_SET_CLUSTER},
+	    {"Signatures to revoke", CA_ADMIN_REVOKE},
+	};
+	struct ca_admin command = {0};
+
+	for (size_t i = 0; i < sizeof(all) / sizeof(*all); i++) {
+		command.kind = all[i].kind;
+		add_setting(r, rows, all[i].name,
+		    number_or(ca_signatures_for(p, &command, 1), "1"));
+	}
+}
+
+static json_t *policy_rows(struct review *r, const struct ca_policy *p)
+{
+	const struct ca_issuer_exts *x = &p->issuer_exts;
+	json_t *rows = json_array();
+
+	add_lifetimes(r, rows, p);
+	add_signatures(r, rows, p);
+	add_setting(r, rows, "Certificates per identity and hour",
+	    number_or(p->quota_identity_per_h, "no limit"));
+	add_setting(r, rows, "Certificates per cluster and hour",
+	    number_or(p->quota_cluster_per_h, "no limit"));
+	add_setting(r, rows, "Name constraints in issuers",
+	    json_boolean(p->name_constraints));
+	add_setting(r, rows, "Policy OIDs in new issuers",
+	    list_or(x->policies, x->policies_n, "none"));
+	add_setting(r, rows, "CRL URL in new issuers",
+	    list_or(&x->crl_url, x->crl_url.len > 0, "none"));
+	add_setting(r, rows, "AIA URL in new issuers",
+	    list_or(&x->aia_url, x->aia_url.len > 0, "none"));
+	add_setting(r, rows, "Log witnesses",
+	    list_or(p->witnesses, p->witnesses_n, "none"));
+	return rows;
+}
+
+static json_t *cluster_rows(struct review *r)
+{
+	json_t *rows = json_array();
+
+	for (size_t i = 0; i < r->then->clusters_n; i++) {
+		const struct ca_cluster *c = &r->then->clusters[i];
+
+		if (!c->removed)
+			review_add(r, rows,
+			    json_pack("{s:o, s:b, s:o, s:o}", "name",
+				json_span(c->name), "review", c->token_review,
+				"vms",
+				list_or(c->vm_namespaces, c->vm_namespaces_n,
+				    "none"),
+				"namespaces",
+				list_or(c->namespaces, c->namespaces_n,
+				    "all but kube-system and istio-system")));
+	}
+	return rows;
+}
+
+/* The newest action of the period, or before it, on that object. */
+static const json_t *last_act(
+    const struct review *r, const char *kind, struct span name)
+{
+	uint64_t last = r->then->trust_index;
+
+	for (size_t i = json_array_size(r->walk.acts); i-- > 0;) {
+		const json_t *act = json_array_get(r->walk.acts, i);
+
+		if (output_number(act, "index") <= last &&
+		    strcmp(output_string(act, "kind"), kind) == 0 &&
+		    span_eq_str(name, output_string(act, "name")))
+			return act;
+	}
+	return NULL;
+}
+
+static json_t *profile_rows(struct review *r)
+{
+	json_t *rows = json_array();
+
+	for (size_t i = 0; i < r->then->profiles_n; i++)
+		review_add(r, rows,
+		    json_deep_copy(
+			last_act(r, "profile", r->then->profiles[i].name)));
+	return rows;
+}
+
+static json_t *block_rows(struct review *r)
+{
+	uint8_t key[CA_BLOCK_KEY_LEN] = {0};
+	json_t *rows = json_array();
+	struct ca_block b;
+	enum code rc;
+
+	while ((rc = ca_block_next(r->state, key, &b, NULL)) == E_OK)
+		review_add(r, rows,
+		    json_pack("{s:s, s:o, s:s, s:o}", "kind", revoke_word(b.by),
+			"since", json_time_ms(b.since_ms), "reason",
+			ca_reason_name(b.reason), "name", json_span(b.what)));
+	r->html.failed = r->html.failed || rc != E_NOTFOUND;
+	return rows;
+}
+
+static const struct column setting_columns[] = {
+    {"Setting", "name", AS_IS},
+    {"Value", "value", AS_IS},
+    {NULL, NULL, 0},
+};
+
+static const struct column cluster_columns[] = {
+    {"Cluster", "name", AS_IS},
+    {"TokenReview", "review", AS_IS},
+    {"Namespaces of VMs", "vms", AS_IS},
+    {"May request certificates for the namespaces", "namespaces", AS_IS},
+    {NULL, NULL, 0},
+};
+
+static const struct column profile_columns[] = {
+    {"Profile", "name", AS_IS},
+    {"Set at", "time", AS_TIME},
+    {"Allows", "what", AS_IS},
+    {NULL, NULL, 0},
+};
+
+static const struct column block_columns[] = {
+    {"Kind", "kind", AS_IS},
+    {"Since", "since", AS_TIME},
+    {"Reason", "reason", AS_IS},
+    {"Gets no certificates", "name", AS_IS},
+    {NULL, NULL, 0},
+};
+
+void review_policy(struct review *r)
+{
+	struct buf *out = &r->html;
+
+	html_element(out, "p",
+	    "Version %llu, as at the end of the period. Changes during the "
+	    "period are among the actions in the next section.",
+	    (unsigned long long)r->then->policy.version);
+	review_table(r, policy_rows(r, &r->then->policy), setting_columns, "");
+	html_element(out, "h3", "Clusters");
+	review_table(r, cluster_rows(r), cluster_columns, "There are none.");
+	html_element(out, "h3", "Profiles");
+	review_table(r, profile_rows(r), profile_columns,
+	    "There are none, so workloads get only their SPIFFE IDs.");
+	html_element(out, "h3", "Blocks in force at the checkpoint");
+	review_table(r, block_rows(r), block_columns, "There are none.");
+}
+
+/* ---- Operators ---- */
+
+bool review_has_act(const struct review *r, const json_t *act)
+{
+	uint64_t index = output_number(act, "index");
+
+	return index >= r->first_index && index <= r->last_index;
+}
+
+static json_int_t acts_by(const struct review *r, struct span name)
+{
+	json_int_t n = 0;
+
+	for (size_t i = 0; i < json_array_size(r->walk.acts); i++) {
+		const json_t *act = json_array_get(r->walk.acts, i);
+		const json_t *by = json_object_get(act, "by");
+
+		for (size_t k = 0; k < json_array_size(by); k++)
+			n += review_has_act(r, act) &&
+			     span_eq_str(name,
+				 json_string_value(json_array_get(by, k)));
+	}
+	return n;
+}
+
+static json_t *operator_row(const struct review *r, const struct ca_operator *o)
+{
+	static const char *const roles[] = {
+	    "admin", "revoker", "auditor", NULL};
+	uint8_t sum[SHA256_LEN];
+
+	sha256_of(sum, o->spki);
+	return json_pack("{s:o, s:o, s:s, s:I, s:o}", "name",
+	    json_span(o->name), "roles",
+	    o->removed ? json_string("removed") : json_words(roles, o->roles),
+	    "changed", output_string(last_act(r, "operator", o->name), "time"),
+	    "acts", acts_by(r, o->name), "key", json_hex(sum, sizeof(sum)));
+}
+
+static const struct column operator_columns[] = {
+    {"Operator", "name", AS_IS},
+    {"Roles", "roles", AS_IS},
+    {"Last changed", "changed", AS_TIME},
+    {"Actions", "acts", AS_IS},
+    {"Key SHA-256", "key", AS_NAME},
+    {NULL, NULL, 0},
+};
+
+static const struct column act_columns[] = {
+    {"Index", "index", AS_IS},
+    {"Time", "time", AS_TIME},
+    {"Signed by", "by", AS_IS},
+    {"Kind", "kind", AS_IS},
+    {"Which", "name", AS_NAME},
+    {"What", "what", AS_IS},
+    {NULL, NULL, 0},
+};
+
+void review_operators(struct review *r)
+{
+	json_t *rows = json_array(), *act;
+	size_t i;
+
+	html_element(&r->html, "p",
+	    "Operators as at the end of the period. The log knows them by "
+	    "their "
+	    "keys; who has a key is for the organization to show.");
+	for (i = 0; i < r->then->operators_n; i++)
+		review_add(r, rows, operator_row(r, &r->then->operators[i]));
+	review_table(r, rows, operator_columns, "");
+	html_element(&r->html, "h3", "Actions in the period");
+	html_element(&r->html, "p class=\"note\"",
+	    "Each signature was checked against the operators and the policy "
+	    "of "
+	    "its time. A row without a signer records a change of members that "
+	    "follows from signed actions.");
+	rows = json_array();
+	json_array_foreach(r->walk.acts, i, act)
+	{
+		if (review_has_act(r, act))
+			review_add(r, rows, json_incref(act));
+	}
+	review_table(r, rows, act_columns, "There were none.");
+}

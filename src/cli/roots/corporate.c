@@ -1,0 +1,468 @@
+/* corporate.c -- From --chain, --crl, --anchor and --crl-url to an upstream. */
+#include "cli/roots/corporate.h"
+
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/text.h"
+#include "cli/term/output.h"
+#include "json/json.h"
+#include "pki/dn.h"
+#include "pki/fit.h"
+#include "pki/root.h"
+#include "pki/foreign/upstream.h"
+#include "pki/foreign/upstream_crl.h"
+
+#define URL_DEFAULT "default"
+#define POINTS_MAX 8
+/* Long enough for a renewal, as the expiry alarm is. */
+#define SHORT_LIFE_S (60 * 86400ULL)
+
+void corporate_free(struct corporate *c)
+{
+	certfile_free(&c->files);
+	certfile_free(&c->published);
+}
+
+/* ---- Options ---- */
+
+static bool is_http(struct span url)
+{
+	return url.len <= CA_UPSTREAM_URL_MAX && text_is_word(url) &&
+	       (span_skip(&url, "http://") || span_skip(&url, "https://")) &&
+	       url.len > 0;
+}
+
+static enum code values_check(const struct cli_args *a, struct err *e)
+{
+	const char *anchor = cli_value(a, "--anchor"), *url;
+
+	if (anchor != NULL && strcmp(anchor, "corporate") != 0 &&
+	    strcmp(anchor, "own") != 0)
+		return cli_usage(
+		    e, "--anchor \"%.20s\": write corporate or own", anchor);
+	for (size_t i = 0; (url = cli_nth(a, "--crl-url", i)) != NULL; i++)
+		if (strcmp(url, URL_DEFAULT) != 0 && !is_http(span_str(url)))
+			return cli_usage(e,
+			    "--crl-url \"%.100s\": write an http:// or "
+			    "https:// URL of at most %d characters, or "
+			    "`" URL_DEFAULT "`",
+			    url, CA_UPSTREAM_URL_MAX);
+	return E_OK;
+}
+
+enum code corporate_usage(const struct cli_args *a, bool changes, struct err *e)
+{
+	bool csr = cli_value(a, "--csr") != NULL;
+	bool chain = cli_value(a, "--chain") != NULL;
+	bool crl = cli_value(a, "--crl") != NULL;
+
+	if (csr && (chain || crl))
+		return cli_usage(e,
+		    "--csr cannot be combined with --chain or --crl: --csr "
+		    "writes the request, and a later command takes the answer");
+	if (!changes && !csr && !chain &&
+	    (crl || cli_value(a, "--anchor") != NULL ||
+		cli_value(a, "--crl-url") != NULL))
+		return cli_usage(e,
+		    "--crl, --anchor and --crl-url are for a root under a "
+		    "corporate CA, and need --chain");
+	return values_check(a, e);
+}
+
+enum code corporate_settings(
+    struct ca_upstream *u, const struct cli_args *a, struct err *e)
+{
+	const char *anchor = cli_value(a, "--anchor"), *url;
+
+	if (anchor != NULL)
+		u->anchor = strcmp(anchor, "own") == 0 ? CA_ANCHOR_OWN
+						       : CA_ANCHOR_CORPORATE;
+	for (size_t i = 0; (url = cli_nth(a, "--crl-url", i)) != NULL; i++) {
+		if (i + 1 >= u->certs_n)
+			return cli_usage(e,
+			    "--crl-url is given more often than there are CAs "
+			    "above ours (%zu); give one for each, from our "
+			    "issuer to the root",
+			    i);
+		u->urls[i] =
+		    strcmp(url, URL_DEFAULT) == 0 ? SPAN_EMPTY : span_str(url);
+	}
+	return E_OK;
+}
+
+bool corporate_same(const struct ca_upstream *a, const struct ca_upstream *b)
+{
+	bool same = a->certs_n == b->certs_n && a->anchor == b->anchor;
+
+	for (size_t i = 0; same && i < a->certs_n; i++)
+		same = span_eq(a->certs[i], b->certs[i]) &&
+		       span_eq(a->urls[i], b->urls[i]);
+	return same;
+}
+
+/* ---- Files ---- */
+
+static enum code add(struct span list[CHAIN_OFFER_MAX], size_t *n,
+    struct span der, const char *what, struct err *e)
+{
+	for (size_t i = 0; i < *n; i++)
+		if (span_eq(list[i], der))
+			return E_OK;
+	if (*n == CHAIN_OFFER_MAX)
+		return err_set(e, E_INVAL,
+		    "more than %d %s were given; give only those of our chain",
+		    CHAIN_OFFER_MAX, what);
+	list[(*n)++] = der;
+	return E_OK;
+}
+
+/* Each file has at least one item of that kind. */
+static enum code read_all(struct corporate *c, const struct cli_args *a,
+    const char *option, enum certfile_kind kind, struct err *e)
+{
+	const char *path;
+
+	for (size_t i = 0; (path = cli_nth(a, option, i)) != NULL; i++) {
+		size_t had = certfile_count(&c->files, kind);
+		enum code rc =
+		    certfile_read(&c->files, path, CERTFILE_SMALL, e);
+
+		if (rc != E_OK)
+			return rc;
+		if (certfile_count(&c->files, kind) == had)
+			return err_set(e, E_INVAL,
+			    "%s %s holds no %s; certificates go to --chain, "
+			    "and CRLs to --crl",
+			    option, path,
+			    kind == CERTFILE_CRL ? "CRL" : "certificate");
+	}
+	return E_OK;
+}
+
+enum code corporate_read(
+    struct corporate *c, const struct cli_args *a, struct err *e)
+{
+	struct chain_offer *o = &c->offer;
+	char unused[CERTFILE_TEXT_MAX];
+	enum code rc = read_all(c, a, "--chain", CERTFILE_CERT, e);
+
+	if (rc == E_OK)
+		rc = read_all(c, a, "--crl", CERTFILE_CRL, e);
+	for (size_t i = 0; rc == E_OK && i < c->files.n; i++) {
+		const struct certfile_item *it = &c->files.items[i];
+
+		if (it->kind == CERTFILE_CERT)
+			rc = add(
+			    o->certs, &o->certs_n, it->der, "certificates", e);
+		else if (it->kind == CERTFILE_CRL)
+			rc = add(o->crls, &o->crls_n, it->der, "CRLs", e);
+	}
+	if (rc == E_OK &&
+	    certfile_unused(&c->files, CERTFILE_CERT | CERTFILE_CRL, unused)) {
+		fputs("Warning: --chain and --crl ignore ", a->err);
+		output_text(a->err, unused);
+		fputs(".\n", a->err);
+	}
+	return rc;
+}
+
+static bool is_crl_above(struct span crl, const struct ca_upstream *u)
+{
+	struct ca_crl_facts f;
+	struct err why = {0};
+
+	for (size_t i = 1; i < u->certs_n; i++)
+		if (pki_upstream_crl_read(
+			crl, u->certs[i], u->certs[i - 1], &f, &why) == E_OK)
+			return true;
+	return false;
+}
+
+/* A replay of trust has only the CRLs that came with commands. */
+static enum code fetch_crls(
+    struct corporate *c, struct session *s, struct err *e)
+{
+	const struct client_request r = {
+	    .method = "GET", .path = "/v1/crl?format=pem"};
+	struct client_answer answer;
+	enum code rc = client_call(s->client, &r, &answer, e);
+
+	if (rc == E_OK)
+		rc = certfile_parse(&c->published, "the node's CRLs",
+		    buf_span(&answer.body), e);
+	client_answer_free(&answer);
+	return rc;
+}
+
+enum code corporate_recall(struct corporate *c, struct session *s,
+    const struct ca_upstream *u, bool ours, struct err *e)
+{
+	struct chain_offer *o = &c->offer;
+	size_t given = o->certs_n;
+	enum code rc = u->certs_n > 0 ? fetch_crls(c, s, e) : E_OK;
+
+	for (size_t i = ours ? 0 : 1; rc == E_OK && i < u->certs_n; i++)
+		rc = add(o->certs, &o->certs_n, u->certs[i], "certificates", e);
+	o->known_n = o->certs_n - given;
+	for (size_t i = 0; rc == E_OK && i < c->published.n; i++)
+		if (is_crl_above(c->published.items[i].der, u))
+			rc = add(o->crls, &o->crls_n, c->published.items[i].der,
+			    "CRLs", e);
+	return rc;
+}
+
+/* ---- The check ---- */
+
+/* NUL-terminated printable ASCII; "" if memory is short. */
+static const char *subject_text(struct buf *text, struct span cert)
+{
+	buf_clear(text);
+	return pki_subject_text(text, cert, NULL) == E_OK && buf_add_u8(text, 0)
+		   ? (const char *)text->p
+		   : "";
+}
+
+static bool is_fetched(const struct ca_upstream *u, size_t i)
+{
+	struct span points[POINTS_MAX];
+	size_t n = pki_crl_urls(u->certs[i], points, POINTS_MAX);
+
+	for (size_t k = 0; k < n; k++)
+		if (is_http(points[k]))
+			return true;
+	return u->urls[i].len > 0;
+}
+
+static void warn_chain(const struct corporate *c, struct buf *warnings)
+{
+	const struct ca_upstream *u = &c->upstream;
+	struct buf name = {0};
+	char when[32];
+
+	for (size_t i = 0; i + 1 < u->certs_n; i++)
+		if (!is_fetched(u, i))
+			buf_printf(warnings,
+			    "nodes cannot fetch the CRL of \"%s\": there is no "
+			    "HTTP distribution point. Set --crl-url, or run "
+			    "quorate crl upload before each CRL expires\n",
+			    subject_text(&name, u->certs[i + 1]));
+	time_text_from(when, c->path.end_s, c->offer.now_s);
+	if (c->path.end_s < c->offer.now_s + SHORT_LIFE_S)
+		buf_printf(warnings,
+		    "the chain expires %s, and no certificate outlives it\n",
+		    when);
+	buf_free(&name);
+}
+
+static void print_warnings(FILE *f, struct span lines)
+{
+	struct span line;
+
+	while (span_line(&lines, &line))
+		fprintf(f, "Warning: %.*s.\n", SPAN_ARG(line));
+}
+
+/* A URL belongs to its CA, wherever that is in the chain. */
+static void inherit(struct ca_upstream *u, const struct ca_upstream *before)
+{
+	u->anchor = before->certs_n > 0 ? before->anchor : CA_ANCHOR_CORPORATE;
+	for (size_t i = 1; i < u->certs_n; i++)
+		for (size_t k = 1; k < before->certs_n; k++)
+			if (pki_same_ca(u->certs[i], before->certs[k]))
+				u->urls[i - 1] = before->urls[k - 1];
+}
+
+static void take_path(struct ca_upstream *u, const struct chain_path *p)
+{
+	*u = (struct ca_upstream){0};
+	if (p->n == 1)
+		return;
+	u->certs_n = p->n;
+	u->not_after_s = p->end_s;
+	u->cas_below = p->delegates ? 2 : 1;
+	for (size_t i = 0; i < p->n; i++) {
+		u->certs[i] = p->certs[i];
+		u->crls[i] = i + 1 < p->n ? p->crls[i + 1] : SPAN_EMPTY;
+	}
+}
+
+static enum code check_profiles(
+    const struct corporate *c, const struct ca_view *v, struct err *e)
+{
+	for (size_t i = 0; v != NULL && i < v->profiles_n; i++)
+		if (v->profiles[i].usages == CA_USAGE_CA && !c->path.delegates)
+			return err_set(e, E_CONFLICT,
+			    "profile %.*s issues CA certificates, and the "
+			    "chain's path lengths leave no room for them; ask "
+			    "for path length 2, or remove the profile",
+			    SPAN_ARG(v->profiles[i].name));
+	return E_OK;
+}
+
+/* A renewal keeps the issuers; a rotation replaces those that do not fit. */
+static enum code check_issuers(
+    const struct pki_path *path, const struct ca_view *v, struct err *e)
+{
+	for (size_t i = 0; i < v->issuers_n; i++) {
+		const struct ca_issuer *is = &v->issuers[i];
+		struct chain_identity id;
+		struct err why = {0};
+
+		if (is->state == CA_ISSUER_ACTIVE && !ca_is_delegated(is) &&
+		    is->not_after_s >= clock_unix_ms() / 1000 &&
+		    chain_identity_of(is->cert, &id) &&
+		    pki_path_allows_name(
+			path, PKI_NAME_DIRECTORY, id.subject, &why) != E_OK)
+			return err_set(e, E_DENIED,
+			    "the chain does not permit the subject of issuer "
+			    "%.*s; ask for directoryName constraints that do, "
+			    "or for none: %s",
+			    SPAN_ARG(is->name), why.text);
+	}
+	return E_OK;
+}
+
+/* Proxies see the chain under either anchor. */
+static enum code check_names(const struct corporate *c,
+    const struct corporate_for *f, struct buf *warnings, struct err *e)
+{
+	struct pki_path path = {0};
+	enum code rc;
+
+	for (size_t i = 0; i < c->path.n; i++)
+		pki_path_add(&path, c->path.certs[i]);
+	if (f->view == NULL)
+		return pki_fit_domain(
+		    &path, f->trust_domain, true, warnings, e);
+	rc = pki_fit_view(&path, f->view, true, warnings, e);
+	return rc == E_OK && span_eq(f->spki, f->view->root.spki)
+		   ? check_issuers(&path, f->view, e)
+		   : rc;
+}
+
+static enum code refuse_self_signed(const struct cli_args *a, struct err *e)
+{
+	if (cli_value(a, "--ca-key") == NULL)
+		return err_set(e, E_INVAL,
+		    "the only certificate for this CA's key is self-signed; "
+		    "give the one that the corporate CA issued");
+	if (cli_value(a, "--anchor") != NULL ||
+	    cli_value(a, "--crl-url") != NULL)
+		return cli_usage(e,
+		    "the adopted CA is self-signed, so no corporate CA is "
+		    "above it: leave out --anchor and --crl-url");
+	return E_OK;
+}
+
+enum code corporate_check(struct corporate *c, const struct cli_args *a,
+    const struct corporate_for *f, struct err *e)
+{
+	static const struct ca_upstream none;
+	const struct ca_upstream *before =
+	    f->before != NULL ? f->before : &none;
+	const char *anchor = cli_value(a, "--anchor");
+	struct buf warnings = {0}, of_names = {0};
+	enum code rc;
+
+	c->offer.spki = f->spki;
+	c->offer.now_s = clock_unix_ms() / 1000;
+	c->offer.anchored = anchor != NULL ? strcmp(anchor, "own") != 0
+					   : before->certs_n == 0 ||
+						 ca_upstream_anchors(before);
+	rc = chain_check(&c->offer, &c->path, &warnings, e);
+	if (rc == E_OK && c->path.n == 1)
+		rc = refuse_self_signed(a, e);
+	if (rc == E_OK) {
+		take_path(&c->upstream, &c->path);
+		inherit(&c->upstream, before);
+		rc = corporate_settings(&c->upstream, a, e);
+	}
+	if (rc == E_OK)
+		rc = check_profiles(c, f->view, e);
+	if (rc == E_OK)
+		rc = check_names(c, f, &of_names, e);
+	if (rc == E_OK && !f->quiet) {
+		warn_chain(c, &warnings);
+		print_warnings(a->err, buf_span(&warnings));
+		fprintf(a->err, "%.*s", SPAN_ARG(buf_span(&of_names)));
+	}
+	buf_free(&of_names);
+	buf_free(&warnings);
+	return rc;
+}
+
+/* ---- The root that stands for it ---- */
+
+static void note_subject(
+    const struct cli_args *a, struct span asked, struct span got)
+{
+	struct buf one = {0}, other = {0};
+
+	if (asked.len > 0 && pki_dn_text(&one, asked, NULL) == E_OK &&
+	    pki_dn_text(&other, got, NULL) == E_OK &&
+	    !span_eq(buf_span(&one), buf_span(&other)))
+		fprintf(a->err,
+		    "Warning: the certificate's subject is %.*s, not %.*s; "
+		    "the certificate's is used.\n",
+		    SPAN_ARG(buf_span(&other)), SPAN_ARG(buf_span(&one)));
+	buf_free(&one);
+	buf_free(&other);
+}
+
+enum code corporate_root(struct buf *der, struct corporate *c,
+    const struct cli_args *a, EVP_PKEY *key, struct span asked, struct err *e)
+{
+	struct pki_root_plan plan = {.now_s = c->offer.now_s,
+	    .not_after_s = c->path.n == 1 ? c->path.end_s : 0};
+	enum code rc = pki_root_plan_like(&plan, key, c->path.certs[0], e);
+
+	if (rc == E_OK)
+		rc = pki_root_make_as(der, key, &plan, e);
+	if (rc != E_OK)
+		return rc;
+	note_subject(a, asked, plan.subject);
+	/* What the first node would otherwise refuse when it starts. */
+	return c->upstream.certs_n == 0 ||
+		       pki_upstream_links(buf_span(der), &c->upstream, e)
+		   ? E_OK
+		   : E_INVAL;
+}
+
+/* ---- Output ---- */
+
+void corporate_print(FILE *f, const struct ca_upstream *u)
+{
+	struct buf name = {0};
+	char until[32];
+
+	if (u->certs_n == 0)
+		return;
+	for (size_t i = 0; i < u->certs_n; i++)
+		fprintf(f, "  %-9s %s\n", i == 0 ? "CA" : "under",
+		    subject_text(&name, u->certs[i]));
+	time_text_s(until, u->not_after_s);
+	fprintf(f, "  expires   %s\n  anchor    %s\n", until,
+	    ca_upstream_anchors(u)
+		? "corporate: workloads trust the corporate root"
+		: "own: workloads trust only this CA");
+	buf_free(&name);
+}
+
+json_t *corporate_json(const struct ca_upstream *u)
+{
+	struct buf name = {0};
+	json_t *subjects;
+	char until[32];
+
+	if (u->certs_n == 0)
+		return NULL;
+	subjects = json_array();
+	for (size_t i = 0; i < u->certs_n; i++)
+		json_array_append_new(
+		    subjects, json_string(subject_text(&name, u->certs[i])));
+	buf_free(&name);
+	time_text_s(until, u->not_after_s);
+	return json_pack("{s:o, s:s, s:s}", "subjects", subjects, "not_after",
+	    until, "anchor", ca_anchor_word(u->anchor));
+}

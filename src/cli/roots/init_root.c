@@ -1,0 +1,169 @@
+/* init_root.c -- The root key, certificate and corporate chain for init. */
+#include "cli/roots/init_root.h"
+
+#include "ca/apply/upgrade.h"
+#include "cli/keys/ca_key.h"
+#include "cli/keys/pkcs11.h"
+#include "cli/roots/new_root.h"
+#include "cli/session/root_key.h"
+#include "datadir/pending.h"
+#include "pki/foreign/upstream_crl.h"
+
+void init_root_free(struct init_root *r)
+{
+	corporate_free(&r->corporate);
+	buf_free(&r->subject);
+	buf_free(&r->cert);
+	pki_wipe(&r->passphrase);
+	buf_free(&r->stored);
+}
+
+static bool given(const struct cli_args *a, const char *option)
+{
+	return cli_value(a, option) != NULL;
+}
+
+static uint32_t level_of(const struct datadir_init *p)
+{
+	return p->level != 0 ? p->level : ca_level_max();
+}
+
+/* Does this command fit what the operator directory holds? */
+static enum code check_step(const struct init_root *r, const struct cli_args *a,
+    const struct datadir_init *p, struct err *e)
+{
+	bool two_steps = given(a, "--csr") || given(a, "--chain");
+
+	if (p->pending && !two_steps)
+		return err_set(e, E_EXISTS,
+		    "%s holds a CA key that waits for its certificate; finish "
+		    "with --chain FILE --crl FILE, or remove the directory to "
+		    "give up that request",
+		    p->admin_dir);
+	if (two_steps && !p->pending && r->stored.len > 0)
+		return err_set(e, E_EXISTS,
+		    "%s already belongs to a finished trust domain, and "
+		    "nothing was changed; for another CA certificate, run "
+		    "quorate root renew or quorate root rotate",
+		    p->admin_dir);
+	if (given(a, "--chain") && !p->pending && !given(a, "--ca-key"))
+		return err_set(e, E_NOTFOUND,
+		    "%s holds no key that waits for a certificate; give the "
+		    "--admin directory that init --csr created, or an existing "
+		    "CA's key with --ca-key",
+		    p->admin_dir);
+	return two_steps || given(a, "--ca-key")
+		   ? ca_level_check(level_of(p), CA_LEVEL_1_1,
+			 "a subordinate or adopted CA", e)
+		   : E_OK;
+}
+
+static enum code take_key(struct init_root *r, const struct cli_args *a,
+    struct datadir_init *p, struct err *e)
+{
+	struct buf certs = {0};
+	enum code rc;
+
+	if (p->pending) {
+		if (pkcs11_is_uri(buf_span(&r->stored)) &&
+		    buf_add_u8(&r->stored, 0))
+			p->root_key.uri = (const char *)r->stored.p;
+		return new_root_reopen(
+		    a, p->admin_dir, ROOT_KEY, &p->root_key.key, e);
+	}
+	rc = ca_key_take(a, level_of(p), &p->root_key, &certs, e);
+	if (rc == E_OK && certs.len > 0)
+		rc = certfile_parse(&r->corporate.files,
+		    cli_value(a, "--ca-key"), buf_span(&certs), e);
+	buf_free(&certs);
+	return rc;
+}
+
+static enum code take_chain(struct init_root *r, const struct cli_args *a,
+    struct datadir_init *p, struct err *e)
+{
+	struct corporate *c = &r->corporate;
+	struct buf spki = {0};
+	enum code rc = corporate_read(c, a, e);
+
+	if (rc == E_OK && c->offer.certs_n == 0)
+		return cli_usage(e,
+		    "--ca-key needs the CA's certificate, and all above it, in "
+		    "--chain; or --csr to request a new one");
+	if (rc == E_OK)
+		rc = pki_key_spki(&spki, p->root_key.key, e);
+	if (rc == E_OK)
+		rc = corporate_check(c, a,
+		    &(struct corporate_for){.spki = buf_span(&spki),
+			.trust_domain = span_str(p->trust_domain)},
+		    e);
+	if (rc == E_OK)
+		rc = corporate_root(
+		    &r->cert, c, a, p->root_key.key, buf_span(&r->subject), e);
+	p->upstream = c->upstream;
+	buf_free(&spki);
+	return rc;
+}
+
+/* Our root's CRL can list only serial numbers of our own form. */
+static enum code check_adopted(
+    const struct corporate *c, const struct cli_args *a, struct err *e)
+{
+	struct span ours = c->path.certs[0];
+
+	for (size_t i = 0; i < c->offer.crls_n; i++) {
+		struct ca_crl_facts f;
+
+		if (pki_upstream_crl_read(
+			c->offer.crls[i], ours, ours, &f, e) == E_OK &&
+		    f.entries > 0)
+			return err_set(e, E_CONFLICT,
+			    "the adopted CA's CRL lists %zu certificates, "
+			    "which "
+			    "would be valid again, because quorate starts with "
+			    "an empty CRL. If all of them have expired, leave "
+			    "that CRL out; otherwise request a new CA with "
+			    "--csr",
+			    f.entries);
+	}
+	fputs("Warning: quorate signs this CA's CRL from now on, and starts "
+	      "with an empty one.\nCertificates that the CA issued before "
+	      "stay valid, even those that it revoked.\n",
+	    a->err);
+	return E_OK;
+}
+
+static enum code take_cert(struct init_root *r, const struct cli_args *a,
+    struct datadir_init *p, struct err *e)
+{
+	enum code rc =
+	    given(a, "--chain") || p->adopted
+		? take_chain(r, a, p, e)
+		: new_root_self_signed(&r->cert, p->root_key.key,
+		      buf_span(&r->subject), span_str(p->trust_domain), e);
+
+	p->root_cert = buf_span(&r->cert);
+	return rc == E_OK && p->adopted ? check_adopted(&r->corporate, a, e)
+					: rc;
+}
+
+enum code init_root_take(struct init_root *r, const struct cli_args *a,
+    struct datadir_init *p, struct err *e)
+{
+	enum code rc = new_root_subject(&r->subject, a, e);
+
+	p->pending = pending_is(p->admin_dir);
+	p->adopted = given(a, "--ca-key");
+	if (datadir_get(p->admin_dir, ROOT_KEY, &r->stored, NULL) != E_OK)
+		buf_clear(&r->stored);
+	if (rc == E_OK)
+		rc = check_step(r, a, p, e);
+	if (rc == E_OK)
+		rc = take_key(r, a, p, e);
+	if (rc == E_OK && !given(a, "--csr"))
+		rc = take_cert(r, a, p, e);
+	if (rc == E_OK && !p->pending && p->root_key.uri == NULL)
+		rc = passphrase_get(a, true, &r->passphrase, e);
+	p->passphrase = buf_span(&r->passphrase);
+	return rc;
+}

@@ -1,0 +1,183 @@
+/* new_root.c -- The subject, the stored key and the CSR of a new root. */
+#include "cli/roots/new_root.h"
+
+#include <string.h>
+#include <sys/stat.h>
+
+#include "base/clock.h"
+#include "base/fs.h"
+#include "ca/model/words.h"
+#include "cli/keys/ca_key.h"
+#include "cli/keys/pkcs11.h"
+#include "cli/session/root_key.h"
+#include "cli/term/output.h"
+#include "datadir/datadir.h"
+#include "pki/certfile.h"
+#include "pki/dn.h"
+#include "pki/root.h"
+
+#define PATH_LENGTH 1 /* each node's issuer is below it */
+
+enum code csr_place_check(const struct cli_args *a, struct err *e)
+{
+	const char *path = cli_value(a, "--csr");
+	struct certfile f = {0};
+	struct stat st;
+	bool is_request;
+
+	if (path == NULL || lstat(path, &st) != 0 ||
+	    (S_ISREG(st.st_mode) && st.st_size == 0))
+		return E_OK;
+	is_request = S_ISREG(st.st_mode) &&
+		     certfile_read(&f, path, CERTFILE_SMALL, NULL) == E_OK &&
+		     certfile_count(&f, CERTFILE_CSR) == f.n;
+	certfile_free(&f);
+	return is_request ? E_OK
+			  : err_set(e, E_EXISTS,
+				"--csr %s exists and is not a certificate "
+				"request; name a new file. The corporate CA's "
+				"answer goes to --chain",
+				path);
+}
+
+enum code new_root_subject(
+    struct buf *der, const struct cli_args *a, struct err *e)
+{
+	const char *text = cli_value(a, "--subject");
+	struct err why = {0};
+
+	if (text == NULL && cli_value(a, "--csr") != NULL)
+		return cli_usage(e, "--csr needs --subject, such as --subject "
+				    "'CN=Mesh CA,O=Corp,C=US'");
+	if (text != NULL && pki_dn_parse(der, span_str(text), &why) != E_OK)
+		return cli_usage(e, "--subject: %s", why.text);
+	return csr_place_check(a, e);
+}
+
+enum code new_root_self_signed(struct buf *der, EVP_PKEY *key,
+    struct span subject, struct span td, struct err *e)
+{
+	const struct pki_root_plan plan = {
+	    .subject = subject, .now_s = clock_unix_ms() / 1000};
+
+	return subject.len > 0 ? pki_root_make_as(der, key, &plan, e)
+			       : pki_root_make(der, key, td, plan.now_s, e);
+}
+
+/* ---- The key of an earlier --csr ---- */
+
+/* The option that contradicts the stored key, or NULL. */
+static enum code find_conflict(const struct cli_args *a, struct span stored,
+    EVP_PKEY *key, const char **option, struct err *e)
+{
+	const char *kind = cli_value(a, "--key");
+	const char *uri = cli_value(a, "--root-key");
+	struct operator_token_key adopted = {0};
+	enum code rc = E_OK;
+
+	*option = NULL;
+	if (kind != NULL &&
+	    words_bit(key_words, span_str(kind)) != pki_key_kind(key))
+		*option = "--key";
+	else if (uri != NULL && !span_eq_str(stored, uri))
+		*option = "--root-key";
+	else if (cli_value(a, "--ca-key") != NULL &&
+		 (rc = ca_key_take(a, ca_level_max(), &adopted, NULL, e)) ==
+		     E_OK &&
+		 EVP_PKEY_eq(adopted.key, key) != 1)
+		*option = "--ca-key";
+	EVP_PKEY_free(adopted.key);
+	return rc;
+}
+
+enum code new_root_reopen(const struct cli_args *a, const char *dir,
+    const char *file, EVP_PKEY **out, struct err *e)
+{
+	struct buf stored = {0};
+	const char *option = NULL;
+	char word[WORDS_MAX];
+	enum code rc = datadir_get_private(dir, file, &stored, e);
+
+	if (rc == E_OK &&
+	    (rc = root_key_load(a, buf_span(&stored), out, e)) != E_OK)
+		(void)err_wrap(e, rc, "opening %s/%s", dir, file);
+	if (rc == E_OK)
+		rc = find_conflict(a, buf_span(&stored), *out, &option, e);
+	if (rc == E_OK && option != NULL)
+		rc = err_set(e, E_CONFLICT,
+		    "%s/%s already holds the %s key of an earlier command, and "
+		    "%s describes another. Leave out %s; or, to give up that "
+		    "request, remove %s",
+		    dir, file, words_text(key_words, pki_key_kind(*out), word),
+		    option, option,
+		    strcmp(file, ROOT_KEY) == 0 ? "the directory" : "the file");
+	buf_free(&stored);
+	return rc;
+}
+
+/* ---- The request ---- */
+
+static void print_request(const struct cli_args *a, const struct csr_request *r,
+    const char *subject, const char *kind)
+{
+	fprintf(a->out,
+	    "The certificate request is in %s.\n\n"
+	    "  subject   %s\n"
+	    "  key       %s, %s/%s\n\n"
+	    "Ask the corporate CA for:\n"
+	    "  - a subordinate CA certificate with path length 1 or more, and "
+	    "the key usages\n"
+	    "    keyCertSign and cRLSign; extended key usages, if any, must "
+	    "include\n"
+	    "    serverAuth and clientAuth\n"
+	    "  - the certificate and the current CRL of every CA above it\n",
+	    cli_value(a, "--csr"), subject, kind, r->dir, r->key_file);
+	if (r->key_id.len > 0) {
+		fputs("  - exactly this subject, and the subject key "
+		      "identifier\n    ",
+		    a->out);
+		for (size_t i = 0; i < r->key_id.len; i++)
+			fprintf(
+			    a->out, "%s%02X", i > 0 ? ":" : "", r->key_id.p[i]);
+		fputs("\n\n", a->out);
+	} else {
+		fprintf(a->out, "\nBack up %s.\n", r->dir);
+	}
+	fprintf(a->out,
+	    "When you have the answer, run %s\n"
+	    "again, with --chain FILE --crl FILE instead of --csr.\n",
+	    r->command);
+}
+
+enum code csr_write(
+    const struct cli_args *a, const struct csr_request *r, struct err *e)
+{
+	const char *path = cli_value(a, "--csr");
+	char word[WORDS_MAX];
+	const char *kind = words_text(key_words, pki_key_kind(r->key), word);
+	struct buf pem = {0}, subject = {0};
+	enum code rc =
+	    pki_ca_csr_make(&pem, r->key, r->subject, PATH_LENGTH, e);
+
+	if (rc == E_OK)
+		rc = pki_dn_text(&subject, r->subject, e);
+	if (rc == E_OK && !buf_add_u8(&subject, 0))
+		rc = err_nomem(e);
+	if (rc == E_OK && r->copy != NULL)
+		rc = datadir_put(r->dir, r->copy, buf_span(&pem), 0644, e);
+	if (rc == E_OK &&
+	    (rc = fs_write(path, buf_span(&pem), 0644, e)) != E_OK)
+		(void)err_wrap(e, rc,
+		    "the key is safe in %s, but the request was not written; "
+		    "run the command again with another --csr",
+		    r->dir);
+	if (rc == E_OK && a->form == FORM_JSON)
+		rc = output_pack(a, e, "{s:s, s:s, s:s, s:s}", "csr", path,
+		    "subject", (const char *)subject.p, "key", kind, "admin",
+		    r->dir);
+	else if (rc == E_OK)
+		print_request(a, r, (const char *)subject.p, kind);
+	buf_free(&pem);
+	buf_free(&subject);
+	return rc;
+}

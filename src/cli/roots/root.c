@@ -1,0 +1,83 @@
+/* quorate root: the command table, and root sign-crl. */
+#include "cli/cmd/issuer_end.h"
+#include "cli/roots/root_renew.h"
+#include "cli/keys/ca_key.h"
+#include "cli/roots/corporate.h"
+#include "cli/roots/new_root.h"
+#include "cli/session/root_key.h"
+#include "cli/term/output.h"
+
+static enum code run_sign_crl(struct cli_args *a, struct err *e)
+{
+	struct session *s;
+	uint64_t index = 0;
+	struct buf crl;
+	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
+
+	if (rc != E_OK)
+		return rc;
+	buf_init(&crl);
+	rc = root_crl_next(a, s,
+	    "a new root CRL with the same entries and the next CRL number",
+	    NULL, 0, CA_REASON_UNSPECIFIED, &crl, e);
+	s->commands[0].kind = CA_ADMIN_SET_ROOT_CRL;
+	s->commands[0].u.set_root_crl = buf_span(&crl);
+	if (rc == E_OK)
+		rc = session_submit(
+		    s, s->commands, 1, "quorate crl --issuer root", &index, e);
+	buf_free(&crl);
+	if (rc != E_OK)
+		return rc;
+	if (a->form == FORM_JSON)
+		return output_pack(a, e, "{s:I}", "index", (json_int_t)index);
+	fprintf(a->out, "A new root CRL is signed (log index %llu).\n",
+	    (unsigned long long)index);
+	return E_OK;
+}
+
+const struct cli_command cli_root[] = {
+    {"root", "sign-crl", NULL, 0, 0,
+	"sign a new root CRL, with the next CRL number", run_sign_crl,
+	{PASSPHRASE_OPTION, {NULL, NULL, NULL}}},
+    {"root", "import", "[FILE]", 0, 1,
+	"trust an additional CA for this trust domain; FILE holds its "
+	"chain and CRLs, or only a newer CRL; needs the root key",
+	root_import_run,
+	{{"--kube-context", "CONTEXT",
+	     "instead of FILE: import istiod's CA from the cluster of this "
+	     "kubectl context, to migrate its mesh"},
+	    {"--istio-namespace", "NS", "namespace of istiod (istio-system)"},
+	    {"--ca-key", "FILE",
+		"private key of an imported CA; it signs that CA's CRL if "
+		"there "
+		"is none, and cross-signs quorate's root"},
+	    CA_KEY_PASSWORD_OPTION, PASSPHRASE_OPTION, {NULL, NULL, NULL}}},
+    {"root", "rotate", NULL, 0, 0,
+	"run the next of the three steps of a root rotation; steps 1 and 2 "
+	"print when the next one is due",
+	root_rotate_run,
+	{PASSPHRASE_OPTION,
+	    {"--root-key", "URI",
+		"generate the new root's key in an HSM (pkcs11:...)"},
+	    {"--force", NULL,
+		"do not wait; workloads that have not renewed lose "
+		"connectivity"},
+	    CA_KEY_TYPE_OPTION, SUBJECT_OPTION, CORPORATE_OPTIONS,
+	    {"--self-signed", NULL,
+		"leave the corporate CA: the new root has no CA above it"},
+	    {NULL, NULL, NULL}}},
+    {"root", "renew", NULL, 0, 0,
+	"renew the root's certificate from a corporate CA under the same key, "
+	"or change the trust anchor or the CRL URLs; needs the root key",
+	root_renew_run,
+	{PASSPHRASE_OPTION, CORPORATE_OPTIONS,
+	    {"--force", NULL,
+		"accept a chain that expires sooner, or one that cuts off "
+		"workloads until they renew"},
+	    {NULL, NULL, NULL}}},
+    {"root", "withdraw", NULL, 0, 0,
+	"stop trusting all imported CAs and other roots of this trust domain; "
+	"needs the root key",
+	root_withdraw_run, {PASSPHRASE_OPTION, {NULL, NULL, NULL}}},
+    {0},
+};

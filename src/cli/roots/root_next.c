@@ -1,0 +1,356 @@
+/* root_next.c -- Makes, keeps and checks the next root of a rotation. */
+#include "cli/roots/root_next.h"
+
+#include <string.h>
+
+#include "ca/apply/upgrade.h"
+#include "cli/keys/ca_key.h"
+#include "cli/roots/new_root.h"
+#include "cli/session/root_key.h"
+#include "datadir/datadir.h"
+#include "pki/foreign/upstream.h"
+
+void root_next_free(struct root_next *n)
+{
+	buf_free(&n->cert);
+	EVP_PKEY_free(n->key);
+	corporate_free(&n->corporate);
+	buf_free(&n->subject);
+}
+
+static bool given(const struct cli_args *a, const char *option)
+{
+	return cli_value(a, option) != NULL;
+}
+
+/* ---- What the directory has ---- */
+
+enum code root_next_read(
+    struct root_next *n, const struct session *s, struct err *e)
+{
+	struct buf pem = {0};
+	enum code rc = datadir_get(s->dir, NEXT_CERT, &pem, e);
+
+	if (rc == E_OK)
+		rc = pki_pem_first(buf_span(&pem), "CERTIFICATE", &n->cert, e);
+	else if (rc == E_NOTFOUND)
+		rc = E_OK;
+	buf_free(&pem);
+	return rc;
+}
+
+/* A next root that stands in the log, and is known no more, was withdrawn: by
+ * an order, or from another folder, and maybe for its key leaked.  One that
+ * never got there stays, for an order may still name it. */
+static enum code forget_withdrawn(
+    const struct session *s, struct buf *der, struct err *e)
+{
+	const struct ca *log = ca_replay_state(s->trust);
+	struct ca_trust_entry t = {0};
+	enum code rc = E_OK;
+
+	while (
+	    der->len > 0 && (rc = ca_trust_next(log, t.index, &t, e)) == E_OK)
+		if (memmem(t.raw.p, t.raw.len, der->p, der->len) != NULL)
+			buf_clear(der);
+	return rc == E_NOTFOUND ? E_OK : rc;
+}
+
+/* Does the next key wait for the answer to a CSR? */
+static enum code is_waiting(const struct session *s, bool *waits, struct err *e)
+{
+	struct buf pem = {0}, key = {0};
+	struct pki_csr csr = {0};
+	enum code rc = datadir_get(s->dir, NEXT_KEY, &key, e);
+
+	if (rc == E_OK)
+		rc = datadir_get(s->dir, NEXT_CSR, &pem, e);
+	if (rc == E_OK && (rc = pki_csr_parse(buf_span(&pem), &csr, e)) != E_OK)
+		(void)err_wrap(e, rc, "%s/" NEXT_CSR, s->dir);
+	if (rc == E_OK)
+		rc = forget_withdrawn(s, &csr.spki, e);
+	*waits = rc == E_OK && csr.spki.len > 0;
+	pki_csr_free(&csr);
+	buf_free(&pem);
+	buf_free(&key);
+	return rc == E_NOTFOUND ? E_OK : rc;
+}
+
+static enum code survey(struct root_next *n, const struct cli_args *a,
+    struct session *s, const struct ca_view **v, bool *waits, struct err *e)
+{
+	enum code rc = session_seen(s, v, e);
+
+	if (rc == E_OK && (given(a, "--csr") || given(a, "--chain")))
+		rc = ca_level_check(
+		    (*v)->level, CA_LEVEL_1_1, "a subordinate CA", e);
+	if (rc == E_OK)
+		rc = new_root_subject(&n->subject, a, e);
+	if (rc == E_OK)
+		rc = forget_withdrawn(s, &n->cert, e);
+	return rc == E_OK ? is_waiting(s, waits, e) : rc;
+}
+
+static enum code make_key(struct root_next *n, const struct cli_args *a,
+    const struct session *s, const struct ca_view *v, struct err *e)
+{
+	struct operator_token_key key;
+	struct buf phrase = {0};
+	enum code rc = ca_key_take(a, v->level, &key, NULL, e);
+
+	n->key = key.key;
+	if (rc == E_OK && key.uri == NULL) {
+		fputs("The new root gets its own key and its own passphrase.\n",
+		    a->err);
+		rc = passphrase_get(a, true, &phrase, e);
+	}
+	if (rc == E_OK)
+		rc = datadir_drop(s->dir, NEXT_CERT, e);
+	if (rc == E_OK)
+		rc = datadir_drop(s->dir, NEXT_CSR, e);
+	if (rc == E_OK)
+		rc = key.uri != NULL ? datadir_put(s->dir, NEXT_KEY,
+					   span_str(key.uri), 0600, e)
+				     : root_key_put(s->dir, NEXT_KEY, n->key,
+					   buf_span(&phrase), false, e);
+	pki_wipe(&phrase);
+	return rc;
+}
+
+static enum code store_cert(
+    const struct root_next *n, const struct session *s, struct err *e)
+{
+	struct buf pem = {0};
+	enum code rc = pki_pem_add(&pem, "CERTIFICATE", buf_span(&n->cert), e);
+
+	if (rc == E_OK)
+		rc = datadir_put(s->dir, NEXT_CERT, buf_span(&pem), 0644, e);
+	buf_free(&pem);
+	return rc;
+}
+
+static void warn_same_name(
+    const struct cli_args *a, const struct ca_view *v, struct span subject)
+{
+	struct chain_identity root;
+
+	if (chain_identity_of(v->root_cert, &root) &&
+	    span_eq(root.subject, subject))
+		fputs("Warning: the new CA has the subject of the current one. "
+		      "ztunnel (ambient mode) picks CRLs by name, and may "
+		      "refuse connections during the rotation; prefer another "
+		      "subject, such as one that ends in G2.\n",
+		    a->err);
+}
+
+/* ---- Before step 1 ---- */
+
+enum code root_next_request(struct root_next *n, const struct cli_args *a,
+    struct session *s, struct err *e)
+{
+	const struct ca_view *v;
+	bool waits = false;
+	enum code rc = survey(n, a, s, &v, &waits, e);
+
+	if (rc == E_OK)
+		rc = waits || n->cert.len > 0
+			 ? new_root_reopen(a, s->dir, NEXT_KEY, &n->key, e)
+			 : make_key(n, a, s, v, e);
+	if (rc != E_OK)
+		return rc;
+	warn_same_name(a, v, buf_span(&n->subject));
+	return csr_write(a,
+	    &(struct csr_request){.key = n->key,
+		.subject = buf_span(&n->subject),
+		.dir = s->dir,
+		.key_file = NEXT_KEY,
+		.copy = NEXT_CSR,
+		.command = "quorate root rotate"},
+	    e);
+}
+
+/* ---- Step 1 ---- */
+
+static enum code check_chain(struct root_next *n, const struct cli_args *a,
+    struct session *s, const struct ca_view *v, struct err *e)
+{
+	struct buf spki = {0};
+	enum code rc = corporate_read(&n->corporate, a, e);
+
+	if (rc == E_OK)
+		rc = corporate_recall(&n->corporate, s, &v->upstream, false, e);
+	if (rc == E_OK)
+		rc = new_root_reopen(a, s->dir, NEXT_KEY, &n->key, e);
+	if (rc == E_OK)
+		rc = pki_key_spki(&spki, n->key, e);
+	if (rc == E_OK)
+		rc = corporate_check(&n->corporate, a,
+		    &(struct corporate_for){.spki = buf_span(&spki),
+			.trust_domain = v->trust_domain,
+			.view = v,
+			.before = &v->upstream},
+		    e);
+	buf_free(&spki);
+	return rc;
+}
+
+/* A stored certificate that fits the chain stays: an order may name it. */
+static enum code prepare_subordinate(struct root_next *n,
+    const struct cli_args *a, struct session *s, const struct ca_view *v,
+    struct err *e)
+{
+	struct chain_identity cert;
+	struct err why = {0};
+	enum code rc = check_chain(n, a, s, v, e);
+
+	if (rc != E_OK || pki_upstream_links(
+			      buf_span(&n->cert), &n->corporate.upstream, &why))
+		return rc;
+	buf_clear(&n->cert);
+	rc = corporate_root(
+	    &n->cert, &n->corporate, a, n->key, buf_span(&n->subject), e);
+	if (rc == E_OK && chain_identity_of(buf_span(&n->cert), &cert))
+		warn_same_name(a, v, cert.subject);
+	return rc == E_OK ? store_cert(n, s, e) : rc;
+}
+
+static enum code prepare_self_signed(struct root_next *n,
+    const struct cli_args *a, struct session *s, const struct ca_view *v,
+    struct err *e)
+{
+	enum code rc;
+
+	if (v->upstream.certs_n > 0 && !cli_flag(a, "--self-signed"))
+		return err_set(e, E_CONFLICT,
+		    "the root is under a corporate CA; give --subject DN --csr "
+		    "FILE to request a certificate for a new key, or "
+		    "--self-signed to leave that CA. To keep the key, run "
+		    "quorate root renew");
+	if (n->cert.len > 0)
+		return given(a, "--key")
+			   ? new_root_reopen(a, s->dir, NEXT_KEY, &n->key, e)
+			   : E_OK;
+	rc = make_key(n, a, s, v, e);
+	if (rc == E_OK)
+		rc = new_root_self_signed(&n->cert, n->key,
+		    buf_span(&n->subject), v->trust_domain, e);
+	if (rc == E_OK)
+		warn_same_name(a, v, buf_span(&n->subject));
+	return rc == E_OK ? store_cert(n, s, e) : rc;
+}
+
+enum code root_next_prepare(struct root_next *n, const struct cli_args *a,
+    struct session *s, struct err *e)
+{
+	const struct ca_view *v;
+	bool waits = false;
+	enum code rc = survey(n, a, s, &v, &waits, e);
+
+	if (rc != E_OK)
+		return rc;
+	if (waits && !given(a, "--chain"))
+		return err_set(e, E_CONFLICT,
+		    "%s/" NEXT_KEY " waits for its certificate; give --chain "
+		    "FILE --crl FILE, or remove that file to give up the "
+		    "request",
+		    s->dir);
+	if (!waits && given(a, "--chain"))
+		return err_set(e, E_NOTFOUND,
+		    "%s holds no new key that waits for a certificate; start "
+		    "with quorate root rotate --subject DN --csr FILE. A "
+		    "certificate for the current key goes to quorate root "
+		    "renew",
+		    s->dir);
+	return waits ? prepare_subordinate(n, a, s, v, e)
+		     : prepare_self_signed(n, a, s, v, e);
+}
+
+/* ---- Later steps ---- */
+
+/* The announced root's upstream, with what the options change. */
+static enum code check_announced(struct corporate *c, const struct cli_args *a,
+    struct session *s, const struct ca_view *v, bool quiet, struct err *e)
+{
+	const struct ca_bundle *b = ca_view_bundle(v, v->trust_domain);
+	struct chain_identity next;
+	enum code rc =
+	    corporate_recall(c, s, &b->upstream, c->offer.certs_n == 0, e);
+
+	if (rc != E_OK)
+		return rc;
+	if (!chain_identity_of(b->certs[0], &next))
+		return err_set(e, E_INTERNAL, "the next root is malformed");
+	rc = corporate_check(c, a,
+	    &(struct corporate_for){.spki = next.spki,
+		.trust_domain = v->trust_domain,
+		.view = v,
+		.before = &b->upstream,
+		.quiet = quiet},
+	    e);
+	return rc != E_OK || pki_upstream_links(b->certs[0], &c->upstream, e)
+		   ? rc
+		   : E_INVAL;
+}
+
+static bool offers(const struct corporate *c, struct span cert)
+{
+	for (size_t i = 0; i < c->offer.certs_n; i++)
+		if (span_eq(c->offer.certs[i], cert))
+			return true;
+	return false;
+}
+
+enum code root_next_compare(struct root_next *n, const struct cli_args *a,
+    struct session *s, bool *newer, struct err *e)
+{
+	const struct ca_view *v;
+	const struct ca_bundle *b;
+	const struct ca_upstream *u;
+	struct ca_upstream wanted;
+	enum code rc = session_seen(s, &v, e);
+
+	*newer = false;
+	if (rc != E_OK)
+		return rc;
+	b = ca_view_bundle(v, v->trust_domain);
+	u = b->of == CA_BUNDLE_NEXT ? &b->upstream : &v->upstream;
+	if (given(a, "--csr") || (u->certs_n > 0 ? cli_flag(a, "--self-signed")
+						 : given(a, "--chain")))
+		return err_set(e, E_CONFLICT,
+		    "another root rotation is in progress; continue it with "
+		    "quorate root rotate alone%s",
+		    b->of == CA_BUNDLE_NEXT
+			? ", or cancel it with quorate root withdraw"
+			: "");
+	if (!given(a, "--chain"))
+		return E_OK;
+	wanted = *u;
+	if ((rc = corporate_read(&n->corporate, a, e)) != E_OK ||
+	    (rc = corporate_settings(&wanted, a, e)) != E_OK ||
+	    (offers(&n->corporate, u->certs[0]) && corporate_same(&wanted, u)))
+		return rc;
+	if (b->of != CA_BUNDLE_NEXT)
+		return err_set(e, E_CONFLICT,
+		    "the new root is already active, with another certificate "
+		    "or other settings; change them with quorate root renew, "
+		    "and continue with quorate root rotate alone");
+	*newer = true;
+	return check_announced(&n->corporate, a, s, v, false, e);
+}
+
+enum code root_next_recheck(
+    const struct cli_args *a, struct session *s, struct err *e)
+{
+	struct corporate c = {0};
+	const struct ca_view *v;
+	enum code rc = session_seen(s, &v, e);
+
+	if (rc != E_OK ||
+	    ca_view_bundle(v, v->trust_domain)->upstream.certs_n == 0)
+		return rc;
+	rc = check_announced(&c, a, s, v, true, e);
+	corporate_free(&c);
+	return rc == E_OK
+		   ? rc
+		   : err_wrap(e, rc, "the new root cannot take over now");
+}

@@ -1,0 +1,40 @@
+/* root_next.h -- The next root of a rotation, as the operator directory keeps
+ * it until step 2: its key, its self-signed certificate, and under a corporate
+ * CA a copy of its CSR. */
+#ifndef QUORATE_CLI_ROOT_NEXT_H
+#define QUORATE_CLI_ROOT_NEXT_H
+
+#include "cli/roots/corporate.h"
+
+/* While it exists, the next key waits for a corporate CA, and is not replaced.
+ */
+#define NEXT_CSR "next-root.csr"
+
+/* Starts as {0}. */
+struct root_next {
+	struct buf cert; /* DER; empty: the directory has none */
+	EVP_PKEY *key;   /* NULL: not opened yet */
+	struct corporate corporate;
+	struct buf subject;
+};
+void root_next_free(struct root_next *n);
+
+enum code root_next_read(
+    struct root_next *n, const struct session *s, struct err *e) MUST_CHECK;
+/* --csr: stores a key, unless one waits already, and writes its request. */
+enum code root_next_request(struct root_next *n, const struct cli_args *a,
+    struct session *s, struct err *e) MUST_CHECK;
+/* For step 1: afterwards n has a certificate, which is stored with its key, and
+ * with --chain a checked n->corporate.upstream. */
+enum code root_next_prepare(struct root_next *n, const struct cli_args *a,
+    struct session *s, struct err *e) MUST_CHECK;
+/* For a rotation that has begun.  *newer: --chain, --anchor or --crl-url give
+ * the announced root another upstream, which is then in n->corporate.
+ * E_CONFLICT: the options describe another rotation. */
+enum code root_next_compare(struct root_next *n, const struct cli_args *a,
+    struct session *s, bool *newer, struct err *e) MUST_CHECK;
+/* For step 2: is the announced root's corporate chain still usable? */
+enum code root_next_recheck(
+    const struct cli_args *a, struct session *s, struct err *e) MUST_CHECK;
+
+#endif

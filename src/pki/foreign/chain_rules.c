@@ -1,0 +1,286 @@
+/* chain_rules.c -- What Envoy (BoringSSL), istiod (Go) and ztunnel (webpki)
+ * need of the CAs above our issuers.  Each refusal says what to ask for. */
+#include "pki/foreign/chain_parts.h"
+
+#include "base/text.h"
+#include "pki/foreign/upstream_crl.h"
+#include "pki/foreign/ztunnel.h"
+
+#define SECURITY_BITS_MIN 112 /* RSA-2048; NIST SP 800-57 part 1, table 2 */
+#define TLS_USAGES (XKU_SSL_SERVER | XKU_SSL_CLIENT)
+#define OID_TEXT_MAX 64
+
+/* A CA above ours is not reissued for our sake: another one has to sign. */
+static enum code refuse(const struct chain_candidate *c, size_t i,
+    const char *flaw, const char *wanted, struct err *e)
+{
+	return err_set(e, E_INVAL,
+	    "the certificate of \"%s\" %s; ask for %s %s", c->certs[i]->name,
+	    flaw,
+	    i == 0 ? "a subordinate CA certificate"
+		   : "a chain of CA certificates",
+	    wanted);
+}
+
+/* ---- One certificate ---- */
+
+static enum code check_role(
+    const struct chain_candidate *c, size_t i, struct err *e)
+{
+	X509 *x = c->certs[i]->x;
+	uint32_t flags = X509_get_extension_flags(x);
+	uint32_t usage = X509_get_key_usage(x);
+
+	if ((flags & EXFLAG_CA) == 0)
+		return refuse(c, i, "is not a CA certificate",
+		    "with basic constraints CA:TRUE (a SubCA profile)", e);
+	if ((flags & (EXFLAG_INVALID | EXFLAG_INVALID_POLICY)) != 0)
+		return refuse(c, i, "has a malformed or repeated extension",
+		    "in conformance with RFC 5280", e);
+	if ((usage & KU_KEY_CERT_SIGN) == 0)
+		return refuse(c, i, "lacks the key usage keyCertSign",
+		    "with keyCertSign and cRLSign", e);
+	if ((usage & KU_CRL_SIGN) == 0)
+		return refuse(c, i,
+		    "lacks the key usage cRLSign, and Envoy needs a CRL from "
+		    "every CA",
+		    "with keyCertSign and cRLSign", e);
+	if ((X509_get_extended_key_usage(x) & TLS_USAGES) != TLS_USAGES)
+		return refuse(c, i,
+		    "has extended key usages that do not name both serverAuth "
+		    "and clientAuth, which mutual TLS needs",
+		    "with both, or without that extension", e);
+	return E_OK;
+}
+
+static enum code check_extensions(
+    const struct chain_candidate *c, size_t i, struct err *e)
+{
+	const X509 *x = c->certs[i]->x;
+
+	for (int k = 0; k < X509_get_ext_count(x); k++) {
+		X509_EXTENSION *ext = X509_get_ext(x, k);
+		char oid[OID_TEXT_MAX] = "", flaw[2 * OID_TEXT_MAX];
+
+		if (!X509_EXTENSION_get_critical(ext) ||
+		    X509_supported_extension(ext))
+			continue;
+		OBJ_obj2txt(
+		    oid, sizeof(oid), X509_EXTENSION_get_object(ext), 1);
+		snprintf(flaw, sizeof(flaw),
+		    "has the unknown critical extension %s", oid);
+		return refuse(c, i, flaw, "in which it is not critical", e);
+	}
+	return E_OK;
+}
+
+static bool is_usable_key(const EVP_PKEY *key)
+{
+	char curve[32] = "";
+	int nid;
+
+	if (key == NULL || EVP_PKEY_get_security_bits(key) < SECURITY_BITS_MIN)
+		return false;
+	if (EVP_PKEY_is_a(key, "RSA") || EVP_PKEY_is_a(key, "ED25519"))
+		return true;
+	(void)EVP_PKEY_get_group_name(key, curve, sizeof(curve), NULL);
+	nid = OBJ_sn2nid(curve);
+	return nid == NID_X9_62_prime256v1 || nid == NID_secp384r1 ||
+	       nid == NID_secp521r1;
+}
+
+/* No verifier looks at the signature of a root. */
+static enum code check_algorithms(
+    const struct chain_candidate *c, size_t i, struct err *e)
+{
+	X509 *x = c->certs[i]->x;
+	int digest = NID_undef, family = NID_undef, bits = 0;
+	uint32_t flags = 0;
+	char flaw[100];
+
+	if (!is_usable_key(X509_get0_pubkey(x)))
+		return refuse(c, i, "has a weak or unsupported key",
+		    "with RSA of at least 2048 bits, P-256, P-384 or P-521", e);
+	if (i + 1 == c->n)
+		return E_OK;
+	if (X509_get_signature_info(x, &digest, &family, &bits, &flags) != 1 ||
+	    bits <= SECURITY_BITS_MIN) {
+		snprintf(flaw, sizeof(flaw),
+		    "is signed with the weak digest %s", OBJ_nid2sn(digest));
+		return refuse(c, i, flaw, "signed with SHA-256 or stronger", e);
+	}
+	if (family == EVP_PKEY_RSA_PSS && (flags & X509_SIG_INFO_TLS) == 0)
+		return refuse(c, i,
+		    "has RSA-PSS parameters that Envoy and istiod reject",
+		    "signed with a salt as long as the digest, and the same "
+		    "digest for MGF1",
+		    e);
+	return E_OK;
+}
+
+static enum code check_validity(
+    const struct chain_candidate *c, size_t i, struct err *e)
+{
+	const struct chain_cert *cert = c->certs[i];
+	char from[32], until[32];
+
+	time_text_s(from, cert->not_before_s);
+	time_text_s(until, cert->not_after_s);
+	if (cert->not_after_s <= c->offer->now_s)
+		return err_set(e, E_INVAL,
+		    "the certificate of \"%s\" expired on %s; ask for a "
+		    "current one",
+		    cert->name, until);
+	if (cert->not_before_s > c->offer->now_s)
+		return err_set(e, E_INVAL,
+		    "the certificate of \"%s\" is not valid before %s; check "
+		    "this machine's clock, or run the command again then",
+		    cert->name, from);
+	return E_OK;
+}
+
+/* ---- Path lengths ---- */
+
+/* Self-issued certificates count too, as they do in Go and webpki. */
+const struct chain_cert *chain_too_short(
+    const struct chain_candidate *c, long below)
+{
+	for (size_t i = 0; i < c->n; i++) {
+		long allowed = X509_get_pathlen(c->certs[i]->x);
+
+		if (allowed >= 0 && allowed < below + (long)i)
+			return c->certs[i];
+	}
+	return NULL;
+}
+
+static enum code check_length(const struct chain_candidate *c, struct err *e)
+{
+	const struct chain_cert *cert = chain_too_short(c, 1);
+
+	if (cert == NULL)
+		return E_OK;
+	return err_set(e, E_INVAL,
+	    "the certificate of \"%s\" has path length %ld, which leaves no "
+	    "room for the issuing CA that each node has below our CA; ask for "
+	    "%s",
+	    cert->name, X509_get_pathlen(cert->x),
+	    cert == c->certs[0]
+		? "a subordinate CA certificate with path length 1"
+		: "a certificate from a CA that allows two levels below it, "
+		  "such as the root");
+}
+
+/* ---- The CRL of certs[i], which covers certs[i - 1] ---- */
+
+static enum code newest_crl(struct chain_candidate *c, size_t i,
+    struct ca_crl_facts *newest, struct err *e)
+{
+	struct err unusable = {0};
+
+	c->crls[i] = SPAN_EMPTY;
+	for (size_t k = 0; k < c->offer->crls_n; k++) {
+		struct ca_crl_facts f;
+		struct err why = {0};
+		enum code rc = pki_upstream_crl_read(c->offer->crls[k],
+		    c->certs[i]->der, c->certs[i - 1]->der, &f, &why);
+
+		if (rc == E_OK &&
+		    (c->crls[i].len == 0 ||
+			ca_crl_replaces(&f, newest, &why) == E_OK)) {
+			c->crls[i] = c->offer->crls[k];
+			*newest = f;
+		} else if (rc != E_OK && rc != E_NOTFOUND) {
+			unusable = why;
+		}
+	}
+	if (c->crls[i].len > 0)
+		return E_OK;
+	if (unusable.code != E_OK)
+		return err_set(e, E_INVAL, "the CRL of \"%s\": %s",
+		    c->certs[i]->name, unusable.text);
+	return err_set(e, E_INVAL,
+	    "the CRL of \"%s\" is missing, and Envoy needs one from every CA "
+	    "in a chain; ask for its current CRL, and add it with --crl FILE",
+	    c->certs[i]->name);
+}
+
+static enum code check_crl(struct chain_candidate *c, size_t i, struct err *e)
+{
+	struct ca_crl_facts f = {0};
+	struct err why = {0};
+	enum code rc = newest_crl(c, i, &f, e);
+
+	if (rc != E_OK)
+		return rc;
+	if (f.revoked)
+		return err_set(e, E_INVAL,
+		    "the certificate of \"%s\" is revoked by \"%s\"; ask why, "
+		    "and for a new certificate",
+		    c->certs[f.root_revoked ? i : i - 1]->name,
+		    c->certs[i]->name);
+	rc = ca_crl_in_force(&f, c->offer->now_s, &why);
+	if (rc == E_OK && c->offer->anchored)
+		rc = ca_crl_suits_envoy(&f, &why);
+	return rc == E_OK ? rc
+			  : err_set(e, E_INVAL, "the CRL of \"%s\": %s",
+				c->certs[i]->name, why.text);
+}
+
+enum code chain_rules_check(struct chain_candidate *c, struct err *e)
+{
+	enum code rc = E_OK;
+
+	for (size_t i = 0; rc == E_OK && i < c->n; i++)
+		if ((rc = check_role(c, i, e)) == E_OK &&
+		    (rc = check_extensions(c, i, e)) == E_OK &&
+		    (rc = check_algorithms(c, i, e)) == E_OK)
+			rc = check_validity(c, i, e);
+	if (rc == E_OK)
+		rc = check_length(c, e);
+	if (rc == E_OK && c->n == 1 &&
+	    X509_get_ext_by_NID(c->certs[0]->x, NID_name_constraints, -1) >= 0)
+		return err_set(e, E_INVAL,
+		    "\"%s\" is self-signed and has name constraints, which "
+		    "quorate's own root would lack; let that CA sign a "
+		    "subordinate CA instead (--csr)",
+		    c->certs[0]->name);
+	for (size_t i = 1; rc == E_OK && i < c->n; i++)
+		rc = check_crl(c, i, e);
+	return rc;
+}
+
+/* ---- Warnings ---- */
+
+/* webpki knows fewer extensions than OpenSSL; it reads none of a root's. */
+static void warn_critical(const struct chain_cert *cert, struct buf *warnings)
+{
+	for (int k = 0; k < X509_get_ext_count(cert->x); k++) {
+		X509_EXTENSION *ext = X509_get_ext(cert->x, k);
+		int nid = OBJ_obj2nid(X509_EXTENSION_get_object(ext));
+
+		if (X509_EXTENSION_get_critical(ext) && nid != NID_key_usage &&
+		    nid != NID_basic_constraints && nid != NID_ext_key_usage &&
+		    nid != NID_name_constraints &&
+		    nid != NID_subject_alt_name &&
+		    nid != NID_crl_distribution_points)
+			buf_printf(warnings,
+			    "ztunnel (ambient mode) rejects this chain, "
+			    "because the extension %s of \"%s\" is critical\n",
+			    OBJ_nid2sn(nid), cert->name);
+	}
+}
+
+void chain_rules_warn(const struct chain_candidate *c, struct buf *warnings)
+{
+	for (size_t i = 1; i < c->n; i++) {
+		struct err why = {0};
+
+		warn_critical(c->certs[i - 1], warnings);
+		if (ztunnel_crl_check(c->crls[i], &why) != E_OK)
+			buf_printf(warnings,
+			    "ztunnel (ambient mode) cannot enforce "
+			    "revocations, because %s\n",
+			    why.text);
+	}
+}
