@@ -1,4 +1,4 @@
-/* import_crls.c -- Keeps the newest CRL of each imported CA. */
+/* crls.c -- Keeps the newest CRL of each imported CA. */
 #include "cli/foreign/plan.h"
 
 #include "base/text.h"

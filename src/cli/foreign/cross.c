@@ -1,4 +1,4 @@
-/* import_cross.c -- Takes or signs the cross-certificate with which peers that
+/* cross.c -- Takes or signs the cross-certificate with which peers that
  * trust only an imported root accept quorate's chains.  A chain has room for
  * one, so meshes with different roots move one after the other. */
 #include "cli/foreign/plan.h"

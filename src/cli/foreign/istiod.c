@@ -1,4 +1,4 @@
-/* import_istiod.c -- Imports an istiod's CA from its Secret: cacerts, in
+/* istiod.c -- Imports an istiod's CA from its Secret: cacerts, in
  * Istio's own layout or that of kubernetes.io/tls, or else istio-ca-secret. */
 #include "cli/foreign/plan.h"
 

@@ -1,4 +1,4 @@
-/* import_own.c -- Decides in which form a CA joins the trust bundle of
+/* own.c -- Decides in which form a CA joins the trust bundle of
  * quorate's own trust domain: as it is, as a stand-in, or only through its
  * root (docs/how-to/federation.md). */
 #include "cli/foreign/plan.h"

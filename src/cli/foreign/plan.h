@@ -1,11 +1,11 @@
-/* import_plan.h -- Decides which of another PKI's certificates and CRLs go into
+/* plan.h -- Decides which of another PKI's certificates and CRLs go into
  * a trust bundle, for `root import` and `federate add`.
  *
  * Every certificate in a bundle is a trust anchor, and many verifiers look no
  * further than the first anchor.  So a CA below a root goes in only if it
  * escapes nothing that way.  Whatever is given and not used gets a warning. */
-#ifndef QUORATE_CLI_IMPORT_PLAN_H
-#define QUORATE_CLI_IMPORT_PLAN_H
+#ifndef QUORATE_CLI_FOREIGN_PLAN_H
+#define QUORATE_CLI_FOREIGN_PLAN_H
 
 #include <stdio.h>
 
@@ -71,7 +71,7 @@ struct import {
 	for (struct import_crl * (crl) = (i)->crls;                            \
 	     (crl) < (i)->crls + (i)->crls_n; (crl)++)
 
-/* ---- import_pool.c: what is known ---- */
+/* ---- pool.c: what is known ---- */
 
 /* NULL if memory is short.  It borrows trust_domain. */
 struct import *import_new(FILE *notes, struct span trust_domain);
@@ -116,7 +116,7 @@ void import_review_names(
 enum code import_fill(
     struct import *i, struct ca_bundle *b, struct err *e) MUST_CHECK;
 
-/* ---- import_crls.c ---- */
+/* ---- crls.c ---- */
 
 /* Adds a file's CRLs, after its certificates.  Newer ones replace older. */
 enum code import_offer_crls(
@@ -139,7 +139,7 @@ enum code import_prune_crls(struct import *i, struct err *e) MUST_CHECK;
 /* Warns about the CRLs that the bundle ends up with. */
 void import_review_crls(struct import *i);
 
-/* ---- import_own.c: quorate's own trust domain ---- */
+/* ---- own.c: quorate's own trust domain ---- */
 
 /* Starts from what is trusted now, less what has expired. */
 enum code import_begin(
@@ -152,7 +152,7 @@ bool import_is_reachable(struct import *i, X509 *ca);
 /* Decides about every CA that was offered. */
 enum code import_settle(struct import *i, struct err *e) MUST_CHECK;
 
-/* ---- import_cross.c: how the other PKI comes to trust quorate ---- */
+/* ---- cross.c: how the other PKI comes to trust quorate ---- */
 
 /* Takes a cross-certificate from the input, after import_settle(). */
 enum code import_take_cross(struct import *i, struct err *e) MUST_CHECK;
@@ -165,7 +165,7 @@ bool import_vouches(struct import *i, X509 *anchor);
 /* Warns if it does not work.  E_INVAL if it would stop issuance. */
 enum code import_review_cross(struct import *i, struct err *e) MUST_CHECK;
 
-/* ---- import_istiod.c ---- */
+/* ---- istiod.c ---- */
 
 /* Imports the CA of the istiod in a cluster.  ca_key: of its root, or NULL. */
 struct kubectl;

@@ -1,4 +1,4 @@
-/* import_pool.c -- Holds the certificates and CRLs that an import knows, and
+/* pool.c -- Holds the certificates and CRLs that an import knows, and
  * builds chains from them. */
 #include "cli/foreign/plan.h"
 

@@ -1,4 +1,4 @@
-/* review_ca.c -- The report's CA hierarchy, and its algorithms. */
+/* ca.c -- The report's CA hierarchy, and its algorithms. */
 #include <string.h>
 
 #include <openssl/x509.h>
@@ -37,7 +37,7 @@ static json_t *key_of(struct span cert, X509 *x)
 	    EVP_PKEY_get_bits(key));
 }
 
-json_t *review_ca_row(const char *role, struct span cert, const char *holder)
+json_t *report_ca_row(const char *role, struct span cert, const char *holder)
 {
 	const uint8_t *p = cert.p;
 	X509 *x = d2i_X509(NULL, &p, (long)cert.len);
@@ -61,7 +61,7 @@ json_t *review_ca_row(const char *role, struct span cert, const char *holder)
 
 /* ---- Roots ---- */
 
-static void add_root(struct review *r, json_t *rows, const char *role,
+static void add_root(struct report *r, json_t *rows, const char *role,
     struct span cert, const struct ca_upstream *u)
 {
 	char text[100];
@@ -72,21 +72,21 @@ static void add_root(struct review *r, json_t *rows, const char *role,
 		snprintf(text, sizeof(text), "Corporate %s%s",
 		    top ? "root" : "CA",
 		    top && ca_upstream_anchors(u) ? " (trust anchor)" : "");
-		review_add(r, rows,
-		    review_ca_row(text, u->certs[i], "The corporate PKI"));
+		report_add(r, rows,
+		    report_ca_row(text, u->certs[i], "The corporate PKI"));
 	}
 	if (u->certs_n > 0) {
 		snprintf(text, sizeof(text), "%s, as a subordinate CA", role);
-		review_add(
-		    r, rows, review_ca_row(text, u->certs[0], "Operators"));
+		report_add(
+		    r, rows, report_ca_row(text, u->certs[0], "Operators"));
 	}
 	snprintf(text, sizeof(text), "%s%s", role,
 	    ca_upstream_anchors(u) ? ", self-signed" : " (trust anchor)");
-	review_add(r, rows, review_ca_row(text, cert, "Operators"));
+	report_add(r, rows, report_ca_row(text, cert, "Operators"));
 }
 
 static void add_bundle(
-    struct review *r, json_t *rows, const struct ca_bundle *b)
+    struct report *r, json_t *rows, const struct ca_bundle *b)
 {
 	char role[CA_TRUST_DOMAIN_MAX + 30] = "Another CA's trusted root";
 	size_t i = 0;
@@ -99,11 +99,11 @@ static void add_bundle(
 		snprintf(role, sizeof(role), "Federated root of %.*s",
 		    SPAN_ARG(b->trust_domain));
 	for (; i < b->certs_n; i++)
-		review_add(
-		    r, rows, review_ca_row(role, b->certs[i], "That CA"));
+		report_add(
+		    r, rows, report_ca_row(role, b->certs[i], "That CA"));
 }
 
-static json_t *root_rows(struct review *r)
+static json_t *root_rows(struct report *r)
 {
 	const struct ca_view *v = r->then;
 	json_t *rows = json_array(), *row;
@@ -116,7 +116,7 @@ static json_t *root_rows(struct review *r)
 	{
 		if (output_find(rows, "sha256", output_string(row, "sha256")) ==
 		    NULL)
-			review_add(r, rows, json_incref(row));
+			report_add(r, rows, json_incref(row));
 	}
 	return rows;
 }
@@ -144,7 +144,7 @@ static void add_sharers(
 }
 
 static void add_holder(
-    struct buf *text, const struct review *r, const struct ca_issuer *is)
+    struct buf *text, const struct report *r, const struct ca_issuer *is)
 {
 	const struct ca_node *n = ca_view_node(r->then, is->node);
 
@@ -161,7 +161,7 @@ static void add_holder(
 	buf_add_u8(text, 0);
 }
 
-static json_t *issuer_row(const struct review *r, const struct ca_issuer *is)
+static json_t *issuer_row(const struct report *r, const struct ca_issuer *is)
 {
 	bool expired = is->state != CA_ISSUER_REVOKED &&
 		       is->not_after_s < r->period.until_ms / 1000;
@@ -170,7 +170,7 @@ static json_t *issuer_row(const struct review *r, const struct ca_issuer *is)
 
 	add_holder(&holder, r, is);
 	if (!holder.failed)
-		row = review_ca_row(
+		row = report_ca_row(
 		    expired ? "expired" : issuer_state_name(is->state),
 		    is->cert, (const char *)holder.p);
 	json_set(row, "name", json_span(is->name));
@@ -181,7 +181,7 @@ static json_t *issuer_row(const struct review *r, const struct ca_issuer *is)
 }
 
 /* Those that were valid in the period.  *ahead: how many begin later. */
-static json_t *issuer_rows(struct review *r, size_t *ahead)
+static json_t *issuer_rows(struct report *r, size_t *ahead)
 {
 	json_t *rows = json_array();
 
@@ -192,19 +192,19 @@ static json_t *issuer_rows(struct review *r, size_t *ahead)
 		if (is->not_before_s > r->period.until_ms / 1000)
 			*ahead += is->state == CA_ISSUER_ACTIVE;
 		else if (is->not_after_s >= r->period.since_ms / 1000)
-			review_add(r, rows, issuer_row(r, is));
+			report_add(r, rows, issuer_row(r, is));
 	}
 	return rows;
 }
 
-static json_t *node_rows(struct review *r)
+static json_t *node_rows(struct report *r)
 {
 	json_t *rows = json_array();
 
 	for (size_t i = 0; i < r->then->nodes_n; i++) {
 		const struct ca_node *n = &r->then->nodes[i];
 
-		review_add(r, rows,
+		report_add(r, rows,
 		    json_pack("{s:I, s:o, s:s, s:b, s:o}", "id",
 			(json_int_t)n->id, "cluster", json_span(n->cluster),
 			"role",
@@ -247,7 +247,7 @@ static const struct column node_columns[] = {
     {NULL, NULL, 0},
 };
 
-void review_hierarchy(struct review *r)
+void report_hierarchy(struct report *r)
 {
 	struct buf *out = &r->html;
 	size_t ahead;
@@ -256,14 +256,14 @@ void review_hierarchy(struct review *r)
 	    "As at the end of the period. The root signs the issuers, and the "
 	    "issuers sign the certificates.");
 	html_element(out, "h3", "Roots");
-	review_table(r, root_rows(r), root_columns, "");
+	report_table(r, root_rows(r), root_columns, "");
 	html_element(out, "p class=\"note\"",
 	    "No node needs the root key. quorate keeps it with an operator, in "
 	    "an encrypted file or an HSM. The log cannot show which, or how "
 	    "many "
 	    "copies exist: ask the operators.");
 	html_element(out, "h3", "Issuers");
-	review_table(r, issuer_rows(r, &ahead), issuer_columns,
+	report_table(r, issuer_rows(r, &ahead), issuer_columns,
 	    "No issuer was valid in this period.");
 	html_element(out, "p class=\"note\"",
 	    "Issuers signed in advance, which become valid after this period: "
@@ -273,13 +273,13 @@ void review_hierarchy(struct review *r)
 	    "which: check the node's configuration.",
 	    ahead);
 	html_element(out, "h3", "Nodes");
-	review_table(r, node_rows(r), node_columns, "");
+	report_table(r, node_rows(r), node_columns, "");
 }
 
 /* ---- Algorithms ---- */
 
 /* Adds n to the row of that use and algorithm.  Takes the latter. */
-static void count_use(struct review *r, json_t *rows, const char *use,
+static void count_use(struct report *r, json_t *rows, const char *use,
     json_t *algorithm, uint64_t n)
 {
 	json_t *row;
@@ -294,13 +294,13 @@ static void count_use(struct review *r, json_t *rows, const char *use,
 		n = 0;
 	}
 	if (n > 0)
-		review_add(r, rows,
+		report_add(r, rows,
 		    json_pack("{s:s, s:O, s:I}", "use", use, "algorithm",
 			algorithm, "n", (json_int_t)n));
 	json_decref(algorithm);
 }
 
-static void count_member(struct review *r, json_t *rows, const char *use,
+static void count_member(struct report *r, json_t *rows, const char *use,
     const json_t *cas, const char *member)
 {
 	for (size_t i = 0; i < json_array_size(cas); i++)
@@ -322,7 +322,7 @@ static json_t *signature_name(uint32_t kind)
 						 : SN_ecdsa_with_SHA256);
 }
 
-static void count_others(struct review *r, json_t *rows)
+static void count_others(struct report *r, json_t *rows)
 {
 	const struct ca_view *v = r->then;
 
@@ -341,7 +341,7 @@ static void count_others(struct review *r, json_t *rows)
 			    !v->clusters[i].removed);
 }
 
-void review_algorithms(struct review *r)
+void report_algorithms(struct report *r)
 {
 	static const struct column columns[] = {
 	    {"Use", "use", AS_IS},
@@ -368,7 +368,7 @@ void review_algorithms(struct review *r)
 	count_others(r, rows);
 	json_decref(roots);
 	json_decref(issuers);
-	review_table(r, rows, columns, "");
+	report_table(r, rows, columns, "");
 	html_element(&r->html, "p class=\"note\"",
 	    "The log is a Merkle tree of SHA-256 hashes (RFC 9162).");
 }

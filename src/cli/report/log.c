@@ -1,4 +1,4 @@
-/* review_log.c -- The report's counts, what the log lacks, and its checkpoint.
+/* log.c -- The report's counts, what the log lacks, and its checkpoint.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -10,7 +10,7 @@
 
 /* ---- Issuance and revocations ---- */
 
-struct tally_group review_totals(const struct review *r)
+struct tally_group report_totals(const struct report *r)
 {
 	const struct tally_counts *c = tally_counts(r->tally);
 	struct tally_group all = {.name = "Total"};
@@ -49,9 +49,9 @@ static int by_name(const void *a, const void *b)
 					      : strcmp(x, y);
 }
 
-static json_t *group_rows(struct review *r)
+static json_t *group_rows(struct report *r)
 {
-	const struct tally_group all = review_totals(r);
+	const struct tally_group all = report_totals(r);
 	struct tally_counts *c = malloc(sizeof(*c));
 	json_t *rows;
 
@@ -63,17 +63,17 @@ static json_t *group_rows(struct review *r)
 	for (const struct tally_group *g = c->groups;
 	     g < c->groups + c->groups_n; g++)
 		if (g->issued + g->refused + g->revoked > 0)
-			review_add(r, rows, group_row(g));
-	review_add(r, rows, group_row(&all));
+			report_add(r, rows, group_row(g));
+	report_add(r, rows, group_row(&all));
 	free(c);
 	return rows;
 }
 
 static void add_count(
-    struct review *r, json_t *rows, const char *name, uint64_t n)
+    struct report *r, json_t *rows, const char *name, uint64_t n)
 {
 	if (n > 0)
-		review_add(r, rows,
+		report_add(r, rows,
 		    json_pack("{s:s, s:I}", "name", name, "n", (json_int_t)n));
 }
 
@@ -93,12 +93,12 @@ static const struct column reason_columns[] = {
     {NULL, NULL, 0},
 };
 
-void review_activity(struct review *r)
+void report_activity(struct report *r)
 {
 	const struct tally_counts *c = tally_counts(r->tally);
 	json_t *rows = json_array();
 
-	review_table(r, group_rows(r), group_columns, "");
+	report_table(r, group_rows(r), group_columns, "");
 	html_element(&r->html, "p class=\"note\"",
 	    "Revoked counts the unexpired certificates that a revocation of "
 	    "this "
@@ -109,7 +109,7 @@ void review_activity(struct review *r)
 		add_count(
 		    r, rows, ca_reason_name((enum ca_reason)i), c->reasons[i]);
 	add_count(r, rows, "The issuer was revoked", c->by_issuer);
-	review_table(r, rows, reason_columns, "No certificate was revoked.");
+	report_table(r, rows, reason_columns, "No certificate was revoked.");
 	if (c->by_holder > 0)
 		html_element(&r->html, "p",
 		    "Revoked by their own holders, and so not among the "
@@ -127,30 +127,30 @@ static uint64_t time_of(const json_t *o, const char *name)
 	return time_read(span_str(output_string(o, name)), &ms) ? ms : 0;
 }
 
-static void find_period_limits(struct review *r)
+static void find_period_limits(struct report *r)
 {
 	char at[40];
 
 	if (r->asked.since_ms != 0 && r->asked.since_ms < r->period.since_ms)
-		review_add(r, r->limits,
+		report_add(r, r->limits,
 		    json_sprintf(
 			"The log begins at %s, so the period does too.",
-			review_time(at, r->period.since_ms)));
+			report_time(at, r->period.since_ms)));
 	if (r->asked.until_ms > r->period.until_ms)
-		review_add(r, r->limits,
+		report_add(r, r->limits,
 		    json_sprintf("The log ends at %s, before the end of the "
 				 "period that was asked for.",
-			review_time(at, r->period.until_ms)));
+			report_time(at, r->period.until_ms)));
 	if (r->whole_since_ms >= r->period.since_ms)
-		review_add(r, r->limits,
+		report_add(r, r->limits,
 		    json_sprintf(
 			"Retention has pruned certificate records from before "
 			"%s, so the counts are too low. Operators' actions and "
 			"long-lived certificates are never pruned.",
-			review_time(at, r->whole_since_ms)));
+			report_time(at, r->whole_since_ms)));
 }
 
-static void find_journals(struct review *r)
+static void find_journals(struct report *r)
 {
 	const json_t *nodes = json_object_get(r->walk.offline, "nodes");
 	char at[40];
@@ -162,7 +162,7 @@ static void find_journals(struct review *r)
 		if (complete_ms >= r->period.until_ms ||
 		    time_of(n, "may_issue_until") < r->period.since_ms)
 			continue;
-		review_add(r, r->limits,
+		report_add(r, r->limits,
 		    json_sprintf(
 			"Node %llu (%s) may issue without a quorum, and has "
 			"confirmed that the log has its certificates only up "
@@ -171,11 +171,11 @@ static void find_journals(struct review *r)
 			(unsigned long long)output_number(n, "node"),
 			output_string(n, "cluster"),
 			complete_ms == 0 ? "an unknown time"
-					 : review_time(at, complete_ms)));
+					 : report_time(at, complete_ms)));
 	}
 }
 
-static void find_gaps(struct review *r)
+static void find_gaps(struct report *r)
 {
 	const json_t *gaps = json_object_get(r->walk.offline, "gaps");
 	uint64_t implausible =
@@ -189,7 +189,7 @@ static void find_gaps(struct review *r)
 		if (from_ms > r->period.until_ms ||
 		    time_of(g, "until") < r->period.since_ms)
 			continue;
-		review_add(r, r->limits,
+		report_add(r, r->limits,
 		    json_sprintf(
 			"Node %llu (%s) was removed. What it may have issued "
 			"without a quorum from %s to %s is not in the log. Its "
@@ -197,21 +197,21 @@ static void find_gaps(struct review *r)
 			(unsigned long long)output_number(g, "node"),
 			output_string(g, "cluster"),
 			from_ms == 0 ? "an unknown time"
-				     : review_time(from, from_ms),
-			review_time(until, time_of(g, "until")),
+				     : report_time(from, from_ms),
+			report_time(until, time_of(g, "until")),
 			json_is_true(json_object_get(g, "issuers_revoked"))
 			    ? "revoked"
 			    : "not revoked"));
 	}
 	if (implausible > 0)
-		review_add(r, r->limits,
+		report_add(r, r->limits,
 		    json_sprintf("Records with an implausible time of offline "
 				 "issuance: %llu. They may be counted in the "
 				 "wrong period.",
 			(unsigned long long)implausible));
 }
 
-static void find_unlogged_issuers(struct review *r)
+static void find_unlogged_issuers(struct report *r)
 {
 	for (size_t i = 0; i < r->then->issuers_n; i++) {
 		const struct ca_issuer *is = &r->then->issuers[i];
@@ -221,7 +221,7 @@ static void find_unlogged_issuers(struct review *r)
 		if (ca_is_delegated(is) &&
 		    is->not_before_s <= r->period.until_ms / 1000 &&
 		    is->not_after_s >= r->period.since_ms / 1000)
-			review_add(r, r->limits,
+			report_add(r, r->limits,
 			    json_sprintf(
 				"No node has the key of the issuer %.*s "
 				"(%.8s), and what it signs is not "
@@ -230,7 +230,7 @@ static void find_unlogged_issuers(struct review *r)
 	}
 }
 
-void review_find_limits(struct review *r)
+void report_find_limits(struct report *r)
 {
 	find_period_limits(r);
 	find_journals(r);
@@ -266,7 +266,7 @@ static const struct column implausible_columns[] = {
     {NULL, NULL, 0},
 };
 
-static void add_offline(struct review *r)
+static void add_offline(struct report *r)
 {
 	const json_t *o = r->walk.offline;
 	struct buf *out = &r->html;
@@ -294,7 +294,7 @@ static void add_offline(struct review *r)
 	    "No record from a journal has an implausible time.");
 }
 
-void review_completeness(struct review *r)
+void report_completeness(struct report *r)
 {
 	const struct log_walk *w = &r->walk;
 	struct buf *out = &r->html;
@@ -306,8 +306,8 @@ void review_completeness(struct review *r)
 	    "%zu "
 	    "voting nodes signed.",
 	    (unsigned long long)w->log.leaves,
-	    review_time(begin, r->last->genesis_ms),
-	    review_time(end, w->head.head.time_ms), w->signers, w->voters);
+	    report_time(begin, r->last->genesis_ms),
+	    report_time(end, w->head.head.time_ms), w->signers, w->voters);
 	html_element(out, "p class=\"note\"",
 	    "A majority of the nodes could together sign a different history. "
 	    "Only a checkpoint that was kept elsewhere, such as the one in an "
@@ -321,7 +321,7 @@ void review_completeness(struct review *r)
 		    "%llu. All records after %s are whole.",
 		    (unsigned long long)w->pruned,
 		    (unsigned long long)w->log.last_run,
-		    review_time(end, r->whole_since_ms));
+		    report_time(end, r->whole_since_ms));
 	add_offline(r);
 }
 
@@ -335,7 +335,7 @@ static void add_time_option(struct buf *text, const char *name, uint64_t ms)
 	buf_printf(text, " %s %.19s.%03uZ", name, time, (unsigned)(ms % 1000));
 }
 
-static void add_commands(struct review *r)
+static void add_commands(struct report *r)
 {
 	struct buf text = {0};
 
@@ -365,7 +365,7 @@ static void add_commands(struct review *r)
 	buf_free(&text);
 }
 
-void review_checkpoint(struct review *r)
+void report_checkpoint(struct report *r)
 {
 	static const struct column columns[] = {
 	    {"Log index", "index", AS_IS},
@@ -379,7 +379,7 @@ void review_checkpoint(struct review *r)
 	uint8_t sum[SHA256_LEN];
 
 	sha256_of(sum, r->last->root_cert);
-	review_table(r,
+	report_table(r,
 	    json_pack("[{s:I, s:I, s:o, s:o, s:o}]", "index",
 		(json_int_t)h->index, "size", (json_int_t)h->tree_size, "time",
 		json_time_ms(h->time_ms), "root", json_hex(h->root, SHA256_LEN),

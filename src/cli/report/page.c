@@ -1,4 +1,4 @@
-/* review_page.c -- The frame of the report: style, summary, and the order of
+/* page.c -- The frame of the report: style, summary, and the order of
  * its parts. */
 #include <string.h>
 
@@ -46,20 +46,20 @@ static const char head[] =
 
 static const struct part {
 	const char *id, *title;
-	void (*add)(struct review *r);
+	void (*add)(struct report *r);
 } parts[] = {
-    {"hierarchy", "CA hierarchy and its keys", review_hierarchy},
-    {"algorithms", "Algorithms in use", review_algorithms},
-    {"policy", "Policy", review_policy},
-    {"operators", "Operators and their actions", review_operators},
-    {"activity", "Issuance and revocations by cluster", review_activity},
-    {"completeness", "Completeness of the log", review_completeness},
-    {"checkpoint", "Checkpoint, and how to verify it", review_checkpoint},
+    {"hierarchy", "CA hierarchy and its keys", report_hierarchy},
+    {"algorithms", "Algorithms in use", report_algorithms},
+    {"policy", "Policy", report_policy},
+    {"operators", "Operators and their actions", report_operators},
+    {"activity", "Issuance and revocations by cluster", report_activity},
+    {"completeness", "Completeness of the log", report_completeness},
+    {"checkpoint", "Checkpoint, and how to verify it", report_checkpoint},
 };
 
 #define PARTS (sizeof(parts) / sizeof(*parts))
 
-const char *review_time(char out[40], uint64_t unix_ms)
+const char *report_time(char out[40], uint64_t unix_ms)
 {
 	char text[32];
 
@@ -68,20 +68,20 @@ const char *review_time(char out[40], uint64_t unix_ms)
 	return out;
 }
 
-void review_add(struct review *r, json_t *rows, json_t *row)
+void report_add(struct report *r, json_t *rows, json_t *row)
 {
 	if (json_array_append_new(rows, row) != 0)
 		r->html.failed = true;
 }
 
-void review_table(struct review *r, json_t *rows, const struct column *columns,
+void report_table(struct report *r, json_t *rows, const struct column *columns,
     const char *none)
 {
 	html_table(&r->html, rows, columns, none);
 	json_decref(rows);
 }
 
-static void add_title(struct review *r)
+static void add_title(struct report *r)
 {
 	struct span domain = r->last->trust_domain;
 	char since[40], until[40], now[40];
@@ -93,18 +93,18 @@ static void add_title(struct review *r)
 	html_element(&r->html, "h1", "Certificate authority report: %.*s",
 	    SPAN_ARG(domain));
 	html_element(&r->html, "p", "Period: %s to %s.",
-	    review_time(since, r->period.since_ms),
-	    review_time(until, r->period.until_ms));
+	    report_time(since, r->period.since_ms),
+	    report_time(until, r->period.until_ms));
 	html_element(&r->html, "p class=\"note\"",
 	    "Written by quorate " QUORATE_VERSION " at %s, from a log that it "
 	    "verified against the root certificate and a checkpoint signed by "
 	    "%zu of %zu voting nodes. This file itself is not signed; section "
 	    "%zu shows how to check it. All times are UTC.",
-	    review_time(now, clock_unix_ms()), r->walk.signers, r->walk.voters,
+	    report_time(now, clock_unix_ms()), r->walk.signers, r->walk.voters,
 	    PARTS);
 }
 
-static void add_summary(struct review *r)
+static void add_summary(struct report *r)
 {
 	static const struct column columns[] = {
 	    {"Certificates issued", "issued", AS_IS},
@@ -113,19 +113,19 @@ static void add_summary(struct review *r)
 	    {"Logged actions", "acts", AS_IS},
 	    {NULL, NULL, 0},
 	};
-	const struct tally_group all = review_totals(r);
+	const struct tally_group all = report_totals(r);
 	json_int_t acts = 0;
 
 	for (size_t i = 0; i < json_array_size(r->walk.acts); i++)
-		acts += review_has_act(r, json_array_get(r->walk.acts, i));
-	review_table(r,
+		acts += report_has_act(r, json_array_get(r->walk.acts, i));
+	report_table(r,
 	    json_pack("[{s:I, s:I, s:I, s:I}]", "issued",
 		(json_int_t)all.issued, "revoked", (json_int_t)all.revoked,
 		"refused", (json_int_t)all.refused, "acts", acts),
 	    columns, "");
 }
 
-static void add_limits(struct review *r)
+static void add_limits(struct report *r)
 {
 	static const char *const always[] = {
 	    "Whether a private key is in a file or in an HSM, and whether it "
@@ -150,11 +150,11 @@ static void add_limits(struct review *r)
 	buf_add_str(out, "</ul>\n</div>\n");
 }
 
-enum code review_write(struct review *r, struct err *e)
+enum code report_write(struct report *r, struct err *e)
 {
 	struct buf *out = &r->html;
 
-	review_find_limits(r);
+	report_find_limits(r);
 	add_title(r);
 	add_summary(r);
 	add_limits(r);

@@ -18,20 +18,20 @@
 /* ---- Reading the log ---- */
 
 struct reading {
-	struct review *r;
+	struct report *r;
 	struct buf root; /* the root before this record, DER */
 };
 
 static enum code note_root(
     struct reading *g, const struct ca_view *trust, struct err *e)
 {
-	struct review *r = g->r;
+	struct report *r = g->r;
 
 	if (span_eq(buf_span(&g->root), trust->root_cert))
 		return E_OK;
 	if (g->root.len > 0 && r->first_index != 0 && r->then == NULL)
-		review_add(r, r->former_roots,
-		    review_ca_row("Root, replaced in this period",
+		report_add(r, r->former_roots,
+		    report_ca_row("Root, replaced in this period",
 			buf_span(&g->root), "Operators"));
 	buf_clear(&g->root);
 	buf_add_span(&g->root, trust->root_cert);
@@ -40,7 +40,7 @@ static enum code note_root(
 
 /* Operators' acts and long-lived certificates remain among pruned records, so
  * the last run of those decides. */
-static void note_pruning(struct review *r)
+static void note_pruning(struct report *r)
 {
 	if (r->walk.pruned == r->pruned_seen)
 		return;
@@ -48,7 +48,7 @@ static void note_pruning(struct review *r)
 	r->whole_since_ms = r->walk.log.last.record.time_ms;
 }
 
-static enum code end_period(struct review *r, struct err *e)
+static enum code end_period(struct report *r, struct err *e)
 {
 	return r->then != NULL
 		   ? E_OK
@@ -58,7 +58,7 @@ static enum code end_period(struct review *r, struct err *e)
 static enum code visit(void *arg, struct err *e)
 {
 	struct reading *g = arg;
-	struct review *r = g->r;
+	struct report *r = g->r;
 	const struct ca_record *record = &r->walk.log.last.record;
 	bool is_later =
 	    r->asked.until_ms != 0 && record->time_ms > r->asked.until_ms;
@@ -88,7 +88,7 @@ static enum code put_row(
 	return db.ops->put(db.ctx, t, key, val, e);
 }
 
-static enum code load_state(struct review *r, struct err *e)
+static enum code load_state(struct report *r, struct err *e)
 {
 	enum code rc =
 	    ca_state_read(buf_span(&r->walk.state), put_row, &r->rows, e);
@@ -99,7 +99,7 @@ static enum code load_state(struct review *r, struct err *e)
 }
 
 /* A report of nothing would look like a quiet period. */
-static enum code fit_period(struct review *r, struct err *e)
+static enum code fit_period(struct report *r, struct err *e)
 {
 	uint64_t begin_ms = r->last->genesis_ms;
 	uint64_t end_ms = r->walk.head.head.time_ms;
@@ -115,10 +115,10 @@ static enum code fit_period(struct review *r, struct err *e)
 	return err_set(e, E_NOTFOUND,
 	    "the log has no part of that period: it goes from %s to %s; change "
 	    "--since or --until",
-	    review_time(begin, begin_ms), review_time(end, end_ms));
+	    report_time(begin, begin_ms), report_time(end, end_ms));
 }
 
-static enum code read_log(struct review *r, const char *path, struct err *e)
+static enum code read_log(struct report *r, const char *path, struct err *e)
 {
 	struct reading g = {.r = r};
 	enum code rc;
@@ -137,7 +137,7 @@ static enum code read_log(struct review *r, const char *path, struct err *e)
 /* ---- Where it comes from ---- */
 
 static enum code read_saved(
-    struct review *r, struct cli_args *a, const char *path, struct err *e)
+    struct report *r, struct cli_args *a, const char *path, struct err *e)
 {
 	const char *root;
 	enum code rc = cli_form(a, false, e);
@@ -150,7 +150,7 @@ static enum code read_saved(
 
 /* The log can be large, so it goes beside the report and not into /tmp. */
 static enum code read_from_nodes(
-    struct review *r, struct cli_args *a, const char *out, struct err *e)
+    struct report *r, struct cli_args *a, const char *out, struct err *e)
 {
 	char path[PATH_MAX];
 	struct ca_head saved;
@@ -171,10 +171,10 @@ static enum code read_from_nodes(
 
 /* ---- The command ---- */
 
-static enum code tell(const struct review *r, const struct cli_args *a,
+static enum code tell(const struct report *r, const struct cli_args *a,
     const char *out, struct err *e)
 {
-	const struct tally_group all = review_totals(r);
+	const struct tally_group all = report_totals(r);
 	char since[40], until[40];
 
 	if (a->form == FORM_JSON)
@@ -189,8 +189,8 @@ static enum code tell(const struct review *r, const struct cli_args *a,
 	fprintf(a->out,
 	    ": %s to %s.\nCertificates issued: %llu; revoked: %llu. The log is "
 	    "verified up to index %llu.\n",
-	    review_time(since, r->period.since_ms),
-	    review_time(until, r->period.until_ms),
+	    report_time(since, r->period.since_ms),
+	    report_time(until, r->period.until_ms),
 	    (unsigned long long)all.issued, (unsigned long long)all.revoked,
 	    (unsigned long long)r->walk.head.head.index);
 	for (size_t i = 0; i < json_array_size(r->limits); i++) {
@@ -203,7 +203,7 @@ static enum code tell(const struct review *r, const struct cli_args *a,
 }
 
 static enum code make_report(
-    struct review *r, struct cli_args *a, struct err *e)
+    struct report *r, struct cli_args *a, struct err *e)
 {
 	const char *snapshot = cli_value(a, "--snapshot");
 	const char *out = cli_value(a, "--out");
@@ -227,14 +227,14 @@ static enum code make_report(
 	rc = snapshot != NULL ? read_saved(r, a, snapshot, e)
 			      : read_from_nodes(r, a, out, e);
 	if (rc == E_OK && (rc = fit_period(r, e)) == E_OK &&
-	    (rc = review_write(r, e)) == E_OK)
+	    (rc = report_write(r, e)) == E_OK)
 		rc = fs_create(out, buf_span(&r->html), 0644, e);
 	return rc == E_OK ? tell(r, a, out, e) : rc;
 }
 
 static enum code run_report(struct cli_args *a, struct err *e)
 {
-	struct review *r = calloc(1, sizeof(*r));
+	struct report *r = calloc(1, sizeof(*r));
 	enum code rc;
 
 	if (r == NULL)

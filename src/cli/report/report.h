@@ -1,7 +1,7 @@
-/* review.h -- What `quorate report` has read from a verified log, and the parts
+/* report.h -- What `quorate report` has read from a verified log, and the parts
  * of its HTML.  The parts append to r->html. */
-#ifndef QUORATE_CLI_REVIEW_H
-#define QUORATE_CLI_REVIEW_H
+#ifndef QUORATE_CLI_REPORT_H
+#define QUORATE_CLI_REPORT_H
 
 #include "ca/state/mem.h"
 #include "cli/log/log_walk.h"
@@ -9,7 +9,7 @@
 #include "cli/term/html.h"
 #include "json/json.h"
 
-struct review {
+struct report {
 	struct period asked;
 	struct period period; /* as far as the log goes */
 	struct log_walk walk;
@@ -24,38 +24,38 @@ struct review {
 	struct mem rows;
 	struct ca *state;
 	struct ca_view *last;
-	json_t *limits; /* texts; review_find_limits */
+	json_t *limits; /* texts; report_find_limits */
 	struct buf html;
 };
 
 /* "2026-01-31 08:00:00 UTC"; returns out. */
-const char *review_time(char out[40], uint64_t unix_ms);
+const char *report_time(char out[40], uint64_t unix_ms);
 /* Appends a row, which it takes.  A failure shows in buf_check(&r->html). */
-void review_add(struct review *r, json_t *rows, json_t *row);
+void report_add(struct report *r, json_t *rows, json_t *row);
 /* Prints and drops the rows. */
-void review_table(struct review *r, json_t *rows, const struct column *columns,
+void report_table(struct report *r, json_t *rows, const struct column *columns,
     const char *none);
 
-/* review_ca.c */
-void review_hierarchy(struct review *r);
-void review_algorithms(struct review *r);
+/* ca.c */
+void report_hierarchy(struct report *r);
+void report_algorithms(struct report *r);
 /* A CA certificate as a row of the hierarchy; NULL: out of memory. */
-json_t *review_ca_row(const char *role, struct span cert, const char *holder);
+json_t *report_ca_row(const char *role, struct span cert, const char *holder);
 
-/* review_rules.c */
-void review_policy(struct review *r);
-void review_operators(struct review *r);
-bool review_has_act(const struct review *r, const json_t *act);
+/* rules.c */
+void report_policy(struct report *r);
+void report_operators(struct report *r);
+bool report_has_act(const struct report *r, const json_t *act);
 
-/* review_log.c */
-struct tally_group review_totals(const struct review *r);
-void review_activity(struct review *r);
+/* log.c */
+struct tally_group report_totals(const struct report *r);
+void report_activity(struct report *r);
 /* What this log cannot tell about this period, into r->limits. */
-void review_find_limits(struct review *r);
-void review_completeness(struct review *r);
-void review_checkpoint(struct review *r);
+void report_find_limits(struct report *r);
+void report_completeness(struct report *r);
+void report_checkpoint(struct report *r);
 
-/* review_page.c: the whole document. */
-enum code review_write(struct review *r, struct err *e) MUST_CHECK;
+/* page.c: the whole document. */
+enum code report_write(struct report *r, struct err *e) MUST_CHECK;
 
 #endif

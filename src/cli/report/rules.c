@@ -1,4 +1,4 @@
-/* review_rules.c -- The report's policy, and its operators with their actions.
+/* rules.c -- The report's policy, and its operators with their actions.
  */
 #include <string.h>
 
@@ -10,9 +10,9 @@
 
 /* Takes the value. */
 static void add_setting(
-    struct review *r, json_t *rows, const char *name, json_t *value)
+    struct report *r, json_t *rows, const char *name, json_t *value)
 {
-	review_add(
+	report_add(
 	    r, rows, json_pack("{s:s, s:o}", "name", name, "value", value));
 }
 
@@ -35,7 +35,7 @@ static json_t *list_or(const struct span *v, size_t n, const char *if_none)
 }
 
 static void add_lifetimes(
-    struct review *r, json_t *rows, const struct ca_policy *p)
+    struct report *r, json_t *rows, const struct ca_policy *p)
 {
 	const struct {
 		const char *name, *if_zero;
@@ -62,7 +62,7 @@ static void add_lifetimes(
 }
 
 static void add_signatures(
-    struct review *r, json_t *rows, const struct ca_policy *p)
+    struct report *r, json_t *rows, const struct ca_policy *p)
 {
 	static const struct {
 		const char *name;
@@ -82,7 +82,7 @@ static void add_signatures(
 	}
 }
 
-static json_t *policy_rows(struct review *r, const struct ca_policy *p)
+static json_t *policy_rows(struct report *r, const struct ca_policy *p)
 {
 	const struct ca_issuer_exts *x = &p->issuer_exts;
 	json_t *rows = json_array();
@@ -106,7 +106,7 @@ static json_t *policy_rows(struct review *r, const struct ca_policy *p)
 	return rows;
 }
 
-static json_t *cluster_rows(struct review *r)
+static json_t *cluster_rows(struct report *r)
 {
 	json_t *rows = json_array();
 
@@ -114,7 +114,7 @@ static json_t *cluster_rows(struct review *r)
 		const struct ca_cluster *c = &r->then->clusters[i];
 
 		if (!c->removed)
-			review_add(r, rows,
+			report_add(r, rows,
 			    json_pack("{s:o, s:b, s:o, s:o}", "name",
 				json_span(c->name), "review", c->token_review,
 				"vms",
@@ -129,7 +129,7 @@ static json_t *cluster_rows(struct review *r)
 
 /* The newest action of the period, or before it, on that object. */
 static const json_t *last_act(
-    const struct review *r, const char *kind, struct span name)
+    const struct report *r, const char *kind, struct span name)
 {
 	uint64_t last = r->then->trust_index;
 
@@ -144,18 +144,18 @@ static const json_t *last_act(
 	return NULL;
 }
 
-static json_t *profile_rows(struct review *r)
+static json_t *profile_rows(struct report *r)
 {
 	json_t *rows = json_array();
 
 	for (size_t i = 0; i < r->then->profiles_n; i++)
-		review_add(r, rows,
+		report_add(r, rows,
 		    json_deep_copy(
 			last_act(r, "profile", r->then->profiles[i].name)));
 	return rows;
 }
 
-static json_t *block_rows(struct review *r)
+static json_t *block_rows(struct report *r)
 {
 	uint8_t key[CA_BLOCK_KEY_LEN] = {0};
 	json_t *rows = json_array();
@@ -163,7 +163,7 @@ static json_t *block_rows(struct review *r)
 	enum code rc;
 
 	while ((rc = ca_block_next(r->state, key, &b, NULL)) == E_OK)
-		review_add(r, rows,
+		report_add(r, rows,
 		    json_pack("{s:s, s:o, s:s, s:o}", "kind", revoke_word(b.by),
 			"since", json_time_ms(b.since_ms), "reason",
 			ca_reason_name(b.reason), "name", json_span(b.what)));
@@ -200,7 +200,7 @@ static const struct column block_columns[] = {
     {NULL, NULL, 0},
 };
 
-void review_policy(struct review *r)
+void report_policy(struct report *r)
 {
 	struct buf *out = &r->html;
 
@@ -208,26 +208,26 @@ void review_policy(struct review *r)
 	    "Version %llu, as at the end of the period. Changes during the "
 	    "period are among the actions in the next section.",
 	    (unsigned long long)r->then->policy.version);
-	review_table(r, policy_rows(r, &r->then->policy), setting_columns, "");
+	report_table(r, policy_rows(r, &r->then->policy), setting_columns, "");
 	html_element(out, "h3", "Clusters");
-	review_table(r, cluster_rows(r), cluster_columns, "There are none.");
+	report_table(r, cluster_rows(r), cluster_columns, "There are none.");
 	html_element(out, "h3", "Profiles");
-	review_table(r, profile_rows(r), profile_columns,
+	report_table(r, profile_rows(r), profile_columns,
 	    "There are none, so workloads get only their SPIFFE IDs.");
 	html_element(out, "h3", "Blocks in force at the checkpoint");
-	review_table(r, block_rows(r), block_columns, "There are none.");
+	report_table(r, block_rows(r), block_columns, "There are none.");
 }
 
 /* ---- Operators ---- */
 
-bool review_has_act(const struct review *r, const json_t *act)
+bool report_has_act(const struct report *r, const json_t *act)
 {
 	uint64_t index = output_number(act, "index");
 
 	return index >= r->first_index && index <= r->last_index;
 }
 
-static json_int_t acts_by(const struct review *r, struct span name)
+static json_int_t acts_by(const struct report *r, struct span name)
 {
 	json_int_t n = 0;
 
@@ -236,14 +236,14 @@ static json_int_t acts_by(const struct review *r, struct span name)
 		const json_t *by = json_object_get(act, "by");
 
 		for (size_t k = 0; k < json_array_size(by); k++)
-			n += review_has_act(r, act) &&
+			n += report_has_act(r, act) &&
 			     span_eq_str(name,
 				 json_string_value(json_array_get(by, k)));
 	}
 	return n;
 }
 
-static json_t *operator_row(const struct review *r, const struct ca_operator *o)
+static json_t *operator_row(const struct report *r, const struct ca_operator *o)
 {
 	static const char *const roles[] = {
 	    "admin", "revoker", "auditor", NULL};
@@ -276,7 +276,7 @@ static const struct column act_columns[] = {
     {NULL, NULL, 0},
 };
 
-void review_operators(struct review *r)
+void report_operators(struct report *r)
 {
 	json_t *rows = json_array(), *act;
 	size_t i;
@@ -286,8 +286,8 @@ void review_operators(struct review *r)
 	    "their "
 	    "keys; who has a key is for the organization to show.");
 	for (i = 0; i < r->then->operators_n; i++)
-		review_add(r, rows, operator_row(r, &r->then->operators[i]));
-	review_table(r, rows, operator_columns, "");
+		report_add(r, rows, operator_row(r, &r->then->operators[i]));
+	report_table(r, rows, operator_columns, "");
 	html_element(&r->html, "h3", "Actions in the period");
 	html_element(&r->html, "p class=\"note\"",
 	    "Each signature was checked against the operators and the policy "
@@ -297,8 +297,8 @@ void review_operators(struct review *r)
 	rows = json_array();
 	json_array_foreach(r->walk.acts, i, act)
 	{
-		if (review_has_act(r, act))
-			review_add(r, rows, json_incref(act));
+		if (report_has_act(r, act))
+			report_add(r, rows, json_incref(act));
 	}
-	review_table(r, rows, act_columns, "There were none.");
+	report_table(r, rows, act_columns, "There were none.");
 }

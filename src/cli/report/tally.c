@@ -1,4 +1,4 @@
-/* review_tally.c -- Follows certificates and revocations through a log. */
+/* tally.c -- Follows certificates and revocations through a log. */
 #include "cli/report/tally.h"
 
 #include <stdlib.h>

@@ -1,10 +1,10 @@
-/* review_tally.h -- Counts what a log issued, refused and revoked in a period.
+/* tally.h -- Counts what a log issued, refused and revoked in a period.
  *
  * A revocation names a serial, a holder or a selection, and the state forgets
  * the certificates that it took once they expire.  So the tally remembers the
  * unexpired certificates, and applies each revocation to them. */
-#ifndef QUORATE_CLI_REVIEW_TALLY_H
-#define QUORATE_CLI_REVIEW_TALLY_H
+#ifndef QUORATE_CLI_REPORT_TALLY_H
+#define QUORATE_CLI_REPORT_TALLY_H
 
 #include <jansson.h>
 

@@ -29,7 +29,7 @@
 
 static struct doctor_ca ca;
 static struct facts f;
-static struct report r;
+static struct findings r;
 static struct ca_view view;
 static struct ca_cluster clusters[2];
 static struct ca_profile profile;
@@ -138,12 +138,12 @@ void before_each(void)
 	add_namespace("shop", "{'istio-injection':'enabled'}");
 	istiod = add(f.mesh.istiods, ISTIOD);
 	pod = add_pod("{}");
-	report_init(&r);
+	findings_init(&r);
 }
 
 void after_each(void)
 {
-	report_free(&r);
+	findings_free(&r);
 	facts_free(&f);
 	doctor_ca_free(&ca);
 }
@@ -155,8 +155,8 @@ static void finds(const char *checks)
 	json_t *one;
 	size_t i, n = 0;
 
-	report_free(&r);
-	report_init(&r);
+	findings_free(&r);
+	findings_init(&r);
 	MUST(rules_apply(&r, &f, &err));
 	json_array_foreach(r.findings, i, one)
 	{
@@ -392,7 +392,7 @@ TEST(a_delegated_istiod_must_leave_the_crls_alone)
 	change(istiod, "{'env':{'PILOT_ENABLE_CA_CRL':'false'}}");
 	finds("delegated-ca");
 	row_is("namespace", "delegated partly");
-	assert_int_equal(report_count(&r, SEVERITY_PROBLEM), 0);
+	assert_int_equal(findings_count(&r, SEVERITY_PROBLEM), 0);
 }
 
 TEST(beside_istio_csr_the_config_maps_decide)
@@ -401,7 +401,7 @@ TEST(beside_istio_csr_the_config_maps_decide)
 	json_array_clear(f.mesh.workloads);
 	view.profiles_n = 0;
 	finds("istio-csr");
-	assert_int_equal(report_count(&r, SEVERITY_PROBLEM), 0);
+	assert_int_equal(findings_count(&r, SEVERITY_PROBLEM), 0);
 	f.node.config.kubernetes_protocols_only = true;
 	json_object_clear(f.crl_maps);
 	finds("istio-csr crl-configmap");
@@ -429,7 +429,7 @@ TEST(a_remote_cluster_needs_no_istiod_but_the_trust_domain)
 	f.remote_config = json_string("trustDomain: corp.example");
 	finds("remote-cluster");
 	row_is("namespace", "quorate yes");
-	assert_int_equal(report_count(&r, SEVERITY_NOTE), 1);
+	assert_int_equal(findings_count(&r, SEVERITY_NOTE), 1);
 	json_string_set(f.remote_config, "");
 	finds("remote-cluster trust-domain");
 }
@@ -543,7 +543,7 @@ static char *printed(bool all)
 	FILE *out = open_memstream(&text, &len);
 
 	unsetenv("COLUMNS");
-	report_print(out, &r, all);
+	findings_print(out, &r, all);
 	fclose(out);
 	return text;
 }

@@ -27,10 +27,10 @@ static enum code read_options(
 }
 
 static enum code print_report(struct cli_args *a, const struct facts *f,
-    const struct report *r, struct err *e)
+    const struct findings *r, struct err *e)
 {
-	bool complete = report_count(r, SEVERITY_UNKNOWN) == 0;
-	size_t problems = report_count(r, SEVERITY_PROBLEM);
+	bool complete = findings_count(r, SEVERITY_UNKNOWN) == 0;
+	size_t problems = findings_count(r, SEVERITY_PROBLEM);
 
 	a->exit = problems > 0 ? EXIT_PROBLEMS
 		  : complete   ? EXIT_DONE
@@ -40,24 +40,24 @@ static enum code print_report(struct cli_args *a, const struct facts *f,
 		    f->mesh.kubectl.context, "problems", (json_int_t)problems,
 		    "complete", complete, "components", r->rows, "findings",
 		    r->findings);
-	report_print(a->out, r, cli_flag(a, "--all"));
+	findings_print(a->out, r, cli_flag(a, "--all"));
 	return E_OK;
 }
 
 static enum code run(struct cli_args *a, struct err *e)
 {
 	struct facts f = {0};
-	struct report r;
+	struct findings r;
 	enum code rc = read_options(a, &f, e);
 
-	report_init(&r);
+	findings_init(&r);
 	if (rc == E_OK)
 		rc = facts_read(&f, a, e);
 	if (rc == E_OK)
 		rc = rules_apply(&r, &f, e);
 	if (rc == E_OK)
 		rc = print_report(a, &f, &r, e);
-	report_free(&r);
+	findings_free(&r);
 	facts_free(&f);
 	return rc;
 }

@@ -9,15 +9,15 @@
 static const char *const enforced_words[] = {"yes", "partly", "unknown", "no"};
 static const char *const severity_words[] = {"problem", "unknown", "note"};
 
-void report_init(struct report *r)
+void findings_init(struct findings *r)
 {
-	*r = (struct report){.rows = json_array(),
+	*r = (struct findings){.rows = json_array(),
 	    .findings = json_array(),
 	    .index = json_object()};
 	r->failed = r->rows == NULL || r->findings == NULL || r->index == NULL;
 }
 
-void report_free(struct report *r)
+void findings_free(struct findings *r)
 {
 	json_decref(r->rows);
 	json_decref(r->findings);
@@ -27,7 +27,7 @@ void report_free(struct report *r)
 /* Appends value to list unless one was appended under that key, and returns the
  * one that is in the list.  Takes over key and value. */
 static json_t *add_once(
-    struct report *r, json_t *list, json_t *key, json_t *value)
+    struct findings *r, json_t *list, json_t *key, json_t *value)
 {
 	const char *text = json_string_value(key);
 	json_t *kept = json_object_get(r->index, text);
@@ -42,7 +42,7 @@ static json_t *add_once(
 }
 
 /* The same for the list that is a member of o; id tells such values apart. */
-static void add_member(struct report *r, json_t *o, const char *member,
+static void add_member(struct findings *r, json_t *o, const char *member,
     const char *id, json_t *value)
 {
 	add_once(r, json_object_get(o, member),
@@ -50,7 +50,7 @@ static void add_member(struct report *r, json_t *o, const char *member,
 }
 
 static void set_text(
-    struct report *r, json_t *o, const char *member, const char *text)
+    struct findings *r, json_t *o, const char *member, const char *text)
 {
 	if (json_object_set_new(o, member, json_string(text)) != 0)
 		r->failed = true;
@@ -58,7 +58,7 @@ static void set_text(
 
 /* ---- Rows ---- */
 
-static json_t *row_of(struct report *r, const struct subject *s)
+static json_t *row_of(struct findings *r, const struct subject *s)
 {
 	return add_once(r, r->rows,
 	    json_sprintf("row %s %s %s", s->kind, s->ns, s->name),
@@ -68,7 +68,8 @@ static json_t *row_of(struct report *r, const struct subject *s)
 		"findings"));
 }
 
-static void link_row(struct report *r, const struct subject *s, json_t *finding)
+static void link_row(
+    struct findings *r, const struct subject *s, json_t *finding)
 {
 	json_t *number = json_object_get(finding, "number");
 	json_t *label = s->name[0] == '\0'
@@ -102,7 +103,7 @@ static const char *merge_certificates(const char *a, const char *b)
 	return a[0] == '\0' || strcmp(a, b) == 0 ? b : "mixed";
 }
 
-void report_add(struct report *r, const struct subject *s)
+void findings_add(struct findings *r, const struct subject *s)
 {
 	json_t *row = row_of(r, s);
 
@@ -127,7 +128,7 @@ void subject_limit(struct subject *s, enum enforced at_best)
 }
 
 static void inherit_findings(
-    struct report *r, const struct subject *s, const json_t *row)
+    struct findings *r, const struct subject *s, const json_t *row)
 {
 	const json_t *number;
 	size_t i;
@@ -140,8 +141,8 @@ static void inherit_findings(
 	}
 }
 
-bool report_inherit(
-    struct report *r, struct subject *s, const char *kind, const char *name)
+bool findings_inherit(
+    struct findings *r, struct subject *s, const char *kind, const char *name)
 {
 	bool named = name != NULL && output_find(r->rows, "name", name) != NULL;
 	const char *revocation = "", *certificates = "";
@@ -170,8 +171,8 @@ bool report_inherit(
 
 /* ---- Findings ---- */
 
-json_t *report_find(struct report *r, struct subject *s, const struct check *c,
-    const char *fmt, ...)
+json_t *findings_find(struct findings *r, struct subject *s,
+    const struct check *c, const char *fmt, ...)
 {
 	json_t *message, *finding = NULL;
 	va_list args;
@@ -199,7 +200,7 @@ json_t *report_find(struct report *r, struct subject *s, const struct check *c,
 	return finding;
 }
 
-void report_command(struct report *r, json_t *finding, struct buf *command)
+void findings_command(struct findings *r, json_t *finding, struct buf *command)
 {
 	if (command->len > 0 && buf_add_u8(command, 0))
 		add_member(r, finding, "commands", (const char *)command->p,
@@ -208,7 +209,7 @@ void report_command(struct report *r, json_t *finding, struct buf *command)
 	buf_free(command);
 }
 
-size_t report_count(const struct report *r, enum severity severity)
+size_t findings_count(const struct findings *r, enum severity severity)
 {
 	const json_t *finding;
 	size_t i, n = 0;

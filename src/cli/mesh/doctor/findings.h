@@ -1,8 +1,8 @@
-/* report.h -- The result of `quorate doctor`: a row for each component, and
+/* findings.h -- The result of `quorate doctor`: a row for each component, and
  * findings.  Equal findings of many components are one finding.  The JSON is
  * described in docs/how-to/check-a-mesh.md. */
-#ifndef QUORATE_CLI_DOCTOR_REPORT_H
-#define QUORATE_CLI_DOCTOR_REPORT_H
+#ifndef QUORATE_CLI_DOCTOR_FINDINGS_H
+#define QUORATE_CLI_DOCTOR_FINDINGS_H
 
 #include <jansson.h>
 
@@ -32,31 +32,31 @@ struct subject {
 	enum enforced enforced;
 };
 
-struct report {
+struct findings {
 	json_t *rows, *findings;
 	json_t *index; /* private: finds rows and findings, and repetitions */
 	bool failed;   /* memory ran out */
 };
 
-void report_init(struct report *r);
-void report_free(struct report *r);
+void findings_init(struct findings *r);
+void findings_free(struct findings *r);
 
 void subject_limit(struct subject *s, enum enforced at_best);
 /* Returns the finding, which is the report's; NULL if memory ran out.  s is
  * NULL if the finding concerns no single component. */
-json_t *report_find(struct report *r, struct subject *s, const struct check *c,
-    const char *fmt, ...) PRINTF_LIKE(4, 5);
+json_t *findings_find(struct findings *r, struct subject *s,
+    const struct check *c, const char *fmt, ...) PRINTF_LIKE(4, 5);
 /* Adds a shell command to the fix, unless it is there.  Frees the buffer. */
-void report_command(struct report *r, json_t *finding, struct buf *command);
+void findings_command(struct findings *r, json_t *finding, struct buf *command);
 /* s depends on these rows: all of a kind or, if there is one, that with the
  * name.  It gets their results and findings.  False: there are none. */
-bool report_inherit(
-    struct report *r, struct subject *s, const char *kind, const char *name);
+bool findings_inherit(
+    struct findings *r, struct subject *s, const char *kind, const char *name);
 /* s is judged: its result goes into its row. */
-void report_add(struct report *r, const struct subject *s);
+void findings_add(struct findings *r, const struct subject *s);
 
-size_t report_count(const struct report *r, enum severity severity);
+size_t findings_count(const struct findings *r, enum severity severity);
 /* For people.  Unless `all`, long lists are shortened. */
-void report_print(FILE *f, const struct report *r, bool all);
+void findings_print(FILE *f, const struct findings *r, bool all);
 
 #endif

@@ -202,10 +202,10 @@ static void print_finding(FILE *f, const json_t *finding, bool all)
 	buf_free(&b);
 }
 
-void report_print(FILE *f, const struct report *r, bool all)
+void findings_print(FILE *f, const struct findings *r, bool all)
 {
-	size_t problems = report_count(r, SEVERITY_PROBLEM);
-	size_t unknown = report_count(r, SEVERITY_UNKNOWN);
+	size_t problems = findings_count(r, SEVERITY_PROBLEM);
+	size_t unknown = findings_count(r, SEVERITY_UNKNOWN);
 	const json_t *finding;
 	size_t i;
 

@@ -23,7 +23,7 @@ static void check_root_mount(struct exam *x, struct proxy *p)
 		maps_check_bundle(x, &p->s);
 	else
 		proxy_fix(x, p,
-		    report_find(x->r, &p->s, &other,
+		    findings_find(x->r, &p->s, &other,
 			"Pods mount their roots from %s, which quorate does "
 			"not write.",
 			source[0] != '\0' ? source : "another volume"),
@@ -41,7 +41,7 @@ static void check_start(struct exam *x, struct proxy *p)
 
 	if (running[0] != '\0' && strcmp(running, created) < 0)
 		proxy_fix(x, p,
-		    report_find(x->r, &p->s, &early,
+		    findings_find(x->r, &p->s, &early,
 			"Sidecars started before the ConfigMap " CRL_MAP
 			" was created. A sidecar that found no CRLs at its "
 			"start keeps running without them."),
@@ -61,14 +61,14 @@ static void check_crl_mount(struct exam *x, struct proxy *p)
 	bool sidecar = row_has(p->row, "role", "sidecar");
 
 	if (row_is(p->row, "crl_sub_path"))
-		report_find(x->r, &p->s, &frozen,
+		findings_find(x->r, &p->s, &frozen,
 		    "Pods mount the CRLs with subPath, so the kubelet never "
 		    "updates them.");
 	else if (row_has(p->row, "crl_map", CRL_MAP))
 		maps_check_crls(x, &p->s);
 	else if (sidecar || p->ztunnel)
 		proxy_fix(x, p,
-		    report_find(x->r, &p->s, &unmounted,
+		    findings_find(x->r, &p->s, &unmounted,
 			"Pods do not mount the ConfigMap " CRL_MAP
 			", so they accept revoked peers."),
 		    NULL);
@@ -90,10 +90,10 @@ static bool is_envoy_or_ztunnel(struct exam *x, struct proxy *p)
 	    "Revoke a test workload, and check that the proxy refuses it."};
 
 	if (row_has(p->row, "role", "agentgateway"))
-		report_find(x->r, &p->s, &other,
+		findings_find(x->r, &p->s, &other,
 		    "It is not known whether agentgateway checks CRLs.");
 	else if (mesh_env_is_on(p->row, "DISABLE_ENVOY", false))
-		report_find(x->r, &p->s, &proxyless,
+		findings_find(x->r, &p->s, &proxyless,
 		    "Pods run without Envoy (proxyless gRPC), and Istio gives "
 		    "their applications no CRLs.");
 	else
@@ -162,7 +162,7 @@ static void check_pods(struct exam *x, const json_t *row)
 		      : !mesh_env_is_on(row, "PILOT_ENABLE_CA_CRL", true);
 	if (proxy_check_source(x, &p))
 		check_running(x, &p);
-	report_add(x->r, &p.s);
+	findings_add(x->r, &p.s);
 }
 
 /* ---- ztunnel ---- */
@@ -202,7 +202,7 @@ static void check_ztunnel(struct exam *x, const json_t *row)
 		check_ztunnel_template(x, &p);
 	if (!x->m->has_pods)
 		subject_limit(&p.s, ENFORCED_UNKNOWN);
-	report_add(x->r, &p.s);
+	findings_add(x->r, &p.s);
 }
 
 /* ---- Namespaces ---- */
@@ -225,17 +225,17 @@ static void check_ambient(struct exam *x, const char *ns)
 	    .ns = ns,
 	    .name = "",
 	    .certificates = "unknown"};
-	bool found = report_inherit(x->r, &s, "ztunnel", NULL);
+	bool found = findings_inherit(x->r, &s, "ztunnel", NULL);
 
 	if (!x->m->has_ztunnels)
 		subject_limit(&s, ENFORCED_UNKNOWN);
 	else if (!found)
-		report_find(x->r, &s, &alone,
+		findings_find(x->r, &s, &alone,
 		    "Pods are labeled for ambient mode, but the cluster has no "
 		    "ztunnel.");
 	if (strcmp(s.certificates, "quorate") == 0)
 		cluster_check_namespace(x, &s, cluster_id(x));
-	report_add(x->r, &s);
+	findings_add(x->r, &s);
 }
 
 /* What a sidecar would get if it started now.  A label may also name a revision
@@ -247,7 +247,7 @@ static void check_injected(struct exam *x, const char *ns, const char *revision)
 	    .ns = ns,
 	    .name = "",
 	    .certificates = "unknown"};
-	bool known = report_inherit(x->r, &s, "istiod",
+	bool known = findings_inherit(x->r, &s, "istiod",
 	    istiod != NULL ? output_string(istiod, "name") : NULL);
 
 	if (!known || !x->m->has_pods)
@@ -260,7 +260,7 @@ static void check_injected(struct exam *x, const char *ns, const char *revision)
 		maps_check_crls(x, &s);
 		sds_check(x, &s);
 	}
-	report_add(x->r, &s);
+	findings_add(x->r, &s);
 }
 
 /* The label istio-injection overrides istio.io/rev.  NULL: none. */
@@ -308,15 +308,16 @@ static void report_unseen(struct exam *x)
 
 	json_array_foreach(x->m->unseen, i, text)
 	{
-		report_find(x->r, NULL, &unread, "%s", json_string_value(text));
+		findings_find(
+		    x->r, NULL, &unread, "%s", json_string_value(text));
 	}
 	if (x->m->machines > 0)
-		report_find(x->r, NULL, &machines,
+		findings_find(x->r, NULL, &machines,
 		    "The mesh has workloads outside the cluster "
 		    "(WorkloadEntries), which are not checked.");
 }
 
-enum code rules_apply(struct report *r, const struct facts *f, struct err *e)
+enum code rules_apply(struct findings *r, const struct facts *f, struct err *e)
 {
 	struct exam x = {.f = f, .m = &f->mesh, .r = r};
 	json_t *with_sidecars = json_object();

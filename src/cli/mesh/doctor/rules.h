@@ -7,6 +7,6 @@
 
 /* r was initialized.  E_NOMEM. */
 enum code rules_apply(
-    struct report *r, const struct facts *f, struct err *e) MUST_CHECK;
+    struct findings *r, const struct facts *f, struct err *e) MUST_CHECK;
 
 #endif

@@ -88,7 +88,7 @@ void cluster_plan_fix(struct exam *x, json_t *finding)
 		mesh_command(&b, " --kube-namespace %q", node->kubectl.ns);
 	if (strcmp(node->release, "quorate") != 0)
 		mesh_command(&b, " --kube-release %q", node->release);
-	report_command(x->r, finding, &b);
+	findings_command(x->r, finding, &b);
 }
 
 /* The option replaces its list, so the command repeats what is there. */
@@ -108,7 +108,7 @@ static void fix_list(struct exam *x, json_t *finding,
 		    option, (const char *)list.p);
 	b.failed = b.failed || list.failed;
 	buf_free(&list);
-	report_command(x->r, finding, &b);
+	findings_command(x->r, finding, &b);
 }
 
 /* ---- The node ---- */
@@ -127,15 +127,15 @@ void cluster_check_node(struct exam *x)
 	struct buf b = {0};
 
 	if (!x->f->has_chart) {
-		report_find(x->r, NULL, &no_chart,
+		findings_find(x->r, NULL, &no_chart,
 		    "quorate's chart was not found as %s/%s, so the node's own "
 		    "settings are not checked.",
 		    node->kubectl.ns, node->release);
 	} else if (!x->f->node_ready && x->m->has_pods) {
 		mesh_kubectl_command(&b, x->m, node->kubectl.ns);
 		mesh_command(&b, "logs %q-0", node->release);
-		report_command(x->r,
-		    report_find(x->r, NULL, &not_ready,
+		findings_command(x->r,
+		    findings_find(x->r, NULL, &not_ready,
 			"This cluster's node is not ready, so new revocations "
 			"may not reach its ConfigMaps."),
 		    &b);
@@ -170,8 +170,8 @@ void cluster_check_agent(struct exam *x, struct subject *s, const char *account)
 			mesh_command(&b, "%q,", agents->v[i]);
 		mesh_command(&b, "%q'}'", name);
 	}
-	report_command(x->r,
-	    report_find(x->r, s, &unlisted,
+	findings_command(x->r,
+	    findings_find(x->r, s, &unlisted,
 		"The account %s is not in the node's kubernetes.node_agents, "
 		"so ztunnel gets no certificates for its pods.",
 		name),
@@ -187,7 +187,7 @@ static void report_unregistered(struct exam *x, struct proxy *p, const char *id)
 	    "Approve this cluster's node with `quorate issuer approve`, or "
 	    "give Istio the name that `quorate cluster list` shows."};
 
-	report_find(x->r, &p->s, &unregistered,
+	findings_find(x->r, &p->s, &unregistered,
 	    "No cluster %s is registered, so quorate refuses its "
 	    "service-account tokens.",
 	    x->f->has_chart ? x->f->node.config.cluster : id);
@@ -214,7 +214,7 @@ void cluster_check_name(struct exam *x, struct proxy *p)
 		return;
 	}
 	is_taken = ca_view_cluster(x->f->view, span_str(id)) != NULL;
-	finding = report_find(x->r, &p->s, is_taken ? &taken : &alias,
+	finding = findings_find(x->r, &p->s, is_taken ? &taken : &alias,
 	    "Istio calls this cluster %s and quorate calls it %.*s, so quorate "
 	    "refuses its requests.",
 	    id, SPAN_ARG(c->name));
@@ -239,7 +239,7 @@ void cluster_check_namespace(struct exam *x, struct subject *s, const char *id)
 	if (c == NULL || ca_namespace_allowed(c, span_str(s->ns)))
 		return;
 	fix_list(x,
-	    report_find(x->r, s, &refused,
+	    findings_find(x->r, s, &refused,
 		"Cluster %.*s may not request certificates for the namespace.",
 		SPAN_ARG(c->name)),
 	    c, "--namespaces", c->namespaces_n > 0 ? c->namespaces : &all,

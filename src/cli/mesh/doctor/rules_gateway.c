@@ -179,23 +179,23 @@ static bool check_theirs(
 	struct buf b = {0};
 
 	if (hidden)
-		finding = report_find(x->r, s, &shared,
+		finding = findings_find(x->r, s, &shared,
 		    "Istio ignores the ConfigMap %s, because it uses only the "
 		    "oldest defaults for the Gateway class %s: quorate's.",
 		    metadata(theirs, "name"), class);
 	else if (!had && (s != NULL || ours != NULL))
-		finding = report_find(x->r, s, &shared,
+		finding = findings_find(x->r, s, &shared,
 		    "The Gateway class %s does not mount the CRLs. Istio uses "
 		    "only its oldest defaults, the ConfigMap %s.",
 		    class, metadata(theirs, "name"));
 	if (finding != NULL && overlay != NULL && !had) {
 		merge_command(&b, x, theirs, overlay);
-		report_command(x->r, finding, &b);
+		findings_command(x->r, finding, &b);
 	}
 	if (finding != NULL && overlay != NULL && ours != NULL) {
 		mesh_kubectl_command(&b, x->m, x->m->kubectl.ns);
 		mesh_command(&b, "delete configmap %q", metadata(ours, "name"));
-		report_command(x->r, finding, &b);
+		findings_command(x->r, finding, &b);
 	}
 	json_decref(overlay);
 	return finding != NULL;
@@ -253,8 +253,8 @@ static void report_no_defaults(
 		    x->m->kubectl.context, class);
 	else
 		defaults_command(&b, x, class);
-	report_command(x->r,
-	    report_find(x->r, &p->s, &none,
+	findings_command(x->r,
+	    findings_find(x->r, &p->s, &none,
 		"The Gateway class %s has no defaults that mount the CRLs.",
 		class),
 	    &b);
@@ -284,7 +284,7 @@ static void check_managed(struct exam *x, struct proxy *p)
 		report_no_defaults(x, p, class);
 	else
 		proxy_fix(x, p,
-		    report_find(x->r, &p->s, &behind,
+		    findings_find(x->r, &p->s, &behind,
 			"Pods of the Gateway class %s do not mount the CRLs.",
 			class),
 		    NULL);
@@ -303,7 +303,7 @@ void gateway_lacks_crls(struct exam *x, struct proxy *p)
 		check_managed(x, p);
 		return;
 	}
-	finding = report_find(x->r, &p->s, &unmounted,
+	finding = findings_find(x->r, &p->s, &unmounted,
 	    "The gateway does not mount the CRLs, so it accepts revoked "
 	    "peers.");
 	if (strncmp(p->s.name, "deployment/", 11) != 0 &&
@@ -314,5 +314,5 @@ void gateway_lacks_crls(struct exam *x, struct proxy *p)
 	mesh_kubectl_command(&b, x->m, p->s.ns);
 	mesh_command(&b, "patch %q", p->s.name);
 	add_json(&b, " --patch ", overlay);
-	report_command(x->r, finding, &b);
+	findings_command(x->r, finding, &b);
 }

@@ -43,13 +43,13 @@ static void check_own_ca(struct exam *x, struct proxy *p, bool delegated)
 	if (!row_is(p->row, "ca"))
 		return;
 	if (!delegated && x->m->serving && all_pods_have_moved(x))
-		proxy_fix(x, p, report_find(x->r, &p->s, &turn_off, text),
+		proxy_fix(x, p, findings_find(x->r, &p->s, &turn_off, text),
 		    "env.ENABLE_CA_SERVER=false");
 	else if (!delegated)
-		cluster_plan_fix(x, report_find(x->r, &p->s, &migrate, text));
+		cluster_plan_fix(x, findings_find(x->r, &p->s, &migrate, text));
 	else if (mesh_env_is_on(p->row, "PILOT_ENABLE_CA_CRL", true))
 		proxy_fix(x, p,
-		    report_find(x->r, &p->s, &empties,
+		    findings_find(x->r, &p->s, &empties,
 			"istiod keeps emptying the ConfigMap " CRL_MAP
 			" in every namespace."),
 		    "env.PILOT_ENABLE_CA_CRL=false");
@@ -139,7 +139,7 @@ static void fix_profile(
 	add_list(
 	    &b, "--account", profile->accounts, profile->accounts_n, accounts);
 	add_list(&b, "--dns", profile->dns, profile->dns_n, hosts);
-	report_command(x->r, finding, &b);
+	findings_command(x->r, finding, &b);
 	json_decref(accounts);
 	json_decref(hosts);
 }
@@ -161,7 +161,7 @@ static bool check_profile(struct exam *x, struct proxy *p, const char *host)
 	profile = ca_view_profile(x->f->view, span_str(ISTIOD_PROFILE));
 	if (profile == NULL || !profile_gives(profile, host)) {
 		fix_profile(x,
-		    report_find(x->r, &p->s, &lacks,
+		    findings_find(x->r, &p->s, &lacks,
 			"The profile istiod does not give the Secret "
 			"istiod-tls "
 			"the name %s, which this istiod needs.",
@@ -171,7 +171,7 @@ static bool check_profile(struct exam *x, struct proxy *p, const char *host)
 	}
 	if (profile->doors == 0 && ca_profile_is_in(profile, c->name))
 		return true;
-	report_find(x->r, &p->s, &elsewhere,
+	findings_find(x->r, &p->s, &elsewhere,
 	    "The profile istiod has --door or omits cluster %.*s, so the node "
 	    "does not renew the Secret istiod-tls.",
 	    SPAN_ARG(c->name));
@@ -184,7 +184,7 @@ static void report_no_secret(struct exam *x, struct proxy *p)
 	    ENFORCED_YES, false,
 	    "Create it empty, wait until the node has filled it, and restart "
 	    "istiod."};
-	json_t *finding = report_find(x->r, &p->s, &absent,
+	json_t *finding = findings_find(x->r, &p->s, &absent,
 	    "There is no Secret istiod-tls, so istiod has no serving "
 	    "certificate and proxies cannot start.");
 	struct buf b = {0};
@@ -194,10 +194,10 @@ static void report_no_secret(struct exam *x, struct proxy *p)
 	mesh_kubectl_command(&b, x->m, p->s.ns);
 	mesh_command(&b, "wait --timeout=3m --for='jsonpath={.data.ca\\.crt}' "
 			 "secret/istiod-tls");
-	report_command(x->r, finding, &b);
+	findings_command(x->r, finding, &b);
 	mesh_kubectl_command(&b, x->m, p->s.ns);
 	mesh_command(&b, "rollout restart deployment/%q", p->s.name);
-	report_command(x->r, finding, &b);
+	findings_command(x->r, finding, &b);
 }
 
 static void check_secret(struct exam *x, struct proxy *p, const char *host)
@@ -223,8 +223,8 @@ static void check_secret(struct exam *x, struct proxy *p, const char *host)
 	if (fault == NULL)
 		return;
 	mesh_command(&b, "quorate status");
-	report_command(x->r,
-	    report_find(x->r, &p->s, &bad,
+	findings_command(x->r,
+	    findings_find(x->r, &p->s, &bad,
 		"Proxies cannot connect to %s: the Secret istiod-tls %s.", host,
 		fault),
 	    &b);
@@ -315,10 +315,10 @@ static void check_revision(struct exam *x, const json_t *istiod)
 	if (json_is_object(config) && json_object_get(istiod, "values") != NULL)
 		check_settings(x, &p, config);
 	else
-		report_find(x->r, &p.s, &unreadable,
+		findings_find(x->r, &p.s, &unreadable,
 		    "The ConfigMaps with istiod's mesh configuration and "
 		    "injector values could not be read.");
-	report_add(x->r, &p.s);
+	findings_add(x->r, &p.s);
 	json_decref(config);
 }
 
@@ -339,11 +339,11 @@ static void check_remote(struct exam *x)
 	const char *text = json_string_value(x->f->remote_config);
 	json_t *config = text == NULL ? NULL : yaml_json(span_str(text));
 
-	report_find(x->r, NULL, &remote,
+	findings_find(x->r, NULL, &remote,
 	    "An istiod in another cluster serves this one.");
 	if (config != NULL && x->trust_domain[0] != '\0' &&
 	    strcmp(trust_domain_of(config), x->trust_domain) != 0)
-		report_find(x->r, NULL, &wrong,
+		findings_find(x->r, NULL, &wrong,
 		    "The primary's istiod takes %s for this cluster's trust "
 		    "domain, but quorate issues for %s, so calls into this "
 		    "cluster fail.",
@@ -367,7 +367,7 @@ void istiod_check_all(struct exam *x)
 	if (x->m->remote != NULL)
 		check_remote(x);
 	else if (i == 0)
-		report_find(x->r, NULL, &none,
+		findings_find(x->r, NULL, &none,
 		    "No istiod was found in namespace %s, nor a link to one in "
 		    "another cluster.",
 		    x->m->kubectl.ns);

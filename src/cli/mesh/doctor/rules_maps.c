@@ -128,8 +128,8 @@ static void report_fault(struct exam *x, struct subject *s, const char *check,
 	if (fault->text == NULL)
 		return;
 	c.fix = explain(&b, x, ns);
-	report_command(x->r,
-	    report_find(x->r, s, &c, "The %s %s.", object, fault->text), &b);
+	findings_command(x->r,
+	    findings_find(x->r, s, &c, "The %s %s.", object, fault->text), &b);
 }
 
 /* ---- What ---- */
@@ -199,6 +199,6 @@ void maps_check_ztunnel(struct exam *x, struct subject *s)
 	struct err e = {0};
 
 	if (pem_check_for_ztunnel(span_str(text), &e) != E_OK)
-		report_find(x->r, s, &rejected,
+		findings_find(x->r, s, &rejected,
 		    "ztunnel ignores all CRLs, because %s.", e.text);
 }

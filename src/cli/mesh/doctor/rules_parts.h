@@ -19,7 +19,7 @@ struct compared {
 struct exam {
 	const struct facts *f;
 	const struct mesh *m;
-	struct report *r;
+	struct findings *r;
 	char address[ADDRESS_SIZE]; /* where proxies are to ask */
 	char trust_domain[256];     /* quorate's; "": not known */
 	char root_namespace[64];    /* Istio's, for mesh-wide objects */

@@ -39,7 +39,7 @@ void proxy_fix(
 		mesh_ztunnel_command(&b, x->m, p->row, values);
 	else if (values != NULL)
 		mesh_istiod_command(&b, x->m, p->row, values);
-	report_command(x->r, finding, &b);
+	findings_command(x->r, finding, &b);
 }
 
 /* ---- Where certificates come from ---- */
@@ -139,7 +139,7 @@ static bool check_istiod_source(struct exam *x, struct proxy *p)
 
 	if (!istiod_signs(x, p)) {
 		fix_address(x, p,
-		    report_find(x->r, &p->s, &off,
+		    findings_find(x->r, &p->s, &off,
 			"Proxies request certificates from istiod, whose CA is "
 			"turned off, so they get none."));
 		return true;
@@ -151,13 +151,13 @@ static bool check_istiod_source(struct exam *x, struct proxy *p)
 	}
 	if (has_delegated_ca(x, p->cluster)) {
 		p->s.certificates = "delegated";
-		report_find(x->r, &p->s, &delegated,
+		findings_find(x->r, &p->s, &delegated,
 		    "istiod signs with a subordinate CA. Its certificates can "
 		    "only be revoked together, with `quorate issuer revoke`.");
 		return true;
 	}
 	cluster_plan_fix(
-	    x, report_find(x->r, &p->s, &own,
+	    x, findings_find(x->r, &p->s, &own,
 		   "Certificates come from istiod's own CA, so quorate cannot "
 		   "revoke them."));
 	return false;
@@ -172,7 +172,7 @@ static void report_istio_csr(struct exam *x, struct proxy *p)
 
 	p->s.certificates = "istio-csr";
 	cluster_plan_fix(
-	    x, report_find(x->r, &p->s, &csr,
+	    x, findings_find(x->r, &p->s, &csr,
 		   "Certificates come from istio-csr. quorate can revoke only "
 		   "those that it issued as istio-csr's issuer."));
 }
@@ -191,7 +191,7 @@ static void check_other_source(struct exam *x, struct proxy *p)
 	} else {
 		p->s.certificates = "other";
 		fix_address(x, p,
-		    report_find(x->r, &p->s, &other,
+		    findings_find(x->r, &p->s, &other,
 			"Proxies request certificates from %s, which is not an "
 			"address of quorate.",
 			p->s.ca_address));
@@ -212,7 +212,7 @@ bool proxy_check_source(struct exam *x, struct proxy *p)
 	}
 	if (row_is(p->row, "socket")) {
 		p->s.certificates = "other";
-		report_find(x->r, &p->s, &foreign,
+		findings_find(x->r, &p->s, &foreign,
 		    "Certificates and roots come from another SDS server, such "
 		    "as SPIRE, through a mounted socket.");
 		return false;
@@ -253,19 +253,19 @@ static void check_version(struct exam *x, struct proxy *p)
 	    ENFORCED_PARTLY, false, "Upgrade ztunnel to 1.31 or later" UPGRADE};
 
 	if (p->version == 0)
-		report_find(x->r, &p->s, &unknown,
+		findings_find(x->r, &p->s, &unknown,
 		    "The image's tag does not show the version of Istio, and "
 		    "old versions ignore CRLs.");
 	else if (!p->ztunnel && p->version < MESH_VERSION(1, 27, 0))
 		proxy_fix(x, p,
-		    report_find(x->r, &p->s, &old_istio,
+		    findings_find(x->r, &p->s, &old_istio,
 			"Proxies of Istio before 1.27 ignore CRLs."),
 		    NULL);
 	else if (p->ztunnel && p->version < MESH_VERSION(1, 29, 0))
-		report_find(x->r, &p->s, &old_ztunnel,
+		findings_find(x->r, &p->s, &old_ztunnel,
 		    "ztunnel before 1.29 ignores CRLs.");
 	else if (p->ztunnel && p->version < MESH_VERSION(1, 31, 0))
-		report_find(x->r, &p->s, &half_ztunnel,
+		findings_find(x->r, &p->s, &half_ztunnel,
 		    "ztunnel before 1.31 refuses revoked clients, but accepts "
 		    "revoked servers and keeps open connections.");
 }
@@ -286,7 +286,7 @@ static void check_trust_domain(struct exam *x, struct proxy *p)
 	snprintf(
 	    value, sizeof(value), "meshConfig.trustDomain=%s", x->trust_domain);
 	proxy_fix(x, p,
-	    report_find(x->r, &p->s, &wrong,
+	    findings_find(x->r, &p->s, &wrong,
 		"Istio uses the trust domain %s, but quorate issues for %s, so "
 		"proxies get no certificate that their peers accept.",
 		p->trust_domain, x->trust_domain),
@@ -308,7 +308,7 @@ static void check_audience(struct exam *x, struct proxy *p)
 	snprintf(value, sizeof(value), "global.sds.token.aud=%.*s",
 	    SPAN_ARG(c->audiences[0]));
 	proxy_fix(x, p,
-	    report_find(x->r, &p->s, &wrong,
+	    findings_find(x->r, &p->s, &wrong,
 		"Service-account tokens have the audience %s, which quorate "
 		"does not accept from cluster %.*s.",
 		p->audience, SPAN_ARG(c->name)),
@@ -332,20 +332,20 @@ static void check_crl_settings(struct exam *x, struct proxy *p)
 	if (p->cert_provider[0] != '\0' &&
 	    strcmp(p->cert_provider, "istiod") != 0)
 		proxy_fix(x, p,
-		    report_find(x->r, &p->s, &provider,
+		    findings_find(x->r, &p->s, &provider,
 			"pilotCertProvider is %s, so proxies mount neither "
 			"quorate's roots nor its CRLs.",
 			p->cert_provider),
 		    "global.pilotCertProvider=istiod");
 	if (p->crl_disabled && p->ztunnel)
 		proxy_fix(x, p,
-		    report_find(x->r, &p->s, &peer_crl,
+		    findings_find(x->r, &p->s, &peer_crl,
 			"ztunnel does not load quorate's CRLs, so it ignores "
 			"every revocation."),
 		    "peerCaCrl.enabled=true");
 	else if (p->crl_disabled)
 		proxy_fix(x, p,
-		    report_find(x->r, &p->s, &disabled,
+		    findings_find(x->r, &p->s, &disabled,
 			"Proxies have PILOT_ENABLE_CA_CRL=false, so they "
 			"ignore the CRLs that they mount."),
 		    "meshConfig.defaultConfig.proxyMetadata."

@@ -73,7 +73,7 @@ static void fix_filter(struct exam *x, json_t *finding, const json_t *metadata)
 		    "sed s/" OUR_ADDRESS "/%q/ " OUR_FILTER
 		    " | kubectl --context %q apply --filename -",
 		    x->address, x->m->kubectl.context);
-	report_command(x->r, finding, &b);
+	findings_command(x->r, finding, &b);
 }
 
 static void check_filter(struct exam *x, struct subject *s, json_t *filter)
@@ -95,7 +95,7 @@ static void check_filter(struct exam *x, struct subject *s, json_t *filter)
 	search(x, json_object_get(filter, "spec"), &faults);
 	if (faults.no_pings)
 		fix_filter(x,
-		    report_find(x->r, s, &pings,
+		    findings_find(x->r, s, &pings,
 			"The EnvoyFilter %s/%s subscribes without keepalives. "
 			"If a node's machine dies, Envoy keeps waiting for it "
 			"and misses every revocation.",
@@ -103,7 +103,7 @@ static void check_filter(struct exam *x, struct subject *s, json_t *filter)
 		    metadata);
 	if (faults.address != NULL)
 		fix_filter(x,
-		    report_find(x->r, s, &address,
+		    findings_find(x->r, s, &address,
 			"The EnvoyFilter %s/%s subscribes at %s, which is not "
 			"an address of quorate, so Envoy gets no roots or "
 			"CRLs.",
