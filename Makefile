@@ -258,7 +258,7 @@ tsan-programs: $(THREADED_TESTS)
 traitor: deps
 	@$(MAKE) --no-print-directory -j$$(nproc) test-programs
 	@$(if $(LIES)$(SEED)$(MINUTES),B=$(B) LIES='$(LIES)' SEED='$(SEED)' \
-		MINUTES='$(MINUTES)' tests/e2e/traitor.sh,B=$(B) tests/traitor/attacks.sh)
+		MINUTES='$(MINUTES)' tests/e2e/attacks/traitor.sh,B=$(B) tests/traitor/attacks.sh)
 
 # ---- Checks ---------------------------------------------------------------------
 
@@ -307,14 +307,14 @@ mesh-full: deps
 
 e2e: deps
 	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
-	@$(if $(SCRIPT),B=$(B) tests/e2e/$(SCRIPT).sh,tests/run $(B) end-to-end)
+	@$(if $(SCRIPT),B=$(B) tests/e2e/*/$(SCRIPT).sh,tests/run $(B) end-to-end)
 
 # Ten years, in a quarter of an hour or so.
 .PHONY: years
 years: deps
 	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
-	@B=$(B) YEARS=$(or $(YEARS),10) tests/e2e/years.sh
-	@B=$(B) WEEKS=53 tests/e2e/corporate_year.sh
+	@B=$(B) YEARS=$(or $(YEARS),10) tests/e2e/keys/years.sh
+	@B=$(B) WEEKS=53 tests/e2e/corporate/corporate_year.sh
 
 # Reference pages: their tables are filled from the tables of the code.  And the
 # chart installs the version that it comes with.

@@ -59,4 +59,4 @@ bench: deps
 bench-snapshot: RECORDS ?= 5000000
 bench-snapshot: deps
 	@$(MAKE) --no-print-directory -j$$(nproc) all $(DEV_TOKEN) $(LOAD_PROGRAMS)
-	@B=$(B) RECORDS=$(RECORDS) tests/e2e/resume.sh
+	@B=$(B) RECORDS=$(RECORDS) tests/e2e/members/resume.sh

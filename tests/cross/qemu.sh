@@ -75,6 +75,6 @@ done
 
 # ---- The portable command ----
 
-ARCH=$arch SYSROOT=$sysroot "$ROOT/tests/e2e/portable.sh" | sed -E "s/^(ok|not ok) /&portable for $arch: /"
+ARCH=$arch SYSROOT=$sysroot "$ROOT/tests/e2e/start/portable.sh" | sed -E "s/^(ok|not ok) /&portable for $arch: /"
 [ "${PIPESTATUS[0]}" = 0 ] || FAILED=$((FAILED + 1))
 finish

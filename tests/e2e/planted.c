@@ -1,6 +1,6 @@
 /* planted.c -- linked into build/bin/quorated-planted only: a node that loses a
  * record, so that it can be seen whether chaos finds out; or one that
- * an entry ends, so that tests/e2e/skip.sh can show the way back. */
+ * an entry ends, so that tests/e2e/recovery/skip.sh can show the way back. */
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>

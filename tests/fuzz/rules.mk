@@ -1,56 +1,42 @@
-# Fuzz targets.  To add one: write tests/fuzz/fuzz_NAME.c with
-# LLVMFuzzerTestOneInput, add NAME:MODULE here (the module whose library it
-# links, with all that module stands on), and put a few real inputs into
-# tests/data/fuzz/NAME/.  Sources it needs besides: FUZZ_HELP_NAME.
+# Fuzz targets.  To add one: write tests/fuzz/MODULE/fuzz_NAME.c with
+# LLVMFuzzerTestOneInput (it links that module's library, with all that the
+# module stands on), and put a few real inputs into tests/data/fuzz/NAME/.
+# Sources it needs besides: FUZZ_HELP_NAME.
 #
 # `make test` replays the corpora under ASan and UBSan; `make fuzz` builds with
 # libFuzzer too and runs each for FUZZ_SECONDS (of them, FUZZ='NAME...').
 # What crashes is left in the corpus of its target.
-FUZZ_TARGETS := wire_entry:wire wire_mesh:wire wire_csr:wire envelope:wire \
-	pki_csr:pki pki_cert:pki pki_crl:pki pki_chain:pki
+FUZZ_TARGETS := $(subst /fuzz_,:,$(patsubst tests/fuzz/%.c,%,$(wildcard tests/fuzz/*/fuzz_*.c)))
 FUZZ_HELP_wire_entry := tests/unit/wire/sample.c tests/unit/wire/sample_bytes.c tests/unit/wire/sample_draw.c
 FUZZ_HELP_wire_mesh := $(FUZZ_HELP_wire_entry)
 FUZZ_HELP_wire_csr := $(FUZZ_HELP_wire_entry)
 FUZZ_HELP_envelope := $(FUZZ_HELP_wire_entry)
-FUZZ_TARGETS += jwks:auth config:config join_token:client token:auth restore:pki
-FUZZ_TARGETS += mesh_seal:mesh signer_feed:signer join_request:cli
-FUZZ_TARGETS += log_proof:cli declared:cli tile:ca audit:audit witness:client
-FUZZ_TARGETS += constraints:pki subject:ca
-FUZZ_TARGETS += rsa_file:signer journal:store summary:store history:base
-FUZZ_TARGETS += file_copy:cli
-FUZZ_TARGETS += upstream_crl:pki
-FUZZ_TARGETS += inventory:pki old_rows:convert
-FUZZ_TARGETS += dn:pki key_file:pki certfile:pki
-FUZZ_TARGETS += yaml_json:cli doctor_maps:cli selector:base values:base pkcs11_uri:cli
-FUZZ_TARGETS += proxy:http http1:http chunked:http kube_watch:kube kubeconfig:kube
 FUZZ_HELP_kube_watch := tests/unit/kube/fake.c
 # Entries that are signed, and applied with the real cryptography.
-FUZZ_TARGETS += apply:pki
 FUZZ_HELP_restore := tests/unit/pki/domain.c tests/unit/pki/nowhere.c
 FUZZ_HELP_apply := $(FUZZ_HELP_restore) tests/fuzz/play_doors.c tests/fuzz/play_upstream.c
 FUZZ_HELP_token := tests/unit/auth/world.c tests/unit/rsa.c
 
 # The doors: door.h.
 FUZZ_DOORS := vault ejbca est acme ocsp
-FUZZ_TARGETS += $(FUZZ_DOORS:%=%:front)
 $(foreach d,$(FUZZ_DOORS),$(eval FUZZ_HELP_$(d) := tests/fuzz/door.c $(FUZZ_HELP_token)))
 DOOR_WRAPS := $(addprefix -Wl$(comma)--wrap=,http_return http_work http_answer link_client \
 	link_known link_served link_tls mailbox_unref auth_peer_key auth_peer_serial \
 	jws_verify jws_has_mac probe_http probe_dns probe_alpn thread_start)
 
 FUZZ_SECONDS ?= 60
-FUZZ_NAMES := $(foreach t,$(FUZZ_TARGETS),$(firstword $(subst :, ,$(t))))
+FUZZ_NAMES := $(foreach t,$(FUZZ_TARGETS),$(lastword $(subst :, ,$(t))))
 FUZZ ?= $(FUZZ_NAMES)
 FUZZ_REPLAYS := $(FUZZ_NAMES:%=$(B)/tests/fuzz/replay_%)
 FUZZ_PROGRAMS := $(FUZZ_NAMES:%=$(B)/tests/fuzz/fuzz_%)
 
-fuzz_objs = $(patsubst %.c,$(B)/obj/%.o,tests/fuzz/fuzz_$(1).c tests/fuzz/must.c $(FUZZ_HELP_$(1)))
+fuzz_objs = $(patsubst %.c,$(B)/obj/%.o,tests/fuzz/$(2)/fuzz_$(1).c tests/fuzz/must.c $(FUZZ_HELP_$(1)))
 
 define fuzz_rules # name, module
-$(B)/tests/fuzz/replay_$(1): $$(call fuzz_objs,$(1)) $(B)/obj/tests/fuzz/replay.o $$(call libs_of,$(2))
-$(B)/tests/fuzz/fuzz_$(1): $$(call fuzz_objs,$(1)) $$(call libs_of,$(2))
+$(B)/tests/fuzz/replay_$(1): $$(call fuzz_objs,$(1),$(2)) $(B)/obj/tests/fuzz/replay.o $$(call libs_of,$(2))
+$(B)/tests/fuzz/fuzz_$(1): $$(call fuzz_objs,$(1),$(2)) $$(call libs_of,$(2))
 endef
-$(foreach t,$(FUZZ_TARGETS),$(eval $(call fuzz_rules,$(firstword $(subst :, ,$(t))),$(lastword $(subst :, ,$(t))))))
+$(foreach t,$(FUZZ_TARGETS),$(eval $(call fuzz_rules,$(lastword $(subst :, ,$(t))),$(firstword $(subst :, ,$(t))))))
 
 # What only a door links.
 fuzz_libs = $(LIBS) $(if $(filter %/fuzz/door.o,$^),$(DOOR_WRAPS))

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Checks the alert rules against the manual.  tests/e2e/monitoring.sh runs the cases,
+# Checks the alert rules against the manual.  tests/e2e/log/monitoring.sh runs the cases,
 # and docs.sh follows each runbook_url.
 #   - each alert has a runbook_url with a heading
 #   - each row of the failure-modes page has a promtool case of the same name

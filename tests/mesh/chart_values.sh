@@ -277,7 +277,7 @@ must "that admits only restricted pods" kubectl label namespace backups pod-secu
 must "1.0.0's chart is installed" helm install kept "$OLD/../../deploy/helm/quorate" --namespace backups \
 	--set "$needed"
 must "an upgrade enables backups" helm upgrade kept "$CHART" --namespace backups --reuse-values --set "$backup"
-same "the job runs the command that tests/e2e/restart.sh tests" \
+same "the job runs the command that tests/e2e/faults/restart.sh tests" \
 	'quorate snapshot save /backups --keep 7 --identity /etc/quorate-auditor --read-only-identity --server kept.backups.svc:8444' \
 	"$(job '.spec.containers[0].command | join(" ")')"
 secured='.spec | [.securityContext, (.containers[0] | .securityContext, .image)]'

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# What make_fixture.sh and tests/e2e/fixtures.sh share: the fixture's addresses,
+# What make_fixture.sh and tests/e2e/releases/fixtures.sh share: the fixture's addresses,
 # and the questions whose answers are compared.  Needs tests/lib.sh.
 
 FIXTURE_NODES=(east west south north)

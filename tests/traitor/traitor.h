@@ -9,7 +9,7 @@
  * it a row in TRAITOR_LIES.  It is called every TRAITOR_EVERY_MS until the time
  * is up, with what was heard up to date; it tells lies with traitor_tell and
  * traitor_tell_all, and counts nothing itself.  Its script is in
- * tests/e2e/traitor.sh: what honest nodes must do all the same.
+ * tests/e2e/attacks/traitor.sh: what honest nodes must do all the same.
  *
  * random.c has the lies that nobody thought of. */
 #ifndef TESTS_TRAITOR_TRAITOR_H

@@ -1,0 +1,58 @@
+#!/bin/bash
+# The container image, without a registry or a daemon: what its digests say,
+# that it is made the same twice, and a node that runs with nothing but its
+# files.  Only this machine's architecture: tests/cross has the other.  Needs
+# root for chroot; about 30 s.
+set -u
+# shellcheck source=tests/lib.sh
+. "$(dirname "$0")/../../lib.sh"
+# shellcheck source=tests/image.sh
+. "$ROOT/tests/image.sh"
+[ "$(id -u)" = 0 ] || { echo "skip image.sh: chroot needs root"; exit 0; }
+world_new
+if [ -z "${FROM-}" ]; then
+	must "make image" make -s -C "$ROOT" B="$B" ARCHES="$NATIVE" image
+	sum=$(sha256sum <"$IMAGE")
+	must "and again" make -s -C "$ROOT" B="$B" ARCHES="$NATIVE" image
+	alike "it is made the same twice" "$sum" "$(sha256sum <"$IMAGE")"
+fi
+
+must "it is an archive" image_open
+digests() {
+	local f
+	for f in "$T"/oci/blobs/sha256/*; do
+		[ "$(sha256sum <"$f" | cut -d' ' -f1)" = "${f##*/}" ] || return
+	done
+}
+check "each blob is what its name says" digests
+check "its name is that of an index" file_holds "$T/oci/index.json" \
+	'.manifests | map(.mediaType) == ["application/vnd.oci.image.index.v1+json"]'
+must "which has an image for this machine" image_unpack "$NATIVE" "$T/root"
+same "the layer is the one that the configuration names" \
+	"$(jq -r '.rootfs.diff_ids[0]' "$CONFIG")" \
+	"sha256:$(gzip -dc "$LAYER" | sha256sum | cut -d' ' -f1)"
+if command -v skopeo >/dev/null; then
+	check "skopeo reads it" skopeo inspect "oci-archive:$IMAGE"
+fi
+same "nobody's root runs it" 65532:65532 "$(jq -r .config.User "$CONFIG")"
+check "it says what is in it" file_holds "$FILES-$NATIVE.spdx.json" \
+	'.packages | map(.name) | contains(["quorate", "libssl3", "libp11-kit0"])'
+check "and under which licenses" grep -q '^======== libssl3' "$T/root/usr/share/doc/quorate/THIRD-PARTY-NOTICES"
+
+# ---- A node in it, as a runtime starts it: another user, no more files ----
+
+mkdir "$T/root/dev" && mknod -m 666 "$T/root/dev/null" c 1 3 # runtimes do that
+domain_init east >/dev/null || exit 1
+cp -a "$T/east/." "$T/root/var/lib/quorate"
+chown -R 65532:65532 "$T/root/var/lib/quorate"
+mapfile -t command < <(jq -r '.config | (.Entrypoint + .Cmd)[]' "$CONFIG")
+"${TIED[@]}" env -i "$(jq -r '.config.Env[0]' "$CONFIG")" \
+	"$(command -v chroot)" --userspec=65532:65532 "$T/root" "${command[@]}" \
+	>"$T/log/east" 2>&1 &
+PID["east"]=$!
+check "a node runs in it" node_wait east
+must "its tokens are taken" cluster_keys east
+check "and issues" request "$T/cart" "$(token east shop cart)"
+expect 0 "the command is there too" 'quorate [0-9]' \
+	chroot --userspec=65532:65532 "$T/root" /usr/bin/quorate --version
+finish

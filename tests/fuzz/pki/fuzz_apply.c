@@ -1,0 +1,773 @@
+/* Entries with the real cryptography: whatever is in them, there is an outcome,
+ * and it is the same on two replicas, one of which starts again and again.
+ *
+ * The input is no entries but how to make some: what they order, and how that
+ * goes wrong.  So each is signed, and what lies behind the signatures is
+ * reached.  Zeroes mean well: the shortest inputs are entries that take effect.
+ * A replay of the corpus fails unless each kind was applied, and refused. */
+#define OPENSSL_SUPPRESS_DEPRECATED /* RAND_set_rand_method */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <openssl/rand.h>
+
+#include "ca/internal.h"
+#include "ca/apply/address.h"
+#include "ca/apply/upgrade.h"
+#include "../fuzz.h"
+#include "../play.h"
+
+#define ENTRIES_MAX 60
+
+static struct domain domain;
+/* After Genesis; with doors; just before 1024 leaves; and with more renewals of
+ * one certificate than an entry revokes. */
+enum { GENESIS, DOORS, LEAVES, RENEWALS, BEGINNINGS };
+static struct mem begun[BEGINNINGS];
+static uint8_t origin[CA_SERIAL_LEN]; /* of that certificate */
+
+/* ---- Signatures ---- */
+
+/* Signing draws the same for an input whenever it runs: what it reaches once it
+ * reaches again, and what ends it ends it again. */
+static uint64_t drawn;
+
+static int draw(unsigned char *out, int n)
+{
+	for (int i = 0; i < n; i++) {
+		drawn = drawn * 6364136223846793005 + 1442695040888963407;
+		out[i] = (unsigned char)(drawn >> 56);
+	}
+	return 1;
+}
+
+static const RAND_METHOD draws = {.bytes = draw};
+
+/* ---- What was reached ---- */
+
+#define KINDS (CA_LOGOUT + 1)
+#define COMMANDS (CA_ADMIN_SET_ADDRESS + 1)
+#define MEMBERS (CA_MEMBER_VOTER + 1)
+static unsigned long kinds[KINDS][2], commands[COMMANDS][2], members[MEMBERS];
+static unsigned long portions; /* of revocations that go on */
+
+static void count(const struct ca_entry *en, const struct ca_result *r)
+{
+	bool refused = r->outcome != CA_OK;
+
+	if (en->kind < KINDS) /* a changed byte can make an import */
+		kinds[en->kind][refused]++;
+	portions += r->revoking;
+	if (en->kind == CA_SET_MEMBER && !refused)
+		members[en->u.set_member.to]++;
+	if (en->kind != CA_ADMIN || r->outcome == CA_BAD_SIGNATURE)
+		return;
+	/* Which of several was refused, nobody says. */
+	for (size_t i = 0; i < en->u.admin.commands_n; i++)
+		if ((!refused || en->u.admin.commands_n == 1) &&
+		    en->u.admin.commands[i].kind < COMMANDS)
+			commands[en->u.admin.commands[i].kind][refused]++;
+}
+
+static void tell(void)
+{
+	for (int i = CA_GENESIS; i < KINDS; i++)
+		fprintf(stderr, "entry %d: %lu applied, %lu refused\n", i,
+		    kinds[i][0], kinds[i][1]);
+	for (int i = CA_ADMIN_SET_NODE; i < COMMANDS; i++)
+		fprintf(stderr, "command %d: %lu applied, %lu refused\n", i,
+		    commands[i][0], commands[i][1]);
+	fprintf(stderr, "members: %lu removed, %lu learners, %lu voters\n",
+	    members[0], members[1], members[2]);
+	fprintf(stderr, "revocations that went on: %lu\n", portions);
+}
+
+int fuzz_end(void)
+{
+	int missing = portions == 0;
+
+	for (int i = CA_GENESIS; i < KINDS; i++)
+		missing += i != 5 && i != 8 && /* there are no such entries */
+			   (kinds[i][0] == 0 || kinds[i][1] == 0);
+	for (int i = CA_ADMIN_SET_NODE; i < COMMANDS; i++)
+		missing += i != CA_ADMIN_SHUN &&     /* no log has it */
+			   i != CA_ADMIN_SET_ROOT && /* none is drawn */
+			   (commands[i][0] == 0 || commands[i][1] == 0);
+	for (int i = 0; i < MEMBERS; i++)
+		missing += members[i] == 0;
+	return missing;
+}
+
+/* ---- Choices ---- */
+
+static struct span identity(struct play *p)
+{
+	static const char *const all[] = {"spiffe://td/ns/app/sa/web",
+	    "spiffe://td/ns/app/sa/db", "spiffe://td/ns/kube-system/sa/x",
+	    "spiffe://other/ns/app/sa/web", ""};
+
+	return span_str(all[pick(p, sizeof(all) / sizeof(all[0]))]);
+}
+
+static struct span pod(struct play *p)
+{
+	static const char *const all[] = {"", "pod-1", "pod-2"};
+
+	return span_str(all[pick(p, 3)]);
+}
+
+static void key_id(
+    const struct play *p, unsigned node, uint8_t out[CA_KEY_ID_LEN])
+{
+	MUST(pki_key_id(buf_span(&p->d->spki[KEY_ISSUER + node]), out, &err));
+}
+
+/* ---- Certificates ---- */
+
+/* A node's API certificate. */
+static void for_node(struct play *p, struct ca_issue *i)
+{
+	i->profile = CA_PROFILE_NODE;
+	i->via = CA_VIA_NODE;
+	i->uri = SPAN_EMPTY;
+	i->spki = buf_span(&p->d->spki[KEY_API + pick(p, DOMAIN_NODES)]);
+	i->dns[i->dns_n++] = span_str(pick(p, 4) < 3 ? "node.example" : "x");
+	i->ip[i->ip_n++] = span_of("\x0a\0\0\1", 4);
+}
+
+/* Level 7: a machine, perhaps an agent, which may be the pod itself, and
+ * perhaps issued offline. */
+static void holders(struct play *p, struct ca_issue *i)
+{
+	i->machine = span_str(pick(p, 2) == 1 ? "m1" : "m2");
+	i->agent_uid = pod(p);
+	if (i->agent_uid.len != 0)
+		i->via = CA_VIA_POD;
+	if (pick(p, 2) == 1)
+		i->offline_ms = nearly(p, p->now_ms - pick(p, 7200000));
+}
+
+static void make_issue(struct play *p, struct buf *out)
+{
+	static struct ca_issue i;
+	unsigned node = pick(p, DOMAIN_NODES);
+	FREED struct buf sig = {0};
+
+	domain_issue(p->d, &i, node, p->now_ms, ++p->made);
+	i.uri = identity(p);
+	i.not_before_s = nearly(p, i.not_before_s);
+	i.not_after_s = nearly(p, i.not_after_s);
+	if (pick(p, 4) == 3)
+		i.cluster = span_str("west");
+	i.pod_uid = pod(p);
+	i.policy_version = nearly(p, p->view->policy.version);
+	if (rarely(p))
+		for_node(p, &i);
+	if (pick(p, 4) == 1) {
+		i.via = CA_VIA_CERT;
+		i.has_parent = true;
+		memcpy(i.parent, p->issued[pick(p, ISSUED)], CA_SERIAL_LEN);
+	}
+	if (p->view->level >= CA_LEVEL_1_1 && pick(p, 2) == 1)
+		holders(p, &i);
+	if (rarely(p)) {
+		i.profile = (enum ca_leaf_profile)(1 + pick(p, 3));
+		if (pick(p, 2) == 1)
+			i.dns[i.dns_n++] = span_str(host(p));
+		i.via = (enum ca_via)(1 + pick(p, 3));
+	}
+	domain_leaf(p->d, &i, node, way(p), &sig);
+	memcpy(p->issued[p->made % ISSUED], i.serial, CA_SERIAL_LEN);
+	MUST(wire_issue_encode(out, p->now_ms, nearly(p, node + 1), &i, &err));
+}
+
+/* ---- Commands ---- */
+
+static void selection(struct play *p, struct ca_select *s)
+{
+	if (pick(p, 2) == 1)
+		s->since_ms = p->now_ms - pick(p, 7200000);
+	if (pick(p, 2) == 1)
+		s->cluster = span_str("east");
+	s->issuers_n = pick(p, 3);
+	for (size_t i = 0; i < s->issuers_n; i++)
+		key_id(p, pick(p, DOMAIN_NODES), s->issuers[i]);
+}
+
+static void revocation(struct play *p, struct ca_revoke *r)
+{
+	r->by = (enum ca_revoke_by)(CA_REVOKE_SERIAL + pick(p, 4));
+	if (r->by == CA_REVOKE_SERIAL)
+		memcpy(r->serial, p->issued[pick(p, ISSUED)], CA_SERIAL_LEN);
+	else if (r->by == CA_REVOKE_MANY)
+		selection(p, &r->many);
+	else
+		r->what = r->by == CA_REVOKE_POD ? pod(p) : identity(p);
+	if (p->view->level >= CA_LEVEL_1_1 && pick(p, 4) == 1) {
+		static const char *const names[] = {"east/m1", "app", "east"};
+		size_t k = pick(p, 3);
+
+		*r = (struct ca_revoke){
+		    .by = (enum ca_revoke_by)(CA_REVOKE_MACHINE + k),
+		    .what = span_str(names[k]),
+		    .comment = span_str(k == 1 ? "INC-1" : "")};
+	}
+	r->reason = (enum ca_reason)(rarely(p) ? pick(p, 11) : 1);
+}
+
+/* Of the first that there is, or of anybody. */
+static void lifted(struct play *p, struct ca_revoke *r)
+{
+	uint8_t key[CA_BLOCK_KEY_LEN] = {0};
+	struct ca_block b;
+
+	if (rarely(p) || ca_block_next(p->ca[0], key, &b, &err) != E_OK)
+		revocation(p, r);
+	else
+		*r = (struct ca_revoke){.by = b.by, .what = b.what};
+}
+
+/* Number and rows as they should be, or not. */
+static struct span root_crl(struct play *p, struct buf *der)
+{
+	struct pki_crl_facts f = {0};
+
+	MUST(pki_crl_read(
+	    p->view->root_crl, p->view->root_cert, SPAN_EMPTY, &f, &err));
+	domain_root_crl(p->d, der, nearly(p, f.number + 1),
+	    DOMAIN_NODES - pick(p, DOMAIN_NODES + 1));
+	if (rarely(p))
+		der->p[pick(p, (unsigned)der->len)] ^= 1;
+	return buf_span(der);
+}
+
+static void bundle(struct play *p, struct ca_bundle *b, struct buf *sig)
+{
+	const struct ca_bundle *had;
+	FREED struct buf input = {0};
+
+	b->trust_domain = span_str(pick(p, 2) == 0 ? DOMAIN : "other");
+	for (unsigned n = pick(p, 3); n < 2; n++)
+		b->certs[b->certs_n++] =
+		    buf_span(rarely(p) ? &p->d->spki[0] : &p->d->issuer[n]);
+	had = ca_view_bundle(p->view, b->trust_domain);
+	b->sequence = had == NULL ? 1 : had->sequence + 1;
+	if (!ca_bundle_input(&input, b))
+		abort();
+	domain_sign(p->d, sig, KEY_ROOT, buf_span(&input), way(p));
+	b->root_sig = buf_span(sig);
+}
+
+static void set_policy(struct play *p, struct ca_policy *y)
+{
+	*y = domain_policy();
+	y->ttl_max_s = nearly(p, y->ttl_max_s);
+	y->renew_max_s = nearly(p, y->renew_max_s);
+	y->issuer_settle_ms = nearly(p, 0);
+	y->quota_identity_per_h = pick(p, 4);
+	y->quota_cluster_per_h = pick(p, 8);
+	y->admin_signatures = rarely(p) ? 1 + pick(p, 3) : 1;
+	y->node_signatures = pick(p, 3);
+	if (p->view->level >= CA_LEVEL_1_1) {
+		y->vm_renew_max_s = nearly(p, 0);
+		y->offline_window_s = nearly(p, pick(p, 2) * 86400ULL);
+		y->istiod_ttl_s = nearly(p, CA_LEAF_LIFE_MAX_S);
+		if (rarely(p))
+			y->issuer_exts = (struct ca_issuer_exts){
+			    .crl_url =
+				span_str(rarely(p) ? "ldap://ca" : "http://ca"),
+			    .policies = {span_str("2.999.1"),
+				span_str("2.999.")},
+			    .policies_n = pick(p, 3)};
+	}
+}
+
+/* Perhaps with a key or a name that is another's. */
+static void set_cluster(struct play *p, struct ca_cluster *c, unsigned i)
+{
+	domain_cluster(p->d, c, i);
+	c->removed = rarely(p);
+	if (rarely(p))
+		c->namespaces[0] = identity(p);
+	c->namespaces_n = rarely(p);
+	if (rarely(p))
+		c->keys[0].spki =
+		    buf_span(&p->d->spki[KEY_API + pick(p, DOMAIN_NODES)]);
+	c->aliases[0] = span_str(pick(p, 2) == 0 ? "west" : "");
+	c->aliases_n = rarely(p);
+}
+
+static void set_something(struct play *p, struct ca_admin *c)
+{
+	unsigned i = pick(p, DOMAIN_NODES + 1);
+
+	switch (c->kind) {
+	case CA_ADMIN_SET_NODE:
+		domain_node(p->d, &c->u.set_node, i + 1);
+		c->u.set_node.removed = rarely(p);
+		break;
+	case CA_ADMIN_SET_CLUSTER: set_cluster(p, &c->u.set_cluster, i); break;
+	case CA_ADMIN_SET_OPERATOR:
+		domain_operator(p->d, &c->u.set_operator, i);
+		c->u.set_operator.removed = rarely(p);
+		if (rarely(p))
+			c->u.set_operator.roles = pick(p, 9);
+		break;
+	default: set_policy(p, &c->u.set_policy);
+	}
+}
+
+static void profile(struct play *p, struct ca_profile *f)
+{
+	f->name = span_str(pick(p, 2) == 0 ? "one" : "two");
+	f->accounts[f->accounts_n++] = span_str(rarely(p) ? "app" : "app/web");
+	f->dns[f->dns_n++] = span_str(host(p));
+	if (rarely(p))
+		f->clusters[f->clusters_n++] = span_str("west");
+	f->removed = rarely(p);
+	if (p->view->level >= CA_LEVEL_1_1 && span_eq_str(f->name, "one"))
+		doors_strict(f);
+}
+
+static void delegate(struct play *p, struct ca_admin *c, struct buf *sig)
+{
+	unsigned i = pick(p, DOMAIN_NODES);
+
+	c->u.delegate.cert = buf_span(&p->d->issuer[i]);
+	c->u.delegate.cluster = span_str(rarely(p) ? "west" : "east");
+	MUST(pki_crl_for_life(sig, p->d->key[KEY_ISSUER + (rarely(p) ? 0 : i)],
+	    c->u.delegate.cert, &err));
+	c->u.delegate.crl_signature = buf_span(sig);
+}
+
+/* What came later is drawn by what is left of a byte: so the inputs that there
+ * were mean what they did. */
+static void draw_command(struct play *p, struct ca_admin *c)
+{
+	uint8_t how = read_u8(&p->r);
+
+	*c = (struct ca_admin){
+	    .kind = (enum ca_admin_kind)(1 + how % CA_ADMIN_SET_ROOT_CRL),
+	    .force = how / CA_ADMIN_SET_ROOT_CRL % 8 != 7};
+	if (how >= 254)
+		c->kind = CA_ADMIN_SET_PROFILE;
+	else if (how >= 246)
+		c->kind = CA_ADMIN_DELEGATE;
+	else if (how >= 242)
+		c->kind = CA_ADMIN_SET_LEVEL;
+	else if (how >= 240)
+		c->kind = CA_ADMIN_SET_UPSTREAM;
+	else if (how >= 238)
+		c->kind = CA_ADMIN_SET_ADDRESS;
+}
+
+static void make_address(struct play *p, struct ca_address *a)
+{
+	static const char *const peers[] = {
+	    "moved.example:7700", "[::1]:7700", "::1:7700", "moved.example"};
+	static const char *const hosts[] = {
+	    "node.example", "10.0.0.1", "moved.example", "0.0.0.0"};
+
+	a->node = nearly(p, 1 + pick(p, DOMAIN_NODES));
+	a->revision = nearly(p, p->now_ms);
+	a->mesh_address = span_str(peers[pick(p, 4)]);
+	a->api_port = (uint32_t)nearly(p, 8444);
+	for (unsigned n = rarely(p) ? 0 : 1 + pick(p, 2); n > 0; n--)
+		a->api_addresses[a->api_addresses_n++] =
+		    span_str(hosts[pick(p, 4)]);
+}
+
+static void make_command(struct play *p, struct ca_admin *c, struct buf *own)
+{
+	unsigned i;
+
+	draw_command(p, c);
+	switch (c->kind) {
+	case CA_ADMIN_ADD_ISSUER:
+		i = pick(p, DOMAIN_NODES);
+		c->u.add_issuer.cert =
+		    buf_span(rarely(p) ? &p->d->root : &p->d->issuer[i]);
+		c->u.add_issuer.node = nearly(p, i + 1);
+		return;
+	case CA_ADMIN_CREATE_JOIN_TOKEN:
+		c->u.create_join_token.secret_hash[0] = read_u8(&p->r);
+		c->u.create_join_token.cluster = span_str("west");
+		c->u.create_join_token.expires_ms =
+		    nearly(p, p->now_ms + 3600000);
+		return;
+	case CA_ADMIN_REVOKE: revocation(p, &c->u.revoke); return;
+	case CA_ADMIN_LIFT_BLOCK: lifted(p, &c->u.revoke); return;
+	case CA_ADMIN_RETIRE_ISSUER:
+		key_id(p, pick(p, DOMAIN_NODES), c->u.retire_issuer);
+		return;
+	case CA_ADMIN_REVOKE_ISSUER:
+		key_id(p, pick(p, DOMAIN_NODES), c->u.revoke_issuer.issuer);
+		c->u.revoke_issuer.root_crl = root_crl(p, own);
+		return;
+	case CA_ADMIN_SET_ROOT_CRL:
+		c->u.set_root_crl = root_crl(p, own);
+		return;
+	case CA_ADMIN_SET_TRUST_BUNDLE:
+		bundle(p, &c->u.set_trust_bundle, own);
+		return;
+	case CA_ADMIN_SET_NODE:
+	case CA_ADMIN_SET_CLUSTER:
+	case CA_ADMIN_SET_OPERATOR:
+	case CA_ADMIN_SET_POLICY: set_something(p, c); return;
+	case CA_ADMIN_SET_PROFILE: profile(p, &c->u.set_profile); return;
+	case CA_ADMIN_DELEGATE: delegate(p, c, own); return;
+	case CA_ADMIN_SET_LEVEL: /* one that the build lacks would stop apply */
+		c->u.set_level.level =
+		    rarely(p) ? 1 + pick(p, ca_level_max()) : ca_level_max();
+		return;
+	case CA_ADMIN_SET_UPSTREAM: make_upstream(p, c, own); return;
+	case CA_ADMIN_SET_ADDRESS: make_address(p, &c->u.set_address); return;
+	case CA_ADMIN_IMPORT: /* these two: fuzz_inventory.c */
+	case CA_ADMIN_FORMER_ISSUER:
+	case CA_ADMIN_SET_ROOT:     /* takes two roots: test_roots.c */
+	case CA_ADMIN_SHUN: return; /* none is drawn */
+	}
+}
+
+static void confirm(struct play *p, struct buf *out)
+{
+	for (size_t i = 0; i < p->view->nodes_n; i++) {
+		uint64_t id = p->view->nodes[i].id;
+		struct ca_confirmation c = {.node = nearly(p, id),
+		    .time_ms = nearly(p, p->now_ms),
+		    .level = (uint32_t)nearly(p, ca_level_max())};
+		FREED struct buf input = {0}, sig = {0};
+
+		ca_confirmation_input(&input, p->view->trust_domain, &c);
+		domain_sign(p->d, &sig,
+		    KEY_API + (unsigned)((id - 1) % DOMAIN_NODES),
+		    buf_span(&input), way(p));
+		c.sig = buf_span(&sig);
+		MUST(wire_entry_confirm(out, &c, 1, &err));
+	}
+}
+
+static void make_admin(struct play *p, struct buf *out)
+{
+	static struct ca_admin list[CA_BATCH_MAX];
+	struct domain_envelope env = {.commands = list,
+	    .n = 1 + (rarely(p) ? pick(p, 4) : 0),
+	    .time_ms = p->now_ms,
+	    .proposer = 1};
+
+	env.expires_ms = nearly(p, p->now_ms + 60000);
+	env.operators = 1 + (rarely(p) ? pick(p, 7) : 0);
+	env.way = way(p);
+	put_u64be(env.nonce, rarely(p) ? p->made : ++p->made);
+	for (size_t i = 0; i < env.n; i++)
+		make_command(p, &list[i], &p->crls[i]);
+	if (ca_changes_trust(list[0].kind) != rarely(p))
+		env.chain = list[0].kind == CA_ADMIN_SET_ADDRESS
+				? ca_address_base(p->view)
+				: span_of(p->view->chain, SHA256_LEN);
+	domain_admin(p->d, out, &env);
+	if (list[0].kind == CA_ADMIN_SET_LEVEL)
+		confirm(p, out);
+	for (size_t i = 0; i < env.n; i++)
+		buf_clear(&p->crls[i]);
+}
+
+/* ---- What nodes propose ---- */
+
+static void make_freeze(struct play *p, struct buf *out)
+{
+	struct ca_freeze_crl f;
+	unsigned node = pick(p, DOMAIN_NODES);
+	uint8_t id[CA_KEY_ID_LEN];
+
+	key_id(p, node, id);
+	domain_freeze(p->d, &f, node, ca_view_crl(p->view, id), &p->now_ms);
+	f.number = nearly(p, f.number);
+	f.this_s = nearly(p, f.this_s);
+	f.next_s = nearly(p, f.next_s);
+	MUST(wire_freeze_encode(out, p->now_ms, 1, &f, &err));
+}
+
+static void make_sign_crl(struct play *p, struct buf *out)
+{
+	struct ca_sign_crl s = {0};
+	unsigned node = pick(p, DOMAIN_NODES);
+	const struct ca_crl *c;
+	FREED struct buf sig = {0};
+	struct span tbs = SPAN_EMPTY;
+
+	key_id(p, node, s.issuer);
+	c = ca_view_crl(p->view, s.issuer);
+	s.number = nearly(p, c == NULL ? 0 : c->frozen_number);
+	if (ca_crl_tbs(p->ca[0], s.issuer, s.number, &tbs, &err) != E_OK)
+		tbs = span_str("no such CRL");
+	sha256_of(s.tbs_sha256, tbs);
+	domain_sign(p->d, &sig, KEY_ISSUER + node, tbs, way(p));
+	s.signature = buf_span(&sig);
+	MUST(wire_sign_crl_encode(out, p->now_ms, node + 1, &s, &err));
+}
+
+static void make_mark(struct play *p, struct buf *out)
+{
+	MUST(wire_mark_encode(out, p->now_ms, 1, nearly(p, 1), &err));
+}
+
+/* A node's next step, or any. */
+static void make_member(struct play *p, struct buf *out)
+{
+	const struct ca_node *n =
+	    &p->view->nodes[pick(p, (unsigned)p->view->nodes_n)];
+	uint64_t node = nearly(p, n->id);
+	enum ca_member to = n->member;
+
+	if (n->removed)
+		to = CA_MEMBER_NONE;
+	else if (n->member != CA_MEMBER_VOTER)
+		to++;
+	if (rarely(p))
+		to = (enum ca_member)pick(p, 3);
+	domain_member(out, node, to, ca_time_ms(p->ca[0]));
+}
+
+static void make_genesis(struct play *p, struct buf *out)
+{
+	domain_genesis(p->d, out, way(p));
+}
+
+/* Any bytes. */
+static void make_bytes(struct play *p, struct buf *out)
+{
+	buf_add_span(out, read_span(&p->r, pick(p, (unsigned)p->r.left + 1)));
+}
+
+/* The entry before, again or with a byte changed: what nobody signed. */
+static void make_again(struct play *p, struct buf *out)
+{
+	uint16_t at = read_u16be(&p->r);
+	uint8_t bits = read_u8(&p->r);
+
+	buf_add_span(out, buf_span(&p->last));
+	if (out->len > 0)
+		out->p[at % out->len] ^= bits;
+}
+
+/* Time passes: a minute, an hour, a day, or to anywhere. */
+static void make_later(struct play *p, struct buf *out)
+{
+	static const uint64_t steps[] = {60000, 3600000, 86400000, 604800000};
+
+	p->now_ms += steps[pick(p, 4)];
+	if (rarely(p))
+		p->now_ms = read_u64be(&p->r);
+	make_issue(p, out);
+}
+
+static void (*const makers[])(struct play *p, struct buf *out) = {make_issue,
+    make_admin, make_admin, make_freeze, make_sign_crl, make_mark, make_member,
+    make_genesis, make_bytes, make_again, make_later};
+
+/* ---- Applying ---- */
+
+static struct ca *opened(struct mem *m)
+{
+	struct ca *ca;
+
+	MUST(ca_open(&ca, mem_db(m), pki_ca_crypto(), &err));
+	return ca;
+}
+
+static void copy(struct mem *to, const struct mem *from)
+{
+	struct ca_db db = mem_db(to);
+
+	for (size_t i = 0; i < from->n; i++)
+		MUST(db.ops->put(db.ctx, from->rows[i].table, from->rows[i].key,
+		    from->rows[i].val, &err));
+}
+
+/* Both replicas, each of which decodes for itself. */
+static void apply(struct play *p, struct span raw)
+{
+	static struct ca_entry en;
+	struct ca_result result[2];
+	struct ca_head head[2];
+
+	for (int i = 0; i < 2; i++) {
+		struct ca *ca = p->ca[i];
+		struct wire_memory *mem = NULL;
+		bool decoded = wire_entry_decode(raw, &en, &mem, &err) == E_OK;
+
+		MUST(ca_apply(ca, ca_applied(ca) + 1, decoded ? &en : NULL, raw,
+		    &result[i], &err));
+		MUST(ca_head(ca, &head[i], &err));
+		if (decoded && i == 0)
+			count(&en, &result[i]);
+		wire_free(mem);
+	}
+	if (result[0].outcome != result[1].outcome ||
+	    strcmp(result[0].why, result[1].why) != 0 ||
+	    memcmp(&head[0], &head[1], sizeof(head[0])) != 0)
+		abort();
+}
+
+static void step(struct play *p, bool doors)
+{
+	struct buf entry = {0};
+
+	MUST(ca_view_load(p->ca[0], &p->view, &err));
+	if (doors && !rarely(p))
+		make_at_door(p, &entry);
+	else if (p->view->links_n > 0 && p->r.left > 0 && p->r.p[0] >= 200)
+		make_upstream_crl(p, &entry);
+	else
+		makers[pick(p, sizeof(makers) / sizeof(makers[0]))](p, &entry);
+	apply(p, buf_span(&entry));
+	ca_view_unref(p->view);
+	buf_free(&p->last);
+	p->last = entry;
+	if (pick(p, 8) == 1) {
+		ca_close(p->ca[1]);
+		p->ca[1] = opened(&p->mem[1]);
+	}
+}
+
+/* The origin, or a renewal of it. */
+static void issue(struct play *p, bool renewal)
+{
+	static struct ca_issue i;
+	FREED struct buf sig = {0}, out = {0};
+
+	domain_issue(p->d, &i, 0, DOMAIN_T0, UINT64_MAX - renewal);
+	i.has_parent = renewal;
+	i.via = renewal ? CA_VIA_CERT : CA_VIA_TOKEN;
+	memcpy(i.parent, origin, sizeof(i.parent));
+	domain_leaf(p->d, &i, 0, SIGN_WELL, &sig);
+	if (!renewal)
+		memcpy(origin, i.serial, sizeof(origin));
+	MUST(wire_issue_encode(&out, DOMAIN_T0, 1, &i, &err));
+	apply(p, buf_span(&out));
+}
+
+/* More records like the last: of the rest of the state, only the index that a
+ * revocation walks knows them. */
+static void more_like_it(struct ca *ca, struct mem *m)
+{
+	struct ca_db db = mem_db(m);
+	struct record_row like;
+	struct ca_result r;
+	FREED struct buf val = {0};
+	uint64_t last = ca_applied(ca);
+	uint8_t key[INDEX_KEY_LEN], hash[SHA256_LEN], *serial;
+
+	MUST(record_row_get(ca, last, &like, &err));
+	row_write(&val, row_record, &like);
+	sha256_of(hash, like.identity);
+	serial = memmem(val.p, val.len, like.serial.p, CA_SERIAL_LEN);
+	for (uint64_t i = 1; i <= CA_PORTION; i++) {
+		put_u64be(serial, i);
+		MUST(db.ops->put(db.ctx, CA_T_RECORD, number_key(key, last + i),
+		    buf_span(&val), &err));
+	}
+	for (uint64_t i = 1; i <= CA_PORTION; i++)
+		MUST(db.ops->put(db.ctx, CA_T_IDENTITY,
+		    index_key(key, hash, last + i), SPAN_EMPTY, &err));
+	MUST(ca_apply(ca, last + CA_PORTION + 1, NULL, SPAN_EMPTY, &r, &err));
+}
+
+static void begin_doors(void)
+{
+	struct play p = {.d = &domain, .now_ms = DOMAIN_T0};
+	FREED struct buf entry = {0};
+
+	for (int i = 0; i < 2; i++) {
+		copy(&p.mem[i], &begun[GENESIS]);
+		p.ca[i] = opened(&p.mem[i]);
+	}
+	doors_open(&p, &entry);
+	apply(&p, buf_span(&entry));
+	copy(&begun[DOORS], &p.mem[0]);
+	for (int i = 0; i < 2; i++) {
+		ca_close(p.ca[i]);
+		mem_free(&p.mem[i]);
+	}
+}
+
+/* Domain and beginnings are the same for all inputs. */
+static void begin(void)
+{
+	struct play p = {.d = &domain};
+	FREED struct buf genesis = {0};
+
+	if (domain.root.len != 0)
+		return;
+	MUST(pki_start(&err));
+	RAND_set_rand_method(&draws);
+	atexit(tell);
+	domain_make(&domain);
+	domain_genesis(&domain, &genesis, SIGN_WELL);
+	for (int i = 0; i < 2; i++) {
+		mem_init(&p.mem[i]);
+		p.ca[i] = opened(&p.mem[i]);
+	}
+	apply(&p, buf_span(&genesis));
+	copy(&begun[GENESIS], &p.mem[0]);
+	begin_doors();
+	while (ca_applied(p.ca[0]) < CA_HEAD_EVERY - 1)
+		apply(&p, span_str("no entry"));
+	copy(&begun[LEAVES], &p.mem[0]);
+	issue(&p, false);
+	issue(&p, true);
+	more_like_it(p.ca[0], &p.mem[0]);
+	copy(&begun[RENEWALS], &p.mem[0]);
+	for (int i = 0; i < 2; i++) {
+		ca_close(p.ca[i]);
+		mem_free(&p.mem[i]);
+	}
+}
+
+static void end(struct play *p, int beginning)
+{
+	struct buf why = {0};
+
+	if (!mem_same(&p->mem[0], &p->mem[1], &why)) {
+		fprintf(stderr, "%.*s\n", (int)why.len, (const char *)why.p);
+		abort();
+	}
+	if (beginning != RENEWALS)
+		MUST(ca_check(mem_db(&p->mem[0]), pki_ca_crypto(), &err));
+	buf_free(&why);
+	for (int i = 0; i < 2; i++) {
+		ca_close(p->ca[i]);
+		mem_free(&p->mem[i]);
+	}
+	buf_free(&p->last);
+	for (size_t i = 0; i < CA_BATCH_MAX; i++)
+		buf_free(&p->crls[i]);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	struct play p = {.d = &domain, .now_ms = DOMAIN_T0};
+	int how;
+
+	begin();
+	drawn = 0;
+	reader_init(&p.r, span_of(data, size));
+	how = read_u8(&p.r); /* renewals take long */
+	how = how < 150   ? GENESIS
+	      : how < 200 ? DOORS
+	      : how < 255 ? LEAVES
+			  : RENEWALS;
+	for (int i = 0; i < ISSUED; i++)
+		memcpy(p.issued[i], origin, sizeof(origin));
+	for (int i = 0; i < 2; i++) {
+		mem_init(&p.mem[i]);
+		copy(&p.mem[i], &begun[how]);
+		p.ca[i] = opened(&p.mem[i]);
+	}
+	for (int i = 0; i < ENTRIES_MAX && p.r.left > 0; i++)
+		step(&p, how == DOORS);
+	end(&p, how);
+	return 0;
+}

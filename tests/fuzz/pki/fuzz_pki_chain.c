@@ -1,0 +1,64 @@
+/* A file that a corporate CA returned, whose first certificate has our key.
+ * A path that is accepted is complete, and the order of the file decides
+ * nothing. */
+#include <stdlib.h>
+
+#include "../fuzz.h"
+#include "pki/certfile.h"
+#include "pki/foreign/chain_check.h"
+#include "pki/pki.h"
+
+#define NOW_S 1798400000ULL /* the corpus is valid then */
+
+static enum code check(const struct certfile *f, struct span spki, bool reverse,
+    struct chain_path *out)
+{
+	struct chain_offer o = {.spki = spki, .now_s = NOW_S, .anchored = true};
+	struct buf warnings = {0};
+	struct err e = {0};
+	enum code rc;
+
+	for (size_t i = 0; i < f->n; i++) {
+		const struct certfile_item *it =
+		    &f->items[reverse ? f->n - 1 - i : i];
+
+		if (it->kind == CERTFILE_CERT)
+			o.certs[o.certs_n++] = it->der;
+		else if (it->kind == CERTFILE_CRL)
+			o.crls[o.crls_n++] = it->der;
+	}
+	rc = chain_check(&o, out, &warnings, &e);
+	if (rc != E_OK && e.text[0] == '\0')
+		abort();
+	buf_free(&warnings);
+	return rc;
+}
+
+static void compare(const struct chain_path *a, const struct chain_path *b)
+{
+	if (a->n == 0 || a->n != b->n || a->end_s <= NOW_S)
+		abort();
+	for (size_t i = 0; i < a->n; i++)
+		if (!span_eq(a->certs[i], b->certs[i]) ||
+		    (i > 0 && a->crls[i].len == 0))
+			abort();
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	const struct certfile_item *ours = NULL;
+	struct chain_path forward, backward;
+	struct certfile f = {0};
+	struct buf spki = {0};
+
+	if (certfile_parse(&f, "input", span_of(data, size), NULL) == E_OK &&
+	    f.n <= CHAIN_OFFER_MAX)
+		ours = certfile_next(&f, CERTFILE_CERT, NULL);
+	if (ours != NULL && pki_cert_spki(&spki, ours->der, NULL) == E_OK &&
+	    check(&f, buf_span(&spki), false, &forward) == E_OK &&
+	    check(&f, buf_span(&spki), true, &backward) == E_OK)
+		compare(&forward, &backward);
+	buf_free(&spki);
+	certfile_free(&f);
+	return 0;
+}
