@@ -153,7 +153,7 @@ static uint32_t take(struct plan *p, size_t i)
 }
 
 /* What our core refuses to a leader that is the only voter, or that no longer
- * votes: etcd's answers at once (docs/internals/raft-testing.md). */
+ * votes: etcd's answers at once (tests/raft/README.md). */
 static bool lone(const struct raft *r)
 {
 	return r->state == RAFT_LEADER && r->tracker.conf.voters_n == 1 &&

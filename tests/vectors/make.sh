@@ -1,5 +1,5 @@
 #!/bin/bash
-# Writes docs/reference/vectors-7/ anew, from a short history of real nodes.  By hand, until that
+# Writes tests/vectors/level-7/ anew, from a short history of real nodes.  By hand, until that
 # level is released: keys and times are other ones each time.
 # usage: [B=build] tests/vectors/make.sh
 set -u
@@ -103,5 +103,5 @@ must "the voters' keys" q trust verify "$out/trust.json" --root "$out/root.pem" 
 for c in workload renewal rsa p384 named door ed25519 strict offline; do cp "$T/$c/chain.pem" "$out/cert-$c.pem"; done
 must "no secret is among them" no_match -rlF -e 'PRIVATE KEY' -f "$T/web.secret" -f "$T/devices.secret" \
 	-f "$T/people.secret" "$out"
-must "docs/reference/vectors-7 is written" install -D -m 644 -t "$ROOT/docs/reference/vectors-7" "$out"/*
+must "tests/vectors/level-7 is written" install -D -m 644 -t "$ROOT/tests/vectors/level-7" "$out"/*
 finish

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """A second reader of quorate's formats, written from docs/reference/formats.md and
-src/wire/quorate.proto.  It checks docs/reference/vectors/, and is no verifier for real logs:
+src/wire/quorate.proto.  It checks the vectors beside it, and is no verifier for real logs:
 it takes each outcome as logged.  Reads no clock; needs the command openssl.
 
 usage: read.py FOLDER...

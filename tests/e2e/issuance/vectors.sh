@@ -1,11 +1,11 @@
 #!/bin/bash
-# The files of docs/reference/vectors/ still hold, for quorate and for a second reader.  No
+# The files of tests/vectors/ still hold, for quorate and for a second reader.  No
 # node runs, and the date does not matter.  If quorate refuses them, a format changed.
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../../lib.sh"
 world_new
-vectors=$ROOT/docs/reference/vectors
+vectors=$ROOT/tests/vectors/level-6 vectors_7=$ROOT/tests/vectors/level-7
 
 whole_log() { # folder
 	q log verify --all "$1/snapshot.bin" "$1/checkpoint.txt" --root "$1/root.pem"
@@ -27,7 +27,6 @@ check "and takes the proof" proof "$vectors"
 mkdir "$T/changed"
 for file in "$vectors"/*; do
 	f=${file##*/} offset=$(($(stat -c %s "$file") / 8)) letter=A
-	[ "$f" != README.md ] || continue
 	[ "$(od -An -tu1 -j $offset -N 1 "$file")" -ne 65 ] || letter=B
 	cp -r --no-preserve=mode "$vectors" "$T/changed/$f"
 	printf %s $letter | dd of="$T/changed/$f/$f" bs=1 seek=$offset conv=notrunc status=none
@@ -44,8 +43,8 @@ proof door.tlog-proof does not cover the record
 proof cert-door.pem proof is for a different certificate
 ROWS
 
-expect 0 "quorate takes a log that was raised to level 7" 'log is complete' whole_log "$vectors-7"
-check "and its proof" proof "$vectors-7"
+expect 0 "quorate takes a log that was raised to level 7" 'log is complete' whole_log "$vectors_7"
+check "and its proof" proof "$vectors_7"
 
 # As quorate 0.1 left it, in all that is looked at.
 mkdir -p "$T/old/signer" && printf 'QSIGNER2%233s' '' >"$T/old/signer/keys.sealed" && echo old >"$T/old/node.yaml"
@@ -57,9 +56,9 @@ check "and stays as it was" diff -r "$T/was" "$T/old"
 
 command -v python3 >/dev/null || { echo "skip vectors: the second reader needs python3"; finish; }
 # One call, so that it checks no signature twice.
-python3 "$ROOT/tests/vectors/read.py" "$vectors" "$vectors-7" "$T"/changed/* >"$T/read" 2>&1
-expect 0 "the second reader takes them all" 'vectors: good: .* [1-9] refused' cat "$T/read"
-expect 0 "and those of level 7" 'vectors-7: good: level 7.* 2 blocks, 1 logouts, 1 imported' cat "$T/read"
+python3 "$ROOT/tests/vectors/read.py" "$vectors" "$vectors_7" "$T"/changed/* >"$T/read" 2>&1
+expect 0 "the second reader takes them all" 'level-6: good: .* [1-9] refused' cat "$T/read"
+expect 0 "and those of level 7" 'level-7: good: level 7.* 2 blocks, 1 logouts, 1 imported' cat "$T/read"
 for d in "$T"/changed/*; do
 	expect 0 "and notices a changed ${d##*/}" "/${d##*/}: bad" cat "$T/read"
 done
