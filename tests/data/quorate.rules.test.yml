@@ -279,7 +279,7 @@ tests:
                 Every node that this Prometheus scrapes is down, or has vanished from service
                 discovery. Unless nodes elsewhere have a quorum, nothing is issued and new pods
                 cannot start.
-              runbook_url: file:///usr/share/doc/quorate/docs/runbooks/nodes-down.md#no-node-is-up
+              runbook_url: file:///usr/share/doc/quorate/docs/runbooks/cluster-outage.md#no-node-is-up
 
   # Prometheus has never seen a node, or has lost its own data.
   - interval: 1m

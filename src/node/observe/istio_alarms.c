@@ -125,7 +125,7 @@ static bool corporate_crl_alarm(const struct ca_view *v, char *out, size_t size)
 		snprintf(out, size,
 		    "ztunnel ignores every revocation, because %.130s: ask the "
 		    "corporate CA for a CRL that it can read, and restart "
-		    "ztunnel (docs/how-to/corporate-crls.md)",
+		    "ztunnel (docs/how-to/corporate-root.md)",
 		    why.text);
 		return true;
 	}

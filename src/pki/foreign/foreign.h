@@ -20,7 +20,7 @@ struct foreign_cert {
 bool foreign_cert_read(struct span der, struct foreign_cert *out);
 
 /* Did that key sign this certificate or CRL?  E_DENIED: no.  E_UNSUPPORTED: the
- * algorithm or the key is not one of docs/how-to/corporate-crls.md.  E_INVAL:
+ * algorithm or the key is not one of docs/how-to/corporate-root.md.  E_INVAL:
  * it is malformed. */
 enum code foreign_signed(
     struct span der, struct span spki, struct err *e) MUST_CHECK;

@@ -21,7 +21,7 @@ groups:
           description: >-
             Every node that this Prometheus scrapes is down, or has vanished from service discovery.
             Unless nodes elsewhere have a quorum, nothing is issued and new pods cannot start.
-          runbook_url: file:///usr/share/doc/quorate/docs/runbooks/nodes-down.md#no-node-is-up
+          runbook_url: file:///usr/share/doc/quorate/docs/runbooks/cluster-outage.md#no-node-is-up
 
       - alert: QuorateNoQuorum
         # A node that has just restarted reports an old state until it hears from the leader.
@@ -327,7 +327,7 @@ groups:
           description: >-
             The event "ended" in its log gives the reason. Without one, the node was killed, often
             for lack of memory.
-          runbook_url: file:///usr/share/doc/quorate/docs/runbooks/nodes-down.md#a-node-keeps-restarting
+          runbook_url: file:///usr/share/doc/quorate/docs/runbooks/cluster-outage.md#a-node-keeps-restarting
 
       - alert: QuorateDiskSlow
         # The wait is longer than the range, so that one slow sync of an idle node does not fire it.
