@@ -49,6 +49,13 @@ enum code auth_token_for(const struct auth_keys *k, struct span token,
     struct span audience, uint64_t now_s, struct auth_identity *out,
     struct err *e) MUST_CHECK;
 
+/* Whom a token names.  Nothing is verified, so this is only for a log line.  A
+ * name that is missing or is no Kubernetes name is empty. */
+struct auth_claimed {
+	char ns[64], sa[254], pod_name[254];
+};
+void auth_token_claimed(struct span token, struct auth_claimed *out);
+
 /* The serial of the peer's certificate, whatever it is for, if it lives and one
  * of the nodes' issuers signed it.  E_UNAUTH. */
 enum code auth_peer_serial(const struct ca_view *view, SSL *ssl,

@@ -41,7 +41,7 @@ void jwt_free(struct jwt *j);
 EVP_MD_CTX *jwt_verifier_new(const struct jwt_alg *a, EVP_PKEY *key);
 /* verifier is of j's algorithm, and only read: threads may share it. */
 bool jwt_verify(const struct jwt *j, const EVP_MD_CTX *verifier);
-/* The claims of a token that has been verified. */
+/* The claims; believe them only if the token has been verified. */
 enum code jwt_claims(
     const struct jwt *j, json_t **out, struct err *e) MUST_CHECK;
 

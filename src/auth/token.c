@@ -301,3 +301,26 @@ enum code auth_token_for(const struct auth_keys *k, struct span token,
 
 	return check_token(k, token, &u, out, e);
 }
+
+void auth_token_claimed(struct span token, struct auth_claimed *out)
+{
+	json_t *claims = NULL;
+	struct span ns, sa, pod;
+	struct jwt j;
+
+	*out = (struct auth_claimed){0};
+	if (token.len == 0 || jwt_parse(token, &j, NULL) != E_OK)
+		return;
+	if (jwt_claims(&j, &claims, NULL) == E_OK &&
+	    parse_subject(text_of(claims, "sub"), &ns, &sa)) {
+		const json_t *k8s = json_object_get(claims, "kubernetes.io");
+
+		put_text(out->ns, sizeof(out->ns), ns);
+		put_text(out->sa, sizeof(out->sa), sa);
+		pod = text_of(json_object_get(k8s, "pod"), "name");
+		if (name_is_object(pod))
+			put_text(out->pod_name, sizeof(out->pod_name), pod);
+	}
+	json_decref(claims);
+	jwt_free(&j);
+}

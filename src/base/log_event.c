@@ -9,6 +9,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/crc32c.h"
 #include "base/log_json.h"
 
 static const char *const names[] = {"debug", "info", "warn", "error"};
@@ -22,11 +23,18 @@ static const struct {
 };
 /* Peers and clients cause events, and must not fill a disk with them. */
 #define WINDOW_S 10
-#define LINES_MAX 100 /* of one event in that time */
-static struct {
+#define LINES_MAX 100     /* of one event in that time */
+#define CAUSE_LINES_MAX 5 /* of one cause of an event */
+#define CAUSES_MAX 512
+struct tally {
 	atomic_llong window;
 	atomic_uint lines;
-} written[EVENT_COUNT];
+};
+static struct tally written[EVENT_COUNT];
+static struct {
+	atomic_ullong key; /* 0: free; set once */
+	struct tally written;
+} causes[CAUSES_MAX];
 static enum log_level floor_level = LOG_INFO;
 static enum log_format line_format = LOG_TEXT;
 static const char *process_name = "quorate";
@@ -86,14 +94,33 @@ static size_t escape(char *dst, const char *src, const char *marked)
 	return n;
 }
 
-/* How many of this event there are by now, with this one. */
-static unsigned count(enum event_name event, time_t now_s)
+/* How many lines there are by now, with this one. */
+static unsigned count(struct tally *t, time_t now_s)
 {
 	long long window = now_s / WINDOW_S;
 
-	if (atomic_exchange(&written[event].window, window) != window)
-		atomic_store(&written[event].lines, 0);
-	return atomic_fetch_add(&written[event].lines, 1) + 1;
+	if (atomic_exchange(&t->window, window) != window)
+		atomic_store(&t->lines, 0);
+	return atomic_fetch_add(&t->lines, 1) + 1;
+}
+
+/* Causes that find the table full share one tally. */
+static struct tally *tally_of(enum event_name event, const char *cause)
+{
+	static struct tally overflow;
+	uint64_t key =
+	    ((uint64_t)event + 1) << 32 | crc32c(0, cause, strlen(cause));
+
+	for (size_t i = 0; i < CAUSES_MAX; i++) {
+		size_t at = (key + i) % CAUSES_MAX;
+		unsigned long long found = 0;
+
+		if (atomic_compare_exchange_strong(
+			&causes[at].key, &found, key) ||
+		    found == key)
+			return &causes[at].written;
+	}
+	return &overflow;
 }
 
 static size_t text_line(char out[LINE_SIZE], const struct log_line *l)
@@ -115,7 +142,9 @@ static void write_line(const char *line, size_t len)
 	}
 }
 
-void log_event(enum event_name event, const char *fmt, ...)
+PRINTF_LIKE(4, 0)
+static void log_limited(enum event_name event, struct tally *tally,
+    unsigned lines_max, const char *fmt, va_list args)
 {
 	enum log_level level = events[event].level;
 	char text[TEXT_MAX], marked[TEXT_MAX], marking[TEXT_MAX];
@@ -137,22 +166,42 @@ void log_event(enum event_name event, const char *fmt, ...)
 	if (level < floor_level)
 		return;
 	clock_gettime(CLOCK_REALTIME, &now);
-	if ((so_many = count(event, now.tv_sec)) > LINES_MAX)
+	if ((so_many = count(tally, now.tv_sec)) > lines_max)
 		return;
 	gmtime_r(&now.tv_sec, &tm);
 	n = strftime(time, sizeof(time), "%Y-%m-%dT%H:%M:%S", &tm);
 	snprintf(time + n, sizeof(time) - n, ".%03ldZ", now.tv_nsec / 1000000);
-	va_start(ap, fmt);
+	va_copy(ap, args);
 	l.cut = vsnprintf(text, sizeof(text), fmt, ap) >= TEXT_MAX;
 	va_end(ap);
 	mark_format(marking, fmt);
-	va_start(ap, fmt);
+	va_copy(ap, args);
 	vsnprintf(marked, sizeof(marked), marking, ap);
 	va_end(ap);
-	l.muted = so_many == LINES_MAX;
+	l.muted = so_many == lines_max;
 	n = line_format == LOG_JSON ? log_json(line, &l) : text_line(line, &l);
 	write_line(line, n);
 	errno = saved;
+}
+
+void log_event(enum event_name event, const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	log_limited(event, &written[event], LINES_MAX, fmt, ap);
+	va_end(ap);
+}
+
+void log_event_by_cause(
+    enum event_name event, const char *cause, const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	log_limited(event, tally_of(event, cause),
+	    floor_level == LOG_DEBUG ? LINES_MAX : CAUSE_LINES_MAX, fmt, ap);
+	va_end(ap);
 }
 
 void log_last_words(enum code rc, const char *why)

@@ -37,7 +37,7 @@ find src -name '*.c' ! -name log_event.c -print0 | LC_ALL=C xargs -0 awk '
 		if (format != "") fail("not key=value: " format)
 	}
 
-	/log_event\(/ { open = 1; call = ""; sub(/.*log_event\(/, "") }
+	/log_event(_by_cause)?\(/ { open = 1; call = ""; sub(/.*log_event(_by_cause)?\(/, "") }
 	open { sub(/^[ \t]+/, ""); call = call $0 }
 	open && /\);$/ { open = 0; check(call) }
 	END { exit bad }'

@@ -6,6 +6,7 @@
 
 #include "audit/audit.h"
 #include "base/clock.h"
+#include "base/log_event.h"
 #include "front/core/service.h"
 #include "wire/wire.h"
 
@@ -121,6 +122,23 @@ enum code caller_identify(
 		    .code = rc,
 		    .why = e->text});
 	return rc;
+}
+
+/* No text of E_UNAUTH quotes the client, so it can serve as the cause. */
+void caller_log_failure(const struct grpc_call *call, const struct err *e)
+{
+	struct span cluster = grpc_clusterid(call);
+	struct auth_claimed claimed;
+	char client[48];
+
+	if (cluster.len > CA_NAME_MAX)
+		cluster.len = CA_NAME_MAX;
+	auth_token_claimed(caller_token(call), &claimed);
+	log_event_by_cause(EV_auth_failed, e->text,
+	    "client=%s code=%s why=\"%s\" claimed_cluster=%.*s "
+	    "claimed_namespace=%s claimed_pod=%s claimed_account=%s",
+	    link_client(grpc_link(call), client), code_name(E_UNAUTH), e->text,
+	    SPAN_ARG(cluster), claimed.ns, claimed.pod_name, claimed.sa);
 }
 
 static uint64_t unlogged_keys(

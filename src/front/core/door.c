@@ -115,9 +115,14 @@ void knock_audit(const struct exchange *x)
 		return;
 	metric_inc(asks ? M_issue_refused : M_auth_failed);
 	count(k, x->rc);
-	log_event(asks ? EV_issue_refused : EV_auth_failed,
-	    "client=%s code=%s why=\"%s\"", x->client, code_name(x->rc),
-	    x->err.text);
+	if (asks)
+		log_event(EV_issue_refused, "client=%s code=%s why=\"%s\"",
+		    x->client, code_name(x->rc), x->err.text);
+	else /* a text of E_DENIED may quote the request */
+		log_event_by_cause(EV_auth_failed,
+		    x->rc == E_UNAUTH ? x->err.text : code_name(x->rc),
+		    "client=%s code=%s why=\"%s\"", x->client, code_name(x->rc),
+		    x->err.text);
 	if (!x->logged)
 		audit_note(&(struct audit_own){
 		    .type = asks ? AUDIT_NOT_ISSUED : AUDIT_NO_ACCESS,

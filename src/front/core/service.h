@@ -150,6 +150,8 @@ struct span caller_token(const struct grpc_call *call);
  * E_UNAVAILABLE: this node cannot judge it now. */
 enum code caller_identify(const struct grpc_call *call,
     struct auth_identity *id, struct err *e) MUST_CHECK;
+/* The event auth_failed, with the pod that the call's token names. */
+void caller_log_failure(const struct grpc_call *call, const struct err *e);
 
 /* ---- browser.c ---- */
 

@@ -88,14 +88,26 @@ static void note_refusal(
 		    .why = e->text});
 }
 
-static void refuse(struct grpc_call *call, enum code rc, const struct err *e)
+/* id->cluster is empty if the caller is not authenticated. */
+static void refuse(struct grpc_call *call, const struct auth_identity *id,
+    enum code rc, const struct err *e)
 {
 	char client[48];
 
 	metric_inc(rc == E_UNAUTH ? M_auth_failed : M_issue_refused);
-	log_event(rc == E_UNAUTH ? EV_auth_failed : EV_issue_refused,
-	    "client=%s code=%s why=\"%s\"",
-	    link_client(grpc_link(call), client), code_name(rc), e->text);
+	link_client(grpc_link(call), client);
+	if (rc == E_UNAUTH)
+		caller_log_failure(call, e);
+	else if (id->cluster[0] == '\0')
+		log_event_by_cause(EV_issue_refused, code_name(rc),
+		    "client=%s code=%s why=\"%s\"", client, code_name(rc),
+		    e->text);
+	else
+		log_event(EV_issue_refused,
+		    "client=%s code=%s why=\"%s\" cluster=%s pod=%s "
+		    "identity=%s",
+		    client, code_name(rc), e->text, id->cluster, id->pod_name,
+		    id->uri);
 	grpc_fail_err(call, rc, e);
 }
 
@@ -113,7 +125,7 @@ static void answer(struct grpc_call *call, struct issued *i)
 		metric_inc(M_issue_unknown);
 		grpc_fail_err(call, i->code, &i->err);
 	} else {
-		refuse(call, i->code, &i->err);
+		refuse(call, &i->id, i->code, &i->err);
 	}
 	buf_free(&message);
 }
@@ -346,8 +358,10 @@ static enum code check_request(const struct wire_csr_request *r, struct err *e)
 	return E_OK;
 }
 
-static enum code create(
-    struct grpc_call *call, const struct wire_csr_request *r, struct err *e)
+/* After an error, *refused is what is known of the caller. */
+static enum code create(struct grpc_call *call,
+    const struct wire_csr_request *r, struct auth_identity *refused,
+    struct err *e)
 {
 	struct issued *i;
 	enum code rc;
@@ -357,6 +371,7 @@ static enum code create(
 	i->protocol = r->impersonated.len > 0 ? REQUEST_ZTUNNEL : REQUEST_ISTIO;
 	i->started_us = clock_mono_us();
 	if ((rc = caller_identify(call, &i->id, e)) != E_OK) {
+		*refused = i->id;
 		issued_end(i, rc);
 		return rc;
 	}
@@ -373,6 +388,7 @@ static enum code create(
 		rc = ask(call, i, (uint64_t)r->validity_s, e);
 	if (rc != E_OK) {
 		note_refusal(i, rc, e);
+		*refused = i->id;
 		issued_end(i, rc);
 	}
 	return rc;
@@ -382,15 +398,16 @@ void istio_create_certificate(struct grpc_call *call, struct span message)
 {
 	struct wire_memory *mem = NULL;
 	struct wire_csr_request r;
+	struct auth_identity refused = {0};
 	struct err err = {0};
 	enum code rc = wire_csr_request_decode(message, &r, &mem, &err);
 
 	if (rc != E_OK)
 		request_count(REQUEST_ISTIO, "", rc, 0);
-	else if ((rc = create(call, &r, &err)) == E_UNAVAILABLE &&
+	else if ((rc = create(call, &r, &refused, &err)) == E_UNAVAILABLE &&
 		 r.impersonated.len > 0)
 		grpc_goodbye(call); /* as in on_return */
 	if (rc != E_OK)
-		refuse(call, rc, &err);
+		refuse(call, &refused, rc, &err);
 	wire_free(mem);
 }
