@@ -2,91 +2,79 @@
 
 #include <string.h>
 
+#include "cli/help.h"
 #include "cli/term/near.h"
 #include "cli/term/output.h"
 #include "cli/session/session.h"
 #include "cli/session/successors.h"
-#include "cli/term/terminal.h"
 
-static const struct cli_command *const families[] = {cli_init, cli_token,
-    cli_join, cli_status, cli_request, cli_cert, cli_bundle, cli_cluster,
-    cli_issuer, cli_member, cli_policy, cli_profile, cli_apply, cli_export,
-    cli_operator, cli_head, cli_revoke, cli_blocked, cli_crl, cli_root,
-    cli_federate, cli_migrate, cli_doctor, cli_audit, cli_report, cli_trust,
-    cli_log, cli_recover, cli_snapshot, cli_journal, cli_sign, cli_submit,
-    cli_page, cli_upgrade, cli_dev, cli_completion};
+const struct cli_family cli_families[] = {
+    {cli_status, TASK_DAILY,
+	"show the members, the leader, the quorum and alarms"},
+    {cli_doctor, TASK_DAILY,
+	"check that a cluster's Istio mesh uses quorate correctly"},
+    {cli_cert, TASK_DAILY, "list, find, show and import certificates"},
+    {cli_revoke, TASK_DAILY,
+	"revoke certificates, and block or unblock workloads"},
+    {cli_sign, TASK_DAILY,
+	"review and sign another administrator's approval request"},
+    {cli_submit, TASK_DAILY,
+	"submit an approval request that has enough signatures"},
+    {cli_page, TASK_DAILY, "open the web UI"},
+    {cli_init, TASK_SET_UP,
+	"create a trust domain, with its root CA and first node"},
+    {cli_issuer, TASK_SET_UP,
+	"approve new nodes; list, rotate and revoke issuing CAs"},
+    {cli_cluster, TASK_SET_UP,
+	"manage clusters and their service-account signing keys"},
+    {cli_member, TASK_SET_UP,
+	"list, remove and isolate nodes, and change their addresses"},
+    {cli_migrate, TASK_SET_UP, "plan a running mesh's migration to quorate"},
+    {cli_dev, TASK_SET_UP, "try quorate on this machine, without a cluster"},
+    {cli_policy, TASK_POLICY,
+	"show or set lifetimes, quotas and required signatures"},
+    {cli_profile, TASK_POLICY,
+	"define who may request which names, over which protocol"},
+    {cli_operator, TASK_POLICY, "list, add and remove operators"},
+    {cli_apply, TASK_POLICY,
+	"apply clusters, policy and profiles from a YAML file"},
+    {cli_root, TASK_TRUST, "renew or rotate the root CA, and trust other CAs"},
+    {cli_crl, TASK_TRUST, "print CRLs, or upload the corporate CAs' CRLs"},
+    {cli_bundle, TASK_TRUST, "print the trust bundle"},
+    {cli_audit, TASK_AUDIT, "list operator actions and their signers"},
+    {cli_report, TASK_AUDIT, "write a compliance report"},
+    {cli_log, TASK_AUDIT, "stream audit events, and verify the log"},
+    {cli_snapshot, TASK_RECOVERY, "save or restore a backup"},
+    {cli_recover, TASK_RECOVERY,
+	"recover from a split brain or a permanent loss of quorum"},
+    {cli_upgrade, TASK_RECOVERY, "check and finalize an upgrade"},
+    {cli_blocked, TASK_OTHER, NULL},
+    {cli_completion, TASK_OTHER, NULL},
+    {cli_export, TASK_OTHER, NULL},
+    {cli_federate, TASK_OTHER, NULL},
+    {cli_head, TASK_OTHER, NULL},
+    {cli_join, TASK_OTHER, NULL},
+    {cli_journal, TASK_OTHER, NULL},
+    {cli_request, TASK_OTHER, NULL},
+    {cli_token, TASK_OTHER, NULL},
+    {cli_trust, TASK_OTHER, NULL},
+    {0},
+};
 
-#define FAMILIES (sizeof(families) / sizeof(families[0]))
+#define FAMILIES (sizeof(cli_families) / sizeof(cli_families[0]) - 1)
 
 const struct cli_command *cli_family(size_t i)
 {
-	return i < FAMILIES ? families[i] : NULL;
+	return i < FAMILIES ? cli_families[i].commands : NULL;
 }
 
-/* ---- Help ---- */
-
-static void print_name(FILE *f, const struct cli_command *c)
+size_t cli_examples(const struct cli_command *c)
 {
-	fprintf(f, "quorate %s", c->family);
-	if (c->verb != NULL)
-		fprintf(f, " %s", c->verb);
-	if (c->operands != NULL)
-		fprintf(f, " %s", c->operands);
-}
+	size_t n = 0;
 
-#define HELP_AT 26 /* column of an option's text */
-
-static void print_options(FILE *f, const struct cli_option *o)
-{
-	for (; o->name != NULL; o++) {
-		int n = fprintf(f, "  %s%s%s ", o->name,
-		    o->arg != NULL ? " " : "", o->arg != NULL ? o->arg : "");
-
-		if (n < HELP_AT)
-			n += fprintf(f, "%*s", HELP_AT - n, "");
-		terminal_wrap(f, (size_t)n, HELP_AT, o->help);
-		fputc('\n', f);
-	}
-}
-
-static void help_command(FILE *f, const struct cli_command *c)
-{
-	fprintf(f, "usage: ");
-	print_name(f, c);
-	fprintf(f, "%s\n\n", c->options[0].name != NULL ? " [options]" : "");
-	terminal_wrap(f, 0, 0, c->help);
-	fputs("\n\n", f);
-	print_options(f, c->options);
-	fprintf(f, "\nGlobal options:\n");
-	print_options(f, cli_globals);
-}
-
-static void help_family(FILE *f, const struct cli_command *c)
-{
-	for (; c->family != NULL; c++) {
-		fprintf(f, "  ");
-		print_name(f, c);
-		fputs("\n      ", f);
-		terminal_wrap(f, 6, 6, c->help);
-		fputc('\n', f);
-	}
-}
-
-static void help_all(FILE *f)
-{
-	fprintf(f, "usage: quorate COMMAND [options]\n"
-		   "       quorate help [COMMAND]\n"
-		   "       quorate --version\n\n");
-	for (size_t i = 0; i < FAMILIES; i++)
-		help_family(f, families[i]);
-	fprintf(f, "\nGlobal options:\n");
-	print_options(f, cli_globals);
-	fputc('\n', f);
-	terminal_wrap(f, 0, 0,
-	    "Exit status: 0 succeeded; 1 refused or failed; 2 usage error; "
-	    "3 outcome unknown; 4 succeeded, but no certificate matched; "
-	    "5 doctor found problems.");
-	fputc('\n', f);
+	while (n < CLI_EXAMPLES_MAX && c->examples[n].purpose != NULL)
+		n++;
+	return n;
 }
 
 /* ---- Dispatch ---- */
@@ -94,8 +82,8 @@ static void help_all(FILE *f)
 static const struct cli_command *find_family(const char *name)
 {
 	for (size_t i = 0; i < FAMILIES; i++)
-		if (strcmp(families[i]->family, name) == 0)
-			return families[i];
+		if (strcmp(cli_family(i)->family, name) == 0)
+			return cli_family(i);
 	return NULL;
 }
 
@@ -115,7 +103,7 @@ static enum code no_family(const char *name, struct err *e)
 	char hint[NEAR_SIZE];
 
 	for (size_t i = 0; i < FAMILIES; i++)
-		near_try(&n, families[i]->family);
+		near_try(&n, cli_family(i)->family);
 	return cli_usage(
 	    e, "unknown command \"%.40s\"%s", name, near_hint(&n, hint));
 }
@@ -131,6 +119,25 @@ static enum code no_verb(
 		near_try(&n, c->verb);
 	return cli_usage(e, "unknown command \"%s %.40s\"%s", family, verb,
 	    near_hint(&n, hint));
+}
+
+/* Whether the words are only options, with --help and --all among them. */
+static bool asks_for_all(int argc, char **argv)
+{
+	bool help = false, all = false;
+	const struct cli_args none = {0};
+
+	for (int i = 1; i < argc; i++)
+		if (strcmp(argv[i], "--help") == 0 ||
+		    strcmp(argv[i], "-h") == 0)
+			help = true;
+		else if (strcmp(argv[i], "--all") == 0)
+			all = true;
+		else if (cli_takes_next(&none, argv[i]))
+			i++;
+		else if (argv[i][0] != '-')
+			return false;
+	return help && all;
 }
 
 /* Words before the command may only be global options. */
@@ -180,7 +187,7 @@ static int usage_error(
 	output_error(a->err, e->text + strlen("usage: "));
 	if (a->command != NULL) {
 		fprintf(a->err, "usage: ");
-		print_name(a->err, a->command);
+		help_synopsis(a->err, a->command);
 		fprintf(a->err, " [options]; see --help\n");
 	} else if (family != NULL) {
 		fprintf(a->err, "usage:\n");
@@ -238,9 +245,13 @@ int cli_main(int argc, char **argv, FILE *out, FILE *errf)
 		return EXIT_DONE;
 	}
 	take_help(argc, argv);
+	if (asks_for_all(argc, argv)) {
+		help_all(out);
+		return EXIT_DONE;
+	}
 	rc = find_command(&a, argc, argv, &used, &family, &e);
 	if (rc == E_OK && family == NULL) {
-		help_all(out);
+		help_overview(out);
 		return EXIT_DONE;
 	}
 	if (rc == E_OK && a.command == NULL) {
@@ -253,7 +264,7 @@ int cli_main(int argc, char **argv, FILE *out, FILE *errf)
 	if (rc == E_OK)
 		rc = cli_parse(&a, argc - used, argv + used, &e);
 	if (rc == E_OK && cli_flag(&a, "--help")) {
-		help_command(out, a.command);
+		help_command(out, family, a.command);
 		return EXIT_DONE;
 	}
 	if (rc == E_OK)

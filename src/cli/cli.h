@@ -15,17 +15,46 @@ enum cli_exit {
 	EXIT_NOBODY = 4,  /* done, and it met no certificate */
 	EXIT_PROBLEMS = 5 /* doctor ran, and found some */
 };
+#define CLI_EXITS (EXIT_PROBLEMS + 1)
+
+/* What it means when an option is repeated with different values. */
+enum cli_kind {
+	CLI_PLAIN,  /* the last value counts, with a warning; or a flag */
+	CLI_TARGET, /* names what the command acts on: a usage error, because
+		       the operator may have meant both */
+	CLI_LIST,   /* every value counts */
+	CLI_HEADING /* not an option: see CLI_GROUP */
+};
 
 struct cli_option {
 	const char *name; /* "--cluster" */
-	const char *arg;  /* "NAME"; with "...": repeatable; NULL: a flag */
+	const char *arg;  /* "NAME"; NULL: a flag */
 	const char *help;
+	enum cli_kind kind;
+};
+
+/* A row of an option table: the heading of the options that follow it. */
+#define CLI_GROUP(title)                                                       \
+	{                                                                      \
+		"", NULL, title, CLI_HEADING                                   \
+	}
+
+/* The first option at or after that row; NULL at the end of the table. */
+const struct cli_option *cli_option_from(const struct cli_option *row);
+#define CLI_EACH_OPTION(o, rows)                                               \
+	for (const struct cli_option *o = cli_option_from(rows); o != NULL;    \
+	     o = cli_option_from(o + 1))
+
+struct cli_example {
+	const char *purpose; /* a sentence without its period */
+	const char *words;   /* after the command's name, as typed in a shell */
 };
 
 struct cli_args;
 typedef enum code cli_run(struct cli_args *a, struct err *e);
 
-#define CLI_OPTIONS_MAX 32
+#define CLI_OPTIONS_MAX 40
+#define CLI_EXAMPLES_MAX 2
 struct cli_command {
 	const char *family, *verb; /* verb NULL: the family alone */
 	const char *operands;      /* for the usage line: "SERIAL" */
@@ -33,7 +62,14 @@ struct cli_command {
 	const char *help;          /* one line */
 	cli_run *run;
 	struct cli_option options[CLI_OPTIONS_MAX]; /* ends with a NULL name */
+	bool takes_workload; /* `--identity SPIFFE-ID` is its operand */
+	const char *page;    /* of the manual, from the top of the repository */
+	struct cli_example examples[CLI_EXAMPLES_MAX]; /* at least one */
+	const char *exits[CLI_EXITS]; /* where a status has a special meaning */
 };
+
+/* How many examples it has. */
+size_t cli_examples(const struct cli_command *c);
 
 /* The families: each array ends with a row without a family. */
 extern const struct cli_command cli_init[], cli_token[], cli_join[],
@@ -45,7 +81,27 @@ extern const struct cli_command cli_init[], cli_token[], cli_join[],
     cli_sign[], cli_submit[], cli_page[], cli_upgrade[], cli_doctor[],
     cli_journal[], cli_dev[], cli_completion[];
 
-/* The i-th of them, NULL past the last; what every command takes: help and
+/* The groups of `quorate --help`, in its order. */
+enum cli_task {
+	TASK_DAILY,
+	TASK_SET_UP,
+	TASK_POLICY,
+	TASK_TRUST,
+	TASK_AUDIT,
+	TASK_RECOVERY,
+	TASK_OTHER /* only named there */
+};
+#define CLI_TASKS (TASK_OTHER + 1)
+
+struct cli_family {
+	const struct cli_command *commands;
+	enum cli_task task;
+	const char *summary; /* fits one line; NULL with TASK_OTHER */
+};
+/* Ends with a row without commands. */
+extern const struct cli_family cli_families[];
+
+/* The i-th family, NULL past the last; what every command takes: help and
  * the manual page are made from these. */
 const struct cli_command *cli_family(size_t i);
 extern const struct cli_option cli_globals[];

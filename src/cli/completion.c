@@ -19,9 +19,9 @@ static void each_command(FILE *f, row_fn *fn)
 
 /* ---- bash and zsh ---- */
 
-static void print_names(FILE *f, const struct cli_option *o)
+static void print_names(FILE *f, const struct cli_option *rows)
 {
-	for (; o->name != NULL; o++)
+	CLI_EACH_OPTION(o, rows)
 		fprintf(f, " %s", o->name);
 }
 
@@ -54,6 +54,7 @@ static void print_body(FILE *f)
 	for (size_t i = 0; cli_family(i) != NULL; i++)
 		fprintf(f, " %s", cli_family(i)->family);
 	fputs("\" ;;\n", f);
+	fputs("\t2,help) list=\"--all\" ;;\n", f);
 	print_verbs(f);
 	fputs("\t*)\n\t\tcase \"$one $two\" in\n", f);
 	each_command(f, print_options);
@@ -101,9 +102,9 @@ static void print_quoted(FILE *f, const char *s)
 }
 
 static void print_fish_options(
-    FILE *f, const char *at, const struct cli_option *o)
+    FILE *f, const char *at, const struct cli_option *rows)
 {
-	for (; o->name != NULL; o++) {
+	CLI_EACH_OPTION(o, rows) {
 		bool is_long = o->name[1] == '-';
 
 		fprintf(f, "complete -c quorate %s -%c %s%s -d ", at,
@@ -182,6 +183,9 @@ static enum code run(struct cli_args *a, struct err *e)
 
 const struct cli_command cli_completion[] = {
     {"completion", NULL, "bash|zsh|fish", 1, 1,
-	"print a shell completion script", run, {{NULL, NULL, NULL}}},
+	"print a shell completion script", run, {{0}},
+	.page = "docs/tutorials/first-hour.md",
+	.examples = {{"Save the script for bash, to source it from ~/.bashrc",
+	    "bash >quorate.bash"}}},
     {0},
 };

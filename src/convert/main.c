@@ -13,18 +13,21 @@
 #define REQUIRED 4 /* the first options */
 
 static const struct cli_option options[] = {
-    {"--old-data", "DIR", "the data directory of a stopped old node"},
-    {"--old-admin", "DIR", "the old operator directory that has root.key"},
-    {"--data", "DIR", "the data directory to create"},
-    {"--admin", "DIR", "the operator directory to create"},
+    {"--old-data", "DIR", "the data directory of a stopped old node",
+	CLI_PLAIN},
+    {"--old-admin", "DIR", "the old operator directory that has root.key",
+	CLI_PLAIN},
+    {"--data", "DIR", "the data directory to create", CLI_PLAIN},
+    {"--admin", "DIR", "the operator directory to create", CLI_PLAIN},
     PASSPHRASE_OPTION,
-    {"--config", "FILE", "the new node's node.yaml (default: the old node's)"},
+    {"--config", "FILE", "the new node's node.yaml (default: the old node's)",
+	CLI_PLAIN},
     {"--revoke-issuer", "NAME",
-	"put this old issuer on the root's CRL; may be repeated"},
+	"put this old issuer on the root's CRL; may be repeated", CLI_LIST},
     {"--ignore-unapplied", NULL,
-	"drop log entries that the old node had not applied"},
-    {"--version", NULL, "print the version"},
-    {"--help", NULL, "print this help"},
+	"drop log entries that the old node had not applied", CLI_PLAIN},
+    {"--version", NULL, "print the version", CLI_PLAIN},
+    {"--help", NULL, "print this help", CLI_PLAIN},
 };
 #define OPTIONS (sizeof(options) / sizeof(*options))
 

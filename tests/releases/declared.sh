@@ -4,7 +4,9 @@
 
 declared_commands() {
 	local command
-	quorate --help | sed -nE 's/^  quorate ([a-z]+( [a-z-]+)?)( [^a-z].*| .*\|.*)?$/\1/p' |
+	# Up to 1.1, --help lists every command, and there is no --all.
+	{ quorate help --all 2>/dev/null || quorate --help; } |
+		sed -nE 's/^  quorate ([a-z]+( [a-z-]+)?)( [^a-z].*| .*\|.*)?$/\1/p' |
 		while read -r command; do
 			echo "command $command"
 			# shellcheck disable=SC2086 # one word or two

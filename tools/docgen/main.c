@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "base/log_event.h"
-#include "cli/cli.h"
+#include "cli/help.h"
 #include "config/config.h"
 
 #define BEGIN "made from "
@@ -31,16 +31,38 @@ static void man_sentence(const char *s)
 
 static void man_options(const struct cli_option *o)
 {
-	if (o->name == NULL)
-		return;
-	puts(".Bl -tag -width Ds -compact");
-	for (; o->name != NULL; o++) {
-		printf(".It Fl %s", o->name + 1);
-		if (o->arg != NULL)
-			printf(" Ar %s", o->arg);
-		printf("\n%s\n", o->help);
+	while (o->name != NULL) {
+		if (o->kind == CLI_HEADING)
+			printf(".Pp\n%s:\n", o++->help);
+		puts(".Bl -tag -width Ds -compact");
+		for (; o->name != NULL && o->kind != CLI_HEADING; o++) {
+			printf(".It Fl %s", o->name + 1);
+			if (o->arg != NULL)
+				printf(" Ar %s", o->arg);
+			printf("\n%s\n", o->help);
+		}
+		puts(".El");
 	}
-	puts(".El");
+}
+
+#define MAN_EXAMPLE_ROOM 60 /* what the indents leave of 80 columns */
+
+/* What a command's help has besides its options. */
+static void man_usage(const struct cli_command *c)
+{
+	for (size_t i = 0; i < cli_examples(c); i++) {
+		printf(".Pp\n%s:\n.Bd -literal -offset 4n -compact\n",
+		    c->examples[i].purpose);
+		help_example(
+		    stdout, c, &c->examples[i], 0, MAN_EXAMPLE_ROOM, "\\e");
+		puts(".Ed");
+	}
+	puts(".Pp");
+	for (int status = 0; status < CLI_EXITS; status++)
+		if (c->exits[status] != NULL)
+			printf(
+			    "Exit status %d: %s.\n", status, c->exits[status]);
+	printf("See\n.Pa %s .\n", c->page);
 }
 
 static void man_commands(void)
@@ -56,6 +78,7 @@ static void man_commands(void)
 			putchar('\n');
 			man_sentence(c->help);
 			man_options(c->options);
+			man_usage(c);
 		}
 }
 

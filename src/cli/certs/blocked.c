@@ -88,6 +88,8 @@ const struct cli_command cli_blocked[] = {
     {"blocked", NULL, NULL, 0, 0,
 	"list the workloads, pods, machines, namespaces and clusters that are "
 	"blocked from new certificates",
-	run_list, {LOCAL_OPTION, {NULL, NULL, NULL}}},
+	run_list, {LOCAL_OPTION, {0}}, .page = "docs/how-to/revoke.md",
+	.examples = {{"List the blocks, which quorate revoke --lift removes",
+	    ""}}},
     {0},
 };

@@ -30,8 +30,13 @@ static enum code run(struct cli_args *a, struct err *e)
 const struct cli_command cli_bundle[] = {
     {"bundle", NULL, NULL, 0, 0, "print the trust bundle of the trust domain",
 	run,
-	{{"--out", "FILE", "write to FILE instead of stdout"},
-	    {"--format", "pem|spiffe", "PEM or a SPIFFE bundle (default: pem)"},
-	    SESSION_ROOT_OPTIONS, {NULL, NULL, NULL}}},
+	{{"--out", "FILE", "write to FILE instead of stdout", CLI_PLAIN},
+	    {"--format", "pem|spiffe", "PEM or a SPIFFE bundle (default: pem)",
+		CLI_PLAIN},
+	    SESSION_ROOT_OPTIONS, {0}},
+	.page = "docs/how-to/trust-distribution.md",
+	.examples = {{"Save the roots that workloads trust", "--out roots.pem"},
+	    {"Save a SPIFFE bundle for another trust domain",
+		"--format spiffe --out corp.json"}}},
     {0},
 };

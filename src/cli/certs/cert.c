@@ -614,54 +614,86 @@ static enum code run_show(struct cli_args *a, struct err *e)
 }
 
 #define IMPORTED_OPTIONS                                                       \
-	{"--imported", NULL,                                                   \
-	    "list imported certificates instead, in the order of their "       \
-	    "import; --issuer then matches part of the issuer's name, and -o " \
-	    "pem exports them"},                                               \
+	CLI_GROUP("Imported certificates"),                                    \
+	    {"--imported", NULL,                                               \
+		"list imported certificates instead, in the order of their "   \
+		"import; --issuer then matches part of the issuer's name, "    \
+		"and -o pem exports them",                                     \
+		CLI_PLAIN},                                                    \
 	    {"--include-imported", NULL,                                       \
-		"list imported certificates among the issued ones"},           \
+		"list imported certificates among the issued ones",            \
+		CLI_PLAIN},                                                    \
 	{                                                                      \
 		"--source", "NAME",                                            \
-		    "only certificates imported from this source"              \
+		    "only certificates imported from this source", CLI_TARGET  \
 	}
 
 #define LIST_OPTIONS                                                           \
-	SELECT_OPTIONS, CERT_FILTER_OPTIONS,                                   \
+	CLI_GROUP("Filters"), SELECT_OPTIONS, CERT_FILTER_OPTIONS,             \
 	    {"--machine", "NAME",                                              \
-		"only certificates of pods on this Kubernetes node"},          \
+		"only certificates of pods on this Kubernetes node",           \
+		CLI_TARGET},                                                   \
 	    {"--pod", "NAME|UID",                                              \
-		"only certificates that this pod has or requested"},           \
+		"only certificates that this pod has or requested",            \
+		CLI_TARGET},                                                   \
+	    CLI_GROUP("Listing"),                                              \
 	    {"--limit", "N",                                                   \
 		"list at most N certificates (default: 100, or all with -o "   \
-		"csv)"},                                                       \
-	    {"--all", NULL, "list all matching certificates"}, LOCAL_OPTION,   \
+		"csv)",                                                        \
+		CLI_PLAIN},                                                    \
+	    {"--all", NULL, "list all matching certificates", CLI_PLAIN},      \
+	    LOCAL_OPTION,                                                      \
 	{                                                                      \
 		"--after", "INDEX",                                            \
 		    "list certificates logged after this log index, "          \
-		    "oldest first"                                             \
+		    "oldest first",                                            \
+		    CLI_PLAIN                                                  \
 	}
 
 const struct cli_command cli_cert[] = {
     {"cert", "list", NULL, 0, 0,
 	"list issued certificates, newest first (-o csv for a spreadsheet)",
-	run_list, {LIST_OPTIONS, IMPORTED_OPTIONS, {NULL, NULL, NULL}}},
+	run_list, {LIST_OPTIONS, IMPORTED_OPTIONS, {0}},
+	.page = "docs/how-to/search-and-export.md",
+	.examples =
+	    {{"List the valid certificates of a namespace in one cluster",
+		 "--cluster remote --namespace shop --state valid"},
+		{"Export the last 30 days for a spreadsheet",
+		    "--since 30d -o csv >certificates.csv"}}},
     {"cert", "show", "SERIAL", 1, 1,
 	"show a certificate, its requester and its log entry (-o pem prints "
 	"the chain)",
 	run_show,
 	{{"--imported", NULL,
-	     "look only among imported certificates, by serial or SHA-256"},
-	    LOCAL_OPTION, {NULL, NULL, NULL}}},
+	     "look only among imported certificates, by serial or SHA-256",
+	     CLI_PLAIN},
+	    LOCAL_OPTION, {0}},
+	.page = "docs/tutorials/first-hour.md",
+	.examples =
+	    {{"Show a certificate by the first digits of its serial number",
+		 "66a60bde"},
+		{"Save its chain", "66a60bde -o pem >chain.pem"}}},
     {"cert", "find", "ID", 1, 1,
 	"list the certificates of one workload; ID is NAMESPACE/ACCOUNT or "
 	"a SPIFFE ID",
-	run_list, {LIST_OPTIONS, IMPORTED_OPTIONS, {NULL, NULL, NULL}}},
+	run_list, {LIST_OPTIONS, IMPORTED_OPTIONS, {0}}, .takes_workload = true,
+	.page = "docs/how-to/revoke.md",
+	.examples =
+	    {{"List the certificates of service account cart in namespace shop",
+		 "shop/cart"},
+		{"List only its revoked certificates", "shop/cart --revoked"}}},
     {"cert", "import", "PATH...", 1, CLI_VALUES_MAX,
 	"add another CA's certificates and CRLs, from files or directories, to "
 	"the inventory",
 	cert_import_run,
-	{{"--source", "NAME", "where they are from (default: another CA)"},
-	    {"--dry-run", NULL, "check and count them without importing"},
-	    {NULL, NULL, NULL}}},
+	{{"--source", "NAME", "where they are from (default: another CA)",
+	     CLI_TARGET},
+	    {"--dry-run", NULL, "check and count them without importing",
+		CLI_PLAIN},
+	    {0}},
+	.page = "docs/how-to/import-certificates.md",
+	.examples =
+	    {{"Import an export of EJBCA, with its CA certificate and CRL",
+		"export/ issuing-ca.pem issuing-ca.crl --source ejbca"}}},
     {0},
 };

@@ -8,19 +8,23 @@
 
 #define CERT_FILTER_OPTIONS                                                    \
 	{"--until", "WHEN",                                                    \
-	    "only certificates issued until then, " UNTIL_HELP},               \
+	    "only certificates issued until then, " UNTIL_HELP, CLI_PLAIN},    \
 	    {"--account", "NAME",                                              \
-		"only certificates of service accounts with this name"},       \
+		"only certificates of service accounts with this name",        \
+		CLI_PLAIN},                                                    \
 	    {"--search", "TEXT",                                               \
 		"only certificates with this text in a name or the subject, "  \
-		"or with this IP address"},                                    \
+		"or with this IP address",                                     \
+		CLI_TARGET},                                                   \
 	    {"--state", "STATE",                                               \
-		"only certificates that are valid, expired or revoked"},       \
-	    {"--revoked", NULL, "the same as --state revoked"},                \
+		"only certificates that are valid, expired or revoked",        \
+		CLI_TARGET},                                                   \
+	    {"--revoked", NULL, "the same as --state revoked", CLI_PLAIN},     \
 	{                                                                      \
 		"--expiring", "DURATION",                                      \
 		    "only valid certificates that expire within this time, "   \
-		    "such as 30d"                                              \
+		    "such as 30d",                                             \
+		    CLI_PLAIN                                                  \
 	}
 
 struct cert_filter {

@@ -480,33 +480,60 @@ const struct cli_command cli_revoke[] = {
 	"(NAMESPACE/ACCOUNT or its SPIFFE ID), of a pod or a machine, or that "
 	"the options select",
 	run,
-	{{"--pod", "UID",
-	     "revoke all certificates of a pod, and block new ones"},
+	{CLI_GROUP("What to revoke"),
+	    {"--pod", "UID",
+		"revoke all certificates of a pod, and block new ones",
+		CLI_TARGET},
 	    {"--force", NULL,
 		"with --pod: revoke a certificate that other pods share "
 		"(ambient "
-		"mode)"},
+		"mode)",
+		CLI_PLAIN},
 	    {"--machine", "NAME",
 		"with --cluster: revoke all certificates of a Kubernetes "
 		"node's "
-		"pods, and block new ones"},
-	    SELECT_OPTIONS,
+		"pods, and block new ones",
+		CLI_TARGET},
+	    SELECT_OPTIONS, CLI_GROUP("Blocking"),
 	    {"--block", NULL,
 		"with --namespace, --cluster or both: also block new "
-		"certificates"},
-	    {"--block-only", NULL, "the same, but revoke nothing"},
-	    {"--comment", "TEXT",
-		"a note for the audit trail, such as a ticket number"},
-	    {"--dry-run", NULL,
-		"list the selected certificates without revoking them"},
-	    {"--reason", "R", REASON_HELP},
-	    {"--wait", "all", "wait until every node publishes the revocation"},
-	    {"--out", "FILE",
-		"also save the signed revocation, for `quorate submit` at a "
-		"node that cannot be reached from here"},
+		"certificates",
+		CLI_PLAIN},
+	    {"--block-only", NULL, "the same, but revoke nothing", CLI_PLAIN},
 	    {"--lift", NULL,
 		"unblock a workload, pod, machine, namespace or cluster; "
-		"revoked certificates stay revoked"},
-	    {NULL, NULL, NULL}}},
+		"revoked certificates stay revoked",
+		CLI_PLAIN},
+	    CLI_GROUP("Other options"),
+	    {"--comment", "TEXT",
+		"a note for the audit trail, such as a ticket number",
+		CLI_PLAIN},
+	    {"--dry-run", NULL,
+		"list the selected certificates without revoking them",
+		CLI_PLAIN},
+	    {"--reason", "R", REASON_HELP, CLI_PLAIN},
+	    {"--wait", "all", "wait until every node publishes the revocation",
+		CLI_PLAIN},
+	    {"--out", "FILE",
+		"also save the signed revocation, for `quorate submit` at a "
+		"node that cannot be reached from here",
+		CLI_PLAIN},
+	    {0}},
+	.takes_workload = true, .page = "docs/how-to/revoke.md",
+	.examples = {{"Revoke and block a workload, and wait until every node "
+		      "publishes the CRLs",
+			 "shop/cart --reason keyCompromise --comment INC-4711 "
+			 "--wait all"},
+	    {"Preview the revocation of a namespace's recent certificates in "
+	     "one cluster",
+		"--namespace shop --cluster remote --since 2h --dry-run"}},
+	.exits = {[EXIT_DONE] = "revoked; during an outage it may only be "
+				"journaled, and the output says so",
+	    [EXIT_FAILED] =
+		"refused, failed or waiting for more signatures; with --wait "
+		"all, also if a node does not publish it yet",
+	    [EXIT_UNKNOWN] = "outcome unknown; repeat the command",
+	    [EXIT_NOBODY] = "no unexpired certificate matched, so check the "
+			    "spelling; a block applies anyway"}},
     {0},
 };

@@ -8,16 +8,17 @@
 #define SINCE_HELP "2h, 7d, yesterday, 2026-01-31, 2026-01-31T08:00 (UTC)"
 #define SELECT_OPTIONS                                                         \
 	{"--namespace", "NS",                                                  \
-	    "only certificates of workloads in this namespace"},               \
+	    "only certificates of workloads in this namespace", CLI_TARGET},   \
 	    {"--cluster", "NAME",                                              \
-		"only certificates of this cluster's workloads"},              \
+		"only certificates of this cluster's workloads", CLI_TARGET},  \
 	    {"--profile", "NAME",                                              \
-		"only certificates issued under this profile"},                \
+		"only certificates issued under this profile", CLI_TARGET},    \
 	    {"--issuer", "NAME",                                               \
-		"only certificates from this issuer (name or key ID)"},        \
+		"only certificates from this issuer (name or key ID)",         \
+		CLI_TARGET},                                                   \
 	{                                                                      \
 		"--since", "WHEN",                                             \
-		    "only certificates issued since: " SINCE_HELP              \
+		    "only certificates issued since: " SINCE_HELP, CLI_PLAIN   \
 	}
 
 /* What those options say; spans borrow from a.  E_NOTFOUND: no such cluster or

@@ -7,7 +7,7 @@
 #define DELEGATE_OPTIONS                                                       \
 	{                                                                      \
 		"--istio-namespace", "NS",                                     \
-		    "istiod's namespace (default: istio-system)"               \
+		    "istiod's namespace (default: istio-system)", CLI_PLAIN    \
 	}
 
 enum code delegate_run(struct cli_args *a, struct err *e);

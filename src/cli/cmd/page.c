@@ -91,6 +91,8 @@ static enum code run(struct cli_args *a, struct err *e)
 
 const struct cli_command cli_page[] = {
     {"page", NULL, NULL, 0, 0, "open a node's web UI with a single-use link",
-	run, {{NULL, NULL, NULL}}},
+	run, {{0}}, .page = "docs/how-to/web-ui.md",
+	.examples = {{"Sign in to the web UI of the first node that answers",
+	    ""}}},
     {0},
 };

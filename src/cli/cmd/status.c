@@ -288,7 +288,10 @@ static enum code run(struct cli_args *a, struct err *e)
 const struct cli_command cli_status[] = {
     {"status", NULL, NULL, 0, 0,
 	"show the members, leader, log indexes, tree head and alarms", run,
-	{{"--watch", NULL, "refresh every second until interrupted"},
-	    {NULL, NULL, NULL}}},
+	{{"--watch", NULL, "refresh every second until interrupted", CLI_PLAIN},
+	    {0}},
+	.page = "docs/runbooks/health-checks.md",
+	.examples = {{"Check the members, the quorum and the alarms", ""},
+	    {"Watch the members during a restart or an upgrade", "--watch"}}},
     {0},
 };

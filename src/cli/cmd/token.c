@@ -271,11 +271,17 @@ const struct cli_command cli_token[] = {
     {"token", "create", NULL, 0, 0,
 	"create a join token, with which a cluster's node can request to join",
 	run,
-	{{"--cluster", "NAME", "the cluster the node is for"},
-	    {"--ttl", "DURATION",
-		"lifetime of the join token (1h; at most 7d)"},
+	{{"--cluster", "NAME", "the cluster the node is for", CLI_PLAIN},
+	    {"--ttl", "DURATION", "lifetime of the join token (1h; at most 7d)",
+		CLI_PLAIN},
 	    {"--out", "FILE",
-		"write the join token to FILE (mode 600), not to stdout"},
-	    {NULL, NULL, NULL}}},
+		"write the join token to FILE (mode 600), not to stdout",
+		CLI_PLAIN},
+	    {0}},
+	.page = "docs/how-to/replace-node.md",
+	.examples = {{"Create a join token for a node that runs without the "
+		      "Helm chart; it lasts two days, which leaves time for a "
+		      "second signature",
+	    "--cluster witness --ttl 2d --out witness.token"}}},
     {0},
 };

@@ -280,10 +280,12 @@ const struct cli_command cli_upgrade[] = {
     {"upgrade", "status", NULL, 0, 0,
 	"show the active feature level, each member's version, and who blocks "
 	"the next level",
-	run_status, {{NULL, NULL, NULL}}},
+	run_status, {{0}}, .page = "docs/how-to/upgrade.md",
+	.examples = {{"Check that every node runs the new release", ""}}},
     {"upgrade", "finalize", NULL, 0, 0,
 	"activate the newest feature level once every member supports it; no "
 	"rollback is possible afterwards",
-	run_finalize, {{NULL, NULL, NULL}}},
+	run_finalize, {{0}}, .page = "docs/how-to/upgrade.md",
+	.examples = {{"Turn on the new features, after a backup", ""}}},
     {0},
 };

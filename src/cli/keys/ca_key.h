@@ -10,19 +10,22 @@
 	{                                                                      \
 		"--key", "TYPE",                                               \
 		    "type of the root key: p256 (default), p384, rsa3072 or "  \
-		    "rsa4096"                                                  \
+		    "rsa4096",                                                 \
+		    CLI_PLAIN                                                  \
 	}
 #define CA_KEY_ADOPT_OPTION                                                    \
 	{                                                                      \
 		"--ca-key", "FILE",                                            \
 		    "adopt an existing CA key: PEM, DER, PKCS #12 or a "       \
-		    "pkcs11: URI"                                              \
+		    "pkcs11: URI",                                             \
+		    CLI_TARGET                                                 \
 	}
 #define CA_KEY_PASSWORD_OPTION                                                 \
 	{                                                                      \
 		"--ca-key-password-file", "FILE",                              \
 		    "read the password of --ca-key from the first line of "    \
-		    "FILE (default: prompt)"                                   \
+		    "FILE (default: prompt)",                                  \
+		    CLI_PLAIN                                                  \
 	}
 
 /* Takes the key that --key, --root-key and --ca-key describe, for a trust

@@ -11,7 +11,8 @@
 	{                                                                      \
 		"--passphrase-file", "FILE",                                   \
 		    "read the root passphrase from the first line of FILE "    \
-		    "(default: prompt)"                                        \
+		    "(default: prompt)",                                       \
+		    CLI_PLAIN                                                  \
 	}
 
 /* Into out, which the caller wipes (pki_wipe).  twice: a new one, typed twice.

@@ -12,14 +12,17 @@
 #define KUBE_NODE_OPTIONS                                                      \
 	{"--kube-context", "CONTEXT",                                          \
 	    "kubectl context of the cluster in which the Helm chart "          \
-	    "installed the node"},                                             \
+	    "installed the node",                                              \
+	    CLI_PLAIN},                                                        \
 	    {"--kube-namespace", "NS",                                         \
 		"namespace of the Helm release, or its namespaceOverride "     \
-		"(default: quorate-system)"},                                  \
+		"(default: quorate-system)",                                   \
+		CLI_PLAIN},                                                    \
 	{                                                                      \
 		"--kube-release", "NAME",                                      \
 		    "name of the Helm release, or its fullnameOverride "       \
-		    "(default: quorate)"                                       \
+		    "(default: quorate)",                                      \
+		    CLI_PLAIN                                                  \
 	}
 
 #define KUBE_NODE_PATIENCE_S 120 /* an image may have to be fetched first */

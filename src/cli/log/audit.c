@@ -114,8 +114,14 @@ const struct cli_command cli_audit[] = {
 	"list every operator action, with its signers and time (-o csv for a "
 	"spreadsheet)",
 	run_audit,
-	{{"--since", "WHEN", "only actions since this time: " SINCE_HELP},
-	    {"--until", "WHEN", "only actions until this time, " UNTIL_HELP},
-	    LOCAL_OPTION, {NULL, NULL, NULL}}},
+	{{"--since", "WHEN", "only actions since this time: " SINCE_HELP,
+	     CLI_PLAIN},
+	    {"--until", "WHEN", "only actions until this time, " UNTIL_HELP,
+		CLI_PLAIN},
+	    LOCAL_OPTION, {0}},
+	.page = "docs/how-to/manage-operators.md",
+	.examples = {{"Show who changed what in the last week", "--since 7d"},
+	    {"Export a quarter for a spreadsheet",
+		"--since 2026-01-01 --until 2026-03-31 -o csv >actions.csv"}}},
     {0},
 };

@@ -152,7 +152,14 @@ const struct cli_command cli_head[] = {
 	"voters signed",
 	run,
 	{{"--all", NULL,
-	     "fetch the tree head from every server and compare them"},
-	    SESSION_ROOT_OPTIONS, {NULL, NULL, NULL}}},
+	     "fetch the tree head from every server and compare them",
+	     CLI_PLAIN},
+	    SESSION_ROOT_OPTIONS, {0}},
+	.page = "docs/runbooks/divergence-and-split-brain.md",
+	.examples = {{"Show one node's signed tree head", ""},
+	    {"Compare the tree heads of all nodes", "--all"}},
+	.exits = {[EXIT_FAILED] =
+		      "a signature is bad or the request failed; with --all, "
+		      "split brain or a node that did not answer"}},
     {0},
 };

@@ -191,16 +191,23 @@ const struct cli_command cli_trust[] = {
 	"signature, and up to which log index a majority of the voters signed",
 	run_verify,
 	{{"--root", "FILE",
-	     "root certificate to verify the entries against, PEM"},
+	     "root certificate to verify the entries against, PEM", CLI_PLAIN},
 	    {"--keys", "FILE",
 		"write the voters' log keys to FILE, for quorate log verify "
-		"and other verifiers of C2SP signed notes"},
+		"and other verifiers of C2SP signed notes",
+		CLI_TARGET},
 	    {"--at", "INDEX",
 		"write the keys of the voters at this log index (default: the "
-		"latest)"},
+		"latest)",
+		CLI_PLAIN},
 	    {"--cosigners", "FILE",
 		"write the voters' cosigner keys to FILE, for verifiers that "
-		"require a quorum of log witnesses"},
-	    {NULL, NULL, NULL}}},
+		"require a quorum of log witnesses",
+		CLI_TARGET},
+	    {0}},
+	.page = "docs/how-to/verify-log.md",
+	.examples = {{"Verify the trust entries, and write the keys that "
+		      "quorate log verify needs",
+	    "trust.json --root root.pem --keys keys"}}},
     {0},
 };

@@ -166,15 +166,24 @@ const struct cli_command cli_apply[] = {
 	"apply clusters, policy and profiles from a YAML file", run,
 	{{"-f", "FILE",
 	     "the YAML file, in the format of quorate export; - for standard "
-	     "input"},
+	     "input",
+	     CLI_TARGET},
 	    DRY_RUN_OPTION,
 	    {"--prune", NULL,
 		"remove clusters, profiles and certificate clients that the "
 		"file omits; reset omitted settings of the listed clusters and "
-		"profiles"},
+		"profiles",
+		CLI_PLAIN},
 	    {"--in-parts", NULL,
 		"if the changes do not fit into one run, apply the first "
-		"batch"},
-	    {NULL, NULL, NULL}}},
+		"batch",
+		CLI_PLAIN},
+	    {0}},
+	.page = "docs/how-to/gitops.md",
+	.examples = {{"Preview the changes, as in a pull request",
+			 "-f trust.yaml --dry-run"},
+	    {"Apply them; if two signatures are required, this writes an "
+	     "approval request",
+		"-f trust.yaml"}}},
     {0},
 };

@@ -350,52 +350,79 @@ static enum code run_remove(struct cli_args *a, struct err *e)
 #define CLUSTER_OPTIONS                                                        \
 	{"--jwks", "FILE",                                                     \
 	    "the cluster's service-account signing keys, as a JSON Web "       \
-	    "Key Set"},                                                        \
+	    "Key Set",                                                         \
+	    CLI_TARGET},                                                       \
 	    {"--issuer", "URL",                                                \
 		"required `iss` claim of service-account tokens (default: "    \
-		"any)"},                                                       \
+		"any)",                                                        \
+		CLI_PLAIN},                                                    \
 	    {"--audience", "A[,...]",                                          \
-		"accepted audiences (default: istio-ca)"},                     \
+		"accepted audiences (default: istio-ca)", CLI_LIST},           \
 	    {"--namespaces", "NS[,...]",                                       \
 		"namespaces for which the cluster may request "                \
 		"certificates (default: all except kube-system and "           \
-		"istio-system, which must be named)"},                         \
+		"istio-system, which must be named)",                          \
+		CLI_LIST},                                                     \
 	    {"--vm-namespaces", "NS[,...]",                                    \
 		"namespaces of virtual machines, whose service-account "       \
-		"tokens need not be bound to a pod (default: none)"},          \
+		"tokens need not be bound to a pod (default: none)",           \
+		CLI_LIST},                                                     \
 	    {"--token-check", "HOW",                                           \
 		"how service-account tokens are validated; keys "              \
 		"(default): any node checks the signature offline; "           \
 		"review: the cluster's own node also sends a TokenReview "     \
-		"to the API server"},                                          \
+		"to the API server",                                           \
+		CLI_PLAIN},                                                    \
 	    {"--alias", "NAME[,...]",                                          \
-		"other Istio cluster IDs that mean this cluster"},             \
+		"other Istio cluster IDs that mean this cluster", CLI_LIST},   \
 	{                                                                      \
 		"--api", "HOST:PORT",                                          \
 		    "the cluster's API server, for information only; no "      \
-		    "node connects to this address"                            \
+		    "node connects to this address",                           \
+		    CLI_PLAIN                                                  \
 	}
 
 const struct cli_command cli_cluster[] = {
     {"cluster", "list", NULL, 0, 0,
 	"list registered clusters and their service-account signing keys",
-	run_list, {{NULL, NULL, NULL}}},
+	run_list, {{0}}, .page = "docs/how-to/service-account-keys.md",
+	.examples = {{"Check that each cluster has registered its signing keys",
+	    ""}}},
     {"cluster", "add", "NAME", 1, 1, "register a cluster", run_add,
-	{CLUSTER_OPTIONS, {NULL, NULL, NULL}}},
+	{CLUSTER_OPTIONS, {0}}, .page = "docs/how-to/service-account-keys.md",
+	.examples = {{"Register a cluster that has no node of its own",
+	    "staging --jwks staging.jwks --namespaces shop,pay"}}},
     {"cluster", "set", "NAME", 1, 1,
 	"change the given settings of a cluster; other settings and its "
 	"service-account signing keys stay unchanged",
 	run_set,
 	{{"--from-node", NULL,
-	     "let the cluster's own node keep the signing keys up to date"},
-	    CLUSTER_OPTIONS, {NULL, NULL, NULL}}},
+	     "let the cluster's own node keep the signing keys up to date",
+	     CLI_PLAIN},
+	    CLUSTER_OPTIONS, {0}},
+	.page = "docs/how-to/service-account-keys.md",
+	.examples = {{"Allow istio-system as well as the default namespaces",
+			 "primary --namespaces '*,istio-system'"},
+	    {"Accept Istio's cluster ID cluster2 as a name of remote",
+		"remote --alias cluster2"}}},
     {"cluster", "set-jwks", "NAME", 1, 1,
 	"replace a cluster's service-account signing keys (JWKS)", run_jwks,
 	{{"--from-node", NULL,
-	     "let the cluster's own node keep the signing keys up to date"},
-	    CLUSTER_OPTIONS, {NULL, NULL, NULL}}},
+	     "let the cluster's own node keep the signing keys up to date",
+	     CLI_PLAIN},
+	    CLUSTER_OPTIONS, {0}},
+	.page = "docs/how-to/service-account-keys.md",
+	.examples =
+	    {{"Register the output of kubectl get --raw /openid/v1/jwks",
+		 "remote --jwks remote.jwks"},
+		{"Let the cluster's node keep the keys up to date again",
+		    "remote --from-node"}}},
     {"cluster", "remove", "NAME", 1, 1,
 	"remove a cluster and stop accepting its service-account tokens",
-	run_remove, {FORCE_OPTION, {NULL, NULL, NULL}}},
+	run_remove, {FORCE_OPTION, {0}},
+	.page = "docs/runbooks/cluster-outage.md",
+	.examples = {{"Refuse the tokens of a cluster that will not return; "
+		      "remove its node first, if it has one",
+	    "staging"}}},
     {0},
 };

@@ -117,7 +117,7 @@ static enum code take_values(const struct cli_option *o,
 
 	if (o->arg == NULL || strcmp(o->arg, "yes|no") == 0)
 		return take_boolean(o, v, a, e);
-	list = v->kind == YAML_LIST && strstr(o->arg, "...") != NULL;
+	list = v->kind == YAML_LIST && o->kind == CLI_LIST;
 	if ((n = list ? v->n : 1) > CA_LIST_MAX)
 		return err_set(e, E_INVAL, "more than %d values", CA_LIST_MAX);
 	a->options_n = n > 0 ? n : 1;
@@ -144,8 +144,7 @@ static enum code as_option(const struct cli_command *family, const char *key,
 	struct near near = {.word = key};
 	char hint[NEAR_SIZE];
 
-	for (const struct cli_option *o = declared_options(family);
-	     o->name != NULL; o++) {
+	CLI_EACH_OPTION(o, declared_options(family)) {
 		if (strcmp(o->name, "--dry-run") == 0)
 			continue;
 		if (strcmp(o->name + 2, key) == 0)

@@ -8,7 +8,8 @@
 	{                                                                      \
 		"--dry-run", NULL,                                             \
 		    "change nothing; show what would change and which of "     \
-		    "last week's requests would have been refused"             \
+		    "last week's requests would have been refused",            \
+		    CLI_PLAIN                                                  \
 	}
 
 /* Prints that, of commands that set clusters, policy or profiles; a's session

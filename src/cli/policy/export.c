@@ -61,9 +61,8 @@ static enum code add_keys(struct buf *out, const struct cli_command *family,
 {
 	enum code rc = E_OK;
 
-	for (const struct cli_option *o = declared_options(family);
-	     rc == E_OK && o->name != NULL; o++)
-		if (strcmp(o->name, "--dry-run") != 0 &&
+	CLI_EACH_OPTION(o, declared_options(family))
+		if (rc == E_OK && strcmp(o->name, "--dry-run") != 0 &&
 		    strcmp(o->name, "--jwks") != 0)
 			rc = add_key(
 			    out, o->name + 2, row, family == cli_policy, e);
@@ -146,6 +145,8 @@ static enum code run(struct cli_args *a, struct err *e)
 const struct cli_command cli_export[] = {
     {"export", NULL, NULL, 0, 0,
 	"print clusters, policy and profiles as YAML for quorate apply", run,
-	{{NULL, NULL, NULL}}},
+	{{0}}, .page = "docs/how-to/gitops.md",
+	.examples = {{"Save the current settings, to keep them in Git",
+	    ">trust.yaml"}}},
     {0},
 };

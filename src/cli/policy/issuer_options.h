@@ -10,18 +10,20 @@
 	{                                                                      \
 		"--issuer-crl-url", "URL",                                     \
 		    "new issuers name the root's CRL below this URL of the "   \
-		    "nodes' HTTP port; or none"                                \
+		    "nodes' HTTP port; or none",                               \
+		    CLI_PLAIN                                                  \
 	}
 #define ISSUER_AIA_OPTION                                                      \
 	{                                                                      \
 		"--issuer-aia-url", "URL",                                     \
 		    "new issuers name the root's certificate (caIssuers) "     \
-		    "below this URL; or none"                                  \
+		    "below this URL; or none",                                 \
+		    CLI_PLAIN                                                  \
 	}
 #define ISSUER_POLICIES_OPTION                                                 \
 	{                                                                      \
 		"--issuer-policies", "OID[,...]",                              \
-		    "certificate policies of new issuers; or none"             \
+		    "certificate policies of new issuers; or none", CLI_LIST   \
 	}
 #define ISSUER_EXTS_OPTIONS                                                    \
 	ISSUER_CRL_OPTION, ISSUER_AIA_OPTION, ISSUER_POLICIES_OPTION

@@ -233,54 +233,86 @@ static enum code run_set(struct cli_args *a, struct err *e)
 }
 
 const struct cli_command cli_policy[] = {
-    {"policy", "get", NULL, 0, 0, "show the current policy", run_get,
-	{{NULL, NULL, NULL}}},
+    {"policy", "get", NULL, 0, 0, "show the current policy", run_get, {{0}},
+	.page = "docs/how-to/gitops.md",
+	.examples =
+	    {{"Show lifetimes, quotas and the number of required signatures",
+		""}}},
     {"policy", "set", NULL, 0, 0,
 	"change the given settings and keep the others", run_set,
-	{{"--ttl-default", "DURATION", "default certificate lifetime"},
+	{CLI_GROUP("Lifetimes"),
+	    {"--ttl-default", "DURATION", "default certificate lifetime",
+		CLI_PLAIN},
 	    {"--ttl-max", "DURATION",
 		"maximum certificate lifetime; longer requests are shortened "
-		"to it (<= 6d)"},
+		"to it (<= 6d)",
+		CLI_PLAIN},
 	    {"--renew-max", "DURATION",
 		"how long a workload may renew by certificate, without a "
-		"service-account token (<= 1d)"},
+		"service-account token (<= 1d)",
+		CLI_PLAIN},
 	    {"--vm-renew-max", "DURATION",
 		"the same for VMs in a cluster's --vm-namespaces (<= 3650d); "
-		"0: as --renew-max"},
+		"0: as --renew-max",
+		CLI_PLAIN},
 	    {"--istiod-ttl", "DURATION",
 		"lifetime of istiod's certificate in the Secret istiod-tls (<= "
-		"6d); 0: as --ttl-max"},
+		"6d); 0: as --ttl-max",
+		CLI_PLAIN},
+	    CLI_GROUP("Issuance"),
 	    {"--offline-window", "DURATION",
 		"how long a node without a quorum keeps issuing to the mesh "
 		"(<= "
-		"6d minus --ttl-max); 0: not at all"},
+		"6d minus --ttl-max); 0: not at all",
+		CLI_PLAIN},
 	    {"--issuer-settle", "DURATION",
 		"delay before a new issuer signs its first certificate (<= "
-		"1h)"},
+		"1h)",
+		CLI_PLAIN},
 	    {"--quota-identity", "N",
-		"certificates per identity, per hour and issuer; 0: no limit"},
+		"certificates per identity, per hour and issuer; 0: no limit",
+		CLI_PLAIN},
 	    {"--quota-cluster", "N",
-		"certificates per cluster, per hour and issuer; 0: no limit"},
+		"certificates per cluster, per hour and issuer; 0: no limit",
+		CLI_PLAIN},
+	    CLI_GROUP("Required signatures"),
 	    {"--admin-signatures", "N",
 		"number of administrators who must sign each command (see "
-		"quorate sign)"},
+		"quorate sign)",
+		CLI_PLAIN},
 	    {"--node-signatures", "N",
 		"signatures for changes to nodes, issuers and roots; 0: "
-		"inherit --admin-signatures"},
+		"inherit --admin-signatures",
+		CLI_PLAIN},
 	    {"--cluster-signatures", "N",
 		"signatures for clusters, profiles, join tokens and revoke "
-		"--lift; 0: inherit"},
+		"--lift; 0: inherit",
+		CLI_PLAIN},
 	    {"--revoke-signatures", "N",
-		"signatures for revocations and member shun; 0: inherit"},
+		"signatures for revocations and member shun; 0: inherit",
+		CLI_PLAIN},
+	    CLI_GROUP("Delegation"),
 	    {"--delegated-ttl", "DURATION",
 		"maximum lifetime of a CA delegated to istiod (<= 365d); 0: no "
-		"delegation"},
+		"delegation",
+		CLI_PLAIN},
+	    CLI_GROUP("Log"),
 	    {"--retention", "DURATION",
 		"prune certificate records older than this (>= 30d); 0: never "
-		"prune"},
+		"prune",
+		CLI_PLAIN},
 	    {"--witness", "KEY@URL[,...]",
 		"log witnesses that cosign checkpoints (C2SP tlog-witness); "
-		"repeat for each, or give none"},
-	    ISSUER_EXTS_OPTIONS, DRY_RUN_OPTION, {NULL, NULL, NULL}}},
+		"repeat for each, or give none",
+		CLI_LIST},
+	    CLI_GROUP("Issuer certificates"), ISSUER_EXTS_OPTIONS,
+	    CLI_GROUP("Preview"), DRY_RUN_OPTION, {0}},
+	.page = "docs/how-to/gitops.md",
+	.examples =
+	    {{"Keep issuing for three days if the two clusters lose each other",
+		 "--offline-window 72h"},
+		{"Require two administrators for each change, but only one for "
+		 "a revocation",
+		    "--admin-signatures 2 --revoke-signatures 1"}}},
     {0},
 };

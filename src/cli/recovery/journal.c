@@ -184,6 +184,12 @@ const struct cli_command cli_journal[] = {
     {"journal", "submit", "[PATH]", 0, 1,
 	"log the certificates that a removed or dead node issued offline; PATH "
 	"is its data directory or its journal.bin",
-	run_submit, {KUBE_NODE_OPTIONS, {NULL, NULL, NULL}}},
+	run_submit, {KUBE_NODE_OPTIONS, {0}},
+	.page = "docs/how-to/issue-offline.md",
+	.examples = {{"Read the journal from the volume of a stopped node",
+			 "--kube-context remote"},
+	    {"Submit a copy of a node's journal", "./journal.bin"}},
+	.exits = {[EXIT_FAILED] = "failed, the log refused a certificate, or "
+				  "the journal is damaged"}},
     {0},
 };

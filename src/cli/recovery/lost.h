@@ -11,7 +11,8 @@
 		"--approval", "FILE...",                                       \
 		    "the approval request that an earlier run wrote, once "    \
 		    "enough "                                                  \
-		    "administrators have signed it (quorate sign)"             \
+		    "administrators have signed it (quorate sign)",            \
+		    CLI_LIST                                                   \
 	}
 
 /* What `recover --alone` and `snapshot restore` share.  A dry run takes every

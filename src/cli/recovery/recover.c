@@ -166,20 +166,31 @@ const struct cli_command cli_recover[] = {
 	"recover a stopped node: after a split brain, adopt another node's "
 	"log; after a permanent loss of quorum, continue as the only voter",
 	run,
-	{{"--data", "DIR", "data directory of the node to recover"},
+	{{"--data", "DIR", "data directory of the node to recover", CLI_PLAIN},
 	    {"--from", "DIR",
 		"data directory of a stopped node that has the log to keep, or "
 		"a copy of raft, state and head.json from its node "
-		"subdirectory"},
+		"subdirectory",
+		CLI_PLAIN},
 	    KUBE_NODE_OPTIONS,
 	    {"--from-kube-context", "CONTEXT",
 		"instead of --from: kubectl context of the node that has the "
-		"log to keep"},
+		"log to keep",
+		CLI_PLAIN},
 	    {"--alone", NULL,
 		"instead of --from: continue as the only voter, because no "
-		"other voter will return"},
+		"other voter will return",
+		CLI_PLAIN},
 	    APPROVAL_OPTION,
-	    {"--yes", NULL, "make the change (default: dry run)"},
-	    {NULL, NULL, NULL}}},
+	    {"--yes", NULL, "make the change (default: dry run)", CLI_PLAIN},
+	    {0}},
+	.page = "docs/runbooks/disaster-recovery.md",
+	.examples = {{"Preview continuing with the stopped node of primary as "
+		      "the only voter",
+			 "--alone --kube-context primary"},
+	    {"Do it, with the request that an earlier run with --yes wrote and "
+	     "both administrators signed",
+		"--alone --kube-context primary --yes --approval "
+		"order-1a2b3c4d.pem"}}},
     {0},
 };

@@ -6,13 +6,17 @@
 #include "cli/keys/passphrase.h"
 
 #define RESTORE_OPTIONS                                                        \
-	{"--data", "DIR", "data directory to create for the new node"},        \
-	    {"--cluster", "NAME", "cluster in which the new node runs"},       \
-	    {"--listen", "IP", "listen address for all ports (127.0.0.1)"},    \
-	    {"--set", "KEY=VALUE", "set a key in node.yaml; may be repeated"}, \
+	{"--data", "DIR", "data directory to create for the new node",         \
+	    CLI_PLAIN},                                                        \
+	    {"--cluster", "NAME", "cluster in which the new node runs",        \
+		CLI_PLAIN},                                                    \
+	    {"--listen", "IP", "listen address for all ports (127.0.0.1)",     \
+		CLI_PLAIN},                                                    \
+	    {"--set", "KEY=VALUE", "set a key in node.yaml; may be repeated",  \
+		CLI_LIST},                                                     \
 	    KUBE_NODE_OPTIONS, APPROVAL_OPTION, PASSPHRASE_OPTION,             \
 	{                                                                      \
-		"--yes", NULL, "make the change (default: dry run)"            \
+		"--yes", NULL, "make the change (default: dry run)", CLI_PLAIN \
 	}
 
 cli_run restore_run;

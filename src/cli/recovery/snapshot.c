@@ -112,14 +112,27 @@ const struct cli_command cli_snapshot[] = {
 	run_save,
 	{{"--keep", "N",
 	     "FILE is a directory: save a file named by the time in it, then "
-	     "delete all but the newest N"},
+	     "delete all but the newest N",
+	     CLI_PLAIN},
 	    {"--read-only-identity", NULL,
 		"write nothing to the operator directory, and accept a key "
-		"that its group can read, as in a mounted Secret"},
-	    {NULL, NULL, NULL}}},
+		"that its group can read, as in a mounted Secret",
+		CLI_PLAIN},
+	    {0}},
+	.page = "docs/how-to/back-up-and-restore.md",
+	.examples = {{"Back up the log to a file", "log.snapshot"},
+	    {"Add a backup to a directory, and keep the newest seven",
+		"backups --keep 7"}}},
     {"snapshot", "restore", "FILE", 1, 1,
 	"restore a backup after the loss of all nodes: create a new node as "
 	"the only member",
-	restore_run, {RESTORE_OPTIONS, {NULL, NULL, NULL}}},
+	restore_run, {RESTORE_OPTIONS, {0}},
+	.page = "docs/runbooks/disaster-recovery.md",
+	.examples = {{"Preview a restore into the volume of the Helm release",
+			 "log.snapshot --kube-context primary"},
+	    {"Do it, with the request that an earlier run with --yes wrote and "
+	     "both administrators signed",
+		"log.snapshot --kube-context primary --yes --approval "
+		"order-1a2b3c4d.pem"}}},
     {0},
 };

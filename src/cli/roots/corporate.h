@@ -9,19 +9,24 @@
 
 #define CORPORATE_OPTIONS                                                      \
 	{"--csr", "FILE",                                                      \
-	    "write a certificate request for a corporate CA, and stop"},       \
+	    "write a certificate request for a corporate CA, and stop",        \
+	    CLI_TARGET},                                                       \
 	    {"--chain", "FILE...",                                             \
 		"the CA certificate and all above it, as PEM, DER or "         \
-		"PKCS #7; may be repeated"},                                   \
+		"PKCS #7; may be repeated",                                    \
+		CLI_LIST},                                                     \
 	    {"--crl", "FILE...",                                               \
-		"the current CRL of each CA above; may be repeated"},          \
+		"the current CRL of each CA above; may be repeated",           \
+		CLI_LIST},                                                     \
 	    {"--anchor", "corporate|own",                                      \
-		"the root that workloads trust (at first: corporate)"},        \
+		"the root that workloads trust (at first: corporate)",         \
+		CLI_PLAIN},                                                    \
 	{                                                                      \
 		"--crl-url", "URL...",                                         \
 		    "where nodes fetch a CA's CRL; repeat it for each CA "     \
 		    "from our issuer to the root, with `default` for the "     \
-		    "distribution point"                                       \
+		    "distribution point",                                      \
+		    CLI_LIST                                                   \
 	}
 
 /* Starts as {0}. */

@@ -8,7 +8,8 @@
 #define SUBJECT_OPTION                                                         \
 	{                                                                      \
 		"--subject", "DN",                                             \
-		    "subject of the new CA, such as 'CN=Mesh CA,O=Corp,C=US'"  \
+		    "subject of the new CA, such as 'CN=Mesh CA,O=Corp,C=US'", \
+		    CLI_PLAIN                                                  \
 	}
 
 /* Appends the DER Name of --subject, if that was given.  With --csr, it must

@@ -11,7 +11,7 @@
 #define FORCE_OPTION                                                           \
 	{                                                                      \
 		"--force", NULL,                                               \
-		    "proceed even if this breaks the trust domain"             \
+		    "proceed even if this breaks the trust domain", CLI_PLAIN  \
 	}
 
 /* Would the voters that are left have a quorum in reach, and would somebody

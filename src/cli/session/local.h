@@ -8,7 +8,8 @@
 	{                                                                      \
 		"--require-quorum", NULL,                                      \
 		    "without a quorum, fail instead of showing a node's "      \
-		    "local state"                                              \
+		    "local state",                                             \
+		    CLI_PLAIN                                                  \
 	}
 
 /* What the session's servers say of themselves. */

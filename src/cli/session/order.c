@@ -317,14 +317,22 @@ const struct cli_command cli_sign[] = {
 	"show an approval request that needs several signatures; with --yes, "
 	"sign it",
 	run_sign,
-	{{"--yes", NULL, "add your signature (default: dry run)"},
-	    {NULL, NULL, NULL}}},
+	{{"--yes", NULL, "add your signature (default: dry run)", CLI_PLAIN},
+	    {0}},
+	.page = "docs/how-to/multi-signature-approval.md",
+	.examples =
+	    {{"Review the request that another administrator's command wrote",
+		 "order-1a2b3c4d.pem"},
+		{"Add the second signature to the file",
+		    "order-1a2b3c4d.pem --yes"}}},
     {0},
 };
 
 const struct cli_command cli_submit[] = {
     {"submit", NULL, "FILE", 1, 1,
 	"submit an approval request that enough administrators have signed",
-	run_submit, {{NULL, NULL, NULL}}},
+	run_submit, {{0}}, .page = "docs/how-to/multi-signature-approval.md",
+	.examples = {{"Apply a request that both administrators have signed",
+	    "order-1a2b3c4d.pem"}}},
     {0},
 };

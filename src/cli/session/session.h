@@ -66,10 +66,12 @@ enum session_who {
 
 /* Options of the commands that anybody may use. */
 #define SESSION_ROOT_OPTIONS                                                   \
-	{"--root", "FILE", "trusted root, PEM (default: the operator's)"},     \
+	{"--root", "FILE", "trusted root, PEM (default: the operator's)",      \
+	    CLI_PLAIN},                                                        \
 	{                                                                      \
 		"--root-sha256", "HEX",                                        \
-		    "fetch the root; its DER must have this SHA-256"           \
+		    "fetch the root; its DER must have this SHA-256",          \
+		    CLI_PLAIN                                                  \
 	}
 
 /* The command's session: it ends with the command, and with it all that it gave

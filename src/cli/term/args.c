@@ -12,13 +12,14 @@
 /* Taken by every command. */
 const struct cli_option cli_globals[] = {
     {"--server", "HOST:PORT[,...]",
-	"nodes to connect to, tried in turn (QUORATE_SERVER)"},
+	"nodes to connect to, tried in turn (QUORATE_SERVER)", CLI_PLAIN},
     {"--identity", "DIR",
 	"operator directory (QUORATE_IDENTITY; default: the only one in "
-	"~/.config/quorate)"},
-    {"-o", "table|json", "output format (also --output)"},
-    {"--help", NULL, "show this help (also -h)"},
-    {NULL, NULL, NULL},
+	"~/.config/quorate)",
+	CLI_PLAIN},
+    {"-o", "table|json", "output format (also --output)", CLI_PLAIN},
+    {"--help", NULL, "show this help (also -h)", CLI_PLAIN},
+    {0},
 };
 
 enum code cli_usage(struct err *e, const char *fmt, ...)
@@ -32,13 +33,19 @@ enum code cli_usage(struct err *e, const char *fmt, ...)
 	return err_set(e, E_INVAL, USAGE_MARK "%s", text);
 }
 
+const struct cli_option *cli_option_from(const struct cli_option *row)
+{
+	while (row->kind == CLI_HEADING)
+		row++;
+	return row->name != NULL ? row : NULL;
+}
+
 static const struct cli_option *find_option(
     const struct cli_option *rows, const char *name, size_t len)
 {
-	for (; rows->name != NULL; rows++)
-		if (strlen(rows->name) == len &&
-		    strncmp(rows->name, name, len) == 0)
-			return rows;
+	CLI_EACH_OPTION(o, rows)
+		if (strlen(o->name) == len && strncmp(o->name, name, len) == 0)
+			return o;
 	return NULL;
 }
 
@@ -52,8 +59,7 @@ static enum code no_option(
 	for (const struct cli_option *o = cli_globals; o->name != NULL; o++)
 		near_try(&n, o->name);
 	if (a->command != NULL)
-		for (const struct cli_option *o = a->command->options;
-		     o->name != NULL; o++)
+		CLI_EACH_OPTION(o, a->command->options)
 			near_try(&n, o->name);
 	return cli_usage(
 	    e, "unknown option %.60s%s", given, near_hint(&n, hint));
@@ -140,36 +146,6 @@ static enum code check_text(char *word, struct err *e)
 		   : E_OK;
 }
 
-static bool is_among(const char *word, const char *const *words)
-{
-	while (*words != NULL && strcmp(word, *words) != 0)
-		words++;
-	return *words != NULL;
-}
-
-/* These name what a command acts on, and whoever repeats one may well mean
- * both.  For any other option, a later value overrides, as after an alias. */
-static bool is_target(const struct cli_command *c, const char *name)
-{
-	static const char *const anywhere[] = {"-f", "--bundle", "--ca-key",
-	    "--cert", "--cosigners", "--csr", "--jwks", "--keys", "--list",
-	    "--machine", "--namespace", "--operator", "--pod", "--profile",
-	    "--pubkey", "--search", "--source", "--state", NULL};
-	static const char *const selecting[] = {"revoke", "cert", NULL};
-
-	return is_among(name, anywhere) ||
-	       (is_among(c->family, selecting) &&
-		   (strcmp(name, "--cluster") == 0 ||
-		       strcmp(name, "--issuer") == 0));
-}
-
-/* --server takes a list, but only the last one. */
-static bool is_list(const struct cli_option *o)
-{
-	return strcmp(o->name, "--server") != 0 &&
-	       (strstr(o->arg, "...") != NULL || strchr(o->arg, '=') != NULL);
-}
-
 static enum code check_repeats(const struct cli_args *a, struct err *e)
 {
 	for (size_t i = 0; i < a->options_n; i++) {
@@ -179,9 +155,10 @@ static enum code check_repeats(const struct cli_args *a, struct err *e)
 		const struct cli_option *o =
 		    option_named(a, name, strlen(name));
 
-		if (value == NULL || strcmp(value, last) == 0 || is_list(o))
+		if (value == NULL || strcmp(value, last) == 0 ||
+		    o->kind == CLI_LIST)
 			continue;
-		if (is_target(a->command, name))
+		if (o->kind == CLI_TARGET)
 			return cli_usage(e,
 			    "%s takes one value, but has \"%.60s\" and "
 			    "\"%.60s\"; keep one, or run the command for each",
@@ -204,12 +181,8 @@ static bool is_spiffe_id(const char *value)
  * an operator's folder, so it is the operand. */
 static void take_workload(struct cli_args *a)
 {
-	const struct cli_command *c = a->command;
 	size_t kept = 0;
 
-	if (strcmp(c->family, "revoke") != 0 &&
-	    (strcmp(c->family, "cert") != 0 || strcmp(c->verb, "find") != 0))
-		return;
 	for (size_t i = 0; i < a->options_n; i++)
 		if (strcmp(a->options[i].name, "--identity") == 0 &&
 		    is_spiffe_id(a->options[i].value) &&
@@ -262,7 +235,8 @@ enum code cli_parse(struct cli_args *a, int argc, char **argv, struct err *e)
 	}
 	if (rc != E_OK || a->command == NULL || cli_flag(a, "--help"))
 		return rc;
-	take_workload(a);
+	if (a->command->takes_workload)
+		take_workload(a);
 	rc = check_repeats(a, e);
 	return rc == E_OK ? check_operands(a, e) : rc;
 }

@@ -75,7 +75,7 @@ gives "length == 2 and (.[0] | $(fields id cluster state leader reachable \
 	applied issuing mesh_address version level_max))" member list
 gives ".level == 7 and .next_level == null and (.members[0] | $(fields id cluster state \
 	reachable version level_max blocks why))" upgrade status
-expect 0 "the help lists the commands" '^  quorate init' quorate --help
+expect 0 "the help lists the commands" '^  quorate init' quorate help --all
 gives '.level == 7 and .changed == false' upgrade finalize
 gives '.leader == 2' member transfer 2
 gives "$(fields version ttl_default_s ttl_max_s renew_max_s \
@@ -242,6 +242,6 @@ while read -r name; do
 	*" $name "*) ;;
 	*) not_ok "quorate ${name/-/ } was not tried" ;;
 	esac
-done < <(quorate --help | sed -nE 's/^  quorate ([a-z]+)( ([a-z-]+))?.*/\1 \3/p' |
+done < <(quorate help --all | sed -nE 's/^  quorate ([a-z]+)( ([a-z-]+))?.*/\1 \3/p' |
 	sed 's/ $//; s/ /-/')
 finish

@@ -49,14 +49,14 @@ TEST(every_command_has_help_with_each_option)
 
 TEST(help_lists_every_command)
 {
-	struct said s = desk_run("--help");
+	struct said s = desk_run("help --all");
 
 	assert_int_equal(s.exit, EXIT_DONE);
 	for (size_t i = 0; i < ROWS(families); i++)
 		for (const struct cli_command *c = families[i];
 		     c->family != NULL; c++)
 			assert_true(has_text(s.out, c->help));
-	assert_true(has_text(s.out, "3 outcome unknown"));
+	assert_true(has_text(s.out, "3  outcome unknown"));
 }
 
 TEST(help_is_a_word_too)
@@ -64,7 +64,9 @@ TEST(help_is_a_word_too)
 	static const char *const same[][2] = {{"help", "--help"},
 	    {"help cert", "cert --help"},
 	    {"help cert list", "cert list --help"},
-	    {"-h status", "status --help"}};
+	    {"-h status", "status --help"}, {"help --all", "--help --all"},
+	    {"help --all", "--identity dir --all -h"},
+	    {"help cert list --all", "cert list --help"}};
 
 	for (size_t i = 0; i < ROWS(same); i++) {
 		char *said = strdup(desk_run(same[i][0]).out);
@@ -79,7 +81,7 @@ TEST(help_fits_the_line)
 {
 	const char *end;
 
-	for (const char *line = desk_run("--help").out; *line != '\0';
+	for (const char *line = desk_run("help --all").out; *line != '\0';
 	     line = end + 1) {
 		end = strchr(line, '\n');
 		assert_non_null(end);
@@ -350,7 +352,9 @@ TEST(a_span_is_read_as_it_is_written)
 TEST(options_may_come_anywhere_and_the_last_counts)
 {
 	static const struct cli_command c = {"x", NULL, "A B", 0, 2, "", NULL,
-	    {{"--name", "N", ""}, {"--flag", NULL, ""}, {NULL, NULL, NULL}}};
+	    {{"--name", "N", "", CLI_PLAIN}, {"--flag", NULL, "", CLI_PLAIN},
+		{0}},
+	    .page = ""};
 	char *argv[] = {"a", "--name=1", "--flag", "-o", "json", "--name", "2",
 	    "--", "--b"};
 	struct cli_args a = {.command = &c};

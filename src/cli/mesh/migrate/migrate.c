@@ -137,10 +137,15 @@ const struct cli_command cli_migrate[] = {
 	"CA to quorate, next step first; changes nothing",
 	run_plan,
 	{KUBE_NODE_OPTIONS,
-	    {"--istio-namespace", "NS", "namespace of istiod (istio-system)"},
+	    {"--istio-namespace", "NS", "namespace of istiod (istio-system)",
+		CLI_PLAIN},
 	    {"--remote-context", "CONTEXT[,...]",
 		"kubectl contexts of the remote clusters that this cluster's "
-		"istiod serves"},
-	    {NULL, NULL, NULL}}},
+		"istiod serves",
+		CLI_LIST},
+	    {0}},
+	.page = "docs/how-to/migrate-from-istiod.md",
+	.examples = {{"Show the next step for a primary-remote mesh",
+	    "--kube-context primary --remote-context remote"}}},
     {0},
 };
