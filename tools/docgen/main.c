@@ -29,6 +29,14 @@ static void man_sentence(const char *s)
 	puts(".");
 }
 
+/* In mdoc, each sentence starts a line. */
+static void man_lines(const char *s)
+{
+	for (const char *end; (end = strstr(s, ". ")) != NULL; s = end + 2)
+		printf("%.*s.\n", (int)(end - s), s);
+	puts(s);
+}
+
 static void man_options(const struct cli_option *o)
 {
 	while (o->name != NULL) {
@@ -39,7 +47,8 @@ static void man_options(const struct cli_option *o)
 			printf(".It Fl %s", o->name + 1);
 			if (o->arg != NULL)
 				printf(" Ar %s", o->arg);
-			printf("\n%s\n", o->help);
+			putchar('\n');
+			man_lines(o->help);
 		}
 		puts(".El");
 	}
