@@ -168,7 +168,7 @@ TEST(a_long_example_breaks_before_an_option_and_not_in_quotes)
 	size_t len;
 	FILE *f = open_memstream(&text, &len);
 
-	help_example(f, &c, &x, 2, 34, "\\");
+	help_example(f, &c, &x, 2, 36, "\\");
 	assert_int_equal(fclose(f), 0);
 	assert_string_equal(text, "  quorate x y one \\\n"
 				  "      --subject 'CN=A -B' \\\n"
