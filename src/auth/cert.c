@@ -7,6 +7,7 @@
 #include "auth/internal.h"
 #include "ca/model/names.h"
 #include "pki/pki.h"
+#include "pki/x509/decode.h"
 
 /* ---- Workloads ---- */
 
@@ -23,13 +24,6 @@ static void trust_free(struct trust *t)
 	X509_STORE_free(t->store);
 }
 
-static X509 *read_cert(struct span der)
-{
-	const uint8_t *p = der.p;
-
-	return d2i_X509(NULL, &p, (long)der.len);
-}
-
 static bool add_issuers(struct trust *t, const struct ca_view *v)
 {
 	bool ok = true;
@@ -42,7 +36,7 @@ static bool add_issuers(struct trust *t, const struct ca_view *v)
 		if (v->issuers[i].state == CA_ISSUER_REVOKED ||
 		    ca_is_delegated(&v->issuers[i]))
 			continue;
-		x = read_cert(v->issuers[i].cert);
+		x = pki_cert_decode(v->issuers[i].cert);
 		ok = x != NULL && X509_STORE_add_cert(t->store, x) == 1;
 		X509_free(x);
 	}

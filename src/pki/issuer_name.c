@@ -4,13 +4,14 @@
 
 #include "base/text.h"
 #include "pki/internal.h"
+#include "pki/x509/decode.h"
 
 #define OWN_RDNS 3 /* those of put_ca_name */
 
 /* For NAME_CONSTRAINTS_free; NULL if the certificate has none. */
 static NAME_CONSTRAINTS *constraints_of(struct span cert)
 {
-	X509 *x = d2i_X509(NULL, &cert.p, (long)cert.len);
+	X509 *x = pki_cert_decode(cert);
 	NAME_CONSTRAINTS *nc =
 	    x == NULL ? NULL
 		      : X509_get_ext_d2i(x, NID_name_constraints, NULL, NULL);

@@ -1,5 +1,6 @@
 /* wrap.c -- certificates, and parts of them, as other protocols have them. */
 #include "pki/internal.h"
+#include "pki/x509/decode.h"
 
 /* RFC 5652 §5.1 */
 enum code pki_certs_only(struct buf *der, struct span certs, struct err *e)
@@ -23,7 +24,7 @@ enum code pki_certs_only(struct buf *der, struct span certs, struct err *e)
 
 enum code pki_subject_text(struct buf *out, struct span cert, struct err *e)
 {
-	X509 *x = d2i_X509(NULL, &cert.p, (long)cert.len);
+	X509 *x = pki_cert_decode(cert);
 	BIO *text = BIO_new(BIO_s_mem());
 	char *p = NULL;
 	long len = 0;
@@ -41,7 +42,7 @@ enum code pki_subject_text(struct buf *out, struct span cert, struct err *e)
 
 enum code pki_cert_spki(struct buf *out, struct span cert, struct err *e)
 {
-	X509 *x = d2i_X509(NULL, &cert.p, (long)cert.len);
+	X509 *x = pki_cert_decode(cert);
 	uint8_t *der = NULL;
 	int len =
 	    x == NULL ? 0 : i2d_X509_PUBKEY(X509_get_X509_PUBKEY(x), &der);

@@ -4,6 +4,7 @@
 #include "base/text.h"
 #include "pki/pki.h"
 #include "pki/foreign/ztunnel.h"
+#include "pki/x509/decode.h"
 
 /* What the log takes of one CRL in a bundle. */
 #define IMPORT_CRL_MAX 65536
@@ -41,7 +42,7 @@ static bool has_expired(const struct import *i, const struct import_crl *crl)
 {
 	const ASN1_TIME *next = X509_CRL_get0_nextUpdate(crl->x);
 
-	return next != NULL && other_time_s(next) <= i->now_s;
+	return next != NULL && pki_time_s(next) <= i->now_s;
 }
 
 bool import_has_crl(struct import *i, X509 *ca)
@@ -65,8 +66,7 @@ const char *import_crl_lack(struct import *i, X509 *ca, char out[100])
 		if (!crl->in_bundle || is_valid(i, crl) ||
 		    !other_crl_is_of(crl->x, ca))
 			continue;
-		time_text_s(
-		    when, other_time_s(X509_CRL_get0_nextUpdate(crl->x)));
+		time_text_s(when, pki_time_s(X509_CRL_get0_nextUpdate(crl->x)));
 		if (has_expired(i, crl))
 			snprintf(out, 100, "its CRL has expired (%s)", when);
 		else
@@ -176,7 +176,7 @@ static bool is_published_already(struct import *i, X509_CRL *crl)
 		  (signer != NULL && is_upstream(i, signer->x));
 
 	for (size_t k = 0; k < i->view->issuers_n && !is; k++) {
-		X509 *issuer = other_cert_parse(i->view->issuers[k].cert);
+		X509 *issuer = pki_cert_decode(i->view->issuers[k].cert);
 
 		is = is_named(crl, issuer);
 		X509_free(issuer);
@@ -415,8 +415,7 @@ void import_review_crls(struct import *i)
 		review(i, crl);
 		if (!crl->given || !is_valid(i, crl))
 			continue;
-		time_text_s(
-		    when, other_time_s(X509_CRL_get0_nextUpdate(crl->x)));
+		time_text_s(when, pki_time_s(X509_CRL_get0_nextUpdate(crl->x)));
 		import_note(i,
 		    "%s expires at %s. Import the next one before then",
 		    crl->who, when);

@@ -8,6 +8,7 @@
 #include "pki/chain.h"
 #include "pki/fit.h"
 #include "pki/pki.h"
+#include "pki/x509/decode.h"
 
 static const struct import_ca *upstream_like(struct import *i, X509 *x)
 {
@@ -43,7 +44,7 @@ static bool cross_leads_to(struct import *i, X509 *anchor)
 		return false;
 	path = pki_cross_path(&b);
 	for (size_t k = 0; k < path.n && !leads; k++) {
-		X509 *x = other_cert_parse(path.certs[k]);
+		X509 *x = pki_cert_decode(path.certs[k]);
 
 		leads = x != NULL && other_issued(anchor, x);
 		X509_free(x);
@@ -94,7 +95,7 @@ static enum code check_room(
 		const struct ca_issuer *is = &i->view->issuers[k];
 
 		if (is->state == CA_ISSUER_ACTIVE &&
-		    (ours[n] = other_cert_parse(is->cert)) != NULL)
+		    (ours[n] = pki_cert_decode(is->cert)) != NULL)
 			n++;
 	}
 	rc = other_chain_admits(c, i->trust_domain, ours, n, levels, e);

@@ -3,6 +3,7 @@
  * root (docs/how-to/federation.md). */
 #include "cli/foreign/plan.h"
 
+#include "pki/x509/decode.h"
 #include "pki/x509/der.h"
 
 /* ---- What is trusted now ---- */
@@ -74,7 +75,7 @@ enum code import_begin(struct import *i, const struct ca_view *v, struct err *e)
 			: "a root rotation is in progress; continue it with "
 			  "quorate root rotate first");
 	i->view = v;
-	if ((i->root = other_cert_parse(v->root_cert)) == NULL)
+	if ((i->root = pki_cert_decode(v->root_cert)) == NULL)
 		return err_set(e, E_CORRUPT, "quorate's root is malformed");
 	rc = take_upstream(i, e);
 	return rc == E_OK && had != NULL ? take_bundle(i, had, e) : rc;
@@ -108,7 +109,7 @@ static bool is_corporate_anchor(const struct import *i, X509 *ca)
 {
 	const struct ca_upstream *u = &i->view->upstream;
 	X509 *anchor = ca_upstream_anchors(u)
-			   ? other_cert_parse(u->certs[u->certs_n - 1])
+			   ? pki_cert_decode(u->certs[u->certs_n - 1])
 			   : NULL;
 	bool is = anchor != NULL && other_same_ca(anchor, ca);
 

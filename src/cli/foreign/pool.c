@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "cli/term/output.h"
+#include "pki/x509/decode.h"
 
 struct import *import_new(FILE *notes, struct span trust_domain)
 {
@@ -145,7 +146,7 @@ enum code import_add_ca(struct import *i, struct span der, const char *place,
 	*out = ca;
 	if (rc != E_OK)
 		return rc;
-	if ((ca->x = other_cert_parse(der)) == NULL)
+	if ((ca->x = pki_cert_decode(der)) == NULL)
 		return malformed(place, "certificate", e);
 	i->cas_n++;
 	ca->given = place != NULL;
@@ -192,12 +193,12 @@ enum code import_fill(struct import *i, struct ca_bundle *b, struct err *e)
 
 bool import_has_expired(const struct import *i, X509 *x)
 {
-	return other_time_s(X509_get0_notAfter(x)) <= i->now_s;
+	return pki_time_s(X509_get0_notAfter(x)) <= i->now_s;
 }
 
 static bool is_early(const struct import *i, X509 *x)
 {
-	return other_time_s(X509_get0_notBefore(x)) > i->now_s + 60;
+	return pki_time_s(X509_get0_notBefore(x)) > i->now_s + 60;
 }
 
 /* One that is valid now comes before one that will be. */
@@ -244,7 +245,7 @@ static bool is_usable(struct import *i, const struct import_ca *ca)
 		snprintf(why, sizeof(why),
 		    "is not a CA certificate (version 3 with CA:TRUE)");
 	} else if (import_has_expired(i, ca->x)) {
-		time_text_s(when, other_time_s(X509_get0_notAfter(ca->x)));
+		time_text_s(when, pki_time_s(X509_get0_notAfter(ca->x)));
 		snprintf(why, sizeof(why), "expired at %s", when);
 	} else {
 		return true;
@@ -267,7 +268,7 @@ static void offer(struct import *i, struct import_ca *ca, enum import_want want)
 			keep_one(i, had, ca);
 	if (ca->want == IMPORT_CONTEXT || !is_early(i, ca->x))
 		return;
-	time_text_s(when, other_time_s(X509_get0_notBefore(ca->x)));
+	time_text_s(when, pki_time_s(X509_get0_notBefore(ca->x)));
 	import_warn(i, "%s is not valid before %s", ca->who, when);
 }
 

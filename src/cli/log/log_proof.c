@@ -15,6 +15,7 @@
 #include "cli/term/output.h"
 #include "cli/certs/select.h"
 #include "json/json.h"
+#include "pki/x509/decode.h"
 
 #define FIRST "c2sp.org/tlog-proof@v1"
 #define PROOF_MAX (1024 * 1024) /* bytes */
@@ -217,8 +218,7 @@ static const struct column fields[] = {
 static enum code same_cert(
     struct span der, const struct ca_issue *i, struct err *e)
 {
-	const uint8_t *at = der.p;
-	X509 *x = d2i_X509(NULL, &at, (long)der.len);
+	X509 *x = pki_cert_decode(der);
 	struct pki_issuer from = {.not_after_s = i->not_after_s,
 	    .kind = pki_signed_by(der),
 	    .delegates = true};

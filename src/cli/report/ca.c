@@ -6,6 +6,7 @@
 #include "cli/report/report.h"
 #include "pki/pki.h"
 #include "pki/foreign/upstream.h"
+#include "pki/x509/decode.h"
 
 /* ---- One CA certificate ---- */
 
@@ -39,8 +40,7 @@ static json_t *key_of(struct span cert, X509 *x)
 
 json_t *report_ca_row(const char *role, struct span cert, const char *holder)
 {
-	const uint8_t *p = cert.p;
-	X509 *x = d2i_X509(NULL, &p, (long)cert.len);
+	X509 *x = pki_cert_decode(cert);
 	int nid = x == NULL ? NID_undef : X509_get_signature_nid(x);
 	struct buf subject = {0};
 	uint8_t sum[SHA256_LEN];

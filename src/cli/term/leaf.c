@@ -2,13 +2,13 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 
 #include <openssl/x509v3.h>
 
 #include "base/text.h"
 #include "json/json.h"
 #include "pki/pki.h"
+#include "pki/x509/decode.h"
 
 static void read_serial(struct leaf *out, const X509 *x)
 {
@@ -23,14 +23,12 @@ static void read_serial(struct leaf *out, const X509 *x)
 
 static uint64_t read_time(char out[32], const ASN1_TIME *t)
 {
-	struct tm tm;
 	uint64_t unix_s;
 
-	if (ASN1_TIME_to_tm(t, &tm) != 1) {
+	if (!pki_time_read(t, &unix_s)) {
 		snprintf(out, 32, "-");
 		return 0;
 	}
-	unix_s = (uint64_t)timegm(&tm);
 	time_text_s(out, unix_s);
 	return unix_s;
 }
@@ -57,8 +55,7 @@ static void read_identity(struct leaf *out, const X509 *x)
 
 enum code leaf_read_der(struct span cert, struct leaf *out, struct err *e)
 {
-	const unsigned char *p = cert.p;
-	X509 *x = d2i_X509(NULL, &p, (long)cert.len);
+	X509 *x = pki_cert_decode(cert);
 
 	if (x == NULL)
 		return err_set(e, E_INVAL, "not a certificate");

@@ -14,6 +14,7 @@
 #include "pki/dn.h"
 #include "pki/root.h"
 #include "pki/foreign/upstream_crl.h"
+#include "pki/x509/decode.h"
 
 /* ---- Names ---- */
 
@@ -43,7 +44,7 @@ static json_int_t ca_id(struct span subject)
 
 static json_t *ca_json(struct span cert)
 {
-	X509 *x = d2i_X509(NULL, &(const uint8_t *){cert.p}, (long)cert.len);
+	X509 *x = pki_cert_decode(cert);
 	struct pki_summary summary;
 	json_t *o;
 

@@ -12,6 +12,7 @@
 #include "json/json.h"
 #include "pki/chain.h"
 #include "pki/pki.h"
+#include "pki/x509/decode.h"
 
 #define REFRESH_HINT_S 300
 
@@ -103,8 +104,7 @@ static bool put_key(json_t *o, EVP_PKEY *key)
 /* E_NOTFOUND: a key that has no JWK here. */
 static enum code jwk_of(json_t **out, struct span cert, struct err *e)
 {
-	const uint8_t *p = cert.p;
-	X509 *x = d2i_X509(NULL, &p, (long)cert.len);
+	X509 *x = pki_cert_decode(cert);
 	json_t *o = json_object(), *chain = json_array();
 	bool ok = x != NULL && put_key(o, X509_get0_pubkey(x));
 	enum code rc = E_OK;

@@ -9,7 +9,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include <openssl/err.h>
 #include <openssl/pem.h>
@@ -19,6 +18,7 @@
 #include "base/log_event.h"
 #include "base/network.h"
 #include "client/join.h"
+#include "pki/x509/decode.h"
 
 #define RETRY_MS 2000
 
@@ -49,13 +49,6 @@ bool api_cert_there(const struct node *n)
 uint64_t api_cert_ends_s(const struct node *n)
 {
 	return n->api_cert == NULL ? 0 : n->api_cert->not_after_s;
-}
-
-static uint64_t unix_of(const ASN1_TIME *t)
-{
-	struct tm tm;
-
-	return ASN1_TIME_to_tm(t, &tm) == 1 ? (uint64_t)timegm(&tm) : 0;
 }
 
 static bool has_name(const GENERAL_NAMES *names, struct span host)
@@ -96,13 +89,12 @@ static bool names_match(const X509 *leaf, const struct ca_node *self)
 /* False once operators have changed the names that the certificate needs. */
 static bool names_hold(struct api_cert *a, const struct ca_node *self)
 {
-	const uint8_t *der = a->leaf.p;
 	X509 *leaf;
 
 	if (self == NULL || self->moved.revision == 0 ||
 	    self->moved.revision == a->names_revision)
 		return true;
-	leaf = der == NULL ? NULL : d2i_X509(NULL, &der, (long)a->leaf.len);
+	leaf = pki_cert_decode(buf_span(&a->leaf));
 	if (names_match(leaf, self))
 		a->names_revision = self->moved.revision;
 	X509_free(leaf);
@@ -194,8 +186,8 @@ static enum code use(struct node *n, struct span chain, struct err *e)
 		rc = buf_add_span(&a->chain, chain) ? E_OK : err_nomem(e);
 	}
 	if (rc == E_OK) {
-		a->not_before_s = unix_of(X509_get0_notBefore(leaf));
-		a->not_after_s = unix_of(X509_get0_notAfter(leaf));
+		a->not_before_s = pki_time_s(X509_get0_notBefore(leaf));
+		a->not_after_s = pki_time_s(X509_get0_notAfter(leaf));
 		a->names_revision = 0;
 		log_event(EV_api_certificate, "until=%llu",
 		    (unsigned long long)a->not_after_s);
@@ -271,7 +263,8 @@ static bool is_better(const struct node *n, struct span chain)
 	BIO *in = BIO_new_mem_buf(chain.p, (int)chain.len);
 	X509 *leaf =
 	    in == NULL ? NULL : PEM_read_bio_X509(in, NULL, NULL, NULL);
-	uint64_t end_s = leaf == NULL ? 0 : unix_of(X509_get0_notAfter(leaf));
+	uint64_t end_s =
+	    leaf == NULL ? 0 : pki_time_s(X509_get0_notAfter(leaf));
 	bool renamed = !names_hold(a, self) && names_match(leaf, self);
 
 	X509_free(leaf);

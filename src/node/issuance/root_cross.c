@@ -5,11 +5,11 @@
 #include "node/issuance/root_cross.h"
 
 #include <string.h>
-#include <time.h>
 
 #include <openssl/x509.h>
 
 #include "base/clock.h"
+#include "pki/x509/decode.h"
 
 static bool announces(const struct ca_admin *c, struct span root)
 {
@@ -58,13 +58,11 @@ static enum code find(struct buf *der, const struct node *n, struct err *e)
 /* 0: it is no certificate. */
 static uint64_t expiry_of(struct span der)
 {
-	const uint8_t *p = der.p;
-	X509 *x = der.len == 0 ? NULL : d2i_X509(NULL, &p, (long)der.len);
-	struct tm tm;
-	bool ok = x != NULL && ASN1_TIME_to_tm(X509_get0_notAfter(x), &tm) == 1;
+	X509 *x = pki_cert_decode(der);
+	uint64_t expiry_s = x == NULL ? 0 : pki_time_s(X509_get0_notAfter(x));
 
 	X509_free(x);
-	return ok ? (uint64_t)timegm(&tm) : 0;
+	return expiry_s;
 }
 
 enum code root_cross_update(

@@ -2,12 +2,11 @@
  * certificate of our key to a self-signed one. */
 #include "pki/foreign/chain_parts.h"
 
-#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "pki/foreign/foreign.h"
+#include "pki/x509/decode.h"
 
 /* Cross-certificates can make the number of paths exponential. */
 #define SIGNATURES_MAX 512
@@ -47,18 +46,6 @@ bool chain_identity_of(struct span cert, struct chain_identity *out)
 
 /* ---- The pool ---- */
 
-static bool seconds_of(const ASN1_TIME *t, uint64_t *out_s)
-{
-	struct tm tm;
-	time_t s;
-
-	if (ASN1_TIME_to_tm(t, &tm) != 1)
-		return false;
-	s = timegm(&tm);
-	*out_s = s < 0 ? 0 : (uint64_t)s;
-	return true;
-}
-
 static bool names(const struct chain_cert *c, const struct chain_cert *issuer)
 {
 	return X509_NAME_cmp(X509_get_issuer_name(c->x),
@@ -76,16 +63,15 @@ static enum code pool_add(
     struct search *s, struct span der, bool known, struct err *e)
 {
 	struct chain_cert *c = &s->pool[s->pool_n];
-	const uint8_t *p = der.p;
 
 	for (size_t i = 0; i < s->pool_n; i++)
 		if (span_eq(s->pool[i].der, der))
 			return E_OK;
-	c->x = der.len > INT_MAX ? NULL : d2i_X509(NULL, &p, (long)der.len);
+	c->x = pki_cert_decode_exact(der);
 	s->pool_n += c->x != NULL;
-	if (c->x == NULL || p != der.p + der.len ||
-	    !seconds_of(X509_get0_notBefore(c->x), &c->not_before_s) ||
-	    !seconds_of(X509_get0_notAfter(c->x), &c->not_after_s))
+	if (c->x == NULL ||
+	    !pki_time_read(X509_get0_notBefore(c->x), &c->not_before_s) ||
+	    !pki_time_read(X509_get0_notAfter(c->x), &c->not_after_s))
 		return err_set(
 		    e, E_INVAL, "one of the certificates is not valid X.509");
 	c->der = der;

@@ -4,10 +4,10 @@
 #include "pki/foreign/inventory.h"
 
 #include <string.h>
-#include <time.h>
 
 #include "base/network.h"
 #include "pki/internal.h"
+#include "pki/x509/decode.h"
 
 #define NAME_FLAGS (XN_FLAG_RFC2253 & ~(unsigned long)ASN1_STRFLGS_ESC_MSB)
 #define REMOVE_FROM_CRL 8
@@ -30,19 +30,6 @@ static bool add_name(struct buf *out, const X509_NAME *name)
 	ok = ok && buf_add(out, p, (size_t)len);
 	BIO_free(text);
 	return ok;
-}
-
-/* Times before 1970 become 0. */
-static bool read_time(const ASN1_TIME *t, uint64_t *out_s)
-{
-	struct tm tm;
-	time_t s;
-
-	if (t == NULL || ASN1_TIME_to_tm(t, &tm) != 1)
-		return false;
-	s = timegm(&tm);
-	*out_s = s < 0 ? 0 : (uint64_t)s;
-	return true;
 }
 
 /* ---- Certificates (RFC 5280 §4.1) ---- */
@@ -83,7 +70,7 @@ static bool take_time(struct span *validity, uint64_t *out_s)
 	    !der_take(validity, DER_GENERALIZED_TIME, &content, &whole))
 		return false;
 	t = d2i_ASN1_TIME(NULL, &whole.p, (long)whole.len);
-	ok = read_time(t, out_s);
+	ok = pki_time_read(t, out_s);
 	ASN1_TIME_free(t);
 	return ok;
 }
@@ -215,7 +202,7 @@ static X509 *find_signer(
 		if (it.kind != INVENTORY_CERT || !span_eq(it.subject, name))
 			continue;
 		named = true;
-		ca = d2i_X509(NULL, &it.der.p, (long)it.der.len);
+		ca = pki_cert_decode(it.der);
 		if (ca != NULL && X509_get0_pubkey(ca) != NULL &&
 		    X509_CRL_verify(crl, X509_get0_pubkey(ca)) == 1)
 			return ca;
@@ -270,7 +257,8 @@ static enum code add_entry(struct buf *items, const X509_REVOKED *entry,
 	enum code rc = E_OK;
 
 	if (!der_take(&serial, DER_INTEGER, &it.serial, NULL) ||
-	    !read_time(X509_REVOKED_get0_revocationDate(entry), &it.from_s) ||
+	    !pki_time_read(
+		X509_REVOKED_get0_revocationDate(entry), &it.from_s) ||
 	    reason < 0 || reason > UINT8_MAX)
 		rc = err_set(e, E_INVAL, "one of its entries is malformed");
 	it.serial = inventory_serial(it.serial);
@@ -296,9 +284,10 @@ static enum code add_crl(struct buf *items, X509_CRL *crl, struct span issuer,
 	uint8_t scope[SHA256_LEN];
 	enum code rc = read_scope(crl, scope, &it.scope, e);
 
-	if (rc == E_OK && !read_time(X509_CRL_get0_lastUpdate(crl), &it.from_s))
+	if (rc == E_OK &&
+	    !pki_time_read(X509_CRL_get0_lastUpdate(crl), &it.from_s))
 		rc = err_set(e, E_INVAL, "its thisUpdate is malformed");
-	(void)read_time(X509_CRL_get0_nextUpdate(crl), &it.until_s);
+	(void)pki_time_read(X509_CRL_get0_nextUpdate(crl), &it.until_s);
 	for (int i = 0; rc == E_OK && i < sk_X509_REVOKED_num(entries); i++)
 		rc =
 		    add_entry(items, sk_X509_REVOKED_value(entries, i), &it, e);

@@ -10,19 +10,11 @@
 
 #include "base/sha256.h"
 #include "pki/internal.h"
+#include "pki/x509/decode.h"
 
 #define CRL_BACKDATE_S 600
 /* Below it come our root and an issuer. */
 #define PATHLEN_LEAST 2
-
-X509 *other_cert_parse(struct span der)
-{
-	const uint8_t *p = der.p;
-	X509 *x = der.len > INT_MAX ? NULL : d2i_X509(NULL, &p, (long)der.len);
-
-	(void)openssl_done(E_OK);
-	return x;
-}
 
 const char *other_name(const X509_NAME *name, char out[OTHER_NAME_MAX])
 {
@@ -39,15 +31,6 @@ const char *other_name(const X509_NAME *name, char out[OTHER_NAME_MAX])
 	BIO_free(text);
 	(void)openssl_done(E_OK);
 	return out;
-}
-
-uint64_t other_time_s(const ASN1_TIME *t)
-{
-	struct tm tm;
-
-	return t != NULL && ASN1_TIME_to_tm(t, &tm) == 1 && tm.tm_year >= 70
-		   ? (uint64_t)timegm(&tm)
-		   : 0;
 }
 
 bool other_same_ca(X509 *a, X509 *b)
@@ -91,7 +74,7 @@ static const EVP_MD *digest_of(const EVP_PKEY *key)
 static enum code open_ca(
     X509 **ca, struct span der, EVP_PKEY *key, struct err *e)
 {
-	*ca = other_cert_parse(der);
+	*ca = pki_cert_decode(der);
 	if (*ca == NULL)
 		return err_set(e, E_INVAL,
 		    "the CA's certificate is not a valid X.509 certificate");
@@ -218,7 +201,7 @@ static enum code certify(
 enum code pki_cross_make(struct buf *der, EVP_PKEY *ca_key, struct span ca_cert,
     struct span root_cert, struct err *e)
 {
-	X509 *ca = NULL, *root = other_cert_parse(root_cert);
+	X509 *ca = NULL, *root = pki_cert_decode(root_cert);
 	enum code rc = open_ca(&ca, ca_cert, ca_key, e);
 
 	if (rc == E_OK && root == NULL)
@@ -240,7 +223,7 @@ enum code pki_cross_make(struct buf *der, EVP_PKEY *ca_key, struct span ca_cert,
 
 bool pki_same_ca(struct span a_cert, struct span b_cert)
 {
-	X509 *a = other_cert_parse(a_cert), *b = other_cert_parse(b_cert);
+	X509 *a = pki_cert_decode(a_cert), *b = pki_cert_decode(b_cert);
 	bool same = a != NULL && b != NULL && other_same_ca(a, b);
 
 	X509_free(a);
@@ -253,7 +236,7 @@ bool pki_is_signed_by(struct span cert, struct span roots_pem)
 	BIO *in = roots_pem.len == 0 || roots_pem.len > INT_MAX
 		      ? NULL
 		      : BIO_new_mem_buf(roots_pem.p, (int)roots_pem.len);
-	X509 *c = other_cert_parse(cert), *root = NULL;
+	X509 *c = pki_cert_decode(cert), *root = NULL;
 	bool is = false;
 
 	while (in != NULL && c != NULL && !is &&
@@ -581,7 +564,7 @@ bool other_crl_is_made(const X509_CRL *crl)
 	ASN1_INTEGER *n = X509_CRL_get_ext_d2i(crl, NID_crl_number, NULL, NULL);
 	uint64_t number;
 	bool is = n != NULL && ASN1_INTEGER_get_uint64(&number, n) == 1 &&
-		  number == other_time_s(X509_CRL_get0_lastUpdate(crl)) +
+		  number == pki_time_s(X509_CRL_get0_lastUpdate(crl)) +
 				CRL_BACKDATE_S;
 
 	ASN1_INTEGER_free(n);

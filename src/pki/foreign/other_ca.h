@@ -20,12 +20,9 @@ struct other_chain {
 /* ---- other_ca.c ---- */
 
 /* NULL if it is malformed. */
-X509 *other_cert_parse(struct span der);
 X509_CRL *other_crl_parse(struct span der);
 /* RFC 4514 in printable ASCII, cut to fit.  Returns `out`. */
 const char *other_name(const X509_NAME *name, char out[OTHER_NAME_MAX]);
-/* Unix time; 0 for NULL and before 1970. */
-uint64_t other_time_s(const ASN1_TIME *t);
 bool other_same_ca(X509 *a, X509 *b); /* name and key */
 bool other_issued(X509 *ca, X509 *cert);
 bool other_is_root(X509 *cert);

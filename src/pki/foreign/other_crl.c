@@ -2,6 +2,7 @@
 #include "pki/foreign/other_ca.h"
 
 #include "pki/internal.h"
+#include "pki/x509/decode.h"
 
 /* A CRL from a clock that is this far ahead is taken. */
 #define SKEW_S 60
@@ -81,12 +82,12 @@ static const char *scope_flaw(const X509_CRL *crl)
 
 static uint64_t this_s(const X509_CRL *crl)
 {
-	return other_time_s(X509_CRL_get0_lastUpdate(crl));
+	return pki_time_s(X509_CRL_get0_lastUpdate(crl));
 }
 
 static bool has_expired(const X509_CRL *crl, uint64_t now_s)
 {
-	return other_time_s(X509_CRL_get0_nextUpdate(crl)) <= now_s;
+	return pki_time_s(X509_CRL_get0_nextUpdate(crl)) <= now_s;
 }
 
 const char *other_crl_flaw(X509_CRL *crl, uint64_t now_s)

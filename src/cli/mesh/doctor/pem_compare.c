@@ -12,6 +12,7 @@
 #include "pki/pki.h"
 #include "pki/foreign/upstream_crl.h"
 #include "pki/foreign/ztunnel.h"
+#include "pki/x509/decode.h"
 
 /* A node that works needs seconds to write a new CRL everywhere. */
 #define WRITTEN_WITHIN_S 300
@@ -70,7 +71,7 @@ static enum pem_state worse(enum pem_state a, enum pem_state b)
 
 static bool is_before(const ASN1_TIME *t, uint64_t unix_s)
 {
-	return t != NULL && ASN1_TIME_cmp_time_t(t, (time_t)unix_s) < 0;
+	return t != NULL && pki_time_s(t) < unix_s;
 }
 
 /* ---- Roots ---- */

@@ -3,6 +3,7 @@
 #include "../company.h"
 
 #include "pki/foreign/other_ca.h"
+#include "pki/x509/decode.h"
 
 #define LEVELS 3
 
@@ -135,7 +136,7 @@ TEST(an_anchor_for_a_random_chain_allows_what_the_chain_does)
 			whole.certs[i] = cas[i].x509;
 		}
 		if (other_stand_in_make(&der, cas[0].key, &whole, &err) == E_OK)
-			stand_in = other_cert_parse(buf_span(&der));
+			stand_in = pki_cert_decode(buf_span(&der));
 		same_verdicts(&cas[0], &whole, stand_in, round);
 		if (other_chain_inherits(&whole) == NULL) {
 			same_verdicts(&cas[0], &whole, cas[0].x509, round);
