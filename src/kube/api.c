@@ -15,6 +15,7 @@
 
 #include <jansson.h>
 
+#include "base/backoff.h"
 #include "base/clock.h"
 #include "base/fs.h"
 #include "http/client/h2_client.h"
@@ -235,13 +236,12 @@ static void link_close(struct link *l)
 /* Calls that wait fail, and so do new ones until there is a connection. */
 static void lost(struct api *a, const char *why)
 {
-	uint64_t wait = a->failures < 6 ? (uint64_t)RETRY_MIN_MS << a->failures
-					: RETRY_MAX_MS;
+	uint64_t wait = backoff_nth_ms(a->failures, RETRY_MIN_MS, RETRY_MAX_MS);
 
 	snprintf(a->why, sizeof(a->why), "the API server %s:%u: %s", a->host,
 	    a->c.port, why);
 	/* Many nodes that lost one server do not come back as one. */
-	a->retry_ms = clock_mono_ms() + wait / 2 + random_u64() % (wait / 2);
+	a->retry_ms = clock_mono_ms() + backoff_jitter_ms(wait);
 	a->failures++;
 	a->address++;
 	a->current = NULL;

@@ -4,12 +4,12 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
+#include "base/backoff.h"
 #include "base/thread.h"
 #include "kube/asker.h"
 
-#define FIRST_PAUSE_MS                                                         \
-	1000 /* a new Service gets its address a little later                  \
-	      */
+/* A new Service gets its address a little later. */
+#define FIRST_PAUSE_MS 1000
 #define LAST_PAUSE_MS 16000
 
 struct balancer {
@@ -25,7 +25,7 @@ struct balancer {
 static void *balancer_main(void *arg)
 {
 	struct balancer *b = arg;
-	unsigned pause_ms = FIRST_PAUSE_MS;
+	uint64_t pause_ms = 0;
 
 	while (!atomic_load(&b->stop)) {
 		struct err e = {0};
@@ -34,9 +34,9 @@ static void *balancer_main(void *arg)
 		if (asker_get(b->asker, "services", b->name, &service, &e) ==
 		    E_OK)
 			json_decref(atomic_exchange(&b->newest, service));
-		thread_pause(&b->wake, pause_ms);
-		if (pause_ms < LAST_PAUSE_MS)
-			pause_ms *= 2;
+		pause_ms =
+		    backoff_next_ms(pause_ms, FIRST_PAUSE_MS, LAST_PAUSE_MS);
+		thread_pause(&b->wake, (unsigned)pause_ms);
 	}
 	return NULL;
 }

@@ -3,6 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/backoff.h"
+
 #define NAME "istiod-tls"
 #define PAUSE_MIN_MS 1000
 #define PAUSE_MAX_MS 64000
@@ -58,10 +60,9 @@ static void repair(struct istiod_tls *t, uint64_t now_ms)
 
 	if (since_ms < t->pause_ms)
 		return;
-	if (t->pause_ms == 0 || since_ms >= QUIET_MS)
-		t->pause_ms = PAUSE_MIN_MS;
-	else if (t->pause_ms < PAUSE_MAX_MS)
-		t->pause_ms *= 2;
+	if (since_ms >= QUIET_MS)
+		t->pause_ms = 0;
+	t->pause_ms = backoff_next_ms(t->pause_ms, PAUSE_MIN_MS, PAUSE_MAX_MS);
 	t->repaired_ms = now_ms;
 	t->seen[0] = '\0';
 	t->secret.next_ms = 0;

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/backoff.h"
 #include "base/clock.h"
 #include "base/url.h"
 
@@ -47,7 +48,7 @@ bool watch_next_page(const json_t *list, char out[WATCH_PAGE_MAX])
 
 uint64_t watch_retry_at(uint64_t now_ms, unsigned failures)
 {
-	return now_ms + (500ULL << (failures < 6 ? failures : 6));
+	return now_ms + backoff_nth_ms(failures, 500, 32000);
 }
 
 static void failed(struct watch *w, const char *why)

@@ -48,7 +48,7 @@ struct lane {
 	nng_aio *sleep, *dial, *greet, *out, *in;
 	/* work's, while nobody sends or receives: */
 	enum lane_step step;
-	nng_duration backoff;
+	uint64_t backoff;
 	uint8_t greeting[8], stray[8];
 	size_t greeted;
 	nng_stream *stream;

@@ -19,11 +19,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/backoff.h"
 #include "base/clock.h"
 #include "base/metrics.h"
 
 #define RECONNECT_MIN_MS 50
-#define RECONNECT_MAX_MS 500
+#define RECONNECT_MAX_MS 800
 #define RECONNECT_FORMER_MS 3000 /* however the last connection ended */
 #define DIAL_MS 1000 /* each of: resolving and connecting, both greetings */
 /* A connection is dropped when nothing could be written for so long, or when
@@ -147,17 +148,15 @@ static void work_hear(struct lane *lane)
 
 static void work_retry(struct lane *lane)
 {
-	nng_duration half =
-	    (lane->link->former ? RECONNECT_FORMER_MS : lane->backoff) / 2;
+	uint64_t pause_ms =
+	    lane->link->former ? RECONNECT_FORMER_MS : lane->backoff;
 
 	if (lane->stream != NULL)
 		nng_stream_close(lane->stream);
-	if (lane->backoff < RECONNECT_MAX_MS)
-		lane->backoff *= 2;
+	lane->backoff =
+	    backoff_next_ms(lane->backoff, RECONNECT_MIN_MS, RECONNECT_MAX_MS);
 	lane->step = LANE_SLEEP;
-	nng_sleep_aio(
-	    half + (nng_duration)(random_u64() % (uint64_t)(half + 1)),
-	    lane->sleep);
+	nng_sleep_aio((nng_duration)backoff_jitter_ms(pause_ms), lane->sleep);
 }
 
 /* The last act of work: from here on `in` may hand the lane back to it. */

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/backoff.h"
 #include "base/clock.h"
 #include "base/log_event.h"
 #include "client/get.h"
@@ -173,9 +174,10 @@ static void note_failure(const struct round *r, const struct err *before)
 	struct pki_summary ca;
 
 	metric_inc(M_corporate_crl_fetch_failures);
-	s->backoff_ms = s->failing_ms == 0
-			    ? RETRY_MS
-			    : least(2 * s->backoff_ms, r->f->interval_ms);
+	if (s->failing_ms == 0)
+		s->backoff_ms = 0;
+	s->backoff_ms =
+	    backoff_next_ms(s->backoff_ms, RETRY_MS, r->f->interval_ms);
 	pki_cert_summary(r->link->ca_cert, &ca);
 	if (s->failing_ms == 0 || strcmp(before->text, s->why.text) != 0)
 		log_event(EV_corporate_crl_failed, "ca=\"%s\" why=\"%s\"",
