@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/limits.h"
+#include "base/percent.h"
 #include "pki/pki.h"
 #include "wire/wire.h"
 
@@ -26,24 +27,6 @@ struct grpc {
 	bool asked; /* somebody, who may have logged a certificate */
 };
 
-/* grpc-message is percent-encoded. */
-static void decode_message(char *out, size_t size, const char *p, size_t n)
-{
-	size_t len = 0;
-	char hex[3] = "";
-
-	for (size_t i = 0; i < n && len + 1 < size; i++) {
-		if (p[i] == '%' && i + 2 < n) {
-			memcpy(hex, p + i + 1, 2);
-			out[len++] = (char)strtoul(hex, NULL, 16);
-			i += 2;
-		} else {
-			out[len++] = p[i];
-		}
-	}
-	out[len] = '\0';
-}
-
 static void on_header(void *arg, struct span name, struct span value)
 {
 	struct grpc *g = arg;
@@ -54,8 +37,7 @@ static void on_header(void *arg, struct span name, struct span value)
 		    (const char *)value.p);
 		g->status = (int)strtol(number, NULL, 10);
 	} else if (span_eq_str(name, "grpc-message")) {
-		decode_message(g->message, sizeof(g->message),
-		    (const char *)value.p, value.len);
+		percent_decode_text(g->message, sizeof(g->message), value);
 	}
 }
 

@@ -3,6 +3,7 @@
 #include <stddef.h>
 #include <string.h>
 
+#include "base/percent.h"
 #include "base/text.h"
 
 #define SCHEME "pkcs11:"
@@ -49,29 +50,6 @@ static const struct attribute *find(const char *name, unsigned parts)
 	return NULL;
 }
 
-/* Undoes percent-encoding in place.  False: a % lacks its two digits. */
-static bool decode(char *text, struct span *out)
-{
-	uint8_t *to = (uint8_t *)text;
-	struct err ignored = {0};
-
-	for (const char *from = text; *from != '\0'; to++) {
-		char digits[3] = "";
-
-		if (*from != '%') {
-			*to = (uint8_t)*from++;
-			continue;
-		}
-		memcpy(digits, from + 1, strnlen(from + 1, 2));
-		if (hex_decode(to, 1, digits, &ignored) != E_OK)
-			return false;
-		from += 3;
-	}
-	*to = '\0';
-	*out = span_of(text, (size_t)(to - (uint8_t *)text));
-	return true;
-}
-
 static enum code unknown(const char *name, struct err *e)
 {
 	if (find(name, QUERY) != NULL)
@@ -96,7 +74,7 @@ static enum code take_attribute(
 	a = find(name, part);
 	if (a == NULL)
 		return part == QUERY ? E_OK : unknown(name, e);
-	if (!decode(value, &decoded))
+	if (!percent_decode_strict(value, &decoded))
 		return err_set(e, E_INVAL,
 		    INVALID "a %% in %s is not followed by two hexadecimal "
 			    "digits; write %%25 for the character itself",

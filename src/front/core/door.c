@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/clock.h"
 #include "base/log_event.h"
+#include "base/percent.h"
 #include "base/request_metrics.h"
 #include "base/text.h"
 #include "base/text_file.h"
@@ -40,26 +41,6 @@ static enum code check_open(
 	return E_OK;
 }
 
-/* RFC 3986 §2.1, in place.  What is no escape, or that of a NUL, stays. */
-static void unescape(char *text)
-{
-	size_t len = 0;
-
-	for (const char *at = text; *at != '\0'; at++) {
-		uint8_t byte = 0;
-
-		if (*at == '%' && at[1] != '\0' &&
-		    hex_decode(&byte, 1, (const char[]){at[1], at[2], '\0'},
-			NULL) == E_OK &&
-		    byte != 0)
-			at += 2;
-		else
-			byte = (uint8_t)*at;
-		text[len++] = (char)byte;
-	}
-	text[len] = '\0';
-}
-
 enum code knock_admit(struct exchange *x, const struct door *d,
     const struct http1_request *r, struct err *e)
 {
@@ -71,7 +52,8 @@ enum code knock_admit(struct exchange *x, const struct door *d,
 	k->door = d;
 	k->has_user_agent = r->has_user_agent;
 	if (x->rest != NULL)
-		unescape(x->rest);
+		percent_decode_text(
+		    x->rest, strlen(x->rest) + 1, span_str(x->rest));
 	if ((rc = check_open(x, d, e)) != E_OK)
 		return rc;
 	if (!buf_add_span(&k->authorization, r->authorization) ||
