@@ -20,10 +20,9 @@ static const char *const protocols[REQUEST_PROTOCOLS] = {
     [REQUEST_ISTIO] = "istio",
     [REQUEST_ZTUNNEL] = "ztunnel",
     [REQUEST_POD_CERTIFICATE] = "pod-certificate",
-    [REQUEST_VAULT] = "vault",
-    [REQUEST_EJBCA] = "ejbca",
-    [REQUEST_EST] = "est",
-    [REQUEST_ACME] = "acme",
+#define X(symbol, name, ...) [REQUEST_##symbol] = #name,
+    PROTOCOLS(X, PROTOCOL_SKIP)
+#undef X
 };
 
 struct counts {

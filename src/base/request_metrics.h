@@ -7,17 +7,16 @@
 #define QUORATE_BASE_REQUEST_METRICS_H
 
 #include "base/metrics.h"
+#include "base/protocols.def"
 
+#define X(symbol, ...) REQUEST_##symbol,
 enum request_protocol {
 	REQUEST_ISTIO,
 	REQUEST_ZTUNNEL, /* Istio's protocol, on behalf of a pod */
 	REQUEST_POD_CERTIFICATE,
-	REQUEST_VAULT,
-	REQUEST_EJBCA,
-	REQUEST_EST,
-	REQUEST_ACME,
-	REQUEST_PROTOCOLS
+	PROTOCOLS(X, PROTOCOL_SKIP) REQUEST_PROTOCOLS
 };
+#undef X
 
 /* Further clusters share the label value REQUEST_OTHER_CLUSTERS, which is not
  * a valid name. */

@@ -534,6 +534,8 @@ struct network;
 bool profile_network(struct span text, struct network *out);
 /* door.c: where somebody can show who they are in this way. */
 uint32_t doors_taking(enum ca_via via);
+/* The protocols that exist at that feature level. */
+uint32_t doors_known(uint32_t level);
 /* Refuses a node's own name or address; the other one is empty. */
 bool check_no_node(const struct ca_view *v, struct span dns, struct span ip,
     struct ca_result *out);

@@ -5,6 +5,7 @@
 
 #include "base/buf.h"
 #include "base/log_event.h"
+#include "base/protocols.def"
 
 struct config_list {
 	char **v;

@@ -7,6 +7,7 @@
 #define GET HTTP1_GET
 #define POST HTTP1_POST
 
+#define DOOR(symbol, name, ...) &door_##name,
 #define COUNT(table) (sizeof(table) / sizeof((table)[0]))
 #define SITE(table, doors)                                                     \
 	{                                                                      \
@@ -75,8 +76,7 @@ static const struct route https[] = {
     {GET, "/v1/join", ROUTE_PAGE, READERS, join_list},
 };
 /* Each has its own table. */
-static const struct door *const doors[] = {
-    &door_vault, &door_ejbca, &door_est, &door_acme, NULL};
+static const struct door *const doors[] = {PROTOCOLS(DOOR, PROTOCOL_SKIP) NULL};
 const struct site site_https = SITE(https, doors);
 
 /* Port 8080: what carries its own proof needs no TLS. */
@@ -93,7 +93,8 @@ static const struct route plain[] = {
     {GET, "/log/tile/", ROUTE_PREFIX | ROUTE_BLOCKS | ROUTE_BULK, 0,
 	tile_serve},
 };
-static const struct door *const plain_doors[] = {&door_ocsp, NULL};
+static const struct door *const plain_doors[] = {
+    PROTOCOLS(PROTOCOL_SKIP, DOOR) NULL};
 const struct site site_plain = SITE(plain, plain_doors);
 
 /* Port 9090, from the first moment on, on a thread that nothing else can keep

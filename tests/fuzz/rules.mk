@@ -17,8 +17,8 @@ FUZZ_HELP_restore := tests/unit/pki/domain.c tests/unit/pki/nowhere.c
 FUZZ_HELP_apply := $(FUZZ_HELP_restore) tests/fuzz/play_doors.c tests/fuzz/play_upstream.c
 FUZZ_HELP_token := tests/unit/auth/world.c tests/unit/rsa.c
 
-# The doors: door.h.
-FUZZ_DOORS := vault ejbca est acme ocsp
+# Each target in tests/fuzz/front plays a protocol: door.h.
+FUZZ_DOORS := $(patsubst front:%,%,$(filter front:%,$(FUZZ_TARGETS)))
 $(foreach d,$(FUZZ_DOORS),$(eval FUZZ_HELP_$(d) := tests/fuzz/door.c $(FUZZ_HELP_token)))
 DOOR_WRAPS := $(addprefix -Wl$(comma)--wrap=,http_return http_work http_answer link_client \
 	link_known link_served link_tls mailbox_unref auth_peer_key auth_peer_serial \

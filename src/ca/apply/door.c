@@ -25,18 +25,32 @@ uint32_t ca_doors(const struct ca_view *v)
 	return doors;
 }
 
+#define VIA(how) (1U << CA_VIA_##how)
+#define RULE(symbol, name, bit, level, vias) {CA_DOOR_##symbol, level, vias},
+#define STATUS_RULE(symbol, name, bit, level) RULE(symbol, name, bit, level, 0)
+static const struct {
+	uint32_t door, level, vias;
+} rules[] = {PROTOCOLS(RULE, STATUS_RULE)};
+
 uint32_t doors_taking(enum ca_via via)
 {
-	switch (via) {
-	case CA_VIA_TOKEN: return CA_DOOR_VAULT;
-	case CA_VIA_CERT: return CA_DOOR_EST;
-	case CA_VIA_KEY: return CA_DOOR_VAULT | CA_DOOR_EJBCA | CA_DOOR_EST;
-	case CA_VIA_SECRET: return CA_DOOR_VAULT | CA_DOOR_EST;
-	case CA_VIA_BINDING: return CA_DOOR_ACME;
-	case CA_VIA_NODE:
-	case CA_VIA_POD: break;
-	}
-	return 0;
+	/* via comes from an entry, so it can be any number. */
+	uint32_t bit = (uint32_t)via < 32 ? 1U << via : 0, doors = 0;
+
+	for (size_t i = 0; i < sizeof(rules) / sizeof(rules[0]); i++)
+		if ((rules[i].vias & bit) != 0)
+			doors |= rules[i].door;
+	return doors;
+}
+
+uint32_t doors_known(uint32_t level)
+{
+	uint32_t doors = 0;
+
+	for (size_t i = 0; i < sizeof(rules) / sizeof(rules[0]); i++)
+		if (rules[i].level <= level)
+			doors |= rules[i].door;
+	return doors;
 }
 
 /* NULL: there is none with that one door. */

@@ -301,7 +301,7 @@ static bool check_url(struct span text, struct ca_result *out)
 static bool check_of_door(
     const struct ca_view *v, const struct ca_profile *p, struct ca_result *out)
 {
-	if ((p->doors & ~words_all(door_words)) != 0 ||
+	if ((p->doors & ~doors_known(v->level)) != 0 ||
 	    (p->keys & ~words_all(key_words)) != 0 ||
 	    (p->usages & ~words_all(usage_words)) != 0)
 		return forbid(out, CA_BAD_FORMAT,

@@ -6,6 +6,7 @@
 #define QUORATE_CA_TYPES_H
 
 #include "base/buf.h"
+#include "base/protocols.def"
 #include "base/sha256.h"
 #include "ca/model/acme_types.h"
 #include "ca/model/address.h"
@@ -29,11 +30,9 @@ enum ca_leaf_profile {
 /* Protocols besides the mesh's: docs/protocols/profiles.md.  A bit set, as the
  * next two; ca/model/words.h has their names. */
 enum ca_door {
-	CA_DOOR_VAULT = 1,
-	CA_DOOR_EJBCA = 2,
-	CA_DOOR_EST = 4,
-	CA_DOOR_ACME = 8,
-	CA_DOOR_OCSP = 16, /* gives nothing: struct ca_status_urls opens it */
+#define X(symbol, name, bit, ...) CA_DOOR_##symbol = 1 << (bit),
+	PROTOCOLS(X, X)
+#undef X
 };
 
 enum ca_usage {

@@ -2,8 +2,13 @@
 
 #include <stdio.h>
 
-const char *const door_words[] = {
-    "vault", "ejbca", "est", "acme", "ocsp", NULL};
+#define WORD(symbol, name, bit, ...) [bit] = #name,
+#define ROW(symbol, ...) ROW_##symbol,
+#define BIT(symbol, ...) | CA_DOOR_##symbol
+enum { PROTOCOLS(ROW, ROW) DOORS };
+_Static_assert((0 PROTOCOLS(BIT, BIT)) == (1 << DOORS) - 1,
+    "the bits in protocols.def have a gap or a repeat");
+const char *const door_words[DOORS + 1] = {PROTOCOLS(WORD, WORD)};
 const char *const usage_words[] = {
     "server", "client", "ca", "email", "ocsp-signing", NULL};
 const char *const key_usage_words[] = {"digital-signature", "non-repudiation",

@@ -70,10 +70,10 @@ static void count(const struct knock *k, enum code rc)
 	enum request_protocol p;
 
 	switch (k->door->id) {
-	case CA_DOOR_VAULT: p = REQUEST_VAULT; break;
-	case CA_DOOR_EJBCA: p = REQUEST_EJBCA; break;
-	case CA_DOOR_EST: p = REQUEST_EST; break;
-	case CA_DOOR_ACME: p = REQUEST_ACME; break;
+#define X(symbol, ...)                                                         \
+	case CA_DOOR_##symbol: p = REQUEST_##symbol; break;
+		PROTOCOLS(X, PROTOCOL_SKIP)
+#undef X
 	default: return; /* OCSP issues nothing */
 	}
 	request_count(p, k->who.cluster, rc, k->asked_us);

@@ -26,7 +26,9 @@ struct door {
 	void (*write_error)(struct exchange *x, const char *why);
 	void (*free_own)(void *own); /* struct knock's; any thread */
 };
-extern const struct door door_vault, door_ejbca, door_est, door_acme, door_ocsp;
+#define X(symbol, name, ...) extern const struct door door_##name;
+PROTOCOLS(X, X)
+#undef X
 
 /* Who has come in. */
 struct guest {
