@@ -8,13 +8,9 @@
 #include "base/shown.h"
 #include "base/text.h"
 #include "ca/model/subject.h"
+#include "pki/x509/decode.h"
 
 #define OID_TEXT_MAX 64
-
-static struct span string_of(const ASN1_STRING *s)
-{
-	return span_of(ASN1_STRING_get0_data(s), (size_t)ASN1_STRING_length(s));
-}
 
 /* Its name if OpenSSL knows one, else its numbers. */
 static const char *oid_text(char out[OID_TEXT_MAX], const ASN1_OBJECT *oid)
@@ -206,11 +202,11 @@ static enum code take_alt_name(
     const GENERAL_NAME *n, struct pki_csr *out, struct err *e)
 {
 	switch (n->type) {
-	case GEN_URI: return take_uri(string_of(n->d.ia5), out, e);
-	case GEN_DNS: return take_dns(string_of(n->d.ia5), out, e);
-	case GEN_IPADD: return take_ip(string_of(n->d.iPAddress), out, e);
+	case GEN_URI: return take_uri(pki_string_span(n->d.ia5), out, e);
+	case GEN_DNS: return take_dns(pki_string_span(n->d.ia5), out, e);
+	case GEN_IPADD: return take_ip(pki_string_span(n->d.iPAddress), out, e);
 	case GEN_EMAIL:
-		pki_csr_add_email(out, string_of(n->d.ia5));
+		pki_csr_add_email(out, pki_string_span(n->d.ia5));
 		return buf_check(&out->emails, e);
 	default: take_other(n, out); return E_OK;
 	}

@@ -12,13 +12,6 @@
 #define NAME_FLAGS (XN_FLAG_RFC2253 & ~(unsigned long)ASN1_STRFLGS_ESC_MSB)
 #define REMOVE_FROM_CRL 8
 
-static struct span span_of_string(const ASN1_STRING *s)
-{
-	return s == NULL ? SPAN_EMPTY
-			 : span_of(ASN1_STRING_get0_data(s),
-			       (size_t)ASN1_STRING_length(s));
-}
-
 static bool add_name(struct buf *out, const X509_NAME *name)
 {
 	BIO *text = BIO_new(BIO_s_mem());
@@ -94,13 +87,13 @@ static void add_address(struct buf *out, struct span ip)
 static void add_alt_name(struct buf *out, const GENERAL_NAME *n)
 {
 	if (n->type == GEN_DNS || n->type == GEN_URI || n->type == GEN_EMAIL)
-		add_line(out, span_of_string(n->d.ia5));
+		add_line(out, pki_string_span(n->d.ia5));
 	else if (n->type == GEN_IPADD)
-		add_address(out, span_of_string(n->d.iPAddress));
+		add_address(out, pki_string_span(n->d.iPAddress));
 	else if (n->type == GEN_OTHERNAME &&
 		 n->d.otherName->value->type == V_ASN1_UTF8STRING)
 		add_line(out, /* a Windows user principal name, for example */
-		    span_of_string(n->d.otherName->value->value.utf8string));
+		    pki_string_span(n->d.otherName->value->value.utf8string));
 }
 
 /* A value that cannot be read only makes the certificate harder to find. */
@@ -235,8 +228,8 @@ static enum code read_scope(
 		    indirect ? "an indirect" : "a delta");
 	if (at < 0)
 		return E_OK;
-	sha256_of(hash,
-	    span_of_string(X509_EXTENSION_get_data(X509_CRL_get_ext(crl, at))));
+	sha256_of(hash, pki_string_span(X509_EXTENSION_get_data(
+			    X509_CRL_get_ext(crl, at))));
 	*scope = span_of(hash, SHA256_LEN);
 	return E_OK;
 }
@@ -280,7 +273,7 @@ static enum code add_crl(struct buf *items, X509_CRL *crl, struct span issuer,
 	STACK_OF(X509_REVOKED) *entries = X509_CRL_get_REVOKED(crl);
 	struct inventory_item it = {.kind = INVENTORY_CRL,
 	    .issuer = issuer,
-	    .key_id = span_of_string(X509_get0_subject_key_id(signer))};
+	    .key_id = pki_string_span(X509_get0_subject_key_id(signer))};
 	uint8_t scope[SHA256_LEN];
 	enum code rc = read_scope(crl, scope, &it.scope, e);
 

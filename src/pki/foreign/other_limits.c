@@ -6,13 +6,9 @@
 #include <strings.h>
 
 #include "pki/internal.h"
+#include "pki/x509/decode.h"
 
 /* ---- Name constraints (§4.2.1.10) ---- */
-
-static struct span bytes_of(const ASN1_STRING *s)
-{
-	return span_of(ASN1_STRING_get0_data(s), (size_t)ASN1_STRING_length(s));
-}
 
 static bool ends_with(struct span s, struct span end)
 {
@@ -77,10 +73,11 @@ static bool within(GENERAL_NAME *a, GENERAL_NAME *b)
 	case GEN_DNS:
 	case GEN_URI:
 	case GEN_EMAIL:
-		return text_within(
-		    a->type, bytes_of(a->d.ia5), bytes_of(b->d.ia5));
+		return text_within(a->type, pki_string_span(a->d.ia5),
+		    pki_string_span(b->d.ia5));
 	case GEN_IPADD:
-		return network_within(bytes_of(a->d.ip), bytes_of(b->d.ip));
+		return network_within(
+		    pki_string_span(a->d.ip), pki_string_span(b->d.ip));
 	case GEN_DIRNAME: return directory_within(a->d.dirn, b->d.dirn);
 	default: return GENERAL_NAME_cmp(a, b) == 0;
 	}

@@ -49,3 +49,10 @@ uint64_t pki_time_s(const ASN1_TIME *t)
 
 	return pki_time_read(t, &unix_s) ? unix_s : 0;
 }
+
+struct span pki_string_span(const ASN1_STRING *s)
+{
+	if (s == NULL)
+		return SPAN_EMPTY;
+	return span_of(ASN1_STRING_get0_data(s), (size_t)ASN1_STRING_length(s));
+}

@@ -1,4 +1,4 @@
-/* decode.h -- Turns DER into OpenSSL's X509, and its times into Unix time.
+/* decode.h -- Turns DER into OpenSSL's X509, and reads its times and strings.
  *
  * The decoder is OpenSSL's.  It accepts any CA's certificate, including some
  * that are not strict DER, and verifies nothing.  OpenSSL's error queue is
@@ -21,5 +21,8 @@ X509 *pki_cert_decode_exact(struct span der);
 bool pki_time_read(const ASN1_TIME *t, uint64_t *unix_s);
 /* The same, with 0 if t is NULL or malformed. */
 uint64_t pki_time_s(const ASN1_TIME *t);
+
+/* The content octets, borrowed from s; empty if s is NULL. */
+struct span pki_string_span(const ASN1_STRING *s);
 
 #endif

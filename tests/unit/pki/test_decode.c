@@ -76,3 +76,13 @@ TEST(a_missing_or_malformed_time_is_not_read)
 	assert_int_equal(pki_time_s(NULL), 0);
 	ASN1_TIME_free(t);
 }
+
+TEST(a_string_keeps_its_nul_bytes_and_a_missing_one_is_empty)
+{
+	ASN1_STRING *s = ASN1_IA5STRING_new();
+
+	assert_int_equal(ASN1_STRING_set(s, "a\0b", 3), 1);
+	assert_true(span_eq(pki_string_span(s), span_of("a\0b", 3)));
+	assert_int_equal(pki_string_span(NULL).len, 0);
+	ASN1_STRING_free(s);
+}
