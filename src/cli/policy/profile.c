@@ -501,9 +501,9 @@ const struct cli_command cli_profile[] = {
 	run_set,
 	{CLI_GROUP("Who may request"),
 	    {"--door", "DOOR[,...]",
-		"enrollment protocols: vault, ejbca, est, acme; without one, "
-		"the profile gives DNS names to Istio workloads, and only "
-		"--account, --cluster and --dns apply",
+		"enrollment protocols: " PROTOCOL_ENROLLMENT_NAMES
+		"or none; with none, the profile gives DNS names to Istio "
+		"workloads, and only --account, --cluster and --dns apply",
 		CLI_LIST},
 	    {"--account", "NS/SA[,...]",
 		"service accounts that may request certificates", CLI_LIST},
