@@ -213,10 +213,6 @@ deps:
 # What scripts on real nodes run.
 NODE_PROGRAMS = $(BINS) $(TRACE_CHECK) $(LOAD_PROGRAMS) $(TRAITOR) $(PLANTED) \
 	$(NEXT_PROGRAMS)
-TEST_PROGRAMS = $(ALL_TESTS) $(SIM_PROGRAM) $(SIM_STORE) $(MUTANT_PROGRAMS) \
-	$(CONFORMANCE) $(DIFF) $(NODE_PROGRAMS)
-# The corpora run under sanitizers in `make test` too.
-CORPORA := $(if $(SAN),$(B),$(B)/address-undefined)
 
 # `deps` runs first and alone: what it installs decides how the rest builds.
 demo:
@@ -224,12 +220,12 @@ demo:
 	@$(MAKE) --no-print-directory -j$$(nproc) all $(DEV_TOKEN)
 	@B=$(B) KEEP=$(KEEP) tests/demo/demo.sh
 
-test-all: export ALL := yes
-test test-all: deps
-	@$(MAKE) --no-print-directory -j$$(nproc) test-programs
-	@$(MAKE) --no-print-directory -j$$(nproc) SAN=$(or $(SAN),address$(comma)undefined) \
-		B=$(CORPORA) fuzz-replays
-	@CORPORA=$(CORPORA) tests/run $(B) $(STAGES)
+# tests/run builds what its lanes need (tests/lanes.txt).
+test: deps
+	@$(MAKE) -s --no-print-directory -j$$(nproc) node-programs
+	@tests/run $(B) $(or $(STAGES),quick)
+test-all: deps
+	@tests/run $(B) $(LANE) $(STAGES) $(if $(BUT),--but '$(BUT)') $(if $(UNTIL),--until $(UNTIL))
 
 .PHONY: check-bare check-production
 check-bare:
@@ -238,20 +234,19 @@ check-production: deps
 	@$(MAKE) --no-print-directory -j$$(nproc) node-programs deb
 	@B=$(B) SUITE=$(SUITE) tests/production.sh
 
-.PHONY: test-programs node-programs fuzz-replays
-test-programs: $(TEST_PROGRAMS)
-node-programs: $(NODE_PROGRAMS)
-fuzz-replays: $(FUZZ_REPLAYS)
-
-# For the asan and tsan stages: builds their programs and lists the unit tests.
 # TSan takes the modules that start threads, and any other test that starts one.
 THREADED := base store mesh http acme_validation front client kube node cli
 THREADED_TESTS := $(foreach m,$(THREADED),$(TESTS_$(m))) $(patsubst tests/unit/%.c,$(B)/tests/%, \
 	$(shell grep -rlsE --include='test_*.c' 'pthread_create|thread_start' tests/unit))
-.PHONY: asan-programs tsan-programs
-asan-programs: $(ALL_TESTS) $(SIM_PROGRAM) $(SIM_STORE)
-	@printf '%s\n' $(sort $(ALL_TESTS)) >$(B)/unit-tests
-tsan-programs: $(THREADED_TESTS)
+
+# Those with unit tests list them for tests/run.
+.PHONY: test-programs node-programs unit-programs threaded-programs mutant-programs
+test-programs: node-programs unit-programs mutant-programs
+node-programs: $(NODE_PROGRAMS)
+mutant-programs: $(MUTANT_PROGRAMS) $(DIFF)
+unit-programs: $(ALL_TESTS) $(FUZZ_REPLAYS) $(SIM_PROGRAM) $(SIM_STORE) $(CONFORMANCE)
+	@printf '%s\n' $(filter-out $(EXAMPLE),$(sort $(ALL_TESTS))) >$(B)/unit-tests
+threaded-programs: $(THREADED_TESTS)
 	@printf '%s\n' $^ >$(B)/unit-tests
 
 .PHONY: traitor
@@ -285,28 +280,17 @@ lint: lint-new all
 # builds each in a folder of its own.
 sanitize: deps
 	@for san in address,undefined thread; do \
-		$(MAKE) --no-print-directory -j$$(nproc) SAN=$$san test-programs fuzz-replays && \
 		$(MAKE) --no-print-directory SAN=$$san sanitized-tests || exit 1; done
 
 .PHONY: sanitized-tests
 sanitized-tests:
-	@CI= SIM_SEEDS=100 SIM_STORE_SEEDS=40 DIFF_SEEDS=100 CORPORA=$(CORPORA) \
-		tests/run $(B) unit corpora simulator liar sim-store conformance differential
+	@CI= DIFF_SEEDS=100 tests/run $(B) unit corpora simulator conformance differential
 
-interop: deps
-	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
-	@tests/run $(B) interop log outside
-
-mesh: deps
-	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
-	@tests/run $(B) mesh
-
-mesh-full: deps
-	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
-	@tests/run $(B) mesh-full
+interop mesh mesh-full: deps
+	@tests/run $(B) $@
 
 e2e: deps
-	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
+	@$(if $(SCRIPT),$(MAKE) --no-print-directory -j$$(nproc) node-programs)
 	@$(if $(SCRIPT),B=$(B) tests/e2e/*/$(SCRIPT).sh,tests/run $(B) end-to-end)
 
 # Ten years, in a quarter of an hour or so.
@@ -381,7 +365,7 @@ help:
 	@echo "make years     simulate ten years of a trust domain; YEARS=n"
 	@echo "make demo      three clusters on loopback; KEEP=1 leaves them running"
 	@echo "make test      the tests for every change; STAGES='unit simulator' picks stages"
-	@echo "make test-all  all but mesh-full, with linters and sanitizers: what CI runs;"
+	@echo "make test-all  all but mesh-full, in the lanes of tests/lanes.txt: LANE='lint raft';"
 	@echo "               CI=true fails on a skip that tests/skips.txt does not list"
 	@echo "make check     test-all, lint and sanitize"
 	@echo "make check-bare  demo and test in a fresh Debian 12 chroot, as root;"
@@ -392,7 +376,7 @@ help:
 	@echo "make lint      lint-new, and on all C: layers, format, clang-tidy, cppcheck,"
 	@echo "               gcc -fanalyzer; and that generated pages are current"
 	@echo "make sanitize  every unit test, corpus and simulator under ASan+UBSan, then TSan;"
-	@echo "               make test STAGES='asan tsan' is the part that CI runs"
+	@echo "               make test-all LANE=sanitizers is the part that CI runs"
 	@echo
 	@echo "make unit-X    unit tests of one module: raft, ca, wire, ..."
 	@echo "make sim       the simulator: SEEDS=n, or SEED=s to replay one,"

@@ -117,16 +117,26 @@ now_ms() {
 	echo $((t / 1000))
 }
 
+# Sleeps between two tries: 50 ms, and up to 250 ms as the wait goes on.  A try
+# costs about as much CPU time, which other scripts' nodes need.
+pause_since() { # ms: when the wait began
+	local ms=$((($(now_ms) - $1) / 8))
+	printf -v ms %03d $((ms < 50 ? 50 : ms > 250 ? 250 : ms))
+	sleep "0.$ms"
+}
+
 # Run the command again and again until it succeeds.
 wait_for() { # seconds command...
-	local end=$(($(now_ms) + $1 * 1000))
+	local wait_began
+	wait_began=$(now_ms)
+	local end=$((wait_began + $1 * 1000))
 	shift
 	until "$@" >/dev/null 2>&1; do
 		if [ "$(now_ms)" -gt "$end" ]; then
 			"$@" # once more, to be seen and heard
 			return
 		fi
-		sleep 0.05
+		pause_since "$wait_began"
 	done
 }
 

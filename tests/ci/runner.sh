@@ -8,9 +8,12 @@ world_new
 program=$T/build/tests/x/test_x
 mkdir -p "${program%/*}"
 echo '# stages | skip | reason' >"$T/skips"
+printf '%s\n' 'lane one |' "unit | 1 | | programs $T/programs" >"$T/lanes"
+export LANES=$T/lanes
 
 run() { # [variable=value...]: the unit stage, which has $program alone
-	env CI= ALL= SKIPS="$T/skips" "$@" "$ROOT/tests/run" "$T/build" unit
+	printf '%s\n' "$program"* >"$T/programs"
+	env CI= SKIPS="$T/skips" "$@" "$ROOT/tests/run" "$T/build" unit
 }
 
 prints() { # line...
@@ -59,6 +62,13 @@ prints 'nothing to do'
 expect 1 "a silent program fails, although another passes" 'test_x reported no result' run
 rm "$program"2
 expect 1 "an unknown stage fails" 'no stage "units"' "$ROOT/tests/run" "$T/build" units
+prints 'ok one' '[  FAILED  ] p256_signs'
+expect 1 "a failed cmocka test counts, whatever the exit status" '^1 passed, 1 failed$' run
+printf '%s\n' '#!/bin/sh' 'echo ok one' 'exit 3' >"$program"
+expect 1 "so does an exit status without a failed check" 'test_x exited with 3' run
+printf '%s\n' '#!/bin/sh' 'echo ok one' "sleep 600 & echo \$! >$T/pid" >"$program"
+expect 1 "a process that is left running fails" 'test_x leaves running: [0-9]+ sleep 600' run
+check "and is killed" wait_for 10 exits 1 pgrep -r R,S -F "$T/pid"
 
 # ---- Sanitizers, with the Makefile's own flags ----
 

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Kinds of keys, and hybrid key exchange (docs/reference/algorithms.md).  Where the system's
-# OpenSSL has no ML-DSA, `make test-all` takes conda-forge's if it can.
+# OpenSSL has no ML-DSA, this takes conda-forge's if it can.
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../../lib.sh"
@@ -9,7 +9,7 @@ has_ml_dsa() {
 	openssl list -signature-algorithms | grep -q ML-DSA
 }
 mixed=
-if [ -n "${ALL-}" ] && ! has_ml_dsa && { [ -x "$B/openssl/bin/openssl" ] ||
+if ! has_ml_dsa && { [ -x "$B/openssl/bin/openssl" ] ||
 	micromamba create -qy -p "$B/openssl" -c conda-forge openssl=3.5 >/dev/null 2>&1; }; then
 	mkdir "$T/lib" && ln -s "$B"/openssl/lib/lib{ssl,crypto}.so.3 "$T/lib"
 	export LD_LIBRARY_PATH=$T/lib PATH=$B/openssl/bin:$PATH
@@ -122,14 +122,12 @@ switch() { # kind [--not-for-istio]
 
 expect 2 "no issuer leaves the mesh by accident" 'add --not-for-istio' rotate ed25519
 expect 0 "a rotation to P-384 warns" 'warning: P-384' rotate p384
-for kind in p384 rsa2048 ${ALL:+rsa3072 rsa4096}; do switch "$kind"; done
-if [ -n "${ALL-}" ]; then
-	quorate-load --server "${ADDR[east]}:8443" --root "$T/admin/root.pem" --token "$workload" \
-		--connections 8 --streams 100 --retry-ms 100 --seconds 8 --json >"$T/load.json"
-	echo "# $(jq -c 'del(.per_second)' "$T/load.json")"
-	check "a slow issuer that is overrun sends clients on, and gives the others theirs" \
-		holds '.acknowledged > 50' <"$T/load.json"
-fi
+for kind in p384 rsa2048 rsa3072 rsa4096; do switch "$kind"; done
+quorate-load --server "${ADDR[east]}:8443" --root "$T/admin/root.pem" --token "$workload" \
+	--connections 8 --streams 100 --retry-ms 100 --seconds 8 --json >"$T/load.json"
+echo "# $(jq -c 'del(.per_second)' "$T/load.json")"
+check "a slow issuer that is overrun sends clients on, and gives the others theirs" \
+	holds '.acknowledged > 50' <"$T/load.json"
 switch ed25519 --not-for-istio
 expect 1 "nor does the last issuer that is left to the mesh end" \
 	'last one that issues Istio workload certificates' q issuer retire west

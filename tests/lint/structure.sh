@@ -1,0 +1,18 @@
+#!/bin/bash
+# The checks of the tree's structure and of the manual that are quick enough for
+# `make test`.  They need the objects of a build.
+set -u
+# shellcheck source=tests/lib.sh
+. "$(dirname "$0")/../lib.sh"
+world_new
+cd "$ROOT" || exit
+
+check "includes follow the layer table" tests/lint/layers.sh
+check "calls follow the layer table" tests/lint/calls.sh "$B"
+check "the command's Linux-only calls are in platform.c" tests/lint/platform.sh "$B"
+check "the documented code paths exist" tests/lint/way.sh
+check "each failure mode has a test of its alerts" tests/lint/alerts.sh
+check "each log field has one type" tests/lint/log_fields.sh
+check "the manual's links and paths lead somewhere" tests/lint/docs.sh
+check "the reference pages are what the tables give" make -s B="${B#"$ROOT"/}" docs-check
+finish
