@@ -24,7 +24,8 @@ HARDEN := -fstack-protector-strong -fPIE -ffile-prefix-map=$(CURDIR)=. \
 	$(if $(SAN),,-D_FORTIFY_SOURCE=2)
 # Without -fno-sanitize-recover, UBSan prints a report and the program passes.
 SANITIZE := $(if $(SAN),-fsanitize=$(SAN) -fno-sanitize-recover=all)
-CFLAGS ?= -O2 -g
+# With sanitizers these compile in half the time, and reports still name lines.
+CFLAGS ?= $(if $(SAN),-O1 -g1,-O2 -g)
 ALL_CFLAGS = -std=c11 -D_GNU_SOURCE -DQUORATE_VERSION='"$(VERSION)"' \
 	$(WARN) $(HARDEN) $(CFLAGS) -Isrc -Iraft -Iinclude -I$(B)/gen \
 	-isystem /usr/include/p11-kit-1 -pthread \

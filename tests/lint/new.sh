@@ -3,8 +3,10 @@
 # on those of them that are not tests.  Prints "ok" or "not ok" for each tool
 # that has a file to check.  `make lint-new` supplies the arguments.
 #
-# usage: [FILES='PATH...'] tests/lint/new.sh COMPILER [CFLAG...]
-# FILES narrows the run to the new files at or below those paths.
+# usage: [FILES='PATH...'] [LINTERS='TOOL...'] [ANALYZER_NODES=N] tests/lint/new.sh COMPILER [CFLAG...]
+# FILES narrows the run to the new files at or below those paths, and LINTERS to
+# those tools.  ANALYZER_NODES limits how far clang's analyzer follows the paths
+# through one function; clang's own limit is 225,000.
 set -u -o pipefail
 cd "$(dirname "$0")/../.." || exit
 cc=${1:?usage: tests/lint/new.sh COMPILER [CFLAG...]}
@@ -78,8 +80,11 @@ run_clang-format() {
 # A new header is checked as a file of its own, so no included one needs to be.
 # One process a file: clang 14 confuses the va_lists of several.
 run_clang-tidy() {
+	local limit=()
+	[ -z "${ANALYZER_NODES-}" ] ||
+		limit=(-Xclang -analyzer-config -Xclang "max-nodes=$ANALYZER_NODES")
 	printf '%s\0' "$@" | xargs -0 -P "$(nproc)" -I '{}' \
-		clang-tidy --quiet --header-filter='^$' '{}' -- -x c "${cflags[@]}" -w 2>&1 |
+		clang-tidy --quiet --header-filter='^$' '{}' -- -x c "${cflags[@]}" "${limit[@]}" -w 2>&1 |
 		sed '/^[0-9]* warnings* generated\.$/d'
 }
 
@@ -100,7 +105,7 @@ run_-Werror() {
 }
 
 run_shellcheck() {
-	shellcheck --format=gcc "$@"
+	printf '%s\0' "$@" | xargs -0 -n 8 -P "$(nproc)" shellcheck --format=gcc
 }
 
 run_gofmt() {
@@ -164,6 +169,7 @@ run_tsc() {
 
 lint() { # tool language [source]
 	local file files=() said
+	[[ " ${LINTERS:-$1} " == *" $1 "* ]] || return 0
 	for file in "${new[@]}"; do
 		[ "${language[$file]}" = "$2" ] || continue
 		[ -n "${3-}" ] && is_test "$file" || files+=("$file")
