@@ -3,7 +3,7 @@
 # module stands on), and put a few real inputs into tests/data/fuzz/NAME/.
 # Sources it needs besides: FUZZ_HELP_NAME.
 #
-# `make test` replays the corpora under ASan and UBSan; `make fuzz` builds with
+# `make test` replays the corpora, the sanitizers' lane too; `make fuzz` builds with
 # libFuzzer too and runs each for FUZZ_SECONDS (of them, FUZZ='NAME...').
 # What crashes is left in the corpus of its target.
 FUZZ_TARGETS := $(subst /fuzz_,:,$(patsubst tests/fuzz/%.c,%,$(wildcard tests/fuzz/*/fuzz_*.c)))

@@ -27,7 +27,7 @@ esac
 
 dir=$RELEASES/$commit
 mkdir -p "$RELEASES"
-# Scripts run two at a time, and both may ask.
+# Several scripts may ask at once.
 exec 9>"$dir.lock"
 flock 9
 if [ ! -e "$dir/built" ]; then
