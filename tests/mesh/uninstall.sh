@@ -90,7 +90,7 @@ typed() { # text: the one block that has it; the status of its first command tha
 	trap 'first=$((first ? first : $?))' DEBUG
 	eval "$commands" </dev/null
 	trap - DEBUG
-	return $first
+	return "$first"
 }
 # As Istio's own CAs, it may sign no CRL.
 corporate_ca() {
@@ -110,6 +110,11 @@ traffic() { # claim
 envoy_secrets() { # cluster deployment
 	ip netns exec "pod-${ADDR[${POD[$1/shop/$2]}]}" curl -sS --fail \
 		'http://127.0.0.1:15000/config_dump?resource=dynamic_active_secrets'
+}
+# istiod's own istio-ca-crl is an empty file.  Status 1 means that Envoy has none.
+has_crls() { # cluster deployment
+	envoy_secrets "$@" >"$T/secrets" && grep -q trusted_ca "$T/secrets" || return 2
+	file_holds "$T/secrets" 'any(.configs[].secret.validation_context.crl[]?; . != "")'
 }
 leaf() { # cluster deployment: its sidecar's certificate, in $T/leaf.pem
 	envoy_secrets "$@" | holds '.configs[].secret.tls_certificate.certificate_chain.inline_bytes // empty' |
@@ -157,7 +162,7 @@ must "only mTLS, on ever new connections" rules primary
 client remote cart
 must "the client reaches the server" wait_for 30 client_asks remote
 check "the client has quorate's certificate" signed_by_quorate remote cart
-expect 0 "and its CRLs" '"crl":' envoy_secrets remote cart
+check "and its CRLs" has_crls remote cart
 expect 0 "the search for leftovers finds quorate's objects" \
 	'ConfigMap shop/istio-ca-crl.*Secret istio-system/istiod-tls.*EnvoyFilter' leftovers primary
 asking remote &
@@ -188,13 +193,13 @@ expect 0 "the page's query lists the pods that have not moved" '^shop/till-' typ
 must "the server restarts" rollout primary shop till
 check "with istiod's certificate" signed_by_istiod primary till
 check "the client still has quorate's" signed_by_quorate remote cart
-expect 0 "and its CRLs" '"crl":' envoy_secrets remote cart
+check "and its CRLs" has_crls remote cart
 traffic "traffic flows between the two CAs"
 must "the client restarts" rollout remote shop cart
 check "with istiod's certificate" signed_by_istiod remote cart
 check "the query lists no pod" prints_nothing typed 'get pods'
-check "the server has loaded no CRL that could expire" prints_no '"crl":' envoy_secrets primary till
-check "nor has the client" prints_no '"crl":' envoy_secrets remote cart
+check "the server has loaded no CRL that could expire" exits 1 has_crls primary till
+check "nor has the client" exits 1 has_crls remote cart
 
 must "step 4: the chart is uninstalled" typed 'helm uninstall'
 for c in primary remote; do
@@ -214,7 +219,7 @@ traffic "traffic flows in the end"
 must "a new server starts" rollout primary shop till
 must "and a new client in the remote" rollout remote shop cart
 check "which has istiod's certificate" signed_by_istiod remote cart
-check "and no CRL" prints_no '"crl":' envoy_secrets remote cart
+check "and no CRL" exits 1 has_crls remote cart
 traffic "they reach each other"
 no_request_failed
 [ -n "$CORPORATE" ] ||
