@@ -213,7 +213,7 @@ deps:
 
 # What scripts on real nodes run.
 NODE_PROGRAMS = $(BINS) $(TRACE_CHECK) $(LOAD_PROGRAMS) $(TRAITOR) $(PLANTED) \
-	$(NEXT_PROGRAMS)
+	$(NEXT_PROGRAMS) $(LIBQUORATE)
 
 # `deps` runs first and alone: what it installs decides how the rest builds.
 demo:
@@ -291,8 +291,8 @@ interop mesh mesh-full: deps
 	@tests/run $(B) $@
 
 e2e: deps
-	@$(if $(SCRIPT),$(MAKE) --no-print-directory -j$$(nproc) node-programs)
-	@$(if $(SCRIPT),B=$(B) tests/e2e/*/$(SCRIPT).sh,tests/run $(B) end-to-end)
+	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
+	@$(if $(SCRIPT),B=$(B) tests/e2e/*/$(SCRIPT).sh,$(MAKE) --no-print-directory test-all STAGES=end-to-end)
 
 # Ten years, in a quarter of an hour or so.
 .PHONY: years

@@ -50,8 +50,20 @@ chmod -x a/1.sh
 expect 1 "a script that is not executable fails" 'a/1.sh exited with 126' run second
 table 'lane first |' 'e2e | 1 | | scripts a/gone.sh a/2.sh'
 expect 1 "so does one that is gone" 'a/gone.sh exited with 127' run
-table 'lane first |' 'e2e | 1 | | scripts b/*.sh'
+table 'lane first |' 'e2e | 1 | | scripts b/*.sh a/2.sh'
+expect 1 "and a pattern that matches nothing" 'b/\*.sh exited with 127' run
+echo 'echo not ok bare' >b/bare.sh && chmod +x b/bare.sh
+expect 1 "an executable script without #! runs" 'not ok bare' run
+table 'lane first |' "unit | 1 | | programs $T/no-list"
+expect 1 "a missing list of programs fails" 'no-list lists no program' run
+table 'lane first |' 'a | 1 | | run echo not ok it; sleep 1' 'a | 1 | | run echo not+ok+it >&2; echo ok it' \
+	'a | 1 | | run echo "not ok it"; sleep 1'
+expect 1 "jobs with similar names keep their own output" '^1 passed, 2 failed$' run
+same "each in a file" 3 "$(find "$T/build/test-logs/a" -type f | wc -l)"
+table 'lane first |' 'e2e | 1 | | scripts a/2.sh' 'e2e | 1 | | scripts a/2.sh'
 expect 1 "a row without a script is refused" 'no script is left for this row' run
+table 'lane first |' 'e2e | 1 | | scripts a/2.sh' 'lane first |'
+expect 1 "so is a second lane of one name" 'there is such a lane already' run
 table 'lane first |' 'e2e | 1 | tools | scripts a/2.sh'
 expect 1 "so is an unknown need" 'the need tools is not defined' run
 
@@ -75,10 +87,10 @@ expect 0 "a job that takes all slots runs alone" '^3 passed, 0 failed$' run
 # Each passes only once the other one runs.
 # shellcheck disable=SC2016 # that script's words
 script meet.sh 'touch "$1"; for _ in {1..600}; do [ -e "$2" ] && echo ok met && exit; sleep 0.1; done'
-table 'lane first |' 'a | 1 | | run ./meet.sh x y' 'a | idle | | run ./meet.sh y x'
+table 'lane first |' 'a | 1 | | run ./meet.sh x y' 'a | low | | run ./meet.sh y x'
 expect 0 "others run together" '^2 passed, 0 failed$' run
-table 'lane first |' 'a | idle | | run chrt -p $$ | grep -q SCHED_IDLE && echo ok idle'
-expect 0 "an idle job has idle priority" '^1 passed, 0 failed$' run
+table 'lane first |' "a | low | | run [ \$(nice) -gt $(nice) -o \$(nice) = 19 ] && echo ok low"
+expect 0 "a job can have a low priority" '^1 passed, 0 failed$' run
 
 # ---- A deadline ----
 
@@ -117,6 +129,16 @@ check "the rest ran" grep -x '1 passed, 0 failed' "$T/soon"
 check "the build was stopped" exits 1 pgrep -r R,S -F "$T/pid"
 table 'lane a |' 'a | 1 | | run echo not ok early; sleep 600'
 expect 1 "a check that failed before the deadline counts" 'not ok early' soon
+
+# The second command makes a process group of its own.
+table 'lane a |' "a | 1 | | run echo not ok early; timeout 600 sleep 600 & echo \$! >$T/nested; wait"
+CI='' tests/run "$T/build" >"$T/stopped" 2>&1 &
+runner=$!
+must "a job runs" wait_for 30 test -s "$T/nested"
+kill -TERM "$runner"
+check "a signal ends the run with status 130" exits 130 wait "$runner"
+check "it reports what has failed so far" grep -x '0 passed, 1 failed' "$T/stopped"
+check "and leaves nothing running" wait_for 10 exits 1 pgrep -r R,S -F "$T/nested"
 
 # ---- .ci/run ----
 

@@ -2,7 +2,7 @@
 
 Most scripts wait more than they compute, but their nodes must get the CPU when they ask for it.
 So a job starts only while jobs of normal priority leave CPU time unused.  Builds and other
-long computations run at idle priority, and take what is left."""
+long computations run at low priority, and take what is left."""
 
 import collections
 import os
@@ -41,9 +41,9 @@ class Machine:
         return self.slots if job.slots == "all" else min(int(job.slots), self.slots)
 
     def has_room(self, job, running, busy_cores):
-        if job.slots == "idle":
-            return sum(other.slots == "idle" for other in running) < self.cores
-        others = [other for other in running if other.slots != "idle"]
+        if job.slots == "low":
+            return sum(other.slots == "low" for other in running) < self.cores
+        others = [other for other in running if other.slots != "low"]
         if sum(map(self.slots_of, [job, *others])) > self.slots:
             return False
         if len(others) < self.cores:

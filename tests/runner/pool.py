@@ -2,6 +2,7 @@
 
 import collections
 import os
+import pathlib
 import re
 import shlex
 import time
@@ -26,6 +27,8 @@ class Pool:
         self.running = []
         self.ended = []
         self.left_out = []
+        self.log_names = collections.Counter()
+        self.interrupted = False
         self.met = {}  # need -> whether it succeeded
         self.stages = collections.defaultdict(results.Result)
         self.total = results.Result()
@@ -37,12 +40,14 @@ class Pool:
         for need in (self.table.needs[name] for name in names):
             if not any(job.row is None and job.name == need.name for job in self.waiting):
                 self.queue_needs(need.needs)
-                self.waiting.append(Job(need.name, need.command, "idle", need.needs))
+                self.waiting.append(Job(need.name, need.command, "low", need.needs))
 
     def run(self, until):
         """At the Unix time `until`, if there is one, all that has not ended is left out."""
         try:
-            while (self.waiting or self.running) and not (until and time.time() >= until):
+            while (self.waiting or self.running) and not self.interrupted:
+                if until is not None and time.time() >= until:
+                    break
                 self.start_jobs()
                 time.sleep(POLL_S)
                 for job in [job for job in self.running if job.has_ended()]:
@@ -55,8 +60,8 @@ class Pool:
         busy_cores = self.machine.busy_cores()
         full = set()  # so that no job overtakes one that waits for room
         for job in list(self.waiting):
-            idle = job.slots == "idle"
-            if idle in full or any(name not in self.met for name in job.needs):
+            low = job.slots == "low"
+            if low in full or any(name not in self.met for name in job.needs):
                 continue
             if not all(self.met[name] for name in job.needs):
                 self.waiting.remove(job)
@@ -70,11 +75,11 @@ class Pool:
                 job.start(self.log_of(job))
                 self.running.append(job)
             else:
-                full.add(idle)
+                full.add(low)
 
     def programs_of(self, row):
-        with open(words(row.text)[0]) as f:
-            programs = f.read().split()
+        path = pathlib.Path(words(row.text)[0])
+        programs = path.read_text().split() if path.exists() else []
         if not programs:
             self.total.failures.append(f"not ok {row.text} lists no program")
         return [Job(p, shlex.quote(p), row.slots, row.needs, row) for p in programs]
@@ -85,7 +90,9 @@ class Pool:
         name = re.sub(r"[^\w.]+", "-", job.name.rpartition("tests/")[2]).strip("-")
         if job.row and job.row.kind == "run":
             name = re.sub(r"[^\w.]+", "-", job.name).strip("-")[:100]
-        return os.path.join(folder, f"{name}.log")
+        self.log_names[folder, name] += 1
+        nth = self.log_names[folder, name]
+        return os.path.join(folder, f"{name}~{nth}.log" if nth > 1 else f"{name}.log")
 
     def leave_out(self, job):
         if job.row:
@@ -95,14 +102,19 @@ class Pool:
 
     def stop_jobs(self):
         """A check that has failed so far counts; what a job says about being stopped does not."""
-        for job in self.running:
+        stopped = [job for job in self.running if not job.has_exited()]
+        for job in stopped:
             if job.row:
-                self.total.failures += results.read(job.name, job.lines()).failures
+                so_far = results.read(job.name, job.lines())
+                self.total.failures += so_far.failures
+                self.total.failures += [f"not ok {it}" for it in self.unlisted_skips(job, so_far)]
             job.stop()
         for job in self.running:
             while not job.has_ended():
                 time.sleep(POLL_S)
-        for job in self.running + self.waiting:
+            if job not in stopped:
+                self.judge(job)
+        for job in stopped + self.waiting:
             self.leave_out(job)
 
     # ---- Reports ----
@@ -138,9 +150,11 @@ class Pool:
             faults.append(f"{job.name} reported no result")
         if job.leftovers:
             faults.append(f"{job.name} leaves running: {job.leftovers}")
-        for skip in results.unlisted(result.skips, job.row.stage, self.skips) if self.skips else []:
-            faults.append(f"a skip that {self.skips} does not list: {skip}")
-        return faults
+        return faults + self.unlisted_skips(job, result)
+
+    def unlisted_skips(self, job, result):
+        skips = results.unlisted(result.skips, job.row.stage, self.skips) if self.skips else []
+        return [f"a skip that {self.skips} does not list: {skip}" for skip in skips]
 
     def report_progress(self, row):
         to_come = {j.row.stage for j in of_lane(self.waiting + self.running, row.lane)}

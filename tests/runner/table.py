@@ -36,17 +36,16 @@ class Lane:
 
 
 def words(text):
-    """What bash makes of the text, with patterns expanded."""
-    shell = ["bash", "-O", "nullglob", "-O", "extglob", "-c", f"printf '%s\\n' {text}"]
+    """What bash makes of the text.  A pattern that matches nothing stays, and fails as a job."""
+    shell = ["bash", "-O", "extglob", "-c", f"printf '%s\\n' {text}"]
     return subprocess.run(shell, check=True, capture_output=True, text=True).stdout.split()
 
 
 def is_sourced(path):
-    """A file that other scripts source has no #! line.  One with that line is a test, and
-    fails if it has lost its executable bit."""
+    """A file that other scripts source has neither a #! line nor an executable bit."""
     try:
         with open(path, "rb") as f:
-            return f.read(2) != b"#!"
+            return f.read(2) != b"#!" and not os.access(path, os.X_OK)
     except FileNotFoundError:
         return False
 
@@ -73,6 +72,8 @@ class Table:
             self.needs[name] = Need(name, self.known(needs), command)
         elif kind in ("lane", "extra"):
             name, paths = cells(rest, 2)
+            if name in self.lanes:
+                raise ValueError("there is such a lane already")
             self.lanes[name] = Lane(name, paths.split(), kind == "extra")
         else:
             self.add_row(*cells(line, 4))
@@ -80,8 +81,8 @@ class Table:
     def add_row(self, stage, slots, needs, jobs):
         if not self.lanes:
             raise ValueError("this row is in no lane")
-        if slots not in ("all", "idle") and not slots.isdigit():
-            raise ValueError("slots are a number, all or idle")
+        if slots not in ("all", "low") and not slots.isdigit():
+            raise ValueError("slots are a number, all or low")
         lane = list(self.lanes.values())[-1]
         kind, _, text = jobs.partition(" ")
         if kind not in ("scripts", "programs", "run"):
