@@ -239,6 +239,9 @@ check-production: deps
 THREADED := base store mesh http acme_validation front client kube node cli
 THREADED_TESTS := $(foreach m,$(THREADED),$(TESTS_$(m))) $(patsubst tests/unit/%.c,$(B)/tests/%, \
 	$(shell grep -rlsE --include='test_*.c' 'pthread_create|thread_start' tests/unit))
+# These take most of TSan's time, and run in the lane `deep`.
+SLOW_THREADED := $(addprefix $(B)/tests/,cli/test_migrate_plan \
+	$(addprefix store/test_,summary power large heal snapshot))
 
 # Those with unit tests list them for tests/run.
 .PHONY: test-programs node-programs unit-programs threaded-programs mutant-programs
@@ -248,7 +251,8 @@ mutant-programs: $(MUTANT_PROGRAMS) $(DIFF)
 unit-programs: $(ALL_TESTS) $(FUZZ_REPLAYS) $(SIM_PROGRAM) $(SIM_STORE) $(CONFORMANCE)
 	@printf '%s\n' $(filter-out $(EXAMPLE),$(sort $(ALL_TESTS))) >$(B)/unit-tests
 threaded-programs: $(THREADED_TESTS)
-	@printf '%s\n' $^ >$(B)/unit-tests
+	@printf '%s\n' $(filter-out $(SLOW_THREADED),$^) >$(B)/unit-tests
+	@printf '%s\n' $(SLOW_THREADED) >$(B)/slow-tests
 
 .PHONY: traitor
 traitor: deps

@@ -100,7 +100,7 @@ run_-Werror() {
 		fi
 	done
 	[ ${#sources[@]} = 0 ] || printf '%s\0' "${sources[@]}" |
-		xargs -0 -n 1 -P "$(nproc)" "$cc" "${cflags[@]}" -Werror -S -o - >/dev/null || rc=1
+		xargs -0 -n 1 -P "$(nproc)" "$cc" "${cflags[@]}" -Werror -g0 -S -o - >/dev/null || rc=1
 	return "$rc"
 }
 
