@@ -23,17 +23,18 @@ static const struct {
 };
 /* Peers and clients cause events, and must not fill a disk with them. */
 #define WINDOW_S 10
-#define LINES_MAX 100     /* of one event in that time */
-#define CAUSE_LINES_MAX 5 /* of one cause of an event */
+#define LINES_MAX 100      /* of one event, or one cause of it, in that time */
+#define SOURCE_LINES_MAX 5 /* of one source among those */
 #define CAUSES_MAX 512
 struct tally {
 	atomic_llong window;
 	atomic_uint lines;
 };
 static struct tally written[EVENT_COUNT];
-static struct {
+static struct cause {
 	atomic_ullong key; /* 0: free; set once */
 	struct tally written;
+	atomic_uint sources[LINES_MAX]; /* a hash for each line of the window */
 } causes[CAUSES_MAX];
 static enum log_level floor_level = LOG_INFO;
 static enum log_format line_format = LOG_TEXT;
@@ -104,10 +105,10 @@ static unsigned count(struct tally *t, time_t now_s)
 	return atomic_fetch_add(&t->lines, 1) + 1;
 }
 
-/* Causes that find the table full share one tally. */
-static struct tally *tally_of(enum event_name event, const char *cause)
+/* Causes that find the table full share one entry. */
+static struct cause *cause_of(enum event_name event, const char *cause)
 {
-	static struct tally overflow;
+	static struct cause overflow;
 	uint64_t key =
 	    ((uint64_t)event + 1) << 32 | crc32c(0, cause, strlen(cause));
 
@@ -118,9 +119,22 @@ static struct tally *tally_of(enum event_name event, const char *cause)
 		if (atomic_compare_exchange_strong(
 			&causes[at].key, &found, key) ||
 		    found == key)
-			return &causes[at].written;
+			return &causes[at];
 	}
 	return &overflow;
+}
+
+/* How many lines a source has by now, with this one.  Threads that race can
+ * miscount a few; the cause's own limit holds regardless. */
+static unsigned count_source(struct cause *c, uint32_t source, time_t now_s)
+{
+	unsigned lines = atomic_load(&c->written.lines), own = 1;
+
+	if (atomic_load(&c->written.window) != now_s / WINDOW_S)
+		return own;
+	for (unsigned i = 0; i < lines && i < LINES_MAX; i++)
+		own += atomic_load(&c->sources[i]) == source;
+	return own;
 }
 
 static size_t text_line(char out[LINE_SIZE], const struct log_line *l)
@@ -143,31 +157,24 @@ static void write_line(const char *line, size_t len)
 }
 
 PRINTF_LIKE(4, 0)
-static void log_limited(enum event_name event, struct tally *tally,
-    unsigned lines_max, const char *fmt, va_list args)
+static void log_line(enum event_name event, struct timespec now, bool muted,
+    const char *fmt, va_list args)
 {
-	enum log_level level = events[event].level;
 	char text[TEXT_MAX], marked[TEXT_MAX], marking[TEXT_MAX];
 	char line[LINE_SIZE], time[48];
 	struct log_line l = {.time = time,
-	    .level = names[level],
+	    .level = names[events[event].level],
 	    .process = process_name,
 	    .event = events[event].name,
 	    .format = fmt,
 	    .text = text,
-	    .marked = marked};
-	struct timespec now;
+	    .marked = marked,
+	    .muted = muted};
 	struct tm tm;
 	size_t n;
-	unsigned so_many;
 	int saved = errno;
 	va_list ap;
 
-	if (level < floor_level)
-		return;
-	clock_gettime(CLOCK_REALTIME, &now);
-	if ((so_many = count(tally, now.tv_sec)) > lines_max)
-		return;
 	gmtime_r(&now.tv_sec, &tm);
 	n = strftime(time, sizeof(time), "%Y-%m-%dT%H:%M:%S", &tm);
 	snprintf(time + n, sizeof(time) - n, ".%03ldZ", now.tv_nsec / 1000000);
@@ -178,7 +185,6 @@ static void log_limited(enum event_name event, struct tally *tally,
 	va_copy(ap, args);
 	vsnprintf(marked, sizeof(marked), marking, ap);
 	va_end(ap);
-	l.muted = so_many == lines_max;
 	n = line_format == LOG_JSON ? log_json(line, &l) : text_line(line, &l);
 	write_line(line, n);
 	errno = saved;
@@ -186,21 +192,40 @@ static void log_limited(enum event_name event, struct tally *tally,
 
 void log_event(enum event_name event, const char *fmt, ...)
 {
+	struct timespec now;
+	unsigned lines;
 	va_list ap;
 
+	if (events[event].level < floor_level)
+		return;
+	clock_gettime(CLOCK_REALTIME, &now);
+	if ((lines = count(&written[event], now.tv_sec)) > LINES_MAX)
+		return;
 	va_start(ap, fmt);
-	log_limited(event, &written[event], LINES_MAX, fmt, ap);
+	log_line(event, now, lines == LINES_MAX, fmt, ap);
 	va_end(ap);
 }
 
-void log_event_by_cause(
-    enum event_name event, const char *cause, const char *fmt, ...)
+void log_event_by_cause(enum event_name event, const char *cause,
+    const char *source, const char *fmt, ...)
 {
+	unsigned own_max =
+	    floor_level == LOG_DEBUG ? LINES_MAX : SOURCE_LINES_MAX;
+	uint32_t hash = crc32c(0, source, strlen(source));
+	struct cause *c = cause_of(event, cause);
+	struct timespec now;
+	unsigned own, lines;
 	va_list ap;
 
+	if (events[event].level < floor_level)
+		return;
+	clock_gettime(CLOCK_REALTIME, &now);
+	if ((own = count_source(c, hash, now.tv_sec)) > own_max ||
+	    (lines = count(&c->written, now.tv_sec)) > LINES_MAX)
+		return;
+	atomic_store(&c->sources[lines - 1], hash);
 	va_start(ap, fmt);
-	log_limited(event, tally_of(event, cause),
-	    floor_level == LOG_DEBUG ? LINES_MAX : CAUSE_LINES_MAX, fmt, ap);
+	log_line(event, now, own == own_max || lines == LINES_MAX, fmt, ap);
 	va_end(ap);
 }
 

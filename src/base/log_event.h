@@ -29,11 +29,11 @@ void log_set_format(enum log_format format);
  * spaces.  In JSON each pair is a member (log_json.h), so a key has the same
  * type in every event, and is none of time, level, process and event. */
 void log_event(enum event_name event, const char *fmt, ...) PRINTF_LIKE(2, 3);
-/* The same for an event that unauthenticated clients can cause.  Each cause has
- * its own limit, so that one cannot mute another: 5 lines in ten seconds, or
- * 100 at LOG_DEBUG.  cause must not contain text that a client chose. */
+/* The same for an event that clients cause.  In ten seconds each cause has 100
+ * lines, of which one source has 5, or all at LOG_DEBUG.  cause must not
+ * contain text that a client chose; source, which names the client, may. */
 void log_event_by_cause(enum event_name event, const char *cause,
-    const char *fmt, ...) PRINTF_LIKE(3, 4);
+    const char *source, const char *fmt, ...) PRINTF_LIKE(4, 5);
 /* Why the process exits at once: a plain line, or in JSON the event "ended".
  * Does not allocate. */
 void log_last_words(enum code rc, const char *why);

@@ -7,6 +7,7 @@
 #include "audit/audit.h"
 #include "base/clock.h"
 #include "base/log_event.h"
+#include "base/metrics.h"
 #include "front/core/service.h"
 #include "wire/wire.h"
 
@@ -124,21 +125,37 @@ enum code caller_identify(
 	return rc;
 }
 
-/* No text of E_UNAUTH quotes the client, so it can serve as the cause. */
-void caller_log_failure(const struct grpc_call *call, const struct err *e)
+/* No text of E_UNAUTH quotes the client; one of E_DENIED may. */
+static const char *cause_of(enum code rc, const struct err *e)
+{
+	return rc == E_UNAUTH ? e->text : code_name(rc);
+}
+
+void client_note_failure(const char *client, enum code rc, const struct err *e)
+{
+	metric_inc(M_auth_failed);
+	log_event_by_cause(EV_auth_failed, cause_of(rc, e), client,
+	    "client=%s code=%s why=\"%s\"", client, code_name(rc), e->text);
+}
+
+void caller_note_failure(
+    const struct grpc_call *call, enum code rc, const struct err *e)
 {
 	struct span cluster = grpc_clusterid(call);
 	struct auth_claimed claimed;
-	char client[48];
+	char client[48], pod[sizeof(client) + sizeof(claimed)];
 
 	if (cluster.len > CA_NAME_MAX)
 		cluster.len = CA_NAME_MAX;
 	auth_token_claimed(caller_token(call), &claimed);
-	log_event_by_cause(EV_auth_failed, e->text,
+	snprintf(pod, sizeof(pod), "%s %s %s",
+	    link_client(grpc_link(call), client), claimed.ns, claimed.pod_name);
+	metric_inc(M_auth_failed);
+	log_event_by_cause(EV_auth_failed, cause_of(rc, e), pod,
 	    "client=%s code=%s why=\"%s\" claimed_cluster=%.*s "
 	    "claimed_namespace=%s claimed_pod=%s claimed_account=%s",
-	    link_client(grpc_link(call), client), code_name(E_UNAUTH), e->text,
-	    SPAN_ARG(cluster), claimed.ns, claimed.pod_name, claimed.sa);
+	    client, code_name(rc), e->text, SPAN_ARG(cluster), claimed.ns,
+	    claimed.pod_name, claimed.sa);
 }
 
 static uint64_t unlogged_keys(

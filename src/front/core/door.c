@@ -95,16 +95,15 @@ void knock_audit(const struct exchange *x)
 	}
 	if (!asks && x->rc != E_UNAUTH && x->rc != E_DENIED)
 		return;
-	metric_inc(asks ? M_issue_refused : M_auth_failed);
 	count(k, x->rc);
-	if (asks)
-		log_event(EV_issue_refused, "client=%s code=%s why=\"%s\"",
-		    x->client, code_name(x->rc), x->err.text);
-	else /* a text of E_DENIED may quote the request */
-		log_event_by_cause(EV_auth_failed,
-		    x->rc == E_UNAUTH ? x->err.text : code_name(x->rc),
-		    "client=%s code=%s why=\"%s\"", x->client, code_name(x->rc),
-		    x->err.text);
+	if (asks) {
+		metric_inc(M_issue_refused);
+		log_event_by_cause(EV_issue_refused, code_name(x->rc),
+		    k->who.requester, "client=%s code=%s why=\"%s\"", x->client,
+		    code_name(x->rc), x->err.text);
+	} else {
+		client_note_failure(x->client, x->rc, &x->err);
+	}
 	if (!x->logged)
 		audit_note(&(struct audit_own){
 		    .type = asks ? AUDIT_NOT_ISSUED : AUDIT_NO_ACCESS,

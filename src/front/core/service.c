@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "base/limits.h"
-#include "base/metrics.h"
 #include "ca/model/names.h"
 #include "front/core/door.h"
 
@@ -337,6 +336,7 @@ static enum code need_operator(struct exchange *x,
 {
 	struct link *l = x->http.link;
 	const struct ca_operator *op;
+	char client[48];
 	enum code rc;
 
 	if (x->view == NULL)
@@ -352,7 +352,7 @@ static enum code need_operator(struct exchange *x,
 	if (rc == E_OK)
 		link_known(l, RANK_OPERATOR);
 	else
-		metric_inc(M_auth_failed);
+		client_note_failure(link_client(l, client), rc, e);
 	return rc;
 }
 

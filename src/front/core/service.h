@@ -150,8 +150,11 @@ struct span caller_token(const struct grpc_call *call);
  * E_UNAVAILABLE: this node cannot judge it now. */
 enum code caller_identify(const struct grpc_call *call,
     struct auth_identity *id, struct err *e) MUST_CHECK;
-/* The event auth_failed, with the pod that the call's token names. */
-void caller_log_failure(const struct grpc_call *call, const struct err *e);
+/* Counts and logs auth_failed, with the pod that the call's token names. */
+void caller_note_failure(
+    const struct grpc_call *call, enum code rc, const struct err *e);
+/* The same for an HTTP client, of which only the address is known. */
+void client_note_failure(const char *client, enum code rc, const struct err *e);
 
 /* ---- browser.c ---- */
 

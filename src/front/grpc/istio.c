@@ -92,18 +92,24 @@ static void note_refusal(
 static void refuse(struct grpc_call *call, const struct auth_identity *id,
     enum code rc, const struct err *e)
 {
-	char client[48];
+	char client[48], pod[sizeof(*id)];
 
-	metric_inc(rc == E_UNAUTH ? M_auth_failed : M_issue_refused);
+	if (rc == E_UNAUTH) {
+		caller_note_failure(call, rc, e);
+		grpc_fail_err(call, rc, e);
+		return;
+	}
+	metric_inc(M_issue_refused);
 	link_client(grpc_link(call), client);
-	if (rc == E_UNAUTH)
-		caller_log_failure(call, e);
-	else if (id->cluster[0] == '\0')
-		log_event_by_cause(EV_issue_refused, code_name(rc),
+	/* Not id->uri, which a request for another identity chooses. */
+	snprintf(pod, sizeof(pod), "%s %s %s %s", id->cluster, id->ns, id->sa,
+	    id->pod_name);
+	if (id->cluster[0] == '\0')
+		log_event_by_cause(EV_issue_refused, "no caller", client,
 		    "client=%s code=%s why=\"%s\"", client, code_name(rc),
 		    e->text);
 	else
-		log_event(EV_issue_refused,
+		log_event_by_cause(EV_issue_refused, code_name(rc), pod,
 		    "client=%s code=%s why=\"%s\" cluster=%s pod=%s "
 		    "identity=%s",
 		    client, code_name(rc), e->text, id->cluster, id->pod_name,

@@ -86,8 +86,8 @@ static enum code subscribe(
 	struct auth_identity id;
 	enum code rc = caller_identify(call, &id, e);
 
-	if (rc == E_UNAUTH)
-		caller_log_failure(call, e);
+	if (rc == E_UNAUTH || rc == E_DENIED)
+		caller_note_failure(call, rc, e);
 	if (rc != E_OK || (rc = check_names(r, e)) != E_OK)
 		return rc;
 	ops->subscribed(ops->ctx); /* one that is refused comes back */

@@ -1,11 +1,13 @@
 #!/bin/bash
 # Each refusal in the table of docs/runbooks/no-certificate.md has the words and the
-# event that the table gives, at the default log level.  A flood of one cause
-# neither fills the log nor hides another.
+# event that the table gives, at the default log level.  A flood from one
+# client neither fills the log nor hides another's refusal.
 # shellcheck disable=SC2317 # functions that check and wait_for call
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../../lib.sh"
+# shellcheck source=tests/corporate.sh
+. "$ROOT/tests/corporate.sh"
 world_new
 PAGE=$ROOT/docs/runbooks/no-certificate.md
 LOG=$T/log/east
@@ -47,6 +49,16 @@ bearer() { # as token
 asks() { # as token
 	call own "$CREATE" -H "$(bearer "$@")" -H "clusterid: ${CLUSTER_ID:-east}"
 }
+base64url() {
+	basenc --base64url -w0 | tr -d =
+}
+early_token() { # of the cluster "ahead", whose clock is ten minutes fast
+	local head claims signed
+	IFS=. read -r head claims _ <"$(token ahead shop cart)"
+	signed=$head.$(jq -jcR 'gsub("-"; "+") | gsub("_"; "/") | @base64d | fromjson |
+		.nbf = (now + 600 | floor)' <<<"$claims" | base64url)
+	echo "$signed.$(printf %s "$signed" | openssl dgst -sha256 -sign "$T/tokens/ahead.key" | base64url)"
+}
 
 # The client is told those words, and the node logs them in the event of their row.
 refused() { # words pattern-of-the-fields-after-why command...
@@ -65,16 +77,23 @@ claimed() { # cluster pod
 	echo "claimed_cluster=$1 claimed_namespace=shop claimed_pod=$2 claimed_account=cart\$"
 }
 
-must "a node" domain_new east
+must "a corporate CA" corp_new root
+must "a node" corp_domain_new east root
 must "its cluster has keys" cluster_keys east --issuer https://kubernetes.default.svc.cluster.local
 must "another cluster's key is not registered" \
 	quorate-dev-token --key "$T/tokens/lost.key" --new-key --alg ES256 --jwks "$T/tokens/lost.jwks"
+must "a third cluster has an RSA key" \
+	quorate-dev-token --key "$T/tokens/ahead.key" --new-key --alg RS256 --jwks "$T/tokens/ahead.jwks"
+must "which is registered" q cluster add ahead --jwks "$T/tokens/ahead.jwks"
 must "requests are prepared" messages_make
 check "a good token gets a certificate" asks east shop cart
 
 # ---- The table ----
 
 refused 'token has expired' "$(claimed east cart-0)" asks east shop cart --expired
+refused 'token is not valid yet (nbf)' "$(claimed '' cart-0)" \
+	call own "$CREATE" -H "authorization: Bearer $(early_token)"
+refused 'the token is malformed' 'claimed_cluster= ' call own "$CREATE" -H 'authorization: Bearer a.b'
 CLUSTER_ID=lost refused 'no registered signing key' "$(claimed lost cart-0)" asks lost shop cart
 CLUSTER_ID=Kubernetes refused 'clusterid header names another' "$(claimed Kubernetes cart-0)" \
 	asks east shop cart
@@ -95,9 +114,23 @@ refused 'has reached its quota' 'cluster=east pod=bag-0 ' asks east shop bag
 must "Istio's name for the cluster is registered" q cluster set east --alias Kubernetes
 CLUSTER_ID=Kubernetes check "which repairs that refusal" asks east shop shelf
 
+must "istio-system is added as the page says" \
+	q cluster set east --namespaces "$(sed -n "s/.*--namespaces '\([^']*\)'.*/\1/p" "$PAGE")"
+check "its pods get certificates" asks east istio-system gateway
+check "and so do the others" asks east shop door
+
+before=$(metric east auth_failed_total)
 expect 1 "an SDS subscriber is refused" 'token has expired' \
 	call roots "$SUBSCRIBE" -H "$(bearer east shop envoy --expired)"
 check "and logged too" grep 'auth_failed .*claimed_pod=envoy-0 ' "$LOG"
+expect 1 "another is refused for its namespace" 'for namespace' \
+	call roots "$SUBSCRIBE" -H "$(bearer east kube-system proxy)"
+check "and logged" grep 'auth_failed .*code=denied .*claimed_pod=proxy-0 ' "$LOG"
+same "both are counted" $((before + 2)) "$(metric east auth_failed_total)"
+must "a certificate is no operator's" foreign_cert "$T/foreign"
+https east /v1/status --cert "$T/foreign/cert.pem" --key "$T/foreign/key.pem" >/dev/null 2>&1
+check "its refusal is logged" grep 'auth_failed client=127.* code=denied .*not belong to an operator' "$LOG"
+same "and counted once" $((before + 3)) "$(metric east auth_failed_total)"
 
 # ---- What a client sent stays text ----
 
@@ -110,10 +143,11 @@ check "it is cut" grep -E 'claimed_cluster=0{63} ' "$LOG"
 
 # ---- Floods ----
 
+floods_from=$(($(wc -l <"$LOG") + 1))
 # The limit is for ten seconds of the clock, so a flood can span two periods.
 limited() { # pattern
 	local lines
-	lines=$(grep -c -- "$1" "$LOG")
+	lines=$(tail -n "+$floods_from" "$LOG" | grep -c -- "$1")
 	echo "$lines lines"
 	[ "$lines" -le 10 ] && grep -- "$1.* muted=yes" "$LOG"
 }
@@ -133,10 +167,25 @@ same "a flood of malformed messages is refused" 250 "$(flood garbage)"
 expect 1 "so is an authenticated pod just after it" 'namespace' call own "$CREATE" -H "$denied"
 check "that flood has few lines" limited 'issue_refused .*code=invalid'
 check "the pod has its line" grep 'issue_refused .* pod=late-0 ' "$LOG"
+same "a revoked pod retries" 250 "$(flood own -H "$(bearer east pay card)")"
+expect 1 "another pod is denied just after it" 'namespace' asks east kube-system quiet
+check "the revoked pod has few lines" limited 'issue_refused .* pod=card-0 '
+check "the other pod has its line" grep 'issue_refused .* pod=quiet-0 ' "$LOG"
+same "a pod retries with an expired token" 250 "$(flood own -H "$(bearer east shop noisy --expired)")"
+expect 1 "another pod's token has expired too" 'expired' asks east shop quiet --expired
+check "the first has few lines" limited 'auth_failed .*claimed_pod=noisy-0 '
+check "the second has its line" grep 'auth_failed .*claimed_pod=quiet-0 ' "$LOG"
+
+# ---- Nothing is issued ----
 
 must "a second node joins" node_join west
 must "and dies" node_kill west
 refused quorum '' asks east shop last
+node_start west
+must "it is back" node_wait west
+must "the corporate CA revokes the trust domain" corp_revoke root "$T/mesh.pem"
+must "the nodes get its CRL" q crl upload "$T/corp/root/crl.pem"
+refused "the corporate CA has revoked this trust domain's CA certificate" '' asks east shop after
 alike "every row was produced, except one that needs an API server" \
 	"$(rows | cut -d'|' -f1 | grep -vx 'may request only its own identity' | sort)" "$(sort "$T/produced")"
 finish

@@ -36,6 +36,30 @@ TEST(one_event_fills_no_disk)
 	assert_int_equal(lines_with("stopping id=1"), 1);
 }
 
+TEST(many_sources_fill_no_disk_and_hide_no_other_cause)
+{
+	int to = dup(STDERR_FILENO);
+	FILE *f = tmpfile();
+	char line[4096], source[16];
+	size_t n = 0;
+
+	assert_non_null(f);
+	assert_int_equal(dup2(fileno(f), STDERR_FILENO), STDERR_FILENO);
+	for (int i = 0; i < TIMES; i++) {
+		snprintf(source, sizeof(source), "%d", i);
+		log_event_by_cause(EV_auth_failed, "a", source, "n=%d", i);
+	}
+	log_event_by_cause(EV_auth_failed, "b", "0", "n=%d", -1);
+	dup2(to, STDERR_FILENO);
+	close(to);
+	rewind(f);
+	while (fgets(line, sizeof(line), f) != NULL)
+		n++;
+	assert_in_range(n, 101, 201); /* it may span two periods */
+	assert_non_null(strstr(line, " n=-1\n"));
+	fclose(f);
+}
+
 TEST(a_value_cannot_add_a_field_or_a_line)
 {
 	static char endless[2000];
