@@ -219,17 +219,58 @@ static enum code run(struct cli_args *a, struct err *e)
 	return rc;
 }
 
-/* "help cert list" is "cert list --help". */
+/* The index of the first word that is no global option or value of one. */
+static int skip_globals(int argc, char **argv)
+{
+	const struct cli_args none = {0};
+	int i = 1;
+
+	while (i < argc && argv[i][0] == '-')
+		i += cli_takes_next(&none, argv[i]) ? 2 : 1;
+	return i;
+}
+
+/* The index of the word "help" where it stands for a command or a subcommand,
+ * or 0.  In "revoke help" it is an operand. */
+static int find_help(int argc, char **argv)
+{
+	int i = skip_globals(argc, argv);
+	const struct cli_command *family;
+
+	if (argc > 1 && strcmp(argv[1], "-h") == 0)
+		return 1;
+	if (i + 1 < argc && (family = find_family(argv[i])) != NULL &&
+	    family->verb != NULL)
+		i++;
+	return i < argc && strcmp(argv[i], "help") == 0 ? i : 0;
+}
+
+/* "help cert list" and "cert help list" are "cert list --help".  The help of a
+ * command is always whole, so --all adds nothing to it. */
 static void take_help(int argc, char **argv)
 {
 	static char option[] = "--help";
+	int at;
 
-	if (argc < 2 ||
-	    (strcmp(argv[1], "help") != 0 && strcmp(argv[1], "-h") != 0))
-		return;
-	for (int i = 1; i + 1 < argc; i++)
-		argv[i] = argv[i + 1];
-	argv[argc - 1] = option;
+	while ((at = find_help(argc, argv)) != 0) {
+		for (int i = at; i + 1 < argc; i++)
+			argv[i] = argv[i + 1];
+		argv[argc - 1] = option;
+		if (asks_for_all(argc, argv) || find_help(argc, argv) != 0)
+			continue;
+		for (int i = 1; i < argc; i++)
+			if (strcmp(argv[i], "--all") == 0)
+				argv[i] = option;
+	}
+}
+
+/* Returns status, unless the output could not be written. */
+static int flushed(const struct cli_args *a, int status)
+{
+	if (fflush(a->out) == 0 && !ferror(a->out))
+		return status;
+	fprintf(a->err, "quorate: cannot write the output\n");
+	return EXIT_FAILED;
 }
 
 int cli_main(int argc, char **argv, FILE *out, FILE *errf)
@@ -242,30 +283,30 @@ int cli_main(int argc, char **argv, FILE *out, FILE *errf)
 
 	if (argc == 2 && strcmp(argv[1], "--version") == 0) {
 		fprintf(out, "quorate %s\n", QUORATE_VERSION);
-		return EXIT_DONE;
+		return flushed(&a, EXIT_DONE);
 	}
 	take_help(argc, argv);
 	if (asks_for_all(argc, argv)) {
 		help_all(out);
-		return EXIT_DONE;
+		return flushed(&a, EXIT_DONE);
 	}
 	rc = find_command(&a, argc, argv, &used, &family, &e);
 	if (rc == E_OK && family == NULL) {
 		help_overview(out);
-		return EXIT_DONE;
+		return flushed(&a, EXIT_DONE);
 	}
 	if (rc == E_OK && a.command == NULL) {
 		bool asked = used < argc; /* only --help gets here */
 
 		fprintf(asked ? out : errf, "usage:\n");
 		help_family(asked ? out : errf, family);
-		return asked ? EXIT_DONE : EXIT_USAGE;
+		return asked ? flushed(&a, EXIT_DONE) : EXIT_USAGE;
 	}
 	if (rc == E_OK)
 		rc = cli_parse(&a, argc - used, argv + used, &e);
 	if (rc == E_OK && cli_flag(&a, "--help")) {
 		help_command(out, family, a.command);
-		return EXIT_DONE;
+		return flushed(&a, EXIT_DONE);
 	}
 	if (rc == E_OK)
 		rc = run(&a, &e);
@@ -273,9 +314,5 @@ int cli_main(int argc, char **argv, FILE *out, FILE *errf)
 		return usage_error(&a, family, &e);
 	if (rc != E_OK)
 		output_error(errf, e.text);
-	if (rc == E_OK && fflush(out) != 0) {
-		fprintf(errf, "quorate: cannot write the output\n");
-		return EXIT_FAILED;
-	}
-	return rc == E_OK ? a.exit : cli_exit_of(rc);
+	return rc == E_OK ? flushed(&a, a.exit) : cli_exit_of(rc);
 }

@@ -40,21 +40,44 @@ static void print_verbs(FILE *f)
 
 		if (c->verb == NULL)
 			continue;
-		fprintf(f, "\t2,%s) list=\"", c->family);
+		fprintf(f, "\t2,%s,) list=\"", c->family);
 		for (; c->verb != NULL; c++)
 			fprintf(f, " %s", c->verb);
 		fputs("\" ;;\n", f);
 	}
 }
 
-/* n: the word that is typed, from 1; one and two: the first ones. */
+/* From the array `before`, sets n, the place of the word that is typed (1: the
+ * command), and one and two, the first words.  Leading global options and
+ * "help" do not count; n is 0 at such an option's value.  bash makes words of
+ * the = and : in a value. */
+static void print_scan(FILE *f)
+{
+	fputs("\tlocal n=1 one= two= help= dash= list= word\n\n"
+	      "\tfor word in \"${before[@]}\"; do\n"
+	      "\t\tcase \"$n,$word\" in\n\t\t[01],[=:]*|1,--output",
+	    f);
+	CLI_EACH_OPTION(o, cli_globals)
+		if (o->arg != NULL)
+			fprintf(f, "|1,%s", o->name);
+	fputs(") n=0 ;;\n\t\t0,*|1,-*) n=1 ;;\n\t\t1,help) help=--all ;;\n"
+	      "\t\t1,*) one=$word n=2 ;;\n\t\t2,*) two=$word n=3 ;;\n"
+	      "\t\tesac\n\tdone\n\t[[ $cur == -* ]] && dash=-\n",
+	    f);
+}
+
+/* Leaves `list` empty where the shell is to offer files. */
 static void print_body(FILE *f)
 {
-	fputs("\tcase \"$n,$one\" in\n\t1,*) list=\"help --version", f);
+	print_scan(f);
+	fputs("\tcase \"$n,$one,$dash\" in\n\t0,*|3,*,) ;;\n"
+	      "\t1,,-) list=\"${help:---version}",
+	    f);
+	print_names(f, cli_globals);
+	fputs("\" ;;\n\t1,,) list=\"help", f);
 	for (size_t i = 0; cli_family(i) != NULL; i++)
 		fprintf(f, " %s", cli_family(i)->family);
 	fputs("\" ;;\n", f);
-	fputs("\t2,help) list=\"--all\" ;;\n", f);
 	print_verbs(f);
 	fputs("\t*)\n\t\tcase \"$one $two\" in\n", f);
 	each_command(f, print_options);
@@ -65,26 +88,22 @@ static void print_body(FILE *f)
 
 static void print_bash(FILE *f)
 {
-	fputs(
-	    "_quorate()\n{\n"
-	    "\tlocal n=$COMP_CWORD one=${COMP_WORDS[1]} two=${COMP_WORDS[2]-}\n"
-	    "\tlocal cur=${COMP_WORDS[COMP_CWORD]} list=\n\n",
+	fputs("_quorate()\n{\n\tlocal cur=${COMP_WORDS[COMP_CWORD]}\n"
+	      "\tlocal -a before=(\"${COMP_WORDS[@]:1:COMP_CWORD-1}\")\n",
 	    f);
 	print_body(f);
-	fputs("\t[[ $n -gt 2 && $cur != -* ]] && list=\n"
-	      "\tCOMPREPLY=($(compgen -W \"$list\" -- \"$cur\"))\n}\n"
+	fputs("\tCOMPREPLY=($(compgen -W \"$list\" -- \"$cur\"))\n}\n"
 	      "complete -o default -F _quorate quorate\n",
 	    f);
 }
 
 static void print_zsh(FILE *f)
 {
-	fputs(
-	    "#compdef quorate\n_quorate()\n{\n"
-	    "\tlocal n=$((CURRENT - 1)) one=$words[2] two=$words[3] list=\n\n",
+	fputs("#compdef quorate\n_quorate()\n{\n\tlocal cur=$words[CURRENT]\n"
+	      "\tlocal -a before\n\tbefore=(\"${(@)words[2,CURRENT-1]}\")\n",
 	    f);
 	print_body(f);
-	fputs("\tif [[ $n -gt 2 && $words[CURRENT] != -* ]]; then\n"
+	fputs("\tif [[ -z $list ]]; then\n"
 	      "\t\t_files\n\telse\n\t\tcompadd -- ${=list}\n\tfi\n}\n"
 	      "if [ \"$funcstack[1]\" = _quorate ]; then _quorate \"$@\"\n"
 	      "else compdef _quorate quorate; fi\n",

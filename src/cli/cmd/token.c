@@ -280,8 +280,9 @@ const struct cli_command cli_token[] = {
 	    {0}},
 	.page = "docs/how-to/replace-node.md",
 	.examples = {{"Create a join token for a node that runs without the "
-		      "Helm chart; it lasts two days, which leaves time for a "
-		      "second signature",
+		      "Helm chart. Two days leave time for a second signature; "
+		      "if one is required, first register a new cluster with "
+		      "quorate cluster add",
 	    "--cluster witness --ttl 2d --out witness.token"}}},
     {0},
 };

@@ -121,7 +121,7 @@ const struct cli_command cli_snapshot[] = {
 	    {0}},
 	.page = "docs/how-to/back-up-and-restore.md",
 	.examples = {{"Back up the log to a file", "log.snapshot"},
-	    {"Add a backup to a directory, and keep the newest seven",
+	    {"Add a backup to an existing directory, and keep the newest seven",
 		"backups --keep 7"}}},
     {"snapshot", "restore", "FILE", 1, 1,
 	"restore a backup after the loss of all nodes: create a new node as "

@@ -275,7 +275,8 @@ const struct cli_command cli_report[] = {
 	.page = "docs/how-to/compliance-report.md",
 	.examples = {{"Report on the last 90 days",
 			 "--since 90d --out quarter.html"},
-	    {"Report from a backup, without any node",
+	    {"Report from a backup, without any node; root.pem is the operator "
+	     "directory's, not the corporate root",
 		"--snapshot log.snapshot --root root.pem --out backup.html"}}},
     {0},
 };

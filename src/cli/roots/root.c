@@ -84,8 +84,8 @@ const struct cli_command cli_root[] = {
 	.page = "docs/how-to/rotate-root.md",
 	.examples = {{"Create the next root key, and a CSR for the corporate "
 		      "CA",
-			 "--subject 'CN=Mesh CA G2,O=Example Corp,C=US' --csr "
-			 "mesh-ca-g2.csr"},
+			 "--subject 'CN=Mesh CA G2,O=Example Corp,C=US' --key "
+			 "p384 --csr mesh-ca-g2.csr"},
 	    {"Run step 1 with the signed chain; steps 2 and 3 need no options",
 		"--chain mesh-ca-g2.p7b --crl issuing.crl --crl root.crl"}}},
     {"root", "renew", NULL, 0, 0,

@@ -57,6 +57,35 @@ while read -r command; do
 	read_examples "$command"
 done < <(quorate help --all | sed -nE 's/^  quorate ([a-z]+( [a-z-]+)?)( .*)?$/\1/p')
 
+# ---- Help and completion ----
+
+same "help help is the overview" "$(quorate --help)" "$(quorate help help)"
+for words in "cert help" "help cert --all" "help --all cert" "-o json help cert"; do
+	# shellcheck disable=SC2086 # several words
+	same "$words is cert --help" "$(quorate cert --help)" "$(quorate $words)"
+done
+same "cert help list is cert list --help" "$(quorate cert list --help)" "$(quorate cert help list)"
+for words in --help "help --all" "cert --help" "init --help" --version; do
+	expect 1 "$words fails on a full disk" 'cannot write' bash -c "quorate $words >/dev/full"
+done
+
+# shellcheck disable=SC1090 # the command prints the script
+offers() { ( # word...: what bash offers for the last
+	. <(quorate completion bash)
+	COMP_WORDS=(quorate "$@") COMP_CWORD=$#
+	_quorate
+	echo "${COMPREPLY[*]}"
+) }
+same "bash completes a command after help" status "$(offers help sta)"
+same "and its subcommand" list "$(offers help cert li)"
+same "and help's option" --all "$(offers help --a)"
+same "a subcommand after a global option" list "$(offers -o json cert li)"
+same "a command after a value that bash splits" status "$(offers --server = node : 8443 sta)"
+same "no command as an option's value" "" "$(offers --identity sta)"
+same "an option of a command that has subcommands" --out "$(offers crl --o)"
+same "a global option there" --help "$(offers dev --h)"
+same "an option of a subcommand" --limit "$(offers --identity cert cert list --li)"
+
 # ---- Setup ----
 
 corp_new root && corp_new issuing by=root || exit 1
@@ -154,6 +183,7 @@ done
 # ---- Changes and removals ----
 
 example "root rotate 1"
+expect 0 "the next root key is as strong as the first" P-384 openssl req -in mesh-ca-g2.csr -noout -text
 must "the corporate CA signs the next root" answer mesh-ca-g2
 example "root rotate 2" "member transfer 1" "member set-address 2" "member shun 1" \
 	"member unshun 1" "member remove 1" "cluster set-jwks 2" "cluster remove 1" \
@@ -169,6 +199,14 @@ expect 1 "a change now needs approval" 'order-[0-9a-f]+\.pem' q policy set --ttl
 mv order-*.pem order-1a2b3c4d.pem
 UNDER="QUORATE_IDENTITY=second-admin" example "sign 1" "sign 2"
 example "submit 1"
+rm order-*.pem witness.token
+IN_PLACE_OF=(["--cluster witness"]="--cluster third-site")
+expect 1 "a new cluster is added first, as the example says" 'order-[0-9a-f]+\.pem' q cluster add third-site
+mv order-*.pem order-1a2b3c4d.pem
+UNDER="QUORATE_IDENTITY=second-admin" example "sign 2"
+example "submit 1"
+STATUS=1 example "token create 1"
+check "the token is written, and waits for the second signature" test -s witness.token
 
 for name in "${!EXAMPLE[@]}"; do
 	[ -n "${WAS_RUN[$name]-}" ] || not_ok "$name was run" "${EXAMPLE[$name]}"
