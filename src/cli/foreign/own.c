@@ -152,7 +152,41 @@ static enum code check_above(
 	    other_name(X509_get_issuer_name(c->certs[c->n - 1]), name));
 }
 
+/* The first CA between c's own and its trusted root that is not in the bundle,
+ * or NULL.  From a certificate in the bundle upward, Envoy looks only in the
+ * bundle, and it cannot check the CRL of an issuer that it does not find. */
+static X509 *gap_above(struct import *i, const struct other_chain *c)
+{
+	X509 *gap = NULL;
+
+	for (size_t k = 1; k < c->n && !other_is_root(c->certs[0]); k++) {
+		const struct import_ca *had = import_trusted(i, c->certs[k]);
+
+		if (is_corporate_anchor(i, c->certs[k]) ||
+		    (had != NULL && other_is_root(had->x)))
+			return gap;
+		if (had == NULL && gap == NULL)
+			gap = c->certs[k];
+	}
+	return NULL;
+}
+
 /* ---- The three forms ---- */
+
+static void note_gap(
+    struct import *i, const struct import_ca *ca, X509 *gap, bool stand_in)
+{
+	char name[OTHER_NAME_MAX];
+
+	import_note(i,
+	    "%s is trusted %s, because %s above it is not in the bundle, and "
+	    "Envoy rejects a trust anchor whose issuer is missing. %s",
+	    ca->who, stand_in ? "as a stand-in" : "only through its root",
+	    other_name(X509_get_subject_name(gap), name),
+	    stand_in ? "If a CA above revokes it, give that CRL to `quorate "
+		       "root import`"
+		     : "Peers must send its chain");
+}
 
 static bool same_content(const struct import_ca *a, const struct import_ca *b)
 {
@@ -208,7 +242,7 @@ static enum code as_stand_in(struct import *i, struct import_ca *ca,
 }
 
 static enum code as_it_is(struct import *i, struct import_ca *ca,
-    const char *inherited, struct err *why)
+    const char *inherited, X509 *gap, struct err *why)
 {
 	enum code rc = ca->key != NULL ? import_sign_crls(i, ca, ca, why)
 				       : check_crl(i, ca->x, why);
@@ -217,7 +251,9 @@ static enum code as_it_is(struct import *i, struct import_ca *ca,
 		return rc;
 	if (inherited != NULL)
 		import_note_inherited(i, ca, inherited);
-	replace(i, ca->x, inherited == NULL ? ca : NULL);
+	else if (gap != NULL)
+		note_gap(i, ca, gap, false);
+	replace(i, ca->x, inherited == NULL && gap == NULL ? ca : NULL);
 	return E_OK;
 }
 
@@ -225,19 +261,22 @@ static enum code choose_form(struct import *i, struct import_ca *ca,
     const struct other_chain *c, struct err *e)
 {
 	const char *inherited = other_chain_inherits(c);
+	X509 *gap = gap_above(i, c);
 	struct err why = {0};
 	enum code rc = check_above(i, c, &why);
 	bool works = rc == E_OK && other_signs_crls(ca->x);
+	bool fits_bundle = inherited == NULL && gap == NULL;
 
-	if (ca->key != NULL &&
-	    (!works || (inherited != NULL && ca->of_istiod))) {
+	if (ca->key != NULL && (!works || (!fits_bundle && ca->of_istiod))) {
 		rc = as_stand_in(i, ca, c, e);
+		if (rc == E_OK && works && gap != NULL)
+			note_gap(i, ca, gap, true);
 		if (rc != E_UNSUPPORTED || !works)
 			return rc;
 	}
 	if (ca->key != NULL)
-		return as_it_is(i, ca, inherited, e);
-	if (rc == E_OK && as_it_is(i, ca, inherited, &why) == E_OK)
+		return as_it_is(i, ca, inherited, gap, e);
+	if (rc == E_OK && as_it_is(i, ca, inherited, gap, &why) == E_OK)
 		return E_OK;
 	return err_set(e, E_INVAL,
 	    "%s, so peers that check revocation would reject its certificates. "
@@ -342,6 +381,9 @@ static const char *why_untrusted(struct import *i, const struct import_ca *ca)
 	if (other_chain_inherits(&c) != NULL)
 		return "is now trusted only through its root, so that the "
 		       "constraints of its chain apply";
+	if (gap_above(i, &c) != NULL)
+		return "is now trusted only through its root, because a CA "
+		       "above it is not in the bundle";
 	return NULL;
 }
 
@@ -359,19 +401,33 @@ static void review_stand_in(struct import *i, const struct import_ca *ca)
 	}
 }
 
-static void review_trusted(struct import *i)
+static bool drop_untrusted(struct import *i)
 {
+	bool dropped = false;
+
 	IMPORT_EACH_CA(i, ca)
 	{
 		const char *why = ca->in_bundle ? why_untrusted(i, ca) : NULL;
 
-		if (why != NULL) {
-			ca->in_bundle = false;
-			i->accepted++;
-			import_warn(i, "%s %s", ca->who, why);
-		} else if (ca->in_bundle) {
+		if (why == NULL)
+			continue;
+		ca->in_bundle = false;
+		dropped = true;
+		i->accepted++;
+		import_warn(i, "%s %s", ca->who, why);
+	}
+	return dropped;
+}
+
+static void review_trusted(struct import *i)
+{
+	/* A CA that goes leaves a gap above those below it. */
+	while (drop_untrusted(i))
+		continue;
+	IMPORT_EACH_CA(i, ca)
+	{
+		if (ca->in_bundle)
 			review_stand_in(i, ca);
-		}
 	}
 }
 

@@ -85,9 +85,9 @@ check "its leaves verify" with_crls bad
 must "it revokes one" corp_revoke first bad.crt
 check "a newer CRL is enough, also in DER" import corp/first/crl.der
 same "it replaces the older one" 1 "$(crls_of first)"
-fails_with "the revocation counts" 'certificate revoked' with_crls bad
+check "the revocation counts" fails_with 'certificate revoked' with_crls bad
 expect 0 "the older CRL is reported" 'Warning: older.crl:1: .*a newer one replaces it' import older.crl
-fails_with "and undoes nothing" 'certificate revoked' with_crls bad
+check "and undoes nothing" fails_with 'certificate revoked' with_crls bad
 check "the other leaf verifies" with_crls good
 
 must "a CRL from the future" corp_crl first from=1
@@ -103,11 +103,11 @@ must "has revoked a leaf" corp_revoke stale gone.crt from=-9
 expect 1 "it is refused" 'chain.pem:1: CN=Example stale CA.*its CRL has expired' import_chain stale
 expect 0 "unless its key signs a new CRL" 'a new one with the same revocations' \
 	import_chain stale --ca-key corp/stale/key.pem
-fails_with "which keeps the revocation" 'certificate revoked' with_crls gone
+check "which keeps the revocation" fails_with 'certificate revoked' with_crls gone
 must "the CA revokes another" leaf later stale "$cart"
 must "the CA revokes another" corp_revoke stale later.crt from=-1
 check "its own CRL replaces the one made here, though it is dated earlier" import corp/stale/crl.pem
-fails_with "and counts" 'certificate revoked' with_crls later
+check "and counts" fails_with 'certificate revoked' with_crls later
 
 # ---- Certificates ----
 
@@ -116,9 +116,9 @@ must "the root is renewed with name constraints" renew first days=4000 'ext=name
 must "a leaf outside them" leaf outside first DNS:payroll.example
 check "verifies under the old certificate" with_crls outside
 expect 0 "the new one replaces it" 'new certificate of CN=Example first CA.* replaces' import corp/first/cert.pem
-fails_with "and its constraints hold" 'subtree violation' with_crls outside
+check "and its constraints hold" fails_with 'subtree violation' with_crls outside
 expect 0 "the old one is reported" 'Warning: older.pem:1: .*a newer certificate' import older.pem
-fails_with "and undoes nothing" 'subtree violation' with_crls outside
+check "and undoes nothing" fails_with 'subtree violation' with_crls outside
 
 must "an expired root" corp_new dead from=-20 days=10
 expect 1 "is refused" 'nothing to import: chain.pem:1: CN=Example dead CA.* expired at' import_chain dead
@@ -174,7 +174,7 @@ must "two leaves" leaf inside wide DNS:cart.svc
 must "two leaves" leaf outside wide DNS:payroll.example
 expect 0 "it does not become a trust anchor" 'wide CA.* would escape the name constraints' import_chain wide
 check "a permitted name verifies" with_crls inside
-fails_with "no other does" 'subtree violation' as_anchor outside
+check "no other does" fails_with 'subtree violation' as_anchor outside
 expect 0 "its key cannot help peers of the root, and that is said" 'Warning: .*chains cannot carry CN=Example wide CA' \
 	import_chain wide --ca-key corp/wide/key.pem
 must "all are withdrawn" withdraw
@@ -234,11 +234,11 @@ must "leaves" leaf mail mesh "$cart" ext=extendedKeyUsage=emailProtection
 must "leaves" leaf deep rogue "$cart"
 holds_all() {
 	check "a workload verifies" with_crls workload
-	fails_with "the permitted names of a CA above hold" 'permitted subtree' as_anchor outside
-	fails_with "so do the root's excluded names" 'excluded subtree' as_anchor excluded
-	fails_with "the extended key usages" 'unsuitable certificate purpose' as_anchor mail -purpose smimesign
-	fails_with "the path length" 'path length' as_anchor deep
-	fails_with "and the expiry" 'has expired' as_anchor workload -attime $((EPOCHSECONDS + 4000 * 86400))
+	check "the permitted names of a CA above hold" fails_with 'permitted subtree' as_anchor outside
+	check "so do the root's excluded names" fails_with 'excluded subtree' as_anchor excluded
+	check "the extended key usages" fails_with 'unsuitable certificate purpose' as_anchor mail -purpose smimesign
+	check "the path length" fails_with 'path length' as_anchor deep
+	check "and the expiry" fails_with 'has expired' as_anchor workload -attime $((EPOCHSECONDS + 4000 * 86400))
 	check "old proxies accept quorate's chain" ours_verifies_under company
 }
 istio_layout mesh company
@@ -253,7 +253,7 @@ holds_all
 must "the root revokes the CA in the middle" corp_revoke company corp/middle/cert.pem
 expect 0 "that CRL alone ends the trust in istiod's CA" 'mesh CA.* is revoked by a CA above it' \
 	import corp/company/crl.pem
-fails_with "and in its workloads" 'verification failed' with_crls workload
+check "and in its workloads" fails_with 'verification failed' with_crls workload
 istio_layout mesh company ca-crl.pem=corp/company/crl.pem
 expect 1 "a revoked CA is not imported" 'mesh CA.*it is revoked' import --kube-context east
 
@@ -296,18 +296,51 @@ must "and a sibling" corp_new sibling by=parent
 must "leaves" leaf workload old "$cart"
 must "leaves" leaf minted sibling "$cart"
 istio_layout old shared
+declare -A unknown=([corporate]='unable to get certificate CRL' [own]='self-signed certificate in certificate chain')
 for anchor in corporate own; do
 	node_stop east && rm -rf east admin mesh.csr
 	must "quorate is below the same CA, with the $anchor anchor" corp_domain_new east parent --anchor $anchor
 	must "its cluster has keys" cluster_keys east
-	fails_with "istiod's workloads do not verify yet" 'unable to get' with_crls workload
+	check "istiod's workloads do not verify yet" fails_with "${unknown[$anchor]}" with_crls workload
 	check "the import needs no corporate key, and warns of nothing" prints_no Warning import --kube-context east
 	check "now they verify" with_crls workload
 	check "old proxies accept quorate's chain" ours_verifies_under shared
 	same "the corporate CRL is published once" 1 "$(crls_of shared)"
 done
-fails_with "under the own anchor, the sibling stays untrusted" 'verification failed' as_anchor minted
+check "under the own anchor, the sibling stays untrusted" fails_with 'verification failed' as_anchor minted
 must "the company revokes istiod's CA" corp_revoke parent corp/old/cert.pem
 expect 0 "that CRL ends the trust in it" 'old CA.* is revoked by a CA above it' import corp/parent/crl.pem
-fails_with "and in its workloads" 'verification failed' as_anchor workload
+check "and in its workloads" fails_with 'verification failed' as_anchor workload
+
+# ---- CAs with cRLSign below the corporate issuing CA, which is not in the bundle ----
+
+# Envoy completes a chain from the bundle alone once it has reached a certificate there.
+bundle_is_closed() {
+	rm -f anchor-*.pem && q bundle >roots.pem &&
+		awk '/BEGIN/ { n++ } { print >("anchor-" n ".pem") }' roots.pem &&
+		openssl verify -CAfile roots.pem anchor-*.pem
+}
+node_stop east && rm -rf east admin mesh.csr
+must "quorate has the corporate anchor" corp_domain_new east parent --anchor corporate
+for ca in istiod keyless keyed; do
+	must "the issuing CA signs the CA $ca" corp_new $ca by=parent pathlen=0 days=100
+	must "which has a leaf" leaf "of-$ca" $ca "$cart"
+done
+istio_layout istiod shared
+expect 0 "istiod's gets a stand-in, and a note says why" 'istiod CA.* stand-in, because CN=Example parent CA' \
+	import --kube-context east
+check "no certificate in the bundle lacks its issuer" bundle_is_closed
+check "istiod's workloads verify" with_crls of-istiod
+must "all are withdrawn" withdraw
+cat corp/keyless/{cert,crl}.pem >keyless.pem
+expect 0 "a CA from a file is trusted through the root" 'keyless CA.* only through its root, because CN=Example parent CA' \
+	import keyless.pem
+expect 0 "also with its key" 'keyed CA.* only through its root, because CN=Example parent CA' \
+	import corp/keyed/cert.pem --ca-key corp/keyed/key.pem
+check "neither leaves a certificate without its issuer" bundle_is_closed
+check "the first one's leaf verifies" with_crls of-keyless
+check "so does the second one's" with_crls of-keyed
+must "the company revokes the first" corp_revoke parent corp/keyless/cert.pem
+must "and the nodes get that CRL" q crl upload corp/parent/crl.pem
+check "which counts without another import" fails_with 'certificate revoked' with_crls of-keyless
 finish
