@@ -22,13 +22,13 @@ declare -A IN_PLACE_OF=() # text of an example -> what stands for it here
 
 # The examples let the command prompt for the passphrase; here it reads a file.
 read_examples() { # command
-	local text line n=0 more=
+	local text line n=0 phrase=
 	# shellcheck disable=SC2086 # one word or two
 	text=$(quorate help $1)
-	[[ $text != *"  --passphrase-file "* ]] || more=" --passphrase-file $T/passphrase"
+	[[ $text != *"  --passphrase-file "* ]] || phrase=" --passphrase-file $T/passphrase"
 	# shellcheck disable=SC2162 # without -r, read joins continued lines
 	while IFS= read line; do
-		[[ $line != "    quorate "* ]] || EXAMPLE["$1 $((++n))"]=${line#    }$more
+		[[ $line != "    quorate "* ]] || EXAMPLE["$1 $((++n))"]=${line#    }$phrase
 	done <<<"$text"
 	[ "$n" -gt 0 ] || not_ok "quorate $1 has an example"
 }
@@ -102,7 +102,7 @@ must "primary is ready" node_wait primary
 
 must "remote asks to join" node_ask remote
 must "primary hears it" wait_for 15 node_pending remote
-IN_PLACE_OF=(["--kube-context remote"]=)
+IN_PLACE_OF=(["--kube-context remote"]="")
 example "issuer approve 1"
 must "remote votes" wait_for 20 node_voter remote
 
