@@ -3,6 +3,7 @@
 # docs/how-to/uninstall.md, while a client in the remote asks a server in the primary
 # on ever new connections.  No request fails, and nothing of quorate is left.
 # With CORPORATE=yes both CAs are under a corporate root, and changes need two signatures.
+# istiod's CA is then also disabled through the chart's other spelling, pilot.env.
 # shellcheck disable=SC2317 # functions that check and the page's commands call
 # shellcheck disable=SC2119 # network_new and peers_need get no option
 set -u
@@ -56,7 +57,7 @@ primary_new() {
 		"${k[@]}" wait --timeout=1m --for='jsonpath={.data.ca\.crt}' secret/istiod-tls &&
 		helm install istiod "$ISTIOD_CHART" --kube-context primary --namespace istio-system \
 			--set "meshConfig.trustDomain=$TRUST_DOMAIN,global.hub=none,global.tag=none" "${ISTIO_PLAIN[@]}" \
-			--set global.caAddress=quorate.quorate-system.svc:8443,env.ENABLE_CA_SERVER=false \
+			--set global.caAddress=quorate.quorate-system.svc:8443 --set "${CORPORATE:+pilot.}env.ENABLE_CA_SERVER=false" \
 			--set global.externalIstiod=true,global.multiCluster.clusterName=primary &&
 		pod_next primary istio-system istiod &&
 		helm install istio-eastwestgateway istio/gateway --kube-context primary --namespace istio-system \
@@ -92,9 +93,18 @@ typed() { # text: the one block that has it; the status of its first command tha
 	trap - DEBUG
 	return "$first"
 }
-# As Istio's own CAs, it may sign no CRL.
+# The query's answer if the only pod has that CA address.
+query_with() ( # address
+	kubectl() {
+		jq -n --arg ca "$address" '{items: [{metadata: {namespace: "shop", name: "cart-0"},
+			spec: {initContainers: [{env: [{name: "CA_ADDR", value: $ca}]}]}}]}'
+	}
+	address=$1
+	typed 'get pods'
+)
+# It has cRLSign, and the issuing CA above it is not in the trust bundle.
 corporate_ca() {
-	corp_new istiod by=issuing key=rsa2048 pathlen=0 usage=digitalSignature,keyCertSign &&
+	corp_new istiod by=issuing key=rsa2048 pathlen=0 &&
 		cp "$T/corp/istiod/cert.pem" ca-cert.pem && cp "$T/corp/istiod/key.pem" ca-key.pem &&
 		cp "$T/corp/root/cert.pem" root-cert.pem && corp_chain istiod >cert-chain.pem
 }
@@ -190,6 +200,7 @@ traffic "traffic flows without them"
 must "step 3: istiod is a CA" typed ENABLE_CA_SERVER=true
 traffic "traffic flows between quorate's certificates"
 expect 0 "the page's query lists the pods that have not moved" '^shop/till-' typed 'get pods'
+expect 0 "also if quorate has another name" '^shop/cart-0' query_with ca.pki.svc:8443
 must "the server restarts" rollout primary shop till
 check "with istiod's certificate" signed_by_istiod primary till
 check "the client still has quorate's" signed_by_quorate remote cart
