@@ -64,6 +64,8 @@ rm "$program"2
 expect 1 "an unknown stage fails" 'no stage "units"' "$ROOT/tests/run" "$T/build" units
 prints 'ok one' '[  FAILED  ] p256_signs'
 expect 1 "a failed cmocka test counts, whatever the exit status" '^1 passed, 1 failed$' run
+printf '%s\n' '#!/bin/bash' 'chekc it false' 'echo ok one' >"$program"
+expect 1 "a misspelled check fails the script" 'runs a command that does not exist: .*chekc' run
 printf '%s\n' '#!/bin/sh' 'echo ok one' 'exit 3' >"$program"
 expect 1 "so does an exit status without a failed check" 'test_x exited with 3' run
 printf '%s\n' '#!/bin/sh' 'echo ok one' "sleep 600 & echo \$! >$T/pid" >"$program"

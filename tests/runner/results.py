@@ -10,6 +10,8 @@ FAILED = re.compile(r"not ok |\[  FAILED  \] \w+$")
 CMOCKA_SKIP = re.compile(r"\[  SKIPPED \] (\w+)$")
 # A child process can end with a report while its test passes.
 SANITIZER = re.compile(r":\d+:\d+: runtime error: |(ERROR|WARNING): [A-Za-z]+Sanitizer: ")
+# Bash goes on after this, and the check that was meant has not run.
+NO_COMMAND = re.compile(r"[^# ]+: line \d+: .*: command not found$")
 
 
 @dataclass
@@ -45,6 +47,8 @@ def read(name, lines):
                 result.skips.append(text)
         if SANITIZER.search(line):
             result.failures.append(f"not ok {name} has a sanitizer report: {line}"[:300])
+        if NO_COMMAND.match(line):
+            result.failures.append(f"not ok {name} runs a command that does not exist: {line}")
     return result
 
 
