@@ -11,6 +11,7 @@ find src -name '*.c' ! -name log_event.c -print0 | LC_ALL=C xargs -0 awk '
 	function fail(text) { print FILENAME ": " text; bad = 1 }
 
 	function check(call,    format, field, key, type, seen) {
+		if (by_cause) sub(/^[A-Za-z_]+, *"[^"]*",/, "", call) # a cause that is a literal
 		sub(/^[^"]*/, "", call)
 		gsub(/" *PRI[du][0-9]+/, "u\"", call)
 		gsub(/" *PRIx[0-9]+/, "x\"", call)
@@ -37,7 +38,7 @@ find src -name '*.c' ! -name log_event.c -print0 | LC_ALL=C xargs -0 awk '
 		if (format != "") fail("not key=value: " format)
 	}
 
-	/log_event(_by_cause)?\(/ { open = 1; call = ""; sub(/.*log_event(_by_cause)?\(/, "") }
+	/log_event(_by_cause)?\(/ { by_cause = /_by_cause\(/; open = 1; call = ""; sub(/.*log_event(_by_cause)?\(/, "") }
 	open { sub(/^[ \t]+/, ""); call = call $0 }
 	open && /\);$/ { open = 0; check(call) }
 	END { exit bad }'
