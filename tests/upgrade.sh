@@ -88,8 +88,8 @@ must "workloads get certificates" wait_for 10 test -s "$T/ack"
 for m in "${machines[@]}"; do must "$m is upgraded" upgrades "$m"; done
 for m in "${machines[@]}"; do must "$m is rolled back" rolls_back "$m"; done
 for m in "${machines[@]}"; do must "$m is upgraded again" upgrades "$m"; done
-must "every member supports level 7" wait_for 10 upgrade_status .can_finalize
-expect 0 "the level is finalized" 'Feature level 7 is active' q upgrade finalize
+must "every member supports level $NEWEST_LEVEL" wait_for 10 upgrade_status .can_finalize
+expect 0 "the level is finalized" "Feature level $NEWEST_LEVEL is active" q upgrade finalize
 check "workloads still get certificates" served
 check "the load ends" node_stop load
 check "no request failed" file_holds "$T/load.json" '.given_up == 0 and .acknowledged > 1000'

@@ -154,6 +154,9 @@ enum code cli_duration(
 enum code cli_since(
     const char *text, uint64_t *out_ms, struct err *e) MUST_CHECK;
 enum code cli_number(const char *text, uint64_t *out, struct err *e) MUST_CHECK;
+/* --level, a feature level of this build.  Without it, *out is unchanged. */
+enum code cli_level(
+    const struct cli_args *a, uint32_t *out, struct err *e) MUST_CHECK;
 
 /* --listen and every --set as rows of node.yaml; how many. */
 #define CLI_SETS_MAX 64

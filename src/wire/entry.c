@@ -501,11 +501,13 @@ enum code wire_entry_decode(struct span in, struct ca_entry *out,
 	struct fields f;
 	Quorate__Entry *w = fields_read(
 	    &f, in, &quorate__entry__descriptor, WIRE_STRICT, "log entry", e);
+	uint32_t needed;
 
 	memset(out, 0, sizeof(*out));
 	entry_fields(&f, &w, out);
-	if (f.rc == E_OK && out->format < CA_LEVEL_1_1 &&
-	    wire_entry_level(in) > CA_LEVEL_1_0)
+	/* A format below the first level is for apply to refuse. */
+	if (f.rc == E_OK && (needed = wire_entry_level(in)) > CA_LEVEL_1_0 &&
+	    out->format < needed)
 		field_fault(
 		    &f, "log entry: a field that format %u lacks", out->format);
 	if (f.rc == E_INVAL)

@@ -1,9 +1,10 @@
 /* schema.c -- Which feature level a logged message needs.
  *
- * The table lists the fields that 1.0 has, and never changes.  Any other field
- * needs level 7, so a new field is behind the gate without being named here.
- * The bytes decide and not the decoded struct, because 1.0 also refuses a new
- * field that is written with its default value. */
+ * Each table lists the fields that a release added, and never changes.  Any
+ * other field needs the level after the last table, so a new field is behind
+ * the gate without being named here.  The bytes decide and not the decoded
+ * struct, because a release also refuses a new field that is written with its
+ * default value. */
 #include "wire/schema.h"
 
 #include "wire/memory.h"
@@ -14,10 +15,12 @@
 #define MESSAGE(name) &quorate__##name##__descriptor
 #define SIGNED_PAYLOAD 1 /* the field of Signed */
 
-static const struct {
-	const ProtobufCMessageDescriptor *message;
+struct added {
+	const ProtobufCMessageDescriptor *message; /* NULL ends a table */
 	uint64_t fields;
-} level_6[] = {
+};
+
+static const struct added level_6[] = {
     {MESSAGE(entry),
 	FIELDS(1, 4) | FIELDS(6, 7) | FIELDS(9, 13) | FIELDS(16, 17)},
     {MESSAGE(issue), FIELDS(1, 21) | FIELDS(23, 29)},
@@ -50,14 +53,56 @@ static const struct {
     {MESSAGE(client), FIELDS(1, 3)},
     {MESSAGE(delegate), FIELDS(1, 3)},
     {MESSAGE(next_root), FIELDS(1, 2)},
+    {NULL, 0},
 };
 
-static uint64_t fields_of(const ProtobufCMessageDescriptor *d)
+static const struct added level_7[] = {
+    {MESSAGE(entry), FIELDS(14, 15) | FIELDS(18, 19) | FIELD(25) | FIELD(27)},
+    {MESSAGE(level), FIELDS(1, 2)},
+    {MESSAGE(confirmation), FIELDS(1, 4)},
+    {MESSAGE(signature), FIELD(3)},
+    {MESSAGE(issue), FIELDS(30, 33) | FIELDS(40, 42) | FIELD(50)},
+    {MESSAGE(responder), FIELD(8)},
+    {MESSAGE(share), FIELDS(1, 5)},
+    {MESSAGE(logout), FIELDS(1, 4)},
+    {MESSAGE(policy), FIELDS(16, 18) | FIELDS(30, 32)},
+    {MESSAGE(add_issuer), FIELD(3)},
+    {MESSAGE(revoke), FIELDS(5, 7)},
+    {MESSAGE(trust_bundle), FIELD(7) | FIELD(15)},
+    {MESSAGE(upstream), FIELDS(1, 2)},
+    {MESSAGE(upstream_cert), FIELDS(1, 3)},
+    {MESSAGE(set_upstream), FIELDS(1, 2)},
+    {MESSAGE(next_root), FIELD(15)},
+    {MESSAGE(profile), FIELDS(24, 28)},
+    {MESSAGE(import), FIELDS(1, 5)},
+    {MESSAGE(former_issuer), FIELDS(1, 3)},
+    {MESSAGE(set_address), FIELDS(1, 5)},
+    {MESSAGE(admin_command), FIELDS(17, 19) | FIELDS(27, 28)},
+    {MESSAGE(genesis), FIELDS(9, 10)},
+    {NULL, 0},
+};
+
+/* From CA_LEVEL_1_0 on. */
+static const struct added *const released[] = {level_6, level_7};
+#define RELEASED (sizeof(released) / sizeof(released[0]))
+
+static uint64_t fields_of(
+    const struct added *row, const ProtobufCMessageDescriptor *d)
 {
-	for (size_t i = 0; i < sizeof(level_6) / sizeof(level_6[0]); i++)
-		if (level_6[i].message == d)
-			return level_6[i].fields;
-	return 0;
+	while (row->message != NULL && row->message != d)
+		row++;
+	return row->fields;
+}
+
+/* fields: what each released level added to the field's message. */
+static uint32_t field_level(const uint64_t fields[RELEASED], uint32_t number)
+{
+	uint64_t bit = number <= FIELD_NUMBER_MAX ? FIELD(number) : 0;
+	uint32_t i = 0;
+
+	while (i < RELEASED && (fields[i] & bit) == 0)
+		i++;
+	return CA_LEVEL_1_0 + i;
 }
 
 /* The message inside that field, or NULL.  payload: what a Signed holds. */
@@ -74,45 +119,47 @@ static const ProtobufCMessageDescriptor *part_of(
 							       : NULL;
 }
 
+static uint32_t higher(uint32_t a, uint32_t b)
+{
+	return a > b ? a : b;
+}
+
 /* It recurses as deep as the schema, which does not refer to itself.  Bytes
  * that are no message are the decoder's to refuse. */
 /* NOLINTNEXTLINE(misc-no-recursion) */
-static bool has_new_field(const ProtobufCMessageDescriptor *d, struct span in,
-    const ProtobufCMessageDescriptor *payload)
+static uint32_t message_level(const ProtobufCMessageDescriptor *d,
+    struct span in, const ProtobufCMessageDescriptor *payload)
 {
-	uint64_t old = fields_of(d), value;
+	uint64_t fields[RELEASED], value;
+	uint32_t level = CA_LEVEL_1_0, tag;
 	struct reader r;
 	struct span val;
-	uint32_t tag;
 
+	for (size_t i = 0; i < RELEASED; i++)
+		fields[i] = fields_of(released[i], d);
 	reader_init(&r, in);
 	while (r.left > 0 && scan_field(&r, &tag, &value, &val)) {
 		uint32_t number = tag >> 3;
 		const ProtobufCMessageDescriptor *part;
 
-		if (number > FIELD_NUMBER_MAX || (old & FIELD(number)) == 0)
-			return true;
+		level = higher(level, field_level(fields, number));
 		if (val.len == 0 ||
 		    (part = part_of(d, number, payload)) == NULL)
 			continue;
 		if (d == MESSAGE(entry))
 			payload = number == CA_GENESIS ? MESSAGE(genesis)
 						       : MESSAGE(admin_batch);
-		if (has_new_field(part, val, payload))
-			return true;
+		level = higher(level, message_level(part, val, payload));
 	}
-	return false;
+	return level;
 }
 
 uint32_t wire_entry_level(struct span entry)
 {
-	return has_new_field(MESSAGE(entry), entry, NULL) ? CA_LEVEL_1_1
-							  : CA_LEVEL_1_0;
+	return message_level(MESSAGE(entry), entry, NULL);
 }
 
 uint32_t wire_envelope_level(struct span signed_msg)
 {
-	return has_new_field(MESSAGE(signed), signed_msg, MESSAGE(admin_batch))
-		   ? CA_LEVEL_1_1
-		   : CA_LEVEL_1_0;
+	return message_level(MESSAGE(signed), signed_msg, MESSAGE(admin_batch));
 }

@@ -129,11 +129,11 @@ done
 
 # ---- Finalization ----
 
-must "no member blocks level 7" wait_for 10 upgrade_status '.can_finalize'
+must "no member blocks level $NEWEST_LEVEL" wait_for 10 upgrade_status '.can_finalize'
 expect 0 "level 6 is still active" 'Feature level 6 is active' q upgrade status
-expect 0 "the level is finalized" 'Feature level 7 is active' q upgrade finalize
+expect 0 "the level is finalized" "Feature level $NEWEST_LEVEL is active" q upgrade finalize
 for c in east west; do
-	check "$c is at level 7" wait_for 10 level_is $c 7
+	check "$c is at level $NEWEST_LEVEL" wait_for 10 level_is $c "$NEWEST_LEVEL"
 	check "it issues" issues $c
 	check "its CRLs list what 1.0.0 revoked" is_revoked $c "$T/till"
 	check "and accept 1.0.0's other certificate" chain_current "$T/cart" "$T/till/crl.pem"

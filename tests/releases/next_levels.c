@@ -5,12 +5,12 @@
 
 uint32_t ca_level_max(void)
 {
-	return CA_LEVEL_1_1 + 1;
+	return CA_LEVEL_1_2 + 1;
 }
 
 const char *ca_level_release(uint32_t level)
 {
-	static const char *const releases[] = {"1.0.0", "1.1.0", "9.0.0"};
+	static const char *const releases[] = {"1.0.0", "1.1.0", "1.2.0", "9.0.0"};
 
 	return level >= CA_LEVEL_1_0 && level <= ca_level_max()
 		   ? releases[level - CA_LEVEL_1_0]

@@ -66,7 +66,7 @@ must "a workload with a name" q request --csr "$T/named/csr.pem" \
 must "at the door" at_door door web /CN=a.shop.example DNS:a.shop.example,DNS:b.shop.example,IP:192.0.2.1
 must "an Ed25519 key" at_door ed25519 devices / DNS:pump.plant.example -newkey ed25519
 
-must "the level is raised" wait_for 10 q upgrade finalize
+must "the level is raised" wait_for 10 q upgrade finalize --level 7
 for c in east south; do
 	must "$c gets one more name" q member set-address $c --api-address "${ADDR[$c]},$c.example"
 done

@@ -156,25 +156,6 @@ static enum code take_window(const struct cli_args *a,
 	return rc == E_OK ? rc : err_wrap(e, rc, "the chart's offlineWindow");
 }
 
-static enum code take_level(
-    const struct cli_args *a, struct datadir_init *p, struct err *e)
-{
-	const char *v = cli_value(a, "--level");
-	uint64_t level;
-
-	if (v == NULL)
-		return E_OK;
-	if (cli_number(v, &level, NULL) != E_OK || level < CA_LEVEL_1_0 ||
-	    level > ca_level_max())
-		return cli_usage(e,
-		    "--level \"%s\" is not a feature level; write a number "
-		    "from "
-		    "%u to %u",
-		    v, CA_LEVEL_1_0, ca_level_max());
-	p->level = (uint32_t)level;
-	return E_OK;
-}
-
 static enum code take_exts(
     const struct cli_args *a, struct datadir_init *p, struct err *e)
 {
@@ -355,7 +336,7 @@ static enum code run(struct cli_args *a, struct err *e)
 	if ((rc = cli_form(a, false, e)) == E_OK &&
 	    (rc = corporate_usage(a, cli_value(a, "--ca-key") != NULL, e)) ==
 		E_OK &&
-	    (rc = take_level(a, &p, e)) == E_OK &&
+	    (rc = cli_level(a, &p.level, e)) == E_OK &&
 	    (rc = take_exts(a, &p, e)) == E_OK &&
 	    (rc = take_place(a, &k, &p, e)) == E_OK &&
 	    (rc = take_window(a, &k, &p, e)) == E_OK &&
@@ -421,7 +402,7 @@ const struct cli_command cli_init[] = {
 		CLI_PLAIN},
 	    {"--level", "N",
 		"initial feature level (default: the newest); nodes that "
-		"run 1.0 need 6",
+		"run 1.0 need 6, and 1.1 at most 7",
 		CLI_PLAIN},
 	    {0}},
 	.page = "docs/how-to/corporate-root.md",

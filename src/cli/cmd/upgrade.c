@@ -105,7 +105,9 @@ struct report {
 	bool command_is_old; /* a member supports a level that it does not */
 };
 
-static enum code report_make(struct report *r, struct session *s, struct err *e)
+/* target: the level to report on, unless it is active already. */
+static enum code report_make(
+    struct report *r, struct session *s, uint32_t target, struct err *e)
 {
 	json_t *status, *member;
 	size_t i;
@@ -118,7 +120,7 @@ static enum code report_make(struct report *r, struct session *s, struct err *e)
 	r->level = knows_levels(status)
 		       ? (uint32_t)output_number(status, "level")
 		       : CA_LEVEL_1_0;
-	r->next = r->level < ca_level_max() ? ca_level_max() : 0;
+	r->next = r->level < target ? target : 0;
 	json_array_foreach(json_object_get(status, "members"), i, member)
 	{
 		json_t *row;
@@ -199,7 +201,7 @@ static enum code run_status(struct cli_args *a, struct err *e)
 	struct report r;
 	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
 
-	if (rc != E_OK || (rc = report_make(&r, s, e)) != E_OK)
+	if (rc != E_OK || (rc = report_make(&r, s, ca_level_max(), e)) != E_OK)
 		return rc;
 	if (a->form == FORM_JSON)
 		return output_pack(a, e, "{s:I, s:o, s:b, s:O}", "level",
@@ -217,11 +219,11 @@ static enum code run_status(struct cli_args *a, struct err *e)
 
 /* The log decides, by the members' signed confirmations.  This names all who
  * block at once, and also works where the node that was asked runs 1.0. */
-static enum code check_members(struct session *s, struct err *e)
+static enum code check_members(struct session *s, uint32_t level, struct err *e)
 {
 	struct buf why = {0};
 	struct report r;
-	enum code rc = report_make(&r, s, e);
+	enum code rc = report_make(&r, s, level, e);
 
 	if (rc != E_OK || r.blocking == 0)
 		return rc;
@@ -244,10 +246,12 @@ static enum code print_finalized(
 		    index == 0 ? json_null() : json_integer((json_int_t)index));
 	if (index == 0)
 		fprintf(a->out,
-		    "Feature level %u is already active, and is the newest "
-		    "that "
-		    "this command supports.\nNothing was changed.\n",
-		    level);
+		    "Feature level %u is already active%s.\n"
+		    "Nothing was changed.\n",
+		    level,
+		    level == ca_level_max()
+			? ", and is the newest that this command supports"
+			: "");
 	else
 		fprintf(a->out,
 		    "Feature level %u is active (log index %llu).\nNodes and "
@@ -262,17 +266,19 @@ static enum code run_finalize(struct cli_args *a, struct err *e)
 	const struct ca_view *v;
 	struct session *s;
 	uint64_t index = 0;
-	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
+	enum code rc = cli_level(a, &level, e);
 
-	if (rc != E_OK || (rc = session_trust(s, &v, e)) != E_OK)
+	if (rc != E_OK ||
+	    (rc = session_open(&s, a, SESSION_OPERATOR, e)) != E_OK ||
+	    (rc = session_trust(s, &v, e)) != E_OK)
 		return rc;
-	if (v->level < level) {
-		s->commands[0].kind = CA_ADMIN_SET_LEVEL;
-		s->commands[0].u.set_level =
-		    (struct ca_level){level, span_str(ca_level_release(level))};
-		if ((rc = check_members(s, e)) == E_OK)
-			rc = session_submit(s, s->commands, 1, LOOK, &index, e);
-	}
+	if (v->level >= level)
+		return print_finalized(a, v->level, 0, e);
+	s->commands[0].kind = CA_ADMIN_SET_LEVEL;
+	s->commands[0].u.set_level =
+	    (struct ca_level){level, span_str(ca_level_release(level))};
+	if ((rc = check_members(s, level, e)) == E_OK)
+		rc = session_submit(s, s->commands, 1, LOOK, &index, e);
 	return rc == E_OK ? print_finalized(a, level, index, e) : rc;
 }
 
@@ -285,7 +291,13 @@ const struct cli_command cli_upgrade[] = {
     {"upgrade", "finalize", NULL, 0, 0,
 	"activate the newest feature level once every member supports it; no "
 	"rollback is possible afterwards",
-	run_finalize, {{0}}, .page = "docs/how-to/upgrade.md",
+	run_finalize,
+	{{"--level", "N",
+	     "activate this level instead of the newest; with 7, nodes can "
+	     "still run 1.1",
+	     CLI_TARGET},
+	    {0}},
+	.page = "docs/how-to/upgrade.md",
 	.examples = {{"Turn on the new features, after a backup", ""}}},
     {0},
 };

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "base/text_file.h"
 #include "base/values.h"
+#include "ca/model/levels.h"
 #include "cli/cli.h"
 
 #define DAY_MS 86400000ULL
@@ -21,6 +22,23 @@ enum code cli_number(const char *text, uint64_t *out, struct err *e)
 	*out = strtoull(text, &end, 10);
 	if (text[0] < '0' || text[0] > '9' || *end != '\0' || errno != 0)
 		return cli_usage(e, "\"%.40s\" is not a whole number", text);
+	return E_OK;
+}
+
+enum code cli_level(const struct cli_args *a, uint32_t *out, struct err *e)
+{
+	const char *v = cli_value(a, "--level");
+	uint64_t level;
+
+	if (v == NULL)
+		return E_OK;
+	if (cli_number(v, &level, NULL) != E_OK || level < CA_LEVEL_1_0 ||
+	    level > ca_level_max())
+		return cli_usage(e,
+		    "--level \"%s\" is not a feature level; write a number "
+		    "from %u to %u",
+		    v, CA_LEVEL_1_0, ca_level_max());
+	*out = (uint32_t)level;
 	return E_OK;
 }
 

@@ -73,10 +73,10 @@ gives "$(fields index tree_size root state_digest time signed)" head
 gives 'length == 2' head --all --server "$(servers east,west)"
 gives "length == 2 and (.[0] | $(fields id cluster state leader reachable \
 	applied issuing mesh_address version level_max))" member list
-gives ".level == 7 and .next_level == null and (.members[0] | $(fields id cluster state \
+gives ".level == $NEWEST_LEVEL and .next_level == null and (.members[0] | $(fields id cluster state \
 	reachable version level_max blocks why))" upgrade status
 expect 0 "the help lists the commands" '^  quorate init' quorate help --all
-gives '.level == 7 and .changed == false' upgrade finalize
+gives ".level == $NEWEST_LEVEL and .changed == false" upgrade finalize
 gives '.leader == 2' member transfer 2
 gives "$(fields version ttl_default_s ttl_max_s renew_max_s \
 	issuer_settle_ms admin_signatures node_signatures cluster_signatures \

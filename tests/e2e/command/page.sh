@@ -124,7 +124,7 @@ echo "# first view: $(browser until \
 # ---- All is well ----------------------------------------------------------------
 
 check "who leads" browser until "/$(leader east).*\\s+✓\\sissuing\\s+leader/.test(document.body.innerText)"
-check "and the feature level" shows "feature level 7"
+check "and the feature level" shows "feature level $NEWEST_LEVEL"
 check "round trips of all three links" browser until "document.querySelectorAll('.map .rtt').length === 3"
 check "the chart has what all nodes issued before the page was opened" browser until \
 	"parseInt(document.querySelector('.key.issued').innerText) >= 9 && document.querySelectorAll('.chart g').length === 61"

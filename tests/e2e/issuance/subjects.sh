@@ -167,7 +167,7 @@ second_reader() {
 		https east '/v1/log?after=0' --cert admin/operator.pem --key admin/operator.key -o whole/log.bin &&
 		python3 "$ROOT/tests/vectors/read.py" --log whole
 }
-expect 0 "also by a reader that knows only the formats" 'good: level 7' second_reader
+expect 0 "also by a reader that knows only the formats" "good: level $NEWEST_LEVEL" second_reader
 expect 1 "a certificate with only a common name is revoked" 'needs the signatures of 2' q revoke "$(serial_of john/leaf.pem)"
 must "by both administrators" eval 'q sign order-*.pem --yes --identity bob && q submit order-*.pem'
 check "like any other" wait_for 15 is_revoked east john

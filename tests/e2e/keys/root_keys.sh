@@ -57,7 +57,7 @@ check "its chains verify" wait_for 10 issues first
 expect 0 "the issuer has the policy OIDs" 'Policy: 2.999.2' text_of "$T/first/issuer.pem"
 check "and URLs that the node serves" follows_urls first
 expect 22 "but not for another key" 404 curl -sSf "$url/ca/$(printf %040d 1).crl"
-expect 0 "the second reader takes the log" 'good: level 7' second_reader
+expect 0 "the second reader takes the log" "good: level $NEWEST_LEVEL" second_reader
 check "the root signs its CRL" q root sign-crl "${phrase[@]}"
 check "and appoints an operator" q operator add bob --new "$T/bob" --by-root "${phrase[@]}"
 expect 0 "a backup verifies" 'a majority of the nodes signed' q snapshot save "$T/saved"

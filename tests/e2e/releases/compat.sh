@@ -73,5 +73,5 @@ must "a trust domain at level 6" domain_new east --level 6
 must "with token keys" cluster_keys east
 old_library_works 6
 must "the upgrade is finalized" wait_for 20 q upgrade finalize
-old_library_works 7
+old_library_works "$NEWEST_LEVEL"
 finish

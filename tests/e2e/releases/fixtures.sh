@@ -153,10 +153,10 @@ cluster_holds "level 6"
 # ---- After the upgrade ----
 
 must "both administrators finalize the upgrade" wait_for 20 both_sign upgrade finalize
-check "the level is 7" level_is 7
+check "the level is the newest" level_is "$NEWEST_LEVEL"
 must "all nodes stop" all_stop
 must "and start again" all_start
-cluster_holds "level 7"
+cluster_holds "level $NEWEST_LEVEL"
 must "all nodes are lost" all_stop
-restore_holds "restored at level 7" new.snapshot
+restore_holds "restored at level $NEWEST_LEVEL" new.snapshot
 finish

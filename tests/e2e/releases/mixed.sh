@@ -88,10 +88,10 @@ must "it is upgraded again" node_switch east new
 
 # ---- Finalization ----
 
-must "every member supports level 7" wait_for 10 upgrade_status .can_finalize
-expect 0 "the level is finalized" 'Feature level 7 is active' q upgrade finalize
-check "a snapshot works at level 7" catches_up_by_snapshot south west
-for n in east west south; do check "$n is at level 7" wait_for 10 level_is "$n" 7; done
+must "every member supports level $NEWEST_LEVEL" wait_for 10 upgrade_status .can_finalize
+expect 0 "the level is finalized" "Feature level $NEWEST_LEVEL is active" q upgrade finalize
+check "a snapshot works at level $NEWEST_LEVEL" catches_up_by_snapshot south west
+for n in east west south; do check "$n is at level $NEWEST_LEVEL" wait_for 10 level_is "$n" "$NEWEST_LEVEL"; done
 
 check "the load ends" node_stop load
 check "no request failed" file_holds "$T/load.json" '.given_up == 0 and .acknowledged > 3000'

@@ -5,7 +5,8 @@
 #define MEMBER(id, cluster, state, rest)                                       \
 	"{\"id\":" #id ",\"cluster\":\"" cluster "\",\"state\":\"" state       \
 	"\"," rest "}"
-#define UPGRADED "\"reachable\":true,\"version\":\"1.1.0\",\"level_max\":7"
+#define UPGRADED "\"reachable\":true,\"version\":\"1.2.0\",\"level_max\":8"
+#define OF_1_1 "\"reachable\":true,\"version\":\"1.1.0\",\"level_max\":7"
 #define STATUS(members) "{\"id\":1,\"level\":6,\"members\":[" members "]}"
 #define EAST MEMBER(1, "east", "voter", UPGRADED)
 
@@ -35,8 +36,33 @@ TEST(finalize_signs_the_level_and_the_release_that_it_needs)
 	assert_int_equal(s.exit, EXIT_DONE);
 	assert_int_equal(env->commands_n, 1);
 	assert_int_equal(env->commands[0].kind, CA_ADMIN_SET_LEVEL);
-	assert_int_equal(env->commands[0].u.set_level.level, 7);
-	assert_true(span_eq_str(env->commands[0].u.set_level.release, "1.1.0"));
+	assert_int_equal(env->commands[0].u.set_level.level, 8);
+	assert_true(span_eq_str(env->commands[0].u.set_level.release, "1.2.0"));
+}
+
+TEST(a_member_of_1_1_blocks_level_8_but_not_level_7)
+{
+	const struct ca_level *to;
+
+	routes[0].body = STATUS(EAST "," MEMBER(2, "west", "voter", OF_1_1));
+	desk_serve(routes);
+	desk_expect("upgrade finalize", EXIT_FAILED,
+	    "node 2 (west) runs an older version");
+	assert_false(desk_was_posted());
+	desk_serve(routes);
+	assert_int_equal(
+	    desk_run("upgrade finalize --level 7").exit, EXIT_DONE);
+	to = &desk_posted()->commands[0].u.set_level;
+	assert_int_equal(to->level, 7);
+	assert_true(span_eq_str(to->release, "1.1.0"));
+}
+
+TEST(finalize_posts_nothing_for_the_active_level_or_an_unknown_one)
+{
+	assert_int_equal(
+	    desk_run("upgrade finalize --level 6").exit, EXIT_DONE);
+	desk_expect("upgrade finalize --level 9", EXIT_USAGE, "from 6 to 8");
+	assert_false(desk_was_posted());
 }
 
 TEST(finalize_posts_nothing_while_a_member_blocks)
