@@ -547,6 +547,12 @@ static void list_genesis(struct listing *l, const struct ca_genesis *g)
 		act_node_issuer(&acts[5 + i], g->issuers[i], g->node.id);
 	for (size_t i = 0; i < 5 + g->issuers_n; i++)
 		add_row(l, &acts[i]);
+	for (size_t i = 0; i < g->founders_n; i++) {
+		struct act a = {0};
+
+		act_operator(&a, &g->founders[i]);
+		add_row(l, &a);
+	}
 	if (g->upstream.certs_n > 0) {
 		struct act a = {0};
 

@@ -53,7 +53,7 @@ struct cli_example {
 struct cli_args;
 typedef enum code cli_run(struct cli_args *a, struct err *e);
 
-#define CLI_OPTIONS_MAX 40
+#define CLI_OPTIONS_MAX 48
 #define CLI_EXAMPLES_MAX 2
 struct cli_command {
 	const char *family, *verb; /* verb NULL: the family alone */

@@ -14,7 +14,9 @@
  *   ADMIN (0700)      root.key (sealed)  root.pem  operator.key  operator.pem
  *                     (each key, or the PKCS#11 URI of it)
  *                     servers  trust-domain  tokens/
- *                     founding.json (until its first node has it) */
+ *                     founding.json (until its first node has it)
+ *                     init-options (until init has finished)
+ *                     root-key-dir (a path, if root.key is kept there) */
 #ifndef QUORATE_DATADIR_DATADIR_H
 #define QUORATE_DATADIR_DATADIR_H
 
@@ -28,6 +30,7 @@
 #define DATADIR_PASSPHRASE_MIN 8
 #define DATADIR_SECRET_LEN 32
 #define DATADIR_FOUNDING "founding.json" /* in ADMIN */
+#define DATADIR_INIT_OPTIONS "init-options" /* in ADMIN */
 
 /* What the file and folder names are; joined to DIR with fs_join. */
 #define DATADIR_CONFIG "node.yaml"
@@ -63,6 +66,7 @@ enum code datadir_put(const char *dir, const char *name, struct span data,
     mode_t mode, struct err *e) MUST_CHECK;
 enum code datadir_get(const char *dir, const char *name, struct buf *out,
     struct err *e) MUST_CHECK;
+bool datadir_has(const char *dir, const char *name);
 /* Take one away; it may be gone already. */
 enum code datadir_drop(
     const char *dir, const char *name, struct err *e) MUST_CHECK;
@@ -76,9 +80,21 @@ enum code datadir_get_group_private(const char *dir, const char *name,
 
 /* ---- A new trust domain ---- */
 
+/* A further administrator. */
+struct datadir_founder {
+	char name[CA_NAME_MAX + 1];
+	const char *dir;  /* the operator directory to create, or NULL */
+	struct span spki; /* without a directory: their public key */
+};
+
 struct datadir_init {
 	const char *trust_domain, *cluster, *data_dir, *admin_dir;
 	const char *operator_name;
+	const struct datadir_founder *founders; /* at most CA_FOUNDERS_MAX */
+	size_t founders_n;
+	uint32_t admin_signatures; /* 0: one */
+	const char *root_key_dir;  /* absolute; NULL: admin_dir */
+	struct span options;       /* for DATADIR_INIT_OPTIONS; may be empty */
 	const char *const *set; /* "key=value" rows for node.yaml */
 	size_t set_n;
 	struct operator_token_key root_key, operator_key;
@@ -108,12 +124,12 @@ struct datadir_made {
 	char mesh_address[300];
 };
 /* Everything of a first node: root, issuer, operator, Genesis, raft log.  On an
- * error neither folder is left behind.  E_EXISTS: one of them is there and not
+ * error no new folder is left behind.  E_EXISTS: one of them is there and not
  * empty; E_INVAL names what is wrong. */
 enum code datadir_init(const struct datadir_init *p, struct datadir_made *out,
     struct err *e) MUST_CHECK;
 
-/* The first of two steps: makes admin_dir with only root_key, unless it is
+/* The first of two steps: stores root_key and marks admin_dir, unless it is
  * pending already.  It checks p as datadir_init does, so that a mistake shows
  * before a corporate CA is asked. */
 enum code datadir_init_key(

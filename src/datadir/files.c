@@ -37,6 +37,14 @@ enum code datadir_get(
 	return rc == E_OK ? fs_read(path, DATADIR_FILE_MAX, out, e) : rc;
 }
 
+bool datadir_has(const char *dir, const char *name)
+{
+	char path[PATH_MAX];
+
+	return fs_join(path, sizeof(path), dir, name, NULL) == E_OK &&
+	       access(path, F_OK) == 0;
+}
+
 enum code datadir_drop(const char *dir, const char *name, struct err *e)
 {
 	char path[PATH_MAX];

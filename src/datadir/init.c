@@ -19,6 +19,7 @@
 
 #include "base/fs.h"
 #include "ca/apply/offline.h"
+#include "datadir/founders.h"
 #include "datadir/internal.h"
 #include "datadir/pending.h"
 #include "json/json.h"
@@ -39,6 +40,8 @@ struct first {
 	struct buf root, root_pem, crl, operator_spki;
 	struct issuer_certs issuers;
 	struct buf signed_msg, entry;
+	struct founders founders;
+	struct buf pending_spki; /* of a root key that was pending */
 };
 
 static void first_free(struct first *f)
@@ -57,6 +60,7 @@ static void first_free(struct first *f)
 	buf_free(&f->operator_spki);
 	buf_free(&f->signed_msg);
 	buf_free(&f->entry);
+	buf_free(&f->pending_spki);
 	free(f);
 }
 
@@ -123,7 +127,8 @@ static struct ca_policy first_policy(const struct datadir_init *p)
 		first_level(p) >= CA_LEVEL_1_1 ? CA_LEAF_LIFE_MAX_S : 0,
 	    .issuer_settle_ms = p->settle_ms != NULL ? *p->settle_ms : 120000,
 	    .offline_window_s = p->offline_window_s,
-	    .admin_signatures = 1,
+	    .admin_signatures =
+		p->admin_signatures != 0 ? p->admin_signatures : 1,
 	    .name_constraints = p->name_constraints,
 	    .issuer_exts = p->issuer_exts,
 	};
@@ -196,6 +201,7 @@ static enum code make_genesis(struct first *f, struct err *e)
 	    .spki = buf_span(&f->operator_spki),
 	    .roles = CA_ROLE_ADMIN,
 	};
+	founders_enter(&f->founders, f->p, g);
 	g->cluster.name = span_str(f->p->cluster);
 	g->cluster.audiences[0] = span_str("istio-ca");
 	g->cluster.audiences_n = 1;
@@ -233,6 +239,55 @@ static enum code write_root_key(
 			 dir, "root.key", key, p->passphrase, p->cheap, e);
 }
 
+/* What the first operator's directory holds from the first step on. */
+static enum code write_first(
+    const struct datadir_init *p, const char *dir, EVP_PKEY *key, struct err *e)
+{
+	enum code rc =
+	    p->root_key_dir == NULL ? write_root_key(p, dir, key, e) : E_OK;
+
+	return rc == E_OK && p->options.len > 0
+		   ? datadir_put(dir, DATADIR_INIT_OPTIONS, p->options, 0644, e)
+		   : rc;
+}
+
+static enum code key_apart_check(const struct datadir_init *p, struct err *e)
+{
+	static const char *const keys[] = {
+	    "root.key", "next-root.key", "last-root.key"};
+
+	if (p->root_key_dir == NULL || p->pending)
+		return E_OK;
+	for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++)
+		if (datadir_has(p->root_key_dir, keys[i]))
+			return err_set(e, E_EXISTS,
+			    "%s/%s already exists; nothing was changed: choose "
+			    "another --root-key-dir, or remove that key if it "
+			    "is no longer needed",
+			    p->root_key_dir, keys[i]);
+	return E_OK;
+}
+
+/* That directory may be a mount point, so it is not staged and renamed. */
+static enum code key_apart_write(
+    const struct datadir_init *p, EVP_PKEY *key, struct err *e)
+{
+	enum code rc;
+
+	if (p->root_key_dir == NULL || p->pending)
+		return E_OK;
+	rc = key_apart_check(p, e);
+	if (rc == E_OK)
+		rc = fs_mkdirs(p->root_key_dir, 0700, e);
+	return rc == E_OK ? write_root_key(p, p->root_key_dir, key, e) : rc;
+}
+
+static void key_apart_undo(const struct datadir_init *p)
+{
+	if (p->root_key_dir != NULL && !p->pending)
+		(void)!datadir_drop(p->root_key_dir, "root.key", NULL);
+}
+
 static void server_name(const struct first *f, char out[300])
 {
 	struct span host = f->node.api_addresses[0];
@@ -249,16 +304,19 @@ static enum code write_admin(struct first *f, struct err *e)
 	    .key = f->p->operator_key,
 	    .trust_domain = span_str(f->p->trust_domain),
 	    .root_pem = buf_span(&f->root_pem),
+	    .root_key_dir = f->p->root_key_dir,
 	    .now_s = f->p->now_ms / 1000};
-	enum code rc = write_root_key(f->p, f->admin, f->root_key, e);
+	enum code rc = write_first(f->p, f->admin, f->root_key, e);
 
 	server_name(f, servers);
 	servers[strlen(servers) + 1] = '\0';
 	servers[strlen(servers)] = '\n';
 	o.servers = span_str(servers);
-	return rc == E_OK
-		   ? operator_folder_make(f->admin, &o, &f->operator_spki, e)
-		   : rc;
+	if (rc == E_OK)
+		rc = operator_folder_make(f->admin, &o, &f->operator_spki, e);
+	return rc == E_OK ? founders_stage(&f->founders, f->p, &o,
+				buf_span(&f->pending_spki), e)
+			  : rc;
 }
 
 /* What its first node takes as the answer to its request (join.c), and what it
@@ -344,10 +402,14 @@ static enum code window_check(const struct datadir_init *p, struct err *e)
 	return E_OK;
 }
 
-static enum code init_check(const struct datadir_init *p, struct err *e)
+/* Appends the public key of a pending root key to pending_spki. */
+static enum code init_check(
+    const struct datadir_init *p, struct buf *pending_spki, struct err *e)
 {
 	enum code rc = window_check(p, e);
 
+	if (rc == E_OK && p->pending && p->root_key.key != NULL)
+		rc = pki_key_spki(pending_spki, p->root_key.key, e);
 	if (rc != E_OK)
 		return rc;
 	if (p->root_key.uri == NULL && !p->pending &&
@@ -363,8 +425,11 @@ static enum code init_check(const struct datadir_init *p, struct err *e)
 		    CA_NAME_MAX);
 	if (p->data_dir != NULL)
 		rc = datadir_must_be_free(p->data_dir, e);
-	return rc == E_OK && !p->pending ? datadir_must_be_free(p->admin_dir, e)
-					 : rc;
+	if (rc == E_OK && !p->pending)
+		rc = datadir_must_be_free(p->admin_dir, e);
+	if (rc == E_OK)
+		rc = founders_check(p, buf_span(pending_spki), e);
+	return rc == E_OK ? key_apart_check(p, e) : rc;
 }
 
 static enum code init_stage(struct first *f, struct err *e)
@@ -396,41 +461,49 @@ static enum code init_stage(struct first *f, struct err *e)
 static enum code pending_end(struct first *f, struct err *e)
 {
 	const struct datadir_init *p = f->p;
-	enum code rc = pending_fill(f->admin, p->admin_dir, e);
+	enum code rc = founders_place(&f->founders, p, e);
 
+	if (rc == E_OK)
+		rc = pending_fill(f->admin, p->admin_dir, e);
 	if (rc == E_OK && p->data_dir != NULL)
 		rc = datadir_stage_end(f->data, p->data_dir, e);
 	return rc == E_OK ? datadir_drop(p->admin_dir, DATADIR_PENDING, e) : rc;
 }
 
-/* The operator's folder first: a node without it is of no use. */
+/* The keys first: a node without them is of no use. */
 static enum code init_end(struct first *f, struct err *e)
 {
 	const struct datadir_init *p = f->p;
-	enum code rc = datadir_stage_end(f->admin, p->admin_dir, e);
+	enum code rc = key_apart_write(p, f->root_key, e);
 
+	if (rc != E_OK)
+		return rc;
+	rc = founders_place(&f->founders, p, e);
+	if (rc == E_OK)
+		rc = datadir_stage_end(f->admin, p->admin_dir, e);
 	if (rc == E_OK && p->data_dir != NULL) {
 		rc = datadir_stage_end(f->data, p->data_dir, e);
 		if (rc != E_OK)
 			datadir_remove(p->admin_dir);
 	}
+	if (rc != E_OK)
+		key_apart_undo(p);
 	return rc;
 }
 
 enum code datadir_init(
     const struct datadir_init *p, struct datadir_made *out, struct err *e)
 {
-	struct first *f;
-	enum code rc = init_check(p, e);
+	struct first *f = calloc(1, sizeof(*f));
+	enum code rc;
 
-	if (rc != E_OK)
-		return rc;
-	f = calloc(1, sizeof(*f));
 	if (f == NULL)
 		return err_nomem(e);
 	f->p = p;
-	rc = config_make(
-	    &f->config, p->trust_domain, p->cluster, p->set, p->set_n, e);
+	rc = init_check(p, &f->pending_spki, e);
+	if (rc == E_OK)
+		rc = config_make(&f->config, p->trust_domain, p->cluster,
+		    p->set, p->set_n, e);
 	if (rc == E_OK)
 		rc = init_stage(f, e);
 	if (rc == E_OK)
@@ -442,6 +515,7 @@ enum code datadir_init(
 		    (int)f->node.mesh_address.len,
 		    (const char *)f->node.mesh_address.p);
 	}
+	founders_free(&f->founders, p, rc != E_OK && !p->pending);
 	first_free(f);
 	return rc;
 }
@@ -450,22 +524,29 @@ enum code datadir_init_key(const struct datadir_init *p, struct err *e)
 {
 	char staged[PATH_MAX] = "";
 	struct config config = {0};
-	enum code rc = init_check(p, e);
+	struct buf spki = {0};
+	enum code rc = init_check(p, &spki, e);
 
+	buf_free(&spki);
 	if (rc == E_OK)
 		rc = config_make(&config, p->trust_domain,
 		    p->cluster != NULL ? p->cluster : "first", p->set, p->set_n,
 		    e);
 	config_free(&config);
-	if (rc != E_OK || p->pending)
+	if (rc != E_OK)
 		return rc;
+	if (p->pending)
+		return write_first(p, p->admin_dir, NULL, e);
 	rc = datadir_stage_begin(staged, p->admin_dir, "tokens", e);
 	if (rc == E_OK)
-		rc = write_root_key(p, staged, p->root_key.key, e);
+		rc = write_first(p, staged, p->root_key.key, e);
 	if (rc == E_OK)
 		rc = pending_mark(staged, e);
 	if (rc == E_OK)
-		rc = datadir_stage_end(staged, p->admin_dir, e);
+		rc = key_apart_write(p, p->root_key.key, e);
+	if (rc == E_OK &&
+	    (rc = datadir_stage_end(staged, p->admin_dir, e)) != E_OK)
+		key_apart_undo(p);
 	datadir_remove(staged);
 	return rc;
 }

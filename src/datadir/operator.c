@@ -1,6 +1,7 @@
 #include "datadir/operator.h"
 
 #include <limits.h>
+#include <stdio.h>
 #include <unistd.h>
 
 #include "base/fs.h"
@@ -22,6 +23,14 @@ static enum code write_files(
 			rc = fs_create(path, data[i], i == 0 ? 0600 : 0644, e);
 	}
 	return rc;
+}
+
+static enum code write_key_dir(const char *dir, const char *path, struct err *e)
+{
+	char line[PATH_MAX + 1];
+
+	(void)snprintf(line, sizeof(line), "%s\n", path);
+	return datadir_put(dir, OPERATOR_KEY_DIR, span_str(line), 0644, e);
 }
 
 static enum code take_key(const struct operator_token_key *from, EVP_PKEY **key,
@@ -60,6 +69,8 @@ enum code operator_folder_make(const char *dir, const struct operator_folder *o,
 		    (const struct span[]){buf_span(&key_file), buf_span(&cert),
 			o->root_pem, o->trust_domain, o->servers},
 		    e);
+	if (rc == E_OK && o->root_key_dir != NULL)
+		rc = write_key_dir(dir, o->root_key_dir, e);
 	EVP_PKEY_free(key);
 	pki_wipe(&key_file);
 	buf_free(&der);
@@ -74,6 +85,7 @@ void operator_folder_drop(const char *dir)
 	for (size_t i = 0; i < FILES; i++)
 		if (fs_join(path, sizeof(path), dir, files[i], NULL) == E_OK)
 			(void)unlink(path);
+	(void)!datadir_drop(dir, OPERATOR_KEY_DIR, NULL);
 	(void)rmdir(dir); /* unless something else is in it */
 }
 

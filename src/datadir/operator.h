@@ -18,8 +18,11 @@ struct operator_folder {
 	struct operator_token_key key;
 	struct span trust_domain, root_pem;
 	struct span servers; /* HOST:PORT, one a line */
+	const char *root_key_dir; /* for OPERATOR_KEY_DIR; NULL: no such file */
 	uint64_t now_s;
 };
+/* One line: the directory that has the root key, if that is kept apart. */
+#define OPERATOR_KEY_DIR "root-key-dir"
 /* Everything but the root key, into a folder that is there: the key, whose
  * public half goes to spki, and its certificate.  E_EXISTS: nothing that is
  * there already is replaced. */

@@ -5,17 +5,8 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/fs.h"
-
-static bool has(const char *dir, const char *name)
-{
-	char path[PATH_MAX];
-
-	return fs_join(path, sizeof(path), dir, name, NULL) == E_OK &&
-	       access(path, F_OK) == 0;
-}
 
 static bool is_file(const struct dirent *row)
 {
@@ -38,8 +29,12 @@ static size_t count_files(const char *dir)
 /* Only a command that a running node answered writes trust.json. */
 bool pending_is(const char *admin_dir)
 {
-	return has(admin_dir, "root.key") && !has(admin_dir, "trust.json") &&
-	       (has(admin_dir, DATADIR_PENDING) || count_files(admin_dir) == 1);
+	size_t first = (size_t)datadir_has(admin_dir, "root.key") +
+		       (size_t)datadir_has(admin_dir, DATADIR_INIT_OPTIONS);
+
+	return !datadir_has(admin_dir, "trust.json") &&
+	       (datadir_has(admin_dir, DATADIR_PENDING) ||
+		   (first > 0 && count_files(admin_dir) == first));
 }
 
 enum code pending_mark(const char *dir, struct err *e)
@@ -79,7 +74,7 @@ enum code pending_fill(const char *staged, const char *admin_dir, struct err *e)
 		if (is_file(row) && strcmp(row->d_name, DATADIR_FOUNDING) != 0)
 			rc = move(staged, admin_dir, row->d_name, e);
 	closedir(d);
-	return rc == E_OK && has(staged, DATADIR_FOUNDING)
+	return rc == E_OK && datadir_has(staged, DATADIR_FOUNDING)
 		   ? move(staged, admin_dir, DATADIR_FOUNDING, e)
 		   : rc;
 }
@@ -99,8 +94,8 @@ static bool same_root(const char *admin_dir, const char *data_dir)
 /* If it stays, the next init refuses the directories that exist. */
 void pending_settle(const char *admin_dir, const char *data_dir)
 {
-	if (has(admin_dir, DATADIR_PENDING) &&
+	if (datadir_has(admin_dir, DATADIR_PENDING) &&
 	    (data_dir != NULL ? same_root(admin_dir, data_dir)
-			      : has(admin_dir, DATADIR_FOUNDING)))
+			      : datadir_has(admin_dir, DATADIR_FOUNDING)))
 		(void)!datadir_drop(admin_dir, DATADIR_PENDING, NULL);
 }

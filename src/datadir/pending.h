@@ -1,9 +1,10 @@
 /* pending.h -- An operator directory that has a CA key and waits for its
  * certificate, between `init --csr` and `init --chain`.
  *
- * Its root.key is written once and never moved, so no interruption loses it.
- * Whatever else the directory holds while the marker exists is left over from
- * an interrupted second step, and is replaced. */
+ * Its root.key, which may be in a directory of its own, is written once and
+ * never moved, so no interruption loses it.  Whatever else the directory holds
+ * while the marker exists, except the options of the first step, is left over
+ * from an interrupted second step, and is replaced. */
 #ifndef QUORATE_DATADIR_PENDING_H
 #define QUORATE_DATADIR_PENDING_H
 
@@ -11,7 +12,7 @@
 
 #define DATADIR_PENDING "init-pending" /* the marker */
 
-/* It has the marker, or nothing but root.key. */
+/* It has the marker, or nothing but root.key and DATADIR_INIT_OPTIONS. */
 bool pending_is(const char *admin_dir);
 /* Removes the marker of a second step that did everything else.
  * data_dir: NULL for a first node that is elsewhere. */

@@ -298,6 +298,10 @@ static void genesis_fields(
 	if (f->reading ? w->level != NULL : p->level.level != 0)
 		level_fields(f, &w->level, &p->level);
 	upstream_fields(f, &w->upstream, &p->upstream);
+	n = field_parts(f, &w->administrators, &w->n_administrators,
+	    &p->founders_n, CA_FOUNDERS_MAX, "administrator");
+	for (size_t i = 0; i < n && f->rc == E_OK; i++)
+		operator_fields(f, &w->administrators[i], &p->founders[i]);
 }
 
 /* The message that the signed bytes are, and what its signature is over:

@@ -663,6 +663,31 @@ enum code apply_admin(struct ca *ca, const struct ca_envelope *env,
 
 /* ---- Genesis ---- */
 
+static bool founders_check(const struct ca_genesis *g, struct ca_result *out)
+{
+	for (size_t i = 0; i < g->founders_n; i++) {
+		const struct ca_operator *o = &g->founders[i];
+
+		if (!operator_check(o, out))
+			return false;
+		if ((o->roles & CA_ROLE_ADMIN) == 0 || o->removed)
+			return forbid(out, CA_BAD_FORMAT,
+			    "each operator of Genesis must be an "
+			    "administrator");
+		for (size_t k = 0; k <= i; k++) {
+			const struct ca_operator *other =
+			    k < i ? &g->founders[k] : &g->op;
+
+			if (span_eq(o->name, other->name) ||
+			    span_eq(o->spki, other->spki))
+				return forbid(out, CA_BAD_FORMAT,
+				    "two administrators of Genesis have the "
+				    "same name or key");
+		}
+	}
+	return true;
+}
+
 static bool genesis_check(const struct ca *ca, const struct ca_genesis *g,
     struct ca_cert_facts *root, struct ca_result *out)
 {
@@ -688,7 +713,8 @@ static bool genesis_check(const struct ca *ca, const struct ca_genesis *g,
 		    "an administrator");
 	return node_check(&g->node, out) && operator_check(&g->op, out) &&
 	       cluster_check(NULL, level, &g->cluster, out) &&
-	       policy_check(&g->policy, 1, out) &&
+	       founders_check(g, out) &&
+	       policy_check(&g->policy, 1 + g->founders_n, out) &&
 	       (g->level.level == 0 ||
 		   upgrade_check_target(ca, &g->level, out));
 }
@@ -708,6 +734,16 @@ static enum code enter_issuers(struct ca *ca, const struct ca_genesis *g,
 			    out, CA_BAD_SIGNATURE, "%.180s", why.text);
 		rc = enter_issuer(ca, g->issuers[i], &f, &g->node, e);
 	}
+	return rc;
+}
+
+static enum code enter_operators(
+    struct ca *ca, const struct ca_genesis *g, struct err *e)
+{
+	enum code rc = put_operator(ca, &g->op, e);
+
+	for (size_t i = 0; rc == E_OK && i < g->founders_n; i++)
+		rc = put_operator(ca, &g->founders[i], e);
 	return rc;
 }
 
@@ -735,7 +771,7 @@ enum code apply_genesis(struct ca *ca, const struct ca_genesis *g,
 	    (rc = put_meta(ca, META_ROOTS, span_of(sum, sizeof(sum)), e)) !=
 		E_OK ||
 	    (rc = put_meta(ca, META_GENESIS, raw, e)) != E_OK ||
-	    (rc = put_operator(ca, &g->op, e)) != E_OK ||
+	    (rc = enter_operators(ca, g, e)) != E_OK ||
 	    (rc = put_cluster(ca, &g->cluster, e)) != E_OK ||
 	    (rc = put_node(ca, &first, e)) != E_OK ||
 	    (rc = put_policy(ca, &g->policy, e)) != E_OK ||

@@ -18,6 +18,7 @@
 #define CA_SPKI_MAX 800    /* SubjectPublicKeyInfo; RSA-4096 takes 550 */
 #define CA_SIG_MAX 104     /* ECDSA, DER: of operators and nodes */
 #define CA_LIST_MAX 64     /* keys, audiences, addresses ... of one object */
+#define CA_FOUNDERS_MAX 15 /* administrators of Genesis besides the first */
 #define CA_NONCE_LEN 16
 #define CA_P256_SPKI_LEN 91 /* uncompressed point, named curve */
 #define CA_P384_SPKI_LEN 120

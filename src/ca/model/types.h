@@ -664,6 +664,8 @@ struct ca_genesis {
 	struct ca_policy policy;
 	struct ca_level level; /* zeroes: CA_LEVEL_1_0 */
 	struct ca_upstream upstream;
+	struct ca_operator founders[CA_FOUNDERS_MAX]; /* level 8: besides op */
+	size_t founders_n;
 };
 
 /* The log up to a leaf, and the state that follows from it.  Whoever has the

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "ca/apply/upgrade.h"
+#include "cli/cmd/init_admins.h"
 #include "cli/roots/init_root.h"
 #include "cli/policy/issuer_options.h"
 #include "cli/keys/ca_key.h"
@@ -31,6 +32,22 @@ static enum code admin_dir(const struct cli_args *a, const char *trust_domain,
 
 /* ---- What there is now ---- */
 
+static void print_keys(FILE *f, const struct datadir_init *p)
+{
+	const char *note =
+	    p->root_key.uri == NULL
+		? "root.key is encrypted with the passphrase; keep an "
+		  "offline backup of this directory"
+		: "the root key exists only in the HSM; back up the HSM";
+
+	if (p->root_key_dir == NULL)
+		fprintf(f, "  operator  %s  (%s)\n", p->admin_dir, note);
+	else
+		fprintf(f, "  root key  %s  (%s)\n  operator  %s\n",
+		    p->root_key_dir, note, p->admin_dir);
+	init_admins_print(f, p);
+}
+
 static void print_next(struct cli_args *a, const struct datadir_init *p,
     const struct datadir_made *made, const char *root)
 {
@@ -38,17 +55,12 @@ static void print_next(struct cli_args *a, const struct datadir_init *p,
 
 	fprintf(a->out,
 	    "Trust domain %s is ready; cluster %s has its first node.\n\n"
-	    "  node      %s%s\n"
-	    "  operator  %s  (%s)\n"
-	    "  API       %s\n"
-	    "  root      sha256:%s\n",
+	    "  node      %s%s\n",
 	    p->trust_domain, p->cluster, here ? "" : "kubectl --context ",
-	    here ? p->data_dir : cli_value(a, "--kube-context"), p->admin_dir,
-	    p->root_key.uri == NULL
-		? "root.key is encrypted with the passphrase; keep an "
-		  "offline backup of this directory"
-		: "the root key exists only in the HSM; back up the HSM",
-	    made->server, root);
+	    here ? p->data_dir : cli_value(a, "--kube-context"));
+	print_keys(a->out, p);
+	fprintf(a->out, "  API       %s\n  root      sha256:%s\n", made->server,
+	    root);
 	corporate_print(a->out, &p->upstream);
 	fputs("\nNext:\n", a->out);
 	if (here)
@@ -117,12 +129,17 @@ static enum code print_made(struct cli_args *a, const struct datadir_init *p,
 	hex_encode(root, made->root_sha256, SHA256_LEN);
 	warn_loopback(a, made);
 	warn_cheap_sealing(a, p);
+	init_admins_warn(a->err, p);
 	if (a->form == FORM_JSON)
 		return output_pack(a, e,
-		    "{s:s, s:s, s:s?, s:s, s:s, s:s, s:o*}", "trust_domain",
-		    p->trust_domain, "cluster", p->cluster, "data", p->data_dir,
-		    "admin", p->admin_dir, "server", made->server,
-		    "root_sha256", root, "chain", corporate_json(&p->upstream));
+		    "{s:s, s:s, s:s?, s:s, s:s, s:s, s:o*, s:o, s:i, s:s}",
+		    "trust_domain", p->trust_domain, "cluster", p->cluster,
+		    "data", p->data_dir, "admin", p->admin_dir, "server",
+		    made->server, "root_sha256", root, "chain",
+		    corporate_json(&p->upstream), "administrators",
+		    init_admins_json(p), "admin_signatures",
+		    (int)p->admin_signatures, "root_key_dir",
+		    init_root_key_dir(p));
 	print_next(a, p, made, root);
 	return E_OK;
 }
@@ -273,7 +290,27 @@ static enum code create(struct cli_args *a, struct kube_node *k,
 
 	if (rc == E_OK && p->ask != NULL)
 		rc = hand_over(k, p->admin_dir, e);
+	if (rc == E_OK)
+		rc = datadir_drop(p->admin_dir, DATADIR_INIT_OPTIONS, e);
 	return rc == E_OK ? print_made(a, p, &made, e) : rc;
+}
+
+/* After an interruption: only the node still lacks its part. */
+static enum code resume(struct cli_args *a, struct kube_node *k,
+    struct init_admins *admins, struct datadir_init *p, struct err *e)
+{
+	enum code rc = init_admins_recall(admins, a, p, e);
+
+	if (rc == E_OK)
+		rc = hand_over(k, p->admin_dir, e);
+	if (rc == E_OK)
+		rc = datadir_drop(p->admin_dir, DATADIR_INIT_OPTIONS, e);
+	if (rc != E_OK)
+		return rc;
+	init_admins_warn(a->err, p);
+	fprintf(a->out, "The node has its identity now.\n");
+	init_admins_print(a->out, p);
+	return E_OK;
 }
 
 static enum code request(struct cli_args *a, const struct datadir_init *p,
@@ -284,29 +321,29 @@ static enum code request(struct cli_args *a, const struct datadir_init *p,
 	if (rc != E_OK)
 		return rc;
 	warn_cheap_sealing(a, p);
+	init_admins_warn(a->err, p);
 	return csr_write(a,
 	    &(struct csr_request){.key = p->root_key.key,
 		.subject = subject,
-		.dir = p->admin_dir,
+		.dir = init_root_key_dir(p),
+		.admin = p->admin_dir,
 		.key_file = "root.key",
 		.command = "quorate init"},
 	    e);
 }
 
 static enum code make(struct cli_args *a, struct kube_node *k,
-    struct datadir_init *p, struct err *e)
+    struct init_admins *admins, struct datadir_init *p, struct err *e)
 {
 	struct init_root root = {0};
 	enum code rc;
 
 	pending_settle(p->admin_dir, p->data_dir);
-	if (p->ask != NULL && is_half_done(p->admin_dir)) {
-		rc = hand_over(k, p->admin_dir, e);
-		if (rc == E_OK)
-			fprintf(a->out, "The node has its identity now.\n");
-		return rc;
-	}
-	rc = init_root_take(&root, a, p, e);
+	if (p->ask != NULL && is_half_done(p->admin_dir))
+		return resume(a, k, admins, p, e);
+	rc = init_admins_take(admins, a, p, e);
+	if (rc == E_OK)
+		rc = init_root_take(&root, a, p, e);
 	if (rc == E_OK && cli_value(a, "--csr") != NULL)
 		rc = request(a, p, buf_span(&root.subject), e);
 	else if (rc == E_OK && (rc = pkcs11_take(a, "--operator-key",
@@ -321,6 +358,7 @@ static enum code run(struct cli_args *a, struct err *e)
 	const char *set[CLI_SETS_MAX], *name = cli_value(a, "--operator");
 	char listen[64], admin[PATH_MAX];
 	struct kube_node k = {0};
+	struct init_admins admins = {0};
 	struct datadir_init p = {
 	    .operator_name = name != NULL ? name : "admin",
 	    .admin_dir = admin,
@@ -342,7 +380,8 @@ static enum code run(struct cli_args *a, struct err *e)
 	    (rc = take_window(a, &k, &p, e)) == E_OK &&
 	    (rc = take_settle(a, &p, &settle_ms, e)) == E_OK &&
 	    (rc = admin_dir(a, p.trust_domain, admin, e)) == E_OK)
-		rc = make(a, &k, &p, e);
+		rc = make(a, &k, &admins, &p, e);
+	init_admins_free(&admins);
 	EVP_PKEY_free(p.root_key.key);
 	EVP_PKEY_free(p.operator_key.key);
 	kube_node_close(&k);
@@ -373,7 +412,11 @@ const struct cli_command cli_init[] = {
 		CLI_PLAIN},
 	    {"--operator", "NAME",
 		"name of the first operator (default: admin)", CLI_TARGET},
-	    OPERATOR_KEY_OPTION, CLI_GROUP("Root key"), PASSPHRASE_OPTION,
+	    OPERATOR_KEY_OPTION, CLI_GROUP("Several administrators"),
+	    INIT_ADMINS_OPTIONS, CLI_GROUP("Root key"), PASSPHRASE_OPTION,
+	    {"--root-key-dir", "DIR",
+		"write root.key there, and not into the operator directory",
+		CLI_TARGET},
 	    {"--root-key", "URI",
 		"keep the root key in an HSM (pkcs11:...) instead of a "
 		"passphrase-encrypted file",

@@ -97,7 +97,7 @@ const struct cli_command cli_issuer[] = {
 	    ""}}},
     {"issuer", "approve", "CLUSTER", 1, 1,
 	"approve a node's join request and sign its issuer", approve_run,
-	{PASSPHRASE_OPTION,
+	{ROOT_KEY_OPTIONS,
 	    {"--mesh-key", "HEX",
 		"peer key (or a prefix of it) of the node to approve, if "
 		"several are waiting",
@@ -120,7 +120,7 @@ const struct cli_command cli_issuer[] = {
 	"give a cluster's istiod its own subordinate CA; the certificates "
 	"that it issues are not logged",
 	delegate_run,
-	{PASSPHRASE_OPTION, KUBE_NODE_OPTIONS, DELEGATE_OPTIONS, {0}},
+	{ROOT_KEY_OPTIONS, KUBE_NODE_OPTIONS, DELEGATE_OPTIONS, {0}},
 	.page = "docs/how-to/delegate-to-istiod.md",
 	.examples = {{"Write the Secret cacerts for istiod, after quorate "
 		      "policy set --delegated-ttl 90d",
@@ -137,7 +137,7 @@ const struct cli_command cli_issuer[] = {
 		"allow Ed25519 and ML-DSA in --key; those nodes then serve "
 		"only the enrollment protocols, not Istio",
 		CLI_PLAIN},
-	    FORCE_OPTION, PASSPHRASE_OPTION, {0}},
+	    FORCE_OPTION, ROOT_KEY_OPTIONS, {0}},
 	.page = "docs/how-to/rotate-issuers.md",
 	.examples = {{"Replace the issuer of one cluster's node", "remote"},
 	    {"Move every node to P-384 issuers", "--key p384"}}},
@@ -152,7 +152,7 @@ const struct cli_command cli_issuer[] = {
 	    {"--key", "KIND",
 		"key type: p256 or p384 (default: unchanged, or p256)",
 		CLI_PLAIN},
-	    PASSPHRASE_OPTION, {0}},
+	    ROOT_KEY_OPTIONS, {0}},
 	.page = "docs/how-to/long-lived-certificates.md",
 	.examples = {{"Enable certificates that last longer than six days", ""},
 	    {"Replace the shared issuer now", "--rotate"}}},
@@ -168,7 +168,7 @@ const struct cli_command cli_issuer[] = {
 	"revoke an issuer on the root's CRL, which invalidates all its "
 	"certificates",
 	issuer_revoke_run,
-	{PASSPHRASE_OPTION,
+	{ROOT_KEY_OPTIONS,
 	    {"--reason", "R",
 		"revocation reason, such as superseded (default: "
 		"cACompromise)",

@@ -10,6 +10,7 @@
 #include "cli/term/output.h"
 #include "cli/keys/passphrase.h"
 #include "cli/keys/pkcs11.h"
+#include "cli/session/root_key.h"
 #include "cli/session/session.h"
 #include "cli/session/view.h"
 #include "datadir/datadir.h"
@@ -94,29 +95,6 @@ static enum code take_roles(
 
 /* ---- add ---- */
 
-static enum code read_public_key(
-    const struct cli_args *a, const char *file, struct buf *spki, struct err *e)
-{
-	struct certfile f = {0};
-	EVP_PKEY *key = NULL;
-	struct span der;
-	enum code rc = input_items(a, file, CERTFILE_PUBLIC_KEY, 0, &f, e);
-
-	if (rc == E_OK)
-		rc = certfile_one(&f, CERTFILE_PUBLIC_KEY, &der, e);
-	if (rc == E_OK && !buf_add_span(spki, der))
-		rc = err_nomem(e);
-	if (rc == E_OK)
-		rc = pki_key_from_spki(buf_span(spki), &key, e);
-	EVP_PKEY_free(key);
-	certfile_free(&f);
-	return rc == E_OK
-		   ? rc
-		   : err_wrap(e, rc,
-			 "--pubkey %s (create it with openssl pkey -pubout)",
-			 file);
-}
-
 /* The key of a folder that is there: that of a command whose outcome nobody
  * knew, which is given again.  named: the one that it must be; NULL: any. */
 static enum code take_folder(const struct session *s, const char *dir,
@@ -167,10 +145,11 @@ static enum code give_trust(
 
 /* A new operator's folder: everything but the root key. */
 static enum code make_folder(const struct session *s, const char *dir,
-    const char *name, const struct operator_token_key *key, struct buf *spki,
-    struct err *e)
+    const char *name, const char *key_dir, const struct operator_token_key *key,
+    struct buf *spki, struct err *e)
 {
 	struct operator_folder o = {.name = name,
+	    .root_key_dir = key_dir,
 	    .key = *key,
 	    .trust_domain = buf_span(&s->trust_domain),
 	    .root_pem = buf_span(&s->root_pem),
@@ -237,11 +216,14 @@ static enum code add_new(struct cli_args *a, struct session *s, const char *dir,
 	const char *name = a->operands[0], *owner;
 	struct operator_token_key key;
 	enum code rc = pkcs11_take(a, "--operator-key", &key, e);
-	bool made;
+	char key_dir[PATH_MAX];
+	bool made, apart = (op->roles & CA_ROLE_ADMIN) != 0 &&
+			   root_key_dir_noted(s->dir, key_dir);
 	json_t *view;
 
 	if (rc == E_OK)
-		rc = make_folder(s, dir, name, &key, spki, e);
+		rc = make_folder(
+		    s, dir, name, apart ? key_dir : NULL, &key, spki, e);
 	made = rc == E_OK;
 	if (rc == E_EXISTS &&
 	    (rc = take_folder(s, dir, key.key, spki, e)) != E_OK)
@@ -288,7 +270,8 @@ static enum code run_add(struct cli_args *a, struct err *e)
 	buf_init(&spki);
 	if (dir != NULL) {
 		rc = add_new(a, s, dir, &op, &spki, e);
-	} else if ((rc = read_public_key(a, file, &spki, e)) == E_OK) {
+	} else if ((rc = input_public_key(a, "--pubkey", file, &spki, e)) ==
+		   E_OK) {
 		op.spki = buf_span(&spki);
 		rc = submit(a, s, &op, e);
 	}
@@ -333,8 +316,8 @@ static enum code root_key_stays(const struct cli_args *a, struct session *s,
 		!span_eq(buf_span(&own), gone->spki);
 	buf_free(&key);
 	buf_free(&own);
-	if (stays || cli_flag(a, "--force") || admins < 2 ||
-	    (gone->roles & CA_ROLE_ADMIN) == 0)
+	if (stays || root_key_is_apart(a, s) || cli_flag(a, "--force") ||
+	    admins < 2 || (gone->roles & CA_ROLE_ADMIN) == 0)
 		return E_OK;
 	return err_set(e, E_CONFLICT,
 	    "this may leave nobody who can approve a node, which needs an "
@@ -385,7 +368,7 @@ const struct cli_command cli_operator[] = {
 	    {"--by-root", NULL,
 		"sign with the root key, for when too few operators remain",
 		CLI_PLAIN},
-	    PASSPHRASE_OPTION, FORCE_OPTION, {0}},
+	    ROOT_KEY_OPTIONS, FORCE_OPTION, {0}},
 	.page = "docs/how-to/manage-operators.md",
 	.examples =
 	    {{"Add a second administrator, with a directory to hand over",

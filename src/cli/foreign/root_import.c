@@ -176,5 +176,7 @@ enum code root_withdraw_run(struct cli_args *a, struct err *e)
 	enum code rc = set_own(a, false, e);
 
 	/* Whoever begins anew wants another next root. */
-	return rc == E_OK ? datadir_drop(a->session->dir, NEXT_CERT, e) : rc;
+	return rc == E_OK
+		   ? datadir_drop(root_key_dir(a, a->session), NEXT_CERT, e)
+		   : rc;
 }

@@ -15,6 +15,16 @@
 		    CLI_PLAIN                                                  \
 	}
 
+/* For every command that opens the root key. */
+#define ROOT_KEY_OPTIONS                                                       \
+	PASSPHRASE_OPTION,                                                     \
+	{                                                                      \
+		"--root-key-dir", "DIR",                                       \
+		    "directory that has root.key (QUORATE_ROOT_KEY_DIR; "      \
+		    "default: where init wrote it)",                           \
+		    CLI_PLAIN                                                  \
+	}
+
 /* Into out, which the caller wipes (pki_wipe).  twice: a new one, typed twice.
  * E_NOTFOUND: neither --passphrase-file nor a terminal. */
 enum code passphrase_get(const struct cli_args *a, bool twice, struct buf *out,

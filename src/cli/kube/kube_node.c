@@ -217,8 +217,9 @@ static enum code check_keys(struct kube_node *k, const json_t *secret,
 	return err_set(e, E_CONFLICT,
 	    "the node in context %s has lost the keys with which the trust "
 	    "domain was created, before it first started: remove the "
-	    "operator directory (under a corporate CA: all of it but "
-	    "root.key) and run this command again",
+	    "operator directory and all else that init made (under a "
+	    "corporate CA: keep root.key and init-options) and run this "
+	    "command again",
 	    k->kubectl.context);
 }
 

@@ -73,7 +73,7 @@ const struct cli_command cli_log[] = {
 	"skip a poison log entry that crashes nodes; needs the root key",
 	log_skip_run,
 	{{"--data", "DIR", "data directory of a stopped node", CLI_PLAIN},
-	    KUBE_NODE_OPTIONS, PASSPHRASE_OPTION, {0}},
+	    KUBE_NODE_OPTIONS, ROOT_KEY_OPTIONS, {0}},
 	.page = "docs/runbooks/poison-entry.md",
 	.examples = {{"Tell the stopped node of primary to skip entry 4711; "
 		      "repeat this for each node",

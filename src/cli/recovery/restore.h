@@ -14,7 +14,7 @@
 		CLI_PLAIN},                                                    \
 	    {"--set", "KEY=VALUE", "set a key in node.yaml; may be repeated",  \
 		CLI_LIST},                                                     \
-	    KUBE_NODE_OPTIONS, APPROVAL_OPTION, PASSPHRASE_OPTION,             \
+	    KUBE_NODE_OPTIONS, APPROVAL_OPTION, ROOT_KEY_OPTIONS,              \
 	{                                                                      \
 		"--yes", NULL, "make the change (default: dry run)", CLI_PLAIN \
 	}

@@ -18,6 +18,11 @@ void init_root_free(struct init_root *r)
 	buf_free(&r->stored);
 }
 
+const char *init_root_key_dir(const struct datadir_init *p)
+{
+	return p->root_key_dir != NULL ? p->root_key_dir : p->admin_dir;
+}
+
 static bool given(const struct cli_args *a, const char *option)
 {
 	return cli_value(a, option) != NULL;
@@ -29,8 +34,8 @@ static uint32_t level_of(const struct datadir_init *p)
 }
 
 /* Does this command fit what the operator directory holds? */
-static enum code check_step(const struct init_root *r, const struct cli_args *a,
-    const struct datadir_init *p, struct err *e)
+static enum code check_step(
+    const struct cli_args *a, const struct datadir_init *p, struct err *e)
 {
 	bool two_steps = given(a, "--csr") || given(a, "--chain");
 
@@ -40,7 +45,9 @@ static enum code check_step(const struct init_root *r, const struct cli_args *a,
 		    "with --chain FILE --crl FILE, or remove the directory to "
 		    "give up that request",
 		    p->admin_dir);
-	if (two_steps && !p->pending && r->stored.len > 0)
+	if (two_steps && !p->pending &&
+	    (datadir_has(p->admin_dir, ROOT_KEY) ||
+		datadir_has(p->admin_dir, OPERATOR_KEY_DIR)))
 		return err_set(e, E_EXISTS,
 		    "%s already belongs to a finished trust domain, and "
 		    "nothing was changed; for another CA certificate, run "
@@ -58,6 +65,22 @@ static enum code check_step(const struct init_root *r, const struct cli_args *a,
 		   : E_OK;
 }
 
+/* init never moves a key that a corporate CA may have certified. */
+static enum code check_waiting(const struct datadir_init *p, struct err *e)
+{
+	if (p->root_key_dir != NULL && datadir_has(p->admin_dir, ROOT_KEY))
+		return err_set(e, E_CONFLICT,
+		    "init --csr wrote root.key to %s; move it to %s, and run "
+		    "this command again",
+		    p->admin_dir, p->root_key_dir);
+	if (!datadir_has(init_root_key_dir(p), ROOT_KEY))
+		return err_set(e, E_NOTFOUND,
+		    "%s/root.key does not exist; give the directory with the "
+		    "key of init --csr as --root-key-dir",
+		    init_root_key_dir(p));
+	return E_OK;
+}
+
 static enum code take_key(struct init_root *r, const struct cli_args *a,
     struct datadir_init *p, struct err *e)
 {
@@ -65,11 +88,13 @@ static enum code take_key(struct init_root *r, const struct cli_args *a,
 	enum code rc;
 
 	if (p->pending) {
+		if ((rc = check_waiting(p, e)) != E_OK)
+			return rc;
 		if (pkcs11_is_uri(buf_span(&r->stored)) &&
 		    buf_add_u8(&r->stored, 0))
 			p->root_key.uri = (const char *)r->stored.p;
 		return new_root_reopen(
-		    a, p->admin_dir, ROOT_KEY, &p->root_key.key, e);
+		    a, init_root_key_dir(p), ROOT_KEY, &p->root_key.key, e);
 	}
 	rc = ca_key_take(a, level_of(p), &p->root_key, &certs, e);
 	if (rc == E_OK && certs.len > 0)
@@ -154,10 +179,11 @@ enum code init_root_take(struct init_root *r, const struct cli_args *a,
 
 	p->pending = pending_is(p->admin_dir);
 	p->adopted = given(a, "--ca-key");
-	if (datadir_get(p->admin_dir, ROOT_KEY, &r->stored, NULL) != E_OK)
+	if (datadir_get(init_root_key_dir(p), ROOT_KEY, &r->stored, NULL) !=
+	    E_OK)
 		buf_clear(&r->stored);
 	if (rc == E_OK)
-		rc = check_step(r, a, p, e);
+		rc = check_step(a, p, e);
 	if (rc == E_OK)
 		rc = take_key(r, a, p, e);
 	if (rc == E_OK && !given(a, "--csr"))

@@ -172,9 +172,9 @@ enum code csr_write(
 		    "run the command again with another --csr",
 		    r->dir);
 	if (rc == E_OK && a->form == FORM_JSON)
-		rc = output_pack(a, e, "{s:s, s:s, s:s, s:s}", "csr", path,
+		rc = output_pack(a, e, "{s:s, s:s, s:s, s:s, s:s}", "csr", path,
 		    "subject", (const char *)subject.p, "key", kind, "admin",
-		    r->dir);
+		    r->admin, "root_key_dir", r->dir);
 	else if (rc == E_OK)
 		print_request(a, r, (const char *)subject.p, kind);
 	buf_free(&pem);

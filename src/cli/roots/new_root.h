@@ -31,6 +31,7 @@ struct csr_request {
 	EVP_PKEY *key;
 	struct span subject;
 	const char *dir, *key_file; /* where the key is stored */
+	const char *admin;          /* the operator directory */
 	const char *copy;    /* a file in dir that gets it first; or NULL */
 	const char *command; /* the one that takes the answer */
 	struct span key_id;  /* of a renewal: the identifier must stay */

@@ -38,7 +38,7 @@ static enum code run_sign_crl(struct cli_args *a, struct err *e)
 const struct cli_command cli_root[] = {
     {"root", "sign-crl", NULL, 0, 0,
 	"sign a new root CRL, with the next CRL number", run_sign_crl,
-	{PASSPHRASE_OPTION, {0}}, .page = "docs/how-to/rotate-issuers.md",
+	{ROOT_KEY_OPTIONS, {0}}, .page = "docs/how-to/rotate-issuers.md",
 	.examples = {{"Sign the root's CRL again, which also replenishes the "
 		      "nodes' future issuers",
 	    ""}}},
@@ -57,7 +57,7 @@ const struct cli_command cli_root[] = {
 		"there "
 		"is none, and cross-signs quorate's root",
 		CLI_TARGET},
-	    CA_KEY_PASSWORD_OPTION, PASSPHRASE_OPTION, {0}},
+	    CA_KEY_PASSWORD_OPTION, ROOT_KEY_OPTIONS, {0}},
 	.page = "docs/how-to/migrate-from-istiod.md",
 	.examples = {{"Trust istiod's CA while its mesh migrates to quorate",
 			 "--kube-context primary"},
@@ -66,7 +66,7 @@ const struct cli_command cli_root[] = {
 	"run the next of the three steps of a root rotation; steps 1 and 2 "
 	"print when the next one is due",
 	root_rotate_run,
-	{CLI_GROUP("Every step"), PASSPHRASE_OPTION,
+	{CLI_GROUP("Every step"), ROOT_KEY_OPTIONS,
 	    {"--force", NULL,
 		"do not wait; workloads that have not renewed lose "
 		"connectivity",
@@ -92,7 +92,7 @@ const struct cli_command cli_root[] = {
 	"renew the root's certificate from a corporate CA under the same key, "
 	"or change the trust anchor or the CRL URLs; needs the root key",
 	root_renew_run,
-	{PASSPHRASE_OPTION, CORPORATE_OPTIONS,
+	{ROOT_KEY_OPTIONS, CORPORATE_OPTIONS,
 	    {"--force", NULL,
 		"accept a chain that expires sooner, or one that cuts off "
 		"workloads until they renew",
@@ -106,7 +106,7 @@ const struct cli_command cli_root[] = {
     {"root", "withdraw", NULL, 0, 0,
 	"stop trusting all imported CAs and other roots of this trust domain; "
 	"needs the root key",
-	root_withdraw_run, {PASSPHRASE_OPTION, {0}},
+	root_withdraw_run, {ROOT_KEY_OPTIONS, {0}},
 	.page = "docs/how-to/migrate-from-istiod.md",
 	.examples =
 	    {{"Stop trusting istiod's CA once every cluster has migrated",

@@ -25,12 +25,14 @@ static bool given(const struct cli_args *a, const char *option)
 
 /* ---- What the directory has ---- */
 
-enum code root_next_read(
-    struct root_next *n, const struct session *s, struct err *e)
+enum code root_next_read(struct root_next *n, const struct cli_args *a,
+    struct session *s, struct err *e)
 {
 	struct buf pem = {0};
-	enum code rc = datadir_get(s->dir, NEXT_CERT, &pem, e);
+	enum code rc = root_key_catch_up(a, s, e);
 
+	if (rc == E_OK)
+		rc = datadir_get(root_key_dir(a, s), NEXT_CERT, &pem, e);
 	if (rc == E_OK)
 		rc = pki_pem_first(buf_span(&pem), "CERTIFICATE", &n->cert, e);
 	else if (rc == E_NOTFOUND)
@@ -61,12 +63,12 @@ static enum code is_waiting(const struct session *s, bool *waits, struct err *e)
 {
 	struct buf pem = {0}, key = {0};
 	struct pki_csr csr = {0};
-	enum code rc = datadir_get(s->dir, NEXT_KEY, &key, e);
+	enum code rc = datadir_get(s->key_dir, NEXT_KEY, &key, e);
 
 	if (rc == E_OK)
-		rc = datadir_get(s->dir, NEXT_CSR, &pem, e);
+		rc = datadir_get(s->key_dir, NEXT_CSR, &pem, e);
 	if (rc == E_OK && (rc = pki_csr_parse(buf_span(&pem), &csr, e)) != E_OK)
-		(void)err_wrap(e, rc, "%s/" NEXT_CSR, s->dir);
+		(void)err_wrap(e, rc, "%s/" NEXT_CSR, s->key_dir);
 	if (rc == E_OK)
 		rc = forget_withdrawn(s, &csr.spki, e);
 	*waits = rc == E_OK && csr.spki.len > 0;
@@ -92,12 +94,18 @@ static enum code survey(struct root_next *n, const struct cli_args *a,
 }
 
 static enum code make_key(struct root_next *n, const struct cli_args *a,
-    const struct session *s, const struct ca_view *v, struct err *e)
+    struct session *s, const struct ca_view *v, struct err *e)
 {
-	struct operator_token_key key;
+	struct operator_token_key key = {0};
 	struct buf phrase = {0};
-	enum code rc = ca_key_take(a, v->level, &key, NULL, e);
+	/* The next key goes beside the current one.  Only a request can be made
+	 * in an operator directory that lacks it. */
+	enum code rc = root_key_is_apart(a, s) || !given(a, "--csr")
+			   ? root_key_need(a, s, e)
+			   : E_OK;
 
+	if (rc == E_OK)
+		rc = ca_key_take(a, v->level, &key, NULL, e);
 	n->key = key.key;
 	if (rc == E_OK && key.uri == NULL) {
 		fputs("The new root gets its own key and its own passphrase.\n",
@@ -105,14 +113,14 @@ static enum code make_key(struct root_next *n, const struct cli_args *a,
 		rc = passphrase_get(a, true, &phrase, e);
 	}
 	if (rc == E_OK)
-		rc = datadir_drop(s->dir, NEXT_CERT, e);
+		rc = datadir_drop(s->key_dir, NEXT_CERT, e);
 	if (rc == E_OK)
-		rc = datadir_drop(s->dir, NEXT_CSR, e);
+		rc = datadir_drop(s->key_dir, NEXT_CSR, e);
 	if (rc == E_OK)
-		rc = key.uri != NULL ? datadir_put(s->dir, NEXT_KEY,
+		rc = key.uri != NULL ? datadir_put(s->key_dir, NEXT_KEY,
 					   span_str(key.uri), 0600, e)
-				     : root_key_put(s->dir, NEXT_KEY, n->key,
-					   buf_span(&phrase), false, e);
+				     : root_key_put(s->key_dir, NEXT_KEY,
+					   n->key, buf_span(&phrase), false, e);
 	pki_wipe(&phrase);
 	return rc;
 }
@@ -124,7 +132,8 @@ static enum code store_cert(
 	enum code rc = pki_pem_add(&pem, "CERTIFICATE", buf_span(&n->cert), e);
 
 	if (rc == E_OK)
-		rc = datadir_put(s->dir, NEXT_CERT, buf_span(&pem), 0644, e);
+		rc =
+		    datadir_put(s->key_dir, NEXT_CERT, buf_span(&pem), 0644, e);
 	buf_free(&pem);
 	return rc;
 }
@@ -154,7 +163,7 @@ enum code root_next_request(struct root_next *n, const struct cli_args *a,
 
 	if (rc == E_OK)
 		rc = waits || n->cert.len > 0
-			 ? new_root_reopen(a, s->dir, NEXT_KEY, &n->key, e)
+			 ? new_root_reopen(a, s->key_dir, NEXT_KEY, &n->key, e)
 			 : make_key(n, a, s, v, e);
 	if (rc != E_OK)
 		return rc;
@@ -162,7 +171,8 @@ enum code root_next_request(struct root_next *n, const struct cli_args *a,
 	return csr_write(a,
 	    &(struct csr_request){.key = n->key,
 		.subject = buf_span(&n->subject),
-		.dir = s->dir,
+		.dir = s->key_dir,
+		.admin = s->dir,
 		.key_file = NEXT_KEY,
 		.copy = NEXT_CSR,
 		.command = "quorate root rotate"},
@@ -180,7 +190,7 @@ static enum code check_chain(struct root_next *n, const struct cli_args *a,
 	if (rc == E_OK)
 		rc = corporate_recall(&n->corporate, s, &v->upstream, false, e);
 	if (rc == E_OK)
-		rc = new_root_reopen(a, s->dir, NEXT_KEY, &n->key, e);
+		rc = new_root_reopen(a, s->key_dir, NEXT_KEY, &n->key, e);
 	if (rc == E_OK)
 		rc = pki_key_spki(&spki, n->key, e);
 	if (rc == E_OK)
@@ -227,9 +237,9 @@ static enum code prepare_self_signed(struct root_next *n,
 		    "--self-signed to leave that CA. To keep the key, run "
 		    "quorate root renew");
 	if (n->cert.len > 0)
-		return given(a, "--key")
-			   ? new_root_reopen(a, s->dir, NEXT_KEY, &n->key, e)
-			   : E_OK;
+		return given(a, "--key") ? new_root_reopen(a, s->key_dir,
+					       NEXT_KEY, &n->key, e)
+					 : E_OK;
 	rc = make_key(n, a, s, v, e);
 	if (rc == E_OK)
 		rc = new_root_self_signed(&n->cert, n->key,
@@ -253,14 +263,14 @@ enum code root_next_prepare(struct root_next *n, const struct cli_args *a,
 		    "%s/" NEXT_KEY " waits for its certificate; give --chain "
 		    "FILE --crl FILE, or remove that file to give up the "
 		    "request",
-		    s->dir);
+		    s->key_dir);
 	if (!waits && given(a, "--chain"))
 		return err_set(e, E_NOTFOUND,
 		    "%s holds no new key that waits for a certificate; start "
 		    "with quorate root rotate --subject DN --csr FILE. A "
 		    "certificate for the current key goes to quorate root "
 		    "renew",
-		    s->dir);
+		    s->key_dir);
 	return waits ? prepare_subordinate(n, a, s, v, e)
 		     : prepare_self_signed(n, a, s, v, e);
 }

@@ -1,4 +1,4 @@
-/* root_next.h -- The next root of a rotation, as the operator directory keeps
+/* root_next.h -- The next root of a rotation, as root_key_dir() keeps
  * it until step 2: its key, its self-signed certificate, and under a corporate
  * CA a copy of its CSR. */
 #ifndef QUORATE_CLI_ROOT_NEXT_H
@@ -19,8 +19,9 @@ struct root_next {
 };
 void root_next_free(struct root_next *n);
 
-enum code root_next_read(
-    struct root_next *n, const struct session *s, struct err *e) MUST_CHECK;
+/* Call this first: it also sets s->key_dir. */
+enum code root_next_read(struct root_next *n, const struct cli_args *a,
+    struct session *s, struct err *e) MUST_CHECK;
 /* --csr: stores a key, unless one waits already, and writes its request. */
 enum code root_next_request(struct root_next *n, const struct cli_args *a,
     struct session *s, struct err *e) MUST_CHECK;

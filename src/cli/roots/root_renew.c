@@ -19,7 +19,8 @@ static bool given(const struct cli_args *a, const char *option)
 static enum code request(struct cli_args *a, struct session *s,
     const struct ca_view *v, struct err *e)
 {
-	struct csr_request r = {.dir = s->dir,
+	struct csr_request r = {.dir = root_key_dir(a, s),
+	    .admin = s->dir,
 	    .key_file = ROOT_KEY,
 	    .command = "quorate root renew"};
 	struct chain_identity root;

@@ -3,10 +3,8 @@
  */
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/clock.h"
-#include "base/fs.h"
 #include "cli/session/everywhere.h"
 #include "cli/cmd/issuer_end.h"
 #include "cli/roots/root_next.h"
@@ -201,6 +199,8 @@ static enum code take_over(struct rotation *r, struct err *e)
 		rc = submit(r, "2", 1, e);
 	if (rc == E_OK)
 		rc = session_trust(r->s, &v, e);
+	if (rc == E_OK)
+		rc = root_key_catch_up(r->a, r->s, e);
 	if (rc == E_OK) { /* the next issuers are below this one */
 		r->s->root_key = key;
 		key = NULL;
@@ -460,7 +460,7 @@ enum code root_last_revoke(struct cli_args *a, struct session *s,
 		    "These issuers are still valid under the previous root, "
 		    "whose key is not in %s. To stop trusting that root, run "
 		    "quorate root rotate --force.\n",
-		    s->dir);
+		    s->key_dir);
 		return E_OK;
 	}
 	if (rc == E_OK)
@@ -488,7 +488,7 @@ static enum code say(
 	if (rc == E_OK)
 		rc = datadir_drop(r->s->dir, BEGUN, e);
 	if (rc == E_OK && step < 3)
-		rc = datadir_drop(r->s->dir, NEXT_CSR, e);
+		rc = datadir_drop(r->s->key_dir, NEXT_CSR, e);
 	if (rc != E_OK)
 		return rc;
 	next_ms = own_of(v) == NULL ? 0 : ca_roots_settled_ms(v);
@@ -515,15 +515,7 @@ static enum code finish(struct rotation *r, struct err *e)
 	    "the previous root is no longer trusted. The rotation is complete.",
 	    e);
 
-	return rc == E_OK ? datadir_drop(r->s->dir, LAST_KEY, e) : rc;
-}
-
-static bool has_last_key(const struct rotation *r)
-{
-	char path[PATH_MAX];
-
-	return fs_join(path, sizeof(path), r->s->dir, LAST_KEY, NULL) == E_OK &&
-	       access(path, F_OK) == 0;
+	return rc == E_OK ? datadir_drop(r->s->key_dir, LAST_KEY, e) : rc;
 }
 
 static enum code say_announced(struct rotation *r, struct err *e)
@@ -537,10 +529,10 @@ static enum code begin(struct rotation *r, struct err *e)
 	bool csr = cli_value(r->a, "--csr") != NULL;
 	enum code rc;
 
-	if (has_last_key(r) && !csr)
+	if (datadir_has(r->s->key_dir, LAST_KEY) && !csr)
 		return finish(r, e);
 	if (csr) {
-		rc = datadir_drop(r->s->dir, LAST_KEY, e);
+		rc = datadir_drop(r->s->key_dir, LAST_KEY, e);
 		return rc == E_OK ? root_next_request(&r->next, r->a, r->s, e)
 				  : rc;
 	}
@@ -585,7 +577,7 @@ static enum code go_on(struct rotation *r, struct err *e)
 	enum code rc = session_trust(r->s, &v, e);
 
 	if (rc == E_OK)
-		rc = root_next_read(&r->next, r->s, e);
+		rc = root_next_read(&r->next, r->a, r->s, e);
 	if (rc != E_OK)
 		return rc;
 	own = own_of(v);
@@ -604,8 +596,10 @@ static enum code go_on(struct rotation *r, struct err *e)
 	if (!span_eq(buf_span(&r->next.cert), own->certs[0]))
 		return err_set(e, E_NOTFOUND,
 		    "the operator who started the rotation has the new "
-		    "root's key: copy " NEXT_KEY " and " NEXT_CERT " to %s",
-		    r->s->dir);
+		    "root's key: copy " NEXT_KEY " and " NEXT_CERT
+		    " to %s, or give "
+		    "their directory with --root-key-dir",
+		    r->s->key_dir);
 	if (newer)
 		return (rc = announce(r, e)) == E_OK ? say_announced(r, e) : rc;
 	rc = check_evidence(r, e);

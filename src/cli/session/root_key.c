@@ -8,10 +8,78 @@
 
 #include "base/clock.h"
 #include "base/fs.h"
+#include "base/text_file.h"
 #include "cli/term/output.h"
 #include "cli/keys/pkcs11.h"
 #include "datadir/datadir.h"
 #include "datadir/operator.h"
+
+bool root_key_dir_noted(const char *operator_dir, char out[PATH_MAX])
+{
+	struct buf text = {0};
+	bool is =
+	    datadir_get(operator_dir, OPERATOR_KEY_DIR, &text, NULL) == E_OK &&
+	    span_copy(out, PATH_MAX, text_trim(buf_span(&text))) &&
+	    out[0] != '\0';
+
+	buf_free(&text);
+	return is;
+}
+
+const char *root_key_dir(const struct cli_args *a, struct session *s)
+{
+	const char *dir = cli_value(a, "--root-key-dir");
+
+	if (s->key_dir[0] != '\0')
+		return s->key_dir;
+	if (dir == NULL)
+		dir = getenv("QUORATE_ROOT_KEY_DIR");
+	if (dir != NULL && dir[0] != '\0')
+		(void)snprintf(s->key_dir, sizeof(s->key_dir), "%s", dir);
+	else if (datadir_has(s->dir, ROOT_KEY) ||
+		 !root_key_dir_noted(s->dir, s->key_dir))
+		memcpy(s->key_dir, s->dir, sizeof(s->key_dir));
+	return s->key_dir;
+}
+
+bool root_key_is_apart(const struct cli_args *a, struct session *s)
+{
+	return strcmp(root_key_dir(a, s), s->dir) != 0;
+}
+
+enum code root_key_catch_up(
+    const struct cli_args *a, struct session *s, struct err *e)
+{
+	struct buf root = {0};
+	enum code rc;
+
+	if (!root_key_is_apart(a, s))
+		return E_OK;
+	rc = pki_pem_first(buf_span(&s->root_pem), "CERTIFICATE", &root, e);
+	if (rc == E_OK)
+		rc = root_key_follow(s->key_dir, buf_span(&root), e);
+	buf_free(&root);
+	return rc;
+}
+
+static enum code missing(const char *dir, const char *file, struct err *e)
+{
+	return err_set(e, E_NOTFOUND, "%s/%s does not exist: %s", dir, file,
+	    strcmp(file, ROOT_KEY) == 0
+		? "this command needs the root key; give its directory with "
+		  "--root-key-dir or QUORATE_ROOT_KEY_DIR, or use the operator "
+		  "directory that quorate init created"
+		: "copy it from the directory in which the root rotation "
+		  "started, or start again after `quorate root withdraw`");
+}
+
+enum code root_key_need(
+    const struct cli_args *a, struct session *s, struct err *e)
+{
+	const char *dir = root_key_dir(a, s);
+
+	return datadir_has(dir, ROOT_KEY) ? E_OK : missing(dir, ROOT_KEY, e);
+}
 
 static enum code unseal(
     const struct cli_args *a, struct span sealed, EVP_PKEY **out, struct err *e)
@@ -44,22 +112,19 @@ enum code root_key_open_file(const struct cli_args *a, struct session *s,
     const char *file, const char *what, EVP_PKEY **out, struct err *e)
 {
 	struct buf text = {0};
-	enum code rc = datadir_get_private(s->dir, file, &text, e);
+	const char *dir = root_key_dir(a, s);
+	enum code rc = root_key_catch_up(a, s, e);
 
+	if (rc == E_OK)
+		rc = datadir_get_private(dir, file, &text, e);
 	if (rc == E_NOTFOUND)
-		err_set(e, rc, "%s/%s does not exist: %s", s->dir, file,
-		    strcmp(file, ROOT_KEY) == 0
-			? "this command needs the root key; use the operator "
-			  "directory that quorate init created"
-			: "copy it from the operator directory in which the "
-			  "root rotation started, or start again after "
-			  "`quorate root withdraw`");
+		rc = missing(dir, file, e);
 	if (rc == E_OK)
 		say(a, file, what);
 	if (rc == E_OK) {
 		rc = root_key_load(a, buf_span(&text), out, e);
 		if (rc != E_OK)
-			rc = err_wrap(e, rc, "opening %s/%s", s->dir, file);
+			rc = err_wrap(e, rc, "opening %s/%s", dir, file);
 	}
 	buf_free(&text);
 	return rc;
@@ -120,7 +185,7 @@ enum code root_key_check(const struct session *s, const struct ca_view *v,
 		    "%s/" ROOT_KEY
 		    " is the key of a previous root: copy the current one from "
 		    "the operator directory in which the root was rotated",
-		    s->dir);
+		    s->key_dir);
 	buf_free(&spki);
 	return rc;
 }

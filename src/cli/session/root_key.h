@@ -1,10 +1,25 @@
 /* root_key.h -- acts with the root key: opened for one command, in the
- * operator's folder. */
+ * operator's folder or in a directory of its own. */
 #ifndef QUORATE_CLI_ROOT_KEY_H
 #define QUORATE_CLI_ROOT_KEY_H
 
 #include "cli/keys/passphrase.h"
 #include "cli/session/session.h"
+
+/* Where root.key and the keys of a rotation are: --root-key-dir, else
+ * QUORATE_ROOT_KEY_DIR, else the operator directory if it has root.key, else
+ * the directory that it names.  The string is the session's. */
+const char *root_key_dir(const struct cli_args *a, struct session *s);
+bool root_key_is_apart(const struct cli_args *a, struct session *s);
+/* Does that operator directory name one (OPERATOR_KEY_DIR)? */
+bool root_key_dir_noted(const char *operator_dir, char out[PATH_MAX]);
+/* root_key_follow for a directory of its own, which only commands that use the
+ * key touch.  The root is the one that the session knows. */
+enum code root_key_catch_up(
+    const struct cli_args *a, struct session *s, struct err *e) MUST_CHECK;
+/* E_NOTFOUND, with what to do, unless that directory has root.key. */
+enum code root_key_need(
+    const struct cli_args *a, struct session *s, struct err *e) MUST_CHECK;
 
 /* First a majority of the nodes confirms what this session saw
  * (session_confirm).  The session keeps the key until it ends: for the next

@@ -26,6 +26,7 @@ struct session {
 	EVP_PKEY *key;
 	bool by_root;       /* that is the root's (SESSION_ROOT) */
 	EVP_PKEY *root_key; /* root_key_open did; NULL: nothing needed it */
+	char key_dir[PATH_MAX]; /* for root_key_dir; "" until that is called */
 	char *servers[SESSION_SERVERS_MAX];
 	size_t servers_n;
 	struct client *client;

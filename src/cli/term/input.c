@@ -36,6 +36,28 @@ enum code input_roots(
 	return rc;
 }
 
+enum code input_public_key(const struct cli_args *a, const char *option,
+    const char *file, struct buf *spki, struct err *e)
+{
+	struct certfile f = {0};
+	EVP_PKEY *key = NULL;
+	struct span der;
+	enum code rc = input_items(a, file, CERTFILE_PUBLIC_KEY, 0, &f, e);
+
+	if (rc == E_OK)
+		rc = certfile_one(&f, CERTFILE_PUBLIC_KEY, &der, e);
+	if (rc == E_OK && !buf_add_span(spki, der))
+		rc = err_nomem(e);
+	if (rc == E_OK)
+		rc = pki_key_from_spki(buf_span(spki), &key, e);
+	EVP_PKEY_free(key);
+	certfile_free(&f);
+	return rc == E_OK ? rc
+			  : err_wrap(e, rc,
+				"%s %s (create it with openssl pkey -pubout)",
+				option, file);
+}
+
 enum code input_leaf(const char *path, struct buf *der, struct err *e)
 {
 	struct certfile f = {0};

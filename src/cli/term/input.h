@@ -14,6 +14,9 @@ enum code input_items(const struct cli_args *a, const char *path,
 /* Appends all certificates of a file as plain PEM. */
 enum code input_roots(const struct cli_args *a, const char *path,
     struct buf *pem, struct err *e) MUST_CHECK;
+/* Appends the SubjectPublicKeyInfo in a file that this option named. */
+enum code input_public_key(const struct cli_args *a, const char *option,
+    const char *file, struct buf *spki, struct err *e) MUST_CHECK;
 /* Appends the DER of a file's end-entity certificate; see certfile_leaf(). */
 enum code input_leaf(
     const char *path, struct buf *der, struct err *e) MUST_CHECK;

@@ -1,0 +1,49 @@
+#!/bin/bash
+# init with two administrators for a first node that the Helm chart installed,
+# interrupted before and after it signs Genesis.  The API server is real.
+# shellcheck disable=SC2119 # these functions take no argument
+set -u
+# shellcheck source=tests/lib.sh
+. "$(dirname "$0")/../lib.sh"
+# shellcheck source=tests/mesh/lib.sh
+. "$(dirname "$0")/lib.sh"
+network_new
+peers_need
+world_new
+
+init=(quorate init --kube-context east --admin "$T/admin" --settle 0
+	--passphrase-file "$T/passphrase" --cheap-sealing)
+two=(--admin-signatures 2 --administrator "bob=$T/bob" --root-key-dir "$T/safe")
+
+# This kubectl loses the API server once init has signed Genesis.
+mkdir "$T/flaky"
+cat >"$T/flaky/kubectl" <<END
+#!/bin/sh
+[ ! -e "$T/admin/founding.json" ] || { echo connection lost >&2; exit 1; }
+exec "$(command -v kubectl)" "\$@"
+END
+chmod +x "$T/flaky/kubectl"
+
+must "an image" image_new quorate quorated usr/local/bin/quorated="$B/bin/quorated"
+must "east has the chart" chart_install east "$NET.101" --set "address=$NET.101"
+
+pod_kill east quorated STOP
+"${init[@]}" "${two[@]}" >"$T/log/interrupted" 2>&1 &
+check "init begins" wait_for 20 kubectl --context east -n quorate-system get secret quorate-identity
+{ kill -KILL $! && wait $!; } 2>/dev/null
+pod_kill east quorated CONT
+check "it is killed before it has stored a key" not test -e "$T/safe" -o -e "$T/bob"
+
+expect 1 "the next run loses the cluster after Genesis" 'connection lost' \
+	env PATH="$T/flaky:$PATH" "${init[@]}" "${two[@]}"
+expect 1 "a repeat cannot ask for other administrators" '--administrator was not the same' \
+	"${init[@]}" "${two[@]}" --administrator "carol=$T/carol"
+expect 0 "the same command finishes" "$T/bob +.administrator bob" "${init[@]}" "${two[@]}"
+check "the node is ready" node_wait east
+check "no operator directory has the root key" no_match -rl quorseal "$T/admin" "$T/bob"
+
+cd "$T" || exit 1
+expect 1 "the first change needs approval" 'approval required' q root sign-crl --passphrase-file "$T/passphrase"
+check "which bob gives" q sign order-*.pem --yes --identity "$T/bob"
+check "and it is applied" q submit order-*.pem
+finish
