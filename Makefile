@@ -298,6 +298,11 @@ e2e: deps
 	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
 	@$(if $(SCRIPT),B=$(B) tests/e2e/*/$(SCRIPT).sh,$(MAKE) --no-print-directory test-all STAGES=end-to-end)
 
+.PHONY: lifecycle
+lifecycle: deps
+	@$(MAKE) --no-print-directory -j$$(nproc) all $(DEV_TOKEN)
+	@B=$(B) tests/lifecycle/run $(addprefix --seed ,$(SEED)) $(addprefix --minutes ,$(MINUTES))
+
 # Ten years, in a quarter of an hour or so.
 .PHONY: years
 years: deps
@@ -400,6 +405,7 @@ help:
 	@echo "make mesh      real API servers, Istio and Envoy; the first run builds them"
 	@echo "make mesh-full  SPIRE, go-spiffe, cert-manager, and real pods of our image"
 	@echo "make chaos     real nodes under faults: MINUTES=m NODES=5 SEED=s (chaos/README.md)"
+	@echo "make lifecycle  the manual's procedures in random order: MINUTES=m, or SEED=s"
 	@echo "make traitor   the regression tests of past attacks; or a member that lies"
 	@echo "               at random: SEED=1 MINUTES=10"
 	@echo "make chaos-planted  check that each chaos rule finds planted errors"

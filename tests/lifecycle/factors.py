@@ -1,0 +1,38 @@
+"""The factors of a configuration.  A seed chooses one value of each; the simplest is first."""
+
+from .installations import INSTALLATIONS
+
+FACTORS = {
+    "nodes": ["one", "two", "two-and-witness", "three"],
+    "signatures": ["one", "two"],
+    "root": ["self-signed", "corporate-anchor", "own-anchor", "adopted"],
+    "keys": ["files", "pkcs11"],
+    "window": ["off", "on"],
+    "long-lived": ["off", "on"],
+    "retention": ["off", "on"],
+    "origin": ["new", "1.0.0"],  # a release is one that tests/releases/build.sh builds
+    "installation": list(INSTALLATIONS),
+}
+
+# Values that cannot be combined.  Such a trust domain can still rotate to a corporate CA.
+IMPOSSIBLE = [
+    {"origin": "1.0.0", "root": "corporate-anchor"},
+    {"origin": "1.0.0", "root": "own-anchor"},
+    {"origin": "1.0.0", "root": "adopted"},
+]
+
+
+def possible(config):
+    return not any(row.items() <= config.items() for row in IMPOSSIBLE)
+
+
+def simplest():
+    return {name: values[0] for name, values in FACTORS.items()}
+
+
+def configuration(rng, fixed):
+    for _ in range(1000):
+        config = {name: rng.choice(values) for name, values in FACTORS.items()} | fixed
+        if possible(config):
+            return config
+    raise ValueError(f"no configuration has {fixed}")

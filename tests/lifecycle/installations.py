@@ -1,0 +1,147 @@
+"""How nodes are installed and run.  Procedures touch a node's machine only through this.
+
+To add a way, write a class with the public methods of DataDirectories and list it below."""
+
+import shutil
+import signal
+import subprocess
+
+from . import commands, hsm, web
+from .model import TRUST_DOMAIN
+from .violation import Violation
+
+
+class DataDirectories:
+    """Each node is a process with a directory for --data, and with a clock of its own."""
+
+    def __init__(self, world):
+        self.w = world
+        self.processes = {}
+
+    def data(self, node):
+        return f"{node.name}-{node.number}"
+
+    def file(self, node, suffix):
+        return self.w.folder / f"{self.data(node)}{suffix}"
+
+    def new_address(self):
+        return f"{self.w.web.net}.{self.w.model.fresh_number()}"
+
+    # ---- What commands are told
+
+    def create(self, node):
+        """Prepares a machine, and returns the options with which `init` or a restore uses it."""
+        node.address = self.new_address()
+        self.set_clock(node, self.w.model.ahead_s)
+        settings = ["raft.election_ms=500", f"acme.http_port={web.PORT}"]
+        if self.w.config["keys"] == "pkcs11" and not node.witness:
+            settings.append("issuer_key=" + hsm.new_key(self.w, self.data(node)))
+        words = ["--cluster", node.name, "--data", self.data(node), "--listen", node.address]
+        return words + [word for setting in settings for word in ("--set", setting)]
+
+    def init_options(self, node):
+        return ["--trust-domain", TRUST_DOMAIN, *self.create(node)]
+
+    def at(self, node):
+        """The options with which `recover` and `log skip` find a stopped node's data."""
+        return ["--data", self.data(node)]
+
+    def journal(self, node):
+        return [self.data(node)]
+
+    def admit(self, node):
+        """docs/how-to/replace-node.md, step 3."""
+        w, token = self.w, self.file(node, ".token")
+        create = ["token", "create", "--cluster", node.name, "--ttl", "2d", "--out", token.name]
+        commands.change(w, *create, done=token.exists)
+        witness = ["--witness"] if node.witness else []
+        commands.do(
+            w, "join", "--token-file", token.name, *self.create(node), *witness, "--no-wait"
+        )
+        self.start(node)
+
+        def pending():
+            listed = [w.monitor(member, "/v1/join").text for member in w.model.quorum()]
+            return all(f'"{node.name}"' in text for text in listed)
+
+        w.wait_for("L7", f"the join request of {node.name} is listed", pending)
+        commands.change(w, "issuer", "approve", node.name, *commands.ROOT_KEY)
+
+    def skip(self, index, first, others):
+        """docs/runbooks/poison-entry.md.  All nodes are stopped."""
+        commands.do(self.w, "log", "skip", index, *self.at(first), *commands.ROOT_KEY)
+        for node in others:
+            skips = self.file(first, "/node/skips"), self.file(node, "/node/skips")
+            skips[1].mkdir(exist_ok=True)
+            shutil.copy(skips[0] / str(index), skips[1])
+
+    def move(self, node):
+        """Gives a stopped node another address; returns the operands of `member set-address`."""
+        old, node.address = node.address, self.new_address()
+        config = self.file(node, "/node.yaml")
+        text = config.read_text().replace(f'{old}"', f'{node.address}"')
+        config.write_text(text.replace(f"{old}:", f"{node.address}:"))
+        return [node.name, node.address]
+
+    # ---- The machine
+
+    def start(self, node):
+        w = self.w
+        w.note(f"start {node.name} at {node.address}" + f", {node.release}" * bool(node.release))
+        config = self.file(node, "/node.yaml")
+        fetch = "outside:\n  crl_interval_s: 2\n"
+        text = config.read_text().replace(fetch, "")
+        config.write_text(text if node.release == "1.0.0" else text + fetch)
+        env = w.env | {
+            "LD_PRELOAD": f"{w.tools}/cut.so {w.tools}/skew.so",
+            "SKEW_FILE": str(self.file(node, ".clock")),
+            "CUT_FILE": str(self.file(node, ".cut")),
+        }
+        words = [w.program("quorated", node.release), "--data", self.file(node, "")]
+        with self.file(node, ".log").open("a") as log:
+            self.processes[node] = subprocess.Popen(
+                ["setpriv", "--pdeathsig", "KILL", *words],
+                env=env, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
+            )  # fmt: skip
+        node.running = True
+        node.starts += 1
+
+    def stop(self, node, how="stop"):
+        self.w.note(f"{how} {node.name}")
+        process = self.processes.pop(node)
+        node.running = False
+        process.send_signal(signal.SIGKILL if how == "kill" else signal.SIGTERM)
+        try:
+            process.wait(self.w.options.deadline_s)
+        except subprocess.TimeoutExpired:
+            process.kill()
+            process.wait()
+            raise Violation("L3", f"{node.name} does not stop", node) from None
+
+    def set_cut(self, node, cut):
+        self.w.note(f"{'cut' if cut else 'heal'} the links of {node.name}")
+        node.cut = cut
+        self.file(node, ".cut").touch() if cut else self.file(node, ".cut").unlink()
+
+    def set_clock(self, node, ahead_s):
+        self.w.set_clock(self.file(node, ".clock"), ahead_s)
+
+    def log(self, node, lines):
+        path = self.file(node, ".log")
+        text = path.read_text(errors="replace") if path.exists() else ""
+        return [line for line in text.splitlines() if not line.startswith("cut.so")][-lines:]
+
+    def exited(self):
+        """A violation for each node that has ended by itself."""
+        for node, process in self.processes.items():
+            if process.poll() is not None:
+                why = f"exit status {process.returncode}: {' '.join(self.log(node, 1))}"
+                yield Violation("L3", f"{node.name} does not run: {why}", node)
+
+    def close(self):
+        for process in self.processes.values():
+            process.kill()
+            process.wait()
+
+
+INSTALLATIONS = {"data": DataDirectories}

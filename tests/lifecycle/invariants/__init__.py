@@ -1,0 +1,17 @@
+"""L1 to L8.  A check yields violations, and is repeated until it yields none or its time is up.
+
+L7 is mostly in commands.py, where the commands are counted."""
+
+from . import certificates, nodes, records
+
+
+def check_all(w):
+    w.model.replicate()
+    w.eventually(nodes.at_rest)  # L3, L6, and the members of L7
+    w.eventually(nodes.operators_reach)  # L4
+    for node in w.model.running():
+        w.eventually(nodes.issues_or_says_why, node)  # L5
+    w.eventually(nodes.issues_long_lived)  # L5
+    w.eventually(certificates.verdicts_agree)  # L1, L2
+    w.eventually(certificates.told_to_renew)  # L2
+    w.eventually(records.agree)  # L8

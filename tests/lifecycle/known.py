@@ -1,0 +1,115 @@
+"""The known failures: faults of the product that are still to be fixed.
+
+A violation is known if its text matches and the history has the cause.  Delete a row with its
+fault.  The history in histories/known that has the row's name then moves up one folder."""
+
+import re
+from collections.abc import Callable
+from dataclasses import dataclass
+
+
+@dataclass(frozen=True)
+class Failure:
+    name: str
+    what: str
+    pattern: str
+    cause: Callable  # of the world and the violation's subject
+    ends_history: bool = False
+
+
+def crl_replaced(w, c):
+    """The certificate's chain needs another corporate CRL than the renewed chain of its root."""
+    old, new = c.subordinate, c.root.subordinate
+    return old is not None and (old.ca, old.partition) != (new.ca, new.partition)
+
+
+def has_template(w, template):
+    roots = filter(None, [w.model.root, w.model.next_root])
+    return any(root.subordinate and root.subordinate.template == template for root in roots)
+
+
+KNOWN = [
+    Failure(
+        "revoke-claims-too-much",
+        "`revoke` does not say that a certificate stays valid while its issuer's node is away",
+        r"L2: .* stays valid for now, and the command says only",
+        lambda w, r: not w.model.whole(),
+    ),
+    Failure(
+        "merge-misses-block",
+        "the merge misses what one node issued offline after another had journaled its revocation",
+        r"L2: .* revoked by .* passes|L8: .* as valid",
+        lambda w, c: c.offline and all(c.time > r.time and r.journaled for r in c.covered_by),
+    ),
+    Failure(
+        "offline-clock-trusted",
+        "a node without a quorum signs certificates by a clock that has jumped",
+        r"L5: the new .* does not verify: .*not yet valid|L5: .* is ready with a wrong clock",
+        lambda w, _: w.steps[-1].name == "step-clock" and not w.model.whole(),
+    ),
+    Failure(
+        "offline-clock-api-certificate",
+        "it also renews its API certificate by that clock, and no client can connect afterwards",
+        r"L[457]: .*:8444: .*not yet valid",
+        lambda w, _: any(node.clock_stepped_offline for node in w.model.nodes),
+        ends_history=True,
+    ),
+    Failure(
+        "renewal-drops-crl",
+        "a renewal under a rekeyed CA or into another CRL partition drops a CRL that is in use",
+        r"L1: .* is refused .*(unable to get certificate CRL|different CRL scope)",
+        crl_replaced,
+    ),
+    Failure(
+        "renewal-key-identifier",
+        "the request of `root renew` asks for a key identifier that the command then refuses",
+        r"L7: `quorate root renew` exits with 1: .*key identifier",
+        lambda w, _: has_template(w, "as-requested"),
+        ends_history=True,
+    ),
+    Failure(
+        "chain-that-go-rejects",
+        "a corporate chain with a critical directoryName constraint is accepted, and Go rejects it",
+        r"L[15]: .*: Go: .*unhandled critical extension",
+        lambda w, _: has_template(w, "critical-directory"),
+        ends_history=True,
+    ),
+    Failure(
+        "skip-then-rotation",
+        "after `log skip` and a root rotation, a node does not start",
+        r"L3: .* does not run: .*node/skips",
+        lambda w, node: node.skipped_under not in (None, w.model.root),
+        ends_history=True,
+    ),
+    Failure(
+        "shared-issuer-names-no-crl",
+        "a client that follows a chain's URLs never learns that the shared issuer is revoked",
+        r"L2: .* revoked by .*'issuer'.* passes",
+        lambda w, c: c.long_lived and not c.chain[1].crl_urls,
+    ),
+    Failure(
+        "renewal-information-late",
+        "ACME clients are not told to renew when the corporate CA has revoked their chain",
+        r"L2: .* its holder is told to renew in",
+        lambda w, leaf: any(
+            c.leaf == leaf and c.subordinate in w.model.corporate_revoked
+            for c in w.model.certificates
+        ),
+    ),
+    Failure(
+        "shared-key-after-restart",
+        "a node that has restarted does not give the shared issuer's key to a new node",
+        r"L6: .* the key of shared issuer .* must be on|L5: .* refuses .*shared issuer",
+        lambda w, _: any(
+            "share_failed" in "".join(w.installation.log(n, 9)) for n in w.model.nodes
+        ),
+        ends_history=True,
+    ),
+]
+
+
+def match(w, violation):
+    for failure in KNOWN if not w.options.no_known else ():
+        if re.search(failure.pattern, str(violation)) and failure.cause(w, violation.subject):
+            return failure
+    return None

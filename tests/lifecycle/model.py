@@ -1,0 +1,272 @@
+"""What the manual says about the trust domain after the steps so far.
+
+Procedures tell the model what they did.  It runs no command and reads nothing from a node."""
+
+import time
+from collections.abc import Callable
+from dataclasses import dataclass, field
+
+HOUR, DAY = 3600, 86400
+TRUST_DOMAIN = "quorate.test"
+TTL_MAX_S = DAY
+LONG_TTL_S = 398 * DAY
+WINDOW_S = 48 * HOUR
+
+
+@dataclass(frozen=True)
+class X509:
+    pem: str
+    serial: str
+    key_id: str
+    issuer: str  # the authority key identifier
+    not_before: int
+    not_after: int
+    crl_urls: tuple
+    ocsp_urls: tuple
+
+
+@dataclass(eq=False)
+class Node:
+    name: str  # that of its cluster
+    number: int  # differs between a node and its replacement
+    witness: bool = False
+    release: str | None = None  # a past release that it runs, or else the build under test
+    address: str = ""
+    running: bool = False
+    cut: bool = False  # from all of its peers
+    away_since: float | None = None  # when it was last part of a quorum, unless it is now
+    behind: bool = False  # a quorum went on without it
+    starts: int = 0
+    skipped_under: "Root | None" = None  # the root that signed a `log skip` on its disk
+    clock_stepped_offline: bool = False
+
+
+@dataclass(eq=False)
+class Operator:
+    name: str
+    role: str = "admin"
+    added: float = 0
+
+
+@dataclass(frozen=True)
+class Workload:
+    cluster: str
+    namespace: str
+    account: str
+    machine: str
+
+    @property
+    def pod(self):
+        return f"uid-{self.cluster}-{self.namespace}-{self.account}-{self.machine}"
+
+
+WORKLOADS = [
+    Workload("blue", "shop", "cart", "m1"),
+    Workload("blue", "shop", "cart", "m2"),
+    Workload("blue", "pay", "api", "m1"),
+    Workload("green", "shop", "cart", "m1"),
+    Workload("green", "shop", "web", "m2"),
+    Workload("green", "pay", "ledger", "m2"),
+]
+
+
+@dataclass(eq=False)
+class Root:
+    generation: int
+    subordinate: object = None  # corporate.Signed
+    anchor: str = "own"
+
+
+@dataclass(eq=False)
+class Certificate:
+    chain: tuple  # of X509, as it was handed out
+    folder: object  # with key.pem
+    protocol: str
+    node: Node
+    workload: Workload | None = None
+    profile: str | None = None
+    parent: "Certificate | None" = None
+    # Set by Model.hand_out:
+    name: str = ""
+    time: float = 0
+    root: Root | None = None
+    subordinate: object = None
+    level_6: bool = False
+    offline: bool = False
+    logged: bool = False
+    covered_by: list = field(default_factory=list)
+    perhaps_by: list = field(default_factory=list)  # the manual allows either outcome
+    cut_off: bool = False  # an operator accepted that, with --force
+    refused_by: set = field(default_factory=set)  # nodes that have published its revocation
+
+    @property
+    def leaf(self):
+        return self.chain[0]
+
+    @property
+    def long_lived(self):
+        return self.profile == "long"
+
+    def lineage(self):
+        """Itself and the certificates that it renews."""
+        return [self, *(self.parent.lineage() if self.parent else [])]
+
+
+@dataclass(eq=False)
+class Revocation:
+    kind: str
+    words: list  # that name its target on the command line
+    covers: Callable  # of a Certificate
+    blocks: Callable | None = None  # of a Workload; None also once the block is lifted
+    by: tuple = ()
+    comment: str | None = None
+    held_by: set = field(default_factory=set)  # nodes that have it in their log or journal
+    logged: bool = False
+    time: float = 0
+    journaled: bool = False  # there was no quorum at that time
+
+
+class Model:
+    def __init__(self, config):
+        self.config = config
+        self.ahead_s = 0
+        self.nodes, self.removed = [], []
+        self.operators = [Operator("admin")]  # the first one has the root key
+        self.former_operators = []
+        self.names_used = 0
+        self.partitioned = False  # the CRLs of the corporate issuing CA
+        self.signatures = 1
+        self.level_7 = True  # false for a trust domain of 1.0.0 until it is finalized
+        self.finalized = config["origin"] == "new"
+        self.window_s = self.retention_s = 0
+        self.long_lived = False
+        self.root, self.next_root = Root(1), None
+        self.rotation_step, self.rotation_time = 0, 0  # the last step of an unfinished rotation
+        self.anchor_time = 0
+        self.corporate_revoked = []  # of corporate.Signed
+        self.unacknowledged = False
+        self.certificates, self.revocations = [], []
+
+    def now(self):
+        return time.time() + self.ahead_s
+
+    def fresh_number(self):
+        self.names_used += 1
+        return self.names_used
+
+    # ---- Nodes
+
+    def node(self, name):
+        return next(n for n in self.nodes if n.name == name)
+
+    def running(self):
+        return [n for n in self.nodes if n.running]
+
+    def quorum(self):
+        """The nodes that form a quorum, if any do."""
+        linked = [n for n in self.running() if not n.cut or len(self.nodes) == 1]
+        return linked if 2 * len(linked) > len(self.nodes) else []
+
+    def whole(self):
+        return len(self.quorum()) == len(self.nodes) and not any(n.cut for n in self.nodes)
+
+    def outage_s(self):
+        return max(self.now() - (n.away_since or self.now()) for n in self.nodes)
+
+    def serves(self, node):
+        """Whether a running node is ready; None if that is too close to call."""
+        if node in self.quorum():
+            return True
+        if node.witness:
+            return None
+        left_s = self.window_s - (self.now() - node.away_since)
+        return False if left_s <= 0 else True if left_s > 3 * HOUR else None
+
+    def remove(self, node):
+        self.nodes.remove(node)
+        self.removed.append(node)
+        for r in [r for r in self.revocations if not r.logged and r.held_by <= set(self.removed)]:
+            self.revocations.remove(r)  # it was only in journals that nobody will merge
+            for c in self.certificates:
+                c.covered_by = [other for other in c.covered_by if other is not r]
+
+    def replicate(self):
+        """What follows by itself from the nodes that reach each other now."""
+        quorum = set(self.quorum())
+        for n in self.nodes:
+            n.away_since = None if n in quorum else n.away_since or self.now()
+            n.behind = n not in quorum and (n.behind or bool(quorum))
+        for r in self.revocations:
+            r.logged = r.logged or bool(r.held_by & quorum)
+            r.held_by |= quorum if r.logged else set()
+        for c in self.certificates:
+            c.logged = c.logged or c.node in quorum
+
+    # ---- Certificates and revocations
+
+    def live(self):
+        """The certificates that are valid by their dates, with a margin for the checks."""
+        now = self.now()
+        return [c for c in self.certificates if c.leaf.not_before <= now < c.leaf.not_after - 600]
+
+    def blocks_of(self, workload):
+        return [r for r in self.revocations if r.blocks and r.blocks(workload)]
+
+    def hand_out(self, c):
+        c.name = f"certificate {len(self.certificates) + 1} ({c.protocol}, from {c.node.name})"
+        c.time, c.root, c.subordinate = self.now(), self.root, self.root.subordinate
+        c.logged = c.node in self.quorum()
+        c.offline, c.level_6 = not c.logged, not self.level_7
+        # A node without a quorum may issue what the merge then revokes.
+        c.covered_by = self.blocks_of(c.workload) if c.workload else []
+        inherited = c.parent.covered_by + c.parent.perhaps_by if c.parent else []
+        c.covered_by += [r for r in inherited if r.kind == "serial"]
+        c.perhaps_by = inherited + [r for r in self.revocations if not r.logged and r.covers(c)]
+        self.certificates.append(c)
+        return c
+
+    def revoke(self, r):
+        r.time, r.journaled = self.now(), not self.quorum()
+        self.revocations.append(r)
+        for c in self.certificates:
+            if c.leaf.not_after > self.now() and r.covers(c):
+                c.covered_by.append(r)
+        self.replicate()
+
+    def can_publish(self, c):
+        """Whether the CRL that would list this certificate can change now."""
+        return c.logged and bool(self.quorum()) and (c.long_lived or c.node in self.quorum())
+
+    def refused(self, c, node):
+        """Whether a verifier refuses it with what that node publishes; None allows either."""
+        if c.cut_off:
+            return None
+        if c.subordinate in self.corporate_revoked:
+            return True if c.root.anchor == "corporate" else None
+        if node in c.refused_by:
+            return True
+        for r in c.covered_by if node in self.quorum() else ():
+            if r.logged and (r.kind == "issuer" or self.can_publish(c)):
+                return True
+        if c.covered_by or c.perhaps_by:
+            return None
+        # "An issuer that is added during a partition is unknown to the other side."
+        return None if node.behind and c.leaf.issuer not in self.issuers_before(node) else False
+
+    def issuers_before(self, node):
+        return {c.leaf.issuer for c in self.certificates if c.time <= node.away_since}
+
+    def issuance_stopped(self):
+        return self.root.anchor == "corporate" and self.root.subordinate in self.corporate_revoked
+
+    # ---- Operators and roots
+
+    def knowing(self, operator):
+        """The running nodes that have learned of this operator."""
+        return [n for n in self.running() if not n.behind or n.away_since > operator.added]
+
+    def admins(self):
+        return [o for o in self.operators if o.role == "admin"]
+
+    def rotation_due(self):
+        return self.rotation_step and self.now() > self.rotation_time + TTL_MAX_S - HOUR

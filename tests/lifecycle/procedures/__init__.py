@@ -1,0 +1,107 @@
+"""The table of procedures.  Each row's function follows the manual, and tells the model."""
+
+from collections.abc import Callable
+from dataclasses import dataclass, field
+
+from ..factors import FACTORS
+from . import (
+    corporate,
+    issuance,
+    keys,
+    members,
+    operators,
+    recovery,
+    revocation,
+    start,
+    upgrade,
+    weather,
+)
+
+
+@dataclass
+class Procedure:
+    name: str
+    weight: float
+    run: Callable  # of the world and the inputs
+    # Of the model: for each input its possible values, simplest first.  The procedure does not
+    # apply if that is false, or if an input has no value.
+    inputs: Callable
+    only: dict = field(default_factory=dict)  # factor values without which it never applies
+
+    def fits(self, config):
+        return all(config[factor] in values for factor, values in self.only.items())
+
+    def choices(self, model):
+        if not self.fits(model.config) or bool(model.nodes) == (self.name == "init"):
+            return None
+        inputs = self.inputs(model)
+        inputs = {} if inputs is True else inputs if isinstance(inputs, dict) else None
+        return inputs if inputs is not None and all(inputs.values()) else None
+
+
+UPGRADED = {"origin": FACTORS["origin"][1:]}
+WINDOW = {"window": ["on"]}
+LONG_LIVED = {"long-lived": ["on"]}
+
+TABLE = [
+    Procedure("init", 1, start.init, start.can_init),
+    # Nodes and operators
+    Procedure("admit-node", 2, members.admit, members.can_admit),
+    Procedure("remove-node", 1, members.remove, members.can_remove),
+    Procedure("replace-node", 1, members.replace, members.can_remove),
+    Procedure("change-address", 1, members.change_address, members.can_change_address),
+    Procedure("add-operator", 1, operators.add, operators.can_add),
+    Procedure("remove-operator", 1, operators.remove, operators.can_remove),
+    # Keys
+    Procedure("rotate-issuers", 1, keys.rotate_issuers, keys.can_rotate_issuers),
+    Procedure("rotate-shared", 1, keys.rotate_shared, keys.can_rotate_shared, LONG_LIVED),
+    Procedure("rotate-root-1", 3, keys.distribute_root, keys.can_distribute_root),
+    Procedure("rotate-root-2", 6, keys.activate_root, keys.can_take_step(2)),
+    Procedure("rotate-root-3", 6, keys.drop_old_root, keys.can_take_step(3)),
+    Procedure("cancel-rotation", 1, keys.cancel_rotation, keys.can_cancel_rotation),
+    # Under a corporate CA
+    Procedure("renew-same-ca", 2, corporate.renew, corporate.can_renew),
+    Procedure("renew-rekeyed-ca", 2, corporate.renew_rekeyed, corporate.can_renew),
+    Procedure("renew-other-partition", 3, corporate.renew_elsewhere, corporate.can_move),
+    Procedure("corporate-revocation", 2, corporate.be_revoked, corporate.can_renew),
+    Procedure("change-anchor", 2, corporate.change_anchor, corporate.can_change_anchor),
+    Procedure("upload-crl", 1, corporate.upload_crl, corporate.can_upload_crl),
+    # Revocation
+    Procedure("revoke-serial", 2, revocation.by_serial, revocation.can_name_serial),
+    Procedure("revoke-workload", 1, revocation.by_workload, revocation.can_name_workload),
+    Procedure("revoke-pod", 1, revocation.by_pod, revocation.can_name_workload),
+    Procedure("revoke-machine", 1, revocation.by_machine, revocation.can_name_machine),
+    Procedure("revoke-selection", 2, revocation.by_selection, revocation.can_select),
+    Procedure("block", 2, revocation.block, revocation.can_block),
+    Procedure("lift", 5, revocation.lift, revocation.can_lift),
+    Procedure("revoke-issuer", 1, revocation.of_issuer, revocation.can_revoke_issuer),
+    # Recovery
+    Procedure("back-up", 1, recovery.back_up, recovery.can_back_up),
+    Procedure("restore", 1, recovery.restore, recovery.can_restore),
+    Procedure("recover-alone", 1, recovery.recover_alone, recovery.can_recover_alone),
+    Procedure("log-skip", 1, recovery.skip_entry, recovery.can_skip_entry),
+    Procedure("submit-journal", 5, recovery.submit_journal, recovery.can_submit_journal, WINDOW),
+    # Upgrades
+    Procedure("upgrade-node", 9, upgrade.upgrade_node, upgrade.can_upgrade_node, UPGRADED),
+    Procedure("roll-back-node", 2, upgrade.roll_back_node, upgrade.can_roll_back_node, UPGRADED),
+    Procedure("finalize", 12, upgrade.finalize, upgrade.can_finalize, UPGRADED),
+    # Clients
+    Procedure("issue-workloads", 2, issuance.workloads, issuance.can_serve_workloads),
+    Procedure("renew-workload", 3, issuance.renew("token"), issuance.can_renew("token")),
+    Procedure("issue-vault", 1, issuance.enroll("vault"), issuance.can_enroll),
+    Procedure("issue-ejbca", 1, issuance.enroll("ejbca"), issuance.can_enroll),
+    Procedure("issue-acme", 2, issuance.enroll("acme"), issuance.can_enroll),
+    Procedure("issue-est", 1, issuance.enroll("est"), issuance.can_enroll),
+    Procedure("renew-est", 3, issuance.renew("est"), issuance.can_renew("est")),
+    # Machines, links and clocks
+    Procedure("restart", 4, weather.restart, upgrade, weather.can_restart),
+    Procedure("restart-all", 1, weather.restart_all, weather.can_restart_all),
+    Procedure("stop-node", 2, weather.stop, weather.can_stop),
+    Procedure("start-node", 6, weather.start, upgrade, weather.can_start),
+    Procedure("cut-links", 2, weather.cut, weather.can_cut),
+    Procedure("heal-links", 5, weather.heal, weather.can_heal),
+    Procedure("pass-time", 3, weather.pass_time, weather.can_pass_time),
+    Procedure("step-clock", 1, weather.step_clock, weather.can_step_clock),
+]
+
+PROCEDURES = {p.name: p for p in TABLE}

@@ -1,0 +1,78 @@
+"""docs/how-to/corporate-root.md and docs/runbooks/corporate-ca.md."""
+
+from ..commands import ROOT_KEY, change, do
+from ..corporation import UNUSUAL
+from ..invariants import check_all
+from ..model import HOUR, TTL_MAX_S
+from ..violation import Violation
+
+
+def sign_again(w, csr, template):
+    if template not in UNUSUAL:
+        raise Violation("L7", f"the usable template {template} is refused")
+    return w.corporation.sign(csr, "plain")
+
+
+def install(w, words, csr, template, other_partition=False, **how):
+    """The company signs the request, and the command takes the answer."""
+    signed = w.corporation.sign(csr, template, other_partition)
+    refusal = "constraint" if template in UNUSUAL else None
+    if change(w, *words, *w.corporation.options(signed), refusal=refusal, **how) is None:
+        signed = sign_again(w, csr, template)
+        change(w, *words, *w.corporation.options(signed), **how)
+    return signed
+
+
+def can_renew(m):
+    return bool(m.root.subordinate) and m.whole() and not m.rotation_step
+
+
+def can_move(m):
+    return m.partitioned and can_renew(m)
+
+
+def renew(w, other_partition=False):
+    root, csr = w.model.root, f"renewal-{w.model.fresh_number()}.csr"
+    do(w, "root", "renew", "--csr", csr, *ROOT_KEY)
+    words = ["root", "renew", *ROOT_KEY]
+    root.subordinate = install(w, words, csr, root.subordinate.template, other_partition)
+
+
+def renew_rekeyed(w):
+    w.corporation.rekey()
+    renew(w)
+
+
+def renew_elsewhere(w):
+    renew(w, other_partition=True)
+
+
+def be_revoked(w):
+    """The corporate CA revokes our certificate, nodes fetch its CRL, and the key is safe."""
+    subordinate = w.model.root.subordinate
+    w.corporation.revoke(subordinate)
+    w.model.corporate_revoked.append(subordinate)
+    check_all(w)
+    renew(w)
+
+
+def can_change_anchor(m):
+    return can_renew(m)
+
+
+def change_anchor(w):
+    m = w.model
+    anchor = "own" if m.root.anchor == "corporate" else "corporate"
+    early = anchor == "corporate" and m.now() < m.anchor_time + TTL_MAX_S + HOUR
+    if change(w, "root", "renew", "--anchor", anchor, *ROOT_KEY, refusal="--force" * early):
+        m.root.anchor, m.anchor_time = anchor, m.now()
+
+
+def can_upload_crl(m):
+    return bool(m.root.subordinate)
+
+
+def upload_crl(w):
+    signed = w.model.root.subordinate
+    w.corporation.publish(signed.ca, signed.partition)
+    do(w, "crl", "upload", *w.corporation.crl_files(signed))

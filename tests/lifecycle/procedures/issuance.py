@@ -1,0 +1,78 @@
+"""Clients get and renew certificates: docs/protocols."""
+
+from ..invariants.nodes import serves
+from ..model import HOUR, WORKLOADS
+from ..violation import Violation
+
+
+def serving(m, quorum):
+    nodes = m.quorum() if quorum else [n for n in m.running() if m.serves(n)]
+    return [n.name for n in nodes if not n.witness]
+
+
+def can_serve_workloads(m):
+    return {"node": serving(m, quorum=False)}
+
+
+def workloads(w, node):
+    for workload in WORKLOADS:
+        w.eventually(serves, "token", w.model.node(node), workload=workload)
+
+
+def can_enroll(m):
+    profiles = ["web", "long", "long"] if m.long_lived and m.whole() else ["web"]
+    return {"node": serving(m, quorum=True), "profile": profiles}
+
+
+def enroll(protocol):
+    def run(w, node, profile):
+        w.eventually(serves, protocol, w.model.node(node), profile=profile)
+
+    return run
+
+
+def renewable(m, kind):
+    """Newest first.  Their first ancestor is young enough for the policy's --renew-max."""
+    return [
+        c
+        for c in reversed(m.live())
+        if c.lineage()[-1].protocol == kind
+        and c.lineage()[-1].time > m.now() - 23 * HOUR
+        and (m.whole() or not c.long_lived)
+        and (c.logged or c.node in m.running())
+        and not c.cut_off
+        and c.subordinate not in m.corporate_revoked
+    ][:8]
+
+
+def can_renew(kind):
+    def inputs(m):
+        newest = [str(i) for i in range(len(renewable(m, kind)))]
+        return {"node": serving(m, quorum=kind == "est"), "newest": newest}
+
+    return inputs
+
+
+def renew(kind):
+    def run(w, node, newest):
+        m = w.model
+        parent, at = renewable(m, kind)[int(newest)], m.node(node)
+        # Across a partition, only the node that issued the parent is sure to know it.
+        if not parent.logged or (at.behind and parent.time > at.away_since):
+            at = parent.node if parent.node in m.running() else at
+        if m.serves(at) and (kind == "token" or at in m.quorum()):
+            what = {"parent": parent, "workload": parent.workload, "profile": parent.profile}
+            w.eventually(serves, "est" if kind == "est" else "renewal", at, **what)
+
+    return run
+
+
+def wait_for_other_issuer(w, old):
+    """Until the node of that certificate signs with another issuer."""
+
+    def switched(_):
+        yield from serves(w, "vault", old.node, profile="web")
+        if w.model.certificates[-1].leaf.issuer == old.leaf.issuer:
+            yield Violation("L7", f"{old.node.name} keeps its issuer after the rotation")
+
+    w.eventually(switched)

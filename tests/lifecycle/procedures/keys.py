@@ -1,0 +1,109 @@
+"""docs/how-to/rotate-issuers.md, rotate-root.md and long-lived-certificates.md."""
+
+from .. import hsm
+from ..commands import ROOT_KEY, catch_up, change, do
+from ..corporation import TEMPLATES, Corporation
+from ..invariants import check_all
+from ..model import HOUR, LONG_TTL_S, TTL_MAX_S, Root
+from . import corporate, weather
+
+TOO_EARLY = r"Run this command again then|--force"
+
+
+def can_rotate_issuers(m):
+    issuing = [n.name for n in m.nodes if not n.witness]
+    keys = ["p256", "p384"] if m.config["keys"] == "files" else ["p256"]
+    return m.whole() and {"node": ["all", *issuing], "key": keys}
+
+
+def rotate_issuers(w, node, key):
+    change(w, "issuer", "rotate", *([] if node == "all" else [node]), "--key", key, *ROOT_KEY)
+
+
+def can_rotate_shared(m):
+    return m.long_lived and m.whole()
+
+
+def rotate_shared(w):
+    change(w, "issuer", "share", "--rotate", *ROOT_KEY)
+
+
+def step_done(w):
+    return lambda: not (w.folder / "admin/root-step").exists()
+
+
+def can_distribute_root(m):
+    inputs = {"to": ["self-signed"]}
+    if m.level_7:
+        inputs["to"] += ["corporate", "corporate", "rekeyed-corporate"]
+        inputs["template"] = ["plain", "plain", *TEMPLATES]
+    return m.whole() and not m.rotation_step and inputs
+
+
+def distribute_root(w, to, template="plain"):
+    m, number = w.model, w.model.fresh_number()
+    root, words = Root(number), ["root", "rotate", *ROOT_KEY]
+    key = hsm.option(w, "--root-key", f"root-{number}")
+    if to == "self-signed":
+        change(
+            w, *words, *key, *(["--self-signed"] if m.root.subordinate else []), done=step_done(w)
+        )
+    else:
+        w.corporation = w.corporation or Corporation(w)
+        if to == "rekeyed-corporate":
+            w.corporation.rekey()
+        csr = f"next-{number}.csr"
+        do(w, *words, *key, "--subject", f"CN=Mesh CA G{number},O=Example Corp", "--csr", csr)
+        root.anchor = m.root.anchor if m.root.subordinate else "corporate"
+        root.subordinate = corporate.install(w, words, csr, template, done=step_done(w))
+    m.next_root, m.rotation_step, m.rotation_time = root, 1, m.now()
+
+
+def wait_s(m, step):
+    return LONG_TTL_S if step == 3 and m.long_lived else TTL_MAX_S
+
+
+def can_take_step(step):
+    def inputs(m):
+        how = ["force", "at-once"] + ["wait", "wait"] * weather.has_time(m, wait_s(m, step))
+        return m.whole() and m.rotation_step == step - 1 and {"how": how}
+
+    return inputs
+
+
+def take_step(w, step, how):
+    """Returns whether it was taken.  Too early, and without --force, it must not hurt anyone."""
+    m = w.model
+    if how == "wait":
+        weather.advance(w, wait_s(m, step) + HOUR)
+        check_all(w)
+    early = how == "at-once" and m.now() < m.rotation_time + wait_s(m, step) + HOUR
+    words = ["root", "rotate", *ROOT_KEY, *(["--force"] if how == "force" else [])]
+    return change(w, *words, refusal=TOO_EARLY if early else None, done=step_done(w)) is not None
+
+
+def activate_root(w, how):
+    m = w.model
+    if take_step(w, 2, how):
+        m.root, m.next_root, m.rotation_step, m.rotation_time = m.next_root, None, 2, m.now()
+        catch_up(w)
+        if m.long_lived and "directory" in getattr(m.root.subordinate, "template", ""):
+            rotate_shared(w)
+
+
+def drop_old_root(w, how):
+    m = w.model
+    if take_step(w, 3, how):
+        m.rotation_step = 0
+        for c in m.certificates:
+            c.cut_off |= how == "force" and c.root is not m.root
+        catch_up(w)
+
+
+def can_cancel_rotation(m):
+    return m.whole() and m.rotation_step == 1
+
+
+def cancel_rotation(w):
+    change(w, "root", "withdraw", *ROOT_KEY)
+    w.model.next_root, w.model.rotation_step = None, 0

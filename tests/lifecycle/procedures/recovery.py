@@ -1,0 +1,122 @@
+"""docs/runbooks/disaster-recovery.md, poison-entry.md and docs/how-to/issue-offline.md."""
+
+import shutil
+
+from .. import clients
+from ..commands import ROOT_KEY, change, do, recovery
+from ..invariants import check_all
+from ..model import WORKLOADS, Node
+from . import members, revocation
+
+
+def can_back_up(m):
+    return m.quorum() and {"by": [o.name for o in m.operators]}
+
+
+def back_up(w, by="admin"):
+    file = f"backup-{len(w.steps)}.snapshot"
+    do(w, "snapshot", "save", file, "--identity", by)
+    do(w, "log", "verify", "--all", file, "--root", f"{by}/root.pem")
+    return file
+
+
+def lose_all_but(w, survivor):
+    for node in w.model.running():
+        w.installation.stop(node, "stop" if node is survivor else "kill")
+
+
+def go_on_with(w, node):
+    """The runbook's "Afterwards"."""
+    m = w.model
+    for lost in [n for n in m.nodes if n is not node]:
+        m.remove(lost)
+    if node.cut:
+        w.installation.set_cut(node, False)
+    w.installation.start(node)
+    members.wait_until_ready(w, node)
+    for o in m.operators[1:]:
+        shutil.copy(w.folder / "admin/servers", w.folder / o.name)
+
+
+def can_restore(m):
+    return m.quorum() and {"node": members.NAMES[:2]}
+
+
+def restore(w, node):
+    m, file = w.model, back_up(w)
+    lose_all_but(w, None)
+    new = Node(node, m.fresh_number())
+    recovery(w, "snapshot", "restore", file, *w.installation.create(new), *ROOT_KEY, "--yes")
+    m.nodes.append(new)
+    for r in m.revocations:
+        r.held_by |= {new} if r.logged else set()
+    go_on_with(w, new)
+    if m.long_lived:
+        issuers = do(w, "issuer", "list", "-o", "json").json()["issuers"]
+        lost = [i["key_id"] for i in issuers if i["class"] == "shared" and i["state"] != "revoked"]
+        change(w, "issuer", "share", *ROOT_KEY)
+        for key_id in lost:
+            revocation.revoke_issuer(w, key_id)
+
+
+def can_recover_alone(m):
+    latest = [n.name for n in m.nodes if not n.behind and not n.witness]
+    return len(m.nodes) > 1 and {"node": latest}
+
+
+def recover_alone(w, node):
+    survivor = w.model.node(node)
+    lose_all_but(w, survivor)
+    recovery(w, "recover", "--alone", *w.installation.at(survivor), "--yes")
+    go_on_with(w, survivor)
+
+
+def can_skip_entry(m):
+    return m.whole() and len(m.nodes) > 1
+
+
+def skip_entry(w):
+    """The entry is a request that the leader logged after its last follower had crashed."""
+    m = w.model
+    status = w.monitor(m.nodes[0], "/v1/status").json()
+    leader = m.node(next((x["cluster"] for x in status["members"] if x["leader"]), m.nodes[0].name))
+    others = [n for n in m.nodes if n is not leader]
+    free = next((x for x in WORKLOADS if not m.blocks_of(x)), WORKLOADS[0])
+    request = ["--new-key", f"skipped-{len(w.steps)}.key", "--token-file", clients.token(w, free)]
+    for node in others:
+        w.installation.stop(node, "kill")
+    w.ask("request", *request, *clients.server(leader), timeout_s=0.5)
+    status = w.monitor(leader, "/v1/status").json()
+    w.installation.stop(leader, "kill")
+    if status["last_index"] > status["commit"]:  # or else it had stepped down, and logged nothing
+        w.installation.skip(status["last_index"], leader, others)
+        for node in m.nodes:
+            node.skipped_under = node.skipped_under or m.root
+    for node in [leader, *others]:
+        w.installation.start(node)
+
+
+def unmerged(m):
+    """Nodes that have a journal, and that are removed or can be."""
+    nodes = dict.fromkeys(c.node for c in m.live() if not c.logged)
+    removable = (members.can_remove(m) or {}).get("node", [])
+    return {n.name: n for n in nodes if n in m.removed or n.name in removable}
+
+
+def can_submit_journal(m):
+    return m.quorum() and {"node": list(unmerged(m))}
+
+
+def submit_journal(w, node):
+    m, lost = w.model, unmerged(w.model)[node]
+    if lost.running:
+        w.installation.stop(lost)
+    do(w, "journal", "submit", *w.installation.journal(lost))
+    for c in m.certificates:
+        if c.node is lost and not c.logged:
+            c.logged = True
+            if lost in m.removed:  # "they may miss its certificates"
+                c.covered_by, c.perhaps_by = [], c.perhaps_by + c.covered_by
+    if lost in m.nodes:
+        check_all(w)
+        members.remove(w, node)

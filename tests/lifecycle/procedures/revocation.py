@@ -1,0 +1,188 @@
+"""docs/how-to/revoke.md."""
+
+import re
+
+from ..commands import ROOT_KEY, change, signers, supports
+from ..invariants import check_all
+from ..model import HOUR, WORKLOADS, Revocation
+from ..violation import Violation
+from . import issuance
+
+NOT_YET = re.compile(r"journal|not yet|no CRL|no more CRLs|cannot|not publish|does not answer")
+MOST_BLOCKS = 2  # so that most workloads still get certificates
+
+
+def recent(m):
+    return [c for c in reversed(m.live()) if not c.covered_by and c.logged][:12]
+
+
+def takers(m):
+    """The nodes that log or journal a revocation."""
+    return [n for n in m.running() if n in m.quorum() or (m.serves(n) and not n.witness)]
+
+
+def revoking(m, **inputs):
+    """Adds the inputs that every revocation has."""
+    if not m.quorum() and any(m.serves(n) is not True for n in m.running()):
+        return False
+    inputs["by"] = [o.name for o in m.operators if o.role != "auditor"]
+    inputs["wait"] = ["no", "all"] if m.whole() else ["no"]
+    # A node without a quorum that is restarted just then, and so misses the command.
+    away = [n.name for n in takers(m) if n.cut and len(takers(m)) > 1]
+    inputs["missed_by"] = ["none", *away]
+    return takers(m) and inputs
+
+
+def revoke(w, r, by, wait, missed_by, options=()):
+    m, absent = w.model, w.model.node(missed_by) if missed_by != "none" else None
+    operator = next(o for o in m.operators if o.name == by)
+    r.by = tuple(o.name for o in signers(w, operator))
+    r.comment = f"INC-{len(w.steps)}" if m.level_7 else None
+    words = ["revoke", *r.words, *options, *(["--comment", r.comment] if r.comment else [])]
+    waits = ["--wait", "all"] if wait == "all" and r.kind != "block-only" else []
+    if absent:
+        w.installation.stop(absent, "kill")
+    late = [c for c in m.live() if r.covers(c) and c.logged and not m.can_publish(c)]
+    result = change(
+        w, *words, *waits, by=operator, submit=waits if supports(w, "submit", "--wait") else [],
+        allow=(0, 1, 4) if any(c.node in m.removed for c in late) else (0, 4),
+    )  # fmt: skip
+    if result.status == 1 and not re.search("issuer revoke|[Rr]evoke the issuer", result.text):
+        raise Violation("L7", f"`quorate revoke` fails: {result.text}")
+    r.held_by = set(takers(m))
+    fresh = [c for c in late if not c.covered_by and not c.perhaps_by]
+    m.revoke(r)
+    if fresh and not NOT_YET.search(result.text):
+        text = f"{fresh[0].name} stays valid for now, and the command says only: {result.text}"
+        w.record(Violation("L2", text, r))
+    if absent:
+        w.installation.start(absent)
+
+
+def can_name_serial(m):
+    return revoking(m, newest=[str(i) for i in range(len(recent(m)))])
+
+
+def by_serial(w, newest, **how):
+    target = recent(w.model)[int(newest)]
+    # docs/protocols/est.md: a device's other certificates are revoked with it.
+    first = target.lineage()[-1] if target.protocol == "est" else target
+    revoke(w, Revocation("serial", [target.leaf.serial], lambda c: first in c.lineage()), **how)
+
+
+def blocks(m):
+    return [r for r in m.revocations if r.blocks]
+
+
+def can_name_workload(m):
+    workloads = [str(i) for i in range(len(WORKLOADS))]
+    return len(blocks(m)) < MOST_BLOCKS and revoking(m, workload=workloads)
+
+
+def of_workloads(kind, words, matches, revokes=True):
+    def covers(c):
+        return revokes and c.workload is not None and matches(c.workload)
+
+    return Revocation(kind, words, covers, blocks=matches)
+
+
+def by_workload(w, workload, **how):
+    def name(x):
+        return f"{x.namespace}/{x.account}"
+
+    target = name(WORKLOADS[int(workload)])
+    revoke(w, of_workloads("workload", [target], lambda x: name(x) == target), **how)
+
+
+def by_pod(w, workload, **how):
+    target = WORKLOADS[int(workload)]
+    revoke(w, of_workloads("pod", ["--pod", target.pod], lambda x: x == target), **how)
+
+
+def can_name_machine(m):
+    # "Certificates from before finalization name no machine."
+    return m.level_7 and not any(c.level_6 for c in m.live()) and can_name_workload(m)
+
+
+def scope(workload, *fields):
+    """The options that select these fields of a workload, and the test for them."""
+    target = WORKLOADS[int(workload)]
+    words = [word for f in fields for word in (f"--{f}", getattr(target, f))]
+    return words, lambda x: all(getattr(x, f) == getattr(target, f) for f in fields)
+
+
+def by_machine(w, workload, **how):
+    revoke(w, of_workloads("machine", *scope(workload, "machine", "cluster")), **how)
+
+
+def can_block(m):
+    inputs = m.level_7 and can_name_workload(m)
+    what = ["namespace", "cluster", "namespace,cluster"]
+    return inputs and inputs | {"what": what, "flag": ["block", "block", "block-only"]}
+
+
+def block(w, workload, what, flag, **how):
+    r = of_workloads(flag, *scope(workload, *what.split(",")), revokes=flag == "block")
+    revoke(w, r, options=[f"--{flag}"], **how)
+
+
+def can_select(m):
+    what = ["namespace", "cluster", "namespace,cluster", "issuer", "profile"]
+    inputs = can_name_serial(m)
+    return inputs and inputs | {"what": what, "since": ["any", "any", "2h"]}
+
+
+def by_selection(w, newest, what, since, **how):
+    """A selection that has one of the recent certificates."""
+    target, now = recent(w.model)[int(newest)], w.model.now()
+    if what == "issuer":
+        issuer = target.leaf.issuer
+        words, matches = ["--issuer", issuer], lambda c: c.leaf.issuer == issuer
+    elif what == "profile" or not target.workload:
+        profile = target.profile or "web"
+        words, matches = ["--profile", profile], lambda c: c.profile == profile
+    else:
+        words, has = scope(WORKLOADS.index(target.workload), *what.split(","))
+        matches = lambda c: c.workload is not None and has(c.workload)  # noqa: E731
+
+    def covers(c):
+        candidates = c.lineage() if what == "issuer" else [c]
+        return any(matches(x) and (since == "any" or x.time > now - 2 * HOUR) for x in candidates)
+
+    words += [] if since == "any" else ["--since", since]
+    revoke(w, Revocation("selection", words, covers), **how)
+
+
+def can_lift(m):
+    return m.whole() and {"block": [str(i) for i in range(len(blocks(m)))]}
+
+
+def lift(w, block):
+    target = blocks(w.model)[int(block)].words
+    change(w, "revoke", *target, "--lift")
+    for r in w.model.revocations:
+        r.blocks = None if r.words == target else r.blocks
+
+
+def revoke_issuer(w, key_id):
+    m = w.model
+    change(w, "issuer", "revoke", key_id, "--reason", "superseded", *ROOT_KEY)
+    r = Revocation("issuer", ["issuer", key_id], lambda c: c.leaf.issuer == key_id)
+    r.by, r.held_by = tuple(o.name for o in signers(w)), set(m.quorum())
+    m.revoke(r)
+
+
+def can_revoke_issuer(m):
+    return m.whole() and {"newest": [str(i) for i in range(len(recent(m)))]}
+
+
+def of_issuer(w, newest):
+    """docs/how-to/rotate-issuers.md: the node gets a new issuer first, and stays."""
+    m, target = w.model, recent(w.model)[int(newest)]
+    if target.long_lived:
+        change(w, "issuer", "share", "--rotate", *ROOT_KEY)
+    elif target.node in m.nodes:
+        change(w, "issuer", "rotate", target.node.name, *ROOT_KEY)
+        issuance.wait_for_other_issuer(w, target)
+    check_all(w)
+    revoke_issuer(w, target.leaf.issuer)

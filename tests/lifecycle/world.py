@@ -1,0 +1,197 @@
+"""One history's folder, addresses, clocks and commands, and the violations that it has found."""
+
+import http.client
+import json
+import os
+import shlex
+import shutil
+import ssl
+import struct
+import subprocess
+import tempfile
+import time
+from dataclasses import dataclass
+from pathlib import Path
+
+from . import known
+from .installations import INSTALLATIONS
+from .model import Model
+from .verifiers import Verifiers
+from .violation import HistoryEnds, Violation
+from .web import Web
+
+KNOWN_AFTER_S = 2  # a known failure need not last for the whole deadline
+# Over TLS this client only fetches.  `quorate` and curl verify the nodes, by the moved clock.
+UNVERIFIED = ssl._create_unverified_context
+
+
+@dataclass
+class Result:
+    status: int
+    out: str
+    err: str
+
+    @property
+    def text(self):
+        return " ".join((self.out + self.err).split())
+
+    def json(self):
+        return json.loads(self.out)
+
+
+@dataclass
+class Response:
+    status: int  # 0 without an answer
+    body: bytes
+    headers: object = None
+
+    @property
+    def text(self):
+        return self.body.decode(errors="replace")
+
+    def json(self):
+        return json.loads(self.body)
+
+
+class World:
+    def __init__(self, config, options):
+        self.config, self.options, self.tools = config, options, options.tools
+        self.folder = Path(tempfile.mkdtemp(prefix="quorate-lifecycle-"))
+        self.model = Model(config)
+        self.transcript = []
+        self.steps = []  # so far, the current one included
+        self.found = []  # (Violation, its known.Failure or None, number of the step)
+        self.excused = set()
+        self.memo = {}  # for clients and checks
+        self.tls = {}
+        self.release = None  # of the `quorate` command
+        self.web = Web()
+        self.corporation = None
+        self.env = {
+            "PATH": os.environ["PATH"],
+            "HOME": str(self.folder),
+            "LD_PRELOAD": str(self.tools / "skew.so"),
+            "SKEW_FILE": str(self.folder / "clock"),
+            "SOFTHSM2_CONF": str(self.folder / "softhsm.conf"),
+            "QUORATE_PIN_FILE": str(self.folder / "pin"),
+            "QUORATE_IDENTITY": str(self.folder / "admin"),
+        }
+        self.set_clock("clock", 0)
+        self.verifiers = Verifiers(self)
+        self.installation = INSTALLATIONS[config["installation"]](self)
+
+    def close(self):
+        self.installation.close()
+        self.verifiers.close()
+        self.web.close()
+        if self.options.keep:
+            self.note(f"the files are in {self.folder}")
+        else:
+            shutil.rmtree(self.folder)
+
+    def note(self, text):
+        self.transcript.append(f"    # {text}")
+
+    def set_clock(self, file, ahead_s):
+        """For tests/e2e/skew.c, which has mapped the file."""
+        fd = os.open(self.folder / file, os.O_WRONLY | os.O_CREAT)
+        os.write(fd, struct.pack("<q", ahead_s * 10**6))
+        os.close(fd)
+
+    # ---- Commands and requests
+
+    def program(self, name, release=None):
+        return self.options.programs[release] / name
+
+    def run(self, *words, stdin=b"", timeout_s=180):
+        words = [str(word) for word in words]
+        try:
+            done = subprocess.run(
+                words, cwd=self.folder, env=self.env, input=stdin, capture_output=True,
+                timeout=timeout_s,
+            )  # fmt: skip
+        except subprocess.TimeoutExpired:
+            return Result(-1, "", f"no result within {timeout_s} s")
+        return Result(done.returncode, done.stdout.decode("latin-1"), done.stderr.decode("latin-1"))
+
+    def tool(self, *words, stdin=b""):
+        """The output of a program that is not under test."""
+        result = self.run(*words, stdin=stdin)
+        if result.status != 0:
+            raise RuntimeError(f"{words}: {result.text}")
+        return result.out
+
+    def ask(self, *words, **how):
+        """Runs `quorate` for a check, which leaves no line in the transcript."""
+        return self.run(self.program("quorate", self.release), *words, **how)
+
+    def quorate(self, *words):
+        result = self.ask(*words)
+        self.transcript.append("    quorate " + shlex.join(str(word) for word in words))
+        if result.status != 0:
+            self.note(f"exit status {result.status}: {result.text[-600:]}")
+        return result
+
+    def http(self, node, port, path, body=None, headers=None, client=None, method=None):
+        if port == 8444:
+            if client not in self.tls:
+                self.tls[client] = UNVERIFIED(certfile=client)
+            tls = self.tls[client]
+            link = http.client.HTTPSConnection(node.address, port, timeout=20, context=tls)
+        else:
+            link = http.client.HTTPConnection(node.address, port, timeout=20)
+        if isinstance(body, dict):
+            body, headers = json.dumps(body), {"Content-Type": "application/json"} | (headers or {})
+        try:
+            link.request(method or ("GET" if body is None else "POST"), path, body, headers or {})
+            answer = link.getresponse()
+            return Response(answer.status, answer.read(), answer.headers)
+        except (OSError, http.client.HTTPException) as error:
+            return Response(0, f"no answer: {error}".encode())
+        finally:
+            link.close()
+
+    def monitor(self, node, path, body=None):
+        """A request as an auditor.  It is much cheaper than a command, so waits poll with it."""
+        return self.http(node, 8444, path, body, client=self.folder / "monitor.pem")
+
+    # ---- Violations
+
+    def record(self, violation):
+        """Returns if the history can go on."""
+        failure = known.match(self, violation)
+        self.found.append((violation, failure, len(self.steps)))
+        self.note(f"{'known' if failure else 'VIOLATED'} {violation}")
+        if violation.subject is not None:
+            self.excused.add((violation.invariant, violation.subject))
+        if failure.ends_history if failure else not self.options.keep_going:
+            raise HistoryEnds
+
+    def eventually(self, check, *arguments, **named):
+        """Repeats a check until it yields no violation, and records those that last."""
+        began = time.monotonic()
+        while True:
+            found = check(self, *arguments, **named)
+            left = [v for v in found if (v.invariant, v.subject) not in self.excused]
+            if not left:
+                return
+            waited_s = time.monotonic() - began
+            exited = list(self.installation.exited())
+            if exited:
+                raise exited[0]
+            if waited_s > self.options.deadline_s or (
+                waited_s > KNOWN_AFTER_S and all(known.match(self, v) for v in left)
+            ):
+                for violation in sorted(left, key=lambda v: known.match(self, v) is not None):
+                    self.record(violation)
+                if any(v.subject is None and not known.match(self, v) for v in left):
+                    raise HistoryEnds
+                return
+            time.sleep(min(1, 0.1 + waited_s / 4))
+
+    def wait_for(self, invariant, what, condition):
+        def check(_):
+            if not condition():
+                yield Violation(invariant, f"waited in vain until {what}")
+
+        self.eventually(check)
