@@ -432,6 +432,14 @@ static void act_address(struct act *a, const struct ca_address *to)
 	add_names(&a->what, " at ", to->api_addresses, to->api_addresses_n);
 }
 
+static void act_acknowledgment(struct act *a, uint64_t index)
+{
+	a->kind = "acknowledgment";
+	buf_printf(&a->name, "%llu", (unsigned long long)index);
+	buf_printf(&a->what, "the action at log index %llu was reviewed",
+	    (unsigned long long)index);
+}
+
 static void act_of(struct act *a, const struct ca_admin *c)
 {
 	switch (c->kind) {
@@ -478,6 +486,9 @@ static void act_of(struct act *a, const struct ca_admin *c)
 	case CA_ADMIN_SET_LEVEL: act_level(a, &c->u.set_level); break;
 	case CA_ADMIN_SET_UPSTREAM:
 		act_upstream(a, &c->u.set_upstream.to);
+		break;
+	case CA_ADMIN_ACKNOWLEDGE:
+		act_acknowledgment(a, c->u.acknowledge);
 		break;
 	case CA_ADMIN_SHUN: /* never in the log */
 		act_shun(a, c->u.shun.nodes, c->u.shun.n);

@@ -16,6 +16,7 @@
 
 #include "ca/apply/import.h"
 #include "ca/apply/logout.h"
+#include "ca/apply/oversight.h"
 #include "ca/apply/shared.h"
 #include "ca/apply/upstream.h"
 #include "ca/internal.h"
@@ -192,7 +193,8 @@ enum code ca_skip(struct ca *ca, uint64_t index, struct span raw,
 	struct record_row row = {0};
 	enum code rc = check_skip(ca, index, raw, sig, e);
 
-	if (rc != E_OK || (rc = begin_entry(ca, index, out, e)) != E_OK)
+	if (rc != E_OK || (rc = begin_entry(ca, index, out, e)) != E_OK ||
+	    (rc = oversight_skip(ca, e)) != E_OK)
 		return rc;
 	(void)refuse(out, CA_SKIPPED,
 	    "this entry was skipped, as authorized by the root key");

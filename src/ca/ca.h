@@ -115,8 +115,8 @@ enum code ca_may_become(struct ca *ca, const struct ca_set_member *s,
 
 /* In place of ca_apply, for an entry that ends every process that applies it:
  * it counts as refused, and nothing in it is read.  sig is the root key's over
- * ca_skip_input; E_DENIED if it does not hold.  It leaves no trace: nodes may
- * have been given different ones. */
+ * ca_skip_input; E_DENIED if it does not hold.  The signature leaves no trace:
+ * nodes may have been given different ones. */
 enum code ca_skip(struct ca *ca, uint64_t index, struct span raw,
     struct span sig, struct ca_result *out, struct err *e) MUST_CHECK;
 bool ca_skip_input(struct buf *out, struct span trust_domain, uint64_t index,
@@ -213,6 +213,8 @@ struct ca_view {
 	size_t responders_n;
 	struct ca_share *shares;
 	size_t shares_n;
+	struct ca_flagged *flagged; /* oldest first; ca/apply/oversight.h */
+	size_t flagged_n;
 	struct ca_policy policy;
 	/* Over all trust entries so far: SHA-256(the value before ‖ index ‖ log
 	 * time ‖ entry), numbers in 8 bytes.  The index is the last one's. */

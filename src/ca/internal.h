@@ -80,6 +80,7 @@ row_fn row_token;    /* struct ca_join_token */
 row_fn row_bundle;   /* struct ca_bundle */
 row_fn row_profile;  /* struct ca_profile */
 row_fn row_block;    /* struct ca_block */
+row_fn row_flagged;  /* struct ca_flagged */
 row_fn row_late;     /* struct late_row */
 row_fn row_crl;      /* struct ca_crl */
 row_fn row_revoked;  /* struct revoked_row */
@@ -471,6 +472,8 @@ void chain_link(uint8_t chain[SHA256_LEN], const struct ca_trust_entry *t);
 /* replay.c: what the state says of trust is what its trust entries give, or
  * E_CORRUPT. */
 enum code trust_check(struct ca *ca, struct err *e) MUST_CHECK;
+/* Does the root key alone sign it, and may it? */
+bool is_appointment(const struct ca_view *v, const struct ca_envelope *env);
 /* Did enough operators sign it who may order it?  Else out says why not. */
 bool check_signatures(const struct ca *ca, const struct ca_view *v,
     const struct ca_envelope *env, struct ca_result *out);

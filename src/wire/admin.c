@@ -416,6 +416,16 @@ static void address_fields(
 	field_u32(f, &w->api_port, &p->api_port);
 }
 
+static void acknowledge_fields(
+    struct fields *f, Quorate__Acknowledge **at, uint64_t *index)
+{
+	Quorate__Acknowledge *w =
+	    field_part(f, at, &quorate__acknowledge__descriptor);
+
+	if (w != NULL)
+		field_u64(f, &w->index, index);
+}
+
 static void kind_field(
     const struct fields *f, Quorate__AdminCommand *w, struct ca_admin *p)
 {
@@ -492,6 +502,9 @@ static void body_fields(
 	case CA_ADMIN_DELEGATE: delegate_fields(f, &w->delegate, p); break;
 	case CA_ADMIN_SET_ROOT:
 		next_root_fields(f, &w->set_root, &p->u.set_root);
+		break;
+	case CA_ADMIN_ACKNOWLEDGE:
+		acknowledge_fields(f, &w->acknowledge, &p->u.acknowledge);
 		break;
 	default: level_7_fields(f, w, p);
 	}

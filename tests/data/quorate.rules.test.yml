@@ -281,6 +281,38 @@ tests:
                 cannot start.
               runbook_url: file:///usr/share/doc/quorate/docs/runbooks/cluster-outage.md#no-node-is-up
 
+  # One node's word is enough, and there is no wait. A second action is a new alert, and the alert
+  # ends once no node reports an action.
+  - interval: 1m
+    input_series:
+      - series: 'quorate_unacknowledged_action_newest_index{job="quorate", instance="east"}'
+        values: 0 42 42 123456789 0 0
+      - series: 'quorate_unacknowledged_action_newest_index{job="quorate", instance="west"}'
+        values: 0 0 42 42 123456789 0
+      - series: 'quorate_unacknowledged_action_newest_index{job="quorate-lab", instance="lab"}'
+        values: 0x5
+    alert_rule_test:
+      - {eval_time: 0m, alertname: QuorateUnacknowledgedAction}
+      - eval_time: 1m
+        alertname: QuorateUnacknowledgedAction
+        exp_alerts:
+          - exp_labels: {job: quorate, index: "42", severity: critical}
+            exp_annotations:
+              summary: "quorate: log entry 42 is not acknowledged"
+              description: &unacknowledged >-
+                The root key has acted alone, or a signature count was lowered. Another
+                administrator must review it; "quorate status" lists every such action.
+              runbook_url: file:///usr/share/doc/quorate/docs/runbooks/unacknowledged-action.md#diagnosis
+      - eval_time: 3m
+        alertname: QuorateUnacknowledgedAction
+        exp_alerts:
+          - exp_labels: {job: quorate, index: "123456789", severity: critical}
+            exp_annotations:
+              summary: "quorate: log entry 123456789 is not acknowledged"
+              description: *unacknowledged
+              runbook_url: file:///usr/share/doc/quorate/docs/runbooks/unacknowledged-action.md#diagnosis
+      - {eval_time: 5m, alertname: QuorateUnacknowledgedAction}
+
   # Prometheus has never seen a node, or has lost its own data.
   - interval: 1m
     input_series:

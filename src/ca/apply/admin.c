@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "ca/apply/address.h"
+#include "ca/apply/oversight.h"
 #include "ca/apply/shared.h"
 #include "ca/apply/upstream.h"
 #include "ca/apply/import.h"
@@ -605,7 +606,7 @@ enum code admin_run(struct ca *ca, const struct ca_admin *c,
 	return rc;
 }
 
-static enum code run_commands(struct ca *ca, const struct ca_envelope *env,
+static enum code run_each(struct ca *ca, const struct ca_envelope *env,
     struct ca_result *out, struct err *e)
 {
 	enum code rc = E_OK;
@@ -614,12 +615,32 @@ static enum code run_commands(struct ca *ca, const struct ca_envelope *env,
 	     i++) {
 		const struct ca_admin *c = &env->commands[i];
 
+		if (c->kind == CA_ADMIN_ACKNOWLEDGE)
+			return oversight_acknowledge(ca, env, out, e);
 		if ((unsigned)c->kind >= COMMANDS_LEN ||
 		    commands[c->kind].run == NULL)
 			return refuse(out, CA_BAD_FORMAT,
 			    "command %zu is of an unknown kind", i + 1);
 		rc = admin_run(ca, c, out, e);
 	}
+	return rc;
+}
+
+static enum code run_commands(struct ca *ca, const struct ca_envelope *env,
+    struct ca_result *out, struct err *e)
+{
+	const struct ca_view *was;
+	struct ca_view *held;
+	enum code rc = view_current(ca, &was, e);
+
+	if (rc != E_OK)
+		return rc;
+	held = ca_view_ref(ca->view);
+	rc = run_each(ca, env, out, e);
+	if (rc == E_OK && !refused(out) &&
+	    ca_changes_trust(env->commands[0].kind))
+		rc = oversight_watch(ca, was, env, e);
+	ca_view_unref(held);
 	return rc;
 }
 

@@ -22,6 +22,7 @@ static uint32_t wanted_for(const struct ca_policy *p, enum ca_admin_kind kind)
 	case CA_ADMIN_LIFT_BLOCK: return p->cluster_signatures;
 	case CA_ADMIN_REVOKE:
 	case CA_ADMIN_SHUN: return p->revoke_signatures;
+	case CA_ADMIN_ACKNOWLEDGE: return 1;
 	default: return 0;
 	}
 }
@@ -135,8 +136,7 @@ static bool lets_in(const struct ca_view *v, const struct ca_admin *c)
 
 /* The root key lets operators in, also where none is left, and does nothing
  * else.  It is not one of them: nobody else has to sign. */
-static bool is_appointment(
-    const struct ca_view *v, const struct ca_envelope *env)
+bool is_appointment(const struct ca_view *v, const struct ca_envelope *env)
 {
 	bool all = env->signatures_n == 1 &&
 		   span_eq(env->signatures[0].spki, v->root.spki);

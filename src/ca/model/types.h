@@ -10,6 +10,7 @@
 #include "base/sha256.h"
 #include "ca/model/acme_types.h"
 #include "ca/model/address.h"
+#include "ca/model/flagged.h"
 #include "ca/model/inventory.h"
 #include "ca/model/levels.h"
 #include "ca/model/outcome.h"
@@ -551,6 +552,7 @@ enum ca_admin_kind { /* numbers are the proto's field numbers */
 	CA_ADMIN_SET_ADDRESS = 19, /* alone, too: ca/apply/address.h */
 	CA_ADMIN_IMPORT = 27,
 	CA_ADMIN_FORMER_ISSUER = 28,
+	CA_ADMIN_ACKNOWLEDGE = 29, /* level 8; alone: ca/apply/oversight.h */
 };
 
 /* A feature level, and the first release that supports it: older builds name
@@ -619,6 +621,7 @@ struct ca_admin {
 		struct ca_address set_address;
 		struct inventory_order import;
 		struct ca_former_issuer former_issuer;
+		uint64_t acknowledge; /* the log index of a flagged action */
 		struct {
 			struct ca_upstream to;
 			struct span root_sig; /* over ca_upstream_input */

@@ -54,6 +54,7 @@ enum ca_table_class {
 	X(LATE, 30, SMALL, "u8 + 33 bytes -> what covers late certificates")   \
 	X(UPSTREAM_CRL, 31, SMALL, "id of a corporate CA -> its newest CRL")   \
 	X(LOGOUT, 32, SMALL, "expiry BE + hash of a Vault token -> nothing")   \
+	X(FLAGGED, 43, SMALL, "raft index -> an action to be acknowledged")    \
 	X(SHARE, 35, SMALL, "issuer key id + to BE + from BE -> its sealed key")
 
 enum ca_table {

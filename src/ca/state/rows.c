@@ -294,6 +294,21 @@ void row_upstream_crl(struct row *r, void *row)
 		c->der = read_span(&r->in, r->in.left);
 }
 
+void row_flagged(struct row *r, void *row)
+{
+	struct ca_flagged *f = row;
+
+	r->kind = "flagged action";
+	u64(r, &f->index);
+	u8(r, &f->kind);
+	u64(r, &f->since_ms);
+	if (r->out != NULL)
+		buf_add_span(r->out, f->admins);
+	else
+		f->admins = read_span(
+		    &r->in, r->in.left - r->in.left % CA_FLAGGED_ADMIN_LEN);
+}
+
 void row_bundle(struct row *r, void *row)
 {
 	struct ca_bundle *b = row;

@@ -53,6 +53,7 @@ void ca_view_unref(struct ca_view *v)
 	free(v->profiles);
 	free(v->responders);
 	free(v->shares);
+	free(v->flagged);
 	free(v->upstream_crls);
 	free(b);
 }
@@ -161,6 +162,7 @@ static enum code fill(const struct ca *ca, struct view_box *b, struct err *e)
 	    LOADER(CA_T_PROFILE, profiles, row_profile),
 	    LOADER(CA_T_RESPONDER, responders, row_responder),
 	    LOADER(CA_T_SHARE, shares, row_share),
+	    LOADER(CA_T_FLAGGED, flagged, row_flagged),
 	    LOADER(CA_T_UPSTREAM_CRL, upstream_crls, row_upstream_crl),
 	};
 	uint8_t chain[META_CHAIN_LEN];

@@ -225,6 +225,7 @@ static const struct {
     {CA_T_LATE, LATE_KEY_LEN},
     {CA_T_IMPORT_DUE, SHA256_LEN},
     {CA_T_UPSTREAM_CRL, SHA256_LEN},
+    {CA_T_FLAGGED, 8},
 };
 
 static enum code read_crl(struct span key, struct span val, struct err *e)
@@ -247,6 +248,17 @@ static enum code read_upstream_crl(
 	if (rc == E_OK && (!span_eq(key, span_of(c.id, SHA256_LEN)) ||
 			      c.der.len == 0 || c.der.len > CA_UPSTREAM_CRL_MAX))
 		rc = err_set(e, E_CORRUPT, "a corporate CRL's row is malformed");
+	return rc;
+}
+
+static enum code read_flagged(struct span key, struct span val, struct err *e)
+{
+	struct ca_flagged f;
+	enum code rc = row_read(val, row_flagged, &f, e);
+
+	if (rc == E_OK && f.index != get_u64be(key.p))
+		rc =
+		    err_set(e, E_CORRUPT, "a flagged action has another index");
 	return rc;
 }
 
@@ -282,6 +294,7 @@ static enum code read_row(
 	case CA_T_BLOCK: return row_read(val, row_block, &block, e);
 	case CA_T_CRL: return read_crl(key, val, e);
 	case CA_T_UPSTREAM_CRL: return read_upstream_crl(key, val, e);
+	case CA_T_FLAGGED: return read_flagged(key, val, e);
 	default: return E_OK;
 	}
 }

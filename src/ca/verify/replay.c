@@ -83,7 +83,7 @@ static enum code take_act(struct ca_replay *r, const struct ca_trust_entry *t,
 	    env->commands_n == 0 || ca_changes_trust(env->commands[0].kind))
 		return err_set(e, E_DENIED,
 		    "the entry is not a revocation, a lifted block, a join "
-		    "token or an import");
+		    "token, an import or an acknowledgment");
 	r->ca->meta.applied = t->index;
 	r->ca->meta.time_ms = t->time_ms;
 	r->ca->received_ms = r->entry.offline_ms;

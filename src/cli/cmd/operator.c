@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/fs.h"
 #include "base/text.h"
+#include "cli/session/acknowledge.h"
 #include "cli/session/left.h"
 #include "cli/term/input.h"
 #include "cli/term/output.h"
@@ -189,29 +190,28 @@ static const char *owner_of(json_t *view, struct span spki)
 }
 
 static enum code submit(struct cli_args *a, struct session *s,
-    const struct ca_operator *op, struct err *e)
+    const struct ca_operator *op, uint64_t *index, struct err *e)
 {
 	const char *name = a->operands[0];
-	uint64_t index = 0;
 	enum code rc;
 
 	s->commands[0].kind = CA_ADMIN_SET_OPERATOR;
 	s->commands[0].u.set_operator = *op;
-	rc = session_submit(s, s->commands, 1, LOOK, &index, e);
+	rc = session_submit(s, s->commands, 1, LOOK, index, e);
 	if (rc != E_OK)
 		return rc;
 	if (a->form == FORM_JSON)
 		return output_pack(a, e, "{s:s, s:b, s:I}", "operator", name,
-		    "removed", op->removed, "index", (json_int_t)index);
+		    "removed", op->removed, "index", (json_int_t)*index);
 	fprintf(a->out, "Operator %s is %s (log index %llu).\n", name,
-	    op->removed ? "removed" : "registered", (unsigned long long)index);
+	    op->removed ? "removed" : "registered", (unsigned long long)*index);
 	return E_OK;
 }
 
 /* A folder that this makes goes again where its key was refused, so that the
  * command can be repeated; it stays where nobody knows. */
 static enum code add_new(struct cli_args *a, struct session *s, const char *dir,
-    struct ca_operator *op, struct buf *spki, struct err *e)
+    struct ca_operator *op, struct buf *spki, uint64_t *index, struct err *e)
 {
 	const char *name = a->operands[0], *owner;
 	struct operator_token_key key;
@@ -238,7 +238,7 @@ static enum code add_new(struct cli_args *a, struct session *s, const char *dir,
 	if (rc == E_OK && made)
 		rc = give_trust(s, dir, e);
 	if (rc == E_OK)
-		rc = submit(a, s, op, e);
+		rc = submit(a, s, op, index, e);
 	if (made && rc != E_OK && rc != E_TIMEOUT && !s->ordered &&
 	    datadir_drop(dir, SESSION_TRUST, NULL) == E_OK)
 		operator_folder_drop(dir);
@@ -254,6 +254,7 @@ static enum code run_add(struct cli_args *a, struct err *e)
 	struct ca_operator op = {.name = span_str(a->operands[0])};
 	struct session *s;
 	struct buf spki;
+	uint64_t index = 0;
 	enum code rc;
 
 	if ((file == NULL) == (dir == NULL))
@@ -269,13 +270,15 @@ static enum code run_add(struct cli_args *a, struct err *e)
 		return rc;
 	buf_init(&spki);
 	if (dir != NULL) {
-		rc = add_new(a, s, dir, &op, &spki, e);
+		rc = add_new(a, s, dir, &op, &spki, &index, e);
 	} else if ((rc = input_public_key(a, "--pubkey", file, &spki, e)) ==
 		   E_OK) {
 		op.spki = buf_span(&spki);
-		rc = submit(a, s, &op, e);
+		rc = submit(a, s, &op, &index, e);
 	}
 	buf_free(&spki);
+	if (rc == E_OK && by_root)
+		acknowledge_own(a, index);
 	return rc;
 }
 
@@ -334,6 +337,7 @@ static enum code run_remove(struct cli_args *a, struct err *e)
 	struct session *s;
 	json_t *view, *row;
 	struct buf spki;
+	uint64_t index = 0;
 	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
 
 	if (rc != E_OK || (rc = session_view(s, &view, e)) != E_OK)
@@ -349,7 +353,7 @@ static enum code run_remove(struct cli_args *a, struct err *e)
 	if (rc == E_OK)
 		rc = root_key_stays(a, s, view, &op, e);
 	if (rc == E_OK)
-		rc = submit(a, s, &op, e);
+		rc = submit(a, s, &op, &index, e);
 	buf_free(&spki);
 	return rc;
 }

@@ -2,6 +2,7 @@
  * It comes from a replay of the signed entries, never from a node's word. */
 #include "cli/session/audit.h"
 #include "cli/certs/select.h"
+#include "cli/session/acknowledge.h"
 #include "cli/session/local.h"
 #include "cli/session/unlogged.h"
 #include "cli/term/output_csv.h"
@@ -110,6 +111,12 @@ static enum code run_audit(struct cli_args *a, struct err *e)
 }
 
 const struct cli_command cli_audit[] = {
+    {"audit", "acknowledge", "INDEX", 1, 1,
+	"confirm that you have reviewed an action by the root key alone, or a "
+	"lowered signature count",
+	acknowledge_run, {{0}},
+	.page = "docs/runbooks/unacknowledged-action.md",
+	.examples = {{"Acknowledge the entry that the alarm names", "42"}}},
     {"audit", NULL, NULL, 0, 0,
 	"list every operator action, with its signers and time (-o csv for a "
 	"spreadsheet)",

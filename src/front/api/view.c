@@ -6,6 +6,7 @@
 #include "front/core/service.h"
 
 #include "base/clock.h"
+#include "ca/apply/oversight.h"
 #include "ca/apply/shared.h"
 
 json_t *json_published(uint64_t index)
@@ -109,6 +110,34 @@ static enum code add_published(const struct front *f, json_t *o, struct err *e)
 	return ok ? E_OK : err_nomem(e);
 }
 
+static json_t *flagged_json(const struct ca_view *v, const struct ca_flagged *f)
+{
+	json_t *o = json_object(), *names = json_array();
+
+	for (size_t i = 0; i < v->operators_n; i++)
+		if (ca_flagged_awaits(v, f, &v->operators[i]))
+			json_array_append_new(
+			    names, json_span(v->operators[i].name));
+	json_set(o, "index", json_u64(f->index));
+	json_set(o, "what", json_string(ca_flagged_text(f->kind)));
+	json_set(o, "open_to_all",
+	    json_array_size(names) > 0
+		? json_null()
+		: json_time_ms(f->since_ms + CA_OVERSIGHT_WAIT_MS));
+	json_set(o, "waiting_for", names);
+	return o;
+}
+
+/* Not in json_view: a replay of trust lacks the acknowledgments. */
+static void add_flagged(json_t *o, const struct ca_view *v)
+{
+	json_t *list = json_array();
+
+	for (size_t i = 0; i < v->flagged_n; i++)
+		json_array_append_new(list, flagged_json(v, &v->flagged[i]));
+	json_set(o, "unacknowledged", list);
+}
+
 enum code view_get(struct exchange *x, struct err *e)
 {
 	struct ca_view *v = NULL;
@@ -124,6 +153,7 @@ enum code view_get(struct exchange *x, struct err *e)
 
 		add_issuers(json_object_get(o, "nodes"), v);
 		add_holders(json_object_get(o, "issuers"), v);
+		add_flagged(o, v);
 		rc = add_published(x->front, o, e);
 		if (rc == E_OK)
 			rc = json_finish(x, o, e);

@@ -15,6 +15,7 @@
 #include "node/observe/ends.h"
 #include "node/observe/istio_alarms.h"
 #include "node/observe/offline_report.h"
+#include "node/observe/oversight_alarms.h"
 #include "node/observe/own_address.h"
 #include "node/observe/report.h"
 #include "node/raft/fork.h"
@@ -431,6 +432,8 @@ static void fill_alarms(struct node *n, struct front_status *out)
 	alarm(out, stopped_kind(n), "%s", n->diverged.why);
 	if (fork_led(n, text, sizeof(text)))
 		alarm(out, ALARM_false_leader, "%s", text);
+	for (size_t i = 0; oversight_alarm(n->view, i, text, sizeof(text)); i++)
+		alarm(out, ALARM_unacknowledged, "%s", text);
 	removal_alarms(n, out);
 	address_alarms(n, out);
 	alarm(out, ALARM_leader_leaving, "%s", n->alarm_members);

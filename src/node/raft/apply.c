@@ -60,6 +60,9 @@ static enum code refresh_view(struct node *n, struct err *e)
 	if ((rc = ca_view_load(n->ca, &v, e)) != E_OK)
 		return err_wrap(e, rc, "reading the state");
 	take_view(n, v);
+	metric_set(M_flagged, v->flagged_n);
+	metric_set(M_flagged_newest,
+	    v->flagged_n > 0 ? v->flagged[v->flagged_n - 1].index : 0);
 	buf_clear(&n->root_bundle);
 	rc = pki_pem_roots(&n->root_bundle, v, e);
 	talk_sync(n);
@@ -292,7 +295,8 @@ static enum code apply_bytes(struct node *n, uint64_t index, struct span raw,
 		    EV_entry_skipped, "index=%llu", (unsigned long long)index);
 		rc = ca_skip(n->ca, index, raw, sig, &r, e);
 		n->heads.due = r.head;
-		return rc;
+		n->view_dirty = true; /* the skip may be flagged */
+		return rc == E_OK ? refresh_view(n, e) : rc;
 	}
 	rc = wire_entry_decode(raw, entry, &mem, e);
 	if (rc == E_NOMEM)

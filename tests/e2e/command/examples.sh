@@ -207,6 +207,9 @@ UNDER="QUORATE_IDENTITY=second-admin" example "sign 2"
 example "submit 1"
 STATUS=1 example "token create 1"
 check "the token is written, and waits for the second signature" test -s witness.token
+alone=$(q operator add third-admin --new third-admin --by-root --passphrase-file "$T/passphrase" -o json | holds .index)
+IN_PLACE_OF=(["acknowledge 42"]="acknowledge $alone")
+UNDER="QUORATE_IDENTITY=second-admin" example "audit acknowledge 1"
 
 for name in "${!EXAMPLE[@]}"; do
 	[ -n "${WAS_RUN[$name]-}" ] || not_ok "$name was run" "${EXAMPLE[$name]}"

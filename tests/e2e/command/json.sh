@@ -176,6 +176,9 @@ order=$(compgen -G "$T/order-*.pem")
 gives '(.code | length) == 64 and .link[-66:] == "/#" + .code' page
 gives '.signed and .signatures == 2 and .wanted == 2' sign "$order" --yes --identity "$T/dora"
 gives '.index > 1 and (.orders | length) == 1' submit "$order"
+lowered=$(q audit -o json | holds 'map(select(.kind == "policy"))[-1].index')
+gives ".acknowledged == $lowered and .index > $lowered and (.cleared | not)" audit acknowledge "$lowered"
+gives '.cleared and .actions[0].kind == "policy"' audit acknowledge "$lowered" --identity "$T/dora"
 gives '.entries > 9 and .index >= .entries' snapshot save "$T/saved"
 gives '.issued > 0 and (.limits | type) == "array" and .index > 9' report --out "$T/report.html"
 gives '.signers == 2 and .outcomes.ok > 9 and (.acts | length) > 9' \

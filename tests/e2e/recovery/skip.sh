@@ -20,6 +20,8 @@ must "south joins" node_join south
 must "east's tokens are taken" cluster_keys east
 tok=$(token east shop cart)
 must "certificates are issued" request "$T/before" "$tok"
+must "bob is an administrator" q operator add bob --new "$T/bob"
+must "two must sign" q policy set --admin-signatures 2
 
 held() { # node
 	status_of "$1" '.alarms[]' | grep 'stopped applying the log'
@@ -82,11 +84,22 @@ for n in east west south; do node_start "$n"; done
 for n in east west south; do
 	check "$n goes on" node_wait "$n" 30
 	expect 0 "and says what it skipped" . grep "entry_skipped.*index=$index" "$T/log/$n"
+	check "with an alarm" wait_for 10 alarms "$n" "index $index: the root key alone skipped"
 done
 check "certificates are issued again" request "$T/after" "$tok"
 check "all have the same tree" wait_for 10 heads_equal east,west,south
 
+cd "$T" || exit 1
+expect 1 "one signature is to be enough for nodes" 'approval required' \
+	q policy set --node-signatures 1 --cluster-signatures 1
+must "bob agrees" q sign order-*.pem --yes --identity "$T/bob"
+must "and it is" q submit order-*.pem
+
 # What is new gets the record, not the entry.
 must "a node joins that was given no file" node_join north
 check "with the same tree" wait_for 10 heads_equal east,north
+check "and the alarm, from the snapshot" alarms north "index $index: the root key alone skipped"
+same "which its metric counts with the lowering" 2 "$(metric north unacknowledged_actions)"
+expect 0 "one administrator does not clear it" 'alarm stays' q audit acknowledge "$index"
+expect 0 "two do" 'alarm is cleared' q audit acknowledge "$index" --identity "$T/bob"
 finish

@@ -360,6 +360,8 @@ static void draw_command(struct play *p, struct ca_admin *c)
 		c->kind = CA_ADMIN_SET_UPSTREAM;
 	else if (how >= 238)
 		c->kind = CA_ADMIN_SET_ADDRESS;
+	else if (how == 237)
+		c->kind = CA_ADMIN_ACKNOWLEDGE;
 }
 
 static void make_address(struct play *p, struct ca_address *a)
@@ -423,6 +425,10 @@ static void make_command(struct play *p, struct ca_admin *c, struct buf *own)
 		return;
 	case CA_ADMIN_SET_UPSTREAM: make_upstream(p, c, own); return;
 	case CA_ADMIN_SET_ADDRESS: make_address(p, &c->u.set_address); return;
+	case CA_ADMIN_ACKNOWLEDGE:
+		c->u.acknowledge = nearly(
+		    p, p->view->flagged_n == 0 ? 1 : p->view->flagged[0].index);
+		return;
 	case CA_ADMIN_IMPORT: /* these two: fuzz_inventory.c */
 	case CA_ADMIN_FORMER_ISSUER:
 	case CA_ADMIN_SET_ROOT:     /* takes two roots: test_roots.c */

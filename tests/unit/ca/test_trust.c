@@ -285,6 +285,8 @@ TEST(nor_rows_that_nobody_can_read)
 	    {CA_T_TOKEN, SHA256_LEN, 1},
 	    {CA_T_NONCE, 7, 0},
 	    {CA_T_LOGOUT, 7, 0},
+	    {CA_T_FLAGGED, 7, 17},
+	    {CA_T_FLAGGED, 8, 17 + 1},
 	    {CA_T_QUOTA, 8 + SHA256_LEN, 1},
 	    {CA_T_QUOTA, 8, 8},
 	    {CA_T_REVOKED, REVOKED_KEY_LEN, 1},

@@ -433,6 +433,7 @@ static void command(struct sample *s, struct ca_admin *c)
 	case CA_ADMIN_FORMER_ISSUER:
 		former_issuer(s, &c->u.former_issuer);
 		break;
+	case CA_ADMIN_ACKNOWLEDGE: U64(c->u.acknowledge); break;
 	case CA_ADMIN_SET_LEVEL: level(s, &c->u.set_level); break;
 	case CA_ADMIN_SET_UPSTREAM:
 		upstream(s, &c->u.set_upstream.to);

@@ -92,6 +92,19 @@ groups:
             side.
           runbook_url: file:///usr/share/doc/quorate/docs/runbooks/divergence-and-split-brain.md#diagnosis
 
+      - alert: QuorateUnacknowledgedAction
+        # The label "index" changes with each new action, so a silence for one does not hide the next.
+        expr: >-
+          count_values by (job) ("index",
+          max by (job) (quorate_unacknowledged_action_newest_index) > 0)
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }}: log entry {{ $labels.index }} is not acknowledged"
+          description: >-
+            The root key has acted alone, or a signature count was lowered. Another administrator must
+            review it; "quorate status" lists every such action.
+          runbook_url: file:///usr/share/doc/quorate/docs/runbooks/unacknowledged-action.md#diagnosis
+
       - alert: QuorateRecordForged
         expr: quorate_record_signature_bad_total > 0
         labels: {severity: critical}
