@@ -19,6 +19,7 @@
 
 #include "base/fs.h"
 #include "ca/apply/offline.h"
+#include "ca/model/names.h"
 #include "datadir/founders.h"
 #include "datadir/internal.h"
 #include "datadir/pending.h"
@@ -423,6 +424,10 @@ static enum code init_check(
 		return err_set(e, E_INVAL,
 		    "the operator's name must have 1 to %d characters",
 		    CA_NAME_MAX);
+	if (!name_is_label(span_str(p->operator_name)))
+		return err_set(e, E_INVAL,
+		    "the operator's name \"%s\" is not a lower-case DNS label",
+		    p->operator_name);
 	if (p->data_dir != NULL)
 		rc = datadir_must_be_free(p->data_dir, e);
 	if (rc == E_OK && !p->pending)

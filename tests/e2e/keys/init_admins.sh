@@ -49,8 +49,9 @@ expect 1 "more signatures than administrators are refused" 'needs 3 administrato
 expect 2 "so are none" 'expected a number from 1' init --admin-signatures 0
 expect 2 "an administrator needs a directory" 'expected NAME=DIR' init --administrator bob
 expect 1 "and a valid name" 'not a lower-case DNS label' init --administrator Bob=bob
-expect 1 "that the first one does not have" 'two administrators are named admin' init --administrator admin=bob
-expect 1 "nor a further one" 'two administrators are named bob' init "${two[@]}" --administrator-pubkey bob=carol.pub
+expect 1 "as does the first one" 'not a lower-case DNS label' init --operator Alice
+expect 1 "a further administrator cannot have the first one's name" 'two administrators are named admin' init --administrator admin=bob
+expect 1 "or another's" 'two administrators are named bob' init "${two[@]}" --administrator-pubkey bob=carol.pub
 expect 1 "one key cannot stand for two people" 'key of another administrator' \
 	init --administrator-pubkey carol=carol.pub --administrator-pubkey eve=carol.pub
 expect 1 "a key must be P-256" 'not a P-256 key' init --administrator-pubkey dave=dave.pub
