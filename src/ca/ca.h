@@ -449,6 +449,11 @@ enum code ca_replay_copy(struct ca_replay **out, const struct ca_replay *from,
  * reason, if apply would refuse it. */
 enum code ca_replay_suppose(
     struct ca_replay *r, const struct ca_admin *c, struct err *e) MUST_CHECK;
+/* The same.  *changes: the trust configuration is different afterwards. */
+enum code ca_replay_effect(struct ca_replay *r, const struct ca_admin *c,
+    bool *changes, struct err *e) MUST_CHECK;
+/* Commands are supposed at this time, instead of the newest entry's. */
+void ca_replay_advance(struct ca_replay *r, uint64_t time_ms);
 struct ca_verdict {
 	bool issued; /* else the record is no client's certificate */
 	struct ca_result result;
@@ -463,6 +468,8 @@ enum code ca_replay_judge(struct ca_replay *r, uint64_t index, struct span row,
 
 /* ---- Revocation ---- */
 
+/* E_OK while a revocation goes on in portions; otherwise E_NOTFOUND. */
+enum code ca_revoking(const struct ca *ca, struct err *e) MUST_CHECK;
 /* The rows a CRL of this issuer would have now; *rows is for free(). */
 enum code ca_crl_rows(const struct ca *ca, const uint8_t issuer[CA_KEY_ID_LEN],
     struct ca_revoked **rows, size_t *n, struct err *e) MUST_CHECK;

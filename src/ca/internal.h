@@ -52,6 +52,7 @@ struct ca {
 	struct sha256 effect;
 	bool admin_changed;
 	uint64_t received_ms; /* of a late revocation; else 0 */
+	struct span decided_on; /* chain value of the running commands */
 	/* the journal: what rows were, and what is kept if it is refused */
 	bool journaling;
 	struct undo *undo;

@@ -2,6 +2,7 @@
 #include "pki/internal.h"
 
 #include "base/clock.h"
+#include "ca/apply/rebase.h"
 #include "ca/model/root_keys.h"
 
 #define ENVELOPE_SIGNATURES_MAX 16
@@ -71,8 +72,28 @@ static struct span payload_of(const struct ca_envelope *env)
 enum code pki_envelope_encode(
     struct buf *out, const struct ca_envelope *env, struct err *e)
 {
-	return wire_signed_encode(
-	    out, payload_of(env), env->signatures, env->signatures_n, e);
+	return wire_envelope_encode(out, payload_of(env), env, e);
+}
+
+enum code pki_envelope_rebase(struct buf *out, EVP_PKEY *operator_key,
+    const struct ca_envelope *env, struct span chain, struct err *e)
+{
+	struct buf spki = {0}, input = {0}, sig = {0};
+	struct ca_envelope rebased = *env;
+	enum code rc = ca_rebase_input(&input, env, chain)
+			   ? pki_key_spki(&spki, operator_key, e)
+			   : err_nomem(e);
+
+	if (rc == E_OK)
+		rc = pki_sign(&sig, operator_key, buf_span(&input), e);
+	rebased.rebase =
+	    (struct ca_rebase){chain, {buf_span(&spki), buf_span(&sig)}};
+	if (rc == E_OK)
+		rc = pki_envelope_encode(out, &rebased, e);
+	buf_free(&spki);
+	buf_free(&input);
+	buf_free(&sig);
+	return rc;
 }
 
 enum code pki_envelope_add(struct buf *out, EVP_PKEY *operator_key,

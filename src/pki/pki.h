@@ -268,6 +268,9 @@ enum code pki_envelope_sign(struct buf *out, EVP_PKEY *operator_key,
 /* The same envelope with one signature more. */
 enum code pki_envelope_add(struct buf *out, EVP_PKEY *operator_key,
     const struct ca_envelope *env, struct err *e) MUST_CHECK;
+/* The same envelope, placed after that chain value (ca/apply/rebase.h). */
+enum code pki_envelope_rebase(struct buf *out, EVP_PKEY *operator_key,
+    const struct ca_envelope *env, struct span chain, struct err *e) MUST_CHECK;
 /* The Signed bytes from which it was decoded. */
 enum code pki_envelope_encode(
     struct buf *out, const struct ca_envelope *env, struct err *e) MUST_CHECK;

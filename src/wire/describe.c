@@ -144,6 +144,8 @@ enum code wire_describe(
 
 	for (; ok && w.command < batch->n_commands; w.command++)
 		ok = walk_message(&w, "", &batch->commands[w.command]->base);
+	for (size_t i = 0; ok && i < batch->n_more; i++, w.command++)
+		ok = walk_message(&w, "", &batch->more[i]->base);
 	if (batch != NULL)
 		quorate__admin_batch__free_unpacked(batch, NULL);
 	buf_free(&w.value);

@@ -225,13 +225,36 @@ static void sign_crl_fields(
 
 /* ---- What is signed ---- */
 
+/* The field `commands` keeps its limit, and `more` continues it. */
+static void commands_fields(
+    struct fields *f, Quorate__AdminBatch *w, struct ca_envelope *p)
+{
+	size_t first =
+	    p->commands_n < CA_BATCH_MAX ? p->commands_n : CA_BATCH_MAX;
+	size_t more = p->commands_n - first;
+	struct ca_admin *commands;
+
+	field_parts(
+	    f, &w->commands, &w->n_commands, &first, CA_BATCH_MAX, "command");
+	field_parts(f, &w->more, &w->n_more, &more,
+	    first == CA_BATCH_MAX ? CA_LONG_BATCH_MAX - CA_BATCH_MAX : 0,
+	    "further command");
+	if (f->rc != E_OK)
+		return;
+	p->commands_n = first + more;
+	commands =
+	    field_room(f, &p->commands, p->commands_n, sizeof(*commands));
+	for (size_t i = 0; i < p->commands_n && f->rc == E_OK; i++)
+		command_fields(f,
+		    i < first ? &w->commands[i] : &w->more[i - first],
+		    &commands[i]);
+}
+
 static void batch_fields(
     struct fields *f, Quorate__AdminBatch **at, struct ca_envelope *p)
 {
 	Quorate__AdminBatch *w =
 	    field_part(f, at, &quorate__admin_batch__descriptor);
-	struct ca_admin *commands;
-	size_t n;
 
 	if (w == NULL)
 		return;
@@ -243,11 +266,7 @@ static void batch_fields(
 		field_fault(f, "a chain value of %zu bytes, expected %d",
 		    w->chain.len, SHA256_LEN);
 	field_bytes(f, &w->chain, &p->chain, SHA256_LEN, "chain value");
-	n = field_parts(f, &w->commands, &w->n_commands, &p->commands_n,
-	    CA_BATCH_MAX, "command");
-	commands = field_room(f, &p->commands, n, sizeof(*commands));
-	for (size_t i = 0; i < n && f->rc == E_OK; i++)
-		command_fields(f, &w->commands[i], &commands[i]);
+	commands_fields(f, w, p);
 }
 
 static void signature_fields(
@@ -262,6 +281,20 @@ static void signature_fields(
 	field_root_sig(f, &w->sig, &w->long_sig, &p->sig, "signature");
 }
 
+static void rebase_fields(
+    struct fields *f, Quorate__Rebase **at, struct ca_rebase *p)
+{
+	Quorate__Rebase *w = field_part(f, at, &quorate__rebase__descriptor);
+
+	if (w == NULL)
+		return;
+	if (f->reading && w->chain.len != SHA256_LEN)
+		field_fault(f, "a rebase on %zu bytes, expected %d",
+		    w->chain.len, SHA256_LEN);
+	field_bytes(f, &w->chain, &p->chain, SHA256_LEN, "chain value");
+	signature_fields(f, &w->by, &p->by);
+}
+
 static void signatures_fields(
     struct fields *f, Quorate__Signed *w, struct ca_envelope *p)
 {
@@ -272,6 +305,8 @@ static void signatures_fields(
 	signatures = field_room(f, &p->signatures, n, sizeof(*signatures));
 	for (size_t i = 0; i < n && f->rc == E_OK; i++)
 		signature_fields(f, &w->signatures[i], &signatures[i]);
+	if (f->reading ? w->rebase != NULL : p->rebase.chain.len != 0)
+		rebase_fields(f, &w->rebase, &p->rebase);
 }
 
 static void genesis_fields(
@@ -346,6 +381,8 @@ static void read_genesis(
 	if (w->n_signatures != 1)
 		field_fault(f, "Genesis: %zu signatures, expected one",
 		    w->n_signatures);
+	else if (w->rebase != NULL)
+		field_fault(f, "Genesis cannot be rebased");
 	else
 		field_root_sig(f, &w->signatures[0]->sig,
 		    &w->signatures[0]->long_sig, &p->signature, "signature");
@@ -402,18 +439,26 @@ enum code wire_signature_input(
 	return buf_check(out, e);
 }
 
-enum code wire_signed_encode(struct buf *out, struct span payload,
-    const struct ca_signature *sigs, size_t n, struct err *e)
+enum code wire_envelope_encode(struct buf *out, struct span payload,
+    const struct ca_envelope *env, struct err *e)
 {
-	struct ca_envelope env = {
-	    .signatures = (struct ca_signature *)sigs, .signatures_n = n};
 	Quorate__Signed w = QUORATE__SIGNED__INIT;
+	struct ca_envelope copy = *env;
 	struct fields f;
 
 	fields_write(&f, e);
 	w.payload = bytes_of(payload);
-	signatures_fields(&f, &w, &env);
+	signatures_fields(&f, &w, &copy);
 	return fields_write_end(&f, &w, out);
+}
+
+enum code wire_signed_encode(struct buf *out, struct span payload,
+    const struct ca_signature *sigs, size_t n, struct err *e)
+{
+	const struct ca_envelope env = {
+	    .signatures = (struct ca_signature *)sigs, .signatures_n = n};
+
+	return wire_envelope_encode(out, payload, &env, e);
 }
 
 /* ---- Entries ---- */

@@ -57,6 +57,9 @@ enum code wire_signature_input(struct buf *out, const char *context,
     struct span payload, struct err *e) MUST_CHECK;
 enum code wire_signed_encode(struct buf *out, struct span payload,
     const struct ca_signature *sigs, size_t n, struct err *e) MUST_CHECK;
+/* The same with env's signatures and its rebase. */
+enum code wire_envelope_encode(struct buf *out, struct span payload,
+    const struct ca_envelope *env, struct err *e) MUST_CHECK;
 /* Wrap Signed bytes (as an operator sent them) into an Entry; the bytes stay
  * as they are.  kind is CA_GENESIS or CA_ADMIN. */
 enum code wire_signed_entry(struct buf *out, enum ca_kind kind,

@@ -672,7 +672,10 @@ enum code apply_admin(struct ca *ca, const struct ca_envelope *env,
 	    (rc = envelope_note_attempt(ca, env, e)) != E_OK)
 		return rc;
 	state_keep(ca); /* refused or not, it is not to be tried again */
-	if ((rc = run_commands(ca, env, out, e)) != E_OK || refused(out) ||
+	ca->decided_on = env->chain;
+	rc = run_commands(ca, env, out, e);
+	ca->decided_on = SPAN_EMPTY;
+	if (rc != E_OK || refused(out) ||
 	    (rc = envelope_applied(ca, env, e)) != E_OK)
 		return rc;
 	if (ca_changes_trust(env->commands[0].kind))

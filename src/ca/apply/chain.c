@@ -1,4 +1,5 @@
-/* chain.c -- Extends the hash chain of the entries that change trust. */
+/* chain.c -- Extends the hash chain of the entries that change trust, and
+ * lists operators' entries. */
 #include "ca/internal.h"
 
 void chain_link(uint8_t chain[SHA256_LEN], const struct ca_trust_entry *t)
@@ -29,4 +30,44 @@ enum code chain_extend(
 	row->listed = CA_T_TRUST;
 	view_changed(ca);
 	return put_meta(ca, META_CHAIN, span_of(link, sizeof(link)), e);
+}
+
+/* The next record that is listed in t. */
+static enum code next_listed(const struct ca *ca, enum ca_table t,
+    uint64_t after, struct record_row *row, struct err *e)
+{
+	uint8_t at[8];
+	struct span key, val;
+	enum code rc = ca->db.ops->seek(
+	    ca->db.ctx, t, number_key(at, after), true, &key, &val, e);
+
+	if (rc == E_OK && key.len != 8)
+		return err_set(e, E_CORRUPT, "a row of table %d", (int)t);
+	return rc == E_OK ? record_row_get(ca, get_u64be(key.p), row, e) : rc;
+}
+
+enum code ca_trust_next(const struct ca *ca, uint64_t after,
+    struct ca_trust_entry *out, struct err *e)
+{
+	struct record_row row = {0};
+	enum code rc = next_listed(ca, CA_T_TRUST, after, &row, e);
+
+	if (rc == E_OK)
+		*out = (struct ca_trust_entry){
+		    row.record.index, row.record.time_ms, row.record.raw};
+	return rc;
+}
+
+enum code ca_act_next(const struct ca *ca, uint64_t after,
+    struct ca_trust_entry *out, uint64_t *revoked, struct err *e)
+{
+	struct record_row row = {0};
+	enum code rc = next_listed(ca, CA_T_ACT, after, &row, e);
+
+	if (rc == E_OK) {
+		*out = (struct ca_trust_entry){
+		    row.record.index, row.record.time_ms, row.record.raw};
+		*revoked = row.revoked;
+	}
+	return rc;
 }

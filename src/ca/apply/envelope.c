@@ -2,8 +2,8 @@
  * their nonce, and the trust that they were decided on. */
 #include <string.h>
 
-#include "ca/apply/address.h"
 #include "ca/apply/offline.h"
+#include "ca/apply/rebase.h"
 #include "ca/internal.h"
 
 static struct span nonce_key(
@@ -15,15 +15,12 @@ static struct span nonce_key(
 }
 
 /* What changes trust was decided on the trust that it changes: nobody can leave
- * an entry out of the middle, or bring one back.  Only consecutive changes of
- * address do not depend on each other. */
+ * an entry out of the middle, or bring one back. */
 static bool check_chain(const struct ca_view *v, const struct ca_envelope *env,
     struct ca_result *out)
 {
 	bool trust = ca_changes_trust(env->commands[0].kind);
-	struct span chain = ca_address_in(env) != NULL
-				? ca_address_base(v)
-				: span_of(v->chain, SHA256_LEN);
+	struct span position = ca_envelope_position(env);
 
 	for (size_t i = 0; env->commands_n > 1 && i < env->commands_n; i++)
 		if (env->commands[i].kind == CA_ADMIN_SET_ADDRESS)
@@ -35,11 +32,11 @@ static bool check_chain(const struct ca_view *v, const struct ca_envelope *env,
 			return forbid(out, CA_BAD_FORMAT,
 			    "commands that change trust cannot be signed "
 			    "together with other commands");
-	if (!trust && env->chain.len != 0)
+	if (!trust && position.len != 0)
 		return forbid(out, CA_BAD_FORMAT,
 		    "a command that does not change trust must not carry a "
 		    "trust chain value");
-	if (trust && !span_eq(env->chain, chain))
+	if (trust && !span_eq(position, ca_position_for(v, env)))
 		return forbid(out, CA_STALE,
 		    "the trust configuration changed at log index %llu, after "
 		    "this command was prepared; review it and sign it again",
@@ -96,8 +93,9 @@ enum code envelope_check(struct ca *ca, const struct ca_envelope *env,
 
 	if ((rc = view_current(ca, &v, e)) == E_OK &&
 	    (rc = check_fresh(ca, v, env, time_ms, out, e)) == E_OK &&
-	    !refused(out) && check_chain(v, env, out))
-		(void)check_signatures(ca, v, env, out);
+	    !refused(out) && check_chain(v, env, out) &&
+	    check_signatures(ca, v, env, out))
+		rc = rebase_check(ca, v, env, out, e);
 	return rc;
 }
 

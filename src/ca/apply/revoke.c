@@ -224,6 +224,13 @@ static enum code first_walk(
 	    ca->db.ctx, CA_T_REVOKING, SPAN_EMPTY, false, key, val, e);
 }
 
+enum code ca_revoking(const struct ca *ca, struct err *e)
+{
+	struct span key, val;
+
+	return first_walk(ca, &key, &val, e);
+}
+
 /* Where an earlier command's walk is to go on, or E_NOTFOUND. */
 static enum code walk_begun(
     const struct revoking *r, uint64_t *from, struct err *e)

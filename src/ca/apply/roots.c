@@ -8,20 +8,25 @@
 #include <string.h>
 
 #include "ca/apply/offline.h"
+#include "ca/apply/rebase.h"
 #include "ca/apply/shared.h"
 #include "ca/apply/upgrade.h"
 #include "ca/apply/upstream.h"
 #include "ca/internal.h"
 #include "ca/model/root_keys.h"
 
-bool ca_root_input(struct buf *out, const struct ca_view *v, struct span next)
+static bool root_input(struct buf *out, struct span chain, struct span next)
 {
 	uint8_t sum[SHA256_LEN];
 
 	sha256_of(sum, next);
 	return buf_add_str(out, "quorate next root v1") && buf_add_u8(out, 0) &&
-	       buf_add(out, v->chain, SHA256_LEN) &&
-	       buf_add(out, sum, sizeof(sum));
+	       buf_add_span(out, chain) && buf_add(out, sum, sizeof(sum));
+}
+
+bool ca_root_input(struct buf *out, const struct ca_view *v, struct span next)
+{
+	return root_input(out, span_of(v->chain, SHA256_LEN), next);
 }
 
 uint64_t ca_renewed_ms(const struct ca_view *v, uint64_t since_ms)
@@ -179,7 +184,9 @@ static enum code check_next(const struct ca *ca, const struct ca_view *v,
 	struct err why = {0};
 	uint64_t number;
 	struct buf input = {0};
-	enum code rc = ca_root_input(&input, v, next) ? E_OK : err_nomem(e);
+	enum code rc = root_input(&input, rebase_decided_on(ca, v), next)
+			   ? E_OK
+			   : err_nomem(e);
 
 	if (rc == E_OK &&
 	    (!c->root(c->ctx, next, &f, &why) ||

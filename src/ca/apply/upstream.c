@@ -7,6 +7,8 @@
 
 #include <string.h>
 
+#include "ca/apply/rebase.h"
+
 /* ---- Rows ---- */
 
 enum code upstream_put(
@@ -185,19 +187,25 @@ bool upstream_add_signed(struct buf *out, const struct ca_upstream *u)
 	return ok;
 }
 
+static bool upstream_input(
+    struct buf *out, struct span chain, const struct ca_upstream *u)
+{
+	return buf_add_str(out, "quorate upstream v1") && buf_add_u8(out, 0) &&
+	       buf_add_span(out, chain) && upstream_add_signed(out, u);
+}
+
 bool ca_upstream_input(
     struct buf *out, const struct ca_view *v, const struct ca_upstream *u)
 {
-	return buf_add_str(out, "quorate upstream v1") && buf_add_u8(out, 0) &&
-	       buf_add(out, v->chain, SHA256_LEN) &&
-	       upstream_add_signed(out, u);
+	return upstream_input(out, span_of(v->chain, SHA256_LEN), u);
 }
 
 static enum code check_signed(const struct ca *ca, const struct ca_view *v,
     const struct ca_admin *c, struct ca_result *out, struct err *e)
 {
 	struct buf input = {0};
-	enum code rc = ca_upstream_input(&input, v, &c->u.set_upstream.to)
+	enum code rc = upstream_input(&input, rebase_decided_on(ca, v),
+			   &c->u.set_upstream.to)
 			   ? E_OK
 			   : err_nomem(e);
 

@@ -635,6 +635,13 @@ struct ca_signature {
 };
 
 #define CA_BATCH_MAX 16
+#define CA_LONG_BATCH_MAX 64 /* from level 8 on */
+
+/* Level 8 (ca/apply/rebase.h).  An empty chain: there is none. */
+struct ca_rebase {
+	struct span chain;
+	struct ca_signature by; /* over ca_rebase_input */
+};
 
 /* The operator-signed envelope.  All its commands apply, or none. */
 struct ca_envelope {
@@ -650,6 +657,7 @@ struct ca_envelope {
 	size_t commands_n;
 	struct ca_signature *signatures;
 	size_t signatures_n;
+	struct ca_rebase rebase; /* outside signed_bytes */
 };
 
 /* Entry 1.  Signed with the root key over signed_bytes. */

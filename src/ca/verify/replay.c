@@ -127,46 +127,6 @@ enum code ca_replay_act(
 	return take(r, t, take_act, "operators' entry", e);
 }
 
-/* The next record that is listed in t. */
-static enum code next_listed(const struct ca *ca, enum ca_table t,
-    uint64_t after, struct record_row *row, struct err *e)
-{
-	uint8_t at[8];
-	struct span key, val;
-	enum code rc = ca->db.ops->seek(
-	    ca->db.ctx, t, number_key(at, after), true, &key, &val, e);
-
-	if (rc == E_OK && key.len != 8)
-		return err_set(e, E_CORRUPT, "a row of table %d", (int)t);
-	return rc == E_OK ? record_row_get(ca, get_u64be(key.p), row, e) : rc;
-}
-
-enum code ca_trust_next(const struct ca *ca, uint64_t after,
-    struct ca_trust_entry *out, struct err *e)
-{
-	struct record_row row = {0};
-	enum code rc = next_listed(ca, CA_T_TRUST, after, &row, e);
-
-	if (rc == E_OK)
-		*out = (struct ca_trust_entry){
-		    row.record.index, row.record.time_ms, row.record.raw};
-	return rc;
-}
-
-enum code ca_act_next(const struct ca *ca, uint64_t after,
-    struct ca_trust_entry *out, uint64_t *revoked, struct err *e)
-{
-	struct record_row row = {0};
-	enum code rc = next_listed(ca, CA_T_ACT, after, &row, e);
-
-	if (rc == E_OK) {
-		*out = (struct ca_trust_entry){
-		    row.record.index, row.record.time_ms, row.record.raw};
-		*revoked = row.revoked;
-	}
-	return rc;
-}
-
 enum code ca_chain_at(
     const struct ca *ca, uint64_t index, uint8_t out[SHA256_LEN], struct err *e)
 {
@@ -207,6 +167,12 @@ enum code ca_replay_suppose(
 	    (rc = state_end(r->ca, refused(&result), e)) != E_OK)
 		return rc;
 	return refused(&result) ? err_set(e, E_DENIED, "%s", result.why) : E_OK;
+}
+
+void ca_replay_advance(struct ca_replay *r, uint64_t time_ms)
+{
+	if (time_ms > r->ca->meta.time_ms)
+		r->ca->meta.time_ms = time_ms;
 }
 
 enum code ca_replay_judge(struct ca_replay *r, uint64_t index, struct span row,

@@ -142,15 +142,20 @@ enum code view_get(struct exchange *x, struct err *e)
 {
 	struct ca_view *v = NULL;
 	struct read r;
+	bool revoking;
 	enum code rc = read_open(&r, x, e);
 
 	if (rc != E_OK)
 		return rc;
-	rc = ca_view_load(r.ca, &v, e);
+	rc = ca_revoking(r.ca, e);
+	revoking = rc == E_OK;
+	if (rc == E_OK || rc == E_NOTFOUND)
+		rc = ca_view_load(r.ca, &v, e);
 	read_close(&r);
 	if (rc == E_OK) {
 		json_t *o = json_view(v);
 
+		json_set(o, "revoking", json_boolean(revoking));
 		add_issuers(json_object_get(o, "nodes"), v);
 		add_holders(json_object_get(o, "issuers"), v);
 		add_flagged(o, v);

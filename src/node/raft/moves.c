@@ -18,6 +18,7 @@
 #include "base/clock.h"
 #include "base/log_event.h"
 #include "ca/apply/address.h"
+#include "ca/apply/rebase.h"
 #include "datadir/address.h"
 #include "node/core/node.h"
 #include "node/raft/talk.h"
@@ -405,7 +406,7 @@ static bool is_current(const struct node *n)
 static bool may_commit(const struct node *n, const struct move *m)
 {
 	return is_hint(m) && !is_expired(m) &&
-	       span_eq(m->env.chain, ca_address_base(n->view));
+	       span_eq(ca_envelope_position(&m->env), ca_address_base(n->view));
 }
 
 const struct ca_address *moves_stranded(const struct node *n, uint64_t id)

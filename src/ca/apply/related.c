@@ -1,0 +1,263 @@
+/* related.c -- What each command writes, and what its signers relied on.
+ *
+ * A command carries whole objects, so it would undo a later change of one that
+ * it writes.  Apply checks its own rules again whenever a command runs.  What a
+ * command reads here is therefore what only the command line checked, or built
+ * the command from.  A kind that is not listed concerns everything. */
+#include "ca/apply/related.h"
+
+#include "ca/internal.h"
+
+enum topic {
+	PROFILE,
+	CLUSTER,
+	TOKEN_KEYS,
+	POLICY,
+	OPERATOR,
+	NODE,
+	ADDRESS,
+	VOTERS,
+	ISSUERS,
+	ROOT,
+	ROOT_CRL,
+	FOREIGN,
+	EVERYTHING,
+};
+
+static const char *const topic_words[] = {
+    [PROFILE] = "a profile on which it depends",
+    [CLUSTER] = "a cluster on which it depends",
+    [TOKEN_KEYS] = "the cluster's service-account signing keys",
+    [POLICY] = "the policy",
+    [OPERATOR] = "an operator on which it depends",
+    [NODE] = "a node on which it depends",
+    [ADDRESS] = "a node's address",
+    [VOTERS] = "which nodes vote",
+    [ISSUERS] = "issuers on which it depends",
+    [ROOT] = "the root or the trusted roots",
+    [ROOT_CRL] = "the root's CRL",
+    [FOREIGN] = "the same federated trust domain",
+    [EVERYTHING] = "something on which it may depend",
+};
+
+/* One object of a topic; without a name and an id, all of them. */
+struct subject {
+	enum topic topic;
+	struct span name;
+	uint64_t id;
+};
+
+struct footprint {
+	struct subject list[CA_LIST_MAX + 2]; /* a profile has the most */
+	size_t written_n;                     /* the first so many */
+	size_t n;
+};
+
+static struct subject all(enum topic topic)
+{
+	return (struct subject){.topic = topic};
+}
+
+static struct subject named(enum topic topic, struct span name)
+{
+	return (struct subject){.topic = topic, .name = name};
+}
+
+static struct subject numbered(enum topic topic, uint64_t id)
+{
+	return (struct subject){.topic = topic, .id = id};
+}
+
+static void reads(struct footprint *f, struct subject s)
+{
+	f->list[f->n++] = s;
+}
+
+/* Call it before reads(). */
+static void writes(struct footprint *f, struct subject s)
+{
+	reads(f, s);
+	f->written_n = f->n;
+}
+
+/* ---- Each kind ---- */
+
+static void of_profile(struct footprint *f, const struct ca_profile *p)
+{
+	writes(f, named(PROFILE, p->name));
+	reads(f, all(ROOT)); /* the corporate chain's name constraints */
+	for (size_t i = 0; i < p->clusters_n; i++)
+		reads(f, named(CLUSTER, p->clusters[i]));
+}
+
+static void of_cluster(struct footprint *f, const struct ca_cluster *c)
+{
+	writes(f, named(TOKEN_KEYS, c->name));
+	if (c->keys_node == 0)
+		writes(f, named(CLUSTER, c->name));
+}
+
+static void of_policy(
+    struct footprint *f, const struct ca_policy *now, const struct ca_policy *p)
+{
+	writes(f, all(POLICY));
+	if (p->admin_signatures != now->admin_signatures ||
+	    p->node_signatures != now->node_signatures ||
+	    p->cluster_signatures != now->cluster_signatures ||
+	    p->revoke_signatures != now->revoke_signatures)
+		reads(f, all(OPERATOR));
+}
+
+static void of_operator(struct footprint *f, const struct ca_operator *o)
+{
+	writes(f, named(OPERATOR, o->name));
+	writes(f, named(OPERATOR, o->spki));
+}
+
+/* Before a removal, the command line asks who would still vote and issue. */
+static void of_node(struct footprint *f, const struct ca_node *n)
+{
+	writes(f, numbered(NODE, n->id));
+	writes(f, numbered(ADDRESS, n->id));
+	if (n->removed) {
+		writes(f, numbered(ISSUERS, n->id));
+		reads(f, all(NODE));
+		reads(f, all(VOTERS));
+		reads(f, all(ISSUERS));
+	} else {
+		reads(f, named(CLUSTER, n->cluster));
+		reads(f, all(ROOT));
+	}
+}
+
+/* The policy has an issuer's extensions.  Any node may have made a shared
+ * issuer's key. */
+static void of_new_issuer(struct footprint *f, uint64_t node)
+{
+	writes(f, numbered(ISSUERS, node));
+	reads(f, node == CA_NODE_SHARED ? all(NODE) : numbered(NODE, node));
+	reads(f, all(ROOT));
+	reads(f, all(POLICY));
+}
+
+static void of_ended_issuer(struct footprint *f, enum ca_admin_kind kind)
+{
+	writes(f, all(ISSUERS));
+	if (kind == CA_ADMIN_REVOKE_ISSUER)
+		writes(f, all(ROOT_CRL));
+	reads(f, all(NODE));
+	reads(f, all(ROOT));
+}
+
+static void of_delegate(struct footprint *f, struct span cluster)
+{
+	writes(f, named(ISSUERS, cluster));
+	reads(f, named(CLUSTER, cluster));
+	reads(f, all(ROOT));
+	reads(f, all(POLICY));
+}
+
+/* A corporate chain is checked against every name in use. */
+static void of_roots(struct footprint *f)
+{
+	static const enum topic read[] = {
+	    ROOT_CRL, ISSUERS, NODE, ADDRESS, PROFILE, POLICY};
+
+	writes(f, all(ROOT));
+	for (size_t i = 0; i < sizeof(read) / sizeof(*read); i++)
+		reads(f, all(read[i]));
+}
+
+static void of_bundle(
+    struct footprint *f, const struct ca_view *v, const struct ca_bundle *b)
+{
+	if (span_eq(b->trust_domain, v->trust_domain))
+		of_roots(f);
+	else
+		writes(f, named(FOREIGN, b->trust_domain));
+}
+
+static void of_command(
+    struct footprint *f, const struct ca_view *v, const struct ca_admin *c)
+{
+	*f = (struct footprint){0};
+	switch (c->kind) {
+	case CA_ADMIN_SET_PROFILE: of_profile(f, &c->u.set_profile); break;
+	case CA_ADMIN_SET_CLUSTER: of_cluster(f, &c->u.set_cluster); break;
+	case CA_ADMIN_SET_OPERATOR: of_operator(f, &c->u.set_operator); break;
+	case CA_ADMIN_SET_NODE: of_node(f, &c->u.set_node); break;
+	case CA_ADMIN_ADD_ISSUER: of_new_issuer(f, c->u.add_issuer.node); break;
+	case CA_ADMIN_RETIRE_ISSUER:
+	case CA_ADMIN_REVOKE_ISSUER: of_ended_issuer(f, c->kind); break;
+	case CA_ADMIN_DELEGATE: of_delegate(f, c->u.delegate.cluster); break;
+	case CA_ADMIN_SET_ROOT:
+	case CA_ADMIN_SET_UPSTREAM: of_roots(f); break;
+	case CA_ADMIN_SET_POLICY:
+		of_policy(f, &v->policy, &c->u.set_policy);
+		break;
+	case CA_ADMIN_SET_TRUST_BUNDLE:
+		of_bundle(f, v, &c->u.set_trust_bundle);
+		break;
+	case CA_ADMIN_SET_ROOT_CRL:
+		writes(f, all(ROOT_CRL));
+		reads(f, all(ROOT));
+		break;
+	case CA_ADMIN_SET_ADDRESS:
+		writes(f, numbered(ADDRESS, c->u.set_address.node));
+		reads(f, all(ROOT));
+		break;
+	default: writes(f, all(EVERYTHING));
+	}
+}
+
+/* ---- Two footprints ---- */
+
+static bool is_whole(const struct subject *s)
+{
+	return s->name.len == 0 && s->id == 0;
+}
+
+static bool overlap(const struct subject *a, const struct subject *b)
+{
+	if (a->topic == EVERYTHING || b->topic == EVERYTHING)
+		return true;
+	return a->topic == b->topic &&
+	       (is_whole(a) || is_whole(b) ||
+		   (a->id == b->id && span_eq(a->name, b->name)));
+}
+
+static const char *concerns(const struct ca_view *v,
+    const struct ca_envelope *request, const struct footprint *change)
+{
+	struct footprint f;
+
+	for (size_t c = 0; c < request->commands_n; c++) {
+		of_command(&f, v, &request->commands[c]);
+		/* Its signers waived the checks for the state that they saw. */
+		if (request->commands[c].force)
+			return topic_words[EVERYTHING];
+		for (size_t i = 0; i < change->written_n; i++)
+			for (size_t k = 0; k < f.n; k++)
+				if (overlap(&change->list[i], &f.list[k]))
+					return topic_words[change->list[i]
+							       .topic];
+	}
+	return NULL;
+}
+
+const char *related_change(const struct ca_view *v,
+    const struct ca_envelope *request, const struct ca_entry *since)
+{
+	struct footprint change = {0};
+	const char *what = NULL;
+
+	if (since->kind != CA_ADMIN) {
+		writes(&change, all(VOTERS));
+		return concerns(v, request, &change);
+	}
+	for (size_t i = 0; what == NULL && i < since->u.admin.commands_n; i++) {
+		of_command(&change, v, &since->u.admin.commands[i]);
+		what = concerns(v, request, &change);
+	}
+	return what;
+}
