@@ -5,6 +5,7 @@
 #include "cli/help.h"
 #include "cli/term/near.h"
 #include "cli/term/output.h"
+#include "cli/session/draft.h"
 #include "cli/session/session.h"
 #include "cli/session/successors.h"
 
@@ -198,6 +199,18 @@ static int usage_error(
 	return EXIT_USAGE;
 }
 
+/* The command has succeeded, whatever becomes of this. */
+static void follow_up(struct session *s)
+{
+	struct err why = {0};
+
+	if (s->root_key != NULL)
+		successors_sign(s);
+	if (draft_write(s, &why) != E_OK)
+		output_error(s->err, why.text);
+	session_follow(s);
+}
+
 #define RETRIES 10
 
 /* Where another operator was faster, a command looks again and decides again:
@@ -208,9 +221,8 @@ static enum code run(struct cli_args *a, struct err *e)
 
 	for (int i = 0; rc == E_STALE && i <= RETRIES; i++) {
 		rc = a->command->run(a, e);
-		if (rc == E_OK && a->session != NULL &&
-		    a->session->root_key != NULL)
-			successors_sign(a, a->session);
+		if (rc == E_OK && a->session != NULL)
+			follow_up(a->session);
 		if (a->session != NULL && a->session->doubt.text[0] != '\0')
 			output_error(a->err, a->session->doubt.text);
 		session_close(a->session);

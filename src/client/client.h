@@ -82,6 +82,8 @@ const char *client_server_name(const struct client *c, size_t server);
 const char *client_answered(const struct client *c);
 /* The same as HOST:PORT of its HTTPS side. */
 void client_answered_https(const struct client *c, char out[300]);
+/* Has a server answered a client_call yet? */
+bool client_was_answered(const struct client *c);
 
 /* The same where the answer is JSON: of any server, or of one only.  The
  * caller drops its reference; NULL after an error. */

@@ -22,6 +22,7 @@ struct client {
 	struct line *lines; /* one a server */
 	struct server *servers;
 	size_t servers_n, first; /* who answered last is asked first */
+	bool answered;
 	struct buf root, cert, known, former_names;
 	bool moved;
 	EVP_PKEY *key;

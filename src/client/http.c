@@ -140,6 +140,11 @@ const char *client_answered(const struct client *c)
 	return c->servers[c->first].name;
 }
 
+bool client_was_answered(const struct client *c)
+{
+	return c->answered;
+}
+
 void client_answered_https(const struct client *c, char out[300])
 {
 	const struct server *s = &c->servers[c->first];
@@ -242,6 +247,7 @@ enum code client_each(
 			v = fn(c, s, arg, &rc, &one);
 		if (v == TRY_DONE) {
 			c->first = at;
+			c->answered = true;
 			if (rc != E_OK)
 				err_set(e, rc, "%s", one.text);
 		} else if (v == TRY_LOST) {

@@ -5,6 +5,7 @@
 #include "node/observe/report.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "base/log_event.h"
 #include "client/join.h"
@@ -24,11 +25,45 @@ static enum code approve(
 struct asked {
 	struct join *nodes;        /* NULL: there is none yet */
 	struct identity *operator; /* NULL: no Kubernetes */
+	struct err told;           /* the last failure that was logged */
 };
 
+/* With several signatures, the operator gives a token that is not in the log,
+ * and reads the request from the Secret.  The nodes' refusal has shown that
+ * they are in reach. */
+static void offer_request(struct asked *a, struct span request)
+{
+	struct join_answer ignored;
+
+	(void)!identity_poll(a->operator, request, &ignored, NULL);
+	join_answer_free(&ignored);
+}
+
+/* An approval can take a day, so a cause is logged once. */
+static void tell_failure(
+    struct node *n, struct asked *a, enum code rc, const struct err *why)
+{
+	char text[sizeof(why->text) + 200];
+
+	if (strcmp(a->told.text, why->text) != 0)
+		log_event(EV_join_failed, "code=%s why=\"%s\"", code_name(rc),
+		    why->text);
+	a->told = *why;
+	if (rc == E_UNAUTH && a->operator!= NULL)
+		snprintf(text, sizeof(text),
+		    "waiting for an operator: submit the approval request for "
+		    "this node or, if there is none, run quorate issuer "
+		    "approve "
+		    "%s --kube-context CONTEXT (the nodes answer: %s)",
+		    n->datadir.config.cluster, why->text);
+	else
+		snprintf(text, sizeof(text), "the join request failed: %s",
+		    why->text);
+	report_not_ready(n, text);
+}
+
 /* One round.  *done: approved. */
-static enum code ask(
-    struct node *n, const struct asked *a, bool *done, struct err *e)
+static enum code ask(struct node *n, struct asked *a, bool *done, struct err *e)
 {
 	struct span request = buf_span(&n->datadir.join_request);
 	struct join_answer said;
@@ -44,16 +79,15 @@ static enum code ask(
 		    "the operator has given this node a new join token, "
 		    "which it will use after a restart");
 	} else if (rc != E_OK) {
-		log_event(EV_join_failed, "code=%s why=\"%s\"", code_name(rc),
-		    one.text);
-		snprintf(text, sizeof(text), "the join request failed: %s",
-		    one.text);
-		report_not_ready(n, text);
+		if (rc == E_UNAUTH && a->nodes != NULL && a->operator!= NULL)
+			offer_request(a, request);
+		tell_failure(n, a, rc, &one);
 		rc = E_OK; /* servers come back, tokens arrive late */
 	} else if (said.approved) {
 		rc = approve(n, &said, e);
 		*done = rc == E_OK;
 	} else {
+		a->told = (struct err){0};
 		snprintf(text, sizeof(text), "waiting for an operator: %s%s",
 		    a->nodes != NULL ? "run quorate issuer approve "
 				     : "quorate init --kube-context has "

@@ -319,12 +319,8 @@ static enum code authorize(struct import *m, struct err *e)
 		return rc;
 	s->commands[0].kind = CA_ADMIN_IMPORT;
 	s->commands[0].u.import = m->chain.order;
-	rc = session_submit(s, s->commands, 1, "quorate audit", NULL, e);
-	if (rc != E_OK && s->ordered)
-		fputs("After the approval request is submitted, run this "
-		      "command again to upload the certificates.\n",
-		    m->a->err);
-	return rc;
+	s->repeats = true;
+	return session_submit(s, s->commands, 1, "quorate audit", NULL, e);
 }
 
 static enum code send_batch(struct import *m, struct span batch, struct err *e)

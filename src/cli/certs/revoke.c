@@ -6,12 +6,12 @@
 #include "base/text_file.h"
 #include "base/values.h"
 #include "ca/model/holders.h"
-#include "cli/certs/beyond.h"
 #include "cli/certs/certs.h"
-#include "cli/session/everywhere.h"
 #include "cli/certs/imported.h"
 #include "cli/certs/revoke_block.h"
+#include "cli/certs/revoke_idle.h"
 #include "cli/certs/revoke_limits.h"
+#include "cli/certs/revoke_wait.h"
 #include "cli/session/deliver.h"
 #include "cli/session/local.h"
 #include "cli/session/unlisted.h"
@@ -19,7 +19,6 @@
 #include "cli/term/reason.h"
 
 #define LOOK "quorate cert show SERIAL"
-#define WAIT_S 10
 
 /* ---- Arguments ---- */
 
@@ -128,8 +127,8 @@ static enum code check_usage(const struct cli_args *a, struct err *e)
 	if (names_serial(a) && !imported_is_serial(a->operands[0]) &&
 	    select_check_serial(a->operands[0], e) != E_OK)
 		return E_INVAL;
-	if (wait != NULL && strcmp(wait, "all") != 0)
-		return cli_usage(e, "--wait %.20s: expected all", wait);
+	if (revoke_wait_usage(a, e) != E_OK)
+		return E_INVAL;
 	if (lift && (cli_value(a, "--reason") != NULL || wait != NULL))
 		return cli_usage(e, "%s does not apply to --lift",
 		    wait != NULL ? "--wait" : "--reason");
@@ -177,38 +176,6 @@ static void tell_named(FILE *f, const struct session *s, const char *name)
 		   "revoke --lift");
 }
 
-static void tell_many(FILE *f, const struct session *s)
-{
-	if (s->revoked > 0)
-		fprintf(f, "%llu certificate%s revoked, from %llu issuer%s",
-		    (unsigned long long)s->revoked, s->revoked == 1 ? "" : "s",
-		    (unsigned long long)s->issuers, s->issuers == 1 ? "" : "s");
-	else
-		fprintf(f, "No certificate was revoked");
-	if (s->revoked_before > 0)
-		fprintf(f, " (%llu already revoked)",
-		    (unsigned long long)s->revoked_before);
-}
-
-/* Nodes know what they publish, and not what proxies do with it. */
-static void tell_published(FILE *f, size_t lacking, bool idle)
-{
-	if (lacking > 0)
-		fputs("The revocation did not reach every namespace; see the "
-		      "warning.\n",
-		    f);
-	else if (idle)
-		fputs("The members publish the revocation, but a removed node "
-		      "does not; see the warning.\n",
-		    f);
-	else
-		fputs("Every node publishes the revocation.\n", f);
-	fputs("Proxies that mount the CRLs receive it at their kubelet's next "
-	      "sync, in about a\nminute. No proxy was asked: `quorate doctor` "
-	      "shows which ones enforce it.\n",
-	    f);
-}
-
 static void tell_nobody(FILE *f, enum ca_revoke_by by, const char *name)
 {
 	fputs("quorate: no unexpired certificate matched that name. Check the "
@@ -227,7 +194,7 @@ static void tell_nobody(FILE *f, enum ca_revoke_by by, const char *name)
 }
 
 static void tell(struct cli_args *a, const struct session *s,
-    const struct ca_admin *cmd, bool waited, size_t lacking, bool idle,
+    const struct ca_admin *cmd, const struct revoke_wait *waited,
     uint64_t index)
 {
 	const struct ca_revoke *r = &cmd->u.revoke;
@@ -242,7 +209,7 @@ static void tell(struct cli_args *a, const struct session *s,
 		    "stay revoked",
 		    name);
 	else if (r->by == CA_REVOKE_MANY)
-		tell_many(a->out, s);
+		revoke_tell_count(a->out, s);
 	else if (r->by == CA_REVOKE_SERIAL)
 		tell_serial(a->out, s, name);
 	else
@@ -262,8 +229,8 @@ static void tell(struct cli_args *a, const struct session *s,
 		    "The remaining certificates are being revoked. Run the "
 		    "same command again to see whether that has finished.\n");
 	deliver_print(a->out, s);
-	if (waited && a->exit == EXIT_DONE)
-		tell_published(a->out, lacking, idle);
+	if (waited != NULL && a->exit == EXIT_DONE)
+		revoke_wait_tell(a->out, waited);
 	if (a->exit == EXIT_NOBODY &&
 	    (r->what.len > 0 || revoke_block_given(a)))
 		tell_nobody(a->err, r->by, name);
@@ -284,9 +251,7 @@ static enum code tell_unlogged(
 
 	if (rc != E_OK || cli_value(a, "--wait") == NULL)
 		return rc;
-	return err_set(e, E_UNAVAILABLE,
-	    "--wait all: the revocation is journaled, but no CRL lists it "
-	    "until a node that has it reaches a quorum");
+	return revoke_wait_unlogged(e);
 }
 
 /* A block alone counts no certificates, so a misspelled name needs a look. */
@@ -298,17 +263,30 @@ static bool matched_nothing(const struct cli_args *a, struct session *s,
 	return s->revoked + s->revoked_before == 0 && !s->revoking;
 }
 
+static enum code submit_unless_idle(
+    struct session *s, size_t n, uint64_t *index, struct err *e)
+{
+	enum code rc = revoke_check_idle(s, n, index, e);
+
+	if (rc != E_OK || *index == 0)
+		return rc == E_OK
+			   ? session_submit(s, s->commands, n, LOOK, index, e)
+			   : rc;
+	s->revoked_before = 1;
+	fputs(SESSION_IN_EFFECT, s->err);
+	return E_OK;
+}
+
 static enum code submit_and_tell(struct cli_args *a, struct session *s,
-    const struct ca_select *selected, size_t commands, json_t *lacking,
+    const struct ca_select *selected, size_t commands, struct revoke_wait *w,
     struct err *e)
 {
 	bool lift = s->commands[0].kind == CA_ADMIN_LIFT_BLOCK;
 	bool wait = cli_value(a, "--wait") != NULL;
-	bool idle = false; /* a removed node runs, with old CRLs */
 	uint64_t index = 0;
-	enum code rc =
-	    session_submit(s, s->commands, commands, LOOK, &index, e);
+	enum code rc = submit_unless_idle(s, commands, &index, e);
 
+	w->earlier = s->revoked_before > 0;
 	if (rc == E_CONFLICT && commands > 1)
 		fputs(
 		    "quorate: nothing was blocked either; --block-only blocks "
@@ -324,12 +302,7 @@ static enum code submit_and_tell(struct cli_args *a, struct session *s,
 		    "being revoked: run the same command again",
 		    (unsigned long long)s->revoked);
 	else if (rc == E_OK && wait)
-		rc = everywhere_wait_lacking(s, index,
-		    s->revoked_before > 0 ? EVERYWHERE_ALL_CRLS
-					  : EVERYWHERE_CRLS,
-		    WAIT_S, "revoked and logged", lacking, e);
-	if (rc == E_OK && wait)
-		rc = beyond_wait(s, WAIT_S, "revoked and logged", &idle, e);
+		rc = revoke_wait(s, index, w, e);
 	if (rc != E_OK) {
 		deliver_print(a->err, s);
 		return rc;
@@ -344,12 +317,12 @@ static enum code submit_and_tell(struct cli_args *a, struct session *s,
 		    blocks(a, &s->commands[0].u.revoke), "revoked",
 		    (json_int_t)s->revoked, "revoked_before",
 		    (json_int_t)s->revoked_before, "revoking", s->revoking,
-		    "published_everywhere",
-		    wait && !idle && json_array_size(lacking) == 0, "issuers",
-		    (json_int_t)s->issuers, "lacking", wait ? lacking : NULL,
-		    "logged", s->delivery != NULL ? json_true() : NULL, "nodes",
+		    "published_everywhere", wait && revoke_wait_is_complete(w),
+		    "issuers", (json_int_t)s->issuers, "lacking",
+		    wait ? w->lacking : NULL, "logged",
+		    s->delivery != NULL ? json_true() : NULL, "nodes",
 		    s->delivery);
-	tell(a, s, s->commands, wait, json_array_size(lacking), idle, index);
+	tell(a, s, s->commands, wait ? w : NULL, index);
 	return E_OK;
 }
 
@@ -358,12 +331,10 @@ static enum code submit(struct cli_args *a, struct session *s,
 {
 	char scope[SCOPE_LEN + 1];
 	size_t n = revoke_block_given(a) ? revoke_block_add(a, s, scope) : 1;
-	json_t *lacking = json_array();
-	enum code rc = lacking == NULL
-			   ? err_nomem(e)
-			   : submit_and_tell(a, s, selected, n, lacking, e);
+	struct revoke_wait w = {.lacking = json_array()};
+	enum code rc = submit_and_tell(a, s, selected, n, &w, e);
 
-	json_decref(lacking);
+	json_decref(w.lacking);
 	return rc;
 }
 

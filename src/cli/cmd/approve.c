@@ -1,18 +1,17 @@
 #include "cli/cmd/approve.h"
 
 #include <string.h>
-#include <unistd.h>
 
 #include <sodium.h>
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "cli/cmd/invite.h"
 #include "cli/kube/kube_node.h"
 #include "cli/term/output.h"
 #include "cli/session/root_key.h"
 #include "cli/session/tokens.h"
 #include "cli/session/view.h"
-#include "datadir/datadir.h"
 #include "pki/issuer_keys.h"
 #include "pki/fit.h"
 
@@ -88,6 +87,8 @@ static enum code read_row(struct session *s, const json_t *row,
 		    "join request names another cluster",
 		    made_for);
 	}
+	if (rc == E_OK)
+		tokens_used(s, token);
 	sodium_memzero(secret, sizeof(secret));
 	buf_free(&body);
 	return rc;
@@ -175,16 +176,19 @@ static enum code check_addresses(
 }
 
 static enum code submit(const struct cli_args *a, struct session *s,
-    json_t *view, struct join_request *r, struct err *e)
+    struct join_request *r, struct err *e)
 {
 	struct ca_admin *c = s->commands;
 	struct issuer_certs certs = {0};
+	json_t *view;
 	enum code rc = check_addresses(s, &r->node, e);
 
+	if (rc != E_OK || (rc = session_view(s, &view, e)) != E_OK)
+		return rc;
 	r->node.id = view_next_node(view);
 	c[0].kind = CA_ADMIN_SET_NODE;
 	c[0].u.set_node = r->node;
-	if (rc == E_OK && r->node.has_issuer && !cli_flag(a, "--sign-later"))
+	if (r->node.has_issuer && !cli_flag(a, "--sign-later"))
 		rc = make_issuers(a, s, r, &certs, e);
 	for (size_t i = 0; i < certs.n; i++) {
 		c[i + 1].kind = CA_ADMIN_ADD_ISSUER;
@@ -197,154 +201,94 @@ static enum code submit(const struct cli_args *a, struct session *s,
 	return rc;
 }
 
-/* The operator's next command may ask the new node too. */
-static void remember_server(struct session *s, json_t *node)
+/* issuer: the key id of its first one; NULL: it has none yet. */
+static enum code print_approved(struct cli_args *a, const struct ca_node *n,
+    const uint8_t *issuer, struct err *e)
 {
-	struct err ignored;
-	struct buf text;
-	char name[300];
-
-	buf_init(&text);
-	if (view_node_server(node, name, sizeof(name)) &&
-	    datadir_get(s->dir, "servers", &text, &ignored) == E_OK) {
-		for (size_t i = 0; i < s->servers_n; i++)
-			if (server_same_host(s->servers[i], name))
-				name[0] = '\0';
-		if (text.len > 0 && text.p[text.len - 1] != '\n')
-			buf_add_str(&text, "\n");
-		buf_printf(&text, "%s\n", name);
-		if (name[0] != '\0' && !text.failed &&
-		    datadir_put(s->dir, "servers", buf_span(&text), 0644,
-			&ignored) != E_OK)
-			name[0] = '\0';
-	}
-	buf_free(&text);
-}
-
-static enum code print_approved(
-    struct cli_args *a, const struct join_request *r, struct err *e)
-{
-	bool later = r->node.has_issuer && cli_flag(a, "--sign-later");
+	bool later = n->has_issuer && issuer == NULL;
 	char key[2 * CA_KEY_ID_LEN + 1] = "";
-	uint8_t key_id[CA_KEY_ID_LEN];
 
-	if (r->node.has_issuer && !later &&
-	    pki_key_id(ca_issuer_spki(&r->issuers, 0), key_id, NULL) == E_OK)
-		hex_encode(key, key_id, CA_KEY_ID_LEN);
+	if (issuer != NULL)
+		hex_encode(key, issuer, CA_KEY_ID_LEN);
 	if (a->form == FORM_JSON)
 		return output_pack(a, e, "{s:I, s:s, s:s, s:b}", "id",
-		    (json_int_t)r->node.id, "cluster", a->operands[0], "issuer",
-		    key, "witness", !r->node.has_issuer);
+		    (json_int_t)n->id, "cluster", a->operands[0], "issuer", key,
+		    "witness", !n->has_issuer);
 	fprintf(a->out, "Node %llu of cluster %s (%.*s) is approved%s%s.\n",
-	    (unsigned long long)r->node.id, a->operands[0],
-	    (int)r->node.mesh_address.len, (const char *)r->node.mesh_address.p,
-	    later                ? ""
-	    : r->node.has_issuer ? "; its issuer is "
-				 : " as a witness node",
+	    (unsigned long long)n->id, a->operands[0], (int)n->mesh_address.len,
+	    (const char *)n->mesh_address.p,
+	    later           ? ""
+	    : n->has_issuer ? "; its issuer is "
+			    : " as a witness node",
 	    key);
 	fprintf(a->out, "It votes once it has caught up%s: quorate status\n",
 	    later
 		? ", and issues once an operator with the root key has signed "
 		  "its issuer (quorate issuer rotate)"
-	    : r->node.has_issuer ? ", and issues after its issuer's settle time"
-				 : "");
+	    : n->has_issuer ? ", and issues after its issuer's settle time"
+			    : "");
 	return E_OK;
 }
 
-static enum code find_row(const struct cli_args *a, struct session *s,
-    const char *token, json_t **view, json_t **row, struct err *e)
+static enum code print_submitted(
+    struct cli_args *a, const struct join_request *r, struct err *e)
 {
-	json_t *pending;
-	enum code rc = session_view(s, view, e);
+	uint8_t key_id[CA_KEY_ID_LEN];
+	bool has =
+	    r->node.has_issuer && !cli_flag(a, "--sign-later") &&
+	    pki_key_id(ca_issuer_spki(&r->issuers, 0), key_id, NULL) == E_OK;
+
+	return print_approved(a, &r->node, has ? key_id : NULL, e);
+}
+
+static enum code print_member(
+    struct cli_args *a, struct session *s, uint64_t id, struct err *e)
+{
+	const struct ca_issuer *first = NULL;
+	const struct ca_view *v;
+	enum code rc = session_seen(s, &v, e);
+
+	if (rc != E_OK)
+		return rc;
+	for (size_t i = 0; i < v->issuers_n; i++)
+		if (v->issuers[i].node == id &&
+		    (first == NULL ||
+			v->issuers[i].not_before_s < first->not_before_s))
+			first = &v->issuers[i];
+	return print_approved(
+	    a, ca_view_node(v, id), first != NULL ? first->key_id : NULL, e);
+}
+
+enum code approve_find(const struct cli_args *a, struct session *s,
+    const char *token, struct join_request *out, struct err *e)
+{
+	json_t *view, *pending, *row = NULL;
+	enum code rc = session_view(s, &view, e);
 
 	if (rc == E_OK)
 		rc = approve_pending(s, &pending, e);
-	return rc == E_OK ? choose(a, pending, *view, token, row, e) : rc;
-}
-
-/* ---- A node that the Helm chart installed ---- */
-
-/* token: its hash, hex. */
-static enum code invite(struct session *s, struct kube_node *k,
-    const char *cluster, char token[2 * SHA256_LEN + 1], struct err *e)
-{
-	uint8_t id[SHA256_LEN];
-	struct join_token t = {0};
-	uint64_t expires_ms;
-	bool added;
-	enum code rc = E_OK;
-
-	if (kube_node_is_ready(k))
-		return err_set(e, E_EXISTS,
-		    "the node of cluster %s already has an identity and is "
-		    "ready; see quorate status",
-		    k->config.cluster);
-	if (strcmp(k->config.cluster, cluster) != 0)
-		return err_set(e, E_CONFLICT,
-		    "the node in context %s is for cluster %s, not %s",
-		    k->kubectl.context, k->config.cluster, cluster);
-	rc = tokens_make(
-	    s, cluster, true, TOKENS_TTL_S, &t, &expires_ms, &added, e);
 	if (rc == E_OK)
-		rc = kube_node_invite(k, &t, e);
-	tokens_id(id, &t);
-	hex_encode(token, id, sizeof(id));
-	join_token_free(&t);
-	return rc;
-}
-
-/* It does not ask before it has a token, and what asks with an older one may be
- * gone.  Then nobody else is to have that token. */
-static enum code invite_and_find(const struct cli_args *a, struct session *s,
-    json_t **view, json_t **row, struct err *e)
-{
-	char token[2 * SHA256_LEN + 1];
-	struct kube_node k;
-	enum code rc = kube_node_open(&k, a, e);
-
-	if (rc == E_OK)
-		rc = invite(s, &k, a->operands[0], token, e);
-	if (rc != E_OK) {
-		kube_node_close(&k);
-		return rc;
-	}
-	fprintf(a->err,
-	    "Gave the node a join token; waiting for its join request.\n");
-	rc = E_NOTFOUND;
-	for (int i = 0; rc == E_NOTFOUND && i < KUBE_NODE_PATIENCE_S; i++) {
-		sleep(i > 0);
-		rc = find_row(a, s, token, view, row, e);
-	}
-	if (rc == E_OK)
-		rc = kube_node_forget(&k, e);
-	else if (rc == E_NOTFOUND)
-		kube_node_hint(&k, e);
-	kube_node_close(&k);
-	return rc;
+		rc = choose(a, pending, view, token, &row, e);
+	return rc == E_OK ? read_row(s, row, a->operands[0], out, e) : rc;
 }
 
 enum code approve_run(struct cli_args *a, struct err *e)
 {
-	json_t *view, *row = NULL;
 	const char *token = cli_value(a, "--token-file");
 	struct join_request r = {0};
+	uint64_t approved = 0;
 	struct session *s;
 	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
 
 	if (rc == E_OK && token != NULL)
 		rc = tokens_take(s, token, e);
 	if (rc == E_OK)
-		rc = kube_node_is_meant(a)
-			 ? invite_and_find(a, s, &view, &row, e)
-			 : find_row(a, s, NULL, &view, &row, e);
-	if (rc != E_OK ||
-	    (rc = read_row(s, row, a->operands[0], &r, e)) != E_OK)
-		return rc;
-	rc = submit(a, s, view, &r, e);
-	if (rc == E_OK) {
-		remember_server(s, r.body);
-		rc = print_approved(a, &r, e);
-	}
+		rc = kube_node_is_meant(a) ? invite_node(a, s, &r, &approved, e)
+					   : approve_find(a, s, NULL, &r, e);
+	if (rc == E_OK && approved != 0)
+		rc = print_member(a, s, approved, e);
+	else if (rc == E_OK && (rc = submit(a, s, &r, e)) == E_OK)
+		rc = print_submitted(a, &r, e);
 	join_request_free(&r);
 	return rc;
 }

@@ -11,5 +11,10 @@ cli_run approve_run;
  * {cluster, mesh_key, token, body, mac, heard}; the session's. */
 enum code approve_pending(
     struct session *s, json_t **out, struct err *e) MUST_CHECK;
+/* The request of the node that waits for the command's cluster.  token: the
+ * hash of the join token that it asks with, hex; NULL: any.  E_NOTFOUND: none
+ * waits.  *out is to be freed also after an error. */
+enum code approve_find(const struct cli_args *a, struct session *s,
+    const char *token, struct join_request *out, struct err *e) MUST_CHECK;
 
 #endif

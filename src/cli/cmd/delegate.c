@@ -193,6 +193,7 @@ static enum code enter(
 	c->u.delegate.cert = buf_span(&cert);
 	c->u.delegate.cluster = span_str(d->node.config.cluster);
 	c->u.delegate.crl_signature = buf_span(&crl);
+	d->s->repeats = true;
 	if (rc == E_OK)
 		rc = session_submit(d->s, c, 1, LOOK, NULL, e);
 	buf_free(&cert);

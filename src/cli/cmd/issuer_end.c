@@ -88,7 +88,7 @@ static enum code end_some(struct session *s, const json_t *rows, size_t at,
 		rc = key_of(row, cmd->u.revoke_issuer.issuer, e);
 	}
 	return rc == E_OK
-		   ? session_submit(s, s->commands, before + *n, LOOK, index, e)
+		   ? session_stage(s, s->commands, before + *n, LOOK, index, e)
 		   : rc;
 }
 
@@ -112,7 +112,7 @@ static enum code end_all(struct cli_args *a, struct session *s,
 		before = 0;
 		for (size_t i = 0; rc == E_OK && i < n; i++) {
 			row = json_array_get(rows, at + i);
-			if (a->form != FORM_JSON)
+			if (a->form != FORM_JSON && s->draft == NULL)
 				fprintf(a->out,
 				    "Issuer %s (%s) is %s (log index %llu).\n",
 				    output_string(row, "name"),
@@ -120,6 +120,8 @@ static enum code end_all(struct cli_args *a, struct session *s,
 				    (unsigned long long)index);
 		}
 	}
+	if (rc == E_OK)
+		rc = session_settle(s, e);
 	buf_free(&crl);
 	buf_free(&last[0]);
 	buf_free(&last[1]);

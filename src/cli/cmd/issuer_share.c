@@ -84,14 +84,11 @@ static enum code report(
 	return E_OK;
 }
 
-/* Until the newest one issues. */
-static enum code await(
-    struct cli_args *a, struct session *s, bool made, struct err *e)
+enum code issuer_share_wait(struct session *s, json_t **row, struct err *e)
 {
 	uint64_t until_ms = clock_mono_ms() + WAIT_MS;
 	const struct ca_issuer *is;
 	const struct ca_view *v;
-	json_t *row = NULL;
 	enum code rc = session_trust(s, &v, e);
 
 	if (rc != E_OK)
@@ -99,18 +96,27 @@ static enum code await(
 	if ((is = ca_shared_newest(v, clock_unix_ms() / 1000)) == NULL)
 		return err_set(e, E_CONFLICT,
 		    "the shared issuer is not active; see quorate issuer list");
-	while ((rc = read_row(s, is, &row, e)) == E_OK && !is_ready(row) &&
+	while ((rc = read_row(s, is, row, e)) == E_OK && !is_ready(*row) &&
 	       clock_mono_ms() < until_ms)
 		usleep(PAUSE_MS * 1000);
-	if (rc != E_OK || is_ready(row))
-		return rc == E_OK ? report(a, row, made, e) : rc;
+	if (rc != E_OK || is_ready(*row))
+		return rc;
 	return err_set(e, E_UNAVAILABLE,
 	    "the shared issuer is signed, but does not issue yet: its key must "
 	    "be on %llu voters, and is on %zu of the nodes. It starts by "
 	    "itself "
 	    "once enough issuing nodes run (quorate member list)",
-	    (unsigned long long)output_number(row, "holders_needed"),
-	    json_array_size(json_object_get(row, "holders")));
+	    (unsigned long long)output_number(*row, "holders_needed"),
+	    json_array_size(json_object_get(*row, "holders")));
+}
+
+static enum code await(
+    struct cli_args *a, struct session *s, bool made, struct err *e)
+{
+	json_t *row = NULL;
+	enum code rc = issuer_share_wait(s, &row, e);
+
+	return rc == E_OK ? report(a, row, made, e) : rc;
 }
 
 enum code issuer_share_run(struct cli_args *a, struct err *e)
@@ -134,6 +140,8 @@ enum code issuer_share_run(struct cli_args *a, struct err *e)
 	    &key, e);
 	if (rc == E_OK)
 		rc = shared_issuer_add(s, kind != 0 ? kind : CA_KEY_P256, e);
+	if (rc == E_OK)
+		rc = session_settle(s, e);
 	EVP_PKEY_free(key);
 	return rc == E_OK ? await(a, s, true, e) : rc;
 }

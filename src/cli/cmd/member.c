@@ -4,8 +4,8 @@
 
 #include "base/clock.h"
 #include "base/text.h"
-#include "cli/cmd/issuer_share.h"
 #include "cli/cmd/member_address.h"
+#include "cli/cmd/member_removed.h"
 #include "cli/kube/kube_node.h"
 #include "cli/session/left.h"
 #include "cli/term/output.h"
@@ -13,14 +13,11 @@
 #include "cli/session/shun.h"
 #include "cli/term/terminal.h"
 #include "cli/session/view.h"
-#include "datadir/datadir.h"
 #include "json/json.h"
 
 #define LOOK "quorate member list"
 #define TRANSFER_MS 10000
 #define ASK_AGAIN 10 /* looks */
-#define LEAVE_MS 10000
-#define SIGNER_LEASE_S 3600 /* also with a shorter offline window */
 
 static const struct column rows[] = {
     {"NODE", "id", AS_IS},
@@ -66,176 +63,26 @@ static enum code node_from(struct ca_node *n, const json_t *row, struct err *e)
 	return E_OK;
 }
 
-/* Does another live node answer at that address? */
-static bool served_by_another(json_t *view, uint64_t id, const char *server)
+static enum code print_removed(struct cli_args *a,
+    const struct member_removed *m, uint64_t index, struct err *e)
 {
-	json_t *nodes = view_live(view, "nodes"), *node;
-	char name[300];
-	bool found = false;
-	size_t i;
+	json_t *o;
 
-	json_array_foreach(nodes, i, node)
-	{
-		if (output_number(node, "id") != id &&
-		    view_node_server(node, name, sizeof(name)))
-			found = found || server_same_host(server, name);
+	if (a->form != FORM_JSON) {
+		member_removed_print(a->out, m, index);
+		return E_OK;
 	}
-	return found;
-}
-
-/* The operator's next command need not ask a node that has gone: it would tell
- * an old story.  If it is the only one known, it stays. */
-static void forget_server(const struct cli_args *a, struct session *s,
-    json_t *view, json_t *node, uint64_t id)
-{
-	struct err why;
-	struct buf text, kept;
-	char gone[300], *at, *line;
-
-	buf_init(&text);
-	buf_init(&kept);
-	if (view_node_server(node, gone, sizeof(gone)) &&
-	    !served_by_another(view, id, gone) &&
-	    datadir_get(s->dir, "servers", &text, &why) == E_OK &&
-	    buf_add_u8(&text, 0))
-		for (line = strtok_r((char *)text.p, ", \t\r\n", &at);
-		     line != NULL; line = strtok_r(NULL, ", \t\r\n", &at))
-			if (!server_same_host(line, gone))
-				buf_printf(&kept, "%s\n", line);
-	if (kept.len > 0 && !kept.failed &&
-	    datadir_put(s->dir, "servers", buf_span(&kept), 0644, &why) != E_OK)
-		output_error(a->err, why.text);
-	buf_free(&text);
-	buf_free(&kept);
-}
-
-/* Does a node that has a quorum, or the one that left, say so? */
-static bool says_removed(const json_t *status, uint64_t id)
-{
-	json_t *members = json_object_get(status, "members"), *row;
-	size_t i;
-
-	if (!json_is_true(json_object_get(status, "quorum")) &&
-	    output_number(status, "id") != id)
-		return false;
-	json_array_foreach(members, i, row)
-	{
-		if (output_number(row, "id") == id)
-			return strcmp(output_string(row, "state"), "removed") ==
-			       0;
-	}
-	return true;
-}
-
-static bool has_left(struct session *s, uint64_t id)
-{
-	bool left = false;
-
-	for (size_t i = 0; i < client_servers(s->client) && !left; i++) {
-		json_t *o;
-
-		left = client_get_json_at(
-			   s->client, i, "/v1/status", &o, NULL) == E_OK &&
-		       says_removed(o, id);
-		json_decref(o);
-	}
-	return left;
-}
-
-/* A removed node votes until the members without it are agreed on, and its own
- * vote may be needed for that. */
-static bool wait_left(struct session *s, uint64_t id)
-{
-	const struct timespec pause = {0, 100000000};
-	uint64_t until = clock_mono_ms() + LEAVE_MS;
-
-	bool left;
-
-	while (!(left = has_left(s, id)) && clock_mono_ms() <= until) {
-		terminal_waits("Waiting for the node to stop voting");
-		nanosleep(&pause, NULL);
-	}
-	terminal_waited();
-	return left;
-}
-
-/* Until when an offline window lets that node sign once it is removed; empty:
- * it has none.  Its signer counts from the last tree head. */
-static void signs_until(
-    struct session *s, const json_t *view, uint64_t id, char out[32])
-{
-	uint64_t window_s =
-	    output_number(json_object_get(view, "policy"), "offline_window_s");
-	json_t *status = NULL, *row;
-	struct err why = {0};
-	size_t i;
-
-	out[0] = '\0';
-	if (window_s != 0)
-		time_text_s(
-		    out, clock_unix_ms() / 1000 + (window_s > SIGNER_LEASE_S
-							  ? window_s
-							  : SIGNER_LEASE_S));
-	/* A witness node signs nothing, and one that is cut off may know a
-	 * longer window.  The removal does not depend on this answer. */
-	if (session_get(s, "/v1/status", &status, &why) != E_OK)
-		return;
-	json_array_foreach(json_object_get(status, "members"), i, row)
-	{
-		const char *known = output_string(row, "may_issue_until");
-
-		if (output_number(row, "id") == id &&
-		    (known[0] == '\0' || strcmp(known, out) > 0))
-			snprintf(out, 32, "%s", known);
-	}
-}
-
-static enum code print_removed(struct cli_args *a, const char *until,
-    json_t *row, uint64_t index, bool left, struct err *e)
-{
-	uint64_t id = output_number(row, "id");
-
-	if (a->form == FORM_JSON)
-		return output_pack(a, e, "{s:I, s:b, s:b, s:I, s:s?}", "id",
-		    (json_int_t)id, "removed", 1, "left", left, "index",
-		    (json_int_t)index, "may_sign_until",
-		    until[0] != '\0' ? until : NULL);
-	fprintf(a->out, "Node %llu of cluster %s is removed (log index %llu)",
-	    (unsigned long long)id, output_string(row, "cluster"),
-	    (unsigned long long)index);
-	if (left)
-		fprintf(a->out, " and no longer votes%s.\n",
-		    until[0] != '\0'
-			? ""
-			: "; its data directory is no longer needed");
-	else
-		fprintf(a->out,
-		    ", but still votes: keep it running until `" LOOK
-		    "` shows it as removed.\n");
-	if (until[0] != '\0') {
-		fputs("With the offline window, the node may sign certificates "
-		      "until ",
-		    a->out);
-		output_text(a->out, until);
-		fputs(
-		    ".\nIf it was cut off, log them with quorate journal "
-		    "submit DIR before you delete its\ndata directory. If that "
-		    "is lost or the node is compromised, find its "
-		    "issuers\nwith "
-		    "quorate issuer list, and run quorate issuer revoke "
-		    "NAME.\n",
-		    a->out);
-	}
-	fprintf(a->out, "A removed node ID cannot be reused. To add a new "
-			"node, run quorate token create.\n");
-	return E_OK;
+	o = json_object();
+	member_removed_json(o, m);
+	json_set(o, "index", json_u64(index));
+	return output_pack(a, e, "o", o);
 }
 
 static enum code run_remove(struct cli_args *a, struct err *e)
 {
 	struct session *s;
 	json_t *view, *row;
-	char until[32];
+	struct member_removed gone;
 	uint64_t id, index = 0;
 	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
 
@@ -243,15 +90,14 @@ static enum code run_remove(struct cli_args *a, struct err *e)
 	    (rc = view_member(view, a->operands[0], &row, e)) != E_OK)
 		return rc;
 	id = output_number(row, "id");
-	signs_until(s, view, id, until);
+	member_removed_begin(&gone, s, id);
 	s->commands[0].kind = CA_ADMIN_SET_NODE;
 	if ((rc = left_without_node(a, s, id, e)) != E_OK ||
 	    (rc = node_from(&s->commands[0].u.set_node, row, e)) != E_OK ||
 	    (rc = session_submit(s, s->commands, 1, LOOK, &index, e)) != E_OK)
 		return rc;
-	forget_server(a, s, view, row, id);
-	issuer_share_tell_removed(a->err, s, id);
-	return print_removed(a, until, row, index, wait_left(s, id), e);
+	member_removed_wait(&gone, s);
+	return print_removed(a, &gone, index, e);
 }
 
 /* ---- transfer ---- */

@@ -206,6 +206,34 @@ static enum code check(const struct cli_args *a, struct session *s,
 	    (unsigned long long)node->id);
 }
 
+static bool has_addresses(const struct ca_node *n, const struct ca_address *a)
+{
+	bool same = span_eq(n->mesh_address, a->mesh_address) &&
+		    n->api_port == a->api_port &&
+		    n->api_addresses_n == a->api_addresses_n;
+
+	for (size_t i = 0; same && i < a->api_addresses_n; i++)
+		same = span_eq(n->api_addresses[i], a->api_addresses[i]);
+	return same;
+}
+
+/* Without a quorum, the same addresses take back a change that is not logged.
+ */
+static enum code check_changes(const struct cli_args *a,
+    const struct session *s, const struct ca_view *v, struct err *e)
+{
+	const struct ca_address *to = &s->commands[0].u.set_address;
+
+	if (s->local != NULL || cli_flag(a, "--force") ||
+	    !has_addresses(ca_view_node(v, to->node), to))
+		return E_OK;
+	return err_set(e, E_CONFLICT,
+	    "node %llu already has these addresses in the log, so no approval "
+	    "request was written; to take back a change that was never logged, "
+	    "add --force",
+	    (unsigned long long)to->node);
+}
+
 static enum code sign_and_submit(struct cli_args *a, struct session *s,
     const struct ca_view *v, struct err *e)
 {
@@ -217,8 +245,9 @@ static enum code sign_and_submit(struct cli_args *a, struct session *s,
 	    buf_span(&s->trust_domain), ca_address_base(v),
 	    clock_unix_ms() + ORDER_LIFE_MS, s->commands, 1, e);
 
-	if (rc == E_OK && wanted > 1)
-		rc = order_put(buf_span(&msg), wanted, &s->ordered, e);
+	if (rc == E_OK && wanted > 1 &&
+	    (rc = check_changes(a, s, v, e)) == E_OK)
+		rc = order_put(s, buf_span(&msg), SPAN_EMPTY, wanted, e);
 	if (rc == E_OK)
 		rc = wire_envelope_decode(buf_span(&msg), &env, &mem, e);
 	if (rc == E_OK)

@@ -4,6 +4,9 @@
 
 #include "base/clock.h"
 #include "base/fs.h"
+#include "cli/cmd/token.h"
+#include "cli/session/audit.h"
+#include "cli/session/order.h"
 #include "cli/term/near.h"
 #include "cli/term/output.h"
 #include "cli/session/session.h"
@@ -13,6 +16,8 @@
 #include "json/json.h"
 
 #define LOOK "quorate cluster list"
+#define TTL_S 3600
+#define PURPOSE_SIZE 40
 
 /* Unless there are enough. */
 static enum code add_server(
@@ -65,7 +70,6 @@ static enum code token_fill(struct join_token *t, const struct session *s,
 		    e, "--cluster: at most %d characters", CA_NAME_MAX);
 	snprintf(t->trust_domain, sizeof(t->trust_domain), "%.*s",
 	    (int)s->trust_domain.len, (const char *)s->trust_domain.p);
-	random_bytes(t->secret, sizeof(t->secret));
 	buf_init(&der);
 	rc = pki_pem_first(buf_span(&s->root_pem), "CERTIFICATE", &der, e);
 	if (rc == E_OK)
@@ -134,7 +138,7 @@ static enum code add_cluster(struct session *s, json_t *view, const char *name,
 	if (!*added)
 		return E_OK;
 	rc = check_spelling(view, name, e);
-	return rc == E_OK ? session_submit(s, c, 1, LOOK, NULL, e) : rc;
+	return rc == E_OK ? session_stage(s, c, 1, LOOK, NULL, e) : rc;
 }
 
 static enum code submit(struct session *s, const struct join_token *t,
@@ -175,6 +179,13 @@ static enum code print_token(struct cli_args *a, const struct join_token *t,
 	pki_wipe(&text);
 	if (rc != E_OK || a->form == FORM_JSON)
 		return rc;
+	if (a->session->ordered) {
+		fprintf(a->err,
+		    "The join token works once the approval request is "
+		    "submitted, and until %s.\n",
+		    when);
+		return E_OK;
+	}
 	fprintf(a->err,
 	    "%sThe join token is valid until %s for nodes of cluster %s.\n"
 	    "Next, on the node's machine:\n"
@@ -185,27 +196,100 @@ static enum code print_token(struct cli_args *a, const struct join_token *t,
 	return E_OK;
 }
 
-enum code tokens_make(struct session *s, const char *cluster, bool for_istio,
-    uint64_t ttl_s, struct join_token *t, uint64_t *expires_ms, bool *added,
-    struct err *e)
+/* A token is given again only to a command that asks for the same. */
+static const char *purpose_of(const struct new_token *n, char out[PURPOSE_SIZE])
+{
+	snprintf(out, PURPOSE_SIZE, "ttl %llu", (unsigned long long)n->ttl_s);
+	return n->for_chart ? TOKENS_FOR_CHART : out;
+}
+
+/* All but its secret and its expiry. */
+static enum code begin(struct session *s, struct new_token *n, struct err *e)
 {
 	json_t *view;
 	enum code rc = session_view(s, &view, e);
 
-	*expires_ms = clock_unix_ms() + ttl_s * 1000;
-	if (rc == E_OK)
-		rc = token_fill(t, s, view, cluster, e);
-	if (rc == E_OK)
-		rc = add_cluster(s, view, t->cluster, for_istio, added, e);
 	tokens_prune(s);
-	/* Kept before it is logged: a token nobody can check is of no use. */
 	if (rc == E_OK)
-		rc = tokens_keep(s, t, *expires_ms, e);
+		rc = token_fill(&n->t, s, view, n->cluster, e);
+	return rc == E_OK ? add_cluster(s, view, n->t.cluster, n->for_chart,
+				&n->added, e)
+			  : rc;
+}
+
+/* Kept before it is logged: a token nobody can check is of no use. */
+static enum code draw(
+    struct session *s, struct new_token *n, bool waits, struct err *e)
+{
+	char purpose[PURPOSE_SIZE];
+
+	random_bytes(n->t.secret, sizeof(n->t.secret));
+	n->expires_ms =
+	    clock_unix_ms() +
+	    (n->ttl_s != 0 ? n->ttl_s * 1000
+			   : TTL_S * 1000ULL + (waits ? ORDER_LIFE_MS : 0));
+	return tokens_keep(
+	    s, &n->t, n->expires_ms, waits ? purpose_of(n, purpose) : NULL, e);
+}
+
+/* The one that a node has asked with stays for as long as an approval may take.
+ */
+enum code token_prepare(struct session *s, struct new_token *n, struct err *e)
+{
+	enum code rc = begin(s, n, e);
+
 	if (rc != E_OK)
 		return rc;
-	rc = submit(s, t, *expires_ms, e);
+	rc =
+	    tokens_waiting(s, TOKENS_FOR_CHART, NULL, &n->t, &n->expires_ms, e);
+	if (rc == E_OK)
+		return tokens_keep(s, &n->t,
+		    clock_unix_ms() + CA_ENVELOPE_LIFE_MAX_MS, TOKENS_FOR_CHART,
+		    e);
+	return rc == E_NOTFOUND ? draw(s, n, true, e) : rc;
+}
+
+static bool creates(const struct ca_envelope *env, const void *id)
+{
+	return env->commands_n == 1 &&
+	       env->commands[0].kind == CA_ADMIN_CREATE_JOIN_TOKEN &&
+	       memcmp(env->commands[0].u.create_join_token.secret_hash, id,
+		   SHA256_LEN) == 0;
+}
+
+static enum code is_logged(
+    struct session *s, const struct join_token *t, struct err *e)
+{
+	uint8_t id[SHA256_LEN];
+	uint64_t index;
+
+	tokens_id(id, t);
+	return find_act(s, creates, id, &index, e);
+}
+
+enum code token_issue(struct session *s, struct new_token *n, struct err *e)
+{
+	char purpose[PURPOSE_SIZE];
+	enum code rc = begin(s, n, e);
+
+	if (rc != E_OK)
+		return rc;
+	rc = n->added ? E_NOTFOUND
+		      : tokens_waiting(s, purpose_of(n, purpose), is_logged,
+			    &n->t, &n->expires_ms, e);
+	if (rc == E_OK && !n->for_chart)
+		return tokens_keep(s, &n->t, n->expires_ms, NULL, e);
+	if (rc != E_NOTFOUND)
+		return rc;
+	rc = draw(
+	    s, n, session_needs_approval(s, CA_ADMIN_CREATE_JOIN_TOKEN), e);
+	if (rc != E_OK)
+		return rc;
+	s->repeats = true;
+	rc = submit(s, &n->t, n->expires_ms, e);
+	s->repeats = false;
 	if (rc != E_OK && rc != E_TIMEOUT && !s->ordered)
-		tokens_drop(s, t);
+		tokens_drop(s, &n->t);
 	return rc;
 }
 
@@ -243,27 +327,39 @@ static enum code ask_first(const struct cli_args *a, struct session *s,
 	    "created");
 }
 
+/* Nobody is asked to sign a token that the log would refuse. */
+static enum code take_ttl(
+    const struct cli_args *a, uint64_t *ttl_s, struct err *e)
+{
+	const char *ttl = cli_value(a, "--ttl");
+	enum code rc = ttl != NULL ? cli_duration(ttl, ttl_s, e) : E_OK;
+
+	if (rc != E_OK || ttl == NULL ||
+	    (*ttl_s > 0 && *ttl_s <= CA_TOKEN_LIFE_MAX_MS / 1000))
+		return rc;
+	return err_set(e, E_INVAL,
+	    "--ttl: a join token can be valid for at most seven days, and for "
+	    "at least a second");
+}
+
 static enum code run(struct cli_args *a, struct err *e)
 {
-	const char *ttl = cli_value(a, "--ttl"), *cluster;
-	uint64_t ttl_s = TOKENS_TTL_S, expires_ms;
-	struct join_token t = {0};
+	struct new_token n = {0};
 	struct session *s;
-	bool added = false;
 	enum code rc, printed;
 
-	if ((rc = cli_need(a, "--cluster", &cluster, e)) != E_OK ||
-	    (ttl != NULL && (rc = cli_duration(ttl, &ttl_s, e)) != E_OK) ||
+	if ((rc = cli_need(a, "--cluster", &n.cluster, e)) != E_OK ||
+	    (rc = take_ttl(a, &n.ttl_s, e)) != E_OK ||
 	    (rc = session_open(&s, a, SESSION_OPERATOR, e)) != E_OK ||
-	    (rc = ask_first(a, s, cluster, e)) != E_OK)
+	    (rc = ask_first(a, s, n.cluster, e)) != E_OK)
 		return rc;
-	rc = tokens_make(s, cluster, false, ttl_s, &t, &expires_ms, &added, e);
-	/* The order of a new cluster comes before that of its token. */
-	if (rc == E_OK || (s->ordered && !added)) {
-		printed = print_token(a, &t, expires_ms, added, e);
+	rc = token_issue(s, &n, e);
+	if (rc == E_OK || s->ordered) {
+		printed = print_token(
+		    a, &n.t, n.expires_ms, n.added && rc == E_OK, e);
 		rc = printed == E_OK ? rc : printed;
 	}
-	join_token_free(&t);
+	join_token_free(&n.t);
 	return rc;
 }
 
@@ -272,7 +368,9 @@ const struct cli_command cli_token[] = {
 	"create a join token, with which a cluster's node can request to join",
 	run,
 	{{"--cluster", "NAME", "the cluster the node is for", CLI_PLAIN},
-	    {"--ttl", "DURATION", "lifetime of the join token (1h; at most 7d)",
+	    {"--ttl", "DURATION",
+		"lifetime of the join token (1h, or 24h if it needs several "
+		"signatures; at most 7d)",
 		CLI_PLAIN},
 	    {"--out", "FILE",
 		"write the join token to FILE (mode 600), not to stdout",
@@ -280,9 +378,7 @@ const struct cli_command cli_token[] = {
 	    {0}},
 	.page = "docs/how-to/replace-node.md",
 	.examples = {{"Create a join token for a node that runs without the "
-		      "Helm chart. Two days leave time for a second signature; "
-		      "if one is required, first register a new cluster with "
-		      "quorate cluster add",
-	    "--cluster witness --ttl 2d --out witness.token"}}},
+		      "Helm chart",
+	    "--cluster witness --out witness.token"}}},
     {0},
 };

@@ -79,6 +79,9 @@ enum code kube_node_open_in(struct kube_node *k, const struct cli_args *a,
 		return rc;
 	snprintf(k->offline_window, sizeof(k->offline_window), "%s",
 	    output_string(json_object_get(map, "data"), "offline-window"));
+	k->request_in_secret =
+	    strcmp(output_string(json_object_get(map, "data"), "join-request"),
+		"secret") == 0;
 	text = json_string_value(
 	    json_object_get(json_object_get(map, "data"), "node.yaml"));
 	if (text == NULL)
@@ -193,8 +196,9 @@ enum code kube_node_request(struct kube_node *k, const struct join_token *t,
 	}
 	err_set(e, E_UNAVAILABLE,
 	    "the node made no join request within %d s: it is not running, "
-	    "or already has an identity",
-	    KUBE_NODE_PATIENCE_S);
+	    "%sor already has an identity",
+	    KUBE_NODE_PATIENCE_S,
+	    t->servers_n > 0 ? "cannot reach the other nodes, " : "");
 	kube_node_hint(k, e);
 	return E_UNAVAILABLE;
 }

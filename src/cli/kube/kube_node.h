@@ -31,6 +31,7 @@ struct kube_node {
 	struct kubectl kubectl;
 	const char *release;
 	char offline_window[32]; /* the chart's offlineWindow; or empty */
+	bool request_in_secret;  /* its node always writes its request there */
 	struct config
 	    config; /* as the chart has it: addresses may be missing */
 };
@@ -54,7 +55,7 @@ enum code kube_node_invite(
     struct kube_node *k, const struct join_token *t, struct err *e) MUST_CHECK;
 /* Take that token away. */
 enum code kube_node_forget(struct kube_node *k, struct err *e) MUST_CHECK;
-/* What the first node of a trust domain asks us, once it does: *r. */
+/* The request that it writes into its Secret, once it does: *r. */
 enum code kube_node_request(struct kube_node *k, const struct join_token *t,
     struct join_request *r, struct err *e) MUST_CHECK;
 /* Give it the answer, DATADIR_FOUNDING, and wait until it runs with that.  So

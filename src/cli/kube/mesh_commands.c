@@ -6,33 +6,9 @@
 
 #include "cli/kube/mesh_parts.h"
 #include "cli/term/output.h"
+#include "cli/term/shell_word.h"
 
 /* ---- Shell words ---- */
-
-static bool is_printable(char c)
-{
-	return c >= ' ' && c <= '~';
-}
-
-static void add_word(struct buf *b, const char *word)
-{
-	static const char plain[] = "abcdefghijklmnopqrstuvwxyz0123456789"
-				    "ABCDEFGHIJKLMNOPQRSTUVWXYZ_-.,/:=@+";
-
-	if (word[0] != '\0' && word[strspn(word, plain)] == '\0') {
-		buf_printf(b, "%s", word);
-		return;
-	}
-	buf_printf(b, "'");
-	for (; *word != '\0'; word++)
-		if (*word == '\'')
-			buf_printf(b, "'\\''");
-		else if (is_printable(*word))
-			buf_printf(b, "%c", *word);
-		else
-			buf_printf(b, "'$'\\x%02x''", (unsigned char)*word);
-	buf_printf(b, "'");
-}
 
 void mesh_command(struct buf *b, const char *format, ...)
 {
@@ -43,7 +19,7 @@ void mesh_command(struct buf *b, const char *format, ...)
 		if (at[0] != '%' || (at[1] != 'q' && at[1] != 's'))
 			buf_printf(b, "%c", *at);
 		else if (*++at == 'q')
-			add_word(b, va_arg(ap, const char *));
+			shell_word(b, va_arg(ap, const char *));
 		else
 			buf_printf(b, "%s", va_arg(ap, const char *));
 	va_end(ap);

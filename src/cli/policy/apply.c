@@ -71,6 +71,7 @@ static enum code submit(struct cli_args *a, const struct plan *p, struct err *e)
 	uint64_t index = 0;
 	enum code rc = E_OK;
 
+	a->session->repeats = n < p->n;
 	if (n > 0)
 		rc = session_submit(
 		    a->session, p->commands, n, "quorate export", &index, e);

@@ -201,7 +201,10 @@ static enum code request(const struct ordering *o, struct span signed_msg,
 		    wanted);
 	rc = recovery_block(&block, &o->l->recovery, o->trust, e);
 	if (rc == E_OK)
-		rc = order_file_create(signed_msg, buf_span(&block), name, e);
+		rc = order_file_create(
+		    &(struct order_blocks){
+			.order = signed_msg, .recovery = buf_span(&block)},
+		    name, e);
 	buf_free(&block);
 	if (rc != E_OK)
 		return rc;
@@ -255,9 +258,11 @@ static enum code add_approved(
 	enum code rc = order_file_read(&f, path, e);
 
 	if (rc == E_OK)
-		rc = recovery_check_order(&o->l->recovery, o->view, &f.env, e);
+		rc = recovery_check_order(
+		    &o->l->recovery, o->view, &f.parts[0].env, e);
 	if (rc == E_OK)
-		rc = add_entry(o, buf_span(&f.msg), time_of(o, &f.env), e);
+		rc = add_entry(o, buf_span(&f.parts[0].msg),
+		    time_of(o, &f.parts[0].env), e);
 	order_file_free(&f);
 	return rc == E_OK ? rc : err_wrap(e, rc, "%s", path);
 }

@@ -48,8 +48,18 @@ static enum code submit(
 	enum code rc = datadir_put(r->s->dir, BEGUN, span_str(step), 0644, e);
 
 	return rc == E_OK
-		   ? session_submit(r->s, r->s->commands, n, LOOK, NULL, e)
+		   ? session_stage(r->s, r->s->commands, n, LOOK, NULL, e)
 		   : rc;
+}
+
+static bool was_begun(const struct rotation *r, const char *step)
+{
+	struct buf begun = {0};
+	bool same = datadir_get(r->s->dir, BEGUN, &begun, NULL) == E_OK &&
+		    span_eq_str(buf_span(&begun), step);
+
+	buf_free(&begun);
+	return same;
 }
 
 /* After an unknown outcome, or an order, the command is given again for the
@@ -58,12 +68,8 @@ static enum code submit(
 static bool is_repeated(
     const struct rotation *r, const struct ca_view *v, const char *step)
 {
-	struct buf begun = {0};
-	bool same = datadir_get(r->s->dir, BEGUN, &begun, NULL) == E_OK &&
-		    span_eq_str(buf_span(&begun), step);
-
-	buf_free(&begun);
-	return same && (r->force || clock_unix_ms() < ca_roots_settled_ms(v));
+	return was_begun(r, step) &&
+	       (r->force || clock_unix_ms() < ca_roots_settled_ms(v));
 }
 
 /* ---- 1: everybody is to know it ---- */
@@ -432,7 +438,7 @@ static enum code withdraw(struct rotation *r, struct err *e)
 	*b = (struct ca_bundle){.trust_domain = buf_span(&r->s->trust_domain)};
 	rc = trusted_sign(r->a, r->s, b, &sig, e);
 	if (rc == E_OK)
-		rc = session_submit(r->s, c, 1, LOOK, NULL, e);
+		rc = submit(r, "3", 1, e);
 	buf_free(&sig);
 	return rc;
 }
@@ -483,8 +489,10 @@ static enum code say(
 	const struct ca_view *v;
 	char when[32];
 	uint64_t now_ms = clock_unix_ms(), next_ms;
-	enum code rc = session_trust(r->s, &v, e);
+	enum code rc = session_settle(r->s, e);
 
+	if (rc == E_OK)
+		rc = session_trust(r->s, &v, e);
 	if (rc == E_OK)
 		rc = datadir_drop(r->s->dir, BEGUN, e);
 	if (rc == E_OK && step < 3)
@@ -529,10 +537,12 @@ static enum code begin(struct rotation *r, struct err *e)
 	bool csr = cli_value(r->a, "--csr") != NULL;
 	enum code rc;
 
-	if (datadir_has(r->s->key_dir, LAST_KEY) && !csr)
+	if ((datadir_has(r->s->key_dir, LAST_KEY) || was_begun(r, "3")) && !csr)
 		return finish(r, e);
 	if (csr) {
 		rc = datadir_drop(r->s->key_dir, LAST_KEY, e);
+		if (rc == E_OK)
+			rc = datadir_drop(r->s->dir, BEGUN, e);
 		return rc == E_OK ? root_next_request(&r->next, r->a, r->s, e)
 				  : rc;
 	}
@@ -619,8 +629,10 @@ enum code root_rotate_run(struct cli_args *a, struct err *e)
 		    "--self-signed cannot be combined with --csr or --chain");
 	if (rc == E_OK)
 		rc = session_open(&r.s, a, SESSION_OPERATOR, e);
-	if (rc == E_OK)
+	if (rc == E_OK) {
+		r.s->repeats = true;
 		rc = go_on(&r, e);
+	}
 	root_next_free(&r.next);
 	return rc;
 }

@@ -12,6 +12,7 @@
 
 #include "base/clock.h"
 #include "ca/apply/address.h"
+#include "ca/apply/rebase.h"
 #include "cli/session/local.h"
 #include "cli/session/servers_file.h"
 #include "cli/session/survey.h"
@@ -236,7 +237,8 @@ static enum code look(struct change *ch, struct err *e)
 		    "another operator has changed or removed that node "
 		    "meanwhile; see `" LOOK "`");
 	if (n->moved.revision < ch->to->revision)
-		return span_eq(ca_address_base(v), ch->env->chain)
+		return span_eq(
+			   ca_address_base(v), ca_envelope_position(ch->env))
 			   ? E_OK
 			   : err_set(e, E_STALE,
 				 "the nodes use the new address, but the trust "

@@ -1,7 +1,10 @@
 /* audit.c -- Lists the actions of operators from a replay of signed entries. */
 #include "cli/session/audit.h"
 
+#include <stdlib.h>
+
 #include "json/json.h"
+#include "wire/wire.h"
 
 enum code fetch_acts(struct session *s, json_t *out, struct err *e)
 {
@@ -25,6 +28,72 @@ enum code fetch_acts(struct session *s, json_t *out, struct err *e)
 		json_decref(o);
 	} while (last > after);
 	return E_OK;
+}
+
+/* E_NOTFOUND: it does not match. */
+static enum code try_entry(struct session *s, const struct ca_trust_entry *t,
+    envelope_match *match, const void *arg, struct err *e)
+{
+	struct ca_entry *en = malloc(sizeof(*en));
+	struct wire_memory *mem = NULL;
+	struct ca_record record;
+	struct ca_proof proof;
+	struct buf row = {0};
+	enum code rc =
+	    en != NULL ? wire_entry_decode(t->raw, en, &mem, e) : err_nomem(e);
+
+	if (rc == E_OK && (en->kind != CA_ADMIN || !match(&en->u.admin, arg)))
+		rc = E_NOTFOUND;
+	if (rc == E_OK)
+		rc =
+		    session_proof(s, t->index, false, &proof, &row, &record, e);
+	if (rc == E_OK &&
+	    (record.outcome != CA_OK || !span_eq(record.raw, t->raw)))
+		rc = err_set(e, E_DENIED,
+		    "%s lists an entry that the log does not have at index "
+		    "%llu",
+		    client_answered(s->client), (unsigned long long)t->index);
+	buf_free(&row);
+	wire_free(mem);
+	free(en);
+	return rc;
+}
+
+enum code find_act(struct session *s, envelope_match *match, const void *arg,
+    uint64_t *index, struct err *e)
+{
+	json_t *all = json_array();
+	enum code rc = fetch_acts(s, all, e);
+
+	if (rc == E_OK)
+		rc = err_set(e, E_NOTFOUND, "the log has no such entry");
+	for (size_t i = 0; rc == E_NOTFOUND && i < json_array_size(all); i++) {
+		struct ca_trust_entry t;
+		struct buf raw = {0};
+
+		rc = json_entry_read(json_array_get(all, i), &t, &raw, e);
+		if (rc == E_OK &&
+		    (rc = try_entry(s, &t, match, arg, e)) == E_OK)
+			*index = t.index;
+		buf_free(&raw);
+	}
+	json_decref(all);
+	return rc;
+}
+
+enum code find_trust_entry(struct session *s, envelope_match *match,
+    const void *arg, uint64_t *index, struct err *e)
+{
+	struct ca_trust_entry t = {0};
+	enum code rc;
+
+	while ((rc = ca_trust_next(
+		    ca_replay_state(s->trust), t.index, &t, e)) == E_OK) {
+		*index = t.index;
+		if ((rc = try_entry(s, &t, match, arg, e)) != E_NOTFOUND)
+			break;
+	}
+	return rc;
 }
 
 struct listing {

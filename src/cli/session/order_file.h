@@ -1,33 +1,59 @@
-/* order_file.h -- The file of an approval request: the order in PEM, and for a
- * recovery a second block that says which (recovery.h). */
+/* order_file.h -- The file of an approval request, a sequence of PEM blocks
+ * (docs/reference/formats.md, "Approval request"). */
 #ifndef QUORATE_CLI_ORDER_FILE_H
 #define QUORATE_CLI_ORDER_FILE_H
 
 #include "ca/ca.h"
 
-#define ORDER_LABEL "QUORATE ORDER"
-#define ORDER_RECOVERY_LABEL "QUORATE RECOVERY"
 #define ORDER_NAME_MAX 40
+#define ORDER_PARTS_MAX 2
 
-/* Starts as {0}. */
-struct order_file {
+/* The contents of the block `afterwards`.  Nobody signs it. */
+#define ORDER_WAITS "wait all"
+#define ORDER_REPEATS "repeat " /* and the name of a command */
+
+/* All but the first may be empty. */
+struct order_blocks {
+	struct span order, next; /* Signed bytes */
+	struct span recovery;    /* recovery.h */
+	struct span afterwards;
+};
+
+struct order_part {
 	struct buf msg; /* Signed bytes */
 	struct ca_envelope env;
 	struct wire_memory *mem;
-	struct buf recovery; /* the second block's contents, or empty */
 };
 
-/* Nothing is verified.  Errors: as text_file_read; E_INVAL; E_CONFLICT if it
- * has expired. */
+/* Starts as {0}. */
+struct order_file {
+	/* A second part changes no trust, and is applied after the first. */
+	struct order_part parts[ORDER_PARTS_MAX];
+	size_t parts_n;
+	struct buf recovery, afterwards;
+};
+
+/* No signature is verified.  Errors: E_NOTFOUND without a request, E_INVAL. */
+enum code order_file_parse(
+    struct order_file *f, struct span text, struct err *e) MUST_CHECK;
+/* Errors: also as text_file_read; E_CONFLICT if it has expired. */
 enum code order_file_read(
     struct order_file *f, const char *path, struct err *e) MUST_CHECK;
 void order_file_free(struct order_file *f); /* also after an error */
 
-/* Appends the file's text.  recovery may be empty. */
-enum code order_file_text(struct buf *out, struct span signed_msg,
-    struct span recovery, struct err *e) MUST_CHECK;
+/* Replaces the part with these Signed bytes, and takes them. */
+enum code order_part_set(
+    struct order_part *p, struct buf *msg, struct err *e) MUST_CHECK;
+/* Borrows from f. */
+struct order_blocks order_file_blocks(const struct order_file *f);
+/* The name of the command to repeat, such as "root rotate"; or empty. */
+struct span order_file_repeats(const struct order_file *f);
+
+/* Appends the file's text. */
+enum code order_file_text(
+    struct buf *out, const struct order_blocks *b, struct err *e) MUST_CHECK;
 /* Creates it in the current directory, under a name of its own. */
-enum code order_file_create(struct span signed_msg, struct span recovery,
+enum code order_file_create(const struct order_blocks *b,
     char name[ORDER_NAME_MAX], struct err *e) MUST_CHECK;
 
 #endif

@@ -1,14 +1,15 @@
-/* servers_file.c -- Rewrites the file `servers` when nodes have moved.
+/* servers_file.c -- Rewrites the file `servers` when nodes join, move or leave.
  *
  * A line goes only if the verified trust entries show that it was a node's
- * address and is no node's now.  No node's certificate names it then, so it is
- * of no use.  Any other line may be a load balancer's, and stays. */
+ * address and is no member's now.  Any other line may be a load balancer's, and
+ * stays.  New members come last, so the order that the operator chose holds. */
 #include "cli/session/servers_file.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/text_file.h"
+#include "cli/session/view.h"
 #include "cli/term/output.h"
 #include "datadir/datadir.h"
 #include "wire/wire.h"
@@ -83,6 +84,16 @@ static bool is_listed(struct span text, struct span server)
 	return false;
 }
 
+static size_t count_lines(struct span text)
+{
+	struct span line;
+	size_t n = 0;
+
+	while (servers_next(&text, &line))
+		n++;
+	return n;
+}
+
 static void add_line(struct buf *list, struct span server)
 {
 	if (!is_listed(buf_span(list), server))
@@ -96,8 +107,8 @@ static bool write_file(const struct session *s, const struct buf *list)
 
 	if (rc == E_OK)
 		rc = datadir_put(s->dir, FILE_NAME, buf_span(list), 0644, &why);
-	if (rc == E_OK)
-		return true;
+	if (rc == E_OK || s->following)
+		return rc == E_OK;
 	(void)err_wrap(&why, rc,
 	    "warning: the file " FILE_NAME " lacks a node's new address");
 	output_error(s->err, why.text);
@@ -109,12 +120,28 @@ void servers_file_add(const struct session *s, const char *server)
 	struct buf list = {0};
 
 	servers_file_read(s, &list);
-	if (list.len > 0 && !is_listed(buf_span(&list), span_str(server))) {
+	if (list.len > 0 && !is_listed(buf_span(&list), span_str(server)) &&
+	    count_lines(buf_span(&list)) < SESSION_SERVERS_MAX) {
 		buf_printf(&list, "%s%s\n",
 		    list.p[list.len - 1] == '\n' ? "" : "\n", server);
 		(void)write_file(s, &list);
 	}
 	buf_free(&list);
+}
+
+void servers_file_expect(
+    const struct session *s, const struct ca_admin *commands, size_t n)
+{
+	for (size_t i = 0; i < n && !s->unkept; i++) {
+		const struct ca_node *node = &commands[i].u.set_node;
+		char name[300];
+
+		if (commands[i].kind == CA_ADMIN_SET_NODE && !node->removed &&
+		    node->api_addresses_n > 0 &&
+		    server_name(node->api_addresses[0], node->api_port, name,
+			sizeof(name)))
+			servers_file_add(s, name);
+	}
 }
 
 /* ---- Following the log ---- */
@@ -136,12 +163,12 @@ static void note_left(struct lines *l, const struct ca_address *had)
 	const struct ca_node *n = ca_view_node(l->v, had->node);
 	struct ca_address now;
 
-	if (n == NULL || n->removed || n->moved.revision == 0)
+	if (n == NULL)
 		return;
 	ca_address_of(&now, n);
 	for (size_t i = 0; i < l->n; i++)
 		if (leads_to(l->list[i].server, had) &&
-		    !leads_to(l->list[i].server, &now))
+		    (n->removed || !leads_to(l->list[i].server, &now)))
 			l->list[i].left_by = n;
 }
 
@@ -193,48 +220,70 @@ static bool is_current(const struct ca_view *v, struct span server)
 	return false;
 }
 
-/* Nodes may have swapped addresses: such a line stays, beside the new one. */
-static bool rewrite(const struct lines *l, struct span had, struct buf *out)
+static bool lists_node(struct span text, const struct ca_node *n)
+{
+	struct ca_address a;
+	struct span line;
+
+	ca_address_of(&a, n);
+	while (servers_next(&text, &line))
+		if (leads_to(line, &a))
+			return true;
+	return false;
+}
+
+/* True: it was not listed. */
+static bool add_member(struct buf *list, const struct ca_node *n)
+{
+	if (n->removed || lists_node(buf_span(list), n) ||
+	    count_lines(buf_span(list)) >= SESSION_SERVERS_MAX)
+		return false;
+	address_join(list, n->api_addresses[0], n->api_port);
+	buf_add_str(list, "\n");
+	return true;
+}
+
+/* A node that has moved keeps its place.  Nodes may have swapped addresses:
+ * such a line stays, beside the new one. */
+static bool rewrite(
+    const struct lines *l, struct span had, struct buf *out, bool *moved)
 {
 	bool changed = false;
 
 	for (size_t i = 0; i < l->n; i++) {
 		const struct ca_node *n = l->list[i].left_by;
-		struct buf now = {0};
+		bool stays = n == NULL || is_current(l->v, l->list[i].server);
+		bool follows = n != NULL && !n->removed && !lists_node(had, n);
 
-		if (n == NULL || is_current(l->v, l->list[i].server))
+		if (stays)
 			add_line(out, l->list[i].server);
-		else
-			changed = true;
-		if (n == NULL)
-			continue;
-		address_join(&now, n->api_addresses[0], n->api_port);
-		changed |= !is_listed(had, buf_span(&now));
-		add_line(out, buf_span(&now));
-		out->failed |= now.failed;
-		buf_free(&now);
+		if (follows)
+			add_member(out, n);
+		changed |= !stays || follows;
+		*moved |= n != NULL && !n->removed && (!stays || follows);
 	}
+	for (size_t i = 0; i < l->v->nodes_n; i++)
+		changed |= add_member(out, &l->v->nodes[i]);
 	return changed;
 }
 
-void servers_file_follow(const struct session *s, const struct ca_view *v)
+void servers_file_follow(
+    const struct session *s, const struct ca_view *v, bool confirmed)
 {
 	struct buf text = {0}, list = {0};
 	struct lines l = {.v = v};
 	struct span rest, server;
 	bool moved = false;
 
-	for (size_t i = 0; i < v->nodes_n; i++)
-		moved |= v->nodes[i].moved.revision != 0;
-	if (!moved)
-		return;
 	servers_file_read(s, &text);
 	rest = buf_span(&text);
 	while (l.n < SESSION_SERVERS_MAX && servers_next(&rest, &server))
 		l.list[l.n++].server = server;
-	note_history(&l, ca_replay_state(s->trust));
-	if (!servers_next(&rest, &server) &&
-	    rewrite(&l, buf_span(&text), &list) && write_file(s, &list)) {
+	if (confirmed)
+		note_history(&l, ca_replay_state(s->trust));
+	if (l.n > 0 && !servers_next(&rest, &server) &&
+	    rewrite(&l, buf_span(&text), &list, &moved) &&
+	    write_file(s, &list) && moved) {
 		fputs("quorate: a node has a new address; updated ", s->err);
 		output_text(s->err, s->dir);
 		fputs("/" FILE_NAME "\n", s->err);

@@ -1,5 +1,4 @@
-/* session.c -- the operator's side of a command: folder, servers, and how
- * commands are signed and sent.
+/* session.c -- the operator's side of a command: folder and servers.
  *
  * The key never leaves this machine: a node gets the signed bytes and carries
  * them into the log.  Nor is its word taken for what became of them (proof.c),
@@ -12,25 +11,15 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "base/clock.h"
 #include "base/fs.h"
 #include "base/text.h"
 #include "base/values.h"
-#include "ca/apply/upgrade.h"
-#include "cli/session/deliver.h"
-#include "cli/session/order.h"
+#include "cli/session/draft.h"
 #include "cli/term/input.h"
-#include "cli/term/output.h"
 #include "cli/keys/pkcs11.h"
 #include "cli/session/root_key.h"
-#include "cli/session/successors.h"
 #include "cli/term/terminal.h"
 #include "datadir/pending.h"
-#include "wire/schema.h"
-
-/* So long a command whose outcome is unknown may still be applied: after that
- * an operator who looks knows for certain. */
-#define ENVELOPE_LIFE_MS (5 * 60 * 1000ULL)
 
 /* ---- Where the operator's folder is ---- */
 
@@ -288,6 +277,7 @@ enum code session_open(struct session **out, struct cli_args *a,
 	*out = a->session = calloc(1, sizeof(**out));
 	if (*out == NULL)
 		return err_nomem(e);
+	(*out)->args = a;
 	(*out)->err = a->err;
 	(*out)->unkept = cli_flag(a, "--read-only-identity");
 	(*out)->answers = json_array();
@@ -332,7 +322,7 @@ enum code session_use(
 
 const char *session_consistency(const struct session *s)
 {
-	return s->local != NULL ? "local" : "linearizable";
+	return s->local != NULL || s->following ? "local" : "linearizable";
 }
 
 void session_close(struct session *s)
@@ -340,6 +330,7 @@ void session_close(struct session *s)
 	if (s == NULL)
 		return;
 	client_close(s->client);
+	draft_free(s->draft);
 	ca_replay_close(s->trust);
 	json_decref(s->kept);
 	json_decref(s->answers);
@@ -373,136 +364,6 @@ enum code session_keep(struct session *s, json_t *o, struct err *e)
 enum code session_seen(
     struct session *s, const struct ca_view **out, struct err *e)
 {
-	return s->asked ? ca_replay_view(s->trust, out, e)
-			: session_trust(s, out, e);
-}
-
-/* So one node says; a majority has to. */
-static enum code applied(struct session *s, const json_t *answer,
-    struct span sent, const char *look, uint64_t *index, struct err *e)
-{
-	/* To prove it may ask other nodes. */
-	const char *server = client_answered(s->client);
-
-	*index = output_number(answer, "index");
-	s->revoked = output_number(answer, "revoked");
-	s->revoked_before = output_number(answer, "revoked_before");
-	s->issuers = output_number(answer, "issuers");
-	s->revoking = json_is_true(json_object_get(answer, "revoking"));
-	if (session_prove(s, *index, sent, e) == E_OK)
-		return E_OK;
-	return err_wrap(e, E_TIMEOUT,
-	    "outcome unknown: %.100s reports the command as applied, but no "
-	    "majority of the nodes confirms it; check on another node "
-	    "(--server) with `%s` and `quorate audit`",
-	    server, look);
-}
-
-enum code session_send(struct session *s, struct span signed_msg,
-    const char *look, uint64_t *index, struct err *e)
-{
-	struct client_request r = {.method = "POST",
-	    .path = "/v1/admin",
-	    .type = "application/octet-stream",
-	    .body = signed_msg,
-	    .once = true};
-	json_t *answer = NULL;
-	uint64_t at;
-	enum code rc = client_json(s->client, CLIENT_ANY, &r, &answer, e);
-
-	if (rc == E_OK)
-		rc = applied(
-		    s, answer, r.body, look, index != NULL ? index : &at, e);
-	else if (rc == E_TIMEOUT)
-		err_wrap(e, rc,
-		    "outcome unknown: the command may still be applied until "
-		    "it expires (after 5 minutes; an approval request after "
-		    "23h); check with `%s`",
-		    look);
-	else
-		session_why(s, rc, e);
-	json_decref(answer);
-	return rc;
-}
-
-static enum code send_signed(struct session *s, struct span signed_msg,
-    const char *look, uint64_t *index, struct err *e)
-{
-	enum code rc =
-	    s->copy_to != NULL ? order_save(s->copy_to, signed_msg, e) : E_OK;
-
-	if (rc != E_OK)
-		return err_wrap(e, rc, "nothing was sent");
-	return s->delivery != NULL
-		   ? deliver_send(s, signed_msg, look, index, e)
-		   : session_send(s, signed_msg, look, index, e);
-}
-
-/* *v becomes NULL where a revocation goes on without it: that does not wait
- * until it is known which node lies, and they say if more signatures are
- * wanted. */
-static enum code decided_on(struct session *s, const struct ca_admin *commands,
-    size_t n, const struct ca_view **v, struct err *e)
-{
-	enum code rc;
-
-	if (s->local != NULL &&
-	    (s->delivery == NULL || !deliver_takes(commands, n)))
-		return err_set(e, E_UNAVAILABLE,
-		    "there is no quorum, and this command is not signed on the "
-		    "basis of one node's local state");
-	rc = session_seen(s, v, e);
-	if (rc == E_OK || ca_changes_trust(commands[0].kind))
-		return rc;
-	s->doubt = e != NULL ? *e : (struct err){0};
-	*v = NULL;
-	return E_OK;
-}
-
-enum code session_submit(struct session *s, const struct ca_admin *commands,
-    size_t n, const char *look, uint64_t *index, struct err *e)
-{
-	struct buf envelope = {0};
-	struct span chain = SPAN_EMPTY;
-	const struct ca_view *v = NULL;
-	struct batch *b = NULL;
-	uint32_t wanted = 1;
-	enum code rc = decided_on(s, commands, n, &v, e);
-
-	s->ordered = false;
-	if (rc == E_OK)
-		rc = batch_new(&b, commands, n, e);
-	if (rc == E_OK) {
-		if (v != NULL && !s->by_root)
-			wanted = ca_signatures_for(&v->policy, commands, n);
-		if (wanted > 1 && s->root_key != NULL)
-			successors_add(s, v, b);
-		/* What they were decided on is signed with them: if trust has
-		 * changed since, the log refuses them. */
-		if (ca_changes_trust(commands[0].kind))
-			chain = span_of(v->chain, SHA256_LEN);
-		rc = pki_envelope_sign(&envelope, s->key,
-		    buf_span(&s->trust_domain), chain,
-		    clock_unix_ms() + (wanted > 1 || s->copy_to != NULL
-					      ? ORDER_LIFE_MS
-					      : ENVELOPE_LIFE_MS),
-		    b->commands, b->n, e);
-	}
-	/* A 1.0 node would only say that it does not know a field. */
-	if (rc == E_OK && v != NULL &&
-	    !ca_is_finalize(&(struct ca_envelope){
-		.commands = b->commands, .commands_n = b->n}))
-		rc = ca_level_check(v->level,
-		    wire_envelope_level(buf_span(&envelope)), "this command",
-		    e);
-	if (rc == E_OK && wanted > 1)
-		rc = order_put(buf_span(&envelope), wanted, &s->ordered, e);
-	else if (rc == E_OK)
-		rc = send_signed(s, buf_span(&envelope), look, index, e);
-	/* The failure has the same cause, and gives it. */
-	if (rc != E_OK && e != NULL && strcmp(s->doubt.text, e->text) == 0)
-		s->doubt = (struct err){0};
-	buf_free(&envelope);
-	batch_free(b);
-	return rc;
+	return s->asked && s->draft == NULL ? ca_replay_view(s->trust, out, e)
+					    : session_trust(s, out, e);
 }

@@ -16,6 +16,8 @@
 #define SESSION_TRUST                                                          \
 	"trust.json" /* in the operator's folder: what was verified */
 #define SESSION_COMMANDS (1 + CA_ISSUERS_AHEAD)
+#define SESSION_IN_EFFECT                                                      \
+	"This is already in effect, so no approval request is needed.\n"
 
 struct session {
 	char dir[PATH_MAX]; /* the operator's folder; "" if there is none */
@@ -37,6 +39,8 @@ struct session {
 	bool revoking;           /* and more are being revoked */
 	struct ca_replay *trust; /* as far as it was verified; NULL: not yet */
 	bool asked;              /* a server for the rest of it */
+	bool proved;             /* a majority has confirmed its last entry */
+	bool following;          /* session_follow runs */
 	bool unkept;  /* the folder stays as it is: there may be two logs */
 	json_t *kept; /* what trust.json holds; NULL: nothing */
 	const char *shown_by; /* the server that showed the newest of it */
@@ -57,6 +61,11 @@ struct session {
 	json_t *delivery;
 	/* session_submit also saves what it sends in this file; or NULL. */
 	const char *copy_to;
+	const struct cli_args *args;
+	struct draft *draft; /* waits for an approval request; or NULL */
+	/* The command has more to do once its approval request is applied, and
+	 * does that when it is run again. */
+	bool repeats;
 };
 
 enum session_who {
@@ -112,6 +121,9 @@ enum code session_trust(
  * known already will do.  The folder stays as it is. */
 enum code session_known(
     struct session *s, const struct ca_view **out, struct err *e) MUST_CHECK;
+/* After a command: brings the file `servers` up to date from what the node that
+ * answered has, unless session_trust did.  It changes nothing else. */
+void session_follow(struct session *s);
 /* Does the node of s->local end before the newest trust entry that the operator
  * directory has? */
 bool session_is_behind(const struct session *s);
@@ -163,6 +175,21 @@ enum code session_prove(struct session *s, uint64_t index, struct span sent,
  * says how to find out. */
 enum code session_submit(struct session *s, const struct ca_admin *commands,
     size_t n, const char *look, uint64_t *index, struct err *e) MUST_CHECK;
+
+/* As session_submit, for a command that signs more afterwards.  Where the
+ * policy needs several signatures, it returns E_OK with the commands in
+ * s->draft (draft.h), and the command must end with session_submit or
+ * session_settle. */
+enum code session_stage(struct session *s, const struct ca_admin *commands,
+    size_t n, const char *look, uint64_t *index, struct err *e) MUST_CHECK;
+/* E_OK: all that was staged is applied.  Otherwise as order_put(). */
+enum code session_settle(struct session *s, struct err *e) MUST_CHECK;
+/* Would a command of that kind become an approval request? */
+bool session_needs_approval(struct session *s, enum ca_admin_kind kind);
+/* As ca_level_check(), for the Signed bytes of those commands. */
+enum code session_check_level(const struct ca_view *v,
+    const struct ca_admin *commands, size_t n, struct span signed_msg,
+    struct err *e) MUST_CHECK;
 
 /* The same of Signed bytes that others may have signed too. */
 enum code session_send(struct session *s, struct span signed_msg,

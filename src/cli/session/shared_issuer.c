@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "ca/apply/shared.h"
 #include "ca/model/words.h"
+#include "cli/session/draft.h"
 #include "cli/session/view.h"
 #include "cli/term/output.h"
 #include "json/json.h"
@@ -91,21 +92,20 @@ enum code shared_issuer_add(struct session *s, uint32_t kind, struct err *e)
 	*c = (struct ca_admin){.kind = CA_ADMIN_ADD_ISSUER,
 	    .u.add_issuer = {buf_span(&der), CA_NODE_SHARED}};
 	if (rc == E_OK)
-		rc = session_submit(s, c, 1, "quorate issuer list", NULL, e);
+		rc = session_stage(s, c, 1, "quorate issuer list", NULL, e);
 	buf_free(&der);
 	return rc;
 }
 
 void shared_issuer_follow(struct session *s)
 {
-	const struct ca_admin kind = {.kind = CA_ADMIN_ADD_ISSUER};
 	uint64_t now_s = clock_unix_ms() / 1000;
 	const struct ca_issuer *is;
 	const struct ca_view *v;
 	struct err e = {0};
 
 	if (s->root_key == NULL || session_trust(s, &v, &e) != E_OK ||
-	    ca_signatures_for(&v->policy, &kind, 1) > 1)
+	    draft_room(s, v) == 0)
 		return;
 	is = ca_shared_newest(v, now_s);
 	if (is == NULL ||

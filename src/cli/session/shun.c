@@ -148,8 +148,8 @@ static enum code send_own(struct order *o, struct err *e)
 	if (rc == E_UNAVAILABLE && session_trust(o->s, &v, NULL) == E_OK)
 		wanted = ca_signatures_for(&v->policy, &o->cmd, 1);
 	if (wanted > 1)
-		rc =
-		    order_put(buf_span(&signed_msg), wanted, &o->s->ordered, e);
+		rc = order_put(
+		    o->s, buf_span(&signed_msg), SPAN_EMPTY, wanted, e);
 	buf_free(&signed_msg);
 	return rc;
 }

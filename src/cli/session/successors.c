@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "ca/model/words.h"
+#include "cli/session/draft.h"
 #include "cli/session/left.h"
 #include "cli/term/output.h"
 #include "cli/session/root_key.h"
@@ -22,7 +23,7 @@
 #define GAIN_MIN_S                                                             \
 	(3 * 86400ULL) /* under a chain that lasts a little longer             \
 			*/
-#define TRIES 5 /* while others change trust at the same time */
+#define TRIES 5        /* while others change trust at the same time */
 
 /* ---- Its next keys ---- */
 
@@ -101,72 +102,17 @@ static enum code ask_keys(struct session *s, const struct ca_view *v,
 	return of_node(n, rc, e);
 }
 
-/* ---- Commands for one envelope ---- */
-
-enum code batch_new(
-    struct batch **out, const struct ca_admin *c, size_t n, struct err *e)
-{
-	*out = calloc(1, sizeof(**out));
-	if (*out == NULL) {
-		err_nomem(e);
-		return E_NOMEM;
-	}
-	for (size_t i = 0; i < n; i++)
-		(*out)->commands[i] = c[i];
-	(*out)->n = n;
-	return E_OK;
-}
-
-void batch_free(struct batch *b)
-{
-	for (size_t i = 0; b != NULL && i < b->n; i++)
-		buf_free(&b->certs[i]);
-	free(b);
-}
-
-/* As many as there is room for move into b. */
-static void batch_take(
-    struct batch *b, uint64_t node, struct issuer_certs *certs)
-{
-	for (size_t i = 0; i < certs->n && b->n < CA_BATCH_MAX; i++, b->n++) {
-		struct ca_admin *c = &b->commands[b->n];
-
-		b->certs[b->n] = certs->der[i];
-		buf_init(&certs->der[i]);
-		c->kind = CA_ADMIN_ADD_ISSUER;
-		c->u.add_issuer.cert = buf_span(&b->certs[b->n]);
-		c->u.add_issuer.node = node;
-	}
-}
-
-/* Does that command give the node an issuer? */
-static bool adds_issuer(const struct ca_view *v, const struct ca_admin *c,
-    uint64_t node, struct ca_cert_facts *out)
-{
-	struct ca_crypto crypto = pki_ca_crypto();
-	struct err why = {0};
-
-	return c->kind == CA_ADMIN_ADD_ISSUER && c->u.add_issuer.node == node &&
-	       crypto.issuer(
-		   crypto.ctx, c->u.add_issuer.cert, v->root_cert, out, &why);
-}
-
-/* The node knows nothing of b, and may not have all of v yet. */
-static void drop_used(struct ca_issuer_keys *keys, const struct ca_view *v,
-    const struct batch *b, uint64_t node)
+/* The node may not have all of v yet. */
+static void drop_used(struct ca_issuer_keys *keys, const struct ca_view *v)
 {
 	size_t left = 0;
 
 	for (size_t k = 0; k < keys->n; k++) {
 		struct span spki = ca_issuer_spki(keys, k);
-		struct ca_cert_facts cert;
 		bool used = false;
 
 		for (size_t i = 0; !used && i < v->issuers_n; i++)
 			used = span_eq(v->issuers[i].spki, spki);
-		for (size_t i = 0; !used && i < b->n; i++)
-			used = adds_issuer(v, &b->commands[i], node, &cert) &&
-			       span_eq(cert.spki, spki);
 		if (!used)
 			keys->keys[left++] = keys->keys[k];
 	}
@@ -185,11 +131,9 @@ static bool is_new(const struct ca_view *v, const struct ca_node *n)
 }
 
 /* That of the issuer that it was given last. */
-static uint32_t kind_of(
-    const struct ca_view *v, const struct batch *b, const struct ca_node *n)
+static uint32_t kind_of(const struct ca_view *v, const struct ca_node *n)
 {
 	uint32_t kind = CA_KEY_P256;
-	struct ca_cert_facts cert;
 	uint64_t last_ms = 0;
 
 	for (size_t i = 0; i < v->issuers_n; i++)
@@ -198,25 +142,16 @@ static uint32_t kind_of(
 			last_ms = v->issuers[i].added_ms;
 			kind = ca_key_kind(v->issuers[i].spki);
 		}
-	for (size_t i = 0; i < b->n; i++)
-		if (adds_issuer(v, &b->commands[i], n->id, &cert))
-			kind = ca_key_kind(cert.spki);
 	return kind;
 }
 
 /* When the last issuer with which it may sign ends; 0: it has none any more,
  * and operators may have wanted that. */
-static uint64_t covered_s(
-    const struct ca_view *v, const struct batch *b, const struct ca_node *n)
+static uint64_t covered_s(const struct ca_view *v, const struct ca_node *n)
 {
-	struct ca_cert_facts cert;
-	uint32_t kind = kind_of(v, b, n);
+	uint32_t kind = kind_of(v, n);
 	uint64_t most = 0;
 
-	for (size_t i = 0; i < b->n; i++)
-		if (adds_issuer(v, &b->commands[i], n->id, &cert) &&
-		    cert.not_after_s > most)
-			most = cert.not_after_s;
 	for (size_t i = 0; i < v->issuers_n; i++)
 		if (v->issuers[i].node == n->id &&
 		    v->issuers[i].state == CA_ISSUER_ACTIVE &&
@@ -238,10 +173,10 @@ static bool one_begins(
 }
 
 /* False: nothing is to be signed for it. */
-static bool plan_of(const struct ca_view *v, const struct batch *b,
-    const struct ca_node *n, bool at_once, struct issuer_plan *out)
+static bool plan_of(const struct ca_view *v, const struct ca_node *n,
+    bool at_once, struct issuer_plan *out)
 {
-	uint64_t now_s = clock_unix_ms() / 1000, ends_s = covered_s(v, b, n);
+	uint64_t now_s = clock_unix_ms() / 1000, ends_s = covered_s(v, n);
 
 	*out = issuer_plan_of(v, n->cluster, now_s);
 	if (n->removed || !n->has_issuer)
@@ -274,62 +209,63 @@ struct wish {
 };
 static const struct wish as_planned = {0};
 
-/* Into b; nothing if it needs none. */
+/* Nothing if it needs none. */
 static enum code sign_for(struct session *s, const struct ca_view *v,
-    const struct ca_node *n, struct wish w, struct batch *b, struct err *e)
+    const struct ca_node *n, struct wish w, struct issuer_certs *out,
+    struct err *e)
 {
-	struct issuer_certs certs = {0};
 	struct ca_issuer_keys keys = {0};
 	struct issuer_plan plan;
 	enum code rc;
 
-	if (!plan_of(v, b, n, w.at_once, &plan))
+	if (!plan_of(v, n, w.at_once, &plan))
 		return E_OK;
-	if (b->n == CA_BATCH_MAX)
+	if (!w.at_once && draft_room(s, v) == 0)
 		return err_set(e, E_EXHAUSTED,
 		    "the approval request is too large to include the issuers "
 		    "of node %llu",
 		    (unsigned long long)n->id);
 	plan.root_key = s->root_key;
-	if ((rc = ask_keys(s, v, n, w.kind != 0 ? w.kind : kind_of(v, b, n),
-		 &keys, e)) != E_OK)
+	if ((rc = ask_keys(s, v, n, w.kind != 0 ? w.kind : kind_of(v, n), &keys,
+		 e)) != E_OK)
 		return rc;
 	if (keys.n == 0)
 		return err_set(e, E_EXHAUSTED,
 		    "node %llu has used up its issuer keys: add a new node for "
 		    "its cluster, then remove the old one",
 		    (unsigned long long)n->id);
-	drop_used(&keys, v, b, n->id);
+	drop_used(&keys, v);
 	if (keys.n == 0)
 		return err_set(e, E_UNAVAILABLE,
 		    "node %llu has not offered an unused issuer key yet",
 		    (unsigned long long)n->id);
-	rc = issuer_certs_make(&certs, &plan, &keys, e);
-	if (rc == E_OK)
-		batch_take(b, n->id, &certs);
-	issuer_certs_free(&certs);
-	return rc;
+	return issuer_certs_make(out, &plan, &keys, e);
 }
 
-/* One envelope for these nodes.  Adds what was signed to made. */
-static enum code submit(struct session *s, const uint64_t *ids, size_t n,
-    struct wish w, size_t *made, struct err *e)
+/* Adds what was signed to made.  Future issuers that do not fit into an
+ * approval request are left for the next one. */
+static enum code submit(struct session *s, uint64_t node, struct wish w,
+    size_t *made, struct err *e)
 {
+	struct ca_admin *c = calloc(CA_ISSUERS_AHEAD, sizeof(*c));
+	struct issuer_certs certs = {0};
 	const struct ca_view *v;
-	struct batch *b = NULL;
-	enum code rc = session_trust(s, &v, e);
+	size_t n = 0;
+	enum code rc = c != NULL ? session_trust(s, &v, e) : err_nomem(e);
 
 	if (rc == E_OK)
-		rc = batch_new(&b, NULL, 0, e);
-	for (size_t i = 0; rc == E_OK && i < n; i++)
-		rc = sign_for(s, v, ca_view_node(v, ids[i]), w, b, e);
-	for (size_t i = 0; rc == E_OK && i < b->n; i++)
-		b->commands[i].force = w.force;
-	if (rc == E_OK && b->n > 0)
-		rc = session_submit(s, b->commands, b->n, LOOK, NULL, e);
+		rc = sign_for(s, v, ca_view_node(v, node), w, &certs, e);
+	for (; rc == E_OK && n < certs.n && (w.at_once || n < draft_room(s, v));
+	     n++)
+		c[n] = (struct ca_admin){.kind = CA_ADMIN_ADD_ISSUER,
+		    .force = w.force,
+		    .u.add_issuer = {buf_span(&certs.der[n]), node}};
+	if (rc == E_OK && n > 0)
+		rc = session_stage(s, c, n, LOOK, NULL, e);
 	if (rc == E_OK)
-		*made += b->n;
-	batch_free(b);
+		*made += n;
+	issuer_certs_free(&certs);
+	free(c);
 	return rc;
 }
 
@@ -340,7 +276,7 @@ static enum code sign_patiently(struct session *s, uint64_t node, struct wish w,
 	enum code rc = E_STALE;
 
 	for (int i = 0; rc == E_STALE && i < TRIES; i++)
-		rc = submit(s, &node, 1, w, made, e);
+		rc = submit(s, node, w, made, e);
 	return rc;
 }
 
@@ -381,7 +317,7 @@ static void tell_made(FILE *f, size_t n)
 		    n);
 }
 
-void successors_sign(struct cli_args *a, struct session *s)
+void successors_sign(struct session *s)
 {
 	uint64_t ids[CA_LIST_MAX];
 	struct err e = {0};
@@ -391,42 +327,9 @@ void successors_sign(struct cli_args *a, struct session *s)
 		return; /* the command itself was done */
 	for (size_t i = 0; i < n; i++)
 		if (sign_patiently(s, ids[i], as_planned, &made, &e) != E_OK)
-			tell_missed(a->err, &e);
-	tell_made(a->err, made);
-	shared_issuer_follow(s);
-}
-
-/* Who is to have issuers, and below which root, is the same after it. */
-static bool takes_successors(const struct ca_admin *c)
-{
-	switch (c->kind) {
-	case CA_ADMIN_SET_NODE: return !c->u.set_node.removed;
-	case CA_ADMIN_ADD_ISSUER:
-	case CA_ADMIN_SET_TRUST_BUNDLE:
-	case CA_ADMIN_SET_ROOT_CRL:
-	case CA_ADMIN_SET_UPSTREAM:
-	case CA_ADMIN_DELEGATE: return true;
-	default: return false;
-	}
-}
-
-void successors_add(struct session *s, const struct ca_view *v, struct batch *b)
-{
-	struct ca_view after = *v;
-	struct err e = {0};
-	size_t had = b->n;
-
-	for (size_t i = 0; i < had; i++) {
-		if (!takes_successors(&b->commands[i]))
-			return;
-		if (b->commands[i].kind == CA_ADMIN_SET_UPSTREAM)
-			after.upstream = b->commands[i].u.set_upstream.to;
-	}
-	for (size_t i = 0; i < v->nodes_n; i++)
-		if (sign_for(s, &after, &v->nodes[i], as_planned, b, &e) !=
-		    E_OK)
 			tell_missed(s->err, &e);
-	tell_made(s->err, b->n - had);
+	tell_made(s->err, made);
+	shared_issuer_follow(s);
 }
 
 /* ---- quorate issuer rotate ---- */
@@ -434,21 +337,16 @@ void successors_add(struct session *s, const struct ca_view *v, struct batch *b)
 static enum code rotate(struct cli_args *a, struct session *s,
     const uint64_t *ids, size_t n, struct wish w, struct err *e)
 {
-	const struct ca_admin kind = {.kind = CA_ADMIN_ADD_ISSUER};
-	const struct ca_view *v;
 	size_t made = 0;
-	enum code rc = session_seen(s, &v, e);
+	enum code rc = E_OK;
 
-	/* Of several orders, the first that is done would void the others. */
-	if (rc == E_OK && ca_signatures_for(&v->policy, &kind, 1) > 1)
-		return submit(s, ids, n, w, &made, e);
 	for (size_t i = 0; rc == E_OK && i < n; i++)
 		rc = sign_patiently(s, ids[i], w, &made, e);
-	if (rc != E_OK)
-		return made == 0 ? rc
-				 : err_wrap(e, rc,
-				       "only %zu of %zu nodes got a new issuer",
-				       made, n);
+	if (rc != E_OK && made > 0 && s->draft == NULL && !s->ordered)
+		return err_wrap(
+		    e, rc, "only %zu of %zu nodes got a new issuer", made, n);
+	if (rc != E_OK || (rc = session_settle(s, e)) != E_OK)
+		return rc;
 	if (a->form == FORM_JSON)
 		return output_pack(a, e, "{s:I}", "issuers", (json_int_t)made);
 	fprintf(a->out,

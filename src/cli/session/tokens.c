@@ -11,6 +11,7 @@
 #include "base/fs.h"
 #include "base/text.h"
 #include "cli/term/input.h"
+#include "cli/term/output.h"
 #include "datadir/datadir.h"
 
 #define KEEP_MS (24 * 3600 * 1000ULL) /* after expiry */
@@ -34,7 +35,7 @@ void tokens_id(uint8_t id[SHA256_LEN], const struct join_token *t)
 }
 
 enum code tokens_keep(struct session *s, const struct join_token *t,
-    uint64_t expires_ms, struct err *e)
+    uint64_t expires_ms, const char *waits, struct err *e)
 {
 	uint8_t id[SHA256_LEN];
 	char name[NAME_SIZE], dir[PATH_MAX], secret[2 * JOIN_SECRET_LEN + 1];
@@ -45,8 +46,8 @@ enum code tokens_keep(struct session *s, const struct join_token *t,
 	tokens_id(id, t);
 	name_of(name, id);
 	hex_encode(secret, t->secret, JOIN_SECRET_LEN);
-	o = json_pack("{s:s, s:s, s:I}", "cluster", t->cluster, "secret",
-	    secret, "expires_ms", (json_int_t)expires_ms);
+	o = json_pack("{s:s, s:s, s:I, s:s*}", "cluster", t->cluster, "secret",
+	    secret, "expires_ms", (json_int_t)expires_ms, "waits", waits);
 	text = o != NULL ? json_dumps(o, JSON_INDENT(1)) : NULL;
 	rc = text == NULL ? err_nomem(e)
 			  : fs_join(dir, sizeof(dir), s->dir, "tokens", e);
@@ -74,7 +75,7 @@ enum code tokens_take(struct session *s, const char *file, struct err *e)
 		rc = join_token_parse(buf_span(&text), &t, e);
 	if (rc == E_OK)
 		rc = tokens_keep(
-		    s, &t, clock_unix_ms() + CA_TOKEN_LIFE_MAX_MS, e);
+		    s, &t, clock_unix_ms() + CA_TOKEN_LIFE_MAX_MS, NULL, e);
 	join_token_free(&t);
 	pki_wipe(&text);
 	return rc;
@@ -117,31 +118,112 @@ static enum code load(
 	return rc;
 }
 
-void tokens_prune(struct session *s)
+/* Returns E_NOTFOUND to go on.  name: of the file, in the operator directory.
+ */
+typedef enum code visit_fn(struct session *s, const char *name, const json_t *o,
+    void *arg, struct err *e);
+
+/* Files that cannot be read are passed over. */
+static enum code each_token(
+    struct session *s, visit_fn *visit, void *arg, struct err *e)
 {
-	uint64_t now = clock_unix_ms();
 	char path[PATH_MAX], name[300];
+	enum code rc = E_NOTFOUND;
 	struct dirent *row;
 	DIR *d;
 
 	if (fs_join(path, sizeof(path), s->dir, "tokens", NULL) != E_OK)
-		return;
+		return rc;
 	d = opendir(path);
-	while (d != NULL && (row = readdir(d)) != NULL) {
+	while (rc == E_NOTFOUND && d != NULL && (row = readdir(d)) != NULL) {
 		json_t *o = NULL;
-		json_int_t expires;
 
 		snprintf(name, sizeof(name), "tokens/%s", row->d_name);
-		if (strlen(row->d_name) != NAME_SIZE - sizeof("tokens/") ||
-		    load(s, name, &o, NULL) != E_OK)
-			continue;
-		expires = json_integer_value(json_object_get(o, "expires_ms"));
-		if (expires > 0 && (uint64_t)expires + KEEP_MS < now)
-			drop(s, name);
+		if (strlen(row->d_name) == NAME_SIZE - sizeof("tokens/") &&
+		    load(s, name, &o, NULL) == E_OK)
+			rc = visit(s, name, o, arg, e);
 		json_decref(o);
 	}
 	if (d != NULL)
 		closedir(d);
+	return rc;
+}
+
+static enum code prune_one(struct session *s, const char *name, const json_t *o,
+    void *arg, struct err *e)
+{
+	uint64_t expires_ms = output_number(o, "expires_ms");
+
+	(void)arg;
+	(void)e;
+	if (expires_ms > 0 && expires_ms + KEEP_MS < clock_unix_ms())
+		drop(s, name);
+	return E_NOTFOUND;
+}
+
+void tokens_prune(struct session *s)
+{
+	(void)each_token(s, prune_one, NULL, NULL);
+}
+
+static bool take_secret(const json_t *o, struct join_token *t)
+{
+	return hex_decode(t->secret, JOIN_SECRET_LEN,
+		   output_string(o, "secret"), NULL) == E_OK;
+}
+
+struct search {
+	const char *purpose;
+	tokens_wants *wants;
+	struct join_token *t;
+	uint64_t expires_ms;
+};
+
+static enum code offer_one(struct session *s, const char *name, const json_t *o,
+    void *arg, struct err *e)
+{
+	struct search *q = arg;
+
+	(void)name;
+	q->expires_ms = output_number(o, "expires_ms");
+	if (strcmp(output_string(o, "waits"), q->purpose) != 0 ||
+	    strcmp(output_string(o, "cluster"), q->t->cluster) != 0 ||
+	    q->expires_ms <= clock_unix_ms() || !take_secret(o, q->t))
+		return E_NOTFOUND;
+	return q->wants != NULL ? q->wants(s, q->t, e) : E_OK;
+}
+
+enum code tokens_waiting(struct session *s, const char *purpose,
+    tokens_wants *wants, struct join_token *t, uint64_t *expires_ms,
+    struct err *e)
+{
+	struct search search = {purpose, wants, t, 0};
+	enum code rc = each_token(s, offer_one, &search, e);
+
+	if (rc == E_OK)
+		*expires_ms = search.expires_ms;
+	return rc;
+}
+
+void tokens_used(struct session *s, const uint8_t id[SHA256_LEN])
+{
+	struct join_token t = {0};
+	char name[NAME_SIZE];
+	const char *waits;
+	json_t *o = NULL;
+
+	name_of(name, id);
+	if (load(s, name, &o, NULL) != E_OK)
+		return;
+	waits = output_string(o, "waits");
+	snprintf(
+	    t.cluster, sizeof(t.cluster), "%s", output_string(o, "cluster"));
+	if (waits[0] != '\0' && strcmp(waits, TOKENS_FOR_CHART) != 0 &&
+	    take_secret(o, &t))
+		(void)!tokens_keep(
+		    s, &t, output_number(o, "expires_ms"), NULL, NULL);
+	join_token_free(&t);
+	json_decref(o);
 }
 
 enum code tokens_find(struct session *s, const uint8_t id[SHA256_LEN],

@@ -8,16 +8,22 @@
 
 /* What the log holds of a token: SHA-256 of its join_auth. */
 void tokens_id(uint8_t id[SHA256_LEN], const struct join_token *t);
-/* A new one for a node of that cluster: kept here, and in the log; good until
- * *expires_ms.  *added: the cluster was not known before; for_istio: then it
- * may also ask for istio-system, where gateways and istiods run.  t is to be
- * freed also after an error. */
-#define TOKENS_TTL_S 3600
-enum code tokens_make(struct session *s, const char *cluster, bool for_istio,
-    uint64_t ttl_s, struct join_token *t, uint64_t *expires_ms, bool *added,
-    struct err *e) MUST_CHECK;
+/* waits: NULL, or the purpose for which tokens_waiting is to find it. */
 enum code tokens_keep(struct session *s, const struct join_token *t,
-    uint64_t expires_ms, struct err *e) MUST_CHECK;
+    uint64_t expires_ms, const char *waits, struct err *e) MUST_CHECK;
+/* Unexpired tokens of t->cluster that were kept for that purpose, until `wants`
+ * takes one, or the first if that is NULL.
+ *  Then t has its secret.  E_NOTFOUND: there is none; other errors
+ * are those of `wants`, which returns E_NOTFOUND to pass one over. */
+typedef enum code tokens_wants(
+    struct session *s, const struct join_token *t, struct err *e);
+enum code tokens_waiting(struct session *s, const char *purpose,
+    tokens_wants *wants, struct join_token *t, uint64_t *expires_ms,
+    struct err *e) MUST_CHECK;
+/* A node has asked with that token, so tokens_waiting no longer finds it for
+ * `token create`. */
+void tokens_used(struct session *s, const uint8_t id[SHA256_LEN]);
+#define TOKENS_FOR_CHART "chart"
 /* The same of a token that somebody else made: the file has its text. */
 enum code tokens_take(
     struct session *s, const char *file, struct err *e) MUST_CHECK;

@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/fs.h"
 #include "cli/term/output.h"
+#include "cli/session/draft.h"
 #include "cli/session/root_key.h"
 #include "cli/session/servers_file.h"
 #include "cli/session/session.h"
@@ -287,8 +288,6 @@ static enum code keep(
 {
 	enum code rc = save(s, v, head, e);
 
-	if (rc == E_OK && s->key != NULL && vouches(head, v))
-		servers_file_follow(s, v);
 	if (rc == E_OK && s->key != NULL)
 		rc = root_key_follow(s->dir, v->root_cert, e);
 	return rc == E_OK ? keep_root(s, v, e) : rc;
@@ -300,6 +299,11 @@ enum code session_trust(
 	json_t *head = NULL;
 	enum code rc = E_OK;
 
+	if (s->draft != NULL)
+		return ca_replay_view(draft_trust(s->draft) != NULL
+					  ? draft_trust(s->draft)
+					  : s->trust,
+		    out, e);
 	if (s->trust == NULL) {
 		rc = ca_replay_open(&s->trust, pki_ca_crypto(), e);
 		if (rc == E_OK)
@@ -317,10 +321,24 @@ enum code session_trust(
 		if (rc != E_OK)
 			err_wrap(e, rc, "%s/root.pem", s->dir);
 	}
-	if (rc == E_OK && !s->unkept)
+	if (rc == E_OK && !s->unkept && !s->following)
 		rc = keep(s, *out, head, e);
+	if (rc == E_OK && !s->unkept && s->key != NULL)
+		servers_file_follow(s, *out, s->proved || vouches(head, *out));
 	json_decref(head);
 	return rc;
+}
+
+void session_follow(struct session *s)
+{
+	const struct ca_view *v;
+
+	if (s->key == NULL || s->unkept || (s->asked && !s->proved) ||
+	    !client_was_answered(s->client))
+		return;
+	s->following = true;
+	(void)!session_trust(s, &v, NULL);
+	s->following = false;
 }
 
 enum code session_known(
@@ -343,7 +361,8 @@ enum code session_check_mark(struct session *s, const json_t *o,
 {
 	struct ca_signed_head head;
 	const struct ca_view *v;
-	enum code rc = session_seen(s, &v, e);
+	enum code rc = s->draft != NULL ? ca_replay_view(s->trust, &v, e)
+					: session_seen(s, &v, e);
 
 	if (rc != E_OK)
 		return rc;

@@ -135,10 +135,10 @@ approved() { # command...: it leaves approved.pem, which bob has signed too
 	fails_with 'approval required' q "$@" && mv order-*.pem approved.pem &&
 		q sign approved.pem --yes --identity bob --server "$(at east)"
 }
-must "a request is made" fails_with 'approval required' q member set-address west "$NET.32"
+must "a request is made" fails_with 'approval required' q member set-address west "$NET.32" --force
 expect 22 "a node refuses it with one signature" '1 of the 2 signatures' post east order-*.pem
 rm order-*.pem
-must "another is signed by both" approved member set-address west "$NET.32"
+must "another is signed by both" approved member set-address west "$NET.32" --force
 mv approved.pem stale.pem
 must "but the policy changes first" approved policy set --admin-signatures 1
 must "back to one signature" q_all submit approved.pem

@@ -384,7 +384,7 @@ TEST(an_operator_that_was_refused_can_be_added_again)
 	assert_string_equal(desk_run("operator add bob --new @/bob").err, "");
 }
 
-TEST(a_removed_node_is_not_asked_any_more)
+TEST(a_removal_ends_when_the_node_no_longer_votes)
 {
 	static const struct fake_route yes[] = {
 	    {"GET /v1/view", 200, VIEW},
@@ -394,15 +394,9 @@ TEST(a_removed_node_is_not_asked_any_more)
 		"[{\"id\":1,\"state\":\"removed\"}]}"},
 	    {NULL, 0, NULL},
 	};
-	FREED struct buf left = {0};
-	char path[PATH_MAX];
 
 	desk_serve(yes);
-	desk_put("servers", span_str("127.0.0.1:1\n127.0.7.1:8444\n"), 0644);
 	desk_expect("member remove 1", EXIT_DONE, "no longer votes");
-	MUST(fs_join(path, sizeof(path), desk_top, "servers", &err));
-	MUST(fs_read(path, 1000, &left, &err));
-	assert_true(span_eq_str(buf_span(&left), "127.0.0.1:1\n"));
 }
 
 /* ---- What stops a trust domain ---- */

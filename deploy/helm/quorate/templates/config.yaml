@@ -85,5 +85,6 @@ data:
   {{- with .Values.offlineWindow }}
   offline-window: {{ . | quote }}
   {{- end }}
+  join-request: secret # where `quorate issuer approve` can read it
   node.yaml: |
     {{- mustMergeOverwrite (include "quorate.node" . | fromYaml) (omit (.Values.config | default dict) "api_addresses") | toYaml | nindent 4 }}

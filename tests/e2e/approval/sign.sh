@@ -24,7 +24,7 @@ expect 0 "bob sees what it says" 'default lifetime 12h, maximum 12h' q sign "$or
 expect 0 "and signs" 'Your signature was added' q sign "$order" --yes "${bob[@]}"
 expect 0 "then carol has it done" 'approval request was applied' q submit "$order" "${carol[@]}"
 check "it is" eval 'q policy get -o json | holds ".ttl_max_s == 43200"'
-expect 1 "once" 'trust configuration changed after this approval request' q submit "$order"
+expect 1 "once" 'already applied' q submit "$order"
 expect 0 "both stand in the audit" 'admin.*bob' q audit
 
 rm "$order"
@@ -44,8 +44,7 @@ both() { # command of q...: the first signs, bob looks and signs, and it is done
 expect 0 "a fourth one is ordered" \
 	'SHA-256 [0-9a-f]{64}' both operator add dave --new "$T/dave"
 check "who has a folder, and a say" q status --identity "$T/dave"
-expect 0 "a cluster is" 'approval request was applied' both token create --cluster west --out "$T/tokens/west"
-expect 0 "a token is" 'approval request was applied' both token create --cluster west --out "$T/tokens/west"
+expect 0 "a cluster and its token are" 'approval request was applied' both token create --cluster west --out "$T/tokens/west"
 q join --token-file "$T/tokens/west" --data "$T/west" --listen "$NET.9" --no-wait >"$T/said" 2>&1
 ADDR[west]=$NET.9
 node_start west

@@ -1,0 +1,177 @@
+/* afterwards.c -- The steps that need only the log run here, through the code
+ * that the original command uses.  Those that need the requester's files, keys
+ * or clusters run when that command is repeated. */
+#include "cli/approval/afterwards.h"
+
+#include "ca/model/scopes.h"
+#include "cli/certs/imported.h"
+#include "cli/certs/revoke_wait.h"
+#include "cli/cmd/issuer_share.h"
+#include "cli/session/everywhere.h"
+#include "cli/session/order.h"
+#include "cli/session/unlisted.h"
+#include "cli/term/output.h"
+#include "json/json.h"
+
+#define WAIT_S 10
+#define APPLIED "the approval request was applied"
+
+/* ---- Revocations ---- */
+
+static void tell_revoked(struct afterwards *w, const struct ca_revoke *r)
+{
+	const struct session *s = w->s;
+
+	json_set(w->json, "revoked", json_u64(s->revoked));
+	json_set(w->json, "revoked_before", json_u64(s->revoked_before));
+	json_set(w->json, "revoking", json_boolean(s->revoking));
+	if (scope_is_kind(r->by))
+		return; /* a block alone */
+	revoke_tell_count(w->words, s);
+	(void)fputs(
+	    s->revoking ? "; the rest are being revoked.\n" : ".\n", w->words);
+	if (s->revoked + s->revoked_before == 0 && !s->revoking)
+		(void)fputs("quorate: warning: no unexpired certificate "
+			    "matched. Check the spelling with `quorate cert "
+			    "list`.\n",
+		    s->err);
+	imported_warn_unrevoked(w->s, r);
+}
+
+/* A large revocation goes on in later entries, whose CRLs count too. */
+static enum code finished_at(
+    struct afterwards *w, uint64_t *index, struct err *e)
+{
+	json_t *view;
+	enum code rc;
+
+	*index = w->index;
+	if (!w->s->revoking && !w->again)
+		return E_OK;
+	if ((rc = session_get(w->s, "/v1/view", &view, e)) != E_OK)
+		return err_wrap(e, rc, APPLIED);
+	if (json_is_true(json_object_get(view, "revoking")) ||
+	    (json_object_get(view, "revoking") == NULL && w->s->revoking))
+		return err_set(e, E_UNAVAILABLE,
+		    APPLIED ", and certificates are still being revoked: run "
+			    "quorate submit again with --wait all");
+	if (output_number(view, "applied") > *index)
+		*index = output_number(view, "applied");
+	return E_OK;
+}
+
+static enum code after_revocation(struct afterwards *w, struct err *e)
+{
+	struct revoke_wait done = {.lacking = json_array(),
+	    .earlier = w->again || w->s->revoking || w->s->revoked_before > 0};
+	uint64_t index;
+	enum code rc = revoke_check_issuers(w->s, w->index, e);
+
+	if (!w->again)
+		tell_revoked(w, &request_envelope(w->r)->commands[0].u.revoke);
+	if (rc == E_OK && w->wait && (rc = finished_at(w, &index, e)) == E_OK &&
+	    (rc = revoke_wait(w->s, index, &done, e)) == E_OK) {
+		revoke_wait_tell(w->words, &done);
+		json_set(w->json, "lacking", json_incref(done.lacking));
+	}
+	json_set(w->json, "published_everywhere",
+	    json_boolean(w->wait && revoke_wait_is_complete(&done)));
+	json_decref(done.lacking);
+	return rc;
+}
+
+/* ---- Changes of trust ---- */
+
+static enum code after_command(
+    struct afterwards *w, const struct ca_admin *c, struct err *e)
+{
+	json_t *row;
+	enum code rc;
+
+	if (c->kind == CA_ADMIN_SET_NODE && !c->u.set_node.removed)
+		(void)fprintf(w->words,
+		    "Node %llu votes once it has caught up: quorate status\n",
+		    (unsigned long long)c->u.set_node.id);
+	if (c->kind == CA_ADMIN_SET_NODE && c->u.set_node.removed) {
+		member_removed_wait(&w->removed, w->s);
+		member_removed_print(w->words, &w->removed, w->index);
+		member_removed_json(w->json, &w->removed);
+	}
+	/* One that came along with another command takes over by itself. */
+	if (c != request_envelope(w->r)->commands ||
+	    c->kind != CA_ADMIN_ADD_ISSUER ||
+	    c->u.add_issuer.node != CA_NODE_SHARED ||
+	    order_file_repeats(&w->r->file).len > 0)
+		return E_OK;
+	if ((rc = issuer_share_wait(w->s, &row, e)) == E_OK)
+		(void)fputs("The shared issuer is ready.\n", w->words);
+	return rc;
+}
+
+static enum code wait_everywhere(struct afterwards *w, struct err *e)
+{
+	const struct ca_envelope *last =
+	    &w->r->file.parts[w->r->file.parts_n - 1].env;
+	enum code rc = everywhere_wait(w->s, w->index,
+	    ca_changes_trust(last->commands[0].kind) ? EVERYWHERE_ROOTS
+						     : EVERYWHERE_CRLS,
+	    WAIT_S, APPLIED, e);
+
+	if (rc == E_OK) {
+		(void)fputs(
+		    "Every node has applied and published the change.\n",
+		    w->words);
+		json_set(w->json, "published_everywhere", json_true());
+	}
+	return rc;
+}
+
+/* ---- The command to repeat ---- */
+
+static void tell_repeat(struct afterwards *w, struct span name)
+{
+	const json_t *signers =
+	    json_object_get(json_array_get(w->r->acts, 0), "by");
+	const char *first = json_string_value(json_array_get(signers, 0));
+	struct buf line = {0};
+	bool own = order_command(w->s, request_envelope(w->r), &line);
+
+	if (!own)
+		buf_printf(&line, "quorate %.*s", SPAN_ARG(name));
+	json_set(w->json, "repeat", json_span(buf_span(&line)));
+	if (own) {
+		(void)fprintf(
+		    w->words, "To finish, run: %.*s\n", SPAN_ARG(line));
+	} else {
+		(void)fprintf(w->words,
+		    "To finish, run `%.*s` again with the same options, as the "
+		    "operator who created the request (%s).\n",
+		    SPAN_ARG(line), first != NULL ? first : "unknown");
+	}
+	buf_free(&line);
+}
+
+void afterwards_prepare(struct afterwards *w)
+{
+	const struct ca_admin *c = request_envelope(w->r)->commands;
+
+	if (c->kind == CA_ADMIN_SET_NODE && c->u.set_node.removed)
+		member_removed_begin(&w->removed, w->s, c->u.set_node.id);
+}
+
+enum code afterwards_run(struct afterwards *w, struct err *e)
+{
+	const struct ca_envelope *env = request_envelope(w->r);
+	struct span repeats = order_file_repeats(&w->r->file);
+	enum code rc = E_OK;
+
+	if (env->commands[0].kind == CA_ADMIN_REVOKE)
+		return after_revocation(w, e);
+	for (size_t i = 0; rc == E_OK && i < env->commands_n; i++)
+		rc = after_command(w, &env->commands[i], e);
+	if (rc == E_OK && w->wait)
+		rc = wait_everywhere(w, e);
+	if (repeats.len > 0)
+		tell_repeat(w, repeats);
+	return rc;
+}

@@ -1,0 +1,157 @@
+#include "cli/approval/request.h"
+
+#include "base/clock.h"
+#include "ca/apply/address.h"
+#include "ca/apply/offline.h"
+#include "ca/apply/rebase.h"
+#include "cli/session/address.h"
+#include "cli/session/audit.h"
+#include "cli/session/deliver.h"
+#include "cli/session/local.h"
+#include "wire/describe.h"
+
+void request_free(struct request *r)
+{
+	json_decref(r->acts);
+	json_decref(r->fields);
+	recovery_free(&r->recovery);
+	order_file_free(&r->file);
+}
+
+const struct ca_envelope *request_envelope(const struct request *r)
+{
+	return &r->file.parts[0].env;
+}
+
+bool request_is_recovery(const struct request *r)
+{
+	return r->file.recovery.len > 0;
+}
+
+uint32_t request_wanted(const struct request *r)
+{
+	uint32_t most = 0;
+
+	for (size_t i = 0; i < r->file.parts_n; i++) {
+		const struct ca_envelope *env = &r->file.parts[i].env;
+		uint32_t one = ca_signatures_for(
+		    &r->v->policy, env->commands, env->commands_n);
+
+		most = one > most ? one : most;
+	}
+	return most;
+}
+
+/* ---- Does it still hold? ---- */
+
+static enum code check(
+    struct request *r, const struct session *s, struct err *e)
+{
+	const struct ca_envelope *env = request_envelope(r);
+	const struct ca *log = ca_replay_state(s->trust);
+	char why[sizeof(e->text)];
+	enum code rc;
+
+	if (!span_eq(env->trust_domain, r->v->trust_domain))
+		return err_set(e, E_INVAL,
+		    "the approval request is for another trust domain");
+	if (env->chain.len == 0 ||
+	    span_eq(env->chain, ca_position_for(r->v, env)))
+		return E_OK;
+	rc = ca_envelope_find(log, env, e);
+	r->logged = rc == E_OK;
+	if (rc != E_NOTFOUND)
+		return rc;
+	rc = ca_rebase_check(log, r->v, env, e);
+	r->behind = rc == E_OK;
+	if (rc != E_CONFLICT)
+		return rc;
+	(void)snprintf(why, sizeof(why), "%s", e->text);
+	return err_set(e, rc, "%s; run the original command again", why);
+}
+
+static enum code ask_nodes(struct request *r, struct session *s, struct err *e)
+{
+	const struct ca_envelope *env = request_envelope(r);
+	const struct ca_address *to = ca_address_in(env);
+	enum code rc = E_OK;
+
+	/* Only these two can be signed and submitted without a quorum. */
+	if (to != NULL)
+		rc = address_connect(s,
+		    to->api_addresses_n > 0 ? to->api_addresses[0] : SPAN_EMPTY,
+		    to->api_port, e);
+	if (rc == E_OK && deliver_takes(env->commands, env->commands_n))
+		rc = deliver_begin(s, e);
+	if (rc == E_OK && s->local != NULL)
+		local_warn(s);
+	if (rc == E_OK)
+		rc = session_trust(s, &r->v, e);
+	return rc == E_OK ? check(r, s, e) : rc;
+}
+
+/* ---- What it says ---- */
+
+struct listing {
+	json_t *fields;
+	size_t before; /* commands in earlier parts */
+};
+
+static bool add_field(
+    void *arg, size_t command, const char *path, const char *value)
+{
+	const struct listing *l = arg;
+
+	return json_array_append_new(
+		   l->fields, json_pack("{s:I, s:s, s:s}", "command",
+				  (json_int_t)(l->before + command) + 1,
+				  "field", path, "value", value)) == 0;
+}
+
+/* As `quorate audit` will tell it, and field by field. */
+static enum code describe_part(struct request *r, const struct order_part *p,
+    struct listing *l, struct err *e)
+{
+	struct buf raw = {0};
+	struct ca_trust_entry t = {.time_ms = clock_unix_ms()};
+	enum code rc = wire_signed_entry(
+	    &raw, CA_ADMIN, t.time_ms, 1, buf_span(&p->msg), e);
+
+	t.raw = buf_span(&raw);
+	if (rc == E_OK)
+		rc = acts_add(r->acts, r->v, &t, ACTS_UNCOUNTED, e);
+	buf_free(&raw);
+	if (rc == E_OK)
+		rc = wire_describe(&p->env, add_field, l, e);
+	l->before += p->env.commands_n;
+	return rc;
+}
+
+static enum code describe(struct request *r, struct err *e)
+{
+	struct listing l = {.fields = r->fields = json_array()};
+	enum code rc = E_OK;
+
+	r->acts = json_array();
+	for (size_t i = 0; rc == E_OK && i < r->file.parts_n; i++)
+		rc = describe_part(r, &r->file.parts[i], &l, e);
+	return rc;
+}
+
+/* The file has all that a recovery is decided on, and no node is asked. */
+enum code request_read(
+    struct request *r, struct session *s, const char *path, struct err *e)
+{
+	enum code rc = order_file_read(&r->file, path, e);
+
+	if (rc == E_OK && request_is_recovery(r)) {
+		rc = recovery_read_request(&r->recovery, s,
+		    buf_span(&r->file.recovery), request_envelope(r), e);
+		r->v = r->recovery.view;
+	} else if (rc == E_OK) {
+		rc = ask_nodes(r, s, e);
+	}
+	if (rc == E_OK)
+		rc = describe(r, e);
+	return rc == E_OK ? rc : err_wrap(e, rc, "%s", path);
+}

@@ -1,0 +1,32 @@
+/* request.h -- An approval request, read from its file and checked against the
+ * trust configuration: what `sign` and `submit` share. */
+#ifndef QUORATE_CLI_APPROVAL_REQUEST_H
+#define QUORATE_CLI_APPROVAL_REQUEST_H
+
+#include "cli/session/order_file.h"
+#include "cli/session/recovery.h"
+#include "cli/session/session.h"
+
+/* Starts as {0}. */
+struct request {
+	struct order_file file;
+	struct recovery recovery; /* if the file is for one */
+	const struct ca_view *v;  /* the session's, or the recovery's */
+	json_t *acts;             /* what it says, in words */
+	json_t *fields;           /* all that it says */
+	bool behind; /* trust has changed since, without concerning it */
+	bool logged; /* its first part is among the trust entries */
+};
+
+/* Errors: as order_file_read(); E_CONFLICT if a later change voids it. */
+enum code request_read(struct request *r, struct session *s, const char *path,
+    struct err *e) MUST_CHECK;
+void request_free(struct request *r); /* also after an error */
+
+/* The envelope of its first part. */
+const struct ca_envelope *request_envelope(const struct request *r);
+bool request_is_recovery(const struct request *r);
+/* How many signatures the policy needs for it now. */
+uint32_t request_wanted(const struct request *r);
+
+#endif

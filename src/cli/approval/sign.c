@@ -1,0 +1,139 @@
+/* quorate sign: shows an approval request, and adds a signature to its file. */
+#include "base/fs.h"
+#include "cli/approval/request.h"
+#include "cli/session/audit.h"
+#include "cli/session/servers_file.h"
+#include "cli/term/output.h"
+
+static void print_request(FILE *f, const struct request *r)
+{
+	static const struct column fields[] = {{"COMMAND", "command", AS_IS},
+	    {"FIELD", "field", AS_IS}, {"VALUE", "value", AS_IS},
+	    {NULL, NULL, 0}};
+
+	output_table(f, r->acts, audit_columns);
+	(void)fputs("\nYour signature covers these fields:\n", f);
+	output_table(f, r->fields, fields);
+	(void)fprintf(f, "\n%zu of %u signatures.\n",
+	    request_envelope(r)->signatures_n, request_wanted(r));
+}
+
+static enum code sign_part(struct order_part *p, const struct session *s,
+    const char *path, struct err *e)
+{
+	struct buf spki = {0}, msg = {0};
+	enum code rc = pki_key_spki(&spki, s->key, e);
+
+	for (size_t i = 0; rc == E_OK && i < p->env.signatures_n; i++)
+		if (span_eq(p->env.signatures[i].spki, buf_span(&spki)))
+			rc = err_set(e, E_EXISTS,
+			    "%s already has your signature: another "
+			    "administrator must sign it",
+			    path);
+	if (rc == E_OK)
+		rc = pki_envelope_add(&msg, s->key, &p->env, e);
+	if (rc == E_OK)
+		rc = order_part_set(p, &msg, e);
+	buf_free(&spki);
+	buf_free(&msg);
+	return rc;
+}
+
+static enum code add_signature(
+    struct request *r, struct session *s, const char *path, struct err *e)
+{
+	struct order_blocks blocks;
+	struct buf pem = {0};
+	enum code rc = E_OK;
+
+	for (size_t i = 0; rc == E_OK && i < r->file.parts_n; i++)
+		rc = sign_part(&r->file.parts[i], s, path, e);
+	blocks = order_file_blocks(&r->file);
+	if (rc == E_OK)
+		rc = order_file_text(&pem, &blocks, e);
+	if (rc == E_OK)
+		rc = fs_write(path, buf_span(&pem), 0644, e);
+	if (rc == E_OK)
+		servers_file_expect(s, request_envelope(r)->commands,
+		    request_envelope(r)->commands_n);
+	buf_free(&pem);
+	return rc;
+}
+
+static enum code tell_signed(
+    struct cli_args *a, const struct request *r, bool yes, struct err *e)
+{
+	const char *path = a->operands[0];
+	size_t n = request_envelope(r)->signatures_n;
+	uint32_t wanted = request_wanted(r);
+
+	if (a->form == FORM_JSON)
+		return output_pack(a, e, "{s:O, s:O, s:I, s:I, s:b, s:o*}",
+		    "orders", r->acts, "fields", r->fields, "signatures",
+		    (json_int_t)n, "wanted", (json_int_t)wanted, "signed", yes,
+		    "recovery",
+		    request_is_recovery(r)
+			? recovery_json(&r->recovery, request_envelope(r))
+			: NULL);
+	if (!yes) {
+		(void)fprintf(a->out,
+		    "Dry run. To sign, run: quorate sign %s --yes\n", path);
+		return E_OK;
+	}
+	(void)fprintf(a->out,
+	    "Your signature was added: %zu of %u signatures. %s", n, wanted,
+	    n < wanted ? "Once there are enough," : "Now");
+	if (!request_is_recovery(r))
+		(void)fprintf(a->out, " run: quorate submit %s\n", path);
+	else
+		(void)fprintf(a->out,
+		    " the recovery is run again with --approval %s\n%s", path,
+		    r->recovery.trust_lost == 0
+			? ""
+			: "After the recovery, delete " SESSION_TRUST
+			  " in your operator "
+			  "directory: it has the changes that are undone.\n");
+	return E_OK;
+}
+
+static enum code run(struct cli_args *a, struct err *e)
+{
+	const char *path = a->operands[0];
+	bool yes = cli_flag(a, "--yes");
+	struct request r = {0};
+	struct session *s;
+	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
+
+	if (rc == E_OK)
+		rc = request_read(&r, s, path, e);
+	if (rc == E_OK && r.logged)
+		rc = err_set(e, E_CONFLICT,
+		    "%s: the approval request was already applied", path);
+	if (rc == E_OK && a->form != FORM_JSON && request_is_recovery(&r))
+		recovery_print_request(
+		    a->out, &r.recovery, s, request_envelope(&r));
+	if (rc == E_OK && a->form != FORM_JSON)
+		print_request(a->out, &r);
+	if (rc == E_OK && yes)
+		rc = add_signature(&r, s, path, e);
+	if (rc == E_OK)
+		rc = tell_signed(a, &r, yes, e);
+	request_free(&r);
+	return rc;
+}
+
+const struct cli_command cli_sign[] = {
+    {"sign", NULL, "FILE", 1, 1,
+	"show an approval request that needs several signatures; with --yes, "
+	"sign it",
+	run,
+	{{"--yes", NULL, "add your signature (default: dry run)", CLI_PLAIN},
+	    {0}},
+	.page = "docs/how-to/multi-signature-approval.md",
+	.examples =
+	    {{"Review the request that another administrator's command wrote",
+		 "order-1a2b3c4d.pem"},
+		{"Add the second signature to the file",
+		    "order-1a2b3c4d.pem --yes"}}},
+    {0},
+};

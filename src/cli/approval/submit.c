@@ -1,0 +1,224 @@
+/* quorate submit: has an approval request applied, and then does what the
+ * original command would have done. */
+#include <stdlib.h>
+
+#include "ca/apply/address.h"
+#include "ca/apply/rebase.h"
+#include "cli/approval/afterwards.h"
+#include "cli/certs/revoke_wait.h"
+#include "cli/session/address.h"
+#include "cli/session/audit.h"
+#include "cli/session/deliver.h"
+#include "cli/session/shun.h"
+#include "cli/term/output.h"
+#include "json/json.h"
+
+#define LOOK "quorate audit"
+
+/* Places the request after the changes that do not concern it. */
+static enum code rebase(
+    struct request *r, const struct session *s, struct err *e)
+{
+	struct order_part *p = &r->file.parts[0];
+	struct buf msg = {0};
+	enum code rc = pki_envelope_rebase(
+	    &msg, s->key, &p->env, ca_position_for(r->v, &p->env), e);
+
+	if (rc == E_OK)
+		rc = order_part_set(p, &msg, e);
+	buf_free(&msg);
+	return rc;
+}
+
+/* ---- Sending ---- */
+
+static bool is_same(const struct ca_envelope *logged, const void *arg)
+{
+	const struct ca_envelope *env = arg;
+
+	return span_eq(logged->signed_bytes, env->signed_bytes);
+}
+
+/* Sets w->again if an earlier `submit` had this part applied. */
+static enum code send_part(struct afterwards *w, const struct order_part *p,
+    bool logged, struct err *e)
+{
+	struct session *s = w->s;
+	enum code rc = E_CONFLICT;
+
+	if (!logged)
+		rc = (s->delivery != NULL ? deliver_send : session_send)(
+		    s, buf_span(&p->msg), LOOK, &w->index, e);
+	w->again = false;
+	if (rc != E_CONFLICT)
+		return rc;
+	if (logged)
+		rc = find_trust_entry(s, is_same, &p->env, &w->index, e);
+	else if (find_act(s, is_same, &p->env, &w->index, NULL) == E_OK)
+		rc = E_OK;
+	w->again = rc == E_OK;
+	return rc;
+}
+
+/* With --wait all, a request that is applied already is only waited for. */
+static enum code send_parts(
+    const struct cli_args *a, struct afterwards *w, struct err *e)
+{
+	const struct order_file *f = &w->r->file;
+	enum code rc = send_part(w, &f->parts[0], w->r->logged, e);
+
+	if (rc == E_OK && f->parts_n > 1 &&
+	    (rc = send_part(w, &f->parts[1], false, e)) != E_OK)
+		return err_wrap(e, rc,
+		    "only the first part of the approval request was applied "
+		    "(see `" LOOK "`)");
+	if (rc == E_OK && w->again && cli_value(a, "--wait") == NULL)
+		return err_set(e, E_CONFLICT,
+		    "%s: the approval request was already applied (log index "
+		    "%llu)",
+		    a->operands[0], (unsigned long long)w->index);
+	return rc;
+}
+
+/* ---- Output ---- */
+
+/* No CRL can change before the merge, so there is nothing to wait for. */
+static enum code tell_unlogged(
+    struct cli_args *a, const struct afterwards *w, struct err *e)
+{
+	enum code rc;
+
+	if (a->form == FORM_JSON) {
+		rc = output_pack(a, e, "{s:O, s:n, s:b, s:O}", "orders",
+		    w->r->acts, "index", "logged", false, "nodes",
+		    w->s->delivery);
+	} else {
+		output_table(a->out, w->r->acts, audit_columns);
+		(void)fputc('\n', a->out);
+		rc = deliver_print_unlogged(a, w->s, e);
+	}
+	return rc == E_OK && w->wait ? revoke_wait_unlogged(e) : rc;
+}
+
+static enum code finish_in_json(
+    struct cli_args *a, struct afterwards *w, struct err *e)
+{
+	const struct session *s = w->s;
+	char *unused = NULL;
+	size_t size;
+	enum code rc;
+
+	if ((w->words = open_memstream(&unused, &size)) == NULL)
+		return err_nomem(e);
+	json_set(w->json, "orders", json_incref(w->r->acts));
+	json_set(w->json, "index", json_u64(w->index));
+	if (s->delivery != NULL) {
+		json_set(w->json, "logged", json_true());
+		json_set(w->json, "nodes", json_incref(s->delivery));
+	}
+	rc = afterwards_run(w, e);
+	(void)fclose(w->words);
+	free(unused);
+	if (rc != E_OK) {
+		deliver_print(a->err, s);
+		return rc;
+	}
+	return json_failed(w->json) ? err_nomem(e)
+				    : output_pack(a, e, "O", w->json);
+}
+
+static enum code finish_in_words(
+    struct cli_args *a, struct afterwards *w, struct err *e)
+{
+	output_table(a->out, w->r->acts, audit_columns);
+	(void)fprintf(a->out,
+	    "\nThe approval request was %sapplied (log index %llu).\n",
+	    w->again ? "already " : "", (unsigned long long)w->index);
+	deliver_print(a->out, w->s);
+	w->words = a->out;
+	return afterwards_run(w, e);
+}
+
+/* ---- The command ---- */
+
+static enum code submit(struct cli_args *a, struct session *s,
+    const struct request *r, struct err *e)
+{
+	struct afterwards w = {.s = s,
+	    .r = r,
+	    .json = json_object(),
+	    .wait = cli_value(a, "--wait") != NULL ||
+		    span_eq_str(buf_span(&r->file.afterwards), ORDER_WAITS)};
+	enum code rc;
+
+	afterwards_prepare(&w);
+	rc = send_parts(a, &w, e);
+	if (rc != E_OK)
+		deliver_print(a->err, s);
+	else if (w.index == 0)
+		rc = tell_unlogged(a, &w, e);
+	else if (a->form == FORM_JSON)
+		rc = finish_in_json(a, &w, e);
+	else
+		rc = finish_in_words(a, &w, e);
+	json_decref(w.json);
+	return rc;
+}
+
+static enum code dispatch(
+    struct cli_args *a, struct session *s, struct request *r, struct err *e)
+{
+	const struct order_part *p = &r->file.parts[0];
+	enum code rc;
+
+	if (request_is_recovery(r))
+		return err_set(e, E_INVAL,
+		    "%s approves a recovery, which is not submitted to running "
+		    "nodes: run quorate %s again, and add --approval %s",
+		    a->operands[0],
+		    r->recovery.restores ? "snapshot restore"
+					 : "recover --alone",
+		    a->operands[0]);
+	if (r->behind && (rc = rebase(r, s, e)) != E_OK)
+		return rc;
+	/* That is in no log, and each node is told. */
+	if (p->env.commands[0].kind == CA_ADMIN_SHUN)
+		return shun_submit(a, s, &p->env, buf_span(&p->msg), e);
+	if (ca_address_in(&p->env) != NULL && !r->logged)
+		return address_submit(
+		    a, s, &p->env, buf_span(&p->msg), r->acts, e);
+	return submit(a, s, r, e);
+}
+
+static enum code run(struct cli_args *a, struct err *e)
+{
+	struct request r = {0};
+	struct session *s;
+	enum code rc = revoke_wait_usage(a, e);
+
+	if (rc == E_OK)
+		rc = session_open(&s, a, SESSION_OPERATOR, e);
+	if (rc == E_OK)
+		rc = request_read(&r, s, a->operands[0], e);
+	if (rc == E_OK)
+		rc = dispatch(a, s, &r, e);
+	request_free(&r);
+	return rc;
+}
+
+const struct cli_command cli_submit[] = {
+    {"submit", NULL, "FILE", 1, 1,
+	"submit an approval request that enough administrators have signed",
+	run,
+	{{"--wait", "all",
+	     "wait until every node publishes the change, also if the request "
+	     "is already applied",
+	     CLI_PLAIN},
+	    {0}},
+	.page = "docs/how-to/multi-signature-approval.md",
+	.examples = {{"Apply a request that both administrators have signed",
+	    "order-1a2b3c4d.pem --wait all"}},
+	.exits = {[EXIT_FAILED] = "refused or failed; with --wait all, also if "
+				  "a node does not publish the change yet"}},
+    {0},
+};

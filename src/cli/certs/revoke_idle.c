@@ -1,0 +1,113 @@
+/* revoke_idle.c -- Blocks and revocations are not among the trust entries, so
+ * nodes have to be asked.  One node's word is enough to keep a block.  To leave
+ * out a revocation, every node must say that it is in force: a compromised node
+ * could otherwise prevent it, and one that is cut off may still need it. */
+#include "cli/certs/revoke_idle.h"
+
+#include <string.h>
+
+#include "base/text.h"
+#include "ca/model/words.h"
+#include "cli/session/everywhere.h"
+#include "cli/session/view.h"
+#include "cli/term/output.h"
+
+#define BLOCKS "/v1/blocks?consistency=linearizable"
+
+static bool has_block(const json_t *answer, const struct ca_revoke *r)
+{
+	const json_t *row;
+	size_t i;
+
+	json_array_foreach(json_object_get(answer, "blocks"), i, row)
+	{
+		if (strcmp(output_string(row, "kind"), revoke_word(r->by)) ==
+			0 &&
+		    span_eq_str(r->what, output_string(row, "what")))
+			return true;
+	}
+	return false;
+}
+
+static bool is_in_force(const json_t *answer, const struct ca_revoke *r)
+{
+	return r->by == CA_REVOKE_SERIAL
+		   ? json_is_object(json_object_get(answer, "revoked"))
+		   : has_block(answer, r);
+}
+
+/* The lowest index that the nodes have applied; 0: one does not confirm it. */
+static uint64_t all_confirm(
+    struct client *c, const char *path, const struct ca_revoke *r)
+{
+	uint64_t lowest = UINT64_MAX;
+
+	for (size_t i = 0; lowest != 0 && i < client_servers(c); i++) {
+		json_t *answer = NULL, *view = NULL;
+
+		if (client_get_json_at(c, i, path, &answer, NULL) != E_OK ||
+		    !is_in_force(answer, r) ||
+		    client_get_json_at(c, i, "/v1/view", &view, NULL) != E_OK ||
+		    !json_is_false(json_object_get(view, "revoking")))
+			lowest = 0;
+		else if (output_number(view, "applied") < lowest)
+			lowest = output_number(view, "applied");
+		json_decref(answer);
+		json_decref(view);
+	}
+	return lowest == UINT64_MAX ? 0 : lowest;
+}
+
+static enum code check_revocation(struct session *s, const struct ca_revoke *r,
+    uint64_t *in_force_at, struct err *e)
+{
+	char path[100] = BLOCKS, hex[2 * CA_SERIAL_LEN + 1];
+	struct client *c = NULL;
+	json_t *answer, *view;
+	enum code rc;
+
+	if (r->by == CA_REVOKE_SERIAL) {
+		hex_encode(hex, r->serial, CA_SERIAL_LEN);
+		(void)snprintf(path, sizeof(path),
+		    "/v1/certs/%s?consistency=linearizable", hex);
+	}
+	rc = session_get(s, path, &answer, e);
+	/* With an offline window, the serial may be in another node's journal.
+	 */
+	if (rc == E_NOTFOUND && s->delivery == NULL)
+		return rc;
+	if (rc == E_OK && is_in_force(answer, r) &&
+	    session_view(s, &view, NULL) == E_OK &&
+	    everywhere_client(s, view, &c, NULL) == E_OK)
+		*in_force_at = all_confirm(c, path, r);
+	client_close(c);
+	return E_OK;
+}
+
+enum code revoke_check_idle(
+    struct session *s, size_t n, uint64_t *in_force_at, struct err *e)
+{
+	const struct ca_admin *c = &s->commands[0];
+	const struct ca_revoke *r = &c->u.revoke;
+	json_t *answer;
+	enum code rc;
+
+	*in_force_at = 0;
+	/* A selection may match more by the time that it is approved. */
+	if (n > 1 || r->by == CA_REVOKE_MANY || s->local != NULL ||
+	    !session_needs_approval(s, c->kind))
+		return E_OK;
+	if (c->kind == CA_ADMIN_REVOKE)
+		return check_revocation(s, r, in_force_at, e);
+	if (r->by == CA_REVOKE_SERIAL)
+		return err_set(e, E_INVAL,
+		    "a certificate's revocation cannot be lifted; request a "
+		    "new certificate");
+	if ((rc = session_get(s, BLOCKS, &answer, e)) != E_OK)
+		return rc;
+	return has_block(answer, r)
+		   ? E_OK
+		   : err_set(e, E_NOTFOUND,
+			 "the %s is not blocked; see quorate blocked",
+			 revoke_word(r->by));
+}

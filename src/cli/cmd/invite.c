@@ -1,0 +1,226 @@
+/* invite.c -- A node's request comes through the nodes, which take it only with
+ * a join token that is in the log, or through the node's Secret.
+ *
+ * The first way shows that the node reaches the others.  With several
+ * signatures it would cost one approval for the token and one for the node, so
+ * the second way is taken, and the token never enters the log: the nodes know
+ * an approved node by its keys. */
+#include "cli/cmd/invite.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#include "base/text.h"
+#include "cli/cmd/approve.h"
+#include "cli/cmd/token.h"
+#include "cli/kube/kube_node.h"
+#include "cli/session/tokens.h"
+#include "cli/term/output.h"
+
+#define NOTE_SIZE 80
+
+struct invitation {
+	const struct cli_args *a;
+	struct session *s;
+	struct kube_node k;
+	struct new_token token;
+};
+
+static enum code check_node(
+    const struct kube_node *k, const char *cluster, struct err *e)
+{
+	if (kube_node_is_ready(k))
+		return err_set(e, E_EXISTS,
+		    "the node of cluster %s already has an identity and is "
+		    "ready; see quorate status",
+		    k->config.cluster);
+	if (strcmp(k->config.cluster, cluster) != 0)
+		return err_set(e, E_CONFLICT,
+		    "the node in context %s is for cluster %s, not %s",
+		    k->kubectl.context, k->config.cluster, cluster);
+	return E_OK;
+}
+
+static enum code give_token(struct invitation *i, struct err *e)
+{
+	enum code rc = kube_node_invite(&i->k, &i->token.t, e);
+
+	if (rc == E_OK)
+		(void)fputs("Gave the node a join token; waiting for its join "
+			    "request.\n",
+		    i->a->err);
+	return rc;
+}
+
+/* What asks with an older token may be gone. */
+static enum code wait_at_nodes(
+    struct invitation *i, struct join_request *r, struct err *e)
+{
+	char hex[2 * SHA256_LEN + 1];
+	uint8_t id[SHA256_LEN];
+	enum code rc = E_NOTFOUND;
+
+	tokens_id(id, &i->token.t);
+	hex_encode(hex, id, sizeof(id));
+	for (int n = 0; rc == E_NOTFOUND && n < KUBE_NODE_PATIENCE_S; n++) {
+		sleep(n > 0);
+		rc = approve_find(i->a, i->s, hex, r, e);
+	}
+	if (rc == E_NOTFOUND)
+		kube_node_hint(&i->k, e);
+	return rc;
+}
+
+/* The node gets a token that waits for approval too, so that it asks as soon as
+ * the token is valid. */
+static enum code through_nodes(
+    struct invitation *i, struct join_request *r, struct err *e)
+{
+	enum code rc = token_issue(i->s, &i->token, e);
+	struct err why = {0};
+
+	if (rc != E_OK && i->s->ordered) {
+		if (kube_node_invite(&i->k, &i->token.t, &why) != E_OK)
+			(void)fputs("The node gets its join token when this "
+				    "command is repeated.\n",
+			    i->a->err);
+		(void)fputs("This chart is older than 1.2, so the join token "
+			    "and the node each need an approval.\n",
+		    i->a->err);
+	}
+	if (rc == E_OK)
+		rc = give_token(i, e);
+	return rc == E_OK ? wait_at_nodes(i, r, e) : rc;
+}
+
+/* The Secret's request has not passed the nodes' checks. */
+static enum code check_request(struct session *s, const char *cluster,
+    const struct join_request *r, struct err *e)
+{
+	const struct ca_view *v;
+	enum code rc = session_seen(s, &v, e);
+
+	if (rc != E_OK)
+		return rc;
+	if (!span_eq_str(r->node.cluster, cluster))
+		return err_set(e, E_DENIED,
+		    "the join token was created for cluster %s, but the "
+		    "join request names another cluster",
+		    cluster);
+	if (r->level_max < v->level)
+		return err_set(e, E_CONFLICT,
+		    "the trust domain is at feature level %u, and the joining "
+		    "node supports up to level %u: install quorate %s or later "
+		    "there",
+		    v->level, r->level_max, ca_level_release(v->level));
+	return E_OK;
+}
+
+/* The operator directory notes which node's request is waiting, by its peer
+ * key. */
+static void note_name(char out[NOTE_SIZE], const char *cluster)
+{
+	(void)snprintf(out, NOTE_SIZE, "tokens/%.63s.node", cluster);
+}
+
+static enum code note_node(
+    struct invitation *i, const struct join_request *r, struct err *e)
+{
+	char name[NOTE_SIZE];
+
+	note_name(name, i->token.cluster);
+	return datadir_put(i->s->dir, name,
+	    span_of(r->node.mesh_key, CA_MESH_KEY_LEN), 0600, e);
+}
+
+/* A voter that nobody reaches may have lost its volume since. */
+static bool is_in_pod(struct invitation *i, const struct ca_node *n)
+{
+	json_t *status, *row;
+	size_t k;
+
+	if (n->member != CA_MEMBER_VOTER || kube_node_is_ready(&i->k))
+		return true;
+	if (session_get(i->s, "/v1/status", &status, NULL) != E_OK)
+		return false;
+	json_array_foreach(json_object_get(status, "members"), k, row)
+	{
+		if (output_number(row, "id") == n->id)
+			return json_is_true(json_object_get(row, "reachable"));
+	}
+	return false;
+}
+
+/* The node whose request was approved since this command last ran, or 0. */
+static uint64_t find_approved(struct invitation *i)
+{
+	char name[NOTE_SIZE];
+	const struct ca_view *v;
+	struct buf key = {0};
+	uint64_t id = 0;
+
+	note_name(name, i->k.config.cluster);
+	if (strcmp(i->k.config.cluster, i->token.cluster) == 0 &&
+	    datadir_get(i->s->dir, name, &key, NULL) == E_OK &&
+	    session_trust(i->s, &v, NULL) == E_OK)
+		for (size_t k = 0; k < v->nodes_n; k++) {
+			const struct ca_node *n = &v->nodes[k];
+
+			if (!n->removed &&
+			    span_eq(buf_span(&key),
+				span_of(n->mesh_key, CA_MESH_KEY_LEN)) &&
+			    is_in_pod(i, n))
+				id = n->id;
+		}
+	if (id != 0)
+		(void)!datadir_drop(i->s->dir, name, NULL);
+	buf_free(&key);
+	return id;
+}
+
+/* A node makes new keys for a new token, and an approval request that waits
+ * would then admit keys that are gone.  So a repeated command gives it the
+ * same token. */
+static enum code through_secret(
+    struct invitation *i, struct join_request *r, struct err *e)
+{
+	enum code rc = token_prepare(i->s, &i->token, e);
+
+	if (rc == E_OK)
+		rc = give_token(i, e);
+	if (rc == E_OK)
+		rc = kube_node_request(&i->k, &i->token.t, r, e);
+	if (rc == E_OK)
+		rc = check_request(i->s, i->token.cluster, r, e);
+	return rc == E_OK ? note_node(i, r, e) : rc;
+}
+
+static enum code invite(
+    struct invitation *i, struct join_request *r, struct err *e)
+{
+	enum code rc = check_node(&i->k, i->token.cluster, e);
+
+	if (rc != E_OK)
+		return rc;
+	rc = i->k.request_in_secret &&
+		     session_needs_approval(i->s, CA_ADMIN_CREATE_JOIN_TOKEN)
+		 ? through_secret(i, r, e)
+		 : through_nodes(i, r, e);
+	/* Nobody else is to have that token. */
+	return rc == E_OK ? kube_node_forget(&i->k, e) : rc;
+}
+
+enum code invite_node(const struct cli_args *a, struct session *s,
+    struct join_request *r, uint64_t *approved, struct err *e)
+{
+	struct invitation i = {.a = a,
+	    .s = s,
+	    .token = {.cluster = a->operands[0], .for_chart = true}};
+	enum code rc = kube_node_open(&i.k, a, e);
+
+	if (rc == E_OK && (*approved = find_approved(&i)) == 0)
+		rc = invite(&i, r, e);
+	kube_node_close(&i.k);
+	join_token_free(&i.token.t);
+	return rc;
+}

@@ -1,0 +1,156 @@
+#include "cli/cmd/member_removed.h"
+
+#include <string.h>
+#include <time.h>
+
+#include "base/clock.h"
+#include "base/text.h"
+#include "cli/cmd/issuer_share.h"
+#include "cli/term/output.h"
+#include "cli/term/terminal.h"
+#include "json/json.h"
+
+#define LOOK "quorate member list"
+#define LEAVE_MS 10000
+#define SIGNER_LEASE_S 3600 /* also with a shorter offline window */
+
+/* Does a node that has a quorum, or the one that left, say so? */
+static bool says_removed(const json_t *status, uint64_t id)
+{
+	json_t *members = json_object_get(status, "members"), *row;
+	size_t i;
+
+	if (!json_is_true(json_object_get(status, "quorum")) &&
+	    output_number(status, "id") != id)
+		return false;
+	json_array_foreach(members, i, row)
+	{
+		if (output_number(row, "id") == id)
+			return strcmp(output_string(row, "state"), "removed") ==
+			       0;
+	}
+	return true;
+}
+
+static bool has_left(struct session *s, uint64_t id)
+{
+	bool left = false;
+
+	for (size_t i = 0; i < client_servers(s->client) && !left; i++) {
+		json_t *o;
+
+		left = client_get_json_at(
+			   s->client, i, "/v1/status", &o, NULL) == E_OK &&
+		       says_removed(o, id);
+		json_decref(o);
+	}
+	return left;
+}
+
+/* A removed node votes until the members without it are agreed on, and its own
+ * vote may be needed for that. */
+static bool wait_left(struct session *s, uint64_t id)
+{
+	const struct timespec pause = {0, 100000000};
+	uint64_t until = clock_mono_ms() + LEAVE_MS;
+	bool left;
+
+	while (!(left = has_left(s, id)) && clock_mono_ms() <= until) {
+		terminal_waits("Waiting for the node to stop voting");
+		nanosleep(&pause, NULL);
+	}
+	terminal_waited();
+	return left;
+}
+
+/* Until when an offline window lets that node sign once it is removed; empty:
+ * it has none.  Its signer counts from the last tree head. */
+static void signs_until(
+    struct session *s, uint64_t window_s, uint64_t id, char out[32])
+{
+	json_t *status = NULL, *row;
+	struct err why = {0};
+	size_t i;
+
+	out[0] = '\0';
+	if (window_s != 0)
+		time_text_s(
+		    out, clock_unix_ms() / 1000 + (window_s > SIGNER_LEASE_S
+							  ? window_s
+							  : SIGNER_LEASE_S));
+	/* A witness node signs nothing, and one that is cut off may know a
+	 * longer window.  The removal does not depend on this answer. */
+	if (session_get(s, "/v1/status", &status, &why) != E_OK)
+		return;
+	json_array_foreach(json_object_get(status, "members"), i, row)
+	{
+		const char *known = output_string(row, "may_issue_until");
+
+		if (output_number(row, "id") == id &&
+		    (known[0] == '\0' || strcmp(known, out) > 0))
+			(void)snprintf(out, 32, "%s", known);
+	}
+}
+
+void member_removed_begin(
+    struct member_removed *m, struct session *s, uint64_t id)
+{
+	const struct ca_node *n;
+	const struct ca_view *v;
+
+	*m = (struct member_removed){.id = id};
+	if (session_seen(s, &v, NULL) != E_OK ||
+	    (n = ca_view_node(v, id)) == NULL)
+		return;
+	(void)snprintf(
+	    m->cluster, sizeof(m->cluster), "%.*s", SPAN_ARG(n->cluster));
+	signs_until(s, v->policy.offline_window_s, id, m->until);
+}
+
+void member_removed_wait(struct member_removed *m, struct session *s)
+{
+	issuer_share_tell_removed(s->err, s, m->id);
+	m->left = wait_left(s, m->id);
+}
+
+void member_removed_json(json_t *o, const struct member_removed *m)
+{
+	json_set(o, "id", json_u64(m->id));
+	json_set(o, "removed", json_true());
+	json_set(o, "left", json_boolean(m->left));
+	json_set(o, "may_sign_until",
+	    m->until[0] != '\0' ? json_span(span_str(m->until)) : json_null());
+}
+
+void member_removed_print(
+    FILE *f, const struct member_removed *m, uint64_t index)
+{
+	(void)fprintf(f, "Node %llu of cluster %s is removed (log index %llu)",
+	    (unsigned long long)m->id, m->cluster, (unsigned long long)index);
+	if (m->left)
+		(void)fprintf(f, " and no longer votes%s.\n",
+		    m->until[0] != '\0'
+			? ""
+			: "; its data directory is no longer needed");
+	else
+		(void)fprintf(f,
+		    ", but still votes: keep it running until `" LOOK
+		    "` shows it as removed.\n");
+	if (m->until[0] != '\0') {
+		(void)fputs(
+		    "With the offline window, the node may sign certificates "
+		    "until ",
+		    f);
+		output_text(f, m->until);
+		(void)fputs(
+		    ".\nIf it was cut off, log them with quorate journal "
+		    "submit DIR before you delete its\ndata directory. If that "
+		    "is lost or the node is compromised, find its "
+		    "issuers\nwith "
+		    "quorate issuer list, and run quorate issuer revoke "
+		    "NAME.\n",
+		    f);
+	}
+	(void)fprintf(f, "A removed node ID cannot be reused. To add a new "
+			 "node, run quorate token create.\n");
+}

@@ -1,0 +1,32 @@
+/* token.h -- Makes join tokens, for `token create` and `issuer approve`. */
+#ifndef QUORATE_CLI_TOKEN_H
+#define QUORATE_CLI_TOKEN_H
+
+#include "cli/session/session.h"
+#include "client/join.h"
+
+struct new_token {
+	const char *cluster;
+	/* A new cluster may then also ask for istio-system, where gateways and
+	 * istiods run. */
+	bool for_chart;
+	uint64_t ttl_s; /* 0: an hour, and the time for an approval */
+	/* Results.  t is to be freed also after an error. */
+	struct join_token t;
+	uint64_t expires_ms;
+	bool added; /* the cluster was not registered before */
+};
+
+/* Makes a token and has it logged, after its cluster if that is new.  The
+ * operator directory keeps its secret.  After an approval, it gives the token
+ * that was approved.  Errors: as session_submit; with s->ordered, n->t is the
+ * token that waits. */
+enum code token_issue(
+    struct session *s, struct new_token *n, struct err *e) MUST_CHECK;
+
+/* Makes a token that is not to be logged, or gives the one that an earlier call
+ * made.  A new cluster is staged (session_stage). */
+enum code token_prepare(
+    struct session *s, struct new_token *n, struct err *e) MUST_CHECK;
+
+#endif

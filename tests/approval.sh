@@ -1,0 +1,52 @@
+# shellcheck shell=bash
+# tests/approval.sh -- two administrators, admin and bob, who both sign every change.
+# Scripts source it after tests/lib.sh, and work in $T.
+
+TWO=(--admin-signatures 2 --administrator bob=bob)
+
+as_bob() {
+	q "$@" --identity "$T/bob"
+}
+
+# Runs the command, which must ask for approval with exactly one request.  Moves that to FILE.
+asks() { # file command...
+	local file=$1 rc=0 written
+	shift
+	rm -f order-*.pem
+	q "$@" >"$T/asked" 2>&1 || rc=$?
+	cat "$T/asked"
+	written=(order-*.pem)
+	[ "$rc" -eq 1 ] && grep -q 'approval required' "$T/asked" && [ "${#written[@]}" -eq 1 ] &&
+		mv "${written[0]}" "$file"
+}
+
+asks_and_signs() { # file command...
+	asks "$@" && as_bob sign "$1" --yes
+}
+
+# The command succeeds or fails as given, and writes no request.
+asks_nobody() { # status command...
+	rm -f order-*.pem
+	exits "$1" q "${@:2}" && ! compgen -G 'order-*.pem'
+}
+
+# The three steps, and the repeat if submit prints one.  Prints the output of the last two.
+approved() { # command...
+	local repeat
+	asks_and_signs request.pem "$@" >"$T/steps" 2>&1 || { cat "$T/steps"; return 1; }
+	q submit request.pem >"$T/submitted" 2>&1 || { cat "$T/submitted"; return 1; }
+	cat "$T/submitted"
+	repeat=$(sed -n 's/^To finish, run: //p' "$T/submitted")
+	[ -z "$repeat" ] || { eval "$repeat" 2>&1 && ! compgen -G 'order-*.pem'; }
+}
+
+approved_join() { # node [option of join...]
+	local n=$1
+	shift
+	node_name "$n"
+	approved token create --cluster "$n" --out "$T/tokens/join-$n" &&
+		q join --token-file "$T/tokens/join-$n" --data "$T/$n" --listen "${ADDR[$n]}" --no-wait "$@" &&
+		node_start "$n" && wait_for 15 node_pending "$n" &&
+		approved issuer approve "$n" --passphrase-file "$T/passphrase" &&
+		node_wait "$n" && wait_for 20 node_voter "$n"
+}

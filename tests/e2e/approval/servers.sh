@@ -1,0 +1,38 @@
+#!/bin/bash
+# Every operator's file `servers` follows the members, whoever signed and submitted.
+set -u
+# shellcheck source=tests/lib.sh
+. "$(dirname "$0")/../../lib.sh"
+# shellcheck source=tests/approval.sh
+. "$ROOT/tests/approval.sh"
+world_new
+cd "$T" || exit 1
+lists() { # operator claim node[,node...]
+	same "$2" "$(servers "$3")" "$(paste -sd, "$1/servers")"
+}
+
+must "a trust domain with three administrators" domain_new east "${TWO[@]}" --administrator carol=carol
+echo "$NET.200:8444" >>carol/servers
+ADDR[balancer]=$NET.200
+must "a second node is approved" approved_join west
+lists admin "the requester knows it" east,west
+lists bob "so does the signer, who has run nothing since" east,west
+cp -r carol copy
+must "carol only looks at the status" q status --identity carol
+lists carol "and knows it too, after her own line" east,balancer,west
+check "her trust.json is as it was" eval '[ ! -e carol/trust.json ] || cmp carol/trust.json copy/trust.json'
+must "a read-only directory is used" q snapshot save saved --identity copy --read-only-identity
+lists copy "and is not written" east,balancer
+
+must "a third node is approved" approved_join south
+must "carol lists certificates" q cert list --identity carol
+must "the first node dies" node_kill east
+for who in admin bob carol; do
+	check "$who reaches the others" wait_for 20 q audit --identity $who
+done
+
+must "it is removed" approved member remove east
+lists admin "the submitter forgets it" west,south
+check "carol does once she has asked" wait_for 10 eval 'q status --identity carol && no_match -F "$(at east)" carol/servers'
+lists carol "and keeps her own line" balancer,west,south
+finish
