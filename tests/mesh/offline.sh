@@ -22,13 +22,12 @@ till=$NET.121 cart=$NET.122 # till runs in the primary, cart in the remote
 
 must "a reader has the charts and images" remote_reader_new
 remote_nodes_new 's/cluster=primary/&,ambient=true/'
-must "they get an offline window" typed offline-window
 remote_mesh_new
 must "connections get a limited duration" typed_shared DestinationRule s/60s/2s/
 must "except those to istiod" typed DestinationRule
 must "Envoys subscribe to CRLs" typed_shared revocation.yaml
 must "istio-system is left to the primary, for ztunnel" \
-	q cluster set-jwks primary --from-node --namespaces '*,istio-system'
+	approved cluster set-jwks primary --from-node --namespaces '*,istio-system'
 
 # ---- The nodes are cut apart, and restart ----
 
@@ -108,7 +107,7 @@ expect 0 "it gets the pod's certificate" 'grpc-status: 0' agent_asks cart primar
 # ---- A revocation on one side ----
 
 must "operators cannot reach the remote's node" filter remote -A INPUT -p tcp --dport 8444 -j REJECT
-must "they revoke cart at the primary's" q revoke "$(identity shop cart)" --server "$(at primary)"
+must "they revoke cart at the primary's" approved revoke "$(identity shop cart)" --server "$(at primary)"
 must "they can reach it again" filter remote -D INPUT -p tcp --dport 8444 -j REJECT
 expect 1 "the primary's node refuses cart" 'is revoked' primary_asked_for_cart
 must "a pod of cart starts in the remote" remote_workload remote cart "$cart"

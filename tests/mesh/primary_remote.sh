@@ -22,11 +22,21 @@ till=$NET.121 cart=$NET.122 bag=$NET.123 # till runs in the primary, the others 
 
 must "a reader has the charts and images" remote_reader_new
 remote_nodes_new
-must "they get an offline window" typed offline-window
+check "it has an offline window, and has always needed two signatures" eval 'q policy get -o json |
+	holds ".offline_window_s == 72 * 3600 and .admin_signatures == 2 and .version == 1"'
+check "no join token was needed" prints_no 'join token' q audit
 must "a third cluster starts" cluster_new south
 must "it gets a witness node" typed_shared witness=true
 must "which runs" chart_runs south "$NET.103"
-must "and is approved" typed_shared 'approve south'
+expect 1 "its approval is requested" 'approval required' typed_shared 'approve south'
+check "the node says what it waits for" wait_for 10 fails_with 'submit the approval request' node_ready south
+mv "$T"/reader/order-*.pem "$T/reader/first.pem"
+expect 1 "a second run asks again" 'approval required' typed_shared 'approve south'
+mv "$T/reader/first.pem" "$T"/reader/order-*.pem
+must "the first request is approved" typed 'quorate sign'
+expect 0 "a run after that reports it" 'Node 3 of cluster south .* is approved as a witness' typed_shared 'approve south'
+check "the node has kept its keys, and votes" wait_for 60 node_voter south
+same "it has logged its wait once" 1 "$(grep -c join_failed "$T/log/south")"
 remote_mesh_new
 
 # ---- Workloads ----
@@ -75,13 +85,13 @@ for map in istio-ca-root-cert istio-ca-crl; do
 	same "only the remote's node writes $map there" '["quorate"]' "$(writers $map)"
 done
 check "the remote's webhook trusts the root" webhook_trusts "$T/admin/root.pem"
-must "a root rotation begins" q root rotate --passphrase-file "$T/passphrase"
-check "the webhook trusts the next root too" wait_for 30 webhook_trusts "$T/admin/next-root.pem"
+must "a root rotation begins" approved root rotate --passphrase-file "$T/passphrase"
+check "the webhook trusts the next root too" wait_for 30 webhook_trusts "$T/reader/safe/next-root.pem"
 for node in primary remote south; do
 	check "the node in $node has no alarm" alarm_over $node .
 done
 
-must "the profile istiod includes the remote by mistake" q profile set istiod --cluster primary,remote
+must "the profile istiod includes the remote by mistake" approved profile set istiod --cluster primary,remote
 check "the remote's node still has no alarm" stays 4 alarm_over remote .
 check "and has requested no certificate for istiod" issued_by "$(identity istio-system istiod)" primary
 
@@ -112,7 +122,7 @@ check "which would end the remote's xDS connections" wait_for 20 gateway_limits 
 must "istiod is exempted" typed DestinationRule
 check "so they stay open" wait_for 20 fails_with '^false$' gateway_limits 15012
 check "quorate doctor finds no problem in either cluster" doctor_is_content
-must "the remote's workload is revoked" typed_shared 'quorate revoke' s/till/cart/
+must "the remote's workload is revoked" typed_approval typed_shared 'quorate revoke' s/till/cart/
 check "the primary refuses it as a client" wait_for 60 till_refuses_cart
 check "and as a server" wait_for 60 finds_revoked till till_asks_cart
 
@@ -124,10 +134,28 @@ must "another pod starts in the remote" remote_workload remote bag "$bag"
 check "its sidecar is ready" wait_for 60 pod_ready remote shop/bag
 check "the primary's node signed for it" issued_by "$(identity shop bag)" primary
 check "it reaches the primary" wait_for 30 ask remote "$bag"
-must "the primary's workload is revoked" q revoke "$(identity shop till)"
+must "the primary's workload is revoked" approved revoke "$(identity shop till)"
 check "the remote's pod refuses it" wait_for 30 finds_revoked bag ask remote "$bag"
 check "an alarm names the remote's node" wait_for 20 alarms primary 'remote.*is unreachable'
 check "and none misses an istiod-tls there" alarm_over primary istiod-tls
+
+# ---- The remote's node is replaced (docs/how-to/replace-node.md) ----
+
+expect 0 "it is removed" 'Node 2 of cluster remote is removed .* no longer votes' approved member remove remote
+rm -rf "$T/pods/remote/quorate-system/quorate-0"
+must "its pod is deleted" kubectl --context remote --namespace quorate-system delete pod quorate-0 --force
+must "one with an empty volume starts" chart_runs remote "$NET.102"
+must "and is approved" typed_approval as_reader issuer approve remote --kube-context remote --passphrase-file "$T/passphrase"
+check "it votes" wait_for 60 node_voter remote
+check "as node 4" status_of remote '.id == 4'
+must "it is ready" wait_for 60 pod_ready remote quorate-system/quorate-0
+must "a pod starts in the remote" remote_workload remote box "$NET.124"
+check "its sidecar is ready" wait_for 60 pod_ready remote shop/box
+check "the new node signed for it" issued_by "$(identity shop box)" remote
+must "the primary's node stops" node_stop primary
+for who in "$QUORATE_IDENTITY" "$T/reader/bob"; do
+	check "${who##*/} reaches the others" wait_for 20 q audit --identity "$who"
+done
 
 check "every block of the page was run, in its order" all_typed "$TUTORIAL" 1.
 finish

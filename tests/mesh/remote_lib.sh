@@ -47,13 +47,29 @@ typed_shared() { # text [what sed changes in it]
 	TUTORIAL=$MULTI_PRIMARY typed "$1" "s/in east west/in primary/;${2-}"
 }
 
+# The command asks for approval once, which is given as the page says.
+typed_approval() { # command...
+	fails_with 'approval required' "$@" && typed 'quorate sign'
+}
+
+# A command that is not on the page, run where the reader's requests are.
+as_reader() { # words of quorate...
+	(cd "$T/reader" && q "$@")
+}
+
+approved() { # words of quorate...
+	typed_approval as_reader "$@"
+}
+
 remote_nodes_new() { # [what sed changes in the commands of helm]
 	must "the cluster primary starts" cluster_new primary
 	must "the cluster remote starts" cluster_new remote
 	must "both get the chart" typed cluster=primary "${1-}"
 	must "the primary's node runs" chart_runs primary "$NET.101"
 	must "the remote's node runs" chart_runs remote "$NET.102"
-	must "they form a trust domain" typed 'quorate init'
+	must "the primary's starts a trust domain" typed 'quorate init'
+	must "the remote's is approved" typed_approval typed 'approve remote'
+	must "and votes, with no further command" wait_for 60 node_voter remote
 }
 
 hosts_of() { # cluster: NAME=ADDRESS words for pod_start
@@ -72,7 +88,9 @@ eastwest_runs() { # cluster address
 }
 
 remote_mesh_new() {
-	must "istiod may have its name in the primary" typed 'profile set'
+	local approval=()
+	q policy get -o json | holds '.admin_signatures == 1' >/dev/null || approval=(typed_approval)
+	must "istiod may have its name in the primary" "${approval[@]}" typed 'profile set'
 	must "the primary gets istiod" typed externalIstiod
 	must "istiod runs" istiod_runs primary "$NET.111"
 	must "the primary gets an east-west gateway" typed expose-istiod.yaml
