@@ -23,7 +23,7 @@ SIGN_NOTHING=(audit blocked bundle 'cert find' 'cert list' 'cert show' 'cluster 
 # Their second step is not `submit`, or they need no second signature.
 declare -A ELSEWHERE=(
 	[recover]=recovery/recover_signed.sh ['snapshot restore']=recovery/recover_signed.sh
-	['log skip']=recovery/skip.sh ['upgrade finalize']=releases/level.sh
+	['audit acknowledge']=command/acknowledge.sh ['log skip']=recovery/skip.sh ['upgrade finalize']=releases/level.sh
 )
 declare -A tried
 
