@@ -105,7 +105,7 @@ same "puts the next key beside the current one" "lost+found next-root.key next-r
 check "and not into an operator directory" no_key_in admin bob
 check "the rotation's first step is reported" q root rotate --force "${phrase[@]}"
 check "step 2 activates the new root" approved root rotate --force "${phrase[@]}"
-check "whose key certifies the issuers" approved root rotate --force "${phrase[@]}"
+expect 0 "whose key has certified the issuers" 'has certified all issuers' q root rotate --force "${phrase[@]}"
 check "the first key is now the previous one" cmp first.key safe/last-root.key
 same "and the next one is root.key" "last-root.key lost+found root.key" "$(files_in safe)"
 check "the operator directories still have no key" no_key_in admin bob

@@ -167,7 +167,7 @@ check "all are well, the witness node with a new certificate" healthy east west 
 same "no node keeps a hint" "" "$(find east west south -name 'address-*')"
 same "the servers file has each node once" ".21 .22 .23" "$(listed admin)"
 QUORATE_IDENTITY=bob check "bob asks a new address once" typed 'each other operator'
-same "and has the new ones" ".21 .22 .99" "$(listed bob)"
+same "and has the new ones, and the new member" ".21 .22 .23 .99" "$(listed bob)"
 for request in old/*.pem; do
 	expect 22 "an old command cannot be replayed" 'a later change' post east "$request"
 done
