@@ -144,7 +144,9 @@ class Model:
         self.rotation_step, self.rotation_time = 0, 0  # the last step of an unfinished rotation
         self.anchor_time = 0
         self.corporate_revoked = []  # of corporate.Signed
-        self.unacknowledged = False
+        self.asks_acknowledgment = False  # builds before feature level 8 do not
+        self.independent = []  # the administrators from before the oldest unacknowledged action
+        self.unacknowledged = 0  # at least this many actions
         self.certificates, self.revocations = [], []
 
     def now(self):
@@ -267,6 +269,12 @@ class Model:
 
     def admins(self):
         return [o for o in self.operators if o.role == "admin"]
+
+    def exception(self, certain=True):
+        """The root key acts alone, or a signature count is lowered."""
+        if self.asks_acknowledgment and self.finalized and self.signatures > 1:
+            self.independent = self.independent or self.admins()
+            self.unacknowledged += certain
 
     def rotation_due(self):
         return self.rotation_step and self.now() > self.rotation_time + TTL_MAX_S - HOUR

@@ -20,6 +20,15 @@ def expected_alarms(model):
         yield r"root's rotation"
     if model.root.subordinate in model.corporate_revoked:
         yield r"the corporate CA revoked"
+    if model.independent:
+        yield r"unacknowledged action"
+
+
+def missing_alarms(model, node, alarms):
+    if model.root.subordinate in model.corporate_revoked and "corporate CA revoked" not in alarms:
+        yield "the corporate CA has revoked the chain"
+    if model.unacknowledged and node in model.quorum() and "unacknowledged action" not in alarms:
+        yield "an action is unacknowledged"
 
 
 def unfinished(model, node, status):
@@ -59,6 +68,8 @@ def at_rest(w):
         for why in unfinished(model, node, status):
             yield Violation("L6", f"{node.name} does not come to rest: {why}; {status['alarms']}")
             return
+        for why in missing_alarms(model, node, str(status["alarms"])):
+            yield Violation("L6", f"{node.name} has no alarm although {why}", why)
         for alarm in status["alarms"] if model.whole() else ():
             if not any(re.search(pattern, alarm) for pattern in expected_alarms(model)):
                 yield Violation("L6", f"{node.name} has the alarm: {alarm}", alarm[:24])

@@ -40,6 +40,7 @@ class Procedure:
 
 
 UPGRADED = {"origin": FACTORS["origin"][1:]}
+TWO = {"signatures": ["two"]}
 WINDOW = {"window": ["on"]}
 LONG_LIVED = {"long-lived": ["on"]}
 
@@ -52,6 +53,8 @@ TABLE = [
     Procedure("change-address", 1, members.change_address, members.can_change_address),
     Procedure("add-operator", 1, operators.add, operators.can_add),
     Procedure("remove-operator", 1, operators.remove, operators.can_remove),
+    Procedure("lower-signatures", 1, operators.lower_signatures, operators.can_lower, TWO),
+    Procedure("acknowledge", 8, operators.acknowledge, operators.can_acknowledge, TWO),
     # Keys
     Procedure("rotate-issuers", 1, keys.rotate_issuers, keys.can_rotate_issuers),
     Procedure("rotate-shared", 1, keys.rotate_shared, keys.can_rotate_shared, LONG_LIVED),
@@ -94,10 +97,10 @@ TABLE = [
     Procedure("issue-est", 1, issuance.enroll("est"), issuance.can_enroll),
     Procedure("renew-est", 3, issuance.renew("est"), issuance.can_renew("est")),
     # Machines, links and clocks
-    Procedure("restart", 4, weather.restart, upgrade, weather.can_restart),
+    Procedure("restart", 4, weather.restart, weather.can_restart),
     Procedure("restart-all", 1, weather.restart_all, weather.can_restart_all),
     Procedure("stop-node", 2, weather.stop, weather.can_stop),
-    Procedure("start-node", 6, weather.start, upgrade, weather.can_start),
+    Procedure("start-node", 6, weather.start, weather.can_start),
     Procedure("cut-links", 2, weather.cut, weather.can_cut),
     Procedure("heal-links", 5, weather.heal, weather.can_heal),
     Procedure("pass-time", 3, weather.pass_time, weather.can_pass_time),

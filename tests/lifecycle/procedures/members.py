@@ -35,8 +35,6 @@ def can_admit(m):
 
 def admit(w, node):
     m = w.model
-    if node not in names(m.nodes + m.removed) and m.signatures > 1:
-        change(w, "cluster", "add", node)
     new = Node(node, m.fresh_number(), witness=node == "witness", release=w.release)
     w.installation.admit(new)
     m.nodes.append(new)

@@ -1,4 +1,6 @@
-"""docs/how-to/manage-operators.md and docs/runbooks/lost-key.md."""
+"""docs/how-to/manage-operators.md, docs/runbooks/lost-key.md and unacknowledged-action.md."""
+
+import re
 
 from .. import clients, hsm
 from ..commands import ROOT_KEY, change, do
@@ -17,6 +19,7 @@ def add(w, role, signer):
     words += hsm.option(w, "--operator-key", new.name)
     if signer == "root":
         do(w, *words, "--by-root", *ROOT_KEY)
+        w.model.exception()
     else:
         change(w, *words)
     new.added = w.model.now()
@@ -24,7 +27,7 @@ def add(w, role, signer):
 
 
 def can_remove(m):
-    return m.quorum() and {"name": [o.name for o in m.operators[1:]]}
+    return m.quorum() and not m.independent and {"name": [o.name for o in m.operators[1:]]}
 
 
 def remove(w, name):
@@ -42,3 +45,37 @@ def remove(w, name):
             yield Violation("L4", f"the directory of {name} works after the removal", gone)
 
     w.eventually(locked_out)
+
+
+def can_lower(m):
+    return m.signatures > 1 and m.whole()
+
+
+def lower_signatures(w):
+    """For a while."""
+    m = w.model
+    change(w, "policy", "set", "--admin-signatures", 1)
+    m.exception()
+    m.signatures = 1
+    change(w, "policy", "set", "--admin-signatures", 2)
+    m.signatures = 2
+
+
+def can_acknowledge(m):
+    return bool(m.independent and m.quorum())
+
+
+def acknowledge(w):
+    """Oldest action first, by the independent administrators for whom its alarm waits."""
+    m = w.model
+    for _ in range(2 * len(w.steps)):
+        alarms = w.ask("status", "-o", "json", *clients.server(m.quorum()[0])).out
+        waiting = re.findall(r"unacknowledged action at log index (\d+).*?waiting for (.*)", alarms)
+        if not waiting:
+            break
+        index, names = min((int(index), names) for index, names in waiting)
+        by = [o.name for o in m.independent if o.name in re.split(r"\W+", names)]
+        if not by:
+            raise Violation("L7", f"an alarm waits for no independent administrator: {names}")
+        do(w, "audit", "acknowledge", index, "--identity", by[0], *clients.server(m.quorum()[0]))
+    m.independent, m.unacknowledged = [], 0

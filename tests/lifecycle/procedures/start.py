@@ -52,6 +52,7 @@ def init(w, issuer_urls, partitioned, template="plain", options="twice"):
     add_clients(w)
     require_signatures(w)  # a past release gets them last
     w.release = None  # docs/how-to/upgrade.md: operators get the new command first
+    m.asks_acknowledgment = "acknowledge" in w.ask("help", "--all").out
     if m.level_7:
         turn_on_level_7(w)
 
