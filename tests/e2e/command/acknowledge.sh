@@ -137,4 +137,10 @@ lowered=$(newest)
 expect 0 "one of two signers is not enough" 'alarm stays' q audit acknowledge "$lowered"
 expect 0 "both are" 'alarm is cleared' as carol audit acknowledge "$lowered"
 check "no alarm is left" everywhere 0
+
+for n in 1 2 3 4 5; do
+	must "the root key adds auditor $n" q operator add "a$n" --new "a$n" --role auditor --by-root "${phrase[@]}"
+done
+check "many actions leave room for other alarms" everywhere 5 "^2 more unacknowledged actions, .* to $(newest):"
+check "they take four" status_of south '[.advice[] | select(.kind == "unacknowledged")] | length == 4'
 finish

@@ -311,6 +311,20 @@ TEST(nor_rows_that_nobody_can_read)
 	}
 }
 
+/* No acknowledgment could delete it. */
+TEST(nor_a_flag_under_another_index)
+{
+	const struct ca_flagged f = {.index = 5, .kind = CA_FLAGGED_SKIP};
+	FREED struct buf row = {0};
+	struct world to;
+	uint8_t key[8];
+
+	row_write(&row, row_flagged, &f);
+	forge(CA_T_FLAGGED, number_key(key, 6), buf_span(&row));
+	REFUSED(world_restore(&to, &w.mem, &err), E_CORRUPT, "another index");
+	world_close(&to);
+}
+
 /* The row of one table is another issuer's, or has a signature too long. */
 TEST(nor_a_crl_that_is_another_one)
 {
