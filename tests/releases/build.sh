@@ -13,17 +13,15 @@ die() { # why
 	exit 1
 }
 
+commit=$(awk -v name="${1-}" '!/^#/ && ($1 == name || $2 == name) { print $2 }' tests/releases/releases.txt)
+targets=(all build/bin/quorate-dev-token build/lib/libquorate.a)
 case ${1-} in
-1.0.0 | 6949725)
-	commit=6949725
-	targets=(all build/bin/quorate-dev-token build/lib/libquorate.a)
-	;;
 26d4e48 | 9f58f83) # formats 3 and 1
 	commit=$1
 	targets=(all)
 	;;
-*) die "\"${1-}\" is not a release; name 1.0.0, 26d4e48 or 9f58f83" ;;
 esac
+[ -n "$commit" ] || die "\"${1-}\" is not a release; name one of tests/releases/releases.txt, 26d4e48 or 9f58f83"
 
 dir=$RELEASES/$commit
 mkdir -p "$RELEASES"
