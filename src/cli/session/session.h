@@ -39,6 +39,7 @@ struct session {
 	bool revoking;           /* and more are being revoked */
 	struct ca_replay *trust; /* as far as it was verified; NULL: not yet */
 	bool asked;              /* a server for the rest of it */
+	bool verified;           /* and what they showed passed every check */
 	bool proved;             /* a majority has confirmed its last entry */
 	bool following;          /* session_follow runs */
 	bool unkept;  /* the folder stays as it is: there may be two logs */

@@ -321,6 +321,7 @@ enum code session_trust(
 		if (rc != E_OK)
 			err_wrap(e, rc, "%s/root.pem", s->dir);
 	}
+	s->verified = rc == E_OK;
 	if (rc == E_OK && !s->unkept && !s->following)
 		rc = keep(s, *out, head, e);
 	if (rc == E_OK && !s->unkept && s->key != NULL)
