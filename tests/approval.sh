@@ -2,6 +2,7 @@
 # tests/approval.sh -- two administrators, admin and bob, who both sign every change.
 # Scripts source it after tests/lib.sh, and work in $T.
 
+# shellcheck disable=SC2034 # options of init, for the scripts
 TWO=(--admin-signatures 2 --administrator bob=bob)
 
 as_bob() {

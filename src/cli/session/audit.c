@@ -39,9 +39,11 @@ static enum code try_entry(struct session *s, const struct ca_trust_entry *t,
 	struct ca_record record;
 	struct ca_proof proof;
 	struct buf row = {0};
-	enum code rc =
-	    en != NULL ? wire_entry_decode(t->raw, en, &mem, e) : err_nomem(e);
+	enum code rc;
 
+	if (en == NULL)
+		return err_nomem(e);
+	rc = wire_entry_decode(t->raw, en, &mem, e);
 	if (rc == E_OK && (en->kind != CA_ADMIN || !match(&en->u.admin, arg)))
 		rc = E_NOTFOUND;
 	if (rc == E_OK)

@@ -37,6 +37,7 @@ expect 1 "a request is applied once" 'already applied \(log index' q submit web.
 expect 1 "and needs no more signatures" 'already applied' q sign web.pem --yes --identity carol
 
 rm mesh.csr
+# shellcheck disable=SC2016 # eval expands it
 must "the corporate CA renews the root" eval 'q root renew --csr mesh.csr "${phrase[@]}" && corp_answer corp mesh'
 must "the root key signs that" asks_and_signs renew.pem root renew --chain mesh-chain.pem "${phrase[@]}"
 must "a cluster changes" approved cluster remove mars

@@ -33,6 +33,7 @@ done
 
 must "it is removed" approved member remove east
 lists admin "the submitter forgets it" west,south
+# shellcheck disable=SC2016 # eval expands it
 check "carol does once she has asked" wait_for 10 eval 'q status --identity carol && no_match -F "$(at east)" carol/servers'
 lists carol "and keeps her own line" balancer,west,south
 finish

@@ -142,8 +142,8 @@ TEST(log_entries_are_read_strictly)
 		field(&b, 6, "d", 1);
 	wrapped(3, &b, "field 6 comes too often");
 	buf_clear(&b);
-	field(&b, 1, "\x30\x01", 2); /* a payload with field 6 */
-	wrapped(4, &b, "command: field 6 is not known");
+	field(&b, 1, "\x78\x01", 2); /* a payload with field 15 */
+	wrapped(4, &b, "command: field 15 is not known");
 	buf_clear(&b);
 	field(&b, 1, "\xf8\x03\x01", 3); /* with field 63 */
 	wrapped(2, &b, "Genesis: field 63 is not known");
