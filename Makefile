@@ -207,6 +207,7 @@ deps:
 -include $(wildcard tests/unit/*/rules.mk) $(wildcard tests/trace/rules.mk) \
 	$(wildcard tests/sim/rules.mk) $(wildcard tests/simstore/rules.mk) \
 	$(wildcard tests/raft/*.mk) $(wildcard tests/mutants/rules.mk) \
+	$(wildcard tests/mutants/trust/rules.mk) \
 	$(wildcard tests/fuzz/rules.mk) $(wildcard tests/bench/rules.mk) \
 	$(wildcard tests/load/rules.mk) $(wildcard tests/traitor/rules.mk) \
 	$(wildcard tests/releases/rules.mk) $(wildcard chaos/rules.mk)
@@ -394,6 +395,8 @@ help:
 	@echo "make sim-store the simulator with the real store, on a disk that loses writes"
 	@echo "make raft-mutants  delete each guard of raft/ in turn: a test must notice;"
 	@echo "               ALL=1 runs every test suite, JUDGES=sim one; GUARDS='A B' picks guards"
+	@echo "make trust-mutants  the same for ca/apply, signer, auth and the chain checks of pki;"
+	@echo "               FILES=src/auth narrows it (needs clang-tidy; tests/mutants/README.md)"
 	@echo "make raft-trace-check FILE=f  check a trace against the Raft specification"
 	@echo "               FILE='a b c' merges the traces of single nodes"
 	@echo "make raft-conformance  etcd's own scripts through our core (needs Go 1.26)"
