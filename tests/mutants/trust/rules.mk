@@ -34,4 +34,5 @@ $(foreach m,$(TRUST_MODULES),$(eval $(call trust_rules,$(m))))
 .PHONY: trust-mutants
 trust-mutants: $(TRUST_PROGRAMS)
 	@python3 -B $(TRUST_TOOL)/run.py $(TRUST) $(TRUST_TOOL)/survivors.txt $(if $(FRESH),--fresh) \
-		--sources $(TRUST_SRCS) --programs $(TRUST_PROGRAMS) --only $(FILES)
+		--sources $(TRUST_SRCS) --programs $(TRUST_PROGRAMS) --only $(FILES) \
+		$(if $(BUDGET),--budget $(BUDGET))

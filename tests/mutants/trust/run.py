@@ -1,6 +1,7 @@
 """Runs the unit tests against each mutant, and compares the survivors with survivors.txt.
 
-usage: run.py FOLDER SURVIVORS --sources FILE... --programs PROGRAM... [--only PATH...] [--fresh]
+usage: run.py FOLDER SURVIVORS --sources FILE... --programs PROGRAM...
+              [--only PATH...] [--fresh] [--budget SECONDS]
 
 FOLDER has the copies that generate.py made, and the test programs, built from them, as
 tests/unit/MODULE/test_NAME.  ../README.md describes the method.
@@ -19,18 +20,19 @@ import tempfile
 import time
 from collections import Counter, defaultdict
 from dataclasses import dataclass
-from functools import cache
+from functools import cache, cached_property
 from pathlib import Path
 
 import report
 
-MEMORY_MAX = 4 << 30
+MEMORY_MAX_KB = 4 << 20
 TRACE_WAIT_S = 600
 # A mutant of the signer's client may call kill(-1), or leave children behind.  The shell is
 # process 1 there, to which signals have other rules.
 ISOLATED = [
     "unshare", *(["--map-current-user"] if os.getuid() else []), "--pid", "--fork", "--kill-child",
-    "--mount-proc", "sh", "-c", '"$@"; exit $?', "sh",
+    "--mount-proc", "sh", "-c",
+    f'ulimit -c 0 && ulimit -v {MEMORY_MAX_KB} && ulimit -t "$0" && "$@"; exit $?',
 ]  # fmt: skip
 
 
@@ -48,17 +50,12 @@ class Outcome:
 
 
 def execute(command, variables, cpu_s, wall_s):
-    def limit():
-        resource.setrlimit(resource.RLIMIT_CPU, (cpu_s, cpu_s))
-        resource.setrlimit(resource.RLIMIT_AS, (MEMORY_MAX, MEMORY_MAX))
-        resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
-
     before, began = resource.getrusage(resource.RUSAGE_CHILDREN), time.monotonic()
     with tempfile.TemporaryDirectory(prefix="mutant-") as scratch:
         process = subprocess.Popen(
-            ISOLATED + command, env={**os.environ, **variables, "TMPDIR": scratch},
+            [*ISOLATED, str(cpu_s), *command], env={**os.environ, **variables, "TMPDIR": scratch},
             stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE,
-            start_new_session=True, preexec_fn=limit,
+            start_new_session=True,
         )  # fmt: skip
         try:
             process.communicate(timeout=wall_s)
@@ -87,6 +84,11 @@ class Test:
     @property
     def cost_s(self):
         return max(self.cpu_s, self.wall_s / 4)
+
+    @cached_property
+    def order(self):
+        """Cheapest first; of those that cost about the same, the one that was edited last."""
+        return int(self.cost_s / 0.05), -os.path.getmtime(self.source)
 
     def trace(self):
         """Runs it unmutated.  Returns its times, and the mutants that would change a value.
@@ -163,7 +165,7 @@ def tests_by_mutant(folder, programs, known, kept):
     return found
 
 
-def is_killed(mutant, tests, kept):
+def is_killed(mutant, tests, kept, budget_s):
     def key(test):
         return f"{digest(mutant['file'])} {digest(test.source)} {test.claim}"
 
@@ -173,10 +175,12 @@ def is_killed(mutant, tests, kept):
     if any(verdicts.values()):
         return True
     hint = kept.killers.get(mutant["id"])
-    for test in sorted(tests, key=lambda t: (t.name != hint, t.cost_s)):
-        if key(test) not in verdicts:
-            verdicts[key(test)] = test.kills(mutant["id"])
-            kept.save(every_s=20)
+    for test in sorted(tests, key=lambda t: (t.name != hint, t.order)):
+        if key(test) in verdicts or budget_s <= 0:
+            continue
+        budget_s -= test.cost_s
+        verdicts[key(test)] = test.kills(mutant["id"])
+        kept.save(every_s=20)
         if verdicts[key(test)]:
             kept.killers[mutant["id"]] = test.name
             return True
@@ -191,12 +195,13 @@ def arguments():
     parser.add_argument("--programs", nargs="+", required=True)
     parser.add_argument("--only", nargs="*", default=[])
     parser.add_argument("--fresh", action="store_true")
+    parser.add_argument("--budget", type=float, default=float("inf"))
     return parser.parse_args()
 
 
 def main():
     args = arguments()
-    if subprocess.run([*ISOLATED, "true"]).returncode != 0:
+    if subprocess.run([*ISOLATED, "1", "true"]).returncode != 0:
         sys.exit("The mutants run in PID namespaces, which unshare cannot create here.")
     os.nice(10)
     every = [m for f in args.sources for m in json.loads((args.folder / f"{f}.json").read_text())]
@@ -210,7 +215,7 @@ def main():
         tests = tests_by_mutant(args.folder, args.programs, {m["id"]: m for m in every}, kept)
         for mutant in mutants:
             mutant["tests"] = len(tests[mutant["id"]])
-            mutant["killed"] = is_killed(mutant, tests[mutant["id"]], kept)
+            mutant["killed"] = is_killed(mutant, tests[mutant["id"]], kept, args.budget)
     finally:
         kept.save()
     for rule, count in Counter(m["excluded"] for m in chosen if m["excluded"]).most_common():
