@@ -17,8 +17,10 @@ import resource
 import subprocess
 import sys
 import tempfile
+import threading
 import time
 from collections import Counter, defaultdict
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from functools import cache, cached_property
 from pathlib import Path
@@ -27,6 +29,8 @@ import report
 
 MEMORY_MAX_KB = 4 << 20
 TRACE_WAIT_S = 600
+WAITING_MAX = 8
+CORE = threading.Lock()
 # A mutant of the signer's client may call kill(-1), or leave children behind.  The shell is
 # process 1 there, to which signals have other rules.
 ISOLATED = [
@@ -44,29 +48,37 @@ def digest(path):
 @dataclass
 class Outcome:
     passed: bool
-    hung: bool
-    cpu_s: float
     wall_s: float
 
 
-def execute(command, variables, cpu_s, wall_s):
-    before, began = resource.getrusage(resource.RUSAGE_CHILDREN), time.monotonic()
+def ends_within(process, seconds):
+    try:
+        process.communicate(timeout=seconds)
+    except subprocess.TimeoutExpired:
+        return False
+    return True
+
+
+def execute(command, variables, cpu_s, wall_s, busy_s):
+    """One test computes at a time.  After busy_s it is taken to be waiting, and the next starts."""
     with tempfile.TemporaryDirectory(prefix="mutant-") as scratch:
-        process = subprocess.Popen(
-            [*ISOLATED, str(cpu_s), *command], env={**os.environ, **variables, "TMPDIR": scratch},
-            stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE,
-            start_new_session=True,
-        )  # fmt: skip
-        try:
-            process.communicate(timeout=wall_s)
-            hung = False
-        except subprocess.TimeoutExpired:
+        Path(scratch, "tests").symlink_to(Path("tests").resolve())  # for their data
+        with CORE:
+            began = time.monotonic()
+            process = subprocess.Popen(
+                [*ISOLATED, str(cpu_s), Path(command[0]).resolve(), *command[1:]], cwd=scratch,
+                env={**os.environ, **variables, "TMPDIR": scratch}, start_new_session=True,
+                stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE,
+            )  # fmt: skip
+            ended = ends_within(process, busy_s)
+        if not ended and not ends_within(process, wall_s):
             process.kill()
             process.communicate()
-            hung = True
-    after = resource.getrusage(resource.RUSAGE_CHILDREN)
-    used_s = after.ru_utime + after.ru_stime - before.ru_utime - before.ru_stime
-    return Outcome(process.returncode == 0, hung, used_s, time.monotonic() - began)
+        return Outcome(process.returncode == 0, time.monotonic() - began)
+
+
+def children_cpu_s():
+    return sum(resource.getrusage(resource.RUSAGE_CHILDREN)[:2])
 
 
 @dataclass
@@ -95,25 +107,26 @@ class Test:
 
         The latter are None if it passes only after the other tests of its program."""
         with tempfile.NamedTemporaryFile() as file:
-            command = [self.program, self.claim]
-            outcome = execute(command, {"MUTANT_TRACE": file.name}, TRACE_WAIT_S, TRACE_WAIT_S)
+            command, before_s = [self.program, self.claim], children_cpu_s()
+            outcome = execute(command, {"MUTANT_TRACE": file.name}, *[TRACE_WAIT_S] * 3)
             ids = array.array("Q", file.read())
         if not outcome.passed and self.claim == "*":
             sys.exit(f"FAIL without a mutant: {self.program}")
         found = [f"{i:016x}" for i in ids if i] if outcome.passed else None
-        return outcome.cpu_s, outcome.wall_s, found
+        return children_cpu_s() - before_s, outcome.wall_s, found
 
     def run(self, mutant):
         """Load does not change CPU time, so an endless loop ends at a tight limit."""
         cpu_s, wall_s = int(3 + 10 * self.cpu_s), 10 + 5 * self.wall_s
-        return execute([self.program, self.claim], {"MUTANT": mutant}, cpu_s, wall_s)
+        command, busy_s = [self.program, self.claim], 0.5 + 3 * self.cpu_s
+        return execute(command, {"MUTANT": mutant}, cpu_s, wall_s, busy_s)
 
     def kills(self, mutant):
         """It must fail twice.  After a slow failure, it must pass unmutated in between."""
         first = self.run(mutant)
         if first.passed:
             return False
-        if (first.hung or first.wall_s > 1) and not self.run("0").passed:
+        if first.wall_s > 1 and not self.run("0").passed:
             sys.exit(f"FAIL without a mutant; is the machine overloaded? {self.name}")
         return not self.run(mutant).passed
 
@@ -180,11 +193,21 @@ def is_killed(mutant, tests, kept, budget_s):
             continue
         budget_s -= test.cost_s
         verdicts[key(test)] = test.kills(mutant["id"])
-        kept.save(every_s=20)
         if verdicts[key(test)]:
             kept.killers[mutant["id"]] = test.name
             return True
     return False
+
+
+def judge(mutants, tests, kept, budget_s):
+    pool = ThreadPoolExecutor(WAITING_MAX)
+    try:
+        verdicts = pool.map(lambda m: is_killed(m, tests[m["id"]], kept, budget_s), mutants)
+        for mutant, killed in zip(mutants, verdicts, strict=True):
+            mutant.update(tests=len(tests[mutant["id"]]), killed=killed)
+            kept.save(every_s=20)
+    finally:
+        pool.shutdown(cancel_futures=True)
 
 
 def arguments():
@@ -213,9 +236,7 @@ def main():
     kept = Cache(args.folder / "cache.json", args.fresh)
     try:
         tests = tests_by_mutant(args.folder, args.programs, {m["id"]: m for m in every}, kept)
-        for mutant in mutants:
-            mutant["tests"] = len(tests[mutant["id"]])
-            mutant["killed"] = is_killed(mutant, tests[mutant["id"]], kept, args.budget)
+        judge(mutants, tests, kept, args.budget)
     finally:
         kept.save()
     for rule, count in Counter(m["excluded"] for m in chosen if m["excluded"]).most_common():
