@@ -51,13 +51,33 @@ static void keep_der(struct buf *out, uint8_t *der, int len)
 	OPENSSL_free(der);
 }
 
+void company_ca_set(struct company_ca *ca, const char *name, const char *value)
+{
+	int at = X509_get_ext_by_NID(ca->x509, OBJ_txt2nid(name), -1);
+
+	if (at >= 0)
+		X509_EXTENSION_free(X509_delete_ext(ca->x509, at));
+	if (value != NULL)
+		extend(ca->x509, ca->x509, name, value);
+}
+
+void company_ca_sign(struct company_ca *ca, const struct company_ca *by,
+    const char *digest, int salt)
+{
+	EVP_MD_CTX *ctx = signing(by->key, digest, salt);
+	uint8_t *der = NULL;
+	int len;
+
+	assert_true(X509_sign_ctx(ca->x509, ctx) > 0);
+	EVP_MD_CTX_free(ctx);
+	len = i2d_X509(ca->x509, &der);
+	keep_der(&ca->cert, der, len);
+}
+
 void company_ca_make(struct company_ca *out, EVP_PKEY *key, const char *name,
     long serial, const struct company_ca *by, const char *const *extensions)
 {
 	X509 *x = X509_new(), *above = by != NULL ? by->x509 : x;
-	EVP_MD_CTX *ctx = signing(by != NULL ? by->key : key, NULL, 0);
-	uint8_t *der = NULL;
-	int len;
 
 	*out = (struct company_ca){.key = key, .x509 = x};
 	X509_set_version(x, X509_VERSION_3);
@@ -72,10 +92,7 @@ void company_ca_make(struct company_ca *out, EVP_PKEY *key, const char *name,
 	extend(x, above, "subjectKeyIdentifier", "hash");
 	for (; extensions != NULL && extensions[0] != NULL; extensions += 2)
 		extend(x, above, extensions[0], extensions[1]);
-	assert_true(X509_sign_ctx(x, ctx) > 0);
-	EVP_MD_CTX_free(ctx);
-	len = i2d_X509(x, &der);
-	keep_der(&out->cert, der, len);
+	company_ca_sign(out, by != NULL ? by : out, NULL, 0);
 }
 
 void company_ca_free(struct company_ca *ca)

@@ -15,6 +15,11 @@ struct company_ca {
  * them, up to a NULL; or NULL. */
 void company_ca_make(struct company_ca *out, EVP_PKEY *key, const char *name,
     long serial, const struct company_ca *by, const char *const *extensions);
+/* Replaces or adds an extension of ca->x509; value NULL removes it. */
+void company_ca_set(struct company_ca *ca, const char *name, const char *value);
+/* After a change to ca->x509.  digest and salt: as in struct company_crl. */
+void company_ca_sign(struct company_ca *ca, const struct company_ca *by,
+    const char *digest, int salt);
 void company_ca_free(struct company_ca *ca);
 
 struct company_crl {

@@ -1,0 +1,223 @@
+/* A corporate chain in apply: who may install it, which CRLs it needs, and when
+ * the anchor may change. */
+#include "../scene.h"
+
+#define TO (&c.u.set_upstream.to)
+#define BUNDLE (&c.u.set_trust_bundle)
+
+static struct ca_admin under(const char *top, enum ca_anchor anchor)
+{
+	return cmd_upstream(corporate_chain(top, anchor), "root");
+}
+
+static struct ca_admin own(void)
+{
+	return under("top", CA_ANCHOR_OWN);
+}
+
+static struct ca_admin anchored(void)
+{
+	return under("top", CA_ANCHOR_CORPORATE);
+}
+
+static struct ca_entry *fetched(const char *ca, uint64_t this_s, bool revokes)
+{
+	struct ca_entry *entry = world_entry(&w, CA_UPSTREAM_CRL);
+
+	entry->u.upstream_crl = corporate_crl(ca, this_s, revokes);
+	return entry;
+}
+
+void before_each(void)
+{
+	world_started(&w);
+	scene_start();
+}
+
+TEST(a_chain_has_two_to_five_certificates_that_link_up_and_are_valid)
+{
+	COMMAND(own(), TO->certs_n = 1, CA_BAD_FORMAT, "from 1 to 4 CAs");
+	COMMAND(own(), TO->certs_n = CA_UPSTREAM_MAX + 1, CA_BAD_FORMAT,
+	    "from 1 to 4 CAs");
+	COMMAND(under("broken", CA_ANCHOR_OWN), 0, CA_BAD_FORMAT,
+	    "does not link up");
+	corporate_end_s = now_s() - 1;
+	COMMAND(own(), 0, CA_EXPIRED, "has expired");
+}
+
+TEST(the_root_key_signs_the_chain_its_urls_and_its_anchor)
+{
+	COMMAND(cmd_upstream(corporate_chain("top", CA_ANCHOR_OWN), "alice"), 0,
+	    CA_BAD_SIGNATURE, "root key did not sign");
+	COMMAND(own(), TO->urls[1] = S("http://crl.example"), CA_BAD_SIGNATURE,
+	    "root key did not sign");
+	COMMAND(own(), (TO->anchor = CA_ANCHOR_CORPORATE, c.force = true),
+	    CA_BAD_SIGNATURE, "root key did not sign");
+}
+
+TEST(each_new_ca_brings_a_crl_that_does_not_revoke_the_chain)
+{
+	COMMAND(own(), TO->crls[1] = SPAN_EMPTY, CA_BAD_FORMAT,
+	    "certificate 2 of the chain is missing");
+	COMMAND(own(), TO->crls[0] = TO->crls[1], CA_BAD_FORMAT,
+	    "CRL for certificate 1");
+	COMMAND(own(), TO->crls[1] = corporate_crl("top", now_s(), true),
+	    CA_NOT_ALLOWED, "certificate 2 of the chain is revoked");
+	ORDER(own());
+	COMMAND(own(), TO->crls[0] = TO->crls[1] = SPAN_EMPTY, CA_OK, "");
+	assert_int_equal(view()->links[1].facts.this_s, now_s());
+	COMMAND(under("other", CA_ANCHOR_OWN), TO->crls[1] = SPAN_EMPTY,
+	    CA_BAD_FORMAT, "is missing");
+}
+
+TEST(the_newest_crl_of_each_ca_in_use_is_kept)
+{
+	const uint64_t first_s = now_s();
+
+	ORDER(own());
+	pass_s(10);
+	COMMAND(own(), TO->crls[0] = corporate_crl("mid", first_s - 1, false),
+	    CA_OK, "");
+	assert_int_equal(view()->links[0].facts.this_s, first_s);
+	assert_int_equal(view()->links[1].facts.this_s, now_s());
+	COMMAND(under("other", CA_ANCHOR_OWN), c.force = true, CA_OK, "");
+	assert_int_equal(view()->upstream_crls_n, 2);
+	apply_with_read_errors(
+	    world_admin(&w, (c = under("other", CA_ANCHOR_OWN), &c)));
+}
+
+TEST(a_node_replaces_a_crl_only_with_a_newer_one_that_is_in_force)
+{
+	ORDER(own());
+	pass_s(10);
+	ENTRY(fetched("mid", now_s() - 20, false), 0, CA_CONFLICT, "not newer");
+	ENTRY(fetched("other", now_s(), false), 0, CA_NOT_FOUND, "not issued");
+	APPLY(fetched("mid", now_s(), false));
+	pass_s(40 * DAY_S);
+	ENTRY(fetched("mid", now_s() - 31 * DAY_S, false), 0, CA_EXPIRED,
+	    "expired");
+}
+
+TEST(the_corporate_root_becomes_the_anchor_once_workloads_have_its_chain)
+{
+	COMMAND(anchored(), 0, CA_CONFLICT, "do not trust this chain's");
+	ORDER(own());
+	pass_s(DAY_S - 10);
+	ORDER(own());
+	COMMAND(anchored(), 0, CA_CONFLICT, "try again in 10 s");
+	pass_s(10);
+	ORDER(anchored());
+	assert_int_equal(view()->upstream.changed_ms, w.now_ms);
+	ORDER(anchored());
+	ORDER(own());
+}
+
+TEST(another_corporate_root_needs_the_own_anchor_before_and_after)
+{
+	COMMAND(anchored(), c.force = true, CA_OK, "");
+	pass_s(DAY_S);
+	COMMAND(under("other", CA_ANCHOR_OWN), 0, CA_CONFLICT, "do not trust");
+	ORDER(own());
+	COMMAND(under("other", CA_ANCHOR_OWN), 0, CA_CONFLICT, "not renewed");
+	pass_s(DAY_S);
+	COMMAND(under("other", CA_ANCHOR_CORPORATE), 0, CA_CONFLICT,
+	    "do not trust");
+	ORDER(under("other", CA_ANCHOR_OWN));
+	assert_int_equal(view()->upstream.changed_ms, w.now_ms);
+}
+
+static void with_cross_certificate(void)
+{
+	BUNDLE->cross = fake_root(&w, "cross");
+	sign_bundle(&c, "root");
+}
+
+TEST(no_first_chain_is_installed_during_a_migration_or_a_rotation)
+{
+	COMMAND(
+	    cmd_bundle(&w, "td", "old"), with_cross_certificate(), CA_OK, "");
+	COMMAND(own(), 0, CA_CONFLICT, "a migration from another CA");
+	ORDER(cmd_bundle(&w, "td", NULL));
+	ORDER(cmd_announce());
+	COMMAND(own(), 0, CA_CONFLICT, "a root rotation");
+	COMMAND(
+	    cmd_bundle(&w, "td", NULL), with_cross_certificate(), CA_OK, "");
+	ORDER(own());
+}
+
+TEST(the_anchor_also_waits_for_a_later_change_of_the_bundle)
+{
+	ORDER(own());
+	pass_s(DAY_S);
+	ORDER(cmd_bundle(&w, "td", "old"));
+	COMMAND(anchored(), 0, CA_CONFLICT, "not renewed");
+	pass_s(DAY_S);
+	ORDER(anchored());
+}
+
+TEST(a_chain_from_genesis_has_nobody_to_wait_for)
+{
+	world_close(&w);
+	world_open(&w);
+	scene_crypto();
+	en = world_genesis(&w);
+	en->u.genesis.level = (struct ca_level){CA_LEVEL_1_1, S("1.1.0")};
+	en->u.genesis.upstream = corporate_chain("broken", CA_ANCHOR_OWN);
+	EXPECT(scene_apply(en), CA_BAD_FORMAT, "does not link up");
+	en->u.genesis.upstream = corporate_chain("top", CA_ANCHOR_OWN);
+	EXPECT(scene_apply(en), CA_OK, "");
+	COMMAND(cmd_policy(), c.u.set_policy.ttl_max_s = HOUR_S, CA_OK, "");
+	ORDER(anchored());
+}
+
+static struct ca_entry *node_certificate(void)
+{
+	struct ca_entry *entry = world_issue(&w, "");
+	struct ca_issue *leaf = &entry->u.issue;
+
+	leaf->profile = CA_PROFILE_NODE;
+	leaf->via = CA_VIA_NODE;
+	leaf->spki = fake_key(&w, "api1");
+	leaf->dns[leaf->dns_n++] = S("node1.example");
+	return entry;
+}
+
+TEST(under_a_revoked_chain_only_nodes_get_certificates)
+{
+	COMMAND(anchored(), c.force = true, CA_OK, "");
+	pass_s(10);
+	APPLY(fetched("mid", now_s(), true));
+	ENTRY(world_issue(&w, WEB), 0, CA_ISSUER_NOT_ACTIVE,
+	    "the corporate CA has revoked");
+	APPLY(node_certificate());
+}
+
+static void bring(const char *top)
+{
+	BUNDLE->upstream = corporate_chain(top, CA_ANCHOR_OWN);
+	sign_bundle(&c, "root");
+}
+
+TEST(only_the_next_root_brings_a_chain_and_the_previous_one_keeps_its_own)
+{
+	COMMAND(cmd_bundle(&w, "td", "old"), bring("top"), CA_BAD_FORMAT,
+	    "only the next root");
+	COMMAND(cmd_announce(), bring("broken"), CA_BAD_FORMAT, "not link up");
+	ORDER(own());
+	COMMAND(cmd_announce(), bring("other"), CA_OK, "");
+	COMMAND(cmd_announce(), (BUNDLE->certs_n = 0, bring("other")),
+	    CA_BAD_FORMAT, "only the next root");
+	COMMAND(cmd_take_over(), c.force = true, CA_OK, "");
+	assert_true(span_eq_str(view()->upstream.certs[2], "other"));
+	COMMAND(cmd_bundle(&w, "td", "root"),
+	    (BUNDLE->of = CA_BUNDLE_LAST,
+		BUNDLE->cross = fake_root(&w, "cross"),
+		sign_bundle(&c, "next")),
+	    CA_OK, "");
+	assert_true(span_eq_str(view()->bundles[0].upstream.certs[2], "top"));
+	COMMAND(cmd_bundle(&w, "td", NULL),
+	    (BUNDLE->of = CA_BUNDLE_LAST, c.force = true,
+		sign_bundle(&c, "next")),
+	    CA_OK, "");
+	assert_int_equal(view()->upstream_crls_n, 2);
+}

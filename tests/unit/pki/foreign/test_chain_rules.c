@@ -1,0 +1,375 @@
+/* Each reason for which the command refuses a corporate chain, and which of
+ * several usable paths it takes. */
+#include "../../rsa.h"
+#include "../tree.h"
+#include "pki/foreign/chain_check.h"
+#include "pki/foreign/upstream.h"
+
+#define NO_CRL ((struct company_crl){0})
+
+static struct chain_offer offer;
+static struct chain_path path;
+static struct buf warnings, spki;
+static struct company_ca *root;
+
+static void give(const struct company_ca *ca)
+{
+	offer.certs[offer.certs_n++] = DER(ca);
+}
+
+static void give_crl(const struct company_ca *ca, struct company_crl crl)
+{
+	offer.crls[offer.crls_n++] = tree_crl(ca, crl);
+}
+
+static struct company_ca *given(struct company_ca *ca)
+{
+	give(ca);
+	give_crl(ca, NO_CRL);
+	return ca;
+}
+
+void before_each(void)
+{
+	offer = (struct chain_offer){.now_s = NOW_S, .anchored = true};
+	root = given(tree_ca("root", NULL, NULL));
+}
+
+void after_each(void)
+{
+	tree_clear();
+	buf_free(&warnings);
+	buf_free(&spki);
+}
+
+/* With our certificate first, for this call only. */
+static enum code check(const struct company_ca *ours)
+{
+	struct chain_offer all = offer;
+
+	memmove(all.certs + 1, all.certs, all.certs_n++ * sizeof(*all.certs));
+	all.certs[0] = DER(ours);
+	buf_clear(&spki);
+	buf_clear(&warnings);
+	spki_of(&spki, ours->key);
+	all.spki = buf_span(&spki);
+	return chain_check(&all, &path, &warnings, &err);
+}
+
+static bool warns(const char *text)
+{
+	return warnings.len > 0 &&
+	       memmem(warnings.p, warnings.len, text, strlen(text)) != NULL;
+}
+
+#define UNUSABLE(ours, why) REFUSED(check(ours), E_INVAL, why)
+
+TEST(each_certificate_is_a_ca_that_signs_certificates_and_crls_for_tls)
+{
+	static const char *const rows[][3] = {
+	    {"basicConstraints", "critical,CA:FALSE", "is not a CA"},
+	    {"subjectAltName", "DER:0500", "malformed or repeated"},
+	    {"keyUsage", "cRLSign", "lacks the key usage keyCertSign"},
+	    {"keyUsage", "keyCertSign", "lacks the key usage cRLSign"},
+	    {"extendedKeyUsage", "serverAuth", "both serverAuth"},
+	    {"1.2.3.4", "critical,DER:0500", "critical extension 1.2.3.4"},
+	};
+
+	for (size_t i = 0; i < ROWS(rows); i++)
+		UNUSABLE(tree_ca("ours", root, WITH(rows[i][0], rows[i][1])),
+		    rows[i][2]);
+	MUST(check(tree_ca("ours", root, WITH("1.2.3.4", "DER:0500"))));
+	UNUSABLE(tree_valid(tree_ca("ours", root, NULL), root, 1, 9),
+	    "is not valid before");
+}
+
+TEST(a_ca_has_a_key_that_all_verifiers_take)
+{
+	const struct {
+		EVP_PKEY *key;
+		bool usable;
+	} rows[] = {{rsa_key(1024), false}, {rsa_key(2048), true},
+	    {EVP_EC_gen("secp256k1"), false}, {EVP_EC_gen("P-384"), true},
+	    {EVP_EC_gen("P-521"), true},
+	    {EVP_PKEY_Q_keygen(NULL, NULL, "ED25519"), true}};
+
+	for (size_t i = 0; i < ROWS(rows); i++) {
+		struct company_ca *mid;
+
+		offer.certs_n = offer.crls_n = 1;
+		mid =
+		    given(tree_ca_of(tree_key(rows[i].key), "mid", root, NULL));
+		if (rows[i].usable)
+			MUST(check(tree_ca("ours", mid, NULL)));
+		else
+			UNUSABLE(
+			    tree_ca("ours", mid, NULL), "weak or unsupported");
+	}
+}
+
+TEST(every_signature_but_the_roots_own_is_strong_and_in_a_form_for_tls)
+{
+	struct company_ca *top =
+	    tree_ca_of(tree_key(rsa_key(2048)), "top", NULL, NULL);
+	struct company_ca *ours;
+
+	ours = tree_ca_of(tree_key(rsa_key(2048)), "ours", top, NULL);
+	company_ca_sign(top, top, "SHA1", 0);
+	given(top);
+	company_ca_sign(ours, top, "SHA224", 0);
+	UNUSABLE(ours, "weak digest SHA224");
+	company_ca_sign(ours, top, NULL, 20);
+	UNUSABLE(ours, "RSA-PSS parameters");
+	company_ca_sign(ours, top, NULL, 32);
+	MUST(check(ours));
+}
+
+TEST(the_newest_crl_of_each_ca_counts_and_must_not_revoke_the_chain)
+{
+	struct company_ca *ours = tree_ca("ours", root, NULL);
+	const long ours_serial = 2, root_serial = 1;
+
+	give_crl(root,
+	    (struct company_crl){
+		.this_s = NOW_S - 90, .serials = &ours_serial, .serials_n = 1});
+	MUST(check(ours));
+	give_crl(root,
+	    (struct company_crl){
+		.this_s = NOW_S - 30, .serials = &ours_serial, .serials_n = 1});
+	UNUSABLE(ours, "\"CN=ours\" is revoked by \"CN=root\"");
+	give_crl(root,
+	    (struct company_crl){
+		.this_s = NOW_S - 20, .serials = &root_serial, .serials_n = 1});
+	UNUSABLE(ours, "\"CN=root\" is revoked by \"CN=root\"");
+}
+
+TEST(a_missing_crl_is_told_from_an_unusable_one)
+{
+	struct company_ca *ours = tree_ca("ours", root, NULL);
+
+	offer.crls_n = 0;
+	give_crl(tree_ca("stranger", NULL, NULL), NO_CRL);
+	UNUSABLE(ours, "is missing");
+	give_crl(root, (struct company_crl){
+			   .extension = {"2.5.29.27", "critical,DER:020101"}});
+	UNUSABLE(ours, "delta");
+}
+
+TEST(a_crl_that_envoy_cannot_use_matters_only_under_the_corporate_anchor)
+{
+	struct company_ca *ours =
+	    tree_ca("ours", root, WITH("crlDistributionPoints", COMPANY_POINT));
+
+	offer.crls_n = 0;
+	give_crl(root,
+	    (struct company_crl){.extension = {"issuingDistributionPoint",
+				     "critical,fullname:" COMPANY_POINT}});
+	UNUSABLE(ours, "Envoy");
+	offer.anchored = false;
+	MUST(check(ours));
+}
+
+TEST(a_self_signed_ca_stands_alone_unless_it_has_name_constraints)
+{
+	const char *const *limited =
+	    WITH("nameConstraints", "permitted;DNS:example");
+	struct company_ca *alone = tree_ca("ours", NULL, NULL);
+
+	MUST(check(alone));
+	assert_int_equal(path.n, 1);
+	UNUSABLE(tree_ca("ours", NULL, limited), "self-signed and has name");
+	MUST(check(tree_ca("ours", root, limited)));
+	give(alone);
+	UNUSABLE(
+	    tree_ca_of(alone->key, "ours", tree_ca("lost", NULL, NULL), NULL),
+	    "\"CN=lost\", which issued \"CN=ours\", is missing");
+}
+
+TEST(the_offer_has_certificates_and_one_of_them_is_for_our_key)
+{
+	struct company_ca *ours = tree_ca("ours", root, NULL);
+	struct company_ca another = {
+	    tree_ca("x", NULL, NULL)->key, NULL, ours->cert};
+	struct chain_identity id;
+
+	UNUSABLE(&another, "none of the given certificates");
+	UNUSABLE(tree_ca("ours", tree_ca("root", NULL, NULL), NULL),
+	    "was not signed by the given certificate");
+	UNUSABLE(
+	    tree_ca("ours", tree_ca("ours", NULL, NULL), NULL), "is missing");
+	offer.certs[offer.certs_n++] = span_str("junk");
+	UNUSABLE(ours, "not valid X.509");
+	assert_false(chain_identity_of(span_str("junk"), &id));
+}
+
+TEST(a_certificate_with_a_malformed_date_is_refused)
+{
+	for (int end = 0; end < 2; end++) {
+		struct company_ca *ours = tree_ca("ours", root, NULL);
+
+		ASN1_STRING_set(end ? X509_getm_notAfter(ours->x509)
+				    : X509_getm_notBefore(ours->x509),
+		    "269999999999Z", -1);
+		company_ca_sign(ours, root, NULL, 0);
+		UNUSABLE(ours, "not valid X.509");
+	}
+}
+
+TEST(a_ca_with_a_key_of_an_unknown_algorithm_signs_nothing)
+{
+	struct company_ca *odd = tree_ca("odd", NULL, NULL);
+	static const uint8_t ec[] = {0x2a, 0x86, 0x48, 0xce, 0x3d, 0x02, 0x01};
+	uint8_t *oid = memmem(odd->cert.p, odd->cert.len, ec, sizeof(ec));
+
+	oid[sizeof(ec) - 1] = 0x7f;
+	give(odd);
+	UNUSABLE(tree_ca("ours", odd, NULL), "was not signed by");
+}
+
+TEST(a_chain_that_demands_a_policy_or_forbids_its_own_names_fails_the_trial)
+{
+	struct company_ca *mid = given(tree_ca(
+	    "mid", root, WITH("nameConstraints", "excluded;DNS:example")));
+
+	UNUSABLE(tree_ca("ours", root,
+		     WITH("policyConstraints", "requireExplicitPolicy:0")),
+	    "requireExplicitPolicy");
+	UNUSABLE(tree_ca("ours", mid, WITH("subjectAltName", "DNS:a.example")),
+	    "excluded subtree violation, at \"CN=ours\"");
+}
+
+TEST(the_path_that_lasts_longest_is_taken_and_of_those_the_shortest)
+{
+	struct company_ca *mid = tree_ca("mid", root, NULL);
+	struct company_ca *brief = tree_ca("brief", NULL, NULL);
+	struct company_ca *ours = tree_ca("ours", mid, NULL);
+
+	given(tree_valid(mid, root, -1, 500));
+	given(tree_valid(brief, NULL, -1, 10));
+	give(tree_valid(
+	    tree_ca_of(ours->key, "ours", brief, NULL), brief, -1, 900));
+	give(tree_valid(
+	    tree_ca_of(ours->key, "ours", root, NULL), root, -1, 400));
+	MUST(check(ours));
+	assert_int_equal(path.n, 3);
+	give(tree_valid(
+	    tree_ca_of(ours->key, "ours", root, NULL), root, -1, 500));
+	give(
+	    tree_valid(tree_ca_of(ours->key, "ours", mid, NULL), mid, -1, 600));
+	MUST(check(ours));
+	assert_int_equal(path.n, 2);
+}
+
+/* The same certificate is taken in either order. */
+static struct span taken_of(struct company_ca *a, struct company_ca *b)
+{
+	struct span first;
+
+	offer.certs_n = 1;
+	give(b);
+	MUST(check(a));
+	first = path.certs[0];
+	offer.certs_n = 1;
+	give(a);
+	MUST(check(b));
+	assert_true(span_eq(path.certs[0], first));
+	return first;
+}
+
+TEST(of_equal_paths_the_latest_certificate_is_taken_in_any_order)
+{
+	struct company_ca *a = tree_ca("ours", root, NULL);
+	struct company_ca *b = tree_ca_of(a->key, "ours", root, NULL);
+	struct company_ca *longer = tree_ca_of(
+	    a->key, "ours", root, WITH("nsComment", "a longer certificate"));
+
+	taken_of(a, longer);
+	tree_valid(a, root, -1, 800);
+	tree_valid(b, root, -2, 900);
+	assert_true(span_eq(taken_of(a, b), DER(b)));
+	tree_valid(longer, root, -1, 900);
+	assert_true(span_eq(taken_of(longer, b), DER(longer)));
+}
+
+TEST(only_a_certificate_that_the_user_gave_in_vain_is_reported)
+{
+	struct company_ca *ours = tree_ca("ours", root, NULL);
+
+	give(root);
+	MUST(check(ours));
+	assert_int_equal(warnings.len, 0);
+	give(tree_ca("stranger", NULL, NULL));
+	MUST(check(ours));
+	assert_true(warns("\"CN=stranger\" is not part of the chain"));
+	offer.known_n = 1;
+	MUST(check(ours));
+	assert_int_equal(warnings.len, 0);
+}
+
+TEST(what_only_ztunnel_rejects_is_a_warning)
+{
+	MUST(check(tree_ca("ours", root,
+	    WITH("keyUsage", "critical,keyCertSign,cRLSign", "extendedKeyUsage",
+		"critical,serverAuth,clientAuth", "nameConstraints",
+		"critical,permitted;DNS:example", "subjectAltName",
+		"critical,DNS:example", "crlDistributionPoints",
+		"critical," COMPANY_POINT))));
+	assert_int_equal(warnings.len, 0);
+	MUST(check(
+	    tree_ca("ours", root, WITH("inhibitAnyPolicy", "critical,0"))));
+	assert_true(warns("inhibitAnyPolicy of \"CN=ours\" is critical"));
+	offer.crls_n = 0;
+	give_crl(root, (struct company_crl){.v1 = true});
+	MUST(check(tree_ca("ours", root, NULL)));
+	assert_true(warns("cannot enforce revocations"));
+}
+
+/* ---- What a node checks ---- */
+
+static bool links(
+    struct span own, struct span ours, struct span top, struct ca_upstream *u)
+{
+	*u = (struct ca_upstream){.certs = {ours, top}, .certs_n = 2};
+	err.text[0] = '\0';
+	return pki_upstream_links(own, u, &err);
+}
+
+#define NO_LINK(own, ours, top, why)                                           \
+	REFUSED(links(own, ours, top, &u) ? E_OK : E_INVAL, E_INVAL, why)
+
+TEST(a_node_takes_only_a_chain_of_cas_from_its_root_key_upwards)
+{
+	struct company_ca *own = tree_ca("ours", NULL, NULL);
+	struct company_ca *ours = tree_ca_of(own->key, "ours", root, NULL);
+	struct company_ca *twin = tree_ca_of(own->key, "twin", NULL, NULL);
+	const struct span junk = span_str("junk");
+	struct ca_upstream u;
+
+	NO_LINK(junk, DER(ours), DER(root), "not for the root's key");
+	NO_LINK(DER(own), junk, DER(root), "no certificate in DER");
+	NO_LINK(DER(own), DER(ours), junk, "certificate 1 of the chain: it or");
+	NO_LINK(DER(own), DER(tree_ca_of(own->key, "ours", twin, NULL)),
+	    DER(twin), "has the same key");
+	ours =
+	    tree_ca_of(own->key, "ours", root, WITH("keyUsage", "keyCertSign"));
+	NO_LINK(DER(own), DER(ours), DER(root), "lacks keyCertSign or cRLSign");
+}
+
+TEST(the_shortest_path_length_decides_how_many_cas_may_follow)
+{
+	struct company_ca *own = tree_ca("ours", NULL, NULL);
+	struct company_ca *top =
+	    tree_ca("top", NULL, WITH("basicConstraints", "CA:TRUE,pathlen:5"));
+	struct ca_upstream u;
+
+	HOLDS(links(DER(own),
+	    DER(tree_ca_of(
+		own->key, "ours", top, WITH("subjectKeyIdentifier", NULL))),
+	    DER(top), &u));
+	assert_int_equal(u.cas_below, 4);
+	HOLDS(links(DER(own),
+	    DER(tree_ca_of(own->key, "ours", top,
+		WITH("basicConstraints", "CA:TRUE,pathlen:2"))),
+	    DER(top), &u));
+	assert_int_equal(u.cas_below, 2);
+}
