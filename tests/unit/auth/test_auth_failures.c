@@ -1,0 +1,92 @@
+/* Nothing verifies past a call into OpenSSL or Jansson that has failed. */
+#include "../failing.h"
+#include "auth/internal.h"
+#include "auth/jws.h"
+#include "world.h"
+
+#include <openssl/ecdsa.h>
+
+#include "base/text.h"
+
+/* clang-format off */
+FAILS(BN_bin2bn, BIGNUM *, NULL, (const uint8_t *p, int n, BIGNUM *r), (p, n, r))
+FAILS(BN_bn2nativepad, int, -1, (const BIGNUM *a, uint8_t *p, int n), (a, p, n))
+FAILS(ECDSA_SIG_new, ECDSA_SIG *, NULL, (void), ())
+FAILS(i2d_ECDSA_SIG, int, -1, (const ECDSA_SIG *sig, uint8_t **p), (sig, p))
+FAILS(EVP_MD_CTX_new, EVP_MD_CTX *, NULL, (void), ())
+FAILS(EVP_MD_CTX_copy_ex, int, 0, (EVP_MD_CTX *to, const EVP_MD_CTX *from),
+    (to, from))
+FAILS(EVP_DigestVerifyInit_ex, int, 0,
+    (EVP_MD_CTX *md, EVP_PKEY_CTX **c, const char *digest, OSSL_LIB_CTX *lib,
+	const char *query, EVP_PKEY *key, const OSSL_PARAM *p),
+    (md, c, digest, lib, query, key, p))
+FAILS(json_dumps, char *, NULL, (const json_t *o, size_t flags), (o, flags))
+/* clang-format on */
+
+static struct buf spki;
+static struct jws j;
+static json_t *jwk;
+
+void before_all(void)
+{
+	EVP_PKEY *key = world_key("P-256");
+	char *token = world_token(key, "ES256", "{\"alg\":\"ES256\"}", "{}");
+	char *payload = strchr(token, '.'), *signature = strrchr(token, '.');
+	uint8_t modulus[256];
+	FREED struct buf n = {0};
+	json_t *o;
+
+	*payload++ = *signature++ = '\0';
+	o = json_pack("{s:s, s:s, s:s}", "protected", token, "payload", payload,
+	    "signature", signature);
+	MUST(jws_read(o, &j, &err));
+	world_spki(&spki, key);
+	memset(modulus, 0xff, sizeof(modulus));
+	base64_encode(&n, span_of(modulus, sizeof(modulus)), BASE64_URL);
+	jwk = json_pack(
+	    "{s:s, s:s, s:s%}", "e", "AQAB", "kty", "RSA", "n", n.p, n.len);
+	json_decref(o);
+	free(token);
+	EVP_PKEY_free(key);
+}
+
+void after_all(void)
+{
+	jws_free(&j);
+	buf_free(&spki);
+	json_decref(jwk);
+}
+
+static bool verifies(void)
+{
+	return jws_verify(&j, buf_span(&spki), &err) == E_OK;
+}
+
+TEST(no_signature_verifies)
+{
+	fails_closed(verifies);
+}
+
+static bool reads_key(void)
+{
+	FREED struct buf der = {0};
+
+	return jwk_spki(jwk, &der, &err) == E_OK;
+}
+
+static uint8_t thumbprint[SHA256_LEN];
+
+static bool has_thumbprint(void)
+{
+	return jwk_is(jwk, thumbprint);
+}
+
+TEST(no_key_is_read_or_recognized)
+{
+	char *text = json_dumps(jwk, JSON_COMPACT | JSON_SORT_KEYS);
+
+	sha256_of(thumbprint, span_str(text));
+	free(text);
+	fails_closed(reads_key);
+	fails_closed(has_thumbprint);
+}

@@ -1,0 +1,73 @@
+/* No chain is accepted, and no constraint is lost, past a call into OpenSSL
+ * that has failed. */
+#include "../../failing.h"
+#include "../tree.h"
+#include "pki/foreign/chain_check.h"
+#include "pki/foreign/other_ca.h"
+
+/* clang-format off */
+FAILS(X509_new, X509 *, NULL, (void), ())
+FAILS(X509_dup, X509 *, NULL, (const X509 *x), (x))
+FAILS(X509_sign, int, 0, (X509 *x, EVP_PKEY *k, const EVP_MD *md), (x, k, md))
+FAILS(X509_STORE_new, X509_STORE *, NULL, (void), ())
+FAILS(X509_STORE_CTX_new, X509_STORE_CTX *, NULL, (void), ())
+FAILS(X509_STORE_add_cert, int, 0, (X509_STORE *s, X509 *x), (s, x))
+FAILS(OPENSSL_sk_new_null, OPENSSL_STACK *, NULL, (void), ())
+FAILS(GENERAL_NAME_dup, GENERAL_NAME *, NULL, (const GENERAL_NAME *n), (n))
+FAILS(NAME_CONSTRAINTS_new, NAME_CONSTRAINTS *, NULL, (void), ())
+/* clang-format on */
+
+static struct chain_offer offer;
+static struct other_chain imported;
+static struct buf spki;
+
+/* No DNS name is permitted by both. */
+void before_all(void)
+{
+	struct company_ca *root = tree_ca("root", NULL,
+	    WITH("nameConstraints", "permitted;DNS:a.example,permitted;URI:" TD
+				    ",excluded;DNS:x.a.example"));
+	struct company_ca *ours = tree_ca("ours", root,
+	    WITH("nameConstraints",
+		"permitted;DNS:b.example,excluded;email:example"));
+
+	spki_of(&spki, ours->key);
+	offer = (struct chain_offer){.certs = {DER(ours), DER(root)},
+	    .certs_n = 2,
+	    .crls = {tree_crl(root, (struct company_crl){0})},
+	    .crls_n = 1,
+	    .spki = buf_span(&spki),
+	    .now_s = NOW_S};
+	imported = (struct other_chain){{tree_x509(ours), tree_x509(root)}, 2};
+}
+
+void after_all(void)
+{
+	tree_clear();
+	buf_free(&spki);
+}
+
+static bool accepts_corporate_chain(void)
+{
+	FREED struct buf warnings = {0};
+	struct chain_path path;
+
+	return chain_check(&offer, &path, &warnings, &err) == E_OK;
+}
+
+TEST(a_corporate_chain_is_not_accepted_without_its_trial)
+{
+	fails_closed(accepts_corporate_chain);
+}
+
+static bool accepts_imported_chain(void)
+{
+	return other_chain_check(&imported, &err) == E_OK &&
+	       other_chain_admits(&imported, span_str(TD), NULL, 0, 1, &err) ==
+		   E_OK;
+}
+
+TEST(an_imported_chain_is_not_accepted_without_all_of_its_constraints)
+{
+	fails_closed(accepts_imported_chain);
+}

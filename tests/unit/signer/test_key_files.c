@@ -1,0 +1,212 @@
+/* The files of a signer's folder, read without a signer process. */
+#include "../rsa.h"
+#include "one.h"
+
+#include <errno.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <sodium.h>
+
+#include "base/fs.h"
+#include "signer/rsa_store.h"
+
+static const uint8_t file_key[RSA_FILE_KEY_LEN] = {1};
+static struct signer_keys keys;
+static struct rsa_store *store;
+
+void before_each(void)
+{
+	world_open(&w);
+}
+
+void after_each(void)
+{
+	rsa_store_close(store);
+	store = NULL;
+	world_close(&w);
+}
+
+static const char *path_of(const char *name)
+{
+	static char path[PATH_MAX];
+
+	MUST(fs_join(path, sizeof(path), w.dir, name, &err));
+	return path;
+}
+
+static void put_file(const char *name, struct span content)
+{
+	unlink(path_of(name));
+	MUST(fs_create(path_of(name), content, 0600, &err));
+}
+
+TEST(only_the_keys_of_a_release_before_1_0_are_refused_by_version)
+{
+	static const char *const others[] = {
+	    "QSIGNER4", "QSIGNER0", "QSIGNEX3", "QSIGNER"};
+
+	for (size_t i = 0; i < ROWS(others); i++) {
+		put_file(SIGNER_KEYS, span_str(others[i]));
+		MUST(signer_check_version(w.dir, &err));
+	}
+	put_file(SIGNER_KEYS, span_str("QSIGNER3"));
+	REFUSED(
+	    signer_check_version(w.dir, &err), E_UNSUPPORTED, "quorate 0.x");
+}
+
+TEST(sealed_keys_have_their_length_and_their_magic)
+{
+	FREED struct buf sealed = {0};
+
+	MUST(fs_read(w.keys, 1000, &sealed, &err));
+	put_file(SIGNER_KEYS, span_of(sealed.p, sealed.len - 1));
+	REFUSED(
+	    keys_open(&keys, w.dir, NULL, &err), E_CORRUPT, "does not hold");
+	sealed.p[0] ^= 1;
+	put_file(SIGNER_KEYS, buf_span(&sealed));
+	REFUSED(
+	    keys_open(&keys, w.dir, NULL, &err), E_CORRUPT, "does not hold");
+}
+
+TEST(a_seal_key_that_cannot_be_opened_is_not_said_to_be_missing)
+{
+	REFUSED(keys_open(&keys, w.keys, NULL, &err), E_IO, "Not a directory");
+}
+
+TEST(a_credential_counts_only_if_its_file_is_there)
+{
+	char path[PATH_MAX];
+
+	assert_int_equal(setenv("CREDENTIALS_DIRECTORY", w.dir, 1), 0);
+	assert_false(signer_seal_given(path));
+	assert_int_equal(unsetenv("CREDENTIALS_DIRECTORY"), 0);
+	assert_false(signer_seal_given(path));
+}
+
+TEST(the_log_key_of_a_folder_signs_its_vote)
+{
+	uint8_t sig[CA_HEAD_SIG_LEN] = {0};
+
+	MUST(signer_keys_vote(w.dir, span_str("head"), sig, &err));
+	assert_int_equal(crypto_sign_verify_detached(
+			     sig, (const uint8_t *)"head", 4, w.own_log_key),
+	    0);
+}
+
+/* A new key, sealed under `under`.  name: what its file should be called. */
+static void new_key(struct buf *spki, struct buf *file,
+    char name[RSA_FILE_NAME_SIZE], const uint8_t *under)
+{
+	EVP_PKEY *key = rsa_key(2048);
+	uint8_t *der = NULL;
+	int len = i2d_PrivateKey(key, &der);
+
+	MUST(pki_key_spki(spki, key, &err));
+	MUST(rsa_file_seal(file, span_of(der, (size_t)len), under, &err));
+	MUST(rsa_file_name(name, buf_span(spki), &err));
+	OPENSSL_free(der);
+	EVP_PKEY_free(key);
+}
+
+static void reopen(int keygen_fd)
+{
+	rsa_store_close(store);
+	MUST(rsa_store_open(&store, w.dir, file_key, keygen_fd, &err));
+}
+
+TEST(a_key_counts_only_under_its_own_name)
+{
+	static const uint8_t too_long[RSA_FILE_MAX + 1];
+	FREED struct buf spki = {0}, file = {0};
+	char name[RSA_FILE_NAME_SIZE];
+
+	new_key(&spki, &file, name, file_key);
+	put_file(name, span_of(too_long, sizeof(too_long)));
+	name[strlen(RSA_FILE_PREFIX)] = 'x';
+	put_file(name, buf_span(&file));
+	reopen(-1);
+	assert_null(rsa_store_find(store, buf_span(&spki)));
+	assert_null(rsa_store_find(store, SPAN_EMPTY));
+	REFUSED(rsa_store_lacks(store, buf_span(&spki), &err), E_CONFLICT,
+	    "damaged");
+}
+
+TEST(other_files_take_no_room_from_keys)
+{
+	static const char *const forms[] = {"issuer-%040d.sealed.old",
+	    "issuer-%040d.backup", "copied-%040d.sealed",
+	    "issuer-%040d.sealed"};
+	char name[100];
+
+	for (int n = 0; n < RSA_STORE_MAX + 3; n++) {
+		const char *form = forms[n < 3 ? n : 3];
+
+		snprintf(name, sizeof(name), "%.7s%040d%s", form, n, form + 12);
+		assert_int_equal(link(w.keys, path_of(name)), 0);
+	}
+	reopen(-1);
+}
+
+TEST(a_stored_key_is_not_missing_and_a_key_of_no_kind_is_not_found)
+{
+	FREED struct buf spki = {0}, file = {0};
+	char name[RSA_FILE_NAME_SIZE];
+	struct issuer_key *found;
+
+	MUST(keys_open(&keys, w.dir, NULL, &err));
+	new_key(&spki, &file, name, keys.file_key);
+	put_file(name, buf_span(&file));
+	MUST(keys_check_file(&keys, buf_span(&spki), &err));
+	MUST(keys_open_stored(&keys, w.dir, -1, &err));
+	MUST(keys_check_file(&keys, buf_span(&spki), &err));
+	MUST(keys_check_file(&keys, span_str("junk"), &err));
+	assert_int_equal(
+	    keys_find(&keys, span_str("junk"), &found, &err), E_NOTFOUND);
+	keys_close(&keys);
+}
+
+TEST(the_key_generator_is_asked_once_and_a_wrong_answer_means_that_it_is_gone)
+{
+	const struct keygen_answer wrong = {.len = RSA_FILE_MAX + 1};
+	struct issuer_key *unused[CA_ISSUERS_AHEAD];
+	const struct ca_view v = {0};
+	struct keygen_request r;
+	int pair[2];
+
+	assert_int_equal(
+	    socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK, 0, pair), 0);
+	reopen(pair[0]);
+	for (int i = 0; i < 2; i++)
+		REFUSED(
+		    rsa_store_unused(store, CA_KEY_RSA2048, &v, unused, &err),
+		    E_TIMEOUT, "not been generated");
+	assert_int_equal(read(pair[1], &r, sizeof(r)), sizeof(r));
+	assert_int_equal(read(pair[1], &r, sizeof(r)), -1);
+	assert_int_equal(write(pair[1], &wrong, sizeof(wrong)), sizeof(wrong));
+	REFUSED(rsa_store_unused(store, CA_KEY_RSA2048, &v, unused, &err),
+	    E_CONFLICT, "has exited");
+	REFUSED(rsa_store_unused(store, CA_KEY_RSA2048, &v, unused, &err),
+	    E_TIMEOUT, "not been generated");
+	close(pair[1]); /* with a request unread, so the next read fails */
+	REFUSED(rsa_store_unused(store, CA_KEY_RSA2048, &v, unused, &err),
+	    E_CONFLICT, "has exited");
+	close(pair[0]);
+}
+
+TEST(no_more_keys_are_offered_than_are_signed_ahead)
+{
+	struct issuer_key *unused[CA_ISSUERS_AHEAD + 1] = {0};
+	const struct ca_view v = {0};
+
+	for (int i = 0; i <= CA_ISSUERS_AHEAD; i++) {
+		FREED struct buf spki = {0}, file = {0};
+		char name[RSA_FILE_NAME_SIZE];
+
+		new_key(&spki, &file, name, file_key);
+		put_file(name, buf_span(&file));
+	}
+	reopen(-1);
+	MUST(rsa_store_unused(store, CA_KEY_RSA2048, &v, unused, &err));
+	assert_null(unused[CA_ISSUERS_AHEAD]);
+}

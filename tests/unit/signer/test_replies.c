@@ -1,0 +1,159 @@
+/* What the node makes of a signer that answers wrongly, and of its socket. */
+#include "one.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <signal.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+/* The made-up signer sends this right after its hello, if len is not 0. */
+static struct msg_reply reply;
+static size_t reply_bytes;
+static int send_errno, poll_errno; /* for the next call; 0: it works */
+
+_Noreturn void __wrap_child_main(
+    int fd, pid_t parent, const struct signer_config *c);
+ssize_t __real_sendmsg(int fd, const struct msghdr *m, int flags);
+ssize_t __wrap_sendmsg(int fd, const struct msghdr *m, int flags);
+int __real_poll(struct pollfd *p, nfds_t n, int timeout_ms);
+int __wrap_poll(struct pollfd *p, nfds_t n, int timeout_ms);
+
+_Noreturn void __wrap_child_main(
+    int fd, pid_t parent, const struct signer_config *c)
+{
+	static struct msg_reply hello = {.kind = MSG_HELLO};
+	char request;
+
+	(void)c;
+	if (sandbox_isolate(fd, parent, NULL) != E_OK)
+		_exit(1);
+	send(SANDBOX_FD, &hello, reply_len(&hello), 0);
+	if (reply_bytes != 0)
+		send(SANDBOX_FD, &reply, reply_bytes, 0);
+	while (recv(SANDBOX_FD, &request, 1, 0) > 0)
+		continue;
+	_exit(0);
+}
+
+static int fail_once(int *code)
+{
+	errno = *code;
+	*code = 0;
+	return -1;
+}
+
+ssize_t __wrap_sendmsg(int fd, const struct msghdr *m, int flags)
+{
+	return send_errno != 0 ? fail_once(&send_errno)
+			       : __real_sendmsg(fd, m, flags);
+}
+
+int __wrap_poll(struct pollfd *p, nfds_t n, int timeout_ms)
+{
+	return poll_errno != 0 ? fail_once(&poll_errno)
+			       : __real_poll(p, n, timeout_ms);
+}
+
+static const struct ca_issue leaf;
+static struct signer_answer answer;
+
+void after_each(void)
+{
+	signer_stop(s);
+	s = NULL;
+}
+
+/* kind 0: it sends nothing.  cut: bytes that are missing. */
+static void start(uint32_t kind, size_t cut)
+{
+	const struct signer_config c = {0};
+
+	signer_stop(s);
+	reply.kind = kind;
+	reply_bytes = kind != 0 ? reply_len(&reply) - cut : 0;
+	MUST(signer_start(&s, &c, &err));
+	assert_true(kind == 0 || readable(10000));
+}
+
+static enum code call(void)
+{
+	const struct ca_share share = {0};
+
+	return signer_open_share(s, &share, &err);
+}
+
+#define GONE(call, why) REFUSED(call, E_UNAVAILABLE, why)
+
+TEST(a_reply_that_nobody_asked_for_makes_the_signer_gone_for_good)
+{
+	start(MSG_LEAF, 0);
+	GONE(signer_receive(s, &answer, &err), "unexpected reply");
+	GONE(signer_ask(s, 1, &leaf, &err), "is gone");
+	start(MSG_LEAF, 0);
+	GONE(call(), "unexpected reply");
+	start(MSG_HEAD, 0);
+	GONE(call(), "unexpected reply");
+	start(MSG_HEAD, 0);
+	ask(1, &leaf);
+	GONE(signer_receive(s, &answer, &err), "unexpected reply");
+}
+
+TEST(a_reply_that_is_cut_short_is_malformed)
+{
+	start(MSG_OPEN_SHARE, 1);
+	GONE(call(), "malformed reply");
+}
+
+TEST(a_socket_that_lacks_memory_is_full_and_the_signer_is_still_there)
+{
+	start(0, 0);
+	send_errno = ENOBUFS;
+	GONE(signer_ask(s, 1, &leaf, &err), "socket is full");
+	send_errno = ENOMEM;
+	GONE(signer_ask(s, 1, &leaf, &err), "socket is full");
+	errno = EINTR; /* of an earlier call */
+	ask(1, &leaf);
+}
+
+TEST(a_poll_that_fails_is_not_repeated)
+{
+	start(0, 0);
+	poll_errno = ENOMEM;
+	GONE(call(), "does not answer");
+}
+
+TEST(a_signer_that_exits_is_told_from_one_that_is_silent)
+{
+	start(0, 0);
+	REFUSED(signer_receive(s, &answer, &err), E_NOTFOUND, "no answer yet");
+	kill(signer_pid(s), SIGKILL);
+	assert_true(readable(10000));
+	errno = EAGAIN; /* of an earlier call */
+	GONE(signer_receive(s, &answer, &err), "has exited");
+}
+
+TEST(what_does_not_fit_a_message_is_not_sent)
+{
+	static const uint8_t zeroes[MSG_FEED_MAX + 1];
+	const struct ca_trust_entry t = {.raw = {zeroes, sizeof(zeroes)}};
+	struct ca_issue i;
+	const struct {
+		struct span *field;
+		size_t max;
+	} rows[] = {{&i.cluster, CA_NAME_MAX}, {&i.profile_name, CA_NAME_MAX},
+	    {&i.requester, CA_URI_MAX}, {&i.pod_uid, CA_NAME_MAX},
+	    {&i.agent_uid, CA_NAME_MAX}, {&i.status.ocsp, CA_STATUS_URL_MAX},
+	    {&i.status.crl, CA_STATUS_URL_MAX}, {&i.subject, CA_SUBJECT_MAX},
+	    {&i.emails, CA_EMAILS_MAX}};
+
+	start(0, 0);
+	for (size_t k = 0; k < ROWS(rows); k++) {
+		i = leaf;
+		*rows[k].field = span_of(zeroes, rows[k].max + 1);
+		REFUSED(signer_ask(s, 1, &i, &err), E_INVAL, "too long");
+	}
+	i = (struct ca_issue){.ip_n = CA_LIST_MAX + 1};
+	REFUSED(signer_ask(s, 1, &i, &err), E_INVAL, "too long");
+	REFUSED(signer_feed(s, &t, &err), E_INVAL, "an entry of");
+}
