@@ -80,7 +80,7 @@ $(TEST_LIB): $(patsubst %.c,$(B)/obj/%.o,$(wildcard tests/unit/*.c))
 # For those whose allocations fail: tests/unit/faults.h.
 FAULTS := -Wl,--wrap=malloc,--wrap=calloc,--wrap=realloc,--wrap=strdup
 # For those whose calls into other libraries fail: tests/unit/failing.h.
-failing = $(shell sed -n 's/^FAILS[^A-Za-z]*\([A-Za-z0-9_]*\),.*/-Wl,--wrap=\1/p' tests/unit/$(1).c)
+failing = $(shell sed -n 's/^FAILS[A-Z_]*[^A-Za-z_]\([A-Za-z0-9_]*\),.*/-Wl,--wrap=\1/p' tests/unit/$(1).c)
 
 define module_rules
 $(B)/lib/$(1).a: $$(call objs_of,$(1))

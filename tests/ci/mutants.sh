@@ -7,6 +7,25 @@ world_new
 TOOL=$ROOT/tests/mutants/trust
 cd "$T" || exit
 
+verdict() { # killed of 20, rows of the list
+	printf '%s\n' '[src/auth/x.c]' "${@:2}" $'\tequivalent: a sample' >list
+	PYTHONPATH=$TOOL python3 -B - "$1" <<'END'
+import pathlib, sys, report
+mutants = [dict(file="src/auth/x.c", function="f", change=f"c{i} -> true", line=i, id=i, tests=0,
+                killed=i < int(sys.argv[1])) for i in range(20)]
+sys.exit(not report.show(mutants, report.read_rows(pathlib.Path("list")), whole=True))
+END
+}
+expect 0 "95% with a listed survivor passes" '19 of +20 killed +95.0%' verdict 19 'f: c19 -> true'
+expect 1 "an unlisted survivor fails" 'FAIL survivor .* c19' verdict 19
+expect 1 "a stale row fails" 'FAIL stale row.* c19' verdict 20 'f: c19 -> true'
+expect 1 "listed survivors count against the score" 'FAIL fewer than 95%' verdict 18 'f: c1'{8,9}' -> true'
+
+if [[ $(PYTHONPATH=$TOOL python3 -B -c 'import syntax; syntax.Clang()' 2>&1) == *OSError:* ]]; then
+	echo "skip the generator of mutants: libclang is missing"
+	finish
+fi
+
 cat >sample.c <<'END'
 #include <assert.h>
 #include <stdbool.h>
@@ -16,6 +35,15 @@ enum code { E_OK, E_NOMEM, E_NOTFOUND };
 struct ca_result { int outcome; };
 static bool forbid(struct ca_result *out) { out->outcome = 1; return false; }
 static bool check(int n, struct ca_result *out) { return n < 9 || forbid(out); }
+struct asking { struct ca_result *out; };
+static bool asks(const struct asking *a) { return forbid(a->out); }
+static enum code verify(int n) { return n; }
+static enum code admit(enum code rc, struct asking *a)
+{
+	if ((rc = verify(1)) != E_OK || !asks(a))
+		return rc;
+	return E_OK;
+}
 static bool is_one(int n) { return n == 1; }
 enum code rules(enum code rc, int n, char **p)
 {
@@ -43,6 +71,8 @@ int main(int argc, char **argv)
 END
 cat >expected <<'END'
 check: n < 9 -> true
+admit: (rc = verify(1)) != E_OK -> false
+admit: !asks(a) -> false
 is_one: n == 1 -> true
 rules: rc != E_OK && rc != E_NOTFOUND -> false [propagation]
 rules: rc != E_OK -> true [propagation]
@@ -80,6 +110,7 @@ traced() { # input
 
 must "the generator reads the sample" python3 -B "$TOOL/generate.py" sample.c copy.c
 check "it finds each guard and operand, and names the rule that excludes one" diff expected <(listed)
+check "a check is switched off though it gets its result in a struct" grep -q 'MUTANT_SKIP([^(]*(!asks' copy.c
 must "the copy compiles" gcc -D_GNU_SOURCE -I"$TOOL" -o sample copy.c "$TOOL/switch.c"
 expect 0 "without a mutant the copy refuses as the sample does" 'odd or small' ./sample 4
 expect 0 "a mutant switches its guard off" 'taken' with 'n > 3 && !is_one(n % 2) -> false' 4
@@ -94,18 +125,4 @@ must "the generator reads the edited sample" python3 -B "$TOOL/generate.py" samp
 check "an unrelated edit keeps a mutant's ID" test "$before" = "$(id_of 'n < 0 -> false')"
 echo 'int broken(void) { return missing; }' >>sample.c
 expect 1 "a file that does not compile is refused" 'undeclared' python3 -B "$TOOL/generate.py" sample.c copy.c
-
-verdict() { # killed of 20, rows of the list
-	printf '%s\n' '[src/auth/x.c]' "${@:2}" $'\tequivalent: a sample' >list
-	PYTHONPATH=$TOOL python3 -B - "$1" <<'END'
-import pathlib, sys, report
-mutants = [dict(file="src/auth/x.c", function="f", change=f"c{i} -> true", line=i, id=i, tests=0,
-                killed=i < int(sys.argv[1])) for i in range(20)]
-sys.exit(not report.show(mutants, report.read_rows(pathlib.Path("list")), whole=True))
-END
-}
-expect 0 "95% with a listed survivor passes" '19 of +20 killed +95.0%' verdict 19 'f: c19 -> true'
-expect 1 "an unlisted survivor fails" 'FAIL survivor .* c19' verdict 19
-expect 1 "a stale row fails" 'FAIL stale row.* c19' verdict 20 'f: c19 -> true'
-expect 1 "listed survivors count against the score" 'FAIL fewer than 95%' verdict 18 'f: c1'{8,9}' -> true'
 finish

@@ -17,6 +17,11 @@ bool call_fails(void);
 	{                                                                      \
 		return call_fails() ? (failure) : __real_##name arguments;     \
 	}
+/* The call does its work, and then reports a failure: whoever ignores that goes
+ * on with a plausible result.  Not for a call that returns new memory. */
+#define FAILS_LATE(name, type, failure, parameters, arguments)                 \
+	FAILS(name, type, ((void)__real_##name arguments, failure),            \
+	    parameters, arguments)
 // NOLINTEND(bugprone-macro-parentheses)
 
 /* Runs it with the first of those calls failing, then the second, and so on.

@@ -21,6 +21,7 @@ ALLOCATES = re.compile(
     r"(m|c|re)alloc|strn?dup|buf_(add\w*|reserve|printf)|json_(pack|dumps)"
     r"|([A-Z]|sk_)\w*_(new|dup|push|set[01]?|add[01]?)(_\w+)?"
 )
+HOLDS_RESULT = re.compile(r"^struct (\w+) \{[^}]*\bstruct ca_result \*", re.M)
 REPORTS_FAULT = re.compile(r"\b(err_nomem|E_NOMEM|openssl_fault|strerror|failed)\b")
 
 
@@ -57,6 +58,11 @@ def compares_status(node):
         return False
     left = node.children[0].bare()
     return left.type == "enum code" and (left.kind == "name" or left.operator == "=")
+
+
+def is_verdict(path, node):
+    """A call's status may be a refusal, except in src/ca, which has struct ca_result for those."""
+    return not path.startswith("src/ca/") and any(tested(n).kind == "call" for n in leaves(node))
 
 
 def is_propagation(node):
@@ -104,10 +110,11 @@ def rule_of_choice(branches):
 
 def records_refusal(node):
     """Does it hand a struct ca_result to a check, which would write its refusal there?"""
+    types = {f"struct {name} *" for name in ("ca_result", *HOLDS_RESULT.findall(node.source))}
     return any(
         n.kind == "call"
         and n.name != "refused"
-        and any(argument.type == "struct ca_result *" for argument in n.children[1:])
+        and any(a.type.removeprefix("const ") in types for a in n.children[1:])
         for n in node.walk()
     )
 
@@ -204,6 +211,8 @@ def mutants_of(path, flags):
     for function in syntax.functions(path, flags):
         seen = Counter()
         for node, value, rule in sorted(Function(function).found, key=lambda m: m[0].start):
+            if rule == "propagation" and is_verdict(path, node):
+                rule = None
             change = f"{node.bare().text} -> {str(value).lower()}"
             seen[change] += 1
             change += f" #{seen[change]}" if seen[change] > 1 else ""
@@ -231,7 +240,7 @@ def with_switches(path, mutants):
 
 def main(path, copy, *flags):
     mutants = mutants_of(path, flags)
-    text = with_switches(path, [m for m in mutants if not m["excluded"]])
+    text = with_switches(path, mutants)
     Path(copy + ".json").write_text(json.dumps(mutants))
     Path(copy).write_text(text, encoding="latin-1")
 

@@ -41,8 +41,22 @@ def module_of(mutant):
 def score(name, mutants):
     killed = sum(m["killed"] for m in mutants)
     permille = 1000 * killed // len(mutants) if mutants else 1000
-    print(f"{name:10} {killed:5} of {len(mutants):5} killed  {permille / 10:5.1f}%")
+    print(f"{name:12} {killed:5} of {len(mutants):5} killed  {permille / 10:5.1f}%")
     return permille / 10
+
+
+def describe(m):
+    why = f"tests that pass with it: {m['tests']}" if m["tests"] else "no test reaches it"
+    return f"{m['file']}:{m['line']} {m['function']}: {m['change']}  ({why}; MUTANT={m['id']})"
+
+
+def show_excluded(mutants):
+    """For a review of the rules: a survivor here may be a guard that a rule hides."""
+    for m in mutants:
+        if not m["killed"]:
+            print(f"{m['excluded']}: {describe(m)}")
+    for rule in sorted({m["excluded"] for m in mutants}):
+        score(rule, [m for m in mutants if m["excluded"] == rule])
 
 
 def show(mutants, rows, whole):
@@ -51,9 +65,7 @@ def show(mutants, rows, whole):
     unlisted = [m for key, m in survivors.items() if key not in rows]
     stale = [key for key in rows if key not in survivors]
     for m in unlisted:
-        why = f"tests that pass with it: {m['tests']}" if m["tests"] else "no test reaches it"
-        print(f"FAIL survivor {m['file']}:{m['line']} {m['function']}: {m['change']}"
-              f"  ({why}; MUTANT={m['id']})")  # fmt: skip
+        print(f"FAIL survivor {describe(m)}")
     for file, *mutant in stale:
         print(f"FAIL stale row, killed or gone: {file} {': '.join(mutant)}")
     reasons = Counter(rows[key].split(":")[0] for key in survivors if key in rows)

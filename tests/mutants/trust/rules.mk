@@ -13,10 +13,11 @@ $(TRUST_SRCS:%=$(TRUST)/%): $(TRUST)/%.c: $(B)/obj/%.o $(TRUST_TOOL)/generate.py
 	@mkdir -p $(@D)
 	@python3 -B $(TRUST_TOOL)/generate.py $*.c $@ $(ALL_CFLAGS) -w
 
-# Undefined behavior ends the test, as it does in the lane `sanitizers`.
+# Undefined behavior ends the test, as it does in the lane `sanitizers`.  Fortification
+# would rename calls that tests wrap, such as poll.
 $(TRUST_SRCS:%.c=$(TRUST)/%.o): %.o: %.c $(TRUST_TOOL)/switch.h
 	@echo "  CC    $<"
-	@$(CC) $(ALL_CFLAGS) -I$(TRUST_TOOL) -w -O1 -g0 \
+	@$(CC) $(ALL_CFLAGS) -I$(TRUST_TOOL) -w -O1 -g0 -U_FORTIFY_SOURCE \
 		-fsanitize=undefined -fsanitize-undefined-trap-on-error -c -o $@ $<
 
 trust_libs = $(foreach m,$(1) $(DEPS_$(1)), \
@@ -35,4 +36,4 @@ $(foreach m,$(TRUST_MODULES),$(eval $(call trust_rules,$(m))))
 trust-mutants: $(TRUST_PROGRAMS)
 	@python3 -B $(TRUST_TOOL)/run.py $(TRUST) $(TRUST_TOOL)/survivors.txt $(if $(FRESH),--fresh) \
 		--sources $(TRUST_SRCS) --programs $(TRUST_PROGRAMS) --only $(FILES) \
-		$(if $(BUDGET),--budget $(BUDGET))
+		$(if $(EXCLUDED),--excluded) $(if $(BUDGET),--budget $(BUDGET))

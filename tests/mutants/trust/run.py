@@ -1,7 +1,7 @@
 """Runs the unit tests against each mutant, and compares the survivors with survivors.txt.
 
 usage: run.py FOLDER SURVIVORS --sources FILE... --programs PROGRAM...
-              [--only PATH...] [--fresh] [--budget SECONDS]
+              [--only PATH...] [--fresh] [--excluded] [--budget SECONDS]
 
 FOLDER has the copies that generate.py made, and the test programs, built from them, as
 tests/unit/MODULE/test_NAME.  ../README.md describes the method.
@@ -218,6 +218,7 @@ def arguments():
     parser.add_argument("--programs", nargs="+", required=True)
     parser.add_argument("--only", nargs="*", default=[])
     parser.add_argument("--fresh", action="store_true")
+    parser.add_argument("--excluded", action="store_true")
     parser.add_argument("--budget", type=float, default=float("inf"))
     return parser.parse_args()
 
@@ -232,13 +233,16 @@ def main():
     if not files:
         sys.exit(f"files.txt has no file that begins with {' or '.join(args.only)}")
     chosen = [m for m in every if m["file"] in files]
-    mutants = [m for m in chosen if not m["excluded"]]
+    mutants = [m for m in chosen if bool(m["excluded"]) == args.excluded]
     kept = Cache(args.folder / "cache.json", args.fresh)
     try:
         tests = tests_by_mutant(args.folder, args.programs, {m["id"]: m for m in every}, kept)
         judge(mutants, tests, kept, args.budget)
     finally:
         kept.save()
+    if args.excluded:
+        report.show_excluded(mutants)
+        return 0
     for rule, count in Counter(m["excluded"] for m in chosen if m["excluded"]).most_common():
         print(f"excluded as {rule}: {count}")
     rows = report.read_rows(args.survivors)

@@ -5,21 +5,29 @@
 #include "world.h"
 
 #include <openssl/ecdsa.h>
+#include <openssl/hmac.h>
 
 #include "base/text.h"
 
 /* clang-format off */
 FAILS(BN_bin2bn, BIGNUM *, NULL, (const uint8_t *p, int n, BIGNUM *r), (p, n, r))
-FAILS(BN_bn2nativepad, int, -1, (const BIGNUM *a, uint8_t *p, int n), (a, p, n))
+FAILS_LATE(BN_bn2nativepad, int, -1, (const BIGNUM *a, uint8_t *p, int n), (a, p, n))
 FAILS(ECDSA_SIG_new, ECDSA_SIG *, NULL, (void), ())
 FAILS(i2d_ECDSA_SIG, int, -1, (const ECDSA_SIG *sig, uint8_t **p), (sig, p))
 FAILS(EVP_MD_CTX_new, EVP_MD_CTX *, NULL, (void), ())
-FAILS(EVP_MD_CTX_copy_ex, int, 0, (EVP_MD_CTX *to, const EVP_MD_CTX *from),
+FAILS_LATE(EVP_MD_CTX_copy_ex, int, 0, (EVP_MD_CTX *to, const EVP_MD_CTX *from),
     (to, from))
-FAILS(EVP_DigestVerifyInit_ex, int, 0,
+FAILS_LATE(EVP_DigestVerifyInit_ex, int, 0,
     (EVP_MD_CTX *md, EVP_PKEY_CTX **c, const char *digest, OSSL_LIB_CTX *lib,
 	const char *query, EVP_PKEY *key, const OSSL_PARAM *p),
     (md, c, digest, lib, query, key, p))
+FAILS_LATE(EVP_PKEY_fromdata_init, int, 0, (EVP_PKEY_CTX *c), (c))
+FAILS_LATE(EVP_PKEY_get_group_name, int, 0,
+    (const EVP_PKEY *key, char *name, size_t size, size_t *len),
+    (key, name, size, len))
+FAILS_LATE(HMAC, uint8_t *, NULL,
+    (const EVP_MD *md, const void *key, int key_len, const uint8_t *p, size_t n,
+	uint8_t *mac, unsigned *len), (md, key, key_len, p, n, mac, len))
 FAILS(json_dumps, char *, NULL, (const json_t *o, size_t flags), (o, flags))
 /* clang-format on */
 
@@ -89,4 +97,23 @@ TEST(no_key_is_read_or_recognized)
 	free(text);
 	fails_closed(reads_key);
 	fails_closed(has_thumbprint);
+}
+
+static struct jws bound;
+
+static bool has_mac(void)
+{
+	return jws_has_mac(&bound, span_str("key"));
+}
+
+TEST(no_mac_verifies)
+{
+	uint8_t mac[SHA256_LEN];
+
+	bound.header = json_pack("{s:s}", "alg", "HS256");
+	buf_add_str(&bound.input, "a.b");
+	HMAC(EVP_sha256(), "key", 3, bound.input.p, bound.input.len, mac, NULL);
+	buf_add(&bound.sig, mac, sizeof(mac));
+	fails_closed(has_mac);
+	jws_free(&bound);
 }

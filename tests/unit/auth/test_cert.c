@@ -1,9 +1,20 @@
 /* Client certificates, shown in a real handshake between two memory BIOs. */
 #include <openssl/ssl.h>
+#include <openssl/x509v3.h>
 
-#include "../test.h"
+#include "../failing.h"
 #include "auth/auth.h"
 #include "world.h"
+
+/* clang-format off */
+FAILS(X509_STORE_new, X509_STORE *, NULL, (void), ())
+FAILS(X509_STORE_CTX_new, X509_STORE_CTX *, NULL, (void), ())
+FAILS_LATE(X509_STORE_CTX_init, int, 0,
+    (X509_STORE_CTX *c, X509_STORE *s, X509 *x, STACK_OF(X509) *more),
+    (c, s, x, more))
+FAILS_LATE(X509_VERIFY_PARAM_set_purpose, int, 0,
+    (X509_VERIFY_PARAM *p, int purpose), (p, purpose))
+/* clang-format on */
 
 static struct world w;
 
@@ -148,6 +159,93 @@ TEST(a_revoked_issuer_s_leaves_are_refused)
 	w.view->issuers[0].state = CA_ISSUER_ACTIVE;
 	SSL_free(server);
 	SSL_free(client);
+}
+
+/* With that certificate, or none. */
+static enum code shown(const struct buf *cert)
+{
+	SSL *client, *server = handshake(cert, w.stranger_key, &client);
+	struct auth_identity id;
+	enum code rc = auth_client_cert(w.view, server, &id, &err);
+
+	SSL_free(server);
+	SSL_free(client);
+	return rc;
+}
+
+static struct world_cert workload(const char *names)
+{
+	return (struct world_cert){.names = names,
+	    .key = w.stranger_key,
+	    .by = w.issuer_key,
+	    .issuer = &w.issuer,
+	    .life_s = 600,
+	    .serial = {0x51}};
+}
+
+TEST(a_client_shows_a_certificate_of_an_issuer_whose_leaves_are_logged)
+{
+	const struct world_cert c = workload("DNS:cart," URI);
+	const struct ca_issuer was = w.view->issuers[0];
+	FREED struct buf cert = {0};
+
+	REFUSED(shown(&cert), E_UNAUTH, "no client certificate");
+	world_cert(&cert, &c);
+	MUST(shown(&cert));
+	w.view->issuers[0].node = 0;
+	assert_true(ca_is_delegated(&w.view->issuers[0]));
+	REFUSED(shown(&cert), E_UNAUTH, "unable to get local issuer");
+	w.view->issuers[0] = was;
+	w.view->issuers[0].cert = span_str("junk");
+	REFUSED(shown(&cert), E_INTERNAL, "could not check");
+	w.view->issuers[0] = was;
+}
+
+static bool is_authenticated(void)
+{
+	const struct world_cert c = workload(URI);
+	FREED struct buf cert = {0};
+
+	world_cert(&cert, &c);
+	return shown(&cert) == E_OK;
+}
+
+TEST(no_certificate_verifies_past_a_failed_call)
+{
+	fails_closed(is_authenticated);
+}
+
+/* The certificate, with the sign of its serial or its purpose changed. */
+static enum code shown_changed(bool negative, const char *purpose)
+{
+	const struct world_cert c = workload(URI);
+	FREED struct buf cert = {0};
+	X509_EXTENSION *ext =
+	    X509V3_EXT_conf_nid(NULL, NULL, NID_ext_key_usage, purpose);
+	uint8_t *der = NULL;
+	X509 *x;
+	int len;
+
+	world_cert(&cert, &c);
+	x = cert_of(&cert);
+	if (negative)
+		X509_get_serialNumber(x)->type = V_ASN1_NEG_INTEGER;
+	assert_true(X509_add_ext(x, ext, -1));
+	assert_true(X509_sign(x, w.issuer_key, EVP_sha256()) > 0);
+	len = i2d_X509(x, &der);
+	buf_clear(&cert);
+	buf_add(&cert, der, (size_t)len);
+	OPENSSL_free(der);
+	X509_EXTENSION_free(ext);
+	X509_free(x);
+	return shown(&cert);
+}
+
+TEST(a_workloads_certificate_is_for_clients_and_has_a_positive_serial)
+{
+	MUST(shown_changed(false, "clientAuth"));
+	REFUSED(shown_changed(false, "serverAuth"), E_UNAUTH, "purpose");
+	REFUSED(shown_changed(true, "clientAuth"), E_UNAUTH, "not a serial");
 }
 
 TEST(an_operator_is_a_registered_key_with_a_role)

@@ -125,6 +125,21 @@ TEST(a_pods_machine_is_taken_if_it_is_a_kubernetes_name)
 	assert_string_equal(id.machine, "");
 }
 
+TEST(an_identity_that_is_too_long_is_not_cut_short)
+{
+	static char domain[CA_URI_MAX];
+
+	memset(domain, 'a', sizeof(domain) - 1);
+	v->trust_domain = span_str(domain);
+	assert_int_not_equal(with_claims(NULL, NULL), E_OK);
+}
+
+TEST(only_a_string_is_an_audience)
+{
+	east->audiences[0] = SPAN_EMPTY;
+	REFUSED(with_claims("[\"istio-ca\"]", "[7]"), E_UNAUTH, "audience");
+}
+
 TEST(a_token_is_three_parts_of_base64url)
 {
 	static const char *const rows[][2] = {{"", "is empty"},
@@ -185,6 +200,9 @@ TEST(a_key_verifies_only_under_its_algorithm_and_its_key_id_if_it_has_one)
 	UNVERIFIED(show(world_token(w.rsa, "RS256",
 			    "{\"alg\":\"PS256\",\"kid\":\"four\"}", claims),
 	    NULL, NULL));
+	UNVERIFIED(
+	    show(world_token(w.rsa, "RS256", "{\"alg\":\"RS512\"}", claims),
+		NULL, NULL));
 	free(claims);
 	west->keys[0].kid = SPAN_EMPTY;
 	MUST(signed_by(w.west, "{\"alg\":\"ES256\",\"kid\":\"any\"}"));
@@ -223,6 +241,24 @@ TEST(an_unusable_key_verifies_nothing_and_costs_no_other_key)
 	auth_keys_unref(NULL);
 }
 
+static bool rsa_fits(size_t bits)
+{
+	uint8_t n[1100], e[] = {1, 0, 1};
+	OSSL_PARAM params[] = {OSSL_PARAM_BN("n", n, bits / 8),
+	    OSSL_PARAM_BN("e", e, sizeof(e)), OSSL_PARAM_END};
+	EVP_PKEY_CTX *ctx = EVP_PKEY_CTX_new_from_name(NULL, "RSA", NULL);
+	EVP_PKEY *key = NULL;
+	bool fits;
+
+	memset(n, 0xff, sizeof(n));
+	HOLDS(EVP_PKEY_fromdata_init(ctx) == 1 &&
+	      EVP_PKEY_fromdata(ctx, &key, EVP_PKEY_PUBLIC_KEY, params) == 1);
+	fits = jwt_alg_fits(jwt_alg_find(span_str("RS256")), key);
+	EVP_PKEY_free(key);
+	EVP_PKEY_CTX_free(ctx);
+	return fits;
+}
+
 TEST(an_algorithm_takes_only_keys_of_its_type)
 {
 	EVP_PKEY *group = EVP_PKEY_Q_keygen(NULL, NULL, "ED25519");
@@ -233,6 +269,8 @@ TEST(an_algorithm_takes_only_keys_of_its_type)
 	assert_int_equal(EVP_PKEY_CTX_set_group_name(ctx, "ffdhe2048"), 1);
 	assert_int_equal(EVP_PKEY_paramgen(ctx, &dh), 1);
 	assert_false(jwt_alg_fits(jwt_alg_find(span_str("RS256")), dh));
+	assert_true(rsa_fits(8192));
+	assert_false(rsa_fits(8200));
 	assert_false(jwt_alg_fits(jwt_alg_find(span_str("ES256")), group));
 	EVP_PKEY_free(dh);
 	EVP_PKEY_free(group);
@@ -273,6 +311,21 @@ TEST(keys_that_are_not_logged_count_only_where_operators_leave_them_to_nodes)
 	UNVERIFIED(with_unlogged("west", 0));
 	west->removed = true;
 	UNVERIFIED(with_unlogged("west", 1));
+}
+
+TEST(keys_that_are_not_logged_must_be_a_whole_set)
+{
+	struct auth_unlogged u = {.edition = 1, .cluster = "west"};
+	struct auth_keys *keys;
+
+	west->keys_by_node = true;
+	MUST(auth_keys_make(v, &keys, &err));
+	assert_int_equal(auth_keys_add(keys, &u, &err), E_INVAL);
+	add_set(&u.jwks);
+	u.jwks.failed = true;
+	assert_int_equal(auth_keys_add(keys, &u, &err), E_NOMEM);
+	buf_free(&u.jwks);
+	auth_keys_unref(keys);
 }
 
 /* ---- Key sets ---- */

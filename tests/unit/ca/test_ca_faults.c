@@ -164,3 +164,25 @@ TEST(opening_and_restoring_notice)
 	assert_true(exhaust(open_restore_view, &w.mem) >= 50);
 	world_close(&w);
 }
+
+static enum code signed_inputs(void *arg, struct err *e)
+{
+	const struct ca_bundle *b = arg;
+	FREED struct buf bundle = {0}, chain = {0};
+
+	return ca_bundle_input(&bundle, b) &&
+		       ca_upstream_input(
+			   &chain, &(struct ca_view){0}, &b->upstream)
+		   ? E_OK
+		   : err_nomem(e);
+}
+
+TEST(the_root_key_is_not_given_half_of_a_corporate_chain_to_sign)
+{
+	static const uint8_t text[9000];
+	struct ca_bundle b = {.upstream = {.certs = {span_of(text, 1000)},
+				  .urls = {span_of(text, sizeof(text))},
+				  .certs_n = 1}};
+
+	assert_true(exhaust(signed_inputs, &b) >= 4);
+}

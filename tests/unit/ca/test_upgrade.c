@@ -108,6 +108,31 @@ TEST(no_member_confirms_for_another)
 	refused_at_6(en, E_CONFLICT, "not signed with its API key");
 }
 
+TEST(a_confirmation_from_a_clock_that_is_ahead_counts)
+{
+	struct ca_entry *en = finalize(7);
+
+	en->confirmations[2].time_ms = w.now_ms + CA_CONFIRMATION_MS;
+	sign_as(&en->confirmations[2], 3);
+	expect(world_apply(&w, en), CA_OK, "");
+}
+
+TEST(only_the_first_genesis_brings_a_level_and_only_one_that_is_known)
+{
+	struct ca_entry *en = world_genesis(&w);
+
+	en->format = CA_LEVEL_1_1;
+	en->u.genesis.level = cmd_level(CA_LEVEL_1_1).u.set_level;
+	refused_at_6(en, E_CONFLICT, "feature level");
+	world_close(&w);
+	world_open(&w);
+	en = world_genesis(&w);
+	en->u.genesis.level = cmd_level(99).u.set_level;
+	assert_int_equal(
+	    ca_apply(w.ca, 1, en, span_str("genesis"), &w.result, &err),
+	    E_UNSUPPORTED);
+}
+
 TEST(a_confirmation_counts_for_a_minute_either_way)
 {
 	struct ca_entry *en = finalize(7);

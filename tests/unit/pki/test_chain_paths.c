@@ -91,6 +91,18 @@ TEST(during_a_migration_chains_lead_to_the_imported_root)
 	IS(got, issuer, root);
 }
 
+TEST(an_imported_ca_that_cannot_be_read_is_no_parent)
+{
+	struct pki_path p = {0};
+
+	company_ca_set(mid, "nameConstraints", "DER:0500");
+	company_ca_sign(mid, old, NULL, 0);
+	b.certs[2] = DER(mid);
+	b.cross = DER(mid);
+	pki_path_add_imported(&p, &v);
+	IS(p, mid);
+}
+
 TEST(imported_cas_that_certify_each_other_make_no_endless_chain)
 {
 	b.certs[1] = DER(below(old->key, "old", mid));
@@ -214,6 +226,12 @@ TEST(an_imported_cas_constraints_spare_a_nodes_certificate)
 	REFUSED(pki_leaf_allowed(&v, &is, &i, &err), E_DENIED, "CN=mid");
 	i.profile = CA_PROFILE_NODE;
 	MUST(pki_leaf_allowed(&v, &is, &i, &err));
+	company_ca_set(root, "nameConstraints", "excluded;DNS:other");
+	company_ca_sign(root, root, NULL, 0);
+	v.root_cert = DER(root);
+	v.upstream =
+	    (struct ca_upstream){.certs = {span_str("junk")}, .certs_n = 1};
+	REFUSED(pki_leaf_allowed(&v, &is, &i, &err), E_DENIED, "not valid DER");
 	chain_free(&own);
 }
 

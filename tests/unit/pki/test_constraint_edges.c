@@ -37,6 +37,7 @@ TEST(a_ca_whose_constraints_cannot_be_read_allows_nothing)
 	static const char *const rows[][2] = {
 	    {"nameConstraints", "DER:0500"},
 	    {"nameConstraints", "DER:30020500"},
+	    {"extendedKeyUsage", "DER:30050601"},
 	    {"nameConstraints", "DER:3004a0023000"},
 	    {"nameConstraints", "DER:3007a0053003020161"},
 	    {"nameConstraints", "DER:3007a0053003820561"},
@@ -68,6 +69,14 @@ TEST(a_certificate_that_lacks_a_field_allows_nothing)
 	p = (struct pki_path){.n = 1};
 	for (size_t i = 0; i < ROWS(rows); i++) {
 		p.certs[0] = tree_bytes(rows[i]);
+		REFUSED(dns("a"), E_DENIED, "not valid DER");
+	}
+	/* Certificates that end after their serial, signature, issuer... */
+	for (int n = 0; n < 5; n++) {
+		char text[60];
+
+		snprintf(text, sizeof(text), "30{30{%.*s}}", 6 + 4 * n, TBS5);
+		p.certs[0] = tree_bytes(text);
 		REFUSED(dns("a"), E_DENIED, "not valid DER");
 	}
 	p.certs[0] = tree_bytes("300f300d" TBS5);
@@ -102,6 +111,11 @@ TEST(names_are_matched_by_their_form)
 	    {"DER:3006a10430028200", "a", PKI_NAME_DNS, "excluded: \"\""},
 	    {"excluded;DNS:a.example", "*.elpmaxe", PKI_NAME_DNS, NULL},
 	    {"DER:3006a00430028600", "spiffe://td", PKI_NAME_URI, "permitted"},
+	    {"DER:3006a00430028100", "a@example", PKI_NAME_EMAIL, "permitted"},
+	    {"DER:3006a00430028600", "spiffe:///a", PKI_NAME_URI, NULL},
+	    {"excluded;DNS:.example", "*.example", PKI_NAME_DNS, "excluded"},
+	    {"excluded;DNS:a.example,excluded;DNS:example", "a.example",
+		PKI_NAME_DNS, "(excluded: a.example)"},
 	    {"permitted;URI:td", "spiffe:td", PKI_NAME_URI, "permitted"},
 	    {"permitted;email:@example", "a@example", PKI_NAME_EMAIL, NULL},
 	    {"permitted;email:a@example", "a@x.example", PKI_NAME_EMAIL,
@@ -118,6 +132,27 @@ TEST(names_are_matched_by_their_form)
 			    &p, rows[i].type, S(rows[i].name), &err),
 		    rows[i].why != NULL ? E_DENIED : E_OK, rows[i].why);
 	}
+}
+
+TEST(a_directory_name_that_cannot_be_read_is_in_no_subtree)
+{
+	/* It permits O=a. */
+	under(NAMES("DER:3014a0123010a40e300c310a3008060355040a0c0161"));
+	REFUSED(pki_path_allows_name(
+		    &p, PKI_NAME_DIRECTORY, tree_bytes("30{31{05{}}}"), &err),
+	    E_DENIED, "is malformed");
+	REFUSED(pki_path_allows_name(&p, PKI_NAME_DIRECTORY,
+		    tree_bytes("30{31{30{06{55040a}0c{'b'}}}05{}}"), &err),
+	    E_DENIED, "(malformed)\" violates");
+}
+
+TEST(a_ca_that_cannot_be_read_allows_no_leaf_and_no_usage)
+{
+	const struct ca_issue i = {0};
+
+	under(NAMES("DER:0500"));
+	REFUSED(pki_path_allows_leaf(&p, &i, &err), E_DENIED, "not valid DER");
+	REFUSED(pki_path_allows_usages(&p, 0, &err), E_DENIED, "not valid DER");
 }
 
 TEST(a_common_name_is_constrained_if_openssl_takes_it_for_a_host)
@@ -212,6 +247,24 @@ TEST(a_pattern_is_tried_inside_and_outside_of_each_subtree)
 	fits(false);
 }
 
+TEST(a_wildcard_is_tried_with_a_name_that_it_covers)
+{
+	static const char *const patterns[] = {"*.example", "**.example"};
+
+	fresh(CA_DOOR_VAULT)->dns_n = 1;
+	under(NAMES("permitted;DNS:other"));
+	for (size_t i = 0; i < ROWS(patterns); i++) {
+		profile.dns[0] = S(patterns[i]);
+		REFUSED(fit(), E_DENIED, "name any-name.example violates");
+	}
+	under(NAMES("permitted;DNS:.a.example"));
+	fits(false);
+	under(NAMES("DER:3006a10430028100")); /* an empty email constraint */
+	fresh(CA_DOOR_VAULT)->emails_n = 1;
+	profile.emails[0] = S("*@example");
+	fits(true);
+}
+
 TEST(a_network_is_tried_at_the_edges_of_each_range)
 {
 	under(NAMES("permitted;IP:192.0.2.128/255.255.255.128"));
@@ -241,6 +294,13 @@ TEST(only_fixed_fields_that_place_a_subject_are_compared_with_a_directory)
 	fits(true);
 	profile.subject[0] = S("O=b");
 	REFUSED(fit(), E_DENIED, "CN=any-name,O=b");
+	profile.doors = 0; /* a workload's certificate has no such subject */
+	fits(true);
+	profile.doors = CA_DOOR_VAULT;
+	profile.allowed_subject[profile.allowed_subject_n++] = S("O=*");
+	fits(false);
+	profile.subject[0] = S("O=a");
+	fits(true);
 }
 
 TEST(only_the_meshs_profile_istiod_needs_all_of_its_names)
@@ -267,4 +327,13 @@ TEST(istiods_usual_name_is_not_asked_for_once_it_has_a_profile)
 	profile.accounts[profile.accounts_n++] = S("istio-system/istiod");
 	MUST(pki_fit_view(&p, &v, false, &warnings, &err));
 	assert_int_equal(warnings.len, 0);
+}
+
+TEST(the_mesh_needs_both_tls_usages)
+{
+	const struct ca_view v = {.trust_domain = S(TD)};
+
+	under(WITH("extendedKeyUsage", "serverAuth"));
+	REFUSED(pki_fit_view(&p, &v, false, &warnings, &err), E_DENIED,
+	    "workload certificates: clientAuth");
 }

@@ -1,5 +1,7 @@
 #include "tree.h"
 
+#include "pki/x509/der.h"
+
 #define THINGS_MAX 128
 
 static struct company_ca cas[THINGS_MAX];
@@ -72,14 +74,45 @@ struct span tree_crl(const struct company_ca *ca, struct company_crl crl)
 	return buf_span(der);
 }
 
-struct span tree_bytes(const char *hex)
+static unsigned digit(char hex)
+{
+	int value = OPENSSL_hexchar2int((uint8_t)hex);
+
+	assert_true(value >= 0);
+	return (unsigned)value;
+}
+
+/* The content begins at `at`, and its tag is the byte before. */
+static void close_value(struct buf *out, size_t at)
+{
+	uint8_t tag = out->p[at - 1];
+
+	memmove(out->p + at - 1, out->p + at, out->len - at);
+	out->len--;
+	der_end(out, at - 1, tag);
+}
+
+struct span tree_bytes(const char *text)
 {
 	struct buf *out = next_buf();
-	long len = 0;
-	uint8_t *bytes = OPENSSL_hexstr2buf(hex, &len);
+	size_t open[16] = {0}, depth = 0;
 
-	assert_true(bytes != NULL && buf_add(out, bytes, (size_t)len));
-	OPENSSL_free(bytes);
+	for (const char *p = text; *p != '\0'; p++) {
+		if (*p == '{') {
+			assert_true(depth < ROWS(open));
+			open[depth++] = out->len;
+		} else if (*p == '}' && depth > 0) {
+			close_value(out, open[--depth]);
+		} else if (*p == '\'') {
+			while (*++p != '\'')
+				buf_add_u8(out, (uint8_t)*p);
+		} else {
+			buf_add_u8(
+			    out, (uint8_t)(digit(p[0]) << 4 | digit(p[1])));
+			p++;
+		}
+	}
+	assert_true(depth == 0 && !out->failed);
 	return buf_span(out);
 }
 

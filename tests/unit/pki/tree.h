@@ -21,8 +21,9 @@ struct company_ca *tree_valid(
 /* As a reader of its DER has it. */
 X509 *tree_x509(const struct company_ca *ca);
 struct span tree_crl(const struct company_ca *ca, struct company_crl crl);
-/* The bytes of that hexadecimal text. */
-struct span tree_bytes(const char *hex);
+/* The bytes of hexadecimal text.  It may have 'literal text', and DER values
+ * without their lengths, as in 30{02{01}}. */
+struct span tree_bytes(const char *text);
 /* The key is freed with the rest. */
 EVP_PKEY *tree_key(EVP_PKEY *key);
 void tree_clear(void);

@@ -7,7 +7,14 @@ LDFLAGS_test_disarm := -Wl,--wrap=clock_unix_ms
 LDFLAGS_test_replies := -Wl,--wrap=child_main,--wrap=sendmsg,--wrap=poll
 # test_hsm is its own HSM helper.
 LDFLAGS_test_hsm := -Wl,--wrap=platform_own_program
-# test_signer_rules lets an hour pass.
-LDFLAGS_test_signer_rules := -Wl,--wrap=clock_unix_ms
+# test_signer_rules lets an hour pass, and the seccomp filter fail.
+LDFLAGS_test_signer_rules := -Wl,--wrap=clock_unix_ms,--wrap=sandbox_lock
 LDFLAGS_test_signer_failures = $(call failing,signer/test_signer_failures) \
-	-Wl,--wrap=seccomp_rule_add,--wrap=seccomp_load
+	-Wl,--wrap=seccomp_rule_add,--wrap=seccomp_load,--wrap=EVP_PKEY_CTX_new_from_name
+# test_keygen lets each step of the key generator's start fail.
+LDFLAGS_test_keygen := -Wl,--wrap=sandbox_isolate,--wrap=sandbox_lock_keygen \
+	-Wl,--wrap=sodium_init,--wrap=i2d_PrivateKey
+# test_requests has a socket that fails.
+LDFLAGS_test_requests := -Wl,--wrap=recvmmsg
+# test_key_files counts how often a folder is synced.
+LDFLAGS_test_key_files := -Wl,--wrap=fs_sync_parent

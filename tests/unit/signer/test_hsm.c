@@ -3,6 +3,7 @@
 #include "one.h"
 
 #include <limits.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -57,6 +58,12 @@ static int serve(void)
 		size_t len = sizeof(a) - (strcmp(uri, "short") == 0);
 
 		signatures += q.sign;
+		if (q.sign && strcmp(uri, "cuts signatures") == 0)
+			len--;
+		if (q.sign && strcmp(uri, "mixes keys up") == 0) {
+			q.number++;
+			a = answer_to(&q);
+		}
 		if (strcmp(uri, "exits") == 0)
 			break;
 		if (strcmp(uri, "oversized") == 0)
@@ -109,6 +116,53 @@ TEST(a_helper_that_gives_no_key_is_reported_with_its_reason)
 		    E_UNAVAILABLE, rows[i][1]);
 	assert_int_equal(unlink(own), 0);
 	REFUSED(keys_open(&keys, w.dir, "works", &err), E_IO, "cannot start");
+}
+
+TEST(a_uri_that_does_not_fit_a_packet_is_not_sent)
+{
+	const size_t len = 8 << 20;
+	char *uri = calloc(1, len + 1);
+	enum code rc;
+
+	memset(uri, 'a', len);
+	rc = keys_open(&keys, w.dir, uri, &err);
+	free(uri);
+	assert_int_equal(rc, E_IO);
+	assert_non_null(strstr(err.text, "cannot send the PKCS#11 URI"));
+}
+
+TEST(a_signer_does_not_start_with_an_hsm_that_signs_wrongly)
+{
+	static const uint8_t mesh_key[CA_MESH_KEY_LEN];
+	struct signer_config c = config();
+	struct ca_issuer_keys next;
+
+	c.token = "mixes keys up";
+	REFUSED(signer_start(&s, &c, &err), E_CORRUPT, "does not match");
+	assert_int_not_equal(
+	    signer_keys_first(w.dir, "cuts signatures", mesh_key, &next, &err),
+	    E_OK);
+}
+
+TEST(a_signer_with_an_hsm_reads_no_rsa_key_file)
+{
+	const char sealed[100] = "QSRSAK01";
+	struct signer_config c = config();
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "%s/issuer-%040d.sealed", w.dir, 0);
+	MUST(fs_create(path, span_of(sealed, sizeof(sealed)), 0600, &err));
+	c.token = "works";
+	MUST(signer_start(&s, &c, &err));
+}
+
+TEST(a_helper_that_was_reaped_is_not_waited_for)
+{
+	MUST(keys_open(&keys, w.dir, "works", &err));
+	assert_int_equal(shutdown(keys.token.fd, SHUT_WR), 0);
+	assert_int_equal(waitpid(keys.token.pid, NULL, 0), keys.token.pid);
+	keys_close(&keys);
+	assert_int_equal(keys.token.pid, 0);
 }
 
 TEST(an_hsm_has_p256_keys_only_and_its_helper_ends_with_them)

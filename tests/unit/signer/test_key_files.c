@@ -15,6 +15,18 @@ static const uint8_t file_key[RSA_FILE_KEY_LEN] = {1};
 static struct signer_keys keys;
 static struct rsa_store *store;
 
+static int syncs;
+
+enum code __wrap_fs_sync_parent(const char *path, struct err *e);
+
+enum code __wrap_fs_sync_parent(const char *path, struct err *e)
+{
+	(void)path;
+	(void)e;
+	syncs++;
+	return E_OK;
+}
+
 void before_each(void)
 {
 	world_open(&w);
@@ -80,6 +92,10 @@ TEST(a_credential_counts_only_if_its_file_is_there)
 
 	assert_int_equal(setenv("CREDENTIALS_DIRECTORY", w.dir, 1), 0);
 	assert_false(signer_seal_given(path));
+	memset(path, '/', sizeof(path) - 1); /* no file's name fits behind it */
+	path[sizeof(path) - 1] = '\0';
+	assert_int_equal(setenv("CREDENTIALS_DIRECTORY", path, 1), 0);
+	assert_false(signer_seal_given(path));
 	assert_int_equal(unsetenv("CREDENTIALS_DIRECTORY"), 0);
 	assert_false(signer_seal_given(path));
 }
@@ -130,6 +146,85 @@ TEST(a_key_counts_only_under_its_own_name)
 	assert_null(rsa_store_find(store, SPAN_EMPTY));
 	REFUSED(rsa_store_lacks(store, buf_span(&spki), &err), E_CONFLICT,
 	    "damaged");
+}
+
+TEST(a_folder_with_key_files_is_synced_before_one_is_used)
+{
+	FREED struct buf spki = {0}, file = {0};
+	char name[RSA_FILE_NAME_SIZE];
+
+	syncs = 0;
+	reopen(-1);
+	assert_int_equal(syncs, 0);
+	new_key(&spki, &file, name, file_key);
+	put_file(name, buf_span(&file));
+	syncs = 0;
+	reopen(-1);
+	assert_int_equal(syncs, 1);
+}
+
+TEST(a_file_that_is_too_long_is_not_decrypted)
+{
+	static const uint8_t file[RSA_FILE_MAX + 1] = "QSRSAK01";
+	EVP_PKEY *key;
+
+	REFUSED(
+	    rsa_file_open(&key, span_of(file, sizeof(file)), file_key, &err),
+	    E_CORRUPT, "not an encrypted RSA key");
+}
+
+TEST(what_is_no_key_has_no_file_to_restore)
+{
+	reopen(-1);
+	assert_int_equal(
+	    rsa_store_lacks(store, span_str("junk"), &err), E_CONFLICT);
+	assert_null(strstr(err.text, "restore it"));
+}
+
+TEST(only_an_rsa_key_that_is_not_derived_needs_a_file)
+{
+	static const uint8_t mesh_key[CA_MESH_KEY_LEN];
+	struct rsa_search search = {0};
+	struct ca_issuer_keys next;
+	FREED struct buf spki = {0};
+	EVP_PKEY *key;
+
+	MUST(keys_open(&keys, w.dir, NULL, &err));
+	MUST(keys_open_stored(&keys, w.dir, -1, &err));
+	MUST(keys_check_file(&keys, buf_span(&w.other_spki), &err));
+	MUST(derive_rsa(&key,
+	    &(struct derivation){
+		keys.seeds[ffs(CA_KEY_RSA2048) - 1], CA_KEY_RSA2048, 0},
+	    &search, UINT64_MAX, &err));
+	MUST(pki_key_spki(&spki, key, &err));
+	EVP_PKEY_free(key);
+	MUST(keys_check_file(&keys, buf_span(&spki), &err));
+	/* Without a log there is no feature level, and no key generator. */
+	MUST(keys_next(&keys, CA_KEY_RSA2048, NULL, mesh_key, &next, &err));
+	keys_close(&keys);
+}
+
+TEST(a_key_that_any_issuer_has_is_not_offered_again_and_is_ready_to_sign)
+{
+	static const uint8_t mesh_key[CA_MESH_KEY_LEN];
+	struct ca_issuer issuers[] = {{.spki = world_issuer_spki(&w, 0)},
+	    {.spki = buf_span(&w.other_spki)}};
+	const struct ca_view v = {
+	    .level = CA_LEVEL_1_1, .issuers = issuers, .issuers_n = 2};
+	const EVP_PKEY_CTX *signing;
+	struct ca_issuer_keys next;
+	struct issuer_key *found;
+
+	MUST(keys_open(&keys, w.dir, NULL, &err));
+	MUST(keys_next(&keys, CA_KEY_P256, &v, mesh_key, &next, &err));
+	assert_true(
+	    span_eq(ca_issuer_spki(&next, 0), world_issuer_spki(&w, 1)));
+	MUST(keys_find(&keys, issuers[0].spki, &found, &err));
+	signing = found->signing;
+	assert_non_null(signing);
+	MUST(keys_find(&keys, issuers[0].spki, &found, &err));
+	assert_ptr_equal(found->signing, signing);
+	keys_close(&keys);
 }
 
 TEST(other_files_take_no_room_from_keys)

@@ -5,12 +5,14 @@
 #include <poll.h>
 #include <signal.h>
 #include <sys/socket.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 /* The made-up signer sends this right after its hello, if len is not 0. */
 static struct msg_reply reply;
 static size_t reply_bytes;
 static int send_errno, poll_errno; /* for the next call; 0: it works */
+static int polls;
 
 _Noreturn void __wrap_child_main(
     int fd, pid_t parent, const struct signer_config *c);
@@ -51,6 +53,7 @@ ssize_t __wrap_sendmsg(int fd, const struct msghdr *m, int flags)
 
 int __wrap_poll(struct pollfd *p, nfds_t n, int timeout_ms)
 {
+	polls++;
 	return poll_errno != 0 ? fail_once(&poll_errno)
 			       : __real_poll(p, n, timeout_ms);
 }
@@ -120,7 +123,42 @@ TEST(a_poll_that_fails_is_not_repeated)
 {
 	start(0, 0);
 	poll_errno = ENOMEM;
+	polls = 0;
 	GONE(call(), "does not answer");
+	assert_int_equal(polls, 1);
+}
+
+TEST(a_reply_is_not_read_twice_for_the_errno_of_an_earlier_call)
+{
+	start(MSG_LEAF, 0);
+	ask(1, &leaf);
+	errno = EINTR;
+	MUST(signer_receive(s, &answer, &err));
+}
+
+TEST(a_signer_that_dies_with_a_request_unread_has_exited)
+{
+	int status;
+
+	start(0, 0);
+	kill(signer_pid(s), SIGSTOP);
+	assert_true(waitpid(signer_pid(s), &status, WUNTRACED) > 0);
+	ask(1, &leaf);
+	kill(signer_pid(s), SIGKILL);
+	assert_true(readable(10000));
+	GONE(signer_receive(s, &answer, &err), "has exited");
+}
+
+TEST(a_signer_that_was_reaped_is_not_waited_for)
+{
+	int status;
+
+	start(0, 0);
+	kill(signer_pid(s), SIGKILL);
+	assert_true(waitpid(signer_pid(s), &status, 0) > 0);
+	signer_stop(s);
+	s = NULL;
+	assert_int_equal(errno, ECHILD);
 }
 
 TEST(a_signer_that_exits_is_told_from_one_that_is_silent)

@@ -1,6 +1,7 @@
 /* The signer ends, and says why, at a request that no node would send. */
 #include "one.h"
 
+#include <errno.h>
 #include <signal.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
@@ -8,6 +9,26 @@
 
 static int node, said; /* the signer's socket and its stderr */
 static pid_t pid;
+
+static int recv_errno; /* of the next signer's first read; 0: it works */
+
+int __real_recvmmsg(
+    int fd, struct mmsghdr *m, unsigned n, int flags, struct timespec *wait);
+int __wrap_recvmmsg(
+    int fd, struct mmsghdr *m, unsigned n, int flags, struct timespec *wait);
+
+int __wrap_recvmmsg(
+    int fd, struct mmsghdr *m, unsigned n, int flags, struct timespec *wait)
+{
+	int got = __real_recvmmsg(fd, m, recv_errno != 0 ? 1 : n,
+	    recv_errno != 0 ? flags | MSG_PEEK : flags, wait);
+
+	if (recv_errno == 0)
+		return got;
+	errno = recv_errno;
+	recv_errno = 0;
+	return -1;
+}
 
 void before_all(void)
 {
@@ -139,4 +160,15 @@ TEST(the_signer_ends_when_it_cannot_answer)
 	shutdown(node, SHUT_RD);
 	send_padded(LEAF(.id = 1), sizeof(struct msg_leaf), 0);
 	ends(0, "");
+}
+
+TEST(the_signer_reads_again_after_a_signal_and_after_no_other_error)
+{
+	for (int interrupted = 0; interrupted < 2; interrupted++) {
+		recv_errno = interrupted ? EINTR : EIO;
+		start();
+		recv_errno = 0;
+		send_padded("x", 1, 0);
+		ends(interrupted, interrupted ? "what=packet" : "");
+	}
 }

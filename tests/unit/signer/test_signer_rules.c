@@ -25,6 +25,17 @@ uint64_t __wrap_clock_unix_ms(void)
 	return __real_clock_unix_ms() + (ahead_ms != NULL ? *ahead_ms : 0);
 }
 
+static bool no_filter; /* the next signer cannot load one */
+
+enum code __real_sandbox_lock(int kept_fd, int helper_fd, struct err *e);
+enum code __wrap_sandbox_lock(int kept_fd, int helper_fd, struct err *e);
+
+enum code __wrap_sandbox_lock(int kept_fd, int helper_fd, struct err *e)
+{
+	return no_filter ? err_set(e, E_INTERNAL, "no filter")
+			 : __real_sandbox_lock(kept_fd, helper_fd, e);
+}
+
 static const char *path_of(const char *name)
 {
 	static char path[PATH_MAX];
@@ -74,6 +85,7 @@ void before_each(void)
 	struct ca_genesis g;
 
 	*ahead_ms = 0;
+	no_filter = false;
 	s = NULL;
 	world_open(&w);
 	world_genesis(&w, &g);
@@ -172,6 +184,19 @@ TEST(the_signer_of_a_removed_node_answers_for_no_member)
 	REFUSED(sign_by(share.issuer), E_CONFLICT, "node was removed");
 	certify(buf_span(&w.other_spki), 2, w.now_s, CA_ISSUER_LIFE_S);
 	REFUSED(sign_by(share.issuer), E_CONFLICT, "no root-signed issuer");
+}
+
+TEST(an_active_issuer_of_a_removed_node_signs_no_leaf)
+{
+	struct ca_node node = {.id = 1, .removed = true};
+	const struct ca_issuer is = {.node = 1, .state = CA_ISSUER_ACTIVE};
+	const struct ca_view v = {.nodes = &node, .nodes_n = 1};
+	struct ca_issue i = world_leaf(&w, URI);
+	FREED struct buf sig = {0};
+
+	REFUSED(leaf_sign(&(struct leaf_issuer){.trust = &v, .issuer = &is},
+		    w.now_s, &i, &sig, &err),
+	    E_CONFLICT, "node was removed");
 }
 
 TEST(an_issuer_that_has_not_begun_signs_no_crl)
@@ -277,6 +302,24 @@ TEST(the_offline_window_covers_neither_a_protocol_nor_the_sharing_of_a_key)
 	REFUSED(signer_seal_share(s, &share, &err), E_UNAVAILABLE, "last hour");
 }
 
+TEST(ocsp_needs_a_recent_head_whatever_the_offline_window)
+{
+	struct ca_responder responder = {.not_after_s = 1};
+	struct ocsp_answer ocsp = {0};
+	uint8_t sig[CA_ANY_SIG_MAX];
+
+	feed_genesis();
+	allow_a_ca(86400);
+	REFUSED(signer_sign_responder(s, &responder, sig, &err), E_CONFLICT,
+	    "no root-signed issuer");
+	*ahead_ms = 2 * HOUR_MS;
+	memcpy(responder.issuer, first_issuer(), CA_KEY_ID_LEN);
+	REFUSED(signer_sign_responder(s, &responder, sig, &err), E_UNAVAILABLE,
+	    "within the last hour");
+	REFUSED(signer_sign_ocsp(s, &ocsp, &err), E_UNAVAILABLE,
+	    "within the last hour");
+}
+
 TEST(at_level_6_a_ca_has_the_first_encoding_and_a_level_is_no_denial)
 {
 	struct ca_issue i = world_leaf(&w, URI);
@@ -324,7 +367,8 @@ TEST(a_head_file_that_does_not_add_up_is_reported_and_counts_as_none)
 	FREED struct buf file = {0};
 	uint64_t index;
 
-	start(config());
+	start(config()); /* the file is empty */
+	assert_int_equal(logged("damaged"), 0);
 	feed_genesis();
 	start(config());
 	assert_int_equal(logged("damaged"), 0);
@@ -387,28 +431,14 @@ TEST(the_lost_key_of_each_own_issuer_that_may_still_sign_is_reported_once)
 	assert_int_equal(logged("signer_key_missing"), 1);
 }
 
-/* How many seccomp filters that process has. */
-static long filters_of(long pid)
-{
-	FREED struct buf text = {0};
-	const char *at;
-	char path[64];
-
-	snprintf(path, sizeof(path), "/proc/%ld/status", pid);
-	MUST(fs_read(path, 65536, &text, &err));
-	HOLDS(buf_add_u8(&text, 0));
-	at = strstr((const char *)text.p, "Seccomp_filters:");
-	assert_non_null(at);
-	return strtol(at + strlen("Seccomp_filters:"), NULL, 10);
-}
-
 TEST(the_signer_is_under_seccomp_unless_it_is_told_otherwise)
 {
-	const long own = filters_of(getpid());
 	struct signer_config c = config();
 
-	assert_int_equal(filters_of(signer_pid(s)), own + !SANITIZED);
 	c.no_seccomp = true;
+	no_filter = true;
 	start(c);
-	assert_int_equal(filters_of(signer_pid(s)), own);
+	signer_stop(s);
+	c.no_seccomp = false;
+	REFUSED(signer_start(&s, &c, &err), E_INTERNAL, "no filter");
 }

@@ -280,3 +280,25 @@ TEST(a_read_error_is_not_taken_for_a_missing_account)
 	apply_with_read_errors(set_key(ACCOUNT(3), "", "key3", 0));
 	apply_with_read_errors(order("a.example"));
 }
+
+TEST(rows_of_the_wrong_length_name_no_account_and_no_order)
+{
+	const struct ca_entry *o = APPLIED(order("a.example"));
+	uint8_t key[SHA256_LEN] = {0}, id[CA_ACME_ID_LEN] = {0};
+	FREED struct buf ids = {0}, row = {0};
+	struct span val;
+
+	MUST(state_get(w.ca, CA_T_ACME_ORDER,
+	    span_of(o->u.acme.order, CA_ACME_ID_LEN), &val, &err));
+	buf_add_span(&row, val);
+	memcpy(key, o->u.acme.order, CA_ACME_ID_LEN);
+	put_raw(CA_T_ACME_ORDER, span_of(key, sizeof(key)), buf_span(&row));
+	MUST(acme_orders_of(w.ca, ACCOUNT(1), id, 9, &ids, &err));
+	assert_int_equal(ids.len, CA_ACME_ID_LEN);
+	sha256_of(key, S("key1"));
+	MUST(acme_account_of(w.ca, view(), S("key1"), id, &err));
+	put_raw(CA_T_ACME_KEY, span_of(key, sizeof(key)),
+	    span_of(ACCOUNT(1), SHA256_LEN));
+	assert_int_equal(
+	    acme_account_of(w.ca, view(), S("key1"), id, &err), E_NOTFOUND);
+}

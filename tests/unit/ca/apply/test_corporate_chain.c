@@ -221,3 +221,12 @@ TEST(only_the_next_root_brings_a_chain_and_the_previous_one_keeps_its_own)
 	    CA_OK, "");
 	assert_int_equal(view()->upstream_crls_n, 2);
 }
+
+TEST(a_chain_can_be_tried_outside_of_an_envelope)
+{
+	c = own();
+	w.quick = true;
+	w.result = (struct ca_result){0};
+	MUST(admin_run(w.ca, &c, &w.result, &err));
+	EXPECT(w.result.outcome, CA_OK, "");
+}

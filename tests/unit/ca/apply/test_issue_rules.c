@@ -1,5 +1,6 @@
 /* What a request may carry, and what a trial of another policy says of it. */
 #include "../scene.h"
+#include "ca/tlog/tlog.h"
 
 void before_each(void)
 {
@@ -114,4 +115,77 @@ TEST(clearing_away_goes_on_after_a_restart_and_ends_with_the_pruned_records)
 	    cmd_policy(), c.u.set_policy.retention_s = 90 * DAY_S, CA_OK, "");
 	pass_s(1);
 	assert_int_equal(ca_pruned(w.ca), pruned);
+}
+
+/* So many certificates, and an operator's command after them, are pruned. */
+static void prune(int n)
+{
+	struct span row;
+
+	w.quick = true;
+	COMMAND(
+	    cmd_policy(), c.u.set_policy.retention_s = 30 * DAY_S, CA_OK, "");
+	pass_s(1);
+	assert_int_equal(
+	    state_get(w.ca, CA_T_META, S(META_PRUNED), &row, &err), E_NOTFOUND);
+	issue_many(n);
+	ORDER(cmd_token(&w, "s"));
+	pass_s(31 * DAY_S);
+}
+
+TEST(fewer_pruned_records_than_fill_a_row_are_not_cleared_away)
+{
+	size_t before;
+
+	prune(5);
+	before = records();
+	issue_many(100);
+	assert_int_equal(records(), before + 100);
+}
+
+TEST(every_sixteenth_entry_clears_records_away_and_passes_a_read_error_on)
+{
+	size_t cleared = 0;
+
+	prune(60);
+	for (int k = 0; k < 64; k++) {
+		const size_t before = records();
+		struct ca_entry *entry = world_issue(&w, WEB);
+
+		if (w.ca->meta.tree_size % 16 == 15)
+			apply_with_read_errors(entry);
+		else
+			APPLY(entry);
+		assert_true(
+		    records() > before || w.ca->meta.tree_size % 16 == 0);
+		cleared += before + 1 - records();
+	}
+	assert_true(cleared >= 50);
+}
+
+static void until_a_run_is_cleared(void)
+{
+	size_t before;
+
+	do {
+		before = records();
+		issue_many(1);
+	} while (records() > before);
+}
+
+TEST(clearing_away_passes_over_what_is_cleared_and_stops_at_damage)
+{
+	struct ca_record next;
+	uint8_t key[8];
+	uint64_t run;
+
+	prune(120);
+	until_a_run_is_cleared();
+	run = w.ca->cleared;
+	w.ca->cleared = run - 1;
+	MUST(prune_some(w.ca, &err));
+	assert_int_equal(w.ca->cleared, run);
+	MUST(ca_row_next(w.ca, run, &next.index, &next.raw, &err));
+	put_raw(CA_T_RECORD, number_key(key, next.index), S("\1"));
+	assert_int_equal(prune_some(w.ca, &err), E_CORRUPT);
 }

@@ -298,3 +298,41 @@ TEST(a_damaged_key_among_the_kept_revocations_is_an_error)
 	put_raw(CA_T_LATE, S("\x02short"), SPAN_EMPTY);
 	REFUSED(cover_prune(w.ca, 0, &err), E_CORRUPT, "LATE table");
 }
+
+TEST(a_late_certificate_has_its_issuers_signature)
+{
+	ENTRY(journaled(NULL), i->signature = S("forged"), CA_BAD_SIGNATURE,
+	    "did not sign");
+}
+
+TEST(what_an_agent_got_offline_after_its_block_is_revoked_at_the_merge)
+{
+	ORDER(cmd_block());
+	ENTRY(journaled(NULL),
+	    (i->via = CA_VIA_POD, i->pod_uid = S("pod"),
+		i->agent_uid = S("agent"),
+		i->requester = S("system:serviceaccount:app:db")),
+	    CA_OK, "");
+	assert_true(is_revoked(en));
+}
+
+TEST(a_command_that_no_operator_signed_leaves_no_nonce)
+{
+	const size_t before = mem_count(&w.mem, CA_T_NONCE);
+
+	c = cmd_block();
+	ENTRY(world_envelope(&w, &c, 1), world_sign(&w, en, "nobody"),
+	    CA_NOT_OPERATOR, "");
+	assert_int_equal(mem_count(&w.mem, CA_T_NONCE), before);
+}
+
+TEST(a_late_command_may_repeat_only_one_that_was_refused)
+{
+	c = cmd_block();
+	APPLY(world_admin(&w, &c));
+	w.ca->received_ms = w.now_ms;
+	w.result = (struct ca_result){0};
+	MUST(envelope_check(w.ca, &en->u.admin, w.now_ms, &w.result, &err));
+	w.ca->received_ms = 0;
+	EXPECT(w.result.outcome, CA_REPLAYED, "already applied");
+}

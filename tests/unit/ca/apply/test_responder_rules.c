@@ -130,3 +130,17 @@ TEST(at_level_6_a_responder_has_no_key_identifier)
 	enable_ocsp();
 	ENTRY(certified(1, 1), R->key_id = 1, CA_BAD_FORMAT, "that form");
 }
+
+static bool cannot_encode(
+    struct buf *out, const struct ca_responder *r, struct span by)
+{
+	(void)by;
+	buf_add(out, r->spki, sizeof(r->spki));
+	return false;
+}
+
+TEST(a_certificate_that_cannot_be_encoded_is_not_signed)
+{
+	w.ca->crypto.responder_tbs = cannot_encode;
+	ENTRY(certified(1, 1), 0, CA_BAD_SIGNATURE, "did not sign");
+}

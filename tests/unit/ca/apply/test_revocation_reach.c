@@ -57,6 +57,16 @@ static size_t selected(struct ca_admin command, const struct ca_entry *first)
 	return n;
 }
 
+static enum code select_alive(struct ca *ca, void *many)
+{
+	uint64_t *indexes;
+	size_t n;
+	enum code rc = ca_select_alive(ca, many, &indexes, &n, &err);
+
+	free(indexes);
+	return rc;
+}
+
 TEST(a_revocation_names_something_and_only_a_block_can_be_lifted)
 {
 	COMMAND(cmd_select((struct ca_select){0}), 0, CA_BAD_FORMAT,
@@ -123,6 +133,21 @@ TEST(a_pods_uid_of_the_length_of_a_devices_is_no_device)
 	second = en;
 	ORDER(cmd_revoke(first));
 	assert_false(is_revoked(second));
+}
+
+TEST(a_revocation_reaches_certificates_of_an_earlier_longer_lifetime)
+{
+	struct ca_entry *old;
+
+	ENTRY(
+	    world_issue(&w, WEB), i->not_after_s = now_s() + DAY_S, CA_OK, "");
+	old = en;
+	COMMAND(cmd_policy(),
+	    c.u.set_policy.ttl_max_s = c.u.set_policy.ttl_default_s = HOUR_S,
+	    CA_OK, "");
+	pass_s(3 * HOUR_S);
+	ORDER(cmd_revoke_all(CA_REVOKE_IDENTITY, WEB));
+	assert_true(is_revoked(old));
 }
 
 /* An index has only the first bytes of a name's hash. */
@@ -224,6 +249,46 @@ TEST(old_and_new_certificates_of_every_lifetime_are_selected_once_in_order)
 	APPLY(serving(ISTIOD));
 	assert_int_equal(selected(all, first), 4);
 	apply_with_read_errors(world_admin(&w, &all));
+}
+
+TEST(the_renewal_of_an_old_long_lived_certificate_goes_with_it_until_it_expires)
+{
+	struct ca_admin both = cmd_issued_by(SHARED);
+	struct ca_entry *parent, *serves;
+
+	long_lived();
+	add_shared_issuer(98);
+	ORDER(cmd_istiod());
+	issuer_id(&w, 1, both.u.revoke.many.issuers[1]);
+	both.u.revoke.many.issuers_n = 2;
+	ENTRY(long_leaf(4), i->door = CA_DOOR_EST, CA_OK, "");
+	parent = en;
+	serves = APPLIED(serving(ISTIOD));
+	APPLY(serving(ISTIOD));
+	pass_s(3 * DAY_S);
+	ENTRY(door_renewal(parent),
+	    (issuer_id(&w, 98, i->issuer), i->not_before_s = now_s() - 60,
+		i->not_after_s = now_s() + 9 * DAY_S),
+	    CA_OK, "");
+	assert_int_equal(selected(both, parent), 4);
+	with_read_errors(select_alive, &both.u.revoke.many);
+	pass_s(DAY_S + 1);
+	assert_int_equal(selected(both, serves), 2);
+}
+
+TEST(istiods_certificates_are_indexed_from_level_7_on_and_while_they_can_live)
+{
+	struct record_row row;
+
+	ORDER(cmd_istiod());
+	APPLY(serving(ISTIOD));
+	MUST(serving_next(w.ca, 0, &row, &err));
+	pass_s(CA_LEAF_LIFE_MAX_S + 2 * HOUR_S);
+	assert_int_equal(serving_next(w.ca, 0, &row, &err), E_NOTFOUND);
+	world_close(&w);
+	world_started(&w);
+	ENTRY(world_issue(&w, WEB), i->pod_uid = S(SERVING_POD), CA_OK, "");
+	assert_int_equal(serving_next(w.ca, 0, &row, &err), E_NOTFOUND);
 }
 
 TEST(an_identitys_revocation_begins_at_its_oldest_certificate)
@@ -333,6 +398,22 @@ TEST(clients_may_fill_half_of_the_meshs_crls_whatever_the_shared_ones_have)
 	APPLY(withdrawal(lasting));
 }
 
+TEST(the_meshs_crls_share_that_half)
+{
+	struct ca_entry *leaf = APPLIED(door_leaf());
+
+	revoked_before(2, CA_CRL_ENTRIES_MAX / 2, UINT32_MAX);
+	ENTRY(withdrawal(leaf), 0, CA_QUOTA, "reserved for operators");
+}
+
+TEST(no_crl_is_signed_before_one_is_prepared)
+{
+	ENTRY(world_entry(&w, CA_SIGN_CRL),
+	    (issuer_id(&w, 1, en->u.sign_crl.issuer),
+		en->u.sign_crl.number = 1),
+	    CA_CONFLICT, "no such CRL was prepared");
+}
+
 TEST(a_crl_drops_a_portion_of_expired_entries_and_stays_due)
 {
 	sign_crl(1);
@@ -402,6 +483,31 @@ TEST(a_block_is_not_lifted_before_its_revocation_has_finished)
 	unfinished(WEB, false, w.index);
 	COMMAND(cmd_lift(CA_REVOKE_IDENTITY, WEB), 0, CA_CONFLICT,
 	    "still being revoked");
+}
+
+TEST(a_namespaces_block_does_not_concern_a_pod_of_that_name)
+{
+	uint8_t key[REVOKING_KEY_LEN] = {1}, val[REVOKING_VAL_LEN] = {0};
+	struct ca_entry *leaf;
+
+	ENTRY(world_issue(&w, WEB), i->pod_uid = S("shop"), CA_OK, "");
+	leaf = en;
+	ORDER(cmd_revoke_all(CA_REVOKE_NAMESPACE, "shop"));
+	assert_false(is_revoked(leaf));
+	sha256_of(key + 2, S("shop"));
+	put_raw(CA_T_REVOKING, span_of(key, sizeof(key)),
+	    span_of(val, sizeof(val)));
+	ORDER(cmd_lift(CA_REVOKE_NAMESPACE, "shop"));
+}
+
+TEST(a_blocked_client_withdraws_nothing)
+{
+	struct ca_entry *leaf = APPLIED(door_leaf());
+
+	ORDER(cmd_revoke_all(CA_REVOKE_IDENTITY, DB));
+	ENTRY(withdrawal(leaf), en->u.withdraw.requester = S(DB), CA_BLOCKED,
+	    "is revoked");
+	assert_false(is_revoked(leaf));
 }
 
 TEST(only_crls_that_go_on_become_due)

@@ -254,3 +254,26 @@ TEST(the_roots_crl_lists_a_revoked_issuer_until_that_expires)
 	pass_s(366 * DAY_S);
 	ORDER(cmd_root_crl(fake_root_crl(&w, 3, 0)));
 }
+
+TEST(each_change_of_a_foreign_bundle_has_its_own_time)
+{
+	ORDER(cmd_bundle(&w, "other", "first"));
+	pass_s(60);
+	ORDER(cmd_bundle(&w, "other", "second"));
+	assert_int_equal(
+	    ca_view_bundle(view(), S("other"))->changed_ms, w.now_ms);
+}
+
+/* Signatures of earlier releases are over these bytes. */
+TEST(the_root_key_signs_no_corporate_chain_in_a_bundle_that_has_none)
+{
+	static const char want[] = "quorate trust bundle v2\0"
+				   "\0\2td"
+				   "\0\0\0\0\0\0\0\1"
+				   "\0\0\0\0\0\0";
+	FREED struct buf input = {0};
+
+	assert_true(ca_bundle_input(&input,
+	    &(struct ca_bundle){.trust_domain = S("td"), .sequence = 1}));
+	assert_true(span_eq(buf_span(&input), span_of(want, sizeof(want))));
+}

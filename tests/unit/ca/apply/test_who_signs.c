@@ -150,3 +150,29 @@ TEST(only_the_first_genesis_can_bring_its_own_level)
 	en->kind = CA_MARK;
 	EXPECT(world_apply(&w, en), CA_BAD_FORMAT, "needs feature level");
 }
+
+TEST(a_command_without_a_count_of_its_own_needs_the_administrators_count)
+{
+	const struct ca_policy p = {
+	    .admin_signatures = 3, .revoke_signatures = 1};
+	struct ca_admin list[] = {
+	    {.kind = CA_ADMIN_REVOKE}, {.kind = CA_ADMIN_SET_POLICY}};
+	struct ca_envelope env = {.commands = list, .commands_n = 1};
+
+	assert_int_equal(ca_signatures_for(&p, list, 1), 1);
+	assert_int_equal(ca_roles_for(&env), CA_ROLE_ADMIN | CA_ROLE_REVOKER);
+	env.commands_n = 2;
+	assert_int_equal(ca_signatures_for(&p, list, 2), 3);
+	assert_int_equal(ca_roles_for(&env), CA_ROLE_ADMIN);
+}
+
+TEST(the_kind_alone_says_which_member_of_a_union_counts)
+{
+	struct ca_admin level = {.kind = CA_ADMIN_SET_LEVEL};
+
+	en = world_admin(&w, &level);
+	assert_true(upgrade_is_finalize(en));
+	en->kind = CA_MARK;
+	assert_false(upgrade_is_finalize(en));
+	COMMAND(cmd_token(&w, "s"), c.u.set_cluster.keys_node = 1, CA_OK, "");
+}

@@ -8,13 +8,25 @@
 /* clang-format off */
 FAILS(X509_new, X509 *, NULL, (void), ())
 FAILS(X509_dup, X509 *, NULL, (const X509 *x), (x))
-FAILS(X509_sign, int, 0, (X509 *x, EVP_PKEY *k, const EVP_MD *md), (x, k, md))
+FAILS_LATE(X509_sign, int, 0, (X509 *x, EVP_PKEY *k, const EVP_MD *md), (x, k, md))
 FAILS(X509_STORE_new, X509_STORE *, NULL, (void), ())
 FAILS(X509_STORE_CTX_new, X509_STORE_CTX *, NULL, (void), ())
-FAILS(X509_STORE_add_cert, int, 0, (X509_STORE *s, X509 *x), (s, x))
+FAILS_LATE(X509_STORE_add_cert, int, 0, (X509_STORE *s, X509 *x), (s, x))
 FAILS(OPENSSL_sk_new_null, OPENSSL_STACK *, NULL, (void), ())
 FAILS(GENERAL_NAME_dup, GENERAL_NAME *, NULL, (const GENERAL_NAME *n), (n))
 FAILS(NAME_CONSTRAINTS_new, NAME_CONSTRAINTS *, NULL, (void), ())
+FAILS(X509V3_EXT_nconf, X509_EXTENSION *, NULL,
+    (CONF *f, X509V3_CTX *c, const char *name, const char *value),
+    (f, c, name, value))
+FAILS(d2i_X509_CRL, X509_CRL *, NULL, (X509_CRL **to, const uint8_t **p, long n),
+    (to, p, n))
+FAILS_LATE(X509_get_signature_info, int, 0,
+    (X509 *x, int *md, int *key, int *bits, uint32_t *flags),
+    (x, md, key, bits, flags))
+FAILS_LATE(X509_STORE_CTX_set_purpose, int, 0, (X509_STORE_CTX *c, int purpose),
+    (c, purpose))
+FAILS(d2i_X509_NAME, X509_NAME *, NULL,
+    (X509_NAME **to, const uint8_t **p, long n), (to, p, n))
 /* clang-format on */
 
 static struct chain_offer offer;
@@ -52,7 +64,9 @@ static bool accepts_corporate_chain(void)
 	FREED struct buf warnings = {0};
 	struct chain_path path;
 
-	return chain_check(&offer, &path, &warnings, &err) == E_OK;
+	/* The check for ztunnel reads the CRL again, and only warns. */
+	return chain_check(&offer, &path, &warnings, &err) == E_OK &&
+	       warnings.len == 0;
 }
 
 TEST(a_corporate_chain_is_not_accepted_without_its_trial)

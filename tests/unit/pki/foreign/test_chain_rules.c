@@ -122,6 +122,8 @@ TEST(every_signature_but_the_roots_own_is_strong_and_in_a_form_for_tls)
 	UNUSABLE(ours, "RSA-PSS parameters");
 	company_ca_sign(ours, top, NULL, 32);
 	MUST(check(ours));
+	company_ca_sign(ours, top, "SHA3-256", 0);
+	MUST(check(ours));
 }
 
 TEST(the_newest_crl_of_each_ca_counts_and_must_not_revoke_the_chain)
@@ -224,6 +226,10 @@ TEST(a_ca_with_a_key_of_an_unknown_algorithm_signs_nothing)
 	oid[sizeof(ec) - 1] = 0x7f;
 	give(odd);
 	UNUSABLE(tree_ca("ours", odd, NULL), "was not signed by");
+	odd = tree_ca("odd", root, NULL);
+	oid = memmem(odd->cert.p, odd->cert.len, ec, sizeof(ec));
+	oid[sizeof(ec) - 1] = 0x7f;
+	UNUSABLE(odd, "none of the given certificates");
 }
 
 TEST(a_chain_that_demands_a_policy_or_forbids_its_own_names_fails_the_trial)
@@ -260,6 +266,22 @@ TEST(the_path_that_lasts_longest_is_taken_and_of_those_the_shortest)
 	assert_int_equal(path.n, 2);
 }
 
+/* Each copy of mid is a path, and only the last one that is tried is usable. */
+TEST(at_most_32_paths_are_judged)
+{
+	struct company_ca *mid = tree_ca("mid", root, NULL);
+	struct company_ca *ours = tree_ca("ours", mid, NULL);
+	const char *const *mute = WITH("keyUsage", "keyCertSign");
+
+	given(tree_valid(mid, root, -1, 10));
+	for (int i = 0; i < 15; i++)
+		give(tree_ca_of(mid->key, "mid", root, mute));
+	MUST(check(ours));
+	give(tree_ca_of(root->key, "root", NULL, NULL));
+	give(tree_ca_of(root->key, "root", NULL, NULL));
+	UNUSABLE(ours, "lacks the key usage cRLSign");
+}
+
 /* The same certificate is taken in either order. */
 static struct span taken_of(struct company_ca *a, struct company_ca *b)
 {
@@ -283,7 +305,7 @@ TEST(of_equal_paths_the_latest_certificate_is_taken_in_any_order)
 	struct company_ca *longer = tree_ca_of(
 	    a->key, "ours", root, WITH("nsComment", "a longer certificate"));
 
-	taken_of(a, longer);
+	assert_true(span_eq(taken_of(a, longer), DER(a)));
 	tree_valid(a, root, -1, 800);
 	tree_valid(b, root, -2, 900);
 	assert_true(span_eq(taken_of(a, b), DER(b)));
@@ -353,6 +375,55 @@ TEST(a_node_takes_only_a_chain_of_cas_from_its_root_key_upwards)
 	ours =
 	    tree_ca_of(own->key, "ours", root, WITH("keyUsage", "keyCertSign"));
 	NO_LINK(DER(own), DER(ours), DER(root), "lacks keyCertSign or cRLSign");
+}
+
+TEST(a_node_checks_every_signature_of_a_chain_but_the_anchors_own)
+{
+	struct company_ca *own = tree_ca("ours", NULL, NULL);
+	struct company_ca *ours = tree_ca_of(own->key, "ours", root, NULL);
+	struct ca_upstream u;
+
+	NO_LINK(DER(own), DER(ours), DER(tree_ca("root", NULL, NULL)),
+	    "does not verify under the CA's key");
+	company_ca_sign(root, root, "SHA1", 0);
+	HOLDS(links(DER(own), DER(ours), DER(root), &u));
+	company_ca_set(own, "keyUsage", "DER:0500");
+	company_ca_sign(own, own, NULL, 0);
+	NO_LINK(DER(own), DER(ours), DER(root), "not for the root's key");
+	assert_int_equal(pki_not_after_s(DER(own)), 0);
+	assert_int_equal(pki_not_after_s(DER(ours)), NOW_S + 730ULL * DAY_S);
+}
+
+TEST(a_certificate_names_its_issuer_by_name_and_by_key_identifier)
+{
+	struct company_ca *top =
+	    tree_ca("top", NULL, WITH("subjectKeyIdentifier", "07"));
+	struct company_ca *anonymous =
+	    tree_ca("top", NULL, WITH("subjectKeyIdentifier", NULL));
+	struct company_ca *ours = tree_ca(
+	    "ours", top, WITH("authorityKeyIdentifier", "DER:3003800107"));
+	const char *const *malformed =
+	    WITH("subjectKeyIdentifier", NULL, "keyUsage", "DER:0500");
+
+	assert_true(pki_names_issuer(DER(ours), DER(top)));
+	assert_true(pki_names_issuer(DER(ours), DER(anonymous)));
+	assert_false(
+	    pki_names_issuer(DER(ours), DER(tree_ca("top", NULL, NULL))));
+	assert_false(
+	    pki_names_issuer(DER(ours), DER(tree_ca("top", NULL, malformed))));
+	assert_false(pki_names_issuer(
+	    DER(tree_ca("ours", top, malformed)), DER(anonymous)));
+}
+
+TEST(a_stored_crl_says_nothing_of_another_ca)
+{
+	const struct company_ca *ours = tree_ca("ours", root, NULL);
+	struct ca_crl_facts f;
+
+	assert_true(
+	    pki_upstream_crl_says(offer.crls[0], DER(root), DER(ours), &f));
+	assert_false(
+	    pki_upstream_crl_says(offer.crls[0], DER(ours), DER(ours), &f));
 }
 
 TEST(the_shortest_path_length_decides_how_many_cas_may_follow)

@@ -93,6 +93,15 @@ TEST(a_ca_inherits_usages_policy_rules_path_length_and_expiry)
 	assert_ptr_equal(limits.not_before, X509_get0_notBefore(c.certs[1]));
 }
 
+TEST(a_subtree_is_inherited_once)
+{
+	const char *const *same = NAMES("permitted;DNS:example");
+
+	MUST(other_limits_of(&limits, chain_of(same, same), &err));
+	assert_int_equal(
+	    sk_GENERAL_SUBTREE_num(limits.names->permittedSubtrees), 1);
+}
+
 TEST(a_chain_that_allows_nothing_below_it_is_refused)
 {
 	const struct {
@@ -145,6 +154,8 @@ TEST(workloads_need_room_both_tls_usages_and_their_names)
 	MUST(admits(chain_of(NULL, NULL), 1));
 	MUST(admits(chain_of(PATHLEN(2), USAGES("serverAuth,clientAuth")), 1));
 	MUST(admits(chain_of(NAMES("permitted;URI:" TD), NULL), 1));
+	REFUSED(other_chain_admits(&c, span_str(TD ",?"), NULL, 0, 2, &err),
+	    E_DENIED, "forbid spiffe://");
 }
 
 TEST(only_a_required_policy_below_the_root_keeps_our_cas_out)
