@@ -1,11 +1,16 @@
 /* Nothing verifies past a call into OpenSSL or Jansson that has failed. */
 #include "../failing.h"
+#include "../rsa.h"
 #include "auth/internal.h"
 #include "auth/jws.h"
 #include "world.h"
 
+#include <sys/mman.h>
+#include <unistd.h>
+
 #include <openssl/ecdsa.h>
 #include <openssl/hmac.h>
+#include <openssl/rsa.h>
 
 #include "base/text.h"
 
@@ -28,6 +33,8 @@ FAILS_LATE(EVP_PKEY_get_group_name, int, 0,
 FAILS_LATE(HMAC, uint8_t *, NULL,
     (const EVP_MD *md, const void *key, int key_len, const uint8_t *p, size_t n,
 	uint8_t *mac, unsigned *len), (md, key, key_len, p, n, mac, len))
+FAILS_LATE(EVP_PKEY_CTX_set_rsa_padding, int, 0, (EVP_PKEY_CTX *c, int mode),
+    (c, mode))
 FAILS(json_dumps, char *, NULL, (const json_t *o, size_t flags), (o, flags))
 /* clang-format on */
 
@@ -116,4 +123,52 @@ TEST(no_mac_verifies)
 	buf_add(&bound.sig, mac, sizeof(mac));
 	fails_closed(has_mac);
 	jws_free(&bound);
+}
+
+static EVP_PKEY *rsa;
+
+static bool prepares_pss(void)
+{
+	EVP_MD_CTX *verifier =
+	    jwt_verifier_new(jwt_alg_find(span_str("PS256")), rsa);
+	bool prepared = verifier != NULL;
+
+	EVP_MD_CTX_free(verifier);
+	return prepared;
+}
+
+TEST(no_verifier_for_pss_is_left_with_another_padding)
+{
+	rsa = rsa_key(2048);
+	fails_closed(prepares_pss);
+	EVP_PKEY_free(rsa);
+}
+
+static struct world w;
+
+/* What is logged goes to a file for the time. */
+static bool takes_token_key_silently(void)
+{
+	int log = memfd_create("log", 0), own = dup(STDERR_FILENO);
+	struct auth_keys *keys;
+	char text[300] = "";
+	enum code rc;
+
+	dup2(log, STDERR_FILENO);
+	rc = auth_keys_make(w.view, &keys, &err);
+	dup2(own, STDERR_FILENO);
+	assert_true(pread(log, text, sizeof(text) - 1, 0) >= 0);
+	close(own);
+	close(log);
+	MUST(rc);
+	auth_keys_unref(keys);
+	return strstr(text, "token_key_unusable") == NULL;
+}
+
+TEST(a_token_key_that_cannot_be_prepared_is_reported)
+{
+	world_make(&w);
+	w.view->clusters[0].removed = true;
+	fails_closed(takes_token_key_silently);
+	world_free(&w);
 }

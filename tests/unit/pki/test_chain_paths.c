@@ -98,6 +98,9 @@ TEST(an_imported_ca_that_cannot_be_read_is_no_parent)
 	company_ca_set(mid, "nameConstraints", "DER:0500");
 	company_ca_sign(mid, old, NULL, 0);
 	b.certs[2] = DER(mid);
+	pki_path_add_imported(&p, &v);
+	IS(p, cross);
+	p.n = 0;
 	b.cross = DER(mid);
 	pki_path_add_imported(&p, &v);
 	IS(p, mid);
@@ -182,7 +185,7 @@ TEST(constraints_come_from_the_imported_cas_above_the_cross_certificate)
 
 TEST(constraints_come_from_the_newest_issuer_of_a_node_and_the_next_roots_chain)
 {
-	struct ca_node node = {.id = 1};
+	static struct ca_node node = {.id = 1};
 	struct ca_issuer all[] = {
 	    {.node = 1, .state = CA_ISSUER_ACTIVE, .added_ms = 1},
 	    {.node = 1,
@@ -210,6 +213,7 @@ TEST(constraints_come_from_the_newest_issuer_of_a_node_and_the_next_roots_chain)
 	b.of = CA_BUNDLE_NEXT;
 	pki_fit_path_of(&p, &v, false);
 	IS(p, issuer, root, mid, old);
+	v.issuers = NULL;
 }
 
 TEST(an_imported_cas_constraints_spare_a_nodes_certificate)
@@ -229,6 +233,9 @@ TEST(an_imported_cas_constraints_spare_a_nodes_certificate)
 	company_ca_set(root, "nameConstraints", "excluded;DNS:other");
 	company_ca_sign(root, root, NULL, 0);
 	v.root_cert = DER(root);
+	is.cert = tree_bytes("30{30{02{01}30{}30{}30{}30{}30{}}}");
+	assert_int_equal(pki_leaf_allowed(&v, &is, &i, &err), E_INVAL);
+	is.cert = buf_span(&own.issuer);
 	v.upstream =
 	    (struct ca_upstream){.certs = {span_str("junk")}, .certs_n = 1};
 	REFUSED(pki_leaf_allowed(&v, &is, &i, &err), E_DENIED, "not valid DER");
@@ -303,4 +310,17 @@ TEST(only_a_root_of_path_length_one_is_short)
 	assert_false(pki_root_is_short(DER(tree_ca("root", NULL,
 	    WITH("basicConstraints", "CA:TRUE,pathlen:1", "keyUsage",
 		"DER:0500")))));
+}
+
+TEST(a_short_root_certifies_the_next_and_only_with_its_own_key)
+{
+	const struct company_ca *brief = tree_ca("root", NULL,
+	    WITH("basicConstraints", "critical,CA:TRUE,pathlen:1", CA_USAGE));
+	FREED struct buf der = {0};
+
+	REFUSED(
+	    pki_next_root_cross(&der, old->key, DER(brief), DER(root), &err),
+	    E_NOTFOUND, "for another key");
+	MUST(
+	    pki_next_root_cross(&der, brief->key, DER(brief), DER(root), &err));
 }

@@ -146,6 +146,20 @@ TEST(a_directory_name_that_cannot_be_read_is_in_no_subtree)
 	    E_DENIED, "(malformed)\" violates");
 }
 
+#define O_A "31{30{06{55040a}0c{'a'}}}"
+
+TEST(a_subject_that_is_shorter_than_a_directory_is_not_in_it)
+{
+	/* It permits O=a,O=a. */
+	under(NAMES("DER:3020a01e301ca41a3018310a3008060355040a0c0161"
+		    "310a3008060355040a0c0161"));
+	MUST(pki_path_allows_name(
+	    &p, PKI_NAME_DIRECTORY, tree_bytes("30{" O_A O_A "}"), &err));
+	REFUSED(pki_path_allows_name(
+		    &p, PKI_NAME_DIRECTORY, tree_bytes("30{" O_A "}"), &err),
+	    E_DENIED, "permitted");
+}
+
 TEST(a_ca_that_cannot_be_read_allows_no_leaf_and_no_usage)
 {
 	const struct ca_issue i = {0};
@@ -262,6 +276,18 @@ TEST(a_wildcard_is_tried_with_a_name_that_it_covers)
 	under(NAMES("DER:3006a10430028100")); /* an empty email constraint */
 	fresh(CA_DOOR_VAULT)->emails_n = 1;
 	profile.emails[0] = S("*@example");
+	fits(true);
+}
+
+TEST(a_subtree_that_is_longer_than_any_name_is_not_tried)
+{
+	char text[4100];
+
+	snprintf(text, sizeof(text), "excluded;DNS:%04000d.example", 0);
+	memset(text + strlen("excluded;DNS:"), 'A', 4000);
+	under(NAMES(text));
+	fresh(CA_DOOR_VAULT)->dns_n = 1;
+	profile.dns[0] = S("**.example");
 	fits(true);
 }
 

@@ -4,7 +4,8 @@ LDFLAGS_test_process := $(FAULTS) -Wl,--wrap=poll
 # test_disarm lets an hour pass.
 LDFLAGS_test_disarm := -Wl,--wrap=clock_unix_ms
 # test_replies has a made-up signer, and a socket that fails.
-LDFLAGS_test_replies := -Wl,--wrap=child_main,--wrap=sendmsg,--wrap=poll
+LDFLAGS_test_replies := -Wl,--wrap=child_main,--wrap=sendmsg,--wrap=poll \
+	-Wl,--wrap=buf_reserve
 # test_hsm is its own HSM helper.
 LDFLAGS_test_hsm := -Wl,--wrap=platform_own_program
 # test_signer_rules lets an hour pass, and the seccomp filter fail.
@@ -16,5 +17,5 @@ LDFLAGS_test_keygen := -Wl,--wrap=sandbox_isolate,--wrap=sandbox_lock_keygen \
 	-Wl,--wrap=sodium_init,--wrap=i2d_PrivateKey
 # test_requests has a socket that fails.
 LDFLAGS_test_requests := -Wl,--wrap=recvmmsg
-# test_key_files counts how often a folder is synced.
-LDFLAGS_test_key_files := -Wl,--wrap=fs_sync_parent
+# test_key_files counts how often a folder is synced, and lets a file be denied or cut.
+LDFLAGS_test_key_files := -Wl,--wrap=fs_sync_parent,--wrap=open,--wrap=fstat

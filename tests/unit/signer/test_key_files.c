@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <sodium.h>
@@ -25,6 +26,34 @@ enum code __wrap_fs_sync_parent(const char *path, struct err *e)
 	(void)e;
 	syncs++;
 	return E_OK;
+}
+
+static bool denied; /* the next open fails, also for root */
+static bool cut;    /* the seal key is cut short right after the next fstat */
+
+int __real_open(const char *path, int flags, ...);
+int __wrap_open(const char *path, int flags, ...);
+int __real_fstat(int fd, struct stat *st);
+int __wrap_fstat(int fd, struct stat *st);
+
+/* Every file that these tests create is the signer's. */
+int __wrap_open(const char *path, int flags, ...)
+{
+	if (!denied)
+		return __real_open(path, flags, 0600);
+	denied = false;
+	errno = EACCES;
+	return -1;
+}
+
+int __wrap_fstat(int fd, struct stat *st)
+{
+	int rc = __real_fstat(fd, st);
+
+	if (cut)
+		assert_int_equal(truncate(w.seal, 1), 0);
+	cut = false;
+	return rc;
 }
 
 void before_each(void)
@@ -84,6 +113,10 @@ TEST(sealed_keys_have_their_length_and_their_magic)
 TEST(a_seal_key_that_cannot_be_opened_is_not_said_to_be_missing)
 {
 	REFUSED(keys_open(&keys, w.keys, NULL, &err), E_IO, "Not a directory");
+	denied = true;
+	REFUSED(keys_open(&keys, w.dir, NULL, &err), E_DENIED, "cannot open");
+	cut = true;
+	REFUSED(keys_open(&keys, w.dir, NULL, &err), E_IO, "cannot read");
 }
 
 TEST(a_credential_counts_only_if_its_file_is_there)
@@ -287,6 +320,29 @@ TEST(the_key_generator_is_asked_once_and_a_wrong_answer_means_that_it_is_gone)
 	REFUSED(rsa_store_unused(store, CA_KEY_RSA2048, &v, unused, &err),
 	    E_CONFLICT, "has exited");
 	close(pair[0]);
+}
+
+TEST(a_stored_key_that_no_longer_opens_is_not_offered)
+{
+	static const uint8_t mesh_key[CA_MESH_KEY_LEN];
+	const struct ca_view v = {.level = CA_LEVEL_1_1};
+	struct ca_issuer_keys next;
+
+	MUST(keys_open(&keys, w.dir, NULL, &err));
+	for (int i = 0; i < CA_ISSUERS_AHEAD; i++) {
+		FREED struct buf spki = {0}, file = {0};
+		char name[RSA_FILE_NAME_SIZE];
+
+		new_key(&spki, &file, name, keys.file_key);
+		put_file(name, buf_span(&file));
+	}
+	MUST(keys_open_stored(&keys, w.dir, -1, &err));
+	MUST(keys_next(&keys, CA_KEY_RSA2048, &v, mesh_key, &next, &err));
+	assert_int_equal(next.n, CA_ISSUERS_AHEAD);
+	keys.file_key[0] ^= 1;
+	REFUSED(keys_next(&keys, CA_KEY_RSA2048, &v, mesh_key, &next, &err),
+	    E_CORRUPT, "was altered");
+	keys_close(&keys);
 }
 
 TEST(no_more_keys_are_offered_than_are_signed_ahead)

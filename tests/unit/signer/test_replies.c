@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <poll.h>
 #include <signal.h>
+#include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -13,6 +14,8 @@ static struct msg_reply reply;
 static size_t reply_bytes;
 static int send_errno, poll_errno; /* for the next call; 0: it works */
 static int polls;
+static bool no_memory;
+static int last_words = -1; /* a file that the signer writes as it ends */
 
 _Noreturn void __wrap_child_main(
     int fd, pid_t parent, const struct signer_config *c);
@@ -28,6 +31,8 @@ _Noreturn void __wrap_child_main(
 	char request;
 
 	(void)c;
+	if (last_words >= 0)
+		dup2(last_words, STDERR_FILENO);
 	if (sandbox_isolate(fd, parent, NULL) != E_OK)
 		_exit(1);
 	send(SANDBOX_FD, &hello, reply_len(&hello), 0);
@@ -35,6 +40,10 @@ _Noreturn void __wrap_child_main(
 		send(SANDBOX_FD, &reply, reply_bytes, 0);
 	while (recv(SANDBOX_FD, &request, 1, 0) > 0)
 		continue;
+	if (last_words >= 0) {
+		usleep(20000);
+		(void)!write(STDERR_FILENO, "x", 1);
+	}
 	_exit(0);
 }
 
@@ -53,9 +62,23 @@ ssize_t __wrap_sendmsg(int fd, const struct msghdr *m, int flags)
 
 int __wrap_poll(struct pollfd *p, nfds_t n, int timeout_ms)
 {
+	int ready;
+
 	polls++;
-	return poll_errno != 0 ? fail_once(&poll_errno)
-			       : __real_poll(p, n, timeout_ms);
+	if (poll_errno != 0)
+		return fail_once(&poll_errno);
+	ready = __real_poll(p, n, timeout_ms);
+	if (ready >= 0)
+		errno = EINTR; /* as if an earlier call had left it */
+	return ready;
+}
+
+bool __real_buf_reserve(struct buf *b, size_t more);
+bool __wrap_buf_reserve(struct buf *b, size_t more);
+
+bool __wrap_buf_reserve(struct buf *b, size_t more)
+{
+	return !no_memory && __real_buf_reserve(b, more);
 }
 
 static const struct ca_issue leaf;
@@ -194,4 +217,40 @@ TEST(what_does_not_fit_a_message_is_not_sent)
 	i = (struct ca_issue){.ip_n = CA_LIST_MAX + 1};
 	REFUSED(signer_ask(s, 1, &i, &err), E_INVAL, "too long");
 	REFUSED(signer_feed(s, &t, &err), E_INVAL, "an entry of");
+}
+
+TEST(a_call_that_cannot_be_sent_says_why)
+{
+	const struct ca_trust_entry t = {.raw = span_str("entry")};
+
+	start(0, 0);
+	send_errno = EAGAIN;
+	poll_errno = ENOMEM;
+	GONE(call(), "does not answer");
+	start(0, 0);
+	send_errno = EPIPE;
+	GONE(signer_feed(s, &t, &err), "has exited");
+}
+
+TEST(no_leaf_is_asked_for_without_room_for_its_answer)
+{
+	enum code rc;
+
+	start(0, 0);
+	no_memory = true;
+	rc = signer_ask(s, 1, &leaf, &err);
+	no_memory = false;
+	assert_int_equal(rc, E_NOMEM);
+	assert_int_equal(signer_asked(s), 0);
+}
+
+TEST(a_signer_that_answers_is_left_to_end_by_itself)
+{
+	last_words = memfd_create("stderr", 0);
+	start(0, 0);
+	signer_stop(s);
+	s = NULL;
+	assert_int_equal(lseek(last_words, 0, SEEK_END), 1);
+	close(last_words);
+	last_words = -1;
 }

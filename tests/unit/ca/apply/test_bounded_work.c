@@ -251,3 +251,15 @@ TEST(the_search_for_the_previous_record_begins_near_it)
 	assert_int_equal(record.index, w.index);
 	assert_true(reads <= 6);
 }
+
+TEST(no_row_is_read_for_a_name_that_a_request_lacks_or_a_level_without_rows)
+{
+	const uint32_t level = w.ca->meta.level;
+
+	reads = 0;
+	MUST(block_check(w.ca, SPAN_EMPTY, SPAN_EMPTY, &w.result, &err));
+	w.ca->meta.level = CA_LEVEL_1_0;
+	MUST(cover_prune(w.ca, w.now_ms, &err));
+	w.ca->meta.level = level;
+	assert_int_equal(reads, 0);
+}

@@ -277,3 +277,19 @@ TEST(the_root_key_signs_no_corporate_chain_in_a_bundle_that_has_none)
 	    &(struct ca_bundle){.trust_domain = S("td"), .sequence = 1}));
 	assert_true(span_eq(buf_span(&input), span_of(want, sizeof(want))));
 }
+
+static bool refuse_root(
+    void *ctx, struct span cert, struct ca_cert_facts *out, struct err *why)
+{
+	return fake_crypto().root(ctx, cert, out, why) &&
+	       (!span_eq(cert, fake_root(&w, "next")) ||
+		   err_set(why, E_INVAL, "it is no root") == E_OK);
+}
+
+TEST(the_next_root_is_checked_again_when_it_takes_over)
+{
+	ORDER(cmd_announce());
+	pass_s(DAY_S);
+	w.ca->crypto.root = refuse_root;
+	COMMAND(cmd_take_over(), 0, CA_BAD_FORMAT, "it is no root");
+}

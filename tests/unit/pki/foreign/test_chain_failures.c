@@ -50,7 +50,9 @@ void before_all(void)
 	    .crls_n = 1,
 	    .spki = buf_span(&spki),
 	    .now_s = NOW_S};
-	imported = (struct other_chain){{tree_x509(ours), tree_x509(root)}, 2};
+	imported = (struct other_chain){{tree_x509(tree_ca("low", ours, NULL)),
+					    tree_x509(ours), tree_x509(root)},
+	    3};
 }
 
 void after_all(void)
@@ -63,10 +65,12 @@ static bool accepts_corporate_chain(void)
 {
 	FREED struct buf warnings = {0};
 	struct chain_path path;
+	enum code rc = chain_check(&offer, &path, &warnings, &err);
 
+	/* The corporate CA is not blamed for it. */
+	assert_true(rc == E_OK || strstr(err.text, "does not verify") == NULL);
 	/* The check for ztunnel reads the CRL again, and only warns. */
-	return chain_check(&offer, &path, &warnings, &err) == E_OK &&
-	       warnings.len == 0;
+	return rc == E_OK && warnings.len == 0;
 }
 
 TEST(a_corporate_chain_is_not_accepted_without_its_trial)
@@ -76,9 +80,11 @@ TEST(a_corporate_chain_is_not_accepted_without_its_trial)
 
 static bool accepts_imported_chain(void)
 {
-	return other_chain_check(&imported, &err) == E_OK &&
-	       other_chain_admits(&imported, span_str(TD), NULL, 0, 1, &err) ==
-		   E_OK;
+	enum code rc = other_chain_check(&imported, &err);
+
+	assert_true(rc == E_OK || strstr(err.text, "does not verify") == NULL);
+	return rc == E_OK && other_chain_admits(&imported, span_str(TD), NULL,
+				 0, 1, &err) == E_OK;
 }
 
 TEST(an_imported_chain_is_not_accepted_without_all_of_its_constraints)

@@ -171,6 +171,23 @@ TEST(a_crl_that_envoy_cannot_use_matters_only_under_the_corporate_anchor)
 	MUST(check(ours));
 }
 
+TEST(the_trial_needs_a_crl_that_openssl_takes_for_each_corporate_ca)
+{
+	offer.anchored = false;
+	offer.crls_n = 0;
+	give_crl(root,
+	    (struct company_crl){
+		.extension = {"authorityKeyIdentifier", "DER:3003820108"}});
+	UNUSABLE(tree_ca("ours", root, NULL), "unable to get certificate CRL");
+}
+
+TEST(a_ca_that_signed_itself_under_another_name_is_no_root)
+{
+	struct company_ca *lost = tree_ca("lost", NULL, NULL);
+
+	UNUSABLE(tree_ca_of(lost->key, "ours", lost, NULL), "is missing");
+}
+
 TEST(a_self_signed_ca_stands_alone_unless_it_has_name_constraints)
 {
 	const char *const *limited =
@@ -335,7 +352,7 @@ TEST(what_only_ztunnel_rejects_is_a_warning)
 		"critical,serverAuth,clientAuth", "nameConstraints",
 		"critical,permitted;DNS:example", "subjectAltName",
 		"critical,DNS:example", "crlDistributionPoints",
-		"critical," COMPANY_POINT))));
+		("critical," COMPANY_POINT)))));
 	assert_int_equal(warnings.len, 0);
 	MUST(check(
 	    tree_ca("ours", root, WITH("inhibitAnyPolicy", "critical,0"))));

@@ -115,6 +115,9 @@ TEST(an_entry_may_have_any_serial_and_other_extensions)
 	MUST(judged(ENTRY("02{ff05}" THIS)));
 	MUST(judged(ENTRY("02{01}" THIS)));
 	assert_false(facts.revoked); /* only a root can revoke itself */
+	ca = cert("01", CA, CA, "");
+	MUST(judged(ENTRY("02{07}" THIS)));
+	assert_false(facts.revoked);
 	MUST(judged(ENTRY("02{05}" THIS "30{" EXT("18", "18{}") "}")));
 	assert_true(facts.revoked);
 }
