@@ -49,7 +49,7 @@ static enum code check(const struct company_ca *ours)
 
 	memmove(all.certs + 1, all.certs, all.certs_n++ * sizeof(*all.certs));
 	all.certs[0] = DER(ours);
-	buf_clear(&spki);
+	buf_free(&spki);
 	buf_clear(&warnings);
 	spki_of(&spki, ours->key);
 	all.spki = buf_span(&spki);
@@ -254,8 +254,10 @@ TEST(a_chain_that_demands_a_policy_or_forbids_its_own_names_fails_the_trial)
 	struct company_ca *mid = given(tree_ca(
 	    "mid", root, WITH("nameConstraints", "excluded;DNS:example")));
 
+	/* OpenSSL 3.0 leaks that constraint if the CA has no policy. */
 	UNUSABLE(tree_ca("ours", root,
-		     WITH("policyConstraints", "requireExplicitPolicy:0")),
+		     WITH("policyConstraints", "requireExplicitPolicy:0",
+			 "certificatePolicies", "DER:3006300406022a03")),
 	    "requireExplicitPolicy");
 	UNUSABLE(tree_ca("ours", mid, WITH("subjectAltName", "DNS:a.example")),
 	    "excluded subtree violation, at \"CN=ours\"");
