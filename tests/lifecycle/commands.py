@@ -8,8 +8,8 @@ from .violation import Violation
 ROOT_KEY = ["--passphrase-file", "passphrase"]
 # An election can come at any time on a loaded machine, and these messages say to try again.
 AGAIN = re.compile(
-    r"no leader|no quorum|outcome unknown|not freshly signed|try again|leadership|is catching up"
-    r"|too many marks"
+    r"no leader|no quorum|outcome unknown|not freshly signed|try again(?! in \d{3})"
+    r"|leadership|is catching up|too many marks"
 )
 
 

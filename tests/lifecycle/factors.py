@@ -10,7 +10,7 @@ FACTORS = {
     "window": ["off", "on"],
     "long-lived": ["off", "on"],
     "retention": ["off", "on"],
-    "origin": ["new", "1.0.0"],  # a release is one that tests/releases/build.sh builds
+    "origin": ["new", "1.0.0", "1.1.0"],  # a release is one that tests/releases/build.sh builds
     "installation": list(INSTALLATIONS),
 }
 

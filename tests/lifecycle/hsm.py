@@ -16,6 +16,20 @@ def new_key(w, name):
     return f"pkcs11:token={name};object=key?pin-source={w.folder}/pin"
 
 
+def take_away(w, name):
+    """Moves a token to a machine of its own, and returns that machine's SOFTHSM2_CONF.
+
+    Each process reads every token that it sees, and a node's has 64 key pairs."""
+    own, config = w.folder / f"{name}.softhsm", w.folder / f"{name}.softhsm.conf"
+    if not own.exists():
+        own.mkdir()
+        config.write_text(f"directories.tokendir = {own}\n")
+        for token in (w.folder / "softhsm").glob("*/token.object"):
+            if name.ljust(32).encode() in token.read_bytes():
+                token.parent.rename(own / token.parent.name)
+    return str(config)
+
+
 def option(w, flag, name):
     """The option that puts a new key where the configuration keeps keys."""
     return [flag, new_key(w, name)] if w.config["keys"] == "pkcs11" else []

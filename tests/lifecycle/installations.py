@@ -97,6 +97,8 @@ class DataDirectories:
             "SKEW_FILE": str(self.file(node, ".clock")),
             "CUT_FILE": str(self.file(node, ".cut")),
         }
+        if w.config["keys"] == "pkcs11":
+            env["SOFTHSM2_CONF"] = hsm.take_away(w, self.data(node))
         words = [w.program("quorated", node.release), "--data", self.file(node, "")]
         with self.file(node, ".log").open("a") as log:
             self.processes[node] = subprocess.Popen(

@@ -57,8 +57,23 @@ KNOWN = [
     Failure(
         "renewal-drops-crl",
         "a renewal under a rekeyed CA or into another CRL partition drops a CRL that is in use",
-        r"L1: .* is refused .*(unable to get certificate CRL|different CRL scope)",
+        r"L1: .* is refused .*(unable to get certificate CRL|different CRL scope)"
+        r"|L2: .* revoked by \['corporate'\], passes",
         crl_replaced,
+    ),
+    Failure(
+        "anchor-change-cuts-off",
+        "a change to the corporate anchor cuts off chains from the Vault and EJBCA APIs",
+        r"L1: .* is refused .*unknown authority",
+        lambda w, c: (
+            c.protocol in ("vault", "ejbca") and (c.anchor, c.root.anchor) == ("own", "corporate")
+        ),
+    ),
+    Failure(
+        "init-drops-options",
+        "`init --chain` forgets the options that were given with `init --csr`",
+        r"L7: the policy has offline_window_s=0",
+        lambda w, _: len(w.steps) == 1 and w.steps[0].inputs.get("options") == "with-csr",
     ),
     Failure(
         "renewal-key-identifier",

@@ -91,6 +91,7 @@ class Certificate:
     time: float = 0
     root: Root | None = None
     subordinate: object = None
+    anchor: str = ""
     level_6: bool = False
     offline: bool = False
     logged: bool = False
@@ -141,8 +142,8 @@ class Model:
         self.window_s = self.retention_s = 0
         self.long_lived = False
         self.root, self.next_root = Root(1), None
-        self.rotation_step, self.rotation_time = 0, 0  # the last step of an unfinished rotation
-        self.anchor_time = 0
+        self.rotation_step, self.rotation_time = 0, 0  # the last step, or 0 once it has ended
+        self.chain_time = 0  # when the corporate chain or the anchor last changed
         self.corporate_revoked = []  # of corporate.Signed
         self.asks_acknowledgment = False  # builds before feature level 8 do not
         self.independent = []  # the administrators from before the oldest unacknowledged action
@@ -217,7 +218,7 @@ class Model:
     def hand_out(self, c):
         c.name = f"certificate {len(self.certificates) + 1} ({c.protocol}, from {c.node.name})"
         c.time, c.root, c.subordinate = self.now(), self.root, self.root.subordinate
-        c.logged = c.node in self.quorum()
+        c.anchor, c.logged = self.root.anchor, c.node in self.quorum()
         c.offline, c.level_6 = not c.logged, not self.level_7
         # A node without a quorum may issue what the merge then revokes.
         c.covered_by = self.blocks_of(c.workload) if c.workload else []

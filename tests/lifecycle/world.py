@@ -3,6 +3,7 @@
 import http.client
 import json
 import os
+import select
 import shlex
 import shutil
 import ssl
@@ -23,6 +24,9 @@ from .web import Web
 KNOWN_AFTER_S = 2  # a known failure need not last for the whole deadline
 # Over TLS this client only fetches.  `quorate` and curl verify the nodes, by the moved clock.
 UNVERIFIED = ssl._create_unverified_context
+# Nothing here loses power, so the files need no disk.  A container's /dev/shm may be too small.
+IN_MEMORY = os.path.isdir("/dev/shm") and shutil.disk_usage("/dev/shm").free > 2**30
+SCRATCH = os.environ.get("TMPDIR") or ("/dev/shm" if IN_MEMORY else None)
 
 
 @dataclass
@@ -56,14 +60,15 @@ class Response:
 class World:
     def __init__(self, config, options):
         self.config, self.options, self.tools = config, options, options.tools
-        self.folder = Path(tempfile.mkdtemp(prefix="quorate-lifecycle-"))
+        self.folder = Path(tempfile.mkdtemp(prefix="quorate-lifecycle-", dir=SCRATCH))
         self.model = Model(config)
         self.transcript = []
         self.steps = []  # so far, the current one included
         self.found = []  # (Violation, its known.Failure or None, number of the step)
         self.excused = set()
+        self.changes = 0  # of a clock, and commands that may change keys, members or operators
         self.memo = {}  # for clients and checks
-        self.tls = {}
+        self.tls, self.links = {}, {}
         self.release = None  # of the `quorate` command
         self.web = Web()
         self.corporation = None
@@ -81,6 +86,8 @@ class World:
         self.installation = INSTALLATIONS[config["installation"]](self)
 
     def close(self):
+        for link in self.links.values():
+            link.close()
         self.installation.close()
         self.verifiers.close()
         self.web.close()
@@ -94,6 +101,7 @@ class World:
 
     def set_clock(self, file, ahead_s):
         """For tests/e2e/skew.c, which has mapped the file."""
+        self.changes += 1
         fd = os.open(self.folder / file, os.O_WRONLY | os.O_CREAT)
         os.write(fd, struct.pack("<q", ahead_s * 10**6))
         os.close(fd)
@@ -127,19 +135,34 @@ class World:
 
     def quorate(self, *words):
         result = self.ask(*words)
+        self.changes += words[0] not in ("revoke", "audit", "sign", "log")
         self.transcript.append("    quorate " + shlex.join(str(word) for word in words))
         if result.status != 0:
             self.note(f"exit status {result.status}: {result.text[-600:]}")
         return result
 
+    def connect(self, node, port, client):
+        if port != 8444:
+            return http.client.HTTPConnection(node.address, port, timeout=20)
+        if client not in self.tls:
+            self.tls[client] = UNVERIFIED(certfile=client)
+        return http.client.HTTPSConnection(node.address, port, timeout=20, context=self.tls[client])
+
+    def link(self, node, port, client):
+        """A connection is kept for a few seconds, because TLS handshakes are a large cost."""
+        key = (node, port, client)
+        state = (node.address, node.starts, self.model.ahead_s, time.monotonic() // 4)
+        link = self.links.get(key)
+        closed = link and link.sock and select.select([link.sock], [], [], 0)[0]
+        if link and (closed or link.state != state):
+            link = link.close()
+        if not link:
+            link = self.links[key] = self.connect(node, port, client)
+            link.state = state
+        return link
+
     def http(self, node, port, path, body=None, headers=None, client=None, method=None):
-        if port == 8444:
-            if client not in self.tls:
-                self.tls[client] = UNVERIFIED(certfile=client)
-            tls = self.tls[client]
-            link = http.client.HTTPSConnection(node.address, port, timeout=20, context=tls)
-        else:
-            link = http.client.HTTPConnection(node.address, port, timeout=20)
+        link = self.link(node, port, client)
         if isinstance(body, dict):
             body, headers = json.dumps(body), {"Content-Type": "application/json"} | (headers or {})
         try:
@@ -147,9 +170,8 @@ class World:
             answer = link.getresponse()
             return Response(answer.status, answer.read(), answer.headers)
         except (OSError, http.client.HTTPException) as error:
-            return Response(0, f"no answer: {error}".encode())
-        finally:
             link.close()
+            return Response(0, f"no answer: {error}".encode())
 
     def monitor(self, node, path, body=None):
         """A request as an auditor.  It is much cheaper than a command, so waits poll with it."""
@@ -187,7 +209,7 @@ class World:
                 if any(v.subject is None and not known.match(self, v) for v in left):
                     raise HistoryEnds
                 return
-            time.sleep(min(1, 0.1 + waited_s / 4))
+            time.sleep(min(1, 0.15 + waited_s / 4))
 
     def wait_for(self, invariant, what, condition):
         def check(_):

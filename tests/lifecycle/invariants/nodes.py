@@ -76,12 +76,16 @@ def at_rest(w):
 
 
 def operators_reach(w):
-    for o in w.model.operators:
-        if not w.model.knowing(o):
-            continue
-        result = w.ask("status", "--identity", o.name)
-        if result.status != 0:
-            yield Violation("L4", f"the directory of {o.name} does not work: {result.text}", o)
+    """A directory is tried again after any change to it, a node, a link, a clock or the keys."""
+    m = w.model
+    state = ([(n, n.starts, n.cut) for n in m.running()], w.changes)
+    for o in filter(m.knowing, m.operators):
+        files = {f.name: f.read_bytes() for f in (w.folder / o.name).iterdir() if f.is_file()}
+        if w.memo.get(o) != (state, files):
+            result = w.ask("status", "--identity", o.name)
+            w.memo[o] = (state, files) if result.status == 0 else None
+            if result.status != 0:
+                yield Violation("L4", f"the directory of {o.name} does not work: {result.text}", o)
 
 
 def issues_or_says_why(w, node):

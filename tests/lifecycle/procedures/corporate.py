@@ -36,6 +36,7 @@ def renew(w, other_partition=False):
     do(w, "root", "renew", "--csr", csr, *ROOT_KEY)
     words = ["root", "renew", *ROOT_KEY]
     root.subordinate = install(w, words, csr, root.subordinate.template, other_partition)
+    w.model.chain_time = w.model.now()
 
 
 def renew_rekeyed(w):
@@ -63,13 +64,16 @@ def can_change_anchor(m):
 def change_anchor(w):
     m = w.model
     anchor = "own" if m.root.anchor == "corporate" else "corporate"
-    early = anchor == "corporate" and m.now() < m.anchor_time + TTL_MAX_S + HOUR
+    changed = max(m.chain_time, m.rotation_time)
+    early = anchor == "corporate" and m.now() < changed + TTL_MAX_S + HOUR
     if change(w, "root", "renew", "--anchor", anchor, *ROOT_KEY, refusal="--force" * early):
-        m.root.anchor, m.anchor_time = anchor, m.now()
+        m.root.anchor, m.chain_time = anchor, m.now()
 
 
 def can_upload_crl(m):
-    return bool(m.root.subordinate)
+    # To a node, days that pass are a jump of its clock, which only a peer can confirm.
+    trusts_clock = m.outage_s() < HOUR or any(m.serves(n) for n in m.running())
+    return bool(m.root.subordinate) and trusts_clock
 
 
 def upload_crl(w):

@@ -94,7 +94,7 @@ def activate_root(w, how):
 def drop_old_root(w, how):
     m = w.model
     if take_step(w, 3, how):
-        m.rotation_step = 0
+        m.rotation_step, m.rotation_time = 0, m.now()
         for c in m.certificates:
             c.cut_off |= how == "force" and c.root is not m.root
         catch_up(w)
@@ -106,4 +106,4 @@ def can_cancel_rotation(m):
 
 def cancel_rotation(w):
     change(w, "root", "withdraw", *ROOT_KEY)
-    w.model.next_root, w.model.rotation_step = None, 0
+    w.model.next_root, w.model.rotation_step, w.model.rotation_time = None, 0, w.model.now()

@@ -43,7 +43,8 @@ def init(w, issuer_urls, partitioned, template="plain", options="twice"):
     m.nodes.append(first)
     w.installation.start(first)
     members.wait_until_ready(w, first)
-    check_policy(w)
+    if not check_policy(w):
+        change(w, "policy", "set", "--offline-window", m.window_s)
     add_monitor(w)
     if m.finalized:
         require_signatures(w)
@@ -94,7 +95,9 @@ def check_policy(w):
     wanted = {"admin_signatures": m.signatures, "offline_window_s": m.window_s}
     for key, value in (wanted | {"retention_s": m.retention_s}).items():
         if policy.get(key, 0) != value:
-            raise Violation("L7", f"the policy has {key}={policy.get(key)}, and was given {value}")
+            w.record(Violation("L7", f"the policy has {key}={policy.get(key)}, not {value}"))
+            return False
+    return True
 
 
 def require_signatures(w):
