@@ -1,7 +1,7 @@
 """The known failures: faults of the product that are still to be fixed.
 
 A violation is known if its text matches and the history has the cause.  Delete a row with its
-fault.  The history in histories/known that has the row's name then moves up one folder."""
+fault."""
 
 import re
 from collections.abc import Callable
