@@ -156,7 +156,8 @@ on_machine() { # machine: accounts, and the ztunnels that requested their certif
 same "the log lists a machine's certificates" "bag:one cart:one jar:one till:one" "$(on_machine worker-1)"
 must "a machine is revoked" on_page 'revoke --machine'
 check "with the certificates of its pods" wait_for 10 crl_says revoked one bag
-check "also those that west issued" crl_says revoked one jar
+# Each issuer has its own CRL, and the volume may get one before the other.
+check "also those that west issued" wait_for 10 crl_says revoked one jar
 check "a replica on another machine keeps its own" crl_says ': OK' three cart
 check "the machine's ztunnel gets no more" is_refused '^status 7: .*revoked' one cart
 must "a new ztunnel starts on it" ztunnel_runs four worker-1 $NET.124
