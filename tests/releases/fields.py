@@ -17,7 +17,8 @@ ROOTS = ("Entry", "Genesis", "AdminBatch")
 
 def schema(commit):
     """Returns {message: {number: (name, type)}} for the messages that are logged."""
-    text = subprocess.check_output(["git", "-C", HERE, "show", f"{commit}:src/wire/quorate.proto"], text=True)
+    show = ["git", "-C", HERE, "show", f"{commit}:src/wire/quorate.proto"]
+    text = subprocess.check_output(show, text=True)
     messages = {}
     for part in re.split(r"^message ", re.sub(r"//.*", "", text), flags=re.MULTILINE)[1:]:
         fields = re.findall(r"(\w+) +(\w+) = (\d+);", part)

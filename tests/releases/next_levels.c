@@ -10,7 +10,8 @@ uint32_t ca_level_max(void)
 
 const char *ca_level_release(uint32_t level)
 {
-	static const char *const releases[] = {"1.0.0", "1.1.0", "1.2.0", "9.0.0"};
+	static const char *const releases[] = {
+	    "1.0.0", "1.1.0", "1.2.0", "9.0.0"};
 
 	return level >= CA_LEVEL_1_0 && level <= ca_level_max()
 		   ? releases[level - CA_LEVEL_1_0]
