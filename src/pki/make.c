@@ -230,10 +230,8 @@ enum code issuer_cert_again(struct buf *der, const struct issuer_plan *p,
 	if (!issuer_name_permitted(was.subject, p))
 		return err_set(e, E_DENIED,
 		    "the directoryName constraints of the corporate chain do "
-		    "not permit the subject of issuer %.*s; replace it (a "
-		    "shared "
-		    "one with quorate issuer share --rotate), then run this "
-		    "again",
+		    "not permit the subject of issuer %.*s; replace it, then "
+		    "run this again",
 		    SPAN_ARG(p->cluster));
 	if (was.name_constraints.len > 0) {
 		struct ext x = ext_begin(&more, OID_NAME_CONSTRAINTS, true);

@@ -74,9 +74,12 @@ def change(w, *words, by=None, allow=(0,), refusal=None, submit=(), done=lambda:
     result = attempt(w, *words, *who)
     request = request_in(result)
     if request and w.model.signatures > 1:
+        # docs/how-to/upgrade.md: below level 8 a request holds 16 changes.
+        in_parts = not w.model.finalized and "cannot hold all" in result.err
         result = approve(w, request, words, by, submit)
         if request_in(result) or (result.status == 0 and not done()):
-            w.record(Violation("L7", f"{name(words)} is incomplete after sign and submit"))
+            if not in_parts:
+                w.record(Violation("L7", f"{name(words)} is incomplete after sign and submit"))
             result = insist(w, result, words, by, done)
     elif result.status == 0 and w.model.signatures > 1:
         raise Violation("L7", f"{name(words)} needed no second signature")

@@ -48,9 +48,9 @@ KNOWN = [
         lambda w, _: w.steps[-1].name == "step-clock" and not w.model.whole(),
     ),
     Failure(
-        "offline-clock-api-certificate",
-        "it also renews its API certificate by that clock, and no client can connect afterwards",
-        r"L[457]: .*:8444: .*not yet valid",
+        "offline-clock-lasts",
+        "it also dates its API certificate and journal by that clock, and is unusable afterwards",
+        r"L[457]: .*(:8444: .*not yet valid|clock is behind its own last record)",
         lambda w, _: any(node.clock_stepped_offline for node in w.model.nodes),
         ends_history=True,
     ),

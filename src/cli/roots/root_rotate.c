@@ -10,6 +10,7 @@
 #include "cli/roots/root_next.h"
 #include "cli/term/output.h"
 #include "cli/session/root_key.h"
+#include "cli/session/shared_issuer.h"
 #include "cli/session/successors.h"
 #include "cli/session/trusted.h"
 #include "datadir/datadir.h"
@@ -241,7 +242,7 @@ static enum fate fate_of(
 	if (v->upstream.certs_n > 0 && is->not_before_s > now_s + NOT_BEGUN_S &&
 	    (!fits || is->not_after_s > v->upstream.not_after_s))
 		return SURPLUS;
-	return fits || ca_is_shared(is) ? CERTIFY : REPLACE;
+	return fits ? CERTIFY : REPLACE;
 }
 
 /* Who signs below the root before, and lives: up to max of them.  An istiod
@@ -360,37 +361,48 @@ static uint64_t replaced_ms(const struct ca_view *v, uint64_t node)
 	return first_ms;
 }
 
-/* A node that still needs its new issuer, or 0. */
-static uint64_t find_unreplaced(const struct ca_view *v)
+/* An issuer that still needs its replacement, or NULL. */
+static const struct ca_issuer *find_unreplaced(const struct ca_view *v)
 {
 	const struct ca_issuer *list[SESSION_COMMANDS];
 	size_t n = find_left(v, REPLACE, list);
 
 	for (size_t i = 0; i < n; i++)
 		if (replaced_ms(v, list[i]->node) == 0)
-			return list[i]->node;
-	return 0;
+			return list[i];
+	return NULL;
+}
+
+static enum code replace(
+    struct rotation *r, uint64_t node, uint32_t kind, size_t *n, struct err *e)
+{
+	if (node != CA_NODE_SHARED)
+		return successors_replace(r->s, node, n, e);
+	++*n;
+	return shared_issuer_add(r->s, kind, e);
 }
 
 /* Adds their number to *n. */
 static enum code replace_all(struct rotation *r, size_t *n, struct err *e)
 {
+	const struct ca_issuer *is;
 	const struct ca_view *v;
 	EVP_PKEY *key = NULL;
-	uint64_t node, done = 0;
+	uint64_t node = 0;
 	enum code rc;
 
 	while ((rc = session_trust(r->s, &v, e)) == E_OK &&
-	       (node = find_unreplaced(v)) != 0 && node != done) {
+	       (is = find_unreplaced(v)) != NULL && is->node != node) {
+		uint32_t kind = ca_key_kind(is->spki);
+
+		node = is->node;
 		if (r->s->root_key == NULL)
 			rc = root_key_open(r->a, r->s,
 			    "new issuers, whose subjects the corporate chain "
 			    "permits",
 			    &key, e);
-		if (rc != E_OK ||
-		    (rc = successors_replace(r->s, node, n, e)) != E_OK)
+		if (rc != E_OK || (rc = replace(r, node, kind, n, e)) != E_OK)
 			break;
-		done = node;
 	}
 	EVP_PKEY_free(key);
 	return rc;

@@ -87,8 +87,6 @@ def activate_root(w, how):
     if take_step(w, 2, how):
         m.root, m.next_root, m.rotation_step, m.rotation_time = m.next_root, None, 2, m.now()
         catch_up(w)
-        if m.long_lived and "directory" in getattr(m.root.subordinate, "template", ""):
-            rotate_shared(w)
 
 
 def drop_old_root(w, how):
