@@ -41,7 +41,7 @@ struct lane {
 	struct link *link;
 	enum mesh_channel channel;
 	size_t room; /* frames in the queue */
-	nng_stream_dialer *dialer;
+	nng_stream_dialer *dialer, *abandoned; /* either may be NULL */
 	/* `work` is three in turn.  A time-out that meets the end of its step
 	 * still calls that step's way to cancel, which wrecks what the same aio
 	 * does next in another part of nng. */

@@ -112,6 +112,45 @@ static void queue_clear(struct lane *lane)
 
 /* ---- Making a connection: work's callback ---- */
 
+static void dialer_free(nng_stream_dialer *d)
+{
+	if (d == NULL)
+		return;
+	nng_stream_dialer_close(d);
+	nng_stream_dialer_free(d);
+}
+
+static int lane_dialer(struct lane *lane)
+{
+	struct span address = span_str(lane->link->address);
+	char url[MESH_ADDRESS_MAX + sizeof("tcp://:65535")];
+	size_t host_len = 0;
+	uint16_t port = port_of(address, &host_len);
+	bool yes = true;
+	int rv;
+
+	snprintf(url, sizeof(url), "tcp://%.*s:%d", (int)host_len,
+	    lane->link->address, port + (int)lane->channel);
+	if ((rv = nng_stream_dialer_alloc(&lane->dialer, url)) != 0 ||
+	    (rv = nng_stream_dialer_set(
+		 lane->dialer, NNG_OPT_TCP_NODELAY, &yes, sizeof(yes))) != 0)
+		return rv;
+	return nng_stream_dialer_set(
+	    lane->dialer, NNG_OPT_TCP_KEEPALIVE, &yes, sizeof(yes));
+}
+
+/* nng reports an interrupted dial while its dialer is still at work, and aborts
+ * the process if that dialer is used again too soon.  Freeing it waits for nng's
+ * threads, on one of which we run, so that is left until the next time. */
+static void abandon_dialer(struct lane *lane)
+{
+	dialer_free(lane->abandoned);
+	lane->abandoned = lane->dialer;
+	lane->dialer = NULL;
+}
+
+static void work_retry(struct lane *lane);
+
 static void work_iov(struct lane *lane, void *p, size_t len)
 {
 	nng_iov iov = {.iov_buf = p, .iov_len = len};
@@ -127,7 +166,10 @@ static void work_dial(struct lane *lane)
 	if (lane->stream != NULL)
 		nng_stream_free(lane->stream);
 	lane->stream = NULL;
-	nng_stream_dialer_dial(lane->dialer, lane->dial);
+	if (lane->dialer == NULL && lane_dialer(lane) != 0)
+		work_retry(lane);
+	else
+		nng_stream_dialer_dial(lane->dialer, lane->dial);
 }
 
 static void work_greet(struct lane *lane)
@@ -227,6 +269,9 @@ static void on_work(void *arg)
 		lane->stream = nng_aio_get_output(lane->dial, 0);
 	if (is_closing(lane))
 		return;
+	if (lane->step == LANE_DIAL &&
+	    (rv == NNG_ECANCELED || rv == NNG_ETIMEDOUT))
+		abandon_dialer(lane);
 	if (lane->step == LANE_SLEEP) {
 		work_dial(lane);
 	} else if (rv == NNG_ECONNREFUSED && lane->step == LANE_DIAL) {
@@ -361,25 +406,6 @@ enum code mesh_lane_send(struct lane *lane, struct frame f, uint64_t heard_ms)
 
 /* ---- Life ---- */
 
-static int lane_dialer(struct lane *lane)
-{
-	struct span address = span_str(lane->link->address);
-	char url[MESH_ADDRESS_MAX + sizeof("tcp://:65535")];
-	size_t host_len = 0;
-	uint16_t port = port_of(address, &host_len);
-	bool yes = true;
-	int rv;
-
-	snprintf(url, sizeof(url), "tcp://%.*s:%d", (int)host_len,
-	    lane->link->address, port + (int)lane->channel);
-	if ((rv = nng_stream_dialer_alloc(&lane->dialer, url)) != 0 ||
-	    (rv = nng_stream_dialer_set(
-		 lane->dialer, NNG_OPT_TCP_NODELAY, &yes, sizeof(yes))) != 0)
-		return rv;
-	return nng_stream_dialer_set(
-	    lane->dialer, NNG_OPT_TCP_KEEPALIVE, &yes, sizeof(yes));
-}
-
 static enum code lane_open(struct lane *lane, struct err *e)
 {
 	int rv;
@@ -417,10 +443,8 @@ static void lane_close(struct lane *lane)
 		nng_stream_close(lane->stream);
 		nng_stream_free(lane->stream);
 	}
-	if (lane->dialer != NULL) {
-		nng_stream_dialer_close(lane->dialer);
-		nng_stream_dialer_free(lane->dialer);
-	}
+	dialer_free(lane->dialer);
+	dialer_free(lane->abandoned);
 	for (size_t i = 0; i < n; i++)
 		if (all[i] != NULL)
 			nng_aio_free(all[i]);
