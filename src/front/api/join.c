@@ -35,7 +35,7 @@ struct pending {
 	uint64_t heard_ms;   /* CLOCK_MONOTONIC */
 	bool asking;         /* for the API certificate: it is kept that long */
 	struct buf api_cert; /* PEM chain, once issued */
-	uint64_t revision;   /* of the addresses in it */
+	uint64_t trust_index, issued_ms; /* when that was asked for */
 };
 
 struct joins {
@@ -379,6 +379,20 @@ static enum code ask_api_cert(
 	return E_OK;
 }
 
+/* A witness node also renews here, and asks until it gets a better certificate:
+ * one with another issuer, chain, address or expiry. */
+static void forget_outdated_cert(struct pending *p, const struct ca_view *v)
+{
+	uint64_t now_ms = clock_unix_ms();
+
+	if (p->asking || (p->trust_index == v->trust_index &&
+			     now_ms - p->issued_ms < JOIN_KEEP_MS))
+		return;
+	p->trust_index = v->trust_index;
+	p->issued_ms = now_ms;
+	buf_clear(&p->api_cert);
+}
+
 enum code join_post(struct exchange *x, struct err *e)
 {
 	struct request r = {0};
@@ -399,10 +413,7 @@ enum code join_post(struct exchange *x, struct err *e)
 	p = keep(x->front->joins, &r, &rc, e);
 	if (p == NULL)
 		goto out;
-	if (n != NULL && !p->asking && p->revision != n->moved.revision) {
-		p->revision = n->moved.revision;
-		buf_clear(&p->api_cert);
-	}
+	forget_outdated_cert(p, x->view);
 	if (n == NULL) {
 		json_t *o = json_object();
 

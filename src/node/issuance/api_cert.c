@@ -304,11 +304,20 @@ static void *ask_main(void *arg)
 	return NULL;
 }
 
-/* The join token's servers, after the nodes that have moved since. */
+static bool is_listed(const char *const *servers, size_t n, const char *server)
+{
+	for (size_t i = 0; i < n; i++)
+		if (strcmp(servers[i], server) == 0)
+			return true;
+	return false;
+}
+
+/* The members that issue, then the join token's servers, which may all have
+ * moved or been replaced since. */
 static enum code open_join(struct node *n, struct err *e)
 {
 	const struct config_list *token = &n->datadir.servers;
-	struct buf moved[JOIN_SERVERS_MAX] = {{0}};
+	struct buf names[JOIN_SERVERS_MAX] = {{0}};
 	const char *servers[2 * JOIN_SERVERS_MAX];
 	uint8_t root[SHA256_LEN];
 	size_t k = 0;
@@ -317,21 +326,21 @@ static enum code open_join(struct node *n, struct err *e)
 	for (size_t i = 0; i < n->view->nodes_n && k < JOIN_SERVERS_MAX; i++) {
 		const struct ca_node *one = &n->view->nodes[i];
 
-		if (one->id == n->id || one->removed || !one->has_issuer ||
-		    one->moved.revision == 0)
+		if (one->id == n->id || one->removed || !one->has_issuer)
 			continue;
-		address_join(&moved[k], one->api_addresses[0], one->api_port);
-		if (buf_add_u8(&moved[k], 0)) {
-			servers[k] = (const char *)moved[k].p;
+		address_join(&names[k], one->api_addresses[0], one->api_port);
+		if (buf_add_u8(&names[k], 0)) {
+			servers[k] = (const char *)names[k].p;
 			k++;
 		}
 	}
 	for (size_t i = 0; i < token->n && i < JOIN_SERVERS_MAX; i++)
-		servers[k++] = token->v[i];
+		if (!is_listed(servers, k, token->v[i]))
+			servers[k++] = token->v[i];
 	sha256_of(root, n->view->root_cert);
 	rc = join_open(&n->api_cert->join, servers, k, root, e);
 	for (size_t i = 0; i < JOIN_SERVERS_MAX; i++)
-		buf_free(&moved[i]);
+		buf_free(&names[i]);
 	return rc;
 }
 
