@@ -100,8 +100,10 @@ static enum code end_all(struct cli_args *a, struct session *s,
 	struct buf crl = {0}, last[2] = {{0}};
 	uint64_t index = 0;
 	size_t n, before = 0;
-	enum code rc = left_without_issuer(a, s, row, e);
+	enum code rc = E_OK;
 
+	for (size_t i = 0; rc == E_OK && i < json_array_size(rows); i++)
+		rc = left_without_issuer(a, s, json_array_get(rows, i), e);
 	if (rc == E_OK && json_array_size(rows) > ENDED_MAX)
 		rc = err_set(e, E_INVAL, "more than %d issuers", ENDED_MAX);
 	if (rc == E_OK && !retire)

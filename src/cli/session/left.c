@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "base/clock.h"
+#include "base/values.h"
 #include "cli/term/output.h"
 
 #define FORCE "--force overrides this check"
@@ -109,6 +111,25 @@ static enum code check_another(
 	return E_OK;
 }
 
+/* Does its node sign with another issuer now? */
+static bool is_spare(struct session *s, const json_t *issuer)
+{
+	uint64_t now_ms = clock_unix_ms();
+	uint8_t key_id[CA_KEY_ID_LEN];
+	const struct ca_issuer *is;
+	const struct ca_view *v;
+
+	if (session_seen(s, &v, NULL) != E_OK ||
+	    !hex_spelled_bytes(key_id, sizeof(key_id),
+		span_str(output_string(issuer, "key_id"))))
+		return false;
+	is = ca_view_issuer_named(
+	    v, span_str(output_string(issuer, "name")), now_ms / 1000);
+	return is != NULL && is != ca_view_issuer(v, key_id) &&
+	       is->state == CA_ISSUER_ACTIVE &&
+	       ca_issuer_from_ms(v, is) <= now_ms;
+}
+
 /* ---- For the commands ---- */
 
 enum code left_without_node(
@@ -141,7 +162,8 @@ enum code left_without_issuer(const struct cli_args *a, struct session *s,
 	if (cli_flag(a, "--force") ||
 	    strcmp(output_string(issuer, "class"), "delegated") == 0 ||
 	    strcmp(output_string(issuer, "class"), "shared") == 0 ||
-	    strcmp(output_string(issuer, "state"), "active") != 0)
+	    strcmp(output_string(issuer, "state"), "active") != 0 ||
+	    is_spare(s, issuer))
 		return E_OK;
 	if ((rc = ask(s, &members, e)) != E_OK)
 		return rc;
