@@ -36,6 +36,12 @@ KNOWN = [
         lambda w, r: not w.model.whole(),
     ),
     Failure(
+        "revoke-blames-removed-issuer",
+        "`revoke` takes an earlier revocation that no CRL lists for its own, and fails",
+        r"L7: `quorate revoke` blames an unrelated issuer",
+        lambda w, _: any(c.covered_by and c.node in w.model.removed for c in w.model.certificates),
+    ),
+    Failure(
         "merge-misses-block",
         "the merge misses what one node issued offline after another had journaled its revocation",
         r"L2: .* revoked by .* passes|L8: .* as valid",
@@ -118,6 +124,13 @@ KNOWN = [
         lambda w, _: any(
             "share_failed" in "".join(w.installation.log(n, 9)) for n in w.model.nodes
         ),
+        ends_history=True,
+    ),
+    Failure(
+        "slow-hsm-ends-node",
+        "a node exits if its HSM needs more than ten seconds to list the issuer keys",
+        r"L3: .* does not run: .*starting the signer: the signer process does not answer",
+        lambda w, _: w.config["keys"] == "pkcs11",
         ends_history=True,
     ),
 ]

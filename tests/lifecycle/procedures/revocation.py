@@ -45,10 +45,12 @@ def revoke(w, r, by, wait, missed_by, options=()):
     late = [c for c in m.live() if r.covers(c) and c.logged and not m.can_publish(c)]
     result = change(
         w, *words, *waits, by=operator, submit=waits if supports(w, "submit", "--wait") else [],
-        allow=(0, 1, 4) if any(c.node in m.removed for c in late) else (0, 4),
+        allow=(0, 1, 4) if m.removed else (0, 4),
     )  # fmt: skip
     if result.status == 1 and not re.search("issuer revoke|[Rr]evoke the issuer", result.text):
         raise Violation("L7", f"`quorate revoke` fails: {result.text}")
+    if result.status == 1 and not any(c.node in m.removed for c in late):
+        w.record(Violation("L7", f"`quorate revoke` blames an unrelated issuer: {result.text}", r))
     r.held_by = set(takers(m))
     fresh = [c for c in late if not c.covered_by and not c.perhaps_by]
     m.revoke(r)
