@@ -71,9 +71,9 @@ must "it has those packages" cp "$old"/quorate{,d}_*.deb "$DEBIAN/root/old"
 must "and the new ones" cp "$FROM"/quorate{,d}_"${NEW_VERSION/-/\~}"-*"~deb${VERSION_ID}_"*.deb "$DEBIAN/root/new"
 must "and a list of the others" inside apt-get update
 
-must "1.0 makes a trust domain" domain_of_1_0 east,west,south
-must "it issues a certificate" with_1_0 request "$T/revoked" "$(token east shop revoked)"
-must "and revokes it" with_1_0 q revoke shop/revoked --wait all
+must "1.0 makes a trust domain" domain_of_old east,west,south
+must "it issues a certificate" with_old request "$T/revoked" "$(token east shop revoked)"
+must "and revokes it" with_old q revoke shop/revoked --wait all
 for m in "${machines[@]}"; do must "$m stops" node_stop "$m"; done
 for m in "${machines[@]}"; do must "$m moves to a machine" eval "machine_new $m && deploy $m"; done
 for m in "${machines[@]}"; do PID[$m]=${MACHINE[$m]}; done # for node_wait

@@ -95,9 +95,9 @@ issues() { # cluster
 
 must "east has 1.0.0's chart" install_1_0 east "$NET.101"
 must "so has west" install_1_0 west "$NET.102"
-must "1.0.0's command creates the trust domain" with_1_0 q init --kube-context east \
+must "1.0.0's command creates the trust domain" with_old q init --kube-context east \
 	--admin "$T/admin" --settle 0 --passphrase-file "$T/passphrase" --cheap-sealing
-must "and approves west" with_1_0 q issuer approve west --kube-context west --passphrase-file "$T/passphrase"
+must "and approves west" with_old q issuer approve west --kube-context west --passphrase-file "$T/passphrase"
 must "west votes" wait_for 20 node_voter west
 for c in east west; do
 	must "$c is ready" node_wait $c
@@ -109,7 +109,7 @@ for account in cart till; do
 	must "with its token" pod_token east shop $account "$T/tokens/$account"
 	must "and a certificate" wait_for 20 request "$T/$account" "$T/tokens/$account"
 done
-must "1.0.0 revokes till" with_1_0 q revoke "$(identity shop till)" --wait all
+must "1.0.0 revokes till" with_old q revoke "$(identity shop till)" --wait all
 
 # ---- Upgrade and rollback ----
 

@@ -18,7 +18,7 @@ states_equal() {
 		holds 'length == 2 and (map([.tree_size, .root, .state_digest]) | unique | length) == 1'
 }
 
-must "1.0 makes a trust domain of two nodes" domain_of_1_0 east,west
+must "1.0 makes a trust domain of two nodes" domain_of_old east,west
 must "east is upgraded" node_switch east new
 east=(--server "$(at east)")
 long_pod=$(token east shop cart --pod "$pod")
@@ -30,7 +30,7 @@ check "a pod with the longest name gets a certificate" \
 	wait_for 10 request "$T/pod" "$long_pod" "${east[@]}"
 check "its chain verifies" chain_verify "$T/pod"
 expect 0 "1.0 has the whole name in its log" "\"$pod\"" \
-	with_1_0 q cert find "$(identity shop cart)" --server "$(at west)" -o json
+	with_old q cert find "$(identity shop cart)" --server "$(at west)" -o json
 expect 1 "a long service account is told to finalize" "$finalize" \
 	request "$T/account" "$long_account" "${east[@]}"
 expect 1 "so is its revocation" "$finalize" q revoke "shop/$account" "${east[@]}"

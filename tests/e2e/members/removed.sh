@@ -37,7 +37,7 @@ revoke_new() { # account [option...]
 		q revoke "$(identity shop "$1")" --wait all "${@:2}"
 }
 
-must "1.0 makes a trust domain" domain_of_1_0 east,west,south
+must "1.0 makes a trust domain" domain_of_old east,west,south
 for n in east west; do must "$n is upgraded" node_switch $n new; done
 tok=$(token east shop cart)
 

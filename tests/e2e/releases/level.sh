@@ -55,12 +55,12 @@ must "and stops" node_stop six
 
 # ---- Before finalization ----
 
-must "1.0 makes a trust domain of two nodes" domain_of_1_0 east,west
+must "1.0 makes a trust domain of two nodes" domain_of_old east,west
 QUORATED[south]=$OLD/quorated
-must "and a witness" with_1_0 node_join south --witness
+must "and a witness" with_old node_join south --witness
 tok=$(token east shop cart)
 QUORATED[north]=$OLD/quorated
-must "a 1.0 node asks to join" with_1_0 node_ask north
+must "a 1.0 node asks to join" with_old node_ask north
 must "and waits for approval" wait_for 10 node_pending north
 must "two administrators must sign" q operator add bob --new "$T/bob"
 must "by policy" q policy set --admin-signatures 2

@@ -1,13 +1,18 @@
 #!/bin/bash
-# Rolling upgrades from the real 1.0.0 and rollbacks to it, under load.  The
+# Rolling upgrades from a real release and rollbacks to it, under load.  The
 # clients retry as Istio's do, five times at most, and none of them may fail.
+#
+# usage: mixed.sh [VERSION]; without one, the first release
 # shellcheck disable=SC2317 # functions that check and wait_for call
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../../lib.sh"
 # shellcheck source=tests/releases/lib.sh
 . "$ROOT/tests/releases/lib.sh"
-release_need
+version=${1:-$(releases | head -n 1)}
+release_need "$version"
+shown=$version
+[ "$version" != 1.0.0 ] || shown=1.0 # it sends no version
 world_new
 declare -A ID=([east]=1 [west]=2 [south]=3)
 
@@ -43,11 +48,11 @@ states_equal() {
 		holds 'length == 3 and (map([.tree_size, .root, .state_digest]) | unique | length) == 1'
 }
 
-must "1.0 makes a trust domain of three nodes" domain_of_1_0 east,west,south --set raft.compact_after=1000
-must "it issues a certificate" with_1_0 request "$T/kept" "$(token east shop kept)"
-must "and another" with_1_0 request "$T/revoked" "$(token east shop revoked)"
-must "which it revokes" with_1_0 q revoke "$(identity shop revoked)" --wait all
-must "it proves the first" with_1_0 q log prove "$(serial_of "$T/kept/chain.pem")" --out "$T/proof"
+must "$version makes a trust domain of three nodes" domain_of_old east,west,south --set raft.compact_after=1000
+must "it issues a certificate" with_old request "$T/kept" "$(token east shop kept)"
+must "and another" with_old request "$T/revoked" "$(token east shop revoked)"
+must "which it revokes" with_old q revoke "$(identity shop revoked)" --wait all
+must "it proves the first" with_old q log prove "$(serial_of "$T/kept/chain.pem")" --out "$T/proof"
 must "and a checkpoint is kept" curl -fsS --noproxy '*' -o "$T/checkpoint" "http://${ADDR[east]}:8080/log/checkpoint"
 
 "${TIED[@]}" quorate-load --server "${ADDR[east]}:8443,${ADDR[west]}:8443,${ADDR[south]}:8443" \
@@ -68,9 +73,11 @@ done
 # ---- Two builds side by side ----
 
 must "east is upgraded" node_switch east new
-expect 1 "an old node's answer to a new filter is refused" 'runs quorate 1.0, which does not support --revoked' \
-	q cert list --revoked --server "$(at west)"
-expect 0 "a new node answers it" 'shop/revoked' q cert list --revoked --server "$(at east)"
+if [ "$version" = 1.0.0 ]; then
+	expect 1 "an old node's answer to a new filter is refused" 'runs quorate 1.0, which does not support --revoked' \
+		q cert list --revoked --server "$(at west)"
+fi
+expect 0 "a new node answers --revoked" 'shop/revoked' q cert list --revoked --server "$(at east)"
 expect 0 "an old node's list becomes CSV" ',revoked,.*/sa/revoked,' q cert find shop/revoked -o csv --server "$(at west)"
 check "a new leader leads two old nodes" leads east
 check "an old node takes a snapshot from a new one" catches_up_by_snapshot south east
@@ -82,7 +89,7 @@ check "an old leader leads two new nodes" leads south
 must "south is upgraded" node_switch south new
 must "east is rolled back, with the state that a snapshot brought" node_switch east old
 check "and leads" leads east
-must "the others know its version" wait_for 10 upgrade_status '.members[0].version == "1.0"'
+must "the others know its version" wait_for 10 upgrade_status ".members[0].version == \"$shown\""
 expect 1 "it blocks finalization" 'node 1 \(east\) runs an older version' q upgrade finalize
 must "it is upgraded again" node_switch east new
 
@@ -100,14 +107,14 @@ check "all have the same log and state" wait_for 10 states_equal
 check "no node diverged, or doubted a peer" no_match -E 'diverged|peer_impossible' "$T"/log/{east,west,south}
 
 for n in east west south; do
-	check "$n lists what 1.0 revoked" is_revoked "$n" "$T/revoked"
+	check "$n lists what $version revoked" is_revoked "$n" "$T/revoked"
 	check "and what was revoked during the upgrade" is_revoked "$n" "$T/between"
-	check "1.0's other certificate verifies with its CRLs" chain_current "$T/kept" "$T/revoked/crl.pem"
+	check "$version's other certificate verifies with its CRLs" chain_current "$T/kept" "$T/revoked/crl.pem"
 done
 must "the nodes' keys follow from the root" \
 	q trust verify "$T/admin/trust.json" --root "$T/admin/root.pem" --keys "$T/keys"
-check "1.0's proof verifies" q log verify "$T/proof" --keys "$T/keys" --cert "$T/kept/leaf.pem"
+check "$version's proof verifies" q log verify "$T/proof" --keys "$T/keys" --cert "$T/kept/leaf.pem"
 must "the log is saved" q snapshot save "$T/saved"
-expect 0 "it is complete, and 1.0's checkpoint is in its past" 'The log is complete' \
+expect 0 "it is complete, and $version's checkpoint is in its past" 'The log is complete' \
 	q log verify --all "$T/saved" "$T/checkpoint" --root "$T/admin/root.pem"
 finish
