@@ -2,22 +2,31 @@
 # What make_fixture.sh and tests/e2e/releases/fixtures.sh share: the fixture's addresses,
 # and the questions whose answers are compared.  Needs tests/lib.sh.
 
+# shellcheck source=tests/releases/lib.sh
+. "$ROOT/tests/releases/lib.sh"
+
 FIXTURE_NODES=(east west south north)
 
 # The log holds the nodes' addresses, so they are fixed.  net_free never picks
 # 127.254.x.x, and the lock keeps a second run on this machine waiting.
-fixture_world() {
-	local n lock=/tmp/quorate-fixture.lock
+# Sets LEVEL to the release's feature level.
+fixture_world() { # version
+	local n lock=/tmp/quorate-fixture-$1.lock
+	LEVEL=$(release_level "$1") || exit 1
 	# shellcheck disable=SC2034 # world_new reads it
-	NET=127.254.1
-	[ -e $lock ] || : >$lock
-	exec 8<$lock
+	NET=127.254.$((LEVEL == 6 ? 1 : LEVEL))
+	[ -e "$lock" ] || : >"$lock"
+	exec 8<"$lock"
 	flock -w 600 8 || {
 		not_ok "the fixture's addresses are free" "another process holds $lock"
 		exit 1
 	}
 	world_new
 	for n in "${FIXTURE_NODES[@]}" restored; do node_name "$n"; done
+}
+
+from_level() { # level command...: runs it if the release has that level
+	[ "$LEVEL" -lt "$1" ] || "${@:2}"
 }
 
 all_stop() {
@@ -57,15 +66,24 @@ report_node() ( # node
 			as_operator "$1" /v1/trust | jq '{trust: .entries}' &&
 			as_operator "$1" /v1/acts | jq '{acts: .entries}' &&
 			as_operator "$1" /v1/log | as_string | jq '{records: .}' &&
-			as_operator "$1" /v1/crl | as_string | jq '{crls: .}'
+			as_operator "$1" /v1/crl | as_string | jq '{crls: .}' &&
+			from_level 7 report_node_7 "$1"
 	} | jq -s add
 )
+
+report_node_7() { # node
+	as_operator "$1" /v1/offline/certs | jq '{journal: .certs}' &&
+		as_operator "$1" /v1/offline/revocations | jq '{journal_revocations: .}' &&
+		as_operator "$1" '/v1/imported?pem=yes' | jq '{imported: .certs}' &&
+		as_operator "$1" /v1/hierarchy | jq '{hierarchy: .}'
+}
 
 answer() { # name command...
 	q "${@:2}" -o json | jq --arg name "$1" '{($name): .}'
 }
 
-# What the commands say of the history up to a log index.
+# What the commands say of the history up to a log index.  The waiting journal and
+# approval requests change only what has "waiting" in its name, which is left out.
 report_domain() ( # index
 	set -o pipefail
 	{
@@ -73,11 +91,36 @@ report_domain() ( # index
 			jq --argjson last "$1" '.certs |= map(select(.index <= $last))' &&
 			answer audit audit |
 			jq --argjson last "$1" '.audit |= map(select(.index <= $last))' &&
-			answer blocks blocked &&
-			answer profiles profile list &&
+			answer blocks blocked | jq '.blocks |= map(select(.what | test("waiting") | not))' &&
+			answer profiles profile list | jq '.profiles |= map(select(.name | test("waiting") | not))' &&
 			answer clusters cluster list &&
 			answer operators operator list &&
 			answer federated federate list &&
-			answer policy policy get
+			answer policy policy get &&
+			from_level 7 answer imported cert list --imported --all
 	} | jq -s add
 )
+
+# What has become of the waiting journal, without the indexes and times of the merge.
+report_merged() (
+	set -o pipefail
+	{
+		answer certs cert list --all --namespace waiting |
+			jq '.certs |= (map(select(.offline != null) | del(.index, .time) | .revoked |= .reason)
+				| sort_by(.serial))' &&
+			answer blocks blocked | jq '.blocks |= map(select(.what | test("waiting/sa/till")) | del(.since))'
+	} | jq -s add
+)
+
+report_challenge() { # node
+	acme_post "$1" acme/proven "$(<acme/proven/authorization)" '' | holds '.challenges | map(del(.url))'
+}
+
+# ---- Origins: trust domains of one node, in origins/NAME, that began in other ways ----
+
+# The command's helpers of tests/lib.sh work on that trust domain, whose node is east.
+in_origin() { # name command...
+	local T=$T/origins/$1
+	local -x QUORATE_IDENTITY=$T/admin
+	mkdir -p "$T/log" "$T/tokens" && "${@:2}"
+}

@@ -19,10 +19,14 @@ fi
 . "$here/acme.sh"
 # shellcheck source=tests/releases/fixture.sh
 . "$here/fixture.sh"
+# shellcheck source=tests/releases/history_7.sh
+. "$here/history_7.sh"
 PATH=$release/build/bin:$PATH
-fixture_world
-cd "$T" || exit 1
+fixture_world "$1"
+cd "$T" && mkdir reported || exit 1
 phrase=(--passphrase-file "$T/passphrase")
+next_root=() # options of root rotate
+more_files=()
 DAY_S=86400
 ahead_s=$((-36 * DAY_S))
 
@@ -59,11 +63,20 @@ is_pruned() { # name
 	q cert show "$(serial "$1")" 2>&1 | grep 'no certificate'
 }
 
+report() { # name command...
+	"${@:2}" >"reported/$1.json"
+}
+
 # ---- The first day ----
 
 must "a clock that can be set" clock_make
+from_level 7 origins_make
 clock_set "$ahead_s"
-must "a trust domain" domain_new east
+if [ "$LEVEL" -ge 7 ]; then
+	must "a trust domain under a corporate CA" corporate_domain_new
+else
+	must "a trust domain" domain_new east
+fi
 for n in west south; do must "$n joins" node_join "$n"; done
 must "a witness joins" node_join north --witness
 must "east has token keys" cluster_keys east
@@ -78,8 +91,9 @@ must "west is lost and replaced" replace_west
 
 must "a month passes" days_pass 32
 must "the first day's certificates are pruned" wait_for 30 is_pruned old-east
+from_level 7 must "the corporate CA signs the next root" corporate_next_root
 for step in 1 2 3; do
-	must "root rotation, step $step" wait_for 20 q root rotate "${phrase[@]}"
+	must "root rotation, step $step" wait_for 20 q root rotate "${phrase[@]}" "${next_root[@]}"
 	must "a day passes" days_pass 1
 done
 must "south issues before its rotation" gets before-rotation south shop cart
@@ -117,6 +131,8 @@ must "another identity has a certificate" gets revoked-lifted east pay batch
 must "is blocked" q revoke pay/batch
 must "and let in again" q revoke pay/batch --lift
 
+from_level 7 last_day_7
+
 must "a second administrator" q operator add bob --new "$T/bob"
 # snapshot restore is refused where nodes need more than one signature.
 must "who must sign too" q policy set \
@@ -127,33 +143,34 @@ must "is revoked on every node" q revoke "$(serial revoked-last)" --wait all
 
 # ---- What is kept ----
 
-mkdir reported
+from_level 7 leave_requests_waiting
 must "a proof" wait_for 20 q log prove "$(serial good-south)" --out proof
 must "the keys that verify it" q trust verify admin/trust.json --root admin/root.pem --keys keys
 must "a snapshot" q snapshot save snapshot
 must "a checkpoint" curl -sSf --noproxy '*' -o checkpoint "http://${ADDR[east]}:8080/log/checkpoint"
 must "all nodes have one log" wait_for 20 heads_equal east,west,south,north
-report() { # name command...
-	"${@:2}" >"reported/$1.json"
-}
 must "the head is reported" report head q head -o json
 must "and the history" report domain report_domain "$(jq .index reported/head.json)"
 must "and the proof" report proof q log verify proof --keys keys -o json
 must "and the snapshot" report snapshot q log verify --all snapshot --root admin/root.pem -o json
 must "which has pruned records" holds '.pruned > 0' <reported/snapshot.json
+from_level 7 must "the logs use every field of level $LEVEL" \
+	"$here/unused_fields.py" "$LEVEL" snapshot origins/*/snapshot
 must "all stop" all_stop
+from_level 7 leave_journal_waiting
 date +%s >clock_s
 
 # The directories are packed before the release opens them for its report.
 rm -f tokens/?????? tokens/join-*
 must "it is packed" tar -cSf fixture.tar --owner=0 --group=0 --numeric-owner --sort=name \
 	"${FIXTURE_NODES[@]}" admin bob acme certs tokens passphrase secret binding \
-	proof keys snapshot checkpoint clock_s
+	proof keys snapshot checkpoint clock_s "${more_files[@]}"
 for n in "${FIXTURE_NODES[@]}"; do
 	node_start "$n"
 	must "$n reports its disk" wait_for 20 report "$n" report_node "$n"
 	must "and stops" node_stop "$n"
 done
+from_level 7 merge_and_report
 must "the reports are packed" tar -rf fixture.tar --owner=0 --group=0 --numeric-owner reported
 must "it is compressed" xz -9e fixture.tar
 must "and in place" install -D -m 644 fixture.tar.xz "$archive"

@@ -1,7 +1,9 @@
 #!/bin/bash
-# What release 1.0.0 wrote opens whole in this build: node directories, operator
+# What each release wrote opens whole in this build: node directories, operator
 # folders, a snapshot file and a proof (tests/releases/README.md).  The clock is
 # set back to the moment at which the fixture was packed, so nothing in it expires.
+#
+# usage: fixtures.sh [VERSION]
 # shellcheck disable=SC2317 # functions that check and wait_for call
 set -u
 # shellcheck source=tests/lib.sh
@@ -10,21 +12,39 @@ set -u
 . "$ROOT/tests/releases/acme.sh"
 # shellcheck source=tests/releases/fixture.sh
 . "$ROOT/tests/releases/fixture.sh"
-fixture_world
+# shellcheck source=tests/releases/holds_7.sh
+. "$ROOT/tests/releases/holds_7.sh"
+if [ $# -eq 0 ]; then
+	set -o pipefail
+	runs=()
+	for version in $(releases); do
+		(B=$B "$0" "$version" | stdbuf -oL sed -E "s/^(not )?ok /&$version: /") &
+		runs+=($!)
+	done
+	for run in "${runs[@]}"; do wait "$run" || FAILED=1; done
+	finish
+fi
+version=$1
+fixture_world "$version"
 cd "$T" || exit 1
 
 # Only the node directories depend on the architecture.
-native=$ROOT/tests/releases/fixtures/1.0.0-$(uname -m).tar.xz
+native=$ROOT/tests/releases/fixtures/$version-$(uname -m).tar.xz
 archive=$native
-[ -e "$archive" ] || archive=$ROOT/tests/releases/fixtures/1.0.0-x86_64.tar.xz
+[ -e "$archive" ] || archive=$ROOT/tests/releases/fixtures/$version-x86_64.tar.xz
 
 as_reported() { # name command...: it prints all that the release printed
-	local lost
+	local lost wording=(.)
+	[ "$version" != 1.0.0 ] || wording=(-f "$ROOT/tests/releases/reworded.jq")
 	"${@:2}" >"$T/now.json" && [ -s "$T/now.json" ] &&
-		jq -f "$ROOT/tests/releases/reworded.jq" "$T/reported/$1.json" >"$T/then.json" &&
+		jq "${wording[@]}" "reported/$1.json" >"$T/then.json" &&
 		lost=$(jq -r --slurpfile old "$T/then.json" \
 			-f "$ROOT/tests/releases/missing.jq" "$T/now.json") || return
 	[ -z "$lost" ] || { head -n 20 <<<"$lost" && return 1; }
+}
+
+clock_rewind() {
+	clock_set $(($(<"$T/clock_s") + 60 - EPOCHSECONDS))
 }
 
 had_head() { # node
@@ -39,9 +59,10 @@ issues() { # node
 # By OpenSSL, with the CRLs that the node serves.
 verdicts_hold() { # node
 	local c
-	curl -sSf --noproxy '*' -o crls.pem "http://${ADDR[$1]}:8080/crl.pem" || return
+	curl -sSf --noproxy '*' -o crls.pem "http://${ADDR[$1]}:8080/crl.pem" &&
+		from_level 7 add_shared_crl "$1" || return
 	for c in certs/good-* certs/before-rotation; do chain_current "$c" crls.pem || return; done
-	for c in certs/revoked-*; do is_revoked "$1" "$c" || return; done
+	for c in certs/revoked-*; do fails_with 'certificate revoked' chain_current "$c" crls.pem || return; done
 }
 
 account_is_valid() { # node
@@ -85,10 +106,12 @@ history_holds() { # when node
 		acme_account "$2" acme/deactivated
 	check "$1: the Vault secret is accepted" vault_issues "$2"
 	check "$1: an old certificate gets a new proof" wait_for 20 proves good-west
+	from_level 7 history_holds_7 "$@"
 }
 
 cluster_holds() { # when
 	local n
+	from_level 7 cluster_holds_7 "$1"
 	for n in east west south; do history_holds "$1, $n" "$n"; done
 	check "$1: the four nodes have one log" wait_for 20 heads_equal east,west,south,north
 	check "$1: the old checkpoint is of that log" q log compare checkpoint
@@ -100,7 +123,7 @@ cluster_holds() { # when
 }
 
 # The restored log is a fork, so its operator has a copy of the folder.
-restore_holds() { # when snapshot
+restore_holds() { # when snapshot [command with more checks...]
 	local -x QUORATE_IDENTITY=$T/admin-restored
 	rm -rf restored admin-restored && cp -a admin admin-restored
 	expect 0 "$1: the snapshot is taken" 'The backup is restored' q snapshot restore "$2" --yes \
@@ -108,16 +131,13 @@ restore_holds() { # when snapshot
 	node_start restored
 	must "$1: the node is ready" node_wait restored 30
 	history_holds "$1" restored
+	"${@:3}"
 	must "$1: it stops" node_stop restored
-}
-
-level_is() { # level
-	q upgrade status -o json | holds "., .level == $1"
 }
 
 must "the fixture is unpacked" tar -xpf "$archive" --no-same-owner
 must "a clock that can be set" clock_make
-clock_set $(($(<clock_s) + 60 - EPOCHSECONDS))
+clock_rewind
 
 # ---- Files, offline ----
 
@@ -131,15 +151,16 @@ check "the snapshot verifies as reported" as_reported snapshot \
 
 # ---- A new node from the snapshot ----
 
-restore_holds restored snapshot
+restore_holds restored snapshot from_level 7 journal_is_submitted restored
 
 # ---- The node directories ----
 
 if [ "$archive" != "$native" ]; then
-	echo "skip 1.0's node directories: LMDB files are per architecture, and none is" \
-		"committed for $(uname -m); tests/releases/make_fixture.sh 1.0.0 makes one"
+	echo "skip $version's node directories: LMDB files are per architecture, and none is" \
+		"committed for $(uname -m); tests/releases/make_fixture.sh $version makes one"
 	finish
 fi
+clock_rewind # the revoked Vault token expires within ten minutes
 for n in "${FIXTURE_NODES[@]}"; do
 	node_start "$n"
 	check "$n alone has the reported head, state, records and CRLs" \
@@ -147,16 +168,19 @@ for n in "${FIXTURE_NODES[@]}"; do
 	must "$n stops" node_stop "$n"
 done
 must "all nodes start" all_start
-check "the level is still 1.0's" level_is 6
-cluster_holds "level 6"
+check "the level is still the release's" level_is east "$LEVEL"
+cluster_holds "level $LEVEL"
+from_level 7 requests_before_finalization
 
 # ---- After the upgrade ----
 
 must "both administrators finalize the upgrade" wait_for 20 both_sign upgrade finalize
-check "the level is the newest" level_is "$NEWEST_LEVEL"
+check "the level is the newest" wait_for 10 level_is east "$NEWEST_LEVEL"
+from_level 7 requests_after_finalization
 must "all nodes stop" all_stop
 must "and start again" all_start
 cluster_holds "level $NEWEST_LEVEL"
 must "all nodes are lost" all_stop
 restore_holds "restored at level $NEWEST_LEVEL" new.snapshot
+from_level 7 origins_hold
 finish
