@@ -13,6 +13,8 @@ set -u
 . "$ROOT/tests/releases/tour_commands.sh"
 # shellcheck source=tests/releases/tour_routes.sh
 . "$ROOT/tests/releases/tour_routes.sh"
+# shellcheck source=tests/releases/tour_7.sh
+. "$ROOT/tests/releases/tour_7.sh"
 SOURCE=${SOURCE:-$ROOT}
 world_new
 cd "$T" && mkdir bin answers || exit 1
@@ -40,6 +42,7 @@ json_fields() {
 	tour_roots
 	tour_failures
 	tour_recovery
+	if quorate upgrade status --help >/dev/null 2>&1; then tour_7; fi
 	find answers -empty -delete
 	json_fields
 } >facts

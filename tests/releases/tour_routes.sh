@@ -27,6 +27,10 @@ post_json() { # who path body [option of curl...]
 	route "$1" POST "$2" -H 'Content-Type: application/json' -d "$3" "${@:4}"
 }
 
+metric_facts() { # of the last answer
+	sed -nE 's/^# TYPE /metric /p; s/^(quorate_[a-z_]*)[{ ].*/series \1/p' said
+}
+
 routes_public() {
 	local path
 	for path in / /page.css /page.js /icon.svg /v1/root /v1/head /v1/crl '/v1/crl?issuer=root' \
@@ -38,7 +42,7 @@ routes_public() {
 	done
 	for path in /log/tile/{0,entries}/000.p/1; do route plain GET "$path"; done
 	for path in /healthz /readyz /metrics; do route metrics GET "$path"; done
-	sed -nE 's/^# TYPE /metric /p; s/^(quorate_[a-z_]*)[{ ].*/series \1/p' said
+	metric_facts
 	post_json anyone /v1/join '{}'
 }
 

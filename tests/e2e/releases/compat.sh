@@ -1,16 +1,23 @@
 #!/bin/bash
-# A program written against release 1.0.0 keeps working: this build has every fact
-# of tests/releases/pins/1.0.0.txt, and serves that release's own command and library.
+# A program written against a past release keeps working: this build has every fact
+# of tests/releases/pins, and serves the first release's own command and library.
+#
+# usage: compat.sh [VERSION]: only the command and library, of that release
 # shellcheck disable=SC2317 # functions that check calls
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../../lib.sh"
+# shellcheck source=tests/releases/lib.sh
+. "$ROOT/tests/releases/lib.sh"
 world_new
 cd "$T" || exit 1
 pins=$T/pins
-sed -f "$ROOT/tests/releases/pins/corrected.sed" "$ROOT/tests/releases/pins/1.0.0.txt" >"$pins"
-# With ML-DSA, a node lacks no kind of key, so that list has no element to compare.
-if openssl list -signature-algorithms | grep -q ML-DSA; then sed -i '/ \.lacks\.\[\] /d' "$pins"; fi
+
+pins_read() { # version
+	sed -f "$ROOT/tests/releases/pins/corrected.sed" "$ROOT/tests/releases/pins/$1.txt" >"$pins" || return
+	# With ML-DSA, a node lacks no kind of key, so that list has no element to compare.
+	if openssl list -signature-algorithms | grep -q ML-DSA; then sed -i '/ \.lacks\.\[\] /d' "$pins"; fi
+}
 
 # Fails with the pins of one kind that are not among the facts.  A JSON field that
 # was null in the release may have any type.
@@ -23,7 +30,7 @@ keeps() { # facts kind
 
 keeps_all() { # who facts kind...
 	local kind before=$FAILED
-	for kind in "${@:3}"; do check "$1 keeps 1.0's pins: $kind" keeps "$2" "$kind"; done
+	for kind in "${@:3}"; do check "$1 keeps $version's pins: $kind" keeps "$2" "$kind"; done
 	[ "$FAILED" -eq "$before" ] || sed 's/^/# /' "$2.err"
 }
 
@@ -47,31 +54,38 @@ old_program_asks() { # [option of quorate-dev-token...]
 old_library_works() { # level
 	check "the trust domain is at level $1" \
 		holds ".level == $1" <<<"$(q upgrade status -o json)"
-	check "level $1: 1.0's libquorate gets a certificate" old_program_asks
+	check "level $1: $version's libquorate gets a certificate" old_program_asks
 	expect 1 "level $1: and the reason for a refusal" 'token has expired' old_program_asks --expired
 }
 
 # ---- This build ----
 
-must "this build is surveyed" survey new
-# shellcheck disable=SC2046 # words
-keeps_all "this build" new $(cut -d' ' -f1 "$pins" | uniq)
-grep -vxF 'json blocked .[].reason string' new >without
-expect 1 "a field that is removed fails the comparison" '^gone: json blocked .*reason string$' \
-	keeps without json
+if [ $# -eq 0 ]; then
+	must "this build is surveyed" survey new
+	for version in $(releases); do
+		must "$version has pins" pins_read "$version"
+		# shellcheck disable=SC2046 # words
+		keeps_all "this build" new $(cut -d' ' -f1 "$pins" | uniq)
+	done
+	grep -vxF 'json blocked .[].reason string' new >without
+	expect 1 "a field that is removed fails the comparison" '^gone: json blocked .*reason string$' \
+		keeps without json
+fi
 
-# ---- 1.0's programs against this build's nodes ----
+# ---- A release's programs against this build's nodes ----
 
-must "release 1.0.0 is built" "$ROOT/tests/releases/build.sh" 1.0.0
-release=$("$ROOT/tests/releases/build.sh" 1.0.0)
+version=${1:-$(releases | head -n 1)}
+level=$(release_level "$version") && pins_read "$version" || exit 1
+must "release $version is built" "$ROOT/tests/releases/build.sh" "$version"
+release=$("$ROOT/tests/releases/build.sh" "$version")
 
-must "its command is surveyed, at level 6" survey old-command "$release/build/bin/quorate"
-keeps_all "1.0's command with new nodes" old-command exit json event route
+must "its command is surveyed, at level $level" survey old-command "$release/build/bin/quorate"
+keeps_all "$version's command with new nodes" old-command exit json event route
 
 must "a program links with its libquorate" link_old_program
-must "a trust domain at level 6" domain_new east --level 6
+must "a trust domain at level $level" domain_new east --level "$level"
 must "with token keys" cluster_keys east
-old_library_works 6
+old_library_works "$level"
 must "the upgrade is finalized" wait_for 20 q upgrade finalize
 old_library_works "$NEWEST_LEVEL"
 finish
