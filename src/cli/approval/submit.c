@@ -9,6 +9,7 @@
 #include "cli/session/address.h"
 #include "cli/session/audit.h"
 #include "cli/session/deliver.h"
+#include "cli/session/left.h"
 #include "cli/session/shun.h"
 #include "cli/term/output.h"
 #include "json/json.h"
@@ -179,6 +180,8 @@ static enum code dispatch(
 		    r->recovery.restores ? "snapshot restore"
 					 : "recover --alone",
 		    a->operands[0]);
+	if (!r->logged && (rc = left_after(s, r->v, &p->env, e)) != E_OK)
+		return rc;
 	if (r->behind && (rc = rebase(r, s, e)) != E_OK)
 		return rc;
 	/* That is in no log, and each node is told. */

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "base/values.h"
+#include "cli/session/successors.h"
 #include "cli/term/output.h"
 
 #define FORCE "--force overrides this check"
@@ -151,13 +151,21 @@ enum code left_without_node(
 }
 
 /* Also where its node is down: that one would come back and not issue. */
-enum code left_without_issuer(const struct cli_args *a, struct session *s,
-    const json_t *issuer, struct err *e)
+static enum code check_issuer(
+    struct session *s, struct span issuer, uint64_t node, struct err *e)
 {
 	json_t *members;
 	char name[80];
-	enum code rc;
+	enum code rc = ask(s, &members, e);
 
+	snprintf(name, sizeof(name), "issuer %.*s", SPAN_ARG(issuer));
+	return rc == E_OK ? check_another(who_issues(members, node), name, e)
+			  : rc;
+}
+
+enum code left_without_issuer(const struct cli_args *a, struct session *s,
+    const json_t *issuer, struct err *e)
+{
 	/* No node depends on a delegated or a shared one. */
 	if (cli_flag(a, "--force") ||
 	    strcmp(output_string(issuer, "class"), "delegated") == 0 ||
@@ -165,12 +173,8 @@ enum code left_without_issuer(const struct cli_args *a, struct session *s,
 	    strcmp(output_string(issuer, "state"), "active") != 0 ||
 	    is_spare(s, issuer))
 		return E_OK;
-	if ((rc = ask(s, &members, e)) != E_OK)
-		return rc;
-	snprintf(
-	    name, sizeof(name), "issuer %.63s", output_string(issuer, "name"));
-	return check_another(
-	    who_issues(members, output_number(issuer, "node")), name, e);
+	return check_issuer(s, span_str(output_string(issuer, "name")),
+	    output_number(issuer, "node"), e);
 }
 
 static bool others_sign(const json_t *members, const char *cluster)
@@ -202,4 +206,80 @@ enum code left_for_mesh(const struct cli_args *a, struct session *s,
 	    "no reachable node would be left to issue Istio workload "
 	    "certificates: name one cluster and start the nodes of the others, "
 	    "or use --force");
+}
+
+/* ---- For an approval request ---- */
+
+static const struct ca_issuer *ended_by(
+    const struct ca_view *v, const struct ca_admin *c)
+{
+	if (c->kind == CA_ADMIN_RETIRE_ISSUER)
+		return ca_view_issuer(v, c->u.retire_issuer);
+	return c->kind == CA_ADMIN_REVOKE_ISSUER
+		   ? ca_view_issuer(v, c->u.revoke_issuer.issuer)
+		   : NULL;
+}
+
+/* A root rotation also retires issuers, but leaves each node a valid one. */
+static bool keeps_issuer(
+    const struct ca_view *v, const struct ca_envelope *env, uint64_t node)
+{
+	uint64_t now_s = clock_unix_ms() / 1000;
+	bool keeps = false;
+
+	for (size_t i = 0; !keeps && i < v->issuers_n; i++) {
+		const struct ca_issuer *is = &v->issuers[i];
+
+		keeps = is->node == node && is->state == CA_ISSUER_ACTIVE &&
+			is->not_before_s <= now_s && now_s < is->not_after_s;
+		for (size_t k = 0; keeps && k < env->commands_n; k++)
+			keeps = ended_by(v, &env->commands[k]) != is;
+	}
+	return keeps;
+}
+
+static enum code check_new_issuer(struct session *s, const struct ca_view *v,
+    const struct ca_admin *c, struct err *e)
+{
+	const struct ca_node *n = ca_view_node(v, c->u.add_issuer.node);
+	char cluster[CA_NAME_MAX + 1];
+	struct buf spki = {0};
+	enum code rc;
+
+	if (n == NULL || (successors_kind(v, n) & CA_KEYS_NOT_FOR_ISTIO) != 0)
+		return E_OK;
+	snprintf(cluster, sizeof(cluster), "%.*s", SPAN_ARG(n->cluster));
+	rc = pki_cert_spki(&spki, c->u.add_issuer.cert, e);
+	if (rc == E_OK &&
+	    (ca_key_kind(buf_span(&spki)) & CA_KEYS_NOT_FOR_ISTIO) != 0)
+		rc = left_for_mesh(s->args, s, cluster, e);
+	buf_free(&spki);
+	return rc;
+}
+
+enum code left_after(struct session *s, const struct ca_view *v,
+    const struct ca_envelope *env, struct err *e)
+{
+	enum code rc = E_OK;
+
+	for (size_t i = 0; rc == E_OK && i < env->commands_n; i++) {
+		const struct ca_admin *c = &env->commands[i];
+		const struct ca_issuer *is = ended_by(v, c);
+
+		if (c->force)
+			continue;
+		if (c->kind == CA_ADMIN_SET_NODE && c->u.set_node.removed)
+			rc = left_without_node(s->args, s, c->u.set_node.id, e);
+		/* `issuer rotate --key` begins with it. */
+		else if (c->kind == CA_ADMIN_ADD_ISSUER && i == 0)
+			rc = check_new_issuer(s, v, c, e);
+		else if (is != NULL && is->state == CA_ISSUER_ACTIVE &&
+			 ca_view_node(v, is->node) != NULL &&
+			 !keeps_issuer(v, env, is->node))
+			rc = check_issuer(s, is->name, is->node, e);
+	}
+	return rc == E_CONFLICT ? err_wrap(e, rc,
+				      "not submitted, because the request was "
+				      "written without --force")
+				: rc;
 }

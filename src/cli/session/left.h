@@ -26,4 +26,9 @@ enum code left_without_issuer(const struct cli_args *a, struct session *s,
 enum code left_for_mesh(const struct cli_args *a, struct session *s,
     const char *cluster, struct err *e) MUST_CHECK;
 
+/* The same checks for the commands of an approval request that are not forced.
+ * Nodes may have failed since it was written. */
+enum code left_after(struct session *s, const struct ca_view *v,
+    const struct ca_envelope *env, struct err *e) MUST_CHECK;
+
 #endif

@@ -131,7 +131,7 @@ static bool is_new(const struct ca_view *v, const struct ca_node *n)
 }
 
 /* That of the issuer that it was given last. */
-static uint32_t kind_of(const struct ca_view *v, const struct ca_node *n)
+uint32_t successors_kind(const struct ca_view *v, const struct ca_node *n)
 {
 	uint32_t kind = CA_KEY_P256;
 	uint64_t last_ms = 0;
@@ -149,7 +149,7 @@ static uint32_t kind_of(const struct ca_view *v, const struct ca_node *n)
  * and operators may have wanted that. */
 static uint64_t covered_s(const struct ca_view *v, const struct ca_node *n)
 {
-	uint32_t kind = kind_of(v, n);
+	uint32_t kind = successors_kind(v, n);
 	uint64_t most = 0;
 
 	for (size_t i = 0; i < v->issuers_n; i++)
@@ -226,8 +226,9 @@ static enum code sign_for(struct session *s, const struct ca_view *v,
 		    "of node %llu",
 		    (unsigned long long)n->id);
 	plan.root_key = s->root_key;
-	if ((rc = ask_keys(s, v, n, w.kind != 0 ? w.kind : kind_of(v, n), &keys,
-		 e)) != E_OK)
+	if ((rc = ask_keys(s, v, n,
+		 w.kind != 0 ? w.kind : successors_kind(v, n), &keys, e)) !=
+	    E_OK)
 		return rc;
 	if (keys.n == 0)
 		return err_set(e, E_EXHAUSTED,

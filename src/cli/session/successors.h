@@ -18,4 +18,7 @@ enum code successors_replace(
 /* quorate issuer rotate */
 cli_run rotate_run;
 
+/* The enum ca_key_kind of the node's newest issuer, which its next ones get. */
+uint32_t successors_kind(const struct ca_view *v, const struct ca_node *n);
+
 #endif
