@@ -130,9 +130,6 @@ static enum code wait_everywhere(struct afterwards *w, struct err *e)
 
 static void tell_repeat(struct afterwards *w, struct span name)
 {
-	const json_t *signers =
-	    json_object_get(json_array_get(w->r->acts, 0), "by");
-	const char *first = json_string_value(json_array_get(signers, 0));
 	struct buf line = {0};
 	bool own = order_command(w->s, request_envelope(w->r), &line);
 
@@ -146,7 +143,7 @@ static void tell_repeat(struct afterwards *w, struct span name)
 		(void)fprintf(w->words,
 		    "To finish, run `%.*s` again with the same options, as the "
 		    "operator who created the request (%s).\n",
-		    SPAN_ARG(line), first != NULL ? first : "unknown");
+		    SPAN_ARG(line), w->r->requester);
 	}
 	buf_free(&line);
 }

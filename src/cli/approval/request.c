@@ -42,6 +42,81 @@ uint32_t request_wanted(const struct request *r)
 	return most;
 }
 
+/* ---- Whose signatures count ---- */
+
+enum code request_check_signer(
+    const struct request *r, struct span spki, struct err *e)
+{
+	const struct ca_operator *o = ca_view_operator(r->v, spki);
+	uint32_t roles = ca_roles_for(request_envelope(r));
+
+	if (o == NULL)
+		return err_set(
+		    e, E_DENIED, "it is not from a registered operator");
+	if (o->removed)
+		return err_set(e, E_DENIED, "operator %.*s was removed",
+		    SPAN_ARG(o->name));
+	if ((o->roles & roles) == 0)
+		return err_set(e, E_DENIED,
+		    "operator %.*s does not have the role admin%s",
+		    SPAN_ARG(o->name),
+		    (roles & CA_ROLE_REVOKER) != 0 ? " or revoker" : "");
+	return E_OK;
+}
+
+size_t request_signatures(const struct request *r)
+{
+	const struct ca_envelope *env = request_envelope(r);
+	size_t n = 0;
+
+	for (size_t i = 0; i < env->signatures_n; i++)
+		n += request_check_signer(r, env->signatures[i].spki, NULL) ==
+		     E_OK;
+	return n;
+}
+
+/* Of every part before any is sent, so that none is applied alone. */
+static enum code check_signed(const struct request *r,
+    const struct ca_envelope *env, FILE *warnings, struct err *e)
+{
+	for (size_t i = 0; i < env->signatures_n; i++) {
+		const struct ca_signature *one = &env->signatures[i];
+		struct err why;
+
+		if (request_check_signer(r, one->spki, &why) != E_OK) {
+			(void)err_wrap(&why, E_DENIED,
+			    "warning: signature %zu does not count", i + 1);
+			if (env == request_envelope(r))
+				output_error(warnings, why.text);
+		} else if (!pki_verify(
+			       one->spki, env->signed_bytes, one->sig)) {
+			return err_set(e, E_DENIED,
+			    "signature %zu does not verify, so the file was "
+			    "changed: ask for another copy",
+			    i + 1);
+		}
+	}
+	return E_OK;
+}
+
+static enum code strip_part(
+    const struct request *r, struct order_part *p, struct err *e)
+{
+	struct ca_signature *all = p->env.signatures;
+	struct buf msg = {0};
+	size_t n = 0;
+	enum code rc;
+
+	for (size_t i = 0; i < p->env.signatures_n; i++)
+		if (request_check_signer(r, all[i].spki, NULL) == E_OK)
+			all[n++] = all[i];
+	p->env.signatures_n = n;
+	if ((rc = pki_envelope_encode(&msg, &p->env, e)) == E_OK)
+		rc = order_part_set(p, &msg, e);
+	buf_free(&msg);
+	return rc;
+}
+
 /* ---- Does it still hold? ---- */
 
 static enum code check(
@@ -129,13 +204,34 @@ static enum code describe_part(struct request *r, const struct order_part *p,
 
 static enum code describe(struct request *r, struct err *e)
 {
-	struct listing l = {.fields = r->fields = json_array()};
+	struct listing l = {.fields = json_array()};
 	enum code rc = E_OK;
 
+	json_decref(r->fields);
+	json_decref(r->acts);
+	r->fields = l.fields;
 	r->acts = json_array();
 	for (size_t i = 0; rc == E_OK && i < r->file.parts_n; i++)
 		rc = describe_part(r, &r->file.parts[i], &l, e);
 	return rc;
+}
+
+static void name_requester(struct request *r)
+{
+	const json_t *by = json_object_get(json_array_get(r->acts, 0), "by");
+	const char *first = json_string_value(json_array_get(by, 0));
+
+	(void)snprintf(r->requester, sizeof(r->requester), "%s",
+	    first != NULL ? first : "unknown");
+}
+
+enum code request_strip(struct request *r, struct err *e)
+{
+	enum code rc = E_OK;
+
+	for (size_t i = 0; rc == E_OK && i < r->file.parts_n; i++)
+		rc = strip_part(r, &r->file.parts[i], e);
+	return rc == E_OK ? describe(r, e) : rc;
 }
 
 /* The file has all that a recovery is decided on, and no node is asked. */
@@ -151,7 +247,9 @@ enum code request_read(
 	} else if (rc == E_OK) {
 		rc = ask_nodes(r, s, e);
 	}
-	if (rc == E_OK)
-		rc = describe(r, e);
+	for (size_t i = 0; rc == E_OK && !r->logged && i < r->file.parts_n; i++)
+		rc = check_signed(r, &r->file.parts[i].env, s->err, e);
+	if (rc == E_OK && (rc = describe(r, e)) == E_OK)
+		name_requester(r);
 	return rc == E_OK ? rc : err_wrap(e, rc, "%s", path);
 }

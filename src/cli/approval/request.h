@@ -10,10 +10,11 @@
 /* Starts as {0}. */
 struct request {
 	struct order_file file;
-	struct recovery recovery; /* if the file is for one */
-	const struct ca_view *v;  /* the session's, or the recovery's */
-	json_t *acts;             /* what it says, in words */
-	json_t *fields;           /* all that it says */
+	struct recovery recovery;        /* if the file is for one */
+	const struct ca_view *v;         /* the session's, or the recovery's */
+	json_t *acts;                    /* what it says, in words */
+	json_t *fields;                  /* all that it says */
+	char requester[CA_NAME_MAX + 1]; /* its first signer */
 	bool behind; /* trust has changed since, without concerning it */
 	bool logged; /* its first part is among the trust entries */
 };
@@ -28,5 +29,14 @@ const struct ca_envelope *request_envelope(const struct request *r);
 bool request_is_recovery(const struct request *r);
 /* How many signatures the policy needs for it now. */
 uint32_t request_wanted(const struct request *r);
+
+/* How many it has that count. */
+size_t request_signatures(const struct request *r);
+/* Would a signature of that key count?  Errors: E_DENIED, with the reason. */
+enum code request_check_signer(
+    const struct request *r, struct span spki, struct err *e) MUST_CHECK;
+/* Drops the signatures that do not count, because nodes refuse an envelope that
+ * has one.  The file stays as it is. */
+enum code request_strip(struct request *r, struct err *e) MUST_CHECK;
 
 #endif

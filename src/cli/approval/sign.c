@@ -14,16 +14,22 @@ static void print_request(FILE *f, const struct request *r)
 	output_table(f, r->acts, audit_columns);
 	(void)fputs("\nYour signature covers these fields:\n", f);
 	output_table(f, r->fields, fields);
-	(void)fprintf(f, "\n%zu of %u signatures.\n",
-	    request_envelope(r)->signatures_n, request_wanted(r));
+	(void)fprintf(f, "\n%zu of %u signatures.\n", request_signatures(r),
+	    request_wanted(r));
 }
 
-static enum code sign_part(struct order_part *p, const struct session *s,
-    const char *path, struct err *e)
+static enum code sign_part(const struct request *r, struct order_part *p,
+    const struct session *s, const char *path, struct err *e)
 {
 	struct buf spki = {0}, msg = {0};
 	enum code rc = pki_key_spki(&spki, s->key, e);
 
+	if (rc == E_OK &&
+	    (rc = request_check_signer(r, buf_span(&spki), e)) != E_OK)
+		(void)err_wrap(e, rc,
+		    "your signature would not count, so an administrator must "
+		    "sign %s",
+		    path);
 	for (size_t i = 0; rc == E_OK && i < p->env.signatures_n; i++)
 		if (span_eq(p->env.signatures[i].spki, buf_span(&spki)))
 			rc = err_set(e, E_EXISTS,
@@ -47,7 +53,7 @@ static enum code add_signature(
 	enum code rc = E_OK;
 
 	for (size_t i = 0; rc == E_OK && i < r->file.parts_n; i++)
-		rc = sign_part(&r->file.parts[i], s, path, e);
+		rc = sign_part(r, &r->file.parts[i], s, path, e);
 	blocks = order_file_blocks(&r->file);
 	if (rc == E_OK)
 		rc = order_file_text(&pem, &blocks, e);
@@ -64,7 +70,7 @@ static enum code tell_signed(
     struct cli_args *a, const struct request *r, bool yes, struct err *e)
 {
 	const char *path = a->operands[0];
-	size_t n = request_envelope(r)->signatures_n;
+	size_t n = request_signatures(r);
 	uint32_t wanted = request_wanted(r);
 
 	if (a->form == FORM_JSON)

@@ -182,6 +182,12 @@ static enum code dispatch(
 		    a->operands[0]);
 	if (!r->logged && (rc = left_after(s, r->v, &p->env, e)) != E_OK)
 		return rc;
+	/* A node without a quorum may not know a signer whom the others count.
+	 */
+	if (!r->logged &&
+	    (s->local == NULL || request_signatures(r) >= request_wanted(r)) &&
+	    (rc = request_strip(r, e)) != E_OK)
+		return rc;
 	if (r->behind && (rc = rebase(r, s, e)) != E_OK)
 		return rc;
 	/* That is in no log, and each node is told. */

@@ -58,7 +58,7 @@ must "anything changes" approved cluster add venus
 expect 1 "the checks that it waives may have another result" 'trust configuration changed' q submit forced.pem
 must "carol signs a request" eval 'asks gone.pem cluster add pluto && q sign gone.pem --yes --identity carol'
 must "and is removed" approved operator remove carol
-expect 1 "her signature no longer counts" 'not from a registered operator' q submit gone.pem
+expect 1 "her signature no longer counts" 'has 1 of the 2 signatures' q submit gone.pem
 
 # ---- Nothing to approve ----
 
