@@ -49,6 +49,8 @@ enum code certfile_fail(const struct certfile_scan *s, const char *fmt, ...)
 	va_start(ap, fmt);
 	vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
+	if (s->f->name == NULL)
+		return err_set(s->e, E_INVAL, "line %u: %s", s->line, text);
 	if (s->line == 0)
 		return err_set(s->e, E_INVAL, "%s: %s", s->f->name, text);
 	return err_set(s->e, E_INVAL, "%s:%u%s: %s", s->f->name, s->line,

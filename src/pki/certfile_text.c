@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "pki/pem_blocks.h"
 #include "pki/pki.h"
 
 #define BEGIN "-----BEGIN "
@@ -78,7 +79,8 @@ struct cursor {
 	struct certfile_scan *s;
 	struct span in; /* what is left */
 	uint32_t line;
-	struct buf *der; /* has room for all blocks */
+	struct buf *der;              /* has room for all blocks */
+	const struct pem_blocks *raw; /* takes the blocks instead; or NULL */
 };
 
 static uint32_t lines_in(struct span s)
@@ -152,9 +154,11 @@ static enum code take_body(
     struct cursor *c, struct span label, struct span body)
 {
 	size_t start = c->der->len, bad;
-	struct span der;
+	struct span der, rest = label;
 	bool decoded;
 
+	if (c->raw != NULL && !span_skip(&rest, c->raw->prefix))
+		return E_OK;
 	/* `openssl ecparam -genkey` repeats the key's curve before the key. */
 	if (span_eq_str(label, "EC PARAMETERS"))
 		return E_OK;
@@ -164,7 +168,7 @@ static enum code take_body(
 	if (c->der->failed)
 		return err_nomem(c->s->e);
 	der = span_of(c->der->p + start, c->der->len - start);
-	if (!is_known(label) &&
+	if (c->raw == NULL && !is_known(label) &&
 	    !(decoded && certfile_is_der(der) && has(label, "CERTIFICATE")))
 		return certfile_add(c->s, CERTFILE_OTHER, SPAN_EMPTY);
 	if (!decoded) {
@@ -177,6 +181,8 @@ static enum code take_body(
 	if (der.len == 0)
 		return certfile_fail(
 		    c->s, "the %.*s block is empty", SPAN_ARG(label));
+	if (c->raw != NULL)
+		return c->raw->take(c->raw->arg, label, der, c->s->e);
 	return text_is(label, "TRUSTED CERTIFICATE")
 		   ? certfile_scan_trusted(c->s, der)
 		   : certfile_scan_der(c->s, der);
@@ -190,7 +196,8 @@ static enum code take_block(struct cursor *c, struct span rest)
 	if (!take_label(&rest, &label))
 		return certfile_fail(c->s,
 		    "the BEGIN line is damaged; it must look like "
-		    "-----BEGIN CERTIFICATE-----");
+		    "-----BEGIN %s-----",
+		    c->raw != NULL ? "LABEL" : "CERTIFICATE");
 	body = span_of(rest.p, find(rest, DASHES));
 	rest = span_of(rest.p + body.len, rest.len - body.len);
 	if (!span_skip(&rest, END) || !take_label(&rest, &end_label) ||
@@ -213,7 +220,7 @@ static enum code skip_word(struct cursor *c)
 	while (word.len < c->in.len && is_base64(word.p[word.len]))
 		word.len++;
 	c->in = span_of(c->in.p + word.len, c->in.len - word.len);
-	if (word.len < DATA_WORD)
+	if (word.len < DATA_WORD || c->raw != NULL)
 		return E_OK;
 	if (span_skip(&word, "LS0tLS1CRUdJTi")) /* "-----BEGIN" */
 		return certfile_fail(c->s,
@@ -261,9 +268,10 @@ static enum code step(struct cursor *c)
 	return E_OK;
 }
 
-enum code certfile_scan_pem(struct certfile_scan *s, struct span text)
+static enum code scan(
+    struct certfile_scan *s, struct span text, const struct pem_blocks *raw)
 {
-	struct cursor c = {s, text, 1, certfile_own(s->f, text.len)};
+	struct cursor c = {s, text, 1, certfile_own(s->f, text.len), raw};
 	enum code rc = E_OK;
 
 	if (c.der == NULL)
@@ -272,5 +280,20 @@ enum code certfile_scan_pem(struct certfile_scan *s, struct span text)
 	while (rc == E_OK && c.in.len > 0)
 		rc = step(&c);
 	s->line = 0;
+	return rc;
+}
+
+enum code certfile_scan_pem(struct certfile_scan *s, struct span text)
+{
+	return scan(s, text, NULL);
+}
+
+enum code pem_blocks_read(
+    const struct pem_blocks *b, struct span text, struct err *e)
+{
+	struct certfile f = {0};
+	enum code rc = scan(&(struct certfile_scan){.f = &f, .e = e}, text, b);
+
+	certfile_free(&f);
 	return rc;
 }

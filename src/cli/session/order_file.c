@@ -7,15 +7,42 @@
 #include "base/fs.h"
 #include "base/text.h"
 #include "base/text_file.h"
+#include "pki/pem_blocks.h"
 #include "pki/pki.h"
 #include "wire/wire.h"
 
 #define FILE_MAX (96U << 20) /* a recovery has all trust entries */
-#define ORDER_LABEL "QUORATE ORDER"
-#define NEXT_LABEL "QUORATE NEXT ORDER"
-#define RECOVERY_LABEL "QUORATE RECOVERY"
-#define AFTERWARDS_LABEL "QUORATE AFTERWARDS"
 #define COMMAND_NAME_MAX 40
+#define COPY_AGAIN "copy the whole file again"
+
+/* In the order of writing, so that no truncation loses only the first. */
+enum block { AFTERWARDS, ORDER, NEXT, RECOVERY, BLOCKS };
+
+/* Release 1.1.0 drops the blocks that it does not know when it signs.  It finds
+ * no request under a label with a count. */
+static const struct label {
+	const char *text;
+	enum block block;
+	size_t count; /* of the file's blocks; 0: not stated */
+} labels[] = {
+    {"QUORATE AFTERWARDS", AFTERWARDS, 0},
+    {"QUORATE ORDER", ORDER, 0},
+    {"QUORATE ORDER IN 2 BLOCKS", ORDER, 2},
+    {"QUORATE ORDER IN 3 BLOCKS", ORDER, 3},
+    {"QUORATE NEXT ORDER", NEXT, 0},
+    {"QUORATE RECOVERY", RECOVERY, 0},
+    {NULL, BLOCKS, 0},
+};
+
+/* Without ORDER_WAITS a request still does all its work, so 1.1.0 can sign
+ * every revocation. */
+static size_t stated_count(const struct order_blocks *b)
+{
+	if (b->next.len == 0 &&
+	    (b->afterwards.len == 0 || span_eq_str(b->afterwards, ORDER_WAITS)))
+		return 0;
+	return b->next.len > 0 && b->afterwards.len > 0 ? 3 : 2;
+}
 
 /* ---- Reading ---- */
 
@@ -38,13 +65,47 @@ enum code order_part_set(struct order_part *p, struct buf *msg, struct err *e)
 	return rc;
 }
 
-/* Leaves out empty if there is no such block. */
-static enum code read_optional(
-    struct span text, const char *label, struct buf *out, struct err *e)
-{
-	enum code rc = pki_pem_first(text, label, out, e);
+struct reading {
+	struct buf *into[BLOCKS];
+	size_t count; /* as the order's label states it */
+};
 
-	return rc == E_NOTFOUND ? E_OK : rc;
+static enum code take_block(
+    void *arg, struct span label, struct span data, struct err *e)
+{
+	const struct label *l = labels;
+	struct reading *r = arg;
+
+	while (l->text != NULL && !span_eq_str(label, l->text))
+		l++;
+	if (l->text == NULL)
+		return err_set(e, E_INVAL,
+		    "the block %.*s is unknown: use the release of quorate "
+		    "that wrote the request",
+		    SPAN_ARG(label));
+	if (r->into[l->block]->len > 0)
+		return err_set(e, E_INVAL,
+		    "there is a second block %s: keep each approval request in "
+		    "a file of its own",
+		    l->text);
+	r->count += l->count;
+	return buf_add_span(r->into[l->block], data) ? E_OK : err_nomem(e);
+}
+
+static enum code check_whole(
+    const struct order_file *f, size_t count, struct err *e)
+{
+	struct order_blocks b = order_file_blocks(f);
+
+	if (b.afterwards.len > 0 && !span_eq_str(b.afterwards, ORDER_WAITS) &&
+	    order_file_repeats(f).len == 0)
+		return err_set(e, E_INVAL,
+		    "the block QUORATE AFTERWARDS is damaged: " COPY_AGAIN);
+	if (count != stated_count(&b))
+		return err_set(e, E_INVAL,
+		    "a block is missing, or belongs to another approval "
+		    "request: " COPY_AGAIN);
+	return E_OK;
 }
 
 /* Anything else would be a second request under the first one's name. */
@@ -67,22 +128,28 @@ static enum code check_next(const struct order_file *f, struct err *e)
 enum code order_file_parse(
     struct order_file *f, struct span text, struct err *e)
 {
-	struct buf msg = {0};
-	enum code rc = pki_pem_first(text, ORDER_LABEL, &msg, e);
+	struct buf msg[ORDER_PARTS_MAX] = {{0}};
+	struct reading r = {
+	    .into = {&f->afterwards, &msg[0], &msg[1], &f->recovery}};
+	enum code rc = pem_blocks_read(
+	    &(struct pem_blocks){"QUORATE ", take_block, &r}, text, e);
 
-	if (rc == E_OK)
-		rc = order_part_set(&f->parts[f->parts_n++], &msg, e);
-	if (rc == E_OK)
-		rc = read_optional(text, RECOVERY_LABEL, &f->recovery, e);
-	if (rc == E_OK)
-		rc = read_optional(text, AFTERWARDS_LABEL, &f->afterwards, e);
-	if (rc == E_OK)
-		rc = read_optional(text, NEXT_LABEL, &msg, e);
-	if (rc == E_OK && msg.len > 0 &&
-	    (rc = order_part_set(&f->parts[f->parts_n++], &msg, e)) == E_OK)
+	if (rc == E_OK && msg[0].len == 0)
+		rc = err_set(e, E_NOTFOUND,
+		    "no PEM block QUORATE ORDER: give the file of an approval "
+		    "request");
+	for (size_t i = 0; i < ORDER_PARTS_MAX; i++) {
+		if (rc == E_OK && msg[i].len > 0 &&
+		    (rc = order_part_set(
+			 &f->parts[f->parts_n++], &msg[i], e)) != E_OK)
+			(void)err_wrap(e, rc,
+			    "a block is damaged or from a later "
+			    "release; " COPY_AGAIN);
+		buf_free(&msg[i]);
+	}
+	if (rc == E_OK && f->parts_n > 1)
 		rc = check_next(f, e);
-	buf_free(&msg);
-	return rc;
+	return rc == E_OK ? check_whole(f, r.count, e) : rc;
 }
 
 enum code order_file_read(struct order_file *f, const char *path, struct err *e)
@@ -131,24 +198,18 @@ struct order_blocks order_file_blocks(const struct order_file *f)
 	    buf_span(&f->afterwards)};
 }
 
-static enum code add_optional(
-    struct buf *out, const char *label, struct span data, struct err *e)
-{
-	return data.len > 0 ? pki_pem_add(out, label, data, e) : E_OK;
-}
-
 enum code order_file_text(
     struct buf *out, const struct order_blocks *b, struct err *e)
 {
-	enum code rc = pki_pem_add(out, ORDER_LABEL, b->order, e);
+	const struct span data[BLOCKS] = {
+	    b->afterwards, b->order, b->next, b->recovery};
+	enum code rc = E_OK;
 
-	if (rc == E_OK)
-		rc = add_optional(out, NEXT_LABEL, b->next, e);
-	if (rc == E_OK)
-		rc = add_optional(out, RECOVERY_LABEL, b->recovery, e);
-	return rc == E_OK
-		   ? add_optional(out, AFTERWARDS_LABEL, b->afterwards, e)
-		   : rc;
+	for (const struct label *l = labels; rc == E_OK && l->text != NULL; l++)
+		if (data[l->block].len > 0 &&
+		    (l->block != ORDER || l->count == stated_count(b)))
+			rc = pki_pem_add(out, l->text, data[l->block], e);
+	return rc;
 }
 
 enum code order_file_create(

@@ -1,5 +1,8 @@
 /* order_file.h -- The file of an approval request, a sequence of PEM blocks
- * (docs/reference/formats.md, "Approval request"). */
+ * (docs/reference/formats.md, "Approval request").
+ *
+ * Limits: 96 MiB, one request, and each of its four blocks at most once.  Time
+ * and memory are linear in the input.  Text around the blocks is ignored. */
 #ifndef QUORATE_CLI_ORDER_FILE_H
 #define QUORATE_CLI_ORDER_FILE_H
 

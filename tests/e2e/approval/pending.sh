@@ -103,7 +103,7 @@ expect 2 "--wait takes only all" 'expected all' q submit crl.pem --wait some
 
 must "a join token is signed" asks_and_signs token.pem token create --cluster west --out "it's a token"
 same "the request names the command, and not its options" 'repeat token create' \
-	"$(sed -n '/AFTERWARDS/,$p' token.pem | grep -v -- ----- | base64 -d)"
+	"$(sed -n '/AFTERWARDS/,/AFTERWARDS/p' token.pem | grep -v -- ----- | base64 -d)"
 expect 0 "another submitter learns who repeats what" 'To finish, run .quorate token create. again .*\(admin\)' as_bob submit token.pem
 must "another is signed" asks_and_signs token.pem token create --cluster east --out "it's a token"
 expect 0 "the requester gets a line for the shell" "run: quorate token create --cluster east --out 'it'\\\\''s a token'\$" q submit token.pem
