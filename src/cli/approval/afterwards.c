@@ -3,7 +3,9 @@
  * or clusters run when that command is repeated. */
 #include "cli/approval/afterwards.h"
 
+#include "ca/model/names.h"
 #include "ca/model/scopes.h"
+#include "cli/certs/certs.h"
 #include "cli/certs/imported.h"
 #include "cli/certs/revoke_wait.h"
 #include "cli/cmd/issuer_share.h"
@@ -16,7 +18,29 @@
 #define WAIT_S 10
 #define APPLIED "the approval request was applied"
 
+enum code afterwards_excuse(
+    const struct afterwards *w, enum code rc, struct err *e)
+{
+	if (rc == E_OK || w->strict)
+		return rc;
+	(void)err_wrap(e, rc, "warning");
+	output_error(w->s->err, e->text);
+	return E_OK;
+}
+
 /* ---- Revocations ---- */
+
+/* A block alone counts no certificates, so a misspelled name needs a look. */
+static bool matched_nothing(struct session *s, const struct ca_revoke *r)
+{
+	struct ca_select scope = {.ns = r->what};
+
+	if (!scope_is_kind(r->by))
+		return s->revoked + s->revoked_before == 0 && !s->revoking;
+	if (r->by == CA_REVOKE_CLUSTER || !name_is_label(r->what))
+		scope.cluster = name_next_part(&scope.ns, '/');
+	return certs_none(s, &scope);
+}
 
 static void tell_revoked(struct afterwards *w, const struct ca_revoke *r)
 {
@@ -25,16 +49,16 @@ static void tell_revoked(struct afterwards *w, const struct ca_revoke *r)
 	json_set(w->json, "revoked", json_u64(s->revoked));
 	json_set(w->json, "revoked_before", json_u64(s->revoked_before));
 	json_set(w->json, "revoking", json_boolean(s->revoking));
+	w->nobody = matched_nothing(w->s, r);
+	if (w->nobody)
+		output_error(
+		    s->err, "warning: no unexpired certificate matched. Check "
+			    "the spelling with `quorate cert list`.");
 	if (scope_is_kind(r->by))
 		return; /* a block alone */
 	revoke_tell_count(w->words, s);
 	(void)fputs(
 	    s->revoking ? "; the rest are being revoked.\n" : ".\n", w->words);
-	if (s->revoked + s->revoked_before == 0 && !s->revoking)
-		(void)fputs("quorate: warning: no unexpired certificate "
-			    "matched. Check the spelling with `quorate cert "
-			    "list`.\n",
-		    s->err);
 	imported_warn_unrevoked(w->s, r);
 }
 
@@ -66,18 +90,20 @@ static enum code after_revocation(struct afterwards *w, struct err *e)
 	    .earlier = w->again || w->s->revoking || w->s->revoked_before > 0};
 	uint64_t index;
 	enum code rc = revoke_check_issuers(w->s, w->index, e);
+	bool waits = rc == E_OK && w->wait;
 
 	if (!w->again)
 		tell_revoked(w, &request_envelope(w->r)->commands[0].u.revoke);
-	if (rc == E_OK && w->wait && (rc = finished_at(w, &index, e)) == E_OK &&
+	if (waits && (rc = finished_at(w, &index, e)) == E_OK &&
 	    (rc = revoke_wait(w->s, index, &done, e)) == E_OK) {
 		revoke_wait_tell(w->words, &done);
 		json_set(w->json, "lacking", json_incref(done.lacking));
 	}
 	json_set(w->json, "published_everywhere",
-	    json_boolean(w->wait && revoke_wait_is_complete(&done)));
+	    json_boolean(
+		waits && rc == E_OK && revoke_wait_is_complete(&done)));
 	json_decref(done.lacking);
-	return rc;
+	return waits ? afterwards_excuse(w, rc, e) : rc;
 }
 
 /* ---- Changes of trust ---- */
@@ -170,5 +196,5 @@ enum code afterwards_run(struct afterwards *w, struct err *e)
 		rc = wait_everywhere(w, e);
 	if (repeats.len > 0)
 		tell_repeat(w, repeats);
-	return rc;
+	return afterwards_excuse(w, rc, e);
 }

@@ -11,6 +11,9 @@ struct afterwards {
 	const struct request *r;
 	uint64_t index; /* of the request's last entry */
 	bool wait;      /* until every node publishes the change */
+	bool strict;    /* `submit` has --wait itself, and exits as the command
+			   would */
+	bool nobody;    /* out: a revocation matched no certificate */
 	bool again;     /* an earlier `submit` had it applied */
 	FILE *words;    /* gets sentences for the operator */
 	json_t *json;   /* gets members of the output's object */
@@ -21,5 +24,9 @@ struct afterwards {
 void afterwards_prepare(struct afterwards *w);
 /* An error leaves the request applied, and its text says so. */
 enum code afterwards_run(struct afterwards *w, struct err *e) MUST_CHECK;
+/* Turns a failed wait into a warning unless w->strict: scripts for 1.1.0 expect
+ * status 0 once the request is applied. */
+enum code afterwards_excuse(
+    const struct afterwards *w, enum code rc, struct err *e) MUST_CHECK;
 
 #endif

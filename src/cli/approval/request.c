@@ -5,7 +5,6 @@
 #include "ca/apply/offline.h"
 #include "ca/apply/rebase.h"
 #include "cli/session/address.h"
-#include "cli/session/audit.h"
 #include "cli/session/deliver.h"
 #include "cli/session/local.h"
 #include "wire/describe.h"
@@ -119,8 +118,38 @@ static enum code strip_part(
 
 /* ---- Does it still hold? ---- */
 
-static enum code check(
-    struct request *r, const struct session *s, struct err *e)
+static bool is_same(const struct ca_envelope *logged, const void *arg)
+{
+	const struct ca_envelope *env = arg;
+
+	return span_eq(logged->signed_bytes, env->signed_bytes);
+}
+
+enum code request_find(struct session *s, const struct ca_envelope *env,
+    uint64_t *index, struct err *e)
+{
+	return (env->chain.len > 0 ? find_trust_entry : find_act)(
+	    s, is_same, env, index, e);
+}
+
+/* The log forgets the nonces of expired envelopes, but keeps the entries. */
+static enum code check_expired(
+    struct request *r, struct session *s, struct err *e)
+{
+	uint64_t index;
+	enum code rc =
+	    request_find(s, &r->file.parts[r->file.parts_n - 1].env, &index, e);
+
+	r->logged = r->expired = rc == E_OK;
+	if (rc == E_NOTFOUND)
+		return order_file_check_time(&r->file, e);
+	return rc == E_OK ? rc
+			  : err_wrap(e, E_CONFLICT,
+				"the approval request has expired, and only a "
+				"quorum can tell whether it was applied");
+}
+
+static enum code check(struct request *r, struct session *s, struct err *e)
 {
 	const struct ca_envelope *env = request_envelope(r);
 	const struct ca *log = ca_replay_state(s->trust);
@@ -130,6 +159,8 @@ static enum code check(
 	if (!span_eq(env->trust_domain, r->v->trust_domain))
 		return err_set(e, E_INVAL,
 		    "the approval request is for another trust domain");
+	if (order_file_check_time(&r->file, NULL) != E_OK)
+		return check_expired(r, s, e);
 	if (env->chain.len == 0 ||
 	    span_eq(env->chain, ca_position_for(r->v, env)))
 		return E_OK;
@@ -241,8 +272,10 @@ enum code request_read(
 	enum code rc = order_file_read(&r->file, path, e);
 
 	if (rc == E_OK && request_is_recovery(r)) {
-		rc = recovery_read_request(&r->recovery, s,
-		    buf_span(&r->file.recovery), request_envelope(r), e);
+		if ((rc = order_file_check_time(&r->file, e)) == E_OK)
+			rc = recovery_read_request(&r->recovery, s,
+			    buf_span(&r->file.recovery), request_envelope(r),
+			    e);
 		r->v = r->recovery.view;
 	} else if (rc == E_OK) {
 		rc = ask_nodes(r, s, e);

@@ -3,9 +3,13 @@
 #ifndef QUORATE_CLI_APPROVAL_REQUEST_H
 #define QUORATE_CLI_APPROVAL_REQUEST_H
 
+#include "cli/session/audit.h"
 #include "cli/session/order_file.h"
 #include "cli/session/recovery.h"
 #include "cli/session/session.h"
+
+/* For `acts`, which have no log index. */
+#define REQUEST_COLUMNS (audit_columns + 1)
 
 /* Starts as {0}. */
 struct request {
@@ -15,14 +19,20 @@ struct request {
 	json_t *acts;                    /* what it says, in words */
 	json_t *fields;                  /* all that it says */
 	char requester[CA_NAME_MAX + 1]; /* its first signer */
-	bool behind; /* trust has changed since, without concerning it */
-	bool logged; /* its first part is among the trust entries */
+	bool behind;  /* trust has changed since, without concerning it */
+	bool logged;  /* its first part is known to be in the log */
+	bool expired; /* then all its parts are in the log */
 };
 
-/* Errors: as order_file_read(); E_CONFLICT if a later change voids it. */
+/* Errors: as order_file_read(); E_CONFLICT if a later change voids it, or if it
+ * expired before it was applied. */
 enum code request_read(struct request *r, struct session *s, const char *path,
     struct err *e) MUST_CHECK;
 void request_free(struct request *r); /* also after an error */
+
+/* The log index at which that part was applied.  Errors: as find_act(). */
+enum code request_find(struct session *s, const struct ca_envelope *env,
+    uint64_t *index, struct err *e) MUST_CHECK;
 
 /* The envelope of its first part. */
 const struct ca_envelope *request_envelope(const struct request *r);

@@ -1,7 +1,6 @@
 /* quorate sign: shows an approval request, and adds a signature to its file. */
 #include "base/fs.h"
 #include "cli/approval/request.h"
-#include "cli/session/audit.h"
 #include "cli/session/servers_file.h"
 #include "cli/term/output.h"
 
@@ -11,7 +10,7 @@ static void print_request(FILE *f, const struct request *r)
 	    {"FIELD", "field", AS_IS}, {"VALUE", "value", AS_IS},
 	    {NULL, NULL, 0}};
 
-	output_table(f, r->acts, audit_columns);
+	output_table(f, r->acts, REQUEST_COLUMNS);
 	(void)fputs("\nYour signature covers these fields:\n", f);
 	output_table(f, r->fields, fields);
 	(void)fprintf(f, "\n%zu of %u signatures.\n", request_signatures(r),

@@ -7,7 +7,6 @@
 #include "cli/approval/afterwards.h"
 #include "cli/certs/revoke_wait.h"
 #include "cli/session/address.h"
-#include "cli/session/audit.h"
 #include "cli/session/deliver.h"
 #include "cli/session/left.h"
 #include "cli/session/shun.h"
@@ -33,32 +32,25 @@ static enum code rebase(
 
 /* ---- Sending ---- */
 
-static bool is_same(const struct ca_envelope *logged, const void *arg)
-{
-	const struct ca_envelope *env = arg;
-
-	return span_eq(logged->signed_bytes, env->signed_bytes);
-}
-
 /* Sets w->again if an earlier `submit` had this part applied. */
 static enum code send_part(struct afterwards *w, const struct order_part *p,
     bool logged, struct err *e)
 {
 	struct session *s = w->s;
-	enum code rc = E_CONFLICT;
+	enum code rc;
 
-	if (!logged)
-		rc = (s->delivery != NULL ? deliver_send : session_send)(
-		    s, buf_span(&p->msg), LOOK, &w->index, e);
-	w->again = false;
+	w->again = logged;
+	if (logged)
+		return request_find(s, &p->env, &w->index, e);
+	/* A repeated delivery succeeds, but does not count the certificates. */
+	if (w->strict && s->delivery != NULL && s->local == NULL)
+		w->again = request_find(s, &p->env, &w->index, NULL) == E_OK;
+	rc = (s->delivery != NULL ? deliver_send : session_send)(
+	    s, buf_span(&p->msg), LOOK, &w->index, e);
 	if (rc != E_CONFLICT)
 		return rc;
-	if (logged)
-		rc = find_trust_entry(s, is_same, &p->env, &w->index, e);
-	else if (find_act(s, is_same, &p->env, &w->index, NULL) == E_OK)
-		rc = E_OK;
-	w->again = rc == E_OK;
-	return rc;
+	w->again = request_find(s, &p->env, &w->index, NULL) == E_OK;
+	return w->again ? E_OK : rc;
 }
 
 /* With --wait all, a request that is applied already is only waited for. */
@@ -69,11 +61,11 @@ static enum code send_parts(
 	enum code rc = send_part(w, &f->parts[0], w->r->logged, e);
 
 	if (rc == E_OK && f->parts_n > 1 &&
-	    (rc = send_part(w, &f->parts[1], false, e)) != E_OK)
+	    (rc = send_part(w, &f->parts[1], w->r->expired, e)) != E_OK)
 		return err_wrap(e, rc,
 		    "only the first part of the approval request was applied "
 		    "(see `" LOOK "`)");
-	if (rc == E_OK && w->again && cli_value(a, "--wait") == NULL)
+	if (rc == E_OK && w->again && !w->strict)
 		return err_set(e, E_CONFLICT,
 		    "%s: the approval request was already applied (log index "
 		    "%llu)",
@@ -94,11 +86,13 @@ static enum code tell_unlogged(
 		    w->r->acts, "index", "logged", false, "nodes",
 		    w->s->delivery);
 	} else {
-		output_table(a->out, w->r->acts, audit_columns);
+		output_table(a->out, w->r->acts, REQUEST_COLUMNS);
 		(void)fputc('\n', a->out);
 		rc = deliver_print_unlogged(a, w->s, e);
 	}
-	return rc == E_OK && w->wait ? revoke_wait_unlogged(e) : rc;
+	return rc == E_OK && w->wait
+		   ? afterwards_excuse(w, revoke_wait_unlogged(e), e)
+		   : rc;
 }
 
 static enum code finish_in_json(
@@ -131,7 +125,7 @@ static enum code finish_in_json(
 static enum code finish_in_words(
     struct cli_args *a, struct afterwards *w, struct err *e)
 {
-	output_table(a->out, w->r->acts, audit_columns);
+	output_table(a->out, w->r->acts, REQUEST_COLUMNS);
 	(void)fprintf(a->out,
 	    "\nThe approval request was %sapplied (log index %llu).\n",
 	    w->again ? "already " : "", (unsigned long long)w->index);
@@ -148,6 +142,7 @@ static enum code submit(struct cli_args *a, struct session *s,
 	struct afterwards w = {.s = s,
 	    .r = r,
 	    .json = json_object(),
+	    .strict = cli_value(a, "--wait") != NULL,
 	    .wait = cli_value(a, "--wait") != NULL ||
 		    span_eq_str(buf_span(&r->file.afterwards), ORDER_WAITS)};
 	enum code rc;
@@ -162,6 +157,8 @@ static enum code submit(struct cli_args *a, struct session *s,
 		rc = finish_in_json(a, &w, e);
 	else
 		rc = finish_in_words(a, &w, e);
+	if (w.strict && w.nobody)
+		a->exit = EXIT_NOBODY;
 	json_decref(w.json);
 	return rc;
 }
@@ -228,6 +225,8 @@ const struct cli_command cli_submit[] = {
 	.examples = {{"Apply a request that both administrators have signed",
 	    "order-1a2b3c4d.pem --wait all"}},
 	.exits = {[EXIT_FAILED] = "refused or failed; with --wait all, also if "
-				  "a node does not publish the change yet"}},
+				  "a node does not publish the change yet",
+	    [EXIT_NOBODY] = "with --wait all: a revocation matched no "
+			    "unexpired certificate"}},
     {0},
 };

@@ -258,6 +258,8 @@ static enum code add_approved(
 	enum code rc = order_file_read(&f, path, e);
 
 	if (rc == E_OK)
+		rc = order_file_check_time(&f, e);
+	if (rc == E_OK)
 		rc = recovery_check_order(
 		    &o->l->recovery, o->view, &f.parts[0].env, e);
 	if (rc == E_OK)

@@ -13,6 +13,7 @@
 #include "base/clock.h"
 #include "ca/apply/address.h"
 #include "ca/apply/rebase.h"
+#include "cli/session/everywhere.h"
 #include "cli/session/local.h"
 #include "cli/session/servers_file.h"
 #include "cli/session/survey.h"
@@ -23,6 +24,7 @@
 
 #define COMMIT_MS 15000 /* to reconnect, elect and commit */
 #define CERTIFICATE_MS 10000
+#define EVERYWHERE_S 10
 #define SERVER_SIZE 300
 #define LOOK "quorate member list"
 
@@ -293,6 +295,17 @@ static void wait_certified(struct change *ch, const char *server)
 	terminal_waited();
 }
 
+/* For `submit --wait all`. */
+static enum code wait_everywhere(const struct change *ch, struct err *e)
+{
+	if (ch->index == 0)
+		return err_set(e, E_UNAVAILABLE,
+		    "--wait all: the change of address is saved, but not "
+		    "logged: submit it again once there is a quorum");
+	return everywhere_wait(ch->s, ch->index, EVERYWHERE_ROOTS, EVERYWHERE_S,
+	    "the change of address is logged", e);
+}
+
 /* ---- Output ---- */
 
 static void print_nodes(
@@ -362,14 +375,15 @@ static enum code print_json(const struct cli_args *a, const struct change *ch,
 	const struct ca_address *to = ch->to;
 
 	return output_pack(a, e,
-	    "{s:O*, s:I, s:o, s:o, s:I, s:b, s:o, s:b, s:O, s:O, s:O}",
+	    "{s:O*, s:I, s:o, s:o, s:I, s:b, s:o, s:b, s:O, s:O, s:O, s:o*}",
 	    "orders", orders, "id", (json_int_t)to->node, "mesh_address",
 	    json_span(to->mesh_address), "api_addresses",
 	    json_spans(to->api_addresses, to->api_addresses_n), "api_port",
 	    (json_int_t)to->api_port, "logged", ch->index != 0, "index",
 	    ch->index != 0 ? json_integer((json_int_t)ch->index) : json_null(),
 	    "serving", ch->certified, "saved_by", ch->took, "not_saved_by",
-	    ch->missed, "notes", ch->notes);
+	    ch->missed, "notes", ch->notes, "published_everywhere",
+	    cli_flag(a, "--wait") ? json_true() : NULL);
 }
 
 /* ---- All of it ---- */
@@ -399,10 +413,12 @@ static enum code carry_out(
 		servers_file_add(ch->s, server);
 	else if (ch->there)
 		wait_certified(ch, server);
-	if (a->form == FORM_JSON)
-		return print_json(a, ch, orders, e);
-	print_words(a->out, ch, server);
-	return E_OK;
+	if (a->form != FORM_JSON)
+		print_words(a->out, ch, server);
+	if (cli_flag(a, "--wait"))
+		rc = wait_everywhere(ch, e);
+	return rc == E_OK && a->form == FORM_JSON ? print_json(a, ch, orders, e)
+						  : rc;
 }
 
 enum code address_submit(struct cli_args *a, struct session *s,

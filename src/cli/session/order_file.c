@@ -13,6 +13,7 @@
 
 #define FILE_MAX (96U << 20) /* a recovery has all trust entries */
 #define COMMAND_NAME_MAX 40
+#define PART_MS 10000 /* to send one part before the next expires */
 #define COPY_AGAIN "copy the whole file again"
 
 /* In the order of writing, so that no truncation loses only the first. */
@@ -160,11 +161,24 @@ enum code order_file_read(struct order_file *f, const char *path, struct err *e)
 	if (rc == E_OK)
 		rc = order_file_parse(f, buf_span(&text), e);
 	buf_free(&text);
-	if (rc == E_OK && f->parts[0].env.expires_ms < clock_unix_ms())
+	return rc;
+}
+
+enum code order_file_check_time(const struct order_file *f, struct err *e)
+{
+	const struct ca_admin *last = f->parts[f->parts_n - 1].env.commands;
+	uint64_t at_ms = clock_unix_ms() + (f->parts_n - 1) * PART_MS;
+
+	if (f->parts[0].env.expires_ms < at_ms)
 		return err_set(e, E_CONFLICT,
 		    "the approval request has expired: run the original "
 		    "command again");
-	return rc;
+	if (last->kind == CA_ADMIN_CREATE_JOIN_TOKEN &&
+	    last->u.create_join_token.expires_ms <= at_ms)
+		return err_set(e, E_CONFLICT,
+		    "the join token has expired, or is about to: run the "
+		    "original command again with a longer --ttl");
+	return E_OK;
 }
 
 void order_file_free(struct order_file *f)

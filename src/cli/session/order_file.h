@@ -39,9 +39,12 @@ struct order_file {
 /* No signature is verified.  Errors: E_NOTFOUND without a request, E_INVAL. */
 enum code order_file_parse(
     struct order_file *f, struct span text, struct err *e) MUST_CHECK;
-/* Errors: also as text_file_read; E_CONFLICT if it has expired. */
+/* Errors: also as text_file_read. */
 enum code order_file_read(
     struct order_file *f, const char *path, struct err *e) MUST_CHECK;
+/* Errors: E_CONFLICT if it or its join token has expired. */
+enum code order_file_check_time(
+    const struct order_file *f, struct err *e) MUST_CHECK;
 void order_file_free(struct order_file *f); /* also after an error */
 
 /* Replaces the part with these Signed bytes, and takes them. */
