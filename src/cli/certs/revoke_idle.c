@@ -58,12 +58,28 @@ static uint64_t all_confirm(
 	return lowest == UINT64_MAX ? 0 : lowest;
 }
 
+/* Each node also looks in its journal, which no other node can see. */
+static bool none_knows(struct client *c, const char *path)
+{
+	bool none = true;
+
+	for (size_t i = 0; none && i < client_servers(c); i++) {
+		json_t *answer = NULL;
+
+		none =
+		    client_get_json_at(c, i, path, &answer, NULL) == E_NOTFOUND;
+		json_decref(answer);
+	}
+	return none;
+}
+
 static enum code check_revocation(struct session *s, const struct ca_revoke *r,
     uint64_t *in_force_at, struct err *e)
 {
 	char path[100] = BLOCKS, hex[2 * CA_SERIAL_LEN + 1];
 	struct client *c = NULL;
 	json_t *answer, *view;
+	bool unknown;
 	enum code rc;
 
 	if (r->by == CA_REVOKE_SERIAL) {
@@ -72,16 +88,17 @@ static enum code check_revocation(struct session *s, const struct ca_revoke *r,
 		    "/v1/certs/%s?consistency=linearizable", hex);
 	}
 	rc = session_get(s, path, &answer, e);
-	/* With an offline window, the serial may be in another node's journal.
-	 */
-	if (rc == E_NOTFOUND && s->delivery == NULL)
-		return rc;
-	if (rc == E_OK && is_in_force(answer, r) &&
-	    session_view(s, &view, NULL) == E_OK &&
-	    everywhere_client(s, view, &c, NULL) == E_OK)
+	unknown = rc == E_NOTFOUND && r->by == CA_REVOKE_SERIAL;
+	if (!(unknown || (rc == E_OK && is_in_force(answer, r))) ||
+	    session_view(s, &view, NULL) != E_OK ||
+	    everywhere_client(s, view, &c, NULL) != E_OK)
+		return E_OK;
+	if (!unknown)
 		*in_force_at = all_confirm(c, path, r);
+	else if (!none_knows(c, path))
+		rc = E_OK;
 	client_close(c);
-	return E_OK;
+	return rc;
 }
 
 enum code revoke_check_idle(

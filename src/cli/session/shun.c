@@ -17,6 +17,7 @@
 struct asked {
 	uint64_t id; /* as it says; 0: it did not answer */
 	bool took;
+	bool agrees; /* it took the list, or shuns nobody and is not asked to */
 	struct err why;
 };
 
@@ -26,6 +27,7 @@ struct order {
 	struct client *client;
 	struct ca_admin cmd;
 	uint64_t until_ms;
+	bool idle; /* it would change nothing */
 	struct asked servers[SESSION_SERVERS_MAX];
 };
 
@@ -64,6 +66,34 @@ static enum code check_kept(const struct order *o, const json_t *status,
 	return E_OK;
 }
 
+static bool shuns_nobody(const json_t *status)
+{
+	const json_t *row;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "members"), i, row)
+	{
+		if (json_is_true(json_object_get(row, "shunned")))
+			return false;
+	}
+	return true;
+}
+
+/* A member that is not named, and not known to have that list; or 0. */
+static uint64_t who_differs(const struct order *o, const struct ca_view *v)
+{
+	for (size_t i = 0; i < v->nodes_n; i++) {
+		uint64_t id = v->nodes[i].id;
+		bool ok = v->nodes[i].removed || is_named(o, id);
+
+		for (size_t k = 0; !ok && k < client_servers(o->client); k++)
+			ok = o->servers[k].id == id && o->servers[k].agrees;
+		if (!ok)
+			return id;
+	}
+	return 0;
+}
+
 /* Who they are, and whom they shun now; one that does not answer is left. */
 static enum code ask_all(struct order *o, struct err *e)
 {
@@ -75,6 +105,8 @@ static enum code ask_all(struct order *o, struct err *e)
 		if (client_get_json_at(
 			o->client, i, "/v1/status", &status, NULL) == E_OK) {
 			o->servers[i].id = output_number(status, "id");
+			o->servers[i].agrees =
+			    o->cmd.u.shun.n == 0 && shuns_nobody(status);
 			if (!is_named(o, o->servers[i].id))
 				rc = check_kept(o, status,
 				    client_server_name(o->client, i), e);
@@ -101,6 +133,7 @@ static enum code tell_all(struct order *o, struct span signed_msg)
 
 		one->took = client_call_at(
 				o->client, i, &r, &answer, &one->why) == E_OK;
+		one->agrees |= one->took;
 		if (one->took && !is_named(o, one->id))
 			rc = E_OK;
 		client_answer_free(&answer);
@@ -135,6 +168,46 @@ static enum code sign(struct order *o, struct buf *out, struct err *e)
 	    SPAN_EMPTY, o->until_ms, &o->cmd, 1, e);
 }
 
+/* Nodes check this only once a list has enough signatures. */
+static enum code check_list(
+    const struct order *o, const struct ca_view *v, struct err *e)
+{
+	size_t voters = 0, left = 0;
+
+	for (size_t i = 0; i < o->cmd.u.shun.n; i++)
+		if (ca_view_node(v, o->cmd.u.shun.nodes[i]) == NULL)
+			return err_set(e, E_NOTFOUND,
+			    "there is no node %llu; see `quorate member list`",
+			    (unsigned long long)o->cmd.u.shun.nodes[i]);
+	for (size_t i = 0; i < v->nodes_n; i++) {
+		bool votes = v->nodes[i].member == CA_MEMBER_VOTER;
+
+		voters += votes;
+		left += votes && !is_named(o, v->nodes[i].id);
+	}
+	if (left > voters / 2)
+		return E_OK;
+	return err_set(e, E_CONFLICT,
+	    "shunning would leave no majority of the %zu voters; see "
+	    "docs/runbooks/compromised-node.md",
+	    voters);
+}
+
+/* For `submit --wait all`. */
+static enum code check_everywhere(const struct order *o, struct err *e)
+{
+	const struct ca_view *v;
+	uint64_t id;
+	enum code rc = session_seen(o->s, &v, e);
+
+	if (rc != E_OK || (id = who_differs(o, v)) == 0)
+		return rc;
+	return err_set(e, E_UNAVAILABLE,
+	    "--wait all: the command took effect, but node %llu has not "
+	    "confirmed it: submit it again when that node is reachable",
+	    (unsigned long long)id);
+}
+
 /* Trust is asked for only once no node took it: at once is at once. */
 static enum code send_own(struct order *o, struct err *e)
 {
@@ -147,9 +220,14 @@ static enum code send_own(struct order *o, struct err *e)
 		rc = send_out(o, buf_span(&signed_msg), e);
 	if (rc == E_UNAVAILABLE && session_trust(o->s, &v, NULL) == E_OK)
 		wanted = ca_signatures_for(&v->policy, &o->cmd, 1);
-	if (wanted > 1)
-		rc = order_put(
-		    o->s, buf_span(&signed_msg), SPAN_EMPTY, wanted, e);
+	if (wanted > 1 && (rc = check_list(o, v, e)) == E_OK) {
+		o->idle = who_differs(o, v) == 0;
+		if (o->idle)
+			fputs(SESSION_IN_EFFECT, o->args->err);
+		else
+			rc = order_put(
+			    o->s, buf_span(&signed_msg), SPAN_EMPTY, wanted, e);
+	}
 	buf_free(&signed_msg);
 	return rc;
 }
@@ -188,7 +266,7 @@ static void print_words(const struct order *o)
 	if (o->cmd.u.shun.n == 0)
 		fprintf(f, "No node is isolated any more.\n");
 	for (size_t i = 0; i < client_servers(o->client); i++)
-		if (!o->servers[i].took)
+		if (!o->servers[i].took && !o->idle)
 			fprintf(o->args->err,
 			    "quorate: one node was not notified; the other "
 			    "nodes will forward the command: %s\n",
@@ -219,6 +297,8 @@ static enum code carry_out(
 	if (rc == E_OK)
 		rc = signed_msg.len == 0 ? send_own(o, e)
 					 : send_out(o, signed_msg, e);
+	if (rc == E_OK && cli_flag(o->args, "--wait"))
+		rc = check_everywhere(o, e);
 	if (rc == E_OK && o->args->form == FORM_JSON)
 		rc = print_json(o, e);
 	else if (rc == E_OK)

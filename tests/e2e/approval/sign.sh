@@ -53,8 +53,6 @@ expect 0 "nobody hides who must sign" 'administrator signatures per command 1' \
 	both policy set --admin-signatures 1
 must "and two again" q policy set --admin-signatures 2
 
-expect 0 "so does whoever says whom nodes listen to" 'No node is isolated' both member unshun
-
 # Who has no root key takes a node in; the root's signature comes later.
 must "one may have nodes in" both policy set --node-signatures 1
 mkdir -p "$T/carol/tokens" && cp "$T"/admin/tokens/* "$T/carol/tokens"
