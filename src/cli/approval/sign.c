@@ -1,8 +1,44 @@
 /* quorate sign: shows an approval request, and adds a signature to its file. */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
 #include "base/fs.h"
 #include "cli/approval/request.h"
 #include "cli/session/servers_file.h"
 #include "cli/term/output.h"
+#include "cli/term/shell_word.h"
+
+/* Finds the file behind symbolic links, and waits for others who sign it.  They
+ * replace it, so the lock holds only if the name still leads to that file.  A
+ * file system without locks does not prevent signing. */
+static enum code lock_file(
+    const char *path, char real[PATH_MAX], int *fd, struct err *e)
+{
+	struct stat held, named;
+
+	while (realpath(path, real) != NULL) {
+		/* NFS locks only a file that is open for writing. */
+		*fd = open(real, O_RDWR | O_CLOEXEC);
+		if (*fd < 0 && (*fd = open(real, O_RDONLY | O_CLOEXEC)) < 0)
+			break;
+		if (fstat(*fd, &held) != 0 || !S_ISREG(held.st_mode))
+			return err_set(e, E_INVAL,
+			    "%s is not a regular file: save the approval "
+			    "request in one",
+			    path);
+		if (flock(*fd, LOCK_EX) != 0 ||
+		    (stat(real, &named) == 0 && named.st_ino == held.st_ino))
+			return E_OK;
+		(void)close(*fd);
+		*fd = -1;
+	}
+	return err_set(e, E_IO, "cannot open %s: %s", path, strerror(errno));
+}
 
 static void print_request(FILE *f, const struct request *r)
 {
@@ -44,8 +80,8 @@ static enum code sign_part(const struct request *r, struct order_part *p,
 	return rc;
 }
 
-static enum code add_signature(
-    struct request *r, struct session *s, const char *path, struct err *e)
+static enum code add_signature(struct request *r, struct session *s,
+    const char *path, const char *real, struct err *e)
 {
 	struct order_blocks blocks;
 	struct buf pem = {0};
@@ -57,7 +93,7 @@ static enum code add_signature(
 	if (rc == E_OK)
 		rc = order_file_text(&pem, &blocks, e);
 	if (rc == E_OK)
-		rc = fs_write(path, buf_span(&pem), 0644, e);
+		rc = fs_write(real, buf_span(&pem), 0644, e);
 	if (rc == E_OK)
 		servers_file_expect(s, request_envelope(r)->commands,
 		    request_envelope(r)->commands_n);
@@ -65,10 +101,10 @@ static enum code add_signature(
 	return rc;
 }
 
-static enum code tell_signed(
-    struct cli_args *a, const struct request *r, bool yes, struct err *e)
+/* path: quoted for the shell. */
+static enum code tell_signed(struct cli_args *a, const struct request *r,
+    const char *path, bool yes, struct err *e)
 {
-	const char *path = a->operands[0];
 	size_t n = request_signatures(r);
 	uint32_t wanted = request_wanted(r);
 
@@ -106,9 +142,17 @@ static enum code run(struct cli_args *a, struct err *e)
 	const char *path = a->operands[0];
 	bool yes = cli_flag(a, "--yes");
 	struct request r = {0};
+	struct buf word = {0};
+	char real[PATH_MAX];
 	struct session *s;
+	int lock = -1;
 	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
 
+	shell_word(&word, path);
+	if (rc == E_OK && !buf_add_u8(&word, 0))
+		rc = err_nomem(e);
+	if (rc == E_OK && yes)
+		rc = lock_file(path, real, &lock, e);
 	if (rc == E_OK)
 		rc = request_read(&r, s, path, e);
 	if (rc == E_OK && r.logged)
@@ -120,9 +164,12 @@ static enum code run(struct cli_args *a, struct err *e)
 	if (rc == E_OK && a->form != FORM_JSON)
 		print_request(a->out, &r);
 	if (rc == E_OK && yes)
-		rc = add_signature(&r, s, path, e);
+		rc = add_signature(&r, s, path, real, e);
 	if (rc == E_OK)
-		rc = tell_signed(a, &r, yes, e);
+		rc = tell_signed(a, &r, (const char *)word.p, yes, e);
+	if (lock >= 0)
+		(void)close(lock);
+	buf_free(&word);
 	request_free(&r);
 	return rc;
 }

@@ -172,11 +172,11 @@ static enum code dispatch(
 	if (request_is_recovery(r))
 		return err_set(e, E_INVAL,
 		    "%s approves a recovery, which is not submitted to running "
-		    "nodes: run quorate %s again, and add --approval %s",
+		    "nodes: run quorate %s again, and give this file with "
+		    "--approval",
 		    a->operands[0],
 		    r->recovery.restores ? "snapshot restore"
-					 : "recover --alone",
-		    a->operands[0]);
+					 : "recover --alone");
 	if (!r->logged && (rc = left_after(s, r->v, &p->env, e)) != E_OK)
 		return rc;
 	/* A node without a quorum may not know a signer whom the others count.

@@ -2,9 +2,28 @@
 
 #include <string.h>
 
-static bool is_printable(char c)
+#include "base/control_chars.h"
+#include "base/text.h"
+
+/* Appends the first character, inside single quotes, and returns its length.
+ * dash has no $'...', but a command substitution would drop a newline. */
+static size_t add_quoted(struct buf *b, struct span text)
 {
-	return c >= ' ' && c <= '~';
+	struct buf escaped = {0};
+	uint32_t c;
+	size_t n =
+	    control_escape(&escaped, text) == 0 ? utf8_read(text, &c) : 0;
+
+	buf_free(&escaped);
+	if (text.p[0] == '\'')
+		buf_add_str(b, "'\\''");
+	else if (text.p[0] == '\n')
+		buf_add_str(b, "'$'\\n''");
+	else if (n == 0)
+		buf_printf(b, "'\"$(printf '\\%03o')\"'", text.p[0]);
+	else
+		buf_add(b, text.p, n);
+	return n > 0 ? n : 1;
 }
 
 void shell_word(struct buf *b, const char *word)
@@ -17,13 +36,8 @@ void shell_word(struct buf *b, const char *word)
 		return;
 	}
 	buf_printf(b, "'");
-	for (; *word != '\0'; word++)
-		if (*word == '\'')
-			buf_printf(b, "'\\''");
-		else if (is_printable(*word))
-			buf_printf(b, "%c", *word);
-		else
-			buf_printf(b, "'$'\\x%02x''", (unsigned char)*word);
+	for (size_t at = 0, len = strlen(word); at < len;)
+		at += add_quoted(b, span_of(word + at, len - at));
 	buf_printf(b, "'");
 }
 

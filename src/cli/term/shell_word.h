@@ -5,7 +5,7 @@
 
 #include "cli/cli.h"
 
-/* Quotes it if necessary.  What is appended is printable ASCII. */
+/* Quotes it if necessary.  What is appended is printable UTF-8. */
 void shell_word(struct buf *b, const char *word);
 /* The command that a describes, with its operands and options. */
 void shell_command(struct buf *b, const struct cli_args *a);

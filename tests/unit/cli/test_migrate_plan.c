@@ -557,7 +557,8 @@ TEST(text_from_the_cluster_stays_one_shell_word)
 {
 	reach(2);
 	put("pods", "shop\tp\t\t\t\t" OLD "\t\t\t\t\t\t\tx'; id\x1b[2J\n");
-	says(PLAN, 0, "--alias 'Kubernetes,x'\\''; id'$'\\x1b''[2J'");
+	says(PLAN, 0,
+	    "--alias 'Kubernetes,x'\\''; id'\"$(printf '\\033')\"'[2J'");
 	lacks("\x1b");
 }
 
