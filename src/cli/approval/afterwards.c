@@ -51,9 +51,9 @@ static void tell_revoked(struct afterwards *w, const struct ca_revoke *r)
 	json_set(w->json, "revoking", json_boolean(s->revoking));
 	w->nobody = matched_nothing(w->s, r);
 	if (w->nobody)
-		output_error(
-		    s->err, "warning: no unexpired certificate matched. Check "
-			    "the spelling with `quorate cert list`.");
+		output_error(s->err,
+		    "warning: no unexpired certificate matched. Check "
+		    "the spelling with `quorate cert list`.");
 	if (scope_is_kind(r->by))
 		return; /* a block alone */
 	revoke_tell_count(w->words, s);
@@ -157,7 +157,7 @@ static enum code wait_everywhere(struct afterwards *w, struct err *e)
 static void tell_repeat(struct afterwards *w, struct span name)
 {
 	struct buf line = {0};
-	bool own = order_command(w->s, request_envelope(w->r), &line);
+	bool own = order_note_get(w->s, request_envelope(w->r)->nonce, &line);
 
 	if (!own)
 		buf_printf(&line, "quorate %.*s", SPAN_ARG(name));

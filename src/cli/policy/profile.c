@@ -16,6 +16,8 @@
 #include "cli/term/input.h"
 #include "cli/policy/profile_subject.h"
 #include "cli/term/output.h"
+#include "cli/session/audit.h"
+#include "cli/session/order.h"
 #include "cli/session/session.h"
 #include "cli/policy/settings.h"
 #include "cli/session/view.h"
@@ -446,11 +448,54 @@ static const struct way {
     {"--new-binding", CA_VIA_BINDING, CA_CHECK_MAX, check_of_new_binding},
 };
 
+/* Names the note that this file waits for this client's approval. */
+static bool note_id(
+    const struct cli_args *a, const struct way *way, uint8_t id[SHA256_LEN])
+{
+	struct buf all = {0};
+	bool ok = fs_read(cli_value(a, way->option), SESSION_FILE_MAX, &all,
+		      NULL) == E_OK;
+
+	buf_printf(&all, "\n%s %s", a->operands[0], a->operands[1]);
+	ok = ok && !all.failed;
+	sha256_of(id, buf_span(&all));
+	pki_wipe(&all);
+	return ok;
+}
+
+static bool admits(const struct ca_envelope *env, const void *check)
+{
+	return memmem(env->signed_bytes.p, env->signed_bytes.len, check,
+		   SHA256_LEN) != NULL;
+}
+
+/* The secret of a request that was never applied serves the next one, since its
+ * client may have it by now.  One that was ever in use is not a new one. */
+static enum code check_of_waiting(const struct cli_args *a,
+    const struct way *way, uint8_t *check, struct err *e)
+{
+	uint8_t id[SHA256_LEN];
+	struct buf note = {0};
+	uint64_t index;
+	bool waits =
+	    note_id(a, way, id) && order_note_get(a->session, id, &note) &&
+	    note.len == way->len &&
+	    find_trust_entry(a->session, admits, note.p, &index, NULL) ==
+		E_NOTFOUND;
+
+	if (waits)
+		memcpy(check, note.p, note.len);
+	buf_free(&note);
+	return waits ? E_OK
+		     : err_wrap(e, E_EXISTS, "give %s a new file", way->option);
+}
+
 static enum code run_admit(struct cli_args *a, struct err *e)
 {
 	const struct way *way = ways;
-	uint8_t check[CA_CHECK_MAX];
+	uint8_t check[CA_CHECK_MAX], id[SHA256_LEN];
 	struct ca_profile *p;
+	bool created;
 	int given = 0;
 	enum code rc;
 
@@ -466,13 +511,18 @@ static enum code run_admit(struct cli_args *a, struct err *e)
 		return err_set(e, E_CONFLICT,
 		    "a profile has at most %d clients: create another profile",
 		    CA_LIST_MAX);
-	if ((rc = way->check_of(cli_value(a, way->option), check, e)) != E_OK)
+	rc = way->check_of(cli_value(a, way->option), check, e);
+	created = rc == E_OK && way->via != CA_VIA_KEY;
+	if (rc == E_EXISTS)
+		rc = check_of_waiting(a, way, check, e);
+	if (rc != E_OK)
 		return rc;
 	p->clients[p->clients_n++] = (struct ca_client){
 	    span_str(a->operands[1]), way->via, span_of(check, way->len)};
 	rc = submit(a, e);
-	if (way->via != CA_VIA_KEY && rc != E_OK && rc != E_TIMEOUT &&
-	    !a->session->ordered)
+	if (created && a->session->ordered && note_id(a, way, id))
+		order_note_put(a->session, id, span_of(check, way->len));
+	if (created && rc != E_OK && rc != E_TIMEOUT && !a->session->ordered)
 		unlink(cli_value(a, way->option)); /* it opens nothing */
 	return rc;
 }

@@ -1,11 +1,13 @@
 #include "cli/session/order.h"
 
 #include <dirent.h>
+#include <string.h>
 #include <sys/stat.h>
 
 #include "base/clock.h"
 #include "base/fs.h"
 #include "base/text.h"
+#include "cli/keys/pkcs11_uri.h"
 #include "cli/session/order_file.h"
 #include "cli/term/shell_word.h"
 #include "datadir/datadir.h"
@@ -13,12 +15,14 @@
 
 #define NOTES "requests" /* in the operator directory */
 #define NOTE_NAME_SIZE (sizeof(NOTES "/") + 2 * CA_NONCE_LEN)
+#define OPERAND_MAX 55 /* an error has room for three of that length */
+#define NOTE_LIFE_S (30 * 86400ULL) /* an expired request may be made again */
 
-enum code order_save(const char *path, struct span signed_msg, struct err *e)
+static enum code save(
+    const char *path, const struct order_blocks *b, struct err *e)
 {
 	struct buf pem = {0};
-	enum code rc = order_file_text(
-	    &pem, &(struct order_blocks){.order = signed_msg}, e);
+	enum code rc = order_file_text(&pem, b, e);
 
 	if (rc == E_OK)
 		rc = fs_create(path, buf_span(&pem), 0644, e);
@@ -26,13 +30,18 @@ enum code order_save(const char *path, struct span signed_msg, struct err *e)
 	return rc;
 }
 
-/* ---- The command to repeat ---- */
+enum code order_save(const char *path, struct span signed_msg, struct err *e)
+{
+	return save(path, &(struct order_blocks){.order = signed_msg}, e);
+}
 
-static void note_name(char out[NOTE_NAME_SIZE], const struct ca_envelope *env)
+/* ---- Notes ---- */
+
+static void note_name(char out[NOTE_NAME_SIZE], const uint8_t id[CA_NONCE_LEN])
 {
 	char hex[2 * CA_NONCE_LEN + 1];
 
-	hex_encode(hex, env->nonce, CA_NONCE_LEN);
+	hex_encode(hex, id, CA_NONCE_LEN);
 	(void)snprintf(out, NOTE_NAME_SIZE, NOTES "/%s", hex);
 }
 
@@ -46,42 +55,66 @@ static void prune_notes(const char *dir)
 	while (d != NULL && (row = readdir(d)) != NULL)
 		if (fstatat(dirfd(d), row->d_name, &st, 0) == 0 &&
 		    S_ISREG(st.st_mode) &&
-		    (uint64_t)st.st_mtime + CA_ENVELOPE_LIFE_MAX_MS / 1000 <
-			now_s)
+		    (uint64_t)st.st_mtime + NOTE_LIFE_S < now_s)
 			(void)!datadir_drop(dir, row->d_name, NULL);
 	if (d != NULL)
 		(void)closedir(d);
 }
 
-/* The command line may hold a PIN, so it stays out of the request.  Without
- * the note, submit prints only the command's name. */
-static void keep_note(const struct session *s, struct span signed_msg)
+void order_note_put(
+    const struct session *s, const uint8_t id[CA_NONCE_LEN], struct span note)
 {
 	char name[NOTE_NAME_SIZE], dir[PATH_MAX];
+
+	if (!s->unkept &&
+	    fs_join(dir, sizeof(dir), s->dir, NOTES, NULL) == E_OK &&
+	    fs_mkdirs(dir, 0700, NULL) == E_OK) {
+		prune_notes(dir);
+		note_name(name, id);
+		(void)!datadir_put(s->dir, name, note, 0600, NULL);
+	}
+}
+
+bool order_note_get(
+    const struct session *s, const uint8_t id[CA_NONCE_LEN], struct buf *out)
+{
+	char name[NOTE_NAME_SIZE];
+
+	note_name(name, id);
+	return datadir_get(s->dir, name, out, NULL) == E_OK;
+}
+
+static bool has_pin(const struct cli_args *a)
+{
+	struct pkcs11_uri uri;
+	bool found = false;
+
+	for (size_t i = 0; !found && i < a->options_n; i++) {
+		const char *value = a->options[i].value;
+
+		if (value == NULL)
+			continue;
+		found = pkcs11_uri_read(value, &uri, NULL) == E_OK
+			    ? uri.pin_value.p != NULL
+			    : strstr(value, "pin-value") != NULL;
+	}
+	OPENSSL_cleanse(&uri, sizeof(uri));
+	return found;
+}
+
+/* Without this note, submit prints only the command's name. */
+static void keep_command(const struct session *s, struct span signed_msg)
+{
 	struct wire_memory *mem = NULL;
 	struct buf line = {0};
 	struct ca_envelope env;
 
 	shell_command(&line, s->args);
-	if (!s->unkept && !line.failed &&
-	    wire_envelope_decode(signed_msg, &env, &mem, NULL) == E_OK &&
-	    fs_join(dir, sizeof(dir), s->dir, NOTES, NULL) == E_OK &&
-	    fs_mkdirs(dir, 0700, NULL) == E_OK) {
-		prune_notes(dir);
-		note_name(name, &env);
-		(void)!datadir_put(s->dir, name, buf_span(&line), 0600, NULL);
-	}
+	if (!line.failed &&
+	    wire_envelope_decode(signed_msg, &env, &mem, NULL) == E_OK)
+		order_note_put(s, env.nonce, buf_span(&line));
 	wire_free(mem);
-	pki_wipe(&line);
-}
-
-bool order_command(
-    const struct session *s, const struct ca_envelope *env, struct buf *out)
-{
-	char name[NOTE_NAME_SIZE];
-
-	note_name(name, env);
-	return datadir_get(s->dir, name, out, NULL) == E_OK;
+	buf_free(&line);
 }
 
 /* ---- The request ---- */
@@ -100,27 +133,31 @@ static void add_afterwards(struct buf *out, const struct session *s)
 enum code order_put(struct session *s, struct span signed_msg, struct span next,
     uint32_t wanted, struct err *e)
 {
+	struct order_blocks b = {.order = signed_msg, .next = next};
+	struct buf afterwards = {0}, word = {0};
 	char name[ORDER_NAME_MAX];
-	struct buf afterwards = {0};
+	struct span operand;
 	enum code rc;
 
 	add_afterwards(&afterwards, s);
+	b.afterwards = buf_span(&afterwards);
 	if ((rc = buf_check(&afterwards, e)) == E_OK)
-		rc = order_file_create(
-		    &(struct order_blocks){.order = signed_msg,
-			.next = next,
-			.afterwards = buf_span(&afterwards)},
-		    name, e);
+		rc = s->copy_to != NULL ? save(s->copy_to, &b, e)
+					: order_file_create(&b, name, e);
 	buf_free(&afterwards);
 	if (rc != E_OK)
 		return rc;
 	s->ordered = true;
-	if (s->repeats)
-		keep_note(s, signed_msg);
-	return err_set(e, E_DENIED,
+	if (s->repeats && !has_pin(s->args))
+		keep_command(s, signed_msg);
+	shell_word(&word, s->copy_to != NULL ? s->copy_to : name);
+	operand = word.len <= OPERAND_MAX ? buf_span(&word) : span_str("FILE");
+	rc = err_set(e, E_DENIED,
 	    "approval required: the policy needs the signatures of %u "
-	    "administrators, and the approval request %s has only yours. The "
-	    "others must sign it within 23h (quorate sign %s); then any "
-	    "administrator can submit it (quorate submit %s)",
-	    wanted, name, name, name);
+	    "administrators, and the approval request %.*s has only yours. The "
+	    "others must sign it within 23h (quorate sign %.*s); then any "
+	    "administrator can submit it (quorate submit %.*s)",
+	    wanted, SPAN_ARG(word), SPAN_ARG(operand), SPAN_ARG(operand));
+	buf_free(&word);
+	return rc;
 }

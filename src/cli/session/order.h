@@ -8,16 +8,20 @@
 /* How long they have. */
 #define ORDER_LIFE_MS (CA_ENVELOPE_LIFE_MAX_MS - 3600000) /* clocks differ */
 
-/* Signed bytes with the first signature, into a new file of the current folder.
- * next: as in struct order_blocks.  Never E_OK: the text says where it is, and
- * what comes next.  Sets s->ordered if it is there. */
+/* Signed bytes with the first signature, into s->copy_to or a new file of the
+ * current folder. next: as in struct order_blocks.  Never E_OK: the text says
+ * where it is, and what comes next.  Sets s->ordered if it is there. */
 enum code order_put(struct session *s, struct span signed_msg, struct span next,
     uint32_t wanted, struct err *e) MUST_CHECK;
 
-/* Appends the command line that wrote this request, if it has to be repeated.
- * False: it was not run with this operator directory. */
-bool order_command(
-    const struct session *s, const struct ca_envelope *env, struct buf *out);
+/* What a requester keeps in their operator directory, if that is writable.
+ * Under a request's nonce, order_put() keeps the command line to repeat, unless
+ * it holds a PIN. */
+void order_note_put(
+    const struct session *s, const uint8_t id[CA_NONCE_LEN], struct span note);
+/* Appends it.  False: there is none. */
+bool order_note_get(
+    const struct session *s, const uint8_t id[CA_NONCE_LEN], struct buf *out);
 
 /* Creates a file that `quorate submit` takes.  Errors: as fs_create(). */
 enum code order_save(
