@@ -118,27 +118,13 @@ static enum code strip_part(
 
 /* ---- Does it still hold? ---- */
 
-static bool is_same(const struct ca_envelope *logged, const void *arg)
-{
-	const struct ca_envelope *env = arg;
-
-	return span_eq(logged->signed_bytes, env->signed_bytes);
-}
-
-enum code request_find(struct session *s, const struct ca_envelope *env,
-    uint64_t *index, struct err *e)
-{
-	return (env->chain.len > 0 ? find_trust_entry : find_act)(
-	    s, is_same, env, index, e);
-}
-
 /* The log forgets the nonces of expired envelopes, but keeps the entries. */
 static enum code check_expired(
     struct request *r, struct session *s, struct err *e)
 {
 	uint64_t index;
-	enum code rc =
-	    request_find(s, &r->file.parts[r->file.parts_n - 1].env, &index, e);
+	enum code rc = find_envelope(
+	    s, &r->file.parts[r->file.parts_n - 1].env, &index, e);
 
 	r->logged = r->expired = rc == E_OK;
 	if (rc == E_NOTFOUND)

@@ -30,10 +30,6 @@ enum code request_read(struct request *r, struct session *s, const char *path,
     struct err *e) MUST_CHECK;
 void request_free(struct request *r); /* also after an error */
 
-/* The log index at which that part was applied.  Errors: as find_act(). */
-enum code request_find(struct session *s, const struct ca_envelope *env,
-    uint64_t *index, struct err *e) MUST_CHECK;
-
 /* The envelope of its first part. */
 const struct ca_envelope *request_envelope(const struct request *r);
 bool request_is_recovery(const struct request *r);

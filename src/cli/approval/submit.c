@@ -41,15 +41,15 @@ static enum code send_part(struct afterwards *w, const struct order_part *p,
 
 	w->again = logged;
 	if (logged)
-		return request_find(s, &p->env, &w->index, e);
+		return find_envelope(s, &p->env, &w->index, e);
 	/* A repeated delivery succeeds, but does not count the certificates. */
 	if (w->strict && s->delivery != NULL && s->local == NULL)
-		w->again = request_find(s, &p->env, &w->index, NULL) == E_OK;
+		w->again = find_envelope(s, &p->env, &w->index, NULL) == E_OK;
 	rc = (s->delivery != NULL ? deliver_send : session_send)(
 	    s, buf_span(&p->msg), LOOK, &w->index, e);
 	if (rc != E_CONFLICT)
 		return rc;
-	w->again = request_find(s, &p->env, &w->index, NULL) == E_OK;
+	w->again = find_envelope(s, &p->env, &w->index, NULL) == E_OK;
 	return w->again ? E_OK : rc;
 }
 

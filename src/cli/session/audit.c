@@ -98,6 +98,20 @@ enum code find_trust_entry(struct session *s, envelope_match *match,
 	return rc;
 }
 
+static bool is_same(const struct ca_envelope *logged, const void *arg)
+{
+	const struct ca_envelope *env = arg;
+
+	return span_eq(logged->signed_bytes, env->signed_bytes);
+}
+
+enum code find_envelope(struct session *s, const struct ca_envelope *env,
+    uint64_t *index, struct err *e)
+{
+	return (env->chain.len > 0 ? find_trust_entry : find_act)(
+	    s, is_same, env, index, e);
+}
+
 struct listing {
 	json_t *rows;
 	const struct period *period;

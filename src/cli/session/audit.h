@@ -19,6 +19,9 @@ enum code find_act(struct session *s, envelope_match *match, const void *arg,
     uint64_t *index, struct err *e) MUST_CHECK;
 enum code find_trust_entry(struct session *s, envelope_match *match,
     const void *arg, uint64_t *index, struct err *e) MUST_CHECK;
+/* The same for this envelope, with whichever signatures it was applied. */
+enum code find_envelope(struct session *s, const struct ca_envelope *env,
+    uint64_t *index, struct err *e) MUST_CHECK;
 /* Every act of the period; others: as GET /v1/acts lists them, or NULL. */
 enum code list_acts(const struct ca_replay *trust, const json_t *others,
     const struct period *period, json_t **out, struct err *e);

@@ -262,10 +262,9 @@ static void find_in_log(struct delivery *d)
 			if (has_nonce(act, env->nonce))
 				found = act;
 		}
-	if (found != NULL && session_prove(d->s, output_number(found, "index"),
-				 d->signed_msg, NULL) == E_OK) {
+	if (found != NULL &&
+	    find_envelope(d->s, env, &d->index, NULL) == E_OK) {
 		d->log_rc = E_OK;
-		d->index = output_number(found, "index");
 		d->s->revoked = output_number(found, "revoked");
 	}
 	wire_free(mem);
