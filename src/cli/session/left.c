@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "cli/session/successors.h"
 #include "cli/term/output.h"
+#include "json/join_request.h"
 
 #define FORCE "--force overrides this check"
 
@@ -111,25 +112,6 @@ static enum code check_another(
 	return E_OK;
 }
 
-/* Does its node sign with another issuer now? */
-static bool is_spare(struct session *s, const json_t *issuer)
-{
-	uint64_t now_ms = clock_unix_ms();
-	uint8_t key_id[CA_KEY_ID_LEN];
-	const struct ca_issuer *is;
-	const struct ca_view *v;
-
-	if (session_seen(s, &v, NULL) != E_OK ||
-	    !hex_spelled_bytes(key_id, sizeof(key_id),
-		span_str(output_string(issuer, "key_id"))))
-		return false;
-	is = ca_view_issuer_named(
-	    v, span_str(output_string(issuer, "name")), now_ms / 1000);
-	return is != NULL && is != ca_view_issuer(v, key_id) &&
-	       is->state == CA_ISSUER_ACTIVE &&
-	       ca_issuer_from_ms(v, is) <= now_ms;
-}
-
 /* ---- For the commands ---- */
 
 enum code left_without_node(
@@ -150,31 +132,53 @@ enum code left_without_node(
 	return who.it ? check_another(who, name, e) : E_OK;
 }
 
-/* Also where its node is down: that one would come back and not issue. */
-static enum code check_issuer(
-    struct session *s, struct span issuer, uint64_t node, struct err *e)
+/* No node depends on a delegated or a shared one, or on one that has not begun
+ * or has been replaced. */
+static bool is_in_use(const struct ca_view *v, const struct ca_issuer *is)
 {
+	uint64_t now_ms = clock_unix_ms();
+	const struct ca_issuer *newest =
+	    ca_view_issuer_named(v, is->name, now_ms / 1000);
+
+	if (is->state != CA_ISSUER_ACTIVE || is->not_before_s > now_ms / 1000 ||
+	    ca_view_node(v, is->node) == NULL)
+		return false;
+	return newest == NULL || newest == is ||
+	       newest->state != CA_ISSUER_ACTIVE ||
+	       ca_issuer_from_ms(v, newest) > now_ms;
+}
+
+/* Also where its node is down: that one would come back and not issue. */
+static enum code check_issuer(struct session *s, const struct ca_view *v,
+    const uint8_t key_id[CA_KEY_ID_LEN], struct err *e)
+{
+	const struct ca_issuer *is = ca_view_issuer(v, key_id);
 	json_t *members;
 	char name[80];
-	enum code rc = ask(s, &members, e);
+	enum code rc;
 
-	snprintf(name, sizeof(name), "issuer %.*s", SPAN_ARG(issuer));
-	return rc == E_OK ? check_another(who_issues(members, node), name, e)
-			  : rc;
+	if (is == NULL || !is_in_use(v, is))
+		return E_OK;
+	if ((rc = ask(s, &members, e)) != E_OK)
+		return rc;
+	snprintf(name, sizeof(name), "issuer %.*s", SPAN_ARG(is->name));
+	return check_another(who_issues(members, is->node), name, e);
 }
 
 enum code left_without_issuer(const struct cli_args *a, struct session *s,
     const json_t *issuer, struct err *e)
 {
-	/* No node depends on a delegated or a shared one. */
-	if (cli_flag(a, "--force") ||
-	    strcmp(output_string(issuer, "class"), "delegated") == 0 ||
-	    strcmp(output_string(issuer, "class"), "shared") == 0 ||
-	    strcmp(output_string(issuer, "state"), "active") != 0 ||
-	    is_spare(s, issuer))
+	uint8_t key_id[CA_KEY_ID_LEN];
+	const struct ca_view *v;
+	enum code rc;
+
+	if (cli_flag(a, "--force"))
 		return E_OK;
-	return check_issuer(s, span_str(output_string(issuer, "name")),
-	    output_number(issuer, "node"), e);
+	if ((rc = json_need_hex(issuer, "key_id", key_id, sizeof(key_id), e)) !=
+		E_OK ||
+	    (rc = session_seen(s, &v, e)) != E_OK)
+		return rc;
+	return check_issuer(s, v, key_id, e);
 }
 
 static bool others_sign(const json_t *members, const char *cluster)
@@ -210,34 +214,6 @@ enum code left_for_mesh(const struct cli_args *a, struct session *s,
 
 /* ---- For an approval request ---- */
 
-static const struct ca_issuer *ended_by(
-    const struct ca_view *v, const struct ca_admin *c)
-{
-	if (c->kind == CA_ADMIN_RETIRE_ISSUER)
-		return ca_view_issuer(v, c->u.retire_issuer);
-	return c->kind == CA_ADMIN_REVOKE_ISSUER
-		   ? ca_view_issuer(v, c->u.revoke_issuer.issuer)
-		   : NULL;
-}
-
-/* A root rotation also retires issuers, but leaves each node a valid one. */
-static bool keeps_issuer(
-    const struct ca_view *v, const struct ca_envelope *env, uint64_t node)
-{
-	uint64_t now_s = clock_unix_ms() / 1000;
-	bool keeps = false;
-
-	for (size_t i = 0; !keeps && i < v->issuers_n; i++) {
-		const struct ca_issuer *is = &v->issuers[i];
-
-		keeps = is->node == node && is->state == CA_ISSUER_ACTIVE &&
-			is->not_before_s <= now_s && now_s < is->not_after_s;
-		for (size_t k = 0; keeps && k < env->commands_n; k++)
-			keeps = ended_by(v, &env->commands[k]) != is;
-	}
-	return keeps;
-}
-
 static enum code check_new_issuer(struct session *s, const struct ca_view *v,
     const struct ca_admin *c, struct err *e)
 {
@@ -264,7 +240,6 @@ enum code left_after(struct session *s, const struct ca_view *v,
 
 	for (size_t i = 0; rc == E_OK && i < env->commands_n; i++) {
 		const struct ca_admin *c = &env->commands[i];
-		const struct ca_issuer *is = ended_by(v, c);
 
 		if (c->force)
 			continue;
@@ -273,10 +248,10 @@ enum code left_after(struct session *s, const struct ca_view *v,
 		/* `issuer rotate --key` begins with it. */
 		else if (c->kind == CA_ADMIN_ADD_ISSUER && i == 0)
 			rc = check_new_issuer(s, v, c, e);
-		else if (is != NULL && is->state == CA_ISSUER_ACTIVE &&
-			 ca_view_node(v, is->node) != NULL &&
-			 !keeps_issuer(v, env, is->node))
-			rc = check_issuer(s, is->name, is->node, e);
+		else if (c->kind == CA_ADMIN_RETIRE_ISSUER)
+			rc = check_issuer(s, v, c->u.retire_issuer, e);
+		else if (c->kind == CA_ADMIN_REVOKE_ISSUER)
+			rc = check_issuer(s, v, c->u.revoke_issuer.issuer, e);
 	}
 	return rc == E_CONFLICT ? err_wrap(e, rc,
 				      "not submitted, because the request was "
