@@ -291,8 +291,9 @@ enum code index_since(
  * did so more_s ago, nor is any older than since_ms. */
 enum code oldest_alive(const struct ca *ca, uint64_t since_ms, uint64_t more_s,
     uint64_t *index, struct err *e) MUST_CHECK;
-enum code apply_lift(struct ca *ca, const struct ca_revoke *r,
-    struct ca_result *out, struct err *e) MUST_CHECK;
+enum code apply_lift(struct ca *ca, const struct ca_view *v,
+    const struct ca_admin *lift, struct ca_result *out,
+    struct err *e) MUST_CHECK;
 /* Refuses if the identity or one of the holders of a request is blocked. */
 enum code block_check(struct ca *ca, struct span identity, struct span holders,
     struct ca_result *out, struct err *e) MUST_CHECK;

@@ -181,6 +181,7 @@ static void revoke_fields(
 	field_enum(f, &w->reason, &p->reason, CA_REASON_UNSPECIFIED,
 	    CA_REASON_PRIVILEGE_WITHDRAWN, "a reason");
 	field_name(f, &w->comment, &p->comment, CA_COMMENT_MAX, "the comment");
+	field_u64(f, &w->block_index, &p->block_index);
 	if (p->by == CA_REVOKE_SERIAL)
 		field_exact(f, &w->serial, p->serial, CA_SERIAL_LEN, "serial");
 	else if (p->by == CA_REVOKE_MANY)

@@ -546,13 +546,6 @@ static enum code revoke(struct ca *ca, const struct ca_view *v,
 	return apply_revoke(ca, &c->u.revoke, out, e);
 }
 
-static enum code lift_block(struct ca *ca, const struct ca_view *v,
-    const struct ca_admin *c, struct ca_result *out, struct err *e)
-{
-	(void)v;
-	return apply_lift(ca, &c->u.revoke, out, e);
-}
-
 static const struct {
 	admin_fn *run;
 	bool trust; /* it changes who is trusted */
@@ -567,7 +560,7 @@ static const struct {
     [CA_ADMIN_RETIRE_ISSUER] = {trust_retire_issuer, true},
     [CA_ADMIN_REVOKE_ISSUER] = {trust_revoke_issuer, true},
     [CA_ADMIN_SET_TRUST_BUNDLE] = {trust_set_bundle, true},
-    [CA_ADMIN_LIFT_BLOCK] = {lift_block, false},
+    [CA_ADMIN_LIFT_BLOCK] = {apply_lift, false},
     [CA_ADMIN_SET_ROOT_CRL] = {trust_set_root_crl, true},
     [CA_ADMIN_SET_PROFILE] = {profile_set, true},
     [CA_ADMIN_DELEGATE] = {trust_delegate, true},

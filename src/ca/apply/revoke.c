@@ -326,23 +326,30 @@ static struct span block_key(
 	return span_of(key, CA_BLOCK_KEY_LEN);
 }
 
-/* *had: it is blocked already, and since then. */
+/* *had: it is blocked already, and since then.  The new index then voids the
+ * lifts that were requested before this revocation. */
 static enum code put_block(
     struct ca *ca, const struct ca_revoke *r, bool *had, struct err *e)
 {
-	const struct ca_block b = {.by = r->by,
-	    .what = r->what,
-	    .since_ms = revoke_time_ms(ca),
-	    .reason = r->reason,
-	    .comment = r->comment};
 	uint8_t key[CA_BLOCK_KEY_LEN];
-	struct span at = block_key(key, r->by, r->what), val;
-	enum code rc = state_get(ca, CA_T_BLOCK, at, &val, e);
+	struct ca_block b;
+	enum code rc = block_get(ca, r->by, r->what, &b, e);
 
 	*had = rc == E_OK;
-	return rc == E_NOTFOUND
-		   ? state_put_row(ca, CA_T_BLOCK, at, row_block, &b, e)
-		   : rc;
+	if (rc == E_NOTFOUND)
+		b = (struct ca_block){.by = r->by,
+		    .what = r->what,
+		    .since_ms = revoke_time_ms(ca),
+		    .reason = r->reason,
+		    .comment = r->comment};
+	else if (rc != E_OK)
+		return rc;
+	if (ca->meta.level >= CA_LEVEL_1_2)
+		b.index = ca->at;
+	else if (*had)
+		return E_OK;
+	return state_put_row(
+	    ca, CA_T_BLOCK, block_key(key, r->by, r->what), row_block, &b, e);
 }
 
 const char *ca_reason_name(enum ca_reason r)
@@ -644,9 +651,21 @@ enum code apply_revoke(struct ca *ca, const struct ca_revoke *c,
 	return rc == E_NOTFOUND ? E_OK : rc;
 }
 
-enum code apply_lift(struct ca *ca, const struct ca_revoke *c,
-    struct ca_result *out, struct err *e)
+/* Release 1.1 names no block.  Its lift counts where it did not have to wait
+ * for a second signature. */
+static bool lift_means(const struct ca_view *v, const struct ca_admin *lift,
+    const struct ca_block *b)
 {
+	uint64_t named = lift->u.revoke.block_index;
+
+	return named == b->index ||
+	       (named == 0 && ca_signatures_for(&v->policy, lift, 1) == 1);
+}
+
+enum code apply_lift(struct ca *ca, const struct ca_view *v,
+    const struct ca_admin *lift, struct ca_result *out, struct err *e)
+{
+	const struct ca_revoke *c = &lift->u.revoke;
 	struct revoking r = {.ca = ca, .by_pod = c->by != CA_REVOKE_IDENTITY};
 	uint8_t key[CA_BLOCK_KEY_LEN];
 	struct ca_block was;
@@ -665,6 +684,12 @@ enum code apply_lift(struct ca *ca, const struct ca_revoke *c,
 		    revoke_word(c->by));
 	if (rc != E_OK)
 		return rc;
+	if (!lift_means(v, lift, &was))
+		return refuse(out, CA_STALE,
+		    "the %s was blocked again at log index %llu, after this "
+		    "lift was requested; review that with `quorate audit` "
+		    "before you request another lift",
+		    revoke_word(c->by), (unsigned long long)was.index);
 	/* What is not revoked yet would renew itself. */
 	sha256_of(r.hash, c->what);
 	rc = scope_is_kind(c->by) ? E_NOTFOUND : walk_begun(&r, &from, e);

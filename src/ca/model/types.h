@@ -411,6 +411,7 @@ struct ca_revoke {
 	enum ca_reason reason;
 	struct ca_select many; /* CA_REVOKE_MANY: not all of it is empty */
 	struct span comment;   /* level 7: for the audit trail; may be empty */
+	uint64_t block_index;  /* level 8, in a lift: that of its ca_block */
 };
 
 /* Who got a certificate at a door has it revoked there.  That is a node's word,
@@ -496,6 +497,7 @@ struct ca_block {
 	uint64_t since_ms;
 	enum ca_reason reason;
 	struct span comment;
+	uint64_t index; /* of the last entry that ordered it; 0 below level 8 */
 };
 
 /* The root gives way to the next one in steps

@@ -412,10 +412,14 @@ void row_block(struct row *r, void *row)
 	text(r, &b->what);
 	u64(r, &b->since_ms);
 	u8(r, &b->reason);
-	if (r->out != NULL ? b->comment.len > 0 : r->in.left > 0)
-		text(r, &b->comment);
-	else if (r->out == NULL)
+	if (r->out == NULL) {
 		b->comment = SPAN_EMPTY;
+		b->index = 0;
+	}
+	if (b->comment.len > 0 || b->index != 0 || r->in.left > 0)
+		text(r, &b->comment);
+	if (b->index != 0 || r->in.left > 0)
+		u64(r, &b->index);
 }
 
 void row_late(struct row *r, void *row)

@@ -268,6 +268,8 @@ static enum code submit_unless_idle(
 {
 	enum code rc = revoke_check_idle(s, n, index, e);
 
+	if (rc == E_OK)
+		rc = revoke_name_block(s, e);
 	if (rc != E_OK || *index == 0)
 		return rc == E_OK
 			   ? session_submit(s, s->commands, n, LOOK, index, e)

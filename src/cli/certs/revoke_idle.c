@@ -14,7 +14,7 @@
 
 #define BLOCKS "/v1/blocks?consistency=linearizable"
 
-static bool has_block(const json_t *answer, const struct ca_revoke *r)
+static const json_t *find_block(const json_t *answer, const struct ca_revoke *r)
 {
 	const json_t *row;
 	size_t i;
@@ -24,16 +24,16 @@ static bool has_block(const json_t *answer, const struct ca_revoke *r)
 		if (strcmp(output_string(row, "kind"), revoke_word(r->by)) ==
 			0 &&
 		    span_eq_str(r->what, output_string(row, "what")))
-			return true;
+			return row;
 	}
-	return false;
+	return NULL;
 }
 
 static bool is_in_force(const json_t *answer, const struct ca_revoke *r)
 {
 	return r->by == CA_REVOKE_SERIAL
 		   ? json_is_object(json_object_get(answer, "revoked"))
-		   : has_block(answer, r);
+		   : find_block(answer, r) != NULL;
 }
 
 /* The lowest index that the nodes have applied; 0: one does not confirm it. */
@@ -122,9 +122,24 @@ enum code revoke_check_idle(
 		    "new certificate");
 	if ((rc = session_get(s, BLOCKS, &answer, e)) != E_OK)
 		return rc;
-	return has_block(answer, r)
+	return find_block(answer, r) != NULL
 		   ? E_OK
 		   : err_set(e, E_NOTFOUND,
 			 "the %s is not blocked; see quorate blocked",
 			 revoke_word(r->by));
+}
+
+enum code revoke_name_block(struct session *s, struct err *e)
+{
+	struct ca_revoke *r = &s->commands[0].u.revoke;
+	const struct ca_view *v;
+	json_t *answer;
+	enum code rc;
+
+	if (s->commands[0].kind != CA_ADMIN_LIFT_BLOCK ||
+	    (session_seen(s, &v, NULL) == E_OK && v->level < CA_LEVEL_1_2))
+		return E_OK;
+	if ((rc = session_get(s, BLOCKS, &answer, e)) == E_OK)
+		r->block_index = output_number(find_block(answer, r), "index");
+	return rc;
 }

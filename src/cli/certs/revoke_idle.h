@@ -12,4 +12,7 @@
 enum code revoke_check_idle(struct session *s, size_t n, uint64_t *in_force_at,
     struct err *e) MUST_CHECK;
 
+/* If the session's first command is a lift, ties it to the present block. */
+enum code revoke_name_block(struct session *s, struct err *e) MUST_CHECK;
+
 #endif

@@ -316,6 +316,8 @@ static json_t *block_json(const struct ca_block *b)
 	json_set(o, "reason", json_string(ca_reason_name(b->reason)));
 	if (b->comment.len > 0)
 		json_set(o, "comment", json_span(b->comment));
+	if (b->index != 0)
+		json_set(o, "index", json_u64(b->index));
 	return o;
 }
 
