@@ -18,6 +18,7 @@ enum topic {
 	ADDRESS,
 	VOTERS,
 	ISSUERS,
+	ISSUING, /* a node stops issuing */
 	ROOT,
 	ROOT_CRL,
 	FOREIGN,
@@ -26,7 +27,7 @@ enum topic {
 
 static const char *const topic_words[] = {
     [PROFILE] = "a profile on which it depends",
-    [CLUSTER] = "a cluster on which it depends",
+    [CLUSTER] = "the registration of a cluster on which it depends",
     [TOKEN_KEYS] = "the cluster's service-account signing keys",
     [POLICY] = "the policy",
     [OPERATOR] = "an operator on which it depends",
@@ -34,6 +35,7 @@ static const char *const topic_words[] = {
     [ADDRESS] = "a node's address",
     [VOTERS] = "which nodes vote",
     [ISSUERS] = "issuers on which it depends",
+    [ISSUING] = "which nodes issue",
     [ROOT] = "the root or the trusted roots",
     [ROOT_CRL] = "the root's CRL",
     [FOREIGN] = "the same federated trust domain",
@@ -45,12 +47,13 @@ struct subject {
 	enum topic topic;
 	struct span name;
 	uint64_t id;
+	bool but; /* only in what is read: all except that one */
 };
 
 struct footprint {
-	struct subject list[CA_LIST_MAX + 2]; /* a profile has the most */
-	size_t written_n;                     /* the first so many */
-	size_t n;
+	struct subject written[4];            /* a removal has the most */
+	struct subject read[CA_LIST_MAX + 2]; /* a profile has the most */
+	size_t written_n, read_n;
 };
 
 static struct subject all(enum topic topic)
@@ -68,16 +71,26 @@ static struct subject numbered(enum topic topic, uint64_t id)
 	return (struct subject){.topic = topic, .id = id};
 }
 
-static void reads(struct footprint *f, struct subject s)
+static struct subject all_but(enum topic topic, uint64_t id)
 {
-	f->list[f->n++] = s;
+	return (struct subject){.topic = topic, .id = id, .but = true};
 }
 
-/* Call it before reads(). */
+static void reads(struct footprint *f, struct subject s)
+{
+	f->read[f->read_n++] = s;
+}
+
+/* The command ends it, whatever it has become since the signers saw it. */
+static void ends(struct footprint *f, struct subject s)
+{
+	f->written[f->written_n++] = s;
+}
+
 static void writes(struct footprint *f, struct subject s)
 {
+	ends(f, s);
 	reads(f, s);
-	f->written_n = f->n;
 }
 
 /* ---- Each kind ---- */
@@ -92,9 +105,9 @@ static void of_profile(struct footprint *f, const struct ca_profile *p)
 
 static void of_cluster(struct footprint *f, const struct ca_cluster *c)
 {
-	writes(f, named(TOKEN_KEYS, c->name));
 	if (c->keys_node == 0)
 		writes(f, named(CLUSTER, c->name));
+	writes(f, named(TOKEN_KEYS, c->name));
 }
 
 static void of_policy(
@@ -114,20 +127,35 @@ static void of_operator(struct footprint *f, const struct ca_operator *o)
 	writes(f, named(OPERATOR, o->spki));
 }
 
-/* Before a removal, the command line asks who would still vote and issue. */
-static void of_node(struct footprint *f, const struct ca_node *n)
+/* The command line asks who would still vote and issue.  The token keys that
+ * the node registered end with it (ca_keys_hold).  A removal must not read
+ * them, or a compromised node could void it by registering more. */
+static void of_removal(
+    struct footprint *f, const struct ca_view *v, uint64_t id)
 {
+	const struct ca_node *n = ca_view_node(v, id);
+
+	ends(f, numbered(NODE, id));
+	ends(f, numbered(ADDRESS, id));
+	ends(f, numbered(ISSUING, id));
+	if (n != NULL)
+		ends(f, named(TOKEN_KEYS, n->cluster));
+	reads(f, all(NODE));
+	reads(f, all(VOTERS));
+	reads(f, all_but(ISSUING, id));
+}
+
+static void of_node(
+    struct footprint *f, const struct ca_view *v, const struct ca_node *n)
+{
+	if (n->removed) {
+		of_removal(f, v, n->id);
+		return;
+	}
 	writes(f, numbered(NODE, n->id));
 	writes(f, numbered(ADDRESS, n->id));
-	if (n->removed) {
-		writes(f, numbered(ISSUERS, n->id));
-		reads(f, all(NODE));
-		reads(f, all(VOTERS));
-		reads(f, all(ISSUERS));
-	} else {
-		reads(f, named(CLUSTER, n->cluster));
-		reads(f, all(ROOT));
-	}
+	reads(f, named(CLUSTER, n->cluster));
+	reads(f, all(ROOT));
 }
 
 /* The policy has an issuer's extensions.  Any node may have made a shared
@@ -140,12 +168,17 @@ static void of_new_issuer(struct footprint *f, uint64_t node)
 	reads(f, all(POLICY));
 }
 
-static void of_ended_issuer(struct footprint *f, enum ca_admin_kind kind)
+/* A newer issuer of the same node would escape the command.  One without a
+ * node, such as istiod's, stands for all. */
+static void of_ended_issuer(
+    struct footprint *f, const struct ca_view *v, const uint8_t *key_id)
 {
-	writes(f, all(ISSUERS));
-	if (kind == CA_ADMIN_REVOKE_ISSUER)
-		writes(f, all(ROOT_CRL));
-	reads(f, all(NODE));
+	const struct ca_issuer *is = ca_view_issuer(v, key_id);
+	uint64_t node = is != NULL ? is->node : 0;
+
+	writes(f, numbered(ISSUERS, node));
+	ends(f, numbered(ISSUING, node));
+	reads(f, all_but(ISSUING, node));
 	reads(f, all(ROOT));
 }
 
@@ -185,10 +218,15 @@ static void of_command(
 	case CA_ADMIN_SET_PROFILE: of_profile(f, &c->u.set_profile); break;
 	case CA_ADMIN_SET_CLUSTER: of_cluster(f, &c->u.set_cluster); break;
 	case CA_ADMIN_SET_OPERATOR: of_operator(f, &c->u.set_operator); break;
-	case CA_ADMIN_SET_NODE: of_node(f, &c->u.set_node); break;
+	case CA_ADMIN_SET_NODE: of_node(f, v, &c->u.set_node); break;
 	case CA_ADMIN_ADD_ISSUER: of_new_issuer(f, c->u.add_issuer.node); break;
 	case CA_ADMIN_RETIRE_ISSUER:
-	case CA_ADMIN_REVOKE_ISSUER: of_ended_issuer(f, c->kind); break;
+		of_ended_issuer(f, v, c->u.retire_issuer);
+		break;
+	case CA_ADMIN_REVOKE_ISSUER:
+		of_ended_issuer(f, v, c->u.revoke_issuer.issuer);
+		writes(f, all(ROOT_CRL));
+		break;
 	case CA_ADMIN_DELEGATE: of_delegate(f, c->u.delegate.cluster); break;
 	case CA_ADMIN_SET_ROOT:
 	case CA_ADMIN_SET_UPSTREAM: of_roots(f); break;
@@ -217,13 +255,14 @@ static bool is_whole(const struct subject *s)
 	return s->name.len == 0 && s->id == 0;
 }
 
+/* a is written, and b is read. */
 static bool overlap(const struct subject *a, const struct subject *b)
 {
 	if (a->topic == EVERYTHING || b->topic == EVERYTHING)
 		return true;
 	return a->topic == b->topic &&
 	       (is_whole(a) || is_whole(b) ||
-		   (a->id == b->id && span_eq(a->name, b->name)));
+		   (a->id == b->id && span_eq(a->name, b->name)) != b->but);
 }
 
 static const char *concerns(const struct ca_view *v,
@@ -237,9 +276,9 @@ static const char *concerns(const struct ca_view *v,
 		if (request->commands[c].force)
 			return topic_words[EVERYTHING];
 		for (size_t i = 0; i < change->written_n; i++)
-			for (size_t k = 0; k < f.n; k++)
-				if (overlap(&change->list[i], &f.list[k]))
-					return topic_words[change->list[i]
+			for (size_t k = 0; k < f.read_n; k++)
+				if (overlap(&change->written[i], &f.read[k]))
+					return topic_words[change->written[i]
 							       .topic];
 	}
 	return NULL;
