@@ -39,9 +39,12 @@ bool ca_rebase_input(
 
 /* ---- The entries in between ---- */
 
+/* *same_base: env and all entries since its chain value are changes of address.
+ * They name that same value, so env's signers may have seen them.  Their
+ * revisions order them, as without a rebase. */
 static enum code check_entry(const struct ca *ca, const struct ca_view *v,
     const struct ca_envelope *env, const struct ca_trust_entry *t,
-    struct ca_result *out, struct err *e)
+    bool *same_base, struct ca_result *out, struct err *e)
 {
 	struct ca_entry *en = malloc(sizeof(*en));
 	struct wire_memory *mem = NULL;
@@ -51,7 +54,10 @@ static enum code check_entry(const struct ca *ca, const struct ca_view *v,
 	if (en == NULL)
 		return err_nomem(e);
 	rc = ca->crypto.decode(t->raw, en, &mem, e);
-	if (rc == E_OK && (what = related_change(v, env, en)) != NULL)
+	*same_base = *same_base && rc == E_OK && en->kind == CA_ADMIN &&
+		     ca_address_in(&en->u.admin) != NULL;
+	if (rc == E_OK && !*same_base &&
+	    (what = related_change(v, env, en)) != NULL)
 		rc = refuse(out, CA_STALE,
 		    "the trust configuration changed after this approval "
 		    "request was created: log index %llu changed %s",
@@ -68,7 +74,7 @@ static enum code check_history(const struct ca *ca, const struct ca_view *v,
 {
 	uint8_t chain[SHA256_LEN] = {0};
 	struct ca_trust_entry t = {0};
-	bool found = false;
+	bool found = false, same_base = ca_address_in(env) != NULL;
 	enum code rc;
 
 	while ((rc = ca_trust_next(ca, t.index, &t, e)) == E_OK) {
@@ -77,7 +83,7 @@ static enum code check_history(const struct ca *ca, const struct ca_view *v,
 			found = span_eq(env->chain, span_of(chain, SHA256_LEN));
 			continue;
 		}
-		rc = check_entry(ca, v, env, &t, out, e);
+		rc = check_entry(ca, v, env, &t, &same_base, out, e);
 		if (rc != E_OK || refused(out))
 			return rc;
 	}
