@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "ca/apply/address.h"
+#include "ca/apply/operator.h"
 #include "ca/apply/oversight.h"
 #include "ca/apply/shared.h"
 #include "ca/apply/upstream.h"
@@ -197,23 +198,6 @@ static bool node_check(const struct ca_node *n, struct ca_result *out)
 		    "a node needs an API port from 1 to 65535");
 	if (n->api_spki.len == 0 || n->api_spki.len > CA_SPKI_MAX)
 		return forbid(out, CA_BAD_FORMAT, "a node needs an API key");
-	return true;
-}
-
-static bool operator_check(const struct ca_operator *o, struct ca_result *out)
-{
-	if (!name_is_label(o->name))
-		return forbid(out, CA_BAD_FORMAT,
-		    "an operator name must be a lower-case DNS label");
-	if (o->spki.len != CA_P256_SPKI_LEN)
-		return forbid(
-		    out, CA_BAD_FORMAT, "an operator key must be a P-256 key");
-	if (o->roles == 0 ||
-	    (o->roles & ~(uint32_t)(CA_ROLE_ADMIN | CA_ROLE_REVOKER |
-				    CA_ROLE_AUDITOR)) != 0)
-		return forbid(out, CA_BAD_FORMAT,
-		    "an operator needs at least one role, and the roles are "
-		    "admin, revoker and auditor");
 	return true;
 }
 
@@ -518,25 +502,6 @@ static enum code create_token(struct ca *ca, const struct ca_view *v,
 	    row_token, t, e);
 }
 
-static enum code set_operator(struct ca *ca, const struct ca_view *v,
-    const struct ca_admin *c, struct ca_result *out, struct err *e)
-{
-	const struct ca_operator *o = &c->u.set_operator;
-	const struct ca_operator *had = ca_view_operator(v, o->spki);
-
-	if (!operator_check(o, out))
-		return E_OK;
-	if (o->removed && (had == NULL || had->removed))
-		return refuse(out, CA_NOT_FOUND, "there is no such operator");
-	for (size_t i = 0; i < v->operators_n; i++)
-		if (!o->removed && !v->operators[i].removed &&
-		    span_eq(v->operators[i].name, o->name) &&
-		    !span_eq(v->operators[i].spki, o->spki))
-			return refuse(
-			    out, CA_CONFLICT, "another operator has that name");
-	return put_operator(ca, o, e);
-}
-
 /* ---- Revocation ---- */
 
 static enum code revoke(struct ca *ca, const struct ca_view *v,
@@ -555,7 +520,7 @@ static const struct {
     [CA_ADMIN_SET_CLUSTER] = {set_cluster, true},
     [CA_ADMIN_SET_POLICY] = {set_policy, true},
     [CA_ADMIN_CREATE_JOIN_TOKEN] = {create_token, false},
-    [CA_ADMIN_SET_OPERATOR] = {set_operator, true},
+    [CA_ADMIN_SET_OPERATOR] = {operator_set, true},
     [CA_ADMIN_REVOKE] = {revoke, false},
     [CA_ADMIN_RETIRE_ISSUER] = {trust_retire_issuer, true},
     [CA_ADMIN_REVOKE_ISSUER] = {trust_revoke_issuer, true},
@@ -685,7 +650,7 @@ static bool founders_check(const struct ca_genesis *g, struct ca_result *out)
 	for (size_t i = 0; i < g->founders_n; i++) {
 		const struct ca_operator *o = &g->founders[i];
 
-		if (!operator_check(o, out))
+		if (!operator_check(g->level.level, o, out))
 			return false;
 		if ((o->roles & CA_ROLE_ADMIN) == 0 || o->removed)
 			return forbid(out, CA_BAD_FORMAT,
@@ -728,7 +693,8 @@ static bool genesis_check(const struct ca *ca, const struct ca_genesis *g,
 		return forbid(out, CA_BAD_FORMAT,
 		    "Genesis needs a trust domain, node 1 with an issuer, and "
 		    "an administrator");
-	return node_check(&g->node, out) && operator_check(&g->op, out) &&
+	return node_check(&g->node, out) &&
+	       operator_check(level, &g->op, out) &&
 	       cluster_check(NULL, level, &g->cluster, out) &&
 	       founders_check(g, out) &&
 	       policy_check(&g->policy, 1 + g->founders_n, out) &&

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include <openssl/core_names.h>
+
 #include "base/text.h"
 #include "base/text_file.h"
 #include "cli/term/output.h"
@@ -36,6 +38,22 @@ enum code input_roots(
 	return rc;
 }
 
+/* OpenSSL writes a key in the form in which it was read, unless told. */
+static enum code encode_p256(struct buf *spki, EVP_PKEY *key, struct err *e)
+{
+	buf_clear(spki);
+	if (EVP_PKEY_set_utf8_string_param(key, OSSL_PKEY_PARAM_EC_ENCODING,
+		OSSL_PKEY_EC_ENCODING_GROUP) == 1 &&
+	    EVP_PKEY_set_utf8_string_param(key,
+		OSSL_PKEY_PARAM_EC_POINT_CONVERSION_FORMAT,
+		OSSL_PKEY_EC_POINT_CONVERSION_FORMAT_UNCOMPRESSED) == 1 &&
+	    pki_key_spki(spki, key, NULL) == E_OK &&
+	    ca_key_kind(buf_span(spki)) == CA_KEY_P256)
+		return E_OK;
+	return err_set(
+	    e, E_INVAL, "it is not a P-256 key, which an operator needs");
+}
+
 enum code input_public_key(const struct cli_args *a, const char *option,
     const char *file, struct buf *spki, struct err *e)
 {
@@ -46,10 +64,17 @@ enum code input_public_key(const struct cli_args *a, const char *option,
 
 	if (rc == E_OK)
 		rc = certfile_one(&f, CERTFILE_PUBLIC_KEY, &der, e);
-	if (rc == E_OK && !buf_add_span(spki, der))
-		rc = err_nomem(e);
 	if (rc == E_OK)
-		rc = pki_key_from_spki(buf_span(spki), &key, e);
+		rc = pki_key_from_spki(der, &key, e);
+	if (rc == E_OK)
+		rc = encode_p256(spki, key, e);
+	if (rc == E_OK && !span_eq(der, buf_span(spki)))
+		(void)fprintf(a->err,
+		    "Warning: the key in %s was re-encoded. Before making "
+		    "operator.pem, its owner must convert operator.key too: "
+		    "openssl ec -conv_form uncompressed -param_enc "
+		    "named_curve\n",
+		    file);
 	EVP_PKEY_free(key);
 	certfile_free(&f);
 	return rc == E_OK ? rc

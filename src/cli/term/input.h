@@ -14,7 +14,8 @@ enum code input_items(const struct cli_args *a, const char *path,
 /* Appends all certificates of a file as plain PEM. */
 enum code input_roots(const struct cli_args *a, const char *path,
     struct buf *pem, struct err *e) MUST_CHECK;
-/* Appends the SubjectPublicKeyInfo in a file that this option named. */
+/* Sets spki to the P-256 key in a file that this option named, with a named
+ * curve and an uncompressed point.  Any other key is an error. */
 enum code input_public_key(const struct cli_args *a, const char *option,
     const char *file, struct buf *spki, struct err *e) MUST_CHECK;
 /* Appends the DER of a file's end-entity certificate; see certfile_leaf(). */
