@@ -9,6 +9,7 @@
 
 #include "base/fs.h"
 #include "cli/approval/request.h"
+#include "cli/session/replaced.h"
 #include "cli/session/servers_file.h"
 #include "cli/term/output.h"
 #include "cli/term/shell_word.h"
@@ -163,6 +164,10 @@ static enum code run(struct cli_args *a, struct err *e)
 		    a->out, &r.recovery, s, request_envelope(&r));
 	if (rc == E_OK && a->form != FORM_JSON)
 		print_request(a->out, &r);
+	if (rc == E_OK)
+		replaced_warn(a->form == FORM_JSON ? a->err : a->out, r.v,
+		    request_envelope(&r)->commands,
+		    request_envelope(&r)->commands_n);
 	if (rc == E_OK && yes)
 		rc = add_signature(&r, s, path, real, e);
 	if (rc == E_OK)

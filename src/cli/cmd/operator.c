@@ -11,6 +11,7 @@
 #include "cli/term/output.h"
 #include "cli/keys/passphrase.h"
 #include "cli/keys/pkcs11.h"
+#include "cli/session/replaced.h"
 #include "cli/session/root_key.h"
 #include "cli/session/session.h"
 #include "cli/session/view.h"
@@ -193,10 +194,14 @@ static enum code submit(struct cli_args *a, struct session *s,
     const struct ca_operator *op, uint64_t *index, struct err *e)
 {
 	const char *name = a->operands[0];
-	enum code rc;
+	const struct ca_view *v;
+	enum code rc = session_seen(s, &v, e);
 
+	if (rc != E_OK)
+		return rc;
 	s->commands[0].kind = CA_ADMIN_SET_OPERATOR;
 	s->commands[0].u.set_operator = *op;
+	replaced_warn(a->err, v, s->commands, 1);
 	rc = session_submit(s, s->commands, 1, LOOK, index, e);
 	if (rc != E_OK)
 		return rc;
