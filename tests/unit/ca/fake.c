@@ -4,6 +4,9 @@
 
 struct span fake_key(struct world *w, const char *name)
 {
+	static const uint8_t p256[] = {0x30, 0x59, 0x30, 0x13, 0x06, 0x07, 0x2a,
+	    0x86, 0x48, 0xce, 0x3d, 0x02, 0x01, 0x06, 0x08, 0x2a, 0x86, 0x48,
+	    0xce, 0x3d, 0x03, 0x01, 0x07, 0x03, 0x42, 0x00, 0x04};
 	uint8_t *p = world_get(w, CA_P256_SPKI_LEN), hash[SHA256_LEN];
 
 	for (size_t at = 0; at < CA_P256_SPKI_LEN; at += SHA256_LEN) {
@@ -13,6 +16,8 @@ struct span fake_key(struct world *w, const char *name)
 		sha256_of(hash, in);
 		memcpy(p + at, hash, left < SHA256_LEN ? left : SHA256_LEN);
 	}
+	if (!w->raw_keys)
+		memcpy(p, p256, sizeof(p256));
 	return span_of(p, CA_P256_SPKI_LEN);
 }
 

@@ -47,6 +47,8 @@ TEST(each_founder_is_a_distinct_administrator)
 	REFUSES(g->policy.admin_signatures = 4, "administrators, 3");
 	REFUSES(g->founders[1].name = span_str("Carol"), "DNS label");
 	REFUSES(g->founders[1].roles = CA_ROLE_AUDITOR, "an administrator");
+	REFUSES(((uint8_t *)g->founders[1].spki.p)[26] = 6, "uncompressed");
+	REFUSES(((uint8_t *)g->op.spki.p)[26] = 6, "uncompressed");
 	REFUSES(g->founders[1].removed = true, "an administrator");
 	REFUSES(g->founders[0].name = g->op.name, "same name or key");
 	REFUSES(g->founders[1].spki = g->op.spki, "same name or key");

@@ -570,6 +570,10 @@ TEST(the_formats_have_not_changed)
 	char root[2 * SHA256_LEN + 1], digest[2 * SHA256_LEN + 1];
 	struct ca_head head;
 
+	world_close(&w);
+	world_open(&w);
+	w.raw_keys = true;
+	expect(world_apply(&w, world_genesis(&w)), CA_OK, "");
 	some_history();
 	MUST(ca_head(w.ca, &head, &err));
 	hex_encode(root, head.root, SHA256_LEN);

@@ -184,6 +184,42 @@ TEST(level_7_has_no_rebase)
 	expect(world_apply(&w, en), CA_BAD_FORMAT, "level");
 }
 
+static struct ca_entry *move(uint64_t revision)
+{
+	struct ca_admin c = {.kind = CA_ADMIN_SET_ADDRESS,
+	    .u.set_address = {.node = 1,
+		.revision = revision,
+		.mesh_address = span_str("east.example:7700"),
+		.api_addresses = {span_str("east.example")},
+		.api_addresses_n = 1,
+		.api_port = 8444}};
+	struct ca_entry *en = world_admin(&w, &c);
+
+	rebase(en, "alice");
+	en->u.admin.chain = en->u.admin.rebase.chain;
+	return en;
+}
+
+TEST(changes_of_address_on_one_chain_value_are_ordered_by_their_revisions)
+{
+	struct ca_admin node = cmd_node(&w, 1);
+	struct ca_entry *whole = world_admin(&w, &node);
+	struct ca_entry *older = move(1), *newer, *newest;
+
+	expect(world_apply(&w, move(2)), CA_OK, "");
+	newer = move(3);
+	newest = move(4);
+	must(cmd_cluster(&w, "west"));
+	rebase(whole, "alice");
+	expect(world_apply(&w, whole), CA_STALE, "a node's address");
+	rebase(older, "alice");
+	expect(world_apply(&w, older), CA_CONFLICT, "a later change");
+	rebase(newer, "alice");
+	expect(world_apply(&w, newer), CA_OK, "");
+	rebase(newest, "alice");
+	expect(world_apply(&w, newest), CA_STALE, "a node's address");
+}
+
 /* ---- Which changes are related ---- */
 
 enum sample {
@@ -210,7 +246,9 @@ enum sample {
 	ISSUER_2,
 	ISSUER_3,
 	SHARED,
-	RETIRE,
+	RETIRE_2,
+	REVOKE_2,
+	RETIRE, /* of no node */
 	REVOKE,
 	DELEGATE, /* in west */
 	ROOT_CRL,
@@ -268,6 +306,8 @@ static void make_samples(struct ca_admin *c, const struct ca_view *v)
 	c[JOIN_3].u.set_node.cluster = span_str("south");
 	c[SHARED] = of_kind(CA_ADMIN_ADD_ISSUER);
 	c[SHARED].u.add_issuer.node = CA_NODE_SHARED;
+	c[RETIRE_2] = cmd_retire(&w, 2);
+	c[REVOKE_2] = cmd_revoke_issuer(&w, 2, SPAN_EMPTY);
 	c[RETIRE] = of_kind(CA_ADMIN_RETIRE_ISSUER);
 	c[REVOKE] = of_kind(CA_ADMIN_REVOKE_ISSUER);
 	c[DELEGATE] = cmd_delegate(&w, "west", "istiod");
@@ -286,6 +326,7 @@ static void make_samples(struct ca_admin *c, const struct ca_view *v)
 #define OPERATORS FROM(BOB, CAROL)
 #define NODES FROM(JOIN_2, LEAVE_3)
 #define ENDED (B(RETIRE) | B(REVOKE))
+#define ENDED_2 (B(RETIRE_2) | B(REVOKE_2))
 #define ISSUERS (FROM(ISSUER_2, DELEGATE) | B(LEAVE_2) | B(LEAVE_3))
 #define ROOTS FROM(OWN_ROOTS, UPSTREAM)
 #define CEREMONY                                                               \
@@ -296,9 +337,9 @@ static void make_samples(struct ca_admin *c, const struct ca_view *v)
 static const uint64_t voided_by[PROMOTION] = {
     [WEB] = B(WEB) | ROOTS,
     [MAIL] = B(MAIL) | B(WEST) | ROOTS,
-    [WEST] = B(WEST) | B(WEST_KEYS),
+    [WEST] = B(LEAVE_2) | B(WEST) | B(WEST_KEYS),
     [NORTH] = B(NORTH),
-    [WEST_KEYS] = B(WEST) | B(WEST_KEYS),
+    [WEST_KEYS] = B(LEAVE_2) | B(WEST) | B(WEST_KEYS),
     [LIFETIMES] = POLICY,
     [ADMIN_COUNT] = POLICY | OPERATORS,
     [NODE_COUNT] = POLICY | OPERATORS,
@@ -310,17 +351,21 @@ static const uint64_t voided_by[PROMOTION] = {
     [CAROL] = B(CAROL),
     [JOIN_2] = B(JOIN_2) | B(LEAVE_2) | B(MOVE_2) | B(WEST) | ROOTS,
     [JOIN_3] = B(JOIN_3) | B(LEAVE_3) | B(MOVE_3) | ROOTS,
-    [LEAVE_2] = NODES | B(MOVE_2) | ISSUERS | B(PROMOTION),
-    [LEAVE_3] = NODES | B(MOVE_3) | ISSUERS | B(PROMOTION),
+    [LEAVE_2] = NODES | ENDED | B(PROMOTION),
+    [LEAVE_3] = NODES | ENDED | ENDED_2 | B(PROMOTION),
     [MOVE_2] = B(MOVE_2) | B(JOIN_2) | B(LEAVE_2) | ROOTS,
     [MOVE_3] = B(MOVE_3) | B(JOIN_3) | B(LEAVE_3) | ROOTS,
-    [ISSUER_2] = B(ISSUER_2) | B(JOIN_2) | B(LEAVE_2) | ENDED | ROOTS | POLICY,
+    [ISSUER_2] =
+	B(ISSUER_2) | B(JOIN_2) | B(LEAVE_2) | ENDED | ENDED_2 | ROOTS | POLICY,
     [ISSUER_3] = B(ISSUER_3) | B(JOIN_3) | B(LEAVE_3) | ENDED | ROOTS | POLICY,
     [SHARED] = B(SHARED) | NODES | ENDED | ROOTS | POLICY,
-    [RETIRE] = ISSUERS | NODES | ROOTS,
-    [REVOKE] = ISSUERS | NODES | ROOTS | B(ROOT_CRL),
+    [RETIRE_2] = B(ISSUER_2) | ENDED | ENDED_2 | B(LEAVE_3) | ROOTS,
+    [REVOKE_2] =
+	B(ISSUER_2) | ENDED | ENDED_2 | B(LEAVE_3) | ROOTS | B(ROOT_CRL),
+    [RETIRE] = ISSUERS | ROOTS,
+    [REVOKE] = ISSUERS | ROOTS | B(ROOT_CRL),
     [DELEGATE] = B(DELEGATE) | B(WEST) | ENDED | ROOTS | POLICY,
-    [ROOT_CRL] = B(ROOT_CRL) | B(REVOKE) | ROOTS,
+    [ROOT_CRL] = B(ROOT_CRL) | B(REVOKE) | B(REVOKE_2) | ROOTS,
     [OWN_ROOTS] = CEREMONY,
     [NEXT_ROOT] = CEREMONY,
     [UPSTREAM] = CEREMONY,
@@ -334,8 +379,13 @@ TEST(each_request_is_voided_by_exactly_the_changes_that_concern_it)
 {
 	struct ca_admin *c = world_get(&w, SAMPLES * sizeof(*c));
 	struct ca_entry *since = world_entry(&w, CA_ADMIN);
-	struct ca_view *v = world_view(&w);
+	struct ca_admin joins = cmd_node(&w, 2);
+	struct ca_view *v;
 
+	joins.u.set_node.cluster = span_str("west");
+	must(joins);
+	must(cmd_issuer(&w, 2));
+	v = world_view(&w);
 	make_samples(c, v);
 	for (int r = 0; r < PROMOTION; r++)
 		for (int s = 0; s < SAMPLES; s++) {

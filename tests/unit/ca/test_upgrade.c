@@ -305,3 +305,100 @@ TEST(a_snapshot_has_the_level_that_its_trust_entries_give)
 	    "feature level does not follow");
 	world_close(&to);
 }
+
+/* ---- Level 8: a lift names its block ---- */
+
+static enum ca_outcome lift(
+    enum ca_revoke_by by, const char *what, uint64_t index)
+{
+	struct ca_admin c = cmd_lift(by, what);
+
+	c.u.revoke.block_index = index;
+	return world_do(&w, c);
+}
+
+static struct ca_block block(enum ca_revoke_by by, const char *what)
+{
+	struct ca_block b;
+
+	must(cmd_revoke_all(by, what));
+	MUST(block_get(w.ca, by, span_str(what), &b, &err));
+	return b;
+}
+
+TEST(a_lift_ends_no_block_that_was_ordered_or_repeated_after_it)
+{
+	static const struct {
+		enum ca_revoke_by by;
+		const char *what;
+	} rows[] = {{CA_REVOKE_IDENTITY, "spiffe://td/ns/pay/sa/web"},
+	    {CA_REVOKE_POD, "p-1"}, {CA_REVOKE_MACHINE, "east/m-1"},
+	    {CA_REVOKE_NAMESPACE, "pay"}, {CA_REVOKE_CLUSTER, "east"}};
+
+	expect(world_apply(&w, finalize(8)), CA_OK, "");
+	for (size_t i = 0; i < ROWS(rows); i++) {
+		enum ca_revoke_by by = rows[i].by;
+		const char *what = rows[i].what;
+		struct ca_block first = block(by, what), again;
+
+		w.now_ms += 1000;
+		again = block(by, what);
+		assert_int_equal(again.since_ms, first.since_ms);
+		expect(lift(by, what, first.index), CA_STALE, "blocked again");
+		expect(lift(by, what, again.index), CA_OK, "");
+		block(by, what);
+		expect(lift(by, what, again.index), CA_STALE, "blocked again");
+		expect(lift(by, what, 0), CA_OK, ""); /* as 1.1.0 signs it */
+	}
+}
+
+TEST(a_lift_that_was_approved_at_level_7_ends_only_a_block_of_that_level)
+{
+	struct ca_admin two = cmd_policy();
+	struct ca_admin lifts[] = {
+	    cmd_lift(CA_REVOKE_POD, "old"), cmd_lift(CA_REVOKE_POD, "new")};
+
+	expect(world_apply(&w, finalize(7)), CA_OK, "");
+	assert_int_equal(block(CA_REVOKE_POD, "old").index, 0);
+	expect(world_apply(&w, finalize(8)), CA_OK, "");
+	block(CA_REVOKE_POD, "new");
+	must(cmd_operator(&w, "bob"));
+	two.u.set_policy.admin_signatures = 2;
+	must(two);
+	for (size_t i = 0; i < ROWS(lifts); i++) {
+		struct ca_entry *en = world_admin(&w, &lifts[i]);
+
+		world_sign(&w, en, "bob");
+		expect(world_apply(&w, en), i == 0 ? CA_OK : CA_STALE, "");
+	}
+}
+
+/* ---- Level 8: an operator's key has one encoding ---- */
+
+static struct ca_admin hybrid(const char *name, const char *key_of)
+{
+	struct ca_admin c = cmd_operator(&w, key_of);
+
+	((uint8_t *)c.u.set_operator.spki.p)[26] = 6; /* the point's form */
+	c.u.set_operator.name = span_str(name);
+	return c;
+}
+
+TEST(from_level_8_a_key_in_another_encoding_can_only_be_removed)
+{
+	struct ca_admin rob = hybrid("rob", "bob"),
+			twin = hybrid("twin", "alice");
+
+	expect(world_apply(&w, finalize(7)), CA_OK, "");
+	must(rob);
+	must(twin);
+	expect(world_apply(&w, finalize(8)), CA_OK, "");
+	expect(
+	    world_do(&w, hybrid("eve", "eve")), CA_BAD_FORMAT, "uncompressed");
+	expect(world_do(&w, cmd_operator(&w, "bob")), CA_CONFLICT,
+	    "rob has that key");
+	rob.u.set_operator.removed = twin.u.set_operator.removed = true;
+	must(rob);
+	must(twin);
+	must(cmd_operator(&w, "bob"));
+}

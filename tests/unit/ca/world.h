@@ -19,6 +19,7 @@ struct world {
 	uint64_t made;   /* serials, nonces and entries so far */
 	bool no_gaps;    /* between the indexes of entries */
 	bool quick;      /* leave out the digest of all rows */
+	bool raw_keys;   /* fake_key gives 91 bytes that are no P-256 key */
 	struct ca_result result;
 	struct world_block *blocks;
 };
