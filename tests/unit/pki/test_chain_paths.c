@@ -324,3 +324,14 @@ TEST(a_short_root_certifies_the_next_and_only_with_its_own_key)
 	MUST(
 	    pki_next_root_cross(&der, brief->key, DER(brief), DER(root), &err));
 }
+
+TEST(only_a_short_root_is_replaced_by_a_longer_one_to_certify_the_next)
+{
+	const struct company_ca *leaf = tree_ca(
+	    "root", NULL, WITH("basicConstraints", "critical,CA:FALSE"));
+	FREED struct buf der = {0};
+
+	REFUSED(
+	    pki_next_root_cross(&der, leaf->key, DER(leaf), DER(root), &err),
+	    E_INVAL, "its certificate is not a CA certificate");
+}

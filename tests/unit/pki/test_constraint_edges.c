@@ -4,6 +4,8 @@
 #include "pki/fit.h"
 #include "tree.h"
 
+#include <sodium.h>
+
 #define S(text) span_str(text)
 #define NAMES(text) WITH("nameConstraints", text)
 
@@ -81,6 +83,29 @@ TEST(a_certificate_that_lacks_a_field_allows_nothing)
 	}
 	p.certs[0] = tree_bytes("300f300d" TBS5);
 	MUST(dns("a"));
+}
+
+#define PERMITS(subtree)                                                       \
+	"30{30{" TBS5 "a3{30{30{06{551d1e}04{30{a0{30{" subtree "}}}}}}}}}"
+
+/* sodium_malloc puts a page that cannot be read behind the certificate. */
+TEST(nothing_is_read_behind_an_empty_subtree_or_name)
+{
+	static const char *const rows[][2] = {
+	    {PERMITS(""), "not valid DER"}, {PERMITS("86{}"), "permitted"}};
+
+	assert_true(sodium_init() >= 0);
+	for (size_t i = 0; i < ROWS(rows); i++) {
+		struct span der = tree_bytes(rows[i][0]);
+		uint8_t *copy = sodium_malloc(der.len);
+
+		memcpy(copy, der.p, der.len);
+		p = (struct pki_path){{span_of(copy, der.len)}, 1, false};
+		REFUSED(pki_path_allows_name(
+			    &p, PKI_NAME_URI, S("spiffe://td"), &err),
+		    E_DENIED, rows[i][1]);
+		sodium_free(copy);
+	}
 }
 
 TEST(a_subtree_with_bounds_or_a_wrong_length_allows_nothing)
@@ -277,6 +302,16 @@ TEST(a_wildcard_is_tried_with_a_name_that_it_covers)
 	fresh(CA_DOOR_VAULT)->emails_n = 1;
 	profile.emails[0] = S("*@example");
 	fits(true);
+}
+
+TEST(a_subtree_with_a_leading_dot_is_tried_with_a_name_below_it)
+{
+	under(NAMES("excluded;DNS:.a.example"));
+	fresh(CA_DOOR_VAULT)->dns_n = 1;
+	profile.dns[0] = S("**.example");
+	fits(false);
+	assert_true(buf_add_u8(&warnings, 0));
+	assert_non_null(strstr((char *)warnings.p, "name any-name.a.example"));
 }
 
 TEST(a_subtree_that_is_longer_than_any_name_is_not_tried)

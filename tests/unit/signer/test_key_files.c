@@ -361,3 +361,45 @@ TEST(no_more_keys_are_offered_than_are_signed_ahead)
 	MUST(rsa_store_unused(store, CA_KEY_RSA2048, &v, unused, &err));
 	assert_null(unused[CA_ISSUERS_AHEAD]);
 }
+
+/* The same absolute path, so long that nothing fits behind it. */
+static const char *longest(const char *path)
+{
+	static char out[PATH_MAX];
+	size_t size = strlen(path) + 1;
+
+	memset(out, '/', sizeof(out));
+	memcpy(out + sizeof(out) - size, path, size);
+	return out;
+}
+
+TEST(a_path_that_is_too_long_is_not_cut_to_another)
+{
+	FREED struct buf spki = {0}, file = {0};
+	char name[RSA_FILE_NAME_SIZE];
+	struct rsa_store *none;
+
+	put_file(SIGNER_KEYS, span_str("QSIGNER3"));
+	MUST(signer_check_version(longest(w.keys), &err));
+	new_key(&spki, &file, name, file_key);
+	put_file(name, buf_span(&file));
+	REFUSED(rsa_store_open(&none, longest(w.dir), file_key, -1, &err),
+	    E_INVAL, "too long");
+}
+
+/* glibc prints a null pointer as "(null)". */
+TEST(without_credentials_the_working_directory_gives_no_seal_key)
+{
+	char before[PATH_MAX], path[PATH_MAX];
+	bool given;
+
+	assert_int_equal(unsetenv("CREDENTIALS_DIRECTORY"), 0);
+	assert_non_null(getcwd(before, sizeof(before)));
+	put_file("quorate.seal", span_str("key"));
+	assert_int_equal(chdir(w.dir), 0);
+	assert_int_equal(symlink(".", "(null)"), 0);
+	given = signer_seal_given(path);
+	assert_int_equal(unlink("(null)"), 0);
+	assert_int_equal(chdir(before), 0);
+	assert_false(given);
+}

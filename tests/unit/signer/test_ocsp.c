@@ -53,6 +53,7 @@ TEST(only_a_signers_key_is_certified_and_not_for_long)
 	LIE(r.not_after_s += 7 * 86400, "a day after");
 	LIE(r.not_before_s += 3600, "must be valid now");
 	MUST(signer_sign_responder(s, &own, sig, &err));
+	assert_true(own.signature.len > 0);
 }
 
 TEST(no_answer_is_signed_for_later)

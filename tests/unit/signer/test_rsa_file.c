@@ -1,6 +1,7 @@
 /* The file of a generated RSA key: only what was sealed opens. */
 #include "../test.h"
 
+#include <openssl/x509.h>
 #include <sodium.h>
 
 #include "signer/rsa_store.h"
@@ -108,6 +109,23 @@ TEST(what_is_rightly_sealed_must_still_be_one_rsa_key)
 	der_of(&ec, p256);
 	EVP_PKEY_free(p256);
 	REFUSED(opens_sealed(buf_span(&ec)), E_CORRUPT, "holds no RSA key");
+}
+
+TEST(a_key_of_another_kind_is_refused_in_pkcs8_too)
+{
+	PKCS8_PRIV_KEY_INFO *info;
+	uint8_t *bytes = NULL;
+	EVP_PKEY *p256;
+	int len;
+
+	MUST(pki_key_new(CA_KEY_P256, &p256, &err));
+	info = EVP_PKEY2PKCS8(p256);
+	len = i2d_PKCS8_PRIV_KEY_INFO(info, &bytes);
+	REFUSED(opens_sealed(span_of(bytes, (size_t)len)), E_CORRUPT,
+	    "holds no RSA key");
+	OPENSSL_free(bytes);
+	PKCS8_PRIV_KEY_INFO_free(info);
+	EVP_PKEY_free(p256);
 }
 
 /* A key's beginning, then noise, and never the key's length. */

@@ -188,3 +188,14 @@ TEST(a_log_whose_time_is_near_1970_forgets_nothing)
 	APPLY(first);
 	ENTRY(first, 0, CA_REPEATED, "");
 }
+
+TEST(an_address_that_is_longer_than_any_dns_name_matches_none)
+{
+	struct ca_node n = {.api_addresses_n = 1};
+	const struct ca_view v = {.nodes = &n, .nodes_n = 1};
+
+	n.api_addresses[0] =
+	    span_of(memset(world_get(&w, 4000), 'a', 4000), 4000);
+	FORBIDS(check_no_node(&v, n.api_addresses[0], SPAN_EMPTY, &w.result),
+	    CA_OK, "");
+}

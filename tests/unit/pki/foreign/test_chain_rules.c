@@ -463,3 +463,17 @@ TEST(the_shortest_path_length_decides_how_many_cas_may_follow)
 	    DER(top), &u));
 	assert_int_equal(u.cas_below, 2);
 }
+
+/* They all sign each other, and paths through them would use up the search. */
+TEST(a_path_ends_at_the_first_of_a_roots_renewed_certificates)
+{
+	struct company_ca *ours =
+	    tree_valid(tree_ca("ours", root, NULL), root, -1, 400);
+
+	for (int i = 0; i < 6; i++)
+		give(tree_ca_of(root->key, "root", NULL, NULL));
+	give(tree_valid(
+	    tree_ca_of(ours->key, "ours", root, WITH("keyUsage", "cRLSign")),
+	    root, -1, 500));
+	MUST(check(ours));
+}
