@@ -175,6 +175,7 @@ static enum code create(const struct dev *d, struct err *e)
 		E_OK ||
 	    (rc = dev_token_make(&keys, NULL, e)) != E_OK)
 		return rc;
+	unsetenv("QUORATE_ROOT_KEY_DIR"); /* that is a real trust domain's */
 	return run_quietly(init, NULL, e);
 }
 

@@ -415,7 +415,8 @@ const struct cli_command cli_init[] = {
 	    OPERATOR_KEY_OPTION, CLI_GROUP("Several administrators"),
 	    INIT_ADMINS_OPTIONS, CLI_GROUP("Root key"), PASSPHRASE_OPTION,
 	    {"--root-key-dir", "DIR",
-		"write root.key there, and not into the operator directory",
+		"write root.key there, and not into the operator directory "
+		"(QUORATE_ROOT_KEY_DIR)",
 		CLI_TARGET},
 	    {"--root-key", "URI",
 		"keep the root key in an HSM (pkcs11:...) instead of a "

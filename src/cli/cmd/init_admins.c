@@ -117,6 +117,11 @@ static enum code add_value(
 			    strcmp(option, WITH_DIR) == 0 ? "DIR" : "FILE");
 		path = equals + 1;
 	}
+	if (path[0] == '~')
+		return cli_usage(e,
+		    "%s \"%.60s\": the shell has not expanded ~; write $HOME "
+		    "instead",
+		    option, value);
 	if (path[0] != '\0')
 		rc = resolve(full, path, e);
 	if (rc == E_OK &&
@@ -134,6 +139,8 @@ static enum code read_given(
 	const char *v = cli_value(a, option);
 	enum code rc = E_OK;
 
+	if (strcmp(option, KEY_DIR) == 0)
+		v = root_key_dir_given(a);
 	if (!list)
 		return v != NULL ? add_value(values, option, v, e) : E_OK;
 	for (size_t i = 0; rc == E_OK && (v = cli_nth(a, option, i)) != NULL;

@@ -223,7 +223,7 @@ static enum code add_new(struct cli_args *a, struct session *s, const char *dir,
 	enum code rc = pkcs11_take(a, "--operator-key", &key, e);
 	char key_dir[PATH_MAX];
 	bool made, apart = (op->roles & CA_ROLE_ADMIN) != 0 &&
-			   root_key_dir_noted(s->dir, key_dir);
+			   root_key_dir_to_note(a, s, key_dir);
 	json_t *view;
 
 	if (rc == E_OK)
@@ -330,7 +330,8 @@ static enum code root_key_stays(const struct cli_args *a, struct session *s,
 	return err_set(e, E_CONFLICT,
 	    "this may leave nobody who can approve a node, which needs an "
 	    "administrator's directory that contains root.key. Copy root.key "
-	    "to a remaining administrator and have them remove %s, or use "
+	    "to a remaining administrator and have them remove %s, set "
+	    "QUORATE_ROOT_KEY_DIR if the key is kept apart, or use "
 	    "--force",
 	    a->operands[0]);
 }

@@ -58,23 +58,42 @@ static enum code forget_withdrawn(
 	return rc == E_NOTFOUND ? E_OK : rc;
 }
 
-/* Does the next key wait for the answer to a CSR? */
-static enum code is_waiting(const struct session *s, bool *waits, struct err *e)
+/* Has the key of the stored CSR been announced?  E_NOTFOUND: there is no CSR.
+ */
+static enum code csr_is_used(const struct session *s, bool *used, struct err *e)
 {
-	struct buf pem = {0}, key = {0};
+	struct buf pem = {0};
 	struct pki_csr csr = {0};
-	enum code rc = datadir_get(s->key_dir, NEXT_KEY, &key, e);
+	enum code rc = datadir_get(s->key_dir, NEXT_CSR, &pem, e);
 
-	if (rc == E_OK)
-		rc = datadir_get(s->key_dir, NEXT_CSR, &pem, e);
 	if (rc == E_OK && (rc = pki_csr_parse(buf_span(&pem), &csr, e)) != E_OK)
 		(void)err_wrap(e, rc, "%s/" NEXT_CSR, s->key_dir);
 	if (rc == E_OK)
 		rc = forget_withdrawn(s, &csr.spki, e);
-	*waits = rc == E_OK && csr.spki.len > 0;
+	*used = csr.spki.len == 0;
 	pki_csr_free(&csr);
 	buf_free(&pem);
-	buf_free(&key);
+	return rc;
+}
+
+enum code root_next_drop_csr(const struct session *s, struct err *e)
+{
+	struct err ignored = {0};
+	bool used;
+
+	return csr_is_used(s, &used, &ignored) == E_OK && used
+		   ? datadir_drop(s->key_dir, NEXT_CSR, e)
+		   : E_OK;
+}
+
+/* Does the next key wait for the answer to a CSR? */
+static enum code is_waiting(const struct session *s, bool *waits, struct err *e)
+{
+	bool used = true;
+	enum code rc =
+	    datadir_has(s->key_dir, NEXT_KEY) ? csr_is_used(s, &used, e) : E_OK;
+
+	*waits = !used;
 	return rc == E_NOTFOUND ? E_OK : rc;
 }
 
@@ -100,9 +119,7 @@ static enum code make_key(struct root_next *n, const struct cli_args *a,
 	struct buf phrase = {0};
 	/* The next key goes beside the current one.  Only a request can be made
 	 * in an operator directory that lacks it. */
-	enum code rc = root_key_is_apart(a, s) || !given(a, "--csr")
-			   ? root_key_need(a, s, e)
-			   : E_OK;
+	enum code rc = !given(a, "--csr") ? root_key_need(a, s, e) : E_OK;
 
 	if (rc == E_OK)
 		rc = ca_key_take(a, v->level, &key, NULL, e);

@@ -22,7 +22,10 @@ void root_next_free(struct root_next *n);
 /* Call this first: it also sets s->key_dir. */
 enum code root_next_read(struct root_next *n, const struct cli_args *a,
     struct session *s, struct err *e) MUST_CHECK;
-/* --csr: stores a key, unless one waits already, and writes its request. */
+/* Deletes the CSR if this trust domain has announced its key. */
+enum code root_next_drop_csr(const struct session *s, struct err *e) MUST_CHECK;
+/* The next two write there, so root_key_check_dir() comes first.
+ * --csr: stores a key, unless one waits already, and writes its request. */
 enum code root_next_request(struct root_next *n, const struct cli_args *a,
     struct session *s, struct err *e) MUST_CHECK;
 /* For step 1: afterwards n has a certificate, which is stored with its key, and

@@ -508,7 +508,7 @@ static enum code say(
 	if (rc == E_OK)
 		rc = datadir_drop(r->s->dir, BEGUN, e);
 	if (rc == E_OK && step < 3)
-		rc = datadir_drop(r->s->key_dir, NEXT_CSR, e);
+		rc = root_next_drop_csr(r->s, e);
 	if (rc != E_OK)
 		return rc;
 	next_ms = own_of(v) == NULL ? 0 : ca_roots_settled_ms(v);
@@ -535,6 +535,11 @@ static enum code finish(struct rotation *r, struct err *e)
 	    "the previous root is no longer trusted. The rotation is complete.",
 	    e);
 
+	if (rc == E_OK && !datadir_has(r->s->key_dir, LAST_KEY))
+		fprintf(r->a->err,
+		    "The previous root's key is not in %s. Delete " LAST_KEY
+		    " wherever it is kept.\n",
+		    r->s->key_dir);
 	return rc == E_OK ? datadir_drop(r->s->key_dir, LAST_KEY, e) : rc;
 }
 
@@ -547,8 +552,13 @@ static enum code say_announced(struct rotation *r, struct err *e)
 static enum code begin(struct rotation *r, struct err *e)
 {
 	bool csr = cli_value(r->a, "--csr") != NULL;
-	enum code rc;
+	enum code rc = root_key_check_dir(r->a, r->s, e);
 
+	if (rc != E_OK)
+		return was_begun(r, "3")
+			   ? err_wrap(
+				 e, rc, "cannot delete the previous root's key")
+			   : rc;
 	if ((datadir_has(r->s->key_dir, LAST_KEY) || was_begun(r, "3")) && !csr)
 		return finish(r, e);
 	if (csr) {

@@ -14,7 +14,7 @@
 #include "datadir/datadir.h"
 #include "datadir/operator.h"
 
-bool root_key_dir_noted(const char *operator_dir, char out[PATH_MAX])
+static bool dir_noted(const char *operator_dir, char out[PATH_MAX])
 {
 	struct buf text = {0};
 	bool is =
@@ -26,18 +26,24 @@ bool root_key_dir_noted(const char *operator_dir, char out[PATH_MAX])
 	return is;
 }
 
-const char *root_key_dir(const struct cli_args *a, struct session *s)
+const char *root_key_dir_given(const struct cli_args *a)
 {
 	const char *dir = cli_value(a, "--root-key-dir");
+	const char *env = getenv("QUORATE_ROOT_KEY_DIR");
+
+	return dir == NULL && env != NULL && env[0] != '\0' ? env : dir;
+}
+
+const char *root_key_dir(const struct cli_args *a, struct session *s)
+{
+	const char *dir = root_key_dir_given(a);
 
 	if (s->key_dir[0] != '\0')
 		return s->key_dir;
-	if (dir == NULL)
-		dir = getenv("QUORATE_ROOT_KEY_DIR");
 	if (dir != NULL && dir[0] != '\0')
 		(void)snprintf(s->key_dir, sizeof(s->key_dir), "%s", dir);
 	else if (datadir_has(s->dir, ROOT_KEY) ||
-		 !root_key_dir_noted(s->dir, s->key_dir))
+		 !dir_noted(s->dir, s->key_dir))
 		memcpy(s->key_dir, s->dir, sizeof(s->key_dir));
 	return s->key_dir;
 }
@@ -45,6 +51,14 @@ const char *root_key_dir(const struct cli_args *a, struct session *s)
 bool root_key_is_apart(const struct cli_args *a, struct session *s)
 {
 	return strcmp(root_key_dir(a, s), s->dir) != 0;
+}
+
+bool root_key_dir_to_note(
+    const struct cli_args *a, struct session *s, char out[PATH_MAX])
+{
+	return s->by_root && root_key_is_apart(a, s)
+		   ? realpath(s->key_dir, out) != NULL
+		   : dir_noted(s->dir, out);
 }
 
 enum code root_key_catch_up(
@@ -102,6 +116,8 @@ enum code root_key_load(
 
 static void say(const struct cli_args *a, const char *file, const char *what)
 {
+	if (what == NULL)
+		return;
 	fprintf(a->err, "%s signs ",
 	    strcmp(file, ROOT_KEY) == 0 ? "The root key" : file);
 	output_text(a->err, what);
@@ -182,9 +198,11 @@ enum code root_key_check(const struct session *s, const struct ca_view *v,
 
 	if (rc == E_OK && !span_eq(buf_span(&spki), v->root.spki))
 		rc = err_set(e, E_CONFLICT,
-		    "%s/" ROOT_KEY
-		    " is the key of a previous root: copy the current one from "
-		    "the operator directory in which the root was rotated",
+		    "%s/" ROOT_KEY " is the key of a previous root or of "
+		    "another trust domain: "
+		    "check --root-key-dir and QUORATE_ROOT_KEY_DIR, or copy "
+		    "the current key from "
+		    "the directory in which the root was rotated",
 		    s->key_dir);
 	buf_free(&spki);
 	return rc;
@@ -207,6 +225,17 @@ enum code root_key_open(const struct cli_args *a, struct session *s,
 		return rc;
 	*out = s->root_key;
 	return EVP_PKEY_up_ref(*out) == 1 ? E_OK : err_nomem(e);
+}
+
+enum code root_key_check_dir(
+    const struct cli_args *a, struct session *s, struct err *e)
+{
+	EVP_PKEY *key = NULL;
+	enum code rc =
+	    root_key_is_apart(a, s) ? root_key_open(a, s, NULL, &key, e) : E_OK;
+
+	EVP_PKEY_free(key);
+	return rc;
 }
 
 /* ---- The root's CRL ---- */

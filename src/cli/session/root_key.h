@@ -10,9 +10,12 @@
  * QUORATE_ROOT_KEY_DIR, else the operator directory if it has root.key, else
  * the directory that it names.  The string is the session's. */
 const char *root_key_dir(const struct cli_args *a, struct session *s);
+/* Only the first two; or NULL. */
+const char *root_key_dir_given(const struct cli_args *a);
 bool root_key_is_apart(const struct cli_args *a, struct session *s);
-/* Does that operator directory name one (OPERATOR_KEY_DIR)? */
-bool root_key_dir_noted(const char *operator_dir, char out[PATH_MAX]);
+/* For a new administrator's OPERATOR_KEY_DIR.  False: the key is not apart. */
+bool root_key_dir_to_note(
+    const struct cli_args *a, struct session *s, char out[PATH_MAX]);
 /* root_key_follow for a directory of its own, which only commands that use the
  * key touch.  The root is the one that the session knows. */
 enum code root_key_catch_up(
@@ -24,9 +27,13 @@ enum code root_key_need(
 /* First a majority of the nodes confirms what this session saw
  * (session_confirm).  The session keeps the key until it ends: for the next
  * issuers (successors.h).  what: in words, for the operator, before the
- * passphrase is asked for: "the end of issuer west". */
+ * passphrase is asked for: "the end of issuer west"; NULL: it signs nothing. */
 enum code root_key_open(const struct cli_args *a, struct session *s,
     const char *what, EVP_PKEY **out, struct err *e) MUST_CHECK;
+/* Before files in a directory of its own change: that may be unmounted, or
+ * another trust domain's.  Only the key shows it, so this is root_key_open. */
+enum code root_key_check_dir(
+    const struct cli_args *a, struct session *s, struct err *e) MUST_CHECK;
 /* For what is decided without the nodes, which are down. */
 enum code root_key_open_alone(const struct cli_args *a, struct session *s,
     const char *what, EVP_PKEY **out, struct err *e) MUST_CHECK;

@@ -1,0 +1,48 @@
+#!/bin/bash
+# Commands change only their own trust domain's root key directory.
+set -u
+# shellcheck source=tests/lib.sh
+. "$(dirname "$0")/../../lib.sh"
+# shellcheck source=tests/approval.sh
+. "$ROOT/tests/approval.sh"
+world_new
+cd "$T" || exit 1
+phrase=(--passphrase-file passphrase)
+rotate=(root rotate --force "${phrase[@]}")
+
+expect 2 "init refuses a tilde that the shell left" 'not expanded ~' domain_init east --administrator 'bob=~/bob'
+QUORATE_ROOT_KEY_DIR=other must "another trust domain" domain_init east
+check "has its root key where the environment says" test -e other/root.key -a ! -e admin/root.key
+rm -r east admin
+for file in last-root.key next-root.key; do cp -p other/root.key other/$file; done
+openssl req -new -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout csr.key -subj /CN=other \
+	-out other/next-root.csr 2>/dev/null
+cp -a other before
+
+must "a trust domain with its root key apart" domain_new east "${TWO[@]}" --root-key-dir safe
+expect 1 "a rotation refuses the other's directory" 'another trust domain' q "${rotate[@]}" --root-key-dir other
+expect 1 "also for a CSR" 'another trust domain' q "${rotate[@]}" --root-key-dir other --subject CN=G2 --csr g2.csr
+must "step 1 is signed" asks_and_signs step.pem "${rotate[@]}"
+must "and submitted" q submit step.pem
+expect 0 "its repeat needs no key" 'Step 1 of 3' q "${rotate[@]}" --root-key-dir other
+check "the other's directory is as it was" diff -r before other
+must "step 2" approved "${rotate[@]}"
+must "step 3 is signed" asks_and_signs step.pem "${rotate[@]}"
+must "and submitted" q submit step.pem
+mv safe away && mkdir safe
+expect 1 "its repeat fails while the volume is away" "cannot delete the previous root's key.*safe/root.key" q "${rotate[@]}"
+rmdir safe && mv away safe
+expect 0 "and finishes once it is back" 'rotation is complete' q "${rotate[@]}"
+same "which leaves one key" root.key "$(ls safe)"
+
+mkdir old && cp admin/{root.pem,trust-domain,servers} old
+must "the root key adds an administrator" \
+	q operator add carol --new carol --by-root --identity old --root-key-dir safe "${phrase[@]}"
+export QUORATE_IDENTITY=$T/carol
+check "who can remove a lost key" approved operator remove admin
+
+check "she announces a next root" approved "${rotate[@]}"
+rm safe/root.key
+check "which takes over although root.key is lost" approved "${rotate[@]}"
+check "and the rotation ends" approved "${rotate[@]}"
+finish
