@@ -160,7 +160,8 @@ static bool root_is_watched(const struct ca_view *v)
 	       (v->policy.admin_signatures > 1 || v->flagged_n > 0);
 }
 
-static bool is_lowered(const struct ca_policy *was, const struct ca_policy *p)
+bool ca_signatures_lowered(
+    const struct ca_policy *was, const struct ca_policy *p)
 {
 	/* One command for each of the policy's counts. */
 	static const struct ca_admin each[] = {{.kind = CA_ADMIN_SET_POLICY},
@@ -221,7 +222,7 @@ enum code oversight_watch(struct ca *ca, const struct ca_view *was,
 		return rc;
 	held = ca_view_ref(ca->view);
 	rc = restart_waits(ca, was, v, e);
-	if (rc == E_OK && is_lowered(&was->policy, &v->policy))
+	if (rc == E_OK && ca_signatures_lowered(&was->policy, &v->policy))
 		rc = raise_flag(ca, was, CA_FLAGGED_LOWERING, env, e);
 	ca_view_unref(held);
 	return rc;

@@ -23,6 +23,9 @@ bool ca_flagged_awaits(const struct ca_view *v, const struct ca_flagged *f,
     const struct ca_operator *o);
 /* What happened, as a clause: "a signature count was lowered". */
 const char *ca_flagged_text(enum ca_flagged_kind kind);
+/* Does p require fewer signatures than `was`, for any kind of change? */
+bool ca_signatures_lowered(
+    const struct ca_policy *was, const struct ca_policy *p);
 
 /* For apply, after the commands of a trust entry have taken effect.  was: the
  * view before them. */

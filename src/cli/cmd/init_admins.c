@@ -9,6 +9,7 @@
 #include "base/fs.h"
 #include "ca/apply/upgrade.h"
 #include "cli/keys/pkcs11.h"
+#include "cli/policy/signatures.h"
 #include "cli/session/root_key.h"
 #include "cli/term/input.h"
 #include "datadir/pending.h"
@@ -332,6 +333,7 @@ void init_admins_warn(FILE *f, const struct datadir_init *p)
 {
 	struct buf key = {0};
 
+	signatures_warn_no_spare(f, p->admin_signatures, 1 + p->founders_n);
 	if (p->admin_signatures > 1 &&
 	    datadir_get(p->admin_dir, ROOT_KEY, &key, NULL) == E_OK &&
 	    !pkcs11_is_uri(buf_span(&key)))

@@ -44,7 +44,8 @@ enum code init_admins_recall(struct init_admins *m, const struct cli_args *a,
 /* Rows for init's summary, and the same as JSON. */
 void init_admins_print(FILE *f, const struct datadir_init *p);
 json_t *init_admins_json(const struct datadir_init *p);
-/* Warns if one administrator could undo the rule of several signatures. */
+/* Warns if one administrator could undo the rule of several signatures, or
+ * if none is spare. */
 void init_admins_warn(FILE *f, const struct datadir_init *p);
 void init_admins_free(struct init_admins *m);
 

@@ -6,6 +6,7 @@
 #include "cli/term/output.h"
 #include "cli/session/session.h"
 #include "cli/policy/settings.h"
+#include "cli/policy/signatures.h"
 #include "cli/session/view.h"
 
 #define LOOK "quorate policy get"
@@ -206,6 +207,7 @@ enum code policy_options(
 static enum code run_set(struct cli_args *a, struct err *e)
 {
 	struct ca_policy probe = {0}, *policy;
+	const struct ca_view *v;
 	struct session *s;
 	json_t *view;
 	enum code rc;
@@ -224,6 +226,9 @@ static enum code run_set(struct cli_args *a, struct err *e)
 	policy_from(policy, json_object_get(view, "policy"));
 	if (take_options(a, policy, e) < 0)
 		return E_INVAL;
+	if ((rc = session_seen(s, &v, e)) != E_OK)
+		return rc;
+	signatures_warn(a->err, v, policy);
 	if (cli_flag(a, "--dry-run"))
 		return dry_run(a, s->commands, 1, e);
 	rc = session_submit(s, s->commands, 1, LOOK, NULL, e);

@@ -1,0 +1,34 @@
+/* signatures.c -- The warnings of init and policy set. */
+#include "cli/policy/signatures.h"
+
+#include "ca/apply/oversight.h"
+
+void signatures_warn_no_spare(FILE *f, uint32_t signatures, size_t admins)
+{
+	if (signatures > 1 && signatures == admins)
+		(void)fprintf(f,
+		    "Warning: all %zu administrators must sign. If one key is "
+		    "lost together with the\n"
+		    "quorum, recovery may be impossible. Add a spare one: "
+		    "quorate operator add\n",
+		    admins);
+}
+
+void signatures_warn(
+    FILE *f, const struct ca_view *v, const struct ca_policy *p)
+{
+	size_t admins = 0;
+
+	for (size_t i = 0; i < v->operators_n; i++)
+		if (!v->operators[i].removed &&
+		    (v->operators[i].roles & CA_ROLE_ADMIN) != 0)
+			admins++;
+	if (p->admin_signatures != v->policy.admin_signatures)
+		signatures_warn_no_spare(f, p->admin_signatures, admins);
+	if (v->level >= CA_LEVEL_1_2 && ca_signatures_lowered(&v->policy, p))
+		(void)fputs("Warning: lowering a signature count raises an "
+			    "alarm on every node until it is\n"
+			    "acknowledged; see "
+			    "docs/runbooks/unacknowledged-action.md.\n",
+		    f);
+}
