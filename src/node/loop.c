@@ -284,6 +284,19 @@ static int wait_ms(const struct node *n)
 	return at <= now ? 0 : (int)(at - now);
 }
 
+/* A node outside the membership never campaigns, so Raft keeps its last leader.
+ */
+static bool is_in_touch(struct node *n)
+{
+	const struct ca_node *self = node_self(n);
+	struct raft_status st;
+
+	if (n->leader == 0 || self == NULL || !self->removed)
+		return n->leader != 0;
+	raft_status(n->raft, &st);
+	return peers_is_member(&st.conf, n->id);
+}
+
 static enum code turn(struct node *n, struct err *e)
 {
 	struct pollfd fds[] = {
@@ -295,7 +308,7 @@ static enum code turn(struct node *n, struct err *e)
 
 	if (poll(fds, 3, wait_ms(n)) < 0 && errno != EINTR)
 		return err_set(e, E_IO, "poll: %s", strerror(errno));
-	if (n->leader != 0)
+	if (is_in_touch(n))
 		atomic_store(&n->in_touch_ms, clock_mono_ms());
 	if (offline_watch(n))
 		proposals_go_offline(n);
