@@ -200,7 +200,7 @@ static void on_answer(struct evhttp_request *r, void *arg)
 {
 	struct exchange *x = arg;
 	struct evbuffer *body;
-	const char *location;
+	const char *location, *age;
 	size_t len;
 
 	x->over = true;
@@ -219,6 +219,9 @@ static void on_answer(struct evhttp_request *r, void *arg)
 	buf_clear(&x->a->location);
 	if (location != NULL)
 		buf_add_str(&x->a->location, location);
+	age = evhttp_find_header(
+	    evhttp_request_get_input_headers(r), "Quorate-State-Age-Ms");
+	x->a->age_ms = age != NULL ? strtoull(age, NULL, 10) : 0;
 	body = evhttp_request_get_input_buffer(r);
 	len = evbuffer_get_length(body);
 	x->whole = take_body(x->a, evbuffer_pullup(body, -1), len);

@@ -59,8 +59,12 @@ struct client_request {
 struct client_answer {
 	struct buf body;
 	char server[300]; /* who answered */
+	uint64_t
+	    age_ms; /* since that node had a quorum; 0 if it does not say */
 };
 void client_answer_free(struct client_answer *a);
+enum code client_answer_json(
+    const struct client_answer *a, json_t **out, struct err *e) MUST_CHECK;
 
 /* One exchange, with failover.  A server that refuses the connection, or does
  * not finish the TLS handshake in connect_ms, gives way to the next; so does,

@@ -62,6 +62,7 @@ struct attempt {
 	/* out */
 	struct buf answer;
 	struct buf location; /* that header, in HTTP/1.1; or empty */
+	uint64_t age_ms;     /* the header Quorate-State-Age-Ms; or 0 */
 	int status;
 };
 void attempt_free(struct attempt *a);

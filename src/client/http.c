@@ -302,6 +302,7 @@ static enum verdict call_done(const struct server *s, struct attempt *a,
 		buf_free(&call->out->body);
 		call->out->body = a->answer;
 		buf_init(&a->answer);
+		call->out->age_ms = a->age_ms;
 		snprintf(call->out->server, sizeof(call->out->server), "%s",
 		    s->name);
 		*rc = E_OK;
@@ -364,24 +365,31 @@ enum code client_call_at(struct client *c, size_t server,
 	return rc == E_OK ? rc : err_wrap(e, rc, "%s", s->name);
 }
 
+enum code client_answer_json(
+    const struct client_answer *a, json_t **out, struct err *e)
+{
+	json_error_t why;
+
+	*out = json_loadb((const char *)a->body.p, a->body.len, 0, &why);
+	if (*out != NULL)
+		return E_OK;
+	return err_set(e, E_INTERNAL,
+	    "%s returned invalid JSON (%s); is it a quorate node of this "
+	    "version?",
+	    a->server, why.text);
+}
+
 enum code client_json(struct client *c, size_t server,
     const struct client_request *r, json_t **out, struct err *e)
 {
 	struct client_answer a;
-	json_error_t why;
 	enum code rc = server == CLIENT_ANY
 			   ? client_call(c, r, &a, e)
 			   : client_call_at(c, server, r, &a, e);
 
 	*out = NULL;
-	if (rc == E_OK) {
-		*out = json_loadb((const char *)a.body.p, a.body.len, 0, &why);
-		if (*out == NULL)
-			rc = err_set(e, E_INTERNAL,
-			    "%s returned invalid JSON (%s); is it a quorate "
-			    "node of this version?",
-			    a.server, why.text);
-	}
+	if (rc == E_OK)
+		rc = client_answer_json(&a, out, e);
 	client_answer_free(&a);
 	return rc;
 }

@@ -7,8 +7,8 @@
 #include "base/fs.h"
 #include "datadir/datadir.h"
 
-static const char *const files[] = {
-    "operator.key", "operator.pem", "root.pem", "trust-domain", "servers"};
+static const char *const files[] = {"operator.key", "operator.pem", "root.pem",
+    "trust-domain", "servers", OPERATOR_SERVERS_SEEN};
 #define FILES (sizeof(files) / sizeof(files[0]))
 
 static enum code write_files(
@@ -67,7 +67,7 @@ enum code operator_folder_make(const char *dir, const struct operator_folder *o,
 	if (rc == E_OK)
 		rc = write_files(dir,
 		    (const struct span[]){buf_span(&key_file), buf_span(&cert),
-			o->root_pem, o->trust_domain, o->servers},
+			o->root_pem, o->trust_domain, o->servers, o->servers},
 		    e);
 	if (rc == E_OK && o->root_key_dir != NULL)
 		rc = write_key_dir(dir, o->root_key_dir, e);

@@ -17,10 +17,12 @@ struct operator_folder {
 	const char *name; /* the operator's */
 	struct operator_token_key key;
 	struct span trust_domain, root_pem;
-	struct span servers; /* HOST:PORT, one a line */
+	struct span servers;      /* HOST:PORT, one a line */
 	const char *root_key_dir; /* for OPERATOR_KEY_DIR; NULL: no such file */
 	uint64_t now_s;
 };
+/* What `servers` has listed so far (cli/session/servers_file.c). */
+#define OPERATOR_SERVERS_SEEN "servers-seen"
 /* One line: the directory that has the root key, if that is kept apart. */
 #define OPERATOR_KEY_DIR "root-key-dir"
 /* Everything but the root key, into a folder that is there: the key, whose

@@ -10,7 +10,7 @@
 #include "base/fs.h"
 #include "cli/approval/request.h"
 #include "cli/session/replaced.h"
-#include "cli/session/servers_file.h"
+#include "cli/session/servers_expected.h"
 #include "cli/term/output.h"
 #include "cli/term/shell_word.h"
 
@@ -96,7 +96,7 @@ static enum code add_signature(struct request *r, struct session *s,
 	if (rc == E_OK)
 		rc = fs_write(real, buf_span(&pem), 0644, e);
 	if (rc == E_OK)
-		servers_file_expect(s, request_envelope(r)->commands,
+		servers_expected_add(s, request_envelope(r)->commands,
 		    request_envelope(r)->commands_n);
 	buf_free(&pem);
 	return rc;

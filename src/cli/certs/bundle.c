@@ -1,30 +1,18 @@
 /* quorate bundle: what to trust. */
 #include <string.h>
 
-#include "cli/term/output.h"
-#include "cli/session/session.h"
+#include "cli/session/current.h"
 
 static enum code run(struct cli_args *a, struct err *e)
 {
 	const char *format = cli_value(a, "--format");
-	struct client_request r = {
-	    .method = "GET", .path = "/v1/bundle?format=pem"};
-	struct client_answer answer;
-	struct session *s;
-	enum code rc;
 
 	if (format != NULL && strcmp(format, "spiffe") == 0)
-		r.path = "/v1/bundle?format=spiffe";
-	else if (format != NULL && strcmp(format, "pem") != 0)
+		return current_print(a, "/v1/bundle?format=spiffe", e);
+	if (format != NULL && strcmp(format, "pem") != 0)
 		return cli_usage(
 		    e, "--format %.20s: expected pem or spiffe", format);
-	if ((rc = session_open(&s, a, SESSION_ANYONE, e)) != E_OK)
-		return rc;
-	rc = client_call(s->client, &r, &answer, e);
-	if (rc == E_OK)
-		rc = output_document(a, buf_span(&answer.body), e);
-	client_answer_free(&answer);
-	return rc;
+	return current_print(a, "/v1/bundle?format=pem", e);
 }
 
 const struct cli_command cli_bundle[] = {

@@ -3,15 +3,12 @@
 
 #include "cli/certs/crl_upload.h"
 #include "cli/term/output.h"
-#include "cli/session/session.h"
+#include "cli/session/current.h"
 
 static enum code run(struct cli_args *a, struct err *e)
 {
 	const char *issuer = cli_value(a, "--issuer");
 	const char *format = cli_value(a, "--format");
-	struct client_request r = {.method = "GET"};
-	struct client_answer answer;
-	struct session *s;
 	char path[200];
 	enum code rc;
 
@@ -31,17 +28,10 @@ static enum code run(struct cli_args *a, struct err *e)
 	    strcmp(format, "der") == 0)
 		return cli_usage(
 		    e, "--format der cannot be combined with -o json");
-	if ((rc = session_open(&s, a, SESSION_ANYONE, e)) != E_OK)
-		return rc;
 	snprintf(path, sizeof(path), "/v1/crl?format=%s%s%.100s",
 	    format != NULL ? format : "pem", issuer != NULL ? "&issuer=" : "",
 	    issuer != NULL ? issuer : "");
-	r.path = path;
-	rc = client_call(s->client, &r, &answer, e);
-	if (rc == E_OK)
-		rc = output_document(a, buf_span(&answer.body), e);
-	client_answer_free(&answer);
-	return rc;
+	return current_print(a, path, e);
 }
 
 const struct cli_command cli_crl[] = {

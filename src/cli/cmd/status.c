@@ -6,7 +6,7 @@
 #include "base/clock.h"
 #include "cli/term/leaf.h"
 #include "cli/term/output.h"
-#include "cli/session/session.h"
+#include "cli/session/current.h"
 #include "cli/term/terminal.h"
 #include "json/json.h"
 
@@ -238,9 +238,13 @@ static void print_rates(FILE *f, const json_t *o, struct seen *last)
 static enum code once(struct cli_args *a, struct session *s, bool clear,
     struct seen *last, struct err *e)
 {
-	json_t *o;
-	enum code rc = client_get_json(s->client, "/v1/status", &o, e);
+	struct client_answer answer;
+	json_t *o = NULL;
+	enum code rc = current_get(s, "/v1/status", &answer, e);
 
+	if (rc == E_OK)
+		rc = client_answer_json(&answer, &o, e);
+	client_answer_free(&answer);
 	if (clear)
 		fprintf(a->out, "\033[H\033[2J");
 	if (rc == E_OK)

@@ -274,6 +274,8 @@ enum code run_log_compare(struct cli_args *a, struct err *e)
 		rc = compare_all(c, e);
 	if (rc == E_OK || json_array_size(c->conflicts) > 0)
 		rc = tell(a, c, e);
+	if (rc == E_OK) /* there is one log, so session_follow may read it */
+		c->s->unkept = c->s->asked = false;
 	for (size_t i = 0; i < c->n; i++)
 		buf_free(&c->seen[i].note);
 	json_decref(c->conflicts);

@@ -8,6 +8,7 @@
 #include "cli/kube/mesh_commands.h"
 #include "cli/session/order.h"
 #include "cli/session/order_file.h"
+#include "cli/session/servers_file.h"
 #include "cli/session/view.h"
 #include "cli/term/output.h"
 #include "datadir/datadir.h"
@@ -42,9 +43,10 @@ static bool names_another(
 	return false;
 }
 
-/* What is no node's address stays: it may be a load balancer's. */
-static void keep_servers(struct buf *kept, char *list, const struct ca_view *v,
-    const struct ca_node *stays)
+/* What is no node's address stays: it may be a load balancer's.  A node
+ * that joined after the backup is not in v. */
+static void keep_servers(const struct session *s, struct buf *kept, char *list,
+    const struct ca_view *v, const struct ca_node *stays)
 {
 	static const char gaps[] = ", \t\r\n";
 	struct buf rest = {0};
@@ -53,7 +55,9 @@ static void keep_servers(struct buf *kept, char *list, const struct ca_view *v,
 
 	for (char *line = strtok_r(list, gaps, &at); line != NULL;
 	     line = strtok_r(NULL, gaps, &at)) {
-		if (!names(line, stays, true) && names_another(line, v, stays))
+		if (!names(line, stays, true) &&
+		    (names_another(line, v, stays) ||
+			servers_file_saw_node(s, line)))
 			continue;
 		named |= names(line, stays, false);
 		buf_printf(&rest, "%s\n", line);
@@ -77,12 +81,11 @@ static void put_servers(const struct session *s, const struct ca_view *v,
 	if (rc == E_OK && !buf_add_u8(&text, 0))
 		rc = err_nomem(&why);
 	if (rc == E_OK) {
-		keep_servers(&kept, (char *)text.p, v, stays);
+		keep_servers(s, &kept, (char *)text.p, v, stays);
 		rc = buf_check(&kept, &why);
 	}
 	if (rc == E_OK)
-		rc =
-		    datadir_put(s->dir, "servers", buf_span(&kept), 0644, &why);
+		rc = servers_file_write(s, buf_span(&kept), &why);
 	if (rc != E_OK && rc != E_NOTFOUND) {
 		(void)err_wrap(&why, rc,
 		    "warning: the file servers still names removed nodes; "

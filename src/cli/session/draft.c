@@ -4,7 +4,7 @@
 
 #include "base/clock.h"
 #include "cli/session/order.h"
-#include "cli/session/servers_file.h"
+#include "cli/session/servers_expected.h"
 #include "wire/wire.h"
 
 /* The commands of one envelope, and the memory that they point to. */
@@ -176,7 +176,7 @@ enum code draft_write(struct session *s, struct err *e)
 	else if (rc == E_OK)
 		rc = order_put(s, buf_span(&trust), buf_span(&acts), wanted, e);
 	if (s->ordered)
-		servers_file_expect(
+		servers_expected_add(
 		    s, s->draft->trust.commands, s->draft->trust.n);
 	end_draft(s);
 	buf_free(&trust);

@@ -13,9 +13,6 @@
 #include "cli/term/output.h"
 #include "json/json.h"
 
-/* A healthy first server is then the only one that is asked. */
-#define HEAD_START_MS 250
-
 /* ---- Choosing a node ---- */
 
 struct probe {
@@ -76,7 +73,7 @@ static enum code choose(
 	struct probe probes[SESSION_SERVERS_MAX] = {{0}};
 	const struct survey v = {.servers = (const char *const *)s->servers,
 	    .servers_n = s->servers_n,
-	    .head_start_ms = HEAD_START_MS,
+	    .head_start_ms = SURVEY_HEAD_START_MS,
 	    .ask = ask,
 	    .arg = probes};
 	enum code rc = survey_run(s, &v, e);

@@ -2,19 +2,27 @@
  *
  * A line goes only if the verified trust entries show that it was a node's
  * address and is no member's now.  Any other line may be a load balancer's, and
- * stays.  New members come last, so the order that the operator chose holds. */
+ * stays.  New members come last, so the order that the operator chose holds.
+ *
+ * A member is added only once, so that the operator can take it out.
+ * OPERATOR_SERVERS_SEEN has a line "PEERKEY SERVER" for each that was listed: a
+ * replacement may have the same address and, after a restore, the same ID.  In
+ * a new directory it is still a copy of `servers`. */
 #include "cli/session/servers_file.h"
 
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/fs.h"
+#include "base/text.h"
 #include "base/text_file.h"
-#include "cli/session/view.h"
 #include "cli/term/output.h"
 #include "datadir/datadir.h"
+#include "datadir/operator.h"
 #include "wire/wire.h"
 
 #define FILE_NAME "servers"
+#define KEY_DIGITS ((size_t)2 * CA_MESH_KEY_LEN)
 
 void servers_file_read(const struct session *s, struct buf *out)
 {
@@ -72,7 +80,7 @@ static bool leads_to(struct span server, const struct ca_address *a)
 	       address_among(host, a->api_addresses, a->api_addresses_n);
 }
 
-static bool is_listed(struct span text, struct span server)
+bool servers_has(struct span text, struct span server)
 {
 	struct ca_address a = {.api_addresses_n = 1};
 	struct span line;
@@ -96,8 +104,20 @@ static size_t count_lines(struct span text)
 
 static void add_line(struct buf *list, struct span server)
 {
-	if (!is_listed(buf_span(list), server))
+	if (!servers_has(buf_span(list), server))
 		buf_printf(list, "%.*s\n", SPAN_ARG(server));
+}
+
+enum code servers_file_write(
+    const struct session *s, struct span text, struct err *e)
+{
+	char path[PATH_MAX], target[PATH_MAX];
+	enum code rc = fs_join(path, sizeof(path), s->dir, FILE_NAME, e);
+
+	return rc == E_OK
+		   ? fs_write(realpath(path, target) != NULL ? target : path,
+			 text, 0644, e)
+		   : rc;
 }
 
 static bool write_file(const struct session *s, const struct buf *list)
@@ -106,7 +126,7 @@ static bool write_file(const struct session *s, const struct buf *list)
 	enum code rc = buf_check(list, &why);
 
 	if (rc == E_OK)
-		rc = datadir_put(s->dir, FILE_NAME, buf_span(list), 0644, &why);
+		rc = servers_file_write(s, buf_span(list), &why);
 	if (rc == E_OK || s->following)
 		return rc == E_OK;
 	(void)err_wrap(&why, rc,
@@ -120,28 +140,13 @@ void servers_file_add(const struct session *s, const char *server)
 	struct buf list = {0};
 
 	servers_file_read(s, &list);
-	if (list.len > 0 && !is_listed(buf_span(&list), span_str(server)) &&
+	if (list.len > 0 && !servers_has(buf_span(&list), span_str(server)) &&
 	    count_lines(buf_span(&list)) < SESSION_SERVERS_MAX) {
 		buf_printf(&list, "%s%s\n",
 		    list.p[list.len - 1] == '\n' ? "" : "\n", server);
 		(void)write_file(s, &list);
 	}
 	buf_free(&list);
-}
-
-void servers_file_expect(
-    const struct session *s, const struct ca_admin *commands, size_t n)
-{
-	for (size_t i = 0; i < n && !s->unkept; i++) {
-		const struct ca_node *node = &commands[i].u.set_node;
-		char name[300];
-
-		if (commands[i].kind == CA_ADMIN_SET_NODE && !node->removed &&
-		    node->api_addresses_n > 0 &&
-		    server_name(node->api_addresses[0], node->api_port, name,
-			sizeof(name)))
-			servers_file_add(s, name);
-	}
 }
 
 /* ---- Following the log ---- */
@@ -153,6 +158,7 @@ struct line {
 
 struct lines {
 	const struct ca_view *v;
+	struct span seen;
 	struct line list[SESSION_SERVERS_MAX];
 	size_t n;
 };
@@ -208,7 +214,7 @@ static void note_history(struct lines *l, const struct ca *ca)
 	free(en);
 }
 
-static bool is_current(const struct ca_view *v, struct span server)
+bool servers_is_member(const struct ca_view *v, struct span server)
 {
 	struct ca_address a;
 
@@ -232,6 +238,56 @@ static bool lists_node(struct span text, const struct ca_node *n)
 	return false;
 }
 
+static bool has_keys(struct span seen)
+{
+	return seen.len > KEY_DIGITS && seen.p[KEY_DIGITS] == ' ';
+}
+
+static bool was_listed(struct span seen, const struct ca_node *n)
+{
+	char key[KEY_DIGITS + 1];
+
+	hex_encode(key, n->mesh_key, CA_MESH_KEY_LEN);
+	return has_keys(seen)
+		   ? memmem(seen.p, seen.len, key, KEY_DIGITS) != NULL
+		   : lists_node(seen, n);
+}
+
+bool servers_file_saw_node(const struct session *s, const char *server)
+{
+	struct buf seen = {0};
+	bool saw =
+	    datadir_get(s->dir, OPERATOR_SERVERS_SEEN, &seen, NULL) == E_OK &&
+	    has_keys(buf_span(&seen)) &&
+	    servers_has(buf_span(&seen), span_str(server));
+
+	buf_free(&seen);
+	return saw;
+}
+
+static void note_seen(const struct session *s, const struct lines *l)
+{
+	struct span old = has_keys(l->seen) ? l->seen : SPAN_EMPTY;
+	char key[KEY_DIGITS + 1];
+	struct buf seen = {0};
+
+	buf_add_span(&seen, old);
+	for (size_t i = 0; i < l->v->nodes_n; i++) {
+		const struct ca_node *n = &l->v->nodes[i];
+
+		if (n->removed || (was_listed(old, n) && lists_node(old, n)))
+			continue;
+		hex_encode(key, n->mesh_key, CA_MESH_KEY_LEN);
+		buf_printf(&seen, "%s ", key);
+		address_join(&seen, n->api_addresses[0], n->api_port);
+		buf_add_str(&seen, "\n");
+	}
+	if (!seen.failed && seen.len > old.len)
+		(void)!datadir_put(
+		    s->dir, OPERATOR_SERVERS_SEEN, buf_span(&seen), 0644, NULL);
+	buf_free(&seen);
+}
+
 /* True: it was not listed. */
 static bool add_member(struct buf *list, const struct ca_node *n)
 {
@@ -252,7 +308,8 @@ static bool rewrite(
 
 	for (size_t i = 0; i < l->n; i++) {
 		const struct ca_node *n = l->list[i].left_by;
-		bool stays = n == NULL || is_current(l->v, l->list[i].server);
+		bool stays =
+		    n == NULL || servers_is_member(l->v, l->list[i].server);
 		bool follows = n != NULL && !n->removed && !lists_node(had, n);
 
 		if (stays)
@@ -263,31 +320,42 @@ static bool rewrite(
 		*moved |= n != NULL && !n->removed && (!stays || follows);
 	}
 	for (size_t i = 0; i < l->v->nodes_n; i++)
-		changed |= add_member(out, &l->v->nodes[i]);
+		if (!was_listed(l->seen, &l->v->nodes[i]))
+			changed |= add_member(out, &l->v->nodes[i]);
+	/* An empty file would leave no way to learn of any node. */
+	for (size_t i = 0; out->len == 0 && i < l->v->nodes_n; i++)
+		add_member(out, &l->v->nodes[i]);
 	return changed;
 }
 
 void servers_file_follow(
     const struct session *s, const struct ca_view *v, bool confirmed)
 {
-	struct buf text = {0}, list = {0};
+	struct buf text = {0}, list = {0}, seen = {0};
 	struct lines l = {.v = v};
 	struct span rest, server;
-	bool moved = false;
+	bool moved = false, kept;
 
+	/* Read first and written last, in case another command runs too. */
+	if (datadir_get(s->dir, OPERATOR_SERVERS_SEEN, &seen, NULL) == E_OK)
+		l.seen = buf_span(&seen);
 	servers_file_read(s, &text);
 	rest = buf_span(&text);
 	while (l.n < SESSION_SERVERS_MAX && servers_next(&rest, &server))
 		l.list[l.n++].server = server;
 	if (confirmed)
 		note_history(&l, ca_replay_state(s->trust));
-	if (l.n > 0 && !servers_next(&rest, &server) &&
-	    rewrite(&l, buf_span(&text), &list, &moved) &&
-	    write_file(s, &list) && moved) {
+	kept = l.n > 0 && !servers_next(&rest, &server) &&
+	       (!rewrite(&l, buf_span(&text), &list, &moved) ||
+		   write_file(s, &list));
+	if (kept)
+		note_seen(s, &l);
+	if (kept && moved) {
 		fputs("quorate: a node has a new address; updated ", s->err);
 		output_text(s->err, s->dir);
 		fputs("/" FILE_NAME "\n", s->err);
 	}
+	buf_free(&seen);
 	buf_free(&text);
 	buf_free(&list);
 }

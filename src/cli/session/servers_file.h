@@ -7,19 +7,23 @@
 
 /* Appends the file's text; nothing if it cannot be read. */
 void servers_file_read(const struct session *s, struct buf *out);
+/* Replaces it, or the file to which it is a symbolic link. */
+enum code servers_file_write(
+    const struct session *s, struct span text, struct err *e) MUST_CHECK;
 /* Takes the first server off such a text.  False: none is left. */
 bool servers_next(struct span *text, struct span *server);
+/* Both compare hosts and HTTPS ports. */
+bool servers_has(struct span text, struct span server);
+bool servers_is_member(const struct ca_view *v, struct span server);
 /* The host, without brackets, and the HTTPS port of HOST[:PORT]. */
 struct span servers_host(struct span server, uint32_t *port);
 
-/* Adds the members of v, a view of s->trust.  confirmed: a majority has signed
- * it; then addresses that nodes have left are taken out too. */
+/* Adds the new members of v, a view of s->trust.  confirmed: a majority has
+ * signed it; then addresses that nodes have left are taken out too. */
 void servers_file_follow(
     const struct session *s, const struct ca_view *v, bool confirmed);
-/* Lists the nodes that these commands admit.  Another operator may submit them,
- * and the other nodes may be down by this operator's next command. */
-void servers_file_expect(
-    const struct session *s, const struct ca_admin *commands, size_t n);
+/* Has this directory known that server as a node, in any history of the log? */
+bool servers_file_saw_node(const struct session *s, const char *server);
 /* Lists one more server, unless it is there. */
 void servers_file_add(const struct session *s, const char *server);
 

@@ -18,6 +18,7 @@
 #include "cli/term/input.h"
 #include "cli/keys/pkcs11.h"
 #include "cli/session/root_key.h"
+#include "cli/session/servers_expected.h"
 #include "cli/term/terminal.h"
 #include "datadir/pending.h"
 
@@ -185,6 +186,7 @@ static enum code find_servers(
 		return add_servers(s, list, e);
 	if (s->dir[0] == '\0')
 		return E_OK; /* client_open says what to do */
+	s->listed = true;
 	buf_init(&text);
 	rc = datadir_get(s->dir, "servers", &raw, e);
 	if (rc == E_OK || rc == E_NOTFOUND)
@@ -202,18 +204,17 @@ static enum code find_servers(
 /* ---- Opening and closing ---- */
 
 /* The root of somebody who is no operator. */
-static enum code load_root(struct session *s, const struct cli_args *a,
-    uint8_t pin[SHA256_LEN], bool *pinned, struct err *e)
+static enum code load_root(
+    struct session *s, const struct cli_args *a, struct err *e)
 {
 	const char *file = cli_value(a, "--root");
 	const char *hex = cli_value(a, "--root-sha256");
 
-	*pinned = false;
 	if (file != NULL)
 		return input_roots(a, file, &s->root_pem, e);
 	if (hex != NULL) {
-		*pinned = true;
-		if (hex_spelled_bytes(pin, SHA256_LEN, span_str(hex)))
+		s->pinned = true;
+		if (hex_spelled_bytes(s->pin, SHA256_LEN, span_str(hex)))
 			return E_OK;
 		return cli_usage(e, "--root-sha256 needs %d hexadecimal digits",
 		    2 * SHA256_LEN);
@@ -231,6 +232,7 @@ static struct client_options options_of(
 	return (struct client_options){.servers = servers,
 	    .servers_n = n,
 	    .root_pem = buf_span(&s->root_pem),
+	    .root_sha256 = s->pinned ? s->pin : NULL,
 	    .known_keys = buf_span(&s->known_keys),
 	    .moved = s->moved,
 	    .former_names = buf_span(&s->former_names),
@@ -242,9 +244,6 @@ static struct client_options options_of(
 static enum code open_all(struct session *s, const struct cli_args *a,
     enum session_who who, struct err *e)
 {
-	struct client_options o;
-	uint8_t pin[SHA256_LEN];
-	bool pinned = false;
 	enum code rc = find_dir(s, a, e);
 
 	/* Who brings a root and servers needs no folder. */
@@ -253,7 +252,7 @@ static enum code open_all(struct session *s, const struct cli_args *a,
 		rc = E_OK;
 	}
 	if (rc == E_OK)
-		rc = who == SESSION_ANYONE ? load_root(s, a, pin, &pinned, e)
+		rc = who == SESSION_ANYONE ? load_root(s, a, e)
 					   : load_operator(s, a, who, e);
 	if (rc == E_OK)
 		rc = find_servers(s, a, e);
@@ -262,9 +261,10 @@ static enum code open_all(struct session *s, const struct cli_args *a,
 	s->by_root = who == SESSION_ROOT;
 	if (who != SESSION_ANYONE)
 		session_recall(s);
-	o = options_of(s, (const char *const *)s->servers, s->servers_n);
-	o.root_sha256 = pinned ? pin : NULL;
-	return client_open(&s->client, &o, e);
+	if (s->listed)
+		servers_expected_try(s);
+	return session_client(
+	    s, (const char *const *)s->servers, s->servers_n, 0, &s->client, e);
 }
 
 enum code session_open(struct session **out, struct cli_args *a,
@@ -314,10 +314,24 @@ enum code session_use(
 
 	if (rc != E_OK)
 		return rc;
+	s->answered |= client_was_answered(s->client);
 	client_close(s->client);
 	s->client = c;
 	s->shown_by = client_answered(c);
 	return E_OK;
+}
+
+void session_sign_in(struct session *s)
+{
+	const char *server = client_answered(s->client);
+	struct buf file = {0};
+
+	if (s->listed && !s->pinned && cli_value(s->args, "--root") == NULL &&
+	    datadir_get_private(s->dir, "operator.key", &file, NULL) == E_OK &&
+	    datadir_get(s->dir, "operator.pem", &s->cert_pem, NULL) == E_OK &&
+	    pki_key_from_pem(buf_span(&file), &s->key, NULL) == E_OK)
+		(void)!session_use(s, &server, 1, NULL);
+	pki_wipe(&file);
 }
 
 const char *session_consistency(const struct session *s)

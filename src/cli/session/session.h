@@ -22,17 +22,21 @@
 struct session {
 	char dir[PATH_MAX]; /* the operator's folder; "" if there is none */
 	struct buf trust_domain, root_pem, cert_pem;
+	bool pinned; /* --root-sha256 stands for root_pem */
+	uint8_t pin[SHA256_LEN];
 	struct buf known_keys; /* of the nodes' APIs, as it saw them last */
 	bool moved;            /* address_connect: as in client_options */
 	struct buf former_names;
 	EVP_PKEY *key;
-	bool by_root;       /* that is the root's (SESSION_ROOT) */
-	EVP_PKEY *root_key; /* root_key_open did; NULL: nothing needed it */
+	bool by_root;           /* that is the root's (SESSION_ROOT) */
+	EVP_PKEY *root_key;     /* root_key_open did; NULL: nothing needed it */
 	char key_dir[PATH_MAX]; /* for root_key_dir; "" until that is called */
 	char *servers[SESSION_SERVERS_MAX];
 	size_t servers_n;
+	bool listed; /* they are those of the file `servers` */
 	struct client *client;
-	FILE *err; /* the command's */
+	bool answered; /* a client that session_use has replaced was */
+	FILE *err;     /* the command's */
 	/* Living certificates that the last session_submit revoked, and those
 	 * that it named and that were revoked before. */
 	uint64_t revoked, revoked_before, issuers;
@@ -102,6 +106,9 @@ enum code session_client_of(const struct session *s, const char *server,
 /* Replaces s->client with one for these servers. */
 enum code session_use(struct session *s, const char *const *servers, size_t n,
     struct err *e) MUST_CHECK;
+/* Makes a SESSION_ANYONE an operator's, so that session_follow works: only if
+ * it uses the directory's root and servers, and the key is a file. */
+void session_sign_in(struct session *s);
 /* The value of `consistency` for the session's reads. */
 const char *session_consistency(const struct session *s);
 /* The session drops o when it ends. */

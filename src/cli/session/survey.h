@@ -7,6 +7,8 @@
 
 /* Longer than a node waits for a quorum. */
 #define SURVEY_ANSWER_MS 2500
+/* A healthy first server is then the only one that is asked. */
+#define SURVEY_HEAD_START_MS 250
 
 /* Runs on a thread of its own.  c has only the server with that number, and
  * the function may write only what belongs to that number in arg.  True: the

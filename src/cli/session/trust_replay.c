@@ -11,6 +11,7 @@
 #include "cli/term/output.h"
 #include "cli/session/draft.h"
 #include "cli/session/root_key.h"
+#include "cli/session/servers_expected.h"
 #include "cli/session/servers_file.h"
 #include "cli/session/session.h"
 #include "datadir/datadir.h"
@@ -324,8 +325,10 @@ enum code session_trust(
 	s->verified = rc == E_OK;
 	if (rc == E_OK && !s->unkept && !s->following)
 		rc = keep(s, *out, head, e);
-	if (rc == E_OK && !s->unkept && s->key != NULL)
+	if (rc == E_OK && !s->unkept && s->key != NULL) {
 		servers_file_follow(s, *out, s->proved || vouches(head, *out));
+		servers_expected_prune(s, *out);
+	}
 	json_decref(head);
 	return rc;
 }
@@ -335,7 +338,7 @@ void session_follow(struct session *s)
 	const struct ca_view *v;
 
 	if (s->key == NULL || s->unkept || (s->asked && !s->proved) ||
-	    !client_was_answered(s->client))
+	    !(s->answered || client_was_answered(s->client)))
 		return;
 	s->following = true;
 	(void)!session_trust(s, &v, NULL);

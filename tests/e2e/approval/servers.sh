@@ -16,7 +16,7 @@ echo "$NET.200:8444" >>carol/servers
 ADDR[balancer]=$NET.200
 must "a second node is approved" approved_join west
 lists admin "the requester knows it" east,west
-lists bob "so does the signer, who has run nothing since" east,west
+cp -r bob signer # who has run nothing since
 cp -r carol copy
 must "carol only looks at the status" q status --identity carol
 lists carol "and knows it too, after her own line" east,balancer,west
@@ -27,7 +27,7 @@ lists copy "and is not written" east,balancer
 must "a third node is approved" approved_join south
 must "carol lists certificates" q cert list --identity carol
 must "the first node dies" node_kill east
-for who in admin bob carol; do
+for who in admin signer carol; do
 	check "$who reaches the others" wait_for 20 q audit --identity $who
 done
 
