@@ -30,13 +30,22 @@ struct asked {
 
 /* With several signatures, the operator gives a token that is not in the log,
  * and reads the request from the Secret.  The nodes' refusal has shown that
- * they are in reach. */
-static void offer_request(struct asked *a, struct span request)
+ * they are in reach.  False: *why is now the API server's refusal. */
+static bool offer_request(struct asked *a, struct span request, struct err *why)
 {
 	struct join_answer ignored;
+	struct err one = {0};
+	enum code rc = identity_poll(a->operator, request, &ignored, &one);
 
-	(void)!identity_poll(a->operator, request, &ignored, NULL);
 	join_answer_free(&ignored);
+	if (rc == E_OK ||
+	    rc == E_NOTFOUND) /* no Secret: nobody would read it */
+		return true;
+	err_set(why, rc,
+	    "cannot write it into the identity Secret; check RBAC and "
+	    "admission policies: %s",
+	    one.text);
+	return false;
 }
 
 /* An approval can take a day, so a cause is logged once. */
@@ -79,14 +88,18 @@ static enum code ask(struct node *n, struct asked *a, bool *done, struct err *e)
 		    "the operator has given this node a new join token, "
 		    "which it will use after a restart");
 	} else if (rc != E_OK) {
-		if (rc == E_UNAUTH && a->nodes != NULL && a->operator!= NULL)
-			offer_request(a, request);
+		if (rc == E_UNAUTH && a->nodes != NULL &&
+		    a->operator!= NULL && !offer_request(a, request, &one))
+			rc = E_UNAVAILABLE;
 		tell_failure(n, a, rc, &one);
 		rc = E_OK; /* servers come back, tokens arrive late */
 	} else if (said.approved) {
 		rc = approve(n, &said, e);
 		*done = rc == E_OK;
 	} else {
+		/* The token may be from before several had to sign. */
+		if (a->nodes != NULL && a->operator!= NULL)
+			(void)offer_request(a, request, &one);
 		a->told = (struct err){0};
 		snprintf(text, sizeof(text), "waiting for an operator: %s%s",
 		    a->nodes != NULL ? "run quorate issuer approve "

@@ -1,6 +1,7 @@
 #!/bin/bash
 # init with two administrators for a first node that the Helm chart installed,
 # interrupted before and after it signs Genesis.  The API server is real.
+# Then both run issuer approve for a second node.
 # shellcheck disable=SC2119 # these functions take no argument
 set -u
 # shellcheck source=tests/lib.sh
@@ -46,4 +47,23 @@ cd "$T" || exit 1
 expect 1 "the first change needs approval" 'approval required' q root sign-crl --passphrase-file "$T/passphrase"
 check "which bob gives" q sign order-*.pem --yes --identity "$T/bob"
 check "and it is applied" q submit order-*.pem
+
+approve=(issuer approve west --kube-context west --passphrase-file "$T/passphrase")
+in_west() { kubectl --context west -n quorate-system "$@"; }
+rm order-*.pem
+must "west has the chart" chart_install west "$NET.102" --set "address=$NET.102"
+in_west get role -o json | jq 'del(.items[].metadata.resourceVersion)' >roles.json
+jq '(.items[].rules[] | select(.resources | index("secrets")) | .verbs) -= ["patch"]' roles.json >fewer.json
+must "its node may not patch its Secret" in_west replace -f fewer.json
+quorate "${approve[@]}" >asked 2>&1 &
+asking=$!
+check "the node logs that refusal" wait_for 60 grep 'identity Secret.*forbidden' log/west
+must "the right is restored" in_west replace -f roles.json
+wait $asking
+must "the command writes a request" mv order-*.pem first.pem
+expect 1 "bob runs it too" 'approval required' q "${approve[@]}" --identity bob
+must "he signs the first request" q sign first.pem --yes --identity bob
+must "which is submitted" q submit first.pem
+check "the node still has the keys that it names" wait_for 60 node_voter west
+check "and deletes its Secret" wait_for 40 fails_with NotFound in_west get secret quorate-identity
 finish

@@ -178,9 +178,6 @@ static uint64_t find_approved(struct invitation *i)
 	return id;
 }
 
-/* A node makes new keys for a new token, and an approval request that waits
- * would then admit keys that are gone.  So a repeated command gives it the
- * same token. */
 static enum code through_secret(
     struct invitation *i, struct join_request *r, struct err *e)
 {
@@ -195,19 +192,26 @@ static enum code through_secret(
 	return rc == E_OK ? note_node(i, r, e) : rc;
 }
 
+/* A node makes new keys for a new token, and an approval request that waits
+ * would then admit keys that are gone.  So the token stays in the Secret, where
+ * every operator finds it, until the approved node deletes that. */
 static enum code invite(
     struct invitation *i, struct join_request *r, struct err *e)
 {
+	const struct ca_view *v;
 	enum code rc = check_node(&i->k, i->token.cluster, e);
 
-	if (rc != E_OK)
+	if (rc != E_OK || (rc = session_seen(i->s, &v, e)) != E_OK)
 		return rc;
-	rc = i->k.request_in_secret &&
-		     session_needs_approval(i->s, CA_ADMIN_CREATE_JOIN_TOKEN)
-		 ? through_secret(i, r, e)
-		 : through_nodes(i, r, e);
-	/* Nobody else is to have that token. */
-	return rc == E_OK ? kube_node_forget(&i->k, e) : rc;
+	if (!token_waits(i->s, &i->token)) {
+		rc = through_nodes(i, r, e);
+		/* Nobody else is to have that token. */
+		return rc == E_OK ? kube_node_forget(&i->k, e) : rc;
+	}
+	if ((rc = kube_node_token(&i->k, &i->token.had, e)) != E_OK)
+		return rc;
+	return i->k.request_in_secret ? through_secret(i, r, e)
+				      : through_nodes(i, r, e);
 }
 
 enum code invite_node(const struct cli_args *a, struct session *s,
@@ -222,5 +226,6 @@ enum code invite_node(const struct cli_args *a, struct session *s,
 		rc = invite(&i, r, e);
 	kube_node_close(&i.k);
 	join_token_free(&i.token.t);
+	join_token_free(&i.token.had);
 	return rc;
 }

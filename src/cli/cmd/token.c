@@ -232,20 +232,36 @@ static enum code draw(
 	    s, &n->t, n->expires_ms, waits ? purpose_of(n, purpose) : NULL, e);
 }
 
+static bool take_had(struct new_token *n)
+{
+	if (n->had.servers_n == 0 ||
+	    strcmp(n->had.cluster, n->t.cluster) != 0 ||
+	    memcmp(n->had.root, n->t.root, sizeof(n->t.root)) != 0)
+		return false;
+	memcpy(n->t.secret, n->had.secret, sizeof(n->t.secret));
+	return true;
+}
+
 /* The one that a node has asked with stays for as long as an approval may take.
  */
+static enum code keep_for_chart(
+    struct session *s, const struct new_token *n, struct err *e)
+{
+	return tokens_keep(s, &n->t, clock_unix_ms() + CA_ENVELOPE_LIFE_MAX_MS,
+	    TOKENS_FOR_CHART, e);
+}
+
 enum code token_prepare(struct session *s, struct new_token *n, struct err *e)
 {
 	enum code rc = begin(s, n, e);
 
 	if (rc != E_OK)
 		return rc;
-	rc =
-	    tokens_waiting(s, TOKENS_FOR_CHART, NULL, &n->t, &n->expires_ms, e);
+	if (!take_had(n))
+		rc = tokens_waiting(
+		    s, TOKENS_FOR_CHART, NULL, &n->t, &n->expires_ms, e);
 	if (rc == E_OK)
-		return tokens_keep(s, &n->t,
-		    clock_unix_ms() + CA_ENVELOPE_LIFE_MAX_MS, TOKENS_FOR_CHART,
-		    e);
+		return keep_for_chart(s, n, e);
 	return rc == E_NOTFOUND ? draw(s, n, true, e) : rc;
 }
 
@@ -253,6 +269,8 @@ static bool creates(const struct ca_envelope *env, const void *id)
 {
 	return env->commands_n == 1 &&
 	       env->commands[0].kind == CA_ADMIN_CREATE_JOIN_TOKEN &&
+	       env->commands[0].u.create_join_token.expires_ms >
+		   clock_unix_ms() &&
 	       memcmp(env->commands[0].u.create_join_token.secret_hash, id,
 		   SHA256_LEN) == 0;
 }
@@ -267,6 +285,12 @@ static enum code is_logged(
 	return find_act(s, creates, id, &index, e);
 }
 
+bool token_waits(struct session *s, const struct new_token *n)
+{
+	return session_needs_approval(s, CA_ADMIN_CREATE_JOIN_TOKEN) ||
+	       (n->for_chart && session_needs_approval(s, CA_ADMIN_SET_NODE));
+}
+
 enum code token_issue(struct session *s, struct new_token *n, struct err *e)
 {
 	char purpose[PURPOSE_SIZE];
@@ -274,6 +298,9 @@ enum code token_issue(struct session *s, struct new_token *n, struct err *e)
 
 	if (rc != E_OK)
 		return rc;
+	if (!n->added && take_had(n) &&
+	    (rc = is_logged(s, &n->t, e)) != E_NOTFOUND)
+		return rc == E_OK ? keep_for_chart(s, n, e) : rc;
 	rc = n->added ? E_NOTFOUND
 		      : tokens_waiting(s, purpose_of(n, purpose), is_logged,
 			    &n->t, &n->expires_ms, e);
@@ -281,8 +308,7 @@ enum code token_issue(struct session *s, struct new_token *n, struct err *e)
 		return tokens_keep(s, &n->t, n->expires_ms, NULL, e);
 	if (rc != E_NOTFOUND)
 		return rc;
-	rc = draw(
-	    s, n, session_needs_approval(s, CA_ADMIN_CREATE_JOIN_TOKEN), e);
+	rc = draw(s, n, token_waits(s, n), e);
 	if (rc != E_OK)
 		return rc;
 	s->repeats = true;

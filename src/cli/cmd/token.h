@@ -11,11 +11,17 @@ struct new_token {
 	 * istiods run. */
 	bool for_chart;
 	uint64_t ttl_s; /* 0: an hour, and the time for an approval */
+	/* The token that the node has, from any operator; or all zeroes.  Its
+	 * secret is used again if it can be. */
+	struct join_token had;
 	/* Results.  t is to be freed also after an error. */
 	struct join_token t;
 	uint64_t expires_ms;
 	bool added; /* the cluster was not registered before */
 };
+
+/* Must it outlast an approval: its own, or that of the chart's node? */
+bool token_waits(struct session *s, const struct new_token *n);
 
 /* Makes a token and has it logged, after its cluster if that is new.  The
  * operator directory keeps its secret.  After an approval, it gives the token

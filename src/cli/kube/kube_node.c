@@ -145,6 +145,22 @@ enum code kube_node_invite(
 	return rc;
 }
 
+enum code kube_node_token(
+    struct kube_node *k, struct join_token *t, struct err *e)
+{
+	struct buf text = {0};
+	json_t *secret;
+	enum code rc = kubectl_get(
+	    &k->kubectl, "secret", k->config.kubernetes_identity, &secret, e);
+
+	if (rc == E_OK && json_base64_take(json_object_get(secret, "data"),
+			      "token", &text, NULL) == E_OK)
+		(void)!join_token_parse(buf_span(&text), t, NULL);
+	json_decref(secret);
+	pki_wipe(&text);
+	return rc == E_NOTFOUND ? E_OK : rc;
+}
+
 enum code kube_node_forget(struct kube_node *k, struct err *e)
 {
 	return kubectl_drop_secret(

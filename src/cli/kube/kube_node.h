@@ -53,6 +53,9 @@ void kube_node_close(struct kube_node *k); /* all zeroes are fine */
 /* It makes its keys for that token, and asks whom the token names. */
 enum code kube_node_invite(
     struct kube_node *k, const struct join_token *t, struct err *e) MUST_CHECK;
+/* The token in its Secret.  *t stays all zeroes if there is no valid one. */
+enum code kube_node_token(
+    struct kube_node *k, struct join_token *t, struct err *e) MUST_CHECK;
 /* Take that token away. */
 enum code kube_node_forget(struct kube_node *k, struct err *e) MUST_CHECK;
 /* The request that it writes into its Secret, once it does: *r. */

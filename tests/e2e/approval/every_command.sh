@@ -88,7 +88,6 @@ must "the node asks with the token in its Secret" \
 	q join --token-file tokens/south --data south --listen "${ADDR[south]}" --no-wait
 node_start south
 takes 'Node 3 votes once' issuer approve south --kube-context south "${phrase[@]}"
-check "the Secret is gone" test ! -e secrets/quorate-identity
 must "south issues" node_wait south
 must "and votes" wait_for 20 node_voter south
 
