@@ -29,6 +29,7 @@ CLUSTER, SERVER, IP, OTHER_IP, IMAGES, STATE = sys.argv[1:7]
 HOST = SERVER.split(":")[0]
 NS = "quorate-system"
 CORE = f"/api/v1/namespaces/{NS}"
+SETS = f"/apis/apps/v1/namespaces/{NS}/statefulsets"
 CLAIM = "data-quorate-0"
 TLS = ssl.create_default_context(cafile=f"{CLUSTER}/ca.crt")
 TLS.load_cert_chain(f"{CLUSTER}/admin.crt", f"{CLUSTER}/admin.key")
@@ -190,13 +191,27 @@ def run(pod):
          SERVER, f"{NS}/{name}", IP if name == "quorate-0" else OTHER_IP, IMAGES, STATE])
 
 
+def watch(path, changed):
+    """Sets the event at each change.  Polling would keep the API server and etcd busy."""
+    while True:
+        link = http.client.HTTPSConnection(SERVER, context=TLS)
+        link.request("GET", f"{path}?watch=1&resourceVersion=0")
+        for _ in link.getresponse():
+            changed.set()
+        time.sleep(0.1)
+
+
 def main():
     os.makedirs(STATE, exist_ok=True)
     serve_exec()
+    changed = threading.Event()
+    for path in (f"{CORE}/pods", f"{CORE}/persistentvolumeclaims", SETS):
+        threading.Thread(target=watch, args=(path, changed), daemon=True).start()
     name, kubelet = None, None
     while True:
+        changed.clear()
         pods = {p["metadata"]["name"]: p for p in api("GET", f"{CORE}/pods")["items"]}
-        spec = (api("GET", f"/apis/apps/v1/namespaces/{NS}/statefulsets/quorate") or {}).get("spec")
+        spec = (api("GET", f"{SETS}/quorate") or {}).get("spec")
         scale(pods, spec if spec and spec["replicas"] > 0 else None)
         if name is None and pods:
             name = min(pods)
@@ -207,7 +222,7 @@ def main():
             api("DELETE", f"{CORE}/pods/{name}?gracePeriodSeconds=0")
             name = None
         else:
-            time.sleep(0.1)
+            changed.wait(5)
 
 
 main()
