@@ -23,6 +23,7 @@ language_of() { # file
 	*.c | *.h) echo c ;;
 	*.sh | *.bash) echo shell ;;
 	*.go) echo go ;;
+	*.rs) echo rust ;;
 	*.py) echo python ;;
 	*.js | *.mjs | *.cjs) echo javascript ;;
 	*)
@@ -136,6 +137,20 @@ run_go-vet() {
 	return "$rc"
 }
 
+run_rustfmt() {
+	rustfmt --check --edition 2021 --color never "$@"
+}
+
+# A crate's default features hold the dependencies that are slow to build.
+run_clippy() {
+	local dir rc=0
+	while IFS= read -r dir; do
+		(cd "$dir" && cargo clippy --quiet --locked --no-default-features \
+			--target-dir "$work/cargo" -- -D warnings) || rc=1
+	done < <(dirname "$@" | sort -u)
+	return "$rc"
+}
+
 run_ruff() {
 	local bin
 	bin=$(tests/lint/tools/install.sh python) &&
@@ -177,6 +192,8 @@ lint() { # tool language [source]
 	[ ${#files[@]} -gt 0 ] || return 0
 	if [ "$2" = go ] && ! command -v go >/dev/null; then
 		echo "skip $1: Go is not installed"
+	elif [ "$2" = rust ] && ! cargo "${1#rust}" --version >/dev/null 2>&1; then
+		echo "skip $1: it is not installed"
 	elif said=$("run_$1" "${files[@]}" 2>&1); then
 		echo "ok $1 accepts the new files (${#files[@]})"
 	else
@@ -203,6 +220,8 @@ lint -Werror c source
 lint shellcheck shell
 lint gofmt go
 lint go-vet go
+lint rustfmt rust
+lint clippy rust
 lint ruff python
 lint mypy python source
 lint eslint javascript
