@@ -11,6 +11,7 @@ from collections import Counter
 from concurrent.futures import FIRST_COMPLETED, ProcessPoolExecutor, wait
 from pathlib import Path
 
+from . import slow_lane
 from .coverage import Coverage
 from .factors import FACTORS
 from .history import History, Seed
@@ -67,7 +68,8 @@ def report(outcome, options):
         file.write_text(str(history))
         file.with_name(file.name + ".log").write_text("\n".join(outcome.transcript) + "\n")
     if outcome.failures:
-        details.append(f"to replay: tests/lifecycle/run {os.path.relpath(file)} [--shrink]")
+        slow = " --slow" * options.slow
+        details.append(f"to replay: tests/lifecycle/run {os.path.relpath(file)}{slow} [--shrink]")
     if outcome.failures or options.verbose:
         details += [str(history).splitlines()[0], *outcome.transcript]
     say("\n".join(lines + [f"#   {line}" for text in details for line in text.splitlines()]))
@@ -106,19 +108,24 @@ def summarize(outcomes, coverage):
 def main(options):
     options.tools = options.build.resolve() / "lifecycle"
     options.tools.mkdir(parents=True, exist_ok=True)
-    coverage = Coverage(options.tools / "coverage.json")
+    coverage = Coverage(options.coverage or options.tools / "coverage.json")
     if options.missing:
         say("\n".join([*map(" ".join, itertools.chain(*coverage.missing())), coverage.summary()]))
         return 0
     if not shutil.which("go"):
         say("skip lifecycle: needs Go")
         return 0
-    fixed = dict(word.split("=", 1) for word in options.fixed)
+    fixed = {"installation": "chart"} if options.slow else {}
+    fixed |= dict(word.split("=", 1) for word in options.fixed)
     for factor, value in fixed.items():
         if value not in FACTORS.get(factor, ()):
             raise SystemExit(f"tests/lifecycle/factors.py has no {factor}={value}")
     given = [History.load(path) for path in options.files]
     given += [Seed(seed, options.steps, fixed) for seed in options.seed]
+    configs = [source.config for source in given] or [fixed]
+    if why := slow_lane.prepare(options, any(c.get("installation") == "chart" for c in configs)):
+        say(f"skip lifecycle: {why}")
+        return 0
     build_tools(options)
     origins = {source.config["origin"] for source in given} or set(FACTORS["origin"])
     options.programs = find_programs(options, origins)

@@ -13,6 +13,8 @@ FACTORS = {
     "origin": ["new", "1.0.0", "1.1.0"],  # a release is one that tests/releases/build.sh builds
     "installation": list(INSTALLATIONS),
 }
+# What a seed chooses from.  The chart is slow, so a run has to ask for it.
+CHOICES = FACTORS | {"installation": ["data"]}
 
 # Values that cannot be combined.  Such a trust domain can still rotate to a corporate CA.
 IMPOSSIBLE = [
@@ -32,7 +34,7 @@ def simplest():
 
 def configuration(rng, fixed):
     for _ in range(1000):
-        config = {name: rng.choice(values) for name, values in FACTORS.items()} | fixed
+        config = {name: rng.choice(values) for name, values in CHOICES.items()} | fixed
         if possible(config):
             return config
     raise ValueError(f"no configuration has {fixed}")

@@ -2,17 +2,25 @@
 
 To add a way, write a class with the public methods of DataDirectories and list it below."""
 
+import random
 import shutil
 import signal
 import subprocess
 
 from . import commands, hsm, web
+from .chart import HelmReleases
 from .model import TRUST_DOMAIN
 from .violation import Violation
 
 
 class DataDirectories:
     """Each node is a process with a directory for --data, and with a clock of its own."""
+
+    @staticmethod
+    def networks():
+        """The /24 networks, of which a world takes a free one.  tests/lib.sh has lower ones."""
+        numbers = random.SystemRandom().sample(range(3 * 256), 50)
+        return [f"127.{252 + n // 256}.{n % 256}" for n in numbers]
 
     def __init__(self, world):
         self.w = world
@@ -83,6 +91,10 @@ class DataDirectories:
         config.write_text(text.replace(f"{old}:", f"{node.address}:"))
         return [node.name, node.address]
 
+    def published(self, node):
+        """The roots and the CRLs that workloads get from this node."""
+        return [self.w.http(node, 8080, path).text for path in ("/bundle.pem", "/crl.pem")]
+
     # ---- The machine
 
     def start(self, node):
@@ -146,4 +158,4 @@ class DataDirectories:
             process.wait()
 
 
-INSTALLATIONS = {"data": DataDirectories}
+INSTALLATIONS = {"data": DataDirectories, "chart": HelmReleases}

@@ -23,6 +23,11 @@ def crl_replaced(w, c):
     return old is not None and (old.ca, old.partition) != (new.ca, new.partition)
 
 
+def ca_was_rekeyed(w, c):
+    own = c.subordinate and c.subordinate.ca
+    return own and any(ca is not own and ca.subject == own.subject for ca in w.corporation.cas)
+
+
 def has_template(w, template):
     roots = filter(None, [w.model.root, w.model.next_root])
     return any(root.subordinate and root.subordinate.template == template for root in roots)
@@ -66,6 +71,12 @@ KNOWN = [
         r"L1: .* is refused .*(unable to get certificate CRL|different CRL scope)"
         r"|L2: .* revoked by \['corporate'\], passes",
         crl_replaced,
+    ),
+    Failure(
+        "two-crls-under-one-name",
+        "a rotation to a rekeyed CA publishes two CRLs of one name, and ztunnel takes the first",
+        r"L[15]: .* (publishes|verify): webpki: InvalidCrlSignatureForPublicKey$",
+        ca_was_rekeyed,
     ),
     Failure(
         "anchor-change-cuts-off",

@@ -1,4 +1,4 @@
-"""Other people's verifiers.  To add one, write a class with `verify` and list it in VERIFIERS."""
+"""Other people's verifiers.  To add one, write a class with `verify` and list it below."""
 
 import json
 import re
@@ -6,6 +6,7 @@ import subprocess
 from collections import defaultdict
 from dataclasses import dataclass
 
+from .envoy import Envoy
 from .model import X509
 from .violation import Violation
 
@@ -88,7 +89,27 @@ class Go:
         self.process.communicate()
 
 
+class Webpki:
+    """rustls-webpki, as ztunnel configures it."""
+
+    def __init__(self, world):
+        self.w = world
+
+    def verify(self, trust, chains, now):
+        parts = [str(now), trust.roots, trust.crls, *map(pem_of, chains)]
+        return self.w.tool(self.w.options.webpki, stdin="\0".join(parts).encode()).splitlines()
+
+    def close(self):
+        pass
+
+
 VERIFIERS = {"OpenSSL": OpenSSL, "Go": Go}
+
+
+def proxies(options):
+    """The slow lane's verifiers.  They follow no URLs, so they get no long-lived certificates."""
+    rows = [("Envoy", Envoy, options.slow), ("webpki", Webpki, options.webpki)]
+    return {name: make for name, make, wanted in rows if wanted}
 
 
 class Verifiers:
@@ -96,7 +117,8 @@ class Verifiers:
 
     def __init__(self, world):
         self.world = world
-        self.all = {name: make(world) for name, make in VERIFIERS.items()}
+        wanted = VERIFIERS | proxies(world.options)
+        self.all = {name: make(world) for name, make in wanted.items()}
         self.answers = defaultdict(dict)
 
     def parse(self, pem):
@@ -115,8 +137,10 @@ class Verifiers:
             for chain in dict.fromkeys(chains)
             if any(why and "revoked" not in why for why in known.get(chain, {"": "?"}).values())
         ]
-        for name, verifier in self.all.items() if new else ():
-            for chain, why in zip(new, verifier.verify(trust, new, int(model.now())), strict=True):
+        asked = VERIFIERS if trust.leaf_only else self.all
+        for name in asked if new else ():
+            said = self.all[name].verify(trust, new, int(model.now()))
+            for chain, why in zip(new, said, strict=True):
                 known.setdefault(chain, {})[name] = why
         return {chain: known[chain] for chain in chains}
 

@@ -3,7 +3,6 @@
 Its address also reserves a /24 of loopback addresses for one world."""
 
 import http.server
-import random
 import socket
 import threading
 
@@ -32,10 +31,9 @@ class Server(http.server.ThreadingHTTPServer):
 
 
 class Web:
-    def __init__(self):
-        # tests/lib.sh stays below 127.252.
-        for n in random.SystemRandom().sample(range(3 * 256), 50):
-            self.net = f"127.{252 + n // 256}.{n % 256}"
+    def __init__(self, networks):
+        for net in networks:
+            self.net = net
             self.address = f"{self.net}.250"
             try:
                 self.server = Server((self.address, PORT), Handler)

@@ -70,7 +70,7 @@ class World:
         self.memo = {}  # for clients and checks
         self.tls, self.links = {}, {}
         self.release = None  # of the `quorate` command
-        self.web = Web()
+        self.web = Web(INSTALLATIONS[config["installation"]].networks())
         self.corporation = None
         self.env = {
             "PATH": os.environ["PATH"],

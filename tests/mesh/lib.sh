@@ -11,6 +11,7 @@
 
 declare -A API=() # cluster -> HOST:PORT
 KUBE_OPTIONS=(--endpoint-reconciler-type=none --authorization-mode=RBAC) # of its API server
+KUBE_DAYS=30 # for which its certificates are valid
 CHART=$ROOT/deploy/helm/quorate
 
 peers_need() { # [what of tests/mesh/peers.sh besides...]
@@ -21,7 +22,7 @@ peers_need() { # [what of tests/mesh/peers.sh besides...]
 
 # A CA, and what it signs: all below $T/kube/CLUSTER.
 kube_ca() { # cluster
-	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 30 \
+	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days "$KUBE_DAYS" \
 		-subj "/CN=kubernetes-$1" -keyout "$T/kube/$1/ca.key" \
 		-out "$T/kube/$1/ca.crt" 2>/dev/null
 }
@@ -30,7 +31,7 @@ kube_leaf() { # cluster name subject extensions
 	openssl req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj "$3" \
 		-keyout "$d/$2.key" -out "$d/$2.csr" 2>/dev/null &&
 		openssl x509 -req -in "$d/$2.csr" -CA "$d/ca.crt" -CAkey "$d/ca.key" \
-			-CAcreateserial -days 30 -extfile <(echo "$4") \
+			-CAcreateserial -days "$KUBE_DAYS" -extfile <(echo "$4") \
 			-out "$d/$2.crt" 2>/dev/null
 }
 

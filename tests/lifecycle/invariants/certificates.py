@@ -37,14 +37,20 @@ def by_urls(w, node, roots, certificates):
     return said
 
 
+def supported(c, said):
+    """docs/how-to/corporate-root.md: ztunnel rejects directoryName constraints."""
+    seen = c.root.anchor == "corporate" and "directory" in c.subordinate.template
+    return {verifier: why for verifier, why in said.items() if not (seen and verifier == "webpki")}
+
+
 def verdicts(w, node, certificates):
     """{certificate: {verifier: "" or why it refuses}}"""
-    roots = w.http(node, 8080, "/bundle.pem").text
+    roots, crls = w.installation.published(node)
     mesh = [c for c in certificates if not c.long_lived]
-    trust = Trust(roots, w.http(node, 8080, "/crl.pem").text)
+    trust = Trust(roots, crls)
     said = w.verifiers.verdicts(trust, [c.chain for c in mesh])
     outside = by_urls(w, node, roots, [c for c in certificates if c.long_lived])
-    return {c: said[c.chain] for c in mesh} | outside
+    return {c: supported(c, said[c.chain]) for c in mesh} | outside
 
 
 def refusals(said):

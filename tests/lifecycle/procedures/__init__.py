@@ -78,7 +78,7 @@ TABLE = [
     Procedure("block", 2, revocation.block, revocation.can_block),
     Procedure("lift", 5, revocation.lift, revocation.can_lift),
     Procedure("revoke-issuer", 1, revocation.of_issuer, revocation.can_revoke_issuer),
-    # Recovery
+    # Recovery.  With the chart, the manual has no recover-alone or log-skip for a node of 1.0.0.
     Procedure("back-up", 1, recovery.back_up, recovery.can_back_up),
     Procedure("restore", 1, recovery.restore, recovery.can_restore),
     Procedure("recover-alone", 1, recovery.recover_alone, recovery.can_recover_alone),

@@ -59,8 +59,13 @@ def restore(w, node):
             revocation.revoke_issuer(w, key_id)
 
 
+def disk_in_reach(m, node):
+    """docs/how-to/upgrade.md: a recovery pod needs the image of 1.1.0 or later."""
+    return m.config["installation"] != "chart" or node.release != "1.0.0"
+
+
 def can_recover_alone(m):
-    latest = [n.name for n in m.nodes if not n.behind and not n.witness]
+    latest = [n.name for n in m.nodes if not n.behind and not n.witness and disk_in_reach(m, n)]
     return len(m.nodes) > 1 and {"node": latest}
 
 
@@ -72,7 +77,7 @@ def recover_alone(w, node):
 
 
 def can_skip_entry(m):
-    return m.whole() and len(m.nodes) > 1
+    return m.whole() and len(m.nodes) > 1 and all(disk_in_reach(m, n) for n in m.nodes)
 
 
 def skip_entry(w):

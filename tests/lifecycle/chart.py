@@ -1,0 +1,217 @@
+"""Nodes that the Helm chart installs, and that commands reach with --kube-context.
+
+The image has no PKCS#11 module (docs/how-to/hsm.md), so issuer keys are always files."""
+
+import itertools
+import re
+
+from . import commands, kubernetes, web
+from .kubernetes import BALANCER, CLAIM, HERE, NAMESPACE, NET, POD
+from .model import TRUST_DOMAIN
+from .violation import Violation
+
+CHART = "deploy/helm/quorate"
+
+
+def image(release):
+    return f"quorate-{release or 'new'}"
+
+
+class HelmReleases:
+    """Each node has the cluster of its name.  A replacement gets that cluster, and also its address
+    if `helm uninstall` has kept the Service."""
+
+    @staticmethod
+    def networks():
+        kubernetes.enter_network()
+        return [NET]
+
+    def __init__(self, world):
+        self.w = world
+        world.env["PATH"] = f"{world.options.peers}:{world.env['PATH']}"
+        world.env["KUBECONFIG"] = str(world.folder / "kube/config")
+        self.servers = kubernetes.ApiServers(world)
+        self.addresses = itertools.cycle(f"{NET}.{n}" for n in range(10, 200))
+        self.clusters = {}  # by name, like the next two
+        self.owners = {}  # the node whose data is on the volume
+        self.revisions = {}  # the release of quorate in each revision of the Helm release
+        self.started = {}  # for each running node, the size of its log before it started
+
+    def cluster(self, node):
+        if node.name not in self.clusters:
+            cluster = kubernetes.Cluster(self.w, node.name, self.servers.start(node.name))
+            self.clusters[node.name] = cluster
+            for release in self.w.options.programs:
+                cluster.add_image(image(release), self.image_files(cluster, release))
+        return self.clusters[node.name]
+
+    def image_files(self, cluster, release):
+        programs = [self.w.program(name, release) for name in ("quorate", "quorated")]
+        tools = [self.w.tools / "cut.so", self.w.tools / "skew.so", cluster.folder / "clock"]
+        wrappers = {f"usr/local/bin/{file.name}": HERE / "in_pod.sh" for file in programs}
+        return wrappers | {f"usr/local/lib/{file.name}": file for file in programs + tools}
+
+    # ---- Helm
+
+    def helm(self, node, verb, *words):
+        self.w.note(f"helm {verb} in {node.name}")
+        result = self.w.run("helm", verb, "quorate", *words, *self.at(node), "-n", NAMESPACE)
+        if result.status != 0:
+            raise Violation("L7", f"`helm {verb}` fails in {node.name}: {result.text}")
+
+    def chart_and_values(self, node):
+        """Programs in SOURCE/build/bin get the chart of that source, and others get ours."""
+        chart = self.w.options.programs[node.release].parent.parent / CHART
+        values = [f"trustDomain={TRUST_DOMAIN}", f"cluster={node.name}"]
+        values += [f"image.repository={image(node.release)}", *["witness=true"] * node.witness]
+        values += ["config.raft.election_ms=500", f"config.acme.http_port={web.PORT}"]
+        values += ["config.stop.wait_ms=0"]  # or a node that the quorum needs stays for 85 s
+        values += ["config.outside.crl_interval_s=2"] * (node.release != "1.0.0")
+        return [chart if chart.exists() else HERE.parents[1] / CHART, "--set", ",".join(values)]
+
+    def uninstall(self, node):
+        if self.revisions.pop(node.name, None):
+            self.helm(node, "uninstall")
+
+    def change_release(self, node):
+        """docs/how-to/upgrade.md.  The machine is off, so that the former release never starts."""
+        cluster, revisions = self.cluster(node), self.revisions[node.name]
+        cluster.power_off()
+        cluster.scale(1)
+        if not node.release:
+            self.helm(node, "upgrade", *self.chart_and_values(node), "--reset-then-reuse-values")
+        elif len(revisions) > 1:
+            self.helm(node, "rollback")
+        else:
+            self.helm(node, "upgrade", *self.chart_and_values(node))
+        revisions.append(node.release)
+
+    # ---- What commands are told
+
+    def create(self, node):
+        """docs/runbooks/disaster-recovery.md: a release whose pod waits on an empty volume."""
+        cluster = self.cluster(node)
+        if former := self.owners.get(node.name):
+            self.w.tool("cp", "-r", "--sparse=always", cluster.volume, f"volume-{former.number}")
+            cluster.delete_volume()
+            cluster.power_off()
+        self.owners[node.name] = node
+        self.set_clock(node, self.w.model.ahead_s)
+        if node.name not in self.revisions:
+            self.helm(node, "install", *self.chart_and_values(node), "--create-namespace")
+            self.revisions[node.name] = [node.release]
+        if not cluster.api("GET", BALANCER)["status"]["loadBalancer"]:
+            cluster.set_address(next(self.addresses))
+        node.address = cluster.address
+        self.scale_up(node)
+        cluster.wait(lambda: cluster.api("GET", CLAIM))
+        return self.at(node)
+
+    def init_options(self, node):
+        return self.create(node)
+
+    def at(self, node):
+        return ["--kube-context", node.name]
+
+    def journal(self, node):
+        """Of a volume that has been deleted, there is only the snapshot."""
+        return self.at(node) if self.owners[node.name] is node else [f"volume-{node.number}/node"]
+
+    def admit(self, node):
+        """docs/how-to/replace-node.md, step 3."""
+        w = self.w
+
+        def approved():
+            views = [w.monitor(member, "/v1/status") for member in w.model.quorum()]
+            members = [m for view in views if view.status == 200 for m in view.json()["members"]]
+            return any(m["cluster"] == node.name and m["state"] != "removed" for m in members)
+
+        self.uninstall(node)
+        words = ["issuer", "approve", node.name, *self.create(node), *commands.ROOT_KEY]
+        self.start(node)
+        try:
+            commands.change(w, *words, done=approved)
+        except Violation:
+            w.transcript += [f"log of {node.name}:", *self.log(node, 12)]
+            raise
+
+    def skip(self, index, first, others):
+        """docs/runbooks/poison-entry.md.  The command needs the entry, which only one node has."""
+        commands.do(self.w, "log", "skip", index, *self.at(first), *commands.ROOT_KEY)
+        for node in others:
+            skips = self.cluster(first).volume / "node/node/skips"
+            self.w.tool("cp", "-a", skips, self.cluster(node).volume / "node/node")
+
+    def move(self, node):
+        """docs/runbooks/address-change.md: the load balancer has a new address."""
+        node.address = next(self.addresses)
+        self.cluster(node).set_address(node.address)
+        return self.at(node)
+
+    def published(self, node):
+        """What a sidecar of its cluster mounts.  A witness node writes no ConfigMaps."""
+        if node.witness:
+            return [self.w.http(node, 8080, path).text for path in ("/bundle.pem", "/crl.pem")]
+        maps = self.cluster(node).api("GET", "/api/v1/namespaces/default/configmaps")["items"]
+        files = {name: text for each in maps for name, text in each.get("data", {}).items()}
+        return files.get("root-cert.pem", ""), files.get("ca-crl.pem", "")
+
+    # ---- The machine
+
+    def scale_up(self, node):
+        if self.revisions[node.name][-1] != node.release:
+            self.change_release(node)
+        self.cluster(node).scale(1)
+        self.cluster(node).power_on()
+
+    def start(self, node):
+        """After `init` or a restore, the pod is there already."""
+        release = f", {node.release}" * bool(node.release)
+        self.w.note(f"start {node.name} at {node.address}{release}")
+        self.started[node] = self.cluster(node).log.stat().st_size
+        self.scale_up(node)
+        node.running = True
+        node.starts += 1
+
+    def stop(self, node, how="stop"):
+        self.w.note(f"{how} {node.name}")
+        cluster, node.running = self.cluster(node), False
+        del self.started[node]
+        if how == "kill":
+            cluster.power_off()
+            cluster.api("DELETE", f"{POD}?gracePeriodSeconds=0")
+        cluster.scale(0)
+        cluster.power_on()
+        if not cluster.wait_until_gone(POD):
+            raise Violation("L3", f"{node.name} does not stop", node)
+
+    def set_cut(self, node, cut):
+        self.w.note(f"{'cut' if cut else 'heal'} the links of {node.name}")
+        node.cut, file = cut, self.cluster(node).volume / "cut"
+        file.touch() if cut else file.unlink()
+
+    def set_clock(self, node, ahead_s):
+        """Machines of removed nodes keep the right time, for their recovery pods."""
+        self.w.set_clock(self.cluster(node).folder / "clock", ahead_s)
+        for name in self.clusters.keys() - {n.name for n in self.w.model.nodes}:
+            self.w.set_clock(self.clusters[name].folder / "clock", self.w.model.ahead_s)
+
+    def log_from(self, node, offset):
+        text = self.cluster(node).log.read_bytes()[offset:].decode(errors="replace")
+        return re.sub(r"(?m)^cut\.so.*\n", "", text)
+
+    def log(self, node, lines):
+        return self.log_from(node, 0).splitlines()[-lines:]
+
+    def exited(self):
+        """kubelet.py starts such a node again, and says so in the log."""
+        for node, offset in self.started.items():
+            log = self.log_from(node, offset)
+            if end := re.search(r"(?m)^(?:(.*)\n)?quorated: ended with (.*)", log):
+                why = f"exit status {end[2]}: {end[1]}"
+                yield Violation("L3", f"{node.name} does not run: {why}", node)
+
+    def close(self):
+        for cluster in self.clusters.values():
+            cluster.power_off()
+        self.servers.close()
