@@ -261,7 +261,8 @@ bool ca_issuer_signs(
 /* Has it a kind of key that Istio cannot use? */
 bool ca_issuer_doors_only(const struct ca_issuer *is);
 /* Has the same node, or istiod, a newer one when it ends? */
-bool ca_issuer_followed(const struct ca_view *v, const struct ca_issuer *is);
+bool ca_issuer_followed(
+    const struct ca_view *v, const struct ca_issuer *is, uint64_t now_s);
 const struct ca_operator *ca_view_operator(
     const struct ca_view *v, struct span spki);
 const struct ca_crl *ca_view_crl(

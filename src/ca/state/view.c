@@ -343,14 +343,18 @@ static bool is_newer(const struct ca_issuer *a, const struct ca_issuer *b)
 				  : a->not_after_s > b->not_after_s;
 }
 
-bool ca_issuer_followed(const struct ca_view *v, const struct ca_issuer *is)
+bool ca_issuer_followed(
+    const struct ca_view *v, const struct ca_issuer *is, uint64_t now_s)
 {
+	/* A gap in the past no longer matters. */
+	uint64_t by_s = is->not_after_s > now_s ? is->not_after_s : now_s;
+
 	for (size_t i = 0; i < v->issuers_n; i++) {
 		const struct ca_issuer *next = &v->issuers[i];
 
 		if (next->state == CA_ISSUER_ACTIVE && next->node == is->node &&
 		    span_eq(next->name, is->name) && is_newer(next, is) &&
-		    next->not_before_s <= is->not_after_s)
+		    next->not_before_s <= by_s)
 			return true;
 	}
 	return false;

@@ -126,7 +126,8 @@ static void add_issuer(
 	}
 	if (ca_issuer_signs(v, is, t->now_s) && c != NULL && c->number != 0)
 		add(t, END_CRL, is->name, is->node, c->next_s);
-	if (is->state != CA_ISSUER_ACTIVE || ca_issuer_followed(v, is))
+	if (is->state != CA_ISSUER_ACTIVE ||
+	    ca_issuer_followed(v, is, t->now_s))
 		return;
 	/* One that has ended is missed where its node still is. */
 	if (n != NULL && !n->removed)
