@@ -107,7 +107,9 @@ def reasons_to_refuse(model, node, workload=None, parent=None, **_):
     for r in model.blocks_of(workload) if workload else ():
         yield "blocked|revoked", node in r.held_by
     if parent and (parent.covered_by or parent.perhaps_by):
-        yield "revoked", any(r.logged and node in r.held_by for r in parent.covered_by)
+        # A node leaves a revoked issuer out of the CAs with which it verifies clients.
+        unknown = "|unable to get local issuer" * any(r.kind == "issuer" for r in parent.covered_by)
+        yield "revoked" + unknown, any(r.logged and node in r.held_by for r in parent.covered_by)
 
 
 def serves(w, protocol, node, **what):
