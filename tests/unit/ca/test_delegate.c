@@ -156,7 +156,7 @@ TEST(a_replay_knows_it_by_the_name_of_its_cluster)
 static bool followed(void)
 {
 	struct ca_view *v = world_view(&w);
-	bool is = ca_issuer_followed(v, ca_view_issuer(v, key_id));
+	bool is = ca_issuer_followed(v, ca_view_issuer(v, key_id), 0);
 
 	ca_view_unref(v);
 	return is;
