@@ -3,7 +3,7 @@
 import re
 
 from .. import clients, hsm
-from ..commands import ROOT_KEY, change, do
+from ..commands import ROOT_KEY, approve, attempt, change, do, failed, request_in
 from ..model import Operator
 from ..violation import Violation
 
@@ -59,6 +59,26 @@ def lower_signatures(w):
     m.signatures = 1
     change(w, "policy", "set", "--admin-signatures", 2)
     m.signatures = 2
+
+
+def can_overtake(m):
+    level_8 = m.finalized and m.asks_acknowledgment
+    return level_8 and m.signatures > 1 and m.quorum() and {"cluster": ["green", "blue"]}
+
+
+def overtake_request(w, cluster):
+    """A request waits while another is applied.  Only a change of the same object voids it."""
+    words = ["cluster", "set", "blue", "--alias", f"alias-{w.model.fresh_number()}"]
+    result = attempt(w, *words)
+    if not (request := request_in(result)):
+        raise failed(words, result)
+    change(w, "cluster", "set", cluster, "--alias", f"alias-{w.model.fresh_number()}")
+    if cluster != "blue":
+        result = approve(w, request, words, None)
+        if result.status != 0:
+            raise failed(words, result)
+    elif "changed after" not in (result := do(w, "sign", request, allow=(1,))).err:
+        raise failed(words, result)
 
 
 def can_acknowledge(m):

@@ -18,6 +18,8 @@ SUBJECT = "CN=Mesh CA,O=Example Corp"
 
 def can_init(m):
     inputs = {"issuer_urls": ["no", "yes"], "partitioned": ["no", "yes"]}
+    if m.config["origin"] == "new":
+        inputs["root_key"] = ["with-admin", "apart"]
     if m.config["root"] != "self-signed":
         inputs["template"] = list(TEMPLATES)
     if m.config["root"].endswith("-anchor"):
@@ -25,7 +27,7 @@ def can_init(m):
     return inputs
 
 
-def init(w, issuer_urls, partitioned, template="plain", options="twice"):
+def init(w, issuer_urls, partitioned, template="plain", options="twice", root_key="with-admin"):
     m, config = w.model, w.config
     w.release = None if m.finalized else config["origin"]
     m.level_7, m.partitioned = w.release != "1.0.0", partitioned == "yes"
@@ -35,6 +37,8 @@ def init(w, issuer_urls, partitioned, template="plain", options="twice"):
     words += [*ROOT_KEY, "--cheap-sealing", *hsm.option(w, "--operator-key", "admin")]
     if config["root"] != "adopted":
         words += hsm.option(w, "--root-key", "root-1")
+    if root_key == "apart" and supports(w, "init", "--root-key-dir"):
+        words += ["--root-key-dir", "safe"]
     policy = policy_options(w, issuer_urls)
     if config["root"] == "self-signed":
         do(w, *words, *policy)
