@@ -1,6 +1,6 @@
 #!/bin/bash
 # The lifecycle test's slow lane: every procedure on nodes of the Helm chart, with
-# Envoy and rustls-webpki among the verifiers.  About three minutes.
+# Envoy and rustls-webpki among the verifiers.  About 190 s of CPU time.
 # usage: tests/lifecycle/slow.sh [option of tests/lifecycle/run...]
 set -u -o pipefail
 # shellcheck source=tests/lib.sh
