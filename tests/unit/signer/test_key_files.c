@@ -316,6 +316,12 @@ TEST(the_key_generator_is_asked_once_and_a_wrong_answer_means_that_it_is_gone)
 	    E_CONFLICT, "has exited");
 	REFUSED(rsa_store_unused(store, CA_KEY_RSA2048, &v, unused, &err),
 	    E_TIMEOUT, "not been generated");
+	assert_true(
+	    write(pair[1], &(struct keygen_answer){0}, sizeof(wrong) - 1) > 0);
+	REFUSED(rsa_store_unused(store, CA_KEY_RSA2048, &v, unused, &err),
+	    E_CONFLICT, "has exited");
+	REFUSED(rsa_store_unused(store, CA_KEY_RSA2048, &v, unused, &err),
+	    E_TIMEOUT, "not been generated");
 	close(pair[1]); /* with a request unread, so the next read fails */
 	REFUSED(rsa_store_unused(store, CA_KEY_RSA2048, &v, unused, &err),
 	    E_CONFLICT, "has exited");

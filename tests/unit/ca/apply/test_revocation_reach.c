@@ -398,6 +398,27 @@ TEST(clients_may_fill_half_of_the_meshs_crls_whatever_the_shared_ones_have)
 	APPLY(withdrawal(lasting));
 }
 
+TEST(each_issuers_revocations_count_once)
+{
+	struct ca_entry *leaf = APPLIED(door_leaf());
+
+	revoked_before(1, CA_CRL_ENTRIES_MAX / 5, UINT32_MAX);
+	revoked_before(2, CA_CRL_ENTRIES_MAX / 5, UINT32_MAX);
+	APPLY(withdrawal(leaf));
+}
+
+TEST(level_7_writes_no_row_for_a_repeated_block)
+{
+	struct sha256 before;
+
+	c = cmd_revoke_all(CA_REVOKE_NAMESPACE, "pay");
+	ORDER(c);
+	sha256_init(&w.ca->effect);
+	memcpy(&before, &w.ca->effect, sizeof(before));
+	MUST(admin_run(w.ca, &c, &w.result, &err));
+	assert_memory_equal(&w.ca->effect, &before, sizeof(before));
+}
+
 TEST(the_meshs_crls_share_that_half)
 {
 	struct ca_entry *leaf = APPLIED(door_leaf());
