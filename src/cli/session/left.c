@@ -141,7 +141,7 @@ static bool is_in_use(const struct ca_view *v, const struct ca_issuer *is)
 	    ca_view_issuer_named(v, is->name, now_ms / 1000);
 
 	if (is->state != CA_ISSUER_ACTIVE || is->not_before_s > now_ms / 1000 ||
-	    ca_view_node(v, is->node) == NULL)
+	    ca_is_delegated(is) || ca_is_shared(is))
 		return false;
 	return newest == NULL || newest == is ||
 	       newest->state != CA_ISSUER_ACTIVE ||

@@ -1,5 +1,6 @@
 #include "desk.h"
 
+#include "cli/term/output.h"
 #include "cli/session/session.h"
 
 char desk_top[SCRATCH_MAX];
@@ -138,8 +139,30 @@ enum code __wrap_session_trust(
 enum code __wrap_session_view(struct session *s, json_t **out, struct err *e);
 enum code __wrap_session_confirm(struct session *s, struct err *e);
 
+static void take_active_issuers(const json_t *shown, struct ca_view *view)
+{
+	static struct ca_issuer issuers[8];
+	const json_t *row;
+	size_t i;
+
+	view->issuers = issuers;
+	view->issuers_n = 0;
+	json_array_foreach(json_object_get(shown, "issuers"), i, row)
+	{
+		struct ca_issuer is = {.node = output_number(row, "node"),
+		    .name = span_str(output_string(row, "name")),
+		    .state = CA_ISSUER_ACTIVE};
+
+		if (view->issuers_n < ROWS(issuers) &&
+		    strcmp(output_string(row, "state"), "active") == 0 &&
+		    hex_decode(is.key_id, sizeof(is.key_id),
+			output_string(row, "key_id"), NULL) == E_OK)
+			issuers[view->issuers_n++] = is;
+	}
+}
+
 /* As /v1/view has them, without certificates. */
-static void take_bundles(struct session *s, struct ca_view *view)
+static void take_shown(struct session *s, struct ca_view *view)
 {
 	static struct ca_bundle bundles[4];
 	static json_t *shown;
@@ -150,6 +173,7 @@ static void take_bundles(struct session *s, struct ca_view *view)
 	(void)get(s, "/v1/view", &text);
 	json_decref(shown);
 	shown = json_loadb((const char *)text.p, text.len, 0, NULL);
+	take_active_issuers(shown, view);
 	view->bundles = bundles;
 	view->bundles_n = 0;
 	json_array_foreach(json_object_get(shown, "bundles"), i, row)
@@ -169,7 +193,7 @@ enum code __wrap_session_trust(
 	static struct ca_profile web; /* as in desk.h */
 	static struct buf root, crl;
 
-	take_bundles(s, &view);
+	take_shown(s, &view);
 	web = (struct ca_profile){.name = span_str("web"),
 	    .clusters = {span_str("east")},
 	    .clusters_n = 1,

@@ -580,7 +580,7 @@ TEST(a_pods_text_reaches_neither_the_terminal_nor_the_shell)
 
 	add_pod("{'name':'deployment/$(id)\\u001b','ca_address':'\\u001b[2J'}");
 	finds("ca-address");
-	command_has(0, 0, "restart 'deployment/$(id)'$'\\x1b'''");
+	command_has(0, 0, "restart 'deployment/$(id)'\"$(printf '\\033')\"''");
 	text = printed(true);
 	assert_null(strchr(text, '\033'));
 	free(text);
