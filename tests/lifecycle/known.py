@@ -54,8 +54,9 @@ KNOWN = [
     ),
     Failure(
         "offline-clock-trusted",
-        "a node without a quorum signs certificates by a clock that has jumped",
-        r"L5: the new .* does not verify: .*not yet valid|L5: .* is ready with a wrong clock",
+        "a node without a quorum signs, and closes its window, by a clock that has jumped",
+        r"L5: the new .* does not verify: .*not yet valid|L5: .* is ready with a wrong clock"
+        r"|L5: .* has a wrong clock, and says: no quorum, and the offline window has closed",
         lambda w, _: w.steps[-1].name == "step-clock" and not w.model.whole(),
     ),
     Failure(
