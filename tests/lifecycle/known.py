@@ -70,7 +70,7 @@ KNOWN = [
         "renewal-drops-crl",
         "a renewal under a rekeyed CA or into another CRL partition drops a CRL that is in use",
         r"L1: .* is refused .*(unable to get certificate CRL|different CRL scope)"
-        r"|L2: .* revoked by \['corporate'\], passes",
+        r"|L2: .* revoked by .*'corporate'\], passes",
         crl_replaced,
     ),
     Failure(

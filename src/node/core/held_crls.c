@@ -157,7 +157,7 @@ enum code held_crls_offer(
 
 	*facts = (struct ca_crl_facts){0};
 	/* A CRL from the future would pass, and could not be replaced. */
-	if (atomic_load(&n->clock.is_off))
+	if (atomic_load(&n->clock.seems_wrong))
 		return err_set(e, E_UNAVAILABLE,
 		    "this node's clock is wrong (docs/runbooks/clock-skew.md)");
 	pthread_mutex_lock(&n->held_crls.writing);

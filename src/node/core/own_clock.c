@@ -209,6 +209,10 @@ void own_clock_watch(struct node *n)
 {
 	clock_fault(n, n->clock.off, sizeof(n->clock.off));
 	atomic_store(&n->clock.is_off, own_clock_fault(n)[0] != '\0');
+	atomic_store(&n->clock.seems_wrong,
+	    atomic_load(&n->clock.is_off) &&
+		(!n->clock.doubted || n->clock.has_jumped ||
+		    n->clock.behind_ms != 0));
 	/* A doubt ends by itself soon: each start begins with one. */
 	if (n->clock.told == (n->clock.off[0] != '\0') ||
 	    (n->clock.doubted && n->clock.behind_ms == 0))

@@ -12,6 +12,8 @@ struct peer;
 struct own_clock {          /* this node's, against its peers' */
 	char off[200];      /* why its time stamps nothing; empty: it does */
 	atomic_bool is_off; /* the same, for other threads */
+	/* The same, unless the peers are merely silent since start-up. */
+	atomic_bool seems_wrong;
 	int64_t behind_ms;  /* against the peers' median */
 	int64_t lead_ms;    /* time of day minus monotonic, last */
 	uint64_t jumped_ms; /* monotonic; 0: never */

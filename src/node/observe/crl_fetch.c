@@ -274,7 +274,7 @@ static enum code run_sources(
 	f->trust_index = v->trust_index;
 	for (size_t i = 0; i < v->links_n; i++)
 		if (!v->links[i].repeats && is_due(&f->sources[i]) &&
-		    !atomic_load(&f->n->clock.is_off))
+		    !atomic_load(&f->n->clock.seems_wrong))
 			run_link(f, v, i);
 	return verdict(f, v, e);
 }

@@ -72,7 +72,8 @@ def verdicts_agree(w):
             if refused is False and refusals(said):
                 yield Violation("L1", f"{c.name} is refused {where}: {refusals(said)}", c)
             elif refused and not all(said.values()):
-                kinds = [r.kind for r in c.covered_by] or ["corporate"]
+                kinds = [r.kind for r in c.covered_by]
+                kinds += ["corporate"] * (c.subordinate in model.corporate_revoked)
                 yield Violation("L2", f"{c.name}, revoked by {kinds}, passes {accepts} {where}", c)
             elif c.covered_by and not accepts:
                 c.refused_by.add(node)
