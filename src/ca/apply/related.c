@@ -164,6 +164,8 @@ static void of_new_issuer(struct footprint *f, uint64_t node)
 {
 	writes(f, numbered(ISSUERS, node));
 	reads(f, node == CA_NODE_SHARED ? all(NODE) : numbered(NODE, node));
+	if (node == CA_NODE_SHARED)
+		reads(f, all(ISSUING));
 	reads(f, all(ROOT));
 	reads(f, all(POLICY));
 }

@@ -688,7 +688,7 @@ enum code apply_lift(struct ca *ca, const struct ca_view *v,
 		return refuse(out, CA_STALE,
 		    "the %s was blocked again at log index %llu, after this "
 		    "lift was requested; review that with `quorate audit` "
-		    "before you request another lift",
+		    "before you request another, with this release's command",
 		    revoke_word(c->by), (unsigned long long)was.index);
 	/* What is not revoked yet would renew itself. */
 	sha256_of(r.hash, c->what);
