@@ -227,11 +227,24 @@ clock_make() {
 		export SKEW_FILE=$T/clock LD_PRELOAD=$B/tests/skew.so
 }
 
-clock_set() { # seconds ahead: little-endian microseconds
-	local hex i bytes=
-	printf -v hex %016x $(($1 * 1000000))
-	for i in 14 12 10 8 6 4 2 0; do bytes+="\\x${hex:i:2}"; done
-	printf '%b' "$bytes" | dd of="$T/clock" conv=notrunc status=none
+# Forwards, time passes.  Backwards, the clock steps.
+clock_set() { # seconds-ahead [file]
+	local file=${2:-$T/clock} us=$(($1 * 1000000)) was=0 passed=0
+	[ ! -s "$file" ] || read -r was passed < <(od -An -td8 "$file")
+	clock_write "$file" "$us" $((passed + (us > was ? us - was : 0)))
+}
+
+clock_step() { # seconds-ahead [file]: no time passes
+	clock_write "${2:-$T/clock}" $(($1 * 1000000))
+}
+
+clock_write() { # file microseconds...: little-endian
+	local us hex i bytes=
+	for us in "${@:2}"; do
+		printf -v hex %016x "$us"
+		for i in 14 12 10 8 6 4 2 0; do bytes+="\\x${hex:i:2}"; done
+	done
+	printf '%b' "$bytes" | dd of="$1" bs=16 iflag=fullblock conv=notrunc status=none
 }
 
 # One bit: the byte is another one then, whatever it was.

@@ -1,8 +1,9 @@
 /* A clock that is wrong: preloaded, it adds to the time of day what the file
  * SKEW_FILE holds (int64_t, microseconds, little-endian), which may change
- * while the program runs.  The monotonic clock is left alone.  libfaketime
- * would read its file when asked for the time, which the signer's sandbox does
- * not allow. */
+ * while the program runs.  A second number, if there is one, is added to the
+ * time since boot: that much has really passed, as on a machine that slept.
+ * The monotonic clock is left alone.  libfaketime would read its file when
+ * asked for the time, which the signer's sandbox does not allow. */
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -30,7 +31,7 @@ __attribute__((constructor)) static void skew_open(void)
 	    RTLD_NEXT, "clock_gettime");
 	if (fd < 0)
 		return;
-	p = mmap(NULL, sizeof(*skew_us), PROT_READ, MAP_SHARED, fd, 0);
+	p = mmap(NULL, 2 * sizeof(*skew_us), PROT_READ, MAP_SHARED, fd, 0);
 	close(fd);
 	if (p != MAP_FAILED)
 		skew_us = p;
@@ -45,10 +46,11 @@ int clock_gettime(clockid_t clock, struct timespec *out)
 	if (real_gettime(clock, out) != 0)
 		return -1;
 	if (skew_us == NULL ||
-	    (clock != CLOCK_REALTIME && clock != CLOCK_REALTIME_COARSE))
+	    (clock != CLOCK_REALTIME && clock != CLOCK_REALTIME_COARSE &&
+		clock != CLOCK_BOOTTIME))
 		return 0;
 	us = (int64_t)out->tv_sec * 1000000 + out->tv_nsec / 1000 +
-	     atomic_load(skew_us);
+	     atomic_load(&skew_us[clock == CLOCK_BOOTTIME]);
 	out->tv_sec = us / 1000000;
 	out->tv_nsec = us % 1000000 * 1000;
 	return 0;

@@ -12,6 +12,11 @@
 #include "base/metrics.h"
 
 #define CLOCK_OFF_MS 5000
+/* After a smaller step, new certificates are still valid by the former time. */
+#define STEP_MS (CA_BACKDATE_S * 1000LL * 3 / 4)
+/* A new time that lasts so long was a correction, as far as a lone node can
+ * tell. */
+#define STEP_LASTS_MS (10 * 60 * 1000ULL)
 
 static int compare_offsets(const void *a, const void *b)
 {
@@ -96,8 +101,52 @@ static const struct peer *needed_and_behind(const struct node *n)
 	return takers > st.conf.voters_n / 2 ? NULL : behind;
 }
 
+static int64_t step_ms(const struct own_clock *c)
+{
+	return (int64_t)(clock_unix_ms() - clock_boot_ms()) - c->steady_lead_ms;
+}
+
+/* A step back from a time that nobody has confirmed is most likely its
+ * correction, and can only shorten certificates. */
+static bool is_suspect(const struct own_clock *c, int64_t step)
+{
+	return step > STEP_MS || (step < -STEP_MS && c->confirmed);
+}
+
+static bool has_lasted(const struct own_clock *c)
+{
+	return clock_mono_ms() - c->jumped_ms >= STEP_LASTS_MS;
+}
+
+uint64_t own_clock_steady_ms(const struct node *n)
+{
+	int64_t step = step_ms(&n->clock);
+
+	return clock_unix_ms() -
+	       (is_suspect(&n->clock, step) ? (uint64_t)step : 0);
+}
+
+/* step was read before the check for a jump, which has therefore seen it. */
+static void follow_step(struct node *n, int64_t step)
+{
+	struct own_clock *c = &n->clock;
+	bool was_behind_log =
+	    clock_boot_ms() + (uint64_t)c->steady_lead_ms + STEP_MS <
+	    ca_time_ms(n->ca);
+
+	if (!c->doubted) {
+		c->confirmed = true;
+	} else if (llabs((long long)step) > STEP_MS) {
+		if (!has_lasted(c) && !was_behind_log)
+			return;
+		c->confirmed = false;
+	}
+	c->steady_lead_ms += step;
+}
+
 void own_clock_start(struct node *n)
 {
+	n->clock.steady_lead_ms = (int64_t)(clock_unix_ms() - clock_boot_ms());
 	n->clock.lead_ms = (int64_t)(clock_unix_ms() - clock_mono_ms());
 }
 
@@ -149,6 +198,7 @@ static const char *doubt_text(const struct own_clock *c)
 static void clock_fault(struct node *n, char *why, size_t size)
 {
 	uint64_t now_ms = clock_unix_ms(), log_ms = ca_time_ms(n->ca);
+	int64_t step = step_ms(&n->clock);
 	const struct peer *p;
 
 	clock_jump(n);
@@ -160,6 +210,7 @@ static void clock_fault(struct node *n, char *why, size_t size)
 		metric_set(M_clock_offset,
 		    (uint64_t)llabs((long long)n->clock.behind_ms));
 	}
+	follow_step(n, step);
 	why[0] = '\0';
 	if (n->clock.doubted && n->clock.behind_ms == 0)
 		snprintf(why, size, "%s", doubt_text(&n->clock));
@@ -186,23 +237,37 @@ static void clock_fault(struct node *n, char *why, size_t size)
 		    (unsigned long long)p->id);
 }
 
+/* Nobody is there to confirm the time.  The window bounds a clock that is
+ * ahead, and the log one that is behind. */
+static const char *lone_fault(const struct node *n)
+{
+	const struct own_clock *c = &n->clock;
+	uint64_t latest_ms = clock_unix_ms() + 2 * NODE_STAMP_OFF_MS;
+
+	if (ca_time_ms(n->ca) > latest_ms)
+		return "this node's clock is behind the log's latest "
+		       "timestamp: "
+		       "it issues nothing until the clock is corrected; check "
+		       "NTP (docs/runbooks/clock-skew.md)";
+	if (is_suspect(c, step_ms(c)))
+		return "this node's clock jumped without a quorum: it issues "
+		       "nothing for ten minutes, or until the clock is "
+		       "corrected; if the new time is right, restart it "
+		       "(docs/runbooks/clock-skew.md)";
+	if (n->offline.newest_ms > latest_ms && !c->has_jumped &&
+	    !has_lasted(c))
+		return "this node's clock is behind its own last record: it "
+		       "issues nothing for ten minutes, or until the clock is "
+		       "corrected; check NTP (docs/runbooks/clock-skew.md)";
+	return "";
+}
+
 const char *own_clock_fault(const struct node *n)
 {
-	uint64_t known_ms;
-
 	if (n->offline.since_ms == 0 || !n->clock.doubted ||
 	    n->clock.behind_ms != 0)
 		return n->clock.off;
-	/* Nobody is there to confirm it.  The window bounds a clock that is
-	 * ahead. */
-	known_ms = ca_time_ms(n->ca);
-	if (n->offline.newest_ms > known_ms)
-		known_ms = n->offline.newest_ms;
-	if (known_ms <= clock_unix_ms() + 2 * NODE_STAMP_OFF_MS)
-		return "";
-	return "this node's clock is behind its own last record: it issues "
-	       "nothing until the clock is corrected; check NTP "
-	       "(docs/runbooks/clock-skew.md)";
+	return lone_fault(n);
 }
 
 void own_clock_watch(struct node *n)

@@ -20,14 +20,20 @@ struct own_clock {          /* this node's, against its peers' */
 	bool doubted;       /* it jumped, and no peer has said since */
 	bool has_jumped;    /* false: jumped_ms is the node's start */
 	bool told;          /* an event says that it is off */
+	/* Time of day minus time since boot, before any step that is in doubt.
+	 * Sleep does not change it. */
+	int64_t steady_lead_ms;
+	bool confirmed; /* a peer has agreed with that */
 };
 
 /* Before the mesh starts: its timers go by the time of day. */
 void own_clock_start(struct node *n);
 void own_clock_watch(struct node *n); /* sets n->clock */
 /* Why its clock keeps this node from issuing; empty: it does not.  An offline
- * node needs no peer to confirm it. */
+ * node needs no peer to confirm it, but waits for a step to be undone. */
 const char *own_clock_fault(const struct node *n);
+/* Unix time, without a step that this node still expects to be undone. */
+uint64_t own_clock_steady_ms(const struct node *n);
 /* May this node stamp what it is about to propose?  E_UNAVAILABLE. */
 enum code own_clock_check(struct node *n, struct err *e) MUST_CHECK;
 /* Do this node and that peer take what the other stamps? */

@@ -255,6 +255,13 @@ struct heard {
 
 static bool chain_holds(const struct api_cert *a, const struct ca_view *v);
 
+/* It was dated by a clock that was ahead. */
+static bool is_premature(const struct node *n)
+{
+	return n->api_cert->not_before_s > clock_unix_ms() / 1000 &&
+	       own_clock_fault(n)[0] == '\0';
+}
+
 /* Another node may answer with a certificate that it made for us long ago. */
 static bool is_better(const struct node *n, struct span chain)
 {
@@ -272,7 +279,7 @@ static bool is_better(const struct node *n, struct span chain)
 	ERR_clear_error();
 	return end_s > a->not_after_s ||
 	       (end_s > clock_unix_ms() / 1000 &&
-		   (renamed || !chain_holds(a, n->view)));
+		   (renamed || is_premature(n) || !chain_holds(a, n->view)));
 }
 
 static void heard_run(struct node *n, struct task *t)
@@ -416,7 +423,7 @@ static bool is_due(struct node *n)
 {
 	struct api_cert *a = n->api_cert;
 
-	return a->not_after_s == 0 ||
+	return a->not_after_s == 0 || is_premature(n) ||
 	       clock_unix_ms() / 1000 >=
 		   a->not_before_s + (a->not_after_s - a->not_before_s) / 2 ||
 	       !chain_holds(a, n->view) || is_left_behind(n) ||

@@ -78,6 +78,60 @@ static void start_and_jump(int64_t jump_ms)
 	n->clock.doubted = false; /* for the next test */
 }
 
+#define HOUR_MS 3600000LL
+
+/* What an offline node says after its clock has moved by so much. */
+static const char *after_step(int64_t ms)
+{
+	const char *fault;
+
+	n->clock.lead_ms -= ms;
+	n->clock.steady_lead_ms -= ms;
+	n->offline.since_ms = 1;
+	log_ahead(-24 * HOUR_MS);
+	own_clock_watch(n);
+	fault = own_clock_fault(n);
+	ca_close(n->ca);
+	mem_free(&mem);
+	n->offline.since_ms = 0;
+	return fault;
+}
+
+TEST(an_offline_node_waits_for_a_step_to_be_undone)
+{
+	start_and_jump(0);
+	assert_string_equal(after_step(0), "");
+	assert_string_equal(after_step(60000), "");
+	for (int64_t ms = -8 * HOUR_MS; ms <= 8 * HOUR_MS; ms += 16 * HOUR_MS) {
+		assert_non_null(strstr(after_step(ms), "clock jumped"));
+		assert_true(llabs((long long)(clock_unix_ms() -
+					      own_clock_steady_ms(n)) -
+				  ms) < 60000);
+		assert_string_equal(after_step(-ms), "");
+	}
+	n->clock.doubted = false;
+}
+
+TEST(a_step_that_lasts_is_accepted_and_so_is_its_correction)
+{
+	start_and_jump(0);
+	assert_string_equal(after_step(0), "");
+	assert_non_null(strstr(after_step(8 * HOUR_MS), "clock jumped"));
+	n->clock.jumped_ms -= 9 * 60000;
+	assert_non_null(strstr(after_step(0), "clock jumped"));
+	n->clock.jumped_ms -= 60000;
+	assert_string_equal(after_step(0), "");
+	assert_string_equal(after_step(-8 * HOUR_MS), "");
+	n->clock.doubted = false;
+}
+
+TEST(a_step_from_before_the_logs_time_is_a_correction)
+{
+	start_and_jump(0);
+	assert_string_equal(after_step(25 * HOUR_MS), "");
+	n->clock.doubted = false;
+}
+
 /* A wrong peer address and a removed node both look like this. */
 TEST(silent_peers_at_start_up_are_not_blamed_on_the_clock)
 {
