@@ -137,7 +137,8 @@ static void tell_share(struct audit_event *ev, const struct ca_share *s)
 		    (unsigned long long)s->from, (unsigned long long)s->to);
 }
 
-static void tell_upstream_crl(struct audit_event *ev, struct span der)
+static void tell_whole_crl(
+    struct audit_event *ev, struct span der, const char *what)
 {
 	struct pki_summary crl;
 	uint8_t sum[SHA256_LEN];
@@ -148,7 +149,7 @@ static void tell_upstream_crl(struct audit_event *ev, struct span der)
 	json_set(ev->data, "this_update", json_time_s(crl.from_s));
 	json_set(ev->data, "next_update", json_time_s(crl.until_s));
 	json_set(ev->data, "sha256", json_hex(sum, sizeof(sum)));
-	buf_printf(&ev->message, "a CRL of the corporate CA \"%s\"", crl.name);
+	buf_printf(&ev->message, "%s \"%s\"", what, crl.name);
 }
 
 static void tell_kind(struct audit_event *ev, const struct ca_record *r,
@@ -186,7 +187,12 @@ static void tell_kind(struct audit_event *ev, const struct ca_record *r,
 		break;
 	case CA_UPSTREAM_CRL:
 		ev->type = applied ? AUDIT_CORPORATE_CRL : AUDIT_ENTRY;
-		tell_upstream_crl(ev, en->u.upstream_crl);
+		tell_whole_crl(
+		    ev, en->u.upstream_crl, "a CRL of the corporate CA");
+		break;
+	case CA_OFFLINE_CRL:
+		tell_whole_crl(ev, en->u.offline_crl,
+		    "a CRL that was signed without a quorum by");
 		break;
 	case CA_RESPONDER: tell_responder(ev, &en->u.responder); break;
 	case CA_LOGOUT: tell_logout(ev, &en->u.logout); break;

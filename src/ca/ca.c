@@ -16,6 +16,7 @@
 
 #include "ca/apply/import.h"
 #include "ca/apply/logout.h"
+#include "ca/apply/offline_crl.h"
 #include "ca/apply/oversight.h"
 #include "ca/apply/shared.h"
 #include "ca/apply/upstream.h"
@@ -51,6 +52,8 @@ static enum code dispatch(struct ca *ca, const struct ca_entry *en,
 	case CA_ADMIN: return apply_admin(ca, &en->u.admin, raw, row, out, e);
 	case CA_FREEZE_CRL: return apply_freeze(ca, &en->u.freeze_crl, out, e);
 	case CA_SIGN_CRL: return apply_sign_crl(ca, &en->u.sign_crl, out, e);
+	case CA_OFFLINE_CRL:
+		return apply_offline_crl(ca, en->u.offline_crl, out, e);
 	case CA_MARK: return apply_mark(ca, en->u.mark, out, e);
 	case CA_ACME: return apply_acme(ca, en, out, e);
 	case CA_RESPONDER: return apply_responder(ca, &en->u.responder, out, e);

@@ -58,6 +58,9 @@ struct ca_crypto {
 	 * the signature of *out; that and *tbs borrow from crl. */
 	bool (*issuer_crl)(struct span crl, struct span issuer,
 	    struct ca_crl *out, struct span *tbs, struct err *why);
+	/* The entries of such a TBSCertList; *rows is for free(). */
+	enum code (*crl_rows)(struct span tbs, struct ca_revoked **rows,
+	    size_t *n, struct err *e);
 	/* Can cert be a trust anchor: a CA certificate? */
 	bool (*anchor)(void *ctx, struct span cert, struct err *why);
 	/* Append the TBSCertList (RFC 5280 §5.1.2) of these rows; false if it
@@ -188,6 +191,7 @@ struct ca_view {
 	struct ca_upstream upstream; /* the corporate CAs above the root */
 	struct ca_upstream_crl *upstream_crls;
 	size_t upstream_crls_n;
+	struct span held_crls; /* only in a struct crl_overlay */
 	struct ca_crl_link links[CA_CRL_LINKS_MAX]; /* the root's come first */
 	size_t links_n;
 	struct span roots; /* SHA-256 of each so far, one after the other */
@@ -471,6 +475,14 @@ enum code ca_replay_judge(struct ca_replay *r, uint64_t index, struct span row,
 
 /* E_OK while a revocation goes on in portions; otherwise E_NOTFOUND. */
 enum code ca_revoking(const struct ca *ca, struct err *e) MUST_CHECK;
+/* Does all of its portions now.  No entry does that, so the caller must discard
+ * the state. */
+enum code ca_revoking_finish(struct ca *ca, struct err *e) MUST_CHECK;
+/* The issuer's revoked certificates that are unexpired at that time, in the
+ * order of serials; *rows is for free(). */
+enum code ca_revoked_alive(const struct ca *ca,
+    const uint8_t issuer[CA_KEY_ID_LEN], uint64_t now_s,
+    struct ca_revoked **rows, size_t *n, struct err *e) MUST_CHECK;
 /* The rows a CRL of this issuer would have now; *rows is for free(). */
 enum code ca_crl_rows(const struct ca *ca, const uint8_t issuer[CA_KEY_ID_LEN],
     struct ca_revoked **rows, size_t *n, struct err *e) MUST_CHECK;

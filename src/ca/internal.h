@@ -407,6 +407,9 @@ enum code apply_sign_crl(struct ca *ca, const struct ca_sign_crl *s,
 /* The one CRL of a delegated issuer, which signed it beforehand. */
 enum code crl_for_life(struct ca *ca, const struct ca_issuer *is,
     struct span signature, struct ca_result *out, struct err *e) MUST_CHECK;
+/* An offline CRL becomes the issuer's signed one, and the next is due. */
+enum code crl_replace(struct ca *ca, const uint8_t issuer[CA_KEY_ID_LEN],
+    const struct ca_crl *facts, struct span tbs, struct err *e) MUST_CHECK;
 /* Another leaf of this issuer is revoked: its CRL is due. */
 enum code crl_dirty(
     struct ca *ca, struct span issuer, struct err *e) MUST_CHECK;

@@ -43,6 +43,7 @@
 #define DATADIR_PEERS "node/peers.json"
 #define DATADIR_JOIN "node/join.json"
 #define DATADIR_SHUN "node/shun.bin"
+#define DATADIR_OFFLINE_CRLS "node/offline-crls.der" /* not logged yet */
 #define DATADIR_HELD_CRLS "node/corporate-crls.der" /* not logged yet */
 #define DATADIR_MESH_KEY "node/mesh.key"
 #define DATADIR_API_KEY "node/api.key"

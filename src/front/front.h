@@ -250,8 +250,11 @@ struct front_ops {
 	/* As held_crls_offer of src/node.  Blocks for a sync. */
 	enum code (*offer_crl)(void *ctx, struct span der,
 	    struct ca_crl_facts *facts, struct err *e);
-	/* Appends the corporate CRLs that are not logged yet, for
-	 * crl_overlay_make.  May be NULL.  Any thread. */
+	/* As offline_crls_add of src/node.  Blocks for a turn of the loop. */
+	enum code (*offer_offline_crl)(
+	    void *ctx, struct span der, struct err *e);
+	/* Appends the CRLs that are not logged yet, for crl_overlay_make.  Call
+	 * it before reading the state.  May be NULL.  Any thread. */
 	void (*held_crls)(void *ctx, struct buf *out);
 	/* Append the next entry that waits in the journal; *cursor begins at 0.
 	 * E_NOTFOUND after the last.  May be NULL.  Any thread. */
@@ -261,6 +264,10 @@ struct front_ops {
 	enum code (*journal_find)(void *ctx,
 	    const uint8_t serial[CA_SERIAL_LEN], struct buf *entry,
 	    struct err *e);
+	/* Would the merge of the journal leave that certificate revoked?  May
+	 * be NULL.  Any thread. */
+	bool (*journal_revokes)(void *ctx, const uint8_t serial[CA_SERIAL_LEN],
+	    struct ca_revoked *out);
 	/* Costs no sync.  Any thread; does not block. */
 	void (*glance)(void *ctx, front_glance_fn *fn, void *arg);
 	/* As read_wait, for a glance. */

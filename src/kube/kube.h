@@ -121,7 +121,8 @@ void kube_signed(
 struct kube_age {
 	uint64_t index;     /* of the log, up to which they are current */
 	uint64_t crl_index; /* of the entry that signed the newest CRL */
-	uint64_t corporate; /* grows with each corporate CRL; 0 without any */
+	/* Grows with each corporate or offline CRL, which need no log entry. */
+	uint64_t unlogged;
 	/* No quorum has confirmed them: another node may have written newer. */
 	bool unconfirmed;
 };

@@ -272,7 +272,7 @@ static void take_age(struct copy *c, const json_t *metadata)
 	char *end = NULL;
 
 	c->crl_index = text != NULL ? strtoull(text, &end, 10) : 0;
-	c->corporate =
+	c->unlogged =
 	    end != NULL && *end == '.' ? strtoull(end + 1, NULL, 10) : 0;
 }
 
@@ -425,8 +425,8 @@ static bool annotate(json_t *body, const struct kube_age *age)
 
 	snprintf(text, sizeof(text), "%llu.%llu",
 	    (unsigned long long)age->crl_index,
-	    (unsigned long long)age->corporate);
-	if (age->corporate == 0)
+	    (unsigned long long)age->unlogged);
+	if (age->unlogged == 0)
 		*strchr(text, '.') = '\0';
 	return age->crl_index == 0 ||
 	       json_object_set_new(json_object_get(body, "metadata"),

@@ -35,7 +35,7 @@ struct copy {
 	unsigned failures, contests;
 	unsigned refusals; /* in a row */
 	uint64_t retry_ms, contested_ms;
-	uint64_t crl_index, corporate; /* from its annotation; 0: it has none */
+	uint64_t crl_index, unlogged; /* from its annotation; 0: it has none */
 };
 
 /* A namespace; the first, whose name is empty, is the cluster itself. */

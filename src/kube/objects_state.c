@@ -134,7 +134,7 @@ bool objects_may_be_newer(
 	if (object_kinds[kind].is_istio_s && !c->ours)
 		return false;
 	if (c->crl_index == o->age.crl_index && c->crl_index != 0)
-		return c->corporate >= o->age.corporate;
+		return c->unlogged >= o->age.unlogged;
 	return c->crl_index == 0 || c->crl_index > o->age.crl_index;
 }
 

@@ -297,6 +297,7 @@ void duties_run(struct node *n)
 	shares_check(n);
 	responders_check(n);
 	corporate_crls_check(n);
+	offline_crls_check(n);
 	crl_fetch_note_peers(n);
 	set_gauges(n, &st);
 	set_time_gauges(n);

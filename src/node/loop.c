@@ -312,6 +312,7 @@ static enum code turn(struct node *n, struct err *e)
 		atomic_store(&n->in_touch_ms, clock_mono_ms());
 	if (offline_watch(n))
 		proposals_go_offline(n);
+	enforce_if_due(n);
 	inbox_run(n);
 	tick(n, clock_mono_ms());
 	if ((rc = proposals_sign(n, e)) != E_OK ||

@@ -181,7 +181,9 @@ static enum code start_front(struct node *n, struct err *e)
 	    .set_address = moves_order,
 	    .revoke_offline = offline_revoke,
 	    .offer_crl = held_crls_offer,
-	    .held_crls = held_crls_copy,
+	    .offer_offline_crl = offline_crls_offer,
+	    .held_crls = offline_crls_copy_all,
+	    .journal_revokes = preview_revokes,
 	    .journal_next = offline_next,
 	    .journal_find = offline_find,
 	    .read_wait = reads_wait,
@@ -266,6 +268,8 @@ static enum code open_parts(
 	if ((n->search_index = search_index_new()) == NULL)
 		return err_nomem(e);
 	held_crls_load(n);
+	if ((rc = offline_crls_load(n, e)) != E_OK)
+		return rc;
 	metrics_on_write(refresh_metrics, n);
 	request_expect(REQUEST_ISTIO, "");
 	request_expect(REQUEST_ISTIO, n->datadir.config.cluster);

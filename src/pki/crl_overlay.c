@@ -21,6 +21,7 @@ void crl_overlay_make(
 	size_t n = 0;
 
 	out->view = *base;
+	out->view.held_crls = crls;
 	out->newer_n = 0;
 	for (size_t i = 0; i < base->links_n; i++) {
 		if (base->links[i].repeats)
@@ -40,4 +41,21 @@ void crl_overlay_make(
 		if (!base->links[i].repeats &&
 		    out->view.links[i].crl.p != base->links[i].crl.p)
 			out->newer[out->newer_n++] = out->view.links[i].crl;
+}
+
+bool crl_overlay_offline(const struct ca_view *v, struct span crls,
+    const uint8_t issuer[CA_KEY_ID_LEN], struct ca_offline_crl *out)
+{
+	const struct ca_crl *logged = ca_view_crl(v, issuer);
+	struct span content;
+	struct err why = {0};
+
+	*out = (struct ca_offline_crl){.issuer = ca_view_issuer(v, issuer)};
+	while (logged != NULL && out->issuer != NULL &&
+	       der_take(&crls, DER_SEQUENCE, &content, &out->der))
+		if (pki_ca_crypto().issuer_crl(out->der, out->issuer->cert,
+			&out->facts, &out->tbs, &why))
+			return out->facts.number > logged->number;
+	out->der = SPAN_EMPTY;
+	return false;
 }

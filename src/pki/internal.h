@@ -209,6 +209,8 @@ struct span ca_cert_authority(const struct ca_cert *c);
 
 /* RFC 5280 §5.3.1: what may stand on a complete CRL. */
 bool crl_reason_valid(unsigned reason);
+/* The kind of key that signs this TBSCertList; 0: it is none. */
+uint32_t crl_signed_by(struct span tbs);
 
 /* A CA certificate with any kind of key, as a trust anchor.  E_INVAL. */
 enum code anchor_check(struct span cert, struct err *e) MUST_CHECK;

@@ -216,6 +216,7 @@ struct ca_crypto pki_ca_crypto(void)
 	    .upstream_crl_facts = pki_upstream_crl_says,
 	    .names_issuer = pki_names_issuer,
 	    .issuer_crl = pki_inventory_issuer_crl,
+	    .crl_rows = pki_crl_tbs_rows,
 	    .anchor = crypto_anchor,
 	    .crl_tbs = crypto_crl_tbs,
 	    .leaf = crypto_leaf,

@@ -155,6 +155,8 @@ enum code pki_crl_read(struct span crl, struct span issuer_cert,
 /* The entries of a CRL, to be signed again with more; *rows is for free(). */
 enum code pki_crl_rows(struct span crl, struct ca_revoked **rows, size_t *n,
     struct err *e) MUST_CHECK;
+enum code pki_crl_tbs_rows(struct span tbs, struct ca_revoked **rows, size_t *n,
+    struct err *e) MUST_CHECK;
 /* The serial of a certificate of ours: 16 octets. */
 enum code pki_cert_serial(
     struct span cert, uint8_t out[CA_SERIAL_LEN], struct err *e) MUST_CHECK;

@@ -499,6 +499,10 @@ static void entry_fields(
 		field_bytes(f, &w->upstream_crl, &p->u.upstream_crl,
 		    CA_UPSTREAM_CRL_MAX, "corporate CRL");
 		break;
+	case CA_OFFLINE_CRL:
+		field_bytes(f, &w->offline_crl, &p->u.offline_crl,
+		    CA_OFFLINE_CRL_MAX, "offline CRL");
+		break;
 	case CA_WITHDRAW:
 		withdraw_fields(f, &w->withdraw, &p->u.withdraw);
 		break;

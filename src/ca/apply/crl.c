@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/list.h"
+#include "ca/apply/offline_crl.h"
 #include "ca/internal.h"
 
 #define BYTES_KEY_LEN (CA_KEY_ID_LEN + 8)
@@ -207,14 +208,18 @@ static enum code prune_row(
 struct collecting {
 	struct ca_revoked *rows;
 	size_t n, cap;
+	uint64_t now_s;
 };
 
 static enum code collect_row(
     void *arg, struct span key, const struct revoked_row *row, struct err *e)
 {
 	struct collecting *c = arg;
-	void *rows = list_grow(c->rows, c->n, &c->cap, sizeof(*c->rows));
+	void *rows;
 
+	if (row->not_after_s < c->now_s)
+		return E_OK;
+	rows = list_grow(c->rows, c->n, &c->cap, sizeof(*c->rows));
 	if (rows == NULL)
 		return err_nomem(e);
 	c->rows = rows;
@@ -223,10 +228,11 @@ static enum code collect_row(
 	return E_OK;
 }
 
-enum code ca_crl_rows(const struct ca *ca, const uint8_t issuer[CA_KEY_ID_LEN],
+enum code ca_revoked_alive(const struct ca *ca,
+    const uint8_t issuer[CA_KEY_ID_LEN], uint64_t now_s,
     struct ca_revoked **rows, size_t *n, struct err *e)
 {
-	struct collecting c = {0};
+	struct collecting c = {.now_s = now_s};
 	enum code rc = each_revoked(ca, issuer, collect_row, &c, e);
 
 	*rows = NULL;
@@ -238,6 +244,39 @@ enum code ca_crl_rows(const struct ca *ca, const uint8_t issuer[CA_KEY_ID_LEN],
 	*rows = c.rows;
 	*n = c.n;
 	return E_OK;
+}
+
+/* What an offline CRL lists stays listed, whatever the merge decides. */
+enum code ca_crl_rows(const struct ca *ca, const uint8_t issuer[CA_KEY_ID_LEN],
+    struct ca_revoked **rows, size_t *n, struct err *e)
+{
+	struct crl_rows all = {0};
+	struct ca_crl c;
+	enum code rc = crl_get(ca, issuer, &c, e);
+
+	if (rc == E_OK)
+		rc = ca_revoked_alive(ca, issuer, 0, &all.v, &all.n, e);
+	if (rc == E_OK && c.offline != 0 &&
+	    (rc = ca_crl_add_signed(ca, &c, &all, e)) != E_OK) {
+		free(all.v);
+		all = (struct crl_rows){0};
+	}
+	*rows = all.v;
+	*n = all.n < CA_CRL_ROWS_MAX ? all.n : CA_CRL_ROWS_MAX;
+	return rc;
+}
+
+enum code ca_revoking_finish(struct ca *ca, struct err *e)
+{
+	bool more = true;
+	enum code rc = E_OK;
+
+	while (more && rc == E_OK) {
+		state_begin(ca);
+		if ((rc = revoke_go_on(ca, &more, e)) == E_OK)
+			rc = state_end(ca, false, e);
+	}
+	return rc;
 }
 
 /* ---- Room ---- */
@@ -463,9 +502,27 @@ static enum code take_signature(struct ca *ca, const struct ca_issuer *is,
 	c->signed_index = ca->at;
 	c->content_index = c->frozen_index;
 	c->signature = signature;
+	c->offline = 0;
 	memcpy(c->sha256, c->frozen_sha256, SHA256_LEN);
 	rc = crl_put(ca, c, e);
 	return rc == E_OK ? bytes_drop(ca, c->issuer, old, e) : rc;
+}
+
+/* The node signs only once its journal is merged.  An entry of its offline CRL
+ * that is still not revoked is then from a revocation that the log refused. */
+static enum code succeed_offline(struct ca *ca, const struct ca_issuer *is,
+    struct ca_crl *c, struct span signature, struct ca_result *out,
+    struct err *e)
+{
+	struct crl_rows listed = {0};
+	enum code rc = ca_crl_add_signed(ca, c, &listed, e);
+
+	if (rc == E_OK)
+		rc = take_signature(ca, is, c, signature, out, e);
+	if (rc == E_OK && !refused(out))
+		rc = offline_crl_adopt(ca, c->issuer, &listed, out, e);
+	free(listed.v);
+	return rc;
 }
 
 enum code apply_sign_crl(struct ca *ca, const struct ca_sign_crl *s,
@@ -494,7 +551,34 @@ enum code apply_sign_crl(struct ca *ca, const struct ca_sign_crl *s,
 	if (memcmp(s->tbs_sha256, c.frozen_sha256, SHA256_LEN) != 0)
 		return refuse(out, CA_BAD_SIGNATURE,
 		    "the signed content does not match this CRL");
-	return take_signature(ca, is, &c, s->signature, out, e);
+	return c.offline != 0
+		   ? succeed_offline(ca, is, &c, s->signature, out, e)
+		   : take_signature(ca, is, &c, s->signature, out, e);
+}
+
+/* A frozen CRL would lack its entries, and is dropped.  The node has signed no
+ * number above this one, so the next freeze may use such a number again. */
+enum code crl_replace(struct ca *ca, const uint8_t issuer[CA_KEY_ID_LEN],
+    const struct ca_crl *facts, struct span tbs, struct err *e)
+{
+	uint8_t key[BYTES_KEY_LEN];
+	struct ca_crl c;
+	enum code rc = crl_get(ca, issuer, &c, e);
+
+	if (rc == E_OK && c.frozen_number != c.number)
+		rc = bytes_drop(ca, c.issuer, c.frozen_number, e);
+	if (rc != E_OK || (rc = bytes_drop(ca, c.issuer, c.number, e)) != E_OK)
+		return rc;
+	c.offline = 1;
+	c.number = c.frozen_number = facts->number;
+	c.entries = c.frozen_entries = facts->entries;
+	c.signed_index = c.dirty_index = ca->at;
+	c.signature = facts->signature;
+	sha256_of(c.sha256, tbs);
+	memcpy(c.frozen_sha256, c.sha256, SHA256_LEN);
+	rc = state_put(
+	    ca, CA_T_CRL_BYTES, bytes_key(key, c.issuer, c.number), tbs, e);
+	return rc == E_OK ? crl_put(ca, &c, e) : rc;
 }
 
 enum code crl_for_life(struct ca *ca, const struct ca_issuer *is,

@@ -452,6 +452,10 @@ struct ca_freeze_crl {
 #define CA_CRL_ENTRIES_MAX 15000
 /* What is revoked beyond that is on no CRL: each must fit a row. */
 #define CA_CRL_ROWS_MAX 300000
+/* Of one that is signed without a quorum.  A node chooses its entries alone, so
+ * it must leave room for the other issuers' CRLs. */
+#define CA_OFFLINE_CRL_ROWS_MAX (CA_CRL_ENTRIES_MAX / 2)
+#define CA_OFFLINE_CRL_MAX (400 * 1024) /* bytes */
 #define CA_ROW_MAX (16U << 20) /* bytes of a value, in a snapshot */
 
 struct ca_sign_crl {
@@ -476,6 +480,9 @@ struct ca_crl {
 	uint64_t content_index; /* its content is the state's at that one */
 	uint8_t sha256[SHA256_LEN];
 	struct span signature;
+	/* Level 8: 1 if it was signed without a quorum.  this_s, next_s and
+	 * content_index are then those of the last one that the log made. */
+	uint64_t offline;
 };
 
 /* A node's key for OCSP (ca/apply/responder.h), and a certificate for it. */
@@ -732,7 +739,8 @@ enum ca_kind { /* numbers are the proto's field numbers */
 	CA_UPSTREAM_CRL = 14, /* level 7 */
 	CA_LOGOUT = 15,       /* level 7 */
 	CA_IMPORT = 27,
-	CA_SHARE = 25, /* level 7 */
+	CA_SHARE = 25,       /* level 7 */
+	CA_OFFLINE_CRL = 28, /* level 8 */
 };
 
 struct ca_entry {
@@ -754,6 +762,7 @@ struct ca_entry {
 		struct ca_acme acme;
 		struct ca_responder responder;
 		struct span upstream_crl; /* DER */
+		struct span offline_crl;  /* DER */
 		struct ca_share share;
 		struct span import; /* a batch: ca/model/inventory.h */
 	} u;

@@ -462,6 +462,10 @@ void row_crl(struct row *r, void *row)
 	u64(r, &c->content_index);
 	bytes(r, c->sha256, SHA256_LEN);
 	text(r, &c->signature);
+	if (r->out == NULL)
+		c->offline = 0;
+	if (c->offline != 0 || r->in.left > 0)
+		u64(r, &c->offline);
 }
 
 void row_responder(struct row *r, void *row)

@@ -1,8 +1,9 @@
 /* crl_upload.c -- POST /v1/crl: an operator brings the CRL of a corporate CA
- * that nodes cannot fetch.  The node treats it like one that it fetched. */
+ * that nodes cannot fetch, or one that another node signed without a quorum. */
 #include <time.h>
 
 #include "base/clock.h"
+#include "ca/apply/offline_crl.h"
 #include "ca/state/upstream_crl.h"
 #include "front/core/service.h"
 #include "pki/certfile.h"
@@ -37,11 +38,25 @@ static bool await_logged(const struct front_ops *ops, struct span der)
 	return true;
 }
 
-static enum code offer(struct exchange *x, struct span der, struct err *e)
+static enum code answer(struct exchange *x, struct span der,
+    const char *outcome, const struct ca_crl_facts *facts, struct err *e)
+{
+	struct pki_summary crl;
+
+	pki_crl_summary(der, &crl);
+	return json_finish(x,
+	    json_pack("{s:s, s:s, s:o, s:o, s:I, s:b}", "outcome", outcome,
+		"ca", crl.name, "this_update", json_time_s(facts->this_s),
+		"next_update", json_time_s(facts->next_s), "entries",
+		(json_int_t)facts->entries, "revokes_us", facts->revoked),
+	    e);
+}
+
+static enum code offer_corporate(
+    struct exchange *x, struct span der, struct err *e)
 {
 	const struct front_ops *ops = &x->front->ops;
 	struct ca_crl_facts facts;
-	struct pki_summary crl;
 	enum code rc = ops->offer_crl(ops->ctx, der, &facts, e);
 	const char *outcome = rc == E_OK ? "ok" : "repeated";
 
@@ -54,13 +69,37 @@ static enum code offer(struct exchange *x, struct span der, struct err *e)
 		return rc;
 	if (!await_logged(ops, der))
 		outcome = "held";
-	pki_crl_summary(der, &crl);
-	return json_finish(x,
-	    json_pack("{s:s, s:s, s:o, s:o, s:I, s:b}", "outcome", outcome,
-		"ca", crl.name, "this_update", json_time_s(facts.this_s),
-		"next_update", json_time_s(facts.next_s), "entries",
-		(json_int_t)facts.entries, "revokes_us", facts.revoked),
-	    e);
+	return answer(x, der, outcome, &facts, e);
+}
+
+static enum code offer_offline(
+    struct exchange *x, const struct ca_offline_crl *crl, struct err *e)
+{
+	const struct front_ops *ops = &x->front->ops;
+	const struct ca_crl_facts facts = {.this_s = crl->facts.this_s,
+	    .next_s = crl->facts.next_s,
+	    .entries = crl->facts.entries};
+	enum code rc;
+
+	if (crl->facts.number <=
+	    ca_view_crl(x->view, crl->issuer->key_id)->number)
+		return answer(x, crl->der, "repeated", &facts, e);
+	rc = ops->offer_offline_crl(ops->ctx, crl->der, e);
+	if (rc == E_OK || rc == E_EXISTS)
+		return answer(x, crl->der, "held", &facts, e);
+	/* E_DENIED would say that the operator is refused. */
+	return e->code = rc == E_DENIED || rc == E_NOTFOUND ? E_CONFLICT : rc;
+}
+
+static enum code offer(struct exchange *x, struct span der, struct err *e)
+{
+	const struct ca_crypto crypto = pki_ca_crypto();
+	struct ca_offline_crl crl;
+
+	return ca_offline_crl_read(&crypto, x->view, der,
+		   clock_unix_ms() / 1000, &crl, NULL) == E_OK
+		   ? offer_offline(x, &crl, e)
+		   : offer_corporate(x, der, e);
 }
 
 enum code crl_upload(struct exchange *x, struct err *e)

@@ -47,7 +47,7 @@ static bool is_stale(const struct grpc_call *call)
 }
 
 /* Has this node all that a subscriber with that version has, and a newer
- * corporate CRL?  Without it the subscriber would soon refuse every peer. */
+ * corporate or offline CRL? */
 static bool is_ahead_of(const struct grpc_call *call, struct span version)
 {
 	struct front *f = ((struct grpc_thread *)grpc_ctx(call))->front;

@@ -10,6 +10,7 @@
 #include "base/shown.h"
 #include "base/text.h"
 #include "ca/model/names.h"
+#include "front/core/crl_state.h"
 #include "front/public/published.h"
 #include "pki/dn.h"
 #include "pki/root.h"
@@ -217,9 +218,8 @@ static bool is_absent_or(
 
 enum code ejbca_ca_crl(struct exchange *x, struct err *e)
 {
-	struct ca_view *v = NULL;
 	struct buf der = {0};
-	struct read r;
+	struct crl_state s;
 	enum code rc;
 
 	if (!is_absent_or(x, "deltaCrl", "false") ||
@@ -227,12 +227,10 @@ enum code ejbca_ca_crl(struct exchange *x, struct err *e)
 		return err_set(e, E_INVAL,
 		    "there are only complete CRLs; leave out deltaCrl and "
 		    "crlPartitionIndex");
-	if ((rc = read_open(&r, x, e)) != E_OK)
+	if ((rc = crl_state_open(&s, x, e)) != E_OK)
 		return rc;
-	if ((rc = ca_view_load(r.ca, &v, e)) == E_OK)
-		rc = add_crl(&der, r.ca, v, x->rest, e);
-	read_close(&r);
-	ca_view_unref(v);
+	rc = add_crl(&der, s.read.ca, &s.newest.view, x->rest, e);
+	crl_state_close(&s);
 	if (rc == E_OK)
 		rc = json_finish(x,
 		    json_pack("{s:o, s:s}", "crl", json_base64(buf_span(&der)),

@@ -4,10 +4,10 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "front/core/crl_state.h"
 #include "front/core/door.h"
 #include "front/public/downloads.h"
 #include "front/public/published.h"
-#include "pki/crl_overlay.h"
 #include "pki/pki.h"
 
 /* ---- Roots and bundles ---- */
@@ -107,40 +107,23 @@ static enum code to_pem(struct exchange *x, struct err *e)
 static enum code all_crls(struct exchange *x, const struct ca *ca,
     const struct ca_view *v, struct err *e)
 {
-	const struct front_ops *ops = &x->front->ops;
-	struct crl_overlay newest;
-	struct buf held = {0};
-	enum code rc;
-
-	if (ops->held_crls != NULL)
-		ops->held_crls(ops->ctx, &held);
-	crl_overlay_make(&newest, v, buf_span(&held));
-	rc = buf_check(&held, e);
-	if (rc == E_OK && x->knock != NULL)
-		rc = published_every_crl(
-		    ca, &newest.view, knock_own_issuer(x), &x->out, e);
-	else if (rc == E_OK)
-		rc = published_crls(ca, &newest.view, &x->out, e);
-	buf_free(&held);
-	return rc;
+	return x->knock != NULL
+		   ? published_every_crl(ca, v, knock_own_issuer(x), &x->out, e)
+		   : published_crls(ca, v, &x->out, e);
 }
 
 /* name: NULL for all. */
 static enum code answer(
     struct exchange *x, const char *name, bool pem, struct err *e)
 {
-	struct ca_view *v = NULL;
-	struct read r;
-	enum code rc = read_open(&r, x, e);
+	struct crl_state s;
+	enum code rc = crl_state_open(&s, x, e);
 
 	if (rc != E_OK)
 		return rc;
-	rc = ca_view_load(r.ca, &v, e);
-	if (rc == E_OK)
-		rc = name == NULL ? all_crls(x, r.ca, v, e)
-				  : der_of(x, r.ca, v, name, e);
-	read_close(&r);
-	ca_view_unref(v);
+	rc = name == NULL ? all_crls(x, s.read.ca, &s.newest.view, e)
+			  : der_of(x, s.read.ca, &s.newest.view, name, e);
+	crl_state_close(&s);
 	if (rc == E_OK && name != NULL && pem)
 		rc = to_pem(x, e);
 	x->keep = HTTP_KEEP_SHORTLY;

@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "json/json.h"
 #include "pki/chain.h"
+#include "pki/crl_overlay.h"
 #include "pki/pki.h"
 #include "pki/x509/decode.h"
 
@@ -220,11 +221,14 @@ enum code published_crl(const struct ca *ca, const struct ca_view *v,
     const uint8_t issuer[CA_KEY_ID_LEN], struct buf *out, struct err *e)
 {
 	const struct ca_crl *c = ca_view_crl(v, issuer);
+	struct ca_offline_crl held;
 	struct span tbs;
 	enum code rc;
 
 	if (c == NULL || c->number == 0)
 		return err_set(e, E_NOTFOUND, "this issuer has no CRL yet");
+	if (crl_overlay_offline(v, v->held_crls, issuer, &held))
+		return buf_add_span(out, held.der) ? E_OK : err_nomem(e);
 	rc = ca_crl_tbs(ca, issuer, c->number, &tbs, e);
 	if (rc == E_NOTFOUND)
 		return err_set(e, E_CORRUPT, "a signed CRL has no bytes");

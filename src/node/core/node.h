@@ -32,6 +32,7 @@
 #include "node/issuance/corporate_crls.h"
 #include "node/issuance/crl_signing.h"
 #include "node/issuance/merge.h"
+#include "node/issuance/offline_crls.h"
 #include "node/issuance/shares.h"
 #include "node/kube/token_keys.h"
 #include "node/node.h"
@@ -150,6 +151,7 @@ struct node {
 	struct relog *relog; /* NULL: none waits to be logged again */
 	struct offline_state offline;
 	struct merge merge;
+	struct offline_crl_logging offline_logging;
 	struct api_cert *api_cert;
 	struct own_address *own_address;
 	struct istiod *istiod;

@@ -149,6 +149,7 @@ void crl_frozen(struct node *n, const struct ca_freeze_crl *f)
 	const struct ca_issuer *is =
 	    n->view == NULL ? NULL : ca_view_issuer(n->view, f->issuer);
 	struct ca_revoked *rows = NULL;
+	struct ca_offline_crl held;
 	size_t rows_n = 0;
 	struct err e = {0};
 	enum code rc;
@@ -161,6 +162,9 @@ void crl_frozen(struct node *n, const struct ca_freeze_crl *f)
 	else if (!ca_is_shared(is) && !offline_is_complete(n))
 		rc = err_set(&e, E_CONFLICT,
 		    "the log lacks certificates that this node issued offline");
+	else if (offline_crls_find(n, f->issuer, &held))
+		rc = err_set(&e, E_CONFLICT,
+		    "the log lacks a CRL that this node signed offline");
 	else
 		rc = ca_crl_rows(n->ca, f->issuer, &rows, &rows_n, &e);
 	if (rc == E_OK)

@@ -134,6 +134,14 @@ static void finish(struct node *n)
 		log_event(EV_journal_failed, "why=\"%s\"", e.text);
 }
 
+/* What `recover` left to be logged again may be a record's parent. */
+bool merge_is_possible(struct node *n)
+{
+	return n->leader != 0 && n->relog == NULL && n->offline.since_ms == 0 &&
+	       n->view != NULL && n->diverged.why[0] == '\0' &&
+	       !n->space.gone && report_lag(n) <= NODE_LAG_MAX;
+}
+
 void merge_run(struct node *n)
 {
 	struct offline_state *o = &n->offline;
@@ -147,10 +155,7 @@ void merge_run(struct node *n)
 	m->again = false;
 	if (o->since_ms != 0)
 		m->retry_ms = 0;
-	/* What `recover` left to be logged again may be a record's parent. */
-	if (n->leader == 0 || n->relog != NULL || o->since_ms != 0 ||
-	    n->view == NULL || n->diverged.why[0] != '\0' || n->space.gone ||
-	    report_lag(n) > NODE_LAG_MAX || clock_mono_ms() < m->retry_ms)
+	if (!merge_is_possible(n) || clock_mono_ms() < m->retry_ms)
 		return;
 	if (offline_waiting(n) > 0) {
 		m->done_index = 0;

@@ -20,5 +20,7 @@ struct merge {
 
 /* Each turn of the loop: proposes the next batch, or empties the journal. */
 void merge_run(struct node *n);
+/* Can this node log now what it did without a quorum? */
+bool merge_is_possible(struct node *n);
 
 #endif

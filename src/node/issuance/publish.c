@@ -83,28 +83,36 @@ struct edition {
 	uint64_t held; /* as for front_trust */
 };
 
-/* With the corporate CRLs that the log does not have yet. */
-static enum code render_crls(struct node *n, const struct ca *ca,
+/* Grows with each offline CRL, for as long as the log's stay the same. */
+static uint64_t offline_lead(const struct ca_view *v)
+{
+	struct ca_offline_crl held;
+	uint64_t lead = 0;
+
+	for (size_t i = 0; i < v->crls_n; i++)
+		if (crl_overlay_offline(
+			v, v->held_crls, v->crls[i].issuer, &held))
+			lead += held.facts.number - v->crls[i].number;
+	return lead;
+}
+
+/* held: the CRLs that the log does not have yet. */
+static enum code render_crls(struct span held, const struct ca *ca,
     const struct ca_view *v, struct buf *out, struct edition *at, struct err *e)
 {
 	struct crl_overlay o;
-	struct buf held = {0};
-	enum code rc;
+	uint64_t lead;
 
-	held_crls_copy(n, &held);
-	crl_overlay_make(&o, v, buf_span(&held));
+	crl_overlay_make(&o, v, held);
+	at->age.unlogged = lead = offline_lead(&o.view);
 	for (size_t i = 0; i < o.view.links_n; i++)
-		at->age.corporate += 2 * o.view.links[i].facts.this_s +
-				     o.view.links[i].facts.revoked;
-	at->held = o.newer_n > 0 ? at->age.corporate : 0;
-	rc = buf_check(&held, e);
-	if (rc == E_OK)
-		rc = published_crls(ca, &o.view, out, e);
-	buf_free(&held);
-	return rc;
+		at->age.unlogged += 2 * o.view.links[i].facts.this_s +
+				    o.view.links[i].facts.revoked;
+	at->held = o.newer_n + lead > 0 ? at->age.unlogged : 0;
+	return published_crls(ca, &o.view, out, e);
 }
 
-static enum code render(struct node *n, const struct ca *ca,
+static enum code render(struct span held, const struct ca *ca,
     struct buf out[FILES], struct edition *at, struct err *e)
 {
 	struct kube_age *age = &at->age;
@@ -123,7 +131,7 @@ static enum code render(struct node *n, const struct ca *ca,
 	}
 	rc = pki_pem_roots(&out[FILE_ROOTS], v, e);
 	if (rc == E_OK)
-		rc = render_crls(n, ca, v, &out[FILE_CRLS], at, e);
+		rc = render_crls(held, ca, v, &out[FILE_CRLS], at, e);
 	if (rc == E_OK)
 		rc = published_bundle(v, &out[FILE_BUNDLE], e);
 	if (rc == E_OK)
@@ -138,13 +146,19 @@ static enum code read_state(
 {
 	struct store_read *read = NULL;
 	struct ca *ca = NULL;
+	struct buf held = {0};
 	struct ca_db db;
-	enum code rc = store_read_begin(n->store, &read, &db, e);
+	enum code rc;
 
+	offline_crls_copy_all(n, &held);
+	rc = buf_check(&held, e);
+	if (rc == E_OK)
+		rc = store_read_begin(n->store, &read, &db, e);
 	if (rc == E_OK)
 		rc = ca_open(&ca, db, n->crypto, e);
 	if (rc == E_OK)
-		rc = render(n, ca, out, at, e);
+		rc = render(buf_span(&held), ca, out, at, e);
+	buf_free(&held);
 	ca_close(ca);
 	store_read_end(read);
 	return rc;

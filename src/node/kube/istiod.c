@@ -209,12 +209,13 @@ bool istiod_vouches(void *ctx, struct span roots)
 
 /* ---- By the clock ---- */
 
-static bool is_revoked(const struct node *n)
+static bool is_revoked(struct node *n)
 {
 	const struct ca_issue *i = &n->istiod->issue;
 	struct ca_revoked r;
 
-	return ca_revoked_get(n->ca, i->issuer, i->serial, &r, NULL) == E_OK;
+	return ca_revoked_get(n->ca, i->issuer, i->serial, &r, NULL) == E_OK ||
+	       preview_revokes(n, i->serial, NULL);
 }
 
 /* Offline, a certificate ends with its issuer's CRL.  Once one does, the next
@@ -223,6 +224,8 @@ static bool is_old(const struct node *n)
 {
 	const struct istiod *i = n->istiod;
 
+	if (i->issue.not_before_s > clock_unix_ms() / 1000)
+		return true; /* it was dated by a clock that was ahead */
 	if (i->renew_s != 0 && n->offline.since_ms != 0 &&
 	    i->issue.offline_ms != 0 && i->issue.ttl_s < lifetime_s(n))
 		return false;

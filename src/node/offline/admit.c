@@ -15,6 +15,15 @@
 
 /* ---- Certificates ---- */
 
+static enum code refuse_unlogged(
+    const char *who, const char *state, struct err *e)
+{
+	return err_set(e, E_DENIED,
+	    "%s is %s; this node got the revocation without a quorum, and has "
+	    "not logged it yet",
+	    who, state);
+}
+
 static enum code check_name(const struct offline_state *o, enum ca_revoke_by by,
     struct span what, const char *who, struct err *e)
 {
@@ -26,10 +35,8 @@ static enum code check_name(const struct offline_state *o, enum ca_revoke_by by,
 	for (size_t k = 0; k < o->blocks_n; k++)
 		if (o->blocks[k].at >= o->merged && o->blocks[k].by == by &&
 		    memcmp(o->blocks[k].name, name, sizeof(name)) == 0)
-			return err_set(e, E_DENIED,
-			    "%s is %s; this node got the revocation "
-			    "without a quorum, and has not logged it yet",
-			    who, scope_is_kind(by) ? "blocked" : "revoked");
+			return refuse_unlogged(
+			    who, scope_is_kind(by) ? "blocked" : "revoked", e);
 	return E_OK;
 }
 
@@ -88,9 +95,9 @@ static enum code find_parent(struct node *n, const struct ca_issue *i,
 }
 
 /* Never before the log's time, and so never before this node's statement. */
-static uint64_t stamp_ms(const struct node *n)
+static uint64_t stamp_ms(const struct node *n, uint64_t now_ms)
 {
-	uint64_t now_ms = clock_unix_ms(), log_ms = ca_time_ms(n->ca);
+	uint64_t log_ms = ca_time_ms(n->ca);
 
 	return now_ms > log_ms ? now_ms : log_ms;
 }
@@ -109,7 +116,7 @@ static enum code fit_offline(struct node *n, struct ca_issue *i, struct err *e)
 		    "this node is offline, and its journal is full: restore "
 		    "the "
 		    "quorum, or raise store.journal_max");
-	i->offline_ms = stamp_ms(n);
+	i->offline_ms = stamp_ms(n, own_clock_steady_ms(n));
 	end_s = i->offline_ms / 1000 + CRL_MARGIN_S;
 	if (crl == NULL || crl->next_s <= end_s)
 		return err_set(e, E_UNAVAILABLE,
@@ -138,6 +145,8 @@ enum code offline_may_issue(
 	journaled_free(parent);
 	if (rc == E_OK && r.code != E_OK)
 		rc = err_set(e, r.code, "%s", r.why);
+	if (rc == E_OK && i->has_parent && preview_revokes(n, i->parent, NULL))
+		rc = refuse_unlogged("the presented certificate", "revoked", e);
 	if (rc == E_OK)
 		rc = check_blocks(n, i, lineage.holders, e);
 	if (rc != E_OK || n->offline.since_ms == 0)
@@ -152,12 +161,17 @@ enum code offline_append(struct node *n, const struct ca_issue *i,
 	struct offline_state *o = &n->offline;
 	enum code rc;
 
+	/* The signer read the clock after the request was admitted. */
+	own_clock_watch(n);
+	if (own_clock_fault(n)[0] != '\0')
+		return err_set(e, E_UNAVAILABLE, "%s", own_clock_fault(n));
 	buf_add_span(record, entry);
 	if ((rc = buf_check(record, e)) != E_OK ||
 	    (rc = tally_add(&o->tally, i, record->len, e)) != E_OK)
 		return rc;
-	if (i->offline_ms > o->newest_ms)
-		o->newest_ms = i->offline_ms;
+	o->newest_ms = i->offline_ms;
+	/* It was with the signer when a revocation arrived. */
+	o->enforcement.due |= i->offline_ms <= o->revoked_ms;
 	return journal_append(o->journal, i->serial, buf_span(record), e);
 }
 
@@ -244,24 +258,47 @@ static enum code keep_revocation(
 	return rc;
 }
 
+/* After a step of the clock there are two candidates for the time.  The former
+ * one counts, unless the operator's signature rules it out. */
+static enum code received_ms(
+    const struct node *n, struct span signed_msg, uint64_t *out, struct err *e)
+{
+	uint64_t ms = own_clock_steady_ms(n);
+	struct wire_memory *mem = NULL;
+	struct ca_envelope env;
+	enum code rc = wire_envelope_decode(signed_msg, &env, &mem, e);
+
+	if (rc == E_OK && (env.expires_ms < ms ||
+			      env.expires_ms - ms > CA_ENVELOPE_LIFE_MAX_MS))
+		ms = clock_unix_ms();
+	*out = stamp_ms(n, ms);
+	wire_free(mem);
+	return rc;
+}
+
 static enum code revoke(struct node *n, void *arg, struct err *e)
 {
 	struct revoking *r = arg;
 	struct journaled *j = &r->record;
 	const struct ca_envelope *env = &j->entry.u.admin;
+	uint64_t at_ms = 0;
 	enum code rc;
 
 	if (n->offline.since_ms == 0)
 		return err_set(e, E_CONFLICT,
 		    "this node is not issuing offline; send the command to "
 		    "/v1/admin");
-	rc = wire_late_entry(
-	    &j->bytes, stamp_ms(n), n->id, r->signed_msg, stamp_ms(n), e);
+	rc = received_ms(n, r->signed_msg, &at_ms, e);
+	if (rc == E_OK)
+		rc = wire_late_entry(
+		    &j->bytes, at_ms, n->id, r->signed_msg, at_ms, e);
 	j->raw = buf_span(&j->bytes);
 	if (rc == E_OK)
 		rc = wire_entry_decode(j->raw, &j->entry, &j->mem, e);
 	if (rc == E_OK)
 		rc = keep_revocation(n, r, e);
+	if (rc == E_OK)
+		enforce_now(n);
 	for (size_t i = 0; rc == E_OK && i < env->commands_n; i++)
 		r->blocks += env->commands[i].u.revoke.by != CA_REVOKE_SERIAL &&
 			     env->commands[i].u.revoke.by != CA_REVOKE_MANY;

@@ -7,6 +7,9 @@
 #include <stdatomic.h>
 
 #include "store/journal_record.h"
+#include "node/offline/crls.h"
+#include "node/offline/enforce.h"
+#include "node/offline/preview.h"
 #include "node/offline/tally.h"
 
 struct node;
@@ -23,10 +26,14 @@ struct offline_state {
 	atomic_uint_fast64_t since_ms; /* Unix time; 0: this node is online */
 	atomic_size_t merged;          /* records that need no more merging */
 	size_t under_way;              /* requests that will be journaled */
-	uint64_t newest_ms;            /* time of the newest record */
+	uint64_t newest_ms;            /* time of the last certificate */
 	struct offline_tally tally;
 	struct offline_block *blocks; /* one for each command */
 	size_t blocks_n, blocks_cap;
+	uint64_t revoked_ms; /* time of the newest revocation */
+	struct merge_preview preview;
+	struct enforcement enforcement;
+	struct offline_crls crls;
 	/* Why the log will never have all certificates; empty: it will. */
 	char lost[200];
 	char refused[200]; /* why the log refused a revocation; or empty */

@@ -40,10 +40,11 @@ enum code offline_note(
 	struct offline_state *o = &n->offline;
 	const struct ca_issue *i = &r->entry.u.issue;
 
-	if (r->entry.kind == CA_ADMIN)
+	if (r->entry.kind == CA_ADMIN) {
+		o->revoked_ms = r->entry.offline_ms;
 		return note_revocation(o, at, &r->entry.u.admin, e);
-	if (i->offline_ms > o->newest_ms)
-		o->newest_ms = i->offline_ms;
+	}
+	o->newest_ms = i->offline_ms;
 	return tally_add(&o->tally, i, r->bytes.len, e);
 }
 
@@ -98,6 +99,9 @@ void offline_stop(struct node *n)
 	journal_close(atomic_exchange(&n->offline.journal, NULL));
 	tally_clear(&n->offline.tally);
 	free(n->offline.blocks);
+	preview_clear(n);
+	buf_free(&n->offline.enforcement.unsaved);
+	buf_free(&n->offline.crls.ders);
 }
 
 size_t offline_waiting(const struct node *n)
@@ -134,7 +138,8 @@ enum code offline_clear(struct node *n, struct err *e)
 		return rc;
 	o->merged = 0;
 	o->blocks_n = 0;
-	o->newest_ms = 0;
+	o->newest_ms = o->revoked_ms = 0;
+	preview_clear(n);
 	tally_clear(&o->tally);
 	return E_OK;
 }
@@ -229,6 +234,7 @@ bool offline_watch(struct node *n)
 
 	if (o->since_ms == 0 && is_allowed(n) && has_lost_quorum(n)) {
 		o->since_ms = clock_unix_ms();
+		o->enforcement.due = true;
 		log_event(EV_offline, "until_ms=%llu",
 		    (unsigned long long)node_window_closes_ms(n));
 		return true;

@@ -189,28 +189,46 @@ enum code pki_cert_serial(
 	return E_OK;
 }
 
-enum code pki_crl_rows(
-    struct span crl, struct ca_revoked **rows, size_t *n, struct err *e)
+static enum code rows_of(
+    const struct crl *c, struct ca_revoked **rows, size_t *n, struct err *e)
 {
 	struct span list;
 	struct ca_revoked row;
 	size_t count;
-	struct crl c;
 	enum code rc;
 
 	*rows = NULL;
 	*n = 0;
-	if (!read_crl(&c, crl))
+	if (c == NULL)
 		return err_set(e, E_INVAL, "not a v2 CRL in DER");
-	rc = check_entries(&c, SPAN_EMPTY, &count, e);
+	rc = check_entries(c, SPAN_EMPTY, &count, e);
 	if (rc != E_OK)
 		return rc;
 	*rows = calloc(count + 1, sizeof(**rows));
 	if (*rows == NULL)
 		return err_nomem(e);
-	for (list = c.entries; list.len > 0 && take_entry(&list, &row);)
+	for (list = c->entries; list.len > 0 && take_entry(&list, &row);)
 		(*rows)[(*n)++] = row;
 	return E_OK;
+}
+
+enum code pki_crl_rows(
+    struct span crl, struct ca_revoked **rows, size_t *n, struct err *e)
+{
+	struct crl c;
+
+	return rows_of(read_crl(&c, crl) ? &c : NULL, rows, n, e);
+}
+
+enum code pki_crl_tbs_rows(
+    struct span tbs, struct ca_revoked **rows, size_t *n, struct err *e)
+{
+	struct crl c = {.by = crl_signed_by(tbs)};
+	struct span content;
+	bool ok = der_take(&tbs, DER_SEQUENCE, &content, NULL) &&
+		  read_tbs(&c, content);
+
+	return rows_of(ok ? &c : NULL, rows, n, e);
 }
 
 /* ---- A trust anchor of another trust domain, whatever its key ---- */

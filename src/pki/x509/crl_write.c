@@ -94,7 +94,7 @@ enum code pki_crl_tbs(struct buf *out, struct span issuer_cert, uint64_t number,
 }
 
 /* RFC 5280 §5.1.1.2: the algorithm outside is the one inside. */
-static uint32_t signed_by(struct span tbs)
+uint32_t crl_signed_by(struct span tbs)
 {
 	struct span fields, version, algorithm;
 
@@ -113,7 +113,7 @@ enum code pki_crl_der(
 	if (tbs.len == 0 || sig.len == 0 || sig.len > CA_ANY_SIG_MAX)
 		return err_set(e, E_INVAL, "a CRL needs content and signature");
 	buf_add_span(out, tbs);
-	put_signature(out, at, signed_by(tbs), sig);
+	put_signature(out, at, crl_signed_by(tbs), sig);
 	return buf_check(out, e);
 }
 

@@ -7,63 +7,11 @@ set -u
 . "$(dirname "$0")/../../lib.sh"
 # shellcheck source=tests/report.sh
 . "$ROOT/tests/report.sh"
+# shellcheck source=tests/outage.sh
+. "$ROOT/tests/outage.sh"
 world_new
-must "a partition can be made" preload_make cut
-# A node is cut off while the file $T/NODE.cut exists.
-# shellcheck disable=SC2016 # that shell expands it, to the data directory
-TIED+=(env "LD_PRELOAD=$B/tests/cut.so" sh -c 'CUT_FILE=$2.cut exec "$0" "$@"')
+must "a partition can be made" outages_make
 cd "$T" || exit 1 # approval requests are written here
-
-run() { # argument of quorate...: into $T/out and $T/err
-	local rc=0
-	q "$@" >"$T/out" 2>"$T/err" || rc=$?
-	cat "$T/out" "$T/err"
-	return "$rc"
-}
-
-shows() { # pattern
-	grep -E -- "$1" "$T/out" "$T/err" || { cat "$T/out" "$T/err"; return 1; }
-}
-
-json_of() { # jq-expression argument of quorate...
-	q "${@:2}" -o json | tee /dev/stderr | holds "$1"
-}
-
-is_offline() { # node
-	status_of "$1" '.offline.since != null'
-}
-
-is_merged() { # node
-	status_of "$1" '.quorum and .offline.since == null and
-		.offline.journaled + .offline.revocations == 0'
-}
-
-cut_off() { # node
-	touch "$T/$1.cut" && wait_for 15 is_offline "$1"
-}
-
-heal() {
-	local n
-	rm "$T"/*.cut
-	for n in "${NODES[@]}"; do wait_for 30 is_merged "$n" || return; done
-}
-
-# The node runs, and the command cannot reach it.
-without() { # node command...
-	local rc=0
-	kill -STOP "${PID[$1]}"
-	"${@:2}" || rc=$?
-	kill -CONT "${PID[$1]}"
-	return "$rc"
-}
-
-issue() { # name node namespace account [option of quorate-dev-token...]
-	request "$T/$1" "$(token east "${@:3}")" --server "$(at "$2")"
-}
-
-serial() { # name
-	serial_of "$T/$1/chain.pem"
-}
 
 events() { # jq-expression of all of them
 	q log follow --once --after 0 -o json | holds -s "$1"

@@ -52,6 +52,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	size_t n;
 
 	(void)crypto.anchor(crypto.ctx, span_of(data, size), NULL);
+	/* A CRL's content follows a header of two to four bytes. */
+	for (size_t at = 2; at <= 4 && at < size; at++)
+		if (crypto.crl_rows(
+			span_of(data + at, size - at), &rows, &n, NULL) == E_OK)
+			free(rows);
 	if (pki_crl_rows(span_of(data, size), &rows, &n, NULL) != E_OK)
 		return 0;
 	crl = d2i_X509_CRL(NULL, &p, (long)size);

@@ -166,6 +166,42 @@ static bool fake_crl_tbs(void *ctx, struct buf *out, struct span issuer,
 	return !out->failed;
 }
 
+#define CRL_HEAD (CERT_LEN + 3 * 8)
+#define CRL_ROW (CA_SERIAL_LEN + 8 + 1)
+
+static enum code fake_crl_rows(
+    struct span tbs, struct ca_revoked **rows, size_t *n, struct err *e)
+{
+	*n = (tbs.len - CRL_HEAD) / CRL_ROW;
+	if ((*rows = calloc(*n + 1, sizeof(**rows))) == NULL)
+		return err_nomem(e);
+	for (size_t i = 0; i < *n; i++) {
+		const uint8_t *p = tbs.p + CRL_HEAD + i * CRL_ROW;
+
+		memcpy((*rows)[i].serial, p, CA_SERIAL_LEN);
+		(*rows)[i].revoked_s = get_u64be(p + CA_SERIAL_LEN);
+		(*rows)[i].reason = p[CRL_ROW - 1];
+	}
+	return E_OK;
+}
+
+/* What fake_crl_tbs makes, and its signature. */
+static bool fake_issuer_crl(struct span crl, struct span issuer,
+    struct ca_crl *out, struct span *tbs, struct err *e)
+{
+	if (crl.len < CRL_HEAD + SHA256_LEN)
+		return no(e, "no CRL");
+	*tbs = span_of(crl.p, crl.len - SHA256_LEN);
+	out->signature = span_of(crl.p + tbs->len, SHA256_LEN);
+	out->number = get_u64be(crl.p + CERT_LEN);
+	out->this_s = get_u64be(crl.p + CERT_LEN + 8);
+	out->next_s = get_u64be(crl.p + CERT_LEN + 16);
+	out->entries = (tbs->len - CRL_HEAD) / CRL_ROW;
+	return fake_verify(NULL, span_of(issuer.p + 1, CA_P256_SPKI_LEN), *tbs,
+		   out->signature) ||
+	       no(e, "bad signature");
+}
+
 /* Trust entries that were applied, by their bytes: a replay decodes them. */
 #define ENTRIES 4096
 static struct {
@@ -236,6 +272,8 @@ struct ca_crypto fake_crypto(void)
 	    .root_crl = fake_root_crl_read,
 	    .anchor = fake_anchor,
 	    .crl_tbs = fake_crl_tbs,
+	    .crl_rows = fake_crl_rows,
+	    .issuer_crl = fake_issuer_crl,
 	    .leaf = fake_leaf,
 	    .verify_log = fake_verify_log,
 	    .decode = fake_decode,

@@ -474,6 +474,7 @@ static void entry(struct sample *s, struct ca_entry *en)
 	case CA_SHARE: share(s, &en->u.share); break;
 	case CA_UPSTREAM_CRL: bytes(s, &en->u.upstream_crl, 4096); break;
 	case CA_WITHDRAW: withdraw(s, &en->u.withdraw); break;
+	case CA_OFFLINE_CRL: bytes(s, &en->u.offline_crl, 4096); break;
 	case CA_IMPORT: bytes(s, &en->u.import, 8192); break;
 	case CA_MARK: U64(en->u.mark); break;
 	case CA_SET_MEMBER: member(s, &en->u.set_member); break;

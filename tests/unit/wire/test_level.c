@@ -257,6 +257,30 @@ TEST(a_corporate_crl_has_format_7_and_a_limit)
 	    "corporate CRL");
 }
 
+TEST(an_offline_crl_has_format_8_and_a_limit)
+{
+	static const char want[] =
+	    "\x08\x08\x80\x01\x05\x88\x01\x01\xe2\x01\x03"
+	    "DER";
+	static const uint8_t large[CA_OFFLINE_CRL_MAX + 1];
+	struct wire_memory *mem = NULL;
+	FREED struct buf b = {0};
+
+	en = (struct ca_entry){.kind = CA_OFFLINE_CRL,
+	    .format = CA_LEVEL_1_2,
+	    .time_ms = 5,
+	    .proposer = 1,
+	    .u.offline_crl = span_str("DER")};
+	MUST(sample_encode(&b, &en, &err));
+	assert_true(span_eq(buf_span(&b), span_of(want, sizeof(want) - 1)));
+	assert_comes_back(buf_span(&b));
+	en.u.offline_crl = span_of(large, sizeof(large));
+	buf_clear(&b);
+	MUST(sample_encode(&b, &en, &err));
+	REFUSED(wire_entry_decode(buf_span(&b), &en, &mem, &err), E_INVAL,
+	    "offline CRL");
+}
+
 TEST(a_new_field_does_not_pass_as_format_6)
 {
 	FREED struct buf b = {0};

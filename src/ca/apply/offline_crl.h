@@ -1,0 +1,42 @@
+/* offline_crl.h -- CRLs that an issuer's node signed without a quorum (ADR 88).
+ *
+ * Such a CRL authenticates itself, so any node may publish and log it.  It can
+ * only add serials, and states nothing about the completeness of the log. */
+#ifndef QUORATE_CA_APPLY_OFFLINE_CRL_H
+#define QUORATE_CA_APPLY_OFFLINE_CRL_H
+
+#include "ca/ca.h"
+#include "ca/model/crl_rows.h"
+
+/* A CRL whose signature is verified.  It borrows from the DER and the view. */
+struct ca_offline_crl {
+	const struct ca_issuer *issuer;
+	struct ca_crl facts; /* as ca_crypto.issuer_crl sets them */
+	struct span der, tbs;
+};
+
+/* Errors: E_NOTFOUND if no node's issuer that is in force signed it. */
+enum code ca_offline_crl_read(const struct ca_crypto *crypto,
+    const struct ca_view *v, struct span der, uint64_t now_s,
+    struct ca_offline_crl *out, struct err *e) MUST_CHECK;
+/* May it replace its issuer's logged CRL, and `held` unless that is NULL?
+ * Errors: E_EXISTS if it is not newer, E_DENIED; E_NOMEM and the store's. */
+enum code ca_offline_crl_judge(const struct ca *ca, const struct ca_view *v,
+    const struct ca_offline_crl *crl, const struct ca_offline_crl *held,
+    uint64_t now_s, struct err *e) MUST_CHECK;
+
+/* Adds the entries of a TBSCertList, or of the signed CRL in the log. */
+enum code ca_crl_add_entries(const struct ca *ca, struct span tbs,
+    struct crl_rows *rows, struct err *e) MUST_CHECK;
+enum code ca_crl_add_signed(const struct ca *ca, const struct ca_crl *c,
+    struct crl_rows *rows, struct err *e) MUST_CHECK;
+
+/* For ca.c: the entry CA_OFFLINE_CRL. */
+enum code apply_offline_crl(struct ca *ca, struct span der,
+    struct ca_result *out, struct err *e) MUST_CHECK;
+/* For crl.c: revokes the unexpired certificates among these entries. */
+enum code offline_crl_adopt(struct ca *ca, const uint8_t issuer[CA_KEY_ID_LEN],
+    const struct crl_rows *listed, struct ca_result *out,
+    struct err *e) MUST_CHECK;
+
+#endif

@@ -1,0 +1,144 @@
+#include "node/offline/enforce.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/log_event.h"
+#include "node/core/node.h"
+
+#define RETRY_MS 5000
+
+static uint64_t larger(uint64_t a, uint64_t b)
+{
+	return a > b ? a : b;
+}
+
+static enum code save_signed(struct node *n, struct err *e)
+{
+	struct buf *der = &n->offline.enforcement.unsaved;
+	enum code rc =
+	    der->len > 0 ? offline_crls_add(n, buf_span(der), e) : E_OK;
+
+	if (rc == E_OK || rc == E_EXISTS || rc == E_DENIED || rc == E_NOTFOUND)
+		buf_free(der);
+	return rc == E_EXISTS ? E_OK : rc;
+}
+
+/* The frozen CRL is the last that this node can have signed through the log.
+ * Its dates come from a quorum, so a wrong clock cannot spoil this one. */
+static enum code sign(struct node *n, const struct ca_issuer *is,
+    const struct ca_crl *held, const struct crl_rows *rows, struct err *e)
+{
+	const struct ca_crl *logged = ca_view_crl(n->view, is->key_id);
+	const struct signer_crl c = {.issuer = is->key_id,
+	    .number = larger(logged->frozen_number, held->number) + 1,
+	    .this_s = larger(logged->frozen_this_s, held->this_s),
+	    .next_s = larger(
+		logged->frozen_next_s, larger(logged->next_s, held->next_s)),
+	    .rows = rows->v,
+	    .n = rows->n};
+	struct buf tbs = {0}, *der = &n->offline.enforcement.unsaved;
+	uint8_t sig[CA_ANY_SIG_MAX], sum[SHA256_LEN];
+	size_t sig_len = 0;
+	enum code rc = pki_crl_tbs(
+	    &tbs, is->cert, c.number, c.this_s, c.next_s, c.rows, c.n, e);
+
+	if (rc == E_OK)
+		rc = signer_sign_crl(n->signer, &c, sig, &sig_len, sum, e);
+	if (rc == E_OK)
+		rc = pki_crl_der(der, buf_span(&tbs), span_of(sig, sig_len), e);
+	buf_free(&tbs);
+	if (rc != E_OK)
+		buf_free(der);
+	return rc == E_OK ? save_signed(n, e) : rc;
+}
+
+static enum code may_sign(
+    const struct node *n, const struct crl_rows *rows, struct err *e)
+{
+	if (n->diverged.why[0] != '\0')
+		return err_set(e, E_CONFLICT, "%s", n->diverged.why);
+	if (n->view->level < CA_LEVEL_1_2)
+		return err_set(e, E_UNSUPPORTED,
+		    "a CRL needs a quorum until the upgrade to 1.2 is "
+		    "finalized");
+	if (rows->n > CA_OFFLINE_CRL_ROWS_MAX)
+		return err_set(e, E_EXHAUSTED,
+		    "the CRL would have %zu entries, and one with more than %d "
+		    "needs a quorum",
+		    rows->n, CA_OFFLINE_CRL_ROWS_MAX);
+	return E_OK;
+}
+
+/* The log can be ahead of a held CRL if this node's disk was rolled back, or it
+ * has taken another node's log.  A new one then joins the two. */
+static enum code update_crl(struct node *n, const struct ca_issuer *is,
+    const struct ca_crl *logged, struct err *e)
+{
+	const struct crl_rows revoked = preview_of(n, is->key_id);
+	struct ca_offline_crl held;
+	struct crl_rows rows = {0};
+	bool holds = offline_crls_find(n, is->key_id, &held);
+	const struct ca_crl *last = holds ? &held.facts : logged;
+	enum code rc =
+	    holds ? ca_crl_add_entries(n->ca, held.tbs, &rows, e) : E_OK;
+
+	if (rc == E_OK)
+		rc = ca_crl_add_signed(n->ca, logged, &rows, e);
+	if (rc == E_OK && n->offline.since_ms != 0)
+		rc = crl_rows_add(&rows, &revoked, e);
+	if (rc == E_OK &&
+	    (rows.n > last->entries || logged->this_s > last->this_s) &&
+	    (rc = may_sign(n, &rows, e)) == E_OK)
+		rc = sign(n, is, last, &rows, e);
+	free(rows.v);
+	return rc;
+}
+
+static enum code update_crls(struct node *n, struct err *e)
+{
+	uint64_t now_s = own_clock_steady_ms(n) / 1000;
+	enum code rc = save_signed(n, e);
+
+	for (size_t i = 0; i < n->view->crls_n && rc == E_OK; i++) {
+		const struct ca_crl *c = &n->view->crls[i];
+		const struct ca_issuer *is = ca_view_issuer(n->view, c->issuer);
+
+		if (is != NULL && is->node == n->id && c->number != 0 &&
+		    ca_crl_goes_on(is, now_s))
+			rc = update_crl(n, is, c, e);
+	}
+	return rc;
+}
+
+static void run(struct node *n)
+{
+	struct enforcement *f = &n->offline.enforcement;
+	struct err e = {0};
+	enum code rc =
+	    f->due && n->offline.since_ms != 0 ? preview_update(n, &e) : E_OK;
+
+	f->due = rc != E_OK;
+	if (rc == E_OK)
+		rc = update_crls(n, &e);
+	if (rc != E_OK && f->why[0] == '\0')
+		log_event(EV_offline_crl_failed, "why=\"%s\"", e.text);
+	f->retry_ms = rc == E_OK ? 0 : clock_mono_ms() + RETRY_MS;
+	(void)snprintf(
+	    f->why, sizeof(f->why), "%.199s", rc == E_OK ? "" : e.text);
+}
+
+void enforce_now(struct node *n)
+{
+	n->offline.enforcement.due = true;
+	run(n);
+}
+
+void enforce_if_due(struct node *n)
+{
+	const struct enforcement *f = &n->offline.enforcement;
+
+	if (f->retry_ms != 0 ? clock_mono_ms() >= f->retry_ms : f->due)
+		run(n);
+}

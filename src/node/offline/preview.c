@@ -1,0 +1,142 @@
+#include "node/offline/preview.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "node/core/node.h"
+
+struct trial {
+	struct node *n;
+	uint64_t now_ms;
+	struct merge_preview found;
+};
+
+/* This node's signer made the signature, and the journal has a checksum. */
+static bool leaf_is_ours(void *ctx, struct span raw, const struct ca_issue *i,
+    const struct ca_issuer *issuer, struct buf *work)
+{
+	(void)ctx;
+	(void)raw;
+	(void)i;
+	(void)issuer;
+	(void)work;
+	return true;
+}
+
+static enum code apply_record(
+    const struct trial *t, struct ca *ca, size_t at, struct err *e)
+{
+	struct journaled *r;
+	struct ca_result result;
+	enum code rc = journaled_read(t->n->offline.journal, at, &r, e);
+
+	if (rc != E_OK)
+		return rc == E_CORRUPT ? E_OK : rc; /* the merge reports it */
+	if (r->entry.time_ms > t->now_ms)
+		r->entry.time_ms = t->now_ms;
+	rc = ca_apply(ca, ca_applied(ca) + 1, &r->entry, r->raw, &result, e);
+	journaled_free(r);
+	return rc;
+}
+
+static enum code collect(struct trial *t, const struct ca *ca, struct err *e)
+{
+	const struct ca_view *v = t->n->view;
+	enum code rc = E_OK;
+
+	t->found.issuers = calloc(v->crls_n + 1, sizeof(*t->found.issuers));
+	if (t->found.issuers == NULL)
+		return err_nomem(e);
+	for (size_t i = 0; i < v->crls_n && rc == E_OK; i++) {
+		struct previewed *p = &t->found.issuers[t->found.n++];
+
+		memcpy(p->issuer, v->crls[i].issuer, CA_KEY_ID_LEN);
+		rc = ca_revoked_alive(
+		    ca, p->issuer, t->now_ms / 1000, &p->rows.v, &p->rows.n, e);
+	}
+	return rc;
+}
+
+static enum code try_merge(void *arg, struct err *e)
+{
+	struct trial *t = arg;
+	const struct offline_state *o = &t->n->offline;
+	size_t end =
+	    offline_revocations(t->n) > 0 ? journal_count(o->journal) : 0;
+	struct ca_crypto crypto = t->n->crypto;
+	struct ca *ca = NULL;
+	enum code rc;
+
+	crypto.leaf = leaf_is_ours;
+	rc = ca_open(&ca, t->n->db, crypto, e);
+	for (size_t at = o->merged; at < end && rc == E_OK; at++)
+		rc = apply_record(t, ca, at, e);
+	if (rc == E_OK)
+		rc = ca_revoking_finish(ca, e);
+	if (rc == E_OK)
+		rc = collect(t, ca, e);
+	ca_close(ca);
+	return rc;
+}
+
+static void release(struct merge_preview *p)
+{
+	for (size_t i = 0; i < p->n; i++)
+		free(p->issuers[i].rows.v);
+	free(p->issuers);
+}
+
+static void replace(struct node *n, struct merge_preview with)
+{
+	struct merge_preview old = n->offline.preview;
+
+	pthread_mutex_lock(&n->shared.lock);
+	n->offline.preview = with;
+	pthread_mutex_unlock(&n->shared.lock);
+	release(&old);
+}
+
+enum code preview_update(struct node *n, struct err *e)
+{
+	struct trial t = {.n = n, .now_ms = own_clock_steady_ms(n)};
+	enum code rc = store_state_try(n->store, try_merge, &t, e);
+
+	if (rc == E_OK)
+		replace(n, t.found);
+	else
+		release(&t.found);
+	return rc;
+}
+
+void preview_clear(struct node *n)
+{
+	if (n->offline.preview.issuers != NULL)
+		replace(n, (struct merge_preview){0});
+}
+
+struct crl_rows preview_of(
+    const struct node *n, const uint8_t issuer[CA_KEY_ID_LEN])
+{
+	const struct merge_preview *p = &n->offline.preview;
+
+	for (size_t i = 0; i < p->n; i++)
+		if (memcmp(p->issuers[i].issuer, issuer, CA_KEY_ID_LEN) == 0)
+			return p->issuers[i].rows;
+	return (struct crl_rows){0};
+}
+
+bool preview_revokes(
+    void *ctx, const uint8_t serial[CA_SERIAL_LEN], struct ca_revoked *out)
+{
+	struct node *n = ctx;
+	const struct ca_revoked *row = NULL;
+
+	pthread_mutex_lock(&n->shared.lock);
+	for (size_t i = 0; i < n->offline.preview.n && row == NULL; i++)
+		row =
+		    crl_rows_find(&n->offline.preview.issuers[i].rows, serial);
+	if (row != NULL && out != NULL)
+		*out = *row;
+	pthread_mutex_unlock(&n->shared.lock);
+	return row != NULL;
+}

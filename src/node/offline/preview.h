@@ -1,0 +1,32 @@
+/* preview.h -- The certificates that the merge of this node's journal would
+ * revoke.  The log's own rules decide that, on a state that is then discarded.
+ * Owned by the node loop, unless a function says otherwise. */
+#ifndef QUORATE_NODE_OFFLINE_PREVIEW_H
+#define QUORATE_NODE_OFFLINE_PREVIEW_H
+
+#include "ca/model/crl_rows.h"
+
+struct node;
+
+/* Replaced under the node's shared lock. */
+struct merge_preview {
+	struct previewed {
+		uint8_t issuer[CA_KEY_ID_LEN];
+		struct crl_rows rows; /* unexpired; also those of the log */
+	} * issuers;
+	size_t n;
+};
+
+/* Takes time in proportion to the journal, if that has a revocation.
+ * Errors: E_NOMEM, and those of the store and the journal. */
+enum code preview_update(struct node *n, struct err *e) MUST_CHECK;
+void preview_clear(struct node *n);
+
+/* Borrows until the next update. */
+struct crl_rows preview_of(
+    const struct node *n, const uint8_t issuer[CA_KEY_ID_LEN]);
+/* The callback of struct front_ops; any thread.  out may be NULL. */
+bool preview_revokes(
+    void *ctx, const uint8_t serial[CA_SERIAL_LEN], struct ca_revoked *out);
+
+#endif

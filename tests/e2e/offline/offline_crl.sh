@@ -1,0 +1,104 @@
+#!/bin/bash
+# A node without a quorum signs and publishes the CRL of its own issuer, and what
+# that lists stays listed through crashes, merges and the loss of the node.
+# shellcheck disable=SC2317 # functions that check and wait_for call
+set -u
+# shellcheck source=tests/lib.sh
+. "$(dirname "$0")/../../lib.sh"
+# shellcheck source=tests/outage.sh
+. "$ROOT/tests/outage.sh"
+world_new
+cd "$T" || exit 1
+must "a partition can be made" outages_make
+
+number() { # node issuer: of the CRL that the node publishes
+	local hex
+	hex=$(curl -fsS --noproxy '*' "http://${ADDR[$1]}:8080/crl/$2.pem" |
+		openssl crl -noout -crlnumber) && echo $((${hex#*=}))
+}
+
+is_above() { # node issuer number
+	(($(number "$1" "$2") > $3))
+}
+
+in_files() { # folder: east's publish.dir refuses it
+	fails_with 'certificate revoked' chain_current "$1" published/ca-crl.pem
+}
+
+mkdir published
+must "a trust domain in east" domain_new east --offline-window 1h --set "publish.dir=$T/published"
+must "west joins" node_join west
+must "east's tokens are taken" cluster_keys east
+must "both may issue offline" windows_open east
+for name in cart one kept disk; do
+	must "east logs a certificate for shop/$name" issue $name east shop $name
+done
+must "and west one in pay" issue pay west pay api
+
+# ---- The other node is down ----
+
+node_kill west
+must "east goes offline" wait_for 15 is_offline east
+must "and issues" issue cart-late east shop cart
+must "and renews" renew one-renewed one east
+must "also west's certificate" renew pay-renewed pay east
+must "a workload is revoked" q revoke shop/cart
+check "east's CRL lists the logged certificate at once" is_revoked east cart
+check "and the journaled one" is_revoked east cart-late
+check "publish.dir follows" wait_for 5 in_files cart
+must "a serial is revoked" q revoke "$(serial one)"
+check "its journaled renewal is listed" is_revoked east one-renewed
+expect 1 "and is not renewed" 'revoked' renew none one-renewed east
+must "west's certificates are selected" q revoke --issuer west
+check "east's renewal of one is listed" is_revoked east pay-renewed
+expect 1 "and west's own is not renewed" 'revoked' renew none pay east
+check "a certificate that nothing covers stays valid" is_valid east kept
+
+signed=$(number east east)
+node_kill east
+node_start east
+must "east restarts" wait_for 15 number east east
+check "its first answer has the same CRL" is_revoked east cart-late
+must "it is offline again" wait_for 20 is_offline east
+same "and has signed no other" "$signed" "$(number east east)"
+expect 1 "the selection still stops renewals" 'revoked' renew none pay east
+
+mv east/node/offline-crls.der aside && mkdir east/node/offline-crls.der
+must "a revocation is journaled while the CRL cannot be saved" run revoke shop/disk
+check "a CRL that is not on disk is not published" is_valid east disk
+rmdir east/node/offline-crls.der
+check "it is published once the disk works" wait_for 15 is_revoked east disk
+
+signed=$(number east east)
+node_start west
+must "west returns" heal
+check "the log goes on above the offline number" wait_for 15 is_above west east "$signed"
+for name in cart cart-late one one-renewed pay pay-renewed disk; do
+	check "west refuses \"$name\"" wait_for 15 is_revoked west $name
+done
+check "and still accepts the other" is_valid west kept
+check "east no longer keeps the file" wait_for 10 test ! -e east/node/offline-crls.der
+
+# ---- Three nodes: the log refuses what one of them accepted ----
+
+must "south joins" node_join south
+must "a second administrator" q_all operator add bob --new "$T/bob"
+must "all may issue offline" windows_open south
+must "south issues" issue refused south shop refused
+must "south is cut off" cut_off south
+must "the others go on" wait_for 15 issue none east shop other
+must "bob is removed there" q operator remove bob --server "$(at east)"
+must "and revokes at south" q revoke shop/refused --identity "$T/bob" --server "$(at south)"
+check "south lists it" is_revoked south refused
+check "east does not" is_valid east refused
+must "an operator takes south's CRL" q crl --issuer south --server "$(at south)" --out south.pem
+check "and uploads it to east" q crl upload south.pem --server "$(at east)"
+check "west gets it through the log" wait_for 10 is_revoked west refused
+signed=$(number south south)
+must "the link heals" heal
+check "the log refuses the revocation" wait_for 10 alarms south 'the log refused a revocation'
+must "two more CRLs are signed" wait_for 20 is_above east south $((signed + 1))
+check "the certificate stays listed" is_revoked east refused
+must "a backup" q snapshot save backup
+check "whose log verifies" q log verify --all backup --root admin/root.pem
+finish
