@@ -27,10 +27,6 @@ serves() { # name account: west issues a certificate that is valid now
 	issue "$1" west shop "$2" && is_valid west "$1"
 }
 
-has_journal() {
-	(($(metric west journal_certificates) > journaled))
-}
-
 must "a clock that the test sets" clock_make
 all_at 0
 must "a trust domain in east" domain_new east --offline-window 5d
@@ -40,7 +36,20 @@ must "the API certificates near their renewal" all_at 70
 must "west issues" wait_for 30 serves cart cart
 must "and has renewed its window" wait_for 30 status_of west \
 	'all(.members[]; .complete_until[:19] + "Z" | fromdate > now - 3600)'
-must "the link is cut" cut_off east west
+node_kill east
+must "west goes offline" wait_for 15 is_offline west
+
+# At a start there is no earlier time to compare with.
+node_kill west
+west_at 78
+node_start west
+must "west starts with a wrong clock, and dates its API certificate by it" \
+	wait_for 20 fails_with 'not yet valid' issue none west shop web
+west_at 70
+check "it replaces it when the clock is corrected" wait_for 10 serves web web
+node_kill west
+node_start west
+check "and serves after another restart" wait_for 20 serves web web
 
 west_at 100
 check "west notices a step forwards" wait_for 5 west_says 'clock jumped without a quorum'
@@ -50,20 +59,8 @@ check "and lists a certificate that has expired by the wrong clock" is_revoked w
 west_at 70
 check "it issues as soon as the clock is right" wait_for 5 serves web web
 
-# At a start there is no earlier time to compare with.
-journaled=$(metric west journal_certificates)
-node_kill west
-west_at 78
-node_start west
-must "west starts with a wrong clock, and renews its API certificate" wait_for 20 has_journal
-check "clients refuse that" wait_for 5 fails_with 'not yet valid' issue none west shop web
-west_at 70
-check "it replaces it when the clock is corrected" wait_for 10 serves web web
-node_kill west
-node_start west
-check "and serves after another restart" wait_for 20 serves web web
-
-must "the link heals" heal
+node_start east
+must "east returns" heal
 check "the log has the revocation" wait_for 15 is_revoked east cart
 check "and revokes nothing else" is_valid east web
 finish
