@@ -147,6 +147,8 @@ static void act_policy(struct act *a, const struct ca_policy *p)
 	if (p->offline_window_s > 0)
 		buf_printf(&a->what, "; nodes issue without a quorum for %s",
 		    duration_text(ttl, p->offline_window_s));
+	add_names(&a->what, "; recover --alone needs --force outside cluster ",
+	    &p->recovery_cluster, p->recovery_cluster.len > 0);
 	if (p->vm_renew_max_s > 0)
 		buf_printf(&a->what, "; VMs renew without a token for %s",
 		    duration_text(ttl, p->vm_renew_max_s));

@@ -108,6 +108,7 @@ struct datadir_init {
 	bool cheap;                /* less work to derive the key: tests */
 	const uint64_t *settle_ms; /* NULL: policy's default */
 	uint64_t offline_window_s;
+	struct span recovery_cluster;
 	bool name_constraints;
 	struct ca_issuer_exts issuer_exts;
 	uint32_t level; /* its feature level; 0: the newest */

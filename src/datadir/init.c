@@ -128,6 +128,7 @@ static struct ca_policy first_policy(const struct datadir_init *p)
 		first_level(p) >= CA_LEVEL_1_1 ? CA_LEAF_LIFE_MAX_S : 0,
 	    .issuer_settle_ms = p->settle_ms != NULL ? *p->settle_ms : 120000,
 	    .offline_window_s = p->offline_window_s,
+	    .recovery_cluster = p->recovery_cluster,
 	    .admin_signatures =
 		p->admin_signatures != 0 ? p->admin_signatures : 1,
 	    .name_constraints = p->name_constraints,

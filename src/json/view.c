@@ -120,6 +120,7 @@ static json_t *policy_json(const struct ca_policy *p)
 	json_set(o, "vm_renew_max_s", json_u64(p->vm_renew_max_s));
 	json_set(o, "istiod_ttl_s", json_u64(p->istiod_ttl_s));
 	json_set(o, "offline_window_s", json_u64(p->offline_window_s));
+	json_set(o, "recovery_cluster", json_span(p->recovery_cluster));
 	json_set(o, "issuer_settle_ms", json_u64(p->issuer_settle_ms));
 	json_set(o, "quota_identity_per_h", json_u64(p->quota_identity_per_h));
 	json_set(o, "quota_cluster_per_h", json_u64(p->quota_cluster_per_h));

@@ -109,6 +109,8 @@ void policy_fields(struct fields *f, Quorate__Policy **at, struct ca_policy *p)
 	field_u64(f, &w->vm_renew_max_s, &p->vm_renew_max_s);
 	field_u64(f, &w->istiod_ttl_s, &p->istiod_ttl_s);
 	field_u64(f, &w->offline_window_s, &p->offline_window_s);
+	field_name(f, &w->recovery_cluster, &p->recovery_cluster, CA_NAME_MAX,
+	    "recovery cluster");
 	field_name(f, &w->issuer_crl_url, &p->issuer_exts.crl_url,
 	    CA_STATUS_URL_MAX, "issuers' CRL URL");
 	field_name(f, &w->issuer_aia_url, &p->issuer_exts.aia_url,

@@ -257,6 +257,9 @@ static bool policy_check(
 		return false;
 	if (ca_issuer_exts_check(&p->issuer_exts, &why) != E_OK)
 		return forbid(out, CA_BAD_FORMAT, "%.190s", why.text);
+	if (p->recovery_cluster.len > 0 && !name_is_label(p->recovery_cluster))
+		return forbid(out, CA_BAD_FORMAT,
+		    "recovery_cluster must be a cluster's name");
 	if (p->issuer_settle_ms > 3600000)
 		return forbid(out, CA_BAD_FORMAT,
 		    "issuer_settle must be at most one hour");

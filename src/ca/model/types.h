@@ -304,6 +304,9 @@ struct ca_policy {
 	struct span witnesses[CA_LIST_MAX];
 	size_t witnesses_n;
 	struct ca_issuer_exts issuer_exts;
+	/* Level 8: the one cluster whose node needs no --force for `recover
+	 * --alone`; empty: any.  The command enforces it, not apply. */
+	struct span recovery_cluster;
 };
 
 #define CA_CHECK_MAX (2 * SHA256_LEN)

@@ -218,6 +218,8 @@ void row_policy(struct row *r, void *row)
 	struct ca_issuer_exts *x = &p->issuer_exts;
 	uint64_t *const added[] = {&p->vm_renew_max_s, &p->istiod_ttl_s,
 	    &p->offline_window_s, &p->window_before_s, &p->window_lowered_ms};
+	bool has_texts = r->out != NULL &&
+			 (ca_issuer_exts_any(x) || p->recovery_cluster.len > 0);
 
 	r->kind = "policy";
 	u64(r, &p->version);
@@ -236,19 +238,23 @@ void row_policy(struct row *r, void *row)
 	u64(r, &p->retention_s);
 	u64(r, &p->longer_until_ms);
 	texts(r, p->witnesses, &p->witnesses_n);
-	if (r->out == NULL || !ca_issuer_exts_any(x)) {
+	if (!has_texts) {
 		later(r, added, sizeof(added) / sizeof(added[0]));
 	} else {
 		for (size_t i = 0; i < sizeof(added) / sizeof(added[0]); i++)
 			u64(r, added[i]);
 	}
-	if (r->out != NULL ? ca_issuer_exts_any(x) : r->in.left > 0) {
+	if (r->out != NULL ? has_texts : r->in.left > 0) {
 		text(r, &x->crl_url);
 		text(r, &x->aia_url);
 		texts(r, x->policies, &x->policies_n);
 	} else if (r->out == NULL) {
 		*x = (struct ca_issuer_exts){0};
 	}
+	if (r->out != NULL ? p->recovery_cluster.len > 0 : r->in.left > 0)
+		text(r, &p->recovery_cluster);
+	else if (r->out == NULL)
+		p->recovery_cluster = SPAN_EMPTY;
 }
 
 void row_token(struct row *r, void *row)

@@ -8,6 +8,7 @@
 #include "cli/cmd/init_admins.h"
 #include "cli/roots/init_root.h"
 #include "cli/policy/issuer_options.h"
+#include "cli/policy/recovery_cluster.h"
 #include "cli/keys/ca_key.h"
 #include "cli/kube/kube_node.h"
 #include "cli/term/output.h"
@@ -181,6 +182,16 @@ static enum code take_exts(
 	if (rc != E_OK || p->level == 0 || !ca_issuer_exts_any(&p->issuer_exts))
 		return rc;
 	return ca_level_check(p->level, CA_LEVEL_1_1, "an --issuer- option", e);
+}
+
+static enum code take_recovery(
+    const struct cli_args *a, struct datadir_init *p, struct err *e)
+{
+	enum code rc = recovery_cluster_take(a, &p->recovery_cluster, e);
+
+	if (rc != E_OK || p->level == 0 || p->recovery_cluster.len == 0)
+		return rc;
+	return ca_level_check(p->level, CA_LEVEL_1_2, RECOVERY_CLUSTER, e);
 }
 
 size_t cli_sets(
@@ -376,6 +387,7 @@ static enum code run(struct cli_args *a, struct err *e)
 		E_OK &&
 	    (rc = cli_level(a, &p.level, e)) == E_OK &&
 	    (rc = take_exts(a, &p, e)) == E_OK &&
+	    (rc = take_recovery(a, &p, e)) == E_OK &&
 	    (rc = take_place(a, &k, &p, e)) == E_OK &&
 	    (rc = take_window(a, &k, &p, e)) == E_OK &&
 	    (rc = take_settle(a, &p, &settle_ms, e)) == E_OK &&
@@ -444,6 +456,7 @@ const struct cli_command cli_init[] = {
 		"default: "
 		"the chart's offlineWindow, or 0)",
 		CLI_PLAIN},
+	    RECOVERY_CLUSTER_OPTION,
 	    {"--level", "N",
 		"initial feature level (default: the newest); nodes that "
 		"run 1.0 need 6, and 1.1 at most 7",

@@ -3,6 +3,7 @@
 
 #include "cli/policy/dry_run.h"
 #include "cli/policy/issuer_options.h"
+#include "cli/policy/recovery_cluster.h"
 #include "cli/term/output.h"
 #include "cli/session/session.h"
 #include "cli/policy/settings.h"
@@ -30,6 +31,7 @@ static const struct column fields[] = {
     {"vm renew max", "vm_renew_max_s", AS_SPAN},
     {"istiod ttl", "istiod_ttl_s", AS_SPAN},
     {"offline window", "offline_window_s", AS_SPAN},
+    {"recovery cluster", "recovery_cluster", AS_IS},
     {"issuer CRL URL", "issuer_crl_url", AS_IS},
     {"issuer AIA URL", "issuer_aia_url", AS_IS},
     {"issuer policies", "issuer_policies", AS_IS},
@@ -46,6 +48,7 @@ static void policy_from(struct ca_policy *p, const json_t *o)
 	    .vm_renew_max_s = output_number(o, "vm_renew_max_s"),
 	    .istiod_ttl_s = output_number(o, "istiod_ttl_s"),
 	    .offline_window_s = output_number(o, "offline_window_s"),
+	    .recovery_cluster = span_str(output_string(o, "recovery_cluster")),
 	    .issuer_settle_ms = output_number(o, "issuer_settle_ms"),
 	    .quota_identity_per_h = output_number(o, "quota_identity_per_h"),
 	    .quota_cluster_per_h = output_number(o, "quota_cluster_per_h"),
@@ -193,9 +196,11 @@ static int take_options(
 		if (rows[i].unit > 1)
 			*rows[i].field *= rows[i].unit;
 	}
-	if (given < 0 || issuer_options_take(a, &p->issuer_exts, e) != E_OK)
+	if (given < 0 || issuer_options_take(a, &p->issuer_exts, e) != E_OK ||
+	    recovery_cluster_take(a, &p->recovery_cluster, e) != E_OK)
 		return -1;
-	return given + witnesses + issuer_options_given(a);
+	return given + witnesses + issuer_options_given(a) +
+	       (cli_value(a, RECOVERY_CLUSTER) != NULL);
 }
 
 enum code policy_options(
@@ -229,6 +234,7 @@ static enum code run_set(struct cli_args *a, struct err *e)
 	if ((rc = session_seen(s, &v, e)) != E_OK)
 		return rc;
 	signatures_warn(a->err, v, policy);
+	recovery_cluster_warn(a->err, v, policy);
 	if (cli_flag(a, "--dry-run"))
 		return dry_run(a, s->commands, 1, e);
 	rc = session_submit(s, s->commands, 1, LOOK, NULL, e);
@@ -296,6 +302,7 @@ const struct cli_command cli_policy[] = {
 	    {"--revoke-signatures", "N",
 		"signatures for revocations and member shun; 0: inherit",
 		CLI_PLAIN},
+	    CLI_GROUP("Recovery"), RECOVERY_CLUSTER_OPTION,
 	    CLI_GROUP("Delegation"),
 	    {"--delegated-ttl", "DURATION",
 		"maximum lifetime of a CA delegated to istiod (<= 365d); 0: no "

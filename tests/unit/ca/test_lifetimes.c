@@ -132,6 +132,20 @@ TEST(a_policy_without_them_has_the_row_of_1_0)
 	    E_CORRUPT);
 }
 
+TEST(the_recovery_cluster_ends_the_row_only_if_it_is_set)
+{
+	struct ca_policy p = policy(0, 0).u.set_policy, back;
+	FREED struct buf plain = {0}, named = {0};
+
+	row_write(&plain, row_policy, &p);
+	p.recovery_cluster = span_str("east");
+	row_write(&named, row_policy, &p);
+	MUST(row_read(buf_span(&named), row_policy, &back, &err));
+	assert_true(span_eq_str(back.recovery_cluster, "east"));
+	MUST(row_read(buf_span(&plain), row_policy, &back, &err));
+	assert_int_equal(back.recovery_cluster.len, 0);
+}
+
 static struct ca_entry *serving(const char *uri, uint64_t life_s)
 {
 	struct ca_entry *en = world_issue(&w, uri);

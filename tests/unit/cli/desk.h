@@ -58,6 +58,7 @@ struct ca_envelope *desk_posted(void);
 	"\"policy\":{\"version\":3,\"ttl_default_s\":86400,"                   \
 	"\"ttl_max_s\":86400,\"renew_max_s\":86400,"                           \
 	"\"vm_renew_max_s\":0,\"istiod_ttl_s\":0,\"offline_window_s\":0,"      \
+	"\"recovery_cluster\":\"\","                                           \
 	"\"issuer_settle_ms\":120000,\"quota_identity_per_h\":0,"              \
 	"\"quota_cluster_per_h\":0,\"admin_signatures\":1,"                    \
 	"\"node_signatures\":0,\"cluster_signatures\":0,"                      \

@@ -64,6 +64,7 @@ TEST(lists_are_tables)
 			   "vm renew max        0s\n"
 			   "istiod ttl          0s\n"
 			   "offline window      0s\n"
+			   "recovery cluster    -\n"
 			   "issuer CRL URL      -\n"
 			   "issuer AIA URL      -\n"
 			   "issuer policies     -\n"},

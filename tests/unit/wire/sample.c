@@ -140,6 +140,8 @@ static void policy(struct sample *s, struct ca_policy *p)
 		names(s, p->issuer_exts.policies, &p->issuer_exts.policies_n,
 		    CA_OID_TEXT_MAX);
 	}
+	if (s->told != NULL)
+		name(s, &p->recovery_cluster, CA_NAME_MAX);
 	names(s, p->witnesses, &p->witnesses_n, CA_WITNESS_LEN_MAX);
 }
 

@@ -98,3 +98,15 @@ TEST(a_rebase_needs_level_8_and_a_whole_chain_value)
 	with.rebase.chain.len--;
 	REFUSED(decode(buf_span(&payload), &with), E_INVAL, "a rebase on 31");
 }
+
+TEST(a_recovery_cluster_needs_level_8)
+{
+	const struct ca_admin c = {.kind = CA_ADMIN_SET_POLICY,
+	    .u.set_policy.recovery_cluster = span_str("east")};
+	FREED struct buf payload = {0}, msg = {0};
+
+	MUST(wire_admin_payload(
+	    &payload, span_str("td"), SPAN_EMPTY, zeros, 1, &c, 1, &err));
+	MUST(wire_signed_encode(&msg, buf_span(&payload), NULL, 0, &err));
+	assert_int_equal(wire_envelope_level(buf_span(&msg)), CA_LEVEL_1_2);
+}
