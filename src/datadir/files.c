@@ -92,9 +92,14 @@ int datadir_hold(const char *dir)
 	return lock_node(dir, LOCK_SH);
 }
 
+int datadir_lock(const char *dir)
+{
+	return lock_node(dir, LOCK_EX | LOCK_NB);
+}
+
 bool datadir_remove_unused(const char *dir)
 {
-	int fd = lock_node(dir, LOCK_EX | LOCK_NB);
+	int fd = datadir_lock(dir);
 
 	if (fd < 0)
 		return false;

@@ -177,7 +177,7 @@ out:
 }
 
 /* 0 if the file is not there: the node still joins. */
-static enum code open_id(struct datadir *p, const char *dir, struct err *e)
+enum code datadir_id_get(struct datadir *p, const char *dir, struct err *e)
 {
 	struct buf text;
 	char *end;
@@ -199,7 +199,7 @@ static enum code open_id(struct datadir *p, const char *dir, struct err *e)
 
 static enum code open_node(struct datadir *p, const char *dir, struct err *e)
 {
-	enum code rc = open_id(p, dir, e);
+	enum code rc = datadir_id_get(p, dir, e);
 
 	if (rc == E_OK)
 		rc = open_mesh_key(p, dir, e);

@@ -126,28 +126,36 @@ check "which has the remote's certificate again" wait_for 10 eval '[ "$(logged c
 
 # ---- recover --alone, with two signatures ----
 
-must "two must sign" q policy set --admin-signatures 2 --offline-window 1h
+must "two must sign" q policy set --admin-signatures 2 --revoke-signatures 1 --offline-window 1h \
+	--recovery-cluster primary
 must "a backup" q snapshot save backup.snapshot
 expect 1 "a restore does not stop a healthy node" 'is ready, so its volume is not empty' \
 	runbook disaster-recovery 'backup.snapshot --kube-context primary # dry run'
 must "the remote is cut off" ip netns exec "pod-${ADDR[remote]}" iptables -A INPUT -p tcp --dport 7700:7701 -j DROP
 ip netns exec "pod-${ADDR[remote]}" iptables -A OUTPUT -p tcp --dport 7700:7701 -j DROP
 must "it issues offline" wait_for 20 eval "status_of remote '.offline.since != null' && issues remote cart"
+must "and revokes" q revoke shop/cart --server "$(at remote)"
+must "on a CRL of its own" wait_for 10 test -s "$(data remote)/node/offline-crls.der"
 echo damaged >"$(data remote)/node/mesh.key"
 pod_kill remote quorated KILL
 must "and then crash-loops" wait_for 20 grep 'ended.*mesh.key' log/remote
 
-expect 1 "its dry run says that one signature is too few" 'approval required.*dry run' \
+expect 1 "the policy does not let it recover" 'recovery cluster is primary.*--force' \
 	runbook disaster-recovery 'alone --kube-context primary # dry run' s/primary/remote/
+expect 1 "its dry run with --force says that one signature is too few" 'approval required.*dry run' \
+	runbook disaster-recovery 'alone --kube-context primary # dry run' 's/primary/remote --force/'
 expect 1 "the primary's real run writes a request" 'add --approval order-' \
 	runbook disaster-recovery $'alone --kube-context primary --yes\n'
+cp said asked
+check "it says what the remote's pods lose" grep 'remote loses its service-account signing keys' asked
 check "and starts the node again" wait_for 10 has_pods primary quorate-0
 bob_signs() {
 	QUORATE_IDENTITY=$T/bob KUBECONFIG=/dev/null runbook disaster-recovery 'quorate sign'
 }
 expect 0 "bob sees who is removed" "^  node 2 of cluster remote at ${ADDR[remote]}:7700" bob_signs
 quorate recover --alone --kube-context primary --yes --approval order-*.pem >log/killed 2>&1 &
-must "the recovery begins" wait_for 20 has_pods primary ''
+must "the recovery begins" wait_for 20 eval \
+	'k primary GET /apis/apps/v1/namespaces/quorate-system/statefulsets/quorate | holds ".spec.replicas == 0"'
 { kill -KILL $! && wait $!; } 2>/dev/null
 expect 0 "it is killed, and repeated" 'Recovery is complete' \
 	runbook disaster-recovery 'alone --kube-context primary --yes --approval'
@@ -160,6 +168,30 @@ check "Helm can still upgrade the release" helm upgrade quorate "$CHART" --kube-
 expect 0 "the runbook submits the remote's journal" 'Certificates logged: [1-9]' \
 	runbook disaster-recovery 'journal submit'
 same "the log has what the remote issued offline" 2 "$(logged cart)"
+
+# ---- recover --rejoin, with two signatures ----
+
+rejoins() {
+	runbook disaster-recovery 'recover --rejoin' "s|--yes|& ${phrase[*]}|"
+}
+rm order-*.pem
+ip netns exec "pod-${ADDR[remote]}" iptables -F 2>/dev/null
+echo removed-set-aside >pods/remote/cut
+expect 1 "a connection breaks as the remote rejoins" 'set-aside was interrupted.*safe to run' rejoins
+rm pods/remote/cut
+expect 1 "the next run writes a request" 'approval required' rejoins
+cp said asked
+for line in 'Already in the log: [1-9]' 'Offline CRLs submitted: [1-9]' '^  .*shop.*cart'; do
+	check "after it has said: $line" grep -E "$line" asked
+done
+must "bob signs it" eval 'q sign order-*.pem --yes --identity bob && mv order-*.pem rejoin.pem'
+expect 1 "a repeat before the submission asks again" 'approval required' rejoins
+must "the first request is submitted" q submit rejoin.pem
+must "the remote votes" wait_for 30 node_voter remote
+check "and issues" wait_for 20 issues remote till
+check "its volume still has the old journal" test -s "$(data remote).removed/node/journal.bin"
+check "a repeat does not stop the member" prints_no Stopping eval 'rejoins 2>&1'
+must "the remote is lost again" scale 0 remote
 
 # ---- snapshot restore, with two signatures ----
 

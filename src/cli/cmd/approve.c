@@ -175,7 +175,7 @@ static enum code check_addresses(
 	return pki_fit_node(&path, n, e);
 }
 
-static enum code submit(const struct cli_args *a, struct session *s,
+enum code approve_request(const struct cli_args *a, struct session *s,
     struct join_request *r, struct err *e)
 {
 	struct ca_admin *c = s->commands;
@@ -287,7 +287,7 @@ enum code approve_run(struct cli_args *a, struct err *e)
 					   : approve_find(a, s, NULL, &r, e);
 	if (rc == E_OK && approved != 0)
 		rc = print_member(a, s, approved, e);
-	else if (rc == E_OK && (rc = submit(a, s, &r, e)) == E_OK)
+	else if (rc == E_OK && (rc = approve_request(a, s, &r, e)) == E_OK)
 		rc = print_submitted(a, &r, e);
 	join_request_free(&r);
 	return rc;

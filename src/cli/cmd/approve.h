@@ -16,5 +16,9 @@ enum code approve_pending(
  * waits.  *out is to be freed also after an error. */
 enum code approve_find(const struct cli_args *a, struct session *s,
     const char *token, struct join_request *out, struct err *e) MUST_CHECK;
+/* Admits that node, under the ID that it puts into r.  Errors: as
+ * session_submit. */
+enum code approve_request(const struct cli_args *a, struct session *s,
+    struct join_request *r, struct err *e) MUST_CHECK;
 
 #endif

@@ -16,6 +16,8 @@
 #include "cli/kube/kube_node.h"
 #include "cli/session/tokens.h"
 #include "cli/term/output.h"
+#include "json/json.h"
+#include "pki/issuer_keys.h"
 
 #define NOTE_SIZE 80
 
@@ -227,5 +229,57 @@ enum code invite_node(const struct cli_args *a, struct session *s,
 	kube_node_close(&i.k);
 	join_token_free(&i.token.t);
 	join_token_free(&i.token.had);
+	return rc;
+}
+
+/* ---- A node on this machine ---- */
+
+static enum code read_here(
+    const char *dir, struct join_request *r, struct err *e)
+{
+	struct buf text = {0}, body = {0};
+	json_t *o = NULL;
+	enum code rc = datadir_get(dir, DATADIR_JOIN, &text, e);
+
+	if (rc == E_OK)
+		rc = json_need_object(buf_span(&text), &o, e);
+	if (rc == E_OK)
+		rc = json_base64_take(o, "body", &body, e);
+	if (rc == E_OK)
+		rc = join_request_parse(r, buf_span(&body), e);
+	r->level_max = ca_level_max();
+	json_decref(o);
+	buf_free(&text);
+	buf_free(&body);
+	return rc == E_OK ? issuer_keys_check(&r->issuers, r->node.mesh_key, e)
+			  : rc;
+}
+
+enum code invite_here(struct session *s, const char *dir, const char *like,
+    struct join_request *r, struct err *e)
+{
+	struct datadir old = {0};
+	struct new_token n = {0};
+	enum code rc = datadir_config(&old, like, e);
+
+	n.cluster = old.config.cluster;
+	if (rc == E_OK)
+		rc = token_prepare(s, &n, e);
+	if (rc == E_OK && !datadir_has(dir, DATADIR_JOIN))
+		rc = datadir_join(
+		    &(struct datadir_join){
+			.servers = (const char *const *)n.t.servers,
+			.servers_n = n.t.servers_n,
+			.root_sha256 = n.t.root,
+			.data_dir = dir,
+			.secret = n.t.secret,
+			.config = &old.config},
+		    e);
+	if (rc == E_OK)
+		rc = read_here(dir, r, e);
+	if (rc == E_OK)
+		rc = check_request(s, n.cluster, r, e);
+	join_token_free(&n.t);
+	datadir_close(&old);
 	return rc;
 }

@@ -1,5 +1,5 @@
 /* invite.h -- Gets the join request of a node that the Helm chart installed,
- * for `issuer approve --kube-context`. */
+ * or of one on this machine. */
 #ifndef QUORATE_CLI_INVITE_H
 #define QUORATE_CLI_INVITE_H
 
@@ -14,5 +14,11 @@
  * approval of its own; E_EXISTS if the node already has an identity. */
 enum code invite_node(const struct cli_args *a, struct session *s,
     struct join_request *r, uint64_t *approved, struct err *e) MUST_CHECK;
+
+/* Creates a node in dir with the node.yaml of the data directory `like`, unless
+ * one waits there already.  Its join token never enters the log.  *r is to be
+ * freed also after an error. */
+enum code invite_here(struct session *s, const char *dir, const char *like,
+    struct join_request *r, struct err *e) MUST_CHECK;
 
 #endif

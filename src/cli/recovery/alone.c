@@ -1,6 +1,6 @@
 #include "cli/recovery/alone.h"
 
-#include "cli/recovery/lost.h"
+#include "cli/recovery/lost_issuers.h"
 #include "cli/term/output.h"
 #include "datadir/recovery/alone.h"
 #include "json/json.h"
@@ -23,6 +23,7 @@ static json_t *found_json(const struct recovery *r)
 	json_set(o, "last_index", json_u64(r->last_index));
 	json_set(o, "last_time", json_time_ms(r->last_time_ms));
 	json_set(o, "trust_lost", json_u64(r->trust_lost));
+	recovery_risks_json(o, r);
 	return o;
 }
 
@@ -35,6 +36,20 @@ static void tell(const struct lost *l, const json_t *found)
 	    (unsigned long long)l->recovery.node,
 	    (unsigned long long)output_number(found, "voters"));
 	lost_tell(l);
+	lost_issuers_tell(l);
+}
+
+static enum code check_cluster(const struct lost *l, struct err *e)
+{
+	struct err why = {0};
+
+	if (cli_flag(l->a, "--force") ||
+	    recovery_check_cluster(&l->recovery, &why) == E_OK)
+		return E_OK;
+	return err_set(e, E_DENIED,
+	    "%.300s. Recover there; or make sure that its node is stopped for "
+	    "good, and add --force",
+	    why.text);
 }
 
 static enum code take(struct lost *l, const struct ca_node *self, struct err *e)
@@ -55,9 +70,12 @@ static enum code report(const struct lost *l, const struct ca_node *self,
 	bool yes = cli_flag(l->a, "--yes");
 
 	json_set(found, "done", json_boolean(yes));
+	json_set(found, "issuers_revoked", json_u64(l->issuers_revoked));
 	json_set(found, "next", lost_steps(l, self));
 	if (l->a->form == FORM_JSON)
 		return output_json(l->a->out, found, e);
+	if (l->issuers_revoked > 0 && cli_value(l->a, "--approval") != NULL)
+		fputs(RECOVERY_REVOKES, l->a->out);
 	fputs(yes ? "\nRecovery is complete.\n"
 		  : "\nDry run. Add --yes to recover the node.\n",
 	    l->a->out);
@@ -86,7 +104,9 @@ static enum code go_on(struct lost *l, json_t *found, struct err *e)
 		tell(l, found);
 	rc = recovery_check_signer(r, l->s, e);
 	if (rc == E_OK)
-		rc = lost_order(l, self, NULL, 0, e);
+		rc = check_cluster(l, e);
+	if (rc == E_OK)
+		rc = lost_issuers_order(l, self, e);
 	if (rc == E_OK && cli_flag(l->a, "--yes"))
 		rc = take(l, self, e);
 	return rc == E_OK ? report(l, self, found, e) : rc;

@@ -11,6 +11,7 @@
 #include "datadir/recovery/alone.h"
 #include "datadir/recovery/file_copy.h"
 #include "datadir/recovery/offline.h"
+#include "datadir/recovery/removed.h"
 #include "datadir/recovery/restore.h"
 #include "datadir/recovery/skip.h"
 #include "json/join_request.h"
@@ -29,6 +30,21 @@ static enum code go_alone(const char *dir, struct disk_call *c, struct err *e)
 {
 	return alone_take(dir, output_number(c->args, "last_index"),
 	    json_object_get(c->args, "entries"), e);
+}
+
+/* ---- recover --rejoin ---- */
+
+static enum code describe_removed(
+    const char *dir, struct disk_call *c, struct err *e)
+{
+	return removed_describe(dir, &c->reply, e);
+}
+
+/* {journal_bytes} */
+static enum code set_aside(const char *dir, struct disk_call *c, struct err *e)
+{
+	return removed_set_aside(
+	    dir, output_number(c->args, "journal_bytes"), e);
 }
 
 /* ---- snapshot restore ---- */
@@ -158,19 +174,24 @@ static enum code copy_log(const char *dir, struct disk_call *c, struct err *e)
 	return rc;
 }
 
+/* {crls}: with the offline CRLs, which the command of 1.1.0 would refuse. */
 static enum code copy_journal(
     const char *dir, struct disk_call *c, struct err *e)
 {
+	bool crls = json_is_true(json_object_get(c->args, "crls"));
 	char path[PATH_MAX];
-	enum code rc = fs_join(path, sizeof(path), dir, DATADIR_JOURNAL, e);
+	enum code rc = fs_join(path, sizeof(path), dir, DATADIR_NODE, e);
 
-	if (rc == E_OK && access(path, F_OK) != 0)
+	if (rc != E_OK)
+		return rc;
+	if (!datadir_has(dir, DATADIR_JOURNAL) &&
+	    !(crls && datadir_has(dir, DATADIR_OFFLINE_CRLS)))
 		return err_set(e, E_NOTFOUND,
-		    "there is no %.200s: the node has nothing to submit", path);
-	if (rc == E_OK)
-		rc = fs_join(path, sizeof(path), dir, DATADIR_NODE, e);
-	return rc == E_OK ? file_copy_write(c->out, path, FILE_COPY_JOURNAL, e)
-			  : rc;
+		    "there is no %.200s/" DATADIR_JOURNAL
+		    ": the node has nothing to submit",
+		    dir);
+	return file_copy_write(
+	    c->out, path, crls ? FILE_COPY_OFFLINE : FILE_COPY_JOURNAL, e);
 }
 
 /* ---- log skip ---- */
@@ -224,6 +245,8 @@ static const struct operation {
 } operations[] = {
     {"describe", describe, false},
     {"alone", go_alone, false},
+    {"removed-describe", describe_removed, false},
+    {"removed-set-aside", set_aside, false},
     {"restore-stage", stage, true},
     {"restore-keep", keep, false},
     {"restore-resume", resume, false},

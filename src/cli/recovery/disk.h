@@ -31,7 +31,7 @@ enum code disk_run(
  *
  * Standard input is disk_call.in, or the arguments if ARGS is "-".  Standard
  * output is disk_call.out, then the reply or {code, error}, then the length of
- * that JSON in 8 bytes.  A change to any operation needs a new number here. */
+ * that JSON in 8 bytes.  An incompatible change needs a new number here. */
 #define DISK_AGENT_ARGUMENT "--recovery-agent-1"
 #define DISK_CLOCK "clock_ms" /* in its reply: the pod's Unix time */
 /* argv: what follows DISK_AGENT_ARGUMENT.  Returns the exit status. */

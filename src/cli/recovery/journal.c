@@ -1,23 +1,21 @@
 /* quorate journal submit: log what a removed or dead node issued offline. */
+#include "cli/recovery/journal.h"
+
 #include <string.h>
 
 #include "audit/acts.h"
+#include "base/clock.h"
 #include "base/fs.h"
-#include "cli/recovery/volume.h"
-#include "cli/session/session.h"
 #include "cli/term/output.h"
 #include "cli/term/terminal.h"
 #include "datadir/recovery/file_copy.h"
 #include "datadir/recovery/journal_copy.h"
 #include "json/json.h"
+#include "pki/certfile.h"
 
-struct submission {
-	struct session *s;
-	uint64_t logged, revoked, repeated, refused;
-	struct err why;      /* the first refusal */
-	json_t *revocations; /* in words */
-	bool damaged;
-};
+#define CRL_BYTES_MAX ((size_t)CA_LIST_MAX * (size_t)CA_OFFLINE_CRL_MAX)
+
+/* ---- The journal ---- */
 
 static enum code note_revocation(
     struct submission *w, const struct ca_envelope *env, struct err *e)
@@ -45,6 +43,7 @@ static enum code submit(
 	json_t *o;
 	enum code rc;
 
+	w->records++;
 	if (entry->kind == CA_ADMIN)
 		return note_revocation(w, &entry->u.admin, e);
 	terminal_waits("Submitting the journal");
@@ -70,41 +69,116 @@ static enum code submit(
 	return E_OK;
 }
 
-static enum code print(
-    const struct cli_args *a, const struct submission *w, struct err *e)
+/* ---- Offline CRLs ---- */
+
+/* Has it expired, or its issuer ended?  Then nothing that it lists is valid. */
+static bool is_obsolete(const struct ca_view *v, struct span der)
+{
+	uint64_t now_s = clock_unix_ms() / 1000;
+	struct err why = {0};
+	struct ca_crl facts;
+	struct span tbs;
+
+	for (size_t i = 0; i < v->issuers_n; i++)
+		if (pki_ca_crypto().issuer_crl(
+			der, v->issuers[i].cert, &facts, &tbs, &why))
+			return facts.next_s < now_s ||
+			       !ca_crl_goes_on(&v->issuers[i], now_s);
+	return false;
+}
+
+/* Only a fault of the CRL itself counts as a refusal. */
+static enum code note_crl_fault(
+    struct submission *w, enum code rc, struct err *e)
+{
+	if (rc != E_CONFLICT && rc != E_INVAL)
+		return err_wrap(e, rc,
+		    "an offline CRL was not submitted, and it is safe to run "
+		    "the command again");
+	if (w->crls_refused++ == 0)
+		w->crl_why = *e;
+	return E_OK;
+}
+
+static enum code submit_crl(
+    struct submission *w, struct span der, struct err *e)
+{
+	const struct client_request r = {.method = "POST",
+	    .path = "/v1/crl",
+	    .type = "application/pkix-crl",
+	    .body = der};
+	const struct ca_view *v;
+	json_t *o;
+	enum code rc = session_seen(w->s, &v, e);
+
+	if (rc != E_OK || is_obsolete(v, der))
+		return rc;
+	if ((rc = client_json(w->s->client, CLIENT_ANY, &r, &o, e)) != E_OK)
+		return note_crl_fault(w, rc, e);
+	w->crls++;
+	json_decref(o);
+	return E_OK;
+}
+
+static enum code submit_crls(
+    struct submission *w, const char *dir, struct err *e)
+{
+	char path[PATH_MAX];
+	struct certfile file = {0};
+	enum code rc =
+	    fs_join(path, sizeof(path), dir, DATADIR_OFFLINE_CRLS, e);
+
+	if (rc == E_OK &&
+	    (rc = certfile_read(&file, path, CRL_BYTES_MAX, e)) != E_OK)
+		rc = note_crl_fault(w, rc, e);
+	for (size_t i = 0; rc == E_OK && i < file.n; i++)
+		rc = submit_crl(w, file.items[i].der, e);
+	certfile_free(&file);
+	return rc;
+}
+
+/* ---- The result ---- */
+
+json_t *submission_json(const struct submission *w)
+{
+	return json_pack("{s:I, s:I, s:I, s:I, s:O, s:b, s:I, s:I}", "logged",
+	    (json_int_t)w->logged, "revoked", (json_int_t)w->revoked,
+	    "logged_before", (json_int_t)w->repeated, "refused",
+	    (json_int_t)w->refused, "revocations", w->revocations, "damaged",
+	    w->damaged, "crls", (json_int_t)w->crls, "crls_refused",
+	    (json_int_t)w->crls_refused);
+}
+
+void submission_print(FILE *f, const struct submission *w)
 {
 	const json_t *text;
 	size_t i;
 
-	if (a->form == FORM_JSON)
-		return output_pack(a, e, "{s:I, s:I, s:I, s:I, s:O, s:b}",
-		    "logged", (json_int_t)w->logged, "revoked",
-		    (json_int_t)w->revoked, "logged_before",
-		    (json_int_t)w->repeated, "refused", (json_int_t)w->refused,
-		    "revocations", w->revocations, "damaged", w->damaged);
-	fprintf(a->out,
+	fprintf(f,
 	    "Certificates logged: %llu, of which a revocation covers %llu. "
 	    "Already in the log: %llu.\n",
 	    (unsigned long long)w->logged, (unsigned long long)w->revoked,
 	    (unsigned long long)w->repeated);
+	if (w->crls > 0)
+		fprintf(f, "Offline CRLs submitted: %llu.\n",
+		    (unsigned long long)w->crls);
 	if (json_array_size(w->revocations) > 0)
 		fputs("\nThe node also accepted these revocations, which are "
 		      "NOT submitted. Run again each\none that quorate audit "
 		      "does not show:\n",
-		    a->out);
+		    f);
 	json_array_foreach(w->revocations, i, text)
 	{
-		fputs("  ", a->out);
-		output_text(a->out, json_string_value(text));
-		fputc('\n', a->out);
+		fputs("  ", f);
+		output_text(f, json_string_value(text));
+		fputc('\n', f);
 	}
 	fputs("\nOnly that node could put its certificates on a CRL. To make "
 	      "proxies refuse them,\nrun quorate issuer revoke NAME.\n",
-	    a->out);
-	return E_OK;
+	    f);
 }
 
-static enum code verdict(const struct submission *w, struct err *e)
+enum code submission_verdict(const struct submission *w, struct err *e)
 {
 	if (w->refused > 0)
 		return err_set(e, E_CONFLICT,
@@ -114,49 +188,91 @@ static enum code verdict(const struct submission *w, struct err *e)
 		return err_set(e, E_CORRUPT,
 		    "the journal is damaged, so the log lacks some of the "
 		    "node's certificates: revoke its issuer");
+	if (w->crls_refused > 0)
+		return err_set(e, E_CONFLICT,
+		    "an offline CRL was refused, so revoke its issuer: %.200s",
+		    w->crl_why.text);
 	return E_OK;
 }
+
+/* ---- From a path or a volume ---- */
+
+/* needed: it is an error if there is nothing to submit. */
+static enum code submit_path(
+    struct submission *w, const char *path, bool needed, struct err *e)
+{
+	bool has_crls = datadir_has(path, DATADIR_OFFLINE_CRLS);
+	enum code rc = session_keep(w->s, w->revocations = json_array(), e);
+
+	if (rc != E_OK)
+		return rc;
+	rc = journal_copy_walk(path, submit, w, &w->damaged, e);
+	terminal_waited();
+	if (w->records == 0 && (rc == E_NOTFOUND || rc == E_INVAL) &&
+	    (has_crls || !needed))
+		rc = E_OK;
+	return rc == E_OK && has_crls ? submit_crls(w, path, e) : rc;
+}
+
+/* Into dir/node.  E_NOTFOUND: there is nothing to submit. */
+static enum code copy_out(struct volume *v, const char *dir, struct err *e)
+{
+	struct disk_call c = {.operation = "copy-journal"};
+	char folder[PATH_MAX];
+	enum code rc = disk_scratch(&c.out, e);
+
+	if (rc != E_OK)
+		return rc;
+	rc = volume_run(v, &c, json_pack("{s:b}", "crls", true), e);
+	json_decref(c.reply);
+	if (rc == E_OK)
+		rc = fs_join(folder, sizeof(folder), dir, DATADIR_NODE, e);
+	if (rc == E_OK)
+		rc = file_copy_read(c.out, folder, FILE_COPY_OFFLINE, e);
+	(void)fclose(c.out);
+	return rc;
+}
+
+enum code submission_from(struct submission *w, struct volume *v, struct err *e)
+{
+	char dir[PATH_MAX];
+	enum code rc = disk_scratch_dir(dir, e);
+
+	if (rc == E_OK)
+		rc = copy_out(v, dir, e);
+	if (rc == E_OK || rc == E_NOTFOUND)
+		rc = submit_path(w, dir, false, e);
+	datadir_remove(dir);
+	return rc;
+}
+
+/* ---- The command ---- */
 
 static enum code submit_all(
     struct cli_args *a, struct session *s, const char *path, struct err *e)
 {
-	struct submission w = {.s = s, .revocations = json_array()};
-	enum code rc;
+	struct submission w = {.s = s};
+	enum code rc = submit_path(&w, path, true, e);
 
-	if (w.revocations == NULL)
-		return err_nomem(e);
-	rc = journal_copy_walk(path, submit, &w, &w.damaged, e);
-	terminal_waited();
-	if (rc == E_OK)
-		rc = print(a, &w, e);
-	json_decref(w.revocations);
-	return rc == E_OK ? verdict(&w, e) : rc;
+	if (rc == E_OK && a->form == FORM_JSON)
+		rc = output_pack(a, e, "o", submission_json(&w));
+	else if (rc == E_OK)
+		submission_print(a->out, &w);
+	return rc == E_OK ? submission_verdict(&w, e) : rc;
 }
 
-/* Into dir/node.  The node is as it was before anything is submitted. */
+/* The node is as it was before anything is submitted. */
 static enum code fetch(const struct cli_args *a, const struct session *s,
     const char *dir, struct err *e)
 {
-	struct disk_call c = {.operation = "copy-journal"};
 	struct volume v;
-	char folder[PATH_MAX];
 	enum code rc = volume_find(&v, a, "--data", "--kube-context", e);
 
 	if (rc == E_OK)
 		rc = volume_check_domain(&v, buf_span(&s->trust_domain), e);
 	if (rc == E_OK)
-		rc = disk_scratch(&c.out, e);
-	if (rc == E_OK)
-		rc = volume_run(&v, &c, json_object(), e);
-	json_decref(c.reply);
-	rc = volume_close(&v, rc, e);
-	if (rc == E_OK)
-		rc = fs_join(folder, sizeof(folder), dir, DATADIR_NODE, e);
-	if (rc == E_OK)
-		rc = file_copy_read(c.out, folder, FILE_COPY_JOURNAL, e);
-	if (c.out != NULL)
-		(void)fclose(c.out);
-	return rc;
+		rc = copy_out(&v, dir, e);
+	return volume_close(&v, rc, e);
 }
 
 static enum code run_submit(struct cli_args *a, struct err *e)
@@ -189,7 +305,8 @@ const struct cli_command cli_journal[] = {
 	.examples = {{"Read the journal from the volume of a stopped node",
 			 "--kube-context remote"},
 	    {"Submit a copy of a node's journal", "./journal.bin"}},
-	.exits = {[EXIT_FAILED] = "failed, the log refused a certificate, or "
-				  "the journal is damaged"}},
+	.exits = {[EXIT_FAILED] =
+		      "failed, the log refused a certificate or CRL, or "
+		      "the journal is damaged"}},
     {0},
 };

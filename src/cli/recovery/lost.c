@@ -302,6 +302,15 @@ static enum code check_keys(
 	    "has; use the request that the last run with --yes wrote");
 }
 
+static size_t count_revoked(const struct ca_view *v)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < v->issuers_n; i++)
+		n += v->issuers[i].state == CA_ISSUER_REVOKED;
+	return n;
+}
+
 enum code lost_order(struct lost *l, const struct ca_node *stays,
     const struct ca_admin *first, size_t n, struct err *e)
 {
@@ -321,6 +330,9 @@ enum code lost_order(struct lost *l, const struct ca_node *stays,
 		rc = add_all(&o, c, n, e);
 	if (rc == E_OK)
 		rc = check_keys(&o, stays, e);
+	if (rc == E_OK)
+		l->issuers_revoked =
+		    count_revoked(o.view) - count_revoked(l->recovery.view);
 	ca_replay_close(o.trust);
 	free(c);
 	return rc;
@@ -498,6 +510,15 @@ json_t *lost_steps(const struct lost *l, const struct ca_node *stays)
 	    words);
 	add_step(steps, &text);
 	add_shared_steps(l, steps, &text);
+	if (!l->recovery.restores) {
+		buf_printf(&text,
+		    "When a removed node returns with its data, one command "
+		    "submits its journal and replaces it, in place of the "
+		    "steps for that below: quorate recover --rejoin %s --yes",
+		    l->volume.in_cluster ? "--kube-context CONTEXT"
+					 : "--data DIR");
+		add_step(steps, &text);
+	}
 	add_journal_steps(l, steps, &text);
 	add_join_steps(l, stays, steps, &text);
 	buf_add_str(&text,

@@ -25,6 +25,7 @@ struct lost {
 	struct recovery recovery;
 	json_t *entries; /* from lost_order, for the volume */
 	bool requested;  /* lost_order failed, and wrote an approval request */
+	size_t issuers_revoked; /* by the entries */
 };
 
 enum code lost_open(

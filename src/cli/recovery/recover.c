@@ -1,8 +1,10 @@
 /* quorate recover: of two logs one goes on, and a node takes it over. */
 #include <string.h>
 
+#include "cli/keys/passphrase.h"
 #include "cli/recovery/alone.h"
-#include "cli/recovery/lost.h"
+#include "cli/recovery/lost_issuers.h"
+#include "cli/recovery/rejoin.h"
 #include "cli/recovery/volume.h"
 #include "cli/session/audit.h"
 
@@ -129,8 +131,16 @@ static enum code check_usage(const struct cli_args *a, struct err *e)
 {
 	const char *own = cli_value(a, "--kube-context");
 	const char *other = cli_value(a, "--from-kube-context");
-	bool alone = cli_flag(a, "--alone");
+	bool alone = cli_flag(a, "--alone"), rejoins = cli_flag(a, "--rejoin");
 
+	if (rejoins &&
+	    (alone || other != NULL || cli_value(a, "--from") != NULL))
+		return cli_usage(
+		    e, "give only one of --rejoin, --alone and --from");
+	if (!alone && cli_flag(a, REVOKE_ISSUERS))
+		return cli_usage(e, REVOKE_ISSUERS " is only for --alone");
+	if (!alone && !rejoins && cli_flag(a, "--force"))
+		return cli_usage(e, "--force is only for --alone and --rejoin");
 	if (alone && other != NULL)
 		return cli_usage(
 		    e, "give --alone or --from-kube-context, not both");
@@ -150,6 +160,8 @@ static enum code run(struct cli_args *a, struct err *e)
 
 	if (rc == E_OK && cli_flag(a, "--alone"))
 		return alone_run(a, e);
+	if (rc == E_OK && cli_flag(a, "--rejoin"))
+		return rejoin_run(a, e);
 	if (rc == E_OK)
 		rc = volume_find(&own, a, "--data", "--kube-context", e);
 	if (rc == E_OK)
@@ -164,7 +176,8 @@ static enum code run(struct cli_args *a, struct err *e)
 const struct cli_command cli_recover[] = {
     {"recover", NULL, NULL, 0, 0,
 	"recover a stopped node: after a split brain, adopt another node's "
-	"log; after a permanent loss of quorum, continue as the only voter",
+	"log; after a permanent loss of quorum, continue as the only voter; "
+	"after its removal, rejoin",
 	run,
 	{{"--data", "DIR", "data directory of the node to recover", CLI_PLAIN},
 	    {"--from", "DIR",
@@ -181,7 +194,19 @@ const struct cli_command cli_recover[] = {
 		"instead of --from: continue as the only voter, because no "
 		"other voter will return",
 		CLI_PLAIN},
+	    {REVOKE_ISSUERS, NULL,
+		"with --alone: also revoke the removed nodes' issuers",
+		CLI_PLAIN},
 	    APPROVAL_OPTION,
+	    {"--rejoin", NULL,
+		"instead of --from: submit a removed node's journal, and admit "
+		"a new node in its place",
+		CLI_PLAIN},
+	    ROOT_KEY_OPTIONS,
+	    {"--force", NULL,
+		"recover alone outside the policy's --recovery-cluster, or "
+		"rejoin although records are lost",
+		CLI_PLAIN},
 	    {"--yes", NULL, "make the change (default: dry run)", CLI_PLAIN},
 	    {0}},
 	.page = "docs/runbooks/disaster-recovery.md",

@@ -231,6 +231,12 @@ static enum code start(const struct kube_node *k, const json_t *set, FILE *err,
 			  : rc;
 }
 
+static bool is_stopped_by_us(const json_t *set)
+{
+	return json_object_get(
+		   member(set, "metadata", "annotations"), STOPPED) != NULL;
+}
+
 enum code recovery_pod_start(
     const struct kube_node *k, FILE *err, bool *restarts, struct err *e)
 {
@@ -238,8 +244,7 @@ enum code recovery_pod_start(
 	enum code rc =
 	    kubectl_get(&k->kubectl, "statefulset", k->release, &set, e);
 
-	*restarts = json_object_get(member(set, "metadata", "annotations"),
-			STOPPED) != NULL;
+	*restarts = is_stopped_by_us(set);
 	if (rc == E_OK)
 		rc = start(k, set, err, restarts, e);
 	json_decref(set);
@@ -286,4 +291,17 @@ enum code recovery_pod_end(
 		(void)fprintf(err, "Starting the node of cluster %s.\n",
 		    k->config.cluster);
 	return E_OK;
+}
+
+enum code recovery_pod_resume(
+    const struct kube_node *k, FILE *err, struct err *e)
+{
+	json_t *set;
+	enum code rc =
+	    kubectl_get(&k->kubectl, "statefulset", k->release, &set, e);
+
+	if (rc == E_OK && is_stopped_by_us(set))
+		rc = recovery_pod_end(k, err, true, e);
+	json_decref(set);
+	return rc;
 }

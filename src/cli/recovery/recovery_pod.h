@@ -19,6 +19,9 @@ enum code recovery_pod_exec(const struct kube_node *k,
     struct err *e) MUST_CHECK;
 enum code recovery_pod_end(const struct kube_node *k, FILE *err, bool restarts,
     struct err *e) MUST_CHECK;
+/* Starts the node if an interrupted run has left it stopped. */
+enum code recovery_pod_resume(
+    const struct kube_node *k, FILE *err, struct err *e) MUST_CHECK;
 /* Appends the shell command that starts a stopped node. */
 void recovery_pod_start_command(struct buf *b, const struct kube_node *k);
 

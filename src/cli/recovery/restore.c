@@ -235,7 +235,8 @@ static enum code sign(struct restoring *w, struct err *e)
 	if (rc == E_OK)
 		rc = open_root_key(w, &plan.root_key, e);
 	if (rc == E_OK && plan.root_key != NULL &&
-	    (rc = root_crl_after_loss(plan.root_key, v, &crl, e)) == E_OK)
+	    (rc = root_crl_after_loss(plan.root_key, v, NULL, 0, &crl, e)) ==
+		E_OK)
 		rc = issuer_certs_make(&certs, &plan, &w->request.issuers, e);
 	if (rc == E_OK)
 		rc = order(w, &certs, buf_span(&crl), e);

@@ -66,6 +66,119 @@ void recovery_free(struct recovery *r)
 	*r = (struct recovery){0};
 }
 
+/* ---- What the removed nodes may still do ---- */
+
+bool recovery_loses(const struct recovery *r, const struct ca_issuer *is)
+{
+	const struct ca_node *n = ca_view_node(r->view, is->node);
+
+	return n != NULL && n->id != r->node && !n->removed;
+}
+
+/* Time plays no part: both sides of a partition see the other's window close.
+ */
+enum code recovery_check_cluster(const struct recovery *r, struct err *e)
+{
+	struct span named = r->view->policy.recovery_cluster;
+
+	for (size_t i = 0; named.len > 0 && i < r->view->nodes_n; i++) {
+		const struct ca_node *n = &r->view->nodes[i];
+		bool is_named = span_eq(n->cluster, named);
+
+		if (n->id == r->node ? !is_named : is_named && !n->removed)
+			return err_set(e, E_DENIED,
+			    "the policy's recovery cluster is %.*s, and "
+			    "another "
+			    "node there may have recovered already, which "
+			    "would "
+			    "make two CAs",
+			    SPAN_ARG(named));
+	}
+	return E_OK;
+}
+
+/* With two voters, this log has every commit, and so the CRL from which the
+ * other's window counts.  0: the others may have a quorum of their own. */
+static uint64_t issues_until_ms(const struct recovery *r)
+{
+	const struct ca_policy *p = &r->view->policy;
+	uint64_t window_s = p->offline_window_s > p->window_before_s
+				? p->offline_window_s
+				: p->window_before_s;
+	size_t others = 0;
+
+	for (size_t i = 0; i < r->view->nodes_n; i++)
+		others += r->view->nodes[i].id != r->node &&
+			  r->view->nodes[i].member == CA_MEMBER_VOTER;
+	return others > 1 ? 0 : r->last_time_ms + window_s * 1000;
+}
+
+void recovery_risks_json(json_t *o, const struct recovery *r)
+{
+	uint64_t until_ms = issues_until_ms(r);
+
+	json_set(o, "may_issue_until",
+	    until_ms != 0 ? json_time_ms(until_ms) : json_null());
+	json_set(o, "needs_force",
+	    json_boolean(recovery_check_cluster(r, NULL) != E_OK));
+}
+
+static void print_window(FILE *f, const struct recovery *r)
+{
+	uint64_t until_ms = issues_until_ms(r);
+	char until[32];
+
+	time_text_s(until, until_ms / 1000);
+	if (until_ms == 0)
+		(void)fputs(
+		    "If the other nodes are only cut off, they may have a "
+		    "quorum, and then issue without a time limit.\n",
+		    f);
+	else if (until_ms == r->last_time_ms)
+		(void)fputs(
+		    "There is no offline window, so the other node issues "
+		    "nothing unless it is recovered too.\n",
+		    f);
+	else if (until_ms > clock_unix_ms())
+		(void)fprintf(f,
+		    "If the other node is only cut off, it may still issue "
+		    "until %s, also to workloads that you revoke here.\n",
+		    until);
+	else
+		(void)fprintf(f,
+		    "The other node's offline window closed by %s, so it "
+		    "issues nothing unless it is recovered too.\n",
+		    until);
+}
+
+static void print_risks(FILE *f, const struct recovery *r)
+{
+	const struct ca_view *v = r->view;
+	struct err why = {0};
+
+	print_window(f, r);
+	if (v->policy.recovery_cluster.len == 0)
+		(void)fputs(
+		    "The policy names no --recovery-cluster: make sure that "
+		    "nobody recovers another node.\n",
+		    f);
+	else if (recovery_check_cluster(r, &why) != E_OK)
+		(void)fprintf(f, "WARNING: %s.\n", why.text);
+	for (size_t i = 0; i < v->clusters_n; i++) {
+		const struct ca_cluster *c = &v->clusters[i];
+
+		if (!c->removed && c->keys_node != 0 &&
+		    c->keys_node != r->node && ca_keys_hold(v, c))
+			(void)fprintf(f,
+			    "Cluster %.*s loses its service-account signing "
+			    "keys with its node: its new pods get no "
+			    "certificates until "
+			    "it rejoins, or you run quorate cluster "
+			    "set-jwks.\n",
+			    SPAN_ARG(c->name));
+	}
+}
+
 /* ---- Orders ---- */
 
 void recovery_nonce(const struct recovery *r, uint8_t out[CA_NONCE_LEN])
@@ -111,6 +224,12 @@ static bool belongs(const struct recovery *r, const struct ca_admin *c)
 		return c->u.set_node.id == r->node
 			   ? r->restores && !c->u.set_node.removed
 			   : c->u.set_node.removed;
+	if (c->kind == CA_ADMIN_REVOKE_ISSUER) {
+		const struct ca_issuer *is =
+		    ca_view_issuer(r->view, c->u.revoke_issuer.issuer);
+
+		return is != NULL && recovery_loses(r, is);
+	}
 	if (c->kind == CA_ADMIN_ADD_ISSUER)
 		return r->restores && c->u.add_issuer.node == r->node;
 	return r->restores && c->kind == CA_ADMIN_SET_ROOT_CRL;
@@ -193,6 +312,8 @@ void recovery_print_lost(
 	    "them\n",
 	    (unsigned long long)r->last_index, last,
 	    duration_text(life, longest_life_s(r->view)));
+	if (!r->restores)
+		print_risks(f, r);
 	if (r->trust_lost == 0)
 		return;
 	(void)fprintf(f,
@@ -345,6 +466,8 @@ void recovery_print_request(FILE *f, const struct recovery *r,
 			    "long-lived certificate must be renewed.\n",
 			    key_id);
 	}
+	if (env->commands[0].kind == CA_ADMIN_REVOKE_ISSUER)
+		(void)fputs(RECOVERY_REVOKES, f);
 	print_admins(f, r->view);
 	(void)fputc('\n', f);
 }
@@ -360,5 +483,7 @@ json_t *recovery_json(const struct recovery *r, const struct ca_envelope *env)
 	json_set(o, "last_time", json_time_ms(r->last_time_ms));
 	json_set(o, "removed", removed);
 	json_set(o, "undone", json_incref(r->undone));
+	if (!r->restores)
+		recovery_risks_json(o, r);
 	return o;
 }

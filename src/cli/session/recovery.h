@@ -36,6 +36,20 @@ enum code recovery_check_order(const struct recovery *r,
     const struct ca_view *v, const struct ca_envelope *env,
     struct err *e) MUST_CHECK;
 
+/* Is it an issuer of a node that r removes? */
+bool recovery_loses(const struct recovery *r, const struct ca_issuer *is);
+/* E_DENIED if the policy lets another node recover alone without --force, or
+ * none. */
+enum code recovery_check_cluster(
+    const struct recovery *r, struct err *e) MUST_CHECK;
+/* Sets may_issue_until and needs_force, for `recover --alone`. */
+void recovery_risks_json(json_t *o, const struct recovery *r);
+
+#define RECOVERY_REVOKES                                                       \
+	"The removed nodes' issuers are revoked: proxies will refuse all "     \
+	"their "                                                               \
+	"certificates, so restart the workloads that have one.\n"
+
 /* "node 2 of cluster west at ADDRESS" */
 void recovery_print_node(FILE *f, const struct ca_node *n);
 /* What is lost when the log goes on where it ends. */

@@ -320,14 +320,17 @@ enum code root_crl_next(const struct cli_args *a, struct session *s,
 
 #define AHEAD 1000 /* nobody signs so many between two snapshots */
 
-enum code root_crl_after_loss(
-    EVP_PKEY *key, const struct ca_view *v, struct buf *der, struct err *e)
+enum code root_crl_after_loss(EVP_PKEY *key, const struct ca_view *v,
+    const struct span *certs, size_t n, struct buf *der, struct err *e)
 {
 	return make_next_crl(&(struct next_crl){.key = key,
 				 .root = v->root_cert,
 				 .last_root = v->root_cert,
 				 .last_crl = v->root_crl,
-				 .ahead = AHEAD},
+				 .ahead = AHEAD,
+				 .certs = certs,
+				 .certs_n = n,
+				 .reason = CA_REASON_CESSATION},
 	    der, e);
 }
 

@@ -64,9 +64,11 @@ enum code root_crl_of_next(EVP_PKEY *key, const struct ca_view *v,
 enum code root_crl_of_last(EVP_PKEY *key, const struct ca_bundle *last,
     const struct span *certs, size_t n, enum ca_reason reason, struct buf *der,
     struct err *e) MUST_CHECK;
-/* After a loss others may have been signed: it goes on far ahead of them. */
+/* After a loss others may have been signed: it goes on far ahead of them.
+ * certs: issuers to add, DER. */
 enum code root_crl_after_loss(EVP_PKEY *key, const struct ca_view *v,
-    struct buf *der, struct err *e) MUST_CHECK;
+    const struct span *certs, size_t n, struct buf *der,
+    struct err *e) MUST_CHECK;
 /* The root's next CRL: what the last one lists, and these certificates, DER. */
 enum code root_crl_next(const struct cli_args *a, struct session *s,
     const char *what, const struct span *certs, size_t certs_n,

@@ -28,6 +28,7 @@ static const struct {
     {"state", "data.mdb", FILE_COPY_LOG},
     {".", "head.json", FILE_COPY_LOG},
     {".", "journal.bin", FILE_COPY_JOURNAL},
+    {".", "offline-crls.der", FILE_COPY_CRLS},
 };
 #define FILES (sizeof(files) / sizeof(*files))
 
@@ -133,7 +134,7 @@ enum code file_copy_write(
 
 	(void)fputs(MAGIC, out);
 	for (size_t i = 0; rc == E_OK && i < FILES; i++)
-		if (files[i].set == set)
+		if ((files[i].set & set) != 0)
 			rc = put_file(out, folder, i, e);
 	if (rc != E_OK)
 		return rc;
@@ -160,7 +161,7 @@ static enum code take_file(struct file *f, const char *folder,
 	enum code rc;
 
 	file_close(f);
-	if (i >= FILES || files[i].set != set || size > FILE_SIZE_MAX)
+	if (i >= FILES || (files[i].set & set) == 0 || size > FILE_SIZE_MAX)
 		return damaged(e);
 	if ((rc = name_file(f, folder, i, e)) != E_OK ||
 	    (rc = fs_mkdirs(f->folder, 0700, e)) != E_OK)

@@ -10,8 +10,10 @@
 #include "base/buf.h"
 
 enum file_copy_set {
-	FILE_COPY_LOG,    /* raft/data.mdb, state/data.mdb and head.json */
-	FILE_COPY_JOURNAL /* journal.bin */
+	FILE_COPY_LOG = 1,     /* raft/data.mdb, state/data.mdb and head.json */
+	FILE_COPY_JOURNAL = 2, /* journal.bin */
+	FILE_COPY_CRLS = 4,    /* offline-crls.der */
+	FILE_COPY_OFFLINE = FILE_COPY_JOURNAL | FILE_COPY_CRLS
 };
 
 /* folder: a data directory's node/.  A file that is missing is left out, and

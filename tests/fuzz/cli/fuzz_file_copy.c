@@ -38,7 +38,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	MUST(disk_scratch(&in, &err));
 	HOLDS(size == 0 || fwrite(data, 1, size, in) == size);
 	read_copy(in, FILE_COPY_LOG);
-	read_copy(in, FILE_COPY_JOURNAL);
+	read_copy(in, FILE_COPY_OFFLINE);
 	rc = disk_reply(in, &reply, &whole, &err);
 	HOLDS((rc == E_OK) == json_is_object(reply) && (whole || rc != E_OK));
 	json_decref(reply);

@@ -1,0 +1,126 @@
+#include "cli/recovery/lost_issuers.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "cli/session/root_key.h"
+
+#define AFTERWARDS                                                             \
+	"recover without " REVOKE_ISSUERS                                      \
+	", and then run quorate issuer revoke NAME"
+
+/* Those that are signed ahead count too: the node has their keys. */
+static bool is_due(const struct recovery *r, const struct ca_issuer *is)
+{
+	return recovery_loses(r, is) && is->state != CA_ISSUER_REVOKED &&
+	       is->not_after_s >= clock_unix_ms() / 1000;
+}
+
+static size_t count_due(const struct recovery *r)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < r->view->issuers_n; i++)
+		n += is_due(r, &r->view->issuers[i]);
+	return n;
+}
+
+void lost_issuers_tell(const struct lost *l)
+{
+	if (count_due(&l->recovery) == 0 ||
+	    cli_value(l->a, "--approval") != NULL)
+		return;
+	(void)fputs(
+	    cli_flag(l->a, REVOKE_ISSUERS)
+		? RECOVERY_REVOKES
+		: "The removed nodes' issuers stay trusted, and nobody can add "
+		  "to their CRLs. To revoke them with all their certificates "
+		  "in "
+		  "this recovery, add " REVOKE_ISSUERS
+		  ", which needs the root key.\n",
+	    l->a->out);
+}
+
+static enum code check_possible(const struct recovery *r, struct err *e)
+{
+	const struct ca_bundle *own =
+	    ca_view_bundle(r->view, r->view->trust_domain);
+
+	if (own != NULL && own->certs_n > 0 && own->of == CA_BUNDLE_LAST)
+		return err_set(e, E_CONFLICT,
+		    "a root rotation is in progress, so the previous root must "
+		    "revoke the issuers too: " AFTERWARDS);
+	if (count_due(r) >= CA_BATCH_MAX)
+		return err_set(e, E_CONFLICT,
+		    "the removed nodes have %zu issuers, and a recovery "
+		    "revokes at most %d: " AFTERWARDS,
+		    count_due(r), CA_BATCH_MAX - 1);
+	return E_OK;
+}
+
+static enum code sign_crl(const struct lost *l, const struct span *certs,
+    size_t n, struct buf *crl, struct err *e)
+{
+	EVP_PKEY *key = NULL;
+	enum code rc = root_key_open_alone(l->a, l->s,
+	    "the revocation of the removed nodes' issuers", &key, e);
+
+	if (rc == E_OK)
+		rc = root_key_check(l->s, l->recovery.view, key, e);
+	if (rc == E_OK)
+		rc = root_crl_after_loss(
+		    key, l->recovery.view, certs, n, crl, e);
+	EVP_PKEY_free(key);
+	return rc;
+}
+
+static enum code order_revoking(
+    struct lost *l, const struct ca_node *stays, struct err *e)
+{
+	const struct ca_view *v = l->recovery.view;
+	struct ca_admin *c = calloc(CA_BATCH_MAX, sizeof(*c));
+	struct span certs[CA_BATCH_MAX];
+	struct buf crl = {0};
+	size_t n = 0;
+	enum code rc;
+
+	if (c == NULL)
+		return err_nomem(e);
+	for (size_t i = 0; i < v->issuers_n && n < CA_BATCH_MAX; i++) {
+		if (!is_due(&l->recovery, &v->issuers[i]))
+			continue;
+		c[n].kind = CA_ADMIN_REVOKE_ISSUER;
+		c[n].force = true; /* a witness node may be all that stays */
+		memcpy(c[n].u.revoke_issuer.issuer, v->issuers[i].key_id,
+		    CA_KEY_ID_LEN);
+		certs[n++] = v->issuers[i].cert;
+	}
+	rc = sign_crl(l, certs, n, &crl, e);
+	for (size_t i = 0; i < n; i++)
+		c[i].u.revoke_issuer.root_crl = buf_span(&crl);
+	if (rc == E_OK)
+		rc = lost_order(l, stays, c, n, e);
+	buf_free(&crl);
+	free(c);
+	return rc;
+}
+
+enum code lost_issuers_order(
+    struct lost *l, const struct ca_node *stays, struct err *e)
+{
+	bool wanted =
+	    cli_flag(l->a, REVOKE_ISSUERS) && count_due(&l->recovery) > 0;
+	enum code rc;
+
+	if (wanted && cli_value(l->a, "--approval") == NULL) {
+		rc = check_possible(&l->recovery, e);
+		return rc == E_OK ? order_revoking(l, stays, e) : rc;
+	}
+	rc = lost_order(l, stays, NULL, 0, e);
+	if (rc == E_OK && wanted && l->issuers_revoked == 0)
+		return err_set(e, E_CONFLICT,
+		    "the approval request revokes no issuer: write a new one "
+		    "by leaving out --approval, or " AFTERWARDS);
+	return rc;
+}

@@ -1,0 +1,137 @@
+#include "datadir/recovery/removed.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/fs.h"
+#include "datadir/internal.h"
+#include "datadir/recovery/offline.h"
+
+enum code removed_path(char out[PATH_MAX], const char *dir, struct err *e)
+{
+	struct stat st;
+
+	if (lstat(dir, &st) == 0 && S_ISLNK(st.st_mode))
+		return err_set(e, E_INVAL,
+		    "%.200s is a symbolic link; give the directory itself",
+		    dir);
+	if (snprintf(out, PATH_MAX, "%s.removed", dir) >= PATH_MAX)
+		return err_set(e, E_INVAL, "path is too long: %.100s", dir);
+	return E_OK;
+}
+
+static uint64_t journal_size(const char *dir)
+{
+	char path[PATH_MAX];
+	struct stat st;
+
+	return fs_join(path, sizeof(path), dir, DATADIR_JOURNAL, NULL) ==
+			   E_OK &&
+		       stat(path, &st) == 0
+		   ? (uint64_t)st.st_size
+		   : 0;
+}
+
+/* A damaged log may be why the node was removed, so that is no error. */
+static json_t *removed_by(const char *dir)
+{
+	char folder[PATH_MAX];
+	json_t *ids = json_array(), *facts = NULL;
+	struct offline node = {0};
+	struct ca_view *v = NULL;
+	struct err why = {0};
+
+	if (fs_join(folder, sizeof(folder), dir, DATADIR_NODE, &why) == E_OK &&
+	    offline_open(&node, folder, &why) == E_OK &&
+	    offline_describe(&node, &v, &facts, &why) == E_OK)
+		for (size_t i = 0; i < v->nodes_n; i++)
+			if (v->nodes[i].removed)
+				json_array_append_new(
+				    ids, json_u64(v->nodes[i].id));
+	json_decref(facts);
+	ca_view_unref(v);
+	offline_close(&node);
+	return ids;
+}
+
+static bool runs(const char *dir)
+{
+	int fd = datadir_lock(dir);
+
+	if (fd < 0)
+		return errno == EWOULDBLOCK;
+	(void)close(fd);
+	return false;
+}
+
+static enum code describe(const char *dir, json_t *facts, struct err *e)
+{
+	uint8_t sum[SHA256_LEN];
+	struct datadir node = {0};
+	bool running = runs(dir);
+	enum code rc = datadir_id_get(&node, dir, e);
+
+	if (rc == E_OK)
+		rc = datadir_get(dir, DATADIR_GENESIS, &node.genesis, e);
+	if (rc == E_OK) {
+		sha256_of(sum, buf_span(&node.genesis));
+		json_set(facts, "node", json_u64(node.id));
+		json_set(facts, "genesis", json_hex(sum, sizeof(sum)));
+		json_set(facts, "runs", json_boolean(running));
+		json_set(facts, "journal_bytes", json_u64(journal_size(dir)));
+		json_set(facts, "has_removed",
+		    running ? json_array() : removed_by(dir));
+	}
+	datadir_close(&node);
+	return rc;
+}
+
+enum code removed_describe(const char *dir, json_t **facts, struct err *e)
+{
+	char aside[PATH_MAX];
+	enum code rc = removed_path(aside, dir, e);
+
+	*facts = json_object();
+	if (rc == E_OK && datadir_is_approved(dir))
+		return describe(dir, *facts, e);
+	if (rc != E_OK || !datadir_is_approved(aside))
+		return rc;
+	json_set(*facts, "aside", json_true());
+	return describe(aside, *facts, e);
+}
+
+static enum code move(const char *dir, struct err *e)
+{
+	char aside[PATH_MAX];
+	enum code rc = removed_path(aside, dir, e);
+
+	if (rc != E_OK)
+		return rc;
+	datadir_remove(aside);
+	if (rename(dir, aside) != 0)
+		return err_set(e, E_IO, "cannot move %.200s to %.200s: %s", dir,
+		    aside, strerror(errno));
+	return fs_sync_parent(aside, e);
+}
+
+enum code removed_set_aside(
+    const char *dir, uint64_t journal_bytes, struct err *e)
+{
+	int fd = datadir_lock(dir);
+	enum code rc;
+
+	if ((fd < 0 && errno == EWOULDBLOCK) || !datadir_is_approved(dir) ||
+	    journal_size(dir) != journal_bytes)
+		rc = err_set(e, E_CONFLICT,
+		    "%.200s was used while its journal was submitted; keep "
+		    "the node stopped, and run the command again",
+		    dir);
+	else
+		rc = move(dir, e);
+	if (fd >= 0)
+		(void)close(fd);
+	return rc;
+}
