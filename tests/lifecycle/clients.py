@@ -3,6 +3,7 @@
 import base64
 import re
 import ssl
+from urllib.parse import unquote
 
 from . import acme
 from .model import Certificate
@@ -28,10 +29,11 @@ def token(w, workload):
     return file
 
 
-def new_csr(w, c, names=None):
-    words = ["openssl", "req", "-new", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256"]
-    words += ["-nodes", "-subj", "/", "-keyout", c.folder / "key.pem"]
-    return w.tool(*words, *(["-addext", f"subjectAltName={names}"] if names else []))
+def new_csr(w, c, host=None, address=None):
+    names = {"DNSNames": host and [f"{host}.{DOMAIN}"], "IPAddresses": address and [address]}
+    key, csr = w.verifiers.go.ask(newKey=names)
+    (c.folder / "key.pem").write_text(key)
+    return csr
 
 
 def credential(c):
@@ -51,7 +53,7 @@ def accepted(response):
     return response
 
 
-def with_token(w, c):
+def with_command(w, c):
     words = ["--new-key", c.folder / "key.pem", "--token-file", token(w, c.workload)]
     result = w.ask("request", *words, *server(c.node))
     if result.status != 0:
@@ -59,33 +61,30 @@ def with_token(w, c):
     return result.out
 
 
-def with_certificate(w, c):
-    """Istio's CreateCertificate, as an agent renews."""
-    csr = new_csr(w, c).encode()
-    message = b"\n" + bytes([len(csr) % 128 + 128, len(csr) // 128]) + csr
-    (c.folder / "roots.pem").write_bytes(w.http(c.node, 8080, "/bundle.pem").body)
-    result = w.run(
-        "curl", "-sS", "--http2", "--max-time", 20, "--include", "--data-binary", "@-",
-        "--cacert", c.folder / "roots.pem", "--cert", credential(c.parent),
-        "-H", "content-type: application/grpc", "-H", "te: trailers",
-        f"https://{c.node.address}:8443/istio.v1.auth.IstioCertificateService/CreateCertificate",
-        stdin=b"\0" + len(message).to_bytes(4) + message,
-    )  # fmt: skip
-    chain = re.findall(r"-----BEGIN CERTIFICATE.*?END CERTIFICATE-----", result.out, re.S)
+def istio(w, c):
+    """CreateCertificate, as an agent calls it: first with a token, then with its certificate."""
+    call = {"server": f"{c.node.address}:8443", "csr": new_csr(w, c)}
+    if c.parent:
+        call["credential"] = credential(c.parent).read_text()
+    else:
+        call["token"] = token(w, c.workload).read_text().strip()
+    roots = w.http(c.node, 8080, "/bundle.pem").text
+    answer = w.verifiers.go.ask(call=call, roots=roots, time=int(w.model.now()))
+    chain = re.findall(r"-----BEGIN CERTIFICATE.*?END CERTIFICATE-----", answer, re.S)
     if not chain:
-        raise Refused(result.text.replace("%20", " "))
+        raise Refused(unquote(answer))
     return "\n".join(chain)
 
 
 def vault(w, c):
-    body = {"csr": new_csr(w, c, f"DNS:www.{DOMAIN}")}
+    body = {"csr": new_csr(w, c, "www")}
     headers = {"X-Vault-Token": secret(w, c.profile)}
     data = accepted(w.http(c.node, 8444, f"/v1/pki/sign/{c.profile}", body, headers)).json()["data"]
     return "\n".join([data["certificate"], *data["ca_chain"]])
 
 
 def ejbca(w, c):
-    body = {"certificate_request": new_csr(w, c, f"DNS:www.{DOMAIN}"), "include_chain": True}
+    body = {"certificate_request": new_csr(w, c, "www"), "include_chain": True}
     body["end_entity_profile_name"] = c.profile
     path = "/ejbca/ejbca-rest-api/v1/certificate/pkcs10enroll"
     response = w.http(c.node, 8444, path, body, client=w.folder / "ejbca.pem")
@@ -100,7 +99,7 @@ def est(w, c):
         return w.tool("openssl", "pkcs7", "-inform", "DER", "-print_certs", stdin=der)
 
     device = (c.parent.lineage()[-1] if c.parent else c).folder.name
-    body = re.sub("-----.*-----\n", "", new_csr(w, c, f"DNS:{device}.{DOMAIN}"))
+    body = re.sub("-----.*-----\n", "", new_csr(w, c, device))
     headers, path = {"Content-Type": "application/pkcs10"}, f"/.well-known/est/{c.profile}/"
     if c.parent:
         answer = w.http(c.node, 8444, path + "simplereenroll", body, headers, credential(c.parent))
@@ -116,12 +115,12 @@ def est(w, c):
 
 
 def with_acme(w, c):
-    return acme.order(w, c.node, c.profile, new_csr(w, c, f"IP:{w.web.address}"))
+    return acme.order(w, c.node, c.profile, new_csr(w, c, address=w.web.address))
 
 
 PROTOCOLS = {
-    "token": with_token,
-    "renewal": with_certificate,
+    "command": with_command,
+    "istio": istio,
     "vault": vault,
     "ejbca": ejbca,
     "est": est,

@@ -62,7 +62,7 @@ KNOWN = [
     Failure(
         "offline-clock-lasts",
         "it also dates its API certificate and journal by that clock, and is unusable afterwards",
-        r"L[457]: .*(:8444: .*not yet valid|clock is behind its own last record)",
+        r"L[457]: .*(:844[34]: .*not yet valid|clock is behind its own last record)",
         lambda w, _: any(node.clock_stepped_offline for node in w.model.nodes),
         ends_history=True,
     ),

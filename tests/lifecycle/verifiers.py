@@ -1,12 +1,12 @@
 """Other people's verifiers.  To add one, write a class with `verify` and list it below."""
 
 import json
-import re
 import subprocess
 from collections import defaultdict
 from dataclasses import dataclass
 
 from .envoy import Envoy
+from .libcrypto import OpenSSL
 from .model import X509
 from .violation import Violation
 
@@ -22,47 +22,6 @@ class Trust:
 
 def pem_of(chain):
     return "".join(c.pem for c in chain)
-
-
-class OpenSSL:
-    def __init__(self, world):
-        self.folder = world.folder / "openssl"
-        self.folder.mkdir()
-
-    def verify(self, trust, chains, now):
-        """For each chain, "" or the reason to refuse it, which says "revoked" if that is it."""
-        (self.folder / "roots").write_text(trust.roots)
-        (self.folder / "crls").write_text(trust.crls)
-        leaves = defaultdict(list)
-        for chain in chains:
-            leaves[chain[1:]].append(chain[0])
-        said = {}
-        for above, group in leaves.items():
-            said |= self.verify_group(trust, above, group, now)
-        return [said[chain] for chain in chains]
-
-    def verify_group(self, trust, above, leaves, now):
-        words = ["openssl", "verify", "-no-CApath", "-no-CAstore", "-CAfile", "roots"]
-        words += ["-attime", str(now), "-CRLfile", "crls"]
-        words += ["-crl_check" if trust.leaf_only else "-crl_check_all"]
-        if above:
-            (self.folder / "above").write_text(pem_of(above))
-            words += ["-untrusted", "above"]
-        for i, leaf in enumerate(leaves):
-            (self.folder / str(i)).write_text(leaf.pem)
-            words.append(str(i))
-        done = subprocess.run(words, cwd=self.folder, capture_output=True, text=True)
-        good = set(done.stdout.splitlines())
-        parts = re.split(r"^error (\d+): verification failed$", done.stderr, flags=re.M)
-        errors = dict(zip(parts[1::2], parts[::2], strict=False))
-        said = {}
-        for i, leaf in enumerate(leaves):
-            why = "; ".join(re.findall(r"^error \d+ at (.*)", errors.get(str(i), ""), re.M))
-            said[(leaf, *above)] = "" if f"{i}: OK" in good else why or done.stderr or "no answer"
-        return said
-
-    def close(self):
-        pass
 
 
 class Go:
@@ -119,12 +78,13 @@ class Verifiers:
         self.world = world
         wanted = VERIFIERS | proxies(world.options)
         self.all = {name: make(world) for name, make in wanted.items()}
+        self.go = self.all["Go"]
         self.answers = defaultdict(dict)
 
     def parse(self, pem):
         return tuple(
             X509(**c | {key: tuple(c[key] or ()) for key in ("crl_urls", "ocsp_urls")})
-            for c in self.all["Go"].ask(describe=pem)
+            for c in self.go.ask(describe=pem)
         )
 
     def verdicts(self, trust, chains):

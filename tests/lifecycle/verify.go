@@ -1,26 +1,42 @@
-// Go's verdict on certificate chains.  Reads one JSON question per line, and
-// writes one JSON answer per line.
+// Go's verdict on certificate chains, and Go as a workload's client.  Reads one
+// JSON question per line, and writes one JSON answer per line.
 package main
 
 import (
 	"bytes"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
+	"crypto/tls"
 	"crypto/x509"
+	"encoding/binary"
 	"encoding/hex"
 	"encoding/json"
 	"encoding/pem"
 	"errors"
 	"fmt"
+	"io"
 	"log"
+	"net/http"
 	"os"
 	"time"
 )
 
 type question struct {
-	Describe    string // PEM certificates; if it is set, nothing is verified
+	Describe    string                   // PEM certificates; if it is set, nothing is verified
+	NewKey      *x509.CertificateRequest // likewise
+	Call        *call                    // likewise
 	Roots, CRLs string
 	Chains      []string
 	Time        int64
 	LeafOnly    bool // only the first certificate of a chain needs a CRL
+}
+
+// Istio's CreateCertificate, with a token or with a key and its chain as PEM.
+type call struct{ Server, CSR, Token, Credential string }
+
+func encode(kind string, der []byte) string {
+	return string(pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}))
 }
 
 func blocks(text string) (all [][]byte) {
@@ -38,7 +54,7 @@ func describe(text string) (all []map[string]any, err error) {
 	certs, err := certificates(text)
 	for _, c := range certs {
 		all = append(all, map[string]any{
-			"pem":        string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: c.Raw})),
+			"pem":        encode("CERTIFICATE", c.Raw),
 			"serial":     hex.EncodeToString(c.SerialNumber.Bytes()),
 			"key_id":     hex.EncodeToString(c.SubjectKeyId),
 			"issuer":     hex.EncodeToString(c.AuthorityKeyId),
@@ -51,12 +67,22 @@ func describe(text string) (all []map[string]any, err error) {
 	return all, err
 }
 
+var signatures = map[[2]string]bool{} // most chains have the same CAs
+
+func signedBy(crl *x509.RevocationList, ca *x509.Certificate) bool {
+	key := [2]string{string(crl.Raw), string(ca.Raw)}
+	if _, checked := signatures[key]; !checked {
+		signatures[key] = crl.CheckSignatureFrom(ca) == nil
+	}
+	return signatures[key]
+}
+
 // crypto/x509 leaves revocation to its caller: RFC 5280, section 6.3, without scopes.
 func checkCRLs(c, ca *x509.Certificate, crls []*x509.RevocationList, now time.Time) error {
 	err := fmt.Errorf("no current CRL of %s", ca.Subject)
 	for _, crl := range crls {
 		if !bytes.Equal(crl.RawIssuer, c.RawIssuer) || now.Before(crl.ThisUpdate) ||
-			now.After(crl.NextUpdate) || crl.CheckSignatureFrom(ca) != nil {
+			now.After(crl.NextUpdate) || !signedBy(crl, ca) {
 			continue
 		}
 		for _, entry := range crl.RevokedCertificates {
@@ -113,6 +139,56 @@ func verdicts(q question) (all []string, err error) {
 	return all, nil
 }
 
+// A key and its request.
+func newKey(names *x509.CertificateRequest) ([]string, error) {
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		return nil, err
+	}
+	der, err := x509.MarshalPKCS8PrivateKey(key)
+	if err != nil {
+		return nil, err
+	}
+	csr, err := x509.CreateCertificateRequest(rand.Reader, names, key)
+	return []string{encode("PRIVATE KEY", der), encode("CERTIFICATE REQUEST", csr)}, err
+}
+
+// The response, or why there is none.  Each call verifies the node anew.
+func createCertificate(q question) (string, error) {
+	config := &tls.Config{RootCAs: x509.NewCertPool(), CurvePreferences: []tls.CurveID{tls.X25519},
+		Time: func() time.Time { return time.Unix(q.Time, 0) }}
+	config.RootCAs.AppendCertsFromPEM([]byte(q.Roots))
+	message := append(binary.AppendUvarint([]byte{'\n'}, uint64(len(q.Call.CSR))), q.Call.CSR...)
+	frame := append(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(message))), message...)
+	url := "https://" + q.Call.Server + "/istio.v1.auth.IstioCertificateService/CreateCertificate"
+	request, err := http.NewRequest("POST", url, bytes.NewReader(frame))
+	if err != nil {
+		return "", err
+	}
+	request.Header = http.Header{"Content-Type": {"application/grpc"}, "Te": {"trailers"}}
+	if q.Call.Token != "" {
+		request.Header.Set("Authorization", "Bearer "+q.Call.Token)
+	} else {
+		config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+			pair, err := tls.X509KeyPair([]byte(q.Call.Credential), []byte(q.Call.Credential))
+			return &pair, err
+		}
+	}
+	client := http.Client{Timeout: 20 * time.Second, Transport: &http.Transport{
+		TLSClientConfig: config, ForceAttemptHTTP2: true, DisableKeepAlives: true}}
+	response, err := client.Do(request)
+	if err != nil {
+		return fmt.Sprintf("%s: Go: %v", q.Call.Server, errors.Unwrap(err)), nil
+	}
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	if err != nil {
+		return err.Error(), nil
+	}
+	why := response.Header.Get("Grpc-Message") + response.Trailer.Get("Grpc-Message")
+	return string(body) + why, nil
+}
+
 func main() {
 	in, out := json.NewDecoder(os.Stdin), json.NewEncoder(os.Stdout)
 	for in.More() {
@@ -122,9 +198,14 @@ func main() {
 		if err != nil {
 			log.Fatal(err)
 		}
-		if q.Describe != "" {
+		switch {
+		case q.Describe != "":
 			result, err = describe(q.Describe)
-		} else {
+		case q.NewKey != nil:
+			result, err = newKey(q.NewKey)
+		case q.Call != nil:
+			result, err = createCertificate(q)
+		default:
 			result, err = verdicts(q)
 		}
 		answer := map[string]any{"result": result}

@@ -22,7 +22,7 @@ from .violation import HistoryEnds, Violation
 from .web import Web
 
 KNOWN_AFTER_S = 2  # a known failure need not last for the whole deadline
-# Over TLS this client only fetches.  `quorate` and curl verify the nodes, by the moved clock.
+# Over TLS this client only fetches.  `quorate` and Go verify the nodes, by the moved clock.
 UNVERIFIED = ssl._create_unverified_context
 # Nothing here loses power, so the files need no disk.  A container's /dev/shm may be too small.
 IN_MEMORY = os.path.isdir("/dev/shm") and shutil.disk_usage("/dev/shm").free > 2**30

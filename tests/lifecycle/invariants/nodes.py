@@ -97,7 +97,7 @@ def issues_or_says_why(w, node):
         yield Violation("L5", f"{node.name} is ready without a quorum or an open window", node)
     elif not node.witness:
         workload = WORKLOADS[(len(w.steps) + node.number) % len(WORKLOADS)]
-        yield from serves(w, "token", node, workload=workload)
+        yield from serves(w, "istio", node, workload=workload)
 
 
 def reasons_to_refuse(model, node, workload=None, parent=None, **_):

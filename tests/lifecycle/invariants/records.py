@@ -47,14 +47,22 @@ def console(w, node, certificates):
 
 
 def cert_show(w, node, certificates):
-    """Another certificate after each step; after every other step, one that is covered."""
+    """Another certificate after each step; after every other step, one that is covered.
+
+    The console has just read every record, so the command runs once for each kind of record."""
     covered = [c for c in certificates if c.covered_by]
     group = covered if covered and len(w.steps) % 2 else certificates
-    if group:
-        c = group[-1 - len(w.steps) // 2 % len(group)]
+    if not group:
+        return
+    c = group[-1 - len(w.steps) // 2 % len(group)]
+    revocations = tuple((r, r.logged, r.blocks) for r in c.covered_by)
+    kind = (node.release, w.model.root, c.leaf.issuer, c.protocol, c.offline, revocations)
+    if not w.memo.get(kind):
         result = w.ask("cert", "show", c.leaf.serial, "-o", "json", *clients.server(node))
         if result.status == 0:
-            yield from compare(c, result.json(), "`cert show`")
+            found = list(compare(c, result.json(), "`cert show`"))
+            w.memo[kind] = not found
+            yield from found
         else:
             yield Violation("L8", f"`cert show` fails for {c.name}: {result.text}", c)
 

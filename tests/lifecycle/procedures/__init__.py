@@ -91,7 +91,7 @@ TABLE = [
     Procedure("finalize", 12, upgrade.finalize, upgrade.can_finalize, UPGRADED),
     # Clients
     Procedure("issue-workloads", 2, issuance.workloads, issuance.can_serve_workloads),
-    Procedure("renew-workload", 3, issuance.renew("token"), issuance.can_renew("token")),
+    Procedure("renew-workload", 3, issuance.renew("istio"), issuance.can_renew("istio")),
     Procedure("issue-vault", 1, issuance.enroll("vault"), issuance.can_enroll),
     Procedure("issue-ejbca", 1, issuance.enroll("ejbca"), issuance.can_enroll),
     Procedure("issue-acme", 2, issuance.enroll("acme"), issuance.can_enroll),

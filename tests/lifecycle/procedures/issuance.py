@@ -16,7 +16,7 @@ def can_serve_workloads(m):
 
 def workloads(w, node):
     for workload in WORKLOADS:
-        w.eventually(serves, "token", w.model.node(node), workload=workload)
+        w.eventually(serves, "command", w.model.node(node), workload=workload)
 
 
 def can_enroll(m):
@@ -36,7 +36,7 @@ def renewable(m, kind):
     return [
         c
         for c in reversed(m.live())
-        if c.lineage()[-1].protocol == kind
+        if ("istio" if c.workload else c.protocol) == kind
         and c.lineage()[-1].time > m.now() - 23 * HOUR
         and (m.whole() or not c.long_lived)
         and (c.logged or c.node in m.running())
@@ -60,9 +60,9 @@ def renew(kind):
         # Across a partition, only the node that issued the parent is sure to know it.
         if not parent.logged or (at.behind and parent.time > at.away_since):
             at = parent.node if parent.node in m.running() else at
-        if m.serves(at) and (kind == "token" or at in m.quorum()):
+        if m.serves(at) and (kind == "istio" or at in m.quorum()):
             what = {"parent": parent, "workload": parent.workload, "profile": parent.profile}
-            w.eventually(serves, "est" if kind == "est" else "renewal", at, **what)
+            w.eventually(serves, kind, at, **what)
 
     return run
 

@@ -130,7 +130,7 @@ def notices_clock(w, node, since):
         yield Violation("L5", f"{node.name} has a wrong clock, and says: {ready.text}", node)
         return
     try:
-        c = clients.obtain(w, "token", node, workload=free[0])
+        c = clients.obtain(w, "istio", node, workload=free[0])
     except Refused as refusal:
         yield Violation("L5", f"{node.name} is ready with a wrong clock: {refusal}", node)
     else:
