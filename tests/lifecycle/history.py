@@ -3,7 +3,7 @@
 import random
 from dataclasses import dataclass
 
-from . import factors
+from . import factors, known
 from .procedures import PROCEDURES
 
 
@@ -62,11 +62,18 @@ class Seed:
             name: p.weight * rng.choice([0.3, 1, 1, 4]) * p.fits(self.config)
             for name, p in PROCEDURES.items()
         }
+        self.careful = rng.random() < 0.8  # avoids the known failures that end a history
+
+    def draw(self, rng, model):
+        choices = {name: p.choices(model) for name, p in PROCEDURES.items()}
+        names = [name for name in choices if choices[name] is not None]
+        while True:
+            (name,) = rng.choices(names, [self.weights[name] for name in names])
+            step = Step(name, {key: rng.choice(values) for key, values in choices[name].items()})
+            if not (self.careful and known.invites_failure(model, step)):
+                return step
 
     def unfold(self, model):
         rng = random.Random(f"steps of {self.seed}")
         for _ in range(self.length):
-            choices = {name: p.choices(model) for name, p in PROCEDURES.items()}
-            names = [name for name in choices if choices[name] is not None]
-            (name,) = rng.choices(names, [self.weights[name] for name in names])
-            yield Step(name, {key: rng.choice(values) for key, values in choices[name].items()})
+            yield self.draw(rng, model)

@@ -15,6 +15,7 @@ class Failure:
     pattern: str
     cause: Callable  # of the world and the violation's subject
     ends_history: bool = False
+    invited_by: Callable | None = None  # of the model and a step, which most seeds then avoid
 
 
 def crl_replaced(w, c):
@@ -65,6 +66,7 @@ KNOWN = [
         r"L[457]: .*(:844[34]: .*not yet valid|clock is behind its own last record)",
         lambda w, _: any(node.clock_stepped_offline for node in w.model.nodes),
         ends_history=True,
+        invited_by=lambda m, s: s.name == "step-clock" and m.node(s.inputs["node"]).away_since,
     ),
     Failure(
         "renewal-drops-crl",
@@ -99,6 +101,7 @@ KNOWN = [
         r"L7: `quorate root renew` exits with 1: .*key identifier",
         lambda w, _: has_template(w, "as-requested"),
         ends_history=True,
+        invited_by=lambda _, s: s.inputs.get("template") == "as-requested",
     ),
     Failure(
         "chain-that-go-rejects",
@@ -106,6 +109,7 @@ KNOWN = [
         r"L[15]: .*: Go: .*unhandled critical extension",
         lambda w, _: has_template(w, "critical-directory"),
         ends_history=True,
+        invited_by=lambda _, s: s.inputs.get("template") == "critical-directory",
     ),
     Failure(
         "skip-then-rotation",
@@ -113,6 +117,7 @@ KNOWN = [
         r"L3: .* does not run: .*node/skips",
         lambda w, node: node.skipped_under not in (None, w.model.root),
         ends_history=True,
+        invited_by=lambda m, s: s.name == "rotate-root-2" and any(n.skipped_under for n in m.nodes),
     ),
     Failure(
         "shared-issuer-names-no-crl",
@@ -146,6 +151,10 @@ KNOWN = [
         ends_history=True,
     ),
 ]
+
+
+def invites_failure(model, step):
+    return any(failure.invited_by and failure.invited_by(model, step) for failure in KNOWN)
 
 
 def match(w, violation):
