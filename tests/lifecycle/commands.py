@@ -9,7 +9,7 @@ ROOT_KEY = ["--passphrase-file", "passphrase"]
 # An election can come at any time on a loaded machine, and these messages say to try again.
 AGAIN = re.compile(
     r"no leader|no quorum|outcome unknown|not freshly signed|try again(?! in \d{3})"
-    r"|leadership|is catching up|too many marks"
+    r"|leadership|is catching up|too many (marks|tree head requests)"
 )
 
 
