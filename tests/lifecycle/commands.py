@@ -59,16 +59,23 @@ def request_in(result):
     return found[0] if found and result.status == 1 else None
 
 
+def in_effect(result):
+    return "already in effect" in result.err
+
+
 def sign(w, request, by=None):
     for other in signers(w, by)[1:]:
         do(w, "sign", request, "--yes", "--identity", other.name)
 
 
-def change(w, *words, by=None, allow=(0,), refusal=None, submit=(), done=lambda: True):
+def change(
+    w, *words, by=None, allow=(0,), refusal=None, submit=(), done=lambda: True, repeats=False
+):
     """The command; with two signatures also `sign`, `submit`, and one repeat if that asks for it.
 
     `refusal` is a pattern for the reasons for which the manual lets the command be refused.  The
-    result is then None.  `done` tells whether the change is complete, where a step has parts."""
+    result is then None.  `done` tells whether the change is complete, where a step has parts.
+    A change that `repeats` one in effect may succeed without a request."""
     who = ["--identity", by.name] if by else []
     before = trust_state(w) if refusal else None
     result = attempt(w, *words, *who)
@@ -81,7 +88,7 @@ def change(w, *words, by=None, allow=(0,), refusal=None, submit=(), done=lambda:
             if not in_parts:
                 w.record(Violation("L7", f"{name(words)} is incomplete after sign and submit"))
             result = insist(w, result, words, by, done)
-    elif result.status == 0 and w.model.signatures > 1:
+    elif result.status == 0 and w.model.signatures > 1 and not (repeats and in_effect(result)):
         raise Violation("L7", f"{name(words)} needed no second signature")
     if result.status == 1 and refusal and re.search(refusal, result.text):
         if trust_state(w) != before:

@@ -2,7 +2,7 @@
 
 import re
 
-from ..commands import ROOT_KEY, change, signers, supports
+from ..commands import ROOT_KEY, change, in_effect, signers, supports
 from ..invariants import check_all
 from ..model import HOUR, WORKLOADS, Revocation
 from ..violation import Violation
@@ -43,14 +43,17 @@ def revoke(w, r, by, wait, missed_by, options=()):
     if absent:
         w.installation.stop(absent, "kill")
     late = [c for c in m.live() if r.covers(c) and c.logged and not m.can_publish(c)]
+    repeats = any(other.words == r.words for other in blocks(m))
     result = change(
         w, *words, *waits, by=operator, submit=waits if supports(w, "submit", "--wait") else [],
-        allow=(0, 1, 4) if m.removed else (0, 4),
+        allow=(0, 1, 4) if m.removed else (0, 4), repeats=repeats,
     )  # fmt: skip
     if result.status == 1 and not re.search("issuer revoke|[Rr]evoke the issuer", result.text):
         raise Violation("L7", f"`quorate revoke` fails: {result.text}")
     if result.status == 1 and not any(c.node in m.removed for c in late):
         w.record(Violation("L7", f"`quorate revoke` blames an unrelated issuer: {result.text}", r))
+    if repeats and in_effect(result):  # nothing is logged
+        r.by, r.comment = ("nobody",), None
     r.held_by = set(takers(m))
     fresh = [c for c in late if not c.covered_by and not c.perhaps_by]
     m.revoke(r)
