@@ -202,10 +202,12 @@ enum code auth_operator(const struct ca_view *view, struct span key,
 	    span_eq(key, view->root.spki) ? &root : ca_view_operator(view, key);
 
 	*out = NULL;
+	/* client/http.c knows this text, and then asks another node. */
 	if (op == NULL || op->removed)
 		return err_set(e, E_DENIED,
 		    "the client certificate's key does not belong to an "
-		    "operator");
+		    "operator%s",
+		    op != NULL ? " any more" : "");
 	if ((op->roles & (roles | CA_ROLE_ADMIN)) == 0)
 		return err_set(e, E_DENIED,
 		    "operator \"%.*s\" lacks the required role: %s",

@@ -228,17 +228,29 @@ enum code client_need_root(
 
 /* ---- Failover ---- */
 
+/* A node that is cut off does not know an operator who was added since.  Only
+ * the text tells this refusal from others; the second is that of 1.0.0. */
+static bool is_unknown_operator(enum code rc, const struct err *e)
+{
+	return rc == E_DENIED &&
+	       (strcmp(e->text, "the client certificate's key does not belong "
+				"to an operator") == 0 ||
+		   strcmp(e->text, "the client certificate's key is not an "
+				   "operator's") == 0);
+}
+
 enum code client_each(
     struct client *c, client_try *fn, void *arg, struct err *e)
 {
 	enum verdict v = TRY_NEXT;
 	enum code rc = E_UNAVAILABLE;
-	size_t refused = 0;
+	size_t first = c->first, refused = 0;
+	struct err unknown = {0};
 	struct buf all; /* each server's reason */
 
 	buf_init(&all);
 	for (size_t i = 0; i < c->servers_n && v == TRY_NEXT; i++) {
-		size_t at = (c->first + i) % c->servers_n;
+		size_t at = (first + i) % c->servers_n;
 		const struct server *s = &c->servers[at];
 		struct err one = {0};
 
@@ -248,8 +260,12 @@ enum code client_each(
 		if (v == TRY_DONE) {
 			c->first = at;
 			c->answered = true;
-			if (rc != E_OK)
+			if (is_unknown_operator(rc, &one)) {
+				unknown = one;
+				v = TRY_NEXT;
+			} else if (rc != E_OK) {
 				err_set(e, rc, "%s", one.text);
+			}
 		} else if (v == TRY_LOST) {
 			rc = err_set(e, E_TIMEOUT, "%s: %s", s->name, one.text);
 		} else {
@@ -258,7 +274,9 @@ enum code client_each(
 			refused += rc == E_EXHAUSTED;
 		}
 	}
-	if (v == TRY_NEXT && refused == c->servers_n)
+	if (v == TRY_NEXT && unknown.text[0] != '\0')
+		rc = err_set(e, E_DENIED, "%s", unknown.text);
+	else if (v == TRY_NEXT && refused == c->servers_n)
 		rc = err_set(e, E_EXHAUSTED, "%.*s", (int)all.len,
 		    all.len > 0 ? (const char *)all.p : "");
 	else if (v == TRY_NEXT)

@@ -270,6 +270,23 @@ TEST(a_refusal_is_an_answer)
 	end(&s);
 }
 
+TEST(an_unknown_operator_is_refused_only_if_no_other_node_answers)
+{
+	static const char unknown[] =
+	    "{\"error\":\"denied\",\"why\":\"the client certificate's key does "
+	    "not belong to an operator\"}";
+	struct setup s =
+	    begin(FAKE_ANSWERS, 403, unknown, FAKE_ANSWERS, OK_ANSWER);
+	struct client_answer a;
+
+	MUST(post_once(&s, &a, &err));
+	client_answer_free(&a);
+	end(&s);
+	s = begin(FAKE_ANSWERS, 403, unknown, FAKE_REFUSES, NO_ANSWER);
+	REFUSED(get(&s, &a, &err), E_DENIED, "does not belong to an operator");
+	end(&s);
+}
+
 TEST(if_nobody_answers_each_reason_is_given)
 {
 	struct setup s = begin(FAKE_REFUSES, NO_ANSWER, FAKE_SILENT, NO_ANSWER);
