@@ -142,6 +142,11 @@ KNOWN = [
             "share_failed" in "".join(w.installation.log(n, 9)) for n in w.model.nodes
         ),
         ends_history=True,
+        invited_by=lambda m, s: (
+            s.name in ("admit-node", "replace-node")
+            and m.long_lived
+            and any(n.starts > 1 for n in m.nodes)
+        ),
     ),
     Failure(
         "slow-hsm-ends-node",
