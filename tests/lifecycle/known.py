@@ -54,6 +54,12 @@ KNOWN = [
         lambda w, c: c.offline and all(c.time > r.time and r.journaled for r in c.covered_by),
     ),
     Failure(
+        "merge-names-no-author",
+        "a certificate that the merge revokes because of `--block-only` has no author",
+        r"L8: .* says that None revoked",
+        lambda w, c: c.offline and any(r.kind == "block-only" for r in c.covered_by),
+    ),
+    Failure(
         "offline-clock-trusted",
         "a node without a quorum signs, and closes its window, by a clock that has jumped",
         r"L5: the new .* does not verify: .*not yet valid|L5: .* is ready with a wrong clock"
