@@ -108,7 +108,9 @@ def est(w, c):
         headers["Authorization"] = f"Basic {password}"
         answer = w.http(c.node, 8444, path + "simpleenroll", body, headers)
     chain = list(w.verifiers.parse(certificates(answer)))
-    cas = list(w.verifiers.parse(certificates(w.http(c.node, 8444, path + "cacerts"))))
+    cas = w.verifiers.parse(certificates(w.http(c.node, 8444, path + "cacerts")))
+    # RFC 7030, section 4.1.3: a self-signed one is a trust anchor, and so no part of the chain.
+    cas = [ca for ca in cas if ca.issuer not in ("", ca.key_id)]
     while above := [ca for ca in cas if ca.key_id == chain[-1].issuer and ca not in chain]:
         chain += above
     return "".join(x.pem for x in chain)
