@@ -16,6 +16,7 @@ class Failure:
     cause: Callable  # of the world and the violation's subject
     ends_history: bool = False
     invited_by: Callable | None = None  # of the model and a step, which most seeds then avoid
+    after_s: float = 2  # how long it must last, in place of the whole deadline
 
 
 def crl_replaced(w, c):
@@ -160,6 +161,16 @@ KNOWN = [
         r"L3: .* does not run: .*starting the signer: the signer process does not answer",
         lambda w, _: w.config["keys"] == "pkcs11",
         ends_history=True,
+    ),
+    Failure(
+        "old-node-stops-dialing",
+        "release 1.0.0 can stop dialing a peer that accepts connections and closes them at once",
+        r"L6: .* does not come to rest: (its status has quorum=False|.* has not applied)",
+        lambda w, _: any(
+            n.release == "1.0.0" and n.cut_in_start == n.starts for n in w.model.quorum()
+        ),
+        ends_history=True,
+        after_s=30,
     ),
 ]
 

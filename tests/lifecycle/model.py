@@ -37,6 +37,7 @@ class Node:
     away_since: float | None = None  # when it was last part of a quorum, unless it is now
     behind: bool = False  # a quorum went on without it
     starts: int = 0
+    cut_in_start: int = 0  # the last of its starts during which a link was cut
     skipped_under: "Root | None" = None  # the root that signed a `log skip` on its disk
     clock_stepped_offline: bool = False
 
@@ -199,6 +200,7 @@ class Model:
         for n in self.nodes:
             n.away_since = None if n in quorum else n.away_since or self.now()
             n.behind = n not in quorum and (n.behind or bool(quorum))
+            n.cut_in_start = n.starts if any(x.cut for x in self.nodes) else n.cut_in_start
         for r in self.revocations:
             r.logged = r.logged or bool(r.held_by & quorum)
             r.held_by |= quorum if r.logged else set()

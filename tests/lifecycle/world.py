@@ -21,7 +21,6 @@ from .verifiers import Verifiers
 from .violation import HistoryEnds, Violation
 from .web import Web
 
-KNOWN_AFTER_S = 2  # a known failure need not last for the whole deadline
 # Over TLS this client only fetches.  `quorate` and Go verify the nodes, by the moved clock.
 UNVERIFIED = ssl._create_unverified_context
 # Nothing here loses power, so the files need no disk.  A container's /dev/shm may be too small.
@@ -201,9 +200,8 @@ class World:
             exited = list(self.installation.exited())
             if exited:
                 raise exited[0]
-            if waited_s > self.options.deadline_s or (
-                waited_s > KNOWN_AFTER_S and all(known.match(self, v) for v in left)
-            ):
+            rows = [known.match(self, v) for v in left]
+            if waited_s > self.options.deadline_s or all(r and waited_s > r.after_s for r in rows):
                 for violation in sorted(left, key=lambda v: known.match(self, v) is not None):
                     self.record(violation)
                 if any(v.subject is None and not known.match(self, v) for v in left):
