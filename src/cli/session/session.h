@@ -130,7 +130,8 @@ enum code session_trust(
 enum code session_known(
     struct session *s, const struct ca_view **out, struct err *e) MUST_CHECK;
 /* After a command: brings the file `servers` up to date from what the node that
- * answered has, unless session_trust did.  It changes nothing else. */
+ * answered has, unless session_trust did.  It changes nothing else, except that
+ * it keeps trust.json and root.pem current while a next root waits. */
 void session_follow(struct session *s);
 /* Does the node of s->local end before the newest trust entry that the operator
  * directory has? */

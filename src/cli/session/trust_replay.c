@@ -294,6 +294,15 @@ static enum code keep(
 	return rc == E_OK ? keep_root(s, v, e) : rc;
 }
 
+/* Once the next root signs, no chain may lead to root.pem, as under a corporate
+ * anchor.  The folder then knows the nodes only by the keys that it kept. */
+static bool root_will_change(const struct ca_view *v)
+{
+	const struct ca_bundle *own = ca_view_bundle(v, v->trust_domain);
+
+	return own != NULL && own->of == CA_BUNDLE_NEXT && own->certs_n > 0;
+}
+
 enum code session_trust(
     struct session *s, const struct ca_view **out, struct err *e)
 {
@@ -328,6 +337,8 @@ enum code session_trust(
 	if (rc == E_OK && !s->unkept && s->key != NULL) {
 		servers_file_follow(s, *out, s->proved || vouches(head, *out));
 		servers_expected_prune(s, *out);
+		if (s->following && root_will_change(*out))
+			rc = keep(s, *out, head, e);
 	}
 	json_decref(head);
 	return rc;
