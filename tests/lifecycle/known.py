@@ -172,6 +172,14 @@ KNOWN = [
         ends_history=True,
         after_s=30,
     ),
+    Failure(
+        "old-node-repeats-certificate",
+        "releases up to 1.1.0 give a witness node that keeps asking the same API certificate",
+        r"L6: witness has the alarm: the API certificate of witness",
+        lambda w, _: any(n.release and not n.witness for n in w.model.nodes),
+        ends_history=True,
+        after_s=20,
+    ),
 ]
 
 
