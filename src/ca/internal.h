@@ -3,6 +3,7 @@
 #define QUORATE_CA_INTERNAL_H
 
 #include "ca/ca.h"
+#include "ca/model/covers.h"
 #include "ca/model/names.h"
 
 #define LOG_OF "/quorate" /* behind the trust domain: the log's name */
@@ -350,8 +351,7 @@ bool offline_policy_check(const struct ca_policy *p, struct ca_result *out);
 /* Assigns what the new policy p remembers of earlier windows. */
 void offline_policy_follow(
     struct ca_policy *p, const struct ca_policy *was, uint64_t now_ms);
-/* late.c.  A right clock is at most this far ahead of the log's time. */
-#define LATE_AHEAD_MS 60000
+/* late.c */
 enum code apply_late_issue(struct ca *ca, const struct ca_issue *i,
     struct span raw, struct record_row *row, struct ca_result *out,
     struct err *e) MUST_CHECK;

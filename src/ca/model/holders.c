@@ -60,19 +60,27 @@ static bool account_of(struct span requester, struct spiffe_id *out)
 	return true;
 }
 
-bool holders_share(const struct ca_issue *i)
+bool holders_is_account(struct span requester, struct span uri)
 {
-	struct span uri = i->uri, ns;
 	struct spiffe_id by;
+	struct span ns;
 
-	if (i->via != CA_VIA_POD || !account_of(i->requester, &by))
+	if (!account_of(requester, &by))
 		return false;
 	/* spiffe://TD/ns/NS/sa/SA */
 	for (int part = 0; part < 4; part++)
 		(void)name_next_part(&uri, '/');
 	ns = name_next_part(&uri, '/');
 	(void)name_next_part(&uri, '/');
-	return !span_eq(ns, by.ns) || !span_eq(uri, by.sa);
+	return span_eq(ns, by.ns) && span_eq(uri, by.sa);
+}
+
+bool holders_share(const struct ca_issue *i)
+{
+	struct spiffe_id by;
+
+	return i->via == CA_VIA_POD && account_of(i->requester, &by) &&
+	       !holders_is_account(i->requester, i->uri);
 }
 
 void holders_requester(

@@ -33,6 +33,9 @@ void holders_blockables(
 /* Is it CLUSTER/MACHINE, with names that Kubernetes accepts? */
 bool holders_is_machine(struct span text);
 
+/* Is the requester the service account of that SPIFFE ID? */
+bool holders_is_account(struct span requester, struct span uri);
+
 /* Did an agent request it, for all pods of the account on its machine?  Level 6
  * does not record the agent's pod, so the requester decides. */
 bool holders_share(const struct ca_issue *i);
