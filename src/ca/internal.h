@@ -53,6 +53,7 @@ struct ca {
 	struct sha256 effect;
 	bool admin_changed;
 	uint64_t received_ms; /* of a late revocation; else 0 */
+	uint64_t blocks_ms;   /* and when its blocks begin */
 	struct span decided_on; /* chain value of the running commands */
 	/* the journal: what rows were, and what is kept if it is refused */
 	bool journaling;
@@ -106,10 +107,11 @@ struct record_row {
 	bool long_lived; /* of a shared issuer: ca/state/long_lived.h */
 	/* TRUST: it changed who is trusted; ACT: operators ordered something
 	 * else, which revoked so many living certificates; IMPORT: the entry
-	 * has a batch at that offset; 0: none of these. */
+	 * has a batch at that offset; 0: none of these, and then `receipt` is
+	 * receipt_tag if it added a receipt to an act, or else 0. */
 	enum ca_table listed;
 	union {
-		uint64_t revoked, batch_at;
+		uint64_t revoked, batch_at, receipt;
 	};
 };
 /* Retention does not prune it. */
@@ -202,6 +204,7 @@ enum code rows_check(struct ca_db db, struct err *e) MUST_CHECK;
 #define META_PRUNED "pruned" /* index; absent: 0 */
 #define META_ACTS "acts"     /* how many ACT lists; absent: 0 */
 #define META_MERGED "merged" /* ca_view.merged_ms; absent: 0 */
+#define META_AHEAD "ahead"   /* late.c: Unix seconds; absent: 0 */
 #define META_LEVEL "level"   /* the feature level; absent: CA_LEVEL_1_0 */
 /* One of these three. */
 enum code meta_number(const struct ca *ca, const char *name, uint64_t *out,
@@ -236,6 +239,12 @@ struct span index_key(
 /* The first such record from that index on; E_NOTFOUND. */
 enum code index_next(const struct ca *ca, enum ca_table t, const uint8_t *of,
     uint64_t from, struct record_row *row, struct err *e) MUST_CHECK;
+/* Level 8: POD also lists an envelope's further receipts, under this name. */
+static inline uint64_t receipt_tag(const struct ca_envelope *env)
+{
+	return get_u64be(env->nonce) | 1;
+}
+void receipt_name(uint8_t out[SHA256_LEN], uint64_t tag);
 /* The DERIVED rows of a record, but for the tree's. */
 enum code derived_rows(const struct record_row *row, ca_row_fn *put, void *arg,
     struct err *e) MUST_CHECK;
@@ -315,6 +324,10 @@ enum code block_get(const struct ca *ca, enum ca_revoke_by by, struct span what,
 /* Refuses a revocation that is malformed, whatever the log has. */
 enum code revoke_check(struct ca *ca, const struct ca_revoke *c,
     struct ca_result *out, struct err *e) MUST_CHECK;
+/* As ca_select_alive, but refuses a selection that is too large. */
+enum code revoke_select(const struct ca *ca, const struct ca_select *s,
+    uint64_t **indexes, size_t *n, struct ca_result *out,
+    struct err *e) MUST_CHECK;
 /* When the revocation that is being applied reached a node. */
 static inline uint64_t revoke_time_ms(const struct ca *ca)
 {
@@ -323,7 +336,6 @@ static inline uint64_t revoke_time_ms(const struct ca *ca)
 /* Revokes the certificate of the entry that is being applied. */
 enum code revoke_late(struct ca *ca, const struct record_row *row,
     enum ca_reason reason, struct ca_result *out, struct err *e) MUST_CHECK;
-bool select_has_issuer(const struct ca_select *s, const uint8_t *key_id);
 /* issue.c: the parts of apply_issue that late certificates share. */
 enum code issue_check_serial(const struct ca *ca, const struct ca_issue *i,
     struct span raw, struct ca_result *out, struct err *e) MUST_CHECK;
@@ -343,6 +355,15 @@ enum code envelope_applied(
 enum code envelope_check(struct ca *ca, const struct ca_envelope *env,
     uint64_t time_ms, struct ca_result *out, struct err *e) MUST_CHECK;
 
+/* Level 8: the nonce's row of a late envelope says which nodes have logged it,
+ * and between which times they received it.  E_NOTFOUND: it has no such row. */
+enum code envelope_receipts(const struct ca *ca, const struct ca_envelope *env,
+    struct cover_receipt *out, struct err *e) MUST_CHECK;
+enum code envelope_add_receipt(struct ca *ca, const struct ca_entry *en,
+    struct cover_receipt all, struct err *e) MUST_CHECK;
+
+bool offline_may_have_journal(
+    const struct ca_view *v, uint64_t node, uint64_t now_ms);
 /* The member with the oldest statement, of those that may have a journal. */
 const struct ca_node *offline_oldest(const struct ca_view *v, uint64_t now_ms);
 /* No member can log a revocation that it received before this time. */
@@ -371,12 +392,11 @@ struct late_row {
 	uint64_t logged_ms;
 	enum ca_reason reason;
 	struct ca_select select;
+	/* Level 8; else `by` is 0.  A sweep goes on at the index `next`. */
+	enum ca_revoke_by by;
+	struct span what;
+	uint64_t next, dense;
 };
-/* These two write nothing unless a member may have a journal. */
-enum code cover_keep_lifted(struct ca *ca, const struct ca_revoke *r,
-    const struct ca_block *was, struct err *e) MUST_CHECK;
-enum code cover_keep_selection(
-    struct ca *ca, const struct ca_revoke *r, struct err *e) MUST_CHECK;
 /* What ended before this time covers no valid certificate of any journal. */
 uint64_t cover_horizon_ms(const struct ca_view *v, uint64_t now_ms);
 enum code cover_prune(

@@ -6,6 +6,10 @@
 #include "ca/apply/rebase.h"
 #include "ca/internal.h"
 
+/* A nonce's row is empty, or has one byte (envelope_note_attempt), or has two
+ * times and then node IDs (envelope_receipts). */
+#define RECEIPTS_LEN 16
+
 static struct span nonce_key(
     uint8_t key[NONCE_KEY_LEN], const struct ca_envelope *env)
 {
@@ -50,16 +54,18 @@ static enum code check_fresh(const struct ca *ca, const struct ca_view *v,
 {
 	uint8_t key[NONCE_KEY_LEN];
 	struct span val;
+	/* No node's clock voids what it acknowledged; late.c stops replays. */
+	bool timed = ca->received_ms == 0 || ca->meta.level < CA_LEVEL_1_2;
 	enum code rc;
 
 	if (!span_eq(env->trust_domain, v->trust_domain))
 		return refuse(out, CA_WRONG_DOMAIN,
 		    "the command is for another trust domain");
-	if (env->expires_ms < time_ms)
+	if (timed && env->expires_ms < time_ms)
 		return refuse(out, CA_EXPIRED,
 		    "the command has expired; sign it again, and compare this "
 		    "machine's clock with the nodes'");
-	if (env->expires_ms - time_ms > CA_ENVELOPE_LIFE_MAX_MS)
+	if (timed && env->expires_ms - time_ms > CA_ENVELOPE_LIFE_MAX_MS)
 		return refuse(out, CA_BAD_FORMAT,
 		    "a signed command can be valid for at most one day; "
 		    "compare this machine's clock with the nodes'");
@@ -82,7 +88,59 @@ enum code ca_envelope_find(
 	struct span val;
 	enum code rc = state_get(ca, CA_T_NONCE, nonce_key(key, env), &val, e);
 
-	return rc == E_OK && val.len != 0 ? E_NOTFOUND : rc;
+	return rc == E_OK && val.len == 1 ? E_NOTFOUND : rc;
+}
+
+enum code ca_receipt_find(
+    const struct ca *ca, const struct ca_entry *en, struct err *e)
+{
+	uint8_t key[NONCE_KEY_LEN];
+	struct span val;
+	enum code rc =
+	    state_get(ca, CA_T_NONCE, nonce_key(key, &en->u.admin), &val, e);
+
+	if (rc != E_OK || val.len == 0)
+		return rc;
+	for (size_t at = RECEIPTS_LEN; at + 8 <= val.len; at += 8)
+		if (get_u64be(val.p + at) == en->proposer)
+			return E_OK;
+	return E_NOTFOUND;
+}
+
+enum code envelope_receipts(const struct ca *ca, const struct ca_envelope *env,
+    struct cover_receipt *out, struct err *e)
+{
+	uint8_t key[NONCE_KEY_LEN];
+	struct span val;
+	enum code rc = state_get(ca, CA_T_NONCE, nonce_key(key, env), &val, e);
+
+	if (rc != E_OK)
+		return rc;
+	if (val.len < RECEIPTS_LEN)
+		return E_NOTFOUND;
+	*out = (struct cover_receipt){get_u64be(val.p), get_u64be(val.p + 8)};
+	return E_OK;
+}
+
+enum code envelope_add_receipt(struct ca *ca, const struct ca_entry *en,
+    struct cover_receipt all, struct err *e)
+{
+	uint8_t key[NONCE_KEY_LEN];
+	struct span val, at = nonce_key(key, &en->u.admin);
+	struct buf row = {0};
+	enum code rc = state_get(ca, CA_T_NONCE, at, &val, e);
+
+	if (rc != E_OK)
+		return rc == E_NOTFOUND ? E_OK : rc;
+	buf_add_u64be(&row, all.earliest_ms);
+	buf_add_u64be(&row, all.latest_ms);
+	if (val.len > RECEIPTS_LEN)
+		buf_add(&row, val.p + RECEIPTS_LEN, val.len - RECEIPTS_LEN);
+	buf_add_u64be(&row, en->proposer);
+	if ((rc = buf_check(&row, e)) == E_OK)
+		rc = state_put(ca, CA_T_NONCE, at, buf_span(&row), e);
+	buf_free(&row);
+	return rc;
 }
 
 enum code envelope_check(struct ca *ca, const struct ca_envelope *env,

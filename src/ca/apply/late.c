@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "ca/apply/cover.h"
 #include "ca/apply/offline.h"
-#include "ca/internal.h"
 #include "ca/model/holders.h"
 
 #define MERGED_STEP_MS 10000
@@ -106,6 +106,26 @@ static enum code note_merge(struct ca *ca, struct err *e)
 	    number_key(row, ca->meta.time_ms + MERGED_STEP_MS), e);
 }
 
+/* A certificate that is dated ahead outlives the others of its record's time.
+ * Until it expires, oldest_alive looks further back. */
+static enum code note_ahead(
+    struct ca *ca, const struct ca_issue *i, struct err *e)
+{
+	uint64_t until_s = ca->meta.time_ms / 1000 + CA_CRL_LIFE_S, had_s;
+	uint8_t row[8];
+	enum code rc;
+
+	if (ca->meta.level < CA_LEVEL_1_2 ||
+	    i->offline_ms <= ca->meta.time_ms + LATE_AHEAD_MS)
+		return E_OK;
+	if (i->not_after_s < until_s)
+		until_s = i->not_after_s;
+	rc = meta_number(ca, META_AHEAD, &had_s, e);
+	return rc == E_OK && until_s > had_s
+		   ? put_meta(ca, META_AHEAD, number_key(row, until_s), e)
+		   : rc;
+}
+
 enum code apply_late_issue(struct ca *ca, const struct ca_issue *i,
     struct span raw, struct record_row *row, struct ca_result *out,
     struct err *e)
@@ -134,9 +154,9 @@ enum code apply_late_issue(struct ca *ca, const struct ca_issue *i,
 	    parent.serial.len != 0 ? &parent : NULL, &reason, e);
 	if (rc == E_OK)
 		rc = revoke_late(ca, row, reason, out, e);
-	if (rc != E_OK && rc != E_NOTFOUND)
-		return rc;
-	return noted ? E_OK : note_merge(ca, e);
+	if (rc == E_OK || rc == E_NOTFOUND)
+		rc = note_ahead(ca, i, e);
+	return rc != E_OK || noted ? rc : note_merge(ca, e);
 }
 
 /* ---- Revocations ---- */
@@ -157,11 +177,28 @@ static bool check_late(const struct ca_view *v, uint64_t node,
 		    (unsigned long long)node);
 	if (!check_window(v, node, out))
 		return false;
+	if (v->level >= CA_LEVEL_1_2) /* whatever the node's clock said */
+		received_ms = env->expires_ms;
 	return (received_ms >= ca_complete_ms(v, node) &&
 		   env->expires_ms >= received_ms) ||
 	       forbid(out, CA_EXPIRED,
 		   "the command has expired; sign it again, and compare this "
 		   "machine's clock with the nodes'");
+}
+
+/* The merge refuses no selection for its size, so the node does that. */
+static enum code check_command(struct ca *ca, const struct ca_revoke *r,
+    struct ca_result *out, struct err *e)
+{
+	uint64_t *indexes = NULL;
+	size_t n;
+	enum code rc = revoke_check(ca, r, out, e);
+
+	if (rc == E_OK && !refused(out) && r->by == CA_REVOKE_MANY &&
+	    ca->meta.level >= CA_LEVEL_1_2)
+		rc = revoke_select(ca, &r->many, &indexes, &n, out, e);
+	free(indexes);
+	return rc;
 }
 
 enum code ca_may_revoke_late(struct ca *ca, uint64_t node, uint64_t received_ms,
@@ -176,8 +213,62 @@ enum code ca_may_revoke_late(struct ca *ca, uint64_t node, uint64_t received_ms,
 		return rc;
 	for (size_t i = 0; i < env->commands_n && rc == E_OK && !refused(out);
 	     i++)
-		rc = revoke_check(ca, &env->commands[i].u.revoke, out, e);
+		rc = check_command(ca, &env->commands[i].u.revoke, out, e);
 	return rc;
+}
+
+static enum code refuse_repeat(struct ca_result *out)
+{
+	return refuse(out, CA_REPLAYED, "this command was already applied");
+}
+
+/* Another node has logged the envelope, with the times `had`.  This receipt
+ * only adds what those do not cover, so a lifted block stays lifted. */
+static enum code widen(struct ca *ca, const struct ca_envelope *env,
+    struct cover_receipt at, struct cover_receipt had, struct ca_result *out,
+    struct err *e)
+{
+	bool adds = false;
+	enum code rc = envelope_check(ca, env, at.latest_ms, out, e);
+
+	for (size_t i = 0; i < env->commands_n && rc == E_OK && !refused(out);
+	     i++) {
+		const struct ca_revoke *r = &env->commands[i].u.revoke;
+		struct cover c = cover_of(r, at);
+
+		if (!cover_is_timed(c.by) ||
+		    (c.by == CA_REVOKE_MANY ? c.until_ms <= had.latest_ms
+					    : c.from_ms >= had.earliest_ms))
+			continue;
+		if (c.by != CA_REVOKE_MANY)
+			c.until_ms = had.earliest_ms;
+		adds = true;
+		if ((rc = revoke_check(ca, r, out, e)) == E_OK &&
+		    !refused(out) && (rc = cover_keep(ca, &c, e)) == E_OK)
+			rc = sweep_begin(ca, &c, out, e);
+	}
+	return rc != E_OK || adds || refused(out) ? rc : refuse_repeat(out);
+}
+
+static enum code take_receipt(struct ca *ca, const struct ca_entry *en,
+    struct span raw, struct record_row *row, struct ca_result *out,
+    struct err *e)
+{
+	const struct cover_receipt at = cover_receipt_of(en, ca->meta.time_ms);
+	struct cover_receipt all = at;
+	enum code rc = envelope_receipts(ca, &en->u.admin, &all, e);
+
+	ca->blocks_ms = at.earliest_ms;
+	ca->received_ms = at.latest_ms;
+	if (rc == E_OK)
+		rc = widen(ca, &en->u.admin, at, all, out, e);
+	else if (rc == E_NOTFOUND)
+		rc = apply_admin(ca, &en->u.admin, raw, row, out, e);
+	if (rc != E_OK || refused(out))
+		return rc;
+	if (row->listed == 0)
+		row->receipt = receipt_tag(&en->u.admin);
+	return envelope_add_receipt(ca, en, cover_receipt_join(all, at), e);
 }
 
 enum code apply_late_admin(struct ca *ca, const struct ca_entry *en,
@@ -189,18 +280,20 @@ enum code apply_late_admin(struct ca *ca, const struct ca_entry *en,
 
 	if (rc != E_OK)
 		return rc;
-	if (en->offline_ms > ca->meta.time_ms + LATE_AHEAD_MS)
+	if (ca->meta.level < CA_LEVEL_1_2 &&
+	    en->offline_ms > ca->meta.time_ms + LATE_AHEAD_MS)
 		return refuse(out, CA_BAD_FORMAT,
 		    "the command is said to have arrived in the future");
-	if ((rc = ca_envelope_find(ca, &en->u.admin, e)) == E_OK)
-		return refuse(
-		    out, CA_REPLAYED, "this command was already applied");
+	if ((rc = ca_receipt_find(ca, en, e)) == E_OK)
+		return refuse_repeat(out);
 	if (rc != E_NOTFOUND)
 		return rc;
 	if (!check_late(v, en->proposer, en->offline_ms, &en->u.admin, out))
 		return E_OK;
-	ca->received_ms = en->offline_ms;
-	rc = apply_admin(ca, &en->u.admin, raw, row, out, e);
-	ca->received_ms = 0;
+	ca->blocks_ms = ca->received_ms = en->offline_ms;
+	rc = ca->meta.level < CA_LEVEL_1_2
+		 ? apply_admin(ca, &en->u.admin, raw, row, out, e)
+		 : take_receipt(ca, en, raw, row, out, e);
+	ca->blocks_ms = ca->received_ms = 0;
 	return rc;
 }

@@ -53,6 +53,13 @@ static bool signs_crls(const struct ca_view *v, uint64_t node, uint64_t now_s)
 	return false;
 }
 
+bool offline_may_have_journal(
+    const struct ca_view *v, uint64_t node, uint64_t now_ms)
+{
+	return ca_offline_window_s(v, node) != 0 &&
+	       signs_crls(v, node, now_ms / 1000);
+}
+
 const struct ca_node *offline_oldest(const struct ca_view *v, uint64_t now_ms)
 {
 	const struct ca_node *oldest = NULL;
@@ -62,8 +69,7 @@ const struct ca_node *offline_oldest(const struct ca_view *v, uint64_t now_ms)
 	for (size_t i = 0; i < v->nodes_n; i++) {
 		const struct ca_node *n = &v->nodes[i];
 
-		if (n->removed || ca_offline_window_s(v, n->id) == 0 ||
-		    !signs_crls(v, n->id, now_ms / 1000))
+		if (n->removed || !offline_may_have_journal(v, n->id, now_ms))
 			continue;
 		if (oldest == NULL ||
 		    ca_complete_ms(v, n->id) < ca_complete_ms(v, oldest->id))

@@ -40,7 +40,8 @@ enum code ca_may_issue_after(struct ca *ca, uint64_t proposer, uint64_t time_ms,
     struct err *e) MUST_CHECK;
 
 /* Would a late entry with this envelope be admitted?  It checks the signatures
- * and the commands' form, but does not run them.  Errors: as ca_apply. */
+ * and the commands' form and size, but does not run them.  Errors: as
+ * ca_apply. */
 enum code ca_may_revoke_late(struct ca *ca, uint64_t node, uint64_t received_ms,
     const struct ca_envelope *env, struct ca_result *out,
     struct err *e) MUST_CHECK;
@@ -48,5 +49,9 @@ enum code ca_may_revoke_late(struct ca *ca, uint64_t node, uint64_t received_ms,
 /* E_OK if the state says that the envelope was applied; else E_NOTFOUND. */
 enum code ca_envelope_find(const struct ca *ca, const struct ca_envelope *env,
     struct err *e) MUST_CHECK;
+/* The same for a journaled CA_ADMIN entry.  It can still add its own time of
+ * receipt after another node has logged its envelope (ADR 87). */
+enum code ca_receipt_find(
+    const struct ca *ca, const struct ca_entry *en, struct err *e) MUST_CHECK;
 
 #endif

@@ -11,7 +11,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "ca/internal.h"
+#include "ca/apply/cover.h"
 #include "ca/model/scopes.h"
 #include "ca/model/words.h"
 #include "ca/state/long_lived.h"
@@ -179,6 +179,21 @@ static bool is_of(const struct revoking *r, const struct record_row *row)
 	       is_named(r, h.machine);
 }
 
+/* Pods and machines share an index, and a walk has only a name's hash.  So the
+ * blocks say whether it covers a record.  E_NOTFOUND: it does not. */
+static enum code holder_blocked(
+    struct revoking *r, const struct record_row *row, struct err *e)
+{
+	struct ca_result verdict = {0};
+	enum code rc;
+
+	if (r->ca->meta.level < CA_LEVEL_1_2 || row->pod.len == 0 ||
+	    row->pod.p[0] == 0) /* a device is revoked without a block */
+		return E_OK;
+	rc = block_check(r->ca, SPAN_EMPTY, row->pod, &verdict, e);
+	return rc == E_OK && !refused(&verdict) ? E_NOTFOUND : rc;
+}
+
 /* E_OK: there is more.  E_NOTFOUND: that was all. */
 static enum code walk_portion(struct revoking *r, struct err *e)
 {
@@ -193,6 +208,8 @@ static enum code walk_portion(struct revoking *r, struct err *e)
 			rc = E_NOTFOUND;
 		else if (r->renewals)
 			rc = parent_revoked(r->ca, &row, e);
+		else if (r->by_pod)
+			rc = holder_blocked(r, &row, e);
 		if (rc == E_OK)
 			rc = revoke_record(r, &row, e);
 		if (rc != E_OK && rc != E_NOTFOUND)
@@ -227,8 +244,9 @@ static enum code first_walk(
 enum code ca_revoking(const struct ca *ca, struct err *e)
 {
 	struct span key, val;
+	enum code rc = first_walk(ca, &key, &val, e);
 
-	return first_walk(ca, &key, &val, e);
+	return rc == E_NOTFOUND ? sweep_pending(ca, e) : rc;
 }
 
 /* Where an earlier command's walk is to go on, or E_NOTFOUND. */
@@ -257,9 +275,12 @@ enum code revoke_go_on(struct ca *ca, bool *more, struct err *e)
 		memcpy(r.hash, key.p + 2, SHA256_LEN);
 		r.from = get_u64be(val.p);
 		r.reason = (enum ca_reason)val.p[REVOKING_FROM_LEN];
-		if ((rc = walk(&r, e)) == E_OK)
-			rc = first_walk(ca, &key, &val, e);
+		rc = walk(&r, e);
+	} else if (rc == E_NOTFOUND) {
+		rc = sweep_go_on(ca, e);
 	}
+	if (rc == E_OK)
+		rc = ca_revoking(ca, e);
 	*more = rc == E_OK;
 	return rc == E_NOTFOUND ? E_OK : rc;
 }
@@ -306,10 +327,14 @@ static enum code longer_life(
 enum code oldest_alive(const struct ca *ca, uint64_t since_ms, uint64_t more_s,
     uint64_t *index, struct err *e)
 {
-	uint64_t life_s = 0, life_ms, now = ca->meta.time_ms;
+	uint64_t life_s = 0, ahead_s = 0, life_ms, now = ca->meta.time_ms;
 	enum code rc =
 	    each_row(ca->db, CA_T_POLICY, SPAN_EMPTY, longer_life, &life_s, e);
 
+	if (rc == E_OK)
+		rc = meta_number(ca, META_AHEAD, &ahead_s, e);
+	if (ahead_s != 0 && ahead_s + more_s >= now / 1000)
+		life_s = CA_CRL_LIFE_S;
 	life_ms = (life_s + more_s + 3600) * 1000;
 	if (now > life_ms && now - life_ms > since_ms)
 		since_ms = now - life_ms;
@@ -326,6 +351,40 @@ static struct span block_key(
 	return span_of(key, CA_BLOCK_KEY_LEN);
 }
 
+/* Of the command that is being applied. */
+static struct cover cover_now(const struct ca *ca, const struct ca_revoke *r)
+{
+	return cover_of(
+	    r, (struct cover_receipt){
+		   ca->received_ms != 0 ? ca->blocks_ms : ca->meta.time_ms,
+		   revoke_time_ms(ca)});
+}
+
+static bool is_swept(const struct ca *ca)
+{
+	return ca->received_ms != 0 && ca->meta.level >= CA_LEVEL_1_2;
+}
+
+/* A late block covers what others have issued since it was received, which may
+ * be before the block in the state began. */
+static enum code backdate_block(struct ca *ca, const struct ca_revoke *r,
+    struct ca_result *out, struct err *e)
+{
+	const struct cover c = cover_now(ca, r);
+	struct cover before = c;
+	struct ca_block b;
+	enum code rc;
+
+	if (!is_swept(ca) || !cover_is_timed(r->by))
+		return E_OK;
+	if ((rc = block_get(ca, r->by, r->what, &b, e)) != E_OK)
+		return rc;
+	before.until_ms = b.since_ms;
+	if (c.from_ms < b.since_ms)
+		rc = cover_keep(ca, &before, e);
+	return rc == E_OK ? sweep_begin(ca, &c, out, e) : rc;
+}
+
 /* *had: it is blocked already, and since then.  The new index then voids the
  * lifts that were requested before this revocation. */
 static enum code put_block(
@@ -339,7 +398,7 @@ static enum code put_block(
 	if (rc == E_NOTFOUND)
 		b = (struct ca_block){.by = r->by,
 		    .what = r->what,
-		    .since_ms = revoke_time_ms(ca),
+		    .since_ms = cover_now(ca, r).from_ms,
 		    .reason = r->reason,
 		    .comment = r->comment};
 	else if (rc != E_OK)
@@ -521,7 +580,8 @@ static enum code revoke_named(struct revoking *r, const struct ca_revoke *c,
 		rc = had ? walk_portion(r, e) : walk(r, e);
 	}
 	out->revoked_before += r->before;
-	return rc == E_NOTFOUND ? E_OK : rc;
+	return rc == E_OK || rc == E_NOTFOUND ? backdate_block(r->ca, c, out, e)
+					      : rc;
 }
 
 static bool selects_any(const struct ca_select *s)
@@ -530,24 +590,29 @@ static bool selects_any(const struct ca_select *s)
 	       s->since_ms == 0 && s->issuers_n == 0;
 }
 
-/* At once, or not at all: it must fit what CRLs have room for. */
-static enum code revoke_many(struct revoking *r, const struct ca_revoke *c,
-    struct ca_result *out, struct err *e)
+enum code revoke_select(const struct ca *ca, const struct ca_select *s,
+    uint64_t **indexes, size_t *n, struct ca_result *out, struct err *e)
 {
 	struct err why = {0};
-	struct record_row row;
-	uint64_t *indexes;
-	size_t n;
-	enum code rc;
+	enum code rc = ca_select_alive(ca, s, indexes, n, &why);
 
-	rc = ca_select_alive(r->ca, &c->many, &indexes, &n, &why);
 	if (rc == E_CONFLICT)
 		return refuse(out, CA_CONFLICT,
 		    "%.130s: revoke fewer, or a whole issuer (quorate issuer "
 		    "revoke)",
 		    why.text);
-	if (rc != E_OK)
-		return err_set(e, rc, "%s", why.text);
+	return rc == E_OK ? rc : err_set(e, rc, "%s", why.text);
+}
+
+/* At once, or not at all: it must fit what CRLs have room for. */
+static enum code revoke_alive(struct revoking *r, const struct ca_revoke *c,
+    struct ca_result *out, struct err *e)
+{
+	struct record_row row;
+	uint64_t *indexes;
+	size_t n;
+	enum code rc = revoke_select(r->ca, &c->many, &indexes, &n, out, e);
+
 	for (size_t i = 0; i < n && rc == E_OK; i++) {
 		rc = record_row_get(r->ca, indexes[i], &row, e);
 		if (rc == E_OK)
@@ -555,7 +620,27 @@ static enum code revoke_many(struct revoking *r, const struct ca_revoke *c,
 	}
 	free(indexes);
 	out->revoked_before += r->before;
-	return rc == E_OK ? cover_keep_selection(r->ca, c, e) : rc;
+	return rc;
+}
+
+static enum code revoke_many(struct revoking *r, const struct ca_revoke *c,
+    struct ca_result *out, struct err *e)
+{
+	struct ca *ca = r->ca;
+	const struct cover cover = cover_now(ca, c);
+	const struct ca_view *v;
+	enum code rc = is_swept(ca) ? E_OK : revoke_alive(r, c, out, e);
+
+	if (rc != E_OK || refused(out) ||
+	    (rc = cover_keep(ca, &cover, e)) != E_OK ||
+	    (rc = view_current(ca, &v, e)) != E_OK)
+		return rc;
+	/* A journal may have renewals of an issuer's expired certificates. */
+	if (is_swept(ca) ||
+	    (v->level >= CA_LEVEL_1_2 && c->many.issuers_n > 0 &&
+		cover_awaits_journal(v, ca->meta.time_ms)))
+		rc = sweep_begin(ca, &cover, out, e);
+	return rc;
 }
 
 /* What is neither a pod nor an identity of this trust domain names nobody. */
@@ -637,8 +722,10 @@ enum code apply_revoke(struct ca *ca, const struct ca_revoke *c,
 
 	if (rc != E_OK || out->outcome != CA_OK)
 		return rc;
-	if (scope_is_kind(c->by))
-		return put_block(ca, c, &had, e);
+	if (scope_is_kind(c->by)) {
+		rc = put_block(ca, c, &had, e);
+		return rc == E_OK ? backdate_block(ca, c, out, e) : rc;
+	}
 	rc = c->by == CA_REVOKE_SERIAL ? revoke_serial(&r, c, out, e)
 	     : c->by == CA_REVOKE_MANY ? revoke_many(&r, c, out, e)
 				       : revoke_named(&r, c, out, e);
@@ -669,6 +756,8 @@ enum code apply_lift(struct ca *ca, const struct ca_view *v,
 	struct revoking r = {.ca = ca, .by_pod = c->by != CA_REVOKE_IDENTITY};
 	uint8_t key[CA_BLOCK_KEY_LEN];
 	struct ca_block was;
+	struct cover ended = {
+	    .by = c->by, .what = c->what, .until_ms = ca->meta.time_ms};
 	uint64_t from;
 	enum code rc;
 
@@ -697,8 +786,9 @@ enum code apply_lift(struct ca *ca, const struct ca_view *v,
 		return refuse(out, CA_CONFLICT,
 		    "its certificates are still being revoked; lift the block "
 		    "when that has finished");
-	if (rc != E_NOTFOUND ||
-	    (rc = cover_keep_lifted(ca, c, &was, e)) != E_OK)
+	ended.reason = was.reason;
+	ended.from_ms = was.since_ms;
+	if (rc != E_NOTFOUND || (rc = cover_keep(ca, &ended, e)) != E_OK)
 		return rc;
 	return state_del(ca, CA_T_BLOCK, block_key(key, c->by, c->what), e);
 }

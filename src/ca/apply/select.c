@@ -10,24 +10,27 @@
 
 /* So many records an entry may have all nodes look at. */
 #define LOOKED_MAX 200000
+/* Level 8: a merge logs days of certificates at once, so the records up to the
+ * last merge have a limit of their own. */
+#define MERGED_MAX 2000000
 
-bool select_has_issuer(const struct ca_select *s, const uint8_t *key_id)
+/* By the time that the certificate claims. */
+static bool selects_until(const struct ca_select *s, const struct ca_issue *i,
+    uint64_t time_ms, uint64_t until_ms)
 {
-	for (size_t i = 0; i < s->issuers_n; i++)
-		if (memcmp(s->issuers[i], key_id, CA_KEY_ID_LEN) == 0)
-			return true;
-	return s->issuers_n == 0;
+	const struct cover c = {
+	    .by = CA_REVOKE_MANY, .select = s, .until_ms = until_ms};
+	struct cover_cert cert = cover_cert_of(
+	    i, SPAN_EMPTY, i->offline_ms != 0 ? COVER_NEVER : time_ms);
+
+	cert.exempt = false; /* a search lists those, too */
+	return covers(&c, &cert);
 }
 
 bool ca_selects(
     const struct ca_select *s, const struct ca_issue *i, uint64_t time_ms)
 {
-	if ((i->offline_ms != 0 ? i->offline_ms : time_ms) < s->since_ms ||
-	    (s->cluster.len != 0 && !span_eq(s->cluster, i->cluster)) ||
-	    (s->profile.len != 0 && !span_eq(s->profile, i->profile_name)) ||
-	    !select_has_issuer(s, i->issuer))
-		return false;
-	return s->ns.len == 0 || span_eq(s->ns, spiffe_namespace_of(i->uri));
+	return selects_until(s, i, time_ms, COVER_NEVER);
 }
 
 enum code ca_record_prev(const struct ca *ca, struct span identity,
@@ -117,7 +120,8 @@ struct selecting {
 	const struct ca *ca;
 	const struct ca_select *select;
 	struct ca_entry *entry;              /* scratch, for what no row has */
-	uint64_t now_s, looked;
+	uint64_t now_s, merged_ms;
+	uint64_t looked[2]; /* [1]: before merged_ms */
 	/* For those not revoked before: [1] on shared issuers' CRLs. */
 	uint64_t room[2], fresh[2];
 	bool has_late; /* a record may be newer than its certificate */
@@ -145,6 +149,12 @@ static int by_index(const void *a, const void *b)
 	return x < y ? -1 : x > y;
 }
 
+/* Otherwise a renewal is selected whenever its parent is. */
+static bool follows_renewals(const struct selecting *g)
+{
+	return g->select->issuers_n != 0 || g->ca->received_ms != 0;
+}
+
 /* Another issuer may have renewed what this one issued: it goes with it. */
 static enum code renews_taken(const struct selecting *g,
     const struct record_row *row, bool *is, struct err *e)
@@ -152,13 +162,17 @@ static enum code renews_taken(const struct selecting *g,
 	struct ca_record parent;
 	enum code rc;
 
-	if (*is || (g->select->issuers_n == 0 && g->ca->received_ms == 0) ||
+	if (*is || !follows_renewals(g) ||
 	    row->parent.len != CA_SERIAL_LEN || g->taken_n == 0)
 		return E_OK;
 	rc = ca_record_by_serial(g->ca, row->parent.p, &parent, e);
 	*is = rc == E_OK && bsearch(&parent.index, g->taken, g->taken_n,
 				sizeof(*g->taken), by_index) != NULL;
-	return rc == E_NOTFOUND && row->long_lived ? E_OK : rc; /* pruned */
+	/* Below level 8, a short-lived one's pruned parent ends the scan. */
+	if (rc == E_NOTFOUND &&
+	    (row->long_lived || g->ca->meta.level >= CA_LEVEL_1_2))
+		return E_OK;
+	return rc;
 }
 
 static enum code selects_row(const struct selecting *g,
@@ -181,13 +195,10 @@ static enum code selects_row(const struct selecting *g,
 	if (!*is || (g->select->cluster.len == 0 && !by_time))
 		return E_OK;
 	rc = g->ca->crypto.decode(row->record.raw, g->entry, &mem, e);
-	if (rc == E_OK)
-		*is = ca_selects(g->select, i, row->record.time_ms);
 	/* A late revocation takes only what was issued before it arrived. */
-	if (rc == E_OK && until_ms != 0 &&
-	    (i->offline_ms != 0 ? i->offline_ms : row->record.time_ms) >
-		until_ms)
-		*is = false;
+	if (rc == E_OK)
+		*is = selects_until(g->select, i, row->record.time_ms,
+		    until_ms != 0 ? until_ms : COVER_NEVER);
 	g->ca->crypto.release(mem);
 	return rc;
 }
@@ -197,14 +208,17 @@ static enum code take_record(
 {
 	struct ca_revoked had;
 	enum code rc;
-	bool is;
+	bool is, merged = row->record.time_ms < g->merged_ms;
+	const unsigned most = merged ? MERGED_MAX : LOOKED_MAX;
 
 	if (row->serial.len == 0 || row->identity.len == 0)
 		return E_OK;
-	if (g->looked++ == LOOKED_MAX)
+	if (g->looked[merged]++ == most)
 		return err_set(e, E_CONFLICT,
-		    "more than %d certificates were issued in that period",
-		    LOOKED_MAX);
+		    "more than %u certificates were issued in that period",
+		    most);
+	if (row->not_after_s < g->now_s && !follows_renewals(g))
+		return E_OK;
 	if ((rc = selects_row(g, row, &is, e)) != E_OK ||
 	    (rc = renews_taken(g, row, &is, e)) != E_OK || !is)
 		return rc;
@@ -305,6 +319,8 @@ static enum code read_view(struct selecting *g, struct err *e)
 			n += v->crls[i].frozen_entries;
 	g->room[0] = n < CA_CRL_ENTRIES_MAX ? CA_CRL_ENTRIES_MAX - n : 0;
 	g->room[1] = shared_room(v, g->now_s);
+	if (v->level >= CA_LEVEL_1_2 && v->merged_ms != 0)
+		g->merged_ms = v->merged_ms + 1;
 	g->has_late = offline_was_allowed(&v->policy);
 	ca_view_unref(v);
 	return E_OK;

@@ -49,6 +49,13 @@ struct cover_receipt cover_receipt_of(
 	return (struct cover_receipt){earlier(ms, expires_ms), ms};
 }
 
+struct cover_receipt cover_receipt_join(
+    struct cover_receipt a, struct cover_receipt b)
+{
+	return (struct cover_receipt){earlier(a.earliest_ms, b.earliest_ms),
+	    a.latest_ms > b.latest_ms ? a.latest_ms : b.latest_ms};
+}
+
 struct cover cover_of(const struct ca_revoke *r, struct cover_receipt at)
 {
 	return (struct cover){.by = r->by,

@@ -44,6 +44,9 @@ struct cover_receipt {
 /* Of a CA_ADMIN entry.  logged_ms: as above. */
 struct cover_receipt cover_receipt_of(
     const struct ca_entry *en, uint64_t logged_ms);
+/* Two nodes' receipts of one envelope cover what either does. */
+struct cover_receipt cover_receipt_join(
+    struct cover_receipt a, struct cover_receipt b);
 /* For a revocation with a quorum and a certificate that was logged before it:
  * the log's order decides, and no clock. */
 #define COVER_AFTERWARD ((struct cover_receipt){COVER_NEVER, COVER_NEVER})

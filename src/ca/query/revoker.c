@@ -2,14 +2,25 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/list.h"
 #include "ca/query/search.h"
 #include "ca/internal.h"
-#include "ca/model/holders.h"
 
 /* Limits of one search, past which the answer is that nobody knows. */
-#define ACTS_MAX 256
-#define ANCESTORS_MAX 256
+#define ACTS_MAX 20000
+#define ANCESTORS_MAX 200000
 #define RECORDS_MAX 50000
+
+/* An offline node may have put a certificate on its CRL by a receipt that the
+ * log lacks.  So if no act fits exactly, one that fits but for time is taken.
+ */
+enum fit { FIT_NONE, FIT_ANY_TIME, FIT_EXACT };
+
+struct lift {
+	enum ca_revoke_by by;
+	uint8_t name[SHA256_LEN];
+	uint64_t time_ms;
+};
 
 struct finding {
 	const struct ca *ca;
@@ -17,98 +28,171 @@ struct finding {
 	struct record_row row; /* the certificate's */
 	enum ca_reason reason;
 	uint64_t from_ms, end_ms; /* the second in which it was revoked */
-	size_t records;
-	struct revoker *out;
-	struct ca_entry entry;    /* scratch */
-	struct ca_issue ancestor; /* scratch */
+	size_t records, acts, ancestors;
+	struct revoker act, *out;      /* the one being judged, and the best */
+	enum fit fit;                  /* of the latter */
+	struct cover_receipt received; /* that act, by all nodes */
+	struct lift *lifts;            /* after that act, the newest first */
+	size_t lifts_n, lifts_cap;
+	struct ca_entry entry, other; /* scratch */
 };
 
-/* ---- Does a command cover it?  E_OK, or E_NOTFOUND. ---- */
+/* ---- Does a command cover it? ---- */
 
-static enum code names_holder(
-    const struct finding *f, const struct ca_revoke *r)
-{
-	struct blockable names[BLOCKABLES];
+static const struct cover_receipt any_time = {0, COVER_NEVER};
 
-	holders_blockables(names, f->row.identity, f->row.pod);
-	for (size_t i = 0; i < BLOCKABLES; i++)
-		if (names[i].by == r->by && span_eq(names[i].what, r->what))
-			return E_OK;
-	return E_NOTFOUND;
-}
-
-/* Any certificate of an EST device takes the others with it. */
-static bool names_device(const struct finding *f, const struct ca_revoke *r)
-{
-	struct record_row named;
-
-	return f->row.pod.len > 0 && f->row.pod.p[0] == 0 &&
-	       record_row_by_serial(f->ca, span_of(r->serial, CA_SERIAL_LEN),
-		   &named, NULL) == E_OK &&
-	       span_eq(named.pod, f->row.pod);
-}
-
-/* A renewal differs from its ancestor in nothing else that selects. */
-static bool takes(
-    struct finding *f, const struct ca_revoke *r, const struct record_row *row)
-{
-	if (r->by == CA_REVOKE_SERIAL)
-		return memcmp(r->serial, row->serial.p, CA_SERIAL_LEN) == 0;
-	memcpy(f->ancestor.issuer, row->issuer.p, CA_KEY_ID_LEN);
-	return ca_selects(&r->many, &f->ancestor, row->record.time_ms);
-}
-
-static enum code covers(
+static enum code note_lift(
     struct finding *f, const struct ca_revoke *r, struct err *e)
 {
+	struct lift *l =
+	    list_grow(f->lifts, f->lifts_n, &f->lifts_cap, sizeof(*l));
+
+	if (l == NULL)
+		return err_nomem(e);
+	f->lifts = l;
+	l += f->lifts_n++;
+	*l = (struct lift){.by = r->by, .time_ms = f->act.entry.time_ms};
+	sha256_of(l->name, r->what);
+	return E_OK;
+}
+
+static bool covers_at(const struct finding *f, const struct ca_revoke *r,
+    struct cover_receipt at, const struct cover_cert *cert)
+{
+	struct cover c = cover_of(r, at);
+	uint8_t name[SHA256_LEN];
+
+	sha256_of(name, c.what);
+	for (size_t i = 0; i < f->lifts_n; i++)
+		if (f->lifts[i].by == c.by &&
+		    memcmp(f->lifts[i].name, name, sizeof(name)) == 0)
+			c.until_ms = f->lifts[i].time_ms;
+	return covers(&c, cert);
+}
+
+static enum fit fit_of(const struct finding *f, const struct ca_revoke *r,
+    const struct record_row *row, const struct ca_issue *i)
+{
+	const struct cover_cert cert =
+	    cover_cert_of(i, row->pod, row->record.time_ms);
+	const struct cover ever = cover_of(r, any_time);
+	struct cover_receipt at = f->received;
+	bool is_late = f->entry.offline_ms != 0;
+	bool is_after = f->act.entry.index > row->record.index;
+
+	if (!covers(&ever, &cert))
+		return FIT_NONE;
+	if (is_after && !is_late)
+		at = COVER_AFTERWARD;
+	if ((is_after || is_late || i->offline_ms != 0) &&
+	    covers_at(f, r, at, &cert))
+		return FIT_EXACT;
+	return i->offline_ms != 0 ? FIT_ANY_TIME : FIT_NONE;
+}
+
+/* *index: that of the serial's record if it can be an ancestor; else none. */
+static bool serial_covers(
+    const struct finding *f, const uint8_t *serial, uint64_t *index)
+{
+	const struct cover_cert cert =
+	    cover_cert_of(f->issue, f->row.pod, f->row.record.time_ms);
+	struct cover c = {.by = CA_REVOKE_SERIAL,
+	    .what = span_of(serial, CA_SERIAL_LEN),
+	    .until_ms = COVER_NEVER};
+	struct record_row named;
+
+	*index = UINT64_MAX;
+	if (record_row_by_serial(f->ca, c.what, &named, NULL) == E_OK &&
+	    span_eq(named.pod, f->row.pod)) {
+		*index = named.record.index;
+		cover_widen_to_device(&c, named.pod);
+	}
+	return covers(&c, &cert);
+}
+
+/* *fit: the best of the certificate and its ancestors. */
+static enum code fit_command(
+    struct finding *f, const struct ca_revoke *r, enum fit *fit, struct err *e)
+{
+	uint64_t first = 0;
 	struct record_row at = f->row;
 	struct err why = {0};
+	enum code rc = E_OK;
 
-	if (r->by != CA_REVOKE_SERIAL && r->by != CA_REVOKE_MANY)
-		return names_holder(f, r);
-	if (r->by == CA_REVOKE_SERIAL && names_device(f, r))
-		return E_OK;
-	for (int n = 0; !takes(f, r, &at); n++) {
-		enum code rc;
+	*fit = r->by == CA_REVOKE_SERIAL && serial_covers(f, r->serial, &first)
+		   ? FIT_EXACT
+		   : fit_of(f, r, &at, f->issue);
+	while (rc == E_OK && *fit != FIT_EXACT && at.parent.len != 0 &&
+	       at.record.index > first && f->ancestors++ < ANCESTORS_MAX) {
+		struct wire_memory *mem = NULL;
+		enum fit its = FIT_NONE;
 
-		if (at.parent.len == 0 || n == ANCESTORS_MAX ||
-		    (r->by == CA_REVOKE_MANY && r->many.issuers_n == 0))
-			return E_NOTFOUND;
 		rc = record_row_by_serial(f->ca, at.parent, &at, &why);
-		if (rc != E_OK)
-			return rc == E_NOTFOUND
-				   ? rc
-				   : err_set(e, rc, "%s", why.text);
+		if (rc == E_OK)
+			rc = f->ca->crypto.decode(
+			    at.record.raw, &f->other, &mem, &why);
+		if (rc == E_OK)
+			its = fit_of(f, r, &at, &f->other.u.issue);
+		*fit = its > *fit ? its : *fit;
+		f->ca->crypto.release(mem);
 	}
-	return E_OK;
+	return rc == E_OK || rc == E_NOTFOUND ? E_OK
+					      : err_set(e, rc, "%s", why.text);
 }
 
 /* ---- Operators ---- */
 
-/* Whether the act in f->out did it.  An act from before the certificate's
- * record covers only one that was issued offline. */
+static enum code read_receipts(struct finding *f, struct err *e)
+{
+	const struct ca_envelope *env = &f->entry.u.admin;
+	struct record_row row = {.record.index = f->act.entry.index};
+	uint8_t name[SHA256_LEN];
+	enum code rc = f->entry.offline_ms != 0 ? E_OK : E_NOTFOUND;
+
+	f->received = cover_receipt_of(&f->entry, f->act.entry.time_ms);
+	receipt_name(name, receipt_tag(env));
+	while (rc == E_OK && (rc = index_next(f->ca, CA_T_POD, name,
+				  row.record.index + 1, &row, e)) == E_OK) {
+		struct wire_memory *mem = NULL;
+
+		rc = f->ca->crypto.decode(row.record.raw, &f->other, &mem, e);
+		if (rc == E_OK && f->other.kind == CA_ADMIN &&
+		    memcmp(f->other.u.admin.nonce, env->nonce, CA_NONCE_LEN) ==
+			0)
+			f->received = cover_receipt_join(f->received,
+			    cover_receipt_of(&f->other, row.record.time_ms));
+		f->ca->crypto.release(mem);
+	}
+	return rc == E_NOTFOUND ? E_OK : rc;
+}
+
+/* Commands are judged from the last to the first.  Of several in the second of
+ * the revocation, the first one revoked it. */
 static enum code judge_act(struct finding *f, struct err *e)
 {
 	const struct ca_envelope *env = &f->entry.u.admin;
 	struct wire_memory *mem = NULL;
-	enum code rc;
+	enum code rc =
+	    f->ca->crypto.decode(f->act.entry.raw, &f->entry, &mem, e);
+	size_t n =
+	    rc == E_OK && f->entry.kind == CA_ADMIN ? env->commands_n : 0;
 
-	if (f->out->entry.index < f->row.record.index &&
-	    f->issue->offline_ms == 0)
-		return E_NOTFOUND;
-	rc = f->ca->crypto.decode(f->out->entry.raw, &f->entry, &mem, e);
-	if (rc != E_OK)
-		return rc;
-	rc = E_NOTFOUND;
-	for (size_t i = 0; rc == E_NOTFOUND && f->entry.kind == CA_ADMIN &&
-			   i < env->commands_n;
-	     i++) {
-		const struct ca_admin *c = &env->commands[i];
+	if (n > 0)
+		rc = read_receipts(f, e);
+	while (rc == E_OK && n-- > 0) {
+		const struct ca_admin *c = &env->commands[n];
+		enum fit fit = FIT_NONE;
 
-		f->out->command = i;
-		if (c->kind == CA_ADMIN_REVOKE &&
-		    c->u.revoke.reason == f->reason)
-			rc = covers(f, &c->u.revoke, e);
+		if (c->kind == CA_ADMIN_LIFT_BLOCK)
+			rc = note_lift(f, &c->u.revoke, e);
+		else if (c->kind == CA_ADMIN_REVOKE &&
+			 c->u.revoke.reason == f->reason)
+			rc = fit_command(f, &c->u.revoke, &fit, e);
+		if (fit > f->fit || fit == FIT_EXACT) {
+			f->fit = fit;
+			*f->out = f->act;
+			f->out->command = n;
+		}
 	}
 	f->ca->crypto.release(mem);
 	return rc;
@@ -124,15 +208,15 @@ static enum code act_after(struct finding *f, uint64_t after, struct err *e)
 	if (rc != E_OK || index == 0)
 		return rc == E_OK ? E_NOTFOUND : rc;
 	rc = record_row_get(f->ca, index, &row, e);
-	f->out->entry =
+	f->act.entry =
 	    (struct ca_trust_entry){index, row.record.time_ms, row.record.raw};
-	f->out->revoked = row.revoked;
+	f->act.revoked = row.revoked;
 	return rc;
 }
 
-/* The last act from before that second; 0: none.  Unlike other records, acts
- * are never pruned. */
-static enum code last_earlier(struct finding *f, uint64_t *index, struct err *e)
+/* The last act up to the end of that second; 0: none.  Unlike other records,
+ * acts are never pruned. */
+static enum code last_act(struct finding *f, uint64_t *index, struct err *e)
 {
 	uint64_t end = f->ca->meta.applied;
 
@@ -142,45 +226,33 @@ static enum code last_earlier(struct finding *f, uint64_t *index, struct err *e)
 
 		if (rc != E_OK && rc != E_NOTFOUND)
 			return rc;
-		if (rc == E_OK && f->out->entry.time_ms < f->from_ms)
-			*index = f->out->entry.index;
+		if (rc == E_OK && f->act.entry.time_ms < f->end_ms)
+			*index = f->act.entry.index;
 		else
 			end = mid;
 	}
 	return E_OK;
 }
 
-/* Of several in that second, the first one revoked it. */
-static enum code among_acts_then(
-    struct finding *f, uint64_t after, struct err *e)
+/* Goes back from the act *index, to since_ms at most.  E_OK: one fits exactly.
+ * It can be older than the revocation: a large one goes on in later entries,
+ * and a certificate that was issued offline is revoked when it is logged. */
+static enum code among_acts(
+    struct finding *f, uint64_t *index, uint64_t since_ms, struct err *e)
 {
-	enum code rc = E_NOTFOUND;
+	while (*index != 0 && f->acts++ < ACTS_MAX) {
+		enum code rc = act_after(f, *index - 1, e);
 
-	for (int n = 0; rc == E_NOTFOUND && n < ACTS_MAX; n++) {
-		if ((rc = act_after(f, after, e)) != E_OK)
-			return rc;
-		if (f->out->entry.time_ms >= f->end_ms)
-			return E_NOTFOUND;
-		after = f->out->entry.index;
-		rc = judge_act(f, e);
-	}
-	return rc;
-}
-
-/* A large revocation goes on in later entries, and a certificate that was
- * issued offline is revoked when it is logged. */
-static enum code among_acts_before(
-    struct finding *f, uint64_t index, struct err *e)
-{
-	for (int n = 0; index != 0 && n < ACTS_MAX; n++) {
-		enum code rc = act_after(f, index - 1, e);
-
-		if (rc != E_OK || (rc = judge_act(f, e)) != E_NOTFOUND ||
+		if (rc == E_OK &&
+		    f->act.entry.time_ms <
+			(f->fit == FIT_EXACT ? f->from_ms : since_ms))
+			break;
+		if (rc != E_OK || (rc = judge_act(f, e)) != E_OK ||
 		    (rc = search_listed_before(
-			 f->ca, CA_T_ACT, index, &index, e)) != E_OK)
+			 f->ca, CA_T_ACT, *index, index, e)) != E_OK)
 			return rc;
 	}
-	return E_NOTFOUND;
+	return f->fit == FIT_EXACT ? E_OK : E_NOTFOUND;
 }
 
 /* ---- The holder ---- */
@@ -191,6 +263,7 @@ static enum code judge_record(
 	struct finding *f = arg;
 	struct wire_memory *mem = NULL;
 	struct record_row row;
+	uint64_t named;
 	enum code rc = row_record_read(val, get_u64be(key.p), &row, e);
 
 	(void)t;
@@ -203,8 +276,7 @@ static enum code judge_record(
 		return E_OK;
 	rc = f->ca->crypto.decode(row.record.raw, &f->entry, &mem, e);
 	if (rc == E_OK && f->entry.kind == CA_WITHDRAW &&
-	    memcmp(f->entry.u.withdraw.serial, f->issue->serial,
-		CA_SERIAL_LEN) == 0) {
+	    serial_covers(f, f->entry.u.withdraw.serial, &named)) {
 		*f->out = (struct revoker){.by_holder = true,
 		    .entry = {
 			row.record.index, row.record.time_ms, row.record.raw}};
@@ -233,7 +305,7 @@ enum code revoker_find(const struct ca *ca, uint64_t index,
     struct revoker *out, struct err *e)
 {
 	struct finding *f = calloc(1, sizeof(*f));
-	uint64_t earlier;
+	uint64_t act;
 	enum code rc;
 
 	*out = (struct revoker){0};
@@ -241,16 +313,18 @@ enum code revoker_find(const struct ca *ca, uint64_t index,
 		return err_nomem(e);
 	f->ca = ca;
 	f->issue = i;
-	f->ancestor = *i;
 	f->reason = revoked->reason;
 	f->from_ms = revoked->revoked_s * 1000;
 	f->end_ms = f->from_ms + 1000;
 	f->out = out;
 	if ((rc = record_row_get(ca, index, &f->row, e)) == E_OK &&
-	    (rc = last_earlier(f, &earlier, e)) == E_OK &&
-	    (rc = among_acts_then(f, earlier, e)) == E_NOTFOUND &&
+	    (rc = last_act(f, &act, e)) == E_OK &&
+	    (rc = among_acts(f, &act, f->from_ms, e)) == E_NOTFOUND &&
 	    (rc = among_withdrawals(f, e)) == E_NOTFOUND)
-		rc = among_acts_before(f, earlier, e);
+		rc = among_acts(f, &act, 0, e);
+	if (rc == E_NOTFOUND && f->fit != FIT_NONE)
+		rc = E_OK;
+	free(f->lifts);
 	free(f);
 	return rc;
 }

@@ -93,6 +93,24 @@ static enum code index_holders(
 	return rc;
 }
 
+void receipt_name(uint8_t out[SHA256_LEN], uint64_t tag)
+{
+	uint8_t name[9] = {2}; /* no token can name such a pod */
+
+	put_u64be(name + 1, tag);
+	sha256_of(out, span_of(name, sizeof(name)));
+}
+
+static enum code index_receipt(
+    const struct record_row *row, ca_row_fn *put, void *arg, struct err *e)
+{
+	uint8_t key[INDEX_KEY_LEN], name[SHA256_LEN];
+
+	receipt_name(name, row->receipt);
+	return put(arg, CA_T_POD, index_key(key, name, row->record.index),
+	    SPAN_EMPTY, e);
+}
+
 enum code derived_rows(
     const struct record_row *row, ca_row_fn *put, void *arg, struct err *e)
 {
@@ -107,7 +125,8 @@ enum code derived_rows(
 		return put(
 		    arg, row->listed, number_key(key, index), SPAN_EMPTY, e);
 	if (row->serial.len == 0)
-		return E_OK;
+		return row->receipt == 0 ? E_OK
+					 : index_receipt(row, put, arg, e);
 	rc = put(arg, CA_T_SERIAL, index_key(key, row->serial.p, index),
 	    SPAN_EMPTY, e);
 	if (rc == E_OK)

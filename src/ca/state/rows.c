@@ -444,6 +444,17 @@ void row_late(struct row *r, void *row)
 	n = count(r, &w->select.issuers_n);
 	for (size_t i = 0; i < n; i++)
 		bytes(r, w->select.issuers[i], CA_KEY_ID_LEN);
+	if (r->out == NULL) {
+		w->by = 0;
+		w->what = SPAN_EMPTY;
+		w->next = w->dense = 0;
+	}
+	if (w->by == 0 && r->in.left == 0)
+		return;
+	u8(r, &w->by);
+	text(r, &w->what);
+	u64(r, &w->next);
+	u64(r, &w->dense);
 }
 
 void row_crl(struct row *r, void *row)

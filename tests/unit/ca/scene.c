@@ -126,6 +126,24 @@ void scene_start(void)
 	scene_crypto();
 }
 
+void scene_start_offline(uint64_t nodes, uint32_t level)
+{
+	world_close(&w);
+	world_open(&w);
+	w.quick = true;
+	en = world_genesis(&w);
+	en->format = level;
+	en->u.genesis.level =
+	    (struct ca_level){level, S(ca_level_release(level))};
+	en->u.genesis.policy.offline_window_s = 3 * DAY_S;
+	EXPECT(world_apply(&w, en), CA_OK, "");
+	scene_crypto();
+	for (uint64_t node = 2; node <= nodes; node++)
+		add_node(node);
+	for (uint64_t node = 1; node <= nodes; node++)
+		sign_crl(node);
+}
+
 static void complete(struct ca_entry *entry)
 {
 	entry->format = w.ca->meta.level;

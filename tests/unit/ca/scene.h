@@ -40,6 +40,8 @@ extern struct ca_issue *i;
 void scene_start(void);
 /* Only the latter, for the world as it is. */
 void scene_crypto(void);
+/* A quick world whose nodes have all signed a CRL under an offline window. */
+void scene_start_offline(uint64_t nodes, uint32_t level);
 /* Gives a certificate its serial first. */
 enum ca_outcome scene_apply(struct ca_entry *entry);
 /* Applies it to copies of the world, in which each read fails in turn: apply

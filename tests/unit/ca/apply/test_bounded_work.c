@@ -1,5 +1,6 @@
 /* All nodes apply an entry at once, so its work must not grow with the log. */
 #include "../scene.h"
+#include "ca/apply/offline.h"
 
 #define MANY 40
 
@@ -130,6 +131,30 @@ TEST(a_selection_among_too_many_records_is_refused)
 	make_endless(CA_T_RECORD);
 	REFUSED(ca_select_alive(w.ca, &other, &indexes, &n, &err), E_CONFLICT,
 	    "more than 200000");
+}
+
+TEST(a_node_journals_no_selection_that_is_too_large_but_a_merge_does_not_count)
+{
+	struct ca_entry *order;
+
+	scene_start_offline(2, CA_LEVEL_1_2);
+	w.ca->db.ops = &ops;
+	c = cmd_revoke_all(CA_REVOKE_MANY, "");
+	c.u.revoke.many.ns = S("other");
+	order = world_admin(&w, &c);
+	for (uint64_t merged = 0; merged < 2; merged++) {
+		endless = -1;
+		ENTRY(world_issue(&w, WEB), i->offline_ms = merged * w.now_ms,
+		    CA_OK, "");
+		make_endless(CA_T_RECORD);
+		MUST(ca_may_revoke_late(
+		    w.ca, 1, w.now_ms, &order->u.admin, &w.result, &err));
+		EXPECT(w.result.outcome, merged ? CA_OK : CA_CONFLICT,
+		    merged ? "" : "more than 200000");
+	}
+	w.ca->received_ms = w.now_ms;
+	revoked(c);
+	MUST(ca_revoking(w.ca, &err));
 }
 
 static enum code seek_shared(void *db, enum ca_table t, struct span from,

@@ -1,0 +1,195 @@
+/* sweep.c -- Applies a revocation to the records that were logged before it, as
+ * cover.c does to those that are logged after it.  Level 8 (ADR 87).
+ *
+ * A parent is logged before its renewals, so one pass in the order of the log
+ * finds them all.  An entry does one portion, and each CRL that is frozen later
+ * does the next. */
+#include <stdlib.h>
+
+#include "ca/apply/cover.h"
+#include "ca/model/holders.h"
+#include "ca/state/long_lived.h"
+
+/* A portion's work, in rows read.  To decode one and find its parent counts as
+ * JUDGE_WORK more. */
+#define PORTION_WORK 200000
+#define JUDGE_WORK 10
+
+struct sweep {
+	struct ca *ca;
+	uint8_t key[LATE_KEY_LEN];
+	struct late_row row;
+	struct cover cover; /* borrows from row */
+	struct ca_result *out;
+	uint64_t work;
+	struct ca_entry entry; /* scratch */
+};
+
+/* Before row.dense, only istiod's and long-lived certificates can matter. */
+static enum code next_record(
+    struct sweep *s, struct record_row *out, struct err *e)
+{
+	uint64_t next = s->row.next;
+	uint64_t first =
+	    s->row.dense > s->ca->pruned ? s->row.dense : s->ca->pruned + 1;
+
+	for (int kind = 0; kind < 2 && next < first; kind++) {
+		enum code rc = kind == 0 ? serving_next(s->ca, next, out, e)
+					 : long_lived_next(
+					       s->ca, SPAN_EMPTY, next, out, e);
+
+		if (rc != E_OK && rc != E_NOTFOUND)
+			return rc;
+		if (rc == E_OK && out->record.index < first)
+			first = out->record.index;
+	}
+	return record_row_seek(
+	    s->ca, next > first ? next : first, false, out, e);
+}
+
+/* Saves decoding.  A renewal has the identity and the holders of its parent. */
+static bool may_matter(const struct cover *c, const struct record_row *row)
+{
+	if (row->identity.len == 0)
+		return false;
+	/* The walk of revoke.c takes the identity's own certificates. */
+	if (c->by == CA_REVOKE_IDENTITY)
+		return row->pod.len == 0 || row->profile.len != 0 ||
+		       holders_read(row->pod).agent.len != 0;
+	if (c->by != CA_REVOKE_MANY)
+		return true;
+	return row->not_after_s + CA_CRL_LIFE_S >= c->until_ms / 1000 &&
+	       (c->select->ns.len == 0 ||
+		   span_eq(c->select->ns, spiffe_namespace_of(row->identity)));
+}
+
+/* E_OK or E_NOTFOUND.  A record after the revocation's was judged on entry. */
+static enum code is_covered(
+    struct sweep *s, const struct record_row *row, struct err *e)
+{
+	struct wire_memory *mem = NULL;
+	struct cover_cert cert;
+	enum code rc;
+
+	if (row->record.index > get_u64be(s->key + 1))
+		return E_NOTFOUND;
+	rc = s->ca->crypto.decode(row->record.raw, &s->entry, &mem, e);
+	if (rc != E_OK)
+		return rc;
+	cert = cover_cert_of(&s->entry.u.issue, row->pod, row->record.time_ms);
+	rc = covers(&s->cover, &cert) ? E_OK : E_NOTFOUND;
+	s->ca->crypto.release(mem);
+	return rc;
+}
+
+static enum code judge(
+    struct sweep *s, const struct record_row *row, struct err *e)
+{
+	enum ca_reason reason = s->cover.reason;
+	struct record_row parent;
+	enum code rc = is_covered(s, row, e);
+
+	s->work += JUDGE_WORK;
+	if (rc == E_NOTFOUND && row->parent.len != 0 &&
+	    (rc = record_row_by_serial(s->ca, row->parent, &parent, e)) == E_OK)
+		rc = cover_known(s->ca, &parent, &reason, e);
+	if (rc != E_OK)
+		return rc == E_NOTFOUND ? E_OK : rc;
+	return row->not_after_s < s->ca->meta.time_ms / 1000
+		   ? cover_keep_expired(s->ca, row->serial, reason, e)
+		   : revoke_late(s->ca, row, reason, s->out, e);
+}
+
+static enum code portion(struct sweep *s, struct err *e)
+{
+	const struct span key = span_of(s->key, sizeof(s->key));
+	struct record_row row;
+	enum code rc;
+
+	s->cover = cover_from_row(&s->row);
+	while ((rc = next_record(s, &row, e)) == E_OK &&
+	       s->work++ < PORTION_WORK && s->ca->undo_n < CA_PORTION) {
+		s->row.next = row.record.index + 1;
+		if (may_matter(&s->cover, &row) &&
+		    (rc = judge(s, &row, e)) != E_OK)
+			return rc;
+	}
+	if (rc == E_NOTFOUND)
+		return state_del(s->ca, CA_T_LATE, key, e);
+	if (rc == E_OK)
+		rc = state_put_row(s->ca, CA_T_LATE, key, row_late, &s->row, e);
+	return rc == E_OK ? crl_all_due(s->ca, e) : rc;
+}
+
+/* A selection begins with what was valid when it arrived.  One by issuer also
+ * takes what other issuers have renewed from older certificates. */
+static enum code find_start(
+    struct sweep *s, const struct cover *c, struct err *e)
+{
+	uint64_t now_ms = s->ca->meta.time_ms, back_ms;
+	enum code rc;
+
+	if (c->by != CA_REVOKE_MANY) {
+		rc = index_since(s->ca, c->from_ms, &s->row.dense, e);
+		s->row.next = s->row.dense;
+		return rc;
+	}
+	back_ms = now_ms > c->until_ms ? now_ms - c->until_ms : 0;
+	if (c->select->issuers_n > 0)
+		back_ms += LATE_KEPT_MS;
+	s->row.next = 1;
+	return oldest_alive(
+	    s->ca, c->select->since_ms, back_ms / 1000, &s->row.dense, e);
+}
+
+enum code sweep_begin(
+    struct ca *ca, const struct cover *c, struct ca_result *out, struct err *e)
+{
+	struct sweep *s = calloc(1, sizeof(*s));
+	enum code rc;
+
+	if (s == NULL)
+		return err_nomem(e);
+	s->ca = ca;
+	s->out = out;
+	s->row = cover_to_row(ca, c);
+	cover_key(s->key, ca, LATE_SWEEP);
+	if ((rc = find_start(s, c, e)) == E_OK)
+		rc = portion(s, e);
+	free(s);
+	return rc;
+}
+
+enum code sweep_pending(const struct ca *ca, struct err *e)
+{
+	uint8_t key[LATE_KEY_LEN] = {LATE_SWEEP};
+	struct span val;
+
+	return ca->meta.level < CA_LEVEL_1_2 ? E_NOTFOUND
+					     : cover_next(ca, key, 1, &val, e);
+}
+
+enum code sweep_go_on(struct ca *ca, struct err *e)
+{
+	struct ca_result unused = {0};
+	struct buf copy = {0}; /* a row lasts until the next write */
+	struct span val;
+	struct sweep *s;
+	enum code rc = sweep_pending(ca, e);
+
+	if (rc != E_OK)
+		return rc;
+	if ((s = calloc(1, sizeof(*s))) == NULL)
+		return err_nomem(e);
+	s->ca = ca;
+	s->out = &unused;
+	s->key[0] = LATE_SWEEP;
+	if ((rc = cover_next(ca, s->key, 1, &val, e)) == E_OK)
+		buf_add_span(&copy, val);
+	if (rc == E_OK && (rc = buf_check(&copy, e)) == E_OK &&
+	    (rc = row_read(buf_span(&copy), row_late, &s->row, e)) == E_OK)
+		rc = portion(s, e);
+	buf_free(&copy);
+	free(s);
+	return rc;
+}
