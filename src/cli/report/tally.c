@@ -4,47 +4,43 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include <sodium.h>
-
 #include "base/list.h"
+#include "ca/model/covers.h"
 #include "ca/model/names.h"
-#include "ca/model/scopes.h"
 #include "wire/wire.h"
 
 /* An expired certificate still leads to its renewals. */
 #define KEPT_EXPIRED_S 86400
 /* Only so long can an offline certificate be valid after a revocation. */
 #define KEPT_ORDER_MS (CA_CRL_LIFE_S * 1000ULL)
-#define FOREVER UINT64_MAX
 
-/* Names are keyed hashes here, and 0 stands for none. */
+/* In these two, `bytes` owns what the spans point to. */
 struct held {
-	uint64_t serial, parent, issuer, ns, cluster, profile;
-	uint64_t names[BLOCKABLES];
-	uint64_t issued_ms, not_after_s;
+	struct cover_cert cert;
+	struct span parent;
+	uint8_t *bytes;
+	uint64_t not_after_s;
 	uint16_t group;
-	bool revoked, is_node, is_device;
+	bool revoked;
 };
 
 struct order {
-	enum ca_revoke_by by;
-	enum ca_reason reason;
-	uint64_t name; /* a serial, or what is blocked */
-	uint64_t ns, cluster, profile, issuers[CA_LIST_MAX];
-	size_t issuers_n;
-	uint64_t since_ms, until_ms; /* it covers what was issued then */
+	struct cover cover; /* its select is set at each use */
+	struct ca_select select;
+	uint8_t *bytes;
+	uint8_t nonce[CA_NONCE_LEN];
 };
 
 struct tally {
 	struct period period;
 	struct tally_counts counts;
-	uint8_t key[crypto_shorthash_KEYBYTES];
+	uint32_t level;
 	uint64_t now_ms;
 	struct held *held;
 	size_t held_n, held_cap, sweep_at;
 	struct order *orders; /* that can cover a late certificate */
 	size_t orders_n, orders_cap;
-	json_t *revoked; /* a set of serials */
+	json_t *revoked; /* each serial has its reason */
 	uint64_t taken;  /* unexpired certificates, by this record */
 	struct ca_entry entry;
 };
@@ -58,7 +54,6 @@ struct tally *tally_new(const struct period *p)
 		return NULL;
 	}
 	t->period = *p;
-	randombytes_buf(t->key, sizeof(t->key));
 	return t;
 }
 
@@ -67,6 +62,10 @@ void tally_free(struct tally *t)
 	if (t == NULL)
 		return;
 	json_decref(t->revoked);
+	for (size_t i = 0; i < t->held_n; i++)
+		free(t->held[i].bytes);
+	for (size_t i = 0; i < t->orders_n; i++)
+		free(t->orders[i].bytes);
 	free(t->held);
 	free(t->orders);
 	free(t);
@@ -79,30 +78,21 @@ const struct tally_counts *tally_counts(const struct tally *t)
 
 /* ---- Names and groups ---- */
 
-static uint64_t hash_of(const struct tally *t, struct span name)
+/* Points the spans, up to a NULL, into one copy.  NULL: out of memory. */
+static uint8_t *own(struct span *const *spans)
 {
-	uint8_t hash[crypto_shorthash_BYTES];
+	size_t len = 1, at = 0;
+	uint8_t *bytes;
 
-	if (name.len == 0)
-		return 0;
-	crypto_shorthash(hash, name.p, name.len, t->key);
-	return get_u64be(hash) | 1;
-}
-
-static uint64_t hash_of_serial(const struct tally *t, const uint8_t *serial)
-{
-	return hash_of(t, span_of(serial, CA_SERIAL_LEN));
-}
-
-static uint64_t hash_of_issuer(const struct tally *t, const uint8_t *key_id)
-{
-	return hash_of(t, span_of(key_id, CA_KEY_ID_LEN));
-}
-
-static uint64_t hash_of_block(
-    const struct tally *t, enum ca_revoke_by by, struct span what)
-{
-	return what.len == 0 ? 0 : hash_of(t, what) + 2 * (uint64_t)by;
+	for (size_t i = 0; spans[i] != NULL; i++)
+		len += spans[i]->len;
+	if ((bytes = malloc(len)) == NULL)
+		return NULL;
+	for (size_t i = 0; spans[i] != NULL; at += spans[i++]->len)
+		if (spans[i]->len > 0)
+			spans[i]->p =
+			    memcpy(bytes + at, spans[i]->p, spans[i]->len);
+	return bytes;
 }
 
 static uint16_t group_named(struct tally_counts *c, const char *name)
@@ -138,16 +128,14 @@ static uint16_t group_of(struct tally_counts *c, const struct ca_issue *i)
 
 /* ---- Revocations ---- */
 
-static bool is_revoked(const struct tally *t, uint64_t serial)
+static uint64_t *reason_count(struct tally *t, enum ca_reason reason)
 {
-	return serial != 0 &&
-	       json_object_getn(
-		   t->revoked, (const char *)&serial, sizeof(serial)) != NULL;
+	return &t->counts
+		    .reasons[(unsigned)reason < TALLY_REASONS ? reason : 0];
 }
 
-/* kind: the count of the period that it adds to, besides its group's. */
 static enum code mark_revoked(
-    struct tally *t, struct held *h, uint64_t *kind, struct err *e)
+    struct tally *t, struct held *h, enum ca_reason reason, struct err *e)
 {
 	h->revoked = true;
 	if (h->not_after_s >= t->now_ms / 1000) {
@@ -155,139 +143,111 @@ static enum code mark_revoked(
 
 		t->taken++;
 		t->counts.groups[h->group].revoked += counts;
-		*kind += counts;
+		*reason_count(t, reason) += counts;
 	}
 	return json_object_setn_new_nocheck(t->revoked,
-		   (const char *)&h->serial, sizeof(h->serial),
-		   json_null()) == 0
+		   (const char *)h->cert.serial.p, CA_SERIAL_LEN,
+		   json_integer(reason)) == 0
 		   ? E_OK
 		   : err_nomem(e);
 }
 
-static uint64_t *reason_count(struct tally *t, enum ca_reason reason)
-{
-	return &t->counts
-		    .reasons[(unsigned)reason < TALLY_REASONS ? reason : 0];
-}
-
-static bool selects(const struct order *o, const struct held *h)
-{
-	bool of_issuer = o->issuers_n == 0;
-
-	for (size_t i = 0; i < o->issuers_n; i++)
-		of_issuer = of_issuer || o->issuers[i] == h->issuer;
-	return of_issuer && !h->is_node && (o->ns == 0 || o->ns == h->ns) &&
-	       (o->cluster == 0 || o->cluster == h->cluster) &&
-	       (o->profile == 0 || o->profile == h->profile);
-}
-
-static bool is_in_time(const struct order *o, const struct held *h)
-{
-	return h->issued_ms >= o->since_ms && h->issued_ms <= o->until_ms;
-}
-
-static bool covers(const struct order *o, const struct held *h)
-{
-	if (o->by == CA_REVOKE_SERIAL)
-		return o->name == h->serial;
-	if (!is_in_time(o, h))
-		return false;
-	if (o->by == CA_REVOKE_MANY)
-		return selects(o, h);
-	for (size_t i = 0; i < BLOCKABLES; i++)
-		if (h->names[i] == o->name)
-			return true;
-	return false;
-}
-
-/* Any certificate of an EST device takes the others with it. */
-static void widen_to_device(const struct tally *t, struct order *o)
-{
-	for (size_t i = 0; i < t->held_n && o->by == CA_REVOKE_SERIAL; i++)
-		if (t->held[i].serial == o->name && t->held[i].is_device) {
-			o->by = CA_REVOKE_POD;
-			o->name = t->held[i].names[1];
-		}
-}
-
 /* A renewal comes after its parent, and goes with it. */
-static enum code apply_order(struct tally *t, struct order o, struct err *e)
+static enum code follow_parent(struct tally *t, struct held *h, struct err *e)
+{
+	const json_t *reason = json_object_getn(
+	    t->revoked, (const char *)h->parent.p, h->parent.len);
+
+	return reason == NULL
+		   ? E_OK
+		   : mark_revoked(
+			 t, h, (enum ca_reason)json_integer_value(reason), e);
+}
+
+static enum code apply_cover(struct tally *t, struct cover c, struct err *e)
 {
 	enum code rc = E_OK;
 
-	widen_to_device(t, &o);
+	for (size_t i = 0; i < t->held_n && c.by == CA_REVOKE_SERIAL; i++)
+		if (covers(&c, &t->held[i].cert))
+			cover_widen_to_device(&c, t->held[i].cert.holders);
 	for (size_t i = 0; i < t->held_n && rc == E_OK; i++) {
 		struct held *h = &t->held[i];
 
-		if (!h->revoked && (covers(&o, h) || is_revoked(t, h->parent)))
-			rc = mark_revoked(t, h, reason_count(t, o.reason), e);
+		if (!h->revoked)
+			rc = covers(&c, &h->cert)
+				 ? mark_revoked(t, h, c.reason, e)
+				 : follow_parent(t, h, e);
 	}
 	return rc;
 }
 
-static struct order order_of(
-    const struct tally *t, const struct ca_revoke *r, uint64_t received_ms)
+static enum code keep_order(
+    struct tally *t, const struct cover *c, struct err *e)
 {
-	struct order o = {
-	    .by = r->by, .reason = r->reason, .until_ms = FOREVER};
+	struct order *o =
+	    list_grow(t->orders, t->orders_n, &t->orders_cap, sizeof(*o));
 
-	if (r->by != CA_REVOKE_MANY) {
-		o.name = r->by == CA_REVOKE_SERIAL
-			     ? hash_of_serial(t, r->serial)
-			     : hash_of_block(t, r->by, r->what);
-		o.since_ms = scope_is_kind(r->by) ? received_ms : 0;
-		return o;
-	}
-	o.ns = hash_of(t, r->many.ns);
-	o.cluster = hash_of(t, r->many.cluster);
-	o.profile = hash_of(t, r->many.profile);
-	for (; o.issuers_n < r->many.issuers_n; o.issuers_n++)
-		o.issuers[o.issuers_n] =
-		    hash_of_issuer(t, r->many.issuers[o.issuers_n]);
-	o.since_ms = r->many.since_ms;
-	o.until_ms = received_ms;
-	return o;
+	if (o == NULL)
+		return err_nomem(e);
+	t->orders = o;
+	o += t->orders_n++;
+	*o = (struct order){.cover = *c, .select = *c->select};
+	memcpy(o->nonce, t->entry.u.admin.nonce, CA_NONCE_LEN);
+	o->bytes = own((struct span *[]){&o->cover.what, &o->select.ns,
+	    &o->select.cluster, &o->select.profile, NULL});
+	return o->bytes == NULL ? err_nomem(e) : E_OK;
 }
 
-static enum code take_revocation(
-    struct tally *t, const struct ca_revoke *r, struct err *e)
+/* When this envelope's blocks began, by the receipt that was logged first. */
+static uint64_t first_receipt_ms(const struct tally *t)
 {
-	uint64_t offline_ms = t->entry.offline_ms;
-	struct order o =
-	    order_of(t, r, offline_ms != 0 ? offline_ms : t->now_ms);
-	struct order *all;
+	for (size_t i = 0; i < t->orders_n; i++)
+		if (memcmp(t->orders[i].nonce, t->entry.u.admin.nonce,
+			CA_NONCE_LEN) == 0)
+			return t->orders[i].cover.from_ms;
+	return 0;
+}
 
-	if (r->by != CA_REVOKE_SERIAL) {
-		all = list_grow(
-		    t->orders, t->orders_n, &t->orders_cap, sizeof(o));
-		if (all == NULL)
-			return err_nomem(e);
-		t->orders = all;
-		all[t->orders_n++] = o;
-	}
-	return scope_is_kind(r->by) ? E_OK : apply_order(t, o, e);
+/* again: it is another node's receipt, which brings no block back. */
+static enum code take_revocation(
+    struct tally *t, const struct ca_revoke *r, bool again, struct err *e)
+{
+	struct cover c = cover_of(r, cover_receipt_of(&t->entry, t->now_ms));
+	enum code rc = E_OK;
+
+	if (again && r->by != CA_REVOKE_MANY)
+		c.until_ms = first_receipt_ms(t);
+	if (r->by != CA_REVOKE_SERIAL)
+		rc = keep_order(t, &c, e);
+	/* Below level 8, a late block is not backdated. */
+	if (t->entry.offline_ms == 0 ||
+	    (t->level < CA_LEVEL_1_2 && r->by != CA_REVOKE_MANY))
+		c = cover_of(r, COVER_AFTERWARD);
+	return rc == E_OK ? apply_cover(t, c, e) : rc;
 }
 
 static void take_lift(struct tally *t, const struct ca_revoke *r)
 {
-	uint64_t name = hash_of_block(t, r->by, r->what);
+	for (size_t i = 0; i < t->orders_n; i++) {
+		struct cover *c = &t->orders[i].cover;
 
-	for (size_t i = 0; i < t->orders_n; i++)
-		if (t->orders[i].name == name &&
-		    t->orders[i].until_ms == FOREVER)
-			t->orders[i].until_ms = t->now_ms;
+		if (c->by == r->by && span_eq(c->what, r->what) &&
+		    c->until_ms == COVER_NEVER)
+			c->until_ms = t->now_ms;
+	}
 }
 
 static void take_issuer_revocation(struct tally *t, const uint8_t *key_id)
 {
-	uint64_t issuer = hash_of_issuer(t, key_id);
+	const struct span issuer = span_of(key_id, CA_KEY_ID_LEN);
 
 	for (size_t i = 0; i < t->held_n; i++) {
 		struct held *h = &t->held[i];
 		bool counts = h->not_after_s >= t->now_ms / 1000 &&
 			      period_has(&t->period, t->now_ms);
 
-		if (h->revoked || h->issuer != issuer)
+		if (h->revoked || !span_eq(h->cert.issuer, issuer))
 			continue;
 		h->revoked = true; /* but its renewals by others stay */
 		t->counts.groups[h->group].revoked += counts;
@@ -295,10 +255,12 @@ static void take_issuer_revocation(struct tally *t, const uint8_t *key_id)
 	}
 }
 
-/* logged: the record's own count.  It can have certificates that the tally does
+/* The record's own count can have certificates that the tally does
  * not know, such as renewals of one that expired long ago. */
-static enum code take_commands(struct tally *t, uint64_t logged, struct err *e)
+static enum code take_commands(
+    struct tally *t, const struct tlog_reader *log, struct err *e)
 {
+	const uint64_t logged = log->last.revoked;
 	const struct ca_envelope *env = &t->entry.u.admin;
 	uint64_t *reason = NULL;
 	enum code rc = E_OK;
@@ -308,7 +270,8 @@ static enum code take_commands(struct tally *t, uint64_t logged, struct err *e)
 
 		if (c->kind == CA_ADMIN_REVOKE) {
 			reason = reason_count(t, c->u.revoke.reason);
-			rc = take_revocation(t, &c->u.revoke, e);
+			rc =
+			    take_revocation(t, &c->u.revoke, !log->last.act, e);
 		} else if (c->kind == CA_ADMIN_LIFT_BLOCK) {
 			take_lift(t, &c->u.revoke);
 		} else if (c->kind == CA_ADMIN_REVOKE_ISSUER) {
@@ -327,11 +290,11 @@ static enum code take_commands(struct tally *t, uint64_t logged, struct err *e)
 static enum code take_withdrawal(struct tally *t, struct err *e)
 {
 	const struct ca_withdraw *w = &t->entry.u.withdraw;
-	enum code rc = apply_order(t,
-	    (struct order){.by = CA_REVOKE_SERIAL,
+	enum code rc = apply_cover(t,
+	    (struct cover){.by = CA_REVOKE_SERIAL,
 		.reason = w->reason,
-		.name = hash_of_serial(t, w->serial),
-		.until_ms = FOREVER},
+		.what = span_of(w->serial, CA_SERIAL_LEN),
+		.until_ms = COVER_NEVER},
 	    e);
 
 	if (period_has(&t->period, t->now_ms))
@@ -341,35 +304,18 @@ static enum code take_withdrawal(struct tally *t, struct err *e)
 
 /* ---- Certificates ---- */
 
-static bool blocks(const struct tally *t, const struct order *o,
-    const struct scopes *scopes, const struct held *h)
-{
-	for (size_t i = 0; i < scopes->n && is_in_time(o, h); i++)
-		if (o->name == hash_of_block(t, scopes->names[i].by,
-				   scopes->names[i].what))
-			return true;
-	return false;
-}
-
 /* A certificate that was issued offline is revoked as it is logged, if a
  * revocation has covered it meanwhile. */
 static enum code take_late(struct tally *t, struct held *h, struct err *e)
 {
-	struct scopes scopes;
-
-	scopes_of(&scopes, &t->entry.u.issue);
 	for (size_t i = t->orders_n; i-- > 0;) {
-		const struct order *o = &t->orders[i];
+		struct order *o = &t->orders[i];
 
-		if (scope_is_kind(o->by) ? blocks(t, o, &scopes, h)
-					 : covers(o, h))
-			return mark_revoked(
-			    t, h, reason_count(t, o->reason), e);
+		o->cover.select = &o->select;
+		if (covers(&o->cover, &h->cert))
+			return mark_revoked(t, h, o->cover.reason, e);
 	}
-	return is_revoked(t, h->parent)
-		   ? mark_revoked(
-			 t, h, reason_count(t, CA_REASON_UNSPECIFIED), e)
-		   : E_OK;
+	return follow_parent(t, h, e);
 }
 
 /* Runs each time the list has doubled. */
@@ -380,39 +326,30 @@ static void sweep(struct tally *t)
 	for (size_t i = 0; i < t->held_n; i++)
 		if (t->held[i].not_after_s + KEPT_EXPIRED_S >= t->now_ms / 1000)
 			t->held[kept++] = t->held[i];
+		else
+			free(t->held[i].bytes);
 	t->held_n = kept;
 	t->sweep_at = 2 * kept + 1;
 	kept = 0;
 	for (size_t i = 0; i < t->orders_n; i++)
-		if (t->orders[i].until_ms >= t->now_ms - KEPT_ORDER_MS)
+		if (t->orders[i].cover.until_ms >= t->now_ms - KEPT_ORDER_MS)
 			t->orders[kept++] = t->orders[i];
+		else
+			free(t->orders[i].bytes);
 	t->orders_n = kept;
 }
 
-static struct held held_of(
-    struct tally *t, const struct ca_view *trust, const struct tlog_reader *log)
+static struct held held_of(struct tally *t, const struct tlog_reader *log)
 {
 	const struct ca_issue *i = &t->entry.u.issue;
-	struct blockable names[BLOCKABLES];
-	struct spiffe_id id;
-	struct held h = {.serial = hash_of_serial(t, i->serial),
-	    .parent = i->has_parent ? hash_of_serial(t, i->parent) : 0,
-	    .issuer = hash_of_issuer(t, i->issuer),
-	    .cluster = hash_of(t, i->cluster),
-	    .profile = hash_of(t, i->profile_name),
-	    .issued_ms = i->offline_ms != 0 ? i->offline_ms : t->now_ms,
+	struct held h = {.cert = cover_cert_of(i, log->last.holders, t->now_ms),
+	    .parent = span_of(i->parent, i->has_parent ? CA_SERIAL_LEN : 0),
 	    .not_after_s = i->not_after_s,
-	    .group = group_of(&t->counts, i),
-	    .is_node = log->last.identity.len == 0,
-	    .is_device =
-		log->last.holders.len > 0 && log->last.holders.p[0] == 0};
+	    .group = group_of(&t->counts, i)};
 
-	if (i->uri.len > 0 &&
-	    spiffe_parse(i->uri, trust->trust_domain, &id, NULL) == E_OK)
-		h.ns = hash_of(t, id.ns);
-	holders_blockables(names, log->last.identity, log->last.holders);
-	for (size_t k = 0; k < BLOCKABLES; k++)
-		h.names[k] = hash_of_block(t, names[k].by, names[k].what);
+	h.bytes = own((struct span *[]){&h.parent, &h.cert.serial,
+	    &h.cert.issuer, &h.cert.uri, &h.cert.holders, &h.cert.cluster,
+	    &h.cert.profile, &h.cert.requester, NULL});
 	return h;
 }
 
@@ -430,11 +367,13 @@ static void count_issued(
 	const struct ca_issue *i = &t->entry.u.issue;
 	const struct ca_issuer *is = ca_view_issuer(trust, i->issuer);
 	struct tally_group *g = &t->counts.groups[h->group];
+	uint64_t issued_s =
+	    (i->offline_ms != 0 ? i->offline_ms : t->now_ms) / 1000;
 
 	g->issued++;
 	g->offline += i->offline_ms != 0;
-	if (i->not_after_s > h->issued_ms / 1000 + g->longest_s)
-		g->longest_s = i->not_after_s - h->issued_ms / 1000;
+	if (i->not_after_s > issued_s + g->longest_s)
+		g->longest_s = i->not_after_s - issued_s;
 	count_key(t->counts.leaf_keys, i->spki);
 	if (is != NULL)
 		count_key(t->counts.issuer_keys, is->spki);
@@ -452,10 +391,10 @@ static enum code take_issued(struct tally *t, const struct ca_view *trust,
 		return err_nomem(e);
 	t->held = h;
 	h += t->held_n++;
-	*h = held_of(t, trust, log);
-	/* A time after its record's comes from a wrong clock. */
-	if (period_has(&t->period,
-		h->issued_ms < t->now_ms ? h->issued_ms : t->now_ms))
+	*h = held_of(t, log);
+	if (h->bytes == NULL)
+		return err_nomem(e);
+	if (period_has(&t->period, h->cert.latest_ms))
 		count_issued(t, trust, h);
 	return t->entry.u.issue.offline_ms != 0 ? take_late(t, h, e) : E_OK;
 }
@@ -477,7 +416,7 @@ static enum code take_entry(struct tally *t, const struct ca_view *trust,
 	if (outcome != CA_OK)
 		return E_OK;
 	if (kind == CA_ADMIN)
-		return take_commands(t, log->last.revoked, e);
+		return take_commands(t, log, e);
 	return kind == CA_WITHDRAW ? take_withdrawal(t, e) : E_OK;
 }
 
@@ -491,6 +430,7 @@ enum code tally_take(struct tally *t, const struct ca_view *trust,
 	if (trust == NULL)
 		return E_OK;
 	t->now_ms = record->time_ms;
+	t->level = trust->level;
 	t->taken = 0;
 	rc = wire_entry_decode(record->raw, &t->entry, &mem, e);
 	if (rc == E_OK)
