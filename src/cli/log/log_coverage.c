@@ -22,12 +22,19 @@ struct removal {
 	uint64_t node, from_ms, until_ms;
 };
 
+/* Since when a node has had no active issuer; UINT64_MAX: it has one. */
+struct idle {
+	uint64_t node, since_ms;
+};
+
 struct coverage {
 	struct ca_entry entry;
 	struct ca_crl *crls;
 	size_t crls_n, crls_cap;
 	struct removal *removals;
 	size_t removals_n, removals_cap;
+	struct idle *idle;
+	size_t idle_n, idle_cap;
 	bool pruned;
 	uint64_t late, implausible_n;
 	json_t *implausible; /* the first LISTED_MAX */
@@ -51,6 +58,7 @@ void coverage_free(struct coverage *c)
 	json_decref(c->implausible);
 	free(c->crls);
 	free(c->removals);
+	free(c->idle);
 	free(c);
 }
 
@@ -128,14 +136,50 @@ static const struct removal *find_removal(const struct coverage *c, uint64_t id)
 	return NULL;
 }
 
+static bool has_active_issuer(const struct ca_view *v, uint64_t node)
+{
+	for (size_t i = 0; i < v->issuers_n; i++)
+		if (v->issuers[i].node == node &&
+		    v->issuers[i].state == CA_ISSUER_ACTIVE)
+			return true;
+	return false;
+}
+
+/* NULL: out of memory. */
+static const struct idle *note_idle(struct coverage *c,
+    const struct ca_view *trust, uint64_t node, uint64_t now_ms)
+{
+	size_t i = 0;
+
+	while (i < c->idle_n && c->idle[i].node != node)
+		i++;
+	if (i == c->idle_n) {
+		struct idle *all =
+		    list_grow(c->idle, c->idle_n, &c->idle_cap, sizeof(*all));
+
+		if (all == NULL)
+			return NULL;
+		c->idle = all;
+		all[c->idle_n++] = (struct idle){node, UINT64_MAX};
+	}
+	if (has_active_issuer(trust, node))
+		c->idle[i].since_ms = UINT64_MAX;
+	else if (c->idle[i].since_ms == UINT64_MAX)
+		c->idle[i].since_ms = now_ms;
+	return &c->idle[i];
+}
+
 /* A later change of the window does not reach a removed node. */
 static enum code take_removals(struct coverage *c, const struct ca_view *trust,
     uint64_t now_ms, struct err *e)
 {
 	for (size_t i = 0; i < trust->nodes_n; i++) {
 		const struct ca_node *n = &trust->nodes[i];
-		struct removal *all;
+		const struct idle *idle = note_idle(c, trust, n->id, now_ms);
+		struct removal *all, open;
 
+		if (idle == NULL)
+			return err_nomem(e);
 		if (!n->removed || find_removal(c, n->id) != NULL)
 			continue;
 		all = list_grow(
@@ -143,7 +187,11 @@ static enum code take_removals(struct coverage *c, const struct ca_view *trust,
 		if (all == NULL)
 			return err_nomem(e);
 		c->removals = all;
-		all[c->removals_n++] = interval(c, trust, n->id, now_ms);
+		open = interval(c, trust, n->id, now_ms);
+		/* At its last statement, it knew that it may issue no more. */
+		if (open.from_ms > idle->since_ms)
+			open.until_ms = 0;
+		all[c->removals_n++] = open;
 	}
 	return E_OK;
 }

@@ -142,4 +142,12 @@ check "a report names the gap" report_says "Node 3 \(south\) was removed.*issuer
 report_text said.html >report.txt
 expect 0 "the implausible record" 'implausible time of offline issuance: 1' cat report.txt
 expect 0 "and the late certificates" '^east \| 5 \| 3 \|' cat report.txt
+
+must "the window is turned on again" q policy set --offline-window 5d
+must "west's issuers are retired" q issuer retire west
+must "its next CRL is due" clock_set 4000
+must "and is signed" wait_for 30 status_of east \
+	".members[1].complete_until > \"$(date -u -d '-5 minutes' +%FT%T)\""
+must "west is removed" q member remove 2
+check "a node that signed a CRL after its retirement leaves no gap" wait_for 10 audited '[.gaps[].node] == [3]'
 finish
