@@ -16,6 +16,7 @@
 #include "base/text.h"
 #include "base/thread.h"
 #include "kube/istiod_tls.h"
+#include "kube/mirror.h"
 #include "kube/neighbours.h"
 #include "kube/objects.h"
 #include "kube/others.h"
@@ -54,6 +55,7 @@ struct kube {
 	struct used identity;
 	struct others *others; /* NULL: no Service */
 	struct istiod_tls serving;
+	struct mirror *mirrors;
 	kube_vouches_fn *vouches;
 	void *ctx;
 	bool running;
@@ -238,6 +240,7 @@ static void turn(struct kube *k)
 	}
 	objects_moving(k->objects, k->vouches(k->ctx, SPAN_EMPTY));
 	api_tick(k->api);
+	mirror_tick(k->mirrors, k->api);
 	served_tick(&k->served, clock_mono_ms());
 	objects_tick(k->objects);
 	take_answers(k);
@@ -539,6 +542,7 @@ enum code kube_start(
 		return err_nomem(e);
 	k->wake_fd = -1;
 	k->rests = true;
+	k->mirrors = c->mirrors;
 	k->vouches = c->vouches;
 	k->ctx = c->ctx;
 	pthread_mutex_init(&k->lock, NULL);

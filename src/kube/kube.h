@@ -67,6 +67,7 @@ struct kube_config {
 	struct kube_service service;
 	struct kube_namespaces namespaces;
 	bool protocols_only; /* nothing of Istio's is read or written */
+	struct mirror *mirrors; /* borrowed until kube_free; may be NULL */
 	kube_judge_fn *judge;
 	kube_sign_fn *sign;
 	kube_vouches_fn *vouches; /* of the CA that the mesh had before us */

@@ -11,6 +11,7 @@
 #include "base/fs.h"
 #include "base/thread.h"
 #include "kube/kubeconfig.h"
+#include "kube/mirror.h"
 #include "kube/neighbours.h"
 
 #define READ_MS 2000
@@ -81,6 +82,7 @@ static void disconnect(struct remote *r)
 
 	r->api = NULL;
 	api_close(api);
+	mirror_tick(r->c.mirrors, NULL);
 	access_check_free(&r->check);
 	kubeconfig_free(&r->kubeconfig);
 	wipe(&r->text);
@@ -134,6 +136,7 @@ static void read_kubeconfig(struct remote *r)
 static void keep_connected(struct remote *r, uint64_t now_ms)
 {
 	api_tick(r->api);
+	mirror_tick(r->c.mirrors, r->api);
 	access_check_tick(&r->check, now_ms);
 	if (api_is_up(r->api))
 		r->up_ms = now_ms;

@@ -1,4 +1,4 @@
-/* remote.h -- Read access to another cluster's API server, through a kubeconfig
+/* remote.h -- Access to another cluster's API server, through a kubeconfig
  * that is read again when it changes.
  *
  * Each cluster has a thread and a connection of its own, so a slow API server
@@ -16,6 +16,7 @@ struct remote_config {
 	const char *kubeconfig; /* a path; the file may come later */
 	const struct agent_account *agents;
 	size_t agents_n;
+	struct mirror *mirrors; /* may be NULL */
 	/* Called on the remote's thread.  A new kubeconfig is first reported as
 	 * not answered and without a problem. */
 	access_report_fn *report;
