@@ -60,6 +60,10 @@ static bool due(struct node *n, const struct ca_issuer *is,
 	if (c->number != c->frozen_number)
 		return now_ms >= c->frozen_ms + UNSIGNED_MS &&
 		       signer_heard(n, is);
+	/* The lifted block's deny rule waits for a completeness statement. */
+	if (c->frozen_index < n->crls.lifted && !ca_is_shared(is) &&
+	    ca_offline_window_s(n->view, is->node) != 0)
+		return now_ms >= ca_crl_next_ms(c);
 	return now_ms >= c->frozen_ms + refresh_ms(&n->view->policy);
 }
 

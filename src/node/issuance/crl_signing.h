@@ -16,6 +16,7 @@ struct crls {
 		uint8_t issuer[CA_KEY_ID_LEN];
 		uint64_t number, at_ms;
 	} proposed[NODE_CRL_PROPOSED];
+	uint64_t lifted; /* index of the last lift that this process applied */
 };
 
 void crl_freeze_due(struct node *n); /* the leader */

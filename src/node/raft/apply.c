@@ -215,6 +215,9 @@ static enum code applied(struct node *n, struct span raw,
 		return rc;
 	if (entry->kind == CA_FREEZE_CRL && r->outcome == CA_OK)
 		crl_frozen(n, &entry->u.freeze_crl);
+	if (entry->kind == CA_ADMIN && r->outcome == CA_OK &&
+	    entry->u.admin.commands[0].kind == CA_ADMIN_LIFT_BLOCK)
+		n->crls.lifted = ca_applied(n->ca);
 	if (r->view_changed)
 		n->next.duty_ms = 0; /* a revocation wants its CRL at once */
 	if (entry->proposer == n->id)
