@@ -514,6 +514,31 @@ static enum code remotes_fit(const struct config *c, struct err *e)
 	return remote_agents_fit(c, e);
 }
 
+static enum code deny_policies_fit(const struct config *c, struct err *e)
+{
+	const struct config_list *remotes = &c->kubernetes_remote_clusters;
+	const struct config_list *rows = &c->kubernetes_deny_policies;
+	bool serves =
+	    c->kubernetes_server[0] != '\0' && c->role != ROLE_WITNESS;
+	struct spiffe_id id;
+
+	for (size_t i = 0; i < rows->n; i++) {
+		struct span rest = span_str(rows->v[i]);
+		struct span cluster = name_next_part(&rest, '/');
+
+		if (!account_parse(rest, &id) ||
+		    (!(serves && span_eq_str(cluster, c->cluster)) &&
+			row_of(remotes, cluster) == remotes->n))
+			return err_set(e, E_INVAL,
+			    "kubernetes.deny_policies has \"%.100s\", expected "
+			    "CLUSTER/NAMESPACE/NAME with a cluster that this "
+			    "node serves through kubernetes.server or "
+			    "kubernetes.remote_clusters",
+			    rows->v[i]);
+	}
+	return E_OK;
+}
+
 enum code config_check(struct config *c, struct err *e)
 {
 	enum code rc;
@@ -552,6 +577,8 @@ enum code config_check(struct config *c, struct err *e)
 		rc = namespaces_fit(c, e);
 	if (rc == E_OK)
 		rc = remotes_fit(c, e);
+	if (rc == E_OK)
+		rc = deny_policies_fit(c, e);
 	return rc == E_OK ? fill_in(c, e) : rc;
 }
 

@@ -283,6 +283,9 @@ struct front_ops {
 	    void **token, struct ca_signed_head *head, struct err *e);
 	void (*read_end)(void *ctx, void *token);
 	void (*status)(void *ctx, struct front_status *out);
+	/* The status's member deny_rules, for the caller to drop; rule may be
+	 * NULL.  Blocks for a turn of the loop.  May be NULL. */
+	struct json_t *(*deny_rules)(void *ctx, const char *rule);
 	/* As signer_next_keys.  Blocks for a turn of the loop. */
 	enum code (*next_keys)(void *ctx, uint32_t key_kind,
 	    struct ca_issuer_keys *out, uint8_t sig[CA_HEAD_SIG_LEN],

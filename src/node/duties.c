@@ -8,6 +8,7 @@
 #include "node/issuance/crl_signing.h"
 #include "node/issuance/publish.h"
 #include "node/issuance/responders.h"
+#include "node/kube/deny.h"
 #include "node/kube/istiod.h"
 #include "node/kube/remotes.h"
 #include "node/kube/token_keys.h"
@@ -295,6 +296,7 @@ void duties_run(struct node *n)
 	if (n->datadir.config.kubernetes_istiod)
 		istiod_check(n);
 	shares_check(n);
+	deny_check(n);
 	responders_check(n);
 	corporate_crls_check(n);
 	offline_crls_check(n);

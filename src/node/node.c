@@ -9,6 +9,7 @@
 #include "node/issuance/publish.h"
 #include "node/issuance/responders.h"
 #include "node/kube/agents.h"
+#include "node/kube/deny.h"
 #include "node/kube/istiod.h"
 #include "node/kube/remotes.h"
 #include "node/kube/token_keys.h"
@@ -199,6 +200,7 @@ static enum code start_front(struct node *n, struct err *e)
 	    .age_ms = report_age_ms,
 	    .published = publish_upto,
 	    .lacking = publish_lacking,
+	    .deny_rules = deny_status,
 	    .clock_off = report_clock_off,
 	    .ready = report_ready,
 	    .subscribed = publish_subscribed,
@@ -275,7 +277,8 @@ static enum code open_parts(
 	request_expect(REQUEST_ISTIO, n->datadir.config.cluster);
 	backups_load(n);
 	report_not_ready(n, "starting");
-	rc = remotes_start(n, e);
+	if ((rc = deny_open(n, e)) == E_OK)
+		rc = remotes_start(n, e);
 	return rc == E_OK ? start_front(n, e) : rc;
 }
 
@@ -330,6 +333,7 @@ void node_close(struct node *n)
 	publish_free(n);
 	kube_free(n->kube);
 	remotes_free(n);
+	deny_close(n);
 	token_keys_close(n);
 	istiod_close(n);
 	snapshot_in_drop(n);

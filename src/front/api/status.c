@@ -296,6 +296,10 @@ enum code status_get(struct exchange *x, struct err *e)
 	json_set(o, "signed_index", json_u64(newest.head.index));
 	json_set(o, "hierarchy", hierarchy_json(x->view));
 	json_set(o, "clients", clients_json(x->front->http));
+	if (x->front->ops.deny_rules != NULL)
+		json_set(o, "deny_rules",
+		    x->front->ops.deny_rules(
+			x->front->ops.ctx, exchange_query(x, "deny_rule")));
 	rc = json_finish(x, o, e);
 	free(s);
 	return rc;

@@ -144,6 +144,7 @@ struct node {
 	struct token_keys token_keys;
 	struct kube *kube;       /* NULL: the node stands in no cluster */
 	struct remotes *remotes; /* NULL: it reads no other cluster */
+	struct deny *deny;       /* NULL: it writes no deny rules */
 	/* NULL: not started yet.  Any thread may ask how far it is. */
 	struct publisher *_Atomic publisher;
 	struct marks marks;

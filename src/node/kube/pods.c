@@ -2,6 +2,7 @@
  * server of this node's own cluster vouches for who asks (src/kube). */
 #include "node/core/node.h"
 #include "node/core/self.h"
+#include "node/kube/deny.h"
 #include "node/kube/istiod.h"
 #include "node/kube/mesh_roots.h"
 #include "node/kube/pods.h"
@@ -216,6 +217,7 @@ enum code pods_start(struct node *n, struct err *e)
 		.excluded = c->kubernetes_exclude_namespaces.v,
 		.excluded_n = c->kubernetes_exclude_namespaces.n},
 	    .protocols_only = c->kubernetes_protocols_only,
+	    .mirrors = deny_mirrors(n, c->cluster),
 	    .judge = mesh_roots_judge,
 	    .sign = on_pod,
 	    .vouches = istiod_vouches,

@@ -1,5 +1,6 @@
 #include "node/core/node.h"
 #include "node/core/self.h"
+#include "node/kube/deny.h"
 #include "node/kube/remotes.h"
 
 #include <limits.h>
@@ -124,15 +125,33 @@ static enum code check_usable(
 	return rc;
 }
 
+static struct remote_cluster *find(const struct node *n, struct span name)
+{
+	for (size_t i = 0; i < remotes_count(n); i++)
+		if (span_eq_str(name, n->remotes->all[i].name))
+			return &n->remotes->all[i];
+	return NULL;
+}
+
+enum code remotes_check(struct node *n, const char *cluster, struct err *e)
+{
+	struct remote_cluster *c = find(n, span_str(cluster));
+	const struct ca_cluster *logged =
+	    ca_view_cluster(n->view, span_str(cluster));
+
+	if (c == NULL)
+		return E_OK;
+	return logged != NULL ? check_usable(c, logged, e)
+			      : err_set(e, E_UNAVAILABLE,
+				    "the trust domain has no such cluster");
+}
+
 enum code remotes_choose(struct node *n, const struct front_neighbour *of,
     struct remote **out, struct err *e)
 {
-	struct remote_cluster *c = NULL;
+	struct remote_cluster *c = find(n, of->cluster->name);
 	enum code rc = E_OK;
 
-	for (size_t i = 0; i < remotes_count(n); i++)
-		if (span_eq_str(of->cluster->name, n->remotes->all[i].name))
-			c = &n->remotes->all[i];
 	if (c == NULL)
 		return err_set(e, E_UNAVAILABLE,
 		    "this request needs the API server of cluster %.*s: send "
@@ -238,8 +257,9 @@ static enum code take_agents(
 }
 
 static enum code start_one(
-    struct remote_cluster *c, const struct config *config, struct err *e)
+    struct remote_cluster *c, const struct node *n, struct err *e)
 {
+	const struct config *config = &n->datadir.config;
 	enum code rc = fs_join(c->kubeconfig, sizeof(c->kubeconfig),
 	    config->kubernetes_remote_kubeconfigs, c->name, e);
 
@@ -251,6 +271,7 @@ static enum code start_one(
 	    &(struct remote_config){.kubeconfig = c->kubeconfig,
 		.agents = c->agents,
 		.agents_n = c->agents_n,
+		.mirrors = deny_mirrors(n, c->name),
 		.report = on_report,
 		.arg = c},
 	    e);
@@ -273,7 +294,7 @@ enum code remotes_start(struct node *n, struct err *e)
 
 		c->name = names->v[n->remotes->n++];
 		pthread_mutex_init(&c->lock, NULL);
-		rc = start_one(c, config, e);
+		rc = start_one(c, n, e);
 	}
 	return rc;
 }

@@ -19,6 +19,11 @@ void remotes_free(struct node *n);
 enum code remotes_choose(struct node *n, const struct front_neighbour *of,
     struct remote **out, struct err *e) MUST_CHECK;
 
+/* E_UNAVAILABLE: it is one of them, and its kubeconfig is not known to lead
+ * there.  On the node loop, with a view. */
+enum code remotes_check(
+    struct node *n, const char *cluster, struct err *e) MUST_CHECK;
+
 size_t remotes_count(const struct node *n);
 /* The alarm for one of them; false: there is none.  On the node loop. */
 bool remotes_alarm(const struct node *n, size_t i, char *out, size_t size);

@@ -9,6 +9,7 @@
 #include "node/core/self.h"
 #include "node/issuance/api_cert.h"
 #include "node/issuance/publish.h"
+#include "node/kube/deny.h"
 #include "node/kube/istiod.h"
 #include "node/kube/remotes.h"
 #include "node/observe/corporate_report.h"
@@ -382,6 +383,7 @@ static void istio_alarms(const struct node *n, struct front_status *out)
 	for (size_t i = 0; i < out->members_n; i++)
 		if (istio_alarm_unattended(n, out, i, text, sizeof(text)))
 			alarm(out, ALARM_istiod_unattended, "%s", text);
+	alarm(out, ALARM_deny_rules, "%s", deny_alarm(n));
 	for (size_t i = 0; i < remotes_count(n); i++)
 		if (remotes_alarm(n, i, text, sizeof(text)))
 			alarm(out, ALARM_remote_access, "%s", text);

@@ -1,0 +1,288 @@
+#include "node/kube/deny_ledger.h"
+
+#include <stdlib.h>
+
+#include "base/clock.h"
+#include "base/list.h"
+#include "node/core/node.h"
+#include "node/issuance/publish.h"
+#include "node/kube/deny_lift.h"
+
+#define READ_MS 10 /* of a turn, for the acts and again for the journal */
+#define JUDGE_MS 1000
+
+struct deny_row {
+	struct deny_history history;
+	uint64_t needless_ms; /* since when CRLs cover it, monotonic; or 0 */
+};
+
+/* Each of the functions that return bool fails only for lack of memory. */
+static bool set_add(json_t **set, const char *rule, json_t *value)
+{
+	if (*set == NULL)
+		*set = json_object();
+	return json_object_set_new(*set, rule, value) == 0;
+}
+
+static void set_replace(struct deny_ledger *l, json_t **set, json_t *with)
+{
+	l->edition += *set != with && !json_equal(*set, with);
+	json_decref(*set);
+	*set = with;
+}
+
+/* ---- Operators' commands ---- */
+
+static struct deny_row *row_of(struct deny_ledger *l, const char *rule)
+{
+	const json_t *at = json_object_get(l->positions, rule);
+	struct deny_row *rows;
+
+	if (at != NULL)
+		return &l->rows[json_integer_value(at)];
+	rows = list_grow(l->rows, l->rows_n, &l->rows_cap, sizeof(*rows));
+	if (rows == NULL)
+		return NULL;
+	l->rows = rows;
+	if (!set_add(&l->positions, rule, json_integer((json_int_t)l->rows_n)))
+		return NULL;
+	rows[l->rows_n] = (struct deny_row){0};
+	return &rows[l->rows_n++];
+}
+
+/* A blocked namespace may have its certificates revoked by a later command. */
+static bool note_logged(struct deny_ledger *l, const struct ca_admin *c,
+    const struct ca_trust_entry *act)
+{
+	const struct ca_revoke *r = &c->u.revoke;
+	bool selects = r->by == CA_REVOKE_MANY;
+	char rule[DENY_RULE_SIZE];
+	struct deny_row *row;
+
+	if (!deny_rule_of(rule, l->blocks.trust_domain,
+		selects ? CA_REVOKE_NAMESPACE : r->by,
+		selects ? r->many.ns : r->what))
+		return true;
+	if ((row = row_of(l, rule)) == NULL)
+		return false;
+	if (c->kind == CA_ADMIN_LIFT_BLOCK)
+		row->history.lifted = act->index;
+	else if (!selects || row->history.lifted == 0)
+		*row = (struct deny_row){.history = {.revoked = act->index,
+					     .revoked_ms = act->time_ms}};
+	return true;
+}
+
+static bool note_journaled(struct deny_ledger *l, const struct ca_revoke *r)
+{
+	char rule[DENY_RULE_SIZE];
+
+	if (!deny_rule_of(rule, l->blocks.trust_domain, r->by, r->what))
+		return true;
+	l->blocks.journaled_at = l->blocks.applied;
+	l->edition++;
+	return set_add(&l->blocks.accepted, rule, json_true());
+}
+
+/* act: NULL for an entry of the journal. */
+static enum code note_entry(struct deny_ledger *l, struct span raw,
+    const struct ca_trust_entry *act, struct err *e)
+{
+	struct ca_entry *en = malloc(sizeof(*en));
+	struct wire_memory *mem = NULL;
+	enum code rc;
+
+	if (en == NULL)
+		return err_nomem(e);
+	rc = wire_entry_decode(raw, en, &mem, e);
+	for (size_t i = 0;
+	     rc == E_OK && en->kind == CA_ADMIN && i < en->u.admin.commands_n;
+	     i++) {
+		const struct ca_admin *c = &en->u.admin.commands[i];
+
+		if ((c->kind == CA_ADMIN_REVOKE ||
+			c->kind == CA_ADMIN_LIFT_BLOCK) &&
+		    !(act != NULL ? note_logged(l, c, act)
+				  : note_journaled(l, &c->u.revoke)))
+			rc = err_nomem(e);
+	}
+	wire_free(mem);
+	free(en);
+	return rc;
+}
+
+/* E_NOTFOUND: all are read. */
+static enum code read_acts(struct deny_ledger *l, struct node *n, struct err *e)
+{
+	uint64_t until_ms = clock_mono_ms() + READ_MS, revoked;
+	struct ca_trust_entry act;
+	enum code rc;
+
+	do {
+		rc = ca_act_next(n->ca, l->act, &act, &revoked, e);
+		if (rc != E_OK ||
+		    (rc = note_entry(l, act.raw, &act, e)) != E_OK)
+			return rc;
+		l->act = act.index;
+		json_decref(l->standing);
+		l->standing = NULL;
+	} while (clock_mono_ms() < until_ms);
+	return E_OK;
+}
+
+/* Likewise.  A damaged record has an alarm of its own. */
+static enum code read_journal(
+    struct deny_ledger *l, struct node *n, struct err *e)
+{
+	uint64_t until_ms = clock_mono_ms() + READ_MS;
+	struct buf entry = {0};
+	enum code rc;
+
+	if (offline_waiting(n) == 0) {
+		set_replace(l, &l->blocks.accepted, NULL);
+		l->blocks.journaled_at = l->journal_cursor = 0;
+		return E_NOTFOUND;
+	}
+	do {
+		uint64_t next = l->journal_cursor;
+
+		buf_clear(&entry);
+		if ((rc = offline_next(n, &next, &entry, e)) == E_OK)
+			rc = note_entry(l, buf_span(&entry), NULL, e);
+		if (rc == E_CORRUPT)
+			rc = E_OK;
+		if (rc == E_OK)
+			l->journal_cursor = next;
+	} while (rc == E_OK && clock_mono_ms() < until_ms);
+	buf_free(&entry);
+	return rc;
+}
+
+/* ---- Blocks and lifts ---- */
+
+static enum code read_blocks(
+    struct deny_ledger *l, const struct ca *ca, struct err *e)
+{
+	uint8_t key[CA_BLOCK_KEY_LEN] = {0};
+	json_t *rules = json_object();
+	char rule[DENY_RULE_SIZE];
+	struct ca_block b;
+	enum code rc = E_OK;
+
+	while (rc == E_OK && (rc = ca_block_next(ca, key, &b, e)) == E_OK)
+		if (deny_rule_of(rule, l->blocks.trust_domain, b.by, b.what) &&
+		    !set_add(&rules, rule, json_true()))
+			rc = err_nomem(e);
+	if (rc != E_NOTFOUND) {
+		json_decref(rules);
+		return rc;
+	}
+	l->standing = rules;
+	l->judge_ms = 0;
+	return E_OK;
+}
+
+/* All clusters count, because one istiod may configure the proxies of all. */
+static uint64_t published_everywhere(struct node *n)
+{
+	uint64_t index = publish_upto(n);
+
+	for (size_t i = 0; i < n->view->nodes_n; i++) {
+		const struct ca_node *one = &n->view->nodes[i];
+		const struct peer *p = peers_find(n, one->id);
+
+		if (p != NULL && !one->removed && one->has_issuer &&
+		    p->published < index)
+			index = p->published;
+	}
+	return index;
+}
+
+struct verdicts {
+	uint64_t published;
+	json_t *logged, *released, *held;
+};
+
+/* Standing blocks are judged too, so that the lift of an old one need not wait.
+ * Proxies get as long to load a CRL as they get for a new issuer's. */
+static bool judge_row(struct verdicts *v, const struct node *n,
+    const char *rule, struct deny_row *row)
+{
+	uint64_t now_ms = clock_mono_ms();
+	const struct ca_issuer *waits;
+	enum deny_need need = deny_lift_need(
+	    n->view, &row->history, v->published, ca_time_ms(n->ca), &waits);
+
+	if (need == DENY_NEEDED)
+		row->needless_ms = 0;
+	else if (need == DENY_NEEDLESS && row->needless_ms == 0)
+		row->needless_ms = now_ms;
+	if (row->history.lifted == 0)
+		return true;
+	if (need == DENY_NEEDED && !set_add(&v->logged, rule, json_true()))
+		return false;
+	if (row->needless_ms == 0 && waits != NULL)
+		return set_add(&v->held, rule,
+		    json_sprintf("not every node publishes a current CRL of "
+				 "issuer %.*s",
+			SPAN_ARG(waits->name)));
+	if (now_ms - row->needless_ms < n->view->policy.issuer_settle_ms)
+		return set_add(&v->held, rule,
+		    json_string("proxies may not have loaded the CRLs yet"));
+	return set_add(&v->released, rule, json_true());
+}
+
+static enum code judge(struct deny_ledger *l, struct node *n, struct err *e)
+{
+	struct verdicts v = {.published = published_everywhere(n),
+	    .logged = json_copy(l->standing)};
+	uint64_t merged = deny_lift_merged(n->view, ca_time_ms(n->ca));
+	bool ok = v.logged != NULL;
+	const char *rule;
+	json_t *at;
+
+	json_object_foreach(l->positions, rule, at)
+	{
+		ok &= judge_row(&v, n, rule, &l->rows[json_integer_value(at)]);
+	}
+	set_replace(l, &l->blocks.logged, v.logged);
+	set_replace(l, &l->blocks.released, v.released);
+	set_replace(l, &l->held, v.held);
+	l->edition += merged != l->blocks.merged;
+	l->blocks.merged = merged;
+	if (!ok)
+		return err_nomem(e);
+	l->judge_ms = clock_mono_ms() + JUDGE_MS;
+	return E_OK;
+}
+
+enum code deny_ledger_follow(
+    struct deny_ledger *l, struct node *n, struct err *e)
+{
+	enum code rc;
+
+	l->blocks.trust_domain = span_str(n->datadir.config.trust_domain);
+	l->blocks.applied = ca_applied(n->ca);
+	l->reading = true;
+	if ((rc = read_acts(l, n, e)) != E_NOTFOUND)
+		return rc;
+	if (l->standing == NULL && (rc = read_blocks(l, n->ca, e)) != E_OK)
+		return rc;
+	if (clock_mono_ms() >= l->judge_ms && (rc = judge(l, n, e)) != E_OK)
+		return rc;
+	if ((rc = read_journal(l, n, e)) != E_NOTFOUND)
+		return rc;
+	l->reading = false;
+	return E_OK;
+}
+
+void deny_ledger_free(struct deny_ledger *l)
+{
+	json_decref(l->blocks.accepted);
+	json_decref(l->blocks.logged);
+	json_decref(l->blocks.released);
+	json_decref(l->held);
+	json_decref(l->standing);
+	json_decref(l->positions);
+	free(l->rows);
+}

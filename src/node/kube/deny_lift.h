@@ -1,0 +1,32 @@
+/* deny_lift.h -- When the deny rule of a lifted block may go: once every
+ * certificate that the block covered is on a published CRL or has expired
+ * (ADR 89).  Pure. */
+#ifndef QUORATE_NODE_KUBE_DENY_LIFT_H
+#define QUORATE_NODE_KUBE_DENY_LIFT_H
+
+#include "ca/ca.h"
+
+/* The last revocation and the last lift under one rule. */
+struct deny_history {
+	uint64_t revoked, lifted; /* log indexes; 0: none */
+	uint64_t revoked_ms;      /* the log's time */
+};
+
+enum deny_need {
+	DENY_NEEDLESS,
+	/* A CRL is outstanding, perhaps for another revocation.  The rule stays
+	 * where it is, but does not come back. */
+	DENY_KEPT,
+	DENY_NEEDED
+};
+
+/* published: the index up to which every node publishes CRLs.  now_ms: the
+ * log's time.  *waits: the issuer whose CRL is outstanding, or NULL. */
+enum deny_need deny_lift_need(const struct ca_view *v,
+    const struct deny_history *h, uint64_t published, uint64_t now_ms,
+    const struct ca_issuer **waits);
+
+/* Every member has merged what it journaled before it applied this index. */
+uint64_t deny_lift_merged(const struct ca_view *v, uint64_t now_ms);
+
+#endif
