@@ -197,6 +197,7 @@ same "a Secret's key may differ from the cluster's name" "remote/cluster2 west" 
 	"$(remote_files $west,remoteClusters.west.key=cluster2)"
 same "the reader may only read pods" "get,list pods" "$(reader_may ambient=true)"
 same "or only review tokens" "create tokenreviews" "$(reader_may tokenReview=true)"
+refused "deny rules need an istiod" 'serve an istiod' denyRules.enabled=true,istiod=false
 refused "a reader needs a purpose" 'would grant nothing' remoteReader=true
 refused "a witness node has no remote access" 'no effect on a witness' "witness=true,$west"
 refused "a cluster is not its own remote" 'which is this cluster' remoteClusters.east.secretName=remote

@@ -34,8 +34,14 @@ ztunnelNamespace: ""
 openshift: false
 # Let the node create TokenReviews.  `quorate cluster set-jwks --token-check review` needs this.
 tokenReview: false
+denyRules:
+  # Let the node turn blocks into Istio deny rules; see docs/how-to/deny-rules.md.
+  # This needs Kubernetes 1.30.
+  enabled: false
+  # Istio's root namespace, which must exist.
+  namespace: istio-system
 # Create the service account NAME-reader, with which other clusters' nodes stand in for this one.
-# It may read pods with `ambient`, and create TokenReviews with `tokenReview`.
+# It may read pods with `ambient`, create TokenReviews with `tokenReview`, and write `denyRules`.
 remoteReader: false
 # The other clusters for which this node stands in, by their names in the trust domain; see
 # docs/how-to/ambient.md.  For example:
@@ -44,6 +50,7 @@ remoteReader: false
 #     key: west                  # of the kubeconfig in that Secret.  Default: the cluster's name
 #     ambient: true              # Default: the value above
 #     ztunnelNamespace: ztunnel  # Default: the same as in this cluster
+#     denyRules: true            # write its deny rules too.  Default: false
 remoteClusters: {}
 # The namespaces that get the ConfigMaps with roots and CRLs: copy istiod's
 # meshConfig.discoverySelectors here.  Default: all that istiod would write to.

@@ -400,6 +400,16 @@ groups:
             Proxies in its cluster miss new roots and CRLs. "quorate status" shows the error.
           runbook_url: file:///usr/share/doc/quorate/docs/runbooks/health-checks.md#publishing-to-files-and-kubernetes
 
+      - alert: QuorateDenyRules
+        expr: quorate_deny_rules_alarm > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has a problem with Istio's deny rules"
+          description: >-
+            A block may not take effect at once. "quorate status" gives the cause.
+          runbook_url: file:///usr/share/doc/quorate/docs/runbooks/health-checks.md#deny-rules
+
       - alert: QuorateRemoteAccessFailing
         expr: quorate_remote_access_failing > 0
         for: 5m

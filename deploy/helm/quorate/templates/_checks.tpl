@@ -48,8 +48,10 @@
 {{- fail "ztunnelNamespace has no effect without ambient mode: add --set ambient=true" }}
 {{- else if and $v.witness (or $v.remoteReader $v.remoteClusters) }}
 {{- fail "remoteReader and remoteClusters have no effect on a witness node, which issues no certificates: remove them" }}
-{{- else if and $v.remoteReader (not (or $v.ambient $v.tokenReview)) }}
-{{- fail "remoteReader would grant nothing: add --set ambient=true or --set tokenReview=true" }}
+{{- else if and ($v.denyRules).enabled (or $v.witness $v.protocolsOnly (eq (toString $v.istiod) "false")) }}
+{{- fail "denyRules.enabled cannot be combined with witness, protocolsOnly or istiod=false: set it in the clusters whose nodes serve an istiod" }}
+{{- else if and $v.remoteReader (not (or $v.ambient $v.tokenReview ($v.denyRules).enabled)) }}
+{{- fail "remoteReader would grant nothing: add --set ambient=true, tokenReview=true or denyRules.enabled=true" }}
 {{- else if not (kindIs "slice" (($v.config).api_addresses | default list)) }}
 {{- fail "config.api_addresses must be a list, for example: --set 'config.api_addresses={ca.corp.example}'" }}
 {{- end }}

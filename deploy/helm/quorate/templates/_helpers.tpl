@@ -23,6 +23,16 @@ the pod NAME-0, and expects the Service NAME. */}}
 {{ .Values.ztunnelNamespace | default (empty .Values.openshift | ternary "istio-system" "kube-system") }}
 {{- end }}
 
+{{- define "quorate.denyNamespace" -}}
+{{ (.Values.denyRules).namespace | default "istio-system" }}
+{{- end }}
+
+{{- /* The names of a cluster's deny policies, in JSON.  It takes (list $ AMBIENT). */}}
+{{- define "quorate.denyPolicies" -}}
+{{- $name := include "quorate.name" (first .) -}}
+["{{ $name }}-deny"{{ if last . }}, "{{ $name }}-deny-waypoints"{{ end }}]
+{{- end }}
+
 {{- /* A StatefulSet's selector is immutable, so existing releases must keep theirs.  The
 third label separates the nodes of a parent chart that includes this chart twice. */}}
 {{- define "quorate.selector" -}}

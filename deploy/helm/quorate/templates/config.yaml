@@ -60,6 +60,18 @@ kubernetes:
   {{- end }}
   remote_node_agents: {{ toJson $agents }}
   {{- end }}
+  {{- $policies := list }}
+  {{- $own := dict .Values.cluster (dict "denyRules" (.Values.denyRules).enabled) }}
+  {{- range $name, $cluster := merge $own (.Values.remoteClusters | default dict) }}
+  {{- if $cluster.denyRules }}
+  {{- range include "quorate.denyPolicies" (list $ (dig "ambient" $.Values.ambient $cluster)) | fromJsonArray }}
+  {{- $policies = append $policies (printf "%s/%s/%s" $name (include "quorate.denyNamespace" $) .) }}
+  {{- end }}
+  {{- end }}
+  {{- end }}
+  {{- with $policies }}
+  deny_policies: {{ toJson . }}
+  {{- end }}
   {{- $selectors := list }}
   {{- range .Values.discoverySelectors }}
   {{- $selectors = append $selectors (include "quorate.selectorText" .) }}
