@@ -67,7 +67,7 @@ doctor() { # [option...]
 
 is_clean() {
 	doctor || { cat "$T/report"; return 1; }
-	holds '.findings == [] and all(.components[]; .revocation == "yes")' <"$T/report"
+	holds '[.findings[].check] - ["deny-rules"] == [] and all(.components[]; .revocation == "yes")' <"$T/report"
 }
 
 found() { # check pattern-of-its-message
@@ -88,7 +88,7 @@ row_is() { # kind namespace name "certificates revocation"
 
 # Runs the commands of the last report, as they are printed, in the user's clone.
 fix() { # [check]
-	jq -r --arg check "${1-}" '.findings[] | select($check == "" or .check == $check)
+	jq -r --arg check "${1-}" '.findings[] | select(($check == "" and .check != "deny-rules") or .check == $check)
 		| .commands[]' "$T/report" | grep . >"$T/fix" || return
 	cat "$T/fix"
 	(

@@ -5,6 +5,7 @@
 #include "ca/apply/address.h"
 #include "ca/apply/rebase.h"
 #include "cli/approval/afterwards.h"
+#include "cli/certs/revoke_deny.h"
 #include "cli/certs/revoke_wait.h"
 #include "cli/session/address.h"
 #include "cli/session/deliver.h"
@@ -53,7 +54,8 @@ static enum code send_part(struct afterwards *w, const struct order_part *p,
 	return w->again ? E_OK : rc;
 }
 
-/* With --wait all, a request that is applied already is only waited for. */
+/* A request that is applied already can still be waited for, or get its deny
+ * rule. */
 static enum code send_parts(
     const struct cli_args *a, struct afterwards *w, struct err *e)
 {
@@ -65,7 +67,8 @@ static enum code send_parts(
 		return err_wrap(e, rc,
 		    "only the first part of the approval request was applied "
 		    "(see `" LOOK "`)");
-	if (rc == E_OK && w->again && !w->strict)
+	if (rc == E_OK && w->again && !w->strict &&
+	    !cli_flag(a, "--kube-context"))
 		return err_set(e, E_CONFLICT,
 		    "%s: the approval request was already applied (log index "
 		    "%llu)",
@@ -136,6 +139,14 @@ static enum code finish_in_words(
 
 /* ---- The command ---- */
 
+static const struct ca_revoke *block_of(
+    const struct session *s, const struct request *r)
+{
+	const struct ca_envelope *env = request_envelope(r);
+
+	return revoke_deny_block(s, env->commands, env->commands_n);
+}
+
 static enum code submit(struct cli_args *a, struct session *s,
     const struct request *r, struct err *e)
 {
@@ -145,10 +156,12 @@ static enum code submit(struct cli_args *a, struct session *s,
 	    .strict = cli_value(a, "--wait") != NULL,
 	    .wait = cli_value(a, "--wait") != NULL ||
 		    span_eq_str(buf_span(&r->file.afterwards), ORDER_WAITS)};
+	bool denied;
 	enum code rc;
 
 	afterwards_prepare(&w);
 	rc = send_parts(a, &w, e);
+	denied = rc == E_OK && revoke_deny_write(s, block_of(s, r), w.index);
 	if (rc != E_OK)
 		deliver_print(a->err, s);
 	else if (w.index == 0)
@@ -159,6 +172,8 @@ static enum code submit(struct cli_args *a, struct session *s,
 		rc = finish_in_words(a, &w, e);
 	if (w.strict && w.nobody)
 		a->exit = EXIT_NOBODY;
+	if (rc == E_OK && !denied)
+		a->exit = EXIT_FAILED;
 	json_decref(w.json);
 	return rc;
 }
@@ -177,6 +192,8 @@ static enum code dispatch(
 		    a->operands[0],
 		    r->recovery.restores ? "snapshot restore"
 					 : "recover --alone");
+	if ((rc = revoke_deny_usage(a, block_of(s, r), e)) != E_OK)
+		return rc;
 	if (!r->logged && (rc = left_after(s, r->v, &p->env, e)) != E_OK)
 		return rc;
 	/* A node without a quorum may not know a signer whom the others count.
@@ -220,7 +237,7 @@ const struct cli_command cli_submit[] = {
 	     "wait until every node publishes the change, also if the request "
 	     "is already applied",
 	     CLI_PLAIN},
-	    {0}},
+	    REVOKE_DENY_OPTIONS, {0}},
 	.page = "docs/how-to/multi-signature-approval.md",
 	.examples = {{"Apply a request that both administrators have signed",
 	    "order-1a2b3c4d.pem --wait all"}},

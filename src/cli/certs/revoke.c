@@ -9,6 +9,7 @@
 #include "cli/certs/certs.h"
 #include "cli/certs/imported.h"
 #include "cli/certs/revoke_block.h"
+#include "cli/certs/revoke_deny.h"
 #include "cli/certs/revoke_idle.h"
 #include "cli/certs/revoke_limits.h"
 #include "cli/certs/revoke_wait.h"
@@ -116,8 +117,10 @@ static enum code check_usage(const struct cli_args *a, struct err *e)
 		return cli_usage(e,
 		    "--machine needs --cluster, because two clusters can have "
 		    "machines of the same name");
-	if (cli_flag(a, "--force") && !pod)
-		return cli_usage(e, "--force applies only to --pod");
+	if (cli_flag(a, "--force") && !pod && !revoke_block_given(a) &&
+	    (a->operands_n == 0 || names_serial(a)))
+		return cli_usage(
+		    e, "--force applies only to --pod, a workload or a block");
 	if (named + many != 1)
 		return cli_usage(e,
 		    "say what to revoke, one at a time: a SERIAL, a "
@@ -279,14 +282,33 @@ static enum code submit_unless_idle(
 	return E_OK;
 }
 
+/* *denied: false if a --kube-context did not get its deny rule. */
+static enum code submit_and_deny(
+    struct session *s, size_t n, uint64_t *index, bool *denied, struct err *e)
+{
+	const struct ca_revoke *block = revoke_deny_block(s, s->commands, n);
+	enum code rc = revoke_deny_usage(s->args, block, e);
+
+	if (rc == E_OK)
+		rc = revoke_deny_guard(s, block, e);
+	if (rc == E_OK)
+		rc = submit_unless_idle(s, n, index, e);
+	*denied = rc == E_OK && revoke_deny_write(s, block, *index);
+	if (s->ordered && cli_flag(s->args, "--kube-context"))
+		fputs("quorate: no deny rule is written yet; give "
+		      "--kube-context to quorate submit.\n",
+		    s->err);
+	return rc;
+}
+
 static enum code submit_and_tell(struct cli_args *a, struct session *s,
     const struct ca_select *selected, size_t commands, struct revoke_wait *w,
-    struct err *e)
+    bool *denied, struct err *e)
 {
 	bool lift = s->commands[0].kind == CA_ADMIN_LIFT_BLOCK;
 	bool wait = cli_value(a, "--wait") != NULL;
 	uint64_t index = 0;
-	enum code rc = submit_unless_idle(s, commands, &index, e);
+	enum code rc = submit_and_deny(s, commands, &index, denied, e);
 
 	w->earlier = s->revoked_before > 0;
 	if (rc == E_CONFLICT && commands > 1)
@@ -334,8 +356,11 @@ static enum code submit(struct cli_args *a, struct session *s,
 	char scope[SCOPE_LEN + 1];
 	size_t n = revoke_block_given(a) ? revoke_block_add(a, s, scope) : 1;
 	struct revoke_wait w = {.lacking = json_array()};
-	enum code rc = submit_and_tell(a, s, selected, n, &w, e);
+	bool denied;
+	enum code rc = submit_and_tell(a, s, selected, n, &w, &denied, e);
 
+	if (rc == E_OK && !denied)
+		a->exit = EXIT_FAILED;
 	json_decref(w.lacking);
 	return rc;
 }
@@ -459,8 +484,7 @@ const struct cli_command cli_revoke[] = {
 		CLI_TARGET},
 	    {"--force", NULL,
 		"with --pod: revoke a certificate that other pods share "
-		"(ambient "
-		"mode)",
+		"(ambient mode); with deny rules: block a part of Istio",
 		CLI_PLAIN},
 	    {"--machine", "NAME",
 		"with --cluster: revoke all certificates of a Kubernetes "
@@ -477,6 +501,7 @@ const struct cli_command cli_revoke[] = {
 		"unblock a workload, pod, machine, namespace or cluster; "
 		"revoked certificates stay revoked",
 		CLI_PLAIN},
+	    REVOKE_DENY_OPTIONS,
 	    CLI_GROUP("Other options"),
 	    {"--comment", "TEXT",
 		"a note for the audit trail, such as a ticket number",

@@ -129,6 +129,14 @@ enum code revoke_check_idle(
 			 revoke_word(r->by));
 }
 
+bool revoke_is_lifted(struct session *s, const struct ca_revoke *block)
+{
+	json_t *answer;
+
+	return session_get(s, BLOCKS, &answer, NULL) == E_OK &&
+	       find_block(answer, block) == NULL;
+}
+
 enum code revoke_name_block(struct session *s, struct err *e)
 {
 	struct ca_revoke *r = &s->commands[0].u.revoke;

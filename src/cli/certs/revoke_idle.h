@@ -12,6 +12,9 @@
 enum code revoke_check_idle(struct session *s, size_t n, uint64_t *in_force_at,
     struct err *e) MUST_CHECK;
 
+/* Does a node with a quorum say that this block is not in force? */
+bool revoke_is_lifted(struct session *s, const struct ca_revoke *block);
+
 /* If the session's first command is a lift, ties it to the present block. */
 enum code revoke_name_block(struct session *s, struct err *e) MUST_CHECK;
 

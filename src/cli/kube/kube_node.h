@@ -14,10 +14,12 @@
 	    "kubectl context of the cluster in which the Helm chart "          \
 	    "installed the node",                                              \
 	    CLI_PLAIN},                                                        \
-	    {"--kube-namespace", "NS",                                         \
-		"namespace of the Helm release, or its namespaceOverride "     \
-		"(default: quorate-system)",                                   \
-		CLI_PLAIN},                                                    \
+	    KUBE_RELEASE_OPTIONS
+#define KUBE_RELEASE_OPTIONS                                                   \
+	{"--kube-namespace", "NS",                                             \
+	    "namespace of the Helm release, or its namespaceOverride "         \
+	    "(default: quorate-system)",                                       \
+	    CLI_PLAIN},                                                        \
 	{                                                                      \
 		"--kube-release", "NAME",                                      \
 		    "name of the Helm release, or its fullnameOverride "       \

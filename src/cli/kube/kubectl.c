@@ -168,18 +168,29 @@ enum code kubectl_put_secret(const struct kubectl *k, const char *name,
 	return rc;
 }
 
-enum code kubectl_create(
-    const struct kubectl *k, const json_t *object, bool dry_run, struct err *e)
+static enum code send_object(const struct kubectl *k, const char *action,
+    const char *dry_run, const json_t *object, struct err *e)
 {
 	char *text = json_dumps(object, JSON_COMPACT);
-	enum code rc =
-	    text == NULL
-		? err_nomem(e)
-		: send(k, "create", dry_run ? "--dry-run=server" : FOR_REAL,
-		      span_str(text), e);
+	enum code rc = text == NULL
+			   ? err_nomem(e)
+			   : send(k, action, dry_run, span_str(text), e);
 
 	free(text);
 	return rc;
+}
+
+enum code kubectl_create(
+    const struct kubectl *k, const json_t *object, bool dry_run, struct err *e)
+{
+	return send_object(
+	    k, "create", dry_run ? "--dry-run=server" : FOR_REAL, object, e);
+}
+
+enum code kubectl_replace(
+    const struct kubectl *k, const json_t *object, struct err *e)
+{
+	return send_object(k, "replace", FOR_REAL, object, e);
 }
 
 enum code kubectl_patch(const struct kubectl *k, const char *kind,

@@ -32,6 +32,9 @@ enum code kubectl_delete(const struct kubectl *k, const char *kind,
 /* dry_run: the API server only checks it. */
 enum code kubectl_create(const struct kubectl *k, const json_t *object,
     bool dry_run, struct err *e) MUST_CHECK;
+/* It fails if the object's resourceVersion is no longer the current one. */
+enum code kubectl_replace(
+    const struct kubectl *k, const json_t *object, struct err *e) MUST_CHECK;
 /* patch: a JSON merge patch, which other users of this machine can see. */
 enum code kubectl_patch(const struct kubectl *k, const char *kind,
     const char *name, const char *patch, struct err *e) MUST_CHECK;

@@ -68,6 +68,7 @@ struct session {
 	const char *copy_to;
 	const struct cli_args *args;
 	struct draft *draft; /* waits for an approval request; or NULL */
+	json_t *denied; /* {CLUSTER: true}: the command wrote a deny rule there */
 	/* The command has more to do once its approval request is applied, and
 	 * does that when it is run again. */
 	bool repeats;

@@ -25,7 +25,8 @@
 #define NODE_YAML                                                              \
 	"trust_domain: corp.example\ncluster: east\n"                          \
 	"api_addresses: [quorate.quorate-system.svc]\n"                        \
-	"kubernetes: {node_agents: [istio-system/ztunnel]}\n"
+	"kubernetes: {node_agents: [istio-system/ztunnel], server: pod,\n"     \
+	"  deny_policies: [east/istio-system/quorate-deny]}\n"
 
 static struct doctor_ca ca;
 static struct facts f;
@@ -447,6 +448,13 @@ TEST(a_node_outside_the_cluster_is_known_by_its_address)
 	finds("no-chart ca-address");
 	command_has(1, 0, "global.caAddress=ca.example:8443");
 	row_is("namespace", "quorate yes");
+}
+
+TEST(deny_rules_outside_the_root_namespace_are_found)
+{
+	f.node.config.kubernetes_deny_policies.v[0][strlen("east/")] = 'x';
+	finds("deny-rules");
+	command_has(0, 0, "denyRules.namespace=istio-system");
 }
 
 TEST(a_missing_config_map_is_explained_by_the_nodes_selectors)

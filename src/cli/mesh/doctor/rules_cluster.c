@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "cli/mesh/doctor/rules_parts.h"
+#include "json/deny_policy.h"
 
 /* Istio's name for a cluster that was given none. */
 #define UNNAMED "Kubernetes"
@@ -140,6 +141,44 @@ void cluster_check_node(struct exam *x)
 			"may not reach its ConfigMaps."),
 		    &b);
 	}
+}
+
+void cluster_check_deny_rules(struct exam *x)
+{
+	static const struct check off = {"deny-rules", SEVERITY_NOTE,
+	    ENFORCED_YES, false,
+	    "Read docs/how-to/deny-rules.md, and turn them on."};
+	static const struct check misplaced = {"deny-rules", SEVERITY_PROBLEM,
+	    ENFORCED_YES, false, "Move them, and delete the old policies."};
+	const struct config *c = &x->f->node.config;
+	const char *root = x->root_namespace[0] != '\0' ? x->root_namespace
+							: x->m->kubectl.ns;
+	struct buf b = {0};
+	bool on = false;
+
+	if (!x->f->has_chart || c->kubernetes_protocols_only ||
+	    json_array_size(x->m->istiods) == 0)
+		return;
+	for (size_t i = 0; i < c->kubernetes_deny_policies.n; i++) {
+		struct deny_place at;
+
+		deny_place_read(&at, c->kubernetes_deny_policies.v[i]);
+		if (strcmp(at.cluster, c->cluster) != 0)
+			continue;
+		if (strcmp(at.ns, root) == 0)
+			return;
+		on = true;
+	}
+	cluster_chart_command(&b, x);
+	mesh_command(
+	    &b, "--set denyRules.enabled=true,denyRules.namespace=%q", root);
+	findings_command(x->r,
+	    findings_find(x->r, NULL, on ? &misplaced : &off,
+		"Deny rules are %s, so a blocked workload keeps its open "
+		"connections, and is not refused while its issuer's node is "
+		"down.",
+		on ? "outside Istio's root namespace" : "off"),
+	    &b);
 }
 
 void cluster_check_agent(struct exam *x, struct subject *s, const char *account)

@@ -74,6 +74,7 @@ bool address_is_ours(const struct exam *x, const char *address);
 /* Sets x->address and x->trust_domain. */
 void cluster_describe(struct exam *x);
 void cluster_check_node(struct exam *x);
+void cluster_check_deny_rules(struct exam *x); /* after istiod_check_all */
 void cluster_check_name(struct exam *x, struct proxy *p);
 void cluster_check_namespace(struct exam *x, struct subject *s, const char *id);
 void cluster_check_agent(

@@ -1,0 +1,145 @@
+#include "cli/certs/revoke_deny.h"
+
+#include <string.h>
+
+#include "cli/certs/revoke_idle.h"
+#include "cli/kube/deny_context.h"
+#include "cli/term/output.h"
+
+static bool rule_of(char rule[DENY_RULE_SIZE], const struct session *s,
+    const struct ca_revoke *r)
+{
+	return r != NULL &&
+	       deny_rule_of(rule, buf_span(&s->trust_domain), r->by, r->what);
+}
+
+const struct ca_revoke *revoke_deny_block(
+    const struct session *s, const struct ca_admin *commands, size_t n)
+{
+	char rule[DENY_RULE_SIZE];
+
+	for (size_t i = 0; i < n; i++)
+		if (commands[i].kind == CA_ADMIN_REVOKE &&
+		    rule_of(rule, s, &commands[i].u.revoke))
+			return &commands[i].u.revoke;
+	return NULL;
+}
+
+enum code revoke_deny_usage(
+    const struct cli_args *a, const struct ca_revoke *block, struct err *e)
+{
+	if (block != NULL || !cli_flag(a, "--kube-context"))
+		return E_OK;
+	return cli_usage(e,
+	    "--kube-context writes a deny rule, which needs the block of a "
+	    "workload, or of a namespace without --cluster");
+}
+
+/* ---- Blocks that would stop the mesh ---- */
+
+/* By the names that Istio's charts and its Gateway controller give. */
+static bool may_carry_mesh(const char *rule)
+{
+	static const char *const words[] = {"istio", "ztunnel", "gateway",
+	    "waypoint", "ingress", "egress", "/ns/kube-system/sa/*"};
+	const char *path = rule + strcspn(rule, "/");
+
+	for (size_t i = 0; i < sizeof(words) / sizeof(*words); i++)
+		if (strstr(path, words[i]) != NULL)
+			return true;
+	return false;
+}
+
+static bool any_has(json_t *clusters, const char *state)
+{
+	const char *name;
+	json_t *row;
+
+	json_object_foreach(clusters, name, row)
+	{
+		if (strcmp(output_string(row, "state"), state) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* A node that does not answer stops no revocation. */
+enum code revoke_deny_guard(
+    struct session *s, const struct ca_revoke *block, struct err *e)
+{
+	char rule[DENY_RULE_SIZE];
+	json_t *clusters = NULL;
+
+	if (cli_flag(s->args, "--force") || !rule_of(rule, s, block) ||
+	    !may_carry_mesh(rule))
+		return E_OK;
+	if (cli_flag(s->args, "--kube-context") ||
+	    (revoke_deny_where(s, block, 0, &clusters, NULL) == E_OK &&
+		any_has(clusters, "missing")))
+		return err_set(e, E_DENIED,
+		    "nothing is revoked: %.150s looks like a gateway or "
+		    "another part of Istio, and its deny rule would stop all "
+		    "traffic through it at once; add --force to do that",
+		    rule);
+	if (any_has(clusters, "unknown"))
+		output_error(s->err,
+		    "warning: this looks like a part of Istio. If a node that "
+		    "did not answer writes deny rules, all traffic through "
+		    "that part will stop.");
+	return E_OK;
+}
+
+/* ---- --kube-context ---- */
+
+static bool write_in(
+    struct session *s, const char *context, const struct deny_blocks *b)
+{
+	char cluster[CA_NAME_MAX + 1];
+	struct err e = {0};
+	enum code rc = deny_context_write(s->args, context, b, cluster, &e);
+
+	if (rc != E_OK) {
+		err_wrap(&e, rc,
+		    "the revocation is accepted, but context %s lacks its deny "
+		    "rule",
+		    context);
+		output_error(s->err, e.text);
+		return false;
+	}
+	json_object_set(s->denied, cluster, json_true());
+	(void)fprintf(s->args->form == FORM_JSON ? s->err : s->args->out,
+	    "The deny rule is written in cluster %s.\n", cluster);
+	return true;
+}
+
+bool revoke_deny_write(
+    struct session *s, const struct ca_revoke *block, uint64_t index)
+{
+	struct deny_blocks b = {.trust_domain = buf_span(&s->trust_domain)};
+	char rule[DENY_RULE_SIZE];
+	const char *context;
+	bool ok = true;
+
+	if (!cli_flag(s->args, "--kube-context") || !rule_of(rule, s, block))
+		return true;
+	if (index != 0 && revoke_is_lifted(s, block)) {
+		output_error(s->err,
+		    "the block has been lifted, so no deny rule is written");
+		return false;
+	}
+	if (index == 0)
+		b.journaled_at = s->local != NULL
+				     ? output_number(s->local, "applied")
+				     : INT64_MAX;
+	b.accepted = json_pack("{s:b}", rule, true);
+	if (session_keep(s, b.accepted, NULL) != E_OK ||
+	    session_keep(s, s->denied = json_object(), NULL) != E_OK) {
+		s->denied = NULL;
+		output_error(s->err, "no deny rule is written: out of memory");
+		return false;
+	}
+	for (size_t i = 0;
+	     (context = cli_nth(s->args, "--kube-context", i)) != NULL; i++)
+		ok &= write_in(s, context, &b);
+	return ok;
+}

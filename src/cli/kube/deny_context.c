@@ -1,0 +1,82 @@
+#include "cli/kube/deny_context.h"
+
+#include <string.h>
+
+#include "cli/kube/kube_node.h"
+
+#define KIND "authorizationpolicies.v1.security.istio.io"
+#define ATTEMPTS 3 /* a node may write at the same time */
+
+/* *refused: it was read, and the write failed. */
+static enum code attempt(const char *context, const struct deny_place *at,
+    const struct deny_blocks *b, bool *refused, struct err *e)
+{
+	const struct kubectl k = {.context = context, .ns = at->ns};
+	struct deny_plan plan = {0};
+	json_t *have;
+	enum code rc = kubectl_get(&k, KIND, at->name, &have, e);
+
+	*refused = false;
+	if (rc == E_OK || rc == E_NOTFOUND)
+		rc = deny_plan_make(&plan, at, have, b, e);
+	if (rc == E_OK && plan.left_out > 0)
+		rc = err_set(e, E_EXHAUSTED,
+		    "%s is full at %d rules; lift blocks that are no longer "
+		    "needed",
+		    at->name, DENY_RULES_MAX);
+	if (rc == E_OK && plan.policy != NULL) {
+		rc = have != NULL ? kubectl_replace(&k, plan.policy, e)
+				  : kubectl_create(&k, plan.policy, false, e);
+		*refused = rc != E_OK;
+	}
+	deny_plan_free(&plan);
+	json_decref(have);
+	return rc;
+}
+
+static enum code write_all(const char *context, const struct config *c,
+    const struct deny_blocks *b, struct err *e)
+{
+	const struct config_list *rows = &c->kubernetes_deny_policies;
+	enum code rc = E_OK;
+	bool any = false;
+
+	for (size_t i = 0; rc == E_OK && i < rows->n; i++) {
+		struct deny_place at;
+		bool again = true;
+
+		deny_place_read(&at, rows->v[i]);
+		if (strcmp(at.cluster, c->cluster) != 0)
+			continue;
+		any = true;
+		for (int k = 0; again && k < ATTEMPTS; k++)
+			rc = attempt(context, &at, b, &again, e);
+	}
+	if (any)
+		return rc;
+	return err_set(e, E_UNSUPPORTED, "cluster %s %s", c->cluster,
+	    c->kubernetes_istiod
+		? "has deny rules off; set denyRules.enabled=true in its chart"
+		: "runs no istiod; give the context of its primary");
+}
+
+enum code deny_context_write(const struct cli_args *a, const char *context,
+    const struct deny_blocks *b, char cluster[CA_NAME_MAX + 1], struct err *e)
+{
+	struct kube_node node;
+	enum code rc = kube_node_open_in(&node, a, context, e);
+
+	cluster[0] = '\0';
+	if (rc == E_OK &&
+	    !span_eq_str(b->trust_domain, node.config.trust_domain))
+		rc = err_set(e, E_CONFLICT,
+		    "its node belongs to another trust domain, %s",
+		    node.config.trust_domain);
+	if (rc == E_OK) {
+		span_copy(
+		    cluster, CA_NAME_MAX + 1, span_str(node.config.cluster));
+		rc = write_all(context, &node.config, b, e);
+	}
+	kube_node_close(&node);
+	return rc;
+}
