@@ -533,11 +533,11 @@ TEST(an_envoy_filter_counts_where_it_applies)
 	row_is("namespace", "quorate yes");
 	change(istiod,
 	    "{'mesh':'{trustDomain: corp.example, rootNamespace: bank}'}");
-	finds("sds-keepalive sds-address");
+	finds("sds-keepalive sds-address deny-rules");
 	row_is("namespace", "quorate partly");
 	change(filter,
 	    "{'metadata':{'namespace':'istio-system','name':'quorate-trust'}}");
-	finds("sds-keepalive sds-address");
+	finds("sds-keepalive sds-address deny-rules");
 	row_is("namespace", "quorate partly");
 	command_has(0, 0, "deploy/istio/revocation.yaml");
 }
