@@ -108,6 +108,11 @@ must "east has a gateway" gateway
 must "those of the Gateway API are seen to" typed gateway-api.yaml
 must "the gateway may ask the server, too" only '*'
 check "it leads to the server in west" wait_for 60 enter
+must "deny rules are turned on" typed denyRules
+for c in east west; do
+	must "$c's node restarts" chart_restarts $c
+	check "and writes them" wait_for 20 status_of $c '.deny_rules.state == "current"'
+done
 no_findings() { # cluster; the images here have no version in their tags
 	q doctor --kube-context "$1" --assume-version 1.31 -o json |
 		holds '(.findings | if . == [] then true else error end) and

@@ -100,6 +100,12 @@ chart_runs() { # cluster address
 		pod_start "$1" "$1" quorate-system/quorate-0 "$2"
 }
 
+# As the StatefulSet's controller does after an upgrade.
+chart_restarts() { # cluster
+	node_stop "$1" && kubectl --context "$1" --namespace quorate-system delete pod quorate-0 --force &&
+		chart_runs "$1" "${ADDR[$1]}" && node_wait "$1" 60
+}
+
 istiod_runs() { # cluster address
 	pod_of_set "$1" istio-system/istiod deployment &&
 		pod_start "istiod-$1" "$1" istio-system/istiod-0 "$2"

@@ -121,6 +121,8 @@ must "connections get a limited duration" typed_shared DestinationRule s/60s/2s/
 check "which would end the remote's xDS connections" wait_for 20 gateway_limits 15012
 must "istiod is exempted" typed DestinationRule
 check "so they stay open" wait_for 20 fails_with '^false$' gateway_limits 15012
+must "deny rules are turned on" typed denyRules
+must "the primary's node restarts" chart_restarts primary
 check "quorate doctor finds no problem in either cluster" doctor_is_content
 must "the remote's workload is revoked" typed_approval typed_shared 'quorate revoke' s/till/cart/
 check "the primary refuses it as a client" wait_for 60 till_refuses_cart
