@@ -82,7 +82,7 @@ bool journaled_is_logged(const struct journaled *r, const struct ca *ca)
 	struct ca_record rec;
 
 	if (r->entry.kind == CA_ADMIN)
-		return ca_envelope_find(ca, &r->entry.u.admin, NULL) == E_OK;
+		return ca_receipt_find(ca, &r->entry, NULL) == E_OK;
 	return ca_record_by_serial(ca, r->entry.u.issue.serial, &rec, NULL) ==
 	       E_OK;
 }
