@@ -102,6 +102,14 @@ struct front_member {
 	uint64_t complete_ms, may_issue_until_ms;
 };
 
+struct json_t;
+
+/* What a journaled revocation does at this node. */
+struct front_journaled {
+	size_t blocks;  /* commands that stop issuance */
+	size_t revoked; /* unexpired certificates, not counting earlier ones */
+};
+
 struct front_offline {
 	uint64_t window_s;
 	uint64_t since_ms, closes_ms; /* Unix times; 0: the node is online */
@@ -242,11 +250,10 @@ struct front_ops {
 	/* Tell once what everybody had acknowledged before the call can be
 	 * read here.  Any thread; does not block. */
 	void (*read_wait)(void *ctx, front_read_done *done, void *arg);
-	/* Journals a revocation on a node that is offline.  *blocks: how many
-	 * of its commands stop issuance here.  Blocks for a turn of the loop.
-	 */
-	enum code (*revoke_offline)(
-	    void *ctx, struct span signed_msg, size_t *blocks, struct err *e);
+	/* Journals a revocation on a node that is offline.  Blocks for a turn
+	 * of the loop. */
+	enum code (*revoke_offline)(void *ctx, struct span signed_msg,
+	    struct front_journaled *out, struct err *e);
 	/* As held_crls_offer of src/node.  Blocks for a sync. */
 	enum code (*offer_crl)(void *ctx, struct span der,
 	    struct ca_crl_facts *facts, struct err *e);
@@ -264,10 +271,10 @@ struct front_ops {
 	enum code (*journal_find)(void *ctx,
 	    const uint8_t serial[CA_SERIAL_LEN], struct buf *entry,
 	    struct err *e);
-	/* Would the merge of the journal leave that certificate revoked?  May
-	 * be NULL.  Any thread. */
-	bool (*journal_revokes)(void *ctx, const uint8_t serial[CA_SERIAL_LEN],
-	    struct ca_revoked *out);
+	/* Adds to the JSON object which certificates of these revocations are
+	 * on no CRL here.  Blocks for a turn of the loop.  May be NULL. */
+	enum code (*unlisted)(void *ctx, const struct ca_admin *commands,
+	    size_t n, struct json_t *out, struct err *e);
 	/* Costs no sync.  Any thread; does not block. */
 	void (*glance)(void *ctx, front_glance_fn *fn, void *arg);
 	/* As read_wait, for a glance. */

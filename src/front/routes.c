@@ -1,6 +1,7 @@
 /* routes.c -- what each port answers, and to whom.  docs/reference/http-api.md
  * is the contract. */
 #include "front/api/backup.h"
+#include "front/api/enforcement.h"
 #include "front/core/door.h"
 
 #define WRITERS (CA_ROLE_ADMIN | CA_ROLE_REVOKER)
@@ -60,6 +61,7 @@ static const struct route https[] = {
 	certs_unmerged},
     {GET, "/v1/offline/revocations", ROUTE_PAGE | ROUTE_BLOCKS, READERS,
 	revocations_unmerged},
+    {POST, "/v1/enforcement", ROUTE_BLOCKS, READERS, enforcement_post},
     {POST, "/v1/admin", ROUTE_ORDER, WRITERS, admin_post},
     {POST, "/v1/offline/revoke", ROUTE_ORDER | ROUTE_BLOCKS, WRITERS,
 	admin_revoke_offline},

@@ -34,6 +34,17 @@ bool deny_rule_of(char out[DENY_RULE_SIZE], struct span trust_domain,
 	return true;
 }
 
+bool deny_rules_refuse(const json_t *rules, const char *rule)
+{
+	const char *account = strrchr(rule, '/');
+	char wide[DENY_RULE_SIZE];
+
+	(void)snprintf(wide, sizeof(wide), "%.*s/*",
+	    account != NULL ? (int)(account - rule) : 0, rule);
+	return json_object_get(rules, rule) != NULL ||
+	       json_object_get(rules, wide) != NULL;
+}
+
 void deny_place_read(struct deny_place *out, const char *row)
 {
 	struct span rest = span_str(row);

@@ -20,6 +20,9 @@
 bool deny_rule_of(char out[DENY_RULE_SIZE], struct span trust_domain,
     enum ca_revoke_by by, struct span what);
 
+/* Does the set have that rule, or the one for its whole namespace? */
+bool deny_rules_refuse(const json_t *rules, const char *rule);
+
 struct deny_place {
 	char cluster[CA_NAME_MAX + 1], ns[CA_NAME_MAX + 1], name[254];
 };

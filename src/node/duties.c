@@ -304,6 +304,7 @@ void duties_run(struct node *n)
 	set_gauges(n, &st);
 	set_time_gauges(n);
 	offline_gauges(n);
+	unlisted_check(n);
 	publish_keep(n, &st);
 	report_history(n, &st);
 	report_publish(n, &st);

@@ -162,7 +162,18 @@ tests:
       - {series: 'quorate_journal_failing{job="quorate", instance="east"}', values: 0x9 1x10}
       - {series: 'quorate_open_interval_max_age_seconds{job="quorate", instance="west"}', values: 600+60x20}
       - {series: 'quorate_open_interval_max_age_seconds{job="quorate", instance="east"}', values: 600+60x20}
+      - {series: 'quorate_revoked_unlisted_certificates{job="quorate", instance="west"}', values: 0x3 2x16}
     alert_rule_test:
+      - {eval_time: 5m, alertname: QuorateRevocationNotEnforced}
+      - eval_time: 7m
+        alertname: QuorateRevocationNotEnforced
+        exp_alerts:
+          - exp_labels: {job: quorate, instance: west, severity: critical}
+            exp_annotations:
+              summary: "west: no CRL lists 2 revoked certificates"
+              description: >-
+                Only a deny rule stops them. "quorate status" names the issuer and the next step.
+              runbook_url: file:///usr/share/doc/quorate/docs/runbooks/health-checks.md#offline-issuance
       - {eval_time: 5m, alertname: QuorateOfflineWindowCloses}
       - {eval_time: 5m, alertname: QuorateJournalFailing}
       - {eval_time: 1m, alertname: QuorateOffline}
@@ -195,7 +206,7 @@ tests:
               summary: "west has been offline for 20m 0s"
               description: >-
                 It has no quorum, and issues to the mesh until its offline window closes.
-                Revocations do not reach its CRLs.
+                It gets only the revocations that operators bring to it.
               runbook_url: file:///usr/share/doc/quorate/docs/runbooks/no-quorum.md#diagnosis
       - eval_time: 20m
         alertname: QuorateJournalNotMerged

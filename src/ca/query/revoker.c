@@ -328,3 +328,28 @@ enum code revoker_find(const struct ca *ca, uint64_t index,
 	free(f);
 	return rc;
 }
+
+enum code revoker_names(const struct ca *ca, const struct ca_revoke *r,
+    uint64_t index, struct err *e)
+{
+	struct finding *f = calloc(1, sizeof(*f));
+	struct ca_entry *cert = malloc(sizeof(*cert));
+	struct wire_memory *mem = NULL;
+	enum fit fit = FIT_NONE;
+	enum code rc = E_NOMEM;
+
+	if (f == NULL || cert == NULL) {
+		(void)err_nomem(e);
+	} else if ((rc = record_row_get(ca, index, &f->row, e)) == E_OK &&
+		   (rc = search_decode(ca, &f->row.record, cert, &mem, e)) ==
+		       E_OK) {
+		f->ca = ca;
+		f->issue = &cert->u.issue;
+		f->act.entry.index = UINT64_MAX;
+		rc = fit_command(f, r, &fit, e);
+	}
+	ca->crypto.release(mem);
+	free(cert);
+	free(f);
+	return rc == E_OK && fit == FIT_NONE ? E_NOTFOUND : rc;
+}

@@ -259,8 +259,10 @@ static enum code plan(struct walking *g, struct err *e)
 	plan_rows(g);
 	if ((rc = plan_range(g, e)) == E_OK)
 		rc = plan_identity(g, e);
-	return rc == E_OK && g->q->state == CERT_REVOKED ? load_revoked(g, e)
-							 : rc;
+	return rc == E_OK && g->q->state == CERT_REVOKED &&
+		       g->w->ca->journal_revokes == NULL
+		   ? load_revoked(g, e)
+		   : rc;
 }
 
 /* ---- A window of issued certificates ---- */

@@ -28,7 +28,8 @@ struct search {
 
 struct issued_status {
 	enum cert_state state;
-	bool listed; /* on its issuer's CRL; then `revoked` is set */
+	bool listed;    /* for its issuer's CRL; then `revoked` is set */
+	bool journaled; /* the same, but the log lacks the revocation */
 	bool issuer_revoked;
 	struct ca_revoked revoked;
 };
@@ -51,7 +52,12 @@ struct span search_as_address(struct span name, uint8_t out[16]);
 /* Could the name span the fields of a subject, which a record keeps apart? */
 bool search_spans_fields(struct span name);
 
-/* ca NULL: the certificate is not in the log yet. */
+/* From now on, searches of ca also count the serials for which fn is true. */
+typedef bool search_revokes_fn(
+    void *ctx, const uint8_t serial[CA_SERIAL_LEN], struct ca_revoked *out);
+void search_add_journal(struct ca *ca, search_revokes_fn *fn, void *ctx);
+
+/* The certificate need not be in the log. */
 enum code search_status(const struct ca *ca, const struct ca_view *v,
     const struct ca_issue *i, uint64_t now_s, struct issued_status *out,
     struct err *e) MUST_CHECK;
@@ -128,5 +134,9 @@ struct revoker {
 enum code revoker_find(const struct ca *ca, uint64_t index,
     const struct ca_issue *i, const struct ca_revoked *revoked,
     struct revoker *out, struct err *e) MUST_CHECK;
+/* E_OK if r, logged now, would cover the certificate of that record; else
+ * E_NOTFOUND. */
+enum code revoker_names(const struct ca *ca, const struct ca_revoke *r,
+    uint64_t index, struct err *e) MUST_CHECK;
 
 #endif

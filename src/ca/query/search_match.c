@@ -3,6 +3,7 @@
 
 #include "base/network.h"
 #include "ca/query/search.h"
+#include "ca/internal.h"
 #include "ca/model/names.h"
 #include "ca/model/subject.h"
 
@@ -29,18 +30,26 @@ bool cert_state_read(struct span name, enum cert_state *out)
 	return false;
 }
 
+void search_add_journal(struct ca *ca, search_revokes_fn *fn, void *ctx)
+{
+	ca->journal_revokes = fn;
+	ca->journal = ctx;
+}
+
 enum code search_status(const struct ca *ca, const struct ca_view *v,
     const struct ca_issue *i, uint64_t now_s, struct issued_status *out,
     struct err *e)
 {
 	const struct ca_issuer *is = ca_view_issuer(v, i->issuer);
-	enum code rc = E_NOTFOUND;
+	enum code rc;
 
 	*out = (struct issued_status){
 	    .issuer_revoked = is != NULL && is->state == CA_ISSUER_REVOKED};
-	if (ca != NULL)
-		rc = ca_revoked_get(ca, i->issuer, i->serial, &out->revoked, e);
-	out->listed = rc == E_OK;
+	rc = ca_revoked_get(ca, i->issuer, i->serial, &out->revoked, e);
+	out->journaled =
+	    rc == E_NOTFOUND && ca->journal_revokes != NULL &&
+	    ca->journal_revokes(ca->journal, i->serial, &out->revoked);
+	out->listed = rc == E_OK || out->journaled;
 	out->state = out->listed              ? CERT_REVOKED
 		     : i->not_after_s < now_s ? CERT_EXPIRED
 		     : out->issuer_revoked    ? CERT_REVOKED

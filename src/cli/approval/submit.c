@@ -5,6 +5,7 @@
 #include "ca/apply/address.h"
 #include "ca/apply/rebase.h"
 #include "cli/approval/afterwards.h"
+#include "cli/certs/enforcement.h"
 #include "cli/certs/revoke_deny.h"
 #include "cli/certs/revoke_wait.h"
 #include "cli/session/address.h"
@@ -78,16 +79,15 @@ static enum code send_parts(
 
 /* ---- Output ---- */
 
-/* No CRL can change before the merge, so there is nothing to wait for. */
 static enum code tell_unlogged(
     struct cli_args *a, const struct afterwards *w, struct err *e)
 {
 	enum code rc;
 
 	if (a->form == FORM_JSON) {
-		rc = output_pack(a, e, "{s:O, s:n, s:b, s:O}", "orders",
+		rc = output_pack(a, e, "{s:O, s:n, s:b, s:O, s:O*}", "orders",
 		    w->r->acts, "index", "logged", false, "nodes",
-		    w->s->delivery);
+		    w->s->delivery, "enforcement", w->s->enforcement);
 	} else {
 		output_table(a->out, w->r->acts, REQUEST_COLUMNS);
 		(void)fputc('\n', a->out);
@@ -114,6 +114,8 @@ static enum code finish_in_json(
 		json_set(w->json, "logged", json_true());
 		json_set(w->json, "nodes", json_incref(s->delivery));
 	}
+	if (s->enforcement != NULL)
+		json_set(w->json, "enforcement", json_incref(s->enforcement));
 	rc = afterwards_run(w, e);
 	(void)fclose(w->words);
 	free(unused);
@@ -162,6 +164,9 @@ static enum code submit(struct cli_args *a, struct session *s,
 	afterwards_prepare(&w);
 	rc = send_parts(a, &w, e);
 	denied = rc == E_OK && revoke_deny_write(s, block_of(s, r), w.index);
+	if (rc == E_OK)
+		enforcement_follow(s, request_envelope(r)->commands,
+		    request_envelope(r)->commands_n, w.index);
 	if (rc != E_OK)
 		deliver_print(a->err, s);
 	else if (w.index == 0)
@@ -170,6 +175,8 @@ static enum code submit(struct cli_args *a, struct session *s,
 		rc = finish_in_json(a, &w, e);
 	else
 		rc = finish_in_words(a, &w, e);
+	if (a->form != FORM_JSON && !w.nobody)
+		enforcement_print(a->out, s);
 	if (w.strict && w.nobody)
 		a->exit = EXIT_NOBODY;
 	if (rc == E_OK && !denied)

@@ -9,6 +9,7 @@
 #include "base/values.h"
 #include "ca/apply/upgrade.h"
 #include "cli/certs/cert_filter.h"
+#include "cli/certs/enforcement.h"
 #include "cli/certs/imported.h"
 #include "cli/session/local.h"
 #include "cli/session/unlogged.h"
@@ -168,6 +169,10 @@ static void add_revocation(json_t *cert)
 	json_object_set(cert, "revoked_at", json_object_get(revoked, "time"));
 	json_object_set(cert, "reason", json_object_get(revoked, "reason"));
 	json_object_set(cert, "revoked_by", json_object_get(revoked, "by"));
+	if (json_is_false(json_object_get(revoked, "logged")))
+		json_object_set_new(cert, "revocation",
+		    json_string(
+			"journaled, and not yet logged; see quorate audit"));
 	if (json_is_string(json_object_get(revoked, "what")))
 		json_object_set_new(cert, "revocation",
 		    json_sprintf("log index %llu, %s",
@@ -585,8 +590,17 @@ static enum code show_issued(
 	    session_consistency(s));
 	if ((rc = session_get(s, path, &o, e)) != E_OK)
 		return rc;
-	if (a->form != FORM_PEM)
-		return print_one(a, o, e);
+	if (a->form != FORM_PEM) {
+		if (seconds_of(o, "not_after") >= clock_unix_ms() / 1000)
+			enforcement_find_cert(s, whole, o);
+		json_object_del(o, "enforcement");
+		if (s->enforcement != NULL)
+			json_object_set(o, "enforcement", s->enforcement);
+		rc = print_one(a, o, e);
+		if (a->form == FORM_TABLE)
+			enforcement_print(a->out, s);
+		return rc;
+	}
 	output_lines(a->out, output_string(o, "pem"));
 	output_lines(a->out, output_string(o, "issuer_pem"));
 	return E_OK;

@@ -37,8 +37,8 @@ static enum code run(struct cli_args *a, struct err *e)
 const struct cli_command cli_crl[] = {
     /* First, because the row without a verb matches any word. */
     {"crl", "upload", "FILE...", 1, 16,
-	"give the nodes newer CRLs of the corporate CAs, DER or PEM, where "
-	"they cannot fetch them",
+	"give the nodes newer CRLs of the corporate CAs or of another node, "
+	"DER or PEM, where they cannot fetch them",
 	crl_upload_run, {{0}}, .page = "docs/runbooks/corporate-ca.md",
 	.examples = {{"Give the nodes the current CRLs of both corporate CAs",
 	    "issuing.crl root.crl"}}},

@@ -7,6 +7,7 @@
 #include "base/values.h"
 #include "ca/model/holders.h"
 #include "cli/certs/certs.h"
+#include "cli/certs/enforcement.h"
 #include "cli/certs/imported.h"
 #include "cli/certs/revoke_block.h"
 #include "cli/certs/revoke_deny.h"
@@ -232,6 +233,8 @@ static void tell(struct cli_args *a, const struct session *s,
 		    "The remaining certificates are being revoked. Run the "
 		    "same command again to see whether that has finished.\n");
 	deliver_print(a->out, s);
+	if (a->exit == EXIT_DONE)
+		enforcement_print(a->out, s);
 	if (waited != NULL && a->exit == EXIT_DONE)
 		revoke_wait_tell(a->out, waited);
 	if (a->exit == EXIT_NOBODY &&
@@ -246,12 +249,13 @@ static bool blocks(const struct cli_args *a, const struct ca_revoke *r)
 	       (r->by != CA_REVOKE_MANY || revoke_block_given(a));
 }
 
-/* No CRL can change before the merge, so there is nothing to wait for. */
 static enum code tell_unlogged(
     struct cli_args *a, struct session *s, struct err *e)
 {
 	enum code rc = deliver_print_unlogged(a, s, e);
 
+	if (a->form != FORM_JSON)
+		enforcement_print(a->out, s);
 	if (rc != E_OK || cli_value(a, "--wait") == NULL)
 		return rc;
 	return revoke_wait_unlogged(e);
@@ -294,6 +298,8 @@ static enum code submit_and_deny(
 	if (rc == E_OK)
 		rc = submit_unless_idle(s, n, index, e);
 	*denied = rc == E_OK && revoke_deny_write(s, block, *index);
+	if (rc == E_OK)
+		enforcement_follow(s, s->commands, n, *index);
 	if (s->ordered && cli_flag(s->args, "--kube-context"))
 		fputs("quorate: no deny rule is written yet; give "
 		      "--kube-context to quorate submit.\n",
@@ -329,6 +335,7 @@ static enum code submit_and_tell(struct cli_args *a, struct session *s,
 		rc = revoke_wait(s, index, w, e);
 	if (rc != E_OK) {
 		deliver_print(a->err, s);
+		enforcement_print(a->err, s);
 		return rc;
 	}
 	if (!lift && matched_nothing(a, s, selected))
@@ -336,7 +343,7 @@ static enum code submit_and_tell(struct cli_args *a, struct session *s,
 	if (a->form == FORM_JSON)
 		return output_pack(a, e,
 		    "{s:I, s:b, s:b, s:I, s:I, s:b, s:b, s:I, s:O*, s:O*, "
-		    "s:O*}",
+		    "s:O*, s:O*}",
 		    "index", (json_int_t)index, "lifted", lift, "blocked",
 		    blocks(a, &s->commands[0].u.revoke), "revoked",
 		    (json_int_t)s->revoked, "revoked_before",
@@ -345,7 +352,7 @@ static enum code submit_and_tell(struct cli_args *a, struct session *s,
 		    "issuers", (json_int_t)s->issuers, "lacking",
 		    wait ? w->lacking : NULL, "logged",
 		    s->delivery != NULL ? json_true() : NULL, "nodes",
-		    s->delivery);
+		    s->delivery, "enforcement", s->enforcement);
 	tell(a, s, s->commands, wait ? w : NULL, index);
 	return E_OK;
 }

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "cli/certs/enforcement.h"
 #include "cli/certs/revoke_idle.h"
 #include "cli/kube/deny_context.h"
 #include "cli/term/output.h"
@@ -68,13 +69,18 @@ enum code revoke_deny_guard(
     struct session *s, const struct ca_revoke *block, struct err *e)
 {
 	char rule[DENY_RULE_SIZE];
+	const struct enforcement_query q = {
+	    .commands = s->commands, .n = 1, .rule = rule};
+	const struct ca_view *v;
 	json_t *clusters = NULL;
 
 	if (cli_flag(s->args, "--force") || !rule_of(rule, s, block) ||
 	    !may_carry_mesh(rule))
 		return E_OK;
 	if (cli_flag(s->args, "--kube-context") ||
-	    (revoke_deny_where(s, block, 0, &clusters, NULL) == E_OK &&
+	    (enforcement_ask(s, &q, NULL) == E_OK &&
+		enforcement_members(s, &v, NULL) == E_OK &&
+		revoke_deny_where(s, v, &clusters, NULL) == E_OK &&
 		any_has(clusters, "missing")))
 		return err_set(e, E_DENIED,
 		    "nothing is revoked: %.150s looks like a gateway or "

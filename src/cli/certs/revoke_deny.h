@@ -30,16 +30,15 @@ enum code revoke_deny_guard(
 bool revoke_deny_write(
     struct session *s, const struct ca_revoke *block, uint64_t index);
 
-/* Where is the block's rule written?  It asks every node, waits up to wait_ms
- * for writes that are pending, and counts what revoke_deny_write did.  *out is
+/* Where is the rule written, by s->reports and by revoke_deny_write?  *out is
  * the session's: {CLUSTER: {state, why}}, for each cluster that has an issuing
  * node or a policy.  `why` is null for "written".  The other states are:
  *   missing   its policies lack the rule
  *   primary   it runs no istiod, so its primary's row counts
  *   off       its node writes no deny rules
  *   unknown   no node answered for it
- * Errors: E_INVAL if no rule can name the block; as survey_run(). */
-enum code revoke_deny_where(struct session *s, const struct ca_revoke *block,
-    unsigned wait_ms, json_t **out, struct err *e) MUST_CHECK;
+ * Errors: E_NOMEM. */
+enum code revoke_deny_where(struct session *s, const struct ca_view *v,
+    json_t **out, struct err *e) MUST_CHECK;
 
 #endif

@@ -1,32 +1,15 @@
-/* revoke_deny_where.c -- Asks the nodes which clusters have a block's rule. */
+/* revoke_deny_where.c -- Which clusters have a rule, by the nodes' answers. */
 #include "cli/certs/revoke_deny.h"
 
-#include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
-#include "base/clock.h"
-#include "cli/session/survey.h"
-#include "cli/session/view.h"
 #include "cli/term/output.h"
-#include "json/deny_policy.h"
 #include "json/json.h"
-
-#define POLL_NS 100000000L
 
 /* Of several answers for a cluster, the later one in this list counts. */
 enum state { UNKNOWN, OFF, PRIMARY, MISSING, WRITTEN };
 static const char *const states[] = {
     "unknown", "off", "primary", "missing", "written"};
-
-struct inquiry {
-	struct buf path;
-	uint64_t until_ms;
-	char members[SESSION_SERVERS_MAX][300];
-	const char *servers[SESSION_SERVERS_MAX];
-	json_t *statuses[SESSION_SERVERS_MAX];
-	size_t n;
-};
 
 static void note(
     json_t *clusters, const char *name, enum state state, const char *why)
@@ -56,9 +39,8 @@ static const char *why_missing(const json_t *policies, const char *cluster)
 
 		if (strcmp(output_string(p, "cluster"), cluster) == 0 &&
 		    !json_is_true(json_object_get(p, "written")))
-			return why[0] != '\0'
-				   ? why
-				   : "its node does not have the block";
+			return why[0] != '\0' ? why
+					      : "its node has no block for it";
 	}
 	return NULL;
 }
@@ -83,107 +65,57 @@ static void note_status(json_t *clusters, const json_t *status)
 	}
 }
 
-static bool ask(struct client *c, size_t server, void *arg)
+static bool is_in(const json_t *row, enum state state)
 {
-	struct inquiry *q = arg;
-	json_t *status;
-
-	while (client_get_json_at(
-		   c, 0, (const char *)q->path.p, &status, NULL) == E_OK) {
-		json_decref(q->statuses[server]);
-		q->statuses[server] = status;
-		if (clock_mono_ms() >= q->until_ms ||
-		    output_find(policies_of(status), "state", "pending") ==
-			NULL)
-			break;
-		nanosleep(&(struct timespec){0, POLL_NS}, NULL);
-	}
-	return false;
+	return strcmp(output_string(row, "state"), states[state]) == 0;
 }
 
-static void add_server(struct inquiry *q, const char *server)
+/* Nodes do not know which cluster's istiod serves theirs, so the rule must be
+ * in all that have one. */
+static void follow_primaries(json_t *clusters)
 {
-	for (size_t i = 0; i < q->n; i++)
-		if (strcmp(q->servers[i], server) == 0)
-			return;
-	if (q->n < SESSION_SERVERS_MAX)
-		q->servers[q->n++] = server;
-}
-
-static void add_members(struct inquiry *q, struct session *s, json_t *clusters)
-{
-	char name[CA_NAME_MAX + 1];
-	const struct ca_view *v;
-
-	if (session_seen(s, &v, NULL) != E_OK)
-		return;
-	for (size_t i = 0; i < v->nodes_n && q->n < SESSION_SERVERS_MAX; i++) {
-		const struct ca_node *n = &v->nodes[i];
-		char *server = q->members[q->n];
-
-		if (n->removed || !n->has_issuer)
-			continue;
-		span_copy(name, sizeof(name), n->cluster);
-		note(clusters, name, UNKNOWN,
-		    "its node did not answer; write the rule with "
-		    "--kube-context");
-		if (n->api_addresses_n > 0 &&
-		    server_name(n->api_addresses[0], n->api_port, server,
-			sizeof(q->members[0])))
-			add_server(q, server);
-	}
-}
-
-static enum code inquire(
-    struct inquiry *q, struct session *s, json_t *clusters, struct err *e)
-{
+	size_t written = 0, others = 0;
 	const char *name;
-	json_t *value;
-	enum code rc;
+	json_t *row;
 
-	add_members(q, s, clusters);
-	for (size_t i = 0; i < s->servers_n; i++)
-		add_server(q, s->servers[i]);
-	rc = survey_run(s,
-	    &(struct survey){
-		.servers = q->servers, .servers_n = q->n, .ask = ask, .arg = q},
-	    e);
-	for (size_t i = 0; i < q->n; i++) {
-		if (q->statuses[i] != NULL)
-			note_status(clusters, q->statuses[i]);
-		json_decref(q->statuses[i]);
+	json_object_foreach(clusters, name, row)
+	{
+		written += is_in(row, WRITTEN);
+		others += !is_in(row, PRIMARY);
 	}
+	json_object_foreach(clusters, name, row)
+	{
+		if (is_in(row, PRIMARY) && written > 0 && written == others) {
+			json_set(row, "state", json_string(states[WRITTEN]));
+			json_set(row, "why", json_null());
+		}
+	}
+}
+
+enum code revoke_deny_where(
+    struct session *s, const struct ca_view *v, json_t **out, struct err *e)
+{
+	char cluster[CA_NAME_MAX + 1];
+	json_t *clusters = json_object(), *value;
+	const char *name;
+	enum code rc = session_keep(s, clusters, e);
+
+	if (rc != E_OK)
+		return rc;
+	for (size_t i = 0; i < v->nodes_n; i++) {
+		span_copy(cluster, sizeof(cluster), v->nodes[i].cluster);
+		if (!v->nodes[i].removed && v->nodes[i].has_issuer)
+			note(clusters, cluster, UNKNOWN,
+			    "its node did not answer; if it runs an istiod, "
+			    "write the rule with --kube-context");
+	}
+	for (size_t i = 0; i < json_array_size(s->reports); i++)
+		note_status(clusters, json_array_get(s->reports, i));
 	json_object_foreach(s->denied, name, value)
 	{
 		note(clusters, name, WRITTEN, NULL);
 	}
-	return rc == E_OK && json_failed(clusters) ? err_nomem(e) : rc;
-}
-
-enum code revoke_deny_where(struct session *s, const struct ca_revoke *block,
-    unsigned wait_ms, json_t **out, struct err *e)
-{
-	char rule[DENY_RULE_SIZE];
-	struct inquiry *q;
-	json_t *clusters;
-	enum code rc;
-
-	*out = NULL;
-	if (!deny_rule_of(
-		rule, buf_span(&s->trust_domain), block->by, block->what))
-		return err_set(e, E_INVAL,
-		    "a deny rule can name only a workload or a namespace");
-	if ((rc = session_keep(s, clusters = json_object(), e)) != E_OK)
-		return rc;
-	if ((q = calloc(1, sizeof(*q))) == NULL)
-		return err_nomem(e);
-	q->until_ms = clock_mono_ms() + wait_ms;
-	/* A rule has no character that a query would have to escape. */
-	buf_printf(&q->path, "/v1/status?deny_rule=%s", rule);
-	rc =
-	    buf_add_u8(&q->path, 0) ? inquire(q, s, clusters, e) : err_nomem(e);
-	buf_free(&q->path);
-	free(q);
+	follow_primaries(clusters);
 	*out = clusters;
-	return rc;
+	return json_failed(clusters) ? err_nomem(e) : E_OK;
 }

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "cli/certs/beyond.h"
+#include "cli/certs/enforcement.h"
 #include "cli/session/everywhere.h"
 
 #define WAIT_S 10
@@ -26,6 +27,8 @@ enum code revoke_wait(
 							   : EVERYWHERE_CRLS,
 						WAIT_S, DONE, w->lacking, e);
 
+	if (rc == E_OK && revoke_wait_is_complete(w))
+		enforcement_settled(s);
 	return rc == E_OK ? beyond_wait(s, WAIT_S, DONE, &w->idle, e) : rc;
 }
 
@@ -37,7 +40,7 @@ bool revoke_wait_is_complete(const struct revoke_wait *w)
 enum code revoke_wait_unlogged(struct err *e)
 {
 	return err_set(e, E_UNAVAILABLE,
-	    "--wait all: the revocation is journaled, but no CRL lists it "
+	    "--wait all: the revocation is journaled, but is not logged "
 	    "until a node that has it reaches a quorum");
 }
 

@@ -35,6 +35,7 @@ struct target {
 	enum outcome outcome;
 	bool online; /* it has a quorum, and takes commands only for the log */
 	bool blocks; /* its journal's copy stops issuance */
+	json_t *revoked; /* how many certificates; NULL: it does not say */
 	struct err why;
 };
 
@@ -169,6 +170,8 @@ static bool post(struct client *c, struct target *t, struct span signed_msg)
 		t->outcome = JOURNALED;
 	else if (rc == E_OK || rc == E_TIMEOUT)
 		t->outcome = UNKNOWN;
+	json_decref(t->revoked);
+	t->revoked = json_incref(json_object_get(answer, "revoked"));
 	t->blocks = output_number(answer, "blocks") > 0;
 	json_decref(answer);
 	return rc != E_CONFLICT;
@@ -415,6 +418,8 @@ static json_t *row_of(struct delivery *d, const json_t *member)
 	json_set(o, "in_force",
 	    json_boolean(
 		outcome == LOGGED || (outcome == JOURNALED && t->blocks)));
+	if (outcome == JOURNALED && t->revoked != NULL)
+		json_set(o, "revoked", json_incref(t->revoked));
 	json_set(o, "may_issue_until",
 	    until != NULL ? json_string(until) : json_null());
 	json_set(o, "may_have_quorum", json_boolean(unlimited));
@@ -499,8 +504,10 @@ enum code deliver_send(struct session *s, struct span signed_msg,
 	rc = deliver(d, look, e);
 	if (index != NULL)
 		*index = d->index;
-	for (size_t i = 0; i < d->targets_n; i++)
+	for (size_t i = 0; i < d->targets_n; i++) {
 		json_decref(d->targets[i].status);
+		json_decref(d->targets[i].revoked);
+	}
 	free(d);
 	return rc;
 }

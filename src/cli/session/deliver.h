@@ -22,6 +22,9 @@ enum code deliver_send(struct session *s, struct span signed_msg,
 
 /* ---- deliver_report.c ---- */
 
+/* Does s->delivery have that outcome for the node? */
+bool deliver_outcome_is(
+    const struct session *s, uint64_t node, const char *outcome);
 /* What happened at each node, and what did not.  Nothing if there are no rows.
  */
 void deliver_print(FILE *f, const struct session *s);

@@ -12,6 +12,33 @@ static bool has_outcome(const json_t *row, const char *outcome)
 	return strcmp(output_string(row, "outcome"), outcome) == 0;
 }
 
+bool deliver_outcome_is(
+    const struct session *s, uint64_t node, const char *outcome)
+{
+	for (size_t i = 0; i < json_array_size(s->delivery); i++)
+		if (output_number(json_array_get(s->delivery, i), "id") == node)
+			return has_outcome(
+			    json_array_get(s->delivery, i), outcome);
+	return false;
+}
+
+/* A node of 1.1 gives no count, and stops only what is blocked. */
+static void print_journaled(FILE *f, const json_t *row, bool blocks)
+{
+	uint64_t n = output_number(row, "revoked");
+	bool counts = json_is_integer(json_object_get(row, "revoked"));
+
+	(void)fputs(
+	    blocks   ? "journaled it, and has stopped issuing what it blocks"
+	    : counts ? "journaled it, and has stopped renewing what it covers"
+		     : "journaled it, but a serial or a selection stops no "
+		       "issuance or renewal until it is logged",
+	    f);
+	if (counts)
+		(void)fprintf(f, "; %llu certificate%s newly revoked there",
+		    (unsigned long long)n, n == 1 ? " is" : "s are");
+}
+
 /* For a node at which the revocation is not in force. */
 static void print_limit(FILE *f, const json_t *row)
 {
@@ -46,13 +73,7 @@ static void print_node(FILE *f, const json_t *row)
 	if (has_outcome(row, "logged")) {
 		fputs("applied it from the log", f);
 	} else if (has_outcome(row, "journaled")) {
-		fputs(in_force
-			  ? "journaled it, and has stopped issuing what it "
-			    "blocks"
-			  : "journaled it, but a serial or a selection "
-			    "stops no issuance or renewal until it is "
-			    "logged",
-		    f);
+		print_journaled(f, row, in_force);
 	} else {
 		fputs(has_outcome(row, "unreachable") ? "was not reached: "
 		      : has_outcome(row, "refused")   ? "did not accept it: "
@@ -67,19 +88,8 @@ static void print_node(FILE *f, const json_t *row)
 
 void deliver_print(FILE *f, const struct session *s)
 {
-	size_t i, logged = 0;
-	const json_t *row;
-
-	json_array_foreach(s->delivery, i, row)
-	{
-		print_node(f, row);
-		logged += has_outcome(row, "logged");
-	}
-	if (logged > 0 && logged < json_array_size(s->delivery))
-		fputs("A node without a quorum receives no new CRLs, and its "
-		      "own CRL does not change: the\ncertificates that it "
-		      "issued stay valid in every cluster until it is back.\n",
-		    f);
+	for (size_t i = 0; i < json_array_size(s->delivery); i++)
+		print_node(f, json_array_get(s->delivery, i));
 }
 
 enum code deliver_print_unlogged(
@@ -87,18 +97,14 @@ enum code deliver_print_unlogged(
 {
 	if (a->form == FORM_JSON)
 		return output_pack(a, e,
-		    "{s:n, s:b, s:b, s:i, s:i, s:b, s:b, s:i, s:b, s:O}",
+		    "{s:n, s:b, s:b, s:i, s:i, s:b, s:b, s:i, s:b, s:O, s:O*}",
 		    "index", "lifted", false, "blocked", false, "revoked", 0,
 		    "revoked_before", 0, "revoking", false,
 		    "published_everywhere", false, "issuers", 0, "logged",
-		    false, "nodes", s->delivery);
-	fputs("No certificate is revoked yet: the revocation is journaled, but "
-	      "not logged.\n",
+		    false, "nodes", s->delivery, "enforcement", s->enforcement);
+	fputs("The revocation is journaled, but not logged. A node logs it "
+	      "when it has a quorum again.\n",
 	    a->out);
 	deliver_print(a->out, s);
-	fputs("No CRL changes, and existing certificates stay valid, until a "
-	      "node that journaled it\nhas a quorum again. That node then logs "
-	      "it with no further command.\n",
-	    a->out);
 	return E_OK;
 }

@@ -67,6 +67,7 @@ struct session {
 	/* session_submit also saves what it sends in this file; or NULL. */
 	const char *copy_to;
 	const struct cli_args *args;
+	json_t *reports, *enforcement; /* see cli/certs/enforcement.h */
 	struct draft *draft; /* waits for an approval request; or NULL */
 	json_t *denied; /* {CLUSTER: true}: the command wrote a deny rule there */
 	/* The command has more to do once its approval request is applied, and

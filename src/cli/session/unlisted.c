@@ -18,12 +18,24 @@ static bool node_is_removed(const json_t *view, const json_t *issuer)
 	return false;
 }
 
-/* A repeated command changes no CRL, so then any unpublished change counts. */
+/* Nodes before 1.2 do not say which certificates a CRL lacks.  A repeated
+ * command changes no CRL, so with them any unpublished change counts. */
 static bool is_waiting(
     const struct session *s, const json_t *crl, uint64_t index)
 {
 	uint64_t dirty = output_number(crl, "dirty_index");
+	const json_t *answer;
+	size_t i;
 
+	json_array_foreach(s->reports, i, answer)
+	{
+		const json_t *row =
+		    output_find(json_object_get(answer, "issuers"), "issuer",
+			output_string(crl, "issuer"));
+
+		if (output_number(answer, "applied") >= index && !s->revoking)
+			return output_number(row, "unlisted") > 0;
+	}
 	return dirty >= index ||
 	       (s->revoked_before > 0 &&
 		   dirty > output_number(crl, "content_index"));

@@ -115,14 +115,14 @@ enum code admin_address(struct exchange *x, struct err *e)
 enum code admin_revoke_offline(struct exchange *x, struct err *e)
 {
 	const struct front_ops *ops = &x->front->ops;
-	size_t blocks = 0;
+	struct front_journaled did = {0};
 	enum code rc =
-	    ops->revoke_offline(ops->ctx, buf_span(&x->http.body), &blocks, e);
+	    ops->revoke_offline(ops->ctx, buf_span(&x->http.body), &did, e);
 
 	if (rc != E_OK)
 		return rc;
 	return json_finish(x,
-	    json_pack(
-		"{s:b, s:I}", "journaled", 1, "blocks", (json_int_t)blocks),
+	    json_pack("{s:b, s:I, s:I}", "journaled", 1, "blocks",
+		(json_int_t)did.blocks, "revoked", (json_int_t)did.revoked),
 	    e);
 }

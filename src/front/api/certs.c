@@ -7,6 +7,7 @@
 #include "audit/acts.h"
 #include "base/clock.h"
 #include "base/text.h"
+#include "front/api/enforcement.h"
 #include "front/api/search.h"
 #include "front/api/unmerged.h"
 #include "front/core/service.h"
@@ -32,12 +33,15 @@ static json_t *revoker_row(const struct ca_view *v, const struct ca_issue *i,
 }
 
 static json_t *revoked_json(const struct ca *ca, const struct ca_view *v,
-    uint64_t index, const struct ca_issue *i, const struct ca_revoked *r)
+    uint64_t index, const struct ca_issue *i,
+    const struct issued_status *status)
 {
+	const struct ca_revoked *r = &status->revoked;
 	json_t *o = json_object(), *row = NULL;
 	struct revoker who;
 
-	if (revoker_find(ca, index, i, r, &who, NULL) == E_OK)
+	if (!status->journaled &&
+	    revoker_find(ca, index, i, r, &who, NULL) == E_OK)
 		row = revoker_row(v, i, &who);
 	json_set(o, "time", json_time_s(r->revoked_s));
 	json_set(o, "reason", json_string(ca_reason_name(r->reason)));
@@ -49,6 +53,8 @@ static json_t *revoked_json(const struct ca *ca, const struct ca_view *v,
 	json_set(o, "what",
 	    row == NULL ? json_null()
 			: json_incref(json_object_get(row, "what")));
+	if (status->journaled)
+		json_set(o, "logged", json_false());
 	json_decref(row);
 	return o;
 }
@@ -89,9 +95,8 @@ json_t *cert_json(const struct ca *ca, const struct ca_view *v,
 
 	json_set(o, "sha256", sha256_json(v, i));
 	json_set(o, "revoked",
-	    status->listed
-		? revoked_json(ca, v, rec->index, i, &status->revoked)
-		: json_null());
+	    status->listed ? revoked_json(ca, v, rec->index, i, status)
+			   : json_null());
 	json_set(o, "outcome",
 	    json_string(rec->outcome == CA_OK ? "ok" : "refused"));
 	json_set(o, "state", json_string(cert_state_name(status->state)));
@@ -99,23 +104,23 @@ json_t *cert_json(const struct ca *ca, const struct ca_view *v,
 	return o;
 }
 
-/* Only the log can revoke a certificate. */
 static struct issued_status unmerged_status(
-    const struct ca_view *v, const struct ca_issue *i)
+    const struct ca *ca, const struct ca_view *v, const struct ca_issue *i)
 {
 	struct issued_status status;
 	enum code rc =
-	    search_status(NULL, v, i, clock_unix_ms() / 1000, &status, NULL);
+	    search_status(ca, v, i, clock_unix_ms() / 1000, &status, NULL);
 
 	return rc == E_OK ? status : (struct issued_status){0};
 }
 
 /* It has no log index yet. */
-static json_t *unmerged_json(const struct ca_view *v, const struct ca_issue *i)
+static json_t *unmerged_json(
+    const struct ca *ca, const struct ca_view *v, const struct ca_issue *i)
 {
-	const struct issued_status status = unmerged_status(v, i);
+	const struct issued_status status = unmerged_status(ca, v, i);
 	json_t *o = cert_json(
-	    NULL, v, &(struct ca_record){.time_ms = i->offline_ms}, i, &status);
+	    ca, v, &(struct ca_record){.time_ms = i->offline_ms}, i, &status);
 
 	json_set(o, "index", json_null());
 	return o;
@@ -135,6 +140,7 @@ struct listing {
 	size_t alive_n;
 	json_t *certs;
 	struct ca_view *v;
+	const struct ca *ca; /* only for the journal */
 };
 
 /* Key ids, with commas between them. */
@@ -342,7 +348,8 @@ static enum code next_unmerged(const struct listing *l, const struct front *f,
 		const struct ca_issue *i = &u->entry->u.issue;
 
 		if (search_matches(&l->query, i, i->offline_ms) &&
-		    search_wants(&l->query, unmerged_status(l->v, i).state) &&
+		    search_wants(
+			&l->query, unmerged_status(l->ca, l->v, i).state) &&
 		    (l->query.identity.len == 0 ||
 			span_eq(l->query.identity, i->uri)) &&
 		    (l->pod_uid.len == 0 || span_eq(l->pod_uid, i->pod_uid)))
@@ -369,6 +376,7 @@ enum code certs_unmerged(struct exchange *x, struct err *e)
 	bool newest = exchange_query(x, "newest") != NULL;
 	struct unmerged u = {0};
 	struct listing l;
+	struct read r;
 	json_t *o;
 	enum code rc = read_query(&l, x, e);
 
@@ -377,7 +385,10 @@ enum code certs_unmerged(struct exchange *x, struct err *e)
 	if (l.back || l.revocable)
 		return err_set(e, E_INVAL,
 		    "before and revocable do not apply to the journal");
+	if ((rc = read_open(&r, x, e)) != E_OK)
+		return rc;
 	u.cursor = l.at;
+	l.ca = r.ca;
 	l.v = x->view;
 	l.certs = json_array();
 	if (newest)
@@ -385,13 +396,14 @@ enum code certs_unmerged(struct exchange *x, struct err *e)
 	while (rc == E_OK && json_array_size(l.certs) < l.limit &&
 	       (rc = next_unmerged(&l, x->front, &u, e)) == E_OK)
 		if (json_array_append_new(l.certs,
-			unmerged_json(x->view, &u.entry->u.issue)) != 0)
+			unmerged_json(r.ca, x->view, &u.entry->u.issue)) != 0)
 			rc = err_nomem(e);
 	o = json_object();
 	json_set(o, "certs", l.certs);
 	json_set(o, "next",
 	    rc == E_OK && !newest ? json_u64(u.cursor) : json_null());
 	unmerged_end(&u);
+	read_close(&r);
 	if (rc == E_OK || rc == E_NOTFOUND)
 		return json_finish(x, o, e);
 	json_decref(o);
@@ -421,8 +433,8 @@ static enum code add_pems(
 	return rc;
 }
 
-static enum code show(struct exchange *x, const struct ca *ca,
-    const uint8_t serial[CA_SERIAL_LEN], struct err *e)
+static enum code show(const struct ca *ca, const uint8_t serial[CA_SERIAL_LEN],
+    json_t **out, struct err *e)
 {
 	struct wire_memory *mem = NULL;
 	struct ca_entry *en = NULL;
@@ -444,31 +456,25 @@ static enum code show(struct exchange *x, const struct ca *ca,
 		json_set(o, "entry", json_base64(rec.raw));
 		rc = add_pems(o, v, &en->u.issue, e);
 	}
-	if (rc == E_OK)
-		rc = json_finish(x, o, e);
-	else
-		json_decref(o);
+	*out = o;
 	ca_view_unref(v);
 	wire_free(mem);
 	free(en);
 	return rc;
 }
 
-static enum code show_unmerged(
-    struct exchange *x, const uint8_t serial[CA_SERIAL_LEN], struct err *e)
+static enum code show_unmerged(struct exchange *x, const struct ca *ca,
+    const uint8_t serial[CA_SERIAL_LEN], json_t **out, struct err *e)
 {
 	struct unmerged u = {0};
 	enum code rc = unmerged_find(&u, x->front, serial, e);
 
 	if (rc == E_OK) {
-		json_t *o = unmerged_json(x->view, &u.entry->u.issue);
+		json_t *o = unmerged_json(ca, x->view, &u.entry->u.issue);
 
 		json_set(o, "entry", json_base64(buf_span(&u.raw)));
 		rc = add_pems(o, x->view, &u.entry->u.issue, e);
-		if (rc == E_OK)
-			rc = json_finish(x, o, e);
-		else
-			json_decref(o);
+		*out = o;
 	}
 	unmerged_end(&u);
 	return rc;
@@ -497,9 +503,9 @@ static enum code count_unmerged(const struct front *f, const uint8_t *first,
 	return rc == E_NOTFOUND ? E_OK : err_set(e, rc, "%s", why.text);
 }
 
-/* Shows the one certificate from first to last, of the log or the journal. */
+/* *out: the one certificate from first to last, of the log or the journal. */
 static enum code show_among(struct exchange *x, const struct ca *ca,
-    const uint8_t *first, const uint8_t *last, struct err *e)
+    const uint8_t *first, const uint8_t *last, json_t **out, struct err *e)
 {
 	bool whole = memcmp(first, last, CA_SERIAL_LEN) == 0;
 	uint8_t serial[CA_SERIAL_LEN];
@@ -516,9 +522,10 @@ static enum code show_among(struct exchange *x, const struct ca *ca,
 		return err_set(e, E_CONFLICT,
 		    "several serials have this prefix: give more digits");
 	if (logged)
-		return show(x, ca, serial, e);
-	rc = whole || n > 0 ? show_unmerged(x, whole ? first : serial, e)
-			    : E_NOTFOUND;
+		return show(ca, serial, out, e);
+	rc = whole || n > 0
+		 ? show_unmerged(x, ca, whole ? first : serial, out, e)
+		 : E_NOTFOUND;
 	return rc != E_NOTFOUND ? rc
 				: err_set(e, rc,
 				      "no certificate in the log has a serial "
@@ -541,6 +548,7 @@ static bool serial_from(
 enum code certs_show(struct exchange *x, struct err *e)
 {
 	uint8_t first[CA_SERIAL_LEN], last[CA_SERIAL_LEN];
+	json_t *o = NULL;
 	struct read r;
 	enum code rc;
 
@@ -552,7 +560,13 @@ enum code certs_show(struct exchange *x, struct err *e)
 		    2 * CA_SERIAL_LEN, SERIAL_DIGITS_MIN);
 	rc = read_open(&r, x, e);
 	if (rc == E_OK)
-		rc = show_among(x, r.ca, first, last, e);
+		rc = show_among(x, r.ca, first, last, &o, e);
 	read_close(&r);
-	return rc;
+	if (rc != E_OK) {
+		json_decref(o);
+		return rc;
+	}
+	if (json_is_object(json_object_get(o, "revoked")))
+		json_set(o, "enforcement", enforcement_of_cert(x, o));
+	return json_finish(x, o, e);
 }

@@ -37,6 +37,7 @@
 #include "node/kube/token_keys.h"
 #include "node/node.h"
 #include "node/observe/outside.h"
+#include "node/observe/unlisted.h"
 #include "node/offline/offline.h"
 #include "node/raft/dead_leader.h"
 #include "node/raft/heads.h"
@@ -152,6 +153,7 @@ struct node {
 	struct relog *relog; /* NULL: none waits to be logged again */
 	struct offline_state offline;
 	struct merge merge;
+	struct unlisted_watch unlisted;
 	struct offline_crl_logging offline_logging;
 	struct api_cert *api_cert;
 	struct own_address *own_address;

@@ -30,7 +30,7 @@ static bool node_heard(struct node *n, uint64_t id)
 		   clock_mono_ms() - p->heard_ms < NODE_SILENT_MS);
 }
 
-static bool signer_heard(struct node *n, const struct ca_issuer *is)
+bool crl_signer_heard(struct node *n, const struct ca_issuer *is)
 {
 	for (size_t i = 0; i < n->view->nodes_n; i++)
 		if (ca_shared_holds(n->view, is, n->view->nodes[i].id) &&
@@ -54,12 +54,12 @@ static bool due(struct node *n, const struct ca_issuer *is,
 	if (!ca_crl_goes_on(is, now_ms / 1000))
 		return false;
 	if (c == NULL || c->frozen_number == 0)
-		return !ca_is_shared(is) || signer_heard(n, is);
+		return !ca_is_shared(is) || crl_signer_heard(n, is);
 	if (c->dirty_index > c->frozen_index)
 		return now_ms >= ca_crl_next_ms(c);
 	if (c->number != c->frozen_number)
 		return now_ms >= c->frozen_ms + UNSIGNED_MS &&
-		       signer_heard(n, is);
+		       crl_signer_heard(n, is);
 	/* The lifted block's deny rule waits for a completeness statement. */
 	if (c->frozen_index < n->crls.lifted && !ca_is_shared(is) &&
 	    ca_offline_window_s(n->view, is->node) != 0)

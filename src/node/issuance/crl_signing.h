@@ -19,6 +19,8 @@ struct crls {
 	uint64_t lifted; /* index of the last lift that this process applied */
 };
 
+/* Is a node with that issuer's key in reach? */
+bool crl_signer_heard(struct node *n, const struct ca_issuer *is);
 void crl_freeze_due(struct node *n); /* the leader */
 /* A freeze was applied just now: the state is as it fixed it. */
 void crl_frozen(struct node *n, const struct ca_freeze_crl *f);

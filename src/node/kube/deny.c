@@ -269,7 +269,7 @@ static json_t *policy_json(
 	json_set(o, "held", held_json(p, l));
 	if (rule != NULL)
 		json_set(o, "written",
-		    json_boolean(json_object_get(p->plan.in_force, rule)));
+		    json_boolean(deny_rules_refuse(p->plan.in_force, rule)));
 	return o;
 }
 

@@ -95,8 +95,7 @@ static bool tell_offline(const struct front_status *s, char *out, size_t size)
 	else
 		snprintf(out, size,
 		    "no quorum: this node issues offline, and its window "
-		    "closes "
-		    "%s; CRLs do not change until the quorum is back" RUNBOOK,
+		    "closes %s" RUNBOOK,
 		    when);
 	return true;
 }

@@ -468,6 +468,8 @@ static void fill_alarms(struct node *n, struct front_status *out)
 	one_way_alarms(n, out);
 	end_alarms(out);
 	crl_alarms(n, out);
+	if (n->unlisted.alarm[0] != '\0')
+		alarm(out, ALARM_unlisted, "%s", n->unlisted.alarm);
 	shared_alarms(n->view, out);
 	alarm(out, ALARM_token_keys, "%s", n->token_keys.alarm);
 	if (publish_failing(n, text, sizeof(text)))

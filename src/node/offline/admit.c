@@ -189,7 +189,7 @@ enum code offline_sync(struct node *n, struct err *e)
 
 struct revoking {
 	struct span signed_msg;
-	size_t blocks;
+	struct front_journaled did;
 	struct journaled record;
 };
 
@@ -298,15 +298,16 @@ static enum code revoke(struct node *n, void *arg, struct err *e)
 	if (rc == E_OK)
 		rc = keep_revocation(n, r, e);
 	if (rc == E_OK)
-		enforce_now(n);
+		r->did.revoked = enforce_now(n);
 	for (size_t i = 0; rc == E_OK && i < env->commands_n; i++)
-		r->blocks += env->commands[i].u.revoke.by != CA_REVOKE_SERIAL &&
-			     env->commands[i].u.revoke.by != CA_REVOKE_MANY;
+		r->did.blocks +=
+		    env->commands[i].u.revoke.by != CA_REVOKE_SERIAL &&
+		    env->commands[i].u.revoke.by != CA_REVOKE_MANY;
 	return rc;
 }
 
-enum code offline_revoke(
-    void *ctx, struct span signed_msg, size_t *blocks, struct err *e)
+enum code offline_revoke(void *ctx, struct span signed_msg,
+    struct front_journaled *out, struct err *e)
 {
 	struct revoking *r = calloc(1, sizeof(*r));
 	enum code rc;
@@ -315,7 +316,7 @@ enum code offline_revoke(
 		return err_nomem(e);
 	r->signed_msg = signed_msg;
 	rc = inbox_call(ctx, revoke, r, e);
-	*blocks = r->blocks;
+	*out = r->did;
 	wire_free(r->record.mem);
 	buf_free(&r->record.bytes);
 	free(r);

@@ -8,6 +8,7 @@
 #include "node/core/node.h"
 
 #define RETRY_MS 5000
+#define PREVIEW_MS (3600 * 1000ULL) /* to forget expired certificates */
 
 static uint64_t larger(uint64_t a, uint64_t b)
 {
@@ -119,6 +120,8 @@ static void run(struct node *n)
 	enum code rc =
 	    f->due && n->offline.since_ms != 0 ? preview_update(n, &e) : E_OK;
 
+	if (f->due)
+		f->previewed_ms = clock_boot_ms();
 	f->due = rc != E_OK;
 	if (rc == E_OK)
 		rc = update_crls(n, &e);
@@ -129,16 +132,22 @@ static void run(struct node *n)
 	    f->why, sizeof(f->why), "%.199s", rc == E_OK ? "" : e.text);
 }
 
-void enforce_now(struct node *n)
+size_t enforce_now(struct node *n)
 {
 	n->offline.enforcement.due = true;
+	n->offline.preview.added = 0;
 	run(n);
+	return n->offline.preview.added;
 }
 
 void enforce_if_due(struct node *n)
 {
-	const struct enforcement *f = &n->offline.enforcement;
+	struct enforcement *f = &n->offline.enforcement;
 
+	f->due |= n->offline.since_ms != 0 &&
+		  clock_boot_ms() - f->previewed_ms >= PREVIEW_MS;
+	if (n->offline.since_ms == 0 && offline_waiting(n) == 0)
+		preview_clear(n);
 	if (f->retry_ms != 0 ? clock_mono_ms() >= f->retry_ms : f->due)
 		run(n);
 }

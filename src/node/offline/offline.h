@@ -12,6 +12,7 @@
 #include "node/offline/preview.h"
 #include "node/offline/tally.h"
 
+struct front_journaled;
 struct node;
 
 /* Of a revocation in the journal. */
@@ -76,7 +77,7 @@ enum code offline_next(
     void *ctx, uint64_t *cursor, struct buf *entry, struct err *e);
 enum code offline_find(void *ctx, const uint8_t serial[CA_SERIAL_LEN],
     struct buf *entry, struct err *e);
-enum code offline_revoke(
-    void *ctx, struct span signed_msg, size_t *blocks, struct err *e);
+enum code offline_revoke(void *ctx, struct span signed_msg,
+    struct front_journaled *out, struct err *e);
 
 #endif

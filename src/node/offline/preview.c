@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "ca/query/search.h"
 #include "node/core/node.h"
 
 struct trial {
@@ -48,11 +49,15 @@ static enum code collect(struct trial *t, const struct ca *ca, struct err *e)
 	if (t->found.issuers == NULL)
 		return err_nomem(e);
 	for (size_t i = 0; i < v->crls_n && rc == E_OK; i++) {
+		const struct crl_rows had = preview_of(t->n, v->crls[i].issuer);
 		struct previewed *p = &t->found.issuers[t->found.n++];
 
 		memcpy(p->issuer, v->crls[i].issuer, CA_KEY_ID_LEN);
 		rc = ca_revoked_alive(
 		    ca, p->issuer, t->now_ms / 1000, &p->rows.v, &p->rows.n, e);
+		for (size_t k = 0; k < p->rows.n; k++)
+			t->found.added +=
+			    crl_rows_find(&had, p->rows.v[k].serial) == NULL;
 	}
 	return rc;
 }
@@ -123,6 +128,14 @@ struct crl_rows preview_of(
 		if (memcmp(p->issuers[i].issuer, issuer, CA_KEY_ID_LEN) == 0)
 			return p->issuers[i].rows;
 	return (struct crl_rows){0};
+}
+
+void preview_lend(struct node *n, struct ca *ca)
+{
+	pthread_mutex_lock(&n->shared.lock);
+	if (n->offline.preview.n > 0)
+		search_add_journal(ca, preview_revokes, n);
+	pthread_mutex_unlock(&n->shared.lock);
 }
 
 bool preview_revokes(

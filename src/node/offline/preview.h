@@ -6,6 +6,7 @@
 
 #include "ca/model/crl_rows.h"
 
+struct ca;
 struct node;
 
 /* Replaced under the node's shared lock. */
@@ -15,6 +16,7 @@ struct merge_preview {
 		struct crl_rows rows; /* unexpired; also those of the log */
 	} * issuers;
 	size_t n;
+	size_t added; /* rows that the preview before it lacked */
 };
 
 /* Takes time in proportion to the journal, if that has a revocation.
@@ -25,7 +27,10 @@ void preview_clear(struct node *n);
 /* Borrows until the next update. */
 struct crl_rows preview_of(
     const struct node *n, const uint8_t issuer[CA_KEY_ID_LEN]);
-/* The callback of struct front_ops; any thread.  out may be NULL. */
+
+/* The rest is for any thread.  This makes searches of ca count the preview. */
+void preview_lend(struct node *n, struct ca *ca);
+/* out may be NULL. */
 bool preview_revokes(
     void *ctx, const uint8_t serial[CA_SERIAL_LEN], struct ca_revoked *out);
 

@@ -139,7 +139,6 @@ enum code offline_clear(struct node *n, struct err *e)
 	o->merged = 0;
 	o->blocks_n = 0;
 	o->newest_ms = o->revoked_ms = 0;
-	preview_clear(n);
 	tally_clear(&o->tally);
 	return E_OK;
 }

@@ -276,7 +276,9 @@ enum code reads_begin(
 		reads_end(ctx, *token);
 	}
 	rc = wait_turn(ctx, e);
-	return rc == E_OK ? read_written(ctx, ca, token, e) : rc;
+	if (rc == E_OK && (rc = read_written(ctx, ca, token, e)) == E_OK)
+		preview_lend(ctx, *ca);
+	return rc;
 }
 
 void reads_end(void *ctx, void *token)

@@ -86,7 +86,7 @@ function judgeOffline(s) {
   }
   return verdict('warn', 'Issuing offline', `${s.cluster} is issuing offline: no quorum`,
     `${away.length > 0 ? `${areNamed(s, away)} unreachable. ` : ''}Issuance stops at ` +
-    `${minute(s.offline.closes ?? '')} UTC unless the quorum is back. No CRL changes meanwhile.`);
+    `${minute(s.offline.closes ?? '')} UTC unless the quorum is back.`);
 }
 
 /** @param {Status} s */

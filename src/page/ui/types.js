@@ -31,7 +31,11 @@
 
 /**
  * @typedef {{ time: string, reason: string, by?: string[] | null, index?: number | null,
- *   what?: string | null }} Revocation
+ *   what?: string | null, logged?: boolean }} Revocation
+ * @typedef {{ id: number, not_publishing: string | null,
+ *   issuers: { issuer: string, unlisted: number, pending: boolean, why: string | null }[],
+ *   deny_rules?: { policies: { cluster: string, name: string, written?: boolean,
+ *     why: string | null }[] } }} Enforcement
  * @typedef {{ imported?: undefined, index: number | null, time: string, serial: string,
  *   issuer: string, uri: string, dns: string[], ip: string[], emails?: string[], subject?: string,
  *   key: string, door?: string, profile: string, profile_name?: string, not_before: string,
@@ -39,7 +43,7 @@
  *   pod_uid: string, machine: string, agent_name: string, agent_uid: string,
  *   offline: string | null, parent: string | null, sha256: string, outcome: string, state: string,
  *   issuer_revoked: boolean, revoked: Revocation | null, pem?: string,
- *   issuer_pem?: string }} Issued
+ *   issuer_pem?: string, enforcement?: Enforcement | null }} Issued
  * @typedef {{ imported: true, serial: string, sha256: string, subject: string, names: string[],
  *   issuer_name: string, not_before: string, not_after: string, state: string,
  *   revoked: Revocation | null, crl: string | null, source: string, time: string,

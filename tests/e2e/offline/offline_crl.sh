@@ -42,14 +42,25 @@ must "east goes offline" wait_for 15 is_offline east
 must "and issues" issue cart-late east shop cart
 must "and renews" renew one-renewed one east
 must "also west's certificate" renew pay-renewed pay east
-must "a workload is revoked" q revoke shop/cart
+check "a workload is revoked, which only east is said to enforce" json_of \
+	'.enforcement | map([.refuses, .crl.state]) == [[true, "published"], [false, "unknown"]]' revoke shop/cart
+for name in cart cart-late; do
+	check "cert show says so for \"$name\"" json_of \
+		'.state == "revoked" and .revoked.logged == false and .enforcement[0].refuses' cert show "$(serial $name)"
+done
+check "a search finds both" json_of 'length == 2' cert list --revoked
 check "east's CRL lists the logged certificate at once" is_revoked east cart
 check "and the journaled one" is_revoked east cart-late
 check "publish.dir follows" wait_for 5 in_files cart
 must "a serial is revoked" q revoke "$(serial one)"
 check "its journaled renewal is listed" is_revoked east one-renewed
 expect 1 "and is not renewed" 'revoked' renew none one-renewed east
-must "west's certificates are selected" q revoke --issuer west
+must "west's certificates are selected" run revoke --issuer west
+check "east is not said to refuse them" shows 'east: not yet'
+check "with the reason" shows 'no CRL lists 1 revoked certificate of issuer west: only its own node'
+check "which is an alarm" wait_for 10 alarms east 'no CRL lists 1 revoked certificate'
+same "and a metric" 1 "$(metric east revoked_unlisted_certificates)"
+check "another revocation is not blamed for it" json_of '.enforcement[0].refuses' revoke shop/cart
 check "east's renewal of one is listed" is_revoked east pay-renewed
 expect 1 "and west's own is not renewed" 'revoked' renew none pay east
 check "a certificate that nothing covers stays valid" is_valid east kept
@@ -66,6 +77,7 @@ expect 1 "the selection still stops renewals" 'revoked' renew none pay east
 mv east/node/offline-crls.der aside && mkdir east/node/offline-crls.der
 must "a revocation is journaled while the CRL cannot be saved" run revoke shop/disk
 check "a CRL that is not on disk is not published" is_valid east disk
+check "which the command says" shows "CRL: .*offline-crls.der"
 rmdir east/node/offline-crls.der
 check "it is published once the disk works" wait_for 15 is_revoked east disk
 
@@ -76,7 +88,8 @@ check "the log goes on above the offline number" wait_for 15 is_above west east 
 for name in cart cart-late one one-renewed pay pay-renewed disk; do
 	check "west refuses \"$name\"" wait_for 15 is_revoked west $name
 done
-check "and still accepts the other" is_valid west kept
+check "the alarm ends" wait_for 10 alarm_over east "no CRL lists"
+check "west still accepts the other" is_valid west kept
 check "east no longer keeps the file" wait_for 10 test ! -e east/node/offline-crls.der
 
 # ---- Three nodes: the log refuses what one of them accepted ----

@@ -63,8 +63,9 @@ alike "with the certificate that was handed out" "$(cat "$T/cart/leaf.pem")" \
 	"$(q cert show "$(serial cart)" -o pem --server "$(at east)" 2>/dev/null | openssl x509)"
 
 check "a workload is revoked at both nodes" run revoke shop/cart --server "$(at east)"
-check "which is not called revoked" shows '^[^ ]*No certificate is revoked yet'
-check "and no CRL changes" shows 'No CRL changes'
+check "which is not called logged" shows 'journaled, but not logged'
+check "west is said to refuse it" shows 'west: by CRL\.'
+check "because the command has carried east's CRL there" is_revoked west "$T/cart"
 for n in east west; do
 	check "$n is reported" shows "\($n\): journaled it, and has stopped issuing"
 	expect 1 "and has stopped" 'blocked|revoked' issue none $n shop cart
@@ -84,7 +85,7 @@ check "a serial that only west knows" json_of \
 expect 1 "one that nobody knows" 'nothing is revoked or journaled' q revoke "$(printf '%032d' 7)"
 expect 0 "a selection is tried on the journal" '1 certificate would be revoked' \
 	q revoke --namespace pay --dry-run --server "$(at west)"
-expect 0 "and is said to stop nothing" 'stops no issuance or renewal until it is logged' q revoke --namespace pay
+expect 0 "and is said to stop renewals" 'stopped renewing what it covers; 1 certificate is' q revoke --namespace pay
 
 until=$(status_of east '.members[] | select(.cluster == "west").may_issue_until')
 check "west cannot be reached" without west run revoke shop/late
@@ -127,7 +128,8 @@ check "revoke at south alone reaches the log too" run revoke shop/both --server 
 check "which revokes what it has" shows 'shop/both: 1 certificate is revoked'
 check "east applied it" shows 'node 1 \(east\): applied it from the log'
 check "south journaled it" shows 'node 3 \(south\): journaled it, and has stopped'
-check "and its certificates stay valid" shows 'stay valid in every cluster'
+check "east has south's CRL" is_revoked east "$T/both-south"
+check "and south the one that east has logged" is_revoked south "$T/both"
 expect 1 "south has stopped" 'blocked|revoked' issue none south shop both
 must "the block is lifted on the side with the quorum" q revoke shop/both --lift
 check "a serial that the log lacks goes to the journal" json_of \

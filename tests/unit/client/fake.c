@@ -163,7 +163,8 @@ static void answer_route(
 	char head[200];
 
 	pthread_mutex_lock(&f->lock);
-	if (strncmp(in, "POST", 4) == 0) {
+	if (strncmp(in, "POST", 4) == 0 &&
+	    strstr(in, "POST /v1/enforcement") != in) {
 		buf_clear(&f->posted);
 		buf_add(&f->posted, in + body, len - body);
 	}

@@ -186,8 +186,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has been offline for {{ $value | humanizeDuration }}"
           description: >-
-            It has no quorum, and issues to the mesh until its offline window closes. Revocations do
-            not reach its CRLs.
+            It has no quorum, and issues to the mesh until its offline window closes. It gets only the revocations that operators bring to it.
           runbook_url: file:///usr/share/doc/quorate/docs/runbooks/no-quorum.md#diagnosis
 
       - alert: QuorateJournalNotMerged
@@ -399,6 +398,16 @@ groups:
           description: >-
             Proxies in its cluster miss new roots and CRLs. "quorate status" shows the error.
           runbook_url: file:///usr/share/doc/quorate/docs/runbooks/health-checks.md#publishing-to-files-and-kubernetes
+
+      - alert: QuorateRevocationNotEnforced
+        expr: quorate_revoked_unlisted_certificates > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }}: no CRL lists {{ $value }} revoked certificates"
+          description: >-
+            Only a deny rule stops them. "quorate status" names the issuer and the next step.
+          runbook_url: file:///usr/share/doc/quorate/docs/runbooks/health-checks.md#offline-issuance
 
       - alert: QuorateDenyRules
         expr: quorate_deny_rules_alarm > 0

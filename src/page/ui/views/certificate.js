@@ -56,8 +56,8 @@ function requester(c) {
  * @param {Act} [act] in the audit trail, which a holder's own revocation is not
  * @returns {[string, Child][]}
  */
-const revocationFacts = ({ time, reason, by, what, index }, act) => [
-  ['Revoked by', by?.length ? list(by) : 'not recorded'],
+const revocationFacts = ({ time, reason, by, what, index, logged }, act) => [
+  ['Revoked by', by?.length ? list(by) : logged === false ? 'journaled, and not yet logged' : 'not recorded'],
   ['Time', utc(time)],
   ['Reason', reason],
   ['Action', act ? `${capitalize(`${act.kind} ${act.name}`.trim())}: ${act.what}` : what],
@@ -71,8 +71,19 @@ const revocationFacts = ({ time, reason, by, what, index }, act) => [
  */
 function enforcement(c, s) {
   const crl = s.crls.find(one => one.key_id === c.issuer);
-  return crl ? nodesOf(s).map(m => h('div', null, `${nodeName(s, m)}: `, state(crlState(s, crl, m))))
-    : 'Its issuer and that issuer’s CRL have expired.';
+  if (!crl) return 'Its issuer and that issuer’s CRL have expired.';
+  const here = c.enforcement?.issuers.find(one => one.issuer === c.issuer);
+  if (here?.why && !here.pending) return [state(['bad', 'not yet']), h('div', null, `${capitalize(here.why)}.`)];
+  const listed = here?.unlisted === 0 && !s.quorum && !c.enforcement?.not_publishing;
+  return nodesOf(s).map(m => h('div', null, `${nodeName(s, m)}: `,
+    state(listed ? m.id === c.enforcement?.id ? ['good', 'published'] : ['quiet', 'unknown'] : crlState(s, crl, m))));
+}
+
+/** @param {Issued} c */
+function denyRules(c) {
+  const policies = c.enforcement?.deny_rules?.policies.filter(p => p.written !== undefined) ?? [];
+  return policies.length > 0 && policies.map(p => h('div', null, `${p.cluster} (${p.name}): `,
+    state(p.written ? ['good', 'written'] : ['warn', 'none']), !p.written && p.why && ` ${p.why}`));
 }
 
 /**
@@ -163,14 +174,15 @@ export async function certificateView(page) {
       page.setTitle(certificateName(c));
       return [
         summary(c, c.pem && pemButton('Download with issuer', `${c.serial}-chain`, c.pem + c.issuer_pem)),
-        c.revoked && panel('Revocation', facts([...revocationFacts(c.revoked, act), ['CRL', enforcement(c, page.status())]])),
+        c.revoked && panel('Revocation', facts([...revocationFacts(c.revoked, act),
+          ['CRL', enforcement(c, page.status())], ['Deny rule', denyRules(c)]])),
         c.issuer_revoked && panel('Its issuer is revoked', h('p', null, 'That invalidates all of its certificates. ',
           h('a', { href: href('audit', { q: c.issuer }) }, 'See who revoked the issuer'), '.')),
         h('div', { class: 'columns' }, contents(c, h('a', { href: href('hierarchy') }, issuer)), origin(c, proof, page.status())),
       ];
     },
     // A revocation makes a CRL due, whoever asked for it.
-    version: s => String([s.signed_index, s.offline.journaled,
+    version: s => String([s.signed_index, s.offline.journaled, s.offline.revocations, s.quorum, s.alarms.length,
       s.crls.map(crl => [crl.number, nodesOf(s).map(m => crlState(s, crl, m))])]),
   });
 }
