@@ -34,6 +34,7 @@ same "each CRL is the same bytes on three nodes" "root east west south" \
 		paste -sd' ')"
 says "the issuer's lists what is revoked" "^    west +number [0-9]+, [1-9]"
 says "a peer then refuses it" 'error [0-9]+ at 0 depth lookup: certificate revoked'
+says "a revocation takes effect while a node is cut off" 'signed its own CRL without a quorum'
 says "the identity gets no new one, with the reason" 'is revoked .keyCompromise'
 same "the others log what south issued while cut off" "east west" \
 	"$(sed -n 's/^    \([a-z]*\) *logged at index [0-9]*, issued offline at 2.*/\1/p' "$T/demo" |

@@ -326,6 +326,13 @@ serial=$(serial_of "$T/till.pem")
 wait_for 10 leader east >/dev/null || die "east and west have no leader"
 refused 'no certificate in the log' quorate cert show "$serial" --server "$(at east)"
 say "south has synced the record to its journal. The others do not have it yet."
+run quorate revoke "$serial" --server "$(at south)"
+for n in east west south; do
+	quorate crl --issuer south --server "$(at "$n")" 2>/dev/null |
+		openssl crl -noout -text | grep -i "$serial" >/dev/null ||
+		die "the CRL at $n does not list the certificate"
+done
+say "south signed its own CRL without a quorum, and all three nodes publish it."
 run rm cut
 for n in east west; do
 	wait_for 30 fetch "$n" >/dev/null || die "$n does not get the certificate"

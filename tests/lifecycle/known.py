@@ -1,4 +1,4 @@
-"""The known failures: faults of the product that are still to be fixed.
+"""The known failures: faults that are still to be fixed, and those of past releases.
 
 A violation is known if its text matches and the history has the cause.  Delete a row with its
 fault."""
@@ -25,6 +25,14 @@ def crl_replaced(w, c):
     return old is not None and (old.ca, old.partition) != (new.ca, new.partition)
 
 
+def runs_past_release(w):
+    return w.release or any(n.release for n in w.model.nodes)
+
+
+def merged_below_level_8(c):
+    return c.offline and any(r.below_level_8 for r in c.covered_by)
+
+
 def ca_was_rekeyed(w, c):
     own = c.subordinate and c.subordinate.ca
     return own and any(ca is not own and ca.subject == own.subject for ca in w.corporation.cas)
@@ -37,43 +45,48 @@ def has_template(w, template):
 
 KNOWN = [
     Failure(
-        "revoke-claims-too-much",
-        "`revoke` does not say that a certificate stays valid while its issuer's node is away",
+        "old-revoke-claims-too-much",
+        "up to 1.1.0, `revoke` does not say that an absent node's certificates stay valid",
         r"L2: .* stays valid for now, and the command says only",
-        lambda w, r: not w.model.whole(),
+        lambda w, r: runs_past_release(w) and not w.model.whole(),
     ),
     Failure(
-        "revoke-blames-removed-issuer",
-        "`revoke` takes an earlier revocation that no CRL lists for its own, and fails",
+        "old-revoke-blames-removed-issuer",
+        "up to 1.1.0, `revoke` fails because of an earlier revocation that no CRL lists",
         r"L7: `quorate revoke` blames an unrelated issuer",
-        lambda w, _: any(c.covered_by and c.node in w.model.removed for c in w.model.certificates),
+        lambda w, _: (
+            runs_past_release(w)
+            and any(c.covered_by and c.node in w.model.removed for c in w.model.certificates)
+        ),
     ),
     Failure(
-        "merge-misses-block",
-        "the merge misses what one node issued offline after another had journaled its revocation",
+        "old-merge-misses-block",
+        "at level 7, the merge misses what one node issued after another had journaled a block",
         r"L2: .* revoked by .* passes|L8: .* as valid",
-        lambda w, c: c.offline and all(c.time > r.time and r.journaled for r in c.covered_by),
+        lambda w, c: (
+            merged_below_level_8(c) and all(c.time > r.time and r.journaled for r in c.covered_by)
+        ),
     ),
     Failure(
-        "merge-names-no-author",
-        "a certificate that the merge revokes because of `--block-only` has no author",
+        "old-merge-names-no-author",
+        "in 1.1.0, a certificate that the merge revokes because of `--block-only` has no author",
         r"L8: .* says that None revoked",
-        lambda w, c: c.offline and any(r.kind == "block-only" for r in c.covered_by),
+        lambda w, c: runs_past_release(w) and any(r.kind == "block-only" for r in c.covered_by),
     ),
     Failure(
-        "offline-clock-trusted",
-        "a node without a quorum signs, and closes its window, by a clock that has jumped",
+        "old-node-trusts-clock",
+        "an offline node of 1.1.0 signs, and closes its window, by a clock that has jumped",
         r"L5: the new .* does not verify: .*not yet valid|L5: .* is ready with a wrong clock"
         r"|L5: .* has a wrong clock, and says: no quorum, and the offline window has closed",
-        lambda w, _: w.steps[-1].name == "step-clock" and not w.model.whole(),
+        lambda w, _: w.steps[-1].name == "step-clock" and runs_past_release(w),
     ),
     Failure(
-        "offline-clock-lasts",
+        "old-clock-step-lasts",
         "it also dates its API certificate and journal by that clock, and is unusable afterwards",
         r"L[457]: .*(:844[34]: .*not yet valid|clock is behind its own last record)",
         lambda w, _: any(node.clock_stepped_offline for node in w.model.nodes),
         ends_history=True,
-        invited_by=lambda m, s: s.name == "step-clock" and m.node(s.inputs["node"]).away_since,
+        invited_by=lambda m, s: s.name == "step-clock" and m.node(s.inputs["node"]).release,
     ),
     Failure(
         "renewal-drops-crl",

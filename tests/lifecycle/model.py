@@ -39,7 +39,7 @@ class Node:
     starts: int = 0
     cut_in_start: int = 0  # the last of its starts during which a link was cut
     skipped_under: "Root | None" = None  # the root that signed a `log skip` on its disk
-    clock_stepped_offline: bool = False
+    clock_stepped_offline: bool = False  # while it ran a past release
 
 
 @dataclass(eq=False)
@@ -126,6 +126,8 @@ class Revocation:
     logged: bool = False
     time: float = 0
     journaled: bool = False  # there was no quorum at that time
+    below_level_8: bool = False
+    reached: set = field(default_factory=set)  # offline nodes that sign and take CRLs for it
 
 
 class Model:
@@ -192,6 +194,8 @@ class Model:
         for r in [r for r in self.revocations if not r.logged and r.held_by <= set(self.removed)]:
             self.revocations.remove(r)  # it was only in journals that nobody will merge
             for c in self.certificates:
+                if r in c.covered_by and c.node in r.held_by:  # its CRL may have been carried
+                    c.perhaps_by.append(r)
                 c.covered_by = [other for other in c.covered_by if other is not r]
 
     def replicate(self):
@@ -232,6 +236,9 @@ class Model:
 
     def revoke(self, r):
         r.time, r.journaled = self.now(), not self.quorum()
+        r.below_level_8 = not self.finalized
+        if r.journaled and self.finalized:
+            r.reached = {n for n in r.held_by if not n.behind}
         self.revocations.append(r)
         for c in self.certificates:
             if c.leaf.not_after > self.now() and r.covers(c):
@@ -242,13 +249,19 @@ class Model:
         """Whether the CRL that would list this certificate can change now."""
         return c.logged and bool(self.quorum()) and (c.long_lived or c.node in self.quorum())
 
+    def listed_offline(self, c, node):
+        """Its issuer's node and this one were both given a revocation of it without a quorum."""
+        return not c.long_lived and any(
+            {c.node, node} <= r.reached and c.time <= r.time for r in c.covered_by
+        )
+
     def refused(self, c, node):
         """Whether a verifier refuses it with what that node publishes; None allows either."""
         if c.cut_off:
             return None
         if c.subordinate in self.corporate_revoked:
             return True if c.root.anchor == "corporate" else None
-        if node in c.refused_by:
+        if node in c.refused_by or self.listed_offline(c, node):
             return True
         for r in c.covered_by if node in self.quorum() else ():
             if r.logged and (r.kind == "issuer" or self.can_publish(c)):

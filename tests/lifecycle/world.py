@@ -102,7 +102,7 @@ class World:
         """For tests/e2e/skew.c, which has mapped the file."""
         self.changes += 1
         fd = os.open(self.folder / file, os.O_WRONLY | os.O_CREAT)
-        os.write(fd, struct.pack("<q", ahead_s * 10**6))
+        os.write(fd, struct.pack("<qq", ahead_s * 10**6, self.model.ahead_s * 10**6))
         os.close(fd)
 
     # ---- Commands and requests

@@ -20,6 +20,8 @@ def expected_alarms(model):
         yield r"root's rotation"
     if model.root.subordinate in model.corporate_revoked:
         yield r"the corporate CA revoked"
+    if any((c.covered_by or c.perhaps_by) and c.node in model.removed for c in model.certificates):
+        yield r"no CRL lists .* its node was removed"
     if model.independent:
         yield r"unacknowledged action"
 
