@@ -62,6 +62,7 @@ static const char *header_fault(const struct ca_view *v,
     uint64_t now_s)
 {
 	const struct ca_crl *f = &crl->facts;
+	const struct ca_crl *logged = ca_view_crl(v, crl->issuer->key_id);
 
 	if (v->level < CA_LEVEL_1_2)
 		return "it needs feature level 8 (quorate upgrade finalize)";
@@ -70,7 +71,9 @@ static const char *header_fault(const struct ca_view *v,
 	/* The signer's limit.  A higher number would end the issuer's CRLs. */
 	if (f->number > now_s - crl->issuer->not_before_s)
 		return "its number is too high";
-	if (f->this_s > now_s || f->next_s > now_s + CA_CRL_LIFE_S)
+	if ((f->this_s > now_s && f->this_s > logged->frozen_this_s) ||
+	    (f->next_s > now_s + CA_CRL_LIFE_S &&
+		f->next_s > logged->frozen_next_s))
 		return "it is dated in the future; compare the nodes' clocks";
 	if (f->this_s < before->this_s || f->next_s < before->next_s)
 		return "it is dated before the CRL that it would replace";

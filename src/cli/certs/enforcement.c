@@ -11,9 +11,9 @@
 #include "json/json.h"
 
 /* From the best to the worst. */
-enum crl_state { PUBLISHED, PENDING, MISSING, UNKNOWN };
+enum crl_state { PUBLISHED, PENDING, PARTIAL, MISSING, UNKNOWN };
 static const char *const crl_states[] = {
-    "published", "pending", "missing", "unknown"};
+    "published", "pending", "partial", "missing", "unknown"};
 
 struct verdict {
 	enum crl_state state;
@@ -57,16 +57,23 @@ static const json_t *issuer_in(const json_t *answer, const json_t *row)
 	    output_string(row, "issuer"));
 }
 
+static bool is_stuck(const json_t *issuer)
+{
+	return output_number(issuer, "unlisted") > 0 &&
+	       !is_true(issuer, "pending");
+}
+
 /* Of the nodes that have the revocation, the one that knows most of this
- * issuer's certificates: its own if that is offline, or else the furthest in
- * the log.  NULL: there is none. */
+ * issuer's certificates: its own if that is offline or stuck, or else the
+ * furthest in the log.  NULL: there is none. */
 static const json_t *best_informed(const struct session *s,
     const struct enforcement_query *q, const json_t *own, const json_t *row)
 {
 	const json_t *best = answer_of(s, output_number(row, "node")), *other;
 	size_t i;
 
-	if (knows(s, q, best) && !is_true(best, "quorum"))
+	if (knows(s, q, best) &&
+	    (!is_true(best, "quorum") || is_stuck(issuer_in(best, row))))
 		return best;
 	best = knows(s, q, own) ? own : NULL;
 	json_array_foreach(s->reports, i, other)
@@ -93,6 +100,11 @@ static struct verdict judge_issuer(const struct session *s,
 		err_set(&v.why, E_UNAVAILABLE,
 		    "no node that has the revocation answered; check with "
 		    "`quorate cert show`");
+	} else if (known == NULL) {
+		err_set(&v.why, E_UNAVAILABLE,
+		    "its node still trusts issuer %.70s, which has ended; "
+		    "restore the quorum",
+		    output_string(row, "name"));
 	} else if (output_number(known, "unlisted") > 0) {
 		v.state =
 		    linked && is_true(known, "pending") ? PENDING : MISSING;
@@ -108,6 +120,13 @@ static struct verdict judge_issuer(const struct session *s,
 		    : linked
 			? "the log is bringing it"
 			: "restore the quorum, or use `quorate crl upload`");
+	} else if (q->sent && is_true(known, "open") &&
+		   !knows(s, q, answer_of(s, output_number(row, "node")))) {
+		v.state = PARTIAL;
+		err_set(&v.why, E_UNAVAILABLE,
+		    "the node of issuer %.70s may have issued more offline; if "
+		    "it runs, take the revocation there",
+		    output_string(row, "name"));
 	} else {
 		v.state = PUBLISHED;
 	}
@@ -130,10 +149,10 @@ static struct verdict judge_node(
 		worst.state = MISSING;
 		err_set(&worst.why, E_IO, "%s",
 		    output_string(own, "not_publishing"));
-	} else if (is_true(own, "revoking")) {
+	} else if (is_true(own, "busy")) {
 		worst.state = PENDING;
 		err_set(&worst.why, E_UNAVAILABLE,
-		    "certificates are still being revoked");
+		    "its node is still revoking, or writing the CRLs");
 	}
 	json_array_foreach(json_object_get(own, "issuers"), i, row)
 	{
@@ -279,6 +298,8 @@ static const char *summary(const json_t *crl, const json_t *deny)
 						   : "by deny rule";
 	if (has_state(crl, "published"))
 		return "by CRL";
+	if (has_state(crl, "partial"))
+		return "by CRL, but only the known certificates";
 	if (has_state(crl, "pending"))
 		return "by CRL in a few seconds";
 	return has_state(crl, "unknown") ? "not known" : "not yet";

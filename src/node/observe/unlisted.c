@@ -46,19 +46,19 @@ static enum code count(struct node *n, struct question *q,
 	const struct crl_rows journaled = preview_of(n, c->issuer);
 	struct crl_rows revoked = {0}, listed = {0};
 	struct ca_offline_crl held;
+	bool holds = offline_crls_find(n, c->issuer, &held);
 	enum code rc;
 
 	*out = 0;
-	if (c->dirty_index <= c->content_index && journaled.n == 0)
+	if (c->dirty_index <= c->content_index && journaled.n == 0 && !holds)
 		return E_OK;
 	rc = ca_revoked_alive(n->ca, c->issuer, own_clock_steady_ms(n) / 1000,
 	    &revoked.v, &revoked.n, e);
 	if (rc == E_OK)
 		rc = crl_rows_add(&revoked, &journaled, e);
 	if (rc == E_OK)
-		rc = offline_crls_find(n, c->issuer, &held)
-			 ? ca_crl_add_entries(n->ca, held.tbs, &listed, e)
-			 : ca_crl_add_signed(n->ca, c, &listed, e);
+		rc = holds ? ca_crl_add_entries(n->ca, held.tbs, &listed, e)
+			   : ca_crl_add_signed(n->ca, c, &listed, e);
 	for (size_t i = 0; i < revoked.n && rc == E_OK; i++)
 		*out += crl_rows_find(&listed, revoked.v[i].serial) == NULL &&
 			is_meant(n, q, revoked.v[i].serial);
@@ -86,11 +86,25 @@ static bool has_quorum(const struct node *n)
 	return n->leader != 0 && n->offline.since_ms == 0;
 }
 
+/* Why this node does not sign that issuer's CRL; or empty. */
+static const char *own_fault(const struct node *n, const struct ca_issuer *is)
+{
+	if (is->node != n->id)
+		return "";
+	if (!has_quorum(n))
+		return n->offline.enforcement.why;
+	return n->offline.lost[0] != '\0'
+		   ? "its node's journal is damaged, so revoke the issuer "
+		     "(quorate issuer revoke)"
+		   : n->clock.off;
+}
+
 static bool is_pending(struct node *n, const struct ca_issuer *is)
 {
 	const struct ca_node *owner = ca_view_node(n->view, is->node);
 
 	return has_quorum(n) && crl_signer_heard(n, is) &&
+	       own_fault(n, is)[0] == '\0' &&
 	       (owner == NULL || !owner->removed);
 }
 
@@ -103,8 +117,8 @@ static const char *cause(struct node *n, const struct ca_issuer *is)
 	if (owner != NULL && owner->removed)
 		return "its node was removed, so revoke the issuer (quorate "
 		       "issuer revoke)";
-	if (is->node == n->id && n->offline.enforcement.why[0] != '\0')
-		return n->offline.enforcement.why;
+	if (own_fault(n, is)[0] != '\0')
+		return own_fault(n, is);
 	if (is->node == n->id || (owner == NULL && !has_quorum(n)))
 		return "that CRL needs a quorum, so restore it";
 	return has_quorum(n) ? "its node is not reachable, so bring that back, "
@@ -164,6 +178,43 @@ void unlisted_check(struct node *n)
 
 /* ---- For one revocation ---- */
 
+/* May its node have issued certificates that this one does not know? */
+static bool is_open(struct node *n, const struct ca_issuer *is)
+{
+	const struct ca_node *owner = ca_view_node(n->view, is->node);
+
+	return owner != NULL && !owner->removed && owner->id != n->id &&
+	       !is_pending(n, is) &&
+	       ca_offline_window_s(n->view, owner->id) != 0;
+}
+
+static bool is_busy(struct node *n)
+{
+	for (size_t i = 0; i < n->view->crls_n; i++)
+		if (n->view->crls[i].signed_index > publish_upto(n))
+			return true;
+	return ca_revoking(n->ca, NULL) == E_OK;
+}
+
+static json_t *not_publishing(struct node *n)
+{
+	struct buf roots = {0}, crls = {0};
+	struct span rest, first;
+	char why[400];
+	bool fails = publish_failing(n, why, sizeof(why));
+
+	publish_lacking(n, &roots, &crls);
+	rest = buf_span(&crls);
+	if (!fails && (fails = span_line(&rest, &first)))
+		(void)snprintf(why, sizeof(why),
+		    "not every namespace gets the CRLs (%.*s); see "
+		    "docs/how-to/trust-distribution.md",
+		    SPAN_ARG(first));
+	buf_free(&roots);
+	buf_free(&crls);
+	return fails ? json_span(span_str(why)) : json_null();
+}
+
 static enum code add_issuer(struct node *n, struct question *q,
     const struct ca_crl *c, json_t *rows, struct err *e)
 {
@@ -187,6 +238,7 @@ static enum code add_issuer(struct node *n, struct question *q,
 							    : c->number));
 	json_set(o, "unlisted", json_u64(some));
 	json_set(o, "pending", json_boolean(some > 0 && is_pending(n, is)));
+	json_set(o, "open", json_boolean(is_open(n, is)));
 	json_set(o, "why", some > 0 ? json_span(span_str(why)) : json_null());
 	return json_array_append_new(rows, o) != 0 || json_failed(o)
 		   ? err_nomem(e)
@@ -196,7 +248,6 @@ static enum code add_issuer(struct node *n, struct question *q,
 static enum code answer(struct node *n, void *arg, struct err *e)
 {
 	struct question *q = arg;
-	char why[400];
 	json_t *rows;
 	enum code rc = E_OK;
 
@@ -214,12 +265,9 @@ static enum code answer(struct node *n, void *arg, struct err *e)
 	json_set(q->out, "cluster", json_string(n->datadir.config.cluster));
 	json_set(q->out, "applied", json_u64(ca_applied(n->ca)));
 	json_set(q->out, "quorum", json_boolean(has_quorum(n)));
-	json_set(q->out, "revoking",
-	    json_boolean(has_quorum(n) && ca_revoking(n->ca, NULL) == E_OK));
+	json_set(q->out, "busy", json_boolean(has_quorum(n) && is_busy(n)));
 	json_set(q->out, "issuers", rows);
-	json_set(q->out, "not_publishing",
-	    publish_failing(n, why, sizeof(why)) ? json_span(span_str(why))
-						 : json_null());
+	json_set(q->out, "not_publishing", not_publishing(n));
 	return rc;
 }
 

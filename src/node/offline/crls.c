@@ -71,6 +71,11 @@ static struct span kept_for(const struct node *n, const struct ca_crl *logged)
 
 	if (!ca_crl_counts(n->view, logged, ca_time_ms(n->ca) / 1000))
 		return SPAN_EMPTY;
+	/* An honest node signs through the log only after its offline CRL is
+	 * logged.  A high number must not hide the later CRLs of another. */
+	if (newer && held.issuer->node != n->id &&
+	    logged->this_s > held.facts.this_s)
+		return SPAN_EMPTY;
 	return newer || logged->signed_index > store_durable_applied(n->store)
 		   ? held.der
 		   : SPAN_EMPTY;

@@ -102,13 +102,17 @@ static enum code update_crls(struct node *n, struct err *e)
 	uint64_t now_s = own_clock_steady_ms(n) / 1000;
 	enum code rc = save_signed(n, e);
 
-	for (size_t i = 0; i < n->view->crls_n && rc == E_OK; i++) {
+	for (size_t i = 0;
+	     i < n->view->crls_n && n->offline.enforcement.unsaved.len == 0;
+	     i++) {
 		const struct ca_crl *c = &n->view->crls[i];
 		const struct ca_issuer *is = ca_view_issuer(n->view, c->issuer);
+		struct err why = {0};
 
 		if (is != NULL && is->node == n->id && c->number != 0 &&
-		    ca_crl_goes_on(is, now_s))
-			rc = update_crl(n, is, c, e);
+		    ca_crl_goes_on(is, now_s) &&
+		    update_crl(n, is, c, &why) != E_OK)
+			rc = err_set(e, why.code, "%s", why.text);
 	}
 	return rc;
 }
@@ -120,8 +124,10 @@ static void run(struct node *n)
 	enum code rc =
 	    f->due && n->offline.since_ms != 0 ? preview_update(n, &e) : E_OK;
 
-	if (f->due)
-		f->previewed_ms = clock_boot_ms();
+	if (f->due) {
+		f->previewed_ms = clock_unix_ms();
+		f->previewed_index = ca_applied(n->ca);
+	}
 	f->due = rc != E_OK;
 	if (rc == E_OK)
 		rc = update_crls(n, &e);
@@ -140,12 +146,21 @@ size_t enforce_now(struct node *n)
 	return n->offline.preview.added;
 }
 
+/* Also after the clock went back.  A node that is catching up will merge soon.
+ */
+static bool is_outdated(const struct node *n)
+{
+	const struct enforcement *f = &n->offline.enforcement;
+
+	return clock_unix_ms() - f->previewed_ms >= PREVIEW_MS ||
+	       (n->leader == 0 && ca_applied(n->ca) != f->previewed_index);
+}
+
 void enforce_if_due(struct node *n)
 {
 	struct enforcement *f = &n->offline.enforcement;
 
-	f->due |= n->offline.since_ms != 0 &&
-		  clock_boot_ms() - f->previewed_ms >= PREVIEW_MS;
+	f->due |= n->offline.since_ms != 0 && is_outdated(n);
 	if (n->offline.since_ms == 0 && offline_waiting(n) == 0)
 		preview_clear(n);
 	if (f->retry_ms != 0 ? clock_mono_ms() >= f->retry_ms : f->due)

@@ -42,8 +42,8 @@ must "east goes offline" wait_for 15 is_offline east
 must "and issues" issue cart-late east shop cart
 must "and renews" renew one-renewed one east
 must "also west's certificate" renew pay-renewed pay east
-check "a workload is revoked, which only east is said to enforce" json_of \
-	'.enforcement | map([.refuses, .crl.state]) == [[true, "published"], [false, "unknown"]]' revoke shop/cart
+check "a workload is revoked, but not what west may have issued" json_of \
+	'.enforcement | map([.refuses, .crl.state]) == [[false, "partial"], [false, "unknown"]]' revoke shop/cart
 for name in cart cart-late; do
 	check "cert show says so for \"$name\"" json_of \
 		'.state == "revoked" and .revoked.logged == false and .enforcement[0].refuses' cert show "$(serial $name)"
@@ -60,7 +60,7 @@ check "east is not said to refuse them" shows 'east: not yet'
 check "with the reason" shows 'no CRL lists 1 revoked certificate of issuer west: only its own node'
 check "which is an alarm" wait_for 10 alarms east 'no CRL lists 1 revoked certificate'
 same "and a metric" 1 "$(metric east revoked_unlisted_certificates)"
-check "another revocation is not blamed for it" json_of '.enforcement[0].refuses' revoke shop/cart
+check "another revocation is not blamed for it" json_of '.enforcement[0].crl.state == "partial"' revoke shop/cart
 check "east's renewal of one is listed" is_revoked east pay-renewed
 expect 1 "and west's own is not renewed" 'revoked' renew none pay east
 check "a certificate that nothing covers stays valid" is_valid east kept

@@ -207,6 +207,18 @@ TEST(one_that_could_harm_the_mesh_is_refused)
 	OFFLINE(list_unknown(CA_OFFLINE_CRL_ROWS_MAX), CA_OK, "");
 }
 
+TEST(the_frozen_dates_pass_by_a_clock_that_is_behind)
+{
+	struct ca_offline_crl crl;
+
+	begin();
+	en = signed_draft();
+	MUST(ca_offline_crl_read(
+	    &w.ca->crypto, view(), en->u.offline_crl, now_s(), &crl, &err));
+	MUST(ca_offline_crl_judge(
+	    w.ca, view(), &crl, NULL, now_s() - HOUR_S, &err));
+}
+
 TEST(it_needs_a_window_and_a_current_issuer)
 {
 	set_window(0);
