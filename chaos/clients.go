@@ -8,7 +8,6 @@ import (
 	"cmp"
 	"context"
 	crand "crypto/rand"
-	"crypto/sha256"
 	"crypto/x509"
 	"encoding/base64"
 	"encoding/hex"
@@ -206,7 +205,7 @@ func (r Record) state() int64 {
 	switch {
 	case r.Index == 0: // unknown, or only in that node's journal
 		return absent
-	case r.Revoked != nil:
+	case r.revokedInLog():
 		return revoked
 	}
 	return issued
@@ -235,33 +234,17 @@ func (b *books) sawTree(n *node, t tlog.Tree, digest string) {
 	}
 }
 
-func (b *books) sawCRLs(n *node, text []byte) {
-	all := blocks(text)
-	if len(all) == 0 || len(all) != bytes.Count(text, []byte("-----BEGIN")) {
-		b.incident("%s shows CRLs that are not whole", n.name)
-	}
-	for _, der := range all {
-		if !b.isNew(sha256.Sum256(der)) {
-			continue
-		}
-		if c, err := x509.ParseRevocationList(der); err != nil {
-			b.incident("a CRL of %s: %v", n.name, err)
-		} else {
-			note(b, &b.CRLs, CRL{hex.EncodeToString(c.AuthorityKeyId), c.Number.String(), sha256.Sum256(c.RawTBSRevocationList)})
-		}
-	}
-}
-
 func (w *world) readCRLs() error {
 	n := pick(w.nodes)
+	id := n.id.Load()
 	if text, err := os.ReadFile(path(n.name + ".published/ca-crl.pem")); err == nil {
-		w.books.sawCRLs(n, text)
+		w.books.sawCRLs(n, id, "publish.dir", text)
 	}
 	text, err := w.fetch(n.plain("/crl.pem"))
 	if err != nil {
 		return err
 	}
-	w.books.sawCRLs(n, text)
+	w.books.sawCRLs(n, id, "/crl.pem", text)
 	text, err = w.fetch(n.plain("/bundle.pem"))
 	for _, root := range blocks(text) {
 		if w.books.isNew(string(root)) {

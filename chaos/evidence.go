@@ -31,6 +31,7 @@ type Evidence struct {
 	Window      time.Duration // 0: no node may issue offline
 	Statements  []Statement   // each that a view had, once
 	Revocations []Revocation
+	Showings    []Showing // in the order of the reads
 	LostNodes   []uint64
 
 	// In the end
@@ -96,8 +97,23 @@ type Head struct {
 }
 
 type CRL struct {
-	Issuer, Number string
-	Content        [32]byte
+	Issuer     string
+	Number     int64
+	Content    [32]byte
+	ThisUpdate time.Time
+	Serials    []string
+}
+
+// An Outlet is one place where a node shows an issuer's CRL.
+type Outlet struct {
+	Node          uint64
+	Where, Issuer string
+}
+
+type Showing struct {
+	Outlet
+	Number int64
+	At     time.Duration
 }
 
 type Issuer struct {
@@ -108,9 +124,19 @@ type Issuer struct {
 type Record struct {
 	Index                       int64
 	Serial, SHA256, Issuer, URI string
-	Revoked                     *struct{ Time time.Time }
+	Revoked                     *Revoked
 	Offline                     *time.Time // when it was issued, if that was without a quorum
 	NotAfter                    time.Time  `json:"not_after"`
+}
+
+type Revoked struct {
+	Time   time.Time
+	Logged *bool // false: only the answering node's journal has the revocation
+}
+
+// revokedInLog ignores a journaled revocation, which other nodes do not show and a lost disk undoes.
+func (r Record) revokedInLog() bool {
+	return r.Revoked != nil && (r.Revoked.Logged == nil || *r.Revoked.Logged)
 }
 
 // Final is what a node has when all is over.

@@ -31,7 +31,7 @@ func (w *world) gather() {
 		if err := cmp.Or(w.readLog(n, &b.Finals[i]), within(*patience, func() error { return w.readView(n) })); err != nil {
 			b.incident("%s does not show its state: %v", n.name, err)
 		}
-		b.sawCRLs(n, b.Finals[i].CRLs)
+		b.sawCRLs(n, n.id.Load(), "/crl.pem", b.Finals[i].CRLs)
 		w.readEvents(n)
 		w.readStatements(n)
 	}

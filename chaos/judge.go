@@ -22,7 +22,7 @@ var rules = map[string]func(*Evidence, complaint){
 	"logged":       heldIsLogged,
 	"once":         noSerialTwice,
 	"identity":     namesAreProven,
-	"crl-number":   oneContentEach,
+	"crl-number":   crlsOnlyAdvance,
 	"revoked":      crlsAreExact,
 	"heads":        headsAgree,
 	"equal":        allEqual,
@@ -133,17 +133,8 @@ func namesAreProven(e *Evidence, broken complaint) {
 	}
 }
 
-func oneContentEach(e *Evidence, broken complaint) {
-	first := map[string]CRL{}
-	for _, c := range e.CRLs {
-		if had, there := first[c.Issuer+c.Number]; there && had != c {
-			broken("CRL %s of %s has two contents", c.Number, c.Issuer)
-		}
-		first[c.Issuer+c.Number] = c
-	}
-}
-
 // A lost node's issuer signs no more: its last CRL may lack what was revoked during the fault before.
+// If that is an offline CRL, it may also list what only the lost journal revoked (ADR 88).
 func crlsAreExact(e *Evidence, broken complaint) {
 	listed := map[string]bool{}
 	for _, der := range blocks(e.Finals[0].CRLs) {
@@ -158,7 +149,10 @@ func crlsAreExact(e *Evidence, broken complaint) {
 	}
 	for _, r := range e.Finals[0].Log {
 		on, lost := listed[r.Issuer+r.Serial], e.Issuers[r.Issuer].Lost
-		if on != (r.Revoked != nil) && (on || lost.IsZero() || lost.Sub(r.Revoked.Time) > persistence) {
+		if on && !r.revokedInLog() && !lost.IsZero() && e.mayBeJournaled(r) {
+			continue
+		}
+		if on != r.revokedInLog() && (on || lost.IsZero() || lost.Sub(r.Revoked.Time) > persistence) {
 			broken("%s: on its CRL %v, revoked in the log %v", r.Serial, on, !on)
 		}
 	}

@@ -37,7 +37,7 @@ func (e *Evidence) accuse(by string) (*Held, *Record, *Revocation) {
 	return h, r, &e.Revocations[len(e.Revocations)-1]
 }
 
-func (r *Record) revoke() { r.Revoked = &struct{ Time time.Time }{} }
+func (r *Record) revoke() { r.Revoked = &Revoked{} }
 
 var offlineErrors = []plantedError{
 	{"logged", "the merge drops a record", func(e *Evidence) {
@@ -97,11 +97,37 @@ var offlineErrors = []plantedError{
 	}},
 	{"covered", "a renewal outlives its revoked parent", func(e *Evidence) {
 		h, _, _ := e.accuse(bySerial)
-		h.Parent = e.Finals[0].Log[slices.IndexFunc(e.Finals[0].Log, func(r Record) bool { return r.Revoked != nil })].Serial
+		h.Parent = e.Finals[0].Log[slices.IndexFunc(e.Finals[0].Log, func(r Record) bool { return r.revokedInLog() })].Serial
 	}},
 	{"revoked", "a late revocation is on no CRL", func(e *Evidence) {
 		_, r, _ := e.accuse(byIdentity)
 		r.revoke()
+	}},
+	{"covered", "a revocation stays in a journal", func(e *Evidence) {
+		_, r, _ := e.accuse(byIdentity)
+		r.Revoked = &Revoked{Logged: new(bool)}
+	}},
+	{"revoked", "a lost node's CRL lists what nobody revoked", func(e *Evidence) {
+		e.History, e.Revocations = nil, nil
+		for i, r := range e.Finals[0].Log {
+			e.Finals[0].Log[i].Revoked = nil
+			if is, there := e.Issuers[r.Issuer]; there {
+				e.Issuers[r.Issuer] = Issuer{is.Cert, e.Began}
+			}
+		}
+	}},
+	{"crl-number", "a later CRL drops an unexpired serial", func(e *Evidence) {
+		log := e.Finals[0].bySerial()
+		c := e.CRLs[slices.IndexFunc(e.CRLs, func(c CRL) bool {
+			return slices.ContainsFunc(c.Serials, func(s string) bool { return log[s].Index != 0 })
+		})]
+		c.Number, c.Serials = 1<<40, nil
+		e.CRLs = append(e.CRLs, c)
+	}},
+	{"crl-number", "a node goes back to an earlier CRL", func(e *Evidence) {
+		s := e.Showings[len(e.Showings)-1]
+		s.Number--
+		e.Showings = append(e.Showings, s)
 	}},
 	{"stopped", "a node issues after it confirmed a block", func(e *Evidence) {
 		h, _, v := e.accuse(byIdentity)

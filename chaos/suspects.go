@@ -132,8 +132,9 @@ func (s *suspect) revoke(r *Revocation) error {
 	r.From = now()
 	d, err := s.deliver(target...)
 	_, r.Refused = err.(refusal)
-	r.Until, r.Logged = now(), d.Logged
+	r.Until, r.Logged, r.Unanswered = now(), d.Logged, len(d.Nodes) == 0 && !d.Logged
 	for _, n := range d.Nodes {
+		r.Unanswered = r.Unanswered || n.Outcome == "unknown"
 		if n.Outcome == "journaled" {
 			r.Journaled = append(r.Journaled, n.ID)
 		}

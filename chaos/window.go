@@ -46,6 +46,7 @@ type Revocation struct {
 	Identity, By, Serial string
 	From, Until          time.Duration
 	Logged, Refused      bool
+	Unanswered           bool     // a node may have received it after Until, which widens a selection (ADR 87)
 	Journaled, InForce   []uint64 // nodes
 	Lift                 *Lift    // nil: there was none, or it was refused
 }
@@ -195,7 +196,30 @@ func (e *Evidence) covers(r Revocation, h Held) (must, mustNot bool) {
 		return timed && sure && h.Until < r.Lift.From, timed && r.Lift.Accepted && h.From > r.Lift.Until
 	}
 	timed := sure && e.clocksRight(min(h.From, r.From), max(h.Until, r.Until))
-	return timed && h.Until < r.From, timed && h.From > r.Until
+	return timed && h.Until < r.From, timed && !r.Unanswered && h.From > r.Until
+}
+
+// mayBeJournaled: a journal may have held a revocation that covers the certificate.
+func (e *Evidence) mayBeJournaled(c Record) bool {
+	may := slices.ContainsFunc(e.History, func(op Operation) bool {
+		return op.Unknown && (op.Object == "serial "+c.Serial || op.Object == "identity "+c.URI)
+	})
+	for _, r := range e.Revocations {
+		if r.Identity == c.URI && !r.Refused && (len(r.Journaled) > 0 || r.Unanswered) {
+			may = may || e.mayCover(r, c.Serial)
+		}
+	}
+	return may && e.Window > 0
+}
+
+// mayCover follows renewals.  Of a certificate that reached no client, nothing can be excluded.
+func (e *Evidence) mayCover(r Revocation, serial string) bool {
+	i := slices.IndexFunc(e.Held, func(h Held) bool { return h.Serial == serial })
+	if i < 0 {
+		return true
+	}
+	_, mustNot := e.covers(r, e.Held[i])
+	return !mustNot || e.Held[i].Parent != "" && e.mayCover(r, e.Held[i].Parent)
 }
 
 // eachSuspect visits the suspects' certificates.
@@ -217,10 +241,10 @@ func coveredAreRevoked(e *Evidence, broken complaint) {
 	e.eachSuspect(func(r Revocation, h Held) {
 		record, logged := log[h.Serial]
 		must, mustNot := e.covers(r, h)
-		if log[h.Parent].Revoked != nil {
+		if log[h.Parent].revokedInLog() {
 			must, mustNot = true, false
 		}
-		if is := record.Revoked != nil; logged && (must && !is || mustNot && is) {
+		if is := record.revokedInLog(); logged && (must && !is || mustNot && is) {
 			broken("%s (given at %.1f s, offline %v, parent %q) is revoked: %v; the revocation: %+v, lifted: %+v",
 				h.Serial, h.Until.Seconds(), record.Offline != nil, h.Parent, is, r, r.Lift)
 		}
@@ -255,7 +279,7 @@ func (e *Evidence) offlineCounts() map[string]int {
 		r, logged := log[h.Serial]
 		add("certificates issued offline", r.Offline != nil)
 		add("of those, renewals", r.Offline != nil && h.Parent != "")
-		add("of those, revoked", r.Offline != nil && r.Revoked != nil)
+		add("of those, revoked", r.Offline != nil && r.revokedInLog())
 		add("certificates in gaps", !logged)
 	}
 	for _, r := range e.Revocations {

@@ -232,6 +232,7 @@ func (w *world) replace(n *node) error {
 	id := n.id.Load()
 	w.lost.Store(id, time.Now())
 	note(&w.books, &w.books.LostNodes, id)
+	need(os.RemoveAll(path(n.name + ".published/ca-crl.pem"))) // its successor may lack an offline CRL
 	if *size == 2 {
 		if err := w.recoverWithout(n); err != nil {
 			return err
