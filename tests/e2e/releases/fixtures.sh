@@ -36,6 +36,9 @@ archive=$native
 as_reported() { # name command...: it prints all that the release printed
 	local lost wording=(.)
 	[ "$version" != 1.0.0 ] || wording=(-f "$ROOT/tests/releases/reworded.jq")
+	# 1.1.0 called a certificate valid although its node had journaled its revocation.
+	[ "$version $1" != "1.1.0 west" ] ||
+		wording=('(.journal[] | select(.uri | endswith("/till"))) |= (del(.revoked) | .state = "revoked")')
 	"${@:2}" >"$T/now.json" && [ -s "$T/now.json" ] &&
 		jq "${wording[@]}" "reported/$1.json" >"$T/then.json" &&
 		lost=$(jq -r --slurpfile old "$T/then.json" \
