@@ -107,6 +107,7 @@ check "east does not" is_valid east refused
 must "an operator takes south's CRL" q crl --issuer south --server "$(at south)" --out south.pem
 check "and uploads it to east" q crl upload south.pem --server "$(at east)"
 check "west gets it through the log" wait_for 10 is_revoked west refused
+expect 1 "and does not renew it" 'listed it on a CRL' renew none refused west
 signed=$(number south south)
 must "the link heals" heal
 check "the log refuses the revocation" wait_for 10 alarms south 'the log refused a revocation'
