@@ -50,8 +50,9 @@ enum code ca_offline_crl_read(const struct ca_crypto *crypto,
 			der, is->cert, &out->facts, &out->tbs, &why))
 			return E_OK;
 	}
-	return err_set(
+	(void)err_set(
 	    e, E_NOTFOUND, "no current issuer of a node signed this CRL");
+	return E_NOTFOUND;
 }
 
 /* ---- May it be published? ---- */

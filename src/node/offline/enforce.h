@@ -11,7 +11,7 @@ struct enforcement {
 	bool due;          /* more may be revoked than at the last run */
 	uint64_t retry_ms; /* monotonic; after a failure */
 	uint64_t previewed_ms, previewed_index; /* Unix time; log index */
-	char why[200];     /* the last run failed; or empty */
+	char why[200]; /* the last run failed; or empty */
 	/* Signed, and neither on disk nor published.  The signer will not sign
 	 * its number again. */
 	struct buf unsaved;

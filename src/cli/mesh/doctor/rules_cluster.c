@@ -151,8 +151,8 @@ void cluster_check_deny_rules(struct exam *x)
 	static const struct check misplaced = {"deny-rules", SEVERITY_PROBLEM,
 	    ENFORCED_YES, false, "Move them, and delete the old policies."};
 	const struct config *c = &x->f->node.config;
-	const char *root = x->root_namespace[0] != '\0' ? x->root_namespace
-							: x->m->kubectl.ns;
+	const char *root =
+	    x->root_namespace[0] != '\0' ? x->root_namespace : x->m->kubectl.ns;
 	struct buf b = {0};
 	bool on = false;
 

@@ -182,7 +182,7 @@ export async function certificateView(page) {
       ];
     },
     // A revocation makes a CRL due, whoever asked for it.
-    version: s => String([s.signed_index, s.offline.journaled, s.offline.revocations, s.quorum, s.alarms.length,
+    version: s => String([s.signed_index, s.offline.journaled, s.offline.revocations, s.quorum,
       s.crls.map(crl => [crl.number, nodesOf(s).map(m => crlState(s, crl, m))])]),
   });
 }
