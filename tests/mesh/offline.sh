@@ -87,7 +87,7 @@ pod_certificate_issued() { # request
 }
 has_subscribed() { # address: its Envoy has roots and CRLs from a node
 	ip netns exec "pod-$1" curl -sS 'http://127.0.0.1:15000/config_dump?resource=dynamic_active_secrets' |
-		holds '.configs[] | select(.name == "ROOTCA") | .version_info | test("^[0-9]+$")'
+		holds '.configs[] | select(.name == "ROOTCA") | .version_info | test("^[0-9]+([.][0-9]+)?$")'
 }
 primary_asked_for_cart() {
 	request "$T/cart" "$T/tokens/cart" --server "$(at primary)" 2>&1
