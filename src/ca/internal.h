@@ -50,8 +50,8 @@ struct ca {
 	bool keeps;           /* no more are, now */
 	uint64_t last_run;    /* of leaves, in the rows that were restored */
 	/* Only for searches; see search_add_journal. */
-	bool (*journal_revokes)(void *ctx, const uint8_t serial[CA_SERIAL_LEN],
-	    struct ca_revoked *out);
+	bool (*journal_revokes)(void *ctx, const uint8_t *issuer,
+	    const uint8_t serial[CA_SERIAL_LEN], struct ca_revoked *out);
 	void *journal;
 	/* during one apply */
 	struct sha256 effect;

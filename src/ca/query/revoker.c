@@ -10,6 +10,7 @@
 #define ACTS_MAX 20000
 #define ANCESTORS_MAX 200000
 #define RECORDS_MAX 50000
+#define MERGE_MS (3600 * 1000ULL) /* from a refusal to its node's next CRL */
 
 /* An offline node may have put a certificate on its CRL by a receipt that the
  * log lacks.  So if no act fits exactly, one that fits but for time is taken.
@@ -300,6 +301,66 @@ static enum code among_withdrawals(struct finding *f, struct err *e)
 	return rc == E_OK && !f->out->by_holder ? E_NOTFOUND : rc;
 }
 
+/* ---- A journaled revocation that the log refused ---- */
+
+/* Nobody has checked a refused entry, so a node could have made up its signers.
+ */
+static bool is_signed_late(const struct finding *f)
+{
+	const struct ca_envelope *env = &f->entry.u.admin;
+
+	if (f->entry.kind != CA_ADMIN || f->entry.offline_ms == 0)
+		return false;
+	for (size_t i = 0; i < env->signatures_n; i++)
+		if (!f->ca->crypto.verify(f->ca->crypto.ctx,
+			env->signatures[i].spki, env->signed_bytes,
+			env->signatures[i].sig))
+			return false;
+	return env->signatures_n > 0;
+}
+
+static enum code judge_refused(
+    struct finding *f, const struct ca_record *r, struct err *e)
+{
+	struct wire_memory *mem = NULL;
+	bool counts =
+	    f->ca->crypto.decode(r->raw, &f->entry, &mem, NULL) == E_OK &&
+	    is_signed_late(f);
+
+	f->ca->crypto.release(mem);
+	f->act = (struct revoker){
+	    .entry = {r->index, r->time_ms, r->raw}, .refused = true};
+	return counts ? judge_act(f, e) : E_OK;
+}
+
+/* See offline_crl_adopt.  Refused entries have no index of their own. */
+static enum code among_refused(struct finding *f, struct err *e)
+{
+	uint64_t first, index;
+	enum code rc =
+	    f->ca->meta.level < CA_LEVEL_1_2
+		? E_NOTFOUND
+		: index_since(f->ca, f->from_ms - MERGE_MS, &first, e);
+
+	if (rc != E_OK ||
+	    (rc = index_since(f->ca, f->end_ms, &index, e)) != E_OK)
+		return rc;
+	f->lifts_n = 0;
+	while (f->fit == FIT_NONE && index-- > first &&
+	       f->records++ < RECORDS_MAX) {
+		struct record_row row;
+
+		rc = record_row_seek(f->ca, index, false, &row, e);
+		if (rc == E_OK && row.record.index == index &&
+		    row.record.outcome != CA_OK &&
+		    row.record.outcome != CA_REPLAYED)
+			rc = judge_refused(f, &row.record, e);
+		if (rc != E_OK && rc != E_NOTFOUND)
+			return rc;
+	}
+	return f->fit == FIT_NONE ? E_NOTFOUND : E_OK;
+}
+
 enum code revoker_find(const struct ca *ca, uint64_t index,
     const struct ca_issue *i, const struct ca_revoked *revoked,
     struct revoker *out, struct err *e)
@@ -322,8 +383,8 @@ enum code revoker_find(const struct ca *ca, uint64_t index,
 	    (rc = among_acts(f, &act, f->from_ms, e)) == E_NOTFOUND &&
 	    (rc = among_withdrawals(f, e)) == E_NOTFOUND)
 		rc = among_acts(f, &act, 0, e);
-	if (rc == E_NOTFOUND && f->fit != FIT_NONE)
-		rc = E_OK;
+	if (rc == E_NOTFOUND)
+		rc = f->fit != FIT_NONE ? E_OK : among_refused(f, e);
 	free(f->lifts);
 	free(f);
 	return rc;

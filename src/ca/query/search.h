@@ -53,8 +53,8 @@ struct span search_as_address(struct span name, uint8_t out[16]);
 bool search_spans_fields(struct span name);
 
 /* From now on, searches of ca also count the serials for which fn is true. */
-typedef bool search_revokes_fn(
-    void *ctx, const uint8_t serial[CA_SERIAL_LEN], struct ca_revoked *out);
+typedef bool search_revokes_fn(void *ctx, const uint8_t *issuer,
+    const uint8_t serial[CA_SERIAL_LEN], struct ca_revoked *out);
 void search_add_journal(struct ca *ca, search_revokes_fn *fn, void *ctx);
 
 /* The certificate need not be in the log. */
@@ -124,6 +124,7 @@ enum code search_listed_from(const struct ca *ca, enum ca_table t,
 struct revoker {
 	struct ca_trust_entry entry;
 	bool by_holder;   /* the certificate's requester withdrew it */
+	bool refused;     /* by the log, after an offline CRL had listed it */
 	size_t command;   /* else: which command of the operators' envelope */
 	uint64_t revoked; /* as ca_act_next says */
 };

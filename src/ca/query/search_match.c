@@ -46,9 +46,9 @@ enum code search_status(const struct ca *ca, const struct ca_view *v,
 	*out = (struct issued_status){
 	    .issuer_revoked = is != NULL && is->state == CA_ISSUER_REVOKED};
 	rc = ca_revoked_get(ca, i->issuer, i->serial, &out->revoked, e);
-	out->journaled =
-	    rc == E_NOTFOUND && ca->journal_revokes != NULL &&
-	    ca->journal_revokes(ca->journal, i->serial, &out->revoked);
+	out->journaled = rc == E_NOTFOUND && ca->journal_revokes != NULL &&
+			 ca->journal_revokes(
+			     ca->journal, i->issuer, i->serial, &out->revoked);
 	out->listed = rc == E_OK || out->journaled;
 	out->state = out->listed              ? CERT_REVOKED
 		     : i->not_after_s < now_s ? CERT_EXPIRED

@@ -171,9 +171,9 @@ static void add_revocation(json_t *cert)
 	json_object_set(cert, "revoked_by", json_object_get(revoked, "by"));
 	if (json_is_false(json_object_get(revoked, "logged")))
 		json_object_set_new(cert, "revocation",
-		    json_string(
-			"journaled, and not yet logged; see quorate audit"));
-	if (json_is_string(json_object_get(revoked, "what")))
+		    json_sprintf(
+			"not yet logged: %s", output_string(revoked, "what")));
+	else if (json_is_string(json_object_get(revoked, "what")))
 		json_object_set_new(cert, "revocation",
 		    json_sprintf("log index %llu, %s",
 			(unsigned long long)output_number(revoked, "index"),

@@ -4,10 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "audit/acts.h"
 #include "base/clock.h"
 #include "base/text.h"
 #include "front/api/enforcement.h"
+#include "front/api/revoked.h"
 #include "front/api/search.h"
 #include "front/api/unmerged.h"
 #include "front/core/service.h"
@@ -15,49 +15,6 @@
 
 #define LOOKED_MAX 10000
 #define SERIAL_DIGITS_MIN 8
-
-/* The row of the audit trail; NULL: out of memory. */
-static json_t *revoker_row(const struct ca_view *v, const struct ca_issue *i,
-    const struct revoker *who)
-{
-	json_t *rows, *row = NULL;
-
-	if (who->by_holder)
-		return json_pack("{s:[o], s:s}", "by", json_span(i->requester),
-		    "what", "revoked by its holder");
-	rows = json_array();
-	if (acts_add(rows, v, &who->entry, who->revoked, NULL) == E_OK)
-		row = json_incref(json_array_get(rows, who->command));
-	json_decref(rows);
-	return row;
-}
-
-static json_t *revoked_json(const struct ca *ca, const struct ca_view *v,
-    uint64_t index, const struct ca_issue *i,
-    const struct issued_status *status)
-{
-	const struct ca_revoked *r = &status->revoked;
-	json_t *o = json_object(), *row = NULL;
-	struct revoker who;
-
-	if (!status->journaled &&
-	    revoker_find(ca, index, i, r, &who, NULL) == E_OK)
-		row = revoker_row(v, i, &who);
-	json_set(o, "time", json_time_s(r->revoked_s));
-	json_set(o, "reason", json_string(ca_reason_name(r->reason)));
-	json_set(o, "by",
-	    row == NULL ? json_null()
-			: json_incref(json_object_get(row, "by")));
-	json_set(
-	    o, "index", row == NULL ? json_null() : json_u64(who.entry.index));
-	json_set(o, "what",
-	    row == NULL ? json_null()
-			: json_incref(json_object_get(row, "what")));
-	if (status->journaled)
-		json_set(o, "logged", json_false());
-	json_decref(row);
-	return o;
-}
 
 enum code cert_der(struct buf *der, const struct ca_view *v,
     const struct ca_issue *i, struct err *e)
@@ -521,11 +478,13 @@ static enum code show_among(struct exchange *x, const struct ca *ca,
 	if (n > 1)
 		return err_set(e, E_CONFLICT,
 		    "several serials have this prefix: give more digits");
-	if (logged)
-		return show(ca, serial, out, e);
-	rc = whole || n > 0
-		 ? show_unmerged(x, ca, whole ? first : serial, out, e)
-		 : E_NOTFOUND;
+	if (whole)
+		memcpy(serial, first, sizeof(serial));
+	rc = logged           ? show(ca, serial, out, e)
+	     : whole || n > 0 ? show_unmerged(x, ca, serial, out, e)
+			      : E_NOTFOUND;
+	if (rc == E_OK)
+		revoked_name_unlogged(*out, x, ca, serial);
 	return rc != E_NOTFOUND ? rc
 				: err_set(e, rc,
 				      "no certificate in the log has a serial "

@@ -215,7 +215,7 @@ static bool is_revoked(struct node *n)
 	struct ca_revoked r;
 
 	return ca_revoked_get(n->ca, i->issuer, i->serial, &r, NULL) == E_OK ||
-	       preview_revokes(n, i->serial, NULL);
+	       preview_revokes(n, i->issuer, i->serial, NULL);
 }
 
 /* Offline, a certificate ends with its issuer's CRL.  Once one does, the next

@@ -71,30 +71,16 @@ static enum code check_blocks(const struct node *n, const struct ca_issue *i,
 	return rc;
 }
 
-/* The log revokes what an offline CRL lists only when its node signs the next.
- */
 static enum code check_parent(
     struct node *n, const uint8_t serial[CA_SERIAL_LEN], struct err *e)
 {
-	struct crl_rows listed = {0};
-	enum code rc = E_OK;
+	enum code rc = preview_update_listed(n, e);
 
-	if (preview_revokes(n, serial, NULL))
-		return refuse_unlogged(
-		    "the presented certificate", "revoked", e);
-	for (size_t i = 0; i < n->view->crls_n && rc == E_OK; i++) {
-		const struct ca_crl *c = &n->view->crls[i];
-
-		if (c->offline != 0 &&
-		    c->frozen_next_s >= clock_unix_ms() / 1000)
-			rc = ca_crl_add_signed(n->ca, c, &listed, e);
-	}
-	if (rc == E_OK && crl_rows_find(&listed, serial) != NULL)
-		rc = err_set(e, E_DENIED,
-		    "the presented certificate is revoked: its issuer listed "
-		    "it on a CRL without a quorum");
-	free(listed.v);
-	return rc;
+	return rc == E_OK && preview_revokes(n, NULL, serial, NULL)
+		   ? err_set(e, E_DENIED,
+			 "the presented certificate is revoked; that happened "
+			 "without a quorum, and is not logged yet")
+		   : rc;
 }
 
 /* *out: NULL if the journal does not have it waiting. */

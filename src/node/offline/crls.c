@@ -21,6 +21,7 @@ enum code offline_crls_load(struct node *n, struct err *e)
 	char path[PATH_MAX];
 	enum code rc = path_of(n, path, e);
 
+	n->offline.crls.edition++;
 	if (rc == E_OK)
 		rc = fs_read(path, FILE_MAX, &n->offline.crls.ders, e);
 	return rc == E_NOTFOUND ? E_OK : rc;

@@ -165,4 +165,6 @@ void enforce_if_due(struct node *n)
 		preview_clear(n);
 	if (f->retry_ms != 0 ? clock_mono_ms() >= f->retry_ms : f->due)
 		run(n);
+	if (n->view != NULL && n->ca != NULL) /* a renewal reports a failure */
+		(void)preview_update_listed(n, NULL);
 }

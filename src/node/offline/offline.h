@@ -33,6 +33,7 @@ struct offline_state {
 	size_t blocks_n, blocks_cap;
 	uint64_t revoked_ms; /* time of the newest revocation */
 	struct merge_preview preview;
+	struct offline_listed listed;
 	struct enforcement enforcement;
 	struct offline_crls crls;
 	/* Why the log will never have all certificates; empty: it will. */

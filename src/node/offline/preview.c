@@ -91,12 +91,13 @@ static void release(struct merge_preview *p)
 	free(p->issuers);
 }
 
-static void replace(struct node *n, struct merge_preview with)
+static void replace(
+    struct node *n, struct merge_preview *p, struct merge_preview with)
 {
-	struct merge_preview old = n->offline.preview;
+	struct merge_preview old = *p;
 
 	pthread_mutex_lock(&n->shared.lock);
-	n->offline.preview = with;
+	*p = with;
 	pthread_mutex_unlock(&n->shared.lock);
 	release(&old);
 }
@@ -107,7 +108,7 @@ enum code preview_update(struct node *n, struct err *e)
 	enum code rc = store_state_try(n->store, try_merge, &t, e);
 
 	if (rc == E_OK)
-		replace(n, t.found);
+		replace(n, &n->offline.preview, t.found);
 	else
 		release(&t.found);
 	return rc;
@@ -116,8 +117,67 @@ enum code preview_update(struct node *n, struct err *e)
 void preview_clear(struct node *n)
 {
 	if (n->offline.preview.issuers != NULL)
-		replace(n, (struct merge_preview){0});
+		replace(n, &n->offline.preview, (struct merge_preview){0});
 }
+
+void preview_free(struct node *n)
+{
+	preview_clear(n);
+	if (n->offline.listed.all.issuers != NULL)
+		replace(n, &n->offline.listed.all, (struct merge_preview){0});
+}
+
+/* ---- What offline CRLs list ---- */
+
+static bool is_logged_offline(const struct node *n, const struct ca_crl *c)
+{
+	return c->offline != 0 && c->frozen_next_s >= ca_time_ms(n->ca) / 1000;
+}
+
+static enum code add_listed(const struct node *n, const struct ca_crl *c,
+    struct merge_preview *all, struct err *e)
+{
+	struct ca_offline_crl held;
+	struct previewed *p = &all->issuers[all->n];
+	bool holds = offline_crls_find(n, c->issuer, &held);
+
+	if (!holds && !is_logged_offline(n, c))
+		return E_OK;
+	all->n++;
+	memcpy(p->issuer, c->issuer, CA_KEY_ID_LEN);
+	return holds ? ca_crl_add_entries(n->ca, held.tbs, &p->rows, e)
+		     : ca_crl_add_signed(n->ca, c, &p->rows, e);
+}
+
+enum code preview_update_listed(struct node *n, struct err *e)
+{
+	const struct ca_view *v = n->view;
+	struct offline_listed *l = &n->offline.listed;
+	struct merge_preview all = {0};
+	uint64_t indexes = 0;
+	enum code rc = E_OK;
+
+	for (size_t i = 0; i < v->crls_n; i++)
+		if (is_logged_offline(n, &v->crls[i]))
+			indexes = indexes * 1000003 + v->crls[i].signed_index;
+	if (l->edition == n->offline.crls.edition && l->indexes == indexes)
+		return E_OK;
+	all.issuers = calloc(v->crls_n + 1, sizeof(*all.issuers));
+	if (all.issuers == NULL)
+		return err_nomem(e);
+	for (size_t i = 0; i < v->crls_n && rc == E_OK; i++)
+		rc = add_listed(n, &v->crls[i], &all, e);
+	if (rc != E_OK) {
+		release(&all);
+		return rc;
+	}
+	replace(n, &l->all, all);
+	l->edition = n->offline.crls.edition;
+	l->indexes = indexes;
+	return E_OK;
+}
+
+/* ---- Questions ---- */
 
 struct crl_rows preview_of(
     const struct node *n, const uint8_t issuer[CA_KEY_ID_LEN])
@@ -133,21 +193,33 @@ struct crl_rows preview_of(
 void preview_lend(struct node *n, struct ca *ca)
 {
 	pthread_mutex_lock(&n->shared.lock);
-	if (n->offline.preview.n > 0)
+	if (n->offline.preview.n + n->offline.listed.all.n > 0)
 		search_add_journal(ca, preview_revokes, n);
 	pthread_mutex_unlock(&n->shared.lock);
 }
 
-bool preview_revokes(
-    void *ctx, const uint8_t serial[CA_SERIAL_LEN], struct ca_revoked *out)
+static const struct ca_revoked *find(
+    const struct merge_preview *p, const uint8_t *issuer, const uint8_t *serial)
 {
-	struct node *n = ctx;
 	const struct ca_revoked *row = NULL;
 
+	for (size_t i = 0; i < p->n && row == NULL; i++)
+		if (issuer == NULL ||
+		    memcmp(p->issuers[i].issuer, issuer, CA_KEY_ID_LEN) == 0)
+			row = crl_rows_find(&p->issuers[i].rows, serial);
+	return row;
+}
+
+bool preview_revokes(void *ctx, const uint8_t *issuer,
+    const uint8_t serial[CA_SERIAL_LEN], struct ca_revoked *out)
+{
+	struct node *n = ctx;
+	const struct ca_revoked *row;
+
 	pthread_mutex_lock(&n->shared.lock);
-	for (size_t i = 0; i < n->offline.preview.n && row == NULL; i++)
-		row =
-		    crl_rows_find(&n->offline.preview.issuers[i].rows, serial);
+	row = find(&n->offline.preview, issuer, serial);
+	if (row == NULL)
+		row = find(&n->offline.listed.all, issuer, serial);
 	if (row != NULL && out != NULL)
 		*out = *row;
 	pthread_mutex_unlock(&n->shared.lock);

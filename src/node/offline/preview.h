@@ -19,6 +19,17 @@ struct merge_preview {
 	size_t added; /* rows that the preview before it lacked */
 };
 
+/* The entries of the offline CRLs, held or logged.  The log revokes them only
+ * with their node's next CRL, which a lost node never signs. */
+struct offline_listed {
+	struct merge_preview all;
+	uint64_t edition, indexes; /* of the CRLs that it was made of */
+};
+
+/* Cheap unless those CRLs have changed.  Errors: E_NOMEM, E_CORRUPT. */
+enum code preview_update_listed(struct node *n, struct err *e);
+void preview_free(struct node *n);
+
 /* Takes time in proportion to the journal, if that has a revocation.
  * Errors: E_NOMEM, and those of the store and the journal. */
 enum code preview_update(struct node *n, struct err *e) MUST_CHECK;
@@ -28,10 +39,11 @@ void preview_clear(struct node *n);
 struct crl_rows preview_of(
     const struct node *n, const uint8_t issuer[CA_KEY_ID_LEN]);
 
-/* The rest is for any thread.  This makes searches of ca count the preview. */
+/* The rest is for any thread, and also counts what offline CRLs list.  This
+ * makes searches of ca do so. */
 void preview_lend(struct node *n, struct ca *ca);
-/* out may be NULL. */
-bool preview_revokes(
-    void *ctx, const uint8_t serial[CA_SERIAL_LEN], struct ca_revoked *out);
+/* issuer: NULL for any.  out may be NULL. */
+bool preview_revokes(void *ctx, const uint8_t *issuer,
+    const uint8_t serial[CA_SERIAL_LEN], struct ca_revoked *out);
 
 #endif

@@ -99,7 +99,7 @@ void offline_stop(struct node *n)
 	journal_close(atomic_exchange(&n->offline.journal, NULL));
 	tally_clear(&n->offline.tally);
 	free(n->offline.blocks);
-	preview_clear(n);
+	preview_free(n);
 	buf_free(&n->offline.enforcement.unsaved);
 	buf_free(&n->offline.crls.ders);
 }

@@ -25,8 +25,14 @@ in_files() { # folder: east's publish.dir refuses it
 	fails_with 'certificate revoked' chain_current "$1" published/ca-crl.pem
 }
 
+revoked_by() { # folder operator pattern-of-the-action [node]
+	json_of ".revoked | .by == [\"$2\"] and (.what | test(\"$3\"))" \
+		cert show "$(serial "$1")" --server "$(at "${4:-east}")"
+}
+
 mkdir published
 must "a trust domain in east" domain_new east --offline-window 1h --set "publish.dir=$T/published"
+admin=$(q audit -o json | jq -r '.[0].name')
 must "west joins" node_join west
 must "east's tokens are taken" cluster_keys east
 must "both may issue offline" windows_open east
@@ -47,12 +53,14 @@ check "a workload is revoked, but not what west may have issued" json_of \
 for name in cart cart-late; do
 	check "cert show says so for \"$name\"" json_of \
 		'.state == "revoked" and .revoked.logged == false and .enforcement[0].refuses' cert show "$(serial $name)"
+	check "and names the operator" revoked_by $name "$admin" 'identity|block'
 done
 check "a search finds both" json_of 'length == 2' cert list --revoked
 check "east's CRL lists the logged certificate at once" is_revoked east cart
 check "and the journaled one" is_revoked east cart-late
 check "publish.dir follows" wait_for 5 in_files cart
-must "a serial is revoked" q revoke "$(serial one)"
+must "a serial is revoked" q revoke "$(serial one)" --comment INC-1
+check "which is what revoked its renewal" revoked_by one-renewed "$admin" INC-1
 check "its journaled renewal is listed" is_revoked east one-renewed
 expect 1 "and is not renewed" 'revoked' renew none one-renewed east
 must "west's certificates are selected" run revoke --issuer west
@@ -107,12 +115,14 @@ check "east does not" is_valid east refused
 must "an operator takes south's CRL" q crl --issuer south --server "$(at south)" --out south.pem
 check "and uploads it to east" q crl upload south.pem --server "$(at east)"
 check "west gets it through the log" wait_for 10 is_revoked west refused
-expect 1 "and does not renew it" 'listed it on a CRL' renew none refused west
+expect 1 "and does not renew it" 'revoked; that happened without a quorum' renew none refused west
+check "or call it valid" revoked_by refused "its issuer's node" 'listed on a CRL' west
 signed=$(number south south)
 must "the link heals" heal
 check "the log refuses the revocation" wait_for 10 alarms south 'the log refused a revocation'
 must "two more CRLs are signed" wait_for 20 is_above east south $((signed + 1))
 check "the certificate stays listed" is_revoked east refused
+check "and has its author" revoked_by refused bob 'refused by the log'
 must "a backup" q snapshot save backup
 check "whose log verifies" q log verify --all backup --root admin/root.pem
 finish

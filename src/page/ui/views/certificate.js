@@ -57,11 +57,11 @@ function requester(c) {
  * @returns {[string, Child][]}
  */
 const revocationFacts = ({ time, reason, by, what, index, logged }, act) => [
-  ['Revoked by', by?.length ? list(by) : logged === false ? 'journaled, and not yet logged' : 'not recorded'],
+  ['Revoked by', by?.length ? list(by) : 'not recorded'],
   ['Time', utc(time)],
   ['Reason', reason],
   ['Action', act ? `${capitalize(`${act.kind} ${act.name}`.trim())}: ${act.what}` : what],
-  ['Log index', index != null && [index, ' · ',
+  ['Log index', logged === false ? 'not yet logged' : index != null && [index, ' · ',
     h('a', { href: href('audit', { cursor: index + 1 }) }, 'Audit trail up to then')]],
 ];
 
