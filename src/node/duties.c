@@ -85,6 +85,8 @@ static void remove_member(
 {
 	raft_id to;
 
+	if (removed_awaits_crl(n, c->id) != 0)
+		c->type = RAFT_NOP;
 	if (c->id != n->id)
 		return;
 	/* A leader hands over first; the next one removes it. */

@@ -18,6 +18,25 @@ uint64_t ca_complete_ms(const struct ca_view *v, uint64_t node)
 	return newest_s * 1000;
 }
 
+bool ca_complete_after(const struct ca_view *v, uint64_t node, uint64_t index)
+{
+	uint64_t complete_s = ca_complete_ms(v, node) / 1000;
+	bool stated = false;
+
+	for (size_t i = 0; i < v->issuers_n; i++) {
+		const struct ca_issuer *is = &v->issuers[i];
+		const struct ca_crl *c = ca_view_crl(v, is->key_id);
+
+		if (is->node != node)
+			continue;
+		if (is->state == CA_ISSUER_REVOKED &&
+		    is->not_after_s >= complete_s)
+			return false;
+		stated = stated || (c != NULL && c->content_index > index);
+	}
+	return stated;
+}
+
 uint64_t ca_offline_window_s(const struct ca_view *v, uint64_t node)
 {
 	const struct ca_policy *p = &v->policy;

@@ -14,53 +14,67 @@
 #define LEAVE_MS 10000
 #define SIGNER_LEASE_S 3600 /* also with a shorter offline window */
 
-/* Does a node that has a quorum, or the one that left, say so? */
-static bool says_removed(const json_t *status, uint64_t id)
+static const json_t *member_row(const json_t *status, uint64_t id)
 {
-	json_t *members = json_object_get(status, "members"), *row;
+	const json_t *row;
 	size_t i;
 
-	if (!json_is_true(json_object_get(status, "quorum")) &&
-	    output_number(status, "id") != id)
-		return false;
-	json_array_foreach(members, i, row)
+	json_array_foreach(json_object_get(status, "members"), i, row)
 	{
 		if (output_number(row, "id") == id)
-			return strcmp(output_string(row, "state"), "removed") ==
-			       0;
+			return row;
 	}
-	return true;
+	return NULL;
 }
 
-static bool has_left(struct session *s, uint64_t id)
+/* Believes a node that has a quorum, and the removed one only that it has left.
+ * True: no other node needs to be asked. */
+static bool take_status(struct member_removed *m, const json_t *status)
 {
-	bool left = false;
+	const json_t *row = member_row(status, m->id);
+	bool own = output_number(status, "id") == m->id;
 
-	for (size_t i = 0; i < client_servers(s->client) && !left; i++) {
+	if ((!own && !json_is_true(json_object_get(status, "quorum"))) ||
+	    (row != NULL &&
+		strcmp(output_string(row, "state"), "removed") != 0))
+		return false;
+	m->left = true;
+	if (m->until[0] == '\0')
+		return true;
+	m->complete =
+	    !own && json_is_null(json_object_get(row, "may_issue_until"));
+	if (m->complete)
+		m->until[0] = '\0';
+	return !own;
+}
+
+static bool has_left(struct session *s, struct member_removed *m)
+{
+	bool done = false;
+
+	for (size_t i = 0; i < client_servers(s->client) && !done; i++) {
 		json_t *o;
 
-		left = client_get_json_at(
+		done = client_get_json_at(
 			   s->client, i, "/v1/status", &o, NULL) == E_OK &&
-		       says_removed(o, id);
+		       take_status(m, o);
 		json_decref(o);
 	}
-	return left;
+	return m->left;
 }
 
 /* A removed node votes until the members without it are agreed on, and its own
  * vote may be needed for that. */
-static bool wait_left(struct session *s, uint64_t id)
+static void wait_left(struct session *s, struct member_removed *m)
 {
 	const struct timespec pause = {0, 100000000};
 	uint64_t until = clock_mono_ms() + LEAVE_MS;
-	bool left;
 
-	while (!(left = has_left(s, id)) && clock_mono_ms() <= until) {
+	while (!has_left(s, m) && clock_mono_ms() <= until) {
 		terminal_waits("Waiting for the node to stop voting");
 		nanosleep(&pause, NULL);
 	}
 	terminal_waited();
-	return left;
 }
 
 /* Until when an offline window lets that node sign once it is removed; empty:
@@ -68,9 +82,10 @@ static bool wait_left(struct session *s, uint64_t id)
 static void signs_until(
     struct session *s, uint64_t window_s, uint64_t id, char out[32])
 {
-	json_t *status = NULL, *row;
+	json_t *status = NULL;
+	const json_t *row;
+	const char *known;
 	struct err why = {0};
-	size_t i;
 
 	out[0] = '\0';
 	if (window_s != 0)
@@ -80,16 +95,12 @@ static void signs_until(
 							  : SIGNER_LEASE_S));
 	/* A witness node signs nothing, and one that is cut off may know a
 	 * longer window.  The removal does not depend on this answer. */
-	if (session_get(s, "/v1/status", &status, &why) != E_OK)
+	if (session_get(s, "/v1/status", &status, &why) != E_OK ||
+	    (row = member_row(status, id)) == NULL)
 		return;
-	json_array_foreach(json_object_get(status, "members"), i, row)
-	{
-		const char *known = output_string(row, "may_issue_until");
-
-		if (output_number(row, "id") == id &&
-		    (known[0] == '\0' || strcmp(known, out) > 0))
-			(void)snprintf(out, 32, "%s", known);
-	}
+	known = output_string(row, "may_issue_until");
+	if (known[0] == '\0' || strcmp(known, out) > 0)
+		(void)snprintf(out, 32, "%s", known);
 }
 
 void member_removed_begin(
@@ -110,7 +121,7 @@ void member_removed_begin(
 void member_removed_wait(struct member_removed *m, struct session *s)
 {
 	issuer_share_tell_removed(s->err, s, m->id);
-	m->left = wait_left(s, m->id);
+	wait_left(s, m);
 }
 
 void member_removed_json(json_t *o, const struct member_removed *m)
@@ -136,6 +147,11 @@ void member_removed_print(
 		(void)fprintf(f,
 		    ", but still votes: keep it running until `" LOOK
 		    "` shows it as removed.\n");
+	if (m->complete)
+		(void)fputs("It has stated that the log has all its "
+			    "certificates. If it is compromised,\n"
+			    "run quorate issuer revoke NAME.\n",
+		    f);
 	if (m->until[0] != '\0') {
 		(void)fputs(
 		    "With the offline window, the node may sign certificates "

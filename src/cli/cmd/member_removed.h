@@ -10,6 +10,7 @@ struct member_removed {
 	char cluster[CA_NAME_MAX + 1];
 	char until[32]; /* it may sign offline so long; empty: it may not */
 	bool left;      /* it no longer votes */
+	bool complete;  /* its last CRL has closed its offline window */
 };
 
 /* Call it before the removal, while the nodes still know its window. */

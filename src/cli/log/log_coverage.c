@@ -22,9 +22,10 @@ struct removal {
 	uint64_t node, from_ms, until_ms;
 };
 
-/* Since when a node has had no active issuer; UINT64_MAX: it has one. */
+/* The log index since which a node has had no active issuer and no late
+ * certificate; UINT64_MAX: it has an active issuer. */
 struct idle {
-	uint64_t node, since_ms;
+	uint64_t node, since;
 };
 
 struct coverage {
@@ -77,8 +78,8 @@ static struct ca_crl *find_crl(const struct coverage *c, const uint8_t *issuer)
 	return NULL;
 }
 
-static enum code take_freeze(
-    struct coverage *c, const struct ca_freeze_crl *f, struct err *e)
+static enum code take_freeze(struct coverage *c, const struct ca_freeze_crl *f,
+    uint64_t index, struct err *e)
 {
 	struct ca_crl *crl = find_crl(c, f->issuer);
 
@@ -91,9 +92,21 @@ static enum code take_freeze(
 		*crl = (struct ca_crl){0};
 		memcpy(crl->issuer, f->issuer, CA_KEY_ID_LEN);
 	}
+	crl->frozen_index = index;
 	crl->frozen_number = f->number;
 	crl->frozen_this_s = f->this_s;
 	return E_OK;
+}
+
+/* From level 8, a removed node may make a statement until it has left. */
+static bool may_state(const struct ca_view *trust, const uint8_t *issuer)
+{
+	const struct ca_issuer *is = ca_view_issuer(trust, issuer);
+	const struct ca_node *n =
+	    is == NULL ? NULL : ca_view_node(trust, is->node);
+
+	return n != NULL && (!n->removed || (trust->level >= CA_LEVEL_1_2 &&
+						n->member != CA_MEMBER_NONE));
 }
 
 static void take_signature(struct coverage *c, const struct ca_sign_crl *s)
@@ -104,6 +117,17 @@ static void take_signature(struct coverage *c, const struct ca_sign_crl *s)
 		return; /* its freeze was pruned */
 	crl->number = s->number;
 	crl->this_s = crl->frozen_this_s;
+	crl->content_index = crl->frozen_index;
+}
+
+static struct ca_view with_crls(
+    const struct coverage *c, const struct ca_view *trust)
+{
+	struct ca_view v = *trust;
+
+	v.crls = c->crls;
+	v.crls_n = c->crls_n;
+	return v;
 }
 
 /* The node's open interval at now_ms. */
@@ -114,11 +138,9 @@ static struct removal interval(const struct coverage *c,
 	uint64_t most_s = p->offline_window_s > p->window_before_s
 			      ? p->offline_window_s
 			      : p->window_before_s;
-	struct ca_view v = *trust;
+	struct ca_view v = with_crls(c, trust);
 	struct removal out = {.node = node};
 
-	v.crls = c->crls;
-	v.crls_n = c->crls_n;
 	out.from_ms = ca_complete_ms(&v, node);
 	out.until_ms = ca_offline_until_ms(&v, node);
 	if (out.from_ms == 0 && c->pruned && most_s != 0)
@@ -145,40 +167,55 @@ static bool has_active_issuer(const struct ca_view *v, uint64_t node)
 	return false;
 }
 
-/* NULL: out of memory. */
-static const struct idle *note_idle(struct coverage *c,
-    const struct ca_view *trust, uint64_t node, uint64_t now_ms)
+static struct idle *find_idle(const struct coverage *c, uint64_t node)
 {
-	size_t i = 0;
+	for (size_t i = 0; i < c->idle_n; i++)
+		if (c->idle[i].node == node)
+			return &c->idle[i];
+	return NULL;
+}
 
-	while (i < c->idle_n && c->idle[i].node != node)
-		i++;
-	if (i == c->idle_n) {
-		struct idle *all =
-		    list_grow(c->idle, c->idle_n, &c->idle_cap, sizeof(*all));
+/* False: out of memory. */
+static bool note_idle(struct coverage *c, const struct ca_view *trust,
+    uint64_t node, uint64_t index)
+{
+	struct idle *idle = find_idle(c, node);
 
-		if (all == NULL)
-			return NULL;
-		c->idle = all;
-		all[c->idle_n++] = (struct idle){node, UINT64_MAX};
+	if (idle == NULL) {
+		idle =
+		    list_grow(c->idle, c->idle_n, &c->idle_cap, sizeof(*idle));
+		if (idle == NULL)
+			return false;
+		c->idle = idle;
+		idle += c->idle_n++;
+		*idle = (struct idle){node, UINT64_MAX};
 	}
 	if (has_active_issuer(trust, node))
-		c->idle[i].since_ms = UINT64_MAX;
-	else if (c->idle[i].since_ms == UINT64_MAX)
-		c->idle[i].since_ms = now_ms;
-	return &c->idle[i];
+		idle->since = UINT64_MAX;
+	else if (idle->since == UINT64_MAX)
+		idle->since = index;
+	return true;
+}
+
+/* Did the node know, at its last statement, that it may issue no more? */
+static bool is_closed(
+    const struct coverage *c, const struct ca_view *trust, uint64_t node)
+{
+	const struct idle *idle = find_idle(c, node);
+	struct ca_view v = with_crls(c, trust);
+
+	return idle != NULL && ca_complete_after(&v, node, idle->since);
 }
 
 /* A later change of the window does not reach a removed node. */
 static enum code take_removals(struct coverage *c, const struct ca_view *trust,
-    uint64_t now_ms, struct err *e)
+    const struct ca_record *record, struct err *e)
 {
 	for (size_t i = 0; i < trust->nodes_n; i++) {
 		const struct ca_node *n = &trust->nodes[i];
-		const struct idle *idle = note_idle(c, trust, n->id, now_ms);
-		struct removal *all, open;
+		struct removal *all;
 
-		if (idle == NULL)
+		if (!note_idle(c, trust, n->id, record->index))
 			return err_nomem(e);
 		if (!n->removed || find_removal(c, n->id) != NULL)
 			continue;
@@ -187,11 +224,8 @@ static enum code take_removals(struct coverage *c, const struct ca_view *trust,
 		if (all == NULL)
 			return err_nomem(e);
 		c->removals = all;
-		open = interval(c, trust, n->id, now_ms);
-		/* At its last statement, it knew that it may issue no more. */
-		if (open.from_ms > idle->since_ms)
-			open.until_ms = 0;
-		all[c->removals_n++] = open;
+		all[c->removals_n++] =
+		    interval(c, trust, n->id, record->time_ms);
 	}
 	return E_OK;
 }
@@ -227,8 +261,11 @@ static enum code take_late(struct coverage *c, const struct ca_view *trust,
 	    .from_ms = open.from_ms,
 	    .until_ms = is_issue ? open.until_ms : 0};
 	const char *doubt = coverage_doubt(&t);
+	struct idle *idle = find_idle(c, node);
 	json_t *row;
 
+	if (is_issue && idle != NULL && idle->since < record->index)
+		idle->since = record->index;
 	c->late++;
 	if (doubt == NULL || c->implausible_n++ >= LISTED_MAX)
 		return E_OK;
@@ -247,13 +284,13 @@ static enum code take_entry(struct coverage *c, const struct ca_view *trust,
 	const struct ca_issuer *is;
 
 	if (en->kind == CA_FREEZE_CRL)
-		return take_freeze(c, &en->u.freeze_crl, e);
-	if (en->kind == CA_SIGN_CRL)
+		return take_freeze(c, &en->u.freeze_crl, record->index, e);
+	if (en->kind == CA_SIGN_CRL && may_state(trust, en->u.sign_crl.issuer))
 		take_signature(c, &en->u.sign_crl);
 	if (en->kind == CA_ADMIN)
 		return en->offline_ms != 0
 			   ? take_late(c, trust, record, en->proposer, e)
-			   : take_removals(c, trust, record->time_ms, e);
+			   : take_removals(c, trust, record, e);
 	if (en->kind != CA_ISSUE || en->u.issue.offline_ms == 0)
 		return E_OK;
 	is = ca_view_issuer(trust, en->u.issue.issuer);
@@ -334,7 +371,7 @@ json_t *coverage_json(
 		if (gap == NULL)
 			failed |= json_array_append_new(
 			    nodes, node_json(n, &open, end_ms));
-		else if (gap->until_ms != 0)
+		else if (gap->until_ms != 0 && !is_closed(c, trust, n->id))
 			failed |= json_array_append_new(
 			    gaps, gap_json(trust, n, gap));
 	}

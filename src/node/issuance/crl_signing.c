@@ -55,7 +55,8 @@ static bool due(struct node *n, const struct ca_issuer *is,
 		return false;
 	if (c == NULL || c->frozen_number == 0)
 		return !ca_is_shared(is) || crl_signer_heard(n, is);
-	if (c->dirty_index > c->frozen_index)
+	if (c->dirty_index > c->frozen_index ||
+	    removed_awaits_crl(n, is->node) > c->frozen_index)
 		return now_ms >= ca_crl_next_ms(c);
 	if (c->number != c->frozen_number)
 		return now_ms >= c->frozen_ms + UNSIGNED_MS &&
@@ -174,7 +175,8 @@ void crl_frozen(struct node *n, const struct ca_freeze_crl *f)
 	if (rc == E_OK)
 		rc = sign(n, f, rows, rows_n, &e);
 	free(rows);
-	/* A restart must not forget a policy that came before the statement. */
+	/* A restart must not forget a policy or removal before the statement.
+	 */
 	if (rc == E_OK && ca_offline_window_s(n->view, n->id) != 0)
 		n->next.commit_ms = clock_mono_ms();
 	/* A conflict: at a start the log is gone through once more, or time is

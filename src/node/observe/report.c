@@ -113,7 +113,10 @@ static void fill_members(struct node *n, const struct raft_status *st,
 		m->shunned = peers_shunned(n, one->id);
 		m->self = one->id == n->id;
 		m->complete_ms = ca_complete_ms(n->view, one->id);
-		m->may_issue_until_ms = ca_offline_until_ms(n->view, one->id);
+		m->may_issue_until_ms =
+		    removed_is_complete(n, one->id)
+			? 0
+			: ca_offline_until_ms(n->view, one->id);
 		if (m->self) {
 			m->reachable = true;
 			m->match = st->last_index;

@@ -22,6 +22,7 @@
 #include "base/metrics.h"
 
 #define RUNBOOK "docs/runbooks/divergence-and-split-brain.md"
+#define LAST_CRL_MS 3000 /* covers CA_CRL_EVERY_MS and a change of leader */
 
 /* ---- Who was removed ---- */
 
@@ -30,10 +31,13 @@ static void unwatch(struct node *n, struct removed_node *r)
 {
 	if (r->watched && peers_find(n, r->id) == NULL)
 		mesh_peer_remove(n->mesh, r->id);
-	*r = (struct removed_node){.id = r->id, .forced = r->forced};
+	*r = (struct removed_node){.id = r->id,
+	    .index = r->index,
+	    .read_ms = r->read_ms,
+	    .forced = r->forced};
 }
 
-static void add(struct node *n, uint64_t id, bool forced)
+static void add(struct node *n, uint64_t id, uint64_t index, bool forced)
 {
 	struct removed *all = &n->removed;
 
@@ -42,15 +46,18 @@ static void add(struct node *n, uint64_t id, bool forced)
 		memmove(all->nodes, all->nodes + 1,
 		    --all->nodes_n * sizeof(all->nodes[0]));
 	}
-	all->nodes[all->nodes_n++] =
-	    (struct removed_node){.id = id, .forced = forced};
+	all->nodes[all->nodes_n++] = (struct removed_node){.id = id,
+	    .index = index,
+	    .read_ms = clock_mono_ms(),
+	    .forced = forced};
 }
 
 /* False: memory is short, and the entry is read again later. */
-static bool read_entry(struct node *n, struct span raw, struct ca_entry *en)
+static bool read_entry(
+    struct node *n, const struct ca_trust_entry *t, struct ca_entry *en)
 {
 	struct wire_memory *mem = NULL;
-	enum code rc = wire_entry_decode(raw, en, &mem, NULL);
+	enum code rc = wire_entry_decode(t->raw, en, &mem, NULL);
 	bool is_admin = rc == E_OK && en->kind == CA_ADMIN;
 
 	for (size_t i = 0; is_admin && i < en->u.admin.commands_n; i++) {
@@ -58,7 +65,7 @@ static bool read_entry(struct node *n, struct span raw, struct ca_entry *en)
 
 		if (c->kind == CA_ADMIN_SET_NODE && c->u.set_node.removed &&
 		    c->u.set_node.id != n->id)
-			add(n, c->u.set_node.id, c->force);
+			add(n, c->u.set_node.id, t->index, c->force);
 	}
 	wire_free(mem);
 	return rc != E_NOMEM;
@@ -76,7 +83,7 @@ static void read_removals(struct node *n)
 		return;
 	while (*upto < n->view->trust_index &&
 	       ca_trust_next(n->ca, *upto, &t, NULL) == E_OK &&
-	       read_entry(n, t.raw, en))
+	       read_entry(n, &t, en))
 		*upto = t.index;
 	free(en);
 }
@@ -116,6 +123,41 @@ void removed_sync(struct node *n)
 	read_removals(n);
 	for (size_t i = 0; i < n->removed.nodes_n; i++)
 		watch(n, &n->removed.nodes[i]);
+}
+
+/* ---- The last completeness statement ---- */
+
+/* NULL also below level 8, where a removed node makes no statement. */
+static const struct removed_node *removal_of(const struct node *n, uint64_t id)
+{
+	if (n->view->level < CA_LEVEL_1_2)
+		return NULL;
+	for (size_t i = 0; i < n->removed.nodes_n; i++)
+		if (n->removed.nodes[i].id == id)
+			return &n->removed.nodes[i];
+	return NULL;
+}
+
+bool removed_is_complete(const struct node *n, uint64_t id)
+{
+	const struct removed_node *r = removal_of(n, id);
+
+	return r != NULL && ca_complete_after(n->view, id, r->index);
+}
+
+uint64_t removed_awaits_crl(struct node *n, uint64_t id)
+{
+	const struct removed_node *r = removal_of(n, id);
+	const struct peer *p = peers_find(n, id);
+	uint64_t now = clock_mono_ms();
+
+	if (r == NULL || now - r->read_ms >= LAST_CRL_MS ||
+	    ca_offline_window_s(n->view, id) == 0 || removed_is_complete(n, id))
+		return 0;
+	if (p == NULL || now - p->heard_ms >= NODE_SILENT_MS ||
+	    peers_shunned(n, id))
+		return 0;
+	return r->index;
 }
 
 /* ---- What is heard ---- */

@@ -14,6 +14,8 @@ struct peer;
 /* A node that this node's log has removed. */
 struct removed_node {
 	uint64_t id;
+	uint64_t index;           /* of the removal */
+	uint64_t read_ms;         /* when this process read that entry */
 	bool forced;              /* as a recovery removes, without a quorum */
 	bool watched;             /* it is a former peer of the transport */
 	bool running;             /* it was heard within REMOVED_SILENT_MS */
@@ -33,6 +35,12 @@ struct removed {
 void removed_sync(struct node *n);
 /* Looks at what was heard and sends notices; call once for each status. */
 void removed_run(struct node *n);
+/* Has that node signed a CRL since its removal?  The log then has all that it
+ * will ever issue (ADR 69). */
+bool removed_is_complete(const struct node *n, uint64_t id);
+/* The index of that node's removal while the leader keeps it a member so that
+ * it can sign that CRL; otherwise 0. */
+uint64_t removed_awaits_crl(struct node *n, uint64_t id);
 /* A notice from a node that is a member in this node's log. */
 void removed_hear(struct peer *p, const struct wire_removal *r);
 /* False, and no text, if no member says that this node was removed. */
