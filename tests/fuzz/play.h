@@ -15,8 +15,9 @@ struct play {
 	struct ca_view *view; /* before the entry that is made */
 	uint64_t now_ms, made;
 	uint8_t issued[ISSUED][CA_SERIAL_LEN];
-	struct buf last;               /* the entry before */
-	struct buf crls[CA_BATCH_MAX]; /* what the commands borrow from */
+	uint8_t decided_on[SHA256_LEN]; /* an earlier chain value */
+	struct buf last;                /* the entry before */
+	struct buf crls[CA_BATCH_MAX];  /* what the commands borrow from */
 };
 
 /* Mostly v. */
@@ -66,5 +67,10 @@ void doors_strict(struct ca_profile *f); /* that envelope's profile, strict */
 /* play_upstream.c; the command borrows from own, which is empty. */
 void make_upstream(struct play *p, struct ca_admin *c, struct buf *own);
 void make_upstream_crl(struct play *p, struct buf *out); /* an entry */
+
+/* play_level_8.c.  Each addition of that level must be applied and refused. */
+void make_level_8(struct play *p, struct buf *out);
+void level_8_count(const struct ca_entry *en, bool refused);
+int level_8_missing(void);
 
 #endif

@@ -14,7 +14,8 @@ FUZZ_HELP_envelope := $(FUZZ_HELP_wire_entry)
 FUZZ_HELP_kube_watch := tests/unit/kube/fake.c
 # Entries that are signed, and applied with the real cryptography.
 FUZZ_HELP_restore := tests/unit/pki/domain.c tests/unit/pki/nowhere.c
-FUZZ_HELP_apply := $(FUZZ_HELP_restore) tests/fuzz/play_doors.c tests/fuzz/play_upstream.c
+FUZZ_HELP_apply := $(FUZZ_HELP_restore) tests/fuzz/play_doors.c tests/fuzz/play_upstream.c tests/fuzz/play_level_8.c
+FUZZ_HELP_offline_crls := $(FUZZ_HELP_restore)
 FUZZ_HELP_token := tests/unit/auth/world.c tests/unit/rsa.c
 
 # Each target in tests/fuzz/front plays a protocol: door.h.

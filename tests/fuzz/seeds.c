@@ -85,6 +85,25 @@ static enum code envelope(struct sample *s, int kind, struct buf *b)
 	return sample_signed(b, &env, NULL);
 }
 
+static enum code entry_8(struct sample *s, int kind, struct buf *b)
+{
+	s->level_8 = true;
+	return entry_7(s, kind, b);
+}
+
+/* Only one that is both long and rebased. */
+static enum code envelope_8(struct sample *s, int kind, struct buf *b)
+{
+	struct ca_envelope env;
+
+	(void)kind;
+	s->level_7 = s->level_8 = true;
+	sample_envelope(s, &env);
+	if (env.commands_n <= CA_BATCH_MAX || env.rebase.chain.len == 0)
+		return E_OK;
+	return sample_signed(b, &env, NULL);
+}
+
 static const struct {
 	const char *target, *name;
 	enum code (*make)(struct sample *s, int kind, struct buf *b);
@@ -123,6 +142,13 @@ static const struct {
     {"wire_mesh", "removal", mesh, WIRE_REMOVAL},
     {"wire_entry", "logout7", entry_7, CA_LOGOUT},
     {"audit", "logout7", entry_7, CA_LOGOUT},
+    {"wire_entry", "genesis8", entry_8, CA_GENESIS},
+    {"wire_entry", "admin8", entry_8, CA_ADMIN},
+    {"wire_entry", "crl8", entry_8, CA_OFFLINE_CRL},
+    {"audit", "genesis8", entry_8, CA_GENESIS},
+    {"audit", "admin8", entry_8, CA_ADMIN},
+    {"audit", "crl8", entry_8, CA_OFFLINE_CRL},
+    {"envelope", "envelope8", envelope_8, 0},
 };
 
 /* Three small ones of each. */
@@ -220,6 +246,23 @@ static void put_feed(const char *root)
 	}
 	put(root, "signer_feed", "node", 0, &feed);
 	ca_replay_close(replay);
+}
+
+/* A file with another CRL before the issuer's, and the content of the latter.
+ */
+static void put_offline_crls(const char *root)
+{
+	const struct ca_revoked row = {
+	    .serial = {0x42}, .revoked_s = DOMAIN_T0 / 1000, .reason = 1};
+	FREED struct buf tbs = {0}, sig = {0}, file = {0};
+
+	MUST(pki_crl_tbs(&tbs, buf_span(&domain.issuer[0]), 2, row.revoked_s,
+	    row.revoked_s + 86400, &row, 1, &err));
+	domain_sign(&domain, &sig, KEY_ISSUER, buf_span(&tbs), SIGN_WELL);
+	buf_add_span(&file, buf_span(&domain.root_crl));
+	MUST(pki_crl_der(&file, buf_span(&tbs), buf_span(&sig), &err));
+	put(root, "offline_crls", "file", 0, &file);
+	put(root, "offline_crls", "content", 0, &tbs);
 }
 
 /* ---- A small state ---- */
@@ -358,6 +401,7 @@ int main(int argc, char **argv)
 	MUST(pki_start(&err));
 	domain_make(&domain);
 	put_feed(argv[1]);
+	put_offline_crls(argv[1]);
 	put_state(argv[1]);
 	domain_free(&domain);
 	return 0;

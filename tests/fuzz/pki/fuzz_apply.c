@@ -22,8 +22,9 @@
 
 static struct domain domain;
 /* After Genesis; with doors; just before 1024 leaves; and with more renewals of
- * one certificate than an entry revokes. */
-enum { GENESIS, DOORS, LEAVES, RENEWALS, BEGINNINGS };
+ * one certificate than an entry revokes.  LEVEL_8: after a Genesis at that
+ * level, with three administrators. */
+enum { GENESIS, DOORS, LEAVES, RENEWALS, LEVEL_8, BEGINNINGS };
 static struct mem begun[BEGINNINGS];
 static uint8_t origin[CA_SERIAL_LEN]; /* of that certificate */
 
@@ -58,6 +59,7 @@ static void count(const struct ca_entry *en, const struct ca_result *r)
 
 	if (en->kind < KINDS) /* a changed byte can make an import */
 		kinds[en->kind][refused]++;
+	level_8_count(en, refused);
 	portions += r->revoking;
 	if (en->kind == CA_SET_MEMBER && !refused)
 		members[en->u.set_member.to]++;
@@ -85,7 +87,7 @@ static void tell(void)
 
 int fuzz_end(void)
 {
-	int missing = portions == 0;
+	int missing = (portions == 0) + level_8_missing();
 
 	for (int i = CA_GENESIS; i < KINDS; i++)
 		missing += i != 5 && i != 8 && /* there are no such entries */
@@ -617,13 +619,15 @@ static void apply(struct play *p, struct span raw)
 		abort();
 }
 
-static void step(struct play *p, bool doors)
+static void step(struct play *p, int beginning)
 {
 	struct buf entry = {0};
 
 	MUST(ca_view_load(p->ca[0], &p->view, &err));
-	if (doors && !rarely(p))
+	if (beginning == DOORS && !rarely(p))
 		make_at_door(p, &entry);
+	else if (beginning == LEVEL_8 && !rarely(p))
+		make_level_8(p, &entry);
 	else if (p->view->links_n > 0 && p->r.left > 0 && p->r.p[0] >= 200)
 		make_upstream_crl(p, &entry);
 	else
@@ -681,18 +685,29 @@ static void more_like_it(struct ca *ca, struct mem *m)
 	MUST(ca_apply(ca, last + CA_PORTION + 1, NULL, SPAN_EMPTY, &r, &err));
 }
 
-static void begin_doors(void)
+static void genesis_8(struct play *p, struct buf *out)
+{
+	struct domain d = *p->d;
+
+	d.level.level = CA_LEVEL_1_2;
+	d.founders = DOMAIN_OPERATORS - 1;
+	domain_genesis(&d, out, SIGN_WELL);
+}
+
+/* The beginning `to` is one entry after `from`. */
+static void begin_with(int to, const struct mem *from,
+    void (*make)(struct play *p, struct buf *out))
 {
 	struct play p = {.d = &domain, .now_ms = DOMAIN_T0};
 	FREED struct buf entry = {0};
 
 	for (int i = 0; i < 2; i++) {
-		copy(&p.mem[i], &begun[GENESIS]);
+		copy(&p.mem[i], from);
 		p.ca[i] = opened(&p.mem[i]);
 	}
-	doors_open(&p, &entry);
+	make(&p, &entry);
 	apply(&p, buf_span(&entry));
-	copy(&begun[DOORS], &p.mem[0]);
+	copy(&begun[to], &p.mem[0]);
 	for (int i = 0; i < 2; i++) {
 		ca_close(p.ca[i]);
 		mem_free(&p.mem[i]);
@@ -718,7 +733,8 @@ static void begin(void)
 	}
 	apply(&p, buf_span(&genesis));
 	copy(&begun[GENESIS], &p.mem[0]);
-	begin_doors();
+	begin_with(DOORS, &begun[GENESIS], doors_open);
+	begin_with(LEVEL_8, &(struct mem){0}, genesis_8);
 	while (ca_applied(p.ca[0]) < CA_HEAD_EVERY - 1)
 		apply(&p, span_str("no entry"));
 	copy(&begun[LEAVES], &p.mem[0]);
@@ -761,10 +777,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	drawn = 0;
 	reader_init(&p.r, span_of(data, size));
 	how = read_u8(&p.r); /* renewals take long */
-	how = how < 150   ? GENESIS
-	      : how < 200 ? DOORS
-	      : how < 255 ? LEAVES
-			  : RENEWALS;
+	how = how >= 65 && how < 150 ? LEVEL_8
+	      : how < 150            ? GENESIS
+	      : how < 200            ? DOORS
+	      : how < 255            ? LEAVES
+				     : RENEWALS;
 	for (int i = 0; i < ISSUED; i++)
 		memcpy(p.issued[i], origin, sizeof(origin));
 	for (int i = 0; i < 2; i++) {
@@ -773,7 +790,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		p.ca[i] = opened(&p.mem[i]);
 	}
 	for (int i = 0; i < ENTRIES_MAX && p.r.left > 0; i++)
-		step(&p, how == DOORS);
+		step(&p, how);
 	end(&p, how);
 	return 0;
 }

@@ -234,6 +234,8 @@ void domain_genesis(
 	domain_node(d, &g->node, 1);
 	g->issuers[g->issuers_n++] = buf_span(&d->issuer[0]);
 	g->policy = domain_policy();
+	for (unsigned i = 1; i <= d->founders; i++)
+		domain_operator(d, &g->founders[g->founders_n++], i);
 	g->level = d->level;
 	g->upstream = d->upstream;
 	MUST(wire_genesis_payload(&payload, g, &err));

@@ -30,6 +30,7 @@ struct domain {
 	struct buf root_crl;                   /* number 1, of nobody */
 	struct ca_level level;                 /* of Genesis; zeroes: 1.0's */
 	struct ca_upstream upstream;           /* of Genesis */
+	unsigned founders;                     /* its further administrators */
 };
 void domain_make(struct domain *d);
 void domain_free(struct domain *d);

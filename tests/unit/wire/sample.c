@@ -140,7 +140,7 @@ static void policy(struct sample *s, struct ca_policy *p)
 		names(s, p->issuer_exts.policies, &p->issuer_exts.policies_n,
 		    CA_OID_TEXT_MAX);
 	}
-	if (s->told != NULL)
+	if (s->told != NULL || s->level_8)
 		name(s, &p->recovery_cluster, CA_NAME_MAX);
 	names(s, p->witnesses, &p->witnesses_n, CA_WITNESS_LEN_MAX);
 }
@@ -205,6 +205,10 @@ static void genesis(struct sample *s, struct ca_genesis *g)
 			    : s->level_7 && sample_coin(s))
 		level(s, &g->level);
 	upstream(s, &g->upstream);
+	if (s->told != NULL || s->level_8)
+		COUNT(g->founders_n, CA_FOUNDERS_MAX);
+	for (size_t i = 0; i < g->founders_n; i++)
+		operator(s, &g->founders[i]);
 }
 
 static void selection(struct sample *s, struct ca_select *m)
@@ -224,6 +228,8 @@ static void revocation(struct sample *s, struct ca_revoke *r)
 	ONE_OF(r->reason, 0, 10);
 	if (s->level_7 || s->told != NULL)
 		name(s, &r->comment, CA_COMMENT_MAX);
+	if (s->level_8 || s->told != NULL)
+		U64(r->block_index);
 	if (r->by == CA_REVOKE_MANY || s->told != NULL)
 		selection(s, &r->many);
 	if (r->by == CA_REVOKE_MANY && s->told == NULL)
@@ -380,10 +386,17 @@ static void address(struct sample *s, struct ca_address *a)
 	NUM(a->api_port, (uint32_t)sample_u64(s));
 }
 
-static void command(struct sample *s, struct ca_admin *c)
+static void command_kind(struct sample *s, struct ca_admin *c)
 {
 	ONE_OF(
 	    c->kind, 1, s->level_7 ? CA_ADMIN_SET_ADDRESS : CA_ADMIN_SET_ROOT);
+	if (s->level_8 && sample_coin(s))
+		c->kind = CA_ADMIN_ACKNOWLEDGE;
+}
+
+static void command(struct sample *s, struct ca_admin *c)
+{
+	command_kind(s, c);
 	FLAG(c->force);
 	switch (c->kind) {
 	case CA_ADMIN_SET_NODE: node(s, &c->u.set_node); break;
@@ -451,7 +464,7 @@ static void envelope(struct sample *s, struct ca_envelope *v)
 	U64(v->expires_ms);
 	if (s->told != NULL || sample_coin(s))
 		fixed(s, &v->chain, SHA256_LEN);
-	COUNT(v->commands_n, CA_BATCH_MAX);
+	COUNT(v->commands_n, s->level_8 ? CA_LONG_BATCH_MAX : CA_BATCH_MAX);
 	v->commands = many(s, v->commands, v->commands_n, sizeof(*v->commands));
 	for (size_t i = 0; i < v->commands_n; i++)
 		command(s, &v->commands[i]);
@@ -461,6 +474,11 @@ static void envelope(struct sample *s, struct ca_envelope *v)
 	for (size_t i = 0; i < v->signatures_n; i++) {
 		bytes(s, &v->signatures[i].spki, CA_SPKI_MAX);
 		bytes(s, &v->signatures[i].sig, CA_SIG_MAX);
+	}
+	if (s->told != NULL || (s->level_8 && sample_coin(s))) {
+		fixed(s, &v->rebase.chain, SHA256_LEN);
+		bytes(s, &v->rebase.by.spki, CA_SPKI_MAX);
+		bytes(s, &v->rebase.by.sig, CA_SIG_MAX);
 	}
 }
 

@@ -12,8 +12,7 @@ enum code sample_signed(
 	rc = wire_admin_payload(&payload, env->trust_domain, env->chain,
 	    env->nonce, env->expires_ms, env->commands, env->commands_n, e);
 	if (rc == E_OK)
-		rc = wire_signed_encode(out, buf_span(&payload),
-		    env->signatures, env->signatures_n, e);
+		rc = wire_envelope_encode(out, buf_span(&payload), env, e);
 	return rc;
 }
 

@@ -101,6 +101,50 @@ TEST(an_entry_has_format_7_exactly_if_it_has_a_field_that_1_0_lacks)
 	assert_true(new_ones > ROUNDS / 4);
 }
 
+static bool has_level_8(const struct ca_entry *of)
+{
+	const struct ca_envelope *v = &of->u.admin;
+	bool has;
+
+	if (of->kind == CA_GENESIS)
+		return of->u.genesis.founders_n > 0 ||
+		       of->u.genesis.policy.recovery_cluster.len > 0;
+	if (of->kind != CA_ADMIN)
+		return of->kind == CA_OFFLINE_CRL;
+	has = v->rebase.chain.len > 0 || v->commands_n > CA_BATCH_MAX;
+	for (size_t k = 0; k < v->commands_n; k++) {
+		const struct ca_admin *c = &v->commands[k];
+
+		if (c->kind == CA_ADMIN_REVOKE ||
+		    c->kind == CA_ADMIN_LIFT_BLOCK)
+			has |= c->u.revoke.block_index != 0;
+		if (c->kind == CA_ADMIN_SET_POLICY)
+			has |= c->u.set_policy.recovery_cluster.len > 0;
+		has |= c->kind == CA_ADMIN_ACKNOWLEDGE;
+	}
+	return has;
+}
+
+TEST(an_entry_has_format_8_exactly_if_it_has_a_field_that_1_1_lacks)
+{
+	static const enum ca_kind kinds[] = {
+	    CA_GENESIS, CA_ADMIN, CA_OFFLINE_CRL};
+
+	for (uint64_t seed = 0; seed < ROUNDS * ROWS(kinds); seed++) {
+		FREED struct buf b = {0};
+		struct sample s;
+
+		sample_init(&s, seed);
+		s.level_7 = s.level_8 = true;
+		sample_entry(&s, kinds[seed % ROWS(kinds)], &en);
+		MUST(sample_encode(&b, &en, &err));
+		en.format = wire_entry_level(buf_span(&b));
+		assert_int_equal(en.format == CA_LEVEL_1_2, has_level_8(&en));
+		assert_comes_back(buf_span(&b));
+		sample_free(&s);
+	}
+}
+
 TEST(a_share_has_format_7_and_these_bytes)
 {
 	FREED struct buf b = {0};
