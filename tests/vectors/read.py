@@ -281,6 +281,8 @@ class Log:
         self.issuers, self.log_keys, self.members = {}, {}, {}
         self.issues, self.certs, self.revoked, self.frozen, self.crls = {}, {}, {}, {}, {}
         self.blocks, self.logouts, self.batches_due, self.imported = {}, set(), set(), []
+        self.chains, self.listed, self.offline_crls, self.ordered = [], set(), [], {}
+        self.recovery_cluster, self.level_8 = b"", set()
         kinds = {2: self.genesis, 3: self.issue, 4: self.admin, 6: self.freeze_crl, 7: self.sign_crl,
                  10: self.set_member, 11: self.withdraw, 13: self.responder, 15: self.logout, 25: self.share}
         for place, record in enumerate(records):
@@ -288,16 +290,19 @@ class Log:
             need(record.place == place, "the place of a record")
             (kind,) = set(entry) - {1, 16, 17, 18, 19}
             self.confirmations = [Proto(c) for c in entry.all(18)]
-            self.mark = entry.int(9)
+            self.mark, self.index = entry.int(9), record.index
             if record.outcome == 0:
                 self.time_ms = max(self.time_ms, entry.int(16))
             need(record.time_ms == self.time_ms, "a record has the log's time")
             self.moves = False
             if record.outcome == 0 and kind == 27:
                 self.import_batch(entry.bytes(27))
+            elif record.outcome == 0 and kind == 28:
+                self.offline_crl(entry.bytes(28))
             elif record.outcome == 0 and kind != 9 and kinds[kind](entry.sub(kind)):
                 self.chain = sha(self.chain, u(64, record.index), u(64, self.time_ms), record.entry)
                 self.trust.append(record)
+                self.chains.append(self.chain)
                 if not self.moves:
                     self.address_base = self.chain
             need(FORMAT <= entry.int(1) <= self.level, "an entry's format is at most the level")
@@ -317,7 +322,10 @@ class Log:
     def genesis(self, signed):
         g = signed.sub(1)
         self.name = g.bytes(1).decode() + "/quorate"
-        self.root, self.operator, node = Issuer(g.bytes(2)), g.sub(4).bytes(2), g.sub(6)
+        self.root, node = Issuer(g.bytes(2)), g.sub(6)
+        self.operators = {Proto(o).bytes(2) for o in g.all(4) + g.all(11)}
+        self.note("administrators", 11 in g)
+        self.set_policy(g.sub(8))
         sig = signed.sub(2).bytes(2) or signed.sub(2).bytes(3)
         need((len(sig) > 104) == (3 in signed.sub(2)), "a signature is in the field for its length")
         verify("genesis", self.root.spki, sig, b"quorate genesis v1\0" + signed.bytes(1), self.root.digest)
@@ -329,15 +337,39 @@ class Log:
             self.add_issuer(cert)
         return True
 
+    def note(self, field, present=True):
+        if present:
+            self.level_8.add(field)
+
+    def set_policy(self, policy):
+        self.recovery_cluster = policy.bytes(19)
+        self.note("recovery_cluster", 19 in policy)
+
+    def by_operator(self, what, by, data):
+        need(by.bytes(1) in self.operators, f"{what} is an operator's")
+        verify(what, by.bytes(1), by.bytes(2), data)
+
+    def position(self, signed):
+        """Verifies an envelope, and returns the chain value at which it applies."""
+        data, chain, rebase = b"quorate admin v1\0" + signed.bytes(1), signed.sub(1).bytes(5), signed.sub(3)
+        for by in signed[2]:
+            self.by_operator("an envelope", Proto(by), data)
+        if not rebase:
+            return chain
+        self.note("rebase")
+        need(chain in self.chains, "a rebased envelope names an earlier chain value")
+        self.by_operator("a rebase", rebase.sub(2), b"quorate rebase v1\0" + sha(data) + rebase.bytes(1))
+        return rebase.bytes(1)
+
     def admin(self, signed):
-        batch, by = signed.sub(1), signed.sub(2)
-        need(by.bytes(1) == self.operator, "an envelope is the operator's")
-        verify("an envelope", self.operator, by.bytes(2), b"quorate admin v1\0" + signed.bytes(1))
-        for command in map(Proto, batch.all(4)):
+        batch, position = signed.sub(1), self.position(signed)
+        need(6 not in batch or len(batch[4]) == 16, "further commands follow the first 16")
+        self.note("more", 6 in batch)
+        for command in map(Proto, batch.all(4) + batch.all(6)):
             (kind,) = set(command) - {32}
             c = command.sub(kind)
             chain = self.address_base if kind == 19 else self.chain
-            need(batch.bytes(5) == (b"" if kind in (5, 7, 11, 27) else chain), "an envelope names the chain")
+            need(position == (b"" if kind in (5, 7, 11, 27, 29) else chain), "an envelope names the chain")
             self.moves = kind == 19
             if kind == 1:
                 self.log_keys[c.int(1)], self.api_keys[c.int(1)] = c.bytes(7), c.bytes(6)
@@ -345,10 +377,17 @@ class Log:
                 self.set_level(batch.bytes(1), c.int(1))
             elif kind == 2:
                 self.add_issuer(c.bytes(1), c.int(3))
+            elif kind == 4:
+                self.set_policy(c)
+            elif kind == 7 and c.int(1) == 1:
+                self.revoke(c.bytes(2), c.int(4))
             elif kind == 7:
                 self.block(c)
             elif kind == 11:
-                del self.blocks[u(8, c.int(1)) + sha(c.bytes(3) or c.bytes(6))]
+                self.lift(c)
+            elif kind == 29:
+                need(c.int(1) in (r.index for r in self.trust), "an acknowledgment names a trust entry")
+                self.note("acknowledge")
             elif kind == 27:
                 self.batches_due.add(c.bytes(1))
         return 5 in batch
@@ -357,10 +396,19 @@ class Log:
         by, what, comment = c.int(1), c.bytes(3) or c.bytes(6), c.bytes(7)
         need(by in (2, 6, 7), "a revocation is by identity, namespace or cluster")
         row = u(8, by) + u(16, len(what)) + what + u(64, self.time_ms) + u(8, c.int(4))
-        self.blocks.setdefault(u(8, by) + sha(what), row + (u(16, len(comment)) + comment if comment else b""))
+        key = u(8, by) + sha(what)
+        self.blocks.setdefault(key, row + (u(16, len(comment)) + comment if comment or self.level >= 8 else b""))
+        if self.level >= 8:
+            self.ordered[key] = u(64, self.index)
         for serial, issue in self.issues.items():
             if by == 2 and issue.bytes(5) == what:
                 self.revoke(serial, c.int(4))
+
+    def lift(self, c):
+        key = u(8, c.int(1)) + sha(c.bytes(3) or c.bytes(6))
+        need(8 not in c or u(64, c.int(8)) == self.ordered[key], "a lift names its block's entry")
+        self.note("block_index", 8 in c)
+        del self.blocks[key]
 
     def import_batch(self, batch):
         need(sha(batch) in self.batches_due, "a batch is authorized")
@@ -418,6 +466,18 @@ class Log:
         need(sha(tbs) == m.bytes(3), "a CRL has the hash that is logged")
         self.crls[m.bytes(1)] = self.issuers[m.bytes(1)].signed("a CRL", tbs, m.bytes(4))
 
+    def offline_crl(self, crl):
+        tbs, _, bits = elements(crl)
+        *_, entries, extensions = elements(tbs)
+        (issuer,) = (i for i in self.issuers.values() if i.authority_key_id in extensions)
+        need(crl == issuer.signed("an offline CRL", tbs, content(Reader(bits))[1:]), "a CRL has its issuer's algorithm")
+        before = elements(elements(self.crls[issuer.id])[0])
+        need(elements(tbs)[:5] == before[:5], "an offline CRL has the dates of the one before")
+        self.listed.update((issuer.id, content(Reader(elements(e)[0]))) for e in elements(entries))
+        self.crls[issuer.id] = crl
+        self.offline_crls.append(crl)
+        self.note("offline_crl")
+
     def share(self, m):
         verify_ed25519("a share", self.log_keys[m.int(2)], m.bytes(5),
                        b"quorate issuer share v1\0" + m.bytes(1) + u(64, m.int(2)) + u(64, m.int(3)) + m.bytes(4))
@@ -440,7 +500,10 @@ def state_rows(data):
 
 def check_rows(log, rows):
     """The history is too short for any of these rows to expire."""
-    for table, ours in ((16, log.blocks), (32, dict.fromkeys(log.logouts, b"")),
+    blocks = {key: row + log.ordered.get(key, b"") for key, row in log.blocks.items()}
+    policy, name = rows[max(key for key in rows if key[0] == 10)], log.recovery_cluster
+    need(not name or policy.endswith(u(16, len(name)) + name), "the policy ends with the recovery cluster")
+    for table, ours in ((16, blocks), (32, dict.fromkeys(log.logouts, b"")),
                         (40, dict.fromkeys(log.batches_due, b""))):
         need(ours == {key: value for (t, key), value in rows.items() if t == table},
              f"table {table} follows from the log")
@@ -504,6 +567,8 @@ def check(folder):
     mesh = (crl for issuer, crl in log.crls.items() if issuer not in log.shared)
     crls = sorted((pem("X509 CRL", crl) for crl in mesh), key=file["crl.pem"].find)
     need(file["crl.pem"] == b"".join(crls), "crl.pem follows from the log")
+    need(file.get("offline-crls.der", b"") == b"".join(log.offline_crls), "offline-crls.der is in the log")
+    need(log.listed <= log.revoked.keys(), "the merge revoked what offline CRLs list")
     keys = [f"{log.name}+{note_id(log.name, 1, k).hex()}+{b64(u(8, 1) + k)}\n" for k in log.voters.values()]
     need(file["voters.txt"] == "".join(keys).encode(), "voters.txt follows from the log")
     trust = [{"index": r.index, "time_ms": r.time_ms, "entry": b64(r.entry)} for r in log.trust]
@@ -533,7 +598,8 @@ def check(folder):
     check_checkpoint(log, text, note)
     return (f"level {log.level}, {len(records)} entries, {sum(r.outcome > 1 for r in records)} refused, {len(log.certs)} certificates,"
             f" {len(log.revoked)} revoked, {len(crls)} CRLs, {len(log.blocks)} blocks, {len(log.logouts)} logouts,"
-            f" {len(log.imported)} imported; root {ours['root'].hex()}")
+            f" {len(log.imported)} imported; of level 8: {' '.join(sorted(log.level_8)) or 'nothing'};"
+            f" root {ours['root'].hex()}")
 
 
 def check_log(folder):
