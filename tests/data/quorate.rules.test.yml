@@ -345,3 +345,21 @@ tests:
     promql_expr_test:
       - expr: max_over_time(ALERTS{alertname=~"Quorate(IssuanceStopped|DiskSlow)", alertstate="firing"}[1h])
         eval_time: 30m
+
+  # A deny policy cannot be written: briefly in east, and for ten minutes in west.
+  - interval: 1m
+    input_series:
+      - {series: 'quorate_deny_rules_alarm{job="quorate", instance="east"}', values: 0x3 1x3 0x5}
+      - {series: 'quorate_deny_rules_alarm{job="quorate", instance="west"}', values: 0 1x9 0x2}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: QuorateDenyRules}
+      - eval_time: 6m
+        alertname: QuorateDenyRules
+        exp_alerts:
+          - exp_labels: {job: quorate, instance: west, severity: warning}
+            exp_annotations:
+              summary: "west has a problem with Istio's deny rules"
+              description: >-
+                A block may not take effect at once. "quorate status" gives the cause.
+              runbook_url: file:///usr/share/doc/quorate/docs/runbooks/health-checks.md#deny-rules
+      - {eval_time: 11m, alertname: QuorateDenyRules}
