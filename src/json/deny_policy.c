@@ -240,7 +240,7 @@ static void revise(
 	if (b->journaled_at > c->journaled_at)
 		c->journaled_at = b->journaled_at;
 	p->foreign = p->unsure || c->journaled_at >= b->merged;
-	if (!p->foreign)
+	if (!p->foreign && (b->lost == 0 || c->journaled_at < b->lost))
 		remove_released(p, c, b);
 	add_rules(p, c, b->accepted);
 	/* Otherwise it would bring back what a newer node has removed. */

@@ -198,7 +198,26 @@ static uint64_t published_everywhere(struct node *n)
 	return index;
 }
 
+/* A node that left with a last statement holds no rule, unless more of its
+ * certificates were revoked since.  The caller frees out->crls. */
+static bool without_closed(const struct node *n, struct ca_view *out)
+{
+	*out = *n->view;
+	out->crls = calloc(n->view->crls_n + 1, sizeof(*out->crls));
+	out->crls_n = 0;
+	for (size_t i = 0; out->crls != NULL && i < n->view->crls_n; i++) {
+		const struct ca_crl *c = &n->view->crls[i];
+		const struct ca_issuer *is = ca_view_issuer(n->view, c->issuer);
+
+		if (is == NULL || c->dirty_index > c->content_index ||
+		    !removed_is_complete(n, is->node))
+			out->crls[out->crls_n++] = *c;
+	}
+	return out->crls != NULL;
+}
+
 struct verdicts {
+	const struct ca_view *view;
 	uint64_t published;
 	json_t *logged, *released, *held;
 };
@@ -211,7 +230,7 @@ static bool judge_row(struct verdicts *v, const struct node *n,
 	uint64_t now_ms = clock_mono_ms();
 	const struct ca_issuer *waits;
 	enum deny_need need = deny_lift_need(
-	    n->view, &row->history, v->published, ca_time_ms(n->ca), &waits);
+	    v->view, &row->history, v->published, ca_time_ms(n->ca), &waits);
 
 	if (need == DENY_NEEDED)
 		row->needless_ms = 0;
@@ -232,11 +251,14 @@ static bool judge_row(struct verdicts *v, const struct node *n,
 	return set_add(&v->released, rule, json_true());
 }
 
-static enum code judge(struct deny_ledger *l, struct node *n, struct err *e)
+static enum code judge_by(struct deny_ledger *l, struct node *n,
+    const struct ca_view *view, struct err *e)
 {
-	struct verdicts v = {.published = published_everywhere(n),
+	struct verdicts v = {.view = view,
+	    .published = published_everywhere(n),
 	    .logged = json_copy(l->standing)};
-	uint64_t merged = deny_lift_merged(n->view, ca_time_ms(n->ca));
+	uint64_t merged = deny_lift_merged(view, false, ca_time_ms(n->ca));
+	uint64_t lost = deny_lift_merged(view, true, ca_time_ms(n->ca));
 	bool ok = v.logged != NULL;
 	const char *rule;
 	json_t *at;
@@ -248,12 +270,23 @@ static enum code judge(struct deny_ledger *l, struct node *n, struct err *e)
 	set_replace(l, &l->blocks.logged, v.logged);
 	set_replace(l, &l->blocks.released, v.released);
 	set_replace(l, &l->held, v.held);
-	l->edition += merged != l->blocks.merged;
+	l->edition += merged != l->blocks.merged || lost != l->blocks.lost;
+	l->blocks.lost = lost;
 	l->blocks.merged = merged;
 	if (!ok)
 		return err_nomem(e);
 	l->judge_ms = clock_mono_ms() + JUDGE_MS;
 	return E_OK;
+}
+
+static enum code judge(struct deny_ledger *l, struct node *n, struct err *e)
+{
+	struct ca_view view;
+	enum code rc =
+	    without_closed(n, &view) ? judge_by(l, n, &view, e) : err_nomem(e);
+
+	free(view.crls);
+	return rc;
 }
 
 enum code deny_ledger_follow(

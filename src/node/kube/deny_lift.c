@@ -25,8 +25,8 @@ static enum deny_need need_of(const struct ca_crl *c, bool has_window,
 	if (c->content_index < h->revoked &&
 	    (has_window || (touched && c->dirty_index <= h->lifted)))
 		return DENY_NEEDED;
-	return touched && (c->dirty_index > c->content_index ||
-			      c->signed_index > published)
+	/* An earlier revocation may have taken the same certificates. */
+	return c->dirty_index > c->content_index || c->signed_index > published
 		   ? DENY_KEPT
 		   : DENY_NEEDLESS;
 }
@@ -56,7 +56,8 @@ enum deny_need deny_lift_need(const struct ca_view *v,
 	return most;
 }
 
-uint64_t deny_lift_merged(const struct ca_view *v, uint64_t now_ms)
+uint64_t deny_lift_merged(
+    const struct ca_view *v, bool removed, uint64_t now_ms)
 {
 	uint64_t index = UINT64_MAX;
 
@@ -65,7 +66,7 @@ uint64_t deny_lift_merged(const struct ca_view *v, uint64_t now_ms)
 		const struct ca_node *node =
 		    is == NULL ? NULL : ca_view_node(v, is->node);
 
-		if (node != NULL && !node->removed &&
+		if (node != NULL && node->removed == removed &&
 		    ca_offline_window_s(v, node->id) != 0 &&
 		    v->crls[i].content_index < index)
 			index = v->crls[i].content_index;

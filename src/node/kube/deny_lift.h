@@ -26,7 +26,9 @@ enum deny_need deny_lift_need(const struct ca_view *v,
     const struct deny_history *h, uint64_t published, uint64_t now_ms,
     const struct ca_issuer **waits);
 
-/* Every member has merged what it journaled before it applied this index. */
-uint64_t deny_lift_merged(const struct ca_view *v, uint64_t now_ms);
+/* Every member, or every removed node whose certificates may still be valid,
+ * has merged what it journaled before it applied this index. */
+uint64_t deny_lift_merged(
+    const struct ca_view *v, bool removed, uint64_t now_ms);
 
 #endif

@@ -125,6 +125,9 @@ TEST(an_earlier_lift_does_not_remove_the_rule_of_a_journaled_block)
 	node.released = cart;
 	assert_false(writes(&node));
 	node.merged = 41;
+	node.lost = 40; /* that journal's node is removed instead */
+	assert_false(writes(&node));
+	node.lost = UINT64_MAX;
 	assert_true(writes(&node));
 }
 
@@ -207,7 +210,8 @@ TEST(a_lifted_rule_waits_for_every_crl_that_may_concern_it)
 		uint64_t window_s, dirty, content, published;
 		enum deny_need need;
 	} rows[] = {
-	    {"the issuer had no certificate", 0, 0, 5, 0, DENY_NEEDLESS},
+	    {"the issuer had no certificate", 0, 0, 5, 6, DENY_NEEDLESS},
+	    {"an earlier command revoked them", 0, 8, 5, 99, DENY_KEPT},
 	    {"it may have issued one offline", 60, 0, 5, 99, DENY_NEEDED},
 	    {"it has stated that it did not", 60, 0, 11, 99, DENY_NEEDLESS},
 	    {"its CRL is not signed", 0, 10, 5, 99, DENY_NEEDED},
@@ -231,9 +235,10 @@ TEST(a_removed_node_holds_a_rule_until_its_issuer_is_revoked)
 {
 	view.policy.offline_window_s = 60;
 	crl.content_index = 5;
-	assert_int_equal(deny_lift_merged(&view, NOW_MS), 5);
+	assert_int_equal(deny_lift_merged(&view, false, NOW_MS), 5);
 	member.removed = true;
-	assert_int_equal(deny_lift_merged(&view, NOW_MS), UINT64_MAX);
+	assert_int_equal(deny_lift_merged(&view, false, NOW_MS), UINT64_MAX);
+	assert_int_equal(deny_lift_merged(&view, true, NOW_MS), 5);
 	assert_int_equal(need(99, 0), DENY_NEEDED);
 	issuer.state = CA_ISSUER_REVOKED;
 	assert_int_equal(need(99, 0), DENY_NEEDLESS);
