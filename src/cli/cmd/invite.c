@@ -13,6 +13,7 @@
 #include "base/text.h"
 #include "cli/cmd/approve.h"
 #include "cli/cmd/token.h"
+#include "cli/keys/pkcs11_uri.h"
 #include "cli/kube/kube_node.h"
 #include "cli/session/tokens.h"
 #include "cli/term/output.h"
@@ -255,14 +256,31 @@ static enum code read_here(
 			  : rc;
 }
 
+/* An HSM still has the former node's keys, which the log would refuse. */
+static enum code name_new_keys(struct config *c, uint64_t former, struct err *e)
+{
+	struct buf uri = {0};
+	enum code rc;
+
+	if (c->issuer_key[0] == '\0')
+		return E_OK;
+	pkcs11_uri_successor(&uri, c->issuer_key, former);
+	if ((rc = buf_check(&uri, e)) == E_OK)
+		rc = config_set(c, "issuer_key", (const char *)uri.p, e);
+	buf_free(&uri);
+	return rc;
+}
+
 enum code invite_here(struct session *s, const char *dir, const char *like,
-    struct join_request *r, struct err *e)
+    uint64_t former, struct join_request *r, struct err *e)
 {
 	struct datadir old = {0};
 	struct new_token n = {0};
 	enum code rc = datadir_config(&old, like, e);
 
 	n.cluster = old.config.cluster;
+	if (rc == E_OK)
+		rc = name_new_keys(&old.config, former, e);
 	if (rc == E_OK)
 		rc = token_prepare(s, &n, e);
 	if (rc == E_OK && !datadir_has(dir, DATADIR_JOIN))

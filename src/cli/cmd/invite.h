@@ -15,10 +15,10 @@
 enum code invite_node(const struct cli_args *a, struct session *s,
     struct join_request *r, uint64_t *approved, struct err *e) MUST_CHECK;
 
-/* Creates a node in dir with the node.yaml of the data directory `like`, unless
- * one waits there already.  Its join token never enters the log.  *r is to be
- * freed also after an error. */
+/* Creates a node in dir with the node.yaml of the node `former` in `like`,
+ * unless one waits there already.  Its join token never enters the log.  *r is
+ * to be freed also after an error. */
 enum code invite_here(struct session *s, const char *dir, const char *like,
-    struct join_request *r, struct err *e) MUST_CHECK;
+    uint64_t former, struct join_request *r, struct err *e) MUST_CHECK;
 
 #endif

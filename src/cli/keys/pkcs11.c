@@ -207,21 +207,36 @@ static enum code unsupported(const struct token *t, struct err *e)
 	    t->name);
 }
 
-/* A pair has one id. */
+/* A pair has one ID.  The issuer keys of two nodes have the same IDs, so the
+ * label decides between them. */
+static enum code find_public(
+    const struct token *t, CK_OBJECT_HANDLE *out, struct err *e)
+{
+	CK_OBJECT_CLASS class = CKO_PUBLIC_KEY;
+	uint8_t id[256], label[FAR_URI_MAX];
+	CK_ATTRIBUTE like[] = {{CKA_CLASS, &class, sizeof(class)},
+	    {CKA_ID, id, sizeof(id)}, {CKA_LABEL, label, sizeof(label)}};
+	enum code rc = E_CONFLICT;
+
+	for (CK_ULONG n = 2; n <= 3 && rc == E_CONFLICT; n++) {
+		CK_RV rv = t->module->C_GetAttributeValue(
+		    t->session, t->key, &like[n - 1], 1);
+
+		if (rv != CKR_OK)
+			return refused(
+			    t, rv, "cannot read the key's ID or label", e);
+		rc = find_object(t, like, n, out, e);
+	}
+	return rc;
+}
+
 static enum code read_point(struct token *t, struct public_half *to,
     struct far_signer *k, struct err *e)
 {
-	CK_OBJECT_CLASS class = CKO_PUBLIC_KEY;
-	uint8_t id[256];
-	CK_ATTRIBUTE like[] = {
-	    {CKA_CLASS, &class, sizeof(class)}, {CKA_ID, id, sizeof(id)}};
 	CK_ATTRIBUTE value = {CKA_EC_POINT, to->point, sizeof(to->point)};
 	CK_OBJECT_HANDLE half = CK_INVALID_HANDLE;
-	CK_RV rv =
-	    t->module->C_GetAttributeValue(t->session, t->key, &like[1], 1);
-	enum code rc = rv == CKR_OK
-			   ? find_object(t, like, 2, &half, e)
-			   : refused(t, rv, "cannot read the key's ID", e);
+	enum code rc = find_public(t, &half, e);
+	CK_RV rv;
 
 	if (rc != E_OK)
 		return err_wrap(e, rc, "reading the public key");

@@ -140,3 +140,23 @@ bool pkcs11_uri_matches(const struct pkcs11_uri *u, const CK_TOKEN_INFO *token)
 	       field_is(token->model, ROOM(model), u->model) &&
 	       field_is(token->serialNumber, ROOM(serialNumber), u->serial);
 }
+
+void pkcs11_uri_successor(struct buf *out, const char *text, uint64_t node)
+{
+	static const char name[] = "object=", after[] = "-after-";
+	const char *end = text + strcspn(text, "?"), *label = NULL, *kept;
+
+	for (const char *p = text; p < end; p++)
+		if ((*p == ':' || *p == ';') &&
+		    strncmp(p + 1, name, strlen(name)) == 0)
+			label = p + 1;
+	if (label != NULL)
+		end = label + strcspn(label, ";?");
+	kept = label != NULL ? strstr(label, after) : NULL;
+	if (kept == NULL || kept > end)
+		kept = end;
+	buf_printf(out, "%.*s%s%s%llu%s", (int)(kept - text), text,
+	    label != NULL ? "" : ";object=issuer", after,
+	    (unsigned long long)node, end);
+	buf_add(out, "", 1);
+}

@@ -28,4 +28,8 @@ enum code pkcs11_uri_read(
 
 bool pkcs11_uri_matches(const struct pkcs11_uri *u, const CK_TOKEN_INFO *token);
 
+/* Appends the URI for the keys of that node's successor, and a NUL: the label
+ * ends in "-after-NODE".  Check the buffer. */
+void pkcs11_uri_successor(struct buf *out, const char *text, uint64_t node);
+
 #endif

@@ -15,6 +15,10 @@
 #include "datadir/recovery/removed.h"
 #include "json/json.h"
 
+#define CHOOSE_A_SIDE                                                          \
+	"See docs/runbooks/divergence-and-split-brain.md"                      \
+	"#choose-a-side-after-a-recovery, then add --force"
+
 struct rejoining {
 	struct cli_args *a;
 	struct session *s;
@@ -84,6 +88,33 @@ static const struct ca_node *find_member(const struct rejoining *w)
 	return found;
 }
 
+/* It may have been part of a quorum that the survivor or the backup never heard
+ * of. */
+static enum code check_prefix(const struct rejoining *w, struct err *e)
+{
+	char path[64];
+	json_t *past = NULL;
+	enum code rc;
+
+	if (output_string(w->facts, "unreadable")[0] != '\0')
+		return err_set(e, E_CONFLICT,
+		    "this node's log cannot be compared with the members' "
+		    "(%.200s); add --force to give it up",
+		    output_string(w->facts, "unreadable"));
+	(void)snprintf(path, sizeof(path), "/v1/past?size=%llu",
+	    (unsigned long long)output_number(w->facts, "tree_size"));
+	rc = session_get(w->s, path, &past, e);
+	if (rc != E_OK &&
+	    rc != E_INVAL) /* which says that this log is shorter */
+		return rc;
+	if (rc == E_OK && json_equal(json_object_get(past, "root"),
+			      json_object_get(w->facts, "root")))
+		return E_OK;
+	return err_set(e, E_CONFLICT,
+	    "this node has log entries that the members lack, and revocations "
+	    "among them would be lost. " CHOOSE_A_SIDE);
+}
+
 static enum code check_one_log(const struct rejoining *w, struct err *e)
 {
 	const json_t *ids = json_object_get(w->facts, "has_removed");
@@ -95,12 +126,11 @@ static enum code check_one_log(const struct rejoining *w, struct err *e)
 		if (n != NULL && !n->removed)
 			return err_set(e, E_CONFLICT,
 			    "split brain: this node went on without node %llu, "
-			    "and what it has logged since would be lost. See "
-			    "docs/runbooks/divergence-and-split-brain.md"
-			    "#choose-a-side-after-a-recovery, then add --force",
+			    "and what it has logged since would be "
+			    "lost. " CHOOSE_A_SIDE,
 			    (unsigned long long)n->id);
 	}
-	return E_OK;
+	return check_prefix(w, e);
 }
 
 static enum code check_removed(struct rejoining *w, uint64_t id, struct err *e)
@@ -209,7 +239,8 @@ static enum code invite(struct rejoining *w, struct join_request *r,
 	enum code rc;
 
 	if (!w->volume.in_cluster)
-		return invite_here(w->s, w->dir, w->aside, r, e);
+		return invite_here(w->s, w->dir, w->aside,
+		    output_number(w->facts, "node"), r, e);
 	as_approve.operands[0] = w->cluster;
 	w->volume.restarts =
 	    true; /* also if the operator stopped the old one */

@@ -35,26 +35,46 @@ static uint64_t journal_size(const char *dir)
 		   : 0;
 }
 
+static enum code describe_tree(
+    struct offline *node, json_t *facts, struct err *e)
+{
+	struct ca_head head;
+	struct store_read *read = NULL;
+	struct ca *ca = NULL;
+	struct ca_db db;
+	enum code rc = store_read_begin(node->store, &read, &db, e);
+
+	if (rc == E_OK && (rc = ca_open(&ca, db, pki_ca_crypto(), e)) == E_OK &&
+	    (rc = ca_head(ca, &head, e)) == E_OK) {
+		json_set(facts, "tree_size", json_u64(head.tree_size));
+		json_set(facts, "root", json_hex(head.root, SHA256_LEN));
+	}
+	ca_close(ca);
+	store_read_end(read);
+	return rc;
+}
+
 /* A damaged log may be why the node was removed, so that is no error. */
-static json_t *removed_by(const char *dir)
+static void describe_log(const char *dir, json_t *facts)
 {
 	char folder[PATH_MAX];
-	json_t *ids = json_array(), *facts = NULL;
+	json_t *ids = json_array(), *unused = NULL;
 	struct offline node = {0};
 	struct ca_view *v = NULL;
 	struct err why = {0};
 
-	if (fs_join(folder, sizeof(folder), dir, DATADIR_NODE, &why) == E_OK &&
-	    offline_open(&node, folder, &why) == E_OK &&
-	    offline_describe(&node, &v, &facts, &why) == E_OK)
-		for (size_t i = 0; i < v->nodes_n; i++)
-			if (v->nodes[i].removed)
-				json_array_append_new(
-				    ids, json_u64(v->nodes[i].id));
-	json_decref(facts);
+	if (fs_join(folder, sizeof(folder), dir, DATADIR_NODE, &why) != E_OK ||
+	    offline_open(&node, folder, &why) != E_OK ||
+	    describe_tree(&node, facts, &why) != E_OK ||
+	    offline_describe(&node, &v, &unused, &why) != E_OK)
+		json_set(facts, "unreadable", json_span(span_str(why.text)));
+	for (size_t i = 0; v != NULL && i < v->nodes_n; i++)
+		if (v->nodes[i].removed)
+			json_array_append_new(ids, json_u64(v->nodes[i].id));
+	json_set(facts, "has_removed", ids);
+	json_decref(unused);
 	ca_view_unref(v);
 	offline_close(&node);
-	return ids;
 }
 
 static bool runs(const char *dir)
@@ -82,8 +102,8 @@ static enum code describe(const char *dir, json_t *facts, struct err *e)
 		json_set(facts, "genesis", json_hex(sum, sizeof(sum)));
 		json_set(facts, "runs", json_boolean(running));
 		json_set(facts, "journal_bytes", json_u64(journal_size(dir)));
-		json_set(facts, "has_removed",
-		    running ? json_array() : removed_by(dir));
+		if (!running)
+			describe_log(dir, facts);
 	}
 	datadir_close(&node);
 	return rc;
@@ -103,18 +123,36 @@ enum code removed_describe(const char *dir, json_t **facts, struct err *e)
 	return describe(aside, *facts, e);
 }
 
+static enum code rename_to(const char *from, const char *to, struct err *e)
+{
+	if (rename(from, to) != 0)
+		return err_set(e, E_IO, "cannot move %.200s to %.200s: %s",
+		    from, to, strerror(errno));
+	return fs_sync_parent(to, e);
+}
+
+/* It may be the only copy of a log that was given up. */
+static enum code keep_earlier(const char *aside, struct err *e)
+{
+	char path[PATH_MAX + 16];
+	unsigned n = 1;
+
+	if (access(aside, F_OK) != 0)
+		return E_OK;
+	do
+		(void)snprintf(path, sizeof(path), "%s.%u", aside, n++);
+	while (access(path, F_OK) == 0);
+	return rename_to(aside, path, e);
+}
+
 static enum code move(const char *dir, struct err *e)
 {
 	char aside[PATH_MAX];
 	enum code rc = removed_path(aside, dir, e);
 
-	if (rc != E_OK)
-		return rc;
-	datadir_remove(aside);
-	if (rename(dir, aside) != 0)
-		return err_set(e, E_IO, "cannot move %.200s to %.200s: %s", dir,
-		    aside, strerror(errno));
-	return fs_sync_parent(aside, e);
+	if (rc == E_OK)
+		rc = keep_earlier(aside, e);
+	return rc == E_OK ? rename_to(dir, aside, e) : rc;
 }
 
 enum code removed_set_aside(

@@ -18,12 +18,14 @@ enum code removed_path(
  *   node, genesis  its ID, and the SHA-256 of its log's first entry
  *   aside, runs    it is in DIR.removed; a process holds it
  *   journal_bytes  for removed_set_aside
- *   has_removed    the nodes that its own log removes, if that can be read */
+ *   has_removed    the nodes that its own log removes
+ *   tree_size, root  of the entries that it has applied
+ *   unreadable     why those three are not known */
 enum code removed_describe(
     const char *dir, json_t **facts, struct err *e) MUST_CHECK;
 
-/* Replaces an earlier DIR.removed.  E_CONFLICT: the node runs, or its journal
- * no longer has that size. */
+/* An earlier DIR.removed becomes DIR.removed.N.  E_CONFLICT: the node runs, or
+ * its journal no longer has that size. */
 enum code removed_set_aside(
     const char *dir, uint64_t journal_bytes, struct err *e) MUST_CHECK;
 

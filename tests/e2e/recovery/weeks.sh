@@ -119,6 +119,9 @@ expect 1 "after the window west issues nothing" 'window' issue none west shop la
 must "east recovers" east_goes_on
 after_recovery 3
 check "what east revoked offline stays refused" refuses east east-bad
+must "east issues to a workload that west has served offline" issue also east shop west-good-0
+check "its revocation does not claim to cover that" json_of \
+	'.enforcement[0].crl.state == "partial"' revoke shop/west-good-0 --server "$(at east)"
 
 expect 1 "a node that runs is not replaced" 'still runs' q "${rejoin[@]}" --yes
 node_kill west
@@ -206,4 +209,16 @@ node_start west
 check "and votes" wait_for 40 node_voter west
 must "a backup" q snapshot save backup
 check "whose log verifies" q log verify --all backup --root admin/root.pem
+check "the data of earlier nodes is kept" test -e west.removed.1/node/id
+
+# ---- The returning node knows more than the members ----
+
+must "a revocation that the backup lacks" exits 4 q_all revoke shop/newer
+for n in east west; do node_stop $n; done
+mv east east.lost
+restore=(snapshot restore backup --cluster east --data east --listen "${ADDR[east]}" "${phrase[@]}" --yes)
+must "a restore" q "${restore[@]}"
+node_start east
+must "which serves" wait_for 30 is_merged east
+expect 1 "west's log is not given up unasked" 'entries that the members lack.*--force' q "${rejoin[@]}" --yes
 finish
