@@ -89,7 +89,7 @@ static enum code after_revocation(struct afterwards *w, struct err *e)
 	struct revoke_wait done = {.lacking = json_array(),
 	    .earlier = w->again || w->s->revoking || w->s->revoked_before > 0};
 	uint64_t index;
-	enum code rc = revoke_check_issuers(w->s, w->index, e);
+	enum code rc = revoke_check_issuers(w->s, w->index, done.earlier, e);
 	bool waits = rc == E_OK && w->wait;
 
 	if (!w->again)
@@ -122,6 +122,10 @@ static enum code after_command(
 		member_removed_wait(&w->removed, w->s);
 		member_removed_print(w->words, &w->removed, w->index);
 		member_removed_json(w->json, &w->removed);
+	}
+	if (c->kind == CA_ADMIN_REVOKE_ISSUER && !w->warned) {
+		unlisted_warn_absent(w->s);
+		w->warned = true;
 	}
 	/* One that came along with another command takes over by itself. */
 	if (c != request_envelope(w->r)->commands ||

@@ -105,7 +105,9 @@ static void print_row(FILE *f, const json_t *row)
 	for (size_t i = 0; i < json_array_size(held); i++) {
 		fputs("  ", f);
 		output_text(f, json_string_value(json_array_get(held, i)));
-		fputs(" publishes it now, without a quorum.\n", f);
+		fputs(" publishes it now, without a quorum, unless it has a "
+		      "newer one.\n",
+		    f);
 	}
 	if (json_is_true(json_object_get(row, "revokes_us")))
 		fputs(

@@ -86,6 +86,18 @@ static const json_t *best_informed(const struct session *s,
 	return best;
 }
 
+/* After a rollback of its disk, an offline node uses numbers again. */
+static bool lacks_crl(
+    const json_t *row, const json_t *best, const json_t *known)
+{
+	if (!is_true(known, "logged") && !is_true(best, "quorum") &&
+	    output_number(best, "id") == output_number(row, "node") &&
+	    strcmp(output_string(row, "sha256"),
+		output_string(known, "sha256")) != 0)
+		return true;
+	return output_number(row, "number") < output_number(known, "number");
+}
+
 static struct verdict judge_issuer(const struct session *s,
     const struct enforcement_query *q, const json_t *own, const json_t *row)
 {
@@ -110,8 +122,7 @@ static struct verdict judge_issuer(const struct session *s,
 		    linked && is_true(known, "pending") ? PENDING : MISSING;
 		err_set(
 		    &v.why, E_UNAVAILABLE, "%s", output_string(known, "why"));
-	} else if (output_number(row, "number") <
-		   output_number(known, "number")) {
+	} else if (lacks_crl(row, best, known)) {
 		v.state = linked ? PENDING : MISSING;
 		err_set(&v.why, E_UNAVAILABLE,
 		    "its node lacks the newest CRL of issuer %.70s: %s",
@@ -125,7 +136,8 @@ static struct verdict judge_issuer(const struct session *s,
 		v.state = PARTIAL;
 		err_set(&v.why, E_UNAVAILABLE,
 		    "the node of issuer %.70s may have issued more offline; if "
-		    "it runs, take the revocation there",
+		    "it runs, take the revocation there, and if it is lost, "
+		    "revoke the issuer",
 		    output_string(row, "name"));
 	} else {
 		v.state = PUBLISHED;

@@ -325,7 +325,7 @@ static enum code submit_and_tell(struct cli_args *a, struct session *s,
 	if (rc == E_OK && s->delivery != NULL && index == 0)
 		return tell_unlogged(a, s, e);
 	if (rc == E_OK && !lift)
-		rc = revoke_check_issuers(s, index, e);
+		rc = revoke_check_issuers(s, index, w->earlier, e);
 	if (rc == E_OK && wait && s->revoking)
 		rc = err_set(e, E_UNAVAILABLE,
 		    "%llu certificates are revoked, and the rest are still "

@@ -31,8 +31,11 @@ static const json_t *find_block(const json_t *answer, const struct ca_revoke *r)
 
 static bool is_in_force(const json_t *answer, const struct ca_revoke *r)
 {
+	const json_t *revoked = json_object_get(answer, "revoked");
+
 	return r->by == CA_REVOKE_SERIAL
-		   ? json_is_object(json_object_get(answer, "revoked"))
+		   ? json_is_object(revoked) &&
+			 !json_is_false(json_object_get(revoked, "logged"))
 		   : find_block(answer, r) != NULL;
 }
 

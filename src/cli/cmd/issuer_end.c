@@ -9,6 +9,7 @@
 #include "cli/term/output.h"
 #include "cli/term/reason.h"
 #include "cli/session/root_key.h"
+#include "cli/session/unlisted.h"
 #include "cli/session/view.h"
 #include "json/json.h"
 
@@ -124,6 +125,8 @@ static enum code end_all(struct cli_args *a, struct session *s,
 	}
 	if (rc == E_OK)
 		rc = session_settle(s, e);
+	if (rc == E_OK && !retire)
+		unlisted_warn_absent(s);
 	buf_free(&crl);
 	buf_free(&last[0]);
 	buf_free(&last[1]);

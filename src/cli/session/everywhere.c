@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "cli/term/output.h"
 #include "cli/term/terminal.h"
+#include "cli/session/unlisted.h"
 #include "cli/session/view.h"
 
 #define POLL_MS 50
@@ -51,9 +52,11 @@ bool everywhere_is_out(json_t *view, uint64_t index, enum everywhere_what what)
 	json_array_foreach(json_object_get(view, "crls"), i, row)
 	{
 		uint64_t dirty = output_number(row, "dirty_index");
+		const char *issuer = output_string(row, "issuer");
 
 		if ((dirty < index && what == EVERYWHERE_CRLS) ||
-		    issuer_revoked(view, output_string(row, "issuer")))
+		    issuer_revoked(view, issuer) ||
+		    unlisted_for_good(view, issuer))
 			continue;
 		if (output_number(row, "content_index") <
 			(dirty < index ? dirty : index) ||

@@ -13,7 +13,8 @@ enum code everywhere_client(const struct session *s, json_t *view,
 /* Does a node publish that, and its publish.dir hold it, by the node's view? */
 enum everywhere_what {
 	/* Every CRL that the entry changed.  That of a revoked issuer is made
-	 * no more: the root's lists the issuer. */
+	 * no more: the root's lists the issuer.  Nor is that of a removed node,
+	 * which revoke_check_issuers reports. */
 	EVERYWHERE_CRLS,
 	EVERYWHERE_ALL_CRLS, /* and every one that an earlier entry did */
 	EVERYWHERE_ROOTS     /* the roots as the entry left them */

@@ -4,8 +4,10 @@
 
 #include "cli/term/output.h"
 
-static bool node_is_removed(const json_t *view, const json_t *issuer)
+bool unlisted_for_good(const json_t *view, const char *key_id)
 {
+	const json_t *issuer =
+	    output_find(json_object_get(view, "issuers"), "key_id", key_id);
 	const json_t *node;
 	size_t i;
 
@@ -21,7 +23,7 @@ static bool node_is_removed(const json_t *view, const json_t *issuer)
 /* Nodes before 1.2 do not say which certificates a CRL lacks.  A repeated
  * command changes no CRL, so with them any unpublished change counts. */
 static bool is_waiting(
-    const struct session *s, const json_t *crl, uint64_t index)
+    const struct session *s, const json_t *crl, uint64_t index, bool earlier)
 {
 	uint64_t dirty = output_number(crl, "dirty_index");
 	const json_t *answer;
@@ -37,18 +39,18 @@ static bool is_waiting(
 			return output_number(row, "unlisted") > 0;
 	}
 	return dirty >= index ||
-	       (s->revoked_before > 0 &&
-		   dirty > output_number(crl, "content_index"));
+	       (earlier && dirty > output_number(crl, "content_index"));
 }
 
-enum code revoke_check_issuers(struct session *s, uint64_t index, struct err *e)
+enum code revoke_check_issuers(
+    struct session *s, uint64_t index, bool earlier, struct err *e)
 {
 	const json_t *crl;
 	json_t *view;
 	size_t i;
 
 	/* The revocation is logged, whether or not this can be read. */
-	if (s->revoked + s->revoked_before == 0 ||
+	if ((s->revoked == 0 && !earlier) ||
 	    session_get(s, "/v1/view", &view, NULL) != E_OK)
 		return E_OK;
 	json_array_foreach(json_object_get(view, "crls"), i, crl)
@@ -58,7 +60,7 @@ enum code revoke_check_issuers(struct session *s, uint64_t index, struct err *e)
 		    json_object_get(view, "issuers"), "key_id", key_id);
 		const json_t *holders = json_object_get(issuer, "holders");
 
-		if (!is_waiting(s, crl, index) ||
+		if (!is_waiting(s, crl, index, earlier) ||
 		    strcmp(output_string(issuer, "state"), "revoked") == 0)
 			continue;
 		if (holders != NULL && json_array_size(holders) == 0)
@@ -67,7 +69,7 @@ enum code revoke_check_issuers(struct session *s, uint64_t index, struct err *e)
 			    "key of its shared issuer, so no CRL will list it: "
 			    "run quorate issuer revoke %.40s",
 			    key_id);
-		if (node_is_removed(view, issuer))
+		if (unlisted_for_good(view, key_id))
 			return err_set(e, E_CONFLICT,
 			    "the revocation is logged, but the node of issuer "
 			    "%.63s was removed and signs no more CRLs, so "
@@ -77,4 +79,26 @@ enum code revoke_check_issuers(struct session *s, uint64_t index, struct err *e)
 			    output_string(issuer, "name"), key_id);
 	}
 	return E_OK;
+}
+
+void unlisted_warn_absent(struct session *s)
+{
+	json_t *status, *m;
+	struct err text = {0};
+	size_t i;
+
+	if (session_get(s, "/v1/status", &status, NULL) != E_OK)
+		return;
+	json_array_foreach(json_object_get(status, "members"), i, m)
+	{
+		if (!json_is_false(json_object_get(m, "reachable")) ||
+		    strcmp(output_string(m, "state"), "removed") == 0)
+			continue;
+		(void)err_set(&text, E_UNAVAILABLE,
+		    "warning: the node of cluster %.63s is not with the "
+		    "quorum, so that cluster accepts the issuer until the node "
+		    "is back or replaced",
+		    output_string(m, "cluster"));
+		output_error(s->err, text.text);
+	}
 }

@@ -5,9 +5,15 @@
 
 #include "cli/session/session.h"
 
-/* After the revocation at that log index.  Errors: E_CONFLICT if it concerns an
- * issuer whose node was removed, so that no CRL will list it. */
+/* After the revocation at that log index.  earlier: it may have found
+ * certificates revoked already.  Errors: E_CONFLICT if it concerns an issuer
+ * whose node was removed, so that no CRL will list it. */
 enum code revoke_check_issuers(
-    struct session *s, uint64_t index, struct err *e) MUST_CHECK;
+    struct session *s, uint64_t index, bool earlier, struct err *e) MUST_CHECK;
+/* Was that issuer's node removed?  view: of GET /v1/view. */
+bool unlisted_for_good(const json_t *view, const char *key_id);
+
+/* After an issuer's revocation, which reaches a node only through the log. */
+void unlisted_warn_absent(struct session *s);
 
 #endif

@@ -182,10 +182,15 @@ void unlisted_check(struct node *n)
 static bool is_open(struct node *n, const struct ca_issuer *is)
 {
 	const struct ca_node *owner = ca_view_node(n->view, is->node);
+	uint64_t until_ms = ca_offline_until_ms(n->view, is->node);
 
-	return owner != NULL && !owner->removed && owner->id != n->id &&
-	       !is_pending(n, is) &&
-	       ca_offline_window_s(n->view, owner->id) != 0;
+	if (owner == NULL || owner->id == n->id || until_ms == 0)
+		return false;
+	if (!owner->removed)
+		return !is_pending(n, is);
+	return !removed_is_complete(n, owner->id) &&
+	       own_clock_steady_ms(n) <
+		   until_ms + n->view->policy.ttl_max_s * 1000;
 }
 
 static bool is_busy(struct node *n)
@@ -215,12 +220,24 @@ static json_t *not_publishing(struct node *n)
 	return fails ? json_span(span_str(why)) : json_null();
 }
 
+static void add_edition(json_t *o, const struct node *n, const struct ca_crl *c)
+{
+	struct ca_offline_crl held;
+	bool holds = offline_crls_find(n, c->issuer, &held);
+	uint8_t sum[SHA256_LEN];
+
+	if (holds)
+		sha256_of(sum, held.tbs);
+	json_set(o, "number", json_u64(holds ? held.facts.number : c->number));
+	json_set(o, "sha256", json_hex(holds ? sum : c->sha256, SHA256_LEN));
+	json_set(o, "logged", json_boolean(!holds));
+}
+
 static enum code add_issuer(struct node *n, struct question *q,
     const struct ca_crl *c, json_t *rows, struct err *e)
 {
 	const struct ca_issuer *is = issuer_of(n, c);
 	char why[sizeof(n->unlisted.alarm)];
-	struct ca_offline_crl held;
 	uint64_t some;
 	json_t *o;
 	enum code rc = is == NULL ? E_OK : count(n, q, c, &some, e);
@@ -233,9 +250,7 @@ static enum code add_issuer(struct node *n, struct question *q,
 	json_set(o, "name", json_span(is->name));
 	json_set(
 	    o, "node", ca_is_shared(is) ? json_null() : json_u64(is->node));
-	json_set(o, "number",
-	    json_u64(offline_crls_find(n, c->issuer, &held) ? held.facts.number
-							    : c->number));
+	add_edition(o, n, c);
 	json_set(o, "unlisted", json_u64(some));
 	json_set(o, "pending", json_boolean(some > 0 && is_pending(n, is)));
 	json_set(o, "open", json_boolean(is_open(n, is)));
