@@ -305,6 +305,9 @@ enum code index_since(
  * did so more_s ago, nor is any older than since_ms. */
 enum code oldest_alive(const struct ca *ca, uint64_t since_ms, uint64_t more_s,
     uint64_t *index, struct err *e) MUST_CHECK;
+/* Revokes the certificate of a CRL's entry, and its renewals. */
+enum code revoke_listed(
+    struct ca *ca, const struct ca_revoked *entry, struct err *e) MUST_CHECK;
 enum code apply_lift(struct ca *ca, const struct ca_view *v,
     const struct ca_admin *lift, struct ca_result *out,
     struct err *e) MUST_CHECK;

@@ -520,7 +520,7 @@ static enum code succeed_offline(struct ca *ca, const struct ca_issuer *is,
 	if (rc == E_OK)
 		rc = take_signature(ca, is, c, signature, out, e);
 	if (rc == E_OK && !refused(out))
-		rc = offline_crl_adopt(ca, c->issuer, &listed, out, e);
+		rc = offline_crl_adopt(ca, c->issuer, &listed, e);
 	free(listed.v);
 	return rc;
 }

@@ -201,7 +201,7 @@ enum code apply_offline_crl(
 }
 
 enum code offline_crl_adopt(struct ca *ca, const uint8_t issuer[CA_KEY_ID_LEN],
-    const struct crl_rows *listed, struct ca_result *out, struct err *e)
+    const struct crl_rows *listed, struct err *e)
 {
 	for (size_t i = 0; i < listed->n; i++) {
 		const struct ca_revoked *r = &listed->v[i];
@@ -212,7 +212,7 @@ enum code offline_crl_adopt(struct ca *ca, const uint8_t issuer[CA_KEY_ID_LEN],
 		if (rc == E_OK &&
 		    span_eq(row.issuer, span_of(issuer, CA_KEY_ID_LEN)) &&
 		    row.not_after_s >= ca->meta.time_ms / 1000)
-			rc = revoke_late(ca, &row, r->reason, out, e);
+			rc = revoke_listed(ca, r, e);
 		if (rc != E_OK && rc != E_NOTFOUND)
 			return rc;
 	}

@@ -36,7 +36,12 @@ enum code apply_offline_crl(struct ca *ca, struct span der,
     struct ca_result *out, struct err *e) MUST_CHECK;
 /* For crl.c: revokes the unexpired certificates among these entries. */
 enum code offline_crl_adopt(struct ca *ca, const uint8_t issuer[CA_KEY_ID_LEN],
-    const struct crl_rows *listed, struct ca_result *out,
-    struct err *e) MUST_CHECK;
+    const struct crl_rows *listed, struct err *e) MUST_CHECK;
+
+/* sweep.c: lets the selections of the last entry cover every earlier record,
+ * whatever its date.  No entry does that, so the caller must discard the state.
+ */
+enum code ca_select_in_order(
+    struct ca *ca, const struct ca_envelope *env, struct err *e) MUST_CHECK;
 
 #endif

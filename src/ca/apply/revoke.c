@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "ca/apply/block.h"
 #include "ca/apply/cover.h"
 #include "ca/model/scopes.h"
 #include "ca/model/words.h"
@@ -343,14 +344,6 @@ enum code oldest_alive(const struct ca *ca, uint64_t since_ms, uint64_t more_s,
 
 /* ---- Blocks ---- */
 
-static struct span block_key(
-    uint8_t key[CA_BLOCK_KEY_LEN], enum ca_revoke_by by, struct span what)
-{
-	key[0] = (uint8_t)by;
-	sha256_of(key + 1, what);
-	return span_of(key, CA_BLOCK_KEY_LEN);
-}
-
 /* Of the command that is being applied. */
 static struct cover cover_now(const struct ca *ca, const struct ca_revoke *r)
 {
@@ -425,74 +418,6 @@ const char *ca_reason_name(enum ca_reason r)
 	return "unknown";
 }
 
-enum code block_get(const struct ca *ca, enum ca_revoke_by by, struct span what,
-    struct ca_block *out, struct err *e)
-{
-	uint8_t key[CA_BLOCK_KEY_LEN];
-
-	return state_get_row(
-	    ca, CA_T_BLOCK, block_key(key, by, what), row_block, out, e);
-}
-
-enum code block_check_one(struct ca *ca, enum ca_revoke_by by, struct span what,
-    const char *who, struct ca_result *out, struct err *e)
-{
-	struct ca_block block;
-	enum code rc;
-
-	if (what.len == 0)
-		return E_OK;
-	rc = block_get(ca, by, what, &block, e);
-	if (rc != E_OK)
-		return rc == E_NOTFOUND ? E_OK : rc;
-	return refuse(out, CA_BLOCKED,
-	    "%s is %s (%s) and cannot get certificates until an operator "
-	    "lifts the block (quorate revoke --lift)",
-	    who, scope_is_kind(by) ? "blocked" : "revoked",
-	    ca_reason_name(block.reason));
-}
-
-enum code block_check(struct ca *ca, struct span identity, struct span holders,
-    struct ca_result *out, struct err *e)
-{
-	struct blockable names[BLOCKABLES];
-	enum code rc = E_OK;
-
-	holders_blockables(names, identity, holders);
-	for (size_t i = 0; i < BLOCKABLES && rc == E_OK && !refused(out); i++)
-		rc = block_check_one(
-		    ca, names[i].by, names[i].what, names[i].who, out, e);
-	return rc;
-}
-
-enum code block_check_scopes(struct ca *ca, const struct ca_issue *i,
-    struct ca_result *out, struct err *e)
-{
-	struct scopes s;
-	enum code rc = E_OK;
-
-	scopes_of(&s, i);
-	for (size_t k = 0; k < s.n && rc == E_OK && !refused(out); k++)
-		rc = block_check_one(
-		    ca, s.names[k].by, s.names[k].what, s.names[k].who, out, e);
-	return rc;
-}
-
-enum code ca_block_next(const struct ca *ca, uint8_t key[CA_BLOCK_KEY_LEN],
-    struct ca_block *out, struct err *e)
-{
-	struct span at, val;
-	enum code rc = ca->db.ops->seek(ca->db.ctx, CA_T_BLOCK,
-	    span_of(key, CA_BLOCK_KEY_LEN), true, &at, &val, e);
-
-	if (rc != E_OK)
-		return rc;
-	if (at.len != CA_BLOCK_KEY_LEN)
-		return err_set(e, E_CORRUPT, "a block's key");
-	memcpy(key, at.p, CA_BLOCK_KEY_LEN);
-	return row_read(val, row_block, out, e);
-}
-
 /* ---- Commands ---- */
 
 static bool reason_known(enum ca_reason r)
@@ -510,7 +435,7 @@ static bool reason_known(enum ca_reason r)
 }
 
 /* What was renewed from it came later, for the same pod. */
-static enum code revoke_serial(struct revoking *r, const struct ca_revoke *c,
+static enum code revoke_serial(struct revoking *r, const uint8_t *serial,
     struct ca_result *out, struct err *e)
 {
 	struct record_row row;
@@ -519,7 +444,7 @@ static enum code revoke_serial(struct revoking *r, const struct ca_revoke *c,
 	    device[1 + CA_SERIAL_LEN]; /* a row lasts until the next write */
 	bool is_device;
 	enum code rc = record_row_by_serial(
-	    r->ca, span_of(c->serial, CA_SERIAL_LEN), &row, e);
+	    r->ca, span_of(serial, CA_SERIAL_LEN), &row, e);
 
 	if (rc == E_NOTFOUND)
 		return refuse(out, CA_NOT_FOUND,
@@ -548,6 +473,14 @@ static enum code revoke_serial(struct revoking *r, const struct ca_revoke *c,
 	if ((rc = walk_begun(r, &from, e)) == E_OK && from < r->from)
 		r->from = from;
 	return rc == E_OK || rc == E_NOTFOUND ? walk(r, e) : rc;
+}
+
+enum code revoke_listed(
+    struct ca *ca, const struct ca_revoked *entry, struct err *e)
+{
+	struct revoking r = {.ca = ca, .reason = entry->reason};
+
+	return revoke_serial(&r, entry->serial, &(struct ca_result){0}, e);
 }
 
 static enum code first_of_named(
@@ -726,7 +659,7 @@ enum code apply_revoke(struct ca *ca, const struct ca_revoke *c,
 		rc = put_block(ca, c, &had, e);
 		return rc == E_OK ? backdate_block(ca, c, out, e) : rc;
 	}
-	rc = c->by == CA_REVOKE_SERIAL ? revoke_serial(&r, c, out, e)
+	rc = c->by == CA_REVOKE_SERIAL ? revoke_serial(&r, c->serial, out, e)
 	     : c->by == CA_REVOKE_MANY ? revoke_many(&r, c, out, e)
 				       : revoke_named(&r, c, out, e);
 	out->revoked += r.revoked;

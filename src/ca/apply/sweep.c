@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "ca/apply/cover.h"
+#include "ca/apply/offline_crl.h"
 #include "ca/model/holders.h"
 #include "ca/state/long_lived.h"
 
@@ -158,6 +159,22 @@ enum code sweep_begin(
 		rc = portion(s, e);
 	free(s);
 	return rc;
+}
+
+enum code ca_select_in_order(
+    struct ca *ca, const struct ca_envelope *env, struct err *e)
+{
+	const struct cover_receipt at = {0, ca->meta.time_ms + LATE_AHEAD_MS};
+	enum code rc = E_OK;
+
+	state_begin(ca);
+	for (size_t i = 0; i < env->commands_n && rc == E_OK; i++) {
+		const struct cover c = cover_of(&env->commands[i].u.revoke, at);
+
+		if (c.by == CA_REVOKE_MANY)
+			rc = sweep_begin(ca, &c, &(struct ca_result){0}, e);
+	}
+	return rc == E_OK ? state_end(ca, false, e) : rc;
 }
 
 enum code sweep_pending(const struct ca *ca, struct err *e)

@@ -10,6 +10,7 @@
 #include "base/percent.h"
 #include "base/request_metrics.h"
 #include "base/text.h"
+#include "ca/query/search.h"
 #include "base/text_file.h"
 #include "base/values.h"
 #include "ca/model/words.h"
@@ -327,16 +328,14 @@ enum code knock_serial(struct exchange *x, struct span text, struct err *e)
 static enum code read_revocation(struct knock *k, const struct ca *ca,
     const struct ca_view *v, struct err *e)
 {
-	const struct ca_issue *i = &k->found->u.issue;
-	const struct ca_issuer *is = ca_view_issuer(v, i->issuer);
-	enum code rc = ca_revoked_get(ca, i->issuer, i->serial, &k->revoked, e);
+	struct issued_status status;
+	enum code rc = search_status(ca, v, &k->found->u.issue, 0, &status, e);
 
-	k->is_revoked = rc == E_OK;
-	if (rc == E_NOTFOUND && is != NULL && is->state == CA_ISSUER_REVOKED) {
-		k->is_revoked = true;
+	k->is_revoked = status.listed || status.issuer_revoked;
+	k->revoked = status.revoked;
+	if (!status.listed && status.issuer_revoked)
 		k->revoked.reason = CA_REASON_CA_COMPROMISE;
-	}
-	return rc == E_NOTFOUND ? E_OK : rc;
+	return rc;
 }
 
 enum code knock_find_in(struct exchange *x, const struct ca *ca, struct err *e)

@@ -232,8 +232,7 @@ static enum code check_revocation(
     struct node *n, const struct ca_entry *en, struct err *e)
 {
 	struct ca_result r;
-	enum code rc = ca_may_revoke_late(
-	    n->ca, n->id, en->offline_ms, &en->u.admin, &r, e);
+	enum code rc = preview_judge(n, en, &r, e);
 
 	if (rc == E_OK && r.code != E_OK)
 		return err_set(e, r.code, "%s", r.why);

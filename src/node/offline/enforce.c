@@ -8,6 +8,7 @@
 #include "node/core/node.h"
 
 #define RETRY_MS 5000
+#define LATER_MAX_S (CA_CRL_BACKDATE_S / 2)
 #define PREVIEW_MS (3600 * 1000ULL) /* to forget expired certificates */
 
 static uint64_t larger(uint64_t a, uint64_t b)
@@ -26,15 +27,34 @@ static enum code save_signed(struct node *n, struct err *e)
 	return rc == E_EXISTS ? E_OK : rc;
 }
 
+/* If none is held, the file may be lost.  So the first one skips the numbers
+ * that the journal's earlier revocations can have used, well below the signer's
+ * limit. */
+static uint64_t next_number(const struct node *n, const struct ca_issuer *is,
+    const struct ca_crl *logged, const struct ca_crl *held)
+{
+	uint64_t next = larger(logged->frozen_number, held->number) + 1;
+	uint64_t skipped = held == logged ? 2 * offline_revocations(n) : 0;
+	uint64_t age_s = own_clock_steady_ms(n) / 1000 - is->not_before_s;
+
+	return next + 2 * skipped < age_s ? next + skipped : next;
+}
+
 /* The frozen CRL is the last that this node can have signed through the log.
- * Its dates come from a quorum, so a wrong clock cannot spoil this one. */
+ * Its dates come from a quorum, so a wrong clock cannot spoil this one.
+ * thisUpdate still rises, because OpenSSL prefers the newer of two CRLs. */
 static enum code sign(struct node *n, const struct ca_issuer *is,
     const struct ca_crl *held, const struct crl_rows *rows, struct err *e)
 {
 	const struct ca_crl *logged = ca_view_crl(n->view, is->key_id);
+	uint64_t number = next_number(n, is, logged, held);
+	uint64_t later_s = number - logged->frozen_number;
 	const struct signer_crl c = {.issuer = is->key_id,
-	    .number = larger(logged->frozen_number, held->number) + 1,
-	    .this_s = larger(logged->frozen_this_s, held->this_s),
+	    .number = number,
+	    .this_s =
+		larger(logged->frozen_this_s +
+			   (later_s < LATER_MAX_S ? later_s : LATER_MAX_S),
+		    held->this_s),
 	    .next_s = larger(
 		logged->frozen_next_s, larger(logged->next_s, held->next_s)),
 	    .rows = rows->v,

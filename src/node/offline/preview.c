@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "ca/apply/offline_crl.h"
 #include "ca/query/search.h"
 #include "node/core/node.h"
 
@@ -10,6 +11,9 @@ struct trial {
 	struct node *n;
 	uint64_t now_ms;
 	struct merge_preview found;
+	const struct ca_entry *candidate; /* to be judged instead; or NULL */
+	struct ca_result *verdict;
+	uint64_t issued_ms; /* the latest so far */
 };
 
 /* This node's signer made the signature, and the journal has a checksum. */
@@ -24,8 +28,23 @@ static bool leaf_is_ours(void *ctx, struct span raw, const struct ca_issue *i,
 	return true;
 }
 
+/* After a step back of the clock, the dates contradict the order of the
+ * journal, and the merge cannot tell.  The order is right.  What that adds to
+ * the CRL, the log then takes from there. */
+static enum code keep_order(
+    struct trial *t, struct ca *ca, const struct ca_entry *en, struct err *e)
+{
+	if (en->kind == CA_ADMIN)
+		return t->issued_ms > en->offline_ms
+			   ? ca_select_in_order(ca, &en->u.admin, e)
+			   : E_OK;
+	if (en->u.issue.offline_ms > t->issued_ms)
+		t->issued_ms = en->u.issue.offline_ms;
+	return E_OK;
+}
+
 static enum code apply_record(
-    const struct trial *t, struct ca *ca, size_t at, struct err *e)
+    struct trial *t, struct ca *ca, size_t at, struct err *e)
 {
 	struct journaled *r;
 	struct ca_result result;
@@ -36,6 +55,9 @@ static enum code apply_record(
 	if (r->entry.time_ms > t->now_ms)
 		r->entry.time_ms = t->now_ms;
 	rc = ca_apply(ca, ca_applied(ca) + 1, &r->entry, r->raw, &result, e);
+	if (rc == E_OK && result.code == E_OK &&
+	    t->n->view->level >= CA_LEVEL_1_2)
+		rc = keep_order(t, ca, &r->entry, e);
 	journaled_free(r);
 	return rc;
 }
@@ -62,12 +84,19 @@ static enum code collect(struct trial *t, const struct ca *ca, struct err *e)
 	return rc;
 }
 
+static enum code judge(const struct trial *t, struct ca *ca, struct err *e)
+{
+	return ca_may_revoke_late(ca, t->n->id, t->candidate->offline_ms,
+	    &t->candidate->u.admin, t->verdict, e);
+}
+
 static enum code try_merge(void *arg, struct err *e)
 {
 	struct trial *t = arg;
 	const struct offline_state *o = &t->n->offline;
-	size_t end =
-	    offline_revocations(t->n) > 0 ? journal_count(o->journal) : 0;
+	size_t end = t->candidate != NULL || offline_revocations(t->n) > 0
+			 ? journal_count(o->journal)
+			 : 0;
 	struct ca_crypto crypto = t->n->crypto;
 	struct ca *ca = NULL;
 	enum code rc;
@@ -79,9 +108,26 @@ static enum code try_merge(void *arg, struct err *e)
 	if (rc == E_OK)
 		rc = ca_revoking_finish(ca, e);
 	if (rc == E_OK)
-		rc = collect(t, ca, e);
+		rc = t->candidate == NULL ? collect(t, ca, e) : judge(t, ca, e);
 	ca_close(ca);
 	return rc;
+}
+
+enum code preview_judge(struct node *n, const struct ca_entry *en,
+    struct ca_result *out, struct err *e)
+{
+	struct trial t = {.n = n,
+	    .now_ms = own_clock_steady_ms(n),
+	    .candidate = en,
+	    .verdict = out};
+	enum code rc = judge(&t, n->ca, e);
+
+	if (rc != E_OK || out->code != E_OK || n->view->level < CA_LEVEL_1_2)
+		return rc;
+	for (size_t i = 0; i < en->u.admin.commands_n; i++)
+		if (en->u.admin.commands[i].u.revoke.by == CA_REVOKE_MANY)
+			return store_state_try(n->store, try_merge, &t, e);
+	return E_OK;
 }
 
 static void release(struct merge_preview *p)

@@ -7,6 +7,7 @@
 #include "ca/model/crl_rows.h"
 
 struct ca;
+struct ca_result;
 struct node;
 
 /* Replaced under the node's shared lock. */
@@ -34,6 +35,9 @@ void preview_free(struct node *n);
  * Errors: E_NOMEM, and those of the store and the journal. */
 enum code preview_update(struct node *n, struct err *e) MUST_CHECK;
 void preview_clear(struct node *n);
+/* ca_may_revoke_late, where a selection's size includes the journal. */
+enum code preview_judge(struct node *n, const struct ca_entry *en,
+    struct ca_result *out, struct err *e) MUST_CHECK;
 
 /* Borrows until the next update. */
 struct crl_rows preview_of(

@@ -303,6 +303,8 @@ static void glance_run(struct node *n, struct task *t)
 {
 	struct glance *g = (struct glance *)(void *)t;
 
+	if (n->ca != NULL)
+		preview_lend(n, n->ca);
 	g->fn(g->arg,
 	    n->view == NULL || n->diverged.why[0] != '\0' ? NULL : n->ca);
 	free(g);

@@ -59,8 +59,17 @@ check "and lists a certificate that has expired by the wrong clock" is_revoked w
 west_at 70
 check "it issues as soon as the clock is right" wait_for 5 serves web web
 
+clock_step $((70 * 3600 + 40)) west.clock
+must "west issues through a small step" issue early west pay api
+west_at 70
+must "and takes a selection that is dated earlier" q revoke --namespace pay
+must "and issues again" issue later west pay api
+check "it lists what it issued first" is_revoked west early
+
 node_start east
 must "east returns" heal
 check "the log has the revocation" wait_for 15 is_revoked east cart
 check "and revokes nothing else" is_valid east web
+check "the certificate from the small step stays listed" wait_for 15 is_revoked east early
+check "and the one after the selection stays valid" is_valid east later
 finish

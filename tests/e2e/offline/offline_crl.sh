@@ -30,6 +30,11 @@ revoked_by() { # folder operator pattern-of-the-action [node]
 		cert show "$(serial "$1")" --server "$(at "${4:-east}")"
 }
 
+ocsp_says() { # status
+	no_proxy='*' openssl ocsp -CAfile admin/root.pem -issuer web/issuer.pem -cert web/leaf.pem -no_nonce \
+		-url "http://${ADDR[east]}:8080/ocsp" | grep ": $1"
+}
+
 mkdir published
 must "a trust domain in east" domain_new east --offline-window 1h --set "publish.dir=$T/published"
 admin=$(q audit -o json | jq -r '.[0].name')
@@ -40,6 +45,13 @@ for name in cart one kept disk; do
 	must "east logs a certificate for shop/$name" issue $name east shop $name
 done
 must "and west one in pay" issue pay west pay api
+
+must "a profile with OCSP" q profile set web --door vault --dns web.example --ocsp "http://${ADDR[east]}:8080"
+must "and a client" q_all profile admit web robot --new-secret secret
+csr "$T/web" / DNS:web.example
+must "which gets a certificate" vault_sign east "$T/web" "$(cat secret)" sign/web
+must "that OCSP calls good" wait_for 10 ocsp_says good
+cp published/ca-crl.pem before.pem
 
 # ---- The other node is down ----
 
@@ -53,12 +65,16 @@ check "a workload is revoked, but not what west may have issued" json_of \
 for name in cart cart-late; do
 	check "cert show says so for \"$name\"" json_of \
 		'.state == "revoked" and .revoked.logged == false and .enforcement[0].refuses' cert show "$(serial $name)"
-	check "and names the operator" revoked_by $name "$admin" 'identity|block'
+	check "and names the operator" revoked_by $name "$admin" 'received offline'
 done
 check "a search finds both" json_of 'length == 2' cert list --revoked
 check "east's CRL lists the logged certificate at once" is_revoked east cart
 check "and the journaled one" is_revoked east cart-late
 check "publish.dir follows" wait_for 5 in_files cart
+cat published/ca-crl.pem >>before.pem
+check "OpenSSL prefers it to the earlier CRL" fails_with 'certificate revoked' chain_current cart before.pem
+must "the profile's certificate is revoked" q revoke --profile web
+check "OCSP says so" ocsp_says revoked
 must "a serial is revoked" q revoke "$(serial one)" --comment INC-1
 check "which is what revoked its renewal" revoked_by one-renewed "$admin" INC-1
 check "its journaled renewal is listed" is_revoked east one-renewed
@@ -82,6 +98,11 @@ must "it is offline again" wait_for 20 is_offline east
 same "and has signed no other" "$signed" "$(number east east)"
 expect 1 "the selection still stops renewals" 'revoked' renew none pay east
 
+node_kill east
+flip east/node/offline-crls.der 150
+node_start east
+check "a damaged CRL is signed again, with a higher number" wait_for 20 is_above east east "$signed"
+
 mv east/node/offline-crls.der aside && mkdir east/node/offline-crls.der
 must "a revocation is journaled while the CRL cannot be saved" run revoke shop/disk
 check "a CRL that is not on disk is not published" is_valid east disk
@@ -100,12 +121,27 @@ check "the alarm ends" wait_for 10 alarm_over east "no CRL lists"
 check "west still accepts the other" is_valid west kept
 check "east no longer keeps the file" wait_for 10 test ! -e east/node/offline-crls.der
 
+# ---- A disk is rolled back, so one number has two contents ----
+
+for name in first second; do must "west issues \"$name\"" issue $name west shop $name; done
+must "the link breaks" cut_off east west
+must "the first is revoked" q revoke shop/first
+node_kill west
+rm west/node/{journal.bin,offline-crls.der}
+node_start west
+must "west forgets that" wait_for 20 is_offline west
+check "east is not said to have its next CRL" json_of \
+	'.enforcement | map(.crl.state) == ["missing", "published"]' revoke shop/second
+must "the link heals" heal
+for name in first second; do check "east refuses the $name" wait_for 30 is_revoked east $name; done
+
 # ---- Three nodes: the log refuses what one of them accepted ----
 
 must "south joins" node_join south
 must "a second administrator" q_all operator add bob --new "$T/bob"
 must "all may issue offline" windows_open south
 must "south issues" issue refused south shop refused
+must "and east renews that" renew refused-renewed refused east
 must "south is cut off" cut_off south
 must "the others go on" wait_for 15 issue none east shop other
 must "bob is removed there" q operator remove bob --server "$(at east)"
@@ -122,7 +158,12 @@ must "the link heals" heal
 check "the log refuses the revocation" wait_for 10 alarms south 'the log refused a revocation'
 must "two more CRLs are signed" wait_for 20 is_above east south $((signed + 1))
 check "the certificate stays listed" is_revoked east refused
-check "and has its author" revoked_by refused bob 'refused by the log'
+check "and its renewal is revoked with it" wait_for 10 is_revoked east refused-renewed
+check "it has its author" revoked_by refused bob 'refused by the log'
+must "south is cut off again" cut_off south
+must "which east notices" wait_for 15 status_of east '.quorum and any(.members[]; .reachable | not)'
+expect 0 "an issuer's revocation names the cluster that lacks it" 'cluster south is not with the quorum' \
+	q issuer revoke south --passphrase-file passphrase --server "$(at east)"
 must "a backup" q snapshot save backup
 check "whose log verifies" q log verify --all backup --root admin/root.pem
 finish
