@@ -306,6 +306,14 @@ lifecycle: deps
 	@$(MAKE) --no-print-directory -j$$(nproc) all $(DEV_TOKEN)
 	@B=$(B) tests/lifecycle/run $(addprefix --seed ,$(SEED)) $(addprefix --minutes ,$(MINUTES))
 
+.PHONY: lifecycle-planted
+lifecycle-planted: deps
+	@$(MAKE) --no-print-directory -j$$(nproc) all $(DEV_TOKEN)
+	@B=$(B) tests/lifecycle/planted.sh
+# The changed file comes first, so the linker takes it in place of the library's.
+$(B)/planted/%/quorated: $(B)/obj/$(B)/planted/%/error.o $(B)/obj/src/node/main.o $(call libs_of,node)
+	$(link) $(LIBS)
+
 # Ten years, in a quarter of an hour or so.
 .PHONY: years
 years: deps

@@ -17,6 +17,10 @@ def image(release):
     return f"quorate-{release or 'new'}"
 
 
+def writes_deny_rules(node):
+    return not node.release and not node.witness
+
+
 class HelmReleases:
     """Each node has the cluster of its name.  A replacement gets that cluster, and also its address
     if `helm uninstall` has kept the Service."""
@@ -41,6 +45,7 @@ class HelmReleases:
         if node.name not in self.clusters:
             cluster = kubernetes.Cluster(self.w, node.name, self.servers.start(node.name))
             self.clusters[node.name] = cluster
+            cluster.define_policies()
             for release in self.w.options.programs:
                 cluster.add_image(image(release), self.image_files(cluster, release))
         return self.clusters[node.name]
@@ -67,6 +72,7 @@ class HelmReleases:
         values += ["config.raft.election_ms=500", f"config.acme.http_port={web.PORT}"]
         values += ["config.stop.wait_ms=0"]  # or a node that the quorum needs stays for 85 s
         values += ["config.outside.crl_interval_s=2"] * (node.release != "1.0.0")
+        values += ["denyRules.enabled=true"] * writes_deny_rules(node)
         return [chart if chart.exists() else HERE.parents[1] / CHART, "--set", ",".join(values)]
 
     def uninstall(self, node):
@@ -135,6 +141,13 @@ class HelmReleases:
             w.transcript += [f"log of {node.name}:", *self.log(node, 12)]
             raise
 
+    def rejoin(self, node, *command):
+        """docs/runbooks/disaster-recovery.md.  The old node is running again, as its pod would."""
+        self.owners[node.name] = node
+        self.scale_up(node)
+        commands.change(self.w, *command, *self.at(node))
+        self.start(node)
+
     def skip(self, index, first, others):
         """docs/runbooks/poison-entry.md.  The command needs the entry, which only one node has."""
         commands.do(self.w, "log", "skip", index, *self.at(first), *commands.ROOT_KEY)
@@ -155,6 +168,14 @@ class HelmReleases:
         maps = self.cluster(node).api("GET", "/api/v1/namespaces/default/configmaps")["items"]
         files = {name: text for each in maps for name, text in each.get("data", {}).items()}
         return files.get("root-cert.pem", ""), files.get("ca-crl.pem", "")
+
+    def deny_rules(self, node):
+        if not writes_deny_rules(node):
+            return None
+        policy = self.cluster(node).api("GET", kubernetes.DENY_POLICY)
+        rules = policy["spec"]["rules"] if policy and policy["spec"]["action"] == "DENY" else []
+        named = {p for rule in rules for f in rule["from"] for p in f["source"]["principals"]}
+        return named - {f"{TRUST_DOMAIN}/ns/-/sa/-"}
 
     # ---- The machine
 

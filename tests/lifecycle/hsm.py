@@ -30,6 +30,13 @@ def take_away(w, name):
     return str(config)
 
 
+def bring_back(w, name):
+    own = w.folder / f"{name}.softhsm"
+    for token in own.iterdir():
+        token.rename(w.folder / "softhsm" / token.name)
+    own.rmdir()
+
+
 def option(w, flag, name):
     """The option that puts a new key where the configuration keeps keys."""
     return [flag, new_key(w, name)] if w.config["keys"] == "pkcs11" else []

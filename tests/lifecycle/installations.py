@@ -75,6 +75,13 @@ class DataDirectories:
         w.wait_for("L7", f"the join request of {node.name} is listed", pending)
         commands.change(w, "issuer", "approve", node.name, *commands.ROOT_KEY)
 
+    def rejoin(self, node, *command):
+        """docs/runbooks/disaster-recovery.md.  The command needs the node's HSM too."""
+        if self.w.config["keys"] == "pkcs11":
+            hsm.bring_back(self.w, self.data(node))
+        commands.change(self.w, *command, *self.at(node))
+        self.start(node)
+
     def skip(self, index, first, others):
         """docs/runbooks/poison-entry.md.  All nodes are stopped."""
         commands.do(self.w, "log", "skip", index, *self.at(first), *commands.ROOT_KEY)
@@ -94,6 +101,10 @@ class DataDirectories:
     def published(self, node):
         """The roots and the CRLs that workloads get from this node."""
         return [self.w.http(node, 8080, path).text for path in ("/bundle.pem", "/crl.pem")]
+
+    def deny_rules(self, _):
+        """The principals that the node's cluster denies, or None if it has no deny rules."""
+        return None
 
     # ---- The machine
 

@@ -163,7 +163,7 @@ KNOWN = [
         ),
         ends_history=True,
         invited_by=lambda m, s: (
-            s.name in ("admit-node", "replace-node")
+            s.name in ("admit-node", "replace-node", "rejoin")
             and m.long_lived
             and any(n.starts > 1 for n in m.nodes)
         ),

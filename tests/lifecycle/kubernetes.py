@@ -21,6 +21,8 @@ POD = f"{CORE}/pods/quorate-0"
 CLAIM = f"{CORE}/persistentvolumeclaims/data-quorate-0"
 BALANCER = f"{CORE}/services/quorate-clusters/status"
 STATEFUL_SET = f"/apis/apps/v1/namespaces/{NAMESPACE}/statefulsets/quorate"
+POLICIES = "/apis/security.istio.io/v1/namespaces/istio-system/authorizationpolicies"
+DENY_POLICY = f"{POLICIES}/quorate-deny"
 TIED = ["setpriv", "--pdeathsig", "KILL"]
 CLONE_NEWNS, CLONE_NEWNET = 0x20000, 0x40000000
 
@@ -79,6 +81,15 @@ class Cluster:
         if answer.status // 100 != 2 and answer.status != 404:
             raise RuntimeError(f"{method} {path} in {self.name}: {text}")
         return None if answer.status == 404 else json.loads(text)
+
+    def define_policies(self):
+        """Of Istio, deny rules need only its namespace and this custom resource."""
+        crds = Path(self.w.options.peers, "istio/manifests/charts/base/files/crd-all.gen.yaml")
+        wanted = "name: authorizationpolicies.security.istio.io"
+        objects = [text for text in crds.read_text().split("\n---\n") if wanted in text]
+        objects.append("{apiVersion: v1, kind: Namespace, metadata: {name: istio-system}}")
+        create = ["kubectl", "--context", self.name, "create", "--validate=false", "-f", "-"]
+        self.w.tool(*create, stdin="\n---\n".join(objects).encode())
 
     def wait(self, condition):
         """Returns whether it came true in time."""

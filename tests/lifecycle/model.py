@@ -36,6 +36,7 @@ class Node:
     cut: bool = False  # from all of its peers
     away_since: float | None = None  # when it was last part of a quorum, unless it is now
     behind: bool = False  # a quorum went on without it
+    ahead: bool = False  # a recovery may have left out the end of its log
     starts: int = 0
     cut_in_start: int = 0  # the last of its starts during which a link was cut
     skipped_under: "Root | None" = None  # the root that signed a `log skip` on its disk
@@ -120,6 +121,7 @@ class Revocation:
     words: list  # that name its target on the command line
     covers: Callable  # of a Certificate
     blocks: Callable | None = None  # of a Workload; None also once the block is lifted
+    deny_rule: str | None = None  # its principal, for a workload or a whole namespace
     by: tuple = ()
     comment: str | None = None
     held_by: set = field(default_factory=set)  # nodes that have it in their log or journal
@@ -151,7 +153,9 @@ class Model:
         self.asks_acknowledgment = False  # builds before feature level 8 do not
         self.independent = []  # the administrators from before the oldest unacknowledged action
         self.unacknowledged = 0  # at least this many actions
+        self.recovery_cluster = None
         self.certificates, self.revocations = [], []
+        self.deny_rules = set()  # of every block so far
 
     def now(self):
         return time.time() + self.ahead_s
@@ -240,6 +244,7 @@ class Model:
         if r.journaled and self.finalized:
             r.reached = {n for n in r.held_by if not n.behind}
         self.revocations.append(r)
+        self.deny_rules |= {r.deny_rule} - {None}
         for c in self.certificates:
             if c.leaf.not_after > self.now() and r.covers(c):
                 c.covered_by.append(r)

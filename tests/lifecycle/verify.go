@@ -26,6 +26,7 @@ type question struct {
 	Describe    string                   // PEM certificates; if it is set, nothing is verified
 	NewKey      *x509.CertificateRequest // likewise
 	Call        *call                    // likewise
+	List        bool                     // likewise: describe the CRLs
 	Roots, CRLs string
 	Chains      []string
 	Time        int64
@@ -65,6 +66,27 @@ func describe(text string) (all []map[string]any, err error) {
 		})
 	}
 	return all, err
+}
+
+func listCRLs(text string) ([]map[string]any, error) {
+	all := []map[string]any{}
+	for _, der := range blocks(text) {
+		crl, err := x509.ParseRevocationList(der)
+		if err != nil {
+			return nil, err
+		}
+		serials := []string{}
+		for _, entry := range crl.RevokedCertificates {
+			serials = append(serials, hex.EncodeToString(entry.SerialNumber.Bytes()))
+		}
+		all = append(all, map[string]any{
+			"issuer":  hex.EncodeToString(crl.AuthorityKeyId),
+			"number":  crl.Number,
+			"serials": serials,
+			"content": crl.RawTBSRevocationList,
+		})
+	}
+	return all, nil
 }
 
 var signatures = map[[2]string]bool{} // most chains have the same CAs
@@ -205,6 +227,8 @@ func main() {
 			result, err = newKey(q.NewKey)
 		case q.Call != nil:
 			result, err = createCertificate(q)
+		case q.List:
+			result, err = listCRLs(q.CRLs)
 		default:
 			result, err = verdicts(q)
 		}

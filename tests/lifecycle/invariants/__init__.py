@@ -1,8 +1,8 @@
-"""L1 to L8.  A check yields violations, and is repeated until it yields none or its time is up.
+"""A check yields violations, and is repeated until it yields none or its time is up.
 
 L7 is mostly in commands.py, where the commands are counted."""
 
-from . import certificates, nodes, records
+from . import certificates, enforcement, nodes, records
 
 
 def check_all(w):
@@ -12,6 +12,9 @@ def check_all(w):
     for node in w.model.running():
         w.eventually(nodes.issues_or_says_why, node)  # L5
     w.eventually(nodes.issues_long_lived)  # L5
-    w.eventually(certificates.verdicts_agree)  # L1, L2
+    for violation in enforcement.crls_only_grow(w):  # R2
+        w.record(violation)
+    w.eventually(certificates.verdicts_agree)  # L1, L2, R1, R3
+    w.eventually(enforcement.deny_rules_stand)  # R1, R4
     w.eventually(certificates.told_to_renew)  # L2
     w.eventually(records.agree)  # L8

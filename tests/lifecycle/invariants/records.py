@@ -20,7 +20,7 @@ def compare(c, record, source):
         yield Violation("L8", f"{source} shows {c.name} as valid, despite {certain[0].words}", c)
     elif shown and not possible:
         yield Violation("L8", f"{source} shows {c.name} as revoked: {revoked}", c)
-    elif revoked and "by" in revoked:
+    elif revoked and "by" in revoked and revoked.get("logged", True):
         if sorted(revoked["by"] or []) not in [sorted(r.by) for r in possible]:
             yield Violation("L8", f"{source} says that {revoked['by']} revoked {c.name}", c)
 

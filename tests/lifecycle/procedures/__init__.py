@@ -83,6 +83,8 @@ TABLE = [
     Procedure("back-up", 1, recovery.back_up, recovery.can_back_up),
     Procedure("restore", 1, recovery.restore, recovery.can_restore),
     Procedure("recover-alone", 1, recovery.recover_alone, recovery.can_recover_alone),
+    Procedure("name-survivor", 1, recovery.name_survivor, recovery.can_name_survivor),
+    Procedure("rejoin", 3, recovery.rejoin, recovery.can_rejoin),
     Procedure("log-skip", 1, recovery.skip_entry, recovery.can_skip_entry),
     Procedure("submit-journal", 5, recovery.submit_journal, recovery.can_submit_journal, WINDOW),
     # Upgrades

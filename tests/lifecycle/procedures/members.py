@@ -37,7 +37,11 @@ def admit(w, node):
     m = w.model
     new = Node(node, m.fresh_number(), witness=node == "witness", release=w.release)
     w.installation.admit(new)
-    m.nodes.append(new)
+    has_joined(w, new)
+
+
+def has_joined(w, new):
+    w.model.nodes.append(new)
     wait_until_ready(w, new)
     wait_for_voters(w)
     catch_up(w)

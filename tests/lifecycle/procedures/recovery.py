@@ -6,6 +6,7 @@ from .. import clients
 from ..commands import ROOT_KEY, change, do, recovery
 from ..invariants import check_all
 from ..model import WORKLOADS, Node
+from ..violation import Violation
 from . import members, revocation
 
 
@@ -27,8 +28,9 @@ def lose_all_but(w, survivor):
 
 def go_on_with(w, node):
     """The runbook's "Afterwards"."""
-    m = w.model
+    m, voters = w.model, len(w.model.nodes)
     for lost in [n for n in m.nodes if n is not node]:
+        lost.ahead = not lost.behind and (not node.starts or voters > 2)
         m.remove(lost)
     if node.cut:
         w.installation.set_cut(node, False)
@@ -66,14 +68,56 @@ def disk_in_reach(m, node):
 
 def can_recover_alone(m):
     latest = [n.name for n in m.nodes if not n.behind and not n.witness and disk_in_reach(m, n)]
-    return len(m.nodes) > 1 and {"node": latest}
+    issuers = ["keep", "keep", "revoke"] if m.finalized and m.rotation_step != 2 else ["keep"]
+    return len(m.nodes) > 1 and {"node": latest, "issuers": issuers}
 
 
-def recover_alone(w, node):
-    survivor = w.model.node(node)
+def recover_alone(w, node, issuers):
+    m, survivor = w.model, w.model.node(node)
+    lost = [n for n in m.nodes if n is not survivor]
     lose_all_but(w, survivor)
-    recovery(w, "recover", "--alone", *w.installation.at(survivor), "--yes")
+    words = ["recover", "--alone", *w.installation.at(survivor), "--yes"]
+    if m.recovery_cluster not in (None, node):
+        if "add --force" not in do(w, *words, allow=(1,)).text:
+            raise Violation("L7", f"{node} may recover, but is not the recovery cluster")
+        words.append("--force")
+    recovery(w, *words, *(["--revoke-issuers", *ROOT_KEY] if issuers == "revoke" else []))
     go_on_with(w, survivor)
+    if issuers == "revoke":
+        revocation.issuers_are_revoked(w, "lost", lambda c: c.node in lost and not c.long_lived)
+
+
+def can_name_survivor(m):
+    names = [n.name for n in m.nodes if not n.witness] + ["none"]
+    others = [name for name in names if name != (m.recovery_cluster or "none")]
+    return m.whole() and m.finalized and {"cluster": others}
+
+
+def name_survivor(w, cluster):
+    change(w, "policy", "set", "--recovery-cluster", cluster)
+    w.model.recovery_cluster = None if cluster == "none" else cluster
+
+
+def returning(m):
+    """The last node of each cluster that could get one."""
+    free = (members.can_admit(m) or {}).get("node", [])
+    last = {n.name: n for n in m.removed if n.name in free}
+    return {name: n for name, n in last.items() if not n.release}
+
+
+def can_rejoin(m):
+    return m.finalized and {"node": list(returning(m))}
+
+
+def rejoin(w, node):
+    m, old = w.model, returning(w.model)[node]
+    new = Node(node, old.number, old.witness, address=old.address)
+    if old.cut:
+        w.installation.set_cut(old, False)
+    w.installation.set_clock(old, m.ahead_s)
+    w.installation.rejoin(new, "recover", "--rejoin", *ROOT_KEY, "--yes", *["--force"] * old.ahead)
+    journal_is_logged(m, old)
+    members.has_joined(w, new)
 
 
 def can_skip_entry(m):
@@ -109,6 +153,16 @@ def unmerged(m):
     return {n.name: n for n in nodes if n in m.removed or n.name in removable}
 
 
+def journal_is_logged(m, node):
+    for c in m.certificates:
+        if c.node is node and not c.logged:
+            c.logged = True
+            # Level 7 keeps no lifted block or selection for a removed node.
+            unsure = [r for r in c.covered_by if r.below_level_8 and node in m.removed]
+            c.covered_by = [r for r in c.covered_by if r not in unsure]
+            c.perhaps_by += unsure
+
+
 def can_submit_journal(m):
     return m.quorum() and {"node": list(unmerged(m))}
 
@@ -118,11 +172,7 @@ def submit_journal(w, node):
     if lost.running:
         w.installation.stop(lost)
     do(w, "journal", "submit", *w.installation.journal(lost))
-    for c in m.certificates:
-        if c.node is lost and not c.logged:
-            c.logged = True
-            if lost in m.removed:  # "they may miss its certificates"
-                c.covered_by, c.perhaps_by = [], c.perhaps_by + c.covered_by
+    journal_is_logged(m, lost)
     if lost in m.nodes:
         check_all(w)
         members.remove(w, node)

@@ -4,7 +4,7 @@ import re
 
 from ..commands import ROOT_KEY, change, in_effect, signers, supports
 from ..invariants import check_all
-from ..model import HOUR, WORKLOADS, Revocation
+from ..model import HOUR, TRUST_DOMAIN, WORKLOADS, Revocation
 from ..violation import Violation
 from . import issuance
 
@@ -91,12 +91,18 @@ def of_workloads(kind, words, matches, revokes=True):
     return Revocation(kind, words, covers, blocks=matches)
 
 
+def principal(namespace, account="*"):
+    return f"{TRUST_DOMAIN}/ns/{namespace}/sa/{account}"
+
+
 def by_workload(w, workload, **how):
     def name(x):
         return f"{x.namespace}/{x.account}"
 
     target = name(WORKLOADS[int(workload)])
-    revoke(w, of_workloads("workload", [target], lambda x: name(x) == target), **how)
+    r = of_workloads("workload", [target], lambda x: name(x) == target)
+    r.deny_rule = principal(*target.split("/"))
+    revoke(w, r, **how)
 
 
 def by_pod(w, workload, **how):
@@ -128,6 +134,7 @@ def can_block(m):
 
 def block(w, workload, what, flag, **how):
     r = of_workloads(flag, *scope(workload, *what.split(",")), revokes=flag == "block")
+    r.deny_rule = principal(r.words[1]) if what == "namespace" else None
     revoke(w, r, options=[f"--{flag}"], **how)
 
 
@@ -170,9 +177,12 @@ def lift(w, block):
 
 
 def revoke_issuer(w, key_id):
-    m = w.model
     change(w, "issuer", "revoke", key_id, "--reason", "superseded", *ROOT_KEY)
-    r = Revocation("issuer", ["issuer", key_id], lambda c: c.leaf.issuer == key_id)
+    issuers_are_revoked(w, key_id, lambda c: c.leaf.issuer == key_id)
+
+
+def issuers_are_revoked(w, name, covers):
+    m, r = w.model, Revocation("issuer", ["issuer", name], covers)
     r.by, r.held_by = tuple(o.name for o in signers(w)), set(m.quorum())
     m.revoke(r)
 
