@@ -158,12 +158,14 @@ static enum code submit(struct cli_args *a, struct session *s,
 	    .strict = cli_value(a, "--wait") != NULL,
 	    .wait = cli_value(a, "--wait") != NULL ||
 		    span_eq_str(buf_span(&r->file.afterwards), ORDER_WAITS)};
+	struct revoke_deny deny;
 	bool denied;
 	enum code rc;
 
 	afterwards_prepare(&w);
+	revoke_deny_begin(&deny, s, block_of(s, r));
 	rc = send_parts(a, &w, e);
-	denied = rc == E_OK && revoke_deny_write(s, block_of(s, r), w.index);
+	denied = revoke_deny_end(&deny, rc, w.index);
 	if (rc == E_OK)
 		enforcement_follow(s, request_envelope(r)->commands,
 		    request_envelope(r)->commands_n, w.index);

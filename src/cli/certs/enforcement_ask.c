@@ -10,7 +10,6 @@
 #include "base/url.h"
 #include "cli/session/deliver.h"
 #include "cli/session/survey.h"
-#include "cli/session/view.h"
 #include "cli/term/output.h"
 #include "json/json.h"
 #include "wire/wire.h"
@@ -22,53 +21,22 @@ struct inquiry {
 	struct buf path, body;
 	uint64_t until_ms;
 	bool carries;
-	struct asked {
-		char server[300];
-		uint64_t node; /* 0: whichever answers */
-		bool silent;   /* it has cost one timeout already */
-		json_t *answer;
-	} asked[SESSION_SERVERS_MAX];
-	const char *servers[SESSION_SERVERS_MAX];
-	size_t n;
+	const json_t *silent; /* as in the session */
+	struct survey_list list;
+	json_t *answers[SESSION_SERVERS_MAX];
 };
 
-/* ---- Whom to ask, and what ---- */
+/* ---- What to ask ---- */
 
-static void add_server(struct inquiry *q, const struct asked *one)
+/* Did the delivery reach a node that the log did not? */
+static bool any_is_apart(const struct session *s, const struct ca_view *v)
 {
-	for (size_t i = 0; i < q->n; i++)
-		if (strcmp(q->servers[i], one->server) == 0)
-			return;
-	if (q->n == SESSION_SERVERS_MAX)
-		return;
-	q->asked[q->n] = *one;
-	q->servers[q->n] = q->asked[q->n].server;
-	q->n++;
-}
-
-static void add_servers(
-    struct inquiry *q, const struct session *s, const struct ca_view *v)
-{
-	for (size_t i = 0; i < v->nodes_n; i++) {
-		const struct ca_node *n = &v->nodes[i];
-		struct asked one = {.node = n->id,
-		    .silent = deliver_outcome_is(s, n->id, "unreachable")};
-
-		q->carries |= s->delivery != NULL && !n->removed &&
-			      !one.silent &&
-			      !deliver_outcome_is(s, n->id, "logged");
-		if (!n->removed && n->api_addresses_n > 0 &&
-		    server_name(n->api_addresses[0], n->api_port, one.server,
-			sizeof(one.server)))
-			add_server(q, &one);
-	}
-	for (size_t i = 0; i < s->servers_n; i++) {
-		struct asked one = {0};
-
-		(void)snprintf(
-		    one.server, sizeof(one.server), "%s", s->servers[i]);
-		add_server(q, &one);
-	}
+	for (size_t i = 0; s->delivery != NULL && i < v->nodes_n; i++)
+		if (!v->nodes[i].removed &&
+		    !deliver_outcome_is(s, v->nodes[i].id, "unreachable") &&
+		    !deliver_outcome_is(s, v->nodes[i].id, "logged"))
+			return true;
+	return false;
 }
 
 /* The envelope has no signature, so it can do nothing but ask. */
@@ -114,32 +82,36 @@ static bool is_under_way(const struct inquiry *q, const json_t *answer)
 		   "pending") == 0;
 }
 
+/* server: the number that c has for entry `at` of the list. */
 static bool ask_once(
-    const struct inquiry *q, struct client *c, size_t server, struct asked *a)
+    struct inquiry *q, struct client *c, size_t server, size_t at)
 {
 	const struct client_request r = {.method = "POST",
 	    .path = (const char *)q->path.p,
 	    .type = "application/octet-stream",
 	    .body = buf_span(&q->body)};
 	struct err why = {0};
+	uint64_t node = q->list.nodes[at];
 	json_t *answer = NULL;
 	bool ok = client_json(c, server, &r, &answer, &why) == E_OK &&
 		  json_is_array(issuers_of(answer)) &&
-		  (a->node == 0 || output_number(answer, "id") == a->node);
+		  (node == 0 || output_number(answer, "id") == node);
 
-	json_decref(ok ? a->answer : answer);
+	json_decref(ok ? q->answers[at] : answer);
 	if (ok)
-		a->answer = answer;
+		q->answers[at] = answer;
 	return ok;
 }
 
 static bool ask(struct client *c, size_t server, void *arg)
 {
 	struct inquiry *q = arg;
-	struct asked *a = &q->asked[server];
 
-	while (!a->silent && ask_once(q, c, 0, a) &&
-	       is_under_way(q, a->answer) && clock_mono_ms() < q->until_ms)
+	if (json_object_get(q->silent, q->list.servers[server]) != NULL)
+		return false;
+	while (ask_once(q, c, 0, server) &&
+	       is_under_way(q, q->answers[server]) &&
+	       clock_mono_ms() < q->until_ms)
 		nanosleep(&(struct timespec){0, POLL_NS}, NULL);
 	return false;
 }
@@ -155,7 +127,7 @@ static uint64_t number_at(
     const struct inquiry *q, size_t at, const char *issuer)
 {
 	return output_number(
-	    output_find(issuers_of(q->asked[at].answer), "issuer", issuer),
+	    output_find(issuers_of(q->answers[at]), "issuer", issuer),
 	    "number");
 }
 
@@ -164,10 +136,9 @@ static size_t source_for(const struct inquiry *q, size_t to, const char *issuer)
 {
 	size_t best = to;
 
-	for (size_t i = 0; i < q->n; i++)
+	for (size_t i = 0; i < q->list.n; i++)
 		if (number_at(q, i, issuer) > number_at(q, best, issuer) &&
-		    !(has_quorum(q->asked[i].answer) &&
-			has_quorum(q->asked[to].answer)))
+		    !(has_quorum(q->answers[i]) && has_quorum(q->answers[to])))
 			best = i;
 	return best;
 }
@@ -203,13 +174,12 @@ static enum code carry(
 /* A shared issuer's CRL is taken only from the log. */
 static void carry_to(struct inquiry *q, struct client *c, size_t to)
 {
-	struct asked *a = &q->asked[to];
 	struct err failure = {0};
 	bool changed = false;
 	const json_t *row;
 	size_t i;
 
-	json_array_foreach(issuers_of(a->answer), i, row)
+	json_array_foreach(issuers_of(q->answers[to]), i, row)
 	{
 		const char *issuer = output_string(row, "issuer");
 		size_t from = source_for(q, to, issuer);
@@ -223,19 +193,19 @@ static void carry_to(struct inquiry *q, struct client *c, size_t to)
 			failure = why;
 	}
 	if (changed)
-		(void)ask_once(q, c, to, a);
+		(void)ask_once(q, c, to, to);
 	if (failure.code != E_OK)
-		json_set(a->answer, "not_carried",
+		json_set(q->answers[to], "not_carried",
 		    json_span(span_str(failure.text)));
 }
 
 static enum code carry_all(struct inquiry *q, struct session *s, struct err *e)
 {
 	struct client *c = NULL;
-	enum code rc =
-	    session_client(s, q->servers, q->n, SURVEY_ANSWER_MS, &c, e);
+	enum code rc = session_client(
+	    s, q->list.servers, q->list.n, SURVEY_ANSWER_MS, &c, e);
 
-	for (size_t i = 0; i < q->n && rc == E_OK; i++)
+	for (size_t i = 0; i < q->list.n && rc == E_OK; i++)
 		carry_to(q, c, i);
 	client_close(c);
 	return rc;
@@ -246,16 +216,16 @@ static enum code carry_all(struct inquiry *q, struct session *s, struct err *e)
 /* An answer at a member's own address comes first, and counts. */
 static void drop_repeats(struct inquiry *q, const struct ca_view *v)
 {
-	for (size_t i = 0; i < q->n; i++) {
-		uint64_t id = output_number(q->asked[i].answer, "id");
+	for (size_t i = 0; i < q->list.n; i++) {
+		uint64_t id = output_number(q->answers[i], "id");
 		const struct ca_node *n = ca_view_node(v, id);
 		bool counts = n != NULL && !n->removed;
 
 		for (size_t k = 0; k < i; k++)
-			counts &= output_number(q->asked[k].answer, "id") != id;
+			counts &= output_number(q->answers[k], "id") != id;
 		if (!counts) {
-			json_decref(q->asked[i].answer);
-			q->asked[i].answer = NULL;
+			json_decref(q->answers[i]);
+			q->answers[i] = NULL;
 		}
 	}
 }
@@ -268,11 +238,14 @@ static enum code inquire(struct inquiry *q, struct session *s,
 
 	if (rc != E_OK || (rc = prepare(q, s, what, e)) != E_OK)
 		return rc;
-	add_servers(q, s, v);
-	q->carries &= what->sent;
+	survey_list_members(&q->list, s, v);
+	q->silent = s->silent;
+	q->carries = what->sent && any_is_apart(s, v);
 	rc = survey_run(s,
-	    &(struct survey){
-		.servers = q->servers, .servers_n = q->n, .ask = ask, .arg = q},
+	    &(struct survey){.servers = q->list.servers,
+		.servers_n = q->list.n,
+		.ask = ask,
+		.arg = q},
 	    e);
 	drop_repeats(q, v);
 	return rc == E_OK && q->carries ? carry_all(q, s, e) : rc;
@@ -296,9 +269,9 @@ enum code enforcement_ask(
 		return err_nomem(e);
 	if (rc == E_OK)
 		rc = inquire(all, s, q, e);
-	for (size_t i = 0; i < all->n; i++)
-		if (all->asked[i].answer != NULL &&
-		    json_array_append_new(answers, all->asked[i].answer) != 0)
+	for (size_t i = 0; i < all->list.n; i++)
+		if (all->answers[i] != NULL &&
+		    json_array_append_new(answers, all->answers[i]) != 0)
 			rc = err_nomem(e);
 	s->reports = rc == E_OK ? answers : NULL;
 	buf_free(&all->path);

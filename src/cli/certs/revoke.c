@@ -292,12 +292,14 @@ static enum code submit_and_deny(
 {
 	const struct ca_revoke *block = revoke_deny_block(s, s->commands, n);
 	enum code rc = revoke_deny_usage(s->args, block, e);
+	struct revoke_deny deny;
 
 	if (rc == E_OK)
 		rc = revoke_deny_guard(s, block, e);
+	revoke_deny_begin(&deny, s, block);
 	if (rc == E_OK)
 		rc = submit_unless_idle(s, n, index, e);
-	*denied = rc == E_OK && revoke_deny_write(s, block, *index);
+	*denied = revoke_deny_end(&deny, rc, *index);
 	if (rc == E_OK)
 		enforcement_follow(s, s->commands, n, *index);
 	if (s->ordered && cli_flag(s->args, "--kube-context"))

@@ -118,7 +118,7 @@ static bool write_in(
 	return true;
 }
 
-bool revoke_deny_write(
+static bool write_all(
     struct session *s, const struct ca_revoke *block, uint64_t index)
 {
 	struct deny_blocks b = {.trust_domain = buf_span(&s->trust_domain)};
@@ -148,4 +148,30 @@ bool revoke_deny_write(
 	     (context = cli_nth(s->args, "--kube-context", i)) != NULL; i++)
 		ok &= write_in(s, context, &b);
 	return ok;
+}
+
+static void on_accepted(void *arg, uint64_t index)
+{
+	struct revoke_deny *d = arg;
+
+	if (!d->tried)
+		d->written = write_all(d->s, d->block, index);
+	d->tried = true;
+}
+
+void revoke_deny_begin(
+    struct revoke_deny *d, struct session *s, const struct ca_revoke *block)
+{
+	*d = (struct revoke_deny){.s = s, .block = block};
+	s->accepted = on_accepted;
+	s->accepted_arg = d;
+}
+
+bool revoke_deny_end(struct revoke_deny *d, enum code sent, uint64_t index)
+{
+	d->s->accepted = NULL;
+	d->s->accepted_arg = NULL;
+	if (sent == E_OK) /* there may have been no delivery */
+		on_accepted(d, index);
+	return d->written;
 }

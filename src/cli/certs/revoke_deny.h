@@ -25,12 +25,20 @@ enum code revoke_deny_usage(const struct cli_args *a,
 enum code revoke_deny_guard(
     struct session *s, const struct ca_revoke *block, struct err *e) MUST_CHECK;
 
-/* Once the block is logged at that index, or journaled (0): writes its rule
- * through each --kube-context, and prints the outcomes.  False: one failed. */
-bool revoke_deny_write(
-    struct session *s, const struct ca_revoke *block, uint64_t index);
+struct revoke_deny {
+	struct session *s;
+	const struct ca_revoke *block; /* may be NULL */
+	bool tried, written;
+};
 
-/* Where is the rule written, by s->reports and by revoke_deny_write?  *out is
+/* These two enclose the sending.  As soon as any node has accepted the block,
+ * its rule is written through each --kube-context, and the outcomes printed.
+ * sent and index are the result of the sending.  False: a context lacks it. */
+void revoke_deny_begin(
+    struct revoke_deny *d, struct session *s, const struct ca_revoke *block);
+bool revoke_deny_end(struct revoke_deny *d, enum code sent, uint64_t index);
+
+/* Where is the rule written, by s->reports and by --kube-context?  *out is
  * the session's: {CLUSTER: {state, why}}, for each cluster that has an issuing
  * node or a policy.  `why` is null for "written".  The other states are:
  *   missing   its policies lack the rule

@@ -10,6 +10,7 @@
 #include <time.h>
 
 #include "base/clock.h"
+#include "base/thread.h"
 #include "cli/session/audit.h"
 #include "cli/session/local.h"
 #include "cli/session/survey.h"
@@ -29,10 +30,11 @@ static const char *const outcomes[] = {
 
 /* An address at which a node may answer. */
 struct target {
-	char server[300];
+	const char *server;
 	uint64_t node; /* 0: whichever answers */
 	json_t *status;
 	enum outcome outcome;
+	bool silent; /* it has cost one timeout, and is not asked again */
 	bool online; /* it has a quorum, and takes commands only for the log */
 	bool blocks; /* its journal's copy stops issuance */
 	json_t *revoked; /* how many certificates; NULL: it does not say */
@@ -46,8 +48,12 @@ struct delivery {
 	enum code log_rc; /* E_UNAVAILABLE: it was not proposed */
 	struct err log_why;
 	json_t *members;
+	struct survey_list list;
 	struct target targets[SESSION_SERVERS_MAX];
-	size_t targets_n;
+	/* The targets' threads set these two, and then post `progress`. */
+	atomic_bool journaled;
+	atomic_size_t finished;
+	platform_semaphore progress;
 };
 
 static void pause_briefly(void)
@@ -75,7 +81,7 @@ static bool has_window(const json_t *status)
 enum code deliver_begin(struct session *s, struct err *e)
 {
 	struct local_choice c;
-	enum code rc = local_choose(s, &c, e);
+	enum code rc = local_choose_urgent(s, &c, e);
 
 	if (rc != E_OK || !has_window(c.status))
 		return rc;
@@ -93,28 +99,11 @@ bool deliver_takes(const struct ca_admin *commands, size_t n)
 
 /* ---- The addresses ---- */
 
-static void add_target(struct delivery *d, const char *server, uint64_t node)
-{
-	struct target *t = &d->targets[d->targets_n];
-
-	for (size_t i = 0; node == 0 && i < d->targets_n; i++)
-		if (strcmp(d->targets[i].server, server) == 0)
-			return;
-	if (d->targets_n == SESSION_SERVERS_MAX)
-		return;
-	snprintf(t->server, sizeof(t->server), "%s", server);
-	t->node = node;
-	d->targets_n++;
-}
-
-/* The members' own addresses, and the session's servers, which may be the only
- * way to a node from here.  It asks no node: the quorum may just have gone. */
+/* It asks no node: the quorum may just have gone. */
 static enum code find_targets(struct delivery *d, struct err *e)
 {
 	const struct ca_view *v = NULL;
-	json_t *view, *row;
-	char server[300];
-	size_t i;
+	json_t *view;
 	enum code rc = d->s->trust != NULL
 			   ? ca_replay_view(d->s->trust, &v, e)
 			   : err_set(e, E_NOTFOUND, "no member is known");
@@ -123,14 +112,11 @@ static enum code find_targets(struct delivery *d, struct err *e)
 	    (rc = session_keep(d->s, view = json_view(v), e)) != E_OK)
 		return rc;
 	d->members = view_live(view, "nodes");
-	json_array_foreach(d->members, i, row)
-	{
-		if (view_node_server(row, server, sizeof(server)))
-			add_target(d, server, output_number(row, "id"));
-	}
-	for (i = 0; i < d->s->servers_n; i++)
-		add_target(d, d->s->servers[i], 0);
-	return E_OK;
+	survey_list_members(&d->list, d->s, v);
+	for (size_t i = 0; i < d->list.n; i++)
+		d->targets[i] = (struct target){
+		    .server = d->list.servers[i], .node = d->list.nodes[i]};
+	return session_keep(d->s, d->s->silent = json_object(), e);
 }
 
 /* ---- One node, on a thread of its own ---- */
@@ -139,8 +125,10 @@ static bool get_status(struct client *c, struct target *t)
 {
 	json_t *status;
 
-	if (client_get_json_at(c, 0, "/v1/status", &status, &t->why) != E_OK)
+	if (client_get_json_at(c, 0, "/v1/status", &status, &t->why) != E_OK) {
+		t->silent = t->status == NULL;
 		return false;
+	}
 	if (t->node != 0 && output_number(status, "id") != t->node) {
 		err_set(&t->why, E_CONFLICT, "node %llu answers at %.200s",
 		    (unsigned long long)output_number(status, "id"), t->server);
@@ -150,8 +138,7 @@ static bool get_status(struct client *c, struct target *t)
 	json_decref(t->status);
 	t->status = status;
 	t->online = json_is_true(json_object_get(status, "quorum")) &&
-		    !json_is_string(json_object_get(
-			json_object_get(status, "offline"), "since"));
+		    !local_is_offline(status);
 	return true;
 }
 
@@ -209,23 +196,45 @@ static bool ask_target(struct client *c, size_t server, void *arg)
 	struct target *t = &d->targets[server];
 	uint64_t until_ms = clock_mono_ms() + SETTLE_MS;
 
-	while (t->outcome < JOURNALED && !try_target(c, t, d) &&
+	while (!t->silent && t->outcome < JOURNALED && !try_target(c, t, d) &&
 	       clock_mono_ms() < until_ms)
 		pause_briefly();
+	if (t->outcome == JOURNALED)
+		d->journaled = true;
+	d->finished++;
+	platform_semaphore_post(&d->progress);
 	return false;
+}
+
+/* ---- All nodes at once ---- */
+
+static void announce_acceptance(void *arg)
+{
+	struct delivery *d = arg;
+
+	while (d->index == 0 && !d->journaled && d->finished < d->list.n)
+		thread_pause(&d->progress, POLL_MS);
+	if (d->s->accepted != NULL && (d->index != 0 || d->journaled))
+		d->s->accepted(d->s->accepted_arg, d->index);
 }
 
 static enum code ask_targets(struct delivery *d, struct err *e)
 {
-	const char *servers[SESSION_SERVERS_MAX];
-	const struct survey v = {.servers = servers,
-	    .servers_n = d->targets_n,
+	const struct survey v = {.servers = d->list.servers,
+	    .servers_n = d->list.n,
 	    .ask = ask_target,
+	    .meanwhile = announce_acceptance,
 	    .arg = d};
+	enum code rc;
 
-	for (size_t i = 0; i < d->targets_n; i++)
-		servers[i] = d->targets[i].server;
-	return survey_run(d->s, &v, e);
+	d->finished = 0;
+	platform_semaphore_init(&d->progress);
+	rc = survey_run(d->s, &v, e);
+	platform_semaphore_destroy(&d->progress);
+	for (size_t i = 0; i < d->list.n; i++)
+		if (d->targets[i].silent)
+			json_set(d->s->silent, d->list.servers[i], json_true());
+	return rc;
 }
 
 /* ---- The log ---- */
@@ -292,7 +301,7 @@ static enum code try_other_side(
 	const char *server = NULL;
 	enum code rc;
 
-	for (size_t i = 0; server == NULL && i < d->targets_n; i++)
+	for (size_t i = 0; server == NULL && i < d->list.n; i++)
 		if (d->targets[i].online)
 			server = d->targets[i].server;
 	if (server == NULL)
@@ -325,7 +334,7 @@ static struct target *target_of(struct delivery *d, uint64_t node)
 {
 	struct target *best = NULL;
 
-	for (size_t i = 0; i < d->targets_n; i++) {
+	for (size_t i = 0; i < d->list.n; i++) {
 		struct target *t = &d->targets[i];
 
 		if (t->node != node && output_number(t->status, "id") != node)
@@ -365,7 +374,7 @@ static const char *window_end(const struct delivery *d, uint64_t node)
 {
 	const char *latest = "";
 
-	for (size_t i = 0; i < d->targets_n; i++) {
+	for (size_t i = 0; i < d->list.n; i++) {
 		const char *until = output_string(
 		    member_in(d->targets[i].status, node), "may_issue_until");
 
@@ -504,7 +513,7 @@ enum code deliver_send(struct session *s, struct span signed_msg,
 	rc = deliver(d, look, e);
 	if (index != NULL)
 		*index = d->index;
-	for (size_t i = 0; i < d->targets_n; i++) {
+	for (size_t i = 0; i < d->list.n; i++) {
 		json_decref(d->targets[i].status);
 		json_decref(d->targets[i].revoked);
 	}

@@ -20,14 +20,21 @@ struct probe {
 	bool quorum;
 };
 
-/* A node that knows no leader is asked too: an election may be about to end. */
-static bool probe_server(struct client *c, size_t server, void *arg)
+bool local_is_offline(const json_t *status)
 {
-	struct probe *p = (struct probe *)arg + server;
+	return json_is_string(
+	    json_object_get(json_object_get(status, "offline"), "since"));
+}
+
+static bool answers(struct client *c, struct probe *p)
+{
+	return client_get_json(c, "/v1/status", &p->status, NULL) == E_OK;
+}
+
+static bool confirms(struct client *c, struct probe *p)
+{
 	json_t *confirmed = NULL;
 
-	if (client_get_json(c, "/v1/status", &p->status, NULL) != E_OK)
-		return false;
 	p->quorum = client_get_json(c, "/v1/status?consistency=linearizable",
 			&confirmed, NULL) == E_OK;
 	if (p->quorum) {
@@ -37,16 +44,31 @@ static bool probe_server(struct client *c, size_t server, void *arg)
 	return p->quorum;
 }
 
+/* A node that knows no leader is asked too: an election may be about to end. */
+static bool probe_server(struct client *c, size_t server, void *arg)
+{
+	struct probe *p = (struct probe *)arg + server;
+
+	return answers(c, p) && confirms(c, p);
+}
+
+static bool probe_unless_cut_off(struct client *c, size_t server, void *arg)
+{
+	struct probe *p = (struct probe *)arg + server;
+
+	return answers(c, p) &&
+	       !(local_is_offline(p->status) &&
+		   session_lacks_voters(p->status)) &&
+	       confirms(c, p);
+}
+
 static bool glance_at_server(struct client *c, size_t server, void *arg)
 {
 	struct probe *p = (struct probe *)arg + server;
 
-	if (client_get_json(c, "/v1/status", &p->status, NULL) != E_OK ||
-	    !json_is_true(json_object_get(p->status, "quorum")))
-		return false;
-	json_decref(p->status);
-	p->status = NULL;
-	return probe_server(c, server, arg);
+	return answers(c, p) &&
+	       json_is_true(json_object_get(p->status, "quorum")) &&
+	       confirms(c, p);
 }
 
 static bool is_better(const struct probe *p, const struct local_choice *best)
@@ -102,6 +124,12 @@ enum code local_choose_now(
     struct session *s, struct local_choice *out, struct err *e)
 {
 	return choose(s, glance_at_server, out, e);
+}
+
+enum code local_choose_urgent(
+    struct session *s, struct local_choice *out, struct err *e)
+{
+	return choose(s, probe_unless_cut_off, out, e);
 }
 
 enum code local_enter(

@@ -31,6 +31,13 @@ enum code local_choose(
 enum code local_choose_now(
     struct session *s, struct local_choice *out, struct err *e) MUST_CHECK;
 
+/* The same, without waiting at an offline node that can elect no leader. */
+enum code local_choose_urgent(
+    struct session *s, struct local_choice *out, struct err *e) MUST_CHECK;
+
+/* By its GET /v1/status. */
+bool local_is_offline(const json_t *status);
+
 /* From now on the session reads only that server's local state, saves nothing
  * in the operator directory, and submits nothing to the log. */
 enum code local_enter(

@@ -9,6 +9,30 @@ static bool votes(const json_t *member)
 	return strcmp(output_string(member, "state"), "voter") == 0;
 }
 
+static bool is_missing(const json_t *member)
+{
+	return votes(member) &&
+	       !json_is_true(json_object_get(member, "reachable"));
+}
+
+static size_t count(const json_t *members, bool (*is)(const json_t *member))
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < json_array_size(members); i++)
+		n += is(json_array_get(members, i));
+	return n;
+}
+
+bool session_lacks_voters(const json_t *status)
+{
+	const json_t *members = json_object_get(status, "members");
+	size_t missing = count(members, is_missing);
+
+	return !json_is_true(json_object_get(status, "quorum")) &&
+	       missing >= (count(members, votes) + 1) / 2 && missing > 0;
+}
+
 /* "node 2 (west), node 3 (south)"; returns how many. */
 static size_t name_missing(const json_t *members, struct buf *names)
 {
@@ -17,8 +41,7 @@ static size_t name_missing(const json_t *members, struct buf *names)
 
 	json_array_foreach(members, i, row)
 	{
-		if (votes(row) &&
-		    !json_is_true(json_object_get(row, "reachable")))
+		if (is_missing(row))
 			buf_printf(names, "%snode %llu (%.63s)",
 			    n++ > 0 ? ", " : "",
 			    (unsigned long long)output_number(row, "id"),
@@ -29,23 +52,19 @@ static size_t name_missing(const json_t *members, struct buf *names)
 
 enum code session_why(struct session *s, enum code rc, struct err *e)
 {
-	const json_t *members, *row;
+	const json_t *members;
 	struct buf names = {0};
 	json_t *status = NULL;
-	size_t i, missing, voters = 0;
+	size_t missing, voters;
 
 	/* Exhausted: a node refused what it could not have logged. */
 	if ((rc != E_UNAVAILABLE && rc != E_EXHAUSTED) ||
 	    client_get_json(s->client, "/v1/status", &status, NULL) != E_OK)
 		return rc;
 	members = json_object_get(status, "members");
-	json_array_foreach(members, i, row)
-	{
-		voters += votes(row);
-	}
+	voters = count(members, votes);
 	missing = name_missing(members, &names);
-	if (!json_is_true(json_object_get(status, "quorum")) &&
-	    missing >= (voters + 1) / 2 && missing > 0 && !names.failed)
+	if (session_lacks_voters(status) && !names.failed)
 		err_set(e, rc,
 		    "there is no quorum: %s sees %zu of %zu voters, and more "
 		    "than half must be up (see docs/runbooks/no-quorum.md). "

@@ -64,6 +64,11 @@ struct session {
 	/* After deliver_begin, if nodes may issue offline: a row for each node
 	 * that a revocation was meant for.  Otherwise NULL. */
 	json_t *delivery;
+	json_t *silent; /* {SERVER: true}: it did not answer the delivery */
+	/* Called when the revocation is logged at that index, or journaled (0),
+	 * while the delivery to other nodes goes on.  May be NULL. */
+	void (*accepted)(void *arg, uint64_t index);
+	void *accepted_arg;
 	/* session_submit also saves what it sends in this file; or NULL. */
 	const char *copy_to;
 	const struct cli_args *args;
@@ -118,6 +123,8 @@ enum code session_keep(struct session *s, json_t *o, struct err *e) MUST_CHECK;
 /* quorum.c: returns rc.  Where that is for want of a quorum, e names who is
  * missing. */
 enum code session_why(struct session *s, enum code rc, struct err *e);
+/* By its GET /v1/status, does that node hear too few voters for an election? */
+bool session_lacks_voters(const json_t *status);
 /* GET path, in JSON.  *out is the session's. */
 enum code session_get(struct session *s, const char *path, json_t **out,
     struct err *e) MUST_CHECK;

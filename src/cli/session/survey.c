@@ -1,7 +1,10 @@
 /* survey.c -- One thread and one client for each server that is asked. */
 #include "cli/session/survey.h"
 
+#include <string.h>
+
 #include "base/thread.h"
+#include "cli/session/view.h"
 
 struct worker {
 	struct crew *crew;
@@ -17,11 +20,16 @@ struct crew {
 	struct worker workers[SESSION_SERVERS_MAX];
 };
 
+static void crew_wake(struct crew *c)
+{
+	for (size_t i = 0; i < c->survey->servers_n; i++)
+		platform_semaphore_post(&c->wake);
+}
+
 static void crew_stop(struct crew *c)
 {
 	atomic_store(&c->done, true);
-	for (size_t i = 0; i < c->survey->servers_n; i++)
-		platform_semaphore_post(&c->wake);
+	crew_wake(c);
 }
 
 static void *work(void *arg)
@@ -34,6 +42,8 @@ static void *work(void *arg)
 	if (!atomic_load(&w->crew->done) &&
 	    v->ask(w->client, w->server, v->arg))
 		crew_stop(w->crew);
+	else if (w->server == 0)
+		crew_wake(w->crew);
 	return NULL;
 }
 
@@ -68,10 +78,42 @@ enum code survey_run(
 		started++;
 	if (rc != E_OK)
 		crew_stop(&c);
+	else if (v->meanwhile != NULL)
+		v->meanwhile(v->arg);
 	for (size_t i = 0; i < started; i++) {
 		pthread_join(c.workers[i].thread, NULL);
 		client_close(c.workers[i].client);
 	}
 	platform_semaphore_destroy(&c.wake);
 	return rc;
+}
+
+static void list_add(struct survey_list *l, const char *server, uint64_t node)
+{
+	for (size_t i = 0; node == 0 && i < l->n; i++)
+		if (strcmp(l->servers[i], server) == 0)
+			return;
+	if (l->n == SESSION_SERVERS_MAX)
+		return;
+	(void)snprintf(l->names[l->n], sizeof(l->names[0]), "%s", server);
+	l->servers[l->n] = l->names[l->n];
+	l->nodes[l->n++] = node;
+}
+
+void survey_list_members(
+    struct survey_list *out, const struct session *s, const struct ca_view *v)
+{
+	char server[sizeof(out->names[0])];
+
+	out->n = 0;
+	for (size_t i = 0; i < v->nodes_n; i++) {
+		const struct ca_node *n = &v->nodes[i];
+
+		if (!n->removed && n->api_addresses_n > 0 &&
+		    server_name(n->api_addresses[0], n->api_port, server,
+			sizeof(server)))
+			list_add(out, server, n->id);
+	}
+	for (size_t i = 0; i < s->servers_n; i++)
+		list_add(out, s->servers[i], 0);
 }

@@ -18,10 +18,25 @@ typedef bool survey_ask(struct client *c, size_t server, void *arg);
 struct survey {
 	const char *const *servers; /* at most SESSION_SERVERS_MAX */
 	size_t servers_n;
-	unsigned head_start_ms; /* of the first server */
+	unsigned head_start_ms; /* of the first server, until it fails */
 	survey_ask *ask;
+	/* Runs on the caller's thread once all are being asked; may be NULL. */
+	void (*meanwhile)(void *arg);
 	void *arg;
 };
+
+/* The addresses at which a member may answer.  It points into itself. */
+struct survey_list {
+	const char *servers[SESSION_SERVERS_MAX];
+	uint64_t nodes[SESSION_SERVERS_MAX]; /* 0: whichever answers */
+	char names[SESSION_SERVERS_MAX][300];
+	size_t n;
+};
+
+/* The members' own addresses, and then the session's other servers, which may
+ * be the only way to a node from here. */
+void survey_list_members(
+    struct survey_list *out, const struct session *s, const struct ca_view *v);
 
 /* Returns when every call of ask has returned.
  * Errors: E_INVAL for a malformed server name, E_NOMEM, and E_UNAVAILABLE if a

@@ -101,6 +101,12 @@ check "audit too, with the signer" json_of \
 	audit --server "$(at east)"
 expect 1 "a block is not lifted without a quorum" 'no quorum' q revoke shop/cart --lift --server "$(at east)"
 
+# This kubectl wakes west, which can accept only a delivery that is still under way.
+mkdir "$T/bin" && printf '#!/bin/sh\nkill -CONT %s\nexit 1\n' "${PID[west]}" >"$T/bin/kubectl"
+chmod +x "$T/bin/kubectl"
+PATH=$T/bin:$PATH check "--kube-context does not wait for the delivery to a silent node" wait_for 15 \
+	without west fails_with '\(west\): journaled it' q revoke shop/rule --kube-context west
+
 must "the link heals" heal
 for name in before cart pod machine one many late; do
 	check "the merge revokes the certificate \"$name\"" wait_for 15 is_revoked east "$T/$name"
