@@ -13,6 +13,8 @@
 #include "wire/wire.h"
 
 #define SECRET_NAME "ROOTCA" /* Istio's name for it */
+/* At an offline node, before a subscriber looks for a current one again. */
+#define OFFLINE_STAY_S 30
 
 /* It has not taken what it was sent, and keeps what it had. */
 static void note_fault(
@@ -46,21 +48,45 @@ static bool is_stale(const struct grpc_call *call)
 	return g->front->ops.stale(g->front->ops.ctx);
 }
 
-/* Has this node all that a subscriber with that version has, and a newer
- * corporate or offline CRL? */
-static bool is_ahead_of(const struct grpc_call *call, struct span version)
+/* A stale node that is ready issues offline.  Its Service still leads to it,
+ * and it may sign a CRL at any time, which an Envoy that it has refused would
+ * get only after a backoff of up to 30 s. */
+static bool is_ready(const struct grpc_call *call)
+{
+	const struct grpc_thread *g = grpc_ctx(call);
+	struct buf why = {0};
+	enum code rc = g->front->ops.ready(g->front->ops.ctx, &why);
+
+	buf_free(&why);
+	return rc == E_OK;
+}
+
+static bool should_leave(const struct grpc_call *call)
+{
+	return is_stale(call) &&
+	       (grpc_subscribed_s(call) >= OFFLINE_STAY_S || !is_ready(call));
+}
+
+/* Has this node all that a subscriber with that version has, and, unless it is
+ * ready, a newer corporate or offline CRL?  A version is INDEX[.HELD[.SUM]];
+ * the sum tells apart nodes that hold equally many but different CRLs. */
+static bool can_update(const struct grpc_call *call, struct span version)
 {
 	struct front *f = ((struct grpc_thread *)grpc_ctx(call))->front;
-	uint64_t index, held = 0;
-	bool ahead;
+	uint64_t index, held = 0, sum = 0;
+	bool has_log, newer, same;
 
 	if (!decimal_read(name_next_part(&version, '.'), &index) ||
-	    (version.len > 0 && !decimal_read(version, &held)))
+	    (version.len > 0 &&
+		!decimal_read(name_next_part(&version, '.'), &held)) ||
+	    (version.len > 0 && !decimal_read(version, &sum)))
 		return false;
 	pthread_mutex_lock(&f->open_lock);
-	ahead = index <= f->trust_index && held < f->trust_held;
+	has_log = f->trust != NULL && index <= f->trust_index;
+	newer = held < f->trust_held;
+	same = held == 0 || sum == get_u32be(f->trust_sum);
 	pthread_mutex_unlock(&f->open_lock);
-	return ahead;
+	return has_log && (newer || (same && is_ready(call)));
 }
 
 /* What a subscriber has may be newer than what a stale node has, and it would
@@ -69,7 +95,7 @@ static enum code check_current(
     struct grpc_call *call, const struct wire_sds_request *r, struct err *e)
 {
 	if (r->version.len == 0 || !is_stale(call) ||
-	    is_ahead_of(call, r->version))
+	    can_update(call, r->version))
 		return E_OK;
 	grpc_goodbye(call);
 	return err_set(e, E_UNAVAILABLE,
@@ -94,7 +120,7 @@ static enum code subscribe(
 	if ((rc = check_current(call, r, e)) != E_OK)
 		return rc;
 	link_known(grpc_link(call), RANK_WORKLOAD);
-	grpc_subscribe(call, is_stale);
+	grpc_subscribe(call, should_leave);
 	return E_OK;
 }
 
@@ -118,9 +144,10 @@ void sds_stream(struct grpc_call *call, struct span message)
 /* ---- What is sent ---- */
 
 static enum code make(struct grpc_publication **out, struct span roots,
-    struct span crls, uint64_t index, uint64_t held, struct err *e)
+    struct span crls, uint64_t index, uint64_t held, uint32_t sum,
+    struct err *e)
 {
-	char version[48];
+	char version[64];
 	struct wire_sds_trust t = {
 	    .name = span_str(SECRET_NAME), .roots = roots, .crls = crls};
 	struct buf message;
@@ -129,8 +156,8 @@ static enum code make(struct grpc_publication **out, struct span roots,
 	if (held == 0)
 		snprintf(version, sizeof(version), "%" PRIu64, index);
 	else
-		snprintf(version, sizeof(version), "%" PRIu64 ".%" PRIu64,
-		    index, held);
+		snprintf(version, sizeof(version),
+		    "%" PRIu64 ".%" PRIu64 ".%" PRIu32, index, held, sum);
 	t.version = span_str(version);
 	buf_init(&message);
 	rc = wire_sds_response_encode(&message, &t, e);
@@ -162,7 +189,7 @@ enum code front_trust(struct front *f, struct span roots, struct span crls,
 		pthread_mutex_unlock(&f->open_lock);
 		return E_OK;
 	}
-	rc = make(&p, roots, crls, index, held, e);
+	rc = make(&p, roots, crls, index, held, get_u32be(sum), e);
 	for (size_t i = 0; rc == E_OK && i < f->grpc_n; i++)
 		rc = grpc_publish(f->grpc[i].server, p, e);
 	if (rc == E_OK) {

@@ -58,6 +58,8 @@ void grpc_return(struct grpc_later *l); /* any thread */
 void grpc_subscribe(
     struct grpc_call *call, bool (*is_stale)(const struct grpc_call *call));
 bool grpc_is_subscribed(const struct grpc_call *call);
+/* For how long, as of the last time that is_stale was asked. */
+unsigned grpc_subscribed_s(const struct grpc_call *call);
 
 /* A message for all subscribers; any thread. */
 struct grpc_publication;

@@ -113,6 +113,7 @@ static void on_watch(evutil_socket_t fd, short what, void *arg)
 
 	(void)fd;
 	(void)what;
+	call->subscribed_s += WATCH_S;
 	if (!call->is_stale(call))
 		return;
 	grpc_goodbye(call);
@@ -144,6 +145,11 @@ void grpc_subscribe(
 bool grpc_is_subscribed(const struct grpc_call *call)
 {
 	return call->subscribed;
+}
+
+unsigned grpc_subscribed_s(const struct grpc_call *call)
+{
+	return call->subscribed_s;
 }
 
 void grpc_resume(struct conn *c)

@@ -44,6 +44,7 @@ struct grpc_call {
 	bool subscribed;
 	struct grpc_publication *publication;
 	uint64_t seen;
+	unsigned subscribed_s;
 	bool (*is_stale)(const struct grpc_call *call);
 	struct event *watch; /* asks that */
 	struct event *guard;

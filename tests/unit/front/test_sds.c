@@ -240,6 +240,14 @@ static bool is_closed(struct h2 *c, void *arg)
 	return c->closed;
 }
 
+static void set_node(bool stale, enum code ready)
+{
+	pthread_mutex_lock(&h.lock);
+	h.ready_code = ready;
+	pthread_mutex_unlock(&h.lock);
+	h.stale = stale;
+}
+
 TEST(a_stale_node_serves_who_has_nothing_and_then_sends_it_away)
 {
 	FREED struct buf ask = {0};
@@ -248,13 +256,13 @@ TEST(a_stale_node_serves_who_has_nothing_and_then_sends_it_away)
 
 	request(&ask, "ROOTCA", NULL);
 	publish("old CRLs", 10);
-	h.stale = true;
+	set_node(true, E_UNAVAILABLE);
 	h2_open(&c, &h);
 	stream = h2_stream(&c, SDS, buf_span(&ask));
 	assert_true(h2_until(&c, got, "old CRLs", 3000));
 	assert_true(h2_until(&c, is_done, &stream, 5000));
 	h2_until(&c, is_closed, NULL, 3000);
-	h.stale = false;
+	set_node(false, E_OK);
 	assert_int_equal(c.streams[stream].status, 0);
 	assert_int_not_equal(c.goaways, 0);
 	assert_true(c.closed);
@@ -270,12 +278,12 @@ TEST(a_stale_node_does_not_replace_the_crls_that_a_subscriber_has)
 	struct h2 c;
 
 	publish("old CRLs", 10);
-	h.stale = true;
+	set_node(true, E_UNAVAILABLE);
 	h2_open(&c, &h);
 	stream = h2_stream(&c, SDS, ask);
 	assert_true(h2_until(&c, is_done, &stream, 3000));
 	h2_until(&c, is_closed, NULL, 3000);
-	h.stale = false;
+	set_node(false, E_OK);
 	assert_int_equal(c.streams[stream].status, 14);
 	assert_int_equal(c.got.len, 0);
 	assert_int_not_equal(c.goaways, 0);
@@ -287,6 +295,14 @@ TEST(a_stale_node_does_not_replace_the_crls_that_a_subscriber_has)
 	h2_close(&c);
 }
 
+static void request_with(struct buf *ask, const char *version)
+{
+	buf_add_u8(ask, 0);
+	buf_add_u32be(ask, (uint32_t)strlen(version) + 10);
+	buf_printf(
+	    ask, "\x0a%c%s\x1a\x06ROOTCA", (int)strlen(version), version);
+}
+
 static bool is_served(const char *version)
 {
 	FREED struct buf ask = {0};
@@ -294,12 +310,10 @@ static bool is_served(const char *version)
 	struct h2 c;
 	bool served;
 
-	buf_add_u8(&ask, 0);
-	buf_add_u32be(&ask, (uint32_t)strlen(version) + 10);
-	buf_printf(
-	    &ask, "\x0a%c%s\x1a\x06ROOTCA", (int)strlen(version), version);
+	request_with(&ask, version);
 	h2_open(&c, &h);
 	stream = h2_stream(&c, SDS, buf_span(&ask));
+	c.streams[stream].stays = false;
 	assert_true(h2_until(&c, is_done, &stream, 5000));
 	served = has(&c, "held CRLs");
 	assert_int_equal(c.streams[stream].status, served ? 0 : 14);
@@ -311,13 +325,42 @@ TEST(a_stale_node_serves_who_lacks_only_a_corporate_crl_that_it_holds)
 {
 	MUST(front_trust(h.front, span_str("the roots"), span_str("held CRLs"),
 	    12, 500, &err));
-	h.stale = true;
+	set_node(true, E_UNAVAILABLE);
 	assert_true(is_served("12.499"));
 	assert_false(is_served("12.500"));
 	assert_false(is_served("11.501"));
 	assert_false(is_served("13"));
 	assert_false(is_served("12.x"));
-	h.stale = false;
+	set_node(false, E_OK);
+}
+
+TEST(an_offline_node_keeps_a_subscriber_that_loses_nothing_there)
+{
+	FREED struct buf ask = {0};
+	char version[64];
+	int32_t stream;
+	struct h2 c;
+
+	publish("logged CRLs", 12);
+	set_node(true, E_OK);
+	assert_false(is_served("13"));
+	request_with(&ask, "12");
+	h2_open(&c, &h);
+	stream = h2_stream(&c, SDS, buf_span(&ask));
+	assert_true(h2_until(&c, got, "logged CRLs", 3000));
+	assert_false(h2_until(&c, is_done, &stream, 2300));
+	buf_clear(&c.got);
+	MUST(front_trust(h.front, span_str("the roots"), span_str("held CRLs"),
+	    12, 1, &err));
+	assert_true(h2_until(&c, got, "held CRLs", 3000));
+	/* The first field, after gRPC's prefix and its own tag and length. */
+	assert_true(span_copy(
+	    version, sizeof(version), span_of(c.got.p + 7, c.got.p[6])));
+	h2_close(&c);
+	assert_true(is_served(version));
+	assert_false(is_served("12.1.7")); /* another node's offline CRL */
+	assert_false(is_served("12.0.x"));
+	set_node(false, E_OK);
 }
 
 static void *stop_in_thread(void *arg)
