@@ -57,6 +57,11 @@ spec:
   validations:
   - expression: has(object.spec) && has(object.spec.action) && object.spec.action == 'DENY'
     message: quorate's policies must have the action DENY
+  # A rule that Envoy rejects would stop the updates of all other policies.
+  - expression: >-
+      object.spec.rules.all(r, dyn(r).size() == 1 && r.from.all(f, dyn(f.source).size() == 1 &&
+      f.source.principals.all(p, p.matches('^[a-z0-9._-]+/ns/[a-z0-9-]+/sa/([a-z0-9.-]+|[*])$'))))
+    message: quorate's policies may only list principals
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
