@@ -457,6 +457,26 @@ TEST(deny_rules_outside_the_root_namespace_are_found)
 	command_has(0, 0, "denyRules.namespace=istio-system");
 }
 
+TEST(deny_rules_that_istiod_does_not_read_are_found)
+{
+	static const char *const rows[][2] = {{"matchLabels: {a: b}", ""},
+	    {"matchLabels: {a: c}", "deny-rules"},
+	    {"matchExpressions: [{key: a, operator: Exists}]", ""},
+	    {"matchExpressions: [{key: a, operator: NotIn, values: [b]}]",
+		"deny-rules"}};
+	char text[200];
+
+	json_object_set_new(f.namespaces, "istio-system", parse("{'a':'b'}"));
+	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+		snprintf(text, sizeof(text),
+		    "{'mesh':'{trustDomain: corp.example, discoverySelectors: "
+		    "[{%s}]}'}",
+		    rows[i][0]);
+		change(istiod, text);
+		finds(rows[i][1]);
+	}
+}
+
 TEST(a_missing_config_map_is_explained_by_the_nodes_selectors)
 {
 	json_object_del(f.crl_maps, "shop");

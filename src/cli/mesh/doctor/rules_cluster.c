@@ -150,6 +150,8 @@ void cluster_check_deny_rules(struct exam *x)
 	    "Read docs/how-to/deny-rules.md, and turn them on."};
 	static const struct check misplaced = {"deny-rules", SEVERITY_PROBLEM,
 	    ENFORCED_YES, false, "Move them, and delete the old policies."};
+	static const struct check unseen = {"deny-rules", SEVERITY_PROBLEM,
+	    ENFORCED_YES, false, "Label that namespace, or add a selector."};
 	const struct config *c = &x->f->node.config;
 	const char *root =
 	    x->root_namespace[0] != '\0' ? x->root_namespace : x->m->kubectl.ns;
@@ -165,6 +167,11 @@ void cluster_check_deny_rules(struct exam *x)
 		deny_place_read(&at, c->kubernetes_deny_policies.v[i]);
 		if (strcmp(at.cluster, c->cluster) != 0)
 			continue;
+		if (strcmp(at.ns, root) == 0 && x->root_unseen)
+			findings_find(x->r, NULL, &unseen,
+			    "Deny rules have no effect, because istiod's "
+			    "discoverySelectors leave out %s.",
+			    root);
 		if (strcmp(at.ns, root) == 0)
 			return;
 		on = true;

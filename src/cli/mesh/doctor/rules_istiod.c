@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "ca/model/istiod_names.h"
+#include "cli/mesh/doctor/discovery.h"
 #include "cli/mesh/doctor/rules_parts.h"
 #include "cli/kube/yaml_json.h"
 
@@ -266,6 +267,18 @@ static unsigned version_of(const struct exam *x, const json_t *istiod)
 	return pods != 0 && pods < own ? pods : own;
 }
 
+static void note_root_namespace(struct exam *x, const json_t *config)
+{
+	const char *root = output_string(config, "rootNamespace");
+	const json_t *labels = json_object_get(
+	    x->f->namespaces, root[0] != '\0' ? root : x->m->kubectl.ns);
+
+	if (root[0] != '\0')
+		snprintf(
+		    x->root_namespace, sizeof(x->root_namespace), "%s", root);
+	x->root_unseen |= labels != NULL && !discovery_selects(config, labels);
+}
+
 static void check_settings(
     struct exam *x, struct proxy *p, const json_t *config)
 {
@@ -274,9 +287,7 @@ static void check_settings(
 	    "{s:O?}", "env", below(config, "defaultConfig", "proxyMetadata"));
 	bool delegated, by_csr;
 
-	if (output_string(config, "rootNamespace")[0] != '\0')
-		snprintf(x->root_namespace, sizeof(x->root_namespace), "%s",
-		    output_string(config, "rootNamespace"));
+	note_root_namespace(x, config);
 	p->version = version_of(x, p->row);
 	p->trust_domain = trust_domain_of(config);
 	p->cluster = output_string(p->row, "cluster");
