@@ -133,10 +133,8 @@ static bool write_all(
 		    "the block has been lifted, so no deny rule is written");
 		return false;
 	}
-	if (index == 0)
-		b.journaled_at = s->local != NULL
-				     ? output_number(s->local, "applied")
-				     : INT64_MAX;
+	if (index == 0) /* any node may have it, at any index */
+		b.journaled_at = INT64_MAX;
 	b.accepted = json_pack("{s:b}", rule, true);
 	if (session_keep(s, b.accepted, NULL) != E_OK ||
 	    session_keep(s, s->denied = json_object(), NULL) != E_OK) {

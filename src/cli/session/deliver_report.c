@@ -92,9 +92,29 @@ void deliver_print(FILE *f, const struct session *s)
 		print_node(f, json_array_get(s->delivery, i));
 }
 
+/* Nodes before 1.2 give no count. */
+static bool revoked_nothing(const struct session *s)
+{
+	bool counted = false;
+
+	for (size_t i = 0; i < json_array_size(s->delivery); i++) {
+		const json_t *count =
+		    json_object_get(json_array_get(s->delivery, i), "revoked");
+
+		if (json_integer_value(count) > 0)
+			return false;
+		counted = counted || json_is_integer(count);
+	}
+	return counted;
+}
+
 enum code deliver_print_unlogged(
     struct cli_args *a, const struct session *s, struct err *e)
 {
+	if (revoked_nothing(s))
+		output_error(a->err, "warning: no node found a certificate to "
+				     "revoke. Unless this repeats a revocation "
+				     "or only blocks, check the spelling");
 	if (a->form == FORM_JSON)
 		return output_pack(a, e,
 		    "{s:n, s:b, s:b, s:i, s:i, s:b, s:b, s:i, s:b, s:O, s:O*}",
