@@ -358,6 +358,10 @@ search shop/offline >/dev/null
 check "a journaled certificate is found" lists 1 "not yet logged"
 browser click 'tbody a' >/dev/null
 check "and is marked" shows "UTC, without a quorum"
+must "it is revoked" q revoke shop/offline --server "$(at east)"
+check "the page follows, with the operator" matches 'Revoked by\s+admin'
+check "and says who publishes it" matches 'east[^:]*: .\spublished\s+west: .\sunknown'
+check "that looks right" looks_right offline-revoked
 must "east stops" node_stop east
 
 # ---- A split brain ----------------------------------------------------------------

@@ -149,3 +149,20 @@ TEST(a_uri_that_p11_kit_accepts_means_the_same)
 	}
 	assert_true(accepted > 5000);
 }
+
+TEST(a_successor_gets_another_label_and_keeps_the_rest)
+{
+	static const char *const rows[][2] = {
+	    {"pkcs11:object=k;token=t", "pkcs11:object=k-after-7;token=t"},
+	    {"pkcs11:object=k-after-2", "pkcs11:object=k-after-7"},
+	    {"pkcs11:object=k?pin-source=/a-after-1", "pkcs11:object=k-after-7?pin-source=/a-after-1"},
+	    {"pkcs11:id=%01?x=;object=k", "pkcs11:id=%01;object=issuer-after-7?x=;object=k"}};
+
+	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+		struct buf uri = {0};
+
+		pkcs11_uri_successor(&uri, rows[i][0], 7);
+		assert_string_equal((const char *)uri.p, rows[i][1]);
+		buf_free(&uri);
+	}
+}
