@@ -35,6 +35,7 @@ struct target {
 	json_t *status;
 	enum outcome outcome;
 	bool silent; /* it has cost one timeout, and is not asked again */
+	bool unanswered; /* it may have journaled an earlier copy */
 	bool online; /* it has a quorum, and takes commands only for the log */
 	bool blocks; /* its journal's copy stops issuance */
 	json_t *revoked; /* how many certificates; NULL: it does not say */
@@ -157,6 +158,7 @@ static bool post(struct client *c, struct target *t, struct span signed_msg)
 		t->outcome = JOURNALED;
 	else if (rc == E_OK || rc == E_TIMEOUT)
 		t->outcome = UNKNOWN;
+	t->unanswered |= t->outcome == UNKNOWN;
 	json_decref(t->revoked);
 	t->revoked = json_incref(json_object_get(answer, "revoked"));
 	t->blocks = output_number(answer, "blocks") > 0;
@@ -170,7 +172,7 @@ static bool try_target(
 {
 	if (!get_status(c, t))
 		return true;
-	t->outcome = REFUSED;
+	t->outcome = t->unanswered ? UNKNOWN : REFUSED;
 	if (d->index != 0 && output_number(t->status, "applied") >= d->index) {
 		t->outcome = LOGGED;
 		return true;

@@ -155,8 +155,10 @@ TEST(a_successor_gets_another_label_and_keeps_the_rest)
 	static const char *const rows[][2] = {
 	    {"pkcs11:object=k;token=t", "pkcs11:object=k-after-7;token=t"},
 	    {"pkcs11:object=k-after-2", "pkcs11:object=k-after-7"},
-	    {"pkcs11:object=k?pin-source=/a-after-1", "pkcs11:object=k-after-7?pin-source=/a-after-1"},
-	    {"pkcs11:id=%01?x=;object=k", "pkcs11:id=%01;object=issuer-after-7?x=;object=k"}};
+	    {"pkcs11:object=k?pin-source=/a-after-1",
+		"pkcs11:object=k-after-7?pin-source=/a-after-1"},
+	    {"pkcs11:id=%01?x=;object=k",
+		"pkcs11:id=%01;object=issuer-after-7?x=;object=k"}};
 
 	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
 		struct buf uri = {0};
