@@ -68,7 +68,7 @@ def disk_in_reach(m, node):
 
 def can_recover_alone(m):
     latest = [n.name for n in m.nodes if not n.behind and not n.witness and disk_in_reach(m, n)]
-    issuers = ["keep", "keep", "revoke"] if m.finalized and m.rotation_step != 2 else ["keep"]
+    issuers = ["keep", "keep", "revoke"] if m.finalized else ["keep"]
     return len(m.nodes) > 1 and {"node": latest, "issuers": issuers}
 
 
@@ -81,9 +81,13 @@ def recover_alone(w, node, issuers):
         if "add --force" not in do(w, *words, allow=(1,)).text:
             raise Violation("L7", f"{node} may recover, but is not the recovery cluster")
         words.append("--force")
-    recovery(w, *words, *(["--revoke-issuers", *ROOT_KEY] if issuers == "revoke" else []))
+    revoking = ["--revoke-issuers", *ROOT_KEY] if issuers == "revoke" else []
+    if revoking:  # which the runbook rules out during a rotation, and for many issuers
+        dry_run = w.quorate(*(word for word in words if word != "--yes"), *revoking)
+        revoking = [] if "recover without --revoke-issuers" in dry_run.text else revoking
+    recovery(w, *words, *revoking)
     go_on_with(w, survivor)
-    if issuers == "revoke":
+    if revoking:
         revocation.issuers_are_revoked(w, "lost", lambda c: c.node in lost and not c.long_lived)
 
 
