@@ -436,7 +436,7 @@ static bool reason_known(enum ca_reason r)
 
 /* What was renewed from it came later, for the same pod. */
 static enum code revoke_serial(struct revoking *r, const uint8_t *serial,
-    struct ca_result *out, struct err *e)
+    bool whole_device, struct ca_result *out, struct err *e)
 {
 	struct record_row row;
 	uint64_t from;
@@ -453,7 +453,8 @@ static enum code revoke_serial(struct revoking *r, const uint8_t *serial,
 		return rc;
 	r->renewals = true;
 	r->by_pod = row.pod.len != 0;
-	is_device = row.pod.len == sizeof(device) && row.pod.p[0] == 0;
+	is_device =
+	    whole_device && row.pod.len == sizeof(device) && row.pod.p[0] == 0;
 	if (is_device)
 		memcpy(device, row.pod.p, sizeof(device));
 	sha256_of(
@@ -480,7 +481,8 @@ enum code revoke_listed(
 {
 	struct revoking r = {.ca = ca, .reason = entry->reason};
 
-	return revoke_serial(&r, entry->serial, &(struct ca_result){0}, e);
+	return revoke_serial(
+	    &r, entry->serial, false, &(struct ca_result){0}, e);
 }
 
 static enum code first_of_named(
@@ -659,7 +661,8 @@ enum code apply_revoke(struct ca *ca, const struct ca_revoke *c,
 		rc = put_block(ca, c, &had, e);
 		return rc == E_OK ? backdate_block(ca, c, out, e) : rc;
 	}
-	rc = c->by == CA_REVOKE_SERIAL ? revoke_serial(&r, c->serial, out, e)
+	rc = c->by == CA_REVOKE_SERIAL
+		 ? revoke_serial(&r, c->serial, true, out, e)
 	     : c->by == CA_REVOKE_MANY ? revoke_many(&r, c, out, e)
 				       : revoke_named(&r, c, out, e);
 	out->revoked += r.revoked;

@@ -8,7 +8,6 @@
 #include "node/core/node.h"
 
 #define RETRY_MS 5000
-#define LATER_MAX_S (CA_CRL_BACKDATE_S / 2)
 #define PREVIEW_MS (3600 * 1000ULL) /* to forget expired certificates */
 
 static uint64_t larger(uint64_t a, uint64_t b)
@@ -40,21 +39,28 @@ static uint64_t next_number(const struct node *n, const struct ca_issuer *is,
 	return next + 2 * skipped < age_s ? next + skipped : next;
 }
 
+/* It rises with the number, because OpenSSL prefers the newer of two CRLs, but
+ * stays before that of the next CRL that the log makes. */
+static uint64_t this_update_s(
+    const struct node *n, const struct ca_crl *logged, uint64_t number)
+{
+	uint64_t most_s = own_clock_steady_ms(n) / 1000 - CA_CRL_BACKDATE_S - 1;
+	uint64_t this_s =
+	    logged->frozen_this_s + (number - logged->frozen_number);
+
+	return larger(logged->frozen_this_s, this_s < most_s ? this_s : most_s);
+}
+
 /* The frozen CRL is the last that this node can have signed through the log.
- * Its dates come from a quorum, so a wrong clock cannot spoil this one.
- * thisUpdate still rises, because OpenSSL prefers the newer of two CRLs. */
+ * Its dates come from a quorum, so a wrong clock cannot spoil this one. */
 static enum code sign(struct node *n, const struct ca_issuer *is,
     const struct ca_crl *held, const struct crl_rows *rows, struct err *e)
 {
 	const struct ca_crl *logged = ca_view_crl(n->view, is->key_id);
 	uint64_t number = next_number(n, is, logged, held);
-	uint64_t later_s = number - logged->frozen_number;
 	const struct signer_crl c = {.issuer = is->key_id,
 	    .number = number,
-	    .this_s =
-		larger(logged->frozen_this_s +
-			   (later_s < LATER_MAX_S ? later_s : LATER_MAX_S),
-		    held->this_s),
+	    .this_s = larger(this_update_s(n, logged, number), held->this_s),
 	    .next_s = larger(
 		logged->frozen_next_s, larger(logged->next_s, held->next_s)),
 	    .rows = rows->v,
