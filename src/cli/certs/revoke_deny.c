@@ -155,6 +155,7 @@ static void on_accepted(void *arg, uint64_t index)
 	if (!d->tried)
 		d->written = write_all(d->s, d->block, index);
 	d->tried = true;
+	d->early |= index == 0;
 }
 
 void revoke_deny_begin(
@@ -171,5 +172,12 @@ bool revoke_deny_end(struct revoke_deny *d, enum code sent, uint64_t index)
 	d->s->accepted_arg = NULL;
 	if (sent == E_OK) /* there may have been no delivery */
 		on_accepted(d, index);
+	if (d->early && index != 0 && d->s->denied != NULL &&
+	    revoke_is_lifted(d->s, d->block)) {
+		output_error(
+		    d->s->err, "the block has been lifted, so the nodes will "
+			       "remove its deny rule again");
+		return false;
+	}
 	return d->written;
 }

@@ -29,6 +29,7 @@ struct revoke_deny {
 	struct session *s;
 	const struct ca_revoke *block; /* may be NULL */
 	bool tried, written;
+	bool early; /* a journal accepted it before the log answered */
 };
 
 /* These two enclose the sending.  As soon as any node has accepted the block,

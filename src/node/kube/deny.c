@@ -248,9 +248,9 @@ static json_t *held_json(const struct policy *p, const struct deny_ledger *l)
 			json_set(o, rule, json_deep_copy(why));
 		else if (json_object_get(l->blocks.released, rule) != NULL)
 			json_set(o, rule,
-			    json_string(
-				"this node cannot rule out a newer "
-				"block until it hears from the others"));
+			    json_string("this node cannot rule out a newer "
+					"block until it hears from the others, "
+					"or a lost node's issuer is revoked"));
 	}
 	return o;
 }

@@ -198,19 +198,18 @@ static uint64_t published_everywhere(struct node *n)
 	return index;
 }
 
-/* A node that left with a last statement holds no rule, unless more of its
- * certificates were revoked since.  The caller frees out->crls. */
-static bool without_closed(const struct node *n, struct ca_view *out)
+/* A removed node holds no rule if its last CRL lacks nothing.  The caller frees
+ * out->crls. */
+static bool without_final(struct node *n, struct ca_view *out)
 {
 	*out = *n->view;
 	out->crls = calloc(n->view->crls_n + 1, sizeof(*out->crls));
 	out->crls_n = 0;
 	for (size_t i = 0; out->crls != NULL && i < n->view->crls_n; i++) {
 		const struct ca_crl *c = &n->view->crls[i];
-		const struct ca_issuer *is = ca_view_issuer(n->view, c->issuer);
 
-		if (is == NULL || c->dirty_index > c->content_index ||
-		    !removed_is_complete(n, is->node))
+		if (c->signed_index > published_everywhere(n) ||
+		    !unlisted_is_final(n, c))
 			out->crls[out->crls_n++] = *c;
 	}
 	return out->crls != NULL;
@@ -283,7 +282,7 @@ static enum code judge(struct deny_ledger *l, struct node *n, struct err *e)
 {
 	struct ca_view view;
 	enum code rc =
-	    without_closed(n, &view) ? judge_by(l, n, &view, e) : err_nomem(e);
+	    without_final(n, &view) ? judge_by(l, n, &view, e) : err_nomem(e);
 
 	free(view.crls);
 	return rc;

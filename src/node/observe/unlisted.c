@@ -79,6 +79,20 @@ static const struct ca_issuer *issuer_of(
 		   : NULL;
 }
 
+bool unlisted_is_final(struct node *n, const struct ca_crl *c)
+{
+	const struct ca_issuer *is = ca_view_issuer(n->view, c->issuer);
+	const struct ca_node *owner =
+	    is == NULL ? NULL : ca_view_node(n->view, is->node);
+	uint64_t some;
+
+	return owner != NULL && owner->removed && c->number != 0 &&
+	       (ca_offline_window_s(n->view, owner->id) == 0 ||
+		   removed_is_complete(n, owner->id)) &&
+	       count(n, &(struct question){0}, c, &some, NULL) == E_OK &&
+	       some == 0;
+}
+
 /* ---- Why ---- */
 
 static bool has_quorum(const struct node *n)
