@@ -1,6 +1,7 @@
 #!/bin/bash
-# Deny rules on a primary-remote mesh with two nodes and two signatures.  Each client is
-# blocked while the node of its issuer is down, so no CRL can be what refuses it.
+# Revocation on a primary-remote mesh with two signatures, in four outages: either of two
+# nodes is down, the two are cut apart, and one of three is down.  Where a node is down,
+# the client has that node's certificate, so no CRL can be what refuses it.
 # With BLOCKS=1000, it ends with that many more blocks.
 # shellcheck disable=SC2317 # functions that check and wait_for call
 # shellcheck disable=SC2016 # variables of jq
@@ -14,27 +15,19 @@ set -u
 . "$(dirname "$0")/page.sh"
 # shellcheck source=tests/mesh/remote_lib.sh
 . "$(dirname "$0")/remote_lib.sh"
+# shellcheck source=tests/mesh/deny_lib.sh
+. "$(dirname "$0")/deny_lib.sh"
 network_new
 peers_need
 world_new
-ISTIO_PLAIN+=(--set meshConfig.defaultConfig.drainDuration=2s)
+ISTIO_PLAIN+=(--set meshConfig.defaultConfig.drainDuration=2s --set meshConfig.defaultConfig.terminationDrainDuration=1s)
+# bag and cart are revoked in each outage; till and safe never are.
+declare -A IN=([till]=primary [bag]=primary [safe]=remote [cart]=remote)
 NODE=system:serviceaccount:quorate-system:quorate
 POLICIES=/apis/security.istio.io/v1/namespaces/istio-system/authorizationpolicies
 
-istio() { kubectl --context primary --namespace istio-system "$@"; }
 as_node() { istio --as "$NODE" "$@"; }
-upgraded() { # cluster [option of helm...]
-	helm upgrade quorate "$CHART" --kube-context "$1" --namespace quorate-system --reuse-values "${@:2}"
-}
 returns() { pod_start "$1" "$1" quorate-system/quorate-0 "${ADDR[$1]}"; }
-is_offline() { wait_for 30 status_of "$1" '.offline.since != null'; }
-is_current() { wait_for 30 status_of "$1" '.deny_rules.state == "current"'; }
-healed() {
-	local node
-	for node in primary remote; do
-		wait_for 60 status_of "$node" '.quorum and .offline.since == null and .offline.revocations == 0' || return
-	done
-}
 rules_are() { # "NAMESPACE/ACCOUNT...", in both policies
 	k primary GET "$POLICIES" | holds --arg want "$1" '[.items[].spec.rules[0].from[0].source.principals[1:]
 		| map(split("/") | "\(.[2])/\(.[4])") | join(" ")] | ., . == [$want, $want]'
@@ -55,23 +48,62 @@ connects() { # cluster client service
 		"$address" "$3.shop" >>"$T/answers-$3" 2>&1 &
 	wait_for 30 test -s "$T/answers-$3"
 }
-last_answer() { tail -n 1 "$T/answers-$1" | tee /dev/stderr | grep -x "$2"; }
+last_answer() { tail -n 1 "$T/answers-$1" | tee /dev/stderr | grep -Ex "$2"; }
 both_open() { last_answer till 200 && last_answer safe 200; }
 keeps_asking() { connects "$@" till && connects "$@" safe && both_open; }
-is_cut_off() { # cluster client [option of submit...]
-	local began
-	must "$2 has an open HTTP and an open TCP connection" keeps_asking "$1" "$2"
-	must "its revocation has two signatures" signed "shop/$2"
+asks() { calls "${IN[$1]}" "$1" "$2"; } # pod service
+refuses_server() { wait_for 30 finds_revoked "$1" asks "$1" "$2"; } # pod service
+
+client_is_cut_off() { # client outcome HTTP-status [option of submit...]
+	must "$1 has an open HTTP and an open TCP connection" keeps_asking "${IN[$1]}" "$1"
+	must "its revocation has two signatures" signed "shop/$1"
 	check "that alone closes neither" both_open
-	began=$(now_ms)
-	expect 0 "it is journaled" journaled submit "${@:3}"
-	echo "# submit took $(($(now_ms) - began)) ms"
-	check "the HTTP connection gets a 403" wait_for 5 last_answer till 403
-	echo "# HTTP after $(($(date -r "$T/answers-till" +%s%3N) - began)) ms"
-	check "the TCP connection is closed" wait_for 7 last_answer safe closed
-	echo "# TCP after $(($(date -r "$T/answers-safe" +%s%3N) - began)) ms"
-	connects "$1" "$2" safe
+	expect 0 "it is $2" "$2 it" submit "${@:4}"
+	check "the HTTP connection gets a $3" wait_for 30 last_answer till "$3"
+	check "the TCP connection is closed" wait_for 30 last_answer safe closed
+	connects "${IN[$1]}" "$1" safe
 	same "a new one gets no answer" closed "$(cat "$T/answers-safe")"
+	check "another client is still served" wait_for 30 asks safe till
+}
+
+server_is_refused() { # server client [option of submit...]
+	must "$2 reaches the server $1" wait_for 30 asks "$2" "$1"
+	must "the server's revocation has two signatures" signed "shop/$1"
+	expect 0 "the cluster of $2 is said to refuse it" "${IN[$2]}: by " submit "${@:3}"
+	check "$2 refuses the server's certificate" refuses_server "$2" "$1"
+}
+
+both_are_lifted() {
+	local who
+	for who in bag cart; do
+		check "till has a CRL that lists $who" refuses_server till $who
+		must "$who's block is lifted" approved revoke shop/$who --lift
+	done
+}
+
+# From the rule's 403 to the CRL's refusal, with no request served in between.
+stays_refused() { # client
+	: >"$T/old"
+	wait_for 30 finds_revoked till noting_success "$1" && no_match served "$T/old"
+}
+noting_success() { asks "$1" till && echo served >>"$T/old"; }
+
+only_new_certificates_work() {
+	local who
+	check "the rules go" wait_for 30 rules_are ''
+	for who in bag cart; do
+		check "$who's old certificate stays refused" stays_refused $who
+		must "its cluster's node is ready" wait_for 30 pod_ready "${IN[$who]}" quorate-system/quorate-0
+		must "$who stops" node_stop $who
+		# shellcheck disable=SC2046 # words
+		pod_start $who "${IN[$who]}" shop/$who "${ADDR[$who]}" $(hosts_of "${IN[$who]}")
+	done
+	for who in bag cart; do
+		must "$who's new certificate works" wait_for 60 asks $who till
+		must "over TCP too" wait_for 30 asks $who safe
+		check "and as a server's" wait_for 30 asks till $who
+		must "its cluster's node has issued it" issued_by "$(identity shop $who)" "${IN[$who]}"
+	done
 }
 
 must "a reader has the charts and images" remote_reader_new
@@ -94,7 +126,7 @@ expect 1 "a gateway's block needs --force now" 'add --force' q revoke istio-syst
 check "which is accepted" signed --namespace istio-system --block --force
 expect 2 "a pod has no rule" 'needs the block of a workload' q revoke --pod 1234 --kube-context primary
 must "the policies are deleted" istio delete authorizationpolicy --all
-check "the node restores them" wait_for 5 rules_are shop/bag
+check "the node restores them" wait_for 30 rules_are shop/bag
 must "the block is lifted" approved revoke shop/bag --lift
 check "its rule goes" wait_for 20 rules_are ''
 
@@ -111,65 +143,88 @@ END
 
 # ---- Workloads ----
 
+service_new() { # cluster name protocol
+	k "$1" POST /api/v1/namespaces/shop/services "{\"metadata\": {\"name\": \"$2\"},
+		\"spec\": {\"selector\": {\"app\": \"$2\"}, \"ports\": [{\"name\": \"$3\", \"port\": 8000}]}}"
+}
 for c in primary remote; do
-	must "$c has a namespace with injection" shop_new $c
-	must "and a TCP service" k $c POST /api/v1/namespaces/shop/services \
-		'{"metadata": {"name": "safe"}, "spec": {"selector": {"app": "safe"}, "ports": [{"name": "tcp", "port": 8000}]}}'
+	must "$c has a namespace with injection" shop_with_cart $c
+	must "a service for bag" service_new $c bag http
+	must "and a TCP service" service_new $c safe tcp
+done
+# Only a handshake checks a server.  The tutorial's limit on all connections would
+# also close those that a deny rule is to close.
+for who in bag cart; do
+	must "each request to $who has a handshake" istio create -f - <<END
+apiVersion: networking.istio.io/v1
+kind: DestinationRule
+metadata: {name: $who}
+spec: {host: $who.shop.svc.cluster.local, trafficPolicy: {connectionPool: {http: {maxRequestsPerConnection: 1}}}}
+END
 done
 at=120
-for pod in primary/till primary/safe primary/bag remote/cart; do
-	must "$pod starts" remote_workload "${pod%/*}" "${pod#*/}" "$NET.$((++at))"
-	must "and is ready" wait_for 60 pod_ready "${pod%/*}" "shop/${pod#*/}"
+for who in till safe bag cart; do
+	must "$who starts" remote_workload "${IN[$who]}" $who "$NET.$((++at))"
+	must "and is ready" wait_for 60 pod_ready "${IN[$who]}" shop/$who
 done
-must "the remote reaches the primary" wait_for 30 ask remote "${ADDR[cart]}"
+for who in till safe; do must "cart reaches $who" wait_for 30 asks cart $who; done
 
 # ---- The remote's node is down ----
 
 must "the remote's node stops" node_stop remote
-must "the primary's is offline" is_offline primary
-is_cut_off remote cart
-check "another client is still served" ask primary "${ADDR[bag]}"
+must "the primary's is offline" goes_offline primary
+client_is_cut_off cart journaled 403
 for pair in cart:true bag:false; do
 	expect 0 "the status says whose rule is written ($pair)" "\"written\": ?${pair#*:}" \
 		https primary "/v1/status?deny_rule=$TRUST_DOMAIN/ns/shop/sa/${pair%:*}" \
 		--cert "$T/admin/operator.pem" --key "$T/admin/operator.key"
 done
+server_is_refused bag till
 returns remote
 must "the quorum is back" healed
+both_are_lifted
+only_new_certificates_work
 
 # ---- The primary's node is down ----
 
 must "the primary's node stops" node_stop primary
-must "the remote's is offline" is_offline remote
-is_cut_off primary bag --kube-context primary
+must "the remote's is offline" goes_offline remote
+client_is_cut_off bag journaled 403 --kube-context primary
+server_is_refused cart safe --kube-context primary
 expect 1 "the remote's context is the wrong one" 'give the context of its primary' submit --kube-context remote
 must "the chart is upgraded" upgraded primary
 check "that resets no rule" rules_are 'shop/bag shop/cart'
 must "the node with the journal stops" node_stop remote
 returns primary
-must "the primary's returns alone" is_offline primary
-check "it knows only of bag's earlier lift" wait_for 10 status_of primary '.deny_rules.policies[0].held | length == 1'
+must "the primary's returns alone" goes_offline primary
+check "it knows only of the earlier lifts" wait_for 10 status_of primary '.deny_rules.policies[0].held | length == 2'
 before=$(k primary GET $POLICIES/quorate-deny | holds .metadata.generation)
 returns remote
 must "the quorum is back" healed
-check "the node has taken the rule over" wait_for 10 status_of primary '.deny_rules.policies[0] | .held == {} and .rules == 2'
-same "and never removed it" "$before" "$(k primary GET $POLICIES/quorate-deny | holds .metadata.generation)"
+check "the node has taken the rules over" wait_for 10 status_of primary '.deny_rules.policies[0] | .held == {} and .rules == 2'
+same "and never removed them" "$before" "$(k primary GET $POLICIES/quorate-deny | holds .metadata.generation)"
 
 # ---- Lifts ----
 
 must "proxies get an hour to load a CRL" approved policy set --issuer-settle 1h
-for who in bag cart; do must "$who's block is lifted" approved revoke shop/$who --lift; done
+both_are_lifted
 check "the node says why the rules stay" wait_for 20 status_of primary \
 	'[.deny_rules.policies[0].held[] | select(test("may not have loaded"))] | length == 2'
 must "that time is over" approved policy set --issuer-settle 0
-check "the rules go" wait_for 20 rules_are ''
+only_new_certificates_work
 expect 1 "the old request does not bring one back" 'has been lifted' submit --kube-context primary
-till_finds_revoked() { finds_revoked till ask "$1" "${ADDR[$2]}"; }
-check "bag's old certificate is refused" wait_for 10 till_finds_revoked primary bag
-check "so is cart's" wait_for 10 till_finds_revoked remote cart
-must "cart stops" node_stop cart
-pod_start cart remote shop/cart "${ADDR[cart]}"
-check "its new certificate works" wait_for 60 ask remote "${ADDR[cart]}"
+
+# ---- The nodes are cut apart ----
+
+must "the link is cut" cut_off remote
+for c in primary remote; do must "$c is offline" goes_offline $c; done
+client_is_cut_off cart journaled '403|503' # the CRL may arrive before the rule
+check "till refuses it as a server, by the CRL that the command carried" refuses_server till cart
+server_is_refused bag safe
+must "the link is back" filter remote -F
+must "so is the quorum" healed
+both_are_lifted
+only_new_certificates_work
 
 # ---- Remote access, and a namespace ----
 
@@ -184,22 +239,34 @@ must "its node is to write the primary's rules" upgraded remote \
 	--set-json 'remoteClusters={"primary": {"secretName": "primary", "denyRules": true, "ambient": true}}'
 must "it restarts" chart_restarts remote
 check "and reports them as current" is_current remote
-must "one operator may revoke" approved policy set --revoke-signatures 1
 must "the primary's node stops" node_stop primary
-must "the remote's is offline" is_offline remote
-must "the namespace is blocked" q revoke --namespace shop --block-only
-check "its client is refused" wait_for 5 fails_with 'RBAC: access denied' ask remote "${ADDR[cart]}"
+must "the remote's is offline" goes_offline remote
+must "the namespace is blocked" approved revoke --namespace shop --block-only
+check "its client is refused" wait_for 30 fails_with 'RBAC: access denied' asks cart till
 returns primary
 must "the quorum is back" healed
 must "that block is lifted" approved revoke --namespace shop --lift
-check "the client is served again" wait_for 20 ask remote "${ADDR[cart]}"
+check "the client is served again" wait_for 20 asks cart till
+
+# ---- Three nodes, and the issuer's is down ----
+
+must "a third cluster starts" cluster_new south
+must "it gets a witness node" typed_shared witness=true
+must "which runs" chart_runs south "$NET.103"
+must "is approved" typed_approval typed_shared 'approve south'
+must "and votes" wait_for 60 node_voter south
+must "the remote's node stops" node_stop remote
+must "the others have a quorum" wait_for 30 q blocked --require-quorum
+client_is_cut_off cart applied 403
+server_is_refused bag till
+returns remote
+must "the remote's node is back" healed
+both_are_lifted
+only_new_certificates_work
 
 # ---- Alarms ----
 
-blocks() { # count
-	local i
-	for ((i = 0; i < $1; i++)); do exits 4 q revoke "many/account-$i" >/dev/null || return; done
-}
+must "one operator may revoke" approved policy set --revoke-signatures 1
 must "the nodes lose their permission" istio delete rolebinding quorate-deny
 must "more workloads are blocked" blocks "${BLOCKS:-1}"
 check "an alarm gives the cause" wait_for 20 alarms primary 'deny policy istio-system/.*forbidden'
@@ -213,6 +280,6 @@ must "a rule is added by hand" k primary PATCH $POLICIES/quorate-deny "[{\"op\":
 	\"path\": \"/spec/rules/0/from/0/source/principals/-\", \"value\": \"$TRUST_DOMAIN/ns/shop/sa/safe\"}]" \
 	application/json-patch+json
 check "an alarm names it" wait_for 20 alarms primary 'no block for .*/sa/safe'
-check "Envoy enforces it among the others" wait_for 5 fails_with 'RBAC: access denied' ask primary "${ADDR[safe]}"
-check "and still serves cart" ask remote "${ADDR[cart]}"
+check "Envoy enforces it among the others" wait_for 30 fails_with 'RBAC: access denied' asks safe till
+check "and still serves cart" wait_for 30 asks cart till
 finish

@@ -31,16 +31,6 @@ must "istio-system is left to the primary, for ztunnel" \
 
 # ---- The nodes are cut apart, and restart ----
 
-filter() { # node argument of iptables...: in its pod
-	ip netns exec "pod-${ADDR[$1]}" iptables "${@:2}"
-}
-cut_off() { # node: in both directions, so that it holds while the other restarts
-	filter "$1" -A INPUT -p tcp --dport 7700:7701 -j DROP &&
-		filter "$1" -A OUTPUT -p tcp --dport 7700:7701 -j DROP
-}
-is_offline() { # node
-	status_of "$1" '.offline.since != null'
-}
 starts_offline() { # node
 	pod_start "$1" "$1" quorate-system/quorate-0 "${ADDR[$1]}"
 	wait_for 40 is_offline "$1" && cut_off "$1" && wait_for 30 pod_ready "$1" quorate-system/quorate-0
@@ -87,7 +77,7 @@ pod_certificate_issued() { # request
 }
 has_subscribed() { # address: its Envoy has roots and CRLs from a node
 	ip netns exec "pod-$1" curl -sS 'http://127.0.0.1:15000/config_dump?resource=dynamic_active_secrets' |
-		holds '.configs[] | select(.name == "ROOTCA") | .version_info | test("^[0-9]+([.][0-9]+)?$")'
+		holds '.configs[] | select(.name == "ROOTCA") | .version_info | test("^[0-9]+([.][0-9]+)*$")'
 }
 primary_asked_for_cart() {
 	request "$T/cart" "$T/tokens/cart" --server "$(at primary)" 2>&1
@@ -123,9 +113,6 @@ for n in primary remote; do check "$n has been offline all along" is_offline $n;
 
 # ---- The heal ----
 
-is_merged() { # node
-	status_of "$1" '.quorum and .offline.since == null and .offline.journaled == 0'
-}
 logged_offline() { # node account
 	q cert find "$(identity shop "$2")" --server "$(at "$1")" -o json | holds 'length > 0 and all(.[]; .offline != null)'
 }

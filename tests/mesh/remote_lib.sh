@@ -87,12 +87,16 @@ eastwest_runs() { # cluster address
 		wait_for 60 pod_ready "$1" istio-system/istio-eastwestgateway-0
 }
 
-remote_mesh_new() {
+remote_istiod_new() {
 	local approval=()
 	q policy get -o json | holds '.admin_signatures == 1' >/dev/null || approval=(typed_approval)
 	must "istiod may have its name in the primary" "${approval[@]}" typed 'profile set'
 	must "the primary gets istiod" typed externalIstiod
 	must "istiod runs" istiod_runs primary "$NET.111"
+}
+
+remote_mesh_new() {
+	remote_istiod_new
 	must "the primary gets an east-west gateway" typed expose-istiod.yaml
 	must "that gateway is ready" eastwest_runs primary "$NET.112"
 	must "the remote gets Istio's remote profile" typed remotePilotAddress
@@ -117,15 +121,35 @@ spec: {selector: {app: cart}, ports: [{name: http, port: 8000}]}
 END
 }
 
-till_asks_cart() {
+calls() { # cluster pod service
 	local service
-	service=$(kubectl --context primary --namespace shop get service cart -o 'jsonpath={.spec.clusterIP}') &&
-		ip netns exec "pod-${ADDR[till]}" setpriv --reuid 1000 --regid 1000 --clear-groups \
-			curl -sS --fail-with-body --max-time 5 --resolve "cart.shop:8000:$service" http://cart.shop:8000/
+	service=$(k "$1" GET "/api/v1/namespaces/shop/services/$3" | holds .spec.clusterIP) &&
+		ip netns exec "pod-${ADDR[$2]}" setpriv --reuid 1000 --regid 1000 --clear-groups \
+			curl -sS --fail-with-body --max-time 5 --resolve "$3.shop:8000:$service" "http://$3.shop:8000/"
+}
+
+till_asks_cart() {
+	calls primary till cart
 }
 
 # shellcheck disable=SC2016 # variables of jq
 issued_by() { # identity cluster: all of its certificates are from that cluster's node
 	q cert find "$1" -o json | holds --argjson list "$(q issuer list -o json)" --arg c "$2" \
 		'length > 0 and all(.[]; .issuer | IN($list.issuers[] | select(.name == $c).key_id))'
+}
+
+# ---- Outages ----
+
+filter() { # node argument of iptables...: in its pod
+	ip netns exec "pod-${ADDR[$1]}" iptables "${@:2}"
+}
+cut_off() { # node: in both directions, so that it holds while the other restarts
+	filter "$1" -A INPUT -p tcp --dport 7700:7701 -j DROP &&
+		filter "$1" -A OUTPUT -p tcp --dport 7700:7701 -j DROP
+}
+is_offline() { # node
+	status_of "$1" '.offline.since != null'
+}
+is_merged() { # node
+	status_of "$1" '.quorum and .offline.since == null and .offline.journaled + .offline.revocations == 0'
 }
