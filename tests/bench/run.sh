@@ -5,7 +5,7 @@
 set -u
 . "$(dirname "$0")/../lib.sh"
 RUNS=${RUNS:-5}
-export OPTIMIZED=yes # for tests/mesh/peers.sh
+export OPTIMIZED=${OPTIMIZED-yes} # for tests/mesh/peers.sh
 
 machine() {
 	jq -nc --arg cpu "$(sed -n 's/^model name.*: //p' /proc/cpuinfo | head -1)" \
@@ -580,6 +580,20 @@ figure_config_maps() {
 	. "$ROOT/tests/mesh/lib.sh"
 	peers_need
 	for n in ${NAMESPACES:-100 1000}; do (config_maps "$n") || exit 1; done
+}
+
+# ---- deny ----
+
+figure_deny() {
+	local case blocks=${BLOCKS:-1000}
+	world_new
+	RUNS=$RUNS BLOCKS=$blocks "$ROOT/tests/bench/deny.sh" 3>"$T/turns" >"$T/steps" &&
+		[ -s "$T/turns" ] || { grep -v '^ok' "$T/steps" >&2; exit 1; }
+	for case in node:0 context:0 "many:$blocks"; do
+		jq -c --arg case "${case%:*}" 'select(.case == $case) | del(.case)' "$T/turns" >"$T/case"
+		figure "deny_${case%:*}" "$(jq -sc --argjson blocks "${case#*:}" '{$blocks,
+			worst_new_ms: (map(.new_ms) | max), worst_open_ms: (map(.open_ms) | max)}' "$T/case")" <"$T/case"
+	done
 }
 
 # ---- pods ----

@@ -10,6 +10,7 @@ goes_offline() { wait_for 30 is_offline "$1"; }
 is_current() { wait_for 30 status_of "$1" '.deny_rules.state == "current"'; }
 healed() { wait_for 60 is_merged primary && wait_for 60 is_merged remote; }
 blocks() { # count: of workloads that have no certificate
-	local i
-	for ((i = 0; i < $1; i++)); do exits 4 q revoke "many/account-$i" >/dev/null || return; done
+	# shellcheck disable=SC2016 # that shell expands it
+	seq "$1" | xargs -P 4 -n 1 sh -c 'quorate revoke "many/account-$0"; [ $? = 4 ] || exit 255' 2>&1 | tail
+	return "${PIPESTATUS[1]}"
 }
