@@ -31,7 +31,7 @@ map_has_crl() {
 		has_crl "$T/map" issuing
 }
 was_sent_away() {
-	envoy_stats sds.ROOTCA | grep 'streams_closed_14: [1-9]'
+	envoy_stats sds.ROOTCA | grep 'streams_closed_0: [1-9]'
 }
 
 must "a web server" crl_server_start 8000
@@ -56,7 +56,7 @@ must "nodes have it" wait_for 20 publishes west issuing
 must "and so has the ConfigMap" wait_for 20 map_has_crl
 node_kill west
 check "when it expires, Envoy refuses the client" wait_for 20 fails_to_verify cart
-must "east, without a quorum, has sent the Envoy away" wait_for 30 was_sent_away
+must "east, which is offline, ends the subscription after its 30 seconds" wait_for 45 was_sent_away
 node_kill east && node_start east
 must "it restarts offline" wait_for 30 status_of east '.offline.since != null'
 must "the CA publishes a new CRL, as a partition" crl_with issuing \
