@@ -39,6 +39,9 @@ func (w *world) startClients() func() {
 			need(fmt.Errorf("%s: %w", what, err))
 		}
 		w.books.count(what)
+		if what != "statements" { // the rule "window" must not miss one
+			pause *= time.Duration(*slower)
+		}
 		all.Go(func() {
 			for {
 				select {
@@ -237,7 +240,7 @@ func (b *books) sawTree(n *node, t tlog.Tree, digest string) {
 func (w *world) readCRLs() error {
 	n := pick(w.nodes)
 	id := n.id.Load()
-	if text, err := os.ReadFile(path(n.name + ".published/ca-crl.pem")); err == nil {
+	if text, err := n.publishedCRLs(); err == nil {
 		w.books.sawCRLs(n, id, "publish.dir", text)
 	}
 	text, err := w.fetch(n.plain("/crl.pem"))

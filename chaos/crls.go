@@ -18,9 +18,7 @@ func (b *books) sawCRLs(n *node, id uint64, where string, text []byte) {
 	if len(all) == 0 || len(all) != bytes.Count(text, []byte("-----BEGIN")) {
 		b.incident("%s shows CRLs that are not whole", n.name)
 	}
-	b.Lock()
-	replaced := slices.Contains(b.LostNodes, id) // its successor may have answered
-	b.Unlock()
+	replaced := b.isLost(id) // its successor may have answered
 	for _, der := range all {
 		list, err := x509.ParseRevocationList(der)
 		if err != nil {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -32,6 +33,7 @@ type Evidence struct {
 	Statements  []Statement   // each that a view had, once
 	Revocations []Revocation
 	Showings    []Showing // in the order of the reads
+	RuleChanges []RuleChange
 	LostNodes   []uint64
 
 	// In the end
@@ -166,6 +168,12 @@ func (b *books) count(what string) {
 	b.Lock()
 	defer b.Unlock()
 	b.Served[what]++
+}
+
+func (b *books) isLost(node uint64) bool {
+	b.Lock()
+	defer b.Unlock()
+	return slices.Contains(b.LostNodes, node)
 }
 
 func (b *books) isNew(key any) bool {

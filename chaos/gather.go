@@ -24,6 +24,7 @@ func (w *world) gather() {
 	b.Finals = make([]Final, *size)
 	if *allowed > 0 {
 		w.well(*patience) // the last clients may have met an offline node
+		within(*patience, b.awaitRules)
 	}
 	// What still differs afterwards is for the judge.
 	within(*patience, w.settle)
@@ -61,7 +62,7 @@ func (w *world) settle() error {
 		v, _ := read[view](w, n.https("/v1/view"+linearizable))
 		h, err := read[head](w, n.https("/v1/head"))
 		crls, _ := w.fetch(n.plain("/crl.pem"))
-		file, _ := os.ReadFile(path(n.name + ".published/ca-crl.pem"))
+		file, _ := n.publishedCRLs()
 		f := Final{Node: n.name, Head: fmt.Sprint(h, err), CRLs: crls, Published: map[string]string{"publish.dir": string(file)}}
 		s, silent := read[status](w, n.https("/v1/status"))
 		if due = cmp.Or(due, silent); silent == nil {

@@ -33,6 +33,9 @@ var rules = map[string]func(*Evidence, complaint){
 	"audit":        auditIsTrue,
 	"covered":      coveredAreRevoked,
 	"stopped":      blocksStopIssuance,
+	"enforced":     confirmedIsEnforced,
+	"order":        oneMomentDecides,
+	"denied":       rulesOutlastBlocks,
 	"healing":      healsInTime,
 	"incident": func(e *Evidence, broken complaint) {
 		for _, text := range e.Incidents {

@@ -24,6 +24,7 @@ var (
 	length   = flag.Duration("for", time.Minute, "of faults")
 	planFile = flag.String("plan", "", "these faults, and none from the seed")
 	patience = flag.Duration("patience", 10*time.Second, "after a fault, until all must be well")
+	slower   = flag.Uint("slower", 1, "clients pause so many times as long, which lets more runs share a machine")
 	lossy    = flag.Bool("drop", false, "the last node drops a record, or with a window its journal, which must be found")
 	planting = flag.Bool("plant", false, "afterwards, show that each rule finds a planted error")
 	page     = flag.String("report", "", "the page that is written")

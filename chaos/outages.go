@@ -138,9 +138,10 @@ func (b blow) restart(n *node) error {
 	return n.down(syscall.SIGKILL)
 }
 
-// The node is killed in the middle of a burst, and must go on from its journal without a peer.
+// The node is killed after a block and during a burst, and must go on from its journal without a peer.
 func (b blow) killWriter() error {
 	defer b.isolate()()
+	b.prosecuteBy(byIdentity, false)
 	var burst sync.WaitGroup
 	defer burst.Wait()
 	burst.Go(func() { b.fill(b.at, 400, offlineWithin) })
@@ -219,7 +220,7 @@ func (b blow) dropJournal() error {
 // The span counts from the end of the window.  The node is asked all the while.
 func (b blow) outlastWindow() error {
 	defer b.isolate()()
-	for end := now() + *allowed + b.span; now() < end; time.Sleep(250 * time.Millisecond) {
+	for end := now() + *allowed + b.span; now() < end; time.Sleep(time.Duration(*slower) * 250 * time.Millisecond) {
 		b.fill(b.at, 8, 100*time.Millisecond)
 	}
 	return nil

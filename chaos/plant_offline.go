@@ -39,6 +39,19 @@ func (e *Evidence) accuse(by string) (*Held, *Record, *Revocation) {
 
 func (r *Record) revoke() { r.Revoked = &Revoked{} }
 
+// spoilProbe fails if the run had no probe of that place.
+func spoilProbe(where string) func(*Evidence) {
+	return func(e *Evidence) {
+		for _, r := range e.Revocations {
+			for i, p := range r.Probes {
+				if p.Where == where {
+					r.Probes[i].Missing = []string{"planted"}
+				}
+			}
+		}
+	}
+}
+
 var offlineErrors = []plantedError{
 	{"logged", "the merge drops a record", func(e *Evidence) {
 		h, _ := e.late(func(h Held, _ Record) bool { return !e.inGap(h) })
@@ -128,6 +141,28 @@ var offlineErrors = []plantedError{
 		s := e.Showings[len(e.Showings)-1]
 		s.Number--
 		e.Showings = append(e.Showings, s)
+	}},
+	{"enforced", "an offline node serves no CRL with its revocation", spoilProbe("/crl.pem")},
+	{"enforced", "an offline node does not publish its CRL", spoilProbe("publish.dir")},
+	{"enforced", "an offline node writes no deny rule", spoilProbe("the deny policies")},
+	{"covered", "a namespace's block misses what was merged before it", func(e *Evidence) { e.accuse(byNamespaceBlock) }},
+	{"order", "a selection ends earlier for one node than for another", func(e *Evidence) {
+		first, _, v := e.accuse(byNamespace)
+		second, r := e.late(func(h Held, _ Record) bool { return h.Parent == "" && h.From > first.Until })
+		second.Proven, v.Until = first.Proven, second.Until
+		r.revoke()
+	}},
+	{"denied", "a block gets no rule", func(e *Evidence) { e.accuse(byIdentity) }},
+	{"denied", "a rule goes before the lift", func(e *Evidence) {
+		_, _, v := e.accuse(byNamespaceBlock)
+		v.Lift = &Lift{now(), now(), true}
+		e.RuleChanges = append(e.RuleChanges, RuleChange{sharedPolicy, v.denyRule(), true, nil, v.Until})
+	}},
+	{"denied", "a rule goes before the CRLs cover its block", func(e *Evidence) {
+		h, r, v := e.accuse(byIdentity)
+		v.Lift = &Lift{h.Until, h.Until, true}
+		r.revoke()
+		e.RuleChanges = append(e.RuleChanges, RuleChange{sharedPolicy, v.denyRule(), true, nil, now()})
 	}},
 	{"stopped", "a node issues after it confirmed a block", func(e *Evidence) {
 		h, _, v := e.accuse(byIdentity)

@@ -121,16 +121,23 @@ func (s *suspect) askEverywhere() {
 	all.Wait()
 }
 
-func (s *suspect) revoke(r *Revocation) error {
-	target := map[string][]string{
+func (s *suspect) target(r *Revocation) []string {
+	return map[string][]string{
 		byIdentity: {identity(s.name)}, byPod: {"--pod", s.name},
 		bySerial: {r.Serial}, byNamespace: {"--namespace", s.name},
+		byNamespaceBlock: {"--namespace", s.name, "--block"},
 	}[r.By]
+}
+
+func (s *suspect) revoke(r *Revocation) error {
 	var racing sync.WaitGroup
 	defer racing.Wait()
-	racing.Go(s.askEverywhere)
+	racing.Go(func() {
+		time.Sleep(rand.N(100 * time.Millisecond))
+		s.askEverywhere()
+	})
 	r.From = now()
-	d, err := s.deliver(target...)
+	d, err := s.deliver(s.target(r)...)
 	_, r.Refused = err.(refusal)
 	r.Until, r.Logged, r.Unanswered = now(), d.Logged, len(d.Nodes) == 0 && !d.Logged
 	for _, n := range d.Nodes {
@@ -142,32 +149,35 @@ func (s *suspect) revoke(r *Revocation) error {
 			r.InForce = append(r.InForce, n.ID)
 		}
 	}
+	for _, n := range s.nodes {
+		s.probe(n, r)
+	}
 	return err
 }
 
 func (s *suspect) lift(r *Revocation) {
-	args := []string{"revoke", "--lift", identity(s.name)}
-	if r.By == byPod {
-		args = []string{"revoke", "--lift", "--pod", s.name}
-	}
+	args := append([]string{"revoke", "--lift"}, without(s.target(r), []string{"--block"})...)
 	from, err := now(), s.order(args...)
 	if _, refused := err.(refusal); !refused {
 		r.Lift = &Lift{from, now(), err == nil}
 	}
 }
 
-// prosecute revokes a workload in one of four ways, and lifts half of the blocks again.
+// prosecute revokes a workload in one of five ways, and lifts half of the blocks again.
 func (w *world) prosecute() error {
+	return w.prosecuteBy(pick([]string{byIdentity, byPod, bySerial, byNamespace, byNamespaceBlock}), rand.N(2) == 0)
+}
+
+func (w *world) prosecuteBy(by string, lifts bool) error {
 	s := &suspect{world: w, name: fmt.Sprint(suspectPrefix, rand.Uint64())}
 	if s.askEverywhere(); s.any() == nil {
 		return errors.New("no node issues")
 	}
-	r := Revocation{Identity: identity(s.name), Serial: s.any().Leaf.SerialNumber.Text(16),
-		By: pick([]string{byIdentity, byPod, bySerial, byNamespace})}
+	r := Revocation{Identity: identity(s.name), Serial: s.any().Leaf.SerialNumber.Text(16), By: by}
 	time.Sleep(rand.N(time.Second))
 	err := s.revoke(&r)
 	s.askEverywhere()
-	if r.blocks() && rand.N(2) == 0 {
+	if r.blocks() && lifts {
 		time.Sleep(rand.N(time.Second))
 		s.lift(&r)
 		s.askEverywhere()

@@ -39,6 +39,8 @@ const (
 	byPod       = "pod"
 	bySerial    = "serial"
 	byNamespace = "namespace"
+	// A selection and a block in one envelope, which together cover what a workload's block does.
+	byNamespaceBlock = "namespace block"
 )
 
 // A Revocation is the one `quorate revoke` of a suspect, and what the command said.
@@ -49,6 +51,7 @@ type Revocation struct {
 	Unanswered           bool     // a node may have received it after Until, which widens a selection (ADR 87)
 	Journaled, InForce   []uint64 // nodes
 	Lift                 *Lift    // nil: there was none, or it was refused
+	Probes               []Probe
 }
 
 type Lift struct {
@@ -56,21 +59,22 @@ type Lift struct {
 	Accepted    bool // otherwise its outcome is unknown
 }
 
-func (r Revocation) blocks() bool { return r.By == byIdentity || r.By == byPod }
+func (r Revocation) blocks() bool {
+	return r.By == byIdentity || r.By == byPod || r.By == byNamespaceBlock
+}
 
 // The log's time can stay ahead for this long after a clock was set right.
 const clockEcho = 25 * time.Second
 
 // clocksRight: no clock was wrong at that time, so the nodes' times and the clients' compare.
 func (e *Evidence) clocksRight(from, until time.Duration) bool {
-	for _, s := range e.Steps {
-		for _, f := range s.Faults {
-			if strings.HasPrefix(f.Kind, "clock-") && f.From < until && from < f.Until+clockEcho {
-				return false
-			}
-		}
-	}
-	return true
+	return !e.anyFault(from-clockEcho, until, func(f Fault) bool { return strings.HasPrefix(f.Kind, "clock-") })
+}
+
+func (e *Evidence) anyFault(from, until time.Duration, wanted func(Fault) bool) bool {
+	return slices.ContainsFunc(e.Steps, func(s Step) bool {
+		return slices.ContainsFunc(s.Faults, func(f Fault) bool { return f.From < until && from < f.Until && wanted(f) })
+	})
 }
 
 func (e *Evidence) wall(t time.Duration) time.Time { return e.Began.Add(t) }
@@ -192,8 +196,9 @@ func (e *Evidence) covers(r Revocation, h Held) (must, mustNot bool) {
 	case r.blocks() && r.Lift == nil:
 		return sure, false
 	case r.blocks():
-		timed := e.clocksRight(min(h.From, r.Lift.From), max(h.Until, r.Lift.Until))
-		return timed && sure && h.Until < r.Lift.From, timed && r.Lift.Accepted && h.From > r.Lift.Until
+		timed := e.clocksRight(min(h.From, r.From), max(h.Until, r.Lift.Until))
+		widened := r.By == byNamespaceBlock && r.Unanswered
+		return timed && sure && h.Until < r.Lift.From, timed && !widened && r.Lift.Accepted && h.From > r.Lift.Until
 	}
 	timed := sure && e.clocksRight(min(h.From, r.From), max(h.Until, r.Until))
 	return timed && h.Until < r.From, timed && !r.Unanswered && h.From > r.Until
@@ -251,6 +256,29 @@ func coveredAreRevoked(e *Evidence, broken complaint) {
 	})
 }
 
+// R3, for the races that "covered" leaves open.  Whichever node issued them or merged first, one moment
+// divides the certificates that a selection or a block revokes from those that it spares.
+func oneMomentDecides(e *Evidence, broken complaint) {
+	log, taken := e.Finals[0].bySerial(), map[string][]Held{}
+	e.eachSuspect(func(r Revocation, h Held) {
+		if r.By != bySerial && e.tookEffect(r) && log[h.Serial].revokedInLog() && !log[h.Parent].revokedInLog() {
+			taken[r.Identity] = append(taken[r.Identity], h)
+		}
+	})
+	e.eachSuspect(func(r Revocation, spared Held) {
+		if record, logged := log[spared.Serial]; !logged || record.revokedInLog() {
+			return
+		}
+		for _, h := range taken[r.Identity] {
+			a, b := log[spared.Serial].Offline, log[h.Serial].Offline
+			if (spared.Until < h.From || a != nil && b != nil && a.Before(*b)) &&
+				e.clocksRight(min(spared.From, h.From), max(spared.Until, h.Until)) {
+				broken("the revocation of %s by %s takes %s, and spares the earlier %s", r.Identity, r.By, h.Serial, spared.Serial)
+			}
+		}
+	})
+}
+
 func blocksStopIssuance(e *Evidence, broken complaint) {
 	nodes := e.issuerNodes()
 	e.eachSuspect(func(r Revocation, h Held) {
@@ -284,6 +312,13 @@ func (e *Evidence) offlineCounts() map[string]int {
 	}
 	for _, r := range e.Revocations {
 		add("revocations journaled", len(r.Journaled) > 0)
+		add("revocations journaled by several nodes", len(r.Journaled) > 1)
+		for _, p := range r.Probes {
+			add("probes of "+p.Where, !e.excused(r, p))
+		}
+	}
+	for _, c := range e.RuleChanges {
+		add("deny rules removed", c.Removed)
 	}
 	for _, s := range e.Steps {
 		for _, f := range s.Faults {

@@ -199,6 +199,9 @@ func (n *node) settings(command ...string) []string {
 	if n.api.IsValid() {
 		set = append(set, "kubernetes.server="+n.api.String()+":6443", "kubernetes.credentials="+path("kube/"+n.name+"/pod"))
 	}
+	if hasDenyRules() {
+		set = append(set, n.denySettings()...)
+	}
 	for _, s := range set {
 		command = append(command, "--set", s)
 	}
@@ -320,6 +323,9 @@ func newWorld() *world {
 	w.oldFolder, w.books.Mixed = findOldBuild(), begin.mixed()
 	w.books.Began, w.books.Window = began.Round(0), *allowed
 	w.around = w.machine(outside())
+	if hasDenyRules() {
+		w.servePolicies()
+	}
 	first := w.addMachine(0)
 	need(w.setUp(first, "init", "--trust-domain", trustDomain, "--cluster", first.name, "--admin", path("admin"),
 		"--settle", "0", "--passphrase-file", path("passphrase"), "--cheap-sealing"))
