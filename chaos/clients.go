@@ -39,9 +39,7 @@ func (w *world) startClients() func() {
 			need(fmt.Errorf("%s: %w", what, err))
 		}
 		w.books.count(what)
-		if what != "statements" { // the rule "window" must not miss one
-			pause *= time.Duration(*slower)
-		}
+		pause *= time.Duration(*slower)
 		all.Go(func() {
 			for {
 				select {

@@ -163,7 +163,8 @@ func (b *books) awaitRules() (due error) {
 
 // With these, a node may be unable to sign or to write.  No fault of the network is among them.
 var disabling = []string{"disk-full", "disk-read-only", "disk-slow", "disk-failing", "disk-torn", "journal-torn",
-	"journal-full", "memory", "descriptors", "hang", "hang-signer", "kill-signer"}
+	"journal-full", "memory", "descriptors", "hang", "hang-signer", "kill-signer",
+	"clock-step"} // the signer limits a CRL's number and dates by its own clock
 
 func (e *Evidence) excused(r Revocation, p Probe) bool {
 	return e.anyFault(r.From-enforceRetry, p.At, func(f Fault) bool {
