@@ -34,23 +34,51 @@ hidden byte must_revoke, may_revoke;
 	(order[o].kind == BLOCK || \
 	    (order[o].kind == SERIAL -> order[o].target == c : selects(o, c)))
 
-inline check_revocations()
+#define matters(c) (has(logged, c) && alive(c) && !has(revoked_issuers, cert[c].issuer))
+
+inline find_covered()
 {
 	must_revoke = 0;
 	may_revoke = 0;
 	for (i : 0 .. certs - 1) {
 		for (j : 0 .. ORDERS - 1) {
 			when(has(effective, j) && names(j, i),
-			    when(i < effect[j].certs, add(must_revoke, i));
-			    when(cert[i].issued <= effect[j].tick, add(may_revoke, i)))
+			    when(effect[j].from_certs <= i && i < effect[j].certs,
+				add(must_revoke, i));
+			    when(effect[j].from_tick <= cert[i].issued &&
+				cert[i].issued <= effect[j].tick, add(may_revoke, i)))
 		}
 		when(has(must_revoke, cert[i].parent), add(must_revoke, i));
-		when(has(may_revoke, cert[i].parent), add(may_revoke, i));
-		when(has(logged, i) && alive(i) && !has(revoked_issuers, cert[i].issuer),
+		when(has(may_revoke, cert[i].parent), add(may_revoke, i))
+	}
+	skip
+}
+
+inline check_revocations()
+{
+	find_covered();
+	for (i : 0 .. certs - 1) {
+		when(matters(i),
 		    require(O4, has(revoked, i) || !has(must_revoke, i));
 		    require(O4, !has(revoked, i) || has(may_revoke, i)))
 	}
 	skip
+}
+
+/* R3, after each receipt.  It revokes what it would have, had it come before the
+ * certificates and the other receipts, and a lift stays in force.  O4 then holds
+ * the certificates that come later to the same history. */
+inline check_receipt()
+{
+	find_covered();
+	for (i : 0 .. certs - 1) {
+		require(R3, !matters(i) || has(revoked, i) || !has(must_revoke, i))
+	}
+	found = false;
+	for (i : 0 .. ORDERS - 1) {
+		found = found || (is_block(i) && effect[i].tick == NEVER)
+	}
+	require(R3, blocked == found)
 }
 
 /* O7: a released certificate that the log lacks was issued within the open

@@ -1,14 +1,26 @@
-/* log.pml -- The replicated state, and the rules that apply entries to it. */
+/* log.pml -- The replicated state, and the rules that apply entries to it at
+ * feature level 8. */
 
 byte logged, revoked; /* certificates */
 bool blocked;
+byte blocked_since; /* 0 for an identity */
 byte lifted_at = NEVER;
 byte nonces, applied; /* orders that were seen; those that were not refused */
 
-/* A kept selection: up to when it covers, and when it was logged. */
-typedef Selection { byte upto, logged_at };
-Selection selection[ORDERS];
-byte selections;
+/* The nodes whose receipts of a timed order are logged, and the time that
+ * reaches furthest.  There are none if a quorum applied the order directly. */
+typedef Receipts { byte nodes, at };
+Receipts receipts[ORDERS];
+
+/* What is kept of a selection, or of a further receipt of a namespace's block. */
+typedef Period { byte from, upto, logged_at };
+Period period[ORDERS];
+byte periods;
+
+/* When a sweep found a certificate covered that had expired. */
+byte swept_at[CERTS] = NEVER;
+#define known_covered(c) \
+	(c != NONE && (has(revoked, c) || swept_at[(c) % CERTS] != NEVER))
 
 /* The policy's window, the longest that was ever lowered, and the last time
  * that one was. */
@@ -62,15 +74,17 @@ inline prune()
 	for (i : 0 .. CERTS - 1) {
 		/* Planted: the rule of 1.0. */
 		when(unneeded(cert[i].not_after) ||
-		    (planted(PRUNE_AT_EXPIRY) && !alive(i)), drop(revoked, i))
+		    (planted(PRUNE_AT_EXPIRY) && !alive(i)), drop(revoked, i));
+		when(swept_at[i] != NEVER && unneeded(swept_at[i]), swept_at[i] = NEVER)
 	}
 	when(lifted_at != NEVER && unneeded(lifted_at), lifted_at = NEVER);
 	for (i : 0 .. ORDERS - 1) {
-		when(has(selections, i) && unneeded(selection[i].logged_at),
-		    drop(selections, i);
-		    selection[i].upto = 0; selection[i].logged_at = 0);
+		when(has(periods, i) && unneeded(period[i].logged_at),
+		    drop(periods, i);
+		    period[i].from = 0; period[i].upto = 0; period[i].logged_at = 0);
 		when(order[i].expires < nonce_horizon,
-		    drop(nonces, i); drop(applied, i))
+		    drop(nonces, i); drop(applied, i);
+		    receipts[i].nodes = 0; receipts[i].at = 0)
 	}
 #endif
 	skip
@@ -79,42 +93,60 @@ inline prune()
 /* ---- Operators' entries ---- */
 
 /* As in 1.0, only a revocation by serial writes rows for expired certificates. */
-inline revoke_logged(o, at)
+inline revoke_logged(o)
 {
-	taken = 0;
 	for (i : 0 .. CERTS - 1) {
-		if
-		:: order[o].kind == BLOCK -> found = true
-		:: order[o].kind == SERIAL ->
-			found = (i == order[o].target || has(revoked, cert[i].parent))
-		:: order[o].kind == SELECTION ->
-			/* Planted: a late selection also takes what came after it. */
-			found = (has(taken, cert[i].parent) || (selects(o, i) &&
-			    (cert[i].issued <= at || planted(SELECT_AT_MERGE))))
-		fi;
-		when(found && has(logged, i),
-		    add(taken, i);
-		    when(alive(i) || order[o].kind == SERIAL, add(revoked, i)))
+		when(has(logged, i) && (order[o].kind != SERIAL -> alive(i) :
+		    i == order[o].target || has(revoked, cert[i].parent)), add(revoked, i))
 	}
 	skip
 }
 
-/* at: when a node received it.  certs_then is for the history only. */
-inline apply_order(o, at, certs_then)
+#define in_period(o, c, first, last) \
+	(selects(o, c) && first <= cert[c].issued && cert[c].issued <= last)
+
+inline sweep(o, first, last)
+{
+	for (i : 0 .. CERTS - 1) {
+		/* Planted: an expired one leaves nothing for its renewals to find. */
+		when(has(logged, i) &&
+		    (in_period(o, i, first, last) || known_covered(cert[i].parent)),
+		    when(alive(i), add(revoked, i));
+		    when(!alive(i) && !planted(FORGET_EXPIRED), swept_at[i] = now))
+	}
+	skip
+}
+
+inline keep_period(o, first, last)
+{
+	add(periods, o);
+	period[o].from = first;
+	period[o].upto = last;
+	period[o].logged_at = now
+}
+
+/* when_received and certs_then: its moment.  The latter is for the history only. */
+inline apply_order(o, when_received, certs_then, late)
 {
 	add(nonces, o);
 	if
 	:: order[o].kind == SERIAL && !has(logged, order[o].target) /* refused */
 	:: else ->
 		add(applied, o);
-		history_order(o, at, certs_then);
-		when(order[o].kind == BLOCK, blocked = true);
-		/* Planted: a late selection is kept as if it were logged on receipt. */
-		when(order[o].kind == SELECTION,
-		    add(selections, o);
-		    selection[o].upto = at;
-		    selection[o].logged_at = (planted(PRUNE_BY_RECEIPT) -> at : now));
-		revoke_logged(o, at)
+		history_order(o, when_received, certs_then, late);
+		when(is_block(o), blocked = true);
+		when(order[o].kind == SELECTION, keep_period(o, 0, when_received));
+		if
+		:: order[o].kind == NAMESPACE ->
+			blocked_since = when_received;
+			/* Planted: the rule of level 7. */
+			when(late && !planted(NO_SWEEP), sweep(o, when_received, NEVER))
+		:: order[o].kind == SELECTION && (late || order[o].target != EVERY_ISSUER) ->
+			/* Planted: a late selection also takes what came after it. */
+			j = (planted(SELECT_AT_MERGE) -> now : when_received);
+			sweep(o, 0, j)
+		:: else -> revoke_logged(o)
+		fi
 	fi
 }
 
@@ -157,19 +189,13 @@ inline apply_signature(n)
 inline find_cover(c)
 {
 	/* Planted: a lifted block also covers what came after the lift. */
-	found = (blocked || has(revoked, cert[c].parent) || (lifted_at != NEVER &&
-	    (cert[c].issued <= lifted_at || planted(LIFTED_COVERS_ALL))));
-	j = c;
-	do
-	:: j == NONE -> break
-	:: else ->
-		for (i : 0 .. ORDERS - 1) {
-			when(has(selections, i) && selects(i, j) &&
-			    cert[j].issued <= selection[i].upto, found = true)
-		}
-		/* Planted: selections are not tried on grandparents. */
-		j = (planted(PARENT_ONLY) && j != c -> NONE : cert[j].parent)
-	od;
+	found = (known_covered(cert[c].parent) ||
+	    (cert[c].issued >= blocked_since && (blocked || (lifted_at != NEVER &&
+		(cert[c].issued <= lifted_at || planted(LIFTED_COVERS_ALL))))));
+	for (i : 0 .. ORDERS - 1) {
+		when(has(periods, i) && in_period(i, c, period[i].from, period[i].upto),
+		    found = true)
+	}
 	skip
 }
 
@@ -188,10 +214,38 @@ inline apply_late_certificate(c)
 	fi
 }
 
-inline apply_late_order(n, o, at, certs_then)
+/* A receipt in the same tick may reach further too. */
+inline widen(o, to)
 {
+	when((order[o].kind == SELECTION -> to >= receipts[o].at : to <= receipts[o].at),
+	    j = receipts[o].at;
+	    when(order[o].kind == SELECTION, keep_period(o, 0, to); sweep(o, 0, to));
+	    when(order[o].kind == NAMESPACE, keep_period(o, to, j); sweep(o, to, j));
+	    receipts[o].at = to;
+	    /* Planted: the receipt is applied like the first. */
+	    when(planted(RECEIPT_BLOCKS_AGAIN), blocked = true))
+}
+
+inline take_receipt(n, o, received, certs_then)
+{
+	if
 	/* Planted: the log refused the order earlier, and that counts as known. */
-	when(window_of(n) != 0 && order[o].expires >= crl[n].complete &&
-	    !has((planted(REFUSAL_SPENDS_NONCE) -> nonces : applied), o),
-	    apply_order(o, at, certs_then))
+	:: !has((planted(REFUSAL_SPENDS_NONCE) -> nonces : applied), o) ->
+		apply_order(o, received, certs_then, true);
+		when(is_timed(o), add(receipts[o].nodes, n); receipts[o].at = received)
+	/* Planted: the rule of level 7. */
+	:: receipts[o].nodes != 0 && !has(receipts[o].nodes, n) &&
+	    !planted(FIRST_RECEIPT_ONLY) ->
+		add(receipts[o].nodes, n);
+		widen(o, received)
+	:: else
+	fi
+}
+
+inline apply_late_order(n, o, received, certs_then)
+{
+	when(window_of(n) != 0 && order[o].expires >= crl[n].complete,
+	    take_receipt(n, o, received, certs_then));
+	history_receipt(o, received, certs_then);
+	check_receipt()
 }

@@ -12,7 +12,7 @@ typedef Journal { byte signing, written, synced, merged, unanswered, damaged };
 Journal journal[NODES];
 #define unmerged(n) (journal[n].synced & ~journal[n].merged)
 #define journaled_block(n, o) \
-	(order[o].kind == BLOCK && has(unmerged(n), ORDER_RECORD(o)))
+	(is_block(o) && has(unmerged(n), ORDER_RECORD(o)))
 
 /* ---- Links ---- */
 
@@ -258,9 +258,8 @@ active [COPIES] proctype copy()
 		    (order[o].kind != SERIAL || has(logged, order[o].target) ||
 			has(journal[n].synced, order[o].target)) ->
 		add(delivered, o);
-		/* Only a selection depends on the moment. */
-		received = (order[o].kind == SELECTION -> now : 0);
-		certs_then = (order[o].kind == SELECTION -> certs : 0);
+		received = (is_timed(o) -> now : 0);
+		certs_then = (is_timed(o) -> certs : 0);
 		add(journal[n].synced, ORDER_RECORD(o))
 	}
 	:: d_step { may_merge_order(o) -> apply_late_order(n, o, received, certs_then) }

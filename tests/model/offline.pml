@@ -1,5 +1,5 @@
 /* offline.pml -- A model of offline issuance: window, journal, merge and
- * revocation.  ADR 69 has the mechanism and the invariants, and
+ * revocation.  ADRs 69 and 87 have the mechanism and the invariants, and
  * docs/internals/testing.md says what is left out.
  *
  * The log is its replicated state, which an entry changes in one step.  Each
@@ -19,12 +19,12 @@
 #define when(condition, action) if :: (condition) -> action :: else fi
 
 /* A failed assertion prints the invariant's name. */
-hidden byte O1, O2, O3, O4, O7;
+hidden byte O1, O2, O3, O4, O7, R3;
 #define require(invariant, condition) invariant = (condition); assert(invariant)
 
 /* Scratch, valid within one step. */
 hidden int i, j;
-hidden byte found, taken;
+hidden byte found;
 
 byte now;
 
@@ -41,6 +41,8 @@ byte certs; /* how many there are */
 typedef Order { byte kind, target, expires };
 Order order[ORDERS];
 byte delivered;
+#define is_block(o) (order[o].kind == BLOCK || order[o].kind == NAMESPACE)
+#define is_timed(o) (order[o].kind == SELECTION || order[o].kind == NAMESPACE)
 #define selects(o, c) \
 	(order[o].target == EVERY_ISSUER || order[o].target == cert[c].issuer)
 
@@ -71,6 +73,7 @@ active [ORDERS] proctype operator()
 	byte o = _pid - NODES - CERTS - COPIES;
 	do
 	:: sign_order(BLOCK, 0)
+	:: sign_order(NAMESPACE, EVERY_ISSUER)
 	:: sign_order(SERIAL, 0)
 	:: sign_order(SERIAL, 1)
 	:: sign_order(SELECTION, 1)
@@ -78,7 +81,7 @@ active [ORDERS] proctype operator()
 	:: d_step { quorum && order[o].kind != 0 && now <= order[o].expires &&
 		    !has(nonces, o) ->
 		add(delivered, o);
-		apply_order(o, now, certs)
+		apply_order(o, now, certs, false)
 	}
 	od
 }

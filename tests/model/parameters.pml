@@ -38,6 +38,7 @@
 #define SERIAL 2
 #define SELECTION 4
 #define ANY 7
+#define NAMESPACE 8 /* a block from its receipt on; only with ORDERS=1 */
 #ifndef KINDS
 #define KINDS 0
 #endif
@@ -83,9 +84,9 @@
 #define NO_CUT_AT_CRL 7
 #define FORGET_LIFTED 8
 #define LIFTED_COVERS_ALL 9
-#define PARENT_ONLY 10
+#define FORGET_EXPIRED 10
 #define PRUNE_AT_EXPIRY 11
-#define PRUNE_BY_RECEIPT 12
+#define RECEIPT_BLOCKS_AGAIN 12
 #define SELECT_AT_MERGE 13
 #define NO_ROW_IF_EXPIRED 14
 #define NONCE_GOES_WITH_ROWS 15
@@ -95,6 +96,8 @@
 #define FORGET_LOWERED 19
 #define KEEP_FOR_TTL 20
 #define IGNORE_THIRD_NODE 21
+#define FIRST_RECEIPT_ONLY 22
+#define NO_SWEEP 23
 #ifndef PLANT
 #define PLANT 0
 #endif
