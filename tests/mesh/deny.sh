@@ -137,6 +137,10 @@ for action in '"ALLOW"' '"AUDIT"' null; do
 		kube_curl primary -H "Impersonate-User: $NODE" -H 'Content-Type: application/merge-patch+json' \
 		-X PATCH --data "{\"spec\": {\"action\": $action}}" $POLICIES/quorate-deny
 done
+check "nor add a condition, which Envoy might reject" fails_with 'may only list principals' \
+	kube_curl primary -H "Impersonate-User: $NODE" -H 'Content-Type: application/json-patch+json' -X PATCH \
+	--data '[{"op": "add", "path": "/spec/rules/0/when", "value": [{"key": "request.headers[a]", "values": ["b"]}]}]' \
+	$POLICIES/quorate-deny
 expect 1 "nor create another policy" 'forbidden' as_node apply --server-side -f - <<END
 {"apiVersion": "security.istio.io/v1", "kind": "AuthorizationPolicy", "metadata": {"name": "other"}}
 END
