@@ -174,9 +174,9 @@ bool revoke_deny_end(struct revoke_deny *d, enum code sent, uint64_t index)
 		on_accepted(d, index);
 	if (d->early && index != 0 && d->s->denied != NULL &&
 	    revoke_is_lifted(d->s, d->block)) {
-		output_error(
-		    d->s->err, "the block has been lifted, so the nodes will "
-			       "remove its deny rule again");
+		output_error(d->s->err,
+		    "the block has been lifted, so the nodes will "
+		    "remove its deny rule again");
 		return false;
 	}
 	return d->written;

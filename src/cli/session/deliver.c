@@ -34,7 +34,7 @@ struct target {
 	uint64_t node; /* 0: whichever answers */
 	json_t *status;
 	enum outcome outcome;
-	bool silent; /* it has cost one timeout, and is not asked again */
+	bool silent;     /* it has cost one timeout, and is not asked again */
 	bool unanswered; /* it may have journaled an earlier copy */
 	bool online; /* it has a quorum, and takes commands only for the log */
 	bool blocks; /* its journal's copy stops issuance */

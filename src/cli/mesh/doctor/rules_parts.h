@@ -24,7 +24,7 @@ struct exam {
 	char trust_domain[256];     /* quorate's; "": not known */
 	char root_namespace[64];    /* Istio's, for mesh-wide objects */
 	bool root_unseen; /* an istiod's discoverySelectors leave that out */
-	struct span roots, crls;    /* the CA's; empty: not known */
+	struct span roots, crls; /* the CA's; empty: not known */
 	struct compared last_roots, last_crls;
 };
 
