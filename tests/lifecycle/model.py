@@ -148,6 +148,7 @@ class Model:
         self.long_lived = False
         self.root, self.next_root = Root(1), None
         self.rotation_step, self.rotation_time = 0, 0  # the last step, or 0 once it has ended
+        self.merge_time = 0  # of the last journaled certificate, which restarts its wait
         self.chain_time = 0  # when the corporate chain or the anchor last changed
         self.corporate_revoked = []  # of corporate.Signed
         self.asks_acknowledgment = False  # builds before feature level 8 do not
@@ -213,7 +214,8 @@ class Model:
             r.logged = r.logged or bool(r.held_by & quorum)
             r.held_by |= quorum if r.logged else set()
         for c in self.certificates:
-            c.logged = c.logged or c.node in quorum
+            if not c.logged and c.node in quorum:
+                c.logged, self.merge_time = True, self.now()
 
     # ---- Certificates and revocations
 

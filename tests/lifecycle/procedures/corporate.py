@@ -64,7 +64,7 @@ def can_change_anchor(m):
 def change_anchor(w):
     m = w.model
     anchor = "own" if m.root.anchor == "corporate" else "corporate"
-    changed = max(m.chain_time, m.rotation_time)
+    changed = max(m.chain_time, m.rotation_time, m.merge_time)
     early = anchor == "corporate" and m.now() < changed + TTL_MAX_S + HOUR
     if change(w, "root", "renew", "--anchor", anchor, *ROOT_KEY, refusal="--force" * early):
         m.root.anchor, m.chain_time = anchor, m.now()

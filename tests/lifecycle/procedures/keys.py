@@ -77,7 +77,8 @@ def take_step(w, step, how):
     if how == "wait":
         weather.advance(w, wait_s(m, step) + HOUR)
         check_all(w)
-    early = how == "at-once" and m.now() < m.rotation_time + wait_s(m, step) + HOUR
+    due = max(m.rotation_time + wait_s(m, step), m.merge_time + TTL_MAX_S)
+    early = how == "at-once" and m.now() < due + HOUR
     words = ["root", "rotate", *ROOT_KEY, *(["--force"] if how == "force" else [])]
     return change(w, *words, refusal=TOO_EARLY if early else None, done=step_done(w)) is not None
 

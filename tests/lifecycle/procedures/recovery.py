@@ -160,7 +160,7 @@ def unmerged(m):
 def journal_is_logged(m, node):
     for c in m.certificates:
         if c.node is node and not c.logged:
-            c.logged = True
+            c.logged, m.merge_time = True, m.now()
             # Level 7 keeps no lifted block or selection for a removed node.
             unsure = [r for r in c.covered_by if r.below_level_8 and node in m.removed]
             c.covered_by = [r for r in c.covered_by if r not in unsure]
