@@ -161,10 +161,10 @@ TEST(a_successor_gets_another_label_and_keeps_the_rest)
 		"pkcs11:id=%01;object=issuer-after-7?x=;object=k"}};
 
 	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
-		struct buf uri = {0};
+		struct buf next = {0};
 
-		pkcs11_uri_successor(&uri, rows[i][0], 7);
-		assert_string_equal((const char *)uri.p, rows[i][1]);
-		buf_free(&uri);
+		pkcs11_uri_successor(&next, rows[i][0], 7);
+		assert_string_equal((const char *)next.p, rows[i][1]);
+		buf_free(&next);
 	}
 }
