@@ -379,6 +379,8 @@ class Log:
                 self.add_issuer(c.bytes(1), c.int(3))
             elif kind == 4:
                 self.set_policy(c)
+            elif kind == 6:
+                self.operators.add(c.bytes(2))
             elif kind == 7 and c.int(1) == 1:
                 self.revoke(c.bytes(2), c.int(4))
             elif kind == 7:
@@ -472,7 +474,9 @@ class Log:
         (issuer,) = (i for i in self.issuers.values() if i.authority_key_id in extensions)
         need(crl == issuer.signed("an offline CRL", tbs, content(Reader(bits))[1:]), "a CRL has its issuer's algorithm")
         before = elements(elements(self.crls[issuer.id])[0])
-        need(elements(tbs)[:5] == before[:5], "an offline CRL has the dates of the one before")
+        this_update, next_update = elements(tbs)[3:5]
+        need(elements(tbs)[:3] == before[:3] and this_update >= before[3] and next_update >= before[4],
+             "an offline CRL is dated no earlier than the one before")
         self.listed.update((issuer.id, content(Reader(elements(e)[0]))) for e in elements(entries))
         self.crls[issuer.id] = crl
         self.offline_crls.append(crl)
