@@ -7,6 +7,7 @@
 #include "node/core/node.h"
 #include "node/issuance/publish.h"
 #include "node/kube/deny_lift.h"
+#include "node/offline/lacking.h"
 
 #define READ_MS 10 /* of a turn, for the acts and again for the journal */
 #define JUDGE_MS 1000
@@ -198,6 +199,23 @@ static uint64_t published_everywhere(struct node *n)
 	return index;
 }
 
+/* Is its node removed, with every certificate in the log, and every revoked one
+ * on this CRL or expired? */
+static bool is_final(const struct node *n, const struct ca_crl *c)
+{
+	const struct ca_issuer *is = ca_view_issuer(n->view, c->issuer);
+	const struct ca_node *owner =
+	    is == NULL ? NULL : ca_view_node(n->view, is->node);
+	struct crl_rows rows = {0};
+	bool known = owner != NULL && owner->removed && c->number != 0 &&
+		     (ca_offline_window_s(n->view, owner->id) == 0 ||
+			 removed_is_complete(n, owner->id)) &&
+		     lacking_rows(n, c, &rows, NULL) == E_OK;
+
+	free(rows.v);
+	return known && rows.n == 0;
+}
+
 /* A removed node holds no rule if its last CRL lacks nothing.  The caller frees
  * out->crls. */
 static bool without_final(struct node *n, struct ca_view *out)
@@ -209,7 +227,7 @@ static bool without_final(struct node *n, struct ca_view *out)
 		const struct ca_crl *c = &n->view->crls[i];
 
 		if (c->signed_index > published_everywhere(n) ||
-		    !unlisted_is_final(n, c))
+		    !is_final(n, c))
 			out->crls[out->crls_n++] = *c;
 	}
 	return out->crls != NULL;

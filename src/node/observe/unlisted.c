@@ -10,6 +10,7 @@
 #include "json/json.h"
 #include "node/core/node.h"
 #include "node/issuance/publish.h"
+#include "node/offline/lacking.h"
 
 #define CHECK_MS 2000
 #define ALARM_AFTER_MS 30000
@@ -43,27 +44,13 @@ static bool is_meant(struct node *n, struct question *q, const uint8_t *serial)
 static enum code count(struct node *n, struct question *q,
     const struct ca_crl *c, uint64_t *out, struct err *e)
 {
-	const struct crl_rows journaled = preview_of(n, c->issuer);
-	struct crl_rows revoked = {0}, listed = {0};
-	struct ca_offline_crl held;
-	bool holds = offline_crls_find(n, c->issuer, &held);
-	enum code rc;
+	struct crl_rows rows;
+	enum code rc = lacking_rows(n, c, &rows, e);
 
 	*out = 0;
-	if (c->dirty_index <= c->content_index && journaled.n == 0 && !holds)
-		return E_OK;
-	rc = ca_revoked_alive(n->ca, c->issuer, own_clock_steady_ms(n) / 1000,
-	    &revoked.v, &revoked.n, e);
-	if (rc == E_OK)
-		rc = crl_rows_add(&revoked, &journaled, e);
-	if (rc == E_OK)
-		rc = holds ? ca_crl_add_entries(n->ca, held.tbs, &listed, e)
-			   : ca_crl_add_signed(n->ca, c, &listed, e);
-	for (size_t i = 0; i < revoked.n && rc == E_OK; i++)
-		*out += crl_rows_find(&listed, revoked.v[i].serial) == NULL &&
-			is_meant(n, q, revoked.v[i].serial);
-	free(revoked.v);
-	free(listed.v);
+	for (size_t i = 0; i < rows.n; i++)
+		*out += is_meant(n, q, rows.v[i].serial);
+	free(rows.v);
 	return rc;
 }
 
@@ -77,20 +64,6 @@ static const struct ca_issuer *issuer_of(
 		       ca_crl_goes_on(is, own_clock_steady_ms(n) / 1000)
 		   ? is
 		   : NULL;
-}
-
-bool unlisted_is_final(struct node *n, const struct ca_crl *c)
-{
-	const struct ca_issuer *is = ca_view_issuer(n->view, c->issuer);
-	const struct ca_node *owner =
-	    is == NULL ? NULL : ca_view_node(n->view, is->node);
-	uint64_t some;
-
-	return owner != NULL && owner->removed && c->number != 0 &&
-	       (ca_offline_window_s(n->view, owner->id) == 0 ||
-		   removed_is_complete(n, owner->id)) &&
-	       count(n, &(struct question){0}, c, &some, NULL) == E_OK &&
-	       some == 0;
 }
 
 /* ---- Why ---- */

@@ -6,7 +6,6 @@
 
 #include "ca/model/types.h"
 
-struct ca_crl;
 struct node;
 struct json_t;
 
@@ -22,9 +21,5 @@ void unlisted_check(struct node *n);
 /* The callback of struct front_ops; any thread. */
 enum code unlisted_report(void *ctx, const struct ca_admin *commands, size_t n,
     struct json_t *out, struct err *e);
-
-/* Is its node removed, with every certificate in the log, and every revoked one
- * on this CRL or expired?  For the node loop. */
-bool unlisted_is_final(struct node *n, const struct ca_crl *c);
 
 #endif
