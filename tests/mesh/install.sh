@@ -81,6 +81,7 @@ expect 1 "no other Secret" '^no$' may quorate get secret/other -n quorate
 check "it may get its Service" may quorate get service/quorate-clusters -n quorate
 check "and write ConfigMaps" may quorate patch configmap/istio-ca-crl -n default
 
+must "its random node ports are freed" kubectl --namespace quorate delete service quorate-clusters
 must "a namespace" namespace port
 check "a node on a port of its machines" install port --set service.type=NodePort,address=192.0.2.7
 check "its pod is admitted" admitted port
@@ -115,6 +116,9 @@ same "leaves the pod alone" 1 "$(generation)"
 must "one that changes node.yaml" upgrade --set config.log.level=debug,config.raft.compact_after=2000000
 expect 0 "as it was said" '^  compact_after: 2000000$' node_yaml quorate
 same "makes a new pod" 2 "$(generation)"
+for n in six witness; do
+	must "the node ports of $n are freed" kubectl --namespace $n delete service $n-clusters
+done
 check "all else may change" upgrade --set service.type=NodePort,address=east.example \
 	--set ports.grpc=31443,ports.https=31444,ports.http=31080,ports.mesh=31700 \
 	--set networkPolicy=false,maxUnavailable=0,priorityClassName=system-cluster-critical \
