@@ -485,10 +485,10 @@ static enum code show_among(struct exchange *x, const struct ca *ca,
 			      : E_NOTFOUND;
 	if (rc == E_OK)
 		revoked_name_unlogged(*out, x, ca, serial);
-	return rc != E_NOTFOUND ? rc
-				: err_set(e, rc,
-				      "no certificate in the log has a serial "
-				      "with this prefix");
+	if (logged || rc != E_NOTFOUND)
+		return rc;
+	return err_set(
+	    e, rc, "no certificate in the log has a serial with this prefix");
 }
 
 /* The serial that begins with these digits and goes on with the other. */
