@@ -19,7 +19,7 @@ struct chain_cert {
 struct chain_candidate {
 	const struct chain_offer *offer;
 	const struct chain_cert *certs[CHAIN_PATH_MAX];
-	struct span crls[CHAIN_PATH_MAX]; /* chain_rules_check sets them */
+	struct span crls[CHAIN_PATH_MAX]; /* chain_crls_check sets them */
 	size_t n;
 };
 
@@ -34,6 +34,9 @@ void chain_rules_warn(const struct chain_candidate *c, struct buf *warnings);
  * and otherwise the first certificate that does not. */
 const struct chain_cert *chain_too_short(
     const struct chain_candidate *c, long below);
+
+/* chain_crls.c: sets c->crls.  E_INVAL. */
+enum code chain_crls_check(struct chain_candidate *c, struct err *e) MUST_CHECK;
 
 /* chain_trial.c: OpenSSL verifies a leaf and an issuer below the path, as a
  * TLS server's and as a client's, with every CRL.  E_INVAL. */
