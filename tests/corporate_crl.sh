@@ -37,3 +37,21 @@ corp_renew() { # ca [setting...]
 		corp_answer "$1" mesh "${@:2}" &&
 		q root renew --chain "$T/mesh-chain.pem" --passphrase-file "$T/passphrase"
 }
+
+# From now on the CA's CRLs have these extensions, as openssl.cnf has them.
+corp_crl_extensions() { # ca line...
+	local config=$T/corp/$1/config
+	sed -i '/^\[extra\]/,$d; s/^crl_extensions = .*/crl_extensions = extra/' "$config" &&
+		printf '%s\n' '[extra]' 'authorityKeyIdentifier = keyid' "${@:2}" >>"$config"
+}
+
+# The CA signs the partition of its CRL that $T/corp/NAME serves at that URL.
+corp_partition() { # ca URL/NAME
+	corp_crl_extensions "$1" "issuingDistributionPoint = critical,fullname:URI:$2" && corp_crl "$1" &&
+		cp "$T/corp/$1/crl.pem" "$T/corp/new" && mv "$T/corp/new" "$T/corp/${2##*/}"
+}
+
+corp_others_revoked() { # ca first last: about 50 bytes each
+	seq -f $'R\t491231000000Z\t250101000000Z,superseded\t7A%030.0f\tunknown\t/CN=other' "$2" "$3" \
+		>>"$T/corp/$1/index" && corp_crl "$1"
+}

@@ -191,6 +191,8 @@ struct ca_view {
 	struct ca_upstream upstream; /* the corporate CAs above the root */
 	struct ca_upstream_crl *upstream_crls;
 	size_t upstream_crls_n;
+	struct ca_superseded *superseded; /* oldest first */
+	size_t superseded_n;
 	struct span held_crls; /* only in a struct crl_overlay */
 	struct ca_crl_link links[CA_CRL_LINKS_MAX]; /* the root's come first */
 	size_t links_n;
@@ -281,6 +283,10 @@ bool ca_view_had_root(const struct ca_view *v, const uint8_t sum[SHA256_LEN]);
  * one.  Returns how many. */
 size_t ca_view_upstreams(
     const struct ca_view *v, const struct ca_upstream *out[2]);
+/* The present upstream of the root that u certifies; NULL: that root is gone.
+ */
+const struct ca_upstream *ca_view_upstream_like(
+    const struct ca_view *v, const struct ca_upstream *u);
 /* The newest CRL that covers u->certs[i], DER; empty for the corporate root.  A
  * replay of trust has only those that came with a chain. */
 struct span ca_view_upstream_crl(

@@ -94,6 +94,7 @@ row_fn row_revoked;  /* struct revoked_row */
 row_fn row_record;   /* struct record_row; read it with row_record_read */
 row_fn row_meta;     /* struct ca_meta; read it with row_meta_read */
 row_fn row_upstream;     /* struct ca_upstream */
+row_fn row_superseded;   /* struct ca_superseded */
 row_fn row_upstream_crl; /* struct ca_upstream_crl */
 enum code row_meta_read(
     struct span val, struct ca_meta *m, struct err *e) MUST_CHECK;

@@ -92,6 +92,7 @@ struct front_member {
 	uint64_t heard_ms_ago;
 	bool issuing;             /* its issuer signs */
 	bool doors_only;          /* with a key that Istio cannot use */
+	bool ambient;             /* it serves ztunnels */
 	uint64_t issued, refused; /* requests, since it started */
 	uint64_t published;       /* as front_ops gives it */
 	struct wire_link links[WIRE_LINKS_MAX]; /* whom it hears */

@@ -6,6 +6,7 @@
  * the order of the two decides who can verify a chain. */
 #include "pki/chain.h"
 
+#include "ca/query/chains.h"
 #include "pki/pki.h"
 #include "pki/foreign/upstream.h"
 
@@ -113,15 +114,15 @@ static const struct ca_bundle *last_over(
 		   : NULL;
 }
 
-static struct pki_chain build(
-    const struct ca_view *v, struct span issuer, bool with_cross)
+static struct pki_chain build(const struct ca_view *v, struct span issuer,
+    const struct ca_upstream *u, bool with_cross)
 {
 	const struct ca_bundle *last = last_over(v, issuer);
 	struct pki_chain c = {0};
 
 	if (with_cross && (last == NULL || last->upstream.certs_n == 0))
 		c = cross_path(v);
-	add_intermediates(&c, last != NULL ? &last->upstream : &v->upstream);
+	add_intermediates(&c, last != NULL ? &last->upstream : u);
 	return c;
 }
 
@@ -129,7 +130,15 @@ static struct pki_chain build(
  * a corporate anchor. */
 struct pki_chain pki_chain_above(const struct ca_view *v, struct span issuer)
 {
-	return build(v, issuer, !ca_upstream_anchors(&v->upstream));
+	return build(
+	    v, issuer, &v->upstream, !ca_upstream_anchors(&v->upstream));
+}
+
+struct pki_chain pki_chain_above_workload(
+    const struct ca_view *v, struct span issuer, uint64_t now_ms)
+{
+	return build(v, issuer, ca_chain_for_workloads(v, now_ms),
+	    !ca_upstream_anchors(&v->upstream));
 }
 
 /* While a self-signed root gives way, every client still trusts that one, and
@@ -139,7 +148,7 @@ struct pki_chain pki_chain_above_node(
 {
 	const struct ca_bundle *b = own_bundle(v);
 
-	return build(v, issuer,
+	return build(v, issuer, &v->upstream,
 	    !ca_upstream_anchors(&v->upstream) ||
 		(b != NULL && b->of == CA_BUNDLE_LAST &&
 		    !ca_upstream_anchors(&b->upstream)));

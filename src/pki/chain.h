@@ -26,6 +26,10 @@ struct pki_chain pki_own_roots(const struct ca_view *v);
 /* What TLS sends after a leaf and its issuer, without an anchor.  It may lead
  * to two anchors. */
 struct pki_chain pki_chain_above(const struct ca_view *v, struct span issuer);
+/* The same for a SPIFFE ID, whose peers check CRLs: see ca_chain_for_workloads.
+ */
+struct pki_chain pki_chain_above_workload(
+    const struct ca_view *v, struct span issuer, uint64_t now_ms);
 /* The same for a node's own certificate, which is replaced whenever this
  * changes and so can follow a rotation more closely. */
 struct pki_chain pki_chain_above_node(

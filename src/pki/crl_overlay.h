@@ -8,7 +8,7 @@
 struct crl_overlay {
 	/* Borrows from the base and the CRLs.  Not for ca_view_ref. */
 	struct ca_view view;
-	struct ca_upstream_crl rows[CA_CRL_LINKS_MAX];
+	struct ca_upstream_crl rows[CA_CRL_LINKS_MAX + 1];
 	/* The corporate CRLs that are newer than the base's. */
 	struct span newer[CA_CRL_LINKS_MAX];
 	size_t newer_n;
@@ -16,6 +16,9 @@ struct crl_overlay {
 
 /* crls: DER, one after another.  Each is verified, and one that apply would
  * refuse for any reason but its dates is ignored. */
+void crl_overlay_signed(
+    struct crl_overlay *out, const struct ca_view *base, struct span crls);
+/* The same, and with what the notices among them say (crl_notice.h). */
 void crl_overlay_make(
     struct crl_overlay *out, const struct ca_view *base, struct span crls);
 

@@ -246,6 +246,9 @@ static void status_fields(
 	field_bool(f, &w->full, &p->full);
 	field_bool(f, &w->serves_cluster, &p->serves_cluster);
 	field_bool(f, &w->fetches_crls, &p->fetches_crls);
+	field_bool(f, &w->ambient, &p->ambient);
+	field_bytes(f, &w->crl_notices, &p->crl_notices, WIRE_NOTICES_MAX,
+	    "CRL notices");
 	field_u64(f, &w->stop_ask, &p->stop_ask);
 	field_u64(f, &w->stays_for, &p->stays_for);
 	field_u64(f, &w->issued, &p->issued);

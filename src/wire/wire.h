@@ -103,6 +103,7 @@ struct wire_link {
 
 #define WIRE_HEADS_MAX 8
 #define WIRE_LINKS_MAX 32
+#define WIRE_NOTICES_MAX 512 /* bytes */
 struct wire_status {
 	uint64_t applied, tree_size, time_ms;
 	bool issuing;
@@ -110,6 +111,8 @@ struct wire_status {
 	bool full;           /* its disk: its log takes nothing more */
 	bool serves_cluster; /* writes to its API server */
 	bool fetches_crls;   /* reaches the CRL of every corporate CA */
+	bool ambient;        /* serves ztunnels */
+	struct span crl_notices;            /* as in pki/crl_notice.h */
 	const struct ca_signed_head *heads; /* WIRE_HEADS_MAX at most */
 	size_t heads_n;
 	const struct wire_vouched *vouched; /* or NULL */

@@ -237,6 +237,8 @@ tests:
       - {series: 'quorate_corporate_crls_due{job="quorate", instance="east"}', values: 0 0 1x6}
       - {series: 'quorate_corporate_crls_due{job="quorate-lab", instance="lab"}', values: 1x8}
       - {series: 'quorate_corporate_crl_fetch_failing{job="quorate", instance="east"}', values: 0 1x7}
+      - {series: 'quorate_chain_rejected{job="quorate", instance="east"}', values: 0x7 1}
+      - {series: 'quorate_corporate_crls_large{job="quorate", instance="east"}', values: 0x7 1}
       - {series: 'quorate_corporate_revoked{job="quorate", instance="east"}', values: 0x7 1}
     alert_rule_test:
       - {eval_time: 1m, alertname: QuorateCorporateCrlEnds}
@@ -261,6 +263,26 @@ tests:
                 A revocation would go unnoticed, and the last CRL will expire. "quorate status"
                 shows the error.
               runbook_url: file:///usr/share/doc/quorate/docs/runbooks/corporate-ca.md#a-crl-is-about-to-expire-or-cannot-be-fetched
+      - {eval_time: 7m, alertname: QuorateChainRejected}
+      - eval_time: 8m
+        alertname: QuorateChainRejected
+        exp_alerts:
+          - exp_labels: {job: quorate, instance: east, severity: critical}
+            exp_annotations:
+              summary: "east: proxies reject a certificate chain that is in use"
+              description: >-
+                "quorate status" names the proxy, the CA and the cause.
+              runbook_url: file:///usr/share/doc/quorate/docs/runbooks/corporate-ca.md#proxies-reject-a-chain
+      - {eval_time: 7m, alertname: QuorateCorporateCrlLarge}
+      - eval_time: 8m
+        alertname: QuorateCorporateCrlLarge
+        exp_alerts:
+          - exp_labels: {job: quorate, instance: east, severity: warning}
+            exp_annotations:
+              summary: "east: a corporate CRL is near or above the size limit"
+              description: >-
+                Proxies get no larger CRL, and reject every peer when the last one expires.
+              runbook_url: file:///usr/share/doc/quorate/docs/runbooks/corporate-ca.md#a-crl-is-too-large
       - eval_time: 8m
         alertname: QuorateCorporateRevoked
         exp_alerts:

@@ -29,7 +29,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         elif fault == "html":
             self.answer(200, b"<html>\x1b[2J Sign in</html>")
         elif fault == "huge":
-            self.answer(200, b"0" * (2 << 20))
+            self.answer(200, b"0" * (65 << 20))
         elif fault == "silent":
             time.sleep(60)
         else:

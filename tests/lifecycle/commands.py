@@ -17,6 +17,7 @@ def attempt(w, *words):
     began = time.monotonic()
     while True:
         result = w.quorate(*words)
+        w.model.ztunnel_warned |= "two keys have the name" in result.err
         again = result.status == 3 or (result.status == 1 and AGAIN.search(result.err))
         if not again or not w.model.quorum() or time.monotonic() - began > w.options.deadline_s:
             return result

@@ -39,6 +39,7 @@ class Signed:
     ca: CA
     partition: int
     template: str
+    forgotten: bool = False  # it was renewed below level 8
 
 
 class Corporation:

@@ -22,7 +22,7 @@ class Failure:
 def crl_replaced(w, c):
     """The certificate's chain needs another corporate CRL than the renewed chain of its root."""
     old, new = c.subordinate, c.root.subordinate
-    return old is not None and (old.ca, old.partition) != (new.ca, new.partition)
+    return old and old.forgotten and (old.ca, old.partition) != (new.ca, new.partition)
 
 
 def runs_past_release(w):
@@ -89,24 +89,26 @@ KNOWN = [
         invited_by=lambda m, s: s.name == "step-clock" and m.node(s.inputs["node"]).release,
     ),
     Failure(
-        "renewal-drops-crl",
-        "a renewal under a rekeyed CA or into another CRL partition drops a CRL that is in use",
+        "old-renewal-drops-crl",
+        "level 7 forgets a renewed chain, and drops its CRL with a change of CA key or partition",
         r"L1: .* is refused .*(unable to get certificate CRL|different CRL scope)"
         r"|L2: .* revoked by .*'corporate'\], passes",
         crl_replaced,
     ),
     Failure(
-        "two-crls-under-one-name",
-        "a rotation to a rekeyed CA publishes two CRLs of one name, and ztunnel takes the first",
+        "old-two-crls-under-one-name",
+        "1.1.0 rotates to a rekeyed CA without saying that ztunnel takes the first CRL of a name",
         r"L[15]: .* (publishes|verify): webpki: InvalidCrlSignatureForPublicKey$",
-        ca_was_rekeyed,
+        lambda w, c: w.config["origin"] != "new" and ca_was_rekeyed(w, c),
     ),
     Failure(
-        "anchor-change-cuts-off",
-        "a change to the corporate anchor cuts off chains from the Vault and EJBCA APIs",
+        "old-anchor-change-cuts-off",
+        "in 1.1.0, a change to the corporate anchor cuts off chains from the Vault and EJBCA APIs",
         r"L1: .* is refused .*unknown authority",
         lambda w, c: (
-            c.protocol in ("vault", "ejbca") and (c.anchor, c.root.anchor) == ("own", "corporate")
+            c.protocol in ("vault", "ejbca")
+            and c.root.anchor_set_by
+            and (c.anchor, c.root.anchor) == ("own", "corporate")
         ),
     ),
     Failure(

@@ -1,8 +1,8 @@
 #!/bin/bash
 # docs/how-to/corporate-root.md: two clusters under an RSA-4096 root with an issuing CA
 # in between, from the CSR to mTLS between real Envoys that trust only that root; a
-# renewal; and a revocation by the corporate CA.  The root's key is not used after the
-# first lines.
+# renewal, and one under a rekeyed CA; and a revocation by the corporate CA.  The root's
+# key is not used after the first lines.
 # shellcheck disable=SC2317 # functions that check and wait_for call
 # shellcheck disable=SC2016 # variables of jq
 # shellcheck disable=SC2119 # network_new and peers_need get no option
@@ -21,7 +21,7 @@ network_new
 peers_need
 world_new
 PAGE=$ROOT/docs/how-to/corporate-root.md
-till=$NET.121 cart=$NET.122 bag=$NET.123 # till runs in the primary, the others in the remote
+till=$NET.121 cart=$NET.122 bag=$NET.123 box=$NET.124 # till runs in the primary, the others in the remote
 
 typed_here() { # text
 	TUTORIAL=$PAGE typed "$@"
@@ -30,6 +30,8 @@ typed_here() { # text
 company_new() {
 	corp_new root key=rsa4096 "url=http://$NET.9:8000/root/crl.der" &&
 		corp_new issuing by=root key=rsa3072 pathlen=2 "url=http://$NET.9:8000/issuing/crl.der" &&
+		corp_new rekeyed by=root 'subject=/C=US/O=Example Corp/CN=Example issuing CA' \
+			"url=http://$NET.9:8000/rekeyed/crl.der" &&
 		rm "$T/corp/root/key.pem" || return
 	"${TIED[@]}" python3 -m http.server --bind "$NET.9" --directory "$T/corp" 8000 >"$T/log/company" 2>&1 &
 	wait_for 20 port_open "$NET.9" 8000
@@ -115,6 +117,27 @@ check "it reaches a pod from before the renewal" wait_for 30 ask remote "$bag"
 check "with the renewed certificate" sends bag "$T/renewal.pem"
 check "the older pods still reach each other" wait_for 10 till_asks_cart
 
+# ---- A renewal under a rekeyed CA; connections last two seconds ----
+
+traffic() { # until the file $T/stop is there: a line for each round
+	while [ ! -e "$T/stop" ]; do
+		{ ask remote "$cart" && ask remote "$bag" && till_asks_cart; } >/dev/null && echo ok || echo failed
+		sleep 0.2
+	done
+}
+traffic >"$T/rounds" 2>&1 &
+traffic_pid=$!
+must "the CA signs with its new key" corp_sign rekeyed "$T/renewal.csr" "$T/third.pem" days=800
+must "that is installed" q root renew --chain "$T/third.pem" --chain "$T/corp/rekeyed/cert.pem" \
+	--crl "$T/corp/rekeyed/crl.der" --passphrase-file "$T/passphrase"
+must "a pod starts under the new key" remote_workload remote box "$box"
+must "its sidecar is ready" wait_for 60 pod_ready remote shop/box
+check "it has the new chain" sends box "$T/third.pem"
+check "and reaches a pod under the old key, so that pod has both CRLs" wait_for 30 ask remote "$box"
+sleep 5 # every connection is made again
+touch "$T/stop" && wait "$traffic_pid"
+same "no request between the older pods failed ($(wc -l <"$T/rounds") rounds)" ok "$(sort -u "$T/rounds")"
+
 # ---- A delegated issuer ----
 
 # Istio checks its plugged-in CA in this way.
@@ -136,6 +159,7 @@ must "it is not used" k primary DELETE /api/v1/namespaces/istio-system/secrets/c
 
 must "the security team revokes the first certificate" corp_revoke issuing "$T/mesh-ca.pem"
 must "and the renewed one" corp_revoke issuing "$T/renewal.pem"
+must "and that of the new key" corp_revoke rekeyed "$T/third.pem"
 check "the remote's Envoy refuses the primary's" wait_for 90 finds_revoked bag ask remote "$bag"
 check "the primary's refuses the remote's" wait_for 60 finds_revoked till till_asks_cart
 for c in primary remote; do

@@ -26,6 +26,9 @@ bool ca_rebase_input(
 enum code ca_rebase_check(const struct ca *ca, const struct ca_view *v,
     const struct ca_envelope *env, struct err *e) MUST_CHECK;
 
+/* Supposed commands were decided on that chain value, which r borrows. */
+void ca_replay_rebase(struct ca_replay *r, struct span decided_on);
+
 /* For apply: refuses an envelope whose rebase is not valid. */
 enum code rebase_check(const struct ca *ca, const struct ca_view *v,
     const struct ca_envelope *env, struct ca_result *out,

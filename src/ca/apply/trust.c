@@ -271,7 +271,7 @@ static bool bundle_upstream(const struct ca *ca, const struct ca_view *v,
 		return forbid(out, CA_BAD_FORMAT,
 		    "only the next root can come with a corporate chain");
 	return upstream_check(
-	    ca, next->certs[0], &v->upstream, &next->upstream, out);
+	    ca, v->level, next->certs[0], &v->upstream, &next->upstream, out);
 }
 
 enum code trust_set_bundle(struct ca *ca, const struct ca_view *v,
@@ -298,5 +298,5 @@ enum code trust_set_bundle(struct ca *ca, const struct ca_view *v,
 	if ((rc = put_bundle(ca, &next, e)) != E_OK ||
 	    (rc = upstream_take_crls(ca, &next.upstream, e)) != E_OK)
 		return rc;
-	return upstream_prune_crls(ca, e);
+	return upstream_prune(ca, e);
 }

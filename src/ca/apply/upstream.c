@@ -18,36 +18,26 @@ enum code upstream_put(
 	    ca, CA_T_META, span_str(META_UPSTREAM), row_upstream, u, e);
 }
 
-enum code upstream_crl_put(
-    struct ca *ca, const uint8_t id[SHA256_LEN], struct span der, struct err *e)
+static enum code superseded_del(
+    struct ca *ca, const struct ca_superseded *s, struct err *e)
 {
-	struct ca_upstream_crl row = {.der = der};
+	uint8_t key[8];
+	enum code rc = state_del(
+	    ca, CA_T_SUPERSEDED, number_key(key, s->chain.sequence), e);
 
-	memcpy(row.id, id, SHA256_LEN);
-	return view_put(ca, CA_T_UPSTREAM_CRL, span_of(row.id, SHA256_LEN),
-	    row_upstream_crl, &row, e);
+	view_changed(ca);
+	return rc;
 }
 
-static bool is_above(const struct ca_upstream *u, const uint8_t id[SHA256_LEN])
+/* Only trust entries decide, so this cannot look at the certificates. */
+static bool is_spent(
+    const struct ca *ca, const struct ca_view *v, const struct ca_superseded *s)
 {
-	for (size_t i = 1; i < u->certs_n; i++)
-		if (memcmp(u->ids[i], id, SHA256_LEN) == 0)
-			return true;
-	return false;
+	return ca_view_upstream_like(v, &s->chain) == NULL ||
+	       s->chain.not_after_s < ca->meta.time_ms / 1000;
 }
 
-static bool is_in_use(const struct ca_view *v, const uint8_t id[SHA256_LEN])
-{
-	const struct ca_upstream *all[2];
-	size_t n = ca_view_upstreams(v, all);
-
-	for (size_t i = 0; i < n; i++)
-		if (is_above(all[i], id))
-			return true;
-	return false;
-}
-
-enum code upstream_prune_crls(struct ca *ca, struct err *e)
+enum code upstream_prune(struct ca *ca, struct err *e)
 {
 	const struct ca_view *v;
 	struct ca_view *held;
@@ -56,72 +46,73 @@ enum code upstream_prune_crls(struct ca *ca, struct err *e)
 	if (rc != E_OK)
 		return rc;
 	held = ca_view_ref(ca->view);
-	for (size_t i = 0; rc == E_OK && i < v->upstream_crls_n; i++) {
-		const uint8_t *id = v->upstream_crls[i].id;
-
-		if (is_in_use(v, id))
-			continue;
-		rc = state_del(
-		    ca, CA_T_UPSTREAM_CRL, span_of(id, SHA256_LEN), e);
-		view_changed(ca);
-	}
+	for (size_t i = 0; rc == E_OK && i < v->superseded_n; i++)
+		if (is_spent(ca, v, &v->superseded[i]))
+			rc = superseded_del(ca, &v->superseded[i], e);
 	ca_view_unref(held);
-	return rc;
+	return rc == E_OK ? upstream_prune_crls(ca, e) : rc;
 }
 
-/* ---- CRLs that come with a chain ---- */
-
-static bool read_crl(const struct ca *ca, const struct ca_upstream *u, size_t i,
-    struct span der, struct ca_crl_facts *f, struct err *why)
+/* Remembers the root's chain and anchor, unless next differs only in URLs. */
+static enum code supersede(struct ca *ca, const struct ca_view *v,
+    const struct ca_upstream *next, struct err *e)
 {
-	return ca->crypto.upstream_crl(
-	    der, u->certs[i + 1], u->certs[i], f, why);
-}
-
-static enum code take_crl(
-    struct ca *ca, const struct ca_upstream *u, size_t i, struct err *e)
-{
-	struct ca_upstream_crl row;
-	struct ca_crl_facts had, next;
-	struct err why = {0};
-	enum code rc = state_get_row(ca, CA_T_UPSTREAM_CRL,
-	    span_of(u->ids[i + 1], SHA256_LEN), row_upstream_crl, &row, e);
-
-	if (rc != E_OK && rc != E_NOTFOUND)
-		return rc;
-	if (rc == E_OK && read_crl(ca, u, i, row.der, &had, &why) &&
-	    read_crl(ca, u, i, u->crls[i], &next, &why) &&
-	    ca_crl_replaces(&next, &had, &why) != E_OK)
-		return E_OK;
-	return upstream_crl_put(ca, u->ids[i + 1], u->crls[i], e);
-}
-
-enum code upstream_take_crls(
-    struct ca *ca, const struct ca_upstream *u, struct err *e)
-{
+	struct ca_superseded s = {.chain = v->upstream,
+	    .changed_ms = ca->meta.time_ms,
+	    .settled_ms = ca->meta.time_ms + v->policy.issuer_settle_ms};
+	bool same =
+	    s.chain.certs_n == next->certs_n && s.chain.anchor == next->anchor;
+	uint8_t key[8];
 	enum code rc = E_OK;
 
-	for (size_t i = 0; rc == E_OK && i + 1 < u->certs_n; i++)
-		if (u->crls[i].len > 0)
-			rc = take_crl(ca, u, i, e);
-	return rc;
+	for (size_t i = 0; same && i < next->certs_n; i++)
+		same = span_eq(s.chain.certs[i], next->certs[i]);
+	if (same || s.chain.certs_n == 0 || v->level < CA_LEVEL_1_2)
+		return E_OK;
+	/* Not ca_renewed_ms: a replay of trust knows of no merge. */
+	s.renewed_ms = s.settled_ms + v->policy.ttl_max_s * 1000;
+	if (s.renewed_ms < v->policy.longer_until_ms)
+		s.renewed_ms = v->policy.longer_until_ms;
+	if (v->superseded_n == CA_SUPERSEDED_MAX)
+		rc = superseded_del(ca, &v->superseded[0], e);
+	return rc == E_OK ? view_put(ca, CA_T_SUPERSEDED,
+				number_key(key, s.chain.sequence),
+				row_superseded, &s, e)
+			  : rc;
+}
+
+/* ---- A new chain ---- */
+
+/* May the entry leave out the CRL that covers u->certs[i]? */
+static bool can_spare_crl(uint32_t level, const struct ca_upstream *had,
+    const struct ca_upstream *u, size_t i)
+{
+	if (level >= CA_LEVEL_1_2 &&
+	    (!ca_upstream_anchors(u) || !ca_upstream_anchors(had)))
+		return !ca_upstream_anchors(u);
+	for (size_t k = 1; k < had->certs_n; k++)
+		if (memcmp(had->ids[k], u->ids[i + 1], SHA256_LEN) == 0)
+			return true;
+	return false;
 }
 
 /* Its dates are the command line's to check: an order may wait for signatures,
  * and nodes fetch a newer CRL as soon as they have the chain. */
-static bool check_crl(const struct ca *ca, const struct ca_upstream *had,
-    const struct ca_upstream *u, size_t i, struct ca_result *out)
+static bool check_crl(const struct ca *ca, uint32_t level,
+    const struct ca_upstream *had, const struct ca_upstream *u, size_t i,
+    struct ca_result *out)
 {
 	struct ca_crl_facts f;
 	struct err why = {0};
 
 	if (u->crls[i].len == 0)
-		return is_above(had, u->ids[i + 1]) ||
+		return can_spare_crl(level, had, u, i) ||
 		       forbid(out, CA_BAD_FORMAT,
 			   "the CRL that covers certificate %zu of the chain "
 			   "is missing; give it with --crl",
 			   i + 1);
-	if (!read_crl(ca, u, i, u->crls[i], &f, &why))
+	if (!ca->crypto.upstream_crl(
+		u->crls[i], u->certs[i + 1], u->certs[i], &f, &why))
 		return forbid(out, CA_BAD_FORMAT,
 		    "the CRL for certificate %zu of the chain: %.140s", i + 1,
 		    why.text);
@@ -132,7 +123,7 @@ static bool check_crl(const struct ca *ca, const struct ca_upstream *had,
 		   i + 1);
 }
 
-bool upstream_check(const struct ca *ca, struct span root,
+bool upstream_check(const struct ca *ca, uint32_t level, struct span root,
     const struct ca_upstream *had, struct ca_upstream *u, struct ca_result *out)
 {
 	struct err why = {0};
@@ -149,7 +140,7 @@ bool upstream_check(const struct ca *ca, struct span root,
 		    "a certificate of the corporate chain has expired; ask the "
 		    "corporate CA for a new one");
 	for (size_t i = 0; i + 1 < u->certs_n; i++)
-		if (!check_crl(ca, had, u, i, out))
+		if (!check_crl(ca, level, had, u, i, out))
 			return false;
 	return true;
 }
@@ -163,7 +154,8 @@ enum code upstream_genesis(struct ca *ca, const struct ca_genesis *g,
 	struct ca_upstream u = g->upstream;
 	enum code rc;
 
-	if (u.certs_n == 0 || !upstream_check(ca, g->root_cert, &none, &u, out))
+	if (u.certs_n == 0 ||
+	    !upstream_check(ca, g->level.level, g->root_cert, &none, &u, out))
 		return E_OK;
 	rc = upstream_put(ca, &u, e);
 	return rc == E_OK ? upstream_take_crls(ca, &u, e) : rc;
@@ -276,7 +268,7 @@ enum code upstream_set(struct ca *ca, const struct ca_view *v,
 	struct ca_upstream u = c->u.set_upstream.to;
 	enum code rc;
 
-	if (!upstream_check(ca, v->root_cert, had, &u, out))
+	if (!upstream_check(ca, v->level, v->root_cert, had, &u, out))
 		return E_OK;
 	rc = check_signed(ca, v, c, out, e);
 	if (rc != E_OK || refused(out) ||
@@ -286,8 +278,9 @@ enum code upstream_set(struct ca *ca, const struct ca_view *v,
 			   ? had->changed_ms
 			   : ca->meta.time_ms;
 	u.sequence = had->sequence + 1;
-	if ((rc = upstream_put(ca, &u, e)) != E_OK ||
+	if ((rc = supersede(ca, v, &u, e)) != E_OK ||
+	    (rc = upstream_put(ca, &u, e)) != E_OK ||
 	    (rc = upstream_take_crls(ca, &u, e)) != E_OK)
 		return rc;
-	return upstream_prune_crls(ca, e);
+	return upstream_prune(ca, e);
 }

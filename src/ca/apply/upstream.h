@@ -9,7 +9,7 @@
 
 /* Checks the upstream that an entry brings for that root, and fills in what
  * apply assigns.  had: the root's upstream so far.  False: out says why. */
-bool upstream_check(const struct ca *ca, struct span root,
+bool upstream_check(const struct ca *ca, uint32_t level, struct span root,
     const struct ca_upstream *had, struct ca_upstream *u,
     struct ca_result *out);
 /* Stores the CRLs that came with a checked upstream, unless newer ones are
@@ -19,10 +19,10 @@ enum code upstream_take_crls(
 /* Makes it the upstream of the current root. */
 enum code upstream_put(
     struct ca *ca, const struct ca_upstream *u, struct err *e) MUST_CHECK;
-/* Replaces the CRL of the CA with that id, without any check. */
-enum code upstream_crl_put(struct ca *ca, const uint8_t id[SHA256_LEN],
-    struct span der, struct err *e) MUST_CHECK;
-/* Deletes the CRLs of CAs that are above no root any more. */
+/* Deletes the superseded chains that have expired or whose root is gone, and
+ * then does what upstream_prune_crls does.  Only for trust entries. */
+enum code upstream_prune(struct ca *ca, struct err *e) MUST_CHECK;
+/* Deletes the CRLs that are the newest for no certificate of any chain. */
 enum code upstream_prune_crls(struct ca *ca, struct err *e) MUST_CHECK;
 /* Appends what the root key's signature covers of an upstream. */
 bool upstream_add_signed(struct buf *out, const struct ca_upstream *u);

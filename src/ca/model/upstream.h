@@ -30,7 +30,8 @@ struct ca_upstream {
 	 * signs.  Empty: at the distribution points of certs[i]. */
 	struct span urls[CA_UPSTREAM_MAX];
 	/* Only in log entries: those CRLs, DER.  One may be empty if the root
-	 * is already under that CA.  ca_view_upstream_crl has the newest. */
+	 * is already under that CA, or at level 8 if the anchor is own.
+	 * ca_view_upstream_crl has the newest. */
 	struct span crls[CA_UPSTREAM_MAX];
 
 	/* Apply assigns the rest. */
@@ -41,11 +42,34 @@ struct ca_upstream {
 	uint64_t sequence;    /* of such changes */
 };
 
-/* The newest CRL of a corporate CA. */
-struct ca_upstream_crl {
-	uint8_t id[SHA256_LEN]; /* as in struct ca_upstream */
-	struct span der;
+/* Level 8: the chain or the anchor that a root had before a renewal.  Holders
+ * of certificates go on sending that chain, and trusting that anchor. */
+#define CA_SUPERSEDED_MAX 8
+struct ca_superseded {
+	struct ca_upstream chain;
+	uint64_t changed_ms;
+	uint64_t settled_ms; /* proxies have the next chain's CRLs by then */
+	uint64_t renewed_ms; /* and workloads have renewed, with a quorum */
 };
+
+/* The newest CRL of a corporate CA; at level 8, of one of its partitions. */
+#define CA_CRL_AGES 8
+struct ca_upstream_crl {
+	uint8_t id[SHA256_LEN]; /* see ca_crl_id */
+	struct span der;
+	/* Level 8: how old the CRLs before it were when they were replaced,
+	 * newest first; 0: unknown. */
+	uint32_t ages_s[CA_CRL_AGES];
+};
+
+/* Do both certify the same root key under the same subject? */
+static inline bool ca_upstream_same_root(
+    const struct ca_upstream *a, const struct ca_upstream *b)
+{
+	return a->certs_n > 0 && b->certs_n > 0 &&
+	       span_eq(span_of(a->ids[0], SHA256_LEN),
+		   span_of(b->ids[0], SHA256_LEN));
+}
 
 /* Is the corporate root the trust anchor? */
 static inline bool ca_upstream_anchors(const struct ca_upstream *u)

@@ -3,6 +3,35 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "ca/model/levels.h"
+
+void ca_crl_id(uint8_t out[SHA256_LEN], const uint8_t ca[SHA256_LEN],
+    const struct ca_crl_facts *c, uint32_t level)
+{
+	struct sha256 h;
+
+	memcpy(out, ca, SHA256_LEN);
+	if (level < CA_LEVEL_1_2 || c->partition.len == 0)
+		return;
+	sha256_init(&h);
+	sha256_add(&h, ca, SHA256_LEN);
+	sha256_add(&h, c->partition.p, c->partition.len);
+	sha256_end(&h, out);
+}
+
+enum code ca_crl_publishable(const struct ca_crl_facts *c, struct err *e)
+{
+	if (c->delta)
+		return err_set(e, E_UNSUPPORTED,
+		    "the CRL is a delta CRL, which Envoy cannot use: use the "
+		    "CA's base CRL");
+	if (c->size <= CA_UPSTREAM_CRL_MAX)
+		return E_OK;
+	return err_set(e, E_UNSUPPORTED,
+	    "the CRL has %zu bytes, and the limit is %u: ask for a CRL of CA "
+	    "certificates only (ARL) or a partitioned one, or use --anchor own",
+	    c->size, CA_UPSTREAM_CRL_MAX);
+}
 
 enum code ca_crl_in_force(
     const struct ca_crl_facts *c, uint64_t now_s, struct err *e)

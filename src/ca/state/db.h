@@ -53,6 +53,7 @@ enum ca_table_class {
 	X(IMPORTED, 42, DERIVED, "tag, hash, position -> finds an item")       \
 	X(LATE, 30, SMALL, "u8 + 33 bytes -> what covers late certificates")   \
 	X(UPSTREAM_CRL, 31, SMALL, "id of a corporate CA -> its newest CRL")   \
+	X(SUPERSEDED, 36, SMALL, "sequence BE -> an earlier corporate chain")  \
 	X(LOGOUT, 32, SMALL, "expiry BE + hash of a Vault token -> nothing")   \
 	X(FLAGGED, 43, SMALL, "raft index -> an action to be acknowledged")    \
 	X(SHARE, 35, SMALL, "issuer key id + to BE + from BE -> its sealed key")

@@ -288,12 +288,30 @@ void row_upstream(struct row *r, void *row)
 	u64(r, &u->sequence);
 }
 
+void row_superseded(struct row *r, void *row)
+{
+	struct ca_superseded *s = row;
+
+	row_upstream(r, &s->chain);
+	u64(r, &s->changed_ms);
+	u64(r, &s->settled_ms);
+	u64(r, &s->renewed_ms);
+}
+
+/* The ages follow a zero byte, with which no CRL begins. */
 void row_upstream_crl(struct row *r, void *row)
 {
 	struct ca_upstream_crl *c = row;
+	uint8_t zero = 0;
 
 	r->kind = "corporate CRL";
 	bytes(r, c->id, SHA256_LEN);
+	if (r->out != NULL ? c->ages_s[0] != 0
+			   : r->in.left > 0 && r->in.p[0] == 0) {
+		bytes(r, &zero, 1);
+		for (size_t i = 0; i < CA_CRL_AGES; i++)
+			u32(r, &c->ages_s[i]);
+	}
 	if (r->out != NULL)
 		buf_add_span(r->out, c->der);
 	else

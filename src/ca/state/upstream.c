@@ -1,6 +1,4 @@
 /* upstream.c -- What a view says about the corporate CAs above its roots. */
-#include <string.h>
-
 #include "ca/internal.h"
 
 size_t ca_view_upstreams(
@@ -16,13 +14,24 @@ size_t ca_view_upstreams(
 	return n;
 }
 
+const struct ca_upstream *ca_view_upstream_like(
+    const struct ca_view *v, const struct ca_upstream *u)
+{
+	const struct ca_upstream *all[2];
+	size_t n = ca_view_upstreams(v, all);
+
+	for (size_t i = 0; i < n; i++)
+		if (ca_upstream_same_root(all[i], u))
+			return all[i];
+	return NULL;
+}
+
 struct span ca_view_upstream_crl(
     const struct ca_view *v, const struct ca_upstream *u, size_t i)
 {
-	for (size_t k = 0; i + 1 < u->certs_n && k < v->upstream_crls_n; k++)
-		if (memcmp(v->upstream_crls[k].id, u->ids[i + 1], SHA256_LEN) ==
-		    0)
-			return v->upstream_crls[k].der;
+	for (size_t k = 0; k < v->links_n; k++)
+		if (span_eq(v->links[k].cert, u->certs[i]))
+			return v->links[k].crl;
 	return SPAN_EMPTY;
 }
 

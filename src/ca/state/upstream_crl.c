@@ -3,23 +3,59 @@
 #include <stdio.h>
 #include <string.h>
 
-static void add_link(struct ca_view *v, const struct ca_crypto *c,
-    const struct ca_upstream *u, size_t i)
+static bool same_id(const uint8_t a[SHA256_LEN], const uint8_t b[SHA256_LEN])
 {
-	struct ca_crl_link *l = &v->links[v->links_n++];
+	return memcmp(a, b, SHA256_LEN) == 0;
+}
 
-	*l = (struct ca_crl_link){.current = u == &v->upstream,
-	    .anchors = ca_upstream_anchors(u),
-	    .depth = i,
-	    .cert = u->certs[i],
-	    .ca_cert = u->certs[i + 1],
-	    .url = u->urls[i],
-	    .crl = ca_view_upstream_crl(v, u, i)};
-	memcpy(l->id, u->ids[i + 1], SHA256_LEN);
-	for (const struct ca_crl_link *o = v->links; o < l; o++)
-		l->repeats |= memcmp(o->id, l->id, SHA256_LEN) == 0;
-	if (!c->upstream_crl_facts(l->crl, l->ca_cert, l->cert, &l->facts))
-		l->facts = (struct ca_crl_facts){0};
+/* ---- The CRL of each certificate ---- */
+
+/* The newest that covers it.  A row under the CA's own id may be a partition
+ * from level 7, and counts without facts if nothing covers the certificate. */
+static void find_crl(
+    const struct ca_view *v, const struct ca_crypto *c, struct ca_crl_link *l)
+{
+	for (size_t i = 0; i < v->upstream_crls_n; i++) {
+		const struct ca_upstream_crl *row = &v->upstream_crls[i];
+		struct ca_crl_facts f;
+		uint8_t id[SHA256_LEN];
+
+		if (!c->upstream_crl_facts(row->der, l->ca_cert, l->cert, &f))
+			f = (struct ca_crl_facts){0};
+		ca_crl_id(id, l->id, &f, v->level);
+		if ((!same_id(row->id, l->id) && !same_id(row->id, id)) ||
+		    (l->row != NULL &&
+			ca_crl_replaces(&f, &l->facts, NULL) != E_OK))
+			continue;
+		l->row = row;
+		l->crl = row->der;
+		l->facts = f;
+	}
+}
+
+static void add_links(struct ca_view *v, const struct ca_crypto *c,
+    const struct ca_upstream *u, const struct ca_superseded *superseded)
+{
+	const struct ca_upstream *present =
+	    superseded != NULL ? ca_view_upstream_like(v, u) : u;
+
+	for (size_t i = 0; present != NULL && i + 1 < u->certs_n; i++) {
+		struct ca_crl_link *l = &v->links[v->links_n++];
+
+		*l = (struct ca_crl_link){.chain = u,
+		    .superseded = superseded,
+		    .current = u == &v->upstream,
+		    .anchors =
+			ca_upstream_anchors(u) || ca_upstream_anchors(present),
+		    .depth = i,
+		    .cert = u->certs[i],
+		    .ca_cert = u->certs[i + 1],
+		    .url = u->urls[i]};
+		memcpy(l->id, u->ids[i + 1], SHA256_LEN);
+		find_crl(v, c, l);
+		for (const struct ca_crl_link *o = v->links; o < l; o++)
+			l->repeats |= same_id(o->id, l->id) && o->row == l->row;
+	}
 }
 
 void ca_view_link_crls(struct ca_view *v, const struct ca_crypto *c)
@@ -29,16 +65,19 @@ void ca_view_link_crls(struct ca_view *v, const struct ca_crypto *c)
 
 	v->links_n = 0;
 	for (size_t k = 0; k < n; k++)
-		for (size_t i = 0; i + 1 < all[k]->certs_n; i++)
-			add_link(v, c, all[k], i);
+		add_links(v, c, all[k], NULL);
+	for (size_t k = v->superseded_n; k-- > 0;)
+		add_links(v, c, &v->superseded[k].chain, &v->superseded[k]);
 }
+
+/* ---- A new CRL ---- */
 
 /* Does a mesh check its peers against that CA's CRL? */
 static bool envoy_reads(const struct ca_view *v, const uint8_t id[SHA256_LEN])
 {
 	for (size_t i = 0; i < v->links_n; i++)
-		if (v->links[i].anchors &&
-		    memcmp(v->links[i].id, id, SHA256_LEN) == 0)
+		if (v->links[i].anchors && v->links[i].superseded == NULL &&
+		    same_id(v->links[i].id, id))
 			return true;
 	return false;
 }
@@ -57,30 +96,65 @@ static enum code judge_against(const struct ca_view *v, struct span der,
 		   : rc;
 }
 
+/* Level 8.  It may cover later certificates of the same CA too, and must not
+ * lift the revocation of one by a lower number. */
+static enum code judge_later(const struct ca_view *v, const struct ca_crypto *c,
+    struct span der, const struct ca_crl_link *first, struct err *e)
+{
+	struct ca_crl_facts f;
+	enum code rc = E_OK;
+
+	for (const struct ca_crl_link *l = first + 1;
+	     rc == E_OK && l < v->links + v->links_n; l++)
+		if (same_id(l->id, first->id) && l->facts.revoked &&
+		    c->upstream_crl_facts(der, l->ca_cert, l->cert, &f) &&
+		    !f.revoked)
+			rc = ca_crl_replaces(&f, &l->facts, e);
+	return rc;
+}
+
 enum code ca_crl_judge(const struct ca_view *v, const struct ca_crypto *c,
     struct span der, struct ca_crl_verdict *out, struct err *e)
 {
-	if (v->links_n == 0)
-		return err_set(e, E_NOTFOUND,
-		    "this trust domain is not under a corporate CA");
-	err_set(e, E_NOTFOUND,
-	    "the CRL was not issued by a corporate CA above this trust domain");
+	bool partitions = v->level >= CA_LEVEL_1_2;
+	enum code rc = err_set(e, E_NOTFOUND, "%s",
+	    v->links_n == 0 ? "this trust domain is not under a corporate CA"
+			    : "the CRL was not issued by a corporate CA above "
+			      "this trust domain");
+
 	for (size_t i = 0; i < v->links_n; i++) {
 		const struct ca_crl_link *l = out->link = &v->links[i];
 		struct err why = {0};
 
-		if (l->repeats)
+		if (!partitions && (l->repeats || rc != E_NOTFOUND))
 			continue;
 		if (c->upstream_crl(
-			der, l->ca_cert, l->cert, &out->facts, &why))
-			return judge_against(v, der, out, e);
-		if (why.code != E_NOTFOUND)
-			return err_set(e, why.code, "%s", why.text);
-		if (out->facts.same_name)
-			err_set(e, E_NOTFOUND, "%s", why.text);
+			der, l->ca_cert, l->cert, &out->facts, &why)) {
+			rc = judge_against(v, der, out, e);
+			return rc == E_OK && partitions
+				   ? judge_later(v, c, der, l, e)
+				   : rc;
+		}
+		if (rc == E_NOTFOUND &&
+		    (why.code != E_NOTFOUND || out->facts.same_name))
+			rc = err_set(e, why.code, "%s", why.text);
 	}
-	return E_NOTFOUND;
+	return rc;
 }
+
+struct ca_upstream_crl ca_crl_row(
+    const struct ca_view *v, const struct ca_crl_verdict *got, struct span der)
+{
+	struct ca_upstream_crl row = {0};
+
+	if (got->link->row != NULL)
+		row = *got->link->row;
+	ca_crl_id(row.id, got->link->id, &got->facts, v->level);
+	row.der = der;
+	return row;
+}
+
+/* ---- Revocation ---- */
 
 bool ca_issuer_cut_off(
     const struct ca_view *v, const struct ca_issuer *is, char *why, size_t size)
@@ -88,7 +162,7 @@ bool ca_issuer_cut_off(
 	for (size_t i = 0; i < v->links_n; i++) {
 		const struct ca_crl_link *l = &v->links[i];
 
-		if (!l->facts.revoked || !l->anchors ||
+		if (!l->facts.revoked || !l->anchors || l->superseded != NULL ||
 		    l->current == is->under_last)
 			continue;
 		snprintf(why, size,

@@ -4,11 +4,12 @@
 
 #include "ca/ca.h"
 
-/* Fills v->links from its upstreams and their CRLs. */
+/* Fills v->links from its upstreams, then its superseded chains, newest first.
+ */
 void ca_view_link_crls(struct ca_view *v, const struct ca_crypto *c);
 
 struct ca_crl_verdict {
-	const struct ca_crl_link *link; /* the first whose CA signed the CRL */
+	const struct ca_crl_link *link; /* the first that the CRL covers */
 	struct ca_crl_facts facts;
 };
 /* May der replace a CRL of the view?  No time is checked: see ca_crl_in_force.
@@ -16,6 +17,9 @@ struct ca_crl_verdict {
  * *out is filled.  Other errors: E_NOTFOUND, E_INVAL, E_UNSUPPORTED. */
 enum code ca_crl_judge(const struct ca_view *v, const struct ca_crypto *c,
     struct span der, struct ca_crl_verdict *out, struct err *e) MUST_CHECK;
+/* The row for a CRL that was accepted, with the ages of the one before. */
+struct ca_upstream_crl ca_crl_row(
+    const struct ca_view *v, const struct ca_crl_verdict *got, struct span der);
 
 /* Has a corporate CA revoked the chain of that issuer, while the corporate root
  * is the trust anchor?  Then only nodes' own certificates are issued, so that

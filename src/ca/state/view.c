@@ -55,6 +55,7 @@ void ca_view_unref(struct ca_view *v)
 	free(v->shares);
 	free(v->flagged);
 	free(v->upstream_crls);
+	free(v->superseded);
 	free(b);
 }
 
@@ -164,6 +165,7 @@ static enum code fill(const struct ca *ca, struct view_box *b, struct err *e)
 	    LOADER(CA_T_SHARE, shares, row_share),
 	    LOADER(CA_T_FLAGGED, flagged, row_flagged),
 	    LOADER(CA_T_UPSTREAM_CRL, upstream_crls, row_upstream_crl),
+	    LOADER(CA_T_SUPERSEDED, superseded, row_superseded),
 	};
 	uint8_t chain[META_CHAIN_LEN];
 	struct err why = {0};
@@ -193,6 +195,8 @@ static enum code fill(const struct ca *ca, struct view_box *b, struct err *e)
 		if ((rc = each_row(ca->db, loaders[i].table, SPAN_EMPTY,
 			 load_row, &loaders[i], e)) != E_OK)
 			return rc;
+	if (v->superseded_n > CA_SUPERSEDED_MAX)
+		return err_set(e, E_CORRUPT, "too many superseded chains");
 	mark_under_last(ca, v);
 	ca_view_link_crls(v, &ca->crypto);
 	return E_OK;

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "ca/apply/rebase.h"
 #include "ca/internal.h"
 #include "ca/state/long_lived.h"
 #include "ca/state/mem.h"
@@ -175,6 +176,11 @@ void ca_replay_advance(struct ca_replay *r, uint64_t time_ms)
 		r->ca->meta.time_ms = time_ms;
 }
 
+void ca_replay_rebase(struct ca_replay *r, struct span decided_on)
+{
+	r->ca->decided_on = decided_on;
+}
+
 enum code ca_replay_judge(struct ca_replay *r, uint64_t index, struct span row,
     struct ca_verdict *out, struct err *e)
 {
@@ -221,6 +227,7 @@ static bool is_trust(enum ca_table t, struct span key)
 	case CA_T_OPERATOR:
 	case CA_T_POLICY:
 	case CA_T_BUNDLE:
+	case CA_T_SUPERSEDED:
 	case CA_T_PROFILE: return true;
 	default: return false;
 	}

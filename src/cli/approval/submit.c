@@ -11,6 +11,7 @@
 #include "cli/session/address.h"
 #include "cli/session/deliver.h"
 #include "cli/session/left.h"
+#include "cli/session/precheck.h"
 #include "cli/session/shun.h"
 #include "cli/term/output.h"
 #include "json/json.h"
@@ -203,7 +204,10 @@ static enum code dispatch(
 					 : "recover --alone");
 	if ((rc = revoke_deny_usage(a, block_of(s, r), e)) != E_OK)
 		return rc;
-	if (!r->logged && (rc = left_after(s, r->v, &p->env, e)) != E_OK)
+	if (!r->logged &&
+	    ((rc = left_after(s, r->v, &p->env, e)) != E_OK ||
+		(rc = precheck(s, p->env.commands, p->env.commands_n,
+		     p->env.chain, e)) != E_OK))
 		return rc;
 	/* A node without a quorum may not know a signer whom the others count.
 	 */

@@ -98,7 +98,10 @@ static void print_row(FILE *f, const json_t *row)
 	output_text(f, output_string(row, "ca"));
 	fputs(", valid until ", f);
 	output_text(f, output_string(row, "next_update"));
-	fputs(is_held(row)                 ? ", is not in the log yet.\n"
+	fputs(is_held(row) ? ", is not in the log yet.\n"
+	      : strcmp(outcome, "read") == 0
+		  ? ", was checked for a revocation. Proxies get no delta CRL, "
+		    "and none above the size limit.\n"
 	      : strcmp(outcome, "ok") == 0 ? ", is in the log.\n"
 					   : ", was in the log already.\n",
 	    f);
@@ -149,7 +152,8 @@ enum code crl_upload_run(struct cli_args *a, struct err *e)
 	enum code rc = u.rows != NULL ? E_OK : err_nomem(e);
 
 	for (int i = 0; rc == E_OK && i < a->operands_n; i++)
-		rc = certfile_read(&files, a->operands[i], CERTFILE_SMALL, e);
+		rc = certfile_read(
+		    &files, a->operands[i], CA_UPSTREAM_CRL_FILE_MAX, e);
 	if (rc == E_OK)
 		rc = certfile_need(&files, CERTFILE_CRL, e);
 	if (rc == E_OK)

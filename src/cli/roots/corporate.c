@@ -5,6 +5,8 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "cli/roots/corporate_crls.h"
+#include "cli/session/precheck.h"
 #include "cli/term/output.h"
 #include "json/json.h"
 #include "pki/dn.h"
@@ -125,8 +127,10 @@ static enum code read_all(struct corporate *c, const struct cli_args *a,
 
 	for (size_t i = 0; (path = cli_nth(a, option, i)) != NULL; i++) {
 		size_t had = certfile_count(&c->files, kind);
-		enum code rc =
-		    certfile_read(&c->files, path, CERTFILE_SMALL, e);
+		enum code rc = certfile_read(&c->files, path,
+		    kind == CERTFILE_CRL ? CA_UPSTREAM_CRL_FILE_MAX
+					 : CERTFILE_SMALL,
+		    e);
 
 		if (rc != E_OK)
 			return rc;
@@ -170,29 +174,12 @@ enum code corporate_read(
 static bool is_crl_above(struct span crl, const struct ca_upstream *u)
 {
 	struct ca_crl_facts f;
-	struct err why = {0};
 
 	for (size_t i = 1; i < u->certs_n; i++)
 		if (pki_upstream_crl_read(
-			crl, u->certs[i], u->certs[i - 1], &f, &why) == E_OK)
+			crl, u->certs[i], u->certs[i - 1], &f, NULL) == E_OK)
 			return true;
 	return false;
-}
-
-/* A replay of trust has only the CRLs that came with commands. */
-static enum code fetch_crls(
-    struct corporate *c, struct session *s, struct err *e)
-{
-	const struct client_request r = {
-	    .method = "GET", .path = "/v1/crl?format=pem"};
-	struct client_answer answer;
-	enum code rc = client_call(s->client, &r, &answer, e);
-
-	if (rc == E_OK)
-		rc = certfile_parse(&c->published, "the node's CRLs",
-		    buf_span(&answer.body), e);
-	client_answer_free(&answer);
-	return rc;
 }
 
 enum code corporate_recall(struct corporate *c, struct session *s,
@@ -200,7 +187,8 @@ enum code corporate_recall(struct corporate *c, struct session *s,
 {
 	struct chain_offer *o = &c->offer;
 	size_t given = o->certs_n;
-	enum code rc = u->certs_n > 0 ? fetch_crls(c, s, e) : E_OK;
+	enum code rc =
+	    u->certs_n > 0 ? precheck_fetch_crls(s, &c->published, e) : E_OK;
 
 	for (size_t i = ours ? 0 : 1; rc == E_OK && i < u->certs_n; i++)
 		rc = add(o->certs, &o->certs_n, u->certs[i], "certificates", e);
@@ -241,7 +229,13 @@ static void warn_chain(const struct corporate *c, struct buf *warnings)
 	char when[32];
 
 	for (size_t i = 0; i + 1 < u->certs_n; i++)
-		if (!is_fetched(u, i))
+		if (!is_fetched(u, i) && u->crls[i].len == 0)
+			buf_printf(warnings,
+			    "nodes have no CRL of \"%s\" and cannot fetch one, "
+			    "so they will not notice a revocation; --crl-url "
+			    "changes that\n",
+			    subject_text(&name, u->certs[i + 1]));
+		else if (!is_fetched(u, i))
 			buf_printf(warnings,
 			    "nodes cannot fetch the CRL of \"%s\": there is no "
 			    "HTTP distribution point. Set --crl-url, or run "
@@ -362,6 +356,7 @@ enum code corporate_check(struct corporate *c, const struct cli_args *a,
 	const struct ca_upstream *before =
 	    f->before != NULL ? f->before : &none;
 	const char *anchor = cli_value(a, "--anchor");
+	uint32_t level = f->view != NULL ? f->view->level : ca_level_max();
 	struct buf warnings = {0}, of_names = {0};
 	enum code rc;
 
@@ -370,6 +365,9 @@ enum code corporate_check(struct corporate *c, const struct cli_args *a,
 	c->offer.anchored = anchor != NULL ? strcmp(anchor, "own") != 0
 					   : before->certs_n == 0 ||
 						 ca_upstream_anchors(before);
+	if ((rc = cli_level(a, &level, e)) != E_OK)
+		return rc;
+	c->offer.crls_optional = level >= CA_LEVEL_1_2;
 	rc = chain_check(&c->offer, &c->path, &warnings, e);
 	if (rc == E_OK && c->path.n == 1)
 		rc = refuse_self_signed(a, e);
@@ -384,6 +382,7 @@ enum code corporate_check(struct corporate *c, const struct cli_args *a,
 		rc = check_names(c, f, &of_names, e);
 	if (rc == E_OK && !f->quiet) {
 		warn_chain(c, &warnings);
+		corporate_crls_warn(c, before, &warnings);
 		print_warnings(a->err, buf_span(&warnings));
 		fprintf(a->err, "%.*s", SPAN_ARG(buf_span(&of_names)));
 	}

@@ -16,7 +16,8 @@
 		"PKCS #7; may be repeated",                                    \
 		CLI_LIST},                                                     \
 	    {"--crl", "FILE...",                                               \
-		"the current CRL of each CA above; may be repeated",           \
+		"the current CRL of each CA above, optional with --anchor "    \
+		"own; may be repeated",                                        \
 		CLI_LIST},                                                     \
 	    {"--anchor", "corporate|own",                                      \
 		"the root that workloads trust (at first: corporate)",         \

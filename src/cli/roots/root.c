@@ -57,7 +57,11 @@ const struct cli_command cli_root[] = {
 		"there "
 		"is none, and cross-signs quorate's root",
 		CLI_TARGET},
-	    CA_KEY_PASSWORD_OPTION, ROOT_KEY_OPTIONS, {0}},
+	    CA_KEY_PASSWORD_OPTION, ROOT_KEY_OPTIONS,
+	    {"--force", NULL,
+		"import it although proxies would then reject a chain",
+		CLI_PLAIN},
+	    {0}},
 	.page = "docs/how-to/migrate-from-istiod.md",
 	.examples = {{"Trust istiod's CA while its mesh migrates to quorate",
 			 "--kube-context primary"},

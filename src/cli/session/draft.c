@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "cli/session/order.h"
+#include "cli/session/precheck.h"
 #include "cli/session/servers_expected.h"
 #include "wire/wire.h"
 
@@ -167,6 +168,9 @@ enum code draft_write(struct session *s, struct err *e)
 	if (s->draft == NULL)
 		return E_OK;
 	rc = ca_replay_view(s->trust, &v, e);
+	if (rc == E_OK)
+		rc = precheck(s, s->draft->trust.commands, s->draft->trust.n,
+		    SPAN_EMPTY, e);
 	if (rc == E_OK)
 		rc = sign_part(s, v, &s->draft->trust, &trust, &wanted, e);
 	if (rc == E_OK)

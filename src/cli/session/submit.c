@@ -7,6 +7,7 @@
 #include "cli/session/deliver.h"
 #include "cli/session/draft.h"
 #include "cli/session/order.h"
+#include "cli/session/precheck.h"
 #include "cli/session/session.h"
 #include "cli/session/successors.h"
 #include "cli/term/output.h"
@@ -133,6 +134,8 @@ static enum code send_own(struct session *s, const struct ca_view *v,
 	if (rc == E_OK && v != NULL)
 		rc =
 		    session_check_level(v, commands, n, buf_span(&envelope), e);
+	if (rc == E_OK && v != NULL)
+		rc = precheck(s, commands, n, SPAN_EMPTY, e);
 	if (rc == E_OK)
 		rc = send_signed(s, buf_span(&envelope), look, index, e);
 	buf_free(&envelope);

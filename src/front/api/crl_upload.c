@@ -67,8 +67,13 @@ static enum code offer_corporate(
 		return e->code = E_INVAL;
 	if (rc != E_OK && rc != E_EXISTS)
 		return rc;
-	if (!await_logged(ops, der))
-		outcome = "held";
+	if (ca_crl_publishable(&facts, e) == E_OK)
+		outcome = await_logged(ops, der) ? outcome : "held";
+	else if (facts.delta || facts.revoked ||
+		 !ca_upstream_anchors(&x->view->upstream))
+		outcome = "read";
+	else
+		return e->code = E_INVAL;
 	return answer(x, der, outcome, &facts, e);
 }
 

@@ -107,6 +107,7 @@ static json_t *member_json(const struct front_member *m, uint64_t uptime_s)
 	json_set(o, "heard_ms_ago", heard_json(m, uptime_s));
 	json_set(o, "issuing", json_boolean(m->issuing));
 	json_set(o, "doors_only", json_boolean(m->doors_only));
+	json_set(o, "ambient", json_boolean(m->ambient));
 	json_set(o, "issued", json_u64(m->issued));
 	json_set(o, "refused", json_u64(m->refused));
 	json_set(o, "published", json_published(m->published));

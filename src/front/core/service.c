@@ -393,9 +393,10 @@ static enum code admit(
 static enum code check_body(
     struct exchange *x, const struct http1_request *r, struct err *e)
 {
-	size_t max = x->route->method == HTTP1_GET ? 0
-		     : x->route->roles != 0        ? LIMIT_HTTP_BODY
-						   : LIMIT_JOIN_BODY;
+	size_t max = x->route->method == HTTP1_GET        ? 0
+		     : (x->route->flags & ROUTE_CRL) != 0 ? LIMIT_CRL_BODY
+		     : x->route->roles != 0               ? LIMIT_HTTP_BODY
+							  : LIMIT_JOIN_BODY;
 
 	x->http.body_max = max;
 	if (r->body_len <= max)

@@ -29,6 +29,7 @@ enum route_flags {
 	ROUTE_ORDER = 32, /* an operator's act: there is an audit event */
 	ROUTE_BULK = 64,  /* with ROUTE_BLOCKS: on a worker of its own */
 	ROUTE_PUT = 128,  /* PUT does what POST does */
+	ROUTE_CRL = 256,  /* the body may have LIMIT_CRL_BODY */
 };
 
 #define NO_STATE "this node has no replicated state yet; see /readyz"

@@ -9,6 +9,7 @@
 #include <openssl/x509.h>
 
 #include "base/text.h"
+#include "ca/query/chains.h"
 #include "json/json.h"
 #include "pki/chain.h"
 #include "pki/crl_overlay.h"
@@ -249,8 +250,11 @@ static enum code add_crl(const struct ca *ca, const struct ca_view *v,
 
 /* done: one that out has already, or NULL. */
 static enum code add_crls(const struct ca *ca, const struct ca_view *v,
-    const struct ca_crl *done, struct buf *out, struct err *e)
+    const struct ca_crl *done, enum ca_audience who, struct buf *out,
+    struct err *e)
 {
+	struct span corporate[CA_CRL_LINKS_MAX];
+	size_t n = ca_corporate_crls(v, ca_time_ms(ca) / 1000, who, corporate);
 	const struct ca_bundle *more = ca_view_bundle(v, v->trust_domain);
 	enum code rc = pki_pem_add(out, "X509 CRL", v->root_crl, e);
 
@@ -262,15 +266,15 @@ static enum code add_crls(const struct ca *ca, const struct ca_view *v,
 	for (size_t i = 0; rc == E_OK && more != NULL && i < more->crls_n; i++)
 		rc = pki_pem_add(out, "X509 CRL", more->crls[i], e);
 	/* Under either anchor, so that proxies have them before it changes. */
-	for (size_t i = 0; rc == E_OK && i < v->upstream_crls_n; i++)
-		rc = pki_pem_add(out, "X509 CRL", v->upstream_crls[i].der, e);
+	for (size_t i = 0; rc == E_OK && i < n; i++)
+		rc = pki_pem_add(out, "X509 CRL", corporate[i], e);
 	return rc;
 }
 
 enum code published_crls(const struct ca *ca, const struct ca_view *v,
     struct buf *out, struct err *e)
 {
-	return add_crls(ca, v, NULL, out, e);
+	return add_crls(ca, v, NULL, CA_FOR_MESH, out, e);
 }
 
 enum code published_every_crl(const struct ca *ca, const struct ca_view *v,
@@ -291,5 +295,5 @@ enum code published_every_crl(const struct ca *ca, const struct ca_view *v,
 		    ca_crl_goes_on(is, now_s))
 			rc = add_crl(ca, v, c, out, e);
 	}
-	return rc == E_OK ? add_crls(ca, v, own, out, e) : rc;
+	return rc == E_OK ? add_crls(ca, v, own, CA_FOR_ANYONE, out, e) : rc;
 }

@@ -1,11 +1,16 @@
 #include "node/core/held_crls.h"
 
+#include <string.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "base/fs.h"
 #include "base/log_event.h"
 #include "node/core/node.h"
+#include "node/core/self.h"
+#include "pki/crl_notice.h"
+#include "pki/foreign/upstream_crl.h"
+#include "pki/trust_check.h"
 
 #define FILE_MAX ((size_t)CA_CRL_LINKS_MAX * CA_UPSTREAM_CRL_MAX)
 
@@ -20,18 +25,19 @@ void held_crls_close(struct held_crls *h)
 	ca_view_unref(h->seen.base);
 	buf_free(&h->seen.ders);
 	buf_free(&h->ders);
+	buf_free(&h->heard);
 	pthread_mutex_destroy(&h->lock);
 	pthread_mutex_destroy(&h->writing);
 }
 
 /* Swaps the buffers. */
-static void install(struct held_crls *h, struct buf *ders)
+static void install(struct held_crls *h, struct buf *place, struct buf *ders)
 {
 	struct buf old;
 
 	pthread_mutex_lock(&h->lock);
-	old = h->ders;
-	h->ders = *ders;
+	old = *place;
+	*place = *ders;
 	*ders = old;
 	pthread_mutex_unlock(&h->lock);
 	atomic_fetch_add(&h->edition, 1);
@@ -48,7 +54,7 @@ void held_crls_load(struct node *n)
 	if (rc == E_OK)
 		rc = fs_read(path, FILE_MAX, &ders, &e);
 	if (rc == E_OK)
-		install(&n->held_crls, &ders);
+		install(&n->held_crls, &n->held_crls.ders, &ders);
 	else if (rc != E_NOTFOUND)
 		log_event(EV_corporate_crl_failed, "why=\"%s\"", e.text);
 	buf_free(&ders);
@@ -60,6 +66,7 @@ void held_crls_copy(void *ctx, struct buf *out)
 
 	pthread_mutex_lock(&h->lock);
 	buf_add_span(out, buf_span(&h->ders));
+	buf_add_span(out, buf_span(&h->heard));
 	pthread_mutex_unlock(&h->lock);
 }
 
@@ -83,6 +90,56 @@ const struct crl_overlay *held_crls_view(struct node *n)
 const struct ca_view *held_crls_newest(struct node *n)
 {
 	return n->view == NULL ? NULL : &held_crls_view(n)->view;
+}
+
+/* ---- Notices between members ---- */
+
+static void add_revoking(struct buf *out, struct span list, size_t max)
+{
+	struct crl_notice notice;
+
+	for (size_t had = out->len; crl_notice_next(&list, &notice);
+	     had = out->len) {
+		if (notice.facts.revoked)
+			crl_notice_put(out, &notice);
+		if (out->len > max)
+			out->len = had;
+	}
+}
+
+struct span held_crls_tell(struct node *n, uint8_t *room, size_t size)
+{
+	struct held_crls *h = &n->held_crls;
+	struct buf own = {0};
+	size_t len;
+
+	pthread_mutex_lock(&h->lock);
+	add_revoking(&own, buf_span(&h->ders), size);
+	pthread_mutex_unlock(&h->lock);
+	len = own.failed ? 0 : own.len;
+	if (len > 0)
+		memcpy(room, own.p, len);
+	buf_free(&own);
+	return span_of(room, len);
+}
+
+void held_crls_hear(struct node *n, bool believe)
+{
+	struct held_crls *h = &n->held_crls;
+	struct buf all = {0};
+
+	for (size_t i = 0; believe && n->view != NULL && i < n->peers_n; i++) {
+		const struct peer *p = &n->peers[i];
+		const struct ca_node *member = ca_view_node(n->view, p->id);
+
+		if (member != NULL && !member->removed)
+			add_revoking(&all,
+			    span_of(p->crl_notices, p->crl_notices_len),
+			    SIZE_MAX);
+	}
+	if (!all.failed && !span_eq(buf_span(&all), buf_span(&h->heard)))
+		install(h, &h->heard, &all);
+	buf_free(&all);
 }
 
 /* ---- Changes: the caller holds `writing` ---- */
@@ -110,40 +167,114 @@ static enum code keep_newer(
 	struct err why = {0};
 	enum code rc;
 
-	crl_overlay_make(&o, v, all);
+	crl_overlay_signed(&o, v, all);
 	for (size_t i = 0; i < o.newer_n; i++)
 		buf_add_span(&ders, o.newer[i]);
+	crl_notices_keep(&ders, &o.view, all);
 	rc = buf_check(&ders, e);
 	if (rc == E_OK && !span_eq(buf_span(&ders), buf_span(&h->ders))) {
 		if (save(n, buf_span(&ders), &why) != E_OK)
 			log_event(
 			    EV_corporate_crl_failed, "why=\"%s\"", why.text);
-		install(h, &ders);
+		install(h, &h->ders, &ders);
 	}
 	buf_free(&ders);
 	return rc;
+}
+
+/* Appends a notice for each certificate that der covers, if it is a large CRL,
+ * or that it lists, if it is a delta CRL.  False: it is neither, or not valid.
+ */
+static bool add_notices(struct buf *out, const struct ca_view *v,
+    struct span der, struct ca_crl_verdict *got, struct err *e)
+{
+	bool any = false;
+
+	for (size_t i = 0; i < v->links_n; i++) {
+		const struct ca_crl_link *l = &v->links[i];
+		struct crl_notice notice;
+		struct ca_crl_facts *f = &notice.facts;
+		struct err why = {0};
+
+		if (pki_upstream_crl_inspect(
+			der, l->ca_cert, l->cert, f, &why) != E_OK) {
+			if (f->same_name)
+				err_set(e, E_UNSUPPORTED, "%s", why.text);
+			continue;
+		}
+		sha256_of(notice.cert, l->cert);
+		if (!f->delta || ca_crl_lists(f))
+			crl_notice_put(out, &notice);
+		if (!any)
+			*got = (struct ca_crl_verdict){l, *f};
+		any = true;
+	}
+	return any;
+}
+
+/* A revocation is meant to make proxies reject a chain. */
+static enum code check_effect(const struct node *n,
+    const struct ca_view *before, struct span der, struct err *e)
+{
+	struct trust_findings found;
+	struct crl_overlay after;
+	enum code rc;
+
+	crl_overlay_signed(&after, before, der);
+	for (size_t i = 0; i < before->links_n; i++)
+		if (after.view.links[i].facts.revoked &&
+		    !before->links[i].facts.revoked)
+			return E_OK;
+	rc = trust_check_change(
+	    before, &after.view, clock_unix_ms() / 1000, &found, e);
+	for (size_t i = 0; rc == E_OK && i < found.n; i++)
+		if (found.list[i].fault != PATH_WRONG_CRL ||
+		    node_serves_ztunnels(n))
+			rc = err_set(e, E_UNSUPPORTED,
+			    "with this CRL, %s; ask for a CRL with the "
+			    "extensions of the last one, or use --anchor own",
+			    found.list[i].text);
+	return rc;
+}
+
+/* Appends what is to be held of der. */
+static enum code judge(const struct node *n, const struct ca_view *v,
+    struct span der, struct buf *out, struct ca_crl_facts *facts, struct err *e)
+{
+	struct ca_crl_verdict got = {0};
+	enum code dates, rc = ca_crl_judge(v, &n->crypto, der, &got, e);
+	bool unpublishable = rc == E_UNSUPPORTED && got.facts.next_s == 0;
+
+	if (unpublishable && add_notices(out, v, der, &got, e))
+		rc = got.facts.delta
+			 ? E_OK
+			 : ca_crl_replaces(&got.facts, &got.link->facts, e);
+	*facts = got.facts;
+	if (rc != E_OK && rc != E_EXISTS && rc != E_CONFLICT)
+		return rc;
+	facts->revoked &= got.link->superseded == NULL;
+	dates = ca_crl_in_force(facts, clock_unix_ms() / 1000, e);
+	if (dates != E_OK || rc != E_OK || unpublishable)
+		return dates != E_OK ? dates : rc;
+	buf_add_span(out, der);
+	return check_effect(n, v, der, e);
 }
 
 static enum code admit(struct node *n, const struct ca_view *v, struct span der,
     struct ca_crl_facts *facts, struct err *e)
 {
 	struct span held = buf_span(&n->held_crls.ders);
-	struct ca_crl_verdict got = {0};
 	struct crl_overlay o;
 	struct buf all = {0};
-	enum code rc, dates;
+	enum code rc;
 
-	crl_overlay_make(&o, v, held);
-	rc = ca_crl_judge(&o.view, &n->crypto, der, &got, e);
-	*facts = got.facts;
-	if (rc != E_OK && rc != E_EXISTS && rc != E_CONFLICT)
-		return rc;
-	dates = ca_crl_in_force(facts, clock_unix_ms() / 1000, e);
-	if (dates != E_OK || rc != E_OK)
-		return dates != E_OK ? dates : rc;
-	rc = buf_add_span(&all, held) && buf_add_span(&all, der)
-		 ? keep_newer(n, v, buf_span(&all), e)
-		 : err_nomem(e);
+	crl_overlay_signed(&o, v, held);
+	buf_add_span(&all, held);
+	rc = judge(n, &o.view, der, &all, facts, e);
+	if (rc == E_OK)
+		rc = buf_check(&all, e);
+	if (rc == E_OK)
+		rc = keep_newer(n, v, buf_span(&all), e);
 	buf_free(&all);
 	return rc;
 }

@@ -1,7 +1,7 @@
 /* held_crls.h -- Corporate CRLs that this node has verified, and the log does
  * not have yet.  The node publishes and obeys them at once, and keeps them in a
- * file until they are logged, so that they work without a quorum
- * (docs/internals/adr/0072). */
+ * file until they are logged, so that they work without a quorum.  Of one that
+ * cannot be logged it keeps a notice (docs/internals/adr/0072). */
 #ifndef QUORATE_NODE_CORE_HELD_CRLS_H
 #define QUORATE_NODE_CORE_HELD_CRLS_H
 
@@ -15,8 +15,9 @@ struct node;
 
 struct held_crls {
 	pthread_mutex_t writing; /* taken first, for the whole of a change */
-	pthread_mutex_t lock;    /* only to read or replace ders */
-	struct buf ders;         /* one after another */
+	pthread_mutex_t lock;    /* only to read or replace the two */
+	struct buf ders;         /* CRLs and notices, one after another */
+	struct buf heard; /* other members' notices; only the loop changes it */
 	atomic_uint_fast64_t edition; /* counts their changes */
 	struct {                      /* the loop's own: held_crls_view */
 		uint64_t edition;
@@ -33,10 +34,16 @@ void held_crls_close(struct held_crls *h);
 
 /* Verifies a CRL and holds it, durably.  *facts borrows from der, and is filled
  * as by ca_crl_judge, whose errors these are, with those of ca_crl_in_force,
- * E_IO and E_NOMEM.  E_EXISTS: it is logged or held already.  It blocks, so it
- * is not for the loop's thread. */
+ * E_IO and E_NOMEM.  E_EXISTS: it is logged or held already.  E_UNSUPPORTED
+ * also if proxies would reject a chain in use with it.  It blocks, so it is not
+ * for the loop's thread. */
 enum code held_crls_offer(void *ctx, struct span der,
     struct ca_crl_facts *facts, struct err *e) MUST_CHECK;
+/* This node's own notices of revocations, as many as fit into room. */
+struct span held_crls_tell(struct node *n, uint8_t *room, size_t size);
+/* Obeys the revocations that members last told of, or none of them.  The loop's
+ * thread only. */
+void held_crls_hear(struct node *n, bool believe);
 /* Forgets those that the log has by now.  Not for the loop's thread. */
 enum code held_crls_tidy(struct node *n, struct err *e) MUST_CHECK;
 /* Appends them, for crl_overlay_make; check the buffer.  Any thread. */

@@ -19,7 +19,9 @@ struct peer {
 	int64_t clock_offset_ms;
 	struct least behind; /* our time since boot less its time of day */
 	uint64_t lead_ms;    /* its time of day less its time since boot */
-	bool issuing, doors_only, full, serves_cluster, fetches_crls;
+	bool issuing, doors_only, full, serves_cluster, fetches_crls, ambient;
+	uint8_t crl_notices[WIRE_NOTICES_MAX];
+	size_t crl_notices_len;
 	uint64_t issued, refused, published;
 	struct peer_level level;
 	struct wire_link links[WIRE_LINKS_MAX];

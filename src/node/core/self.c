@@ -270,3 +270,8 @@ const struct ca_issuer *node_issuing(struct node *n, char *why, size_t size)
 	    "(docs/runbooks/no-quorum.md)");
 	return NULL;
 }
+
+bool node_serves_ztunnels(const struct node *n)
+{
+	return n->datadir.config.kubernetes_node_agents.n > 0;
+}

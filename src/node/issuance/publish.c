@@ -103,7 +103,7 @@ static enum code render_crls(struct span held, const struct ca *ca,
 	struct crl_overlay o;
 	uint64_t lead;
 
-	crl_overlay_make(&o, v, held);
+	crl_overlay_signed(&o, v, held);
 	at->age.unlogged = lead = offline_lead(&o.view);
 	for (size_t i = 0; i < o.view.links_n; i++)
 		at->age.unlogged += 2 * o.view.links[i].facts.this_s +

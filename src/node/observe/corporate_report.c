@@ -4,13 +4,15 @@
 
 #include "base/metrics.h"
 #include "base/text.h"
+#include "ca/query/chains.h"
+#include "node/observe/crl_schedule.h"
 #include "node/observe/ends.h"
 #include "pki/foreign/upstream_crl.h"
 
 #define DAY_S 86400ULL
 /* A corporate CA may take weeks to answer a request. */
 #define CERT_EARLY_S (90 * DAY_S)
-#define CRL_EARLY_S (30 * DAY_S)
+#define CRL_URGENT_S (7 * DAY_S) /* until then an overdue CRL pages nobody */
 
 static uint64_t least(uint64_t a, uint64_t b)
 {
@@ -18,20 +20,6 @@ static uint64_t least(uint64_t a, uint64_t b)
 }
 
 /* ---- Expiry ---- */
-
-/* When a quarter of its life is left.  AD CS publishes later than that and says
- * when, so then its CRL must be overdue too.  That does not hold for an offline
- * CA's, which people have to make. */
-static uint64_t crl_alarm_s(const struct ca_crl_facts *c)
-{
-	uint64_t life_s = c->next_s - c->this_s;
-	uint64_t at_s = c->next_s - least(life_s / 4, CRL_EARLY_S);
-
-	if (life_s <= CRL_EARLY_S && c->publish_s > at_s &&
-	    c->publish_s < c->next_s)
-		return c->publish_s + (c->next_s - c->publish_s) / 4;
-	return at_s;
-}
 
 static void add_row(struct front_ends *t, enum end_kind kind, const char *name,
     uint64_t at_s, uint64_t alarm_s)
@@ -69,21 +57,33 @@ static bool matters(const struct ca_view *v, const struct ca_crl_link *l)
 	       ca_view_bundle(v, v->trust_domain)->of == CA_BUNDLE_NEXT;
 }
 
+/* An earlier chain's CRL only has to outlast the workloads that need it. */
+static void add_crl(
+    struct front_ends *t, const struct ca_view *v, const struct ca_crl_link *l)
+{
+	const struct ca_crl_facts *c =
+	    l->anchors ? &l->facts : ca_crl_newest(l);
+	uint64_t needed_s = ca_link_until_s(v, l, CA_FOR_MESH);
+	struct pki_summary ca;
+
+	if (l->repeats || c->next_s == 0 || t->now_s >= needed_s ||
+	    (l->superseded != NULL && (!l->anchors || c->revoked)))
+		return;
+	pki_cert_summary(l->ca_cert, &ca);
+	add_row(t, END_CORPORATE_CRL, ca.name, c->next_s,
+	    c->next_s < needed_s ? crl_overdue_s(c, l->row) : UINT64_MAX);
+}
+
 void corporate_ends(struct front_ends *t, const struct ca_view *v)
 {
 	for (size_t i = 0; i < v->links_n; i++) {
 		const struct ca_crl_link *l = &v->links[i];
-		struct pki_summary ca;
 
-		if (l->depth == 0)
+		if (l->superseded == NULL && l->depth == 0)
 			add_cert(t, END_SUBORDINATE, l->cert, matters(v, l));
-		if (!was_listed(v, l))
+		if (l->superseded == NULL && !was_listed(v, l))
 			add_cert(t, END_CORPORATE, l->ca_cert, matters(v, l));
-		if (l->repeats || l->facts.next_s == 0)
-			continue;
-		pki_cert_summary(l->ca_cert, &ca);
-		add_row(t, END_CORPORATE_CRL, ca.name, l->facts.next_s,
-		    crl_alarm_s(&l->facts));
+		add_crl(t, v, l);
 	}
 }
 
@@ -91,10 +91,12 @@ void corporate_ends(struct front_ends *t, const struct ca_view *v)
 
 static void tell_revoked(const struct ca_crl_link *l, char *out, size_t size)
 {
-	const char *effect = !l->current ? "it is above the next or last root"
-			     : l->anchors
-				 ? "nothing is issued"
-				 : "issuance continues, as the anchor is own";
+	const char *effect =
+	    !l->current ? "it is above the next or last root"
+	    : l->anchors && l->revoked_unpublished
+		? "nothing is issued, but proxies lack that CRL"
+	    : l->anchors ? "nothing is issued"
+			 : "issuance continues, as the anchor is own";
 	struct pki_summary cert;
 	char when[32];
 
@@ -110,31 +112,87 @@ static void tell_revoked(const struct ca_crl_link *l, char *out, size_t size)
 		  "compromised");
 }
 
-static bool is_unusable(const struct ca_crl_link *l)
+/* A renewal that followed the revocation was its repair. */
+static bool tell_superseded(const struct ca_view *v,
+    const struct ca_crl_link *l, uint64_t now_s, struct corporate_alarm *out)
 {
-	return l->facts.next_s == 0 ||
-	       (l->anchors && ca_crl_suits_envoy(&l->facts, NULL) != E_OK);
+	struct pki_summary cert;
+
+	if (!l->facts.revoked || l->revoked_unpublished ||
+	    l->facts.revoked_s <= l->superseded->changed_ms / 1000 ||
+	    !ca_upstream_anchors(&v->upstream) ||
+	    now_s >= ca_link_until_s(v, l, CA_FOR_MESH))
+		return false;
+	for (const struct ca_crl_link *o = v->links; o < l; o++)
+		if (span_eq(o->cert, l->cert))
+			return false;
+	pki_cert_summary(l->cert, &cert);
+	snprintf(out->text, sizeof(out->text),
+	    "the corporate CA revoked the certificate that \"%s\" had before "
+	    "the last "
+	    "renewal: restart the workloads that still present it "
+	    "(docs/runbooks/corporate-ca.md)",
+	    cert.name);
+	return true;
 }
 
-bool corporate_alarm(const struct ca_view *v, size_t i, char *out, size_t size)
+static bool is_needed(const struct ca_crl_link *l)
 {
-	const struct ca_crl_link *l = &v->links[i];
+	return l->anchors && l->superseded == NULL;
+}
+
+static bool is_unusable(const struct ca_crl_link *l)
+{
+	return is_needed(l) && (l->facts.next_s == 0 ||
+				   ca_crl_suits_envoy(&l->facts, NULL) != E_OK);
+}
+
+static bool is_large(const struct ca_crl_link *l)
+{
+	return is_needed(l) && !l->repeats &&
+	       ca_crl_newest(l)->size >= CA_UPSTREAM_CRL_ALARM;
+}
+
+static bool tell_crl(const struct ca_crl_link *l, struct corporate_alarm *out)
+{
 	struct pki_summary ca;
 
-	if (l->facts.revoked) {
-		tell_revoked(l, out, size);
-		return true;
-	}
-	if (!is_unusable(l))
-		return false;
 	pki_cert_summary(l->ca_cert, &ca);
-	snprintf(out, size,
-	    "proxies cannot use the CRL of \"%s\": %s "
-	    "(docs/runbooks/corporate-ca.md)",
-	    ca.name,
-	    l->facts.next_s == 0 ? "it does not cover the certificate below; "
-				   "run quorate crl upload with one that does"
-				 : l->facts.envoy_flaw);
+	out->kind =
+	    is_unusable(l) ? ALARM_corporate_crl : ALARM_corporate_crl_size;
+	if (is_unusable(l))
+		snprintf(out->text, sizeof(out->text),
+		    "proxies cannot use the CRL of \"%s\": %s "
+		    "(docs/runbooks/corporate-ca.md)",
+		    ca.name,
+		    l->facts.next_s == 0
+			? "it does not cover the certificate below; run "
+			  "quorate crl upload with one that does"
+			: l->facts.envoy_flaw);
+	else if (is_large(l))
+		snprintf(out->text, sizeof(out->text),
+		    "the CRL of \"%s\" has %zu KiB, and the size limit is %u "
+		    "KiB; %s: ask for an ARL or a partitioned CRL "
+		    "(docs/runbooks/corporate-ca.md)",
+		    ca.name, ca_crl_newest(l)->size >> 10,
+		    CA_UPSTREAM_CRL_MAX >> 10,
+		    l->large.size > 0
+			? "the mesh stops when the last smaller one expires"
+			: "proxies would not get a larger one");
+	return is_unusable(l) || is_large(l);
+}
+
+bool corporate_alarm(const struct ca_view *v, size_t i, uint64_t now_s,
+    struct corporate_alarm *out)
+{
+	const struct ca_crl_link *l = &v->links[i];
+
+	out->kind = ALARM_corporate_revoked;
+	if (l->superseded != NULL)
+		return tell_superseded(v, l, now_s, out);
+	if (!l->facts.revoked)
+		return tell_crl(l, out);
+	tell_revoked(l, out->text, sizeof(out->text));
 	return true;
 }
 
@@ -142,15 +200,19 @@ bool corporate_alarm(const struct ca_view *v, size_t i, char *out, size_t size)
 
 void corporate_gauges(const struct front_ends *t, const struct ca_view *v)
 {
-	uint64_t due = 0, revoked = 0;
+	uint64_t due = 0, revoked = 0, large = 0;
 
 	for (size_t i = 0; i < t->n; i++)
-		due += t->rows[i].kind == END_CORPORATE_CRL && t->rows[i].soon;
+		due += t->rows[i].kind == END_CORPORATE_CRL &&
+		       t->rows[i].soon &&
+		       t->rows[i].at_s <= t->now_s + CRL_URGENT_S;
 	for (size_t i = 0; i < v->links_n; i++) {
 		due += is_unusable(&v->links[i]);
+		large += is_large(&v->links[i]);
 		revoked |= v->links[i].current && v->links[i].facts.revoked;
 	}
 	metric_set(M_corporate_anchor, ca_upstream_anchors(&v->upstream));
 	metric_set(M_corporate_revoked, revoked);
 	metric_set(M_corporate_crls_due, due);
+	metric_set(M_corporate_crls_large, large);
 }

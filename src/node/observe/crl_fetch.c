@@ -8,6 +8,7 @@
 #include "base/backoff.h"
 #include "base/clock.h"
 #include "base/log_event.h"
+#include "ca/query/chains.h"
 #include "client/get.h"
 #include "node/core/node.h"
 #include "pki/certfile.h"
@@ -15,11 +16,10 @@
 
 #define LOOK_MS 250
 #define ANSWER_MS 20000
+#define SLOW_ANSWER_MS 120000 /* for a CRL that is or may be large */
 #define RETRY_MS 5000 /* doubles up to the interval */
 #define PATIENCE 3    /* intervals of failures, before the alarm */
 #define URLS_MAX 8
-/* Room for PEM in UTF-16, and to tell the size of a CRL over the limit. */
-#define BODY_MAX ((size_t)4 * CA_UPSTREAM_CRL_MAX)
 /* Envoy refuses a CRL that its own clock says is from the future. */
 #define RIPE_S 60
 #define URGENT_MS 5000 /* between fetches when a CRL is about to expire */
@@ -30,6 +30,8 @@ struct source {
 	uint64_t failing_ms;       /* since when; 0: the last round worked */
 	uint64_t backoff_ms;
 	bool skip_logged;
+	bool
+	    secondhand; /* the last round did not get every CRL that there is */
 	struct err why;
 };
 
@@ -48,6 +50,9 @@ struct round {
 	struct crl_fetcher *f;
 	const struct ca_crl_link *link;
 	struct source *source;
+	struct buf delta_points; /* as the newest base CRL has them */
+	bool delta;              /* the base CRL is done */
+	bool tried;              /* an http URL has failed */
 	bool good;        /* some URL has a valid CRL */
 	bool fresh;       /* that is newer than the node's */
 	uint64_t ripe_ms; /* not 0: so long until that may be used */
@@ -74,25 +79,32 @@ static bool must_ripen(struct round *r, const struct ca_crl_facts *got)
 	return true;
 }
 
-/* E_NOTFOUND: it is another CA's. */
+/* E_NOTFOUND: it is not the CRL that is wanted. */
 static enum code take(
     struct round *r, struct span der, struct span url, struct err *e)
 {
 	struct ca_crl_facts facts;
 	struct pki_summary crl;
-	enum code rc = pki_upstream_crl_read(
+	enum code rc = pki_upstream_crl_inspect(
 	    der, r->link->ca_cert, r->link->cert, &facts, e);
 
 	if (rc != E_OK)
 		return rc;
-	if (!must_ripen(r, &facts))
+	if (!facts.delta && !r->delta) {
+		buf_clear(&r->delta_points);
+		buf_add_span(&r->delta_points, facts.delta_points);
+	}
+	if (ca_crl_publishable(&facts, NULL) != E_OK || !must_ripen(r, &facts))
 		rc = held_crls_offer(r->f->n, der, &facts, e);
+	if (facts.delta && !r->delta && ca_crl_publishable(&facts, e) != E_OK)
+		return e->code = E_NOTFOUND;
 	/* A mirror may be behind, or an operator has uploaded a newer one. */
 	if (rc == E_EXISTS ||
 	    (rc == E_CONFLICT && facts.this_s <= r->link->facts.this_s))
 		return E_OK;
 	r->fresh = rc == E_OK;
-	if (rc != E_OK || r->ripe_ms != 0)
+	if (rc != E_OK || r->ripe_ms != 0 || facts.delta ||
+	    facts.this_s == r->link->large.this_s)
 		return rc;
 	pki_crl_summary(der, &crl);
 	log_event(EV_corporate_crl_fetched,
@@ -110,6 +122,7 @@ static enum code fetch(struct round *r, struct span url, struct err *e)
 
 	if (rc == E_OK)
 		rc = certfile_parse(&file, "the response", buf_span(&body), e);
+	buf_free(&body);
 	if (rc == E_OK)
 		rc = certfile_need(&file, CERTFILE_CRL, e);
 	/* A file may have the CRLs of several CAs. */
@@ -118,14 +131,13 @@ static enum code fetch(struct round *r, struct span url, struct err *e)
 	     (it = certfile_next(&file, CERTFILE_CRL, it)) != NULL;)
 		rc = one = take(r, it->der, url, e);
 	certfile_free(&file);
-	buf_free(&body);
 	return rc;
 }
 
 /* ---- One CA ---- */
 
 /* Keeps the first reason in the source, or that of the first http URL. */
-static void try_url(struct round *r, struct span given, bool *tried)
+static void try_url(struct round *r, struct span given)
 {
 	struct source *s = r->source;
 	struct buf url = {0};
@@ -139,12 +151,37 @@ static void try_url(struct round *r, struct span given, bool *tried)
 			    (int)least(url.len, 200), (const char *)url.p);
 	} else if (fetch(r, buf_span(&url), &why) == E_OK) {
 		r->good = true;
-	} else if (!*tried) {
-		*tried = true;
+	} else if (!r->tried) {
+		r->tried = true;
 		err_set(&s->why, why.code, "%.*s: %.300s",
 		    (int)least(url.len, 70), (const char *)url.p, why.text);
 	}
 	buf_free(&url);
+}
+
+static void try_urls(struct round *r, const struct span *urls, size_t n)
+{
+	for (size_t i = 0;
+	     i < n && !r->fresh && !atomic_load(&r->f->errand->stop); i++)
+		try_url(r, urls[i]);
+}
+
+/* False: there is a delta CRL at an http URL, and it cannot be had.  With a
+ * configured URL, the CA's own may be out of reach on purpose. */
+static bool try_delta(const struct round *base)
+{
+	struct round r = {.f = base->f,
+	    .link = base->link,
+	    .source = base->source,
+	    .delta = true,
+	    .tried = !base->good};
+	struct span urls[URLS_MAX];
+
+	try_urls(&r, urls,
+	    pki_delta_crl_urls(
+		r.link->cert, buf_span(&base->delta_points), urls, URLS_MAX));
+	r.source->secondhand |= r.tried && !r.good;
+	return r.good || !r.tried || r.link->url.len > 0;
 }
 
 static size_t urls_of(const struct ca_crl_link *l, struct span out[URLS_MAX])
@@ -157,7 +194,7 @@ static size_t urls_of(const struct ca_crl_link *l, struct span out[URLS_MAX])
 static uint64_t wait_ms(const struct round *r)
 {
 	uint64_t now_ms = clock_unix_ms(),
-		 end_ms = r->link->facts.next_s * 1000;
+		 end_ms = ca_crl_newest(r->link)->next_s * 1000;
 	uint64_t away_ms = end_ms > now_ms ? end_ms - now_ms : now_ms - end_ms;
 	uint64_t ms = least(r->f->interval_ms, URGENT_MS + away_ms / 4);
 
@@ -193,16 +230,21 @@ static void run_source(
 	const struct err before = s->why;
 	struct span urls[URLS_MAX];
 	size_t n = urls_of(l, urls);
-	bool tried = false;
 
 	err_set(&s->why, E_UNSUPPORTED,
 	    "its distribution points have no http or https URL, and ldap is "
 	    "not supported: run quorate root renew --crl-url URL");
-	for (size_t i = 0; i < n && !r.fresh && !atomic_load(&f->errand->stop);
-	     i++)
-		try_url(&r, urls[i], &tried);
+	f->get.answer_ms = s->failing_ms != 0 || l->large.size > 0
+			       ? SLOW_ANSWER_MS
+			       : ANSWER_MS;
+	buf_add_span(&r.delta_points, l->facts.delta_points);
+	try_urls(&r, urls, n);
+	s->secondhand = !r.good;
+	/* Without a URL operators upload it, if the mesh needs it. */
+	r.good = r.good || n == 0 || (!r.tried && !l->anchors);
+	r.good = try_delta(&r) && r.good;
+	buf_free(&r.delta_points);
 	s->skip_logged = true;
-	r.good = r.good || n == 0; /* then operators upload it */
 	if (r.good)
 		s->failing_ms = 0;
 	else if (!atomic_load(&f->errand->stop))
@@ -233,17 +275,30 @@ static bool is_due(const struct source *s)
 	       clock_unix_ms() >= s->unix_ms + s->wait_ms;
 }
 
+static bool is_wanted(const struct ca_view *v, const struct ca_crl_link *l)
+{
+	for (const struct ca_crl_link *o = v->links; o < l; o++)
+		if (span_eq(o->cert, l->cert))
+			return false;
+	return (!l->repeats || l->row == NULL) &&
+	       clock_unix_ms() / 1000 < ca_link_until_s(v, l, CA_FOR_ANYONE);
+}
+
 static enum code verdict(
     struct crl_fetcher *f, const struct ca_view *v, struct err *e)
 {
 	struct outside *o = &f->n->outside;
-	bool works = v->links_n > 0;
+	bool works = v->links_n > 0, firsthand = true;
 	struct pki_summary ca;
 	enum code rc = E_OK;
 
-	for (size_t i = 0; i < v->links_n; i++) {
+	/* A CA may stop publishing for an old key.  The expiry alarm covers
+	 * that. */
+	for (size_t i = 0; i < v->links_n && v->links[i].superseded == NULL;
+	     i++) {
 		const struct source *s = &f->sources[i];
 
+		firsthand = firsthand && !s->secondhand;
 		works = works && s->failing_ms == 0;
 		if (s->failing_ms == 0 || rc != E_OK ||
 		    clock_mono_ms() - s->failing_ms <
@@ -257,6 +312,7 @@ static enum code verdict(
 		    ca.name, s->why.text);
 	}
 	atomic_store(&o->fetches_crls, works);
+	atomic_store(&o->crls_firsthand, firsthand);
 	return rc;
 }
 
@@ -273,8 +329,10 @@ static enum code run_sources(
 		memset(f->sources, 0, sizeof(f->sources));
 	f->trust_index = v->trust_index;
 	for (size_t i = 0; i < v->links_n; i++)
-		if (!v->links[i].repeats && is_due(&f->sources[i]) &&
-		    !atomic_load(&f->n->clock.seems_wrong))
+		if (!is_wanted(v, &v->links[i]))
+			f->sources[i] = (struct source){0};
+		else if (is_due(&f->sources[i]) &&
+			 !atomic_load(&f->n->clock.seems_wrong))
 			run_link(f, v, i);
 	return verdict(f, v, e);
 }
@@ -309,8 +367,7 @@ enum code crl_fetch_start(struct node *n, struct err *e)
 	f->errand = r;
 	f->interval_ms = c->outside_crl_interval_s * 1000;
 	f->get = (struct get_options){.roots = buf_span(&n->outside.roots),
-	    .body_max = BODY_MAX,
-	    .answer_ms = ANSWER_MS,
+	    .body_max = CA_UPSTREAM_CRL_FILE_MAX,
 	    .give_up = &r->stop};
 	if (url_parse(span_str(c->outside_crl_proxy), &f->proxy, NULL) == E_OK)
 		f->get.proxy = &f->proxy;
@@ -329,6 +386,7 @@ void crl_fetch_note_peers(struct node *n)
 			now_ms - n->peers[i].status_ms < NODE_SILENT_MS;
 	/* Its CRLs arrive only through the log. */
 	atomic_store(&n->outside.peer_fetches_crls, some && n->leader != 0);
+	held_crls_hear(n, !atomic_load(&n->outside.crls_firsthand));
 }
 
 void crl_fetch_free(struct crl_fetcher *f)

@@ -9,7 +9,8 @@ struct node;
 struct crl_fetcher;
 
 enum code crl_fetch_start(struct node *n, struct err *e) MUST_CHECK;
-/* Tells the fetcher whether another member succeeds. */
+/* Tells the fetcher whether another member succeeds.  While this node does
+ * not, it obeys the revocations that members tell of. */
 void crl_fetch_note_peers(struct node *n);
 /* After its errand has stopped.  NULL is fine. */
 void crl_fetch_free(struct crl_fetcher *f);

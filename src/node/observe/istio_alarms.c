@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "ca/model/istiod_names.h"
+#include "ca/query/chains.h"
 #include "json/json.h"
 #include "pki/foreign/ztunnel.h"
 
@@ -109,18 +110,15 @@ bool istio_alarm_unattended(const struct node *n, const struct front_status *s,
 
 /* ---- ztunnel ---- */
 
-static bool serves_ztunnels(const struct node *n)
-{
-	return n->view != NULL &&
-	       n->datadir.config.kubernetes_node_agents.n > 0;
-}
-
 static bool corporate_crl_alarm(const struct ca_view *v, char *out, size_t size)
 {
+	struct span crls[CA_CRL_LINKS_MAX];
+	size_t n =
+	    ca_corporate_crls(v, clock_unix_ms() / 1000, CA_FOR_MESH, crls);
 	struct err why = {0};
 
-	for (size_t i = 0; i < v->upstream_crls_n; i++) {
-		if (ztunnel_crl_check(v->upstream_crls[i].der, &why) == E_OK)
+	for (size_t i = 0; i < n; i++) {
+		if (ztunnel_crl_check(crls[i], &why) == E_OK)
 			continue;
 		snprintf(out, size,
 		    "ztunnel ignores every revocation, because %.130s: ask the "
@@ -134,9 +132,9 @@ static bool corporate_crl_alarm(const struct ca_view *v, char *out, size_t size)
 
 bool istio_alarm_crl(const struct node *n, char *out, size_t size)
 {
+	bool ambient = n->view != NULL && node_serves_ztunnels(n);
 	const struct ca_bundle *b =
-	    serves_ztunnels(n) ? ca_view_bundle(n->view, n->view->trust_domain)
-			       : NULL;
+	    ambient ? ca_view_bundle(n->view, n->view->trust_domain) : NULL;
 	struct err why = {0};
 
 	for (size_t i = 0; b != NULL && i < b->crls_n; i++) {
@@ -149,5 +147,5 @@ bool istio_alarm_crl(const struct node *n, char *out, size_t size)
 		    why.text);
 		return true;
 	}
-	return serves_ztunnels(n) && corporate_crl_alarm(n->view, out, size);
+	return ambient && corporate_crl_alarm(n->view, out, size);
 }

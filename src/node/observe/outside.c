@@ -75,6 +75,8 @@ enum code outside_start(struct node *n, struct err *e)
 
 	if (rc == E_OK)
 		rc = crl_fetch_start(n, e);
+	if (rc == E_OK)
+		rc = trust_watch_start(n, e);
 	return rc == E_OK ? sinks_start(n, e) : rc;
 }
 

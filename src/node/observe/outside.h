@@ -6,6 +6,7 @@
 #include "ca/ca.h"
 #include "client/post.h"
 #include "node/core/errand.h"
+#include "node/observe/trust_watch.h"
 
 struct node;
 
@@ -14,6 +15,7 @@ enum {
 	OUTSIDE_URL,
 	OUTSIDE_WITNESSES,
 	OUTSIDE_CRLS,
+	OUTSIDE_TRUST,
 	OUTSIDE_ERRANDS
 };
 
@@ -26,6 +28,9 @@ struct outside {
 	struct crl_fetcher *crl_fetcher;
 	/* This node, and some member in reach, fetches every corporate CRL. */
 	atomic_bool fetches_crls, peer_fetches_crls;
+	atomic_bool crls_firsthand; /* none of them, and no delta CRL, is
+				       uploaded or missing */
+	struct trust_watch trust_watch;
 };
 
 /* Files that node.yaml names: before the process is confined. */

@@ -83,6 +83,7 @@ static void member_as_heard(
 	m->clock_offset_ms = p->clock_offset_ms;
 	m->issuing = p->issuing && m->reachable;
 	m->doors_only = p->doors_only;
+	m->ambient = p->ambient;
 	m->issued = p->issued;
 	m->refused = p->refused;
 	m->published = p->published;
@@ -125,6 +126,7 @@ static void fill_members(struct node *n, const struct raft_status *st,
 			m->issuing = signs != NULL;
 			m->doors_only =
 			    m->issuing && ca_issuer_doors_only(signs);
+			m->ambient = node_serves_ztunnels(n);
 			m->issued = out->issued;
 			m->refused = metric_get(M_issue_refused);
 			m->published = publish_upto(n);
@@ -407,12 +409,22 @@ static void outside_alarms(struct node *n, struct front_status *out)
 	    [OUTSIDE_FILE] = ALARM_audit_sink,
 	    [OUTSIDE_URL] = ALARM_audit_sink,
 	    [OUTSIDE_WITNESSES] = ALARM_log_witness,
-	    [OUTSIDE_CRLS] = ALARM_corporate_crl};
+	    [OUTSIDE_CRLS] = ALARM_corporate_crl,
+	    [OUTSIDE_TRUST] = ALARM_chain_rejected};
 	char text[sizeof(out->alarms[0])];
 
 	for (size_t i = 0; i < OUTSIDE_ERRANDS; i++)
 		if (errand_alarm(&n->outside.errands[i], text, sizeof(text)))
 			alarm(out, kinds[i], "%s", text);
+}
+
+static void corporate_alarms(const struct ca_view *v, struct front_status *out)
+{
+	struct corporate_alarm a;
+
+	for (size_t i = 0; v != NULL && i < v->links_n; i++)
+		if (corporate_alarm(v, i, out->ends.now_s, &a))
+			alarm(out, a.kind, "%s", a.text);
 }
 
 static void quorum_alarms(const struct node *n, struct front_status *out)
@@ -460,13 +472,7 @@ static void fill_alarms(struct node *n, struct front_status *out)
 		    "(docs/runbooks/corruption.md); found: %.90s",
 		    store_repairing(n->store));
 	}
-	for (size_t i = 0; n->view != NULL && i < n->view->links_n; i++)
-		if (corporate_alarm(held_crls_newest(n), i, text, sizeof(text)))
-			alarm(out,
-			    n->view->links[i].facts.revoked
-				? ALARM_corporate_revoked
-				: ALARM_corporate_crl,
-			    "%s", text);
+	corporate_alarms(held_crls_newest(n), out);
 	voter_alarms(out);
 	one_way_alarms(n, out);
 	end_alarms(out);

@@ -1,6 +1,8 @@
 #include "node/core/node.h"
 #include "node/raft/deliver.h"
 
+#include "base/clock.h"
+
 /* All that is given out here is of this node's issuer: its certificate is read
  * once, not for each leaf. */
 static enum code read_issuer(struct node *n, struct span cert, struct err *e)
@@ -41,6 +43,9 @@ enum code deliver(
 		    .issuer_cert = is->cert,
 		    .above = i->profile == CA_PROFILE_NODE
 				 ? pki_chain_above_node(n->view, is->cert)
+			     : i->uri.len > 0
+				 ? pki_chain_above_workload(
+				       n->view, is->cert, clock_unix_ms())
 				 : pki_chain_above(n->view, is->cert),
 		    .root_bundle = buf_span(&n->root_bundle)};
 

@@ -215,6 +215,7 @@ void talk_status(struct node *n)
 	struct wire_status *s = &w.u.status;
 	struct span published[CRL_PUBLISHED_MAX];
 	struct wire_link links[WIRE_LINKS_MAX];
+	uint8_t notices[WIRE_NOTICES_MAX];
 	char why[200];
 	const struct ca_issuer *signs = node_issuing(n, why, sizeof(why));
 
@@ -227,6 +228,8 @@ void talk_status(struct node *n)
 	s->full = n->space.gone;
 	s->serves_cluster = publish_keeps(n);
 	s->fetches_crls = atomic_load(&n->outside.fetches_crls);
+	s->ambient = node_serves_ztunnels(n);
+	s->crl_notices = held_crls_tell(n, notices, sizeof(notices));
 	s->stop_ask = n->stopping.ask;
 	s->shun = buf_span(&n->shun.signed_msg);
 	s->crl_published = published;
@@ -303,6 +306,10 @@ static void on_status(
 	p->full = s->full;
 	p->serves_cluster = s->serves_cluster;
 	p->fetches_crls = s->fetches_crls;
+	p->ambient = s->ambient;
+	p->crl_notices_len = s->crl_notices.len;
+	if (s->crl_notices.len > 0)
+		memcpy(p->crl_notices, s->crl_notices.p, s->crl_notices.len);
 	p->issued = s->issued;
 	p->refused = s->refused;
 	p->published = s->published;

@@ -17,6 +17,7 @@ struct chain_offer {
 	size_t known_n; /* the last certificates, which the user did not give */
 	struct span spki; /* of our CA key */
 	bool anchored;    /* workloads will verify up to the corporate root */
+	bool crls_optional; /* if not anchored; level 8 */
 	uint64_t now_s;
 };
 
@@ -24,7 +25,8 @@ struct chain_offer {
 struct chain_path {
 	/* Ours first, the self-signed root last.  n is 1 if ours is that. */
 	struct span certs[CHAIN_PATH_MAX];
-	/* crls[i] is the newest CRL of certs[i]; crls[0] is empty. */
+	/* crls[i] is the newest CRL of certs[i]; crls[0] is empty, and so is an
+	 * optional one that is missing or unusable. */
 	struct span crls[CHAIN_PATH_MAX];
 	size_t n;
 	uint64_t end_s; /* when the first of the certificates expires */

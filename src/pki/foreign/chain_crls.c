@@ -4,58 +4,89 @@
 
 #include "pki/foreign/upstream_crl.h"
 
-static enum code newest_crl(struct chain_candidate *c, size_t i,
-    struct ca_crl_facts *newest, struct err *e)
-{
-	struct err unusable = {0};
+struct given {
+	struct span crl;           /* the newest complete one */
+	struct ca_crl_facts facts; /* its own */
+	struct ca_crl_facts delta; /* the newest that lists the certificate */
+	struct err unusable;       /* why another of that CA is of no use */
+};
 
-	c->crls[i] = SPAN_EMPTY;
+static void sort_out(const struct chain_candidate *c, size_t i, struct given *g)
+{
 	for (size_t k = 0; k < c->offer->crls_n; k++) {
 		struct ca_crl_facts f;
 		struct err why = {0};
-		enum code rc = pki_upstream_crl_read(c->offer->crls[k],
+		enum code rc = pki_upstream_crl_inspect(c->offer->crls[k],
 		    c->certs[i]->der, c->certs[i - 1]->der, &f, &why);
 
-		if (rc == E_OK &&
-		    (c->crls[i].len == 0 ||
-			ca_crl_replaces(&f, newest, &why) == E_OK)) {
-			c->crls[i] = c->offer->crls[k];
-			*newest = f;
+		if (rc == E_OK && f.delta) {
+			g->unusable.code = ca_crl_publishable(&f, &g->unusable);
+			if (ca_crl_lists(&f) &&
+			    ca_crl_replaces(&f, &g->delta, NULL) == E_OK)
+				g->delta = f;
+		} else if (rc == E_OK &&
+			   ca_crl_replaces(&f, &g->facts, NULL) == E_OK) {
+			g->crl = c->offer->crls[k];
+			g->facts = f;
 		} else if (rc != E_OK && rc != E_NOTFOUND) {
-			unusable = why;
+			g->unusable = why;
 		}
 	}
-	if (c->crls[i].len > 0)
+}
+
+static enum code check_not_revoked(const struct chain_candidate *c, size_t i,
+    const struct given *g, struct err *e)
+{
+	bool outdated = ca_crl_replaces(&g->facts, &g->delta, NULL) == E_OK;
+	const struct ca_crl_facts *f =
+	    g->facts.revoked || outdated ? &g->facts : &g->delta;
+
+	if (!f->revoked)
 		return E_OK;
-	if (unusable.code != E_OK)
-		return err_set(e, E_INVAL, "the CRL of \"%s\": %s",
-		    c->certs[i]->name, unusable.text);
 	return err_set(e, E_INVAL,
-	    "the CRL of \"%s\" is missing, and Envoy needs one from every CA "
-	    "in a chain; ask for its current CRL, and add it with --crl FILE",
-	    c->certs[i]->name);
+	    "the certificate of \"%s\" is revoked by \"%s\"%s; ask why, and "
+	    "for a new certificate",
+	    c->certs[f->root_revoked ? i : i - 1]->name, c->certs[i]->name,
+	    f->delta ? ", in its delta CRL" : "");
+}
+
+static enum code check_usable(const struct chain_offer *offer,
+    const struct ca_crl_facts *f, struct err *why)
+{
+	enum code rc = ca_crl_publishable(f, why);
+
+	if (rc == E_OK)
+		rc = ca_crl_in_force(f, offer->now_s, why);
+	return rc == E_OK && offer->anchored ? ca_crl_suits_envoy(f, why) : rc;
 }
 
 static enum code check_crl(struct chain_candidate *c, size_t i, struct err *e)
 {
-	struct ca_crl_facts f = {0};
-	struct err why = {0};
-	enum code rc = newest_crl(c, i, &f, e);
+	struct given g = {0};
+	enum code rc;
 
-	if (rc != E_OK)
+	sort_out(c, i, &g);
+	c->crls[i] = SPAN_EMPTY;
+	if ((rc = check_not_revoked(c, i, &g, e)) != E_OK)
 		return rc;
-	if (f.revoked)
-		return err_set(e, E_INVAL,
-		    "the certificate of \"%s\" is revoked by \"%s\"; ask why, "
-		    "and for a new certificate",
-		    c->certs[f.root_revoked ? i : i - 1]->name,
-		    c->certs[i]->name);
-	rc = ca_crl_in_force(&f, c->offer->now_s, &why);
-	if (rc == E_OK && c->offer->anchored)
-		rc = ca_crl_suits_envoy(&f, &why);
-	return rc == E_OK ? rc
-			  : err_set(e, E_INVAL, "the CRL of \"%s\": %s",
-				c->certs[i]->name, why.text);
+	if (g.crl.len > 0 &&
+	    check_usable(c->offer, &g.facts, &g.unusable) == E_OK)
+		c->crls[i] = g.crl;
+	if (c->crls[i].len > 0 ||
+	    (c->offer->crls_optional && !c->offer->anchored))
+		return E_OK;
+	if (g.unusable.code != E_OK)
+		return err_set(e, E_INVAL, "the CRL of \"%s\": %s",
+		    c->certs[i]->name, g.unusable.text);
+	return err_set(e, E_INVAL,
+	    "the CRL of \"%s\" is missing, and %s; ask for its current CRL, "
+	    "and add it with --crl FILE%s",
+	    c->certs[i]->name,
+	    c->offer->anchored
+		? "Envoy needs one from every CA in a chain"
+		: "it is optional only after quorate upgrade finalize",
+	    c->offer->crls_optional ? ". With --anchor own none is needed"
+				    : "");
 }
 
 enum code chain_crls_check(struct chain_candidate *c, struct err *e)

@@ -100,6 +100,8 @@ static bool read_extension(struct foreign_cert *c, struct ext_read *x)
 		    x->value, &c->authority_key_id, &part);
 	if (span_eq(x->oid, der_oid_bytes(OID_CRL_POINTS)))
 		return der_take(&x->value, DER_SEQUENCE, &c->crl_points, NULL);
+	if (span_eq(x->oid, OID_FRESHEST_CRL))
+		(void)der_take(&x->value, DER_SEQUENCE, &c->delta_points, NULL);
 	if (!span_eq(x->oid, der_oid_bytes(OID_KEY_USAGE)))
 		return true;
 	if (!der_take(&x->value, DER_BIT_STRING, &part, NULL))

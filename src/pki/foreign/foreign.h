@@ -5,6 +5,8 @@
 
 #include "pki/internal.h"
 
+#define OID_FRESHEST_CRL span_of("\x55\x1d\x2e", 3)
+
 struct foreign_cert {
 	struct span serial;                /* content of the INTEGER */
 	struct span issuer, subject, spki; /* DER */
@@ -14,7 +16,7 @@ struct foreign_cert {
 	unsigned usage; /* KU_ bits; all of them without the extension */
 	/* Each may be empty. */
 	struct span subject_key_id, authority_key_id;
-	struct span crl_points; /* for foreign_point_take */
+	struct span crl_points, delta_points; /* for foreign_point_take */
 };
 /* Any version, key and signature algorithm.  False: it is malformed. */
 bool foreign_cert_read(struct span der, struct foreign_cert *out);

@@ -18,6 +18,7 @@ struct crl {
 	struct foreign_cert ca, below;
 	struct ca_crl_facts facts;
 	bool has_next;
+	bool any_kind; /* also one that cannot be published */
 };
 
 static enum code malformed(const char *part, struct err *e)
@@ -129,6 +130,10 @@ static enum code check_partition(struct crl *c, struct span name, struct err *e)
 {
 	struct span names;
 
+	/* A delta CRL may name its own URL.  Only its entries are used. */
+	if (c->facts.delta)
+		return E_OK;
+	c->facts.partition = name;
 	if (!der_take(&name, DER_CONSTRUCTED_0, &names, NULL) ||
 	    !names_point_of(names, &c->below))
 		return err_set(e, E_UNSUPPORTED,
@@ -183,9 +188,7 @@ static enum code read_extension(
     struct crl *c, struct ext_read *x, struct err *e)
 {
 	if (span_eq(x->oid, OID_DELTA_INDICATOR))
-		return err_set(e, E_UNSUPPORTED,
-		    "the CRL is a delta CRL, which Envoy cannot use: use the "
-		    "CA's base CRL");
+		return c->any_kind ? E_OK : ca_crl_publishable(&c->facts, e);
 	if (span_eq(x->oid, OID_ISSUING_POINT))
 		return check_scope(c, x->value, e);
 	if (x->critical &&
@@ -197,6 +200,9 @@ static enum code read_extension(
 	    (c->facts.number.len > 0 ||
 		!der_take_uint(&x->value, &c->facts.number)))
 		return malformed("CRL number", e);
+	if (span_eq(x->oid, OID_FRESHEST_CRL))
+		(void)der_take(
+		    &x->value, DER_SEQUENCE, &c->facts.delta_points, NULL);
 	if (span_eq(x->oid, OID_NEXT_PUBLISH))
 		(void)der_take_time(&x->value, &c->facts.publish_s);
 	return E_OK;
@@ -236,7 +242,7 @@ static bool is_shortest(struct span n)
 				 (n.p[0] != 0xff || n.p[1] < 0x80));
 }
 
-/* Any entry counts, also one with removeFromCRL, as it does for Envoy. */
+/* Outside a delta CRL even removeFromCRL revokes, as it does for Envoy. */
 static enum code take_entry(struct crl *c, struct err *e)
 {
 	struct span entry, serial, exts = SPAN_EMPTY;
@@ -257,7 +263,7 @@ static enum code take_entry(struct crl *c, struct err *e)
 	is_below = span_eq(serial, c->below.serial);
 	if (!is_below && !(is_root(&c->ca) && span_eq(serial, c->ca.serial)))
 		return E_OK;
-	c->facts.revoked = true;
+	c->facts.revoked = !c->facts.delta || reason != CA_CRL_REASON_REMOVE;
 	c->facts.root_revoked = !is_below;
 	c->facts.reason = reason;
 	c->facts.revoked_s = revoked_s;
@@ -271,6 +277,8 @@ static enum code read_content(struct crl *c, struct err *e)
 	struct ext_read x;
 	enum code rc = E_OK;
 
+	for (struct span list = c->exts; foreign_ext_take(&list, &x);)
+		c->facts.delta |= span_eq(x.oid, OID_DELTA_INDICATOR);
 	while (rc == E_OK && foreign_ext_take(&c->exts, &x))
 		rc = read_extension(c, &x, e);
 	while (rc == E_OK && c->entries.len > 0)
@@ -282,14 +290,16 @@ static enum code read_content(struct crl *c, struct err *e)
 	return rc;
 }
 
+enum reading { PUBLISHABLE, STORED, ANY_KIND };
+
 static enum code judge(struct span der, struct span ca_cert,
-    struct span below_cert, bool verified, struct ca_crl_facts *out,
+    struct span below_cert, enum reading how, struct ca_crl_facts *out,
     struct err *e)
 {
-	struct crl c = {0};
+	struct crl c = {.facts.size = der.len, .any_kind = how == ANY_KIND};
 	enum code rc;
 
-	*out = c.facts;
+	*out = (struct ca_crl_facts){0};
 	if (!foreign_cert_read(ca_cert, &c.ca) ||
 	    !foreign_cert_read(below_cert, &c.below))
 		return err_set(
@@ -299,12 +309,8 @@ static enum code judge(struct span der, struct span ca_cert,
 	out->same_name = c.facts.same_name = span_eq(c.issuer, c.ca.subject);
 	if ((rc = check_issuer(&c, e)) != E_OK)
 		return rc;
-	if (der.len > CA_UPSTREAM_CRL_MAX)
-		return err_set(e, E_UNSUPPORTED,
-		    "the CRL has %zu bytes, and the limit is %u: ask for a CRL "
-		    "of CA certificates only (ARL), or a partitioned one",
-		    der.len, CA_UPSTREAM_CRL_MAX);
-	if ((!verified && (rc = check_signature(&c, der, e)) != E_OK) ||
+	if ((!c.any_kind && (rc = ca_crl_publishable(&c.facts, e)) != E_OK) ||
+	    (how != STORED && (rc = check_signature(&c, der, e)) != E_OK) ||
 	    (rc = read_content(&c, e)) != E_OK)
 		return rc;
 	if (foreign_has_odd_salt(der))
@@ -318,27 +324,67 @@ static enum code judge(struct span der, struct span ca_cert,
 enum code pki_upstream_crl_read(struct span crl, struct span ca_cert,
     struct span below_cert, struct ca_crl_facts *out, struct err *e)
 {
-	return judge(crl, ca_cert, below_cert, false, out, e);
+	return judge(crl, ca_cert, below_cert, PUBLISHABLE, out, e);
 }
 
 enum code pki_upstream_crl_facts(struct span crl, struct span ca_cert,
     struct span below_cert, struct ca_crl_facts *out, struct err *e)
 {
-	return judge(crl, ca_cert, below_cert, true, out, e);
+	return judge(crl, ca_cert, below_cert, STORED, out, e);
+}
+
+enum code pki_upstream_crl_inspect(struct span crl, struct span ca_cert,
+    struct span below_cert, struct ca_crl_facts *out, struct err *e)
+{
+	return judge(crl, ca_cert, below_cert, ANY_KIND, out, e);
+}
+
+static size_t urls_in(struct span points, struct span *urls, size_t max)
+{
+	struct span names, one;
+	size_t n = 0;
+
+	while (foreign_point_take(&points, &names))
+		while (n < max && foreign_take_any(&names, &one))
+			n += der_take(&one, GENERAL_NAME_URI, &urls[n], NULL);
+	return n;
 }
 
 size_t pki_crl_urls(struct span cert, struct span *urls, size_t max)
 {
 	struct foreign_cert c;
-	struct span names, one;
-	size_t n = 0;
 
-	if (!foreign_cert_read(cert, &c))
-		return 0;
-	while (foreign_point_take(&c.crl_points, &names))
-		while (n < max && foreign_take_any(&names, &one))
-			n += der_take(&one, GENERAL_NAME_URI, &urls[n], NULL);
-	return n;
+	return foreign_cert_read(cert, &c) ? urls_in(c.crl_points, urls, max)
+					   : 0;
+}
+
+size_t pki_delta_crl_urls(
+    struct span cert, struct span delta_points, struct span *urls, size_t max)
+{
+	struct foreign_cert c;
+
+	if (delta_points.len == 0 && foreign_cert_read(cert, &c))
+		delta_points = c.delta_points;
+	return urls_in(delta_points, urls, max);
+}
+
+bool pki_crl_claims(struct span crl, struct span issuer, struct span cert)
+{
+	struct crl c = {0};
+	struct ext_read x;
+	struct span all, name, names;
+
+	if (!split(&c, crl) || !span_eq(c.issuer, issuer))
+		return false;
+	if (!foreign_cert_read(cert, &c.below) || c.below.crl_points.len == 0)
+		return true;
+	while (foreign_ext_take(&c.exts, &x))
+		if (span_eq(x.oid, OID_ISSUING_POINT) &&
+		    der_take(&x.value, DER_SEQUENCE, &all, NULL) &&
+		    der_take(&all, DER_CONSTRUCTED_0, &name, NULL) &&
+		    der_take(&name, DER_CONSTRUCTED_0, &names, NULL))
+			return names_point_of(names, &c.below);
+	return true;
 }
 
 /* The value of the last commonName in a Name, or else of its last organization,

@@ -13,10 +13,20 @@ enum code pki_upstream_crl_read(struct span crl, struct span ca_cert,
 /* The same for a CRL whose signature was verified before. */
 enum code pki_upstream_crl_facts(struct span crl, struct span ca_cert,
     struct span below_cert, struct ca_crl_facts *out, struct err *e) MUST_CHECK;
+/* As pki_upstream_crl_read, but also for a delta CRL, and for any size. */
+enum code pki_upstream_crl_inspect(struct span crl, struct span ca_cert,
+    struct span below_cert, struct ca_crl_facts *out, struct err *e) MUST_CHECK;
+/* Does any CA's CRL seem to cover cert, by the issuer's name (DER) and the
+ * distribution point alone?  An empty cert stands for one without a point. */
+bool pki_crl_claims(struct span crl, struct span issuer, struct span cert);
 
 /* The first URIs, at most max, among the CRL distribution points of cert.  They
  * borrow from it and are not checked. */
 size_t pki_crl_urls(struct span cert, struct span *urls, size_t max);
+/* The same for delta CRLs: where a base CRL's facts say, or else where cert
+ * does (RFC 5280 §4.2.1.15, §5.2.6). */
+size_t pki_delta_crl_urls(
+    struct span cert, struct span delta_points, struct span *urls, size_t max);
 
 /* For messages and tables.  What cannot be read is 0. */
 #define PKI_SUMMARY_NAME_MAX 65

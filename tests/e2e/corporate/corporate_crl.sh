@@ -25,10 +25,6 @@ logs() { # node pattern
 hold() {
 	corp_ca issuing -revoke "$T/mesh.pem" -crl_hold holdInstructionReject && corp_crl issuing
 }
-others_revoked() { # first last
-	seq -f $'R\t491231000000Z\t250101000000Z,superseded\t7A%030g\tunknown\t/CN=other' "$1" "$2" \
-		>>"$T/corp/issuing/index" && corp_crl issuing
-}
 lift() {
 	sed -i 's/^R\(\t[^\t]*\t\)[^\t]*/V\1/' "$T/corp/issuing/index" && corp_crl issuing
 }
@@ -102,10 +98,10 @@ corp_crl issuing from=1
 expect 1 "and one from the future" 'not valid before' q crl upload "$T/corp/issuing/crl.der"
 corp_crl issuing from=-2 days=1
 expect 1 "and an expired one" 'expired at' q crl upload "$T/corp/issuing/crl.der"
-others_revoked 1 5000
+corp_others_revoked issuing 1 5000
 expect 0 "one near the size limit is taken" 'is in the log' q crl upload "$T/corp/issuing/crl.pem"
 check "by all nodes" wait_for 10 has_crl "$T/published/ca-crl.pem" issuing
-others_revoked 5001 5500
+corp_others_revoked issuing 5001 5500
 expect 1 "a larger one is not" 'the limit is 262144' q crl upload "$T/corp/issuing/crl.pem"
 sed -i '/CN=other$/d' "$T/corp/issuing/index" && corp_crl issuing
 fault

@@ -71,6 +71,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		resolve(urls[n - 1], NULL);
 		resolve(urls[n - 1], &base);
 	}
+	(void)pki_crl_claims(crl, ca, rest);
+	if (pki_upstream_crl_inspect(crl, ca, rest, &f, NULL) != E_OK)
+		f.delta_points = crl;
+	for (size_t n =
+		 pki_delta_crl_urls(rest, f.delta_points, urls, ROWS(urls));
+	     n > 0; n--)
+		resolve(urls[n - 1], NULL);
 	if (pki_upstream_crl_facts(crl, ca, rest, &f, NULL) == E_OK)
 		compare(crl, ca, rest, &f,
 		    pki_upstream_crl_read(crl, ca, rest, &again, NULL) == E_OK);

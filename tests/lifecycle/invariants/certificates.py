@@ -37,9 +37,11 @@ def by_urls(w, node, roots, certificates):
     return said
 
 
-def supported(c, said):
-    """docs/how-to/corporate-root.md: ztunnel rejects directoryName constraints."""
+def supported(w, c, said):
+    """docs/how-to/corporate-root.md: ztunnel rejects directoryName constraints, and takes the
+    wrong CRL if two keys have one name."""
     seen = c.root.anchor == "corporate" and "directory" in c.subordinate.template
+    seen |= w.model.ztunnel_warned and said.get("webpki") == "InvalidCrlSignatureForPublicKey"
     return {verifier: why for verifier, why in said.items() if not (seen and verifier == "webpki")}
 
 
@@ -50,7 +52,7 @@ def verdicts(w, node, certificates):
     trust = Trust(roots, crls)
     said = w.verifiers.verdicts(trust, [c.chain for c in mesh])
     outside = by_urls(w, node, roots, [c for c in certificates if c.long_lived])
-    return {c: supported(c, said[c.chain]) for c in mesh} | outside
+    return {c: supported(w, c, said[c.chain]) for c in mesh} | outside
 
 
 def refusals(said):

@@ -23,6 +23,22 @@ def install(w, words, csr, template, other_partition=False, **how):
     return signed
 
 
+def is_refused_below_level_8(w, words, csr, template, other_partition):
+    """Level 7 would drop a CRL that workloads need.  A chain that is revoked needs none."""
+    m, company = w.model, w.corporation
+    old = m.root.subordinate
+    moves = other_partition or company.issuing is not old.ca
+    if m.finalized or w.release or not moves or m.root.anchor == "own" or m.issuance_stopped():
+        return False
+    signed = company.sign(csr, template, other_partition)
+    if change(w, *words, *company.options(signed), refusal="upgrade finalize"):
+        raise Violation("L7", "`root renew` drops a CRL that is in use")
+    if other_partition:
+        del signed.ca.partitions[signed.partition]
+    company.issuing = old.ca
+    return True
+
+
 def can_renew(m):
     return bool(m.root.subordinate) and m.whole() and not m.rotation_step
 
@@ -35,7 +51,11 @@ def renew(w, other_partition=False):
     root, csr = w.model.root, f"renewal-{w.model.fresh_number()}.csr"
     do(w, "root", "renew", "--csr", csr, *ROOT_KEY)
     words = ["root", "renew", *ROOT_KEY]
-    root.subordinate = install(w, words, csr, root.subordinate.template, other_partition)
+    old = root.subordinate
+    if is_refused_below_level_8(w, words, csr, old.template, other_partition):
+        return
+    root.subordinate = install(w, words, csr, old.template, other_partition)
+    old.forgotten = not w.model.finalized
     w.model.chain_time = w.model.now()
 
 
@@ -66,7 +86,10 @@ def change_anchor(w):
     anchor = "own" if m.root.anchor == "corporate" else "corporate"
     changed = max(m.chain_time, m.rotation_time, m.merge_time)
     early = anchor == "corporate" and m.now() < changed + TTL_MAX_S + HOUR
-    if change(w, "root", "renew", "--anchor", anchor, *ROOT_KEY, refusal="--force" * early):
+    single_paths = any(c.protocol in ("vault", "ejbca") for c in m.certificates)
+    refusal = "--force" if early else "Vault or EJBCA API" * single_paths
+    if change(w, "root", "renew", "--anchor", anchor, *ROOT_KEY, refusal=refusal):
+        m.root.anchor_set_by = w.release
         m.root.anchor, m.chain_time = anchor, m.now()
 
 

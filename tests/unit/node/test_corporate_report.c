@@ -24,13 +24,18 @@ TEST(the_alarm_follows_the_life_of_the_crl)
 {
 	static const struct {
 		uint64_t life_s, publish_s, alarm_s;
-	} rows[] = {{DAY_S, 0, 18 * HOUR_S}, {8 * DAY_S, 0, 6 * DAY_S},
+	} rows[] = {{DAY_S, 0, 18 * HOUR_S},
+	    /* Weekly, daily and monthly, with an overlap */
+	    {8 * DAY_S, 0, 174 * HOUR_S}, {28 * HOUR_S, 0, 25 * HOUR_S},
+	    {35 * DAY_S, 0, 32 * DAY_S},
+	    /* A week, backdated by an hour */
+	    {169 * HOUR_S, 0, 169 * HOUR_S * 3 / 4},
 	    {365 * DAY_S, 0, 335 * DAY_S},
 	    /* AD CS: weekly, with 12 hours of overlap */
 	    {180 * HOUR_S, 168 * HOUR_S, 171 * HOUR_S},
 	    /* An offline root of AD CS needs people, whatever it announces. */
 	    {365 * DAY_S, 364 * DAY_S, 335 * DAY_S},
-	    {8 * DAY_S, 9 * DAY_S, 6 * DAY_S}};
+	    {8 * DAY_S, 9 * DAY_S, 174 * HOUR_S}};
 
 	for (size_t i = 0; i < ROWS(rows); i++) {
 		view.links[0].facts = (struct ca_crl_facts){.this_s = T0_S,
@@ -41,30 +46,50 @@ TEST(the_alarm_follows_the_life_of_the_crl)
 	}
 }
 
+TEST(the_alarm_learns_a_schedule_but_not_from_one_late_crl)
+{
+	static const struct {
+		struct ca_upstream_crl seen;
+		uint64_t alarm_s;
+	} rows[] = {{{.ages_s = {60 * HOUR_S}}, 63 * HOUR_S},
+	    {{.ages_s = {71 * HOUR_S, 60 * HOUR_S, HOUR_S, 60 * HOUR_S}},
+		63 * HOUR_S},
+	    {{.ages_s = {DAY_S, 71 * HOUR_S, DAY_S}}, 54 * HOUR_S},
+	    /* Its CRLs used to last longer. */
+	    {{.ages_s = {7 * DAY_S, 7 * DAY_S}}, 54 * HOUR_S},
+	    {{.ages_s = {3 * DAY_S - 600}}, 3 * DAY_S - 300}};
+
+	view.links[0].facts =
+	    (struct ca_crl_facts){.this_s = T0_S, .next_s = T0_S + 3 * DAY_S};
+	for (size_t i = 0; i < ROWS(rows); i++) {
+		view.links[0].row = &rows[i].seen;
+		assert_false(is_alarm_at(rows[i].alarm_s - 1));
+		assert_true(is_alarm_at(rows[i].alarm_s));
+	}
+	view.links[0].row = NULL;
+}
+
 TEST(a_crl_that_envoy_cannot_use_is_an_alarm_under_the_corporate_anchor)
 {
 	struct ca_crl_link *l = &view.links[0];
-	char text[320];
+	struct corporate_alarm a;
 
 	l->facts = (struct ca_crl_facts){.next_s = T0_S, .envoy_flaw = "salt"};
-	assert_false(corporate_alarm(&view, 0, text, sizeof(text)));
+	assert_false(corporate_alarm(&view, 0, T0_S, &a));
 	l->anchors = true;
-	assert_true(corporate_alarm(&view, 0, text, sizeof(text)));
-	assert_non_null(strstr(text, ": salt"));
+	assert_true(corporate_alarm(&view, 0, T0_S, &a));
+	assert_non_null(strstr(a.text, ": salt"));
 	l->facts = (struct ca_crl_facts){0};
-	assert_true(corporate_alarm(&view, 0, text, sizeof(text)));
-	assert_non_null(strstr(text, "does not cover"));
+	assert_true(corporate_alarm(&view, 0, T0_S, &a));
+	assert_non_null(strstr(a.text, "does not cover"));
 }
 
 TEST(a_crl_that_ztunnel_cannot_read_is_an_alarm_where_ztunnel_runs)
 {
-	static struct ca_upstream_crl crl;
 	static struct node n;
 	char text[320];
 
-	crl.der = span_str("not for ztunnel");
-	view.upstream_crls = &crl;
-	view.upstream_crls_n = 1;
+	view.links[0].crl = span_str("not for ztunnel");
 	n.view = &view;
 	assert_false(istio_alarm_crl(&n, text, sizeof(text)));
 	n.datadir.config.kubernetes_node_agents.n = 1;

@@ -592,6 +592,8 @@ static void status_level(struct sample *s, struct wire_status *t)
 	version(s, &t->version);
 	U64(t->level_max);
 	FLAG(t->fetches_crls);
+	FLAG(t->ambient);
+	bytes(s, &t->crl_notices, WIRE_NOTICES_MAX);
 	U64(t->level);
 	if (there(s, t->confirmation)) {
 		t->confirmation = c = many(s, t->confirmation, 1, sizeof(*c));

@@ -150,6 +150,15 @@ groups:
             Without it, proxies reject every peer. "quorate status" names the CA.
           runbook_url: file:///usr/share/doc/quorate/docs/runbooks/corporate-ca.md#a-crl-is-about-to-expire-or-cannot-be-fetched
 
+      - alert: QuorateChainRejected
+        expr: quorate_chain_rejected == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }}: proxies reject a certificate chain that is in use"
+          description: >-
+            "quorate status" names the proxy, the CA and the cause.
+          runbook_url: file:///usr/share/doc/quorate/docs/runbooks/corporate-ca.md#proxies-reject-a-chain
+
       - alert: QuorateSpaceLow
         expr: quorate_space_low == 1
         labels: {severity: critical}
@@ -240,6 +249,15 @@ groups:
             A revocation would go unnoticed, and the last CRL will expire. "quorate status" shows
             the error.
           runbook_url: file:///usr/share/doc/quorate/docs/runbooks/corporate-ca.md#a-crl-is-about-to-expire-or-cannot-be-fetched
+
+      - alert: QuorateCorporateCrlLarge
+        expr: quorate_corporate_crls_large > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: a corporate CRL is near or above the size limit"
+          description: >-
+            Proxies get no larger CRL, and reject every peer when the last one expires.
+          runbook_url: file:///usr/share/doc/quorate/docs/runbooks/corporate-ca.md#a-crl-is-too-large
 
       - alert: QuorateAuditFailing
         expr: quorate_audit_file_failing + quorate_audit_url_failing > 0

@@ -231,22 +231,18 @@ static bool is_under_anchor(
 
 static bool is_unused(const struct ca_view *v, struct span crl)
 {
-	const struct ca_upstream *all[2];
-	size_t n = ca_view_upstreams(v, all);
 	struct ca_crl_facts facts;
 	bool unused = false;
 
-	for (size_t k = 0; k < n; k++) {
-		const struct ca_upstream *u = all[k];
+	for (size_t i = 0; i < v->links_n; i++) {
+		const struct ca_crl_link *l = &v->links[i];
 
-		for (size_t i = 0; i + 1 < u->certs_n; i++) {
-			if (pki_upstream_crl_read(crl, u->certs[i + 1],
-				u->certs[i], &facts, NULL) != E_OK)
-				continue;
-			if (is_under_anchor(v, u))
-				return false;
-			unused = true;
-		}
+		if (pki_upstream_crl_read(
+			crl, l->ca_cert, l->cert, &facts, NULL) != E_OK)
+			continue;
+		if (is_under_anchor(v, l->chain))
+			return false;
+		unused = true;
 	}
 	return unused;
 }

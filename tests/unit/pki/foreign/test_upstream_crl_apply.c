@@ -153,8 +153,23 @@ TEST(a_newer_crl_replaces_that_of_its_ca_and_changes_no_trust)
 	assert_true(span_eq(v->links[0].crl, buf_span(&first[0])));
 	assert_true(span_eq(v->links[1].crl, buf_span(&der)));
 	assert_int_equal(v->trust_index, 1);
+	assert_int_equal(v->links[1].row->ages_s[0], 0);
 	assert_int_equal(propose(buf_span(&der)), CA_REPEATED);
 	refuses(buf_span(&first[1]), CA_CONFLICT, "not newer");
+}
+
+TEST(level_8_keeps_the_ages_of_crls_that_were_replaced_in_time)
+{
+	d.level.level = CA_LEVEL_1_2;
+	begin(CA_ANCHOR_CORPORATE);
+	assert_int_equal(propose(crl_now(&root, 0)), CA_OK);
+	now_s += 8 * DAY_S;
+	assert_int_equal(propose(crl_now(&root, 0)), CA_OK);
+	now_s += DAY_S;
+	assert_int_equal(propose(crl_now(&root, 0)), CA_OK);
+	assert_int_equal(v->links[1].row->ages_s[0], DAY_S);
+	assert_int_equal(v->links[1].row->ages_s[1], 600);
+	assert_true(span_eq(v->links[1].crl, buf_span(&der)));
 }
 
 TEST(a_crl_must_be_valid_at_the_time_of_the_log)

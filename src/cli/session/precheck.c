@@ -1,0 +1,223 @@
+#include "cli/session/precheck.h"
+
+#include "base/clock.h"
+#include "ca/apply/rebase.h"
+#include "ca/query/chains.h"
+#include "pki/crl_overlay.h"
+#include "pki/trust_check.h"
+
+#define GUIDE "docs/how-to/corporate-root.md"
+/* What Istio's ConfigMap has room for, beside our own CRLs. */
+#define CORPORATE_BYTES_MAX ((size_t)CA_UPSTREAM_CRL_MAX * 5 / 2)
+
+struct trial {
+	struct session *s;
+	bool forced;
+	uint64_t now_s;
+	struct crl_overlay before, after;
+};
+
+enum code precheck_fetch_crls(
+    struct session *s, struct certfile *out, struct err *e)
+{
+	const struct client_request r = {
+	    .method = "GET", .path = "/v1/crl?format=pem"};
+	struct client_answer answer;
+	enum code rc = client_call(s->client, &r, &answer, e);
+
+	if (rc == E_OK)
+		rc = certfile_parse(
+		    out, "the node's CRLs", buf_span(&answer.body), e);
+	client_answer_free(&answer);
+	return rc;
+}
+
+static enum code object(
+    const struct trial *t, const char *harm, const char *way_out, struct err *e)
+{
+	if (!t->forced)
+		return err_set(e, E_CONFLICT,
+		    "after this change, %s. Nothing was changed: %s (" GUIDE
+		    "), or accept that with --force",
+		    harm, way_out);
+	fprintf(t->s->err, "Warning: after this change, %s.\n", harm);
+	return E_OK;
+}
+
+/* ---- The mesh's verifiers ---- */
+
+static enum code has_ztunnels(struct session *s, bool *has, struct err *e)
+{
+	json_t *status = NULL, *member;
+	size_t i;
+	enum code rc = session_get(s, "/v1/status", &status, e);
+
+	*has = false;
+	json_array_foreach(json_object_get(status, "members"), i,
+	    member) *has |= json_is_true(json_object_get(member, "ambient"));
+	return rc;
+}
+
+static enum code check_chains(const struct trial *t, struct err *e)
+{
+	struct trust_findings found;
+	enum code rc = trust_check_change(
+	    &t->before.view, &t->after.view, t->now_s, &found, e);
+
+	for (size_t i = 0; rc == E_OK && i < found.n; i++) {
+		const struct trust_finding *f = &found.list[i];
+		bool matters = true;
+
+		if (f->fault == PATH_WRONG_CRL && !t->forced)
+			rc = has_ztunnels(t->s, &matters, e);
+		if (rc == E_OK && matters)
+			rc = object(t, f->text, f->way_out, e);
+		else if (rc == E_OK)
+			fprintf(t->s->err,
+			    "Warning: after this change, %s. No node reports "
+			    "ambient mode; if you use it, %s.\n",
+			    f->text, f->way_out);
+	}
+	return rc;
+}
+
+static size_t corporate_bytes(const struct ca_view *v, uint64_t now_s)
+{
+	struct span crls[CA_CRL_LINKS_MAX];
+	size_t bytes = 0;
+
+	for (size_t n = ca_corporate_crls(v, now_s, CA_FOR_MESH, crls);
+	     n-- > 0;)
+		bytes += crls[n].len;
+	return bytes;
+}
+
+static enum code check_size(const struct trial *t, struct err *e)
+{
+	size_t bytes = corporate_bytes(&t->after.view, t->now_s);
+
+	if (bytes <= CORPORATE_BYTES_MAX ||
+	    bytes <= corporate_bytes(&t->before.view, t->now_s))
+		return E_OK;
+	return object(t,
+	    "the corporate CRLs leave no room for revocations in Istio's "
+	    "ConfigMap",
+	    "ask for CRLs of CA certificates only (ARL)", e);
+}
+
+/* ---- Chains that end at the own root ---- */
+
+/* A search that ran out of time counts as a find. */
+static enum code has_valid(
+    struct session *s, struct span profile, bool *has, struct err *e)
+{
+	char path[200];
+	json_t *page = NULL;
+	enum code rc;
+
+	snprintf(path, sizeof(path),
+	    "/v1/certs?cursor=start&limit=1&state=valid&profile=%.*s",
+	    SPAN_ARG(profile));
+	rc = session_get(s, path, &page, e);
+	*has = json_array_size(json_object_get(page, "certs")) > 0 ||
+	       json_is_true(json_object_get(page, "incomplete"));
+	return rc;
+}
+
+/* The Vault and EJBCA APIs return one path, to the anchor of that time. */
+static enum code check_single_paths(const struct trial *t, struct err *e)
+{
+	const struct ca_view *v = &t->before.view, *next = &t->after.view;
+	char harm[240];
+	bool has = false;
+	enum code rc = E_OK;
+
+	if (ca_upstream_anchors(&v->upstream) ||
+	    !ca_upstream_anchors(&next->upstream) ||
+	    !span_eq(v->root_cert, next->root_cert))
+		return E_OK;
+	for (size_t i = 0; rc == E_OK && i < v->profiles_n; i++) {
+		const struct ca_profile *p = &v->profiles[i];
+
+		if ((p->doors & (CA_DOOR_VAULT | CA_DOOR_EJBCA)) == 0 ||
+		    (rc = has_valid(t->s, p->name, &has, e)) != E_OK || !has)
+			continue;
+		snprintf(harm, sizeof(harm),
+		    "every verifier with the new bundle rejects the chains "
+		    "that the Vault or EJBCA API gave for profile %.*s, until "
+		    "they are renewed",
+		    SPAN_ARG(p->name));
+		rc = object(
+		    t, harm, "keep the anchor until they have expired", e);
+	}
+	return rc;
+}
+
+/* ---- The commands ---- */
+
+static enum code compare(struct trial *t, struct ca_replay *next, struct err *e)
+{
+	const struct ca_view *before, *after;
+	struct certfile published = {0};
+	struct buf crls = {0};
+	enum code rc;
+
+	if ((rc = ca_replay_view(t->s->trust, &before, e)) != E_OK ||
+	    (rc = ca_replay_view(next, &after, e)) != E_OK)
+		return rc;
+	if (before->links_n > 0)
+		rc = precheck_fetch_crls(t->s, &published, e);
+	for (size_t i = 0; i < published.n; i++)
+		buf_add_span(&crls, published.items[i].der);
+	crl_overlay_signed(&t->before, before, buf_span(&crls));
+	crl_overlay_signed(&t->after, after, buf_span(&crls));
+	if (rc == E_OK && (rc = buf_check(&crls, e)) == E_OK &&
+	    (rc = check_chains(t, e)) == E_OK &&
+	    (rc = check_size(t, e)) == E_OK)
+		rc = check_single_paths(t, e);
+	buf_free(&crls);
+	certfile_free(&published);
+	return rc;
+}
+
+static bool changes_chains(enum ca_admin_kind kind)
+{
+	return kind == CA_ADMIN_SET_UPSTREAM || kind == CA_ADMIN_SET_ROOT ||
+	       kind == CA_ADMIN_SET_TRUST_BUNDLE ||
+	       kind == CA_ADMIN_ADD_ISSUER || kind == CA_ADMIN_REVOKE_ISSUER;
+}
+
+enum code precheck(struct session *s, const struct ca_admin *commands, size_t n,
+    struct span decided_on, struct err *e)
+{
+	struct trial t = {.s = s, .now_s = clock_unix_ms() / 1000};
+	struct ca_replay *next = NULL;
+	struct err refusal = {0};
+	bool wanted = false;
+	size_t applied = 0;
+	enum code rc;
+
+	for (size_t i = 0; i < n; i++) {
+		wanted |= changes_chains(commands[i].kind);
+		/* Nothing stands in the way of a revocation. */
+		t.forced |= commands[i].kind == CA_ADMIN_REVOKE_ISSUER;
+		t.forced |=
+		    commands[i].force && changes_chains(commands[i].kind);
+	}
+	if (!wanted)
+		return E_OK;
+	if ((rc = ca_replay_copy(&next, s->trust, e)) == E_OK) {
+		ca_replay_advance(next, clock_unix_ms());
+		ca_replay_rebase(next, decided_on);
+	}
+	while (rc == E_OK && applied < n &&
+	       ca_replay_suppose(next, &commands[applied], &refusal) == E_OK)
+		applied++;
+	if (applied == n)
+		rc = compare(&t, next, e);
+	ca_replay_close(next);
+	if (rc == E_OK || !t.forced)
+		return rc;
+	fputs("Warning: the chains in use could not be checked.\n", s->err);
+	return E_OK;
+}

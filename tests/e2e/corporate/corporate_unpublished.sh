@@ -1,0 +1,97 @@
+#!/bin/bash
+# Corporate CRLs that proxies never get: none at all, large ones and delta CRLs.  East
+# fetches, and west cannot.
+# shellcheck disable=SC2317 # functions that check and wait_for call
+set -u
+# shellcheck source=tests/lib.sh
+. "$(dirname "$0")/../../lib.sh"
+# shellcheck source=tests/corporate.sh
+. "$ROOT/tests/corporate.sh"
+# shellcheck source=tests/corporate_crl.sh
+. "$ROOT/tests/corporate_crl.sh"
+world_new
+cd "$T" || exit
+web=http://$NET.201:8000 phrase=(--passphrase-file "$T/passphrase")
+
+issues() { # node
+	request "$T/leaf" "$(token east shop cart)" --server "$(at "$1")"
+}
+stops() { # node
+	wait_for 30 fails_with 'corporate CA has revoked' issues "$1"
+}
+# The base CRL stays as it is.
+delta() { # [reason for our certificate]
+	local d=corp/issuing
+	printf '[delta]\n2.5.29.27 = critical,DER:02:01:01\n' >>$d/config && cp $d/index index &&
+		{ [ $# -eq 0 ] || corp_ca issuing -revoke mesh.pem -crl_reason "$1"; } &&
+		corp_ca issuing -gencrl -crlexts delta -crl_lastupdate "$(corp_date 0)" -crldays 1 -out delta.pem &&
+		cp delta.pem new && mv new "$d/crl+.pem" && mv index $d/index
+}
+start() { # option...
+	domain_init east --chain mesh-chain.pem --set outside.crl_interval_s=1 "$@"
+}
+shrink() {
+	sed -i '/CN=other$/d; s/^R\(\t[^\t]*\t\)[^\t]*/V\1/' corp/issuing/index && corp_crl issuing
+}
+
+must "a web server" crl_server_start 8000
+must "a corporate root that publishes no CRL" corp_new root
+must "an issuing CA" corp_new issuing by=root "url=$web/issuing/crl.der"
+must "with delta CRLs" corp_crl_extensions issuing "freshestCRL = URI:$web/issuing/crl+.pem"
+must "a request" domain_init east --subject 'CN=Mesh CA' --csr mesh.csr
+must "is signed" corp_answer issuing mesh
+must "a delta CRL revokes it" delta keyCompromise
+expect 1 "init refuses the chain" 'is revoked by .*in its delta CRL' start --crl mesh-crls.pem --crl delta.pem
+must "the next one does not" delta
+
+# ---- The own anchor ----
+
+must "the CA's CRL has five megabytes" corp_others_revoked issuing 1 100000
+expect 1 "the corporate anchor cannot have it" 'limit is 262144.*--anchor own' \
+	start --crl corp/issuing/crl.der --crl corp/root/crl.der
+expect 0 "the own anchor can, and needs none from the root" 'not published, because it is above the size limit' \
+	start --crl corp/issuing/crl.der --anchor own
+node_start east
+must "east runs" node_wait east
+must "west joins" node_join west --set outside.crl_interval_s=0
+must "east's tokens are taken" cluster_keys east
+check "east reads the large CRL" wait_for 30 status_of east 'any(.ends[]; .what == "corporate CRL")'
+check "nothing is an alarm" alarm_over east 'corporate|CRL of'
+must "the CA revokes us in it" corp_revoke issuing mesh.pem
+check "west hears of that" wait_for 30 alarms west 'revoked "Mesh CA".*issuance continues'
+expect 0 "an upload says so too" 'It revokes this trust domain' q crl upload corp/issuing/crl.der
+must "the CA takes it back, in a small CRL" shrink
+check "the alarm ends" wait_for 30 alarm_over west revoked
+expect 1 "the corporate anchor needs the root's CRL" 'root CA.* is missing' q root renew --anchor corporate "${phrase[@]}"
+must "and is taken with it" q_all root renew --anchor corporate --crl corp/root/crl.der "${phrase[@]}"
+
+# ---- Delta CRLs ----
+
+must "a delta CRL puts us on hold" delta certificateHold
+check "east stops issuing" stops east
+check "and so does west" stops west
+check "the alarm says that proxies do not know" alarms east 'nothing is issued, but proxies lack that CRL'
+must "the next delta CRL does not mention us" delta
+expect 0 "it can be uploaded" 'was checked for a revocation' q crl upload delta.pem
+node_stop east && node_start east
+check "it lifts nothing, and neither does a restart" stops east
+must "a delta CRL lifts the hold" delta removeFromCRL
+check "west issues again" wait_for 30 issues west
+echo 404 >corp/issuing/crl+.pem.fault
+check "a delta CRL that cannot be fetched is an alarm" wait_for 30 alarms east 'no node can fetch.*crl.*404'
+rm corp/issuing/crl+.pem.fault
+
+# ---- The size limit ----
+
+must "the CRL grows to 80 % of the limit" corp_others_revoked issuing 1 4300
+check "that is an alarm" wait_for 20 alarms west 'has 20[0-9] KiB, and the size limit is 256 KiB'
+check "and a metric" wait_for 10 gauge_is west corporate_crls_large 1
+must "it passes the limit" corp_others_revoked issuing 4301 9000
+check "the alarm says what follows" wait_for 20 alarms east 'the mesh stops when the last smaller one expires'
+check "issuance goes on" issues west
+must "it revokes us" corp_revoke issuing mesh.pem
+check "east stops issuing" stops east
+check "and so does west" stops west
+must "the CA shortens its CRL" shrink
+check "issuance resumes" wait_for 30 issues west
+finish
