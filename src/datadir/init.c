@@ -249,7 +249,7 @@ static enum code write_first(
 	    p->root_key_dir == NULL ? write_root_key(p, dir, key, e) : E_OK;
 
 	return rc == E_OK && p->options.len > 0
-		   ? datadir_put(dir, DATADIR_INIT_OPTIONS, p->options, 0644, e)
+		   ? datadir_put(dir, DATADIR_INIT_OPTIONS, p->options, 0600, e)
 		   : rc;
 }
 

@@ -36,8 +36,7 @@ enum code pki_root_key_check(EVP_PKEY *key, uint32_t level, struct err *e)
 
 /* extensionRequest (RFC 2985 §5.4.2).  It names no Microsoft template, which
  * would conflict with the one that is given to certreq. */
-static void put_attributes(
-    struct buf *b, unsigned pathlen, const uint8_t key_id[CA_KEY_ID_LEN])
+static void put_attributes(struct buf *b, unsigned pathlen, struct span key_id)
 {
 	size_t attribute = der_begin(b), values;
 
@@ -45,7 +44,7 @@ static void put_attributes(
 	values = der_begin(b);
 	ext_ca_constraints(b, pathlen);
 	ext_key_usage(b, KU_KEY_CERT_SIGN | KU_CRL_SIGN);
-	ext_subject_key_id(b, key_id);
+	ext_any_subject_key_id(b, key_id);
 	der_end(b, values, DER_SEQUENCE);
 	der_end(b, values, DER_SET);
 	der_end(b, attribute, DER_SEQUENCE);
@@ -53,19 +52,20 @@ static void put_attributes(
 }
 
 enum code pki_ca_csr_make(struct buf *pem, EVP_PKEY *key, struct span subject,
-    unsigned pathlen, struct err *e)
+    struct span key_id, unsigned pathlen, struct err *e)
 {
 	struct buf spki = {0}, info = {0}, der = {0};
-	uint8_t key_id[CA_KEY_ID_LEN];
+	uint8_t usual[CA_KEY_ID_LEN];
 	enum code rc = pki_key_spki(&spki, key, e);
 
 	if (rc == E_OK)
-		rc = pki_key_id(buf_span(&spki), key_id, e);
+		rc = pki_key_id(buf_span(&spki), usual, e);
 	if (rc == E_OK) {
 		der_u64(&info, DER_INTEGER, 0); /* RFC 2986 §4.1: v1 */
 		buf_add_span(&info, subject);
 		buf_add_span(&info, buf_span(&spki));
-		put_attributes(&info, pathlen, key_id);
+		put_attributes(&info, pathlen,
+		    key_id.len > 0 ? key_id : span_of(usual, sizeof(usual)));
 		der_end(&info, 0, DER_SEQUENCE);
 		rc = cert_sign(
 		    &der, &info, key, ca_key_kind(buf_span(&spki)), e);

@@ -15,9 +15,9 @@ enum code pki_root_key_check(
     EVP_PKEY *key, uint32_t level, struct err *e) MUST_CHECK;
 
 /* Appends a PKCS #10 request in PEM that asks for a CA certificate with that
- * path length.  subject: a DER Name. */
+ * path length.  subject: a DER Name.  key_id: as in pki_root_plan. */
 enum code pki_ca_csr_make(struct buf *pem, EVP_PKEY *key, struct span subject,
-    unsigned pathlen, struct err *e) MUST_CHECK;
+    struct span key_id, unsigned pathlen, struct err *e) MUST_CHECK;
 
 struct pki_root_plan {
 	struct span subject; /* DER Name, used byte for byte */

@@ -17,15 +17,34 @@
 #include "cli/roots/new_root.h"
 #include "datadir/pending.h"
 
-static enum code admin_dir(const struct cli_args *a, const char *trust_domain,
-    char out[PATH_MAX], struct err *e)
+static enum code default_admin_dir(
+    const struct cli_args *a, char out[PATH_MAX], struct err *e)
+{
+	const char *trust_domain = cli_value(a, "--trust-domain");
+	struct kube_node k = {0};
+	enum code rc;
+
+	if (trust_domain == NULL && kube_node_is_meant(a)) {
+		rc = kube_node_open(&k, a, e);
+		trust_domain = k.config.trust_domain;
+	} else {
+		rc = cli_need(a, "--trust-domain", &trust_domain, e);
+	}
+	if (rc == E_OK)
+		rc = session_default_dir(out, trust_domain, e);
+	kube_node_close(&k);
+	return rc;
+}
+
+static enum code admin_dir(
+    const struct cli_args *a, char out[PATH_MAX], struct err *e)
 {
 	const char *dir = cli_value(a, "--admin");
 
 	if (dir == NULL)
 		dir = cli_value(a, "--identity");
 	if (dir == NULL)
-		return session_default_dir(out, trust_domain, e);
+		return default_admin_dir(a, out, e);
 	if (snprintf(out, PATH_MAX, "%s", dir) >= PATH_MAX)
 		return err_set(e, E_INVAL, "--admin is too long");
 	return E_OK;
@@ -364,15 +383,36 @@ static enum code make(struct cli_args *a, struct kube_node *k,
 	return rc;
 }
 
-static enum code run(struct cli_args *a, struct err *e)
+static void warn_unused(const struct cli_args *a)
 {
+	static const char chart[] =
+	    "with --kube-context: set it in the Helm chart's values";
+
+	if (kube_node_is_meant(a)) {
+		option_warn_unused(a, "--listen", chart);
+		option_warn_unused(a, "--set", chart);
+	} else if (cli_flag(a, "--data")) {
+		option_warn_unused(a, "--kube-namespace", "with --data");
+		option_warn_unused(a, "--kube-release", "with --data");
+	}
+	if (!cli_flag(a, "--ca-key"))
+		option_warn_unused(
+		    a, "--ca-key-password-file", "without --ca-key");
+}
+
+static enum code run_with(
+    struct kept_options *options, const char *admin, struct err *e)
+{
+	struct cli_args *a = &options->args;
 	const char *set[CLI_SETS_MAX], *name = cli_value(a, "--operator");
-	char listen[64], admin[PATH_MAX];
+	char listen[64];
 	struct kube_node k = {0};
-	struct init_admins admins = {0};
+	struct init_admins admins = {.options = options};
 	struct datadir_init p = {
 	    .operator_name = name != NULL ? name : "admin",
 	    .admin_dir = admin,
+	    .options = span_str(options->text),
+	    .adopted = kept_options_nth(options, "--ca-key", 0) != NULL,
 	    .set = set,
 	    .cheap = cli_flag(a, "--cheap-sealing"),
 	    .name_constraints = cli_flag(a, "--name-constraints"),
@@ -382,21 +422,40 @@ static enum code run(struct cli_args *a, struct err *e)
 	enum code rc;
 
 	p.set_n = cli_sets(a, set, listen);
-	if ((rc = cli_form(a, false, e)) == E_OK &&
-	    (rc = corporate_usage(a, cli_value(a, "--ca-key") != NULL, e)) ==
-		E_OK &&
+	warn_unused(a);
+	if ((rc = corporate_usage(a, true, e)) == E_OK &&
 	    (rc = cli_level(a, &p.level, e)) == E_OK &&
 	    (rc = take_exts(a, &p, e)) == E_OK &&
 	    (rc = take_recovery(a, &p, e)) == E_OK &&
 	    (rc = take_place(a, &k, &p, e)) == E_OK &&
 	    (rc = take_window(a, &k, &p, e)) == E_OK &&
-	    (rc = take_settle(a, &p, &settle_ms, e)) == E_OK &&
-	    (rc = admin_dir(a, p.trust_domain, admin, e)) == E_OK)
+	    (rc = take_settle(a, &p, &settle_ms, e)) == E_OK)
 		rc = make(a, &k, &admins, &p, e);
 	init_admins_free(&admins);
 	EVP_PKEY_free(p.root_key.key);
 	EVP_PKEY_free(p.operator_key.key);
 	kube_node_close(&k);
+	return rc;
+}
+
+static enum code run(struct cli_args *a, struct err *e)
+{
+	struct kept_options options = {0};
+	char admin[PATH_MAX];
+	enum code rc;
+
+	if ((rc = cli_form(a, false, e)) != E_OK ||
+	    (rc = corporate_usage(a, cli_flag(a, "--ca-key"), e)) != E_OK ||
+	    (rc = admin_dir(a, admin, e)) != E_OK)
+		return rc;
+	rc = kept_options_take(&options, a, admin, DATADIR_INIT_OPTIONS,
+	    is_half_done(admin) ? KEPT_SIGNED
+	    : pending_is(admin) ? KEPT_OPEN
+				: KEPT_NOTHING,
+	    e);
+	if (rc == E_OK)
+		rc = run_with(&options, admin, e);
+	kept_options_free(&options);
 	return rc;
 }
 

@@ -1,14 +1,11 @@
 /* init_admins.h -- The options of init that say who controls the trust domain:
- * its administrators, how many of them sign, and where the root key is kept.
- *
- * An init that takes several runs keeps them in the operator directory, so a
- * later run cannot leave them out by mistake. */
+ * its administrators, how many of them sign, and where the root key is kept. */
 #ifndef QUORATE_CLI_INIT_ADMINS_H
 #define QUORATE_CLI_INIT_ADMINS_H
 
 #include <jansson.h>
 
-#include "cli/cli.h"
+#include "cli/roots/kept_options.h"
 #include "datadir/datadir.h"
 
 #define INIT_ADMINS_OPTIONS                                                    \
@@ -26,10 +23,9 @@
 		    CLI_LIST                                                   \
 	}
 
-/* Starts as {0}, and owns what a datadir_init borrows. */
+/* Starts with only its options, and owns what a datadir_init borrows. */
 struct init_admins {
-	json_t *options; /* option -> its values, with absolute paths */
-	char *text;      /* the same as JSON */
+	const struct kept_options *options;
 	struct datadir_founder founders[CA_FOUNDERS_MAX];
 	struct buf spki[CA_FOUNDERS_MAX];
 };
@@ -38,7 +34,7 @@ struct init_admins {
 enum code init_admins_take(struct init_admins *m, const struct cli_args *a,
     struct datadir_init *p, struct err *e) MUST_CHECK;
 /* The same for a Genesis that is signed already, and only has to reach its
- * node; it reads no public key.  E_CONFLICT: an option asks for another. */
+ * node; it reads no public key. */
 enum code init_admins_recall(struct init_admins *m, const struct cli_args *a,
     struct datadir_init *p, struct err *e) MUST_CHECK;
 /* Rows for init's summary, and the same as JSON. */

@@ -178,7 +178,6 @@ enum code init_root_take(struct init_root *r, const struct cli_args *a,
 	enum code rc = new_root_subject(&r->subject, a, e);
 
 	p->pending = pending_is(p->admin_dir);
-	p->adopted = given(a, "--ca-key");
 	if (datadir_get(init_root_key_dir(p), ROOT_KEY, &r->stored, NULL) !=
 	    E_OK)
 		buf_clear(&r->stored);

@@ -9,6 +9,7 @@
 #include "ca/model/words.h"
 #include "cli/keys/ca_key.h"
 #include "cli/keys/pkcs11.h"
+#include "cli/roots/kept_options.h"
 #include "cli/session/root_key.h"
 #include "cli/term/output.h"
 #include "datadir/datadir.h"
@@ -17,6 +18,7 @@
 #include "pki/root.h"
 
 #define PATH_LENGTH 1 /* each node's issuer is below it */
+#define WITH_RENEWAL "with --csr: give it again with --chain"
 
 enum code csr_place_check(const struct cli_args *a, struct err *e)
 {
@@ -141,7 +143,10 @@ static void print_request(const struct cli_args *a, const struct csr_request *r,
 			    a->out, "%s%02X", i > 0 ? ":" : "", r->key_id.p[i]);
 		fputs("\n\n", a->out);
 	} else {
-		fprintf(a->out, "\nBack up %s.\n", r->dir);
+		fprintf(a->out,
+		    "\nBack up %s.\nThis run's settings are kept for the "
+		    "next.\n",
+		    r->dir);
 	}
 	fprintf(a->out,
 	    "When you have the answer, run %s\n"
@@ -156,9 +161,15 @@ enum code csr_write(
 	char word[WORDS_MAX];
 	const char *kind = words_text(key_words, pki_key_kind(r->key), word);
 	struct buf pem = {0}, subject = {0};
-	enum code rc =
-	    pki_ca_csr_make(&pem, r->key, r->subject, PATH_LENGTH, e);
+	enum code rc = pki_ca_csr_make(
+	    &pem, r->key, r->subject, r->key_id, PATH_LENGTH, e);
 
+	/* No key waits for a renewal, so nothing would end kept options. */
+	if (r->key_id.len > 0) {
+		option_warn_unused(a, "--anchor", WITH_RENEWAL);
+		option_warn_unused(a, "--crl-url", WITH_RENEWAL);
+		option_warn_unused(a, "--force", WITH_RENEWAL);
+	}
 	if (rc == E_OK)
 		rc = pki_dn_text(&subject, r->subject, e);
 	if (rc == E_OK && !buf_add_u8(&subject, 0))

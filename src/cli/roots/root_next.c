@@ -10,12 +10,16 @@
 #include "datadir/datadir.h"
 #include "pki/foreign/upstream.h"
 
+#define NEXT_OPTIONS "next-root.options" /* counts only beside NEXT_CSR */
+#define AFTER_STEP_1 "after step 1, which made the new root"
+
 void root_next_free(struct root_next *n)
 {
 	buf_free(&n->cert);
 	EVP_PKEY_free(n->key);
 	corporate_free(&n->corporate);
 	buf_free(&n->subject);
+	kept_options_free(&n->options);
 }
 
 static bool given(const struct cli_args *a, const char *option)
@@ -76,13 +80,20 @@ static enum code csr_is_used(const struct session *s, bool *used, struct err *e)
 	return rc;
 }
 
+static enum code drop_request(const struct session *s, struct err *e)
+{
+	enum code rc = datadir_drop(s->key_dir, NEXT_OPTIONS, e);
+
+	return rc == E_OK ? datadir_drop(s->key_dir, NEXT_CSR, e) : rc;
+}
+
 enum code root_next_drop_csr(const struct session *s, struct err *e)
 {
 	struct err ignored = {0};
 	bool used;
 
 	return csr_is_used(s, &used, &ignored) == E_OK && used
-		   ? datadir_drop(s->key_dir, NEXT_CSR, e)
+		   ? drop_request(s, e)
 		   : E_OK;
 }
 
@@ -106,10 +117,13 @@ static enum code survey(struct root_next *n, const struct cli_args *a,
 		rc = ca_level_check(
 		    (*v)->level, CA_LEVEL_1_1, "a subordinate CA", e);
 	if (rc == E_OK)
-		rc = new_root_subject(&n->subject, a, e);
+		rc = is_waiting(s, waits, e);
 	if (rc == E_OK)
-		rc = forget_withdrawn(s, &n->cert, e);
-	return rc == E_OK ? is_waiting(s, waits, e) : rc;
+		rc = kept_options_take(&n->options, a, s->key_dir, NEXT_OPTIONS,
+		    *waits ? KEPT_OPEN : KEPT_NOTHING, e);
+	if (rc == E_OK)
+		rc = new_root_subject(&n->subject, &n->options.args, e);
+	return rc == E_OK ? forget_withdrawn(s, &n->cert, e) : rc;
 }
 
 static enum code make_key(struct root_next *n, const struct cli_args *a,
@@ -132,7 +146,7 @@ static enum code make_key(struct root_next *n, const struct cli_args *a,
 	if (rc == E_OK)
 		rc = datadir_drop(s->key_dir, NEXT_CERT, e);
 	if (rc == E_OK)
-		rc = datadir_drop(s->key_dir, NEXT_CSR, e);
+		rc = drop_request(s, e);
 	if (rc == E_OK)
 		rc = key.uri != NULL ? datadir_put(s->key_dir, NEXT_KEY,
 					   span_str(key.uri), 0600, e)
@@ -182,6 +196,9 @@ enum code root_next_request(struct root_next *n, const struct cli_args *a,
 		rc = waits || n->cert.len > 0
 			 ? new_root_reopen(a, s->key_dir, NEXT_KEY, &n->key, e)
 			 : make_key(n, a, s, v, e);
+	if (rc == E_OK)
+		rc = datadir_put(s->key_dir, NEXT_OPTIONS,
+		    span_str(n->options.text), 0600, e);
 	if (rc != E_OK)
 		return rc;
 	warn_same_name(a, v, buf_span(&n->subject));
@@ -241,6 +258,25 @@ static enum code prepare_subordinate(struct root_next *n,
 	return rc == E_OK ? store_cert(n, s, e) : rc;
 }
 
+/* An earlier run made the next root, and an order may name it. */
+static enum code check_stored(struct root_next *n, const struct cli_args *a,
+    const struct session *s, struct err *e)
+{
+	struct chain_identity next;
+
+	if (n->subject.len > 0 &&
+	    chain_identity_of(buf_span(&n->cert), &next) &&
+	    !span_eq(next.subject, buf_span(&n->subject)))
+		return err_set(e, E_CONFLICT,
+		    "%s/" NEXT_CERT " already holds the root of an earlier "
+		    "command, with another subject. Leave out --subject; or, "
+		    "to give up that root, remove the file",
+		    s->key_dir);
+	return given(a, "--key") || given(a, "--root-key")
+		   ? new_root_reopen(a, s->key_dir, NEXT_KEY, &n->key, e)
+		   : E_OK;
+}
+
 static enum code prepare_self_signed(struct root_next *n,
     const struct cli_args *a, struct session *s, const struct ca_view *v,
     struct err *e)
@@ -253,10 +289,9 @@ static enum code prepare_self_signed(struct root_next *n,
 		    "FILE to request a certificate for a new key, or "
 		    "--self-signed to leave that CA. To keep the key, run "
 		    "quorate root renew");
-	if (n->cert.len > 0)
-		return given(a, "--key") ? new_root_reopen(a, s->key_dir,
-					       NEXT_KEY, &n->key, e)
-					 : E_OK;
+	if (n->cert.len > 0 && datadir_has(s->key_dir, NEXT_KEY))
+		return check_stored(n, a, s, e);
+	buf_clear(&n->cert);
 	rc = make_key(n, a, s, v, e);
 	if (rc == E_OK)
 		rc = new_root_self_signed(&n->cert, n->key,
@@ -288,7 +323,7 @@ enum code root_next_prepare(struct root_next *n, const struct cli_args *a,
 		    "certificate for the current key goes to quorate root "
 		    "renew",
 		    s->key_dir);
-	return waits ? prepare_subordinate(n, a, s, v, e)
+	return waits ? prepare_subordinate(n, &n->options.args, s, v, e)
 		     : prepare_self_signed(n, a, s, v, e);
 }
 
@@ -349,6 +384,9 @@ enum code root_next_compare(struct root_next *n, const struct cli_args *a,
 		    b->of == CA_BUNDLE_NEXT
 			? ", or cancel it with quorate root withdraw"
 			: "");
+	option_warn_unused(a, "--key", AFTER_STEP_1);
+	option_warn_unused(a, "--root-key", AFTER_STEP_1);
+	option_warn_unused(a, "--subject", AFTER_STEP_1);
 	if (!given(a, "--chain"))
 		return E_OK;
 	wanted = *u;

@@ -1,10 +1,11 @@
 /* root_next.h -- The next root of a rotation, as root_key_dir() keeps
  * it until step 2: its key, its self-signed certificate, and under a corporate
- * CA a copy of its CSR. */
+ * CA a copy of its CSR and the options that came with it. */
 #ifndef QUORATE_CLI_ROOT_NEXT_H
 #define QUORATE_CLI_ROOT_NEXT_H
 
 #include "cli/roots/corporate.h"
+#include "cli/roots/kept_options.h"
 
 /* While it exists, the next key waits for a corporate CA, and is not replaced.
  */
@@ -16,6 +17,7 @@ struct root_next {
 	EVP_PKEY *key;   /* NULL: not opened yet */
 	struct corporate corporate;
 	struct buf subject;
+	struct kept_options options;
 };
 void root_next_free(struct root_next *n);
 

@@ -66,8 +66,8 @@ TEST(a_request_asks_for_a_ca_certificate_and_proves_its_key)
 		X509_REQ *req;
 		int critical;
 
-		MUST(pki_ca_csr_make(
-		    &pem, roots[i].key, buf_span(&subject), 1, &err));
+		MUST(pki_ca_csr_make(&pem, roots[i].key, buf_span(&subject),
+		    SPAN_EMPTY, 1, &err));
 		MUST(pki_pem_first(
 		    buf_span(&pem), "CERTIFICATE REQUEST", &der, &err));
 		at = der.p;
