@@ -21,6 +21,7 @@
 #include "base/fs.h"
 #include "base/log_event.h"
 #include "ca/model/root_keys.h"
+#include "pki/foreign/chain_check.h"
 
 #define ENDS_MAX 3
 #define AGAIN_MS (10 * 60 * 1000ULL)
@@ -67,7 +68,22 @@ static bool decode(struct span in, struct skip *s, struct span *input)
 	return true;
 }
 
-/* With the state at hand, a file that does not hold is told at once. */
+/* The root may change before this node reaches the entry. */
+static bool root_signed(
+    const struct ca_view *v, struct span input, struct span sig)
+{
+	const struct ca_bundle *b = ca_view_bundle(v, v->trust_domain);
+	struct chain_identity next;
+
+	return pki_issuer_verify(v->root.spki, input, sig) ||
+	       (b != NULL && b->of == CA_BUNDLE_NEXT && b->certs_n > 0 &&
+		   chain_identity_of(b->certs[0], &next) &&
+		   pki_issuer_verify(next.spki, input, sig));
+}
+
+/* With the state at hand, a file that does not hold is told at once.  Only
+ * ca_skip authorizes, with the root at that entry.  So the file of an applied
+ * entry decides nothing more, and its root may have been retired since. */
 static enum code check(const struct node *n, const struct skip *s,
     struct span input, const char *path, struct err *e)
 {
@@ -79,8 +95,8 @@ static enum code check(const struct node *n, const struct skip *s,
 	holds =
 	    ca_skip_input(&want, n->view->trust_domain, s->index, s->sha256) &&
 	    span_eq(buf_span(&want), input) &&
-	    pki_issuer_verify(
-		n->view->root.spki, input, span_of(s->sig, s->sig_len));
+	    (s->index <= store_applied(n->store) ||
+		root_signed(n->view, input, span_of(s->sig, s->sig_len)));
 	buf_free(&want);
 	return holds ? E_OK
 		     : err_set(e, E_DENIED,

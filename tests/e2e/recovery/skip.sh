@@ -102,4 +102,29 @@ check "and the alarm, from the snapshot" alarms north "index $index: the root ke
 same "which its metric counts with the lowering" 2 "$(metric north unacknowledged_actions)"
 expect 0 "one administrator does not clear it" 'alarm stays' q audit acknowledge "$index"
 expect 0 "two do" 'alarm is cleared' q audit acknowledge "$index" --identity "$T/bob"
+
+# ---- After a root rotation ----
+
+rm -f order-*.pem
+expect 1 "one signature is to be enough again" 'approval required' q policy set --admin-signatures 1
+must "bob agrees to that" q sign order-*.pem --yes --identity "$T/bob"
+must "and then it is" q submit order-*.pem
+cp -a "$T/admin" "$T/retired"
+for step in 1 2 3; do
+	must "step $step of a rotation" q_all root rotate --force --passphrase-file "$T/passphrase"
+	must "west has applied it" wait_for 10 heads_equal east,west
+	node_stop west
+	node_start west
+	must "and starts with the file of the first root" node_wait west 30
+done
+
+request "$T/poison" "$(token east shop poison)" --server "$(at east)" >/dev/null 2>&1
+must "another entry ends nodes" wait_for 10 any_gone
+must "until they hold still" wait_for 60 all_held
+index=$(sed -n 's/.*apply_held.*index=\([0-9]*\).*/\1/p' "$T/log/west" | tail -n 1)
+node_stop west
+must "the retired key signs a skip" q log skip "$index" --data "$T/west" --identity "$T/retired" \
+	--passphrase-file "$T/passphrase"
+expect 1 "which is not taken" "skips/$index is not signed with the root key" \
+	timeout 20 quorated-planted --data "$T/west"
 finish
