@@ -325,8 +325,7 @@ static void warn_of_ztunnel(const struct pki_path *p, struct buf *warnings)
 	if (uri || directory)
 		buf_printf(warnings,
 		    "Warning: the chain has %s name constraints, which ztunnel "
-		    "rejects, so Istio's ambient mode will not work. Sidecars "
-		    "are not affected.\n",
+		    "rejects, so Istio's ambient mode will not work.\n",
 		    uri ? "URI" : "directoryName");
 }
 

@@ -16,7 +16,7 @@ void pki_fit_path_of(
     struct pki_path *out, const struct ca_view *v, bool imported);
 
 /* Workloads' SPIFFE IDs and usages, and istiod's usual name.
- *  in_mesh: proxies see these CAs, so ztunnel must understand them. */
+ *  in_mesh: warn of ztunnel; for a corporate chain, verifiers.h does. */
 enum code pki_fit_domain(const struct pki_path *p, struct span trust_domain,
     bool in_mesh, struct buf *warnings, struct err *e) MUST_CHECK;
 /* The names of its API certificate. */

@@ -3,7 +3,7 @@
 
 #include "ca/apply/upgrade.h"
 #include "ca/model/words.h"
-#include "pki/internal.h"
+#include "pki/foreign/foreign.h"
 
 uint32_t pki_key_kind(EVP_PKEY *key)
 {
@@ -82,11 +82,12 @@ enum code pki_root_plan_like(
     struct pki_root_plan *p, EVP_PKEY *key, struct span cert, struct err *e)
 {
 	struct buf spki = {0};
-	struct ca_cert c;
-	enum code rc = ca_cert_read(cert, &c, e);
+	struct foreign_cert c;
+	enum code rc =
+	    foreign_cert_read(cert, &c)
+		? pki_key_spki(&spki, key, e)
+		: err_set(e, E_INVAL, "not an X.509 certificate in DER");
 
-	if (rc == E_OK)
-		rc = pki_key_spki(&spki, key, e);
 	if (rc == E_OK && !span_eq(buf_span(&spki), c.spki))
 		rc = err_set(
 		    e, E_NOTFOUND, "the certificate is for another key");

@@ -93,7 +93,7 @@ must "and an issuing CA" corp_new issuing by=root key=rsa2048 pss=yes
 for p in spire people web long; do must "profile $p cannot work under it, and goes" q profile remove $p; done
 must "a request" q root rotate --key p384 --subject '/C=US/O=Example Corp/CN=Mesh CA' --csr "$T/mesh.csr" "${phrase[@]}"
 must "its answer" corp_answer issuing mesh keyid=0102030405060708 \
-	$'ext=nameConstraints = critical,permitted;dirName:corp\n[corp]\nC = US\nO = Example Corp'
+	$'ext=nameConstraints = permitted;dirName:corp\n[corp]\nC = US\nO = Example Corp'
 cat "$T/mesh-chain.pem" "$T/mesh-crls.pem" >"$all/others.pem"
 rotate() {
 	q root rotate --chain "$T/mesh-chain.pem" --crl "$T/mesh-crls.pem" --force "${phrase[@]}"

@@ -120,8 +120,7 @@ static void judge(struct search *s)
 
 	if (!is_better(&s->path, &s->best) || s->candidates++ >= CANDIDATES_MAX)
 		return;
-	if (chain_rules_check(&s->path, &why) == E_OK &&
-	    chain_trial(&s->path, &why) == E_OK)
+	if (chain_rules_check(&s->path, &why) == E_OK)
 		s->best = s->path;
 	else if (s->refused.code == E_OK)
 		s->refused = why;

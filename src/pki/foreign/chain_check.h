@@ -15,8 +15,9 @@ struct chain_offer {
 	struct span certs[CHAIN_OFFER_MAX], crls[CHAIN_OFFER_MAX];
 	size_t certs_n, crls_n;
 	size_t known_n; /* the last certificates, which the user did not give */
-	struct span spki; /* of our CA key */
-	bool anchored;    /* workloads will verify up to the corporate root */
+	struct span spki;         /* of our CA key */
+	struct span trust_domain; /* may be empty */
+	bool anchored; /* workloads will verify up to the corporate root */
 	bool crls_optional; /* if not anchored; level 8 */
 	uint64_t now_s;
 };

@@ -3,6 +3,7 @@
 #define QUORATE_PKI_CHAIN_PARTS_H
 
 #include "pki/foreign/chain_check.h"
+#include "pki/foreign/verifiers.h"
 #include "pki/internal.h"
 
 #define CHAIN_NAME_MAX 80
@@ -21,12 +22,13 @@ struct chain_candidate {
 	const struct chain_cert *certs[CHAIN_PATH_MAX];
 	struct span crls[CHAIN_PATH_MAX]; /* chain_crls_check sets them */
 	size_t n;
+	struct verifiers_verdict verdict; /* chain_rules_check sets it */
 };
 
 /* RFC 4514, in printable ASCII, cut to fit. */
 void chain_name_text(char out[CHAIN_NAME_MAX], const X509_NAME *name);
 
-/* chain_rules.c: the causes that have a remedy of their own.  E_INVAL. */
+/* chain_rules.c: is the path usable under the offer's anchor?  E_INVAL. */
 enum code chain_rules_check(
     struct chain_candidate *c, struct err *e) MUST_CHECK;
 void chain_rules_warn(const struct chain_candidate *c, struct buf *warnings);
@@ -39,7 +41,7 @@ const struct chain_cert *chain_too_short(
 enum code chain_crls_check(struct chain_candidate *c, struct err *e) MUST_CHECK;
 
 /* chain_trial.c: OpenSSL verifies a leaf and an issuer below the path, as a
- * TLS server's and as a client's, with every CRL.  E_INVAL. */
+ * TLS server's and as a client's, with the CRLs that proxies get.  E_INVAL. */
 enum code chain_trial(
     const struct chain_candidate *c, struct err *e) MUST_CHECK;
 

@@ -1,13 +1,12 @@
-/* chain_rules.c -- What Envoy (BoringSSL), istiod (Go) and ztunnel (webpki)
- * need of the CAs above our issuers.  Each refusal says what to ask for. */
+/* chain_rules.c -- What quorate needs of the CAs above our issuers under either
+ * anchor, and what follows from the verdicts of verifiers.h.  Each refusal says
+ * what to ask for. */
 #include "pki/foreign/chain_parts.h"
 
 #include "base/text.h"
-#include "pki/foreign/ztunnel.h"
 
 #define SECURITY_BITS_MIN 112 /* RSA-2048; NIST SP 800-57 part 1, table 2 */
 #define TLS_USAGES (XKU_SSL_SERVER | XKU_SSL_CLIENT)
-#define OID_TEXT_MAX 64
 
 /* A CA above ours is not reissued for our sake: another one has to sign. */
 static enum code refuse(const struct chain_candidate *c, size_t i,
@@ -40,36 +39,13 @@ static enum code check_role(
 		return refuse(c, i, "lacks the key usage keyCertSign",
 		    "with keyCertSign and cRLSign", e);
 	if ((usage & KU_CRL_SIGN) == 0)
-		return refuse(c, i,
-		    "lacks the key usage cRLSign, and Envoy needs a CRL from "
-		    "every CA",
+		return refuse(c, i, "lacks the key usage cRLSign",
 		    "with keyCertSign and cRLSign", e);
 	if ((X509_get_extended_key_usage(x) & TLS_USAGES) != TLS_USAGES)
 		return refuse(c, i,
 		    "has extended key usages that do not name both serverAuth "
 		    "and clientAuth, which mutual TLS needs",
 		    "with both, or without that extension", e);
-	return E_OK;
-}
-
-static enum code check_extensions(
-    const struct chain_candidate *c, size_t i, struct err *e)
-{
-	const X509 *x = c->certs[i]->x;
-
-	for (int k = 0; k < X509_get_ext_count(x); k++) {
-		X509_EXTENSION *ext = X509_get_ext(x, k);
-		char oid[OID_TEXT_MAX] = "", flaw[2 * OID_TEXT_MAX];
-
-		if (!X509_EXTENSION_get_critical(ext) ||
-		    X509_supported_extension(ext))
-			continue;
-		OBJ_obj2txt(
-		    oid, sizeof(oid), X509_EXTENSION_get_object(ext), 1);
-		snprintf(flaw, sizeof(flaw),
-		    "has the unknown critical extension %s", oid);
-		return refuse(c, i, flaw, "in which it is not critical", e);
-	}
 	return E_OK;
 }
 
@@ -93,8 +69,7 @@ static enum code check_algorithms(
     const struct chain_candidate *c, size_t i, struct err *e)
 {
 	X509 *x = c->certs[i]->x;
-	int digest = NID_undef, family = NID_undef, bits = 0;
-	uint32_t flags = 0;
+	int digest = NID_undef, bits = 0;
 	char flaw[100];
 
 	if (!is_usable_key(X509_get0_pubkey(x)))
@@ -102,18 +77,12 @@ static enum code check_algorithms(
 		    "with RSA of at least 2048 bits, P-256, P-384 or P-521", e);
 	if (i + 1 == c->n)
 		return E_OK;
-	if (X509_get_signature_info(x, &digest, &family, &bits, &flags) != 1 ||
+	if (X509_get_signature_info(x, &digest, NULL, &bits, NULL) != 1 ||
 	    bits <= SECURITY_BITS_MIN) {
 		snprintf(flaw, sizeof(flaw),
 		    "is signed with the weak digest %s", OBJ_nid2sn(digest));
 		return refuse(c, i, flaw, "signed with SHA-256 or stronger", e);
 	}
-	if (family == EVP_PKEY_RSA_PSS && (flags & X509_SIG_INFO_TLS) == 0)
-		return refuse(c, i,
-		    "has RSA-PSS parameters that Envoy and istiod reject",
-		    "signed with a salt as long as the digest, and the same "
-		    "digest for MGF1",
-		    e);
 	return E_OK;
 }
 
@@ -170,13 +139,35 @@ static enum code check_length(const struct chain_candidate *c, struct err *e)
 		  "such as the root");
 }
 
+/* ---- Verifiers ---- */
+
+/* Would sidecars work? */
+static enum code check_verifiers(const struct chain_candidate *c, bool anchored,
+    struct verifiers_verdict *v, struct err *e)
+{
+	struct span certs[CHAIN_PATH_MAX];
+
+	for (size_t i = 0; i < c->n; i++)
+		certs[i] = c->certs[i]->der;
+	/* Our own root takes the place of an adopted one. */
+	verifiers_judge(&(struct verifiers_chain){.certs = certs,
+			    .n = c->n,
+			    .crls = c->offer->anchored ? c->crls + 1 : NULL,
+			    .anchored = anchored && c->n > 1,
+			    .trust_domain = c->offer->trust_domain},
+	    v);
+	for (enum verifier i = VERIFIER_GO; i <= VERIFIER_ENVOY; i++)
+		if (v->rejects[i].code != E_OK)
+			return err_set(e, E_INVAL, "%s", v->rejects[i].text);
+	return anchored ? chain_trial(c, e) : E_OK;
+}
+
 enum code chain_rules_check(struct chain_candidate *c, struct err *e)
 {
 	enum code rc = E_OK;
 
 	for (size_t i = 0; rc == E_OK && i < c->n; i++)
 		if ((rc = check_role(c, i, e)) == E_OK &&
-		    (rc = check_extensions(c, i, e)) == E_OK &&
 		    (rc = check_algorithms(c, i, e)) == E_OK)
 			rc = check_validity(c, i, e);
 	if (rc == E_OK)
@@ -188,40 +179,29 @@ enum code chain_rules_check(struct chain_candidate *c, struct err *e)
 		    "quorate's own root would lack; let that CA sign a "
 		    "subordinate CA instead (--csr)",
 		    c->certs[0]->name);
-	return rc == E_OK ? chain_crls_check(c, e) : rc;
-}
-
-/* ---- Warnings ---- */
-
-/* webpki knows fewer extensions than OpenSSL; it reads none of a root's. */
-static void warn_critical(const struct chain_cert *cert, struct buf *warnings)
-{
-	for (int k = 0; k < X509_get_ext_count(cert->x); k++) {
-		X509_EXTENSION *ext = X509_get_ext(cert->x, k);
-		int nid = OBJ_obj2nid(X509_EXTENSION_get_object(ext));
-
-		if (X509_EXTENSION_get_critical(ext) && nid != NID_key_usage &&
-		    nid != NID_basic_constraints && nid != NID_ext_key_usage &&
-		    nid != NID_name_constraints &&
-		    nid != NID_subject_alt_name &&
-		    nid != NID_crl_distribution_points)
-			buf_printf(warnings,
-			    "ztunnel (ambient mode) rejects this chain, "
-			    "because the extension %s of \"%s\" is critical\n",
-			    OBJ_nid2sn(nid), cert->name);
-	}
+	if (rc == E_OK)
+		rc = chain_crls_check(c, e);
+	return rc == E_OK
+		   ? check_verifiers(c, c->offer->anchored, &c->verdict, e)
+		   : rc;
 }
 
 void chain_rules_warn(const struct chain_candidate *c, struct buf *warnings)
 {
-	for (size_t i = 1; i < c->n; i++) {
-		struct err why = {0};
+	struct verifiers_verdict v = c->verdict;
+	struct err why = {0};
 
-		warn_critical(c->certs[i - 1], warnings);
-		if (ztunnel_crl_check(c->crls[i], &why) != E_OK)
-			buf_printf(warnings,
-			    "ztunnel (ambient mode) cannot enforce "
-			    "revocations, because %s\n",
-			    why.text);
-	}
+	if (v.rejects[VERIFIER_ZTUNNEL].code != E_OK)
+		buf_printf(warnings,
+		    "Istio's ambient mode will not work: %s, or use --anchor "
+		    "own. Sidecars are not affected\n",
+		    v.rejects[VERIFIER_ZTUNNEL].text);
+	for (enum verifier i = 0; i < VERIFIERS; i++)
+		if (v.limits[i].code != E_OK)
+			buf_printf(warnings, "%s\n", v.limits[i].text);
+	if (!c->offer->anchored && check_verifiers(c, true, &v, &why) != E_OK)
+		buf_printf(warnings,
+		    "the mesh will work, but clients that trust only the "
+		    "corporate root may not: %s\n",
+		    why.text);
 }

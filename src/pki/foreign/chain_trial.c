@@ -91,21 +91,29 @@ static bool add_trial_certificates(struct trial *t)
 	return t->leaf != NULL;
 }
 
+static bool has_crl(const struct chain_candidate *c, size_t i)
+{
+	return c->offer->anchored && i < c->n && c->crls[i].len > 0;
+}
+
+static bool add_crl(struct trial *t, struct span der)
+{
+	X509_CRL *crl = d2i_X509_CRL(NULL, &der.p, (long)der.len);
+
+	if (crl != NULL && sk_X509_CRL_push(t->crls, crl) > 0)
+		return true;
+	X509_CRL_free(crl);
+	return false;
+}
+
 static bool add_path(struct trial *t)
 {
 	const struct chain_candidate *c = t->c;
 
-	for (size_t i = 1; i < c->n; i++) {
-		const uint8_t *p = c->crls[i].p;
-		X509_CRL *crl = d2i_X509_CRL(NULL, &p, (long)c->crls[i].len);
-
-		if (crl == NULL || sk_X509_CRL_push(t->crls, crl) <= 0) {
-			X509_CRL_free(crl);
+	for (size_t i = 1; i < c->n; i++)
+		if ((has_crl(c, i) && !add_crl(t, c->crls[i])) ||
+		    !add_untrusted(t, X509_dup(c->certs[i - 1]->x)))
 			return false;
-		}
-		if (!add_untrusted(t, X509_dup(c->certs[i - 1]->x)))
-			return false;
-	}
 	return X509_STORE_add_cert(t->anchor, c->certs[c->n - 1]->x) == 1;
 }
 
@@ -113,14 +121,15 @@ static bool add_path(struct trial *t)
 static int overlook(int ok, X509_STORE_CTX *ctx)
 {
 	int depth = X509_STORE_CTX_get_error_depth(ctx);
-	int root = sk_X509_num(X509_STORE_CTX_get0_chain(ctx)) - 1;
+	const struct trial *t = X509_STORE_CTX_get_app_data(ctx);
 
 	switch (ok ? X509_V_OK : X509_STORE_CTX_get_error(ctx)) {
 	case X509_V_OK: return 1;
 	case X509_V_ERR_CERT_SIGNATURE_FAILURE: return depth == DEPTH_ISSUER;
 	case X509_V_ERR_UNABLE_TO_GET_CRL:
 	case X509_V_ERR_DIFFERENT_CRL_SCOPE:
-		return depth < DEPTH_OURS || depth == root;
+		return depth < DEPTH_OURS ||
+		       !has_crl(t->c, (size_t)depth - DEPTH_OURS + 1);
 	case X509_V_ERR_PERMITTED_VIOLATION:
 	case X509_V_ERR_EXCLUDED_VIOLATION: return depth < DEPTH_OURS;
 	default: return 0;
@@ -134,27 +143,23 @@ static enum code explain(
 	int at = X509_STORE_CTX_get_error_depth(ctx) - DEPTH_OURS;
 	const char *why = X509_verify_cert_error_string(error);
 
-	if (error == X509_V_ERR_NO_EXPLICIT_POLICY)
-		return err_set(e, E_INVAL,
-		    "the chain's policy constraints (requireExplicitPolicy) "
-		    "demand a certificate policy in every certificate, and "
-		    "workload certificates have none; ask for a chain without "
-		    "that constraint");
 	return err_set(e, E_INVAL,
-	    "a trial certificate does not verify under this chain: %s, at "
-	    "\"%s\"; show this message to the corporate CA's operators",
+	    "a trial certificate does not verify under this chain in "
+	    "OpenSSL: %s, at \"%s\"; show this message to the corporate CA's "
+	    "operators",
 	    why,
 	    at >= 0 && (size_t)at < t->c->n ? t->c->certs[at]->name
 					    : "the trial certificate");
 }
 
-static enum code verify(const struct trial *t, int purpose, struct err *e)
+static enum code verify(struct trial *t, int purpose, struct err *e)
 {
 	X509_STORE_CTX *ctx = X509_STORE_CTX_new();
 	enum code rc = E_OK;
 
 	if (ctx == NULL ||
 	    X509_STORE_CTX_init(ctx, t->anchor, t->leaf, t->untrusted) != 1 ||
+	    X509_STORE_CTX_set_app_data(ctx, t) != 1 ||
 	    X509_STORE_CTX_set_purpose(ctx, purpose) != 1) {
 		X509_STORE_CTX_free(ctx);
 		return openssl_fault(e, "could not start a verification");

@@ -116,14 +116,15 @@ static bool read_rest(struct foreign_cert *c, struct span rest)
 	struct span outer, list;
 	struct ext_read x;
 
-	(void)der_take(&rest, DER_CONTEXT_0 + 1, &outer, NULL);
-	(void)der_take(&rest, DER_CONTEXT_0 + 2, &outer, NULL);
+	c->has_unique_ids = der_take(&rest, DER_CONTEXT_0 + 1, &outer, NULL);
+	c->has_unique_ids |= der_take(&rest, DER_CONTEXT_0 + 2, &outer, NULL);
 	if (rest.len == 0)
 		return true;
 	if (!der_take(&rest, DER_CONSTRUCTED_0 + 3, &outer, NULL) ||
 	    !der_take(&outer, DER_SEQUENCE, &list, NULL) || rest.len != 0 ||
 	    outer.len != 0)
 		return false;
+	c->extensions = list;
 	while (list.len > 0)
 		if (!foreign_ext_take(&list, &x) || !read_extension(c, &x))
 			return false;
@@ -139,7 +140,7 @@ bool foreign_cert_read(struct span der, struct foreign_cert *out)
 	if (der.len > CERT_MAX || !signed_split(der, &parts))
 		return false;
 	tbs = parts.content;
-	(void)der_take(&tbs, DER_CONSTRUCTED_0, &part, NULL); /* version */
+	(void)der_take(&tbs, DER_CONSTRUCTED_0, &out->version, NULL);
 	return der_take(&tbs, DER_INTEGER, &out->serial, NULL) &&
 	       der_take(&tbs, DER_SEQUENCE, &part, NULL) &&
 	       span_eq(part, parts.algorithm) &&

@@ -11,12 +11,14 @@ struct foreign_cert {
 	struct span serial;                /* content of the INTEGER */
 	struct span issuer, subject, spki; /* DER */
 	uint64_t not_before_s, not_after_s;
-	bool ca, has_pathlen;
+	bool ca, has_pathlen, has_unique_ids;
 	unsigned pathlen;
 	unsigned usage; /* KU_ bits; all of them without the extension */
 	/* Each may be empty. */
 	struct span subject_key_id, authority_key_id;
 	struct span crl_points, delta_points; /* for foreign_point_take */
+	struct span version;    /* DER */
+	struct span extensions; /* for foreign_ext_take */
 };
 /* Any version, key and signature algorithm.  False: it is malformed. */
 bool foreign_cert_read(struct span der, struct foreign_cert *out);

@@ -8,7 +8,8 @@
 
 #include "pki/internal.h"
 
-#define NUMBER_BITS_MAX 160 /* §5.2.3 */
+#define NUMBER_BYTES_MAX 20 /* §5.2.3 */
+#define REASON_UNUSED 7
 #define ISSUER_SHOWN_MAX 64
 
 static bool has_unknown_critical(
@@ -27,17 +28,45 @@ static bool has_unknown_critical(
 	return false;
 }
 
-static bool has_number(const X509_CRL *crl)
+/* Does the list lack that extension, or have it once with a valid value? */
+static bool is_sound(const STACK_OF(X509_EXTENSION) * list, int nid,
+    bool (*take)(struct span *value))
 {
-	ASN1_INTEGER *number =
-	    X509_CRL_get_ext_d2i(crl, NID_crl_number, NULL, NULL);
-	BIGNUM *n = number == NULL ? NULL : ASN1_INTEGER_to_BN(number, NULL);
-	bool has = n != NULL && !BN_is_negative(n) &&
-		   BN_num_bits(n) <= NUMBER_BITS_MAX;
+	int at = X509v3_get_ext_by_NID(list, nid, -1);
+	const ASN1_STRING *data;
+	struct span value;
 
-	BN_free(n);
-	ASN1_INTEGER_free(number);
-	return has;
+	if (at < 0)
+		return true;
+	data = X509_EXTENSION_get_data(X509v3_get_ext(list, at));
+	value = span_of(
+	    ASN1_STRING_get0_data(data), (size_t)ASN1_STRING_length(data));
+	return take(&value) && value.len == 0 &&
+	       X509v3_get_ext_by_NID(list, nid, at) < 0;
+}
+
+static bool take_number(struct span *value)
+{
+	struct span n;
+
+	return der_take_uint(value, &n) &&
+	       n.len <= NUMBER_BYTES_MAX + (n.p[0] == 0 ? 1U : 0U);
+}
+
+/* §5.3.1 */
+static bool take_reason(struct span *value)
+{
+	struct span n;
+
+	return der_take(value, DER_ENUMERATED, &n, NULL) && n.len == 1 &&
+	       n.p[0] <= CRL_REASON_AA_COMPROMISE && n.p[0] != REASON_UNUSED;
+}
+
+static bool take_date(struct span *value)
+{
+	uint64_t unix_s;
+
+	return der_take_time(value, &unix_s);
 }
 
 /* §5.2.5: none, or a full name for all reasons and the CA's own certificates.
@@ -73,6 +102,11 @@ static const char *entries_flaw(X509_CRL *crl)
 			X509_REVOKED_get0_extensions(r), known))
 			return "has an entry with an unknown critical "
 			       "extension";
+		if (!is_sound(X509_REVOKED_get0_extensions(r), NID_crl_reason,
+			take_reason) ||
+		    !is_sound(X509_REVOKED_get0_extensions(r),
+			NID_invalidity_date, take_date))
+			return "has an entry with an invalid reason or date";
 	}
 	return NULL;
 }
@@ -87,7 +121,10 @@ static const char *flaw(X509_CRL *crl)
 		return "is a version 1 CRL";
 	if (X509_CRL_get0_nextUpdate(crl) == NULL)
 		return "has no nextUpdate";
-	if (!has_number(crl))
+	/* Any other extension does in place of the number. */
+	if (X509_CRL_get_ext_count(crl) <= 0 ||
+	    !is_sound(
+		X509_CRL_get0_extensions(crl), NID_crl_number, take_number))
 		return "has no CRL number of at most 20 bytes";
 	if (X509_CRL_get_ext_by_NID(crl, NID_delta_crl, -1) >= 0)
 		return "is a delta CRL";

@@ -86,7 +86,7 @@ unset QUORATE_SERVER
 rm -f mesh.csr
 expect 0 "a new one, whose own certificate limits subjects, is warned of ztunnel" \
 	'directoryName name constraints, which ztunnel rejects' corp_domain_new south issuing \
-	$'ext=nameConstraints=critical,permitted;dirName:corp\n[corp]\nC=US\nO=Example Corp'
+	$'ext=nameConstraints=permitted;dirName:corp\n[corp]\nC=US\nO=Example Corp'
 must "with the same profile" q profile set shop --door vault --dns "*.shop.$TRUST_DOMAIN" --wildcards yes
 must "and a client" q profile admit shop script --new-secret shop.secret
 verified() { # subject names

@@ -6,6 +6,7 @@
 #include "../fuzz.h"
 #include "pki/certfile.h"
 #include "pki/foreign/chain_check.h"
+#include "pki/foreign/verifiers.h"
 #include "pki/pki.h"
 
 #define NOW_S 1798400000ULL /* the corpus is valid then */
@@ -44,6 +45,28 @@ static void compare(const struct chain_path *a, const struct chain_path *b)
 			abort();
 }
 
+/* Without signatures in the way.  The own anchor adds no rejection. */
+static void judge(const struct certfile *f)
+{
+	struct span certs[CA_UPSTREAM_MAX], crls[CA_UPSTREAM_MAX] = {0};
+	struct verifiers_chain c = {
+	    .certs = certs, .crls = crls, .trust_domain = span_str("a.b")};
+	struct verifiers_verdict own, corporate;
+
+	for (size_t i = 0, k = 0; i < f->n; i++)
+		if (f->items[i].kind == CERTFILE_CERT && c.n < CA_UPSTREAM_MAX)
+			certs[c.n++] = f->items[i].der;
+		else if (k < CA_UPSTREAM_MAX)
+			crls[k++] = f->items[i].der;
+	verifiers_judge(&c, &own);
+	c.anchored = true;
+	verifiers_judge(&c, &corporate);
+	for (size_t i = 0; i < VERIFIERS; i++)
+		if (own.rejects[i].code != E_OK &&
+		    corporate.rejects[i].code == E_OK)
+			abort();
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	const struct certfile_item *ours = NULL;
@@ -58,6 +81,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	    check(&f, buf_span(&spki), false, &forward) == E_OK &&
 	    check(&f, buf_span(&spki), true, &backward) == E_OK)
 		compare(&forward, &backward);
+	judge(&f);
 	buf_free(&spki);
 	certfile_free(&f);
 	return 0;

@@ -42,13 +42,16 @@ void before_all(void)
 	struct company_ca *ours = tree_ca("ours", root,
 	    WITH("nameConstraints",
 		"permitted;DNS:b.example,excluded;email:example"));
+	struct company_ca *top = tree_ca("top", NULL, NULL);
+	struct company_ca *plain = tree_ca("plain", top, NULL);
 
-	spki_of(&spki, ours->key);
-	offer = (struct chain_offer){.certs = {DER(ours), DER(root)},
+	spki_of(&spki, plain->key);
+	offer = (struct chain_offer){.certs = {DER(plain), DER(top)},
 	    .certs_n = 2,
-	    .crls = {tree_crl(root, (struct company_crl){0})},
+	    .crls = {tree_crl(top, (struct company_crl){0})},
 	    .crls_n = 1,
 	    .spki = buf_span(&spki),
+	    .anchored = true,
 	    .now_s = NOW_S};
 	imported = (struct other_chain){{tree_x509(tree_ca("low", ours, NULL)),
 					    tree_x509(ours), tree_x509(root)},

@@ -173,12 +173,15 @@ TEST(a_crl_that_envoy_cannot_use_matters_only_under_the_corporate_anchor)
 
 TEST(the_trial_needs_a_crl_that_openssl_takes_for_each_corporate_ca)
 {
+	/* Its distribution point is for only some reasons. */
+	struct company_ca *ours = tree_ca("ours", root,
+	    WITH(
+		"crlDistributionPoints", "DER:300d300ba005a00386017881020560"));
+
+	UNUSABLE(ours, "unable to get certificate CRL");
 	offer.anchored = false;
-	offer.crls_n = 0;
-	give_crl(root,
-	    (struct company_crl){
-		.extension = {"authorityKeyIdentifier", "DER:3003820108"}});
-	UNUSABLE(tree_ca("ours", root, NULL), "unable to get certificate CRL");
+	MUST(check(ours));
+	assert_int_equal(warnings.len, 0);
 }
 
 TEST(a_ca_that_signed_itself_under_another_name_is_no_root)
@@ -252,7 +255,7 @@ TEST(a_ca_with_a_key_of_an_unknown_algorithm_signs_nothing)
 TEST(a_chain_that_demands_a_policy_or_forbids_its_own_names_fails_the_trial)
 {
 	struct company_ca *mid = given(tree_ca(
-	    "mid", root, WITH("nameConstraints", "excluded;DNS:example")));
+	    "mid", root, WITH("nameConstraints", "permitted;DNS:other")));
 
 	/* OpenSSL 3.0 leaks that constraint if the CA has no policy. */
 	UNUSABLE(tree_ca("ours", root,
@@ -260,7 +263,7 @@ TEST(a_chain_that_demands_a_policy_or_forbids_its_own_names_fails_the_trial)
 			 "certificatePolicies", "DER:3006300406022a03")),
 	    "requireExplicitPolicy");
 	UNUSABLE(tree_ca("ours", mid, WITH("subjectAltName", "DNS:a.example")),
-	    "excluded subtree violation, at \"CN=ours\"");
+	    "permitted subtree violation, at \"CN=ours\"");
 }
 
 TEST(the_path_that_lasts_longest_is_taken_and_of_those_the_shortest)
@@ -353,12 +356,11 @@ TEST(what_only_ztunnel_rejects_is_a_warning)
 	    WITH("keyUsage", "critical,keyCertSign,cRLSign", "extendedKeyUsage",
 		"critical,serverAuth,clientAuth", "nameConstraints",
 		"critical,permitted;DNS:example", "subjectAltName",
-		"critical,DNS:example", "crlDistributionPoints",
-		("critical," COMPANY_POINT)))));
+		"critical,DNS:example"))));
 	assert_int_equal(warnings.len, 0);
 	MUST(check(
 	    tree_ca("ours", root, WITH("inhibitAnyPolicy", "critical,0"))));
-	assert_true(warns("inhibitAnyPolicy of \"CN=ours\" is critical"));
+	assert_true(warns("inhibitAnyPolicy, which ztunnel rejects"));
 	offer.crls_n = 0;
 	give_crl(root, (struct company_crl){.v1 = true});
 	MUST(check(tree_ca("ours", root, NULL)));
