@@ -317,7 +317,7 @@ static enum code check_issuers(
 	return E_OK;
 }
 
-/* Proxies see the chain under either anchor. */
+/* Nodes keep to the chain's constraints under either anchor. */
 static enum code check_names(const struct corporate *c,
     const struct corporate_for *f, struct buf *warnings, struct err *e)
 {
@@ -328,8 +328,8 @@ static enum code check_names(const struct corporate *c,
 		pki_path_add(&path, c->path.certs[i]);
 	if (f->view == NULL)
 		return pki_fit_domain(
-		    &path, f->trust_domain, true, warnings, e);
-	rc = pki_fit_view(&path, f->view, true, warnings, e);
+		    &path, f->trust_domain, false, warnings, e);
+	rc = pki_fit_view(&path, f->view, false, warnings, e);
 	return rc == E_OK && span_eq(f->spki, f->view->root.spki)
 		   ? check_issuers(&path, f->view, e)
 		   : rc;
@@ -349,6 +349,27 @@ static enum code refuse_self_signed(const struct cli_args *a, struct err *e)
 	return E_OK;
 }
 
+/* Adds that way out to a refusal, if the same files would pass then. */
+static void suggest_own_anchor(
+    const struct corporate *c, const struct corporate_for *f, struct err *e)
+{
+	struct corporate own = {.offer = c->offer};
+	struct err why = {0}, refusal = *e;
+	struct buf ignored = {0};
+
+	own.offer.anchored = false;
+	if (chain_check(&own.offer, &own.path, &ignored, &why) == E_OK)
+		take_path(&own.upstream, &own.path);
+	if (own.upstream.certs_n > 0 &&
+	    pki_upstream_links(own.path.certs[0], &own.upstream, &why) &&
+	    check_profiles(&own, f->view, &why) == E_OK &&
+	    check_names(&own, f, &ignored, &why) == E_OK)
+		err_set(e, refusal.code,
+		    "%.350s. The chain works as it is with --anchor own",
+		    refusal.text);
+	buf_free(&ignored);
+}
+
 enum code corporate_check(struct corporate *c, const struct cli_args *a,
     const struct corporate_for *f, struct err *e)
 {
@@ -361,6 +382,7 @@ enum code corporate_check(struct corporate *c, const struct cli_args *a,
 	enum code rc;
 
 	c->offer.spki = f->spki;
+	c->offer.trust_domain = f->trust_domain;
 	c->offer.now_s = clock_unix_ms() / 1000;
 	c->offer.anchored = anchor != NULL ? strcmp(anchor, "own") != 0
 					   : before->certs_n == 0 ||
@@ -369,6 +391,8 @@ enum code corporate_check(struct corporate *c, const struct cli_args *a,
 		return rc;
 	c->offer.crls_optional = level >= CA_LEVEL_1_2;
 	rc = chain_check(&c->offer, &c->path, &warnings, e);
+	if (rc == E_INVAL && c->offer.anchored)
+		suggest_own_anchor(c, f, e);
 	if (rc == E_OK && c->path.n == 1)
 		rc = refuse_self_signed(a, e);
 	if (rc == E_OK) {

@@ -87,6 +87,8 @@ refused "a required policy" 'requireExplicitPolicy' issuing \
 	ext=certificatePolicies=1.2.3.4 ext=policyConstraints=critical,requireExplicitPolicy:0
 refused "an unknown critical extension" 'unknown critical extension 1.2.3.5' issuing \
 	ext=1.2.3.5=critical,ASN1:NULL
+refused "what only Envoy rejects" 'crlDistributionPoints, which Envoy rejects.*with --anchor own' issuing \
+	ext=crlDistributionPoints=critical,URI:http://127.0.0.1/crl
 refused "expired" 'Mesh CA.* expired on' issuing from=-40 days=30
 refused "not yet valid" 'is not valid before' issuing from=2
 refused "SHA-1" 'weak digest SHA1' issuing md=sha1
@@ -145,9 +147,11 @@ node_kill west
 # What a second step leaves if it is killed before the node's directory is there.
 node_kill east
 rm -r "$T/east" "$T/admin/trust.json" "$T/admin/servers" && cp "$T/waiting/init-pending" "$T/admin"
-corp_answer root mesh days=1826 keyid=none pathlen=none
+corp_answer root mesh days=1826 keyid=none pathlen=none ext=1.2.3.5=critical,ASN1:NULL
 expect 0 "an interrupted second step is repeated: RSA-PSS, no key identifier" 'anchor +own' \
 	step_2 --anchor own
+cp "$T/said" "$T/made"
+check "under that anchor, a critical extension is a warning" grep -q 'corporate root may not.*1.2.3.5' "$T/made"
 check "with the same key" cmp "$T/waiting/root.key" "$T/admin/root.key"
 check "workloads verify under our own root" serves "$T/admin/root.pem"
 
@@ -160,6 +164,8 @@ check "and knows the operator" q issuer list
 
 only_key
 rm -r "$T/admin/init-pending" "$T/admin/tokens"
+rm "$T/admin/init-options"
+corp_answer root mesh
 expect 0 "a backup of root.key alone is enough" '"anchor": *"corporate"' step_2 -o json
 
 # ---- Other keys --------------------------------------------------------------
@@ -170,7 +176,7 @@ fresh() {
 }
 fresh
 check "a P-384 key, and a directoryName constraint" corp_domain_init east issuing \
-	'ext=nameConstraints=critical,permitted;dirName:names' 'ext=[names]' ext=C=US 'ext=O=Example Corp' \
+	'ext=nameConstraints=permitted;dirName:names' 'ext=[names]' ext=C=US 'ext=O=Example Corp' \
 	--key p384 --issuer-policies 1.2.3.4
 check "serves workloads" serves "$R/cert.pem"
 expect 0 "whose issuer has the policy that init was given" 'Policy: 1.2.3.4' \
