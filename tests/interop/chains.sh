@@ -1,0 +1,9 @@
+#!/bin/bash
+# Generated corporate chains: init must agree with Go, Envoy and rustls-webpki.
+# About 90 s of CPU time.
+# usage: tests/interop/chains.sh [option of tests/interop/chains/run...]
+set -u
+# shellcheck source=tests/lib.sh
+. "$(dirname "$0")/../lib.sh"
+need_go chains
+exec "$ROOT/tests/interop/chains/run" --build "$B" "$@"
