@@ -38,11 +38,6 @@ def ca_was_rekeyed(w, c):
     return own and any(ca is not own and ca.subject == own.subject for ca in w.corporation.cas)
 
 
-def has_template(w, template):
-    roots = filter(None, [w.model.root, w.model.next_root])
-    return any(root.subordinate and root.subordinate.template == template for root in roots)
-
-
 KNOWN = [
     Failure(
         "old-revoke-claims-too-much",
@@ -110,36 +105,6 @@ KNOWN = [
             and c.root.anchor_set_by
             and (c.anchor, c.root.anchor) == ("own", "corporate")
         ),
-    ),
-    Failure(
-        "init-drops-options",
-        "`init --chain` forgets the options that were given with `init --csr`",
-        r"L7: the policy has offline_window_s=0",
-        lambda w, _: len(w.steps) == 1 and w.steps[0].inputs.get("options") == "with-csr",
-    ),
-    Failure(
-        "renewal-key-identifier",
-        "the request of `root renew` asks for a key identifier that the command then refuses",
-        r"L7: `quorate root renew` exits with 1: .*key identifier",
-        lambda w, _: has_template(w, "as-requested"),
-        ends_history=True,
-        invited_by=lambda _, s: s.inputs.get("template") == "as-requested",
-    ),
-    Failure(
-        "chain-that-go-rejects",
-        "a corporate chain with a critical directoryName constraint is accepted, and Go rejects it",
-        r"L[15]: .*: Go: .*unhandled critical extension",
-        lambda w, _: has_template(w, "critical-directory"),
-        ends_history=True,
-        invited_by=lambda _, s: s.inputs.get("template") == "critical-directory",
-    ),
-    Failure(
-        "skip-then-rotation",
-        "after `log skip` and a root rotation, a node does not start",
-        r"L3: .* does not run: .*node/skips",
-        lambda w, node: node.skipped_under not in (None, w.model.root),
-        ends_history=True,
-        invited_by=lambda m, s: s.name == "rotate-root-2" and any(n.skipped_under for n in m.nodes),
     ),
     Failure(
         "shared-issuer-names-no-crl",

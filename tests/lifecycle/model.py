@@ -39,7 +39,6 @@ class Node:
     ahead: bool = False  # a recovery may have left out the end of its log
     starts: int = 0
     cut_in_start: int = 0  # the last of its starts during which a link was cut
-    skipped_under: "Root | None" = None  # the root that signed a `log skip` on its disk
     clock_stepped_offline: bool = False  # while it ran a past release
 
 

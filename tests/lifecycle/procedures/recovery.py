@@ -144,8 +144,6 @@ def skip_entry(w):
     if status["last_index"] > status["commit"]:  # or else it had stepped down, and logged nothing
         w.installation.skip(status["last_index"], leader, others)
         m.exception(certain=False)  # another leader may replace the entry
-        for node in m.nodes:
-            node.skipped_under = node.skipped_under or m.root
     for node in [leader, *others]:
         w.installation.start(node)
 
