@@ -122,20 +122,6 @@ KNOWN = [
         ),
     ),
     Failure(
-        "shared-key-after-restart",
-        "a node that has restarted does not give the shared issuer's key to a new node",
-        r"L6: .* the key of shared issuer .* must be on|L5: .* refuses .*shared issuer",
-        lambda w, _: any(
-            "share_failed" in "".join(w.installation.log(n, 9)) for n in w.model.nodes
-        ),
-        ends_history=True,
-        invited_by=lambda m, s: (
-            s.name in ("admit-node", "replace-node", "rejoin")
-            and m.long_lived
-            and any(n.starts > 1 for n in m.nodes)
-        ),
-    ),
-    Failure(
         "slow-hsm-ends-node",
         "a node exits if its HSM needs more than ten seconds to list the issuer keys",
         r"L3: .* does not run: .*starting the signer: the signer process does not answer",

@@ -50,8 +50,7 @@ static bool share(struct node *n, const struct ca_issuer *is, bool *tried)
 		    peers_shunned(n, to))
 			continue;
 		*tried = true;
-		if ((to != n->id || shared_key_open(n, is)) &&
-		    propose(n, is, to))
+		if (shared_key_open(n, is) && propose(n, is, to))
 			return true;
 	}
 	return false;
