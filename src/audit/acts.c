@@ -201,6 +201,25 @@ static void act_node_issuer(struct act *a, struct span cert, uint64_t node)
 		: whose);
 }
 
+static void act_custody(struct act *a, const struct ca_custody *c)
+{
+	act_issuer(a, c->issuer,
+	    c->hsm ? "its key is in the HSM of the issuing nodes"
+		   : "its key is held by the issuing nodes");
+	add_names(&a->what, " of ", c->clusters, c->clusters_n);
+	for (size_t at = 0; at + CA_WRAP_LEN <= c->wraps.len; at += CA_WRAP_LEN)
+		buf_printf(&a->what, "%s%llu",
+		    at == 0 ? "; wrapping keys of nodes " : ", ",
+		    (unsigned long long)get_u64be(c->wraps.p + at));
+	if (c->first != 0)
+		buf_printf(&a->what, "; first copy for node %llu",
+		    (unsigned long long)c->first);
+	if (c->recovery.len == 0)
+		buf_add_str(&a->what, "; no recovery key");
+	else
+		name_key(&a->what, "; recovery key ", c->recovery);
+}
+
 /* What it signs is in no log. */
 static void act_delegate(struct act *a, struct span cert, struct span cluster)
 {
@@ -481,6 +500,7 @@ static void act_of(struct act *a, const struct ca_admin *c)
 		act_delegate(a, c->u.delegate.cert, c->u.delegate.cluster);
 		break;
 	case CA_ADMIN_SET_ADDRESS: act_address(a, &c->u.set_address); break;
+	case CA_ADMIN_SET_CUSTODY: act_custody(a, &c->u.set_custody); break;
 	case CA_ADMIN_IMPORT: act_import(a, &c->u.import); break;
 	case CA_ADMIN_FORMER_ISSUER:
 		act_new_issuer(a, c->u.former_issuer.cert, "an earlier log");

@@ -8,6 +8,7 @@
 #include "base/network.h"
 #include "base/shown.h"
 #include "base/text.h"
+#include "ca/apply/custody.h"
 #include "ca/model/names.h"
 #include "ca/model/subject.h"
 #include "ca/model/words.h"
@@ -125,6 +126,13 @@ static void tell_responder(struct audit_event *ev, const struct ca_responder *r)
 static void tell_share(struct audit_event *ev, const struct ca_share *s)
 {
 	json_set(ev->data, "issuer", json_hex(s->issuer, CA_KEY_ID_LEN));
+	if (ca_share_is_recovery(s->to)) {
+		buf_printf(&ev->message,
+		    "the shared issuer's key, encrypted by node %llu for the "
+		    "recovery key",
+		    (unsigned long long)s->from);
+		return;
+	}
 	json_set(ev->data, "member", json_u64(s->to));
 	if (s->from == s->to)
 		buf_printf(&ev->message,

@@ -219,6 +219,8 @@ struct ca_view {
 	size_t responders_n;
 	struct ca_share *shares;
 	size_t shares_n;
+	struct ca_custody *custodies;
+	size_t custodies_n;
 	struct ca_flagged *flagged; /* oldest first; ca/apply/oversight.h */
 	size_t flagged_n;
 	struct ca_policy policy;

@@ -10,7 +10,7 @@
  *                     peers.json (once it is approved)
  *                     raft/  state/ (src/store)
  *                     skips/  applying  head.json  relog.bin  backup.time
- *                     history.bin
+ *                     history.bin  wrap-*.sealed
  *   ADMIN (0700)      root.key (sealed)  root.pem  operator.key  operator.pem
  *                     (each key, or the PKCS#11 URI of it)
  *                     servers  trust-domain  tokens/

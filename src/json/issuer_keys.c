@@ -4,6 +4,8 @@
 
 #include <string.h>
 
+#include "ca/apply/custody.h"
+
 json_t *json_issuer_keys(const struct ca_issuer_keys *k)
 {
 	json_t *list = json_array();
@@ -17,6 +19,21 @@ json_t *json_issuer_keys(const struct ca_issuer_keys *k)
 			span_of(k->keys[i].proof, k->keys[i].proof_len)));
 		json_array_append_new(list, o);
 	}
+	return list;
+}
+
+json_t *json_recovery_copies(
+    const struct ca_view *v, const struct ca_issuer *is)
+{
+	uint64_t to = ca_custody_recovery(ca_custody_of(v, is));
+	json_t *list = json_array();
+
+	for (size_t i = 0; i < v->shares_n; i++)
+		if (v->shares[i].to == to &&
+		    memcmp(v->shares[i].issuer, is->key_id, CA_KEY_ID_LEN) == 0)
+			json_array_append_new(list,
+			    json_pack("{s:o}", "sealed",
+				json_hex(v->shares[i].sealed, CA_SEALED_LEN)));
 	return list;
 }
 

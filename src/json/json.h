@@ -75,6 +75,10 @@ json_t *json_issuer_keys(const struct ca_issuer_keys *k);
 enum code json_issuer_keys_take(
     const json_t *list, struct ca_issuer_keys *out, struct err *e) MUST_CHECK;
 
+/* The copies of a shared issuer's key for its recovery key: [{sealed}...]. */
+json_t *json_recovery_copies(
+    const struct ca_view *v, const struct ca_issuer *is);
+
 /* Hashes of a proof.  E_INVAL; nothing is verified. */
 json_t *json_path(const struct tlog_proof *p);
 enum code json_path_take(

@@ -126,8 +126,11 @@ static enum code next_keys(void *ctx, uint32_t kind, struct ca_issuer_keys *out,
     uint8_t sig[CA_HEAD_SIG_LEN], struct err *e)
 {
 	struct next_keys k = {kind, out, sig};
+	enum code rc = inbox_call(ctx, ask_next_keys, &k, e);
 
-	return inbox_call(ctx, ask_next_keys, &k, e);
+	return rc == E_OK && out->wrapped
+		   ? shared_key_keep(ctx, &out->wrapping, e)
+		   : rc;
 }
 
 static bool is_stale(void *ctx)

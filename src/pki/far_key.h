@@ -44,11 +44,16 @@ enum code far_key_wrap(
 #define FAR_KEYS_ARGUMENT "--token-keys"
 #define FAR_KEYS_FD 3
 #define FAR_URI_MAX 2048
+#define FAR_SHARED_ID_LEN 16
 
 struct far_question {
 	uint8_t number; /* of the key, which is made if there is none */
 	bool sign;      /* digest; or else say which key it is */
 	uint8_t digest[SHA256_LEN];
+	/* From now on, the number stands for the shared issuer's key with this
+	 * id, which is made only with `make`. */
+	bool shared, make;
+	uint8_t id[FAR_SHARED_ID_LEN];
 };
 struct far_answer {
 	uint32_t len; /* 0: why not */

@@ -37,6 +37,9 @@ bool issuer_keys_text(struct buf *out, const struct ca_issuer_keys *k)
 
 	for (size_t i = 0; i < k->n; i++)
 		ok = ok && buf_add_span(out, ca_issuer_spki(k, i));
+	if (k->wrapped)
+		ok = ok && buf_add(out, k->wrapping.key, CA_BOX_KEY_LEN) &&
+		     buf_add(out, k->wrapping.sealed, CA_SEALED_LEN);
 	return ok;
 }
 

@@ -516,9 +516,10 @@ static enum code answer_share(
 	if (self == NULL)
 		return err_set(
 		    e, E_CONFLICT, "this signer does not belong to any member");
+	c->from.issuer = NULL; /* its key may have to make room */
 	if (m.kind == MSG_OPEN_SHARE)
 		return shared_keys_open(
-		    &c->keys, c->trust, s, now_ms / 1000, e);
+		    &c->keys, c->trust, s, m.kept, now_ms / 1000, e);
 	s->from = self->id;
 	return has_new_head(c, now_ms, e) == E_OK
 		   ? shared_keys_seal(&c->keys, c->trust, s, now_ms / 1000, e)

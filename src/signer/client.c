@@ -283,19 +283,21 @@ enum code signer_next_keys(struct signer *s, uint32_t key_kind,
 	return E_OK;
 }
 
-enum code signer_open_share(
-    struct signer *s, const struct ca_share *share, struct err *e)
+enum code signer_open_share(struct signer *s, const struct ca_share *share,
+    const uint8_t *kept, struct err *e)
 {
-	struct msg_share m = {MSG_OPEN_SHARE, *share};
+	struct msg_share m = {.kind = MSG_OPEN_SHARE, .share = *share};
 	struct msg_reply r;
 
+	if (kept != NULL)
+		memcpy(m.kept, kept, sizeof(m.kept));
 	return call(s, MSG_OPEN_SHARE, &m, sizeof(m), &r, e);
 }
 
 enum code signer_seal_share(
     struct signer *s, struct ca_share *share, struct err *e)
 {
-	struct msg_share m = {MSG_SEAL_SHARE, *share};
+	struct msg_share m = {.kind = MSG_SEAL_SHARE, .share = *share};
 	struct msg_reply r;
 	enum code rc = call(s, MSG_SEAL_SHARE, &m, sizeof(m), &r, e);
 

@@ -6,6 +6,7 @@
 #include <sys/types.h>
 
 #include "ca/ca.h"
+#include "pki/far_key.h"
 #include "pki/ocsp.h"
 #include "signer/signer.h"
 
@@ -63,7 +64,7 @@ struct signer_keys {
 	uint8_t (*seeds)[SEED_LEN];
 	uint8_t *file_key; /* seals generated keys; kept as the seeds are */
 	struct rsa_store *stored;    /* NULL until keys_open_stored */
-	struct shared_keys *shared;  /* never in a token */
+	struct shared_keys *shared;
 	struct issuer_key responder; /* for OCSP: P-256, never in a token */
 	uint8_t *log_secret;         /* Ed25519, 64 bytes in guarded memory */
 	uint8_t log_key[CA_LOG_KEY_LEN]; /* its public one */
@@ -109,9 +110,9 @@ static inline bool is_token(const char *uri)
 enum code token_open(
     struct token *t, const char *uri, struct err *e) MUST_CHECK;
 void token_close(struct token *t);
-/* Its key of that number; t and out stay where they are. */
-enum code token_key(struct token *t, uint8_t number, struct issuer_key *out,
-    struct err *e) MUST_CHECK;
+/* The key that q asks for; t and out stay where they are. */
+enum code token_key(struct token *t, const struct far_question *q,
+    struct issuer_key *out, struct err *e) MUST_CHECK;
 
 /* ---- head.c: up to where this signer was shown the log ---- */
 
@@ -230,6 +231,7 @@ struct msg_responder {
 struct msg_share {
 	uint32_t kind;
 	struct ca_share share;
+	uint8_t kept[CA_SEALED_LEN]; /* of struct ca_wrapping, or zeroes */
 };
 
 struct msg_ocsp {

@@ -223,7 +223,8 @@ static enum code issuers_of_token(
 	for (uint8_t i = 0; rc == E_OK && i < ISSUER_KEYS; i++) {
 		struct issuer_key *is = &k->issuers[0][i];
 
-		rc = token_key(&k->token, i, is, e);
+		rc = token_key(
+		    &k->token, &(struct far_question){.number = i}, is, e);
 		if (rc == E_OK)
 			rc = pki_key_spki(&is->spki, is->key, e);
 	}

@@ -58,6 +58,13 @@ enum code signer_keys_vote(const char *dir, struct span text,
 enum code signer_head_index(
     const char *dir, uint64_t *index, struct err *e) MUST_CHECK;
 
+/* Encrypts the secret of a shared issuer for the signer of n, in this process.
+ * E_DENIED: it is not that issuer's secret. */
+enum code signer_seal_secret(uint8_t sealed[CA_SEALED_LEN],
+    const uint8_t *secret, const struct ca_issuer *is,
+    const struct ca_custody *c, const struct ca_node *n,
+    struct err *e) MUST_CHECK;
+
 /* ---- The process ---- */
 struct signer; /* the parent's handle */
 struct signer_config {
@@ -96,11 +103,12 @@ enum code signer_next_keys(struct signer *s, uint32_t key_kind,
 
 /* Make the key of the shared issuer s->issuer ready to sign, until the signer
  * ends: from that share, or from its own seed if s->from is 0.  Synchronous.
- * E_NOTFOUND: another signer made it; E_DENIED: the share does not have it. */
-enum code signer_open_share(
-    struct signer *s, const struct ca_share *share, struct err *e) MUST_CHECK;
+ * E_NOTFOUND: another signer made it; E_DENIED: the share does not have it.
+ * kept: of this node's wrapping key (struct ca_wrapping); NULL: it has none. */
+enum code signer_open_share(struct signer *s, const struct ca_share *share,
+    const uint8_t *kept, struct err *e) MUST_CHECK;
 /* Complete a share of which issuer and to are set.  Synchronous.  E_DENIED:
- * ca_share_may_go_to; E_NOTFOUND: that key is not open; E_UNAVAILABLE:
+ * ca_share_allowed; E_NOTFOUND: that key is not open; E_UNAVAILABLE:
  * signer_until_ms has come, so it may not know of a removal. */
 enum code signer_seal_share(
     struct signer *s, struct ca_share *share, struct err *e) MUST_CHECK;

@@ -104,16 +104,15 @@ static size_t sign(
 	return a.len;
 }
 
-enum code token_key(
-    struct token *t, uint8_t number, struct issuer_key *out, struct err *e)
+enum code token_key(struct token *t, const struct far_question *q,
+    struct issuer_key *out, struct err *e)
 {
-	const struct far_question q = {.number = number};
 	struct far_key k = {.sign = sign, .ctx = out};
 	struct far_answer a = {0};
-	enum code rc = ask(t, &q, &a, e);
+	enum code rc = ask(t, q, &a, e);
 
 	out->token = t;
-	out->number = number;
+	out->number = q->number;
 	memcpy(k.point, a.data, FAR_POINT_LEN);
 	return rc == E_OK ? far_key_make(&out->key, &k, e) : rc;
 }

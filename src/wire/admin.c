@@ -429,6 +429,28 @@ static void acknowledge_fields(
 		field_u64(f, &w->index, index);
 }
 
+static void custody_fields(
+    struct fields *f, Quorate__Custody **at, struct ca_custody *p)
+{
+	Quorate__Custody *w = field_part(f, at, &quorate__custody__descriptor);
+
+	if (w == NULL)
+		return;
+	field_exact(f, &w->issuer, p->issuer, CA_KEY_ID_LEN, "issuer");
+	field_names(f, &w->n_clusters, &w->clusters, p->clusters,
+	    &p->clusters_n, CA_NAME_MAX, "holder");
+	field_bool(f, &w->hsm, &p->hsm);
+	field_u64(f, &w->last_node, &p->last_node);
+	field_bytes(f, &w->wraps, &p->wraps, CA_LIST_MAX * CA_WRAP_LEN,
+	    "wrapping keys");
+	field_bytes(
+	    f, &w->recovery, &p->recovery, CA_BOX_KEY_LEN, "recovery key");
+	field_u64(f, &w->first, &p->first);
+	field_bytes(f, &w->sealed, &p->sealed, CA_SEALED_LEN, "sealed key");
+	field_bytes(
+	    f, &w->root_sig, &p->root_sig, CA_ANY_SIG_MAX, "root's signature");
+}
+
 static void kind_field(
     const struct fields *f, Quorate__AdminCommand *w, struct ca_admin *p)
 {
@@ -508,6 +530,9 @@ static void body_fields(
 		break;
 	case CA_ADMIN_ACKNOWLEDGE:
 		acknowledge_fields(f, &w->acknowledge, &p->u.acknowledge);
+		break;
+	case CA_ADMIN_SET_CUSTODY:
+		custody_fields(f, &w->set_custody, &p->u.set_custody);
 		break;
 	default: level_7_fields(f, w, p);
 	}

@@ -390,6 +390,8 @@ class Log:
             elif kind == 29:
                 need(c.int(1) in (r.index for r in self.trust), "an acknowledgment names a trust entry")
                 self.note("acknowledge")
+            elif kind == 30:
+                self.custody(c, batch.bytes(5))
             elif kind == 27:
                 self.batches_due.add(c.bytes(1))
         return 5 in batch
@@ -481,6 +483,14 @@ class Log:
         self.crls[issuer.id] = crl
         self.offline_crls.append(crl)
         self.note("offline_crl")
+
+    def custody(self, c, chain):
+        def text(value):
+            return u(16, len(value)) + value
+
+        row = (c.bytes(1) + u(8, len(c.all(2))) + b"".join(map(text, c.all(2))) + u(8, c.int(3)) + u(64, c.int(4))
+               + text(c.bytes(5)) + text(c.bytes(6)) + u(64, c.int(7)) + text(c.bytes(8)) + u(64, 0))
+        verify("a custody", self.root.spki, c.bytes(9), b"quorate custody v1\0" + chain + row, self.root.digest)
 
     def share(self, m):
         verify_ed25519("a share", self.log_keys[m.int(2)], m.bytes(5),

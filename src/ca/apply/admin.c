@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "ca/apply/address.h"
+#include "ca/apply/custody.h"
 #include "ca/apply/operator.h"
 #include "ca/apply/oversight.h"
 #include "ca/apply/shared.h"
@@ -538,6 +539,7 @@ static const struct {
     [CA_ADMIN_SET_ADDRESS] = {address_set, true},
     [CA_ADMIN_IMPORT] = {import_authorize, false},
     [CA_ADMIN_FORMER_ISSUER] = {import_former_issuer, true},
+    [CA_ADMIN_SET_CUSTODY] = {custody_set, true},
 };
 #define COMMANDS_LEN (sizeof(commands) / sizeof(*commands))
 

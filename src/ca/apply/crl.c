@@ -7,6 +7,7 @@
 
 #include "base/list.h"
 #include "ca/apply/offline_crl.h"
+#include "ca/apply/shared.h"
 #include "ca/internal.h"
 
 #define BYTES_KEY_LEN (CA_KEY_ID_LEN + 8)
@@ -367,7 +368,9 @@ static bool freeze_check(const struct ca *ca, const struct ca_issuer *is,
 	if (ca_is_delegated(is))
 		return forbid(out, CA_NOT_ALLOWED,
 		    "a delegated issuer's CRL is not renewed");
-	if (f->number != c->frozen_number + 1)
+	if (f->number <= c->frozen_number ||
+	    f->number >
+		ca_crl_next_number(ca->view, is, c->frozen_number, now_s))
 		return forbid(out, CA_CONFLICT,
 		    "the next CRL of this issuer is number %llu",
 		    (unsigned long long)c->frozen_number + 1);

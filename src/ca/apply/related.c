@@ -222,6 +222,7 @@ static void of_command(
 	case CA_ADMIN_SET_OPERATOR: of_operator(f, &c->u.set_operator); break;
 	case CA_ADMIN_SET_NODE: of_node(f, v, &c->u.set_node); break;
 	case CA_ADMIN_ADD_ISSUER: of_new_issuer(f, c->u.add_issuer.node); break;
+	case CA_ADMIN_SET_CUSTODY: of_new_issuer(f, CA_NODE_SHARED); break;
 	case CA_ADMIN_RETIRE_ISSUER:
 		of_ended_issuer(f, v, c->u.retire_issuer);
 		break;

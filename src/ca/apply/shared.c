@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "ca/apply/custody.h"
 #include "ca/internal.h"
 
 #define DAY_S 86400
@@ -30,6 +31,17 @@ bool ca_share_may_go_to(const struct ca_view *v, uint64_t node, uint64_t now_s)
 		    ca_issuer_signs(v, &v->issuers[i], now_s))
 			return ca_node_has_doors(ca_view_node(v, node));
 	return false;
+}
+
+bool ca_share_allowed(const struct ca_view *v, const struct ca_issuer *is,
+    uint64_t to, uint64_t now_s)
+{
+	const struct ca_custody *c = ca_custody_of(v, is);
+
+	if (ca_share_is_recovery(to))
+		return to == ca_custody_recovery(c);
+	return ca_share_may_go_to(v, to, now_s) &&
+	       ca_custody_reaches(c, ca_view_node(v, to));
 }
 
 static bool is_of(const struct ca_share *s, const struct ca_issuer *is)
@@ -67,7 +79,7 @@ bool ca_share_due(const struct ca_view *v, const struct ca_issuer *is,
     uint64_t from, uint64_t to, uint64_t now_s)
 {
 	return is != NULL && ca_is_shared(is) && ca_crl_goes_on(is, now_s) &&
-	       ca_share_may_go_to(v, to, now_s) &&
+	       ca_share_allowed(v, is, to, now_s) &&
 	       ca_share_of(v, is, to, to) == NULL &&
 	       (from == to || (ca_shared_holds(v, is, from) &&
 				  ca_share_of(v, is, from, to) == NULL));
@@ -76,8 +88,9 @@ bool ca_share_due(const struct ca_view *v, const struct ca_issuer *is,
 struct ca_holders ca_shared_holders(
     const struct ca_view *v, const struct ca_issuer *is)
 {
+	const struct ca_custody *c = ca_custody_of(v, is);
 	struct ca_holders h = {0};
-	size_t voters = 0, issuing = 0;
+	size_t voters = 0, issuing = 0, chosen = 0;
 
 	for (size_t i = 0; i < v->nodes_n; i++) {
 		const struct ca_node *n = &v->nodes[i];
@@ -86,10 +99,13 @@ struct ca_holders ca_shared_holders(
 
 		voters += votes;
 		issuing += votes && n->has_issuer;
+		chosen += votes && ca_custody_names(c, n);
 		h.members += holds;
 		h.voters += holds && votes;
 	}
 	h.needed = issuing == 2 && voters == 2 ? 2 : (voters + 1) / 2;
+	if (c->clusters_n > 0 && chosen < h.needed)
+		h.needed = chosen > 0 ? chosen : 1;
 	return h;
 }
 
@@ -140,17 +156,35 @@ bool shared_check_holder(const struct ca_view *v, const struct ca_issuer *is,
 		   "the shared issuer has no CRL yet; retry");
 }
 
+/* A node that gets no copy of the newest key must not go on with an older one,
+ * once the others can issue. */
+static bool is_left_out(
+    const struct ca_view *v, const struct ca_issuer *newest, uint64_t node)
+{
+	const struct ca_custody *c = ca_custody_of(v, newest);
+	struct ca_holders h;
+
+	if (c->last_node == 0 || ca_custody_reaches(c, ca_view_node(v, node)))
+		return false;
+	h = ca_shared_holders(v, newest);
+	return h.voters >= h.needed;
+}
+
 const struct ca_issuer *ca_shared_for(const struct ca_view *v, uint64_t node,
     uint64_t now_s, struct ca_result *why)
 {
-	const struct ca_issuer *best = NULL;
+	const struct ca_issuer *best = NULL,
+			       *newest = ca_shared_newest(v, now_s);
 
+	if (is_left_out(v, newest, node) &&
+	    !shared_check_holder(v, newest, node, why))
+		return NULL;
 	for (size_t i = 0; i < v->issuers_n; i++)
 		if (is_active(&v->issuers[i], now_s) &&
 		    is_newer(&v->issuers[i], best) &&
 		    shared_check_holder(v, &v->issuers[i], node, why))
 			best = &v->issuers[i];
-	if (ca_shared_newest(v, now_s) == NULL)
+	if (newest == NULL)
 		(void)forbid(why, CA_ISSUER_NOT_ACTIVE,
 		    "this profile is long-lived, and no shared issuer is "
 		    "active: run quorate issuer share");
@@ -211,6 +245,17 @@ bool ca_shared_runs_out(const struct ca_view *v, const struct ca_issuer *is,
 	return is->not_after_s < now_s + within_s + longest_life_s(v) &&
 	       is->not_after_s + CA_ISSUER_OVERLAP_S <
 		   ca_shared_next_end_s(v, now_s);
+}
+
+uint64_t ca_crl_next_number(const struct ca_view *v, const struct ca_issuer *is,
+    uint64_t last, uint64_t now_s)
+{
+	uint64_t from_s = is->not_before_s + CA_BACKDATE_S;
+
+	return v->level >= CA_LEVEL_1_2 && ca_is_shared(is) &&
+		       now_s > from_s + last
+		   ? now_s - from_s
+		   : last + 1;
 }
 
 /* ---- Operators' commands ---- */

@@ -16,6 +16,9 @@ void ca_share_text(uint8_t out[CA_SHARE_TEXT_LEN], const struct ca_share *s);
 /* May that node be given the key?  Operators approved it, and the root key has
  * signed an issuer of its own that is in force. */
 bool ca_share_may_go_to(const struct ca_view *v, uint64_t node, uint64_t now_s);
+/* The same for one issuer, within its custody; `to` may be its recovery key. */
+bool ca_share_allowed(const struct ca_view *v, const struct ca_issuer *is,
+    uint64_t to, uint64_t now_s);
 /* NULL: the log has none. */
 const struct ca_share *ca_share_of(const struct ca_view *v,
     const struct ca_issuer *is, uint64_t from, uint64_t to);
@@ -32,7 +35,7 @@ bool ca_shared_reached(
 struct ca_holders {
 	size_t members, voters; /* that have the key */
 	/* So many voters must, for one to be left after the loss of any
-	 * minority, or of one node of two. */
+	 * minority, or of one node of two; or all that operators chose. */
 	size_t needed;
 };
 struct ca_holders ca_shared_holders(
@@ -59,6 +62,11 @@ uint64_t ca_shared_next_end_s(const struct ca_view *v, uint64_t now_s);
  * last longer? */
 bool ca_shared_runs_out(const struct ca_view *v, const struct ca_issuer *is,
     uint64_t now_s, uint64_t within_s);
+
+/* The number of the CRL that follows `last`.  At level 8 a shared issuer's
+ * counts seconds, so it also exceeds those that a recovered log lacks. */
+uint64_t ca_crl_next_number(const struct ca_view *v, const struct ca_issuer *is,
+    uint64_t last, uint64_t now_s);
 
 /* ---- Inside src/ca ---- */
 

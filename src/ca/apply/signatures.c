@@ -8,6 +8,7 @@ static uint32_t wanted_for(const struct ca_policy *p, enum ca_admin_kind kind)
 	case CA_ADMIN_SET_NODE:
 	case CA_ADMIN_SET_ADDRESS:
 	case CA_ADMIN_ADD_ISSUER:
+	case CA_ADMIN_SET_CUSTODY:
 	case CA_ADMIN_FORMER_ISSUER:
 	case CA_ADMIN_RETIRE_ISSUER:
 	case CA_ADMIN_REVOKE_ISSUER:

@@ -213,6 +213,8 @@ struct ca_issuer_keys {
 	} keys[CA_ISSUERS_AHEAD];
 	size_t n;
 	bool making; /* there are none yet: it goes on when it is asked again */
+	bool wrapped;
+	struct ca_wrapping wrapping;
 };
 
 /* What a node is to raft: the log says, not operators. */
@@ -565,6 +567,7 @@ enum ca_admin_kind { /* numbers are the proto's field numbers */
 	CA_ADMIN_IMPORT = 27,
 	CA_ADMIN_FORMER_ISSUER = 28,
 	CA_ADMIN_ACKNOWLEDGE = 29, /* level 8; alone: ca/apply/oversight.h */
+	CA_ADMIN_SET_CUSTODY = 30, /* level 8 */
 };
 
 /* A feature level, and the first release that supports it: older builds name
@@ -631,6 +634,7 @@ struct ca_admin {
 		struct ca_next_root set_root;
 		struct ca_level set_level;
 		struct ca_address set_address;
+		struct ca_custody set_custody; /* replaces */
 		struct inventory_order import;
 		struct ca_former_issuer former_issuer;
 		uint64_t acknowledge; /* the log index of a flagged action */

@@ -56,6 +56,7 @@ enum ca_table_class {
 	X(SUPERSEDED, 36, SMALL, "sequence BE -> an earlier corporate chain")  \
 	X(LOGOUT, 32, SMALL, "expiry BE + hash of a Vault token -> nothing")   \
 	X(FLAGGED, 43, SMALL, "raft index -> an action to be acknowledged")    \
+	X(CUSTODY, 44, SMALL, "issuer key id -> who may have its shared key")  \
 	X(SHARE, 35, SMALL, "issuer key id + to BE + from BE -> its sealed key")
 
 enum ca_table {

@@ -7,6 +7,7 @@
  * decode is corrupt: nothing but this file wrote it. */
 #include <string.h>
 
+#include "ca/apply/custody.h"
 #include "ca/apply/shared.h"
 #include "ca/internal.h"
 #include "ca/model/issuer_exts.h"
@@ -528,6 +529,22 @@ void row_share(struct row *r, void *row)
 	u64(r, &s->to);
 	bytes(r, s->sealed, sizeof(s->sealed));
 	bytes(r, s->sig, sizeof(s->sig));
+}
+
+void row_custody(struct row *r, void *row)
+{
+	struct ca_custody *c = row;
+
+	r->kind = "custody";
+	bytes(r, c->issuer, sizeof(c->issuer));
+	texts(r, c->clusters, &c->clusters_n);
+	flag(r, &c->hsm);
+	u64(r, &c->last_node);
+	text(r, &c->wraps);
+	text(r, &c->recovery);
+	u64(r, &c->first);
+	text(r, &c->sealed);
+	u64(r, &c->roots);
 }
 
 void row_meta(struct row *r, void *row)

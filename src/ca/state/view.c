@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/list.h"
+#include "ca/apply/custody.h"
 #include "ca/apply/shared.h"
 #include "ca/internal.h"
 #include "ca/state/upstream_crl.h"
@@ -53,6 +54,7 @@ void ca_view_unref(struct ca_view *v)
 	free(v->profiles);
 	free(v->responders);
 	free(v->shares);
+	free(v->custodies);
 	free(v->flagged);
 	free(v->upstream_crls);
 	free(v->superseded);
@@ -163,6 +165,7 @@ static enum code fill(const struct ca *ca, struct view_box *b, struct err *e)
 	    LOADER(CA_T_PROFILE, profiles, row_profile),
 	    LOADER(CA_T_RESPONDER, responders, row_responder),
 	    LOADER(CA_T_SHARE, shares, row_share),
+	    LOADER(CA_T_CUSTODY, custodies, row_custody),
 	    LOADER(CA_T_FLAGGED, flagged, row_flagged),
 	    LOADER(CA_T_UPSTREAM_CRL, upstream_crls, row_upstream_crl),
 	    LOADER(CA_T_SUPERSEDED, superseded, row_superseded),

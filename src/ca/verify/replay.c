@@ -228,6 +228,7 @@ static bool is_trust(enum ca_table t, struct span key)
 	case CA_T_POLICY:
 	case CA_T_BUNDLE:
 	case CA_T_SUPERSEDED:
+	case CA_T_CUSTODY:
 	case CA_T_PROFILE: return true;
 	default: return false;
 	}

@@ -9,6 +9,7 @@
 #include "cli/certs/imported.h"
 #include "cli/certs/revoke_wait.h"
 #include "cli/cmd/issuer_share.h"
+#include "cli/session/custody.h"
 #include "cli/session/everywhere.h"
 #include "cli/session/order.h"
 #include "cli/session/unlisted.h"
@@ -127,6 +128,8 @@ static enum code after_command(
 		unlisted_warn_absent(w->s);
 		w->warned = true;
 	}
+	if (c->kind == CA_ADMIN_SET_CUSTODY)
+		return custody_wait(w->s, e);
 	/* One that came along with another command takes over by itself. */
 	if (c != request_envelope(w->r)->commands ||
 	    c->kind != CA_ADMIN_ADD_ISSUER ||

@@ -142,8 +142,8 @@ const struct cli_command cli_issuer[] = {
 	.examples = {{"Replace the issuer of one cluster's node", "remote"},
 	    {"Move every node to P-384 issuers", "--key p384"}}},
     {"issuer", "share", NULL, 0, 0,
-	"enable long-lived certificates: sign an issuer whose key every "
-	"issuing node holds",
+	"enable long-lived certificates: sign an issuer whose key the "
+	"issuing nodes hold",
 	issuer_share_run,
 	{{"--rotate", NULL,
 	     "sign a new one although one is active; the previous one still "
@@ -151,6 +151,14 @@ const struct cli_command cli_issuer[] = {
 	     CLI_PLAIN},
 	    {"--key", "KIND",
 		"key type: p256 or p384 (default: unchanged, or p256)",
+		CLI_PLAIN},
+	    {"--holders", "CLUSTER...",
+		"only the nodes of these clusters hold the key, or all "
+		"(default: unchanged, or all)",
+		CLI_LIST},
+	    {"--hsm", "yes|no",
+		"keep the key in an HSM that the holders share (default: "
+		"unchanged, or no)",
 		CLI_PLAIN},
 	    ROOT_KEY_OPTIONS, {0}},
 	.page = "docs/how-to/long-lived-certificates.md",

@@ -6,10 +6,10 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "base/text.h"
 #include "ca/apply/shared.h"
 #include "ca/apply/upgrade.h"
 #include "ca/model/words.h"
+#include "cli/session/custody.h"
 #include "cli/session/root_key.h"
 #include "cli/session/shared_issuer.h"
 #include "cli/term/output.h"
@@ -27,24 +27,32 @@ static bool is_ready(const json_t *row)
 static enum code read_row(
     struct session *s, const struct ca_issuer *is, json_t **out, struct err *e)
 {
-	char key_id[2 * CA_KEY_ID_LEN + 1];
 	json_t *view;
 	enum code rc = session_get(s, "/v1/view", &view, e);
 
-	hex_encode(key_id, is->key_id, CA_KEY_ID_LEN);
-	*out = rc == E_OK ? output_find(json_object_get(view, "issuers"),
-				"key_id", key_id)
-			  : NULL;
+	*out = rc == E_OK ? custody_row(view, is) : NULL;
 	return rc;
 }
 
-/* Is there an active one that will last, and whose key a member has? */
+static bool same_custody(const struct ca_view *v, const struct ca_custody *a,
+    const struct ca_custody *b)
+{
+	for (size_t i = 0; i < v->nodes_n; i++)
+		if (ca_custody_names(a, &v->nodes[i]) !=
+		    ca_custody_names(b, &v->nodes[i]))
+			return false;
+	return a->hsm == b->hsm && a->clusters_n == b->clusters_n;
+}
+
+/* Is there an active one that will last, and whose key is where it should be?
+ */
 static enum code is_there(
     struct session *s, uint32_t *kind, bool *there, struct err *e)
 {
 	uint64_t now_s = clock_unix_ms() / 1000;
 	const struct ca_issuer *is;
 	const struct ca_view *v;
+	struct ca_custody wanted;
 	json_t *row = NULL;
 	enum code rc = session_trust(s, &v, e);
 
@@ -52,27 +60,32 @@ static enum code is_there(
 	if (rc == E_OK)
 		rc = ca_level_check(
 		    v->level, CA_LEVEL_1_1, "a shared issuer", e);
+	if (rc == E_OK)
+		rc = custody_wanted(s->args, v, &wanted, e);
 	if (rc != E_OK || (is = ca_shared_newest(v, now_s)) == NULL)
 		return rc;
 	if (*kind == 0)
 		*kind = ca_key_kind(is->spki);
 	rc = read_row(s, is, &row, e);
 	*there = *kind == ca_key_kind(is->spki) &&
-		 json_array_size(json_object_get(row, "holders")) > 0 &&
+		 custody_is_held(v, is, row) &&
+		 same_custody(v, ca_custody_of(v, is), &wanted) &&
 		 !ca_shared_runs_out(v, is, now_s, SHARED_ISSUER_EARLY_S);
 	return rc;
 }
 
-static enum code report(
-    struct cli_args *a, const json_t *row, bool made, struct err *e)
+static enum code report(struct cli_args *a, const json_t *row, bool made,
+    size_t updated, struct err *e)
 {
 	size_t holders = json_array_size(json_object_get(row, "holders"));
 
 	if (a->form == FORM_JSON)
-		return output_pack(a, e, "{s:s, s:s, s:s, s:O, s:b}", "issuer",
-		    CA_SHARED_NAME, "key_id", output_string(row, "key_id"),
-		    "not_after", output_string(row, "not_after"), "holders",
-		    json_object_get(row, "holders"), "created", made);
+		return output_pack(a, e, "{s:s, s:s, s:s, s:O, s:b, s:I}",
+		    "issuer", CA_SHARED_NAME, "key_id",
+		    output_string(row, "key_id"), "not_after",
+		    output_string(row, "not_after"), "holders",
+		    json_object_get(row, "holders"), "created", made, "updated",
+		    (json_int_t)updated);
 	(void)fprintf(a->out,
 	    "The shared issuer " CA_SHARED_NAME " %s, and its key is on %zu "
 	    "node%s.\n%s",
@@ -80,7 +93,14 @@ static enum code report(
 	    holders == 1 ? "" : "s",
 	    made ? "Profiles can now allow up to 398 days: quorate profile set "
 		   "NAME --ttl-max 90d\n"
-		 : "Nothing was changed. Add --rotate for a new key.\n");
+	    : updated > 0
+		? ""
+		: "Nothing was changed. Add --rotate for a new key.\n");
+	if (updated > 0)
+		(void)fprintf(a->out,
+		    "Updated the holders or the recovery copy of %zu shared "
+		    "issuer%s. Save a new backup: quorate snapshot save FILE\n",
+		    updated, updated == 1 ? "" : "s");
 	return E_OK;
 }
 
@@ -103,20 +123,39 @@ enum code issuer_share_wait(struct session *s, json_t **row, struct err *e)
 		return rc;
 	return err_set(e, E_UNAVAILABLE,
 	    "the shared issuer is signed, but does not issue yet: its key must "
-	    "be on %llu voters, and is on %zu of the nodes. It starts by "
-	    "itself "
-	    "once enough issuing nodes run (quorate member list)",
+	    "be on %llu voters, and is on %zu of the nodes. Start the others "
+	    "(quorate member list), and run quorate issuer share again",
 	    (unsigned long long)output_number(*row, "holders_needed"),
 	    json_array_size(json_object_get(*row, "holders")));
 }
 
-static enum code await(
-    struct cli_args *a, struct session *s, bool made, struct err *e)
+static enum code await(struct cli_args *a, struct session *s, bool made,
+    size_t updated, struct err *e)
 {
 	json_t *row = NULL;
 	enum code rc = issuer_share_wait(s, &row, e);
 
-	return rc == E_OK ? report(a, row, made, e) : rc;
+	if (rc == E_OK)
+		rc = custody_wait(s, e);
+	return rc == E_OK ? report(a, row, made, updated, e) : rc;
+}
+
+/* With the root key.  A repair may bring the active issuer's key back. */
+static enum code change(
+    struct cli_args *a, struct session *s, uint32_t kind, struct err *e)
+{
+	size_t updated = 0;
+	bool there, makes;
+	enum code rc = custody_repair(s, &updated, e);
+
+	if (rc != E_OK || (rc = is_there(s, &kind, &there, e)) != E_OK)
+		return rc;
+	makes = !there || cli_flag(a, "--rotate");
+	if (makes)
+		rc = shared_issuer_add(s, kind != 0 ? kind : CA_KEY_P256, e);
+	if (rc == E_OK)
+		rc = session_settle(s, e);
+	return rc == E_OK ? await(a, s, makes, updated, e) : rc;
 }
 
 enum code issuer_share_run(struct cli_args *a, struct err *e)
@@ -125,25 +164,29 @@ enum code issuer_share_run(struct cli_args *a, struct err *e)
 	uint32_t kind = word == NULL ? 0 : words_bit(key_words, span_str(word));
 	EVP_PKEY *key = NULL;
 	struct session *s;
-	bool there;
+	bool there, due;
 	enum code rc;
 
 	if (word != NULL && kind != CA_KEY_P256 && kind != CA_KEY_P384)
 		return cli_usage(e, "--key %.20s: expected p256 or p384", word);
 	if ((rc = session_open(&s, a, SESSION_OPERATOR, e)) != E_OK ||
-	    (rc = is_there(s, &kind, &there, e)) != E_OK)
+	    (rc = is_there(s, &kind, &there, e)) != E_OK ||
+	    (rc = custody_is_due(s, &due, e)) != E_OK)
 		return rc;
-	if (there && !cli_flag(a, "--rotate"))
-		return await(a, s, false, e);
+	there = there && !cli_flag(a, "--rotate");
+	if (there && !due)
+		return await(a, s, false, 0, e);
 	rc = root_key_open(a, s,
-	    "a shared issuer, whose key every issuing node holds in software",
+	    there ? "who may have the shared issuers' keys"
+		  : "a shared issuer, whose key the issuing nodes hold",
 	    &key, e);
-	if (rc == E_OK)
-		rc = shared_issuer_add(s, kind != 0 ? kind : CA_KEY_P256, e);
-	if (rc == E_OK)
-		rc = session_settle(s, e);
-	EVP_PKEY_free(key);
-	return rc == E_OK ? await(a, s, true, e) : rc;
+	EVP_PKEY_free(key); /* the session keeps it */
+	if (rc != E_NOTFOUND || !there)
+		return rc == E_OK ? change(a, s, kind, e) : rc;
+	(void)err_wrap(e, rc,
+	    "warning: a shared issuer still lacks a holder or a recovery copy");
+	output_error(a->err, e->text);
+	return await(a, s, false, 0, e);
 }
 
 void issuer_share_tell_removed(FILE *f, struct session *s, uint64_t node)

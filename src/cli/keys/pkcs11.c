@@ -464,6 +464,21 @@ enum code pkcs11_numbered(
 	return only_p256(take(uri, &number, CA_KEY_P256, out, e), out, e);
 }
 
+enum code pkcs11_shared(
+    const char *text, struct span id, bool make, EVP_PKEY **out, struct err *e)
+{
+	struct pkcs11_uri uri;
+	enum code rc = pkcs11_uri_read(text, &uri, e);
+
+	*out = NULL;
+	uri.object = span_str("quorate-shared");
+	uri.id = id;
+	if (rc == E_OK)
+		rc = open_key(&uri, make ? CA_KEY_P256 : 0, out, e);
+	OPENSSL_cleanse(&uri, sizeof(uri));
+	return only_p256(rc, out, e);
+}
+
 enum code pkcs11_take(const struct cli_args *a, const char *option,
     struct operator_token_key *key, struct err *e)
 {

@@ -25,6 +25,11 @@ enum code pkcs11_open_root(
 enum code pkcs11_numbered(
     const char *uri, uint8_t number, EVP_PKEY **out, struct err *e) MUST_CHECK;
 
+/* A shared issuer's key in the token of that URI.  Its label is the same for
+ * all nodes. */
+enum code pkcs11_shared(const char *uri, struct span id, bool make,
+    EVP_PKEY **out, struct err *e) MUST_CHECK;
+
 /* The key for a new folder, if that option was given; where there is none of
  * that name, the token makes it.  The caller frees key->key. */
 enum code pkcs11_take(const struct cli_args *a, const char *option,

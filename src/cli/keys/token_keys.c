@@ -50,8 +50,13 @@ static void answer(
 	enum code rc = E_OK;
 
 	*a = (struct far_answer){0};
-	if (*key == NULL)
+	if (q->shared) {
+		EVP_PKEY_free(*key);
+		rc = pkcs11_shared(
+		    k->uri, span_of(q->id, sizeof(q->id)), q->make, key, &e);
+	} else if (*key == NULL) {
 		rc = pkcs11_numbered(k->uri, q->number, key, &e);
+	}
 	if (rc == E_OK)
 		rc = q->sign ? sign(*key, q, a, &e) : tell_point(*key, a, &e);
 	if (rc != E_OK)

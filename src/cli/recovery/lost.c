@@ -130,10 +130,15 @@ static size_t others_left(const struct ca_view *v, uint64_t stays)
 }
 
 /* As many as fit into one envelope. */
-static size_t remove_some(const struct ca_view *v, uint64_t stays,
-    struct ca_admin c[CA_BATCH_MAX], size_t n)
+static size_t remove_some(
+    const struct ca_view *v, uint64_t stays, struct ca_admin *c, size_t n)
 {
-	for (size_t i = 0; i < v->nodes_n && n < CA_BATCH_MAX; i++) {
+	size_t max = CA_BATCH_MAX;
+
+	/* These imply level 8, and must not cost a further approval. */
+	for (size_t i = 0; i < n; i++)
+		max += c[i].kind == CA_ADMIN_SET_CUSTODY;
+	for (size_t i = 0; i < v->nodes_n && n < max; i++) {
 		if (v->nodes[i].id == stays || v->nodes[i].removed)
 			continue;
 		/* force: who stays may not vote or issue yet. */
@@ -220,8 +225,8 @@ static enum code request(const struct ordering *o, struct span signed_msg,
 	    wanted, name, name, name);
 }
 
-static enum code add_own(struct ordering *o, struct ca_admin c[CA_BATCH_MAX],
-    size_t n, struct err *e)
+static enum code add_own(
+    struct ordering *o, struct ca_admin *c, size_t n, struct err *e)
 {
 	struct buf msg = {0};
 	uint32_t wanted;
@@ -272,8 +277,8 @@ static enum code add_approved(
 	return rc == E_OK ? rc : err_wrap(e, rc, "%s", path);
 }
 
-static enum code add_all(struct ordering *o, struct ca_admin c[CA_BATCH_MAX],
-    size_t n, struct err *e)
+static enum code add_all(
+    struct ordering *o, struct ca_admin *c, size_t n, struct err *e)
 {
 	const struct lost *l = o->l;
 	enum code rc = ca_replay_view(o->trust, &o->view, e);
@@ -311,10 +316,19 @@ static size_t count_revoked(const struct ca_view *v)
 	return n;
 }
 
+static void note_recovered(const struct lost *l, const struct ca_view *v)
+{
+	for (size_t i = 0; i < v->custodies_n; i++)
+		if (v->custodies[i].first == l->recovery.node)
+			json_array_append_new(
+			    json_object_get(l->facts, "holds"),
+			    json_hex(v->custodies[i].issuer, CA_KEY_ID_LEN));
+}
+
 enum code lost_order(struct lost *l, const struct ca_node *stays,
     const struct ca_admin *first, size_t n, struct err *e)
 {
-	struct ca_admin *c = calloc(CA_BATCH_MAX, sizeof(*c));
+	struct ca_admin *c = calloc(CA_LONG_BATCH_MAX, sizeof(*c));
 	struct ordering o = {.l = l,
 	    .index = l->recovery.last_index,
 	    .time_ms = l->recovery.last_time_ms};
@@ -333,6 +347,8 @@ enum code lost_order(struct lost *l, const struct ca_node *stays,
 	if (rc == E_OK)
 		l->issuers_revoked =
 		    count_revoked(o.view) - count_revoked(l->recovery.view);
+	if (rc == E_OK)
+		note_recovered(l, o.view);
 	ca_replay_close(o.trust);
 	free(c);
 	return rc;
@@ -351,6 +367,17 @@ static bool holds(const struct lost *l, const char *key_id)
 			return true;
 	}
 	return false;
+}
+
+const json_t *lost_copies(const struct lost *l, const struct ca_issuer *is)
+{
+	char key_id[2 * CA_KEY_ID_LEN + 1];
+	const json_t *list;
+
+	hex_encode(key_id, is->key_id, CA_KEY_ID_LEN);
+	list = json_object_get(json_object_get(l->facts, "copies"), key_id);
+	return recovery_is_shared(is) && json_array_size(list) > 0 ? list
+								   : NULL;
 }
 
 void lost_tell(const struct lost *l)
@@ -379,6 +406,13 @@ void lost_tell(const struct lost *l)
 			    "up to 398 days, and can be revoked only with "
 			    "it.\n",
 			    key_id);
+		else if (lost_copies(l, &v->issuers[i]) != NULL)
+			fprintf(f,
+			    "Shared issuer %.12s has a recovery copy. "
+			    "Long-lived "
+			    "certificates that this log lacks can be revoked "
+			    "only with their issuer.\n",
+			    key_id);
 		else
 			fprintf(f,
 			    "The key of shared issuer %.12s is lost: its CRL "
@@ -401,11 +435,16 @@ static void add_shared_steps(
 {
 	const struct ca_view *v = l->recovery.view;
 	char key_id[2 * CA_KEY_ID_LEN + 1];
+	bool recoverable = false;
 
 	for (size_t i = 0; i < v->issuers_n; i++) {
 		hex_encode(key_id, v->issuers[i].key_id, CA_KEY_ID_LEN);
 		if (!recovery_is_shared(&v->issuers[i]) || holds(l, key_id))
 			continue;
+		if (lost_copies(l, &v->issuers[i]) != NULL) {
+			recoverable = true;
+			continue;
+		}
 		if (text->len == 0)
 			buf_add_str(text,
 			    "Replace the shared issuer, whose key is lost: "
@@ -418,6 +457,12 @@ static void add_shared_steps(
 	}
 	if (text->len > 0)
 		add_step(steps, text);
+	if (!recoverable)
+		return;
+	buf_add_str(text,
+	    "Recover the shared issuer before its CRL expires, with an issuing "
+	    "node, the root key and any recovery-*.key: quorate issuer share");
+	add_step(steps, text);
 }
 
 static bool may_have_journal(const struct ca_view *v, uint64_t node)

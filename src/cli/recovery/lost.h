@@ -33,6 +33,10 @@ enum code lost_open(
 /* Returns as volume_close. */
 enum code lost_close(struct lost *l, enum code rc, struct err *e) MUST_CHECK;
 
+/* So many of lost_order's commands may recover shared issuers. */
+#define LOST_SHARED_MAX (CA_LONG_BATCH_MAX - CA_BATCH_MAX)
+/* The recovery copies of a shared issuer that is in use; NULL: it has none. */
+const json_t *lost_copies(const struct lost *l, const struct ca_issuer *is);
 /* Prints the nodes that are removed, and what may be missing. */
 void lost_tell(const struct lost *l);
 /* Makes the entries that remove every member but one, and checks each against

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "cli/session/custody.h"
 #include "cli/session/root_key.h"
 #include "cli/session/snapshot_file.h"
 #include "cli/term/output.h"
@@ -197,18 +198,58 @@ static enum code open_root_key(
 			  : rc;
 }
 
+/* Appends a command for each shared issuer that the recovery key brings back.
+ * The only member must be a holder, whichever cluster it is in. */
+static enum code recover_shared(struct restoring *w, EVP_PKEY *root_key,
+    struct custody room[LOST_SHARED_MAX], struct ca_admin *commands, size_t *n,
+    struct err *e)
+{
+	const struct ca_view *v = w->lost.recovery.view;
+	const struct ca_node *self = &w->request.node;
+	struct recovery_key key = {0};
+	struct custody *c = room;
+	enum code rc = E_OK;
+
+	for (size_t i = 0;
+	     rc == E_OK && i < v->issuers_n && c < room + LOST_SHARED_MAX;
+	     i++) {
+		const struct ca_issuer *is = &v->issuers[i];
+		const json_t *copies = lost_copies(&w->lost, is);
+
+		custody_read(c, v, is);
+		if (copies == NULL || !custody_recover(w->lost.s, root_key,
+					  &key, copies, is, c, self))
+			continue;
+		if (!ca_custody_names(&c->is, self) &&
+		    c->is.clusters_n < CA_LIST_MAX) {
+			c->is.clusters[c->is.clusters_n++] = self->cluster;
+			(void)fprintf(w->lost.a->err,
+			    "Cluster %s joins the holders of a shared issuer's "
+			    "key.\n",
+			    w->cluster);
+		}
+		rc = custody_sign(c++, v, root_key, &commands[(*n)++], e);
+	}
+	OPENSSL_cleanse(&key, sizeof(key));
+	return rc;
+}
+
 /* The node and its issuers come in, the root's CRL goes on far ahead of any
  * that may have been signed since, and everybody else leaves. */
-static enum code order(struct restoring *w, const struct issuer_certs *certs,
-    struct span root_crl, struct err *e)
+static enum code order(struct restoring *w, EVP_PKEY *root_key,
+    const struct issuer_certs *certs, struct span root_crl, struct err *e)
 {
 	const struct ca_node *self = &w->request.node;
-	struct ca_admin *c = calloc(CA_BATCH_MAX, sizeof(*c));
+	struct ca_admin *c = calloc(CA_LONG_BATCH_MAX, sizeof(*c));
+	struct custody *room = calloc(LOST_SHARED_MAX, sizeof(*room));
 	size_t n = 0;
-	enum code rc;
+	enum code rc = E_OK;
 
-	if (c == NULL)
+	if (c == NULL || room == NULL) {
+		free(c);
+		free(room);
 		return err_nomem(e);
+	}
 	c[n].kind = CA_ADMIN_SET_NODE;
 	c[n++].u.set_node = *self;
 	for (size_t i = 0; i < certs->n; i++) {
@@ -216,9 +257,14 @@ static enum code order(struct restoring *w, const struct issuer_certs *certs,
 		c[n].u.add_issuer.cert = buf_span(&certs->der[i]);
 		c[n++].u.add_issuer.node = self->id;
 	}
-	c[n].kind = CA_ADMIN_SET_ROOT_CRL;
-	c[n].u.set_root_crl = root_crl;
-	rc = lost_order(&w->lost, self, c, n + (root_crl.len > 0), e);
+	if (root_key != NULL) {
+		c[n].kind = CA_ADMIN_SET_ROOT_CRL;
+		c[n++].u.set_root_crl = root_crl;
+		rc = recover_shared(w, root_key, room, c, &n, e);
+	}
+	if (rc == E_OK)
+		rc = lost_order(&w->lost, self, c, n, e);
+	free(room);
 	free(c);
 	return rc;
 }
@@ -239,7 +285,7 @@ static enum code sign(struct restoring *w, struct err *e)
 		E_OK)
 		rc = issuer_certs_make(&certs, &plan, &w->request.issuers, e);
 	if (rc == E_OK)
-		rc = order(w, &certs, buf_span(&crl), e);
+		rc = order(w, plan.root_key, &certs, buf_span(&crl), e);
 	EVP_PKEY_free(plan.root_key);
 	issuer_certs_free(&certs);
 	buf_free(&crl);

@@ -3,6 +3,7 @@
 
 #include <openssl/x509.h>
 
+#include "ca/apply/custody.h"
 #include "cli/report/report.h"
 #include "pki/pki.h"
 #include "pki/foreign/upstream.h"
@@ -127,9 +128,14 @@ static json_t *root_rows(struct report *r)
 static void add_sharers(
     struct buf *text, const struct ca_view *v, const struct ca_issuer *is)
 {
+	const struct ca_custody *c = ca_custody_of(v, is);
 	const char *before = "; at the checkpoint: node ";
 
-	buf_add_str(text, "The signer of every issuing node");
+	buf_printf(
+	    text, "The %s of every issuing node", c->hsm ? "HSM" : "signer");
+	for (size_t i = 0; i < c->clusters_n; i++)
+		buf_printf(text, "%s%.*s", i == 0 ? " of " : ", ",
+		    SPAN_ARG(c->clusters[i]));
 	for (size_t n = 0; n < v->nodes_n; n++)
 		for (size_t i = 0; i < v->shares_n; i++) {
 			if (v->shares[i].to != v->nodes[n].id ||
@@ -141,6 +147,8 @@ static void add_sharers(
 			before = ", node ";
 			break;
 		}
+	if (c->recovery.len > 0 && !c->hsm)
+		buf_add_str(text, "; the recovery key opens a copy");
 }
 
 static void add_holder(

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "ca/apply/custody.h"
 #include "cli/session/audit.h"
 #include "json/join_request.h"
 
@@ -232,6 +233,8 @@ static bool belongs(const struct recovery *r, const struct ca_admin *c)
 	}
 	if (c->kind == CA_ADMIN_ADD_ISSUER)
 		return r->restores && c->u.add_issuer.node == r->node;
+	if (c->kind == CA_ADMIN_SET_CUSTODY)
+		return r->restores && c->u.set_custody.first == r->node;
 	return r->restores && c->kind == CA_ADMIN_SET_ROOT_CRL;
 }
 
@@ -441,6 +444,25 @@ static void print_admins(FILE *f, const struct ca_view *v)
 	(void)fputs(".\n", f);
 }
 
+static void print_shared(FILE *f, const struct recovery *r,
+    const struct ca_envelope *env, const struct ca_issuer *is)
+{
+	const struct ca_custody *c = ca_custody_of(r->view, is);
+	const char *fate =
+	    c->recovery.len > 0
+		? "is not part of this request"
+		: "is lost: every long-lived certificate must be renewed";
+	char key_id[2 * CA_KEY_ID_LEN + 1];
+
+	for (size_t i = 0; i < env->commands_n; i++)
+		if (env->commands[i].kind == CA_ADMIN_SET_CUSTODY &&
+		    memcmp(env->commands[i].u.set_custody.issuer, is->key_id,
+			CA_KEY_ID_LEN) == 0)
+			fate = "goes to the new node";
+	hex_encode(key_id, is->key_id, CA_KEY_ID_LEN);
+	(void)fprintf(f, "The key of shared issuer %.12s %s.\n", key_id, fate);
+}
+
 void recovery_print_request(FILE *f, const struct recovery *r,
     const struct session *s, const struct ca_envelope *env)
 {
@@ -456,16 +478,9 @@ void recovery_print_request(FILE *f, const struct recovery *r,
 	print_removed(f, r, env);
 	(void)fputc('\n', f);
 	recovery_print_lost(f, r, s);
-	for (size_t i = 0; r->restores && i < r->view->issuers_n; i++) {
-		char key_id[2 * CA_KEY_ID_LEN + 1];
-
-		hex_encode(key_id, r->view->issuers[i].key_id, CA_KEY_ID_LEN);
+	for (size_t i = 0; r->restores && i < r->view->issuers_n; i++)
 		if (recovery_is_shared(&r->view->issuers[i]))
-			(void)fprintf(f,
-			    "The key of shared issuer %.12s is lost: every "
-			    "long-lived certificate must be renewed.\n",
-			    key_id);
-	}
+			print_shared(f, r, env, &r->view->issuers[i]);
 	if (env->commands[0].kind == CA_ADMIN_REVOKE_ISSUER)
 		(void)fputs(RECOVERY_REVOKES, f);
 	print_admins(f, r->view);

@@ -4,62 +4,10 @@
 
 #include "base/clock.h"
 #include "ca/apply/shared.h"
-#include "ca/model/words.h"
+#include "cli/session/custody.h"
 #include "cli/session/draft.h"
-#include "cli/session/view.h"
 #include "cli/term/output.h"
-#include "json/json.h"
 #include "pki/issuer_keys.h"
-
-#define ANSWER_MS 5000
-
-/* That node's signer has signed them, and no other process. */
-static enum code ask_key(struct session *s, const struct ca_node *n,
-    uint32_t kind, struct ca_issuer_keys *out, struct err *e)
-{
-	char word[WORDS_MAX], path[WORDS_MAX + 40], name[300] = "";
-	const char *server = name;
-	struct client *c = NULL;
-	struct buf sig = {0};
-	json_t *o = NULL;
-	enum code rc;
-
-	(void)server_name(n->api_addresses[0], n->api_port, name, sizeof(name));
-	(void)snprintf(path, sizeof(path), "/v1/issuer-keys?shared=yes&key=%s",
-	    words_text(key_words, kind, word));
-	if ((rc = session_client(s, &server, 1, ANSWER_MS, &c, e)) == E_OK &&
-	    (rc = client_get_json(c, path, &o, e)) == E_OK &&
-	    (rc = json_issuer_keys_take(
-		 json_object_get(o, "issuers"), out, e)) == E_OK &&
-	    (rc = json_base64_take(o, "signature", &sig, e)) == E_OK)
-		rc = issuer_keys_check_member(out, n, buf_span(&sig), e);
-	if (rc == E_OK &&
-	    (out->n != 1 || ca_key_kind(ca_issuer_spki(out, 0)) != kind))
-		rc =
-		    err_set(e, E_DENIED, "it did not return the requested key");
-	client_close(c);
-	json_decref(o);
-	buf_free(&sig);
-	return rc == E_OK
-		   ? rc
-		   : err_wrap(e, rc, "node %llu (%.*s)",
-			 (unsigned long long)n->id, SPAN_ARG(n->cluster));
-}
-
-/* From the first node that answers. */
-static enum code find_key(struct session *s, const struct ca_view *v,
-    uint32_t kind, struct ca_issuer_keys *out, struct err *e)
-{
-	enum code rc = err_set(e, E_CONFLICT,
-	    "no node has an active issuer of its own: run quorate issuer "
-	    "rotate first");
-
-	for (size_t i = 0; rc != E_OK && rc != E_DENIED && i < v->nodes_n; i++)
-		if (ca_share_may_go_to(
-			v, v->nodes[i].id, clock_unix_ms() / 1000))
-			rc = ask_key(s, &v->nodes[i], kind, out, e);
-	return rc;
-}
 
 static enum code sign(struct session *s, const struct ca_view *v,
     struct span spki, struct buf *der, struct err *e)
@@ -82,17 +30,19 @@ enum code shared_issuer_add(struct session *s, uint32_t kind, struct err *e)
 	struct ca_admin *c = &s->commands[0];
 	struct ca_issuer_keys keys = {0};
 	const struct ca_view *v;
+	struct custody custody;
 	struct buf der = {0};
+	size_t n = 1;
 	enum code rc = session_seen(s, &v, e);
 
 	if (rc == E_OK)
-		rc = find_key(s, v, kind, &keys, e);
+		rc = custody_new_key(s, v, kind, &keys, &custody, c + 1, &n, e);
 	if (rc == E_OK)
 		rc = sign(s, v, ca_issuer_spki(&keys, 0), &der, e);
 	*c = (struct ca_admin){.kind = CA_ADMIN_ADD_ISSUER,
 	    .u.add_issuer = {buf_span(&der), CA_NODE_SHARED}};
 	if (rc == E_OK)
-		rc = session_stage(s, c, 1, "quorate issuer list", NULL, e);
+		rc = session_stage(s, c, n, "quorate issuer list", NULL, e);
 	buf_free(&der);
 	return rc;
 }

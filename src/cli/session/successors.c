@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "ca/model/words.h"
+#include "cli/session/custody.h"
 #include "cli/session/draft.h"
 #include "cli/session/left.h"
 #include "cli/term/output.h"
@@ -330,6 +331,7 @@ void successors_sign(struct session *s)
 		if (sign_patiently(s, ids[i], as_planned, &made, &e) != E_OK)
 			tell_missed(s->err, &e);
 	tell_made(s->err, made);
+	custody_follow(s);
 	shared_issuer_follow(s);
 }
 

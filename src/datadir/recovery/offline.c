@@ -203,6 +203,20 @@ static json_t *held_keys(const struct ca_view *v, uint64_t node)
 	return list;
 }
 
+static json_t *recovery_copies(const struct ca_view *v)
+{
+	char key_id[2 * CA_KEY_ID_LEN + 1];
+	json_t *o = json_object();
+
+	for (size_t i = 0; i < v->issuers_n; i++) {
+		hex_encode(key_id, v->issuers[i].key_id, CA_KEY_ID_LEN);
+		if (ca_is_shared(&v->issuers[i]))
+			json_set(
+			    o, key_id, json_recovery_copies(v, &v->issuers[i]));
+	}
+	return o;
+}
+
 enum code offline_describe(
     struct offline *o, struct ca_view **view, json_t **facts, struct err *e)
 {
@@ -217,6 +231,7 @@ enum code offline_describe(
 	json_set(*facts, "last_time_ms", json_u64(o->tail.time_ms));
 	json_set(*facts, "trust", trust);
 	json_set(*facts, "holds", held_keys(*view, o->id.node_id));
+	json_set(*facts, "copies", recovery_copies(*view));
 	return json_failed(*facts) ? err_nomem(e) : E_OK;
 }
 

@@ -34,7 +34,8 @@ enum code offline_open(
     struct offline *o, const char *folder, struct err *e) MUST_CHECK;
 void offline_close(struct offline *o);
 /* The state once all of the log counts, and what an operator decides on:
- * {node, last_index, last_time_ms, trust, holds}.  trust: as json_trust. holds:
+ * {node, last_index, last_time_ms, trust, holds, copies}.  trust: as
+ * json_trust.  copies: json_recovery_copies by key id.  holds:
  * the key IDs of the shared issuers whose key has reached the node.  Nothing is
  * changed.  The caller drops both. */
 enum code offline_describe(struct offline *o, struct ca_view **view,

@@ -445,7 +445,10 @@ enum code issuer_keys_get(struct exchange *x, struct err *e)
 	    word == NULL ? CA_KEY_P256 : words_bit(key_words, span_str(word));
 	uint32_t shared =
 	    exchange_query(x, "shared") != NULL ? CA_KEY_SHARED : 0;
-	enum code rc = ops->next_keys(ops->ctx, kind | shared, &keys, sig, e);
+	uint32_t hsm =
+	    shared != 0 && exchange_query(x, "hsm") != NULL ? CA_KEY_IN_HSM : 0;
+	enum code rc =
+	    ops->next_keys(ops->ctx, kind | shared | hsm, &keys, sig, e);
 	json_t *o;
 
 	if (rc != E_OK)
@@ -453,6 +456,12 @@ enum code issuer_keys_get(struct exchange *x, struct err *e)
 	o = json_object();
 	json_set(o, "issuers", json_issuer_keys(&keys));
 	json_set(o, "making", json_boolean(keys.making));
+	if (keys.wrapped) {
+		json_set(o, "wrapping_key",
+		    json_hex(keys.wrapping.key, CA_BOX_KEY_LEN));
+		json_set(
+		    o, "sealed", json_hex(keys.wrapping.sealed, CA_SEALED_LEN));
+	}
 	json_set(o, "signature", json_base64(span_of(sig, sizeof(sig))));
 	return json_finish(x, o, e);
 }

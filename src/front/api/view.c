@@ -60,6 +60,7 @@ static void add_holders(json_t *issuers, const struct ca_view *v)
 				    holders, json_u64(v->nodes[k].id));
 		json_set(row, "holders", holders);
 		json_set(row, "holders_needed", json_u64(h.needed));
+		json_set(row, "recovery_copies", json_recovery_copies(v, is));
 		json_set(row, "ready",
 		    json_boolean(h.voters >= h.needed && crl != NULL &&
 				 crl->number != 0));

@@ -1,29 +1,78 @@
 #include "node/core/node.h"
 #include "node/core/shared_key.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "base/clock.h"
 #include "base/log_event.h"
+#include "ca/apply/custody.h"
 #include "ca/apply/shared.h"
+#include "datadir/datadir.h"
+
+#define WRAP_NAME_SIZE 48
+
+static void wrap_name(char out[WRAP_NAME_SIZE], const uint8_t *key)
+{
+	(void)snprintf(out, WRAP_NAME_SIZE, DATADIR_NODE "/wrap-%016llx.sealed",
+	    (unsigned long long)get_u64be(key));
+}
+
+enum code shared_key_keep(
+    const struct node *n, const struct ca_wrapping *w, struct err *e)
+{
+	char name[WRAP_NAME_SIZE];
+
+	wrap_name(name, w->key);
+	return datadir_put(
+	    n->dir, name, span_of(w->kept, sizeof(w->kept)), 0600, e);
+}
+
+static bool open_share(
+    struct node *n, const struct ca_custody *c, const struct ca_share *s)
+{
+	const uint8_t *wrap = ca_custody_wrap(c, n->id);
+	char name[WRAP_NAME_SIZE];
+	struct buf kept = {0};
+	struct err e = {0};
+	bool whole = false;
+	enum code rc;
+
+	if (wrap != NULL) {
+		wrap_name(name, wrap);
+		whole = datadir_get(n->dir, name, &kept, NULL) == E_OK &&
+			kept.len == CA_SEALED_LEN;
+	}
+	rc = signer_open_share(n->signer, s, whole ? kept.p : NULL, &e);
+	if (rc != E_OK && wrap != NULL && !whole)
+		(void)err_wrap(&e, rc,
+		    "%s is missing or damaged, so replace this node", name);
+	if (rc != E_OK)
+		log_event(EV_share_failed, "why=\"%s\"", e.text);
+	buf_free(&kept);
+	return rc == E_OK;
+}
 
 bool shared_key_open(struct node *n, const struct ca_issuer *is)
 {
-	struct ca_share made = {0};
+	const struct ca_custody *c = ca_custody_of(n->view, is);
+	struct ca_share first = {0};
 	struct err e = {0};
 
 	for (size_t i = 0; i < n->view->shares_n; i++) {
 		const struct ca_share *s = &n->view->shares[i];
 
-		if (s->to != n->id ||
-		    memcmp(s->issuer, is->key_id, CA_KEY_ID_LEN) != 0)
-			continue;
-		if (signer_open_share(n->signer, s, &e) == E_OK)
+		if (s->to == n->id &&
+		    memcmp(s->issuer, is->key_id, CA_KEY_ID_LEN) == 0 &&
+		    open_share(n, c, s))
 			return true;
-		log_event(EV_share_failed, "why=\"%s\"", e.text);
 	}
-	memcpy(made.issuer, is->key_id, CA_KEY_ID_LEN);
-	return signer_open_share(n->signer, &made, &e) == E_OK;
+	memcpy(first.issuer, is->key_id, CA_KEY_ID_LEN);
+	if (c->first != n->id || c->sealed.len != CA_SEALED_LEN)
+		return signer_open_share(n->signer, &first, NULL, &e) == E_OK;
+	first.from = n->id;
+	memcpy(first.sealed, c->sealed.p, CA_SEALED_LEN);
+	return open_share(n, c, &first);
 }
 
 bool shared_key_signs(struct node *n, const struct ca_issuer *is)

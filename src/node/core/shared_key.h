@@ -8,8 +8,11 @@
 
 struct node;
 
-/* Has the signer open the key, from a share or from its own seed.  False:
- * neither has it. */
+/* Stores the private half of a new wrapping key durably.  Any thread. */
+enum code shared_key_keep(const struct node *n, const struct ca_wrapping *w,
+    struct err *e) MUST_CHECK;
+/* Has the signer open the key: from a share, from the first holder's copy or
+ * from its own seed.  False: none has it. */
 bool shared_key_open(struct node *n, const struct ca_issuer *is);
 /* Can the signer sign with that issuer, its own or a shared one?  After a
  * start, this is what gives it a shared key again. */

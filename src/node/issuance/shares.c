@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/log_event.h"
+#include "ca/apply/custody.h"
 #include "ca/apply/shared.h"
 
 #define AGAIN_MS 3000
@@ -43,8 +44,11 @@ static bool share(struct node *n, const struct ca_issuer *is, bool *tried)
 {
 	uint64_t now_s = clock_unix_ms() / 1000;
 
-	for (size_t i = 0; i < n->view->nodes_n; i++) {
-		uint64_t to = n->view->nodes[i].id;
+	/* The recovery copy comes first. */
+	for (size_t i = 0; i <= n->view->nodes_n; i++) {
+		uint64_t to =
+		    i == 0 ? ca_custody_recovery(ca_custody_of(n->view, is))
+			   : n->view->nodes[i - 1].id;
 
 		if (!ca_share_due(n->view, is, n->id, to, now_s) ||
 		    peers_shunned(n, to))

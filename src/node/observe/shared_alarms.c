@@ -3,15 +3,25 @@
 #include <stdio.h>
 
 #include "base/text.h"
+#include "ca/apply/custody.h"
 #include "ca/apply/shared.h"
 #include "json/json.h"
 
 #define EARLY_S (60 * 86400ULL)
 #define PAGE "(docs/how-to/long-lived-certificates.md)"
+#define KEY_PAGE "(docs/how-to/shared-issuer-key.md)"
+
+static bool has_recovery_copy(
+    const struct ca_view *v, const struct ca_issuer *is)
+{
+	return ca_shared_reached(
+	    v, is, ca_custody_recovery(ca_custody_of(v, is)));
+}
 
 bool shared_alarm_holders(const struct ca_view *v, const struct ca_issuer *is,
     uint64_t now_s, char *out, size_t size)
 {
+	const struct ca_custody *c = ca_custody_of(v, is);
 	char key_id[2 * CA_KEY_ID_LEN + 1];
 	struct ca_holders h;
 
@@ -22,16 +32,33 @@ bool shared_alarm_holders(const struct ca_view *v, const struct ca_issuer *is,
 	if (h.members == 0)
 		(void)snprintf(out, size,
 		    "no member has the key of shared issuer %s, so its CRL is "
-		    "not renewed: run quorate issuer share, renew its "
-		    "certificates, and revoke it " PAGE,
-		    key_id);
-	else
+		    "not renewed: run quorate issuer share%s " KEY_PAGE,
+		    key_id,
+		    has_recovery_copy(v, is)
+			? ", which opens its recovery copy"
+			: ", renew its certificates, and revoke it");
+	else if (ca_custody_missed(v, c) != 0)
+		(void)snprintf(out, size,
+		    "node %llu was absent when shared issuer %s was made: "
+		    "start "
+		    "it, and run quorate issuer share " KEY_PAGE,
+		    (unsigned long long)ca_custody_missed(v, c), key_id);
+	else if (h.voters < h.needed)
 		(void)snprintf(out, size,
 		    "the key of shared issuer %s is on %zu voters and must be "
 		    "on %zu to survive the loss of a minority, so it issues "
-		    "nothing: start or add an issuing node " PAGE,
+		    "nothing: start or add an issuing node " KEY_PAGE,
 		    key_id, h.voters, h.needed);
-	return h.voters < h.needed;
+	else if (v->level >= CA_LEVEL_1_2 &&
+		 !(has_recovery_copy(v, is) && ca_custody_is_current(v, c)))
+		(void)snprintf(out, size,
+		    "shared issuer %s has no recovery copy, so a restore would "
+		    "lose its key: run quorate issuer share, and save a new "
+		    "backup " KEY_PAGE,
+		    key_id);
+	else
+		return false;
+	return true;
 }
 
 bool shared_alarm_issuer(

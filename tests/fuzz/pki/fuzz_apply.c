@@ -12,6 +12,7 @@
 
 #include <openssl/rand.h>
 
+#include "ca/apply/custody.h"
 #include "ca/internal.h"
 #include "ca/apply/address.h"
 #include "ca/apply/upgrade.h"
@@ -364,6 +365,8 @@ static void draw_command(struct play *p, struct ca_admin *c)
 		c->kind = CA_ADMIN_SET_ADDRESS;
 	else if (how == 237)
 		c->kind = CA_ADMIN_ACKNOWLEDGE;
+	else if (how == 236)
+		c->kind = CA_ADMIN_SET_CUSTODY;
 }
 
 static void make_address(struct play *p, struct ca_address *a)
@@ -380,6 +383,26 @@ static void make_address(struct play *p, struct ca_address *a)
 	for (unsigned n = rarely(p) ? 0 : 1 + pick(p, 2); n > 0; n--)
 		a->api_addresses[a->api_addresses_n++] =
 		    span_str(hosts[pick(p, 4)]);
+}
+
+static void make_custody(struct play *p, struct ca_custody *c, struct buf *sig)
+{
+	static const uint8_t any[CA_SEALED_LEN] = {[7] = 1};
+	FREED struct buf input = {0};
+
+	memcpy(c->issuer,
+	    p->view->issuers[pick(p, (unsigned)p->view->issuers_n)].key_id,
+	    CA_KEY_ID_LEN);
+	c->clusters[0] = span_str(rarely(p) ? "West" : "west");
+	c->clusters_n = pick(p, 2);
+	c->last_node = pick(p, DOMAIN_NODES);
+	c->first = pick(p, DOMAIN_NODES);
+	c->wraps = span_of(any, CA_WRAP_LEN - rarely(p));
+	c->recovery = span_of(any, CA_BOX_KEY_LEN - rarely(p));
+	c->sealed = span_of(any, CA_SEALED_LEN - rarely(p));
+	(void)ca_custody_input(&input, span_of(p->view->chain, SHA256_LEN), c);
+	domain_sign(p->d, sig, KEY_ROOT, buf_span(&input), way(p));
+	c->root_sig = buf_span(sig);
 }
 
 static void make_command(struct play *p, struct ca_admin *c, struct buf *own)
@@ -430,6 +453,9 @@ static void make_command(struct play *p, struct ca_admin *c, struct buf *own)
 	case CA_ADMIN_ACKNOWLEDGE:
 		c->u.acknowledge = nearly(
 		    p, p->view->flagged_n == 0 ? 1 : p->view->flagged[0].index);
+		return;
+	case CA_ADMIN_SET_CUSTODY:
+		make_custody(p, &c->u.set_custody, own);
 		return;
 	case CA_ADMIN_IMPORT: /* these two: fuzz_inventory.c */
 	case CA_ADMIN_FORMER_ISSUER:

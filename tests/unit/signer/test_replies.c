@@ -106,7 +106,7 @@ static enum code call(void)
 {
 	const struct ca_share share = {0};
 
-	return signer_open_share(s, &share, &err);
+	return signer_open_share(s, &share, NULL, &err);
 }
 
 #define GONE(call, why) REFUSED(call, E_UNAVAILABLE, why)

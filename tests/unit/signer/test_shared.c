@@ -3,6 +3,7 @@
 
 #include <sodium.h>
 
+#include "ca/apply/custody.h"
 #include "ca/apply/shared.h"
 
 #define DAY_S 86400ULL
@@ -37,19 +38,24 @@ static void add_own_shared(uint32_t kind)
 	MUST(signer_next_keys(s, kind | CA_KEY_SHARED, &keys, sig, &err));
 	assert_int_equal(keys.n, 1);
 	add_shared(ca_issuer_spki(&keys, 0));
-	MUST(signer_open_share(s, &share, &err));
+	MUST(signer_open_share(s, &share, NULL, &err));
 }
 
-void before_each(void)
+static void begin_at(uint32_t level)
 {
 	struct ca_genesis g;
 
 	begin();
 	world_genesis(&w, &g);
-	g.level = (struct ca_level){CA_LEVEL_1_1, span_str("1.1.0")};
+	g.level = (struct ca_level){level, span_str(ca_level_release(level))};
 	buf_free(&w.genesis);
 	world_sign_genesis(&w, &g, w.root_key, &w.genesis);
 	feed_genesis();
+}
+
+void before_each(void)
+{
+	begin_at(CA_LEVEL_1_1);
 }
 
 void after_each(void)
@@ -111,13 +117,56 @@ TEST(the_key_is_sealed_only_for_a_member_with_an_issuer_of_its_own)
 	REFUSED(seal_for(2), E_DENIED, "node 2 is not a member");
 }
 
+static void set_custody(struct ca_custody is)
+{
+	FREED struct buf input = {0}, sig = {0};
+	const struct ca_view *v;
+
+	MUST(ca_replay_view(w.trust, &v, &err));
+	memcpy(is.issuer, share.issuer, CA_KEY_ID_LEN);
+	assert_true(
+	    ca_custody_input(&input, span_of(v->chain, SHA256_LEN), &is));
+	MUST(pki_issuer_sign(&sig, w.root_key, buf_span(&input), &err));
+	is.root_sig = buf_span(&sig);
+	feed(E_OK,
+	    &(struct ca_admin){
+		.kind = CA_ADMIN_SET_CUSTODY, .u.set_custody = is},
+	    1);
+}
+
+TEST(at_level_8_a_key_is_random_and_is_sealed_only_within_its_custody)
+{
+	uint8_t sig[CA_HEAD_SIG_LEN];
+	struct ca_issuer_keys a, b;
+
+	end();
+	begin_at(CA_LEVEL_1_2);
+	MUST(signer_next_keys(s, CA_KEY_P256 | CA_KEY_SHARED, &a, sig, &err));
+	MUST(signer_next_keys(s, CA_KEY_P256 | CA_KEY_SHARED, &b, sig, &err));
+	assert_false(span_eq(ca_issuer_spki(&a, 0), ca_issuer_spki(&b, 0)));
+	add_shared(ca_issuer_spki(&a, 0));
+	REFUSED(signer_open_share(s, &share, NULL, &err), E_NOTFOUND,
+	    "another signer");
+	share.from = 1;
+	memcpy(share.sealed, a.wrapping.sealed, CA_SEALED_LEN);
+	REFUSED(signer_open_share(s, &share, b.wrapping.kept, &err), E_DENIED,
+	    "does not contain");
+	MUST(signer_open_share(s, &share, a.wrapping.kept, &err));
+	set_custody((struct ca_custody){.last_node = 1});
+	REFUSED(seal_for(1), E_DENIED, "holders");
+	REFUSED(seal_for(1ULL << 48), E_DENIED, "holders");
+	set_custody((struct ca_custody){
+	    .clusters = {span_str("far")}, .clusters_n = 1});
+	REFUSED(seal_for(1), E_DENIED, "holders");
+}
+
 TEST(a_nodes_own_issuer_key_never_leaves)
 {
 	memcpy(share.issuer, first_issuer(), CA_KEY_ID_LEN);
 	REFUSED(seal_for(1), E_DENIED, "not a shared issuer");
 	add_shared(world_issuer_spki(&w, 1));
-	REFUSED(
-	    signer_open_share(s, &share, &err), E_NOTFOUND, "another signer");
+	REFUSED(signer_open_share(s, &share, NULL, &err), E_NOTFOUND,
+	    "another signer");
 	REFUSED(seal_for(1), E_NOTFOUND, "does not have");
 }
 
@@ -139,15 +188,17 @@ TEST(another_signers_key_signs_only_from_an_intact_share)
 	secret[0] ^= 1;
 	assert_int_equal(
 	    crypto_box_seal(share.sealed, secret, SEED_LEN, pk), 0);
-	REFUSED(signer_open_share(s, &share, &err), E_DENIED, "from node 2");
+	REFUSED(
+	    signer_open_share(s, &share, NULL, &err), E_DENIED, "from node 2");
 	secret[0] ^= 1;
 	assert_int_equal(
 	    crypto_box_seal(share.sealed, secret, SEED_LEN, pk), 0);
 	share.sealed[40] ^= 1;
-	REFUSED(signer_open_share(s, &share, &err), E_DENIED, "from node 2");
+	REFUSED(
+	    signer_open_share(s, &share, NULL, &err), E_DENIED, "from node 2");
 	REFUSED(sign_crl(1), E_CONFLICT, "no root-signed issuer");
 	share.sealed[40] ^= 1;
-	MUST(signer_open_share(s, &share, &err));
+	MUST(signer_open_share(s, &share, NULL, &err));
 	MUST(sign_crl(1));
 }
 

@@ -88,6 +88,7 @@ EVP_PKEY_CTX *__wrap_EVP_PKEY_CTX_new_from_name(
 		   : __real_EVP_PKEY_CTX_new_from_name(lib, name, query);
 }
 
+static const uint8_t no_wrap[CA_SEALED_LEN];
 static const uint8_t seed[SEED_LEN];
 static const struct derivation rsa = {seed, CA_KEY_RSA2048, 0};
 static struct rsa_search found;
@@ -255,7 +256,7 @@ static bool unseals(void)
 		issuer_key_free(held);
 		*held = (struct issuer_key){0};
 	}
-	return shared_keys_open(&keys, &v, &share, 1, &err) == E_OK;
+	return shared_keys_open(&keys, &v, &share, no_wrap, 1, &err) == E_OK;
 }
 
 TEST(a_shared_key_is_sealed_and_opened_without_a_failure_and_until_it_expires)
@@ -266,11 +267,11 @@ TEST(a_shared_key_is_sealed_and_opened_without_a_failure_and_until_it_expires)
 	assert_null(shared_keys_find(NULL, issuers[1].spki));
 	assert_null(shared_keys_find(keys.shared, SPAN_EMPTY));
 	MUST(shared_keys_open(
-	    &keys, &v, &(struct ca_share){.issuer = {1}}, 1, &err));
+	    &keys, &v, &(struct ca_share){.issuer = {1}}, no_wrap, 1, &err));
 	fails_closed(seals);
 	fails_closed(unseals);
 	MUST(shared_keys_open(
-	    &keys, &v, &(struct ca_share){.issuer = {2}}, 150, &err));
+	    &keys, &v, &(struct ca_share){.issuer = {2}}, no_wrap, 150, &err));
 	assert_null(shared_keys_find(keys.shared, issuers[1].spki));
 	keys_close(&keys);
 	world_close(&w);

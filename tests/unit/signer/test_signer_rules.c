@@ -176,10 +176,11 @@ TEST(the_signer_of_a_removed_node_answers_for_no_member)
 	    signer_show_head(s, &head, &err), E_STALE, "not all trust entries");
 	feed_genesis();
 	add_shared(CA_SHARED_LIFE_S);
-	MUST(signer_open_share(s, &share, &err));
+	MUST(signer_open_share(s, &share, NULL, &err));
 	add_node_2();
 	order(world_remove_node(1));
-	REFUSED(signer_open_share(s, &share, &err), E_CONFLICT, "any member");
+	REFUSED(
+	    signer_open_share(s, &share, NULL, &err), E_CONFLICT, "any member");
 	REFUSED(signer_sign_ocsp(s, &ocsp, &err), E_UNAVAILABLE, "any member");
 	REFUSED(sign_by(share.issuer), E_CONFLICT, "node was removed");
 	certify(buf_span(&w.other_spki), 2, w.now_s, CA_ISSUER_LIFE_S);
@@ -211,19 +212,20 @@ TEST(only_a_shared_issuer_in_force_is_opened_and_each_keeps_its_own_key)
 	struct ca_share first, unknown = {.issuer = {1}};
 
 	feed_genesis();
-	REFUSED(signer_open_share(s, &unknown, &err), E_DENIED, "in force");
+	REFUSED(
+	    signer_open_share(s, &unknown, NULL, &err), E_DENIED, "in force");
 	add_shared(2 * HOUR_MS / 1000);
 	first = share;
-	MUST(signer_open_share(s, &first, &err));
+	MUST(signer_open_share(s, &first, NULL, &err));
 	add_shared(CA_SHARED_LIFE_S);
 	REFUSED(sign_crl(), E_CONFLICT, "no root-signed issuer");
-	MUST(signer_open_share(s, &share, &err));
+	MUST(signer_open_share(s, &share, NULL, &err));
 	share = first;
 	MUST(sign_crl());
 	first.from = 9; /* a key that is open is not opened again */
-	MUST(signer_open_share(s, &first, &err));
+	MUST(signer_open_share(s, &first, NULL, &err));
 	*ahead_ms = 3 * HOUR_MS;
-	REFUSED(signer_open_share(s, &first, &err), E_DENIED, "in force");
+	REFUSED(signer_open_share(s, &first, NULL, &err), E_DENIED, "in force");
 }
 
 TEST(a_key_is_not_sealed_for_a_log_key_that_is_no_point)
@@ -237,7 +239,7 @@ TEST(a_key_is_not_sealed_for_a_log_key_that_is_no_point)
 	order(c);
 	certify(buf_span(&w.other_spki), 2, w.now_s, CA_ISSUER_LIFE_S);
 	add_shared(CA_SHARED_LIFE_S);
-	MUST(signer_open_share(s, &share, &err));
+	MUST(signer_open_share(s, &share, NULL, &err));
 	share.to = 2;
 	REFUSED(signer_seal_share(s, &share, &err), E_DENIED,
 	    "not a valid Ed25519");
@@ -292,7 +294,7 @@ TEST(the_offline_window_covers_neither_a_protocol_nor_the_sharing_of_a_key)
 	feed_genesis();
 	allow_a_ca(86400);
 	add_shared(CA_SHARED_LIFE_S);
-	MUST(signer_open_share(s, &share, &err));
+	MUST(signer_open_share(s, &share, NULL, &err));
 	MUST(sign_ca(&a));
 	assert_int_equal(a.encoder, 2);
 	*ahead_ms = 2 * HOUR_MS;

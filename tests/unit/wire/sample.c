@@ -386,12 +386,26 @@ static void address(struct sample *s, struct ca_address *a)
 	NUM(a->api_port, (uint32_t)sample_u64(s));
 }
 
+static void custody(struct sample *s, struct ca_custody *c)
+{
+	raw(s, c->issuer, CA_KEY_ID_LEN);
+	names(s, c->clusters, &c->clusters_n, CA_NAME_MAX);
+	FLAG(c->hsm);
+	U64(c->last_node);
+	bytes(s, &c->wraps, CA_LIST_MAX * CA_WRAP_LEN);
+	bytes(s, &c->recovery, CA_BOX_KEY_LEN);
+	U64(c->first);
+	bytes(s, &c->sealed, CA_SEALED_LEN);
+	bytes(s, &c->root_sig, 512);
+}
+
 static void command_kind(struct sample *s, struct ca_admin *c)
 {
 	ONE_OF(
 	    c->kind, 1, s->level_7 ? CA_ADMIN_SET_ADDRESS : CA_ADMIN_SET_ROOT);
 	if (s->level_8 && sample_coin(s))
-		c->kind = CA_ADMIN_ACKNOWLEDGE;
+		c->kind = sample_coin(s) ? CA_ADMIN_ACKNOWLEDGE
+					 : CA_ADMIN_SET_CUSTODY;
 }
 
 static void command(struct sample *s, struct ca_admin *c)
@@ -449,6 +463,7 @@ static void command(struct sample *s, struct ca_admin *c)
 		former_issuer(s, &c->u.former_issuer);
 		break;
 	case CA_ADMIN_ACKNOWLEDGE: U64(c->u.acknowledge); break;
+	case CA_ADMIN_SET_CUSTODY: custody(s, &c->u.set_custody); break;
 	case CA_ADMIN_SET_LEVEL: level(s, &c->u.set_level); break;
 	case CA_ADMIN_SET_UPSTREAM:
 		upstream(s, &c->u.set_upstream.to);

@@ -1,0 +1,218 @@
+/* custody_upkeep.c -- Gives the shared issuers that exist what they lack: a
+ * recovery key, the wrapping key of a holder that was absent, or a first holder
+ * after the loss of all others. */
+#include "cli/session/custody.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/text.h"
+#include "ca/apply/shared.h"
+#include "cli/session/recovery.h"
+#include "cli/term/output.h"
+
+#define WAIT_MS 10000
+#define PAUSE_MS 50
+
+json_t *custody_row(const json_t *view, const struct ca_issuer *is)
+{
+	char key_id[2 * CA_KEY_ID_LEN + 1];
+
+	hex_encode(key_id, is->key_id, CA_KEY_ID_LEN);
+	return output_find(json_object_get(view, "issuers"), "key_id", key_id);
+}
+
+static bool has_any(const json_t *row, const char *list)
+{
+	return json_array_size(json_object_get(row, list)) > 0;
+}
+
+bool custody_is_held(
+    const struct ca_view *v, const struct ca_issuer *is, const json_t *row)
+{
+	return has_any(row, "holders") ||
+	       ca_node_has_doors(ca_view_node(v, ca_custody_of(v, is)->first));
+}
+
+/* ---- What is due ---- */
+
+typedef bool test_fn(
+    const struct ca_view *v, const struct ca_issuer *is, const json_t *row);
+
+static bool is_due(
+    const struct ca_view *v, const struct ca_issuer *is, const json_t *row)
+{
+	const struct ca_custody *c = ca_custody_of(v, is);
+
+	if (!custody_is_held(v, is, row))
+		return has_any(row, "recovery_copies");
+	return ca_custody_missed(v, c) != 0 || !ca_custody_is_current(v, c);
+}
+
+static bool is_awaited(
+    const struct ca_view *v, const struct ca_issuer *is, const json_t *row)
+{
+	return custody_is_held(v, is, row) &&
+	       ca_custody_is_current(v, ca_custody_of(v, is)) &&
+	       !(has_any(row, "holders") && has_any(row, "recovery_copies"));
+}
+
+static enum code any(
+    struct session *s, test_fn *test, bool *found, struct err *e)
+{
+	const struct ca_view *v;
+	json_t *view;
+	enum code rc = session_trust(s, &v, e);
+
+	*found = false;
+	if (rc != E_OK || v->level < CA_LEVEL_1_2 ||
+	    (rc = session_get(s, "/v1/view", &view, e)) != E_OK)
+		return rc;
+	for (size_t i = 0; i < v->issuers_n; i++)
+		*found |=
+		    recovery_is_shared(&v->issuers[i]) &&
+		    test(v, &v->issuers[i], custody_row(view, &v->issuers[i]));
+	return E_OK;
+}
+
+enum code custody_is_due(struct session *s, bool *due, struct err *e)
+{
+	return any(s, is_due, due, e);
+}
+
+enum code custody_wait(struct session *s, struct err *e)
+{
+	uint64_t until_ms = clock_mono_ms() + WAIT_MS;
+	bool waits;
+	enum code rc;
+
+	while ((rc = any(s, is_awaited, &waits, e)) == E_OK && waits) {
+		if (clock_mono_ms() > until_ms)
+			return err_set(e, E_UNAVAILABLE,
+			    "the change is logged, but a shared issuer has no "
+			    "holder or no recovery copy yet: start its "
+			    "holders, "
+			    "and see quorate status");
+		usleep(PAUSE_MS * 1000);
+	}
+	return rc;
+}
+
+/* ---- Repairs ---- */
+
+static const struct ca_node *first_holder(
+    const struct ca_view *v, const struct ca_custody *c)
+{
+	for (size_t i = 0; i < v->nodes_n; i++)
+		if (ca_custody_reaches(c, &v->nodes[i]) &&
+		    ca_share_may_go_to(
+			v, v->nodes[i].id, clock_unix_ms() / 1000))
+			return &v->nodes[i];
+	return NULL;
+}
+
+/* A key that nobody holds goes to --holders, if that is given. */
+static enum code move(const struct session *s, const struct ca_view *v,
+    struct ca_custody *c, struct err *e)
+{
+	struct ca_custody wanted;
+	enum code rc = custody_wanted(s->args, v, &wanted, e);
+
+	if (cli_value(s->args, "--holders") != NULL) {
+		memcpy(c->clusters, wanted.clusters, sizeof(c->clusters));
+		c->clusters_n = wanted.clusters_n;
+	}
+	return rc;
+}
+
+static enum code repair(struct session *s, const struct ca_view *v,
+    const struct ca_issuer *is, const json_t *row, struct recovery_key *key,
+    size_t *n, struct err *e)
+{
+	const json_t *copies = json_object_get(row, "recovery_copies");
+	const struct ca_custody *was = ca_custody_of(v, is);
+	/* --holders also passes over a first holder that cannot open it. */
+	bool lost = cli_value(s->args, "--holders") != NULL
+			? !has_any(row, "holders")
+			: !custody_is_held(v, is, row);
+	bool renamed;
+	struct ca_admin command;
+	struct custody c;
+	enum code rc;
+
+	if (lost && json_array_size(copies) == 0)
+		return E_OK;
+	custody_read(&c, v, is);
+	if ((lost && (rc = move(s, v, &c.is, e)) != E_OK) ||
+	    (rc = custody_ask_wraps(s, v, &c, e)) != E_OK)
+		return rc;
+	if (lost && !custody_recover(s, s->root_key, key, copies, is, &c,
+			first_holder(v, &c.is)))
+		return E_OK;
+	/* The command would pass a previous root's key off as current. */
+	if (!ca_custody_is_current(v, was))
+		c.is.recovery = SPAN_EMPTY;
+	renamed = custody_name_recovery(s, v, &c) &&
+		  !(ca_custody_is_current(v, was) &&
+		      span_eq(was->recovery, c.is.recovery));
+	if (!lost && !renamed && c.is.wraps.len == was->wraps.len)
+		return E_OK;
+	++*n;
+	rc = custody_sign(&c, v, s->root_key, &command, e);
+	return rc == E_OK
+		   ? session_stage(s, &command, 1, "quorate status", NULL, e)
+		   : rc;
+}
+
+enum code custody_repair(struct session *s, size_t *n, struct err *e)
+{
+	struct recovery_key key = {0};
+	const struct ca_view *v;
+	json_t *view;
+	enum code rc = session_get(s, "/v1/view", &view, e);
+
+	if (rc == E_OK)
+		rc = session_trust(s, &v, e);
+	for (size_t i = 0;
+	     rc == E_OK && v->level >= CA_LEVEL_1_2 && i < v->issuers_n; i++) {
+		const struct ca_issuer *is = &v->issuers[i];
+
+		if (recovery_is_shared(is) &&
+		    (rc = repair(
+			 s, v, is, custody_row(view, is), &key, n, e)) == E_OK)
+			rc = session_trust(s, &v, e);
+	}
+	OPENSSL_cleanse(&key, sizeof(key));
+	return rc;
+}
+
+static bool root_has_changed(const struct ca_view *v)
+{
+	for (size_t i = 0; i < v->issuers_n; i++) {
+		const struct ca_custody *c = ca_custody_of(v, &v->issuers[i]);
+
+		if (recovery_is_shared(&v->issuers[i]) && c->recovery.len > 0 &&
+		    !ca_custody_is_current(v, c))
+			return true;
+	}
+	return false;
+}
+
+void custody_follow(struct session *s)
+{
+	const struct ca_view *v;
+	struct err e = {0};
+	size_t n = 0;
+
+	if (s->root_key == NULL || session_trust(s, &v, &e) != E_OK ||
+	    !root_has_changed(v))
+		return;
+	if (custody_repair(s, &n, &e) == E_OK &&
+	    (s->draft != NULL || custody_wait(s, &e) == E_OK))
+		return;
+	(void)err_wrap(&e, e.code,
+	    "warning: run quorate issuer share; a shared issuer has no "
+	    "recovery copy for the new root");
+	output_error(s->err, e.text);
+}
