@@ -209,8 +209,7 @@ expect 1 "a connection breaks" 'restore-resume was interrupted.*safe to run' res
 rm pods/primary/cut
 expect 0 "the restore is repeated" 'The backup is restored' restores
 cp said restored
-for step in 'quorate issuer share.*quorate issuer revoke [0-9a-f]{40}' 'quorate crl upload' \
-	'quorate issuer approve remote --kube-context'; do
+for step in 'quorate crl upload' 'quorate issuer approve remote --kube-context'; do
 	check "it names the step $step" grep -E "$step" restored
 done
 must "the new node is ready" ready primary
@@ -218,9 +217,7 @@ check "the operator finds it" eval 'q member list -o json | holds "map(select(.s
 check "it issues" wait_for 20 issues primary till
 check "under the corporate root" openssl verify -CAfile corp/root/cert.pem -untrusted till/chain.pem till/chain.pem
 rm order-*.pem bob/trust.json
-expect 1 "a new shared issuer is requested" 'approval required' q issuer share "${phrase[@]}"
-check "and signed" eval 'q sign order-*.pem --yes --identity bob --server "$(at primary)" && q submit order-*.pem'
-check "the node gets its key" wait_for 20 eval 'q issuer share | grep "already active"'
+check "the node has the shared issuer's key" wait_for 20 eval 'q issuer share | grep "already active"'
 
 # ---- What has entered the clusters ----
 

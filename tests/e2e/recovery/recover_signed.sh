@@ -124,7 +124,8 @@ request_to old.pem
 expect 1 "and another" 'approval required' restore --yes
 request_to restore.pem
 check "but no data directory" not test -e next
-for shown in 'quorate snapshot restore' "restored to the new node 3 of cluster east at ${ADDR[next]}:7700" \
+for shown in 'key of shared issuer .* goes to the new node' \
+	'quorate snapshot restore' "restored to the new node 3 of cluster east at ${ADDR[next]}:7700" \
 	'^  node 1 of cluster east' 'The recovery undoes these' 'operator +carol +remove' \
 	'administrators afterwards are .*carol' 'set_root_crl'; do
 	expect 0 "bob sees $shown" "$shown" q sign restore.pem --identity bob
@@ -145,6 +146,7 @@ expect 1 "a repetition names the node" "holds a node of cluster east at ${ADDR[n
 	restore --approval restore.pem --yes
 node_start next
 must "the restored node is ready" node_wait next
+expect 0 "and has the shared issuer's key" 'already active, and its key is on 1 node' q issuer share --identity bob
 check "and bob can use it at once" q member list --identity bob
 node_kill next && rm -r next
 

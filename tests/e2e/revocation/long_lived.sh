@@ -7,46 +7,11 @@ set -u
 # shellcheck source=tests/report.sh
 . "$ROOT/tests/report.sh"
 world_new
-export no_proxy='*'
+# shellcheck source=tests/long_lived.sh
+. "$ROOT/tests/long_lived.sh"
 DAY=86400
-root=$T/admin/root.pem phrase=(--passphrase-file "$T/passphrase")
+phrase=(--passphrase-file "$T/passphrase")
 
-gets() { # folder node [JSON with more fields]
-	csr "$T/$1" / "DNS:$1.shop.example" &&
-		vault_sign "$2" "$T/$1" "$(cat "$T/secret")" sign/web "${3-}"
-}
-days_of() { # folder
-	openssl x509 -in "$T/$1/leaf.pem" -noout -dates | cut -d= -f2 | date -f - +%s |
-		xargs | awk '{ print int(($2 - $1) / 86400) }'
-}
-by_crl() { # node folder: with the CRL that the certificate names, from that node
-	local path
-	path=$(openssl x509 -in "$T/$2/leaf.pem" -noout -ext crlDistributionPoints | grep -o '/crl/.*') &&
-		curl -fsS "http://${ADDR[$1]}:8080$path" | openssl crl -inform DER -out "$T/crl.pem" &&
-		openssl verify -x509_strict -crl_check -CRLfile "$T/crl.pem" -CAfile "$root" \
-			-untrusted "$T/$2/issuer.pem" "$T/$2/leaf.pem"
-}
-by_ocsp() { # status node folder
-	local said
-	said=$(openssl ocsp -CAfile "$root" -issuer "$T/$3/issuer.pem" -no_nonce \
-		-cert "$T/$3/leaf.pem" -url "http://${ADDR[$2]}:8080/ocsp" 2>&1)
-	echo "$said"
-	[[ $said = *'verify OK'* && $said = *": $1"* && $said != *'times invalid'* ]]
-}
-is_good() { # node folder
-	by_crl "$@" && by_ocsp good "$@"
-}
-is_listed() { # node folder
-	fails_with 'certificate revoked' by_crl "$@" && by_ocsp revoked "$@"
-}
-revoke() { # folder
-	q revoke "$(serial_of "$T/$1/leaf.pem")"
-}
-# shellcheck disable=SC2016 # jq's variable
-holders_are() { # node JSON: of the newest shared issuer
-	https "$1" /v1/view --cert "$T/admin/operator.pem" --key "$T/admin/operator.key" |
-		holds --argjson ids "$2" '[.issuers[] | select(.class == "shared")] | max_by(.added).holders | ., . == $ids'
-}
 crl_count() { # node
 	curl -fsS "http://${ADDR[$1]}:8080/crl.pem" | grep -c BEGIN
 }
@@ -152,17 +117,21 @@ for c in d new; do check "$c is listed" wait_for 5 is_listed north $c; done
 
 # ---- All nodes are lost ----
 
+must "the last CRL before the loss" is_listed north d
+last=$(crl_number)
 node_kill north
 node_name far
-expect 0 "a restore says that the key is gone" 'key of shared issuer .* is lost' \
+expect 0 "a restore finds the recovery copy" 'Shared issuer .* has a recovery copy' \
 	q snapshot restore "$T/backup" --data "$T/far" --cluster far --listen "${ADDR[far]}" --yes "${phrase[@]}"
 node_start far
 must "the restored node is ready" node_wait far
 QUORATE_SERVER=$(servers far)
-check "and raises an alarm" alarms far 'no member has the key'
-expect 1 "a revocation says that no CRL will list it" 'no CRL will list it' revoke e
-expect 22 "nothing is issued" "does not have the shared issuer's key" gets never far
-must "the lost issuer is revoked" q issuer revoke nodes.shared "${phrase[@]}"
+check "and has the key" wait_for 10 holders_are far '[5]'
+must "an earlier certificate is revoked" revoke e
+check "CRL and OCSP say so" wait_for 15 is_listed far e
+check "that CRL's number exceeds those that the backup lacks" test "$(crl_number)" -gt "$last"
+check "another one stays good" is_good far f
+must "the issuer is revoked" q issuer revoke nodes.shared "${phrase[@]}"
 check "which the next alarm says" alarms far 'no shared issuer is active'
 must "a new one is signed" q issuer share "${phrase[@]}"
 check "and issues" gets again far

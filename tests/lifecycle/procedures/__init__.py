@@ -59,6 +59,7 @@ TABLE = [
     # Keys
     Procedure("rotate-issuers", 1, keys.rotate_issuers, keys.can_rotate_issuers),
     Procedure("rotate-shared", 1, keys.rotate_shared, keys.can_rotate_shared, LONG_LIVED),
+    Procedure("choose-holders", 1, keys.choose_holders, keys.can_choose_holders, LONG_LIVED),
     Procedure("rotate-root-1", 3, keys.distribute_root, keys.can_distribute_root),
     Procedure("rotate-root-2", 6, keys.activate_root, keys.can_take_step(2)),
     Procedure("rotate-root-3", 6, keys.drop_old_root, keys.can_take_step(3)),

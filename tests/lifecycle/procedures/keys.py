@@ -5,7 +5,8 @@ from ..commands import ROOT_KEY, catch_up, change, do
 from ..corporation import TEMPLATES, Corporation
 from ..invariants import check_all
 from ..model import HOUR, LONG_TTL_S, TTL_MAX_S, Root
-from . import corporate, weather
+from ..violation import Violation
+from . import corporate, issuance, revocation, weather
 
 TOO_EARLY = r"Run this command again then|--force"
 
@@ -26,6 +27,20 @@ def can_rotate_shared(m):
 
 def rotate_shared(w):
     change(w, "issuer", "share", "--rotate", *ROOT_KEY)
+
+
+def can_choose_holders(m):
+    return m.finalized and can_rotate_shared(m) and {"node": issuance.serving(m, quorum=True)}
+
+
+def choose_holders(w, node):
+    """The model expects every node to hold every key, so the choice is undone afterwards."""
+    change(w, "issuer", "share", "--holders", node, *ROOT_KEY)
+    chosen = do(w, "issuer", "share", "-o", "json").json()
+    if len(chosen["holders"]) != 1:
+        raise Violation("L7", f"the key for {node} is on the nodes {chosen['holders']}")
+    change(w, "issuer", "share", "--holders", "all", *ROOT_KEY)
+    revocation.revoke_issuer(w, chosen["key_id"])
 
 
 def step_done(w):

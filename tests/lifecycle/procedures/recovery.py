@@ -53,12 +53,14 @@ def restore(w, node):
     for r in m.revocations:
         r.held_by |= {new} if r.logged else set()
     go_on_with(w, new)
-    if m.long_lived:
+    if m.long_lived and not m.finalized:  # level 7 has no recovery copy
         issuers = do(w, "issuer", "list", "-o", "json").json()["issuers"]
         lost = [i["key_id"] for i in issuers if i["class"] == "shared" and i["state"] != "revoked"]
         change(w, "issuer", "share", *ROOT_KEY)
         for key_id in lost:
             revocation.revoke_issuer(w, key_id)
+    elif earlier := [i for i, c in enumerate(revocation.recent(m)) if c.long_lived]:
+        revocation.by_serial(w, earlier[-1], by="admin", wait="no", missed_by="none")
 
 
 def disk_in_reach(m, node):

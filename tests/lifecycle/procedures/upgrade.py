@@ -1,6 +1,6 @@
 """docs/how-to/upgrade.md."""
 
-from ..commands import change
+from ..commands import ROOT_KEY, change
 from . import start, weather
 
 
@@ -29,4 +29,6 @@ def can_finalize(m):
 def finalize(w):
     change(w, "upgrade", "finalize")
     w.model.finalized = w.model.level_7 = True
+    if w.model.long_lived:
+        change(w, "issuer", "share", *ROOT_KEY)  # adds the recovery copy
     start.turn_on_level_7(w)
