@@ -3,6 +3,7 @@
  *
  * Nothing of a request leaves before the handshake is done: what fails earlier
  * may go to the next server. */
+#include "ca/model/share.h"
 #include "client/client_internal.h"
 
 #include <errno.h>
@@ -108,6 +109,7 @@ static struct dial dial_of(const struct exchange *x, const struct server *s)
 	    .unverified = a->unverified,
 	    .known = &c->known,
 	    .former_names = c->moved ? &c->former_names : NULL,
+	    .barred_ca = c->foreign ? NULL : CA_SHARED_NAME " issuer",
 	    .chain = a->unverified ? SPAN_EMPTY : buf_span(&c->cert),
 	    .key = c->key};
 }

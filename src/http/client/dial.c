@@ -51,6 +51,26 @@ static bool has_known_key(X509_STORE_CTX *ctx)
 	return found;
 }
 
+static bool is_barred(X509_STORE_CTX *ctx)
+{
+	const char *barred =
+	    X509_STORE_get_ex_data(X509_STORE_CTX_get0_store(ctx), 0);
+	const X509 *cert = X509_STORE_CTX_get_current_cert(ctx);
+	const X509_NAME *name;
+
+	if (barred == NULL || cert == NULL)
+		return false;
+	name = X509_get_subject_name(cert);
+	for (int i = 0; i < X509_NAME_entry_count(name); i++) {
+		const ASN1_STRING *s =
+		    X509_NAME_ENTRY_get_data(X509_NAME_get_entry(name, i));
+
+		if (span_eq_str(span_of(s->data, (size_t)s->length), barred))
+			return true;
+	}
+	return false;
+}
+
 /* A chain that has ended, or whose root has come since, is taken if the key is
  * that of a server which is known: else nobody could order the next chain, or
  * learn of that root. */
@@ -58,6 +78,11 @@ static int on_verified(int good, X509_STORE_CTX *ctx)
 {
 	int why = X509_STORE_CTX_get_error(ctx);
 
+	if (is_barred(ctx)) {
+		X509_STORE_CTX_set_error(
+		    ctx, X509_V_ERR_APPLICATION_VERIFICATION);
+		return 0;
+	}
 	/* A known server is not taken for another one. */
 	if (good || why == X509_V_ERR_HOSTNAME_MISMATCH ||
 	    why == X509_V_ERR_IP_ADDRESS_MISMATCH || !has_known_key(ctx))
@@ -105,7 +130,9 @@ static enum code make_context(
 
 	*out = ctx;
 	if (ctx == NULL ||
-	    SSL_CTX_set_min_proto_version(ctx, TLS1_2_VERSION) != 1)
+	    SSL_CTX_set_min_proto_version(ctx, TLS1_2_VERSION) != 1 ||
+	    X509_STORE_set_ex_data(SSL_CTX_get_cert_store(ctx), 0,
+		(void *)(uintptr_t)d->barred_ca) != 1)
 		return err_set(e, E_INTERNAL, "TLS cannot be set up");
 	SSL_CTX_set_verify(ctx,
 	    d->unverified ? SSL_VERIFY_NONE : SSL_VERIFY_PEER, on_verified);

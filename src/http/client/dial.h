@@ -26,6 +26,9 @@ struct dial {
 	 * certificate must have a known key, or be for one of these hosts, each
 	 * with a NUL.  The caller's, likewise. */
 	const struct buf *former_names;
+	/* The common name of a CA that cannot vouch for this server, or NULL.
+	 * A constant. */
+	const char *barred_ca;
 	struct span chain; /* a client certificate, PEM; empty: none */
 	EVP_PKEY *key;
 };
