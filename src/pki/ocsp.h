@@ -35,6 +35,7 @@ struct ocsp_answer {
 	struct ocsp_status is;
 	uint8_t sig[CA_SIG_MAX]; /* pki_sign of its ocsp_data */
 	size_t sig_len;
+	bool alone; /* in a request: "good" is not confirmed by a quorum */
 };
 /* ResponseData (§4.2.1).  False: there is no such status. */
 bool ocsp_data(struct buf *out, const struct ocsp_status *s, struct span issuer,

@@ -293,17 +293,14 @@ static enum code has_new_head(
 			 "majority within the last hour");
 }
 
-/* Operators' offline window extends the hour, but not for enrollment protocols.
- */
-static enum code may_sign_leaf(const struct child *c, const struct ca_issue *i,
-    uint64_t now_ms, struct err *e)
+/* offline: operators' offline window extends the hour. */
+static enum code may_sign(
+    const struct child *c, bool offline, uint64_t now_ms, struct err *e)
 {
 	uint64_t until_ms = signer_offline_until_ms(
 	    head_until_ms(&c->newest), &c->trust->policy);
 
-	return i->profile != CA_PROFILE_DOOR && now_ms < until_ms
-		   ? E_OK
-		   : has_new_head(c, now_ms, e);
+	return offline && now_ms < until_ms ? E_OK : has_new_head(c, now_ms, e);
 }
 
 static void answer_leaf(
@@ -322,7 +319,8 @@ static void answer_leaf(
 	buf_clear(&c->sig);
 	a->code = find_issuer(c, i.issuer, &err);
 	if (a->code == E_OK)
-		a->code = may_sign_leaf(c, &i, now_ms, &err);
+		a->code =
+		    may_sign(c, i.profile != CA_PROFILE_DOOR, now_ms, &err);
 	if (a->code == E_OK)
 		a->code = leaf_sign(&c->from, now_ms / 1000, &i, &c->sig, &err);
 	if (a->code == E_OK) {
@@ -663,7 +661,7 @@ static enum code answer_responder(
 }
 
 /* Who is revoked only the node knows.  But it gets nothing for later, and
- * nothing once it is cut off. */
+ * nothing once it is cut off, except in the offline window. */
 static enum code answer_ocsp(
     struct child *c, struct span packet, struct msg_reply *out, struct err *e)
 {
@@ -679,11 +677,13 @@ static enum code answer_ocsp(
 	if (own_node(c) == NULL)
 		return err_set(e, E_UNAVAILABLE,
 		    "this signer does not belong to any member");
-	if ((rc = has_new_head(c, now_ms, e)) != E_OK)
+	is = ca_view_issuer(c->trust, m.status.id.issuer);
+	if ((rc = may_sign(c, ca_responder_window_s(c->trust, is) != 0, now_ms,
+		 e)) != E_OK)
 		return rc;
+	a->alone = false;
 	a->is = m.status;
 	a->is.produced_s = now_ms / 1000;
-	is = ca_view_issuer(c->trust, a->is.id.issuer);
 	rc = sign_text(c, own->key, &data,
 	    is != NULL &&
 		ocsp_data(&data, &a->is, is->cert, buf_span(&own->spki)),

@@ -259,8 +259,9 @@ class Model:
 
     def listed_offline(self, c, node):
         """Its issuer's node and this one were both given a revocation of it without a quorum."""
-        return not c.long_lived and any(
-            {c.node, node} <= r.reached and c.time <= r.time for r in c.covered_by
+        signer = node if c.long_lived else c.node
+        return not signer.witness and any(
+            {signer, node} <= r.reached and c.time <= r.time for r in c.covered_by
         )
 
     def refused(self, c, node):

@@ -41,7 +41,7 @@ enum code ca_offline_crl_read(const struct ca_crypto *crypto,
 
 		*out = (struct ca_offline_crl){.issuer = is, .der = der};
 		if (is == NULL || v->crls[i].number == 0 ||
-		    ca_view_node(v, is->node) == NULL ||
+		    (ca_view_node(v, is->node) == NULL && !ca_is_shared(is)) ||
 		    !ca_crl_goes_on(is, now_s))
 			continue;
 		if ((rc = ca_issuer_verifiable(crypto, is, e)) != E_OK)
@@ -67,7 +67,9 @@ static const char *header_fault(const struct ca_view *v,
 
 	if (v->level < CA_LEVEL_1_2)
 		return "it needs feature level 8 (quorate upgrade finalize)";
-	if (ca_offline_window_s(v, crl->issuer->node) == 0)
+	if (ca_is_shared(crl->issuer)
+		? !offline_was_allowed(&v->policy)
+		: ca_offline_window_s(v, crl->issuer->node) == 0)
 		return "its issuer's node has no offline window";
 	/* The signer's limit.  A higher number would end the issuer's CRLs. */
 	if (f->number > now_s - crl->issuer->not_before_s)

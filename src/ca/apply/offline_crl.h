@@ -15,7 +15,7 @@ struct ca_offline_crl {
 	struct span der, tbs;
 };
 
-/* Errors: E_NOTFOUND if no node's issuer that is in force signed it. */
+/* Errors: E_NOTFOUND if no issuer whose CRL nodes renew signed it. */
 enum code ca_offline_crl_read(const struct ca_crypto *crypto,
     const struct ca_view *v, struct span der, uint64_t now_s,
     struct ca_offline_crl *out, struct err *e) MUST_CHECK;

@@ -28,12 +28,21 @@ const struct ca_responder *ca_responder_of(
 	return NULL;
 }
 
+uint64_t ca_responder_window_s(
+    const struct ca_view *v, const struct ca_issuer *by)
+{
+	return by != NULL && ca_is_shared(by) && v->level >= CA_LEVEL_1_2
+		   ? v->policy.offline_window_s
+		   : 0;
+}
+
 /* So long after the last leaf that there can be now.  A shared issuer's leaves
  * live longer, but any node renews its certificate by that issuer. */
 static uint64_t after_leaves_s(const struct ca_view *v,
     const struct ca_issuer *by, uint64_t now_s, uint64_t spare_s)
 {
-	uint64_t end_s = now_s + v->policy.ttl_max_s;
+	uint64_t end_s =
+	    now_s + v->policy.ttl_max_s + ca_responder_window_s(v, by);
 
 	if (end_s < v->policy.longer_until_ms / 1000)
 		end_s = v->policy.longer_until_ms / 1000;

@@ -25,4 +25,9 @@ bool ca_responder_check(const struct ca_crypto *c, const struct ca_view *v,
 void ca_vouch_text(
     uint8_t out[CA_VOUCH_LEN], const uint8_t spki[CA_P256_SPKI_LEN]);
 
+/* For how long nodes answer for that issuer without a quorum; 0: not at all.
+ * by may be NULL. */
+uint64_t ca_responder_window_s(
+    const struct ca_view *v, const struct ca_issuer *by);
+
 #endif

@@ -171,7 +171,7 @@ static enum code carry(
 	return rc;
 }
 
-/* A shared issuer's CRL is taken only from the log. */
+/* Each holder of a shared issuer signs that CRL itself. */
 static void carry_to(struct inquiry *q, struct client *c, size_t to)
 {
 	struct err failure = {0};

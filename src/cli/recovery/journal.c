@@ -71,7 +71,8 @@ static enum code submit(
 
 /* ---- Offline CRLs ---- */
 
-/* Has it expired, or its issuer ended?  Then nothing that it lists is valid. */
+/* Has it expired, or its issuer ended?  Then nothing that it lists is valid.
+ * A shared issuer's is not needed either: other nodes sign for it. */
 static bool is_obsolete(const struct ca_view *v, struct span der)
 {
 	uint64_t now_s = clock_unix_ms() / 1000;
@@ -83,6 +84,7 @@ static bool is_obsolete(const struct ca_view *v, struct span der)
 		if (pki_ca_crypto().issuer_crl(
 			der, v->issuers[i].cert, &facts, &tbs, &why))
 			return facts.next_s < now_s ||
+			       ca_is_shared(&v->issuers[i]) ||
 			       !ca_crl_goes_on(&v->issuers[i], now_s);
 	return false;
 }

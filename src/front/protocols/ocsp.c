@@ -4,7 +4,8 @@
  * Each request looks at the state as it is.  A signed answer is kept, and given
  * again while it says the same: so a revocation counts at once, and strangers
  * cost one signature for a certificate in half an hour.  "Good" is signed only
- * after a quorum has confirmed that this node knows all. */
+ * after a quorum has confirmed that this node knows all, or for a long-lived
+ * certificate in the offline window. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -192,7 +193,7 @@ static enum code not_found(struct exchange *x, struct err *e)
 static enum code looked(struct exchange *x, struct err *e)
 {
 	const struct knock *k = x->knock;
-	const struct call *c = k->own;
+	struct call *c = k->own;
 	bool alone = x->front->ops.age_ms(x->front->ops.ctx) > ALONE_MS;
 	enum code rc;
 
@@ -202,7 +203,11 @@ static enum code looked(struct exchange *x, struct err *e)
 		if (take_kept(x, alone ? OCSP_LIFE_S - 2 * CA_BACKDATE_S
 				       : OCSP_LIFE_S / 2))
 			return write_answer(x, e);
-		if (c->confirmed || k->is_revoked)
+		c->answer.alone = !c->confirmed && !k->is_revoked;
+		if (!c->answer.alone ||
+		    (alone && ca_responder_window_s(
+				  x->view, ca_view_issuer(x->view,
+					       c->answer.is.id.issuer)) != 0))
 			return exchange_work(x, sign, write_answer, e);
 	}
 	if (alone)

@@ -27,7 +27,7 @@ static enum code propose(
 	enum code rc =
 	    ca_offline_crl_judge(n->ca, n->view, crl, NULL, now_ms / 1000, e);
 
-	if (rc == E_DENIED && crl->issuer->node == n->id)
+	if (rc == E_DENIED && offline_crls_are_own(n, crl->issuer))
 		n->offline.enforcement.due = true;
 	if (rc == E_OK)
 		rc = wire_entry_encode(&entry, now_ms, n->id, &en, e);
@@ -62,7 +62,10 @@ void offline_crls_check(struct node *n)
 	for (size_t i = 0; i < n->view->crls_n; i++) {
 		struct ca_offline_crl crl;
 
+		/* A shared issuer's waits for the merge, because another holder
+		 * would sign the next CRL, which ends the merge, too soon. */
 		if (offline_crls_find(n, n->view->crls[i].issuer, &crl) &&
+		    (!ca_is_shared(crl.issuer) || offline_waiting(n) == 0) &&
 		    ca_crl_goes_on(crl.issuer, clock_unix_ms() / 1000) &&
 		    propose(n, &crl, &e) != E_OK)
 			note_failure(n, &e);

@@ -65,11 +65,28 @@ void responders_check(struct node *n)
 	buf_free(&entry);
 }
 
+/* "Good" must wait until the journal's revocations are in force. */
+static bool answers_alone(const struct node *n)
+{
+	return n->offline.since_ms != 0 && !n->offline.enforcement.due &&
+	       n->diverged.why[0] == '\0' && n->offline.lost[0] == '\0' &&
+	       clock_unix_ms() < node_window_closes_ms(n);
+}
+
 static enum code sign(struct node *n, void *arg, struct err *e)
 {
-	enum code rc = own_clock_check(n, e);
+	struct ocsp_answer *a = arg;
 
-	return rc == E_OK ? signer_sign_ocsp(n->signer, arg, e) : rc;
+	own_clock_watch(n);
+	if (own_clock_fault(n)[0] != '\0')
+		return err_set(e, E_UNAVAILABLE, "%s", own_clock_fault(n));
+	if (a->alone &&
+	    (!answers_alone(n) ||
+		preview_revokes(n, a->is.id.issuer, a->is.id.serial, NULL)))
+		return err_set(e, E_UNAVAILABLE,
+		    "this node has no quorum, and is not in its offline "
+		    "window; try another node");
+	return signer_sign_ocsp(n->signer, a, e);
 }
 
 enum code responders_sign(void *ctx, struct ocsp_answer *a, struct err *e)

@@ -76,10 +76,10 @@ static bool has_quorum(const struct node *n)
 /* Why this node does not sign that issuer's CRL; or empty. */
 static const char *own_fault(const struct node *n, const struct ca_issuer *is)
 {
+	if (!has_quorum(n) && offline_crls_are_own(n, is))
+		return n->offline.enforcement.why;
 	if (is->node != n->id)
 		return "";
-	if (!has_quorum(n))
-		return n->offline.enforcement.why;
 	return n->offline.lost[0] != '\0'
 		   ? "its node's journal is damaged, so revoke the issuer "
 		     "(quorate issuer revoke)"

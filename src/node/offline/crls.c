@@ -6,6 +6,7 @@
 
 #include "base/fs.h"
 #include "base/log_event.h"
+#include "ca/apply/shared.h"
 #include "node/core/node.h"
 
 #define FILE_MAX ((size_t)CA_LIST_MAX * CA_OFFLINE_CRL_MAX)
@@ -25,6 +26,11 @@ enum code offline_crls_load(struct node *n, struct err *e)
 	if (rc == E_OK)
 		rc = fs_read(path, FILE_MAX, &n->offline.crls.ders, e);
 	return rc == E_NOTFOUND ? E_OK : rc;
+}
+
+bool offline_crls_are_own(const struct node *n, const struct ca_issuer *is)
+{
+	return is->node == n->id || ca_shared_holds(n->view, is, n->id);
 }
 
 bool offline_crls_find(const struct node *n,
@@ -69,12 +75,14 @@ static struct span kept_for(const struct node *n, const struct ca_crl *logged)
 {
 	struct ca_offline_crl held;
 	bool newer = offline_crls_find(n, logged->issuer, &held);
+	uint64_t now_s = ca_time_ms(n->ca) / 1000;
 
-	if (!ca_crl_counts(n->view, logged, ca_time_ms(n->ca) / 1000))
+	if (held.der.len == 0 || (!ca_crl_counts(n->view, logged, now_s) &&
+				     !ca_crl_goes_on(held.issuer, now_s)))
 		return SPAN_EMPTY;
 	/* An honest node signs through the log only after its offline CRL is
 	 * logged.  A high number must not hide the later CRLs of another. */
-	if (newer && held.issuer->node != n->id &&
+	if (newer && !offline_crls_are_own(n, held.issuer) &&
 	    logged->this_s > held.facts.this_s)
 		return SPAN_EMPTY;
 	return newer || logged->signed_index > store_durable_applied(n->store)

@@ -20,6 +20,8 @@ struct offline_crls {
 /* Before anything is published.  Errors: E_IO, E_NOMEM. */
 enum code offline_crls_load(struct node *n, struct err *e) MUST_CHECK;
 
+/* Does this node sign that issuer's CRLs? */
+bool offline_crls_are_own(const struct node *n, const struct ca_issuer *is);
 /* *out borrows until the CRLs or the view change.  False: none is held. */
 bool offline_crls_find(const struct node *n,
     const uint8_t issuer[CA_KEY_ID_LEN], struct ca_offline_crl *out);

@@ -135,8 +135,8 @@ static enum code update_crls(struct node *n, struct err *e)
 		const struct ca_issuer *is = ca_view_issuer(n->view, c->issuer);
 		struct err why = {0};
 
-		if (is != NULL && is->node == n->id && c->number != 0 &&
-		    ca_crl_goes_on(is, now_s) &&
+		if (is != NULL && c->number != 0 && ca_crl_goes_on(is, now_s) &&
+		    shared_key_signs(n, is) &&
 		    update_crl(n, is, c, &why) != E_OK)
 			rc = err_set(e, why.code, "%s", why.text);
 	}
