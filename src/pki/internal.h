@@ -133,10 +133,11 @@ void ext_name_constraints(
 /* The same in general.  What is empty is left out; not all may be. */
 struct ext_subtrees {
 	struct span dns, uri_host; /* permitted */
-	struct span no_uri_host;   /* excluded */
 	bool no_addresses;
 };
 void ext_subtrees(struct buf *b, const struct ext_subtrees *s);
+/* One GeneralSubtree.  kind: the tag of its GeneralName. */
+void ext_subtree(struct buf *b, unsigned kind, struct span base);
 
 /* Those that are not empty. */
 void ext_status_urls(struct buf *b, const struct ca_status_urls *at,
@@ -209,6 +210,10 @@ struct span ca_cert_authority(const struct ca_cert *c);
 
 /* RFC 5280 §5.3.1: what may stand on a complete CRL. */
 bool crl_reason_valid(unsigned reason);
+/* version to nextUpdate of a TBSCertList, and the extensions that all have. */
+void put_crl_head(
+    struct buf *b, const struct ca_cert *by, uint64_t this_s, uint64_t next_s);
+void put_crl_exts(struct buf *b, const struct ca_cert *by, uint64_t number);
 /* The kind of key that signs this TBSCertList; 0: it is none. */
 uint32_t crl_signed_by(struct span tbs);
 

@@ -39,6 +39,8 @@ struct issuer_plan {
 	/* For an istiod, which signs what it likes: servers' names only below
 	 * this, and no addresses, or it could be taken for a node. */
 	struct span delegated_dns;
+	/* In place of that, the whole extension: shared_constraints_put. */
+	struct span constraints;
 };
 /* Five years from now on, as that state wants them; it borrows from v, and has
  * no root_key yet. */

@@ -161,7 +161,7 @@ static enum code plan_check(
 static enum code sign_issuer(struct buf *der, struct plan c, struct buf *more,
     const struct issuer_plan *p, const struct ca_cert *root, struct err *e)
 {
-	enum code rc = issuer_exts_put(more, &p->exts, root->key_id, e);
+	enum code rc = issuer_exts_put(more, p, root->key_id, c.key_id.p, e);
 
 	c.signer = p->root_key;
 	c.ca = true;

@@ -126,7 +126,8 @@ enum code pki_root_make(struct buf *der, EVP_PKEY *key, struct span td,
 enum pki_issuer_flags {
 	PKI_NAME_CONSTRAINTS = 1, /* URI and DNS permitted subtree of td */
 	PKI_DELEGATES = 2,        /* pathlen 1, for CA_USAGE_CA; else 0 */
-	PKI_NO_SPIFFE = 4,        /* td is excluded as the host of a URI */
+	PKI_SHARED = 4,           /* the key usages of a shared issuer */
+	PKI_OWN_CRL = 8,          /* it names a crl_series.h of its own */
 };
 /* Issuer: DN unique per key, signed by the root key; spki is the node signer's.
  */

@@ -257,6 +257,9 @@ static void add_issuer_fields(
 		field_fault(f, "a shared issuer of one node");
 	else
 		p->u.add_issuer.node = CA_NODE_SHARED;
+	if (w->shared || f->reading)
+		field_bytes(f, &w->crl_series, &p->u.add_issuer.crl_series,
+		    w->shared ? CA_CRL_SERIES_MAX : 0, "CRL series");
 }
 
 static void retire_issuer_fields(

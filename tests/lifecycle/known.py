@@ -107,10 +107,10 @@ KNOWN = [
         ),
     ),
     Failure(
-        "shared-issuer-names-no-crl",
-        "a client that follows a chain's URLs never learns that the shared issuer is revoked",
+        "old-node-serves-revoked-issuer",
+        "a node of 1.1.0 still serves the CRL of a revoked shared issuer that names no CRL",
         r"L2: .* revoked by .*'issuer'.* passes",
-        lambda w, c: c.long_lived and not c.chain[1].crl_urls,
+        lambda w, c: runs_past_release(w) and c.long_lived and not c.chain[1].crl_urls,
     ),
     Failure(
         "renewal-information-late",

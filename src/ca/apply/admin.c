@@ -372,11 +372,13 @@ static enum code set_node(struct ca *ca, const struct ca_view *v,
 }
 
 static enum code enter_issuer(struct ca *ca, struct span cert,
-    const struct ca_cert_facts *f, const struct ca_node *n, struct err *e)
+    struct span crl_series, const struct ca_cert_facts *f,
+    const struct ca_node *n, struct err *e)
 {
 	struct ca_issuer is = {.node = n->id,
 	    .name = n->cluster,
 	    .cert = cert,
+	    .crl_series = crl_series,
 	    .spki = f->spki,
 	    .not_before_s = f->not_before_s,
 	    .not_after_s = f->not_after_s,
@@ -415,7 +417,8 @@ static enum code add_shared(struct ca *ca, const struct ca_view *v,
 
 	return ca_view_issuer(v, f->key_id) != NULL
 		   ? roots_certify_again(ca, v, c, f, out, e)
-		   : enter_issuer(ca, c->u.add_issuer.cert, f, &all, e);
+		   : enter_issuer(ca, c->u.add_issuer.cert,
+			 c->u.add_issuer.crl_series, f, &all, e);
 }
 
 static enum code add_issuer(struct ca *ca, const struct ca_view *v,
@@ -441,7 +444,7 @@ static enum code add_issuer(struct ca *ca, const struct ca_view *v,
 	if (ca_view_issuer(v, f.key_id) != NULL)
 		return roots_certify_again(ca, v, c, &f, out, e);
 	rc = retire_other_kinds(ca, v, n->id, ca_key_kind(f.spki), e);
-	return rc == E_OK ? enter_issuer(ca, cert, &f, n, e) : rc;
+	return rc == E_OK ? enter_issuer(ca, cert, SPAN_EMPTY, &f, n, e) : rc;
 }
 
 static enum code set_cluster(struct ca *ca, const struct ca_view *v,
@@ -720,7 +723,8 @@ static enum code enter_issuers(struct ca *ca, const struct ca_genesis *g,
 		if (!c->issuer(c->ctx, g->issuers[i], g->root_cert, &f, &why))
 			return refuse(
 			    out, CA_BAD_SIGNATURE, "%.180s", why.text);
-		rc = enter_issuer(ca, g->issuers[i], &f, &g->node, e);
+		rc = enter_issuer(
+		    ca, g->issuers[i], SPAN_EMPTY, &f, &g->node, e);
 	}
 	return rc;
 }

@@ -299,6 +299,8 @@ enum code roots_certify_again(struct ca *ca, const struct ca_view *v,
 		    "the next root can certify only an active issuer, with the "
 		    "same node and validity period");
 	is.cert = c->u.add_issuer.cert;
+	is.last_crl_series = is.crl_series;
+	is.crl_series = c->u.add_issuer.crl_series;
 	rc = put_issuer(ca, &is, e);
 	return rc == E_OK ? roots_wait_anew(ca, v, e) : rc;
 }

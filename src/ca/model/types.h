@@ -260,6 +260,9 @@ struct ca_issuer {
 	uint64_t added_ms; /* time stamped into the entry that added it */
 	enum ca_issuer_state state;
 	bool under_last; /* in a view: the previous root signed cert */
+	/* Level 8, of a shared issuer: pki/crl_series.h for cert, and for the
+	 * certificate that cert replaced.  Each may be empty. */
+	struct span crl_series, last_crl_series;
 };
 
 #define CA_WITNESSES_MAX 8
@@ -606,6 +609,7 @@ struct ca_admin {
 		struct {
 			struct span cert; /* DER */
 			uint64_t node;
+			struct span crl_series; /* only with CA_NODE_SHARED */
 		} add_issuer;
 		struct ca_cluster set_cluster; /* replaces; may be removed */
 		struct ca_policy set_policy;

@@ -97,6 +97,16 @@ static void text(struct row *r, struct span *v)
 	}
 }
 
+static void long_text(struct row *r, struct span *v)
+{
+	if (r->out != NULL) {
+		buf_add_u32be(r->out, (uint32_t)v->len);
+		buf_add_span(r->out, *v);
+	} else {
+		*v = read_span(&r->in, read_u32be(&r->in));
+	}
+}
+
 /* How many there are in a list.  Returns how many are to follow. */
 static size_t count(struct row *r, size_t *n)
 {
@@ -211,6 +221,12 @@ void row_issuer(struct row *r, void *row)
 	u64(r, &i->not_after_s);
 	u64(r, &i->added_ms);
 	u8(r, &i->state);
+	if (r->out == NULL)
+		i->crl_series = i->last_crl_series = SPAN_EMPTY;
+	if (i->crl_series.len + i->last_crl_series.len + r->in.left > 0) {
+		long_text(r, &i->crl_series);
+		long_text(r, &i->last_crl_series);
+	}
 }
 
 void row_policy(struct row *r, void *row)

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "cli/cmd/invite.h"
 #include "cli/kube/kube_node.h"
+#include "cli/session/shared_cert.h"
 #include "cli/term/output.h"
 #include "cli/session/root_key.h"
 #include "cli/session/tokens.h"
@@ -171,6 +172,7 @@ static enum code check_addresses(
 
 	if (rc != E_OK)
 		return rc;
+	shared_cert_warn(s->err, v, n);
 	pki_fit_path_of(&path, v, false);
 	return pki_fit_node(&path, n, e);
 }

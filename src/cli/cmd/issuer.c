@@ -160,6 +160,10 @@ const struct cli_command cli_issuer[] = {
 		"keep the key in an HSM that the holders share (default: "
 		"unchanged, or no)",
 		CLI_PLAIN},
+	    {"--permit", "NAMES",
+		"restrict it to these domains and IP networks, or any "
+		"(default: unchanged, or any)",
+		CLI_LIST},
 	    ROOT_KEY_OPTIONS, {0}},
 	.page = "docs/how-to/long-lived-certificates.md",
 	.examples = {{"Enable certificates that last longer than six days", ""},

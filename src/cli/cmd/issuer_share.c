@@ -11,6 +11,7 @@
 #include "ca/model/words.h"
 #include "cli/session/custody.h"
 #include "cli/session/root_key.h"
+#include "cli/session/shared_cert.h"
 #include "cli/session/shared_issuer.h"
 #include "cli/term/output.h"
 #include "json/json.h"
@@ -63,7 +64,7 @@ static enum code is_there(
 	if (rc == E_OK)
 		rc = custody_wanted(s->args, v, &wanted, e);
 	if (rc != E_OK || (is = ca_shared_newest(v, now_s)) == NULL)
-		return rc;
+		return rc == E_OK ? shared_cert_compare(s, there, e) : rc;
 	if (*kind == 0)
 		*kind = ca_key_kind(is->spki);
 	rc = read_row(s, is, &row, e);
@@ -71,7 +72,7 @@ static enum code is_there(
 		 custody_is_held(v, is, row) &&
 		 same_custody(v, ca_custody_of(v, is), &wanted) &&
 		 !ca_shared_runs_out(v, is, now_s, SHARED_ISSUER_EARLY_S);
-	return rc;
+	return rc == E_OK ? shared_cert_compare(s, there, e) : rc;
 }
 
 static enum code report(struct cli_args *a, const json_t *row, bool made,
@@ -116,6 +117,7 @@ enum code issuer_share_wait(struct session *s, json_t **row, struct err *e)
 	if ((is = ca_shared_newest(v, clock_unix_ms() / 1000)) == NULL)
 		return err_set(e, E_CONFLICT,
 		    "the shared issuer is not active; see quorate issuer list");
+	shared_cert_warn(s->err, v, NULL);
 	while ((rc = read_row(s, is, row, e)) == E_OK && !is_ready(*row) &&
 	       clock_mono_ms() < until_ms)
 		usleep(PAUSE_MS * 1000);

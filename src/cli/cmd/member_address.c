@@ -14,6 +14,7 @@
 #include "cli/kube/kube_node.h"
 #include "cli/session/address.h"
 #include "cli/session/order.h"
+#include "cli/session/shared_cert.h"
 #include "cli/session/view.h"
 #include "cli/term/output.h"
 #include "datadir/address.h"
@@ -195,6 +196,7 @@ static enum code check(const struct cli_args *a, struct session *s,
 	    (rc = ca_address_check(v, to, clock_unix_ms(), e)) != E_OK)
 		return rc;
 	ca_address_give(&moved, to);
+	shared_cert_warn(s->err, v, &moved);
 	pki_fit_path_of(&path, v, false);
 	if ((rc = pki_fit_node(&path, &moved, e)) != E_OK ||
 	    cli_flag(a, "--force") || address_probe(s, node, to, e) == E_OK)

@@ -178,6 +178,17 @@ static void advise_two_voters(FILE *f, const json_t *o)
 		    f);
 }
 
+static void print_warnings(FILE *f, const json_t *warnings)
+{
+	for (size_t i = 0; i < json_array_size(warnings); i++) {
+		const char *s = json_string_value(json_array_get(warnings, i));
+
+		fputs("\nWarning: ", f);
+		output_text(f, s != NULL ? s : "");
+		fputs(".\n", f);
+	}
+}
+
 static void print_status(FILE *f, const json_t *o)
 {
 	const json_t *alarms = json_object_get(o, "alarms");
@@ -211,6 +222,7 @@ static void print_status(FILE *f, const json_t *o)
 		output_text(f, s != NULL ? s : "");
 		fputc('\n', f);
 	}
+	print_warnings(f, json_object_get(o, "warnings"));
 	advise_two_voters(f, o);
 }
 

@@ -2,7 +2,10 @@
 
 #include <string.h>
 
+#include "base/clock.h"
+#include "ca/apply/shared.h"
 #include "ca/model/subject.h"
+#include "cli/session/shared_cert.h"
 #include "pki/fit.h"
 
 enum code profile_take_subject(const struct cli_args *a, const char *option,
@@ -40,6 +43,8 @@ enum code profile_take_subject(const struct cli_args *a, const char *option,
 enum code profile_check_chain(const struct cli_args *a, const struct ca_view *v,
     const struct ca_profile *p, struct err *e)
 {
+	const struct ca_issuer *shared =
+	    ca_shared_newest(v, clock_unix_ms() / 1000);
 	struct buf warnings = {0};
 	struct pki_path path;
 	enum code rc;
@@ -49,5 +54,10 @@ enum code profile_check_chain(const struct cli_args *a, const struct ca_view *v,
 	if (rc == E_OK)
 		fprintf(a->err, "%.*s", SPAN_ARG(warnings));
 	buf_free(&warnings);
-	return rc;
+	/* What the log refuses anyway, it refuses with a better reason. */
+	if (rc != E_OK || shared == NULL || !ca_profile_is_long(p) ||
+	    p->identities_n > 0 || p->usages == CA_USAGE_CA)
+		return rc;
+	shared_cert_warn(a->err, v, NULL);
+	return shared_cert_fits(a->err, v, shared->cert, p, e);
 }

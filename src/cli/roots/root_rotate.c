@@ -8,6 +8,7 @@
 #include "cli/session/everywhere.h"
 #include "cli/cmd/issuer_end.h"
 #include "cli/roots/root_next.h"
+#include "cli/session/shared_cert.h"
 #include "cli/term/output.h"
 #include "cli/session/root_key.h"
 #include "cli/session/shared_issuer.h"
@@ -296,6 +297,7 @@ static enum code certify(struct rotation *r, const struct ca_view *v,
     const struct ca_issuer *const *list, size_t n, struct err *e)
 {
 	struct buf certs[SESSION_COMMANDS] = {{0}};
+	struct buf series[SESSION_COMMANDS] = {{0}};
 	enum code rc = E_OK;
 
 	for (size_t i = 0; i < n && rc == E_OK; i++) {
@@ -304,15 +306,21 @@ static enum code certify(struct rotation *r, const struct ca_view *v,
 		    issuer_plan_of(v, list[i]->name, clock_unix_ms() / 1000);
 
 		plan.root_key = r->s->root_key;
-		rc = issuer_cert_again(&certs[i], &plan, list[i]->cert, e);
+		rc = ca_is_shared(list[i]) ? shared_cert_again(r->s, v, list[i],
+						 &certs[i], &series[i], e)
+					   : issuer_cert_again(&certs[i], &plan,
+						 list[i]->cert, e);
 		c->kind = CA_ADMIN_ADD_ISSUER;
 		c->u.add_issuer.cert = buf_span(&certs[i]);
 		c->u.add_issuer.node = list[i]->node;
+		c->u.add_issuer.crl_series = buf_span(&series[i]);
 	}
 	if (rc == E_OK)
 		rc = submit(r, "2", n, e);
-	for (size_t i = 0; i < n; i++)
+	for (size_t i = 0; i < n; i++) {
 		buf_free(&certs[i]);
+		buf_free(&series[i]);
+	}
 	return rc;
 }
 

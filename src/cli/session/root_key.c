@@ -13,6 +13,7 @@
 #include "cli/keys/pkcs11.h"
 #include "datadir/datadir.h"
 #include "datadir/operator.h"
+#include "pki/crl_series.h"
 
 static bool dir_noted(const char *operator_dir, char out[PATH_MAX])
 {
@@ -299,6 +300,16 @@ static enum code make_next_crl(
 	return rc;
 }
 
+/* At a revoked issuer's URL the root's CRL follows the series, and clients may
+ * ignore a lower number. */
+static uint64_t number_step(const struct ca_view *v)
+{
+	for (size_t i = 0; i < v->issuers_n; i++)
+		if (v->issuers[i].crl_series.len > 0)
+			return CRL_SERIES_NUMBER_MAX;
+	return 1;
+}
+
 enum code root_crl_next(const struct cli_args *a, struct session *s,
     const char *what, const struct span *certs, size_t certs_n,
     enum ca_reason reason, struct buf *der, struct err *e)
@@ -312,7 +323,7 @@ enum code root_crl_next(const struct cli_args *a, struct session *s,
 	if (rc == E_OK)
 		rc = make_next_crl(
 		    &(struct next_crl){key, v->root_cert, v->root_cert,
-			v->root_crl, 1, certs, certs_n, reason},
+			v->root_crl, number_step(v), certs, certs_n, reason},
 		    der, e);
 	EVP_PKEY_free(key);
 	return rc == E_OK ? E_OK : err_wrap(e, rc, "signing a new root CRL");
@@ -351,6 +362,6 @@ enum code root_crl_of_last(EVP_PKEY *key, const struct ca_bundle *last,
 {
 	return make_next_crl(
 	    &(struct next_crl){key, last->certs[0], last->certs[0],
-		last->crls[0], 1, certs, n, reason},
+		last->crls[0], CRL_SERIES_NUMBER_MAX, certs, n, reason},
 	    der, e);
 }

@@ -6,24 +6,9 @@
 #include "ca/apply/shared.h"
 #include "cli/session/custody.h"
 #include "cli/session/draft.h"
+#include "cli/session/shared_cert.h"
 #include "cli/term/output.h"
 #include "pki/issuer_keys.h"
-
-static enum code sign(struct session *s, const struct ca_view *v,
-    struct span spki, struct buf *der, struct err *e)
-{
-	uint64_t now_s = clock_unix_ms() / 1000;
-	struct issuer_plan p =
-	    issuer_plan_of(v, span_str(CA_SHARED_NAME), now_s);
-	enum code rc = issuer_plan_check(&p, e);
-
-	p.root_key = s->root_key;
-	p.flags = (p.flags & ~(unsigned)PKI_DELEGATES) | PKI_NO_SPIFFE;
-	return rc == E_OK
-		   ? issuer_cert_make(der, &p, spki, now_s,
-			 issuer_plan_life_s(&p, now_s, CA_SHARED_LIFE_S), e)
-		   : rc;
-}
 
 enum code shared_issuer_add(struct session *s, uint32_t kind, struct err *e)
 {
@@ -31,19 +16,23 @@ enum code shared_issuer_add(struct session *s, uint32_t kind, struct err *e)
 	struct ca_issuer_keys keys = {0};
 	const struct ca_view *v;
 	struct custody custody;
-	struct buf der = {0};
+	struct buf der = {0}, series = {0};
 	size_t n = 1;
 	enum code rc = session_seen(s, &v, e);
 
 	if (rc == E_OK)
 		rc = custody_new_key(s, v, kind, &keys, &custody, c + 1, &n, e);
 	if (rc == E_OK)
-		rc = sign(s, v, ca_issuer_spki(&keys, 0), &der, e);
+		rc = shared_cert_make(
+		    s, v, ca_issuer_spki(&keys, 0), &der, &series, e);
 	*c = (struct ca_admin){.kind = CA_ADMIN_ADD_ISSUER,
-	    .u.add_issuer = {buf_span(&der), CA_NODE_SHARED}};
+	    .u.add_issuer = {.cert = buf_span(&der),
+		.node = CA_NODE_SHARED,
+		.crl_series = buf_span(&series)}};
 	if (rc == E_OK)
 		rc = session_stage(s, c, n, "quorate issuer list", NULL, e);
 	buf_free(&der);
+	buf_free(&series);
 	return rc;
 }
 

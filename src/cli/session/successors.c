@@ -261,7 +261,8 @@ static enum code submit(struct session *s, uint64_t node, struct wish w,
 	     n++)
 		c[n] = (struct ca_admin){.kind = CA_ADMIN_ADD_ISSUER,
 		    .force = w.force,
-		    .u.add_issuer = {buf_span(&certs.der[n]), node}};
+		    .u.add_issuer = {
+			.cert = buf_span(&certs.der[n]), .node = node}};
 	if (rc == E_OK && n > 0)
 		rc = session_stage(s, c, n, LOOK, NULL, e);
 	if (rc == E_OK)

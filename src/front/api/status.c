@@ -11,6 +11,7 @@
 #include "front/api/hierarchy.h"
 #include "front/core/service.h"
 #include "pki/pki.h"
+#include "pki/shared_limits.h"
 
 /* ---- GET /v1/status ---- */
 
@@ -217,6 +218,21 @@ static void add_removals(json_t *o, const struct front_status *s)
 	json_set(o, "removed_by", by);
 }
 
+/* Weaknesses of the set-up, which are no reason to page.  v may be NULL. */
+static json_t *warnings_json(const struct ca_view *v)
+{
+	json_t *list = json_array();
+	struct buf lines = {0};
+	struct span line;
+
+	if (v != NULL)
+		shared_warnings(&lines, v, NULL, clock_unix_ms() / 1000);
+	for (struct span rest = buf_span(&lines); span_line(&rest, &line);)
+		json_array_append_new(list, json_span(line));
+	buf_free(&lines);
+	return list;
+}
+
 static json_t *status_json(const struct front_status *s)
 {
 	json_t *o = json_object();
@@ -296,6 +312,7 @@ enum code status_get(struct exchange *x, struct err *e)
 	x->front->ops.signed_head(x->front->ops.ctx, &newest);
 	json_set(o, "signed_index", json_u64(newest.head.index));
 	json_set(o, "hierarchy", hierarchy_json(x->view));
+	json_set(o, "warnings", warnings_json(x->view));
 	json_set(o, "clients", clients_json(x->front->http));
 	if (x->front->ops.deny_rules != NULL)
 		json_set(o, "deny_rules",

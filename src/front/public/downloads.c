@@ -88,6 +88,11 @@ static enum code der_of(struct exchange *x, const struct ca *ca,
 	if (strcmp(name, "root") == 0)
 		return buf_add_span(&x->out, v->root_crl) ? E_OK : err_nomem(e);
 	is = find(v, name);
+	/* Its chains name no other CRL, and this one would still say "good". */
+	if (is != NULL && x->route->handle == crl_file && ca_is_shared(is) &&
+	    is->state == CA_ISSUER_REVOKED && is->crl_series.len == 0)
+		return err_set(e, E_NOTFOUND,
+		    "this issuer is revoked, and so are all its certificates");
 	return is == NULL ? err_set(e, E_NOTFOUND, "there is no such issuer")
 			  : published_crl(ca, v, is->key_id, &x->out, e);
 }

@@ -55,16 +55,24 @@ static void put_rows(struct buf *b, const struct ca_revoked *rows, size_t n)
 	der_end(b, list, DER_SEQUENCE);
 }
 
-static void put_exts(struct buf *b, struct span key_id, uint64_t number)
+void put_crl_head(
+    struct buf *b, const struct ca_cert *by, uint64_t this_s, uint64_t next_s)
 {
-	struct exts list = exts_begin(b);
+	der_u64(b, DER_INTEGER, 1); /* v2 */
+	put_algorithm(b, ca_key_kind(by->spki));
+	buf_add_span(b, by->subject);
+	der_time(b, this_s);
+	der_time(b, next_s);
+}
+
+void put_crl_exts(struct buf *b, const struct ca_cert *by, uint64_t number)
+{
 	struct ext x;
 
-	ext_authority_key_id(b, key_id);
+	ext_authority_key_id(b, ca_cert_authority(by));
 	x = ext_begin(b, OID_CRL_NUMBER, false);
 	der_u64(b, DER_INTEGER, number);
 	ext_end(b, x);
-	exts_end(b, list, 0);
 }
 
 enum code pki_crl_tbs(struct buf *out, struct span issuer_cert, uint64_t number,
@@ -72,6 +80,7 @@ enum code pki_crl_tbs(struct buf *out, struct span issuer_cert, uint64_t number,
     struct err *e)
 {
 	struct ca_cert issuer;
+	struct exts list;
 	size_t at = der_begin(out);
 	enum code rc = ca_cert_read(issuer_cert, &issuer, e);
 
@@ -82,13 +91,11 @@ enum code pki_crl_tbs(struct buf *out, struct span issuer_cert, uint64_t number,
 		rc = check_rows(rows, n, e);
 	if (rc != E_OK)
 		return rc;
-	der_u64(out, DER_INTEGER, 1); /* v2 */
-	put_algorithm(out, ca_key_kind(issuer.spki));
-	buf_add_span(out, issuer.subject);
-	der_time(out, this_s);
-	der_time(out, next_s);
+	put_crl_head(out, &issuer, this_s, next_s);
 	put_rows(out, rows, n);
-	put_exts(out, ca_cert_authority(&issuer), number);
+	list = exts_begin(out);
+	put_crl_exts(out, &issuer, number);
+	exts_end(out, list, 0);
 	der_end(out, at, DER_SEQUENCE);
 	return buf_check(out, e);
 }

@@ -48,6 +48,7 @@ enum der_tag {
 	X(OID_BASIC_CONSTRAINTS, "\x55\x1d\x13")                               \
 	X(OID_CRL_NUMBER, "\x55\x1d\x14")                                      \
 	X(OID_CRL_REASON, "\x55\x1d\x15")                                      \
+	X(OID_CRL_SCOPE, "\x55\x1d\x1c")                                       \
 	X(OID_NAME_CONSTRAINTS, "\x55\x1d\x1e")                                \
 	X(OID_AUTHORITY_KEY_ID, "\x55\x1d\x23")                                \
 	X(OID_EXT_KEY_USAGE, "\x55\x1d\x25")                                   \

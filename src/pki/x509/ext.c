@@ -107,7 +107,7 @@ void ext_authority_key_id(struct buf *b, struct span id)
 /* GeneralName (§4.2.1.6) */
 enum { NAME_EMAIL = 1, NAME_DNS = 2, NAME_URI = 6, NAME_IP = 7 };
 
-static void put_subtree(struct buf *b, unsigned kind, struct span base)
+void ext_subtree(struct buf *b, unsigned kind, struct span base)
 {
 	size_t at = der_begin(b);
 
@@ -123,17 +123,15 @@ void ext_subtrees(struct buf *b, const struct ext_subtrees *s)
 	size_t at = der_begin(b);
 
 	if (s->dns.len > 0)
-		put_subtree(b, NAME_DNS, s->dns);
+		ext_subtree(b, NAME_DNS, s->dns);
 	if (s->uri_host.len > 0)
-		put_subtree(b, NAME_URI, s->uri_host);
+		ext_subtree(b, NAME_URI, s->uri_host);
 	if (b->len > at)
 		der_end(b, at, DER_CONSTRUCTED_0);
 	at = der_begin(b);
-	if (s->no_uri_host.len > 0)
-		put_subtree(b, NAME_URI, s->no_uri_host);
 	if (s->no_addresses) {
-		put_subtree(b, NAME_IP, span_of(all, 8));
-		put_subtree(b, NAME_IP, span_of(all, 32));
+		ext_subtree(b, NAME_IP, span_of(all, 8));
+		ext_subtree(b, NAME_IP, span_of(all, 32));
 	}
 	if (b->len > at)
 		der_end(b, at, DER_CONSTRUCTED_0 + 1);

@@ -1,6 +1,6 @@
 """docs/how-to/rotate-issuers.md, rotate-root.md and long-lived-certificates.md."""
 
-from .. import hsm
+from .. import clients, hsm
 from ..commands import ROOT_KEY, catch_up, change, do
 from ..corporation import TEMPLATES, Corporation
 from ..invariants import check_all
@@ -22,11 +22,13 @@ def rotate_issuers(w, node, key):
 
 
 def can_rotate_shared(m):
-    return m.long_lived and m.whole()
+    permits = ["same", "own", "any"] if m.finalized else ["same"]
+    return m.long_lived and m.whole() and {"permit": permits}
 
 
-def rotate_shared(w):
-    change(w, "issuer", "share", "--rotate", *ROOT_KEY)
+def rotate_shared(w, permit):
+    names = {"own": f"{clients.DOMAIN},{w.web.address}", "any": "any"}.get(permit)
+    change(w, "issuer", "share", "--rotate", *(["--permit", names] if names else []), *ROOT_KEY)
 
 
 def can_choose_holders(m):

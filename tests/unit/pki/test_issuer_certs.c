@@ -120,7 +120,7 @@ TEST(the_next_root_keeps_the_constraints_and_points_to_its_own_files)
 	struct ca_cert_facts f;
 
 	ask_for_all();
-	plan.flags = PKI_NO_SPIFFE | PKI_DELEGATES;
+	plan.flags = PKI_NAME_CONSTRAINTS | PKI_DELEGATES;
 	MUST(make(&was));
 	MUST(pki_key_new(CA_KEY_P384, &plan.root_key, &err));
 	MUST(pki_root_make(&next, plan.root_key, span_str(TD), NOW_S, &err));
@@ -130,8 +130,8 @@ TEST(the_next_root_keeps_the_constraints_and_points_to_its_own_files)
 	assert_true(c.issuer(NULL, buf_span(&is), plan.root_cert, &f, &err));
 	assert_true(points_to(&is, "http://crl", plan.root_cert, "crl"));
 	assert_true(shows(&is, "pathlen:1"));
-	assert_true(shows(&is, "Excluded:\n                  URI:" TD "\n"));
-	assert_false(shows(&is, "Permitted"));
+	assert_true(shows(&is, "Permitted:\n                  DNS:" TD "\n"));
+	assert_false(shows(&is, "Excluded"));
 	assert_int_equal(ASN1_INTEGER_cmp(X509_get0_serialNumber(x509_of(&was)),
 			     X509_get0_serialNumber(x509_of(&is))),
 	    0);

@@ -420,6 +420,9 @@ static void command(struct sample *s, struct ca_admin *c)
 		if (s->told == NULL && !s->level_7 &&
 		    c->u.add_issuer.node == CA_NODE_SHARED)
 			c->u.add_issuer.node--;
+		if (s->told != NULL ||
+		    (s->level_8 && c->u.add_issuer.node == CA_NODE_SHARED))
+			bytes(s, &c->u.add_issuer.crl_series, 8192);
 		break;
 	case CA_ADMIN_SET_CLUSTER: cluster(s, &c->u.set_cluster); break;
 	case CA_ADMIN_SET_POLICY: policy(s, &c->u.set_policy); break;

@@ -120,6 +120,8 @@ static bool has_level_8(const struct ca_entry *of)
 			has |= c->u.revoke.block_index != 0;
 		if (c->kind == CA_ADMIN_SET_POLICY)
 			has |= c->u.set_policy.recovery_cluster.len > 0;
+		if (c->kind == CA_ADMIN_ADD_ISSUER)
+			has |= c->u.add_issuer.crl_series.len > 0;
 		has |= c->kind == CA_ADMIN_ACKNOWLEDGE ||
 		       c->kind == CA_ADMIN_SET_CUSTODY;
 	}

@@ -1,0 +1,176 @@
+#include "cli/session/shared_cert.h"
+
+#include "base/clock.h"
+#include "base/text.h"
+#include "ca/apply/shared.h"
+#include "pki/crl_series.h"
+#include "pki/fit.h"
+#include "pki/shared_limits.h"
+
+/* Of the 1 MiB that an operator's request may have. */
+#define ALL_SERIES_MAX ((size_t)800 * 1024)
+
+/* ---- Names ---- */
+
+/* Also a revoked one: its successor must not be wider. */
+static struct span last_restriction(const struct ca_view *v)
+{
+	const struct ca_issuer *last = NULL;
+
+	for (size_t i = 0; i < v->issuers_n; i++)
+		if (ca_is_shared(&v->issuers[i]) &&
+		    (last == NULL || v->issuers[i].added_ms > last->added_ms))
+			last = &v->issuers[i];
+	return last != NULL ? shared_restriction_of(last->cert) : SPAN_EMPTY;
+}
+
+static enum code read_restriction(const struct cli_args *a,
+    const struct ca_view *v, struct buf *out, struct err *e)
+{
+	struct span names[CA_LIST_MAX];
+	struct err why = {0};
+	size_t n;
+	enum code rc = cli_list(a, "--permit", names, CA_LIST_MAX, &n, e);
+
+	if (rc != E_OK || (n == 1 && span_eq_str(names[0], "any")))
+		return rc;
+	if (cli_nth(a, "--permit", 0) == NULL) {
+		buf_add_span(out, last_restriction(v));
+		return buf_check(out, e);
+	}
+	if (n == 0)
+		return cli_usage(
+		    e, "--permit is empty: give domains and networks, or any");
+	return shared_restriction_make(out, v, names, n, &why) == E_OK
+		   ? E_OK
+		   : cli_usage(e, "--permit: %s", why.text);
+}
+
+enum code shared_cert_compare(struct session *s, bool *same, struct err *e)
+{
+	const struct ca_issuer *is;
+	const struct ca_view *v;
+	struct buf asked = {0};
+	enum code rc = session_seen(s, &v, e);
+
+	if (rc != E_OK || cli_nth(s->args, "--permit", 0) == NULL)
+		return rc;
+	is = ca_shared_newest(v, clock_unix_ms() / 1000);
+	rc = read_restriction(s->args, v, &asked, e);
+	*same &= is != NULL &&
+		 span_eq(buf_span(&asked), shared_restriction_of(is->cert));
+	buf_free(&asked);
+	return rc;
+}
+
+static void note_subtree(void *found, struct span base)
+{
+	(void)base;
+	*(bool *)found = true;
+}
+
+enum code shared_cert_fits(FILE *f, const struct ca_view *v, struct span cert,
+    const struct ca_profile *p, struct err *e)
+{
+	const struct pki_path path = {.certs = {cert}, .n = 1};
+	struct buf warnings = {0};
+	struct err why = {0};
+	bool limits_ip = false;
+	enum code rc =
+	    pki_fit_profile(&path, v->trust_domain, p, &warnings, &why);
+
+	pki_path_each_subtree(&path, PKI_NAME_IP, note_subtree, &limits_ip);
+	if (limits_ip && p->networks_n > 0)
+		buf_add_str(&warnings,
+		    "Warning: Envoy will reject long-lived certificates with "
+		    "an IP address, because it does not support the shared "
+		    "issuer's IP constraints. Give its peers DNS names "
+		    "only.\n");
+	if (rc == E_OK)
+		(void)fprintf(f, "%.*s", SPAN_ARG(warnings));
+	buf_free(&warnings);
+	if (rc == E_OK)
+		return E_OK;
+	return err_set(e, rc,
+	    "%.270s; lower the profile's --ttl-max to 6d, or name it in "
+	    "quorate issuer share --permit unless it is istiod's or a node's",
+	    why.text);
+}
+
+void shared_cert_warn(
+    FILE *f, const struct ca_view *v, const struct ca_node *only)
+{
+	struct buf lines = {0};
+	struct span line;
+
+	shared_warnings(&lines, v, only, clock_unix_ms() / 1000);
+	for (struct span rest = buf_span(&lines); span_line(&rest, &line);)
+		(void)fprintf(f, "Warning: %.*s.\n", SPAN_ARG(line));
+	buf_free(&lines);
+}
+
+/* ---- Signing ---- */
+
+static struct issuer_plan plan_of(struct session *s, const struct ca_view *v)
+{
+	struct issuer_plan p =
+	    issuer_plan_of(v, span_str(CA_SHARED_NAME), clock_unix_ms() / 1000);
+
+	p.root_key = s->root_key;
+	p.flags = PKI_SHARED;
+	if (v->level < CA_LEVEL_1_2)
+		return p;
+	for (size_t i = 0; p.exts.crl_url.len == 0 && i < v->profiles_n; i++)
+		if (ca_profile_is_long(&v->profiles[i]))
+			p.exts.crl_url = v->profiles[i].status.crl;
+	if (p.exts.crl_url.len > 0)
+		p.flags |= PKI_OWN_CRL;
+	return p;
+}
+
+enum code shared_cert_make(struct session *s, const struct ca_view *v,
+    struct span spki, struct buf *der, struct buf *series, struct err *e)
+{
+	struct buf restriction = {0}, constraints = {0};
+	struct issuer_plan p = plan_of(s, v);
+	enum code rc = read_restriction(s->args, v, &restriction, e);
+
+	shared_constraints_put(&constraints, v, buf_span(&restriction));
+	p.constraints = buf_span(&constraints);
+	if (rc == E_OK && (rc = buf_check(&constraints, e)) == E_OK &&
+	    (rc = issuer_plan_check(&p, e)) == E_OK)
+		rc = issuer_cert_make(der, &p, spki, p.from_s,
+		    issuer_plan_life_s(&p, p.from_s, CA_SHARED_LIFE_S), e);
+	for (size_t i = 0; rc == E_OK && i < v->profiles_n; i++)
+		if (ca_profile_is_long(&v->profiles[i]))
+			rc = shared_cert_fits(
+			    s->err, v, buf_span(der), &v->profiles[i], e);
+	if (rc == E_OK && (p.flags & PKI_OWN_CRL) != 0)
+		rc = crl_series_make(series, &p, buf_span(der), e);
+	buf_free(&restriction);
+	buf_free(&constraints);
+	return rc;
+}
+
+enum code shared_cert_again(struct session *s, const struct ca_view *v,
+    const struct ca_issuer *is, struct buf *der, struct buf *series,
+    struct err *e)
+{
+	const struct issuer_plan p = plan_of(s, v);
+	size_t active = 0;
+	enum code rc = issuer_cert_again(der, &p, is->cert, e);
+
+	if (rc == E_OK && (p.flags & PKI_OWN_CRL) != 0)
+		rc = crl_series_make(series, &p, buf_span(der), e);
+	for (size_t i = 0; i < v->issuers_n; i++)
+		active += ca_is_shared(&v->issuers[i]) &&
+			  v->issuers[i].state == CA_ISSUER_ACTIVE &&
+			  v->issuers[i].not_after_s >= p.from_s;
+	if (rc != E_OK || active * series->len <= ALL_SERIES_MAX)
+		return rc;
+	return err_set(e, E_CONFLICT,
+	    "%zu shared issuers are active, and this root's CRLs for only %zu "
+	    "fit a log entry: run quorate issuer retire KEY-ID for the oldest, "
+	    "then this command again",
+	    active, ALL_SERIES_MAX / series->len);
+}

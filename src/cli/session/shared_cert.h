@@ -1,0 +1,29 @@
+/* shared_cert.h -- The certificate of a shared issuer: its limits, the option
+ * --permit, and the CRLs that come with it (ADR 92). */
+#ifndef QUORATE_CLI_SHARED_CERT_H
+#define QUORATE_CLI_SHARED_CERT_H
+
+#include "cli/session/session.h"
+
+/* Signs one with s->root_key.  Without --permit, it is restricted as the last
+ * one was.  series stays empty below level 8, and without a URL. */
+enum code shared_cert_make(struct session *s, const struct ca_view *v,
+    struct span spki, struct buf *der, struct buf *series,
+    struct err *e) MUST_CHECK;
+/* The same for an issuer of the previous root. */
+enum code shared_cert_again(struct session *s, const struct ca_view *v,
+    const struct ca_issuer *is, struct buf *der, struct buf *series,
+    struct err *e) MUST_CHECK;
+
+/* Checks --permit, and clears *same if the active issuer differs from it. */
+enum code shared_cert_compare(
+    struct session *s, bool *same, struct err *e) MUST_CHECK;
+/* Can the issuer with that certificate sign for a long-lived profile?  Warns if
+ * it can only in part.  Errors: E_DENIED. */
+enum code shared_cert_fits(FILE *f, const struct ca_view *v, struct span cert,
+    const struct ca_profile *p, struct err *e) MUST_CHECK;
+/* Prints shared_warnings. */
+void shared_cert_warn(
+    FILE *f, const struct ca_view *v, const struct ca_node *only);
+
+#endif

@@ -1,0 +1,26 @@
+/* shared_limits.h -- The name constraints of a shared issuer, which limit what
+ * a leaked key can vouch for (ADR 92).  Any thread.
+ *
+ * A "restriction" is the operators' part of them: permitted GeneralSubtrees in
+ * DER, one behind the other.  An empty one restricts nothing. */
+#ifndef QUORATE_PKI_SHARED_LIMITS_H
+#define QUORATE_PKI_SHARED_LIMITS_H
+
+#include "ca/ca.h"
+
+/* Appends the restriction to these domains and networks.  Errors: E_INVAL. */
+enum code shared_restriction_make(struct buf *out, const struct ca_view *v,
+    const struct span *names, size_t n, struct err *e) MUST_CHECK;
+/* That of an issuer's certificate, from which it borrows. */
+struct span shared_restriction_of(struct span cert);
+
+/* Appends the whole extension for a new issuer; check the buffer. */
+void shared_constraints_put(
+    struct buf *out, const struct ca_view *v, struct span restriction);
+
+/* Appends a line for each limit that a shared issuer in force lacks.  only: a
+ * node whose next addresses alone are looked at, or NULL. */
+void shared_warnings(struct buf *out, const struct ca_view *v,
+    const struct ca_node *only, uint64_t now_s);
+
+#endif
