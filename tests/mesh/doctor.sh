@@ -144,8 +144,8 @@ namespaces() {
 must "500 namespaces" namespaces
 check "have no findings" wait_for 90 is_clean
 check "JSON lists them all" file_holds "$T/report" '(.components | length) == 503'
-q doctor --kube-context east >"$T/table"
-check "the table has a few short lines" awk 'length > 80 { bad = 1 } END { exit bad || NR > 12 }' "$T/table"
+q doctor --kube-context east | sed '/^$/,$d' >"$T/table" # without the advice on deny rules
+check "the table has a few short lines" awk 'length > 80 { bad = 1 } END { exit bad || NR < 2 || NR > 10 }' "$T/table"
 
 # ---- Without the CA ----
 
