@@ -3,10 +3,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "ca/query/chains.h"
 #include "pki/chain.h"
 #include "pki/foreign/upstream.h"
 #include "pki/foreign/upstream_crl.h"
+#include "pki/foreign/verifiers.h"
+#include "pki/mesh_crls.h"
 
 #define WAY_CRL                                                                \
 	"give that CA's current CRL with --crl, or to quorate crl upload"
@@ -18,7 +19,7 @@
 	"change"
 #define WAY_OWN "use --anchor own for as long as both keys are in use"
 #define WAY_SUBJECT "give each CA a subject of its own"
-#define WAY_CHAIN "ask for a chain that permits it, or use --anchor own"
+#define WAY_CHAIN "ask the corporate CA to correct that, or use --anchor own"
 
 struct check {
 	const struct ca_view *v;
@@ -42,7 +43,7 @@ static const char *way_out_of(
     const struct ca_view *v, const struct path_verdict *got)
 {
 	switch (got->fault) {
-	case PATH_WRONG_CRL: return got->above ? WAY_OWN : WAY_SUBJECT;
+	case PATH_ZTUNNEL: return got->above ? WAY_OWN : WAY_SUBJECT;
 	case PATH_NO_CRL: return v->level < CA_LEVEL_1_2 ? WAY_LEVEL : WAY_CRL;
 	case PATH_ENDED: return WAY_CRL;
 	case PATH_NO_ANCHOR: return WAY_WAIT;
@@ -78,6 +79,32 @@ static bool try_path(struct check *c, const struct path *p, const char *what,
 
 /* ---- Roots ---- */
 
+/* Where the verifiers differ from OpenSSL. */
+static bool try_verifiers(struct check *c, const struct ca_upstream *u)
+{
+	struct trust_finding f = {.way_out = WAY_CHAIN};
+	struct span crls[CA_UPSTREAM_MAX] = {0};
+	struct verifiers_verdict said;
+	size_t who = 0;
+
+	for (size_t i = 0; i + 1 < u->certs_n; i++)
+		crls[i] = ca_view_upstream_crl(c->v, u, i);
+	verifiers_judge(&(struct verifiers_chain){u->certs, u->certs_n, crls,
+			    true, c->v->trust_domain},
+	    &said);
+	while (who < VERIFIERS && said.rejects[who].code == E_OK)
+		who++;
+	if (who == VERIFIERS)
+		return true;
+	sha256_of(f.ca, u->certs[0]);
+	f.fault = who == VERIFIER_ZTUNNEL ? PATH_ZTUNNEL : PATH_INVALID;
+	snprintf(f.text, sizeof(f.text), "%.199s", said.rejects[who].text);
+	f.text[strcspn(f.text, ";")] = '\0'; /* its own remedy follows */
+	if (c->out->n < TRUST_FINDINGS_MAX)
+		c->out->list[c->out->n++] = f;
+	return who == VERIFIER_ZTUNNEL;
+}
+
 /* Under the root's present anchor, and under a corporate anchor that it has
  * just left: proxies take new roots only when they renew. */
 static bool try_chain(
@@ -90,7 +117,7 @@ static bool try_chain(
 	if (present == NULL || u->not_after_s < c->now_s)
 		return false;
 	if (ca_upstream_anchors(present))
-		return try_path(c, &p, what, NULL);
+		return try_path(c, &p, what, NULL) && try_verifiers(c, u);
 	for (size_t i = 0; i < c->v->superseded_n; i++) {
 		const struct ca_superseded *s = &c->v->superseded[i];
 
@@ -171,7 +198,7 @@ static struct path_store *store_of(const struct ca_view *v, uint64_t now_s)
 
 	for (size_t i = 0; b != NULL && i < b->crls_n; i++)
 		crls[n++] = b->crls[i];
-	n += ca_corporate_crls(v, now_s, CA_FOR_MESH, crls + n);
+	n += pki_corporate_crls(v, now_s, CA_FOR_MESH, crls + n);
 	return path_store_new(crls, n, now_s);
 }
 
@@ -211,7 +238,7 @@ static bool failed_before(
 	const struct trust_finding *old = finding_for(had, f->ca);
 
 	return old != NULL &&
-	       (old->fault != PATH_WRONG_CRL || f->fault == PATH_WRONG_CRL);
+	       (old->fault != PATH_ZTUNNEL || f->fault == PATH_ZTUNNEL);
 }
 
 enum code trust_check_change(const struct ca_view *before,

@@ -113,11 +113,13 @@ KNOWN = [
         lambda w, c: runs_past_release(w) and c.long_lived and not c.chain[1].crl_urls,
     ),
     Failure(
-        "renewal-information-late",
-        "ACME clients are not told to renew when the corporate CA has revoked their chain",
+        "old-renewal-information-late",
+        "ACME clients of 1.1.0, or after a renewal at level 7, are not told of a revoked chain",
         r"L2: .* its holder is told to renew in",
         lambda w, leaf: any(
-            c.leaf == leaf and c.subordinate in w.model.corporate_revoked
+            c.leaf == leaf
+            and c.subordinate in w.model.corporate_revoked
+            and (runs_past_release(w) or c.subordinate.forgotten)
             for c in w.model.certificates
         ),
     ),

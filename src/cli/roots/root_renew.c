@@ -171,6 +171,10 @@ static enum code renew(struct cli_args *a, struct session *s,
 		    &key, e);
 	if (rc == E_OK && !corporate_same(&c.upstream, &v->upstream))
 		rc = submit(a, s, v, &c.upstream, &index, e);
+	else if (rc == E_OK && given(a, "--crl"))
+		fputs("Warning: the chain is unchanged, so --crl has no "
+		      "effect; a newer CRL goes to quorate crl upload.\n",
+		    a->err);
 	EVP_PKEY_free(key);
 	corporate_free(&c);
 	return rc == E_OK ? print_renewed(a, s, index, e) : rc;

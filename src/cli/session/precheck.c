@@ -2,9 +2,9 @@
 
 #include "base/clock.h"
 #include "ca/apply/rebase.h"
-#include "ca/query/chains.h"
 #include "pki/crl_overlay.h"
 #include "pki/trust_check.h"
+#include "pki/mesh_crls.h"
 
 #define GUIDE "docs/how-to/corporate-root.md"
 /* What Istio's ConfigMap has room for, beside our own CRLs. */
@@ -68,7 +68,7 @@ static enum code check_chains(const struct trial *t, struct err *e)
 		const struct trust_finding *f = &found.list[i];
 		bool matters = true;
 
-		if (f->fault == PATH_WRONG_CRL && !t->forced)
+		if (f->fault == PATH_ZTUNNEL && !t->forced)
 			rc = has_ztunnels(t->s, &matters, e);
 		if (rc == E_OK && matters)
 			rc = object(t, f->text, f->way_out, e);
@@ -86,7 +86,7 @@ static size_t corporate_bytes(const struct ca_view *v, uint64_t now_s)
 	struct span crls[CA_CRL_LINKS_MAX];
 	size_t bytes = 0;
 
-	for (size_t n = ca_corporate_crls(v, now_s, CA_FOR_MESH, crls);
+	for (size_t n = pki_corporate_crls(v, now_s, CA_FOR_MESH, crls);
 	     n-- > 0;)
 		bytes += crls[n].len;
 	return bytes;

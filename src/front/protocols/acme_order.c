@@ -11,6 +11,8 @@
 #include "base/text.h"
 #include "base/thread.h"
 #include "ca/apply/shared.h"
+#include "ca/query/chains.h"
+#include "pki/crl_overlay.h"
 #include "ca/model/names.h"
 #include "front/protocols/acme.h"
 
@@ -631,6 +633,23 @@ static bool is_outdated(
 	return !ca_issuer_signs(v, own, now_ms / 1000);
 }
 
+/* Also by a CRL that the log does not have. */
+static bool has_revoked_chain(
+    const struct exchange *x, const struct ca_issue *i)
+{
+	const struct front_ops *ops = &x->front->ops;
+	struct crl_overlay newest;
+	struct buf held = {0};
+	bool revoked;
+
+	if (x->view->links_n > 0 && ops->held_crls != NULL)
+		ops->held_crls(ops->ctx, &held);
+	crl_overlay_make(&newest, x->view, buf_span(&held));
+	revoked = ca_chain_is_revoked(&newest.view, i);
+	buf_free(&held);
+	return revoked;
+}
+
 /* §4.2: a window that has passed says "now". */
 static enum code write_window(struct exchange *x, struct err *e)
 {
@@ -643,7 +662,8 @@ static enum code write_window(struct exchange *x, struct err *e)
 	life_s = i->not_after_s - i->not_before_s;
 	start_s = i->not_before_s + life_s / 2;
 	end_s = i->not_after_s - life_s / 3;
-	if (x->knock->is_revoked || is_outdated(x->view, i, clock_unix_ms())) {
+	if (x->knock->is_revoked || has_revoked_chain(x, i) ||
+	    is_outdated(x->view, i, clock_unix_ms())) {
 		end_s = i->not_before_s;
 		start_s = end_s - 3600; /* Caddy takes none of a second */
 	}

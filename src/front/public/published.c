@@ -9,12 +9,12 @@
 #include <openssl/x509.h>
 
 #include "base/text.h"
-#include "ca/query/chains.h"
 #include "json/json.h"
 #include "pki/chain.h"
 #include "pki/crl_overlay.h"
 #include "pki/pki.h"
 #include "pki/x509/decode.h"
+#include "pki/mesh_crls.h"
 
 #define REFRESH_HINT_S 300
 
@@ -254,7 +254,7 @@ static enum code add_crls(const struct ca *ca, const struct ca_view *v,
     struct err *e)
 {
 	struct span corporate[CA_CRL_LINKS_MAX];
-	size_t n = ca_corporate_crls(v, ca_time_ms(ca) / 1000, who, corporate);
+	size_t n = pki_corporate_crls(v, ca_time_ms(ca) / 1000, who, corporate);
 	const struct ca_bundle *more = ca_view_bundle(v, v->trust_domain);
 	enum code rc = pki_pem_add(out, "X509 CRL", v->root_crl, e);
 

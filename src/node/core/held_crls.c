@@ -228,7 +228,7 @@ static enum code check_effect(const struct node *n,
 	rc = trust_check_change(
 	    before, &after.view, clock_unix_ms() / 1000, &found, e);
 	for (size_t i = 0; rc == E_OK && i < found.n; i++)
-		if (found.list[i].fault != PATH_WRONG_CRL ||
+		if (found.list[i].fault != PATH_ZTUNNEL ||
 		    node_serves_ztunnels(n))
 			rc = err_set(e, E_UNSUPPORTED,
 			    "with this CRL, %s; ask for a CRL with the "

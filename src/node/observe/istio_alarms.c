@@ -7,9 +7,9 @@
 
 #include "base/clock.h"
 #include "ca/model/istiod_names.h"
-#include "ca/query/chains.h"
 #include "json/json.h"
 #include "pki/foreign/ztunnel.h"
+#include "pki/mesh_crls.h"
 
 /* Each cluster adds one an hour, and the node loop waits for the search. */
 #define RECORDS_MAX 2000
@@ -114,7 +114,7 @@ static bool corporate_crl_alarm(const struct ca_view *v, char *out, size_t size)
 {
 	struct span crls[CA_CRL_LINKS_MAX];
 	size_t n =
-	    ca_corporate_crls(v, clock_unix_ms() / 1000, CA_FOR_MESH, crls);
+	    pki_corporate_crls(v, clock_unix_ms() / 1000, CA_FOR_MESH, crls);
 	struct err why = {0};
 
 	for (size_t i = 0; i < n; i++) {

@@ -11,7 +11,7 @@
 static bool is_alarm(const struct node *n, const struct trust_finding *f)
 {
 	return f->fault != PATH_ENDED &&
-	       (f->fault != PATH_WRONG_CRL || node_serves_ztunnels(n));
+	       (f->fault != PATH_ZTUNNEL || node_serves_ztunnels(n));
 }
 
 static enum code check(struct node *n, const struct ca_view *v, struct err *e)

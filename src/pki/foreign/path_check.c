@@ -68,7 +68,7 @@ static void check_first_crl(const struct path_store *s, struct span ca,
 		if (ztunnel_crl_check(s->ders[i], NULL) != E_OK)
 			return;
 	pki_cert_summary(ca, &name);
-	*out = (struct path_verdict){.fault = PATH_WRONG_CRL,
+	*out = (struct path_verdict){.fault = PATH_ZTUNNEL,
 	    .above = below.len > 0,
 	    .who = "ztunnel rejects"};
 	snprintf(out->why, sizeof(out->why),

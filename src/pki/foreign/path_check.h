@@ -20,8 +20,8 @@ enum path_fault {
 	PATH_OK,
 	PATH_ENDED, /* something in it is revoked or has expired */
 	PATH_NO_ANCHOR,
-	PATH_NO_CRL,    /* for Envoy */
-	PATH_WRONG_CRL, /* only for ztunnel: it takes another key's CRL */
+	PATH_NO_CRL,  /* for Envoy */
+	PATH_ZTUNNEL, /* only it rejects, as with another key's CRL */
 	PATH_INVALID,
 };
 

@@ -22,7 +22,7 @@ struct verifiers_chain {
 	size_t n;                 /* at most CA_UPSTREAM_MAX */
 	/* NULL, or n - 1 of them: crls[i] covers certs[i], and may be empty. */
 	const struct span *crls;
-	/* If not, proxies get neither the root nor the CRLs, and only parse the
+	/* If not, proxies use neither the root nor the CRLs, and only parse the
 	 * other certificates. */
 	bool anchored;
 	struct span trust_domain; /* may be empty */

@@ -62,6 +62,11 @@ check "west hears of that" wait_for 30 alarms west 'revoked "Mesh CA".*issuance 
 expect 0 "an upload says so too" 'It revokes this trust domain' q crl upload corp/issuing/crl.der
 must "the CA takes it back, in a small CRL" shrink
 check "the alarm ends" wait_for 30 alarm_over west revoked
+corp_crl_extensions root 'issuingDistributionPoint = critical,onlyCA:TRUE' && corp_crl root
+must "the root signs a CRL that ztunnel cannot parse" q crl upload corp/root/crl.der
+check "proxies get the issuing CA's" publishes east issuing
+check "but not that one" exits 1 has_crl east.crls root
+corp_crl_extensions root && corp_crl root
 expect 1 "the corporate anchor needs the root's CRL" 'root CA.* is missing' q root renew --anchor corporate "${phrase[@]}"
 must "and is taken with it" q_all root renew --anchor corporate --crl corp/root/crl.der "${phrase[@]}"
 
