@@ -329,7 +329,8 @@ enum code root_crl_next(const struct cli_args *a, struct session *s,
 	return rc == E_OK ? E_OK : err_wrap(e, rc, "signing a new root CRL");
 }
 
-#define AHEAD 1000 /* nobody signs so many between two snapshots */
+/* Nobody signs a thousand between two snapshots. */
+#define AHEAD (1000 * CRL_SERIES_NUMBER_MAX)
 
 enum code root_crl_after_loss(EVP_PKEY *key, const struct ca_view *v,
     const struct span *certs, size_t n, struct buf *der, struct err *e)

@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "ca/apply/shared.h"
+#include "cli/term/output.h"
 #include "pki/crl_series.h"
 #include "pki/fit.h"
 #include "pki/shared_limits.h"
@@ -128,6 +129,26 @@ static struct issuer_plan plan_of(struct session *s, const struct ca_view *v)
 	return p;
 }
 
+/* A profile from before the limits must not keep a leaked key in use. */
+static enum code check_profiles(const struct session *s,
+    const struct ca_view *v, struct span cert, struct err *e)
+{
+	bool urgent =
+	    cli_flag(s->args, "--rotate") && !cli_flag(s->args, "--permit");
+
+	for (size_t i = 0; i < v->profiles_n; i++) {
+		if (!ca_profile_is_long(&v->profiles[i]) ||
+		    shared_cert_fits(s->err, v, cert, &v->profiles[i], e) ==
+			E_OK)
+			continue;
+		if (!urgent)
+			return e->code;
+		(void)err_wrap(e, e->code, "warning");
+		output_error(s->err, e->text);
+	}
+	return E_OK;
+}
+
 enum code shared_cert_make(struct session *s, const struct ca_view *v,
     struct span spki, struct buf *der, struct buf *series, struct err *e)
 {
@@ -141,10 +162,8 @@ enum code shared_cert_make(struct session *s, const struct ca_view *v,
 	    (rc = issuer_plan_check(&p, e)) == E_OK)
 		rc = issuer_cert_make(der, &p, spki, p.from_s,
 		    issuer_plan_life_s(&p, p.from_s, CA_SHARED_LIFE_S), e);
-	for (size_t i = 0; rc == E_OK && i < v->profiles_n; i++)
-		if (ca_profile_is_long(&v->profiles[i]))
-			rc = shared_cert_fits(
-			    s->err, v, buf_span(der), &v->profiles[i], e);
+	if (rc == E_OK)
+		rc = check_profiles(s, v, buf_span(der), e);
 	if (rc == E_OK && (p.flags & PKI_OWN_CRL) != 0)
 		rc = crl_series_make(series, &p, buf_span(der), e);
 	buf_free(&restriction);

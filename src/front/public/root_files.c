@@ -52,7 +52,7 @@ static bool read_id(uint8_t id[CA_KEY_ID_LEN], struct span text)
 static bool all_crls_expired(const struct ca_view *v, uint64_t now_s)
 {
 	for (size_t i = 0; i < v->crls_n; i++)
-		if (v->crls[i].next_s >= now_s)
+		if (v->crls[i].this_s + (uint64_t)CA_CRL_LIFE_S >= now_s)
 			return false;
 	return true;
 }
