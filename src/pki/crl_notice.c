@@ -46,8 +46,8 @@ static bool read_notice(struct span bytes, struct crl_notice *out)
 	f->size = read_u32be(&r);
 	f->reason = read_u8(&r);
 	flags = read_u8(&r);
-	if (r.bad || r.left > NUMBER_MAX || flags > ALL_FLAGS ||
-	    f->next_s <= f->this_s)
+	if (r.bad || cert.p == NULL || r.left > NUMBER_MAX ||
+	    flags > ALL_FLAGS || f->next_s <= f->this_s)
 		return false;
 	f->number = read_span(&r, r.left);
 	f->delta = (flags & IS_DELTA) != 0;

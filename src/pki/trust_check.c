@@ -28,6 +28,7 @@ struct check {
 	struct trust_findings *out;
 	struct span anchors[PKI_ANCHORS_MAX];
 	size_t anchors_n;
+	bool is_change;
 };
 
 static const struct trust_finding *finding_for(
@@ -127,7 +128,8 @@ static bool try_chain(
 			continue;
 		p.anchors = &s->chain.certs[s->chain.certs_n - 1];
 		p.anchors_n = 1;
-		ok = try_path(c, &p, what, WAY_WAIT) && ok;
+		ok = try_path(c, &p, what, WAY_WAIT) && try_verifiers(c, u) &&
+		     ok;
 	}
 	return ok;
 }
@@ -136,7 +138,7 @@ static bool try_chain(
 static void try_superseded(struct check *c, const struct ca_view *had)
 {
 	for (size_t i = 0; i < had->superseded_n; i++)
-		if (c->now_s < ca_superseded_until_s(had, &had->superseded[i]))
+		if (c->now_s < ca_superseded_until_s(c->v, &had->superseded[i]))
 			(void)try_chain(c, &had->superseded[i].chain,
 			    "the earlier chain of");
 }
@@ -161,7 +163,7 @@ static void try_issuers(struct check *c, struct span root)
 	}
 }
 
-/* What fails for the root is not said again for each of its issuers. */
+/* A change does not say again for each issuer what fails for the root. */
 static void try_root(struct check *c, struct span root,
     const struct ca_upstream *u, const char *what)
 {
@@ -169,7 +171,7 @@ static void try_root(struct check *c, struct span root,
 
 	if (!ca_upstream_anchors(u))
 		ok = try_path(c, &(struct path){&root, 1, NULL, 0}, what, NULL);
-	if (ok)
+	if (ok || !c->is_change)
 		try_issuers(c, root);
 }
 
@@ -214,6 +216,7 @@ static enum code check_view(const struct ca_view *v,
 	out->n = 0;
 	if (c.store == NULL)
 		return err_nomem(e);
+	c.is_change = before != NULL;
 	c.anchors_n = pki_anchors(v, c.anchors);
 	try_root(&c, v->root_cert, &v->upstream, "the root");
 	try_bundle(&c, ca_view_bundle(v, v->trust_domain));

@@ -53,10 +53,15 @@ static enum code take_crl(
 	struct span by = u->certs[i + 1], cert = u->certs[i];
 	struct ca_upstream_crl old = {0}, row = {.der = u->crls[i]};
 	struct ca_crl_facts had, next;
+	const struct ca_view *v;
 	enum code rc;
 
 	if (!c->upstream_crl_facts(row.der, by, cert, &next))
 		return err_set(e, E_INTERNAL, "a checked CRL cannot be read");
+	if (ca->meta.level >= CA_LEVEL_1_2 &&
+	    ((rc = view_current(ca, &v, e)) != E_OK ||
+		ca_crl_lifts_none(v, c, row.der, u->ids[i + 1], NULL) != E_OK))
+		return rc;
 	ca_crl_id(row.id, u->ids[i + 1], &next, ca->meta.level);
 	rc = state_get_row(ca, CA_T_UPSTREAM_CRL, span_of(row.id, SHA256_LEN),
 	    row_upstream_crl, &old, e);

@@ -15,7 +15,7 @@
 #define CA_KEY_SHARED (1U << 31)
 #define CA_KEY_IN_HSM (1U << 30) /* with CA_KEY_SHARED, from level 8 on */
 #define CA_CRL_SERIES_MAX ((size_t)192 * 1024) /* bytes, with RSA-4096 */
-#define CA_SEALED_LEN 80 /* a sealed box around 32 bytes */
+#define CA_SEALED_LEN 80                 /* a sealed box around 32 bytes */
 #define CA_BOX_KEY_LEN 32                /* X25519 */
 #define CA_WRAP_LEN (8 + CA_BOX_KEY_LEN) /* a node's id and wrapping key */
 

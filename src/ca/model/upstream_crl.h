@@ -11,14 +11,14 @@
 /* A file with CRLs that are only read, and not logged or published. */
 #define CA_UPSTREAM_CRL_FILE_MAX ((size_t)64 << 20)
 #define CA_CRL_REASON_REMOVE 8 /* in a delta CRL: the hold is lifted */
-#define CA_CRL_REASON_HOLD 6 /* RFC 5280 §5.3.1: it may be lifted */
+#define CA_CRL_REASON_HOLD 6   /* RFC 5280 §5.3.1: it may be lifted */
 
 /* What a CRL says of one certificate.  Spans borrow from the CRL. */
 struct ca_crl_facts {
 	uint64_t this_s, next_s;
 	/* When AD CS means to publish the next one; 0: the CRL does not say. */
 	uint64_t publish_s;
-	struct span number; /* content of the INTEGER; empty: it has none */
+	struct span number;   /* content of the INTEGER; empty: it has none */
 	size_t entries, size; /* size: bytes of DER */
 	struct span
 	    partition; /* the name of its distribution point, or empty */

@@ -150,7 +150,8 @@ static bool bridges(
 		const struct ca_crl_link *l = &v->links[i];
 
 		if (l->superseded == s &&
-		    (l->facts.revoked || l->facts.next_s <= now_s))
+		    (l->facts.revoked || l->large.size > 0 ||
+			l->facts.next_s <= now_s))
 			return false;
 		other_crl |= l->current && !had_crl(v, s, l->row);
 	}

@@ -96,21 +96,41 @@ static enum code judge_against(const struct ca_view *v, struct span der,
 		   : rc;
 }
 
-/* Level 8.  It may cover later certificates of the same CA too, and must not
- * lift the revocation of one by a lower number. */
-static enum code judge_later(const struct ca_view *v, const struct ca_crypto *c,
-    struct span der, const struct ca_crl_link *first, struct err *e)
+enum code ca_crl_lifts_none(const struct ca_view *v, const struct ca_crypto *c,
+    struct span der, const uint8_t ca[SHA256_LEN], struct err *e)
 {
 	struct ca_crl_facts f;
 	enum code rc = E_OK;
 
-	for (const struct ca_crl_link *l = first + 1;
+	for (const struct ca_crl_link *l = v->links;
 	     rc == E_OK && l < v->links + v->links_n; l++)
-		if (same_id(l->id, first->id) && l->facts.revoked &&
+		if (same_id(l->id, ca) && l->facts.revoked &&
 		    c->upstream_crl_facts(der, l->ca_cert, l->cert, &f) &&
-		    !f.revoked)
+		    !f.revoked && f.this_s > l->facts.this_s)
 			rc = ca_crl_replaces(&f, &l->facts, e);
 	return rc;
+}
+
+/* Level 8.  A complete CRL may be older than the first certificate's partition,
+ * and still be the newest for another certificate. */
+static enum code judge_for_any(const struct ca_view *v,
+    const struct ca_crypto *c, struct span der, struct ca_crl_verdict *got,
+    struct err *e)
+{
+	struct ca_crl_verdict next = *got;
+	enum code rc = judge_against(v, der, got, e);
+
+	while (rc == E_CONFLICT && ++next.link < v->links + v->links_n) {
+		const struct ca_crl_link *l = next.link;
+
+		if (l->repeats || !same_id(l->id, got->link->id) ||
+		    !c->upstream_crl_facts(
+			der, l->ca_cert, l->cert, &next.facts))
+			continue;
+		*got = next;
+		rc = judge_against(v, der, got, e);
+	}
+	return rc == E_OK ? ca_crl_lifts_none(v, c, der, got->link->id, e) : rc;
 }
 
 enum code ca_crl_judge(const struct ca_view *v, const struct ca_crypto *c,
@@ -129,12 +149,9 @@ enum code ca_crl_judge(const struct ca_view *v, const struct ca_crypto *c,
 		if (!partitions && (l->repeats || rc != E_NOTFOUND))
 			continue;
 		if (c->upstream_crl(
-			der, l->ca_cert, l->cert, &out->facts, &why)) {
-			rc = judge_against(v, der, out, e);
-			return rc == E_OK && partitions
-				   ? judge_later(v, c, der, l, e)
-				   : rc;
-		}
+			der, l->ca_cert, l->cert, &out->facts, &why))
+			return partitions ? judge_for_any(v, c, der, out, e)
+					  : judge_against(v, der, out, e);
 		if (rc == E_NOTFOUND &&
 		    (why.code != E_NOTFOUND || out->facts.same_name))
 			rc = err_set(e, why.code, "%s", why.text);

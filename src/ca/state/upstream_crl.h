@@ -9,7 +9,7 @@
 void ca_view_link_crls(struct ca_view *v, const struct ca_crypto *c);
 
 struct ca_crl_verdict {
-	const struct ca_crl_link *link; /* the first that the CRL covers */
+	const struct ca_crl_link *link; /* one that the CRL covers */
 	struct ca_crl_facts facts;
 };
 /* May der replace a CRL of the view?  No time is checked: see ca_crl_in_force.
@@ -17,6 +17,10 @@ struct ca_crl_verdict {
  * *out is filled.  Other errors: E_NOTFOUND, E_INVAL, E_UNSUPPORTED. */
 enum code ca_crl_judge(const struct ca_view *v, const struct ca_crypto *c,
     struct span der, struct ca_crl_verdict *out, struct err *e) MUST_CHECK;
+/* E_CONFLICT if this verified CRL of that CA would lift the revocation of any
+ * certificate of the view, although its number is lower. */
+enum code ca_crl_lifts_none(const struct ca_view *v, const struct ca_crypto *c,
+    struct span der, const uint8_t ca[SHA256_LEN], struct err *e) MUST_CHECK;
 /* The row for a CRL that was accepted, with the ages of the one before. */
 struct ca_upstream_crl ca_crl_row(
     const struct ca_view *v, const struct ca_crl_verdict *got, struct span der);

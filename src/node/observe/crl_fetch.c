@@ -17,8 +17,8 @@
 #define LOOK_MS 250
 #define ANSWER_MS 20000
 #define SLOW_ANSWER_MS 120000 /* for a CRL that is or may be large */
-#define RETRY_MS 5000 /* doubles up to the interval */
-#define PATIENCE 3    /* intervals of failures, before the alarm */
+#define RETRY_MS 5000         /* doubles up to the interval */
+#define PATIENCE 3            /* intervals of failures, before the alarm */
 #define URLS_MAX 8
 /* Envoy refuses a CRL that its own clock says is from the future. */
 #define RIPE_S 60
@@ -53,9 +53,9 @@ struct round {
 	struct buf delta_points; /* as the newest base CRL has them */
 	bool delta;              /* the base CRL is done */
 	bool tried;              /* an http URL has failed */
-	bool good;        /* some URL has a valid CRL */
-	bool fresh;       /* that is newer than the node's */
-	uint64_t ripe_ms; /* not 0: so long until that may be used */
+	bool good;               /* some URL has a valid CRL */
+	bool fresh;              /* that is newer than the node's */
+	uint64_t ripe_ms;        /* not 0: so long until that may be used */
 };
 
 static uint64_t least(uint64_t a, uint64_t b)
@@ -176,11 +176,11 @@ static bool try_delta(const struct round *base)
 	    .delta = true,
 	    .tried = !base->good};
 	struct span urls[URLS_MAX];
+	size_t n = pki_delta_crl_urls(
+	    r.link->cert, buf_span(&base->delta_points), urls, URLS_MAX);
 
-	try_urls(&r, urls,
-	    pki_delta_crl_urls(
-		r.link->cert, buf_span(&base->delta_points), urls, URLS_MAX));
-	r.source->secondhand |= r.tried && !r.good;
+	try_urls(&r, urls, n);
+	r.source->secondhand |= n > 0 && !r.good;
 	return r.good || !r.tried || r.link->url.len > 0;
 }
 

@@ -44,8 +44,8 @@ enum code deliver(
 		    .above = i->profile == CA_PROFILE_NODE
 				 ? pki_chain_above_node(n->view, is->cert)
 			     : i->uri.len > 0
-				 ? pki_chain_above_workload(
-				       n->view, is->cert, clock_unix_ms())
+				 ? pki_chain_above_workload(held_crls_newest(n),
+				       is->cert, clock_unix_ms())
 				 : pki_chain_above(n->view, is->cert),
 		    .root_bundle = buf_span(&n->root_bundle)};
 

@@ -17,7 +17,7 @@ struct chain_offer {
 	size_t known_n; /* the last certificates, which the user did not give */
 	struct span spki;         /* of our CA key */
 	struct span trust_domain; /* may be empty */
-	bool anchored; /* workloads will verify up to the corporate root */
+	bool anchored;      /* workloads will verify up to the corporate root */
 	bool crls_optional; /* if not anchored; level 8 */
 	uint64_t now_s;
 };

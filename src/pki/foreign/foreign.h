@@ -17,8 +17,8 @@ struct foreign_cert {
 	/* Each may be empty. */
 	struct span subject_key_id, authority_key_id;
 	struct span crl_points, delta_points; /* for foreign_point_take */
-	struct span version;    /* DER */
-	struct span extensions; /* for foreign_ext_take */
+	struct span version;                  /* DER */
+	struct span extensions;               /* for foreign_ext_take */
 };
 /* Any version, key and signature algorithm.  False: it is malformed. */
 bool foreign_cert_read(struct span der, struct foreign_cert *out);

@@ -68,6 +68,10 @@ check "all three verify" all_verify first early second
 must "the CA signs the old partition again" corp_partition issuing "$web/1.crl"
 check "nodes still fetch it" wait_for 20 publishes west issuing
 check "and it does not replace the new one" all_verify first second
+corp_crl_extensions issuing && corp_crl issuing && cp corp/issuing/crl.pem complete.pem
+must "the new partition is signed last" corp_partition issuing "$web/2.crl"
+must "and fetched" wait_for 20 publishes west issuing
+expect 0 "a complete CRL that is newer only for the old chain is taken" 'is in the log' q crl upload complete.pem
 
 must "two minutes pass" later 120
 corp_ca issuing -revoke mesh.pem -crl_reason superseded
