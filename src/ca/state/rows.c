@@ -315,17 +315,17 @@ void row_superseded(struct row *r, void *row)
 	u64(r, &s->renewed_ms);
 }
 
-/* The ages follow a zero byte, with which no CRL begins. */
+/* The ages follow the byte 0xff, with which no CRL begins. */
 void row_upstream_crl(struct row *r, void *row)
 {
 	struct ca_upstream_crl *c = row;
-	uint8_t zero = 0;
+	uint8_t mark = 0xff;
 
 	r->kind = "corporate CRL";
 	bytes(r, c->id, SHA256_LEN);
 	if (r->out != NULL ? c->ages_s[0] != 0
-			   : r->in.left > 0 && r->in.p[0] == 0) {
-		bytes(r, &zero, 1);
+			   : r->in.left > 0 && r->in.p[0] == mark) {
+		bytes(r, &mark, 1);
 		for (size_t i = 0; i < CA_CRL_AGES; i++)
 			u32(r, &c->ages_s[i]);
 	}

@@ -22,10 +22,10 @@ stops() { # node
 # The base CRL stays as it is.
 delta() { # [reason for our certificate]
 	local d=corp/issuing
-	printf '[delta]\n2.5.29.27 = critical,DER:02:01:01\n' >>$d/config && cp $d/index index &&
+	printf '[delta]\n2.5.29.27 = critical,DER:02:01:01\n' >>"$d/config" && cp "$d/index" index &&
 		{ [ $# -eq 0 ] || corp_ca issuing -revoke mesh.pem -crl_reason "$1"; } &&
 		corp_ca issuing -gencrl -crlexts delta -crl_lastupdate "$(corp_date 0)" -crldays 1 -out delta.pem &&
-		cp delta.pem new && mv new "$d/crl+.pem" && mv index $d/index
+		cp delta.pem new && mv new "$d/crl+.pem" && mv index "$d/index"
 }
 start() { # option...
 	domain_init east --chain mesh-chain.pem --set outside.crl_interval_s=1 "$@"

@@ -341,3 +341,13 @@ struct ca_envelope *desk_posted(void)
 	assert_true(env->expires_ms > clock_unix_ms());
 	return env;
 }
+
+/* A made-up view has no log on which commands could be tried. */
+enum code __wrap_precheck(struct session *s, const struct ca_admin *commands,
+    size_t n, struct span decided_on, struct err *e);
+enum code __wrap_precheck(struct session *s, const struct ca_admin *commands,
+    size_t n, struct span decided_on, struct err *e)
+{
+	(void)s, (void)commands, (void)n, (void)decided_on, (void)e;
+	return E_OK;
+}

@@ -82,6 +82,9 @@ TEST(an_expired_corporate_crl_counts_only_under_the_corporate_anchor)
 	    &sub, foreign.key, buf_span(&foreign.der), v.root_cert, &err));
 	v.upstream = (struct ca_upstream){
 	    .certs = {buf_span(&sub), buf_span(&foreign.der)}, .certs_n = 2};
+	v.links[v.links_n++] = (struct ca_crl_link){.chain = &v.upstream,
+	    .cert = v.upstream.certs[0],
+	    .ca_cert = v.upstream.certs[1]};
 	doctor_ca_crl(&have, &ours, HOUR_S, 0);
 	doctor_ca_crl(&have, &foreign, DOCTOR_DAY_S + 1, 0);
 	buf_add_span(&want, buf_span(&have));
