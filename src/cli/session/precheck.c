@@ -53,8 +53,10 @@ static enum code has_ztunnels(struct session *s, bool *has, struct err *e)
 	enum code rc = session_get(s, "/v1/status", &status, e);
 
 	*has = false;
-	json_array_foreach(json_object_get(status, "members"), i,
-	    member) *has |= json_is_true(json_object_get(member, "ambient"));
+	json_array_foreach(json_object_get(status, "members"), i, member)
+	{
+		*has |= json_is_true(json_object_get(member, "ambient"));
+	}
 	return rc;
 }
 

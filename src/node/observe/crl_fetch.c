@@ -30,8 +30,7 @@ struct source {
 	uint64_t failing_ms;       /* since when; 0: the last round worked */
 	uint64_t backoff_ms;
 	bool skip_logged;
-	bool
-	    secondhand; /* the last round did not get every CRL that there is */
+	bool secondhand; /* the last round missed the base or delta CRL */
 	struct err why;
 };
 
