@@ -40,6 +40,7 @@ class Signed:
     partition: int
     template: str
     forgotten: bool = False  # it was renewed below level 8
+    listed: bool = False  # as revoked, on a CRL that proxies can get
 
 
 class Corporation:
@@ -108,21 +109,26 @@ class Corporation:
             ca.partitions[partition] = []
             self.publish(ca, partition)
 
-    def publish(self, ca, partition):
+    def sign_crl(self, ca, partition, out, more=(), delta=False):
         self.crls_signed += 1
         index = "".join(
             f"R\t491231000000Z\t250101000000Z,superseded\t{serial}\tunknown\t/CN=revoked\n"
-            for serial in ca.partitions[partition]
+            for serial in [*ca.partitions[partition], *more]
         )
         extensions = "authorityKeyIdentifier = keyid"
+        if delta:
+            extensions += "\n2.5.29.27 = critical,DER:02:01:01"
         if partition:
             extensions += "\nissuingDistributionPoint = critical,@point\n[point]\n"
             extensions += f"fullname = URI:{self.url(ca, partition)}"
-        out = self.file(ca, f"-{partition}.crl")
         self.as_ca(
             ca, index, extensions, "-gencrl", "-crlexts", "extensions", "-out", out,
             "-crl_lastupdate", self.date(0), "-crl_nextupdate", self.date(CRL_DAYS),
         )  # fmt: skip
+
+    def publish(self, ca, partition):
+        out = self.file(ca, f"-{partition}.crl")
+        self.sign_crl(ca, partition, out)
         pem = out.read_text().replace("X509 CRL", "CERTIFICATE")
         self.w.web.files["/" + out.name] = ssl.PEM_cert_to_DER_cert(pem)
 
@@ -151,8 +157,12 @@ class Corporation:
         crls = [word for file in self.crl_files(signed) for word in ("--crl", file)]
         return ["--chain", f"{signed.name}-chain.pem", *crls]
 
-    def revoke(self, signed):
+    def revoke(self, signed, form):
+        """Returns the file of a CRL that says so, which is not yet on the web server."""
         self.w.note(f"{signed.ca.name} revokes {signed.name}")
         (cert,) = self.w.verifiers.parse((self.w.folder / f"{signed.name}.pem").read_text())
         signed.ca.partitions[signed.partition].append(cert.serial.upper())
-        self.publish(signed.ca, signed.partition)
+        out = self.file(signed.ca, f"-{form}.crl")
+        others = [f"{n + 2**120:032X}" for n in range(6000)] if form == "large" else []
+        self.sign_crl(signed.ca, signed.partition, out, others, delta=form == "delta")
+        return out

@@ -269,7 +269,7 @@ class Model:
         if c.cut_off:
             return None
         if c.subordinate in self.corporate_revoked:
-            return True if c.root.anchor == "corporate" else None
+            return True if c.root.anchor == "corporate" and c.subordinate.listed else None
         if node in c.refused_by or self.listed_offline(c, node):
             return True
         for r in c.covered_by if node in self.quorum() else ():

@@ -43,6 +43,8 @@ must "so they are rebased" q submit long.pem
 must "the signature count is lowered" approved policy set --admin-signatures 1
 must "which carol acknowledges" q audit acknowledge "$(metric east unacknowledged_action_newest_index)" --identity carol
 
+must "issuers name a CRL" q policy set --issuer-crl-url http://192.0.2.1:8080
+must "a shared issuer with chosen holders" q issuer share --holders east,west --passphrase-file passphrase
 must "a cluster has keys" cluster_keys east
 must "the profile has a client" q_all profile admit web robot --new-secret web.secret
 csr "$T/door" /CN=a.shop.example DNS:a.shop.example

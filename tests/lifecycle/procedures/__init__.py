@@ -68,7 +68,7 @@ TABLE = [
     Procedure("renew-same-ca", 2, corporate.renew, corporate.can_renew),
     Procedure("renew-rekeyed-ca", 2, corporate.renew_rekeyed, corporate.can_renew),
     Procedure("renew-other-partition", 3, corporate.renew_elsewhere, corporate.can_move),
-    Procedure("corporate-revocation", 2, corporate.be_revoked, corporate.can_renew),
+    Procedure("corporate-revocation", 2, corporate.be_revoked, corporate.can_be_revoked),
     Procedure("change-anchor", 2, corporate.change_anchor, corporate.can_change_anchor),
     Procedure("upload-crl", 1, corporate.upload_crl, corporate.can_upload_crl),
     # Revocation

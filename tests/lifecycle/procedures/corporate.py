@@ -68,11 +68,20 @@ def renew_elsewhere(w):
     renew(w, other_partition=True)
 
 
-def be_revoked(w):
+def can_be_revoked(m):
+    return can_renew(m) and {"crl": ["plain"] + ["delta", "large"] * m.finalized}
+
+
+def be_revoked(w, crl):
     """The corporate CA revokes our certificate, nodes fetch its CRL, and the key is safe."""
     subordinate = w.model.root.subordinate
-    w.corporation.revoke(subordinate)
+    file = w.corporation.revoke(subordinate, crl)
     w.model.corporate_revoked.append(subordinate)
+    if crl != "plain":
+        do(w, "crl", "upload", file)
+        check_all(w)
+    w.corporation.publish(subordinate.ca, subordinate.partition)
+    subordinate.listed = True
     check_all(w)
     renew(w)
 

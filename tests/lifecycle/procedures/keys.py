@@ -22,13 +22,18 @@ def rotate_issuers(w, node, key):
 
 
 def can_rotate_shared(m):
-    permits = ["same", "own", "any"] if m.finalized else ["same"]
+    permits = ["same", "own", "any", "nodes"] if m.finalized else ["same"]
     return m.long_lived and m.whole() and {"permit": permits}
 
 
 def rotate_shared(w, permit):
-    names = {"own": f"{clients.DOMAIN},{w.web.address}", "any": "any"}.get(permit)
-    change(w, "issuer", "share", "--rotate", *(["--permit", names] if names else []), *ROOT_KEY)
+    options = {
+        "same": [],
+        "own": ["--permit", f"{clients.DOMAIN},{w.web.address}"],
+        "any": ["--permit", "any"],
+        "nodes": ["--exclude-nodes", "no"],
+    }
+    change(w, "issuer", "share", "--rotate", *options[permit], *ROOT_KEY)
 
 
 def can_choose_holders(m):
@@ -37,11 +42,12 @@ def can_choose_holders(m):
 
 def choose_holders(w, node):
     """The model expects every node to hold every key, so the choice is undone afterwards."""
-    change(w, "issuer", "share", "--holders", node, *ROOT_KEY)
+    in_hsm = "yes" if (w.config["keys"], w.config["installation"]) == ("pkcs11", "data") else "no"
+    change(w, "issuer", "share", "--holders", node, "--hsm", in_hsm, *ROOT_KEY)
     chosen = do(w, "issuer", "share", "-o", "json").json()
     if len(chosen["holders"]) != 1:
         raise Violation("L7", f"the key for {node} is on the nodes {chosen['holders']}")
-    change(w, "issuer", "share", "--holders", "all", *ROOT_KEY)
+    change(w, "issuer", "share", "--holders", "all", "--hsm", "no", *ROOT_KEY)
     revocation.revoke_issuer(w, chosen["key_id"])
 
 
