@@ -102,23 +102,42 @@ enum code shared_restriction_make(struct buf *out, const struct ca_view *v,
 	return buf_check(out, e);
 }
 
+/* Both are empty for an issuer without these limits. */
+struct subtrees {
+	struct span permitted, excluded;
+};
+
+static struct subtrees subtrees_of(struct span cert)
+{
+	struct subtrees s;
+	struct ca_cert c;
+	struct span all;
+
+	if (ca_cert_read(cert, &c, NULL) == E_OK &&
+	    der_take(&c.name_constraints, DER_SEQUENCE, &all, NULL) &&
+	    der_take(&all, DER_CONSTRUCTED_0, &s.permitted, NULL) &&
+	    der_take(&all, DER_CONSTRUCTED_0 + 1, &s.excluded, NULL))
+		return s;
+	return (struct subtrees){0};
+}
+
 /* It follows the URI, and nothing else permits email addresses. */
 struct span shared_restriction_of(struct span cert)
 {
-	struct span all, permitted, uri;
-	struct ca_cert c;
+	struct span permitted = subtrees_of(cert).permitted, uri;
 
-	return ca_cert_read(cert, &c, NULL) == E_OK &&
-		       der_take(
-			   &c.name_constraints, DER_SEQUENCE, &all, NULL) &&
-		       der_take(&all, DER_CONSTRUCTED_0, &permitted, NULL) &&
-		       der_take(&permitted, DER_SEQUENCE, &uri, NULL) &&
+	return der_take(&permitted, DER_SEQUENCE, &uri, NULL) &&
 		       has_type(permitted, PKI_NAME_EMAIL)
 		   ? permitted
 		   : SPAN_EMPTY;
 }
 
-/* ---- What is always excluded ---- */
+bool shared_excludes_nodes(struct span cert)
+{
+	return has_type(subtrees_of(cert).excluded, PKI_NAME_DNS);
+}
+
+/* ---- What is excluded ---- */
 
 typedef void host_fn(void *arg, struct span host);
 
@@ -162,8 +181,8 @@ static void exclude(void *list, struct span host)
 		add(list, PKI_NAME_DNS, is_service ? parent_of(host) : host);
 }
 
-void shared_constraints_put(
-    struct buf *out, const struct ca_view *v, struct span restriction)
+void shared_constraints_put(struct buf *out, const struct ca_view *v,
+    struct span restriction, bool exclude_nodes)
 {
 	struct ext x = ext_begin(out, OID_NAME_CONSTRAINTS, true);
 	struct buf excluded = {0};
@@ -179,7 +198,8 @@ void shared_constraints_put(
 		(void)add_network(&excluded, span_str("0.0.0.0/0"));
 		(void)add_network(&excluded, span_str("::/0"));
 	}
-	each_reserved(v, exclude, &excluded);
+	if (exclude_nodes)
+		each_reserved(v, exclude, &excluded);
 	der_put(out, DER_CONSTRUCTED_0 + 1, buf_span(&excluded));
 	der_end(out, x.value, DER_SEQUENCE);
 	ext_end(out, x);

@@ -15,8 +15,10 @@ enum code shared_restriction_make(struct buf *out, const struct ca_view *v,
 struct span shared_restriction_of(struct span cert);
 
 /* Appends the whole extension for a new issuer; check the buffer. */
-void shared_constraints_put(
-    struct buf *out, const struct ca_view *v, struct span restriction);
+void shared_constraints_put(struct buf *out, const struct ca_view *v,
+    struct span restriction, bool exclude_nodes);
+/* Was that issuer made to exclude the names of istiod and the nodes? */
+bool shared_excludes_nodes(struct span cert);
 
 /* Appends a line for each limit that a shared issuer in force lacks.  only: a
  * node whose next addresses alone are looked at, or NULL. */

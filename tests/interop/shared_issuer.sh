@@ -88,6 +88,19 @@ refused "URI:spiffe://$TRUST_DOMAIN/ns/a/sa/b" URI:spiffe://partner.example/ns/a
 expect 0 "a profile with addresses warns of Envoy" 'Envoy will reject' \
 	q profile set hosts --door vault --ip 10.1.0.0/16 --ttl-max 90d
 must "it is removed" q profile remove hosts
+gateway=(profile set gateway --door vault --dns gateway.istio-system.svc --ttl-max 90d)
+expect 1 "a profile beside istiod is refused" 'exclude-nodes no' q "${gateway[@]}"
+expect 2 "that option is yes or no" 'expected yes or no' q issuer share --exclude-nodes off
+expect 0 "it warns" 'could impersonate' q issuer share --exclude-nodes no "${phrase[@]}"
+check "and allows the profile" q "${gateway[@]}"
+must "a successor" q issuer share --rotate "${phrase[@]}"
+must "an imitation" imitate
+accepted DNS:gateway.istio-system.svc
+refused "URI:spiffe://$TRUST_DOMAIN/ns/a/sa/b"
+must "the profile is removed" q profile remove gateway
+must "the next successor" q issuer share --rotate "${phrase[@]}"
+must "an imitation" imitate
+refused DNS:gateway.istio-system.svc
 must "a node asks to join" node_ask west
 expect 0 "its approval warns of the new address" "could impersonate .* as .?${ADDR[west]}" node_approve west
 must "it votes" wait_for 20 node_voter west

@@ -164,6 +164,10 @@ const struct cli_command cli_issuer[] = {
 		"restrict it to these domains and IP networks, or any "
 		"(default: unchanged, or any)",
 		CLI_LIST},
+	    {"--exclude-nodes", "yes|no",
+		"exclude the names and addresses of istiod and the nodes "
+		"(default: yes, unless an existing profile needs them)",
+		CLI_PLAIN},
 	    ROOT_KEY_OPTIONS, {0}},
 	.page = "docs/how-to/long-lived-certificates.md",
 	.examples = {{"Enable certificates that last longer than six days", ""},

@@ -1,5 +1,7 @@
 #include "cli/session/shared_cert.h"
 
+#include <string.h>
+
 #include "base/clock.h"
 #include "base/text.h"
 #include "ca/apply/shared.h"
@@ -14,7 +16,7 @@
 /* ---- Names ---- */
 
 /* Also a revoked one: its successor must not be wider. */
-static struct span last_restriction(const struct ca_view *v)
+static struct span last_cert(const struct ca_view *v)
 {
 	const struct ca_issuer *last = NULL;
 
@@ -22,7 +24,7 @@ static struct span last_restriction(const struct ca_view *v)
 		if (ca_is_shared(&v->issuers[i]) &&
 		    (last == NULL || v->issuers[i].added_ms > last->added_ms))
 			last = &v->issuers[i];
-	return last != NULL ? shared_restriction_of(last->cert) : SPAN_EMPTY;
+	return last != NULL ? last->cert : SPAN_EMPTY;
 }
 
 static enum code read_restriction(const struct cli_args *a,
@@ -36,7 +38,7 @@ static enum code read_restriction(const struct cli_args *a,
 	if (rc != E_OK || (n == 1 && span_eq_str(names[0], "any")))
 		return rc;
 	if (cli_nth(a, "--permit", 0) == NULL) {
-		buf_add_span(out, last_restriction(v));
+		buf_add_span(out, shared_restriction_of(last_cert(v)));
 		return buf_check(out, e);
 	}
 	if (n == 0)
@@ -47,16 +49,32 @@ static enum code read_restriction(const struct cli_args *a,
 		   : cli_usage(e, "--permit: %s", why.text);
 }
 
+static bool excludes_nodes(const struct cli_args *a)
+{
+	const char *word = cli_value(a, "--exclude-nodes");
+
+	return word == NULL || strcmp(word, "yes") == 0;
+}
+
 enum code shared_cert_compare(struct session *s, bool *same, struct err *e)
 {
+	const char *word = cli_value(s->args, "--exclude-nodes");
 	const struct ca_issuer *is;
 	const struct ca_view *v;
 	struct buf asked = {0};
 	enum code rc = session_seen(s, &v, e);
 
-	if (rc != E_OK || cli_nth(s->args, "--permit", 0) == NULL)
+	if (rc != E_OK)
 		return rc;
+	if (word != NULL && !excludes_nodes(s->args) && strcmp(word, "no") != 0)
+		return cli_usage(
+		    e, "--exclude-nodes %.20s: expected yes or no", word);
 	is = ca_shared_newest(v, clock_unix_ms() / 1000);
+	if (word != NULL && is != NULL)
+		*same &=
+		    shared_excludes_nodes(is->cert) == excludes_nodes(s->args);
+	if (cli_nth(s->args, "--permit", 0) == NULL)
+		return E_OK;
 	rc = read_restriction(s->args, v, &asked, e);
 	*same &= is != NULL &&
 		 span_eq(buf_span(&asked), shared_restriction_of(is->cert));
@@ -70,31 +88,38 @@ static void note_subtree(void *found, struct span base)
 	*(bool *)found = true;
 }
 
-enum code shared_cert_fits(FILE *f, const struct ca_view *v, struct span cert,
-    const struct ca_profile *p, struct err *e)
+static enum code fit(const struct ca_view *v, struct span cert,
+    const struct ca_profile *p, struct buf *warnings, struct err *e)
 {
 	const struct pki_path path = {.certs = {cert}, .n = 1};
-	struct buf warnings = {0};
-	struct err why = {0};
 	bool limits_ip = false;
-	enum code rc =
-	    pki_fit_profile(&path, v->trust_domain, p, &warnings, &why);
 
 	pki_path_each_subtree(&path, PKI_NAME_IP, note_subtree, &limits_ip);
 	if (limits_ip && p->networks_n > 0)
-		buf_add_str(&warnings,
+		buf_add_str(warnings,
 		    "Warning: Envoy will reject long-lived certificates with "
 		    "an IP address, because it does not support the shared "
-		    "issuer's IP constraints. Give its peers DNS names "
-		    "only.\n");
+		    "issuer's IP constraints. Give its peers DNS names only, "
+		    "or run quorate issuer share --permit any --exclude-nodes "
+		    "no.\n");
+	return pki_fit_profile(&path, v->trust_domain, p, warnings, e);
+}
+
+enum code shared_cert_fits(FILE *f, const struct ca_view *v, struct span cert,
+    const struct ca_profile *p, struct err *e)
+{
+	struct buf warnings = {0};
+	struct err why = {0};
+	enum code rc = fit(v, cert, p, &warnings, &why);
+
 	if (rc == E_OK)
 		(void)fprintf(f, "%.*s", SPAN_ARG(warnings));
 	buf_free(&warnings);
 	if (rc == E_OK)
 		return E_OK;
 	return err_set(e, rc,
-	    "%.270s; lower the profile's --ttl-max to 6d, or name it in "
-	    "quorate issuer share --permit unless it is istiod's or a node's",
+	    "%.270s; lower the profile's --ttl-max to 6d, or widen the issuer "
+	    "with quorate issuer share --permit or --exclude-nodes no",
 	    why.text);
 }
 
@@ -129,7 +154,7 @@ static struct issuer_plan plan_of(struct session *s, const struct ca_view *v)
 	return p;
 }
 
-/* A profile from before the limits must not keep a leaked key in use. */
+/* A profile that no longer fits must not keep a leaked key in use. */
 static enum code check_profiles(const struct session *s,
     const struct ca_view *v, struct span cert, struct err *e)
 {
@@ -149,25 +174,58 @@ static enum code check_profiles(const struct session *s,
 	return E_OK;
 }
 
-enum code shared_cert_make(struct session *s, const struct ca_view *v,
-    struct span spki, struct buf *der, struct buf *series, struct err *e)
+/* A plain successor must serve the profiles that its predecessor served.  The
+ * status warns of what it then lacks. */
+static bool cuts_off_profiles(
+    const struct cli_args *a, const struct ca_view *v, struct span cert)
+{
+	struct buf warnings = {0};
+	bool cuts = false;
+
+	if (cli_flag(a, "--permit") || cli_flag(a, "--exclude-nodes") ||
+	    shared_excludes_nodes(last_cert(v)))
+		return false;
+	for (size_t i = 0; !cuts && i < v->profiles_n; i++)
+		cuts =
+		    ca_profile_is_long(&v->profiles[i]) &&
+		    (fit(v, cert, &v->profiles[i], &warnings, NULL) != E_OK ||
+			warnings.len > 0);
+	buf_free(&warnings);
+	return cuts;
+}
+
+static enum code sign(struct session *s, const struct ca_view *v,
+    struct span spki, bool exclude_nodes, struct buf *der, struct err *e)
 {
 	struct buf restriction = {0}, constraints = {0};
 	struct issuer_plan p = plan_of(s, v);
 	enum code rc = read_restriction(s->args, v, &restriction, e);
 
-	shared_constraints_put(&constraints, v, buf_span(&restriction));
+	shared_constraints_put(
+	    &constraints, v, buf_span(&restriction), exclude_nodes);
 	p.constraints = buf_span(&constraints);
+	der->len = 0;
 	if (rc == E_OK && (rc = buf_check(&constraints, e)) == E_OK &&
 	    (rc = issuer_plan_check(&p, e)) == E_OK)
 		rc = issuer_cert_make(der, &p, spki, p.from_s,
 		    issuer_plan_life_s(&p, p.from_s, CA_SHARED_LIFE_S), e);
+	buf_free(&restriction);
+	buf_free(&constraints);
+	return rc;
+}
+
+enum code shared_cert_make(struct session *s, const struct ca_view *v,
+    struct span spki, struct buf *der, struct buf *series, struct err *e)
+{
+	const struct issuer_plan p = plan_of(s, v);
+	enum code rc = sign(s, v, spki, excludes_nodes(s->args), der, e);
+
+	if (rc == E_OK && cuts_off_profiles(s->args, v, buf_span(der)))
+		rc = sign(s, v, spki, false, der, e);
 	if (rc == E_OK)
 		rc = check_profiles(s, v, buf_span(der), e);
 	if (rc == E_OK && (p.flags & PKI_OWN_CRL) != 0)
 		rc = crl_series_make(series, &p, buf_span(der), e);
-	buf_free(&restriction);
-	buf_free(&constraints);
 	return rc;
 }
 
