@@ -391,9 +391,14 @@ enum code root_next_compare(struct root_next *n, const struct cli_args *a,
 		return E_OK;
 	wanted = *u;
 	if ((rc = corporate_read(&n->corporate, a, e)) != E_OK ||
-	    (rc = corporate_settings(&wanted, a, e)) != E_OK ||
-	    (offers(&n->corporate, u->certs[0]) && corporate_same(&wanted, u)))
+	    (rc = corporate_settings(&wanted, a, e)) != E_OK)
 		return rc;
+	if (offers(&n->corporate, u->certs[0]) && corporate_same(&wanted, u)) {
+		option_warn_unused(a, "--crl",
+		    "once its chain is installed; give a newer CRL to quorate "
+		    "crl upload");
+		return E_OK;
+	}
 	if (b->of != CA_BUNDLE_NEXT)
 		return err_set(e, E_CONFLICT,
 		    "the new root is already active, with another certificate "

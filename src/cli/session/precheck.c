@@ -1,5 +1,7 @@
 #include "cli/session/precheck.h"
 
+#include <string.h>
+
 #include "base/clock.h"
 #include "ca/apply/rebase.h"
 #include "pki/crl_overlay.h"
@@ -32,14 +34,23 @@ enum code precheck_fetch_crls(
 	return rc;
 }
 
+static bool takes_force(const struct cli_args *a)
+{
+	CLI_EACH_OPTION(o, a->command->options)
+		if (strcmp(o->name, "--force") == 0)
+			return true;
+	return false;
+}
+
 static enum code object(
     const struct trial *t, const char *harm, const char *way_out, struct err *e)
 {
 	if (!t->forced)
 		return err_set(e, E_CONFLICT,
-		    "after this change, %s. Nothing was changed: %s (" GUIDE
-		    "), or accept that with --force",
-		    harm, way_out);
+		    "after this change, %s. It was not made: %s (" GUIDE ")%s",
+		    harm, way_out,
+		    takes_force(t->s->args) ? ", or accept that with --force"
+					    : "");
 	fprintf(t->s->err, "Warning: after this change, %s.\n", harm);
 	return E_OK;
 }
@@ -185,7 +196,7 @@ static enum code compare(struct trial *t, struct ca_replay *next, struct err *e)
 static bool changes_chains(enum ca_admin_kind kind)
 {
 	return kind == CA_ADMIN_SET_UPSTREAM || kind == CA_ADMIN_SET_ROOT ||
-	       kind == CA_ADMIN_SET_TRUST_BUNDLE ||
+	       kind == CA_ADMIN_SET_TRUST_BUNDLE || kind == CA_ADMIN_DELEGATE ||
 	       kind == CA_ADMIN_ADD_ISSUER || kind == CA_ADMIN_REVOKE_ISSUER;
 }
 

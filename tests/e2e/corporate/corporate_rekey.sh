@@ -102,7 +102,7 @@ node_stop west && printf 'kubernetes:\n  node_agents: [istio-system/ztunnel]\n' 
 must "west now serves ztunnels" wait_for 30 status_of east '.quorum and any(.members[]; .ambient)'
 must "another change comes in between" approved cluster set east --namespaces shop
 expect 1 "submit checks the request again" 'ztunnel rejects .*use --anchor own' q submit early.pem
-expect 0 "the command writes no request" 'ztunnel rejects .*Nothing was changed' asks_nobody 1 root renew "${files[@]}"
+expect 0 "the command writes no request" 'ztunnel rejects .*It was not made.*--force' asks_nobody 1 root renew "${files[@]}"
 must "the anchor becomes own" approved root renew --anchor own "${phrase[@]}"
 expect 0 "ztunnel has the corporate root until it renews" 'ztunnel rejects .*wait for' asks_nobody 1 root renew "${files[@]}"
 must "workloads renew" later 4000
