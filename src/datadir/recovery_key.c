@@ -7,6 +7,8 @@
 #include <openssl/err.h>
 #include <sodium.h>
 
+#include "base/text.h"
+#include "ca/apply/custody.h"
 #include "datadir/datadir.h"
 #include "signer/signer.h"
 
@@ -37,10 +39,12 @@ bool recovery_key_derive(struct recovery_key *out, const EVP_PKEY *root)
 	return ok;
 }
 
-void recovery_key_name(char out[RECOVERY_NAME_SIZE], const uint8_t *public)
+void recovery_key_name(char out[RECOVERY_NAME_SIZE], const uint8_t *id)
 {
-	(void)snprintf(out, RECOVERY_NAME_SIZE, "recovery-%016llx.key",
-	    (unsigned long long)get_u64be(public));
+	char hex[2 * CA_RECOVERY_ID_LEN + 1];
+
+	hex_encode(hex, id, CA_RECOVERY_ID_LEN);
+	(void)snprintf(out, RECOVERY_NAME_SIZE, "recovery-%s.key", hex);
 }
 
 enum code recovery_key_create(struct recovery_key *out, const char *dir,

@@ -21,8 +21,9 @@ struct recovery_key {
 /* False: the root's private key is not in this process. */
 bool recovery_key_derive(struct recovery_key *out, const EVP_PKEY *root);
 
-/* Each key has its own file, because earlier backups need earlier keys. */
-void recovery_key_name(char out[RECOVERY_NAME_SIZE], const uint8_t *public);
+/* Each key has its own file, because earlier backups need earlier keys.
+ * id: its ID, or its public key. */
+void recovery_key_name(char out[RECOVERY_NAME_SIZE], const uint8_t *id);
 enum code recovery_key_create(struct recovery_key *out, const char *dir,
     struct span passphrase, struct err *e) MUST_CHECK;
 /* E_DENIED: wrong passphrase, or an altered file. */

@@ -25,15 +25,25 @@ json_t *json_issuer_keys(const struct ca_issuer_keys *k)
 json_t *json_recovery_copies(
     const struct ca_view *v, const struct ca_issuer *is)
 {
-	uint64_t to = ca_custody_recovery(ca_custody_of(v, is));
+	const struct ca_custody *c = ca_custody_of(v, is);
 	json_t *list = json_array();
 
-	for (size_t i = 0; i < v->shares_n; i++)
-		if (v->shares[i].to == to &&
-		    memcmp(v->shares[i].issuer, is->key_id, CA_KEY_ID_LEN) == 0)
-			json_array_append_new(list,
-			    json_pack("{s:o}", "sealed",
-				json_hex(v->shares[i].sealed, CA_SEALED_LEN)));
+	for (size_t i = 0; i < v->shares_n; i++) {
+		const struct ca_share *s = &v->shares[i];
+		bool named = s->to == ca_custody_recovery(c);
+		uint8_t to[8];
+
+		if (!ca_share_is_recovery(s->to) ||
+		    memcmp(s->issuer, is->key_id, CA_KEY_ID_LEN) != 0)
+			continue;
+		put_u64be(to, s->to);
+		json_array_insert_new(list, named ? 0 : json_array_size(list),
+		    json_pack("{s:o, s:b, s:o}", "key",
+			json_hex(
+			    to + 8 - CA_RECOVERY_ID_LEN, CA_RECOVERY_ID_LEN),
+			"current", named && ca_custody_is_current(v, c),
+			"sealed", json_hex(s->sealed, CA_SEALED_LEN)));
+	}
 	return list;
 }
 

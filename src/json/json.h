@@ -75,7 +75,8 @@ json_t *json_issuer_keys(const struct ca_issuer_keys *k);
 enum code json_issuer_keys_take(
     const json_t *list, struct ca_issuer_keys *out, struct err *e) MUST_CHECK;
 
-/* The copies of a shared issuer's key for its recovery key: [{sealed}...]. */
+/* The copies of a shared issuer's key for recovery keys, those for the newest
+ * first: [{key, current, sealed}...]. */
 json_t *json_recovery_copies(
     const struct ca_view *v, const struct ca_issuer *is);
 

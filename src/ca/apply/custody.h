@@ -18,6 +18,8 @@ uint64_t ca_custody_missed(const struct ca_view *v, const struct ca_custody *c);
 /* That node's wrapping key, or NULL. */
 const uint8_t *ca_custody_wrap(const struct ca_custody *c, uint64_t node);
 
+/* A recovery key's ID is the start of its public key, and the end of `to`. */
+#define CA_RECOVERY_ID_LEN 6
 /* The `to` of the shares for its recovery key; 0: it has none.  Each key has
  * its own, so a copy for an earlier one does not count. */
 uint64_t ca_custody_recovery(const struct ca_custody *c);

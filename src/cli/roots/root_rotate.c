@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "cli/session/custody.h"
 #include "cli/session/everywhere.h"
 #include "cli/cmd/issuer_end.h"
 #include "cli/roots/root_next.h"
@@ -602,6 +603,8 @@ static enum code complete(struct rotation *r, struct err *e)
 		    e);
 	if (rc == E_OK)
 		rc = check_evidence(r, e);
+	if (rc == E_OK)
+		rc = custody_check_last_root(r->s, e);
 	if (rc == E_OK)
 		rc = retire_replaced(r, e);
 	if (rc == E_OK)

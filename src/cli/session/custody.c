@@ -22,6 +22,8 @@ void custody_read(
 	memcpy(c->is.issuer, is->key_id, CA_KEY_ID_LEN);
 	if (c->is.wraps.len > 0)
 		memcpy(c->wraps, c->is.wraps.p, c->is.wraps.len);
+	if (!ca_custody_is_current(v, &c->is))
+		c->is.recovery = SPAN_EMPTY;
 }
 
 enum code custody_sign(struct custody *c, const struct ca_view *v,

@@ -17,7 +17,8 @@ struct custody {
 
 /* ---- custody.c: holders ---- */
 
-/* Starts as the log has it for that issuer. */
+/* Starts as the log has it for that issuer, but without a previous root's
+ * recovery key, which the command would pass off as current. */
 void custody_read(
     struct custody *c, const struct ca_view *v, const struct ca_issuer *is);
 /* The holders and the place of a new key: --holders and --hsm, or else as for
@@ -70,5 +71,7 @@ void custody_follow(struct session *s);
 /* Until the nodes have logged the recovery copies, and first holders their
  * keys.  E_UNAVAILABLE after ten seconds. */
 enum code custody_wait(struct session *s, struct err *e) MUST_CHECK;
+/* E_CONFLICT: a restore would still need the previous root's key. */
+enum code custody_check_last_root(struct session *s, struct err *e) MUST_CHECK;
 
 #endif

@@ -72,27 +72,74 @@ bool custody_name_recovery(
 	return has;
 }
 
-static enum code open_key(struct session *s, EVP_PKEY *root_key,
-    struct span wanted, struct recovery_key *key, struct err *e)
+static bool has_copy_for(const json_t *copies, const struct recovery_key *key)
 {
-	struct span has = span_of(key->public, CA_BOX_KEY_LEN);
-	const char *dir = root_key_dir(s->args, s);
-	struct buf file = {0}, phrase = {0};
-	char name[RECOVERY_NAME_SIZE];
-	enum code rc;
+	char id[2 * CA_RECOVERY_ID_LEN + 1];
 
-	if (wanted.len == 0)
-		return err_set(e, E_NOTFOUND, "the log names no recovery key");
-	if (span_eq(has, wanted) ||
-	    (recovery_key_derive(key, root_key) && span_eq(has, wanted)))
-		return E_OK;
-	recovery_key_name(name, wanted.p);
-	if ((rc = datadir_get_private(dir, name, &file, e)) == E_OK &&
+	hex_encode(id, key->public, CA_RECOVERY_ID_LEN);
+	return output_find(copies, "key", id) != NULL;
+}
+
+/* The file of one of the copies' keys.  False: none is there, and it names the
+ * first. */
+static bool find_file_for(
+    const char *dir, const json_t *copies, char name[RECOVERY_NAME_SIZE])
+{
+	uint8_t id[CA_RECOVERY_ID_LEN];
+	char other[RECOVERY_NAME_SIZE];
+	bool found = false;
+
+	for (size_t i = 0; !found && i < json_array_size(copies); i++) {
+		if (json_need_hex(json_array_get(copies, i), "key", id,
+			sizeof(id), NULL) != E_OK)
+			continue;
+		recovery_key_name(other, id);
+		found = datadir_has(dir, other);
+		if (found || i == 0)
+			memcpy(name, other, sizeof(other));
+	}
+	return found;
+}
+
+static enum code open_file(struct session *s, const char *name,
+    struct recovery_key *key, struct err *e)
+{
+	struct buf file = {0}, phrase = {0};
+	enum code rc =
+	    datadir_get_private(root_key_dir(s->args, s), name, &file, e);
+
+	if (rc == E_OK &&
 	    (rc = passphrase_get(s->args, false, &phrase, e)) == E_OK)
 		rc = recovery_key_unseal(
 		    key, buf_span(&file), buf_span(&phrase), e);
 	buf_free(&file);
 	pki_wipe(&phrase);
+	return rc;
+}
+
+/* No holder has run since a root rotation, if only the previous root's key has
+ * a copy. */
+static enum code open_key(struct session *s, EVP_PKEY *root_key,
+    const json_t *copies, struct recovery_key *key, struct err *e)
+{
+	const char *dir = root_key_dir(s->args, s);
+	char name[RECOVERY_NAME_SIZE] = "";
+	EVP_PKEY *last = NULL;
+	enum code rc = E_OK;
+
+	if (json_array_size(copies) == 0)
+		return err_set(e, E_NOTFOUND, "the log has no recovery copy");
+	if (has_copy_for(copies, key) ||
+	    (recovery_key_derive(key, root_key) && has_copy_for(copies, key)))
+		return E_OK;
+	if (!find_file_for(dir, copies, name) && datadir_has(dir, LAST_KEY))
+		rc = root_key_open_file(s->args, s, LAST_KEY,
+		    "nothing, but opens a shared issuer's recovery copy", &last,
+		    e);
+	if (rc == E_OK && !(last != NULL && recovery_key_derive(key, last) &&
+			      has_copy_for(copies, key)))
+		rc = open_file(s, name, key, e);
+	EVP_PKEY_free(last);
 	return rc == E_OK ? rc : err_wrap(e, rc, "opening the recovery key");
 }
 
@@ -103,7 +150,7 @@ bool custody_recover(struct session *s, EVP_PKEY *root_key,
 	char key_id[2 * CA_KEY_ID_LEN + 1];
 	struct err e = {0};
 	enum code rc = n != NULL
-			   ? open_key(s, root_key, c->is.recovery, key, &e)
+			   ? open_key(s, root_key, copies, key, &e)
 			   : err_set(&e, E_CONFLICT,
 				 "none of its holders can take it; add a node, "
 				 "or give --holders");

@@ -28,6 +28,13 @@ static bool has_any(const json_t *row, const char *list)
 	return json_array_size(json_object_get(row, list)) > 0;
 }
 
+static bool has_current_copy(const json_t *row)
+{
+	return json_is_true(json_object_get(
+	    json_array_get(json_object_get(row, "recovery_copies"), 0),
+	    "current"));
+}
+
 bool custody_is_held(
     const struct ca_view *v, const struct ca_issuer *is, const json_t *row)
 {
@@ -55,7 +62,15 @@ static bool is_awaited(
 {
 	return custody_is_held(v, is, row) &&
 	       ca_custody_is_current(v, ca_custody_of(v, is)) &&
-	       !(has_any(row, "holders") && has_any(row, "recovery_copies"));
+	       !(has_any(row, "holders") && has_current_copy(row));
+}
+
+static bool has_only_earlier_copies(
+    const struct ca_view *v, const struct ca_issuer *is, const json_t *row)
+{
+	(void)v;
+	(void)is;
+	return has_any(row, "recovery_copies") && !has_current_copy(row);
 }
 
 static enum code any(
@@ -92,11 +107,25 @@ enum code custody_wait(struct session *s, struct err *e)
 			return err_set(e, E_UNAVAILABLE,
 			    "the change is logged, but a shared issuer has no "
 			    "holder or no recovery copy yet: start its "
-			    "holders, "
-			    "and see quorate status");
+			    "holders, and see quorate status");
 		usleep(PAUSE_MS * 1000);
 	}
 	return rc;
+}
+
+enum code custody_check_last_root(struct session *s, struct err *e)
+{
+	bool needed;
+	enum code rc = any(s, has_only_earlier_copies, &needed, e);
+
+	if (rc == E_OK && needed && custody_wait(s, NULL) == E_OK)
+		rc = any(s, has_only_earlier_copies, &needed, e);
+	if (rc != E_OK || !needed)
+		return rc;
+	return err_set(e, E_CONFLICT,
+	    "a shared issuer has a recovery copy only for the previous root "
+	    "key, which this step deletes. Start or remove its holders and run "
+	    "quorate issuer share, or revoke it; quorate status names it");
 }
 
 /* ---- Repairs ---- */
@@ -150,9 +179,6 @@ static enum code repair(struct session *s, const struct ca_view *v,
 	if (lost && !custody_recover(s, s->root_key, key, copies, is, &c,
 			first_holder(v, &c.is)))
 		return E_OK;
-	/* The command would pass a previous root's key off as current. */
-	if (!ca_custody_is_current(v, was))
-		c.is.recovery = SPAN_EMPTY;
 	renamed = custody_name_recovery(s, v, &c) &&
 		  !(ca_custody_is_current(v, was) &&
 		      span_eq(was->recovery, c.is.recovery));
@@ -208,6 +234,11 @@ void custody_follow(struct session *s)
 	if (s->root_key == NULL || session_trust(s, &v, &e) != E_OK ||
 	    !root_has_changed(v))
 		return;
+	(void)fputs("The previous root key, if it was a file, still opens the "
+		    "shared issuers' "
+		    "keys in any backup. If it has leaked, run quorate issuer "
+		    "share --rotate, and revoke the earlier issuers.\n",
+	    s->err);
 	if (custody_repair(s, &n, &e) == E_OK &&
 	    (s->draft != NULL || custody_wait(s, &e) == E_OK))
 		return;

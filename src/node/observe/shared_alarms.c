@@ -18,6 +18,16 @@ static bool has_recovery_copy(
 	    v, is, ca_custody_recovery(ca_custody_of(v, is)));
 }
 
+/* Also for an earlier recovery key. */
+static bool has_any_copy(const struct ca_view *v, const struct ca_issuer *is)
+{
+	for (size_t i = 0; i < v->shares_n; i++)
+		if (ca_share_is_recovery(v->shares[i].to) &&
+		    ca_shared_reached(v, is, v->shares[i].to))
+			return true;
+	return false;
+}
+
 bool shared_alarm_holders(const struct ca_view *v, const struct ca_issuer *is,
     uint64_t now_s, char *out, size_t size)
 {
@@ -34,7 +44,7 @@ bool shared_alarm_holders(const struct ca_view *v, const struct ca_issuer *is,
 		    "no member has the key of shared issuer %s, so its CRL is "
 		    "not renewed: run quorate issuer share%s " KEY_PAGE,
 		    key_id,
-		    has_recovery_copy(v, is)
+		    has_any_copy(v, is)
 			? ", which opens its recovery copy"
 			: ", renew its certificates, and revoke it");
 	else if (ca_custody_missed(v, c) != 0)

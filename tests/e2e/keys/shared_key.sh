@@ -75,10 +75,15 @@ must "which issues" wait_for 5 gets chosen west
 expect 22 "the other node does not go on with an older key" 'try another node' gets never east
 same "and its disk does not open it" no "$(opened_by east chosen)"
 node_kill west
+cp admin/root.pem "$root"
+must "a root rotation begins while the holder is down" wait_for 20 q root rotate "${phrase[@]}"
+expect 0 "step 2 warns of the previous key" 'still opens the shared' q root rotate --force "${phrase[@]}"
+expect 1 "step 3 does not delete it" 'only for the previous root key' q root rotate --force "${phrase[@]}"
 must "the only holder is lost" wait_for 20 q member remove west --force
 check "an alarm names the way out" wait_for 5 alarms east 'opens its recovery copy'
 expect 0 "its keys go to another cluster" 'recovery copy of 2 shared' share --holders east
 check "which revokes" revokes east chosen
+expect 0 "then the rotation ends" 'Step 3 of 3' q root rotate --force "${phrase[@]}"
 
 # ---- Restores, also after the root has moved into an HSM ----
 
@@ -97,9 +102,10 @@ node_kill south
 check "brings back the issuer of level 7" revokes far old
 check "and a later one" revokes far fresh
 must "a root in the HSM" q root rotate --root-key "$(uri root)" "${phrase[@]}"
-expect 0 "comes with a recovery key" 'Created .*/recovery-[0-9a-f]{16}.key' q root rotate --force "${phrase[@]}"
+expect 0 "comes with a recovery key" 'Created .*/recovery-[0-9a-f]{12}.key' q root rotate --force "${phrase[@]}"
 mv admin/recovery-*.key .
-expect 0 "a restore without it says so" 'is not recovered.*recovery-[0-9a-f]{16}.key' \
+mv admin/last-root.key .
+expect 0 "a restore without it says so" 'is not recovered.*recovery-[0-9a-f]{12}.key' \
 	restore far north --set "issuer_key=$(uri north)"
 expect 1 "and so does a revocation" 'no CRL will list it' revoke leaked
 mv recovery-*.key admin
