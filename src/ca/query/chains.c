@@ -1,6 +1,7 @@
 #include "ca/query/chains.h"
 
 #include "ca/apply/offline.h"
+#include "ca/query/crl_schedule.h"
 
 static uint64_t earlier(uint64_t a, uint64_t b)
 {
@@ -151,13 +152,15 @@ static bool bridges(
 
 		if (l->superseded == s &&
 		    (l->facts.revoked || l->large.size > 0 ||
-			l->facts.next_s <= now_s))
+			l->facts.next_s <= now_s ||
+			crl_overdue_s(&l->facts, l->row) <= now_s))
 			return false;
 		other_crl |= l->current && !had_crl(v, s, l->row);
 	}
 	return other_crl && ca_upstream_same_root(&s->chain, u) &&
 	       ca_upstream_anchors(u) && s->chain.changed_ms == u->changed_ms &&
-	       s->chain.not_after_s > s->renewed_ms / 1000;
+	       s->chain.not_after_s > s->renewed_ms / 1000 &&
+	       now_s + v->policy.ttl_max_s <= s->renewed_ms / 1000;
 }
 
 const struct ca_upstream *ca_chain_for_workloads(

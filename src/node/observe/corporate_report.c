@@ -5,7 +5,7 @@
 #include "base/metrics.h"
 #include "base/text.h"
 #include "ca/query/chains.h"
-#include "node/observe/crl_schedule.h"
+#include "ca/query/crl_schedule.h"
 #include "node/observe/ends.h"
 #include "pki/foreign/upstream_crl.h"
 

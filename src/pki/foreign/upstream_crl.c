@@ -77,7 +77,9 @@ static enum code check_issuer(struct crl *c, struct err *e)
 	    !span_eq(key_id, c->ca.subject_key_id))
 		return err_set(e, E_NOTFOUND,
 		    "the CRL was issued by a CA with the same name but another "
-		    "key: a CA that was rekeyed has one CRL for each key");
+		    "key: if it no longer signs CRLs with the old key, run "
+		    "quorate "
+		    "root renew now");
 	if (serial.len > 0 && !span_eq(serial, c->ca.serial))
 		c->facts.envoy_flaw =
 		    "it names another certificate of its CA; install that one "

@@ -132,6 +132,21 @@ expect 1 "a CRL that Envoy could mistake for the other key's is refused" 'with t
 	q crl upload corp/key4/crl.der
 must "workloads renew" later 4000
 check "the alarm is over" wait_for 20 alarm_over west ztunnel
+
+# ---- When the old chain would not last ----
+
+must "another CA" corp_new other by=root
+must "signs" signed five other
+must "the renewal is installed" approved root renew "${files[@]}"
+must "lifetimes grow at once" approved policy set --ttl-default 2h --ttl-max 2h
+must "a workload starts" workload longer
+check "it gets the new chain, because the old CRL is dropped before it expires" sends longer five
+must "that CA is late with its CRL" later $((7 * 86400 - 1800))
+must "a last CA" corp_new last by=root
+must "signs" signed six last
+must "the renewal is installed" approved root renew "${files[@]}"
+must "a workload starts" workload rescued
+check "it gets the new chain too" sends rescued six
 must "the log is saved" q snapshot save saved
 check "and verifies" q log verify --all saved --root admin/root.pem
 finish

@@ -1,6 +1,6 @@
 /* crl_schedule.h -- When a corporate CA is late with its next CRL.  Pure. */
-#ifndef QUORATE_NODE_OBSERVE_CRL_SCHEDULE_H
-#define QUORATE_NODE_OBSERVE_CRL_SCHEDULE_H
+#ifndef QUORATE_CA_QUERY_CRL_SCHEDULE_H
+#define QUORATE_CA_QUERY_CRL_SCHEDULE_H
 
 #include "ca/model/upstream.h"
 

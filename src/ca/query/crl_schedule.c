@@ -1,4 +1,4 @@
-#include "node/observe/crl_schedule.h"
+#include "ca/query/crl_schedule.h"
 
 #define HOUR_S 3600ULL
 #define DAY_S (24 * HOUR_S)
