@@ -22,6 +22,7 @@
 #include "base/limits.h"
 #include "http/client/h2_client.h"
 #include "http/client/lookup.h"
+#include "pki/far_key.h"
 
 struct exchange {
 	struct client *c;
@@ -32,6 +33,7 @@ struct exchange {
 	struct event *timer;
 	bool shaken; /* the TLS handshake is done */
 	bool over, whole, late;
+	struct far_delay key; /* of our own key, in this handshake */
 	char why[200];
 };
 
@@ -45,19 +47,36 @@ static void set_timer(struct exchange *x, uint64_t ms)
 	evtimer_add(x->timer, &tv);
 }
 
+/* The time that an HSM or KMS took to sign does not count against the server.
+ * Returns whether there was any since the last call. */
+static bool allow_for_key(struct exchange *x)
+{
+	struct far_delay d = far_key_take_delay();
+
+	x->key.failed |= d.failed;
+	x->key.ms += d.ms;
+	x->until_ms += d.ms;
+	event_base_update_cache_time(x->c->base);
+	return d.ms > 0;
+}
+
 static void on_late(evutil_socket_t fd, short what, void *arg)
 {
 	struct exchange *x = arg;
 
 	(void)fd;
 	(void)what;
-	x->late = x->over = true;
+	if (allow_for_key(x)) /* in TLS 1.2 the server has yet to finish */
+		set_timer(x, x->c->connect_ms);
+	else
+		x->late = x->over = true;
 }
 
 static void on_shaken(struct exchange *x)
 {
 	uint64_t now = clock_mono_ms();
 
+	allow_for_key(x);
 	x->shaken = true;
 	set_timer(x, x->until_ms > now ? x->until_ms - now : 1);
 }
@@ -79,11 +98,20 @@ static const char *doubt_port(
 }
 
 static enum verdict failed(
-    const struct exchange *x, const struct server *s, struct err *e)
+    struct exchange *x, const struct server *s, struct err *e)
 {
 	char port[60];
 
-	if (x->late && x->shaken)
+	allow_for_key(x);
+	if (x->key.failed)
+		err_set(e, E_UNAVAILABLE,
+		    "your key's HSM or KMS did not sign the TLS handshake");
+	else if (x->key.ms >= LIMIT_HANDSHAKE_S * 1000ULL)
+		err_set(e, E_UNAVAILABLE,
+		    "your key's HSM or KMS took %llu ms to sign the TLS "
+		    "handshake, and a node waits %d s; log in to it first",
+		    (unsigned long long)x->key.ms, (int)LIMIT_HANDSHAKE_S);
+	else if (x->late && x->shaken)
 		err_set(e, E_TIMEOUT, "no answer in %u ms", x->c->answer_ms);
 	else if (x->late)
 		err_set(e, E_UNAVAILABLE, "no TLS handshake in %u ms%s",
@@ -375,6 +403,8 @@ void attempt_forget(struct client *c)
 static void begin(struct exchange *x, unsigned ms)
 {
 	x->shaken = x->over = x->late = false;
+	(void)far_key_take_delay(); /* that was no handshake's */
+	x->key = (struct far_delay){0};
 	x->why[0] = '\0';
 	buf_clear(&x->a->answer);
 	set_timer(x, ms);

@@ -11,6 +11,7 @@
 #include <openssl/err.h>
 #include <openssl/rsa.h>
 
+#include "base/clock.h"
 #include "pki/internal.h"
 
 #define P384_POINT_LEN 97
@@ -18,6 +19,7 @@
 static int ec_place = -1, rsa_place = -1; /* of the struct far_signer */
 /* A token's session does one thing at a time. */
 static pthread_mutex_t signing = PTHREAD_MUTEX_INITIALIZER;
+static _Thread_local struct far_delay delay;
 
 static void on_freed(
     void *key, void *ptr, CRYPTO_EX_DATA *ad, int at, long argl, void *argp)
@@ -37,6 +39,7 @@ static void on_freed(
 static size_t sign_there(
     const struct far_signer *k, struct span input, uint8_t *out, int room)
 {
+	uint64_t since_ms = clock_mono_ms();
 	size_t n;
 
 	ERR_set_mark(); /* a token may be OpenSSL's work too */
@@ -44,7 +47,17 @@ static size_t sign_there(
 	n = k->sign(k->ctx, input, out, (size_t)room);
 	pthread_mutex_unlock(&signing);
 	ERR_pop_to_mark();
+	delay.ms += clock_mono_ms() - since_ms;
+	delay.failed |= n == 0;
 	return n;
+}
+
+struct far_delay far_key_take_delay(void)
+{
+	struct far_delay taken = delay;
+
+	delay = (struct far_delay){0};
+	return taken;
 }
 
 /* Of a longer digest the first bits count (FIPS 186-5, 6.4.1). */
@@ -139,6 +152,25 @@ enum code far_key_wrap(
 	free(kept);
 	return openssl_done(
 	    err_set(e, E_INVAL, "it is not a P-256, P-384 or RSA key"));
+}
+
+enum code far_key_of_spki(
+    EVP_PKEY **out, struct span spki, struct far_signer k, struct err *e)
+{
+	struct spki_parts parts = {0};
+	struct span numbers;
+	enum code rc = spki_split(spki, &parts, e);
+
+	if (rc != E_OK)
+		return rc;
+	if (spki_is_p256(spki) || spki_is_p384(spki))
+		k.point = parts.bits;
+	else if (!der_take(&parts.bits, DER_SEQUENCE, &numbers, NULL) ||
+		 !der_take(&numbers, DER_INTEGER, &k.modulus, NULL) ||
+		 !der_take(&numbers, DER_INTEGER, &k.exponent, NULL))
+		return err_set(
+		    e, E_INVAL, "it is not a P-256, P-384 or RSA key");
+	return far_key_wrap(out, &k, e);
 }
 
 /* ---- P-256 alone ---- */

@@ -35,6 +35,17 @@ struct far_signer {
 /* E_INVAL: it is no such key, and ctx is still the caller's. */
 enum code far_key_wrap(
     EVP_PKEY **out, const struct far_signer *k, struct err *e) MUST_CHECK;
+/* The same, with k's spans taken from a SubjectPublicKeyInfo. */
+enum code far_key_of_spki(EVP_PKEY **out, struct span spki, struct far_signer k,
+    struct err *e) MUST_CHECK;
+
+/* What such keys have done on this thread since the last call.  They sign in
+ * the middle of a TLS handshake, and the peer is not to blame for that. */
+struct far_delay {
+	uint64_t ms;
+	bool failed;
+};
+struct far_delay far_key_take_delay(void);
 
 /* ---- Between the signer and the process that speaks PKCS#11 ---- */
 
