@@ -13,6 +13,8 @@
 #include "cli/kube/kube_node.h"
 #include "cli/term/output.h"
 #include "cli/keys/passphrase.h"
+#include "cli/keys/key_uri.h"
+#include "cli/keys/kms_file.h"
 #include "cli/keys/pkcs11.h"
 #include "cli/roots/new_root.h"
 #include "datadir/pending.h"
@@ -58,6 +60,9 @@ static void print_keys(FILE *f, const struct datadir_init *p)
 	    p->root_key.uri == NULL
 		? "root.key is encrypted with the passphrase; keep an "
 		  "offline backup of this directory"
+	    : kms_is_uri(span_str(p->root_key.uri))
+		? "the root key exists only in the KMS; protect it from "
+		  "deletion"
 		: "the root key exists only in the HSM; back up the HSM";
 
 	if (p->root_key_dir == NULL)
@@ -376,8 +381,8 @@ static enum code make(struct cli_args *a, struct kube_node *k,
 		rc = init_root_take(&root, a, p, e);
 	if (rc == E_OK && cli_value(a, "--csr") != NULL)
 		rc = request(a, p, buf_span(&root.subject), e);
-	else if (rc == E_OK && (rc = pkcs11_take(a, "--operator-key",
-				    &p->operator_key, e)) == E_OK)
+	else if (rc == E_OK &&
+		 (rc = key_uri_take_operator(a, &p->operator_key, e)) == E_OK)
 		rc = create(a, k, p, e);
 	init_root_free(&root);
 	return rc;
@@ -490,7 +495,7 @@ const struct cli_command cli_init[] = {
 		"(QUORATE_ROOT_KEY_DIR)",
 		CLI_TARGET},
 	    {"--root-key", "URI",
-		"keep the root key in an HSM (pkcs11:...) instead of a "
+		"keep the root key in an HSM (pkcs11:...) or KMS instead of a "
 		"passphrase-encrypted file",
 		CLI_PLAIN},
 	    CA_KEY_TYPE_OPTION, SUBJECT_OPTION,

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "ca/apply/upgrade.h"
-#include "cli/keys/pkcs11.h"
+#include "cli/keys/key_uri.h"
 #include "cli/policy/signatures.h"
 #include "cli/session/root_key.h"
 #include "cli/term/input.h"
@@ -180,7 +180,7 @@ void init_admins_warn(FILE *f, const struct datadir_init *p)
 	signatures_warn_no_spare(f, p->admin_signatures, 1 + p->founders_n);
 	if (p->admin_signatures > 1 &&
 	    datadir_get(p->admin_dir, ROOT_KEY, &key, NULL) == E_OK &&
-	    !pkcs11_is_uri(buf_span(&key)))
+	    !key_uri_is(buf_span(&key)))
 		(void)fprintf(f,
 		    "Warning: the policy requires %u signatures, but the root "
 		    "key is in the operator\ndirectory %s.\nWhoever can unlock "

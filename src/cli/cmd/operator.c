@@ -10,6 +10,7 @@
 #include "cli/term/input.h"
 #include "cli/term/output.h"
 #include "cli/keys/passphrase.h"
+#include "cli/keys/key_uri.h"
 #include "cli/keys/pkcs11.h"
 #include "cli/session/replaced.h"
 #include "cli/session/root_key.h"
@@ -220,7 +221,7 @@ static enum code add_new(struct cli_args *a, struct session *s, const char *dir,
 {
 	const char *name = a->operands[0], *owner;
 	struct operator_token_key key;
-	enum code rc = pkcs11_take(a, "--operator-key", &key, e);
+	enum code rc = key_uri_take_operator(a, &key, e);
 	char key_dir[PATH_MAX];
 	bool made, apart = (op->roles & CA_ROLE_ADMIN) != 0 &&
 			   root_key_dir_to_note(a, s, key_dir);

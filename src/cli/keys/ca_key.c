@@ -4,7 +4,7 @@
 #include "ca/apply/upgrade.h"
 #include "ca/model/words.h"
 #include "cli/keys/passphrase.h"
-#include "cli/keys/pkcs11.h"
+#include "cli/keys/key_uri.h"
 #include "pki/root.h"
 
 /* *kind stays 0 without --key. */
@@ -55,11 +55,9 @@ static enum code adopt(const struct cli_args *a, const char *from,
 	if (cli_value(a, "--root-key") != NULL)
 		return cli_usage(e,
 		    "--ca-key and --root-key cannot be combined; for an "
-		    "existing key in an HSM, give its URI to --ca-key");
-	if (pkcs11_is_uri(span_str(from))) {
-		out->uri = from;
-		return pkcs11_open_root(span_str(from), 0, &out->key, e);
-	}
+		    "existing key in an HSM or KMS, give its URI to --ca-key");
+	if (key_uri_is(span_str(from)))
+		return key_uri_take_root(from, 0, out, e);
 	rc = ca_key_read_file(
 	    a, from, &out->key, certs_pem != NULL ? certs_pem : &unwanted, e);
 	buf_free(&unwanted);
@@ -94,7 +92,7 @@ enum code ca_key_take(const struct cli_args *a, uint32_t level,
 	if (existing != NULL)
 		rc = adopt(a, existing, out, certs_pem, e);
 	else if (out->uri != NULL)
-		rc = pkcs11_open_root(span_str(out->uri), kind, &out->key, e);
+		rc = key_uri_take_root(out->uri, kind, out, e);
 	else
 		rc = pki_key_new(kind, &out->key, e);
 	if (rc == E_OK)
@@ -103,7 +101,7 @@ enum code ca_key_take(const struct cli_args *a, uint32_t level,
 		rc = kind_check(out->key, wanted, e);
 	if (rc != E_OK) {
 		EVP_PKEY_free(out->key);
-		out->key = NULL;
+		*out = (struct operator_token_key){0};
 	}
 	return rc;
 }

@@ -1,5 +1,5 @@
 /* ca_key.h -- The key of a new root, as the command line chooses it: generated
- * here or in an HSM, or adopted from an existing CA. */
+ * here or in an HSM, found in a KMS, or adopted from an existing CA. */
 #ifndef QUORATE_CLI_CA_KEY_H
 #define QUORATE_CLI_CA_KEY_H
 
@@ -17,7 +17,7 @@
 	{                                                                      \
 		"--ca-key", "FILE",                                            \
 		    "adopt an existing CA key: PEM, DER, PKCS #12 or a "       \
-		    "pkcs11: URI",                                             \
+		    "pkcs11: or KMS URI",                                      \
 		    CLI_TARGET                                                 \
 	}
 #define CA_KEY_PASSWORD_OPTION                                                 \
@@ -30,8 +30,8 @@
 
 /* Takes the key that --key, --root-key and --ca-key describe, for a trust
  * domain at that feature level.  out->key is always set, for EVP_PKEY_free;
- * out->uri is set if the key stays in an HSM, and otherwise the caller seals
- * the key.  The certificates that --ca-key's file holds are appended to
+ * out->uri is set if the key stays in an HSM or KMS, and otherwise the caller
+ * seals the key.  The certificates that --ca-key's file holds are appended to
  * certs_pem, which may be NULL. */
 enum code ca_key_take(const struct cli_args *a, uint32_t level,
     struct operator_token_key *out, struct buf *certs_pem,

@@ -38,7 +38,7 @@ enum code pkcs11_take(const struct cli_args *a, const char *option,
 	{                                                                      \
 		"--operator-key", "URI",                                       \
 		    "keep the operator's key in an HSM or smart card "         \
-		    "(pkcs11:...)",                                            \
+		    "(pkcs11:...), or in a KMS",                               \
 		    CLI_PLAIN                                                  \
 	}
 

@@ -3,7 +3,7 @@
 
 #include "ca/apply/upgrade.h"
 #include "cli/keys/ca_key.h"
-#include "cli/keys/pkcs11.h"
+#include "cli/keys/key_uri.h"
 #include "cli/roots/new_root.h"
 #include "cli/session/root_key.h"
 #include "datadir/pending.h"
@@ -90,7 +90,7 @@ static enum code take_key(struct init_root *r, const struct cli_args *a,
 	if (p->pending) {
 		if ((rc = check_waiting(p, e)) != E_OK)
 			return rc;
-		if (pkcs11_is_uri(buf_span(&r->stored)) &&
+		if (key_uri_is(buf_span(&r->stored)) &&
 		    buf_add_u8(&r->stored, 0))
 			p->root_key.uri = (const char *)r->stored.p;
 		return new_root_reopen(

@@ -8,7 +8,7 @@
 #include "base/fs.h"
 #include "ca/model/words.h"
 #include "cli/keys/ca_key.h"
-#include "cli/keys/pkcs11.h"
+#include "cli/keys/key_uri.h"
 #include "cli/roots/kept_options.h"
 #include "cli/session/root_key.h"
 #include "cli/term/output.h"
@@ -81,7 +81,7 @@ static enum code find_conflict(const struct cli_args *a, struct span stored,
 	if (kind != NULL &&
 	    words_bit(key_words, span_str(kind)) != pki_key_kind(key))
 		*option = "--key";
-	else if (uri != NULL && !span_eq_str(stored, uri))
+	else if (uri != NULL && !key_uri_matches(stored, uri))
 		*option = "--root-key";
 	else if (cli_value(a, "--ca-key") != NULL &&
 		 (rc = ca_key_take(a, ca_level_max(), &adopted, NULL, e)) ==

@@ -77,7 +77,7 @@ const struct cli_command cli_root[] = {
 		CLI_PLAIN},
 	    CLI_GROUP("New root key"),
 	    {"--root-key", "URI",
-		"generate the new root's key in an HSM (pkcs11:...)",
+		"keep the new root's key in an HSM (pkcs11:...) or KMS",
 		CLI_PLAIN},
 	    CA_KEY_TYPE_OPTION, SUBJECT_OPTION,
 	    CLI_GROUP("Under a corporate root"), CORPORATE_OPTIONS,

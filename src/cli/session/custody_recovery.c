@@ -35,8 +35,8 @@ static bool create_file(
 	struct err e = {0};
 	enum code rc;
 
-	(void)fputs("The root key is in an HSM, so shared issuers need a "
-		    "recovery key, which a passphrase protects.\n",
+	(void)fputs("The root key is in an HSM or KMS, so shared issuers need "
+		    "a recovery key, which a passphrase protects.\n",
 	    s->err);
 	if ((rc = passphrase_get(s->args, true, &phrase, &e)) == E_OK)
 		rc = recovery_key_create(out, dir, buf_span(&phrase), &e);

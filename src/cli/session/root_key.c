@@ -10,7 +10,7 @@
 #include "base/fs.h"
 #include "base/text_file.h"
 #include "cli/term/output.h"
-#include "cli/keys/pkcs11.h"
+#include "cli/keys/key_uri.h"
 #include "datadir/datadir.h"
 #include "datadir/operator.h"
 #include "pki/crl_series.h"
@@ -111,8 +111,8 @@ static enum code unseal(
 enum code root_key_load(
     const struct cli_args *a, struct span file, EVP_PKEY **out, struct err *e)
 {
-	return pkcs11_is_uri(file) ? pkcs11_open_root(file, 0, out, e)
-				   : unseal(a, file, out, e);
+	return key_uri_is(file) ? key_uri_open_root(file, out, e)
+				: unseal(a, file, out, e);
 }
 
 static void say(const struct cli_args *a, const char *file, const char *what)

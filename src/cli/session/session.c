@@ -16,7 +16,7 @@
 #include "base/values.h"
 #include "cli/session/draft.h"
 #include "cli/term/input.h"
-#include "cli/keys/pkcs11.h"
+#include "cli/keys/key_uri.h"
 #include "cli/session/root_key.h"
 #include "cli/session/servers_expected.h"
 #include "cli/term/terminal.h"
@@ -102,8 +102,8 @@ static enum code read_key(
 		    : datadir_get_private(dir, "operator.key", &file, e);
 
 	if (rc == E_OK)
-		rc = pkcs11_is_uri(buf_span(&file))
-			 ? pkcs11_open(buf_span(&file), out, e)
+		rc = key_uri_is(buf_span(&file))
+			 ? key_uri_open_operator(buf_span(&file), out, e)
 			 : pki_key_from_pem(buf_span(&file), out, e);
 	pki_wipe(&file);
 	return rc;

@@ -1,0 +1,88 @@
+#include "cli/keys/kms_file.h"
+
+#include <string.h>
+
+#include "base/text.h"
+#include "base/text_file.h"
+#include "ca/model/root_keys.h"
+#include "pki/pki.h"
+
+bool kms_is_uri(struct span text)
+{
+	static const char *const schemes[] = {"awskms:", "azurekms:",
+	    "cloudkms:", "tpmkms:", "yubikey:", KMS_TRANSIT, "external:"};
+
+	for (size_t i = 0; i < sizeof(schemes) / sizeof(schemes[0]); i++)
+		if (span_skip(&text, schemes[i]))
+			return true;
+	return false;
+}
+
+enum code kms_uri_read(struct span text, char uri[KMS_URI_MAX], struct err *e)
+{
+	static const struct {
+		const char *text, *why;
+	} refused[] = {
+	    {"pin-value=", "other users could see it; use pin-source=FILE"},
+	    {"management-key=", "other users could see it; leave it out"},
+	    {"aad-endpoint=",
+		"that host would get your credentials; use environment="},
+	    {"client-secret=",
+		"other users could see it; set AZURE_CLIENT_SECRET"},
+	    {"credentials-file=",
+		"that file can name a command to run; set AWS_CONFIG_FILE or "
+		"GOOGLE_APPLICATION_CREDENTIALS"},
+	    {"%", "it could hide an attribute; write the character itself"},
+	};
+
+	if (!kms_is_uri(text) || !text_is_word(text) ||
+	    !span_copy(uri, KMS_URI_MAX, text))
+		return err_set(e, E_INVAL,
+		    "a KMS URI must have a known scheme and fewer than %d "
+		    "ASCII characters, without spaces",
+		    KMS_URI_MAX);
+	for (size_t i = 0; i < sizeof(refused) / sizeof(refused[0]); i++)
+		if (strstr(uri, refused[i].text) != NULL)
+			return err_set(e, E_INVAL,
+			    "a KMS URI may not contain \"%s\", because %s",
+			    refused[i].text, refused[i].why);
+	return E_OK;
+}
+
+enum code kms_public_key_read(struct span pem, struct buf *spki, struct err *e)
+{
+	if (pem.len > KMS_TEXT_MAX ||
+	    pki_pem_first(pem, "PUBLIC KEY", spki, NULL) != E_OK)
+		return err_set(e, E_INVAL,
+		    "expected a public key in PEM; see docs/how-to/kms.md");
+	if ((ca_key_kind(buf_span(spki)) & CA_ROOT_KINDS) == 0)
+		return err_set(e, E_INVAL,
+		    "the key is not P-256, P-384 or RSA of 2048, 3072 or 4096 "
+		    "bits; create another");
+	return E_OK;
+}
+
+enum code kms_file_read(
+    struct span file, char uri[KMS_URI_MAX], struct buf *spki, struct err *e)
+{
+	struct span line;
+	enum code rc;
+
+	if (!span_line(&file, &line))
+		line = file;
+	rc = kms_uri_read(text_trim(line), uri, e);
+	if (rc == E_OK && (rc = kms_public_key_read(file, spki, e)) != E_OK)
+		return err_wrap(e, rc, "after the line with the KMS URI");
+	return rc;
+}
+
+enum code kms_file_write(
+    struct buf *file, const char *uri, struct span spki, struct err *e)
+{
+	enum code rc;
+
+	buf_printf(file, "%s\n", uri);
+	rc = pki_pem_add(file, "PUBLIC KEY", spki, e);
+	buf_add_u8(file, 0);
+	return rc == E_OK ? buf_check(file, e) : rc;
+}

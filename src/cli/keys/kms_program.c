@@ -1,0 +1,151 @@
+#include "cli/keys/kms_program.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <spawn.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <termios.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/platform.h"
+#include "base/values.h"
+#include "cli/keys/kms_file.h"
+
+#define TIMEOUT "2m" /* enough for a login in a browser */
+#define POLL_MS 2
+
+struct child {
+	pid_t pid; /* 0 once it was waited for */
+	int output, status;
+	const char *limit;
+	uint64_t limit_ms;
+};
+
+static const char *setting(const char *name, const char *otherwise)
+{
+	const char *value = getenv(name);
+
+	return value != NULL && value[0] != '\0' ? value : otherwise;
+}
+
+const char *kms_program(const char *uri)
+{
+	return strncmp(uri, KMS_TRANSIT, strlen(KMS_TRANSIT)) == 0
+		   ? "quorate-transit"
+		   : setting("QUORATE_KMS_PROGRAM", "step-kms-plugin");
+}
+
+/* Returns an errno.  A standard input that is no terminal may be a script, and
+ * is not passed on.  The calling thread may have blocked every signal. */
+static int spawn(pid_t *pid, const char *const *args, int output)
+{
+	posix_spawn_file_actions_t files;
+	posix_spawnattr_t attr;
+	sigset_t none;
+	int failure;
+
+	(void)signal(SIGCHLD, SIG_DFL); /* if ignored, there is no status */
+	sigemptyset(&none);
+	posix_spawnattr_init(&attr);
+	posix_spawnattr_setsigmask(&attr, &none);
+	posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETSIGMASK);
+	posix_spawn_file_actions_init(&files);
+	failure =
+	    posix_spawn_file_actions_adddup2(&files, output, STDOUT_FILENO);
+	if (failure == 0 && !isatty(STDIN_FILENO))
+		failure = posix_spawn_file_actions_addopen(
+		    &files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
+	if (failure == 0)
+		failure = posix_spawnp(pid, args[0], &files, &attr,
+		    (char *const *)(uintptr_t)args, environ);
+	posix_spawn_file_actions_destroy(&files);
+	posix_spawnattr_destroy(&attr);
+	return failure;
+}
+
+static bool read_some(int fd, int wait_ms, struct buf *out)
+{
+	struct pollfd wait = {.fd = fd, .events = POLLIN};
+	char text[1024];
+	ssize_t n =
+	    poll(&wait, 1, wait_ms) > 0 ? read(fd, text, sizeof(text)) : 0;
+
+	return n > 0 && buf_add(out, text, (size_t)n);
+}
+
+/* Waits for the program itself and not for the end of the pipe, which a browser
+ * that it started keeps open. */
+static enum code collect(struct child *c, struct buf *out, struct err *e)
+{
+	uint64_t since_ms = clock_mono_ms();
+
+	while (out->len <= KMS_TEXT_MAX) {
+		if (c->pid != 0 && waitpid(c->pid, &c->status, WNOHANG) != 0)
+			c->pid = 0;
+		if (c->pid != 0 && clock_mono_ms() - since_ms > c->limit_ms)
+			return err_set(e, E_UNAVAILABLE,
+			    "it did not finish in %.20s and was stopped; check "
+			    "the connection to the KMS, or raise "
+			    "QUORATE_KMS_TIMEOUT",
+			    c->limit);
+		if (!read_some(c->output, c->pid != 0 ? POLL_MS : 0, out) &&
+		    c->pid == 0)
+			return buf_check(out, e);
+	}
+	return err_set(e, E_INVAL,
+	    "it printed more than %d bytes; only the key or signature belongs "
+	    "on its standard output",
+	    KMS_TEXT_MAX);
+}
+
+static enum code outcome(int status, struct err *e)
+{
+	if (WIFEXITED(status) && WEXITSTATUS(status) == 0)
+		return E_OK;
+	return err_set(e, E_UNAVAILABLE,
+	    "it ended with %s %d; check that the key exists, and that you are "
+	    "logged in and may use it",
+	    WIFEXITED(status) ? "exit status" : "signal",
+	    WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status));
+}
+
+enum code kms_program_run(const char *verb, const char *uri,
+    const char *operand, struct buf *out, struct err *e)
+{
+	const char *const args[] = {kms_program(uri), verb, uri, operand, NULL};
+	struct child c = {.limit = setting("QUORATE_KMS_TIMEOUT", TIMEOUT)};
+	struct termios modes;
+	bool terminal = tcgetattr(STDIN_FILENO, &modes) == 0;
+	int ends[2], failure;
+	enum code rc;
+
+	if (!duration_read(span_str(c.limit), &c.limit_ms) || c.limit_ms == 0)
+		return err_set(e, E_INVAL,
+		    "QUORATE_KMS_TIMEOUT \"%.20s\" is not a positive duration; "
+		    "write 30s or 5m",
+		    c.limit);
+	if (platform_pipe(ends) != 0)
+		return err_set(e, E_IO, "making a pipe: %s", strerror(errno));
+	c.output = ends[0];
+	failure = spawn(&c.pid, args, ends[1]);
+	rc = failure == 0
+		 ? collect(&c, out, e)
+		 : err_set(e, E_UNAVAILABLE,
+		       "cannot run the program: %s; docs/how-to/kms.md says "
+		       "how to install or choose it",
+		       strerror(failure));
+	if (failure == 0 && c.pid != 0) {
+		(void)kill(c.pid, SIGKILL);
+		(void)waitpid(c.pid, NULL, 0);
+		if (terminal) /* a prompt may have turned the echo off */
+			(void)tcsetattr(STDIN_FILENO, TCSAFLUSH, &modes);
+	}
+	close(ends[0]);
+	close(ends[1]); /* kept open so that poll waits */
+	return rc == E_OK ? outcome(c.status, e) : rc;
+}
