@@ -65,7 +65,7 @@ objs_of = $(patsubst %.c,$(B)/obj/%.o,$(call srcs_of,$(1)))
 
 BINS := $(B)/bin/quorated $(B)/bin/quorate $(B)/bin/quorate-convert
 
-.PHONY: all help deps demo test test-all check lint sanitize fuzz bench bench-snapshot chaos interop mesh mesh-full \
+.PHONY: all help deps demo test test-all check lint sanitize fuzz bench bench-snapshot chaos interop mesh mesh-full kms \
 	install install-manual clean format sim e2e
 all: $(BINS)
 
@@ -183,6 +183,8 @@ interop test-all: DEBIAN += strongswan-pki libstrongswan-standard-plugins certbo
 interop test-all: DEBIAN += python3-hvac apache2-bin
 # For the model of offline issuance.
 test-all: DEBIAN += spin
+# A TPM, in a network namespace.
+kms: DEBIAN += swtpm iproute2
 # For the page.
 test-all: DEBIAN += chromium
 
@@ -294,7 +296,7 @@ sanitize: deps
 sanitized-tests:
 	@CI= DIFF_SEEDS=100 tests/run $(B) unit corpora simulator conformance differential
 
-interop mesh mesh-full: deps
+interop mesh mesh-full kms: deps
 	@tests/run $(B) $@
 
 e2e: deps
@@ -344,7 +346,8 @@ format:
 # Programs, the manual, libquorate with its header and pkg-config file.
 install: all $(LIBQUORATE) install-manual
 	install -d $(addprefix $(DESTDIR)$(PREFIX)/,bin include) $(DESTDIR)$(LIBDIR)/pkgconfig
-	install -m 755 $(B)/bin/quorated $(B)/bin/quorate $(B)/bin/quorate-convert $(DESTDIR)$(PREFIX)/bin
+	install -m 755 $(B)/bin/quorated $(B)/bin/quorate $(B)/bin/quorate-convert \
+		deploy/quorate-transit $(DESTDIR)$(PREFIX)/bin
 	install -m 644 include/quorate.h $(DESTDIR)$(PREFIX)/include
 	install -m 644 $(LIBQUORATE) $(DESTDIR)$(LIBDIR)
 	printf '%s\n' 'prefix=$(PREFIX)' 'Name: quorate' \
@@ -386,7 +389,7 @@ help:
 	@echo "make years     simulate ten years of a trust domain; YEARS=n"
 	@echo "make demo      three clusters on loopback; KEEP=1 leaves them running"
 	@echo "make test      the tests for every change; STAGES='unit simulator' picks stages"
-	@echo "make test-all  all but mesh-full, in the lanes of tests/lanes.txt: LANE='lint raft';"
+	@echo "make test-all  all but mesh-full and kms, from tests/lanes.txt: LANE='lint raft';"
 	@echo "               CI=true fails on a skip that tests/skips.txt does not list"
 	@echo "make check     test-all, lint and sanitize"
 	@echo "make check-bare  demo and test in a fresh Debian 12 chroot, as root;"
@@ -417,6 +420,7 @@ help:
 	@echo "               and enrollment clients against real nodes (needs Go 1.26)"
 	@echo "make mesh      real API servers, Istio and Envoy; the first run builds them"
 	@echo "make mesh-full  SPIRE, go-spiffe, cert-manager, and real pods of our image"
+	@echo "make kms       root and operator keys in swtpm, an AWS KMS emulator and Transit"
 	@echo "make chaos     real nodes under faults: MINUTES=m NODES=5 SEED=s (chaos/README.md)"
 	@echo "make lifecycle  the manual's procedures in random order: MINUTES=m, or SEED=s"
 	@echo "make traitor   the regression tests of past attacks; or a member that lies"

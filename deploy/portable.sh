@@ -46,6 +46,7 @@ for arch; do
 	check_portable "$BUILT/portable/quorate"
 	cp -r "$work/shared" "$root"
 	install -D -s --strip-program="$TRIPLET-strip" "$BUILT/portable/quorate" "$root/bin/quorate"
+	install deploy/quorate-transit "$root/bin"
 	packages=$(linked_packages "$BUILT/portable/quorate.map")
 	[ -n "$packages" ] || die "$BUILT/portable/quorate.map names no library"
 	# shellcheck disable=SC2086 # words

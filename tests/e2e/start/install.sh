@@ -8,7 +8,7 @@ world_new
 prefix=$T/usr
 
 must "make install" make -s -C "$ROOT" B="$B" PREFIX="$prefix" install
-for f in bin/quorate-convert share/man/man1/quorate-convert.1 \
+for f in bin/quorate-{convert,transit} share/man/man1/quorate-convert.1 \
 	bin/quorated bin/quorate lib/libquorate.a include/quorate.h \
 	share/man/man1/quorate.1 share/man/man5/quorate-node.yaml.5 \
 	share/man/man8/quorated.8 share/zsh/site-functions/_quorate \
