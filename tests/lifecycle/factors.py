@@ -6,7 +6,7 @@ FACTORS = {
     "nodes": ["one", "two", "two-and-witness", "three"],
     "signatures": ["one", "two"],
     "root": ["self-signed", "corporate-anchor", "own-anchor", "adopted"],
-    "keys": ["files", "pkcs11"],
+    "keys": ["files", "pkcs11", "kms"],
     "window": ["off", "on"],
     "long-lived": ["off", "on"],
     "retention": ["off", "on"],
@@ -16,11 +16,13 @@ FACTORS = {
 # What a seed chooses from.  The chart is slow, so a run has to ask for it.
 CHOICES = FACTORS | {"installation": ["data"]}
 
-# Values that cannot be combined.  Such a trust domain can still rotate to a corporate CA.
+# Values that cannot be combined.  Such a trust domain can still rotate to a corporate CA or KMS.
 IMPOSSIBLE = [
     {"origin": "1.0.0", "root": "corporate-anchor"},
     {"origin": "1.0.0", "root": "own-anchor"},
     {"origin": "1.0.0", "root": "adopted"},
+    {"origin": "1.0.0", "keys": "kms"},
+    {"origin": "1.1.0", "keys": "kms"},
 ]
 
 

@@ -1,5 +1,7 @@
 """Keys in SoftHSM."""
 
+from . import kms
+
 PIN = "271828"
 
 
@@ -39,4 +41,5 @@ def bring_back(w, name):
 
 def option(w, flag, name):
     """The option that puts a new key where the configuration keeps keys."""
-    return [flag, new_key(w, name)] if w.config["keys"] == "pkcs11" else []
+    make = {"pkcs11": new_key, "kms": kms.new_key}.get(w.config["keys"])
+    return [flag, make(w, name)] if make else []

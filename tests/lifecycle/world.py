@@ -14,7 +14,7 @@ import time
 from dataclasses import dataclass
 from pathlib import Path
 
-from . import known
+from . import kms, known
 from .installations import INSTALLATIONS
 from .model import Model
 from .verifiers import Verifiers
@@ -78,6 +78,7 @@ class World:
             "SKEW_FILE": str(self.folder / "clock"),
             "SOFTHSM2_CONF": str(self.folder / "softhsm.conf"),
             "QUORATE_PIN_FILE": str(self.folder / "pin"),
+            "QUORATE_KMS_PROGRAM": str(kms.PROGRAM),
             "QUORATE_IDENTITY": str(self.folder / "admin"),
         }
         self.set_clock("clock", 0)

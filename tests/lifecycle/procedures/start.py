@@ -1,6 +1,6 @@
 """A new trust domain: docs/tutorials/first-hour.md and docs/how-to/corporate-root.md."""
 
-from .. import clients, hsm
+from .. import clients, hsm, kms
 from ..commands import ROOT_KEY, catch_up, change, do, supports
 from ..corporation import TEMPLATES, Corporation
 from ..model import DAY, WINDOW_S, WORKLOADS, Node, Operator
@@ -80,7 +80,8 @@ def under_corporation(w, words, policy, template, options):
     corporation = w.corporation = Corporation(w)
     if w.config["root"] == "adopted":
         corporation.new_key("/O=Example Corp/CN=Mesh CA", "adopted.key", "mesh.csr")
-        words += ["--ca-key", "adopted.key"]
+        key = kms.uri(w, "adopted.key") if w.config["keys"] == "kms" else "adopted.key"
+        words += ["--ca-key", key]
         template = template.replace("as-requested", "plain")  # that request has no extensions
     else:
         do(w, *words, *policy, "--subject", SUBJECT, "--csr", "mesh.csr")
