@@ -3,6 +3,7 @@
 
 #include "base/metrics.h"
 #include "front/core/service.h"
+#include "front/grpc/health.h"
 
 enum code health_live(struct exchange *x, struct err *e)
 {
@@ -49,15 +50,18 @@ enum code health_metrics(struct exchange *x, struct err *e)
 /* grpc.health.v1: SERVING is 1, NOT_SERVING 2, in field 1. */
 void health_check(struct grpc_call *call, struct span message)
 {
-	const struct grpc_thread *g = grpc_ctx(call);
-	const struct front_ops *ops = &g->front->ops;
-	uint8_t out[2] = {0x08, 1};
-	struct buf why;
+	uint8_t out[2] = {0x08, health_is_ready(call) ? 1 : 2};
 
 	(void)message;
-	buf_init(&why);
-	if (ops->ready(ops->ctx, &why) != E_OK)
-		out[1] = 2;
-	buf_free(&why);
 	grpc_reply(call, span_of(out, sizeof(out)));
+}
+
+bool health_is_ready(const struct grpc_call *call)
+{
+	const struct grpc_thread *g = grpc_ctx(call);
+	struct buf why = {0};
+	enum code rc = g->front->ops.ready(g->front->ops.ctx, &why);
+
+	buf_free(&why);
+	return rc == E_OK;
 }

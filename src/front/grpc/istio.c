@@ -11,6 +11,7 @@
 #include "base/request_metrics.h"
 #include "ca/model/names.h"
 #include "front/core/service.h"
+#include "front/grpc/health.h"
 #include "pki/pki.h"
 
 /* ---- The answer ---- */
@@ -138,6 +139,16 @@ static void answer(struct grpc_call *call, struct issued *i)
 
 static bool renew_held(struct grpc_call *call, struct issued *i);
 
+/* ztunnel retries for ever on the one connection that it has, and a sidecar's
+ * agent five times.  A Service leaves that connection at an unready node, so
+ * they must be told to connect again, perhaps to a node that can answer. */
+static bool should_reconnect(const struct issued *i, struct grpc_call *call)
+{
+	if (i->pod.ns.len == 0)
+		return i->code == E_UNAVAILABLE && !health_is_ready(call);
+	return i->code != E_OK && (i->unconfirmed || i->code == E_UNAVAILABLE);
+}
+
 static void on_return(struct grpc_later *l, struct grpc_call *call)
 {
 	struct issued *i = (struct issued *)(void *)l;
@@ -145,10 +156,7 @@ static void on_return(struct grpc_later *l, struct grpc_call *call)
 	if (call != NULL && i->unconfirmed && !i->issue.has_parent &&
 	    renew_held(call, i))
 		return;
-	/* ztunnel retries for ever on the one connection that it has, so it
-	 * must be told to connect again, perhaps to a node that can answer. */
-	if (call != NULL && i->pod.ns.len > 0 && i->code != E_OK &&
-	    (i->unconfirmed || i->code == E_UNAVAILABLE))
+	if (call != NULL && should_reconnect(i, call))
 		grpc_goodbye(call);
 	note_refusal(i, i->code, &i->err); /* also if the caller has left */
 	if (call != NULL)

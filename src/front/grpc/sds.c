@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "ca/model/names.h"
 #include "front/core/service.h"
+#include "front/grpc/health.h"
 #include "wire/wire.h"
 
 #define SECRET_NAME "ROOTCA" /* Istio's name for it */
@@ -51,20 +52,11 @@ static bool is_stale(const struct grpc_call *call)
 /* A stale node that is ready issues offline.  Its Service still leads to it,
  * and it may sign a CRL at any time, which an Envoy that it has refused would
  * get only after a backoff of up to 30 s. */
-static bool is_ready(const struct grpc_call *call)
-{
-	const struct grpc_thread *g = grpc_ctx(call);
-	struct buf why = {0};
-	enum code rc = g->front->ops.ready(g->front->ops.ctx, &why);
-
-	buf_free(&why);
-	return rc == E_OK;
-}
-
 static bool should_leave(const struct grpc_call *call)
 {
 	return is_stale(call) &&
-	       (grpc_subscribed_s(call) >= OFFLINE_STAY_S || !is_ready(call));
+	       (grpc_subscribed_s(call) >= OFFLINE_STAY_S ||
+		   !health_is_ready(call));
 }
 
 /* Has this node all that a subscriber with that version has, and, unless it is
@@ -86,7 +78,7 @@ static bool can_update(const struct grpc_call *call, struct span version)
 	newer = held < f->trust_held;
 	same = held == 0 || sum == get_u32be(f->trust_sum);
 	pthread_mutex_unlock(&f->open_lock);
-	return has_log && (newer || (same && is_ready(call)));
+	return has_log && (newer || (same && health_is_ready(call)));
 }
 
 /* What a subscriber has may be newer than what a stale node has, and it would
