@@ -48,7 +48,9 @@ spec:
           httpGet:
             path: /readyz
             port: metrics
-          periodSeconds: 5
+          # Longer than an election, and shorter than an agent's retries when an HSM fails.
+          periodSeconds: 1
+          failureThreshold: 4
           timeoutSeconds: 5
         resources: {{- toYaml .Values.resources | nindent 10 }}
         volumeMounts:
