@@ -221,6 +221,16 @@ preload_make() { # name
 		mv -f "$fresh" "$B/tests/$1.so"
 }
 
+# An HSM partition behind tests/e2e/hsm.c.  HSM_URI is then an issuer_key in it.
+hsm_make() {
+	HSM_MODULE=$(sed -n 's/^module: //p' /usr/share/p11-kit/modules/softhsm2.module)
+	export HSM_MODULE SOFTHSM2_CONF=$T/softhsm.conf
+	export HSM_URI="pkcs11:token=part;object=issuer?module-path=$B/tests/hsm.so&pin-source=$T/pin"
+	echo "directories.tokendir = $T/softhsm" >"$SOFTHSM2_CONF"
+	mkdir "$T/softhsm" && echo 161803 >"$T/pin" && preload_make hsm &&
+		softhsm2-util --init-token --free --label part --pin 161803 --so-pin 12345678
+}
+
 # From here on all processes share a clock that can be set.
 clock_make() {
 	preload_make skew && clock_set 0 &&

@@ -1,4 +1,5 @@
 #include "datadir/internal.h"
+#include "datadir/join.h"
 
 #include <arpa/inet.h>
 #include <stdio.h>
@@ -82,6 +83,34 @@ static enum code join_body(struct buf *out, const struct config *c,
 		rc = dump(out, o, e);
 	}
 	buf_free(&csr);
+	return rc;
+}
+
+enum code datadir_member_request(
+    struct datadir *p, const struct ca_node *self, struct err *e)
+{
+	static const uint8_t none[SHA256_LEN];
+	struct node_keys k = {0};
+	struct buf body = {0};
+	enum code rc;
+
+	if (p->join_request.len > 0)
+		return E_OK;
+	memcpy(k.mesh_public, self->mesh_key, sizeof(self->mesh_key));
+	memcpy(k.log_key, self->log_key, sizeof(k.log_key));
+	if ((rc = pki_key_from_pem(buf_span(&p->api_key), &k.api, e)) == E_OK &&
+	    (rc = pki_key_spki(&k.api_spki, k.api, e)) == E_OK &&
+	    (rc = join_body(&body, &p->config, &k, e)) == E_OK) {
+		json_t *o = json_object();
+
+		json_set(o, "auth", json_hex(none, sizeof(none)));
+		json_set(o, "mac", json_hex(none, sizeof(none)));
+		json_set(o, "body", json_base64(buf_span(&body)));
+		json_set(o, "level", json_u64(ca_level_max()));
+		rc = dump(&p->join_request, o, e);
+	}
+	buf_free(&body);
+	datadir_keys_free(&k);
 	return rc;
 }
 

@@ -183,6 +183,18 @@ static void watch_space(struct node *n)
 	metric_set(M_space_low, low);
 }
 
+/* While leaves are under way, their answers tell. */
+static void watch_hsm(struct node *n)
+{
+	if (signer_asked(n->signer) > 0 || !hsm_check(n) || !n->hsm.missed ||
+	    (n->leader == 0 && n->offline.since_ms == 0))
+		return;
+	n->hsm.missed = false;
+	n->offline.enforcement.due |= n->offline.since_ms != 0;
+	if (n->leader != 0 && n->diverged.why[0] == '\0')
+		crl_sign_frozen(n);
+}
+
 static size_t reachable(const struct node *n)
 {
 	uint64_t now = clock_mono_ms();
@@ -270,6 +282,7 @@ void duties_run(struct node *n)
 
 	raft_status(n->raft, &st);
 	watch_space(n);
+	watch_hsm(n);
 	n->alarm_members[0] = '\0';
 	/* A cluster of one has nobody to wait for. */
 	if (st.leader == 0 && st.conf.voters_n == 1 &&

@@ -97,8 +97,9 @@ static uint64_t id_of(void *ctx)
 static enum code start_signer(struct node *n, struct err *e)
 {
 	char dir[PATH_MAX];
-	struct signer_config c = {
-	    .dir = dir, .token = n->datadir.config.issuer_key};
+	struct signer_config c = {.dir = dir,
+	    .token = n->datadir.config.issuer_key,
+	    .token_ms = n->datadir.config.election_ms / 2};
 	enum code rc = fs_join(dir, sizeof(dir), n->dir, DATADIR_SIGNER, e);
 
 #ifdef QUORATE_SANITIZED

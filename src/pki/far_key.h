@@ -50,15 +50,24 @@ struct far_delay far_key_take_delay(void);
 /* ---- Between the signer and the process that speaks PKCS#11 ---- */
 
 /* `quorate` with this argument serves on that descriptor, a SEQPACKET socket,
- * until it closes.  The first packet is the token's URI; then each question has
- * one answer. */
+ * until it closes.  The first packet is the token's URI and the second a
+ * far_start; then each question has one answer. */
 #define FAR_KEYS_ARGUMENT "--token-keys"
 #define FAR_KEYS_FD 3
 #define FAR_URI_MAX 2048
 #define FAR_SHARED_ID_LEN 16
+#define FAR_OWNER_LEN 8
+#define FAR_OWN_KEYS 64 /* higher numbers are for shared issuers */
 
+struct far_start {
+	uint8_t owner[FAR_OWNER_LEN]; /* tells the nodes of a partition apart */
+	/* How long a signature may take.  0: the node is being created, so its
+	 * keys are generated, and nothing has a time limit. */
+	uint32_t patience_ms;
+};
 struct far_question {
-	uint8_t number; /* of the key, which is made if there is none */
+	uint8_t number; /* of the key */
+	bool watch;     /* from now on, test the HSM with this key */
 	bool sign;      /* digest; or else say which key it is */
 	uint8_t digest[SHA256_LEN];
 	/* From now on, the number stands for the shared issuer's key with this
@@ -67,7 +76,10 @@ struct far_question {
 	uint8_t id[FAR_SHARED_ID_LEN];
 };
 struct far_answer {
-	uint32_t len; /* 0: why not */
+	/* E_NOTFOUND: no such key; E_TIMEOUT: the HSM is being opened for the
+	 * first time; E_UNAVAILABLE: it has failed. */
+	enum code code;
+	uint32_t len;
 	uint8_t data[CA_SIG_MAX];
 	char why[200];
 };

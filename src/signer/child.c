@@ -67,14 +67,8 @@ static void wire_up(struct child *c)
  */
 static enum code warm_up(struct child *c, struct err *e)
 {
-	static const uint8_t nobody[CA_MESH_KEY_LEN];
-	struct ca_issuer_keys first;
-	enum code rc =
-	    keys_next(&c->keys, CA_KEY_P256, NULL, nobody, &first, e);
+	enum code rc = keys_warm_up(&c->keys, e);
 
-	if (rc == E_OK && issuer_keys_check(&first, nobody, NULL) != E_OK)
-		rc = err_set(
-		    e, E_CORRUPT, "the issuer key does not match its point");
 	if (rc == E_OK)
 		rc = ca_replay_open(&c->replay, pki_ca_crypto(), e);
 	while (c->boot == 0)
@@ -95,6 +89,8 @@ static enum code start(struct child *c, int fd, pid_t parent,
 	if (CRYPTO_secure_malloc_init(SECURE_HEAP_LEN, SECURE_HEAP_MIN) == 0)
 		return err_set(e, E_NOMEM, "no memory for OpenSSL's keys");
 	rc = keys_open(&c->keys, config->dir, config->token, e);
+	if (rc == E_OK)
+		rc = token_start(&c->keys, token_patience_ms(config), e);
 	if (rc == E_OK && keygen_fd > 0)
 		rc = keys_open_stored(&c->keys, config->dir, keygen_fd, e);
 	if (rc == E_OK)
@@ -323,7 +319,7 @@ static void answer_leaf(
 		    may_sign(c, i.profile != CA_PROFILE_DOOR, now_ms, &err);
 	if (a->code == E_OK)
 		a->code = leaf_sign(&c->from, now_ms / 1000, &i, &c->sig, &err);
-	if (a->code == E_OK) {
+	if ((a->code = token_blame(&c->keys.token, a->code, &err)) == E_OK) {
 		answer_ok(a, &i);
 		a->signer_boot = c->boot;
 		a->signer_seq = ++c->seq;
@@ -524,6 +520,15 @@ static enum code answer_share(
 		   : E_UNAVAILABLE;
 }
 
+static enum code answer_hsm(struct child *c, struct span packet, struct err *e)
+{
+	struct msg_check_hsm m;
+
+	take_whole(&m, sizeof(m), packet);
+	return token_check(&c->keys,
+	    c->trust == NULL ? NULL : ca_view_issuer(c->trust, m.issuer), e);
+}
+
 /* ---- CRLs ---- */
 
 /* Verifiers keep the highest number that they saw until it ends: one far ahead
@@ -597,7 +602,7 @@ static bool answer_crl(
 	rc = buf_check(&c->crl, &err);
 	if (rc == E_OK)
 		rc = sign_crl(c, &m, out, &err);
-	if (rc != E_OK)
+	if ((rc = token_blame(&c->keys.token, rc, &err)) != E_OK)
 		reply_done(out, MSG_CRL, rc, err.text);
 	buf_free(&c->crl);
 	return true;
@@ -708,6 +713,7 @@ static enum code answer_call(
 	case MSG_NEXT_KEYS: return answer_next_keys(c, packet, out, e);
 	case MSG_RESPONDER: return answer_responder(c, packet, out, e);
 	case MSG_OCSP: return answer_ocsp(c, packet, out, e);
+	case MSG_CHECK_HSM: return answer_hsm(c, packet, e);
 	case MSG_OPEN_SHARE:
 	case MSG_SEAL_SHARE: return answer_share(c, packet, out, e);
 	default: broken("kind");
@@ -731,7 +737,8 @@ static bool answer(struct child *c, struct span packet, struct msg_reply *out)
 	default: break;
 	}
 	reply_done(out, kind, E_OK, "");
-	if ((rc = answer_call(c, packet, out, &err)) != E_OK)
+	rc = answer_call(c, packet, out, &err);
+	if ((rc = token_blame(&c->keys.token, rc, &err)) != E_OK)
 		reply_done(out, kind, rc, err.text);
 	return true;
 }
@@ -762,7 +769,7 @@ static void serve(struct child *c)
 	}
 	send_replies(c, replies);
 	head_keep(&c->newest);
-	if (c->keys.token.why.code != E_OK) { /* a new signer asks it anew */
+	if (c->keys.token.gone) { /* only a new signer can start another */
 		log_event(
 		    EV_signer_token_gone, "why=\"%s\"", c->keys.token.why.text);
 		_exit(1);

@@ -21,13 +21,14 @@
 
 #define SYNC_TIMEOUT_MS 10000 /* a synchronous call takes milliseconds */
 #define SYNC_STEPS 10
+#define HSM_STEPS 60 /* a dozen signatures, each just within its limit */
 
 struct signer {
 	int fd;       /* the socket */
 	int event_fd; /* readable while queue is not empty */
 	int epoll_fd; /* of both: what the node polls */
 	pid_t pid;
-	bool gone;
+	bool gone, has_hsm;
 	uint64_t until_ms; /* as the last reply had it */
 	size_t asked;      /* leaves that have no answer yet */
 	/* Answers that a synchronous call came across, oldest first, from
@@ -123,9 +124,9 @@ static bool queue_pop(struct signer *s, struct signer_answer *out)
 static enum code wait_for(struct signer *s, short events, struct err *e)
 {
 	struct pollfd p = {.fd = s->fd, .events = events};
-	int n = 0;
+	int n = 0, steps = s->has_hsm ? HSM_STEPS : SYNC_STEPS;
 
-	for (int i = 0; n == 0 && i < SYNC_STEPS; i++)
+	for (int i = 0; n == 0 && i < steps; i++)
 		do
 			n = poll(&p, 1, SYNC_TIMEOUT_MS / SYNC_STEPS);
 		while (n < 0 && errno == EINTR);
@@ -281,6 +282,17 @@ enum code signer_next_keys(struct signer *s, uint32_t key_kind,
 	*out = r.u.done.keys;
 	memcpy(sig, r.u.done.sig, CA_HEAD_SIG_LEN);
 	return E_OK;
+}
+
+enum code signer_check_hsm(
+    struct signer *s, const uint8_t *issuer, struct err *e)
+{
+	struct msg_check_hsm m = {.kind = MSG_CHECK_HSM};
+	struct msg_reply r;
+
+	if (issuer != NULL)
+		memcpy(m.issuer, issuer, sizeof(m.issuer));
+	return call(s, MSG_CHECK_HSM, &m, sizeof(m), &r, e);
 }
 
 enum code signer_open_share(struct signer *s, const struct ca_share *share,
@@ -547,6 +559,7 @@ enum code signer_start(
 	if (s == NULL)
 		return err_nomem(e);
 	s->fd = s->event_fd = s->epoll_fd = -1;
+	s->has_hsm = is_token(c->token);
 	rc = fork_child(s, c, e);
 	if (rc == E_OK)
 		rc = open_polled(s, e);

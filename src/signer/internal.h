@@ -43,7 +43,9 @@ bool derive_rsa_is(
 struct token {         /* that has them; fd 0: none does */
 	int fd;
 	pid_t pid;
-	struct err why; /* it did not sign; E_OK: it always did */
+	bool listed;    /* the public keys are known */
+	bool gone;      /* the helper has exited */
+	struct err why; /* of the last failure, until token_blame */
 };
 struct issuer_key {
 	EVP_PKEY *key;         /* NULL: it is not needed now */
@@ -79,6 +81,8 @@ enum code keys_open(struct signer_keys *k, const char *dir, const char *token,
  * keygen_start, borrowed. */
 enum code keys_open_stored(struct signer_keys *k, const char *dir,
     int keygen_fd, struct err *e) MUST_CHECK;
+/* Has OpenSSL set up what signatures need, while files are in reach. */
+enum code keys_warm_up(struct signer_keys *k, struct err *e) MUST_CHECK;
 void keys_close(struct signer_keys *k);
 /* Ready to sign.  E_NOTFOUND: it is none of this signer's. */
 enum code keys_find(struct signer_keys *k, struct span spki,
@@ -106,10 +110,27 @@ static inline bool is_token(const char *uri)
 {
 	return uri != NULL && uri[0] != '\0';
 }
+static inline uint32_t token_patience_ms(const struct signer_config *c)
+{
+	return c->token_ms < 500    ? 500
+	       : c->token_ms > 2000 ? 2000
+				    : (uint32_t)c->token_ms;
+}
 /* token_close follows, also after an error. */
 enum code token_open(
     struct token *t, const char *uri, struct err *e) MUST_CHECK;
 void token_close(struct token *t);
+/* Follows keys_open; nothing without a token.  patience_ms: of far_start. */
+enum code token_start(
+    struct signer_keys *k, uint32_t patience_ms, struct err *e) MUST_CHECK;
+/* Fetches the public keys, once.  One that the HSM lacks has no spki. */
+enum code token_list(struct signer_keys *k, struct err *e) MUST_CHECK;
+/* As signer_check_hsm. */
+enum code token_check(struct signer_keys *k, const struct ca_issuer *is,
+    struct err *e) MUST_CHECK;
+/* Ends a request whose result is rc.  OpenSSL drops the HSM's reason for a
+ * failure, and this puts it back. */
+enum code token_blame(struct token *t, enum code rc, struct err *e) MUST_CHECK;
 /* The key that q asks for; t and out stay where they are. */
 enum code token_key(struct token *t, const struct far_question *q,
     struct issuer_key *out, struct err *e) MUST_CHECK;
@@ -187,6 +208,7 @@ enum msg_kind {
 	MSG_TREE_HEAD,
 	MSG_OPEN_SHARE,
 	MSG_SEAL_SHARE,
+	MSG_CHECK_HSM,
 };
 
 /* Followed by uri, common name, key, cluster, profile, requester, two URLs,
@@ -221,6 +243,11 @@ struct msg_feed {
 
 struct msg_next_keys {
 	uint32_t kind, key_kind;
+};
+
+struct msg_check_hsm {
+	uint32_t kind;
+	uint8_t issuer[CA_KEY_ID_LEN]; /* or zeroes */
 };
 
 struct msg_responder {

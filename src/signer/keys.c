@@ -215,22 +215,6 @@ static enum code issuers_of_seed(
 	return E_OK;
 }
 
-static enum code issuers_of_token(
-    struct signer_keys *k, const char *uri, struct err *e)
-{
-	enum code rc = token_open(&k->token, uri, e);
-
-	for (uint8_t i = 0; rc == E_OK && i < ISSUER_KEYS; i++) {
-		struct issuer_key *is = &k->issuers[0][i];
-
-		rc = token_key(
-		    &k->token, &(struct far_question){.number = i}, is, e);
-		if (rc == E_OK)
-			rc = pki_key_spki(&is->spki, is->key, e);
-	}
-	return rc;
-}
-
 /* d: the first key of that kind. */
 static enum code first_of(const struct signer_keys *k, uint32_t kind,
     struct derivation *d, struct err *e)
@@ -288,12 +272,20 @@ static enum code key_name(struct issuer_key *is, const struct derivation *d,
 	return rc;
 }
 
+/* Was it destroyed in the HSM? */
+static bool is_missing(const struct issuer_key *is, const struct derivation *d)
+{
+	return d->seed == NULL && is->key == NULL;
+}
+
 /* E_NOTFOUND: it is another one. */
 static enum code key_is(struct issuer_key *is, const struct derivation *d,
     struct span spki, struct err *e)
 {
 	enum code rc;
 
+	if (is_missing(is, d))
+		return E_NOTFOUND;
 	if (is->spki.len == 0 && is_rsa(d) &&
 	    !derive_rsa_is(d, spki, &is->search))
 		return E_NOTFOUND;
@@ -330,7 +322,8 @@ enum code keys_find(struct signer_keys *k, struct span spki,
 	} else {
 		if (first_of(k, ca_key_kind(spki), &d, NULL) != E_OK)
 			return E_NOTFOUND;
-		if ((rc = find_derived(k, spki, &d, e)) != E_OK)
+		if ((rc = token_list(k, e)) != E_OK ||
+		    (rc = find_derived(k, spki, &d, e)) != E_OK)
 			return rc;
 		is = key_at(k, &d);
 		if (is->key == NULL)
@@ -433,7 +426,7 @@ static enum code shared_of_seed(
 static enum code keys_load(struct signer_keys *k, const struct secrets *s,
     const char *token, struct err *e)
 {
-	enum code rc = is_token(token) ? issuers_of_token(k, token, e)
+	enum code rc = is_token(token) ? token_open(&k->token, token, e)
 				       : issuers_of_seed(k, s, e);
 
 	if (rc == E_OK)
@@ -510,6 +503,8 @@ static enum code find_unused(struct signer_keys *k, struct derivation d,
 	for (; d.number < ISSUER_KEYS && *n < CA_ISSUERS_AHEAD; d.number++) {
 		enum code rc = E_NOTFOUND;
 
+		if (is_missing(key_at(k, &d), &d))
+			continue;
 		for (size_t i = 0;
 		     rc == E_NOTFOUND && v != NULL && i < v->issuers_n; i++)
 			rc = key_is(key_at(k, &d), &d, v->issuers[i].spki, e);
@@ -584,7 +579,7 @@ enum code keys_next(struct signer_keys *k, uint32_t kind,
 	enum code rc = first_of(k, kind, &d, e);
 
 	*out = (struct ca_issuer_keys){0};
-	if (rc != E_OK)
+	if (rc != E_OK || (rc = token_list(k, e)) != E_OK)
 		return rc;
 	issuer_proof_text(bytes, mesh_key);
 	/* Below that level the node may go back to 1.0, which reads no key
@@ -595,6 +590,26 @@ enum code keys_next(struct signer_keys *k, uint32_t kind,
 		rc = offer_derived(k, d, v, text, out, e);
 	out->making = rc == E_TIMEOUT;
 	return out->making ? E_OK : rc;
+}
+
+/* An HSM may be away, so the OCSP key stands in for its keys. */
+enum code keys_warm_up(struct signer_keys *k, struct err *e)
+{
+	static const uint8_t nobody[CA_MESH_KEY_LEN];
+	uint8_t text[ISSUER_PROOF_LEN];
+	struct ca_issuer_keys first = {0};
+	enum code rc;
+
+	issuer_proof_text(text, nobody);
+	if (k->token.fd != 0 && EVP_PKEY_up_ref(k->responder.key) == 1)
+		rc = keys_offer(&k->responder, k->responder.key,
+		    span_of(text, sizeof(text)), &first, e);
+	else
+		rc = keys_next(k, CA_KEY_P256, NULL, nobody, &first, e);
+	if (rc == E_OK && issuer_keys_check(&first, nobody, NULL) != E_OK)
+		rc = err_set(
+		    e, E_CORRUPT, "the issuer key does not match its point");
+	return rc;
 }
 
 enum code signer_keys_first(const char *dir, const char *token,
@@ -608,7 +623,9 @@ enum code signer_keys_first(const char *dir, const char *token,
 		return err_nomem(e);
 	rc = keys_open(k, dir, token, e);
 	if (rc == E_OK) {
-		rc = keys_next(k, CA_KEY_P256, NULL, mesh_key, out, e);
+		if ((rc = token_start(k, 0, e)) == E_OK)
+			rc = keys_next(k, CA_KEY_P256, NULL, mesh_key, out, e);
+		rc = token_blame(&k->token, rc, e);
 		keys_close(k);
 	}
 	free(k);

@@ -71,6 +71,7 @@ struct signer_config {
 	const char *dir; /* its folder */
 	/* PKCS#11 URI of the issuers' keys; NULL or empty: they are in dir */
 	const char *token;
+	uint64_t token_ms; /* the wait for its signature, within 0.5 to 2 s */
 	bool no_seccomp; /* sanitizer builds only */
 };
 /* Fork.  Call before any thread, socket or TLS context exists, on a thread that
@@ -92,6 +93,13 @@ int signer_pid(const struct signer *s);
  * changed.  E_UNAVAILABLE if the signer is gone. */
 enum code signer_feed(
     struct signer *s, const struct ca_trust_entry *t, struct err *e) MUST_CHECK;
+
+/* Does the HSM sign for that issuer (NULL: for any)?  Synchronous, but it does
+ * not wait for the HSM.  E_TIMEOUT: it is being opened for the first time.
+ * E_UNAVAILABLE: it has failed; every call that needs it then says the same at
+ * once, and all others work. */
+enum code signer_check_hsm(
+    struct signer *s, const uint8_t *issuer, struct err *e) MUST_CHECK;
 
 /* Its next keys, which no issuer has yet: the root may sign for them while its
  * key is open.  sig: by the log key, over issuer_keys_text.  Synchronous.

@@ -1,6 +1,7 @@
 /* token.c -- issuer keys that stay in a token.  The signer has them sign by way
  * of a process that alone speaks PKCS#11: `quorate`, which it starts before it
- * gives files and new processes up. */
+ * gives files and new processes up.  That process answers in time also when
+ * the HSM does not (cli/keys/token_keys.c). */
 #include <errno.h>
 #include <limits.h>
 #include <spawn.h>
@@ -11,6 +12,8 @@
 #include "base/platform.h"
 #include "pki/far_key.h"
 #include "signer/internal.h"
+
+_Static_assert(ISSUER_KEYS == FAR_OWN_KEYS, "the helper numbers them alike");
 
 /* ---- The process ---- */
 
@@ -68,6 +71,17 @@ enum code token_open(struct token *t, const char *uri, struct err *e)
 	return rc;
 }
 
+enum code token_start(
+    struct signer_keys *k, uint32_t patience_ms, struct err *e)
+{
+	struct far_start s = {.patience_ms = patience_ms};
+
+	memcpy(s.owner, k->log_key, sizeof(s.owner));
+	if (k->token.fd == 0 || write(k->token.fd, &s, sizeof(s)) == sizeof(s))
+		return E_OK;
+	return err_set(e, E_IO, "the HSM helper process has exited");
+}
+
 void token_close(struct token *t)
 {
 	if (t->fd > 0)
@@ -79,15 +93,29 @@ void token_close(struct token *t)
 
 /* ---- Its keys ---- */
 
+/* The code of a failure is that of struct far_answer. */
 static enum code ask(struct token *t, const struct far_question *q,
     struct far_answer *a, struct err *e)
 {
-	if (write(t->fd, q, sizeof(*q)) == sizeof(*q) &&
-	    read(t->fd, a, sizeof(*a)) == sizeof(*a) && a->len > 0 &&
-	    a->len <= sizeof(a->data))
+	if (t->gone || write(t->fd, q, sizeof(*q)) != sizeof(*q) ||
+	    read(t->fd, a, sizeof(*a)) != sizeof(*a) ||
+	    a->len > sizeof(a->data)) {
+		t->gone = true;
+		*a = (struct far_answer){.code = E_UNAVAILABLE,
+		    .why = "its helper process has exited"};
+	}
+	if (a->code == E_OK)
 		return E_OK;
-	return err_set(e, E_UNAVAILABLE, "the issuer keys' HSM: %.199s",
-	    a->why[0] != '\0' ? a->why : "its helper process has exited");
+	(void)err_set(&t->why, a->code, "the issuer keys' HSM: %.199s", a->why);
+	return err_set(e, a->code, "%s", t->why.text);
+}
+
+enum code token_blame(struct token *t, enum code rc, struct err *e)
+{
+	if (rc != E_OK && t->why.code != E_OK)
+		rc = err_set(e, E_UNAVAILABLE, "%s", t->why.text);
+	t->why.code = E_OK;
+	return rc;
 }
 
 static size_t sign(
@@ -98,7 +126,7 @@ static size_t sign(
 	struct far_answer a = {0};
 
 	memcpy(q.digest, digest, SHA256_LEN);
-	if (ask(k->token, &q, &a, &k->token->why) != E_OK)
+	if (ask(k->token, &q, &a, NULL) != E_OK)
 		return 0;
 	memcpy(out, a.data, a.len);
 	return a.len;
@@ -115,4 +143,51 @@ enum code token_key(struct token *t, const struct far_question *q,
 	out->number = q->number;
 	memcpy(k.point, a.data, FAR_POINT_LEN);
 	return rc == E_OK ? far_key_make(&out->key, &k, e) : rc;
+}
+
+enum code token_list(struct signer_keys *k, struct err *e)
+{
+	struct token *t = &k->token;
+
+	if (t->fd == 0 || t->listed)
+		return E_OK;
+	for (uint8_t i = 0; i < ISSUER_KEYS; i++) {
+		struct issuer_key *is = &k->issuers[0][i];
+		enum code rc;
+
+		issuer_key_free(is); /* of an attempt that failed */
+		*is = (struct issuer_key){0};
+		rc = token_key(t, &(struct far_question){.number = i}, is, e);
+		if (rc == E_OK)
+			rc = pki_key_spki(&is->spki, is->key, e);
+		if (rc != E_OK && rc != E_NOTFOUND)
+			return rc;
+	}
+	t->listed = true;
+	t->why.code = E_OK;
+	return E_OK;
+}
+
+enum code token_check(
+    struct signer_keys *k, const struct ca_issuer *is, struct err *e)
+{
+	struct far_question q = {.number = ISSUER_KEYS - 1, .watch = true};
+	struct issuer_key *key = NULL;
+	struct far_answer a;
+	enum code rc;
+
+	if (k->token.fd == 0)
+		return E_OK;
+	rc = is == NULL ? token_list(k, e) : keys_find(k, is->spki, &key, e);
+	if (key != NULL)
+		q.number = key->number;
+	if (rc == E_OK)
+		rc = ask(&k->token, &q, &a, e);
+	else if (rc == E_NOTFOUND)
+		rc = err_set(e, E_UNAVAILABLE,
+		    "the issuer keys' HSM: it lacks the current issuer's key; "
+		    "restore it and restart the node, or run quorate issuer "
+		    "rotate");
+	k->token.why.code = E_OK; /* token_blame would hide an E_TIMEOUT */
+	return rc;
 }

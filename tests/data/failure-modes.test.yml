@@ -253,6 +253,20 @@ tests:
           - {labels: '{alertname="QuorateClockOff", severity="warning", instance="east"}', value: 1}
           - {labels: '{alertname="QuorateNodeNotReady", severity="warning", instance="east"}', value: 1}
 
+  - name: "The HSM fails or hangs."
+    interval: 1m
+    input_series: [
+      *east_up, *east_age, *west_up, *west_ready, *west_age, *south_up, *south_ready, *south_age,
+      {series: 'quorate_ready{job="quorate", instance="east"}', values: 1x4 0x25},
+      {series: 'quorate_hsm_unavailable{job="quorate", instance="east"}', values: 0x4 1x25},
+    ]
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 25m
+        exp_samples:
+          - {labels: '{alertname="QuorateHSMUnavailable", severity="critical", instance="east"}', value: 1}
+          - {labels: '{alertname="QuorateNodeNotReady", severity="warning", instance="east"}', value: 1}
+
   - name: "The disk fills up."
     interval: 1m
     input_series: [

@@ -124,13 +124,6 @@ KNOWN = [
         ),
     ),
     Failure(
-        "slow-hsm-ends-node",
-        "a node exits if its HSM needs more than ten seconds to list the issuer keys",
-        r"L3: .* does not run: .*starting the signer: the signer process does not answer",
-        lambda w, _: w.config["keys"] == "pkcs11",
-        ends_history=True,
-    ),
-    Failure(
         "old-node-stops-dialing",
         "release 1.0.0 can stop dialing a peer that accepts connections and closes them at once",
         r"L6: .* does not come to rest: (its status has quorum=False|.* has not applied)",

@@ -9,6 +9,7 @@
 
 #include "base/clock.h"
 #include "cli/keys/passphrase.h"
+#include "cli/keys/pin_guard.h"
 #include "cli/keys/pkcs11_module.h"
 #include "cli/keys/pkcs11_uri.h"
 #include "pki/far_key.h"
@@ -108,8 +109,11 @@ static enum code log_in(
 		rc = buf_add_str(&pin, value) ? E_OK : err_nomem(e);
 	else
 		rc = pin_get((const char *)uri->pin_source.p, t->name, &pin, e);
+	if (rc == E_OK)
+		rc = pin_guard_check(t->module, t->slot, buf_span(&pin), e);
 	if (rc == E_OK) {
 		rv = t->module->C_Login(t->session, CKU_USER, pin.p, pin.len);
+		pin_guard_note(buf_span(&pin), rv);
 		/* Two keys' URIs may reach one HSM by different paths. */
 		if (rv != CKR_OK && rv != CKR_USER_ALREADY_LOGGED_IN)
 			rc = refused(t, rv, "cannot log in with the PIN", e);
@@ -349,6 +353,14 @@ static size_t ecdsa_der(struct span rs, uint8_t *out, size_t room)
 	return len > 0 ? (size_t)len : 0;
 }
 
+static _Thread_local CK_RV sign_result;
+
+const char *pkcs11_sign_failure(void)
+{
+	return sign_result == CKR_OK ? "the signature is malformed"
+				     : pkcs11_result_text(sign_result);
+}
+
 static size_t sign(void *token, struct span input, uint8_t *out, size_t room)
 {
 	/* A session has one operation at a time, and several threads may each
@@ -367,6 +379,7 @@ static size_t sign(void *token, struct span input, uint8_t *out, size_t room)
 		rv = t->module->C_Sign(t->session, (void *)(uintptr_t)input.p,
 		    input.len, rsa ? out : rs, &n);
 	pthread_mutex_unlock(&lock);
+	sign_result = rv;
 	if (rv != CKR_OK)
 		return 0;
 	if (rsa)
@@ -406,10 +419,8 @@ static enum code open_key(
 	return rc;
 }
 
-/* number: of several that the URI names together, by their ids; NULL: it names
- * one. */
-static enum code take(const char *text, const uint8_t *number, uint32_t make,
-    EVP_PKEY **out, struct err *e)
+static enum code take(
+    const char *text, uint32_t make, EVP_PKEY **out, struct err *e)
 {
 	struct pkcs11_uri uri;
 	enum code rc = pkcs11_uri_read(text, &uri, e);
@@ -418,8 +429,6 @@ static enum code take(const char *text, const uint8_t *number, uint32_t make,
 	if (rc == E_OK && uri.object.p == NULL && uri.id.p == NULL)
 		rc = err_set(
 		    e, E_INVAL, "the URI names no key; add object=NAME");
-	if (number != NULL)
-		uri.id = span_of(number, 1);
 	if (rc == E_OK)
 		rc = open_key(&uri, make, out, e);
 	OPENSSL_cleanse(&uri, sizeof(uri));
@@ -450,7 +459,7 @@ enum code pkcs11_open_root(
 		return err_set(e, E_INVAL, "the PKCS#11 URI is too long");
 	memcpy(text, uri.p, uri.len);
 	text[uri.len] = '\0';
-	return take(text, NULL, make, out, e);
+	return take(text, make, out, e);
 }
 
 enum code pkcs11_open(struct span uri, EVP_PKEY **out, struct err *e)
@@ -458,25 +467,48 @@ enum code pkcs11_open(struct span uri, EVP_PKEY **out, struct err *e)
 	return only_p256(pkcs11_open_root(uri, 0, out, e), out, e);
 }
 
-enum code pkcs11_numbered(
-    const char *uri, uint8_t number, EVP_PKEY **out, struct err *e)
-{
-	return only_p256(take(uri, &number, CA_KEY_P256, out, e), out, e);
-}
-
-enum code pkcs11_shared(
-    const char *text, struct span id, bool make, EVP_PKEY **out, struct err *e)
+/* label: in place of the URI's, unless it is NULL. */
+static enum code open_by_id(const char *text, const struct span *label,
+    struct span id, bool make, EVP_PKEY **out, struct err *e)
 {
 	struct pkcs11_uri uri;
 	enum code rc = pkcs11_uri_read(text, &uri, e);
 
 	*out = NULL;
-	uri.object = span_str("quorate-shared");
+	if (rc == E_OK && uri.object.p == NULL && uri.id.p == NULL)
+		rc = err_set(
+		    e, E_INVAL, "the URI names no key; add object=NAME");
+	if (label != NULL)
+		uri.object = *label;
 	uri.id = id;
 	if (rc == E_OK)
 		rc = open_key(&uri, make ? CA_KEY_P256 : 0, out, e);
 	OPENSSL_cleanse(&uri, sizeof(uri));
 	return only_p256(rc, out, e);
+}
+
+enum code pkcs11_issuer(
+    const char *uri, struct span id, bool make, EVP_PKEY **out, struct err *e)
+{
+	return open_by_id(uri, NULL, id, make, out, e);
+}
+
+enum code pkcs11_id_taken(const char *uri, struct span id, struct err *e)
+{
+	EVP_PKEY *key;
+	enum code rc = open_by_id(uri, &(struct span){0}, id, false, &key, e);
+
+	EVP_PKEY_free(key);
+	/* Several keys have it, or one of another type. */
+	return rc == E_CONFLICT || rc == E_INVAL ? E_OK : rc;
+}
+
+enum code pkcs11_shared(
+    const char *uri, struct span id, bool make, EVP_PKEY **out, struct err *e)
+{
+	const struct span label = span_str("quorate-shared");
+
+	return open_by_id(uri, &label, id, make, out, e);
 }
 
 enum code pkcs11_take(const struct cli_args *a, const char *option,
@@ -485,6 +517,6 @@ enum code pkcs11_take(const struct cli_args *a, const char *option,
 	*key = (struct operator_token_key){.uri = cli_value(a, option)};
 	return key->uri == NULL
 		   ? E_OK
-		   : only_p256(take(key->uri, NULL, CA_KEY_P256, &key->key, e),
+		   : only_p256(take(key->uri, CA_KEY_P256, &key->key, e),
 			 &key->key, e);
 }

@@ -20,10 +20,15 @@ enum code pkcs11_open(
 enum code pkcs11_open_root(
     struct span uri, uint32_t make, EVP_PKEY **out, struct err *e) MUST_CHECK;
 
-/* The one of those that has this number as its id; the token makes it if there
- * is none. */
-enum code pkcs11_numbered(
-    const char *uri, uint8_t number, EVP_PKEY **out, struct err *e) MUST_CHECK;
+/* Why this thread's last signature failed, with the PKCS#11 code. */
+const char *pkcs11_sign_failure(void);
+
+/* A node's issuer key: the one with the URI's label and this id. */
+enum code pkcs11_issuer(const char *uri, struct span id, bool make,
+    EVP_PKEY **out, struct err *e) MUST_CHECK;
+/* E_NOTFOUND: no key in that token has this id, under any label. */
+enum code pkcs11_id_taken(
+    const char *uri, struct span id, struct err *e) MUST_CHECK;
 
 /* A shared issuer's key in the token of that URI.  Its label is the same for
  * all nodes. */

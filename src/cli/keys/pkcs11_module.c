@@ -42,6 +42,7 @@ static const struct {
     RESULT(CKR_PIN_LEN_RANGE, "the PIN is too short or too long"),
     RESULT(CKR_PIN_LOCKED, "the PIN is locked"),
     RESULT(CKR_SESSION_COUNT, "the HSM has too many sessions"),
+    RESULT(CKR_SESSION_HANDLE_INVALID, "the session was lost"),
     RESULT(CKR_TEMPLATE_INCOMPLETE, "the HSM needs more attributes"),
     RESULT(CKR_TEMPLATE_INCONSISTENT, "the HSM rejects the attributes"),
     RESULT(CKR_TOKEN_NOT_PRESENT, "the device is not connected"),

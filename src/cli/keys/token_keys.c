@@ -1,82 +1,235 @@
+/* token_keys.c -- Answers the signer in time, whatever the HSM does (ADR 93).
+ *
+ * A PKCS#11 call cannot be canceled, and a module may crash or never reconnect.
+ * So this process loads none.  It passes questions to a worker, tests an idle
+ * one, and replaces one that has failed.  From a failure until a test succeeds
+ * in time, it answers each question at once with the reason. */
 #include "cli/keys/token_keys.h"
 
+#include <poll.h>
+#include <signal.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/platform.h"
 #include "cli/cli.h"
-#include "cli/keys/pkcs11.h"
-#include "pki/far_key.h"
+#include "cli/keys/token_worker.h"
 
-struct keys {
-	char uri[FAR_URI_MAX];
-	EVP_PKEY *of[UINT8_MAX + 1]; /* by number; NULL: not opened yet */
+#define TICK_MS 50
+#define IDLE_MS 5000      /* between tests; some HSMs log or bill each */
+#define SLOW_STEP_MS 5000 /* for a login, or to generate a key */
+#define GIVE_UP_MS 30000  /* a module's own failover needs many seconds */
+#define PAUSE_MIN_MS 250  /* between workers, doubling; none before the first  \
+			   */
+#define PAUSE_MAX_MS 4000
+
+enum task { IDLE, OPENING, TESTING, ASKED };
+
+struct supervisor {
+	struct token_memory *m;
+	pid_t pid;
+	int fd; /* -1: there is no worker */
+	enum task task;
+	uint32_t limit_ms; /* for a step of the task */
+	bool late;         /* it was exceeded */
+	uint64_t next_ms;  /* of the next worker or test */
+	uint32_t pause_ms;
+	struct far_answer last, fault; /* fault.code E_OK: the HSM signs */
 };
 
-static enum code tell_point(EVP_PKEY *key, struct far_answer *a, struct err *e)
-{
-	struct buf spki = {0};
-	enum code rc = pki_key_spki(&spki, key, e);
+/* ---- The worker ---- */
 
-	if (rc == E_OK) { /* an SPKI ends in its point */
-		a->len = FAR_POINT_LEN;
-		memcpy(a->data, spki.p + spki.len - a->len, a->len);
-	}
-	buf_free(&spki);
-	return rc;
+static void set_fault(struct supervisor *s, const char *why)
+{
+	s->fault.code = E_UNAVAILABLE;
+	(void)snprintf(s->fault.why, sizeof(s->fault.why), "%.199s", why);
 }
 
-static enum code sign(EVP_PKEY *key, const struct far_question *q,
-    struct far_answer *a, struct err *e)
+/* It may be stuck in a driver, so it is reaped later. */
+static void end_worker(struct supervisor *s)
 {
-	EVP_PKEY_CTX *ctx = EVP_PKEY_CTX_new(key, NULL);
-	size_t len = sizeof(a->data);
-	bool good = EVP_PKEY_sign_init(ctx) == 1 &&
-		    EVP_PKEY_sign(
-			ctx, a->data, &len, q->digest, sizeof(q->digest)) == 1;
-
-	EVP_PKEY_CTX_free(ctx);
-	if (!good)
-		return err_set(e, E_UNAVAILABLE, "the HSM failed to sign");
-	a->len = (uint32_t)len;
-	return E_OK;
+	if (s->pid > 0)
+		(void)kill(s->pid, SIGKILL);
+	if (s->fd >= 0)
+		close(s->fd);
+	s->pid = 0;
+	s->fd = -1;
+	s->task = IDLE;
+	s->next_ms = clock_mono_ms() + s->pause_ms;
+	if (s->pause_ms < PAUSE_MAX_MS)
+		s->pause_ms = s->pause_ms == 0 ? PAUSE_MIN_MS : 2 * s->pause_ms;
 }
 
-static void answer(
-    struct keys *k, const struct far_question *q, struct far_answer *a)
+static void begin(struct supervisor *s, enum task task, uint32_t limit_ms)
 {
-	EVP_PKEY **key = &k->of[q->number];
-	struct err e = {0};
-	enum code rc = E_OK;
+	s->task = task;
+	s->limit_ms = limit_ms;
+	s->late = false;
+	s->m->step_ms = clock_mono_ms();
+}
 
-	*a = (struct far_answer){0};
-	if (q->shared) {
-		EVP_PKEY_free(*key);
-		rc = pkcs11_shared(
-		    k->uri, span_of(q->id, sizeof(q->id)), q->make, key, &e);
-	} else if (*key == NULL) {
-		rc = pkcs11_numbered(k->uri, q->number, key, &e);
+static void start_worker(struct supervisor *s)
+{
+	int pair[2];
+
+	begin(s, OPENING, SLOW_STEP_MS);
+	if (platform_packet_pair(pair) == 0) {
+		s->fd = pair[0];
+		if ((s->pid = fork()) == 0) {
+			close(FAR_KEYS_FD);
+			close(pair[0]);
+			token_worker_run(s->m, pair[1]);
+			_exit(0);
+		}
+		close(pair[1]);
 	}
-	if (rc == E_OK)
-		rc = q->sign ? sign(*key, q, a, &e) : tell_point(*key, a, &e);
-	if (rc != E_OK)
-		snprintf(a->why, sizeof(a->why), "%.199s", e.text);
+	if (s->pid <= 0) {
+		set_fault(s, "cannot start a process for its module: check the "
+			     "limits on processes, memory and open files");
+		end_worker(s);
+	}
+}
+
+static void ask(
+    struct supervisor *s, enum task task, const struct far_question *q)
+{
+	bool lookup = q->shared || !s->m->keys[q->number].open;
+
+	begin(s, task,
+	    q->make ? SLOW_STEP_MS
+		    : s->m->start.patience_ms * (lookup ? 2 : 1));
+	(void)!write(s->fd, q, sizeof(*q)); /* take_answer sees a failure */
+}
+
+/* A question about a key that the HSM lacks is no outage: a test decides. */
+static void take_answer(struct supervisor *s)
+{
+	struct far_answer *a = &s->last;
+	bool good;
+
+	if (read(s->fd, a, sizeof(*a)) != sizeof(*a))
+		*a = (struct far_answer){.code = E_UNAVAILABLE,
+		    .why = "the process of its module has exited"};
+	if (a->code == E_UNAVAILABLE || (a->code != E_OK && s->task != ASKED)) {
+		set_fault(s, a->why);
+		end_worker(s);
+		return;
+	}
+	good = a->code == E_OK && !s->late && s->task != OPENING;
+	if (good) {
+		s->fault.code = E_OK;
+		s->pause_ms = 0;
+	}
+	s->next_ms = clock_mono_ms() + (good ? IDLE_MS : 0);
+	s->task = IDLE;
+}
+
+static void check_time(struct supervisor *s)
+{
+	uint64_t step_ms = s->m->step_ms, taken_ms = clock_mono_ms() - step_ms;
+	char why[80];
+
+	if (s->task == IDLE || taken_ms < s->limit_ms)
+		return;
+	s->late = true;
+	(void)snprintf(
+	    why, sizeof(why), "it does not answer within %u ms", s->limit_ms);
+	set_fault(s, why);
+	if (taken_ms >= GIVE_UP_MS)
+		end_worker(s);
+}
+
+/* Waits a moment for the worker, and for that descriptor unless it is -1.
+ * True: that one is readable. */
+static bool wait_tick(struct supervisor *s, int other)
+{
+	struct pollfd p[] = {
+	    {.fd = s->fd, .events = POLLIN}, {.fd = other, .events = POLLIN}};
+
+	if (poll(p, 2, TICK_MS) > 0 && p[0].revents != 0)
+		take_answer(s);
+	else
+		check_time(s);
+	return p[1].revents != 0;
+}
+
+static void run_due(struct supervisor *s)
+{
+	struct far_question test = {.number = s->m->watched, .sign = true};
+	pid_t ended;
+
+	if (s->task != IDLE || clock_mono_ms() < s->next_ms)
+		return;
+	while ((ended = waitpid(-1, NULL, WNOHANG)) > 0)
+		if (ended == s->pid)
+			s->pid = 0;
+	random_bytes(test.digest, sizeof(test.digest));
+	if (s->fd < 0)
+		start_worker(s);
+	else
+		ask(s, TESTING, &test);
+}
+
+/* ---- The signer ---- */
+
+/* False: there is a fault. */
+static bool await_worker(struct supervisor *s)
+{
+	while (s->fault.code == E_OK && s->task != IDLE)
+		(void)wait_tick(s, -1);
+	return s->fault.code == E_OK;
+}
+
+static struct far_answer answer(
+    struct supervisor *s, const struct far_question *q)
+{
+	if (q->watch)
+		s->m->watched = q->number;
+	if (s->fault.code == E_OK && !q->sign && !q->shared)
+		return token_worker_point(&s->m->keys[q->number]);
+	if (await_worker(s))
+		ask(s, ASKED, q);
+	return await_worker(s) ? s->last : s->fault;
+}
+
+static void supervise(struct token_memory *m)
+{
+	struct supervisor s = {.m = m,
+	    .fd = -1,
+	    .fault = {.code = E_TIMEOUT, .why = "it is being opened"}};
+	struct far_question q;
+	struct far_answer a;
+
+	(void)signal(SIGPIPE, SIG_IGN);
+	for (;;) {
+		run_due(&s);
+		if (!wait_tick(&s, FAR_KEYS_FD))
+			continue;
+		if (read(FAR_KEYS_FD, &q, sizeof(q)) != sizeof(q))
+			break;
+		a = answer(&s, &q);
+		if (write(FAR_KEYS_FD, &a, sizeof(a)) != sizeof(a))
+			break;
+	}
+	end_worker(&s);
 }
 
 int token_keys_serve(void)
 {
-	static struct keys k;
-	struct far_question q;
-	struct far_answer a;
+	struct token_memory *m = mmap(NULL, sizeof(*m), PROT_READ | PROT_WRITE,
+	    MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 
 	/* The node process runs as the same user. */
-	if (platform_hide_memory() != 0 ||
-	    read(FAR_KEYS_FD, k.uri, sizeof(k.uri) - 1) <= 0)
+	if (m == MAP_FAILED || platform_hide_memory() != 0 ||
+	    read(FAR_KEYS_FD, m->uri, sizeof(m->uri) - 1) <= 0 ||
+	    read(FAR_KEYS_FD, &m->start, sizeof(m->start)) != sizeof(m->start))
 		return EXIT_USAGE;
-	while (read(FAR_KEYS_FD, &q, sizeof(q)) == sizeof(q)) {
-		answer(&k, &q, &a);
-		if (write(FAR_KEYS_FD, &a, sizeof(a)) != sizeof(a))
-			break;
-	}
+	if (m->start.patience_ms == 0)
+		token_worker_create(m, FAR_KEYS_FD);
+	else
+		supervise(m);
 	return EXIT_DONE;
 }

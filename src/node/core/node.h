@@ -21,6 +21,7 @@
 #include "kube/kube.h"
 #include "mesh/mesh.h"
 #include "node/core/held_crls.h"
+#include "node/core/hsm.h"
 #include "node/core/inbox.h"
 #include "node/core/limits.h"
 #include "node/core/own_clock.h"
@@ -124,6 +125,7 @@ struct node {
 	struct integrity *integrity; /* NULL: the state is checked */
 	struct backups backups;
 	struct space space;
+	struct hsm hsm;
 	struct own_clock clock;
 	struct own_level level;
 	struct diverged diverged;

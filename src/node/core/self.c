@@ -213,7 +213,8 @@ static const char *lease_fault(const struct node *n)
 		   : NULL;
 }
 
-const struct ca_issuer *node_issuer(struct node *n, char *why, size_t size)
+static const struct ca_issuer *issuer(
+    struct node *n, bool needs_hsm, char *why, size_t size)
 {
 	const struct ca_node *self = node_self(n);
 	const struct ca_issuer *is = NULL;
@@ -240,6 +241,8 @@ const struct ca_issuer *node_issuer(struct node *n, char *why, size_t size)
 	else if (peers_shunned(n, n->id))
 		text =
 		    "an operator has isolated this node (quorate member shun)";
+	else if (needs_hsm && n->hsm.why[0] != '\0')
+		text = n->hsm.why;
 	else if ((is = node_signing_issuer(n, why, size)) == NULL)
 		return NULL;
 	else
@@ -248,6 +251,16 @@ const struct ca_issuer *node_issuer(struct node *n, char *why, size_t size)
 		return is;
 	snprintf(why, size, "%s", text);
 	return NULL;
+}
+
+const struct ca_issuer *node_issuer(struct node *n, char *why, size_t size)
+{
+	return issuer(n, true, why, size);
+}
+
+const struct ca_issuer *node_issuer_soon(struct node *n, char *why, size_t size)
+{
+	return issuer(n, !hsm_is_awaited(n), why, size);
 }
 
 bool node_is_cut_off(

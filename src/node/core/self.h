@@ -20,6 +20,9 @@ void node_diverged(struct node *n, const char *fmt, ...) PRINTF_LIKE(2, 3);
 /* With which of its issuers this node signs now; NULL, with the reason: with
  * none. */
 const struct ca_issuer *node_issuer(struct node *n, char *why, size_t size);
+/* The same for a request, which can wait a moment (hsm_is_awaited). */
+const struct ca_issuer *node_issuer_soon(
+    struct node *n, char *why, size_t size);
 /* Until then it may issue without a quorum; Unix time.  It needs a view. */
 uint64_t node_window_closes_ms(const struct node *n);
 /* Has a corporate CA revoked the chain of that issuer?  It then signs only

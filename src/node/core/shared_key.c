@@ -47,7 +47,7 @@ static bool open_share(
 	if (rc != E_OK && wrap != NULL && !whole)
 		(void)err_wrap(&e, rc,
 		    "%s is missing or damaged, so replace this node", name);
-	if (rc != E_OK)
+	if (rc != E_OK && (!c->hsm || hsm_check(n)))
 		log_event(EV_share_failed, "why=\"%s\"", e.text);
 	buf_free(&kept);
 	return rc == E_OK;

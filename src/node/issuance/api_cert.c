@@ -18,6 +18,7 @@
 #include "base/log_event.h"
 #include "base/network.h"
 #include "client/join.h"
+#include "datadir/join.h"
 #include "pki/x509/decode.h"
 
 #define RETRY_MS 2000
@@ -359,7 +360,8 @@ static void ask_others(struct node *n)
 
 	join_close(a->join);
 	a->join = NULL;
-	if (open_join(n, &e) != E_OK) {
+	if (datadir_member_request(&n->datadir, node_self(n), &e) != E_OK ||
+	    open_join(n, &e) != E_OK) {
 		log_event(EV_api_certificate_failed, "why=\"%s\"", e.text);
 		return;
 	}
@@ -463,8 +465,9 @@ void api_cert_check(struct node *n)
 		return;
 	}
 	own = node_issuer(n, why, sizeof(why)) != NULL;
-	/* The first node has nobody else to ask. */
-	if (!own && n->datadir.servers.n == 0)
+	/* The first node waits for its own issuer, but not for an HSM. */
+	if (!own && n->datadir.servers.n == 0 &&
+	    (!n->hsm.failed || n->peers_n == 0))
 		return;
 	/* That others could not is no reason to have its own issuer wait. */
 	if (now < a->retry_ms && (!own || a->asked_own))

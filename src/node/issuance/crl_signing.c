@@ -180,6 +180,8 @@ void crl_frozen(struct node *n, const struct ca_freeze_crl *f)
 	 */
 	if (rc == E_OK && ca_offline_window_s(n->view, n->id) != 0)
 		n->next.commit_ms = clock_mono_ms();
+	if (rc == E_UNAVAILABLE && !hsm_check(n))
+		rc = E_CONFLICT; /* it is signed when the HSM is back */
 	/* A conflict: at a start the log is gone through once more, or time is
 	 * in doubt.  The leader has the next one made. */
 	if (rc != E_OK)

@@ -53,7 +53,7 @@ void responders_check(struct node *n)
 
 	if (n->view == NULL || n->leader == 0 || n->diverged.why[0] != '\0' ||
 	    n->clock.off[0] != '\0' || node_awaits_head(n) ||
-	    clock_mono_ms() < n->next.responder_ms ||
+	    n->hsm.why[0] != '\0' || clock_mono_ms() < n->next.responder_ms ||
 	    !find_due(n, now_ms / 1000, &en.u.responder))
 		return;
 	n->next.responder_ms = clock_mono_ms() + AGAIN_MS;

@@ -460,6 +460,8 @@ static void fill_alarms(struct node *n, struct front_status *out)
 		if (level_alarm(n, &n->peers[i], text, sizeof(text)))
 			alarm(out, ALARM_feature_level, "%s", text);
 	shun_alarms(n, out);
+	if (n->hsm.failed)
+		alarm(out, ALARM_hsm, "%s", n->hsm.why);
 	if (n->space.low)
 		alarm(out, ALARM_disk_full,
 		    "free disk space is below store.reserve: this node "

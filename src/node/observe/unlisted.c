@@ -6,6 +6,8 @@
 #include "base/clock.h"
 #include "base/metrics.h"
 #include "base/text.h"
+#include "ca/apply/custody.h"
+#include "ca/apply/shared.h"
 #include "ca/query/search.h"
 #include "json/json.h"
 #include "node/core/node.h"
@@ -86,11 +88,35 @@ static const char *own_fault(const struct node *n, const struct ca_issuer *is)
 		   : n->clock.off;
 }
 
+static bool hsm_failed(struct node *n, uint64_t id)
+{
+	const struct peer *p = peers_find(n, id);
+
+	return id == n->id ? n->hsm.failed : p != NULL && p->hsm_failed;
+}
+
+/* Has the HSM failed at every node that could sign that issuer's CRL? */
+static bool awaits_hsm(struct node *n, const struct ca_issuer *is)
+{
+	bool some = false;
+
+	if (!ca_is_shared(is))
+		return hsm_failed(n, is->node);
+	for (size_t i = 0; i < n->view->nodes_n; i++) {
+		if (!ca_shared_holds(n->view, is, n->view->nodes[i].id))
+			continue;
+		if (!hsm_failed(n, n->view->nodes[i].id))
+			return false;
+		some = true;
+	}
+	return some && ca_custody_of(n->view, is)->hsm;
+}
+
 static bool is_pending(struct node *n, const struct ca_issuer *is)
 {
 	const struct ca_node *owner = ca_view_node(n->view, is->node);
 
-	return has_quorum(n) && crl_signer_heard(n, is) &&
+	return has_quorum(n) && crl_signer_heard(n, is) && !awaits_hsm(n, is) &&
 	       own_fault(n, is)[0] == '\0' &&
 	       (owner == NULL || !owner->removed);
 }
@@ -106,6 +132,9 @@ static const char *cause(struct node *n, const struct ca_issuer *is)
 		       "issuer revoke)";
 	if (own_fault(n, is)[0] != '\0')
 		return own_fault(n, is);
+	if (awaits_hsm(n, is))
+		return "its HSM is unavailable, so restore that, or revoke the "
+		       "issuer (quorate issuer revoke)";
 	if (is->node == n->id || (owner == NULL && !has_quorum(n)))
 		return "that CRL needs a quorum, so restore it";
 	return has_quorum(n) ? "its node is not reachable, so bring that back, "

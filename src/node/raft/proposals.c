@@ -333,7 +333,7 @@ static bool signer_has_enough(const struct node *n, const struct ca_issue *i)
 static bool ask_signer(struct node *n, struct proposal *p)
 {
 	struct err e = {0};
-	enum code rc = signer_has_enough(n, p->issue)
+	enum code rc = n->hsm.why[0] != '\0' || signer_has_enough(n, p->issue)
 			   ? E_UNAVAILABLE
 			   : signer_ask(n->signer, p->id, p->issue, &e);
 
@@ -359,7 +359,7 @@ static enum code may_issue(struct node *n, struct proposal *p, struct err *e)
 		own_clock_watch(n);
 	if ((rc = p->offline ? may_write(n, e) : may_propose(n, e)) != E_OK)
 		return rc;
-	if ((from = node_issuer(n, why, sizeof(why))) == NULL ||
+	if ((from = node_issuer_soon(n, why, sizeof(why))) == NULL ||
 	    (p->issue->profile != CA_PROFILE_NODE &&
 		node_is_cut_off(n, from, why, sizeof(why))))
 		return err_set(e, E_UNAVAILABLE, "%s", why);
@@ -603,6 +603,10 @@ static void on_signed(
 	struct err e = {0};
 	enum code rc = a->code;
 
+	if (rc == E_UNAVAILABLE && !hsm_check(n)) {
+		set_state(n, p, PROPOSAL_TO_SIGN);
+		return;
+	}
 	/* What is wrong with this issuer, or this clock, since the request was
 	 * looked at says nothing of it: its client shall ask another node. */
 	if (rc != E_OK) {
@@ -670,8 +674,10 @@ enum code proposals_sign(struct node *n, struct err *e)
 		/* Or, in a long queue, each is signed just too late. */
 		if (p->deadline_ms < clock_mono_ms() + NODE_ANSWER_MS / 2)
 			fail(n, p, E_UNAVAILABLE,
-			    "this node is overloaded and cannot sign in "
-			    "time; nothing was logged");
+			    n->hsm.why[0] != '\0'
+				? n->hsm.why
+				: "this node is overloaded and cannot sign in "
+				  "time; nothing was logged");
 		else if (!ask_signer(n, p))
 			break;
 	}

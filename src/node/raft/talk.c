@@ -226,6 +226,7 @@ void talk_status(struct node *n)
 	s->issuing = signs != NULL;
 	s->doors_only = signs != NULL && ca_issuer_doors_only(signs);
 	s->full = n->space.gone;
+	s->hsm_failed = n->hsm.failed;
 	s->serves_cluster = publish_keeps(n);
 	s->fetches_crls = atomic_load(&n->outside.fetches_crls);
 	s->ambient = node_serves_ztunnels(n);
@@ -307,6 +308,7 @@ static void on_status(
 	p->serves_cluster = s->serves_cluster;
 	p->fetches_crls = s->fetches_crls;
 	p->ambient = s->ambient;
+	p->hsm_failed = s->hsm_failed;
 	p->crl_notices_len = s->crl_notices.len;
 	if (s->crl_notices.len > 0)
 		memcpy(p->crl_notices, s->crl_notices.p, s->crl_notices.len);

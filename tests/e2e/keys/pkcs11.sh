@@ -37,11 +37,11 @@ check "makes the keys of its issuers" node_join south \
 check "which issue" eval 'cluster_keys south --namespaces shop &&
 	request "$T/cart" "$(token south shop cart)" --server "$(at south)" && chain_verify "$T/cart"'
 speaker=$(pgrep -P "$(pgrep -P "${PID[south]}")")
-check "the signer's child alone has a module for tokens" \
-	eval "grep -q softhsm /proc/$speaker/maps && no_match -E 'p11|softhsm' /proc/${PID[south]}/maps"
+check "the helper's worker alone has a module for tokens" \
+	eval "grep -q softhsm /proc/$(pgrep -n -P "$speaker")/maps && no_match -E 'p11|softhsm' /proc/${PID[south]}/maps"
 kill -KILL "$speaker"
 request "$T/cart" "$(token south shop cart)" --server "$(at south)" >/dev/null 2>&1
-check "without it the node ends" wait_for 10 node_gone south
+check "without the helper the node ends" wait_for 10 node_gone south
 check "and starts anew with the same issuers" eval 'node_start south && node_wait south'
 
 bob=(--identity "$T/bob")

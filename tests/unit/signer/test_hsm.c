@@ -13,6 +13,8 @@
 
 static char own[PATH_MAX]; /* the path that this program is said to have */
 static struct signer_keys keys;
+static const uint8_t mesh_key[CA_MESH_KEY_LEN];
+static struct ca_issuer_keys next;
 
 int __wrap_platform_own_program(char *path, size_t size);
 
@@ -49,9 +51,11 @@ static int serve(void)
 {
 	char uri[FAR_URI_MAX] = "";
 	struct far_question q;
+	struct far_start start;
 	int signatures = 0;
 
-	if (read(FAR_KEYS_FD, uri, sizeof(uri) - 1) <= 0)
+	if (read(FAR_KEYS_FD, uri, sizeof(uri) - 1) <= 0 ||
+	    read(FAR_KEYS_FD, &start, sizeof(start)) != sizeof(start))
 		return 1;
 	while (read(FAR_KEYS_FD, &q, sizeof(q)) == sizeof(q)) {
 		struct far_answer a = answer_to(&q);
@@ -60,18 +64,17 @@ static int serve(void)
 		signatures += q.sign;
 		if (q.sign && strcmp(uri, "cuts signatures") == 0)
 			len--;
-		if (q.sign && strcmp(uri, "mixes keys up") == 0) {
-			q.number++;
-			a = answer_to(&q);
-		}
+		if (q.number == 0 && strcmp(uri, "lacks one") == 0)
+			a = (struct far_answer){.code = E_NOTFOUND};
 		if (strcmp(uri, "exits") == 0)
 			break;
 		if (strcmp(uri, "oversized") == 0)
 			a.len = sizeof(a.data) + 1;
 		if (strcmp(uri, "locked") == 0 ||
 		    (strcmp(uri, "tires") == 0 &&
-			signatures > 2 * CA_ISSUERS_AHEAD))
-			a = (struct far_answer){.why = "the PIN is locked"};
+			signatures == CA_ISSUERS_AHEAD + 1))
+			a = (struct far_answer){
+			    .code = E_UNAVAILABLE, .why = "the PIN is locked"};
 		if (write(FAR_KEYS_FD, &a, len) < 0)
 			break;
 	}
@@ -109,10 +112,11 @@ TEST(a_helper_that_gives_no_key_is_reported_with_its_reason)
 {
 	static const char *const rows[][2] = {{"locked", "the PIN is locked"},
 	    {"exits", "has exited"}, {"short", "has exited"},
-	    {"oversized", "has exited"}};
+	    {"oversized", "has exited"}, {"cuts signatures", "has exited"}};
 
 	for (size_t i = 0; i < ROWS(rows); i++)
-		REFUSED(keys_open(&keys, w.dir, rows[i][0], &err),
+		REFUSED(
+		    signer_keys_first(w.dir, rows[i][0], mesh_key, &next, &err),
 		    E_UNAVAILABLE, rows[i][1]);
 	assert_int_equal(unlink(own), 0);
 	REFUSED(keys_open(&keys, w.dir, "works", &err), E_IO, "cannot start");
@@ -131,17 +135,31 @@ TEST(a_uri_that_does_not_fit_a_packet_is_not_sent)
 	assert_non_null(strstr(err.text, "cannot send the PKCS#11 URI"));
 }
 
-TEST(a_signer_does_not_start_with_an_hsm_that_signs_wrongly)
+TEST(a_signer_starts_without_its_hsm)
 {
-	static const uint8_t mesh_key[CA_MESH_KEY_LEN];
 	struct signer_config c = config();
-	struct ca_issuer_keys next;
 
-	c.token = "mixes keys up";
-	REFUSED(signer_start(&s, &c, &err), E_CORRUPT, "does not match");
-	assert_int_not_equal(
-	    signer_keys_first(w.dir, "cuts signatures", mesh_key, &next, &err),
-	    E_OK);
+	c.token = "locked";
+	MUST(signer_start(&s, &c, &err));
+	REFUSED(signer_check_hsm(s, NULL, &err), E_UNAVAILABLE, "is locked");
+	feed_genesis();
+}
+
+TEST(a_destroyed_key_is_not_offered_and_matters_only_to_its_issuer)
+{
+	struct ca_issuer_keys all;
+	struct ca_issuer is = {0};
+
+	MUST(signer_keys_first(w.dir, "works", mesh_key, &all, &err));
+	MUST(keys_open(&keys, w.dir, "lacks one", &err));
+	MUST(token_start(&keys, 500, &err));
+	MUST(keys_next(&keys, CA_KEY_P256, NULL, mesh_key, &next, &err));
+	is.spki = ca_issuer_spki(&all, 1);
+	HOLDS(span_eq(ca_issuer_spki(&next, 0), is.spki));
+	MUST(token_check(&keys, &is, &err));
+	is.spki = ca_issuer_spki(&all, 0);
+	REFUSED(token_check(&keys, &is, &err), E_UNAVAILABLE, "it lacks");
+	keys_close(&keys);
 }
 
 TEST(a_signer_with_an_hsm_reads_no_rsa_key_file)
@@ -167,12 +185,11 @@ TEST(a_helper_that_was_reaped_is_not_waited_for)
 
 TEST(an_hsm_has_p256_keys_only_and_its_helper_ends_with_them)
 {
-	static const uint8_t mesh_key[CA_MESH_KEY_LEN];
-	struct ca_issuer_keys next;
 	struct issuer_key *found;
 	pid_t helper;
 
 	MUST(keys_open(&keys, w.dir, "works", &err));
+	MUST(token_start(&keys, 0, &err));
 	helper = keys.token.pid;
 	MUST(keys_next(&keys, CA_KEY_P256, NULL, mesh_key, &next, &err));
 	MUST(issuer_keys_check(&next, mesh_key, &err));
@@ -184,18 +201,19 @@ TEST(an_hsm_has_p256_keys_only_and_its_helper_ends_with_them)
 	assert_int_equal(waitpid(helper, NULL, WNOHANG), -1);
 }
 
-TEST(a_signer_whose_hsm_stops_signing_ends)
+TEST(a_signer_whose_hsm_stops_signing_says_why_and_goes_on)
 {
 	struct signer_config c = config();
 	uint8_t sig[CA_HEAD_SIG_LEN];
-	struct ca_issuer_keys next;
 
 	c.token = "tires";
 	MUST(signer_start(&s, &c, &err));
 	feed_genesis();
 	MUST(signer_next_keys(s, CA_KEY_P256, &next, sig, &err));
-	assert_int_not_equal(
-	    signer_next_keys(s, CA_KEY_P256, &next, sig, &err), E_OK);
 	REFUSED(signer_next_keys(s, CA_KEY_P256, &next, sig, &err),
-	    E_UNAVAILABLE, "has exited");
+	    E_UNAVAILABLE, "the PIN is locked");
+	REFUSED(signer_next_keys(s, CA_KEY_P384, &next, sig, &err), E_INVAL,
+	    "only p256");
+	MUST(signer_next_keys(s, CA_KEY_P256, &next, sig, &err));
+	MUST(signer_check_hsm(s, NULL, &err));
 }

@@ -168,6 +168,16 @@ groups:
             Free space is below store.reserve.
           runbook_url: file:///usr/share/doc/quorate/docs/runbooks/disk-full.md#diagnosis
 
+      - alert: QuorateHSMUnavailable
+        expr: quorate_hsm_unavailable == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot sign with its HSM"
+          description: >-
+            The node votes, but signs no certificates or CRLs. Its /readyz gives the reason.
+          runbook_url: file:///usr/share/doc/quorate/docs/runbooks/health-checks.md#hsm
+
       - alert: QuorateNodeDown
         expr: up{job=~"quorate.*"} == 0
         for: 1m
