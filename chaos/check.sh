@@ -39,6 +39,12 @@ else
 fi
 echo "ok every rule holds for two nodes that issue offline, and finds its planted errors"
 
+if ! out=$(HSM=yes chaos/run.sh -plan chaos/plans/hsm -seed 1 -patience 60s -report /dev/null 2>&1); then
+	printf '%s\nnot ' "$out"
+	rc=1
+fi
+echo "ok an HSM's faults cost no vote and no request"
+
 # For the right reason: it is a record that is missing, and on that node.  This
 # one runs as it would without namespaces.
 out=$(LOOPBACK=yes chaos/run.sh -for 0s -drop -patience 3s -report /dev/null 2>&1)

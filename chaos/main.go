@@ -7,6 +7,7 @@ package main
 import (
 	"flag"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"net/netip"
 	"os"
@@ -74,6 +75,9 @@ func main() {
 	}
 	if *size < 3 && *allowed == 0 {
 		need(fmt.Errorf("%d nodes need an offline window: add WINDOW=72h", *size))
+	}
+	if hsmURI != "" {
+		maps.Copy(faults, hsmFaults)
 	}
 	begin = chooseRollout()
 	var steps func(func([]planned) bool)

@@ -102,7 +102,7 @@ func (n *node) start() *exec.Cmd {
 	}
 	c := exec.Command(n.program, "--data", path(n.name))
 	c.Env = append(n.environment("skew", "disk"),
-		"SKEW_FILE="+path(n.name+".clock"), "DISK_FILE="+path(n.name+".disk"),
+		"SKEW_FILE="+path(n.name+".clock"), "DISK_FILE="+path(n.name+".disk"), "HSM_FAULTS="+n.hsmFolder(),
 		"QUORATE_TEST_DROP="+path(n.name+"/node/drop"),
 		"QUORATE_TEST_DROP_OF=spiffe://quorate.test/ns/shop/sa/a") // one that a client holds
 	launch(n.machine, n.name, c)

@@ -107,6 +107,7 @@ func (w *world) target(kind string, from int) *node {
 func (w *world) strike(plan []planned) bool {
 	var all sync.WaitGroup
 	step := Step{Faults: make([]Fault, len(plan)), From: now()}
+	w.step = plan
 	leader := slices.Index(w.nodes, w.leader.Load())
 	for i, p := range plan {
 		all.Go(func() {

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Builds what a run needs, and starts it in namespaces that end with it; where
 # there are none, or LOOPBACK says so, on loopback.
-# usage: [KUBE=clusters] [FROM=commit] [LOOPBACK=yes] run.sh [option of main.go...]
+# usage: [KUBE=clusters] [FROM=commit] [HSM=yes] [LOOPBACK=yes] run.sh [option of main.go...]
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../tests/lib.sh"
@@ -40,6 +40,7 @@ else
 	KUBE_OPTIONS+=("--advertise-address=$NET.200")
 fi
 world_new
+[ -z "${HSM-}" ] || hsm_make >/dev/null || exit 3
 # The program starts each API server anew, as its own child.
 for cluster in "${names[@]:0:KUBE}"; do
 	cluster_for_node "$cluster" >/dev/null && credentials "$cluster" 86400 &&

@@ -38,7 +38,7 @@ type versions struct {
 
 func chooseRollout() rollout {
 	switch {
-	case *lossy, *allowed > 0: // the planted daemon and the window need this build
+	case *lossy, *allowed > 0, hsmURI != "": // the planted daemon, the window and a shared HSM need this build
 		return rollout{}
 	case *oldBuild != "":
 		return rollout{old: slices.Repeat([]bool{true}, *size), finish: true}

@@ -34,6 +34,7 @@ type world struct {
 	versions
 	books    books
 	nodes    []*node
+	step     []planned // the one under way
 	leader   atomic.Pointer[node]
 	lost     sync.Map     // id of a node -> when
 	doomed   atomic.Value // the serial that was last to be revoked
@@ -198,6 +199,9 @@ func (n *node) settings(command ...string) []string {
 	}
 	if n.api.IsValid() {
 		set = append(set, "kubernetes.server="+n.api.String()+":6443", "kubernetes.credentials="+path("kube/"+n.name+"/pod"))
+	}
+	if hsmURI != "" {
+		set = append(set, "issuer_key="+hsmURI)
 	}
 	if hasDenyRules() {
 		set = append(set, n.denySettings()...)
