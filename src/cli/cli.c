@@ -5,6 +5,7 @@
 #include "cli/help.h"
 #include "cli/term/near.h"
 #include "cli/term/output.h"
+#include "cli/keys/pkcs11.h"
 #include "cli/session/draft.h"
 #include "cli/session/session.h"
 #include "cli/session/successors.h"
@@ -182,6 +183,15 @@ int cli_exit_of(enum code rc)
 				 : EXIT_FAILED;
 }
 
+static void print_failure(FILE *f, const struct err *e)
+{
+	const char *cause = pkcs11_sign_failure();
+
+	if (cause != NULL && strstr(e->text, cause) == NULL)
+		output_error(f, cause);
+	output_error(f, e->text);
+}
+
 static int usage_error(
     struct cli_args *a, const struct cli_command *family, const struct err *e)
 {
@@ -325,6 +335,6 @@ int cli_main(int argc, char **argv, FILE *out, FILE *errf)
 	if (rc == E_INVAL && strncmp(e.text, "usage: ", 7) == 0)
 		return usage_error(&a, family, &e);
 	if (rc != E_OK)
-		output_error(errf, e.text);
+		print_failure(errf, &e);
 	return rc == E_OK ? flushed(&a, a.exit) : cli_exit_of(rc);
 }

@@ -43,7 +43,9 @@ enum code key_uri_take_root(const char *uri, uint32_t make,
 {
 	*out = (struct operator_token_key){.uri = uri};
 	if (pkcs11_is_uri(span_str(uri)))
-		return pkcs11_open_root(span_str(uri), make, &out->key, e);
+		return make == 0 ? pkcs11_adopt(uri, &out->key, e)
+				 : pkcs11_open_root(
+				       span_str(uri), make, &out->key, e);
 	return kms_is_uri(span_str(uri)) ? kms_take(uri, out, e)
 					 : unknown("--root-key", e);
 }

@@ -152,10 +152,15 @@ enum code key_password_get(
 				  "give --ca-key-password-file FILE", out, e);
 }
 
+const char *pin_file(const char *source)
+{
+	return source != NULL ? source : getenv("QUORATE_PIN_FILE");
+}
+
 enum code pin_get(
     const char *source, const char *token, struct buf *out, struct err *e)
 {
-	const char *file = source != NULL ? source : getenv("QUORATE_PIN_FILE");
+	const char *file = pin_file(source);
 	char prompt[80];
 
 	if (file != NULL)

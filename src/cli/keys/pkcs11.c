@@ -7,335 +7,26 @@
 
 #include <openssl/ec.h>
 
-#include "base/clock.h"
-#include "cli/keys/passphrase.h"
-#include "cli/keys/pin_guard.h"
-#include "cli/keys/pkcs11_module.h"
-#include "cli/keys/pkcs11_uri.h"
+#include "cli/keys/pkcs11_object.h"
 #include "pki/far_key.h"
 #include "pki/root.h"
 
-#define SLOTS_MAX 64
-#define TOKENS_MAX 8
-#define ID_LEN 16
-#define POINT_MAX 97 /* P-384, uncompressed */
-
 /* A key of a token. */
 struct token {
-	CK_FUNCTION_LIST *module;
-	CK_SLOT_ID slot;
-	CK_SESSION_HANDLE session;
+	struct pkcs11_session *session;
 	CK_OBJECT_HANDLE key;
 	size_t coordinate_len; /* of its curve; 0: RSA */
-	char name[33]; /* its label */
+	bool wants_pin;        /* for every signature */
 };
 
-static enum code refused(
-    const struct token *t, CK_RV rv, const char *what, struct err *e)
-{
-	return err_set(e, E_DENIED, "HSM \"%s\": %s: %s", t->name, what,
-	    pkcs11_result_text(rv));
-}
-
-/* ---- The token ---- */
-
-static void take_name(struct token *t, const CK_TOKEN_INFO *info)
-{
-	size_t n = sizeof(info->label);
-
-	while (n > 0 && info->label[n - 1] == ' ')
-		n--;
-	memcpy(t->name, info->label, n);
-	t->name[n] = '\0';
-}
-
-/* Adds to *n how many of that module's tokens match; t is the last of them. */
-static void look_into(CK_FUNCTION_LIST *module, const struct pkcs11_uri *uri,
-    struct token *t, size_t *n)
-{
-	CK_SLOT_ID slots[SLOTS_MAX];
-	CK_ULONG slots_n = SLOTS_MAX;
-	CK_TOKEN_INFO info;
-
-	if (module->C_GetSlotList(CK_TRUE, slots, &slots_n) != CKR_OK)
-		return;
-	for (CK_ULONG i = 0; i < slots_n; i++) {
-		if (module->C_GetTokenInfo(slots[i], &info) != CKR_OK ||
-		    (info.flags & CKF_TOKEN_INITIALIZED) == 0 ||
-		    !pkcs11_uri_matches(uri, &info))
-			continue;
-		t->module = module;
-		t->slot = slots[i];
-		take_name(t, &info);
-		(*n)++;
-	}
-}
-
-static enum code find_token(
-    struct token *t, const struct pkcs11_uri *uri, struct err *e)
-{
-	CK_FUNCTION_LIST **modules = NULL;
-	enum code rc =
-	    pkcs11_modules((const char *)uri->module_path.p, &modules, e);
-	size_t n = 0;
-
-	if (rc != E_OK)
-		return rc;
-	for (; *modules != NULL; modules++)
-		look_into(*modules, uri, t, &n);
-	if (n == 1)
-		return E_OK;
-	if (n > 1) {
-		err_set(e, E_CONFLICT,
-		    "%zu HSMs match the URI; select one with token=LABEL", n);
-		return E_CONFLICT;
-	}
-	err_set(e, E_NOTFOUND,
-	    "no HSM matches the URI; check that it is connected and that %s",
-	    uri->module_path.p == NULL ? "`p11-kit list-modules` shows it"
-				       : "module-path names its module");
-	return E_NOTFOUND;
-}
-
-static enum code log_in(
-    const struct token *t, const struct pkcs11_uri *uri, struct err *e)
-{
-	const char *value = (const char *)uri->pin_value.p;
-	struct buf pin = {0};
-	enum code rc = E_OK;
-	CK_RV rv;
-
-	if (value != NULL)
-		rc = buf_add_str(&pin, value) ? E_OK : err_nomem(e);
-	else
-		rc = pin_get((const char *)uri->pin_source.p, t->name, &pin, e);
-	if (rc == E_OK)
-		rc = pin_guard_check(t->module, t->slot, buf_span(&pin), e);
-	if (rc == E_OK) {
-		rv = t->module->C_Login(t->session, CKU_USER, pin.p, pin.len);
-		pin_guard_note(buf_span(&pin), rv);
-		/* Two keys' URIs may reach one HSM by different paths. */
-		if (rv != CKR_OK && rv != CKR_USER_ALREADY_LOGGED_IN)
-			rc = refused(t, rv, "cannot log in with the PIN", e);
-	}
-	pki_wipe(&pin);
-	return rc;
-}
-
-/* One for all keys of a token, until the process ends: it asks for its PIN
- * once, and some tokens have room for a few only. */
-static enum code open_session(
-    struct token *t, const struct pkcs11_uri *uri, struct err *e)
-{
-	static struct token open[TOKENS_MAX];
-	static size_t n;
-	enum code rc;
-	CK_RV rv;
-
-	for (size_t i = 0; i < n; i++)
-		if (open[i].module == t->module && open[i].slot == t->slot) {
-			t->session = open[i].session;
-			return E_OK;
-		}
-	if (n == TOKENS_MAX)
-		return err_set(e, E_EXHAUSTED,
-		    "cannot open more than %d HSMs at once", TOKENS_MAX);
-	rv = t->module->C_OpenSession(t->slot,
-	    CKF_SERIAL_SESSION | CKF_RW_SESSION, NULL, NULL, &t->session);
-	if (rv != CKR_OK)
-		return refused(t, rv, "cannot open a session", e);
-	rc = log_in(t, uri, e);
-	if (rc == E_OK)
-		open[n++] = *t;
-	else
-		(void)t->module->C_CloseSession(t->session);
-	return rc;
-}
-
-/* ---- The key ---- */
-
-static CK_ATTRIBUTE attribute_of(CK_ATTRIBUTE_TYPE type, struct span value)
-{
-	return (CK_ATTRIBUTE){type, (void *)(uintptr_t)value.p, value.len};
-}
-
-/* What the URI says of it, and of which class; how many attributes. */
-static CK_ULONG describe(
-    const struct pkcs11_uri *uri, CK_OBJECT_CLASS *class, CK_ATTRIBUTE out[3])
-{
-	CK_ULONG n = 0;
-
-	out[n++] = (CK_ATTRIBUTE){CKA_CLASS, class, sizeof(*class)};
-	if (uri->object.p != NULL)
-		out[n++] = attribute_of(CKA_LABEL, uri->object);
-	if (uri->id.p != NULL)
-		out[n++] = attribute_of(CKA_ID, uri->id);
-	return n;
-}
-
-static enum code find_object(const struct token *t, CK_ATTRIBUTE *like,
-    CK_ULONG like_n, CK_OBJECT_HANDLE *out, struct err *e)
-{
-	CK_OBJECT_HANDLE found[2];
-	CK_ULONG n = 0;
-	CK_RV rv = t->module->C_FindObjectsInit(t->session, like, like_n);
-
-	if (rv == CKR_OK) {
-		rv = t->module->C_FindObjects(t->session, found, 2, &n);
-		(void)t->module->C_FindObjectsFinal(t->session);
-	}
-	if (rv != CKR_OK)
-		return refused(t, rv, "cannot search for the key", e);
-	if (n != 1)
-		return n == 0 ? err_set(e, E_NOTFOUND,
-				    "HSM \"%s\" has no such key", t->name)
-			      : err_set(e, E_CONFLICT,
-				    "HSM \"%s\" has more than one matching "
-				    "key; select one with id=",
-				    t->name);
-	*out = found[0];
-	return E_OK;
-}
-
-/* Where the public half of a key is read into. */
-struct public_half {
-	uint8_t point[2 + POINT_MAX]; /* DER: an OCTET STRING */
-	uint8_t modulus[CA_ROOT_SIG_MAX + 1], exponent[8];
+/* Where a URI comes from. */
+enum origin {
+	STORED, /* an operator or data directory: see pkcs11_session_open */
+	NEW_NODE,
+	TYPED, /* its key is also tested */
 };
 
-static enum code unsupported(const struct token *t, struct err *e)
-{
-	return err_set(e, E_INVAL,
-	    "the key in HSM \"%s\" is not P-256, P-384 or RSA of at most 4096 "
-	    "bits",
-	    t->name);
-}
-
-/* A pair has one ID.  The issuer keys of two nodes have the same IDs, so the
- * label decides between them. */
-static enum code find_public(
-    const struct token *t, CK_OBJECT_HANDLE *out, struct err *e)
-{
-	CK_OBJECT_CLASS class = CKO_PUBLIC_KEY;
-	uint8_t id[256], label[FAR_URI_MAX];
-	CK_ATTRIBUTE like[] = {{CKA_CLASS, &class, sizeof(class)},
-	    {CKA_ID, id, sizeof(id)}, {CKA_LABEL, label, sizeof(label)}};
-	enum code rc = E_CONFLICT;
-
-	for (CK_ULONG n = 2; n <= 3 && rc == E_CONFLICT; n++) {
-		CK_RV rv = t->module->C_GetAttributeValue(
-		    t->session, t->key, &like[n - 1], 1);
-
-		if (rv != CKR_OK)
-			return refused(
-			    t, rv, "cannot read the key's ID or label", e);
-		rc = find_object(t, like, n, out, e);
-	}
-	return rc;
-}
-
-static enum code read_point(struct token *t, struct public_half *to,
-    struct far_signer *k, struct err *e)
-{
-	CK_ATTRIBUTE value = {CKA_EC_POINT, to->point, sizeof(to->point)};
-	CK_OBJECT_HANDLE half = CK_INVALID_HANDLE;
-	enum code rc = find_public(t, &half, e);
-	CK_RV rv;
-
-	if (rc != E_OK)
-		return err_wrap(e, rc, "reading the public key");
-	rv = t->module->C_GetAttributeValue(t->session, half, &value, 1);
-	if (rv != CKR_OK || (value.ulValueLen != 2 + FAR_POINT_LEN &&
-				value.ulValueLen != 2 + POINT_MAX))
-		return unsupported(t, e);
-	k->point = span_of(to->point + 2, value.ulValueLen - 2);
-	t->coordinate_len = k->point.len / 2;
-	return E_OK;
-}
-
-static enum code read_public(struct token *t, struct public_half *to,
-    struct far_signer *k, struct err *e)
-{
-	CK_KEY_TYPE type = CKK_EC;
-	CK_ATTRIBUTE kind = {CKA_KEY_TYPE, &type, sizeof(type)};
-	CK_ATTRIBUTE rsa[] = {{CKA_MODULUS, to->modulus, sizeof(to->modulus)},
-	    {CKA_PUBLIC_EXPONENT, to->exponent, sizeof(to->exponent)}};
-	CK_RV rv = t->module->C_GetAttributeValue(t->session, t->key, &kind, 1);
-
-	if (rv != CKR_OK)
-		return refused(t, rv, "cannot read the key's type", e);
-	if (type == CKK_EC)
-		return read_point(t, to, k, e);
-	if (type != CKK_RSA || t->module->C_GetAttributeValue(
-				   t->session, t->key, rsa, 2) != CKR_OK)
-		return unsupported(t, e);
-	k->modulus = span_of(to->modulus, rsa[0].ulValueLen);
-	k->exponent = span_of(to->exponent, rsa[1].ulValueLen);
-	return E_OK;
-}
-
-/* The attributes that choose that kind of key, in out; returns how many. */
-static CK_ULONG parameters(uint32_t kind, CK_ULONG *bits, CK_ATTRIBUTE out[2])
-{
-	static uint8_t p256[] = {
-	    0x06, 0x08, 0x2a, 0x86, 0x48, 0xce, 0x3d, 0x03, 0x01, 0x07};
-	static uint8_t p384[] = {0x06, 0x05, 0x2b, 0x81, 0x04, 0x00, 0x22};
-	static uint8_t f4[] = {0x01, 0x00, 0x01};
-
-	*bits = ca_key_algorithm(kind)->rsa_bits;
-	if (*bits == 0) {
-		out[0] =
-		    kind == CA_KEY_P384
-			? (CK_ATTRIBUTE){CKA_EC_PARAMS, p384, sizeof(p384)}
-			: (CK_ATTRIBUTE){CKA_EC_PARAMS, p256, sizeof(p256)};
-		return 1;
-	}
-	out[0] = (CK_ATTRIBUTE){CKA_MODULUS_BITS, bits, sizeof(*bits)};
-	out[1] = (CK_ATTRIBUTE){CKA_PUBLIC_EXPONENT, f4, sizeof(f4)};
-	return 2;
-}
-
-static enum code make_pair(const struct token *t, const struct pkcs11_uri *uri,
-    uint32_t kind, struct err *e)
-{
-	CK_MECHANISM how = {CKM_EC_KEY_PAIR_GEN, NULL, 0};
-	CK_BBOOL yes = CK_TRUE, no = CK_FALSE;
-	uint8_t drawn[ID_LEN];
-	CK_ATTRIBUTE name = attribute_of(CKA_LABEL, uri->object);
-	CK_ATTRIBUTE id = attribute_of(
-	    CKA_ID, uri->id.p != NULL ? uri->id : span_of(drawn, ID_LEN));
-	CK_ATTRIBUTE public[6] = {name, id, {CKA_TOKEN, &yes, sizeof(yes)},
-	    {CKA_VERIFY, &yes, sizeof(yes)}};
-	CK_ATTRIBUTE private[] = {name, id, {CKA_TOKEN, &yes, sizeof(yes)},
-	    {CKA_SIGN, &yes, sizeof(yes)}, {CKA_PRIVATE, &yes, sizeof(yes)},
-	    {CKA_SENSITIVE, &yes, sizeof(yes)},
-	    {CKA_EXTRACTABLE, &no, sizeof(no)}};
-	CK_ULONG bits, n = 4 + parameters(kind, &bits, public + 4);
-	CK_OBJECT_HANDLE half;
-	CK_RV rv;
-
-	if (bits != 0)
-		how.mechanism = CKM_RSA_PKCS_KEY_PAIR_GEN;
-	random_bytes(drawn, sizeof(drawn));
-	rv = t->module->C_GenerateKeyPair(
-	    t->session, &how, public, n, private, 7, &half, &half);
-	return rv == CKR_OK ? E_OK : refused(t, rv, "cannot generate a key", e);
-}
-
-/* make: the kind of key to generate if there is none, or 0. */
-static enum code find_key(
-    struct token *t, const struct pkcs11_uri *uri, uint32_t make, struct err *e)
-{
-	CK_OBJECT_CLASS class = CKO_PRIVATE_KEY;
-	CK_ATTRIBUTE like[3];
-	CK_ULONG n = describe(uri, &class, like);
-	enum code rc = find_object(t, like, n, &t->key, e);
-
-	if (rc != E_NOTFOUND || make == 0)
-		return rc;
-	rc = make_pair(t, uri, make, e);
-	return rc == E_OK ? find_object(t, like, n, &t->key, e) : rc;
-}
+static struct err sign_failure;
 
 /* ---- For OpenSSL ---- */
 
@@ -353,39 +44,48 @@ static size_t ecdsa_der(struct span rs, uint8_t *out, size_t room)
 	return len > 0 ? (size_t)len : 0;
 }
 
-static _Thread_local CK_RV sign_result;
-
-const char *pkcs11_sign_failure(void)
-{
-	return sign_result == CKR_OK ? "the signature is malformed"
-				     : pkcs11_result_text(sign_result);
-}
-
 static size_t sign(void *token, struct span input, uint8_t *out, size_t room)
 {
 	/* A session has one operation at a time, and several threads may each
 	 * be in a TLS handshake. */
 	static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 	const struct token *t = token;
+	struct pkcs11_session *s = t->session;
 	bool rsa = t->coordinate_len == 0;
 	CK_MECHANISM how = {rsa ? CKM_RSA_PKCS : CKM_ECDSA, NULL, 0};
-	uint8_t rs[POINT_MAX];
+	uint8_t rs[PKCS11_POINT_MAX];
 	CK_ULONG n = rsa ? room : 2 * t->coordinate_len;
 	CK_RV rv;
 
 	pthread_mutex_lock(&lock);
-	rv = t->module->C_SignInit(t->session, &how, t->key);
-	if (rv == CKR_OK)
-		rv = t->module->C_Sign(t->session, (void *)(uintptr_t)input.p,
+	rv = s->bad_pin != CKR_OK
+		 ? s->bad_pin
+		 : s->module->C_SignInit(s->handle, &how, t->key);
+	if (rv == CKR_OK) {
+		CK_RV login = t->wants_pin
+				  ? pkcs11_give_pin(s, CKU_CONTEXT_SPECIFIC)
+				  : CKR_OK;
+
+		/* Also after a failed login, to end the operation. */
+		rv = s->module->C_Sign(s->handle, (void *)(uintptr_t)input.p,
 		    input.len, rsa ? out : rs, &n);
+		if (rv != CKR_OK && login != CKR_OK)
+			rv = login;
+	}
+	if (rv == CKR_OK && !rsa && n != 2 * t->coordinate_len)
+		rv = CKR_SIGNATURE_LEN_RANGE;
+	sign_failure.text[0] = '\0';
+	if (rv != CKR_OK)
+		pkcs11_refused(s, rv, "cannot sign", &sign_failure);
 	pthread_mutex_unlock(&lock);
-	sign_result = rv;
 	if (rv != CKR_OK)
 		return 0;
-	if (rsa)
-		return n;
-	return n == 2 * t->coordinate_len ? ecdsa_der(span_of(rs, n), out, room)
-					  : 0;
+	return rsa ? n : ecdsa_der(span_of(rs, n), out, room);
+}
+
+const char *pkcs11_sign_failure(void)
+{
+	return sign_failure.text[0] != '\0' ? sign_failure.text : NULL;
 }
 
 /* ---- All of it ---- */
@@ -395,32 +95,109 @@ bool pkcs11_is_uri(struct span file)
 	return file.len > 7 && memcmp(file.p, "pkcs11:", 7) == 0;
 }
 
-static enum code open_key(
-    const struct pkcs11_uri *uri, uint32_t make, EVP_PKEY **out, struct err *e)
+/* make: the kind of key to generate if there is none, or 0. */
+static enum code find_key(
+    struct token *t, const struct pkcs11_uri *uri, uint32_t make, struct err *e)
+{
+	struct pkcs11_session *s = t->session;
+	enum code rc = pkcs11_key_find(s, uri, &t->key, e);
+
+	if (rc == E_NOTFOUND && !s->logged_in) {
+		if ((rc = pkcs11_log_in(s, uri, e)) != E_OK)
+			return err_wrap(
+			    e, rc, "no such key is visible without a login");
+		rc = pkcs11_key_find(s, uri, &t->key, e);
+	}
+	if (rc == E_NOTFOUND && make != 0 &&
+	    (rc = pkcs11_key_generate(s, uri, make, e)) == E_OK)
+		rc = pkcs11_key_find(s, uri, &t->key, e);
+	t->wants_pin =
+	    rc == E_OK && pkcs11_key_has(s, t->key, CKA_ALWAYS_AUTHENTICATE);
+	return t->wants_pin ? pkcs11_log_in(s, uri, e) : rc;
+}
+
+static void warn_of_powers(const struct token *t)
+{
+	const struct pkcs11_session *s = t->session;
+
+	if (pkcs11_key_has(s, t->key, CKA_EXTRACTABLE))
+		fprintf(stderr,
+		    "Warning: HSM \"%s\" lets this key be exported "
+		    "(CKA_EXTRACTABLE).\n",
+		    s->name);
+	if (t->coordinate_len == 0 &&
+	    (pkcs11_key_has(s, t->key, CKA_DECRYPT) ||
+		pkcs11_key_has(s, t->key, CKA_UNWRAP)))
+		fprintf(stderr,
+		    "Warning: HSM \"%s\" lets this key decrypt; clear "
+		    "CKA_DECRYPT and CKA_UNWRAP with the vendor's tool.\n",
+		    s->name);
+}
+
+/* Only a convention ties the two halves together.  A key of no known kind is
+ * the caller's to refuse. */
+static enum code test_pair(EVP_PKEY *key, struct err *e)
+{
+	const struct span text = span_str("quorate key test v1");
+	struct buf sig = {0}, spki = {0};
+	enum code rc;
+
+	if (pki_key_kind(key) == 0)
+		return E_OK;
+	rc = pki_issuer_sign(&sig, key, text, e);
+	if (rc != E_OK && pkcs11_sign_failure() != NULL)
+		rc = err_set(e, E_DENIED, "%s", sign_failure.text);
+	if (rc == E_OK && (rc = pki_key_spki(&spki, key, e)) == E_OK &&
+	    !pki_issuer_verify(buf_span(&spki), text, buf_span(&sig)))
+		rc = err_set(e, E_CONFLICT,
+		    "the public key or certificate with this key's ID or label "
+		    "belongs to another key; give the pair an ID of its own");
+	buf_free(&sig);
+	buf_free(&spki);
+	return rc;
+}
+
+static enum code open_key(const struct pkcs11_uri *uri, enum origin from,
+    uint32_t make, EVP_PKEY **out, struct err *e)
 {
 	struct token *t = calloc(1, sizeof(*t));
 	struct far_signer k = {.sign = sign, .close = free, .ctx = t};
-	struct public_half half;
+	struct pkcs11_public half;
 	enum code rc;
 
 	if (t == NULL)
 		return err_nomem(e);
-	rc = find_token(t, uri, e);
-	if (rc == E_OK)
-		rc = open_session(t, uri, e);
+	rc = pkcs11_session_open(uri, from == STORED, &t->session, e);
 	if (rc == E_OK)
 		rc = find_key(t, uri, make, e);
 	if (rc == E_OK)
-		rc = read_public(t, &half, &k, e);
+		rc = pkcs11_key_public(t->session, t->key, &half, &k, e);
+	t->coordinate_len = k.point.len / 2;
+	if (rc == E_OK && from == TYPED)
+		warn_of_powers(t);
 	if (rc == E_OK)
 		rc = far_key_wrap(out, &k, e);
-	if (rc != E_OK)
+	if (rc != E_OK) {
 		free(t);
+	} else if (from == TYPED && (rc = test_pair(*out, e)) != E_OK) {
+		EVP_PKEY_free(*out);
+		*out = NULL;
+	}
 	return rc;
 }
 
-static enum code take(
-    const char *text, uint32_t make, EVP_PKEY **out, struct err *e)
+/* How much of a URI an error may quote: a PIN can also be in the path. */
+static int quotable(const char *text)
+{
+	const char *pin = strstr(text, "pin-value");
+	size_t len = strcspn(text, "?");
+
+	return (
+	    int)(pin != NULL && pin < text + len ? (size_t)(pin - text) : len);
+}
+
+static enum code take(const char *text, enum origin from, uint32_t make,
+    EVP_PKEY **out, struct err *e)
 {
 	struct pkcs11_uri uri;
 	enum code rc = pkcs11_uri_read(text, &uri, e);
@@ -430,12 +207,9 @@ static enum code take(
 		rc = err_set(
 		    e, E_INVAL, "the URI names no key; add object=NAME");
 	if (rc == E_OK)
-		rc = open_key(&uri, make, out, e);
+		rc = open_key(&uri, from, make, out, e);
 	OPENSSL_cleanse(&uri, sizeof(uri));
-	/* What follows the ? may be a PIN. */
-	return rc == E_OK
-		   ? rc
-		   : err_wrap(e, rc, "%.*s", (int)strcspn(text, "?"), text);
+	return rc == E_OK ? rc : err_wrap(e, rc, "%.*s", quotable(text), text);
 }
 
 /* Only a root may have a key of another type. */
@@ -459,7 +233,12 @@ enum code pkcs11_open_root(
 		return err_set(e, E_INVAL, "the PKCS#11 URI is too long");
 	memcpy(text, uri.p, uri.len);
 	text[uri.len] = '\0';
-	return take(text, make, out, e);
+	return take(text, make != 0 ? TYPED : STORED, make, out, e);
+}
+
+enum code pkcs11_adopt(const char *uri, EVP_PKEY **out, struct err *e)
+{
+	return take(uri, TYPED, 0, out, e);
 }
 
 enum code pkcs11_open(struct span uri, EVP_PKEY **out, struct err *e)
@@ -469,7 +248,7 @@ enum code pkcs11_open(struct span uri, EVP_PKEY **out, struct err *e)
 
 /* label: in place of the URI's, unless it is NULL. */
 static enum code open_by_id(const char *text, const struct span *label,
-    struct span id, bool make, EVP_PKEY **out, struct err *e)
+    struct span id, enum origin from, bool make, EVP_PKEY **out, struct err *e)
 {
 	struct pkcs11_uri uri;
 	enum code rc = pkcs11_uri_read(text, &uri, e);
@@ -478,11 +257,16 @@ static enum code open_by_id(const char *text, const struct span *label,
 	if (rc == E_OK && uri.object.p == NULL && uri.id.p == NULL)
 		rc = err_set(
 		    e, E_INVAL, "the URI names no key; add object=NAME");
+	if (pkcs11_uri_is_successor(&uri))
+		uri.flaw = NULL; /* it was stored for the predecessor */
+	else if (uri.id.p != NULL)
+		uri.flaw =
+		    "a node chooses its keys' IDs; give object= and no id=";
 	if (label != NULL)
 		uri.object = *label;
 	uri.id = id;
 	if (rc == E_OK)
-		rc = open_key(&uri, make ? CA_KEY_P256 : 0, out, e);
+		rc = open_key(&uri, from, make ? CA_KEY_P256 : 0, out, e);
 	OPENSSL_cleanse(&uri, sizeof(uri));
 	return only_p256(rc, out, e);
 }
@@ -490,13 +274,16 @@ static enum code open_by_id(const char *text, const struct span *label,
 enum code pkcs11_issuer(
     const char *uri, struct span id, bool make, EVP_PKEY **out, struct err *e)
 {
-	return open_by_id(uri, NULL, id, make, out, e);
+	return open_by_id(
+	    uri, NULL, id, make ? NEW_NODE : STORED, make, out, e);
 }
 
-enum code pkcs11_id_taken(const char *uri, struct span id, struct err *e)
+enum code pkcs11_id_taken(
+    const char *uri, struct span id, bool is_new, struct err *e)
 {
 	EVP_PKEY *key;
-	enum code rc = open_by_id(uri, &(struct span){0}, id, false, &key, e);
+	enum code rc = open_by_id(uri, &(struct span){0}, id,
+	    is_new ? NEW_NODE : STORED, false, &key, e);
 
 	EVP_PKEY_free(key);
 	/* Several keys have it, or one of another type. */
@@ -508,7 +295,7 @@ enum code pkcs11_shared(
 {
 	const struct span label = span_str("quorate-shared");
 
-	return open_by_id(uri, &label, id, make, out, e);
+	return open_by_id(uri, &label, id, STORED, make, out, e);
 }
 
 enum code pkcs11_take(const struct cli_args *a, const char *option,
@@ -517,6 +304,6 @@ enum code pkcs11_take(const struct cli_args *a, const char *option,
 	*key = (struct operator_token_key){.uri = cli_value(a, option)};
 	return key->uri == NULL
 		   ? E_OK
-		   : only_p256(take(key->uri, CA_KEY_P256, &key->key, e),
+		   : only_p256(take(key->uri, TYPED, CA_KEY_P256, &key->key, e),
 			 &key->key, e);
 }

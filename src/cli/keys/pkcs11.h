@@ -15,20 +15,26 @@ bool pkcs11_is_uri(struct span file);
 enum code pkcs11_open(
     struct span uri, EVP_PKEY **out, struct err *e) MUST_CHECK;
 
-/* The same for a P-256, P-384 or RSA key.  make: the enum ca_key_kind that the
- * HSM generates if the key does not exist, or 0. */
+/* Why the last signature failed, which OpenSSL does not pass on; NULL: it did
+ * not.  No other thread may be signing. */
+const char *pkcs11_sign_failure(void);
+
+/* An existing root key, from a URI on the command line. */
+enum code pkcs11_adopt(
+    const char *uri, EVP_PKEY **out, struct err *e) MUST_CHECK;
+
+/* As pkcs11_open, for a P-256, P-384 or RSA key.  make: the enum ca_key_kind
+ * that the HSM generates if the key does not exist; 0 for a stored URI. */
 enum code pkcs11_open_root(
     struct span uri, uint32_t make, EVP_PKEY **out, struct err *e) MUST_CHECK;
-
-/* Why this thread's last signature failed, with the PKCS#11 code. */
-const char *pkcs11_sign_failure(void);
 
 /* A node's issuer key: the one with the URI's label and this id. */
 enum code pkcs11_issuer(const char *uri, struct span id, bool make,
     EVP_PKEY **out, struct err *e) MUST_CHECK;
-/* E_NOTFOUND: no key in that token has this id, under any label. */
+/* E_NOTFOUND: no key in that token has this id, under any label.
+ * is_new: the node is being created. */
 enum code pkcs11_id_taken(
-    const char *uri, struct span id, struct err *e) MUST_CHECK;
+    const char *uri, struct span id, bool is_new, struct err *e) MUST_CHECK;
 
 /* A shared issuer's key in the token of that URI.  Its label is the same for
  * all nodes. */

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "base/platform.h"
 
@@ -21,46 +22,73 @@ static const struct {
 } results[] = {
     RESULT(CKR_ACTION_PROHIBITED, "the HSM's policy forbids it"),
     RESULT(CKR_ARGUMENTS_BAD, "the module rejects the arguments"),
+    RESULT(CKR_ATTRIBUTE_READ_ONLY, "the HSM does not let an attribute be set"),
     RESULT(CKR_ATTRIBUTE_SENSITIVE, "the HSM does not reveal the value"),
     RESULT(CKR_ATTRIBUTE_TYPE_INVALID, "the HSM lacks an attribute"),
     RESULT(CKR_ATTRIBUTE_VALUE_INVALID, "the HSM rejects an attribute"),
+    RESULT(CKR_BUFFER_TOO_SMALL, "a value is too long"),
+    RESULT(CKR_CANCEL, "it was canceled"),
+    RESULT(CKR_CANT_LOCK, "the module cannot lock"),
+    RESULT(CKR_CRYPTOKI_NOT_INITIALIZED, "the module was reset"),
     RESULT(CKR_CURVE_NOT_SUPPORTED, "the HSM lacks this curve"),
+    RESULT(CKR_DATA_INVALID, "the HSM rejects the digest"),
+    RESULT(CKR_DATA_LEN_RANGE, "the HSM rejects the digest's length"),
     RESULT(CKR_DEVICE_ERROR, "the device failed"),
     RESULT(CKR_DEVICE_MEMORY, "the device is full"),
     RESULT(CKR_DEVICE_REMOVED, "the device was removed"),
     RESULT(CKR_DOMAIN_PARAMS_INVALID, "the HSM rejects this curve"),
+    RESULT(CKR_FIPS_SELF_TEST_FAILED, "the self-test failed"),
     RESULT(CKR_FUNCTION_CANCELED, "it was canceled"),
     RESULT(CKR_FUNCTION_FAILED, "the module failed"),
     RESULT(CKR_FUNCTION_NOT_SUPPORTED, "the module cannot do this"),
+    RESULT(CKR_FUNCTION_REJECTED, "the signature was declined"),
     RESULT(CKR_GENERAL_ERROR, "the module failed; check its configuration"),
     RESULT(CKR_HOST_MEMORY, "the module is out of memory"),
+    RESULT(CKR_KEY_FUNCTION_NOT_PERMITTED, "the key may not sign"),
+    RESULT(CKR_KEY_HANDLE_INVALID, "the key is gone"),
     RESULT(CKR_KEY_SIZE_RANGE, "the HSM lacks this key size"),
+    RESULT(CKR_KEY_TYPE_INCONSISTENT, "the key is of another type"),
+    RESULT(CKR_LIBRARY_LOAD_FAILED, "the module lacks a library"),
     RESULT(CKR_MECHANISM_INVALID, "the HSM lacks this mechanism"),
+    RESULT(CKR_MECHANISM_PARAM_INVALID, "the HSM rejects the mechanism"),
+    RESULT(CKR_NEED_TO_CREATE_THREADS, "the module needs threads"),
+    RESULT(CKR_OBJECT_HANDLE_INVALID, "the object is gone"),
+    RESULT(CKR_OPERATION_ACTIVE, "the session is busy"),
+    RESULT(CKR_OPERATION_NOT_INITIALIZED, "the operation was lost"),
     RESULT(CKR_PIN_EXPIRED, "the PIN has expired"),
     RESULT(CKR_PIN_INCORRECT, "the PIN is incorrect"),
     RESULT(CKR_PIN_INVALID, "the PIN has invalid characters"),
     RESULT(CKR_PIN_LEN_RANGE, "the PIN is too short or too long"),
     RESULT(CKR_PIN_LOCKED, "the PIN is locked"),
+    RESULT(CKR_SESSION_CLOSED, "the session was closed"),
     RESULT(CKR_SESSION_COUNT, "the HSM has too many sessions"),
     RESULT(CKR_SESSION_HANDLE_INVALID, "the session was lost"),
+    RESULT(CKR_SESSION_READ_ONLY, "the session is read-only"),
+    RESULT(CKR_SESSION_READ_WRITE_SO_EXISTS, "a security officer is logged in"),
+    RESULT(CKR_SIGNATURE_LEN_RANGE, "the signature has the wrong length"),
+    RESULT(CKR_SLOT_ID_INVALID, "the slot is gone"),
     RESULT(CKR_TEMPLATE_INCOMPLETE, "the HSM needs more attributes"),
     RESULT(CKR_TEMPLATE_INCONSISTENT, "the HSM rejects the attributes"),
     RESULT(CKR_TOKEN_NOT_PRESENT, "the device is not connected"),
     RESULT(CKR_TOKEN_NOT_RECOGNIZED, "the module does not know the device"),
     RESULT(CKR_TOKEN_WRITE_PROTECTED, "the device is write-protected"),
+    RESULT(CKR_USER_ANOTHER_ALREADY_LOGGED_IN, "another user is logged in"),
     RESULT(CKR_USER_NOT_LOGGED_IN, "the HSM wants another login"),
     RESULT(CKR_USER_PIN_NOT_INITIALIZED, "the user's PIN is not set"),
+    RESULT(CKR_USER_TOO_MANY_TYPES, "too many users are logged in"),
+    RESULT(CKR_USER_TYPE_INVALID, "the HSM has no such login"),
 };
 
 const char *pkcs11_result_text(CK_RV rv)
 {
-	static char other[80];
+	static _Thread_local char other[80];
 
 	for (size_t i = 0; i < sizeof(results) / sizeof(*results); i++)
 		if (results[i].rv == rv)
 			return results[i].text;
 	snprintf(other, sizeof(other),
-	    "PKCS#11 error 0x%lx; see the module's documentation", rv);
+	    "see the module's documentation (CKR%s 0x%lx)",
+	    rv >= CKR_VENDOR_DEFINED ? "_VENDOR_DEFINED" : "", rv);
 	return other;
 }
 
@@ -81,6 +109,7 @@ static struct {
 	CK_FUNCTION_LIST **(*load_all)(int flags);
 	CK_FUNCTION_LIST *(*load)(const char *path, int flags);
 	const char *(*message)(void);
+	char *(*name)(CK_FUNCTION_LIST *module);
 } kit;
 
 static enum code kit_open(struct err *e)
@@ -91,6 +120,8 @@ static enum code kit_open(struct err *e)
 	    find_function(library, "p11_kit_modules_load_and_initialize",
 		(void *)&kit.load_all) &&
 	    find_function(library, "p11_kit_module_load", (void *)&kit.load) &&
+	    find_function(
+		library, "p11_kit_module_get_name", (void *)&kit.name) &&
 	    find_function(library, "p11_kit_message", (void *)&kit.message))
 		return E_OK;
 	return err_set(e, E_NOTFOUND,
@@ -160,6 +191,8 @@ static enum code load(const char *path, CK_FUNCTION_LIST **out, struct err *e)
 	if (rc != E_OK || *out == NULL)
 		return rc;
 	rv = (*out)->C_Initialize(&threads);
+	if (rv == CKR_CANT_LOCK) /* our calls never overlap */
+		rv = (*out)->C_Initialize(NULL);
 	/* Another key's URI may have reached it through p11-kit. */
 	if (rv == CKR_OK || rv == CKR_CRYPTOKI_ALREADY_INITIALIZED)
 		return E_OK;
@@ -192,4 +225,22 @@ enum code pkcs11_modules(
 	if (rc == E_OK && (loaded[i].path = strdup(path)) == NULL)
 		rc = err_nomem(e);
 	return rc;
+}
+
+bool pkcs11_module_is(
+    CK_FUNCTION_LIST *module, const char *path, const char *name)
+{
+	char *known = path == NULL ? kit.name(module) : NULL;
+	bool is = known != NULL && strcasecmp(known, name) == 0;
+	const char *file;
+
+	free(known);
+	if (path == NULL)
+		return is;
+	file = strrchr(path, '/');
+	file = file != NULL ? file + 1 : path;
+	if (strncmp(file, "lib", 3) == 0)
+		file += 3;
+	return strcspn(file, ".") == strlen(name) &&
+	       strncasecmp(file, name, strlen(name)) == 0;
 }

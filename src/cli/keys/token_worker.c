@@ -68,8 +68,9 @@ static enum code sign(EVP_PKEY *key, const uint8_t digest[SHA256_LEN],
 
 	if (EVP_PKEY_sign_init(ctx) != 1 ||
 	    EVP_PKEY_sign(ctx, a->data, &len, digest, SHA256_LEN) != 1)
-		rc = err_set(
-		    e, E_UNAVAILABLE, "cannot sign: %s", pkcs11_sign_failure());
+		rc = err_set(e, E_UNAVAILABLE, "%s",
+		    pkcs11_sign_failure() != NULL ? pkcs11_sign_failure()
+						  : "cannot sign");
 	else if (EVP_PKEY_verify_init(ctx) != 1 ||
 		 EVP_PKEY_verify(ctx, a->data, len, digest, SHA256_LEN) != 1)
 		rc = err_set(e, E_UNAVAILABLE,
@@ -89,7 +90,7 @@ static enum code generate_keys(struct token_memory *m, struct err *e)
 	enum code rc = E_NOTFOUND;
 
 	for (size_t i = 0; rc == E_NOTFOUND && i < sizeof(ends); i++)
-		rc = pkcs11_id_taken(m->uri, span_of(&ends[i], 1), e);
+		rc = pkcs11_id_taken(m->uri, span_of(&ends[i], 1), true, e);
 	m->tagged = rc == E_OK;
 	if (rc == E_NOTFOUND)
 		rc = E_OK;
@@ -103,7 +104,7 @@ static enum code generate_keys(struct token_memory *m, struct err *e)
 static enum code list_keys(struct token_memory *m, struct err *e)
 {
 	static const uint8_t last = LAST_KEY;
-	enum code rc = pkcs11_id_taken(m->uri, span_of(&last, 1), e);
+	enum code rc = pkcs11_id_taken(m->uri, span_of(&last, 1), false, e);
 	bool has_short = rc == E_OK;
 
 	if (!has_short && rc != E_NOTFOUND)

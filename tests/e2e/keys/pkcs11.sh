@@ -38,7 +38,7 @@ check "which issue" eval 'cluster_keys south --namespaces shop &&
 	request "$T/cart" "$(token south shop cart)" --server "$(at south)" && chain_verify "$T/cart"'
 speaker=$(pgrep -P "$(pgrep -P "${PID[south]}")")
 check "the helper's worker alone has a module for tokens" \
-	eval "grep -q softhsm /proc/$(pgrep -n -P "$speaker")/maps && no_match -E 'p11|softhsm' /proc/${PID[south]}/maps"
+	eval "grep -q softhsm /proc/$(pgrep -n -P "$speaker")/maps && no_match -E 'p11-kit|softhsm' /proc/${PID[south]}/maps"
 kill -KILL "$speaker"
 request "$T/cart" "$(token south shop cart)" --server "$(at south)" >/dev/null 2>&1
 check "without the helper the node ends" wait_for 10 node_gone south

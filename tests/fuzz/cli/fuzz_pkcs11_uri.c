@@ -10,7 +10,9 @@ static void check_values(const struct pkcs11_uri *u)
 {
 	const struct span values[] = {u->token, u->manufacturer, u->model,
 	    u->serial, u->object, u->id, u->pin_source, u->pin_value,
-	    u->module_path};
+	    u->module_path, u->module_name, u->type, u->slot_id,
+	    u->slot_description, u->slot_manufacturer, u->library_description,
+	    u->library_manufacturer, u->library_version};
 	const uint8_t *first = (const uint8_t *)u->decoded;
 
 	for (size_t i = 0; i < sizeof(values) / sizeof(*values); i++) {
@@ -34,6 +36,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (pkcs11_uri_read(text, &uri, &e) == E_OK) {
 		check_values(&uri);
 		(void)pkcs11_uri_matches(&uri, &token);
+		(void)pkcs11_uri_matches_slot(
+		    &uri, &(CK_INFO){0}, 0, &(CK_SLOT_INFO){0});
 	} else {
 		HOLDS(strstr(e.text, "PKCS#11 URI") != NULL);
 	}

@@ -62,6 +62,47 @@ TEST(a_refusal_names_its_cause_and_no_value)
 	MUST(pkcs11_uri_read(longest, &uri, &err));
 }
 
+TEST(what_cannot_be_honored_is_read_and_marked)
+{
+	static const char *const rows[][2] = {{"pkcs11:object=My Key", "%20"},
+	    {"pkcs11:slot-id=18446744073709551616", "decimal"},
+	    {"pkcs11:slot-id=", "decimal"},
+	    {"pkcs11:library-version=1.256", "MAJOR"},
+	    {"pkcs11:library-version=1.", "MAJOR"},
+	    {"pkcs11:?pin-value=1%002", "%00"},
+	    {"pkcs11:pinfile=a?pin-value=b", "both"}};
+
+	for (size_t i = 0; i < ROWS(rows); i++) {
+		MUST(pkcs11_uri_read(rows[i][0], &uri, &err));
+		assert_non_null(uri.flaw);
+		assert_non_null(strstr(uri.flaw, rows[i][1]));
+	}
+	MUST(pkcs11_uri_read("pkcs11:id=%00 ;\n  type=private \n", &uri, &err));
+	assert_null(uri.flaw);
+}
+
+TEST(a_slot_and_a_version_match_only_their_own_numbers)
+{
+	const CK_SLOT_INFO slot = {0};
+	unsigned seed = 1;
+	char text[80];
+
+	for (int i = 0; i < 2000; i++) {
+		CK_SLOT_ID id = (~0UL - (CK_ULONG)rand_r(&seed)) >> i % 64;
+		CK_INFO is = {
+		    .libraryVersion = {(uint8_t)rand_r(&seed), (uint8_t)i}};
+
+		(void)snprintf(text, sizeof(text),
+		    "pkcs11:slot-id=%lu;library-version=%d.%d", id,
+		    is.libraryVersion.major, is.libraryVersion.minor);
+		MUST(pkcs11_uri_read(text, &uri, &err));
+		assert_true(pkcs11_uri_matches_slot(&uri, &is, id, &slot));
+		assert_false(pkcs11_uri_matches_slot(&uri, &is, id + 1, &slot));
+		is.libraryVersion.minor++;
+		assert_false(pkcs11_uri_matches_slot(&uri, &is, id, &slot));
+	}
+}
+
 /* ---- Against p11-kit ---- */
 
 static const char *draw(unsigned *seed, const char *const *from, size_t n)

@@ -1,0 +1,248 @@
+#include "cli/keys/pkcs11_session.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cli/keys/passphrase.h"
+#include "cli/keys/pin_guard.h"
+#include "cli/keys/pkcs11_module.h"
+
+#define SLOTS_MAX 4096
+#define SESSIONS_MAX 8
+
+enum code pkcs11_refused(
+    const struct pkcs11_session *s, CK_RV rv, const char *what, struct err *e)
+{
+	return err_set(e, E_DENIED, "HSM \"%s\": %s: %s", s->name, what,
+	    pkcs11_result_text(rv));
+}
+
+/* ---- Finding the HSM ---- */
+
+struct search {
+	const struct pkcs11_uri *uri;
+	size_t by_token, by_all;    /* matches, by which attributes count */
+	struct pkcs11_session best; /* one of by_all, or else of by_token */
+	CK_RV failure;
+};
+
+static bool worked(struct search *f, CK_RV rv)
+{
+	if (rv != CKR_OK)
+		f->failure = rv;
+	return rv == CKR_OK;
+}
+
+static bool slot_matches(
+    struct search *f, CK_FUNCTION_LIST *module, CK_SLOT_ID id)
+{
+	const char *name = (const char *)f->uri->module_name.p;
+	const char *path = (const char *)f->uri->module_path.p;
+	CK_SLOT_INFO slot = {0};
+	CK_INFO library = {0};
+
+	(void)worked(f, module->C_GetInfo(&library));
+	(void)worked(f, module->C_GetSlotInfo(id, &slot));
+	return pkcs11_uri_matches_slot(f->uri, &library, id, &slot) &&
+	       (name == NULL || pkcs11_module_is(module, path, name));
+}
+
+static void look_into(struct search *f, CK_FUNCTION_LIST *module)
+{
+	static CK_SLOT_ID slots[SLOTS_MAX];
+	CK_ULONG n = 0;
+
+	/* Only a call without a list makes a module look for new slots. */
+	if (!worked(f, module->C_GetSlotList(CK_TRUE, NULL, &n)))
+		return;
+	n = SLOTS_MAX;
+	if (!worked(f, module->C_GetSlotList(CK_TRUE, slots, &n)))
+		return;
+	for (CK_ULONG i = 0; i < n && i < SLOTS_MAX; i++) {
+		struct pkcs11_session s = {.module = module, .slot = slots[i]};
+		bool all;
+
+		if (!worked(f, module->C_GetTokenInfo(s.slot, &s.info)) ||
+		    (s.info.flags & CKF_TOKEN_INITIALIZED) == 0 ||
+		    !pkcs11_uri_matches(f->uri, &s.info))
+			continue;
+		all = slot_matches(f, module, s.slot);
+		if (all || f->by_all == 0)
+			f->best = s;
+		f->by_all += all;
+		f->by_token++;
+	}
+}
+
+static enum code no_single_match(const struct search *f, struct err *e)
+{
+	if (f->by_all > 1)
+		return err_set(e, E_CONFLICT,
+		    "%zu HSMs match the URI; select one with token=LABEL",
+		    f->by_all);
+	if (f->failure != CKR_OK)
+		return err_set(e, E_NOTFOUND,
+		    "no HSM matches the URI, and one cannot be read: %s; check "
+		    "that it is connected",
+		    pkcs11_result_text(f->failure));
+	return err_set(e, E_NOTFOUND,
+	    "no HSM matches the URI; check that it is connected and that %s",
+	    f->by_token > 0 ? "the slot, library and module-name are right"
+	    : f->uri->module_path.p == NULL ? "`p11-kit list-modules` shows it"
+					    : "module-path names its module");
+}
+
+/* ---- Logging in ---- */
+
+static bool has_pin(const struct pkcs11_uri *uri)
+{
+	return uri->pin_value.p != NULL ||
+	       pin_file((const char *)uri->pin_source.p) != NULL;
+}
+
+/* An HSM with a PIN pad may still take a typed secret, as an activated Luna
+ * partition does.  An empty answer, or no terminal, leaves it to the pad. */
+static enum code take_pin(
+    struct pkcs11_session *s, const struct pkcs11_uri *uri, struct err *e)
+{
+	const char *value = (const char *)uri->pin_value.p;
+	char name[64];
+	enum code rc;
+
+	pki_wipe(&s->pin);
+	if (value != NULL)
+		return buf_add_str(&s->pin, value) ? E_OK : err_nomem(e);
+	if (has_pin(uri) ||
+	    (s->info.flags & CKF_PROTECTED_AUTHENTICATION_PATH) == 0)
+		return pin_get(
+		    (const char *)uri->pin_source.p, s->name, &s->pin, e);
+	(void)snprintf(
+	    name, sizeof(name), "%s (or Enter for its PIN pad)", s->name);
+	rc = pin_get(NULL, name, &s->pin, e);
+	return rc == E_INVAL || rc == E_NOTFOUND ? E_OK : rc;
+}
+
+CK_RV pkcs11_give_pin(struct pkcs11_session *s, CK_USER_TYPE user)
+{
+	CK_RV rv = s->bad_pin;
+
+	if (rv == CKR_OK)
+		rv = s->module->C_Login(s->handle, user,
+		    s->pin.len > 0 ? s->pin.p : NULL, s->pin.len);
+	pin_guard_note(buf_span(&s->pin), rv);
+	if (rv >= CKR_PIN_INCORRECT && rv <= CKR_PIN_LOCKED)
+		s->bad_pin = rv;
+	/* Two keys' URIs may reach one HSM by different paths. */
+	return rv == CKR_USER_ALREADY_LOGGED_IN ? CKR_OK : rv;
+}
+
+enum code pkcs11_log_in(
+    struct pkcs11_session *s, const struct pkcs11_uri *uri, struct err *e)
+{
+	enum code rc;
+	CK_RV rv;
+
+	if (s->logged_in)
+		return E_OK;
+	if ((rc = take_pin(s, uri, e)) != E_OK ||
+	    (rc = pin_guard_check(s->module, s->slot, buf_span(&s->pin), e)) !=
+		E_OK)
+		return rc;
+	rv = pkcs11_give_pin(s, CKU_USER);
+	s->logged_in = rv == CKR_OK;
+	return s->logged_in
+		   ? E_OK
+		   : pkcs11_refused(s, rv, "cannot log in with the PIN", e);
+}
+
+/* nShield's accelerator slot needs no login, and refuses every one. */
+static enum code log_in_if_needed(
+    struct pkcs11_session *s, const struct pkcs11_uri *uri, struct err *e)
+{
+	bool required = (s->info.flags & CKF_LOGIN_REQUIRED) != 0;
+	enum code rc =
+	    required || has_pin(uri) ? pkcs11_log_in(s, uri, e) : E_OK;
+
+	return rc == E_DENIED && !required && s->bad_pin == CKR_OK ? E_OK : rc;
+}
+
+/* ---- Sessions ---- */
+
+static struct pkcs11_session sessions[SESSIONS_MAX];
+static size_t sessions_n;
+static pid_t owner;
+
+static void close_one(struct pkcs11_session *s)
+{
+	(void)s->module->C_CloseSession(s->handle);
+	pki_wipe(&s->pin);
+}
+
+/* An HSM behind a connector would keep them until they time out. */
+static void close_all(void)
+{
+	while (owner == getpid() && sessions_n > 0)
+		close_one(&sessions[--sessions_n]);
+}
+
+static CK_RV open_as(struct pkcs11_session *s, bool writable)
+{
+	s->writable = writable;
+	return s->module->C_OpenSession(s->slot,
+	    CKF_SERIAL_SESSION | (writable ? CKF_RW_SESSION : 0), NULL, NULL,
+	    &s->handle);
+}
+
+/* The session is read-only, unless there can be no second one in which to
+ * generate a key, or the module has none such (CloudHSM 5 before 5.5). */
+static enum code open_one(
+    struct pkcs11_session *s, const struct pkcs11_uri *uri, struct err *e)
+{
+	size_t len = sizeof(s->info.label);
+	CK_RV rv = open_as(s, s->info.ulMaxSessionCount == 1);
+	enum code rc;
+
+	while (len > 0 && s->info.label[len - 1] == ' ')
+		len--;
+	memcpy(s->name, s->info.label, len);
+	if (rv != CKR_OK && open_as(s, !s->writable) != CKR_OK)
+		return pkcs11_refused(s, rv, "cannot open a session", e);
+	if ((rc = log_in_if_needed(s, uri, e)) != E_OK) {
+		close_one(s);
+		return rc;
+	}
+	sessions_n++;
+	owner = getpid();
+	/* Each time, so that it runs before the newest module's destructors. */
+	(void)atexit(close_all);
+	return E_OK;
+}
+
+enum code pkcs11_session_open(const struct pkcs11_uri *uri, bool stored,
+    struct pkcs11_session **out, struct err *e)
+{
+	struct search f = {.uri = uri};
+	CK_FUNCTION_LIST **modules = NULL;
+	enum code rc;
+
+	if (!stored && uri->flaw != NULL)
+		return err_set(
+		    e, E_INVAL, "the PKCS#11 URI is refused: %s", uri->flaw);
+	rc = pkcs11_modules((const char *)uri->module_path.p, &modules, e);
+	if (rc != E_OK)
+		return rc;
+	for (; *modules != NULL; modules++)
+		look_into(&f, *modules);
+	if (f.by_all != 1 && !(stored && f.by_token == 1))
+		return no_single_match(&f, e);
+	for (*out = sessions; *out < sessions + sessions_n; (*out)++)
+		if ((*out)->module == f.best.module &&
+		    (*out)->slot == f.best.slot)
+			return E_OK;
+	if (sessions_n == SESSIONS_MAX)
+		return err_set(e, E_EXHAUSTED,
+		    "cannot open more than %d HSMs at once", SESSIONS_MAX);
+	**out = f.best;
+	return open_one(*out, uri, e);
+}
