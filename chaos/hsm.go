@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -42,7 +43,17 @@ func (b blow) spoilHSM(fault string) error {
 	need(os.MkdirAll(b.at.hsmFolder(), 0o700))
 	need(os.WriteFile(file, nil, 0o600))
 	defer os.Remove(file)
+	var pods sync.WaitGroup
+	for i := range 10 { // they start before the load balancer has noticed
+		pods.Go(func() {
+			time.Sleep(time.Duration(i) * 50 * time.Millisecond)
+			a := b.newAgent(b.at, fmt.Sprint("rush-", i))
+			defer a.CloseIdleConnections()
+			a.renew()
+		})
+	}
 	time.Sleep(b.span)
+	pods.Wait()
 	if !leavesAnIssuer(b.step) {
 		return nil
 	}

@@ -478,6 +478,32 @@ TEST(a_flood_of_resets_ends_the_connection)
 	expect(&r, 0, "");
 }
 
+static bool first_is_unavailable(struct h2 *c, void *arg)
+{
+	(void)arg;
+	return c->streams[1].status == 14;
+}
+
+TEST(an_agent_is_sent_away_only_from_a_node_that_is_not_ready)
+{
+	for (int ready = 0; ready < 2; ready++) {
+		struct h2 c;
+
+		pthread_mutex_lock(&h.lock);
+		h.issue_code = E_UNAVAILABLE;
+		h.ready_code = ready ? E_OK : E_UNAVAILABLE;
+		pthread_mutex_unlock(&h.lock);
+		h2_open(&c, &h);
+		h2_ask(&c);
+		h2_until(&c, first_is_unavailable, NULL, 3000);
+		h2_until(&c, never, NULL, ready ? 50 : 3000);
+		assert_int_equal(c.streams[1].status, 14);
+		assert_int_equal(c.goaways == 0, ready);
+		h2_close(&c);
+	}
+	h.issue_code = E_OK;
+}
+
 static void *stop_in_thread(void *arg)
 {
 	front_stop(arg, 5000);
