@@ -56,6 +56,7 @@ struct far_delay far_key_take_delay(void);
 #define FAR_KEYS_FD 3
 #define FAR_URI_MAX 2048
 #define FAR_SHARED_ID_LEN 16
+#define FAR_PATIENCE_MAX_MS 2000 /* a request has failed by then */
 #define FAR_OWNER_LEN 8
 #define FAR_OWN_KEYS 64 /* higher numbers are for shared issuers */
 

@@ -112,9 +112,9 @@ static inline bool is_token(const char *uri)
 }
 static inline uint32_t token_patience_ms(const struct signer_config *c)
 {
-	return c->token_ms < 500    ? 500
-	       : c->token_ms > 2000 ? 2000
-				    : (uint32_t)c->token_ms;
+	return c->token_ms < 500                   ? 500
+	       : c->token_ms > FAR_PATIENCE_MAX_MS ? FAR_PATIENCE_MAX_MS
+						   : (uint32_t)c->token_ms;
 }
 /* token_close follows, also after an error. */
 enum code token_open(

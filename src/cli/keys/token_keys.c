@@ -22,8 +22,7 @@
 #define IDLE_MS 5000      /* between tests; some HSMs log or bill each */
 #define SLOW_STEP_MS 5000 /* for a login, or to generate a key */
 #define GIVE_UP_MS 30000  /* a module's own failover needs many seconds */
-#define PAUSE_MIN_MS 250  /* between workers, doubling; none before the first  \
-			   */
+#define PAUSE_MIN_MS 250  /* between workers, doubling */
 #define PAUSE_MAX_MS 4000
 
 enum task { IDLE, OPENING, TESTING, ASKED };
@@ -37,6 +36,7 @@ struct supervisor {
 	bool late;         /* it was exceeded */
 	uint64_t next_ms;  /* of the next worker or test */
 	uint32_t pause_ms;
+	uint32_t patience_ms;          /* for a signature */
 	struct far_answer last, fault; /* fault.code E_OK: the HSM signs */
 };
 
@@ -99,9 +99,20 @@ static void ask(
 	bool lookup = q->shared || !s->m->keys[q->number].open;
 
 	begin(s, task,
-	    q->make ? SLOW_STEP_MS
-		    : s->m->start.patience_ms * (lookup ? 2 : 1));
+	    q->make ? SLOW_STEP_MS : s->patience_ms * (lookup ? 2 : 1));
 	(void)!write(s->fd, q, sizeof(*q)); /* take_answer sees a failure */
+}
+
+/* A smart card is always slow, which is no outage.  Patience grows at once, and
+ * shrinks slowly. */
+static void adapt(struct supervisor *s)
+{
+	uint64_t ms = 2 * (clock_mono_ms() - s->m->step_ms);
+
+	s->patience_ms -= (s->patience_ms - s->m->start.patience_ms) / 8;
+	if (ms > s->patience_ms && ms < 2ULL * FAR_PATIENCE_MAX_MS)
+		s->patience_ms = ms < FAR_PATIENCE_MAX_MS ? (uint32_t)ms
+							  : FAR_PATIENCE_MAX_MS;
 }
 
 /* A question about a key that the HSM lacks is no outage: a test decides. */
@@ -118,6 +129,7 @@ static void take_answer(struct supervisor *s)
 		end_worker(s);
 		return;
 	}
+	adapt(s);
 	good = a->code == E_OK && !s->late && s->task != OPENING;
 	if (good) {
 		s->fault.code = E_OK;
@@ -198,6 +210,7 @@ static struct far_answer answer(
 static void supervise(struct token_memory *m)
 {
 	struct supervisor s = {.m = m,
+	    .patience_ms = m->start.patience_ms,
 	    .fd = -1,
 	    .fault = {.code = E_TIMEOUT, .why = "it is being opened"}};
 	struct far_question q;

@@ -27,7 +27,7 @@ must "a cluster" cluster_keys east
 tok=$(token east shop cart)
 must "east issues" recovers
 
-for row in 'gone CKR_DEVICE_ERROR' 'hung does not answer' 'slow does not answer' 'wrong does not match'; do
+for row in 'gone CKR_DEVICE_ERROR' 'hung does not answer' 'wrong does not match'; do
 	read -r fault reason <<<"$row"
 	touch "$faults/$fault"
 	check "$fault: a request gets the reason" fails_with "HSM: .*$reason" issues east
@@ -36,6 +36,9 @@ for row in 'gone CKR_DEVICE_ERROR' 'hung does not answer' 'slow does not answer'
 	rm "$faults/$fault"
 	check "$fault: east issues again" recovers
 done
+touch "$faults/slow"
+check "an HSM that needs 700 ms for every signature is used" recovers
+rm "$faults/slow"
 for fault in lost crash; do
 	touch "$faults/$fault"
 	check "$fault: east opens a new session" recovers
