@@ -7,6 +7,7 @@
 #include "client/client_internal.h"
 
 #include <errno.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -29,6 +30,7 @@ struct exchange {
 	struct attempt *a;
 	struct h2_client *h2;
 	const char *address;
+	unsigned answer_ms;
 	uint64_t until_ms; /* for the whole answer */
 	struct event *timer;
 	bool shaken; /* the TLS handshake is done */
@@ -112,7 +114,7 @@ static enum verdict failed(
 		    "handshake, and a node waits %d s; log in to it first",
 		    (unsigned long long)x->key.ms, (int)LIMIT_HANDSHAKE_S);
 	else if (x->late && x->shaken)
-		err_set(e, E_TIMEOUT, "no answer in %u ms", x->c->answer_ms);
+		err_set(e, E_TIMEOUT, "no answer in %u ms", x->answer_ms);
 	else if (x->late)
 		err_set(e, E_UNAVAILABLE, "no TLS handshake in %u ms%s",
 		    x->c->connect_ms, doubt_port(x, s, port));
@@ -357,6 +359,10 @@ static enum verdict use(
 {
 	if (l->ssl != NULL)
 		SSL_set_app_data(l->ssl, x);
+	/* libevent's own timeout would end a long upload. */
+	if (x->answer_ms > x->c->answer_ms)
+		evhttp_connection_set_timeout(
+		    l->http, (int)(x->answer_ms / 1000) + 1);
 	errno = 0;
 	if (!send_http1(x, s, l->http))
 		snprintf(x->why, sizeof(x->why), "out of memory");
@@ -446,6 +452,26 @@ static enum verdict run_fresh(
 	return v;
 }
 
+/* OpenSSL writes to sockets without MSG_NOSIGNAL.  SIGPIPE is blocked, not
+ * ignored, because it should still end a program whose output is closed. */
+static enum verdict run_without_sigpipe(
+    struct exchange *x, const struct server *s, struct err *e)
+{
+	sigset_t sigpipe, before;
+	enum verdict v;
+
+	sigemptyset(&sigpipe);
+	sigaddset(&sigpipe, SIGPIPE);
+	pthread_sigmask(SIG_BLOCK, &sigpipe, &before);
+	v = run_kept(x, s, e);
+	if (v == TRY_NEXT)
+		v = run_fresh(x, s, e);
+	if (!sigismember(&before, SIGPIPE))
+		(void)sigtimedwait(&sigpipe, NULL, &(struct timespec){0});
+	pthread_sigmask(SIG_SETMASK, &before, NULL);
+	return v;
+}
+
 /* ---- Who looks on ---- */
 
 #define WAIT_MS 500
@@ -493,12 +519,15 @@ static void waiting_end(const struct waiting *w, struct event *tick)
 enum verdict attempt_run(
     struct client *c, const struct server *s, struct attempt *a, struct err *e)
 {
-	struct exchange x = {
-	    .c = c, .a = a, .until_ms = clock_mono_ms() + c->answer_ms};
+	struct exchange x = {.c = c, .a = a, .answer_ms = c->answer_ms};
 	struct waiting w = {&x, s, clock_mono_ms()};
 	struct event *tick;
 	enum verdict v;
 
+	if (a->body.len > LIMIT_HTTP_BODY)
+		x.answer_ms +=
+		    (unsigned)(a->body.len / LIMIT_UPLOAD_RATE) * 1000;
+	x.until_ms = clock_mono_ms() + x.answer_ms;
 	a->status = 0;
 	x.timer = evtimer_new(c->base, on_late, &x);
 	if (x.timer == NULL) {
@@ -506,9 +535,7 @@ enum verdict attempt_run(
 		return TRY_NEXT;
 	}
 	tick = waiting_new(&w);
-	v = run_kept(&x, s, e);
-	if (v == TRY_NEXT)
-		v = run_fresh(&x, s, e);
+	v = run_without_sigpipe(&x, s, e);
 	waiting_end(&w, tick);
 	event_free(x.timer);
 	return v;

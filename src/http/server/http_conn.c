@@ -213,6 +213,14 @@ static void take_chunks(struct http_conn *c, struct evbuffer *in)
 	}
 }
 
+/* Only an operator's CRL is admitted with such a size. */
+static void allow_upload(struct http_conn *c, size_t bytes)
+{
+	if (bytes > LIMIT_HTTP_BODY)
+		link_deadline(&c->link,
+		    LIMIT_REQUEST_S + (unsigned)(bytes / LIMIT_UPLOAD_RATE));
+}
+
 static void take_request(struct http_conn *c, struct span text)
 {
 	struct http1_request r;
@@ -243,6 +251,7 @@ static void take_request(struct http_conn *c, struct span text)
 		return;
 	}
 	c->stage = STAGE_BODY;
+	allow_upload(c, r.chunked ? c->x->body_max : r.body_len);
 	if (r.expects)
 		evbuffer_add_printf(bufferevent_get_output(c->link.bev),
 		    "HTTP/1.1 100 Continue\r\n\r\n");
