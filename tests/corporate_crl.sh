@@ -55,3 +55,12 @@ corp_others_revoked() { # ca first last: about 50 bytes each
 	seq -f $'R\t491231000000Z\t250101000000Z,superseded\t7A%030.0f\tunknown\t/CN=other' "$2" "$3" \
 		>>"$T/corp/$1/index" && corp_crl "$1"
 }
+
+# The CA publishes a delta CRL as crl+.pem, with a copy in $T/delta.pem.  Its base CRL stays as it is.
+corp_delta() { # ca [certificate reason]; BASE: the base CRL's number, as DER
+	local d=$T/corp/$1
+	printf '[delta]\n2.5.29.27 = critical,DER:%s\n' "${BASE:-02:01:01}" >>"$d/config" && cp "$d/index" "$d/kept" &&
+		{ [ $# -eq 1 ] || corp_ca "$1" -revoke "$2" -crl_reason "$3"; } &&
+		corp_ca "$1" -gencrl -crlexts delta -crl_lastupdate "$(corp_date 0)" -crldays 2 -out "$T/delta.pem" &&
+		cp "$T/delta.pem" "$d/new" && mv "$d/new" "$d/crl+.pem" && mv "$d/kept" "$d/index"
+}

@@ -45,6 +45,7 @@
 #define DATADIR_SHUN "node/shun.bin"
 #define DATADIR_OFFLINE_CRLS "node/offline-crls.der" /* not logged yet */
 #define DATADIR_HELD_CRLS "node/corporate-crls.der" /* not logged yet */
+#define DATADIR_HEARD_CRLS "node/crl-notices.der"   /* from other members */
 #define DATADIR_MESH_KEY "node/mesh.key"
 #define DATADIR_API_KEY "node/api.key"
 #define DATADIR_SKIPS "node/skips"       /* a file for each */

@@ -201,6 +201,7 @@ struct front_status {
 	const struct alarm_advice *advice[16]; /* for each of those */
 	size_t alarms_n;
 	struct history history;
+	char crl_warning[400]; /* may be empty */
 };
 
 struct auth_unlogged;

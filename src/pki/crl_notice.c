@@ -5,7 +5,13 @@
 #include "pki/x509/der.h"
 
 #define NUMBER_MAX 21 /* RFC 5280 §5.2.3, and the sign */
-enum { IS_DELTA = 1, IS_REVOKED = 2, IS_ROOT = 4, ALL_FLAGS = 7 };
+enum {
+	IS_DELTA = 1,
+	IS_REVOKED = 2,
+	IS_ROOT = 4,
+	IS_HEARD = 8,
+	ALL_FLAGS = 15
+};
 
 /* ---- Encoding ---- */
 
@@ -21,9 +27,11 @@ void crl_notice_put(struct buf *out, const struct crl_notice *n)
 	buf_add_u64be(out, f->revoked_s);
 	buf_add_u32be(out, (uint32_t)f->size);
 	buf_add_u8(out, (uint8_t)f->reason);
-	buf_add_u8(
-	    out, (uint8_t)(f->delta * IS_DELTA + f->revoked * IS_REVOKED +
-			   f->root_revoked * IS_ROOT));
+	buf_add_u8(out,
+	    (uint8_t)(f->delta * IS_DELTA + f->revoked * IS_REVOKED +
+		      f->root_revoked * IS_ROOT + (n->sender != 0) * IS_HEARD));
+	if (n->sender != 0)
+		buf_add_u64be(out, n->sender);
 	if (f->number.len <= NUMBER_MAX)
 		buf_add_span(out, f->number);
 	der_end(out, at, DER_OCTET_STRING);
@@ -46,8 +54,11 @@ static bool read_notice(struct span bytes, struct crl_notice *out)
 	f->size = read_u32be(&r);
 	f->reason = read_u8(&r);
 	flags = read_u8(&r);
+	out->sender = (flags & IS_HEARD) != 0 ? read_u64be(&r) : 0;
 	if (r.bad || cert.p == NULL || r.left > NUMBER_MAX ||
-	    flags > ALL_FLAGS || f->next_s <= f->this_s)
+	    flags > ALL_FLAGS ||
+	    ((flags & IS_HEARD) != 0 && out->sender == 0) ||
+	    f->next_s <= f->this_s)
 		return false;
 	f->number = read_span(&r, r.left);
 	f->delta = (flags & IS_DELTA) != 0;
@@ -72,6 +83,7 @@ bool crl_notice_next(struct span *list, struct crl_notice *out)
 
 struct newest {
 	struct crl_notice large, delta; /* next_s 0: there is none */
+	struct ca_crl_facts any_large;  /* also one that must not lift */
 };
 
 static bool is_newer(const struct ca_crl_facts *a, const struct ca_crl_facts *b)
@@ -90,8 +102,12 @@ static struct newest newest_for(const struct ca_crl_link *l, struct span list)
 		struct crl_notice *had =
 		    n.facts.delta ? &best.delta : &best.large;
 
-		if (memcmp(n.cert, cert, SHA256_LEN) == 0 &&
-		    !is_newer(&l->facts, &n.facts) &&
+		if (memcmp(n.cert, cert, SHA256_LEN) != 0 ||
+		    is_newer(&l->facts, &n.facts))
+			continue;
+		if (!n.facts.delta && is_newer(&n.facts, &best.any_large))
+			best.any_large = n.facts;
+		if ((n.sender == 0 || n.facts.revoked) &&
 		    is_newer(&n.facts, &had->facts))
 			*had = n;
 	}
@@ -132,7 +148,7 @@ void crl_notices_apply(struct ca_view *v, struct span list)
 		const struct ca_crl_facts *last =
 		    n.delta.facts.next_s != 0 ? &n.delta.facts : &n.large.facts;
 
-		l->large = n.large.facts;
+		l->large = n.any_large;
 		if (l->facts.revoked || !last->revoked)
 			continue;
 		l->facts.revoked = l->revoked_unpublished = true;

@@ -11,11 +11,12 @@
 
 struct crl_notice {
 	uint8_t cert[SHA256_LEN]; /* hash of its DER */
+	uint64_t sender; /* the member that told of it; 0: this node read it */
 	/* The dates, number, size and kind of the CRL, and the revocation. */
 	struct ca_crl_facts facts;
 };
 
-/* Appends at most 100 bytes; check the buffer. */
+/* Appends at most 103 bytes; check the buffer. */
 void crl_notice_put(struct buf *out, const struct crl_notice *n);
 /* The next notice of a list, which out borrows from.  CRLs and malformed
  * notices are skipped.  False: the list has ended. */
@@ -26,7 +27,8 @@ bool crl_notice_next(struct span *list, struct crl_notice *out);
  * the view has a newer CRL.  Check the buffer. */
 void crl_notices_keep(
     struct buf *out, const struct ca_view *v, struct span list);
-/* Adds what those say to the view's links, which then borrow from the list. */
+/* Adds what those say to the view's links, which then borrow from the list.
+ * A notice with a sender can revoke, but lifts nothing. */
 void crl_notices_apply(struct ca_view *v, struct span list);
 
 #endif

@@ -61,8 +61,7 @@ enum code ca_crl_suits_envoy(const struct ca_crl_facts *c, struct err *e)
 	    "Envoy would reject every peer with this CRL: %s", c->envoy_flaw);
 }
 
-/* Both are non-negative and in their shortest form.  0 if either is absent. */
-static int compare_numbers(struct span a, struct span b)
+int ca_crl_number_compare(struct span a, struct span b)
 {
 	if (a.len == 0 || b.len == 0)
 		return 0;
@@ -77,7 +76,7 @@ static int compare_numbers(struct span a, struct span b)
 enum code ca_crl_replaces(
     const struct ca_crl_facts *c, const struct ca_crl_facts *old, struct err *e)
 {
-	int by_number = compare_numbers(c->number, old->number);
+	int by_number = ca_crl_number_compare(c->number, old->number);
 	char its[32], current[32];
 
 	if (c->this_s > old->this_s && by_number < 0 && old->revoked &&

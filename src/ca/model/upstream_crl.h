@@ -89,6 +89,8 @@ enum code ca_crl_in_force(
  * revokes the chain is always usable: the mesh is meant to fail. */
 enum code ca_crl_suits_envoy(
     const struct ca_crl_facts *c, struct err *e) MUST_CHECK;
+/* Both are non-negative and in their shortest form.  0 if either is absent. */
+int ca_crl_number_compare(struct span a, struct span b);
 /* Is c newer than old, another CRL of the same CA?  E_CONFLICT. */
 enum code ca_crl_replaces(const struct ca_crl_facts *c,
     const struct ca_crl_facts *old, struct err *e) MUST_CHECK;

@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "base/url.h"
 #include "cli/roots/corporate_crls.h"
 #include "cli/session/precheck.h"
 #include "cli/term/output.h"
@@ -211,15 +212,41 @@ static const char *subject_text(struct buf *text, struct span cert)
 		   : "";
 }
 
+/* Reads the URLs as nodes do. */
+static bool any_fetchable(const struct span *points, size_t n)
+{
+	struct buf url = {0};
+	struct url parts;
+	bool any = false;
+
+	for (size_t i = 0; i < n && !any; i++) {
+		buf_clear(&url);
+		url_resolve(&url, NULL, points[i]);
+		any = url_parse(buf_span(&url), &parts, NULL) == E_OK;
+	}
+	buf_free(&url);
+	return any;
+}
+
 static bool is_fetched(const struct ca_upstream *u, size_t i)
 {
 	struct span points[POINTS_MAX];
 	size_t n = pki_crl_urls(u->certs[i], points, POINTS_MAX);
 
-	for (size_t k = 0; k < n; k++)
-		if (is_http(points[k]))
-			return true;
-	return u->urls[i].len > 0;
+	return u->urls[i].len > 0 || any_fetchable(points, n);
+}
+
+static bool misses_delta(const struct ca_upstream *u, size_t i)
+{
+	struct span points[POINTS_MAX];
+	struct ca_crl_facts f;
+	size_t n;
+
+	if (pki_upstream_crl_facts(
+		u->crls[i], u->certs[i + 1], u->certs[i], &f, NULL) != E_OK)
+		f.delta_points = SPAN_EMPTY;
+	n = pki_delta_crl_urls(u->certs[i], f.delta_points, points, POINTS_MAX);
+	return n > 0 && !any_fetchable(points, n);
 }
 
 static void warn_chain(const struct corporate *c, struct buf *warnings)
@@ -240,6 +267,11 @@ static void warn_chain(const struct corporate *c, struct buf *warnings)
 			    "nodes cannot fetch the CRL of \"%s\": there is no "
 			    "HTTP distribution point. Set --crl-url, or run "
 			    "quorate crl upload before each CRL expires\n",
+			    subject_text(&name, u->certs[i + 1]));
+		else if (misses_delta(u, i))
+			buf_printf(warnings,
+			    "the delta CRL of \"%s\" has no HTTP URL, so nodes "
+			    "notice a revocation only in the next base CRL\n",
 			    subject_text(&name, u->certs[i + 1]));
 	time_text_from(when, c->path.end_s, c->offer.now_s);
 	if (c->path.end_s < c->offer.now_s + SHORT_LIFE_S)

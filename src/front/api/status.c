@@ -10,6 +10,7 @@
 #include "ca/model/words.h"
 #include "front/api/hierarchy.h"
 #include "front/core/service.h"
+#include "pki/crl_notice.h"
 #include "pki/pki.h"
 #include "pki/shared_limits.h"
 
@@ -219,7 +220,8 @@ static void add_removals(json_t *o, const struct front_status *s)
 }
 
 /* Weaknesses of the set-up, which are no reason to page.  v may be NULL. */
-static json_t *warnings_json(const struct ca_view *v)
+static json_t *warnings_json(
+    const struct front_status *s, const struct ca_view *v)
 {
 	json_t *list = json_array();
 	struct buf lines = {0};
@@ -227,10 +229,31 @@ static json_t *warnings_json(const struct ca_view *v)
 
 	if (v != NULL)
 		shared_warnings(&lines, v, NULL, clock_unix_ms() / 1000);
+	if (s->crl_warning[0] != '\0')
+		buf_printf(&lines, "%s\n", s->crl_warning);
 	for (struct span rest = buf_span(&lines); span_line(&rest, &line);)
 		json_array_append_new(list, json_span(line));
 	buf_free(&lines);
 	return list;
+}
+
+static json_t *notices_json(const struct front_ops *ops)
+{
+	struct buf held = {0}, notices = {0}, text = {0};
+	struct crl_notice one;
+	json_t *o = NULL;
+
+	if (ops->held_crls != NULL)
+		ops->held_crls(ops->ctx, &held);
+	for (struct span rest = buf_span(&held); crl_notice_next(&rest, &one);)
+		crl_notice_put(&notices, &one);
+	if (!held.failed && !notices.failed &&
+	    base64_encode(&text, buf_span(&notices), BASE64_STD))
+		o = json_span(buf_span(&text));
+	buf_free(&held);
+	buf_free(&notices);
+	buf_free(&text);
+	return o;
 }
 
 static json_t *status_json(const struct front_status *s)
@@ -312,7 +335,8 @@ enum code status_get(struct exchange *x, struct err *e)
 	x->front->ops.signed_head(x->front->ops.ctx, &newest);
 	json_set(o, "signed_index", json_u64(newest.head.index));
 	json_set(o, "hierarchy", hierarchy_json(x->view));
-	json_set(o, "warnings", warnings_json(x->view));
+	json_set(o, "warnings", warnings_json(s, x->view));
+	json_set(o, "crl_notices", notices_json(&x->front->ops));
 	json_set(o, "clients", clients_json(x->front->http));
 	if (x->front->ops.deny_rules != NULL)
 		json_set(o, "deny_rules",

@@ -43,21 +43,48 @@ static void install(struct held_crls *h, struct buf *place, struct buf *ders)
 	atomic_fetch_add(&h->edition, 1);
 }
 
-void held_crls_load(struct node *n)
+static void load(struct node *n, const char *file, struct buf *place)
 {
 	char path[PATH_MAX];
 	struct buf ders = {0};
 	struct err e = {0};
-	enum code rc =
-	    fs_join(path, sizeof(path), n->dir, DATADIR_HELD_CRLS, &e);
+	enum code rc = fs_join(path, sizeof(path), n->dir, file, &e);
 
 	if (rc == E_OK)
 		rc = fs_read(path, FILE_MAX, &ders, &e);
 	if (rc == E_OK)
-		install(&n->held_crls, &n->held_crls.ders, &ders);
+		install(&n->held_crls, place, &ders);
 	else if (rc != E_NOTFOUND)
 		log_event(EV_corporate_crl_failed, "why=\"%s\"", e.text);
 	buf_free(&ders);
+}
+
+void held_crls_load(struct node *n)
+{
+	load(n, DATADIR_HELD_CRLS, &n->held_crls.ders);
+	load(n, DATADIR_HEARD_CRLS, &n->held_crls.heard);
+}
+
+/* Saves and installs ders.  If the disk fails, they are used all the same: the
+ * mesh needs them. */
+static void replace(
+    struct node *n, const char *file, struct buf *place, struct buf *ders)
+{
+	char path[PATH_MAX];
+	struct err e = {0};
+	enum code rc;
+
+	if (ders->failed || span_eq(buf_span(ders), buf_span(place)))
+		return;
+	rc = fs_join(path, sizeof(path), n->dir, file, &e);
+	if (rc == E_OK && ders->len > 0)
+		rc = fs_write(path, buf_span(ders), 0600, &e);
+	else if (rc == E_OK)
+		(void)unlink(
+		    path); /* if it stays, what is newer overrides it */
+	if (rc != E_OK)
+		log_event(EV_corporate_crl_failed, "why=\"%s\"", e.text);
+	install(&n->held_crls, place, ders);
 }
 
 void held_crls_copy(void *ctx, struct buf *out)
@@ -94,13 +121,24 @@ const struct ca_view *held_crls_newest(struct node *n)
 
 /* ---- Notices between members ---- */
 
-static void add_revoking(struct buf *out, struct span list, size_t max)
+/* Of its own notices, a node keeps a delta CRL's after the large CRL's. */
+static bool is_lifted(const struct crl_notice *notice, struct span rest)
+{
+	struct crl_notice next;
+
+	return crl_notice_next(&rest, &next) && !next.facts.revoked &&
+	       memcmp(next.cert, notice->cert, SHA256_LEN) == 0;
+}
+
+static void add_own(
+    struct buf *out, struct span list, bool revoking, size_t max)
 {
 	struct crl_notice notice;
 
 	for (size_t had = out->len; crl_notice_next(&list, &notice);
 	     had = out->len) {
-		if (notice.facts.revoked)
+		notice.facts.revoked &= !is_lifted(&notice, list);
+		if (notice.facts.revoked == revoking)
 			crl_notice_put(out, &notice);
 		if (out->len > max)
 			out->len = had;
@@ -114,7 +152,8 @@ struct span held_crls_tell(struct node *n, uint8_t *room, size_t size)
 	size_t len;
 
 	pthread_mutex_lock(&h->lock);
-	add_revoking(&own, buf_span(&h->ders), size);
+	add_own(&own, buf_span(&h->ders), true, size);
+	add_own(&own, buf_span(&h->ders), false, size);
 	pthread_mutex_unlock(&h->lock);
 	len = own.failed ? 0 : own.len;
 	if (len > 0)
@@ -123,48 +162,47 @@ struct span held_crls_tell(struct node *n, uint8_t *room, size_t size)
 	return span_of(room, len);
 }
 
+/* The saved notices stand in until the member's first status arrives. */
+static void add_heard(struct buf *out, struct node *n, uint64_t member)
+{
+	const struct peer *p = peers_find(n, member);
+	bool has_told = p != NULL && p->status_ms != 0;
+	struct span list = has_told
+			       ? span_of(p->crl_notices, p->crl_notices_len)
+			       : buf_span(&n->held_crls.heard);
+	struct crl_notice notice;
+
+	while (crl_notice_next(&list, &notice)) {
+		if (has_told)
+			notice.sender = member;
+		if (notice.sender == member)
+			crl_notice_put(out, &notice);
+	}
+}
+
 void held_crls_hear(struct node *n, bool believe)
 {
-	struct held_crls *h = &n->held_crls;
+	const struct ca_view *v = n->view;
 	struct buf all = {0};
 
-	for (size_t i = 0; believe && n->view != NULL && i < n->peers_n; i++) {
-		const struct peer *p = &n->peers[i];
-		const struct ca_node *member = ca_view_node(n->view, p->id);
-
-		if (member != NULL && !member->removed)
-			add_revoking(&all,
-			    span_of(p->crl_notices, p->crl_notices_len),
-			    SIZE_MAX);
-	}
-	if (!all.failed && !span_eq(buf_span(&all), buf_span(&h->heard)))
-		install(h, &h->heard, &all);
+	if (v == NULL)
+		return;
+	for (size_t i = 0; believe && v->links_n > 0 && i < v->nodes_n; i++)
+		if (!v->nodes[i].removed && !peers_shunned(n, v->nodes[i].id))
+			add_heard(&all, n, v->nodes[i].id);
+	replace(n, DATADIR_HEARD_CRLS, &n->held_crls.heard, &all);
 	buf_free(&all);
 }
 
 /* ---- Changes: the caller holds `writing` ---- */
 
-static enum code save(const struct node *n, struct span ders, struct err *e)
-{
-	char path[PATH_MAX];
-	enum code rc =
-	    fs_join(path, sizeof(path), n->dir, DATADIR_HELD_CRLS, e);
-
-	if (rc != E_OK || ders.len > 0)
-		return rc == E_OK ? fs_write(path, ders, 0600, e) : rc;
-	(void)unlink(path); /* if it stays, it has nothing newer than the log */
-	return E_OK;
-}
-
-/* Holds those of all that are newer than the log's.  If the disk fails, they
- * are held all the same: the mesh needs them. */
+/* Holds those of all that are newer than the log's. */
 static enum code keep_newer(
     struct node *n, const struct ca_view *v, struct span all, struct err *e)
 {
 	struct held_crls *h = &n->held_crls;
 	struct crl_overlay o;
 	struct buf ders = {0};
-	struct err why = {0};
 	enum code rc;
 
 	crl_overlay_signed(&o, v, all);
@@ -172,12 +210,7 @@ static enum code keep_newer(
 		buf_add_span(&ders, o.newer[i]);
 	crl_notices_keep(&ders, &o.view, all);
 	rc = buf_check(&ders, e);
-	if (rc == E_OK && !span_eq(buf_span(&ders), buf_span(&h->ders))) {
-		if (save(n, buf_span(&ders), &why) != E_OK)
-			log_event(
-			    EV_corporate_crl_failed, "why=\"%s\"", why.text);
-		install(h, &h->ders, &ders);
-	}
+	replace(n, DATADIR_HELD_CRLS, &h->ders, &ders);
 	buf_free(&ders);
 	return rc;
 }
@@ -192,7 +225,7 @@ static bool add_notices(struct buf *out, const struct ca_view *v,
 
 	for (size_t i = 0; i < v->links_n; i++) {
 		const struct ca_crl_link *l = &v->links[i];
-		struct crl_notice notice;
+		struct crl_notice notice = {0};
 		struct ca_crl_facts *f = &notice.facts;
 		struct err why = {0};
 
@@ -260,6 +293,19 @@ static enum code judge(const struct node *n, const struct ca_view *v,
 	return check_effect(n, v, der, e);
 }
 
+/* A notice has no effect if the node has read a newer CRL. */
+static bool revokes_any(const struct ca_view *v, struct span held)
+{
+	struct crl_overlay o;
+	bool any = false;
+
+	crl_overlay_make(&o, v, held);
+	for (size_t i = 0; i < o.view.links_n; i++)
+		any |= o.view.links[i].facts.revoked &&
+		       o.view.links[i].superseded == NULL;
+	return any;
+}
+
 static enum code admit(struct node *n, const struct ca_view *v, struct span der,
     struct ca_crl_facts *facts, struct err *e)
 {
@@ -275,6 +321,8 @@ static enum code admit(struct node *n, const struct ca_view *v, struct span der,
 		rc = buf_check(&all, e);
 	if (rc == E_OK)
 		rc = keep_newer(n, v, buf_span(&all), e);
+	if (rc == E_OK && facts->revoked)
+		facts->revoked = revokes_any(v, buf_span(&all));
 	buf_free(&all);
 	return rc;
 }

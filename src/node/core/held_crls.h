@@ -28,7 +28,7 @@ struct held_crls {
 };
 
 void held_crls_init(struct held_crls *h);
-/* Reads the file.  One that is damaged counts as empty. */
+/* Reads the files.  One that is damaged counts as empty. */
 void held_crls_load(struct node *n);
 void held_crls_close(struct held_crls *h);
 
@@ -39,10 +39,10 @@ void held_crls_close(struct held_crls *h);
  * for the loop's thread. */
 enum code held_crls_offer(void *ctx, struct span der,
     struct ca_crl_facts *facts, struct err *e) MUST_CHECK;
-/* This node's own notices of revocations, as many as fit into room. */
+/* This node's own notices, revocations first, as many as fit into room. */
 struct span held_crls_tell(struct node *n, uint8_t *room, size_t size);
-/* Obeys the revocations that members last told of, or none of them.  The loop's
- * thread only. */
+/* Obeys what each member last told of, even before a restart, or none of it.
+ * The loop's thread only. */
 void held_crls_hear(struct node *n, bool believe);
 /* Forgets those that the log has by now.  Not for the loop's thread. */
 enum code held_crls_tidy(struct node *n, struct err *e) MUST_CHECK;

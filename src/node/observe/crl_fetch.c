@@ -2,6 +2,7 @@
  * is enough.  A failure is an alarm only while no other member succeeds. */
 #include "node/observe/crl_fetch.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -31,7 +32,9 @@ struct source {
 	uint64_t backoff_ms;
 	bool skip_logged;
 	bool secondhand; /* the last round missed the base or delta CRL */
+	bool had_delta;  /* some round has read the delta CRL */
 	struct err why;
+	struct err unread; /* the warning about the delta CRL, or zeroes */
 };
 
 struct crl_fetcher {
@@ -42,6 +45,14 @@ struct crl_fetcher {
 	struct get_options get;
 	uint64_t trust_index, tidied;
 	struct source sources[CA_CRL_LINKS_MAX]; /* as the view's links */
+	pthread_mutex_t lock;
+	struct err warning; /* under lock: the first source's unread */
+};
+
+/* Of the newest base CRL that the node has, or that a round has seen. */
+struct base {
+	uint64_t this_s;
+	struct buf number, delta_points;
 };
 
 /* One round for one CA. */
@@ -49,12 +60,13 @@ struct round {
 	struct crl_fetcher *f;
 	const struct ca_crl_link *link;
 	struct source *source;
-	struct buf delta_points; /* as the newest base CRL has them */
-	bool delta;              /* the base CRL is done */
-	bool tried;              /* an http URL has failed */
-	bool good;               /* some URL has a valid CRL */
-	bool fresh;              /* that is newer than the node's */
-	uint64_t ripe_ms;        /* not 0: so long until that may be used */
+	struct base *base;
+	struct err *why;
+	bool delta;       /* the base CRL is done */
+	bool tried;       /* an http URL has failed */
+	bool good;        /* some URL has a valid CRL */
+	bool fresh;       /* that is newer than the node's */
+	uint64_t ripe_ms; /* not 0: so long until that may be used */
 };
 
 static uint64_t least(uint64_t a, uint64_t b)
@@ -78,6 +90,31 @@ static bool must_ripen(struct round *r, const struct ca_crl_facts *got)
 	return true;
 }
 
+static void note_base(struct base *b, const struct ca_crl_facts *facts)
+{
+	if (facts->this_s < b->this_s)
+		return;
+	b->this_s = facts->this_s;
+	buf_clear(&b->number);
+	buf_add_span(&b->number, facts->number);
+	buf_clear(&b->delta_points);
+	buf_add_span(&b->delta_points, facts->delta_points);
+}
+
+/* The entries of a delta CRL count in any case, but without its base CRL some
+ * are missing. */
+static enum code check_base(
+    const struct round *r, struct span delta, struct err *e)
+{
+	const struct ca_crl_facts *large = &r->link->large;
+
+	if (!pki_delta_crl_is_ahead(delta, buf_span(&r->base->number)) ||
+	    (large->size > 0 && !pki_delta_crl_is_ahead(delta, large->number)))
+		return E_OK;
+	return err_set(e, E_STALE,
+	    "the delta CRL needs a newer base CRL: have the CA publish that");
+}
+
 /* E_NOTFOUND: it is not the CRL that is wanted. */
 static enum code take(
     struct round *r, struct span der, struct span url, struct err *e)
@@ -89,10 +126,8 @@ static enum code take(
 
 	if (rc != E_OK)
 		return rc;
-	if (!facts.delta && !r->delta) {
-		buf_clear(&r->delta_points);
-		buf_add_span(&r->delta_points, facts.delta_points);
-	}
+	if (!facts.delta && !r->delta)
+		note_base(r->base, &facts);
 	if (ca_crl_publishable(&facts, NULL) != E_OK || !must_ripen(r, &facts))
 		rc = held_crls_offer(r->f->n, der, &facts, e);
 	if (facts.delta && !r->delta && ca_crl_publishable(&facts, e) != E_OK)
@@ -101,10 +136,14 @@ static enum code take(
 	if (rc == E_EXISTS ||
 	    (rc == E_CONFLICT && facts.this_s <= r->link->facts.this_s))
 		return E_OK;
-	r->fresh = rc == E_OK;
-	if (rc != E_OK || r->ripe_ms != 0 || facts.delta ||
-	    facts.this_s == r->link->large.this_s)
+	if (rc != E_OK)
 		return rc;
+	if (facts.delta) /* never fresh, so that every mirror is asked */
+		return check_base(r, der, e);
+	r->fresh = facts.size <= CA_UPSTREAM_CRL_MAX ||
+		   ca_crl_replaces(&facts, &r->link->large, NULL) == E_OK;
+	if (!r->fresh || r->ripe_ms != 0)
+		return E_OK;
 	pki_crl_summary(der, &crl);
 	log_event(EV_corporate_crl_fetched,
 	    "ca=\"%s\" next_update=%llu entries=%zu url=%.*s", crl.name,
@@ -135,7 +174,7 @@ static enum code fetch(struct round *r, struct span url, struct err *e)
 
 /* ---- One CA ---- */
 
-/* Keeps the first reason in the source, or that of the first http URL. */
+/* Keeps the first reason in r->why, or that of the first http URL. */
 static void try_url(struct round *r, struct span given)
 {
 	struct source *s = r->source;
@@ -152,7 +191,7 @@ static void try_url(struct round *r, struct span given)
 		r->good = true;
 	} else if (!r->tried) {
 		r->tried = true;
-		err_set(&s->why, why.code, "%.*s: %.300s",
+		err_set(r->why, why.code, "%.*s: %.300s",
 		    (int)least(url.len, 70), (const char *)url.p, why.text);
 	}
 	buf_free(&url);
@@ -165,22 +204,49 @@ static void try_urls(struct round *r, const struct span *urls, size_t n)
 		try_url(r, urls[i]);
 }
 
-/* False: there is a delta CRL at an http URL, and it cannot be had.  With a
- * configured URL, the CA's own may be out of reach on purpose. */
+static void tell_unread(
+    struct err *out, const struct ca_crl_link *l, const char *why)
+{
+	struct pki_summary ca;
+
+	pki_cert_summary(l->ca_cert, &ca);
+	err_set(out, E_UNAVAILABLE,
+	    "this node cannot follow the delta CRL of \"%s\", and may notice a "
+	    "revocation late (docs/runbooks/corporate-ca.md): %.200s",
+	    ca.name, why);
+}
+
+/* A delta CRL that was never in reach is only a warning, and so is one beside a
+ * configured URL: that may be on purpose.  False: the round has failed. */
 static bool try_delta(const struct round *base)
 {
+	struct source *s = base->source;
+	struct err why = {0}, unread = {0};
 	struct round r = {.f = base->f,
 	    .link = base->link,
-	    .source = base->source,
-	    .delta = true,
-	    .tried = !base->good};
+	    .source = s,
+	    .base = base->base,
+	    .why = &why,
+	    .delta = true};
 	struct span urls[URLS_MAX];
 	size_t n = pki_delta_crl_urls(
-	    r.link->cert, buf_span(&base->delta_points), urls, URLS_MAX);
+	    r.link->cert, buf_span(&r.base->delta_points), urls, URLS_MAX);
+	bool failed;
 
+	err_set(&why, E_UNSUPPORTED, "it has no http or https URL");
 	try_urls(&r, urls, n);
-	r.source->secondhand |= n > 0 && !r.good;
-	return r.good || !r.tried || r.link->url.len > 0;
+	s->secondhand |= n > 0 && !r.good;
+	s->had_delta |= r.good;
+	failed = !r.good && r.tried && s->had_delta && r.link->url.len == 0;
+	if (base->good && n > 0 && !r.good)
+		tell_unread(&unread, r.link, why.text);
+	if (base->good && failed)
+		s->why = why;
+	else if (r.tried && unread.code != E_OK &&
+		 strcmp(unread.text, s->unread.text) != 0)
+		log_event(EV_corporate_crl_failed, "why=\"%s\"", why.text);
+	s->unread = unread;
+	return base->good && !failed;
 }
 
 static size_t urls_of(const struct ca_crl_link *l, struct span out[URLS_MAX])
@@ -225,7 +291,9 @@ static void note_failure(const struct round *r, const struct err *before)
 static void run_source(
     struct crl_fetcher *f, const struct ca_crl_link *l, struct source *s)
 {
-	struct round r = {.f = f, .link = l, .source = s};
+	struct base base = {0};
+	struct round r = {
+	    .f = f, .link = l, .source = s, .base = &base, .why = &s->why};
 	const struct err before = s->why;
 	struct span urls[URLS_MAX];
 	size_t n = urls_of(l, urls);
@@ -236,13 +304,14 @@ static void run_source(
 	f->get.answer_ms = s->failing_ms != 0 || l->large.size > 0
 			       ? SLOW_ANSWER_MS
 			       : ANSWER_MS;
-	buf_add_span(&r.delta_points, l->facts.delta_points);
+	note_base(&base, &l->facts);
 	try_urls(&r, urls, n);
 	s->secondhand = !r.good;
 	/* Without a URL operators upload it, if the mesh needs it. */
 	r.good = r.good || n == 0 || (!r.tried && !l->anchors);
-	r.good = try_delta(&r) && r.good;
-	buf_free(&r.delta_points);
+	r.good = try_delta(&r);
+	buf_free(&base.number);
+	buf_free(&base.delta_points);
 	s->skip_logged = true;
 	if (r.good)
 		s->failing_ms = 0;
@@ -288,6 +357,7 @@ static enum code verdict(
 {
 	struct outside *o = &f->n->outside;
 	bool works = v->links_n > 0, firsthand = true;
+	struct err warning = {0};
 	struct pki_summary ca;
 	enum code rc = E_OK;
 
@@ -297,6 +367,8 @@ static enum code verdict(
 	     i++) {
 		const struct source *s = &f->sources[i];
 
+		if (warning.code == E_OK)
+			warning = s->unread;
 		firsthand = firsthand && !s->secondhand;
 		works = works && s->failing_ms == 0;
 		if (s->failing_ms == 0 || rc != E_OK ||
@@ -311,7 +383,12 @@ static enum code verdict(
 		    ca.name, s->why.text);
 	}
 	atomic_store(&o->fetches_crls, works);
-	atomic_store(&o->crls_firsthand, firsthand);
+	/* With a wrong clock, nothing is fetched. */
+	atomic_store(&o->crls_firsthand,
+	    firsthand && !atomic_load(&f->n->clock.seems_wrong));
+	pthread_mutex_lock(&f->lock);
+	f->warning = warning;
+	pthread_mutex_unlock(&f->lock);
 	return rc;
 }
 
@@ -361,6 +438,7 @@ enum code crl_fetch_start(struct node *n, struct err *e)
 
 	if (f == NULL)
 		return err_nomem(e);
+	pthread_mutex_init(&f->lock, NULL);
 	n->outside.crl_fetcher = f;
 	f->n = n;
 	f->errand = r;
@@ -388,7 +466,38 @@ void crl_fetch_note_peers(struct node *n)
 	held_crls_hear(n, !atomic_load(&n->outside.crls_firsthand));
 }
 
+static void tell_not_fetched(struct err *out, const struct ca_view *v)
+{
+	struct span url;
+
+	for (const struct ca_crl_link *l = v->links; l < v->links + v->links_n;
+	     l++)
+		if (l->current && pki_delta_crl_urls(l->cert,
+				      l->facts.delta_points, &url, 1) > 0)
+			tell_unread(out, l,
+			    "outside.crl_interval_s is 0, and no member in "
+			    "reach fetches");
+}
+
+void crl_fetch_warning(struct node *n, char *out, size_t size)
+{
+	struct crl_fetcher *f = n->outside.crl_fetcher;
+	struct err warning;
+
+	out[0] = '\0';
+	if (f == NULL || n->view == NULL)
+		return;
+	pthread_mutex_lock(&f->lock);
+	warning = f->warning;
+	pthread_mutex_unlock(&f->lock);
+	if (f->interval_ms == 0 && !atomic_load(&n->outside.peer_fetches_crls))
+		tell_not_fetched(&warning, held_crls_newest(n));
+	snprintf(out, size, "%s", warning.text);
+}
+
 void crl_fetch_free(struct crl_fetcher *f)
 {
+	if (f != NULL)
+		pthread_mutex_destroy(&f->lock);
 	free(f);
 }

@@ -13,6 +13,7 @@
 #include "node/kube/istiod.h"
 #include "node/kube/remotes.h"
 #include "node/observe/corporate_report.h"
+#include "node/observe/crl_fetch.h"
 #include "node/observe/ends.h"
 #include "node/observe/istio_alarms.h"
 #include "node/observe/offline_report.h"
@@ -530,6 +531,7 @@ static enum code fill(struct node *n, void *arg, struct err *e)
 	ends_fill(&out->ends, held_crls_newest(n), n->id, api_cert_ends_s(n),
 	    clock_unix_ms() / 1000);
 	fill_alarms(n, out);
+	crl_fetch_warning(n, out->crl_warning, sizeof(out->crl_warning));
 	out->history = n->history;
 	return E_OK;
 }

@@ -370,6 +370,21 @@ size_t pki_delta_crl_urls(
 	return urls_in(delta_points, urls, max);
 }
 
+bool pki_delta_crl_is_ahead(struct span delta, struct span base_number)
+{
+	struct crl c = {0};
+	struct ext_read x;
+	struct span needed;
+
+	if (!split(&c, delta))
+		return false;
+	while (foreign_ext_take(&c.exts, &x))
+		if (span_eq(x.oid, OID_DELTA_INDICATOR) &&
+		    der_take_uint(&x.value, &needed))
+			return ca_crl_number_compare(needed, base_number) > 0;
+	return false;
+}
+
 bool pki_crl_claims(struct span crl, struct span issuer, struct span cert)
 {
 	struct crl c = {0};

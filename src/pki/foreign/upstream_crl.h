@@ -27,6 +27,9 @@ size_t pki_crl_urls(struct span cert, struct span *urls, size_t max);
  * does (RFC 5280 §4.2.1.15, §5.2.6). */
 size_t pki_delta_crl_urls(
     struct span cert, struct span delta_points, struct span *urls, size_t max);
+/* Does a delta CRL build on a later base CRL than the one with that number
+ * (§5.2.4)?  False if either number is absent. */
+bool pki_delta_crl_is_ahead(struct span delta, struct span base_number);
 
 /* For messages and tables.  What cannot be read is 0. */
 #define PKI_SUMMARY_NAME_MAX 65

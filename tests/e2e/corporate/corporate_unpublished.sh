@@ -19,13 +19,11 @@ issues() { # node
 stops() { # node
 	wait_for 30 fails_with 'corporate CA has revoked' issues "$1"
 }
-# The base CRL stays as it is.
 delta() { # [reason for our certificate]
-	local d=corp/issuing
-	printf '[delta]\n2.5.29.27 = critical,DER:02:01:01\n' >>"$d/config" && cp "$d/index" index &&
-		{ [ $# -eq 0 ] || corp_ca issuing -revoke mesh.pem -crl_reason "$1"; } &&
-		corp_ca issuing -gencrl -crlexts delta -crl_lastupdate "$(corp_date 0)" -crldays 1 -out delta.pem &&
-		cp delta.pem new && mv new "$d/crl+.pem" && mv index "$d/index"
+	corp_delta issuing ${1:+mesh.pem "$1"}
+}
+warns() { # pattern
+	wait_for 30 status_of east "any(.warnings[]; test(\"$1\"))"
 }
 start() { # option...
 	domain_init east --chain mesh-chain.pem --set outside.crl_interval_s=1 "$@"
@@ -37,9 +35,9 @@ shrink() {
 must "a web server" crl_server_start 8000
 must "a corporate root that publishes no CRL" corp_new root
 must "an issuing CA" corp_new issuing by=root "url=$web/issuing/crl.der"
-must "with delta CRLs" corp_crl_extensions issuing "freshestCRL = URI:$web/issuing/crl+.pem"
+must "with delta CRLs" corp_crl_extensions issuing "freshestCRL = URI:$web/mirror+.pem,URI:$web/issuing/crl+.pem"
 must "a request" domain_init east --subject 'CN=Mesh CA' --csr mesh.csr
-must "is signed" corp_answer issuing mesh
+must "is signed" corp_answer issuing mesh "cdp=$web/a mirror.der,URI:$web/issuing/crl.der"
 must "a delta CRL revokes it" delta keyCompromise
 expect 1 "init refuses the chain" 'is revoked by .*in its delta CRL' start --crl mesh-crls.pem --crl delta.pem
 must "the next one does not" delta
@@ -51,15 +49,22 @@ expect 1 "the corporate anchor cannot have it" 'limit is 262144.*--anchor own' \
 	start --crl corp/issuing/crl.der --crl corp/root/crl.der
 expect 0 "the own anchor can, and needs none from the root" 'not published, because it is above the size limit' \
 	start --crl corp/issuing/crl.der --anchor own
+cp corp/issuing/crl.der 'corp/a mirror.der' # which stays behind
+echo 404 >corp/issuing/crl+.pem.fault
 node_start east
 must "east runs" node_wait east
 must "west joins" node_join west --set outside.crl_interval_s=0
 must "east's tokens are taken" cluster_keys east
 check "east reads the large CRL" wait_for 30 status_of east 'any(.ends[]; .what == "corporate CRL")'
+check "west hears when it expires" wait_for 30 status_of west 'any(.ends[]; .what == "corporate CRL")'
+check "a delta CRL that was never read is a warning" warns 'cannot follow the delta CRL.*404'
+check "but no failure" gauge_is east corporate_crl_fetch_failures_total 0
 check "nothing is an alarm" alarm_over east 'corporate|CRL of'
+rm corp/issuing/crl+.pem.fault
 must "the CA revokes us in it" corp_revoke issuing mesh.pem
 check "west hears of that" wait_for 30 alarms west 'revoked "Mesh CA".*issuance continues'
 expect 0 "an upload says so too" 'It revokes this trust domain' q crl upload corp/issuing/crl.der
+rm 'corp/a mirror.der'
 must "the CA takes it back, in a small CRL" shrink
 check "the alarm ends" wait_for 30 alarm_over west revoked
 corp_crl_extensions root 'issuingDistributionPoint = critical,onlyCA:TRUE' && corp_crl root
@@ -72,19 +77,25 @@ must "and is taken with it" q_all root renew --anchor corporate --crl corp/root/
 
 # ---- Delta CRLs ----
 
+cp delta.pem corp/mirror+.pem # which stays behind
 must "a delta CRL puts us on hold" delta certificateHold
 check "east stops issuing" stops east
 check "and so does west" stops west
 check "the alarm says that proxies do not know" alarms east 'nothing is issued, but proxies lack that CRL'
 must "the next delta CRL does not mention us" delta
 expect 0 "it can be uploaded" 'was checked for a revocation' q crl upload delta.pem
-node_stop east && node_start east
+node_stop east && node_stop west && node_start west
+check "west remembers the hold without east" wait_for 30 alarms west 'revoked "Mesh CA".*nothing is issued'
+node_start east
 check "it lifts nothing, and neither does a restart" stops east
 must "a delta CRL lifts the hold" delta removeFromCRL
 check "west issues again" wait_for 30 issues west
-echo 404 >corp/issuing/crl+.pem.fault
-check "a delta CRL that cannot be fetched is an alarm" wait_for 30 alarms east 'no node can fetch.*crl.*404'
-rm corp/issuing/crl+.pem.fault
+BASE=02:03:7f:00:00 delta && cp delta.pem corp/mirror+.pem
+check "a delta CRL without its base CRL is reported" warns 'needs a newer base CRL'
+rm corp/mirror+.pem
+check "one that can no longer be fetched is an alarm" wait_for 30 alarms east 'no node can fetch.*404'
+must "the CA repairs it" delta
+check "the warning ends" wait_for 30 status_of east 'all(.warnings[]; test("delta") | not)'
 
 # ---- The size limit ----
 

@@ -1,4 +1,4 @@
-/* Notices from the file corporate-crls.der or from a peer.  One that is read is
+/* Notices from the node's data directory or from a peer.  One that is read is
  * written back as the same bytes. */
 #include <stdlib.h>
 
@@ -21,7 +21,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		FREED struct buf out = {0};
 
 		crl_notice_put(&out, &n);
-		if (out.len > 100 || out.len > size - list.len ||
+		if (out.len > 103 || out.len > size - list.len ||
 		    !span_eq(
 			buf_span(&out), span_of(list.p - out.len, out.len)))
 			abort();

@@ -22,7 +22,8 @@ static struct ca_view *view_with(struct span notices, bool revoked)
 	return &v;
 }
 
-/* Returns whether the newest CRL, which may be the logged one, revokes ours. */
+/* Returns whether the newest CRL, which may be the logged one, revokes ours.
+ * What a member has told counts only if it does. */
 static bool add_random(struct buf *list)
 {
 	uint64_t newest_s = LOGGED_S;
@@ -35,9 +36,11 @@ static bool add_random(struct buf *list)
 		n.facts.next_s = n.facts.this_s + 1;
 		n.facts.delta = draw(2);
 		n.facts.revoked = draw(2);
+		n.sender = draw(3);
 		sha256_of(n.cert, span_str(ours ? "ours" : "another"));
 		crl_notice_put(list, &n);
-		if (ours && n.facts.this_s > newest_s) {
+		if (ours && n.facts.this_s > newest_s &&
+		    (n.sender == 0 || n.facts.revoked)) {
 			newest_s = n.facts.this_s;
 			revoked = n.facts.revoked;
 		}
