@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "base/limits.h"
 #include "cli/session/session.h"
 #include "cli/term/output.h"
 #include "pki/certfile.h"
@@ -41,6 +42,12 @@ static enum code send_to_all(struct upload *u, struct span der, json_t **out,
 	struct client *c = u->s->client;
 	enum code rc = err_set(e, E_UNAVAILABLE, "no node answers");
 
+	if (der.len > LIMIT_CRL_BODY)
+		return err_set(e, E_INVAL,
+		    "the CRL has %zu bytes, and the limit for an upload is %u "
+		    "MiB: let nodes fetch it, with quorate root renew "
+		    "--crl-url URL",
+		    der.len, (unsigned)LIMIT_CRL_BODY >> 20);
 	for (size_t i = 0; i < client_servers(c) && i < 64; i++) {
 		struct err why = {0};
 		json_t *o = NULL;
@@ -60,8 +67,11 @@ static enum code send_to_all(struct upload *u, struct span der, json_t **out,
 			u->silent |= 1ULL << i;
 			warn(u, why.text);
 		} else if (*out == NULL) {
-			/* The next node may be behind, and would take it. */
-			return err_set(e, why.code, "%s", why.text);
+			rc = err_set(e, why.code, "%s", why.text);
+			/* The next node may be behind, and would take it.  But
+			 * each has to read one that is too large to publish. */
+			if (rc != E_INVAL || der.len <= CA_UPSTREAM_CRL_MAX)
+				return rc;
 		}
 	}
 	return *out != NULL ? E_OK : rc;

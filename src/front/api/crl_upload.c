@@ -73,7 +73,9 @@ static enum code offer_corporate(
 		 !ca_upstream_anchors(&x->view->upstream))
 		outcome = "read";
 	else
-		return e->code = E_INVAL;
+		return err_wrap(e, E_INVAL,
+		    "it was checked for a revocation or a lifted hold, but "
+		    "proxies cannot get it");
 	return answer(x, der, outcome, &facts, e);
 }
 
