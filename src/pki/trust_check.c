@@ -177,6 +177,8 @@ static void try_root(struct check *c, struct span root,
 
 static void try_bundle(struct check *c, const struct ca_bundle *b)
 {
+	size_t first = c->out->n;
+
 	for (size_t i = 0; b != NULL && i < b->certs_n; i++)
 		if (b->of == CA_BUNDLE_OTHERS)
 			(void)try_path(c,
@@ -186,6 +188,8 @@ static void try_bundle(struct check *c, const struct ca_bundle *b)
 			try_root(c, b->certs[i], &b->upstream,
 			    b->of == CA_BUNDLE_NEXT ? "the next root"
 						    : "the previous root");
+	for (size_t i = first; b != NULL && i < c->out->n; i++)
+		c->out->list[i].unused = b->of == CA_BUNDLE_NEXT;
 }
 
 /* ---- A view ---- */
@@ -240,7 +244,7 @@ static bool failed_before(
 {
 	const struct trust_finding *old = finding_for(had, f->ca);
 
-	return old != NULL &&
+	return old != NULL && (!old->unused || f->unused) &&
 	       (old->fault != PATH_ZTUNNEL || f->fault == PATH_ZTUNNEL);
 }
 

@@ -11,6 +11,7 @@
 struct trust_finding {
 	uint8_t ca[SHA256_LEN]; /* hash of the certificate whose chain fails */
 	enum path_fault fault;
+	bool unused; /* it is the next root's chain, which nobody sends yet */
 	char text[200];      /* who rejects what, and why */
 	const char *way_out; /* static */
 };
@@ -25,7 +26,8 @@ struct trust_findings {
 enum code trust_check_view(const struct ca_view *v, uint64_t now_s,
     struct trust_findings *out, struct err *e) MUST_CHECK;
 /* Only what the change from one view to the other would break.  A chain that
- * fails already never stands in the way of a repair. */
+ * fails already never stands in the way of a repair, unless the change
+ * puts it into use. */
 enum code trust_check_change(const struct ca_view *before,
     const struct ca_view *after, uint64_t now_s, struct trust_findings *out,
     struct err *e) MUST_CHECK;

@@ -3,8 +3,11 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/text.h"
 #include "ca/apply/rebase.h"
+#include "pki/crl_notice.h"
 #include "pki/crl_overlay.h"
+#include "pki/foreign/upstream_crl.h"
 #include "pki/trust_check.h"
 #include "pki/mesh_crls.h"
 
@@ -118,6 +121,111 @@ static enum code check_size(const struct trial *t, struct err *e)
 	    "ask for CRLs of CA certificates only (ARL)", e);
 }
 
+/* ---- Large and delta CRLs ---- */
+
+/* Does the change install the certificate, make it the active root's, or put it
+ * under the corporate anchor? */
+static bool is_promoted(const struct trial *t, const struct ca_crl_link *l)
+{
+	const struct ca_view *v = &t->before.view;
+
+	for (const struct ca_crl_link *o = v->links; o < v->links + v->links_n;
+	     o++)
+		if (o->superseded == NULL && span_eq(o->cert, l->cert) &&
+		    (o->current || !l->current) && (o->anchors || !l->anchors))
+			return false;
+	return l->superseded == NULL;
+}
+
+/* Will the mesh begin to depend on a CRL whose successor is too large? */
+static bool is_outgrown(const struct trial *t, const struct ca_crl_link *l)
+{
+	const struct ca_view *v = &t->before.view;
+	bool large = false;
+
+	for (const struct ca_crl_link *o = v->links; o < v->links + v->links_n;
+	     o++) {
+		if (!span_eq(o->crl, l->crl) || !span_eq(o->url, l->url))
+			continue;
+		if (o->current && o->anchors)
+			return false;
+		large |= o->large.size > 0;
+	}
+	return large && l->anchors;
+}
+
+/* Notices are not replicated, so every node is asked.  One answer is enough. */
+static enum code fetch_notices(struct client *c, struct buf *out, struct err *e)
+{
+	struct err why = {0};
+	bool answered = false;
+
+	for (size_t i = 0; i < client_servers(c); i++) {
+		json_t *status = NULL;
+
+		if (client_get_json_at(c, i, "/v1/status", &status, &why) ==
+		    E_OK) {
+			const char *text = json_string_value(
+			    json_object_get(status, "crl_notices"));
+
+			answered |=
+			    text == NULL || base64_decode(out, span_str(text),
+						BASE64_STD, &why) == E_OK;
+		}
+		json_decref(status);
+	}
+	return answered ? buf_check(out, e)
+			: err_set(e, why.code, "%s", why.text);
+}
+
+static enum code check_promoted(
+    const struct trial *t, const struct ca_crl_link *l, struct err *e)
+{
+	struct pki_summary ca;
+	char harm[240];
+
+	pki_cert_summary(l->ca_cert, &ca);
+	if (l->facts.revoked) {
+		snprintf(harm, sizeof(harm),
+		    "the trust domain depends on a certificate that \"%s\" has "
+		    "revoked (%s)%s",
+		    ca.name, ca_crl_reason_name(l->facts.reason),
+		    l->revoked_unpublished ? " in a large or delta CRL" : "");
+		return object(
+		    t, harm, "ask the corporate CA for a new certificate", e);
+	}
+	if (!is_outgrown(t, l))
+		return E_OK;
+	snprintf(harm, sizeof(harm),
+	    "the mesh stops when the published CRL of \"%s\" expires, because "
+	    "the newest is above the size limit",
+	    ca.name);
+	return object(t, harm,
+	    "ask for a CRL of CA certificates only (ARL), or use --anchor own",
+	    e);
+}
+
+/* Both views borrow from notices afterward. */
+static enum code check_notices(
+    struct trial *t, struct buf *notices, struct err *e)
+{
+	struct ca_view *v = &t->after.view;
+	bool any = false;
+	enum code rc;
+
+	for (size_t i = 0; i < v->links_n; i++)
+		any |= is_promoted(t, &v->links[i]);
+	if (!any || t->before.view.links_n == 0)
+		return E_OK;
+	rc = fetch_notices(t->s->client, notices, e);
+	crl_notices_apply(&t->before.view, buf_span(notices));
+	crl_notices_apply(v, buf_span(notices));
+	for (size_t i = 0; rc == E_OK && i < v->links_n; i++)
+		if (is_promoted(t, &v->links[i]))
+			rc = check_promoted(t, &v->links[i], e);
+	return rc;
+}
+
 /* ---- Chains that end at the own root ---- */
 
 /* A search that ran out of time counts as a find. */
@@ -172,7 +280,7 @@ static enum code compare(struct trial *t, struct ca_replay *next, struct err *e)
 {
 	const struct ca_view *before, *after;
 	struct certfile published = {0};
-	struct buf crls = {0};
+	struct buf crls = {0}, notices = {0};
 	enum code rc;
 
 	if ((rc = ca_replay_view(t->s->trust, &before, e)) != E_OK ||
@@ -186,8 +294,10 @@ static enum code compare(struct trial *t, struct ca_replay *next, struct err *e)
 	crl_overlay_signed(&t->after, after, buf_span(&crls));
 	if (rc == E_OK && (rc = buf_check(&crls, e)) == E_OK &&
 	    (rc = check_chains(t, e)) == E_OK &&
-	    (rc = check_size(t, e)) == E_OK)
+	    (rc = check_size(t, e)) == E_OK &&
+	    (rc = check_notices(t, &notices, e)) == E_OK)
 		rc = check_single_paths(t, e);
+	buf_free(&notices);
 	buf_free(&crls);
 	certfile_free(&published);
 	return rc;
