@@ -457,8 +457,9 @@ static enum verdict run_fresh(
 static enum verdict run_without_sigpipe(
     struct exchange *x, const struct server *s, struct err *e)
 {
-	sigset_t sigpipe, before;
+	sigset_t sigpipe, before, pending;
 	enum verdict v;
+	int taken;
 
 	sigemptyset(&sigpipe);
 	sigaddset(&sigpipe, SIGPIPE);
@@ -466,8 +467,9 @@ static enum verdict run_without_sigpipe(
 	v = run_kept(x, s, e);
 	if (v == TRY_NEXT)
 		v = run_fresh(x, s, e);
-	if (!sigismember(&before, SIGPIPE))
-		(void)sigtimedwait(&sigpipe, NULL, &(struct timespec){0});
+	if (!sigismember(&before, SIGPIPE) && sigpending(&pending) == 0 &&
+	    sigismember(&pending, SIGPIPE))
+		(void)sigwait(&sigpipe, &taken);
 	pthread_sigmask(SIG_SETMASK, &before, NULL);
 	return v;
 }
