@@ -90,7 +90,7 @@ node_start east
 check "it lifts nothing, and neither does a restart" stops east
 must "a delta CRL lifts the hold" delta removeFromCRL
 check "west issues again" wait_for 30 issues west
-BASE=02:03:7f:00:00 delta && cp delta.pem corp/mirror+.pem
+BASE=02:03:7f:00:00 corp_delta issuing && cp delta.pem corp/mirror+.pem
 check "a delta CRL without its base CRL is reported" warns 'needs a newer base CRL'
 rm corp/mirror+.pem
 check "one that can no longer be fetched is an alarm" wait_for 30 alarms east 'no node can fetch.*404'

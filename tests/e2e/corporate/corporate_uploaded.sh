@@ -19,7 +19,7 @@ delta() { # certificate reason
 	corp_delta issuing "$@" && q crl upload delta.pem
 }
 shrink() {
-	sed -i '/CN=other$/d' corp/issuing/index && corp_crl issuing && q crl upload $crl
+	sed -i '/CN=other$/d' corp/issuing/index && corp_crl issuing && q crl upload "$crl"
 }
 anchor() {
 	q_all root renew --anchor corporate "${phrase[@]}"
@@ -67,7 +67,7 @@ must "a delta CRL puts us on hold" delta mesh.pem certificateHold
 expect 1 "the corporate anchor is refused" 'has revoked .certificateHold. in a large or delta CRL' anchor
 cp delta.pem old.pem
 must "the CRL outgrows the limit" corp_others_revoked issuing 1 9000
-must "and lifts the hold" q crl upload $crl
+must "and lifts the hold" q crl upload "$crl"
 same "the older CRL revokes nothing" false "$(q crl upload old.pem -o json | jq '.[0].revokes_us')"
 expect 1 "the corporate anchor is still refused" 'the newest is above the size limit' anchor
 must "the CRL shrinks" shrink
@@ -77,14 +77,14 @@ check "now it is taken" anchor
 
 must "another hold" delta mesh.pem certificateHold
 must "a large CRL without it" corp_others_revoked issuing 1 9000
-expect 1 "is of no use to proxies" 'lifted hold.*the limit is 262144' q crl upload $crl
+expect 1 "is of no use to proxies" 'lifted hold.*the limit is 262144' q crl upload "$crl"
 check "but lifts the hold on east" wait_for 10 alarm_over east revoked
 check "and on west" wait_for 10 alarm_over west revoked
 must "a CRL of two megabytes" corp_others_revoked issuing 9001 40000
 expect 1 "is read over a slow link" 'was checked for a revocation' upload_badly stall
 expect 1 "a broken link is an error, and no SIGPIPE" 'no node answers' upload_badly cut
 must "a CRL of 32 megabytes" corp_others_revoked issuing 40001 660000
-expect 1 "is not sent" 'the limit for an upload is 30 MiB' q crl upload $crl
+expect 1 "is not sent" 'the limit for an upload is 30 MiB' q crl upload "$crl"
 must "the CRL shrinks" shrink
 
 # ---- The next root ----
@@ -101,6 +101,6 @@ must "a delta CRL revokes the next root" delta next.pem keyCompromise
 expect 1 "step 2 is refused" 'has revoked .keyCompromise.' q root rotate "${phrase[@]}"
 expect 1 "and so is the approved request" 'has revoked .keyCompromise.' q submit step2.pem
 must "the base CRL revokes it too" corp_revoke issuing next.pem
-must "and is logged" q crl upload $crl
+must "and is logged" q crl upload "$crl"
 expect 1 "that it failed as the next root is no excuse" 'certificates under the root "Next"' q submit step2.pem
 finish
