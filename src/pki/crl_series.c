@@ -79,15 +79,29 @@ enum code crl_series_make(struct buf *out, const struct issuer_plan *p,
 	return rc == E_OK ? buf_check(out, e) : rc;
 }
 
+static bool take_head(struct span *series, struct series *s)
+{
+	struct span names;
+
+	return der_take(series, DER_CONSTRUCTED_0, &names, &s->point) &&
+	       der_take_time(series, &s->from_s);
+}
+
+uint64_t crl_series_signed_s(struct span series)
+{
+	struct series s;
+
+	return take_head(&series, &s) ? s.from_s + BACKDATE_S : 0;
+}
+
 enum code crl_series_at(struct buf *out, struct span series,
     struct span root_cert, uint64_t now_s, struct err *e)
 {
-	struct span names, sig = SPAN_EMPTY;
+	struct span sig = SPAN_EMPTY;
 	struct buf tbs = {0};
 	struct series s;
 	enum code rc = ca_cert_read(root_cert, &s.root, e);
-	bool has = der_take(&series, DER_CONSTRUCTED_0, &names, &s.point) &&
-		   der_take_time(&series, &s.from_s);
+	bool has = take_head(&series, &s);
 
 	if (rc != E_OK)
 		return rc;

@@ -17,5 +17,7 @@ enum code crl_series_make(struct buf *out, const struct issuer_plan *p,
  * Errors: E_NOTFOUND if the series has none, or is malformed. */
 enum code crl_series_at(struct buf *out, struct span series,
     struct span root_cert, uint64_t now_s, struct err *e) MUST_CHECK;
+/* When the root signed it; 0: it is empty or malformed. */
+uint64_t crl_series_signed_s(struct span series);
 
 #endif

@@ -20,6 +20,8 @@ void shared_constraints_put(struct buf *out, const struct ca_view *v,
 /* Was that issuer made to exclude the names of istiod and the nodes? */
 bool shared_excludes_nodes(struct span cert);
 
+/* May chains be in use in which that issuer names no CRL of its own? */
+bool shared_lacks_crl(const struct ca_view *v, const struct ca_issuer *is);
 /* Appends a line for each limit that a shared issuer in force lacks.  only: a
  * node whose next addresses alone are looked at, or NULL. */
 void shared_warnings(struct buf *out, const struct ca_view *v,

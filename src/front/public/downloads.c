@@ -9,6 +9,7 @@
 #include "front/public/downloads.h"
 #include "front/public/published.h"
 #include "pki/pki.h"
+#include "pki/shared_limits.h"
 
 /* ---- Roots and bundles ---- */
 
@@ -90,7 +91,7 @@ static enum code der_of(struct exchange *x, const struct ca *ca,
 	is = find(v, name);
 	/* Its chains name no other CRL, and this one would still say "good". */
 	if (is != NULL && x->route->handle == crl_file && ca_is_shared(is) &&
-	    is->state == CA_ISSUER_REVOKED && is->crl_series.len == 0)
+	    is->state == CA_ISSUER_REVOKED && shared_lacks_crl(v, is))
 		return err_set(e, E_NOTFOUND,
 		    "this issuer is revoked, and so are all its certificates");
 	return is == NULL ? err_set(e, E_NOTFOUND, "there is no such issuer")
