@@ -122,15 +122,14 @@ static struct subtrees subtrees_of(struct span cert)
 	return (struct subtrees){0};
 }
 
-/* It follows the URI, and nothing else permits email addresses. */
+/* It follows the two URIs, and nothing else permits email addresses. */
 struct span shared_restriction_of(struct span cert)
 {
 	struct span permitted = subtrees_of(cert).permitted, uri;
 
-	return der_take(&permitted, DER_SEQUENCE, &uri, NULL) &&
-		       has_type(permitted, PKI_NAME_EMAIL)
-		   ? permitted
-		   : SPAN_EMPTY;
+	for (int i = 0; i < 2; i++)
+		(void)der_take(&permitted, DER_SEQUENCE, &uri, NULL);
+	return has_type(permitted, PKI_NAME_EMAIL) ? permitted : SPAN_EMPTY;
 }
 
 bool shared_excludes_nodes(struct span cert)
@@ -189,6 +188,9 @@ void shared_constraints_put(struct buf *out, const struct ca_view *v,
 	struct buf excluded = {0};
 
 	ext_subtree(out, PKI_NAME_URI, span_str(NOWHERE));
+	/* The exclusion wins.  Java throws an exception if no permitted URI is
+	 * also among a corporate CA's. */
+	ext_subtree(out, PKI_NAME_URI, v->trust_domain);
 	buf_add_span(out, restriction);
 	if (restriction.len == 0 && v->policy.name_constraints)
 		ext_subtree(out, PKI_NAME_DNS, v->trust_domain);

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "ca/apply/shared.h"
+#include "ca/model/subject.h"
 #include "cli/term/output.h"
 #include "pki/crl_series.h"
 #include "pki/fit.h"
@@ -105,6 +106,24 @@ static enum code fit(const struct ca_view *v, struct span cert,
 	return pki_fit_profile(&path, v->trust_domain, p, warnings, e);
 }
 
+/* Without a DNS name, Java applies DNS constraints to a common name, also to
+ * one of a single label. */
+static bool java_rejects(struct span cert, const struct span *fields, size_t n)
+{
+	const struct pki_path path = {.certs = {cert}, .n = 1};
+	struct subject_field f;
+
+	for (size_t i = 0; i < n; i++)
+		if (subject_field_read(fields[i], true, &f, NULL) == E_OK &&
+		    f.type == SUBJECT_CN &&
+		    memchr(f.bytes, ' ', f.len) == NULL &&
+		    memchr(f.bytes, '@', f.len) == NULL &&
+		    pki_path_allows_name(
+			&path, PKI_NAME_DNS, subject_value(&f), NULL) != E_OK)
+			return true;
+	return false;
+}
+
 enum code shared_cert_fits(FILE *f, const struct ca_view *v, struct span cert,
     const struct ca_profile *p, struct err *e)
 {
@@ -112,6 +131,14 @@ enum code shared_cert_fits(FILE *f, const struct ca_view *v, struct span cert,
 	struct err why = {0};
 	enum code rc = fit(v, cert, p, &warnings, &why);
 
+	if (java_rejects(cert, p->subject, p->subject_n) ||
+	    java_rejects(cert, p->allowed_subject, p->allowed_subject_n))
+		buf_printf(&warnings,
+		    "Warning: Java will reject certificates of profile %.*s "
+		    "that have a one-word CN and no DNS name, because the "
+		    "shared issuer permits only some domains. Give them a DNS "
+		    "name, or an email address as the CN.\n",
+		    SPAN_ARG(p->name));
 	if (rc == E_OK)
 		(void)fprintf(f, "%.*s", SPAN_ARG(warnings));
 	buf_free(&warnings);
