@@ -8,6 +8,7 @@
 #include "ca/model/scopes.h"
 #include "ca/model/words.h"
 #include "pki/pki.h"
+#include "pki/shared_limits.h"
 #include "wire/wire.h"
 
 /* ---- Acts ---- */
@@ -197,8 +198,12 @@ static void act_node_issuer(struct act *a, struct span cert, uint64_t node)
 	snprintf(whose, sizeof(whose), "node %llu", (unsigned long long)node);
 	act_new_issuer(a, cert,
 	    node == CA_NODE_SHARED
-		? "all issuing nodes, for long-lived certificates"
+		? "the nodes with its key, for long-lived certificates"
 		: whose);
+	if (node != CA_NODE_SHARED)
+		return;
+	buf_add_str(&a->what, "; ");
+	shared_limits_text(&a->what, cert);
 }
 
 static void act_custody(struct act *a, const struct ca_custody *c)
@@ -239,7 +244,8 @@ static void tell_upstream(struct buf *out, const struct ca_upstream *u)
 					 : ", under corporate root ",
 		    u->certs[i]);
 		if (u->urls[i].len > 0)
-			buf_printf(out, " (CRL from %.*s)", SPAN_ARG(u->urls[i]));
+			buf_printf(
+			    out, " (CRL from %.*s)", SPAN_ARG(u->urls[i]));
 	}
 	buf_printf(out, "; trust anchor %s", ca_anchor_word(u->anchor));
 }

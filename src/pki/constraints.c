@@ -327,7 +327,7 @@ static void add_octets(struct buf *out, struct span s)
 		buf_printf(out, "/%u", bits);
 }
 
-static void add_name(struct buf *out, unsigned type, struct span name)
+void pki_name_text(struct buf *out, unsigned type, struct span name)
 {
 	char shown[TEXT_SHOWN_MAX];
 
@@ -357,7 +357,7 @@ static void add_ca(struct buf *out, const struct limits *l)
 {
 	size_t from = out->len;
 
-	add_name(out, PKI_NAME_DIRECTORY, l->subject);
+	pki_name_text(out, PKI_NAME_DIRECTORY, l->subject);
 	cut(out, from);
 }
 
@@ -387,7 +387,7 @@ static enum code refuse_name(const struct limits *l, const struct asked *a,
 	buf_printf(
 	    &text, "the %s ", a->what != NULL ? a->what : words[a->type]);
 	from = text.len;
-	add_name(&text, a->type, a->name);
+	pki_name_text(&text, a->type, a->name);
 	cut(&text, from);
 	buf_printf(&text, " violates a name constraint (%s ", verb);
 	from = text.len;
@@ -395,7 +395,7 @@ static enum code refuse_name(const struct limits *l, const struct asked *a,
 		if (t.type != a->type)
 			continue;
 		buf_add_str(&text, text.len > from ? ", " : "");
-		add_name(&text, t.type, t.base);
+		pki_name_text(&text, t.type, t.base);
 	}
 	cut(&text, from);
 	buf_add_str(&text, ") of the CA ");

@@ -37,6 +37,9 @@ enum pki_name_type {
 	PKI_NAME_IP = 7, /* 4 or 16 octets */
 };
 
+/* Appends a name, or the base of a subtree, so that a terminal can show it. */
+void pki_name_text(struct buf *out, unsigned type, struct span name);
+
 enum code pki_path_allows_name(const struct pki_path *p,
     enum pki_name_type type, struct span name, struct err *e) MUST_CHECK;
 /* usages: enum ca_usage; 0 is server and client. */

@@ -137,6 +137,30 @@ bool shared_excludes_nodes(struct span cert)
 	return has_type(subtrees_of(cert).excluded, PKI_NAME_DNS);
 }
 
+void shared_limits_text(struct buf *out, struct span cert)
+{
+	struct span permitted = subtrees_of(cert).permitted, one, base;
+	const char *gap = "permits ";
+
+	if (!has_type(permitted, PKI_NAME_DNS)) {
+		buf_add_str(out, "permits any domain");
+		gap = ", ";
+	}
+	while (der_take(&permitted, DER_SEQUENCE, &one, NULL)) {
+		bool dns =
+		    der_take(&one, DER_CONTEXT_0 + PKI_NAME_DNS, &base, NULL);
+
+		if (!dns &&
+		    !der_take(&one, DER_CONTEXT_0 + PKI_NAME_IP, &base, NULL))
+			continue;
+		buf_add_str(out, gap);
+		pki_name_text(out, dns ? PKI_NAME_DNS : PKI_NAME_IP, base);
+		gap = ", ";
+	}
+	if (!shared_excludes_nodes(cert))
+		buf_add_str(out, "; does not exclude istiod and the nodes");
+}
+
 /* ---- What is excluded ---- */
 
 typedef void host_fn(void *arg, struct span host);

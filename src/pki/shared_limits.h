@@ -19,6 +19,8 @@ void shared_constraints_put(struct buf *out, const struct ca_view *v,
     struct span restriction, bool exclude_nodes);
 /* Was that issuer made to exclude the names of istiod and the nodes? */
 bool shared_excludes_nodes(struct span cert);
+/* Appends, for people, the domains and networks that it can vouch for. */
+void shared_limits_text(struct buf *out, struct span cert);
 
 /* May chains be in use in which that issuer names no CRL of its own? */
 bool shared_lacks_crl(const struct ca_view *v, const struct ca_issuer *is);

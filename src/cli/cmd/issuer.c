@@ -12,6 +12,8 @@
 #include "cli/keys/passphrase.h"
 #include "cli/session/session.h"
 #include "cli/session/successors.h"
+#include "json/json.h"
+#include "pki/shared_limits.h"
 
 static const struct column rows[] = {
     {"ISSUER", "name", AS_IS},
@@ -64,6 +66,43 @@ static enum code sorted(const json_t *issuers, json_t **out, struct err *e)
 	return E_OK;
 }
 
+static enum code add_limits(json_t *issuers, struct err *e)
+{
+	enum code rc = E_OK;
+
+	for (size_t i = 0; rc == E_OK && i < json_array_size(issuers); i++) {
+		json_t *row = json_array_get(issuers, i);
+		struct buf cert = {0}, text = {0};
+
+		if (strcmp(output_string(row, "class"), "shared") != 0)
+			continue;
+		if ((rc = json_base64_take(row, "cert", &cert, e)) == E_OK) {
+			shared_limits_text(&text, buf_span(&cert));
+			json_set(row, "limits", json_span(buf_span(&text)));
+			rc = buf_check(&text, e);
+		}
+		buf_free(&cert);
+		buf_free(&text);
+	}
+	return rc;
+}
+
+static void print_limits(FILE *f, const json_t *issuers)
+{
+	const char *gap = "\n";
+
+	for (size_t i = 0; i < json_array_size(issuers); i++) {
+		const json_t *row = json_array_get(issuers, i);
+
+		if (strcmp(output_string(row, "class"), "shared") != 0 ||
+		    strcmp(output_string(row, "state"), "revoked") == 0)
+			continue;
+		(void)fprintf(f, "%sShared issuer %.12s %s.\n", gap,
+		    output_string(row, "key_id"), output_string(row, "limits"));
+		gap = "";
+	}
+}
+
 static enum code run_list(struct cli_args *a, struct err *e)
 {
 	struct session *s;
@@ -74,12 +113,15 @@ static enum code run_list(struct cli_args *a, struct err *e)
 	    (rc = approve_pending(s, &pending, e)) != E_OK)
 		return rc;
 	issuers = json_object_get(view, "issuers");
+	if ((rc = add_limits(issuers, e)) != E_OK)
+		return rc;
 	if (a->form == FORM_JSON)
 		return output_pack(
 		    a, e, "{s:O, s:O}", "issuers", issuers, "pending", pending);
 	if ((rc = sorted(issuers, &issuers, e)) != E_OK)
 		return rc;
 	output_table(a->out, issuers, rows);
+	print_limits(a->out, issuers);
 	json_decref(issuers);
 	if (json_array_size(pending) > 0) {
 		fprintf(a->out,
