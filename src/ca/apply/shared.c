@@ -111,15 +111,31 @@ struct ca_holders ca_shared_holders(
 
 /* ---- What it signs ---- */
 
-static bool is_active(const struct ca_issuer *is, uint64_t now_s)
-{
-	return ca_is_shared(is) && is->state == CA_ISSUER_ACTIVE &&
-	       ca_crl_goes_on(is, now_s);
-}
-
 static bool is_newer(const struct ca_issuer *is, const struct ca_issuer *than)
 {
 	return than == NULL || is->added_ms > than->added_ms;
+}
+
+/* Its key may have leaked, or have wider limits, so it does not take over
+ * again.  Only successors made at level 8 count: they have a last_node. */
+static bool successor_has_ended(
+    const struct ca_view *v, const struct ca_issuer *is)
+{
+	for (size_t i = 0; i < v->issuers_n; i++) {
+		const struct ca_issuer *next = &v->issuers[i];
+
+		if (next->state != CA_ISSUER_ACTIVE && is_newer(next, is) &&
+		    ca_custody_of(v, next)->last_node != 0)
+			return true;
+	}
+	return false;
+}
+
+static bool is_active(
+    const struct ca_view *v, const struct ca_issuer *is, uint64_t now_s)
+{
+	return ca_is_shared(is) && is->state == CA_ISSUER_ACTIVE &&
+	       ca_crl_goes_on(is, now_s) && !successor_has_ended(v, is);
 }
 
 const struct ca_issuer *ca_shared_newest(
@@ -128,7 +144,7 @@ const struct ca_issuer *ca_shared_newest(
 	const struct ca_issuer *best = NULL;
 
 	for (size_t i = 0; i < v->issuers_n; i++)
-		if (is_active(&v->issuers[i], now_s) &&
+		if (is_active(v, &v->issuers[i], now_s) &&
 		    is_newer(&v->issuers[i], best))
 			best = &v->issuers[i];
 	return best;
@@ -180,7 +196,7 @@ const struct ca_issuer *ca_shared_for(const struct ca_view *v, uint64_t node,
 	    !shared_check_holder(v, newest, node, why))
 		return NULL;
 	for (size_t i = 0; i < v->issuers_n; i++)
-		if (is_active(&v->issuers[i], now_s) &&
+		if (is_active(v, &v->issuers[i], now_s) &&
 		    is_newer(&v->issuers[i], best) &&
 		    shared_check_holder(v, &v->issuers[i], node, why))
 			best = &v->issuers[i];

@@ -35,16 +35,6 @@ static enum code read_row(
 	return rc;
 }
 
-static bool same_custody(const struct ca_view *v, const struct ca_custody *a,
-    const struct ca_custody *b)
-{
-	for (size_t i = 0; i < v->nodes_n; i++)
-		if (ca_custody_names(a, &v->nodes[i]) !=
-		    ca_custody_names(b, &v->nodes[i]))
-			return false;
-	return a->hsm == b->hsm && a->clusters_n == b->clusters_n;
-}
-
 /* Is there an active one that will last, and whose key is where it should be?
  */
 static enum code is_there(
@@ -70,7 +60,7 @@ static enum code is_there(
 	rc = read_row(s, is, &row, e);
 	*there = *kind == ca_key_kind(is->spki) &&
 		 custody_is_held(v, is, row) &&
-		 same_custody(v, ca_custody_of(v, is), &wanted) &&
+		 custody_is_same(v, ca_custody_of(v, is), &wanted) &&
 		 !ca_shared_runs_out(v, is, now_s, SHARED_ISSUER_EARLY_S);
 	return rc == E_OK ? shared_cert_compare(s, there, e) : rc;
 }
@@ -155,6 +145,8 @@ static enum code change(
 	makes = !there || cli_flag(a, "--rotate");
 	if (makes)
 		rc = shared_issuer_add(s, kind != 0 ? kind : CA_KEY_P256, e);
+	if (rc == E_OK && cli_flag(a, "--holders"))
+		rc = custody_move_earlier(s, e);
 	if (rc == E_OK)
 		rc = session_settle(s, e);
 	return rc == E_OK ? await(a, s, makes, updated, e) : rc;

@@ -100,6 +100,16 @@ enum code custody_wanted(const struct cli_args *a, const struct ca_view *v,
 	return rc == E_OK && holders != NULL ? take_holders(a, v, out, e) : rc;
 }
 
+bool custody_is_same(const struct ca_view *v, const struct ca_custody *a,
+    const struct ca_custody *b)
+{
+	for (size_t i = 0; i < v->nodes_n; i++)
+		if (ca_custody_names(a, &v->nodes[i]) !=
+		    ca_custody_names(b, &v->nodes[i]))
+			return false;
+	return a->hsm == b->hsm && a->clusters_n == b->clusters_n;
+}
+
 /* ---- Keys from the signers ---- */
 
 /* That node's signer has signed them, and no other process. */

@@ -25,6 +25,9 @@ void custody_read(
  * the last shared issuer. */
 enum code custody_wanted(const struct cli_args *a, const struct ca_view *v,
     struct ca_custody *out, struct err *e) MUST_CHECK;
+/* Do both have the same holders and place? */
+bool custody_is_same(const struct ca_view *v, const struct ca_custody *a,
+    const struct ca_custody *b);
 /* Asks the holders that have no wrapping key for one, and warns of each that
  * gives none.  E_DENIED: an answer was forged. */
 enum code custody_ask_wraps(struct session *s, const struct ca_view *v,
@@ -65,6 +68,9 @@ enum code custody_is_due(
  */
 enum code custody_repair(
     struct session *s, size_t *n, struct err *e) MUST_CHECK;
+/* Stages --holders for the earlier keys too, or they would still go to every
+ * node that joins.  Call it once the newest issuer has those holders. */
+enum code custody_move_earlier(struct session *s, struct err *e) MUST_CHECK;
 /* After a root rotation, names the new root's recovery key.  A failure is
  * printed and no error: an alarm says what is due. */
 void custody_follow(struct session *s);

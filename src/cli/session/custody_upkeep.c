@@ -141,7 +141,18 @@ static const struct ca_node *first_holder(
 	return NULL;
 }
 
-/* A key that nobody holds goes to --holders, if that is given. */
+static enum code stage(struct session *s, const struct ca_view *v,
+    struct custody *c, struct err *e)
+{
+	struct ca_admin command;
+	enum code rc = custody_sign(c, v, s->root_key, &command, e);
+
+	return rc == E_OK
+		   ? session_stage(s, &command, 1, "quorate status", NULL, e)
+		   : rc;
+}
+
+/* To --holders, if that is given. */
 static enum code move(const struct session *s, const struct ca_view *v,
     struct ca_custody *c, struct err *e)
 {
@@ -166,7 +177,6 @@ static enum code repair(struct session *s, const struct ca_view *v,
 			? !has_any(row, "holders")
 			: !custody_is_held(v, is, row);
 	bool renamed;
-	struct ca_admin command;
 	struct custody c;
 	enum code rc;
 
@@ -185,10 +195,7 @@ static enum code repair(struct session *s, const struct ca_view *v,
 	if (!lost && !renamed && c.is.wraps.len == was->wraps.len)
 		return E_OK;
 	++*n;
-	rc = custody_sign(&c, v, s->root_key, &command, e);
-	return rc == E_OK
-		   ? session_stage(s, &command, 1, "quorate status", NULL, e)
-		   : rc;
+	return stage(s, v, &c, e);
 }
 
 enum code custody_repair(struct session *s, size_t *n, struct err *e)
@@ -210,6 +217,28 @@ enum code custody_repair(struct session *s, size_t *n, struct err *e)
 			rc = session_trust(s, &v, e);
 	}
 	OPENSSL_cleanse(&key, sizeof(key));
+	return rc;
+}
+
+enum code custody_move_earlier(struct session *s, struct err *e)
+{
+	const struct ca_view *v;
+	enum code rc = session_trust(s, &v, e);
+
+	for (size_t i = 0; rc == E_OK && i < v->issuers_n; i++) {
+		const struct ca_issuer *is = &v->issuers[i];
+		struct custody c;
+
+		custody_read(&c, v, is);
+		/* No key leaves an HSM, and the new holders may have none. */
+		if (!recovery_is_shared(is) || c.is.hsm ||
+		    (rc = move(s, v, &c.is, e)) != E_OK ||
+		    custody_is_same(v, &c.is, ca_custody_of(v, is)))
+			continue;
+		if ((rc = custody_ask_wraps(s, v, &c, e)) == E_OK &&
+		    (rc = stage(s, v, &c, e)) == E_OK)
+			rc = session_trust(s, &v, e);
+	}
 	return rc;
 }
 
