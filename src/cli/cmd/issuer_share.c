@@ -113,6 +113,11 @@ enum code issuer_share_wait(struct session *s, json_t **row, struct err *e)
 		usleep(PAUSE_MS * 1000);
 	if (rc != E_OK || is_ready(*row))
 		return rc;
+	if (ca_custody_of(v, is)->hsm)
+		return err_set(e, E_UNAVAILABLE,
+		    "the shared issuer does not issue, because too few holders "
+		    "reach its key in the HSM: start them with that HSM as "
+		    "their issuer_key, or run quorate issuer share --hsm no");
 	return err_set(e, E_UNAVAILABLE,
 	    "the shared issuer is signed, but does not issue yet: its key must "
 	    "be on %llu voters, and is on %zu of the nodes. Start the others "

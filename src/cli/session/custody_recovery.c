@@ -158,12 +158,18 @@ bool custody_recover(struct session *s, EVP_PKEY *root_key,
 	if (rc == E_OK)
 		rc = recovery_key_rewrap(
 		    c->sealed, key, copies, is, &c->is, n, &e);
+	hex_encode(key_id, is->key_id, CA_KEY_ID_LEN);
+	if (rc == E_OK && c->is.hsm)
+		(void)fprintf(s->err,
+		    "Warning: the key of shared issuer %.12s is in an HSM. It "
+		    "comes back only if the node's issuer_key is in that HSM "
+		    "or a replica.\n",
+		    key_id);
 	if (rc == E_OK && n != NULL) {
 		c->is.first = n->id;
 		c->is.sealed = span_of(c->sealed, CA_SEALED_LEN);
 		return true;
 	}
-	hex_encode(key_id, is->key_id, CA_KEY_ID_LEN);
 	(void)err_wrap(&e, rc,
 	    "warning: shared issuer %.12s is not recovered; quorate issuer "
 	    "share tries again",

@@ -60,6 +60,10 @@ static bool is_due(
 static bool is_awaited(
     const struct ca_view *v, const struct ca_issuer *is, const json_t *row)
 {
+	/* An earlier key whose HSM is gone must not fail its successor. */
+	if (ca_custody_of(v, is)->hsm && !has_any(row, "holders") &&
+	    is != ca_shared_newest(v, clock_unix_ms() / 1000))
+		return false;
 	return custody_is_held(v, is, row) &&
 	       ca_custody_is_current(v, ca_custody_of(v, is)) &&
 	       !(has_any(row, "holders") && has_current_copy(row));

@@ -39,7 +39,13 @@ bool shared_alarm_holders(const struct ca_view *v, const struct ca_issuer *is,
 		return false;
 	h = ca_shared_holders(v, is);
 	hex_encode(key_id, is->key_id, CA_KEY_ID_LEN);
-	if (h.members == 0)
+	if (h.members == 0 && c->hsm)
+		(void)snprintf(out, size,
+		    "no member reaches the HSM of shared issuer %s, so its CRL "
+		    "is not renewed: add a node that does, or replace the "
+		    "issuer " KEY_PAGE,
+		    key_id);
+	else if (h.members == 0)
 		(void)snprintf(out, size,
 		    "no member has the key of shared issuer %s, so its CRL is "
 		    "not renewed: run quorate issuer share%s " KEY_PAGE,
