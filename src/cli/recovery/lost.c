@@ -369,6 +369,23 @@ static bool holds(const struct lost *l, const char *key_id)
 	return false;
 }
 
+/* The operator directory has its revocation, which this log lacks. */
+static bool was_revoked(const struct lost *l, const struct ca_issuer *is)
+{
+	char key_id[2 * CA_KEY_ID_LEN + 1];
+
+	hex_encode(key_id, is->key_id, CA_KEY_ID_LEN);
+	for (size_t i = 0; i < json_array_size(l->recovery.undone); i++) {
+		const json_t *act = json_array_get(l->recovery.undone, i);
+
+		if (strcmp(output_string(act, "kind"), "issuer") == 0 &&
+		    strcmp(output_string(act, "name"), key_id) == 0 &&
+		    json_is_true(json_object_get(act, "ended")))
+			return true;
+	}
+	return false;
+}
+
 const json_t *lost_copies(const struct lost *l, const struct ca_issuer *is)
 {
 	char key_id[2 * CA_KEY_ID_LEN + 1];
@@ -376,8 +393,10 @@ const json_t *lost_copies(const struct lost *l, const struct ca_issuer *is)
 
 	hex_encode(key_id, is->key_id, CA_KEY_ID_LEN);
 	list = json_object_get(json_object_get(l->facts, "copies"), key_id);
-	return recovery_is_shared(is) && json_array_size(list) > 0 ? list
-								   : NULL;
+	return recovery_is_shared(is) && !was_revoked(l, is) &&
+		       json_array_size(list) > 0
+		   ? list
+		   : NULL;
 }
 
 void lost_tell(const struct lost *l)
@@ -399,7 +418,13 @@ void lost_tell(const struct lost *l)
 		if (!recovery_is_shared(&v->issuers[i]))
 			continue;
 		hex_encode(key_id, v->issuers[i].key_id, CA_KEY_ID_LEN);
-		if (holds(l, key_id))
+		if (was_revoked(l, &v->issuers[i]))
+			fprintf(f,
+			    "Shared issuer %.12s was revoked after this log "
+			    "ends. Clients trust it until you revoke it "
+			    "again.\n",
+			    key_id);
+		else if (holds(l, key_id))
 			fprintf(f,
 			    "Shared issuer %.12s goes on. Long-lived "
 			    "certificates that this log lacks stay valid for "
@@ -430,6 +455,25 @@ static void add_step(json_t *steps, struct buf *text)
 	buf_clear(text);
 }
 
+static void add_revoke_steps(
+    const struct lost *l, json_t *steps, struct buf *text)
+{
+	const struct ca_view *v = l->recovery.view;
+	char key_id[2 * CA_KEY_ID_LEN + 1];
+
+	for (size_t i = 0; i < v->issuers_n; i++) {
+		if (!recovery_is_shared(&v->issuers[i]) ||
+		    !was_revoked(l, &v->issuers[i]))
+			continue;
+		hex_encode(key_id, v->issuers[i].key_id, CA_KEY_ID_LEN);
+		buf_printf(text,
+		    "Revoke this shared issuer again, before any quorate "
+		    "issuer share: quorate issuer revoke %s",
+		    key_id);
+		add_step(steps, text);
+	}
+}
+
 static void add_shared_steps(
     const struct lost *l, json_t *steps, struct buf *text)
 {
@@ -439,7 +483,8 @@ static void add_shared_steps(
 
 	for (size_t i = 0; i < v->issuers_n; i++) {
 		hex_encode(key_id, v->issuers[i].key_id, CA_KEY_ID_LEN);
-		if (!recovery_is_shared(&v->issuers[i]) || holds(l, key_id))
+		if (!recovery_is_shared(&v->issuers[i]) || holds(l, key_id) ||
+		    was_revoked(l, &v->issuers[i]))
 			continue;
 		if (lost_copies(l, &v->issuers[i]) != NULL) {
 			recoverable = true;
@@ -549,6 +594,7 @@ json_t *lost_steps(const struct lost *l, const struct ca_node *stays)
 		    "node cannot fetch new ones, run: quorate crl upload FILE");
 		add_step(steps, &text);
 	}
+	add_revoke_steps(l, steps, &text);
 	time_text_s(words, l->recovery.last_time_ms / 1000);
 	buf_printf(&text,
 	    "Repeat the revocations and other operator commands since %s.",
