@@ -48,6 +48,19 @@ static uint64_t refresh_ms(const struct ca_policy *p)
 	return (part_s != 0 && part_s < REFRESH_S ? part_s : REFRESH_S) * 1000;
 }
 
+/* A recovery removes nodes, which may have served CRLs that this log lacks.  A
+ * new one has a higher number than those (ca_crl_next_number). */
+static bool may_be_behind(
+    struct node *n, const struct ca_issuer *is, const struct ca_crl *c)
+{
+	if (n->view->level < CA_LEVEL_1_2 || !ca_is_shared(is))
+		return false;
+	for (size_t i = 0; i < n->removed.nodes_n; i++)
+		if (n->removed.nodes[i].index > c->frozen_index)
+			return crl_signer_heard(n, is);
+	return false;
+}
+
 static bool due(struct node *n, const struct ca_issuer *is,
     const struct ca_crl *c, uint64_t now_ms)
 {
@@ -56,7 +69,8 @@ static bool due(struct node *n, const struct ca_issuer *is,
 	if (c == NULL || c->frozen_number == 0)
 		return !ca_is_shared(is) || crl_signer_heard(n, is);
 	if (c->dirty_index > c->frozen_index ||
-	    removed_awaits_crl(n, is->node) > c->frozen_index)
+	    removed_awaits_crl(n, is->node) > c->frozen_index ||
+	    may_be_behind(n, is, c))
 		return now_ms >= ca_crl_next_ms(c);
 	if (c->number != c->frozen_number)
 		return now_ms >= c->frozen_ms + UNSIGNED_MS &&
