@@ -12,6 +12,7 @@
 #include "pki/pki.h"
 
 #define RECOVERY_NAME_SIZE 32
+#define RECOVERY_FILE_LEN 158 /* what pki_seal makes of one */
 
 /* Wipe it after use. */
 struct recovery_key {

@@ -10,20 +10,72 @@
 #include "cli/term/output.h"
 #include "datadir/datadir.h"
 
-/* Sets only the public half. */
-static bool find_file(
-    const char *dir, const struct ca_view *v, struct recovery_key *out)
+static void warn(const struct session *s, struct err *e, const char *what)
+{
+	(void)err_wrap(e, e->code, "warning: %s", what);
+	output_error(s->err, e->text);
+}
+
+/* With key NULL, it checks only what needs no passphrase. */
+static enum code open_file(struct session *s, const char *name,
+    struct recovery_key *key, struct err *e)
+{
+	struct buf file = {0}, phrase = {0};
+	enum code rc =
+	    datadir_get_private(root_key_dir(s->args, s), name, &file, e);
+
+	if (rc == E_OK && file.len != RECOVERY_FILE_LEN)
+		rc = err_set(e, E_CORRUPT,
+		    "it has %zu bytes, not %d; restore it from a backup",
+		    file.len, RECOVERY_FILE_LEN);
+	if (rc == E_OK && key != NULL &&
+	    (rc = passphrase_get(s->args, false, &phrase, e)) == E_OK)
+		rc = recovery_key_unseal(
+		    key, buf_span(&file), buf_span(&phrase), e);
+	buf_free(&file);
+	pki_wipe(&phrase);
+	return rc == E_OK ? rc : err_wrap(e, rc, "opening %s", name);
+}
+
+/* The passphrase may be the wrong one, so a failure does not replace the key.
+ */
+static void try_file(struct session *s, const char *name)
+{
+	bool unseals = cli_flag(s->args, "--passphrase-file");
+	struct recovery_key key;
+	struct err e = {0};
+
+	if (open_file(s, name, unseals ? &key : NULL, &e) != E_OK)
+		warn(s, &e,
+		    "a restore needs this recovery key; to replace it, remove "
+		    "the file and run quorate issuer share --rotate");
+	OPENSSL_cleanse(&key, sizeof(key));
+}
+
+/* Sets only the public half.  The file is tried unless it is `named` already.
+ */
+static bool find_file(struct session *s, const struct ca_view *v,
+    struct span named, struct recovery_key *out)
 {
 	char name[RECOVERY_NAME_SIZE];
+	struct err e = {0};
 
 	for (size_t i = 0; i < v->custodies_n; i++) {
-		if (v->custodies[i].recovery.len == 0)
+		struct span key = v->custodies[i].recovery;
+
+		if (key.len == 0)
 			continue;
-		memcpy(out->public, v->custodies[i].recovery.p, CA_BOX_KEY_LEN);
-		recovery_key_name(name, out->public);
-		if (datadir_has(dir, name))
-			return true;
+		recovery_key_name(name, key.p);
+		if (!datadir_has(root_key_dir(s->args, s), name) ||
+		    open_file(s, name, NULL, &e) == E_CORRUPT)
+			continue;
+		if (!span_eq(key, named))
+			try_file(s, name);
+		memcpy(out->public, key.p, CA_BOX_KEY_LEN);
+		return true;
 	}
+	if (e.code != E_OK)
+		warn(s, &e, "the recovery key for earlier backups is damaged");
 	return false;
 }
 
@@ -42,10 +94,9 @@ static bool create_file(
 		rc = recovery_key_create(out, dir, buf_span(&phrase), &e);
 	pki_wipe(&phrase);
 	if (rc != E_OK) {
-		(void)err_wrap(&e, rc,
-		    "warning: a restore would lose the shared issuer until "
+		warn(s, &e,
+		    "a restore would lose the shared issuer until "
 		    "quorate issuer share has created a recovery key");
-		output_error(s->err, e.text);
 		return false;
 	}
 	recovery_key_name(name, out->public);
@@ -62,7 +113,8 @@ bool custody_name_recovery(
 	const char *dir = root_key_dir(s->args, s);
 	struct recovery_key key;
 	bool has = recovery_key_derive(&key, s->root_key) ||
-		   find_file(dir, v, &key) || create_file(s, dir, &key);
+		   find_file(s, v, c->is.recovery, &key) ||
+		   create_file(s, dir, &key);
 
 	if (has) {
 		memcpy(c->recovery, key.public, CA_BOX_KEY_LEN);
@@ -80,9 +132,8 @@ static bool has_copy_for(const json_t *copies, const struct recovery_key *key)
 	return output_find(copies, "key", id) != NULL;
 }
 
-/* The file of one of the copies' keys.  False: none is there, and it names the
- * first. */
-static bool find_file_for(
+/* The file of one of the copies' keys; the first one's if none is there. */
+static void find_file_for(
     const char *dir, const json_t *copies, char name[RECOVERY_NAME_SIZE])
 {
 	uint8_t id[CA_RECOVERY_ID_LEN];
@@ -98,49 +149,41 @@ static bool find_file_for(
 		if (found || i == 0)
 			memcpy(name, other, sizeof(other));
 	}
-	return found;
-}
-
-static enum code open_file(struct session *s, const char *name,
-    struct recovery_key *key, struct err *e)
-{
-	struct buf file = {0}, phrase = {0};
-	enum code rc =
-	    datadir_get_private(root_key_dir(s->args, s), name, &file, e);
-
-	if (rc == E_OK &&
-	    (rc = passphrase_get(s->args, false, &phrase, e)) == E_OK)
-		rc = recovery_key_unseal(
-		    key, buf_span(&file), buf_span(&phrase), e);
-	buf_free(&file);
-	pki_wipe(&phrase);
-	return rc;
 }
 
 /* No holder has run since a root rotation, if only the previous root's key has
  * a copy. */
+static bool derive_from_last(struct session *s, struct recovery_key *key)
+{
+	EVP_PKEY *last = NULL;
+	struct err e = {0};
+	bool has;
+
+	if (datadir_has(root_key_dir(s->args, s), LAST_KEY) &&
+	    root_key_open_file(s->args, s, LAST_KEY,
+		"nothing, but opens a shared issuer's recovery copy", &last,
+		&e) != E_OK)
+		warn(s, &e, "the previous root key does not open");
+	has = last != NULL && recovery_key_derive(key, last);
+	EVP_PKEY_free(last);
+	return has;
+}
+
 static enum code open_key(struct session *s, EVP_PKEY *root_key,
     const json_t *copies, struct recovery_key *key, struct err *e)
 {
-	const char *dir = root_key_dir(s->args, s);
 	char name[RECOVERY_NAME_SIZE] = "";
-	EVP_PKEY *last = NULL;
-	enum code rc = E_OK;
 
 	if (json_array_size(copies) == 0)
 		return err_set(e, E_NOTFOUND, "the log has no recovery copy");
 	if (has_copy_for(copies, key) ||
 	    (recovery_key_derive(key, root_key) && has_copy_for(copies, key)))
 		return E_OK;
-	if (!find_file_for(dir, copies, name) && datadir_has(dir, LAST_KEY))
-		rc = root_key_open_file(s->args, s, LAST_KEY,
-		    "nothing, but opens a shared issuer's recovery copy", &last,
-		    e);
-	if (rc == E_OK && !(last != NULL && recovery_key_derive(key, last) &&
-			      has_copy_for(copies, key)))
-		rc = open_file(s, name, key, e);
-	EVP_PKEY_free(last);
-	return rc == E_OK ? rc : err_wrap(e, rc, "opening the recovery key");
+	find_file_for(root_key_dir(s->args, s), copies, name);
+	if (open_file(s, name, key, e) == E_OK ||
+	    (derive_from_last(s, key) && has_copy_for(copies, key)))
+		return E_OK;
+	return e->code;
 }
 
 bool custody_recover(struct session *s, EVP_PKEY *root_key,
