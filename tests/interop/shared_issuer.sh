@@ -111,6 +111,9 @@ expect 2 "a pattern is no domain" 'not a domain or a network' q issuer share --p
 expect 1 "a restriction must cover the profiles" 'profile web' q issuer share --permit other.example "${phrase[@]}"
 must "an issuer for one network too" q_all issuer share --permit shop.example,10.1.0.0/16 "${phrase[@]}"
 must "an imitation" imitate
+expect 0 "the list shows its limits" 'permits shop.example, 10.1.0.0/16\.$' q issuer list
+expect 0 "and so does the text that a second signer reads" 'root; permits shop.example, 10.1.0.0/16' q audit -o json
+check "no constraint stops a DNS name that begins like a SPIFFE ID" by_openssl "DNS:spiffe://$TRUST_DOMAIN/a.shop.example"
 accepted IP:10.1.2.3
 refused IP:10.2.0.1 IP:fd00::1
 must "an issuer for one domain" q issuer share --permit shop.example "${phrase[@]}"
@@ -119,6 +122,8 @@ expect 1 "a profile outside it is refused" 'name constraint.*issuer share --perm
 	q profile set other --door vault --dns a.other.example --ttl-max 90d
 check "unless it is short-lived" q profile set other --door vault --dns a.other.example
 check "every usage stays possible" q profile set mail --door vault --email '*@shop.example' --usage email --ttl-max 90d
+expect 0 "a free common name warns of Java" 'Java will reject' \
+	q profile set people --door vault --usage client --email '*@shop.example' --allow-subject 'CN=*' --ttl-max 90d
 check "also OCSP signing" q profile set ocsp --door vault --dns o.shop.example --usage ocsp-signing --ttl-max 90d
 must "all are revoked" q issuer revoke nodes.shared "${phrase[@]}"
 check "the ACME client is told to renew now" renews now

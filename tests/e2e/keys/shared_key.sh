@@ -37,7 +37,7 @@ must "a shared issuer" share
 url=http://${ADDR[east]}:8080
 must "a profile" q profile set web --door vault --dns '*.shop.example' --ttl-max 398d --ocsp "$url" --crl "$url"
 must "with a client" q_all profile admit web robot --new-secret secret
-for c in old older oldest; do must "certificate $c" gets $c east; done
+for c in old older oldest spare; do must "certificate $c" gets $c east; done
 check "level 7 has no alarm about recovery" alarm_over east 'recovery copy'
 must "level 8" wait_for 20 q_all upgrade finalize
 check "has one" wait_for 5 alarms east 'has no recovery copy'
@@ -74,6 +74,12 @@ check "has the same holder" holders_are east '[2]'
 must "which issues" wait_for 5 gets chosen west
 expect 22 "the other node does not go on with an older key" 'try another node' gets never east
 same "and its disk does not open it" no "$(opened_by east chosen)"
+must "a node joins in another cluster" node_join late
+must "and has an issuer" node_wait late
+check "east still revokes with an earlier key" revokes east spare
+for c in old fresh; do same "the new node does not get the $c key" no "$(opened_by late $c)"; done
+must "it is removed" q member remove late --force
+node_kill late
 node_kill west
 cp admin/root.pem "$root"
 must "a root rotation begins while the holder is down" wait_for 20 q root rotate "${phrase[@]}"
@@ -115,10 +121,17 @@ check "and the issuer is back" revokes north older
 # ---- The key in an HSM ----
 
 expect 1 "only P-256" 'must be p256' share --hsm yes --key p384
-must "a key in the HSM" share --hsm yes
-must "and its successor" share --rotate
+key=$(echo admin/recovery-*.key)
+printf altered | dd of="$key" bs=1 seek=100 conv=notrunc status=none
+expect 0 "a key in the HSM finds the recovery key altered" "${key#*/}: .*altered" share --hsm yes
+: >"$key"
+expect 0 "its successor replaces an empty one" "${key#*/}: it has 0 bytes" share --rotate
 must "signs" gets hard north
 same "no disk has it" no "$(opened_by north hard)"
 must "a restore with the recovery key" restore north last --set "issuer_key=$(uri last)"
 for c in hard oldest; do check "keeps $c revocable" revokes last $c; done
+expect 0 "a restore without the HSM warns" 'is in an HSM' restore last bare
+check "and so does an alarm" alarms bare 'no member reaches the HSM'
+expect 1 "the command names the way out" 'issuer share --hsm no' share
+check "which works" share --hsm no
 finish

@@ -127,9 +127,12 @@ node_start far
 must "the restored node is ready" node_wait far
 QUORATE_SERVER=$(servers far)
 check "and has the key" wait_for 10 holders_are far '[5]'
+is_ahead() {
+	by_crl far f && [ "$(crl_number)" -gt "$last" ]
+}
+check "its CRL's number exceeds those that the backup lacks" wait_for 15 is_ahead
 must "an earlier certificate is revoked" revoke e
 check "CRL and OCSP say so" wait_for 15 is_listed far e
-check "that CRL's number exceeds those that the backup lacks" test "$(crl_number)" -gt "$last"
 check "another one stays good" is_good far f
 must "the issuer is revoked" q issuer revoke nodes.shared "${phrase[@]}"
 check "which the next alarm says" alarms far 'no shared issuer is active'
@@ -151,4 +154,18 @@ must "a certificate under the new root" wait_for 20 gets rotated far
 cp "$T/rotated/issuer.pem" "$T/again/issuer.pem"
 must "step 3 by force" rotate --force
 check "an older certificate holds with the new chain" wait_for 10 is_good far again
+
+# ---- A revoked key, and the one before it, do not come back ----
+
+newest=$(q issuer share --rotate "${phrase[@]}" -o json | jq -r .key_id)
+must "a backup with two active issuers" q snapshot save "$T/before"
+must "the newer one is revoked" q issuer revoke "$newest" "${phrase[@]}"
+expect 22 "the replaced one does not issue again" 'no shared issuer is active' gets never far
+node_kill far
+node_name last
+expect 0 "a restore asks for that revocation" "again.*issuer revoke $newest" \
+	q snapshot restore "$T/before" --data "$T/last" --cluster last --listen "${ADDR[last]}" --yes "${phrase[@]}"
+node_start last
+check "and brings back the earlier key" wait_for 30 is_good last again
+check "but not the revoked one" holders_are last '[]'
 finish

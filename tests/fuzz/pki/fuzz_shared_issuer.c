@@ -20,6 +20,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (crl_series_at(&crl, rest, cert, 1795600000, NULL) == E_OK &&
 	    !signed_split(buf_span(&crl), &parts))
 		abort();
+	shared_limits_text(&crl, cert);
 	buf_free(&crl);
 	return 0;
 }
