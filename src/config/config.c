@@ -410,6 +410,26 @@ static enum code proxy_fits(const struct config *c, struct err *e)
 	return E_OK;
 }
 
+static enum code seal_key_fits(const struct config *c, struct err *e)
+{
+	const char *file = c->seal_key_file, *old = c->seal_key_previous_file;
+
+	if ((file[0] != '\0' && file[0] != '/') ||
+	    (old[0] != '\0' && old[0] != '/'))
+		return err_set(e, E_INVAL,
+		    "seal_key.file and seal_key.previous_file must be absolute "
+		    "paths");
+	if (strncmp(file, "/etc/", 5) == 0)
+		return err_set(e, E_INVAL,
+		    "seal_key.file is in /etc, which the node process can "
+		    "read: keep it in another directory");
+	if (file[0] != '\0' && strstr(c->issuer_key, "pin-value=") != NULL)
+		return err_set(e, E_INVAL,
+		    "issuer_key has a pin-value, which seal_key.file cannot "
+		    "protect: use pin-source, outside the data directory");
+	return E_OK;
+}
+
 static enum code audit_fits(const struct config *c, struct err *e)
 {
 	const char *file = c->audit_file;
@@ -561,6 +581,8 @@ enum code config_check(struct config *c, struct err *e)
 		    (unsigned long long)c->election_ms,
 		    (unsigned long long)c->heartbeat_ms);
 	rc = proxies_parse(c, e);
+	if (rc == E_OK)
+		rc = seal_key_fits(c, e);
 	if (rc == E_OK)
 		rc = doors_known(c, e);
 	if (rc == E_OK)

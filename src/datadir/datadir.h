@@ -202,8 +202,15 @@ struct datadir_peer {
 	char mesh_address[300];
 };
 
+/* What the node process learns of the seal key (sealed.h). */
+struct datadir_seal {
+	bool known, external;
+	uint8_t files_key[32]; /* opens mesh.key and api.key, and no more */
+};
+
 struct datadir {
 	struct config config;
+	struct datadir_seal seal;
 	uint64_t id; /* raft id; 0: the node still joins */
 	uint8_t mesh_secret[32], mesh_public[CA_MESH_KEY_LEN];
 	struct buf genesis;           /* entry 1; empty while joining */

@@ -16,6 +16,8 @@
 
 #include "base/clock.h"
 #include "base/fs.h"
+#include "datadir/sealed.h"
+#include "signer/seal_key.h"
 
 /* ---- Folders ---- */
 
@@ -200,8 +202,8 @@ static enum code keys_mesh(struct node_keys *k, const char *dir, struct err *e)
 	random_bytes(k->mesh_secret, sizeof(k->mesh_secret));
 	if (crypto_scalarmult_base(k->mesh_public, k->mesh_secret) != 0)
 		return err_set(e, E_INTERNAL, "cannot derive the peer key");
-	return datadir_put(dir, DATADIR_MESH_KEY,
-	    span_of(k->mesh_secret, sizeof(k->mesh_secret)), 0600, e);
+	return sealed_put(dir, DATADIR_MESH_KEY,
+	    span_of(k->mesh_secret, sizeof(k->mesh_secret)), e);
 }
 
 static enum code keys_api(struct node_keys *k, const char *dir, struct err *e)
@@ -216,7 +218,7 @@ static enum code keys_api(struct node_keys *k, const char *dir, struct err *e)
 	if (rc == E_OK)
 		rc = pki_key_to_pem(&pem, k->api, e);
 	if (rc == E_OK)
-		rc = datadir_put(dir, DATADIR_API_KEY, buf_span(&pem), 0600, e);
+		rc = sealed_put(dir, DATADIR_API_KEY, buf_span(&pem), e);
 	pki_wipe(&pem);
 	return rc;
 }
@@ -232,6 +234,8 @@ enum code datadir_keys_make(struct node_keys *k, const char *dir,
 	sha256_of(anchor.trust_domain, span_str(c->trust_domain));
 	memcpy(anchor.root, root_sha256, SHA256_LEN);
 	rc = fs_join(k->signer_dir, PATH_MAX, dir, DATADIR_SIGNER, e);
+	if (rc == E_OK && c->seal_key_file[0] != '\0')
+		rc = seal_key_set_path(k->signer_dir, c->seal_key_file, e);
 	if (rc == E_OK)
 		rc = signer_keys_create(k->signer_dir, &anchor, k->log_key, e);
 	if (rc == E_OK)

@@ -11,6 +11,7 @@
 #include "base/fs.h"
 #include "base/text.h"
 #include "ca/model/levels.h"
+#include "datadir/sealed.h"
 
 /* ---- Reading ---- */
 
@@ -50,7 +51,7 @@ static enum code open_mesh_key(
 	enum code rc;
 
 	buf_init(&key);
-	rc = datadir_get_private(dir, DATADIR_MESH_KEY, &key, e);
+	rc = sealed_get(&p->seal, dir, DATADIR_MESH_KEY, &key, e);
 	if (rc == E_OK && key.len != sizeof(p->mesh_secret))
 		rc = err_set(e, E_CORRUPT,
 		    "%s/" DATADIR_MESH_KEY " has %zu bytes, expected 32", dir,
@@ -204,7 +205,7 @@ static enum code open_node(struct datadir *p, const char *dir, struct err *e)
 	if (rc == E_OK)
 		rc = open_mesh_key(p, dir, e);
 	if (rc == E_OK)
-		rc = datadir_get_private(dir, DATADIR_API_KEY, &p->api_key, e);
+		rc = sealed_get(&p->seal, dir, DATADIR_API_KEY, &p->api_key, e);
 	if (rc == E_OK)
 		rc = get_optional(dir, DATADIR_API_CERT, &p->api_cert, e);
 	if (rc == E_OK)
@@ -234,7 +235,7 @@ static enum code check_id(
 
 enum code datadir_read(struct datadir *p, const char *dir, struct err *e)
 {
-	struct datadir next = {0};
+	struct datadir next = {.seal = p->seal};
 	enum code rc = open_node(&next, dir, e);
 
 	if (rc == E_OK)
@@ -287,6 +288,7 @@ void datadir_close(struct datadir *p)
 {
 	config_free(&p->config);
 	sodium_memzero(p->mesh_secret, sizeof(p->mesh_secret));
+	sodium_memzero(&p->seal, sizeof(p->seal));
 	buf_free(&p->genesis);
 	buf_free(&p->root_pem);
 	pki_wipe(&p->api_key);

@@ -179,6 +179,7 @@ struct front_status {
 	char role[16]; /* leader, follower, candidate, pre-candidate, learner */
 	bool quorum;   /* a leader is known and heard from */
 	bool confined; /* the signer's keys are out of the process's reach */
+	bool seal_key_external; /* it is not in the data directory */
 	struct ca_head head;
 	uint64_t issued; /* certificates released by this process */
 	uint64_t uptime_s;

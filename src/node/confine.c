@@ -17,7 +17,7 @@
 #include "base/fs.h"
 #include "base/log_event.h"
 #include "datadir/datadir.h"
-#include "signer/signer.h"
+#include "signer/seal_key.h"
 
 /* All of the first version is forbidden where no rule allows it.  What later
  * ones add is about devices, which nobody can open, files that move to another
@@ -69,7 +69,7 @@ static enum code check_all_apart(
     const struct place *places, size_t n, const char *signer, struct err *e)
 {
 	char real[PATH_MAX], seal[PATH_MAX], seal_real[PATH_MAX];
-	bool given = signer_seal_given(seal);
+	bool given = seal_key_get_path(signer, seal) || signer_seal_given(seal);
 	enum code rc = E_OK;
 
 	if (realpath(signer, real) == NULL)

@@ -17,7 +17,7 @@
  *
  * *confined false: this kernel has no Landlock, and the process can all that
  * its user can.  E_INVAL: one of those folders contains DIR/signer or
- * the seal key that systemd gave, or one that is written lies in DIR/signer. */
+ * an external seal key, or one that is written lies in DIR/signer. */
 enum code confine(const char *dir, const char *publish_dir,
     const char *audit_dir, const char *credentials, const char *kubeconfigs,
     bool *confined, struct err *e) MUST_CHECK;

@@ -42,6 +42,7 @@
 #include "base/log_event.h"
 #include "base/metrics.h"
 #include "base/request_metrics.h"
+#include "datadir/sealed.h"
 #include "node/confine.h"
 
 /* ---- What the front asks for ---- */
@@ -243,6 +244,8 @@ static enum code open_data(
 	log_setup(c->log_level, "quorated");
 	if (raft_trace != NULL)
 		rc = trace_open(n, raft_trace, e);
+	if (rc == E_OK)
+		rc = sealed_update_apart(n->dir, c, &n->datadir.seal, e);
 	if (rc == E_OK)
 		rc = start_signer(n, e);
 	if (rc == E_OK)

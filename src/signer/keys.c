@@ -8,12 +8,10 @@
  * (32 bytes), the Ed25519 seed of the log key (32) and the anchor, SHA-256 of
  * the trust domain's name and of the root certificate, with the first eight
  * bytes as associated data. */
-#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include <sodium.h>
@@ -23,6 +21,7 @@
 #include "ca/model/words.h"
 #include "pki/issuer_keys.h"
 #include "signer/rsa_store.h"
+#include "signer/seal_key.h"
 #include "signer/shared_keys.h"
 
 #define MAGIC_LEN 8
@@ -40,81 +39,6 @@ struct secrets {
 	struct signer_anchor anchor;
 };
 #define SEALED_LEN (MAGIC_LEN + NONCE_LEN + sizeof(struct secrets) + TAG_LEN)
-
-/* ---- The seal key ---- */
-
-bool signer_seal_given(char path[PATH_MAX])
-{
-	const char *dir = getenv("CREDENTIALS_DIRECTORY");
-	char at[PATH_MAX];
-	struct err ignored;
-
-	if (dir == NULL ||
-	    fs_join(at, sizeof(at), dir, "quorate.seal", &ignored) != E_OK ||
-	    access(at, F_OK) != 0)
-		return false;
-	memcpy(path, at, sizeof(at));
-	return true;
-}
-
-/* others: mode bits that nobody else may have. */
-static enum code seal_key_check(
-    int fd, const char *path, mode_t others, struct err *e)
-{
-	struct stat st;
-
-	if (fstat(fd, &st) != 0)
-		return err_set(
-		    e, E_IO, "cannot read %s: %s", path, strerror(errno));
-	if ((st.st_mode & others) != 0)
-		return err_set(e, E_DENIED,
-		    "%s is accessible to other users (mode %03o): chmod 600 "
-		    "it, and replace the node if it may have been read",
-		    path, (unsigned)st.st_mode & 0777);
-	if (st.st_size != SEAL_KEY_LEN)
-		return err_set(e, E_CORRUPT, "%s has %lld bytes, expected %d",
-		    path, (long long)st.st_size, (int)SEAL_KEY_LEN);
-	return E_OK;
-}
-
-/* Straight into key: no copy is left behind on the heap. */
-static enum code seal_key_read(
-    uint8_t key[SEAL_KEY_LEN], const char *dir, struct err *e)
-{
-	char path[PATH_MAX];
-	enum code rc = fs_join(path, sizeof(path), dir, SIGNER_SEAL_KEY, e);
-	mode_t others = 077;
-	int fd;
-
-	if (rc != E_OK)
-		return rc;
-	/* An access list for our user shows as the group's bits. */
-	if (access(path, F_OK) != 0 && signer_seal_given(path))
-		others = 07;
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (fd < 0)
-		return err_set(e,
-		    errno == ENOENT   ? E_NOTFOUND
-		    : errno == EACCES ? E_DENIED
-				      : E_IO,
-		    "cannot open %s: %s", path, strerror(errno));
-	rc = seal_key_check(fd, path, others, e);
-	if (rc == E_OK && read(fd, key, SEAL_KEY_LEN) != SEAL_KEY_LEN)
-		rc = err_set(e, E_IO, "cannot read %s", path);
-	close(fd);
-	return rc;
-}
-
-static enum code seal_key_make(
-    uint8_t key[SEAL_KEY_LEN], const char *dir, struct err *e)
-{
-	char path[PATH_MAX];
-	enum code rc = fs_join(path, sizeof(path), dir, SIGNER_SEAL_KEY, e);
-
-	random_bytes(key, SEAL_KEY_LEN);
-	return rc == E_OK ? fs_create(path, span_of(key, SEAL_KEY_LEN), 0600, e)
-			  : rc;
-}
 
 /* ---- The blob ---- */
 
@@ -144,18 +68,13 @@ static enum code secrets_unseal(struct secrets *s, struct span sealed,
 	return E_OK;
 }
 
-static enum code secrets_read(struct secrets *s, const char *dir, struct err *e)
+static enum code secrets_open(struct secrets *s, const char *dir,
+    const uint8_t key[SEAL_KEY_LEN], struct err *e)
 {
-	uint8_t *key = sodium_malloc(SEAL_KEY_LEN);
 	char path[PATH_MAX];
 	struct buf sealed = {0};
-	enum code rc;
+	enum code rc = fs_join(path, sizeof(path), dir, SIGNER_KEYS, e);
 
-	if (key == NULL)
-		return err_nomem(e);
-	rc = seal_key_read(key, dir, e);
-	if (rc == E_OK)
-		rc = fs_join(path, sizeof(path), dir, SIGNER_KEYS, e);
 	if (rc == E_OK)
 		rc = fs_read(path, SEALED_LEN, &sealed, e);
 	if (rc == E_OK) {
@@ -164,7 +83,36 @@ static enum code secrets_read(struct secrets *s, const char *dir, struct err *e)
 			rc = err_wrap(e, rc, "%s", path);
 	}
 	buf_free(&sealed);
+	return rc;
+}
+
+static enum code secrets_read(struct secrets *s, const char *dir, struct err *e)
+{
+	uint8_t *key = sodium_malloc(SEAL_KEY_LEN);
+	enum code rc;
+
+	if (key == NULL)
+		return err_nomem(e);
+	if ((rc = seal_key_read(key, dir, e)) == E_OK)
+		rc = secrets_open(s, dir, key, e);
 	sodium_free(key);
+	return rc;
+}
+
+enum code keys_reseal(const char *dir, const uint8_t from[SIGNER_SEAL_LEN],
+    const uint8_t *to, struct err *e)
+{
+	uint8_t sealed[SEALED_LEN];
+	char path[PATH_MAX];
+	struct secrets s;
+	enum code rc = secrets_open(&s, dir, from, e);
+
+	if (rc == E_OK && to != NULL &&
+	    (rc = fs_join(path, sizeof(path), dir, SIGNER_KEYS, e)) == E_OK) {
+		secrets_seal(sealed, &s, to);
+		rc = fs_write(path, span_of(sealed, SEALED_LEN), 0600, e);
+	}
+	sodium_memzero(&s, sizeof(s));
 	return rc;
 }
 
@@ -200,6 +148,20 @@ static void seed_for(
 {
 	crypto_auth_hmacsha256(
 	    out, (const uint8_t *)what, strlen(what), s->issuer_seed);
+}
+
+enum code signer_node_files_key(
+    const char *dir, uint8_t key[SIGNER_SEAL_LEN], struct err *e)
+{
+	struct secrets s;
+	enum code rc;
+
+	if (sodium_init() < 0)
+		return err_set(e, E_INTERNAL, "cannot initialize libsodium");
+	if ((rc = secrets_read(&s, dir, e)) == E_OK)
+		seed_for(key, &s, "node files");
+	sodium_memzero(&s, sizeof(s));
+	return rc;
 }
 
 static enum code issuers_of_seed(
@@ -385,7 +347,7 @@ enum code signer_keys_create(const char *dir,
 	if (rc == E_OK)
 		rc = fs_mkdirs(dir, 0700, e);
 	if (rc == E_OK)
-		rc = seal_key_make(key, dir, e);
+		rc = seal_key_first(key, dir, e);
 	if (rc == E_OK) {
 		secrets_seal(sealed, s, key);
 		rc = fs_create(path, span_of(sealed, SEALED_LEN), 0600, e);

@@ -17,7 +17,8 @@
 /* ---- Its folder ---- */
 
 /* seal.key     32 bytes, nobody else's to read (E_DENIED); if it is not there,
- *              systemd's credential quorate.seal
+ *              the file that seal.path names, or else systemd's credential
+ *              quorate.seal (seal_key.h)
  * keys.sealed  the keys, sealed under it
  * head         the newest head that a majority signed; it may be missing
  * issuer-KEYID.sealed  from level 7 on, one for each RSA key (rsa_store.h) */

@@ -27,6 +27,7 @@ static const struct column summary[] = {
     {"data check", "data_check.state", AS_IS},
     {"last backup", "last_backup", AS_TIME},
     {"confined", "confined", AS_IS},
+    {"seal key", "seal_key", AS_IS},
     {"version", "version", AS_IS},
     {"feature level", "level", AS_IS},
     {NULL, NULL, 0},

@@ -278,6 +278,8 @@ static json_t *status_json(const struct front_status *s)
 	json_set(o, "data_check", data_check_json(s));
 	json_set(o, "last_backup", time_or_null(s->backup_s * 1000));
 	json_set(o, "confined", json_boolean(s->confined));
+	json_set(o, "seal_key",
+	    json_string(s->seal_key_external ? "external" : "volume"));
 	json_set(o, "head", json_head(&s->head));
 	json_set(o, "issued", json_u64(s->issued));
 	json_set(o, "uptime_s", json_u64(s->uptime_s));

@@ -515,6 +515,7 @@ static enum code fill(struct node *n, void *arg, struct err *e)
 	snprintf(out->role, sizeof(out->role), "%s", role_name(n, &st));
 	out->quorum = st.leader != 0;
 	out->confined = n->confined;
+	out->seal_key_external = n->datadir.seal.external;
 	out->data_check = integrity_state(n);
 	out->unverified_bytes = store_unchecked_bytes(n->store);
 	out->backup_s = n->backups.last_s;
