@@ -133,6 +133,7 @@ void before_each(void)
 	    .envoy_filters = json_array(),
 	    .serving = json_stringn((const char *)serving.p, serving.len)};
 	MUST(config_read(&f.node.config, span_str(NODE_YAML), "node", &err));
+	MUST(config_set(&f.node.config, "seal_key.file", "/run/key", &err));
 	buf_add_span(&f.roots, buf_span(&ca.pem));
 	doctor_ca_crl(&f.crls, &ca, 600, 1);
 	add_namespace("istio-system", "{}");
@@ -448,6 +449,12 @@ TEST(a_node_outside_the_cluster_is_known_by_its_address)
 	finds("no-chart ca-address");
 	command_has(1, 0, "global.caAddress=ca.example:8443");
 	row_is("namespace", "quorate yes");
+}
+
+TEST(a_seal_key_on_the_volume_is_found)
+{
+	MUST(config_set(&f.node.config, "seal_key.file", "", &err));
+	finds("seal-key");
 }
 
 TEST(deny_rules_outside_the_root_namespace_are_found)

@@ -114,6 +114,19 @@ static void fix_list(struct exam *x, json_t *finding,
 
 /* ---- The node ---- */
 
+/* A node does not start until its keys are as its configuration says. */
+static void check_seal_key(struct exam *x)
+{
+	static const struct check on_volume = {"seal-key", SEVERITY_NOTE,
+	    ENFORCED_YES, false,
+	    "Move it to a Secret, as docs/how-to/seal-key.md describes."};
+
+	if (x->f->has_chart && x->f->node.config.seal_key_file[0] == '\0')
+		findings_find(x->r, NULL, &on_volume,
+		    "The node's seal key is on its volume, so a copy of the "
+		    "volume contains the node's private keys.");
+}
+
 void cluster_check_node(struct exam *x)
 {
 	static const struct check no_chart = {"no-chart", SEVERITY_NOTE,
@@ -141,6 +154,7 @@ void cluster_check_node(struct exam *x)
 			"may not reach its ConfigMaps."),
 		    &b);
 	}
+	check_seal_key(x);
 }
 
 void cluster_check_deny_rules(struct exam *x)
