@@ -70,7 +70,7 @@ quorate() {
 END
 must "the company has a PKI, whose root is offline" company_new
 for c in primary remote; do must "the cluster $c starts" cluster_new $c; done
-must "both get the chart" typed cluster=primary 's/--create-namespace/& --set config.outside.crl_interval_s=1/'
+must "both get the chart" typed cluster=primary 's/trustDomain/config.outside.crl_interval_s=1,&/'
 must "the primary's node runs" chart_runs primary "$NET.101"
 must "the remote's node runs" chart_runs remote "$NET.102"
 

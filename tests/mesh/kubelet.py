@@ -186,8 +186,10 @@ def content(pod, v):
     return None
 
 
-def swap(folder, files):
+def swap(pod, v, files):
     """As kubelet does: readers see all files change at once."""
+    folder = folder_of(v)
+    group = pod["spec"].get("securityContext", {}).get("fsGroup")
     now = f"..{time.time_ns()}"
     os.makedirs(f"{folder}/{now}")
     for name, data in files.items():
@@ -195,7 +197,8 @@ def swap(folder, files):
         os.makedirs(os.path.dirname(at), exist_ok=True)
         with open(at, "wb") as f:
             f.write(data)
-        os.chmod(at, 0o644)
+        os.chown(at, -1, group or -1)
+        os.chmod(at, v.get("secret", {}).get("defaultMode", 0o644))
     link = f"{folder}/..data"
     old = os.readlink(link) if os.path.islink(link) else None
     os.symlink(now, link + "_tmp")
@@ -234,7 +237,7 @@ def make_volumes(pod):
                     os.chmod(at, mode | (0o2770 if name == "." else 0o660))
         files = content(pod, v)
         if files is not None:
-            swap(folder, files)
+            swap(pod, v, files)
             seen[v["name"]] = files
     return seen
 
@@ -251,7 +254,7 @@ def refresh(pod, seen):
                 print(f"{v['name']}: {why}", file=sys.stderr, flush=True)
                 continue
             if files != seen[v["name"]]:
-                swap(folder_of(v), files)
+                swap(pod, v, files)
                 seen[v["name"]] = files
 
 

@@ -106,6 +106,13 @@ chart_restarts() { # cluster
 		chart_runs "$1" "${ADDR[$1]}" && node_wait "$1" 60
 }
 
+# Copies the node's volume to $T/copy, and prints the files that give away a private key.
+keys_in_copy() { # cluster entry-of-the-Secret
+	local pod=$T/pods/$1/quorate-system/quorate-0
+	rm -rf "$T/copy" && wait_for 10 cp -aT --sparse=always "$pod/data" "$T/copy" &&
+		"$ROOT/tests/e2e/keys/open_volume.py" "$T/copy" "$T/copy/node" "$(<"$pod/seal-key/$2")"
+}
+
 istiod_runs() { # cluster address
 	pod_of_set "$1" istio-system/istiod deployment &&
 		pod_start "istiod-$1" "$1" istio-system/istiod-0 "$2"

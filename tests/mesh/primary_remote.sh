@@ -38,6 +38,9 @@ expect 0 "a run after that reports it" 'Node 3 of cluster south .* is approved a
 check "the node has kept its keys, and votes" wait_for 60 node_voter south
 same "it has logged its wait once" 1 "$(grep -c join_failed "$T/log/south")"
 remote_mesh_new
+for c in primary remote south; do
+	check "a copy of the volume in $c opens no private key" prints_nothing keys_in_copy $c key
+done
 
 # ---- Workloads ----
 

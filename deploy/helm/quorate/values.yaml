@@ -65,6 +65,20 @@ config: {}
 # A Secret to mount at /etc/quorate-files, for settings that name a file, such as outside.roots.
 filesFrom: ""
 
+# The key that encrypts the node's private keys; see docs/how-to/seal-key.md.
+# Default: the node keeps it on its volume, so a copy of the volume contains them.
+sealKey:
+  # A Secret in this namespace.  The chart does not create it.
+  secretName: ""
+  # Or any volume source, such as {csi: {driver: secrets-store.csi.k8s.io, ...}}.
+  volume: {}
+  # The entry or file with the key.  Default: key
+  key: ""
+  # During a rotation, the one with the former key.
+  previousKey: ""
+  # Go back to a key on the volume, as releases before 1.2 need it.
+  moveToVolume: false
+
 # The name and the namespace of the objects.  Default: those of the release.  Neither can
 # change after the first install: the node would start again on a new, empty volume.
 # Pass them to quorate as --kube-release and --kube-namespace.

@@ -30,8 +30,9 @@ static const char *name_of(
 
 /* ---- The pod, from the StatefulSet's template ---- */
 
-/* Secrets stay out: a missing one may be why the node does not start. */
-static json_t *needed_of(const json_t *list)
+/* Secrets stay out: a missing one may be why the node does not start.  Only a
+ * pod that makes a node's keys gets the seal key. */
+static json_t *needed_of(const json_t *list, bool makes_keys)
 {
 	json_t *out = json_array();
 
@@ -39,13 +40,14 @@ static json_t *needed_of(const json_t *list)
 		json_t *one = json_array_get(list, i);
 		const char *name = output_string(one, "name");
 
-		if (strcmp(name, "data") == 0 || strcmp(name, "config") == 0)
+		if (strcmp(name, "data") == 0 || strcmp(name, "config") == 0 ||
+		    (makes_keys && strcmp(name, "seal-key") == 0))
 			json_array_append(out, one);
 	}
 	return out;
 }
 
-static json_t *make_container(const json_t *node)
+static json_t *make_container(const json_t *node, bool makes_keys)
 {
 	return json_pack("{s:s, s:O, s:O*, s:O*, s:O*, s:[s, s], s:o}", "name",
 	    CONTAINER, "image", json_object_get(node, "image"),
@@ -53,22 +55,24 @@ static json_t *make_container(const json_t *node)
 	    "securityContext", json_object_get(node, "securityContext"),
 	    "resources", json_object_get(node, "resources"), "command",
 	    "quorate", DISK_AGENT_ARGUMENT, "volumeMounts",
-	    needed_of(json_object_get(node, "volumeMounts")));
+	    needed_of(json_object_get(node, "volumeMounts"), makes_keys));
 }
 
 /* It keeps the node's security context and its place among the machines. */
-static json_t *make_spec(json_t *node, const char *claim)
+static json_t *make_spec(json_t *node, const char *claim, bool makes_keys)
 {
 	json_t *spec = json_copy(node);
-	json_t *volumes = needed_of(json_object_get(node, "volumes"));
+	json_t *volumes =
+	    needed_of(json_object_get(node, "volumes"), makes_keys);
 	json_t *changes;
 
 	json_array_append_new(
 	    volumes, json_pack("{s:s, s:{s:s}}", "name", "data",
 			 "persistentVolumeClaim", "claimName", claim));
 	changes = json_pack("{s:[o], s:[], s:o, s:s, s:b, s:i}", "containers",
-	    make_container(output_find(
-		json_object_get(node, "containers"), "name", CONTAINER)),
+	    make_container(output_find(json_object_get(node, "containers"),
+			       "name", CONTAINER),
+		makes_keys),
 	    "initContainers", "volumes", volumes, "restartPolicy", "Never",
 	    "automountServiceAccountToken", false,
 	    "terminationGracePeriodSeconds", 5);
@@ -82,8 +86,8 @@ static json_t *make_spec(json_t *node, const char *claim)
 
 /* The label that differs keeps it out of the node's Services and disruption
  * budget, and the StatefulSet does not adopt it. */
-static json_t *make_pod(
-    const struct kube_node *k, const json_t *set, const char *claim)
+static json_t *make_pod(const struct kube_node *k, const json_t *set,
+    const char *claim, bool makes_keys)
 {
 	const json_t *template = member(set, "spec", "template");
 	json_t *labels = json_copy(member(template, "metadata", "labels"));
@@ -95,7 +99,7 @@ static json_t *make_pod(
 	    "v1", "kind", "Pod", "metadata", "name",
 	    name_of(name, k, "recovery"), "labels", labels, "annotations",
 	    member(template, "metadata", "annotations"), "spec",
-	    make_spec(json_object_get(template, "spec"), claim));
+	    make_spec(json_object_get(template, "spec"), claim, makes_keys));
 }
 
 /* ---- Waiting ---- */
@@ -204,8 +208,8 @@ static enum code stop_node(const struct kube_node *k, const json_t *set,
 
 /* The pod is tried out first: a node is not stopped for one that admission
  * control refuses. */
-static enum code start(const struct kube_node *k, const json_t *set, FILE *err,
-    bool *restarts, struct err *e)
+static enum code start(const struct kube_node *k, const json_t *set,
+    bool makes_keys, FILE *err, bool *restarts, struct err *e)
 {
 	char name[NAME_MAX_LEN];
 	json_t *claim, *pod;
@@ -216,7 +220,7 @@ static enum code start(const struct kube_node *k, const json_t *set, FILE *err,
 	json_decref(claim);
 	if (rc != E_OK || (rc = remove_pod(k, e)) != E_OK)
 		return rc;
-	if ((pod = make_pod(k, set, name)) == NULL)
+	if ((pod = make_pod(k, set, name, makes_keys)) == NULL)
 		return err_set(e, E_INVAL,
 		    "statefulset %s has no container " CONTAINER
 		    "; check that it belongs to quorate's Helm chart",
@@ -237,8 +241,8 @@ static bool is_stopped_by_us(const json_t *set)
 		   member(set, "metadata", "annotations"), STOPPED) != NULL;
 }
 
-enum code recovery_pod_start(
-    const struct kube_node *k, FILE *err, bool *restarts, struct err *e)
+enum code recovery_pod_start(const struct kube_node *k, bool makes_keys,
+    FILE *err, bool *restarts, struct err *e)
 {
 	json_t *set;
 	enum code rc =
@@ -246,7 +250,7 @@ enum code recovery_pod_start(
 
 	*restarts = is_stopped_by_us(set);
 	if (rc == E_OK)
-		rc = start(k, set, err, restarts, e);
+		rc = start(k, set, makes_keys, err, restarts, e);
 	json_decref(set);
 	return rc;
 }

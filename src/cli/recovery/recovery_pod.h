@@ -11,8 +11,8 @@
 
 /* *restarts: it was not the operator who stopped the node.  Call
  * recovery_pod_end also after an error.  Progress goes to err. */
-enum code recovery_pod_start(const struct kube_node *k, FILE *err,
-    bool *restarts, struct err *e) MUST_CHECK;
+enum code recovery_pod_start(const struct kube_node *k, bool makes_keys,
+    FILE *err, bool *restarts, struct err *e) MUST_CHECK;
 /* command: at most 5 words, then NULL.  Frees p. */
 enum code recovery_pod_exec(const struct kube_node *k,
     const char *const *command, struct kubectl_process *p,

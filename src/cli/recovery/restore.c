@@ -58,6 +58,7 @@ static enum code configure_in_cluster(
 	enum code rc;
 
 	w->cluster = k->config.cluster;
+	w->lost.volume.makes_keys = true;
 	if (cli_value(a, "--listen") != NULL || cli_value(a, "--set") != NULL)
 		return cli_usage(e, "with --kube-context, the chart's values "
 				    "take the place of --listen and --set");

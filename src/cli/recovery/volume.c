@@ -90,7 +90,8 @@ static enum code run_in_pod(
 		rc = disk_scratch(&out, e);
 	if (rc == E_OK && !v->entered) {
 		v->entered = true;
-		rc = recovery_pod_start(&v->node, v->err, &v->restarts, e);
+		rc = recovery_pod_start(
+		    &v->node, v->makes_keys, v->err, &v->restarts, e);
 	}
 	if (rc == E_OK)
 		rc = exchange(v, c, args, out, e);

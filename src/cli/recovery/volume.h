@@ -14,6 +14,7 @@ struct volume {
 	bool in_cluster;
 	struct kube_node node; /* if in_cluster */
 	FILE *err;             /* for progress */
+	bool makes_keys;       /* so its pod needs the seal key */
 	bool entered;          /* volume_close must undo recovery_pod_start */
 	bool restarts;         /* and starts the node again */
 	/* The node's clock at the last operation, and our monotonic one. */

@@ -52,6 +52,10 @@
 {{- fail "denyRules.enabled cannot be combined with witness, protocolsOnly or istiod=false: set it in the clusters whose nodes serve an istiod" }}
 {{- else if and $v.remoteReader (not (or $v.ambient $v.tokenReview ($v.denyRules).enabled)) }}
 {{- fail "remoteReader would grant nothing: add --set ambient=true, tokenReview=true or denyRules.enabled=true" }}
+{{- else if and ($v.sealKey).secretName ($v.sealKey).volume }}
+{{- fail "sealKey.secretName cannot be combined with sealKey.volume: remove one of them" }}
+{{- else if and (or ($v.sealKey).key ($v.sealKey).previousKey ($v.sealKey).moveToVolume) (not (include "quorate.sealVolume" .)) }}
+{{- fail "sealKey does not say where the key is: set sealKey.secretName or sealKey.volume" }}
 {{- else if not (kindIs "slice" (($v.config).api_addresses | default list)) }}
 {{- fail "config.api_addresses must be a list, for example: --set 'config.api_addresses={ca.corp.example}'" }}
 {{- end }}

@@ -96,6 +96,18 @@ seccompProfile:
   type: RuntimeDefault
 {{- end }}
 
+{{- /* The source of the seal key's volume, or nothing.  The node itself reports a missing Secret. */}}
+{{- define "quorate.sealVolume" -}}
+{{- if (.Values.sealKey).secretName -}}
+secret:
+  secretName: {{ .Values.sealKey.secretName | quote }}
+  defaultMode: 288 # 0440
+  optional: true
+{{- else if (.Values.sealKey).volume }}
+{{- toYaml .Values.sealKey.volume }}
+{{- end }}
+{{- end }}
+
 {{- define "quorate.containerSecurity" -}}
 allowPrivilegeEscalation: false
 readOnlyRootFilesystem: true

@@ -35,6 +35,19 @@ role: witness
 # The Service's name comes last, because other clusters connect to the first entry.
 api_addresses: {{ append ((.Values.config).api_addresses | default list) (include "quorate.host" .) | uniq | toJson }}
 ports: {{- include "quorate.ports" . | nindent 2 }}
+{{- if include "quorate.sealVolume" . }}
+{{- $seal := .Values.sealKey }}
+{{- $file := printf "/run/quorate-seal/%s" ($seal.key | default "key") }}
+seal_key:
+  {{- if $seal.moveToVolume }}
+  previous_file: {{ quote $file }}
+  {{- else }}
+  file: {{ quote $file }}
+  {{- with $seal.previousKey }}
+  previous_file: {{ printf "/run/quorate-seal/%s" . | quote }}
+  {{- end }}
+  {{- end }}
+{{- end }}
 kubernetes:
   server: pod
   identity: {{ include "quorate.identity" . }}

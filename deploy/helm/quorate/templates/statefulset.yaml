@@ -66,7 +66,16 @@ spec:
         - name: remote
           mountPath: /etc/quorate-remote
         {{- end }}
+        {{- if include "quorate.sealVolume" . }}
+        - name: seal-key
+          mountPath: /run/quorate-seal # not in /etc, which the node process can read
+          readOnly: true
+        {{- end }}
       volumes:
+      {{- with include "quorate.sealVolume" . }}
+      - name: seal-key
+        {{- . | nindent 8 }}
+      {{- end }}
       {{- with .Values.remoteClusters }}
       - name: remote
         projected:
