@@ -4,6 +4,7 @@ The image has no PKCS#11 module (docs/how-to/hsm.md), so issuer keys are always 
 
 import itertools
 import re
+import secrets
 
 from . import commands, kubernetes, web
 from .kubernetes import BALANCER, CLAIM, HERE, NAMESPACE, NET, POD
@@ -11,6 +12,7 @@ from .model import TRUST_DOMAIN
 from .violation import Violation
 
 CHART = "deploy/helm/quorate"
+SEAL_SECRET = f"/api/v1/namespaces/{NAMESPACE}/secrets/seal"
 
 
 def image(release):
@@ -36,7 +38,8 @@ class HelmReleases:
         world.env["KUBECONFIG"] = str(world.folder / "kube/config")
         self.servers = kubernetes.ApiServers(world)
         self.addresses = itertools.cycle(f"{NET}.{n}" for n in range(10, 200))
-        self.clusters = {}  # by name, like the next two
+        self.clusters = {}  # by name, like the next three
+        self.seals = {}  # the values below sealKey
         self.owners = {}  # the node whose data is on the volume
         self.revisions = {}  # the release of quorate in each revision of the Helm release
         self.started = {}  # for each running node, the size of its log before it started
@@ -73,21 +76,25 @@ class HelmReleases:
         values += ["config.stop.wait_ms=0"]  # or a node that the quorum needs stays for 85 s
         values += ["config.outside.crl_interval_s=2"] * (node.release != "1.0.0")
         values += ["denyRules.enabled=true"] * writes_deny_rules(node)
+        values += [f"sealKey.{k}={v}" for k, v in self.seals.get(node.name, {}).items()]
         return [chart if chart.exists() else HERE.parents[1] / CHART, "--set", ",".join(values)]
 
     def uninstall(self, node):
         if self.revisions.pop(node.name, None):
             self.helm(node, "uninstall")
+        self.seals.pop(node.name, None)
 
     def change_release(self, node):
         """docs/how-to/upgrade.md.  The machine is off, so that the former release never starts."""
         cluster, revisions = self.cluster(node), self.revisions[node.name]
         cluster.power_off()
         cluster.scale(1)
+        if node.release:
+            self.seals.pop(node.name, None)
         if not node.release:
             self.helm(node, "upgrade", *self.chart_and_values(node), "--reset-then-reuse-values")
-        elif len(revisions) > 1:
-            self.helm(node, "rollback")
+        elif node.release in revisions:
+            self.helm(node, "rollback", str(revisions.index(node.release) + 1))
         else:
             self.helm(node, "upgrade", *self.chart_and_values(node))
         revisions.append(node.release)
@@ -104,6 +111,8 @@ class HelmReleases:
         self.owners[node.name] = node
         self.set_clock(node, self.w.model.ahead_s)
         if node.name not in self.revisions:
+            if self.w.config["seal-key"] == "external" and not node.release:
+                self.new_seal_key(node)
             self.helm(node, "install", *self.chart_and_values(node), "--create-namespace")
             self.revisions[node.name] = [node.release]
         if not cluster.api("GET", BALANCER)["status"]["loadBalancer"]:
@@ -176,6 +185,33 @@ class HelmReleases:
         rules = policy["spec"]["rules"] if policy and policy["spec"]["action"] == "DENY" else []
         named = {p for rule in rules for f in rule["from"] for p in f["source"]["principals"]}
         return named - {f"{TRUST_DOMAIN}/ns/-/sa/-"}
+
+    # ---- The seal key
+
+    def seal_key(self, node):
+        values = self.seals.get(node.name)
+        return values["key"] if values and values["moveToVolume"] == "false" else ""
+
+    def new_seal_key(self, node):
+        cluster, name = self.cluster(node), f"key-{len(self.w.steps)}"
+        create = ["kubectl", "--context", node.name, "-n", NAMESPACE, "create"]
+        if not cluster.api("GET", f"/api/v1/namespaces/{NAMESPACE}"):
+            self.w.tool(*create, "namespace", NAMESPACE)
+        if not cluster.api("GET", SEAL_SECRET):
+            self.w.tool(*create, "secret", "generic", "seal")
+        cluster.api("PATCH", SEAL_SECRET, {"stringData": {name: secrets.token_hex(32)}})
+        keys = {"key": name, "previousKey": self.seal_key(node)}
+        self.seals[node.name] = keys | {"secretName": "seal", "moveToVolume": "false"}
+
+    def change_seal_key(self, node, external):
+        if external:
+            self.new_seal_key(node)
+        else:
+            self.seals[node.name]["moveToVolume"] = "true"
+        self.change_release(node)
+
+    def delete_seal_key(self, node, name):
+        self.cluster(node).api("PATCH", SEAL_SECRET, {"data": {name: None}})
 
     # ---- The machine
 

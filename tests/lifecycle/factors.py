@@ -7,6 +7,7 @@ FACTORS = {
     "signatures": ["one", "two"],
     "root": ["self-signed", "corporate-anchor", "own-anchor", "adopted"],
     "keys": ["files", "pkcs11", "kms"],
+    "seal-key": ["volume", "external"],  # of new nodes, unless they run a past release
     "window": ["off", "on"],
     "long-lived": ["off", "on"],
     "retention": ["off", "on"],

@@ -3,6 +3,8 @@
 To add a way, write a class with the public methods of DataDirectories and list it below."""
 
 import random
+import re
+import secrets
 import shutil
 import signal
 import subprocess
@@ -11,6 +13,8 @@ from . import commands, hsm, web
 from .chart import HelmReleases
 from .model import TRUST_DOMAIN
 from .violation import Violation
+
+SEAL_KEY_SECTION = re.compile(r"(?m)^seal_key:\n(  .*\n)*")
 
 
 class DataDirectories:
@@ -44,6 +48,8 @@ class DataDirectories:
         settings = ["raft.election_ms=500", f"acme.http_port={web.PORT}"]
         if self.w.config["keys"] == "pkcs11" and not node.witness:
             settings.append("issuer_key=" + hsm.new_key(self.w, self.data(node)))
+        if self.w.config["seal-key"] == "external" and not node.release:
+            settings.append(f"seal_key.file={self.new_seal_key(node)}")
         words = ["--cluster", node.name, "--data", self.data(node), "--listen", node.address]
         return words + [word for setting in settings for word in ("--set", setting)]
 
@@ -106,6 +112,28 @@ class DataDirectories:
         """The principals that the node's cluster denies, or None if it has no deny rules."""
         return None
 
+    # ---- The seal key
+
+    def seal_key(self, node):
+        """The name of its external key, or ""."""
+        found = re.search(r'seal_key:\n  file: "(.*)"', self.file(node, "/node.yaml").read_text())
+        return found[1] if found else ""
+
+    def new_seal_key(self, node):
+        file = self.file(node, f".seal-{len(self.w.steps)}")
+        file.touch(0o600)
+        file.write_text(secrets.token_hex(32))
+        return file
+
+    def change_seal_key(self, node, external):
+        """The node is stopped."""
+        config, new = self.file(node, "/node.yaml"), self.new_seal_key(node) if external else ""
+        section = f'seal_key:\n  file: "{new}"\n  previous_file: "{self.seal_key(node)}"\n'
+        config.write_text(SEAL_KEY_SECTION.sub("", config.read_text()) + section)
+
+    def delete_seal_key(self, _, name):
+        (self.w.folder / name).unlink()
+
     # ---- The machine
 
     def start(self, node):
@@ -114,6 +142,7 @@ class DataDirectories:
         config = self.file(node, "/node.yaml")
         fetch = "outside:\n  crl_interval_s: 2\n"
         text = config.read_text().replace(fetch, "")
+        text = SEAL_KEY_SECTION.sub("", text) if node.release else text
         config.write_text(text if node.release == "1.0.0" else text + fetch)
         env = w.env | {
             "LD_PRELOAD": f"{w.tools}/cut.so {w.tools}/skew.so",

@@ -12,6 +12,7 @@ from . import (
     operators,
     recovery,
     revocation,
+    seal_key,
     start,
     upgrade,
     weather,
@@ -64,6 +65,7 @@ TABLE = [
     Procedure("rotate-root-2", 6, keys.activate_root, keys.can_take_step(2)),
     Procedure("rotate-root-3", 6, keys.drop_old_root, keys.can_take_step(3)),
     Procedure("cancel-rotation", 1, keys.cancel_rotation, keys.can_cancel_rotation),
+    Procedure("change-seal-key", 2, seal_key.change, seal_key.can_change),
     # Under a corporate CA
     Procedure("renew-same-ca", 2, corporate.renew, corporate.can_renew),
     Procedure("renew-rekeyed-ca", 2, corporate.renew_rekeyed, corporate.can_renew),

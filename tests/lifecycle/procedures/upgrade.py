@@ -1,7 +1,7 @@
 """docs/how-to/upgrade.md."""
 
 from ..commands import ROOT_KEY, change
-from . import start, weather
+from . import seal_key, start, weather
 
 
 def can_upgrade_node(m):
@@ -18,6 +18,7 @@ def can_roll_back_node(m):
 
 
 def roll_back_node(w, node):
+    seal_key.change(w, node, "volume")
     w.model.node(node).release = w.config["origin"]
     weather.restart(w, node, "stop")
 
