@@ -103,6 +103,14 @@ static void act_cluster(struct act *a, const struct ca_cluster *c)
 	buf_add_str(&a->what, c->token_review ? ", with TokenReview" : "");
 }
 
+/* Whoever signs the command vouches for more than an ordinary file. */
+static void add_place(struct act *a, enum key_place place)
+{
+	if (place > PLACE_FILE)
+		buf_printf(&a->what, ", declared to be in %s",
+		    place == PLACE_HSM ? "an HSM" : "a KMS");
+}
+
 static void act_operator(struct act *a, const struct ca_operator *o)
 {
 	a->kind = "operator";
@@ -114,6 +122,7 @@ static void act_operator(struct act *a, const struct ca_operator *o)
 	    !o->removed && (o->roles & CA_ROLE_AUDITOR) ? " read" : "");
 	if (!o->removed)
 		name_key(&a->what, ", key SHA-256 ", o->spki);
+	add_place(a, o->place);
 }
 
 static void act_policy(struct act *a, const struct ca_policy *p)
@@ -269,6 +278,7 @@ static void act_bundle(struct act *a, const struct ca_bundle *b)
 	for (size_t i = 0; i < b->certs_n; i++)
 		name_key(&a->what, i == 0 ? " (SHA-256 " : ", ", b->certs[i]);
 	buf_add_str(&a->what, b->certs_n > 0 ? ")" : "");
+	add_place(a, b->place);
 	if (b->of == CA_BUNDLE_NEXT && b->upstream.certs_n > 0) {
 		buf_add_str(&a->what, "; ");
 		tell_upstream(&a->what, &b->upstream);

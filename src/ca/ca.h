@@ -198,6 +198,7 @@ struct ca_view {
 	size_t links_n;
 	struct span roots; /* SHA-256 of each so far, one after the other */
 	uint64_t genesis_ms;
+	struct span key_places;  /* ca/apply/key_place.h */
 	struct span genesis_raw; /* entry 1, exactly */
 	struct ca_cluster *clusters;
 	size_t clusters_n;

@@ -218,6 +218,7 @@ enum code meta_number(const struct ca *ca, const char *name, uint64_t *out,
 #define META_ROOT_CERT "root-cert"
 #define META_ROOT_CRL "root-crl"
 #define META_ROOTS "roots" /* SHA-256 of each so far */
+#define META_KEY_PLACES "key-places" /* absent: none was declared */
 #define META_UPSTREAM "upstream" /* absent: no root ever had one */
 
 #define META_GENESIS "genesis"

@@ -92,6 +92,7 @@ struct datadir_founder {
 struct datadir_init {
 	const char *trust_domain, *cluster, *data_dir, *admin_dir;
 	const char *operator_name;
+	enum key_place root_place, operator_place;
 	const struct datadir_founder *founders; /* at most CA_FOUNDERS_MAX */
 	size_t founders_n;
 	uint32_t admin_signatures; /* 0: one */

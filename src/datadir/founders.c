@@ -138,6 +138,8 @@ void founders_enter(const struct founders *f, const struct datadir_init *p,
 		g->founders[g->founders_n++] =
 		    (struct ca_operator){.name = span_str(p->founders[i].name),
 			.spki = buf_span(&f->each[i].spki),
+			.place = p->founders[i].dir != NULL ? PLACE_FILE
+							    : PLACE_UNKNOWN,
 			.roles = CA_ROLE_ADMIN};
 }
 

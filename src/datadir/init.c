@@ -203,6 +203,10 @@ static enum code make_genesis(struct first *f, struct err *e)
 	    .spki = buf_span(&f->operator_spki),
 	    .roles = CA_ROLE_ADMIN,
 	};
+	if (level >= CA_LEVEL_1_2) {
+		g->root_place = f->p->root_place;
+		g->op.place = f->p->operator_place;
+	}
 	founders_enter(&f->founders, f->p, g);
 	g->cluster.name = span_str(f->p->cluster);
 	g->cluster.audiences[0] = span_str("istio-ca");

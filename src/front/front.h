@@ -93,6 +93,7 @@ struct front_member {
 	bool issuing;             /* its issuer signs */
 	bool doors_only;          /* with a key that Istio cannot use */
 	bool ambient;             /* it serves ztunnels */
+	struct node_places places;
 	uint64_t issued, refused; /* requests, since it started */
 	uint64_t published;       /* as front_ops gives it */
 	struct wire_link links[WIRE_LINKS_MAX]; /* whom it hears */

@@ -30,6 +30,7 @@ static const struct route https[] = {
     {GET, "/v1/events", ROUTE_PAGE | ROUTE_BLOCKS, READERS, events_get},
     {GET, "/v1/history", ROUTE_PAGE | ROUTE_BLOCKS, READERS, history_get},
     {GET, "/v1/hierarchy", ROUTE_PAGE | ROUTE_BLOCKS, READERS, hierarchy_get},
+    {GET, "/v1/keys", ROUTE_PAGE | ROUTE_BLOCKS, READERS, keys_get},
     {GET, "/v1/root", ROUTE_VIEW, 0, bundle_root},
     {GET, "/v1/bundle", ROUTE_VIEW, 0, bundle_get},
     {GET, "/v1/crl", ROUTE_BLOCKS, 0, crl_get},

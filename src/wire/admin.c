@@ -83,6 +83,7 @@ void operator_fields(
 	field_name(f, &w->name, &p->name, CA_NAME_MAX, "operator");
 	field_bytes(f, &w->spki, &p->spki, CA_SPKI_MAX, "operator key");
 	field_u32(f, &w->roles, &p->roles);
+	field_enum(f, &w->key_place, &p->place, 0, PLACE_KMS, "key place");
 	field_bool(f, &w->removed, &p->removed);
 }
 
@@ -224,6 +225,7 @@ static void bundle_fields(
 	field_bytes(f, &w->cross, &p->cross, CERT_MAX, "cross-certificate");
 	field_enum(f, &w->of, &p->of, CA_BUNDLE_OTHERS, CA_BUNDLE_LAST,
 	    "roots of a kind");
+	field_enum(f, &w->key_place, &p->place, 0, PLACE_KMS, "key place");
 	upstream_fields(f, &w->upstream, &p->upstream);
 }
 

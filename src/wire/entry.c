@@ -337,6 +337,8 @@ static void genesis_fields(
 	    &p->founders_n, CA_FOUNDERS_MAX, "administrator");
 	for (size_t i = 0; i < n && f->rc == E_OK; i++)
 		operator_fields(f, &w->administrators[i], &p->founders[i]);
+	field_enum(
+	    f, &w->root_key_place, &p->root_place, 0, PLACE_KMS, "key place");
 }
 
 /* The message that the signed bytes are, and what its signature is over:

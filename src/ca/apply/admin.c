@@ -11,6 +11,7 @@
 
 #include "ca/apply/address.h"
 #include "ca/apply/custody.h"
+#include "ca/apply/key_place.h"
 #include "ca/apply/operator.h"
 #include "ca/apply/oversight.h"
 #include "ca/apply/shared.h"
@@ -50,7 +51,10 @@ enum code put_operator(
     struct ca *ca, const struct ca_operator *o, struct err *e)
 {
 	uint8_t key[SHA256_LEN];
+	enum code rc = key_place_put(ca, o->spki, o->place, e);
 
+	if (rc != E_OK)
+		return rc;
 	sha256_of(key, o->spki);
 	return view_put(
 	    ca, CA_T_OPERATOR, span_of(key, sizeof(key)), row_operator, o, e);
@@ -763,6 +767,7 @@ enum code apply_genesis(struct ca *ca, const struct ca_genesis *g,
 	    (rc = put_meta(ca, META_ROOTS, span_of(sum, sizeof(sum)), e)) !=
 		E_OK ||
 	    (rc = put_meta(ca, META_GENESIS, raw, e)) != E_OK ||
+	    (rc = key_place_put(ca, root.spki, g->root_place, e)) != E_OK ||
 	    (rc = enter_operators(ca, g, e)) != E_OK ||
 	    (rc = put_cluster(ca, &g->cluster, e)) != E_OK ||
 	    (rc = put_node(ca, &first, e)) != E_OK ||

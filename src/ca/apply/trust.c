@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "ca/apply/key_place.h"
 #include "ca/apply/upstream.h"
 #include "ca/internal.h"
 
@@ -296,6 +297,7 @@ enum code trust_set_bundle(struct ca *ca, const struct ca_view *v,
 	if (!bundle_upstream(ca, v, &next, out))
 		return E_OK;
 	if ((rc = put_bundle(ca, &next, e)) != E_OK ||
+	    (rc = key_place_put_next(ca, &next, e)) != E_OK ||
 	    (rc = upstream_take_crls(ca, &next.upstream, e)) != E_OK)
 		return rc;
 	return upstream_prune(ca, e);

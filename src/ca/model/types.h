@@ -8,6 +8,7 @@
 #include "base/buf.h"
 #include "base/protocols.def"
 #include "base/sha256.h"
+#include "ca/model/key_place.h"
 #include "ca/model/acme_types.h"
 #include "ca/model/address.h"
 #include "ca/model/flagged.h"
@@ -166,6 +167,7 @@ struct ca_operator {
 	struct span spki; /* P-256 */
 	uint32_t roles;
 	bool removed;
+	enum key_place place; /* level 8; in commands, not in the view */
 };
 
 struct ca_token_key {
@@ -539,6 +541,7 @@ struct ca_bundle {
 	struct span cross;
 	/* Of our own trust domain: whose these are. */
 	enum ca_bundle_of of;
+	enum key_place place; /* of the next root; as ca_operator.place */
 	struct ca_upstream upstream; /* level 7: of the next or last root */
 	uint64_t sequence;   /* 1, 2, ...: apply takes the next one */
 	uint64_t changed_ms; /* the log's time then; apply says it */
@@ -697,6 +700,7 @@ struct ca_genesis {
 	struct ca_upstream upstream;
 	struct ca_operator founders[CA_FOUNDERS_MAX]; /* level 8: besides op */
 	size_t founders_n;
+	enum key_place root_place; /* level 8 */
 };
 
 /* The log up to a leaf, and the state that follows from it.  Whoever has the

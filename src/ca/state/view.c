@@ -135,6 +135,18 @@ static enum code load_upstream(
 			  : rc;
 }
 
+static enum code load_key_places(
+    const struct ca *ca, struct view_box *b, struct err *e)
+{
+	struct span val;
+	enum code rc =
+	    state_get(ca, CA_T_META, span_str(META_KEY_PLACES), &val, e);
+
+	if (rc == E_OK)
+		return copies_add(&b->rows, val, &b->view.key_places, e);
+	return rc == E_NOTFOUND ? E_OK : rc;
+}
+
 static void mark_under_last(const struct ca *ca, struct ca_view *v)
 {
 	const struct ca_bundle *b = ca_view_bundle(v, v->trust_domain);
@@ -186,6 +198,7 @@ static enum code fill(const struct ca *ca, struct view_box *b, struct err *e)
 	    (rc = meta_text(ca, b, META_GENESIS, &v->genesis_raw, e)) != E_OK ||
 	    (rc = chain_get(ca, chain, e)) != E_OK ||
 	    (rc = load_upstream(ca, b, e)) != E_OK ||
+	    (rc = load_key_places(ca, b, e)) != E_OK ||
 	    (rc = load_policy(ca, b, e)) != E_OK)
 		return rc;
 	memcpy(v->chain, chain, SHA256_LEN);

@@ -317,12 +317,20 @@ static enum code take_place(const struct cli_args *a, struct kube_node *k,
 
 /* ---- The command ---- */
 
+static enum key_place place_of(const struct operator_token_key *k)
+{
+	return ca_key_place(k->uri != NULL ? span_str(k->uri) : SPAN_EMPTY);
+}
+
 static enum code create(struct cli_args *a, struct kube_node *k,
     struct datadir_init *p, struct err *e)
 {
 	struct datadir_made made = {0};
-	enum code rc = datadir_init(p, &made, e);
+	enum code rc;
 
+	p->root_place = place_of(&p->root_key);
+	p->operator_place = place_of(&p->operator_key);
+	rc = datadir_init(p, &made, e);
 	if (rc == E_OK && p->ask != NULL)
 		rc = hand_over(k, p->admin_dir, e);
 	if (rc == E_OK)

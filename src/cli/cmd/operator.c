@@ -2,6 +2,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "audit/key_places.h"
 #include "base/clock.h"
 #include "base/fs.h"
 #include "base/text.h"
@@ -9,6 +10,7 @@
 #include "cli/session/left.h"
 #include "cli/term/input.h"
 #include "cli/term/output.h"
+#include "cli/keys/ca_key.h"
 #include "cli/keys/passphrase.h"
 #include "cli/keys/key_uri.h"
 #include "cli/keys/pkcs11.h"
@@ -97,6 +99,21 @@ static enum code take_roles(
 }
 
 /* ---- add ---- */
+
+static enum code take_place(
+    const struct cli_args *a, enum key_place *out, struct err *e)
+{
+	const char *word = cli_value(a, "--kept-in");
+
+	if (word == NULL)
+		return E_OK;
+	if (cli_value(a, "--pubkey") == NULL)
+		return cli_usage(e, "--kept-in needs --pubkey FILE");
+	for (*out = PLACE_FILE; *out <= PLACE_KMS; (*out)++)
+		if (strcmp(word, key_place_word(*out)) == 0)
+			return E_OK;
+	return cli_usage(e, "--kept-in %.40s: expected file, hsm or kms", word);
+}
 
 /* The key of a folder that is there: that of a command whose outcome nobody
  * knew, which is given again.  named: the one that it must be; NULL: any. */
@@ -195,6 +212,7 @@ static enum code submit(struct cli_args *a, struct session *s,
     const struct ca_operator *op, uint64_t *index, struct err *e)
 {
 	const char *name = a->operands[0];
+	const char *dir = op->removed ? NULL : cli_value(a, "--new");
 	const struct ca_view *v;
 	enum code rc = session_seen(s, &v, e);
 
@@ -202,6 +220,9 @@ static enum code submit(struct cli_args *a, struct session *s,
 		return rc;
 	s->commands[0].kind = CA_ADMIN_SET_OPERATOR;
 	s->commands[0].u.set_operator = *op;
+	if (dir != NULL)
+		s->commands[0].u.set_operator.place =
+		    ca_key_place_in(dir, "operator.key", v->level);
 	replaced_warn(a->err, v, s->commands, 1);
 	rc = session_submit(s, s->commands, 1, LOOK, index, e);
 	if (rc != E_OK)
@@ -268,6 +289,7 @@ static enum code run_add(struct cli_args *a, struct err *e)
 	if (dir == NULL && cli_value(a, "--operator-key") != NULL)
 		return cli_usage(e, "--operator-key needs --new DIR");
 	if ((rc = take_roles(a, &op.roles, e)) != E_OK ||
+	    (rc = take_place(a, &op.place, e)) != E_OK ||
 	    (rc = session_open(
 		 &s, a, by_root ? SESSION_ROOT : SESSION_OPERATOR, e)) != E_OK)
 		return rc;
@@ -372,6 +394,9 @@ const struct cli_command cli_operator[] = {
     {"operator", "add", "NAME", 1, 1, "register an operator's key", run_add,
 	{{"--pubkey", "FILE", "an existing P-256 public key, PEM or DER",
 	     CLI_TARGET},
+	    {"--kept-in", "PLACE",
+		"declare where the key of --pubkey is: file, hsm or kms",
+		CLI_PLAIN},
 	    {"--new", "DIR", "create a key and an operator directory in DIR",
 		CLI_PLAIN},
 	    OPERATOR_KEY_OPTION,

@@ -5,6 +5,7 @@
 #include "ca/model/words.h"
 #include "cli/keys/passphrase.h"
 #include "cli/keys/key_uri.h"
+#include "datadir/datadir.h"
 #include "pki/root.h"
 
 /* *kind stays 0 without --key. */
@@ -104,4 +105,22 @@ enum code ca_key_take(const struct cli_args *a, uint32_t level,
 		*out = (struct operator_token_key){0};
 	}
 	return rc;
+}
+
+enum key_place ca_key_place(struct span stored)
+{
+	return pkcs11_is_uri(stored) ? PLACE_HSM : PLACE_FILE;
+}
+
+enum key_place ca_key_place_in(
+    const char *dir, const char *file, uint32_t level)
+{
+	enum key_place place = PLACE_UNKNOWN;
+	struct buf stored = {0};
+
+	if (level >= CA_LEVEL_1_2 &&
+	    datadir_get_private(dir, file, &stored, NULL) == E_OK)
+		place = ca_key_place(buf_span(&stored));
+	pki_wipe(&stored);
+	return place;
 }

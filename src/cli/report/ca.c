@@ -265,23 +265,17 @@ void report_hierarchy(struct report *r)
 	    "issuers sign the certificates.");
 	html_element(out, "h3", "Roots");
 	report_table(r, root_rows(r), root_columns, "");
-	html_element(out, "p class=\"note\"",
-	    "No node needs the root key. quorate keeps it with an operator, in "
-	    "an encrypted file or an HSM. The log cannot show which, or how "
-	    "many "
-	    "copies exist: ask the operators.");
+	html_element(out, "p class=\"note\"", "No node needs the root key.");
 	html_element(out, "h3", "Issuers");
 	report_table(r, issuer_rows(r, &ahead), issuer_columns,
 	    "No issuer was valid in this period.");
 	html_element(out, "p class=\"note\"",
 	    "Issuers signed in advance, which become valid after this period: "
-	    "%zu. Their keys have the same holders. A node's signer keeps its "
-	    "keys in the node's data directory or in an HSM; the log cannot "
-	    "show "
-	    "which: check the node's configuration.",
+	    "%zu. Their keys have the same holders.",
 	    ahead);
 	html_element(out, "h3", "Nodes");
 	report_table(r, node_rows(r), node_columns, "");
+	report_keys(r);
 }
 
 /* ---- Algorithms ---- */

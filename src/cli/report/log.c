@@ -353,7 +353,8 @@ static void add_commands(struct report *r)
 	    "that root and extends this checkpoint. To check the figures too, "
 	    "write the report again from that log and compare. They differ "
 	    "only "
-	    "if records were pruned or merged from a journal in between.");
+	    "if records were pruned or merged from a journal in between, and "
+	    "in what the nodes declare.");
 	buf_clear(&text);
 	buf_add_str(&text, "quorate report --snapshot log.snapshot --root "
 			   "root.pem --out again.html \\\n ");

@@ -128,8 +128,8 @@ static void add_summary(struct report *r)
 static void add_limits(struct report *r)
 {
 	static const char *const always[] = {
-	    "Whether a private key is in a file or in an HSM, and whether it "
-	    "was copied. The log records only who holds it.",
+	    "Whether a private key really is where it was declared to be, and "
+	    "whether it was copied. No place is attested.",
 	    "Requests that a node refused without logging them, such as those "
 	    "with a bad token. They are only in the nodes' audit events.",
 	    "Certificates that someone signed outside quorate with a CA's key.",

@@ -1,10 +1,12 @@
 /* quorate report: one HTML file for a compliance review.  Everything in it
- * comes from a log that this command has verified, never from a node's word. */
+ * comes from a log that this command has verified, except where the nodes say
+ * that they keep their keys. */
 #include "cli/report/report.h"
 
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "audit/key_places.h"
 #include "base/clock.h"
 #include "base/fs.h"
 #include "base/text.h"
@@ -29,10 +31,13 @@ static enum code note_root(
 
 	if (span_eq(buf_span(&g->root), trust->root_cert))
 		return E_OK;
-	if (g->root.len > 0 && r->first_index != 0 && r->then == NULL)
+	if (g->root.len > 0 && r->first_index != 0 && r->then == NULL) {
 		report_add(r, r->former_roots,
 		    report_ca_row("Root, replaced in this period",
 			buf_span(&g->root), "Operators"));
+		report_add(r, r->former_keys,
+		    key_places_root(trust, "replaced", buf_span(&g->root)));
+	}
 	buf_clear(&g->root);
 	buf_add_span(&g->root, trust->root_cert);
 	return buf_check(&g->root, e);
@@ -155,6 +160,7 @@ static enum code read_from_nodes(
 	char path[PATH_MAX];
 	struct ca_head saved;
 	struct session *s;
+	json_t *status;
 	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
 
 	if (rc != E_OK)
@@ -163,6 +169,8 @@ static enum code read_from_nodes(
 	rc = session_why(s, snapshot_save(a, s, path, &saved, e), e);
 	if (rc != E_OK)
 		return rc;
+	if (session_get(s, "/v1/status", &status, NULL) == E_OK)
+		r->members = json_incref(json_object_get(status, "members"));
 	rc = read_log(r, path, e);
 	unlink(path);
 	return rc == E_OK ? trust_check_root(r->last, buf_span(&s->root_pem), e)
@@ -178,12 +186,13 @@ static enum code tell(const struct report *r, const struct cli_args *a,
 	char since[40], until[40];
 
 	if (a->form == FORM_JSON)
-		return output_pack(a, e, "{s:s, s:o, s:o, s:I, s:I, s:I, s:O}",
-		    "file", out, "since", json_time_ms(r->period.since_ms),
-		    "until", json_time_ms(r->period.until_ms), "index",
+		return output_pack(a, e,
+		    "{s:s, s:o, s:o, s:I, s:I, s:I, s:O, s:O}", "file", out,
+		    "since", json_time_ms(r->period.since_ms), "until",
+		    json_time_ms(r->period.until_ms), "index",
 		    (json_int_t)r->walk.head.head.index, "issued",
 		    (json_int_t)all.issued, "revoked", (json_int_t)all.revoked,
-		    "limits", r->limits);
+		    "limits", r->limits, "keys", r->keys);
 	fputs("Wrote ", a->out);
 	output_text(a->out, out);
 	fprintf(a->out,
@@ -193,6 +202,7 @@ static enum code tell(const struct report *r, const struct cli_args *a,
 	    report_time(until, r->period.until_ms),
 	    (unsigned long long)all.issued, (unsigned long long)all.revoked,
 	    (unsigned long long)r->walk.head.head.index);
+	report_print_keys(r, a->out);
 	for (size_t i = 0; i < json_array_size(r->limits); i++) {
 		fputs("Note: ", a->out);
 		output_text(
@@ -221,6 +231,7 @@ static enum code make_report(
 		    out);
 	r->tally = tally_new(&r->asked);
 	r->former_roots = json_array();
+	r->former_keys = json_array();
 	r->limits = json_array();
 	if (r->tally == NULL || r->former_roots == NULL || r->limits == NULL)
 		return err_nomem(e);
@@ -244,6 +255,9 @@ static enum code run_report(struct cli_args *a, struct err *e)
 	buf_free(&r->html);
 	json_decref(r->limits);
 	json_decref(r->former_roots);
+	json_decref(r->former_keys);
+	json_decref(r->members);
+	json_decref(r->keys);
 	ca_view_unref(r->then);
 	ca_view_unref(r->last);
 	ca_close(r->state);

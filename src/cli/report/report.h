@@ -19,6 +19,9 @@ struct report {
 	 * pruned. */
 	uint64_t whole_since_ms, pruned_seen;
 	json_t *former_roots; /* that were replaced during the period */
+	json_t *former_keys;  /* of those, as rows of audit/key_places.h */
+	json_t *members;      /* of a node's status; NULL: none was asked */
+	json_t *keys;         /* as GET /v1/keys; report_keys */
 	struct ca_view *then; /* who was trusted at the end of the period */
 	/* The state at the checkpoint. */
 	struct mem rows;
@@ -41,6 +44,11 @@ void report_hierarchy(struct report *r);
 void report_algorithms(struct report *r);
 /* A CA certificate as a row of the hierarchy; NULL: out of memory. */
 json_t *report_ca_row(const char *role, struct span cert, const char *holder);
+
+/* keys.c */
+void report_keys(struct report *r);
+/* Prints r->keys as text. */
+void report_print_keys(const struct report *r, FILE *out);
 
 /* rules.c */
 void report_policy(struct report *r);

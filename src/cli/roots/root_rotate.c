@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "cli/session/custody.h"
+#include "cli/keys/ca_key.h"
 #include "cli/session/everywhere.h"
 #include "cli/cmd/issuer_end.h"
 #include "cli/roots/root_next.h"
@@ -118,6 +119,7 @@ static enum code announce(struct rotation *r, struct err *e)
 	struct ca_admin *c = &r->s->commands[0];
 	struct ca_bundle *b = &c->u.set_trust_bundle;
 	struct buf crl = {0}, cross = {0}, sig = {0};
+	const struct ca_view *v;
 	enum code rc = sign_next(r, &crl, &cross, e);
 
 	c->kind = CA_ADMIN_SET_TRUST_BUNDLE;
@@ -129,6 +131,9 @@ static enum code announce(struct rotation *r, struct err *e)
 	    .cross = buf_span(&cross),
 	    .upstream = r->next.corporate.upstream,
 	    .of = CA_BUNDLE_NEXT};
+	if (rc == E_OK && (rc = session_seen(r->s, &v, e)) == E_OK)
+		b->place = ca_key_place_in(
+		    root_key_dir(r->a, r->s), NEXT_KEY, v->level);
 	if (rc == E_OK)
 		rc = trusted_sign(r->a, r->s, b, &sig, e);
 	if (rc == E_OK)

@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 
+#include "audit/key_places.h"
 #include "base/alarms.h"
 #include "base/clock.h"
 #include "base/text.h"
@@ -110,6 +111,10 @@ static json_t *member_json(const struct front_member *m, uint64_t uptime_s)
 	json_set(o, "issuing", json_boolean(m->issuing));
 	json_set(o, "doors_only", json_boolean(m->doors_only));
 	json_set(o, "ambient", json_boolean(m->ambient));
+	json_set(o, "issuer_keys",
+	    json_string(key_place_word(m->places.issuer_keys)));
+	json_set(
+	    o, "seal_key", json_string(key_place_word(m->places.seal_key)));
 	json_set(o, "issued", json_u64(m->issued));
 	json_set(o, "refused", json_u64(m->refused));
 	json_set(o, "published", json_published(m->published));
@@ -319,6 +324,23 @@ static void add_witnesses(
 		json_set(json_array_get(members, i), "witness",
 		    json_boolean(one != NULL && !one->has_issuer));
 	}
+}
+
+enum code keys_get(struct exchange *x, struct err *e)
+{
+	struct front_status *s = calloc(1, sizeof(*s));
+	json_t *status, *o;
+
+	if (s == NULL)
+		return err_nomem(e);
+	x->front->ops.status(x->front->ops.ctx, s);
+	status = status_json(s);
+	free(s);
+	o = json_pack("{s:o, s:o}", "log",
+	    key_places_logged(x->view, clock_unix_ms() / 1000), "nodes",
+	    key_places_of_nodes(x->view, json_object_get(status, "members")));
+	json_decref(status);
+	return o != NULL ? json_finish(x, o, e) : err_nomem(e);
 }
 
 enum code status_get(struct exchange *x, struct err *e)

@@ -183,7 +183,7 @@ http_handler admin_post, admin_transfer, admin_shun, admin_mark, admin_address;
 http_handler admin_revoke_offline, certs_submit, crl_upload;
 http_handler imported_list, imported_show, imported_known, imported_post;
 http_handler join_post, join_list;
-http_handler issuer_keys_get, log_get, log_state_get;
+http_handler issuer_keys_get, keys_get, log_get, log_state_get;
 http_handler page_file_get, history_get, hierarchy_get;
 http_handler page_link, page_visit, events_get;
 http_handler health_live, health_ready, health_metrics;

@@ -21,6 +21,7 @@ struct peer {
 	uint64_t lead_ms;    /* its time of day less its time since boot */
 	bool issuing, doors_only, full, serves_cluster, fetches_crls, ambient;
 	bool hsm_failed;
+	struct node_places places;
 	uint8_t crl_notices[WIRE_NOTICES_MAX];
 	size_t crl_notices_len;
 	uint64_t issued, refused, published;

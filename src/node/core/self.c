@@ -284,6 +284,16 @@ const struct ca_issuer *node_issuing(struct node *n, char *why, size_t size)
 	return NULL;
 }
 
+struct node_places node_key_places(const struct node *n)
+{
+	const char *uri = n->datadir.config.issuer_key;
+	bool hsm = uri != NULL && uri[0] != '\0';
+
+	return (struct node_places){
+	    .issuer_keys = hsm ? PLACE_HSM : PLACE_FILE,
+	};
+}
+
 bool node_serves_ztunnels(const struct node *n)
 {
 	return n->datadir.config.kubernetes_node_agents.n > 0;

@@ -39,6 +39,7 @@ const struct ca_issuer *node_signing_issuer(
 const struct ca_issuer *node_newest_issuer(const struct node *n);
 /* Does the signer wait for a head of the log, and sign nothing? */
 bool node_awaits_head(const struct node *n);
+struct node_places node_key_places(const struct node *n);
 /* Is its cluster in ambient mode?  Any thread. */
 bool node_serves_ztunnels(const struct node *n);
 

@@ -230,6 +230,7 @@ void talk_status(struct node *n)
 	s->serves_cluster = publish_keeps(n);
 	s->fetches_crls = atomic_load(&n->outside.fetches_crls);
 	s->ambient = node_serves_ztunnels(n);
+	s->places = node_key_places(n);
 	s->crl_notices = held_crls_tell(n, notices, sizeof(notices));
 	s->stop_ask = n->stopping.ask;
 	s->shun = buf_span(&n->shun.signed_msg);
@@ -309,6 +310,7 @@ static void on_status(
 	p->fetches_crls = s->fetches_crls;
 	p->ambient = s->ambient;
 	p->hsm_failed = s->hsm_failed;
+	p->places = s->places;
 	p->crl_notices_len = s->crl_notices.len;
 	if (s->crl_notices.len > 0)
 		memcpy(p->crl_notices, s->crl_notices.p, s->crl_notices.len);

@@ -14,6 +14,7 @@ import { blocksView } from './views/blocks.js';
 import { certificateView, importedView } from './views/certificate.js';
 import { certificatesView } from './views/certificates.js';
 import { hierarchyView } from './views/hierarchy.js';
+import { keysView } from './views/keys.js';
 import { nodesView } from './views/nodes.js';
 import { operatorsView } from './views/operators.js';
 import { overviewView } from './views/overview.js';
@@ -30,6 +31,7 @@ const TABS = [
   ['', 'Overview', overviewView],
   ['certificates', 'Certificates', certificatesView],
   ['hierarchy', 'CA hierarchy', hierarchyView],
+  ['keys', 'Keys', keysView],
   ['blocks', 'Blocks', blocksView],
   ['profiles', 'Profiles', profilesView],
   ['operators', 'Operators', operatorsView],

@@ -78,6 +78,8 @@
  *   key: string, not_before: string, not_after: string, sha256: string, pem: string,
  *   revoked?: boolean }} Ca
  * @typedef {{ roots: Ca[], issuers: (Ca & { key_id: string })[], others: Ca[] }} Hierarchy
+ * @typedef {{ kind: string, name: string, key_id: string | null, place: string,
+ *   evidence: string }} Key
  * @typedef {{ kind: string, what: string, since: string, reason: string,
  *   comment?: string | null }} Block
  * @typedef {{ cluster: string, mesh_key: string, body: string, heard: string }} Pending

@@ -100,7 +100,8 @@ print(html.unescape(re.search(f"<pre id=\"{sys.argv[1]}\">(.*?)</pre>", sys.stdi
 }
 
 figures() { # report
-	report_text "$1" | sed -n '/^1\. CA/,/^6\. Completeness/p'
+	report_text "$1" | sed -n '/^1\. CA/,/^6\. Completeness/p' |
+		sed '/as the nodes declare$/,/^This table is not from the log/d'
 }
 
 must "another cluster" q cluster add west
@@ -120,7 +121,7 @@ while IFS='#' read -r claim pattern; do
 done <<'END'
 the root#^Root \(trust anchor\) \| Operators \| ECDSA P-256 \|
 the issuer and its holder#^east \| active \|.*\| The signer of node 1, in cluster east$
-what it cannot know of keys#Whether a private key is in a file or in an HSM
+what it cannot know of keys#Whether a private key really is where it was declared
 the leaves' algorithms#^Keys of certificates issued in the period \| RSA-2048 \| 1$
 the policy#^Default lifetime of a certificate \| 2h$
 a profile#^web \|.*\*.shop.example

@@ -199,7 +199,7 @@ static void add_genesis(void)
 	g->trust_domain = span_str("corp.example");
 	g->root_cert = buf_span(&root);
 	g->op = (struct ca_operator){
-	    span_str("alice"), buf_span(&spki), CA_ROLE_ADMIN, false};
+	    span_str("alice"), buf_span(&spki), CA_ROLE_ADMIN, false, 0};
 	g->cluster.name = span_str("east");
 	g->cluster.audiences[g->cluster.audiences_n++] = span_str("istio-ca");
 	g->node = (struct ca_node){.id = 1,

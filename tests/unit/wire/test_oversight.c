@@ -51,7 +51,7 @@ TEST(every_founder_arrives)
 	g->signature = span_str("s");
 	g->founders_n = CA_FOUNDERS_MAX;
 	g->founders[CA_FOUNDERS_MAX - 1] = (struct ca_operator){
-	    span_str("bob"), span_str("key"), CA_ROLE_ADMIN, false};
+	    span_str("bob"), span_str("key"), CA_ROLE_ADMIN, false, 0};
 	mem = there_and_back(&b);
 	assert_int_equal(back.u.genesis.founders_n, CA_FOUNDERS_MAX);
 	assert_true(span_eq_str(last->name, "bob"));
