@@ -42,7 +42,7 @@ endef
 MODULES :=
 $(foreach row,$(LAYERS),$(eval $(call layer,$(subst :, ,$(row)))))
 
-LIBS := -ljansson -lyaml -lnghttp2 -levent_openssl \
+LIBS := -ljansson -lyaml -lutf8proc -lnghttp2 -levent_openssl \
 	-levent_pthreads -levent -lnng -llmdb -lprotobuf-c -lseccomp -lssl \
 	-lcrypto -lsodium -lresolv
 
@@ -168,7 +168,8 @@ clean:
 # Debian's names.  A system without apt is searched by the table in tools/deps.sh.
 TO_BUILD := build-essential protobuf-c-compiler libprotobuf-c-dev \
 	libssl-dev libnng-dev liblmdb-dev libsodium-dev libnghttp2-dev \
-	libevent-dev libjansson-dev libyaml-dev libp11-kit-dev libseccomp-dev
+	libevent-dev libjansson-dev libyaml-dev libp11-kit-dev libseccomp-dev \
+	libutf8proc-dev
 TO_DEMO := $(TO_BUILD) openssl curl jq procps util-linux
 DEBIAN := $(TO_DEMO) pkg-config libcurl4-openssl-dev libcmocka-dev softhsm2 git python3
 

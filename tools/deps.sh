@@ -62,6 +62,7 @@ misses() { # package
 	libprotobuf-c-dev) library protobuf-c/protobuf-c.h protobuf-c ;;
 	libseccomp-dev) library seccomp.h seccomp ;;
 	libsodium-dev) library sodium.h sodium ;;
+	libutf8proc-dev) library utf8proc.h utf8proc ;;
 	libyaml-dev) library yaml.h yaml ;;
 	protobuf-c-compiler) programs protoc-c ;;
 	procps) programs pgrep ;;

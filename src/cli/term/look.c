@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "base/control_chars.h"
+#include "base/text.h"
 #include "cli/term/output.h"
 #include "json/json.h"
 
@@ -9,11 +11,14 @@
 
 static void add_escaped(struct buf *out, const char *s, size_t len)
 {
-	for (; len > 0; s++, len--)
-		if ((unsigned char)*s < 0x20 || (unsigned char)*s > 0x7e)
-			buf_printf(out, "\\x%02x", (unsigned char)*s);
-		else
-			buf_add(out, s, 1);
+	for (size_t n; len > 0; s += n, len -= n) {
+		uint32_t c;
+
+		if ((n = utf8_read(span_of(s, len), &c)) == 0)
+			buf_printf(out, "\\x%02x", (unsigned char)s[n++]);
+		else if (control_escape(out, span_of(s, n)) == 0)
+			buf_add(out, s, n);
+	}
 }
 
 void look_add_text(struct buf *out, const char *s)

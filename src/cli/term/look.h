@@ -12,7 +12,7 @@
 /* About so long, in the largest unit of which there are two: 90s, 5m, 3h. */
 const char *look_age(char out[LOOK_SIZE], uint64_t s);
 
-/* A value as its column wants it (enum look).  Control and non-ASCII bytes
+/* A value as its column wants it (enum look).  Control and non-UTF-8 bytes
  * become \xNN. */
 void look_add(struct buf *out, const json_t *v, unsigned look);
 void look_add_text(struct buf *out, const char *s);

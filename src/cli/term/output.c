@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/fs.h"
+#include "base/unicode.h"
 #include "cli/term/look.h"
 #include "cli/term/terminal.h"
 
@@ -42,8 +43,8 @@ static size_t width_of(const json_t *rows, const struct column *c)
 		buf_clear(&cell);
 		look_add(&cell, field_of(json_array_get(rows, i), c->field),
 		    c->look);
-		if (cell.len > width)
-			width = cell.len;
+		if (unicode_width(buf_span(&cell)) > width)
+			width = unicode_width(buf_span(&cell));
 	}
 	buf_free(&cell);
 	return width;
@@ -106,6 +107,7 @@ static void print_cell(FILE *f, const struct layout *l, size_t at, size_t c,
     struct buf *cell, enum ink ink)
 {
 	bool last = c + 1 == l->n;
+	size_t width = unicode_width(buf_span(cell));
 
 	buf_add_u8(cell, 0);
 	if (cell->failed)
@@ -121,8 +123,7 @@ static void print_cell(FILE *f, const struct layout *l, size_t at, size_t c,
 	if (last)
 		fputc('\n', f);
 	else
-		fprintf(
-		    f, "%*s", (int)(l->widths[c] - (cell->len - 1) + GAP), "");
+		fprintf(f, "%*s", (int)(l->widths[c] - width + GAP), "");
 }
 
 /* row NULL: the titles. */

@@ -33,7 +33,7 @@ struct column {
 void output_table(FILE *f, const json_t *rows, const struct column *columns);
 /* One line a field: "title   value"; hashes and times are whole here. */
 void output_fields(FILE *f, const json_t *o, const struct column *columns);
-/* Text with control and non-ASCII bytes as \xNN. */
+/* Text with control and non-UTF-8 bytes as \xNN. */
 void output_text(FILE *f, const char *s);
 void output_lines(FILE *f, const char *s); /* the same, but for line feeds */
 /* A line that says what went wrong; a node may have written any of it. */

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/unicode.h"
 
 #define ROOM 80
 #define ROOM_LEAST 40
@@ -67,14 +68,15 @@ void terminal_wrap(FILE *f, size_t at, size_t indent, const char *text)
 
 	for (size_t len; (len = word_len(text)) > 0; text += len) {
 		size_t ink = ink_len(text, len);
+		size_t width = unicode_width(span_of(text, ink));
 
-		if (at + gap + ink > room && at > indent) {
+		if (at + gap + width > room && at > indent) {
 			fprintf(f, "\n%*s", (int)indent, "");
 			at = indent;
 			gap = 0;
 		}
 		fprintf(f, "%*s%.*s", (int)gap, "", (int)ink, text);
-		at += gap + ink;
+		at += gap + width;
 		gap = len - ink;
 	}
 }

@@ -52,7 +52,7 @@ must "a system with only the C library" add "$loader" "$libs/libc.so.6"
 
 shared=$system/usr/local/share/doc/quorate
 check "the runbooks come with it" test -s "$shared"/docs/runbooks/no-quorum.md
-linked='libevent-dev libjansson-dev liblmdb-dev libnghttp2-dev libprotobuf-c-dev libsodium-dev libssl-dev libyaml-dev'
+linked='libevent-dev libjansson-dev liblmdb-dev libnghttp2-dev libprotobuf-c-dev libsodium-dev libssl-dev libutf8proc-dev libyaml-dev'
 same "its bill of materials has what is linked in" "$linked quorate" \
 	"$(jq -r '.packages[].name' "$shared/sbom.spdx.json" | sort | xargs)"
 same "and each of those has its license there" "$linked" \

@@ -109,7 +109,7 @@ TEST(control_bytes_do_not_reach_the_terminal)
 	s = desk_run("cert list");
 	assert_int_equal(s.exit, EXIT_DONE);
 	assert_null(strchr(s.out, '\033'));
-	assert_non_null(strstr(s.out, "\\x1b[2J\\xc3\\xa9"));
+	assert_non_null(strstr(s.out, "\\x1b[2J\xc3\xa9"));
 }
 
 TEST(a_dry_run_shows_them_and_signs_nothing)
