@@ -47,10 +47,6 @@ bool search_may_match(const struct search *q, struct span raw);
 
 /* The last part of spiffe://TD/ns/NS/sa/ACCOUNT. */
 struct span search_account_of(struct span uri);
-/* The octets of a name that is an IP address, in out; else empty. */
-struct span search_as_address(struct span name, uint8_t out[16]);
-/* Could the name span the fields of a subject, which a record keeps apart? */
-bool search_spans_fields(struct span name);
 
 /* From now on, searches of ca also count the serials for which fn is true. */
 typedef bool search_revokes_fn(void *ctx, const uint8_t *issuer,

@@ -5,10 +5,13 @@
 #include "ca/query/search_block.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/crc32c.h"
+#include "base/unicode.h"
 #include "ca/internal.h"
 #include "ca/model/names.h"
+#include "ca/query/needle.h"
 
 #define VALUE_BITS 4
 #define PIECE_MAX 4
@@ -143,12 +146,24 @@ static bool has_text(const struct search_block *b, struct span text)
 
 /* ---- Certificates and searches ---- */
 
+static void add_folded(struct search_block *b, struct span text)
+{
+	struct buf folded = {0};
+
+	unicode_fold(&folded, text);
+	add_text(b, buf_span(&folded));
+	if (folded.failed)
+		memset(b->pieces, 0xff, sizeof(b->pieces));
+	buf_free(&folded);
+}
+
 static void add_names(struct search_block *b, const struct ca_issue *i)
 {
 	add_text(b, i->uri);
 	add_text(b, i->common_name);
 	add_text(b, i->emails);
 	add_text(b, i->subject);
+	add_folded(b, i->subject);
 	for (size_t k = 0; k < i->dns_n; k++)
 		add_text(b, i->dns[k]);
 	for (size_t k = 0; k < i->ip_n; k++)
@@ -187,13 +202,14 @@ static bool has_issuer(const struct search_block *b, const struct ca_select *s)
 
 static bool has_name(const struct search_block *b, struct span name)
 {
-	uint8_t octets[16];
-	struct span address;
+	struct needle n;
+	bool has;
 
-	if (has_text(b, name) || search_spans_fields(name))
-		return true;
-	address = search_as_address(name, octets);
-	return address.len > 0 && has_value(b, ADDRESS, address);
+	needle_init(&n, name);
+	has = n.spans_fields || has_text(b, name) || has_text(b, n.folded) ||
+	      (n.address.len > 0 && has_value(b, ADDRESS, n.address));
+	needle_free(&n);
+	return has;
 }
 
 bool search_block_may_match(

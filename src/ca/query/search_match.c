@@ -1,13 +1,11 @@
 /* search_match.c -- Whether one certificate matches a search, and its state. */
 #include <string.h>
 
-#include "base/network.h"
 #include "ca/query/search.h"
 #include "ca/internal.h"
 #include "ca/model/names.h"
 #include "ca/model/subject.h"
-
-#define EACH_BYTE(b) (0x0101010101010101ULL * (b))
+#include "ca/query/needle.h"
 
 /* ---- States ---- */
 
@@ -65,75 +63,7 @@ enum cert_state search_imported_state(const struct inventory_item *cert,
 				       : CERT_VALID;
 }
 
-/* ---- Text ---- */
-
-static uint8_t lower(uint8_t c)
-{
-	return c >= 'A' && c <= 'Z' ? (uint8_t)(c + 'a' - 'A') : c;
-}
-
-static bool begins_with(const uint8_t *text, struct span part)
-{
-	for (size_t i = 0; i < part.len; i++)
-		if (lower(text[i]) != lower(part.p[i]))
-			return false;
-	return true;
-}
-
-/* Zero in each of eight bytes that equals c, apart from the bit of its case. */
-static uint64_t differences(const uint8_t *p, uint8_t c)
-{
-	uint64_t word;
-
-	memcpy(&word, p, sizeof(word));
-	return (word ^ EACH_BYTE(c)) & EACH_BYTE(0xdf);
-}
-
-/* Could the part begin at any of the next eight bytes? */
-static bool may_begin(const uint8_t *p, struct span part)
-{
-	size_t last = part.len - 1;
-	uint64_t d = differences(p, part.p[0]) |
-		     differences(p + last / 2, part.p[last / 2]) |
-		     differences(p + last, part.p[last]);
-
-	return ((d - EACH_BYTE(1)) & ~d & EACH_BYTE(0x80)) != 0;
-}
-
-/* Ignores the case of ASCII letters.  A search runs it over every record. */
-static bool contains(struct span text, struct span part)
-{
-	size_t starts;
-
-	if (part.len == 0 || part.len > text.len)
-		return part.len == 0;
-	starts = text.len - part.len + 1;
-	for (size_t at = 0; at < starts; at += 8) {
-		if (at + 8 <= starts && !may_begin(text.p + at, part))
-			continue;
-		for (size_t k = at; k < at + 8 && k < starts; k++)
-			if (begins_with(text.p + k, part))
-				return true;
-	}
-	return false;
-}
-
-/* Only an address begins so; most names need no parsing. */
-struct span search_as_address(struct span name, uint8_t out[16])
-{
-	return name.len > 0 && ((name.p[0] >= '0' && name.p[0] <= '9') ||
-				   memchr(name.p, ':', name.len) != NULL)
-		   ? address_octets(name, out)
-		   : SPAN_EMPTY;
-}
-
-bool search_spans_fields(struct span name)
-{
-	for (size_t i = 0; i < name.len; i++)
-		if (name.p[i] == '=' || name.p[i] == ',' || name.p[i] == '\\')
-			return true;
-	return false;
-}
+/* ---- Whole values ---- */
 
 static bool is_any_or(struct span wanted, struct span value)
 {
@@ -148,33 +78,42 @@ static bool expires_as_asked(const struct search *q, uint64_t not_after_s)
 
 /* ---- Issued certificates ---- */
 
-static bool subject_contains(const struct ca_issue *i, struct span name)
+static bool subject_has_needle(const struct ca_issue *i, const struct needle *n)
 {
 	struct buf text = {0};
-	bool does;
+	bool has;
 
 	subject_add_text(&text, i);
-	does = contains(buf_span(&text), name);
+	has = text.len > 0 && needle_in_dn(n, buf_span(&text));
 	buf_free(&text);
-	return does;
+	return has;
+}
+
+static bool lines_have_needle(struct span lines, const struct needle *n)
+{
+	while (lines.len > 0)
+		if (needle_in_name(n, name_next_part(&lines, '\n')))
+			return true;
+	return false;
 }
 
 static bool has_name(const struct ca_issue *i, struct span name)
 {
-	uint8_t octets[16];
-	struct span address = search_as_address(name, octets);
+	struct needle n;
+	bool has;
 
-	if (contains(i->uri, name) || contains(i->common_name, name) ||
-	    contains(i->emails, name))
-		return true;
-	for (size_t k = 0; k < i->dns_n; k++)
-		if (contains(i->dns[k], name))
-			return true;
-	for (size_t k = 0; k < i->ip_n; k++)
-		if (span_eq(i->ip[k], address))
-			return true;
-	return search_spans_fields(name) ? subject_contains(i, name)
-					 : contains(i->subject, name);
+	needle_init(&n, name);
+	has = needle_in_name(&n, i->uri) ||
+	      needle_in_name(&n, i->common_name) ||
+	      needle_in_name(&n, i->emails) ||
+	      (n.spans_fields ? subject_has_needle(i, &n)
+			      : lines_have_needle(i->subject, &n));
+	for (size_t k = 0; !has && k < i->dns_n; k++)
+		has = needle_in_name(&n, i->dns[k]);
+	for (size_t k = 0; !has && k < i->ip_n; k++)
+		has = span_eq(i->ip[k], n.address);
+	needle_free(&n);
+	return has;
 }
 
 /* Is it for that pod, or did that pod request it? */
@@ -209,22 +148,40 @@ bool search_matches(
 	       (q->name.len == 0 || has_name(i, q->name));
 }
 
+/* Of an entry's names, folding changes only ST=, L=, O=, OU= and CN=. */
+static bool may_have_free_text(struct span raw)
+{
+	while (raw.len > 0) {
+		struct span type = name_next_part(&raw, '=');
+
+		if (raw.len > 0 && type.len > 0 &&
+		    strchr("TLOUN", type.p[type.len - 1]) != NULL)
+			return true;
+	}
+	return false;
+}
+
 static bool may_have_name(struct span raw, struct span name)
 {
-	uint8_t octets[16];
-	struct span address;
+	struct needle n;
+	bool may;
 
-	if (contains(raw, name) || search_spans_fields(name))
+	if (needle_contains(raw, name) || may_have_free_text(raw))
 		return true;
-	address = search_as_address(name, octets);
-	return address.len > 0 && contains(raw, address);
+	needle_init(&n, name);
+	may = n.spans_fields ||
+	      (n.folded.p != name.p && needle_contains(raw, n.folded)) ||
+	      (n.address.len > 0 && needle_contains(raw, n.address));
+	needle_free(&n);
+	return may;
 }
 
 /* Protobuf keeps text as it is. */
 bool search_may_match(const struct search *q, struct span raw)
 {
-	return contains(raw, q->select.cluster) && contains(raw, q->pod) &&
-	       contains(raw, q->machine) && may_have_name(raw, q->name);
+	return needle_contains(raw, q->select.cluster) &&
+	       needle_contains(raw, q->pod) &&
+	       needle_contains(raw, q->machine) && may_have_name(raw, q->name);
 }
 
 /* ---- Imported certificates ---- */
@@ -248,7 +205,8 @@ static bool has_workload(
 
 	if (q->identity.len + q->select.ns.len + q->account.len == 0)
 		return true;
-	if (!contains(names, q->select.ns) || !contains(names, q->account))
+	if (!needle_contains(names, q->select.ns) ||
+	    !needle_contains(names, q->account))
 		return false;
 	while (span_line(&names, &name))
 		if (is_workload(q, trust_domain, name))
@@ -270,6 +228,19 @@ static bool has_issuer(const struct ca_select *s, struct span key_id)
 	return s->issuers_n == 0;
 }
 
+static bool has_text(struct span dn, struct span names, struct span text)
+{
+	struct needle n;
+	bool has;
+
+	if (text.len == 0)
+		return true;
+	needle_init(&n, text);
+	has = needle_in_dn(&n, dn) || lines_have_needle(names, &n);
+	needle_free(&n);
+	return has;
+}
+
 /* notBefore stands for the time of issue. */
 bool search_matches_imported(const struct search *q, struct span trust_domain,
     const struct imported *cert)
@@ -282,9 +253,8 @@ bool search_matches_imported(const struct search *q, struct span trust_domain,
 	       q->select.profile.len + q->machine.len == 0 &&
 	       is_any_or(q->source, cert->source) &&
 	       has_issuer(&q->select, it->key_id) &&
-	       contains(it->issuer, q->issuer_name) &&
-	       (contains(it->subject, q->name) ||
-		   contains(it->names, q->name)) &&
+	       has_text(it->issuer, SPAN_EMPTY, q->issuer_name) &&
+	       has_text(it->subject, it->names, q->name) &&
 	       has_workload(q, trust_domain, it->names) &&
 	       has_note(it, "cluster", q->select.cluster) &&
 	       (has_note(it, "pod_name", q->pod) ||

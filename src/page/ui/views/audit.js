@@ -22,20 +22,29 @@ const FIELDS = [
 ];
 
 /**
+ * Text as it is compared: with \xNN decoded, normalized, and in one case.
+ * @param {string} text
+ */
+const folded = text => text
+  .replace(/(\\x[0-9a-f]{2})+/g, run =>
+    new TextDecoder().decode(Uint8Array.from(run.split('\\x').slice(1), hex => parseInt(hex, 16))))
+  .normalize('NFKC').toLowerCase().toUpperCase().replace(/\p{Cf}/gu, '').replace(/\s+/g, ' ').trim();
+
+/**
  * The node filters by time; the text and the operator are matched here.
  * @param {Page} page
  * @param {(text: string) => void} progress
  * @returns {Promise<Trail>}
  */
 async function load({ route: { parameters: url }, signal }, progress) {
-  const text = url.get('q')?.toLowerCase() ?? '', by = url.get('by');
+  const text = folded(url.get('q') ?? ''), by = url.get('by');
   /** @type {Trail} */
   const found = { acts: [], cursor: url.get('cursor') ?? 'start' };
   while (found.cursor !== null && found.acts.length < PAGE_SIZE) {
     /** @type {Trail} */
     const { acts, cursor } = await get('/v1/trail', signal, { ...periodOf(url), cursor: found.cursor, limit: PAGE_SIZE });
     found.acts.push(...acts.filter(act =>
-      (!by || act.by.includes(by)) && `${act.kind} ${act.name} ${act.what}`.toLowerCase().includes(text)));
+      (!by || act.by.includes(by)) && folded(`${act.kind} ${act.name} ${act.what}`).includes(text)));
     found.cursor = cursor;
     progress(`Searching… ${found.acts.length} found`);
   }
