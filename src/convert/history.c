@@ -44,11 +44,13 @@ static enum code add_cas(struct history *h, struct err *e)
 	struct buf root = {0};
 	enum code rc =
 	    pki_inventory_cert(&root, c->old.root_cert, SPAN_EMPTY, e);
+	struct crl_signers signers = {.items = buf_span(&root)};
 
 	buf_add_span(&h->items, buf_span(&root));
 	if (rc == E_OK)
 		rc = pki_inventory_crl(
-		    &h->items, buf_span(&c->root_crl), buf_span(&root), e);
+		    &h->items, buf_span(&c->root_crl), &signers, e);
+	crl_signers_free(&signers);
 	for (size_t i = 0; rc == E_OK && i < c->issuers_n; i++) {
 		const struct old_issuer *o = &c->issuers[i];
 		struct inventory_item crl = item_of(o, INVENTORY_CRL);

@@ -7,6 +7,8 @@
 #include <string.h>
 
 #include "ca/internal.h"
+#include "ca/model/dn_text.h"
+#include "ca/model/serial_sign.h"
 
 #define HASH_LEN 20
 #define KEY_LEN (1 + HASH_LEN + 8)
@@ -337,7 +339,7 @@ static enum code is_about(const struct ca *ca,
 	uint8_t issuer[SHA256_LEN];
 	enum code rc = E_OK;
 
-	*is = true;
+	*is = serial_sign_agrees(entry, cert);
 	if (span_eq(entry->key_id, cert->key_id))
 		return E_OK;
 	while (*is && (rc = cursor_next(&c, e)) == E_OK)
@@ -378,7 +380,8 @@ static enum code counts(const struct ca *ca, const struct inventory_item *entry,
 	return rc;
 }
 
-enum code imported_status(const struct ca *ca,
+/* Adds what the CRLs say that spell the issuer as cert does. */
+static enum code add_status(const struct ca *ca,
     const struct inventory_item *cert, struct imported_status *out,
     struct err *e)
 {
@@ -386,9 +389,9 @@ enum code imported_status(const struct ca *ca,
 	    cursor_of_pair(ca, REVOCATIONS, cert->issuer, cert->serial);
 	struct inventory_item entry;
 	enum code rc;
+	uint64_t crl_s = 0;
 	bool does;
 
-	*out = (struct imported_status){0};
 	while ((rc = cursor_item(&c, &entry, e)) == E_OK) {
 		if ((rc = counts(ca, &entry, cert, &does, e)) != E_OK)
 			return rc;
@@ -398,6 +401,41 @@ enum code imported_status(const struct ca *ca,
 		out->revoked_s = entry.from_s;
 		out->reason = entry.reason;
 	}
-	return rc == E_NOTFOUND ? newest_crl(ca, cert, false, &out->crl_s, e)
-				: rc;
+	if (rc == E_NOTFOUND)
+		rc = newest_crl(ca, cert, false, &crl_s, e);
+	if (out->crl_s < crl_s)
+		out->crl_s = crl_s;
+	return rc;
+}
+
+/* The index has each issuer's name byte for byte, since nodes must agree on it.
+ * So this visits one CRL of each name, to find the other spellings. */
+enum code imported_status(const struct ca *ca,
+    const struct inventory_item *cert, struct imported_status *out,
+    struct err *e)
+{
+	struct cursor c = {.ca = ca, .key = {CRLS}, .prefix_len = 1};
+	struct inventory_item crl, respelled = *cert;
+	struct buf own = {0}, other = {0};
+	enum code rc;
+
+	*out = (struct imported_status){0};
+	rc = add_status(ca, cert, out, e);
+	while (rc == E_OK && (rc = cursor_item(&c, &crl, e)) == E_OK) {
+		put_u64be(c.key + 1 + HASH_LEN, UINT64_MAX);
+		if (span_eq(crl.issuer, cert->issuer))
+			continue;
+		if (own.len == 0)
+			dn_text_key(&own, cert->issuer);
+		buf_clear(&other);
+		dn_text_key(&other, crl.issuer);
+		respelled.issuer = crl.issuer;
+		if (own.failed || other.failed)
+			rc = err_nomem(e);
+		else if (span_eq(buf_span(&own), buf_span(&other)))
+			rc = add_status(ca, &respelled, out, e);
+	}
+	buf_free(&own);
+	buf_free(&other);
+	return rc == E_NOTFOUND ? E_OK : rc;
 }

@@ -166,6 +166,7 @@ static enum code read_path(struct import *m, const char *path, struct err *e)
  */
 static enum code add_crls(struct import *m, struct err *e)
 {
+	struct crl_signers signers = {.items = buf_span(&m->items)};
 	struct buf all = {0};
 	enum code rc = E_OK;
 
@@ -174,10 +175,11 @@ static enum code add_crls(struct import *m, struct err *e)
 	for (size_t i = 0; rc == E_OK && i < m->crls.n; i++) {
 		const struct certfile_item *crl = &m->crls.items[i];
 
-		rc = pki_inventory_crl(&all, crl->der, buf_span(&m->items), e);
+		rc = pki_inventory_crl(&all, crl->der, &signers, e);
 		if (rc != E_OK)
 			err_wrap(e, rc, "the CRL at %s", crl->name);
 	}
+	crl_signers_free(&signers);
 	if (rc == E_OK && !buf_add_span(&all, buf_span(&m->items)))
 		rc = err_nomem(e);
 	buf_free(&m->items);

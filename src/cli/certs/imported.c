@@ -63,6 +63,10 @@ static void add_words(json_t *cert)
 	json_t *name = json_array_get(json_object_get(cert, "names"), 0);
 	json_t *crl = json_object_get(cert, "crl");
 
+	if (json_is_true(json_object_get(cert, "serial_negative")))
+		json_object_set_new(cert, "serial",
+		    json_sprintf(
+			"%s(negative)", output_string(cert, "serial")));
 	json_object_set(cert, "who",
 	    name != NULL ? name : json_object_get(cert, "subject"));
 	json_object_set_new(cert, "crl_text",

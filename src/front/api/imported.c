@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "ca/apply/upgrade.h"
+#include "ca/model/serial_sign.h"
 #include "front/api/search.h"
 #include "pki/pki.h"
 
@@ -42,7 +43,9 @@ static json_t *record_json(const struct inventory_item *it)
 {
 	static const char *const names[] = {"index", "time", "cluster", "via",
 	    "requester", "pod_name", "pod_uid", "parent"};
-	json_t *o = it->notes.len > 0 ? json_object() : json_null();
+	json_t *o = it->notes.len > 0 && !serial_sign_is_negative(it)
+			? json_object()
+			: json_null();
 
 	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++) {
 		struct span value = inventory_note(it, names[i]);
@@ -84,6 +87,8 @@ json_t *imported_json(const struct imported *cert,
 	inventory_id(it, id);
 	json_set(o, "imported", json_true());
 	json_set(o, "serial", json_hex(it->serial.p, it->serial.len));
+	if (serial_sign_is_negative(it))
+		json_set(o, "serial_negative", json_true());
 	json_set(o, "sha256", json_hex(id, sizeof(id)));
 	json_set(o, "subject", json_span(it->subject));
 	json_set(o, "names", lines_json(it->names));

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/network.h"
+#include "ca/model/serial_sign.h"
 #include "pki/internal.h"
 #include "pki/x509/decode.h"
 
@@ -170,7 +171,7 @@ enum code pki_inventory_cert(
 			   : err_set(e, E_INVAL,
 				 "it is not a well-formed X.509 certificate");
 
-	r.item.serial = inventory_serial(r.item.serial);
+	serial_sign_set(&r.item, r.item.serial);
 	r.item.issuer = buf_span(&r.issuer);
 	r.item.subject = buf_span(&r.subject);
 	r.item.names = buf_span(&r.names);
@@ -181,35 +182,6 @@ enum code pki_inventory_cert(
 }
 
 /* ---- CRLs (RFC 5280 §5) ---- */
-
-/* The certificate that signed the CRL, for X509_free; NULL after an error. */
-static X509 *find_signer(
-    X509_CRL *crl, struct span name, struct span signers, struct err *e)
-{
-	struct inventory_item it;
-	bool named = false;
-
-	while (inventory_take(&signers, &it)) {
-		X509 *ca;
-
-		if (it.kind != INVENTORY_CERT || !span_eq(it.subject, name))
-			continue;
-		named = true;
-		ca = pki_cert_decode(it.der);
-		if (ca != NULL && X509_get0_pubkey(ca) != NULL &&
-		    X509_CRL_verify(crl, X509_get0_pubkey(ca)) == 1)
-			return ca;
-		X509_free(ca);
-	}
-	err_set(e, E_INVAL,
-	    named ? "its signature does not verify with any certificate of "
-		    "\"%.*s\" in these files; add the one whose key signed it"
-		  : "its signature cannot be checked; add the certificate of "
-		    "its issuer, \"%.*s\", to the files",
-	    (int)(name.len < 160 ? name.len : 160),
-	    name.len > 0 ? (const char *)name.p : "");
-	return NULL;
-}
 
 /* Partitions of one CA's CRL differ in their issuingDistributionPoint. */
 static enum code read_scope(
@@ -254,7 +226,7 @@ static enum code add_entry(struct buf *items, const X509_REVOKED *entry,
 		X509_REVOKED_get0_revocationDate(entry), &it.from_s) ||
 	    reason < 0 || reason > UINT8_MAX)
 		rc = err_set(e, E_INVAL, "one of its entries is malformed");
-	it.serial = inventory_serial(it.serial);
+	serial_sign_set(&it, it.serial);
 	it.reason = (uint8_t)reason;
 	if (reason == INVENTORY_HOLD) {
 		it.until_s = crl->from_s;
@@ -287,8 +259,8 @@ static enum code add_crl(struct buf *items, X509_CRL *crl, struct span issuer,
 	return rc == E_OK ? inventory_add(items, &it, e) : rc;
 }
 
-enum code pki_inventory_crl(
-    struct buf *items, struct span der, struct span signers, struct err *e)
+enum code pki_inventory_crl(struct buf *items, struct span der,
+    struct crl_signers *signers, struct err *e)
 {
 	X509_CRL *crl = d2i_X509_CRL(NULL, &der.p, (long)der.len);
 	struct buf issuer = {0};
@@ -298,10 +270,9 @@ enum code pki_inventory_crl(
 	if (crl == NULL || !add_name(&issuer, X509_CRL_get_issuer(crl)))
 		err_set(e, rc, "it is not a well-formed CRL");
 	else
-		signer = find_signer(crl, buf_span(&issuer), signers, e);
+		signer = crl_signers_find(signers, crl, buf_span(&issuer), e);
 	if (signer != NULL)
 		rc = add_crl(items, crl, buf_span(&issuer), signer, e);
-	X509_free(signer);
 	X509_CRL_free(crl);
 	buf_free(&issuer);
 	return openssl_done(rc);

@@ -5,6 +5,7 @@
 
 #include "ca/ca.h"
 #include "ca/model/inventory.h"
+#include "pki/foreign/crl_signers.h"
 
 /* Appends a certificate of any version and algorithm.  Its signature is not
  * checked.  notes: as in the item.  E_INVAL. */
@@ -14,7 +15,7 @@ enum code pki_inventory_cert(struct buf *items, struct span der,
  * the certificates among the items in `signers`, which must not borrow from
  * `items`, must have signed it.  E_INVAL. */
 enum code pki_inventory_crl(struct buf *items, struct span der,
-    struct span signers, struct err *e) MUST_CHECK;
+    struct crl_signers *signers, struct err *e) MUST_CHECK;
 
 /* struct ca_crypto's issuer_crl.  It takes no memory. */
 bool pki_inventory_issuer_crl(struct span crl, struct span issuer,

@@ -48,7 +48,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (pki_inventory_cert(&items, in, SPAN_EMPTY, &err) == E_OK)
 		imports(buf_span(&items));
 	/* Nobody here signed it. */
-	HOLDS(pki_inventory_crl(&items, in, SPAN_EMPTY, &err) == E_INVAL);
+	HOLDS(pki_inventory_crl(&items, in, &(struct crl_signers){0}, &err) ==
+	      E_INVAL);
 	buf_free(&items);
 	return 0;
 }

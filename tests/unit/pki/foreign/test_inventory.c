@@ -56,6 +56,7 @@ TEST(a_changed_byte_never_makes_a_malformed_item)
 	MUST(pki_inventory_cert(&root, buf_span(&d.root), SPAN_EMPTY, &err));
 	for (int i = 0; i < ROUNDS; i++) {
 		FREED struct buf in = {0}, items = {0};
+		struct crl_signers signers = {.items = buf_span(&root)};
 		struct inventory_item it;
 		struct span rest;
 		enum code rc;
@@ -64,9 +65,10 @@ TEST(a_changed_byte_never_makes_a_malformed_item)
 		in.p[(size_t)rand_r(&seed) % in.len] ^=
 		    (uint8_t)(1 + rand_r(&seed) % 255);
 		rc = i % 2 ? pki_inventory_crl(
-				 &items, buf_span(&in), buf_span(&root), &err)
+				 &items, buf_span(&in), &signers, &err)
 			   : pki_inventory_cert(
 				 &items, buf_span(&in), SPAN_EMPTY, &err);
+		crl_signers_free(&signers);
 		assert_true(rc == E_INVAL || (rc == E_OK && i % 2 == 0));
 		rest = buf_span(&items);
 		if (rc != E_OK)
