@@ -277,6 +277,8 @@ static bool is_openssl_time(struct span s, struct moment *m)
 	    "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
 
 	*m = (struct moment){.month = 1};
+	if (!take(&s, "notBefore="))
+		take(&s, "notAfter=");
 	while (m->month <= 12 && !take(&s, months[m->month - 1]))
 		m->month++;
 	drop_blanks(&s);

@@ -1,31 +1,17 @@
 /* period.c -- Reads --since and --until. */
 #include "cli/term/period.h"
 
+#include "base/clock.h"
 #include "base/text.h"
-#include "base/text_file.h"
-#include "base/values.h"
-
-#define DAY_MS 86400000ULL
-
-/* "Until March 31" would otherwise lose that day, and nobody would notice. */
-static bool is_a_day(const char *text)
-{
-	struct span s = text_trim(span_str(text));
-	uint64_t ms;
-
-	return text_is(s, "today") || text_is(s, "yesterday") ||
-	       (s.len == sizeof("2026-01-31") - 1 && time_read(s, &ms));
-}
+#include "base/when.h"
 
 static enum code read_until(const char *text, uint64_t *out_ms, struct err *e)
 {
-	enum code rc = cli_since(text, out_ms, e);
+	struct err why;
 
-	if (is_a_day(text))
-		*out_ms += DAY_MS - 1;
-	if (*out_ms == 0)
-		*out_ms = 1;
-	return rc;
+	return when_until(span_str(text), clock_unix_ms(), out_ms, &why) == E_OK
+		   ? E_OK
+		   : cli_usage(e, "%s", why.text);
 }
 
 enum code period_read(

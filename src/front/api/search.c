@@ -3,6 +3,8 @@
 #include "front/api/search.h"
 
 #include "base/clock.h"
+#include "base/values.h"
+#include "base/when.h"
 #include "front/api/search_index.h"
 
 /* With the time to write a full page, an answer stays under 200 ms. */
@@ -40,6 +42,30 @@ static enum code query_expiry(
 	return rc;
 }
 
+/* The same filters as a person writes them. */
+static enum code query_typed(
+    const struct exchange *x, struct search *q, struct err *e)
+{
+	struct span since = query_span(x, "since"),
+		    until = query_span(x, "until");
+	struct span within = query_span(x, "expiring");
+	uint64_t now_ms = clock_unix_ms(), within_ms;
+	enum code rc = E_OK;
+
+	if (since.len > 0)
+		rc = when_since(since, now_ms, &q->select.since_ms, e);
+	if (rc == E_OK && until.len > 0)
+		rc = when_until(until, now_ms, &q->until_ms, e);
+	if (rc != E_OK || within.len == 0)
+		return rc;
+	if (!duration_read(within, &within_ms))
+		return err_set(e, E_INVAL,
+		    "expiring must be a duration, such as 1h30m or 7d");
+	q->expires_after_s = q->now_s;
+	q->expires_before_s = q->now_s + within_ms / 1000;
+	return E_OK;
+}
+
 enum code query_search(
     const struct exchange *x, struct search *out, struct err *e)
 {
@@ -66,7 +92,8 @@ enum code query_search(
 		E_OK ||
 	    (rc = query_time(x, "until_ms", &out->until_ms, e)) != E_OK)
 		return rc;
-	return query_expiry(x, out, e);
+	rc = query_expiry(x, out, e);
+	return rc == E_OK ? query_typed(x, out, e) : rc;
 }
 
 enum code query_page(

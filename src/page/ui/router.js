@@ -49,23 +49,16 @@ export function runbookHref(path) {
 }
 
 /**
- * A time in a URL is what a datetime-local field holds, taken as UTC.
- * @param {URLSearchParams} parameters
- * @param {string} name
- * @returns {number | null} Unix milliseconds
+ * Whether it is what a datetime-local field holds.
+ * @param {string} text
  */
-function timeOf(parameters, name) {
-  const text = parameters.get(name);
-  const ms = text ? Date.parse(`${text}Z`) : null;
-  if (ms !== null && !(ms >= 0)) throw new Error(`"${text}" is not a time since 1970. Write it as 2026-01-31T14:05.`);
-  return ms;
-}
+export const isMinute = text => /^\d{4}-\d\d-\d\dT\d\d:\d\d$/.test(text);
 
 /**
- * The parameters `since` and `until` as the API takes them.  Both minutes are included.
+ * The node reads `since` and `until` as the command does.  A field's last minute is included.
  * @param {URLSearchParams} parameters
  */
 export function periodOf(parameters) {
-  const until = timeOf(parameters, 'until');
-  return { since_ms: timeOf(parameters, 'since'), until_ms: until === null ? null : until + 59999 };
+  const until = parameters.get('until');
+  return { since: parameters.get('since'), until: until && isMinute(until) ? `${until}:59.999` : until };
 }

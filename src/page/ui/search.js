@@ -14,8 +14,6 @@ import { periodOf } from './router.js';
 
 const PAGE_SIZE = 25;
 const ISSUERS_MAX = 16; // in one request
-/** @type {Record<string, number>} */
-const UNIT_MS = { h: 3600000, d: 86400000 };
 
 /**
  * What the text can mean, the most likely first.  A filter that is set rules out
@@ -57,13 +55,6 @@ function keyIds(name, configuration) {
   return ids.join(',');
 }
 
-/** @param {string} within such as 7d */
-function expiryFilter(within) {
-  const [, n, unit] = /^(\d{1,5})([hd])$/.exec(within) ?? [];
-  if (unit === undefined) throw new Error(`"${within}" is not a period. Write it as 24h or 7d.`);
-  return { expires_after_ms: Date.now(), expires_before_ms: Date.now() + Number(n) * UNIT_MS[unit] };
-}
-
 /**
  * The filters of a URL, as GET /v1/certs takes them.
  * @param {URLSearchParams} url
@@ -71,12 +62,12 @@ function expiryFilter(within) {
  * @returns {Parameters}
  */
 export function filtersOf(url, configuration) {
-  const issuer = url.get('issuer'), expires = url.get('expires');
+  const issuer = url.get('issuer');
   return {
     ...Object.fromEntries(['namespace', 'account', 'name', 'cluster', 'state', 'profile', 'machine']
       .map(name => [name, url.get(name)])),
     issuer: issuer && keyIds(issuer, configuration),
-    ...expires ? expiryFilter(expires) : {},
+    expiring: url.get('expires'),
     ...periodOf(url),
   };
 }

@@ -1,6 +1,6 @@
 // The parts that views are made of: panels, tables, states, forms and downloads.
 import { h } from './dom.js';
-import { go } from './router.js';
+import { go, isMinute } from './router.js';
 
 /** @import { Child } from './dom.js' */
 /** @import { Mood, State } from './types.js' */
@@ -103,6 +103,8 @@ export const pemButton = (label, name, pem) =>
  * @param {string} value
  */
 function control([name, , kind], value) {
+  // Such a field would drop a time in any other spelling.
+  if (kind === 'datetime-local' && value !== '' && !isMinute(value)) kind = 'text';
   if (typeof kind === 'string')
     return h('input', { name, type: kind, value, autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false' });
   const choices = [['', 'Any'], ...kind];

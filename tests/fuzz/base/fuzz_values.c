@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "base/values.h"
+#include "base/when.h"
 #include "../fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -28,6 +29,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		HOLDS(time_read(span_str(plain), &again) &&
 		      again == n - n % 1000);
 	}
+	if (when_since(text, 1ULL << 41, &n, NULL) == E_OK)
+		HOLDS(when_until(text, 1ULL << 41, &again, NULL) == E_OK &&
+		      again - n < 86400000);
 	if (hex_spelled(plain, sizeof(plain), text) > 0)
 		HOLDS(hex_spelled(digits, sizeof(digits), span_str(plain)) ==
 			  strlen(plain) &&
