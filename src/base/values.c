@@ -4,8 +4,10 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/network.h"
 #include "base/text.h"
 #include "base/text_file.h"
+#include "base/url.h"
 
 #define COUNT(a) (sizeof(a) / sizeof((a)[0]))
 
@@ -318,6 +320,7 @@ size_t hex_spelled(char *out, size_t size, struct span text)
 
 	if (!begin(&text))
 		return 0;
+	take(&text, "\xe2\x80\x8e"); /* from Windows' certificate dialog */
 	while (i < COUNT(labels) && !take_any_case(&text, labels[i]))
 		i++;
 	drop_blanks(&text);
@@ -345,4 +348,57 @@ bool hex_spelled_bytes(uint8_t *out, size_t len, struct span text)
 
 	return hex_spelled(digits, sizeof(digits), text) > 0 &&
 	       hex_decode(out, len, digits, NULL) == E_OK;
+}
+
+/* ---- Lists and URLs ---- */
+
+static struct span inside(struct span s, uint8_t open, uint8_t close)
+{
+	return s.len >= 2 && s.p[0] == open && s.p[s.len - 1] == close &&
+		       memchr(s.p + 1, close, s.len - 2) == NULL
+		   ? span_of(s.p + 1, s.len - 2)
+		   : s;
+}
+
+struct span value_list(struct span text)
+{
+	uint8_t octets[16];
+	struct span all = text_trim(text), items = inside(all, '[', ']');
+
+	if (items.len == 0 || address_octets(items, octets).len == 16)
+		return all;
+	return items;
+}
+
+bool value_list_next(struct span *list, struct span *item)
+{
+	for (*item = SPAN_EMPTY; item->len == 0 && list->len > 0;) {
+		const uint8_t *comma = memchr(list->p, ',', list->len);
+		size_t len =
+		    comma != NULL ? (size_t)(comma - list->p) : list->len;
+		struct span text = text_trim(span_of(list->p, len));
+
+		*item = text.len > 2
+			    ? inside(inside(text, '"', '"'), '\'', '\'')
+			    : text;
+		drop(list, len + (comma != NULL));
+	}
+	return item->len > 0;
+}
+
+enum code url_spelling_check(const char *name, struct span text, struct err *e)
+{
+	struct buf clean = {0};
+	enum code rc;
+
+	url_resolve(&clean, NULL, text_trim(text));
+	rc = buf_check(&clean, e);
+	if (rc == E_OK && clean.len > 0 &&
+	    (!text_is_word(text) || memcmp(clean.p, text.p, clean.len) != 0))
+		rc = err_set(e, E_INVAL, "%s has %s; write %.*s", name,
+		    text_is_word(text) ? "capital letters in its scheme"
+				       : "a space or a character beyond ASCII",
+		    SPAN_ARG(buf_span(&clean)));
+	buf_free(&clean);
+	return rc;
 }

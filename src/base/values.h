@@ -37,4 +37,15 @@ size_t hex_spelled(char *out, size_t size, struct span text);
 /* The same, of exactly len bytes, at most 64. */
 bool hex_spelled_bytes(uint8_t *out, size_t len, struct span text) MUST_CHECK;
 
+/* For a list of any length: A,B or ["A", "B"].  It drops the brackets, except
+ * those of [::1], and of [], since an empty list can mean "all". */
+struct span value_list(struct span text);
+/* Takes the next item that is not empty off what value_list() returned. */
+bool value_list_next(struct span *list, struct span *item);
+
+/* E_INVAL, with the spelling to use, for a URL that only a browser would take.
+ * name: the option's. */
+enum code url_spelling_check(
+    const char *name, struct span text, struct err *e) MUST_CHECK;
+
 #endif

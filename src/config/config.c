@@ -604,6 +604,29 @@ enum code config_check(struct config *c, struct err *e)
 	return rc == E_OK ? fill_in(c, e) : rc;
 }
 
+/* The commas of a label selector are its own. */
+static enum code set_typed(
+    struct config *c, const char *name, const char *value, struct err *e)
+{
+	const struct config_key *k = find_key(name);
+	struct span item, rest = value_list(span_str(value));
+	enum code rc = E_OK;
+
+	if (k == NULL || k->kind != KIND_LIST || rest.len == 0 ||
+	    config_field_of(c, k) == &c->kubernetes_namespace_selectors)
+		return config_set(c, name, value, e);
+	if (span_eq_str(rest, "[]"))
+		return E_OK;
+	while (rc == E_OK && value_list_next(&rest, &item)) {
+		char *row = strndup((const char *)item.p, item.len);
+
+		rc =
+		    row != NULL ? config_set_value(c, k, row, e) : err_nomem(e);
+		free(row);
+	}
+	return rc;
+}
+
 enum code config_make(struct config *c, const char *trust_domain,
     const char *cluster, const char *const *set, size_t n, struct err *e)
 {
@@ -624,7 +647,7 @@ enum code config_make(struct config *c, const char *trust_domain,
 		}
 		snprintf(
 		    name, sizeof(name), "%.*s", (int)(eq - set[i]), set[i]);
-		rc = config_set(c, name, eq + 1, e);
+		rc = set_typed(c, name, eq + 1, e);
 	}
 	return rc == E_OK ? config_check(c, e) : rc;
 }

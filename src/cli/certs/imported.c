@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/url.h"
+#include "base/values.h"
 #include "cli/certs/cert_filter.h"
 #include "cli/session/local.h"
 #include "cli/term/output.h"
@@ -12,7 +13,6 @@
 #include "cli/term/terminal.h"
 
 #define PAGE 1000
-#define HEX_DIGITS "0123456789abcdefABCDEF"
 
 static const struct column rows[] = {
     {"SERIAL", "serial", AS_IS},
@@ -281,17 +281,11 @@ void imported_mention(const struct cli_args *a, struct session *s)
 
 /* ---- cert show ---- */
 
-static const char *without_prefix(const char *text)
-{
-	return text[0] == '0' && (text[1] == 'x' || text[1] == 'X') ? text + 2
-								    : text;
-}
-
 bool imported_is_serial(const char *text)
 {
-	text = without_prefix(text);
-	return strpbrk(text, HEX_DIGITS) != NULL &&
-	       text[strspn(text, HEX_DIGITS ":")] == '\0';
+	char digits[VALUE_TEXT_MAX + 1];
+
+	return hex_spelled(digits, sizeof(digits), span_str(text)) > 0;
 }
 
 static json_t *get_by_digits(
@@ -299,12 +293,10 @@ static json_t *get_by_digits(
 {
 	struct buf path = {0};
 	json_t *o = NULL;
+	char digits[VALUE_TEXT_MAX + 1];
+	int n = (int)hex_spelled(digits, sizeof(digits), span_str(text));
 
-	buf_add_str(&path, route);
-	for (text = without_prefix(text); *text != '\0'; text++)
-		if (*text != ':')
-			buf_add_u8(&path, (uint8_t)*text);
-	buf_printf(&path, "?consistency=%s", how);
+	buf_printf(&path, "%s%.*s?consistency=%s", route, n, digits, how);
 	if (!buf_add_u8(&path, 0) || path.failed ||
 	    client_get_json(s->client, (const char *)path.p, &o, NULL) !=
 		E_OK ||

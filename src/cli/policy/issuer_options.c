@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "base/values.h"
+
 bool issuer_options_given(const struct cli_args *a)
 {
 	return cli_value(a, "--issuer-crl-url") != NULL ||
@@ -19,7 +21,7 @@ static enum code take_url(
 		return cli_usage(e, "%s is empty: give a URL, or none", name);
 	if (v != NULL)
 		*url = strcmp(v, "none") == 0 ? SPAN_EMPTY : span_str(v);
-	return E_OK;
+	return v != NULL ? url_spelling_check(name, *url, e) : E_OK;
 }
 
 static enum code take_policies(

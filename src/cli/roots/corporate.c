@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "base/url.h"
+#include "base/values.h"
 #include "cli/roots/corporate_crls.h"
 #include "cli/session/precheck.h"
 #include "cli/term/output.h"
@@ -39,18 +40,23 @@ static bool is_http(struct span url)
 static enum code values_check(const struct cli_args *a, struct err *e)
 {
 	const char *anchor = cli_value(a, "--anchor"), *url;
+	struct err why;
 
 	if (anchor != NULL && strcmp(anchor, "corporate") != 0 &&
 	    strcmp(anchor, "own") != 0)
 		return cli_usage(
 		    e, "--anchor \"%.20s\": write corporate or own", anchor);
-	for (size_t i = 0; (url = cli_nth(a, "--crl-url", i)) != NULL; i++)
+	for (size_t i = 0; (url = cli_nth(a, "--crl-url", i)) != NULL; i++) {
+		if (url_spelling_check("--crl-url", span_str(url), &why) !=
+		    E_OK)
+			return cli_usage(e, "%s", why.text);
 		if (strcmp(url, URL_DEFAULT) != 0 && !is_http(span_str(url)))
 			return cli_usage(e,
 			    "--crl-url \"%.100s\": write an http:// or "
 			    "https:// URL of at most %d characters, or "
 			    "`" URL_DEFAULT "`",
 			    url, CA_UPSTREAM_URL_MAX);
+	}
 	return E_OK;
 }
 

@@ -2,7 +2,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/text_file.h"
 #include "base/values.h"
 #include "cli/cli.h"
 #include "cli/term/near.h"
@@ -281,20 +280,12 @@ enum code cli_list(const struct cli_args *a, const char *name, struct span *out,
 
 	*n = 0;
 	for (size_t i = 0; (v = cli_nth(a, name, i)) != NULL; i++)
-		for (;;) {
-			size_t len = strcspn(v, ",");
-			struct span item = text_trim(span_of(v, len));
-
-			if (item.len > 0) {
-				if (*n == max)
-					return cli_usage(e,
-					    "%s: more than %zu values", name,
-					    max);
-				out[(*n)++] = item;
-			}
-			if (v[len] == '\0')
-				break;
-			v += len + 1;
+		for (struct span item, rest = value_list(span_str(v));
+		     value_list_next(&rest, &item);) {
+			if (*n == max)
+				return cli_usage(
+				    e, "%s: more than %zu values", name, max);
+			out[(*n)++] = item;
 		}
 	return E_OK;
 }

@@ -79,7 +79,8 @@ export function filtersOf(url, configuration) {
  * @returns {Promise<Certificate[]>}
  */
 export async function findBySerial(text, signal) {
-  const hex = text.replace(/^(0x|serial=)/i, '').replaceAll(':', '').toLowerCase();
+  const hex = text.toLowerCase().replace(/^\u200e?(sha256 fingerprint=|sha256:|serial=|serial number:)?\s*(0x)?/, '')
+    .replace(/:|(?<=\b\w\w)[\s-]+(?=\w\w\b)/g, '');
   if (!/^[0-9a-f]{1,64}$/.test(hex)) return [];
   /** @param {unknown} error */
   const none = error => {

@@ -36,5 +36,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		HOLDS(hex_spelled(digits, sizeof(digits), span_str(plain)) ==
 			  strlen(plain) &&
 		      strcmp(digits, plain) == 0);
+	for (struct span item, rest = value_list(text);
+	     value_list_next(&rest, &item);)
+		HOLDS(memchr(item.p, ',', item.len) == NULL);
 	return 0;
 }
