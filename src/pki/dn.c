@@ -42,7 +42,10 @@ struct parser {
 	bool slashes; /* openssl's form */
 	X509_NAME *name;
 	bool same_rdn; /* the last separator was a plus sign */
-	int first_nid, last_nid;
+	bool labeled;  /* it began with openssl's "subject=" */
+	bool forward;  /* the text is in the encoded order */
+	bool spaced;   /* after its first separator, as openssl prints it */
+	int first_nid, last_nid; /* of those with a depth */
 	char type[TYPE_MAX + 1]; /* of the attribute being read */
 	struct buf value;
 };
@@ -297,12 +300,28 @@ static enum code value_check(const struct parser *p, int nid, struct err *e)
 
 /* ---- Attributes ---- */
 
+/* How far from a directory's root the attribute usually is; 0: anywhere. */
+static int depth_of(int nid)
+{
+	switch (nid) {
+	case NID_countryName:
+	case NID_domainComponent: return 1;
+	case NID_stateOrProvinceName:
+	case NID_localityName:
+	case NID_organizationName: return 2;
+	case NID_organizationalUnitName: return 3;
+	case NID_commonName: return 4;
+	default: return 0;
+	}
+}
+
 static enum code add_attribute(
     struct parser *p, const ASN1_OBJECT *type, struct err *e)
 {
 	/* OpenSSL's "set": a new RDN, or that of the neighbor at that end. */
-	int set = !p->same_rdn ? 0 : p->slashes ? -1 : 1;
-	enum code rc = value_check(p, OBJ_obj2nid(type), e);
+	int set = !p->same_rdn ? 0 : p->forward ? -1 : 1;
+	int nid = OBJ_obj2nid(type);
+	enum code rc = value_check(p, nid, e);
 
 	if (rc != E_OK)
 		return rc;
@@ -310,13 +329,14 @@ static enum code add_attribute(
 		return err_set(e, E_INVAL, "it has more than %d attributes",
 		    PKI_DN_ATTRIBUTES_MAX);
 	if (X509_NAME_add_entry_by_OBJ(p->name, type, MBSTRING_UTF8, p->value.p,
-		(int)p->value.len, p->slashes ? -1 : 0, set) != 1)
+		(int)p->value.len, p->forward ? -1 : 0, set) != 1)
 		return err_set(e, E_INVAL,
 		    "the value of %s has a character that RFC 5280 does not "
 		    "allow in it; use ASCII letters and digits",
 		    p->type);
-	p->last_nid = OBJ_obj2nid(type);
-	if (X509_NAME_entry_count(p->name) == 1)
+	if (depth_of(nid) != 0 && (!p->same_rdn || p->last_nid == NID_undef))
+		p->last_nid = nid;
+	if (p->first_nid == NID_undef)
 		p->first_nid = p->last_nid;
 	return E_OK;
 }
@@ -346,10 +366,10 @@ static enum code take_attribute(struct parser *p, struct err *e)
  * reverses it.  The order matters to a directoryName constraint. */
 static enum code order_check(const struct parser *p, struct err *e)
 {
-	if (p->slashes || p->last_nid != NID_commonName ||
-	    (p->first_nid != NID_countryName &&
-		p->first_nid != NID_domainComponent &&
-		p->first_nid != NID_organizationName))
+	int first = depth_of(p->first_nid);
+
+	if (p->forward || first >= depth_of(p->last_nid) ||
+	    (!p->spaced && first > 1 && p->first_nid != NID_organizationName))
 		return E_OK;
 	return err_set(e, E_INVAL,
 	    "its order is ambiguous, because RFC 4514 writes the last "
@@ -362,9 +382,15 @@ static enum code take_name(struct parser *p, struct err *e)
 	enum code rc;
 
 	skip_spaces(p);
-	p->slashes = span_skip(&p->rest, "/");
+	p->labeled = span_skip(&p->rest, "subject=");
+	skip_spaces(p);
+	p->forward = p->slashes = span_skip(&p->rest, "/");
 	while ((rc = take_attribute(p, e)) == E_OK && p->rest.len > 0) {
 		p->same_rdn = take_byte(p) == '+';
+		/* Only with -nameopt RFC2253 does it print no space here. */
+		if (X509_NAME_entry_count(p->name) == 1)
+			p->spaced = next_is(p, " ");
+		p->forward = p->slashes || (p->labeled && p->spaced);
 		if (p->slashes && !p->same_rdn && p->rest.len == 0)
 			break;
 	}

@@ -51,6 +51,13 @@ enum code new_root_subject(
 	if (text == NULL && cli_value(a, "--csr") != NULL)
 		return cli_usage(e, "--csr needs --subject, such as --subject "
 				    "'CN=Mesh CA,O=Corp,C=US'");
+	if (text != NULL && strstr(text, " = ") != NULL &&
+	    strchr(text, ',') != NULL && text[0] != '/' &&
+	    strstr(text, "subject=") == NULL)
+		fputs("quorate: warning: --subject is read in RFC 4514's "
+		      "order, the reverse of OpenSSL's; if OpenSSL printed it, "
+		      "keep \"subject=\" before it\n",
+		    a->err);
 	if (text != NULL && pki_dn_parse(der, span_str(text), &why) != E_OK)
 		return cli_usage(e, "--subject: %s", why.text);
 	return csr_place_check(a, e);

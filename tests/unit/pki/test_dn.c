@@ -32,6 +32,8 @@ TEST(both_forms_give_the_same_order_and_string_types)
 	static const char *const forms[] = {"CN=Mesh CA,O=Corp\\, Inc.,C=US",
 	    " cn = Mesh CA , o = \"Corp, Inc.\" , c = US ",
 	    "2.5.4.3=#0c074d657368204341,O=Corp\\2c Inc.,C=US",
+	    "subject=C = US, O = \"Corp, Inc.\", CN = Mesh CA",
+	    "subject=CN=Mesh CA,O=Corp\\, Inc.,C=US",
 	    "/C=US/O=Corp, Inc./CN=Mesh CA",
 	    "/C=US/O=Corp\\, Inc./CN=Mesh CA/"};
 
@@ -93,6 +95,8 @@ TEST(a_malformed_or_ambiguous_name_is_refused_with_its_cause)
 	    {"O=Corp/CN=a", "seems to hold another attribute"},
 	    {"/O=Corp, CN=a", "seems to hold another attribute"},
 	    {"CN=a;O=Corp", "seems to hold another attribute"},
+	    {"C=US, CN=a, emailAddress=a@b.example", "order is ambiguous"},
+	    {"serialNumber=7, ST=Ohio, OU=a", "order is ambiguous"},
 	    {"C = US, O = Corp, CN = a", "order is ambiguous"},
 	};
 
