@@ -127,7 +127,8 @@ storage:
   # the state, for when the node fetches a snapshot.  docs/reference/performance.md gives
   # the disk use per certificate.
   size: 10Gi
-  # Default: the cluster's default storage class.  It cannot change after the first install.
+  # Default: the cluster's default storage class; "-": none.  It cannot change after the
+  # first install.
   className: ""
 
 # Memory use peaks while the node fetches a large log; see docs/reference/performance.md.

@@ -108,8 +108,8 @@ spec:
     spec:
       accessModes: [ReadWriteOnce]
       {{- with .Values.storage.className }}
-      storageClassName: {{ . }}
+      storageClassName: {{ eq . "-" | ternary "" . | quote }}
       {{- end }}
       resources:
         requests:
-          storage: {{ .Values.storage.size }}
+          storage: {{ .Values.storage.size | nospace | trimSuffix "B" }}
