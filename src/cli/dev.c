@@ -17,6 +17,7 @@
 #include "ca/model/names.h"
 #include "cli/cmd/dev_node.h"
 #include "cli/term/output.h"
+#include "cli/term/shell_word.h"
 #include "datadir/datadir.h"
 
 #define TRUST_DOMAIN "dev.example"
@@ -244,8 +245,8 @@ static enum code tell(const struct cli_args *a, const struct dev *d,
 		    "metrics on %u.\nThat directory also has node.log and the "
 		    "root key's passphrase.\nCtrl-C stops the node and deletes "
 		    "the directory.\n",
-		    d->dir, server, d->ports[PORT_GRPC], d->ports[PORT_HTTP],
-		    d->ports[PORT_METRICS]);
+		    SHELL_WORD(d->dir), server, d->ports[PORT_GRPC],
+		    d->ports[PORT_HTTP], d->ports[PORT_METRICS]);
 	return rc == E_OK && fflush(a->out) != 0
 		   ? err_set(e, E_IO, "cannot write the output")
 		   : rc;

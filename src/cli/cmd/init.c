@@ -17,6 +17,7 @@
 #include "cli/keys/kms_file.h"
 #include "cli/keys/pkcs11.h"
 #include "cli/roots/new_root.h"
+#include "cli/term/shell_word.h"
 #include "datadir/pending.h"
 
 static enum code default_admin_dir(
@@ -95,14 +96,15 @@ static void print_next(struct cli_args *a, const struct datadir_init *p,
 		    "# kubectl get --raw /openid/v1/jwks\n"
 		    "  quorate --identity %s token create --cluster NAME   "
 		    "# for the next cluster's node\n",
-		    p->data_dir, p->admin_dir, p->cluster, p->admin_dir);
+		    SHELL_WORD(p->data_dir), SHELL_WORD(p->admin_dir),
+		    p->cluster, SHELL_WORD(p->admin_dir));
 	else
 		fprintf(a->out,
 		    "  quorate --identity %s status\n"
 		    "  quorate --identity %s issuer approve NAME "
 		    "--kube-context CONTEXT   # the next cluster, once the "
 		    "chart is installed there\n",
-		    p->admin_dir, p->admin_dir);
+		    SHELL_WORD(p->admin_dir), SHELL_WORD(p->admin_dir));
 	if (p->offline_window_s != 0) {
 		fputs("\nThe policy has an offline window: nodes keep issuing "
 		      "without a quorum.\nquorate policy get shows for how "

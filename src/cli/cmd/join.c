@@ -7,6 +7,7 @@
 #include "cli/term/input.h"
 #include "cli/term/output.h"
 #include "cli/session/session.h"
+#include "cli/term/shell_word.h"
 #include "cli/term/terminal.h"
 #include "client/join.h"
 #include "datadir/datadir.h"
@@ -252,7 +253,7 @@ static enum code run(struct cli_args *a, struct err *e)
 	if (id > 0)
 		fprintf(
 		    a->out, "Approved as node %llu.\n", (unsigned long long)id);
-	fprintf(a->out, "Next:\n  quorated --data %s\n", data);
+	fprintf(a->out, "Next:\n  quorated --data %s\n", SHELL_WORD(data));
 	return E_OK;
 }
 

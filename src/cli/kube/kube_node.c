@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "cli/session/join_request.h"
 #include "cli/term/output.h"
+#include "cli/term/shell_word.h"
 #include "json/balancer.h"
 #include "json/json.h"
 #include "pki/pki.h"
@@ -31,7 +32,7 @@ void kube_node_hint(const struct kube_node *k, struct err *e)
 	err_set(e, e->code,
 	    "%s; kubectl --context %s -n %s logs %s-0 shows what the node "
 	    "is waiting for",
-	    text, k->kubectl.context, k->kubectl.ns, k->release);
+	    text, SHELL_WORD(k->kubectl.context), k->kubectl.ns, k->release);
 }
 
 bool kube_node_is_ready(const struct kube_node *k)

@@ -8,6 +8,7 @@
 #include <sodium.h>
 
 #include "cli/kube/kubectl_process.h"
+#include "cli/term/shell_word.h"
 #include "pki/pki.h"
 
 #define ARGS_MAX 14
@@ -110,7 +111,7 @@ enum code kubectl_drop_secret(
 	return err_set(e, E_UNAVAILABLE,
 	    "secret %s still exists after kubectl delete; delete it with "
 	    "kubectl --context %s --namespace %s delete secret %s",
-	    name, k->context, k->ns, name);
+	    name, SHELL_WORD(k->context), k->ns, name);
 }
 
 /* ---- Writing ---- */

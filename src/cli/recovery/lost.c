@@ -11,6 +11,7 @@
 #include "cli/session/servers_file.h"
 #include "cli/session/view.h"
 #include "cli/term/output.h"
+#include "cli/term/shell_word.h"
 #include "datadir/datadir.h"
 #include "datadir/recovery/alone.h"
 #include "json/json.h"
@@ -222,7 +223,7 @@ static enum code request(const struct ordering *o, struct span signed_msg,
 	    "administrators, and the approval request %s has only yours. The "
 	    "others must sign it within 23h, which needs no node (quorate sign "
 	    "%s); then run this command again, and add --approval %s",
-	    wanted, name, name, name);
+	    wanted, name, SHELL_WORD(name), SHELL_WORD(name));
 }
 
 static enum code add_own(

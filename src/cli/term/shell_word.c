@@ -41,6 +41,17 @@ void shell_word(struct buf *b, const char *word)
 	buf_printf(b, "'");
 }
 
+const char *shell_word_text(char out[SHELL_WORD_MAX], const char *word)
+{
+	struct buf b = {0};
+	bool fits;
+
+	shell_word(&b, word);
+	fits = !b.failed && span_copy(out, SHELL_WORD_MAX, buf_span(&b));
+	buf_free(&b);
+	return fits ? out : "...";
+}
+
 static void add_next(struct buf *b, const char *word)
 {
 	buf_add_str(b, " ");
