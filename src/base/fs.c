@@ -29,12 +29,16 @@ enum code fs_read(const char *path, size_t max, struct buf *out, struct err *e)
 {
 	enum code rc = E_OK;
 	size_t total = 0;
+	struct stat st;
 	ssize_t n;
 	int fd = open(path, O_RDONLY | O_CLOEXEC);
 
 	if (fd < 0)
 		return io_error(e, "cannot open", path);
-	for (;;) {
+	if (fstat(fd, &st) == 0 && S_ISREG(st.st_mode) &&
+	    (uint64_t)st.st_size > max)
+		total = max + 1;
+	while (total <= max) {
 		if (!buf_reserve(out, 4096)) {
 			rc = err_nomem(e);
 			break;
@@ -50,12 +54,10 @@ enum code fs_read(const char *path, size_t max, struct buf *out, struct err *e)
 			break;
 		out->len += (size_t)n;
 		total += (size_t)n;
-		if (total > max) {
-			rc = err_set(e, E_INVAL, "%s is larger than %zu bytes",
-			    path, max);
-			break;
-		}
 	}
+	if (total > max)
+		rc = err_set(
+		    e, E_INVAL, "%s is larger than %zu bytes", path, max);
 	close(fd);
 	return rc;
 }

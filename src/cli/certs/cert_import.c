@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "ca/apply/upgrade.h"
 #include "ca/tlog/tlog.h"
+#include "cli/certs/import_strays.h"
 #include "cli/certs/imported.h"
 #include "cli/term/output.h"
 #include "cli/term/terminal.h"
@@ -107,20 +108,6 @@ static int by_name(const FTSENT **a, const FTSENT **b)
 	return strcmp((*a)->fts_name, (*b)->fts_name);
 }
 
-/* In a directory, a file with such a name must be readable.  Others, such as a
- * CA's index, may hold no certificate at all. */
-static bool is_named_as_one(const char *name)
-{
-	static const char *const ends[] = {
-	    ".pem", ".crt", ".cer", ".der", ".crl", ".p7b", ".p7c"};
-	const char *end = strrchr(name, '.');
-
-	for (size_t i = 0; end != NULL && i < sizeof(ends) / sizeof(*ends); i++)
-		if (strcasecmp(end, ends[i]) == 0)
-			return true;
-	return false;
-}
-
 static enum code read_entry(struct import *m, const FTSENT *f, struct err *e)
 {
 	size_t had = m->items.len + m->crls.n;
@@ -137,7 +124,7 @@ static enum code read_entry(struct import *m, const FTSENT *f, struct err *e)
 	rc = f->fts_info == FTS_F
 		 ? read_file(m, f->fts_path, e)
 		 : err_set(e, E_INVAL, "%s is not a regular file", f->fts_path);
-	if (rc != E_INVAL || is_named_as_one(f->fts_name) ||
+	if (rc != E_INVAL || import_must_read(f) ||
 	    had != m->items.len + m->crls.n)
 		return rc;
 	err_wrap(e, rc, "warning: skipped");
@@ -150,14 +137,17 @@ static enum code read_path(struct import *m, const char *path, struct err *e)
 {
 	char *paths[] = {(char *)path, NULL};
 	FTS *tree = fts_open(paths, FTS_LOGICAL | FTS_NOCHDIR, by_name);
-	const FTSENT *f;
+	FTSENT *f;
 	enum code rc = E_OK;
 
 	if (tree == NULL)
 		return err_set(
 		    e, E_IO, "cannot read \"%s\": %s", path, strerror(errno));
 	while (rc == E_OK && (f = fts_read(tree)) != NULL)
-		rc = read_entry(m, f, e);
+		if (import_is_stray(f))
+			(void)fts_set(tree, f, FTS_SKIP);
+		else
+			rc = read_entry(m, f, e);
 	fts_close(tree);
 	return rc;
 }
