@@ -156,3 +156,39 @@ TEST(a_block_of_all_different_workloads_admits_few_other_values)
 	assert_in_range(namespaces, 0, 150);
 	assert_in_range(names, 0, 50);
 }
+
+TEST(every_spelling_of_a_subject_passes_every_stage)
+{
+	static const char *const same[][3] = {{"ß", "SS", "ss"},
+	    {"ü", "Ü", "u\xcc\x88"}, {"a b", "A  B", "a\xc2\xa0\x62"},
+	    {"и", "И", "и\xc2\xad"}, {"ﬁ", "FI", "ｆｉ"}, {"+", "+", "＋"},
+	    {",", ",", ","}};
+	static struct ca_issue i;
+
+	for (uint64_t round = 0; round < 2000; round++) {
+		struct buf subject = {0}, typed = {0};
+		struct search_block b = {.salt = round};
+		struct search q = {0};
+
+		seed = round;
+		buf_add_str(&subject, "O=x");
+		for (uint64_t n = 1 + draw(4); n > 0; n--) {
+			uint64_t row = draw(sizeof(same) / sizeof(*same));
+
+			buf_add_str(&subject, same[row][draw(3)]);
+			buf_add_str(&typed, same[row][draw(3)]);
+		}
+		buf_add_str(&subject, "\n");
+		i.subject = buf_span(&subject);
+		q.name = buf_span(&typed);
+		search_block_add(&b, &i);
+		assert_true(search_block_may_match(&b, &q));
+		assert_true(search_may_match(&q, i.subject));
+		assert_true(search_matches(&q, &i, 0));
+		buf_add_str(&typed, "z");
+		q.name = buf_span(&typed);
+		assert_false(search_matches(&q, &i, 0));
+		buf_free(&subject);
+		buf_free(&typed);
+	}
+}

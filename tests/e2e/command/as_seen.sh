@@ -1,0 +1,88 @@
+#!/bin/bash
+# Names are found and shown as a person sees them, other CAs' exports are read as
+# they come, and printed commands can be pasted.
+# shellcheck disable=SC2317 # functions that check calls
+set -u
+# shellcheck source=tests/lib.sh
+. "$(dirname "$0")/../../lib.sh"
+world_new
+cd "$T" || exit 1
+
+self() { # file subject [option of openssl req...]; all have one key
+	openssl req -x509 -key key -utf8 -days 30 -out "$1" -subj "$2" "${@:3}"
+}
+found() { # option of cert list...
+	q cert list --imported -o json "$@" | jq -r '[.[].serial] | sort | join(" ")'
+}
+api() { # path
+	https east "$1" --cert admin/operator.pem --key admin/operator.key
+}
+
+must "a trust domain" domain_new east
+openssl ecparam -name prime256v1 -genkey -noout -out key
+mkdir old
+self old/1.pem '/O=Acme, Inc./L=Große  Straße/CN=Jürgen MÜLLER' -set_serial 1 \
+	-addext subjectAltName=IP:10.0.0.1,IP:2001:db8::1
+self old/2.pem /CN=110.0.0.17 -set_serial 2 -addext subjectAltName=IP:2001:db8::17
+self old/3.pem '/CN=Старый CA' -set_serial 254
+self old/4.pem '/CN=Старый CA' -set_serial -2
+self old/5.pem /CN=漏洩 -set_serial 0x0505
+must "certificates are imported" q cert import old
+
+# ---- Search and tables ----
+
+for text in 'Acme, Inc.' 'ACME\, INC.' müller $'mu\xcc\x88ller' 'grosse strasse' 'J\C3\BCrgen' \
+	' 10.0.0.1' 2001:DB8:0:0:0:0:0:1 2001:db8::1 "$(openssl x509 -in old/1.pem -noout -subject)"; do
+	same "--search $text finds one" 01 "$(found --search "$text")"
+done
+same "the start of an address finds all that have it" '01 02' "$(found --search 2001:db8::)"
+same "one wrong attribute finds none" '' "$(found --search 'O = "Acme, Inc.", CN = other')"
+same "an issuer is found likewise" 01 "$(found --issuer 'acme, inc.')"
+expect 0 "a wide letter takes two columns" 'CN=漏洩 {7}20' q cert list --imported
+expect 4 "a block with a comment" blocked q revoke --namespace shop --block-only --comment $'ü\xe2\x80\x8f'
+expect 0 "only its direction mark is escaped" 'ü\\xe2\\x80\\x8f' q blocked
+
+# ---- CRLs ----
+
+self respelled.pem '/CN=СТАРЫЙ  ca '
+printf 'R\t491231000000Z\t250101000000Z\tFE\tunknown\t/CN=x\n' >index
+printf '%s\n' '[ca]' default_ca=ca database=index default_md=sha256 >config
+must "a CRL spells its issuer differently" \
+	openssl ca -gencrl -config config -cert respelled.pem -keyfile key -crldays 7 -out ca.crl
+check "its signer is found" q cert import old ca.crl
+same "it revokes serial 254, and not -2" '[["revoked",null],["valid",true]]' \
+	"$(q cert list --imported --search Старый -o json | jq -c 'map([.state, .serial_negative])')"
+
+# ---- Values ----
+
+for when in 2026 202603 260331 31032026; do
+	expect 2 "--since $when is refused" ambiguous q revoke --namespace shop --since $when
+done
+for when in 1800 86400 172800 604800 31536000; do
+	check "--since $when is an age" q cert list --since $when
+done
+check "--until includes a day without leading zeros" q cert list --since 2026-01-05T12:00 --until 2026-1-5
+day=$(q audit -o json | jq -r 'map(.time) | min | .[:10]')
+same "the API includes the day of until, and no later one" 'true false' "$(
+	for when in "$day" 2020-01-01; do api "/v1/trail?until=$when" | jq '.acts != []'; done | xargs
+)"
+expect 0 "an imported serial is taken as openssl prints it" 'serial +0505' q cert show serial=0505
+init=(q init --trust-domain t.test --cluster east --passphrase-file passphrase --cheap-sealing
+	--data 'My Data' --admin 'CA (new)')
+expect 2 "a space in a URL is named" 'a space.*Corp%20CA' \
+	"${init[@]}" --chain old/1.pem --crl-url "http://$NET.1/Corp CA.crl"
+expect 0 "printed paths are quoted" "--data '[^']*My Data'" \
+	"${init[@]}" --set 'api_addresses=["a.test", b.test]'
+check "--set splits a list" grep -F '"a.test", "b.test"' 'My Data/node.yaml'
+
+# ---- Files ----
+
+printf '\0\5\26\7' >old/._1.pem
+echo 'Each file has a line -----BEGIN CERTIFICATE-----.' >old/README
+check "stray files are skipped" q cert import old
+rm old/._1.pem
+for form in PEM DER; do
+	openssl x509 -in old/1.pem -outform $form | head -c 200 >old/cut
+	expect 1 "truncated $form stops the import under any name" 'nothing was imported: old/cut' q cert import old
+done
+finish
