@@ -272,6 +272,7 @@ static enum code get_page(
 		url_query_add(&path, "cursor",
 		    span_str(p->cursor[0] != '\0' ? p->cursor : "start"));
 	buf_add_str(&path, p->with_imported ? "&origin=all" : "");
+	buf_add_str(&path, p->identity.len > 0 ? "&converted=yes" : "");
 	add_filter(&path, p);
 	buf_add_u8(&path, 0);
 	rc = buf_check(&path, e);
@@ -586,7 +587,8 @@ static enum code show_issued(
 	if (rc != E_OK)
 		return rc;
 	hex_encode(hex, whole, sizeof(whole));
-	snprintf(path, sizeof(path), "/v1/certs/%s?consistency=%s", hex,
+	snprintf(path, sizeof(path),
+	    "/v1/certs/%s?origin=issued&consistency=%s", hex,
 	    session_consistency(s));
 	if ((rc = session_get(s, path, &o, e)) != E_OK)
 		return rc;

@@ -296,7 +296,8 @@ static json_t *get_by_digits(
 	char digits[VALUE_TEXT_MAX + 1];
 	int n = (int)hex_spelled(digits, sizeof(digits), span_str(text));
 
-	buf_printf(&path, "%s%.*s?consistency=%s", route, n, digits, how);
+	buf_printf(&path, "%s%.*s?origin=issued&consistency=%s", route, n,
+	    digits, how);
 	if (!buf_add_u8(&path, 0) || path.failed ||
 	    client_get_json(s->client, (const char *)path.p, &o, NULL) !=
 		E_OK ||

@@ -134,7 +134,7 @@ static enum code find(
 	enum code rc;
 
 	hex_spelled(digits, sizeof(digits), span_str(serial));
-	snprintf(path, sizeof(path), "/v1/certs/%s", digits);
+	snprintf(path, sizeof(path), "/v1/certs/%s?origin=issued", digits);
 	rc = session_get(s, path, &cert, e);
 	if (rc == E_OK)
 		*index = output_number(cert, "index");

@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "front/api/converted.h"
 #include "front/api/enforcement.h"
 #include "front/api/revoked.h"
 #include "front/api/search.h"
@@ -487,8 +488,14 @@ static enum code show_among(struct exchange *x, const struct ca *ca,
 		revoked_name_unlogged(*out, x, ca, serial);
 	if (logged || rc != E_NOTFOUND)
 		return rc;
-	return err_set(
-	    e, rc, "no certificate in the log has a serial with this prefix");
+	if (whole && !span_eq_str(query_span(x, "origin"), "issued")) {
+		rc = converted_show(
+		    ca, x->view, span_of(first, CA_SERIAL_LEN), out, e);
+		if (rc != E_OK || *out != NULL)
+			return rc;
+	}
+	return err_set(e, E_NOTFOUND,
+	    "no certificate in the log has a serial with this prefix");
 }
 
 /* The serial that begins with these digits and goes on with the other. */
@@ -525,7 +532,8 @@ enum code certs_show(struct exchange *x, struct err *e)
 		json_decref(o);
 		return rc;
 	}
-	if (json_is_object(json_object_get(o, "revoked")))
+	if (json_is_object(json_object_get(o, "revoked")) &&
+	    json_object_get(o, "imported") == NULL)
 		json_set(o, "enforcement", enforcement_of_cert(x, o));
 	return json_finish(x, o, e);
 }

@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "ca/apply/upgrade.h"
 #include "ca/model/serial_sign.h"
+#include "front/api/converted.h"
 #include "front/api/search.h"
 #include "pki/pki.h"
 
@@ -64,7 +65,7 @@ static json_t *revoked_json(const struct imported_status *st)
 		   : json_null();
 }
 
-static json_t *pem_json(struct span der)
+json_t *imported_pem_json(struct span der)
 {
 	struct buf pem = {0};
 	json_t *text = pki_pem_add(&pem, "CERTIFICATE", der, NULL) == E_OK
@@ -104,6 +105,7 @@ json_t *imported_json(const struct imported *cert,
 	json_set(o, "source", json_span(cert->source));
 	json_set(o, "index", json_u64(cert->index));
 	json_set(o, "time", json_time_ms(cert->time_ms));
+	converted_add_members(o, it);
 	return o;
 }
 
@@ -120,7 +122,7 @@ static enum code add_cert(void *arg, const struct imported *cert, struct err *e)
 		return rc;
 	o = imported_json(cert, &st, l->query.now_s);
 	if (l->pem)
-		json_set(o, "pem", pem_json(cert->item.der));
+		json_set(o, "pem", imported_pem_json(cert->item.der));
 	if (json_failed(o)) {
 		json_decref(o);
 		return err_nomem(e);

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/values.h"
 #include "base/when.h"
+#include "front/api/converted.h"
 #include "front/api/search_index.h"
 
 /* With the time to write a full page, an answer stays under 200 ms. */
@@ -184,6 +185,16 @@ static enum code found_imported(void *arg, const struct imported *cert,
 	    s, imported_json(cert, status, s->walk.query->now_s), e);
 }
 
+static enum code found_converted(void *arg, const struct imported *cert,
+    const struct imported_status *status, struct err *e)
+{
+	const struct searching *s = arg;
+
+	return converted_is_current(&cert->item, s->walk.query->now_s)
+		   ? found_imported(arg, cert, status, e)
+		   : E_OK;
+}
+
 static bool time_is_up(void *arg)
 {
 	return clock_mono_ms() >= ((struct searching *)arg)->stop_ms;
@@ -199,6 +210,9 @@ static enum code read_origin(
 		w->issued = found_issued;
 	if (all || span_eq_str(origin, "imported"))
 		w->imported = found_imported;
+	else if (origin.len == 0 && exchange_query(x, "converted") != NULL &&
+		 converted_may_exist(x->view))
+		w->imported = found_converted;
 	return w->issued != NULL || w->imported != NULL
 		   ? E_OK
 		   : err_set(

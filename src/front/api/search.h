@@ -34,5 +34,6 @@ json_t *cert_json(const struct ca *ca, const struct ca_view *v,
     const struct issued_status *status);
 json_t *imported_json(const struct imported *cert,
     const struct imported_status *status, uint64_t now_s);
+json_t *imported_pem_json(struct span der);
 
 #endif

@@ -88,7 +88,7 @@ export async function findBySerial(text, signal) {
     throw error;
   };
   const [issued, imported] = await Promise.all([
-    hex.length >= 8 && hex.length <= 32 ? get(`/v1/certs/${hex}`, signal).then(cert => [cert], none) : [],
+    hex.length >= 8 && hex.length <= 32 ? get(`/v1/certs/${hex}`, signal, { origin: 'issued' }).then(cert => [cert], none) : [],
     get(`/v1/imported/${hex}`, signal).then(({ certs }) => certs, none),
   ]);
   return [...issued, ...imported];

@@ -44,7 +44,7 @@ records_hold() {
 	local south facts='{serial, sha256, not_before, not_after, issuer, revoked, cluster, requester, pod_uid, parent}'
 	south=$(jq 'map(select(.cluster == "south" and .uri != ""))[0].issuer' old/reported/cert.json)
 	diff <(jq -S "map($facts | with_entries(select(.value != \"\" and .value != null)))" old/reported/cert.json) \
-		<(q cert list --imported --all -o json | jq -S "map(select(.record) | . + .record
+		<(q cert list --imported --all -o json | jq -S "map(select(.record) | del(.[] | select(. == \"\")) | . + .record
 			| if .issuer == $south then .revoked |= if . then null else 1 end else . end
 			| $facts | with_entries(select(.value != null)))")
 }
@@ -130,6 +130,10 @@ history_holds() {
 		<(q cert show "$(serial_of certs/good-west/leaf.pem)" -o pem)
 	check "$format: the audit trail names the old head" holds "any(.what | contains(\"$head\"))" \
 		<<<"$(q audit -o json)"
+	serial=$(serial_of certs/good-west/leaf.pem)
+	uri=$(https east "/v1/certs/$serial" --cert "$QUORATE_IDENTITY/operator.pem" --key "$QUORATE_IDENTITY/operator.key" | jq -r .uri)
+	check "$format: /v1/certs/SERIAL and cert find still have it" \
+		holds ".[] | select(.serial == \"$serial\") | .cluster and .requester" < <(q cert find "$uri" -o json)
 	check "$format: peers accept the good certificates and no revoked one" wait_for 20 verdicts_hold east
 	expect 1 "$format: the blocked identity gets nothing" revoked request new "$(token east shop stolen)"
 	expect 1 "$format: nor does the blocked pod" revoked \

@@ -157,7 +157,7 @@ export async function certificateView(page) {
 
   await loadPart(page, {
     async load() {
-      const cert = known.cert = await orNull(get(`/v1/certs/${encodeURIComponent(route.item)}`, signal));
+      const cert = known.cert = await orNull(get(`/v1/certs/${encodeURIComponent(route.item)}`, signal, { origin: 'issued' }));
       known.configuration ??= await get('/v1/view', signal);
       if (cert?.index != null && cert.index <= page.status().signed_index)
         known.proof ??= await get('/v1/proof', signal, { index: cert.index });
