@@ -291,6 +291,8 @@ struct node_places node_key_places(const struct node *n)
 
 	return (struct node_places){
 	    .issuer_keys = hsm ? PLACE_HSM : PLACE_FILE,
+	    .seal_key =
+		n->datadir.seal.external ? PLACE_EXTERNAL : PLACE_VOLUME,
 	};
 }
 

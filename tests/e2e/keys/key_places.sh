@@ -40,7 +40,7 @@ must "cy's role changes" cy --role auditor
 expect 0 "the last declaration holds, in the text" '^  kms +operator: cy$' report
 check "and in the HTML" report_says '^operator \| cy \| kms \| declared'
 same "each node declares its issuer keys" "node 1 (east) file declared, node 2 (west) hsm declared" "$(places issuers)"
-same "east knows what west says of its seal key" "$(get west /v1/status | jq '.seal_key // "unknown"')" \
+same "east knows what west says of its seal key" "$(get west /v1/status | jq '.seal_key')" \
 	"$(get east /v1/keys | jq '.nodes[] | select(.kind == "seal" and .name == "node 2 (west)").place')"
 same "the web UI gets the report's rows" "$(report -o json | jq -S .keys)" "$(get west /v1/keys | jq -S .)"
 

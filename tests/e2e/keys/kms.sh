@@ -99,6 +99,9 @@ same "the program does not read a script's input" kept \
 QUORATE_KMS_PROGRAM=$T/none expect 1 "a missing program is named" 'none key .*cannot run' q status
 QUORATE_KMS_TIMEOUT=soon expect 1 "a bad limit is named" 'QUORATE_KMS_TIMEOUT "soon"' q status
 
+same "the report says that the root key is in a KMS" kms \
+	"$(q report --since 1d --out report.html -o json | jq -r ".keys.log[0].place")"
+
 # ---- URIs and files ----
 
 expect 1 "an operator's key must be P-256" 'is not P-256, as' add carol "$kms/p384"
