@@ -87,6 +87,15 @@ static void replace(
 	install(&n->held_crls, place, ders);
 }
 
+void held_crls_copy_own(struct node *n, struct buf *out)
+{
+	struct held_crls *h = &n->held_crls;
+
+	pthread_mutex_lock(&h->lock);
+	buf_add_span(out, buf_span(&h->ders));
+	pthread_mutex_unlock(&h->lock);
+}
+
 void held_crls_copy(void *ctx, struct buf *out)
 {
 	struct held_crls *h = &((struct node *)ctx)->held_crls;

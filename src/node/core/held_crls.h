@@ -48,6 +48,8 @@ void held_crls_hear(struct node *n, bool believe);
 enum code held_crls_tidy(struct node *n, struct err *e) MUST_CHECK;
 /* Appends them, for crl_overlay_make; check the buffer.  Any thread. */
 void held_crls_copy(void *ctx, struct buf *out);
+/* The same without what members told of. */
+void held_crls_copy_own(struct node *n, struct buf *out);
 /* n->view with them, until the next call or turn.  The loop's thread only;
  * n->view is not NULL. */
 const struct crl_overlay *held_crls_view(struct node *n);

@@ -330,7 +330,8 @@ static void run_link(struct crl_fetcher *f, const struct ca_view *v, size_t i)
 	struct crl_overlay newest;
 	struct buf held = {0};
 
-	held_crls_copy(f->n, &held);
+	/* A heard notice must not pass for a CRL that this node has read. */
+	held_crls_copy_own(f->n, &held);
 	crl_overlay_make(&newest, v, buf_span(&held));
 	run_source(f, &newest.view.links[i], &f->sources[i]);
 	buf_free(&held);
