@@ -63,6 +63,7 @@ must "the node starts without it" restarts_with external
 check "a copy still opens no private key" prints_nothing keys_in_copy east key-2
 
 expect 0 "any volume can have the key" '^          driver: store' render sealKey.volume.csi.driver=store
-expect 1 "but not beside a Secret" 'cannot be combined' render sealKey.volume.csi.driver=a,sealKey.secretName=b
+check "a CSI source is read-only" grep -zP 'driver: store\n +readOnly: true' <(render sealKey.volume.csi.driver=store)
+expect 1 "a volume cannot be combined with a Secret" 'cannot be combined' render sealKey.volume.csi.driver=a,sealKey.secretName=b
 expect 1 "a key needs a source" 'does not say where' render sealKey.key=a
 finish

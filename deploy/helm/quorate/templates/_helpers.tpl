@@ -104,7 +104,10 @@ secret:
   defaultMode: 288 # 0440
   optional: true
 {{- else if (.Values.sealKey).volume }}
-{{- toYaml .Values.sealKey.volume }}
+{{- $source := deepCopy .Values.sealKey.volume }}
+{{- /* The secrets-store driver refuses a source that is not read-only. */}}
+{{- with $source.csi }}{{ $_ := set . "readOnly" true }}{{ end }}
+{{- toYaml $source }}
 {{- end }}
 {{- end }}
 
