@@ -205,14 +205,17 @@ static void act_node_issuer(struct act *a, struct span cert, uint64_t node)
 	char whose[30];
 
 	snprintf(whose, sizeof(whose), "node %llu", (unsigned long long)node);
-	act_new_issuer(a, cert,
-	    node == CA_NODE_SHARED
-		? "the nodes with its key, for long-lived certificates"
-		: whose);
-	if (node != CA_NODE_SHARED)
-		return;
-	buf_add_str(&a->what, "; ");
-	shared_limits_text(&a->what, cert);
+	if (node != CA_NODE_SHARED) {
+		act_new_issuer(a, cert, whose);
+	} else if (!shared_has_limits(cert)) {
+		act_new_issuer(
+		    a, cert, "all issuing nodes, for long-lived certificates");
+	} else {
+		act_new_issuer(a, cert,
+		    "the nodes with its key, for long-lived certificates");
+		buf_add_str(&a->what, "; ");
+		shared_limits_text(&a->what, cert);
+	}
 }
 
 static void act_custody(struct act *a, const struct ca_custody *c)

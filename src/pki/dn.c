@@ -369,7 +369,9 @@ static enum code order_check(const struct parser *p, struct err *e)
 	int first = depth_of(p->first_nid);
 
 	if (p->forward || first >= depth_of(p->last_nid) ||
-	    (!p->spaced && first > 1 && p->first_nid != NID_organizationName))
+	    (!p->spaced &&
+		(p->last_nid != NID_commonName ||
+		    (first > 1 && p->first_nid != NID_organizationName))))
 		return E_OK;
 	return err_set(e, E_INVAL,
 	    "its order is ambiguous, because RFC 4514 writes the last "

@@ -132,6 +132,11 @@ struct span shared_restriction_of(struct span cert)
 	return has_type(permitted, PKI_NAME_EMAIL) ? permitted : SPAN_EMPTY;
 }
 
+bool shared_has_limits(struct span cert)
+{
+	return has_type(subtrees_of(cert).permitted, PKI_NAME_URI);
+}
+
 bool shared_excludes_nodes(struct span cert)
 {
 	return has_type(subtrees_of(cert).excluded, PKI_NAME_DNS);

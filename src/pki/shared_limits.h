@@ -17,6 +17,8 @@ struct span shared_restriction_of(struct span cert);
 /* Appends the whole extension for a new issuer; check the buffer. */
 void shared_constraints_put(struct buf *out, const struct ca_view *v,
     struct span restriction, bool exclude_nodes);
+/* False for an issuer that release 1.1 signed. */
+bool shared_has_limits(struct span cert);
 /* Was that issuer made to exclude the names of istiod and the nodes? */
 bool shared_excludes_nodes(struct span cert);
 /* Appends, for people, the domains and networks that it can vouch for. */

@@ -88,7 +88,7 @@ static enum code check_revocation(struct session *s, const struct ca_revoke *r,
 	if (r->by == CA_REVOKE_SERIAL) {
 		hex_encode(hex, r->serial, CA_SERIAL_LEN);
 		(void)snprintf(path, sizeof(path),
-		    "/v1/certs/%s?consistency=linearizable", hex);
+		    "/v1/certs/%s?origin=issued&consistency=linearizable", hex);
 	}
 	rc = session_get(s, path, &answer, e);
 	unknown = rc == E_NOTFOUND && r->by == CA_REVOKE_SERIAL;
