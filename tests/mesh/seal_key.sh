@@ -14,8 +14,8 @@ network_new
 peers_need
 world_new
 
-guide() { # text
-	TUTORIAL=$ROOT/docs/how-to/seal-key.md typed "$1" 's/ --wait//'
+guide() { # text [what sed changes]
+	TUTORIAL=$ROOT/docs/how-to/seal-key.md typed "$1" "s/ --wait//; ${2-}"
 }
 kube() {
 	kubectl --context east --namespace quorate-system "$@"
@@ -25,6 +25,9 @@ restarts_with() { # volume|external
 }
 notes() {
 	q doctor --kube-context east -o json | holds -c '[.findings[] | select(.check == "seal-key").severity]'
+}
+value() { # name
+	helm get values quorate --kube-context east -n quorate-system -o json | jq -r ".sealKey.$1"
 }
 render() { # values
 	helm template quorate "$CHART" --set "trustDomain=corp.example,cluster=east,$1"
@@ -56,11 +59,13 @@ check "and names what is missing" wait_for 30 grep 'is missing: .*the Secret' "$
 must "the key moves to a new Secret" guide 'create secret'
 must "the node follows again" restarts_with external
 
-must "the key is rotated" guide previousKey=key
-must "the node changes to it" restarts_with external
-must "the former key is deleted" guide null
+for round in 1 2; do
+	must "rotation $round" guide previousKey=
+	must "the node changes to the new key" restarts_with external
+	must "the former key is deleted" guide null "1i old=$(value previousKey)"
+done
 must "the node starts without it" restarts_with external
-check "a copy still opens no private key" prints_nothing keys_in_copy east key-2
+check "a copy still opens no private key" prints_nothing keys_in_copy east "$(value key)"
 
 expect 0 "any volume can have the key" '^          driver: store' render sealKey.volume.csi.driver=store
 check "a CSI source is read-only" grep -zP 'driver: store\n +readOnly: true' <(render sealKey.volume.csi.driver=store)
