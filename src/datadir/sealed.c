@@ -125,6 +125,17 @@ enum code sealed_get(struct datadir_seal *seal, const char *dir,
 	return rc;
 }
 
+enum code sealed_check(const char *dir, struct err *e)
+{
+	struct datadir_seal s = {0};
+	enum code rc = datadir_has(dir, DATADIR_SIGNER "/" SIGNER_SEAL_PATH)
+			   ? learn(&s, dir, e)
+			   : E_OK;
+
+	sodium_memzero(&s, sizeof(s));
+	return rc;
+}
+
 /* ---- One data directory ---- */
 
 struct update {

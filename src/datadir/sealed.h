@@ -24,5 +24,7 @@ enum code sealed_put(const char *dir, const char *name, struct span key,
  * the seal key only if the file needs it and *seal is not known yet. */
 enum code sealed_get(struct datadir_seal *seal, const char *dir,
     const char *name, struct buf *out, struct err *e) MUST_CHECK;
+/* Fails if dir has an external seal key that is missing or wrong. */
+enum code sealed_check(const char *dir, struct err *e) MUST_CHECK;
 
 #endif

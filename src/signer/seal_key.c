@@ -286,12 +286,21 @@ static enum code try_external(struct change *c, const char *path, struct err *e)
 /* Sets c->from.  The error is that of the key that was most likely meant. */
 static enum code find_former(struct change *c, struct err *e)
 {
+	enum code rc;
+
 	if (try_default(c, NULL) == E_OK)
 		return E_OK;
-	if (c->previous[0] != '\0')
-		return try_external(c, c->previous, e);
-	return seal_key_is_on_volume(c->dir) ? try_default(c, e)
-					     : try_external(c, c->file, e);
+	if (c->previous[0] == '\0')
+		return seal_key_is_on_volume(c->dir)
+			   ? try_default(c, e)
+			   : try_external(c, c->file, e);
+	/* After a rotation the former key is deleted, but still named. */
+	rc = try_external(c, c->previous, e);
+	return rc == E_OK ? rc
+			  : err_wrap(e, rc,
+				"%.80s does not open this node's keys, nor "
+				"does the former key",
+				c->file);
 }
 
 static enum code change_to_external(struct change *c, struct err *e)

@@ -13,6 +13,7 @@
 #include "cli/session/root_key.h"
 #include "cli/term/output.h"
 #include "datadir/recovery/removed.h"
+#include "datadir/sealed.h"
 #include "json/json.h"
 
 #define CHOOSE_A_SIDE                                                          \
@@ -316,6 +317,11 @@ static enum code rejoin(struct rejoining *w, struct err *e)
 
 	if (member != NULL)
 		return tell_member(w, member, e);
+	/* Without its seal key, a member's directory would pass for none. */
+	if (!w->volume.in_cluster && !cli_flag(w->a, "--force") &&
+	    (rc = sealed_check(w->dir, e)) != E_OK)
+		return err_wrap(e, rc,
+		    "provide this node's seal key, or a new one and --force");
 	if ((rc = make_room(w, e)) != E_OK)
 		return rc;
 	if (cli_flag(w->a, "--yes"))

@@ -77,7 +77,7 @@ node_stop east
 
 before=$(key_files)
 refused "a wrong key is named" "two is not this node's.*previous_file" two
-refused "a missing former key is named" 'none is missing' two none
+refused "a missing former key is named after the new one" 'two does not open.*none is missing' two none
 refused "a dropped setting is noticed" 'encrypted with the seal key .*/one' ''
 cp plain.yaml east/node.yaml
 expect 1 "1.1.0 does not start" 'seal.key: No such file' "$old/quorated" --data east
@@ -136,4 +136,6 @@ must "both hold a shared issuer" wait_for 20 q issuer share "${phrase[@]}"
 check "west's volume gives away no key" prints_nothing exposed west "$(<one)"
 check "nor does east's" prints_nothing exposed east "$(<two)"
 expect 0 "commands open its directory" 'is a member' q recover --rejoin --data west "${phrase[@]}"
+mv one away
+expect 1 "or say that they cannot" 'seal key .*/one is missing' q recover --rejoin --data west "${phrase[@]}"
 finish
