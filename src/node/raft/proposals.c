@@ -29,6 +29,7 @@
 #include "node/raft/deliver.h"
 #include "node/raft/proposals.h"
 #include "node/raft/reads.h"
+#include "node/raft/sign_queue.h"
 #include "node/raft/verify.h"
 
 #include <stdlib.h>
@@ -43,7 +44,6 @@
 #define BATCH_BYTES (1U << 20)
 #define MARKS_AT_ONCE 30
 #define MARK_ASKED_MS 10000
-#define SLOW_SIGNING_MAX 4 /* leaves */
 
 /* ---- The table ---- */
 
@@ -314,29 +314,15 @@ static void post(struct node *n, struct proposal *like)
 
 /* ---- Certificates ---- */
 
-/* The loop waits for a head or a CRL behind all leaves that the signer has:
- * few, where each takes milliseconds. */
-static bool signer_has_enough(const struct node *n, const struct ca_issue *i)
-{
-	const char *token = n->datadir.config.issuer_key;
-	const struct ca_issuer *is;
-
-	if (signer_asked(n->signer) < SLOW_SIGNING_MAX)
-		return false;
-	is = ca_view_issuer(n->view, i->issuer);
-	return (token != NULL && token[0] != '\0') ||
-	       (is != NULL && (ca_key_kind(is->spki) &
-				  (CA_KEY_P256 | CA_KEY_ED25519)) == 0);
-}
-
 /* False: the signer takes no more now. */
 static bool ask_signer(struct node *n, struct proposal *p)
 {
 	struct err e = {0};
-	enum code rc = n->hsm.why[0] != '\0' || signer_has_enough(n, p->issue)
+	enum code rc = n->hsm.why[0] != '\0' || sign_queue_is_full(n, p->issue)
 			   ? E_UNAVAILABLE
 			   : signer_ask(n->signer, p->id, p->issue, &e);
 
+	p->proposed_ms = clock_mono_ms(); /* to the signer, for now */
 	if (rc == E_OK)
 		set_state(n, p, PROPOSAL_SIGNING);
 	else if (rc == E_UNAVAILABLE)
@@ -603,6 +589,7 @@ static void on_signed(
 	struct err e = {0};
 	enum code rc = a->code;
 
+	sign_queue_note(clock_mono_ms() - p->proposed_ms);
 	if (rc == E_UNAVAILABLE && !hsm_check(n)) {
 		set_state(n, p, PROPOSAL_TO_SIGN);
 		return;
