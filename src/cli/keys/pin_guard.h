@@ -7,8 +7,10 @@
 #include "base/buf.h"
 
 struct pin_guard {
-	CK_RV refusal;   /* CKR_OK: no PIN was refused */
-	uint8_t pin[32]; /* SHA-256 of the last one that was */
+	CK_RV refusal;      /* CKR_OK: no PIN was refused */
+	uint8_t pin[32];    /* SHA-256 of the last one that was */
+	unsigned failures;  /* of that one, in a row */
+	uint64_t failed_ms; /* the last of them; monotonic */
 };
 
 /* Borrows g for good.  Without it, the other two functions do nothing. */
