@@ -75,18 +75,22 @@ static void look_into(struct search *f, CK_FUNCTION_LIST *module)
 	}
 }
 
-static enum code no_single_match(const struct search *f, struct err *e)
+/* An HSM that leaves between two searches must not pass for a missing key. */
+static enum code no_single_match(
+    const struct search *f, bool had_session, struct err *e)
 {
+	enum code absent = had_session ? E_IO : E_NOTFOUND;
+
 	if (f->by_all > 1)
 		return err_set(e, E_CONFLICT,
 		    "%zu HSMs match the URI; select one with token=LABEL",
 		    f->by_all);
 	if (f->failure != CKR_OK)
-		return err_set(e, E_NOTFOUND,
+		return err_set(e, absent,
 		    "no HSM matches the URI, and one cannot be read: %s; check "
 		    "that it is connected",
 		    pkcs11_result_text(f->failure));
-	return err_set(e, E_NOTFOUND,
+	return err_set(e, absent,
 	    "no HSM matches the URI; check that it is connected and that %s",
 	    f->by_token > 0 ? "the slot, library and module-name are right"
 	    : f->uri->module_path.p == NULL ? "`p11-kit list-modules` shows it"
@@ -235,7 +239,7 @@ enum code pkcs11_session_open(const struct pkcs11_uri *uri, bool stored,
 	for (; *modules != NULL; modules++)
 		look_into(&f, *modules);
 	if (f.by_all != 1 && !(stored && f.by_token == 1))
-		return no_single_match(&f, e);
+		return no_single_match(&f, sessions_n > 0, e);
 	for (*out = sessions; *out < sessions + sessions_n; (*out)++)
 		if ((*out)->module == f.best.module &&
 		    (*out)->slot == f.best.slot)

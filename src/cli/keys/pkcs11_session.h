@@ -19,7 +19,8 @@ struct pkcs11_session {
 
 /* Release 1.1 stored URIs whose slot, library or module-name never matched.
  * With `stored`, those attributes only choose among several HSMs.
- * E_NOTFOUND: no HSM matches; E_CONFLICT: several do; E_DENIED: it refuses. */
+ * E_NOTFOUND: no HSM matches; E_CONFLICT: several do; E_DENIED: it refuses.
+ * E_IO in place of E_NOTFOUND once the process has a session. */
 enum code pkcs11_session_open(const struct pkcs11_uri *uri, bool stored,
     struct pkcs11_session **out, struct err *e) MUST_CHECK;
 /* Logs in, if pkcs11_session_open did not have to. */
