@@ -1,12 +1,16 @@
 /* An HSM that goes wrong: a PKCS#11 module that passes calls on to the module
  * HSM_MODULE.  Each fault lasts while a file of its name exists in the
- * directory HSM_FAULTS.  The file "logins" there gets a byte for each attempt.
+ * directory HSM_FAULTS.  The file "logins" there gets a byte for each attempt,
+ * and "closes" for each session that is closed.
  *
  *   gone    calls fail, and this process's sessions never work again
  *   hung    calls wait
  *   slow    signatures take 0.7 s
  *   wrong   signatures are damaged
  *   final   one attempt at the PIN is left
+ *   vague   logins fail with a code that names no cause
+ *   key0    the key with ID 00 may not sign
+ *   blip    a process's eighth C_GetTokenInfo fails, and removes the file
  *   lost    the next signature finds its session closed, and removes the file
  *   crash   the next signature ends the process, likewise */
 #include <dlfcn.h>
@@ -53,24 +57,51 @@ static CK_RV initialize(void *arguments)
 
 static CK_RV token_info(CK_SLOT_ID slot, CK_TOKEN_INFO *info)
 {
+	static unsigned calls;
 	CK_RV rv =
 	    reached() ? real->C_GetTokenInfo(slot, info) : CKR_DEVICE_ERROR;
 
+	if (++calls == 8 && unlink(file("blip")) == 0)
+		return CKR_DEVICE_ERROR;
 	if (rv == CKR_OK && is("final"))
 		info->flags |= CKF_USER_PIN_FINAL_TRY;
 	return rv;
 }
 
+static void count(const char *name)
+{
+	FILE *f = fopen(file(name), "ae");
+
+	if (f != NULL) {
+		(void)fputc('.', f);
+		(void)fclose(f);
+	}
+}
+
 static CK_RV log_in(
     CK_SESSION_HANDLE session, CK_USER_TYPE user, CK_BYTE *pin, CK_ULONG len)
 {
-	FILE *count = fopen(file("logins"), "ae");
+	count("logins");
+	return is("vague") ? CKR_FUNCTION_FAILED
+			   : real->C_Login(session, user, pin, len);
+}
 
-	if (count != NULL) {
-		(void)fputc('.', count);
-		(void)fclose(count);
-	}
-	return real->C_Login(session, user, pin, len);
+static CK_RV close_session(CK_SESSION_HANDLE session)
+{
+	count("closes");
+	return real->C_CloseSession(session);
+}
+
+static CK_RV sign_init(
+    CK_SESSION_HANDLE session, CK_MECHANISM *how, CK_OBJECT_HANDLE key)
+{
+	CK_BYTE id = 1;
+	CK_ATTRIBUTE a = {CKA_ID, &id, sizeof(id)};
+
+	if (is("key0") &&
+	    real->C_GetAttributeValue(session, key, &a, 1) == CKR_OK && id == 0)
+		return CKR_KEY_FUNCTION_NOT_PERMITTED;
+	return real->C_SignInit(session, how, key);
 }
 
 static CK_RV sign(CK_SESSION_HANDLE session, CK_BYTE *input, CK_ULONG input_len,
@@ -105,6 +136,8 @@ CK_RV C_GetFunctionList(CK_FUNCTION_LIST **function_list)
 	own.C_Initialize = initialize;
 	own.C_GetTokenInfo = token_info;
 	own.C_Login = log_in;
+	own.C_CloseSession = close_session;
+	own.C_SignInit = sign_init;
 	own.C_Sign = sign;
 	*function_list = &own;
 	return CKR_OK;

@@ -8,6 +8,7 @@
 
 #include <poll.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
@@ -24,6 +25,8 @@
 #define GIVE_UP_MS 30000  /* a module's own failover needs many seconds */
 #define PAUSE_MIN_MS 250  /* between workers, doubling */
 #define PAUSE_MAX_MS 4000
+#define GRACE_MS 500      /* for a worker to close its sessions */
+#define KEY_FAULTS_MAX 12 /* in one worker, whose module may be the cause */
 
 enum task { IDLE, OPENING, TESTING, ASKED };
 
@@ -38,6 +41,11 @@ struct supervisor {
 	uint32_t pause_ms;
 	uint32_t patience_ms;          /* for a signature */
 	struct far_answer last, fault; /* fault.code E_OK: the HSM signs */
+	struct far_answer key_fault;   /* but not with the watched key */
+	unsigned key_faults;           /* in a row */
+	uint8_t asked;                 /* the key of the task */
+	bool signing;                  /* with it */
+	uint64_t kill_ms;              /* of a worker that was ended */
 };
 
 /* ---- The worker ---- */
@@ -48,19 +56,33 @@ static void set_fault(struct supervisor *s, const char *why)
 	(void)snprintf(s->fault.why, sizeof(s->fault.why), "%.199s", why);
 }
 
-/* It may be stuck in a driver, so it is reaped later. */
+/* It then closes its sessions, of which an HSM may have few, and exits. */
 static void end_worker(struct supervisor *s)
 {
-	if (s->pid > 0)
-		(void)kill(s->pid, SIGKILL);
 	if (s->fd >= 0)
 		close(s->fd);
-	s->pid = 0;
+	s->kill_ms = clock_mono_ms() + GRACE_MS;
+	s->key_faults = 0;
 	s->fd = -1;
 	s->task = IDLE;
 	s->next_ms = clock_mono_ms() + s->pause_ms;
 	if (s->pause_ms < PAUSE_MAX_MS)
 		s->pause_ms = s->pause_ms == 0 ? PAUSE_MIN_MS : 2 * s->pause_ms;
+}
+
+/* After end_worker.  One that is stuck in a driver is reaped later. */
+static bool worker_is_gone(struct supervisor *s)
+{
+	pid_t ended;
+
+	while ((ended = waitpid(-1, NULL, WNOHANG)) > 0)
+		if (ended == s->pid)
+			s->pid = 0;
+	if (s->pid > 0 && clock_mono_ms() >= s->kill_ms) {
+		(void)kill(s->pid, SIGKILL);
+		s->pid = 0;
+	}
+	return s->pid <= 0;
 }
 
 static void begin(struct supervisor *s, enum task task, uint32_t limit_ms)
@@ -82,7 +104,7 @@ static void start_worker(struct supervisor *s)
 			close(FAR_KEYS_FD);
 			close(pair[0]);
 			token_worker_run(s->m, pair[1]);
-			_exit(0);
+			exit(0); /* a handler closes the sessions */
 		}
 		close(pair[1]);
 	}
@@ -98,6 +120,8 @@ static void ask(
 {
 	bool lookup = q->shared || !s->m->keys[q->number].open;
 
+	s->asked = q->number;
+	s->signing = q->sign;
 	begin(s, task,
 	    q->make ? SLOW_STEP_MS : s->patience_ms * (lookup ? 2 : 1));
 	(void)!write(s->fd, q, sizeof(*q)); /* take_answer sees a failure */
@@ -115,28 +139,48 @@ static void adapt(struct supervisor *s)
 							  : FAR_PATIENCE_MAX_MS;
 }
 
-/* A question about a key that the HSM lacks is no outage: a test decides. */
+static void note_watched_key(struct supervisor *s)
+{
+	s->key_fault = s->last;
+	if (s->last.code == E_OK) {
+		s->key_faults = 0;
+		return;
+	}
+	s->key_fault.code = E_UNAVAILABLE;
+	if (++s->key_faults == 1) {
+		s->next_ms = 0; /* it may have been a single failure */
+	} else if (s->key_faults == KEY_FAULTS_MAX) {
+		set_fault(s, s->last.why);
+		end_worker(s);
+	}
+}
+
+/* A key that is missing or may not sign is no outage of the others. */
 static void take_answer(struct supervisor *s)
 {
 	struct far_answer *a = &s->last;
-	bool good;
+	bool signing = s->task != OPENING && s->signing, good;
 
 	if (read(s->fd, a, sizeof(*a)) != sizeof(*a))
 		*a = (struct far_answer){.code = E_UNAVAILABLE,
 		    .why = "the process of its module has exited"};
-	if (a->code == E_UNAVAILABLE || (a->code != E_OK && s->task != ASKED)) {
+	if (a->code == E_UNAVAILABLE) {
 		set_fault(s, a->why);
 		end_worker(s);
 		return;
 	}
 	adapt(s);
-	good = a->code == E_OK && !s->late && s->task != OPENING;
+	good = (a->code == E_OK || signing) && !s->late && s->task != OPENING;
 	if (good) {
 		s->fault.code = E_OK;
 		s->pause_ms = 0;
 	}
-	s->next_ms = clock_mono_ms() + (good ? IDLE_MS : 0);
+	/* Other keys' answers must not put off the watched key's test. */
+	if (!good || s->asked == s->m->watched)
+		s->next_ms = clock_mono_ms() + (good ? IDLE_MS : 0);
 	s->task = IDLE;
+	if (signing && s->asked == s->m->watched)
+		note_watched_key(s);
 }
 
 static void check_time(struct supervisor *s)
@@ -171,13 +215,10 @@ static bool wait_tick(struct supervisor *s, int other)
 static void run_due(struct supervisor *s)
 {
 	struct far_question test = {.number = s->m->watched, .sign = true};
-	pid_t ended;
 
-	if (s->task != IDLE || clock_mono_ms() < s->next_ms)
+	if ((s->fd < 0 && !worker_is_gone(s)) || s->task != IDLE ||
+	    clock_mono_ms() < s->next_ms)
 		return;
-	while ((ended = waitpid(-1, NULL, WNOHANG)) > 0)
-		if (ended == s->pid)
-			s->pid = 0;
 	random_bytes(test.digest, sizeof(test.digest));
 	if (s->fd < 0)
 		start_worker(s);
@@ -198,8 +239,12 @@ static bool await_worker(struct supervisor *s)
 static struct far_answer answer(
     struct supervisor *s, const struct far_question *q)
 {
-	if (q->watch)
+	if (q->watch && s->m->watched != q->number) {
 		s->m->watched = q->number;
+		s->key_fault.code = E_OK;
+	}
+	if (q->watch && s->fault.code == E_OK && s->key_fault.code != E_OK)
+		return s->key_fault;
 	if (s->fault.code == E_OK && !q->sign && !q->shared)
 		return token_worker_point(&s->m->keys[q->number]);
 	if (await_worker(s))
@@ -228,6 +273,8 @@ static void supervise(struct token_memory *m)
 			break;
 	}
 	end_worker(&s);
+	while (!worker_is_gone(&s))
+		(void)poll(NULL, 0, TICK_MS);
 }
 
 int token_keys_serve(void)

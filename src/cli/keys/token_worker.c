@@ -9,6 +9,7 @@
 #define LAST_KEY (FAR_OWN_KEYS - 1)
 
 static EVP_PKEY *opened[UINT8_MAX + 1]; /* by number */
+static bool has_session;
 
 /* ---- One key ---- */
 
@@ -55,6 +56,7 @@ static enum code open_key(
 	if (rc == E_OK)
 		rc = pin_point(k, opened[number], e);
 	k->open = rc == E_OK;
+	has_session |= k->open;
 	return rc;
 }
 
@@ -82,6 +84,40 @@ static enum code sign(EVP_PKEY *key, const uint8_t digest[SHA256_LEN],
 
 /* ---- The node's keys ---- */
 
+/* E_CONFLICT: another node is generating keys with the same IDs. */
+static enum code generate_short(struct token_memory *m, struct err *e)
+{
+	enum code rc = E_OK;
+
+	for (uint8_t i = 0; rc == E_OK && i < FAR_OWN_KEYS; i++) {
+		if ((rc = open_key(m, i, false, e)) == E_OK)
+			return E_CONFLICT;
+		if (rc == E_NOTFOUND)
+			rc = open_key(m, i, true, e);
+	}
+	for (uint8_t i = 0; rc == E_OK && i < FAR_OWN_KEYS; i++) {
+		m->keys[i].open = false; /* is it still the only one? */
+		rc = open_key(m, i, false, e);
+	}
+	return rc;
+}
+
+static enum code generate_tagged(struct token_memory *m, struct err *e)
+{
+	enum code rc = E_OK;
+
+	memset(m->keys, 0, sizeof(m->keys));
+	m->tagged = true;
+	for (uint8_t i = 0; rc == E_OK && i < FAR_OWN_KEYS; i++)
+		if ((rc = open_key(m, i, true, e)) == E_OK && i > 0 &&
+		    memcmp(m->keys[i].point, m->keys[0].point, FAR_POINT_LEN) ==
+			0)
+			rc = err_set(e, E_INVAL,
+			    "it shortens key IDs, so the partition cannot be "
+			    "shared: use an empty one, or update its module");
+	return rc;
+}
+
 /* Releases 1.0 and 1.1 know only IDs of one byte, so a node uses those while
  * they are free in the partition, and can then be rolled back. */
 static enum code generate_keys(struct token_memory *m, struct err *e)
@@ -91,12 +127,9 @@ static enum code generate_keys(struct token_memory *m, struct err *e)
 
 	for (size_t i = 0; rc == E_NOTFOUND && i < sizeof(ends); i++)
 		rc = pkcs11_id_taken(m->uri, span_of(&ends[i], 1), true, e);
-	m->tagged = rc == E_OK;
-	if (rc == E_NOTFOUND)
-		rc = E_OK;
-	for (uint8_t i = 0; rc == E_OK && i < FAR_OWN_KEYS; i++)
-		rc = open_key(m, i, true, e);
-	return rc;
+	if (rc == E_NOTFOUND && (rc = generate_short(m, e)) == E_OK)
+		return E_OK;
+	return rc == E_OK || rc == E_CONFLICT ? generate_tagged(m, e) : rc;
 }
 
 /* The keys of expired issuers may have been destroyed.  Short IDs are searched
@@ -150,6 +183,32 @@ static enum code answer(struct token_memory *m, const struct far_question *q,
 	return q->sign ? sign(opened[q->number], q->digest, a, e) : E_OK;
 }
 
+static bool signs(struct token_memory *m, uint8_t number)
+{
+	struct far_question q = {.number = number, .sign = true};
+	struct far_answer a;
+	struct err e = {0};
+
+	m->step_ms = clock_mono_ms();
+	random_bytes(q.digest, sizeof(q.digest));
+	return answer(m, &q, &a, &e) == E_OK;
+}
+
+/* After that key has failed to sign with rc.  E_DENIED: another one signs.
+ * Without a session, each attempt could be one more failed login. */
+static enum code blame(struct token_memory *m, uint8_t number, enum code rc)
+{
+	uint8_t spare = number == LAST_KEY ? LAST_KEY - 1 : LAST_KEY;
+	uint8_t watched = m->watched;
+
+	m->keys[number].open = false; /* its handle may be stale */
+	if (!has_session && rc != E_NOTFOUND)
+		return E_UNAVAILABLE;
+	return signs(m, spare) || (watched != number && signs(m, watched))
+		   ? E_DENIED
+		   : E_UNAVAILABLE;
+}
+
 static bool tell(int fd, struct far_answer *a, enum code rc, struct err *e)
 {
 	a->code = rc;
@@ -166,6 +225,8 @@ static void serve(struct token_memory *m, int fd, bool usable, struct err *e)
 		struct far_answer a = {0};
 		enum code rc = usable ? answer(m, &q, &a, e) : E_UNAVAILABLE;
 
+		if (usable && q.sign && rc != E_OK)
+			rc = blame(m, q.number, rc);
 		if (!tell(fd, &a, rc, e))
 			return;
 	}
@@ -192,8 +253,10 @@ void token_worker_run(struct token_memory *m, int fd)
 	/* An HSM that left during the listing would seem to lack keys. */
 	q.number = m->watched;
 	random_bytes(q.digest, sizeof(q.digest));
-	if (rc == E_OK && (rc = answer(m, &q, &a, &e)) == E_OK)
-		m->listed = true;
-	if (tell(fd, &a, rc, &e))
+	if (rc == E_OK && (rc = answer(m, &q, &a, &e)) != E_OK &&
+	    blame(m, q.number, rc) == E_DENIED)
+		rc = E_OK; /* the first test reports that key */
+	m->listed |= rc == E_OK;
+	if (tell(fd, &a, rc == E_OK ? E_OK : E_UNAVAILABLE, &e))
 		serve(m, fd, rc == E_OK, &e);
 }

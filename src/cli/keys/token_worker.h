@@ -27,7 +27,8 @@ struct token_memory {
 };
 
 /* Opens the HSM, answers on fd how that went, and then answers each question
- * until fd closes.  E_UNAVAILABLE in an answer: it needs to be replaced. */
+ * until fd closes.  E_UNAVAILABLE in an answer: it needs to be replaced.
+ * Any other failure to sign is that key's alone. */
 void token_worker_run(struct token_memory *m, int fd);
 /* The same for a node that is being created: without that first answer, and it
  * generates the keys. */

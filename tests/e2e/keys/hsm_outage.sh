@@ -36,6 +36,7 @@ for row in 'gone CKR_DEVICE_ERROR' 'hung does not answer' 'wrong does not match'
 	rm "$faults/$fault"
 	check "$fault: east issues again" recovers
 done
+check "failed sessions were closed" test -s "$faults/closes"
 touch "$faults/slow"
 check "an HSM that needs 700 ms for every signature is used" recovers
 rm "$faults/slow"
@@ -62,10 +63,12 @@ must "east needs a new API certificate" rm "$T/east/node/api.pem"
 east_start
 check "east starts, and gets that from west" wait_for 30 alarms east CKR_DEVICE_ERROR
 check "east serves trust" q bundle --server "$(at east)"
+touch "$faults/blip"
 rm "$faults/gone"
 check "east finds its keys beside west's" recovers
+check "a call failed while it listed them" test ! -e "$faults/blip"
 check "east signs the CRL" wait_for 5 status_of west 'all(.crls[]; .due | not) and any(.crls[]; .entries == 1)'
-check "the alarm ends" alarm_over east HSM
+check "the alarm ends" wait_for 15 alarm_over east HSM
 
 # ---- The PIN ----
 
@@ -80,7 +83,24 @@ check "the last attempt is reported" wait_for 20 unready CKF_USER_PIN_FINAL_TRY
 check "it is left to a person" logins_are .
 rm "$faults/final"
 check "the corrected PIN needs no restart" recovers
-check "issuers rotate in the new session" q issuer rotate east --passphrase-file "$T/passphrase"
+
+# ---- One key that may not sign ----
+
+serial=$(openssl x509 -in "$T/east-cart/chain.pem" -noout -serial | cut -d= -f2)
+: >"$faults/logins"
+touch "$faults/key0"
+check "a request gets the key's fault" fails_with CKR_KEY_FUNCTION_NOT_PERMITTED issues east
+check "east is not ready without that key" unready CKR_KEY_FUNCTION_NOT_PERMITTED
+check "its issuer can be rotated" q issuer rotate east --passphrase-file "$T/passphrase"
+check "east issues with the next key" recovers
+must "the old issuer's CRL becomes due" q revoke "$serial"
+check "the log names its fault" wait_for 10 grep -E 'crl_sign_failed.*NOT_PERMITTED' "$T/log/east"
+check "east goes on issuing" issues east
+check "east has kept its session" logins_are ''
+
+touch "$faults/vague" "$faults/lost"
+check "logins that fail without a cause pause" wait_for 20 unready 'CKR_FUNCTION_FAILED.*every 5 minutes'
+check "two were tried" logins_are ..
 
 touch "$faults/hung"
 must "east stops while its HSM hangs" node_stop east
