@@ -2,13 +2,16 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <openssl/err.h>
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "base/text_file.h"
 #include "cli/keys/kms_file.h"
 #include "cli/keys/kms_program.h"
+#include "cli/keys/passphrase.h"
 #include "cli/term/output.h"
 #include "pki/far_key.h"
 
@@ -43,6 +46,43 @@ static enum code name_call(
 	return rc == E_OK ? rc
 			  : err_wrap(e, rc, "%.60s %s %.110s",
 				kms_program(k->uri), verb, k->uri);
+}
+
+/* Without a PIN the program tries the factory's, which uses up a try. */
+static enum code check_pin(const char *uri, struct err *e)
+{
+	char source[KMS_URI_MAX];
+	struct buf pin = {0};
+	enum code rc = E_OK;
+
+	if (strncmp(uri, KMS_YUBIKEY, strlen(KMS_YUBIKEY)) != 0 ||
+	    kms_uri_value(uri, "pin-prompt=", source))
+		return E_OK;
+	if (kms_uri_value(uri, "pin-source=", source))
+		rc = pin_get(source, "YubiKey", &pin, e);
+	if (rc == E_OK && text_trim(buf_span(&pin)).len == 0)
+		rc = err_set(e, E_INVAL,
+		    "the YubiKey's PIN is missing; give ?pin-source=FILE or "
+		    "?pin-prompt=PIN:");
+	pki_wipe(&pin);
+	return rc;
+}
+
+/* A KMS may throttle one of many signatures.  A first one is not repeated,
+ * because its PIN may be wrong. */
+static enum code run(const struct kms_key *k, const char *verb,
+    const char *operand, struct buf *out, struct err *e)
+{
+	enum code rc = check_pin(k->uri, e);
+
+	if (rc == E_OK)
+		rc = kms_program_run(verb, k->uri, operand, out, e);
+	if (rc != E_UNAVAILABLE || k->signatures == 0)
+		return rc;
+	(void)fputs("The KMS did not sign; trying once more.\n", stderr);
+	(void)sleep(1);
+	buf_clear(out);
+	return kms_program_run(verb, k->uri, operand, out, e);
 }
 
 /* ---- Signing ---- */
@@ -81,7 +121,7 @@ static enum code ask_signature(const struct kms_key *k, const uint8_t *digest,
 	enum code rc;
 
 	hex_encode(hex, digest, digest_len(k));
-	rc = kms_program_run("sign", k->uri, hex, &text, e);
+	rc = run(k, "sign", hex, &text, e);
 	if (rc == E_OK &&
 	    (base64_decode(sig, buf_span(&text), BASE64_STD, NULL) != E_OK ||
 		sig->len == 0))
@@ -129,7 +169,7 @@ static enum code ask_key(
     const struct kms_key *k, struct buf *spki, struct err *e)
 {
 	struct buf text = {0};
-	enum code rc = kms_program_run("key", k->uri, NULL, &text, e);
+	enum code rc = run(k, "key", NULL, &text, e);
 
 	if (rc == E_OK)
 		rc = kms_public_key_read(buf_span(&text), spki, e);

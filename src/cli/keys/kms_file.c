@@ -1,5 +1,7 @@
 #include "cli/keys/kms_file.h"
 
+#include <ctype.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "base/text.h"
@@ -10,11 +12,101 @@
 bool kms_is_uri(struct span text)
 {
 	static const char *const schemes[] = {"awskms:", "azurekms:",
-	    "cloudkms:", "tpmkms:", "yubikey:", KMS_TRANSIT, "external:"};
+	    "cloudkms:", "tpmkms:", KMS_YUBIKEY, KMS_TRANSIT, "external:"};
 
 	for (size_t i = 0; i < sizeof(schemes) / sizeof(schemes[0]); i++)
 		if (span_skip(&text, schemes[i]))
 			return true;
+	return false;
+}
+
+#define IN_HOST "-"
+#define IN_PATH "-_.:/@~,="
+
+/* The program builds host names from some values, and sends credentials there.
+ * No value has a character that its URL parser would take for something else.
+ */
+static const struct attribute {
+	const char *scheme, *start;
+	const char *marks; /* allowed besides letters and digits */
+} attributes[] = {
+    {"awskms:", "key-id=", IN_PATH},
+    {"awskms:", "region=", IN_HOST},
+    {"awskms:", "profile=", IN_PATH},
+    {"azurekms:", "vault=", IN_HOST},
+    {"azurekms:", "name=", IN_HOST},
+    {"azurekms:", "version=", IN_HOST},
+    {"azurekms:", "environment=", IN_HOST},
+    {"azurekms:", "hsm=", IN_HOST},
+    {"azurekms:", "client-id=", IN_HOST},
+    {"azurekms:", "tenant-id=", "-."},
+    {"cloudkms:", "projects/", IN_PATH},
+    {"cloudkms:", "resource=", IN_PATH},
+    {"tpmkms:", "name=", IN_PATH},
+    {"tpmkms:", "path=", IN_PATH},
+    {"tpmkms:", "device=", IN_PATH},
+    {"tpmkms:", "storage-directory=", IN_PATH},
+    {KMS_YUBIKEY, "slot-id=", IN_HOST},
+    {KMS_YUBIKEY, "serial=", IN_HOST},
+    {KMS_YUBIKEY, "pin-source=", IN_PATH},
+    {KMS_YUBIKEY, "pin-prompt=", IN_PATH},
+};
+
+static enum code check_value(
+    const struct attribute *a, struct span value, struct err *e)
+{
+	for (size_t i = 0; i < value.len; i++)
+		if (!isalnum(value.p[i]) &&
+		    strchr(a->marks, value.p[i]) == NULL)
+			return err_set(e, E_INVAL,
+			    "in a KMS URI, %s takes only letters, digits and "
+			    "\"%s\"",
+			    a->start, a->marks);
+	return E_OK;
+}
+
+/* The program of a scheme without rows checks the URI itself. */
+static enum code check_attribute(
+    const char *uri, struct span one, struct err *e)
+{
+	char known[100] = "";
+
+	for (size_t i = 0; i < sizeof(attributes) / sizeof(*attributes); i++) {
+		const struct attribute *a = &attributes[i];
+		size_t len = strlen(known);
+
+		if (strncmp(uri, a->scheme, strlen(a->scheme)) != 0)
+			continue;
+		if (span_skip(&one, a->start))
+			return check_value(a, one, e);
+		(void)snprintf(
+		    known + len, sizeof(known) - len, " %s", a->start);
+	}
+	if (known[0] == '\0' || one.len == 0)
+		return E_OK;
+	return err_set(e, E_INVAL,
+	    "the KMS URI has an unsupported attribute; use only%s", known);
+}
+
+/* *one starts empty.  After the "?", only "&" separates attributes. */
+static bool next_attribute(const char *uri, struct span *one)
+{
+	size_t at = one->p == NULL
+			? strcspn(uri, ":")
+			: (size_t)((const char *)one->p - uri) + one->len;
+
+	if (uri[at] == '\0')
+		return false;
+	*one = span_of(uri + at + 1,
+	    strcspn(uri + at + 1, at < strcspn(uri, "?") ? ";&?" : "&"));
+	return true;
+}
+
+bool kms_uri_value(const char *uri, const char *start, char out[KMS_URI_MAX])
+{
+	for (struct span one = {0}; next_attribute(uri, &one);)
+		if (span_skip(&one, start))
+			return span_copy(out, KMS_URI_MAX, one);
 	return false;
 }
 
@@ -46,6 +138,9 @@ enum code kms_uri_read(struct span text, char uri[KMS_URI_MAX], struct err *e)
 			return err_set(e, E_INVAL,
 			    "a KMS URI may not contain \"%s\", because %s",
 			    refused[i].text, refused[i].why);
+	for (struct span one = {0}; next_attribute(uri, &one);)
+		if (check_attribute(uri, one, e) != E_OK)
+			return E_INVAL;
 	return E_OK;
 }
 

@@ -10,6 +10,7 @@
 
 #define KMS_URI_MAX 1024
 #define KMS_TEXT_MAX 8192 /* of such a file, and of a program's answer */
+#define KMS_YUBIKEY "yubikey:"
 #define KMS_TRANSIT "transit:"
 
 /* Does this option or key file begin with the scheme of a KMS? */
@@ -25,5 +26,9 @@ enum code kms_file_read(struct span file, char uri[KMS_URI_MAX],
 /* Appends the file's text and a NUL. */
 enum code kms_file_write(struct buf *file, const char *uri, struct span spki,
     struct err *e) MUST_CHECK;
+
+/* The value of the first attribute that begins with `start`, such as "name=".
+ */
+bool kms_uri_value(const char *uri, const char *start, char out[KMS_URI_MAX]);
 
 #endif

@@ -18,9 +18,11 @@
 
 #define TIMEOUT "2m" /* enough for a login in a browser */
 #define POLL_MS 2
+#define GRACE_MS 500
 
 struct child {
 	pid_t pid; /* 0 once it was waited for */
+	bool leads_group;
 	int output, status;
 	const char *limit;
 	uint64_t limit_ms;
@@ -40,9 +42,19 @@ const char *kms_program(const char *uri)
 		   : setting("QUORATE_KMS_PROGRAM", "step-kms-plugin");
 }
 
+/* In a process group of its own, the program could not prompt there. */
+static bool has_terminal(void)
+{
+	int tty = open("/dev/tty", O_RDWR | O_CLOEXEC | O_NOCTTY);
+
+	if (tty >= 0)
+		close(tty);
+	return tty >= 0;
+}
+
 /* Returns an errno.  A standard input that is no terminal may be a script, and
  * is not passed on.  The calling thread may have blocked every signal. */
-static int spawn(pid_t *pid, const char *const *args, int output)
+static int spawn(struct child *c, const char *const *args, int output)
 {
 	posix_spawn_file_actions_t files;
 	posix_spawnattr_t attr;
@@ -53,7 +65,10 @@ static int spawn(pid_t *pid, const char *const *args, int output)
 	sigemptyset(&none);
 	posix_spawnattr_init(&attr);
 	posix_spawnattr_setsigmask(&attr, &none);
-	posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETSIGMASK);
+	c->leads_group = !has_terminal();
+	posix_spawnattr_setflags(
+	    &attr, POSIX_SPAWN_SETSIGMASK |
+		       (c->leads_group ? POSIX_SPAWN_SETPGROUP : 0));
 	posix_spawn_file_actions_init(&files);
 	failure =
 	    posix_spawn_file_actions_adddup2(&files, output, STDOUT_FILENO);
@@ -61,7 +76,7 @@ static int spawn(pid_t *pid, const char *const *args, int output)
 		failure = posix_spawn_file_actions_addopen(
 		    &files, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
 	if (failure == 0)
-		failure = posix_spawnp(pid, args[0], &files, &attr,
+		failure = posix_spawnp(&c->pid, args[0], &files, &attr,
 		    (char *const *)(uintptr_t)args, environ);
 	posix_spawn_file_actions_destroy(&files);
 	posix_spawnattr_destroy(&attr);
@@ -103,6 +118,17 @@ static enum code collect(struct child *c, struct buf *out, struct err *e)
 	    KMS_TEXT_MAX);
 }
 
+/* SIGTERM lets a wrapper stop its children, which hold our standard error. */
+static void stop(const struct child *c)
+{
+	pid_t all = c->leads_group ? -c->pid : c->pid;
+
+	(void)kill(all, SIGTERM);
+	(void)poll(NULL, 0, GRACE_MS);
+	(void)kill(all, SIGKILL);
+	(void)waitpid(c->pid, NULL, 0);
+}
+
 static enum code outcome(int status, struct err *e)
 {
 	if (WIFEXITED(status) && WEXITSTATUS(status) == 0)
@@ -132,7 +158,7 @@ enum code kms_program_run(const char *verb, const char *uri,
 	if (platform_pipe(ends) != 0)
 		return err_set(e, E_IO, "making a pipe: %s", strerror(errno));
 	c.output = ends[0];
-	failure = spawn(&c.pid, args, ends[1]);
+	failure = spawn(&c, args, ends[1]);
 	rc = failure == 0
 		 ? collect(&c, out, e)
 		 : err_set(e, E_UNAVAILABLE,
@@ -140,8 +166,7 @@ enum code kms_program_run(const char *verb, const char *uri,
 		       "how to install or choose it",
 		       strerror(failure));
 	if (failure == 0 && c.pid != 0) {
-		(void)kill(c.pid, SIGKILL);
-		(void)waitpid(c.pid, NULL, 0);
+		stop(&c);
 		if (terminal) /* a prompt may have turned the echo off */
 			(void)tcsetattr(STDIN_FILENO, TCSAFLUSH, &modes);
 	}

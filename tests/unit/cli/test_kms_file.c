@@ -8,10 +8,11 @@
 static bool draw_uri(unsigned seed, struct buf *out)
 {
 	static const char *const good[] = {
-	    "key-id=1", ";region=eu", "?pin-source=/pin", "$(x)", "/", "@1"};
+	    ";key-id=arn:a/1", ";region=eu-1", "&profile=a_b", ";"};
 	static const char *const bad[] = {"?pin-value=1", ";client-secret=1",
 	    ";management-key=1", ";aad-endpoint=h", ";credentials-file=f",
-	    "%63", " --in", "\x1b[", "\xc3\xa9"};
+	    ";region=a.b", "?region=a/", ";endpoint=h", "#", "%63", " --in",
+	    "\x1b[", "\xc3\xa9"};
 	bool allowed = true;
 
 	buf_add_str(out, "awskms:");
@@ -62,7 +63,7 @@ TEST(a_uri_has_a_known_scheme_and_a_limited_length)
 {
 	char text[KMS_URI_MAX + 1], uri[KMS_URI_MAX];
 
-	(void)snprintf(text, sizeof(text), "awskms:%0*d", KMS_URI_MAX - 7, 0);
+	(void)snprintf(text, sizeof(text), "external:%0*d", KMS_URI_MAX - 9, 0);
 	assert_int_equal(
 	    kms_uri_read(span_of(text, KMS_URI_MAX - 1), uri, &err), E_OK);
 	REFUSED(kms_uri_read(span_str(text), uri, &err), E_INVAL, "fewer than");
