@@ -34,6 +34,9 @@ static CK_RV token_info(CK_SLOT_ID slot, CK_TOKEN_INFO *info)
 		info->flags |= CKF_PROTECTED_AUTHENTICATION_PATH;
 	if (has("no-login"))
 		info->flags &= ~CKF_LOGIN_REQUIRED;
+	for (size_t i = sizeof(info->label);
+	     has("nul") && i > 0 && info->label[i - 1] == ' '; i--)
+		info->label[i - 1] = 0;
 	return has("broken") ? CKR_DEVICE_ERROR : rv;
 }
 
@@ -95,8 +98,22 @@ static CK_RV generate(CK_SESSION_HANDLE s, CK_MECHANISM *how,
 static CK_RV sign_init(
     CK_SESSION_HANDLE s, CK_MECHANISM *how, CK_OBJECT_HANDLE key)
 {
+	static unsigned calls;
+
+	if (has("forgets") && calls++ % 2 == 0)
+		(void)real->C_CloseSession(s);
 	return has("no-sign") ? CKR_KEY_FUNCTION_NOT_PERMITTED
 			      : real->C_SignInit(s, how, key);
+}
+
+static CK_RV find_init(CK_SESSION_HANDLE s, CK_ATTRIBUTE *a, CK_ULONG n)
+{
+	bool certs = *(CK_OBJECT_CLASS *)a->pValue == CKO_CERTIFICATE;
+
+	if (certs && has("picky"))
+		return CKR_ATTRIBUTE_VALUE_INVALID;
+	return certs && has("bad-search") ? CKR_DEVICE_ERROR
+					  : real->C_FindObjectsInit(s, a, n);
 }
 
 CK_RV C_GetFunctionList(CK_FUNCTION_LIST **function_list)
@@ -115,6 +132,7 @@ CK_RV C_GetFunctionList(CK_FUNCTION_LIST **function_list)
 	ours.C_Login = login;
 	ours.C_GetAttributeValue = get;
 	ours.C_GenerateKeyPair = generate;
+	ours.C_FindObjectsInit = find_init;
 	ours.C_SignInit = sign_init;
 	*function_list = &ours;
 	return CKR_OK;

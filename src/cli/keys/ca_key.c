@@ -5,7 +5,6 @@
 #include "ca/model/words.h"
 #include "cli/keys/passphrase.h"
 #include "cli/keys/key_uri.h"
-#include "cli/keys/kms_file.h"
 #include "datadir/datadir.h"
 #include "pki/root.h"
 
@@ -110,9 +109,7 @@ enum code ca_key_take(const struct cli_args *a, uint32_t level,
 
 enum key_place ca_key_place(struct span stored)
 {
-	if (kms_is_uri(stored))
-		return PLACE_KMS;
-	return key_uri_is(stored) ? PLACE_HSM : PLACE_FILE;
+	return key_uri_place(stored);
 }
 
 enum key_place ca_key_place_in(

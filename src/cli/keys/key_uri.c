@@ -1,27 +1,61 @@
 #include "cli/keys/key_uri.h"
 
+#include "base/text_file.h"
 #include "cli/keys/kms.h"
 #include "cli/keys/kms_file.h"
 #include "cli/keys/pkcs11.h"
+#include "cli/keys/pkcs11_uri.h"
 #include "pki/root.h"
+
+/* An editor may have saved the file.  Empty for a sealed key; wipe `room`. */
+static struct span text_of(struct span file, struct buf *room)
+{
+	return text_decode(room, "", file, NULL) == E_OK
+		   ? text_trim(buf_span(room))
+		   : SPAN_EMPTY;
+}
+
+enum key_place key_uri_place(struct span file)
+{
+	struct buf room = {0};
+	struct span text = text_of(file, &room);
+	enum key_place place = PLACE_FILE;
+
+	if (kms_is_uri(text))
+		place = PLACE_KMS;
+	else if (pkcs11_is_uri(text))
+		place = PLACE_HSM;
+	pki_wipe(&room);
+	return place;
+}
 
 bool key_uri_is(struct span text)
 {
-	return pkcs11_is_uri(text) || kms_is_uri(text);
+	return key_uri_place(text) != PLACE_FILE;
 }
 
 bool key_uri_matches(struct span file, const char *uri)
 {
-	struct span line;
+	struct buf room = {0};
+	struct span text = text_of(file, &room), line;
+	bool same =
+	    pkcs11_uri_is_bound(text, uri) ||
+	    span_eq(kms_is_uri(text) && span_line(&text, &line) ? line : text,
+		text_trim(span_str(uri)));
 
-	return span_eq_str(
-	    kms_is_uri(file) && span_line(&file, &line) ? line : file, uri);
+	pki_wipe(&room);
+	return same;
 }
 
 enum code key_uri_open_root(struct span file, EVP_PKEY **out, struct err *e)
 {
-	return kms_is_uri(file) ? kms_open(file, out, e)
-				: pkcs11_open_root(file, 0, out, e);
+	struct buf room = {0};
+	struct span text = text_of(file, &room);
+	enum code rc = kms_is_uri(text) ? kms_open(text, out, e)
+					: pkcs11_open_root(text, out, e);
+
+	pki_wipe(&room);
+	return rc;
 }
 
 enum code key_uri_open_operator(struct span file, EVP_PKEY **out, struct err *e)
@@ -43,9 +77,7 @@ enum code key_uri_take_root(const char *uri, uint32_t make,
 {
 	*out = (struct operator_token_key){.uri = uri};
 	if (pkcs11_is_uri(span_str(uri)))
-		return make == 0 ? pkcs11_adopt(uri, &out->key, e)
-				 : pkcs11_open_root(
-				       span_str(uri), make, &out->key, e);
+		return pkcs11_take_root(uri, make, out, e);
 	return kms_is_uri(span_str(uri)) ? kms_take(uri, out, e)
 					 : unknown("--root-key", e);
 }

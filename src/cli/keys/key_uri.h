@@ -3,11 +3,13 @@
 #ifndef QUORATE_CLI_KEY_URI_H
 #define QUORATE_CLI_KEY_URI_H
 
+#include "ca/model/key_place.h"
 #include "cli/cli.h"
 #include "datadir/operator.h"
 
 /* Does this option or key file name a key, instead of holding one? */
 bool key_uri_is(struct span text);
+enum key_place key_uri_place(struct span file);
 /* Does that key file name this URI? */
 bool key_uri_matches(struct span file, const char *uri);
 

@@ -154,7 +154,14 @@ enum code key_password_get(
 
 const char *pin_file(const char *source)
 {
-	return source != NULL ? source : getenv("QUORATE_PIN_FILE");
+	static const char local[] = "file://localhost/";
+	const char *file = source != NULL ? source : getenv("QUORATE_PIN_FILE");
+
+	if (file == NULL || strncmp(file, "file:", 5) != 0)
+		return file;
+	return file + (strncmp(file, local, strlen(local)) == 0
+			      ? strlen(local) - 1
+			      : 5);
 }
 
 enum code pin_get(
@@ -164,8 +171,7 @@ enum code pin_get(
 	char prompt[80];
 
 	if (file != NULL)
-		return from_file(
-		    file + (strncmp(file, "file:", 5) == 0 ? 5 : 0), out, e);
+		return from_file(file, out, e);
 	snprintf(prompt, sizeof(prompt), "PIN for HSM %s: ", token);
 	return from_terminal(prompt, NULL,
 	    "set QUORATE_PIN_FILE, or add ?pin-source=FILE to the key's URI",

@@ -19,14 +19,15 @@ enum code pkcs11_open(
  * not.  No other thread may be signing. */
 const char *pkcs11_sign_failure(void);
 
-/* An existing root key, from a URI on the command line. */
-enum code pkcs11_adopt(
-    const char *uri, EVP_PKEY **out, struct err *e) MUST_CHECK;
+/* A root key, from a URI on the command line.  make: the enum ca_key_kind that
+ * the HSM generates if the key does not exist, or 0.  out->key owns out->uri.
+ */
+enum code pkcs11_take_root(const char *uri, uint32_t make,
+    struct operator_token_key *out, struct err *e) MUST_CHECK;
 
-/* As pkcs11_open, for a P-256, P-384 or RSA key.  make: the enum ca_key_kind
- * that the HSM generates if the key does not exist; 0 for a stored URI. */
+/* As pkcs11_open, for a P-256, P-384 or RSA key. */
 enum code pkcs11_open_root(
-    struct span uri, uint32_t make, EVP_PKEY **out, struct err *e) MUST_CHECK;
+    struct span uri, EVP_PKEY **out, struct err *e) MUST_CHECK;
 
 /* A node's issuer key: the one with the URI's label and this id. */
 enum code pkcs11_issuer(const char *uri, struct span id, bool make,

@@ -40,6 +40,14 @@ bool pkcs11_key_has(const struct pkcs11_session *s, CK_OBJECT_HANDLE key,
 
 /* ---- Finding ---- */
 
+static bool rejects_template(CK_RV rv)
+{
+	return rv == CKR_ATTRIBUTE_TYPE_INVALID ||
+	       rv == CKR_ATTRIBUTE_VALUE_INVALID ||
+	       rv == CKR_ATTRIBUTE_READ_ONLY ||
+	       rv == CKR_TEMPLATE_INCONSISTENT || rv == CKR_ARGUMENTS_BAD;
+}
+
 /* With E_CONFLICT, *out is one of them. */
 static enum code find(const struct pkcs11_session *s, CK_OBJECT_CLASS class,
     struct span label, struct span id, CK_OBJECT_HANDLE *out, struct err *e)
@@ -59,6 +67,9 @@ static enum code find(const struct pkcs11_session *s, CK_OBJECT_CLASS class,
 			rv = s->module->C_FindObjects(
 			    s->handle, found + n, 2 - n, &more);
 		(void)s->module->C_FindObjectsFinal(s->handle);
+	} else if (class == CKO_CERTIFICATE &&
+		   (rejects_template(rv) || rv == CKR_FUNCTION_NOT_SUPPORTED)) {
+		rv = CKR_OK; /* a module need not support certificates */
 	}
 	*out = found[0];
 	if (rv != CKR_OK)
@@ -86,14 +97,14 @@ enum code pkcs11_key_find(const struct pkcs11_session *s,
 
 	if (rc != E_NOTFOUND || uri->id.p != NULL)
 		return rc;
-	rc = find(s, CKO_CERTIFICATE, uri->object, ANY, &cert, NULL);
+	rc = find(s, CKO_CERTIFICATE, uri->object, ANY, &cert, e);
 	if (rc == E_CONFLICT)
 		return err_set(e, rc,
 		    "HSM \"%s\" has several certificates with that label; "
 		    "select the key with id= alone",
 		    s->name);
-	if (rc != E_OK) /* a module need not support certificates */
-		return E_NOTFOUND;
+	if (rc != E_OK)
+		return rc;
 	if ((rv = get(s, cert, INTO(CKA_ID, room), &id)) != CKR_OK)
 		return pkcs11_refused(s, rv, "cannot read the key's ID", e);
 	return id.len > 0 ? find(s, CKO_PRIVATE_KEY, ANY, id, out, e)
@@ -297,14 +308,6 @@ static CK_RV generate(const struct pkcs11_session *s, CK_SESSION_HANDLE session,
 	private[private_n++] = INTO(CKA_SIGN_RECOVER, no);
 	return s->module->C_GenerateKeyPair(session, &how, public, public_n,
 	    private, private_n, &halves[0], &halves[1]);
-}
-
-static bool rejects_template(CK_RV rv)
-{
-	return rv == CKR_ATTRIBUTE_TYPE_INVALID ||
-	       rv == CKR_ATTRIBUTE_VALUE_INVALID ||
-	       rv == CKR_ATTRIBUTE_READ_ONLY ||
-	       rv == CKR_TEMPLATE_INCONSISTENT || rv == CKR_ARGUMENTS_BAD;
 }
 
 enum code pkcs11_key_generate(const struct pkcs11_session *s,

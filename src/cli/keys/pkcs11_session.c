@@ -198,6 +198,24 @@ static CK_RV open_as(struct pkcs11_session *s, bool writable)
 	    &s->handle);
 }
 
+CK_RV pkcs11_session_reopen(struct pkcs11_session *s)
+{
+	CK_TOKEN_INFO now;
+	CK_RV rv = s->module->C_GetTokenInfo(s->slot, &now);
+
+	if (rv != CKR_OK)
+		return rv;
+	if (memcmp(now.label, s->info.label, sizeof(now.label)) != 0 ||
+	    memcmp(now.serialNumber, s->info.serialNumber,
+		sizeof(now.serialNumber)) != 0)
+		return CKR_TOKEN_NOT_PRESENT;
+	(void)s->module->C_CloseSession(s->handle);
+	s->handle = CK_INVALID_HANDLE;
+	s->reopened++;
+	rv = open_as(s, s->writable);
+	return rv == CKR_OK && s->logged_in ? pkcs11_give_pin(s, CKU_USER) : rv;
+}
+
 /* The session is read-only, unless there can be no second one in which to
  * generate a key, or the module has none such (CloudHSM 5 before 5.5). */
 static enum code open_one(

@@ -11,6 +11,7 @@ struct pkcs11_session {
 	CK_SLOT_ID slot;
 	CK_TOKEN_INFO info;
 	CK_SESSION_HANDLE handle;
+	unsigned reopened; /* each time, the handles of objects expire */
 	bool writable, logged_in;
 	struct buf pin; /* empty: the HSM has a PIN pad */
 	CK_RV bad_pin;  /* a refused PIN is not tried again: it would lock */
@@ -23,6 +24,8 @@ struct pkcs11_session {
  * E_IO in place of E_NOTFOUND once the process has a session. */
 enum code pkcs11_session_open(const struct pkcs11_uri *uri, bool stored,
     struct pkcs11_session **out, struct err *e) MUST_CHECK;
+/* Replaces a lost session and its login, if the same HSM is in the slot. */
+CK_RV pkcs11_session_reopen(struct pkcs11_session *s);
 /* Logs in, if pkcs11_session_open did not have to. */
 enum code pkcs11_log_in(struct pkcs11_session *s, const struct pkcs11_uri *uri,
     struct err *e) MUST_CHECK;

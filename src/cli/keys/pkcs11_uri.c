@@ -1,5 +1,6 @@
 #include "cli/keys/pkcs11_uri.h"
 
+#include <ctype.h>
 #include <limits.h>
 #include <stddef.h>
 #include <string.h>
@@ -194,13 +195,14 @@ enum code pkcs11_uri_read(
 	return rc;
 }
 
-/* A token's fields are padded with spaces. */
+/* A token's fields are padded with spaces, or by some modules with NULs. */
 static bool field_is(const unsigned char *field, size_t room, struct span want)
 {
 	if (want.p == NULL)
 		return true;
 	for (size_t i = 0; i < room; i++)
-		if (field[i] != (i < want.len ? want.p[i] : ' '))
+		if (field[i] != (i < want.len ? want.p[i] : ' ') &&
+		    (i < want.len || field[i] != 0))
 			return false;
 	return want.len <= room;
 }
@@ -232,6 +234,58 @@ bool pkcs11_uri_matches(const struct pkcs11_uri *u, const CK_TOKEN_INFO *token)
 		   u->manufacturer) &&
 	       field_is(token->model, ROOM(model), u->model) &&
 	       field_is(token->serialNumber, ROOM(serialNumber), u->serial);
+}
+
+static void add_field(
+    struct buf *out, const char *name, const unsigned char *field, size_t len)
+{
+	while (len > 0 && (field[len - 1] == ' ' || field[len - 1] == 0))
+		len--;
+	if (len == 0)
+		return;
+	buf_printf(out, SCHEME "%s=", name);
+	for (size_t i = 0; i < len; i++)
+		buf_printf(out,
+		    field[i] < 0x80 && isalnum(field[i]) ? "%c" : "%%%02X",
+		    field[i]);
+}
+
+enum code pkcs11_uri_bind(char text[FAR_URI_MAX], const struct pkcs11_uri *u,
+    const CK_TOKEN_INFO *token, struct err *e)
+{
+	size_t by_slot = u->slot_id.len + u->slot_description.len +
+			 u->slot_manufacturer.len + u->library_description.len +
+			 u->library_manufacturer.len + u->library_version.len +
+			 u->module_name.len;
+	struct buf bound = {0};
+	enum code rc;
+
+	if (by_slot == 0 || u->token.p != NULL || u->serial.p != NULL)
+		return E_OK;
+	add_field(&bound, "serial", token->serialNumber, ROOM(serialNumber));
+	if (bound.len == 0)
+		add_field(&bound, "token", token->label, ROOM(label));
+	if (bound.len > 0)
+		buf_printf(&bound, ";%s", text + strcspn(text, ":") + 1);
+	rc = buf_check(&bound, e);
+	if (rc == E_OK && bound.len > 0 &&
+	    !span_copy(text, FAR_URI_MAX, buf_span(&bound)))
+		rc = err_set(e, E_INVAL, "the PKCS#11 URI is too long");
+	buf_free(&bound);
+	return rc;
+}
+
+bool pkcs11_uri_is_bound(struct span stored, const char *text)
+{
+	struct span typed = span_str(text);
+
+	if (!span_skip(&typed, SCHEME) ||
+	    (!span_skip(&stored, SCHEME "serial=") &&
+		!span_skip(&stored, SCHEME "token=")))
+		return false;
+	while (stored.len > 0 && !span_skip(&stored, ";"))
+		stored = span_of(stored.p + 1, stored.len - 1);
+	return span_eq(stored, typed);
 }
 
 void pkcs11_uri_successor(struct buf *out, const char *text, uint64_t node)

@@ -35,6 +35,13 @@ bool pkcs11_uri_matches(const struct pkcs11_uri *u, const CK_TOKEN_INFO *token);
 bool pkcs11_uri_matches_slot(const struct pkcs11_uri *u, const CK_INFO *library,
     CK_SLOT_ID id, const CK_SLOT_INFO *slot);
 
+/* A stored URI's slot and library need not match.  If only they select the HSM,
+ * this adds its serial number, or else its label, to u's text. */
+enum code pkcs11_uri_bind(char text[FAR_URI_MAX], const struct pkcs11_uri *u,
+    const CK_TOKEN_INFO *token, struct err *e) MUST_CHECK;
+/* Is `stored` that text with such an addition? */
+bool pkcs11_uri_is_bound(struct span stored, const char *text);
+
 /* Appends the URI for the keys of that node's successor, and a NUL: the label
  * ends in "-after-NODE".  Check the buffer. */
 void pkcs11_uri_successor(struct buf *out, const char *text, uint64_t node);

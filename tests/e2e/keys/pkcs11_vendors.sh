@@ -66,7 +66,7 @@ expect 1 "an error does not quote a PIN in the path" 'object=x;: no HSM' csr --c
 echo "$one;object=admin?$quirky" >"$T/admin/operator.key"
 QUIRKS=trace expect 0 "signing opens one read-only session, and closes it" '^\[read-only\]\[closed\]$' \
 	eval 'q operator list >/dev/null'
-for quirk in protected only-rw bare-point no-login pad; do
+for quirk in protected only-rw bare-point no-login pad nul forgets; do
 	QUIRKS=$quirk check "an HSM with the quirk $quirk signs" q operator list
 done
 for quirk in pad no-login; do
@@ -93,6 +93,8 @@ put ec p384 a1 "" extractable
 expect 1 "a private key alone is not enough" 'no single public key or certificate' csr --ca-key "$one;id=%a1"
 put ec cert a1 signKey
 check "a key is found by its certificate's label" csr --ca-key "$one;object=signKey"
+QUIRKS=bad-search expect 1 "a failed search generates no key" 'cannot search.*CKR_DEVICE_ERROR' \
+	csr --root-key "$one;object=signKey?$quirky"
 must "the HSM takes the RSA key" softhsm2-util --import "$T/rsa.pem" --no-public-key --token one --pin $QUIRKY_PIN --id a2 --label private
 put rsa cert a2 rsaKey
 QUIRKS=no-modulus expect 0 "an RSA key too, with a warning of its uses" 'lets this key decrypt' csr --ca-key "$one;object=rsaKey?$quirky"
@@ -105,4 +107,18 @@ put ec cert a5 apart
 check "halves with different IDs are paired by their label" csr --ca-key "$one;object=apart"
 put ec2 cert a4
 expect 1 "halves of different keys are refused" 'belongs to another key' csr --ca-key "$one;object=apart"
+
+# ---- Stored URIs ----
+
+check "a PIN's file URI may name localhost" csr --ca-key "$one;object=admin?pin-source=file://localhost$T/pin"
+expect 0 "a relative pin-source gets a warning" 'pin-source is relative' \
+	env -C "$T" quorate operator add near --new near --operator-key "$one;object=near?pin-source=pin"
+for try in first second; do
+	check "a root key is named by its slot a $try time" \
+		q root rotate --root-key "pkcs11:slot-id=$slot;object=next" --subject CN=Next --csr "$T/$try.csr"
+done
+check "so is an operator's key" q operator add slot --new "$T/slot" --operator-key "pkcs11:slot-id=$slot;object=slot"
+check "it signs" q operator list --identity "$T/slot"
+must "its HSM is removed" softhsm2-util --delete-token --token one
+expect 1 "the other HSM does not get its PIN" 'no HSM matches' q operator list --identity "$T/slot"
 finish
