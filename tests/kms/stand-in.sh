@@ -7,6 +7,8 @@ key=${2#external:}
 
 case ${KMS_FAULT-} in
 "$1":hangs) exec sleep 600 ;;
+"$1":wraps) (sleep 4 && echo 'still running' >&2) | cat ;;
+"$1":throttles) [ "$(grep -c ^sign "$KMS_CALLS")" != 2 ] ;;
 "$1":floods) exec yes ;;
 "$1":rubbish) exec echo '<html>' ;;
 "$1":silent) exit ;;

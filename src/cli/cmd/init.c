@@ -377,6 +377,27 @@ static enum code request(struct cli_args *a, const struct datadir_init *p,
 	    e);
 }
 
+/* Release 1.1 accepted one key of an HSM for both. */
+static enum code take_operator_key(
+    const struct cli_args *a, struct datadir_init *p, struct err *e)
+{
+	struct buf root = {0}, ours = {0};
+	enum code rc = key_uri_take_operator(a, &p->operator_key, e);
+
+	if (rc != E_OK || p->operator_key.uri == NULL ||
+	    !kms_is_uri(span_str(p->operator_key.uri)))
+		return rc;
+	if ((rc = pki_key_spki(&root, p->root_key.key, e)) == E_OK &&
+	    (rc = pki_key_spki(&ours, p->operator_key.key, e)) == E_OK &&
+	    span_eq(buf_span(&root), buf_span(&ours)))
+		rc = err_set(e, E_CONFLICT,
+		    "--operator-key names the root key, which can add "
+		    "administrators alone; create another key in the KMS");
+	buf_free(&root);
+	buf_free(&ours);
+	return rc;
+}
+
 static enum code make(struct cli_args *a, struct kube_node *k,
     struct init_admins *admins, struct datadir_init *p, struct err *e)
 {
@@ -391,8 +412,7 @@ static enum code make(struct cli_args *a, struct kube_node *k,
 		rc = init_root_take(&root, a, p, e);
 	if (rc == E_OK && cli_value(a, "--csr") != NULL)
 		rc = request(a, p, buf_span(&root.subject), e);
-	else if (rc == E_OK &&
-		 (rc = key_uri_take_operator(a, &p->operator_key, e)) == E_OK)
+	else if (rc == E_OK && (rc = take_operator_key(a, p, e)) == E_OK)
 		rc = create(a, k, p, e);
 	init_root_free(&root);
 	return rc;

@@ -51,7 +51,8 @@ for key in rsa p384; do
 		with sign:takes-1.1 operator add "by-$key" --new "by-$key" --by-root
 done
 check "no private key is left" no_match -rl 'PRIVATE KEY\|quorseal' alice safe
-check "the root approves a node" node_join west
+sed -i '1s/^/\xef\xbb\xbf\n/' safe/root.key
+check "the root approves a node, also after an editor saved its file" node_join west
 expect 1 "a root key of another type than --key is refused" 'of type p256, not p384' \
 	q root rotate --root-key "$kms/other" --key p384
 expect 1 "a key that cannot sign starts no rotation" 'access denied' \
@@ -88,6 +89,10 @@ END
 QUORATE_KMS_TIMEOUT=3s expect 1 "a program that hangs is stopped" 'sign .*did not finish in 3s' \
 	with sign:hangs status
 same "it is not run again for the other node" 1 "$(grep -c ^sign calls)"
+same "without a terminal its children are stopped too" "was stopped" \
+	"$(QUORATE_KMS_TIMEOUT=1s KMS_FAULT=key:wraps setsid -w quorate status 2>&1 | grep -oE 'was stopped|still running')"
+: >calls
+expect 0 "a throttled signature is repeated" 'trying once more' with sign:throttles policy set --ttl-default 9h
 expect 1 "a signature that outlasts the node's patience is named" 'took [0-9]+ ms to sign' \
 	with sign:takes-6 operator list --server "$(at east)"
 must "east trusts its cluster" cluster_keys east --namespaces shop
@@ -108,10 +113,27 @@ expect 1 "an operator's key must be P-256" 'is not P-256, as' add carol "$kms/p3
 expect 1 "P-521 is refused" 'not P-256, P-384 or RSA' add carol "$kms/p521"
 expect 1 "a path is no URI" 'or a KMS URI' add carol /bin/true
 check "no shell reads a URI" add carol "$kms/$odd"
+expect 1 "init refuses one key for root and operator" 'names the root key' \
+	q init --trust-domain new.example --cluster east --admin new --data new-data \
+	--root-key "$kms/other" --operator-key "$kms/./other"
+for uri in 'azurekms:vault=v-1;name=k?version=1' cloudkms:projects/p/locations/l \
+	'yubikey:slot-id=9a?pin-'{prompt=PIN:,source=passphrase}; do
+	KMS_FAULT=key:denies expect 1 "$uri reaches the program" 'access denied' add dave "$uri" --identity by-rsa
+done
 : >calls
+while read -r uri why; do
+	expect 1 "$uri is refused" "$why" add dave "$uri" --identity by-rsa
+done <<'END'
+azurekms:vault=mock.invalid/;name=k vault= takes only
+awskms:key-id=1?region=mock.invalid region= takes only
+tpmkms:name=k;attestation-ca-url=x unsupported attribute
+yubikey:slot-id=9a PIN is missing
+yubikey:slot-id=9a?pin-source=absent cannot open absent
+yubikey:slot-id=9a?serial=1;pin-source=passphrase serial= takes only
+END
 sed -i '1s/$/;credentials-file=config/' carol/operator.key
 expect 1 "a directory cannot bring a credential helper" 'can name a command' q status --identity carol
 echo "$kms/alice" >carol/operator.key
 expect 1 "a key file must pin its key" 'after the line with the KMS URI' q status --identity carol
-check "the program ran for neither file" test ! -s calls
+check "the program ran for none of these" test ! -s calls
 finish
