@@ -117,7 +117,7 @@ for try in first second; do
 	check "a root key is named by its slot a $try time" \
 		q root rotate --root-key "pkcs11:slot-id=$slot;object=next" --subject CN=Next --csr "$T/$try.csr"
 done
-check "so is an operator's key" q operator add slot --new "$T/slot" --operator-key "pkcs11:slot-id=$slot;object=slot"
+check "so is an operator's key" q operator add slot --new "$T/slot" --operator-key "pkcs11:slot-id=$slot;object=slot?$quirky"
 check "it signs" q operator list --identity "$T/slot"
 must "its HSM is removed" softhsm2-util --delete-token --token one
 expect 1 "the other HSM does not get its PIN" 'no HSM matches' q operator list --identity "$T/slot"
