@@ -192,7 +192,7 @@ const struct ca_issuer *ca_shared_for(const struct ca_view *v, uint64_t node,
 	const struct ca_issuer *best = NULL,
 			       *newest = ca_shared_newest(v, now_s);
 
-	if (is_left_out(v, newest, node) &&
+	if (newest != NULL && is_left_out(v, newest, node) &&
 	    !shared_check_holder(v, newest, node, why))
 		return NULL;
 	for (size_t i = 0; i < v->issuers_n; i++)

@@ -321,7 +321,7 @@ static enum code take_place(const struct cli_args *a, struct kube_node *k,
 
 static enum key_place place_of(const struct operator_token_key *k)
 {
-	return ca_key_place(k->uri != NULL ? span_str(k->uri) : SPAN_EMPTY);
+	return key_uri_place(k->uri != NULL ? span_str(k->uri) : SPAN_EMPTY);
 }
 
 static enum code create(struct cli_args *a, struct kube_node *k,

@@ -107,11 +107,6 @@ enum code ca_key_take(const struct cli_args *a, uint32_t level,
 	return rc;
 }
 
-enum key_place ca_key_place(struct span stored)
-{
-	return key_uri_place(stored);
-}
-
 enum key_place ca_key_place_in(
     const char *dir, const char *file, uint32_t level)
 {
@@ -120,7 +115,7 @@ enum key_place ca_key_place_in(
 
 	if (level >= CA_LEVEL_1_2 &&
 	    datadir_get_private(dir, file, &stored, NULL) == E_OK)
-		place = ca_key_place(buf_span(&stored));
+		place = key_uri_place(buf_span(&stored));
 	pki_wipe(&stored);
 	return place;
 }

@@ -36,9 +36,6 @@
 enum code ca_key_take(const struct cli_args *a, uint32_t level,
     struct operator_token_key *out, struct buf *certs_pem,
     struct err *e) MUST_CHECK;
-/* Where a key is kept.  stored: the content of root.key or operator.key, or
- * the URI that it will hold; empty if it will hold the key. */
-enum key_place ca_key_place(struct span stored);
 /* What to declare for the key in dir/file at that feature level. */
 enum key_place ca_key_place_in(
     const char *dir, const char *file, uint32_t level);
