@@ -141,6 +141,25 @@ KNOWN = [
         ends_history=True,
         after_s=20,
     ),
+    Failure(
+        "old-witness-misses-join",
+        "after a root rotation, a joining node does not trust that certificate",
+        r"L7: waited in vain until the join request of \w+ is listed",
+        lambda w, _: (
+            w.model.rotation_time
+            and any(n.witness for n in w.model.nodes)
+            and any(n.release and not n.witness for n in w.model.nodes)
+        ),
+        ends_history=True,
+        after_s=20,
+    ),
+    Failure(
+        "old-node-refuses-crl",
+        "a node of 1.1.0 takes no corporate CRL until it has heard a peer since its start",
+        r"L7: `quorate crl upload` exits with 1: .*clock is wrong",
+        lambda w, _: all(n.release for n in w.model.running()) and not w.model.quorum(),
+        ends_history=True,
+    ),
 ]
 
 

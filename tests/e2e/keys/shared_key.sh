@@ -121,11 +121,11 @@ check "and the issuer is back" revokes north older
 # ---- The key in an HSM ----
 
 expect 1 "only P-256" 'must be p256' share --hsm yes --key p384
-key=$(echo admin/recovery-*.key)
-printf altered | dd of="$key" bs=1 seek=100 conv=notrunc status=none
-expect 0 "a key in the HSM finds the recovery key altered" "${key#*/}: .*altered" share --hsm yes
-: >"$key"
-expect 0 "its successor replaces an empty one" "${key#*/}: it has 0 bytes" share --rotate
+recovery=$(echo admin/recovery-*.key)
+printf altered | dd of="$recovery" bs=1 seek=100 conv=notrunc status=none
+expect 0 "a key in the HSM finds the recovery key altered" "${recovery#*/}: .*altered" share --hsm yes
+: >"$recovery"
+expect 0 "its successor replaces an empty one" "${recovery#*/}: it has 0 bytes" share --rotate
 must "signs" gets hard north
 same "no disk has it" no "$(opened_by north hard)"
 must "a restore with the recovery key" restore north last --set "issuer_key=$(uri last)"

@@ -97,6 +97,8 @@ def change_anchor(w):
     early = anchor == "corporate" and m.now() < changed + TTL_MAX_S + HOUR
     single_paths = any(c.protocol in ("vault", "ejbca") for c in m.certificates)
     refusal = "--force" if early else "Vault or EJBCA API" * single_paths
+    if anchor == "corporate" and m.root.subordinate.template in UNUSUAL and not w.release:
+        refusal = "constraint"
     if change(w, "root", "renew", "--anchor", anchor, *ROOT_KEY, refusal=refusal):
         m.root.anchor_set_by = w.release
         m.root.anchor, m.chain_time = anchor, m.now()
