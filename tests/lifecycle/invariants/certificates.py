@@ -4,6 +4,7 @@ import base64
 from collections import defaultdict
 
 from .. import acme
+from ..corporation import UNUSUAL
 from ..verifiers import Trust
 from ..violation import Refused, Violation
 
@@ -24,7 +25,9 @@ def by_urls(w, node, roots, certificates):
         roots += w.corporation.file(w.corporation.root, ".pem").read_text()
     parts = defaultdict(list)
     for c in certificates:
-        for i, x in enumerate(c.chain):
+        # Such a chain is promised to verify only up to the own root.
+        own_only = c.subordinate and c.subordinate.template in UNUSUAL and c.root.anchor == "own"
+        for i, x in enumerate(c.chain[:2] if own_only else c.chain):
             if x.crl_urls:
                 parts[x.crl_urls[0]].append((c, c.chain[i:]))
     said = {c: {} for c in certificates}
