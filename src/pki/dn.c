@@ -42,6 +42,7 @@ struct parser {
 	bool slashes; /* openssl's form */
 	X509_NAME *name;
 	bool same_rdn; /* the last separator was a plus sign */
+	bool ordered;  /* the order matters to the caller */
 	bool labeled;  /* it began with openssl's "subject=" */
 	bool forward;  /* the text is in the encoded order */
 	bool spaced;   /* after its first separator, as openssl prints it */
@@ -368,7 +369,7 @@ static enum code order_check(const struct parser *p, struct err *e)
 {
 	int first = depth_of(p->first_nid);
 
-	if (p->forward || first >= depth_of(p->last_nid) ||
+	if (!p->ordered || p->forward || first >= depth_of(p->last_nid) ||
 	    (!p->spaced &&
 		(p->last_nid != NID_commonName ||
 		    (first > 1 && p->first_nid != NID_organizationName))))
@@ -399,9 +400,10 @@ static enum code take_name(struct parser *p, struct err *e)
 	return rc == E_OK ? order_check(p, e) : rc;
 }
 
-enum code pki_dn_parse(struct buf *der, struct span text, struct err *e)
+static enum code parse(
+    struct buf *der, struct span text, bool ordered, struct err *e)
 {
-	struct parser p = {.rest = text};
+	struct parser p = {.ordered = ordered, .rest = text};
 	const uint8_t *bytes = NULL;
 	size_t len = 0;
 	enum code rc;
@@ -418,6 +420,17 @@ enum code pki_dn_parse(struct buf *der, struct span text, struct err *e)
 	X509_NAME_free(p.name);
 	buf_free(&p.value);
 	return openssl_done(rc);
+}
+
+enum code pki_dn_parse(struct buf *der, struct span text, struct err *e)
+{
+	return parse(der, text, true, e);
+}
+
+enum code pki_dn_parse_unordered(
+    struct buf *der, struct span text, struct err *e)
+{
+	return parse(der, text, false, e);
 }
 
 enum code pki_dn_text(struct buf *out, struct span name, struct err *e)

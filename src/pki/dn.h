@@ -14,6 +14,9 @@
  * RFC 5280 gives their attribute.  Errors: E_INVAL, with the cause. */
 enum code pki_dn_parse(
     struct buf *der, struct span text, struct err *e) MUST_CHECK;
+/* The same for a comparison that ignores the order, which may be ambiguous. */
+enum code pki_dn_parse_unordered(
+    struct buf *der, struct span text, struct err *e) MUST_CHECK;
 
 /* Appends a DER Name in RFC 4514 form.  The output is printable ASCII: any
  * other byte is escaped.  Errors: E_INVAL. */

@@ -100,7 +100,7 @@ static enum code read_subject(struct buf *out, struct span text, struct err *e)
 {
 	struct buf der = {0};
 
-	if (pki_dn_parse(&der, text, NULL) != E_OK ||
+	if (pki_dn_parse_unordered(&der, text, NULL) != E_OK ||
 	    pki_dn_text(out, buf_span(&der), NULL) != E_OK) {
 		buf_clear(out);
 		buf_add_span(out, text);
