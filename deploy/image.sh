@@ -1,5 +1,5 @@
 #!/bin/bash
-# `make image`: an OCI archive with an index of one image for each architecture.  Each
+# `make image`: an OCI archive for each architecture, and one with all of them.  An image
 # has both programs and the Debian libraries that they need, and beside the archive is
 # what is in it (SPDX 2.3).  The same sources on the same packages give the same bytes.
 # No registry and no daemon take part.
@@ -14,8 +14,6 @@ shift 2
 name=$B/quorate-$VERSION
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-blobs=$work/oci/blobs/sha256
-mkdir -p "$blobs"
 
 # ---- What is in it ----
 
@@ -59,13 +57,13 @@ digest_of() { # file
 	sha256sum "$1" | cut -d' ' -f1
 }
 
-# Puts its input among the blobs; prints the descriptor.
+# Puts its input among the blobs of $layout; prints the descriptor.
 blob() { # media-type
 	local new digest
 	new=$(mktemp -p "$work")
 	cat >"$new"
 	digest=$(digest_of "$new")
-	install -m 644 "$new" "$blobs/$digest"
+	install -D -m 644 "$new" "$layout/blobs/sha256/$digest"
 	jq -nc --arg type "application/vnd.oci.image.$1" --arg digest "sha256:$digest" \
 		--argjson size "$(stat -c %s "$new")" '{mediaType: $type, $digest, $size}'
 }
@@ -92,19 +90,27 @@ image() {
 		jq -c --arg arch "$ARCH" '.platform = {architecture: $arch, os: "linux"}'
 }
 
+# Packs $layout, with the version as the tag of that descriptor.
+archive() { # file descriptor
+	jq --arg version "$VERSION" '{schemaVersion: 2, manifests: [. + {annotations:
+		{"org.opencontainers.image.ref.name": $version}}]}' <<<"$2" >"$layout/index.json"
+	echo '{"imageLayoutVersion":"1.0.0"}' >"$layout/oci-layout"
+	chmod -R u=rwX,go=rX "$layout"
+	pack "$layout" >"$1"
+}
+
+mkdir "$work/all.oci"
 for arch; do
 	arch_use "$arch"
-	root=$work/$arch
+	root=$work/$arch layout=$work/$arch.oci
 	fill_root
-	image >>"$work/images"
+	manifest=$(image | tee -a "$work/images")
+	archive "$name-$arch.oci.tar" "$manifest"
+	cp -r "$layout/blobs" "$work/all.oci"
 done
 # The archive's own index names the image; the one that a registry gets is a blob.
+layout=$work/all.oci
 index=$(jq -s '{schemaVersion: 2, mediaType: "application/vnd.oci.image.index.v1+json", manifests: .}' \
 	"$work/images" | blob index.v1+json)
-jq -n --argjson index "$index" --arg version "$VERSION" \
-	'{schemaVersion: 2, manifests: [$index + {annotations:
-	{"org.opencontainers.image.ref.name": $version}}]}' >"$work/oci/index.json"
-echo '{"imageLayoutVersion":"1.0.0"}' >"$work/oci/oci-layout"
-chmod -R u=rwX,go=rX "$work/oci"
-pack "$work/oci" >"$name.oci.tar"
+archive "$name.oci.tar" "$index"
 echo "$name.oci.tar: $*, $(stat -c %s "$name.oci.tar") bytes, $(jq -r .digest <<<"$index")"

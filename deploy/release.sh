@@ -32,7 +32,7 @@ unset MAKEFLAGS CC CFLAGS LDFLAGS SAN ARCHES "${!DEB_@}"
 for suite in '' ${SUITES-}; do make --no-print-directory B=build SUITE="$suite" deb; done
 make --no-print-directory B=build image portable docs-check
 mkdir "$new"
-cp build/deb/*.deb "build/quorate-$VERSION"{.oci.tar,-*.spdx.json,-linux-*.tar.gz} "$new"
+cp build/deb/*.deb "build/quorate-$VERSION"{.oci.tar,-*.oci.tar,-*.spdx.json,-linux-*.tar.gz} "$new"
 git archive --prefix="quorate-$VERSION/" -o "$new/quorate-$VERSION.tar.gz" HEAD
 git -C deploy/helm archive --format=tgz HEAD quorate >"$new/quorate-chart-$VERSION.tgz"
 cd "$new"

@@ -34,6 +34,12 @@ same "the layer is the one that the configuration names" \
 if command -v skopeo >/dev/null; then
 	check "skopeo reads it" skopeo inspect "oci-archive:$IMAGE"
 fi
+single=$FILES-$NATIVE.oci.tar
+same "the architecture's own archive names its image directly, as in 1.0" \
+	"$(jq -r --arg arch "$NATIVE" '.manifests[] | select(.platform.architecture == $arch) | .digest' "$INDEX") $VERSION" \
+	"$(tar -xOf "$single" --wildcards '*index.json' | jq -r '.manifests[] | "\(.digest) \(.annotations[])"')"
+same "that archive holds one manifest, configuration and layer" 3 \
+	"$(tar -tf "$single" | grep -c 'blobs/sha256/.')"
 same "nobody's root runs it" 65532:65532 "$(jq -r .config.User "$CONFIG")"
 check "it says what is in it" file_holds "$FILES-$NATIVE.spdx.json" \
 	'.packages | map(.name) | contains(["quorate", "libssl3", "libp11-kit0"])'
