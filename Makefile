@@ -242,7 +242,7 @@ check-production: deps
 	@B=$(B) SUITE=$(SUITE) tests/production.sh
 
 # TSan takes the modules that start threads, and any other test that starts one.
-THREADED := base store mesh http acme_validation front client kube node cli
+THREADED := base net store mesh http acme_validation front client kube node cli
 THREADED_TESTS := $(foreach m,$(THREADED),$(TESTS_$(m))) $(patsubst tests/unit/%.c,$(B)/tests/%, \
 	$(shell grep -rlsE --include='test_*.c' 'pthread_create|thread_start' tests/unit))
 # These take most of TSan's time, and run in the lane `deep`.

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <resolv.h>
 #include <stdio.h>
 #include <sys/auxv.h>
 #include <sys/mman.h>
@@ -25,6 +26,18 @@ int platform_pipe(int fd[2])
 int platform_packet_pair(int fd[2])
 {
 	return socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, fd);
+}
+
+int platform_tcp_socket(int family)
+{
+	return socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+}
+
+/* Each thread has its own _res. */
+void platform_resolver_hurry(void)
+{
+	if (res_init() == 0)
+		_res.retrans = 1;
 }
 
 int platform_sync_data(int fd)

@@ -28,6 +28,14 @@ int platform_memory_file(void);
 int platform_pipe(int fd[2]);
 /* Connected sockets that keep packets apart, and report the other's close. */
 int platform_packet_pair(int fd[2]);
+/* It does not block. */
+int platform_tcp_socket(int family);
+
+/* ---- Names ---- */
+
+/* A hint that this thread's getaddrinfo should give each name server only a
+ * second.  A port whose resolver skips dead servers by itself does nothing. */
+void platform_resolver_hurry(void);
 
 /* ---- Files ---- */
 

@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <unistd.h>
 
 #include <event2/buffer.h>
 #include <event2/bufferevent_ssl.h>
@@ -21,15 +22,16 @@
 
 #include "base/clock.h"
 #include "base/limits.h"
+#include "http/client/dialer.h"
+#include "http/client/h1_socket.h"
 #include "http/client/h2_client.h"
-#include "http/client/lookup.h"
 #include "pki/far_key.h"
 
 struct exchange {
 	struct client *c;
 	struct attempt *a;
 	struct h2_client *h2;
-	const char *address;
+	int fd; /* connected, and not yet in use; or -1 */
 	unsigned answer_ms;
 	uint64_t until_ms; /* for the whole answer */
 	struct event *timer;
@@ -85,11 +87,16 @@ static void on_shaken(struct exchange *x)
 
 /* ---- What came of it ---- */
 
+static uint16_t port_of(const struct exchange *x, const struct server *s)
+{
+	return (uint16_t)(x->a->http2 ? s->grpc_port : s->https_port);
+}
+
 /* Whatever listens on another port than ours may say nothing, or anything. */
 static const char *doubt_port(
     const struct exchange *x, const struct server *s, char out[60])
 {
-	unsigned port = x->a->http2 ? s->grpc_port : s->https_port;
+	unsigned port = port_of(x, s);
 
 	out[0] = '\0';
 	if (!x->shaken && !x->c->foreign &&
@@ -99,11 +106,8 @@ static const char *doubt_port(
 	return out;
 }
 
-static enum verdict failed(
-    struct exchange *x, const struct server *s, struct err *e)
+static enum verdict failed(struct exchange *x, struct err *e)
 {
-	char port[60];
-
 	allow_for_key(x);
 	if (x->key.failed)
 		err_set(e, E_UNAVAILABLE,
@@ -116,11 +120,10 @@ static enum verdict failed(
 	else if (x->late && x->shaken)
 		err_set(e, E_TIMEOUT, "no answer in %u ms", x->answer_ms);
 	else if (x->late)
-		err_set(e, E_UNAVAILABLE, "no TLS handshake in %u ms%s",
-		    x->c->connect_ms, doubt_port(x, s, port));
-	else
 		err_set(
-		    e, E_UNAVAILABLE, "%s%s", x->why, doubt_port(x, s, port));
+		    e, E_UNAVAILABLE, "no answer in %u ms", x->c->connect_ms);
+	else
+		err_set(e, E_UNAVAILABLE, "%s", x->why);
 	/* In plain text nothing shows whether it was reached. */
 	return x->shaken && !x->c->plain ? TRY_LOST : TRY_NEXT;
 }
@@ -131,9 +134,7 @@ static struct dial dial_of(const struct exchange *x, const struct server *s)
 	const struct attempt *a = x->a;
 
 	return (struct dial){.base = c->base,
-	    .address = x->address,
 	    .host = s->host,
-	    .port = (uint16_t)(a->http2 ? s->grpc_port : s->https_port),
 	    .h2 = a->http2,
 	    .roots = buf_span(&c->root),
 	    .unverified = a->unverified,
@@ -142,6 +143,14 @@ static struct dial dial_of(const struct exchange *x, const struct server *s)
 	    .barred_ca = c->foreign ? NULL : CA_SHARED_NAME " issuer",
 	    .chain = a->unverified ? SPAN_EMPTY : buf_span(&c->cert),
 	    .key = c->key};
+}
+
+static int take_socket(struct exchange *x)
+{
+	int fd = x->fd;
+
+	x->fd = -1;
+	return fd;
 }
 
 static bool take_body(struct attempt *a, const void *p, size_t len)
@@ -208,12 +217,12 @@ static enum verdict run_h2(
 {
 	const struct dial d = dial_of(x, s);
 
-	if (h2_client_open(&x->h2, &d, on_turned, x, e) != E_OK)
+	if (h2_client_open(&x->h2, &d, take_socket(x), on_turned, x, e) != E_OK)
 		return TRY_NEXT;
 	while (!x->over)
 		event_base_loop(x->c->base, EVLOOP_ONCE);
 	h2_client_close(x->h2);
-	return x->whole ? TRY_DONE : failed(x, s, e);
+	return x->whole ? TRY_DONE : failed(x, e);
 }
 
 /* ---- HTTP/1.1 ---- */
@@ -325,11 +334,8 @@ static struct evhttp_connection *connect_http1(
 	/* Some servers end a body by closing, without TLS's close_notify. */
 	if (x->c->foreign && *ssl != NULL)
 		SSL_set_options(*ssl, SSL_OP_IGNORE_UNEXPECTED_EOF);
-	to = evhttp_connection_base_bufferevent_new(
-	    x->c->base, NULL, bev, d.address, d.port);
+	to = h1_socket_new(x->c->base, bev);
 	if (to == NULL) {
-		if (bev != NULL)
-			bufferevent_free(bev);
 		err_nomem(e);
 		return NULL;
 	}
@@ -364,21 +370,23 @@ static enum verdict use(
 		evhttp_connection_set_timeout(
 		    l->http, (int)(x->answer_ms / 1000) + 1);
 	errno = 0;
-	if (!send_http1(x, s, l->http))
+	if (!send_http1(x, s, l->http)) {
 		snprintf(x->why, sizeof(x->why), "out of memory");
-	else
-		while (!x->over)
-			event_base_loop(x->c->base, EVLOOP_ONCE);
+		x->over = true;
+	} else if (x->fd >= 0) {
+		h1_socket_attach(l->http, take_socket(x));
+	}
+	while (!x->over)
+		event_base_loop(x->c->base, EVLOOP_ONCE);
 	if (!x->whole && x->why[0] == '\0')
 		snprintf(x->why, sizeof(x->why), "%s",
 		    l->ssl == NULL
-			? "cannot connect, or the response is not HTTP, too "
-			  "long or cut short"
+			? "the response is not HTTP, too long or cut short"
 			: dial_why(evhttp_connection_get_bufferevent(l->http),
 			      l->ssl));
 	if (l->ssl != NULL)
 		SSL_set_app_data(l->ssl, NULL);
-	return x->whole ? TRY_DONE : failed(x, s, e);
+	return x->whole ? TRY_DONE : failed(x, e);
 }
 
 static enum verdict run_http1(
@@ -434,21 +442,79 @@ static enum verdict run_kept(
 	return v == TRY_DONE || x->late ? v : TRY_NEXT;
 }
 
-/* A name may have addresses on which nobody listens: the next one then. */
+static void on_socket(void *arg, int fd)
+{
+	struct exchange *x = arg;
+
+	x->fd = fd;
+	x->over = true;
+}
+
+/* The dialer has its own deadlines, so the time for the answer begins anew. */
+static bool await_socket(struct exchange *x)
+{
+	evtimer_del(x->timer);
+	x->over = x->late = x->shaken = false;
+	while (!x->over)
+		event_base_loop(x->c->base, EVLOOP_ONCE);
+	x->until_ms = clock_mono_ms() + x->answer_ms;
+	return x->fd >= 0;
+}
+
+static enum verdict run_sockets(struct exchange *x, const struct server *s,
+    struct dialer *d, struct err *e)
+{
+	struct err why = {0};
+	char port[60];
+
+	while (await_socket(x)) {
+		enum verdict v;
+
+		begin(x, x->c->connect_ms);
+		v = x->a->http2 ? run_h2(x, s, &why) : run_http1(x, s, &why);
+		if (x->fd >= 0)
+			close(take_socket(x));
+		if (v == TRY_DONE)
+			return v;
+		/* Another address does not help with our own roots or key. */
+		if (v == TRY_LOST || why.code == E_INVAL || x->key.failed) {
+			err_set(e, why.code, "%s", why.text);
+			return v;
+		}
+		dialer_next(
+		    d, x->c->plain ? "HTTP exchange" : "TLS handshake", why.text);
+	}
+	if (x->late)
+		err_set(&why, E_UNAVAILABLE, "cancelled while connecting");
+	else
+		race_fault(dialer_race(d), &why);
+	err_set(e, E_UNAVAILABLE, "%s%s", why.text,
+	    race_winner(dialer_race(d))[0] != '\0' ||
+		    race_was_refused(dialer_race(d))
+		? doubt_port(x, s, port)
+		: "");
+	return TRY_NEXT;
+}
+
 static enum verdict run_fresh(
     struct exchange *x, const struct server *s, struct err *e)
 {
-	enum verdict v = TRY_NEXT;
-	struct addresses at;
+	const struct dialer_config config = {.base = x->c->base,
+	    .to = {.host = s->host,
+		.port = port_of(x, s),
+		.lookup_ms = x->c->lookup_ms,
+		.connect_ms = x->c->connect_ms},
+	    .done = on_socket,
+	    .arg = x};
+	struct dialer *d;
+	enum verdict v;
 
-	if (lookup(&at, s->host, x->c->connect_ms, e) != E_OK)
+	if (dialer_open(&d, &config, e) != E_OK)
 		return TRY_NEXT;
-	for (unsigned i = 0; i < at.n && v == TRY_NEXT; i++) {
-		x->address = at.text[i];
-		begin(x, x->c->connect_ms);
-		v = x->a->http2 ? run_h2(x, s, e) : run_http1(x, s, e);
-	}
-	x->address = NULL;
+	v = run_sockets(x, s, d, e);
+	x->c->servers[s - x->c->servers].unresolved =
+	    v == TRY_NEXT && race_lookup_expired(dialer_race(d));
+	dialer_close(d);
 	return v;
 }
 
@@ -521,7 +587,8 @@ static void waiting_end(const struct waiting *w, struct event *tick)
 enum verdict attempt_run(
     struct client *c, const struct server *s, struct attempt *a, struct err *e)
 {
-	struct exchange x = {.c = c, .a = a, .answer_ms = c->answer_ms};
+	struct exchange x = {
+	    .c = c, .a = a, .fd = -1, .answer_ms = c->answer_ms};
 	struct waiting w = {&x, s, clock_mono_ms()};
 	struct event *tick;
 	enum verdict v;

@@ -9,6 +9,7 @@ struct server {
 	char name[300]; /* as given */
 	char host[270]; /* IPv6 in brackets */
 	unsigned https_port, grpc_port;
+	bool unresolved; /* its last look-up ran out of time */
 };
 
 /* A connection that is kept for the next request. */
@@ -29,6 +30,7 @@ struct client {
 	bool pinned;
 	uint8_t pin[SHA256_LEN];
 	unsigned connect_ms, answer_ms;
+	unsigned lookup_ms; /* of the next attempt; 0: the default */
 	void (*waits)(const char *server, unsigned ms); /* or NULL */
 	size_t body_max;                                /* of an answer */
 	bool foreign, plain;        /* it is no node: post.c, get.c */

@@ -239,6 +239,21 @@ static bool is_unknown_operator(enum code rc, const struct err *e)
 				   "operator's") == 0);
 }
 
+/* The server of turn i, or NULL.  There are two rounds, so that slow DNS does
+ * not delay failover: the first gives each look-up only connect_ms, and the
+ * second waits for those that needed more. */
+static struct server *take_turn(struct client *c, size_t first, size_t i)
+{
+	struct server *s = &c->servers[(first + i) % c->servers_n];
+	bool again = i >= c->servers_n;
+
+	if (again && (!s->unresolved || c->servers_n == 1))
+		return NULL;
+	s->unresolved = false;
+	c->lookup_ms = again || c->servers_n == 1 ? 0 : c->connect_ms;
+	return s;
+}
+
 enum code client_each(
     struct client *c, client_try *fn, void *arg, struct err *e)
 {
@@ -249,16 +264,17 @@ enum code client_each(
 	struct buf all; /* each server's reason */
 
 	buf_init(&all);
-	for (size_t i = 0; i < c->servers_n && v == TRY_NEXT; i++) {
-		size_t at = (first + i) % c->servers_n;
-		const struct server *s = &c->servers[at];
+	for (size_t i = 0; i < 2 * c->servers_n && v == TRY_NEXT; i++) {
+		const struct server *s = take_turn(c, first, i);
 		struct err one = {0};
 
+		if (s == NULL)
+			continue;
 		rc = E_UNAVAILABLE;
 		if (client_need_root(c, s, &one) == E_OK)
 			v = fn(c, s, arg, &rc, &one);
 		if (v == TRY_DONE) {
-			c->first = at;
+			c->first = (size_t)(s - c->servers);
 			c->answered = true;
 			if (is_unknown_operator(rc, &one)) {
 				unknown = one;
@@ -268,12 +284,13 @@ enum code client_each(
 			}
 		} else if (v == TRY_LOST) {
 			rc = err_set(e, E_TIMEOUT, "%s: %s", s->name, one.text);
-		} else {
-			buf_printf(&all, "%s%s: %s", i > 0 ? "; " : "", s->name,
-			    one.text);
+		} else if (!s->unresolved || c->lookup_ms == 0) {
+			buf_printf(&all, "%s%s: %s", all.len > 0 ? "; " : "",
+			    s->name, one.text);
 			refused += rc == E_EXHAUSTED;
 		}
 	}
+	c->lookup_ms = 0;
 	if (v == TRY_NEXT && unknown.text[0] != '\0')
 		rc = err_set(e, E_DENIED, "%s", unknown.text);
 	else if (v == TRY_NEXT && refused == c->servers_n)

@@ -12,18 +12,18 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/queue.h>
+#include <unistd.h>
 
 #include <jansson.h>
 
 #include "base/backoff.h"
 #include "base/clock.h"
 #include "base/fs.h"
+#include "http/client/dialer.h"
 #include "http/client/h2_client.h"
-#include "http/client/lookup.h"
 #include "kube/kubeconfig.h"
 
 #define CONNECT_MS 10000
-#define LOOKUP_MS 2000  /* a node that stops may have to wait for it */
 #define SILENT_MS 15000 /* then it is pinged, and has as long to answer */
 #define ANSWER_MS 70000 /* the API server gives up after 60 s */
 #define RETRY_MIN_MS 250
@@ -68,7 +68,11 @@ struct api {
 	struct buf bearer;        /* "Bearer " and the token */
 	uint64_t token_ms, retry_ms;
 	unsigned failures, handovers; /* since the last answer */
-	unsigned address;             /* which of the host's addresses to try */
+	/* While there is no current link: */
+	struct dialer *dialer;
+	struct buf roots;
+	/* Of the newest link, and of the last one that failed. */
+	char address[RACE_ENDPOINT_ROOM], failed[RACE_ENDPOINT_ROOM];
 	char why[300];
 };
 
@@ -243,7 +247,7 @@ static void lost(struct api *a, const char *why)
 	/* Many nodes that lost one server do not come back as one. */
 	a->retry_ms = clock_mono_ms() + backoff_jitter_ms(wait);
 	a->failures++;
-	a->address++;
+	memcpy(a->failed, a->address, sizeof(a->failed));
 	a->current = NULL;
 	a->up = false;
 	flush(a);
@@ -257,7 +261,8 @@ static void hand_over(struct api *a, const char *why)
 		return;
 	}
 	a->handovers++;
-	a->address += !a->current->stood;
+	if (a->current != NULL && !a->current->stood)
+		memcpy(a->failed, a->address, sizeof(a->failed));
 	a->current = NULL;
 	event_active(a->wake, EV_TIMEOUT, 0);
 }
@@ -282,13 +287,25 @@ static void link_ended(struct link *l, const char *why)
 	link_close(l);
 }
 
+/* Names the step, if the link never stood.  The result may be in *e. */
+static const char *link_fault(
+    const struct link *l, const char *why, struct err *e)
+{
+	if (l->stood)
+		return why;
+	err_set(e, E_UNAVAILABLE, "TLS handshake with %s: %s", l->api->address,
+	    why);
+	return e->text;
+}
+
 static void on_turned(void *arg, const char *why)
 {
 	struct link *l = arg;
 	struct api *a = l->api;
+	struct err e;
 
 	if (why != NULL) {
-		link_ended(l, why);
+		link_ended(l, link_fault(l, why, &e));
 		return;
 	}
 	l->stood = a->up = true;
@@ -361,16 +378,23 @@ static enum code read_token(struct api *a, struct err *e)
 	return E_OK;
 }
 
-static enum code link_open(struct api *a, const struct dial *d, struct err *e)
+/* Takes fd. */
+static enum code link_open(struct api *a, int fd, struct err *e)
 {
+	const struct dial d = {.base = a->c.base,
+	    .host = server_name(a),
+	    .h2 = true,
+	    .roots = buf_span(&a->roots)};
 	struct link *l = calloc(1, sizeof(*l));
 	enum code rc;
 
-	if (l == NULL)
+	if (l == NULL) {
+		close(fd);
 		return err_nomem(e);
+	}
 	l->api = a;
 	l->began_ms = clock_mono_ms();
-	rc = h2_client_open(&l->h2, d, on_turned, l, e);
+	rc = h2_client_open(&l->h2, &d, fd, on_turned, l, e);
 	if (rc != E_OK) {
 		free(l);
 		if (rc == E_INVAL)
@@ -385,30 +409,47 @@ static enum code link_open(struct api *a, const struct dial *d, struct err *e)
 	return E_OK;
 }
 
+static void stop_dialing(struct api *a)
+{
+	dialer_close(a->dialer);
+	a->dialer = NULL;
+	buf_free(&a->roots);
+}
+
+static void on_socket(void *arg, int fd)
+{
+	struct api *a = arg;
+	const struct race *race = dialer_race(a->dialer);
+	bool refused = race_was_refused(race);
+	struct err e = {0};
+	enum code rc = fd < 0 ? race_fault(race, &e) : link_open(a, fd, &e);
+
+	snprintf(a->address, sizeof(a->address), "%s", race_winner(race));
+	stop_dialing(a);
+	if (refused && a->up)
+		hand_over(a, e.text);
+	else if (rc != E_OK)
+		lost(a, e.text);
+}
+
 static void connect_to(struct api *a)
 {
-	struct buf roots = {0};
-	struct addresses at;
+	const struct dialer_config config = {.base = a->c.base,
+	    .to = {.host = a->host,
+		.port = a->c.port,
+		.connect_ms = CONNECT_MS,
+		.after = a->failed},
+	    .done = on_socket,
+	    .arg = a};
 	struct err e = {0};
-	enum code rc = read_token(a, &e);
 
-	if (rc == E_OK)
-		rc = read_roots(a, &roots, &e);
-	if (rc == E_OK)
-		rc = lookup(&at, a->host, LOOKUP_MS, &e);
-	if (rc == E_OK) {
-		const struct dial d = {.base = a->c.base,
-		    .address = at.text[a->address % at.n],
-		    .host = server_name(a),
-		    .port = a->c.port,
-		    .h2 = true,
-		    .roots = buf_span(&roots)};
-
-		rc = link_open(a, &d, &e);
-	}
-	if (rc != E_OK)
+	if (a->dialer != NULL)
+		return;
+	if (read_token(a, &e) != E_OK || read_roots(a, &a->roots, &e) != E_OK ||
+	    dialer_open(&a->dialer, &config, &e) != E_OK) {
+		stop_dialing(a);
 		lost(a, e.text);
-	buf_free(&roots);
+	}
 }
 
 static void on_wake(evutil_socket_t fd, short what, void *arg)
@@ -427,8 +468,10 @@ static void on_wake(evutil_socket_t fd, short what, void *arg)
 
 static void give_up(struct link *l, const char *why)
 {
+	struct err e;
+
 	if (l == l->api->current)
-		lost(l->api, why);
+		lost(l->api, link_fault(l, why, &e));
 	link_close(l);
 }
 
@@ -439,7 +482,7 @@ static void keep_alive(struct link *l, uint64_t now)
 
 	if (!l->stood) {
 		if (now - l->began_ms > CONNECT_MS)
-			give_up(l, "no TLS handshake in 10 s");
+			give_up(l, "no response in 10 s");
 	} else if (silent_ms <= SILENT_MS) {
 		l->pinged = false;
 	} else if (silent_ms > 2ULL * SILENT_MS) {
@@ -582,6 +625,7 @@ void api_close(struct api *a)
 		next = LIST_NEXT(l, all);
 		link_close(l);
 	}
+	stop_dialing(a);
 	event_free(a->wake);
 	buf_free(&a->bearer);
 	free(a);

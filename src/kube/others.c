@@ -6,7 +6,7 @@
 
 #include <jansson.h>
 
-#include "http/client/lookup.h"
+#include "net/lookup.h"
 #include "kube/kept.h"
 
 #define EVERY_MS 60000

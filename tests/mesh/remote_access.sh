@@ -146,7 +146,7 @@ check "west's own ztunnel gets its certificate" gets west near bag
 check "at its first attempt" state_of near bag '.failures == 0'
 check "the renewal comes from the log" wait_for 10 issued_by west far cart
 check "and the new account is refused" wait_for 10 refused_with '^status 14: remote access: .*no response in time' far box
-check "an alarm follows" wait_for 40 alarms west 'cluster east does not work: .*(no response|stopped responding|no TLS handshake)'
+check "an alarm follows" wait_for 40 alarms west 'cluster east does not work: .*(no response|stopped responding|timed out)'
 must "the API server answers again" kill -CONT "${PID["api-east"]}"
 check "the alarm ends" access_works
 check "and the new account is served" gets west far box

@@ -9,9 +9,7 @@
 
 struct dial {
 	struct event_base *base;
-	const char *address; /* numeric, as lookup gives it */
-	const char *host;    /* whom its certificate must name */
-	uint16_t port;
+	const char *host; /* whom its certificate must name */
 	bool h2; /* ask for HTTP/2, else for HTTP/1.1 */
 	/* The certificate must be for that host and lead to one of these PEM
 	 * certificates, which need not be self-signed.  With `unverified` any
@@ -33,7 +31,7 @@ struct dial {
 	EVP_PKEY *key;
 };
 
-/* A connection that is not begun yet.  The bufferevent owns *ssl. */
+/* A connection that has no socket yet.  The bufferevent owns *ssl. */
 enum code dial_new(struct bufferevent **bev, SSL **ssl, const struct dial *d,
     struct err *e) MUST_CHECK;
 /* What ended it, for people: in its event callback, or soon after. */

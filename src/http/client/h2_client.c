@@ -5,10 +5,10 @@
  * and wakes `pump`. */
 #include "http/client/h2_client.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <event2/buffer.h>
 #include <event2/event.h>
@@ -31,10 +31,9 @@ struct h2_client {
 	struct bufferevent *bev; /* NULL: it has ended */
 	SSL *ssl;                /* bev's */
 	nghttp2_session *h2;     /* NULL until the handshake is done */
-	char host[256], address[48];
-	uint16_t port;
+	char host[256];
 	struct stream *streams;
-	struct event *wake; /* begins, and later pumps, in a turn of its own */
+	struct event *wake; /* pumps in a turn of its own */
 	char why[200];
 	void (*turned)(void *arg, const char *why);
 	void *arg;
@@ -277,47 +276,43 @@ static void on_event(struct bufferevent *bev, short what, void *arg)
 	c->turned(c->arg, NULL);
 }
 
-/* What fails at once is told before this returns: so not from within
- * h2_client_open. */
 static void on_wake(evutil_socket_t fd, short what, void *arg)
 {
 	struct h2_client *c = arg;
 
 	(void)fd;
 	(void)what;
-	if (c->h2 != NULL) {
+	if (c->h2 != NULL)
 		pump(c);
-	} else if (c->bev != NULL) {
-		errno = 0;
-		if (bufferevent_socket_connect_hostname(
-			c->bev, NULL, AF_UNSPEC, c->address, c->port) != 0)
-			ended(c, "cannot connect");
-	}
 }
 
-enum code h2_client_open(struct h2_client **out, const struct dial *d,
+enum code h2_client_open(struct h2_client **out, const struct dial *d, int fd,
     void (*turned)(void *arg, const char *why), void *arg, struct err *e)
 {
 	struct h2_client *c = calloc(1, sizeof(*c));
 	enum code rc;
 
 	*out = NULL;
-	if (c == NULL)
+	if (c == NULL) {
+		close(fd);
 		return err_nomem(e);
-	c->port = d->port;
+	}
 	snprintf(c->host, sizeof(c->host), "%s", d->host);
-	snprintf(c->address, sizeof(c->address), "%s", d->address);
 	c->turned = turned;
 	c->arg = arg;
 	c->wake = event_new(d->base, -1, 0, on_wake, c);
 	rc = c->wake == NULL ? err_nomem(e) : dial_new(&c->bev, &c->ssl, d, e);
 	if (rc != E_OK) {
+		close(fd);
 		h2_client_close(c);
 		return rc;
 	}
 	bufferevent_setcb(c->bev, on_readable, on_written, on_event, c);
 	bufferevent_enable(c->bev, EV_READ | EV_WRITE);
-	event_active(c->wake, EV_TIMEOUT, 0);
+	if (bufferevent_setfd(c->bev, fd) != 0) {
+		h2_client_close(c);
+		return err_nomem(e);
+	}
 	*out = c;
 	return E_OK;
 }

@@ -30,10 +30,10 @@ struct h2_request {
 	void *arg;
 };
 
-/* Begins to connect.  turned is called with NULL when the connection stands,
- * and with the reason when it has ended, where h2_client_close may be called;
- * not from within h2_client_open. */
-enum code h2_client_open(struct h2_client **out, const struct dial *d,
+/* Takes the connected socket fd, also if it fails, and begins TLS.  turned is
+ * called with NULL when the connection stands, and with the reason when it has
+ * ended, where h2_client_close may be called; not from within h2_client_open. */
+enum code h2_client_open(struct h2_client **out, const struct dial *d, int fd,
     void (*turned)(void *arg, const char *why), void *arg,
     struct err *e) MUST_CHECK;
 /* Ends all requests first.  Not from within header, some or done.  NULL is

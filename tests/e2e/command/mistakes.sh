@@ -104,7 +104,7 @@ expect 1 "a misspelt cluster is no new one" \
 same "and is not registered" 1 "$(q cluster list -o json | jq length)"
 expect 1 "the port of the mesh" 'does not speak TLS; is 7700 its HTTPS port' \
 	q status --server "${ADDR[east]}:7700"
-expect 1 "a port that waits for more" 'no TLS handshake.*; is 9090 its HTTPS port' \
+expect 1 "a port that waits for more" 'TLS handshake.*no answer.*; is 9090 its HTTPS port' \
 	q status --server "${ADDR[east]}:9090"
 expect 1 "a cluster that is not registered" 'no cluster mars' \
 	q cluster set-jwks mars --jwks "$T/tokens/east.jwks"

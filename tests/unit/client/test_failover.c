@@ -295,7 +295,8 @@ TEST(if_nobody_answers_each_reason_is_given)
 	REFUSED(get(&s, &a, &err), E_UNAVAILABLE, "no server could answer: ");
 	assert_non_null(strstr(err.text, fake_name(s.a)));
 	assert_non_null(strstr(err.text, fake_name(s.b)));
-	assert_non_null(strstr(err.text, "no TLS handshake in 400 ms"));
+	assert_non_null(strstr(err.text, "TLS handshake with 127."));
+	assert_non_null(strstr(err.text, "no answer in 400 ms"));
 	end(&s);
 }
 

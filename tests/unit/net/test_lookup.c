@@ -5,7 +5,7 @@
 #include <netdb.h>
 #include <semaphore.h>
 
-#include "http/client/lookup.h"
+#include "net/lookup.h"
 
 static sem_t go_on; /* the name server answers "slow" */
 
@@ -52,7 +52,7 @@ TEST(a_name_has_all_its_addresses)
 	assert_int_equal(a.n, 2);
 	assert_string_equal(a.text[0], "::1");
 	assert_string_equal(a.text[1], "127.0.0.1");
-	REFUSED(lookup(&a, "none", 5000, &err), E_UNAVAILABLE, "none: ");
+	REFUSED(lookup(&a, "none", 5000, &err), E_NOTFOUND, "none: ");
 }
 
 TEST(a_silent_name_server_is_not_waited_for)
@@ -61,7 +61,7 @@ TEST(a_silent_name_server_is_not_waited_for)
 
 	sem_init(&go_on, 0, 0);
 	REFUSED(lookup(&a, "slow", 20, &err), E_UNAVAILABLE,
-	    "no DNS answer in 20 ms for slow");
+	    "DNS look-up of slow: no answer in 20 ms");
 	sem_post(&go_on); /* its late answer disturbs nobody */
 	MUST(lookup(&a, "two", 5000, &err));
 }
