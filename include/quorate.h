@@ -45,7 +45,7 @@ struct quorate_options {
 	 * DER).  NULL if root_pem is given. */
 	const uint8_t *root_sha256;
 	const char *cluster; /* the token's cluster; NULL: its key says which */
-	unsigned connect_ms; /* until the TLS handshake is done; 0: 1000 */
+	unsigned connect_ms; /* each for TCP and for TLS; 0: 1000 */
 	unsigned answer_ms;  /* for an answer; 0: 10000 */
 };
 
@@ -68,7 +68,9 @@ struct quorate_certificate {
  * in the CSR do not count.  ttl_s: lifetime wanted, 0 for the policy's default;
  * a longer one than policy allows is shortened.  Blocks.  The servers are
  * asked in turn: the next one at once if a connection is refused, after
- * connect_ms if there is no handshake.  On success *out is to be freed with
+ * connect_ms if there is no address, connection or handshake.  If none answers,
+ * a name that was slow to resolve gets 12 s more.
+ * On success *out is to be freed with
  * quorate_certificate_free; otherwise it is empty. */
 enum quorate_status quorate_request(struct quorate *q, const char *csr_pem,
     const char *token, uint64_t ttl_s, struct quorate_certificate *out);

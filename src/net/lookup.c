@@ -36,6 +36,7 @@ struct query {
 struct name {
 	char host[HOST_ROOM]; /* constant while a query runs */
 	uint64_t used;
+	uint64_t missed; /* when lookup() last gave up on it, or 0 */
 	struct query queries[QUERIES];
 };
 
@@ -121,13 +122,6 @@ static bool found_since(const struct query *q, uint64_t since)
 	return q->ended > since && q->rc == 0;
 }
 
-static bool absent_since(const struct query *q, uint64_t since)
-{
-	return q->ended > since &&
-	       (q->rc == EAI_NONAME || q->rc == EAI_NODATA ||
-		   q->rc == EAI_ADDRFAMILY);
-}
-
 /* Adds the next address of that family; returns the rest of the list. */
 static const struct addrinfo *take_next(
     struct addresses *out, const struct addrinfo *a, int family)
@@ -201,24 +195,25 @@ static void need(struct query *q, uint64_t since)
 
 /* ---- Answers ---- */
 
-/* Both families were asked alone, and neither has an address.  They decide
- * whether the name exists: asked for both, glibc can report SERVFAIL for one
- * family and an empty answer for the other as "no address". */
+/* Every query has failed.  The name is absent only if all say so: glibc can
+ * report SERVFAIL for one family, or a timeout in the search list, that way. */
 static void conclude(struct lookup *l, struct name *n)
 {
-	struct query *q = n->queries;
-	bool no_ipv4 = absent_since(&q[IPV4], l->began);
+	for (int i = 0; i < QUERIES; i++) {
+		int rc = n->queries[i].rc;
 
-	if (no_ipv4 && absent_since(&q[IPV6], l->began)) {
-		for (int i = 0; i < QUERIES; i++)
-			q[i].good.n = 0;
-		err_set(&l->fault, E_NOTFOUND,
-		    "DNS look-up of %.100s: no such name, or it has no address",
-		    n->host);
-	} else if (q[BOTH].ended > l->began) {
+		if (rc == EAI_NONAME || rc == EAI_NODATA ||
+		    rc == EAI_ADDRFAMILY)
+			continue;
 		err_set(&l->fault, E_UNAVAILABLE, "DNS look-up of %.100s: %s",
-		    n->host, gai_strerror(q[no_ipv4 ? IPV6 : IPV4].rc));
+		    n->host, gai_strerror(rc));
+		return;
 	}
+	for (int i = 0; i < QUERIES; i++)
+		n->queries[i].good.n = 0;
+	err_set(&l->fault, E_NOTFOUND,
+	    "DNS look-up of %.100s: no such name, or it has no address",
+	    n->host);
 }
 
 static void update(struct lookup *l, struct name *n)
@@ -244,11 +239,10 @@ static void update(struct lookup *l, struct name *n)
 			add_all(&l->at, &q[i].good);
 	}
 	l->fresh = l->at.n;
-	if (q[IPV4].ended > l->began && q[IPV6].ended > l->began) {
-		if (l->fresh == 0)
-			conclude(l, n);
-		l->done = l->fresh > 0 || l->fault.code != E_OK;
-	}
+	l->done = q[IPV4].ended > l->began && q[IPV6].ended > l->began &&
+		  (l->fresh > 0 || q[BOTH].ended > l->began);
+	if (l->done && l->fresh == 0)
+		conclude(l, n);
 	for (int i = 0; i < QUERIES; i++)
 		add_all(&l->at, &q[i].good);
 }
@@ -297,22 +291,37 @@ void lookup_expire(struct lookup *l, const char *host, unsigned ms)
 	l->done = true;
 }
 
+/* Without this, a name server that is always slower than the caller's deadline
+ * would never be heard. */
+static void take_late(struct addresses *out, const char *host, bool expired)
+{
+	struct name *n;
+
+	table_lock();
+	n = name_of(host);
+	for (int i = 0; n != NULL && expired && i < QUERIES; i++)
+		if (n->missed != 0 && found_since(&n->queries[i], n->missed))
+			add_all(out, &n->queries[i].good);
+	if (n != NULL)
+		n->missed = expired ? sequence : 0;
+	table_unlock();
+}
+
 enum code lookup(
     struct addresses *out, const char *host, unsigned ms, struct err *e)
 {
-	uint64_t began_ms = clock_mono_ms();
+	uint64_t began_ms = clock_mono_ms(), waited_ms;
 	struct lookup l = {0};
 
-	for (lookup_poll(&l, host); !l.done; lookup_poll(&l, host)) {
-		uint64_t waited_ms = clock_mono_ms() - began_ms;
-
-		if (waited_ms > ms)
-			lookup_expire(&l, host, ms);
-		else
-			poll(NULL, 0, (int)lookup_pause_ms(waited_ms));
+	lookup_poll(&l, host);
+	while (!l.done && (waited_ms = clock_mono_ms() - began_ms) <= ms) {
+		poll(NULL, 0, (int)lookup_pause_ms(waited_ms));
+		lookup_poll(&l, host);
 	}
 	*out = l.at;
 	out->n = l.fresh;
-	return l.fresh > 0 ? E_OK
-			   : err_set(e, l.fault.code, "%s", l.fault.text);
+	if (l.began != 0)
+		take_late(out, host, !l.done && l.fresh == 0);
+	lookup_expire(&l, host, ms);
+	return out->n > 0 ? E_OK : err_set(e, l.fault.code, "%s", l.fault.text);
 }

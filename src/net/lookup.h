@@ -41,8 +41,8 @@ unsigned lookup_pause_ms(uint64_t waited_ms);
 /* Ends l because the caller's deadline of ms has passed. */
 void lookup_expire(struct lookup *l, const char *host, unsigned ms);
 
-/* Blocks for ms at most.  It gives at least one address, and only fresh ones.
- * Errors: as `fault` above. */
+/* Blocks for ms at most.  It gives at least one address.  They are fresh, or
+ * came too late for the previous call.  Errors: as `fault` above. */
 enum code lookup(struct addresses *out, const char *host, unsigned ms,
     struct err *e) MUST_CHECK;
 

@@ -21,7 +21,7 @@ int __wrap_getaddrinfo(const char *name, const char *port,
 
 	if (strcmp(name, "slow") == 0)
 		sem_wait(&go_on);
-	if (strcmp(name, "two") != 0)
+	if (strcmp(name, "two") != 0 || hints->ai_family != AF_UNSPEC)
 		return EAI_NONAME;
 	assert_int_equal(__real_getaddrinfo("::1", port, hints, &first), 0);
 	assert_int_equal(
