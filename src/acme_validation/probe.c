@@ -2,6 +2,7 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <netdb.h>
 #include <poll.h>
 #include <resolv.h>
 #include <string.h>
@@ -16,8 +17,11 @@
 #include "base/sha256.h"
 #include "base/text.h"
 #include "base/url.h"
+#include "net/race.h"
 
 #define CONNECT_MS 2000
+#define FAMILY_MS 3000 /* for a connection to any address of one family */
+#define SOCKETS_MAX 2  /* if the first server says nothing */
 #define TALK_MS 4000
 #define RECORDS_MAX 64
 #define ANSWER_MAX 8192
@@ -32,9 +36,11 @@ struct records {
 	uint8_t message[ANSWER_MAX];
 	struct span data[RECORDS_MAX];
 	size_t n;
+	bool failed; /* whether there are any is not known */
 };
 
-/* Of the name as it is: no search list, and no hosts file. */
+/* Of the name as it is: no search list, no hosts file and no earlier answer,
+ * because a proof is about who controls the name now. */
 static void look_up(const struct probe_config *c, const char *name,
     ns_type type, struct records *out)
 {
@@ -44,6 +50,7 @@ static void look_up(const struct probe_config *c, const char *name,
 	ns_rr rr;
 
 	out->n = 0;
+	out->failed = true;
 	if (res_ninit(&s) != 0)
 		return;
 	s.retrans = 1;
@@ -55,15 +62,26 @@ static void look_up(const struct probe_config *c, const char *name,
 	}
 	len =
 	    res_nquery(&s, name, ns_c_in, (int)type, out->message, ANSWER_MAX);
+	if (len < 0 &&
+	    (s.res_h_errno == HOST_NOT_FOUND || s.res_h_errno == NO_DATA))
+		out->failed = false;
 	res_nclose(&s);
 	if (len <= 0 || len > ANSWER_MAX ||
 	    ns_initparse(out->message, len, &m) != 0)
 		return;
+	out->failed = false;
 	for (int i = 0; i < RECORDS_MAX && ns_parserr(&m, ns_s_an, i, &rr) == 0;
 	     i++)
 		if (ns_rr_type(rr) == type)
 			out->data[out->n++] =
 			    span_of(ns_rr_rdata(rr), ns_rr_rdlen(rr));
+}
+
+static enum code look_up_failed(const char *name, struct err *e)
+{
+	return err_set(e, E_NOTFOUND,
+	    "DNS look-up of %s: the name server failed or did not answer",
+	    name);
 }
 
 enum code probe_dns(const struct probe_config *c, const char *host,
@@ -77,6 +95,8 @@ enum code probe_dns(const struct probe_config *c, const char *host,
 
 	snprintf(name, sizeof(name), "_acme-challenge.%s", host);
 	look_up(c, name, ns_t_txt, &r);
+	if (r.failed)
+		return look_up_failed(name, e);
 	sha256_of(sum, span_str(text));
 	buf_add_u8(&want, 43); /* characters that follow */
 	base64_encode(&want, span_of(sum, sizeof(sum)), BASE64_URL);
@@ -115,65 +135,78 @@ bool probe_is_near(const struct probe_config *c, struct span ip)
 	return ip.len != 4 && ip.len != 16;
 }
 
-/* A socket that does not block, or -1. */
-static int dial(
-    const struct probe_config *c, struct span ip, uint16_t port, struct err *e)
+/* The connections to one host.  The owner frees race. */
+struct way {
+	const struct probe_config *c;
+	const char *host;
+	uint16_t port;
+	unsigned families, sockets; /* used so far */
+	struct race *race;          /* of the current family, or NULL */
+};
+
+/* The race gets only addresses that have passed the guard, and never a name. */
+static struct race *guarded_race(
+    const struct way *w, const struct span *ips, size_t n, struct err *e)
 {
-	struct sockaddr_in6 v6 = {
-	    .sin6_family = AF_INET6, .sin6_port = htons(port)};
-	struct sockaddr_in v4 = {
-	    .sin_family = AF_INET, .sin_port = htons(port)};
-	const struct sockaddr *to = ip.len == 4 ? (void *)&v4 : (void *)&v6;
-	int fd, fault = ETIMEDOUT;
-	socklen_t len = sizeof(fault);
+	struct addresses far = {0};
+	struct race *race;
 	char text[48];
 
-	if (probe_is_near(c, ip)) {
+	for (size_t i = 0; i < n; i++)
+		if (!probe_is_near(w->c, ips[i]))
+			addresses_add(&far, octets_text(ips[i], text));
+	if (far.n == 0) {
 		err_set(e, E_UNAVAILABLE,
 		    "%s is a loopback, link-local or cloud metadata address",
-		    octets_text(ip, text));
-		return -1;
+		    octets_text(ips[0], text));
+		return NULL;
 	}
-	if (ip.len == 4)
-		memcpy(&v4.sin_addr, ip.p, 4);
-	else
-		memcpy(&v6.sin6_addr, ip.p, 16);
-	fd = socket(ip.len == 4 ? AF_INET : AF_INET6,
-	    SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-	if (fd < 0 ||
-	    (connect(fd, to, ip.len == 4 ? sizeof(v4) : sizeof(v6)) != 0 &&
-		errno != EINPROGRESS))
-		fault = errno;
-	else if (await(fd, POLLOUT, clock_mono_ms() + CONNECT_MS))
-		getsockopt(fd, SOL_SOCKET, SO_ERROR, &fault, &len);
-	if (fault == 0)
-		return fd;
-	if (fd >= 0)
-		close(fd);
-	err_set(e, E_UNAVAILABLE, "%s, port %u: %s", octets_text(ip, text),
-	    port, strerror(fault));
-	return -1;
+	race = race_new(&(struct race_config){
+	    .only = &far, .port = w->port, .connect_ms = CONNECT_MS});
+	if (race == NULL)
+		err_set(e, E_UNAVAILABLE, "out of memory");
+	return race;
 }
 
-/* The first address of either kind. */
-static int reach(const struct probe_config *c, const char *host, uint16_t port,
-    struct err *e)
+/* IPv4 first, so that an unanswered AAAA query delays nothing that works. */
+static struct race *next_family(struct way *w, struct err *e)
 {
-	static const ns_type types[] = {ns_t_a, ns_t_aaaa};
 	uint8_t octets[16];
-	struct span ip = address_octets(span_str(host), octets);
+	struct span ip = address_octets(span_str(w->host), octets);
+	bool first = w->families++ == 0;
 	struct records r;
-	int fd = -1;
 
 	if (ip.len > 0)
-		return dial(c, ip, port, e);
-	err_set(e, E_NOTFOUND, "DNS returned no address for %s", host);
-	for (size_t i = 0; i < 2 && fd < 0; i++) {
-		look_up(c, host, types[i], &r);
-		if (r.n > 0)
-			fd = dial(c, r.data[0], port, e);
+		return first ? guarded_race(w, &ip, 1, e) : NULL;
+	look_up(w->c, w->host, first ? ns_t_a : ns_t_aaaa, &r);
+	if (r.failed && e->code == E_NOTFOUND)
+		look_up_failed(w->host, e);
+	return r.n > 0 ? guarded_race(w, r.data, r.n, e) : NULL;
+}
+
+/* The next socket, which does not block, or -1.  Only the first call sets e:
+ * after that, what happened on a connection says more. */
+static int reach(struct way *w, struct err *e)
+{
+	struct err why;
+
+	if (w->sockets++ == SOCKETS_MAX)
+		return -1;
+	err_set(&why, E_NOTFOUND, "DNS returned no address for %s", w->host);
+	while (w->race != NULL || w->families < 2) {
+		int fd;
+
+		if (w->race == NULL && (w->race = next_family(w, &why)) == NULL)
+			continue;
+		if ((fd = race_run(w->race, clock_mono_ms() + FAMILY_MS)) >= 0)
+			return fd;
+		race_fault(w->race, &why);
+		race_free(w->race);
+		w->race = NULL;
 	}
-	return fd;
+	if (w->sockets == 1)
+		*e = why;
+	return -1;
 }
 
 /* RFC 8738 §6: an address goes by its reverse name. */
@@ -364,11 +397,10 @@ static bool ask(int fd, SSL *ssl, const struct target *t)
 		      : write(fd, text, (size_t)len) == len;
 }
 
-/* E_EXISTS: t is the next one. */
-static enum code fetch(const struct probe_config *c, struct target *t,
-    const char *text, struct err *e)
+/* Takes fd.  E_EXISTS: t is the next one.  E_TIMEOUT: the server said nothing. */
+static enum code fetch_on(int fd, const struct probe_config *c,
+    struct target *t, const char *text, struct err *e)
 {
-	int fd = reach(c, t->host, t->tls ? c->tls_port : c->http_port, e);
 	uint64_t until_ms = clock_mono_ms() + TALK_MS;
 	struct span elsewhere = SPAN_EMPTY;
 	uint8_t answer[ANSWER_MAX];
@@ -376,8 +408,6 @@ static enum code fetch(const struct probe_config *c, struct target *t,
 	size_t len = 0, got;
 	SSL *ssl;
 
-	if (fd < 0)
-		return e->code;
 	ssl = t->tls ? shake_hands(fd, t->host, SPAN_EMPTY, until_ms) : NULL;
 	if (ask(fd, ssl, t))
 		while (rc == E_STALE &&
@@ -393,10 +423,27 @@ static enum code fetch(const struct probe_config *c, struct target *t,
 		    "a redirect must lead to a host name's " CHALLENGES
 		    ", on port %u or %u",
 		    c->http_port, c->tls_port);
-	return rc == E_STALE
-		   ? err_set(e, len == 0 ? E_UNAVAILABLE : E_DENIED,
-			 "no response contained the key authorization")
-		   : rc;
+	if (rc != E_STALE)
+		return rc;
+	err_set(e, len == 0 ? E_UNAVAILABLE : E_DENIED,
+	    "no response contained the key authorization");
+	return len == 0 ? E_TIMEOUT : E_DENIED;
+}
+
+/* E_EXISTS: t is the next one. */
+static enum code fetch(const struct probe_config *c, struct target *t,
+    const char *text, struct err *e)
+{
+	struct way w = {.c = c,
+	    .host = t->host,
+	    .port = t->tls ? c->tls_port : c->http_port};
+	enum code rc = E_TIMEOUT;
+	int fd;
+
+	while (rc == E_TIMEOUT && (fd = reach(&w, e)) >= 0)
+		rc = fetch_on(fd, c, t, text, e);
+	race_free(w.race);
+	return rc == E_TIMEOUT ? e->code : rc;
 }
 
 enum code probe_http(const struct probe_config *c, const char *host,
@@ -425,6 +472,7 @@ enum code probe_http(const struct probe_config *c, const char *host,
 
 /* ---- tls-alpn-01 ---- */
 
+#define NO_ALPN "the TLS handshake with acme-tls/1 failed"
 static const uint8_t protocol[] = "\12acme-tls/1"; /* after its length */
 
 static struct span span_asn1(const ASN1_STRING *s)
@@ -460,25 +508,32 @@ static bool proves(
 enum code probe_alpn(const struct probe_config *c, const char *host,
     const char *text, struct err *e)
 {
-	int fd = reach(c, host, c->tls_port, e);
+	struct way w = {.c = c, .host = host, .port = c->tls_port};
 	uint8_t octets[16];
 	struct span ip = address_octets(span_str(host), octets);
 	enum code rc = E_OK;
 	const uint8_t *chosen = NULL;
 	unsigned len = 0;
-	SSL *ssl;
+	SSL *ssl = NULL;
+	int fd;
 
+	while ((fd = reach(&w, e)) >= 0) {
+		ssl = shake_hands(fd, host,
+		    span_of(protocol, sizeof(protocol) - 1),
+		    clock_mono_ms() + TALK_MS);
+		if (ssl != NULL)
+			break;
+		hang_up(fd, NULL);
+		err_set(e, E_DENIED, NO_ALPN);
+	}
+	race_free(w.race);
 	if (fd < 0)
 		return e->code;
-	ssl = shake_hands(fd, host, span_of(protocol, sizeof(protocol) - 1),
-	    clock_mono_ms() + TALK_MS);
-	if (ssl != NULL)
-		SSL_get0_alpn_selected(ssl, &chosen, &len);
+	SSL_get0_alpn_selected(ssl, &chosen, &len);
 	if (!span_eq(
 		span_of(chosen, len), span_of(protocol + 1, protocol[0])) ||
 	    SSL_get0_peer_certificate(ssl) == NULL)
-		rc = err_set(
-		    e, E_DENIED, "the TLS handshake with acme-tls/1 failed");
+		rc = err_set(e, E_DENIED, NO_ALPN);
 	else if (!proves(SSL_get0_peer_certificate(ssl), host, ip, text))
 		rc = err_set(e, E_DENIED,
 		    "the presented certificate does not match this challenge");

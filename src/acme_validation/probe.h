@@ -15,8 +15,8 @@ struct probe_config {
 };
 
 /* host: a name, or an address.  text: the key authorization (RFC 8555 §8.1).
- * E_NOTFOUND: the name server has nothing; E_UNAVAILABLE: nothing was reached;
- * E_DENIED: it is not the text. */
+ * E_NOTFOUND: the name server has nothing, or fails; E_UNAVAILABLE: nothing was
+ * reached; E_DENIED: it is not the text. */
 typedef enum code probe_fn(const struct probe_config *c, const char *host,
     const char *text, struct err *e) MUST_CHECK;
 probe_fn probe_http; /* RFC 8555 §8.3 */

@@ -26,10 +26,12 @@ func challengeCases() []testCase {
 		{"a redirect to another name with a query is refused", refuses("http://other.NAME/DIR/moved?a=1")},
 		{"a web server that never answers is a connection problem", silentServer},
 		{"a name with only an IPv6 address is validated", issues(http01, onlyIPv6)},
-		{"a name at ::1 is refused, although it serves the answer", loopbackIsRefused},
+		{"a name at ::1 is refused, although it serves the answer", loopbackIsRefused(onlyLoopback, "::1 is a loopback")},
+		{"::1 is also refused as a second address", loopbackIsRefused(thenLoopback, "TCP connect to")},
+		{"a name is validated at its third address", issues(http01, third)},
 		{"http-01 of an unknown name is a DNS problem", lookupFails(unknown, http01, "no address")},
-		{"http-01 with a failing name server is a DNS problem", lookupFails(failing, http01, "no address")},
-		{"dns-01 with a failing name server is a DNS problem", lookupFails(failing, dns01, "0 TXT records")},
+		{"http-01 with a failing name server is a DNS problem", lookupFails(failing, http01, "name server failed")},
+		{"dns-01 with a failing name server is a DNS problem", lookupFails(failing, dns01, "name server failed")},
 	}
 }
 
@@ -106,16 +108,18 @@ func silentServer(s *session) error {
 
 // The list of refused addresses is tested in tests/unit/acme_validation/test_probe.c. This
 // shows that validation consults it, with an address of this namespace.
-func loopbackIsRefused(s *session) error {
-	_, c, err := s.begin(onlyLoopback+s.name, http01)
-	if err != nil {
-		return err
+func loopbackIsRefused(label, detail string) func(*session) error {
+	return func(s *session) error {
+		_, c, err := s.begin(label+s.name, http01)
+		if err != nil {
+			return err
+		}
+		s.publish(c)
+		s.web.takeRequests()
+		return errors.Join(
+			wantProblem(s.validate(c), "connection", detail),
+			sameList("requests", nil, s.web.takeRequests()))
 	}
-	s.publish(c)
-	s.web.takeRequests()
-	return errors.Join(
-		wantProblem(s.validate(c), "connection", "::1 is a loopback"),
-		sameList("requests", nil, s.web.takeRequests()))
 }
 
 func lookupFails(label, kind, detail string) func(*session) error {

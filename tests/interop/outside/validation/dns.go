@@ -15,11 +15,14 @@ const (
 	onlyLoopback = "only-loopback." // the same, and the address is ::1
 	unknown      = "unknown."       // NXDOMAIN
 	failing      = "failing."       // SERVFAIL
+	third        = "third."         // the first address refuses, and the second is silent
+	thenLoopback = "then-loopback." // an IPv6 address without a route, and then ::1
 )
 
 // A nameServer gives every name the web server's address. It forwards nothing.
 type nameServer struct {
 	v4, v6 netip.Addr
+	silent []net.Listener
 	mu     sync.Mutex
 	texts  map[string][]string // by fully qualified name
 }
@@ -27,6 +30,9 @@ type nameServer struct {
 func startNameServer(v4, v6 netip.Addr) *nameServer {
 	n := &nameServer{v4: v4, v6: v6, texts: map[string][]string{}}
 	go n.serve(must(net.ListenPacket("udp", netip.AddrPortFrom(v4, 53).String())))
+	for _, port := range []uint16{80, 443} {
+		n.silent = append(n.silent, must(net.Listen("tcp", netip.AddrPortFrom(v4.Next(), port).String())))
+	}
 	return n
 }
 
@@ -73,6 +79,15 @@ func (n *nameServer) records(name string, kind dnsmessage.Type) (all []dnsmessag
 	defer n.mu.Unlock()
 	six, loopback := strings.HasPrefix(name, onlyIPv6), strings.HasPrefix(name, onlyLoopback)
 	switch {
+	case kind == dnsmessage.TypeA && strings.HasPrefix(name, third):
+		for _, ip := range []netip.Addr{n.v4.Prev(), n.v4.Next(), n.v4} {
+			all = append(all, &dnsmessage.AResource{A: ip.As4()})
+		}
+	case strings.HasPrefix(name, thenLoopback):
+		if kind == dnsmessage.TypeAAAA {
+			all = append(all, &dnsmessage.AAAAResource{AAAA: n.v6.Next().As16()},
+				&dnsmessage.AAAAResource{AAAA: netip.IPv6Loopback().As16()})
+		}
 	case kind == dnsmessage.TypeAAAA && loopback:
 		all = append(all, &dnsmessage.AAAAResource{AAAA: netip.IPv6Loopback().As16()})
 	case kind == dnsmessage.TypeA && !six && !loopback:
