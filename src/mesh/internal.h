@@ -12,6 +12,7 @@
 
 #include "base/limits.h"
 #include "mesh/mesh.h"
+#include "mesh/route.h"
 #include "mesh/seal.h"
 #include "mesh/window.h"
 
@@ -27,6 +28,8 @@ struct frame {
 	uint8_t *p;
 	size_t len;
 };
+
+#define MESH_URL_ROOM (MESH_ADDRESS_MAX + sizeof("tcp://:65535"))
 
 enum lane_step { LANE_DIAL, LANE_GREET, LANE_HEAR, LANE_SLEEP };
 
@@ -48,6 +51,10 @@ struct lane {
 	nng_aio *sleep, *dial, *greet, *out, *in;
 	/* work's, while nobody sends or receives: */
 	enum lane_step step;
+	struct route route;
+	char url[MESH_URL_ROOM]; /* the dialer's */
+	char logged[MESH_FAULT_ROOM];
+	uint64_t logged_ms;
 	uint64_t backoff;
 	uint8_t greeting[8], stray[8];
 	size_t greeted;
@@ -60,6 +67,8 @@ struct lane {
 	bool fell; /* it broke, and has not been dialled with an answer since */
 	bool told_down, told_gone, told_up; /* wait for mesh_receive */
 	uint64_t up_ms;
+	char fault[MESH_FAULT_ROOM];
+	bool doubted; /* fault is about a connection that did not last */
 	bool shown; /* our key, since it is up */
 	struct frame queue[MESH_SEND_MESSAGES];
 	size_t head, count;
@@ -155,6 +164,8 @@ enum code mesh_link_open(struct mesh *m, uint64_t peer, struct span address,
     bool former, struct link **out, struct err *e) MUST_CHECK;
 void mesh_link_close(struct link *l); /* NULL is fine */
 void mesh_lane_hurry(struct lane *lane);
+/* Why it does not work, or "".  With the lock held. */
+const char *mesh_lane_fault(const struct lane *lane);
 /* Send one frame, or free it.  heard_ms: when the peer was heard last. */
 enum code mesh_lane_send(
     struct lane *lane, struct frame f, uint64_t heard_ms) MUST_CHECK;

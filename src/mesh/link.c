@@ -21,17 +21,21 @@
 
 #include "base/backoff.h"
 #include "base/clock.h"
+#include "base/log_event.h"
 #include "base/metrics.h"
 
 #define RECONNECT_MIN_MS 50
 #define RECONNECT_MAX_MS 800
 #define RECONNECT_FORMER_MS 3000 /* however the last connection ended */
-#define DIAL_MS 1000 /* each of: resolving and connecting, both greetings */
 /* A connection is dropped when nothing could be written for so long, or when
  * we write and hear nothing from the peer: after a partition a new connection
  * works at once, where the old one waits for TCP's back-off. */
 #define STALL_MS 3000
 #define SILENCE_MS 3000
+/* The greeting does not say who listens.  But any node other than the peer
+ * hangs up before this, because it cannot open our messages. */
+#define PROVEN_MS ((LIMIT_MESH_STRANGER_S + 2) * 1000ULL)
+#define FAULT_LOG_MS 5000
 
 static const size_t room[MESH_CHANNELS] = {
     [MESH_MESSAGES] = MESH_SEND_MESSAGES,
@@ -110,6 +114,36 @@ static void queue_clear(struct lane *lane)
 		free(f.p);
 }
 
+/* ---- Faults ---- */
+
+const char *mesh_lane_fault(const struct lane *lane)
+{
+	return !lane->up || (lane->doubted &&
+				clock_mono_ms() - lane->up_ms < PROVEN_MS)
+		   ? lane->fault
+		   : "";
+}
+
+/* Shows the route's fault in the status, and logs it if it is a new one. */
+static void report(struct lane *lane, bool doubted)
+{
+	const struct link *l = lane->link;
+	const char *why = lane->route.fault.text;
+	uint64_t now = clock_mono_ms();
+
+	pthread_mutex_lock(&l->mesh->lock);
+	snprintf(lane->fault, sizeof(lane->fault), "%s", why);
+	lane->doubted = doubted;
+	pthread_mutex_unlock(&l->mesh->lock);
+	if (l->former || strcmp(why, lane->logged) == 0 ||
+	    (lane->logged_ms != 0 && now - lane->logged_ms < FAULT_LOG_MS))
+		return;
+	snprintf(lane->logged, sizeof(lane->logged), "%s", why);
+	lane->logged_ms = now;
+	log_event(EV_peer_unreachable, "id=%llu address=%s why=\"%s\"",
+	    (unsigned long long)l->peer, l->address, why);
+}
+
 /* ---- Making a connection: work's callback ---- */
 
 static void dialer_free(nng_stream_dialer *d)
@@ -122,16 +156,11 @@ static void dialer_free(nng_stream_dialer *d)
 
 static int lane_dialer(struct lane *lane)
 {
-	struct span address = span_str(lane->link->address);
-	char url[MESH_ADDRESS_MAX + sizeof("tcp://:65535")];
-	size_t host_len = 0;
-	uint16_t port = port_of(address, &host_len);
 	bool yes = true;
 	int rv;
 
-	snprintf(url, sizeof(url), "tcp://%.*s:%d", (int)host_len,
-	    lane->link->address, port + (int)lane->channel);
-	if ((rv = nng_stream_dialer_alloc(&lane->dialer, url)) != 0 ||
+	snprintf(lane->url, sizeof(lane->url), "tcp://%s", lane->route.target);
+	if ((rv = nng_stream_dialer_alloc(&lane->dialer, lane->url)) != 0 ||
 	    (rv = nng_stream_dialer_set(
 		 lane->dialer, NNG_OPT_TCP_NODELAY, &yes, sizeof(yes))) != 0)
 		return rv;
@@ -150,6 +179,33 @@ static void abandon_dialer(struct lane *lane)
 }
 
 static void work_retry(struct lane *lane);
+static void work_refused(struct lane *lane);
+
+static void work_sleep(struct lane *lane, uint64_t ms)
+{
+	if (lane->stream != NULL)
+		nng_stream_close(lane->stream);
+	lane->step = LANE_SLEEP;
+	nng_sleep_aio((nng_duration)ms, lane->sleep);
+}
+
+static void work_failed(struct lane *lane, int rv)
+{
+	bool connected = lane->step != LANE_DIAL;
+	const char *why =
+	    rv == NNG_EPROTO ? "that is not a peer port" : nng_strerror(rv);
+
+	if (route_failed(&lane->route, connected, why)) {
+		work_sleep(lane, RECONNECT_MIN_MS);
+		return;
+	}
+	if (rv != NNG_ECANCELED)
+		report(lane, false);
+	if (rv == NNG_ECONNREFUSED && !connected)
+		work_refused(lane);
+	else
+		work_retry(lane);
+}
 
 static void work_iov(struct lane *lane, void *p, size_t len)
 {
@@ -159,17 +215,44 @@ static void work_iov(struct lane *lane, void *p, size_t len)
 	(void)nng_aio_set_iov(lane->greet, 1, &iov);
 }
 
-static void work_dial(struct lane *lane)
+static void work_connect(struct lane *lane)
 {
+	int rv;
+
 	lane->step = LANE_DIAL;
 	/* Only now: a time-out that came as it broke has let go of it. */
 	if (lane->stream != NULL)
 		nng_stream_free(lane->stream);
 	lane->stream = NULL;
-	if (lane->dialer == NULL && lane_dialer(lane) != 0)
-		work_retry(lane);
+	if (lane->dialer != NULL &&
+	    strcmp(lane->url + strlen("tcp://"), lane->route.target) != 0)
+		abandon_dialer(lane);
+	if (lane->dialer == NULL && (rv = lane_dialer(lane)) != 0)
+		work_failed(lane, rv);
 	else
 		nng_stream_dialer_dial(lane->dialer, lane->dial);
+}
+
+static void work_dial(struct lane *lane)
+{
+	unsigned wait_ms;
+
+	switch (route_next(&lane->route, &wait_ms)) {
+	case ROUTE_DIAL:
+		work_connect(lane);
+		break;
+	case ROUTE_WAIT:
+		work_sleep(lane, wait_ms);
+		break;
+	case ROUTE_FAILED:
+		report(lane, false);
+		work_retry(lane);
+		break;
+	case ROUTE_REFUSED:
+		report(lane, false);
+		work_refused(lane);
+		break;
+	}
 }
 
 static void work_greet(struct lane *lane)
@@ -193,12 +276,9 @@ static void work_retry(struct lane *lane)
 	uint64_t pause_ms =
 	    lane->link->former ? RECONNECT_FORMER_MS : lane->backoff;
 
-	if (lane->stream != NULL)
-		nng_stream_close(lane->stream);
 	lane->backoff =
 	    backoff_next_ms(lane->backoff, RECONNECT_MIN_MS, RECONNECT_MAX_MS);
-	lane->step = LANE_SLEEP;
-	nng_sleep_aio((nng_duration)backoff_jitter_ms(pause_ms), lane->sleep);
+	work_sleep(lane, backoff_jitter_ms(pause_ms));
 }
 
 /* The last act of work: from here on `in` may hand the lane back to it. */
@@ -233,7 +313,7 @@ static void work_heard(struct lane *lane, size_t n)
 			      sizeof(lane->greeting)) == 0)
 		work_done(lane);
 	else
-		work_retry(lane);
+		work_failed(lane, n > 0 ? NNG_EPROTO : NNG_ECONNSHUT);
 }
 
 static void work_refused(struct lane *lane)
@@ -274,10 +354,8 @@ static void on_work(void *arg)
 		abandon_dialer(lane);
 	if (lane->step == LANE_SLEEP) {
 		work_dial(lane);
-	} else if (rv == NNG_ECONNREFUSED && lane->step == LANE_DIAL) {
-		work_refused(lane);
 	} else if (rv != 0) {
-		work_retry(lane);
+		work_failed(lane, rv);
 	} else if (lane->step == LANE_DIAL) {
 		work_greet(lane);
 	} else if (lane->step == LANE_GREET) {
@@ -285,13 +363,26 @@ static void on_work(void *arg)
 		if (nng_aio_count(lane->greet) == sizeof(lane->greeting))
 			work_hear(lane);
 		else
-			work_retry(lane);
+			work_failed(lane, NNG_ECONNSHUT);
 	} else {
 		work_heard(lane, nng_aio_count(lane->greet));
 	}
 }
 
 /* ---- A connection that stands: the callbacks of in and out ---- */
+
+/* Neither in nor out uses the lane any more. */
+static void work_again(struct lane *lane)
+{
+	uint64_t lasted_ms = clock_mono_ms() - lane->up_ms;
+
+	route_ended(&lane->route, lasted_ms >= PROVEN_MS);
+	if (lasted_ms >= SILENCE_MS && lasted_ms < PROVEN_MS)
+		report(lane, true);
+	else
+		lane->logged[0] = '\0';
+	work_retry(lane);
+}
 
 /* The caller's flag kept the stream alive; the last one lets it go. */
 static void lane_break(struct lane *lane, bool *mine)
@@ -305,6 +396,7 @@ static void lane_break(struct lane *lane, bool *mine)
 	if (lane->up) {
 		lane->up = false;
 		lane->fell = true;
+		lane->fault[0] = '\0';
 		lane->told_up = false;
 		tell(lane, &lane->told_down);
 	}
@@ -314,7 +406,7 @@ static void lane_break(struct lane *lane, bool *mine)
 	again = !lane->sending && !lane->receiving && !lane->closing;
 	pthread_mutex_unlock(&m->lock);
 	if (again)
-		work_retry(lane);
+		work_again(lane);
 }
 
 /* A PULL socket sends nothing: whatever comes is the end. */
@@ -408,8 +500,11 @@ enum code mesh_lane_send(struct lane *lane, struct frame f, uint64_t heard_ms)
 
 static enum code lane_open(struct lane *lane, struct err *e)
 {
+	struct span host = span_str(lane->link->address);
+	uint16_t port = port_of(host, &host.len);
 	int rv;
 
+	route_init(&lane->route, host, (uint16_t)(port + lane->channel));
 	lane->room = room[lane->channel];
 	lane->backoff = RECONNECT_MIN_MS;
 	if ((rv = lane_dialer(lane)) != 0 ||
@@ -419,8 +514,8 @@ static enum code lane_open(struct lane *lane, struct err *e)
 	    (rv = nng_aio_alloc(&lane->out, on_out, lane)) != 0 ||
 	    (rv = nng_aio_alloc(&lane->in, on_in, lane)) != 0)
 		return mesh_nng_error(e, rv, lane->link->address);
-	nng_aio_set_timeout(lane->dial, DIAL_MS);
-	nng_aio_set_timeout(lane->greet, DIAL_MS);
+	nng_aio_set_timeout(lane->dial, ROUTE_DIAL_MS);
+	nng_aio_set_timeout(lane->greet, ROUTE_DIAL_MS);
 	work_dial(lane);
 	return E_OK;
 }
@@ -443,6 +538,7 @@ static void lane_close(struct lane *lane)
 		nng_stream_close(lane->stream);
 		nng_stream_free(lane->stream);
 	}
+	route_free(&lane->route);
 	dialer_free(lane->dialer);
 	dialer_free(lane->abandoned);
 	for (size_t i = 0; i < n; i++)

@@ -12,6 +12,7 @@
 #include "mesh/mesh.h"
 
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
@@ -474,6 +475,9 @@ bool mesh_peer_status(struct mesh *m, uint64_t id, struct mesh_peer_status *out)
 		out->note = p->note;
 		for (int c = 0; c < MESH_CHANNELS && p->link != NULL; c++)
 			out->connected[c] = p->link->lanes[c].up;
+		if (p->link != NULL)
+			snprintf(out->fault, sizeof(out->fault), "%s",
+			    mesh_lane_fault(&p->link->lanes[MESH_MESSAGES]));
 	}
 	pthread_mutex_unlock(&m->lock);
 	return p != NULL;

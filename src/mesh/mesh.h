@@ -25,6 +25,7 @@
 #define MESH_MESSAGE_MAX_DEFAULT (17U << 20) /* bytes of a payload */
 #define MESH_CHUNK_MAX_DEFAULT (1U << 20)
 #define MESH_NOTE_MAX 64 /* bytes of a former peer's payload */
+#define MESH_FAULT_ROOM 400
 #define MESH_QUEUE_COUNT_DEFAULT 4096U
 #define MESH_QUEUE_BYTES_DEFAULT (64U << 20)
 
@@ -57,7 +58,7 @@ void mesh_stop(struct mesh *m);
 /* Who peer id is and where it listens ("host:port" of its message channel;
  * empty: it may talk to us, and is not dialled).  Setting the same again does
  * nothing; a new key forgets the old one at once; a new address dials anew.
- * Host names are resolved again at each reconnection.
+ * Host names are resolved again when their last address fails.
  * Errors: E_INVAL (id 0, our own key, a key of low order, address),
  * E_EXHAUSTED (MESH_PEERS_MAX), E_NOMEM, E_IO; then the peer is as it was. */
 enum code mesh_peer_set(struct mesh *m, uint64_t id,
@@ -119,6 +120,8 @@ struct mesh_peer_status {
 	bool connected[MESH_CHANNELS]; /* our link to it */
 	uint64_t heard_ms; /* clock_mono_ms of its last message; 0: never */
 	struct mesh_note note; /* of a former peer */
+	/* The step at which our message channel to it fails, or empty. */
+	char fault[MESH_FAULT_ROOM];
 };
 /* False: no such peer. */
 bool mesh_peer_status(

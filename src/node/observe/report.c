@@ -288,11 +288,32 @@ static void shun_alarms(const struct node *n, struct front_status *out)
 	}
 }
 
+/* The end of an alarm: the step at which connecting to each of these members
+ * fails.  out is returned. */
+static const char *link_faults(const struct node *n,
+    const struct front_member *m, size_t count, char out[MESH_FAULT_ROOM])
+{
+	struct mesh_peer_status link;
+
+	out[0] = '\0';
+	for (size_t i = 0; i < count; i++) {
+		size_t len = strlen(out);
+
+		if (n->mesh != NULL &&
+		    mesh_peer_status(n->mesh, m[i].id, &link) &&
+		    link.fault[0] != '\0')
+			snprintf(out + len, MESH_FAULT_ROOM - len,
+			    "; node %llu: %.300s", (unsigned long long)m[i].id,
+			    link.fault);
+	}
+	return out;
+}
+
 /* How many more may be lost?  Without a quorum another alarm says so. */
-static void voter_alarms(struct front_status *out)
+static void voter_alarms(const struct node *n, struct front_status *out)
 {
 	size_t voters = 0, up = 0, spare;
-	char stop[60] = "one more voter failure stops";
+	char stop[60] = "one more voter failure stops", faults[MESH_FAULT_ROOM];
 
 	for (size_t i = 0; i < out->members_n; i++) {
 		bool votes = strcmp(out->members[i].state, "voter") == 0;
@@ -316,14 +337,15 @@ static void voter_alarms(struct front_status *out)
 			continue;
 		alarm(out, ALARM_voter_unreachable,
 		    "node %llu (%s) is unreachable: %s %s. Start it, "
-		    "or replace it (quorate member remove %llu)%s",
+		    "or replace it (quorate member remove %llu)%s%s",
 		    (unsigned long long)m->id, m->cluster, stop,
 		    out->offline.window_s == 0 ? "issuance" : "the log",
 		    (unsigned long long)m->id,
 		    m->may_issue_until_ms == 0
 			? ""
 			: ". It may have issued offline: keep its data "
-			  "directory for quorate journal submit");
+			  "directory for quorate journal submit",
+		    link_faults(n, m, 1, faults));
 	}
 }
 
@@ -332,6 +354,7 @@ static void voter_alarms(struct front_status *out)
 static void one_way_alarms(struct node *n, struct front_status *out)
 {
 	const struct ca_node *self = node_self(n);
+	char faults[MESH_FAULT_ROOM];
 
 	if (self == NULL || self->removed || peers_shunned(n, n->id))
 		return;
@@ -345,9 +368,9 @@ static void one_way_alarms(struct node *n, struct front_status *out)
 		alarm(out, ALARM_one_way_link,
 		    "node %llu (%s) reaches this node, but does not hear it: "
 		    "check the route to %.80s, or if it has moved, run quorate "
-		    "member set-address %llu ADDRESS",
+		    "member set-address %llu ADDRESS%s",
 		    (unsigned long long)m->id, m->cluster, m->mesh_address,
-		    (unsigned long long)m->id);
+		    (unsigned long long)m->id, link_faults(n, m, 1, faults));
 	}
 }
 
@@ -434,15 +457,18 @@ static void quorum_alarms(const struct node *n, struct front_status *out)
 {
 	static const enum alarm_kind kinds[OFFLINE_ALARMS] = {
 	    ALARM_offline, ALARM_journal_damaged, ALARM_revocation_refused};
-	char text[sizeof(out->alarms[0])];
+	char text[sizeof(out->alarms[0])], faults[MESH_FAULT_ROOM];
 
+	link_faults(n, out->members, out->members_n, faults);
 	for (int i = 0; i < OFFLINE_ALARMS; i++)
 		if (offline_alarm(n, out, i, text, sizeof(text)))
-			alarm(out, kinds[i], "%s", text);
+			alarm(out, kinds[i], "%s%s", text,
+			    kinds[i] == ALARM_offline ? faults : "");
 	if (!out->quorum && out->offline.since_ms == 0)
 		alarm(out, ALARM_no_quorum,
 		    "no leader: a quorum of voters is not reachable, so no "
-		    "certificates are issued (docs/runbooks/no-quorum.md)");
+		    "certificates are issued (docs/runbooks/no-quorum.md)%s",
+		    faults);
 }
 
 static void fill_alarms(struct node *n, struct front_status *out)
@@ -478,7 +504,7 @@ static void fill_alarms(struct node *n, struct front_status *out)
 		    store_repairing(n->store));
 	}
 	corporate_alarms(held_crls_newest(n), out);
-	voter_alarms(out);
+	voter_alarms(n, out);
 	one_way_alarms(n, out);
 	end_alarms(out);
 	crl_alarms(n, out);
