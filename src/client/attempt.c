@@ -343,8 +343,7 @@ static struct evhttp_connection *connect_http1(
 	evhttp_connection_set_max_headers_size(to, LIMIT_HTTP_HEAD);
 	/* Neither bounds the line with a chunk's size. */
 	if (x->c->foreign)
-		bufferevent_setwatermark(evhttp_connection_get_bufferevent(to),
-		    EV_READ, 0, x->c->body_max + LIMIT_HTTP_HEAD);
+		h1_socket_limit(to, x->c->body_max + LIMIT_HTTP_HEAD);
 	return to;
 }
 

@@ -2,6 +2,7 @@
 
 #include <sys/socket.h>
 
+#include <event2/buffer.h>
 #include <event2/bufferevent_ssl.h>
 #include <event2/event.h>
 
@@ -21,6 +22,26 @@ struct evhttp_connection *h1_socket_new(
 	else
 		evhttp_connection_set_family(c, AF_INET);
 	return c;
+}
+
+/* At the watermark libevent repeats the read callback, and runs no timer. */
+static void on_input(
+    struct evbuffer *in, const struct evbuffer_cb_info *info, void *bev)
+{
+	size_t limit;
+
+	bufferevent_getwatermark(bev, EV_READ, NULL, &limit);
+	if (info->n_added > 0 && evbuffer_get_length(in) >= limit)
+		bufferevent_trigger_event(
+		    bev, BEV_EVENT_READING | BEV_EVENT_ERROR, 0);
+}
+
+void h1_socket_limit(struct evhttp_connection *c, size_t bytes)
+{
+	struct bufferevent *bev = evhttp_connection_get_bufferevent(c);
+
+	bufferevent_setwatermark(bev, EV_READ, 0, bytes);
+	evbuffer_add_cb(bufferevent_get_input(bev), on_input, bev);
 }
 
 static void discard(struct bufferevent *bev, short what, void *arg)

@@ -14,6 +14,8 @@
  * memory is short. */
 struct evhttp_connection *h1_socket_new(
     struct event_base *base, struct bufferevent *tls);
+/* The request fails when so many bytes wait to be parsed. */
+void h1_socket_limit(struct evhttp_connection *c, size_t bytes);
 /* Takes fd.  Call it right after the first evhttp_make_request, from outside
  * the event loop. */
 void h1_socket_attach(struct evhttp_connection *c, int fd);
