@@ -63,7 +63,7 @@ func (n *node) environment(libraries ...string) []string {
 	for _, name := range libraries {
 		preload += *build + "/tests/" + name + ".so:"
 	}
-	return append(os.Environ(), preload, "RELAY_FROM="+n.ip.String())
+	return append(os.Environ(), preload, "NO_PROXY=*", "RELAY_FROM="+n.ip.String())
 }
 
 // A service is somebody else's program, which only a fault ends.

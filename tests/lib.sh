@@ -29,6 +29,19 @@ NODES=()         # in the order they were named
 FAILED=0
 LOGGED_AFTER=0   # books begin behind that index
 
+# The machine's proxy is for downloads only, also in a script that this one runs.
+for _name in {http,https,all,no}_proxy {HTTP,HTTPS,ALL,NO}_PROXY; do
+	[ -z "${!_name-}" ] || export "MACHINE_$_name=${!_name}"
+	unset "$_name"
+done
+online() ( # program [argument...]
+	for name in "${!MACHINE_@}"; do export "${name#MACHINE_}=${!name}"; done
+	exec "$@"
+)
+go() {
+	online go "$@"
+}
+
 # ---- What a script says -----------------------------------------------------
 
 ok() { # claim

@@ -6,7 +6,7 @@
 prometheus_need() {
 	local deb
 	if command -v promtool >/dev/null && command -v prometheus >/dev/null; then return; fi
-	(cd "$T" && { apt-get download promtool; apt-get download prometheus; } &&
+	(cd "$T" && { online apt-get download promtool; online apt-get download prometheus; } &&
 		for deb in prom*.deb; do dpkg-deb -x "$deb" prometheus || exit; done) >"$T/said" 2>&1 &&
 		PATH=$T/prometheus/usr/bin:$PATH && promtool --version >/dev/null && return
 	echo "skip what Prometheus says: it is not installed, and cannot be had: $(tail -n 1 "$T/said")"

@@ -124,7 +124,7 @@ must "it is deactivated" acme_account east "$T/own" '{"status":"deactivated"}'
 expect 22 "and then refused" 'acme:error:unauthorized.*401' acme_account east "$T/own"
 
 # Debian's package would start a web server.
-if (cd "$T" && apt-get download -qq caddy && dpkg -x caddy*.deb caddy) 2>/dev/null; then
+if (cd "$T" && online apt-get download -qq caddy && dpkg -x caddy*.deb caddy) 2>/dev/null; then
 	printf '%s\n' '{' 'admin off' "default_bind $host" 'http_port 5002' 'https_port 5001' "acme_ca $directory" \
 		"acme_ca_root $root" 'acme_eab {' "key_id $EAB_KID" "mac_key $EAB_HMAC_KEY" '}' '}' \
 		c.shop.example 'respond hello' >"$T/Caddyfile"

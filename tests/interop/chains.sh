@@ -6,4 +6,4 @@ set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../lib.sh"
 need_go chains
-exec "$ROOT/tests/interop/chains/run" --build "$B" "$@"
+online "$ROOT/tests/interop/chains/run" --build "$B" "$@"

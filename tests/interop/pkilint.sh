@@ -9,11 +9,10 @@ set -u
 # shellcheck source=tests/corporate.sh
 . "$ROOT/tests/corporate.sh"
 world_new
-export no_proxy='*'
 install() {
-	"$ROOT/tests/lint/tools/install.sh" pkilint >"$T/bin-of-pkilint"
+	online "$ROOT/tests/lint/tools/install.sh" pkilint >"$T/bin-of-pkilint"
 }
-no_proxy='' must "pkilint is installed" install
+must "pkilint is installed" install
 lint() { # directory
 	"$(cat "$T/bin-of-pkilint")/python" "$ROOT/tests/interop/pkilint/lint.py" "$1"
 }

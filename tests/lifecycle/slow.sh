@@ -8,7 +8,7 @@ set -u -o pipefail
 need_go lifecycle
 T=$(mktemp -d) || exit 1
 trap 'rm -rf "$T"' EXIT
-run=("$ROOT/tests/lifecycle/run" --build "$B" --coverage "$T/coverage.json")
+run=(online "$ROOT/tests/lifecycle/run" --build "$B" --coverage "$T/coverage.json")
 
 "${run[@]}" --slow --jobs 1 "$@" "$ROOT"/tests/lifecycle/slow/* | tee "$T/said" || exit 1
 if grep -q '^skip lifecycle:' "$T/said"; then exit 0; fi

@@ -69,6 +69,12 @@ void test_add(const char *claim, CMUnitTestFunction run, int line)
 
 int test_main(void)
 {
+	static const char *const proxies[] = {"HTTPS_PROXY", "https_proxy",
+	    "HTTP_PROXY", "http_proxy", "ALL_PROXY", "all_proxy", "NO_PROXY",
+	    "no_proxy"};
+
+	for (size_t i = 0; i < ROWS(proxies); i++)
+		unsetenv(proxies[i]);
 	return cmocka_run_group_tests_name(
 	    program_invocation_short_name, tests, begin_all, end_all);
 }
