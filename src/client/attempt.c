@@ -22,16 +22,17 @@
 
 #include "base/clock.h"
 #include "base/limits.h"
-#include "http/client/dialer.h"
 #include "http/client/h1_socket.h"
 #include "http/client/h2_client.h"
+#include "http/client/outbound.h"
 #include "pki/far_key.h"
 
 struct exchange {
 	struct client *c;
 	struct attempt *a;
 	struct h2_client *h2;
-	int fd; /* connected, and not yet in use; or -1 */
+	int fd;                   /* connected, and not yet in use; or -1 */
+	const struct egress *via; /* the proxy of that socket, or NULL */
 	unsigned answer_ms;
 	uint64_t until_ms; /* for the whole answer */
 	struct event *timer;
@@ -284,8 +285,7 @@ static bool add_headers(
 {
 	struct evkeyvalq *to = evhttp_request_get_output_headers(r);
 
-	return evhttp_add_header(
-		   to, "Host", a->host != NULL ? a->host : s->name) == 0 &&
+	return evhttp_add_header(to, "Host", s->name) == 0 &&
 	       (!a->uncached ||
 		   evhttp_add_header(to, "Cache-Control", "no-cache") == 0) &&
 	       evhttp_add_header(
@@ -299,23 +299,44 @@ static bool add_headers(
 		   a->body.len) == 0;
 }
 
+/* Without a tunnel, a proxy gets the absolute form (RFC 9112 §3.2.2). */
+static bool address_proxy(struct evhttp_request *r, struct buf *target,
+    const struct server *s, const struct line *l)
+{
+	if (l->ssl != NULL || l->via.setting == NULL)
+		return true;
+	return buf_printf(target, "http://%s", s->name) &&
+	       (l->via.authorization[0] == '\0' ||
+		   evhttp_add_header(evhttp_request_get_output_headers(r),
+		       "Proxy-Authorization", l->via.authorization) == 0);
+}
+
+static bool is_post(const struct attempt *a)
+{
+	return strcmp(a->method, "POST") == 0;
+}
+
 /* Sends it.  False: memory is short. */
 static bool send_http1(
-    struct exchange *x, const struct server *s, struct evhttp_connection *to)
+    struct exchange *x, const struct server *s, const struct line *l)
 {
 	struct evhttp_request *r = evhttp_request_new(on_answer, x);
+	struct buf target = {0};
+	bool ok;
 
 	if (r == NULL)
 		return false;
 	evhttp_request_set_error_cb(r, on_fault);
-	if (!add_headers(r, s, x->a)) {
+	ok = add_headers(r, s, x->a) && address_proxy(r, &target, s, l) &&
+	     buf_add(&target, x->a->path, strlen(x->a->path) + 1);
+	if (ok) /* r is its own, also after a failure */
+		ok = evhttp_make_request(l->http, r,
+			 is_post(x->a) ? EVHTTP_REQ_POST : EVHTTP_REQ_GET,
+			 (const char *)target.p) == 0;
+	else
 		evhttp_request_free(r);
-		return false;
-	}
-	return evhttp_make_request(to, r,
-		   strcmp(x->a->method, "POST") == 0 ? EVHTTP_REQ_POST
-						     : EVHTTP_REQ_GET,
-		   x->a->path) == 0; /* r is its own, also after a failure */
+	buf_free(&target);
+	return ok;
 }
 
 static struct evhttp_connection *connect_http1(
@@ -369,7 +390,7 @@ static enum verdict use(
 		evhttp_connection_set_timeout(
 		    l->http, (int)(x->answer_ms / 1000) + 1);
 	errno = 0;
-	if (!send_http1(x, s, l->http)) {
+	if (!send_http1(x, s, l)) {
 		snprintf(x->why, sizeof(x->why), "out of memory");
 		x->over = true;
 	} else if (x->fd >= 0) {
@@ -397,6 +418,8 @@ static enum verdict run_http1(
 	one.http = connect_http1(x, s, &one.ssl, e);
 	if (one.http == NULL)
 		return TRY_NEXT;
+	if (x->via != NULL)
+		one.via = *x->via;
 	v = use(x, s, &one, e);
 	if (v == TRY_DONE && may_keep(x->a))
 		x->c->lines[s - x->c->servers] = one;
@@ -423,6 +446,21 @@ static void begin(struct exchange *x, unsigned ms)
 	set_timer(x, ms);
 }
 
+/* Keeps to a route that works.  A proxy can forge a foreign server's error, so
+ * the next request does not rely on that proxy. */
+static void learn_route(
+    struct exchange *x, const struct server *s, bool proxied, enum verdict v)
+{
+	size_t i = (size_t)(s - x->c->servers);
+	bool works =
+	    v == TRY_DONE && !(proxied && x->c->foreign && x->a->status >= 300);
+
+	if (!x->a->unverified)
+		x->c->servers[i].direct_first = proxied ? !works : works;
+	if (proxied && !works)
+		drop(&x->c->lines[i]);
+}
+
 /* On a connection that was kept.  TRY_NEXT: the server may have closed it, and
  * is to be asked again on another one. */
 static enum verdict run_kept(
@@ -436,6 +474,8 @@ static enum verdict run_kept(
 	begin(x, x->c->connect_ms);
 	on_shaken(x);
 	v = use(x, s, kept, e);
+	if (v == TRY_DONE || x->late)
+		learn_route(x, s, kept->via.setting != NULL, v);
 	if (v != TRY_DONE)
 		drop(kept);
 	return v == TRY_DONE || x->late ? v : TRY_NEXT;
@@ -460,9 +500,33 @@ static bool await_socket(struct exchange *x)
 	return x->fd >= 0;
 }
 
-static enum verdict run_sockets(struct exchange *x, const struct server *s,
-    struct dialer *d, struct err *e)
+/* Where no node is proven to have answered, an error may be that of a proxy or
+ * firewall.  A GET then takes the other route; a POST that has left does not.
+ */
+static enum verdict doubt_route(
+    struct exchange *x, struct outbound *r, enum verdict v, struct err *why)
 {
+	int status = v == TRY_DONE ? x->a->status : 0;
+
+	if (!outbound_has_proxy(r) || !x->shaken ||
+	    !(x->c->foreign || x->a->unverified))
+		return v;
+	if (is_post(x->a))
+		outbound_commit(r);
+	if (x->c->plain && x->via != NULL &&
+	    (status == 403 || status == 407 || status >= 502))
+		egress_refused(x->via, status, why);
+	else if (is_post(x->a) || (v == TRY_DONE && status < 400))
+		return v;
+	else if (v == TRY_DONE)
+		err_set(why, E_UNAVAILABLE, "HTTP %d", status);
+	return TRY_NEXT;
+}
+
+static enum verdict run_sockets(struct exchange *x, const struct server *s,
+    struct outbound *r, struct err *e)
+{
+	const struct race *direct;
 	struct err why = {0};
 	char port[60];
 
@@ -470,9 +534,12 @@ static enum verdict run_sockets(struct exchange *x, const struct server *s,
 		enum verdict v;
 
 		begin(x, x->c->connect_ms);
+		x->via = outbound_proxy(r);
 		v = x->a->http2 ? run_h2(x, s, &why) : run_http1(x, s, &why);
 		if (x->fd >= 0)
 			close(take_socket(x));
+		v = doubt_route(x, r, v, &why);
+		learn_route(x, s, x->via != NULL, v);
 		if (v == TRY_DONE)
 			return v;
 		/* Another address does not help with our own roots or key. */
@@ -480,16 +547,17 @@ static enum verdict run_sockets(struct exchange *x, const struct server *s,
 			err_set(e, why.code, "%s", why.text);
 			return v;
 		}
-		dialer_next(
-		    d, x->c->plain ? "HTTP exchange" : "TLS handshake", why.text);
+		outbound_next(
+		    r, x->shaken ? "HTTP exchange" : "TLS handshake", why.text);
 	}
 	if (x->late)
 		err_set(&why, E_UNAVAILABLE, "cancelled while connecting");
 	else
-		race_fault(dialer_race(d), &why);
+		outbound_fault(r, &why);
+	direct = outbound_direct(r);
 	err_set(e, E_UNAVAILABLE, "%s%s", why.text,
-	    race_winner(dialer_race(d))[0] != '\0' ||
-		    race_was_refused(dialer_race(d))
+	    direct != NULL &&
+		    (race_winner(direct)[0] != '\0' || race_was_refused(direct))
 		? doubt_port(x, s, port)
 		: "");
 	return TRY_NEXT;
@@ -498,22 +566,28 @@ static enum verdict run_sockets(struct exchange *x, const struct server *s,
 static enum verdict run_fresh(
     struct exchange *x, const struct server *s, struct err *e)
 {
-	const struct dialer_config config = {.base = x->c->base,
-	    .to = {.host = s->host,
-		.port = port_of(x, s),
-		.lookup_ms = x->c->lookup_ms,
-		.connect_ms = x->c->connect_ms},
-	    .done = on_socket,
-	    .arg = x};
-	struct dialer *d;
+	/* Only a verified certificate shows that a proxy reached the server. */
+	bool unproven = x->c->plain || x->a->unverified;
+	const struct outbound_config config = {
+	    .dialer = {.base = x->c->base,
+		.to = {.host = s->host,
+		    .port = port_of(x, s),
+		    .lookup_ms = x->c->lookup_ms,
+		    .connect_ms = x->c->connect_ms},
+		.done = on_socket,
+		.arg = x},
+	    .proxy = &x->c->proxy,
+	    .plain = x->c->plain,
+	    .direct_first = unproven || s->direct_first};
+	struct outbound *r;
 	enum verdict v;
 
-	if (dialer_open(&d, &config, e) != E_OK)
+	if (outbound_open(&r, &config, e) != E_OK)
 		return TRY_NEXT;
-	v = run_sockets(x, s, d, e);
+	v = run_sockets(x, s, r, e);
 	x->c->servers[s - x->c->servers].unresolved =
-	    v == TRY_NEXT && race_lookup_expired(dialer_race(d));
-	dialer_close(d);
+	    v == TRY_NEXT && outbound_lookup_expired(r);
+	outbound_close(r);
 	return v;
 }
 

@@ -3,19 +3,22 @@
 #define QUORATE_CLIENT_INTERNAL_H
 
 #include "client/client.h"
+#include "http/client/egress.h"
 #include "http/client/h2_client.h"
 
 struct server {
 	char name[300]; /* as given */
 	char host[270]; /* IPv6 in brackets */
 	unsigned https_port, grpc_port;
-	bool unresolved; /* its last look-up ran out of time */
+	bool unresolved;   /* its last look-up ran out of time */
+	bool direct_first; /* its proxy failed, or was not needed */
 };
 
 /* A connection that is kept for the next request. */
 struct line {
 	struct evhttp_connection *http; /* NULL: there is none */
 	SSL *ssl;                       /* NULL: plain text */
+	struct egress via;              /* the proxy in between, if any */
 };
 
 struct client {
@@ -27,6 +30,7 @@ struct client {
 	struct buf root, cert, known, former_names;
 	bool moved;
 	EVP_PKEY *key;
+	struct egress proxy; /* in place of the environment's, if any */
 	bool pinned;
 	uint8_t pin[SHA256_LEN];
 	unsigned connect_ms, answer_ms;
@@ -49,8 +53,7 @@ struct attempt {
 	const char *type; /* of the body; NULL: there is none */
 	struct span body;
 	const char *authorization; /* or NULL */
-	const char *host; /* the Host header; NULL: the server's name */
-	bool uncached;    /* caches are to ask the origin */
+	bool uncached;             /* caches are to ask the origin */
 	bool unverified;
 	/* On a connection of its own: where one that was kept breaks off, the
 	 * request is sent again. */

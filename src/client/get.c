@@ -26,6 +26,9 @@ static enum code open_to(struct client **out, const struct url *to,
 	(*out)->plain = !to->tls;
 	(*out)->body_max = o->body_max;
 	client_in_background(*out, o->give_up);
+	if (o->proxy != NULL && !to->tls)
+		egress_parse(
+		    &(*out)->proxy, "outside.crl_proxy", span_str(o->proxy));
 	return E_OK;
 }
 
@@ -33,27 +36,17 @@ static enum code open_to(struct client **out, const struct url *to,
 static enum code ask(struct attempt *a, const struct url *url,
     const struct get_options *o, struct err *e)
 {
-	bool proxied = o->proxy != NULL && !url->tls;
-	char host[300], target[URL_MAX + 320];
+	char target[URL_MAX + 1];
 	struct client *c = NULL;
-	enum code rc = open_to(&c, proxied ? o->proxy : url, o, e);
+	enum code rc = open_to(&c, url, o, e);
 
-	snprintf(host, sizeof(host), "%.*s", SPAN_ARG(url->authority));
-	/* A proxy gets the absolute form (RFC 9112 §3.2.2). */
-	snprintf(target, sizeof(target), "%s%s%s%.*s", proxied ? "http://" : "",
-	    proxied ? host : "", url->path.len == 0 ? "/" : "",
-	    SPAN_ARG(url->path));
-	*a = (struct attempt){.method = "GET",
-	    .path = target,
-	    .host = host,
-	    .uncached = true,
-	    .once = true};
+	snprintf(target, sizeof(target), "%s%.*s",
+	    url->path.len == 0 ? "/" : "", SPAN_ARG(url->path));
+	*a = (struct attempt){
+	    .method = "GET", .path = target, .uncached = true, .once = true};
 	if (rc == E_OK && attempt_run(c, &c->servers[0], a, e) != TRY_DONE)
 		rc = E_UNAVAILABLE;
-	if (rc != E_OK && proxied)
-		rc = err_wrap(
-		    e, rc, "proxy %.*s", SPAN_ARG(o->proxy->authority));
-	a->path = a->host = NULL;
+	a->path = NULL;
 	client_close(c);
 	return rc;
 }

@@ -11,8 +11,9 @@
 
 struct get_options {
 	struct span roots; /* PEM, for https; may be empty */
-	/* An HTTP proxy for http URLs, or NULL.  https is always direct. */
-	const struct url *proxy;
+	/* outside.crl_proxy, or NULL.  For http URLs only, it overrides the
+	 * environment's proxy. */
+	const char *proxy;
 	size_t body_max;    /* bytes */
 	unsigned answer_ms; /* for each request, from start to last byte */
 	/* Once set, it waits half a second at most.  May be NULL. */

@@ -19,8 +19,8 @@
 #include "base/backoff.h"
 #include "base/clock.h"
 #include "base/fs.h"
-#include "http/client/dialer.h"
 #include "http/client/h2_client.h"
+#include "http/client/outbound.h"
 #include "kube/kubeconfig.h"
 
 #define CONNECT_MS 10000
@@ -68,8 +68,9 @@ struct api {
 	struct buf bearer;        /* "Bearer " and the token */
 	uint64_t token_ms, retry_ms;
 	unsigned failures, handovers; /* since the last answer */
-	/* While there is no current link: */
-	struct dialer *dialer;
+	bool went_direct;             /* the last link that stood */
+	/* Until the current link stands: */
+	struct outbound *route;
 	struct buf roots;
 	/* Of the newest link, and of the last one that failed. */
 	char address[RACE_ENDPOINT_ROOM], failed[RACE_ENDPOINT_ROOM];
@@ -298,6 +299,26 @@ static const char *link_fault(
 	return e->text;
 }
 
+static void stop_dialing(struct api *a)
+{
+	outbound_close(a->route);
+	a->route = NULL;
+	buf_free(&a->roots);
+}
+
+/* With a proxy, a failed handshake leaves another route.  True: l is gone. */
+static bool reroute(struct link *l, const char *why)
+{
+	struct api *a = l->api;
+
+	if (l->stood || a->route == NULL)
+		return false;
+	outbound_next(a->route, "TLS handshake", why);
+	a->current = NULL;
+	link_close(l);
+	return true;
+}
+
 static void on_turned(void *arg, const char *why)
 {
 	struct link *l = arg;
@@ -305,9 +326,12 @@ static void on_turned(void *arg, const char *why)
 	struct err e;
 
 	if (why != NULL) {
-		link_ended(l, link_fault(l, why, &e));
+		if (!reroute(l, why))
+			link_ended(l, link_fault(l, why, &e));
 		return;
 	}
+	a->went_direct = a->route == NULL || outbound_proxy(a->route) == NULL;
+	stop_dialing(a);
 	l->stood = a->up = true;
 	a->why[0] = '\0';
 	flush(a);
@@ -409,44 +433,44 @@ static enum code link_open(struct api *a, int fd, struct err *e)
 	return E_OK;
 }
 
-static void stop_dialing(struct api *a)
-{
-	dialer_close(a->dialer);
-	a->dialer = NULL;
-	buf_free(&a->roots);
-}
-
 static void on_socket(void *arg, int fd)
 {
 	struct api *a = arg;
-	const struct race *race = dialer_race(a->dialer);
-	bool refused = race_was_refused(race);
+	const struct race *race = outbound_direct(a->route);
+	bool refused = fd < 0 && race != NULL && race_was_refused(race);
 	struct err e = {0};
-	enum code rc = fd < 0 ? race_fault(race, &e) : link_open(a, fd, &e);
+	enum code rc =
+	    fd < 0 ? outbound_fault(a->route, &e) : link_open(a, fd, &e);
 
-	snprintf(a->address, sizeof(a->address), "%s", race_winner(race));
-	stop_dialing(a);
+	snprintf(a->address, sizeof(a->address), "%s",
+	    race != NULL ? race_winner(race) : "");
+	if (rc != E_OK || !outbound_has_proxy(a->route))
+		stop_dialing(a);
 	if (refused && a->up)
 		hand_over(a, e.text);
 	else if (rc != E_OK)
 		lost(a, e.text);
 }
 
+/* NO_PROXY often lacks the cluster's own API server, which needs no proxy. */
 static void connect_to(struct api *a)
 {
-	const struct dialer_config config = {.base = a->c.base,
-	    .to = {.host = a->host,
-		.port = a->c.port,
-		.connect_ms = CONNECT_MS,
-		.after = a->failed},
-	    .done = on_socket,
-	    .arg = a};
+	const struct kubeconfig *k = a->c.kubeconfig;
+	const struct outbound_config config = {.dialer = {.base = a->c.base,
+						   .to = {.host = a->host,
+						       .port = a->c.port,
+						       .connect_ms = CONNECT_MS,
+						       .after = a->failed},
+						   .done = on_socket,
+						   .arg = a},
+	    .proxy = k != NULL ? &k->proxy : NULL,
+	    .direct_first = k == NULL || a->went_direct};
 	struct err e = {0};
 
-	if (a->dialer != NULL)
+	if (a->route != NULL)
 		return;
 	if (read_token(a, &e) != E_OK || read_roots(a, &a->roots, &e) != E_OK ||
-	    dialer_open(&a->dialer, &config, &e) != E_OK) {
+	    outbound_open(&a->route, &config, &e) != E_OK) {
 		stop_dialing(a);
 		lost(a, e.text);
 	}
@@ -470,6 +494,8 @@ static void give_up(struct link *l, const char *why)
 {
 	struct err e;
 
+	if (reroute(l, why))
+		return;
 	if (l == l->api->current)
 		lost(l->api, link_fault(l, why, &e));
 	link_close(l);

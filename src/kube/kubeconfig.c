@@ -40,7 +40,6 @@ static const struct {
 	"a node always verifies TLS; use certificate-authority-data"},
     {false, "certificate-authority",
 	"a node reads no other file; use certificate-authority-data"},
-    {false, "proxy-url", "a node connects directly; remove it"},
     {true, "exec", "a node runs no plugins" USE_TOKEN},
     {true, "auth-provider", "a node runs no plugins" USE_TOKEN},
     {true, "tokenFile", "a node reads no other file; use token"},
@@ -106,6 +105,11 @@ static enum code take_cluster(
 	    !span_copy(k->server_name, sizeof(k->server_name), name))
 		return err_set(
 		    e, E_INVAL, "its tls-server-name is not a host name");
+	egress_parse(
+	    &k->proxy, "proxy-url", span_str(text_of(cluster, "proxy-url")));
+	if (k->proxy.fault != NULL)
+		return err_set(
+		    e, E_UNSUPPORTED, "its proxy-url: %s", k->proxy.fault);
 	rc = base64_decode(&k->roots, span_str(roots), BASE64_STD, e);
 	if (rc != E_OK)
 		return err_wrap(e, rc, "certificate-authority-data");

@@ -5,6 +5,7 @@
 #define QUORATE_KUBE_KUBECONFIG_H
 
 #include "base/buf.h"
+#include "http/client/egress.h"
 
 #define KUBECONFIG_MAX (256 << 10) /* bytes */
 
@@ -16,6 +17,7 @@ struct kubeconfig {
 	char server_name[256]; /* tls-server-name; "": the host */
 	struct buf roots;      /* PEM */
 	struct buf token;      /* printable ASCII */
+	struct egress proxy;   /* proxy-url */
 };
 
 /* Errors: E_UNSUPPORTED if it asks for more than a token and verified TLS;

@@ -41,7 +41,6 @@ struct crl_fetcher {
 	struct node *n;
 	struct errand *errand;
 	uint64_t interval_ms;
-	struct url proxy;
 	struct get_options get;
 	uint64_t trust_index, tidied;
 	struct source sources[CA_CRL_LINKS_MAX]; /* as the view's links */
@@ -445,10 +444,9 @@ enum code crl_fetch_start(struct node *n, struct err *e)
 	f->errand = r;
 	f->interval_ms = c->outside_crl_interval_s * 1000;
 	f->get = (struct get_options){.roots = buf_span(&n->outside.roots),
+	    .proxy = c->outside_crl_proxy,
 	    .body_max = CA_UPSTREAM_CRL_FILE_MAX,
 	    .give_up = &r->stop};
-	if (url_parse(span_str(c->outside_crl_proxy), &f->proxy, NULL) == E_OK)
-		f->get.proxy = &f->proxy;
 	*r = (struct errand){
 	    .run = run, .arg = f, .failing = M_corporate_crl_fetch_failing};
 	return errand_start(r, e);

@@ -72,7 +72,7 @@ TEST(plugins_other_files_and_unverified_tls_are_refused)
 	    {SERVER ROOTS "insecure-skip-tls-verify: yes", TOKEN,
 		"verifies TLS"},
 	    {SERVER "certificate-authority: /ca", TOKEN, "reads no other file"},
-	    {SERVER ROOTS "proxy-url: 'http://p'", TOKEN, "connects directly"},
+	    {SERVER ROOTS "proxy-url: 'socks5://p'", TOKEN, "SOCKS is not"},
 	};
 
 	for (size_t i = 0; i < ROWS(rows); i++)
