@@ -76,6 +76,7 @@ class HelmReleases:
         values += ["config.stop.wait_ms=0"]  # or a node that the quorum needs stays for 85 s
         values += ["config.outside.crl_interval_s=2"] * (node.release != "1.0.0")
         values += ["denyRules.enabled=true"] * writes_deny_rules(node)
+        values += ["proxyFrom=proxy"] * bool(self.w.proxy and not node.release)
         values += [f"sealKey.{k}={v}" for k, v in self.seals.get(node.name, {}).items()]
         return [chart if chart.exists() else HERE.parents[1] / CHART, "--set", ",".join(values)]
 
@@ -113,6 +114,8 @@ class HelmReleases:
         if node.name not in self.revisions:
             if self.w.config["seal-key"] == "external" and not node.release:
                 self.new_seal_key(node)
+            if self.w.proxy:
+                self.fill_secret(node, "proxy", {"ALL_PROXY": self.w.proxy})
             self.helm(node, "install", *self.chart_and_values(node), "--create-namespace")
             self.revisions[node.name] = [node.release]
         if not cluster.api("GET", BALANCER)["status"]["loadBalancer"]:
@@ -192,14 +195,18 @@ class HelmReleases:
         values = self.seals.get(node.name)
         return values["key"] if values and values["moveToVolume"] == "false" else ""
 
-    def new_seal_key(self, node):
-        cluster, name = self.cluster(node), f"key-{len(self.w.steps)}"
+    def fill_secret(self, node, name, data):
+        cluster, path = self.cluster(node), f"{kubernetes.CORE}/secrets/{name}"
         create = ["kubectl", "--context", node.name, "-n", NAMESPACE, "create"]
         if not cluster.api("GET", f"/api/v1/namespaces/{NAMESPACE}"):
             self.w.tool(*create, "namespace", NAMESPACE)
-        if not cluster.api("GET", SEAL_SECRET):
-            self.w.tool(*create, "secret", "generic", "seal")
-        cluster.api("PATCH", SEAL_SECRET, {"stringData": {name: secrets.token_hex(32)}})
+        if not cluster.api("GET", path):
+            self.w.tool(*create, "secret", "generic", name)
+        cluster.api("PATCH", path, {"stringData": data})
+
+    def new_seal_key(self, node):
+        name = f"key-{len(self.w.steps)}"
+        self.fill_secret(node, "seal", {name: secrets.token_hex(32)})
         keys = {"key": name, "previousKey": self.seal_key(node)}
         self.seals[node.name] = keys | {"secretName": "seal", "moveToVolume": "false"}
 

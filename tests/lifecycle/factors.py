@@ -13,9 +13,12 @@ FACTORS = {
     "retention": ["off", "on"],
     "origin": ["new", "1.0.0", "1.1.0"],  # a release is one that tests/releases/build.sh builds
     "installation": list(INSTALLATIONS),
+    "proxy": ["none", "working", "dead"],  # in the environment of commands and nodes
 }
-# What a seed chooses from.  The chart is slow, so a run has to ask for it.
+# What a seed chooses from.  The chart is slow, so a run has to ask for it.  Without it all
+# addresses are loopback, which no proxy gets.
 CHOICES = FACTORS | {"installation": ["data"]}
+del CHOICES["proxy"]
 
 # Values that cannot be combined.  Such a trust domain can still rotate to a corporate CA or KMS.
 IMPOSSIBLE = [
@@ -37,7 +40,8 @@ def simplest():
 
 def configuration(rng, fixed):
     for _ in range(1000):
-        config = {name: rng.choice(values) for name, values in CHOICES.items()} | fixed
+        chosen = {name: rng.choice(values) for name, values in CHOICES.items()}
+        config = simplest() | chosen | fixed
         if possible(config):
             return config
     raise ValueError(f"no configuration has {fixed}")

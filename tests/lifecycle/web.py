@@ -1,8 +1,10 @@
 """The web server of everyone else: the corporate CAs' CRLs, and ACME's http-01 responses.
+It is also their HTTPS proxy.
 
 Its address also reserves a /24 of loopback addresses for one world."""
 
 import http.server
+import select
 import socket
 import threading
 
@@ -16,6 +18,18 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.send_header("Content-Length", str(len(body or b"")))
         self.end_headers()
         self.wfile.write(body or b"")
+
+    def do_CONNECT(self):
+        host, _, port = self.path.rpartition(":")
+        if host.rpartition(".")[0] != self.server.server_address[0].rpartition(".")[0]:
+            self.send_error(403)
+            return
+        with socket.create_connection((host, int(port))) as server:
+            self.send_response(200)
+            self.end_headers()
+            other = {server: self.request, self.request: server}
+            while data := (ready := select.select(other, [], [])[0][0]).recv(65536):
+                other[ready].sendall(data)
 
     def log_message(self, *_):
         pass

@@ -81,6 +81,9 @@ class World:
             "QUORATE_KMS_PROGRAM": str(kms.PROGRAM),
             "QUORATE_IDENTITY": str(self.folder / "admin"),
         }
+        # kubectl and Helm, which cannot do without a dead proxy, ignore ALL_PROXY.
+        proxies = {"working": self.web.url, "dead": f"{self.web.address}:1"}
+        self.proxy = self.env["ALL_PROXY"] = proxies.get(config["proxy"], "")
         self.set_clock("clock", 0)
         self.verifiers = Verifiers(self)
         self.installation = INSTALLATIONS[config["installation"]](self)

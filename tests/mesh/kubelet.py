@@ -279,6 +279,9 @@ def variables(pod, container):
         source = e.get("valueFrom", {})
         if "fieldRef" in source:
             env[e["name"]] = field(pod, source["fieldRef"]["fieldPath"])
+        elif ref := source.get("secretKeyRef"):
+            if value := secret(pod, ref).get(ref["key"]):
+                env[e["name"]] = value.decode()
         elif "resourceFieldRef" in source:
             memory = "memory" in source["resourceFieldRef"]["resource"]
             env[e["name"]] = str(1 << 30) if memory else "1"

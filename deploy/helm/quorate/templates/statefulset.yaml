@@ -32,6 +32,16 @@ spec:
       - name: quorated
         {{- include "quorate.image" . | nindent 8 }}
         command: [quorated, --data, /var/lib/quorate/node, --config, /etc/quorate/node.yaml]
+        {{- with $secret := .Values.proxyFrom }}
+        env: # by name: with envFrom, the Secret could also set LD_PRELOAD
+        {{- range list "HTTPS_PROXY" "HTTP_PROXY" "ALL_PROXY" "NO_PROXY" }}
+        {{- range list . (lower .) }}
+        - name: {{ . }}
+          valueFrom:
+            secretKeyRef: {name: {{ quote $secret }}, key: {{ . }}, optional: true}
+        {{- end }}
+        {{- end }}
+        {{- end }}
         securityContext:
           {{- include "quorate.containerSecurity" . | nindent 10 }}
         ports:
