@@ -4,6 +4,8 @@ import { secret } from './session.js';
 
 /** @import { Parameters } from './router.js' */
 
+const ANSWER_MS = 60000;
+
 /** Has the event `refused` when the node no longer accepts this browser. */
 export const access = new EventTarget();
 
@@ -42,11 +44,32 @@ export async function request(url, signal) {
 }
 
 /**
+ * A whole response, in bounded time.
+ * @param {string} url
+ * @param {AbortSignal} signal
+ */
+export async function getText(url, signal) {
+  const stop = new AbortController();
+  const abort = () => stop.abort();
+  const timer = setTimeout(abort, ANSWER_MS);
+  signal.addEventListener('abort', abort);
+  try {
+    signal.throwIfAborted();
+    return await (await request(url, stop.signal)).text();
+  } catch (error) {
+    throw stop.signal.aborted && !signal.aborted ? new ApiError('The node did not answer in time.', 0) : error;
+  } finally {
+    clearTimeout(timer);
+    signal.removeEventListener('abort', abort);
+  }
+}
+
+/**
  * @param {string} path
  * @param {AbortSignal} signal
  * @param {Parameters} [parameters]
  * @returns {Promise<any>} the caller names its type
  */
 export async function get(path, signal, parameters) {
-  return (await request(withQuery(path, parameters), signal)).json();
+  return JSON.parse(await getText(withQuery(path, parameters), signal));
 }

@@ -1,6 +1,7 @@
 // The sign-in (ADR 47).  A session's secret is kept for one tab, and tabs of the
 // same node pass it to each other, so that a link can be opened in a new one.
 
+const SIGN_IN_MS = 30000;
 const KEY = 'visit';
 const tabs = new BroadcastChannel('quorate-session');
 /** Has the event `arrived` when another tab has passed on a secret. */
@@ -39,6 +40,7 @@ export async function signIn(code) {
   history.replaceState(null, '', '/');
   const response = await fetch('/v1/visit', {
     method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify({ code }),
+    signal: AbortSignal.timeout(SIGN_IN_MS),
   });
   const { visit, why } = await response.json();
   if (!response.ok) throw new Error(why);

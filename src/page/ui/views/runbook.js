@@ -1,5 +1,5 @@
 // A runbook, from the copy in the node: it needs no network but the node's.
-import { request } from '../api.js';
+import { getText } from '../api.js';
 import { h } from '../dom.js';
 import { loadPart } from '../loader.js';
 import { renderMarkdown } from '../markdown.js';
@@ -11,7 +11,7 @@ import { hint } from '../widgets.js';
 export async function runbookView(page) {
   const path = `runbooks/${encodeURIComponent(page.route.item)}.md`;
   await loadPart(page, {
-    load: async () => (await request(`/${path}`, page.signal)).text(),
+    load: () => getText(`/${path}`, page.signal),
     draw(text) {
       const { title, content } = renderMarkdown(text, `docs/${path}`);
       page.setTitle(title);
