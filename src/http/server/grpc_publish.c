@@ -12,6 +12,9 @@
 
 #define SWEEP 64  /* connections a turn, so that other calls are not kept */
 #define WATCH_S 2 /* between two questions whether publications still come */
+/* A proxy can lose a stream and still answer pings, so a subscription ends
+ * after this time, and up to as much again to spread the new ones. */
+#define LIFE_S 900
 /* At once on its way to one client: all of them together are held to a limit,
  * beyond which somebody has to go. */
 #define PIECE 8192
@@ -61,6 +64,11 @@ static bool is_behind(const struct grpc_call *call)
 	       call->seen != s->publications;
 }
 
+static bool is_old(const struct grpc_call *call)
+{
+	return call->subscribed_s >= LIFE_S + call->conn->link.slot % LIFE_S;
+}
+
 static void begin_next(struct grpc_call *call)
 {
 	struct server *s = call->conn->link.port->server;
@@ -86,7 +94,8 @@ static ssize_t read_publication(nghttp2_session *h2, int32_t stream,
 		begin_next(call);
 	if (call->publication == NULL) {
 		/* Who has said everything wants one answer. */
-		if (call->conn->ending || (call->ended && call->seen != 0))
+		if (call->conn->ending || is_old(call) ||
+		    (call->ended && call->seen != 0))
 			return grpc_end(call, 0, flags);
 		return NGHTTP2_ERR_DEFERRED;
 	}
@@ -114,9 +123,12 @@ static void on_watch(evutil_socket_t fd, short what, void *arg)
 	(void)fd;
 	(void)what;
 	call->subscribed_s += WATCH_S;
-	if (!call->is_stale(call))
+	if (call->is_stale(call))
+		grpc_goodbye(call);
+	else if (is_old(call))
+		grpc_resume(call->conn);
+	else
 		return;
-	grpc_goodbye(call);
 	conn_pump(call->conn);
 }
 

@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "front/core/service.h"
 #include "h2.h"
+#include "http/server/h2_internal.h"
 
 #define SDS "/envoy.service.secret.v3.SecretDiscoveryService/StreamSecrets"
 
@@ -90,6 +91,36 @@ TEST(a_subscriber_gets_what_there_is_and_what_comes)
 	h2_stream(&c, SDS, buf_span(&ask));
 	assert_true(h2_until(&c, got, "second CRLs", 3000));
 	assert_false(has(&c, "first CRLs"));
+	h2_close(&c);
+}
+
+static _Atomic unsigned age_s; /* with which subscriptions begin */
+
+__typeof__(grpc_subscribe) __real_grpc_subscribe, __wrap_grpc_subscribe;
+
+void __wrap_grpc_subscribe(
+    struct grpc_call *call, bool (*is_stale)(const struct grpc_call *call))
+{
+	call->subscribed_s = age_s;
+	__real_grpc_subscribe(call, is_stale);
+}
+
+TEST(an_old_subscription_ends_and_its_connection_stays)
+{
+	FREED struct buf ask = {0};
+	int32_t stream;
+	struct h2 c;
+
+	request(&ask, "ROOTCA", NULL);
+	publish("CRLs", 10);
+	age_s = 899;
+	h2_open(&c, &h);
+	stream = h2_stream(&c, SDS, buf_span(&ask));
+	assert_true(h2_until(&c, got, "CRLs", 3000));
+	age_s = 0;
+	assert_true(h2_until(&c, is_done, &stream, 10000));
+	assert_int_equal(c.streams[stream].status, 0);
+	assert_int_equal(c.goaways, 0);
 	h2_close(&c);
 }
 
