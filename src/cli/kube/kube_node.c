@@ -35,25 +35,33 @@ void kube_node_hint(const struct kube_node *k, struct err *e)
 	    text, SHELL_WORD(k->kubectl.context), k->kubectl.ns, k->release);
 }
 
-bool kube_node_is_ready(const struct kube_node *k)
+enum code kube_node_ready(const struct kube_node *k, bool *ready, struct err *e)
 {
 	char name[300];
 	json_t *pod, *list, *one;
-	bool ready = false;
+	enum code rc;
 	size_t i;
 
 	snprintf(name, sizeof(name), "%s-0", k->release);
-	if (kubectl_get(&k->kubectl, "pod", name, &pod, NULL) != E_OK)
-		return false;
+	*ready = false;
+	if ((rc = kubectl_get(&k->kubectl, "pod", name, &pod, e)) != E_OK)
+		return rc == E_NOTFOUND ? E_OK : rc;
 	list = json_object_get(json_object_get(pod, "status"), "conditions");
 	json_array_foreach(list, i, one)
 	{
 		if (strcmp(output_string(one, "type"), "Ready") == 0)
-			ready =
+			*ready =
 			    strcmp(output_string(one, "status"), "True") == 0;
 	}
 	json_decref(pod);
-	return ready;
+	return E_OK;
+}
+
+bool kube_node_is_ready(const struct kube_node *k)
+{
+	bool ready;
+
+	return kube_node_ready(k, &ready, NULL) == E_OK && ready;
 }
 
 enum code kube_node_open(

@@ -46,6 +46,9 @@ enum code kube_node_open(
 enum code kube_node_open_in(struct kube_node *k, const struct cli_args *a,
     const char *context, struct err *e) MUST_CHECK;
 /* It has its identity, for who waits for one is never ready. */
+enum code kube_node_ready(
+    const struct kube_node *k, bool *ready, struct err *e) MUST_CHECK;
+/* False also if that is unknown: only for a shortcut. */
 bool kube_node_is_ready(const struct kube_node *k);
 /* Where other clusters reach it: `advertise`, or its load balancer. */
 enum code kube_node_host(

@@ -45,10 +45,9 @@ static enum code call(const struct kubectl *k, const char *const *verb,
 enum code kubectl_get(const struct kubectl *k, const char *kind,
     const char *name, json_t **out, struct err *e)
 {
-	const char *const verb[] = {
-	    "get", kind, name, "--ignore-not-found", "--output=json", NULL};
+	const char *const words[] = {kind, name, "--output=json", NULL};
 	struct buf text = {0};
-	enum code rc = call(k, verb, &text, e);
+	enum code rc = kubectl_read(k, words, &text, e);
 
 	*out = NULL;
 	if (rc == E_OK && text.len == 0)
@@ -65,14 +64,37 @@ enum code kubectl_get(const struct kubectl *k, const char *kind,
 	return rc;
 }
 
+/* --ignore-not-found would also ignore a proxy's 404.  Only the API server's
+ * names the object.  After a failed discovery, kubectl knows no kind at all. */
+static bool says_absent(const struct kubectl_process *p, const char *kind)
+{
+	if (kubectl_process_said(p, "(NotFound)"))
+		return kubectl_process_said(p, "\" not found");
+	return (strstr(kind, ".networking.istio.io") != NULL ||
+		   strcmp(kind, "clustertrustbundle") == 0) &&
+	       kubectl_process_said(p, "doesn't have a resource type") &&
+	       !kubectl_process_said(p, "server API group list") &&
+	       !kubectl_process_said(p, "list for networking.istio.io") &&
+	       !kubectl_process_said(p, "list for certificates.k8s.io");
+}
+
 enum code kubectl_read(const struct kubectl *k, const char *const *words,
     struct buf *out, struct err *e)
 {
 	const char *verb[ARGS_MAX] = {"get"};
+	struct kubectl_process p = {.out = out};
+	struct err why = {0};
+	size_t n = 1;
+	enum code rc;
 
-	for (size_t i = 0; i + 2 < ARGS_MAX && words[i] != NULL; i++)
-		verb[i + 1] = words[i];
-	return call(k, verb, out, e);
+	while (n + 2 < ARGS_MAX && *words != NULL)
+		verb[n++] = *words++;
+	verb[n] = "--ignore-not-found=false";
+	rc = run(k, verb, &p, &why);
+	if (rc == E_UNAVAILABLE && says_absent(&p, verb[1]))
+		rc = E_OK;
+	kubectl_process_free(&p);
+	return rc == E_OK ? rc : err_set(e, rc, "%s", why.text);
 }
 
 /* ---- Deleting ---- */
@@ -214,5 +236,6 @@ enum code kubectl_exec(const struct kubectl *k, const char *pod,
 
 	for (size_t i = 0; i + 8 < ARGS_MAX && command[i] != NULL; i++)
 		verb[7 + i] = command[i];
+	p->slow = true;
 	return run(k, verb, p, e);
 }

@@ -15,7 +15,9 @@ struct kubectl {
  * kubectl says.  The caller drops *out. */
 enum code kubectl_get(const struct kubectl *k, const char *kind,
     const char *name, json_t **out, struct err *e) MUST_CHECK;
-/* What `kubectl get` says with these words, of which the last is NULL. */
+/* What `kubectl get` says with these words, of which the first is the kind and
+ * the last is NULL.  It is nothing if the API server says that it has no such
+ * object, or lacks a kind that is optional. */
 enum code kubectl_read(const struct kubectl *k, const char *const *words,
     struct buf *out, struct err *e) MUST_CHECK;
 /* A Secret of these texts, in place of any that is there: who reads it sees one

@@ -5,13 +5,16 @@
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
+#include <termios.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "base/fs.h"
 #include "base/platform.h"
+#include "base/values.h"
 #include "cli/term/terminal.h"
 
 #define OUTPUT_MAX (4U << 20)
@@ -20,6 +23,12 @@
 #define POLL_MS 20
 #define REASON_MAX 380 /* what fits into an error */
 #define NO_PROGRAM 127
+/* kubectl itself waits forever.  The variable replaces all three limits. */
+#define LIMIT_VARIABLE "QUORATE_KUBECTL_TIMEOUT"
+#define LIMIT_MS 120000
+#define LOGIN_LIMIT_MS 900000 /* once it may have prompted the user */
+#define SLOW_LIMIT_MS 14400000
+#define GRACE_MS 500
 
 /* ---- Streams ---- */
 
@@ -103,29 +112,57 @@ static enum heard hear(struct kubectl_process *p, int fd, int ms)
 	return HEARD_TEXT;
 }
 
+static uint64_t default_limit_ms(const struct kubectl_process *p)
+{
+	if (p->slow)
+		return SLOW_LIMIT_MS;
+	return p->shown > 0 ? LOGIN_LIMIT_MS : LIMIT_MS;
+}
+
+/* SIGTERM lets a wrapper stop its children. */
+static enum code stop(pid_t pid, uint64_t after_ms, struct err *e)
+{
+	(void)kill(pid, SIGTERM);
+	(void)poll(NULL, 0, GRACE_MS);
+	if (kill(pid, SIGKILL) == 0)
+		(void)waitpid(pid, NULL, 0);
+	return err_set(e, E_UNAVAILABLE,
+	    "kubectl did not finish in %llu s and was stopped, so its outcome "
+	    "is unknown; check the connection to the cluster, or "
+	    "raise " LIMIT_VARIABLE,
+	    (unsigned long long)(after_ms / 1000));
+}
+
 /* Waits for kubectl itself and not for the end of the pipe, which a browser
- * that a plugin started keeps open.  False: waitpid failed. */
-static bool attend(struct kubectl_process *p, pid_t pid, int fd, int *status)
+ * that a plugin started keeps open.  limit_ms: 0 for the default. */
+static enum code attend(struct kubectl_process *p, pid_t pid, int fd,
+    uint64_t limit_ms, int *status, struct err *e)
 {
 	uint64_t quiet_ms = clock_mono_ms(); /* since then, text is held back */
+	uint64_t began_ms = quiet_ms;
 	pid_t ended;
 
 	do {
 		bool held = p->shown < p->said.len;
-		enum heard heard = hear(p, fd, POLL_MS);
+		uint64_t most_ms = limit_ms ? limit_ms : default_limit_ms(p);
 
+		if (hear(p, fd, POLL_MS) == HEARD_END)
+			(void)poll(NULL, 0, 1);
 		if (!held)
 			quiet_ms = clock_mono_ms();
-		ended = waitpid(pid, status, heard == HEARD_END ? 0 : WNOHANG);
+		ended = waitpid(pid, status, WNOHANG);
+		if (ended == 0 && clock_mono_ms() - began_ms > most_ms)
+			return stop(pid, most_ms, e);
 		if (ended == 0 && clock_mono_ms() - quiet_ms >= HOLD_MS)
 			show(p);
 	} while (ended == 0 || (ended < 0 && errno == EINTR));
 	if (ended < 0)
-		return false;
+		return err_set(
+		    e, E_IO, "waiting for kubectl: %s", strerror(errno));
 	for (size_t until = p->said.len + SAID_MAX;
 	     p->said.len < until && hear(p, fd, 0) == HEARD_TEXT;)
 		;
-	return true;
+	return E_OK;
 }
 
 /* kubectl's reason comes last, after log lines and prompts.  Returns the last
@@ -169,9 +206,20 @@ static enum code outcome(struct kubectl_process *p, int status, struct err *e)
 static enum code spawn(struct kubectl_process *p, int fd[STREAMS],
     const char *const *args, struct err *e)
 {
+	const char *limit = getenv(LIMIT_VARIABLE);
+	struct termios modes;
+	bool terminal = tcgetattr(STDIN_FILENO, &modes) == 0;
+	uint64_t limit_ms = 0;
+	enum code rc;
 	int status = 0;
 	pid_t pid;
 
+	if (limit != NULL && limit[0] != '\0' &&
+	    (!duration_read(span_str(limit), &limit_ms) || limit_ms == 0))
+		return err_set(e, E_INVAL,
+		    LIMIT_VARIABLE
+		    " \"%.20s\" is not a positive duration; write 30s or 5m",
+		    limit);
 	signal(SIGCHLD, SIG_DFL); /* if it is ignored, there is no status */
 	pid = fork();
 	if (pid == 0)
@@ -181,10 +229,10 @@ static enum code spawn(struct kubectl_process *p, int fd[STREAMS],
 		    e, E_IO, "starting kubectl: %s", strerror(errno));
 	close(fd[SAID_WRITE]);
 	fd[SAID_WRITE] = -1;
-	if (!attend(p, pid, fd[SAID_READ], &status))
-		return err_set(
-		    e, E_IO, "waiting for kubectl: %s", strerror(errno));
-	return outcome(p, status, e);
+	rc = attend(p, pid, fd[SAID_READ], limit_ms, &status, e);
+	if (rc != E_OK && terminal) /* a prompt may have turned the echo off */
+		(void)tcsetattr(STDIN_FILENO, TCSANOW, &modes);
+	return rc == E_OK ? outcome(p, status, e) : rc;
 }
 
 enum code kubectl_process_run(

@@ -22,13 +22,15 @@ struct kubectl_process {
 	/* For what is too large for memory; NULL: as above.  kubectl uses their
 	 * descriptors. */
 	FILE *from, *to; /* standard input and output */
-	/* Its own: */
+	bool slow;       /* it runs a program that may take hours */
+			 /* Its own: */
 	struct buf said; /* standard error of the last run */
 	size_t shown;    /* so much of it went to the user */
 };
 
 /* args begins with "kubectl" and ends with NULL.  E_NOTFOUND: there is no
- * kubectl.  E_UNAVAILABLE: it failed, and the text is its own. */
+ * kubectl.  E_UNAVAILABLE: it failed, and the text is its own; or it was
+ * stopped at its time limit. */
 enum code kubectl_process_run(struct kubectl_process *p,
     const char *const *args, struct err *e) MUST_CHECK;
 /* Did the last run print this on standard error? */

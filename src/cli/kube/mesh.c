@@ -17,6 +17,8 @@ void mesh_unseen(struct mesh *m, const char *what, const struct err *why)
 		if ((unsigned char)*c > 0x7f)
 			*c = '?';
 	json_array_append_new(m->unseen, json_string(text));
+	if (why->code != E_NOTFOUND && strstr(text, "forbidden") == NULL)
+		m->unreliable = true;
 }
 
 char *mesh_get_text(struct mesh *m, const char *what, const char *const *words)
@@ -278,6 +280,12 @@ static enum code read_istiods(struct mesh *m, struct err *e)
 
 	if (rc == E_OK)
 		list = json_loadb((const char *)text.p, text.len, 0, NULL);
+	if (rc == E_OK && text.len > 0 &&
+	    !json_is_array(json_object_get(list, "items")))
+		rc = err_set(e, E_UNAVAILABLE,
+		    "kubectl get deployments did not print a list; check "
+		    "context %s",
+		    m->kubectl.context);
 	json_array_foreach(json_object_get(list, "items"), i, one)
 	{
 		add_istiod(m, one);
@@ -330,8 +338,7 @@ static void read_ztunnels(struct mesh *m)
 static bool is_there(
     struct mesh *m, const char *kind, const char *name, const char *output)
 {
-	const char *const words[] = {
-	    kind, name, output, "--ignore-not-found", NULL};
+	const char *const words[] = {kind, name, output, NULL};
 	struct buf text = {0};
 	struct err e = {0};
 	bool there;
@@ -343,19 +350,17 @@ static bool is_there(
 	return there;
 }
 
-/* Where nobody ever had one the API server knows no such kind. */
-static size_t count_machines(const struct mesh *m)
+static size_t count_machines(struct mesh *m)
 {
 	static const char *const words[] = {
 	    "workloadentries.networking.istio.io", "--all-namespaces",
 	    "--output=name", NULL};
-	struct buf text = {0};
+	char *text = mesh_get_text(m, "WorkloadEntries", words);
 	size_t n = 0;
 
-	if (kubectl_read(&m->kubectl, words, &text, NULL) == E_OK)
-		for (size_t i = 0; i < text.len; i++)
-			n += text.p[i] == '\n';
-	buf_free(&text);
+	for (const char *c = text; c != NULL && *c != '\0'; c++)
+		n += *c == '\n';
+	free(text);
 	return n;
 }
 

@@ -56,6 +56,7 @@ struct mesh {
 	bool has_serving; /* there is a Secret istiod-tls */
 	bool serving;     /* with a certificate */
 	size_t machines;  /* of the mesh, outside the cluster */
+	bool unreliable;  /* a read failed, and not for lack of permission */
 	json_t *unseen;   /* texts: what could not be read, and why */
 };
 

@@ -104,8 +104,8 @@ static bool read_injectors(struct mesh *m, json_t *remote)
 
 static void read_primaries(struct mesh *m, json_t *remote)
 {
-	const char *const words[] = {"namespace", m->kubectl.ns,
-	    "--ignore-not-found", "--output=json", NULL};
+	const char *const words[] = {
+	    "namespace", m->kubectl.ns, "--output=json", NULL};
 	json_t *ns = mesh_get(m, "Istio's namespace", words);
 	const char *names = output_string(
 	    json_object_get(json_object_get(ns, "metadata"), "annotations"),

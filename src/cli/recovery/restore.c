@@ -55,6 +55,7 @@ static enum code configure_in_cluster(
 	const struct kube_node *k = &w->lost.volume.node;
 	const char *asked = cli_value(a, "--cluster");
 	char host[256];
+	bool ready;
 	enum code rc;
 
 	w->cluster = k->config.cluster;
@@ -66,7 +67,9 @@ static enum code configure_in_cluster(
 		return err_set(e, E_CONFLICT,
 		    "the node in context %s is for cluster %s, not %s",
 		    k->kubectl.context, w->cluster, asked);
-	if (kube_node_is_ready(k))
+	if ((rc = kube_node_ready(k, &ready, e)) != E_OK)
+		return rc;
+	if (ready)
 		return err_set(e, E_EXISTS,
 		    "the node in context %s is ready, so its volume is not "
 		    "empty; nothing was changed. A restore is for the loss of "

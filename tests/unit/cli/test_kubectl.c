@@ -223,3 +223,28 @@ TEST(a_secret_that_survives_its_deletion_is_an_error)
 	    "kubectl --context east --namespace istio-system delete secret "
 	    "cacerts-next");
 }
+
+/* ---- Behind a proxy ---- */
+
+TEST(a_kubectl_that_hangs_is_stopped)
+{
+	kubectl_is("trap '' TERM; exec sleep 20 2>&-");
+	setenv("QUORATE_KUBECTL_TIMEOUT", "1s", 1);
+	REFUSED(get(), E_UNAVAILABLE, "did not finish in 1 s");
+	setenv("QUORATE_KUBECTL_TIMEOUT", "soon", 1);
+	REFUSED(get(), E_INVAL, "not a positive duration");
+	unsetenv("QUORATE_KUBECTL_TIMEOUT");
+}
+
+#define NOT_FOUND(why)                                                         \
+	"case \"$* \" in *'-not-found '*) exit; esac\n"                        \
+	"echo 'Error from server (NotFound): " why "' >&2; exit 1"
+
+TEST(only_the_api_servers_404_means_that_there_is_no_object)
+{
+	kubectl_is(NOT_FOUND("secrets \"cacerts\" not found"));
+	REFUSED(get(), E_NOTFOUND, "there is no secret cacerts");
+	kubectl_is(
+	    NOT_FOUND("the server could not find the requested resource"));
+	REFUSED(get(), E_UNAVAILABLE, "could not find");
+}

@@ -735,6 +735,19 @@ TEST(what_cannot_be_read_is_not_done)
 	says(PLAN, EXIT_FAILED, "no such context");
 }
 
+TEST(a_failed_read_blocks_the_next_step)
+{
+	static const char *const reads[] = {
+	    "configmap.istio-ca-crl", "workloadentries.networking.istio.io"};
+
+	reach(4);
+	for (size_t i = 0; i < ROWS(reads); i++) {
+		put(reads[i], "Error: timeout");
+		is_blocked(4, "a read in context East_1 failed");
+		put(reads[i], "");
+	}
+}
+
 TEST(a_reason_that_is_not_utf_8_is_still_noted)
 {
 	put("namespaces", "Error: caf\xe9");

@@ -19,7 +19,9 @@ static void read_chart(struct facts *f, const struct cli_args *a)
 	enum code rc = kube_node_open(&f->node, a, &e);
 
 	f->has_chart = rc == E_OK;
-	f->node_ready = f->has_chart && kube_node_is_ready(&f->node);
+	if (f->has_chart &&
+	    (rc = kube_node_ready(&f->node, &f->node_ready, &e)) != E_OK)
+		f->node_ready = true; /* it is reported as unread instead */
 	if (rc != E_OK && rc != E_NOTFOUND)
 		mesh_unseen(&f->mesh, "quorate's chart", &e);
 }
@@ -133,20 +135,6 @@ json_t *facts_parse_maps(struct span lines)
 
 /* ---- Lists ---- */
 
-/* False: it is unseen.  A kind that the API server does not know has no
- * objects. */
-static bool read_text(struct facts *f, const char *what,
-    const char *const *words, struct buf *out)
-{
-	struct err e = {0};
-
-	if (kubectl_read(&f->mesh.kubectl, words, out, &e) == E_OK ||
-	    strstr(e.text, "doesn't have a resource type") != NULL)
-		return true;
-	mesh_unseen(&f->mesh, what, &e);
-	return false;
-}
-
 typedef json_t *parse_fn(struct span text);
 
 static json_t *read_as(struct facts *f, const char *what,
@@ -156,12 +144,12 @@ static json_t *read_as(struct facts *f, const char *what,
 	struct err e = {0};
 	json_t *o = NULL;
 
-	if (read_text(f, what, words, &text)) {
+	if (kubectl_read(&f->mesh.kubectl, words, &text, &e) == E_OK) {
 		o = parse(buf_span(&text));
 		(void)!err_set(&e, E_INVAL, "kubectl's output is malformed");
-		if (o == NULL)
-			mesh_unseen(&f->mesh, what, &e);
 	}
+	if (o == NULL)
+		mesh_unseen(&f->mesh, what, &e);
 	buf_free(&text);
 	return o;
 }
@@ -272,7 +260,6 @@ static void read_namespaces(struct facts *f)
 		"ClusterTrustBundle/" ROOT_BUNDLE) != NULL)
 		f->root_bundle = read_as(f, "the ClusterTrustBundle",
 		    WORDS("clustertrustbundle", ROOT_BUNDLE,
-			"--ignore-not-found",
 			"--output=jsonpath={.spec.trustBundle}"),
 		    parse_text);
 }
@@ -289,13 +276,13 @@ static void read_istio(struct facts *f)
 	/* kubectl prints only the certificate, so the key stays there. */
 	if (json_array_size(f->mesh.istiods) > 0)
 		f->serving = read_as(f, "istiod-tls",
-		    WORDS("secret", "istiod-tls", "--ignore-not-found",
+		    WORDS("secret", "istiod-tls",
 			"--output=jsonpath={.metadata.name} {.data.tls\\.crt}"),
 		    parse_serving);
 	else if (f->mesh.remote != NULL)
 		f->remote_config = read_as(f, "the ConfigMap istio",
-		    WORDS("configmap", "istio", "--ignore-not-found",
-			"--output=jsonpath={.data.mesh}"),
+		    WORDS(
+			"configmap", "istio", "--output=jsonpath={.data.mesh}"),
 		    parse_text);
 }
 

@@ -31,9 +31,25 @@ static json_t *step_json(
 	return o;
 }
 
+/* What was not read looks absent, and any step may depend on it. */
+static bool review_reads(const struct plan *p)
+{
+	EACH_SITE(p, s)
+	{
+		if (!s->mesh.unreliable)
+			continue;
+		plan_note(p,
+		    "a read in context %s failed, so no step is known to be "
+		    "safe. Run the plan again",
+		    s->context);
+		return false;
+	}
+	return true;
+}
+
 static enum code make_steps(const struct plan *p, json_t *list, struct err *e)
 {
-	bool found = false, blocked = false;
+	bool found = false, blocked = !review_reads(p);
 
 	for (size_t i = 0; i < STEPS; i++) {
 		bool done = steps[i]->is_done(p);

@@ -112,7 +112,8 @@ static enum code add_site(struct plan *p, const struct cli_args *a,
 	read_ids(s);
 	rc = kube_node_open_in(&s->node, a, s->context, &why);
 	s->has_chart = rc == E_OK;
-	s->is_ready = s->has_chart && kube_node_is_ready(&s->node);
+	if (s->has_chart)
+		rc = kube_node_ready(&s->node, &s->is_ready, &why);
 	if (rc != E_OK && rc != E_NOTFOUND)
 		mesh_unseen(&s->mesh, "quorate's chart", &why);
 	make_name(s);
@@ -196,8 +197,8 @@ static bool is_external(const struct plan *p)
 /* With this Secret, istiod takes its settings from another cluster. */
 static bool has_config_cluster(struct site *s)
 {
-	static const char *const words[] = {"secret", "istio-kubeconfig",
-	    "--ignore-not-found", "--output=name", NULL};
+	static const char *const words[] = {
+	    "secret", "istio-kubeconfig", "--output=name", NULL};
 	char *text = mesh_get_text(&s->mesh, "istio-kubeconfig", words);
 	bool has = text != NULL && text[0] != '\0';
 
@@ -233,6 +234,9 @@ static enum code check_remote(struct plan *p, json_t *named, struct err *e)
 	const struct mesh *primary = &p->sites[0].mesh;
 	bool has_istiod = json_array_size(s->mesh.istiods) > 0;
 
+	if (s->mesh.remote == NULL && s->mesh.unreliable)
+		return err_set(e, E_UNAVAILABLE, "context %s: %s", s->context,
+		    json_string_value(json_array_get(s->mesh.unseen, 0)));
 	if (s->mesh.remote == NULL && !has_istiod)
 		return err_set(e, E_INVAL,
 		    "context %s is not a remote cluster: it has no Service in "
@@ -387,8 +391,11 @@ static void read_dependents(struct plan *p, struct session *s)
 		    !is_registered(p, json_string_value(one)))
 			texts_add(p->dependents, json_string_value(one));
 	}
-	if (everywhere_client(s, p->view, &c, NULL) != E_OK)
+	if (everywhere_client(s, p->view, &c, NULL) != E_OK) {
+		plan_note(p, "the nodes cannot be asked whether their clusters "
+			     "still need the old CA. Check before step 7");
 		return;
+	}
 	for (i = 0; i < client_servers(c); i++)
 		ask_node(p, c, i);
 	client_close(c);

@@ -19,8 +19,8 @@
 static char *read_one(
     struct site *s, const char *kind, const char *name, const char *output)
 {
-	const char *const words[] = {kind, name, "--ignore-not-found", output,
-	    "--allow-missing-template-keys=true", NULL};
+	const char *const words[] = {
+	    kind, name, output, "--allow-missing-template-keys=true", NULL};
 
 	return mesh_get_text(&s->mesh, name, words);
 }
