@@ -26,4 +26,7 @@ bool jwks_select(const struct jwks *j, uint32_t level, struct ca_cluster *c,
     struct err *why);
 void jwks_free(struct jwks *j); /* NULL is fine */
 
+/* How many tokens no known key has verified in this process.  Any thread. */
+uint64_t jwks_misses(void);
+
 #endif

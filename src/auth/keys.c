@@ -152,6 +152,13 @@ static bool may_verify(const struct auth_key *k, const struct jwt *j)
 	       (k->kid.len == 0 || j->kid.len == 0 || span_eq(k->kid, j->kid));
 }
 
+static _Atomic uint64_t misses;
+
+uint64_t jwks_misses(void)
+{
+	return misses;
+}
+
 const struct ca_cluster *keys_verify(
     const struct auth_keys *k, const struct jwt *j)
 {
@@ -159,5 +166,6 @@ const struct ca_cluster *keys_verify(
 		if (may_verify(&k->rows[i], j) &&
 		    jwt_verify(j, k->rows[i].verifier))
 			return k->rows[i].cluster;
+	misses++;
 	return NULL;
 }

@@ -49,13 +49,20 @@ static enum code failure(const struct api_answer *a, struct err *e)
 	    e, E_UNAVAILABLE, "a request to the API server failed: %s", a->why);
 }
 
-/* Not every API server serves its keys, or lets every account read them. */
+/* Not every API server serves its keys, or lets every account read them.  The
+ * last keys stay, because they may show that this is the wrong cluster. */
 static enum code take_keys(
     struct access_check *c, const struct api_answer *a, struct err *e)
 {
-	buf_clear(&c->jwks);
+	json_t *o = json_loadb((const char *)a->body.p, a->body.len, 0, NULL);
+	bool has_keys = json_array_size(json_object_get(o, "keys")) > 0;
+
+	json_decref(o);
 	if (a->status != 200 && a->status != 403 && a->status != 404)
 		return failure(a, e);
+	if (!has_keys)
+		return E_OK;
+	buf_clear(&c->jwks);
 	return buf_add_span(&c->jwks, a->body) ? E_OK : err_nomem(e);
 }
 
@@ -65,6 +72,8 @@ static enum code take_review(
 	bool allowed = json_is_true(
 	    json_object_get(json_object_get(review, "status"), "allowed"));
 
+	if (!json_is_object(json_object_get(review, "status")))
+		return err_set(e, E_UNAVAILABLE, API_NO_OBJECT);
 	if (c->step == STEP_REVIEW)
 		c->may_review = allowed;
 	else if (!allowed)
@@ -160,7 +169,8 @@ static void ask(struct access_check *c)
 
 void access_check_tick(struct access_check *c, uint64_t now_ms)
 {
-	if (c->running || now_ms < c->next_ms || !api_is_up(c->api))
+	if (c->running || !api_is_up(c->api) ||
+	    (!token_keys_demanded(&c->demand, now_ms) && now_ms < c->next_ms))
 		return;
 	c->running = true;
 	c->step = STEP_KEYS;

@@ -4,7 +4,7 @@
 #ifndef QUORATE_KUBE_ACCESS_CHECK_H
 #define QUORATE_KUBE_ACCESS_CHECK_H
 
-#include "kube/api.h"
+#include "kube/token_keys.h"
 
 /* Borrowed for the call that it is passed to. */
 struct access_report {
@@ -29,6 +29,7 @@ struct access_check {
 	size_t agents_n;
 	access_report_fn *report; /* at the end of each check */
 	void *arg;
+	struct token_keys_demand demand;
 	/* Its own: */
 	bool running, may_review;
 	size_t step;

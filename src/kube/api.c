@@ -41,6 +41,7 @@ struct link {
 	struct h2_client *h2;
 	uint64_t began_ms;
 	bool stood, pinged;
+	uint64_t asked_ms; /* first request since the last response; or 0 */
 };
 
 struct call {
@@ -52,6 +53,7 @@ struct call {
 	int32_t id;
 	unsigned sends;
 	bool overdue; /* it was cancelled */
+	bool audited; /* the response has an API server's Audit-Id */
 	int status;
 	unsigned retry_after_s;
 	struct buf answer;
@@ -79,16 +81,23 @@ struct api {
 
 /* ---- Answers ---- */
 
-/* What the API server says of a refusal: a Status object. */
-static void status_text(const struct call *call, char *out, size_t size)
+/* What the API server says of a refusal: a Status object.  False: the response
+ * is not from an API server. */
+static bool status_text(const struct call *call, char *out, size_t size)
 {
 	json_t *o =
 	    json_loadb((const char *)call->answer.p, call->answer.len, 0, NULL);
 	const char *message = json_string_value(json_object_get(o, "message"));
+	const char *kind = json_string_value(json_object_get(o, "kind"));
+	bool own =
+	    call->audited || (kind != NULL && strcmp(kind, "Status") == 0);
 
-	snprintf(out, size, "%.330s (HTTP %d)",
-	    message != NULL ? message : "no reason given", call->status);
+	if (message == NULL)
+		message = own ? "no reason given"
+			      : "a proxy answered in place of the API server";
+	snprintf(out, size, "%.330s (HTTP %d)", message, call->status);
 	json_decref(o);
+	return own;
 }
 
 static void call_free(struct call *call)
@@ -117,12 +126,16 @@ static void on_done(void *arg, bool whole)
 
 	if (answer.status != 0)
 		call->api->failures = call->api->handovers = 0;
+	else
+		answer.lost =
+		    call->link == NULL || h2_client_stands(call->link->h2);
 	if (answer.status == 0 && call->overdue)
 		snprintf(text, sizeof(text), "no response in time");
 	else if (answer.status == 0)
 		snprintf(text, sizeof(text), "the response was cut off");
 	else if (answer.status / 100 != 2)
-		status_text(call, text, sizeof(text));
+		answer.lost = !status_text(call, text, sizeof(text)) &&
+			      answer.status == 404;
 	else
 		answer.body = buf_span(&call->answer);
 	finish(call, &answer);
@@ -140,7 +153,8 @@ static void on_refused(void *arg)
 	} else if (call->sends == SENDS_MAX) {
 		finish(call, &(struct api_answer){
 				 .why = "the API server keeps refusing the "
-					"request (REFUSED_STREAM)"});
+					"request (REFUSED_STREAM)",
+				 .lost = true});
 	} else {
 		call->link = NULL;
 		event_active(a->wake, EV_TIMEOUT, 0);
@@ -156,8 +170,10 @@ static void on_header(void *arg, struct span name, struct span value)
 	    (const char *)value.p);
 	if (span_eq_str(name, "retry-after"))
 		call->retry_after_s = (unsigned)strtoul(digits, NULL, 10);
+	call->audited |= span_eq_str(name, "audit-id");
 	if (!span_eq_str(name, ":status"))
 		return;
+	call->link->asked_ms = 0;
 	call->status = (int)strtol(digits, NULL, 10);
 	if (call->status == 200 && call->r.some != NULL)
 		(void)call->r.some(call->r.arg, SPAN_EMPTY);
@@ -207,6 +223,8 @@ static bool send_call(struct api *a, struct call *call)
 		return false;
 	call->link = a->current;
 	call->sends++;
+	if (call->link->asked_ms == 0)
+		call->link->asked_ms = clock_mono_ms();
 	return true;
 }
 
@@ -509,6 +527,9 @@ static void keep_alive(struct link *l, uint64_t now)
 	if (!l->stood) {
 		if (now - l->began_ms > CONNECT_MS)
 			give_up(l, "no response in 10 s");
+	} else if (l->asked_ms != 0 &&
+		   now > l->asked_ms + ANSWER_MS + SILENT_MS) {
+		give_up(l, "it answers pings, but no requests");
 	} else if (silent_ms <= SILENT_MS) {
 		l->pinged = false;
 	} else if (silent_ms > 2ULL * SILENT_MS) {
@@ -526,7 +547,7 @@ static void cancel_overdue(struct api *a, uint64_t now)
 
 	for (call = TAILQ_FIRST(&a->calls); call != NULL; call = next) {
 		next = TAILQ_NEXT(call, all);
-		if (call->r.some != NULL || now <= call->r.until_ms)
+		if (now <= call->r.until_ms)
 			continue;
 		call->overdue = true;
 		if (call->link != NULL)

@@ -8,6 +8,10 @@
 
 #include "base/buf.h"
 
+#define API_NO_OBJECT                                                          \
+	"the response is not the requested object; check the proxy in front "  \
+	"of the API server"
+
 struct api;
 struct kubeconfig;
 
@@ -30,7 +34,16 @@ struct api_answer {
 	struct span body;
 	unsigned retry_after_s; /* 0: it does not say */
 	const char *why;        /* for people; "" if the status is 2xx */
+	/* The connection stands, but the API server's own response is missing:
+	 * the stream was reset or timed out, or a proxy answered 404. */
+	bool lost;
 };
+
+/* Does the API server itself say that there is no such object? */
+static inline bool api_says_absent(const struct api_answer *a)
+{
+	return a->status == 404 && !a->lost;
+}
 
 struct api_request {
 	const char *method, *path; /* copied */

@@ -34,7 +34,7 @@ static void on_done(void *arg, const struct api_answer *a)
 	struct question *q = arg;
 
 	q->answered = true;
-	q->status = a->status;
+	q->status = a->lost ? 0 : a->status;
 	snprintf(q->why, sizeof(q->why), "%s", a->why);
 	if (!buf_add_span(&q->body, a->body))
 		q->status = 0;

@@ -85,7 +85,9 @@ void istiod_tls_tick(struct istiod_tls *t, uint64_t now_ms)
  * Secret is still written every minute. */
 const char *istiod_tls_alarm(const struct istiod_tls *t)
 {
-	return t->secret.status == 404 ? "" : t->secret.why;
+	if (!t->secret.absent && t->secret.why[0] != '\0')
+		return t->secret.why;
+	return t->watch.dead ? WATCH_DEAD : "";
 }
 
 void istiod_tls_free(struct istiod_tls *t)

@@ -10,15 +10,18 @@
 #define MERGE "?fieldManager=quorate"
 #define APPLY MERGE "&force=true"
 
-static void keep_version(struct kept *k, struct span object)
+/* False: it is no object. */
+static bool keep_version(struct kept *k, struct span object)
 {
 	json_t *o = json_loadb((const char *)object.p, object.len, 0, NULL);
 	const char *version = json_string_value(
 	    json_object_get(json_object_get(o, "metadata"), "resourceVersion"));
+	bool valid = json_is_object(o);
 
 	snprintf(k->version, sizeof(k->version), "%s",
 	    version != NULL ? version : "");
 	json_decref(o);
+	return valid;
 }
 
 static void on_answer(void *arg, const struct api_answer *a)
@@ -26,15 +29,16 @@ static void on_answer(void *arg, const struct api_answer *a)
 	struct kept *k = arg;
 
 	k->asked = false;
-	if (a->status != 0)
-		k->status = a->status;
-	if (a->status / 100 == 2) {
-		keep_version(k, a->body);
+	if (a->status == 0 && !a->lost)
+		return;
+	k->absent = api_says_absent(a);
+	if (a->status / 100 == 2 && keep_version(k, a->body)) {
 		k->next_ms += EVERY_MS - RETRY_MS;
 		k->why[0] = '\0';
 		k->there = true;
-	} else if (a->status != 0) {
-		snprintf(k->why, sizeof(k->why), "%s", a->why);
+	} else {
+		snprintf(k->why, sizeof(k->why), "%s",
+		    a->status / 100 == 2 ? API_NO_OBJECT : a->why);
 	}
 }
 

@@ -19,7 +19,7 @@ struct kept {
 	bool asked, there; /* there: as we said, or said before */
 	uint64_t next_ms;
 	char version[KEPT_VERSION_MAX]; /* after our last write */
-	int status;                     /* of the last response */
+	bool absent;                    /* by the last response */
 	char why[400];                  /* the last refusal; "": it goes well */
 };
 

@@ -73,7 +73,7 @@ struct kube {
 	uint64_t current;
 	struct buf lacking[CONTENTS]; /* as of current */
 	bool is_up, rests;
-	char alarm[400];
+	char alarm[400], others_alarm[400];
 	/* The thread's: */
 	uint64_t index; /* of what objects has */
 	bool withheld;  /* the CRLs, at the last turn */
@@ -109,8 +109,6 @@ static const char *lesser_alarm(const struct kube *k)
 		return k->served.why;
 	if (k->identity.why[0] != '\0')
 		return k->identity.why;
-	if (k->others != NULL && others_alarm(k->others)[0] != '\0')
-		return others_alarm(k->others);
 	if (istiod_tls_alarm(&k->serving)[0] != '\0')
 		return istiod_tls_alarm(&k->serving);
 	return pods_alarm(k->pods);
@@ -129,6 +127,8 @@ static void tell(struct kube *k, const struct err *e)
 	metric_set(M_objects_behind, objects_behind(k->objects));
 	pthread_mutex_lock(&k->lock);
 	snprintf(k->alarm, sizeof(k->alarm), "%s", why);
+	snprintf(k->others_alarm, sizeof(k->others_alarm), "%s",
+	    k->others != NULL && !k->rests ? others_alarm(k->others) : "");
 	k->is_up = api_is_up(k->api);
 	/* It did not speak for the CRLs that are only now being written. */
 	if (k->withheld && !objects_withhold_crls(k->objects))
@@ -466,15 +466,26 @@ void kube_rest(struct kube *k, bool rests)
 		wake(k);
 }
 
-bool kube_alarm(struct kube *k, char *why, size_t size)
+static bool read_alarm(
+    struct kube *k, const char *alarm, char *why, size_t size)
 {
 	bool any;
 
 	pthread_mutex_lock(&k->lock);
-	any = k->alarm[0] != '\0' && !k->stop;
-	snprintf(why, size, "%s", k->alarm);
+	any = alarm[0] != '\0' && !k->stop;
+	snprintf(why, size, "%s", alarm);
 	pthread_mutex_unlock(&k->lock);
 	return any;
+}
+
+bool kube_alarm(struct kube *k, char *why, size_t size)
+{
+	return read_alarm(k, k->alarm, why, size);
+}
+
+bool kube_others_alarm(struct kube *k, char *why, size_t size)
+{
+	return read_alarm(k, k->others_alarm, why, size);
 }
 
 /* ---- Life ---- */
@@ -513,8 +524,10 @@ static enum code open_parts(
 	}
 	if (rc == E_OK && config->protocols_only)
 		objects_protocols_only(k->objects);
-	k->token_keys = (struct token_keys_source){
-	    .api = k->api, .heard = config->token_keys, .arg = config->ctx};
+	k->token_keys = (struct token_keys_source){.api = k->api,
+	    .heard = config->token_keys,
+	    .demand.misses = config->key_misses,
+	    .arg = config->ctx};
 	k->identity.api = k->api;
 	istiod_tls_init(&k->serving, k->api);
 	if (rc == E_OK && config->identity[0] != '\0')

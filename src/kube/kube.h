@@ -72,8 +72,9 @@ struct kube_config {
 	kube_sign_fn *sign;
 	kube_vouches_fn *vouches; /* of the CA that the mesh had before us */
 	/* With which keys the API server signs tokens, a JSON Web Key Set:
-	 * every minute.  Empty: it serves none.  On the thread of src/kube. */
+	 * at each read.  Empty: it serves none.  On the thread of src/kube. */
 	void (*token_keys)(void *ctx, struct span jwks);
+	uint64_t (*key_misses)(void); /* see struct token_keys_demand */
 	void *ctx;
 };
 
@@ -148,5 +149,7 @@ void kube_others(struct kube *k, struct span hosts);
 void kube_rest(struct kube *k, bool rests);
 /* Is something to be told to operators?  Then what.  Any thread. */
 bool kube_alarm(struct kube *k, char *why, size_t size);
+/* The same for kube_others, on which roots and CRLs do not depend. */
+bool kube_others_alarm(struct kube *k, char *why, size_t size);
 
 #endif

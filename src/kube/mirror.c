@@ -117,6 +117,7 @@ static void tick(struct mirror *m, struct api *api)
 	known = up && m->watch.complete && why[0] == '\0';
 	pthread_mutex_lock(&m->lock);
 	m->state.known = known;
+	m->state.late = up && m->watch.dead ? WATCH_DEAD : NULL;
 	(void)snprintf(
 	    m->state.why, sizeof(m->state.why), "%s", known ? m->refused : why);
 	if (!m->writing) {

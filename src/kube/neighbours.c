@@ -115,7 +115,7 @@ static void on_pods(void *arg, const struct api_answer *a)
 		tell_failure(n, a);
 	else if (f.pod_uid[0] != '\0')
 		finish(n, &f);
-	else if (!watch_next_page(list, page))
+	else if (pod != NULL || !watch_next_page(list, page))
 		tell(n, E_UNAVAILABLE,
 		    "the response of this cluster's API server is not a list "
 		    "of pods");
@@ -137,8 +137,10 @@ static void on_agent(void *arg, const struct api_answer *a)
 	const char *machine = text_in(pod, "spec", "nodeName");
 
 	snprintf(n->machine, sizeof(n->machine), "%s", machine);
-	if (a->status != 200 && a->status != 404)
+	if (a->status != 200 && !api_says_absent(a))
 		tell_failure(n, a);
+	else if (a->status == 200 && text_in(pod, "metadata", "uid")[0] == '\0')
+		tell(n, E_UNAVAILABLE, API_NO_OBJECT);
 	else if (a->status == 404 || machine[0] == '\0' ||
 		 strcmp(text_in(pod, "metadata", "uid"), n->agent_uid) != 0)
 		tell(n, E_DENIED, "the agent's own pod is no longer running");
@@ -174,6 +176,8 @@ static void on_review(void *arg, const struct api_answer *a)
 
 	if (a->status != 201)
 		tell_failure(n, a);
+	else if (!json_is_object(status))
+		tell(n, E_UNAVAILABLE, API_NO_OBJECT);
 	else if (!json_is_true(json_object_get(status, "authenticated")))
 		tell(n, E_UNAUTH,
 		    "the cluster's API server no longer accepts the "

@@ -367,9 +367,15 @@ static void put_failed(struct objects *o, struct place *p, enum kind kind,
 
 	c->due = true;
 	c->retry_ms = watch_retry_at(now, c->failures);
-	if (a->status == 0)
+	if (a->status == 0 && !a->lost)
 		return; /* the connection is gone, and comes back */
 	c->failures++;
+	/* The namespace has not refused, so rotations still wait for it. */
+	if (a->lost || a->status / 100 == 2) {
+		snprintf(o->refused, sizeof(o->refused), "namespace %s: %.270s",
+		    p->name, a->lost ? a->why : API_NO_OBJECT);
+		return;
+	}
 	if (a->status == 429 || a->retry_after_s > 0) {
 		o->pause_ms =
 		    now +

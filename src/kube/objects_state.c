@@ -323,11 +323,11 @@ static const char *trouble(const struct objects *o)
 {
 	if (!api_is_up(o->api))
 		return api_why(o->api);
-	if (o->namespaces.why[0] != '\0')
-		return o->namespaces.why;
+	if (watch_alarm(&o->namespaces)[0] != '\0')
+		return watch_alarm(&o->namespaces);
 	for (int k = 0; k < KINDS; k++)
-		if (o->followers[k].watch.why[0] != '\0')
-			return o->followers[k].watch.why;
+		if (watch_alarm(&o->followers[k].watch)[0] != '\0')
+			return watch_alarm(&o->followers[k].watch);
 	if (o->refused[0] != '\0')
 		return o->refused;
 	if (!o->rests && selects_none(o))

@@ -262,7 +262,7 @@ static void on_written(void *arg, const struct api_answer *a)
 
 	p->asked--;
 	r->asked = false;
-	if (r->gone || a->status == 404) {
+	if (r->gone || api_says_absent(a)) {
 		request_free(r);
 	} else if (a->status / 100 == 2) {
 		metric_inc(M_pod_certificates);
@@ -273,7 +273,7 @@ static void on_written(void *arg, const struct api_answer *a)
 		buf_clear(&r->status); /* too late: it is signed anew */
 		later(r);
 	} else {
-		if (a->status != 0 && a->status != 429)
+		if (a->lost || (a->status != 0 && a->status != 429))
 			refused(r, a->why);
 		later(r);
 	}
@@ -447,7 +447,8 @@ void pods_rest(struct pods *p, bool rests)
 
 const char *pods_alarm(const struct pods *p)
 {
-	return p->watch.why[0] != '\0' ? p->watch.why : p->refused;
+	return watch_alarm(&p->watch)[0] != '\0' ? watch_alarm(&p->watch)
+						 : p->refused;
 }
 
 /* ---- Life ---- */

@@ -105,6 +105,7 @@ static enum code connect_with(struct remote *r, struct span text, struct err *e)
 	r->check = (struct access_check){.api = r->api,
 	    .agents = r->c.agents,
 	    .agents_n = r->c.agents_n,
+	    .demand.misses = r->c.key_misses,
 	    .report = on_checked,
 	    .arg = r};
 	r->up_ms = clock_mono_ms();

@@ -17,6 +17,7 @@ struct remote_config {
 	const struct agent_account *agents;
 	size_t agents_n;
 	struct mirror *mirrors; /* may be NULL */
+	uint64_t (*key_misses)(void); /* see struct token_keys_demand */
 	/* Called on the remote's thread.  A new kubeconfig is first reported as
 	 * not answered and without a problem. */
 	access_report_fn *report;

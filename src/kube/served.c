@@ -7,6 +7,8 @@
 
 #include "kube/watch.h"
 
+#define ASSUMED_MS 15000
+
 static const char *const versions[] = {"v1", "v1beta1"};
 #define VERSIONS (sizeof(versions) / sizeof(versions[0]))
 
@@ -30,24 +32,37 @@ static void take(struct served *s, const json_t *list)
 	}
 }
 
-/* 404: it has no such version.  What else goes wrong may go better soon. */
+/* Only the API server can say that it has no such version.  It may do so in
+ * plain text, which looks like a proxy's 404 if headers are removed.  So the
+ * node goes on without the last version, but keeps asking for it. */
 static void on_list(void *arg, const struct api_answer *a)
 {
 	struct served *s = arg;
 	json_t *list =
 	    json_loadb((const char *)a->body.p, a->body.len, 0, NULL);
+	bool answered =
+	    api_says_absent(a) || json_object_get(list, "resources") != NULL;
 
 	s->asked = false;
-	if (a->status == 200 && !s->stale)
+	s->why[0] = '\0';
+	if (!s->stale)
 		take(s, list);
 	json_decref(list);
-	snprintf(s->why, sizeof(s->why), "%s",
-	    a->status == 200 || a->status == 404 ? "" : a->why);
-	if (s->stale || (a->status != 200 && a->status != 404))
+	if (s->stale)
 		return;
-	s->retry_ms = 0;
-	if (++s->next == VERSIONS)
-		s->known(s->arg);
+	if (answered) {
+		s->retry_ms = 0;
+		if (++s->next == VERSIONS)
+			s->known(s->arg);
+	} else if (a->status == 404 && s->next == VERSIONS - 1) {
+		s->retry_ms += ASSUMED_MS;
+		if (!s->assumed)
+			s->known(s->arg);
+		s->assumed = true;
+	} else {
+		snprintf(s->why, sizeof(s->why), "%s",
+		    a->status / 100 == 2 ? API_NO_OBJECT : a->why);
+	}
 }
 
 void served_tick(struct served *s, uint64_t now_ms)
@@ -72,6 +87,7 @@ void served_again(struct served *s)
 {
 	s->stale = s->asked;
 	s->next = 0;
+	s->assumed = false;
 	s->retry_ms = 0;
 	s->bundles = s->pods = NULL;
 }

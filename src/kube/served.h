@@ -17,6 +17,7 @@ struct served {
 	size_t next; /* version to ask for */
 	bool asked;
 	bool stale; /* the request under way predates served_again */
+	bool assumed; /* known was called without the last version */
 	uint64_t retry_ms;
 	char why[360]; /* the last failure; "": it goes well */
 };

@@ -10,9 +10,9 @@ static void on_answer(void *arg, const struct api_answer *a)
 
 	u->asked = false;
 	u->why[0] = '\0';
-	if (a->status == 200 || a->status == 404)
+	if (a->status == 200 || api_says_absent(a))
 		u->path[0] = '\0';
-	else if (a->status != 0)
+	else if (a->status != 0 || a->lost)
 		snprintf(u->why, sizeof(u->why), "cannot delete secrets: %s",
 		    a->why);
 }

@@ -9,7 +9,14 @@
 
 #define PAGE 500
 #define LINE_MAX_BYTES (2U << 20) /* an object is smaller, by etcd's limit */
-#define WATCH_S 300 /* then the API server ends the answer, and all is well */
+/* The API server ends a stream after this time.  Bookmarks are optional, so
+ * only that end shows that a quiet stream was alive. */
+#define WATCH_S 45
+#define STREAM_MS (WATCH_S * 1000 + 10000)
+#define BRIEF_MS 5000  /* a stream that ends sooner and empty did not work */
+#define DEAD_MS 30000  /* of such streams, before the alarm */
+#define QUIET_MAX 4    /* then a list shows whether nothing has changed */
+#define LIST_MS 300000 /* for all pages; their tokens last no longer */
 
 #define JSON "application/json"
 #define META JSON ";g=meta.k8s.io;v=v1;as=PartialObjectMetadata"
@@ -31,10 +38,17 @@ bool watch_next_page(const json_t *list, char out[WATCH_PAGE_MAX])
 	const json_t *metadata = json_object_get(list, "metadata");
 	const char *token =
 	    json_string_value(json_object_get(metadata, "continue"));
+	const json_t *items = json_object_get(list, "items");
 	struct buf query = {0};
 	bool fits;
 
 	out[0] = '\0';
+	if (!json_is_array(items) && !json_is_null(items))
+		return false;
+	for (size_t i = 0; i < json_array_size(items); i++)
+		if (!json_is_object(
+			json_object_get(json_array_get(items, i), "metadata")))
+			return false;
 	if (token == NULL || token[0] == '\0')
 		return json_is_object(metadata);
 	url_query_add(&query, "continue", span_str(token));
@@ -75,6 +89,7 @@ static bool ask(struct watch *w, const char *accept, const char *query,
 	const struct api_request r = {.method = "GET",
 	    .path = path,
 	    .accept = accept,
+	    .until_ms = some != NULL ? w->began_ms + STREAM_MS : 0,
 	    .some = some,
 	    .done = done,
 	    .arg = w};
@@ -89,6 +104,12 @@ static bool ask(struct watch *w, const char *accept, const char *query,
 
 /* ---- Changes ---- */
 
+static void forget_losses(struct watch *w)
+{
+	w->lost = 0;
+	w->dead = false;
+}
+
 /* One line: {"type": ..., "object": ...}.  False: the answer is of no use any
  * more, and `version` says where to go on. */
 static bool take_event(struct watch *w, struct span line)
@@ -101,6 +122,8 @@ static bool take_event(struct watch *w, struct span line)
 		      json_is_object(metadata);
 
 	if (usable) {
+		w->heard = true;
+		forget_losses(w);
 		keep_version(w, metadata);
 		if (strcmp(type, "BOOKMARK") != 0)
 			w->seen(w->arg, object, strcmp(type, "DELETED") == 0);
@@ -133,19 +156,44 @@ static bool on_change(void *arg, struct span bytes)
 	       buf_add_span(&w->line, bytes);
 }
 
+/* A proxy may hold back a stream, drop its events or end it at once.  Lists
+ * still pass, so they take its place. */
+static void judge_stream(struct watch *w, int status, uint64_t now_ms)
+{
+	uint64_t lasted_ms = now_ms - w->began_ms;
+	bool overdue = status == 0 && lasted_ms > STREAM_MS;
+
+	w->quiet = w->heard ? 0 : w->quiet + 1;
+	if (overdue || w->quiet == QUIET_MAX) {
+		w->version[0] = '\0';
+		w->quiet = 0;
+	}
+	if (!overdue && status < 500 && (w->heard || lasted_ms >= BRIEF_MS)) {
+		forget_losses(w);
+		return;
+	}
+	if (w->lost++ == 0)
+		w->lost_ms = now_ms;
+	w->dead = now_ms - w->lost_ms >= DEAD_MS;
+}
+
 static void on_watch_end(void *arg, const struct api_answer *a)
 {
 	struct watch *w = arg;
 
 	buf_free(&w->line);
+	if (a->status / 100 != 4) /* a refusal gives its own reason */
+		judge_stream(w, a->status, clock_mono_ms());
 	if (a->status == 200) { /* its time was over */
 		w->state = WATCH_IDLE;
 		w->retry_ms = 0;
-		return;
+	} else {
+		failed(w, a->why);
 	}
 	if (a->status == 410)
 		w->version[0] = '\0';
-	failed(w, a->why);
+	if (w->lost > 2 && w->retry_ms < w->began_ms + BRIEF_MS)
+		w->retry_ms = w->began_ms + BRIEF_MS;
 }
 
 static bool go_on(struct watch *w)
@@ -187,6 +235,8 @@ static void on_part(void *arg, const struct api_answer *a)
 		w->why[0] = '\0';
 		w->complete = true;
 		w->listed(w->arg);
+	} else if (clock_mono_ms() > w->began_ms + LIST_MS) {
+		failed(w, "the API server's list did not end in 5 minutes");
 	} else if (!list(w)) {
 		failed(w, api_why(w->api));
 	}
@@ -205,9 +255,13 @@ void watch_tick(struct watch *w, uint64_t now_ms)
 {
 	if (w->path == NULL)
 		w->why[0] = '\0';
+	if (w->path == NULL || !api_is_up(w->api))
+		forget_losses(w);
 	if (w->state != WATCH_IDLE || w->path == NULL || now_ms < w->retry_ms ||
 	    !api_is_up(w->api))
 		return;
+	w->began_ms = now_ms;
+	w->heard = false;
 	if (w->version[0] != '\0') {
 		if (go_on(w))
 			w->state = WATCH_ON;
@@ -217,6 +271,11 @@ void watch_tick(struct watch *w, uint64_t now_ms)
 	w->begun(w->arg);
 	if (list(w))
 		w->state = WATCH_LISTING;
+}
+
+const char *watch_alarm(const struct watch *w)
+{
+	return w->why[0] == '\0' && w->dead ? WATCH_DEAD : w->why;
 }
 
 void watch_free(struct watch *w)

@@ -9,6 +9,10 @@
 #include "kube/api.h"
 
 #define WATCH_PAGE_MAX 1400
+#define WATCH_DEAD                                                             \
+	"watches of the API server deliver nothing, so changes are seen "      \
+	"late; check that the proxy in front of it passes on streamed "        \
+	"responses"
 
 enum watch_state {
 	WATCH_IDLE,    /* asks when it is time */
@@ -37,12 +41,20 @@ struct watch {
 	struct buf line;           /* of an answer, as far as it came */
 	uint64_t retry_ms;
 	unsigned failures;
+	uint64_t began_ms; /* of the list or stream under way */
+	bool heard;        /* an event on this stream */
+	unsigned quiet;    /* streams in a row without an event */
+	unsigned lost;     /* streams in a row that did not work */
+	uint64_t lost_ms;  /* when the first of those ended */
+	bool dead;         /* that has lasted: only lists bring changes */
 	char why[360]; /* the last failure; "": it goes well */
 };
 
 /* To be called a few times a second. */
 void watch_tick(struct watch *w, uint64_t now_ms);
 void watch_free(struct watch *w);
+/* For operators; "": it goes well. */
+const char *watch_alarm(const struct watch *w);
 
 /* A name in an object's metadata, which may go into a path; NULL: it is none
  * (RFC 1123, as Kubernetes has them). */

@@ -14,6 +14,7 @@ const pod = (name) => ({ metadata: { name, uid: `uid-${name}` }, spec: { nodeNam
 
 function objectAt(url) {
   if (url.endsWith('/pods/ztunnel-0')) return pod('ztunnel-0');
+  if (url.startsWith('/apis/certificates.k8s.io/')) return { resources: [] };
   return { metadata: { resourceVersion: '1' }, items: url.includes('/pods?') ? [pod('ambient-0')] : [] };
 }
 

@@ -30,6 +30,7 @@ struct policy {
 	/* Editions after which a quorum is being asked, and has answered. */
 	uint64_t asking, confirmed;
 	const char *stray; /* in plan.in_force: a rule without a block */
+	const char *late;  /* as in struct mirror_state */
 	enum state state;
 	uint64_t current_ms; /* when it last was, or was first checked */
 	struct err why;
@@ -129,6 +130,7 @@ static enum code keep(struct node *n, struct policy *p, struct err *e)
 	struct mirror_state m;
 
 	mirror_read(p->mirror, &m, NULL);
+	p->late = m.late;
 	if (rc != E_OK || !m.known) {
 		deny_plan_free(&p->plan);
 		p->stray = NULL;
@@ -169,6 +171,8 @@ static void note_alarm(struct deny *d, const struct policy *p, bool overdue)
 		    "the log has no block for %.120s; revoke it again, and "
 		    "lift that to remove the rule",
 		    p->stray);
+	else if (p->late != NULL)
+		err_set(&e, E_TIMEOUT, "%s", p->late);
 	else if (rules >= DENY_RULES_ALARM)
 		err_set(&e, E_EXHAUSTED,
 		    "it has %zu of at most %d rules; lift blocks that are no "

@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "audit/audit.h"
+#include "auth/jwks.h"
 #include "base/clock.h"
 #include "base/log_event.h"
 #include "base/request_metrics.h"
@@ -222,6 +223,7 @@ enum code pods_start(struct node *n, struct err *e)
 	    .sign = on_pod,
 	    .vouches = istiod_vouches,
 	    .token_keys = token_keys_heard,
+	    .key_misses = jwks_misses,
 	    .ctx = n};
 
 	/* A witness serves no cluster. */

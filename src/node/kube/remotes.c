@@ -272,6 +272,7 @@ static enum code start_one(
 		.agents = c->agents,
 		.agents_n = c->agents_n,
 		.mirrors = deny_mirrors(n, c->name),
+		.key_misses = jwks_misses,
 		.report = on_report,
 		.arg = c},
 	    e);

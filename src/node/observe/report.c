@@ -512,7 +512,8 @@ static void fill_alarms(struct node *n, struct front_status *out)
 		alarm(out, ALARM_unlisted, "%s", n->unlisted.alarm);
 	shared_alarms(n->view, out);
 	alarm(out, ALARM_token_keys, "%s", n->token_keys.alarm);
-	if (publish_failing(n, text, sizeof(text)))
+	if (publish_failing(n, text, sizeof(text)) ||
+	    (n->kube != NULL && kube_others_alarm(n->kube, text, sizeof(text))))
 		alarm(out, ALARM_publishing, "%s", text);
 	outside_alarms(n, out);
 	quorum_alarms(n, out);

@@ -129,6 +129,7 @@ void fake_answer(const char *part, int status, const char *body)
 {
 	const struct api_answer a = {.status = status,
 	    .body = status / 100 == 2 ? span_str(body) : SPAN_EMPTY,
+	    .lost = status == 0 || (status == 404 && body[0] == '<'),
 	    .retry_after_s = status == 429 ? 2 : 0,
 	    .why = status / 100 == 2 ? "" : body};
 
@@ -147,6 +148,15 @@ bool fake_tell(const char *part, const char *line)
 	if (!more)
 		end(i, &(struct api_answer){.why = "the answer broke off"});
 	return more;
+}
+
+void fake_expire(const char *part)
+{
+	uint64_t until_ms = asked[find(part)].r.until_ms;
+
+	HOLDS(until_ms > fake_now_ms);
+	fake_now_ms = until_ms + 1;
+	fake_answer(part, 0, "no response in time");
 }
 
 void fake_reset(void)

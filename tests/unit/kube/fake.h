@@ -17,10 +17,13 @@ const char *fake_asked(void);
 size_t fake_asked_n(const char *part); /* of them, with this in it */
 /* The body of the first with this in it. */
 const char *fake_body(const char *part);
-/* Answer the first of them with this in it; a watch ends. */
+/* Answer the first of them with this in it; a watch ends.  Status 0, and 404
+ * with HTML, are lost responses. */
 void fake_answer(const char *part, int status, const char *body);
 /* A line of a watch.  False: that was enough, and it ended. */
 bool fake_tell(const char *part, const char *line);
+/* Moves the clock past the deadline of that request, and cancels it. */
+void fake_expire(const char *part);
 void fake_reset(void);
 
 #endif

@@ -197,9 +197,9 @@ static ssize_t read_response(nghttp2_session *h2, int32_t stream, uint8_t *out,
 
 void h2_server_answer(const char *path, const char *text, bool last)
 {
-	static uint8_t name[] = ":status", value[] = "200";
-	const nghttp2_nv status = {
-	    name, value, sizeof(name) - 1, sizeof(value) - 1, 0};
+	static uint8_t name[] = ":status", value[] = "200", none[] = "404";
+	const nghttp2_nv status = {name, h2_server.not_found ? none : value,
+	    sizeof(name) - 1, sizeof(value) - 1, 0};
 	const struct served_request *r = h2_server_find(path);
 	nghttp2_data_provider body = {.read_callback = read_response};
 	struct response *out;

@@ -24,6 +24,7 @@ struct h2_server {
 	size_t requests_n;
 	/* Set by the test: */
 	unsigned hangs_up; /* on so many of the next connections */
+	bool not_found;    /* status 404 in place of 200 */
 	bool turns_away;   /* GOAWAY, before any request, on each connection */
 	bool refuses;      /* REFUSED_STREAM for each request */
 };

@@ -8,3 +8,6 @@ LDFLAGS_test_pods := $(LDFLAGS_test_objects)
 $(B)/tests/kube/test_api $(B)/tests/kube/test_remote: $(B)/obj/src/kube/api.o
 LDFLAGS_test_api := $(LDFLAGS_test_objects)
 LDFLAGS_test_access_check := $(LDFLAGS_test_objects)
+LDFLAGS_test_watch := $(LDFLAGS_test_objects)
+LDFLAGS_test_others := -Wl,--wrap=lookup
+LDFLAGS_test_pages := $(LDFLAGS_test_objects)

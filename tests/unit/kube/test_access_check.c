@@ -4,6 +4,7 @@
 #include "fake.h"
 #include "kube/access_check.h"
 
+#define KEYS "{\"keys\":[{}]}"
 #define ALLOWED "{\"status\":{\"allowed\":true}}"
 #define DENIED "{\"status\":{\"allowed\":false}}"
 #define AGENT_PODS                                                             \
@@ -52,7 +53,7 @@ static void review(const char *about, const char *answer)
 
 static void allow_pods(void)
 {
-	fake_answer("jwks", 200, "keys");
+	fake_answer("jwks", 200, KEYS);
 	review("tokenreviews", DENIED);
 	review("\"get\"", ALLOWED);
 	review("\"list\"", ALLOWED);
@@ -67,10 +68,11 @@ static size_t requests_after(uint64_t ms)
 TEST(working_access_is_checked_again_after_half_a_minute)
 {
 	allow_pods();
-	fake_answer(AGENT_PODS, 200, "{\"metadata\":{},\"items\":[{}]}");
+	fake_answer(
+	    AGENT_PODS, 200, "{\"metadata\":{},\"items\":[{\"metadata\":{}}]}");
 	assert_int_equal(seen.n, 1);
 	assert_string_equal(seen.problem, "");
-	assert_string_equal(seen.jwks, "keys");
+	assert_string_equal(seen.jwks, KEYS);
 	assert_true(seen.answered && !seen.may_review);
 	assert_int_equal(requests_after(29000), 0);
 	assert_int_equal(requests_after(30000), 1);
@@ -86,7 +88,7 @@ TEST(a_refused_token_is_reported_and_tried_again_soon)
 
 TEST(a_missing_permission_is_named)
 {
-	fake_answer("jwks", 200, "keys");
+	fake_answer("jwks", 200, KEYS);
 	review("tokenreviews", ALLOWED);
 	review("\"get\"", ALLOWED);
 	review("\"list\"", DENIED);
@@ -118,4 +120,22 @@ TEST(token_reviews_alone_need_neither_keys_nor_pods)
 	assert_int_equal(seen.n, 1);
 	assert_string_equal(seen.problem, "");
 	assert_true(seen.answered && seen.may_review);
+}
+
+static uint64_t one_miss(void)
+{
+	return 1;
+}
+
+TEST(an_unknown_key_causes_a_read_whose_failure_keeps_the_keys)
+{
+	check.agents_n = 0;
+	fake_answer("jwks", 200, KEYS);
+	review("tokenreviews", ALLOWED);
+	check.demand.misses = one_miss;
+	assert_int_equal(requests_after(0), 1);
+	fake_answer("jwks", 404, "<html>");
+	review("tokenreviews", "<html>");
+	assert_string_equal(seen.jwks, KEYS);
+	assert_string_equal(seen.problem, API_NO_OBJECT);
 }

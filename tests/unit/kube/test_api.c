@@ -72,6 +72,7 @@ static void make_cert(int i)
 struct asked {
 	unsigned done;
 	int status;
+	bool lost;
 	char body[100], why[360];
 };
 
@@ -105,6 +106,7 @@ static void on_done(void *arg, const struct api_answer *a)
 
 	q->done++;
 	q->status = a->status;
+	q->lost = a->lost;
 	on_some(q, a->body);
 	snprintf(q->why, sizeof(q->why), "%s", a->why);
 }
@@ -496,4 +498,41 @@ TEST(a_connection_that_breaks_without_goaway_is_an_outage)
 	UNTIL(one.done == 1);
 	assert_int_equal(one.status, 0);
 	assert_false(api_is_up(api));
+}
+
+/* ---- Behind a proxy ---- */
+
+/* With turns enough for each ping to be answered. */
+static void seconds_pass(int n)
+{
+	for (int i = 0; i < 4 * n; i++, turn())
+		fake_now_ms += 250;
+}
+
+TEST(a_silent_stream_ends_although_pings_are_answered)
+{
+	begin_asking("/watch");
+	h2_server_answer("/watch", "a", false);
+	seconds_pass(100);
+	assert_string_equal(one.why, "no response in time");
+	assert_true(one.lost && !was_down);
+}
+
+TEST(a_connection_that_answers_only_pings_is_replaced)
+{
+	begin_asking("/one");
+	seconds_pass(100);
+	UNTIL(ups == 2);
+}
+
+TEST(a_404_without_a_status_object_is_a_lost_response)
+{
+	begin_asking("/one");
+	ask(&two, "/two");
+	arrives("/two", 1);
+	h2_server.not_found = true;
+	h2_server_answer("/one", "{\"message\":\"no route\"}", true);
+	h2_server_answer("/two", "{\"kind\":\"Status\"}", true);
+	UNTIL(one.done && two.done);
+	assert_true(one.lost && !two.lost);
 }

@@ -54,7 +54,8 @@ void after_each(void)
 
 static void watching(void)
 {
-	fake_answer("limit=", 200, AT("1"));
+	fake_answer("limit=", 200,
+	    "{\"metadata\":{\"resourceVersion\":\"1\"},\"items\":[]}");
 	tick(0);
 }
 

@@ -814,3 +814,11 @@ TEST(an_offline_node_yields_to_another_node_but_restores_what_is_deleted)
 	objects_tick(o);
 	assert_int_equal(fake_asked_n("/shop/" CRLS), 1);
 }
+
+TEST(a_write_that_is_lost_is_an_alarm)
+{
+	listed(LIST_OF(NAMESPACE("shop"), "10"));
+	want("ROOT\n", "CRL\n");
+	fake_answer(CRLS, 0, "no response in time");
+	alarm_says("namespace shop: no response in time");
+}

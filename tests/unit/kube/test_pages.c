@@ -143,3 +143,25 @@ TEST(a_watch_lists_past_empty_pages)
 	assert_string_equal(text, "cart-1");
 	watch_free(&w);
 }
+
+TEST(only_the_api_server_can_deny_a_request)
+{
+	static const struct {
+		const char *token, *body;
+		int status;
+		enum code code;
+	} rows[] = {{NULL, "not found", 404, E_DENIED},
+	    {NULL, "<html>", 404, E_UNAVAILABLE},
+	    {NULL, "<html>", 200, E_UNAVAILABLE},
+	    {"t", "{\"status\":{}}", 201, E_UNAUTH},
+	    {"t", "{\"sta", 201, E_UNAVAILABLE}};
+
+	for (size_t i = 0; i < ROWS(rows); i++) {
+		const struct kube_neighbour n = {"istio-system", "ztunnel-1",
+		    "u1", rows[i].token, "istio-ca", "shop", "cart"};
+
+		neighbour_ask(neighbour_new(&n, on_found, NULL), fake_api());
+		fake_answer("/", rows[i].status, rows[i].body);
+		assert_int_equal(code, rows[i].code);
+	}
+}

@@ -268,3 +268,12 @@ TEST(one_that_went_is_forgotten)
 	answer(E_OK, "");
 	assert_int_equal(fake_asked_n("PATCH"), 0);
 }
+
+TEST(a_404_of_a_proxy_does_not_drop_the_request)
+{
+	listed(REQUEST(""));
+	answer(E_OK, "");
+	fake_answer(STATUS, 404, "<html>");
+	later(1000);
+	assert_int_equal(fake_asked_n(STATUS), 1);
+}

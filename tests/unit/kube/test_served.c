@@ -60,3 +60,23 @@ TEST(a_late_answer_of_the_previous_api_server_is_ignored)
 	fake_answer("/v1", 200, LIST);
 	assert_string_equal(s.pods, "v1");
 }
+
+TEST(a_proxy_cannot_say_that_a_version_is_missing)
+{
+	struct served s = {.api = fake_api(), .known = known};
+
+	for (int i = 0; i < 2; i++) {
+		served_tick(&s, s.retry_ms);
+		fake_answer("/v1", i == 0 ? 404 : 200, "<html>");
+		assert_string_not_equal(s.why, "");
+	}
+	served_tick(&s, s.retry_ms);
+	fake_answer("/v1", 200, "{\"resources\":[]}");
+	served_tick(&s, s.retry_ms);
+	fake_answer("/v1beta1", 404, "<html>");
+	assert_int_equal(known_n, 1);
+	served_tick(&s, s.retry_ms);
+	fake_answer("/v1beta1", 200, LIST);
+	assert_int_equal(known_n, 2);
+	assert_string_equal(s.pods, "v1beta1");
+}

@@ -57,3 +57,23 @@ TEST(other_failures_are_reported_at_the_third_in_a_row)
 	assert_int_equal(nones_n, 1);
 	assert_int_equal(sets_n, 1);
 }
+
+static uint64_t misses_n;
+
+static uint64_t misses(void)
+{
+	return misses_n;
+}
+
+TEST(unknown_keys_cause_one_read_at_once_and_one_after_five_seconds)
+{
+	source.demand.misses = misses;
+	answer(200, "{}");
+	for (uint64_t ms = 200; ms < 15000; ms += 200) {
+		misses_n += ms < 3000;
+		token_keys_tick(&source, ms);
+		assert_int_equal(fake_asked_n("jwks"), ms == 200 || ms == 5200);
+		if (source.asked)
+			fake_answer("jwks", 200, "{}");
+	}
+}
