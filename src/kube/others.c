@@ -6,10 +6,14 @@
 
 #include <jansson.h>
 
+#include "base/text.h"
 #include "net/lookup.h"
 #include "kube/kept.h"
 
 #define EVERY_MS 60000
+#define RETRY_MS 15000
+#define ALARM_MS 60000 /* of failed look-ups */
+#define GONE_MS 300000 /* of "no such name", which resolvers cache */
 #define LOOKUP_MS 1000
 #define SLICE_NAME_MAX 300
 
@@ -19,11 +23,24 @@ static const struct {
 	const char *name, *suffix;
 } families[FAMILIES] = {{"IPv4", "ipv4"}, {"IPv6", "ipv6"}};
 
+struct host {
+	char name[254];
+	struct addresses at;
+	bool resolved; /* since the start; or it is known to be gone */
+	uint64_t failing_ms, missing_ms; /* since when; or 0 */
+};
+
 struct others {
 	struct kube_service c;
 	char service[254];
 	struct buf hosts;
-	bool known; /* are they? */
+	struct host *each; /* of hosts; NULL: they are not known yet */
+	size_t n;
+	/* Addresses in the slices that may be an unresolved host's, as keys. */
+	json_t *inherited;
+	unsigned slices_read;
+	bool reading;
+	char why[400];
 	uint64_t look_ms;
 	struct kept slices[FAMILIES];
 };
@@ -44,32 +61,10 @@ static void add_endpoint(json_t *list, const char *address)
 		"conditions", "ready", 0, "serving", 1, "terminating", 1));
 }
 
-static void add_host(json_t *lists[FAMILIES], const char *host)
+static void add_address(json_t *lists[FAMILIES], const char *address)
 {
-	struct addresses at;
-
-	if (lookup(&at, host, LOOKUP_MS, NULL) != E_OK)
-		return; /* it comes with the next turn */
-	for (unsigned i = 0; i < at.n; i++)
-		add_endpoint(
-		    lists[strchr(at.text[i], ':') != NULL ? IPV6 : IPV4],
-		    at.text[i]);
-}
-
-static void look_up(const struct others *o, json_t *lists[FAMILIES])
-{
-	const char *at = (const char *)o->hosts.p;
-	const char *end = at + o->hosts.len;
-	char host[254];
-
-	while (at < end) {
-		const char *line = memchr(at, '\n', (size_t)(end - at));
-		size_t n = (size_t)((line != NULL ? line : end) - at);
-
-		snprintf(host, sizeof(host), "%.*s", (int)n, at);
-		add_host(lists, host);
-		at += n + 1;
-	}
+	add_endpoint(
+	    lists[strchr(address, ':') != NULL ? IPV6 : IPV4], address);
 }
 
 /* Takes endpoints. */
@@ -95,11 +90,20 @@ static char *render(
 	return text;
 }
 
-static void look_again(struct others *o)
+static void want_slices(struct others *o)
 {
-	json_t *lists[FAMILIES] = {json_array(), json_array()};
+	json_t *lists[FAMILIES] = {json_array(), json_array()}, *value;
+	const char *address;
 
-	look_up(o, lists);
+	for (const struct host *h = o->each; h < o->each + o->n; h++)
+		for (unsigned i = 0; i < h->at.n; i++) {
+			add_address(lists, h->at.text[i]);
+			json_object_del(o->inherited, h->at.text[i]);
+		}
+	json_object_foreach(o->inherited, address, value)
+	{
+		add_address(lists, address);
+	}
 	for (enum family f = 0; f < FAMILIES; f++) {
 		char *body = render(o, f, lists[f]);
 
@@ -109,34 +113,159 @@ static void look_again(struct others *o)
 	}
 }
 
+/* ---- What was written before ---- */
+
+static bool inherit(struct others *o, const json_t *slice)
+{
+	const json_t *all = json_object_get(slice, "endpoints");
+	bool ok = json_is_string(json_object_get(slice, "addressType"));
+
+	for (size_t i = 0; ok && i < json_array_size(all); i++) {
+		const json_t *list =
+		    json_object_get(json_array_get(all, i), "addresses");
+
+		ok = json_object_set_new(o->inherited,
+			 json_string_value(json_array_get(list, 0)),
+			 json_true()) == 0;
+	}
+	return ok;
+}
+
+static void read_slices(struct others *o);
+
+static void on_slice(void *arg, const struct api_answer *a)
+{
+	struct others *o = arg;
+	json_t *slice =
+	    json_loadb((const char *)a->body.p, a->body.len, 0, NULL);
+
+	o->reading = false;
+	if (api_says_absent(a) || inherit(o, slice)) {
+		o->slices_read++;
+		read_slices(o);
+	}
+	json_decref(slice);
+}
+
+/* The chart's Role allows no GET, but an empty patch returns the object. */
+static void read_slices(struct others *o)
+{
+	if (o->slices_read == FAMILIES) {
+		want_slices(o);
+		return;
+	}
+	o->reading = api_ask(
+	    o->slices[0].api, &(struct api_request){.method = "PATCH",
+				  .path = o->slices[o->slices_read].path,
+				  .accept = "application/json",
+				  .type = "application/merge-patch+json",
+				  .body = span_str("{}"),
+				  .done = on_slice,
+				  .arg = o});
+}
+
+/* ---- Names ---- */
+
+static void look_up(struct others *o, struct host *h, uint64_t now_ms)
+{
+	struct addresses at;
+	struct err e = {0};
+	enum code rc = lookup(&at, h->name, LOOKUP_MS, &e);
+
+	if (rc == E_OK) {
+		h->at = at;
+		h->resolved = true;
+		h->failing_ms = h->missing_ms = 0;
+		return;
+	}
+	o->look_ms = now_ms + RETRY_MS;
+	if (h->failing_ms == 0)
+		h->failing_ms = now_ms;
+	if (rc != E_NOTFOUND) {
+		h->missing_ms = 0;
+	} else if (h->missing_ms == 0) {
+		h->missing_ms = now_ms;
+	} else if (now_ms - h->missing_ms >= GONE_MS) {
+		h->at.n = 0;
+		h->resolved = true;
+	}
+	if (now_ms - h->failing_ms >= ALARM_MS)
+		snprintf(o->why, sizeof(o->why),
+		    "workloads may be unable to fail over to %.100s; check DNS "
+		    "in this cluster: %.200s",
+		    h->name, e.text);
+}
+
+static void look_again(struct others *o, uint64_t now_ms)
+{
+	bool all = true;
+
+	o->why[0] = '\0';
+	o->look_ms = now_ms + EVERY_MS;
+	for (struct host *h = o->each; h < o->each + o->n; h++) {
+		look_up(o, h, now_ms);
+		all = all && h->resolved;
+	}
+	if (all) {
+		json_object_clear(o->inherited);
+		o->slices_read = FAMILIES;
+	}
+	read_slices(o);
+}
+
 void others_tick(struct others *o, uint64_t now_ms)
 {
-	if (o->known && now_ms >= o->look_ms) {
-		look_again(o);
-		o->look_ms = now_ms + EVERY_MS;
-	}
+	if (o->each != NULL && !o->reading && now_ms >= o->look_ms)
+		look_again(o, now_ms);
 	for (int f = 0; f < FAMILIES; f++)
 		kept_tick(&o->slices[f], now_ms);
+}
+
+/* A host that stays keeps what is known of it.  False: out of memory. */
+static bool take_hosts(struct others *o, struct span hosts)
+{
+	struct span rest = hosts, name;
+	struct host *each;
+	size_t n = 0;
+
+	while (span_line(&rest, &name))
+		n++;
+	if ((each = calloc(n + 1, sizeof(*each))) == NULL)
+		return false;
+	for (struct host *h = each; span_line(&hosts, &name); h++) {
+		snprintf(h->name, sizeof(h->name), "%.*s", SPAN_ARG(name));
+		for (size_t i = 0; i < o->n; i++)
+			if (strcmp(o->each[i].name, h->name) == 0)
+				*h = o->each[i];
+	}
+	free(o->each);
+	o->each = each;
+	o->n = n;
+	return true;
 }
 
 enum code others_want(struct others *o, struct span hosts, struct err *e)
 {
 	struct buf now = {0};
 
-	if (o->known && span_eq(hosts, buf_span(&o->hosts)))
+	if (o->each != NULL && span_eq(hosts, buf_span(&o->hosts)))
 		return E_OK;
-	if (!buf_add_span(&now, hosts))
+	if (!buf_add_span(&now, hosts) || !take_hosts(o, hosts)) {
+		buf_free(&now);
 		return err_nomem(e);
+	}
 	buf_free(&o->hosts);
 	o->hosts = now;
-	o->known = true;
 	o->look_ms = 0;
 	return E_OK;
 }
 
 const char *others_alarm(const struct others *o)
 {
-	return o->slices[o->slices[IPV4].why[0] != '\0' ? IPV4 : IPV6].why;
+	for (int f = 0; f < FAMILIES; f++)
+		if (o->slices[f].why[0] != '\0')
+			return o->slices[f].why;
+	return o->why;
 }
 
 /* ---- Life ---- */
@@ -149,7 +278,7 @@ enum code others_open(struct others **out, struct api *api,
 	enum code rc = E_OK;
 
 	*out = o;
-	if (o == NULL)
+	if (o == NULL || (o->inherited = json_object()) == NULL)
 		return err_nomem(e);
 	o->c = *s;
 	snprintf(o->service, sizeof(o->service), "%s", s->name);
@@ -169,5 +298,7 @@ void others_close(struct others *o)
 	for (int f = 0; f < FAMILIES; f++)
 		kept_free(&o->slices[f]);
 	buf_free(&o->hosts);
+	json_decref(o->inherited);
+	free(o->each);
 	free(o);
 }

@@ -19,12 +19,12 @@ enum code others_open(struct others **out, struct api *api,
 void others_close(struct others *o); /* after its api; NULL is fine */
 
 /* Names and addresses, one a line, copied.  Names are looked up anew now and
- * then. */
+ * then.  While that fails, their last addresses stay, also across a restart. */
 enum code others_want(
     struct others *o, struct span hosts, struct err *e) MUST_CHECK;
 /* To be called a few times a second, unless another node does it. */
 void others_tick(struct others *o, uint64_t now_ms);
-/* The last refusal; "": it goes well. */
+/* The last refusal, or a look-up that keeps failing; "": it goes well. */
 const char *others_alarm(const struct others *o);
 
 #endif

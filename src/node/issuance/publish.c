@@ -423,8 +423,8 @@ void publish_keep(struct node *n, const struct raft_status *st)
 		publish_again(p);
 	}
 	if (atomic_load(&p->keeps)) {
+		tell_others(n, self); /* first, or it would write none */
 		kube_rest(n->kube, another_serves(n, self));
-		tell_others(n, self);
 	}
 }
 
