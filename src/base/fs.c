@@ -25,6 +25,96 @@ static enum code io_error(struct err *e, const char *doing, const char *path)
 	    "%s %s: %s", doing, path, strerror(saved));
 }
 
+/* Is the last part of path that exists a link to nothing? */
+static bool dangles(const char *path, char link[PATH_MAX])
+{
+	struct stat st;
+
+	snprintf(link, PATH_MAX, "%s", path);
+	while (lstat(link, &st) != 0) {
+		char *slash = strrchr(link, '/');
+
+		if (slash == NULL)
+			return false;
+		*slash = '\0';
+	}
+	return S_ISLNK(st.st_mode) && stat(link, &st) != 0;
+}
+
+enum code fs_error(struct err *e, const char *doing, const char *path)
+{
+	char link[PATH_MAX];
+	int saved = errno;
+
+	if (saved == ENOENT && dangles(path, link))
+		return err_set(e, E_IO,
+		    "%s %s: %s is a broken symbolic link; restore its target, "
+		    "or remove it",
+		    doing, path, strcmp(link, path) == 0 ? "it" : link);
+	errno = saved;
+	return io_error(e, doing, path);
+}
+
+enum code fs_find(const char *path, struct err *e)
+{
+	struct err why = {0};
+	struct stat st;
+
+	if (stat(path, &st) == 0)
+		return E_OK;
+	if (errno == ENOTDIR ||
+	    fs_error(&why, "cannot access", path) == E_NOTFOUND)
+		return E_NOTFOUND;
+	return err_set(e, why.code, "%s", why.text);
+}
+
+bool fs_is_absent(const char *path)
+{
+	int saved = errno;
+	bool absent = fs_find(path, NULL) == E_NOTFOUND;
+
+	errno = saved;
+	return absent;
+}
+
+enum code fs_list(const char *dir, fs_visit *visit, void *arg, struct err *e)
+{
+	char path[PATH_MAX];
+	enum code rc = E_OK;
+	DIR *d = opendir(dir);
+
+	if (d == NULL)
+		return errno == ENOENT && fs_is_absent(dir)
+			   ? E_OK
+			   : fs_error(e, "cannot list", dir);
+	while (rc == E_OK) {
+		const struct dirent *one;
+
+		errno = 0;
+		if ((one = readdir(d)) == NULL) {
+			if (errno != 0)
+				rc = io_error(e, "cannot list", dir);
+			break;
+		}
+		if (strcmp(one->d_name, ".") != 0 &&
+		    strcmp(one->d_name, "..") != 0 &&
+		    (rc = fs_join(path, sizeof(path), dir, one->d_name, e)) ==
+			E_OK)
+			rc =
+			    visit(arg, (struct fs_entry){path, one->d_name}, e);
+	}
+	closedir(d);
+	return rc;
+}
+
+enum code fs_move(const char *from, const char *to, struct err *e)
+{
+	if (rename(from, to) != 0)
+		return err_set(e, E_IO, "cannot move %s to %s: %s", from, to,
+		    strerror(errno));
+	return fs_sync_parent(to, e);
+}
+
 enum code fs_read(const char *path, size_t max, struct buf *out, struct err *e)
 {
 	enum code rc = E_OK;
@@ -34,7 +124,7 @@ enum code fs_read(const char *path, size_t max, struct buf *out, struct err *e)
 	int fd = open(path, O_RDONLY | O_CLOEXEC);
 
 	if (fd < 0)
-		return io_error(e, "cannot open", path);
+		return fs_error(e, "cannot open", path);
 	if (fstat(fd, &st) == 0 && S_ISREG(st.st_mode) &&
 	    (uint64_t)st.st_size > max)
 		total = max + 1;

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <resolv.h>
+#include <limits.h>
 #include <stdio.h>
 #include <sys/auxv.h>
 #include <sys/mman.h>
@@ -43,6 +44,17 @@ void platform_resolver_hurry(void)
 int platform_sync_data(int fd)
 {
 	return fdatasync(fd);
+}
+
+/* Linux never renames "." or "..", but first compares their mounts.  Unlike
+ * STATX_ATTR_MOUNT_ROOT, that works before 5.8. */
+bool platform_is_mount_point(const char *dir)
+{
+	char in[PATH_MAX + 8], above[PATH_MAX + 8];
+
+	(void)snprintf(in, sizeof(in), "%s/.", dir);
+	(void)snprintf(above, sizeof(above), "%s/../.", dir);
+	return rename(in, above) != 0 && errno == EXDEV;
 }
 
 int platform_exchange(const char *a, const char *b)

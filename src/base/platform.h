@@ -43,6 +43,8 @@ void platform_resolver_hurry(void);
 int platform_sync_data(int fd);
 /* Swaps two existing paths in one atomic step. */
 int platform_exchange(const char *a, const char *b);
+/* Also true of a bind mount within one file system. */
+bool platform_is_mount_point(const char *dir);
 /* A hint that the file's first bytes will be read soon. */
 void platform_read_ahead(int fd, off_t len);
 
