@@ -50,6 +50,7 @@
 #include "node/raft/snapshot_in.h"
 #include "node/raft/stop.h"
 #include "node/recovery/backups.h"
+#include "node/recovery/old_copy.h"
 #include "node/recovery/repair.h"
 #include "pki/pki.h"
 #include "signer/signer.h"
@@ -122,6 +123,7 @@ struct node {
 	struct moves *moves; /* moves.c; NULL before talk_start */
 	struct removed removed;
 	struct repair repair;
+	struct old_copy old_copy;
 	struct integrity *integrity; /* NULL: the state is checked */
 	struct backups backups;
 	struct space space;

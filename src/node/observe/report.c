@@ -476,6 +476,8 @@ static void fill_alarms(struct node *n, struct front_status *out)
 	char text[320];
 
 	alarm(out, stopped_kind(n), "%s", n->diverged.why);
+	if (old_copy_alarm(n, text, sizeof(text)))
+		alarm(out, ALARM_old_copy, "%s", text);
 	if (fork_led(n, text, sizeof(text)))
 		alarm(out, ALARM_false_leader, "%s", text);
 	for (size_t i = 0; oversight_alarm(n->view, i, text, sizeof(text)); i++)
@@ -672,13 +674,15 @@ void report_publish(struct node *n, const struct raft_status *st)
 	const struct ca_node *self = node_self(n);
 	bool online = n->offline.since_ms == 0;
 	uint64_t have, of;
-	char issuing[200];
+	char issuing[200], old[320];
 	struct buf why = {0};
 
 	note_following(n, st);
 	/* First: waiting does not help here, as it may with the others. */
 	if (n->diverged.why[0] != '\0')
 		buf_printf(&why, "%s\n", n->diverged.why);
+	if (online && old_copy_alarm(n, old, sizeof(old)))
+		buf_printf(&why, "%s\n", old);
 	if (n->repair.ask != 0)
 		buf_add_str(&why,
 		    "this node's log was damaged: it does not vote until it "

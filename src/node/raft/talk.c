@@ -327,6 +327,7 @@ static void on_status(
 	for (size_t i = 0; i < s->heads_n; i++)
 		heads_hear(n, p, &s->heads[i]);
 	fork_hear(n, p, s->vouched);
+	old_copy_hear(n, id, s->vouched);
 	shun_hear(n, p, s->shun);
 	if ((p = peers_find(n, id)) != NULL)
 		moves_hear(n, p, s->address);
@@ -357,7 +358,9 @@ static enum code on_raft(
 		return err_set(e, E_IO, "raft: %s", raft_strerror(rc));
 	if (rc == RAFT_OK && m->type == RAFT_MSG_PROP)
 		doubt_proposed(p, m);
-	if (rc == RAFT_EINVAL) {
+	if (rc == RAFT_OK)
+		old_copy_accepted(n, m);
+	if (rc == RAFT_EINVAL && !old_copy_explains(n, m)) {
 		if (m->type == RAFT_MSG_APP || m->type == RAFT_MSG_HEARTBEAT) {
 			p->lead_fault = raft_fault(n->raft, m);
 			p->lead_fault_ms = clock_mono_ms();
