@@ -64,7 +64,7 @@ static enum code rotate(const struct audit_file *f, struct err *e)
 
 	do
 		snprintf(to, sizeof(to), "%s.%u", f->path, ++n);
-	while (n < f->kept && access(to, F_OK) == 0);
+	while (n < f->kept && !fs_is_absent(to));
 	while (--n > 0) {
 		snprintf(from, sizeof(from), "%s.%u", f->path, n);
 		if (rename(from, to) != 0)

@@ -401,14 +401,19 @@ static enum code cursor_at(const struct ca *ca, uint64_t index,
 }
 
 /* Of what was pruned nobody can tell any more. */
-static bool has_event(const struct ca *ca, const struct audit_cursor *at)
+static enum code find_event(
+    const struct ca *ca, const struct audit_cursor *at, struct err *e)
 {
 	char hash[AUDIT_HASH_DIGITS + 1];
 	struct ca_logged l;
+	enum code rc;
 
-	return at->hash[0] == '\0' || at->index <= ca_pruned(ca) ||
-	       (ca_logged_next(ca, at->index - 1, &l, NULL) == E_OK &&
-		   strcmp(hash_of(&l, hash), at->hash) == 0);
+	if (at->hash[0] == '\0' || at->index <= ca_pruned(ca))
+		return E_OK;
+	rc = ca_logged_next(ca, at->index - 1, &l, e);
+	return rc == E_OK && strcmp(hash_of(&l, hash), at->hash) != 0
+		   ? E_NOTFOUND
+		   : rc;
 }
 
 /* From now on *at names this log. */
@@ -427,14 +432,15 @@ static enum code goes_on_from(
 		return E_OK;
 	if ((rc = cursor_at(ca, at->index, &here, e)) != E_OK)
 		return rc;
-	if (at->leaves == 0 ? !has_event(ca, at)
+	if (at->leaves == 0 ? (rc = find_event(ca, at, e)) == E_NOTFOUND
 			    : memcmp(here.root, at->root, SHA256_LEN) != 0)
 		return err_set(e, E_CONFLICT,
 		    "up to index %llu, its log differs from the one that was "
 		    "read before",
 		    (unsigned long long)at->index);
-	*at = here;
-	return E_OK;
+	if (rc == E_OK)
+		*at = here;
+	return rc;
 }
 
 enum code audit_logged(json_t *events, size_t max, const struct ca *ca,

@@ -100,7 +100,7 @@ static enum code check_not_behind(const struct conversion *c, struct err *e)
 		return rc;
 	o = json_load_file(path, 0, NULL);
 	entries = json_object_get(o, "entries");
-	if (!json_is_array(entries) && access(path, F_OK) == 0) {
+	if (!json_is_array(entries) && !fs_is_absent(path)) {
 		json_decref(o);
 		return err_set(e, E_CORRUPT,
 		    "%s is damaged, so it cannot show that the node is up to "

@@ -68,6 +68,11 @@ enum code datadir_put(const char *dir, const char *name, struct span data,
     mode_t mode, struct err *e) MUST_CHECK;
 enum code datadir_get(const char *dir, const char *name, struct buf *out,
     struct err *e) MUST_CHECK;
+/* As fs_find. */
+enum code datadir_find(
+    const char *dir, const char *name, struct err *e) MUST_CHECK;
+/* False only if it is known to be absent.  Use datadir_find where a wrong
+ * "true" would do harm. */
 bool datadir_has(const char *dir, const char *name);
 /* Take one away; it may be gone already. */
 enum code datadir_drop(
@@ -154,9 +159,9 @@ struct datadir_join {
 /* Keys and join.json of a node that asks to join.  The secret itself is not
  * written: only the MACs made with it. */
 enum code datadir_join(const struct datadir_join *p, struct err *e) MUST_CHECK;
-/* Does the node ask, or did it ask, with that secret? */
-bool datadir_asks_with(
-    const char *dir, const uint8_t secret[DATADIR_SECRET_LEN]);
+/* Does the node ask, or did it ask, with that secret?  E_STALE if not. */
+enum code datadir_asks_with(const char *dir,
+    const uint8_t secret[DATADIR_SECRET_LEN], struct err *e) MUST_CHECK;
 /* What the node said of itself when it asked: so it is registered once an
  * operator approves it.  E_NOTFOUND: it never asked. */
 struct datadir_joined {
@@ -166,7 +171,8 @@ struct datadir_joined {
 };
 enum code datadir_joined(
     const char *dir, struct datadir_joined *out, struct err *e) MUST_CHECK;
-/* Has an operator approved it?  It is a member then. */
+/* Has an operator approved it?  It is a member then.  Also true if that cannot
+ * be read, because a member's keys must stay. */
 bool datadir_is_approved(const char *dir);
 /* With all that is in it. */
 void datadir_remove(const char *dir);

@@ -1,6 +1,5 @@
 #include "datadir/internal.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
@@ -39,12 +38,17 @@ enum code datadir_get(
 	return rc == E_OK ? fs_read(path, DATADIR_FILE_MAX, out, e) : rc;
 }
 
-bool datadir_has(const char *dir, const char *name)
+enum code datadir_find(const char *dir, const char *name, struct err *e)
 {
 	char path[PATH_MAX];
+	enum code rc = fs_join(path, sizeof(path), dir, name, e);
 
-	return fs_join(path, sizeof(path), dir, name, NULL) == E_OK &&
-	       access(path, F_OK) == 0;
+	return rc == E_OK ? fs_find(path, e) : rc;
+}
+
+bool datadir_has(const char *dir, const char *name)
+{
+	return datadir_find(dir, name, NULL) != E_NOTFOUND;
 }
 
 enum code datadir_drop(const char *dir, const char *name, struct err *e)
@@ -105,87 +109,9 @@ bool datadir_remove_unused(const char *dir)
 
 	if (fd < 0)
 		return false;
-	datadir_remove(dir);
+	stage_undo(dir);
 	close(fd);
 	return true;
-}
-
-/* A new folder beside path, to be renamed to it once it is complete. */
-enum code datadir_stage_begin(
-    char tmp[PATH_MAX], const char *path, const char *sub, struct err *e)
-{
-	char parent[PATH_MAX], inner[PATH_MAX];
-	char *slash;
-	enum code rc;
-
-	if (snprintf(parent, sizeof(parent), "%s", path) >= PATH_MAX - 32)
-		return err_set(e, E_INVAL, "path is too long: %.100s", path);
-	slash = strrchr(parent, '/');
-	if (slash != NULL && slash != parent) {
-		*slash = '\0';
-		rc = fs_mkdirs(parent, 0700, e);
-		if (rc != E_OK)
-			return rc;
-	}
-	snprintf(tmp, PATH_MAX, "%.*s.new-XXXXXX", PATH_MAX - 32, path);
-	if (mkdtemp(tmp) == NULL) {
-		rc = err_set(e, E_IO, "cannot create directory %s: %s", tmp,
-		    strerror(errno));
-		tmp[0] = '\0';
-		return rc;
-	}
-	rc = fs_join(inner, sizeof(inner), tmp, sub, e);
-	return rc == E_OK ? fs_mkdirs(inner, 0700, e) : rc;
-}
-
-static enum code not_free(const char *path, struct err *e)
-{
-	if (datadir_check_format(path, e) != E_OK)
-		return E_UNSUPPORTED;
-	return err_set(e, E_EXISTS,
-	    "%s already exists and is not empty; nothing was changed: choose "
-	    "another directory, or remove it if it is no longer needed",
-	    path);
-}
-
-/* rename() takes an empty folder's place and refuses any other. */
-enum code datadir_stage_end(char tmp[PATH_MAX], const char *path, struct err *e)
-{
-	if (rename(tmp, path) == 0) {
-		/* It holds keys that exist once. */
-		enum code rc = fs_sync_parent(path, e);
-
-		tmp[0] = '\0';
-		if (rc != E_OK)
-			datadir_remove(path);
-		return rc;
-	}
-	if (errno == ENOTEMPTY || errno == EEXIST || errno == ENOTDIR)
-		return not_free(path, e);
-	return err_set(
-	    e, E_IO, "cannot move %s to %s: %s", tmp, path, strerror(errno));
-}
-
-/* Look before the work is done; the rename is what decides. */
-enum code datadir_must_be_free(const char *path, struct err *e)
-{
-	enum code rc = E_OK;
-	struct dirent *row;
-	DIR *d = opendir(path);
-
-	if (d == NULL && errno == ENOENT)
-		return E_OK;
-	if (d == NULL && errno == ENOTDIR)
-		return not_free(path, e);
-	if (d == NULL)
-		return err_set(e, E_IO, "cannot use directory %s: %s", path,
-		    strerror(errno));
-	while (rc == E_OK && (row = readdir(d)) != NULL)
-		if (strcmp(row->d_name, ".") != 0 &&
-		    strcmp(row->d_name, "..") != 0)
-			rc = not_free(path, e);
-	closedir(d);
-	return rc;
 }
 
 /* ---- A node's keys ---- */
@@ -270,7 +196,7 @@ enum code datadir_need_log(const char *folder, struct err *e)
 
 	if (rc == E_OK)
 		rc = datadir_check_format(folder, e);
-	if (rc != E_OK || access(log, F_OK) == 0)
+	if (rc != E_OK || (rc = fs_find(log, e)) != E_NOTFOUND)
 		return rc;
 	/* Format 1 has no DIR/node, which is what folder usually is. */
 	snprintf(log, sizeof(log), "%s", folder);

@@ -78,6 +78,8 @@ enum code founders_check(
 		const char *dir = p->founders[i].dir;
 
 		rc = check_one(p, i, e);
+		if (rc == E_OK && dir != NULL)
+			rc = stage_settle(dir, e);
 		if (rc == E_OK && dir != NULL && !is_left_over(dir, root_spki))
 			rc = datadir_must_be_free(dir, e);
 	}
@@ -163,7 +165,7 @@ void founders_free(struct founders *f, const struct datadir_init *p, bool undo)
 	for (size_t i = 0; i < p->founders_n; i++) {
 		datadir_remove(f->each[i].staged);
 		if (undo && f->each[i].placed)
-			datadir_remove(p->founders[i].dir);
+			stage_undo(p->founders[i].dir);
 		buf_free(&f->each[i].spki);
 	}
 }

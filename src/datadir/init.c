@@ -264,13 +264,18 @@ static enum code key_apart_check(const struct datadir_init *p, struct err *e)
 
 	if (p->root_key_dir == NULL || p->pending)
 		return E_OK;
-	for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++)
-		if (datadir_has(p->root_key_dir, keys[i]))
+	for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++) {
+		enum code rc = datadir_find(p->root_key_dir, keys[i], e);
+
+		if (rc == E_OK)
 			return err_set(e, E_EXISTS,
 			    "%s/%s already exists; nothing was changed: choose "
 			    "another --root-key-dir, or remove that key if it "
 			    "is no longer needed",
 			    p->root_key_dir, keys[i]);
+		if (rc != E_NOTFOUND)
+			return rc;
+	}
 	return E_OK;
 }
 
@@ -494,7 +499,7 @@ static enum code init_end(struct first *f, struct err *e)
 	if (rc == E_OK && p->data_dir != NULL) {
 		rc = datadir_stage_end(f->data, p->data_dir, e);
 		if (rc != E_OK)
-			datadir_remove(p->admin_dir);
+			stage_undo(p->admin_dir);
 	}
 	if (rc != E_OK)
 		key_apart_undo(p);

@@ -6,19 +6,11 @@
 #include <limits.h>
 
 #include "datadir/datadir.h"
+#include "datadir/stage.h"
 #include "pki/pki.h"
 #include "signer/signer.h"
 
 #define DATADIR_FILE_MAX (1024 * 1024)
-
-/* A new folder beside path (its name in tmp) with a folder sub in it; renamed
- * to path by stage_end once it is complete, which then empties tmp. */
-enum code datadir_stage_begin(char tmp[PATH_MAX], const char *path,
-    const char *sub, struct err *e) MUST_CHECK;
-enum code datadir_stage_end(
-    char tmp[PATH_MAX], const char *path, struct err *e) MUST_CHECK;
-/* E_EXISTS unless path is missing or an empty folder. */
-enum code datadir_must_be_free(const char *path, struct err *e) MUST_CHECK;
 
 struct node_keys {
 	uint8_t mesh_secret[32], mesh_public[CA_MESH_KEY_LEN];

@@ -225,28 +225,29 @@ enum code datadir_joined(
 
 bool datadir_is_approved(const char *dir)
 {
-	char path[PATH_MAX];
-
-	return fs_join(path, sizeof(path), dir, DATADIR_ID, NULL) == E_OK &&
-	       access(path, F_OK) == 0;
+	return datadir_has(dir, DATADIR_ID);
 }
 
-bool datadir_asks_with(
-    const char *dir, const uint8_t secret[DATADIR_SECRET_LEN])
+enum code datadir_asks_with(
+    const char *dir, const uint8_t secret[DATADIR_SECRET_LEN], struct err *e)
 {
 	uint8_t auth[SHA256_LEN], had[SHA256_LEN] = {0};
 	struct buf text = {0};
 	json_t *o = NULL;
-	bool same;
+	enum code rc = datadir_get(dir, DATADIR_JOIN, &text, e);
 
 	join_auth_of(auth, secret);
-	if (datadir_get(dir, DATADIR_JOIN, &text, NULL) == E_OK)
-		o = json_loadb((const char *)text.p, text.len, 0, NULL);
-	same = json_need_hex(o, "auth", had, sizeof(had), NULL) == E_OK &&
-	       memcmp(auth, had, sizeof(had)) == 0;
+	if (rc == E_OK &&
+	    ((rc = json_need_object(buf_span(&text), &o, e)) != E_OK ||
+		(rc = json_need_hex(o, "auth", had, sizeof(had), e)) != E_OK))
+		err_wrap(e, rc, "%s/" DATADIR_JOIN " is damaged", dir);
+	if (rc == E_NOTFOUND ||
+	    (rc == E_OK && memcmp(auth, had, sizeof(had)) != 0))
+		rc = err_set(
+		    e, E_STALE, "the operator has replaced the join token");
 	json_decref(o);
 	buf_free(&text);
-	return same;
+	return rc;
 }
 
 /* ---- After the approval ---- */

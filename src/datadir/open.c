@@ -24,7 +24,9 @@ static enum code get_guarded(const char *dir, const char *name,
 
 	if (rc != E_OK)
 		return rc;
-	if (stat(path, &st) == 0 && (st.st_mode & forbidden) != 0)
+	if (stat(path, &st) != 0)
+		return fs_error(e, "cannot open", path);
+	if ((st.st_mode & forbidden) != 0)
 		return err_set(e, E_DENIED,
 		    "%s is accessible to other users (mode %03o): chmod 600 "
 		    "it, and replace the key if it may have been read",
@@ -185,10 +187,12 @@ enum code datadir_id_get(struct datadir *p, const char *dir, struct err *e)
 	enum code rc;
 
 	buf_init(&text);
-	rc = get_optional(dir, DATADIR_ID, &text, e);
-	if (rc == E_OK && text.len > 0 && !buf_add_u8(&text, '\0')) {
+	rc = datadir_get(dir, DATADIR_ID, &text, e);
+	if (rc == E_NOTFOUND) {
+		rc = E_OK;
+	} else if (rc == E_OK && !buf_add_u8(&text, '\0')) {
 		rc = err_nomem(e);
-	} else if (rc == E_OK && text.len > 0) {
+	} else if (rc == E_OK) {
 		p->id = strtoull((const char *)text.p, &end, 10);
 		if (p->id == 0 || strcmp(end, "\n") != 0)
 			rc = err_set(e, E_CORRUPT,
@@ -208,8 +212,9 @@ static enum code open_node(struct datadir *p, const char *dir, struct err *e)
 		rc = sealed_get(&p->seal, dir, DATADIR_API_KEY, &p->api_key, e);
 	if (rc == E_OK)
 		rc = get_optional(dir, DATADIR_API_CERT, &p->api_cert, e);
-	if (rc == E_OK)
-		rc = open_join(p, dir, e);
+	if (rc != E_OK)
+		return rc;
+	rc = open_join(p, dir, e);
 	if (rc == E_NOTFOUND && p->id != 0)
 		rc = E_OK; /* the first node did not join */
 	if (rc == E_OK && p->id == 0)
@@ -257,6 +262,8 @@ enum code datadir_config(struct datadir *p, const char *dir, struct err *e)
 	struct config c;
 	enum code rc = fs_join(path, sizeof(path), dir, DATADIR_CONFIG, e);
 
+	if (rc == E_OK)
+		rc = stage_settle(dir, e);
 	if (rc == E_OK)
 		rc = datadir_check_format(dir, e);
 	if (rc == E_OK)

@@ -18,12 +18,17 @@ void datadir_address(const struct config *c, struct ca_address *out)
 		    span_str(c->api_addresses.v[i]);
 }
 
-/* NULL if there is no such file, or it is damaged.  text: its bytes. */
-static json_t *read_peers(const char *dir, struct buf *text)
+/* *list is NULL if there is no such file, or it is damaged.  text: its bytes.
+ */
+static enum code read_peers(
+    const char *dir, struct buf *text, json_t **list, struct err *e)
 {
-	return datadir_get(dir, DATADIR_PEERS, text, NULL) == E_OK
-		   ? json_loadb((const char *)text->p, text->len, 0, NULL)
-		   : NULL;
+	enum code rc = datadir_get(dir, DATADIR_PEERS, text, e);
+
+	*list = rc == E_OK
+		    ? json_loadb((const char *)text->p, text->len, 0, NULL)
+		    : NULL;
+	return rc == E_NOTFOUND ? E_OK : rc;
 }
 
 static uint64_t number_of(const json_t *row, const char *name)
@@ -44,8 +49,10 @@ static json_t *row_of(const json_t *list, uint64_t id)
 uint64_t datadir_peer_revision(const char *dir, uint64_t id)
 {
 	struct buf text = {0};
-	json_t *list = read_peers(dir, &text);
-	uint64_t revision = number_of(row_of(list, id), "revision");
+	json_t *list;
+	uint64_t revision = read_peers(dir, &text, &list, NULL) == E_OK
+				? number_of(row_of(list, id), "revision")
+				: 0;
 
 	json_decref(list);
 	buf_free(&text);
@@ -76,9 +83,9 @@ static json_t *peer_to_json(const struct ca_node *one, json_t *had)
 enum code datadir_peers(const char *dir, const struct ca_view *v, struct err *e)
 {
 	struct buf had = {0};
-	json_t *list = json_array(), *old = read_peers(dir, &had);
+	json_t *list = json_array(), *old;
 	char *text;
-	enum code rc = E_OK;
+	enum code rc = read_peers(dir, &had, &old, e);
 
 	for (size_t i = 0; list != NULL && i < v->nodes_n; i++)
 		if (!v->nodes[i].removed)
@@ -88,7 +95,7 @@ enum code datadir_peers(const char *dir, const struct ca_view *v, struct err *e)
 	text = list == NULL ? NULL : json_dumps(list, 0);
 	if (text == NULL)
 		rc = err_nomem(e);
-	else if (!span_eq_str(buf_span(&had), text))
+	else if (rc == E_OK && !span_eq_str(buf_span(&had), text))
 		rc = datadir_put(dir, DATADIR_PEERS, span_str(text), 0644, e);
 	free(text);
 	json_decref(list);

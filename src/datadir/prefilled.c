@@ -116,7 +116,7 @@ enum code prefilled_end(struct prefilled *p, struct err *e)
 	rc = datadir_stage_end(p->admin, p->admin_dir, e);
 	if (rc == E_OK &&
 	    (rc = datadir_stage_end(p->data, p->data_dir, e)) != E_OK)
-		datadir_remove(p->admin_dir);
+		stage_undo(p->admin_dir);
 	return rc;
 }
 

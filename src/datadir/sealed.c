@@ -2,7 +2,6 @@
  * file with MAGIC as associated data. */
 #include "datadir/sealed.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -22,6 +21,7 @@
 #include "base/log_event.h"
 #include "datadir/group.h"
 #include "datadir/internal.h"
+#include "datadir/stage.h"
 #include "signer/seal_key.h"
 
 #define MAGIC "QNODEKY1"
@@ -103,9 +103,13 @@ enum code sealed_put(
     const char *dir, const char *name, struct span key, struct err *e)
 {
 	struct datadir_seal s = {0};
-	enum code rc = datadir_has(dir, DATADIR_SIGNER "/" SIGNER_SEAL_PATH)
-			   ? put_encrypted(&s, dir, name, key, e)
-			   : datadir_put(dir, name, key, 0600, e);
+	enum code rc =
+	    datadir_find(dir, DATADIR_SIGNER "/" SIGNER_SEAL_PATH, e);
+
+	if (rc == E_OK)
+		rc = put_encrypted(&s, dir, name, key, e);
+	else if (rc == E_NOTFOUND)
+		rc = datadir_put(dir, name, key, 0600, e);
 
 	sodium_memzero(&s, sizeof(s));
 	return rc;
@@ -147,26 +151,31 @@ struct update {
 
 typedef enum code visit_fn(struct update *u, const char *name, struct err *e);
 
+struct folders {
+	struct update *u;
+	const char *prefix;
+	visit_fn *visit;
+};
+
+static enum code visit_folder(void *arg, struct fs_entry f, struct err *e)
+{
+	const struct folders *all = arg;
+	struct stat st;
+
+	if (strncmp(f.name, all->prefix, strlen(all->prefix)) != 0)
+		return E_OK;
+	if (lstat(f.path, &st) != 0)
+		return errno == ENOENT ? E_OK
+				       : fs_error(e, "cannot access", f.path);
+	return S_ISDIR(st.st_mode) ? all->visit(all->u, f.name, e) : E_OK;
+}
+
 /* Visits the subdirectories whose names begin with prefix, but no links. */
 static enum code each_folder(struct update *u, const char *in,
     const char *prefix, visit_fn *visit, struct err *e)
 {
-	DIR *d = opendir(in);
-	const struct dirent *one;
-	enum code rc = E_OK;
-	struct stat st;
-
-	if (d == NULL)
-		return err_set(
-		    e, E_IO, "cannot list %s: %s", in, strerror(errno));
-	while (rc == E_OK && (one = readdir(d)) != NULL)
-		if (strncmp(one->d_name, prefix, strlen(prefix)) == 0 &&
-		    fstatat(dirfd(d), one->d_name, &st, AT_SYMLINK_NOFOLLOW) ==
-			0 &&
-		    S_ISDIR(st.st_mode))
-			rc = visit(u, one->d_name, e);
-	(void)closedir(d);
-	return rc;
+	return fs_list(
+	    in, visit_folder, &(struct folders){u, prefix, visit}, e);
 }
 
 /* A compromised node process may have written the file, so it is not parsed. */
@@ -253,6 +262,8 @@ static void update_all_former(char *real, const struct config *c)
 	char prefix[PATH_MAX], *slash = strrchr(real, '/');
 	struct update parent = {.dir = slash == real ? "/" : real, .config = c};
 
+	(void)each_folder(&(struct update){.dir = real, .config = c}, real,
+	    STAGE_INSIDE, update_former, NULL);
 	*slash = '\0';
 	for (size_t i = 0; i < sizeof(suffixes) / sizeof(*suffixes); i++) {
 		(void)snprintf(

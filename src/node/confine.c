@@ -45,13 +45,22 @@ static bool lies_in(const char *path, const char *folder)
 	       (path[n] == '/' || path[n] == '\0');
 }
 
+/* By errno.  Such a place needs no permission, and exposes nothing. */
+static bool is_out_of_reach(void)
+{
+	return errno == ENOENT || errno == ENOTDIR || errno == EACCES ||
+	       errno == EPERM;
+}
+
 static enum code check_apart(
     const struct place *p, const char *signer, struct err *e)
 {
 	char real[PATH_MAX];
 
-	if (p->path[0] == '\0' || realpath(p->path, real) == NULL)
-		return E_OK;
+	if (realpath(p->path, real) == NULL)
+		return is_out_of_reach()
+			   ? E_OK
+			   : fs_error(e, "cannot resolve", p->path);
 	if (!lies_in(signer, real) &&
 	    ((p->access & ~READ) == 0 || !lies_in(real, signer)))
 		return E_OK;
@@ -69,8 +78,12 @@ static enum code check_all_apart(
     const struct place *places, size_t n, const char *signer, struct err *e)
 {
 	char real[PATH_MAX], seal[PATH_MAX], seal_real[PATH_MAX];
-	bool given = seal_key_get_path(signer, seal) || signer_seal_given(seal);
-	enum code rc = E_OK;
+	enum code rc = seal_key_get_path(signer, seal, e);
+	bool given = rc == E_OK || signer_seal_given(seal);
+
+	if (rc != E_OK && rc != E_NOTFOUND)
+		return rc;
+	rc = E_OK;
 
 	if (realpath(signer, real) == NULL)
 		return err_set(e, E_IO, "%s: %s", signer, strerror(errno));
@@ -99,7 +112,7 @@ static enum code allow(int rules, const struct place *p, struct err *e)
 	long rc;
 
 	if (rule.parent_fd < 0)
-		return E_OK; /* what is not there needs no permission */
+		return is_out_of_reach() ? E_OK : failed("open ", p->path, e);
 	rc = syscall(
 	    SYS_landlock_add_rule, rules, LANDLOCK_RULE_PATH_BENEATH, &rule, 0);
 	close(rule.parent_fd);

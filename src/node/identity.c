@@ -11,6 +11,7 @@
 #include "base/fs.h"
 #include "base/log_event.h"
 #include "datadir/group.h"
+#include "datadir/stage.h"
 #include "front/front.h"
 #include "json/balancer.h"
 #include "json/join_request.h"
@@ -56,7 +57,7 @@ bool identity_is_outdated(struct identity *i)
 	struct join_token t = {0};
 	json_t *secret = NULL;
 	bool outdated = look(i, &secret, &t, NULL) == E_OK &&
-			!datadir_asks_with(i->dir, t.secret);
+			datadir_asks_with(i->dir, t.secret, NULL) == E_STALE;
 
 	join_token_free(&t);
 	json_decref(secret);
@@ -302,7 +303,7 @@ static enum code need(
 	*waited = rc == E_NOTFOUND;
 	rc = open_asker(&w->i, e);
 	if (rc == E_OK && !*waited && (begins || identity_is_outdated(&w->i))) {
-		datadir_remove(dir);
+		stage_undo(dir);
 		*waited = true;
 		config_free(&w->config); /* it was filled in for the old one */
 		rc = read_config(&w->config, file, e);
@@ -319,6 +320,8 @@ enum code identity_need(
 	*waited = false;
 	pthread_mutex_init(&w.lock, NULL);
 	datadir_take_from_group(dir);
+	if (rc == E_OK)
+		rc = stage_settle(dir, e);
 	if (rc == E_OK)
 		rc = need(&w, file, waited, e);
 	asker_close(w.i.asker);
@@ -387,9 +390,8 @@ enum code identity_poll(struct identity *i, struct span request,
 
 	*out = (struct join_answer){0};
 	data = json_object_get(secret, "data");
-	if (rc == E_OK && !datadir_asks_with(i->dir, t.secret))
-		rc = err_set(
-		    e, E_STALE, "the operator has replaced the join token");
+	if (rc == E_OK)
+		rc = datadir_asks_with(i->dir, t.secret, e);
 	if (rc == E_OK)
 		rc = put_request(i, secret, request, e);
 	if (rc == E_OK)

@@ -3,7 +3,6 @@
  * public half is handed out whose private half a crash could lose. */
 #include "signer/rsa_store.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -90,24 +89,21 @@ static enum code load(
 	return rc == E_NOMEM ? err_nomem(e) : E_OK;
 }
 
+static enum code load_entry(void *s, struct fs_entry f, struct err *e)
+{
+	return is_key_file(f.name) ? load(s, f.path, f.name, e) : E_OK;
+}
+
 static enum code load_all(struct rsa_store *s, const char *dir, struct err *e)
 {
-	const struct dirent *one;
 	char path[PATH_MAX];
-	DIR *d = opendir(dir);
-	enum code rc = E_OK;
+	enum code rc = fs_list(dir, load_entry, s, e);
 
-	if (d == NULL)
-		return err_set(
-		    e, E_IO, "cannot list %s: %s", dir, strerror(errno));
-	while (rc == E_OK && (one = readdir(d)) != NULL)
-		if (is_key_file(one->d_name) &&
-		    (rc = fs_join(path, sizeof(path), dir, one->d_name, e)) ==
-			E_OK)
-			rc = load(s, path, one->d_name, e);
-	closedir(d);
+	if (rc != E_OK || s->n == 0)
+		return rc;
 	/* The last key generator may have ended before it synced the folder. */
-	return rc == E_OK && s->n > 0 ? fs_sync_parent(path, e) : rc;
+	rc = fs_join(path, sizeof(path), dir, s->rows[0].name, e);
+	return rc == E_OK ? fs_sync_parent(path, e) : rc;
 }
 
 enum code rsa_store_open(struct rsa_store **out, const char *dir,

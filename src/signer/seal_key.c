@@ -157,7 +157,7 @@ static enum code read_default(
 static bool has_file(char path[PATH_MAX], const char *dir, const char *name)
 {
 	return fs_join(path, PATH_MAX, dir, name, NULL) == E_OK &&
-	       access(path, F_OK) == 0;
+	       !fs_is_absent(path);
 }
 
 bool signer_seal_given(char path[PATH_MAX])
@@ -178,18 +178,19 @@ bool seal_key_is_on_volume(const char *dir)
 	return has_file(path, dir, SIGNER_SEAL_KEY);
 }
 
-bool seal_key_get_path(const char *dir, char path[PATH_MAX])
+enum code seal_key_get_path(const char *dir, char path[PATH_MAX], struct err *e)
 {
 	char at[PATH_MAX];
 	struct buf text = {0};
-	bool found = has_file(at, dir, SIGNER_SEAL_PATH) &&
-		     fs_read(at, PATH_MAX - 1, &text, NULL) == E_OK &&
-		     span_copy(at, sizeof(at), buf_span(&text));
+	enum code rc = has_file(at, dir, SIGNER_SEAL_PATH)
+			   ? fs_read(at, PATH_MAX - 1, &text, e)
+			   : E_NOTFOUND;
 
-	if (found)
-		memcpy(path, at, sizeof(at));
+	if (rc == E_OK && !span_copy(path, PATH_MAX, buf_span(&text)))
+		rc = err_set(e, E_CORRUPT,
+		    "%s is damaged: set seal_key.file, which rewrites it", at);
 	buf_free(&text);
-	return found;
+	return rc;
 }
 
 static enum code put(
@@ -206,7 +207,7 @@ enum code seal_key_set_path(const char *dir, const char *file, struct err *e)
 	char had[PATH_MAX];
 	enum code rc;
 
-	if (seal_key_get_path(dir, had) && strcmp(had, file) == 0)
+	if (seal_key_get_path(dir, had, NULL) == E_OK && strcmp(had, file) == 0)
 		return E_OK;
 	rc = fs_mkdirs(dir, 0700, e);
 	return rc == E_OK ? put(dir, SIGNER_SEAL_PATH, span_str(file), e) : rc;
@@ -216,10 +217,13 @@ enum code seal_key_read(
     uint8_t key[SIGNER_SEAL_LEN], const char *dir, struct err *e)
 {
 	char path[PATH_MAX];
+	enum code rc = seal_key_is_on_volume(dir)
+			   ? E_NOTFOUND
+			   : seal_key_get_path(dir, path, e);
 
-	return !seal_key_is_on_volume(dir) && seal_key_get_path(dir, path)
-		   ? read_external(key, path, e)
-		   : read_default(key, dir, e);
+	if (rc == E_NOTFOUND)
+		return read_default(key, dir, e);
+	return rc == E_OK ? read_external(key, path, e) : rc;
 }
 
 enum code seal_key_first(
@@ -252,7 +256,7 @@ static enum code finish(struct change *c, const char *obsolete, struct err *e)
 	enum code rc = fs_join(path, sizeof(path), c->dir, obsolete, e);
 
 	if (rc != E_OK || (rc = fs_sync_parent(path, e)) != E_OK ||
-	    access(path, F_OK) != 0)
+	    fs_is_absent(path))
 		return rc;
 	if (unlink(path) != 0)
 		return err_set(
@@ -336,11 +340,12 @@ static enum code change_to_volume(struct change *c, struct err *e)
 static enum code change(struct change *c, struct err *e)
 {
 	char was[PATH_MAX];
+	enum code rc;
 
 	if (c->file[0] != '\0')
 		return change_to_external(c, e);
-	if (!seal_key_get_path(c->dir, was))
-		return E_OK;
+	if ((rc = seal_key_get_path(c->dir, was, e)) != E_OK)
+		return rc == E_NOTFOUND ? E_OK : rc;
 	if (try_default(c, NULL) == E_OK)
 		return finish(c, SIGNER_SEAL_PATH, e);
 	if (c->previous[0] != '\0')

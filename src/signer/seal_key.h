@@ -20,8 +20,9 @@ enum code seal_key_parse(
 /* Before signer_keys_create, which then uses that file and writes no key. */
 enum code seal_key_set_path(
     const char *dir, const char *file, struct err *e) MUST_CHECK;
-/* False, and path as it was: the folder names no external file. */
-bool seal_key_get_path(const char *dir, char path[PATH_MAX]);
+/* E_NOTFOUND: the folder names no external file. */
+enum code seal_key_get_path(
+    const char *dir, char path[PATH_MAX], struct err *e) MUST_CHECK;
 bool seal_key_is_on_volume(const char *dir);
 
 /* Makes `file` the seal key; if only `previous` is given, a new seal.key.

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/fs.h"
 #include "store/internal.h"
 
 static enum code folder_fail(const char *doing, const char *path, struct err *e)
@@ -18,16 +19,14 @@ enum code folder_exists(
     const struct store *s, const char *name, bool *out, struct err *e)
 {
 	char *path = store_path(s, name);
-	struct stat st;
-	enum code rc = E_OK;
+	enum code rc;
 
 	if (path == NULL)
 		return err_nomem(e);
-	*out = stat(path, &st) == 0;
-	if (!*out && errno != ENOENT)
-		rc = folder_fail("looking at", path, e);
+	rc = fs_find(path, e);
+	*out = rc == E_OK;
 	free(path);
-	return rc;
+	return rc == E_NOTFOUND ? E_OK : rc;
 }
 
 enum code folder_remove(const struct store *s, const char *name, struct err *e)

@@ -204,6 +204,8 @@ static enum code open_file(
 		rc = load(j, writes, e);
 	else if (errno != ENOENT)
 		rc = failed(j, "open", e);
+	else if ((rc = fs_find(path, e)) == E_NOTFOUND)
+		rc = E_OK;
 	if (rc == E_OK)
 		*out = j;
 	else

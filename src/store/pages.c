@@ -18,6 +18,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/fs.h"
 #include "base/list.h"
 #include "base/platform.h"
 #include "store/internal.h"
@@ -667,7 +668,9 @@ static enum code walk_file(struct walk *w, bool *meta_whole)
 	*meta_whole = false;
 	w->fd = open(w->path, O_RDONLY | O_CLOEXEC);
 	if (w->fd < 0 && errno == ENOENT)
-		return E_OK;
+		return fs_is_absent(w->path)
+			   ? E_OK
+			   : fs_error(w->e, "opening", w->path);
 	if (w->fd < 0 || fstat(w->fd, &st) != 0)
 		rc = err_set(w->e, errno == EACCES ? E_DENIED : E_IO,
 		    "opening %s: %s", w->path, strerror(errno));

@@ -54,7 +54,7 @@ enum code untouched_open(struct untouched **out, const char *dir, struct err *e)
 	rc = fs_join(u->path, sizeof(u->path), dir, "data.mdb", e);
 	if (rc == E_OK)
 		rc = pages_check(u->path, &meta_whole, e);
-	if (rc == E_OK && access(u->path, F_OK) != 0)
+	if (rc == E_OK && fs_is_absent(u->path))
 		rc = err_set(e, E_NOTFOUND, "%s does not exist", u->path);
 	if (rc == E_OK && (lrc = begin(u, dir)) != 0)
 		rc = failed(u, lrc, e);

@@ -1,6 +1,7 @@
 #!/bin/sh
-# Checks each #include against the module rows of layers.txt, and that only src/pki
-# decodes certificates and ASN.1 times.  Prints each violation, and fails if there is one.
+# Checks each #include against the module rows of layers.txt, that only src/pki
+# decodes certificates and ASN.1 times, and that only src/base looks for files.
+# Prints each violation, and fails if there is one.
 set -eu
 cd "$(dirname "$0")/../.."
 find . -path './raft/*.[ch]' -o -path './src/*.[ch]' -o -path './tools/*.[ch]' |
@@ -20,6 +21,8 @@ find . -path './raft/*.[ch]' -o -path './src/*.[ch]' -o -path './tools/*.[ch]' |
 		while ((getline line <file) > 0) {
 			if (dir != "src/pki" && match(line, /d2i_X509[A-Z_]*|ASN1_[A-Z]*TIME_(to_tm|diff|cmp_time_t)/))
 				fail(file ": only src/pki may call " substr(line, RSTART, RLENGTH) "; see src/pki/x509/decode.h")
+			if (dir != "src/base" && file !~ /process_metrics/ && line ~ /[^A-Z_]F_OK|readdir\(/)
+				fail(file ": use fs_find or fs_list, which tell an error from an absent file")
 			if (line !~ /^#[ \t]*include[ \t]*[<"]/) continue
 			split(line, part, /[<>"]/)
 			header = part[2]

@@ -613,6 +613,7 @@ static enum code run_show(struct cli_args *a, struct err *e)
 	const char *serial = a->operands[0];
 	struct session *s;
 	json_t *certs;
+	struct err why = {0};
 	enum code rc = cli_form(a, true, e);
 
 	if (rc == E_OK && !imported_is_serial(serial))
@@ -624,8 +625,11 @@ static enum code run_show(struct cli_args *a, struct err *e)
 		       "no imported certificate has that serial or SHA-256")
 		 : show_issued(a, s, e);
 	if ((rc == E_NOTFOUND || rc == E_INVAL || rc == E_CONFLICT) &&
-	    (certs = imported_find(s, serial)) != NULL)
+	    (certs = imported_find(s, serial, &why)) != NULL)
 		return imported_print(a, certs, e);
+	if (why.code != E_OK && why.code != E_NOTFOUND && why.code != E_INVAL)
+		return err_set(e, why.code,
+		    "cannot search the imported certificates: %s", why.text);
 	return rc;
 }
 

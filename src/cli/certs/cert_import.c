@@ -148,6 +148,10 @@ static enum code read_path(struct import *m, const char *path, struct err *e)
 			(void)fts_set(tree, f, FTS_SKIP);
 		else
 			rc = read_entry(m, f, e);
+	/* fts_read clears errno at the end of the tree. */
+	if (rc == E_OK && errno != 0)
+		rc = err_set(
+		    e, E_IO, "cannot read \"%s\": %s", path, strerror(errno));
 	fts_close(tree);
 	return rc;
 }

@@ -74,12 +74,14 @@ static bool begins_as_one(const char *path)
 	uint8_t head[HEAD_MAX + 1], decoded[18];
 	FILE *f = fopen(path, "rb");
 	size_t len, kept = 0;
+	bool failed;
 
 	if (f == NULL)
 		return true;
 	len = fread(head, 1, HEAD_MAX, f);
+	failed = ferror(f) != 0;
 	(void)fclose(f);
-	if (begins_as_der(span_of(head, len)))
+	if (failed || begins_as_der(span_of(head, len)))
 		return true;
 	/* The ASCII of a text in any encoding. */
 	for (size_t i = 0; i < len; i++)

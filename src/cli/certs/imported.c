@@ -288,8 +288,8 @@ bool imported_is_serial(const char *text)
 	return hex_spelled(digits, sizeof(digits), span_str(text)) > 0;
 }
 
-static json_t *get_by_digits(
-    struct session *s, const char *route, const char *text, const char *how)
+static json_t *get_by_digits(struct session *s, const char *route,
+    const char *text, const char *how, struct err *why)
 {
 	struct buf path = {0};
 	json_t *o = NULL;
@@ -299,28 +299,28 @@ static json_t *get_by_digits(
 	buf_printf(&path, "%s%.*s?origin=issued&consistency=%s", route, n,
 	    digits, how);
 	if (!buf_add_u8(&path, 0) || path.failed ||
-	    client_get_json(s->client, (const char *)path.p, &o, NULL) !=
-		E_OK ||
-	    session_keep(s, o, NULL) != E_OK)
+	    client_get_json(s->client, (const char *)path.p, &o, why) != E_OK ||
+	    session_keep(s, o, why) != E_OK)
 		o = NULL;
 	buf_free(&path);
 	return o;
 }
 
-static json_t *find(struct session *s, const char *text, const char *how)
+static json_t *find(
+    struct session *s, const char *text, const char *how, struct err *why)
 {
-	json_t *certs =
-	    imported_is_serial(text)
-		? json_object_get(
-		      get_by_digits(s, "/v1/imported/", text, how), "certs")
-		: NULL;
+	json_t *certs = imported_is_serial(text)
+			    ? json_object_get(get_by_digits(s, "/v1/imported/",
+						  text, how, why),
+				  "certs")
+			    : NULL;
 
 	return json_array_size(certs) > 0 ? certs : NULL;
 }
 
-json_t *imported_find(struct session *s, const char *text)
+json_t *imported_find(struct session *s, const char *text, struct err *why)
 {
-	return find(s, text, session_consistency(s));
+	return find(s, text, session_consistency(s), why);
 }
 
 enum code imported_print(struct cli_args *a, json_t *certs, struct err *e)
@@ -357,10 +357,10 @@ enum code imported_print(struct cli_args *a, json_t *certs, struct err *e)
 enum code imported_refuse_revocation(
     struct session *s, const char *serial, struct err *e)
 {
-	const json_t *cert = json_array_get(find(s, serial, "local"), 0);
-	const json_t *ours =
-	    cert == NULL ? NULL
-			 : get_by_digits(s, "/v1/certs/", serial, "local");
+	const json_t *cert = json_array_get(find(s, serial, "local", NULL), 0);
+	const json_t *ours = cert == NULL ? NULL
+					  : get_by_digits(s, "/v1/certs/",
+						serial, "local", NULL);
 
 	/* A mere prefix of one of ours does not override an exact match. */
 	if (cert == NULL || json_equal(json_object_get(ours, "serial"),

@@ -15,8 +15,8 @@ void imported_mention(const struct cli_args *a, struct session *s);
 /* Hexadecimal digits of any number, with or without colons or 0x. */
 bool imported_is_serial(const char *text);
 /* Those with that serial or fingerprint; the session's.  NULL: there is none,
- * or the node could not say. */
-json_t *imported_find(struct session *s, const char *text);
+ * or the request failed, and then why has its error. */
+json_t *imported_find(struct session *s, const char *text, struct err *why);
 /* For `cert show`.  E_CONFLICT, after a table of them: there are several. */
 enum code imported_print(
     struct cli_args *a, json_t *certs, struct err *e) MUST_CHECK;

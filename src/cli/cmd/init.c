@@ -6,19 +6,20 @@
 #include "base/text.h"
 #include "ca/apply/upgrade.h"
 #include "cli/cmd/init_admins.h"
-#include "cli/roots/init_root.h"
-#include "cli/policy/issuer_options.h"
-#include "cli/policy/recovery_cluster.h"
 #include "cli/keys/ca_key.h"
-#include "cli/kube/kube_node.h"
-#include "cli/term/output.h"
-#include "cli/keys/passphrase.h"
 #include "cli/keys/key_uri.h"
 #include "cli/keys/kms_file.h"
+#include "cli/keys/passphrase.h"
 #include "cli/keys/pkcs11.h"
+#include "cli/kube/kube_node.h"
+#include "cli/policy/issuer_options.h"
+#include "cli/policy/recovery_cluster.h"
+#include "cli/roots/init_root.h"
 #include "cli/roots/new_root.h"
+#include "cli/term/output.h"
 #include "cli/term/shell_word.h"
 #include "datadir/pending.h"
+#include "datadir/stage.h"
 
 static enum code default_admin_dir(
     const struct cli_args *a, char out[PATH_MAX], struct err *e)
@@ -280,12 +281,7 @@ static enum code hand_over(
 
 static bool is_half_done(const char *admin)
 {
-	struct buf ignored = {0};
-	bool half =
-	    datadir_get(admin, DATADIR_FOUNDING, &ignored, NULL) == E_OK;
-
-	buf_free(&ignored);
-	return half;
+	return datadir_has(admin, DATADIR_FOUNDING);
 }
 
 static enum code take_place(const struct cli_args *a, struct kube_node *k,
@@ -481,7 +477,8 @@ static enum code run(struct cli_args *a, struct err *e)
 
 	if ((rc = cli_form(a, false, e)) != E_OK ||
 	    (rc = corporate_usage(a, cli_flag(a, "--ca-key"), e)) != E_OK ||
-	    (rc = admin_dir(a, admin, e)) != E_OK)
+	    (rc = admin_dir(a, admin, e)) != E_OK ||
+	    (rc = stage_settle(admin, e)) != E_OK)
 		return rc;
 	rc = kept_options_take(&options, a, admin, DATADIR_INIT_OPTIONS,
 	    is_half_done(admin) ? KEPT_SIGNED

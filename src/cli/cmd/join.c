@@ -4,13 +4,14 @@
 #include <time.h>
 
 #include "base/fs.h"
+#include "cli/session/session.h"
 #include "cli/term/input.h"
 #include "cli/term/output.h"
-#include "cli/session/session.h"
 #include "cli/term/shell_word.h"
 #include "cli/term/terminal.h"
 #include "client/join.h"
 #include "datadir/datadir.h"
+#include "datadir/stage.h"
 
 #define REFUSALS 12 /* in a row: a node may not have heard of the token yet */
 #define TOKEN_MAX 16384
@@ -75,20 +76,16 @@ static enum code make_node(const struct cli_args *a, const struct join_token *t,
 
 /* A folder that waits already goes on waiting: but not with another token than
  * it asked with. */
-static bool is_waiting(const char *data)
-{
-	char path[PATH_MAX];
-	struct stat st;
-
-	return fs_join(path, sizeof(path), data, DATADIR_JOIN, NULL) == E_OK &&
-	       stat(path, &st) == 0;
-}
-
 static enum code go_on(const struct cli_args *a, const char *data,
     const struct join_token *t, struct err *e)
 {
-	if (t->cluster[0] != '\0' && !datadir_is_approved(data) &&
-	    !datadir_asks_with(data, t->secret))
+	enum code rc = t->cluster[0] != '\0' && !datadir_is_approved(data)
+			   ? datadir_asks_with(data, t->secret, e)
+			   : E_OK;
+
+	if (rc != E_OK && rc != E_STALE)
+		return rc;
+	if (rc == E_STALE)
 		return err_set(e, E_CONFLICT,
 		    "%s holds a join request made with another join token: "
 		    "remove the directory and join again",
@@ -101,10 +98,15 @@ static enum code go_on(const struct cli_args *a, const char *data,
 static enum code prepare(
     const struct cli_args *a, const char *data, bool *made, struct err *e)
 {
-	bool waits = is_waiting(data);
 	struct join_token t = {0};
-	enum code rc = E_OK;
+	enum code rc = stage_settle(data, e);
+	bool waits;
 
+	if (rc == E_OK)
+		rc = datadir_find(data, DATADIR_JOIN, e);
+	if (rc != E_OK && rc != E_NOTFOUND)
+		return rc;
+	waits = rc == E_OK;
 	if (!waits || cli_value(a, "--token") != NULL ||
 	    cli_value(a, "--token-file") != NULL)
 		rc = read_token(a, &t, e);
@@ -229,7 +231,7 @@ static enum code run(struct cli_args *a, struct err *e)
 {
 	const char *data;
 	uint64_t id = 0;
-	bool made;
+	bool made = false;
 	enum code rc;
 
 	if ((rc = cli_form(a, false, e)) != E_OK ||

@@ -163,8 +163,7 @@ static enum code copy_log(const char *dir, struct disk_call *c, struct err *e)
 	char folder[PATH_MAX];
 	struct offline node = {0};
 	enum code rc = fs_join(folder, sizeof(folder), dir, DATADIR_NODE, e);
-	const char *from =
-	    rc == E_OK && access(folder, F_OK) == 0 ? folder : dir;
+	const char *from = rc == E_OK && !fs_is_absent(folder) ? folder : dir;
 
 	if (rc == E_OK)
 		rc = offline_open(&node, from, e);

@@ -114,7 +114,7 @@ enum code disk_adopt_copy(const char *dir, struct disk_call *c, struct err *e)
 
 	if (rc != E_OK)
 		return rc;
-	if (access(dir, F_OK) != 0)
+	if (fs_is_absent(dir))
 		return err_set(
 		    e, E_NOTFOUND, "%.300s does not contain a node's log", dir);
 	datadir_remove(incoming);

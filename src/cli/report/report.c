@@ -169,9 +169,10 @@ static enum code read_from_nodes(
 	rc = session_why(s, snapshot_save(a, s, path, &saved, e), e);
 	if (rc != E_OK)
 		return rc;
-	if (session_get(s, "/v1/status", &status, NULL) == E_OK)
+	if ((rc = session_get(s, "/v1/status", &status, e)) == E_OK) {
 		r->members = json_incref(json_object_get(status, "members"));
-	rc = read_log(r, path, e);
+		rc = read_log(r, path, e);
+	}
 	unlink(path);
 	return rc == E_OK ? trust_check_root(r->last, buf_span(&s->root_pem), e)
 			  : rc;
@@ -225,7 +226,7 @@ static enum code make_report(
 		return cli_usage(e, "--out is empty");
 	if (snapshot == NULL && cli_value(a, "--root") != NULL)
 		return cli_usage(e, "--root goes with --snapshot");
-	if (access(out = out != NULL ? out : OUT_DEFAULT, F_OK) == 0)
+	if (fs_find(out = out != NULL ? out : OUT_DEFAULT, NULL) == E_OK)
 		return err_set(e, E_EXISTS,
 		    "%s already exists: give another file name with --out",
 		    out);

@@ -178,9 +178,8 @@ enum code init_root_take(struct init_root *r, const struct cli_args *a,
 	enum code rc = new_root_subject(&r->subject, a, e);
 
 	p->pending = pending_is(p->admin_dir);
-	if (datadir_get(init_root_key_dir(p), ROOT_KEY, &r->stored, NULL) !=
-	    E_OK)
-		buf_clear(&r->stored);
+	if (rc == E_OK && datadir_has(init_root_key_dir(p), ROOT_KEY))
+		rc = datadir_get(init_root_key_dir(p), ROOT_KEY, &r->stored, e);
 	if (rc == E_OK)
 		rc = check_step(a, p, e);
 	if (rc == E_OK)

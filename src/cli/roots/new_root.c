@@ -27,8 +27,11 @@ enum code csr_place_check(const struct cli_args *a, struct err *e)
 	struct stat st;
 	bool is_request;
 
-	if (path == NULL || lstat(path, &st) != 0 ||
-	    (S_ISREG(st.st_mode) && st.st_size == 0))
+	if (path == NULL || fs_is_absent(path))
+		return E_OK;
+	if (lstat(path, &st) != 0)
+		return fs_error(e, "cannot access", path);
+	if (S_ISREG(st.st_mode) && st.st_size == 0)
 		return E_OK;
 	is_request = S_ISREG(st.st_mode) &&
 		     certfile_read(&f, path, CERTFILE_SMALL, NULL) == E_OK &&

@@ -30,6 +30,7 @@
 #define BEGUN "root-step"
 
 struct rotation {
+	char begun[8]; /* the step in the file BEGUN */
 	struct cli_args *a;
 	struct session *s;
 	struct root_next next;
@@ -56,14 +57,22 @@ static enum code submit(
 		   : rc;
 }
 
+static enum code read_begun(struct rotation *r, struct err *e)
+{
+	struct buf text = {0};
+	enum code rc = datadir_get(r->s->dir, BEGUN, &text, e);
+
+	if (rc == E_OK &&
+	    !span_copy(r->begun, sizeof(r->begun), buf_span(&text)))
+		rc = err_set(e, E_CORRUPT, "%s/" BEGUN " is damaged: delete it",
+		    r->s->dir);
+	buf_free(&text);
+	return rc == E_NOTFOUND ? E_OK : rc;
+}
+
 static bool was_begun(const struct rotation *r, const char *step)
 {
-	struct buf begun = {0};
-	bool same = datadir_get(r->s->dir, BEGUN, &begun, NULL) == E_OK &&
-		    span_eq_str(buf_span(&begun), step);
-
-	buf_free(&begun);
-	return same;
+	return strcmp(r->begun, step) == 0;
 }
 
 /* After an unknown outcome, or an order, the command is given again for the
@@ -573,7 +582,10 @@ static enum code begin(struct rotation *r, struct err *e)
 			   ? err_wrap(
 				 e, rc, "cannot delete the previous root's key")
 			   : rc;
-	if ((datadir_has(r->s->key_dir, LAST_KEY) || was_begun(r, "3")) && !csr)
+	rc = datadir_find(r->s->key_dir, LAST_KEY, e);
+	if (rc != E_OK && rc != E_NOTFOUND)
+		return rc;
+	if ((rc == E_OK || was_begun(r, "3")) && !csr)
 		return finish(r, e);
 	if (csr) {
 		rc = datadir_drop(r->s->key_dir, LAST_KEY, e);
@@ -601,6 +613,8 @@ static enum code complete(struct rotation *r, struct err *e)
 		rc = certify_all(r, &n, e);
 	if (rc == E_OK)
 		rc = session_seen(r->s, &v, e);
+	if (rc == E_OK)
+		rc = read_begun(r, e); /* this run may have written it */
 	if (rc == E_OK && (n > 0 || is_repeated(r, v, "2")))
 		return say(r, 2,
 		    "the new root is active and has certified all issuers; the "
@@ -626,6 +640,8 @@ static enum code go_on(struct rotation *r, struct err *e)
 
 	if (rc == E_OK)
 		rc = root_next_read(&r->next, r->a, r->s, e);
+	if (rc == E_OK)
+		rc = read_begun(r, e);
 	if (rc != E_OK)
 		return rc;
 	own = own_of(v);

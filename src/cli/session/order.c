@@ -1,6 +1,5 @@
 #include "cli/session/order.h"
 
-#include <dirent.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -45,20 +44,14 @@ static void note_name(char out[NOTE_NAME_SIZE], const uint8_t id[CA_NONCE_LEN])
 	(void)snprintf(out, NOTE_NAME_SIZE, NOTES "/%s", hex);
 }
 
-static void prune_notes(const char *dir)
+static enum code prune_note(void *dir, struct fs_entry f, struct err *e)
 {
-	uint64_t now_s = clock_unix_ms() / 1000;
-	DIR *d = opendir(dir);
-	const struct dirent *row;
 	struct stat st;
 
-	while (d != NULL && (row = readdir(d)) != NULL)
-		if (fstatat(dirfd(d), row->d_name, &st, 0) == 0 &&
-		    S_ISREG(st.st_mode) &&
-		    (uint64_t)st.st_mtime + NOTE_LIFE_S < now_s)
-			(void)!datadir_drop(dir, row->d_name, NULL);
-	if (d != NULL)
-		(void)closedir(d);
+	if (stat(f.path, &st) == 0 && S_ISREG(st.st_mode) &&
+	    (uint64_t)st.st_mtime + NOTE_LIFE_S < clock_unix_ms() / 1000)
+		(void)!datadir_drop(dir, f.name, e);
+	return E_OK;
 }
 
 void order_note_put(
@@ -69,7 +62,7 @@ void order_note_put(
 	if (!s->unkept &&
 	    fs_join(dir, sizeof(dir), s->dir, NOTES, NULL) == E_OK &&
 	    fs_mkdirs(dir, 0700, NULL) == E_OK) {
-		prune_notes(dir);
+		(void)!fs_list(dir, prune_note, dir, NULL);
 		note_name(name, id);
 		(void)!datadir_put(s->dir, name, note, 0600, NULL);
 	}

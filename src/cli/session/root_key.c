@@ -79,6 +79,13 @@ enum code root_key_catch_up(
 
 static enum code missing(const char *dir, const char *file, struct err *e)
 {
+	struct buf noted = {0};
+	enum code rc = datadir_get(dir, OPERATOR_KEY_DIR, &noted, e);
+
+	/* The key may be where that file says. */
+	buf_free(&noted);
+	if (rc != E_OK && rc != E_NOTFOUND)
+		return rc;
 	return err_set(e, E_NOTFOUND, "%s/%s does not exist: %s", dir, file,
 	    strcmp(file, ROOT_KEY) == 0
 		? "this command needs the root key; give its directory with "
@@ -92,8 +99,9 @@ enum code root_key_need(
     const struct cli_args *a, struct session *s, struct err *e)
 {
 	const char *dir = root_key_dir(a, s);
+	enum code rc = datadir_find(dir, ROOT_KEY, e);
 
-	return datadir_has(dir, ROOT_KEY) ? E_OK : missing(dir, ROOT_KEY, e);
+	return rc == E_NOTFOUND ? missing(dir, ROOT_KEY, e) : rc;
 }
 
 static enum code unseal(
@@ -182,7 +190,9 @@ enum code root_key_follow(const char *dir, struct span root, struct err *e)
 	if (!is)
 		return rc == E_NOTFOUND ? E_OK : rc;
 	rc = fs_join(path, sizeof(path), dir, NEXT_KEY, e);
-	if (rc == E_OK && access(path, F_OK) == 0) {
+	if (rc == E_OK && (rc = fs_find(path, e)) == E_NOTFOUND) {
+		rc = E_OK;
+	} else if (rc == E_OK) {
 		rc = move(dir, ROOT_KEY, LAST_KEY, e);
 		if (rc == E_OK)
 			rc = move(dir, NEXT_KEY, ROOT_KEY, e);

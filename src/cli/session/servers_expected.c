@@ -28,16 +28,19 @@ void servers_expected_add(
 		const struct ca_node *node = &commands[i].u.set_node;
 		struct buf text = {0};
 		char name[300];
+		enum code rc;
 
 		if (commands[i].kind != CA_ADMIN_SET_NODE || node->removed ||
 		    node->api_addresses_n == 0 ||
 		    !server_name(node->api_addresses[0], node->api_port, name,
 			sizeof(name)))
 			continue;
-		if (!servers_has(read_file(s, &text), span_str(name)))
+		rc = datadir_get(s->dir, FILE_NAME, &text, NULL);
+		if (!servers_has(buf_span(&text), span_str(name)))
 			buf_printf(&text, "%s\n", name);
-		(void)!datadir_put(
-		    s->dir, FILE_NAME, buf_span(&text), 0644, NULL);
+		if (rc == E_OK || rc == E_NOTFOUND)
+			(void)!datadir_put(
+			    s->dir, FILE_NAME, buf_span(&text), 0644, NULL);
 		buf_free(&text);
 	}
 }

@@ -339,6 +339,10 @@ void servers_file_follow(
 	/* Read first and written last, in case another command runs too. */
 	if (datadir_get(s->dir, OPERATOR_SERVERS_SEEN, &seen, NULL) == E_OK)
 		l.seen = buf_span(&seen);
+	else if (datadir_has(s->dir, OPERATOR_SERVERS_SEEN)) {
+		buf_free(&seen);
+		return; /* a later command follows */
+	}
 	servers_file_read(s, &text);
 	rest = buf_span(&text);
 	while (l.n < SESSION_SERVERS_MAX && servers_next(&rest, &server))

@@ -6,7 +6,6 @@
 #include "base/text_file.h"
 #include "cli/session/session.h"
 
-#include <dirent.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -14,13 +13,14 @@
 #include "base/fs.h"
 #include "base/text.h"
 #include "base/values.h"
-#include "cli/session/draft.h"
-#include "cli/term/input.h"
 #include "cli/keys/key_uri.h"
+#include "cli/session/draft.h"
 #include "cli/session/root_key.h"
 #include "cli/session/servers_expected.h"
+#include "cli/term/input.h"
 #include "cli/term/terminal.h"
 #include "datadir/pending.h"
+#include "datadir/stage.h"
 
 /* ---- Where the operator's folder is ---- */
 
@@ -46,30 +46,20 @@ enum code session_default_dir(
 	return rc == E_OK ? fs_join(out, PATH_MAX, home, trust_domain, e) : rc;
 }
 
-/* The only trust domain under home; "" if there is none. */
-static enum code only_folder(
-    char out[PATH_MAX], const char *home, struct err *e)
+/* Takes the only trust domain in the user's configuration directory. */
+static enum code take_only(void *arg, struct fs_entry f, struct err *e)
 {
-	enum code rc = E_OK;
-	struct dirent *row;
-	DIR *d = opendir(home);
+	char *dir = arg;
 
-	out[0] = '\0';
-	if (d == NULL)
+	if (f.name[0] == '.' || !stage_is_content(f.name))
 		return E_OK;
-	while (rc == E_OK && (row = readdir(d)) != NULL) {
-		if (row->d_name[0] == '.')
-			continue;
-		if (out[0] != '\0')
-			rc = err_set(e, E_CONFLICT,
-			    "%s holds more than one trust domain: choose with "
-			    "--identity DIR or QUORATE_IDENTITY",
-			    home);
-		else
-			rc = fs_join(out, PATH_MAX, home, row->d_name, e);
-	}
-	closedir(d);
-	return rc;
+	if (dir[0] != '\0')
+		return err_set(e, E_CONFLICT,
+		    "%.*s holds more than one trust domain: choose with "
+		    "--identity DIR or QUORATE_IDENTITY",
+		    (int)(strlen(f.path) - strlen(f.name) - 1), f.path);
+	snprintf(dir, PATH_MAX, "%s", f.path);
+	return E_OK;
 }
 
 static enum code find_dir(
@@ -77,6 +67,7 @@ static enum code find_dir(
 {
 	const char *dir = cli_value(a, "--identity");
 	char home[PATH_MAX];
+	enum code rc;
 
 	if (dir == NULL)
 		dir = getenv("QUORATE_IDENTITY");
@@ -87,7 +78,14 @@ static enum code find_dir(
 	}
 	if (config_home(home, NULL) != E_OK)
 		return E_OK;
-	return only_folder(s->dir, home, e);
+	rc = fs_list(home, take_only, s->dir, e);
+	if (rc == E_OK || rc == E_CONFLICT ||
+	    (cli_value(a, "--root") == NULL &&
+		cli_value(a, "--root-sha256") == NULL))
+		return rc;
+	/* A client that brings its root needs no readable home directory. */
+	s->dir[0] = '\0';
+	return E_OK;
 }
 
 /* ---- Its files ---- */
@@ -124,7 +122,9 @@ static enum code load_operator(struct session *s, const struct cli_args *a,
 		    "this command needs an operator key: give the operator "
 		    "directory with --identity DIR or QUORATE_IDENTITY "
 		    "(quorate init creates the first one)");
-	rc = datadir_get(s->dir, "root.pem", &s->root_pem, e);
+	rc = stage_settle(s->dir, e);
+	if (rc == E_OK)
+		rc = datadir_get(s->dir, "root.pem", &s->root_pem, e);
 	if (rc == E_OK)
 		rc = datadir_get(s->dir, "trust-domain", &s->trust_domain, e);
 	if (rc == E_OK)

@@ -202,9 +202,12 @@ static enum code write_end(struct saving *w, struct err *e)
 
 static enum code open_fresh(struct saving *w, struct err *e)
 {
+	enum code rc = fs_find(w->path, e);
 	int fd;
 
-	if (access(w->path, F_OK) == 0)
+	if (rc != E_OK && rc != E_NOTFOUND)
+		return rc;
+	if (rc == E_OK)
 		return err_set(e, E_EXISTS,
 		    "%s already exists: give another file name", w->path);
 	snprintf(w->fresh, sizeof(w->fresh),

@@ -1,6 +1,5 @@
 #include "cli/session/tokens.h"
 
-#include <dirent.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -123,30 +122,46 @@ static enum code load(
 typedef enum code visit_fn(struct session *s, const char *name, const json_t *o,
     void *arg, struct err *e);
 
-/* Files that cannot be read are passed over. */
+struct walk {
+	struct session *s;
+	visit_fn *visit;
+	void *arg;
+	enum code rc; /* of the last visit */
+};
+
+/* One bad file must not stop all tokens, so it only gets a warning. */
+static enum code walk_one(void *arg, struct fs_entry f, struct err *e)
+{
+	struct walk *w = arg;
+	struct err why = {0};
+	char name[300];
+	json_t *o;
+
+	if (w->rc != E_NOTFOUND ||
+	    strlen(f.name) != NAME_SIZE - sizeof("tokens/"))
+		return E_OK;
+	snprintf(name, sizeof(name), "tokens/%s", f.name);
+	if (load(w->s, name, &o, &why) == E_OK)
+		w->rc = w->visit(w->s, name, o, w->arg, e);
+	else if (why.code != E_NOTFOUND && e != NULL) {
+		err_wrap(
+		    &why, why.code, "warning: a join token is passed over");
+		output_error(w->s->err, why.text);
+	}
+	json_decref(o);
+	return E_OK;
+}
+
 static enum code each_token(
     struct session *s, visit_fn *visit, void *arg, struct err *e)
 {
-	char path[PATH_MAX], name[300];
-	enum code rc = E_NOTFOUND;
-	struct dirent *row;
-	DIR *d;
+	struct walk w = {s, visit, arg, E_NOTFOUND};
+	char path[PATH_MAX];
+	enum code rc = fs_join(path, sizeof(path), s->dir, "tokens", e);
 
-	if (fs_join(path, sizeof(path), s->dir, "tokens", NULL) != E_OK)
-		return rc;
-	d = opendir(path);
-	while (rc == E_NOTFOUND && d != NULL && (row = readdir(d)) != NULL) {
-		json_t *o = NULL;
-
-		snprintf(name, sizeof(name), "tokens/%s", row->d_name);
-		if (strlen(row->d_name) == NAME_SIZE - sizeof("tokens/") &&
-		    load(s, name, &o, NULL) == E_OK)
-			rc = visit(s, name, o, arg, e);
-		json_decref(o);
-	}
-	if (d != NULL)
-		closedir(d);
-	return rc;
+	if (rc == E_OK)
+		rc = fs_list(path, walk_one, &w, e);
+	return rc == E_OK ? w.rc : rc;
 }
 
 static enum code prune_one(struct session *s, const char *name, const json_t *o,

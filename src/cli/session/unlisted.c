@@ -42,6 +42,20 @@ static bool is_waiting(
 	       (earlier && dirty > output_number(crl, "content_index"));
 }
 
+/* The revocation is logged, whether or not this can be read. */
+static bool get_or_warn(struct session *s, const char *path, json_t **out)
+{
+	struct err why = {0};
+
+	if (session_get(s, path, out, &why) == E_OK)
+		return true;
+	(void)err_wrap(&why, why.code,
+	    "warning: cannot check that the revocation reaches every cluster "
+	    "(run quorate status)");
+	output_error(s->err, why.text);
+	return false;
+}
+
 enum code revoke_check_issuers(
     struct session *s, uint64_t index, bool earlier, struct err *e)
 {
@@ -49,9 +63,7 @@ enum code revoke_check_issuers(
 	json_t *view;
 	size_t i;
 
-	/* The revocation is logged, whether or not this can be read. */
-	if ((s->revoked == 0 && !earlier) ||
-	    session_get(s, "/v1/view", &view, NULL) != E_OK)
+	if ((s->revoked == 0 && !earlier) || !get_or_warn(s, "/v1/view", &view))
 		return E_OK;
 	json_array_foreach(json_object_get(view, "crls"), i, crl)
 	{
@@ -87,7 +99,7 @@ void unlisted_warn_absent(struct session *s)
 	struct err text = {0};
 	size_t i;
 
-	if (session_get(s, "/v1/status", &status, NULL) != E_OK)
+	if (!get_or_warn(s, "/v1/status", &status))
 		return;
 	json_array_foreach(json_object_get(status, "members"), i, m)
 	{

@@ -115,7 +115,9 @@ static enum code put_file(
 	if (rc != E_OK)
 		return rc;
 	if ((f.fd = open(f.path, O_RDONLY | O_CLOEXEC)) < 0)
-		return errno == ENOENT ? E_OK : file_failed(&f, e);
+		return fs_is_absent(f.path)
+			   ? E_OK
+			   : fs_error(e, "cannot open", f.path);
 	if (fstat(f.fd, &st) != 0) {
 		rc = file_failed(&f, e);
 	} else {

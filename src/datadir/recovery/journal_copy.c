@@ -7,13 +7,18 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/fs.h"
 #include "datadir/datadir.h"
 #include "store/journal_record.h"
 
 static enum code find_file(const char *path, char out[PATH_MAX], struct err *e)
 {
 	struct stat st;
-	bool is_dir = stat(path, &st) == 0 && S_ISDIR(st.st_mode);
+	bool is_dir;
+
+	if (stat(path, &st) != 0)
+		return fs_error(e, "cannot read", path);
+	is_dir = S_ISDIR(st.st_mode);
 
 	if (snprintf(out, PATH_MAX, "%s%s", path,
 		is_dir ? "/" DATADIR_JOURNAL : "") >= PATH_MAX)
@@ -25,13 +30,12 @@ static enum code find_file(const char *path, char out[PATH_MAX], struct err *e)
 				 "%.200s is not a regular file: save the "
 				 "journal to one first",
 				 out);
-	if (errno == ENOENT && is_dir)
+	if (is_dir && fs_is_absent(out))
 		return err_set(e, E_NOTFOUND,
 		    "there is no %.200s: if this is the node's data directory, "
 		    "it has nothing to submit",
 		    out);
-	return err_set(e, errno == ENOENT ? E_NOTFOUND : E_IO,
-	    "cannot read %.200s: %s", out, strerror(errno));
+	return fs_error(e, "cannot read", out);
 }
 
 enum code journal_copy_walk(const char *path, journal_copy_fn *fn, void *arg,

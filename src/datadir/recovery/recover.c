@@ -143,35 +143,51 @@ static enum code compare(
 
 /* ---- Who signed both ---- */
 
-static bool signed_since(const struct side *s, uint64_t differ, uint64_t node)
+/* An index of 0: that node kept none, or the file is damaged. */
+static enum code read_head(
+    const struct side *s, struct ca_signed_head *out, struct err *e)
 {
-	struct ca_signed_head newest;
 	char path[PATH_MAX];
+	enum code rc = fs_join(
+	    path, sizeof(path), s->folder, RECOVER_NAME(DATADIR_HEAD), e);
 
-	if (fs_join(path, sizeof(path), s->folder, RECOVER_NAME(DATADIR_HEAD),
-		NULL) != E_OK ||
-	    datadir_head_get(path, &newest, NULL) != E_OK ||
-	    newest.head.index < differ)
+	if (rc == E_OK && (rc = datadir_head_get(path, out, e)) == E_OK)
+		return E_OK;
+	out->head.index = 0;
+	return rc == E_IO || rc == E_DENIED || rc == E_NOMEM ? rc : E_OK;
+}
+
+static bool signed_since(const struct side *s,
+    const struct ca_signed_head *newest, uint64_t differ, uint64_t node)
+{
+	if (newest->head.index < differ)
 		return false;
-	for (size_t i = 0; i < newest.by_n; i++)
-		if (newest.by[i].node == node &&
-		    pki_head_signature(s->view, &newest.head, &newest.by[i]))
+	for (size_t i = 0; i < newest->by_n; i++)
+		if (newest->by[i].node == node &&
+		    pki_head_signature(s->view, &newest->head, &newest->by[i]))
 			return true;
 	return false;
 }
 
-static void find_liars(const struct recover *r, struct recover_found *found)
+static enum code find_liars(
+    const struct recover *r, struct recover_found *found, struct err *e)
 {
 	const struct ca_view *v = r->own.view;
+	struct ca_signed_head own, other;
+	enum code rc = read_head(&r->own, &own, e);
+
+	if (rc != E_OK || (rc = read_head(&r->other, &other, e)) != E_OK)
+		return rc;
 
 	for (size_t i = 0; found->differ != 0 && i < v->nodes_n; i++) {
 		uint64_t id = v->nodes[i].id;
 
 		if (found->signed_both_n < CA_LIST_MAX &&
-		    signed_since(&r->own, found->differ, id) &&
-		    signed_since(&r->other, found->differ, id))
+		    signed_since(&r->own, &own, found->differ, id) &&
+		    signed_since(&r->other, &other, found->differ, id))
 			found->signed_both[found->signed_both_n++] = id;
 	}
+	return E_OK;
 }
 
 /* ---- Opening both ---- */
@@ -211,7 +227,7 @@ static enum code open_both(struct recover *r, const char *dir, const char *from,
 		    DATADIR_NODE, e);
 	if (rc != E_OK)
 		return rc;
-	if (access(r->other.folder, F_OK) != 0)
+	if (fs_is_absent(r->other.folder))
 		snprintf(r->other.folder, sizeof(r->other.folder), "%s", from);
 	snprintf(r->dir, sizeof(r->dir), "%s", dir);
 	if ((rc = side_open(&r->own, e)) != E_OK ||
@@ -223,7 +239,7 @@ static enum code open_both(struct recover *r, const char *dir, const char *from,
 	    .applied = store_applied(r->own.store),
 	    .other_applied = store_applied(r->other.store)};
 	if ((rc = compare(r, found, e)) == E_OK)
-		find_liars(r, found);
+		rc = find_liars(r, found, e);
 	return rc;
 }
 
@@ -266,16 +282,18 @@ struct lost {
 };
 
 /* Where terms were the same, raft took later entries into both logs. */
-static bool other_has(const struct lost *l, const struct ca_trust_entry *t)
+static enum code find_in_other(
+    const struct lost *l, const struct ca_trust_entry *t, struct err *e)
 {
 	const struct ca *ca = l->r->other.ca;
 	struct ca_record rec;
+	enum code rc;
 
 	if (l->entry.kind == CA_ISSUE)
 		return ca_record_by_serial(
-			   ca, l->entry.u.issue.serial, &rec, NULL) == E_OK;
-	return ca_record_get(ca, t->index, &rec, NULL) == E_OK &&
-	       span_eq(rec.raw, t->raw);
+		    ca, l->entry.u.issue.serial, &rec, e);
+	rc = ca_record_get(ca, t->index, &rec, e);
+	return rc == E_OK && !span_eq(rec.raw, t->raw) ? E_NOTFOUND : rc;
 }
 
 static enum code take_lost(
@@ -287,7 +305,7 @@ static enum code take_lost(
 	if (rc != E_OK)
 		return rc == E_NOMEM ? rc : E_OK;
 	if ((l->entry.kind == CA_ISSUE || l->entry.kind == CA_ADMIN) &&
-	    !other_has(l, t))
+	    (rc = find_in_other(l, t, e)) == E_NOTFOUND)
 		rc = l->fn(l->arg, t, &l->entry, e);
 	wire_free(mem);
 	return rc;

@@ -2,7 +2,6 @@
  * node has; then the two change places in one step. */
 #include "datadir/recovery/recover_internal.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -150,15 +149,13 @@ static enum code fill(const struct recover *r, struct store *to, struct err *e)
 
 /* Keys, names, certificates: files that are only ever replaced as a whole.
  * What the new folder has already stays, and what is of the old log is left. */
-static enum code link_file(
-    const char *from, const char *to, const char *name, struct err *e)
+static enum code link_file(void *to, struct fs_entry f, struct err *e)
 {
-	char a[PATH_MAX], b[PATH_MAX];
+	const char *a = f.path, *name = f.name;
+	char b[PATH_MAX];
 	struct stat st;
-	enum code rc = fs_join(a, sizeof(a), from, name, e);
+	enum code rc = fs_join(b, sizeof(b), to, name, e);
 
-	if (rc == E_OK)
-		rc = fs_join(b, sizeof(b), to, name, e);
 	if (rc != E_OK || strcmp(name, RECOVER_NAME(DATADIR_APPLYING)) == 0 ||
 	    strcmp(name, RECOVER_NAME(DATADIR_HEAD)) == 0)
 		return rc;
@@ -166,21 +163,6 @@ static enum code link_file(
 	    (S_ISREG(st.st_mode) && link(a, b) != 0 && errno != EEXIST))
 		return err_set(e, E_IO, "%s: %s", a, strerror(errno));
 	return E_OK;
-}
-
-static enum code link_files(const char *from, const char *to, struct err *e)
-{
-	const struct dirent *f;
-	DIR *d = opendir(from);
-	enum code rc = E_OK;
-
-	if (d == NULL && errno != ENOENT)
-		return err_set(e, E_IO, "%s: %s", from, strerror(errno));
-	while (d != NULL && rc == E_OK && (f = readdir(d)) != NULL)
-		rc = link_file(from, to, f->d_name, e);
-	if (d != NULL)
-		closedir(d);
-	return rc;
 }
 
 struct again {
@@ -245,9 +227,9 @@ static enum code make_folder(struct recover *r, const char *to, struct err *e)
 		rc = fs_join(new_skips, sizeof(new_skips), to,
 		    RECOVER_NAME(DATADIR_SKIPS), e);
 	if (rc == E_OK)
-		rc = link_files(skips, new_skips, e);
+		rc = fs_list(skips, link_file, new_skips, e);
 	if (rc == E_OK)
-		rc = link_files(r->own.folder, to, e);
+		rc = fs_list(r->own.folder, link_file, (void *)to, e);
 	return rc == E_OK ? fs_sync_parent(new_skips, e) : rc;
 }
 
@@ -284,13 +266,14 @@ static enum code name_kept(
 {
 	enum code rc = fs_join(kept, PATH_MAX, r->dir, KEPT, e);
 
-	for (unsigned i = 2; rc == E_OK && access(kept, F_OK) == 0; i++) {
+	for (unsigned i = 2; rc == E_OK && (rc = fs_find(kept, e)) == E_OK;
+	     i++) {
 		char name[40];
 
 		snprintf(name, sizeof(name), KEPT ".%u", i);
 		rc = fs_join(kept, PATH_MAX, r->dir, name, e);
 	}
-	return rc;
+	return rc == E_NOTFOUND ? E_OK : rc;
 }
 
 /* The old log never has the name FRESH, so the next run may remove that. */

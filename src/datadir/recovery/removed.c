@@ -18,21 +18,19 @@ enum code removed_path(char out[PATH_MAX], const char *dir, struct err *e)
 		return err_set(e, E_INVAL,
 		    "%.200s is a symbolic link; give the directory itself",
 		    dir);
-	if (snprintf(out, PATH_MAX, "%s.removed", dir) >= PATH_MAX)
-		return err_set(e, E_INVAL, "path is too long: %.100s", dir);
-	return E_OK;
+	return stage_name(out, dir, STAGE_REMOVED, e);
 }
 
-static uint64_t journal_size(const char *dir)
+static enum code journal_size(const char *dir, uint64_t *out, struct err *e)
 {
 	char path[PATH_MAX];
-	struct stat st;
+	struct stat st = {0};
+	enum code rc = fs_join(path, sizeof(path), dir, DATADIR_JOURNAL, e);
 
-	return fs_join(path, sizeof(path), dir, DATADIR_JOURNAL, NULL) ==
-			   E_OK &&
-		       stat(path, &st) == 0
-		   ? (uint64_t)st.st_size
-		   : 0;
+	if (rc == E_OK && stat(path, &st) != 0)
+		rc = fs_error(e, "cannot access", path);
+	*out = (uint64_t)st.st_size;
+	return rc == E_NOTFOUND ? E_OK : rc;
 }
 
 static enum code describe_tree(
@@ -92,16 +90,19 @@ static enum code describe(const char *dir, json_t *facts, struct err *e)
 	uint8_t sum[SHA256_LEN];
 	struct datadir node = {0};
 	bool running = runs(dir);
+	uint64_t bytes = 0;
 	enum code rc = datadir_id_get(&node, dir, e);
 
 	if (rc == E_OK)
 		rc = datadir_get(dir, DATADIR_GENESIS, &node.genesis, e);
+	if (rc == E_OK)
+		rc = journal_size(dir, &bytes, e);
 	if (rc == E_OK) {
 		sha256_of(sum, buf_span(&node.genesis));
 		json_set(facts, "node", json_u64(node.id));
 		json_set(facts, "genesis", json_hex(sum, sizeof(sum)));
 		json_set(facts, "runs", json_boolean(running));
-		json_set(facts, "journal_bytes", json_u64(journal_size(dir)));
+		json_set(facts, "journal_bytes", json_u64(bytes));
 		if (!running)
 			describe_log(dir, facts);
 	}
@@ -115,6 +116,8 @@ enum code removed_describe(const char *dir, json_t **facts, struct err *e)
 	enum code rc = removed_path(aside, dir, e);
 
 	*facts = json_object();
+	if (rc == E_OK)
+		rc = stage_settle(dir, e);
 	if (rc == E_OK && datadir_is_approved(dir))
 		return describe(dir, *facts, e);
 	if (rc != E_OK || !datadir_is_approved(aside))
@@ -123,26 +126,19 @@ enum code removed_describe(const char *dir, json_t **facts, struct err *e)
 	return describe(aside, *facts, e);
 }
 
-static enum code rename_to(const char *from, const char *to, struct err *e)
-{
-	if (rename(from, to) != 0)
-		return err_set(e, E_IO, "cannot move %.200s to %.200s: %s",
-		    from, to, strerror(errno));
-	return fs_sync_parent(to, e);
-}
-
 /* It may be the only copy of a log that was given up. */
 static enum code keep_earlier(const char *aside, struct err *e)
 {
 	char path[PATH_MAX + 16];
 	unsigned n = 1;
+	enum code rc = fs_find(aside, e);
 
-	if (access(aside, F_OK) != 0)
-		return E_OK;
+	if (rc != E_OK)
+		return rc == E_NOTFOUND ? E_OK : rc;
 	do
 		(void)snprintf(path, sizeof(path), "%s.%u", aside, n++);
-	while (access(path, F_OK) == 0);
-	return rename_to(aside, path, e);
+	while ((rc = fs_find(path, e)) == E_OK);
+	return rc == E_NOTFOUND ? fs_move(aside, path, e) : rc;
 }
 
 static enum code move(const char *dir, struct err *e)
@@ -152,22 +148,24 @@ static enum code move(const char *dir, struct err *e)
 
 	if (rc == E_OK)
 		rc = keep_earlier(aside, e);
-	return rc == E_OK ? rename_to(dir, aside, e) : rc;
+	return rc == E_OK ? stage_set_aside(dir, e) : rc;
 }
 
 enum code removed_set_aside(
     const char *dir, uint64_t journal_bytes, struct err *e)
 {
 	int fd = datadir_lock(dir);
-	enum code rc;
+	bool running = fd < 0 && errno == EWOULDBLOCK;
+	uint64_t bytes;
+	enum code rc = journal_size(dir, &bytes, e);
 
-	if ((fd < 0 && errno == EWOULDBLOCK) || !datadir_is_approved(dir) ||
-	    journal_size(dir) != journal_bytes)
+	if (rc == E_OK &&
+	    (running || !datadir_is_approved(dir) || bytes != journal_bytes))
 		rc = err_set(e, E_CONFLICT,
 		    "%.200s was used while its journal was submitted; keep "
 		    "the node stopped, and run the command again",
 		    dir);
-	else
+	if (rc == E_OK)
 		rc = move(dir, e);
 	if (fd >= 0)
 		(void)close(fd);

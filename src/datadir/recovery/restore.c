@@ -2,11 +2,9 @@
  * records applied to it anew.  A majority has signed what comes of that. */
 #include "datadir/recovery/restore.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -38,15 +36,8 @@ struct restore {
 static enum code stage_path(char out[PATH_MAX], const char *dir,
     enum restore_stage which, struct err *e)
 {
-	size_t len = strlen(dir);
-
-	while (len > 1 && dir[len - 1] == '/')
-		len--;
-	if (len > PATH_MAX - 100)
-		return err_set(e, E_INVAL, "path is too long: %.100s", dir);
-	snprintf(out, PATH_MAX, "%.*s.%s", (int)len, dir,
-	    which == RESTORE_NEW ? "restore-new" : "restore-pending");
-	return E_OK;
+	return stage_name(out, dir,
+	    which == RESTORE_NEW ? "restore-new" : "restore-pending", e);
 }
 
 void restore_discard(const char *dir, enum restore_stage which)
@@ -55,14 +46,6 @@ void restore_discard(const char *dir, enum restore_stage which)
 
 	if (stage_path(stage, dir, which, NULL) == E_OK)
 		datadir_remove(stage);
-}
-
-static enum code move(const char *from, const char *to, struct err *e)
-{
-	return rename(from, to) == 0
-		   ? fs_sync_parent(to, e)
-		   : err_set(e, E_IO, "cannot move %s to %s: %s", from, to,
-			 strerror(errno));
 }
 
 enum code restore_keep(const char *dir, struct err *e)
@@ -74,7 +57,7 @@ enum code restore_keep(const char *dir, struct err *e)
 	    (rc = stage_path(to, dir, RESTORE_PENDING, e)) != E_OK)
 		return rc;
 	datadir_remove(to);
-	return move(from, to, e);
+	return fs_move(from, to, e);
 }
 
 /* Also the answer to a restore that was interrupted after its last step. */
@@ -93,19 +76,6 @@ static enum code check_free(const char *dir, struct err *e)
 	    "docs/runbooks/disaster-recovery.md#afterwards. Otherwise use "
 	    "recover --alone, or remove it",
 	    dir, j.cluster, j.host, (unsigned)j.port_https);
-}
-
-/* rename() cannot replace a mount point. */
-static enum code check_movable(
-    const char *stage, const char *dir, struct err *e)
-{
-	struct stat from, to;
-
-	if (stat(stage, &from) != 0 || stat(dir, &to) != 0 ||
-	    from.st_dev == to.st_dev)
-		return E_OK;
-	return err_set(
-	    e, E_INVAL, "%s is a mount point; give a directory below it", dir);
 }
 
 /* ---- Beginning ---- */
@@ -148,8 +118,6 @@ static enum code begin(struct restore *r, const char *dir,
 	datadir_remove(r->stage);
 	random_bytes(secret, sizeof(secret));
 	rc = datadir_join(&p, e);
-	if (rc == E_OK)
-		rc = check_movable(r->stage, dir, e);
 	return rc == E_OK ? open_state(r, e) : rc;
 }
 
@@ -367,7 +335,7 @@ enum code restore_resume(
 		    "not of cluster %s at %.80s: give the same options as "
 		    "before, or start again without --approval",
 		    j.cluster, j.mesh_address, c->cluster, c->mesh_address);
-	return rc == E_OK ? check_movable(stage, dir, e) : rc;
+	return rc;
 }
 
 /* ---- Its only member ---- */
@@ -454,7 +422,7 @@ enum code restore_take(const char *dir, enum restore_stage which,
 	if (rc == E_OK && store_last_index(node.store) == head.head.index)
 		rc = append(&node, stage, &head.head, entries, e);
 	offline_close(&node);
-	if (rc != E_OK || (rc = move(stage, dir, e)) != E_OK)
+	if (rc != E_OK || (rc = stage_place(stage, dir, e)) != E_OK)
 		return rc;
 	restore_discard(dir, RESTORE_NEW);
 	restore_discard(dir, RESTORE_PENDING);

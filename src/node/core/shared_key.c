@@ -36,15 +36,18 @@ static bool open_share(
 	struct buf kept = {0};
 	struct err e = {0};
 	bool whole = false;
-	enum code rc;
+	enum code rc, read = E_OK;
+	struct err unread = {0};
 
 	if (wrap != NULL) {
 		wrap_name(name, wrap);
-		whole = datadir_get(n->dir, name, &kept, NULL) == E_OK &&
-			kept.len == CA_SEALED_LEN;
+		read = datadir_get(n->dir, name, &kept, &unread);
+		whole = read == E_OK && kept.len == CA_SEALED_LEN;
 	}
 	rc = signer_open_share(n->signer, s, whole ? kept.p : NULL, &e);
-	if (rc != E_OK && wrap != NULL && !whole)
+	if (rc != E_OK && read != E_OK && read != E_NOTFOUND)
+		e = unread;
+	else if (rc != E_OK && wrap != NULL && !whole)
 		(void)err_wrap(&e, rc,
 		    "%s is missing or damaged, so replace this node", name);
 	if (rc != E_OK && (!c->hsm || hsm_check(n)))

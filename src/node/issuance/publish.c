@@ -65,7 +65,7 @@ static enum code put(
 	rc = fs_join(path, sizeof(path), p->dir, names[file], e);
 	if (rc == E_OK && p->known[file] &&
 	    memcmp(p->sum[file], sum, sizeof(sum)) == 0 &&
-	    access(path, F_OK) == 0)
+	    fs_find(path, NULL) == E_OK)
 		return E_OK;
 	if (rc == E_OK)
 		rc = fs_write(path, buf_span(data), 0644, e);

@@ -214,7 +214,7 @@ static bool is_busy(struct node *n)
 	for (size_t i = 0; i < n->view->crls_n; i++)
 		if (n->view->crls[i].signed_index > publish_upto(n))
 			return true;
-	return ca_revoking(n->ca, NULL) == E_OK;
+	return ca_revoking(n->ca, NULL) != E_NOTFOUND;
 }
 
 static json_t *not_publishing(struct node *n)

@@ -75,6 +75,12 @@ static void end(struct node *n, const char *why)
 		(void)unlink(path);
 }
 
+/* A check that could not be made ends no shunning. */
+static bool is_refusal(enum code rc)
+{
+	return rc != E_OK && rc != E_NOMEM && rc != E_IO && rc != E_CORRUPT;
+}
+
 void shun_review(struct node *n)
 {
 	struct wire_memory *mem = NULL;
@@ -89,7 +95,7 @@ void shun_review(struct node *n)
 	if (rc == E_OK)
 		rc = check(n, &env, &why);
 	wire_free(mem);
-	if (rc != E_OK && rc != E_NOMEM)
+	if (is_refusal(rc))
 		end(n, why.text);
 }
 
@@ -183,23 +189,30 @@ enum code shun_order(void *ctx, struct span signed_msg, struct err *e)
 	return inbox_call(ctx, order_run, &signed_msg, e);
 }
 
-void shun_start(struct node *n)
+enum code shun_start(struct node *n, struct err *e)
 {
 	struct wire_memory *mem = NULL;
 	struct ca_envelope env;
-	struct err e = {0};
+	struct err why = {0};
 	struct buf kept = {0};
-	enum code rc;
+	enum code rc = datadir_get(n->dir, DATADIR_SHUN, &kept, e);
 
-	rc = datadir_get(n->dir, DATADIR_SHUN, &kept, &e);
+	if (rc != E_OK) {
+		buf_free(&kept);
+		return rc == E_NOTFOUND ? E_OK : rc;
+	}
+	rc = wire_envelope_decode(buf_span(&kept), &env, &mem, &why);
 	if (rc == E_OK)
-		rc = wire_envelope_decode(buf_span(&kept), &env, &mem, &e);
+		rc = check(n, &env, &why);
 	if (rc == E_OK)
-		rc = check(n, &env, &e);
-	if (rc == E_OK)
-		rc = hold(n, &env, buf_span(&kept), &e);
-	if (rc != E_OK && rc != E_NOTFOUND)
-		end(n, e.text);
+		rc = hold(n, &env, buf_span(&kept), &why);
 	wire_free(mem);
 	buf_free(&kept);
+	if (!is_refusal(rc))
+		return rc == E_OK
+			   ? E_OK
+			   : err_set(e, rc, DATADIR_SHUN ": %s", why.text);
+	log_event(EV_shun_ended, "why=\"" DATADIR_SHUN ": %s\"", why.text);
+	end(n, why.text);
+	return E_OK;
 }

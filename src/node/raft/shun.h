@@ -14,7 +14,8 @@ struct shun {
 	size_t n; /* 0 once it is over */
 };
 
-void shun_start(struct node *n); /* what the disk has */
+/* Takes what the disk has. */
+enum code shun_start(struct node *n, struct err *e) MUST_CHECK;
 /* Does it still hold?  Called where members, operators or the time changed. */
 void shun_review(struct node *n);
 /* An operator's, by a peer, which may be gone after this. */

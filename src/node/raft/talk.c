@@ -145,7 +145,8 @@ enum code talk_start(struct node *n, struct err *e)
 	sodium_memzero(c.secret, sizeof(c.secret));
 	if (rc != E_OK)
 		return err_wrap(e, rc, "peer transport");
-	shun_start(n);
+	if ((rc = shun_start(n, e)) != E_OK)
+		return rc;
 	for (size_t i = 0; i < p->peers_n && n->view == NULL; i++)
 		if (p->peers[i].id != n->id &&
 		    !peers_shunned(n, p->peers[i].id))

@@ -8,7 +8,6 @@
 #include "node/core/node.h"
 #include "node/recovery/skip.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -130,30 +129,18 @@ static enum code read_one(struct node *n, const char *path, struct err *e)
 	return rc;
 }
 
+static enum code read_entry(void *n, struct fs_entry f, struct err *e)
+{
+	return f.name[0] == '.' ? E_OK : read_one(n, f.path, e);
+}
+
 static enum code read_all(struct node *n, struct err *e)
 {
-	char folder[PATH_MAX], path[PATH_MAX];
-	const struct dirent *d;
-	DIR *dir;
+	char folder[PATH_MAX];
 	enum code rc =
 	    fs_join(folder, sizeof(folder), n->dir, DATADIR_SKIPS, e);
 
-	if (rc != E_OK)
-		return rc;
-	dir = opendir(folder);
-	if (dir == NULL)
-		return errno == ENOENT ? E_OK
-				       : err_set(e, E_IO, "%s: %s", folder,
-					     strerror(errno));
-	while (rc == E_OK && (d = readdir(dir)) != NULL) {
-		if (d->d_name[0] == '.')
-			continue;
-		rc = fs_join(path, sizeof(path), folder, d->d_name, e);
-		if (rc == E_OK)
-			rc = read_one(n, path, e);
-	}
-	closedir(dir);
-	return rc;
+	return rc == E_OK ? fs_list(folder, read_entry, n, e) : rc;
 }
 
 static const struct skip *find(const struct skips *k, uint64_t index)

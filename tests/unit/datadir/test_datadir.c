@@ -751,8 +751,9 @@ TEST(a_first_node_elsewhere_takes_what_its_operator_has_for_it)
 	MUST(config_make(&c, "corp.example", "east", set, 1, &err));
 	MUST(datadir_init(&i, &made, &err));
 	assert_string_equal(made.server, "127.0.0.1:9444");
-	assert_true(datadir_asks_with(data, founders));
-	assert_false(datadir_asks_with(data, (uint8_t[32]){4}));
+	MUST(datadir_asks_with(data, founders, &err));
+	REFUSED(datadir_asks_with(data, (uint8_t[32]){4}, &err), E_STALE,
+	    "replaced");
 	assert_false(datadir_is_approved(data));
 	MUST(datadir_get(admin, DATADIR_FOUNDING, &answer, &err));
 	o = json_loadb((const char *)answer.p, answer.len, 0, NULL);
