@@ -45,6 +45,13 @@ if ! out=$(HSM=yes chaos/run.sh -plan chaos/plans/hsm -seed 1 -patience 60s -rep
 fi
 echo "ok an HSM's faults cost no vote and no request"
 
+out=$(chaos/run.sh -plan chaos/plans/names -seed 1 -patience 30s -slower 2 -report /dev/null 2>&1)
+case $?:$out in
+0:*) echo "ok nodes that are addressed by name keep their quorum on a network that half works" ;;
+3:*'names need network and mount namespaces'*) echo "skip nodes by name: there are no namespaces" ;;
+*) printf '%s\nnot ok nodes by name keep their quorum\n' "$out" && rc=1 ;;
+esac
+
 # For the right reason: it is a record that is missing, and on that node.  This
 # one runs as it would without namespaces.
 out=$(LOOPBACK=yes chaos/run.sh -for 0s -drop -patience 3s -report /dev/null 2>&1)

@@ -199,7 +199,7 @@ func (b blow) flapping() error {
 }
 
 func (b blow) far() error {
-	b.stretch(b.span, b.between(30*time.Millisecond, 200*time.Millisecond), 0.03)
+	b.hinder(b.span, longLinks(b.between(30*time.Millisecond, 200*time.Millisecond), 0.03))
 	return nil
 }
 

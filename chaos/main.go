@@ -79,12 +79,18 @@ func main() {
 	if hsmURI != "" {
 		maps.Copy(faults, hsmFaults)
 	}
-	begin = chooseRollout()
+	begin, byName = chooseRollout(), chooseNames()
+	if byName && !begin.mixed() {
+		maps.Copy(faults, degradations)
+	}
+	if hasDenyRules() && *planFile != "" && !onLoopback() {
+		faults[streamsLost] = blow.loseStreams
+	}
 	var steps func(func([]planned) bool)
 	if *planFile != "" {
 		steps = plannedSteps(*planFile)
 	}
-	say("seed %d, %d nodes, in %s", *seed, *size, *folder)
+	say("seed %d, %d nodes, by name: %v, in %s", *seed, *size, byName, *folder)
 	w := newWorld()
 	stop := w.startClients()
 	if *lossy && *allowed > 0 {

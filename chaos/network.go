@@ -37,6 +37,13 @@ func address(third, last byte) netip.Addr {
 // Where clients are.
 func outside() netip.Addr { return address(around, 1) }
 
+// addOutside gives the clients' namespace one more address.
+func addOutside(a netip.Addr) {
+	if !onLoopback() {
+		need(exec.Command("ip", "address", "add", a.String(), "dev", "lo").Run())
+	}
+}
+
 // An obstacle says what becomes of a packet.
 type obstacle func(from, to netip.Addr) (lost bool, delay time.Duration)
 
@@ -48,6 +55,8 @@ type late struct {
 type network struct {
 	devices   sync.Map // netip.Addr -> *os.File
 	obstacles sync.Map // *obstacle
+	dnsFaults sync.Map // *dnsFault
+	gateways  gateways
 }
 
 // attach gives the calling thread's namespace its device.
@@ -96,10 +105,11 @@ func (n *network) carry(device *os.File) {
 	room := make([]byte, 65536)
 	for {
 		packet := room[:must(device.Read(room))]
-		if packet[0]>>4 != 4 {
+		from := netip.AddrFrom4([4]byte(packet[12:]))
+		if packet[0]>>4 != 4 || !n.gateways.pass(packet) {
 			continue
 		}
-		from, to := netip.AddrFrom4([4]byte(packet[12:])), netip.AddrFrom4([4]byte(packet[16:]))
+		to := netip.AddrFrom4([4]byte(packet[16:]))
 		switch lost, delay := n.fate(from, to); {
 		case lost:
 		case delay == 0:
@@ -145,12 +155,12 @@ func (n *network) cut(span time.Duration, lost func(from, to netip.Addr) bool) {
 	})
 }
 
-// stretch makes all links between nodes long and lossy.
-func (n *network) stretch(span, roundTrip time.Duration, loss float64) {
-	n.hinder(span, func(from, to netip.Addr) (bool, time.Duration) {
+// longLinks makes all links between nodes long and lossy.
+func longLinks(roundTrip time.Duration, loss float64) obstacle {
+	return func(from, to netip.Addr) (bool, time.Duration) {
 		if !isNode(from) || !isNode(to) {
 			return false, 0
 		}
 		return rand.Float64() < loss, roundTrip / 2
-	})
+	}
 }

@@ -61,7 +61,8 @@ func plannedSteps(file string) func(func([]planned) bool) {
 	var steps [][]planned
 	dice := rand.New(rand.NewPCG(*seed, 0))
 	for line := range strings.Lines(string(must(os.ReadFile(file)))) {
-		if line, _, _ = strings.Cut(line, "#"); strings.TrimSpace(line) == "" || strings.Fields(line)[0] == beginWord {
+		if line, _, _ = strings.Cut(line, "#"); strings.TrimSpace(line) == "" || strings.Fields(line)[0] == beginWord ||
+			plannedByName([]byte(line)) {
 			continue
 		}
 		var step []planned
@@ -109,8 +110,14 @@ func (w *world) strike(plan []planned) bool {
 	step := Step{Faults: make([]Fault, len(plan)), From: now()}
 	w.step = plan
 	leader := slices.Index(w.nodes, w.leader.Load())
+	w.ordinary.Add(len(plan))
 	for i, p := range plan {
 		all.Go(func() {
+			if degradations[p.kind] != nil {
+				w.ordinary.Done()
+			} else {
+				defer w.ordinary.Done()
+			}
 			time.Sleep(p.after)
 			at := w.target(p.kind, leader+p.place)
 			if at == nil {

@@ -4,6 +4,7 @@ package main
 // of its cluster's name, and all write one more, as nodes with remote access do.
 
 import (
+	"cmp"
 	crand "crypto/rand"
 	"crypto/tls"
 	"crypto/x509"
@@ -18,6 +19,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"time"
 )
 
 const (
@@ -78,6 +80,7 @@ func (s *policyStore) listOrWatch(out http.ResponseWriter, r *http.Request) {
 		send(map[string]any{"metadata": map[string]string{"resourceVersion": fmt.Sprint(len(all))}, "items": all[max(0, len(all)-1):]})
 		return
 	}
+	over := time.After(cmp.Or(watchTimeout(r), time.Hour))
 	for sent, _ := strconv.Atoi(r.FormValue("resourceVersion")); r.Context().Err() == nil; {
 		all, changed := s.history(name)
 		for ; sent < len(all); sent++ {
@@ -86,16 +89,25 @@ func (s *policyStore) listOrWatch(out http.ResponseWriter, r *http.Request) {
 		out.(http.Flusher).Flush()
 		select {
 		case <-changed:
+		case <-over:
+			return
 		case <-r.Context().Done():
 		}
 	}
+}
+
+// refuse sends a Status object, by which a node tells the API server from a proxy.
+func refuse(out http.ResponseWriter, code int) {
+	out.WriteHeader(code)
+	json.NewEncoder(out).Encode(map[string]any{"kind": "Status", "apiVersion": "v1", "status": "Failure", "code": code,
+		"reason": strings.ReplaceAll(http.StatusText(code), " ", ""), "message": http.StatusText(code)})
 }
 
 // write creates a policy, or replaces the version that the writer names.
 func (s *policyStore) write(out http.ResponseWriter, r *http.Request) {
 	var had, p policy
 	if json.NewDecoder(r.Body).Decode(&p) != nil || p.Metadata == nil {
-		out.WriteHeader(http.StatusBadRequest)
+		refuse(out, http.StatusBadRequest)
 		return
 	}
 	s.Lock()
@@ -106,7 +118,7 @@ func (s *policyStore) write(out http.ResponseWriter, r *http.Request) {
 		had = all[len(all)-1]
 	}
 	if p.Metadata["resourceVersion"] != had.Metadata["resourceVersion"] {
-		out.WriteHeader(http.StatusConflict)
+		refuse(out, http.StatusConflict)
 		return
 	}
 	p.Metadata["resourceVersion"] = fmt.Sprint(len(all) + 1)
@@ -127,7 +139,8 @@ func (w *world) servePolicies() {
 
 	s := &policyStore{versions: map[string][]policy{}, changed: make(chan struct{}), written: w.sawPolicy}
 	routes := http.NewServeMux()
-	routes.HandleFunc("GET "+policiesPath, s.listOrWatch)
+	routes.HandleFunc("/", func(out http.ResponseWriter, _ *http.Request) { refuse(out, http.StatusNotFound) })
+	routes.HandleFunc("GET "+policiesPath, w.proxy.before(s.listOrWatch))
 	routes.HandleFunc("PUT "+policiesPath+"/{name}", s.write)
 	routes.HandleFunc("PATCH "+policiesPath+"/{name}", s.write)
 	server := &http.Server{Handler: routes, ErrorLog: log.New(io.Discard, "", 0),

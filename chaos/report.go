@@ -135,6 +135,7 @@ type run struct {
 	Seed         uint64         `json:"seed"`
 	Nodes        int            `json:"nodes"`
 	Kube         int            `json:"kube"`
+	ByName       bool           `json:"by_name"`
 	Hours        float64        `json:"hours"`
 	Faults       int            `json:"faults"`
 	Certificates int            `json:"certificates"`
@@ -146,7 +147,7 @@ type run struct {
 }
 
 func (e *Evidence) run(verdict []string) run {
-	r := run{Commit: *commit, Began: began.UTC().Format(time.RFC3339), Seed: *seed, Nodes: *size, Kube: *clusters,
+	r := run{Commit: *commit, Began: began.UTC().Format(time.RFC3339), Seed: *seed, Nodes: *size, Kube: *clusters, ByName: byName,
 		Certificates: len(e.Held), Violations: verdict, Versions: e.versions(), Window: e.Window.String(), Offline: e.offlineCounts()}
 	for _, s := range e.Steps {
 		r.Faults += len(s.Faults)

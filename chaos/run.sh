@@ -40,6 +40,14 @@ else
 	KUBE_OPTIONS+=("--advertise-address=$NET.200")
 fi
 world_new
+# Process 1 is in the mount namespace made above, so the machine keeps its own
+# files.  No look-up may reach the machine's resolver through a Unix socket.
+if [ -z "${LOOPBACK-}" ] && [ $$ = 1 ]; then
+	echo 'hosts: files dns' >"$T/nsswitch.conf" && : >"$T/resolv.conf" &&
+		{ [ ! -d /run/nscd ] || mount -t tmpfs none /run/nscd; } &&
+		mount --bind "$T/nsswitch.conf" /etc/nsswitch.conf &&
+		mount --bind "$T/resolv.conf" /etc/resolv.conf
+fi
 [ -z "${HSM-}" ] || hsm_make >/dev/null || exit 3
 # The program starts each API server anew, as its own child.
 for cluster in "${names[@]:0:KUBE}"; do

@@ -34,7 +34,9 @@ type world struct {
 	versions
 	books    books
 	nodes    []*node
-	step     []planned // the one under way
+	step     []planned      // the one under way
+	ordinary sync.WaitGroup // its faults that are no degradations
+	proxy    streamProxy
 	leader   atomic.Pointer[node]
 	lost     sync.Map     // id of a node -> when
 	doomed   atomic.Value // the serial that was last to be revoked
@@ -88,7 +90,7 @@ func (w *world) run(buildFolder string, args []string) ([]byte, error) {
 func (w *world) servers() string {
 	var servers []string
 	for _, i := range rand.Perm(len(w.nodes)) {
-		servers = append(servers, w.nodes[i].ip.String()+":8444")
+		servers = append(servers, w.nodes[i].host()+":8444")
 	}
 	return strings.Join(servers, ",")
 }
@@ -200,6 +202,9 @@ func (n *node) settings(command ...string) []string {
 	if n.api.IsValid() {
 		set = append(set, "kubernetes.server="+n.api.String()+":6443", "kubernetes.credentials="+path("kube/"+n.name+"/pod"))
 	}
+	if byName {
+		set = append(set, "advertise="+n.host())
+	}
 	if hsmURI != "" {
 		set = append(set, "issuer_key="+hsmURI)
 	}
@@ -293,9 +298,7 @@ func (w *world) balance(own *node) {
 		}
 	}
 	need(os.WriteFile(path(own.name+".cfg"), []byte(text), 0o600))
-	if !onLoopback() {
-		need(exec.Command("ip", "address", "add", own.balancer.String(), "dev", "lo").Run())
-	}
+	addOutside(own.balancer)
 	own.haproxy = w.serve("haproxy", "haproxy", "-db", "-f", path(own.name+".cfg"))
 }
 
@@ -327,6 +330,9 @@ func newWorld() *world {
 	w.oldFolder, w.books.Mixed = findOldBuild(), begin.mixed()
 	w.books.Began, w.books.Window = began.Round(0), *allowed
 	w.around = w.machine(outside())
+	if byName {
+		w.serveNames()
+	}
 	if hasDenyRules() {
 		w.servePolicies()
 	}
