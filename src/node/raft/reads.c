@@ -11,14 +11,18 @@
 #include "base/clock.h"
 
 #define ASK_AGAIN_MS 300
+#define ASKS_MAX (NODE_ANSWER_MS / ASK_AGAIN_MS + 1)
 
 struct pending_read {
 	struct task task;
 	struct pending_read *next;
 	bool linearizable;
-	bool unwritten;   /* the loop reads it: applied is enough */
-	uint64_t context; /* of the read index asked for; 0: not yet */
-	uint64_t index;   /* wait until this is durable; 0: not known */
+	bool unwritten; /* the loop reads it: applied is enough */
+	/* Of each read index asked for since it came.  Any of their answers
+	 * will do; on a long link, each comes after the next was asked for. */
+	uint64_t contexts[ASKS_MAX];
+	unsigned asks;
+	uint64_t index; /* wait until this is durable; 0: not known */
 	uint64_t asked_ms, deadline_ms;
 	front_read_done *done; /* once, on this loop's thread */
 	void *arg;
@@ -57,12 +61,12 @@ void reads_ask(struct node *n)
 		return;
 
 	for (struct pending_read *r = n->reads; r != NULL; r = r->next) {
-		if (r->index != 0 ||
-		    (r->context != 0 && now - r->asked_ms < ASK_AGAIN_MS))
+		if (r->index != 0 || r->asks == ASKS_MAX ||
+		    (r->asks > 0 && now - r->asked_ms < ASK_AGAIN_MS))
 			continue;
 		if (context == 0)
 			context = random_u64() | 1;
-		r->context = context;
+		r->contexts[r->asks++] = context;
 		r->asked_ms = now;
 	}
 	if (context == 0)
@@ -76,8 +80,9 @@ void reads_ask(struct node *n)
 void reads_heard(struct node *n, const struct raft_read_state *s)
 {
 	for (struct pending_read *r = n->reads; r != NULL; r = r->next)
-		if (r->index == 0 && r->context == s->context)
-			r->index = s->index;
+		for (unsigned i = 0; i < r->asks && r->index == 0; i++)
+			if (r->contexts[i] == s->context)
+				r->index = s->index;
 }
 
 bool reads_wait_commit(const struct node *n)
