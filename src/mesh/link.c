@@ -496,6 +496,27 @@ enum code mesh_lane_send(struct lane *lane, struct frame f, uint64_t heard_ms)
 	return rc;
 }
 
+/* A load balancer that forgets a connection may send no reset.  Writes then
+ * succeed for minutes, and the peer is still heard on its own connection. */
+void mesh_peer_unheard(struct mesh *m, uint64_t id)
+{
+	const struct peer *p = mesh_peer_find(m, id);
+
+	if (p == NULL || p->link == NULL)
+		return;
+	for (int c = 0; c < MESH_CHANNELS; c++) {
+		struct lane *lane = &p->link->lanes[c];
+		bool dead;
+
+		pthread_mutex_lock(&m->lock);
+		dead = lane->up && !lane->sending &&
+		       clock_mono_ms() > lane->up_ms + SILENCE_MS;
+		pthread_mutex_unlock(&m->lock);
+		if (dead)
+			nng_aio_abort(lane->in, NNG_ETIMEDOUT);
+	}
+}
+
 /* ---- Life ---- */
 
 static enum code lane_open(struct lane *lane, struct err *e)

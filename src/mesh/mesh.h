@@ -132,6 +132,10 @@ bool mesh_peer_status(
  * stand are tried at once.  The owner's thread. */
 void mesh_clock_set(struct mesh *m);
 
+/* The peer reports that it has long heard nothing from us.  Connections to it
+ * that are neither new nor busy are made anew.  The owner's thread. */
+void mesh_peer_unheard(struct mesh *m, uint64_t id);
+
 /* Counts since mesh_start; the metrics count for the process. */
 struct mesh_stats {
 	uint64_t sent, send_dropped;

@@ -301,6 +301,8 @@ static void on_status(
 	if (s->echo_ms != 0 && s->echo_ms + s->held_ms <= p->status_ms)
 		least_note(&p->rtt, p->status_ms,
 		    (int64_t)(p->status_ms - s->echo_ms - s->held_ms));
+	if (s->echo_ms == 0 || s->held_ms > NODE_SILENT_MS)
+		mesh_peer_unheard(n->mesh, id);
 	p->applied = s->applied;
 	p->tree_size = s->tree_size;
 	note_time(p, s);
