@@ -268,11 +268,45 @@ static void act_upstream(struct act *a, const struct ca_upstream *u)
 	tell_upstream(&a->what, u);
 }
 
+/* Nothing has checked the text yet when a signer reads it. */
+static void add_uri(struct buf *out, const char *before, struct span uri)
+{
+	buf_add_str(out, before);
+	for (size_t i = 0; i < uri.len; i++)
+		buf_printf(out,
+		    uri.p[i] > ' ' && uri.p[i] <= '~' ? "%c" : "%%%02X",
+		    uri.p[i]);
+}
+
+static void tell_endpoint(struct buf *out, const struct ca_endpoint *p)
+{
+	if (p->node != 0)
+		buf_printf(out, ", and then whichever node %llu alone",
+		    (unsigned long long)p->node);
+	else
+		buf_add_str(
+		    out, ", and then whichever a majority of the voters");
+	add_uri(out, " fetches from ", p->url);
+	buf_printf(out, " with profile %s", ca_endpoint_profile(p));
+	if (p->id.len > 0)
+		add_uri(out, " and endpoint ID ", p->id);
+	else if (p->cas_n == 0)
+		buf_add_str(out, " and each node's outside.roots");
+	for (size_t i = 0; i < p->cas_n; i++)
+		name_key(
+		    out, i == 0 ? " and the CAs with SHA-256 " : ", ", p->cas[i]);
+}
+
 static void act_bundle(struct act *a, const struct ca_bundle *b)
 {
 	a->kind = "bundle";
-	a->ended = b->certs_n == 0;
+	a->ended = !ca_bundle_exists(b);
 	buf_add_span(&a->name, b->trust_domain);
+	if (ca_bundle_is_polled(b) && b->certs_n == 0) {
+		buf_add_str(&a->what, "its present roots, if any, are trusted");
+		tell_endpoint(&a->what, &b->endpoint);
+		return;
+	}
 	buf_printf(&a->what, "%s%zu roots are trusted",
 	    b->of == CA_BUNDLE_NEXT   ? "next root registered: "
 	    : b->of == CA_BUNDLE_LAST ? "previous root kept: "
@@ -281,6 +315,8 @@ static void act_bundle(struct act *a, const struct ca_bundle *b)
 	for (size_t i = 0; i < b->certs_n; i++)
 		name_key(&a->what, i == 0 ? " (SHA-256 " : ", ", b->certs[i]);
 	buf_add_str(&a->what, b->certs_n > 0 ? ")" : "");
+	if (ca_bundle_is_polled(b))
+		tell_endpoint(&a->what, &b->endpoint);
 	add_place(a, b->place);
 	if (b->of == CA_BUNDLE_NEXT && b->upstream.certs_n > 0) {
 		buf_add_str(&a->what, "; ");

@@ -160,6 +160,27 @@ static void tell_whole_crl(
 	buf_printf(&ev->message, "%s \"%s\"", what, crl.name);
 }
 
+static void tell_sighting(
+    struct audit_event *ev, bool applied, const struct ca_sighting *s)
+{
+	json_t *roots = json_array();
+	char shown[TEXT_SHOWN_MAX];
+	uint8_t sum[SHA256_LEN];
+
+	ev->type = applied ? AUDIT_SIGHTING : AUDIT_ENTRY;
+	for (size_t i = 0; i < s->served.certs_n; i++) {
+		sha256_of(sum, s->served.certs[i]);
+		json_array_append_new(roots, json_hex(sum, sizeof(sum)));
+	}
+	json_set(ev->data, "domain", json_span(s->trust_domain));
+	json_set(ev->data, "member", json_u64(s->node));
+	json_set(ev->data, "roots", roots);
+	buf_printf(&ev->message, "node %llu fetched %zu %s of %s",
+	    (unsigned long long)s->node, s->served.certs_n,
+	    s->served.certs_n == 1 ? "root" : "roots",
+	    text_shown(shown, s->trust_domain));
+}
+
 static void tell_kind(struct audit_event *ev, const struct ca_record *r,
     const struct ca_entry *en)
 {
@@ -205,6 +226,7 @@ static void tell_kind(struct audit_event *ev, const struct ca_record *r,
 	case CA_RESPONDER: tell_responder(ev, &en->u.responder); break;
 	case CA_LOGOUT: tell_logout(ev, &en->u.logout); break;
 	case CA_SHARE: tell_share(ev, &en->u.share); break;
+	case CA_SIGHTING: tell_sighting(ev, applied, &en->u.sighting); break;
 	case CA_MARK: buf_add_str(&ev->message, "a mark"); break;
 	}
 	/* What was proposed twice was neither done twice, nor refused. */

@@ -14,6 +14,7 @@
 
 #include <string.h>
 
+#include "ca/apply/federation.h"
 #include "ca/apply/import.h"
 #include "ca/apply/logout.h"
 #include "ca/apply/offline_crl.h"
@@ -58,6 +59,7 @@ static enum code dispatch(struct ca *ca, const struct ca_entry *en,
 	case CA_ACME: return apply_acme(ca, en, out, e);
 	case CA_RESPONDER: return apply_responder(ca, &en->u.responder, out, e);
 	case CA_SHARE: return apply_share(ca, &en->u.share, out, e);
+	case CA_SIGHTING: return apply_sighting(ca, &en->u.sighting, out, e);
 	case CA_WITHDRAW: return apply_withdraw(ca, en, out, e);
 	case CA_LOGOUT: return apply_logout(ca, en, out, e);
 	case CA_UPSTREAM_CRL:

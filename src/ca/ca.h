@@ -214,6 +214,8 @@ struct ca_view {
 	size_t crls_n;
 	struct ca_bundle *bundles; /* without certificates: taken away */
 	size_t bundles_n;
+	struct ca_polled *polled;
+	size_t polled_n;
 	struct ca_profile *profiles;
 	size_t profiles_n;
 	struct ca_responder *responders;
@@ -277,6 +279,9 @@ const struct ca_operator *ca_view_operator(
 const struct ca_crl *ca_view_crl(
     const struct ca_view *v, const uint8_t key_id[CA_KEY_ID_LEN]);
 const struct ca_bundle *ca_view_bundle(
+    const struct ca_view *v, struct span trust_domain);
+/* Never NULL: zeroes if no sighting of it was ever logged. */
+const struct ca_polled *ca_view_polled(
     const struct ca_view *v, struct span trust_domain);
 /* Is it the root's SHA-256, or that of one before?  Each named the next one,
  * which signed where in the log it took over: who trusts any of them may trust

@@ -85,6 +85,7 @@ row_fn row_issuer;   /* struct ca_issuer */
 row_fn row_policy;   /* struct ca_policy */
 row_fn row_token;    /* struct ca_join_token */
 row_fn row_bundle;   /* struct ca_bundle */
+row_fn row_polled;   /* struct ca_polled */
 row_fn row_profile;  /* struct ca_profile */
 row_fn row_block;    /* struct ca_block */
 row_fn row_flagged;  /* struct ca_flagged */

@@ -37,6 +37,8 @@ const char *outcome_name(enum ca_outcome o);
 
 /* The small state; NULL or json_failed if memory is short. */
 json_t *json_view(const struct ca_view *v);
+/* {url, profile, id, cas, fetched_by}; null if b is not polled. */
+json_t *json_endpoint(const struct ca_bundle *b);
 
 /* What the log has of a certificate: i is that record's entry. */
 json_t *json_issue(const struct ca_record *rec, const struct ca_issue *i);

@@ -175,6 +175,22 @@ static json_t *upstream_json(const struct ca_upstream *u)
 	return o;
 }
 
+json_t *json_endpoint(const struct ca_bundle *b)
+{
+	const struct ca_endpoint *p = &b->endpoint;
+	json_t *o;
+
+	if (!ca_bundle_is_polled(b))
+		return json_null();
+	o = json_object();
+	json_set(o, "url", json_span(p->url));
+	json_set(o, "profile", json_string(ca_endpoint_profile(p)));
+	json_set(o, "id", json_span(p->id));
+	json_set(o, "cas", json_u64(p->cas_n));
+	json_set(o, "fetched_by", json_u64(p->node));
+	return o;
+}
+
 static json_t *bundle_json_of(const struct ca_bundle *b)
 {
 	static const char *const of[] = {
@@ -192,6 +208,7 @@ static json_t *bundle_json_of(const struct ca_bundle *b)
 	json_set(o, "upstream", upstream_json(&b->upstream));
 	json_set(o, "of", json_string(of[b->of]));
 	json_set(o, "sequence", json_u64(b->sequence));
+	json_set(o, "endpoint", json_endpoint(b));
 	return o;
 }
 

@@ -227,6 +227,7 @@ static void bundle_fields(
 	    "roots of a kind");
 	field_enum(f, &w->key_place, &p->place, 0, PLACE_KMS, "key place");
 	upstream_fields(f, &w->upstream, &p->upstream);
+	endpoint_fields(f, &w->endpoint, &p->endpoint);
 }
 
 static void next_root_fields(

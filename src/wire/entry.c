@@ -497,6 +497,9 @@ static void entry_fields(
 		break;
 	case CA_LOGOUT: logout_fields(f, &w->logout, &p->u.logout); break;
 	case CA_SHARE: share_fields(f, &w->share, &p->u.share); break;
+	case CA_SIGHTING:
+		sighting_fields(f, &w->sighting, &p->u.sighting);
+		break;
 	case CA_UPSTREAM_CRL:
 		field_bytes(f, &w->upstream_crl, &p->u.upstream_crl,
 		    CA_UPSTREAM_CRL_MAX, "corporate CRL");

@@ -118,6 +118,11 @@ void upstream_fields(
     struct fields *f, Quorate__Upstream **at, struct ca_upstream *p);
 void set_upstream_fields(
     struct fields *f, Quorate__SetUpstream **at, struct ca_admin *p);
+/* federation.c; an endpoint without a URL is absent. */
+void endpoint_fields(
+    struct fields *f, Quorate__BundleEndpoint **at, struct ca_endpoint *p);
+void sighting_fields(
+    struct fields *f, Quorate__Sighting **at, struct ca_sighting *p);
 /* mesh.c */
 void head_fields(struct fields *f, Quorate__Head **at, struct ca_head *p);
 

@@ -148,6 +148,8 @@ static const struct {
     {"audit", "genesis8", entry_8, CA_GENESIS},
     {"audit", "admin8", entry_8, CA_ADMIN},
     {"audit", "crl8", entry_8, CA_OFFLINE_CRL},
+    {"wire_entry", "sighting8", entry_8, CA_SIGHTING},
+    {"audit", "sighting8", entry_8, CA_SIGHTING},
     {"envelope", "envelope8", envelope_8, 0},
 };
 

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "ca/apply/federation.h"
 #include "ca/apply/key_place.h"
 #include "ca/apply/upstream.h"
 #include "ca/internal.h"
@@ -232,6 +233,8 @@ static enum code bundle_check(struct ca *ca, const struct ca_view *v,
 		if (!ca->crypto.anchor(ca->crypto.ctx, b->certs[i], &why))
 			return refuse(out, CA_BAD_FORMAT,
 			    "certificate %zu: %.150s", i + 1, why.text);
+	if (ca_bundle_is_polled(b) && ca_endpoint_check(v, b, &why) != E_OK)
+		return refuse(out, CA_BAD_FORMAT, "%.190s", why.text);
 	if (!span_eq(b->trust_domain, v->trust_domain))
 		return b->crls_n == 0 && b->cross.len == 0 &&
 			       b->of == CA_BUNDLE_OTHERS
@@ -291,12 +294,12 @@ enum code trust_set_bundle(struct ca *ca, const struct ca_view *v,
 	if ((rc = bundle_check(ca, v, &next, c->force, out, e)) != E_OK ||
 	    refused(out))
 		return rc;
-	if (next.certs_n == 0 && (had == NULL || had->certs_n == 0))
+	if (!ca_bundle_exists(&next) && !ca_bundle_exists(had))
 		return refuse(out, CA_NOT_FOUND,
 		    "there is no bundle for that trust domain");
 	if (!bundle_upstream(ca, v, &next, out))
 		return E_OK;
-	if ((rc = put_bundle(ca, &next, e)) != E_OK ||
+	if ((rc = federation_put_bundle(ca, v, &next, e)) != E_OK ||
 	    (rc = key_place_put_next(ca, &next, e)) != E_OK ||
 	    (rc = upstream_take_crls(ca, &next.upstream, e)) != E_OK)
 		return rc;

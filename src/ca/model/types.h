@@ -11,6 +11,7 @@
 #include "ca/model/key_place.h"
 #include "ca/model/acme_types.h"
 #include "ca/model/address.h"
+#include "ca/model/federation.h"
 #include "ca/model/flagged.h"
 #include "ca/model/inventory.h"
 #include "ca/model/levels.h"
@@ -548,7 +549,22 @@ struct ca_bundle {
 
 	struct span root_sig; /* our own trust domain: by the root key, over
 				 ca_bundle_input */
+	/* Level 8, of another trust domain.  In a node's view the certificates,
+	 * sequence and changed_ms then follow what was fetched; a replay of
+	 * trust has only what operators signed. */
+	struct ca_endpoint endpoint;
 };
+
+/* NULL is fine for both. */
+static inline bool ca_bundle_is_polled(const struct ca_bundle *b)
+{
+	return b != NULL && b->endpoint.url.len > 0;
+}
+
+static inline bool ca_bundle_exists(const struct ca_bundle *b)
+{
+	return b != NULL && (b->certs_n > 0 || ca_bundle_is_polled(b));
+}
 
 enum ca_admin_kind { /* numbers are the proto's field numbers */
 	CA_ADMIN_SET_NODE = 1,
@@ -756,6 +772,7 @@ enum ca_kind { /* numbers are the proto's field numbers */
 	CA_IMPORT = 27,
 	CA_SHARE = 25,       /* level 7 */
 	CA_OFFLINE_CRL = 28, /* level 8 */
+	CA_SIGHTING = 29,    /* level 8 */
 };
 
 struct ca_entry {
@@ -779,6 +796,7 @@ struct ca_entry {
 		struct span upstream_crl; /* DER */
 		struct span offline_crl;  /* DER */
 		struct ca_share share;
+		struct ca_sighting sighting;
 		struct span import; /* a batch: ca/model/inventory.h */
 	} u;
 	/* Level 7, with CA_ADMIN: the proposer got it then, without a quorum.

@@ -57,6 +57,7 @@ enum ca_table_class {
 	X(LOGOUT, 32, SMALL, "expiry BE + hash of a Vault token -> nothing")   \
 	X(FLAGGED, 43, SMALL, "raft index -> an action to be acknowledged")    \
 	X(CUSTODY, 44, SMALL, "issuer key id -> who may have its shared key")  \
+	X(POLLED, 45, SMALL, "SHA-256(trust domain) -> what nodes fetched")    \
 	X(SHARE, 35, SMALL, "issuer key id + to BE + from BE -> its sealed key")
 
 enum ca_table {

@@ -362,8 +362,39 @@ void row_bundle(struct row *r, void *row)
 	u8(r, &b->of);
 	u64(r, &b->sequence);
 	u64(r, &b->changed_ms);
-	if (r->out != NULL ? b->upstream.certs_n > 0 : r->in.left > 0)
+	/* Only a next or previous root has an upstream. */
+	if (r->out != NULL ? ca_bundle_is_polled(b)
+			   : r->in.left > 0 && b->of == CA_BUNDLE_OTHERS) {
+		text(r, &b->endpoint.url);
+		text(r, &b->endpoint.id);
+		texts(r, b->endpoint.cas, &b->endpoint.cas_n);
+		u64(r, &b->endpoint.node);
+	} else if (r->out != NULL ? b->upstream.certs_n > 0 : r->in.left > 0) {
 		row_upstream(r, &b->upstream);
+	}
+}
+
+void row_polled(struct row *r, void *row)
+{
+	struct ca_polled *p = row;
+	size_t n;
+
+	r->kind = "polled bundle";
+	text(r, &p->trust_domain);
+	u8(r, &p->state);
+	u64(r, &p->changes);
+	u64(r, &p->changed_ms);
+	texts(r, p->served.certs, &p->served.certs_n);
+	u64(r, &p->served.sequence);
+	n = count(r, &p->votes_n);
+	for (struct ca_vote *vote = p->votes; vote < p->votes + n; vote++) {
+		u64(r, &vote->node);
+		u64(r, &vote->time_ms);
+		u64(r, &vote->base);
+		u64(r, &vote->sequence);
+		bytes(r, vote->roots, sizeof(vote->roots));
+		u32(r, &vote->in_hour);
+	}
 }
 
 void row_profile(struct row *r, void *row)

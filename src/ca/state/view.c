@@ -51,6 +51,7 @@ void ca_view_unref(struct ca_view *v)
 	free(v->tokens);
 	free(v->crls);
 	free(v->bundles);
+	free(v->polled);
 	free(v->profiles);
 	free(v->responders);
 	free(v->shares);
@@ -158,6 +159,33 @@ static void mark_under_last(const struct ca *ca, struct ca_view *v)
 		    ca->crypto.names_issuer(v->issuers[i].cert, b->certs[0]);
 }
 
+const struct ca_polled *ca_view_polled(
+    const struct ca_view *v, struct span trust_domain)
+{
+	static const struct ca_polled none;
+
+	for (size_t i = 0; i < v->polled_n; i++)
+		if (span_eq(v->polled[i].trust_domain, trust_domain) &&
+		    !span_eq(trust_domain, v->trust_domain))
+			return &v->polled[i];
+	return &none;
+}
+
+static void lay_polled_over(struct ca_view *v)
+{
+	for (size_t i = 0; i < v->bundles_n; i++) {
+		struct ca_bundle *b = &v->bundles[i];
+		const struct ca_polled *p = ca_view_polled(v, b->trust_domain);
+
+		b->sequence += p->changes;
+		if (!ca_bundle_is_polled(b) || p->state == CA_POLLED_NONE)
+			continue;
+		memcpy(b->certs, p->served.certs, sizeof(b->certs));
+		b->certs_n = p->served.certs_n;
+		b->changed_ms = p->changed_ms;
+	}
+}
+
 static enum code fill(const struct ca *ca, struct view_box *b, struct err *e)
 {
 	struct ca_view *v = &b->view;
@@ -174,6 +202,7 @@ static enum code fill(const struct ca *ca, struct view_box *b, struct err *e)
 	    LOADER(CA_T_TOKEN, tokens, row_token),
 	    LOADER(CA_T_CRL, crls, row_crl),
 	    LOADER(CA_T_BUNDLE, bundles, row_bundle),
+	    LOADER(CA_T_POLLED, polled, row_polled),
 	    LOADER(CA_T_PROFILE, profiles, row_profile),
 	    LOADER(CA_T_RESPONDER, responders, row_responder),
 	    LOADER(CA_T_SHARE, shares, row_share),
@@ -214,6 +243,7 @@ static enum code fill(const struct ca *ca, struct view_box *b, struct err *e)
 	if (v->superseded_n > CA_SUPERSEDED_MAX)
 		return err_set(e, E_CORRUPT, "too many superseded chains");
 	mark_under_last(ca, v);
+	lay_polled_over(v);
 	ca_view_link_crls(v, &ca->crypto);
 	return E_OK;
 }

@@ -226,6 +226,7 @@ static const struct {
     {CA_T_IMPORT_DUE, SHA256_LEN},
     {CA_T_UPSTREAM_CRL, SHA256_LEN},
     {CA_T_FLAGGED, 8},
+    {CA_T_POLLED, SHA256_LEN},
 };
 
 static enum code read_crl(struct span key, struct span val, struct err *e)
@@ -272,6 +273,7 @@ static enum code read_row(
 	struct ca_acme_order order;
 	struct ca_responder responder;
 	struct ca_share share;
+	struct ca_polled polled;
 	struct late_row late;
 
 	switch (t) {
@@ -291,6 +293,7 @@ static enum code read_row(
 	case CA_T_ACME_ORDER: return row_read(val, row_acme_order, &order, e);
 	case CA_T_RESPONDER: return row_read(val, row_responder, &responder, e);
 	case CA_T_SHARE: return row_read(val, row_share, &share, e);
+	case CA_T_POLLED: return row_read(val, row_polled, &polled, e);
 	case CA_T_BLOCK: return row_read(val, row_block, &block, e);
 	case CA_T_CRL: return read_crl(key, val, e);
 	case CA_T_UPSTREAM_CRL: return read_upstream_crl(key, val, e);

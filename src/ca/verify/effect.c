@@ -18,7 +18,9 @@ static bool add_content(
 		    ca_view_bundle(v, c->u.set_trust_bundle.trust_domain);
 		struct ca_bundle b = had != NULL ? *had : (struct ca_bundle){0};
 
-		b.sequence = 0;
+		/* Setting the same endpoint again resets what was fetched. */
+		if (!ca_bundle_is_polled(&b))
+			b.sequence = 0;
 		out->failed |= !ca_bundle_input(out, &b);
 		return true;
 	}

@@ -255,6 +255,30 @@ static void bundle(struct sample *s, struct ca_bundle *b)
 	bytes(s, &b->root_sig, CA_SIG_MAX);
 	ONE_OF(b->of, 0, 3);
 	upstream(s, &b->upstream);
+	if (s->told != NULL || (s->level_8 && sample_coin(s))) {
+		if (s->told == NULL)
+			b->endpoint.url = span_str("https://far.test/");
+		else
+			name(s, &b->endpoint.url, 1000);
+		name(s, &b->endpoint.id, CA_URI_MAX);
+		COUNT(b->endpoint.cas_n, CA_LIST_MAX);
+		for (size_t i = 0; i < b->endpoint.cas_n; i++)
+			bytes(s, &b->endpoint.cas[i], 300);
+		U64(b->endpoint.node);
+	}
+}
+
+static void sighting(struct sample *s, struct ca_sighting *p)
+{
+	name(s, &p->trust_domain, 255);
+	U64(p->node);
+	U64(p->time_ms);
+	U64(p->base);
+	COUNT(p->served.certs_n, CA_LIST_MAX);
+	for (size_t i = 0; i < p->served.certs_n; i++)
+		bytes(s, &p->served.certs[i], 300);
+	U64(p->served.sequence);
+	bytes(s, &p->sig, CA_SIG_MAX);
 }
 
 static void profile(struct sample *s, struct ca_profile *p)
@@ -510,6 +534,7 @@ static void entry(struct sample *s, struct ca_entry *en)
 	case CA_RESPONDER: responder(s, &en->u.responder); break;
 	case CA_LOGOUT: logout(s, &en->u.logout); break;
 	case CA_SHARE: share(s, &en->u.share); break;
+	case CA_SIGHTING: sighting(s, &en->u.sighting); break;
 	case CA_UPSTREAM_CRL: bytes(s, &en->u.upstream_crl, 4096); break;
 	case CA_WITHDRAW: withdraw(s, &en->u.withdraw); break;
 	case CA_OFFLINE_CRL: bytes(s, &en->u.offline_crl, 4096); break;

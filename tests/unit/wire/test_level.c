@@ -110,7 +110,7 @@ static bool has_level_8(const struct ca_entry *of)
 		return of->u.genesis.founders_n > 0 ||
 		       of->u.genesis.policy.recovery_cluster.len > 0;
 	if (of->kind != CA_ADMIN)
-		return of->kind == CA_OFFLINE_CRL;
+		return of->kind == CA_OFFLINE_CRL || of->kind == CA_SIGHTING;
 	has = v->rebase.chain.len > 0 || v->commands_n > CA_BATCH_MAX;
 	for (size_t k = 0; k < v->commands_n; k++) {
 		const struct ca_admin *c = &v->commands[k];
@@ -122,6 +122,8 @@ static bool has_level_8(const struct ca_entry *of)
 			has |= c->u.set_policy.recovery_cluster.len > 0;
 		if (c->kind == CA_ADMIN_ADD_ISSUER)
 			has |= c->u.add_issuer.crl_series.len > 0;
+		if (c->kind == CA_ADMIN_SET_TRUST_BUNDLE)
+			has |= ca_bundle_is_polled(&c->u.set_trust_bundle);
 		has |= c->kind == CA_ADMIN_ACKNOWLEDGE ||
 		       c->kind == CA_ADMIN_SET_CUSTODY;
 	}
@@ -131,7 +133,7 @@ static bool has_level_8(const struct ca_entry *of)
 TEST(an_entry_has_format_8_exactly_if_it_has_a_field_that_1_1_lacks)
 {
 	static const enum ca_kind kinds[] = {
-	    CA_GENESIS, CA_ADMIN, CA_OFFLINE_CRL};
+	    CA_GENESIS, CA_ADMIN, CA_OFFLINE_CRL, CA_SIGHTING};
 
 	for (uint64_t seed = 0; seed < ROUNDS * ROWS(kinds); seed++) {
 		FREED struct buf b = {0};
