@@ -141,6 +141,7 @@ static struct dial dial_of(const struct exchange *x, const struct server *s)
 	    .unverified = a->unverified,
 	    .known = &c->known,
 	    .former_names = c->moved ? &c->former_names : NULL,
+	    .spiffe_id = c->spiffe_id,
 	    .barred_ca = c->foreign ? NULL : CA_SHARED_NAME " issuer",
 	    .chain = a->unverified ? SPAN_EMPTY : buf_span(&c->cert),
 	    .key = c->key};

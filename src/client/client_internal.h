@@ -38,6 +38,7 @@ struct client {
 	void (*waits)(const char *server, unsigned ms); /* or NULL */
 	size_t body_max;                                /* of an answer */
 	bool foreign, plain;        /* it is no node: post.c, get.c */
+	const char *spiffe_id;      /* as in struct dial */
 	const atomic_bool *give_up; /* or NULL */
 };
 

@@ -23,6 +23,7 @@ static enum code open_to(struct client **out, const struct url *to,
 		return rc;
 	(*out)->servers[0].https_port = to->port;
 	(*out)->foreign = true;
+	(*out)->spiffe_id = o->spiffe_id;
 	(*out)->plain = !to->tls;
 	(*out)->body_max = o->body_max;
 	client_in_background(*out, o->give_up);
@@ -71,6 +72,8 @@ static enum code step(
 		rc = err_set(e, E_UNSUPPORTED,
 		    "only http and https URLs are supported, without a user "
 		    "name");
+	if (rc == E_OK && o->https_only && !url.tls)
+		rc = err_set(e, E_UNSUPPORTED, "only https is allowed");
 	if (rc == E_OK)
 		rc = ask(&a, &url, o, e);
 	if (rc == E_OK && redirects(&a))

@@ -14,6 +14,9 @@ struct get_options {
 	/* outside.crl_proxy, or NULL.  For http URLs only, it overrides the
 	 * environment's proxy. */
 	const char *proxy;
+	/* Not NULL: the server's SPIFFE ID, checked in place of its name. */
+	const char *spiffe_id;
+	bool https_only; /* also after a redirect */
 	size_t body_max;    /* bytes */
 	unsigned answer_ms; /* for each request, from start to last byte */
 	/* Once set, it waits half a second at most.  May be NULL. */

@@ -9,6 +9,7 @@
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
+#include "http/client/svid.h"
 #include "http/server/internal.h"
 
 /* Each certificate is a trust anchor, self-signed or not (RFC 5280 6.1.1), as
@@ -140,6 +141,8 @@ static enum code make_context(
 	if (d->former_names != NULL)
 		SSL_CTX_set_cert_verify_callback(
 		    ctx, verify_moved, (void *)(uintptr_t)d->former_names);
+	if (d->spiffe_id != NULL)
+		svid_expect(ctx, d->spiffe_id);
 	if (!d->unverified)
 		rc = take_roots(ctx, d->roots, e);
 	if (rc == E_OK && d->chain.len > 0)
@@ -215,6 +218,8 @@ const char *dial_why(struct bufferevent *bev, SSL *ssl)
 	if (verified == X509_V_ERR_APPLICATION_VERIFICATION)
 		return "the server's certificate does not belong to the "
 		       "expected node";
+	if (svid_why(verified) != NULL)
+		return svid_why(verified);
 	if (verified != X509_V_OK)
 		return X509_verify_cert_error_string(verified);
 	if (speaks_no_tls(tls))

@@ -24,6 +24,9 @@ struct dial {
 	 * certificate must have a known key, or be for one of these hosts, each
 	 * with a NUL.  The caller's, likewise. */
 	const struct buf *former_names;
+	/* Not NULL: in place of `host`, the certificate must be an X.509-SVID
+	 * with this SPIFFE ID.  The caller's, likewise. */
+	const char *spiffe_id;
 	/* The common name of a CA that cannot vouch for this server, or NULL.
 	 * A constant. */
 	const char *barred_ca;
