@@ -172,6 +172,14 @@ struct front_removed { /* a removed node that is still heard */
 
 struct alarm_advice;
 
+/* This node's polling of one bundle endpoint. */
+struct front_poll {
+	char trust_domain[CA_TRUST_DOMAIN_MAX + 1];
+	uint64_t fetched_s; /* 0: not since the node started */
+	bool stale;
+	char error[240]; /* may be empty */
+};
+
 struct front_status {
 	char trust_domain[256], cluster[CA_NAME_MAX + 1];
 	char version[CA_VERSION_MAX + 1];
@@ -204,6 +212,7 @@ struct front_status {
 	size_t alarms_n;
 	struct history history;
 	char crl_warning[400]; /* may be empty */
+	struct front_poll polls[CA_ENDPOINTS_MAX]; /* unused ones have no name */
 };
 
 struct auth_unlogged;

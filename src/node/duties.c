@@ -12,6 +12,7 @@
 #include "node/kube/istiod.h"
 #include "node/kube/remotes.h"
 #include "node/kube/token_keys.h"
+#include "node/observe/bundle_poll.h"
 #include "node/observe/corporate_report.h"
 #include "node/observe/crl_fetch.h"
 #include "node/observe/ends.h"
@@ -316,6 +317,7 @@ void duties_run(struct node *n)
 	corporate_crls_check(n);
 	offline_crls_check(n);
 	crl_fetch_note_peers(n);
+	bundle_poll_check(n);
 	set_gauges(n, &st);
 	set_time_gauges(n);
 	offline_gauges(n);

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "cli/foreign/endpoint.h"
 #include "cli/foreign/plan.h"
 #include "cli/term/leaf.h"
 #include "cli/term/output.h"
@@ -34,6 +35,14 @@ static enum code print_set(struct cli_args *a, const struct ca_bundle *b,
 		    "trust_domain", (const char *)b->trust_domain.p,
 		    b->trust_domain.len, "certificates", (json_int_t)b->certs_n,
 		    "not_after", until, "index", (json_int_t)index);
+	if (ca_bundle_is_polled(b)) {
+		fprintf(a->out,
+		    "%.*s: polling of %.*s begins (log index %llu).\nRun "
+		    "`quorate federate list` to see whether it works.\n",
+		    SPAN_ARG(b->trust_domain), SPAN_ARG(b->endpoint.url),
+		    (unsigned long long)index);
+		return E_OK;
+	}
 	fprintf(a->out, "%.*s: %zu %s%s%s (log index %llu).\n",
 	    (int)b->trust_domain.len, (const char *)b->trust_domain.p,
 	    b->certs_n,
@@ -176,17 +185,21 @@ static enum code plan(struct import *i, struct session *s, const char *file,
 		    "run "
 		    "`quorate root import`",
 		    SPAN_ARG(b->trust_domain));
-	rc = read_roots(i, file, e);
+	rc = file != NULL ? read_roots(i, file, e) : E_OK;
 	if (rc == E_OK)
 		rc = session_trust(s, &v, e);
-	if (rc == E_OK)
+	/* Of a polled bundle, v has only the first roots. */
+	if (rc == E_OK && file != NULL &&
+	    !ca_bundle_is_polled(ca_view_bundle(v, b->trust_domain)))
 		rc = compare(i, ca_view_bundle(v, b->trust_domain), e);
-	return rc == E_OK ? import_fill(i, b, e) : rc;
+	if (rc == E_OK)
+		rc = import_fill(i, b, e);
+	return rc == E_OK ? endpoint_check(s, b, e) : rc;
 }
 
-/* file: NULL takes it away. */
-static enum code set_bundle(
-    struct cli_args *a, const char *td, const char *file, struct err *e)
+/* endpoint: NULL takes it away. */
+static enum code set_bundle(struct cli_args *a, const char *file,
+    const struct ca_endpoint *endpoint, struct err *e)
 {
 	struct import *i = NULL; /* what the bundle borrows from */
 	struct ca_bundle *b;
@@ -197,8 +210,9 @@ static enum code set_bundle(
 		return rc;
 	s->commands[0].kind = CA_ADMIN_SET_TRUST_BUNDLE;
 	b = &s->commands[0].u.set_trust_bundle;
-	b->trust_domain = span_str(td);
-	if (file != NULL) {
+	b->trust_domain = span_str(a->operands[0]);
+	if (endpoint != NULL) {
+		b->endpoint = *endpoint;
 		i = import_new(a->err, b->trust_domain);
 		rc = i != NULL ? plan(i, s, file, b, e) : err_nomem(e);
 	}
@@ -210,15 +224,22 @@ static enum code set_bundle(
 
 static enum code run_add(struct cli_args *a, struct err *e)
 {
-	const char *file;
-	enum code rc = cli_need(a, "--bundle", &file, e);
+	const char *file = cli_value(a, "--bundle");
+	struct ca_endpoint endpoint = {0};
+	struct certfile cas = {0};
+	enum code rc = endpoint_read(a, &endpoint, &cas, e);
 
-	return rc == E_OK ? set_bundle(a, a->operands[0], file, e) : rc;
+	if (rc == E_OK && endpoint.url.len == 0)
+		rc = cli_need(a, "--bundle", &file, e);
+	if (rc == E_OK)
+		rc = set_bundle(a, file, &endpoint, e);
+	certfile_free(&cas);
+	return rc;
 }
 
 static enum code run_remove(struct cli_args *a, struct err *e)
 {
-	return set_bundle(a, a->operands[0], NULL, e);
+	return set_bundle(a, NULL, NULL, e);
 }
 
 /* ---- list ---- */
@@ -228,6 +249,8 @@ static const struct column rows[] = {
     {"CERTIFICATES", "count", AS_IS},
     {"ENDS (UTC)", "not_after", AS_TIME},
     {"SEQUENCE", "sequence", AS_IS},
+    {"LAST FETCH (UTC)", "last_fetch", AS_TIME},
+    {"TRUSTED IN", "trusted_in", AS_IS},
     {NULL, NULL, 0},
 };
 
@@ -262,6 +285,8 @@ static enum code run_list(struct cli_args *a, struct err *e)
 	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
 
 	if (rc != E_OK || (rc = session_view(s, &view, e)) != E_OK ||
+	    (rc = endpoint_add_status(
+		 s, json_object_get(view, "bundles"), e)) != E_OK ||
 	    (rc = session_keep(s, live = json_array(), e)) != E_OK)
 		return rc;
 	json_array_foreach(json_object_get(view, "bundles"), i, row)
@@ -271,7 +296,7 @@ static enum code run_list(struct cli_args *a, struct err *e)
 
 		json_object_set_new(row, "count", json_integer((json_int_t)n));
 		json_object_set_new(row, "not_after", end_of(certs));
-		if (n > 0)
+		if (n > 0 || json_is_object(json_object_get(row, "endpoint")))
 			json_array_append(live, row);
 	}
 	return output_list(a, live, rows,
@@ -292,6 +317,22 @@ const struct cli_command cli_federate[] = {
 	     "the root certificates, as PEM, DER, PKCS #7 or a SPIFFE bundle "
 	     "(JSON); they replace the earlier ones",
 	     CLI_TARGET},
+	    {"--url", "URL",
+		"its bundle endpoint, which the nodes then poll for new roots",
+		CLI_TARGET},
+	    {"--profile", "PROFILE",
+		"how the endpoint is authenticated: https_web or https_spiffe",
+		CLI_TARGET},
+	    {"--endpoint-id", "ID", "for https_spiffe: the server's SPIFFE ID",
+		CLI_TARGET},
+	    {"--ca-file", "FILE",
+		"for https_web: the server's CAs (default: each node's "
+		"outside.roots)",
+		CLI_TARGET},
+	    {"--fetched-by", "NODE",
+		"trust this one node to fetch the roots (default: a majority "
+		"of the voters must agree)",
+		CLI_TARGET},
 	    {0}},
 	.page = "docs/how-to/federation.md",
 	.examples = {{"Trust the workloads of a SPIRE trust domain",

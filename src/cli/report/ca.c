@@ -97,11 +97,24 @@ static void add_bundle(
 		    b->of == CA_BUNDLE_NEXT ? "Next root" : "Previous root",
 		    b->certs[i++], &b->upstream);
 	if (!span_eq(b->trust_domain, r->then->trust_domain))
-		snprintf(role, sizeof(role), "Federated root of %.*s",
+		snprintf(role, sizeof(role), "%s root of %.*s",
+		    ca_bundle_is_polled(b) ? "First federated" : "Federated",
 		    SPAN_ARG(b->trust_domain));
 	for (; i < b->certs_n; i++)
 		report_add(
 		    r, rows, report_ca_row(role, b->certs[i], "That CA"));
+}
+
+/* The report replays what operators signed, which has no fetched roots. */
+static void note_endpoints(struct buf *out, const struct ca_view *v)
+{
+	for (size_t i = 0; i < v->bundles_n; i++)
+		if (ca_bundle_is_polled(&v->bundles[i]))
+			html_element(out, "p class=\"note\"",
+			    "Nodes fetch the current roots of %.*s from %.*s. "
+			    "The audit events federated_bundle list them.",
+			    SPAN_ARG(v->bundles[i].trust_domain),
+			    SPAN_ARG(v->bundles[i].endpoint.url));
 }
 
 static json_t *root_rows(struct report *r)
@@ -266,6 +279,7 @@ void report_hierarchy(struct report *r)
 	html_element(out, "h3", "Roots");
 	report_table(r, root_rows(r), root_columns, "");
 	html_element(out, "p class=\"note\"", "No node needs the root key.");
+	note_endpoints(out, r->then);
 	html_element(out, "h3", "Issuers");
 	report_table(r, issuer_rows(r, &ahead), issuer_columns,
 	    "No issuer was valid in this period.");

@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "ca/model/words.h"
+#include "front/api/federation.h"
 #include "front/api/hierarchy.h"
 #include "front/core/service.h"
 #include "pki/crl_notice.h"
@@ -360,6 +361,7 @@ enum code status_get(struct exchange *x, struct err *e)
 	json_set(o, "signed_index", json_u64(newest.head.index));
 	json_set(o, "hierarchy", hierarchy_json(x->view));
 	json_set(o, "warnings", warnings_json(s, x->view));
+	json_set(o, "federation", federation_json(s, x->view));
 	json_set(o, "crl_notices", notices_json(&x->front->ops));
 	json_set(o, "clients", clients_json(x->front->http));
 	if (x->front->ops.deny_rules != NULL)

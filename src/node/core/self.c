@@ -300,3 +300,24 @@ bool node_serves_ztunnels(const struct node *n)
 {
 	return n->datadir.config.kubernetes_node_agents.n > 0;
 }
+
+bool node_may_propose(const struct node *n)
+{
+	const struct ca_node *self = node_self(n);
+
+	return n->leader != 0 && self != NULL && !self->removed &&
+	       !n->space.low && n->diverged.why[0] == '\0' &&
+	       own_clock_fault(n)[0] == '\0';
+}
+
+enum code node_sign(
+    const struct node *n, struct buf *sig, struct span input, struct err *e)
+{
+	EVP_PKEY *key = NULL;
+	enum code rc = pki_key_from_pem(buf_span(&n->datadir.api_key), &key, e);
+
+	if (rc == E_OK)
+		rc = pki_sign(sig, key, input, e);
+	EVP_PKEY_free(key);
+	return rc;
+}

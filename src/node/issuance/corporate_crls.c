@@ -43,11 +43,7 @@ static void propose(struct node *n, struct span der)
 
 static bool may_propose(const struct node *n)
 {
-	const struct ca_node *self = node_self(n);
-
-	return !n->corporate.proposing && n->leader != 0 && self != NULL &&
-	       !self->removed && !n->space.low && n->diverged.why[0] == '\0' &&
-	       own_clock_fault(n)[0] == '\0' &&
+	return !n->corporate.proposing && node_may_propose(n) &&
 	       clock_mono_ms() >= n->corporate.propose_ms;
 }
 

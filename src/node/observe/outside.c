@@ -1,4 +1,5 @@
 #include "node/core/node.h"
+#include "node/observe/bundle_poll.h"
 #include "node/observe/crl_fetch.h"
 
 #include "base/fs.h"
@@ -76,6 +77,8 @@ enum code outside_start(struct node *n, struct err *e)
 	if (rc == E_OK)
 		rc = crl_fetch_start(n, e);
 	if (rc == E_OK)
+		rc = bundle_poll_start(n, e);
+	if (rc == E_OK)
 		rc = trust_watch_start(n, e);
 	return rc == E_OK ? sinks_start(n, e) : rc;
 }
@@ -89,6 +92,7 @@ void outside_close(struct node *n)
 	witnesses_free(o->witnesses);
 	sinks_free(o->sinks);
 	crl_fetch_free(o->crl_fetcher);
+	bundle_poll_free(o->bundle_poller);
 	pki_wipe(&o->authorization);
 	buf_free(&o->roots);
 }

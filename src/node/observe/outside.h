@@ -15,6 +15,7 @@ enum {
 	OUTSIDE_URL,
 	OUTSIDE_WITNESSES,
 	OUTSIDE_CRLS,
+	OUTSIDE_BUNDLES,
 	OUTSIDE_TRUST,
 	OUTSIDE_ERRANDS
 };
@@ -26,6 +27,7 @@ struct outside {
 	struct witnesses *witnesses;
 	struct sink *sinks; /* the first two errands' */
 	struct crl_fetcher *crl_fetcher;
+	struct bundle_poller *bundle_poller;
 	/* This node, and some member in reach, fetches every corporate CRL. */
 	atomic_bool fetches_crls, peer_fetches_crls;
 	atomic_bool crls_firsthand; /* none of them, and no delta CRL, is

@@ -12,6 +12,7 @@
 #include "node/kube/deny.h"
 #include "node/kube/istiod.h"
 #include "node/kube/remotes.h"
+#include "node/observe/bundle_poll.h"
 #include "node/observe/corporate_report.h"
 #include "node/observe/crl_fetch.h"
 #include "node/observe/ends.h"
@@ -436,6 +437,7 @@ static void outside_alarms(struct node *n, struct front_status *out)
 	    [OUTSIDE_URL] = ALARM_audit_sink,
 	    [OUTSIDE_WITNESSES] = ALARM_log_witness,
 	    [OUTSIDE_CRLS] = ALARM_corporate_crl,
+	    [OUTSIDE_BUNDLES] = ALARM_federation_stale,
 	    [OUTSIDE_TRUST] = ALARM_chain_rejected};
 	char text[sizeof(out->alarms[0])];
 
@@ -564,6 +566,7 @@ static enum code fill(struct node *n, void *arg, struct err *e)
 	    clock_unix_ms() / 1000);
 	fill_alarms(n, out);
 	crl_fetch_warning(n, out->crl_warning, sizeof(out->crl_warning));
+	bundle_poll_report(n, out);
 	out->history = n->history;
 	return E_OK;
 }

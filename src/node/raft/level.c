@@ -47,7 +47,6 @@ static enum code sign_own(struct node *n, struct err *e)
 	    .node = n->id, .time_ms = clock_unix_ms(), .level = ca_level_max()};
 	struct held_confirmation *own = &n->level.confirmation;
 	struct buf input = {0}, sig = {0};
-	EVP_PKEY *key = NULL;
 	enum code rc;
 
 	if (own->level != 0 && c.time_ms >= own->time_ms &&
@@ -55,13 +54,10 @@ static enum code sign_own(struct node *n, struct err *e)
 		return E_OK;
 	rc = ca_confirmation_input(
 		 &input, span_str(n->datadir.config.trust_domain), &c)
-		 ? pki_key_from_pem(buf_span(&n->datadir.api_key), &key, e)
+		 ? node_sign(n, &sig, buf_span(&input), e)
 		 : err_nomem(e);
-	if (rc == E_OK)
-		rc = pki_sign(&sig, key, buf_span(&input), e);
 	c.sig = buf_span(&sig);
 	hold(own, rc == E_OK ? &c : NULL);
-	EVP_PKEY_free(key);
 	buf_free(&input);
 	buf_free(&sig);
 	return rc;

@@ -17,10 +17,13 @@
  *   revocations: number,
  *   open_intervals: { node: number, cluster: string, from: string, until: string }[] }} Offline
  * @typedef {{ what: string, name: string, ends: string, ends_in_s: number, soon: boolean }} Expiry
+ * @typedef {{ trust_domain: string, not_after: string | null, changed: string, trusted_in: string[],
+ *   endpoint: { url: string, profile: string } | null, last_fetch: string | null, stale: boolean,
+ *   error: string }} Federated
  * @typedef {{ trust_domain: string, cluster: string, id: number, version: string,
  *   level: number | null, quorum: boolean, applied: number, signed_index: number,
  *   issuing_why: string, split_brain: boolean, removed_by: number[], offline: Offline,
- *   members: Member[], advice: Advice[], crls: Crl[], ends: Expiry[] }} Status
+ *   members: Member[], advice: Advice[], crls: Crl[], ends: Expiry[], federation: Federated[] }} Status
  */
 
 /**

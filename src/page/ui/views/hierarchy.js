@@ -4,11 +4,11 @@ import { h } from '../dom.js';
 import { count, day, list, second, secondsTo } from '../format.js';
 import { afterCommands, loadPart } from '../loader.js';
 import { href } from '../router.js';
-import { code, facts, hint, panel, pemButton, state } from '../widgets.js';
+import { code, facts, hint, panel, pemButton, state, table } from '../widgets.js';
 
 /** @import { Child } from '../dom.js' */
 /** @import { Page } from '../loader.js' */
-/** @import { Ca, Configuration, Hierarchy, Issuer, State } from '../types.js' */
+/** @import { Ca, Configuration, Federated, Hierarchy, Issuer, State } from '../types.js' */
 /** @typedef {Ca & Issuer} IssuingCa */
 
 /** @type {Record<string, string>} */
@@ -110,11 +110,35 @@ function draw([{ roots, issuers, others }, configuration]) {
   ];
 }
 
+/** @param {Federated} domain */
+function fetchState({ endpoint, error, stale, last_fetch: last }) {
+  if (error !== '') return state(stale ? ['bad', `stale: ${error}`] : ['warn', error]);
+  if (endpoint === null) return state(['quiet', 'not polled']);
+  return state(last === null ? ['quiet', 'not fetched by this node'] : ['good', 'current']);
+}
+
+/** @param {Federated[]} domains */
+function federation(domains) {
+  return domains.length > 0 && panel('Federated trust domains', table(domains, [
+    ['Trust domain', one => one.trust_domain],
+    ['Endpoint', one => one.endpoint && `${one.endpoint.url} (${one.endpoint.profile})`],
+    ['State', fetchState],
+    ['Last fetch (UTC)', one => one.last_fetch && second(one.last_fetch), 'short'],
+    ['Last root expires (UTC)', one => one.not_after && second(one.not_after), 'short'],
+    ['Trusted in', one => list(one.trusted_in)],
+  ]));
+}
+
 /** @param {Page} page */
-export function hierarchyView(page) {
-  return loadPart(page, {
+export async function hierarchyView(page) {
+  await loadPart(page, {
     load: () => Promise.all([get('/v1/hierarchy', page.signal), get('/v1/view', page.signal)]),
     draw,
-    version: afterCommands,
+    version: status => [afterCommands(status), ...status.federation.map(one => one.changed)].join(),
+  });
+  await loadPart(page, {
+    load: () => Promise.resolve(page.status().federation),
+    draw: federation,
+    version: status => JSON.stringify(status.federation),
   });
 }
