@@ -6,6 +6,7 @@
 #include "../fuzz.h"
 #include "pki/certfile.h"
 #include "pki/foreign/chain_check.h"
+#include "pki/foreign/confine.h"
 #include "pki/foreign/verifiers.h"
 #include "pki/pki.h"
 
@@ -67,6 +68,24 @@ static void judge(const struct certfile *f)
 			abort();
 }
 
+/* As a federated root, it gets either a readable anchor or a reason. */
+static void confine(struct span der)
+{
+	const struct ca_bundle b = {
+	    .trust_domain = span_str("a.b"), .certs = {der}, .certs_n = 1};
+	struct certfile f = {0};
+	struct buf pem = {0};
+	struct err why;
+
+	confine_bundle(&pem, &(struct ca_view){0}, &b, &why);
+	if (why.code != E_OK
+		? pem.len > 0
+		: certfile_parse(&f, "anchor", buf_span(&pem), NULL) != E_OK)
+		abort();
+	certfile_free(&f);
+	buf_free(&pem);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	const struct certfile_item *ours = NULL;
@@ -82,6 +101,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	    check(&f, buf_span(&spki), true, &backward) == E_OK)
 		compare(&forward, &backward);
 	judge(&f);
+	for (size_t i = 0; i < f.n; i++)
+		confine(f.items[i].der);
 	buf_free(&spki);
 	certfile_free(&f);
 	return 0;
