@@ -54,8 +54,9 @@ static enum code open_grpc(struct front *f, struct err *e)
 	f->grpc_n++;
 	rc = server_listen(
 	    g->server, f->config.grpc_port, &grpc_tls, &site_grpc, e);
-	if (rc == E_OK && f->trust != NULL)
-		rc = grpc_publish(g->server, f->trust, e);
+	for (size_t i = 0; i < SDS_SECRETS; i++)
+		if (rc == E_OK && f->trust[i] != NULL)
+			rc = grpc_publish(g->server, f->trust[i], e);
 	return rc == E_OK ? server_run(g->server, e) : rc;
 }
 
@@ -169,7 +170,8 @@ void front_stop(struct front *f, unsigned drain_ms)
 	auth_keys_unref(f->token_keys.keys);
 	ca_view_unref(f->token_keys.view);
 	EVP_PKEY_free(f->api_key);
-	grpc_publication_unref(f->trust);
+	for (size_t i = 0; i < SDS_SECRETS; i++)
+		grpc_publication_unref(f->trust[i]);
 	pthread_mutex_destroy(&f->open_lock);
 	pthread_mutex_destroy(&f->tree_head.lock);
 	free(f);

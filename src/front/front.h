@@ -388,11 +388,16 @@ enum code front_start(struct front **out, const struct front_config *c,
  * grpc_chain_pem, which is of the same key.  Any thread. */
 enum code front_set_tls(struct front *f, struct span chain_pem,
     struct span grpc_chain_pem, struct span key_pem, struct err *e) MUST_CHECK;
+enum sds_secret { SDS_ROOTCA, SDS_FEDERATED, SDS_SECRETS };
+/* The Envoys that get that secret from this node now.  Any thread. */
+size_t front_subscribers(enum sds_secret secret);
 /* Roots and CRLs, PEM, as of that index: who has subscribed gets them, unless
  * it has the same.  held is 0 unless some corporate CRL is newer than the
- * log's; then it grows with each newer one.  Any thread, before front_stop. */
+ * log's; then it grows with each newer one.  stores is from
+ * sds_stores_render.  Any thread, before front_stop. */
 enum code front_trust(struct front *f, struct span roots, struct span crls,
-    uint64_t index, uint64_t held, struct err *e) MUST_CHECK;
+    struct span stores, uint64_t index, uint64_t held,
+    struct err *e) MUST_CHECK;
 /* Two-step GOAWAY, at most drain_ms for requests under way, then the threads
  * end.  Frees f. */
 void front_stop(struct front *f, unsigned drain_ms);

@@ -146,6 +146,10 @@ static json_t *crl_json(const struct front_crl *c)
 			     ? (json_int_t)c->next_s - (json_int_t)now_s
 			     : 0));
 	json_set(o, "entries", json_u64(c->entries));
+	json_set(o, "sds_subscribers",
+	    json_pack("{s:o, s:o}", "rootca",
+		json_u64(grpc_subscribers(SDS_ROOTCA)), "federated",
+		json_u64(grpc_subscribers(SDS_FEDERATED))));
 	json_set(o, "signed_index", json_u64(c->signed_index));
 	json_set(o, "due", json_boolean(c->due));
 	return o;
@@ -358,6 +362,10 @@ enum code status_get(struct exchange *x, struct err *e)
 	o = status_json(s);
 	add_witnesses(json_object_get(o, "members"), s, x->view);
 	x->front->ops.signed_head(x->front->ops.ctx, &newest);
+	json_set(o, "sds_subscribers",
+	    json_pack("{s:o, s:o}", "rootca",
+		json_u64(grpc_subscribers(SDS_ROOTCA)), "federated",
+		json_u64(grpc_subscribers(SDS_FEDERATED))));
 	json_set(o, "signed_index", json_u64(newest.head.index));
 	json_set(o, "hierarchy", hierarchy_json(x->view));
 	json_set(o, "warnings", warnings_json(s, x->view));

@@ -255,8 +255,8 @@ struct front {
 	struct grpc_thread grpc[FRONT_GRPC_THREADS_MAX];
 	size_t grpc_n;
 	/* What front_trust was given last, and its hash; NULL: nothing yet. */
-	struct grpc_publication *trust;
-	uint8_t trust_sum[SHA256_LEN];
+	struct grpc_publication *trust[SDS_SECRETS];
+	uint8_t trust_sum[SDS_SECRETS][SHA256_LEN];
 	uint64_t trust_index, trust_held;
 };
 

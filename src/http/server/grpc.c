@@ -258,9 +258,8 @@ void grpc_call_free(struct grpc_call *call)
 		call->next->prev = call->prev;
 	release(call);
 	buf_free(&call->reply);
-	grpc_publication_unref(call->publication);
+	grpc_unsubscribe(call);
 	event_drop(&call->guard);
-	event_drop(&call->watch);
 	free(call);
 }
 

@@ -51,20 +51,26 @@ void grpc_return(struct grpc_later *l); /* any thread */
 
 /* ---- Streams ---- */
 
-/* From now on the client gets the newest publication of this thread, and each
+#define GRPC_TOPICS 2 /* independent series of publications, from 0 */
+
+/* From now on the client gets the newest publication of this topic, and each
  * that comes while it keeps up.  The call ends with the client, or with the
  * server, or as by grpc_goodbye once is_stale, which is asked every few
  * seconds, says that publications no longer come. */
-void grpc_subscribe(
-    struct grpc_call *call, bool (*is_stale)(const struct grpc_call *call));
+void grpc_subscribe(struct grpc_call *call, unsigned topic,
+    bool (*is_stale)(const struct grpc_call *call));
 bool grpc_is_subscribed(const struct grpc_call *call);
+unsigned grpc_topic(const struct grpc_call *call);
+/* Of the whole process; any thread. */
+size_t grpc_subscribers(unsigned topic);
 /* For how long, as of the last time that is_stale was asked. */
 unsigned grpc_subscribed_s(const struct grpc_call *call);
 
-/* A message for all subscribers; any thread. */
+/* A message for all subscribers of a topic; any thread. */
 struct grpc_publication;
 /* NULL if memory is short. */
-struct grpc_publication *grpc_publication_new(struct span message);
+struct grpc_publication *grpc_publication_new(
+    unsigned topic, struct span message);
 struct grpc_publication *grpc_publication_ref(struct grpc_publication *p);
 void grpc_publication_unref(struct grpc_publication *p); /* NULL is fine */
 /* Instead of the one before it; any thread. */

@@ -1,5 +1,5 @@
 /* grpc_publish.c -- gRPC calls that stay: each is sent the newest publication
- * of its thread, and the next as soon as there is one.
+ * of its topic, and the next as soon as there is one.
  *
  * A client that is slow gets fewer of them, not older ones: only what it is
  * being sent is kept for it, and that is shared by all. */
@@ -23,16 +23,21 @@ _Static_assert(LIMIT_WORKLOADS *(PIECE + 1024) <= LIMIT_HELD,
 
 struct grpc_publication {
 	_Atomic size_t refs;
+	unsigned topic;
 	struct buf bytes; /* prefix and message */
 };
 
-struct grpc_publication *grpc_publication_new(struct span message)
+static _Atomic size_t subscribers[GRPC_TOPICS];
+
+struct grpc_publication *grpc_publication_new(
+    unsigned topic, struct span message)
 {
 	struct grpc_publication *p = calloc(1, sizeof(*p));
 
 	if (p == NULL)
 		return NULL;
 	p->refs = 1;
+	p->topic = topic;
 	if (grpc_frame(&p->bytes, message))
 		return p;
 	grpc_publication_unref(p);
@@ -61,7 +66,7 @@ static bool is_behind(const struct grpc_call *call)
 	const struct server *s = call->conn->link.port->server;
 
 	return call->subscribed && call->publication == NULL &&
-	       call->seen != s->publications;
+	       call->seen != s->publications[call->topic];
 }
 
 static bool is_old(const struct grpc_call *call)
@@ -73,8 +78,8 @@ static void begin_next(struct grpc_call *call)
 {
 	struct server *s = call->conn->link.port->server;
 
-	call->publication = grpc_publication_ref(s->publication);
-	call->seen = s->publications;
+	call->publication = grpc_publication_ref(s->publication[call->topic]);
+	call->seen = s->publications[call->topic];
 	call->reply_at = 0;
 	grpc_guard(call, LIMIT_ANSWER_S * 1000);
 }
@@ -132,8 +137,8 @@ static void on_watch(evutil_socket_t fd, short what, void *arg)
 	conn_pump(call->conn);
 }
 
-void grpc_subscribe(
-    struct grpc_call *call, bool (*is_stale)(const struct grpc_call *call))
+void grpc_subscribe(struct grpc_call *call, unsigned topic,
+    bool (*is_stale)(const struct grpc_call *call))
 {
 	const nghttp2_data_provider body = {
 	    .source.ptr = call, .read_callback = read_publication};
@@ -150,8 +155,28 @@ void grpc_subscribe(
 		return;
 	}
 	call->subscribed = true;
+	call->topic = topic;
+	atomic_fetch_add(&subscribers[topic], 1);
 	grpc_respond(call, &body);
 	evtimer_del(call->guard);
+}
+
+void grpc_unsubscribe(struct grpc_call *call)
+{
+	if (call->subscribed)
+		atomic_fetch_sub(&subscribers[call->topic], 1);
+	grpc_publication_unref(call->publication);
+	event_drop(&call->watch);
+}
+
+size_t grpc_subscribers(unsigned topic)
+{
+	return atomic_load(&subscribers[topic]);
+}
+
+unsigned grpc_topic(const struct grpc_call *call)
+{
+	return call->topic;
 }
 
 bool grpc_is_subscribed(const struct grpc_call *call)
@@ -214,9 +239,11 @@ static void on_sweep(struct mail *m, struct server *s)
 	struct mailbox *box = w->box;
 
 	if (s != NULL && w->publication != NULL) {
-		grpc_publication_unref(s->publication);
-		s->publication = w->publication;
-		s->publications++;
+		unsigned topic = w->publication->topic;
+
+		grpc_publication_unref(s->publication[topic]);
+		s->publication[topic] = w->publication;
+		s->publications[topic]++;
 		w->publication = NULL;
 	}
 	if (s != NULL && !go_on(w, s)) {

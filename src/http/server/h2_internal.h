@@ -42,6 +42,7 @@ struct grpc_call {
 	/* Instead, to a subscriber: what is on its way, and which of the
 	 * thread's publications was the last one begun, from 1. */
 	bool subscribed;
+	unsigned topic;
 	struct grpc_publication *publication;
 	uint64_t seen;
 	unsigned subscribed_s;
@@ -72,6 +73,8 @@ void grpc_guard(struct grpc_call *call, unsigned ms);
 
 /* ---- grpc_publish.c ---- */
 
+/* Before any call is freed. */
+void grpc_unsubscribe(struct grpc_call *call);
 /* Its subscribers look anew what there is for them.  conn_pump is due. */
 void grpc_resume(struct conn *c);
 

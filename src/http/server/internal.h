@@ -10,6 +10,7 @@
 #include <openssl/ssl.h>
 
 #include "base/network.h"
+#include "http/server/grpc.h"
 #include "http/server/http.h"
 #include "http/server/lobby.h"
 
@@ -126,8 +127,8 @@ struct server {
 	size_t size, free_n;
 	size_t crest; /* most connections at once since memory went back */
 	uint64_t generation;
-	struct grpc_publication *publication; /* the newest; NULL: none */
-	uint64_t publications;                /* how many there were */
+	struct grpc_publication *publication[GRPC_TOPICS]; /* newest, or NULL */
+	uint64_t publications[GRPC_TOPICS]; /* how many there were */
 	int draining;                         /* 0, or the step */
 	struct event *drain_step, *drain_end;
 };

@@ -471,7 +471,8 @@ void server_stop(struct server *s)
 	event_drop(&s->drain_step);
 	event_drop(&s->drain_end);
 	loop_free(&s->loop);
-	grpc_publication_unref(s->publication);
+	for (size_t i = 0; i < GRPC_TOPICS; i++)
+		grpc_publication_unref(s->publication[i]);
 	free(s->slots);
 	free(s->free);
 	free(s);

@@ -17,6 +17,7 @@
 #include "base/fs.h"
 #include "base/log_event.h"
 #include "base/thread.h"
+#include "front/grpc/sds_stores.h"
 #include "front/public/published.h"
 
 #define LOOK_MS 100   /* a new view is not durable at once */
@@ -25,6 +26,7 @@
 #define UNSUBSCRIBED_MS (NODE_IN_TOUCH_MS + 4000)
 
 enum { FILE_ROOTS, FILE_CRLS, FILE_BUNDLE, FILE_FEDERATED, FILES };
+enum { OUT_STORES = FILES, OUTPUTS }; /* only for SDS */
 static const char *const names[FILES] = {
     "root-cert.pem", "ca-crl.pem", "bundle.json", "federated.json"};
 
@@ -113,7 +115,7 @@ static enum code render_crls(struct span held, const struct ca *ca,
 }
 
 static enum code render(struct span held, const struct ca *ca,
-    struct buf out[FILES], struct edition *at, struct err *e)
+    struct buf out[OUTPUTS], struct edition *at, struct err *e)
 {
 	struct kube_age *age = &at->age;
 	struct ca_view *v;
@@ -136,13 +138,16 @@ static enum code render(struct span held, const struct ca *ca,
 		rc = published_bundle(v, &out[FILE_BUNDLE], e);
 	if (rc == E_OK)
 		rc = published_federated(v, &out[FILE_FEDERATED], e);
+	if (rc == E_OK)
+		rc = sds_stores_render(&out[OUT_STORES], v,
+		    buf_span(&out[FILE_ROOTS]), buf_span(&out[FILE_CRLS]), e);
 	ca_view_unref(v);
 	return rc;
 }
 
 /* The state is read as it is durable, and let go before anything is written. */
 static enum code read_state(
-    struct node *n, struct buf out[FILES], struct edition *at, struct err *e)
+    struct node *n, struct buf out[OUTPUTS], struct edition *at, struct err *e)
 {
 	struct store_read *read = NULL;
 	struct ca *ca = NULL;
@@ -177,7 +182,7 @@ struct readers {
 	bool current, cluster;
 };
 
-static enum code hand_out(struct publisher *p, const struct buf out[FILES],
+static enum code hand_out(struct publisher *p, const struct buf out[OUTPUTS],
     const struct edition *at, const struct readers *to, struct err *e)
 {
 	enum code rc = E_OK;
@@ -185,7 +190,8 @@ static enum code hand_out(struct publisher *p, const struct buf out[FILES],
 	/* First those who wait for it, and not for a disk. */
 	if (to->current || atomic_load(&p->provisional))
 		rc = front_trust(p->n->front, buf_span(&out[FILE_ROOTS]),
-		    buf_span(&out[FILE_CRLS]), at->age.index, at->held, e);
+		    buf_span(&out[FILE_CRLS]), buf_span(&out[OUT_STORES]),
+		    at->age.index, at->held, e);
 	if (rc == E_OK && to->current)
 		atomic_store(&p->provisional, false);
 	for (int i = 0; i < FILES && rc == E_OK && p->dir[0] != '\0'; i++)
@@ -204,7 +210,7 @@ static bool is_kept(const struct publisher *p)
 
 static void publish(struct publisher *p)
 {
-	struct buf out[FILES] = {{0}};
+	struct buf out[OUTPUTS] = {{0}};
 	struct edition at = {0};
 	struct err e = {0};
 	struct readers to;
@@ -230,7 +236,7 @@ static void publish(struct publisher *p)
 		    p->dir, code_name(rc), e.text);
 	}
 out:
-	for (int i = 0; i < FILES; i++)
+	for (int i = 0; i < OUTPUTS; i++)
 		buf_free(&out[i]);
 }
 

@@ -35,8 +35,8 @@ static void request(struct buf *out, const char *name, const char *fault)
 
 static void publish(const char *crls, uint64_t index)
 {
-	MUST(front_trust(
-	    h.front, span_str("the roots"), span_str(crls), index, 0, &err));
+	MUST(front_trust(h.front, span_str("the roots"), span_str(crls),
+	    span_str("first stores"), index, 0, &err));
 }
 
 static bool has(const struct h2 *c, const char *text)
@@ -122,6 +122,34 @@ TEST(an_old_subscription_ends_and_its_connection_stays)
 	assert_int_equal(c.streams[stream].status, 0);
 	assert_int_equal(c.goaways, 0);
 	h2_close(&c);
+}
+
+TEST(a_federated_domain_reaches_only_those_who_ask_for_it)
+{
+	FREED struct buf own = {0}, all = {0};
+	struct h2 plain, c;
+	int32_t stream;
+
+	request(&own, "ROOTCA", NULL);
+	request(&all, "FEDERATED", NULL);
+	publish("CRLs", 10);
+	h2_open(&plain, &h);
+	h2_stream(&plain, SDS, buf_span(&own));
+	assert_true(h2_until(&plain, got, "CRLs", 3000));
+	h2_open(&c, &h);
+	stream = h2_stream(&c, SDS, buf_span(&all));
+	assert_true(h2_until(&c, got, "first stores", 3000));
+	assert_int_equal(front_subscribers(SDS_FEDERATED), 1);
+	MUST(front_trust(h.front, span_str("the roots"), span_str("CRLs"),
+	    span_str("second stores"), 11, 0, &err));
+	assert_true(h2_until(&c, got, "second stores", 3000));
+	assert_false(h2_until(&plain, got, "stores", 100));
+	assert_int_equal(plain.got.len, get_u32be(plain.got.p + 1) + 5);
+	/* A stream cannot change its secret. */
+	h2_more(&c, stream, buf_span(&own));
+	assert_true(h2_until(&c, is_done, &stream, 3000));
+	h2_close(&c);
+	h2_close(&plain);
 }
 
 /* As grpcurl asks. */
@@ -355,7 +383,7 @@ static bool is_served(const char *version)
 TEST(a_stale_node_serves_who_lacks_only_a_corporate_crl_that_it_holds)
 {
 	MUST(front_trust(h.front, span_str("the roots"), span_str("held CRLs"),
-	    12, 500, &err));
+	    span_str("stores"), 12, 500, &err));
 	set_node(true, E_UNAVAILABLE);
 	assert_true(is_served("12.499"));
 	assert_false(is_served("12.500"));
@@ -382,7 +410,7 @@ TEST(an_offline_node_keeps_a_subscriber_that_loses_nothing_there)
 	assert_false(h2_until(&c, is_done, &stream, 2300));
 	buf_clear(&c.got);
 	MUST(front_trust(h.front, span_str("the roots"), span_str("held CRLs"),
-	    12, 1, &err));
+	    span_str("stores"), 12, 1, &err));
 	assert_true(h2_until(&c, got, "held CRLs", 3000));
 	/* The first field, after gRPC's prefix and its own tag and length. */
 	assert_true(span_copy(
