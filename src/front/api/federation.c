@@ -31,6 +31,21 @@ static const struct front_poll *poll_of(
 	return &none;
 }
 
+static json_t *places_json(const struct ca_bundle *b)
+{
+	size_t proxies = front_subscribers(SDS_FEDERATED);
+	json_t *list = json_array();
+
+	if (b->certs_n == 0)
+		return list;
+	json_array_append_new(list, json_string("federated.json"));
+	if (proxies > 0)
+		json_array_append_new(
+		    list, json_sprintf("%zu %s of this node", proxies,
+			      proxies == 1 ? "proxy" : "proxies"));
+	return list;
+}
+
 static json_t *domain_json(
     const struct front_status *s, const struct ca_bundle *b)
 {
@@ -41,8 +56,7 @@ static json_t *domain_json(
 	json_set(o, "count", json_u64(b->certs_n));
 	json_set(o, "not_after", time_or_null(last_expiry_s(b)));
 	json_set(o, "changed", json_time_s(b->changed_ms / 1000));
-	json_set(o, "trusted_in",
-	    b->certs_n > 0 ? json_pack("[s]", "federated.json") : json_array());
+	json_set(o, "trusted_in", places_json(b));
 	json_set(o, "endpoint", json_endpoint(b));
 	json_set(o, "last_fetch", time_or_null(poll->fetched_s));
 	json_set(o, "stale", json_boolean(poll->stale));
