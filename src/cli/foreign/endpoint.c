@@ -4,6 +4,7 @@
 
 #include "base/url.h"
 #include "ca/apply/federation.h"
+#include "ca/apply/upgrade.h"
 #include "cli/term/output.h"
 
 /* ---- add ---- */
@@ -120,23 +121,34 @@ static void warn(FILE *f, const json_t *row)
 	fputs(".\n", f);
 }
 
-enum code endpoint_add_status(struct session *s, json_t *bundles, struct err *e)
+static bool is_polled(const json_t *row)
+{
+	return json_is_object(json_object_get(row, "endpoint"));
+}
+
+enum code endpoint_add_status(
+    struct session *s, json_t *bundles, bool *polled, struct err *e)
 {
 	static const char *const fields[] = {
 	    "changed", "trusted_in", "last_fetch", "stale", "error"};
-	json_t *status, *view = NULL;
-	enum code rc = session_get(s, "/v1/status", &status, e);
+	json_t *status, *view;
+	enum code rc;
 
+	*polled = false;
+	for (size_t i = 0; i < json_array_size(bundles); i++)
+		*polled |= is_polled(json_array_get(bundles, i));
+	if (!*polled)
+		return E_OK;
+	if ((rc = session_get(s, "/v1/status", &status, e)) == E_OK)
+		rc = session_get(s, "/v1/view", &view, e);
 	for (size_t i = 0; rc == E_OK && i < json_array_size(bundles); i++) {
 		json_t *row = json_array_get(bundles, i);
 
 		for (size_t k = 0; k < sizeof(fields) / sizeof(*fields); k++)
 			copy_field(row, same_domain(row, status, "federation"),
 			    fields[k]);
-		if (!json_is_object(json_object_get(row, "endpoint")))
+		if (!is_polled(row))
 			continue;
-		if (view == NULL)
-			rc = session_get(s, "/v1/view", &view, e);
 		copy_field(row, same_domain(row, view, "bundles"), "certs");
 		copy_field(row, same_domain(row, view, "bundles"), "sequence");
 		warn(s->err, row);

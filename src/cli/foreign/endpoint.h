@@ -15,8 +15,8 @@ enum code endpoint_read(const struct cli_args *a, struct ca_endpoint *out,
 enum code endpoint_check(
     struct session *s, const struct ca_bundle *b, struct err *e) MUST_CHECK;
 /* Adds to the bundles of session_view what only a node knows: the roots that
- * were fetched, and its last fetch. */
+ * were fetched, and its last fetch.  Unless one is *polled, it adds nothing. */
 enum code endpoint_add_status(
-    struct session *s, json_t *bundles, struct err *e) MUST_CHECK;
+    struct session *s, json_t *bundles, bool *polled, struct err *e) MUST_CHECK;
 
 #endif

@@ -249,6 +249,14 @@ static const struct column rows[] = {
     {"CERTIFICATES", "count", AS_IS},
     {"ENDS (UTC)", "not_after", AS_TIME},
     {"SEQUENCE", "sequence", AS_IS},
+    {NULL, NULL, 0},
+};
+
+static const struct column polled_rows[] = {
+    {"TRUST DOMAIN", "trust_domain", AS_IS},
+    {"CERTIFICATES", "count", AS_IS},
+    {"ENDS (UTC)", "not_after", AS_TIME},
+    {"SEQUENCE", "sequence", AS_IS},
     {"LAST FETCH (UTC)", "last_fetch", AS_TIME},
     {"TRUSTED IN", "trusted_in", AS_IS},
     {NULL, NULL, 0},
@@ -280,13 +288,14 @@ static json_t *end_of(const json_t *certs)
 static enum code run_list(struct cli_args *a, struct err *e)
 {
 	json_t *view, *row, *live;
+	bool polled;
 	struct session *s;
 	size_t i;
 	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
 
 	if (rc != E_OK || (rc = session_view(s, &view, e)) != E_OK ||
 	    (rc = endpoint_add_status(
-		 s, json_object_get(view, "bundles"), e)) != E_OK ||
+		 s, json_object_get(view, "bundles"), &polled, e)) != E_OK ||
 	    (rc = session_keep(s, live = json_array(), e)) != E_OK)
 		return rc;
 	json_array_foreach(json_object_get(view, "bundles"), i, row)
@@ -299,7 +308,7 @@ static enum code run_list(struct cli_args *a, struct err *e)
 		if (n > 0 || json_is_object(json_object_get(row, "endpoint")))
 			json_array_append(live, row);
 	}
-	return output_list(a, live, rows,
+	return output_list(a, live, polled ? polled_rows : rows,
 	    "No federated trust domains or additional roots.", e);
 }
 
