@@ -229,6 +229,21 @@ tests:
                 it.
               runbook_url: file:///usr/share/doc/quorate/docs/runbooks/cluster-outage.md#impact
 
+  - interval: 1m
+    input_series:
+      - {series: 'quorate_federation_stale{job="quorate", instance="east"}', values: 0 1x7}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: QuorateFederationStale}
+      - eval_time: 6m
+        alertname: QuorateFederationStale
+        exp_alerts:
+          - exp_labels: {job: quorate, instance: east, severity: warning}
+            exp_annotations:
+              summary: "east: a federated bundle is stale"
+              description: >-
+                That trust domain's next root will be rejected. "quorate federate list" shows the error.
+              runbook_url: file:///usr/share/doc/quorate/docs/runbooks/federation-stale.md#diagnosis
+
   # East's mesh trusts the corporate root, and the lab's its own: only east's CRL is critical.
   - interval: 1m
     input_series:

@@ -249,6 +249,16 @@ groups:
             "quorate status" shows what expires, when, and how to renew it.
           runbook_url: file:///usr/share/doc/quorate/docs/runbooks/certificate-expiry.md#diagnosis
 
+      - alert: QuorateFederationStale
+        expr: quorate_federation_stale == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: a federated bundle is stale"
+          description: >-
+            That trust domain's next root will be rejected. "quorate federate list" shows the error.
+          runbook_url: file:///usr/share/doc/quorate/docs/runbooks/federation-stale.md#diagnosis
+
       - alert: QuorateCorporateCrlFetchFailing
         expr: quorate_corporate_crl_fetch_failing == 1
         for: 5m
