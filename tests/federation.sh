@@ -32,8 +32,8 @@ far_start() { # address: it listens on port 8600
 
 # The node's federated.json has exactly these roots for that trust domain.
 far_trusted() { # node trust-domain [root...]
-	local root want=
-	for root in "${@:3}"; do want+="$(grep -v -e ----- "$T/far/$root" | tr -d '\n') "; done
+	local one want=
+	for one in "${@:3}"; do want+="$(grep -v -e ----- "$T/far/$one" | tr -d '\n') "; done
 	# shellcheck disable=SC2016 # jq's variables
 	curl -sSf --noproxy '*' --max-time 5 "http://${ADDR[$1]}:8080/federated.json" |
 		holds --arg name "$2" --arg want "$want" \

@@ -9,6 +9,8 @@ set -u
 . "$ROOT/tests/outage.sh"
 # shellcheck source=tests/approval.sh
 . "$ROOT/tests/approval.sh"
+# shellcheck source=tests/federation.sh
+. "$ROOT/tests/federation.sh"
 world_new
 cd "$T" || exit 1
 out=$T/vectors
@@ -54,6 +56,12 @@ for ns in old new; do
 	expect 4 "namespace $ns is blocked" "is blocked" q revoke --namespace $ns --block-only
 done
 must "one block is lifted" q revoke --namespace new --lift
+
+far_root a && far_root b && far_presents a URI:spiffe://far.test/server && far_serves bundle 7 a b
+must "a bundle endpoint" far_start "${ADDR[east]}"
+must "is polled" q federate add far.test --url "https://${ADDR[east]}:8600/bundle" --profile https_spiffe \
+	--endpoint-id spiffe://far.test/server --bundle far/a
+must "and the voters agree on its roots" wait_for 15 far_trusted east far.test a b
 
 must "all nodes have a window" windows_open east
 for n in west south; do node_kill $n; done

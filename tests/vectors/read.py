@@ -283,8 +283,10 @@ class Log:
         self.blocks, self.logouts, self.batches_due, self.imported = {}, set(), set(), []
         self.chains, self.listed, self.offline_crls, self.ordered = [], set(), [], {}
         self.recovery_cluster, self.level_8 = b"", set()
+        self.bundles = {}  # trust domain: sequence, time of change, sightings
         kinds = {2: self.genesis, 3: self.issue, 4: self.admin, 6: self.freeze_crl, 7: self.sign_crl,
-                 10: self.set_member, 11: self.withdraw, 13: self.responder, 15: self.logout, 25: self.share}
+                 10: self.set_member, 11: self.withdraw, 13: self.responder, 15: self.logout, 25: self.share,
+                 29: self.sighting}
         for place, record in enumerate(records):
             entry = Proto(record.entry)
             need(record.place == place, "the place of a record")
@@ -385,6 +387,8 @@ class Log:
                 self.revoke(c.bytes(2), c.int(4))
             elif kind == 7:
                 self.block(c)
+            elif kind == 10:
+                self.change_bundle(c.bytes(1))
             elif kind == 11:
                 self.lift(c)
             elif kind == 29:
@@ -395,6 +399,20 @@ class Log:
             elif kind == 27:
                 self.batches_due.add(c.bytes(1))
         return 5 in batch
+
+    def change_bundle(self, domain):
+        self.bundles[domain] = self.bundles.get(domain, (0,))[0] + 1, self.time_ms, {}
+
+    def sighting(self, s):
+        sequence, changed_ms, seen = self.bundles[s.bytes(1)]
+        need(s.int(4) == sequence, "a sighting names the bundle in force")
+        roots = seen[s.int(2)] = sha(*map(sha, s.all(5)))
+        numbers = b"".join(u(64, n) for n in (s.int(2), s.int(3), sequence, changed_ms, s.int(6)))
+        verify("a sighting", self.api_keys[s.int(2)], s.bytes(7),
+               b"quorate bundle sighting v1\0" + numbers + roots + s.bytes(1))
+        if 2 * list(seen.values()).count(roots) > list(self.members.values()).count(2):
+            self.change_bundle(s.bytes(1))
+            self.note("sighting")
 
     def block(self, c):
         by, what, comment = c.int(1), c.bytes(3) or c.bytes(6), c.bytes(7)

@@ -250,13 +250,14 @@ long=a-name-as-long-as-kubernetes-allows-for-a-namespace-0123456789x
 must "a profile is set" q profile set web --door est --dns "*.$long.example"
 must "a long name has a certificate" get long $long $long west
 must "its namespace is blocked" q revoke --namespace $long --cluster west --block --comment '<b>INC-4712</b>'
+must "a trust domain is federated" q_all federate add far.test --bundle "$T/admin/root.pem"
 must "a node asks to join" node_ask north
 while read -r path pattern; do
 	visit "$path" >/dev/null
 	check "$path has $pattern" matches "$pattern"
 	check "and looks right" looks_right "${path//[^a-z-]/-}"
 done <<EOF
-hierarchy Current root\s+quorate.test root.*trust anchor.*east.*key on node 1.*west.*future issuers
+hierarchy Current root\s+quorate.test root.*trust anchor.*east.*key on node 1.*west.*future issuers.*Federated trust domains.*far.test.*not polled.*federated.json
 keys root\s+current\s+file\s+declared.*No place is attested.*issuers\s+node 2 .west.\s+file\s+declared
 blocks west.$long\s+namespace.*<b>INC-4712<.b>.*sa.cart\s+identity.*keyCompromise
 certificates?namespace=$long sa.$long\s+✕\srevoked

@@ -133,13 +133,20 @@ far_presents d DNS:other.example
 fails "the host name is checked" mismatch
 far_presents d "IP:${ADDR[east]}"
 
-# ---- The state, and the end ----
+# ---- The state, recovery and removal ----
 
-check "the log verifies" q log verify
 check "a snapshot verifies" q snapshot save saved
 must "a report" q report --since 1h --out report.html
 check "it names the endpoint" grep -q "Nodes fetch the current roots of far.test from $URL/far" report.html
-must "the federation is removed" approved federate remove far.test
-follows "its roots are withdrawn"
-check "the status no longer has it" status_of west '.federation == []'
+must "one signature is enough from here on" approved policy set --admin-signatures 1
+must "east has applied that" q_all cluster add mars
+node_kill west
+far_serves far 3 c
+must "east stops for recovery" node_stop east
+must "it goes on alone" q recover --data east --alone --yes
+node_start east
+check "the sole voter then decides" wait_for 30 far_trusted east far.test c
+must "the federation is removed" q federate remove far.test
+check "its roots are withdrawn" wait_for 10 far_trusted east far.test
+check "the status no longer has it" status_of east '.federation == []'
 finish
