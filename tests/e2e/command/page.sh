@@ -257,7 +257,7 @@ while read -r path pattern; do
 	check "$path has $pattern" matches "$pattern"
 	check "and looks right" looks_right "${path//[^a-z-]/-}"
 done <<EOF
-hierarchy Current root\s+quorate.test root.*trust anchor.*east.*key on node 1.*west.*future issuers.*Federated trust domains.*far.test.*not polled.*federated.json
+hierarchy Current root\s+quorate.test root.*trust anchor.*east.*key on node 1.*west.*future issuers.*Federation with far.test.*not polled.*federated.json
 keys root\s+current\s+file\s+declared.*No place is attested.*issuers\s+node 2 .west.\s+file\s+declared
 blocks west.$long\s+namespace.*<b>INC-4712<.b>.*sa.cart\s+identity.*keyCompromise
 certificates?namespace=$long sa.$long\s+✕\srevoked

@@ -4,7 +4,7 @@ import { h } from '../dom.js';
 import { count, day, list, second, secondsTo } from '../format.js';
 import { afterCommands, loadPart } from '../loader.js';
 import { href } from '../router.js';
-import { code, facts, hint, panel, pemButton, state, table } from '../widgets.js';
+import { code, facts, hint, panel, pemButton, state } from '../widgets.js';
 
 /** @import { Child } from '../dom.js' */
 /** @import { Page } from '../loader.js' */
@@ -119,14 +119,13 @@ function fetchState({ endpoint, error, stale, last_fetch: last }) {
 
 /** @param {Federated[]} domains */
 function federation(domains) {
-  return domains.length > 0 && panel('Federated trust domains', table(domains, [
-    ['Trust domain', one => one.trust_domain],
-    ['Endpoint', one => one.endpoint && `${one.endpoint.url} (${one.endpoint.profile})`],
-    ['State', fetchState],
-    ['Last fetch (UTC)', one => one.last_fetch && second(one.last_fetch), 'short'],
-    ['Last root expires (UTC)', one => one.not_after && second(one.not_after), 'short'],
-    ['Trusted in', one => list(one.trusted_in)],
-  ]));
+  return domains.map(one => panel(`Federation with ${one.trust_domain}`, facts([
+    ['Endpoint', one.endpoint && `${one.endpoint.url} (${one.endpoint.profile})`],
+    ['State', fetchState(one)],
+    ['Last fetch (UTC)', one.last_fetch && second(one.last_fetch)],
+    ['Last root expires (UTC)', one.not_after && second(one.not_after)],
+    ['Trusted in', list(one.trusted_in)],
+  ])));
 }
 
 /** @param {Page} page */
