@@ -331,7 +331,8 @@ static enum code remove_node(struct ca *ca, const struct ca_view *v,
 		    "node %llu is the last node and cannot be removed",
 		    (unsigned long long)had->id);
 	gone.removed = true;
-	rc = put_node(ca, &gone, e);
+	if ((rc = put_node(ca, &gone, e)) == E_OK)
+		rc = upstream_skip_sequence(ca, v, e);
 	return rc == E_OK ? retire_all(ca, v, had->id, e) : rc;
 }
 

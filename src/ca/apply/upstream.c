@@ -18,6 +18,17 @@ enum code upstream_put(
 	    ca, CA_T_META, span_str(META_UPSTREAM), row_upstream, u, e);
 }
 
+enum code upstream_skip_sequence(
+    struct ca *ca, const struct ca_view *v, struct err *e)
+{
+	struct ca_upstream u = v->upstream;
+
+	if (v->level < CA_LEVEL_1_2 || u.sequence >= ca->meta.time_ms)
+		return E_OK;
+	u.sequence = ca->meta.time_ms;
+	return upstream_put(ca, &u, e);
+}
+
 static enum code superseded_del(
     struct ca *ca, const struct ca_superseded *s, struct err *e)
 {

@@ -19,6 +19,11 @@ enum code upstream_take_crls(
 /* Makes it the upstream of the current root. */
 enum code upstream_put(
     struct ca *ca, const struct ca_upstream *u, struct err *e) MUST_CHECK;
+/* Level 8, when a node is removed: raises the sequence, which is part of the
+ * SPIFFE bundle's, to the log's time.  Every restore and recovery removes a
+ * node, so the numbers of the entries that it lost are not used again. */
+enum code upstream_skip_sequence(
+    struct ca *ca, const struct ca_view *v, struct err *e) MUST_CHECK;
 /* Deletes the superseded chains that have expired or whose root is gone, and
  * then does what upstream_prune_crls does.  Only for trust entries. */
 enum code upstream_prune(struct ca *ca, struct err *e) MUST_CHECK;
