@@ -348,11 +348,13 @@ static enum code ports_differ(const struct config *c, struct err *e)
 	    {"ports.metrics", c->port_metrics},
 	    {"ports.mesh", c->port_mesh},
 	    {"the port after ports.mesh (snapshots)", c->port_mesh + 1u},
+	    {"federation.spiffe_port", (unsigned)c->federation_spiffe_port},
+	    {"federation.web_port", (unsigned)c->federation_web_port},
 	};
 
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
 		for (size_t k = 0; k < i; k++)
-			if (rows[i].port == rows[k].port)
+			if (rows[i].port != 0 && rows[i].port == rows[k].port)
 				return err_set(e, E_INVAL,
 				    "%s and %s are both %u; give each its own",
 				    rows[k].name, rows[i].name, rows[i].port);
@@ -534,6 +536,28 @@ static enum code remotes_fit(const struct config *c, struct err *e)
 	return remote_agents_fit(c, e);
 }
 
+static enum code federation_fits(const struct config *c, struct err *e)
+{
+	struct span host = span_str(c->federation_host);
+	uint8_t octets[16];
+
+	if (c->federation_spiffe_port != 0 && c->role == ROLE_WITNESS)
+		return err_set(e, E_INVAL,
+		    "a witness node has no issuer for the endpoint's "
+		    "certificate; remove federation.spiffe_port");
+	if (c->federation_web_port != 0 && c->federation_web_dir[0] != '/')
+		return err_set(e, E_INVAL,
+		    "federation.web_port needs federation.web_dir, the "
+		    "absolute path of a directory with tls.crt and tls.key");
+	if (host.len > 0 && !name_is_host(host) &&
+	    address_octets(host, octets).len == 0)
+		return err_set(e, E_INVAL,
+		    "federation.host is \"%.100s\", expected a lower-case host "
+		    "name or an IP address, without a scheme or port",
+		    c->federation_host);
+	return E_OK;
+}
+
 static enum code deny_policies_fit(const struct config *c, struct err *e)
 {
 	const struct config_list *remotes = &c->kubernetes_remote_clusters;
@@ -583,6 +607,8 @@ enum code config_check(struct config *c, struct err *e)
 	rc = proxies_parse(c, e);
 	if (rc == E_OK)
 		rc = seal_key_fits(c, e);
+	if (rc == E_OK)
+		rc = federation_fits(c, e);
 	if (rc == E_OK)
 		rc = doors_known(c, e);
 	if (rc == E_OK)

@@ -19,6 +19,9 @@ static unsigned thread_count(const struct front_config *c)
 
 /* ---- Threads and their ports ---- */
 
+static const struct protocol *const endpoint_protocols[FRONT_PROFILES] = {
+    [FRONT_HTTPS_SPIFFE] = &http_tls_spiffe, [FRONT_HTTPS_WEB] = &http_tls_web};
+
 static enum code open_metrics(struct front *f, struct err *e)
 {
 	enum code rc = server_new(&f->metrics, f->http, f, e);
@@ -39,6 +42,10 @@ static enum code open_https(struct front *f, struct err *e)
 	if (rc == E_OK)
 		rc = server_listen(
 		    f->https, f->config.http_port, &http_plain, &site_plain, e);
+	for (int i = 0; rc == E_OK && i < FRONT_PROFILES; i++)
+		if (f->config.endpoint_ports[i] != 0)
+			rc = server_listen(f->https, f->config.endpoint_ports[i],
+			    endpoint_protocols[i], &site_endpoint, e);
 	return rc == E_OK ? server_run(f->https, e) : rc;
 }
 
@@ -154,6 +161,13 @@ enum code front_set_tls(struct front *f, struct span chain_pem,
 		close_ports(f, 0);
 	pthread_mutex_unlock(&f->open_lock);
 	return rc;
+}
+
+enum code front_set_endpoint_tls(struct front *f, enum front_profile profile,
+    struct span chain_pem, struct span key_pem, struct err *e)
+{
+	return http_set_tls_of(
+	    f->http, endpoint_protocols[profile], chain_pem, key_pem, e);
 }
 
 void front_stop(struct front *f, unsigned drain_ms)

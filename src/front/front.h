@@ -170,6 +170,15 @@ struct front_removed { /* a removed node that is still heard */
 	bool may_issue; /* false: it says that its own log has the removal */
 };
 
+/* The SPIFFE bundle endpoints, one for each profile. */
+enum front_profile { FRONT_HTTPS_SPIFFE, FRONT_HTTPS_WEB, FRONT_PROFILES };
+struct front_endpoint {
+	const char *profile; /* static; NULL: it is not configured */
+	char url[300];
+	uint64_t not_after_s; /* of its certificate; 0: there is none */
+	char problem[256];    /* may be empty */
+};
+
 struct alarm_advice;
 
 /* This node's polling of one bundle endpoint. */
@@ -207,6 +216,7 @@ struct front_status {
 	struct front_crl crls[64];
 	size_t crls_n;
 	struct front_ends ends;
+	struct front_endpoint endpoints[FRONT_PROFILES];
 	char alarms[16][320];
 	const struct alarm_advice *advice[16]; /* for each of those */
 	size_t alarms_n;
@@ -361,6 +371,7 @@ enum front_mount_kind {
 struct front_config {
 	const char *listen; /* an IP address */
 	uint16_t grpc_port, https_port, http_port, metrics_port;
+	uint16_t endpoint_ports[FRONT_PROFILES]; /* 0: none */
 	unsigned threads; /* gRPC threads; 0: one a core, at most 4 */
 	/* Addresses and networks from which a PROXY header comes first, and
 	 * gives the client's address; borrowed until front_start returns. */
@@ -391,6 +402,9 @@ enum code front_set_tls(struct front *f, struct span chain_pem,
 enum sds_secret { SDS_ROOTCA, SDS_FEDERATED, SDS_SECRETS };
 /* The Envoys that get that secret from this node now.  Any thread. */
 size_t front_subscribers(enum sds_secret secret);
+/* The same for a bundle endpoint, whose port opens with the others. */
+enum code front_set_endpoint_tls(struct front *f, enum front_profile profile,
+    struct span chain_pem, struct span key_pem, struct err *e) MUST_CHECK;
 /* Roots and CRLs, PEM, as of that index: who has subscribed gets them, unless
  * it has the same.  held is 0 unless some corporate CRL is newer than the
  * log's; then it grows with each newer one.  stores is from

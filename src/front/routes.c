@@ -1,8 +1,10 @@
 /* routes.c -- what each port answers, and to whom.  docs/reference/http-api.md
  * is the contract. */
+#include "ca/model/endpoint.h"
 #include "front/api/backup.h"
 #include "front/api/enforcement.h"
 #include "front/core/door.h"
+#include "front/public/downloads.h"
 
 #define WRITERS (CA_ROLE_ADMIN | CA_ROLE_REVOKER)
 #define GET HTTP1_GET
@@ -99,6 +101,12 @@ static const struct route plain[] = {
 static const struct door *const plain_doors[] = {
     PROTOCOLS(PROTOCOL_SKIP, DOOR) NULL};
 const struct site site_plain = SITE(plain, plain_doors);
+
+/* The federation ports: all that another trust domain needs to reach. */
+static const struct route endpoint[] = {
+    {GET, ENDPOINT_URL_PATH, ROUTE_VIEW, 0, bundle_confirmed},
+};
+const struct site site_endpoint = SITE(endpoint, NULL);
 
 /* Port 9090, from the first moment on, on a thread that nothing else can keep
  * busy. */

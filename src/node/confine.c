@@ -186,11 +186,12 @@ static void names_folder(char out[PATH_MAX])
 
 enum code confine(const char *dir, const char *publish_dir,
     const char *audit_dir, const char *credentials, const char *kubeconfigs,
-    bool *confined, struct err *e)
+    const char *web_dir, bool *confined, struct err *e)
 {
 	char node[PATH_MAX], signer[PATH_MAX], names[PATH_MAX];
 	const struct place places[] = {{node, WRITE}, {publish_dir, WRITE},
 	    {audit_dir, WRITE}, {credentials, READ}, {kubeconfigs, READ},
+	    {web_dir, READ},
 	    /* what glibc and OpenSSL look up while they run */
 	    {"/etc", READ}, {names, READ}, {"/lib", READ}, {"/lib64", READ},
 	    {"/usr/lib", READ}, {"/usr/lib64", READ}, {"/usr/share", READ},

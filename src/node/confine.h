@@ -8,8 +8,8 @@
 
 /* By Landlock and seccomp: DIR/node, publish_dir and audit_dir (made if not
  * there;
- * "": none) can be read and written, credentials and kubeconfigs (folders;
- * "": none) and the system's libraries and configuration be read.  Nothing
+ * "": none) can be read and written, credentials, kubeconfigs and web_dir
+ * (folders; "": none) and the system's libraries and configuration be read.  Nothing
  * else can be opened,
  * DIR/signer and node.yaml neither; no program be run, no symbolic link be
  * made, no file change hands, no process outside be traced.  Holds for this
@@ -20,6 +20,6 @@
  * an external seal key, or one that is written lies in DIR/signer. */
 enum code confine(const char *dir, const char *publish_dir,
     const char *audit_dir, const char *credentials, const char *kubeconfigs,
-    bool *confined, struct err *e) MUST_CHECK;
+    const char *web_dir, bool *confined, struct err *e) MUST_CHECK;
 
 #endif

@@ -5,6 +5,7 @@
 #include "node/core/peers.h"
 #include "node/duties.h"
 #include "node/issuance/api_cert.h"
+#include "node/issuance/endpoints.h"
 #include "node/issuance/crl_signing.h"
 #include "node/issuance/publish.h"
 #include "node/issuance/responders.h"
@@ -308,6 +309,7 @@ void duties_run(struct node *n)
 	moves_run(n);
 	own_address_check(n);
 	api_cert_check(n);
+	endpoints_check(n);
 	token_keys_check(n);
 	if (n->datadir.config.kubernetes_istiod)
 		istiod_check(n);

@@ -19,6 +19,7 @@
 #include "node/core/trace.h"
 #include "node/duties.h"
 #include "node/issuance/api_cert.h"
+#include "node/issuance/endpoints.h"
 #include "node/issuance/publish.h"
 #include "node/joining.h"
 #include "node/kube/istiod.h"
@@ -474,6 +475,7 @@ static enum code start(struct node *n, struct err *e)
 	    (rc = skip_open(n, e)) != E_OK || (rc = start_raft(n, e)) != E_OK ||
 	    (rc = talk_start(n, e)) != E_OK ||
 	    (rc = api_cert_start(n, e)) != E_OK ||
+	    (rc = endpoints_start(n, e)) != E_OK ||
 	    (rc = relog_start(n, e)) != E_OK ||
 	    (rc = verify_start(n, e)) != E_OK ||
 	    (rc = pods_start(n, e)) != E_OK ||

@@ -6,6 +6,7 @@
 #include "node/core/trace.h"
 #include "node/duties.h"
 #include "node/issuance/api_cert.h"
+#include "node/issuance/endpoints.h"
 #include "node/issuance/publish.h"
 #include "node/issuance/responders.h"
 #include "node/kube/agents.h"
@@ -152,6 +153,11 @@ static struct front_config front_config_of(const struct config *c)
 	    .https_port = c->port_https,
 	    .http_port = c->port_http,
 	    .metrics_port = c->port_metrics,
+	    .endpoint_ports =
+		{
+		    [FRONT_HTTPS_SPIFFE] = (uint16_t)c->federation_spiffe_port,
+		    [FRONT_HTTPS_WEB] = (uint16_t)c->federation_web_port,
+		},
 	    .doors_shut = config_doors_shut(c),
 	    .vault_mounts =
 		{
@@ -227,7 +233,8 @@ static enum code confine_node(struct node *n, struct err *e)
 	return confine(n->dir, c->publish_dir,
 	    audit[0] == '/' ? dirname(audit) : "",
 	    c->kubernetes_server[0] != '\0' ? c->kubernetes_credentials : "",
-	    c->kubernetes_remote_kubeconfigs, &n->confined, e);
+	    c->kubernetes_remote_kubeconfigs, c->federation_web_dir,
+	    &n->confined, e);
 }
 
 /* Commands wrote node.yaml; all else may be what a captured node process left
@@ -334,6 +341,7 @@ void node_close(struct node *n)
 	search_index_free(n->search_index);
 	proposals_close(n); /* answers api_cert.c too */
 	api_cert_close(n);
+	endpoints_close(n);
 	outside_close(n);
 	own_address_close(n);
 	verify_stop(n);

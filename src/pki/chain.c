@@ -154,6 +154,23 @@ struct pki_chain pki_chain_above_node(
 		    !ca_upstream_anchors(&b->upstream)));
 }
 
+/* A client that cannot verify this chain never gets a newer bundle.  So the
+ * corporate path comes first if its root is the anchor, or may have been. */
+struct pki_chain pki_chain_above_endpoint(
+    const struct ca_view *v, struct span issuer, struct span cross)
+{
+	const struct ca_upstream *u = &v->upstream;
+	bool corporate = ca_upstream_anchors(u) || u->changed_ms != 0;
+	struct pki_chain c = {0};
+
+	if (last_over(v, issuer) != NULL)
+		return build(v, issuer, u, false);
+	add(&c, corporate ? SPAN_EMPTY : cross);
+	add_intermediates(&c, u);
+	add(&c, corporate ? cross : SPAN_EMPTY);
+	return c;
+}
+
 /* The imported or previous root that signed cert, if it is an anchor. */
 static struct span other_root_of(const struct ca_view *v, struct span cert)
 {

@@ -34,6 +34,10 @@ struct pki_chain pki_chain_above_workload(
  * changes and so can follow a rotation more closely. */
 struct pki_chain pki_chain_above_node(
     const struct ca_view *v, struct span issuer);
+/* The same for the bundle endpoint, whose clients have an earlier bundle.
+ * cross: the root as the previous root certified it; may be empty. */
+struct pki_chain pki_chain_above_endpoint(
+    const struct ca_view *v, struct span issuer, struct span cross);
 /* One path from the issuer to an anchor, both included. */
 struct pki_chain pki_chain_to_anchor(
     const struct ca_view *v, struct span issuer);

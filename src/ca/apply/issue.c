@@ -16,6 +16,7 @@
 #include "ca/apply/subject.h"
 #include "ca/internal.h"
 #include "ca/state/upstream_crl.h"
+#include "ca/model/endpoint.h"
 #include "ca/model/holders.h"
 #include "ca/state/long_lived.h"
 
@@ -288,6 +289,17 @@ static bool node_has_name(const struct ca_node *n, struct span name)
 	return false;
 }
 
+/* Level 8: the X.509-SVID of the bundle endpoint, which has no other name. */
+static bool is_endpoint(const struct ca_view *v, const struct ca_issue *i)
+{
+	struct span rest = i->uri;
+
+	return v->level >= CA_LEVEL_1_2 && span_skip(&rest, "spiffe://") &&
+	       span_eq(name_next_part(&rest, '/'), v->trust_domain) &&
+	       span_eq_str(rest, &ENDPOINT_ID_PATH[1]) &&
+	       i->dns_n + i->ip_n + i->common_name.len == 0;
+}
+
 /* A node's API certificate: the key and names its SetNode record gave. */
 static bool check_node(const struct issuing *s)
 {
@@ -297,6 +309,8 @@ static bool check_node(const struct issuing *s)
 		if (!s->v->nodes[k].removed &&
 		    span_eq(s->v->nodes[k].api_spki, s->i->spki))
 			n = &s->v->nodes[k];
+	if (n != NULL && s->i->via == CA_VIA_NODE && is_endpoint(s->v, s->i))
+		return true;
 	if (n == NULL || s->i->via != CA_VIA_NODE || s->i->uri.len != 0)
 		return forbid(s->out, CA_NOT_ALLOWED,
 		    "no node is registered with this API key");

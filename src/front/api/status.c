@@ -209,6 +209,28 @@ static json_t *lists_json(json_t *o, const struct front_status *s)
 	return o;
 }
 
+static json_t *endpoints_json(const struct front_status *s)
+{
+	json_t *all = json_array();
+
+	for (int i = 0; i < FRONT_PROFILES; i++) {
+		const struct front_endpoint *p = &s->endpoints[i];
+		json_t *o;
+
+		if (p->profile == NULL)
+			continue;
+		o = json_object();
+		json_set(o, "profile", json_string(p->profile));
+		json_set(o, "url", json_string(p->url));
+		json_set(o, "not_after",
+		    p->not_after_s != 0 ? json_time_s(p->not_after_s)
+					: json_null());
+		json_set(o, "problem", json_span(span_str(p->problem)));
+		json_array_append_new(all, o);
+	}
+	return all;
+}
+
 static void add_removals(json_t *o, const struct front_status *s)
 {
 	json_t *running = json_array(), *by = json_array();
@@ -294,6 +316,7 @@ static json_t *status_json(const struct front_status *s)
 	json_set(o, "issued", json_u64(s->issued));
 	json_set(o, "uptime_s", json_u64(s->uptime_s));
 	json_set(o, "issuing_why", json_span(span_str(s->issuing_why)));
+	json_set(o, "bundle_endpoints", endpoints_json(s));
 	add_removals(o, s);
 	return lists_json(o, s);
 }

@@ -207,7 +207,7 @@ struct site {
 	size_t n;
 	const struct door *const *doors; /* ends with NULL */
 };
-extern const struct site site_https, site_plain, site_metrics;
+extern const struct site site_https, site_plain, site_endpoint, site_metrics;
 extern const struct grpc_service site_grpc;
 
 /* ---- service.c: who may ask for what ---- */

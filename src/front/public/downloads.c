@@ -38,6 +38,24 @@ enum code bundle_json(struct exchange *x, struct err *e)
 	return published_bundle(x->view, &x->out, e);
 }
 
+static enum code bundle_newest(struct exchange *x, struct err *e)
+{
+	ca_view_unref(x->view);
+	x->view = x->front->ops.view(x->front->ops.ctx);
+	return x->view != NULL ? published_bundle(x->view, &x->out, e)
+			       : err_set(e, E_UNAVAILABLE, NO_STATE);
+}
+
+/* SPIRE stores whatever it fetched last, so a node that is behind would take a
+ * root away from it.  Waiting requests share one round, which costs no sync. */
+enum code bundle_confirmed(struct exchange *x, struct err *e)
+{
+	(void)e;
+	exchange_then(x, bundle_newest);
+	x->front->ops.glance_wait(x->front->ops.ctx, exchange_confirmed, x);
+	return E_OK;
+}
+
 enum code bundle_federated(struct exchange *x, struct err *e)
 {
 	from_view(x, "application/json");

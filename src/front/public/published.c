@@ -9,14 +9,13 @@
 #include <openssl/x509.h>
 
 #include "base/text.h"
+#include "ca/model/endpoint.h"
 #include "json/json.h"
 #include "pki/chain.h"
 #include "pki/crl_overlay.h"
 #include "pki/pki.h"
 #include "pki/x509/decode.h"
 #include "pki/mesh_crls.h"
-
-#define REFRESH_HINT_S 300
 
 /* ---- Keys as JWK (RFC 7517, RFC 7518 §6) ---- */
 
@@ -151,7 +150,8 @@ static enum code bundle_of(json_t **out, const struct span *certs, size_t n,
 		rc = add_key(keys, certs[i], e);
 	json_set(o, "keys", keys);
 	json_set(o, "spiffe_sequence", json_u64(sequence));
-	json_set(o, "spiffe_refresh_hint", json_integer(REFRESH_HINT_S));
+	json_set(
+	    o, "spiffe_refresh_hint", json_integer(ENDPOINT_REFRESH_HINT_S));
 	if (rc == E_OK && json_failed(o))
 		rc = err_nomem(e);
 	if (rc == E_OK) {

@@ -108,14 +108,31 @@ enum code http_set_tls(struct http *h, struct span chain_pem,
 	return rc == E_OK ? rc : err_wrap(e, rc, "the API's TLS");
 }
 
+enum code http_set_tls_of(struct http *h, const struct protocol *p,
+    struct span chain_pem, struct span key_pem, struct err *e)
+{
+	SSL_CTX *ctx, *old;
+	enum code rc = tls_context(&ctx, p->tls, chain_pem, key_pem, e);
+
+	if (rc != E_OK)
+		return rc;
+	SSL_CTX_set_verify(ctx, SSL_VERIFY_NONE, NULL);
+	pthread_mutex_lock(&h->tls_lock);
+	old = h->tls[p->tls];
+	h->tls[p->tls] = ctx;
+	pthread_mutex_unlock(&h->tls_lock);
+	SSL_CTX_free(old);
+	return E_OK;
+}
+
 void http_free(struct http *h)
 {
 	if (h == NULL)
 		return;
 	worker_stop(h->worker);
 	worker_stop(h->bulk);
-	SSL_CTX_free(h->tls[0]);
-	SSL_CTX_free(h->tls[1]);
+	for (int i = 0; i < TLS_NONE; i++)
+		SSL_CTX_free(h->tls[i]);
 	pthread_mutex_destroy(&h->tls_lock);
 	lobby_free(h->lobby);
 	free(h->proxies);

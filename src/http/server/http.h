@@ -37,6 +37,11 @@ enum code server_new(
 struct protocol;
 extern const struct protocol http_tls, http_plain, grpc_tls;
 extern const struct protocol http_direct; /* plain, and never by a proxy */
+/* HTTPS that asks for no client certificate, each with a certificate of its
+ * own.  Until that is set, connections are closed.  Any thread. */
+extern const struct protocol http_tls_spiffe, http_tls_web;
+enum code http_set_tls_of(struct http *h, const struct protocol *p,
+    struct span chain_pem, struct span key_pem, struct err *e) MUST_CHECK;
 /* Before server_run.  Several threads can listen on a port of grpc_tls. */
 enum code server_listen(struct server *s, uint16_t port,
     const struct protocol *p, const void *service, struct err *e) MUST_CHECK;

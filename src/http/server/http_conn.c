@@ -384,5 +384,7 @@ static void on_closing(struct link *l)
 
 const struct protocol http_plain = HTTP_ON(TLS_NONE, true);
 const struct protocol http_tls = HTTP_ON(TLS_HTTP1, true);
+const struct protocol http_tls_spiffe = HTTP_ON(TLS_SPIFFE, true);
+const struct protocol http_tls_web = HTTP_ON(TLS_WEB, true);
 /* Health checks speak for the proxy itself, and bring no header. */
 const struct protocol http_direct = HTTP_ON(TLS_NONE, false);

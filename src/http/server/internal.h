@@ -57,7 +57,7 @@ enum code listen_on(const char *ip, uint16_t port, bool share, int *fd,
 
 /* ---- tls.c ---- */
 
-enum tls_kind { TLS_H2, TLS_HTTP1, TLS_NONE };
+enum tls_kind { TLS_H2, TLS_HTTP1, TLS_SPIFFE, TLS_WEB, TLS_NONE };
 enum code tls_context(SSL_CTX **out, enum tls_kind kind, struct span chain_pem,
     struct span key_pem, struct err *e) MUST_CHECK;
 
@@ -73,7 +73,7 @@ struct http {
 	struct network *proxies; /* from whom a PROXY header is read */
 	size_t proxies_n;
 	pthread_mutex_t tls_lock;
-	SSL_CTX *tls[2]; /* by tls_kind; NULL before http_set_tls */
+	SSL_CTX *tls[TLS_NONE]; /* by tls_kind; NULL until it is set */
 	struct worker *worker, *bulk;
 };
 
@@ -86,7 +86,7 @@ SSL *http_ssl(struct http *h, enum tls_kind kind);
 /* Up to the point where a protocol takes over.  Everything belongs to the
  * server's thread. */
 
-#define PORTS_MAX 2
+#define PORTS_MAX 4
 
 /* What is spoken on a port. */
 struct protocol {

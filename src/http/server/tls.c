@@ -109,7 +109,7 @@ static enum code read_key(struct span pem, EVP_PKEY **out, struct err *e)
 	ERR_clear_error();
 	return *out != NULL
 		   ? E_OK
-		   : err_set(e, E_INVAL, "the API's key is not a PEM key");
+		   : err_set(e, E_INVAL, "the key is not a PEM key, or is encrypted");
 }
 
 static bool configure(SSL_CTX *ctx, enum tls_kind kind)

@@ -160,6 +160,7 @@ struct node {
 	struct unlisted_watch unlisted;
 	struct offline_crl_logging offline_logging;
 	struct api_cert *api_cert;
+	struct endpoints *endpoints;
 	struct own_address *own_address;
 	struct istiod *istiod;
 	struct outside outside;

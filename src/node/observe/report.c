@@ -8,6 +8,7 @@
 #include "node/core/peers.h"
 #include "node/core/self.h"
 #include "node/issuance/api_cert.h"
+#include "node/issuance/endpoints.h"
 #include "node/issuance/publish.h"
 #include "node/kube/deny.h"
 #include "node/kube/istiod.h"
@@ -519,6 +520,12 @@ static void fill_alarms(struct node *n, struct front_status *out)
 	if (publish_failing(n, text, sizeof(text)) ||
 	    (n->kube != NULL && kube_others_alarm(n->kube, text, sizeof(text))))
 		alarm(out, ALARM_publishing, "%s", text);
+	for (int i = 0; i < FRONT_PROFILES; i++)
+		if (out->endpoints[i].problem[0] != '\0')
+			alarm(out, ALARM_bundle_endpoint,
+			    "the %s bundle endpoint: %s",
+			    out->endpoints[i].profile,
+			    out->endpoints[i].problem);
 	outside_alarms(n, out);
 	quorum_alarms(n, out);
 	istio_alarms(n, out);
@@ -564,6 +571,7 @@ static enum code fill(struct node *n, void *arg, struct err *e)
 	fill_crls(n, out);
 	ends_fill(&out->ends, held_crls_newest(n), n->id, api_cert_ends_s(n),
 	    clock_unix_ms() / 1000);
+	endpoints_report(n, out->endpoints);
 	fill_alarms(n, out);
 	crl_fetch_warning(n, out->crl_warning, sizeof(out->crl_warning));
 	bundle_poll_report(n, out);

@@ -255,7 +255,7 @@ static _Noreturn void captured(bool confined)
 	if (chdir(top) != 0 || loads_program() != 0 ||
 	    signer_start(&signer, &c, &e) != E_OK ||
 	    (confined &&
-		confine("data", "publish", "", "", "", &done, &e) != E_OK)) {
+		confine("data", "publish", "", "", "", "", &done, &e) != E_OK)) {
 		fprintf(stderr, "%s\n", e.text);
 		_exit(1);
 	}
@@ -324,7 +324,7 @@ TEST(publish_dir_is_apart_from_the_signers_folder)
 			    (mkdir("elsewhere", 0700) == 0 || i > 0) &&
 			    (symlink("data/signer", "link") == 0 || i > 0))
 				rc = confine("data", rows[i].publish, "", "",
-				    "", &ignored, &e);
+				    "", "", &ignored, &e);
 			if ((rc == E_OK) != rows[i].ok)
 				fprintf(stderr, "\"%s\": %s\n", rows[i].publish,
 				    e.text);
@@ -351,12 +351,12 @@ TEST(the_seal_key_is_apart_from_what_the_node_reads)
 		if (chdir(top) != 0 || mkdir("given", 0700) != 0 ||
 		    setenv("CREDENTIALS_DIRECTORY", "given", 1) != 0 ||
 		    writes("given/quorate.seal") != 0 ||
-		    confine("data", "", "", "given", "", &ignored, &e) !=
+		    confine("data", "", "", "given", "", "", &ignored, &e) !=
 			E_INVAL ||
-		    confine("data", "", "", "", "given", &ignored, &e) !=
+		    confine("data", "", "", "", "given", "", &ignored, &e) !=
 			E_INVAL)
 			_exit(1);
-		_exit(confine("data", "", "", "", "", &ignored, &e) != E_OK);
+		_exit(confine("data", "", "", "", "", "", &ignored, &e) != E_OK);
 	}
 	assert_int_equal(waitpid(child, &status, 0), child);
 	assert_true(WIFEXITED(status));
