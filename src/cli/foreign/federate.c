@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "cli/foreign/endpoint.h"
+#include "cli/foreign/own_endpoint.h"
 #include "cli/foreign/plan.h"
 #include "cli/term/leaf.h"
 #include "cli/term/output.h"
@@ -351,5 +352,9 @@ const struct cli_command cli_federate[] = {
 	.page = "docs/how-to/federation.md",
 	.examples = {{"Stop trusting the workloads of spire.example",
 	    "spire.example"}}},
+    {"federate", "endpoint", NULL, 0, 0,
+	"show what another trust domain needs to poll this one's bundle",
+	own_endpoint_run, {{0}}, .page = "docs/how-to/federation.md",
+	.examples = {{"Show the URLs, profiles and endpoint ID", ""}}},
     {0},
 };

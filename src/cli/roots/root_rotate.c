@@ -5,6 +5,8 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "ca/model/endpoint.h"
+#include "cli/foreign/own_endpoint.h"
 #include "cli/session/custody.h"
 #include "cli/keys/ca_key.h"
 #include "cli/session/everywhere.h"
@@ -19,6 +21,7 @@
 #include "datadir/datadir.h"
 #include "datadir/operator.h"
 #include "json/json.h"
+#include "pki/chain.h"
 #include "pki/short_root.h"
 #include "pki/issuer_name.h"
 
@@ -42,6 +45,30 @@ static const struct ca_bundle *own_of(const struct ca_view *v)
 	const struct ca_bundle *b = ca_view_bundle(v, v->trust_domain);
 
 	return b == NULL || b->certs_n == 0 ? NULL : b;
+}
+
+/* When other trust domains will have polled the next root's anchor, if that is
+ * later than both now and after_ms.  Otherwise after_ms. */
+static uint64_t polled_ms(
+    const struct rotation *r, const struct ca_view *v, uint64_t after_ms)
+{
+	const struct ca_bundle *own = own_of(v);
+	struct span anchors[PKI_ANCHORS_MAX];
+	uint64_t ms;
+
+	if (own == NULL || own->of != CA_BUNDLE_NEXT ||
+	    pki_anchors(v, anchors) == 1)
+		return after_ms;
+	ms = own->changed_ms + ENDPOINT_ADVANCE_S * 1000;
+	return ms > after_ms && ms > clock_unix_ms() &&
+		       own_endpoint_is_served(r->s, v)
+		   ? ms
+		   : after_ms;
+}
+
+static uint64_t next_step_ms(const struct rotation *r, const struct ca_view *v)
+{
+	return polled_ms(r, v, ca_roots_settled_ms(v));
 }
 
 /* ---- The operator's folder ---- */
@@ -82,7 +109,7 @@ static bool is_repeated(
     const struct rotation *r, const struct ca_view *v, const char *step)
 {
 	return was_begun(r, step) &&
-	       (r->force || clock_unix_ms() < ca_roots_settled_ms(v));
+	       (r->force || clock_unix_ms() < next_step_ms(r, v));
 }
 
 /* ---- 1: everybody is to know it ---- */
@@ -179,6 +206,29 @@ static enum code check_evidence(struct rotation *r, struct err *e)
 	    "they renew; the last one will have renewed %s. Run this command "
 	    "again then (--force cuts off workloads that have not renewed)",
 	    when);
+}
+
+static enum code check_polled(struct rotation *r, struct err *e)
+{
+	const struct ca_view *v;
+	char when[32];
+	enum code rc = session_seen(r->s, &v, e);
+	uint64_t ms = rc == E_OK ? polled_ms(r, v, 0) : 0;
+
+	if (ms == 0)
+		return rc;
+	time_text_from(when, ms / 1000 + 1, clock_unix_ms() / 1000);
+	if (!r->force)
+		return err_set(e, E_CONFLICT,
+		    "trust domains that poll the bundle endpoint may not have "
+		    "the new root yet; run this command again %s (--force may "
+		    "cut them off)",
+		    when);
+	fputs("Warning: trust domains that poll the bundle endpoint may not "
+	      "have the new root yet. Check that they get it, or give them a "
+	      "new first bundle (quorate federate endpoint).\n",
+	    r->a->err);
+	return E_OK;
 }
 
 /* ---- 2: it takes over ---- */
@@ -534,7 +584,7 @@ static enum code say(
 		rc = root_next_drop_csr(r->s, e);
 	if (rc != E_OK)
 		return rc;
-	next_ms = own_of(v) == NULL ? 0 : ca_roots_settled_ms(v);
+	next_ms = own_of(v) == NULL ? 0 : next_step_ms(r, v);
 	u = step == 1 && own_of(v) != NULL ? &own_of(v)->upstream
 					   : &v->upstream;
 	if (r->a->form == FORM_JSON)
@@ -667,6 +717,8 @@ static enum code go_on(struct rotation *r, struct err *e)
 	if (newer)
 		return (rc = announce(r, e)) == E_OK ? say_announced(r, e) : rc;
 	rc = check_evidence(r, e);
+	if (rc == E_OK)
+		rc = check_polled(r, e);
 	if (rc == E_OK)
 		rc = take_over(r, e);
 	return rc == E_OK ? complete(r, e) : rc;

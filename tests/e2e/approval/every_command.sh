@@ -16,7 +16,7 @@ cd "$T" || exit 1
 phrase=(--passphrase-file "$T/passphrase")
 
 SIGN_NOTHING=(audit blocked bundle 'cert find' 'cert list' 'cert show' 'cluster list' completion
-	crl 'crl upload' dev 'dev token' doctor export 'federate list' head init 'issuer list' join
+	crl 'crl upload' dev 'dev token' doctor export 'federate endpoint' 'federate list' head init 'issuer list' join
 	'journal submit' 'log compare' 'log follow' 'log prove' 'log verify' 'member list'
 	'member transfer' 'migrate plan' 'operator list' page 'policy get' 'profile list' report
 	request sign 'snapshot save' status submit 'trust verify' 'upgrade status')

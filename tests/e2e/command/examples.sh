@@ -167,6 +167,7 @@ cat "$T/corp/old/"{cert,crl}.pem >old-ca.pem
 example "issuer rotate 1" "issuer rotate 2" "issuer share 1" "issuer share 2" "issuer retire 1" \
 	"root sign-crl 1" "crl upload 1" "federate add 1" "federate list 1" "federate remove 1" \
 	"root import 2" "root withdraw 1" "root renew 1"
+STATUS=1 example "federate endpoint 1" # these nodes have none
 must "the corporate CA renews" answer renewal
 example "root renew 2"
 

@@ -36,7 +36,7 @@ node_name west
 gives '.trust_domain == "quorate.test" and (.root_sha256 | length) == 64' \
 	init --trust-domain quorate.test --cluster east --data "$T/east" \
 	--admin "$T/admin" --listen "${ADDR[east]}" --settle 0 \
-	--cheap-sealing "${phrase[@]}"
+	--set federation.spiffe_port=8445 --cheap-sealing "${phrase[@]}"
 node_start east
 must "the node is ready" node_wait east
 
@@ -195,6 +195,7 @@ gives '.step == 1 and .steps == 3 and .next_ms > 0' root rotate "${phrase[@]}"
 gives '.trust_domain == "other.test"' \
 	federate add other.test --bundle "$T/other.pem"
 gives 'any(.[]; .trust_domain == "other.test" and .count == 1)' federate list
+gives '.endpoint_id and .endpoints[0].profile == "https_spiffe"' federate endpoint
 gives '.trust_domain == "other.test"' federate remove other.test
 must "there is an offline window" q_all policy set --offline-window 1h
 node_stop west
