@@ -38,6 +38,17 @@ refused() { # claim pattern values
 	expect 1 "$1" "$2" render --set "$3"
 }
 
+# ---- Bundle endpoints ----
+
+both=(--set 'federation.host=bundle.corp.example,federation.spiffe=true,federation.webSecretName=web')
+check "by default there is no bundle endpoint" prints_no federation render
+check "their Service leads only to them" holds '[.spec.ports[].port] == [8445, 8446]' <<<"$(rendered federation "${both[@]}")"
+expect 0 "the NetworkPolicy admits them" '"port": 8446' rendered networkpolicy "${both[@]}"
+expect 0 "the Secret is mounted" '"mountPath": "/etc/quorate-web"' rendered statefulset "${both[@]}"
+expect 0 "where the node looks" 'web_dir: /etc/quorate-web' node_yaml "${both[@]}"
+refused "they need a host" 'federation.host must be' federation.spiffe=true
+refused "a witness has no SVID" 'has no issuer' federation.spiffe=true,federation.host=a.example,witness=true
+
 # ---- metadata.namespace ----
 
 in_default() {

@@ -124,6 +124,21 @@ service:
 # `mesh` is the peer transport between nodes.  It also uses the next port, for snapshots.
 ports: {}
 
+# SPIFFE bundle endpoints for other trust domains; see docs/how-to/federation.md.
+# They get the Service NAME-federation, which leads to nothing else.
+federation:
+  # The name or address at which other trust domains reach that Service.  Required.
+  host: ""
+  # Serve the profile https_spiffe, on port 8445 (30445 with NodePort).
+  spiffe: false
+  # A TLS Secret in this namespace with a certificate for `host`: serve the profile
+  # https_web, on port 8446 (30446 with NodePort).  It may be created later.
+  webSecretName: ""
+  # As in `service`, whose other settings apply too.
+  annotations: {}
+  loadBalancerIP: ""
+  loadBalancerSourceRanges: []
+
 storage:
   # The volume size.  It cannot change after the first install.  Allow twice the size of
   # the state, for when the node fetches a snapshot.  docs/reference/performance.md gives

@@ -350,6 +350,16 @@ groups:
             Check the node's disk and network.
           runbook_url: file:///usr/share/doc/quorate/docs/runbooks/slow-requests.md#issuance-is-slow
 
+      - alert: QuorateBundleEndpoint
+        expr: quorate_bundle_endpoint_alarms > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}: a bundle endpoint needs a new certificate"
+          description: >-
+            Without one, other trust domains get no new roots. "quorate status" shows the cause.
+          runbook_url: file:///usr/share/doc/quorate/docs/runbooks/health-checks.md#certificates-and-crls
+
       - alert: QuorateCrlFull
         expr: quorate_crl_entries_max > 10500
         labels: {severity: warning}

@@ -42,6 +42,12 @@
 {{- fail (printf "fullnameOverride %q is invalid: use at most 52 lowercase letters, digits and -, start with a letter, and end with a letter or digit" $v.fullnameOverride) }}
 {{- else if and $v.image.digest (not (regexMatch "^(sha256:[0-9a-f]{64}|sha512:[0-9a-f]{128})$" $v.image.digest)) }}
 {{- fail (printf "image.digest %q is invalid: use sha256: and 64 lowercase hexadecimal digits, as `make image` prints it" $v.image.digest) }}
+{{- else if and (include "quorate.federationPorts" .) (ne (include "quorate.isHost" (($v.federation).host | default "")) "true") }}
+{{- fail "federation.host must be the host name or IP address at which other trust domains reach the bundle endpoint, without a port" }}
+{{- else if and $v.witness ($v.federation).spiffe }}
+{{- fail "federation.spiffe cannot be combined with witness: a witness node has no issuer for the endpoint's certificate" }}
+{{- else if and (eq $v.service.type "NodePort") ($v.federation).loadBalancerSourceRanges }}
+{{- fail "federation.loadBalancerSourceRanges requires service.type=LoadBalancer: with NodePort, restrict the sources in the machines' firewall" }}
 {{- else if and $v.protocolsOnly $v.ambient }}
 {{- fail "protocolsOnly cannot be combined with ambient: a ztunnel that uses this node needs the roots and CRLs that it writes" }}
 {{- else if and $v.ztunnelNamespace (not $v.ambient) }}

@@ -128,3 +128,14 @@ image: {{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppV
 imagePullPolicy: {{ . }}
 {{- end }}
 {{- end }}
+
+{{- /* The port of each bundle endpoint that is enabled, as YAML. */}}
+{{- define "quorate.federationPorts" -}}
+{{- $first := eq .Values.service.type "NodePort" | ternary 30445 8445 }}
+{{- if (.Values.federation).spiffe }}
+spiffe: {{ ((.Values.config).federation).spiffe_port | default $first }}
+{{- end }}
+{{- if (.Values.federation).webSecretName }}
+web: {{ ((.Values.config).federation).web_port | default (add $first 1) }}
+{{- end }}
+{{- end }}

@@ -48,6 +48,16 @@ seal_key:
   {{- end }}
   {{- end }}
 {{- end }}
+{{- with include "quorate.federationPorts" . | fromYaml }}
+federation:
+  host: {{ $.Values.federation.host | lower | quote }}
+  {{- range $name, $port := . }}
+  {{ $name }}_port: {{ $port }}
+  {{- end }}
+  {{- if .web }}
+  web_dir: /etc/quorate-web
+  {{- end }}
+{{- end }}
 kubernetes:
   server: pod
   identity: {{ include "quorate.identity" . }}

@@ -13,6 +13,9 @@ spec:
     {{- range $port := list $ports.grpc $ports.https $ports.http $ports.mesh (add (int $ports.mesh) 1) }}
     - port: {{ $port }}
     {{- end }}
+    {{- range include "quorate.federationPorts" . | fromYaml }}
+    - port: {{ . }}
+    {{- end }}
   - ports:
     - port: metrics
     from:

@@ -72,6 +72,10 @@ spec:
         - name: files
           mountPath: /etc/quorate-files
         {{- end }}
+        {{- if (.Values.federation).webSecretName }}
+        - name: web
+          mountPath: /etc/quorate-web
+        {{- end }}
         {{- if .Values.remoteClusters }}
         - name: remote
           mountPath: /etc/quorate-remote
@@ -98,6 +102,12 @@ spec:
               - key: {{ $remote.key | default $name | quote }}
                 path: {{ $name | quote }}
           {{- end }}
+      {{- end }}
+      {{- with (.Values.federation).webSecretName }}
+      - name: web
+        secret:
+          secretName: {{ quote . }}
+          optional: true # without it, the node starts and raises an alarm
       {{- end }}
       {{- with .Values.filesFrom }}
       - name: files
