@@ -7,7 +7,8 @@
 web_cert() { # directory IP-address [days]
 	local new=(openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes)
 	[ -e "$T/web-ca.pem" ] ||
-		"${new[@]}" -days 3650 -subj '/CN=Web CA' -keyout "$T/web-ca.key" -out "$T/web-ca.pem" || return
+		"${new[@]}" -days 3650 -subj '/CN=Web CA' -addext keyUsage=critical,keyCertSign \
+			-keyout "$T/web-ca.key" -out "$T/web-ca.pem" || return
 	mkdir -p "$1" &&
 		"${new[@]}" -days "${3:-90}" -subj /CN=web -CA "$T/web-ca.pem" -CAkey "$T/web-ca.key" \
 			-addext "subjectAltName=IP:$2" -addext basicConstraints=CA:FALSE \
@@ -31,4 +32,9 @@ endpoint_url() { # node profile
 
 endpoint_id() {
 	q federate endpoint -o json | holds .endpoint_id
+}
+
+# Do both SPIFFE bundles, on standard input, have the same roots?
+same_roots() {
+	holds -s 'map([.keys[].x5c[0]? | strings] | sort) | length == 2 and .[0] == .[1]'
 }

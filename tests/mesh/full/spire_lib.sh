@@ -156,11 +156,6 @@ spire_polls_now() {
 	spire_server federation refresh -id "$TRUST_DOMAIN"
 }
 
-# Do both SPIFFE bundles, on standard input, have the same roots?
-same_roots() {
-	holds -s 'map([.keys[].x5c[0]? | strings] | sort) | length == 2 and .[0] == .[1]'
-}
-
 spire_has_our_roots() {
 	{
 		spire_server bundle list -id "spiffe://$TRUST_DOMAIN" -format spiffe
