@@ -1,6 +1,5 @@
 /* routes.c -- what each port answers, and to whom.  docs/reference/http-api.md
  * is the contract. */
-#include "ca/model/endpoint.h"
 #include "front/api/backup.h"
 #include "front/api/enforcement.h"
 #include "front/core/door.h"
@@ -104,7 +103,7 @@ const struct site site_plain = SITE(plain, plain_doors);
 
 /* The federation ports: all that another trust domain needs to reach. */
 static const struct route endpoint[] = {
-    {GET, ENDPOINT_URL_PATH, ROUTE_VIEW, 0, bundle_confirmed},
+    {GET, "/bundle.json", ROUTE_VIEW, 0, bundle_confirmed},
 };
 const struct site site_endpoint = SITE(endpoint, NULL);
 

@@ -4,7 +4,6 @@
 
 /* The path of its SPIFFE ID.  That of every workload begins with /ns/. */
 #define ENDPOINT_ID_PATH "/quorate/bundle-endpoint"
-#define ENDPOINT_URL_PATH "/bundle.json"
 #define ENDPOINT_REFRESH_HINT_S 300
 /* How long a root is published before its first use (SPIFFE Federation §4.1).
  */

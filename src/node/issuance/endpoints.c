@@ -260,7 +260,7 @@ static void look(struct node *n, enum front_profile profile, uint64_t port)
 		return;
 	p->profile = web ? "https_web" : "https_spiffe";
 	address_join(&at, span_str(n->endpoints->host), (uint32_t)port);
-	(void)snprintf(p->url, sizeof(p->url), "https://%.*s" ENDPOINT_URL_PATH,
+	(void)snprintf(p->url, sizeof(p->url), "https://%.*s/bundle.json",
 	    SPAN_ARG(buf_span(&at)));
 	buf_free(&at);
 	if ((web ? follow_files(n, &e) : follow_issuer(n, &e)) == E_OK) {

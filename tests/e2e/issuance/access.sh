@@ -3,6 +3,8 @@
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../../lib.sh"
+# shellcheck source=tests/endpoints.sh
+. "$ROOT/tests/endpoints.sh"
 world_new
 page=$ROOT/docs/reference/access-matrix.md
 callers=$(awk -F' *[|] *' 'NF == 4 && $2 ~ /^[a-z]/ && $2 != "caller" { print $2 }' "$page")
@@ -72,7 +74,9 @@ acme_account_make() {
 	kid=$(https east $path -H 'Content-Type: application/jose+json' -o /dev/null -w '%header{location}' \
 		-d "$(acme_signed own.key $path "\"jwk\":$jwk" "{\"externalAccountBinding\":$binding}")")
 }
-must "a node" domain_new east
+must "a web certificate" endpoints_for east
+must "a node" domain_new east "${ENDPOINTS[@]}"
+cat "$T/admin/root.pem" "$T/web-ca.pem" >"$T/roots.pem"
 must "its cluster has keys" cluster_keys east
 must "and there are all those callers" callers_make
 must "an account of ACME too" acme_account_make
@@ -87,7 +91,7 @@ ask() { # who port method path
 	[[ $2 != 844? ]] || scheme=https
 	[[ $path != */est/* ]] || role=est
 	[[ $path != /acme/* ]] || role=${kid##*/}
-	printf '%s\n' "url $scheme://${ADDR[east]}:$2${path//\*/$role}" "cacert $T/admin/root.pem" 'noproxy *' \
+	printf '%s\n' "url $scheme://${ADDR[east]}:$2${path//\*/$role}" "cacert $T/roots.pem" 'noproxy *' \
 		'max-time 20' 'output /dev/null' silent "write-out \"$1 %{http_code} %header{grpc-status}\\n\""
 	[ ! -e "$1/cert.pem" ] || printf '%s\n' "cert $1/cert.pem" "key $1/key.pem"
 	if [ -n "$secret" ] && [ "$role" = est ]; then
