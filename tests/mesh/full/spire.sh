@@ -1,7 +1,7 @@
 #!/bin/bash
-# A SPIRE server and agent of another trust domain beside a node: each side takes
-# the other's bundle as it gives it, and workloads of both meet over mutual TLS,
-# until one side trusts the other no more.  About 20 s, once SPIRE is built.
+# A SPIRE server and agent of another trust domain beside a node.  Each side polls
+# the other's bundle in both profiles through root rotations, and workloads of both
+# meet over mutual TLS, until one side trusts the other no more.
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../../lib.sh"
@@ -9,92 +9,34 @@ set -u
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/mesh/full/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/mesh/full/spire_lib.sh
+. "$(dirname "$0")/spire_lib.sh"
+# shellcheck source=tests/corporate.sh
+. "$ROOT/tests/corporate.sh"
 peers_need spire
+[ -n "${QUORATE_MOUNTS-}" ] || QUORATE_MOUNTS=1 exec unshare --mount "$0"
 world_new
 must "a workload with go-spiffe builds" spiffe_build
 
-must "a node in east" domain_new east --set publish.dir="$T/published"
+must "a web certificate" endpoints_for east
+must "whose CA the system trusts" system_trusts_web_ca
+must "a corporate root" corp_new root
+must "a node in east, under name constraints" corp_domain_new east root \
+	"ext=nameConstraints=critical,permitted;URI:$TRUST_DOMAIN,permitted;DNS:corp.test" \
+	--set publish.dir="$T/published" --set outside.bundle_interval_s=1 "${ENDPOINTS[@]}"
 must "its tokens are taken" cluster_keys east
 must "a workload has a certificate" request "$T/cart" "$(token east shop cart)"
+must "a SPIRE server runs" spire_server_start https_spiffe
+must "and an agent" spire_agent_start
 
-# ---- SPIRE ----
+# ---- Each imports the other's bundle ----
 
-# Its root is that of an upstream authority: else it makes itself one each day.
-mkdir "$T/spire"
-root_new() { # file-without-suffix
-	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 30 \
-		-subj "/CN=$(basename "$1")" -keyout "$1.key" -out "$1.pem" 2>/dev/null
-}
-must "there is a root for SPIRE" root_new "$T/spire/upstream"
-cat >"$T/spire/server.conf" <<C
-server {
-	trust_domain = "spire.test"
-	bind_address = "$NET.100"
-	bind_port = 8081
-	socket_path = "$T/spire/server.sock"
-	data_dir = "$T/spire"
-}
-plugins {
-	DataStore "sql" {
-		plugin_data {
-			database_type = "sqlite3"
-			connection_string = "$T/spire/server.db"
-		}
-	}
-	UpstreamAuthority "disk" {
-		plugin_data {
-			cert_file_path = "$T/spire/upstream.pem"
-			key_file_path = "$T/spire/upstream.key"
-		}
-	}
-	KeyManager "memory" { plugin_data {} }
-	NodeAttestor "join_token" { plugin_data {} }
-}
-C
-cat >"$T/spire/agent.conf" <<C
-agent {
-	trust_domain = "spire.test"
-	server_address = "$NET.100"
-	server_port = 8081
-	socket_path = "$T/spire/agent.sock"
-	data_dir = "$T/spire/agent"
-	trust_bundle_path = "$T/spire/upstream.pem"
-}
-plugins {
-	KeyManager "memory" { plugin_data {} }
-	NodeAttestor "join_token" { plugin_data {} }
-	WorkloadAttestor "unix" { plugin_data {} }
-}
-C
-server() { # command [argument...]: said to the SPIRE server
-	spire-server "$@" -socketPath "$T/spire/server.sock"
-}
-spire() { # program [argument...]
-	# Whom it believes when it asks for a bundle (profile https_web).
-	SSL_CERT_FILE=$T/admin/root.pem "${TIED[@]}" "spire-$1" run \
-		-config "$T/spire/$1.conf" "${@:2}" >"$T/log/spire-$1" 2>&1 &
-	PID["spire-$1"]=$!
-	wait_for 30 "spire-$1" healthcheck -socketPath "$T/spire/$1.sock"
-}
-agent_start() {
-	local token
-	token=$(server token generate -spiffeID spiffe://spire.test/machine) &&
-		spire agent -joinToken "${token#Token: }"
-}
-NODES+=(spire-server spire-agent) # their logs are shown, too
-must "a SPIRE server runs" spire server
-must "and an agent" agent_start
-
-# ---- Each takes the other's bundle ----
-
-server bundle show -format spiffe >"$T/spire/bundle.json"
+spire_server bundle show -format spiffe >"$T/spire/bundle.json"
 expect 0 "we take SPIRE's" '^spire.test: 1 certificate is trusted' \
 	q federate add spire.test --bundle "$T/spire/bundle.json"
 expect 0 "SPIRE takes ours" 'bundle set' \
-	server bundle set -format spiffe -id spiffe://quorate.test -path "$T/published/bundle.json"
-must "a workload of SPIRE's is to trust us" server entry create \
-	-parentID spiffe://spire.test/machine -spiffeID spiffe://spire.test/till \
-	-selector "unix:uid:$(id -u)" -federatesWith spiffe://quorate.test
+	spire_server bundle set -format spiffe -id spiffe://quorate.test -path "$T/published/bundle.json"
+must "a workload of SPIRE's is to trust us" spire_workload till
 
 # ---- Workloads meet ----
 
@@ -118,27 +60,51 @@ expect 0 "the till calls the cart: both know who it is" "^$CART says: welcome, $
 	till dial "$NET.101:7000"
 expect 0 "and the cart the till" "^$TILL says: welcome, $CART\$" cart dial "$NET.102:7000"
 
-# ---- SPIRE asks for our bundle itself ----
+# ---- Each polls the other ----
 
-must "SPIRE is told where it is" server federation create -trustDomain quorate.test \
-	-bundleEndpointURL "https://$(at east)/v1/bundle?format=spiffe" \
-	-bundleEndpointProfile https_web
-root_new "$T/old"
-must "we trust one more root" q root import "$T/old.pem" --passphrase-file "$T/passphrase"
-roots() { # SPIRE has that many of ours
-	server federation refresh -id quorate.test &&
-		[ "$(server bundle list -id spiffe://quorate.test | grep -c BEGIN)" = "$1" ]
+spire_follows() { # argument of quorate root...
+	q root "$@" --force --passphrase-file "$T/passphrase" && spire_polls_now && spire_has_our_roots
 }
-check "SPIRE has it, too" wait_for 20 roots 2
+till_has_active_root() {
+	local file=$T/spire/svid.0.pem
+	spire-agent api fetch x509 -socketPath "$T/spire/agent.sock" -write "$T/spire" &&
+		openssl x509 -in "$file" -noout -ext authorityKeyIdentifier | tr -d : | grep -i "$(spire_root active)"
+}
+both_rotate() { # profile address-of-a-new-cart [option of our first step...]
+	check "$1: SPIRE follows step 1 of our rotation" spire_follows rotate "${@:3}"
+	check "and step 2" spire_follows rotate
+	check "and step 3" spire_follows rotate
+	for _ in 1 2; do
+		must "SPIRE prepares a root" spire_root_prepare
+		check "we fetch it" wait_for 30 node_has_spire_roots east
+		must "SPIRE uses it" spire_root_activate
+		must "also for the till" wait_for 90 till_has_active_root
+	done
+	must "the cart renews" request "$T/cart" "$(token east shop cart)"
+	must "and serves again" serve cart "$2"
+	check "the till calls the cart" wait_for 30 till dial "$2:7000"
+	check "and the cart the till" wait_for 30 cart dial "$NET.102:7000"
+}
+
+must "we poll SPIRE with https_spiffe" quorate_polls_spire https_spiffe
+must "and SPIRE polls us" spire_polls_quorate east https_spiffe
+check "it follows to our own anchor" spire_follows renew --anchor own
+check "and back to the corporate one" spire_follows renew --anchor corporate
+both_rotate https_spiffe "$NET.103" --self-signed
+
+must "SPIRE changes to https_web" spire_server_start https_web
+must "we poll that" quorate_polls_spire https_web
+must "and SPIRE polls ours" spire_polls_quorate east https_web
+both_rotate https_web "$NET.104"
 
 # ---- One side trusts the other no more ----
 
 must "we trust SPIRE no more" q federate remove spire.test
 check "the node says so" wait_for 5 no_match spire.test "$T/published/federated.json"
-expect 1 "the cart lets the till in no more" 'bad certificate' till dial "$NET.101:7000"
+expect 1 "the cart lets the till in no more" 'bad certificate' till dial "$NET.104:7000"
 expect 1 "and does not call it" 'no bundle of spire.test' cart dial "$NET.102:7000"
-must "SPIRE asks for our bundle no more" server federation delete -id quorate.test
-must "and forgets it" server bundle delete -id spiffe://quorate.test -mode dissociate
+must "SPIRE asks for our bundle no more" spire_server federation delete -id quorate.test
+must "and forgets it" spire_server bundle delete -id spiffe://quorate.test -mode dissociate
 check "its agent hears of it" wait_for 30 fails_with 'no X.509 bundle .*quorate.test' \
 	till verify "$T/cart/chain.pem"
 expect 1 "then we are nobody to the till" 'no X.509 bundle .*quorate.test' \
