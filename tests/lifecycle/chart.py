@@ -6,7 +6,7 @@ import itertools
 import re
 import secrets
 
-from . import commands, kubernetes, web
+from . import commands, kubernetes, partner, web
 from .kubernetes import BALANCER, CLAIM, HERE, NAMESPACE, NET, POD
 from .model import TRUST_DOMAIN
 from .violation import Violation
@@ -75,6 +75,9 @@ class HelmReleases:
         values += ["config.raft.election_ms=500", f"config.acme.http_port={web.PORT}"]
         values += ["config.stop.wait_ms=0"]  # or a node that the quorum needs stays for 85 s
         values += ["config.outside.crl_interval_s=2"] * (node.release != "1.0.0")
+        if partner.is_supported(self.w, node):
+            values += ["config.outside.bundle_interval_s=1", "federation.host=bundle.test"]
+            values += ["federation.spiffe=true"] * (not node.witness)
         values += ["denyRules.enabled=true"] * writes_deny_rules(node)
         values += ["proxyFrom=proxy"] * bool(self.w.proxy and not node.release)
         values += [f"sealKey.{k}={v}" for k, v in self.seals.get(node.name, {}).items()]

@@ -9,12 +9,13 @@ import shutil
 import signal
 import subprocess
 
-from . import commands, hsm, web
+from . import commands, hsm, partner, web
 from .chart import HelmReleases
 from .model import TRUST_DOMAIN
 from .violation import Violation
 
 SEAL_KEY_SECTION = re.compile(r"(?m)^seal_key:\n(  .*\n)*")
+ADDED_SECTIONS = re.compile(r"(?m)^(outside|federation):\n(  .*\n)*")
 
 
 class DataDirectories:
@@ -141,7 +142,10 @@ class DataDirectories:
         w.note(f"start {node.name} at {node.address}" + f", {node.release}" * bool(node.release))
         config = self.file(node, "/node.yaml")
         fetch = "outside:\n  crl_interval_s: 2\n"
-        text = config.read_text().replace(fetch, "")
+        if partner.is_supported(w, node):
+            fetch += "  bundle_interval_s: 1\n"
+            fetch += f"federation:\n  spiffe_port: {partner.PORT}\n" * (not node.witness)
+        text = ADDED_SECTIONS.sub("", config.read_text())
         text = SEAL_KEY_SECTION.sub("", text) if node.release else text
         config.write_text(text if node.release == "1.0.0" else text + fetch)
         env = w.env | {

@@ -132,6 +132,13 @@ class Revocation:
     reached: set = field(default_factory=set)  # offline nodes that sign and take CRLs for it
 
 
+@dataclass
+class Federation:
+    profile: str
+    served: frozenset  # the partner's roots
+    agreed: frozenset = frozenset()  # those that it served when there was last a quorum
+
+
 class Model:
     def __init__(self, config):
         self.config = config
@@ -156,6 +163,8 @@ class Model:
         self.independent = []  # the administrators from before the oldest unacknowledged action
         self.unacknowledged = 0  # at least this many actions
         self.recovery_cluster = None
+        self.federation = None
+        self.can_federate = None  # whether the build under test can; None until a node starts
         self.certificates, self.revocations = [], []
         self.deny_rules = set()  # of every block so far
 
@@ -207,6 +216,8 @@ class Model:
     def replicate(self):
         """What follows by itself from the nodes that reach each other now."""
         quorum = set(self.quorum())
+        if self.federation and quorum:
+            self.federation.agreed = self.federation.served
         for n in self.nodes:
             n.away_since = None if n in quorum else n.away_since or self.now()
             n.behind = n not in quorum and (n.behind or bool(quorum))

@@ -70,7 +70,7 @@ class World:
         self.tls, self.links = {}, {}
         self.release = None  # of the `quorate` command
         self.web = Web(INSTALLATIONS[config["installation"]].networks())
-        self.corporation = None
+        self.corporation = self.partner = None
         self.env = {
             "PATH": os.environ["PATH"],
             "HOME": str(self.folder),
@@ -94,6 +94,8 @@ class World:
         self.installation.close()
         self.verifiers.close()
         self.web.close()
+        if self.partner:
+            self.partner.close()
         if self.options.keep:
             self.note(f"the files are in {self.folder}")
         else:

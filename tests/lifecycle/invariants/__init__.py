@@ -2,7 +2,7 @@
 
 L7 is mostly in commands.py, where the commands are counted."""
 
-from . import certificates, enforcement, nodes, records
+from . import certificates, enforcement, federation, nodes, records
 
 
 def check_all(w):
@@ -18,3 +18,6 @@ def check_all(w):
     w.eventually(enforcement.deny_rules_stand)  # R1, R4
     w.eventually(certificates.told_to_renew)  # L2
     w.eventually(records.agree)  # L8
+    if w.partner:
+        w.eventually(federation.nodes_follow)  # L9
+        w.eventually(federation.partner_follows)  # L10

@@ -22,6 +22,8 @@ def expected_alarms(model):
         yield r"the corporate CA revoked"
     if any((c.covered_by or c.perhaps_by) and c.node in model.removed for c in model.certificates):
         yield r"no CRL lists .* its node was removed"
+    if not model.finalized:
+        yield r"bundle endpoint: .*level"
     if model.independent:
         yield r"unacknowledged action"
 

@@ -6,6 +6,7 @@ from dataclasses import dataclass, field
 from ..factors import FACTORS
 from . import (
     corporate,
+    federation,
     issuance,
     keys,
     members,
@@ -73,6 +74,10 @@ TABLE = [
     Procedure("corporate-revocation", 2, corporate.be_revoked, corporate.can_be_revoked),
     Procedure("change-anchor", 2, corporate.change_anchor, corporate.can_change_anchor),
     Procedure("upload-crl", 1, corporate.upload_crl, corporate.can_upload_crl),
+    # Federation
+    Procedure("federate", 2, federation.add, federation.can_add),
+    Procedure("partner-rotates", 4, federation.rotate, federation.can_rotate),
+    Procedure("end-federation", 1, federation.remove, federation.can_remove),
     # Revocation
     Procedure("revoke-serial", 2, revocation.by_serial, revocation.can_name_serial),
     Procedure("revoke-workload", 1, revocation.by_workload, revocation.can_name_workload),
