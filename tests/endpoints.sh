@@ -25,6 +25,7 @@ endpoints_for() { # node
 }
 
 # What `quorate federate endpoint` says; fails until that endpoint works.
+# shellcheck disable=SC2016 # jq's variables
 endpoint_url() { # node profile
 	q federate endpoint -o json | holds --arg node "$1" --arg profile "$2" \
 		'.endpoints[] | select(.cluster == $node and .profile == $profile and .problem == "") | .url'

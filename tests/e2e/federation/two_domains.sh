@@ -13,7 +13,7 @@ world_new
 cd "$T" || exit 1
 POLL=(--set outside.bundle_interval_s=1 --set "outside.roots=$T/web-ca.pem")
 KEY=(--passphrase-file "$T/passphrase")
-LIMITS=("ext=nameConstraints=critical,permitted;URI:$TRUST_DOMAIN,permitted;DNS:corp.test,permitted;dirName:names"
+LIMITS=("ext=nameConstraints=permitted;URI:$TRUST_DOMAIN,permitted;DNS:corp.test,permitted;dirName:names"
 	'ext=[names]' ext=C=US 'ext=O=Example Corp')
 
 other() { # command...: in the partner's trust domain

@@ -29,6 +29,7 @@ spire_server() { # command [argument...]
 
 spire_run() { # server|agent [argument...]
 	"${TIED[@]}" "spire-$1" run -config "$T/spire/$1.conf" "${@:2}" >>"$T/log/spire-$1" 2>&1 &
+	# shellcheck disable=SC2034 # for node_stop
 	PID["spire-$1"]=$!
 	[[ " ${NODES[*]} " == *" spire-$1 "* ]] || NODES+=("spire-$1") # for logs_show
 	wait_for 30 "spire-$1" healthcheck -socketPath "$T/spire/$1.sock"
