@@ -43,6 +43,7 @@ static void read_ca(struct facts *f, struct cli_args *a)
 {
 	const struct ca_view *v = NULL;
 	struct err e = {0};
+	json_t *status = NULL;
 	struct session *s;
 	enum code rc = session_open(&s, a, SESSION_OPERATOR, &e);
 
@@ -60,6 +61,10 @@ static void read_ca(struct facts *f, struct cli_args *a)
 		    SPAN_ARG(v->trust_domain), f->node.config.trust_domain);
 	if (rc == E_OK)
 		rc = pem_drop_unused_crls(&f->crls, v, &e);
+	if (rc == E_OK)
+		rc = session_get(s, "/v1/status", &status, &e);
+	if (rc == E_OK)
+		f->domains = json_incref(json_object_get(status, "federation"));
 	if (rc == E_OK)
 		f->view = v;
 	else
@@ -286,6 +291,77 @@ static void read_istio(struct facts *f)
 		    parse_text);
 }
 
+static bool federates(const json_t *filter)
+{
+	char *text = json_dumps(json_object_get(filter, "spec"), JSON_COMPACT);
+	bool does = text != NULL && strstr(text, ":\"FEDERATED\"") != NULL;
+
+	free(text);
+	return does;
+}
+
+/* Where a proxy is a container or, as a native sidecar, an init container. */
+#define IF_PROXY(list)                                                         \
+	"{{range .spec." list "}}{{if eq .name \"istio-proxy\"}}{{$ns}}"       \
+	"{{\"\\n\"}}{{end}}{{end}}"
+#define PROXY_NAMESPACES                                                       \
+	"--output=go-template={{range .items}}{{$ns := "                       \
+	".metadata.namespace}}" IF_PROXY("containers")                         \
+	    IF_PROXY("initContainers") "{{end}}"
+
+/* The namespaces of the proxies that an EnvoyFilter selects, but for waypoints.
+ */
+static json_t *read_filtered(struct facts *f, const json_t *filter)
+{
+	const char *key, *ns = output_string(
+			     json_object_get(filter, "metadata"), "namespace");
+	json_t *selector = json_object_get(
+	    json_object_get(filter, "spec"), "workloadSelector");
+	json_t *labels = json_object_get(selector, "labels"), *value, *found;
+	struct buf words = {0};
+	char scope[128] = "--field-selector=";
+
+	if (strcmp(ns, f->mesh.kubectl.ns) != 0)
+		(void)snprintf(scope, sizeof(scope),
+		    "--field-selector=metadata.namespace=%s", ns);
+	buf_add_str(&words,
+	    "--selector=gateway.istio.io/managed!=istio.io-mesh-controller");
+	json_object_foreach(labels, key, value)
+	{
+		buf_printf(&words, ",%s=%s", key, output_string(labels, key));
+	}
+	found = !buf_add_u8(&words, 0)
+		    ? NULL
+		    : read_as(f, "the pods that federate",
+			  WORDS("pods", "--all-namespaces", scope,
+			      (const char *)words.p, (PROXY_NAMESPACES)),
+			  parse_names);
+	buf_free(&words);
+	return found;
+}
+
+static void read_federating(struct facts *f)
+{
+	const json_t *filter;
+	size_t i;
+
+	if (f->envoy_filters != NULL)
+		f->federating = json_object();
+	json_array_foreach(f->envoy_filters, i, filter)
+	{
+		if (federates(filter) && json_object_update_new(f->federating,
+					     read_filtered(f, filter)) != 0) {
+			json_decref(f->federating);
+			f->federating = NULL;
+		}
+	}
+	if (json_object_size(f->federating) > 0)
+		f->policies = read_as(f, "AuthorizationPolicies",
+		    WORDS("authorizationpolicies.security.istio.io",
+			"--all-namespaces", "--output=json"),
+		    parse_items);
+}
+
 enum code facts_read(struct facts *f, struct cli_args *a, struct err *e)
 {
 	const char *ns = cli_value(a, "--istio-namespace");
@@ -301,6 +377,7 @@ enum code facts_read(struct facts *f, struct cli_args *a, struct err *e)
 	read_ca(f, a);
 	read_istio(f);
 	read_namespaces(f);
+	read_federating(f);
 	f->now_s = clock_unix_ms() / 1000;
 	return E_OK;
 }
@@ -321,4 +398,7 @@ void facts_free(struct facts *f)
 	json_decref(f->envoy_filters);
 	json_decref(f->serving);
 	json_decref(f->remote_config);
+	json_decref(f->domains);
+	json_decref(f->federating);
+	json_decref(f->policies);
 }

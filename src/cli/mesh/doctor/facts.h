@@ -38,6 +38,10 @@ struct facts {
 	json_t *envoy_filters;  /* those of all namespaces */
 	json_t *serving;       /* the PEM in istiod-tls; JSON null: no Secret */
 	json_t *remote_config; /* in a remote: its mesh configuration, or "" */
+
+	json_t *domains;    /* `federation` of the node's status */
+	json_t *federating; /* {NAMESPACE: true}: has proxies that trust them */
+	json_t *policies;   /* AuthorizationPolicies; read only if any does */
 };
 
 /* Only reads.  It fails if Istio's Deployments cannot be listed, because then

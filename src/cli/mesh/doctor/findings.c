@@ -13,6 +13,7 @@ void findings_init(struct findings *r)
 {
 	*r = (struct findings){.rows = json_array(),
 	    .findings = json_array(),
+	    .federation = json_array(),
 	    .index = json_object()};
 	r->failed = r->rows == NULL || r->findings == NULL || r->index == NULL;
 }
@@ -20,6 +21,7 @@ void findings_init(struct findings *r)
 void findings_free(struct findings *r)
 {
 	json_decref(r->rows);
+	json_decref(r->federation);
 	json_decref(r->findings);
 	json_decref(r->index);
 }

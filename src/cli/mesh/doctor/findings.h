@@ -34,6 +34,7 @@ struct subject {
 
 struct findings {
 	json_t *rows, *findings;
+	json_t *federation; /* a row for each federated trust domain */
 	json_t *index; /* private: finds rows and findings, and repetitions */
 	bool failed;   /* memory ran out */
 };

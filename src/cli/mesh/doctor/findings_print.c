@@ -202,6 +202,14 @@ static void print_finding(FILE *f, const json_t *finding, bool all)
 	buf_free(&b);
 }
 
+static const struct column domains[] = {
+    {"FEDERATED DOMAIN", "trust_domain", AS_IS},
+    {"LAST FETCH (UTC)", "last_fetch", AS_TIME},
+    {"EXPIRES (UTC)", "not_after", AS_TIME},
+    {"TRUSTED BY PROXIES IN", "namespaces", AS_IS},
+    {NULL, NULL, 0},
+};
+
 void findings_print(FILE *f, const struct findings *r, bool all)
 {
 	size_t problems = findings_count(r, SEVERITY_PROBLEM);
@@ -211,6 +219,10 @@ void findings_print(FILE *f, const struct findings *r, bool all)
 
 	if (json_array_size(r->rows) > 0)
 		print_table(f, r->rows, all);
+	if (json_array_size(r->federation) > 0) {
+		fputc('\n', f);
+		output_table(f, r->federation, domains);
+	}
 	json_array_foreach(r->findings, i, finding)
 	{
 		print_finding(f, finding, all);

@@ -347,6 +347,7 @@ enum code rules_apply(struct findings *r, const struct facts *f, struct err *e)
 	gateway_check_defaults(&x);
 	sds_check(&x, NULL);
 	cluster_check_deny_rules(&x);
+	federation_check(&x);
 	report_unseen(&x);
 	json_decref(with_sidecars);
 	return r->failed ? err_nomem(e) : E_OK;

@@ -288,6 +288,7 @@ static void check_settings(
 	bool delegated, by_csr;
 
 	note_root_namespace(x, config);
+	federation_check_aliases(x, config);
 	p->version = version_of(x, p->row);
 	p->trust_domain = trust_domain_of(config);
 	p->cluster = output_string(p->row, "cluster");

@@ -56,6 +56,13 @@ static inline bool row_has(
 	return span_eq_str(span_str(output_string(row, member)), text);
 }
 
+/* Do Istio's objects in that namespace apply to all others? */
+static inline bool is_mesh_wide(const struct exam *x, const char *ns)
+{
+	return span_eq_str(span_str(ns), x->m->kubectl.ns) ||
+	       span_eq_str(span_str(ns), x->root_namespace);
+}
+
 /* ---- rules_proxy.c ---- */
 
 /* Sets p->s.certificates.  False: they come from a CA that has nothing to do
@@ -107,5 +114,10 @@ void gateway_lacks_crls(struct exam *x, struct proxy *p);
 
 /* The EnvoyFilters that apply to s; NULL: all of them. */
 void sds_check(struct exam *x, struct subject *s);
+
+/* ---- rules_federation.c ---- */
+
+void federation_check(struct exam *x); /* after istiod_check_all */
+void federation_check_aliases(struct exam *x, const json_t *config);
 
 #endif

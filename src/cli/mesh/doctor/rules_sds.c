@@ -88,9 +88,7 @@ static void check_filter(struct exam *x, struct subject *s, json_t *filter)
 	const char *name = output_string(metadata, "name");
 	struct faults faults = {0};
 
-	if (s != NULL && strcmp(ns, s->ns) != 0 &&
-	    strcmp(ns, x->m->kubectl.ns) != 0 &&
-	    strcmp(ns, x->root_namespace) != 0)
+	if (s != NULL && strcmp(ns, s->ns) != 0 && !is_mesh_wide(x, ns))
 		return;
 	search(x, json_object_get(filter, "spec"), &faults);
 	if (faults.no_pings)
