@@ -4,9 +4,9 @@
 # tests/mesh/lib.sh.  Clients are workloads of the cluster east.
 
 # The subscription of the shipped filter, with this world's address and files.
-subscription() { # host root-file
+subscription() { # host root-file [filter]
 	awk '/^ *validation_context_sds_secret_config:$/ { on = 1; next }
-		on && /^  [-#] / { exit } on' "$ROOT/deploy/istio/revocation.yaml" |
+		on && /^  [-#] / { exit } on' "$ROOT/deploy/istio/${3:-revocation}.yaml" |
 		sed "s|quorate.quorate-system.svc|$1|
 			s|/var/run/secrets/istio/root-cert.pem|$2|
 			s|/var/run/secrets/tokens/istio-token|$T/token|"
