@@ -95,6 +95,8 @@ check "also with that session" fails_with alert session cart -sess_in
 must "a root has a subject that Envoy cannot load" csr "$T/odd" $'/CN=odd\xef\xbf\xbe' '' -x509 -utf8
 must "it is federated" q federate add odd.test --bundle "$T/odd/csr.pem"
 check "revocations still arrive" revocation_arrives box
+check "the status says why proxies lack that root" status_of east \
+	'.federation | map(select(.in_sds | not)) | length == 1 and (.[0].sds_error | test("odd.test: its subject"))'
 
 import_old() {
 	corp_chain old-issuing | cat - "$T"/corp/{old,old-issuing}/crl.pem >"$T/old.pem" && root import "$T/old.pem"

@@ -1,5 +1,6 @@
 #include "front/api/federation.h"
 
+#include "pki/foreign/confine.h"
 #include "pki/foreign/upstream_crl.h"
 
 static json_t *time_or_null(uint64_t unix_s)
@@ -31,7 +32,7 @@ static const struct front_poll *poll_of(
 	return &none;
 }
 
-static json_t *places_json(const struct ca_bundle *b)
+static json_t *places_json(const struct ca_bundle *b, bool in_sds)
 {
 	size_t proxies = front_subscribers(SDS_FEDERATED);
 	json_t *list = json_array();
@@ -39,15 +40,28 @@ static json_t *places_json(const struct ca_bundle *b)
 	if (b->certs_n == 0)
 		return list;
 	json_array_append_new(list, json_string("federated.json"));
-	if (proxies > 0)
+	if (in_sds && proxies > 0)
 		json_array_append_new(
 		    list, json_sprintf("%zu %s of this node", proxies,
 			      proxies == 1 ? "proxy" : "proxies"));
 	return list;
 }
 
-static json_t *domain_json(
-    const struct front_status *s, const struct ca_bundle *b)
+static void add_places(
+    json_t *o, const struct ca_view *v, const struct ca_bundle *b)
+{
+	struct buf anchors = {0};
+	struct err left_out;
+
+	confine_bundle(&anchors, v, b, &left_out);
+	json_set(o, "trusted_in", places_json(b, anchors.len > 0));
+	json_set(o, "in_sds", json_boolean(anchors.len > 0));
+	json_set(o, "sds_error", json_span(span_str(left_out.text)));
+	buf_free(&anchors);
+}
+
+static json_t *domain_json(const struct front_status *s,
+    const struct ca_view *v, const struct ca_bundle *b)
 {
 	const struct front_poll *poll = poll_of(s, b);
 	json_t *o = json_object();
@@ -56,7 +70,7 @@ static json_t *domain_json(
 	json_set(o, "count", json_u64(b->certs_n));
 	json_set(o, "not_after", time_or_null(last_expiry_s(b)));
 	json_set(o, "changed", json_time_s(b->changed_ms / 1000));
-	json_set(o, "trusted_in", places_json(b));
+	add_places(o, v, b);
 	json_set(o, "endpoint", json_endpoint(b));
 	json_set(o, "last_fetch", time_or_null(poll->fetched_s));
 	json_set(o, "stale", json_boolean(poll->stale));
@@ -72,6 +86,6 @@ json_t *federation_json(const struct front_status *s, const struct ca_view *v)
 		if (ca_bundle_exists(&v->bundles[i]) &&
 		    !span_eq(v->bundles[i].trust_domain, v->trust_domain))
 			json_array_append_new(
-			    list, domain_json(s, &v->bundles[i]));
+			    list, domain_json(s, v, &v->bundles[i]));
 	return list;
 }
