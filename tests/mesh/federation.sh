@@ -19,7 +19,7 @@ world_new
 partner() { QUORATE_IDENTITY=$T/partner-admin "$@"; }
 partner_new() {
 	ADDR[partner]=$NET.8
-	q init --trust-domain $PARTNER --cluster partner --data "$T/partner" --admin "$T/partner-admin" \
+	q init --trust-domain "$PARTNER" --cluster partner --data "$T/partner" --admin "$T/partner-admin" \
 		--listen "$NET.8" --settle 0 --passphrase-file "$T/passphrase" --cheap-sealing &&
 		node_start partner && node_wait partner && partner cluster_keys partner &&
 		partner request "$T/ledger" "$(token partner shop ledger)" &&
@@ -27,7 +27,7 @@ partner_new() {
 }
 gateway_new() {
 	typed istio/gateway.yaml && pod_of_set east shop/gateway deployment && opts_in gateway-0 &&
-		pod_start gateway east shop/gateway-0 $NET.125 "${HOSTS[@]}" && shop apply -f - <<P
+		pod_start gateway east shop/gateway-0 "$NET.125" "${HOSTS[@]}" && shop apply -f - <<P
 apiVersion: networking.istio.io/v1
 kind: Gateway
 metadata: {name: partners}
@@ -69,7 +69,7 @@ doctor_finds() { # checks of federation, as JSON
 mesh_new
 must "a second trust domain has a workload" partner_new
 must "which serves" ledger_serves
-must "we federate with it" q federate add $PARTNER --bundle "$T/partner-admin/root.pem"
+must "we federate with it" q federate add "$PARTNER" --bundle "$T/partner-admin/root.pem"
 check "doctor notes that no proxy trusts it" doctor_finds '["federation-unused"]'
 
 # ---- Sidecars ----
@@ -78,7 +78,7 @@ must "the filter is applied" filter_apply federation
 must "till opts in" opts_in till
 check "till reaches the foreign server" wait_for 60 calls_out till
 check "its Envoy takes the listener in PERMISSIVE mode" wait_for 30 listeners_federate till
-check "and still serves the mesh" wait_for 30 ask east $NET.122
+check "and still serves the mesh" wait_for 30 ask east "$NET.122"
 must "till becomes STRICT" objects_apply PeerAuthentication
 check "mutual TLS works in both directions" wait_for 60 both_ways
 must "the filter for revocation is applied too" filter_apply revocation
@@ -110,7 +110,7 @@ expect 5 "doctor shows the domain and where it is trusted" "^$PARTNER .* 20[0-9-
 removal_ends_the_trust
 check "the gateway refuses the client too" wait_for 30 refuses gateway 'no trust bundle' calls_in ledger gateway 15444
 check "and the server" wait_for 30 refuses gateway 'no trust bundle' through_gateway
-check "the mesh goes on" ask east $NET.122
+check "the mesh goes on" ask east "$NET.122"
 must "a server outside the mesh has our revoked certificate" cp "$T"/box/{chain,key}.pem "$T/ledger"
 check "till refuses it as revoked" refuses till revoked calls_out till
 finish

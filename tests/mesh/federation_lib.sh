@@ -83,7 +83,7 @@ revoked_client_is_refused() {
 }
 
 removal_ends_the_trust() {
-	must "the other trust domain is removed" q federate remove $PARTNER
+	must "the other trust domain is removed" q federate remove "$PARTNER"
 	check "till refuses its client" wait_for 30 refuses till 'no trust bundle' calls_in ledger
 	check "and its server" wait_for 30 refuses till 'no trust bundle' calls_out till
 }
