@@ -38,6 +38,7 @@ federate() { # trust-domain ca
 	q federate add "$1" --bundle "$T/corp/$2/cert.pem"
 }
 root() { q root "$@" --passphrase-file "$T/passphrase"; }
+proxies_are() { [ "$(metric east federation_proxies)" = "$1" ]; }
 revocation_arrives() { # name of a new client
 	client "$1" && cp "$T/$1/chain.pem" "$T/$1/client.pem" && wait_for 45 served "$1" &&
 		revoke "$1" && wait_for 45 rejected "$1" revoked && served app
@@ -63,6 +64,7 @@ must "a workload has a certificate" client cart
 must "the Envoy accepts it before any federation" wait_for 30 served cart
 must "it logs its reasons" curl -sS --fail --noproxy '*' -X POST "http://$NET.9:15000/logging?connection=debug"
 check "the node counts it" status_of east '.sds_subscribers == {rootca: 0, federated: 1}'
+check "also in its metrics" wait_for 10 proxies_are 1
 
 # ---- Each root for its own trust domain ----
 

@@ -338,6 +338,7 @@ static void count_roots(const struct ca_view *v)
 		n++;
 	}
 	metric_set_series(M_federation_roots, roots, n);
+	metric_set(M_federation_proxies, front_subscribers(SDS_FEDERATED));
 }
 
 void bundle_poll_check(struct node *n)
