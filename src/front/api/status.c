@@ -146,10 +146,6 @@ static json_t *crl_json(const struct front_crl *c)
 			     ? (json_int_t)c->next_s - (json_int_t)now_s
 			     : 0));
 	json_set(o, "entries", json_u64(c->entries));
-	json_set(o, "sds_subscribers",
-	    json_pack("{s:o, s:o}", "rootca",
-		json_u64(grpc_subscribers(SDS_ROOTCA)), "federated",
-		json_u64(grpc_subscribers(SDS_FEDERATED))));
 	json_set(o, "signed_index", json_u64(c->signed_index));
 	json_set(o, "due", json_boolean(c->due));
 	return o;
