@@ -64,7 +64,7 @@ python3 "$ROOT/tests/vectors/read.py" "$vectors" "$vectors_7" "$vectors_8" "$T"/
 expect 0 "the second reader takes them all" 'level-6: good: .* [1-9] refused' cat "$T/read"
 expect 0 "and those of level 7" 'level-7: good: level 7.* 2 blocks, 1 logouts, 1 imported' cat "$T/read"
 expect 0 "and those of level 8, with all that it adds" \
-	'level-8: good: .* acknowledge administrators block_index more offline_crl rebase recovery_cluster;' cat "$T/read"
+	'level-8: good: .* acknowledge administrators block_index more offline_crl rebase recovery_cluster sighting;' cat "$T/read"
 for d in "$T"/changed/*; do
 	expect 0 "and notices a changed ${d##*/}" "/${d##*/}: bad" cat "$T/read"
 done
