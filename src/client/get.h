@@ -16,7 +16,7 @@ struct get_options {
 	const char *proxy;
 	/* Not NULL: the server's SPIFFE ID, checked in place of its name. */
 	const char *spiffe_id;
-	bool https_only; /* also after a redirect */
+	bool https_only;    /* also after a redirect */
 	size_t body_max;    /* bytes */
 	unsigned answer_ms; /* for each request, from start to last byte */
 	/* Once set, it waits half a second at most.  May be NULL. */

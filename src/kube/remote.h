@@ -16,7 +16,7 @@ struct remote_config {
 	const char *kubeconfig; /* a path; the file may come later */
 	const struct agent_account *agents;
 	size_t agents_n;
-	struct mirror *mirrors; /* may be NULL */
+	struct mirror *mirrors;       /* may be NULL */
 	uint64_t (*key_misses)(void); /* see struct token_keys_demand */
 	/* Called on the remote's thread.  A new kubeconfig is first reported as
 	 * not answered and without a problem. */

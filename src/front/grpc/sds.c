@@ -72,9 +72,8 @@ static bool is_stale(const struct grpc_call *call)
  * get only after a backoff of up to 30 s. */
 static bool should_leave(const struct grpc_call *call)
 {
-	return is_stale(call) &&
-	       (grpc_subscribed_s(call) >= OFFLINE_STAY_S ||
-		   !health_is_ready(call));
+	return is_stale(call) && (grpc_subscribed_s(call) >= OFFLINE_STAY_S ||
+				     !health_is_ready(call));
 }
 
 /* Has this node all that a subscriber with that version has, and, unless it is
