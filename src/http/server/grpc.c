@@ -183,6 +183,7 @@ static ssize_t read_reply(nghttp2_session *h2, int32_t stream, uint8_t *out,
 static void served(struct conn *c)
 {
 	link_served(&c->link);
+	c->renewing = false;
 	if (!c->ending)
 		link_deadline(&c->link, link_is_known(&c->link)
 					    ? LIMIT_IDLE_KNOWN_S

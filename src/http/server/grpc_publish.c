@@ -15,6 +15,7 @@
 /* A proxy can lose a stream and still answer pings, so a subscription ends
  * after this time, and up to as much again to spread the new ones. */
 #define LIFE_S 900
+#define RENEW_S 5
 /* At once on its way to one client: all of them together are held to a limit,
  * beyond which somebody has to go. */
 #define PIECE 8192
@@ -74,6 +75,15 @@ static bool is_old(const struct grpc_call *call)
 	return call->subscribed_s >= LIFE_S + call->conn->link.slot % LIFE_S;
 }
 
+/* The end of a lost stream is lost too.  Its client notices only when the
+ * connection closes. */
+static ssize_t end_old(struct grpc_call *call, uint32_t *flags)
+{
+	call->conn->renewing = true;
+	link_deadline(&call->conn->link, RENEW_S);
+	return grpc_end(call, 0, flags);
+}
+
 static void begin_next(struct grpc_call *call)
 {
 	struct server *s = call->conn->link.port->server;
@@ -99,10 +109,10 @@ static ssize_t read_publication(nghttp2_session *h2, int32_t stream,
 		begin_next(call);
 	if (call->publication == NULL) {
 		/* Who has said everything wants one answer. */
-		if (call->conn->ending || is_old(call) ||
-		    (call->ended && call->seen != 0))
+		if (call->conn->ending || (call->ended && call->seen != 0))
 			return grpc_end(call, 0, flags);
-		return NGHTTP2_ERR_DEFERRED;
+		return is_old(call) ? end_old(call, flags)
+				    : NGHTTP2_ERR_DEFERRED;
 	}
 	n = call->publication->bytes.len - call->reply_at;
 	if (n > room)

@@ -89,7 +89,7 @@ static void conn_consume(struct conn *c)
 static void on_readable(struct link *l)
 {
 	conn_of(l)->pinged = false;
-	if (link_is_known(l) && !conn_of(l)->ending)
+	if (link_is_known(l) && !conn_of(l)->ending && !conn_of(l)->renewing)
 		link_deadline(l, LIMIT_IDLE_KNOWN_S);
 	conn_consume(conn_of(l));
 }
@@ -161,7 +161,8 @@ static void on_expired(struct link *l)
 		link_close(l);
 		return;
 	}
-	if (link_is_known(l) && has_subscriber(c) && !c->pinged) {
+	if (link_is_known(l) && has_subscriber(c) && !c->pinged &&
+	    !c->renewing) {
 		c->pinged = true;
 		link_deadline(l, LIMIT_IDLE_S);
 		nghttp2_submit_ping(c->h2, NGHTTP2_FLAG_NONE, NULL);

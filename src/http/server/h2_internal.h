@@ -14,6 +14,7 @@ struct conn {
 	struct grpc_call *calls;
 	size_t held; /* bytes of requests not answered yet */
 	bool ending; /* GOAWAY was sent */
+	bool renewing; /* only a new call postpones its deadline */
 	bool pinged; /* and since then nothing came */
 };
 

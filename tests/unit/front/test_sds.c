@@ -55,6 +55,12 @@ static bool is_done(struct h2 *c, void *stream)
 	return c->streams[*(int32_t *)stream].done;
 }
 
+static bool is_closed(struct h2 *c, void *arg)
+{
+	(void)arg;
+	return c->closed;
+}
+
 static bool never(struct h2 *c, void *arg)
 {
 	(void)c;
@@ -98,30 +104,37 @@ static _Atomic unsigned age_s; /* with which subscriptions begin */
 
 __typeof__(grpc_subscribe) __real_grpc_subscribe, __wrap_grpc_subscribe;
 
-void __wrap_grpc_subscribe(
-    struct grpc_call *call, bool (*is_stale)(const struct grpc_call *call))
+void __wrap_grpc_subscribe(struct grpc_call *call, unsigned topic,
+    bool (*is_stale)(const struct grpc_call *call))
 {
 	call->subscribed_s = age_s;
-	__real_grpc_subscribe(call, is_stale);
+	__real_grpc_subscribe(call, topic, is_stale);
 }
 
-TEST(an_old_subscription_ends_and_its_connection_stays)
+TEST(an_old_subscription_ends_and_only_a_new_one_keeps_its_connection)
 {
 	FREED struct buf ask = {0};
 	int32_t stream;
-	struct h2 c;
+	struct h2 c, lost;
 
 	request(&ask, "ROOTCA", NULL);
 	publish("CRLs", 10);
-	age_s = 899;
+	age_s = 1800;
 	h2_open(&c, &h);
 	stream = h2_stream(&c, SDS, buf_span(&ask));
-	assert_true(h2_until(&c, got, "CRLs", 3000));
-	age_s = 0;
-	assert_true(h2_until(&c, is_done, &stream, 10000));
+	assert_true(h2_until(&c, is_done, &stream, 3000));
 	assert_int_equal(c.streams[stream].status, 0);
+	h2_open(&lost, &h);
+	stream = h2_stream(&lost, SDS, buf_span(&ask));
+	assert_true(h2_until(&lost, is_done, &stream, 3000));
+	age_s = 0;
+	h2_stream(&c, SDS, buf_span(&ask));
+	assert_false(h2_until(&c, is_closed, NULL, 100));
+	assert_true(h2_until(&lost, is_closed, NULL, 10000));
+	assert_false(h2_until(&c, is_closed, NULL, 100));
 	assert_int_equal(c.goaways, 0);
 	h2_close(&c);
+	h2_close(&lost);
 }
 
 TEST(a_federated_domain_reaches_only_those_who_ask_for_it)
@@ -291,12 +304,6 @@ TEST(a_fault_or_a_long_word_is_no_end_of_others)
 	assert_true(h2_until(&c, got, "newer", 3000));
 	assert_false(c.streams[first].done);
 	h2_close(&c);
-}
-
-static bool is_closed(struct h2 *c, void *arg)
-{
-	(void)arg;
-	return c->closed;
 }
 
 static void set_node(bool stale, enum code ready)
