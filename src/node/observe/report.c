@@ -692,7 +692,7 @@ void report_publish(struct node *n, const struct raft_status *st)
 	/* First: waiting does not help here, as it may with the others. */
 	if (n->diverged.why[0] != '\0')
 		buf_printf(&why, "%s\n", n->diverged.why);
-	if (online && old_copy_alarm(n, old, sizeof(old)))
+	if (online && old_copy_is_stuck(n, old, sizeof(old)))
 		buf_printf(&why, "%s\n", old);
 	if (n->repair.ask != 0)
 		buf_add_str(&why,

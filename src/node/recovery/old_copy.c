@@ -10,10 +10,10 @@ static void describe(
 {
 	(void)snprintf(why, size,
 	    "this node's data directory seems to be restored from an old copy: "
-	    "its own log ends at index %llu, but a peer says that it "
+	    "its own log ended at index %llu, but a peer says that it "
 	    "acknowledged %llu; run quorate log compare, and if it was "
 	    "restored, replace this node (docs/how-to/replace-node.md)",
-	    (unsigned long long)store_last_index(n->store),
+	    (unsigned long long)n->old_copy.last_index,
 	    (unsigned long long)index);
 }
 
@@ -24,6 +24,7 @@ static void log_once(struct node *n, uint64_t peer, uint64_t index)
 	if (n->old_copy.logged)
 		return;
 	n->old_copy.logged = true;
+	n->old_copy.last_index = store_last_index(n->store);
 	describe(n, index, why, sizeof(why));
 	log_event(
 	    EV_old_copy, "peer=%llu why=\"%s\"", (unsigned long long)peer, why);
@@ -60,20 +61,30 @@ bool old_copy_explains(struct node *n, const struct raft_message *m)
  * acknowledgment, and simply sends the entries again. */
 void old_copy_hear(struct node *n, uint64_t peer, const struct wire_vouched *v)
 {
-	if (v == NULL || n->view == NULL || n->old_copy.logged ||
+	if (v == NULL || n->view == NULL || n->old_copy.signed_index != 0 ||
 	    !may_have_lost(n, v->newest.head.index))
 		return;
 	for (size_t i = 0; i < v->newest.by_n; i++)
 		if (v->newest.by[i].node == n->id &&
 		    pki_head_signature(
-			n->view, &v->newest.head, &v->newest.by[i]))
+			n->view, &v->newest.head, &v->newest.by[i])) {
+			n->old_copy.signed_index = v->newest.head.index;
 			log_once(n, peer, v->newest.head.index);
+		}
 }
 
-bool old_copy_alarm(const struct node *n, char *why, size_t size)
+bool old_copy_is_stuck(const struct node *n, char *why, size_t size)
 {
 	if (!may_have_lost(n, n->old_copy.index))
 		return false;
 	describe(n, n->old_copy.index, why, size);
+	return true;
+}
+
+bool old_copy_alarm(const struct node *n, char *why, size_t size)
+{
+	if (n->old_copy.signed_index == 0)
+		return old_copy_is_stuck(n, why, size);
+	describe(n, n->old_copy.signed_index, why, size);
 	return true;
 }

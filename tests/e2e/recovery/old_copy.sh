@@ -35,7 +35,8 @@ for n in west east; do
 	must "$n is put back" put_back $n
 	check "$n, one of two, says so" wait_for 20 grep "old_copy.*$said" "$T/log/$n"
 	check "and catches up after an election" change
-	check "which ends the alarm" wait_for 10 alarm_over $n 'old copy'
+	check "it is ready" node_wait $n
+	check "it keeps the alarm, because its journal may be lost" alarms $n "$said"
 done
 
 must "south joins" node_join south
