@@ -161,9 +161,17 @@ static enum code not_free(const char *path, struct err *e)
 
 static enum code refuse_content(void *dir, struct fs_entry f, struct err *e)
 {
-	return stage_is_content(f.name) || strcmp(f.name, ARRIVING) == 0
-		   ? not_free(dir, e)
-		   : E_OK;
+	if (!stage_is_content(f.name) && strcmp(f.name, ARRIVING) != 0)
+		return E_OK;
+	/* Storage has directories such as .snapshot, which cannot be removed.
+	 */
+	if (f.name[0] == '.' && platform_is_mount_point(dir))
+		return err_set(e, E_EXISTS,
+		    "%s already exists and is not empty: it has %s; nothing "
+		    "was changed: choose another directory, such as one below "
+		    "it",
+		    (const char *)dir, f.name);
+	return not_free(dir, e);
 }
 
 enum code datadir_must_be_free(const char *path, struct err *e)
