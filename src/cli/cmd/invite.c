@@ -155,30 +155,34 @@ static bool is_in_pod(struct invitation *i, const struct ca_node *n)
 }
 
 /* The node whose request was approved since this command last ran, or 0. */
-static uint64_t find_approved(struct invitation *i)
+static enum code find_approved(
+    struct invitation *i, uint64_t *id, struct err *e)
 {
 	char name[NOTE_SIZE];
-	const struct ca_view *v;
+	const struct ca_view *v = NULL;
 	struct buf key = {0};
-	uint64_t id = 0;
+	enum code rc;
 
+	*id = 0;
 	note_name(name, i->k.config.cluster);
-	if (strcmp(i->k.config.cluster, i->token.cluster) == 0 &&
-	    datadir_get(i->s->dir, name, &key, NULL) == E_OK &&
-	    session_trust(i->s, &v, NULL) == E_OK)
-		for (size_t k = 0; k < v->nodes_n; k++) {
-			const struct ca_node *n = &v->nodes[k];
+	if (strcmp(i->k.config.cluster, i->token.cluster) != 0 ||
+	    !datadir_has(i->s->dir, name))
+		return E_OK;
+	if ((rc = datadir_get(i->s->dir, name, &key, e)) == E_OK)
+		rc = session_trust(i->s, &v, e);
+	for (size_t k = 0; rc == E_OK && k < v->nodes_n; k++) {
+		const struct ca_node *n = &v->nodes[k];
 
-			if (!n->removed &&
-			    span_eq(buf_span(&key),
-				span_of(n->mesh_key, CA_MESH_KEY_LEN)) &&
-			    is_in_pod(i, n))
-				id = n->id;
-		}
-	if (id != 0)
+		if (!n->removed &&
+		    span_eq(buf_span(&key),
+			span_of(n->mesh_key, CA_MESH_KEY_LEN)) &&
+		    is_in_pod(i, n))
+			*id = n->id;
+	}
+	if (*id != 0)
 		(void)!datadir_drop(i->s->dir, name, NULL);
 	buf_free(&key);
-	return id;
+	return rc;
 }
 
 static enum code through_secret(
@@ -225,7 +229,9 @@ enum code invite_node(const struct cli_args *a, struct session *s,
 	    .token = {.cluster = a->operands[0], .for_chart = true}};
 	enum code rc = kube_node_open(&i.k, a, e);
 
-	if (rc == E_OK && (*approved = find_approved(&i)) == 0)
+	if (rc == E_OK)
+		rc = find_approved(&i, approved, e);
+	if (rc == E_OK && *approved == 0)
 		rc = invite(&i, r, e);
 	kube_node_close(&i.k);
 	join_token_free(&i.token.t);

@@ -209,12 +209,14 @@ bool istiod_vouches(void *ctx, struct span roots)
 
 /* ---- By the clock ---- */
 
+/* Also if that cannot be read: a needless renewal does no harm. */
 static bool is_revoked(struct node *n)
 {
 	const struct ca_issue *i = &n->istiod->issue;
 	struct ca_revoked r;
 
-	return ca_revoked_get(n->ca, i->issuer, i->serial, &r, NULL) == E_OK ||
+	return ca_revoked_get(n->ca, i->issuer, i->serial, &r, NULL) !=
+		   E_NOTFOUND ||
 	       preview_revokes(n, i->issuer, i->serial, NULL);
 }
 

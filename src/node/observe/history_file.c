@@ -7,9 +7,13 @@
 void history_file_load(struct node *n)
 {
 	struct buf file = {0};
+	struct err e = {0};
+	enum code rc = datadir_get(n->dir, DATADIR_HISTORY, &file, &e);
 
-	if (datadir_get(n->dir, DATADIR_HISTORY, &file, NULL) == E_OK)
+	if (rc == E_OK)
 		(void)history_read(&n->history, buf_span(&file));
+	else if (rc != E_NOTFOUND)
+		log_event(EV_history_not_kept, "why=\"%s\"", e.text);
 	buf_free(&file);
 }
 

@@ -175,12 +175,18 @@ void unlisted_check(struct node *n)
 	for (size_t i = 0; i < n->view->crls_n; i++) {
 		const struct ca_crl *c = &n->view->crls[i];
 		const struct ca_issuer *is = issuer_of(n, c);
+		struct err e = {0};
 		uint64_t some;
 
 		if (is == NULL || is_keeping_up(n, is, c))
 			continue;
-		if (count(n, &(struct question){0}, c, &some, NULL) != E_OK)
+		if (count(n, &(struct question){0}, c, &some, &e) != E_OK) {
+			(void)snprintf(w->alarm, sizeof(w->alarm),
+			    "cannot check that the CRLs list every revocation: "
+			    "%.200s",
+			    e.text);
 			return; /* the gauge keeps its value */
+		}
 		all += some;
 		if (some > 0 && w->since_ms != 0 &&
 		    (!is_pending(n, is) ||

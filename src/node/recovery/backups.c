@@ -42,9 +42,12 @@ static enum code keep(struct node *n, uint64_t time_s, struct err *e)
 void backups_load(struct node *n)
 {
 	struct buf file = {0};
+	struct err e = {0};
+	enum code rc = datadir_get(n->dir, DATADIR_BACKUP, &file, &e);
 
-	if (datadir_get(n->dir, DATADIR_BACKUP, &file, NULL) == E_OK &&
-	    file.len == 8 && is_newer(n, get_u64be(file.p)))
+	if (rc != E_OK && rc != E_NOTFOUND)
+		log_event(EV_backup_time_not_kept, "why=\"%s\"", e.text);
+	if (rc == E_OK && file.len == 8 && is_newer(n, get_u64be(file.p)))
 		set(n, get_u64be(file.p));
 	buf_free(&file);
 }
