@@ -127,6 +127,8 @@ enum code federation_put_bundle(struct ca *ca, const struct ca_view *v,
 	struct ca_polled p = *ca_view_polled(v, b->trust_domain);
 	/* An endpoint without roots keeps those that are in force. */
 	bool keeps = ca_bundle_is_polled(b) && b->certs_n == 0;
+	bool was_polled =
+	    ca_bundle_is_polled(ca_view_bundle(v, b->trust_domain));
 	struct ca_bundle row = *b;
 	enum code rc = keeps ? state_get_row(ca, CA_T_BUNDLE, b->trust_domain,
 				   row_bundle, &row, e)
@@ -137,13 +139,17 @@ enum code federation_put_bundle(struct ca *ca, const struct ca_view *v,
 	row.endpoint = b->endpoint;
 	row.sequence = b->sequence - p.changes;
 	row.changed_ms = b->changed_ms;
-	if ((rc = put_bundle(ca, &row, e)) != E_OK || p.trust_domain.len == 0)
+	if ((rc = put_bundle(ca, &row, e)) != E_OK ||
+	    (p.trust_domain.len == 0 && !was_polled))
 		return rc;
+	p.trust_domain = b->trust_domain;
 	p.state = keeps && p.state != CA_POLLED_NONE ? CA_POLLED_KEPT
 						     : CA_POLLED_NONE;
 	p.served.certs_n = keeps ? p.served.certs_n : 0;
 	p.served.sequence = 0;
-	p.changed_ms = b->changed_ms;
+	/* A new time makes each node forget the roots that it has followed. */
+	if (!keeps)
+		p.changed_ms = b->changed_ms;
 	p.votes_n = 0;
 	return put_polled(ca, &p, e);
 }
@@ -290,9 +296,7 @@ bool ca_sighting_check(const struct ca_view *v, const struct ca_sighting *s,
 		    "the sighting is older than the bundle, or not from the "
 		    "log's last hour");
 	if (vote.sequence != 0 && vote.sequence < p->served.sequence)
-		return forbid(out, CA_CONFLICT,
-		    "its spiffe_sequence went back from %llu to %llu; if that "
-		    "trust domain was reset, repeat quorate federate add",
+		return forbid(out, CA_CONFLICT, CA_SEQUENCE_WENT_BACK,
 		    (unsigned long long)p->served.sequence,
 		    (unsigned long long)vote.sequence);
 	for (size_t i = 0; i < s->served.certs_n; i++)

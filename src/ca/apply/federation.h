@@ -7,6 +7,9 @@
 
 #define CA_SIGHTING_LIFE_MS (3600 * 1000ULL)
 #define CA_SIGHTINGS_PER_H 120 /* of one node, for one trust domain */
+#define CA_SEQUENCE_WENT_BACK                                                  \
+	"its spiffe_sequence went back from %llu to %llu; if that trust "      \
+	"domain was reset, repeat quorate federate add"
 
 /* The trust domain of the server's SPIFFE ID; empty if that is malformed. */
 struct span ca_endpoint_domain(const struct ca_endpoint *p);

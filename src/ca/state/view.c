@@ -182,7 +182,8 @@ static void lay_polled_over(struct ca_view *v)
 			continue;
 		memcpy(b->certs, p->served.certs, sizeof(b->certs));
 		b->certs_n = p->served.certs_n;
-		b->changed_ms = p->changed_ms;
+		if (p->changed_ms > b->changed_ms)
+			b->changed_ms = p->changed_ms;
 	}
 }
 

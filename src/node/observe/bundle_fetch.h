@@ -8,11 +8,9 @@
 
 struct node;
 
-/* newer: roots that this node has fetched since b came into force, or NULL.
- * They authenticate the server too, so that the node follows rotations while
- * there is no quorum.  *out must be empty. */
+/* *out must be empty. */
 enum code bundle_fetch(struct spiffe_bundle *out, const struct node *n,
     const struct ca_view *v, const struct ca_bundle *b,
-    const struct ca_served *newer, struct err *e) MUST_CHECK;
+    struct err *e) MUST_CHECK;
 
 #endif

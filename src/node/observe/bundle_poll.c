@@ -13,6 +13,7 @@
 #include "node/core/node.h"
 #include "node/core/self.h"
 #include "node/observe/bundle_fetch.h"
+#include "node/observe/bundle_followed.h"
 
 #define LOOK_MS 250
 #define GAP_MS 1000 /* between two fetches, whatever the log says */
@@ -29,6 +30,7 @@ struct source {
 	uint64_t base;            /* the bundle's sequence before that fetch */
 	struct err failure;       /* of the last fetch, or zeroes */
 	uint64_t tried_ms, news;  /* when that ended, and news_of before it */
+	uint64_t highest, setup;  /* spiffe_sequence, under that setup_of */
 	/* The loop writes these. */
 	uint64_t good_ms; /* Unix time of the last fetch that is in force */
 	uint64_t propose_ms, backoff_ms;
@@ -97,6 +99,8 @@ static void follow_view(struct bundle_poller *p, const struct ca_view *v)
 	for (s = p->sources; s < p->sources + CA_ENDPOINTS_MAX; s++)
 		if (s->shown.trust_domain[0] != '\0' &&
 		    bundle_of(v, s) == NULL) {
+			bundle_followed_drop(
+			    p->n->dir, span_str(s->shown.trust_domain));
 			spiffe_bundle_free(&s->got);
 			*s = (struct source){0};
 		}
@@ -113,13 +117,20 @@ static void follow_view(struct bundle_poller *p, const struct ca_view *v)
 	}
 }
 
-/* A number that changes with the bundle, the voters and the other nodes'
- * sightings.  Each is a reason to fetch at once. */
+/* A number that grows with each `federate add`. */
+static uint64_t setup_of(const struct ca_view *v, const struct ca_bundle *b)
+{
+	return b->sequence - ca_view_polled(v, b->trust_domain)->changes;
+}
+
+/* A number that also changes with the other nodes' sightings.  Each is a reason
+ * to fetch at once.  The node's own is not: an endpoint whose replicas differ
+ * would then use up its quota. */
 static uint64_t news_of(
     const struct ca_view *v, const struct ca_bundle *b, uint64_t self)
 {
 	const struct ca_polled *polled = ca_view_polled(v, b->trust_domain);
-	uint64_t sum = v->trust_index + b->sequence;
+	uint64_t sum = setup_of(v, b);
 
 	for (size_t i = 0; i < polled->votes_n; i++)
 		if (polled->votes[i].node != self)
@@ -127,33 +138,57 @@ static uint64_t news_of(
 	return sum;
 }
 
-static bool is_due(
-    const struct bundle_poller *p, const struct source *s, uint64_t news)
+static bool is_due(const struct bundle_poller *p, const struct ca_view *v,
+    const struct source *s)
 {
 	uint64_t hint_s = s->failure.code != E_OK ? HINT_MIN_S : s->got.hint_s;
+	const struct ca_bundle *b = bundle_of(v, s);
 
+	if (b == NULL || !fetches(p, v, b))
+		return false;
 	return clock_mono_ms() - s->tried_ms >=
-	       (news != s->news ? GAP_MS : interval_ms(p, hint_s));
+	       (news_of(v, b, p->n->id) != s->news ? GAP_MS
+						   : interval_ms(p, hint_s));
+}
+
+/* The log has only the sequence number of the last change of roots. */
+static enum code follow_sequence(
+    struct source *s, uint64_t setup, uint64_t sequence, struct err *e)
+{
+	if (sequence == 0)
+		return E_OK;
+	if (s->setup == setup && sequence < s->highest)
+		return err_set(e, E_CONFLICT, CA_SEQUENCE_WENT_BACK,
+		    (unsigned long long)s->highest,
+		    (unsigned long long)sequence);
+	s->setup = setup;
+	s->highest = sequence;
+	return E_OK;
 }
 
 /* A bundle that the log would refuse counts as a failure. */
 static enum code fetch(struct spiffe_bundle *got, const struct node *n,
-    const struct ca_view *v, const struct source *s, struct err *e)
+    const struct ca_view *v, struct source *s, struct err *e)
 {
 	const struct ca_bundle *b = bundle_of(v, s);
 	struct ca_result r = {0};
 	struct ca_sighting seen;
-	enum code rc = bundle_fetch(
-	    got, n, v, b, s->base == b->sequence ? &s->got.served : NULL, e);
+	enum code rc = bundle_fetch(got, n, v, b, e);
 
 	if (rc != E_OK)
 		return rc;
 	seen = sighting_of(n, b, got);
 	if (ca_sighting_check(v, &seen, seen.time_ms, &r) ||
 	    r.outcome == CA_REPEATED)
-		return E_OK;
-	spiffe_bundle_free(got);
-	return err_set(e, E_CONFLICT, "%s", r.why);
+		rc =
+		    follow_sequence(s, setup_of(v, b), got->served.sequence, e);
+	else
+		rc = err_set(e, E_CONFLICT, "%s", r.why);
+	if (rc == E_OK)
+		bundle_followed_put(n->dir, v, b, &got->served);
+	else
+		spiffe_bundle_free(got);
+	return rc;
 }
 
 static void poll_source(
@@ -165,8 +200,7 @@ static void poll_source(
 	struct err why = {0};
 	enum code rc;
 
-	if (b == NULL || !fetches(p, v, b) || atomic_load(stop) ||
-	    !is_due(p, s, news_of(v, b, p->n->id)))
+	if (b == NULL || atomic_load(stop))
 		return;
 	rc = fetch(&got, p->n, v, s, &why);
 	if (rc != E_OK && !atomic_load(stop) &&
@@ -184,6 +218,24 @@ static void poll_source(
 		s->shown.fetched_s = clock_unix_ms() / 1000;
 	}
 	pthread_mutex_unlock(&p->lock);
+}
+
+/* Endpoints that fail come last and take turns, so that together they delay
+ * the others by one request. */
+static void poll_due(struct bundle_poller *p, const struct ca_view *v)
+{
+	struct source *s, *retry = NULL;
+
+	for (s = p->sources; s < p->sources + CA_ENDPOINTS_MAX; s++) {
+		if (!is_due(p, v, s))
+			continue;
+		if (s->failure.code == E_OK)
+			poll_source(p, v, s);
+		else if (retry == NULL || s->tried_ms < retry->tried_ms)
+			retry = s;
+	}
+	if (retry != NULL)
+		poll_source(p, v, retry);
 }
 
 static enum code verdict(const struct bundle_poller *p, struct err *e)
@@ -212,8 +264,7 @@ static enum code run(void *arg, unsigned *pause_ms, struct err *e)
 	follow_view(p, v);
 	rc = verdict(p, e);
 	pthread_mutex_unlock(&p->lock);
-	for (size_t i = 0; i < CA_ENDPOINTS_MAX; i++)
-		poll_source(p, v, &p->sources[i]);
+	poll_due(p, v);
 	ca_view_unref(v);
 	return rc;
 }
@@ -280,8 +331,28 @@ static const char *settle(
 		     "needs a quorum and a correct clock";
 }
 
-/* The same for a node that leaves the fetching to others. */
-static const char *watch(const struct node *n, const struct ca_bundle *b)
+/* Does this node hear enough others to change the roots without it? */
+static bool hears_fetchers(const struct node *n, const struct ca_endpoint *at)
+{
+	size_t all = 0, heard = 0;
+
+	for (size_t i = 0; i < n->view->nodes_n; i++) {
+		const struct ca_node *one = &n->view->nodes[i];
+		struct mesh_peer_status link = {0};
+
+		if (!ca_endpoint_counts(at, one))
+			continue;
+		all++;
+		(void)mesh_peer_status(n->mesh, one->id, &link);
+		heard += link.heard_ms != 0 &&
+			 clock_mono_ms() - link.heard_ms < NODE_SILENT_MS;
+	}
+	return heard > all / 2;
+}
+
+/* As settle, for a node that leaves the fetching to others. */
+static const char *watch(
+    const struct node *n, struct source *s, const struct ca_bundle *b)
 {
 	const struct ca_endpoint *at = &b->endpoint;
 
@@ -291,9 +362,19 @@ static const char *watch(const struct node *n, const struct ca_bundle *b)
 	if (at->node != 0 &&
 	    !ca_endpoint_counts(at, ca_view_node(n->view, at->node)))
 		return "the node that fetched it was removed; repeat quorate "
-		       "federate add with another --fetched-by";
+		       "federate add with another --fetched-by, and with "
+		       "--bundle FILE --replace-roots if it was compromised";
+	if (!hears_fetchers(n, at))
+		return at->node != 0
+			   ? "the node that fetches it is unreachable; start "
+			     "it, or repeat quorate federate add with another "
+			     "--fetched-by"
+			   : "this node does not fetch it, and hears too few "
+			     "other voters for a majority; check them and "
+			     "outside.bundle_interval_s";
 	if (ca_view_polled(n->view, b->trust_domain)->state != CA_POLLED_AGREED)
 		return "the nodes that fetch it have not agreed on its roots";
+	s->good_ms = clock_unix_ms();
 	return "";
 }
 
@@ -305,7 +386,7 @@ static void check_source(
 	struct node *n = p->n;
 	uint64_t changes = ca_view_polled(n->view, b->trust_domain)->changes;
 	const char *why =
-	    fetches(p, n->view, b) ? settle(n, s, b) : watch(n, b);
+	    fetches(p, n->view, b) ? settle(n, s, b) : watch(n, s, b);
 	uint64_t good_ms =
 	    s->good_ms > b->changed_ms ? s->good_ms : b->changed_ms;
 

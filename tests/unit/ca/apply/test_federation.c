@@ -185,6 +185,20 @@ TEST(the_sequence_number_neither_goes_back_nor_is_raised_by_one_node)
 	agree("a", 1);
 }
 
+/* Nodes keep the roots that they have followed while that time stays. */
+TEST(only_a_command_with_roots_changes_the_time_of_the_roots)
+{
+	uint64_t replaced_ms = ++w.now_ms;
+
+	DO(cmd_poll("first", 0));
+	w.now_ms++;
+	DO(cmd_poll(NULL, 1));
+	assert_int_equal(bundle(&w)->changed_ms, w.now_ms);
+	assert_int_equal(
+	    ca_view_polled(view, span_str(FAR))->changed_ms, replaced_ms);
+	MUST(ca_check(mem_db(&w.mem), fake_crypto(), &err));
+}
+
 TEST(only_the_present_voters_count)
 {
 	GIVES(sees(3, "a", 1), CA_OK);
