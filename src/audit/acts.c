@@ -315,8 +315,11 @@ static void act_bundle(struct act *a, const struct ca_bundle *b)
 	for (size_t i = 0; i < b->certs_n; i++)
 		name_key(&a->what, i == 0 ? " (SHA-256 " : ", ", b->certs[i]);
 	buf_add_str(&a->what, b->certs_n > 0 ? ")" : "");
-	if (ca_bundle_is_polled(b))
+	if (ca_bundle_is_polled(b)) {
+		buf_add_str(
+		    &a->what, " in place of any fetched ones, even newer");
 		tell_endpoint(&a->what, &b->endpoint);
+	}
 	add_place(a, b->place);
 	if (b->of == CA_BUNDLE_NEXT && b->upstream.certs_n > 0) {
 		buf_add_str(&a->what, "; ");

@@ -5,7 +5,30 @@
 #include "base/url.h"
 #include "ca/apply/federation.h"
 #include "ca/apply/upgrade.h"
+#include "cli/session/local.h"
 #include "cli/term/output.h"
+#include "pki/foreign/confine.h"
+
+static void warn_text(FILE *f, const char *text)
+{
+	if (text[0] == '\0')
+		return;
+	fputs("Warning: ", f);
+	output_text(f, text);
+	fputs(".\n", f);
+}
+
+void endpoint_warn_envoy(
+    FILE *f, const struct ca_view *v, const struct ca_bundle *b)
+{
+	struct buf anchors = {0};
+	struct err left_out = {0};
+
+	if (confine_is_federated(v, b))
+		confine_bundle(&anchors, v, b, &left_out);
+	warn_text(f, left_out.text);
+	buf_free(&anchors);
+}
 
 /* ---- add ---- */
 
@@ -96,6 +119,38 @@ enum code endpoint_check(
 	return E_OK;
 }
 
+static bool has_root(const struct ca_bundle *b, struct span root)
+{
+	for (size_t i = 0; i < b->certs_n; i++)
+		if (span_eq(b->certs[i], root))
+			return true;
+	return false;
+}
+
+enum code endpoint_keep_fetched(const struct session *s,
+    const struct ca_view *v, struct ca_bundle *b, struct err *e)
+{
+	const struct ca_bundle *had = ca_view_bundle(v, b->trust_domain);
+	bool same;
+
+	if (b->certs_n == 0 || !ca_bundle_is_polled(b) ||
+	    !ca_bundle_is_polled(had) || cli_flag(s->args, "--replace-roots"))
+		return E_OK;
+	same = b->certs_n == had->certs_n;
+	for (size_t i = 0; same && i < b->certs_n; i++)
+		same = has_root(had, b->certs[i]);
+	if (!same)
+		return err_set(e, E_INVAL,
+		    "%.*s is polled, so the nodes may have newer roots than "
+		    "the file; leave out --bundle to keep them, or add "
+		    "--replace-roots",
+		    SPAN_ARG(b->trust_domain));
+	warn_text(s->err, "--bundle is the same as before, so the fetched "
+			  "roots stay; to discard them, add --replace-roots");
+	b->certs_n = 0;
+	return E_OK;
+}
+
 /* ---- list ---- */
 
 static void copy_field(json_t *to, const json_t *from, const char *name)
@@ -126,6 +181,29 @@ static bool is_polled(const json_t *row)
 	return json_is_object(json_object_get(row, "endpoint"));
 }
 
+static bool any_polled(const json_t *rows)
+{
+	for (size_t i = 0; i < json_array_size(rows); i++)
+		if (is_polled(json_array_get(rows, i)))
+			return true;
+	return false;
+}
+
+enum code endpoint_open_list(
+    struct session **out, struct cli_args *a, struct err *e)
+{
+	struct local_choice c;
+	enum code rc = session_open(out, a, SESSION_OPERATOR, e);
+
+	if (rc != E_OK || cli_flag(a, "--require-quorum") ||
+	    (rc = local_choose(*out, &c, e)) != E_OK || c.quorum ||
+	    !any_polled(json_object_get(c.status, "federation")))
+		return rc;
+	if ((rc = local_enter(*out, &c, e)) == E_OK)
+		local_warn(*out);
+	return rc;
+}
+
 enum code endpoint_add_status(
     struct session *s, json_t *bundles, bool *polled, struct err *e)
 {
@@ -134,9 +212,7 @@ enum code endpoint_add_status(
 	json_t *status, *view;
 	enum code rc;
 
-	*polled = false;
-	for (size_t i = 0; i < json_array_size(bundles); i++)
-		*polled |= is_polled(json_array_get(bundles, i));
+	*polled = any_polled(bundles);
 	if (!*polled)
 		return E_OK;
 	if ((rc = session_get(s, "/v1/status", &status, e)) == E_OK)
@@ -152,6 +228,9 @@ enum code endpoint_add_status(
 		copy_field(row, same_domain(row, view, "bundles"), "certs");
 		copy_field(row, same_domain(row, view, "bundles"), "sequence");
 		warn(s->err, row);
+		warn_text(s->err,
+		    output_string(
+			same_domain(row, status, "federation"), "sds_error"));
 	}
 	return rc;
 }

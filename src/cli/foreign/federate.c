@@ -7,6 +7,7 @@
 #include "cli/foreign/plan.h"
 #include "cli/term/leaf.h"
 #include "cli/term/output.h"
+#include "cli/session/local.h"
 #include "cli/session/roots_file.h"
 #include "cli/session/trusted.h"
 
@@ -195,7 +196,10 @@ static enum code plan(struct import *i, struct session *s, const char *file,
 		rc = compare(i, ca_view_bundle(v, b->trust_domain), e);
 	if (rc == E_OK)
 		rc = import_fill(i, b, e);
-	return rc == E_OK ? endpoint_check(s, b, e) : rc;
+	if (rc != E_OK || (rc = endpoint_keep_fetched(s, v, b, e)) != E_OK)
+		return rc;
+	endpoint_warn_envoy(s->err, v, b);
+	return endpoint_check(s, b, e);
 }
 
 /* endpoint: NULL takes it away. */
@@ -230,7 +234,8 @@ static enum code run_add(struct cli_args *a, struct err *e)
 	struct certfile cas = {0};
 	enum code rc = endpoint_read(a, &endpoint, &cas, e);
 
-	if (rc == E_OK && endpoint.url.len == 0)
+	if (rc == E_OK &&
+	    (endpoint.url.len == 0 || cli_flag(a, "--replace-roots")))
 		rc = cli_need(a, "--bundle", &file, e);
 	if (rc == E_OK)
 		rc = set_bundle(a, file, &endpoint, e);
@@ -291,14 +296,19 @@ static enum code run_list(struct cli_args *a, struct err *e)
 	json_t *view, *row, *live;
 	bool polled;
 	struct session *s;
+	const struct ca_view *v;
 	size_t i;
-	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
+	enum code rc = endpoint_open_list(&s, a, e);
 
 	if (rc != E_OK || (rc = session_view(s, &view, e)) != E_OK ||
 	    (rc = endpoint_add_status(
 		 s, json_object_get(view, "bundles"), &polled, e)) != E_OK ||
-	    (rc = session_keep(s, live = json_array(), e)) != E_OK)
+	    (rc = session_keep(s, live = json_array(), e)) != E_OK ||
+	    (rc = session_seen(s, &v, e)) != E_OK)
 		return rc;
+	for (i = 0; i < v->bundles_n; i++)
+		if (!ca_bundle_is_polled(&v->bundles[i]))
+			endpoint_warn_envoy(a->err, v, &v->bundles[i]);
 	json_array_foreach(json_object_get(view, "bundles"), i, row)
 	{
 		const json_t *certs = json_object_get(row, "certs");
@@ -317,7 +327,7 @@ const struct cli_command cli_federate[] = {
     {"federate", "list", NULL, 0, 0,
 	"list federated trust domains and additional roots of this trust "
 	"domain",
-	run_list, {{0}}, .page = "docs/how-to/federation.md",
+	run_list, {LOCAL_OPTION, {0}}, .page = "docs/how-to/federation.md",
 	.examples = {{"Show the foreign roots and when they expire", ""}}},
     {"federate", "add", "TRUST-DOMAIN", 1, 1,
 	"trust another trust domain's roots for identities in that trust "
@@ -343,6 +353,9 @@ const struct cli_command cli_federate[] = {
 		"trust this one node to fetch the roots (default: a majority "
 		"of the voters must agree)",
 		CLI_TARGET},
+	    {"--replace-roots", NULL,
+		"let --bundle replace the roots that the nodes have fetched",
+		CLI_PLAIN},
 	    {0}},
 	.page = "docs/how-to/federation.md",
 	.examples = {{"Trust the workloads of a SPIRE trust domain",
@@ -354,7 +367,8 @@ const struct cli_command cli_federate[] = {
 	    "spire.example"}}},
     {"federate", "endpoint", NULL, 0, 0,
 	"show what another trust domain needs to poll this one's bundle",
-	own_endpoint_run, {{0}}, .page = "docs/how-to/federation.md",
+	own_endpoint_run, {LOCAL_OPTION, {0}},
+	.page = "docs/how-to/federation.md",
 	.examples = {{"Show the URLs, profiles and endpoint ID", ""}}},
     {0},
 };

@@ -1,6 +1,7 @@
 #include "cli/foreign/own_endpoint.h"
 
 #include "ca/model/endpoint.h"
+#include "cli/session/local.h"
 #include "cli/session/view.h"
 #include "cli/term/output.h"
 #include "json/json.h"
@@ -90,7 +91,7 @@ enum code own_endpoint_run(struct cli_args *a, struct err *e)
 	struct session *s;
 	json_t *rows, *row;
 	size_t i;
-	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
+	enum code rc = local_open(&s, a, e);
 
 	if (rc != E_OK || (rc = session_trust(s, &v, e)) != E_OK ||
 	    (rc = session_keep(s, rows = json_array(), e)) != E_OK)

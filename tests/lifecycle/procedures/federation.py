@@ -19,7 +19,7 @@ def add(w, profile):
     words = ["--ca-file", "partner-web.pem"]
     if profile == "https_spiffe":
         (w.folder / "partner.json").write_bytes(p.server.files["/"])
-        words = ["--endpoint-id", ENDPOINT_ID, "--bundle", "partner.json"]
+        words = ["--endpoint-id", ENDPOINT_ID, "--bundle", "partner.json", "--replace-roots"]
     change(w, "federate", "add", NAME, "--url", p.url, "--profile", profile, *words)
     w.model.federation = Federation(profile, roots_in(p.bundle))
 
