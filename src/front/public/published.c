@@ -10,6 +10,7 @@
 
 #include "base/text.h"
 #include "ca/model/endpoint.h"
+#include "front/public/go_spiffe.h"
 #include "json/json.h"
 #include "pki/chain.h"
 #include "pki/crl_overlay.h"
@@ -31,21 +32,24 @@ static json_t *json_base64url(struct span s)
 	return out;
 }
 
-static json_t *json_number(EVP_PKEY *key, const char *param, int len)
+/* False: the key lacks that number, or it has more than 8192 bits. */
+static bool put_number(
+    json_t *o, const char *name, EVP_PKEY *key, const char *param, int len)
 {
 	BIGNUM *n = NULL;
 	uint8_t bytes[1024];
-	json_t *out = NULL;
+	bool ok = false;
 
 	if (EVP_PKEY_get_bn_param(key, param, &n) == 1) {
 		if (len == 0)
 			len = BN_num_bytes(n);
-		if (len <= (int)sizeof(bytes) &&
-		    BN_bn2binpad(n, bytes, len) == len)
-			out = json_base64url(span_of(bytes, (size_t)len));
+		ok = len <= (int)sizeof(bytes) &&
+		     BN_bn2binpad(n, bytes, len) == len;
 	}
+	if (ok)
+		json_set(o, name, json_base64url(span_of(bytes, (size_t)len)));
 	BN_free(n);
-	return out;
+	return ok;
 }
 
 static bool put_ec(json_t *o, EVP_PKEY *key)
@@ -66,9 +70,8 @@ static bool put_ec(json_t *o, EVP_PKEY *key)
 			continue;
 		json_set(o, "kty", json_string("EC"));
 		json_set(o, "crv", json_string(curves[i].crv));
-		json_set(o, "x", json_number(key, "qx", curves[i].len));
-		json_set(o, "y", json_number(key, "qy", curves[i].len));
-		return true;
+		return put_number(o, "x", key, "qx", curves[i].len) &&
+		       put_number(o, "y", key, "qy", curves[i].len);
 	}
 	return false;
 }
@@ -95,9 +98,8 @@ static bool put_key(json_t *o, EVP_PKEY *key)
 	case EVP_PKEY_ED448: return put_okp(o, key, "Ed448");
 	case EVP_PKEY_RSA:
 		json_set(o, "kty", json_string("RSA"));
-		json_set(o, "n", json_number(key, "n", 0));
-		json_set(o, "e", json_number(key, "e", 0));
-		return true;
+		return put_number(o, "n", key, "n", 0) &&
+		       put_number(o, "e", key, "e", 0);
 	default: return false;
 	}
 }
@@ -189,6 +191,18 @@ enum code published_bundle(
 	return rc == E_OK ? dump(out, o, e) : rc;
 }
 
+static enum code foreign_bundle_of(
+    json_t **out, const struct ca_bundle *b, struct err *e)
+{
+	struct span readable[CA_LIST_MAX];
+	size_t n = 0;
+
+	for (size_t i = 0; i < b->certs_n; i++)
+		if (go_spiffe_reads(b->certs[i]))
+			readable[n++] = b->certs[i];
+	return bundle_of(out, readable, n, b->sequence, e);
+}
+
 enum code published_federated(
     const struct ca_view *v, struct buf *out, struct err *e)
 {
@@ -204,7 +218,7 @@ enum code published_federated(
 			rc = err_nomem(e);
 		else if (b->certs_n > 0 &&
 			 !span_eq(b->trust_domain, v->trust_domain))
-			rc = bundle_of(&one, b->certs, b->certs_n, b->sequence, e);
+			rc = foreign_bundle_of(&one, b, e);
 		if (rc == E_OK && one != NULL)
 			json_set(domains, name, one);
 		free(name);
