@@ -7,6 +7,8 @@ set -u
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/corporate.sh
 . "$(dirname "$0")/../corporate.sh"
+# shellcheck source=tests/federation.sh
+. "$(dirname "$0")/../federation.sh"
 # shellcheck source=tests/mesh/lib.sh
 . "$(dirname "$0")/lib.sh"
 # shellcheck source=tests/mesh/sds_lib.sh
@@ -99,6 +101,42 @@ must "it is federated" q federate add odd.test --bundle "$T/odd/csr.pem"
 check "revocations still arrive" revocation_arrives box
 check "the status says why proxies lack that root" status_of east \
 	'.federation | map(select(.in_sds | not)) | length == 1 and (.[0].sds_error | test("odd.test: its subject"))'
+
+# ---- Whatever an endpoint serves ----
+
+odd_roots() {
+	local ca=(-addext 'basicConstraints=critical,CA:TRUE')
+	far_root web && far_cert ed448 "${ca[@]}" -key <(openssl genpkey -algorithm ed448) &&
+		far_cert negative "${ca[@]}" -set_serial -5 &&
+		far_cert explicit "${ca[@]}" -pkeyopt ec_param_enc:explicit &&
+		printf 'asn1=SEQUENCE:key\n[key]\nn=INTEGER:0x8%04095d\ne=INTEGER:65537\n' 1 >"$T/big.cnf" &&
+		openssl asn1parse -genconf "$T/big.cnf" -noout -out "$T/big.der" &&
+		openssl rsa -RSAPublicKey_in -inform DER -in "$T/big.der" -pubout -out "$T/big.pub" &&
+		openssl x509 -new -subj /CN=big -key "$T/far/web.key" -force_pubkey "$T/big.pub" \
+			-extfile <(echo "${ca[1]}") -out "$T/far/big"
+}
+partner_copy() { # name from until
+	: >"$T/index" && printf '%s\n' '[ca]' "database=$T/index" "serial=$T/serial" policy=any '[any]' \
+		'[root]' basicConstraints=critical,CA:TRUE >"$T/copy.cnf" &&
+		openssl ca -config "$T/copy.cnf" -name ca -extensions root -batch -notext -preserveDN -rand_serial -md sha256 \
+			-cert "$T/corp/partner/cert.pem" -keyfile "$T/corp/partner/key.pem" -ss_cert "$T/corp/partner/cert.pem" \
+			-startdate "$(date -ud "$2" +%y%m%d%H%M%SZ)" -enddate "$(date -ud "$3" +%y%m%d%H%M%SZ)" \
+			-outdir "$T" -out "$T/far/$1"
+}
+must "roots that go-spiffe or a JWK cannot hold" odd_roots
+must "an endpoint has a certificate" far_presents web "IP:${ADDR[east]}"
+must "it starts" far_start "${ADDR[east]}"
+must "a root has expired" partner_copy expired '-2 days' '-1 day'
+must "its renewal begins soon" partner_copy renewed '8 seconds' '1 day'
+must "and another tomorrow" partner_copy later '1 day' '2 days'
+far_serves bundle 1 big ed448 negative explicit expired renewed later
+must "they are polled" q federate add far.test --url "https://${ADDR[east]}:8600/bundle" --profile https_web --ca-file "$T/far/web"
+check "federated.json has only what go-spiffe reads" wait_for 15 far_trusted east far.test expired renewed later
+check "the renewal counts once it is valid" accepted afar partner URI:spiffe://far.test/app
+check "and our revocations arrive" revocation_arrives crate
+must "that domain is removed" q federate remove far.test
+
+# ---- Our other roots ----
 
 import_old() {
 	corp_chain old-issuing | cat - "$T"/corp/{old,old-issuing}/crl.pem >"$T/old.pem" && root import "$T/old.pem"

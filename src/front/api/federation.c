@@ -1,5 +1,6 @@
 #include "front/api/federation.h"
 
+#include "base/clock.h"
 #include "pki/foreign/confine.h"
 #include "pki/foreign/upstream_crl.h"
 
@@ -53,7 +54,7 @@ static void add_places(
 	struct buf anchors = {0};
 	struct err left_out;
 
-	confine_bundle(&anchors, v, b, &left_out);
+	confine_bundle(&anchors, v, b, clock_unix_ms() / 1000, &left_out);
 	json_set(o, "trusted_in", places_json(b, anchors.len > 0));
 	json_set(o, "in_sds", json_boolean(anchors.len > 0));
 	json_set(o, "sds_error", json_span(span_str(left_out.text)));

@@ -16,7 +16,7 @@ static enum code add_store(
 }
 
 enum code sds_stores_render(struct buf *out, const struct ca_view *v,
-    struct span roots, struct span crls, struct err *e)
+    struct span roots, struct span crls, uint64_t now_s, struct err *e)
 {
 	struct buf own = {0};
 	enum code rc;
@@ -32,7 +32,7 @@ enum code sds_stores_render(struct buf *out, const struct ca_view *v,
 
 		if (!confine_is_federated(v, b))
 			continue;
-		confine_bundle(&anchors, v, b, &left_out);
+		confine_bundle(&anchors, v, b, now_s, &left_out);
 		rc = add_store(out, b->trust_domain, &anchors, e);
 	}
 	return rc;

@@ -7,6 +7,7 @@
 /* Appends our own trust store, with these roots and CRLs (PEM), and one for
  * each federated trust domain.  No foreign bundle can make it fail. */
 enum code sds_stores_render(struct buf *out, const struct ca_view *v,
-    struct span roots, struct span crls, struct err *e) MUST_CHECK;
+    struct span roots, struct span crls, uint64_t now_s,
+    struct err *e) MUST_CHECK;
 
 #endif

@@ -19,6 +19,7 @@
 #include "base/thread.h"
 #include "front/grpc/sds_stores.h"
 #include "front/public/published.h"
+#include "pki/foreign/confine.h"
 
 #define LOOK_MS 100   /* a new view is not durable at once */
 #define RETRY_MS 5000 /* after a failed write */
@@ -50,6 +51,7 @@ struct publisher {
 	char why[160];             /* the last attempt failed; under lock */
 	atomic_uint_fast64_t done; /* index of what was published last */
 	uint64_t retry_ms;
+	uint64_t until_s; /* of the last edition; 0: there is none */
 	uint8_t sum[FILES][SHA256_LEN]; /* of what the files hold */
 	bool known[FILES];
 };
@@ -83,6 +85,8 @@ static enum code put(
 struct edition {
 	struct kube_age age;
 	uint64_t held; /* as for front_trust */
+	/* From then on, the same state may give other foreign anchors. */
+	uint64_t until_s;
 };
 
 /* Grows with each offline CRL, for as long as the log's stay the same. */
@@ -118,12 +122,14 @@ static enum code render(struct span held, const struct ca *ca,
     struct buf out[OUTPUTS], struct edition *at, struct err *e)
 {
 	struct kube_age *age = &at->age;
+	uint64_t now_s = clock_unix_ms() / 1000;
 	struct ca_view *v;
 	enum code rc = ca_view_load(ca, &v, e);
 
 	if (rc != E_OK)
 		return rc;
 	age->index = v->applied;
+	at->until_s = confine_next_change_s(v, now_s);
 	for (size_t i = 0; i < v->issuers_n; i++) {
 		const struct ca_crl *c = ca_view_crl(v, v->issuers[i].key_id);
 
@@ -140,7 +146,8 @@ static enum code render(struct span held, const struct ca *ca,
 		rc = published_federated(v, &out[FILE_FEDERATED], e);
 	if (rc == E_OK)
 		rc = sds_stores_render(&out[OUT_STORES], v,
-		    buf_span(&out[FILE_ROOTS]), buf_span(&out[FILE_CRLS]), e);
+		    buf_span(&out[FILE_ROOTS]), buf_span(&out[FILE_CRLS]),
+		    now_s, e);
 	ca_view_unref(v);
 	return rc;
 }
@@ -227,6 +234,7 @@ static void publish(struct publisher *p)
 		rc = hand_out(p, out, &at, &to, &e);
 	if (rc == E_OK) {
 		atomic_store(&p->done, at.age.index);
+		p->until_s = at.until_s;
 		set_why(p, "");
 	} else {
 		p->retry_ms = clock_mono_ms() + RETRY_MS;
@@ -247,6 +255,8 @@ static void *publish_main(void *arg)
 	struct publisher *p = arg;
 
 	while (!atomic_load(&p->stop)) {
+		if (p->until_s != 0 && clock_unix_ms() / 1000 >= p->until_s)
+			atomic_store(&p->again, true);
 		if ((is_kept(p) || atomic_load(&p->current) ||
 			atomic_load(&p->provisional)) &&
 		    (atomic_load(&p->wanted) > atomic_load(&p->done) ||

@@ -67,6 +67,11 @@ static enum code check_root(struct flaw_ca *ca, X509 *x, struct err *e)
 	if (flaw_subtree_over_odd_mesh(&uris))
 		return err_set(
 		    e, E_INVAL, "its trust domain is not a valid host name");
+	if (span_eq_str(ca->trust_domain, "cluster.local"))
+		return err_set(e, E_INVAL,
+		    "Istio reads cluster.local in a policy as your own trust "
+		    "domain, so no DENY rule would match; the other side "
+		    "needs another name");
 	if (x == NULL || !foreign_cert_read(ca->der, &ca->cert))
 		return err_set(e, E_INVAL, "it is malformed");
 	if (X509_check_ca(x) == 0)
@@ -187,6 +192,43 @@ static enum code add_anchor(struct buf *pem, const struct flaw_ca *ca, X509 *x,
 	return E_OK;
 }
 
+/* ---- Renewed roots ---- */
+
+struct root {
+	struct flaw_ca ca;
+	X509 *x;
+	bool wanted;
+};
+
+static bool is_valid(const struct foreign_cert *c, uint64_t now_s)
+{
+	return c->not_before_s <= now_s && now_s < c->not_after_s;
+}
+
+/* Of copies with one name and key, Envoy tries only one, whatever its dates.
+ * So keep a valid one, and of those the last to expire. */
+static void choose_copy(struct root *a, struct root *b, uint64_t now_s)
+{
+	struct foreign_cert *x = &a->ca.cert, *y = &b->ca.cert;
+	bool x_valid = is_valid(x, now_s), y_valid = is_valid(y, now_s);
+
+	if (!a->wanted || !b->wanted || !span_eq(x->spki, y->spki) ||
+	    X509_subject_name_cmp(a->x, b->x) != 0)
+		return;
+	if (x_valid && y_valid) {
+		/* A leaf may name either key identifier. */
+		if (!span_eq(x->subject_key_id, y->subject_key_id))
+			return;
+		/* By a proxy's clock, the renewal may not have begun. */
+		if (x->not_before_s > y->not_before_s)
+			x->not_before_s = y->not_before_s;
+		y->not_before_s = x->not_before_s;
+	}
+	a->wanted =
+	    x_valid != y_valid ? x_valid : x->not_after_s >= y->not_after_s;
+	b->wanted = !a->wanted;
+}
+
 /* ---- A bundle ---- */
 
 bool confine_is_federated(const struct ca_view *v, const struct ca_bundle *b)
@@ -194,30 +236,73 @@ bool confine_is_federated(const struct ca_view *v, const struct ca_bundle *b)
 	return b->certs_n > 0 && !span_eq(b->trust_domain, v->trust_domain);
 }
 
-void confine_bundle(struct buf *pem, const struct ca_view *v,
-    const struct ca_bundle *b, struct err *left_out)
+static size_t room_for(const struct ca_view *v, const struct ca_bundle *b)
 {
-	size_t domains = 1, room;
+	size_t domains = 1;
 
 	for (size_t i = 0; i < v->bundles_n; i++)
 		if (&v->bundles[i] != b &&
 		    confine_is_federated(v, &v->bundles[i]))
 			domains++;
-	room = CONFINE_NAMES_MAX / domains;
+	return CONFINE_NAMES_MAX / domains;
+}
+
+static void leave_out(const struct ca_bundle *b, size_t i,
+    const struct err *why, struct err *first)
+{
+	if (first->code == E_OK)
+		err_set(first, why->code,
+		    "Envoy cannot use root %zu of %.*s: %s", i + 1,
+		    SPAN_ARG(b->trust_domain), why->text);
+}
+
+void confine_bundle(struct buf *pem, const struct ca_view *v,
+    const struct ca_bundle *b, uint64_t now_s, struct err *left_out)
+{
+	struct root roots[CA_LIST_MAX];
+	size_t room = room_for(v, b);
+
 	*left_out = (struct err){0};
 	for (size_t i = 0; i < b->certs_n; i++) {
-		struct flaw_ca ca = {
-		    .der = b->certs[i], .trust_domain = b->trust_domain};
-		X509 *x = pki_cert_decode_exact(ca.der);
+		struct root *r = &roots[i];
 		struct err why = {0};
-		enum code rc = check_root(&ca, x, &why);
 
-		if (rc == E_OK)
-			rc = add_anchor(pem, &ca, x, &room, &why);
-		if (openssl_done(rc) != E_OK && left_out->code == E_OK)
-			err_set(left_out, rc,
-			    "Envoy cannot use root %zu of %.*s: %s", i + 1,
-			    SPAN_ARG(b->trust_domain), why.text);
-		X509_free(x);
+		r->ca = (struct flaw_ca){
+		    .der = b->certs[i], .trust_domain = b->trust_domain};
+		r->x = pki_cert_decode_exact(r->ca.der);
+		r->wanted = check_root(&r->ca, r->x, &why) == E_OK;
+		if (!r->wanted)
+			leave_out(b, i, &why, left_out);
+		for (size_t k = 0; k < i; k++)
+			choose_copy(&roots[k], r, now_s);
 	}
+	for (size_t i = 0; i < b->certs_n; i++) {
+		struct root *r = &roots[i];
+		struct err why = {0};
+
+		if (r->wanted &&
+		    add_anchor(pem, &r->ca, r->x, &room, &why) != E_OK)
+			leave_out(b, i, &why, left_out);
+		X509_free(r->x);
+	}
+	(void)openssl_done(E_OK);
+}
+
+uint64_t confine_next_change_s(const struct ca_view *v, uint64_t now_s)
+{
+	uint64_t next_s = UINT64_MAX;
+	struct foreign_cert c;
+
+	for (size_t i = 0; i < v->bundles_n; i++)
+		for (size_t k = 0; k < v->bundles[i].certs_n; k++) {
+			uint64_t at_s;
+
+			if (!foreign_cert_read(v->bundles[i].certs[k], &c))
+				continue;
+			at_s = c.not_before_s > now_s ? c.not_before_s
+						      : c.not_after_s;
+			if (at_s > now_s && at_s < next_s)
+				next_s = at_s;
+		}
+	return next_s;
 }

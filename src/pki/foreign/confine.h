@@ -14,9 +14,12 @@
 bool confine_is_federated(const struct ca_view *v, const struct ca_bundle *b);
 
 /* Appends an anchor, as PEM, for each root of such a bundle that Envoy can use.
+ * Copies of a renewed root share one, which depends on the time.
  * *left_out gets the first reason why one has none, or else E_OK.  It reads
  * certificates of up to 16 KiB.  Lack of memory shows in buf_check. */
 void confine_bundle(struct buf *pem, const struct ca_view *v,
-    const struct ca_bundle *b, struct err *left_out);
+    const struct ca_bundle *b, uint64_t now_s, struct err *left_out);
+/* When the same view may next give other anchors; UINT64_MAX: never. */
+uint64_t confine_next_change_s(const struct ca_view *v, uint64_t now_s);
 
 #endif

@@ -77,7 +77,7 @@ static void confine(struct span der)
 	struct buf pem = {0};
 	struct err why;
 
-	confine_bundle(&pem, &(struct ca_view){0}, &b, &why);
+	confine_bundle(&pem, &(struct ca_view){0}, &b, 0, &why);
 	if (why.code != E_OK
 		? pem.len > 0
 		: certfile_parse(&f, "anchor", buf_span(&pem), NULL) != E_OK)

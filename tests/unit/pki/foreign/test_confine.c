@@ -10,6 +10,7 @@
 static struct buf root;
 static struct ca_bundle bundles[8];
 static struct ca_view view;
+static uint64_t now_s;
 
 static void add_extension(X509 *x, int nid, const char *value)
 {
@@ -63,7 +64,7 @@ static X509 *anchor(void)
 	BIO *in;
 	X509 *x;
 
-	confine_bundle(&pem, &view, &bundles[0], &err);
+	confine_bundle(&pem, &view, &bundles[0], now_s, &err);
 	if (pem.len == 0)
 		return NULL;
 	in = BIO_new_mem_buf(pem.p, (int)pem.len);
@@ -118,6 +119,43 @@ TEST(a_root_that_envoy_cannot_use_is_left_out)
 	is_left_out("subject");
 	bundles[0].trust_domain = span_str("b_b.test");
 	is_left_out("host name");
+	bundles[0].trust_domain = span_str("cluster.local");
+	is_left_out("as your own trust domain");
+}
+
+TEST(a_renewal_replaces_its_root_once_it_is_valid)
+{
+	/* The root is valid from 2027 to 2030, its renewal from 2029 to 2039.
+	 */
+	static const struct {
+		uint64_t now_s, next_s;
+		bool renewed;
+	} rows[] = {{1850000000, 1863158400, false},
+	    {1863158400, 1900000000, true}, {1900000000, 2183996800, true}};
+	FREED struct buf renewal = {0};
+
+	make_root("b", "CA:TRUE", "permitted;URI:.test");
+	assert_true(buf_add_span(&renewal, buf_span(&root)));
+	((char *)memmem(renewal.p, renewal.len, "270115", 6))[1] = '9';
+	((char *)memmem(renewal.p, renewal.len, "300317", 6))[1] = '9';
+	bundles[0].certs_n = 2;
+	for (size_t i = 0; i < 2 * sizeof(rows) / sizeof(rows[0]); i++) {
+		X509 *x;
+
+		bundles[0].certs[i % 2] = buf_span(&root);
+		bundles[0].certs[1 - i % 2] = buf_span(&renewal);
+		now_s = rows[i / 2].now_s;
+		x = anchor();
+		assert_int_equal(
+		    ASN1_TIME_cmp_time_t(X509_get0_notAfter(x), 1900000000),
+		    rows[i / 2].renewed);
+		assert_int_equal(
+		    ASN1_TIME_cmp_time_t(X509_get0_notBefore(x), (time_t)now_s),
+		    -1);
+		assert_int_equal(
+		    confine_next_change_s(&view, now_s), rows[i / 2].next_s);
+		X509_free(x);
+	}
 }
 
 TEST(domains_share_the_room_for_subjects)
