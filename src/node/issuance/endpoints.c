@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
 #include "base/clock.h"
@@ -20,6 +21,7 @@
 #include "node/core/self.h"
 #include "node/issuance/root_cross.h"
 #include "node/raft/proposals.h"
+#include "pki/certfile.h"
 #include "pki/x509/decode.h"
 
 #define LOOK_MS 1000
@@ -40,7 +42,7 @@ struct svid {
 struct endpoint {
 	struct front_endpoint shown;
 	uint64_t not_before_s;
-	uint8_t sum[SHA256_LEN]; /* of the chain in use */
+	uint8_t sum[SHA256_LEN]; /* of the chain and key in use */
 };
 
 struct endpoints {
@@ -56,7 +58,7 @@ static enum code check_leaf(
     X509 *leaf, const char *host, uint64_t now_s, struct err *e)
 {
 	if (leaf == NULL)
-		return err_set(e, E_INVAL, "there is no PEM certificate");
+		return err_set(e, E_INVAL, "the certificate is malformed");
 	if (pki_time_s(X509_get0_notAfter(leaf)) < now_s)
 		return err_set(
 		    e, E_INVAL, "the certificate has expired; renew it");
@@ -80,9 +82,14 @@ static enum code serve(struct node *n, enum front_profile profile,
 	uint8_t sum[SHA256_LEN];
 	struct buf der = {0};
 	X509 *leaf = NULL;
+	struct sha256 hash;
 	enum code rc;
 
-	sha256_of(sum, chain);
+	sha256_init(&hash);
+	sha256_add(&hash, chain.p, chain.len);
+	sha256_add(&hash, key.p, key.len);
+	sha256_end(&hash, sum);
+	OPENSSL_cleanse(&hash, sizeof(hash));
 	if (pki_pem_first(chain, "CERTIFICATE", &der, NULL) == E_OK)
 		leaf = pki_cert_decode(buf_span(&der));
 	rc = check_leaf(leaf,
@@ -114,15 +121,55 @@ static bool runs_out(const struct endpoint *p, uint64_t from_s, unsigned part)
 /* ---- https_web ---- */
 
 static enum code read_file(
-    const char *dir, const char *name, struct buf *out, struct err *e)
+    const char *dir, const char *name, struct certfile *out, struct err *e)
 {
 	char path[PATH_MAX];
 	enum code rc = fs_join(path, sizeof(path), dir, name, e);
 
-	if (rc == E_OK && (rc = fs_read(path, FILE_MAX, out, e)) == E_IO)
+	if (rc == E_OK && (rc = certfile_read(out, path, FILE_MAX, e)) == E_IO)
 		return err_wrap(e, rc,
 		    "check permissions and links, and restart the node if the "
 		    "directory is new");
+	return rc;
+}
+
+/* As PEM, with the leaf first. */
+static enum code read_chain(const char *dir, struct buf *out, struct err *e)
+{
+	const struct certfile_item *it = NULL;
+	struct certfile f = {0};
+	struct span leaf = SPAN_EMPTY;
+	enum code rc = read_file(dir, "tls.crt", &f, e);
+
+	if (rc == E_OK && (rc = certfile_leaf(&f, &leaf, e)) == E_OK)
+		rc = pki_pem_add(out, "CERTIFICATE", leaf, e);
+	while (
+	    rc == E_OK && (it = certfile_next(&f, CERTFILE_CERT, it)) != NULL)
+		if (!span_eq(it->der, leaf))
+			rc = pki_pem_add(out, "CERTIFICATE", it->der, e);
+	certfile_free(&f);
+	return rc;
+}
+
+/* As PEM. */
+static enum code read_key(const char *dir, struct buf *out, struct err *e)
+{
+	BIO *pem = BIO_new(BIO_s_secmem());
+	struct certfile f = {0};
+	EVP_PKEY *key = NULL;
+	BUF_MEM *text = NULL;
+	enum code rc = read_file(dir, "tls.key", &f, e);
+
+	if (rc == E_OK && (rc = certfile_key(&f, &key, e)) == E_OK &&
+	    (pem == NULL ||
+		PEM_write_bio_PrivateKey(pem, key, NULL, NULL, 0, NULL, NULL) !=
+		    1 ||
+		BIO_get_mem_ptr(pem, &text) != 1 ||
+		!buf_add_span(out, span_of(text->data, text->length))))
+		rc = err_nomem(e);
+	BIO_free(pem);
+	EVP_PKEY_free(key);
+	certfile_free(&f);
 	return rc;
 }
 
@@ -134,8 +181,8 @@ static enum code follow_files(struct node *n, struct err *e)
 	char when[32];
 	enum code rc;
 
-	if ((rc = read_file(dir, "tls.crt", &chain, e)) == E_OK &&
-	    (rc = read_file(dir, "tls.key", &key, e)) == E_OK)
+	if ((rc = read_chain(dir, &chain, e)) == E_OK &&
+	    (rc = read_key(dir, &key, e)) == E_OK)
 		rc = serve(
 		    n, FRONT_HTTPS_WEB, buf_span(&chain), buf_span(&key), e);
 	if (rc == E_OK && runs_out(p, p->not_before_s, WARN_PART)) {

@@ -70,6 +70,13 @@ check "the previous certificate stays in use" web east
 cp new/tls.key web-east
 check "with its key it is used" wait_for 20 replaced 8446 web-ca.pem "$serial"
 check "and the alarm ends" wait_for 20 alarm_over east 'bundle endpoint'
+cp web-west/tls.key web-east
+check "a wrong key alone raises it too" wait_for 20 alarms east 'https_web.*do not match'
+serial=$(serial_of new/tls.crt)
+must "another renewal" web_cert new "${ADDR[east]}"
+cat web-ca.pem new/tls.crt | tr '\n' '\r' >web-east/tls.crt
+must "has its key in DER" openssl pkey -in new/tls.key -outform DER -out web-east/tls.key
+check "it is used, even with the CA first and CR line ends" wait_for 20 replaced 8446 web-ca.pem "$serial"
 cp web-west/tls.* web-east
 check "one for another host is refused" wait_for 20 alarms east "not for ${ADDR[east]}"
 must "one for a day is installed" web_cert web-east "${ADDR[east]}" 1
