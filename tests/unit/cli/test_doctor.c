@@ -690,3 +690,45 @@ TEST(a_policy_must_name_the_trust_domain_that_it_admits)
 		finds(rows[i].loose ? "federation-policy" : "");
 	}
 }
+
+TEST(a_primarys_policies_apply_to_the_pods_of_its_remotes)
+{
+	federate("{}");
+	add(f.envoy_filters, "{'metadata':{'namespace':'istio-system'},"
+			     "'spec':{'name':'FEDERATED'}}");
+	f.policies = parse("[{'metadata':{'namespace':'far'},'spec':{'rules':"
+			   "[{'from':[{'source':{'namespaces':['a']}}]}]}}]");
+	finds("federation-unused");
+	json_decref(f.mesh.remote_secrets);
+	f.mesh.remote_secrets = parse("['west']");
+	finds("federation-policy");
+}
+
+TEST(a_service_entry_must_name_its_server)
+{
+	json_t *entry;
+
+	federate("{'shop':true}");
+	f.service_entries = json_array();
+	entry = add(f.service_entries,
+	    "{'spec':{'location':'MESH_INTERNAL','endpoints':"
+	    "[{'labels':{'security.istio.io/tlsMode':'istio'}}]}}");
+	finds("federation-server");
+	change(json_object_get(entry, "spec"), "{'subjectAltNames':['a']}");
+	finds("");
+}
+
+#define READ_AT(value)                                                         \
+	"{'spec':{'google_grpc':{'target_uri':"                                \
+	"'quorate.quorate-system.svc:8443','channel_args':{'args':{"           \
+	"'grpc.keepalive_time_ms':1,'grpc.http2.max_pings_without_data':0,"    \
+	"'quorate.roots_read':{'string_value':'" value "'}}}}}}"
+
+TEST(all_filters_must_read_the_roots_again)
+{
+	add(f.envoy_filters, READ_AT("at-1"));
+	add(f.envoy_filters, READ_AT("at-1"));
+	finds("");
+	add(f.envoy_filters, READ_AT("initial"));
+	finds("sds-roots-read");
+}

@@ -300,6 +300,29 @@ static bool federates(const json_t *filter)
 	return does;
 }
 
+bool facts_may_federate(const struct facts *f, const char *ns)
+{
+	const json_t *filter;
+	size_t i;
+
+	if (ns == NULL ? json_object_size(f->federating) > 0
+		       : json_object_get(f->federating, ns) != NULL)
+		return true;
+	if (json_array_size(f->mesh.remote_secrets) == 0)
+		return false;
+	json_array_foreach(f->envoy_filters, i, filter)
+	{
+		const char *scope = output_string(
+		    json_object_get(filter, "metadata"), "namespace");
+
+		if ((ns == NULL || strcmp(scope, ns) == 0 ||
+			strcmp(scope, f->mesh.kubectl.ns) == 0) &&
+		    federates(filter))
+			return true;
+	}
+	return false;
+}
+
 /* Where a proxy is a container or, as a native sidecar, an init container. */
 #define IF_PROXY(list)                                                         \
 	"{{range .spec." list "}}{{if eq .name \"istio-proxy\"}}{{$ns}}"       \
@@ -355,11 +378,16 @@ static void read_federating(struct facts *f)
 			f->federating = NULL;
 		}
 	}
-	if (json_object_size(f->federating) > 0)
-		f->policies = read_as(f, "AuthorizationPolicies",
-		    WORDS("authorizationpolicies.security.istio.io",
-			"--all-namespaces", "--output=json"),
-		    parse_items);
+	if (!facts_may_federate(f, NULL))
+		return;
+	f->policies = read_as(f, "AuthorizationPolicies",
+	    WORDS("authorizationpolicies.security.istio.io", "--all-namespaces",
+		"--output=json"),
+	    parse_items);
+	f->service_entries = read_as(f, "ServiceEntries",
+	    WORDS("serviceentries.networking.istio.io", "--all-namespaces",
+		"--output=json"),
+	    parse_items);
 }
 
 enum code facts_read(struct facts *f, struct cli_args *a, struct err *e)
@@ -401,4 +429,5 @@ void facts_free(struct facts *f)
 	json_decref(f->domains);
 	json_decref(f->federating);
 	json_decref(f->policies);
+	json_decref(f->service_entries);
 }

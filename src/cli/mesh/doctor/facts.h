@@ -41,8 +41,13 @@ struct facts {
 
 	json_t *domains;    /* `federation` of the node's status */
 	json_t *federating; /* {NAMESPACE: true}: has proxies that trust them */
-	json_t *policies;   /* AuthorizationPolicies; read only if any does */
+	/* Read only if facts_may_federate. */
+	json_t *policies, *service_entries;
 };
+
+/* May a proxy that this cluster configures trust federated domains?  A remote
+ * cluster's pods are not seen, so they count as labeled.  ns NULL: in any. */
+bool facts_may_federate(const struct facts *f, const char *ns);
 
 /* Only reads.  It fails if Istio's Deployments cannot be listed, because then
  * the context or the log-in is probably wrong.  Free f after an error too. */

@@ -29,8 +29,7 @@ static json_t *trusting_namespaces(const struct exam *x, const json_t *domain)
 static void check_domain(struct exam *x, const json_t *domain)
 {
 	const struct check roots = {"federation-roots",
-	    json_object_size(x->f->federating) > 0 ? SEVERITY_PROBLEM
-						   : SEVERITY_NOTE,
+	    facts_may_federate(x->f, NULL) ? SEVERITY_PROBLEM : SEVERITY_NOTE,
 	    ENFORCED_YES, false,
 	    "Check `quorate federate list`, and get a current bundle from that "
 	    "trust domain."};
@@ -66,7 +65,7 @@ void federation_check_aliases(struct exam *x, const json_t *config)
 	    "Restart any workload that still has such a certificate."};
 	const json_t *all = json_object_get(config, "trustDomainAliases");
 
-	if (json_object_size(x->f->federating) == 0)
+	if (!facts_may_federate(x->f, NULL))
 		return;
 	for (size_t i = 0; i < json_array_size(all); i++) {
 		const char *alias = json_string_value(json_array_get(all, i));
@@ -168,14 +167,48 @@ static void check_policy(struct exam *x, const json_t *policy)
 	const json_t *metadata = json_object_get(policy, "metadata");
 	const char *ns = output_string(metadata, "namespace");
 
-	if ((json_object_get(x->f->federating, ns) != NULL ||
-		is_mesh_wide(x, ns)) &&
+	if ((facts_may_federate(x->f, ns) || is_mesh_wide(x, ns)) &&
 	    is_loose(json_object_get(policy, "spec")))
 		findings_find(x->r, NULL, &loose,
 		    "The AuthorizationPolicy %s/%s admits identities without "
 		    "naming their trust domain, so a federated domain can "
 		    "issue one that matches.",
 		    ns, output_string(metadata, "name"));
+}
+
+/* ---- ServiceEntries ---- */
+
+/* Automatic mTLS expects the subjectAltNames and the endpoints' accounts. */
+static bool takes_any_server(const json_t *spec)
+{
+	const json_t *endpoints = json_object_get(spec, "endpoints"), *one;
+	bool mutual = false;
+	size_t i;
+
+	json_array_foreach(endpoints, i, one)
+	{
+		if (!row_has(one, "serviceAccount", ""))
+			return false;
+		mutual |= row_has(json_object_get(one, "labels"),
+		    "security.istio.io/tlsMode", "istio");
+	}
+	return mutual && row_has(spec, "location", "MESH_INTERNAL") &&
+	       json_array_size(json_object_get(spec, "subjectAltNames")) == 0;
+}
+
+static void check_service_entry(struct exam *x, const json_t *entry)
+{
+	static const struct check unnamed = {"federation-server",
+	    SEVERITY_PROBLEM, ENFORCED_YES, false,
+	    "Add the server's SPIFFE ID to its subjectAltNames."};
+	const json_t *metadata = json_object_get(entry, "metadata");
+
+	if (takes_any_server(json_object_get(entry, "spec")))
+		findings_find(x->r, NULL, &unnamed,
+		    "The ServiceEntry %s/%s names no identity, so any workload "
+		    "of a federated domain can pose as its server.",
+		    output_string(metadata, "namespace"),
+		    output_string(metadata, "name"));
 }
 
 /* ---- The whole ---- */
@@ -193,11 +226,13 @@ void federation_check(struct exam *x)
 
 	for (size_t i = 0; i < json_array_size(f->policies); i++)
 		check_policy(x, json_array_get(f->policies, i));
+	for (size_t i = 0; i < json_array_size(f->service_entries); i++)
+		check_service_entry(x, json_array_get(f->service_entries, i));
 	if (json_array_size(f->domains) == 0)
 		return;
 	for (size_t i = 0; i < json_array_size(f->domains); i++)
 		check_domain(x, json_array_get(f->domains, i));
-	if (f->federating != NULL && json_object_size(f->federating) == 0)
+	if (f->federating != NULL && !facts_may_federate(f, NULL))
 		findings_find(x->r, NULL, &unused,
 		    "No proxy of this cluster trusts the federated trust "
 		    "domains.");

@@ -9,14 +9,13 @@
 
 struct faults {
 	bool no_pings;
-	const char *address; /* one that is not quorate's; NULL: none */
+	const char *address;      /* one that is not quorate's; NULL: none */
+	const json_t *roots_read; /* the last value; may be NULL */
+	bool roots_read_differs;
 };
 
-static bool has_pings(const json_t *service)
+static bool has_pings(const json_t *args)
 {
-	const json_t *args =
-	    json_object_get(json_object_get(service, "channel_args"), "args");
-
 	/* Without the second, gRPC stops after two pings. */
 	return json_object_get(args, "grpc.keepalive_time_ms") != NULL &&
 	       json_object_get(args, "grpc.http2.max_pings_without_data") !=
@@ -27,11 +26,19 @@ static void check_service(
     const struct exam *x, const json_t *service, struct faults *out)
 {
 	const char *address = output_string(service, "target_uri");
+	const json_t *args =
+	    json_object_get(json_object_get(service, "channel_args"), "args");
+	const json_t *read = json_object_get(args, "quorate.roots_read");
 	bool ours = address_is_ours(x, address);
 
 	if (!ours && !row_has(service, "stat_prefix", "quorate"))
 		return;
-	out->no_pings = out->no_pings || !has_pings(service);
+	out->no_pings = out->no_pings || !has_pings(args);
+	if (read != NULL) {
+		out->roots_read_differs |= out->roots_read != NULL &&
+					   !json_equal(read, out->roots_read);
+		out->roots_read = read;
+	}
 	if (!ours && x->f->view != NULL)
 		out->address = address;
 }
@@ -109,6 +116,21 @@ static void check_filter(struct exam *x, struct subject *s, json_t *filter)
 		    metadata);
 }
 
+/* A note: a filter that was first applied after the rotation differs too. */
+static void check_roots_read(struct exam *x)
+{
+	static const struct check differs = {"sds-roots-read", SEVERITY_NOTE,
+	    ENFORCED_YES, false,
+	    "Give all the same new value (docs/how-to/rotate-root.md)."};
+	struct faults faults = {0};
+
+	search(x, x->f->envoy_filters, &faults);
+	if (faults.roots_read_differs)
+		findings_find(x->r, NULL, &differs,
+		    "The EnvoyFilters differ in quorate.roots_read, so some "
+		    "proxies may still verify the nodes with a previous root.");
+}
+
 void sds_check(struct exam *x, struct subject *s)
 {
 	json_t *filter;
@@ -120,4 +142,6 @@ void sds_check(struct exam *x, struct subject *s)
 	{
 		check_filter(x, s, filter);
 	}
+	if (s == NULL)
+		check_roots_read(x);
 }
