@@ -46,6 +46,14 @@ check "their Service leads only to them" holds '[.spec.ports[].port] == [8445, 8
 expect 0 "the NetworkPolicy admits them" '"port": 8446' rendered networkpolicy "${both[@]}"
 expect 0 "the Secret is mounted" '"mountPath": "/etc/quorate-web"' rendered statefulset "${both[@]}"
 expect 0 "where the node looks" 'web_dir: /etc/quorate-web' node_yaml "${both[@]}"
+ranged=("${both[@]}" --set 'service.loadBalancerSourceRanges={10.0.0.0/8}')
+expect 0 "it inherits the source ranges" 10.0.0.0/8 rendered federation "${ranged[@]}"
+expect 0 "unless it has its own" 192.0.2.0/24 rendered federation "${ranged[@]}" \
+	--set 'federation.loadBalancerSourceRanges={192.0.2.0/24}'
+refused "it does not become public unasked" 'may be public' "${both[1]},service.annotations.internal=yes"
+for port in ports.https=8445 ports.mesh=8444,ports.https=9444 config.federation.web_port=8445; do
+	refused "$port collides with an endpoint" 'are both 8445' "${both[1]},$port"
+done
 refused "they need a host" 'federation.host must be' federation.spiffe=true
 refused "a witness has no SVID" 'has no issuer' federation.spiffe=true,federation.host=a.example,witness=true
 

@@ -137,6 +137,7 @@ federation:
   # As in `service`, whose other settings apply too.
   annotations: {}
   loadBalancerIP: ""
+  # Default: those of `service`.  [0.0.0.0/0] admits every IPv4 address.
   loadBalancerSourceRanges: []
 
 storage:

@@ -48,6 +48,9 @@
 {{- fail "federation.spiffe cannot be combined with witness: a witness node has no issuer for the endpoint's certificate" }}
 {{- else if and (eq $v.service.type "NodePort") ($v.federation).loadBalancerSourceRanges }}
 {{- fail "federation.loadBalancerSourceRanges requires service.type=LoadBalancer: with NodePort, restrict the sources in the machines' firewall" }}
+{{- else if and (include "quorate.federationPorts" .) (eq $v.service.type "LoadBalancer") $v.service.annotations (not (or ($v.federation).annotations ($v.federation).loadBalancerSourceRanges $v.service.loadBalancerSourceRanges)) }}
+{{- /* They are not inherited, because they may name the other Service's address. */}}
+{{- fail "service.annotations do not apply to the bundle endpoint's load balancer, so it may be public: set federation.annotations or federation.loadBalancerSourceRanges" }}
 {{- else if and $v.protocolsOnly $v.ambient }}
 {{- fail "protocolsOnly cannot be combined with ambient: a ztunnel that uses this node needs the roots and CRLs that it writes" }}
 {{- else if and $v.ztunnelNamespace (not $v.ambient) }}
@@ -64,6 +67,18 @@
 {{- fail "sealKey does not say where the key is: set sealKey.secretName or sealKey.volume" }}
 {{- else if not (kindIs "slice" (($v.config).api_addresses | default list)) }}
 {{- fail "config.api_addresses must be a list, for example: --set 'config.api_addresses={ca.corp.example}'" }}
+{{- end }}
+{{- $ports := include "quorate.ports" . | fromYaml }}
+{{- $uses := dict "9090" "the metrics port" (add1 $ports.mesh | toString) "the snapshot port (ports.mesh + 1)" }}
+{{- range $name, $port := $ports }}
+{{- $_ := set $uses (toString $port) (printf "ports.%s" $name) }}
+{{- end }}
+{{- range $name, $port := include "quorate.federationPorts" . | fromYaml }}
+{{- $key := printf "config.federation.%s_port" $name }}
+{{- with get $uses (toString $port) }}
+{{- fail (printf "%s and the https_%s bundle endpoint are both %v: set %s to a free port" . $name $port $key) }}
+{{- end }}
+{{- $_ := set $uses (toString $port) $key }}
 {{- end }}
 {{- range $name, $remote := $v.remoteClusters }}
 {{- if eq $name $v.cluster }}

@@ -20,7 +20,7 @@ spec:
   {{- with .Values.federation.loadBalancerIP }}
   loadBalancerIP: {{ . | quote }}
   {{- end }}
-  {{- with .Values.federation.loadBalancerSourceRanges }}
+  {{- with .Values.federation.loadBalancerSourceRanges | default .Values.service.loadBalancerSourceRanges }}
   loadBalancerSourceRanges: {{- toYaml . | nindent 2 }}
   {{- end }}
   {{- include "quorate.families" . | nindent 2 }}
