@@ -4,6 +4,8 @@
 #   kubectl apply -f deploy/istio/federation.yaml
 #
 # It works with and without revocation.yaml, which explains the merges and channel_args.
+# The separator lets the two files be concatenated.
+---
 apiVersion: networking.istio.io/v1alpha3
 kind: EnvoyFilter
 metadata: {name: quorate-federation, namespace: istio-system}

@@ -38,7 +38,7 @@ revocation_arrives() { # name of a new client
 roots_read_again() {
 	local change
 	change=$(grep '^sed .*roots_read' "$ROOT/docs/how-to/rotate-root.md" |
-		sed 's| deploy/istio/revocation.yaml.*||') &&
+		sed 's| deploy/istio/{revocation,federation}.yaml.*||') &&
 		envoy_listens "$(subscription "${ADDR[east]}" "$MOUNTED" | bash -c "$change")"
 }
 listener_replaced() {
