@@ -10,10 +10,10 @@
 
 #include "base/text.h"
 #include "ca/model/endpoint.h"
-#include "front/public/go_spiffe.h"
 #include "json/json.h"
 #include "pki/chain.h"
 #include "pki/crl_overlay.h"
+#include "pki/foreign/go_spiffe.h"
 #include "pki/pki.h"
 #include "pki/x509/decode.h"
 #include "pki/mesh_crls.h"

@@ -7,6 +7,7 @@
 #include "pki/certfile.h"
 #include "pki/foreign/chain_check.h"
 #include "pki/foreign/confine.h"
+#include "pki/foreign/go_spiffe.h"
 #include "pki/foreign/verifiers.h"
 #include "pki/pki.h"
 
@@ -77,6 +78,7 @@ static void confine(struct span der)
 	struct buf pem = {0};
 	struct err why;
 
+	(void)go_spiffe_reads(der);
 	confine_bundle(&pem, &(struct ca_view){0}, &b, 0, &why);
 	if (why.code != E_OK
 		? pem.len > 0

@@ -1,6 +1,6 @@
 /* The table in verifiers.c expects a well-formed certificate with a usual key,
  * so those two are checked here. */
-#include "front/public/go_spiffe.h"
+#include "pki/foreign/go_spiffe.h"
 
 #include <openssl/x509v3.h>
 #include <sodium.h>

@@ -1,7 +1,7 @@
 /* go_spiffe.h -- Which foreign roots go-spiffe can parse.  It fails on a whole
  * document for one that it cannot.  Any thread. */
-#ifndef QUORATE_FRONT_PUBLIC_GO_SPIFFE_H
-#define QUORATE_FRONT_PUBLIC_GO_SPIFFE_H
+#ifndef QUORATE_PKI_FOREIGN_GO_SPIFFE_H
+#define QUORATE_PKI_FOREIGN_GO_SPIFFE_H
 
 #include "base/buf.h"
 
