@@ -12,5 +12,7 @@ void dn_text_fold(struct buf *out, struct span text);
 void dn_text_key(struct buf *out, struct span name);
 /* Without the "subject=" or "Issuer:" that a tool printed before it. */
 struct span dn_text_unlabeled(struct span text);
+/* Without the double quotes around it. */
+struct span dn_text_unquoted(struct span s);
 
 #endif

@@ -6,8 +6,10 @@
 
 #include "base/network.h"
 #include "base/text.h"
+#include "base/text_file.h"
 #include "base/unicode.h"
 #include "ca/model/dn_text.h"
+#include "ca/model/names.h"
 
 #define EACH_BYTE(b) (0x0101010101010101ULL * (b))
 
@@ -70,17 +72,79 @@ static bool has_byte(struct span s, uint8_t c)
 	return s.len > 0 && memchr(s.p, c, s.len) != NULL;
 }
 
+static bool take_label(struct span *s, const char *label)
+{
+	struct span l = span_str(label);
+
+	if (s->len <= l.len || !begins_with(s->p, l))
+		return false;
+	*s = text_trim(span_of(s->p + l.len, s->len - l.len));
+	return true;
+}
+
+/* As OpenSSL, keytool and Windows print an alternative name. */
+static struct span unlabeled(struct span s)
+{
+	static const char *const labels[] = {"DNS:", "DNSName:", "DNS Name=",
+	    "IP:", "IP Address:", "IPAddress:", "IP Address=", "URI:",
+	    "URIName:", "URL=", "email:", "RFC822Name:", "RFC822 Name="};
+
+	for (size_t i = 0; i < sizeof(labels) / sizeof(*labels); i++)
+		if (take_label(&s, labels[i]))
+			return span_of(
+			    s.p, s.len - (s.len > 0 && s.p[s.len - 1] == ','));
+	return s;
+}
+
+/* The host of a URL or of HOST:PORT.  2001:db8::1 has no port. */
+static struct span host_of(struct span s)
+{
+	bool url = take_label(&s, "https://") || take_label(&s, "http://");
+	struct span port, host;
+	uint64_t number;
+
+	if (url)
+		s = name_next_part(&s, '/');
+	port = s;
+	if (span_skip(&port, "[")) {
+		host = name_next_part(&port, ']');
+		return span_skip(&port, ":") ? host : s;
+	}
+	host = name_next_part(&port, ':');
+	return (url || has_byte(host, '.')) && decimal_read(port, &number)
+		   ? host
+		   : s;
+}
+
+/* The name without what was pasted around it.  "web." and "10.0." are the
+ * beginnings of names, so they keep their dot. */
+static void read_bare(struct needle *n)
+{
+	struct span name = dn_text_unquoted(n->folded), s = name;
+
+	if (has_byte(name, ':') || has_byte(name, '=')) {
+		name = unlabeled(name);
+		s = host_of(name);
+	}
+	if (s.len > 2 && s.p[s.len - 1] == '.' && !isdigit(s.p[s.len - 2]) &&
+	    has_byte(span_of(s.p, s.len - 1), '.'))
+		s.len--;
+	n->ends_host = s.len < name.len;
+	if (s.len < n->folded.len)
+		n->bare = s;
+}
+
 /* Most names need no parsing. */
 static void read_address(struct needle *n)
 {
-	struct span s = n->folded;
+	struct span *name = n->bare.len > 0 ? &n->bare : &n->folded, s = *name;
 
 	if (s.len > 2 && s.p[0] == '[' && s.p[s.len - 1] == ']')
 		s = span_of(s.p + 1, s.len - 2);
 	if (s.len > 0 && (isdigit(s.p[0]) || has_byte(s, ':')))
 		n->address = address_octets(s, n->octets);
 	if (n->address.len == 16)
-		n->folded = span_str(octets_text(n->address, n->address_text));
+		*name = span_str(octets_text(n->address, n->address_text));
 }
 
 void needle_init(struct needle *n, struct span typed)
@@ -88,10 +152,12 @@ void needle_init(struct needle *n, struct span typed)
 	*n = (struct needle){.typed = typed, .folded = typed};
 	if (!text_is_word(typed))
 		unicode_fold(&n->owned, typed);
+	unicode_loosen(&n->owned);
 	if (n->owned.len > 0 && !n->owned.failed)
 		n->folded = buf_span(&n->owned);
 	n->spans_fields = has_byte(n->folded, '=') ||
 			  has_byte(n->folded, ',') || has_byte(n->folded, '\\');
+	read_bare(n);
 	read_address(n);
 }
 
@@ -102,23 +168,41 @@ void needle_free(struct needle *n)
 
 /* ---- Names ---- */
 
-static bool extends_address(const struct needle *n, uint8_t c)
+static bool extends_name(const struct needle *n, uint8_t c)
 {
+	if (n->address.len == 0)
+		return isalnum(c) || c == '-' || c == '.';
 	return n->address.len == 4 ? isdigit(c) != 0 : isxdigit(c) || c == ':';
 }
 
 /* An address is not part of a longer one, but 2001:db8:: is a prefix. */
 static bool has_part(const struct needle *n, struct span text, struct span part)
 {
-	if (n->address.len == 0)
+	if (n->address.len == 0 && !n->ends_host)
 		return needle_contains(text, part);
 	for (size_t at = 0, end = part.len; end <= text.len; at++, end++)
 		if (begins_with(text.p + at, part) &&
-		    (at == 0 || !extends_address(n, text.p[at - 1])) &&
+		    (at == 0 || n->address.len == 0 ||
+			!extends_name(n, text.p[at - 1])) &&
 		    (end == text.len || text.p[end - 1] == ':' ||
-			!extends_address(n, text.p[end])))
+			!extends_name(n, text.p[end])))
 			return true;
 	return false;
+}
+
+static bool has_any(const struct needle *n, struct span text)
+{
+	if (n->bare.len > 0)
+		return needle_contains(text, n->typed) ||
+		       needle_contains(text, n->folded) ||
+		       has_part(n, text, n->bare);
+	return has_part(n, text, n->typed) ||
+	       (n->folded.p != n->typed.p && has_part(n, text, n->folded));
+}
+
+bool needle_has_idn(struct span text)
+{
+	return needle_contains(text, span_str("xn--"));
 }
 
 /* Whether decoding and folding would change only the case of its letters. */
@@ -128,7 +212,28 @@ static bool is_plain(struct span s)
 		if (s.p[i] < ' ' || s.p[i] > '~' || s.p[i] == '\\' ||
 		    (i > 0 && s.p[i] == ' ' && s.p[i - 1] == ' '))
 			return false;
-	return true;
+	return !needle_has_idn(s);
+}
+
+static void fold_with(
+    struct buf *out, struct span text, void (*fold)(struct buf *, struct span))
+{
+	struct buf decoded = {0};
+
+	fold(out, text);
+	if (needle_has_idn(text)) {
+		unicode_decode_labels(&decoded, text);
+		buf_add_u8(out, '\n');
+		fold(out, buf_span(&decoded));
+		out->failed = out->failed || decoded.failed;
+		buf_free(&decoded);
+	}
+	unicode_loosen(out);
+}
+
+void needle_fold(struct buf *out, struct span name)
+{
+	fold_with(out, name, unicode_fold);
 }
 
 static bool is_in(const struct needle *n, struct span text,
@@ -137,13 +242,12 @@ static bool is_in(const struct needle *n, struct span text,
 	struct buf folded = {0};
 	bool is;
 
-	if (has_part(n, text, n->typed))
+	if (has_any(n, text))
 		return true;
 	if (is_plain(text))
-		return n->folded.p != n->typed.p &&
-		       has_part(n, text, n->folded);
-	fold(&folded, text);
-	is = has_part(n, buf_span(&folded), n->folded);
+		return false;
+	fold_with(&folded, text, fold);
+	is = has_any(n, buf_span(&folded));
 	buf_free(&folded);
 	return is;
 }
@@ -160,8 +264,9 @@ static bool has_escaped(struct span dn, struct span typed)
 	struct buf all = {0}, part = {0};
 	bool has;
 
-	dn_text_fold(&all, dn);
+	fold_with(&all, dn, dn_text_fold);
 	dn_text_fold(&part, typed);
+	unicode_loosen(&part);
 	has = part.len > 0 && !part.failed &&
 	      needle_contains(buf_span(&all), buf_span(&part));
 	buf_free(&all);
@@ -169,28 +274,33 @@ static bool has_escaped(struct span dn, struct span typed)
 	return has;
 }
 
-static bool has_line(struct span lines, struct span wanted)
+static bool has_line(struct span lines, struct span wanted, bool prefix)
 {
 	struct span line;
 
 	while (span_line(&lines, &line))
-		if (span_eq(line, wanted))
+		if ((prefix ? line.len >= wanted.len
+			    : line.len == wanted.len) &&
+		    begins_with(line.p, wanted))
 			return true;
 	return false;
 }
 
-/* In any order, because tools disagree about it. */
+/* In any order, because tools disagree about it.  A lone attribute may be
+ * incomplete. */
 static bool has_attributes(struct span dn, struct span typed)
 {
 	struct buf all = {0}, wanted = {0};
 	struct span rest, line;
 	bool has;
 
-	dn_text_key(&all, dn);
-	dn_text_key(&wanted, dn_text_unlabeled(typed));
+	fold_with(&all, dn, dn_text_key);
+	dn_text_key(&wanted, dn_text_unlabeled(dn_text_unquoted(typed)));
+	unicode_loosen(&wanted);
 	has = wanted.len > 0 && !wanted.failed;
 	for (rest = buf_span(&wanted); has && span_line(&rest, &line);)
-		has = has_line(buf_span(&all), line);
+		has =
+		    has_line(buf_span(&all), line, line.len + 1 == wanted.len);
 	buf_free(&all);
 	buf_free(&wanted);
 	return has;

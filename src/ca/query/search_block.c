@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "base/crc32c.h"
-#include "base/unicode.h"
 #include "ca/internal.h"
 #include "ca/model/names.h"
 #include "ca/query/needle.h"
@@ -150,22 +149,29 @@ static void add_folded(struct search_block *b, struct span text)
 {
 	struct buf folded = {0};
 
-	unicode_fold(&folded, text);
+	needle_fold(&folded, text);
 	add_text(b, buf_span(&folded));
 	if (folded.failed)
 		memset(b->pieces, 0xff, sizeof(b->pieces));
 	buf_free(&folded);
 }
 
+static void add_ascii(struct search_block *b, struct span name)
+{
+	add_text(b, name);
+	if (needle_has_idn(name))
+		add_folded(b, name);
+}
+
 static void add_names(struct search_block *b, const struct ca_issue *i)
 {
-	add_text(b, i->uri);
-	add_text(b, i->common_name);
-	add_text(b, i->emails);
+	add_ascii(b, i->uri);
+	add_ascii(b, i->common_name);
+	add_ascii(b, i->emails);
 	add_text(b, i->subject);
 	add_folded(b, i->subject);
 	for (size_t k = 0; k < i->dns_n; k++)
-		add_text(b, i->dns[k]);
+		add_ascii(b, i->dns[k]);
 	for (size_t k = 0; k < i->ip_n; k++)
 		add_value(b, ADDRESS, i->ip[k]);
 }
@@ -207,6 +213,7 @@ static bool has_name(const struct search_block *b, struct span name)
 
 	needle_init(&n, name);
 	has = n.spans_fields || has_text(b, name) || has_text(b, n.folded) ||
+	      (n.bare.len > 0 && has_text(b, n.bare)) ||
 	      (n.address.len > 0 && has_value(b, ADDRESS, n.address));
 	needle_free(&n);
 	return has;

@@ -148,7 +148,7 @@ bool search_matches(
 	       (q->name.len == 0 || has_name(i, q->name));
 }
 
-/* Of an entry's names, folding changes only ST=, L=, O=, OU= and CN=. */
+/* Apart from IDNs, folding changes only ST=, L=, O=, OU= and CN=. */
 static bool may_have_free_text(struct span raw)
 {
 	while (raw.len > 0) {
@@ -166,11 +166,13 @@ static bool may_have_name(struct span raw, struct span name)
 	struct needle n;
 	bool may;
 
-	if (needle_contains(raw, name) || may_have_free_text(raw))
+	if (needle_contains(raw, name) || may_have_free_text(raw) ||
+	    needle_has_idn(raw))
 		return true;
 	needle_init(&n, name);
 	may = n.spans_fields ||
 	      (n.folded.p != name.p && needle_contains(raw, n.folded)) ||
+	      (n.bare.len > 0 && needle_contains(raw, n.bare)) ||
 	      (n.address.len > 0 && needle_contains(raw, n.address));
 	needle_free(&n);
 	return may;

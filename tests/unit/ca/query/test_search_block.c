@@ -162,7 +162,7 @@ TEST(every_spelling_of_a_subject_passes_every_stage)
 	static const char *const same[][3] = {{"ß", "SS", "ss"},
 	    {"ü", "Ü", "u\xcc\x88"}, {"a b", "A  B", "a\xc2\xa0\x62"},
 	    {"и", "И", "и\xc2\xad"}, {"ﬁ", "FI", "ｆｉ"}, {"+", "+", "＋"},
-	    {",", ",", ","}};
+	    {",", ",", ","}, {"’", "'", "ʼ"}, {"İ", "i", "ı"}};
 	static struct ca_issue i;
 
 	for (uint64_t round = 0; round < 2000; round++) {
@@ -190,5 +190,29 @@ TEST(every_spelling_of_a_subject_passes_every_stage)
 		assert_false(search_matches(&q, &i, 0));
 		buf_free(&subject);
 		buf_free(&typed);
+	}
+}
+
+TEST(a_pasted_host_passes_every_stage)
+{
+	static const char *const rows[][2] = {
+	    {"www.corp.test.", "www.corp.test"},
+	    {"DNS:www.corp.test", "www.corp.test"},
+	    {"https://www.corp.test:8443/a", "www.corp.test"},
+	    {"straße", "xn--strae-oqa.test"}, {"пример", "xn--e1afmkfd.test"},
+	    {"例え-テスト", "xn----87tuqvbl9538b.test"},
+	    {"BÜCH", "xn--bcher-kva.test"},
+	    {"xn--bcher-kva.test.", "xn--bcher-kva.test"}};
+	static struct ca_issue i = {.dns_n = 1};
+
+	for (size_t k = 0; k < sizeof(rows) / sizeof(*rows); k++) {
+		const struct search q = {.name = span_str(rows[k][0])};
+		struct search_block b = {0};
+
+		i.dns[0] = span_str(rows[k][1]);
+		search_block_add(&b, &i);
+		assert_true(search_block_may_match(&b, &q));
+		assert_true(search_may_match(&q, i.dns[0]));
+		assert_true(search_matches(&q, &i, 0));
 	}
 }
