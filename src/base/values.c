@@ -312,6 +312,18 @@ bool time_read(struct span text, uint64_t *out_ms)
 
 /* ---- Serials and fingerprints ---- */
 
+/* OpenSSL prints a short serial as "4096 (0x1000)". */
+static void drop_decimal(struct span *text)
+{
+	struct span s = *text;
+
+	while (is_digit(s))
+		drop(&s, 1);
+	drop_blanks(&s);
+	if (take(&s, "(0x") && s.len > 0 && s.p[s.len - 1] == ')')
+		*text = span_of(s.p, s.len - 1);
+}
+
 size_t hex_spelled(char *out, size_t size, struct span text)
 {
 	static const char *const labels[] = {"sha256 fingerprint=", "sha256:",
@@ -324,6 +336,7 @@ size_t hex_spelled(char *out, size_t size, struct span text)
 	while (i < COUNT(labels) && !take_any_case(&text, labels[i]))
 		i++;
 	drop_blanks(&text);
+	drop_decimal(&text);
 	take_any_case(&text, "0x");
 	for (i = 0; i < text.len; i++) {
 		uint8_t c = text.p[i];

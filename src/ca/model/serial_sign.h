@@ -12,5 +12,9 @@ bool serial_sign_is_negative(const struct inventory_item *cert);
 /* Whether a CRL's entry with the certificate's `serial` also has its sign. */
 bool serial_sign_agrees(
     const struct inventory_item *entry, const struct inventory_item *cert);
+/* hex_spelled() for a negative serial: "serial=-02", "-2 (-0x2)",
+ * "(Negative)02" and "fe(negative)" all give "fe", as DER has it.  0: it is not
+ * one. */
+size_t serial_sign_spelled(char *out, size_t size, struct span text);
 
 #endif

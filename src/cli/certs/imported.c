@@ -6,6 +6,7 @@
 
 #include "base/url.h"
 #include "base/values.h"
+#include "ca/model/serial_sign.h"
 #include "cli/certs/cert_filter.h"
 #include "cli/session/local.h"
 #include "cli/term/output.h"
@@ -281,11 +282,28 @@ void imported_mention(const struct cli_args *a, struct session *s)
 
 /* ---- cert show ---- */
 
+static size_t digits_of(char out[VALUE_TEXT_MAX + 1], const char *text)
+{
+	size_t n = hex_spelled(out, VALUE_TEXT_MAX + 1, span_str(text));
+
+	return n > 0 ? n
+		     : serial_sign_spelled(
+			   out, VALUE_TEXT_MAX + 1, span_str(text));
+}
+
+static bool is_negative(const char *text)
+{
+	char digits[VALUE_TEXT_MAX + 1];
+
+	return hex_spelled(digits, sizeof(digits), span_str(text)) == 0 &&
+	       digits_of(digits, text) > 0;
+}
+
 bool imported_is_serial(const char *text)
 {
 	char digits[VALUE_TEXT_MAX + 1];
 
-	return hex_spelled(digits, sizeof(digits), span_str(text)) > 0;
+	return digits_of(digits, text) > 0;
 }
 
 static json_t *get_by_digits(struct session *s, const char *route,
@@ -294,7 +312,7 @@ static json_t *get_by_digits(struct session *s, const char *route,
 	struct buf path = {0};
 	json_t *o = NULL;
 	char digits[VALUE_TEXT_MAX + 1];
-	int n = (int)hex_spelled(digits, sizeof(digits), span_str(text));
+	int n = (int)digits_of(digits, text);
 
 	buf_printf(&path, "%s%.*s?origin=issued&consistency=%s", route, n,
 	    digits, how);
@@ -315,6 +333,12 @@ static json_t *find(
 				  "certs")
 			    : NULL;
 
+	/* -2 and 254 have the same digits. */
+	for (size_t i = is_negative(text) ? json_array_size(certs) : 0;
+	     i-- > 0;)
+		if (!json_is_true(json_object_get(
+			json_array_get(certs, i), "serial_negative")))
+			json_array_remove(certs, i);
 	return json_array_size(certs) > 0 ? certs : NULL;
 }
 

@@ -73,15 +73,29 @@ export function filtersOf(url, configuration) {
 }
 
 /**
+ * The digits of a pasted serial or fingerprint; of a negative serial, as DER has them.
+ * @param {string} text
+ */
+function digitsOf(text) {
+  const plain = text.toLowerCase().replace(/^\u200e?(sha256 fingerprint=|sha256:|serial=|serial number:)?\s*/, '')
+    .replace(/^-?\d*\s*\((-?0x\w+)\)$/, '$1').replace(/:|(?<=\b(?:0x)?\w\w)[\s-]+(?=\w\w\b)/g, '');
+  const [, minus, hex = '', marked] = /^(-|\(negative\)\s*)?(?:0x)?([0-9a-f]{1,64})(\(negative\))?$/.exec(plain) ?? [];
+  if (!minus) return { hex, negative: Boolean(marked) };
+  const value = -BigInt(`0x${hex}`);
+  let bits = 8;
+  while (BigInt.asIntN(bits, value) !== value) bits += 8;
+  return { hex: BigInt.asUintN(bits, value).toString(16), negative: true };
+}
+
+/**
  * The certificates with that serial or a prefix of it, or imported ones with that fingerprint.
  * @param {string} text
  * @param {AbortSignal} signal
  * @returns {Promise<Certificate[]>}
  */
 export async function findBySerial(text, signal) {
-  const hex = text.toLowerCase().replace(/^\u200e?(sha256 fingerprint=|sha256:|serial=|serial number:)?\s*(0x)?/, '')
-    .replace(/:|(?<=\b\w\w)[\s-]+(?=\w\w\b)/g, '');
-  if (!/^[0-9a-f]{1,64}$/.test(hex)) return [];
+  const { hex, negative } = digitsOf(text);
+  if (hex === '') return [];
   /** @param {unknown} error */
   const none = error => {
     if (hasStatus(error, 400, 404)) return [];
@@ -91,7 +105,7 @@ export async function findBySerial(text, signal) {
     hex.length >= 8 && hex.length <= 32 ? get(`/v1/certs/${hex}`, signal, { origin: 'issued' }).then(cert => [cert], none) : [],
     get(`/v1/imported/${hex}`, signal).then(({ certs }) => certs, none),
   ]);
-  return [...issued, ...imported];
+  return [...issued, ...imported].filter(cert => !negative || cert.serial_negative);
 }
 
 /**

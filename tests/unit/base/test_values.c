@@ -88,8 +88,9 @@ TEST(booleans_are_those_of_yaml)
 TEST(a_serial_is_its_digits)
 {
 	static const char *const same[] = {"4a0bff", "4A:0B:FF", "4a-0b-ff",
-	    "4a 0b ff", "0x4A0BFF", "serial=4A0BFF\n", "sha256:4a0bff",
-	    "SHA256 Fingerprint=4A:0B:FF", "Serial Number:\n  4a:0b:ff"};
+	    "4a 0b ff", "4852735 (0x4a0bff)", "0x4A0BFF", "serial=4A0BFF\n",
+	    "sha256:4a0bff", "SHA256 Fingerprint=4A:0B:FF",
+	    "Serial Number:\n  4a:0b:ff"};
 	static const char *const none[] = {
 	    "", "0x", "-4a0bff", "4a0bfg", "md5:4a0bff", "4a0bff00"};
 	char out[7];
