@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "base/text_file.h"
 #include "base/url.h"
 #include "base/values.h"
 #include "ca/model/names.h"
@@ -122,13 +123,19 @@ enum code select_workload(
     struct buf *out, const struct session *s, const char *text, struct err *e)
 {
 	struct span td = buf_span(&s->trust_domain);
+	struct span name = text_trim(span_str(text));
 	struct spiffe_id id;
 	enum code rc = E_OK;
 
-	if (account_parse(span_str(text), &id))
+	if (account_parse(name, &id))
 		rc = spiffe_format(out, td, id.ns, id.sa, e);
-	else if ((rc = spiffe_parse(span_str(text), td, &id, e)) == E_OK)
-		buf_add_str(out, text);
+	else if (strchr(text, ':') == NULL)
+		rc = err_set(e, E_INVAL,
+		    "\"%.100s\" is not a workload; write NAMESPACE/ACCOUNT in "
+		    "lower case, or a SPIFFE ID (spiffe://...)",
+		    text);
+	else if ((rc = spiffe_parse(name, td, &id, e)) == E_OK)
+		buf_add_span(out, name);
 	else
 		err_wrap(e, rc, "%.100s", text);
 	buf_add_u8(out, 0);

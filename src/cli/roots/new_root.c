@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "base/fs.h"
+#include "ca/model/subject.h"
 #include "ca/model/words.h"
 #include "cli/keys/ca_key.h"
 #include "cli/keys/key_uri.h"
@@ -45,6 +46,17 @@ enum code csr_place_check(const struct cli_args *a, struct err *e)
 				path);
 }
 
+/* OpenSSL puts a space after the comma between two attributes. */
+static bool may_be_from_openssl(const char *text)
+{
+	struct subject_reader r = subject_reader_of(span_str(text));
+	struct span first;
+
+	return r.separator == ',' && strstr(text, "subject=") == NULL &&
+	       subject_reader_next(&r, &first) && r.rest.len > 0 &&
+	       (r.rest.p[0] == ' ' || strstr(text, " = ") != NULL);
+}
+
 enum code new_root_subject(
     struct buf *der, const struct cli_args *a, struct err *e)
 {
@@ -54,9 +66,7 @@ enum code new_root_subject(
 	if (text == NULL && cli_value(a, "--csr") != NULL)
 		return cli_usage(e, "--csr needs --subject, such as --subject "
 				    "'CN=Mesh CA,O=Corp,C=US'");
-	if (text != NULL && strstr(text, " = ") != NULL &&
-	    strchr(text, ',') != NULL && text[0] != '/' &&
-	    strstr(text, "subject=") == NULL)
+	if (text != NULL && may_be_from_openssl(text))
 		fputs("quorate: warning: --subject is read in RFC 4514's "
 		      "order, the reverse of OpenSSL's; if OpenSSL printed it, "
 		      "keep \"subject=\" before it\n",

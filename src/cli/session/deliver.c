@@ -457,6 +457,18 @@ static enum code add_rows(struct delivery *d, struct err *e)
 
 /* ---- All of it ---- */
 
+/* An offline node needs no quorum, so its refusal is the cause.  E_CONFLICT
+ * only says that the node is not offline. */
+static const char *cause(const struct delivery *d)
+{
+	for (size_t i = 0; d->log_rc == E_UNAVAILABLE && i < d->list.n; i++)
+		if (d->targets[i].outcome == REFUSED &&
+		    d->targets[i].why.code != E_CONFLICT &&
+		    d->targets[i].why.code != E_UNAVAILABLE)
+			return d->targets[i].why.text;
+	return d->log_why.text;
+}
+
 static enum code verdict(const struct delivery *d, struct err *e)
 {
 	const json_t *rows = d->s->delivery;
@@ -471,8 +483,8 @@ static enum code verdict(const struct delivery *d, struct err *e)
 		return err_set(e, E_TIMEOUT,
 		    "outcome unknown: no node confirmed the revocation; check "
 		    "each with `quorate audit --server NODE`");
-	return err_set(e, d->log_rc, "nothing is revoked or journaled: %s",
-	    d->log_why.text);
+	return err_set(
+	    e, d->log_rc, "nothing is revoked or journaled: %s", cause(d));
 }
 
 static enum code deliver(struct delivery *d, const char *look, struct err *e)

@@ -50,6 +50,19 @@ static size_t name_missing(const json_t *members, struct buf *names)
 	return n;
 }
 
+/* A directory that is rarely used does not know the nodes that joined since. */
+static enum code suggest_server(
+    const struct session *s, enum code rc, struct err *e)
+{
+	static const char hint[] = "; to try another node, add --server HOST";
+
+	if (e != NULL && rc == E_UNAVAILABLE && s->listed &&
+	    strstr(e->text, "--server") == NULL &&
+	    strlen(e->text) + sizeof(hint) <= sizeof(e->text))
+		memcpy(e->text + strlen(e->text), hint, sizeof(hint));
+	return rc;
+}
+
 enum code session_why(struct session *s, enum code rc, struct err *e)
 {
 	const json_t *members;
@@ -60,7 +73,7 @@ enum code session_why(struct session *s, enum code rc, struct err *e)
 	/* Exhausted: a node refused what it could not have logged. */
 	if ((rc != E_UNAVAILABLE && rc != E_EXHAUSTED) ||
 	    client_get_json(s->client, "/v1/status", &status, NULL) != E_OK)
-		return rc;
+		return suggest_server(s, rc, e);
 	members = json_object_get(status, "members");
 	voters = count(members, votes);
 	missing = name_missing(members, &names);

@@ -21,9 +21,9 @@ api() { # path
 must "a trust domain" domain_new east
 openssl ecparam -name prime256v1 -genkey -noout -out key
 mkdir old
-self old/1.pem '/O=Acme, Inc./L=Große  Straße/CN=Jürgen MÜLLER' -set_serial 1 \
-	-addext subjectAltName=IP:10.0.0.1,IP:2001:db8::1
-self old/2.pem /CN=110.0.0.17 -set_serial 2 -addext subjectAltName=IP:2001:db8::17
+self old/1.pem "/O=Acme, Inc./L=Große  Straße/ST=İzmir/title=L’Or/CN=Jürgen MÜLLER" -set_serial 1 \
+	-addext subjectAltName=IP:10.0.0.1,IP:2001:db8::1,DNS:api.corp.test,DNS:xn--bcher-kva.test
+self old/2.pem /CN=110.0.0.17 -set_serial 2 -addext subjectAltName=IP:2001:db8::17,DNS:api.corp.testing
 self old/3.pem '/CN=Старый CA' -set_serial 254
 self old/4.pem '/CN=Старый CA' -set_serial -2
 self old/5.pem /CN=漏洩 -set_serial 0x0505
@@ -32,6 +32,9 @@ must "certificates are imported" q cert import old
 # ---- Search and tables ----
 
 for text in 'Acme, Inc.' 'ACME\, INC.' müller $'mu\xcc\x88ller' 'grosse strasse' 'J\C3\BCrgen' \
+	izmir "T=L'Or" '"Acme, Inc."' 'O = Acme' organizationName=acme OID.2.5.4.8=#1305697a6d6972 \
+	api.corp.test. https://api.corp.test/a api.corp.test:443 DNS:bücher.test 'IP Address:10.0.0.1' \
+	'[2001:db8::1]:443' "$(openssl x509 -in old/1.pem -noout -subject -nameopt RFC2253,oid,dump_all)" \
 	' 10.0.0.1' 2001:DB8:0:0:0:0:0:1 2001:db8::1 "$(openssl x509 -in old/1.pem -noout -subject)"; do
 	same "--search $text finds one" 01 "$(found --search "$text")"
 done
@@ -67,10 +70,20 @@ same "the API includes the day of until, and no later one" 'true false' "$(
 	for when in "$day" 2020-01-01; do api "/v1/trail?until=$when" | jq '.acts != []'; done | xargs
 )"
 expect 0 "an imported serial is taken as openssl prints it" 'serial +0505' q cert show serial=0505
+expect 0 "or in both bases" 'serial +0505' q cert show '1285 (0x505)'
+for text in serial=-02 'Serial Number: -2 (-0x2)' '(Negative)02' 'fe(negative)'; do
+	expect 0 "$text is not 254" 'serial +fe.negative' q cert show "$text"
+done
+check "spaces around a workload are dropped" q cert find 'shop/cart '
+expect 1 "half a workload is explained" NAMESPACE/ACCOUNT q cert find cart
+cp -a admin stale && echo "$NET.1:1" >stale/servers
+QUORATE_SERVER='' expect 1 "a directory whose nodes are down suggests another" 'add --server' q blocked --identity stale
 init=(q init --trust-domain t.test --cluster east --passphrase-file passphrase --cheap-sealing
 	--data 'My Data' --admin 'CA (new)')
 expect 2 "a space in a URL is named" 'a space.*Corp%20CA' \
 	"${init[@]}" --chain old/1.pem --crl-url "http://$NET.1/Corp CA.crl"
+expect 2 "a subject with spaces may be OpenSSL's" "reverse of OpenSSL" \
+	"${init[@]}" --subject 'CN=Mesh CA, O=Corp, C=USA'
 expect 0 "printed paths are quoted" "--data '[^']*My Data'" \
 	"${init[@]}" --set 'api_addresses=["a.test", b.test]'
 check "--set splits a list" grep -F '"a.test", "b.test"' 'My Data/node.yaml'

@@ -174,7 +174,7 @@ must "and west" cut_off west
 must "and so east" wait_for 15 is_offline east
 expect 1 "one signature is not enough" 'approval required' q revoke shop/two
 order=$(echo order-*.pem)
-expect 1 "nor do the nodes accept it" 'did not accept it.*signatures' q submit "$order"
+expect 1 "nor do the nodes accept it" 'nothing is revoked or journaled: .*signatures' q submit "$order"
 check "the second administrator signs" q sign "$order" --yes --identity "$T/bob" --server "$(at east)"
 check "and it is journaled everywhere" json_of \
 	'.logged == false and (.nodes | length == 3 and all(.in_force))' submit "$order"
