@@ -148,6 +148,7 @@ $(identity pay api) 2 pay.sa.api
 cart-7d9f 1 sa.cart
 ledg 1 sa.ledger
 ${serial:0:8} 1 sa.cart
+(0x$serial) 1 sa.cart
 $(sed 's/../&:/g; s/:$//' <<<"${serial^^}") 1 sa.cart
 pay 5 ns.pay.sa
 EOF
