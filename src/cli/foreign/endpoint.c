@@ -2,12 +2,13 @@
 
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/url.h"
 #include "ca/apply/federation.h"
 #include "ca/apply/upgrade.h"
 #include "cli/session/local.h"
 #include "cli/term/output.h"
-#include "pki/foreign/confine.h"
+#include "pki/confine.h"
 
 static void warn_text(FILE *f, const char *text)
 {
@@ -25,7 +26,8 @@ void endpoint_warn_envoy(
 	struct err left_out = {0};
 
 	if (confine_is_federated(v, b))
-		confine_bundle(&anchors, v, b, &left_out);
+		confine_bundle(
+		    &anchors, v, b, clock_unix_ms() / 1000, &left_out);
 	warn_text(f, left_out.text);
 	buf_free(&anchors);
 }

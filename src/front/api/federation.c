@@ -1,7 +1,8 @@
 #include "front/api/federation.h"
 
 #include "base/clock.h"
-#include "pki/foreign/confine.h"
+#include "http/server/grpc.h"
+#include "pki/confine.h"
 #include "pki/foreign/upstream_crl.h"
 
 static json_t *time_or_null(uint64_t unix_s)
@@ -35,7 +36,7 @@ static const struct front_poll *poll_of(
 
 static json_t *places_json(const struct ca_bundle *b, bool in_sds)
 {
-	size_t proxies = front_subscribers(SDS_FEDERATED);
+	size_t proxies = grpc_subscribers(SDS_FEDERATED);
 	json_t *list = json_array();
 
 	if (b->certs_n == 0)

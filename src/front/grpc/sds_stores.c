@@ -1,6 +1,6 @@
 #include "front/grpc/sds_stores.h"
 
-#include "pki/foreign/confine.h"
+#include "pki/confine.h"
 #include "wire/sds_spiffe.h"
 
 /* Frees pem. */

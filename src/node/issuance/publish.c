@@ -19,7 +19,7 @@
 #include "base/thread.h"
 #include "front/grpc/sds_stores.h"
 #include "front/public/published.h"
-#include "pki/foreign/confine.h"
+#include "pki/confine.h"
 
 #define LOOK_MS 100   /* a new view is not durable at once */
 #define RETRY_MS 5000 /* after a failed write */

@@ -6,7 +6,7 @@
 #include "../fuzz.h"
 #include "pki/certfile.h"
 #include "pki/foreign/chain_check.h"
-#include "pki/foreign/confine.h"
+#include "pki/confine.h"
 #include "pki/foreign/go_spiffe.h"
 #include "pki/foreign/verifiers.h"
 #include "pki/pki.h"

@@ -1,8 +1,8 @@
 /* confine.h -- The roots of a federated trust domain, rewritten as trust
  * anchors for Envoy that vouch for that domain's identities only (ADR 100).
  * Any thread.  Its rules follow Envoy's releases, so apply must not use it. */
-#ifndef QUORATE_PKI_FOREIGN_CONFINE_H
-#define QUORATE_PKI_FOREIGN_CONFINE_H
+#ifndef QUORATE_PKI_CONFINE_H
+#define QUORATE_PKI_CONFINE_H
 
 #include "ca/ca.h"
 

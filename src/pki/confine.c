@@ -4,7 +4,7 @@
  * Envoy rejects a whole secret, with our CRLs, for one certificate that it
  * cannot load.  So whatever it parses on loading is encoded anew, except the
  * subject, which must stay the same and is checked instead. */
-#include "pki/foreign/confine.h"
+#include "pki/confine.h"
 
 #include "pki/foreign/flaws.h"
 #include "pki/foreign/other_ca.h"

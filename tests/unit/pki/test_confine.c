@@ -5,7 +5,7 @@
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
-#include "pki/foreign/confine.h"
+#include "pki/confine.h"
 
 static struct buf root;
 static struct ca_bundle bundles[8];
