@@ -13,7 +13,6 @@
 #define EVERY_MS 60000
 #define RETRY_MS 15000
 #define ALARM_MS 60000 /* of failed look-ups */
-#define GONE_MS 300000 /* of "no such name", which resolvers cache */
 #define LOOKUP_MS 1000
 #define SLICE_NAME_MAX 300
 
@@ -26,8 +25,8 @@ static const struct {
 struct host {
 	char name[254];
 	struct addresses at;
-	bool resolved; /* since the start; or it is known to be gone */
-	uint64_t failing_ms, missing_ms; /* since when; or 0 */
+	bool resolved;       /* since the start */
+	uint64_t failing_ms; /* since when; or 0 */
 };
 
 struct others {
@@ -175,20 +174,12 @@ static void look_up(struct others *o, struct host *h, uint64_t now_ms)
 	if (rc == E_OK) {
 		h->at = at;
 		h->resolved = true;
-		h->failing_ms = h->missing_ms = 0;
+		h->failing_ms = 0;
 		return;
 	}
 	o->look_ms = now_ms + RETRY_MS;
 	if (h->failing_ms == 0)
 		h->failing_ms = now_ms;
-	if (rc != E_NOTFOUND) {
-		h->missing_ms = 0;
-	} else if (h->missing_ms == 0) {
-		h->missing_ms = now_ms;
-	} else if (now_ms - h->missing_ms >= GONE_MS) {
-		h->at.n = 0;
-		h->resolved = true;
-	}
 	if (now_ms - h->failing_ms >= ALARM_MS)
 		snprintf(o->why, sizeof(o->why),
 		    "workloads may be unable to fail over to %.100s; check DNS "

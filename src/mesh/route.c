@@ -31,9 +31,7 @@ static enum route_next race_lost(struct route *r)
 {
 	bool refused = race_was_refused(r->race), stood = r->stood;
 
-	/* Peers prove who they are, so an address may outlive its name. */
-	r->nameless = race_fault(r->race, &r->fault) == E_NOTFOUND;
-	r->direct = r->nameless && r->known;
+	race_fault(r->race, &r->fault);
 	route_free(r);
 	if (stood) /* the next race finds out at once whether it has gone */
 		return ROUTE_WAIT;
@@ -71,17 +69,14 @@ enum route_next route_next(struct route *r, unsigned *wait_ms)
 	}
 	close(fd);
 	snprintf(r->target, sizeof(r->target), "%s", race_winner(r->race));
-	r->known = true;
-	r->nameless = false;
 	return ROUTE_DIAL;
 }
 
 bool route_failed(struct route *r, bool connected, const char *why)
 {
-	if (!r->nameless)
-		err_set(&r->fault, E_UNAVAILABLE, "%s %s: %s",
-		    connected ? "peer handshake with" : "TCP connect to",
-		    r->target, why);
+	err_set(&r->fault, E_UNAVAILABLE, "%s %s: %s",
+	    connected ? "peer handshake with" : "TCP connect to", r->target,
+	    why);
 	if (r->race != NULL)
 		race_reject(
 		    r->race, connected ? "peer handshake" : "TCP connect", why);
@@ -98,5 +93,4 @@ void route_ended(struct route *r, bool proven)
 	/* Failover waits for this dial's refusal, so DNS must not delay it. */
 	route_free(r);
 	r->direct = true;
-	r->nameless = false;
 }

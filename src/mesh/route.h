@@ -17,10 +17,8 @@ struct route {
 	uint16_t port;
 	struct race *race; /* kept until its winner has proved right */
 	bool numeric;
-	bool known;    /* target is an address, and no longer the name */
-	bool direct;   /* dial target once more, without a race */
-	bool stood;    /* a winner of this race has greeted */
-	bool nameless; /* DNS denies the name, and fault says so */
+	bool direct; /* dial target once more, without a race */
+	bool stood;  /* a winner of this race has greeted */
 };
 
 enum route_next {

@@ -3,8 +3,9 @@
  * The query for both families comes first, because only it gives the system's
  * order and lets /etc/hosts hide a name's other family.  If it fails or is
  * slow, each family is also asked alone, with a short timeout for each name
- * server. Callers share running queries, so a name never has more than three
- * threads. */
+ * server.  So is a known family that its answer lacks, because glibc reports
+ * half an answer as a success.  Callers share running queries, so a name never
+ * has more than three threads. */
 #include "net/lookup.h"
 
 #include <netdb.h>
@@ -12,6 +13,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "base/clock.h"
 #include "base/network.h"
@@ -27,6 +29,7 @@ static const int families[QUERIES] = {AF_INET6, AF_INET, AF_UNSPEC};
 struct query {
 	struct name *name;
 	bool running;
+	bool in_both; /* the last good answer for BOTH has this family */
 	uint64_t began_ms;
 	uint64_t ended;        /* a value of `sequence` */
 	int rc;                /* getaddrinfo's */
@@ -151,12 +154,26 @@ static void take(struct addresses *out, const struct addrinfo *list)
 	}
 }
 
+/* Keeps the last good answer if the list has none of that family. */
+static void take_family(struct query *q, const struct addrinfo *a, int family)
+{
+	struct addresses found = {0};
+
+	while (a != NULL)
+		a = take_next(&found, a, family);
+	q->in_both = found.n > 0;
+	if (q->in_both)
+		q->good = found;
+}
+
 static void *ask(void *arg)
 {
 	struct query *q = arg, *all = q->name->queries;
+	/* AI_ADDRCONFIG does not count loopback addresses. */
+	bool local = strcasecmp(q->name->host, "localhost") == 0;
 	const struct addrinfo hints = {.ai_family = families[q - all],
 	    .ai_socktype = SOCK_STREAM,
-	    .ai_flags = AI_ADDRCONFIG};
+	    .ai_flags = local ? 0 : AI_ADDRCONFIG};
 	struct addrinfo *list = NULL;
 	int rc;
 
@@ -166,10 +183,10 @@ static void *ask(void *arg)
 	table_lock();
 	if (rc == 0) {
 		take(&q->good, list);
+		for (int i = 0; q == &all[BOTH] && i < BOTH; i++)
+			take_family(&all[i], list, families[i]);
 		freeaddrinfo(list);
 	}
-	if (rc == 0 && q == &all[BOTH])
-		all[IPV4].good.n = all[IPV6].good.n = 0;
 	q->rc = rc;
 	q->ended = ++sequence;
 	q->running = false;
@@ -195,56 +212,73 @@ static void need(struct query *q, uint64_t since)
 
 /* ---- Answers ---- */
 
-/* Every query has failed.  The name is absent only if all say so: glibc can
- * report SERVFAIL for one family, or a timeout in the search list, that way. */
-static void conclude(struct lookup *l, struct name *n)
+static bool says_absent(int rc)
+{
+	return rc == EAI_NONAME || rc == EAI_NODATA || rc == EAI_ADDRFAMILY;
+}
+
+/* Every query has failed.  Even if all deny the name, its addresses stay: glibc
+ * can report an outage that way when there is a search list. */
+static void conclude(struct lookup *l, const struct name *n)
 {
 	for (int i = 0; i < QUERIES; i++) {
 		int rc = n->queries[i].rc;
 
-		if (rc == EAI_NONAME || rc == EAI_NODATA ||
-		    rc == EAI_ADDRFAMILY)
+		if (says_absent(rc))
 			continue;
 		err_set(&l->fault, E_UNAVAILABLE, "DNS look-up of %.100s: %s",
 		    n->host, gai_strerror(rc));
 		return;
 	}
-	for (int i = 0; i < QUERIES; i++)
-		n->queries[i].good.n = 0;
 	err_set(&l->fault, E_NOTFOUND,
 	    "DNS look-up of %.100s: no such name, or it has no address",
 	    n->host);
 }
 
+/* A family is forgotten only if it is denied while the other one is found. */
+static void add_kept(struct addresses *to, struct query *q, uint64_t since)
+{
+	bool found = to->n > 0, both = found_since(&q[BOTH], since);
+
+	if (!found)
+		add_all(to, &q[BOTH].good);
+	for (int i = 0; i < BOTH; i++) {
+		if (both && q[i].in_both)
+			continue;
+		if (found && q[i].ended > since && says_absent(q[i].rc))
+			q[i].good.n = 0;
+		add_all(to, &q[i].good);
+	}
+}
+
 static void update(struct lookup *l, struct name *n)
 {
 	struct query *q = n->queries;
+	bool both, ended = true;
 
 	n->used = ++sequence;
 	if (l->began == 0)
 		l->began = sequence;
 	need(&q[BOTH], l->began);
-	if (found_since(&q[BOTH], l->began)) {
-		l->at = q[BOTH].good;
-		l->fresh = l->at.n;
-		l->done = true;
-		return;
-	}
+	both = found_since(&q[BOTH], l->began);
 	l->at.n = 0;
+	if (both)
+		l->at = q[BOTH].good;
 	for (int i = 0; i < BOTH; i++) {
+		if (both && (q[i].in_both || q[i].good.n == 0))
+			continue;
 		if (q[BOTH].ended > l->began ||
 		    clock_mono_ms() - q[BOTH].began_ms >= SLOW_MS)
 			need(&q[i], l->began);
 		if (found_since(&q[i], l->began))
 			add_all(&l->at, &q[i].good);
+		ended = ended && q[i].ended > l->began;
 	}
 	l->fresh = l->at.n;
-	l->done = q[IPV4].ended > l->began && q[IPV6].ended > l->began &&
-		  (l->fresh > 0 || q[BOTH].ended > l->began);
+	l->done = ended && (l->fresh > 0 || q[BOTH].ended > l->began);
 	if (l->done && l->fresh == 0)
 		conclude(l, n);
-	for (int i = 0; i < QUERIES; i++)
-		add_all(&l->at, &q[i].good);
+	add_kept(&l->at, q, l->began);
 }
 
 void lookup_poll(struct lookup *l, const char *host)
@@ -302,6 +336,8 @@ static void take_late(struct addresses *out, const char *host, bool expired)
 	for (int i = 0; n != NULL && expired && i < QUERIES; i++)
 		if (n->missed != 0 && found_since(&n->queries[i], n->missed))
 			add_all(out, &n->queries[i].good);
+	if (n != NULL && expired && out->n > 0)
+		add_kept(out, n->queries, n->missed);
 	if (n != NULL)
 		n->missed = expired ? sequence : 0;
 	table_unlock();
@@ -319,7 +355,8 @@ enum code lookup(
 		lookup_poll(&l, host);
 	}
 	*out = l.at;
-	out->n = l.fresh;
+	if (l.fresh == 0)
+		out->n = 0;
 	if (l.began != 0)
 		take_late(out, host, !l.done && l.fresh == 0);
 	lookup_expire(&l, host, ms);

@@ -42,7 +42,8 @@ unsigned lookup_pause_ms(uint64_t waited_ms);
 void lookup_expire(struct lookup *l, const char *host, unsigned ms);
 
 /* Blocks for ms at most.  It gives at least one address.  They are fresh, or
- * came too late for the previous call.  Errors: as `fault` above. */
+ * came too late for the previous call; a family whose query failed keeps its
+ * last good answer.  Errors: as `fault` above. */
 enum code lookup(struct addresses *out, const char *host, unsigned ms,
     struct err *e) MUST_CHECK;
 

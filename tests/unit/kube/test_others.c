@@ -105,7 +105,7 @@ static bool is_written(const char *address)
 	return is;
 }
 
-TEST(an_address_stays_until_its_name_has_been_gone_for_minutes)
+TEST(an_address_stays_with_an_alarm_while_its_name_fails)
 {
 	dns = E_OK;
 	MUST(others_want(others, span_str("west\n"), &err));
@@ -117,7 +117,8 @@ TEST(an_address_stays_until_its_name_has_been_gone_for_minutes)
 	assert_non_null(strstr(others_alarm(others), "west; check DNS"));
 	dns = E_NOTFOUND;
 	for (int i = 0; i < 6; i++)
-		assert_int_equal(is_written("10.2.0.1"), i < 5);
+		assert_true(is_written("10.2.0.1"));
+	assert_non_null(strstr(others_alarm(others), "west; check DNS"));
 	dns = E_OK;
 	assert_true(is_written("10.2.0.1"));
 	assert_string_equal(others_alarm(others), "");

@@ -11,6 +11,7 @@
 
 static atomic_int for_both, for_ipv4, for_ipv6; /* getaddrinfo's results */
 static atomic_uint delay_ms;
+static atomic_bool only_ipv6;
 
 typedef int resolver(const char *name, const char *port,
     const struct addrinfo *hints, struct addrinfo **out);
@@ -21,16 +22,19 @@ int __wrap_getaddrinfo(const char *name, const char *port,
 {
 	int rc = for_both;
 
-	(void)name;
+	if (strcmp(name, "localhost") == 0 &&
+	    (hints->ai_flags & AI_ADDRCONFIG) != 0)
+		return EAI_ADDRFAMILY;
 	if (hints->ai_family != AF_UNSPEC)
 		rc = hints->ai_family == AF_INET ? for_ipv4 : for_ipv6;
 	usleep(delay_ms * 1000);
-	return rc != 0 ? rc
-		       : __real_getaddrinfo(
-			     "192.0.2.1", port, &(struct addrinfo){0}, out);
+	return rc != 0
+		   ? rc
+		   : __real_getaddrinfo(only_ipv6 ? "2001:db8::1" : "192.0.2.1",
+			 port, &(struct addrinfo){0}, out);
 }
 
-TEST(only_a_name_that_every_query_denies_loses_its_addresses)
+TEST(no_failure_erases_the_last_good_answer)
 {
 	static const struct {
 		int both, ipv4, ipv6;
@@ -41,8 +45,8 @@ TEST(only_a_name_that_every_query_denies_loses_its_addresses)
 	    {EAI_AGAIN, EAI_AGAIN, EAI_AGAIN, E_UNAVAILABLE, 1},
 	    {EAI_NODATA, EAI_AGAIN, EAI_NODATA, E_UNAVAILABLE, 1},
 	    {EAI_AGAIN, EAI_NONAME, EAI_NONAME, E_UNAVAILABLE, 1},
-	    {EAI_NONAME, EAI_NONAME, EAI_NONAME, E_NOTFOUND, 0},
-	    {EAI_AGAIN, EAI_AGAIN, EAI_AGAIN, E_UNAVAILABLE, 0},
+	    {EAI_NONAME, EAI_NONAME, EAI_NONAME, E_NOTFOUND, 1},
+	    {EAI_AGAIN, EAI_AGAIN, EAI_AGAIN, E_UNAVAILABLE, 1},
 	    {EAI_AGAIN, 0, EAI_AGAIN, E_OK, 1},
 	};
 
@@ -58,6 +62,33 @@ TEST(only_a_name_that_every_query_denies_loses_its_addresses)
 			lookup_poll(&l, "a");
 		assert_int_equal(l.at.n, rows[i].kept);
 	}
+}
+
+TEST(a_family_stays_until_its_own_query_denies_it)
+{
+	struct addresses at;
+
+	for_both = for_ipv4 = for_ipv6 = 0;
+	MUST(lookup(&at, "half", WAIT_MS, &err));
+	only_ipv6 = true;
+	for_ipv4 = EAI_AGAIN;
+	for (int i = 0; i < 2; i++) {
+		MUST(lookup(&at, "half", WAIT_MS, &err));
+		assert_int_equal(at.n, 2);
+		assert_string_equal(at.text[1], "192.0.2.1");
+	}
+	for_ipv4 = EAI_NODATA;
+	MUST(lookup(&at, "half", WAIT_MS, &err));
+	assert_int_equal(at.n, 1);
+	only_ipv6 = false;
+}
+
+TEST(localhost_does_not_depend_on_other_interfaces)
+{
+	struct addresses at;
+
+	for_both = 0;
+	MUST(lookup(&at, "localhost", WAIT_MS, &err));
 }
 
 TEST(an_answer_that_is_always_late_serves_the_next_call)
