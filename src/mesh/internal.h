@@ -55,6 +55,7 @@ struct lane {
 	char url[MESH_URL_ROOM]; /* the dialer's */
 	char logged[MESH_FAULT_ROOM];
 	uint64_t logged_ms;
+	bool brief; /* the last connection ended as one to a wrong node does */
 	uint64_t backoff;
 	uint8_t greeting[8], stray[8];
 	size_t greeted;
@@ -67,6 +68,7 @@ struct lane {
 	bool fell; /* it broke, and has not been dialled with an answer since */
 	bool told_down, told_gone, told_up; /* wait for mesh_receive */
 	uint64_t up_ms;
+	uint64_t busy_until_ms; /* a long frame may still be on its way */
 	char fault[MESH_FAULT_ROOM];
 	bool doubted; /* fault is about a connection that did not last */
 	bool shown; /* our key, since it is up */

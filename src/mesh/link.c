@@ -36,6 +36,8 @@
  * hangs up before this, because it cannot open our messages. */
 #define PROVEN_MS ((LIMIT_MESH_STRANGER_S + 2) * 1000ULL)
 #define FAULT_LOG_MS 5000
+#define SLOW_BYTES_PER_MS 16 /* the slowest link that we allow for */
+#define BUSY_MAX_MS 40000
 
 static const size_t room[MESH_CHANNELS] = {
     [MESH_MESSAGES] = MESH_SEND_MESSAGES,
@@ -375,12 +377,14 @@ static void on_work(void *arg)
 static void work_again(struct lane *lane)
 {
 	uint64_t lasted_ms = clock_mono_ms() - lane->up_ms;
+	bool brief = lasted_ms >= SILENCE_MS && lasted_ms < PROVEN_MS;
 
 	route_ended(&lane->route, lasted_ms >= PROVEN_MS);
-	if (lasted_ms >= SILENCE_MS && lasted_ms < PROVEN_MS)
+	if (brief && lane->brief) /* once, the peer may just have stopped */
 		report(lane, true);
 	else
 		lane->logged[0] = '\0';
+	lane->brief = brief;
 	work_retry(lane);
 }
 
@@ -393,6 +397,7 @@ static void lane_break(struct lane *lane, bool *mine)
 	nng_stream_close(lane->stream);
 	pthread_mutex_lock(&m->lock);
 	*mine = false;
+	lane->busy_until_ms = 0;
 	if (lane->up) {
 		lane->up = false;
 		lane->fell = true;
@@ -427,14 +432,28 @@ static void transmit(struct lane *lane)
 	nng_stream_send(lane->stream, lane->out);
 }
 
+/* The kernel takes a long frame at once, but on a slow link the peer hears
+ * nothing until all of it has arrived.  With the lock held. */
+static void allow_for_frame(struct lane *lane, size_t len)
+{
+	uint64_t now = clock_mono_ms(), ms = len / SLOW_BYTES_PER_MS;
+
+	if (ms < SILENCE_MS / 2)
+		return;
+	ms +=
+	    lane->busy_until_ms > now ? lane->busy_until_ms - now : SILENCE_MS;
+	lane->busy_until_ms = now + (ms < BUSY_MAX_MS ? ms : BUSY_MAX_MS);
+}
+
 /* The current frame is out: go on, or rest, or find the connection gone. */
 static void next_frame(struct lane *lane)
 {
 	struct mesh *m = lane->link->mesh;
 	bool up, more;
 
-	lane->done = 0;
 	pthread_mutex_lock(&m->lock);
+	allow_for_frame(lane, lane->done);
+	lane->done = 0;
 	up = lane->up;
 	more = up && queue_take(lane, &lane->current);
 	if (up && !more)
@@ -496,6 +515,16 @@ enum code mesh_lane_send(struct lane *lane, struct frame f, uint64_t heard_ms)
 	return rc;
 }
 
+/* The lanes share one line.  With the lock held. */
+static bool is_busy(const struct link *l)
+{
+	for (int c = 0; c < MESH_CHANNELS; c++)
+		if (l->lanes[c].sending ||
+		    clock_mono_ms() < l->lanes[c].busy_until_ms)
+			return true;
+	return false;
+}
+
 /* A load balancer that forgets a connection may send no reset.  Writes then
  * succeed for minutes, and the peer is still heard on its own connection. */
 void mesh_peer_unheard(struct mesh *m, uint64_t id)
@@ -509,7 +538,7 @@ void mesh_peer_unheard(struct mesh *m, uint64_t id)
 		bool dead;
 
 		pthread_mutex_lock(&m->lock);
-		dead = lane->up && !lane->sending &&
+		dead = lane->up && !is_busy(p->link) &&
 		       clock_mono_ms() > lane->up_ms + SILENCE_MS;
 		pthread_mutex_unlock(&m->lock);
 		if (dead)

@@ -81,6 +81,28 @@ TEST(chunks_of_256_kib_arrive_whole)
 	free(chunk);
 }
 
+TEST(an_unheard_link_is_dialed_anew_unless_a_long_frame_may_be_on_its_way)
+{
+	static const uint8_t bytes[256 << 10];
+	struct mesh_peer_status s;
+
+	start_nodes(2);
+	net_meet_all(nodes, 2);
+	MUST(mesh_send(
+	    nodes[0].mesh, 2, MESH_MESSAGES, span_of(bytes, sizeof(bytes))));
+	net_drain(&nodes[0], 3100);
+	mesh_peer_unheard(nodes[0].mesh, 2);
+	mesh_peer_unheard(nodes[1].mesh, 1);
+	net_event_of(&nodes[1], MESH_UNREACHABLE, &(struct mesh_event){0});
+	for (int i = 0; i < 20; i++, usleep(5000)) {
+		assert_true(mesh_peer_status(nodes[0].mesh, 2, &s));
+		assert_true(s.connected[MESH_MESSAGES]);
+	}
+	/* One short connection is no sign of a wrong node. */
+	assert_true(mesh_peer_status(nodes[1].mesh, 1, &s));
+	assert_string_equal(s.fault, "");
+}
+
 TEST(sizes_are_bounded_on_both_sides)
 {
 	struct mesh_config small = {.message_max = 1000, .chunk_max = 2000};
