@@ -59,18 +59,33 @@ static bool parse(struct span s, struct url *out)
 	out->authority.len -= s.len;
 	out->path = s;
 	return out->host.len <= HOST_MAX && out->port != 0 &&
-	       (s.len == 0 ||
-		   (s.p[0] == '/' && memchr(s.p, '#', s.len) == NULL));
+	       (s.len == 0 || ((s.p[0] == '/' || s.p[0] == '?') &&
+				  memchr(s.p, '#', s.len) == NULL));
 }
 
 enum code url_parse(struct span text, struct url *out, struct err *e)
 {
 	*out = (struct url){0};
-	return text.len <= URL_MAX && text_is_word(text) && parse(text, out)
+	return text.len <= URL_MAX && text_is_word(text) && parse(text, out) &&
+		       (out->path.len == 0 || out->path.p[0] == '/')
 		   ? E_OK
 		   : err_set(e, E_INVAL,
 			 "expected https://HOST[:PORT][/PATH], or the same "
 			 "with http");
+}
+
+enum code url_parse_target(struct span text, struct url *out, struct err *e)
+{
+	*out = (struct url){0};
+	if (text.len > URL_TARGET_MAX)
+		return err_set(e, E_UNSUPPORTED,
+		    "the URL has %zu bytes, and the limit is %d", text.len,
+		    URL_TARGET_MAX);
+	if (!text_is_word(text) || !parse(text, out))
+		return err_set(e, E_UNSUPPORTED,
+		    "only http and https URLs are supported, with a valid host "
+		    "and port and without a user name");
+	return E_OK;
 }
 
 /* Up to the first of those bytes, or all of it. */

@@ -4,7 +4,8 @@
 
 #include "base/buf.h"
 
-#define URL_MAX 1000 /* bytes */
+#define URL_MAX 1000        /* bytes */
+#define URL_TARGET_MAX 8000 /* bytes (RFC 9110 §4.1) */
 
 struct url { /* borrows from its text */
 	bool tls;
@@ -15,8 +16,13 @@ struct url { /* borrows from its text */
 };
 
 /* http[s]://HOST[:PORT][/PATH] (RFC 9110 §4.2), without user or fragment.
- * E_INVAL. */
+ * Apply rules depend on what this accepts.  E_INVAL. */
 enum code url_parse(
+    struct span text, struct url *out, struct err *e) MUST_CHECK;
+
+/* Likewise, for a URL to fetch: it may be longer, and its path may begin with
+ * the query.  E_UNSUPPORTED. */
+enum code url_parse_target(
     struct span text, struct url *out, struct err *e) MUST_CHECK;
 
 /* Appends the URL that `reference` means, as a certificate or a Location header

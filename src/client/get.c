@@ -37,12 +37,13 @@ static enum code open_to(struct client **out, const struct url *to,
 static enum code ask(struct attempt *a, const struct url *url,
     const struct get_options *o, struct err *e)
 {
-	char target[URL_MAX + 1];
+	char target[URL_TARGET_MAX + 1];
 	struct client *c = NULL;
 	enum code rc = open_to(&c, url, o, e);
 
 	snprintf(target, sizeof(target), "%s%.*s",
-	    url->path.len == 0 ? "/" : "", SPAN_ARG(url->path));
+	    url->path.len == 0 || url->path.p[0] == '?' ? "/" : "",
+	    SPAN_ARG(url->path));
 	*a = (struct attempt){
 	    .method = "GET", .path = target, .uncached = true, .once = true};
 	if (rc == E_OK && attempt_run(c, &c->servers[0], a, e) != TRY_DONE)
@@ -68,10 +69,8 @@ static enum code step(
 	struct url url;
 	enum code rc = buf_check(at, e);
 
-	if (rc == E_OK && url_parse(buf_span(at), &url, NULL) != E_OK)
-		rc = err_set(e, E_UNSUPPORTED,
-		    "only http and https URLs are supported, without a user "
-		    "name");
+	if (rc == E_OK)
+		rc = url_parse_target(buf_span(at), &url, e);
 	if (rc == E_OK && o->https_only && !url.tls)
 		rc = err_set(e, E_UNSUPPORTED, "only https is allowed");
 	if (rc == E_OK)

@@ -90,7 +90,7 @@ enum code endpoint_read(const struct cli_args *a, struct ca_endpoint *out,
 	if (url == NULL)
 		return check_unused(a, e);
 	out->url = span_str(url);
-	if (url_parse(out->url, &parts, NULL) != E_OK || !parts.tls)
+	if (url_parse_target(out->url, &parts, NULL) != E_OK || !parts.tls)
 		return cli_usage(e, "--url must be https://HOST[:PORT][/PATH], "
 				    "without a user name or a fragment");
 	if (node != NULL &&

@@ -38,6 +38,20 @@ TEST(what_is_no_address_is_refused)
 			fail_msg("%s is taken", rows[i]);
 }
 
+TEST(only_a_url_to_fetch_may_be_long_or_have_a_query_without_a_path)
+{
+	char text[URL_TARGET_MAX + 2];
+	struct url u;
+
+	snprintf(
+	    text, sizeof(text), "https://a:1?%0*d", URL_TARGET_MAX - 11, 0);
+	REFUSED(url_parse(span_of(text, 13), &u, &err), E_INVAL, "expected");
+	MUST(url_parse_target(span_of(text, URL_TARGET_MAX), &u, &err));
+	assert_true(span_eq_str(u.authority, "a:1"));
+	REFUSED(url_parse_target(span_str(text), &u, &err), E_UNSUPPORTED,
+	    "8001 bytes");
+}
+
 TEST(a_query_value_keeps_only_unreserved_characters)
 {
 	static const char value[] = "aZ9-._~ &=+/%\0\xff";
