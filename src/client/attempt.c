@@ -27,13 +27,18 @@
 #include "http/client/outbound.h"
 #include "pki/far_key.h"
 
+#define SLOW_TUNNEL_MS 5000 /* for the second handshake through a proxy */
+
 struct exchange {
 	struct client *c;
 	struct attempt *a;
 	struct h2_client *h2;
 	int fd;                   /* connected, and not yet in use; or -1 */
 	const struct egress *via; /* the proxy of that socket, or NULL */
-	unsigned answer_ms;
+	unsigned answer_ms, handshake_ms;
+	bool slow_tunnel;  /* a handshake through a proxy ran out of time */
+	bool patient;      /* this is the try after that */
+	bool html;         /* by the response's Content-Type */
 	uint64_t until_ms; /* for the whole answer */
 	struct event *timer;
 	bool shaken; /* the TLS handshake is done */
@@ -72,7 +77,7 @@ static void on_late(evutil_socket_t fd, short what, void *arg)
 	(void)fd;
 	(void)what;
 	if (allow_for_key(x)) /* in TLS 1.2 the server has yet to finish */
-		set_timer(x, x->c->connect_ms);
+		set_timer(x, x->handshake_ms);
 	else
 		x->late = x->over = true;
 }
@@ -122,7 +127,7 @@ static enum verdict failed(struct exchange *x, struct err *e)
 		err_set(e, E_TIMEOUT, "no answer in %u ms", x->answer_ms);
 	else if (x->late)
 		err_set(
-		    e, E_UNAVAILABLE, "no answer in %u ms", x->c->connect_ms);
+		    e, E_UNAVAILABLE, "no answer in %u ms", x->handshake_ms);
 	else
 		err_set(e, E_UNAVAILABLE, "%s", x->why);
 	/* In plain text nothing shows whether it was reached. */
@@ -243,7 +248,7 @@ static void on_answer(struct evhttp_request *r, void *arg)
 {
 	struct exchange *x = arg;
 	struct evbuffer *body;
-	const char *location, *age;
+	const char *location, *age, *type;
 	size_t len;
 
 	x->over = true;
@@ -265,6 +270,9 @@ static void on_answer(struct evhttp_request *r, void *arg)
 	age = evhttp_find_header(
 	    evhttp_request_get_input_headers(r), "Quorate-State-Age-Ms");
 	x->a->age_ms = age != NULL ? strtoull(age, NULL, 10) : 0;
+	type = evhttp_find_header(
+	    evhttp_request_get_input_headers(r), "Content-Type");
+	x->html = type != NULL && strncasecmp(type, "text/html", 9) == 0;
 	body = evhttp_request_get_input_buffer(r);
 	len = evbuffer_get_length(body);
 	x->whole = take_body(x->a, evbuffer_pullup(body, -1), len);
@@ -381,6 +389,24 @@ static void drop(struct line *l)
 	*l = (struct line){0};
 }
 
+/* A proxy's login page must not pass for an acknowledgment.  Web frameworks
+ * label even a bare "ok" as HTML, so the type alone does not decide. */
+static void refuse_login_page(struct exchange *x)
+{
+	const struct buf *b = &x->a->answer;
+
+	if (!x->whole || x->a->status >= 300 || b->len == 0)
+		return;
+	if ((x->html && memchr(b->p, '<', b->len) != NULL) ||
+	    memmem(b->p, b->len, "<html", 5) != NULL ||
+	    memmem(b->p, b->len, "<HTML", 5) != NULL) {
+		x->whole = false;
+		snprintf(x->why, sizeof(x->why),
+		    "the response is a web page, perhaps the proxy's login "
+		    "page; use https");
+	}
+}
+
 static enum verdict use(
     struct exchange *x, const struct server *s, struct line *l, struct err *e)
 {
@@ -399,6 +425,8 @@ static enum verdict use(
 	}
 	while (!x->over)
 		event_base_loop(x->c->base, EVLOOP_ONCE);
+	if (l->ssl == NULL && l->via.setting != NULL && is_post(x->a))
+		refuse_login_page(x);
 	if (!x->whole && x->why[0] == '\0')
 		snprintf(x->why, sizeof(x->why), "%s",
 		    l->ssl == NULL
@@ -444,7 +472,19 @@ static void begin(struct exchange *x, unsigned ms)
 	x->key = (struct far_delay){0};
 	x->why[0] = '\0';
 	buf_clear(&x->a->answer);
+	x->handshake_ms = ms;
 	set_timer(x, ms);
+}
+
+/* After a failure in plain text, the next request begins on the other route.
+ * A server that has once answered directly is taken to have failed itself.
+ * Witnesses answer 409 in normal operation. */
+static void learn_filter(struct server *s, bool proxied, int status)
+{
+	bool good = status / 100 == 2 || status == 409;
+
+	s->direct_worked |= good && !proxied;
+	s->filtered = proxied ? s->filtered && good : !s->direct_worked;
 }
 
 /* Keeps to a route that works.  A proxy can forge a foreign server's error, so
@@ -458,7 +498,10 @@ static void learn_route(
 
 	if (!x->a->unverified)
 		x->c->servers[i].direct_first = proxied ? !works : works;
-	if (proxied && !works)
+	if (x->c->plain)
+		learn_filter(&x->c->servers[i], proxied,
+		    v == TRY_DONE ? x->a->status : 0);
+	if (proxied ? !works : s->filtered)
 		drop(&x->c->lines[i]);
 }
 
@@ -490,14 +533,26 @@ static void on_socket(void *arg, int fd)
 	x->over = true;
 }
 
+static atomic_uint slowest_dial_ms;
+
+unsigned attempt_slowest_dial_ms(void)
+{
+	return slowest_dial_ms;
+}
+
 /* The dialer has its own deadlines, so the time for the answer begins anew. */
 static bool await_socket(struct exchange *x)
 {
+	uint64_t began_ms = clock_mono_ms(), took_ms;
+
 	evtimer_del(x->timer);
 	x->over = x->late = x->shaken = false;
 	while (!x->over)
 		event_base_loop(x->c->base, EVLOOP_ONCE);
 	x->until_ms = clock_mono_ms() + x->answer_ms;
+	took_ms = clock_mono_ms() - began_ms + 1;
+	if (x->fd >= 0 && took_ms > slowest_dial_ms)
+		slowest_dial_ms = (unsigned)took_ms;
 	return x->fd >= 0;
 }
 
@@ -534,11 +589,14 @@ static enum verdict run_sockets(struct exchange *x, const struct server *s,
 	while (await_socket(x)) {
 		enum verdict v;
 
-		begin(x, x->c->connect_ms);
 		x->via = outbound_proxy(r);
+		begin(x, x->patient && x->via != NULL ? SLOW_TUNNEL_MS
+						      : x->c->connect_ms);
 		v = x->a->http2 ? run_h2(x, s, &why) : run_http1(x, s, &why);
 		if (x->fd >= 0)
 			close(take_socket(x));
+		x->slow_tunnel |= x->via != NULL && x->late && !x->shaken &&
+				  x->handshake_ms < SLOW_TUNNEL_MS;
 		v = doubt_route(x, r, v, &why);
 		learn_route(x, s, x->via != NULL, v);
 		if (v == TRY_DONE)
@@ -579,7 +637,8 @@ static enum verdict run_fresh(
 		.arg = x},
 	    .proxy = &x->c->proxy,
 	    .plain = x->c->plain,
-	    .direct_first = unproven || s->direct_first};
+	    .direct_only = s->direct_worked,
+	    .direct_first = !s->filtered && (unproven || s->direct_first)};
 	struct outbound *r;
 	enum verdict v;
 
@@ -587,7 +646,7 @@ static enum verdict run_fresh(
 		return TRY_NEXT;
 	v = run_sockets(x, s, r, e);
 	x->c->servers[s - x->c->servers].unresolved =
-	    v == TRY_NEXT && outbound_lookup_expired(r);
+	    v == TRY_NEXT && (x->slow_tunnel || outbound_lookup_expired(r));
 	outbound_close(r);
 	return v;
 }
@@ -606,6 +665,13 @@ static enum verdict run_without_sigpipe(
 	pthread_sigmask(SIG_BLOCK, &sigpipe, &before);
 	v = run_kept(x, s, e);
 	if (v == TRY_NEXT)
+		v = run_fresh(x, s, e);
+	/* Some proxies confirm a tunnel before they connect.  They get more
+	 * time only when no other route is left, and not in the first round
+	 * of failover. */
+	x->patient =
+	    x->slow_tunnel && !x->late && x->c->lookup_ms != x->c->connect_ms;
+	if (v == TRY_NEXT && x->patient)
 		v = run_fresh(x, s, e);
 	if (!sigismember(&before, SIGPIPE) && sigpending(&pending) == 0 &&
 	    sigismember(&pending, SIGPIPE))

@@ -10,8 +10,11 @@ struct server {
 	char name[300]; /* as given */
 	char host[270]; /* IPv6 in brackets */
 	unsigned https_port, grpc_port;
-	bool unresolved;   /* its last look-up ran out of time */
+	bool unresolved;   /* its last look-up or tunnel ran out of time */
 	bool direct_first; /* its proxy failed, or was not needed */
+	/* In plain text: */
+	bool direct_worked; /* ever; then no proxy is used */
+	bool filtered;      /* a firewall may answer on the direct route */
 };
 
 /* A connection that is kept for the next request. */
@@ -75,6 +78,8 @@ void attempt_free(struct attempt *a);
 enum verdict attempt_run(struct client *c, const struct server *s,
     struct attempt *a, struct err *e) MUST_CHECK;
 void attempt_forget(struct client *c); /* closes what is kept */
+/* The longest wait for a socket in this process; 0: none has come yet. */
+unsigned attempt_slowest_dial_ms(void);
 
 /* Fetch and check the root, if it is only known by its hash. */
 enum code client_need_root(

@@ -13,6 +13,7 @@
 #include <event2/event.h>
 #include <sodium.h>
 
+#include "http/client/outbound.h"
 #include "pki/pki.h"
 
 /* ---- Opening and closing ---- */
@@ -254,6 +255,18 @@ static struct server *take_turn(struct client *c, size_t first, size_t i)
 	return s;
 }
 
+/* A proxy's fault that servers share is given once, to leave room. */
+static void add_reason(struct buf *all, const struct server *s, const char *why)
+{
+	const char *direct = strstr(why, OUTBOUND_DIRECTLY);
+	bool shared =
+	    direct != NULL && all->len > 0 &&
+	    memmem(all->p, all->len, why, (size_t)(direct - why) + 1) != NULL;
+
+	buf_printf(all, "%s%s: %s%s", all->len > 0 ? "; " : "", s->name,
+	    shared ? "same proxy error" : "", shared ? direct : why);
+}
+
 enum code client_each(
     struct client *c, client_try *fn, void *arg, struct err *e)
 {
@@ -285,8 +298,7 @@ enum code client_each(
 		} else if (v == TRY_LOST) {
 			rc = err_set(e, E_TIMEOUT, "%s: %s", s->name, one.text);
 		} else if (!s->unresolved || c->lookup_ms == 0) {
-			buf_printf(&all, "%s%s: %s", all.len > 0 ? "; " : "",
-			    s->name, one.text);
+			add_reason(&all, s, one.text);
 			refused += rc == E_EXHAUSTED;
 		}
 	}
@@ -390,6 +402,9 @@ enum code client_call_at(struct client *c, size_t server,
 	enum code rc;
 
 	*out = (struct client_answer){0};
+	/* Earlier connections show how slow DNS and the proxy are here. */
+	if (attempt_slowest_dial_ms() > 0)
+		c->lookup_ms = 2 * (c->connect_ms + attempt_slowest_dial_ms());
 	rc = client_need_root(c, s, e);
 	if (rc == E_OK)
 		switch (call_try(c, s, &call, &rc, e)) {
@@ -397,6 +412,7 @@ enum code client_call_at(struct client *c, size_t server,
 		case TRY_LOST: rc = E_TIMEOUT; break;
 		case TRY_NEXT: rc = E_UNAVAILABLE; break;
 		}
+	c->lookup_ms = 0;
 	return rc == E_OK ? rc : err_wrap(e, rc, "%s", s->name);
 }
 

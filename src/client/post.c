@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "client/client_internal.h"
+#include "http/client/outbound.h"
 
 #define CONNECT_MS 3000
 #define ANSWER_MAX (256 * 1024) /* bytes */
@@ -13,6 +14,7 @@ struct post {
 	struct client *client;
 	char path[URL_MAX + 100];
 	struct attempt attempt;
+	struct err last; /* the outcome of the previous request */
 };
 
 static void set_path(struct post *p, struct span path, const char *below)
@@ -72,11 +74,20 @@ enum code post_send(struct post *p, const char *type, struct span body,
 {
 	const struct server *s = &p->client->servers[0];
 	struct attempt *a = &p->attempt;
+	const struct err before = p->last;
+	bool turned = s->filtered;
 
 	a->type = type;
 	a->body = body;
-	if (attempt_run(p->client, s, a, e) != TRY_DONE)
-		return err_wrap(e, E_UNAVAILABLE, "%s", s->name);
+	if (attempt_run(p->client, s, a, &p->last) != TRY_DONE) {
+		/* The proxy's failure must not hide the server's own. */
+		turned = turned && !s->filtered &&
+			 strstr(p->last.text, OUTBOUND_DIRECTLY) == NULL;
+		return err_set(e, E_UNAVAILABLE, "%s: %s%s%s", s->name,
+		    turned ? before.text : "", turned ? "; then " : "",
+		    p->last.text);
+	}
+	err_set(&p->last, E_UNAVAILABLE, "HTTP %d", a->status);
 	*out = (struct post_answer){a->status, buf_span(&a->answer)};
 	return E_OK;
 }

@@ -54,6 +54,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
         time.sleep(1.5)
         self.working()
 
+    def early(self):
+        self.answer(200)
+        time.sleep(1.3)
+        self.relay(int(self.path.rpartition(":")[2]))
+
     def refusing(self):
         self.answer(403)
 
@@ -73,12 +78,24 @@ class Handler(http.server.BaseHTTPRequestHandler):
             with TLS.wrap_socket(self.request, server_side=True) as client:
                 client.recv(65536)
                 client.sendall(b"HTTP/1.1 200 OK\r\nContent-Length: 7\r\n\r\nSign in")
+        else:
+            self.read_body()
+            self.wfile.write(b"<html>Sign in</html>")
+
+    def read_body(self):
+        with self.request.makefile("rb") as body:
+            body.read(int(self.headers["Content-Length"]))
 
     def sink(self):
         """No proxy, but a receiver of audit events."""
-        with self.request.makefile("rb") as body:
-            body.read(int(self.headers["Content-Length"]))
+        self.read_body()
         self.answer(204)
+
+    def leaving(self):
+        """A sink that stops after one request."""
+        self.server.shutdown()
+        self.server.socket.close()
+        self.sink()
 
     def do_CONNECT(self):
         mode = self.server.mode

@@ -154,7 +154,7 @@ static enum code make_context(
 static bool expect_host(SSL *ssl, const char *name)
 {
 	bool brackets = name[0] == '[';
-	char host[256];
+	char host[256], *dot;
 
 	snprintf(host, sizeof(host), "%.*s",
 	    (int)strlen(name) - (brackets ? 2 : 0), name + brackets);
@@ -163,7 +163,15 @@ static bool expect_host(SSL *ssl, const char *name)
 	ERR_clear_error();
 	/* Name constraints do not hold for every common name. */
 	SSL_set_hostflags(ssl, X509_CHECK_FLAG_NEVER_CHECK_SUBJECT);
-	return SSL_set1_host(ssl, host) == 1 &&
+	/* A final dot is for the resolver (RFC 6066 §3), but a node that
+	 * advertises such a name has it in its certificate. */
+	dot = strrchr(host, '.');
+	if (dot != NULL && dot > host && dot[1] == '\0') {
+		if (SSL_add1_host(ssl, host) != 1)
+			return false;
+		*dot = '\0';
+	}
+	return X509_VERIFY_PARAM_add1_host(SSL_get0_param(ssl), host, 0) == 1 &&
 	       SSL_set_tlsext_host_name(ssl, host) == 1;
 }
 

@@ -8,6 +8,8 @@
 
 #define EGRESS_URL_MAX 2048   /* bytes */
 #define EGRESS_HEAD_MAX 16384 /* bytes of the response to CONNECT */
+#define EGRESS_BAD_PASSWORD                                                    \
+	"HTTP 407: it refuses the password, or Basic authentication"
 
 /* All zero: there is no proxy. */
 struct egress {

@@ -2,8 +2,11 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
+#include "base/clock.h"
+#include "http/client/lockout.h"
 #include "http/client/tunnel.h"
 
 #define HEAD_START_MS 300 /* of the proxy; a silent one costs no more */
@@ -68,6 +71,19 @@ static void on_direct(void *arg, int fd)
 		hand_out(r, &r->direct, fd);
 }
 
+/* The proxy's other addresses would refuse the same password. */
+static void reject_proxied(
+    struct outbound *r, const char *step, const char *why)
+{
+	if (strcmp(why, EGRESS_BAD_PASSWORD) != 0) {
+		dialer_next(r->proxied.dialer, step, why);
+		return;
+	}
+	lockout_note(&r->proxy, r->host, clock_mono_ms());
+	r->proxy.fault = EGRESS_BAD_PASSWORD;
+	spend(r, &r->proxied);
+}
+
 static void on_tunnel(void *arg, int fd, const struct err *why)
 {
 	struct outbound *r = arg;
@@ -77,7 +93,7 @@ static void on_tunnel(void *arg, int fd, const struct err *why)
 		return;
 	}
 	r->tunnel_expired |= why->code == E_TIMEOUT;
-	dialer_next(r->proxied.dialer, "tunnel", why->text);
+	reject_proxied(r, "tunnel", why->text);
 	close_tunnel(r);
 }
 
@@ -149,10 +165,12 @@ static void take_config(struct outbound *r, const struct outbound_config *c)
 	if (c->proxy != NULL && c->proxy->setting != NULL) {
 		r->proxy = *c->proxy;
 		r->direct.spent = true;
-	} else {
+	} else if (!c->direct_only) {
 		egress_from_environment(
 		    &r->proxy, !c->plain, to->host, to->port);
 	}
+	if (lockout_holds(&r->proxy, r->host, clock_mono_ms()))
+		r->proxy.fault = EGRESS_BAD_PASSWORD;
 	r->proxied.spent = !outbound_has_proxy(r) || r->proxy.fault != NULL;
 }
 
@@ -193,9 +211,16 @@ void outbound_close(struct outbound *r)
 
 void outbound_next(struct outbound *r, const char *step, const char *why)
 {
-	dialer_next(r->last->dialer, step, why);
-	if (r->last == &r->proxied)
-		begin(r, &r->direct);
+	char inside[160];
+
+	if (r->last == &r->direct) {
+		dialer_next(r->direct.dialer, step, why);
+		return;
+	}
+	snprintf(inside, sizeof(inside), "%.30s with %.100s in the tunnel",
+	    step, r->host);
+	reject_proxied(r, r->c.plain ? step : inside, why);
+	begin(r, &r->direct);
 }
 
 void outbound_commit(struct outbound *r)
@@ -243,8 +268,8 @@ enum code outbound_fault(const struct outbound *r, struct err *e)
 	if (direct == NULL)
 		return err_set(e, E_UNAVAILABLE, "%s", first.text);
 	race_fault(direct, &second);
-	return err_set(
-	    e, E_UNAVAILABLE, "%.220s; directly: %s", first.text, second.text);
+	return err_set(e, E_UNAVAILABLE, "%.260s" OUTBOUND_DIRECTLY "%s",
+	    first.text, second.text);
 }
 
 static bool has_expired(const struct way *w)

@@ -7,6 +7,9 @@
 #include "http/client/dialer.h"
 #include "http/client/egress.h"
 
+/* In outbound_fault, between the faults of the two ways. */
+#define OUTBOUND_DIRECTLY "; directly: "
+
 /* Everything is copied. */
 struct outbound_config {
 	struct dialer_config dialer; /* to the server, by its host */
@@ -15,6 +18,7 @@ struct outbound_config {
 	const struct egress *proxy;
 	bool plain; /* no TLS: a proxy gets the request, instead of CONNECT */
 	bool direct_first; /* the proxy is used only after that has failed */
+	bool direct_only;  /* the environment is ignored */
 };
 
 struct outbound;

@@ -16,7 +16,7 @@ node_name east
 here=${ADDR[east]} hidden=ca.inside.example # only the proxies resolve it
 login=CORP%5Cann:s3cret%40
 
-modes=(working password slow refusing closing silent stalling intercepting sink)
+modes=(working password slow early refusing closing silent stalling intercepting leaving sink)
 declare -A proxy=([dead]=$here:3099 [unknown]=proxy.example:3128 [malformed]=ann:s3cret
 	[socks]=socks5://$login@$here:3100 [tls]=https://$login@$here:3100)
 for i in "${!modes[@]}"; do proxy[${modes[i]}]=$here:$((3100 + i)); done
@@ -52,10 +52,16 @@ check "status works with a proxy" via working q status
 check "the proxy was asked, although the node is reachable" asked "working CONNECT $here:8444"
 check "a name needs to resolve only at the proxy" via working q status --server $hidden
 check "a slow proxy is waited for" via slow q bundle --server $hidden
+check "so is one that confirms the tunnel early" via early q bundle --server $hidden
+check "a name may have a final dot" via working q bundle --server $hidden.
 https_proxy=http://$login@${proxy[password]}/ check "a pinned root and gRPC pass a proxy with a password" \
 	pinned_request $hidden
 
 proxy[wrong]=ann:s3cret@${proxy[password]}
+: >"$T/asked"
+check "a proxy's error is given once" fails_with "407.*two.example: same proxy error; directly: " \
+	via wrong q blocked --server $hidden,two.example
+same "a wrong password is sent once" 1 "$(grep -c ^password "$T/asked")"
 while read -r mode reason; do
 	check "$mode: a reachable node is used" via "$mode" q status
 	check "$mode: it issues a certificate" via "$mode" pinned_request "$here"
@@ -74,7 +80,7 @@ refusing 403
 closing closed
 silent no response to CONNECT
 stalling TLS handshake
-intercepting certificate
+intercepting TLS handshake with $hidden .*certificate
 EOF
 
 # ---- A node ----
@@ -117,7 +123,9 @@ via intercepting node_start west
 check "an API server is reached despite interception" west_logs 'usual.*HTTP [0-9]'
 must "a certificate gives an event" wait_for 20 pinned_request "$here"
 check "a sink takes it and hangs up" west_logs "${proxy[closing]}.*cut short"
-check "that POST is not repeated through the proxy" no_match '^intercepting POST' "$T/asked"
+check "the next POST begins at the proxy" asked "intercepting POST http://${proxy[closing]}/west"
+: >"$T/asked"
+check "its login page acknowledges nothing" asked "closing POST /west"
 
 # ---- CRLs ----
 
@@ -126,7 +134,10 @@ must "a web server" crl_server_start 8000
 proxy[web]=$NET.201:8000
 must "a corporate root behind a firewall's error page" corp_new root "url=http://${proxy[refusing]}/root/crl.der"
 must "an issuing CA with a hidden name" corp_new issuing by=root url=http://crl.example/issuing/crl.der
-must "north runs under it" via web corp_domain_new north issuing --set outside.crl_interval_s=1
+must "north runs under it" via web corp_domain_new north issuing --set outside.crl_interval_s=1 \
+	--set "audit.url=http://${proxy[leaving]}/" --set audit.batch=1
+check "a sink that has worked directly is not sought at the proxy" \
+	wait_for 20 grep -F "${proxy[leaving]}: TCP connect" "$T/log/north"
 for url in "${proxy[refusing]}/root" crl.example/issuing; do
 	check "HTTP_PROXY is asked for $url" wait_for 20 grep -Fx "http://$url/crl.der" "$T/log/web-8000"
 done

@@ -3,6 +3,7 @@
 
 #include "base/text.h"
 #include "http/client/egress.h"
+#include "http/client/lockout.h"
 
 static struct egress p;
 
@@ -159,4 +160,17 @@ TEST(any_other_response_is_refused_with_the_reason)
 	REFUSED(egress_connect_response(
 		    &p, span_of(endless, sizeof(endless)), &err),
 	    E_UNAVAILABLE, "too long");
+}
+
+TEST(a_refused_password_is_held_back_for_longer_each_time)
+{
+	egress_parse(&p, "X", span_str("ann:bad@proxy"));
+	lockout_note(&p, "a", 0);
+	assert_true(lockout_holds(&p, "b", 59999));
+	assert_false(lockout_holds(&p, "a", 60000));
+	lockout_note(&p, "a", 60000);
+	assert_true(lockout_holds(&p, "a", 179999));
+	assert_false(lockout_holds(&p, "b", 60000));
+	egress_parse(&p, "X", span_str("ann:good@proxy"));
+	assert_false(lockout_holds(&p, "a", 60000));
 }
