@@ -384,7 +384,7 @@ static void work_again(struct lane *lane)
 		report(lane, true);
 	else
 		lane->logged[0] = '\0';
-	lane->brief = brief;
+	lane->brief = brief && lane->channel == MESH_MESSAGES;
 	work_retry(lane);
 }
 
