@@ -1,6 +1,6 @@
 /* The anchors that Envoy gets for a federated trust domain.
  * tests/mesh/sds_federation.sh verifies chains against them. */
-#include "../../test.h"
+#include "../test.h"
 
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
