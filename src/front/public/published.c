@@ -191,6 +191,7 @@ enum code published_bundle(
 	return rc == E_OK ? dump(out, o, e) : rc;
 }
 
+/* Roots that operators chose may be meant for other verifiers than Go. */
 static enum code foreign_bundle_of(
     json_t **out, const struct ca_bundle *b, struct err *e)
 {
@@ -198,7 +199,7 @@ static enum code foreign_bundle_of(
 	size_t n = 0;
 
 	for (size_t i = 0; i < b->certs_n; i++)
-		if (go_spiffe_reads(b->certs[i]))
+		if (!ca_bundle_is_polled(b) || go_spiffe_reads(b->certs[i]))
 			readable[n++] = b->certs[i];
 	return bundle_of(out, readable, n, b->sequence, e);
 }
