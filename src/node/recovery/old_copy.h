@@ -11,9 +11,9 @@
 struct node;
 
 struct old_copy {
-	bool in_step;   /* it has led or followed since it started */
-	bool logged;    /* the event, which is written once */
-	uint64_t index; /* that a leader says it acknowledged; 0: none */
+	bool in_step;          /* it has led or followed since it started */
+	bool logged;           /* the event, which is written once */
+	uint64_t index;        /* that a leader says it acknowledged; 0: none */
 	uint64_t signed_index; /* of a head that it provably signed; 0: none */
 	uint64_t last_index;   /* of its log, when it noticed */
 };
