@@ -483,6 +483,9 @@ static void learn_filter(struct server *s, bool proxied, int status)
 {
 	bool good = status / 100 == 2 || status == 409;
 
+	/* A busy server is no firewall. */
+	if (!proxied && (status == 429 || status >= 500))
+		return;
 	s->direct_worked |= good && !proxied;
 	s->filtered = proxied ? s->filtered && good : !s->direct_worked;
 }
@@ -631,6 +634,7 @@ static enum verdict run_fresh(
 	    .dialer = {.base = x->c->base,
 		.to = {.host = s->host,
 		    .port = port_of(x, s),
+		    .fresh_only = x->c->plain && is_post(x->a),
 		    .lookup_ms = x->c->lookup_ms,
 		    .connect_ms = x->c->connect_ms},
 		.done = on_socket,

@@ -28,7 +28,7 @@ struct race {
 	unsigned lookup_ms, connect_ms;
 	uint64_t began_ms, next_ms; /* next_ms: another attempt may begin */
 	struct lookup lookup;
-	bool expired;
+	bool expired, fresh_only;
 	struct addresses at; /* only grows */
 	struct attempt attempts[LOOKUP_MAX];
 	const char *last; /* the address of the latest attempt, or NULL */
@@ -122,7 +122,9 @@ static void resolve(struct race *r, uint64_t waited_ms)
 		lookup_expire(l, r->host, r->lookup_ms);
 		r->expired = l->fresh == 0;
 	}
-	usable = l->done || waited_ms >= STALE_MS ? l->at.n : l->fresh;
+	usable = !r->fresh_only && (l->done || waited_ms >= STALE_MS)
+		     ? l->at.n
+		     : l->fresh;
 	for (unsigned i = 0; i < usable; i++)
 		addresses_add(&r->at, l->at.text[i]);
 }
@@ -284,6 +286,7 @@ struct race *race_new(const struct race_config *c)
 		r->lookup.done = true;
 	} else {
 		snprintf(r->host, sizeof(r->host), "%s", c->host);
+		r->fresh_only = c->fresh_only;
 	}
 	if (c->after != NULL)
 		snprintf(r->after, sizeof(r->after), "%s", c->after);

@@ -20,6 +20,8 @@ struct race_config {
 	uint16_t port;
 	unsigned lookup_ms;  /* 0: RACE_LOOKUP_MS */
 	unsigned connect_ms; /* for each address */
+	/* The server proves nothing, so no earlier answer of DNS is used. */
+	bool fresh_only;
 	/* An earlier race_winner that failed: begin with the address after it.
 	 * May be NULL or empty. */
 	const char *after;

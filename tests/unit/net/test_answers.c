@@ -5,7 +5,8 @@
 #include <stdatomic.h>
 #include <unistd.h>
 
-#include "net/lookup.h"
+#include "base/clock.h"
+#include "net/race.h"
 
 #define WAIT_MS 20000 /* an upper bound */
 
@@ -104,4 +105,25 @@ TEST(an_answer_that_is_always_late_serves_the_next_call)
 	}
 	assert_string_equal(at.text[0], "192.0.2.1");
 	delay_ms = 0;
+}
+
+/* No packet leaves, because the numeric address does not resolve either. */
+TEST(an_unauthenticated_server_is_not_sought_at_its_last_address)
+{
+	struct addresses at;
+
+	delay_ms = 0;
+	for_both = for_ipv4 = for_ipv6 = 0;
+	MUST(lookup(&at, "sink", WAIT_MS, &err));
+	for_both = for_ipv4 = for_ipv6 = EAI_NONAME;
+	for (int fresh = 0; fresh < 2; fresh++) {
+		struct race *r = race_new(
+		    &(struct race_config){.host = "sink", .fresh_only = fresh});
+
+		assert_int_equal(race_run(r, clock_mono_ms() + WAIT_MS), -1);
+		assert_int_equal(race_fault(r, &err), E_NOTFOUND);
+		assert_int_equal(
+		    strstr(err.text, "TCP connect") == NULL, fresh);
+		race_free(r);
+	}
 }
