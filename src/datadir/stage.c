@@ -71,7 +71,13 @@ static bool begins(const char *name, const char *with)
 
 bool stage_is_content(const char *name)
 {
-	return strcmp(name, LOST_AND_FOUND) != 0 && !begins(name, STAGE_INSIDE);
+	static const char *const storage[] = {
+	    LOST_AND_FOUND, ".snapshot", ".snapshots", ".zfs", ".trashcan"};
+
+	for (size_t i = 0; i < sizeof(storage) / sizeof(*storage); i++)
+		if (strcmp(name, storage[i]) == 0)
+			return false;
+	return !begins(name, STAGE_INSIDE);
 }
 
 /* ---- Changes inside a directory ---- */
@@ -163,8 +169,7 @@ static enum code refuse_content(void *dir, struct fs_entry f, struct err *e)
 {
 	if (!stage_is_content(f.name) && strcmp(f.name, ARRIVING) != 0)
 		return E_OK;
-	/* Storage has directories such as .snapshot, which cannot be removed.
-	 */
+	/* It may be one that the storage system does not let go. */
 	if (f.name[0] == '.' && platform_is_mount_point(dir))
 		return err_set(e, E_EXISTS,
 		    "%s already exists and is not empty: it has %s; nothing "

@@ -18,7 +18,8 @@
 /* DIR.SUFFIX, or DIR/.quorate.SUFFIX if dir cannot be renamed. */
 enum code stage_name(char out[PATH_MAX], const char *dir, const char *suffix,
     struct err *e) MUST_CHECK;
-/* False for lost+found and for what stage_name puts inside a directory. */
+/* False for the storage system's own directories, such as lost+found, and for
+ * what stage_name puts inside a directory. */
 bool stage_is_content(const char *name);
 /* Call it before reading a directory that may have been staged. */
 enum code stage_settle(const char *dir, struct err *e) MUST_CHECK;

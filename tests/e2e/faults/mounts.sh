@@ -45,12 +45,13 @@ must "volumes are mounted" mount_all
 expect 1 "init fails at its last step" 'not empty' q init --trust-domain other.example --cluster east \
 	--data east --admin east/ --listen 127.0.0.1 --cheap-sealing "${phrase[@]}"
 same "and leaves the volume as it was" lost+found "$(names east)"
-mkdir east/.snapshot
-expect 1 "a hidden entry is named" 'it has \.snapshot.*one below it' domain_init east
-rmdir east/.snapshot
+mkdir east/{.other,.snapshot}
+expect 1 "a hidden entry is named" 'it has \.other.*one below it' domain_init east
+rmdir east/.other
 check "init crashes before it commits" crashing east/.quorate.new 2 domain_init east
 must "the next one works, also below a read-only parent" domain_new east --administrator bob=locked/bob
-same "nothing else is left" "lost+found node node.yaml signer" "$(names east)"
+same "nothing else is left" ".snapshot lost+found node node.yaml signer" "$(names east)"
+rmdir east/.snapshot
 same "the volumes are private" "700 700" "$(stat -c %a east admin | xargs)"
 check "the second administrator can work" q member list --identity locked/bob
 expect 1 "a volume in use is refused" 'not empty.*or empty it' domain_init east
