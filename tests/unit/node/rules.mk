@@ -8,3 +8,4 @@ $(B)/tests/node/test_skip $(B)/tests/node/test_proposals $(B)/tests/node/test_sn
 LDFLAGS_test_talk := -Wl,--wrap=peers_tell
 $(B)/tests/node/test_fence: $(patsubst %,$(B)/obj/tests/unit/pki/%.o,domain nowhere) $(B)/obj/tests/unit/store/help.o
 LDFLAGS_test_head_ration := -Wl,--wrap=clock_mono_us,--wrap=inbox_call,--wrap=signer_sign_tree_head
+LDFLAGS_test_proposals := -Wl,--wrap=raft_read_index

@@ -1,5 +1,6 @@
 /* test_proposals.c -- what a node proposes for operators. */
 #include <sodium.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 #include "../pki/domain.h"
@@ -95,12 +96,23 @@ static void order(enum domain_key operator)
 	inbox_run(n);
 }
 
+static uint64_t asked; /* the context of the last read index */
+
+__typeof__(raft_read_index) __wrap_raft_read_index;
+
+int __wrap_raft_read_index(struct raft *r, uint64_t context)
+{
+	(void)r;
+	asked = context;
+	return RAFT_OK;
+}
+
 /* A quorum says so. */
 static void log_is_at(uint64_t index)
 {
-	const struct raft_read_state s = {.index = index};
-
-	reads_heard(n, &s);
+	reads_ask(n);
+	reads_heard(
+	    n, &(struct raft_read_state){.index = index, .context = asked});
 	reads_settle(n);
 	inbox_run(n);
 }
@@ -122,6 +134,21 @@ TEST(what_the_state_refuses_is_not_proposed)
 	assert_int_equal(n->proposals.to_propose_n, 1);
 	MUST(ca_head(n->ca, &after, &err));
 	assert_memory_equal(&before, &after, sizeof(before));
+}
+
+TEST(a_late_answer_to_an_earlier_read_index_counts)
+{
+	struct raft_read_state first = {.index = 1};
+
+	order(KEY_OPERATOR + 1);
+	reads_ask(n);
+	first.context = asked;
+	for (; asked == first.context; usleep(10000))
+		reads_ask(n);
+	reads_heard(n, &first);
+	reads_settle(n);
+	inbox_run(n);
+	assert_int_equal(answer.code, E_DENIED);
 }
 
 /* What it has not applied yet may be why the command is right. */
