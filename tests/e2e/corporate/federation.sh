@@ -123,6 +123,8 @@ check "the fetched roots stay" eval 'q federate list -o json | holds ".[0].count
 
 # east alone sees the endpoint change to a new root.
 misses() { # sequence root
+	# An agreement that commits only when west returns would void what east follows.
+	wait_for 20 stays 1 shows east far.test '.last_fetch > .changed and .error == ""' || return
 	node_kill west
 	far_serves far "$1" "$2"
 	wait_for 20 asked $(($(wc -l <far/requests) + 3)) && far_presents "$2" "URI:$ID"
