@@ -77,11 +77,13 @@ static void look_up(const struct probe_config *c, const char *name,
 			    span_of(ns_rr_rdata(rr), ns_rr_rdlen(rr));
 }
 
-static enum code look_up_failed(const char *name, struct err *e)
+static enum code look_up_failed(
+    const char *name, const char *type, struct err *e)
 {
 	return err_set(e, E_NOTFOUND,
-	    "DNS look-up of %s: the name server failed or did not answer",
-	    name);
+	    "DNS look-up of %s: the name server failed or did not answer the "
+	    "%s query",
+	    name, type);
 }
 
 enum code probe_dns(const struct probe_config *c, const char *host,
@@ -96,7 +98,7 @@ enum code probe_dns(const struct probe_config *c, const char *host,
 	snprintf(name, sizeof(name), "_acme-challenge.%s", host);
 	look_up(c, name, ns_t_txt, &r);
 	if (r.failed)
-		return look_up_failed(name, e);
+		return look_up_failed(name, "TXT", e);
 	sha256_of(sum, span_str(text));
 	buf_add_u8(&want, 43); /* characters that follow */
 	base64_encode(&want, span_of(sum, sizeof(sum)), BASE64_URL);
@@ -180,7 +182,7 @@ static struct race *next_family(struct way *w, struct err *e)
 		return first ? guarded_race(w, &ip, 1, e) : NULL;
 	look_up(w->c, w->host, first ? ns_t_a : ns_t_aaaa, &r);
 	if (r.failed && e->code == E_NOTFOUND)
-		look_up_failed(w->host, e);
+		look_up_failed(w->host, first ? "A" : "AAAA", e);
 	return r.n > 0 ? guarded_race(w, r.data, r.n, e) : NULL;
 }
 
