@@ -322,14 +322,19 @@ static bool show_key(struct mesh *m, const struct peer *p,
     enum mesh_channel channel, uint64_t *heard_ms)
 {
 	struct lane *lane = &p->link->lanes[channel];
-	bool up, show;
+	bool up, show, stuck;
 
 	pthread_mutex_lock(&m->lock);
 	up = lane->up;
 	show = up && !lane->shown;
+	stuck = !up && lane->sending;
 	lane->shown = up;
 	*heard_ms = p->heard_ms;
 	pthread_mutex_unlock(&m->lock);
+	/* A send that began just after its stream was closed holds up the next
+	 * dial until its timeout, which nng measures by the time of day. */
+	if (stuck)
+		nng_aio_cancel(lane->out);
 	if (show && seal_and_send(m, p, channel, SPAN_EMPTY, *heard_ms) != E_OK)
 		return false;
 	return up;
