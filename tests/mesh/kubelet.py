@@ -208,6 +208,8 @@ def swap(pod, v, files):
         if not os.path.islink(f"{folder}/{top}"):
             os.symlink(f"..data/{top}", f"{folder}/{top}")
     if old:
+        for gone in set(os.listdir(f"{folder}/{old}")) - set(os.listdir(link)):
+            os.unlink(f"{folder}/{gone}")
         shutil.rmtree(f"{folder}/{old}")
 
 
