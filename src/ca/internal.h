@@ -464,9 +464,6 @@ enum code record_row_seek(const struct ca *ca, uint64_t index, bool after,
 /* tlog.c on the TREE table */
 enum code tlog_append(
     struct ca *ca, const uint8_t leaf[SHA256_LEN], struct err *e) MUST_CHECK;
-void tlog_leaf(uint8_t out[SHA256_LEN], struct span leaf);
-void tlog_node(uint8_t out[SHA256_LEN], const uint8_t left[SHA256_LEN],
-    const uint8_t right[SHA256_LEN]);
 /* So many hashes are a tile; a row has a strip of one, or what there is of it
  * yet.  The key of the strip i of a level: */
 #define TLOG_TILE_HEIGHT 8

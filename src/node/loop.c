@@ -36,6 +36,7 @@
 #include "node/raft/proposals.h"
 #include "node/raft/reads.h"
 #include "node/raft/removed.h"
+#include "node/raft/sign_queue.h"
 #include "node/raft/snapshot_in.h"
 #include "node/raft/snapshot_out.h"
 #include "node/raft/stop.h"
@@ -282,6 +283,8 @@ static int wait_ms(const struct node *n)
 		return 0;
 	if (n->next.commit_ms != 0 && n->next.commit_ms < at)
 		at = n->next.commit_ms;
+	if (sign_queue_due_ms(n) < at)
+		at = sign_queue_due_ms(n);
 	return at <= now ? 0 : (int)(at - now);
 }
 

@@ -1,6 +1,7 @@
 /* leaf.c -- the certificate of a record (docs/reference/formats.md).  The
  * record is what is logged; every node must rebuild the same bytes from it, for
  * ever: a change here is a new encoder version. */
+#include "pki/batch_proof.h"
 #include "pki/internal.h"
 
 #include <string.h>
@@ -229,6 +230,8 @@ bool pki_leaf_signed(
 	    pki_leaf_der(work, i, &from, NULL) != E_OK)
 		return false;
 	all = buf_span(work);
+	if (i->batch_proof.len > 0)
+		return batch_proof_holds(i->batch_proof, issuer->spki, all);
 	if (!der_take(&all, DER_SEQUENCE, &parts, NULL) ||
 	    !der_take(&parts, DER_SEQUENCE, &part, &tbs))
 		return false;

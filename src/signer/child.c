@@ -22,6 +22,7 @@
 #include "base/log_event.h"
 #include "ca/apply/responder.h"
 #include "pki/issuer_keys.h"
+#include "signer/leaf_request.h"
 #include "signer/rsa_store.h"
 #include "signer/shared_keys.h"
 
@@ -171,57 +172,6 @@ static bool take_part(struct buf *all, struct span packet, void *msg,
 
 /* ---- Leaves ---- */
 
-/* The spans that follow the fixed part, as its lengths say. */
-static void read_spans(
-    struct ca_issue *i, const struct msg_leaf *m, struct reader *r)
-{
-	i->uri = read_span(r, m->uri_len);
-	i->common_name = read_span(r, m->common_name_len);
-	i->spki = read_span(r, m->spki_len);
-	i->cluster = read_span(r, m->cluster_len);
-	i->profile_name = read_span(r, m->profile_len);
-	i->requester = read_span(r, m->requester_len);
-	i->pod_uid = read_span(r, m->pod_uid_len);
-	i->agent_uid = read_span(r, m->agent_uid_len);
-	i->status.ocsp = read_span(r, m->ocsp_len);
-	i->status.crl = read_span(r, m->crl_len);
-	i->subject = read_span(r, m->subject_len);
-	i->emails = read_span(r, m->emails_len);
-	i->dns_n = m->dns_n;
-	for (size_t k = 0; k < i->dns_n; k++)
-		i->dns[k] = read_span(r, m->dns_len[k]);
-	i->ip_n = m->ip_n;
-	for (size_t k = 0; k < i->ip_n; k++) {
-		i->ip[k] = read_span(r, m->ip_len[k]);
-		if (i->ip[k].len != 4 && i->ip[k].len != 16)
-			broken("address");
-	}
-}
-
-static void read_leaf(
-    struct msg_leaf *m, struct ca_issue *i, struct span packet)
-{
-	struct reader r;
-
-	reader_init(&r, packet);
-	if (!read_bytes(&r, m, sizeof(*m)) || m->dns_n > CA_LIST_MAX ||
-	    m->ip_n > CA_LIST_MAX)
-		broken("leaf");
-	*i = (struct ca_issue){
-	    .profile = (enum ca_leaf_profile)m->profile,
-	    .via = (enum ca_via)m->via,
-	    .door = m->door,
-	    .usages = m->usages,
-	    .key_usages = m->key_usages,
-	    .ttl_s = m->ttl_s,
-	};
-	memcpy(i->serial, m->serial, CA_SERIAL_LEN);
-	memcpy(i->issuer, m->issuer, CA_KEY_ID_LEN);
-	read_spans(i, m, &r);
-	if (r.bad || r.left != 0)
-		broken("leaf");
-}
-
 static void answer_ok(struct signer_answer *a, const struct ca_issue *i)
 {
 	a->encoder = i->encoder;
@@ -300,32 +250,53 @@ static enum code may_sign(
 }
 
 static void answer_leaf(
-    struct child *c, struct span packet, struct msg_reply *out)
+    struct child *c, struct ca_issue *i, struct signer_answer *a)
 {
 	uint64_t now_ms = clock_unix_ms();
-	struct signer_answer *a = &out->u.leaf;
-	struct msg_leaf m;
-	struct ca_issue i;
 	struct err err = {0};
 
-	memset(out, 0, offsetof(struct msg_reply, u.leaf.signature));
-	out->kind = MSG_LEAF;
-	read_leaf(&m, &i, packet);
-	a->id = m.id;
 	buf_clear(&c->sig);
-	a->code = find_issuer(c, i.issuer, &err);
+	a->code = find_issuer(c, i->issuer, &err);
 	if (a->code == E_OK)
 		a->code =
-		    may_sign(c, i.profile != CA_PROFILE_DOOR, now_ms, &err);
+		    may_sign(c, i->profile != CA_PROFILE_DOOR, now_ms, &err);
 	if (a->code == E_OK)
-		a->code = leaf_sign(&c->from, now_ms / 1000, &i, &c->sig, &err);
+		a->code = leaf_sign(&c->from, now_ms / 1000, i, &c->sig, &err);
 	if ((a->code = token_blame(&c->keys.token, a->code, &err)) == E_OK) {
-		answer_ok(a, &i);
+		answer_ok(a, i);
 		a->signer_boot = c->boot;
 		a->signer_seq = ++c->seq;
 	} else {
 		snprintf(a->why, sizeof(a->why), "%.159s", err.text);
 	}
+}
+
+/* out has room for CA_PROOF_LEAVES replies.  Returns their number. */
+static unsigned answer_leaves(
+    struct child *c, struct span packet, struct msg_reply *out)
+{
+	uint8_t issuer[CA_KEY_ID_LEN];
+	struct leaf_batch batch = {0};
+	struct ca_issue i;
+	struct reader r;
+	unsigned n = 0;
+
+	for (reader_init(&r, packet); r.left > 0; n++, out++) {
+		uint64_t id;
+
+		if (n == CA_PROOF_LEAVES || !leaf_request_read(&r, &id, &i) ||
+		    (n > 0 && memcmp(issuer, i.issuer, sizeof(issuer)) != 0))
+			broken("leaf");
+		memcpy(issuer, i.issuer, sizeof(issuer));
+		memset(out, 0, offsetof(struct msg_reply, u.leaf.signature));
+		out->kind = MSG_LEAF;
+		out->u.leaf.id = id;
+		answer_leaf(c, &i, &out->u.leaf);
+		if (out->u.leaf.code == E_OK)
+			leaf_batch_add(&batch, &c->from, &i, &out->u.leaf);
+	}
+	leaf_batch_prove(&batch, &c->from);
+	return n;
 }
 
 /* ---- Entries and tree heads ---- */
@@ -720,8 +691,9 @@ static enum code answer_call(
 	}
 }
 
-/* True if there is a reply in out. */
-static bool answer(struct child *c, struct span packet, struct msg_reply *out)
+/* Returns the number of replies in out. */
+static unsigned answer(
+    struct child *c, struct span packet, struct msg_reply *out)
 {
 	struct err err = {0};
 	uint32_t kind;
@@ -732,7 +704,7 @@ static bool answer(struct child *c, struct span packet, struct msg_reply *out)
 	memcpy(&kind, packet.p, sizeof(kind));
 	switch (kind) {
 	case MSG_FEED: return answer_feed(c, packet, out);
-	case MSG_LEAF: answer_leaf(c, packet, out); return true;
+	case MSG_LEAF: return answer_leaves(c, packet, out);
 	case MSG_CRL: return answer_crl(c, packet, out);
 	default: break;
 	}
@@ -740,7 +712,7 @@ static bool answer(struct child *c, struct span packet, struct msg_reply *out)
 	rc = answer_call(c, packet, out, &err);
 	if ((rc = token_blame(&c->keys.token, rc, &err)) != E_OK)
 		reply_done(out, kind, rc, err.text);
-	return true;
+	return 1;
 }
 
 static void tell_until(const struct child *c, struct msg_reply *r)
@@ -752,7 +724,7 @@ static void tell_until(const struct child *c, struct msg_reply *r)
 /* One batch: what waits already, at least one packet. */
 static void serve(struct child *c)
 {
-	unsigned replies = 0;
+	unsigned replies = 0, more;
 	bool closed = false;
 	int n = recvmmsg(SANDBOX_FD, c->in, BATCH, MSG_WAITFORONE, NULL);
 
@@ -764,7 +736,12 @@ static void serve(struct child *c)
 		closed = packet.len == 0;
 		if ((c->in[k].msg_hdr.msg_flags & MSG_TRUNC) != 0)
 			broken("length");
-		if (!closed && answer(c, packet, &c->replies[replies]))
+		if (replies + CA_PROOF_LEAVES > BATCH) {
+			send_replies(c, replies);
+			replies = 0;
+		}
+		more = closed ? 0 : answer(c, packet, &c->replies[replies]);
+		for (; more > 0; more--)
 			tell_until(c, &c->replies[replies++]);
 	}
 	send_replies(c, replies);

@@ -17,7 +17,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "signer/internal.h"
+#include "signer/leaf_request.h"
 
 #define SYNC_TIMEOUT_MS 10000 /* a synchronous call takes milliseconds */
 #define SYNC_STEPS 10
@@ -35,6 +35,7 @@ struct signer {
 	 * queue_at on.  There is room for as many as were asked for. */
 	struct buf queue;
 	size_t queue_at;
+	struct leaf_packet packet;
 };
 
 /* ---- One message ---- */
@@ -60,7 +61,8 @@ static enum code receive(struct signer *s, struct msg_reply *r, struct err *e)
 	if (n <= 0)
 		return gone(s, "has exited", e);
 	if ((size_t)n < offsetof(struct msg_reply, u.leaf.signature) ||
-	    (size_t)n != reply_len(r))
+	    (size_t)n != reply_len(r) ||
+	    (r->kind == MSG_LEAF && r->u.leaf.batch_proof_len > CA_PROOF_MAX))
 		return gone(s, "sent a malformed reply", e);
 	return E_OK;
 }
@@ -86,10 +88,10 @@ static enum code send_parts(
 
 /* ---- The queue ---- */
 
-static enum code queue_reserve(struct signer *s, struct err *e)
+static enum code queue_reserve(struct signer *s, size_t more, struct err *e)
 {
 	if (buf_reserve(
-		&s->queue, (s->asked + 1) * sizeof(struct signer_answer)))
+		&s->queue, (s->asked + more) * sizeof(struct signer_answer)))
 		return E_OK;
 	s->queue.failed = false; /* what is in it is whole */
 	return err_nomem(e);
@@ -372,108 +374,35 @@ enum code signer_sign_ocsp(
 
 /* ---- Leaves ---- */
 
-static enum code check_lengths(const struct ca_issue *i, struct err *e)
+enum code signer_ask_batch(struct signer *s, const struct signer_request *list,
+    size_t *n, struct err *e)
 {
-	if (i->uri.len > CA_URI_MAX ||
-	    i->common_name.len > MSG_COMMON_NAME_MAX ||
-	    i->spki.len > CA_ANY_SPKI_MAX || i->cluster.len > CA_NAME_MAX ||
-	    i->profile_name.len > CA_NAME_MAX ||
-	    i->requester.len > CA_URI_MAX || i->pod_uid.len > CA_NAME_MAX ||
-	    i->agent_uid.len > CA_NAME_MAX ||
-	    i->status.ocsp.len > CA_STATUS_URL_MAX ||
-	    i->status.crl.len > CA_STATUS_URL_MAX || i->dns_n > CA_LIST_MAX ||
-	    i->ip_n > CA_LIST_MAX || i->subject.len > CA_SUBJECT_MAX ||
-	    i->emails.len > CA_EMAILS_MAX)
-		return err_set(e, E_INVAL, "a name or the key is too long");
-	for (size_t k = 0; k < i->dns_n; k++)
-		if (i->dns[k].len > MSG_DNS_MAX)
-			return err_set(
-			    e, E_INVAL, "DNS name %zu is too long", k + 1);
-	for (size_t k = 0; k < i->ip_n; k++)
-		if (i->ip[k].len != 4 && i->ip[k].len != 16)
-			return err_set(e, E_INVAL, "address %zu has %zu octets",
-			    k + 1, i->ip[k].len);
+	struct leaf_packet *p = &s->packet;
+	size_t fit = 1;
+	enum code rc;
+
+	p->len = 0;
+	if ((rc = leaf_request_write(p, list->id, list->issue, e)) != E_OK)
+		return rc;
+	while (fit < *n && leaf_request_write(
+			       p, list[fit].id, list[fit].issue, NULL) == E_OK)
+		fit++;
+	if ((rc = queue_reserve(s, fit, e)) != E_OK)
+		return rc;
+	rc = send_parts(s, &(struct iovec){p->bytes, p->len}, 1, e);
+	if (rc != E_OK)
+		return rc == E_EXHAUSTED ? E_UNAVAILABLE : rc;
+	s->asked += fit;
+	*n = fit;
 	return E_OK;
-}
-
-static void add_part(struct iovec *iov, size_t *n, struct span part)
-{
-	iov[(*n)++] = (struct iovec){(void *)(uintptr_t)part.p, part.len};
-}
-
-#define LEAF_PARTS (13 + 2 * CA_LIST_MAX)
-
-/* The message, and where its parts are; returns their number. */
-static size_t write_leaf(struct msg_leaf *m, struct iovec iov[LEAF_PARTS],
-    uint64_t id, const struct ca_issue *i)
-{
-	size_t n = 0;
-
-	memset(m, 0, sizeof(*m));
-	m->kind = MSG_LEAF;
-	m->profile = i->profile;
-	m->via = i->via;
-	m->door = i->door;
-	m->usages = i->usages;
-	m->key_usages = i->key_usages;
-	m->subject_len = (uint16_t)i->subject.len;
-	m->emails_len = (uint16_t)i->emails.len;
-	m->id = id;
-	m->ttl_s = i->ttl_s;
-	memcpy(m->serial, i->serial, sizeof(m->serial));
-	memcpy(m->issuer, i->issuer, sizeof(m->issuer));
-	m->uri_len = (uint16_t)i->uri.len;
-	m->common_name_len = (uint16_t)i->common_name.len;
-	m->spki_len = (uint16_t)i->spki.len;
-	m->cluster_len = (uint16_t)i->cluster.len;
-	m->profile_len = (uint16_t)i->profile_name.len;
-	m->requester_len = (uint16_t)i->requester.len;
-	m->pod_uid_len = (uint8_t)i->pod_uid.len;
-	m->agent_uid_len = (uint8_t)i->agent_uid.len;
-	m->ocsp_len = (uint16_t)i->status.ocsp.len;
-	m->crl_len = (uint16_t)i->status.crl.len;
-	m->dns_n = (uint16_t)i->dns_n;
-	m->ip_n = (uint16_t)i->ip_n;
-	add_part(iov, &n, span_of(m, sizeof(*m)));
-	add_part(iov, &n, i->uri);
-	add_part(iov, &n, i->common_name);
-	add_part(iov, &n, i->spki);
-	add_part(iov, &n, i->cluster);
-	add_part(iov, &n, i->profile_name);
-	add_part(iov, &n, i->requester);
-	add_part(iov, &n, i->pod_uid);
-	add_part(iov, &n, i->agent_uid);
-	add_part(iov, &n, i->status.ocsp);
-	add_part(iov, &n, i->status.crl);
-	add_part(iov, &n, i->subject);
-	add_part(iov, &n, i->emails);
-	for (size_t k = 0; k < i->dns_n; k++) {
-		m->dns_len[k] = (uint8_t)i->dns[k].len;
-		add_part(iov, &n, i->dns[k]);
-	}
-	for (size_t k = 0; k < i->ip_n; k++) {
-		m->ip_len[k] = (uint8_t)i->ip[k].len;
-		add_part(iov, &n, i->ip[k]);
-	}
-	return n;
 }
 
 enum code signer_ask(
     struct signer *s, uint64_t id, const struct ca_issue *i, struct err *e)
 {
-	struct iovec iov[LEAF_PARTS];
-	struct msg_leaf m;
-	size_t n;
-	enum code rc;
+	size_t n = 1;
 
-	if ((rc = check_lengths(i, e)) != E_OK ||
-	    (rc = queue_reserve(s, e)) != E_OK)
-		return rc;
-	n = write_leaf(&m, iov, id, i);
-	rc = send_parts(s, iov, n, e);
-	if (rc == E_OK)
-		s->asked++;
-	return rc == E_EXHAUSTED ? E_UNAVAILABLE : rc;
+	return signer_ask_batch(s, &(struct signer_request){id, i}, &n, e);
 }
 
 enum code signer_receive(
@@ -502,6 +431,7 @@ void signer_complete(struct ca_issue *i, const struct signer_answer *a)
 	i->signer_boot = a->signer_boot;
 	i->signer_seq = a->signer_seq;
 	i->signature = span_of(a->signature, a->signature_len);
+	i->batch_proof = span_of(a->batch_proof, a->batch_proof_len);
 }
 
 /* ---- The process ---- */

@@ -6,6 +6,7 @@
 #include <sys/types.h>
 
 #include "ca/ca.h"
+#include "pki/batch_proof.h"
 #include "pki/far_key.h"
 #include "pki/ocsp.h"
 #include "signer/signer.h"
@@ -173,6 +174,17 @@ struct leaf_issuer {
  * now_s: Unix time. */
 enum code leaf_sign(const struct leaf_issuer *from, uint64_t now_s,
     struct ca_issue *i, struct buf *sig, struct err *e) MUST_CHECK;
+
+/* The leaves that one issuer has just signed.  Zeroes: none yet.  After a
+ * failure, leaves go without a proof, and nodes verify their own signatures. */
+struct leaf_batch {
+	struct cert_batch certs;
+	struct signer_answer *answers[CA_PROOF_LEAVES];
+};
+void leaf_batch_add(struct leaf_batch *b, const struct leaf_issuer *from,
+    const struct ca_issue *i, struct signer_answer *a);
+/* Puts a batch proof into each answer. */
+void leaf_batch_prove(struct leaf_batch *b, const struct leaf_issuer *from);
 
 /* ---- sandbox.c ---- */
 

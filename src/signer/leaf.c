@@ -128,3 +128,27 @@ enum code leaf_sign(const struct leaf_issuer *from, uint64_t now_s,
 	i->policy_version = from->trust->policy.version;
 	return sign(from, i, sig, e);
 }
+
+/* ---- Batches ---- */
+
+void leaf_batch_add(struct leaf_batch *b, const struct leaf_issuer *from,
+    const struct ca_issue *i, struct signer_answer *a)
+{
+	struct buf cert = {0};
+
+	if (pki_leaf_der(&cert, i, &from->name, NULL) == E_OK) {
+		b->answers[b->certs.n] = a;
+		batch_proof_add(&b->certs, buf_span(&cert));
+	}
+	buf_free(&cert);
+}
+
+void leaf_batch_prove(struct leaf_batch *b, const struct leaf_issuer *from)
+{
+	if (b->certs.n < SIGNER_BATCH_MIN || from->signing == NULL ||
+	    batch_proof_sign(&b->certs, from->signing, NULL) != E_OK)
+		return;
+	for (size_t k = 0; k < b->certs.n; k++)
+		b->answers[k]->batch_proof_len =
+		    batch_proof_write(&b->certs, k, b->answers[k]->batch_proof);
+}

@@ -132,6 +132,18 @@ enum code signer_seal_share(
 enum code signer_ask(struct signer *s, uint64_t id, const struct ca_issue *i,
     struct err *e) MUST_CHECK;
 
+/* Fewer leaves get no batch proof: it would cost more than it saves. */
+#define SIGNER_BATCH_MIN 4
+struct signer_request {
+	uint64_t id;
+	const struct ca_issue *issue;
+};
+/* The same for *n leaves of one issuer, 1 to CA_PROOF_LEAVES.  With a P-256 key
+ * they share a batch proof.  *n becomes the number that fitted into the
+ * request; after an error none was sent, and E_INVAL concerns the first. */
+enum code signer_ask_batch(struct signer *s, const struct signer_request *list,
+    size_t *n, struct err *e) MUST_CHECK;
+
 size_t signer_asked(const struct signer *s); /* and it has not answered */
 
 /* What the signer adds to a record; validity is by its own clock, back-dated,
@@ -146,6 +158,8 @@ struct signer_answer {
 	uint32_t encoder;
 	uint64_t not_before_s, not_after_s;
 	uint64_t policy_version, signer_boot, signer_seq;
+	size_t batch_proof_len; /* 0: it has none */
+	uint8_t batch_proof[CA_PROOF_MAX];
 	size_t signature_len;
 	uint8_t signature[CA_ANY_SIG_MAX];
 };

@@ -79,6 +79,8 @@ static void issue_fields(
 	field_u64(f, &w->signer_seq, &p->signer_seq);
 	field_bytes(
 	    f, &w->signature, &p->signature, CA_ANY_SIG_MAX, "signature");
+	field_bytes(
+	    f, &w->batch_proof, &p->batch_proof, CA_PROOF_MAX, "batch proof");
 	field_u64(f, &w->salt, &p->salt);
 	field_name(
 	    f, &w->profile_name, &p->profile_name, CA_NAME_MAX, "profile");

@@ -13,6 +13,7 @@
 static struct store *store;
 static struct raft_storage held_log;
 static struct store_snapshot *state;
+static struct ca_view *view;
 
 enum code held_open(struct traitor *t, struct err *e)
 {
@@ -32,6 +33,7 @@ enum code held_open(struct traitor *t, struct err *e)
 
 void held_close(void)
 {
+	ca_view_unref(view);
 	store_snapshot_close(state);
 	store_close(store);
 }
@@ -50,6 +52,24 @@ struct raft_entry *held_entry(struct traitor *t)
 		&got) != RAFT_OK)
 		return NULL;
 	return entry;
+}
+
+enum code held_issuer(
+    const uint8_t *key_id, struct pki_issuer *out, struct err *e)
+{
+	struct ca *ca = NULL;
+	struct ca_db db;
+	enum code rc = E_OK;
+
+	if (view == NULL) {
+		store_state_db(store, &db);
+		if ((rc = ca_open(&ca, db, pki_ca_crypto(), e)) == E_OK)
+			rc = ca_view_load(ca, &view, e);
+		ca_close(ca);
+	}
+	if (rc != E_OK)
+		return rc;
+	return pki_issuer_from_cert(ca_view_issuer(view, key_id)->cert, out, e);
 }
 
 void held_begin(struct traitor *t, struct held_stream *s, uint64_t to,

@@ -82,7 +82,7 @@ enum code lie_future(struct traitor *t, struct err *e)
 	return rc;
 }
 
-static void propose(struct traitor *t, struct raft_entry *entries, size_t n)
+void traitor_propose(struct traitor *t, struct raft_entry *entries, size_t n)
 {
 	struct wire_mesh w = {.kind = WIRE_RAFT,
 	    .u.raft = {.type = RAFT_MSG_PROP,
@@ -107,7 +107,7 @@ enum code lie_learners(struct traitor *t, struct err *e)
 			    RAFT_ADD_LEARNER, t->datadir.peers[i].id};
 	entry.data =
 	    (struct raft_span){bytes, raft_conf_change_encode(&c, bytes)};
-	propose(t, &entry, 1);
+	traitor_propose(t, &entry, 1);
 	return E_OK;
 }
 
@@ -122,7 +122,7 @@ enum code lie_flood(struct traitor *t, struct err *e)
 	for (size_t i = 0; i < FLOOD; i++)
 		entries[i] = (struct raft_entry){.data = {b.p, b.len}};
 	for (int i = 0; rc == E_OK && i < 20; i++)
-		propose(t, entries, FLOOD);
+		traitor_propose(t, entries, FLOOD);
 	buf_free(&b);
 	return rc;
 }

@@ -33,6 +33,7 @@
 	X(learners, "to the leader, a change that makes the others learners")  \
 	X(lead, "that it leads, and commits nothing")                          \
 	X(flood, "to the leader, proposals without end")                       \
+	X(records, "to the leader, records that its signer did not sign")      \
 	X(work, "whatever takes others longer than itself, without end")       \
 	X(frames, "as nobody, 100 connections, each with an unfinished frame") \
 	X(snapshot, "as a leader, its state as of the last index there is")    \
@@ -63,6 +64,8 @@ struct traitor {
 void traitor_tell(struct traitor *t, uint64_t to, const struct wire_mesh *w);
 /* The same to each peer; from and to of raft's messages are filled in. */
 void traitor_tell_all(struct traitor *t, struct wire_mesh *w);
+/* To the leader. */
+void traitor_propose(struct traitor *t, struct raft_entry *entries, size_t n);
 
 /* ---- held.c: what this member's node holds ---- */
 
@@ -70,6 +73,9 @@ enum code held_open(struct traitor *t, struct err *e); /* once is enough */
 void held_close(void);
 /* An entry of its log, to free(); NULL: it cannot be read. */
 struct raft_entry *held_entry(struct traitor *t);
+/* An issuer of its state; out borrows until held_close. */
+enum code held_issuer(
+    const uint8_t *key_id, struct pki_issuer *out, struct err *e);
 
 struct held_stream { /* its state on the way to somebody; or all zero */
 	uint64_t id, seq;

@@ -44,4 +44,9 @@
  * (RFC 5280 §4.1.2.5). */
 #define CA_TIME_MAX_MS 253370764799999ULL
 
+/* A batch of certificates with one signature (pki/batch_proof.h). */
+#define CA_PROOF_DEPTH 4
+#define CA_PROOF_LEAVES (1U << CA_PROOF_DEPTH)
+#define CA_PROOF_MAX (3 + CA_PROOF_DEPTH * 32 + CA_SIG_MAX) /* bytes */
+
 #endif

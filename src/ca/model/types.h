@@ -152,6 +152,8 @@ struct ca_issue {
 	uint64_t policy_version;
 	uint64_t signer_boot, signer_seq;
 	struct span signature; /* the issuer's, over the TBSCertificate */
+	/* Level 8 (pki/batch_proof.h); may be empty. */
+	struct span batch_proof;
 };
 
 /* ---- Administrative objects ---- */

@@ -278,10 +278,9 @@ static bool from_left(uint64_t *fn, uint64_t *sn)
 	return left;
 }
 
-bool tlog_verify_inclusion(const uint8_t leaf_hash[SHA256_LEN], uint64_t leaf,
-    uint64_t size, const struct tlog_proof *p, const uint8_t root[SHA256_LEN])
+bool tlog_path_root(const uint8_t leaf_hash[SHA256_LEN], uint64_t leaf,
+    uint64_t size, const struct tlog_proof *p, uint8_t r[SHA256_LEN])
 {
-	uint8_t r[SHA256_LEN];
 	uint64_t fn = leaf, sn;
 
 	if (leaf >= size || p->n > TLOG_PROOF_MAX)
@@ -296,7 +295,16 @@ bool tlog_verify_inclusion(const uint8_t leaf_hash[SHA256_LEN], uint64_t leaf,
 		else
 			tlog_node(r, r, p->hash[i]);
 	}
-	return sn == 0 && memcmp(r, root, SHA256_LEN) == 0;
+	return sn == 0;
+}
+
+bool tlog_verify_inclusion(const uint8_t leaf_hash[SHA256_LEN], uint64_t leaf,
+    uint64_t size, const struct tlog_proof *p, const uint8_t root[SHA256_LEN])
+{
+	uint8_t r[SHA256_LEN];
+
+	return tlog_path_root(leaf_hash, leaf, size, p, r) &&
+	       memcmp(r, root, SHA256_LEN) == 0;
 }
 
 bool tlog_verify_consistency(uint64_t first, uint64_t second,

@@ -22,6 +22,15 @@ enum code tlog_inclusion(const struct ca *ca, uint64_t leaf, uint64_t size,
 enum code tlog_consistency(const struct ca *ca, uint64_t first, uint64_t second,
     struct tlog_proof *out, struct err *e) MUST_CHECK;
 
+/* The hashes of a leaf and of an inner node, §2.1.1. */
+void tlog_leaf(uint8_t out[SHA256_LEN], struct span leaf);
+void tlog_node(uint8_t out[SHA256_LEN], const uint8_t left[SHA256_LEN],
+    const uint8_t right[SHA256_LEN]);
+/* The root to which an inclusion proof leads.  False: it is none for that leaf
+ * and size. */
+bool tlog_path_root(const uint8_t leaf_hash[SHA256_LEN], uint64_t leaf,
+    uint64_t size, const struct tlog_proof *p, uint8_t r[SHA256_LEN]);
+
 /* Pure verifiers, §2.1.3.2 and §2.1.4.2. */
 bool tlog_verify_inclusion(const uint8_t leaf_hash[SHA256_LEN], uint64_t leaf,
     uint64_t size, const struct tlog_proof *p, const uint8_t root[SHA256_LEN]);

@@ -12,6 +12,7 @@
 #include "ca/apply/logout.h"
 #include "ca/apply/shared.h"
 #include "ca/internal.h"
+#include "ca/tlog/tlog.h"
 
 #define RANGES 32 /* of records */
 #define SUBTREES 128

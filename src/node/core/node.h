@@ -100,6 +100,7 @@ struct node {
 		uint64_t tick_ms, duty_ms, status_ms, expiry_ms;
 		uint64_t reader_check_ms, responder_ms;
 		uint64_t commit_ms; /* 0: nothing pends */
+		uint64_t sign_ms;   /* 0: no batch is gathering */
 	} next;
 	struct campaign campaign;
 	struct stopping stopping;

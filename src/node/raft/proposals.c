@@ -3,11 +3,10 @@
  *
  *	TO_SIGN -> SIGNING -> TO_PROPOSE <-> PROPOSED -> answered
  *
- * A certificate begins at SIGNING, or at TO_SIGN if the signer's socket is
- * full; all else at TO_PROPOSE.  A mark that was applied is LOGGED until a
- * majority has signed its head.  On an offline node a certificate goes from
- * SIGNING to JOURNALED, and is answered in the same turn, after one sync for
- *all.
+ * A certificate begins at TO_SIGN, all else at TO_PROPOSE.  A mark that was
+ * applied is LOGGED until a majority has signed its head.  On an offline node a
+ * certificate goes from SIGNING to JOURNALED, and is answered in the same turn,
+ * after one sync for all.
  *
  * Another leader may know nothing of what was proposed to the last one, and
  * what a follower forwards may be lost: both go back to TO_PROPOSE.  So an
@@ -317,17 +316,21 @@ static void post(struct node *n, struct proposal *like)
 /* False: the signer takes no more now. */
 static bool ask_signer(struct node *n, struct proposal *p)
 {
+	struct signer_request batch[CA_PROOF_LEAVES];
+	uint64_t now_ms = clock_mono_ms();
+	size_t count = sign_queue_take(n, p, now_ms, batch);
 	struct err e = {0};
-	enum code rc = n->hsm.why[0] != '\0' || sign_queue_is_full(n, p->issue)
+	enum code rc = count == 0
 			   ? E_UNAVAILABLE
-			   : signer_ask(n->signer, p->id, p->issue, &e);
+			   : signer_ask_batch(n->signer, batch, &count, &e);
 
-	p->proposed_ms = clock_mono_ms(); /* to the signer, for now */
-	if (rc == E_OK)
-		set_state(n, p, PROPOSAL_SIGNING);
-	else if (rc == E_UNAVAILABLE)
-		set_state(n, p, PROPOSAL_TO_SIGN);
-	else
+	for (size_t k = 0; rc == E_OK && k < count; k++) {
+		struct proposal *sent = proposal_by_id(n, batch[k].id);
+
+		sent->proposed_ms = now_ms; /* to the signer, for now */
+		set_state(n, sent, PROPOSAL_SIGNING);
+	}
+	if (rc != E_OK && rc != E_UNAVAILABLE)
 		fail(n, p, rc, e.text);
 	return rc != E_UNAVAILABLE;
 }
@@ -372,7 +375,7 @@ static void issue_run(struct node *n, struct task *t)
 	holders_fit(p->issue, n->view->level);
 	p->issue->salt = random_u64();
 	ca_serial(p->issue, p->issue->serial);
-	ask_signer(n, p);
+	set_state(n, p, PROPOSAL_TO_SIGN);
 }
 
 void proposals_issue(

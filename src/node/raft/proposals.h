@@ -17,7 +17,7 @@ enum proposal_kind {
 };
 enum proposal_state {
 	PROPOSAL_NEW,        /* not in the table */
-	PROPOSAL_TO_SIGN,    /* the signer's socket was full */
+	PROPOSAL_TO_SIGN,    /* waits in the sign queue */
 	PROPOSAL_SIGNING,    /* the signer has it */
 	PROPOSAL_TO_PROPOSE, /* raft has not taken it yet */
 	PROPOSAL_PROPOSED,   /* waits to be applied */

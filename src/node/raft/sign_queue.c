@@ -1,17 +1,27 @@
 #include "node/raft/sign_queue.h"
 
+#include <string.h>
+
+#include "ca/apply/shared.h"
+
 #define SLOW_SIGNING_MAX 4 /* leaves */
 #define SLOW_LEAF_MS (NODE_ANSWER_MS / 2 / SLOW_SIGNING_MAX)
 
 static uint64_t last_leaf_ms; /* how long the signer had it */
 
+static bool uses_hsm(const struct node *n)
+{
+	const char *token = n->datadir.config.issuer_key;
+
+	return token != NULL && token[0] != '\0';
+}
+
 /* The loop waits for a head or a CRL behind all leaves that the signer has:
  * few, where each takes milliseconds.  A slow HSM gets one at a time, or it
  * would sign each after its deadline. */
-bool sign_queue_is_full(const struct node *n, const struct ca_issue *i)
+static bool is_full(const struct node *n, const struct ca_issue *i)
 {
-	const char *token = n->datadir.config.issuer_key;
-	bool hsm = token != NULL && token[0] != '\0';
+	bool hsm = uses_hsm(n);
 	const struct ca_issuer *is;
 
 	if (hsm && last_leaf_ms > SLOW_LEAF_MS)
@@ -21,6 +31,59 @@ bool sign_queue_is_full(const struct node *n, const struct ca_issue *i)
 	is = ca_view_issuer(n->view, i->issuer);
 	return hsm || (is != NULL && (ca_key_kind(is->spki) &
 					 (CA_KEY_P256 | CA_KEY_ED25519)) == 0);
+}
+
+/* A journal may be merged into a restored log of a lower level. */
+static bool can_batch(const struct node *n, const struct proposal *p)
+{
+	const struct ca_issuer *is = ca_view_issuer(n->view, p->issue->issuer);
+
+	return n->view->level >= CA_LEVEL_1_2 && !p->offline && !uses_hsm(n) &&
+	       is != NULL && !ca_is_shared(is) &&
+	       ca_key_kind(is->spki) == CA_KEY_P256;
+}
+
+/* Nothing waits on an idle node.  A batch also shares its Raft messages and its
+ * sync. */
+static bool is_worth_gathering(const struct proposals *all)
+{
+	return all->n > all->to_sign_n && all->to_sign_n < CA_PROOF_LEAVES;
+}
+
+static bool goes_with(const struct proposal *p, const struct proposal *first)
+{
+	return p->state == PROPOSAL_TO_SIGN && p->offline == first->offline &&
+	       memcmp(p->issue->issuer, first->issue->issuer, CA_KEY_ID_LEN) ==
+		   0;
+}
+
+size_t sign_queue_take(struct node *n, const struct proposal *first,
+    uint64_t now_ms, struct signer_request out[CA_PROOF_LEAVES])
+{
+	uint64_t until_ms =
+	    first->deadline_ms - NODE_ANSWER_MS + SIGN_QUEUE_GATHER_MS;
+	size_t most = can_batch(n, first) ? CA_PROOF_LEAVES : 1, count = 0;
+
+	n->next.sign_ms = 0;
+	if (n->hsm.why[0] != '\0' || is_full(n, first->issue))
+		return 0;
+	if (most > 1 && now_ms < until_ms &&
+	    is_worth_gathering(&n->proposals)) {
+		n->next.sign_ms = until_ms;
+		return 0;
+	}
+	for (const struct proposal *p = first; p != NULL && count < most;
+	     p = p->next)
+		if (goes_with(p, first))
+			out[count++] = (struct signer_request){p->id, p->issue};
+	return count;
+}
+
+uint64_t sign_queue_due_ms(const struct node *n)
+{
+	if (n->proposals.to_sign_n == 0 || n->next.sign_ms == 0)
+		return UINT64_MAX;
+	return is_worth_gathering(&n->proposals) ? n->next.sign_ms : 0;
 }
 
 void sign_queue_note(uint64_t taken_ms)

@@ -1,12 +1,20 @@
-/* sign_queue.h -- Limits how many leaves the signer has at once.
+/* sign_queue.h -- Decides which waiting leaves go to the signer, and when.
  * Owned by the node loop. */
 #ifndef QUORATE_NODE_RAFT_SIGN_QUEUE_H
 #define QUORATE_NODE_RAFT_SIGN_QUEUE_H
 
 #include "node/core/node.h"
 
-/* Must this leaf wait for an answer of the signer? */
-bool sign_queue_is_full(const struct node *n, const struct ca_issue *i);
+/* Under load, a request waits at most this long for others to join it. */
+#define SIGN_QUEUE_GATHER_MS 5
+
+/* Fills out with the oldest waiting leaf, first, and those that can share a
+ * batch with it.  Returns their number; 0: first has to wait. */
+size_t sign_queue_take(struct node *n, const struct proposal *first,
+    uint64_t now_ms, struct signer_request out[CA_PROOF_LEAVES]);
+/* When the loop must come round for a batch that is gathering, or UINT64_MAX.
+ */
+uint64_t sign_queue_due_ms(const struct node *n);
 /* The signer has answered for a leaf, that long after it was asked. */
 void sign_queue_note(uint64_t taken_ms);
 

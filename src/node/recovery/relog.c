@@ -92,6 +92,7 @@ static enum code propose(
 	one->n = n;
 	memcpy(one->serial, i->serial, sizeof(one->serial));
 	i->policy_version = n->view->policy.version;
+	i->batch_proof = SPAN_EMPTY; /* this log may have a lower level */
 	rc = wire_issue_encode(&entry, clock_unix_ms(), n->id, i, e);
 	if (rc == E_OK)
 		rc = proposals_propose_for(n, &entry, answered, one, e);

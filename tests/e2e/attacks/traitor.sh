@@ -11,7 +11,7 @@ set -u
 SEED=${SEED:-1}
 MINUTES=${MINUTES:-0}
 [ "$MINUTES" = 0 ] || LIES=" "
-LIES=${LIES:-snapshot unfinished commit heads learners future flood work frames random forks}
+LIES=${LIES:-records snapshot unfinished commit heads learners future flood work frames random forks}
 UNTIL=$(($(now_ms) + MINUTES * 60000))
 world_new
 honest=(east west)
@@ -32,8 +32,9 @@ peak_kib() { # node
 	awk '/^VmHWM/ { print $2 }' "/proc/${PID[$1]}/status"
 }
 
-# More than 1,024 entries: a head is signed at 1,024 leaves.
-quorate-load --server "${ADDR[east]}:8443" --root "$T/admin/root.pem" \
+# More than 1,024 entries: a head is signed at 1,024 leaves.  south signs some in batches.
+must "south issues" wait_for 20 issues south
+quorate-load --server "${ADDR[east]}:8443,${ADDR[south]}:8443" --root "$T/admin/root.pem" \
 	--token "$tok" --connections 4 --streams 16 --count 1100 --json >"$T/load.json"
 must "there are more than 1,024" file_holds "$T/load.json" '.acknowledged >= 1100'
 must "south is stopped, and in other hands" node_stop south
@@ -107,6 +108,15 @@ goes_on() { # lie
 	check "$1: both have the same tree" wait_for 5 heads_equal east,west
 }
 
+forgeries_refused() {
+	for n in "${honest[@]}"; do
+		check "records: $n refused them for their signatures" \
+			test "$(metric "$n" record_signature_bad_total)" -gt 30
+	done
+	expect 0 "records: none became a certificate" 'No certificate in the log matches' \
+		q cert find shop/car --server "$(at east)"
+}
+
 known() { # lie
 	local before
 	local -A kib=()
@@ -124,6 +134,7 @@ known() { # lie
 		file_holds "$T/log/load" '.acknowledged > 40'
 	[ -z "${SEEN[$1]-}" ] || check "$1: it was seen through" seen "$1"
 	goes_on "$1"
+	[ "$1" != records ] || forgeries_refused
 	# Some 190,000 were forwarded; a member may owe 8,192.
 	[ "$1" != flood ] || check "$1: the log is not full of it" \
 		test $(($(applied) - before)) -lt 15000

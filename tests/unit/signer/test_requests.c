@@ -115,7 +115,7 @@ TEST(a_request_whose_lengths_do_not_add_up_ends_the_signer)
 	    {FEED(MSG_FEED_MAX, 0), feed, MSG_MAX + 1 - feed, "what=length"},
 	    {LEAF(.id = 1), leaf, 1, "what=leaf"},
 	    {LEAF(.ip_n = CA_LIST_MAX + 1), leaf, 0, "what=leaf"},
-	    {LEAF(.ip_n = 1, .ip_len = {5}), leaf, 5, "what=address"},
+	    {LEAF(.ip_n = 1, .ip_len = {5}), leaf, 5, "what=leaf"},
 	    {&(struct msg_crl){.parts = {MSG_CRL, 1, 0}},
 		sizeof(struct msg_crl), 1, "what=CRL"},
 	    {&(struct msg_show){MSG_SHOW, {.by_n = CA_LIST_MAX + 1}},
@@ -127,6 +127,24 @@ TEST(a_request_whose_lengths_do_not_add_up_ends_the_signer)
 		send_padded(rows[i].message, rows[i].len, rows[i].more);
 		ends(1, rows[i].what);
 	}
+}
+
+TEST(a_batch_that_is_too_large_or_mixes_issuers_ends_the_signer)
+{
+	struct msg_leaf batch[CA_PROOF_LEAVES + 1];
+
+	for (size_t k = 0; k < ROWS(batch); k++)
+		batch[k] = *LEAF(.id = k);
+	start();
+	send_padded(batch, sizeof(batch) - sizeof(*batch), 0);
+	ends(0, "");
+	start();
+	send_padded(batch, sizeof(batch), 0);
+	ends(1, "what=leaf");
+	batch[1].issuer[0] = 1;
+	start();
+	send_padded(batch, 2 * sizeof(*batch), 0);
+	ends(1, "what=leaf");
 }
 
 TEST(a_part_continues_an_entry_within_its_length_or_begins_it_again)

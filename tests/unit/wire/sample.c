@@ -53,6 +53,8 @@ static void issue(struct sample *s, struct ca_issue *i)
 	name(s, &i->status.ocsp, CA_STATUS_URL_MAX);
 	name(s, &i->status.crl, CA_STATUS_URL_MAX);
 	bytes(s, &i->signature, CA_SIG_MAX);
+	if (s->told != NULL || s->level_8)
+		bytes(s, &i->batch_proof, CA_PROOF_MAX);
 }
 
 static void head(struct sample *s, struct ca_head *h)

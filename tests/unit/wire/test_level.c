@@ -109,6 +109,8 @@ static bool has_level_8(const struct ca_entry *of)
 	if (of->kind == CA_GENESIS)
 		return of->u.genesis.founders_n > 0 ||
 		       of->u.genesis.policy.recovery_cluster.len > 0;
+	if (of->kind == CA_ISSUE)
+		return of->u.issue.batch_proof.len > 0;
 	if (of->kind != CA_ADMIN)
 		return of->kind == CA_OFFLINE_CRL || of->kind == CA_SIGHTING;
 	has = v->rebase.chain.len > 0 || v->commands_n > CA_BATCH_MAX;
@@ -133,7 +135,7 @@ static bool has_level_8(const struct ca_entry *of)
 TEST(an_entry_has_format_8_exactly_if_it_has_a_field_that_1_1_lacks)
 {
 	static const enum ca_kind kinds[] = {
-	    CA_GENESIS, CA_ADMIN, CA_OFFLINE_CRL, CA_SIGHTING};
+	    CA_GENESIS, CA_ADMIN, CA_ISSUE, CA_OFFLINE_CRL, CA_SIGHTING};
 
 	for (uint64_t seed = 0; seed < ROUNDS * ROWS(kinds); seed++) {
 		FREED struct buf b = {0};
