@@ -1,6 +1,6 @@
 /* offline.pml -- A model of offline issuance: window, journal, merge and
  * revocation.  ADRs 69 and 87 have the mechanism and the invariants, and
- * docs/internals/testing.md says what is left out.
+ * README.md says what is left out.
  *
  * The log is its replicated state, which an entry changes in one step.  Each
  * process is a loop of such steps, and Spin tries them in every order.
