@@ -136,22 +136,6 @@ static void man_limits(void)
 
 /* ---- Markdown ---- */
 
-static void md_limit(enum unit unit, unsigned long value, const char *help)
-{
-	printf("| %s | ", help);
-	print_amount(unit, value);
-	puts(" |");
-}
-
-static void md_limits(void)
-{
-	puts("\n| item | limit |\n|---|---|");
-#define LIMIT(symbol, unit, value, help) md_limit(unit, value, help);
-#include "base/limits.def"
-#undef LIMIT
-	putchar('\n');
-}
-
 static void md_metrics(void)
 {
 	puts("\n| metric | kind | labels | meaning |\n|---|---|---|---|");
@@ -202,7 +186,6 @@ static const struct table {
     {"globals", man_globals},
     {"config", man_config},
     {"limits", man_limits},
-    {"connections", md_limits},
     {"metrics", md_metrics},
     {"events", md_events},
     {"audit", md_audit},

@@ -1,5 +1,7 @@
 #!/bin/bash
 # Every request by every kind of caller: the tables of docs/reference/access-matrix.md.
+# Each caller presents its credentials in every place where any request accepts them.
+# A route that the page lacks fails the test.
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../../lib.sh"
