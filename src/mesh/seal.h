@@ -1,4 +1,4 @@
-/* seal.h -- one sealed mesh message (docs/concepts/identity.md).
+/* seal.h -- one sealed mesh message (docs/reference/formats.md).
  * Pure: no clock, randomness, files or sockets; any thread.
  *
  *   offset  bytes  field, big endian
