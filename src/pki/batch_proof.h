@@ -3,7 +3,7 @@
  *
  * The certificates' DER are the leaves of a Merkle tree (RFC 9162 §2.1).  The
  * issuer's P-256 key signs BATCH_CONTEXT, the number of leaves (one byte) and
- * the root.  The proof in each record is one byte each for its leaf's index,
+ * the root.  The proof in each entry is one byte each for its leaf's index,
  * the number of leaves and the number of hashes, then the hashes of the
  * inclusion proof, then that signature in DER. */
 #ifndef QUORATE_PKI_BATCH_PROOF_H

@@ -79,8 +79,6 @@ static void issue_fields(
 	field_u64(f, &w->signer_seq, &p->signer_seq);
 	field_bytes(
 	    f, &w->signature, &p->signature, CA_ANY_SIG_MAX, "signature");
-	field_bytes(
-	    f, &w->batch_proof, &p->batch_proof, CA_PROOF_MAX, "batch proof");
 	field_u64(f, &w->salt, &p->salt);
 	field_name(
 	    f, &w->profile_name, &p->profile_name, CA_NAME_MAX, "profile");
@@ -565,11 +563,16 @@ enum code wire_entry_decode(struct span in, struct ca_entry *out,
 
 	memset(out, 0, sizeof(*out));
 	entry_fields(&f, &w, out);
+	batch_trailer_read(&f, w, in, out);
+	in.len -= out->trailer_len;
 	/* A format below the first level is for apply to refuse. */
 	if (f.rc == E_OK && (needed = wire_entry_level(in)) > CA_LEVEL_1_0 &&
 	    out->format < needed)
 		field_fault(
 		    &f, "log entry: a field that format %u lacks", out->format);
+	if (out->trailer_len > 0 && out->format >= CA_LEVEL_1_0 &&
+	    out->format < CA_LEVEL_1_2)
+		out->format = CA_LEVEL_1_2;
 	if (f.rc == E_INVAL)
 		blame_format(in, e);
 	return fields_read_end(&f, mem);
@@ -598,6 +601,8 @@ static enum code encode(struct buf *out, uint64_t time_ms, uint64_t proposer,
 	rc = fields_write_end(&f, w, out);
 	if (rc == E_OK)
 		set_format(out, start);
+	if (rc == E_OK && en.kind == CA_ISSUE)
+		rc = batch_trailer_write(out, en.u.issue.batch_proof, e);
 	return rc;
 }
 

@@ -123,6 +123,11 @@ void endpoint_fields(
     struct fields *f, Quorate__BundleEndpoint **at, struct ca_endpoint *p);
 void sighting_fields(
     struct fields *f, Quorate__Sighting **at, struct ca_sighting *p);
+/* batch_trailer.c; w was unpacked from in, and its body is copied already. */
+void batch_trailer_read(
+    struct fields *f, Quorate__Entry *w, struct span in, struct ca_entry *p);
+enum code batch_trailer_write(
+    struct buf *entry, struct span proof, struct err *e) MUST_CHECK;
 /* mesh.c */
 void head_fields(struct fields *f, Quorate__Head **at, struct ca_head *p);
 

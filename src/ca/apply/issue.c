@@ -717,10 +717,11 @@ enum code apply_issue(struct ca *ca, const struct ca_entry *en, struct span raw,
 	    .i = &en->u.issue,
 	    .out = out,
 	    .now_ms = ca->meta.time_ms};
+	struct span kept = span_of(raw.p, raw.len - en->trailer_len);
 	enum code rc;
 
 	if ((rc = view_current(ca, &s.v, e)) != E_OK ||
-	    (rc = issue_check_serial(ca, s.i, raw, out, e)) != E_OK ||
+	    (rc = issue_check_serial(ca, s.i, kept, out, e)) != E_OK ||
 	    refused(out))
 		return rc;
 	if (s.i->policy_version != s.v->policy.version)

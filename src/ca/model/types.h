@@ -152,7 +152,7 @@ struct ca_issue {
 	uint64_t policy_version;
 	uint64_t signer_boot, signer_seq;
 	struct span signature; /* the issuer's, over the TBSCertificate */
-	/* Level 8 (pki/batch_proof.h); may be empty. */
+	/* Level 8 (pki/batch_proof.h); only in the Raft log, or empty. */
 	struct span batch_proof;
 };
 
@@ -807,6 +807,7 @@ struct ca_entry {
 	/* Only with CA_ADMIN_SET_LEVEL; operators do not sign them. */
 	struct ca_confirmation *confirmations;
 	size_t confirmations_n;
+	size_t trailer_len; /* of a batch proof, at the end of its bytes */
 };
 
 #endif

@@ -43,11 +43,12 @@ static bool can_batch(const struct node *n, const struct proposal *p)
 	       ca_key_kind(is->spki) == CA_KEY_P256;
 }
 
-/* Nothing waits on an idle node.  A batch also shares its Raft messages and its
- * sync. */
+/* Nothing waits on a node that is idle, or has too few requests for a proof.  A
+ * batch also shares its Raft messages and its sync. */
 static bool is_worth_gathering(const struct proposals *all)
 {
-	return all->n > all->to_sign_n && all->to_sign_n < CA_PROOF_LEAVES;
+	return all->n > all->to_sign_n && all->n >= SIGNER_BATCH_MIN &&
+	       all->to_sign_n < CA_PROOF_LEAVES;
 }
 
 static bool goes_with(const struct proposal *p, const struct proposal *first)

@@ -59,9 +59,11 @@ static size_t take(uint64_t now_ms)
 	return sign_queue_take(n, queue, now_ms, taken);
 }
 
-TEST(a_request_to_an_idle_node_does_not_wait)
+TEST(a_request_to_an_idle_or_quiet_node_does_not_wait)
 {
-	fill(1, 0);
+	fill(SIGNER_BATCH_MIN, 0);
+	assert_int_equal(take(ARRIVED_MS), SIGNER_BATCH_MIN);
+	fill(1, SIGNER_BATCH_MIN - 2);
 	assert_int_equal(take(ARRIVED_MS), 1);
 }
 

@@ -2,6 +2,7 @@
  * batch. */
 #include "help.h"
 
+#include "base/text.h"
 #include "ca/state/mem.h"
 #include "domain.h"
 #include "pki/batch_proof.h"
@@ -91,6 +92,30 @@ static bool holds(struct span proof, size_t cert)
 	    proof, buf_span(&d.spki[KEY_ISSUER]), buf_span(&certs[cert]));
 }
 
+/* Made with Python's hashlib and `openssl dgst`, for the third of the five
+ * leaves "a" to "e".  Raft logs hold such proofs, so the format is fixed. */
+TEST(a_proof_from_another_implementation_holds)
+{
+	FREED struct buf spki = {0}, proof = {0};
+
+	MUST(base64_decode(&spki,
+	    span_str(
+		"MFkwEwYHKoZIzj0CAQYIKoZIzj0DAQcDQgAEYsKfwXCTWC7sBIJ8ycosYJ0HxV"
+		"7F/"
+		"yKAWPB9yBT4h7ptRD149pdkpQ060tm7rgUD+BMC7LmKE3Ude+eC2vldFQ=="),
+	    BASE64_STD, &err));
+	MUST(base64_decode(&proof,
+	    span_str(
+		"AgUD0HDcW42prqfcD1rUwp2JllIABZyaDOyjq9XaJJLctx2xN5hf9IT7YA25MQ"
+		"fHewNlyA149bQp3tD9lzYdB3mZ6ygkp8zaLKpyDIXJ+6Hotbc17s/"
+		"bA4eOT43+"
+		"bDYlAwvEMEQCIDDpeQYdGawhwPsUmCdrxsgSMM8SkG7yCMp2thgMDbAFAiBY1W"
+		"1aLmszQF2OSiiH9vO0PSDLHfNPFXzArp2qQCuF3w=="),
+	    BASE64_STD, &err));
+	assert_true(batch_proof_holds(
+	    buf_span(&proof), buf_span(&spki), span_str("c")));
+}
+
 TEST(in_a_batch_of_any_size_each_proof_fits_only_its_certificate)
 {
 	for (size_t n = 1; n <= CA_PROOF_LEAVES; n++) {
@@ -148,6 +173,39 @@ TEST(a_node_cannot_change_a_record_that_its_signer_put_into_a_batch)
 	for (size_t k = 0; k < ROWS(lies); k++)
 		assert_int_equal(apply(&lies[k]), CA_BAD_SIGNATURE);
 	assert_int_equal(apply(&records[1]), CA_OK);
+}
+
+TEST(the_log_keeps_the_same_bytes_as_without_a_proof)
+{
+	FREED struct buf plain = {0};
+	struct ca_record kept;
+
+	start_at(CA_LEVEL_1_2);
+	make_batch(4, KEY_ISSUER, SIGN_WELL);
+	assert_int_equal(apply(&records[0]), CA_OK);
+	assert_int_equal(apply(&records[0]), CA_REPEATED);
+	records[0].batch_proof = SPAN_EMPTY;
+	MUST(wire_issue_encode(&plain, DOMAIN_T0, 1, &records[0], &err));
+	MUST(ca_record_by_serial(ca, records[0].serial, &kept, &err));
+	assert_true(span_eq(kept.raw, buf_span(&plain)));
+}
+
+TEST(a_proof_anywhere_but_at_the_end_of_a_record_does_not_decode)
+{
+	static const uint8_t field[] = {0xf2, 0x01, 1, 0};
+	FREED struct buf first = {0}, mark = {0};
+	struct wire_memory *m;
+
+	make_batch(1, KEY_ISSUER, SIGN_WELL);
+	records[0].batch_proof = SPAN_EMPTY;
+	buf_add(&first, field, sizeof(field));
+	MUST(wire_issue_encode(&first, DOMAIN_T0, 1, &records[0], &err));
+	MUST(wire_mark_encode(&mark, DOMAIN_T0, 1, 1, &err));
+	buf_add(&mark, field, sizeof(field));
+	REFUSED(wire_entry_decode(buf_span(&first), &entry, &m, &err), E_INVAL,
+	    "must end");
+	REFUSED(wire_entry_decode(buf_span(&mark), &entry, &m, &err), E_INVAL,
+	    "must end");
 }
 
 /* The limit that the threat model states for a compromised signer. */
