@@ -1,22 +1,26 @@
 /* batch.h -- How many journaled records a merge proposes at once.
  *
- * Live requests wait behind a batch, so it should take about as long as a
- * commit of its own would.  That is a few records between nearby nodes, and
- * hundreds over a WAN, where the round trip costs more than applying them.
+ * Live requests wait behind a batch, so it should take at most twice as long as
+ * a commit of its own would.  That is dozens of records between nearby nodes,
+ * and hundreds over a WAN, where the round trip costs more than applying them.
  * The fastest batch so far stands for the time of a commit. */
 #ifndef QUORATE_NODE_BATCH_H
 #define QUORATE_NODE_BATCH_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-#define MERGE_BATCH_MIN 8
-#define MERGE_BATCH_MAX 256
+/* With fewer, a commit's syncs and messages cost more than its records. */
+#define MERGE_BATCH_MIN 24
+#define MERGE_BATCH_MAX 1024
 
 /* Zeroes: a merge begins. */
 struct batch {
 	size_t extra; /* records beyond MERGE_BATCH_MIN */
 	size_t records;
+	size_t ended;    /* batches */
+	bool near_limit; /* until then the size doubles */
 	uint64_t began_us, fastest_us;
 };
 

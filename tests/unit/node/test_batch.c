@@ -23,9 +23,9 @@ TEST(a_batch_is_small_nearby_and_large_over_a_wan)
 		uint64_t commit_us;
 		size_t least, most;
 	} rows[] = {
-	    {1000, MERGE_BATCH_MIN, 16},
-	    {40000, 80, 130},
-	    {200000, MERGE_BATCH_MAX, MERGE_BATCH_MAX},
+	    {1000, MERGE_BATCH_MIN, 128},
+	    {40000, 200, 340},
+	    {300000, 590, 900},
 	};
 
 	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
@@ -40,9 +40,9 @@ TEST(a_batch_shrinks_when_commits_slow_down_and_grows_again)
 {
 	struct batch b = {0};
 
-	assert_true(settle(&b, 40000) >= 80);
-	assert_int_equal(settle(&b, 90000), MERGE_BATCH_MIN);
-	assert_true(settle(&b, 40000) >= 80);
+	assert_true(settle(&b, 40000) >= 200);
+	assert_int_equal(settle(&b, 100000), MERGE_BATCH_MIN);
+	assert_true(settle(&b, 40000) >= 200);
 }
 
 TEST(batches_that_were_not_full_do_not_raise_the_size)
@@ -52,4 +52,24 @@ TEST(batches_that_were_not_full_do_not_raise_the_size)
 	for (int i = 0; i < 100; i++)
 		run(&b, 1, 40000);
 	assert_int_equal(batch_size(&b), MERGE_BATCH_MIN);
+}
+
+TEST(ten_thousand_records_cross_a_wan_in_twenty_commits)
+{
+	struct batch b = {0};
+	size_t merged = 0;
+
+	for (int i = 0; i < 20; i++) {
+		merged += batch_size(&b);
+		run(&b, batch_size(&b), 160000);
+	}
+	assert_true(merged >= 10000);
+}
+
+TEST(slow_first_commits_do_not_leave_the_batches_large)
+{
+	struct batch b = {0};
+
+	assert_true(settle(&b, 300000) > 500);
+	assert_in_range(settle(&b, 1000), MERGE_BATCH_MIN, 128);
 }
