@@ -1,6 +1,6 @@
 # `make bench`: figures, as JSON lines; FIGURES="issue_core size" picks some.
 FIGURES ?= issue_core issue_e2e issue_release first_certificate restart failover revoke_visible refused deny crl config_maps pods size \
-	offline import peers growth search profile auditors audit_delay raft_alone raft_disk raft_etcd raft_kills raft_hangs
+	offline distance distance_merge import peers growth search profile auditors audit_delay raft_alone raft_disk raft_etcd raft_kills raft_hangs
 # What each of them runs, and so what is built for it.
 BENCH_NODES = $(B)/bin/quorated $(B)/bin/quorate $(DEV_TOKEN) $(LOAD)
 RUNS_issue_core = $(B)/bench/issue_core
@@ -12,6 +12,8 @@ RUNS_failover = $(BENCH_NODES)
 RUNS_revoke_visible = $(BENCH_NODES) $(B)/bench/crl_watch
 RUNS_crl = $(RUNS_revoke_visible)
 RUNS_offline = $(RUNS_revoke_visible)
+RUNS_distance = $(BENCH_NODES)
+RUNS_distance_merge = $(BENCH_NODES)
 RUNS_refused = $(BENCH_NODES)
 RUNS_deny = $(BENCH_NODES)
 RUNS_import = $(BENCH_NODES) $(B)/bin/quorate-inventory

@@ -464,9 +464,9 @@ visitor() { # port folder: for a certificate that Envoy takes
 
 # From now on until Envoy refuses who was revoked, and nobody else.
 until_refused() { # port
-	local begun ended
+	local begun ended limit=$((SECONDS + 60))
 	begun=$(now_ms)
-	while greet "$1" "$T/cart"; do :; done 2>/dev/null
+	while ((SECONDS < limit)) && greet "$1" "$T/cart"; do :; done 2>/dev/null
 	ended=$(now_ms)
 	greet "$1" "$T/bag" && ! greet "$1" "$T/cart" 2>/dev/null &&
 		echo "{\"refused_ms\":$((ended - begun))}"
@@ -674,6 +674,8 @@ figure_size() {
 . "$ROOT/tests/bench/growth.sh"
 # shellcheck source=tests/bench/offline.sh
 . "$ROOT/tests/bench/offline.sh"
+# shellcheck source=tests/bench/distance.sh
+. "$ROOT/tests/bench/distance.sh"
 # shellcheck source=tests/bench/import.sh
 . "$ROOT/tests/bench/import.sh"
 # shellcheck source=tests/bench/profile.sh
