@@ -5,10 +5,14 @@
 # Of paths, a line each: one after the other, on one connection.  Answers go to $T/answers.
 lookups() { # name
 	sed "s|^|url = https://$(at east)/v1/|" >"$T/urls"
-	curl -K "$T/urls" -fs --fail-early --noproxy '*' --cacert "$T/admin/root.pem" \
+	curl -K "$T/urls" -sS --fail-with-body --fail-early --noproxy '*' --cacert "$T/admin/root.pem" \
 		--cert "$T/admin/operator.pem" --key "$T/admin/operator.key" \
-		-w '%{stderr}%{time_total}e6\n' >"$T/answers" 2>"$T/times" &&
-		spread "$1_us" <"$T/times"
+		-w '%{stderr}%{time_total}e6\n' >"$T/answers" 2>"$T/times" || {
+		echo "lookup by $1: $(grep curl: "$T/times") $(tail -n 1 "$T/answers" | tail -c 300)" >&2
+		logs_show >&2
+		return 1
+	}
+	spread "$1_us" <"$T/times"
 }
 
 # Until it is ready: the time, and the CPU time and the bytes read by the thread that starts it.
@@ -23,7 +27,7 @@ start_up() { # name
 		"/proc/${PID[east]}/task/${PID[east]}/"{schedstat,io}
 }
 
-# Records are drawn at random from all of the log.
+# Records are drawn at random from all of the log.  A new leader's empty entry has no proof.
 grown() { # records
 	local began
 	node_kill east
@@ -35,9 +39,9 @@ grown() { # records
 	start_up start && wait_for 600 status_of east '.data_check.state == "done"' || return
 	echo "{\"checked_ms\":$(($(now_ms) - began))}"
 	wait_for 600 is_idle "${PID[east]}" || return
-	shuf -n 1000 -i "100-$1" | sed 's|^|proof?index=|' | lookups proof &&
-		shuf -n 1000 -i "100-$1" | sed 's|^|certs?limit=1\&after=|' | lookups index &&
+	shuf -n 1000 -i "100-$1" | sed 's|^|certs?limit=1\&after=|' | lookups index &&
 		jq -c '.certs[0] // empty' "$T/answers" >"$T/drawn" &&
+		jq -r '"proof?index=\(.index)"' "$T/drawn" | lookups proof &&
 		jq -r '"certs/" + .serial' "$T/drawn" | lookups serial &&
 		jq -r '"certs?limit=1&identity=" + .identity' "$T/drawn" | lookups identity &&
 		load "${ADDR[east]}:8443" --count 1000 | jq -c '{rate}' &&
