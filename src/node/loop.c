@@ -577,7 +577,7 @@ static enum code drain(struct node *n, struct err *e)
 	return rc;
 }
 
-enum code node_run(struct node *n, struct err *e)
+static enum code run(struct node *n, struct err *e)
 {
 	enum code rc = E_OK, stopped;
 
@@ -606,4 +606,13 @@ enum code node_run(struct node *n, struct err *e)
 	history_file_save(n);
 	indexer_stop(n);
 	return rc == E_OK ? integrity_stop(n, e) : rc;
+}
+
+enum code node_run(struct node *n, struct err *e)
+{
+	enum code rc = run(n, e);
+
+	if (rc != E_OK)
+		integrity_fail(n);
+	return rc;
 }

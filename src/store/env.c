@@ -193,6 +193,7 @@ void env_close(struct env *v)
 	if (v->mdb != NULL)
 		mdb_env_close(v->mdb);
 	ranges_free(v->ranges);
+	free((void *)v->taken.bits);
 	pthread_mutex_destroy(&v->committing);
 	free(v->path);
 	free(v);

@@ -18,7 +18,6 @@
 #include "base/log_event.h"
 #include "base/metrics.h"
 #include "store/internal.h"
-#include "store/summary_file.h"
 
 #define RAFT "raft"
 #define RAFT_NEW "raft.new"
@@ -90,18 +89,12 @@ static enum code open_state(struct store *s, struct err *e)
 	struct store_identity id;
 	bool meta_whole;
 	MDB_txn *txn;
-	struct range_list summary;
-	enum code rc = summary_take(s, &summary, e);
+	enum code rc = summary_open_state(s, e);
 
-	s->summarized = summary.n > 0;
-	if (rc == E_OK && !s->summarized)
-		rc = check_pages(s, STATE, &meta_whole, e);
-	if (rc == E_OK)
+	if (rc == E_OK && !s->summarized &&
+	    (rc = check_pages(s, STATE, &meta_whole, e)) == E_OK)
 		rc =
 		    env_open(&s->state, s, STATE, ENV_STATE, s->state_flags, e);
-	if (rc == E_OK && s->summarized)
-		ranges_adopt(s->state, &summary);
-	free(summary.v);
 	if (rc == E_OK)
 		rc = state_load(s, e);
 	if (rc == E_OK &&

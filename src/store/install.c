@@ -315,6 +315,7 @@ enum code store_install_finish(struct store *s,
 	if ((rc = state_load(s, e)) != E_OK ||
 	    (rc = install_settle(s, e)) != E_OK)
 		return err_wrap(e, rc, "installing a snapshot");
+	summary_save(s);
 	return E_OK;
 }
 

@@ -13,10 +13,16 @@
 
 enum env_kind { ENV_RAFT = 1, ENV_STATE = 2 }; /* on disk */
 
+struct page_set {
+	_Atomic uint8_t *bits; /* one for each page; NULL: there is no set */
+	size_t last;           /* page */
+};
+
 struct env {
 	MDB_env *mdb;
 	MDB_dbi rows, meta, tables; /* tables: LMDB's own, which names those */
 	struct ranges *ranges;      /* of a state; else NULL */
+	struct page_set taken;      /* at the start (pages_check_outline) */
 	pthread_mutex_t committing; /* held while a meta page may be written */
 	unsigned refs; /* under store.lock */
 	char *path;
@@ -62,6 +68,7 @@ enum code pages_check(
 #define META_APPLIED "applied"
 #define META_VOTED "voted"   /* in state/: the hard state, once more */
 #define META_REPAIR "repair" /* the log was lost: why */
+#define META_STAMP "stamp"   /* in state/: see deltas.h */
 
 /* *out borrows from the transaction.  E_NOTFOUND without a text. */
 enum code meta_get(const struct env *v, MDB_txn *txn, const char *name,
@@ -146,6 +153,13 @@ struct install {
 	struct bulk bulk;
 };
 
+struct deltas { /* since the summary was saved (deltas.h) */
+	bool recording;
+	bool obsolete;       /* the summary includes all that are stored */
+	uint64_t sum, bytes; /* of all ranges */
+	uint64_t backlog;    /* a start's work for them, as bytes to read */
+};
+
 struct store {
 	char *dir;
 	uint64_t map_size, reserve;
@@ -153,6 +167,8 @@ struct store {
 	bool has_peers;
 	bool use_summary, summarized; /* may; did, at this start */
 	uint64_t full_check_max;
+	uint32_t unchecked_starts; /* in a row, including this one */
+	struct deltas deltas;
 	int lock_fd; /* DIR/store.lock */
 
 	/* Of `state` as readers see it, env.refs, and the readers. */
@@ -248,6 +264,15 @@ enum code rows_seek(const struct env *v, MDB_txn *txn, enum ca_table t,
 /* As ca_db's scan. */
 enum code rows_scan(const struct env *v, MDB_txn *txn, enum ca_table t,
     struct span from, ca_row_fn *fn, void *arg, struct err *e) MUST_CHECK;
+
+/* ---- summary.c ---- */
+
+/* Open s->state with its summary, if it has a valid one: s->summarized.  If
+ * not, the summary is deleted, and s->state stays NULL. */
+enum code summary_open_state(struct store *s, struct err *e) MUST_CHECK;
+/* Save the sums as of the last commit, and record deltas from there on.  A
+ * failure is logged, and only costs the next start time. */
+void summary_save(struct store *s);
 
 /* ---- folder.c: names are of folders in DIR ---- */
 

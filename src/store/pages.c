@@ -7,10 +7,7 @@
  * nodes within the page, keys in order and as many as their table says, reached
  * once, and not on the free list.  What the rows hold is for their CRCs.
  *
- * After a clean stop the same checks are made piece by piece (pages.h).
- *
- * The format is that of LMDB 0.9 (MDB_DATA_VERSION 1), which is the machine's
- * own: its byte order and its size of a pointer. */
+ * With a summary the same checks are made piece by piece (pages.h). */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -22,52 +19,14 @@
 #include "base/list.h"
 #include "base/platform.h"
 #include "store/internal.h"
+#include "store/page_layout.h"
 #include "store/pages.h"
 
-#define MAGIC 0xBEEFC0DEU
-#define DATA_VERSION 1U
-#define PAGE_HEAD 16 /* number, pad, flags, lower and upper or a count */
-#define PAGE_MIN 512
-#define PAGE_MAX 65536
-#define NODE_HEAD 8U /* u16 each: low, high, flags, key size */
-#define KEY_MAX 511
-#define DEPTH_MAX 32
 #define SPLIT_DEPTH 3 /* a deeper table's subtrees there are for threads */
 #define THREADS_MAX 16
-#define NO_PAGE SIZE_MAX /* the root of an empty table */
 /* Pages that a transaction took and gave back are never written: so many may
  * lie past the end of the file. */
 #define UNWRITTEN (1U << 20)
-
-#define P_BRANCH 0x01
-#define P_LEAF 0x02
-#define P_OVERFLOW 0x04
-#define P_META 0x08
-#define N_BIG 0x01 /* the data is the number of an overflow page */
-#define N_TABLE 0x02
-#define T_INTEGER 0x08 /* keys are the machine's integers */
-
-#if __BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__
-#define LOW 0
-#define HIGH 2
-#else
-#define LOW 2
-#define HIGH 0
-#endif
-
-struct table { /* MDB_db, as it is on disk */
-	uint32_t pad;
-	uint16_t flags, depth;
-	size_t branch_pages, leaf_pages, overflow_pages, entries, root;
-};
-
-struct meta { /* MDB_meta */
-	uint32_t magic, version;
-	void *address;
-	size_t map_size;
-	struct table free, main;
-	size_t last_page, txn;
-};
 
 struct walk {
 	const char *path; /* of data.mdb */
@@ -90,6 +49,9 @@ struct walk {
 	struct sha256 *hash;             /* of all that is read; or NULL */
 	const struct pages_range *range; /* NULL: the whole table */
 	bool past_range;                 /* a row behind it was seen */
+	const struct page_set *taken;    /* with a range: the environment's */
+	struct page_set *outline; /* not NULL: the rows' leaves are not read */
+	bool skip_leaves;         /* of this table */
 };
 
 /* A large table's subtrees, which threads walk. */
@@ -302,6 +264,15 @@ static enum code data_of(struct walk *w, size_t page, uint16_t flags,
 		   : E_OK;
 }
 
+/* A value in an unchecked range has not moved since the start. */
+static bool was_taken(const struct page_set *s, size_t page, size_t n)
+{
+	for (size_t i = page; s->bits != NULL && i - page < n; i++)
+		if (i > s->last || (s->bits[i / 8] & 1U << i % 8) != 0)
+			return true;
+	return false;
+}
+
 /* A value of its own pages; the free list's are read, and a range's. */
 static enum code overflow(struct walk *w, size_t page, size_t len)
 {
@@ -319,6 +290,8 @@ static enum code overflow(struct walk *w, size_t page, size_t len)
 		return bad(w, page, "is not the value's that points to it");
 	if (page + n > w->pages)
 		return bad(w, page, "extends past the end of the file");
+	if (wanted && was_taken(w->taken, page, n))
+		return bad(w, page, "is used twice");
 	if ((rc = use(w, page, n)) != E_OK ||
 	    (!wanted && strcmp(w->name, "free list") != 0))
 		return rc;
@@ -429,6 +402,8 @@ static enum code walk_page(struct walk *w, size_t page, unsigned depth)
 		return bad(w, page, "lies too deep");
 	if ((rc = use(w, page, 1)) != E_OK)
 		return rc;
+	if (w->skip_leaves && depth == w->table.depth && page < w->pages)
+		return E_OK;
 	if ((p = malloc(w->page_size)) == NULL)
 		return err_nomem(w->e);
 	rc = read_at(w, p, w->page_size, page);
@@ -559,6 +534,7 @@ static enum code walk_table(
 
 	w->name = name;
 	w->table = *t;
+	w->skip_leaves = w->outline != NULL && t == &w->rows;
 	w->entries = 0;
 	w->any_key = w->may_equal = false;
 	if (t->root == NO_PAGE)
@@ -567,7 +543,7 @@ static enum code walk_table(
 	rc = t->depth > SPLIT_DEPTH && !w->one_thread
 		 ? walk_large(w)
 		 : walk_page(w, t->root, 1);
-	if (rc != E_OK || w->range != NULL)
+	if (rc != E_OK || w->range != NULL || w->skip_leaves)
 		return rc;
 	if (w->entries != t->entries)
 		return err_set(w->e, E_CORRUPT,
@@ -644,7 +620,10 @@ static enum code walk_all(struct walk *w, bool *meta_whole)
 		rc = walk_table(w, "rows", &w->rows);
 	if (rc == E_OK)
 		rc = walk_table(w, "free list", &w->meta.free);
-	free((void *)w->seen);
+	if (w->outline != NULL)
+		*w->outline = (struct page_set){w->seen, w->meta.last_page};
+	else
+		free((void *)w->seen);
 	return rc;
 }
 
@@ -675,7 +654,7 @@ static enum code walk_file(struct walk *w, bool *meta_whole)
 		rc = err_set(w->e, errno == EACCES ? E_DENIED : E_IO,
 		    "opening %s: %s", w->path, strerror(errno));
 	else if (st.st_size > 0 && (rc = read_metas(w, st.st_size)) == E_OK) {
-		if (w->hash == NULL)
+		if (w->hash == NULL && w->outline == NULL)
 			pages_read_ahead(w->fd);
 		rc = walk_all(w, meta_whole);
 	}
@@ -689,6 +668,22 @@ enum code pages_check(const char *path, bool *meta_whole, struct err *e)
 	struct walk w = {.path = path, .e = e, .name = "file"};
 
 	return walk_file(&w, meta_whole);
+}
+
+enum code pages_check_outline(
+    const char *path, struct page_set *taken, struct err *e)
+{
+	struct walk w = {
+	    .path = path, .e = e, .name = "file", .outline = taken};
+	bool meta_whole;
+	enum code rc = walk_file(&w, &meta_whole);
+
+	/* With a flag, LMDB would search sound pages in another order. */
+	if (rc == E_OK && (!w.has_rows || !w.has_meta || w.rows.flags != 0 ||
+			      w.named.flags != 0 || w.meta.main.flags != 0))
+		return err_set(
+		    e, E_CORRUPT, "%s lacks the tables of a state", path);
+	return rc;
 }
 
 enum code pages_fingerprint(
@@ -735,8 +730,11 @@ static enum code attach(struct walk *w, const struct env *v, off_t *size)
 enum code pages_check_range(const struct env *v, MDB_txn *txn,
     const struct pages_range *range, struct err *e)
 {
-	struct walk w = {
-	    .path = v->path, .e = e, .one_thread = true, .range = range};
+	struct walk w = {.path = v->path,
+	    .e = e,
+	    .one_thread = true,
+	    .range = range,
+	    .taken = &v->taken};
 	MDB_val name = {4, (void *)"rows"}, table;
 	off_t size;
 	int lrc = mdb_get(txn, v->tables, &name, &table);

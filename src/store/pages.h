@@ -13,6 +13,13 @@ int pages_key_order(struct span a, struct span b);
 enum code pages_fingerprint(
     const char *path, uint8_t out[SHA256_LEN], struct err *e) MUST_CHECK;
 
+/* Check all pages of a state but the leaves and large values of its rows.  No
+ * leaf is then on the free list, where LMDB would overwrite it after its range
+ * was checked.  pages_check_range shows that of the values, given *taken as
+ * env.taken.  The caller frees taken->bits, also after an error. */
+enum code pages_check_outline(
+    const char *path, struct page_set *taken, struct err *e) MUST_CHECK;
+
 struct pages_range {
 	struct span from, until; /* until is excluded; empty: to the end */
 	enum code (*take)(

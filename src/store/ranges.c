@@ -49,8 +49,7 @@ static void count_row(struct range *r, struct span key, struct span row)
 	r->bytes += ROW_OVERHEAD + key.len + row.len;
 }
 
-/* The range that holds a key. */
-static size_t find(const struct range_list *l, struct span key)
+size_t range_list_find(const struct range_list *l, struct span key)
 {
 	size_t low = 0, high = l->n;
 
@@ -63,6 +62,17 @@ static size_t find(const struct range_list *l, struct span key)
 			high = mid;
 	}
 	return low;
+}
+
+struct range range_list_join(const struct range_list *l, size_t *at)
+{
+	struct range r = l->v[(*at)++];
+
+	for (; *at < l->n && r.bytes < RANGE_BYTES / 2; ++*at) {
+		r.sum += l->v[*at].sum;
+		r.bytes += l->v[*at].bytes;
+	}
+	return r;
 }
 
 /* ---- Life ---- */
@@ -106,11 +116,15 @@ static void set_list(struct ranges *r, struct range_list *l)
 void ranges_adopt(const struct env *v, struct range_list *l)
 {
 	uint64_t bytes = 0;
+	size_t n = 0;
 
-	for (size_t i = 0; i < l->n; i++) {
-		l->v[i].unchecked = true;
-		bytes += l->v[i].bytes;
+	/* next_needed relies on neighbors that fill several pages. */
+	for (size_t at = 0; at < l->n; n++) {
+		l->v[n] = range_list_join(l, &at);
+		l->v[n].unchecked = true;
+		bytes += l->v[n].bytes;
 	}
+	l->n = n;
 	atomic_store(&v->ranges->unchecked, l->n);
 	atomic_store(&v->ranges->unchecked_bytes, bytes);
 	set_list(v->ranges, l);
@@ -202,8 +216,8 @@ static size_t next_needed(
 	if (atomic_load(&r->unchecked) == 0)
 		return NONE;
 	pthread_mutex_lock(&r->lock);
-	first = find(&r->list, from);
-	last = upto.len == 0 ? r->list.n : find(&r->list, upto) + 1;
+	first = range_list_find(&r->list, from);
+	last = upto.len == 0 ? r->list.n : range_list_find(&r->list, upto) + 1;
 	for (size_t i = first > at ? first - 1 : at;
 	     i <= last && i < r->list.n && found == NONE; i++)
 		if (r->list.v[i].unchecked)
@@ -399,9 +413,10 @@ static void note(struct ranges *r, struct span key, struct span row, bool add)
 	}
 	count_row(&one, key, row);
 	r->changes = c;
-	c[r->changes_n++] = (struct change){.range = find(&r->list, key),
-	    .sum = add ? one.sum : 0 - one.sum,
-	    .bytes = add ? one.bytes : 0 - one.bytes};
+	c[r->changes_n++] =
+	    (struct change){.range = range_list_find(&r->list, key),
+		.sum = add ? one.sum : 0 - one.sum,
+		.bytes = add ? one.bytes : 0 - one.bytes};
 }
 
 void ranges_add(const struct env *v, struct span key, struct span row)
@@ -435,6 +450,28 @@ static int last_first(const void *a, const void *b)
 	const struct change *x = a, *y = b;
 
 	return (x->range < y->range) - (x->range > y->range);
+}
+
+bool ranges_pending(const struct env *v, struct range_list *out)
+{
+	struct ranges *r = v->ranges;
+
+	if (r->changes_n > 0)
+		qsort(
+		    r->changes, r->changes_n, sizeof(*r->changes), last_first);
+	for (size_t i = 0; i < r->changes_n;) {
+		size_t at = r->changes[i].range;
+		struct range delta = {.key_len = r->list.v[at].key_len};
+
+		memcpy(delta.key, r->list.v[at].key, sizeof(delta.key));
+		for (; i < r->changes_n && r->changes[i].range == at; i++) {
+			delta.sum += r->changes[i].sum;
+			delta.bytes += r->changes[i].bytes;
+		}
+		if (!range_list_add(out, &delta))
+			return false;
+	}
+	return true;
 }
 
 void ranges_commit(const struct env *v)

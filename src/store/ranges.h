@@ -1,4 +1,4 @@
-/* ranges.h -- A checksum for each range of the state's keys (ADR 80).
+/* ranges.h -- A checksum for each range of the state's keys (ADR 17).
  *
  * The sums follow what is written, not what is on the disk, so they reveal a
  * row that was lost, changed or brought back.  Ranges that come from a summary
@@ -34,6 +34,10 @@ static inline struct span range_key(const struct range *r)
 }
 
 bool range_list_add(struct range_list *l, const struct range *r) MUST_CHECK;
+/* The range that holds a key. */
+size_t range_list_find(const struct range_list *l, struct span key);
+/* Range *at, joined with the next ones while it is small.  Advances *at. */
+struct range range_list_join(const struct range_list *l, size_t *at);
 
 /* Set v->ranges.  The sums are known from here on only if there is no row. */
 enum code ranges_open(struct env *v, MDB_txn *txn, struct err *e) MUST_CHECK;
@@ -62,6 +66,9 @@ void ranges_remove(const struct env *v, struct span key, struct span row);
 /* How many such changes there are, and forget all but the first `keep`. */
 size_t ranges_changes(const struct env *v);
 void ranges_rollback(const struct env *v, size_t keep);
+/* Append what the open transaction adds to each range, modulo 2^64.  Only a
+ * commit or a complete rollback may follow. */
+bool ranges_pending(const struct env *v, struct range_list *out) MUST_CHECK;
 /* The transaction was committed. */
 void ranges_commit(const struct env *v);
 

@@ -16,6 +16,7 @@
 
 #include "base/clock.h"
 #include "base/crc32c.h"
+#include "store/deltas.h"
 #include "store/internal.h"
 #include "store/ranges.h"
 
@@ -414,7 +415,9 @@ enum code store_state_commit(struct store *s, struct err *e)
 	if ((rc = open_txn(s, e)) == E_OK &&
 	    (rc = applied_put(
 		 s->state, s->txn, META_APPLIED, &s->applied, e)) == E_OK &&
-	    (rc = hard_put(s->state, s->txn, META_VOTED, &s->hard, e)) == E_OK)
+	    (rc = hard_put(s->state, s->txn, META_VOTED, &s->hard, e)) ==
+		E_OK &&
+	    (rc = deltas_put(s, e)) == E_OK)
 		rc = env_commit(s->state, &s->txn, e);
 	if (rc != E_OK) {
 		state_drop(s);
@@ -424,6 +427,8 @@ enum code store_state_commit(struct store *s, struct err *e)
 	s->durable = s->applied;
 	s->voted = s->hard;
 	s->dirty = false;
+	if (deltas_are_many(s))
+		summary_save(s);
 	return E_OK;
 }
 

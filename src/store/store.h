@@ -5,7 +5,7 @@
  *               durability (docs/internals/storage.md)
  *   DIR/state   the state machine's rows and the applied index, in one
  *               transaction; may lag the log and is replayed from it
- *   DIR/state.summary   from a clean stop to the next start (store/summary.h)
+ *   DIR/state.summary   checksums for a quick start (store/summary.h)
  *   DIR/store.lock   held while a process has the store open; not empty once
  *               the directory is bound to a node
  *

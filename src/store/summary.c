@@ -1,4 +1,4 @@
-/* summary.c -- Writes the summary at a clean stop, and takes it at a start. */
+/* summary.c -- Saves the summary, and decides whether a start may use it. */
 #include "store/summary.h"
 
 #include <errno.h>
@@ -8,115 +8,165 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/crc32c.h"
 #include "base/fs.h"
+#include "base/log_event.h"
+#include "store/deltas.h"
 #include "store/pages.h"
 #include "store/summary_file.h"
 
 /* Beside state/, not in it: 1.0 removes that folder by the names of its files.
  */
 #define SUMMARY "state.summary"
-#define DATA "state/data.mdb"
-#define MAGIC "quorate state summary 1\n"
-#define CRC_LEN 4
+#define STATE "state"
+#define DATA STATE "/data.mdb"
+/* Damage may crash or hang a node before a check reports it.  After so many
+ * starts in a row whose check did not finish, the next checks first. */
+#define UNCHECKED_STARTS_MAX 3
 
-/* ---- The format ---- */
+/* ---- The file ---- */
 
-void summary_encode(struct buf *out, const uint8_t fingerprint[SHA256_LEN],
-    const struct range_list *l)
+static enum code write_file(const struct store *s,
+    const uint8_t fingerprint[SHA256_LEN], const struct range_list *l,
+    struct err *e)
 {
-	buf_add_str(out, MAGIC);
-	buf_add_span(out, span_of(fingerprint, SHA256_LEN));
-	for (size_t i = 0; i < l->n;) {
-		struct range r = l->v[i++];
+	char path[PATH_MAX];
+	struct buf file = {0};
+	enum code rc;
 
-		for (; i < l->n && r.bytes < RANGE_BYTES / 2; i++) {
-			r.sum += l->v[i].sum;
-			r.bytes += l->v[i].bytes;
-		}
-		buf_add_u8(out, r.key_len);
-		buf_add_span(out, range_key(&r));
-		buf_add_u64be(out, r.sum);
-		buf_add_u64be(out, r.bytes);
-	}
-	buf_add_u32be(out, crc32c(0, out->p, out->len));
+	if ((rc = store_damaged(s, e)) != E_OK ||
+	    (rc = fs_join(path, sizeof(path), s->dir, SUMMARY, e)) != E_OK)
+		return rc;
+	summary_encode(&file, fingerprint, l);
+	if ((rc = buf_check(&file, e)) == E_OK)
+		rc = fs_write(path, buf_span(&file), 0600, e);
+	buf_free(&file);
+	return rc;
 }
 
-static bool decode_range(struct reader *in, struct range_list *l)
+static bool read_file(const struct store *s, uint8_t fingerprint[SHA256_LEN],
+    struct range_list *out)
 {
-	struct range r = {.key_len = read_u8(in)};
+	char path[PATH_MAX];
+	struct buf file = {0};
+	bool ok = fs_join(path, sizeof(path), s->dir, SUMMARY, NULL) == E_OK &&
+		  fs_read(path, SUMMARY_MAX, &file, NULL) == E_OK &&
+		  summary_decode(buf_span(&file), fingerprint, out);
 
-	if (r.key_len > RANGE_KEY_MAX)
-		return false;
-	read_bytes(in, r.key, r.key_len);
-	r.sum = read_u64be(in);
-	r.bytes = read_u64be(in);
-	if (l->n == 0 ? r.key_len != 0
-		      : pages_key_order(
-			    range_key(&l->v[l->n - 1]), range_key(&r)) >= 0)
-		return false;
-	return !in->bad && range_list_add(l, &r);
-}
-
-bool summary_decode(
-    struct span file, uint8_t fingerprint[SHA256_LEN], struct range_list *out)
-{
-	struct reader in;
-	bool ok;
-
-	*out = (struct range_list){0};
-	if (file.len < CRC_LEN || get_u32be(file.p + file.len - CRC_LEN) !=
-				      crc32c(0, file.p, file.len - CRC_LEN))
-		return false;
-	reader_init(&in, span_of(file.p, file.len - CRC_LEN));
-	ok = span_eq_str(read_span(&in, strlen(MAGIC)), MAGIC);
-	read_bytes(&in, fingerprint, SHA256_LEN);
-	while (ok && (in.left > 0 || out->n == 0))
-		ok = decode_range(&in, out);
-	if (!ok) {
-		free(out->v);
-		*out = (struct range_list){0};
-	}
+	buf_free(&file);
 	return ok;
 }
 
-/* ---- Start ---- */
-
-/* Whatever is wrong here, the full check follows, and reports it. */
-static void read_summary(const struct store *s, const char *path,
-    const char *data, struct range_list *out)
+static enum code remove_file(struct store *s, struct err *e)
 {
-	uint8_t then[SHA256_LEN], now[SHA256_LEN];
-	struct buf file = {0};
-	struct stat st;
+	char path[PATH_MAX];
+	enum code rc = fs_join(path, sizeof(path), s->dir, SUMMARY, e);
 
-	if (stat(data, &st) == 0 && (uint64_t)st.st_size > s->full_check_max &&
-	    fs_read(path, SUMMARY_MAX, &file, NULL) == E_OK &&
-	    summary_decode(buf_span(&file), then, out) &&
-	    (pages_fingerprint(data, now, NULL) != E_OK ||
-		memcmp(then, now, SHA256_LEN) != 0))
-		out->n = 0;
-	buf_free(&file);
-}
-
-enum code summary_take(
-    const struct store *s, struct range_list *out, struct err *e)
-{
-	char path[PATH_MAX], data[PATH_MAX];
-	enum code rc;
-
-	*out = (struct range_list){0};
-	if (!s->use_summary)
-		return E_OK;
-	if ((rc = fs_join(path, sizeof(path), s->dir, SUMMARY, e)) != E_OK ||
-	    (rc = fs_join(data, sizeof(data), s->dir, DATA, e)) != E_OK)
+	s->deltas = (struct deltas){0};
+	if (rc != E_OK)
 		return rc;
-	read_summary(s, path, data, out);
 	if (unlink(path) == 0)
 		return env_sync_dir(s->dir, e);
 	return errno == ENOENT
 		   ? E_OK
 		   : err_set(e, E_IO, "removing %s: %s", path, strerror(errno));
+}
+
+/* An error means that the old file is still there. */
+static enum code replace_file(struct store *s, struct err *e)
+{
+	const struct range_list *l = ranges_known(s->state);
+	uint8_t stamp[SHA256_LEN];
+	struct err why = {0};
+
+	if (l == NULL || store_state_bytes(s) <= s->full_check_max)
+		return remove_file(s, e);
+	put_u32be(stamp + STAMP_LEN, s->unchecked_starts);
+	if (deltas_begin(s, l, stamp, &why) == E_OK &&
+	    write_file(s, stamp, l, &why) == E_OK)
+		return E_OK;
+	log_event(EV_summary_not_kept, "why=\"%s\"", why.text);
+	return remove_file(s, e);
+}
+
+void summary_save(struct store *s)
+{
+	struct err why = {0};
+
+	if (s->use_summary && replace_file(s, &why) != E_OK)
+		log_event(EV_summary_not_kept, "why=\"%s\"", why.text);
+}
+
+void store_summary_checked(struct store *s)
+{
+	s->unchecked_starts = 0;
+	summary_save(s);
+}
+
+void store_summary_discard(struct store *s)
+{
+	struct err why = {0};
+
+	if (remove_file(s, &why) != E_OK)
+		log_event(EV_summary_not_kept, "why=\"%s\"", why.text);
+}
+
+/* ---- Start ---- */
+
+static bool open_env(struct store *s)
+{
+	return env_open(&s->state, s, STATE, ENV_STATE, s->state_flags, NULL) ==
+	       E_OK;
+}
+
+static bool open_after_crash(struct store *s, const char *data,
+    const uint8_t stamp[SHA256_LEN], struct range_list *l)
+{
+	struct page_set taken = {0};
+
+	s->unchecked_starts = get_u32be(stamp + STAMP_LEN);
+	if (s->unchecked_starts >= UNCHECKED_STARTS_MAX ||
+	    pages_check_outline(data, &taken, NULL) != E_OK || !open_env(s)) {
+		free((void *)taken.bits);
+		return false;
+	}
+	s->state->taken = taken;
+	return deltas_replay(s->state, stamp, l);
+}
+
+/* Whatever is wrong here, the full check follows, and reports it. */
+static bool open_with_sums(struct store *s, struct range_list *l)
+{
+	uint8_t then[SHA256_LEN], now[SHA256_LEN];
+	char data[PATH_MAX];
+	struct stat st;
+
+	if (fs_join(data, sizeof(data), s->dir, DATA, NULL) != E_OK ||
+	    stat(data, &st) != 0 || (uint64_t)st.st_size <= s->full_check_max ||
+	    !read_file(s, then, l) ||
+	    pages_fingerprint(data, now, NULL) != E_OK)
+		return false;
+	return memcmp(then, now, SHA256_LEN) == 0
+		   ? open_env(s)
+		   : open_after_crash(s, data, then, l);
+}
+
+enum code summary_open_state(struct store *s, struct err *e)
+{
+	struct range_list l = {0};
+
+	if (!s->use_summary)
+		return E_OK;
+	s->summarized = open_with_sums(s, &l);
+	if (s->summarized) {
+		ranges_adopt(s->state, &l);
+		s->unchecked_starts++;
+		return replace_file(s, e);
+	}
+	free(l.v);
+	env_close(s->state);
+	s->state = NULL;
+	s->unchecked_starts = 0;
+	return remove_file(s, e);
 }
 
 bool store_summary_used(const struct store *s)
@@ -134,24 +184,17 @@ enum code store_summary_build(struct store *s, struct err *e)
 enum code store_summary_write(struct store *s, struct err *e)
 {
 	const struct range_list *l = ranges_known(s->state);
-	char path[PATH_MAX], data[PATH_MAX];
+	char data[PATH_MAX];
 	uint8_t fingerprint[SHA256_LEN];
-	struct buf file = {0};
 	enum code rc;
 
 	if (l == NULL)
 		return err_set(e, E_UNAVAILABLE,
 		    "%s: the sums of its rows are not known", s->state->path);
-	if ((rc = store_damaged(s, e)) != E_OK ||
-	    (rc = fs_join(path, sizeof(path), s->dir, SUMMARY, e)) != E_OK ||
-	    (rc = fs_join(data, sizeof(data), s->dir, DATA, e)) != E_OK ||
+	if ((rc = fs_join(data, sizeof(data), s->dir, DATA, e)) != E_OK ||
 	    (rc = pages_fingerprint(data, fingerprint, e)) != E_OK)
 		return rc;
-	summary_encode(&file, fingerprint, l);
-	if ((rc = buf_check(&file, e)) == E_OK)
-		rc = fs_write(path, buf_span(&file), 0600, e);
-	buf_free(&file);
-	return rc;
+	return write_file(s, fingerprint, l, e);
 }
 
 /* ---- In between ---- */

@@ -1,9 +1,8 @@
-/* summary.h -- Starts without reading all of state/ (ADR 80).
+/* summary.h -- Starts without reading all of state/ (ADR 17).
  *
- * A clean stop leaves a summary: a checksum for each range of the state's keys.
- * A start that finds one checks each range when it is first used.  It deletes
- * the summary first, so that the start after a crash, or after damage was
- * found, checks everything.
+ * The summary has a checksum for each range of the state's keys, and commits
+ * record how they change it (deltas.h).  A start that finds a valid one checks
+ * each range when it is first used.  Any other start checks everything.
  *
  * The store_check_ functions are for any thread, the others for the node loop.
  */
@@ -18,8 +17,12 @@
 bool store_summary_used(const struct store *s);
 /* After a start that did not: compute the sums, before anything is written. */
 enum code store_summary_build(struct store *s, struct err *e) MUST_CHECK;
-/* After the last commit.  E_CORRUPT if damage was found, E_UNAVAILABLE if the
- * sums are not known. */
+/* The whole state has passed its check, at the start or in the background. */
+void store_summary_checked(struct store *s);
+/* After the last commit: make the next start check everything first. */
+void store_summary_discard(struct store *s);
+/* After the last commit of a clean stop.  E_CORRUPT if damage was found,
+ * E_UNAVAILABLE if the sums are not known. */
 enum code store_summary_write(struct store *s, struct err *e) MUST_CHECK;
 
 uint64_t store_unchecked_bytes(const struct store *s); /* of rows */

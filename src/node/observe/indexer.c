@@ -70,7 +70,7 @@ static void start(struct node *n)
 	free(x);
 }
 
-/* After a clean stop, the data check reads the disk first. */
+/* The background data check reads the disk first. */
 void indexer_run(struct node *n)
 {
 	uint64_t full =

@@ -1,7 +1,7 @@
-/* integrity.c -- Checks the whole state.  After a crash, a start does that on
- * all cores and serves nothing until it is done.  After a clean stop, one
- * thread does it while the node serves: the store then checks whatever is used
- * before the thread has come to it (store/summary.h). */
+/* integrity.c -- Checks the whole state.  Without a summary, a start does that
+ * on all cores and serves nothing until it is done.  With one, a thread does it
+ * while the node serves: the store then checks whatever is used before the
+ * thread has come to it (store/summary.h). */
 #include "node/core/node.h"
 #include "node/recovery/integrity.h"
 
@@ -97,6 +97,8 @@ static enum code check_now(struct node *n, struct err *e)
 		ca_check_free(c.check);
 	}
 	store_read_end(read);
+	if (rc == E_OK)
+		store_summary_checked(n->store);
 	return rc;
 }
 
@@ -280,6 +282,7 @@ enum code integrity_run(struct node *n, struct err *e)
 				: c->why.text);
 		return E_OK;
 	}
+	store_summary_checked(n->store);
 	log_event(EV_data_checked, "ms=%llu",
 	    (unsigned long long)(clock_mono_ms() - n->started_ms));
 	forget(n);
@@ -305,7 +308,15 @@ enum code integrity_stop(struct node *n, struct err *e)
 		rc = join(n->integrity, e);
 	}
 	forget(n);
-	if (rc == E_OK && store_summary_write(n->store, &why) != E_OK)
+	if (rc == E_OK && store_summary_write(n->store, &why) != E_OK) {
 		log_event(EV_summary_not_kept, "why=\"%s\"", why.text);
+		store_summary_discard(n->store);
+	}
 	return rc;
+}
+
+void integrity_fail(struct node *n)
+{
+	if (n->store != NULL)
+		store_summary_discard(n->store);
 }

@@ -1,5 +1,5 @@
 /* integrity.h -- Checks the whole state: at start-up, or in the background
- * after a clean stop (ADR 80).  For the node loop. */
+ * (ADR 17).  For the node loop. */
 #ifndef QUORATE_NODE_RECOVERY_INTEGRITY_H
 #define QUORATE_NODE_RECOVERY_INTEGRITY_H
 
@@ -17,5 +17,8 @@ const char *integrity_state(const struct node *n);
 /* After the last commit of a clean stop: end the check, and leave a summary
  * for the next start.  E_CORRUPT as above. */
 enum code integrity_stop(struct node *n, struct err *e) MUST_CHECK;
+/* The process exits with an error.  Damage can cause any error, so the next
+ * start checks everything first, and repairs what it finds. */
+void integrity_fail(struct node *n);
 
 #endif

@@ -1,5 +1,5 @@
 #!/bin/bash
-# After a clean stop a node is ready before it has checked its data, and still serves
+# After a stop or a crash a node is ready before it has checked its data, and still serves
 # nothing that is damaged.  An auditor saves backups, and every node knows the newest.
 # shellcheck disable=SC2317 # functions that check and wait_for call
 set -u
@@ -74,9 +74,19 @@ rm "$T/hold"
 check "the check finishes" wait_for 20 status_of east '.data_check == {state: "done", unverified_bytes: 0}'
 same "the metrics agree" "0 0" "$(metric east data_check_running) $(metric east data_check_unverified_bytes)"
 
+# ---- After a crash ----
+
+touch "$T/hold"
+for i in 1 2 3; do
+	must "east issues" request "$T/cert" "$tok" --server "$(at east)"
+	node_kill east
+	must "east starts after kill $i" started east
+	check "it is ready before its check" status_of east '.data_check.state == "running"'
+	check "it has the last certificate" q cert show "$(serial_of "$T/cert/chain.pem")" --server "$(at east)"
+done
 node_kill east
-must "east starts after a kill" started east
-check "and has checked everything first" not said east data_check_started
+must "east starts after three unfinished checks" started east
+check "it has checked everything first" status_of east '.data_check.state == "done"'
 
 # ---- Damage while it is stopped ----
 
@@ -88,19 +98,21 @@ healed() { # claim index
 	expect 0 "$1: it found the damage first" state_damaged said east damaged
 	expect 0 "$1: the record is back" "\"index\": ?$2," cert_at east "$2"
 }
-touch "$T/hold"
-must "east stops" node_stop east
-must "it loses a record" lose_record east 1500
-must "and is ready" started east
-# The node may exit before its answer is sent.
-check "a search that meets the gap fails" not cert_at east 1500
-check "for that reason" wait_for 20 said east 'ended.*corrupt'
-healed "damage that a request meets" 1500
+for end in stop kill; do
+	touch "$T/hold"
+	"node_$end" east
+	must "it loses a record after a $end" lose_record east 1500
+	must "and is ready" started east
+	# The node may exit before its answer is sent.
+	check "a search that meets the gap fails" not cert_at east 1500
+	check "for that reason" wait_for 20 said east 'ended.*corrupt'
+	healed "damage that a request meets after a $end" 1500
 
-must "east stops" node_stop east
-must "it loses another" lose_record east 2000
-start east
-healed "damage that nobody asks for" 2000
+	"node_$end" east
+	must "it loses another" lose_record east 2000
+	start east
+	healed "damage that nobody asks for after a $end" 2000
+done
 
 # ---- Backups ----
 

@@ -3,5 +3,5 @@ LDFLAGS_test_snapshot := -Wl,--wrap=mdb_txn_commit,--wrap=mdb_env_sync \
 	-Wl,--wrap=rename,--wrap=remove,--wrap=fsync
 # test_memory fails each allocation of ours in turn.
 LDFLAGS_test_memory := $(FAULTS)
-# test_power stands between LMDB and the kernel.
-$(B)/tests/store/test_power: $(B)/obj/tests/power/power.o
+# These stand between LMDB and the kernel.
+$(B)/tests/store/test_power $(B)/tests/store/test_summary: $(B)/obj/tests/power/power.o

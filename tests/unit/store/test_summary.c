@@ -1,7 +1,10 @@
-/* test_summary.c -- After a clean stop the state is checked as it is used, and
- * no damage is ever read as data. */
+/* test_summary.c -- After a stop or a crash the state is checked as it is used,
+ * and no damage is ever read as data. */
 #include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
+#include "../../power/power.h"
 #include "base/crc32c.h"
 #include "base/fs.h"
 #include "help.h"
@@ -177,7 +180,8 @@ static void all_is_well(struct store *s)
 	MUST(store_damaged(s, &err));
 }
 
-static struct buf state_now, state_old, summary;
+static struct buf state_now, state_old;
+static struct buf summary, crash_summary; /* each of state_now */
 
 static void get(const char *name, struct buf *out)
 {
@@ -202,8 +206,10 @@ void before_each(void)
 	for (int i = 0; i < 30; i++)
 		change(s, 300);
 	get(STATE, &state_old);
+	store_summary_checked(s);
 	for (int i = 0; i < 8; i++)
 		change(s, 100);
+	get(SUMMARY, &crash_summary);
 	stop(s);
 	get(STATE, &state_now);
 	get(SUMMARY, &summary);
@@ -214,6 +220,7 @@ void after_each(void)
 	buf_free(&state_now);
 	buf_free(&state_old);
 	buf_free(&summary);
+	buf_free(&crash_summary);
 	test_end();
 }
 
@@ -237,7 +244,7 @@ static enum code write_and_fail(void *arg, struct err *e)
 	return err_set(e, E_INVAL, "only tried");
 }
 
-TEST(the_sums_follow_writes_through_any_number_of_clean_stops)
+TEST(the_sums_follow_writes_through_any_number_of_stops_and_crashes)
 {
 	struct store *s;
 
@@ -251,26 +258,42 @@ TEST(the_sums_follow_writes_through_any_number_of_clean_stops)
 		    "only tried");
 		change(s, round % 5 == 0 ? 1000 : 1);
 		MUST(write_row(s, draw(KEYS), 7)); /* and never committed */
-		stop(s);
+		if (round % 3 == 0)
+			stop(s);
+		else
+			store_close(s);
 	}
 	s = start();
 	all_is_well(s);
 	store_close(s);
 }
 
-TEST(the_start_after_a_crash_checks_everything_and_makes_new_sums)
+TEST(the_start_after_an_error_checks_everything_and_makes_new_sums)
 {
 	struct store *s = start();
 
-	store_close(s); /* not even a write */
+	store_summary_discard(s);
+	store_close(s);
 	s = start();
 	assert_false(store_summary_used(s));
 	REFUSED(store_summary_write(s, &err), E_UNAVAILABLE, "not known");
 	MUST(store_summary_build(s, &err));
+	store_summary_checked(s);
 	change(s, 50);
-	stop(s);
+	store_close(s);
 	s = start();
 	all_is_well(s);
+	store_close(s);
+}
+
+static void is_refused(const struct buf *file)
+{
+	struct store *s;
+
+	put(SUMMARY, file);
+	s = start();
+	assert_false(store_summary_used(s));
+	assert_false(test_exists(SUMMARY));
 	store_close(s);
 }
 
@@ -281,10 +304,8 @@ TEST(a_summary_is_void_once_a_program_that_ignores_it_has_written)
 	change(s, 1);
 	store_close(s);
 	assert_true(test_exists(SUMMARY));
-	s = start();
-	assert_false(store_summary_used(s));
-	assert_false(test_exists(SUMMARY));
-	store_close(s);
+	is_refused(&summary);
+	is_refused(&crash_summary);
 }
 
 TEST(a_small_state_is_checked_in_full)
@@ -312,7 +333,7 @@ TEST(a_state_from_a_snapshot_has_sums_too)
 	}
 	MUST(store_install_finish(s, &meta, NULL, &err));
 	change(s, 10);
-	stop(s);
+	store_close(s);
 	s = start();
 	all_is_well(s);
 	store_close(s);
@@ -401,7 +422,7 @@ static enum code use(struct store *s, enum harm h)
 	return rc == E_OK ? store_check_ranges(s, &never, NULL) : rc;
 }
 
-TEST(no_damage_to_any_page_is_read_as_data)
+static void harm_each_page(const struct buf *sums)
 {
 	static uint32_t whole[KEYS];
 	size_t found[HARMS] = {0};
@@ -418,7 +439,7 @@ TEST(no_damage_to_any_page_is_read_as_data)
 		assert_true(buf_add_span(&file, buf_span(&state_now)));
 		do_harm(h, n / 2, file.p + n / 2 * PAGE);
 		put(STATE, &file);
-		put(SUMMARY, &summary);
+		put(SUMMARY, sums);
 		memcpy(model, whole, sizeof(model));
 		s = start();
 		/* If not, test_heal.c has the rest. */
@@ -431,7 +452,6 @@ TEST(no_damage_to_any_page_is_read_as_data)
 			assert_int_equal(get_row(db, draw(KEYS)), E_CORRUPT);
 			found[h]++;
 		}
-		assert_false(test_exists(SUMMARY));
 		store_close(s);
 	}
 	buf_free(&file);
@@ -439,20 +459,204 @@ TEST(no_damage_to_any_page_is_read_as_data)
 		assert_true(found[h] > 10);
 }
 
+TEST(no_damage_to_any_page_is_read_as_data)
+{
+	harm_each_page(&summary);
+}
+
+TEST(no_damage_to_any_page_is_read_as_data_after_a_crash)
+{
+	harm_each_page(&crash_summary);
+}
+
 TEST(a_cut_file_or_an_older_one_is_not_taken_on_trust)
+{
+	put(STATE, &state_old);
+	is_refused(&summary);
+	state_now.len -= PAGE;
+	put(STATE, &state_now);
+	is_refused(&summary);
+	state_now.len /= 2;
+	put(STATE, &state_now);
+	is_refused(&crash_summary);
+}
+
+/* Where in the file the value of a table's first row from that key on lies.
+ * LMDB maps the file, and each page begins with its number. */
+static size_t offset_of(const struct env *v, MDB_dbi table, struct span key)
+{
+	MDB_val at = {key.len, (void *)key.p}, val;
+	size_t page, in_page;
+	MDB_cursor *c;
+	MDB_txn *txn;
+
+	MUST(env_begin(v, MDB_RDONLY, &txn, &err));
+	assert_int_equal(mdb_cursor_open(txn, table, &c), 0);
+	assert_int_equal(mdb_cursor_get(c, &at, &val,
+			     key.len > 0 ? MDB_SET_RANGE : MDB_FIRST),
+	    0);
+	in_page = (uintptr_t)val.mv_data % PAGE;
+	memcpy(&page, (uint8_t *)val.mv_data - in_page, sizeof(page));
+	mdb_cursor_close(c);
+	mdb_txn_abort(txn);
+	return page * PAGE + in_page;
+}
+
+/* LMDB would overwrite it, even after its rows were checked. */
+static void list_as_free(size_t row)
+{
+	uint8_t key[9] = {(uint8_t)table_of(row)};
+	struct store *s = test_open();
+	size_t page, list = offset_of(s->state, 0, SPAN_EMPTY);
+
+	assert_int_not_equal(model[row], 0);
+	key_of(row, key + 1);
+	page = offset_of(s->state, s->state->rows, span_of(key, 9)) / PAGE;
+	store_close(s);
+	memcpy(state_now.p + list + sizeof(page), &page, sizeof(page));
+	put(STATE, &state_now);
+}
+
+TEST(a_leaf_on_the_free_list_is_found_at_the_start)
+{
+	list_as_free(next_in(table_of(1), 1));
+	is_refused(&crash_summary);
+	assert_true(test_exists("state.damaged"));
+}
+
+TEST(a_large_value_on_the_free_list_is_found_before_its_use)
 {
 	struct store *s;
 
-	put(STATE, &state_old);
+	list_as_free(250);
+	put(SUMMARY, &crash_summary);
 	s = start();
-	assert_false(store_summary_used(s));
+	REFUSED(write_row(s, 250, 0), E_CORRUPT, "used twice");
 	store_close(s);
-	state_now.len -= PAGE;
+}
+
+TEST(a_named_row_from_another_commit_voids_the_summary)
+{
+	struct store *s = test_open();
+	uint8_t *row = state_now.p + offset_of(s->state, s->state->meta,
+					 span_str(META_VOTED));
+
+	store_close(s);
+	row[4 + 23] ^= 1; /* the commit index */
+	put_u32be(row, crc32c(crc32c(0, META_VOTED, 5), row + 4, 24));
 	put(STATE, &state_now);
-	put(SUMMARY, &summary);
-	s = start();
-	assert_false(store_summary_used(s));
+	is_refused(&crash_summary);
+	assert_false(test_exists("state.damaged"));
+}
+
+/* ---- Crashes ---- */
+
+TEST(a_summary_whose_deltas_are_gone_is_void)
+{
+	struct store *s = start();
+
+	change(s, 1);
 	store_close(s);
+	is_refused(&crash_summary);
+}
+
+TEST(the_fourth_start_without_a_finished_check_checks_first)
+{
+	for (int i = -2; i <= 4; i++) {
+		struct store *s = start();
+
+		assert_int_equal(store_summary_used(s), i < 4);
+		if (i == 0)
+			store_summary_checked(s);
+		store_close(s);
+	}
+}
+
+TEST(ranges_that_pruning_has_emptied_are_joined)
+{
+	struct store *s = start();
+	const struct range_list *l;
+
+	for (size_t i = 500; i < 2500; i++)
+		MUST(write_row(s, i, model[i] = 0));
+	change(s, 0);
+	store_close(s);
+	s = start();
+	all_is_well(s);
+	l = ranges_known(s->state);
+	for (size_t i = 0; i + 1 < l->n; i++)
+		assert_true(l->v[i].bytes >= RANGE_BYTES / 2);
+	store_close(s);
+}
+
+TEST(a_growing_state_gets_a_summary_and_keeps_few_deltas)
+{
+	struct store *s = start_above(state_now.len);
+	uint8_t key[8];
+	struct ca_db db;
+	MDB_stat named;
+
+	MUST(store_summary_build(s, &err));
+	store_summary_checked(s);
+	assert_false(test_exists(SUMMARY));
+	store_state_db(s, &db);
+	/* 6 kB each: a summary after 16 MiB, and the next after 32. */
+	for (size_t i = 0; i < 5800; i++) {
+		MUST(db.ops->put(
+		    db.ctx, CA_T_TREE, key_of(i, key), value_of(0, 1), &err));
+		if (i % 50 == 0)
+			change(s, 0);
+	}
+	/* One commit with several rows of deltas. */
+	for (size_t i = 0; i < 5800; i += 20)
+		MUST(db.ops->del(db.ctx, CA_T_TREE, key_of(i, key), &err));
+	change(s, 0);
+	store_close(s);
+	s = start();
+	all_is_well(s);
+	assert_int_equal(mdb_stat(s->txn, s->state->meta, &named), 0);
+	assert_in_range(named.ms_entries, 8, 20);
+	store_close(s);
+}
+
+static void write_until_cut(struct power *p)
+{
+	struct store *s;
+
+	seed += p->rng;
+	power_watch(p, test_path(STATE), true);
+	power_on = p;
+	for (s = start();; change(s, 3))
+		if (draw(3) == 0)
+			summary_save(s);
+}
+
+static void cut_and_exit(struct power *p)
+{
+	power_cut(p);
+	_exit(77);
+}
+
+TEST(the_summary_holds_after_a_power_cut_at_any_write)
+{
+	for (uint32_t cut = 1; cut <= 150; cut++) {
+		struct power p = {
+		    .rng = cut, .cut_in = cut, .on_cut = cut_and_exit};
+		struct store *s;
+		int status;
+		pid_t child = fork();
+
+		if (child == 0)
+			write_until_cut(&p);
+		assert_int_equal(waitpid(child, &status, 0), child);
+		assert_int_equal(WEXITSTATUS(status), 77);
+		s = start();
+		assert_true(store_summary_used(s));
+		MUST(store_check_ranges(s, &never, &err));
+		MUST(store_check_pages(s, &never, &err));
+		store_summary_checked(s);
+		store_close(s);
+	}
 }
 
 /* ---- The file ---- */
@@ -482,4 +686,30 @@ TEST(a_damaged_summary_is_refused_or_still_in_order)
 		put_u32be(summary.p + body, crc);
 	}
 	assert_in_range(taken, 1, summary.len - 1);
+}
+
+TEST(deltas_are_taken_only_whole_and_up_to_the_limit)
+{
+	struct range two[] = {{.key_len = 0}, {.key = {128}, .key_len = 1}};
+	struct range_list l = {two, 2, 2};
+	uint64_t sums[2] = {0};
+	struct buf row = {0};
+
+	for (size_t n = 1; n <= DELTAS_PER_ROW + 1; n++) {
+		const struct range d = {.key = {(uint8_t)draw(256)},
+		    .key_len = (uint8_t)(1 + draw(RANGE_KEY_MAX)),
+		    .sum = draw(1000) - 500ULL};
+		size_t whole = row.len;
+
+		summary_encode_range(&row, &d);
+		while (++whole < row.len)
+			assert_false(
+			    summary_add_deltas(&l, span_of(row.p, whole)));
+		two[0].sum = two[1].sum = 0;
+		assert_int_equal(summary_add_deltas(&l, buf_span(&row)),
+		    n <= DELTAS_PER_ROW);
+		sums[d.key[0] / 128] += n <= DELTAS_PER_ROW ? d.sum : 0;
+		assert_true(two[0].sum == sums[0] && two[1].sum == sums[1]);
+	}
+	buf_free(&row);
 }
