@@ -17,7 +17,7 @@ typedef Period { byte from, upto, logged_at };
 Period period[ORDERS];
 byte periods;
 
-/* When a sweep found a certificate covered that had expired. */
+/* When a sweep or the merge found a certificate covered that had expired. */
 byte swept_at[CERTS] = NEVER;
 #define known_covered(c) \
 	(c != NONE && (has(revoked, c) || swept_at[(c) % CERTS] != NEVER))
@@ -209,7 +209,8 @@ inline apply_late_certificate(c)
 		add(logged, c);
 		find_cover(c);
 		/* Planted: an expired one gets no row for its renewals to find. */
-		when(found && (alive(c) || !planted(NO_ROW_IF_EXPIRED)), add(revoked, c))
+		when(found && alive(c), add(revoked, c));
+		when(found && !alive(c) && !planted(NO_ROW_IF_EXPIRED), swept_at[c] = now)
 	:: else
 	fi
 }

@@ -149,7 +149,7 @@ enum code cover_keep(struct ca *ca, const struct cover *c, struct err *e)
 	    ca, CA_T_LATE, span_of(key, sizeof(key)), row_late, &row, e);
 }
 
-enum code cover_keep_expired(
+static enum code keep_expired(
     struct ca *ca, struct span serial, enum ca_reason reason, struct err *e)
 {
 	const struct late_row row = {
@@ -159,6 +159,15 @@ enum code cover_keep_expired(
 	return state_put_row(ca, CA_T_LATE,
 	    name_key(key, LATE_EXPIRED, CA_REVOKE_SERIAL, serial), row_late,
 	    &row, e);
+}
+
+enum code cover_revoke(struct ca *ca, const struct record_row *row,
+    enum ca_reason reason, struct ca_result *out, struct err *e)
+{
+	if (ca->meta.level >= CA_LEVEL_1_2 &&
+	    row->not_after_s < ca->meta.time_ms / 1000)
+		return keep_expired(ca, row->serial, reason, e);
+	return revoke_late(ca, row, reason, out, e);
 }
 
 enum code cover_prune(struct ca *ca, uint64_t horizon_ms, struct err *e)

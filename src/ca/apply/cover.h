@@ -34,8 +34,10 @@ bool cover_awaits_journal(const struct ca_view *v, uint64_t now_ms);
 /* If so, keeps a selection, or a block that has ended. */
 enum code cover_keep(
     struct ca *ca, const struct cover *c, struct err *e) MUST_CHECK;
-enum code cover_keep_expired(struct ca *ca, struct span serial,
-    enum ca_reason reason, struct err *e) MUST_CHECK;
+/* Revokes a covered certificate.  From level 8 an expired one is only kept for
+ * its renewals to find, so that a long outage does not fill the CRL. */
+enum code cover_revoke(struct ca *ca, const struct record_row *row,
+    enum ca_reason reason, struct ca_result *out, struct err *e) MUST_CHECK;
 /* E_OK with the reason: it is revoked, or was kept as expired.  E_NOTFOUND. */
 enum code cover_known(const struct ca *ca, const struct record_row *row,
     enum ca_reason *reason, struct err *e) MUST_CHECK;

@@ -153,7 +153,7 @@ enum code apply_late_issue(struct ca *ca, const struct ca_issue *i,
 	rc = cover_find(ca, v, i, row->pod,
 	    parent.serial.len != 0 ? &parent : NULL, &reason, e);
 	if (rc == E_OK)
-		rc = revoke_late(ca, row, reason, out, e);
+		rc = cover_revoke(ca, row, reason, out, e);
 	if (rc == E_OK || rc == E_NOTFOUND)
 		rc = note_ahead(ca, i, e);
 	return rc != E_OK || noted ? rc : note_merge(ca, e);

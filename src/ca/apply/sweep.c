@@ -96,9 +96,7 @@ static enum code judge(
 		rc = cover_known(s->ca, &parent, &reason, e);
 	if (rc != E_OK)
 		return rc == E_NOTFOUND ? E_OK : rc;
-	return row->not_after_s < s->ca->meta.time_ms / 1000
-		   ? cover_keep_expired(s->ca, row->serial, reason, e)
-		   : revoke_late(s->ca, row, reason, s->out, e);
+	return cover_revoke(s->ca, row, reason, s->out, e);
 }
 
 static enum code portion(struct sweep *s, struct err *e)

@@ -185,6 +185,8 @@ TEST(a_removed_nodes_journal_meets_the_revocations_of_seven_days)
 		ORDER(cmd_freeze());
 		blocked = journaled(NULL);
 		ORDER(cmd_lift(CA_REVOKE_NAMESPACE, "app"));
+		selected->u.issue.not_after_s += 6 * DAY_S;
+		blocked->u.issue.not_after_s += 6 * DAY_S;
 		pass_s(7 * DAY_S - HOUR_S);
 		others_sign_crls();
 		assert_int_equal(is_revoked(APPLIED(selected)), is_8);
@@ -192,6 +194,22 @@ TEST(a_removed_nodes_journal_meets_the_revocations_of_seven_days)
 		pass_s(HOUR_S);
 		others_sign_crls();
 		assert_int_equal(mem_count(&w.mem, CA_T_LATE), 0);
+	}
+}
+
+TEST(an_expired_certificate_stays_off_the_crl_and_its_renewal_does_not)
+{
+	for (unsigned k = 0; at_level(k); k++) {
+		struct ca_entry *first = journaled(NULL), *renewal;
+
+		world_bind(first);
+		ORDER(cmd_select(0));
+		pass_s(20 * HOUR_S);
+		renewal = journaled(first);
+		pass_s(10 * HOUR_S);
+		assert_int_equal(is_revoked(APPLIED(first)), !is_8);
+		others_sign_crls();
+		assert_true(is_revoked(APPLIED(renewal)));
 	}
 }
 
