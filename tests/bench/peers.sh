@@ -89,23 +89,23 @@ own_kib() { # pid...
 	for pid; do cat "/proc/$pid/status"; done | awk '/^RssAnon/ { n += $2 } END { print n }'
 }
 
-# CPU and memory are ours for all three nodes together.
+# CPU and memory are ours for all three nodes together.  CAS=spire loads only that one.
 figure_peers() {
-	local i who ours pids
+	local i who ours pids cas="quorate ${CAS:-step istiod spire}"
 	# By default it lets its API server check 80 tokens a second.
 	local istiod_options=(--kubernetesApiQPS 100000 --kubernetesApiBurst 100000)
 	beside_istiod spire-server
-	{ step_start && spire_start; } >"$T/log/setup" 2>&1 || { tail "$T"/log/s* >&2; exit 1; }
+	{ { [[ $cas != *step* ]] || step_start; } && spire_start; } >"$T/log/setup" 2>&1 || { tail "$T"/log/s* >&2; exit 1; }
 	mapfile -t ours < <(our_processes)
 	for ((i = 0; i < RUNS; i++)); do
-		for who in quorate step istiod spire; do
+		for who in $cas; do
 			pids=("${ours[@]}")
 			[ "$who" = quorate ] || pids=("${PID[$who]}")
 			"ask_$who" >"$T/run.json"
 			jq -ec ".memory_kib = $(own_kib "${pids[@]}")" "$T/run.json" | grep . >>"$T/runs.$who" || exit 1
 		done
 	done
-	for who in quorate step istiod spire; do
+	for who in $cas; do
 		figure peers "{\"ca\":\"$who\",\"connections\":4,\"streams\":16}" <"$T/runs.$who"
 	done
 }
