@@ -139,4 +139,20 @@ argo_restarts >"$T/log/argo" 2>&1 &
 check "the printed command restarts the Rollout" follow 5 rollouts.argoproj.io
 check "and returns once its pod is gone" fails_with NotFound in_shop get pod web-7c-a
 check "everything could be read" plan '.notes | any(test("cannot read")) | not'
+
+# ---- Without Helm ----
+
+# istioctl has no --reuse-values: a value that a command omits returns to its default.
+istioctl_sets() { # step
+	line "$1" 'istioctl install' | grep -oP -- '--set values\.\K\S+' | paste -sd ' '
+}
+moved="global.caAddress=$OURS ztunnel.caAddress=$OURS ztunnel.peerCaCrl.enabled=true"
+must "istioctl has installed ztunnel too" ztunnel annotate meta.helm.sh/release-name-
+same "step 6 repeats the values of step 4" "$moved pilot.env.ENABLE_CA_SERVER=false" "$(istioctl_sets 6)"
+check "a note says to keep them" file_holds "$T/plan" '.notes | any(test("keep the value of each --set"))'
+must "ztunnel asks istiod" kubectl --context east --namespace kube-system set env daemonset/ztunnel CA_ADDRESS-
+same "its command keeps the sidecars' address" "$moved" "$(istioctl_sets 4)"
+must "so do sidecars" kubectl --context east --namespace istio-system patch configmap istio-sidecar-injector \
+	-p '{"data": {"values": "{}"}}'
+same "one command moves both" "$moved" "$(istioctl_sets 4)"
 finish

@@ -76,7 +76,6 @@ contexts:
   name: $2
 current-context: $2
 kind: Config
-preferences: {}
 users:
 - name: $2
   user:

@@ -33,8 +33,19 @@ void mesh_kubectl_command(struct buf *b, const struct mesh *m, const char *ns)
 
 /* ---- Values of Istio's charts ---- */
 
-/* istioctl takes a chart's values below "values." and the chart's name, except
- * for the global ones, and one for each --set. */
+bool mesh_is_from_helm(const json_t *row)
+{
+	return output_string(row, "release")[0] != '\0';
+}
+
+static bool is_shared_value(const char *value)
+{
+	return strncmp(value, "global.", 7) == 0 ||
+	       strncmp(value, "meshConfig.", 11) == 0;
+}
+
+/* istioctl takes one value for each --set, below "values." and the chart's
+ * name.  The global ones have no chart's name, and meshConfig has neither. */
 static void istioctl_command(struct buf *b, const struct mesh *m,
     const json_t *row, const char *component, const char *values)
 {
@@ -49,12 +60,18 @@ static void istioctl_command(struct buf *b, const struct mesh *m,
 		int len = (int)strcspn(values, ",");
 		char word[1024];
 
-		snprintf(word, sizeof(word), "values.%s%.*s",
-		    strncmp(values, "global.", 7) == 0 ? "" : component, len,
-		    values);
+		snprintf(word, sizeof(word), "%s%s%.*s",
+		    strncmp(values, "meshConfig.", 11) == 0 ? "" : "values.",
+		    is_shared_value(values) ? "" : component, len, values);
 		mesh_command(b, " --set %q", word);
 		values += len + (values[len] == ',');
 	}
+}
+
+void mesh_istioctl_command(
+    struct buf *b, const struct mesh *m, const json_t *row, const char *values)
+{
+	istioctl_command(b, m, row, "", values);
 }
 
 /* Without --version, Helm would also upgrade to the newest chart. */
@@ -77,7 +94,7 @@ static void helm_command(struct buf *b, const struct mesh *m, const json_t *row,
 void mesh_istiod_command(struct buf *b, const struct mesh *m,
     const json_t *istiod, const char *values)
 {
-	if (output_string(istiod, "release")[0] == '\0')
+	if (!mesh_is_from_helm(istiod))
 		istioctl_command(b, m, istiod, "pilot.", values);
 	else
 		helm_command(b, m, istiod, "istiod", values);
@@ -86,7 +103,7 @@ void mesh_istiod_command(struct buf *b, const struct mesh *m,
 void mesh_ztunnel_command(struct buf *b, const struct mesh *m,
     const json_t *ztunnel, const char *values)
 {
-	if (output_string(ztunnel, "release")[0] == '\0')
+	if (!mesh_is_from_helm(ztunnel))
 		istioctl_command(b, m, ztunnel, "ztunnel.", values);
 	else
 		helm_command(b, m, ztunnel, "ztunnel", values);

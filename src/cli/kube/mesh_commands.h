@@ -17,6 +17,16 @@ void mesh_istiod_command(struct buf *b, const struct mesh *m,
     const json_t *istiod, const char *values);
 void mesh_ztunnel_command(struct buf *b, const struct mesh *m,
     const json_t *ztunnel, const char *values);
+/* If not, those two print `istioctl install`: show MESH_ISTIOCTL_FORGETS. */
+bool mesh_is_from_helm(const json_t *row);
+#define MESH_ISTIOCTL_FORGETS                                                  \
+	"istioctl install resets every value that it is not given, so keep "   \
+	"the value of each --set, also of earlier commands, in "               \
+	"YOUR-SETTINGS.yaml"
+/* For several charts at once: keys start with "pilot.", "ztunnel." or
+ * "global.". */
+void mesh_istioctl_command(
+    struct buf *b, const struct mesh *m, const json_t *row, const char *values);
 
 /* Optional, after mesh_read(): lets the functions below recognize Deployments,
  * StatefulSets and DaemonSets that `kubectl rollout restart` does not restart.

@@ -244,6 +244,14 @@ TEST(a_sidecar_is_judged_by_its_own_settings)
 	}
 }
 
+TEST(a_fix_with_istioctl_uses_its_paths_and_says_to_keep_the_value)
+{
+	change(istiod, "{'release':'','mesh':'trustDomain: other.example'}");
+	finds("trust-domain");
+	command_has(0, 0, "# istioctl install resets every value");
+	command_has(0, 1, " --set meshConfig.trustDomain=corp.example");
+}
+
 TEST(a_namespace_is_as_good_as_all_of_its_pods)
 {
 	json_t *other = add_pod("{'istio_version':''}");

@@ -33,6 +33,11 @@ void proxy_fix(
 {
 	struct buf b = {0};
 
+	if (p->origin != OF_PODS && values != NULL &&
+	    !mesh_is_from_helm(p->row)) {
+		mesh_command(&b, "# " MESH_ISTIOCTL_FORGETS);
+		findings_command(x->r, finding, &b);
+	}
 	if (p->origin == OF_PODS)
 		restart(&b, x, p);
 	else if (values != NULL && p->origin == OF_ZTUNNEL)

@@ -409,7 +409,12 @@ static void istiod_command(struct buf *b, const struct plan *p)
 	serving_command(b, p);
 	json_array_foreach(plan_istiods(p), i, one)
 	{
-		if (json_is_true(json_object_get(one, "ca"))) {
+		bool signs = json_is_true(json_object_get(one, "ca"));
+
+		if (signs && !mesh_is_from_helm(one)) {
+			plan_istioctl(b, p, primary, one,
+			    ",pilot.env.ENABLE_CA_SERVER=false");
+		} else if (signs) {
 			plan_then(b);
 			mesh_istiod_command(b, &primary->mesh, one,
 			    "env.ENABLE_CA_SERVER=false");

@@ -172,7 +172,9 @@ static void ztunnel_command(struct buf *b, const struct plan *p,
 	bool crls = version == 0 || version >= ZTUNNEL_HAS_CRLS;
 	char values[sizeof(p->ca) + 40];
 
-	if (!is_configured(p, ztunnel)) {
+	if (!is_configured(p, ztunnel) && !mesh_is_from_helm(ztunnel)) {
+		plan_istioctl(b, p, s, ztunnel, "");
+	} else if (!is_configured(p, ztunnel)) {
 		snprintf(values, sizeof(values), "caAddress=%s%s", p->ca,
 		    crls ? ",peerCaCrl.enabled=true" : "");
 		plan_then(b);
@@ -194,8 +196,12 @@ static void address_command(struct buf *b, const struct plan *p)
 	{
 		if (plan_is_ours(p, one))
 			continue;
-		plan_then(b);
-		mesh_istiod_command(b, &p->sites[0].mesh, one, value);
+		if (mesh_is_from_helm(one)) {
+			plan_then(b);
+			mesh_istiod_command(b, &p->sites[0].mesh, one, value);
+		} else {
+			plan_istioctl(b, p, p->sites, one, "");
+		}
 	}
 	EACH_SITE(p, s)
 	{

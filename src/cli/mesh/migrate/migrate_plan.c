@@ -73,6 +73,31 @@ void plan_list_option(struct buf *b, const char *option, const json_t *texts)
 	buf_free(&list);
 }
 
+/* istioctl installs istiod and ztunnel together, and has no --reuse-values.  A
+ * ztunnel chart that lacks peerCaCrl ignores it. */
+void plan_istioctl(struct buf *b, const struct plan *p, const struct site *s,
+    const json_t *row, const char *more)
+{
+	char ztunnel[sizeof(p->ca) + 60] = "", values[2 * sizeof(ztunnel)];
+	struct buf command = {0};
+
+	if (output_find(s->mesh.ztunnels, "release", "") != NULL)
+		snprintf(ztunnel, sizeof(ztunnel),
+		    ",ztunnel.caAddress=%s,ztunnel.peerCaCrl.enabled=true",
+		    p->ca);
+	snprintf(values, sizeof(values), "global.caAddress=%s%s%s", p->ca,
+	    ztunnel, more);
+	mesh_istioctl_command(&command, &s->mesh, row, values);
+	if (command.failed) {
+		b->failed = true;
+	} else if (!span_eq(buf_span(b), buf_span(&command))) {
+		plan_then(b);
+		buf_add_span(b, buf_span(&command));
+	}
+	buf_free(&command);
+	plan_note(p, MESH_ISTIOCTL_FORGETS);
+}
+
 /* ---- The mesh ---- */
 
 const json_t *plan_istiods(const struct plan *p)

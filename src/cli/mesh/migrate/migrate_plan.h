@@ -86,6 +86,10 @@ void plan_then(struct buf *b);
 void plan_kubectl(struct buf *b, const struct site *s, const char *ns);
 /* " OPTION A,B,C". */
 void plan_list_option(struct buf *b, const char *option, const json_t *texts);
+/* Starts `istioctl install` for a row of istiods or ztunnels, with all values
+ * of step 4 and then `more`, which is "" or ",KEY=VALUE". */
+void plan_istioctl(struct buf *b, const struct plan *p, const struct site *s,
+    const json_t *row, const char *more);
 
 bool texts_have(const json_t *texts, const char *text);
 /* Unless it is there, or empty. */
