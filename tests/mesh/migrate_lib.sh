@@ -109,7 +109,10 @@ quorate() {
 # ---- A mesh with a CA of its own ----
 
 mesh_new() { # cluster [option of helm...]
-	cluster_new "$1" && helm install istio-base "$ISTIO_CHARTS/base" \
+	cluster_new "$1" && istio_add "$@"
+}
+istio_add() { # the same in an existing cluster
+	helm install istio-base "$ISTIO_CHARTS/base" \
 		--kube-context "$1" --namespace istio-system --create-namespace &&
 		helm install istiod "$ISTIOD_CHART" --kube-context "$1" --namespace istio-system \
 			--set "meshConfig.trustDomain=$TRUST_DOMAIN,global.hub=none,global.tag=none" \

@@ -601,7 +601,7 @@ TEST(step_6_lasts_until_istiod_and_every_namespace_have_moved)
 	reach(7);
 	put("secret.istiod-tls", "\tistiod");
 	says(PLAN, 0, "delete --ignore-not-found certificates.cert-manager.io");
-	says(PLAN, 0, "note  istio-csr: these steps are not tested");
+	says(PLAN, 0, "note  istio-csr: ca.pem and ca.key are");
 }
 
 TEST(a_ztunnel_that_reads_its_root_once_restarts_before_step_7)

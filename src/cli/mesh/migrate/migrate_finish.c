@@ -264,7 +264,7 @@ static bool are_rolled_out(const struct plan *p)
 static bool has_istiod_moved(const struct plan *p)
 {
 	return !plan_istiod_signs(p) && are_rolled_out(p) && p->serves_ours &&
-	       is_profile_complete(p);
+	       is_profile_complete(p) && !istio_csr_runs(p);
 }
 
 static bool are_roots_ours(const struct plan *p)
@@ -340,10 +340,10 @@ static bool istiod_review(const struct plan *p)
 {
 	if (p->other_ca)
 		plan_note(p,
-		    "istio-csr: these steps are not tested with "
-		    "istio-csr. ca.pem and ca.key are the certificate "
-		    "and key of its issuer. Uninstall it at the end of "
-		    "step 6");
+		    "istio-csr: ca.pem and ca.key are the certificate and "
+		    "key of its issuer. It must not run from step 6 on, "
+		    "because it reverts the roots, so keep GitOps from "
+		    "starting it again. Uninstall it after step 7");
 	EACH_SITE(p, s)
 	{
 		review_site(p, s);
@@ -406,6 +406,7 @@ static void istiod_command(struct buf *b, const struct plan *p)
 	const json_t *one;
 	size_t i;
 
+	istio_csr_stop_command(b, p);
 	serving_command(b, p);
 	json_array_foreach(plan_istiods(p), i, one)
 	{

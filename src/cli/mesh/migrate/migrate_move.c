@@ -55,7 +55,8 @@ static bool address_done(const struct plan *p)
 	}
 	EACH_SITE(p, s)
 	{
-		if (!s->mesh.has_ztunnels)
+		if (!s->mesh.has_ztunnels ||
+		    json_array_size(s->without_crls) > 0)
 			return false;
 		json_array_foreach(s->mesh.ztunnels, i, one)
 		{
@@ -191,6 +192,7 @@ static void address_command(struct buf *b, const struct plan *p)
 	const json_t *one;
 	size_t i;
 
+	istio_csr_crls_command(b, p);
 	snprintf(value, sizeof(value), "global.caAddress=%s", p->ca);
 	json_array_foreach(plan_istiods(p), i, one)
 	{

@@ -12,6 +12,7 @@
 
 #define PLAN_REMOTES_MAX 32
 #define PLAN_ROOT_MAP "istio-ca-root-cert"
+#define PLAN_CRL_MAP "istio-ca-crl"
 #define PLAN_ROOT_BUNDLE "istio.io:istiod-ca:root-cert"
 /* The bundle as a workload's root_map names it. */
 #define PLAN_BUNDLE_SOURCE "ClusterTrustBundle/" PLAN_ROOT_BUNDLE
@@ -30,6 +31,11 @@ struct site {
 	json_t *roots;
 	bool uses_bundle;  /* proxies read roots from a ClusterTrustBundle */
 	bool has_old_crls; /* the old CA publishes CRLs */
+	/* Deployments of istio-csr with replicas: {namespace, name, selector}.
+	 */
+	json_t *istio_csrs;
+	/* Texts: while there are any, the namespaces that lack PLAN_CRL_MAP. */
+	json_t *without_crls;
 };
 
 struct plan {
@@ -76,6 +82,15 @@ enum code plan_read(
 void plan_free(struct plan *p);
 /* Who writes roots, CRLs and istiod-tls, and what the old CA is. */
 void plan_read_trust(struct plan *p);
+
+/* ---- istio-csr ---- */
+
+/* Fills s->istio_csrs and s->without_crls. */
+void istio_csr_read(const struct plan *p, struct site *s);
+bool istio_csr_runs(const struct plan *p);
+/* The first commands of steps 4 and 6; nothing unless it runs. */
+void istio_csr_crls_command(struct buf *b, const struct plan *p);
+void istio_csr_stop_command(struct buf *b, const struct plan *p);
 
 /* ---- For the steps ---- */
 

@@ -86,6 +86,8 @@ static void site_free(struct site *s)
 	json_decref(s->ids);
 	json_decref(s->namespaces);
 	json_decref(s->roots);
+	json_decref(s->istio_csrs);
+	json_decref(s->without_crls);
 	memset(s, 0, sizeof(*s));
 }
 
@@ -102,7 +104,10 @@ static enum code add_site(struct plan *p, const struct cli_args *a,
 	s->ids = json_array();
 	s->namespaces = json_array();
 	s->roots = json_object();
-	if (s->ids == NULL || s->namespaces == NULL || s->roots == NULL)
+	s->istio_csrs = json_array();
+	s->without_crls = json_array();
+	if (s->ids == NULL || s->namespaces == NULL || s->roots == NULL ||
+	    s->istio_csrs == NULL || s->without_crls == NULL)
 		return err_nomem(e);
 	rc = mesh_read(&s->mesh, s->context, p->istio_ns, e);
 	if (rc != E_OK)

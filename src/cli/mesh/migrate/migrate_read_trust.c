@@ -68,7 +68,7 @@ static void read_root_writers(struct site *s)
 
 static void read_old_crls(struct site *s)
 {
-	char *text = read_one(s, "configmap", "istio-ca-crl",
+	char *text = read_one(s, "configmap", PLAN_CRL_MAP,
 	    OF_ONE "{{with .data}}{{if index . \"ca-crl.pem\"}}CRLs{{end}}"
 		   "{{end}}" WRITTEN("data", "ca-crl.pem"));
 
@@ -152,12 +152,13 @@ void plan_read_trust(struct plan *p)
 		p->sites[i].uses_bundle = reads_bundle(p, &p->sites[i]);
 		read_root_writers(&p->sites[i]);
 		read_old_crls(&p->sites[i]);
+		istio_csr_read(p, &p->sites[i]);
 	}
 	read_old_ca(p, primary);
 	if (primary->mesh.has_serving)
 		read_serving(p, primary);
 	p->other_ca = !plan_istiod_signs(p) &&
-		      (p->certificate[0] != '\0' ||
+		      (istio_csr_runs(p) || p->certificate[0] != '\0' ||
 			  asks_another(p, primary->mesh.istiods) ||
 			  asks_another(p, primary->mesh.workloads));
 }
