@@ -61,6 +61,18 @@ listeners_federate() { # pod
 	envoy_admin "$1" 'config_dump?resource=dynamic_listeners' | holds '.configs[] |
 		select(.name == "virtualInbound") | .error_state == null and (.active_state | tostring | test("FEDERATED"))'
 }
+ledger_has_tls_mode() {
+	shop apply -f - <<P
+apiVersion: networking.istio.io/v1
+kind: DestinationRule
+metadata: {name: ledger}
+spec: {host: ledger.$PARTNER, trafficPolicy: {tls: {mode: ISTIO_MUTUAL}}}
+P
+}
+verifies_ledger_with_files() { # pod
+	envoy_admin "$1" 'config_dump?resource=dynamic_active_clusters' | holds '.configs[].cluster |
+		select(.name | test("ledger")) | .transport_socket | tostring | test("ROOTCA") and (test("quorate") | not)'
+}
 doctor() { q doctor --kube-context east --assume-version 1.31 "$@"; }
 doctor_finds() { # checks of federation, as JSON
 	doctor -o json | holds "[.findings[].check | select(test(\"federation|sds|unread\"))] | ., . == $1"
@@ -88,6 +100,11 @@ check "without the label, it refuses the foreign server" \
 check "till still federates" wait_for 30 both_ways
 revoked_client_is_refused
 
+# No patch can tell this from an application's own TLS, so both filters leave it alone.
+must "a DestinationRule sets ISTIO_MUTUAL" ledger_has_tls_mode
+check "till then refuses the foreign server" wait_for 30 refuses till 'local issuer|self.signed' calls_out till
+must "the rule is deleted" shop delete destinationrule ledger
+
 # ---- Authorization ----
 
 must "till allows our namespace by principal" till_allows "principals: [$TRUST_DOMAIN/ns/shop/*]"
@@ -113,4 +130,9 @@ check "and the server" wait_for 30 refuses gateway 'no trust bundle' through_gat
 check "the mesh goes on" ask east "$NET.122"
 must "a server outside the mesh has our revoked certificate" cp "$T"/box/{chain,key}.pem "$T/ledger"
 check "till refuses it as revoked" refuses till revoked calls_out till
+must "a DestinationRule sets ISTIO_MUTUAL again" ledger_has_tls_mode
+for pod in cart till; do
+	check "$pod falls back to the mounted CRLs" wait_for 30 verifies_ledger_with_files $pod
+	check "with which it refuses the server" wait_for 30 refuses $pod revoked calls_out $pod
+done
 finish
