@@ -439,7 +439,8 @@ const struct step step_istiod = {
     istiod_review, istiod_command,
     "istiod and new pods become ready. Wait two minutes for the kubelets to "
     "bring the new roots to running pods, then run the plan again",
-    "run the same command with env.ENABLE_CA_SERVER=true"};
+    "run the same command with env.ENABLE_CA_SERVER=true; with istio-csr, "
+    "reinstall its chart instead"};
 
 /* ---- 7. The old CA ---- */
 
