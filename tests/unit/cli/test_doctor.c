@@ -22,6 +22,9 @@
 	"'release':'ztunnel','version':'1.31.0','istio_version':'1.31.0',"     \
 	"'cluster':'east','ca_address':'https://" OURS "',"                    \
 	"'env':{'CRL_PATH':'/var/run/secrets/istio/crl/ca-crl.pem'}}"
+#define STRICT                                                                 \
+	"{'metadata':{'namespace':'istio-system','creationTimestamp':'2026'}," \
+	"'spec':{'mtls':{'mode':'STRICT'}}}"
 #define NODE_YAML                                                              \
 	"trust_domain: corp.example\ncluster: east\n"                          \
 	"api_addresses: [quorate.quorate-system.svc]\n"                        \
@@ -131,6 +134,7 @@ void before_each(void)
 	    .crl_maps = json_object(),
 	    .class_defaults = json_array(),
 	    .envoy_filters = json_array(),
+	    .peer_authentications = parse("[" STRICT "]"),
 	    .serving = json_stringn((const char *)serving.p, serving.len)};
 	MUST(config_read(&f.node.config, span_str(NODE_YAML), "node", &err));
 	MUST(config_set(&f.node.config, "seal_key.file", "/run/key", &err));
@@ -475,10 +479,10 @@ TEST(deny_rules_outside_the_root_namespace_are_found)
 TEST(deny_rules_that_istiod_does_not_read_are_found)
 {
 	static const char *const rows[][2] = {{"matchLabels: {a: b}", ""},
-	    {"matchLabels: {a: c}", "deny-rules"},
+	    {"matchLabels: {a: c}", "deny-rules plain-text"},
 	    {"matchExpressions: [{key: a, operator: Exists}]", ""},
 	    {"matchExpressions: [{key: a, operator: NotIn, values: [b]}]",
-		"deny-rules"}};
+		"deny-rules plain-text"}};
 	char text[200];
 
 	json_object_set_new(f.namespaces, "istio-system", parse("{'a':'b'}"));
@@ -489,6 +493,36 @@ TEST(deny_rules_that_istiod_does_not_read_are_found)
 		    rows[i][0]);
 		change(istiod, text);
 		finds(rows[i][1]);
+	}
+}
+
+TEST(plain_text_is_a_note_that_changes_no_verdict)
+{
+	static const char *const rows[][2] = {{"[]", "plain-text"},
+	    {NULL, "plain-text"}, /* unreadable */
+	    {"[{'metadata':{'namespace':'shop'},"
+	     "'spec':{'mtls':{'mode':'STRICT'}}}]",
+		"plain-text"},
+	    {"[{'metadata':{'namespace':'istio-system'},'spec':{'mtls':"
+	     "{'mode':'STRICT'},'selector':{'matchLabels':{'a':'b'}}}}]",
+		"plain-text"},
+	    {"[" STRICT ",{'metadata':{'namespace':'istio-system',"
+	     "'creationTimestamp':'2025'}}]",
+		"plain-text"},
+	    {"[" STRICT ",{'spec':{'mtls':{'mode':'UNSET'}}}]", ""},
+	    {"[" STRICT ",{'spec':{'mtls':{'mode':'PERMISSIVE'}}}]",
+		"plain-text"},
+	    {"[" STRICT
+	     ",{'spec':{'portLevelMtls':{'80':{'mode':'DISABLE'}}}}]",
+		"plain-text"}};
+
+	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+		json_decref(f.peer_authentications);
+		f.peer_authentications = rows[i][0] ? parse(rows[i][0]) : NULL;
+		finds(rows[i][1]);
+		row_is("namespace", "quorate yes");
+		assert_int_equal(findings_count(&r, SEVERITY_NOTE),
+		    json_array_size(r.findings));
 	}
 }
 
@@ -568,11 +602,11 @@ TEST(an_envoy_filter_counts_where_it_applies)
 	row_is("namespace", "quorate yes");
 	change(istiod,
 	    "{'mesh':'{trustDomain: corp.example, rootNamespace: bank}'}");
-	finds("sds-keepalive sds-address deny-rules");
+	finds("sds-keepalive sds-address deny-rules plain-text");
 	row_is("namespace", "quorate partly");
 	change(filter,
 	    "{'metadata':{'namespace':'istio-system','name':'quorate-trust'}}");
-	finds("sds-keepalive sds-address deny-rules");
+	finds("sds-keepalive sds-address deny-rules plain-text");
 	row_is("namespace", "quorate partly");
 	command_has(0, 0, "deploy/istio/revocation.yaml");
 }

@@ -142,6 +142,7 @@ json_t *facts_parse_maps(struct span lines)
 
 typedef json_t *parse_fn(struct span text);
 
+/* what: its name in mesh.unseen; NULL: a failure is not listed there. */
 static json_t *read_as(struct facts *f, const char *what,
     const char *const *words, parse_fn *parse)
 {
@@ -153,7 +154,7 @@ static json_t *read_as(struct facts *f, const char *what,
 		o = parse(buf_span(&text));
 		(void)!err_set(&e, E_INVAL, "kubectl's output is malformed");
 	}
-	if (o == NULL)
+	if (o == NULL && what != NULL)
 		mesh_unseen(&f->mesh, what, &e);
 	buf_free(&text);
 	return o;
@@ -278,6 +279,11 @@ static void read_istio(struct facts *f)
 	    WORDS("envoyfilters.networking.istio.io", "--all-namespaces",
 		"--output=json"),
 	    parse_items);
+	if (json_array_size(f->mesh.istiods) > 0)
+		f->peer_authentications = read_as(f, NULL,
+		    WORDS("peerauthentications.security.istio.io",
+			"--all-namespaces", "--output=json"),
+		    parse_items);
 	/* kubectl prints only the certificate, so the key stays there. */
 	if (json_array_size(f->mesh.istiods) > 0)
 		f->serving = read_as(f, "istiod-tls",
@@ -426,6 +432,7 @@ void facts_free(struct facts *f)
 	json_decref(f->envoy_filters);
 	json_decref(f->serving);
 	json_decref(f->remote_config);
+	json_decref(f->peer_authentications);
 	json_decref(f->domains);
 	json_decref(f->federating);
 	json_decref(f->policies);

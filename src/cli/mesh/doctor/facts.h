@@ -39,6 +39,9 @@ struct facts {
 	json_t *serving;       /* the PEM in istiod-tls; JSON null: no Secret */
 	json_t *remote_config; /* in a remote: its mesh configuration, or "" */
 
+	/* Only notes depend on these, so mesh.unseen omits a failure. */
+	json_t *peer_authentications;
+
 	json_t *domains;    /* `federation` of the node's status */
 	json_t *federating; /* {NAMESPACE: true}: has proxies that trust them */
 	/* Read only if facts_may_federate. */

@@ -349,6 +349,7 @@ enum code rules_apply(struct findings *r, const struct facts *f, struct err *e)
 	cluster_check_deny_rules(&x);
 	federation_check(&x);
 	report_unseen(&x);
+	mtls_check(&x);
 	json_decref(with_sidecars);
 	return r->failed ? err_nomem(e) : E_OK;
 }

@@ -167,8 +167,7 @@ void cluster_check_deny_rules(struct exam *x)
 	static const struct check unseen = {"deny-rules", SEVERITY_PROBLEM,
 	    ENFORCED_YES, false, "Label that namespace, or add a selector."};
 	const struct config *c = &x->f->node.config;
-	const char *root =
-	    x->root_namespace[0] != '\0' ? x->root_namespace : x->m->kubectl.ns;
+	const char *root = root_of(x);
 	struct buf b = {0};
 	bool on = false;
 

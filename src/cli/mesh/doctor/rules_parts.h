@@ -56,6 +56,13 @@ static inline bool row_has(
 	return span_eq_str(span_str(output_string(row, member)), text);
 }
 
+/* Istio's root namespace. */
+static inline const char *root_of(const struct exam *x)
+{
+	return x->root_namespace[0] != '\0' ? x->root_namespace
+					    : x->m->kubectl.ns;
+}
+
 /* Do Istio's objects in that namespace apply to all others? */
 static inline bool is_mesh_wide(const struct exam *x, const char *ns)
 {
@@ -114,6 +121,10 @@ void gateway_lacks_crls(struct exam *x, struct proxy *p);
 
 /* The EnvoyFilters that apply to s; NULL: all of them. */
 void sds_check(struct exam *x, struct subject *s);
+
+/* ---- rules_mtls.c ---- */
+
+void mtls_check(struct exam *x); /* after istiod_check_all */
 
 /* ---- rules_federation.c ---- */
 
