@@ -113,6 +113,7 @@ for c in east west; do
 	must "$c's node restarts" chart_restarts $c
 	check "and writes them" wait_for 20 status_of $c '.deny_rules.state == "current"'
 done
+must "mTLS is required" typed PeerAuthentication
 no_findings() { # cluster; the images here have no version in their tags
 	q doctor --kube-context "$1" --assume-version 1.31 -o json |
 		holds '(.findings | if . == [] then true else error end) and

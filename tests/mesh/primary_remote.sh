@@ -126,6 +126,9 @@ must "istiod is exempted" typed DestinationRule
 check "so they stay open" wait_for 20 fails_with '^false$' gateway_limits 15012
 must "deny rules are turned on" typed denyRules
 must "the primary's node restarts" chart_restarts primary
+expect 0 "quorate doctor notes that plain text is accepted" 'note \(plain-text\)' \
+	q doctor --kube-context primary --assume-version 1.31
+must "mTLS is required" typed_shared PeerAuthentication
 check "quorate doctor finds no problem in either cluster" doctor_is_content
 must "the remote's workload is revoked" typed_approval typed_shared 'quorate revoke' s/till/cart/
 check "the primary refuses it as a client" wait_for 60 till_refuses_cart
@@ -162,5 +165,6 @@ for who in "$QUORATE_IDENTITY" "$T/reader/bob"; do
 	check "${who##*/} reaches the others" wait_for 20 q audit --identity "$who"
 done
 
+on_call_new
 check "every block of the page was run, in its order" all_typed "$TUTORIAL" 1.
 finish

@@ -106,6 +106,17 @@ remote_mesh_new() {
 	must "that gateway is ready too" eastwest_runs remote "$NET.113"
 }
 
+# The operator in $T/reader/carol may revoke alone.
+on_call_new() {
+	local index
+	must "an on-call engineer gets the role revoker" typed_approval typed 'role revoker'
+	must "a revocation needs one signature" typed_approval typed revoke-signatures
+	must "that raises an alarm" wait_for 10 alarms remote 'signature count was lowered'
+	index=$(status_of remote '.alarms[] | capture("audit acknowledge (?<n>[0-9]+)").n')
+	must "both administrators acknowledge it" typed 'audit acknowledge' "s/ 42/ $index/"
+	check "which ends the alarm" wait_for 10 alarm_over remote unacknowledged
+}
+
 # A pod in the namespace shop, named after its service account.
 remote_workload() { # cluster account address
 	# shellcheck disable=SC2046 # words

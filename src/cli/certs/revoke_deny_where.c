@@ -52,7 +52,10 @@ static void note_status(json_t *clusters, const json_t *status)
 
 	if (json_is_false(json_object_get(
 		json_object_get(status, "deny_rules"), "istiod")))
-		note(clusters, own, PRIMARY, "it gets its primary's rules");
+		note(clusters, own, PRIMARY,
+		    "it gets its primary's rules; if that whole cluster is "
+		    "down, start a standby istiod "
+		    "(docs/runbooks/primary-lost.md)");
 	else if (json_object_get(clusters, own) != NULL)
 		note(clusters, own, OFF,
 		    "deny rules are off (docs/how-to/deny-rules.md)");

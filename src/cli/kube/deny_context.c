@@ -57,7 +57,8 @@ static enum code write_all(const char *context, const struct config *c,
 	return err_set(e, E_UNSUPPORTED, "cluster %s %s", c->cluster,
 	    c->kubernetes_istiod
 		? "has deny rules off; set denyRules.enabled=true in its chart"
-		: "runs no istiod; give the context of its primary");
+		: "runs no istiod; give the context of its primary or, if "
+		  "that is down, follow docs/runbooks/primary-lost.md");
 }
 
 enum code deny_context_write(const struct cli_args *a, const char *context,
