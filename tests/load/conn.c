@@ -272,14 +272,12 @@ static void on_socket(evutil_socket_t fd, short what, void *arg)
 
 /* ---- Opening and closing ---- */
 
-/* A pod has an address of its own.  Each process has 65,536 of 127.64.0.0/10.
- */
+/* A pod has an address of its own. */
 static bool bind_agent(const struct conn *c)
 {
-	uint32_t n =
-	    (uint32_t)getpid() % 64 << 16 | (uint32_t)(c - c->load->conns);
+	uint32_t n = c->load->o.from + (uint32_t)(c - c->load->conns);
 	const struct sockaddr_in own = {
-	    .sin_family = AF_INET, .sin_addr.s_addr = htonl(0x7f400000 | n)};
+	    .sin_family = AF_INET, .sin_addr.s_addr = htonl(n)};
 
 	return !c->load->o.agents ||
 	       bind(c->fd, (const struct sockaddr *)&own, sizeof(own)) == 0;

@@ -34,6 +34,7 @@ struct options {
 	uint64_t retry_ms; /* 0: a request is tried once */
 	uint64_t pause_ms; /* between two requests of one stream */
 	uint64_t connect_ms, answer_ms;
+	uint32_t from; /* the first agent's IPv4 address, in host order */
 	bool agents, istio_retries, fresh, rsa, json;
 };
 /* False, and a text on stderr, if they make no sense. */

@@ -1,7 +1,9 @@
 /* options.c -- quorate-load's command line. */
+#include <arpa/inet.h>
 #include <getopt.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/fs.h"
 #include "load.h"
@@ -22,7 +24,8 @@ static const char help[] =
     "  --fresh           a connection for each request\n"
     "  --agents          each connection is a new agent of Istio: it asks\n"
     "                    once, tries again as that does, from an address of\n"
-    "                    its own on loopback, and stays\n"
+    "                    its own, and stays\n"
+    "  --from ADDRESS    of the first agent (one on loopback)\n"
     "  --retry-ms N      try a request until it succeeds, the next server\n"
     "                    after N ms (0: try once)\n"
     "  --istio-retries   try each request five times at most, as Istio does\n"
@@ -72,6 +75,16 @@ static bool take_servers(struct options *o, const char *list)
 		o->servers_n++;
 		list += len + (list[len] == ',');
 	}
+	return true;
+}
+
+static bool take_from(struct options *o, const char *text)
+{
+	struct in_addr a;
+
+	if (inet_pton(AF_INET, text, &a) != 1)
+		return complain("--from", "not an IPv4 address");
+	o->from = ntohl(a.s_addr);
 	return true;
 }
 
@@ -145,6 +158,7 @@ enum {
 	CLUSTER,
 	ACK,
 	AGENTS,
+	FROM,
 	ISTIO_RETRIES,
 	FRESH,
 	RSA_KEYS,
@@ -169,6 +183,7 @@ static bool take_one(struct options *o, int c, const char *name)
 	case CLUSTER: o->cluster = optarg; return true;
 	case ACK: o->ack = optarg; return true;
 	case AGENTS: o->agents = o->istio_retries = true; return true;
+	case FROM: return take_from(o, optarg);
 	case ISTIO_RETRIES: o->istio_retries = true; return true;
 	case FRESH: o->fresh = true; return true;
 	case RSA_KEYS: o->rsa = true; return true;
@@ -189,11 +204,14 @@ bool options_take(struct options *o, int argc, char **argv)
 	    {"retry-ms", 1, 0, NUMBERS + 4}, {"pause-ms", 1, 0, NUMBERS + 5},
 	    {"connect-ms", 1, 0, NUMBERS + 6}, {"answer-ms", 1, 0, NUMBERS + 7},
 	    {"csrs", 1, 0, NUMBERS + 8}, {"ttl", 1, 0, NUMBERS + 9},
-	    {"istio-retries", 0, 0, ISTIO_RETRIES}, {0, 0, 0, 0}};
+	    {"istio-retries", 0, 0, ISTIO_RETRIES}, {"from", 1, 0, FROM},
+	    {0, 0, 0, 0}};
 	int c, row = 0;
 
 	*o = (struct options){.connections = 4,
 	    .streams = 16,
+	    /* Each process has 65,536 addresses of 127.64.0.0/10. */
+	    .from = 0x7f400000 | (uint32_t)getpid() % 64 << 16,
 	    .connect_ms = 1000,
 	    .answer_ms = 5000};
 	while ((c = getopt_long(argc, argv, "", rows, &row)) != -1)
