@@ -48,17 +48,15 @@ static bool offer_request(struct asked *a, struct span request, struct err *why)
 	return false;
 }
 
-/* An approval can take a day, so a cause is logged once. */
+/* An approval can take a day, so a cause is logged once.  The log has the
+ * advice too, because a kubelet does not show the answer of /readyz. */
 static void tell_failure(
     struct node *n, struct asked *a, enum code rc, const struct err *why)
 {
+	bool waits = rc == E_UNAUTH && a->operator!= NULL;
 	char text[sizeof(why->text) + 200];
 
-	if (strcmp(a->told.text, why->text) != 0)
-		log_event(EV_join_failed, "code=%s why=\"%s\"", code_name(rc),
-		    why->text);
-	a->told = *why;
-	if (rc == E_UNAUTH && a->operator!= NULL)
+	if (waits)
 		snprintf(text, sizeof(text),
 		    "waiting for an operator: submit the approval request for "
 		    "this node or, if there is none, run quorate issuer "
@@ -68,6 +66,10 @@ static void tell_failure(
 	else
 		snprintf(text, sizeof(text), "the join request failed: %s",
 		    why->text);
+	if (strcmp(a->told.text, why->text) != 0)
+		log_event(EV_join_failed, "code=%s why=\"%s\"", code_name(rc),
+		    waits ? text : why->text);
+	a->told = *why;
 	report_not_ready(n, text);
 }
 
