@@ -83,9 +83,13 @@ typed() { # text [what sed changes in it]
 	local commands
 	commands=$(block "$1") || return
 	head -n 1 <<<"$commands" >>"$T/typed"
+	reader_runs "$(sed "${2-}" <<<"$commands")"
+}
+
+reader_runs() { # commands
 	${SUITE:+chroot "$DEBIAN"} env -i -C "$T/reader" HOME="$T/reader" PATH="$PATH" \
 		KUBECONFIG="$KUBECONFIG" BASH_ENV="$T/stand-ins" \
-		bash -eu -o pipefail -c "$(sed "${2-}" <<<"$commands")" </dev/null
+		bash -eu -o pipefail -c "$1" </dev/null
 }
 
 # Every block from that heading to the end of the page was typed, in the page's order.
