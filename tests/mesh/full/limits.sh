@@ -46,11 +46,13 @@ for c in primary remote; do must "the $c's node has a quorum" wait_for 30 is_mer
 
 # ---- The restarts ----
 
+# A machine's openssl.cnf may prefer a costlier key exchange than the X25519 of Go's clients.
 all_served() {
 	local service
 	service=$(k remote GET /api/v1/namespaces/quorate-system/services/quorate | holds .spec.clusterIP) &&
-		on remote prlimit --nofile=$((2 * WORKLOADS)) quorate-load --agents --connections "$WORKLOADS" \
-			--csrs "$WORKLOADS" --from 198.18.0.1 --token "$T/tokens/all" --cluster remote \
+		OPENSSL_CONF=/dev/null on remote prlimit --nofile=$((2 * WORKLOADS)) \
+			quorate-load --agents --connections "$WORKLOADS" --csrs "$WORKLOADS" \
+			--from 198.18.0.1 --token "$T/tokens/all" --cluster remote \
 			--server "$service:8443" --name quorate.quorate-system.svc --root "$T/corp/root/cert.pem" \
 			--ack "$T/ack" --json | tee "$T/load.json" | holds ".acknowledged == $WORKLOADS"
 }
