@@ -149,7 +149,8 @@ storage:
   # first install.
   className: ""
 
-# Memory use peaks while the node fetches a large log; see docs/reference/performance.md.
+# Each connection takes about 45 KiB, so 2,000 connected workloads use most of this memory.
+# Read docs/concepts/sizing.md before you set limits.
 resources:
   requests:
     cpu: 50m
