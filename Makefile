@@ -175,6 +175,8 @@ DEBIAN := $(TO_DEMO) pkg-config libcurl4-openssl-dev libcmocka-dev softhsm2 git 
 
 # For pods with networks of their own, and Envoy.
 mesh mesh-full test-all: DEBIAN += iproute2 iptables python3-pip
+# The name server of real pods.
+mesh-full test-all: DEBIAN += dnsmasq-base
 # A witness of the log has its key in an agent.
 interop test-all: DEBIAN += openssh-client
 # pkilint is installed into a virtual environment.
@@ -327,7 +329,7 @@ years: deps
 # Reference pages: their tables are filled from the tables of the code.  And the
 # chart installs the version that it comes with.
 CHART := deploy/helm/quorate/Chart.yaml
-PAGES = $(wildcard docs/reference/man/*.[0-9]) docs/reference/metrics.md docs/reference/log-events.md docs/reference/limits.md docs/reference/audit-events.md
+PAGES = $(wildcard docs/reference/man/*.[0-9]) docs/reference/metrics.md docs/reference/log-events.md docs/reference/audit-events.md
 
 .PHONY: docs docs-check
 docs: $(DOCGEN)
@@ -390,7 +392,7 @@ help:
 	@echo "make years     simulate ten years of a trust domain; YEARS=n"
 	@echo "make demo      three clusters on loopback; KEEP=1 leaves them running"
 	@echo "make test      the tests for every change; STAGES='unit simulator' picks stages"
-	@echo "make test-all  all but mesh-full and kms, from tests/lanes.txt: LANE='lint raft';"
+	@echo "make test-all  all but kms, from tests/lanes.txt: LANE='lint raft';"
 	@echo "               CI=true fails on a skip that tests/skips.txt does not list"
 	@echo "make check     test-all, lint and sanitize"
 	@echo "make check-bare  demo and test in a fresh Debian 12 chroot, as root;"
@@ -420,7 +422,8 @@ help:
 	@echo "make interop   Istio's own client, log verifiers, a log witness, a SIEM,"
 	@echo "               and enrollment clients against real nodes (needs Go 1.26)"
 	@echo "make mesh      real API servers, Istio and Envoy; the first run builds them"
-	@echo "make mesh-full  SPIRE, go-spiffe, cert-manager, and real pods of our image"
+	@echo "make mesh-full  real pods of our image in two clusters, SPIRE and cert-manager,"
+	@echo "               as root; make test-all STAGES=pods runs only the pods"
 	@echo "make kms       root and operator keys in swtpm, an AWS KMS emulator and Transit"
 	@echo "make chaos     real nodes under faults: MINUTES=m NODES=5 SEED=s (chaos/README.md)"
 	@echo "make lifecycle  the manual's procedures in random order: MINUTES=m, or SEED=s"
