@@ -7,7 +7,7 @@
 #	manual how-to/seal-key moveToVolume=true s/east/remote/
 #	gets_certificate remote cart
 
-# shellcheck source=tests/corporate.sh
+# shellcheck source=tests/corporate.sh disable=SC2153 # ROOT is tests/lib.sh's
 . "$ROOT/tests/corporate.sh"
 # shellcheck source=tests/mesh/lib.sh
 . "$ROOT/tests/mesh/lib.sh"
