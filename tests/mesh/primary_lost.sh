@@ -51,8 +51,9 @@ key_from_primary() { # account
 		wait_for 20 request "$T/$1" "$T/tokens/$1" --server "$(at primary)" &&
 		issued_by "$(identity shop "$1")" primary
 }
+# With TLS 1.3, curl can see the connection reset before it reads the alert.
 served() { # account; till's certificate has no host name to verify
-	curl -sS --fail-with-body --max-time 5 --insecure --http1.1 \
+	curl -sS --fail-with-body --max-time 5 --insecure --http1.1 --tls-max 1.2 \
 		--cert "$T/$1/chain.pem" --key "$T/$1/key.pem" "https://$till:8000/"
 }
 denied() { fails_with 'RBAC: access denied' served "$1"; }
