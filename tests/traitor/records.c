@@ -35,7 +35,7 @@ static enum code prove_alone(struct ca_issue *i, const struct pki_issuer *from,
 /* Only the signature check stands between this record and the log. */
 static enum code forge(struct traitor *t, struct ca_issue *i, struct err *e)
 {
-	uint8_t proof[CA_PROOF_MAX];
+	static uint8_t proof[CA_PROOF_MAX];
 	struct pki_issuer from;
 	struct buf raw = {0};
 	enum code rc = held_issuer(i->issuer, &from, e);
