@@ -116,7 +116,8 @@ enum code pki_leaf_der(struct buf *out, const struct ca_issue *i,
 
 /* Did this issuer sign the certificate of a record, and is it the one whose
  * hash the record has?  work ends up with the certificate; memory that was
- * short is noted there (buf_check), and then the answer says nothing. */
+ * short is noted there (buf_check), and then the answer says nothing.  If the
+ * record has a batch proof, only that is verified. */
 bool pki_leaf_signed(
     const struct ca_issue *i, const struct ca_issuer *issuer, struct buf *work);
 
