@@ -25,6 +25,7 @@
 #include "node/raft/marks.h"
 #include "node/raft/moves.h"
 #include "node/raft/snapshot_out.h"
+#include "node/raft/stalled.h"
 #include "node/raft/talk.h"
 #include "node/recovery/relog.h"
 
@@ -284,6 +285,7 @@ void duties_run(struct node *n)
 
 	raft_status(n->raft, &st);
 	watch_space(n);
+	stalled_watch(n, &st);
 	watch_hsm(n);
 	n->alarm_members[0] = '\0';
 	/* A cluster of one has nobody to wait for. */

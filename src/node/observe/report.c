@@ -291,28 +291,32 @@ static void shun_alarms(const struct node *n, struct front_status *out)
 }
 
 /* The end of an alarm: the step at which connecting to each of these members
- * fails.  out is returned. */
-static const char *link_faults(const struct node *n,
-    const struct front_member *m, size_t count, char out[MESH_FAULT_ROOM])
+ * fails, or why it counts for no quorum.  out is returned. */
+static const char *link_faults(struct node *n, const struct front_member *m,
+    size_t count, char out[MESH_FAULT_ROOM])
 {
 	struct mesh_peer_status link;
 
 	out[0] = '\0';
 	for (size_t i = 0; i < count; i++) {
+		const struct peer *p = peers_find(n, m[i].id);
+		const char *why = p == NULL ? NULL : p->stalled;
 		size_t len = strlen(out);
 
 		if (n->mesh != NULL &&
 		    mesh_peer_status(n->mesh, m[i].id, &link) &&
 		    link.fault[0] != '\0')
+			why = link.fault;
+		if (why != NULL)
 			snprintf(out + len, MESH_FAULT_ROOM - len,
 			    "; node %llu: %.300s", (unsigned long long)m[i].id,
-			    link.fault);
+			    why);
 	}
 	return out;
 }
 
 /* How many more may be lost?  Without a quorum another alarm says so. */
-static void voter_alarms(const struct node *n, struct front_status *out)
+static void voter_alarms(struct node *n, struct front_status *out)
 {
 	size_t voters = 0, up = 0, spare;
 	char stop[60] = "one more voter failure stops", faults[MESH_FAULT_ROOM];
@@ -456,7 +460,7 @@ static void corporate_alarms(const struct ca_view *v, struct front_status *out)
 			alarm(out, a.kind, "%s", a.text);
 }
 
-static void quorum_alarms(const struct node *n, struct front_status *out)
+static void quorum_alarms(struct node *n, struct front_status *out)
 {
 	static const enum alarm_kind kinds[OFFLINE_ALARMS] = {
 	    ALARM_offline, ALARM_journal_damaged, ALARM_revocation_refused};

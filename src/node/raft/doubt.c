@@ -288,7 +288,7 @@ bool doubt_takes(struct node *n, struct peer *p, const struct raft_message *m)
 {
 	const char *why = NULL;
 
-	if (no_room(n, m) || is_stuck(n, p, m) ||
+	if (p->stalled != NULL || no_room(n, m) || is_stuck(n, p, m) ||
 	    (for_leader(m->type) && n->role != RAFT_LEADER))
 		return false;
 	if (m->to != n->id || m->type == RAFT_MSG_SNAP ||

@@ -282,6 +282,14 @@ bool snapshot_out_any(const struct node *n)
 	return false;
 }
 
+bool snapshot_out_lacks_majority(const struct peer *p)
+{
+	const struct snapshot_out *s = p->sending;
+
+	return s != NULL && s->head.head.index == 0 &&
+	       clock_mono_ms() - s->begun_ms > NODE_SILENT_MS;
+}
+
 uint64_t snapshot_out_index(const struct peer *p)
 {
 	return p->sending->asked;

@@ -16,6 +16,8 @@ void snapshot_out_ack(struct node *n, struct peer *p, const struct wire_ack *a);
 void snapshot_out_tick(struct node *n);
 /* Is one being sent? */
 bool snapshot_out_any(const struct node *n);
+/* Has p's waited for its signed head for longer than a quorum would take? */
+bool snapshot_out_lacks_majority(const struct peer *p);
 /* While one is sent: raft goes on after this entry when it is there. */
 uint64_t snapshot_out_index(const struct peer *p);
 void snapshot_out_stop(struct node *n, struct peer *p, bool ok);

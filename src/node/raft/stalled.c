@@ -1,0 +1,53 @@
+#include "node/raft/stalled.h"
+
+#include "base/clock.h"
+#include "node/core/node.h"
+#include "node/core/peers.h"
+#include "node/raft/snapshot_out.h"
+
+/* Only a leader sees the snapshot, so the finding outlasts its term. */
+static void note_snapshot(struct peer *p)
+{
+	if (snapshot_out_lacks_majority(p))
+		p->stranded_below = p->applied + 1;
+	else if (p->applied >= p->stranded_below)
+		p->stranded_below = 0;
+}
+
+static bool is_heard_voter(const struct peer *p, const struct raft_status *st)
+{
+	return peers_among(st->conf.voters, st->conf.voters_n, p->id) &&
+	       p->status_ms != 0 &&
+	       clock_mono_ms() - p->status_ms < NODE_SILENT_MS;
+}
+
+static const char *obstacle(const struct peer *p)
+{
+	if (p->full)
+		return "it has no room for the log "
+		       "(docs/runbooks/disk-full.md)";
+	if (p->stranded_below != 0)
+		return "it needs a snapshot, which needs a quorum: start "
+		       "another voter, or run quorate recover --alone here";
+	return NULL;
+}
+
+void stalled_watch(struct node *n, const struct raft_status *st)
+{
+	size_t able = peers_among(st->conf.voters, st->conf.voters_n, n->id);
+
+	for (size_t i = 0; i < n->peers_n; i++) {
+		struct peer *p = &n->peers[i];
+
+		note_snapshot(p);
+		p->stalled = is_heard_voter(p, st) ? obstacle(p) : NULL;
+		able += is_heard_voter(p, st) && p->stalled == NULL;
+	}
+	/* A full node cannot issue offline, and a leader still serves reads. */
+	if (able <= st->conf.voters_n / 2 && !n->space.gone)
+		return;
+	for (size_t i = 0; i < n->peers_n; i++) {
+		n->peers[i].stalled = NULL;
+		n->peers[i].stranded_below = 0;
+	}
+}

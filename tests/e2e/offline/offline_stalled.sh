@@ -1,0 +1,55 @@
+#!/bin/bash
+# A voter that runs but cannot append to its log does not keep the other from going offline.
+# shellcheck disable=SC2317 # functions that check and wait_for call
+set -u
+# shellcheck source=tests/lib.sh
+. "$(dirname "$0")/../../lib.sh"
+# shellcheck source=tests/outage.sh
+. "$ROOT/tests/outage.sh"
+world_new
+cd "$T" || exit 1
+
+goes_on_alone() { # account pattern-of-the-reason
+	check "east's alarm gives the reason" wait_for 20 alarms east "node 2: $2"
+	check "east issues offline" wait_for 10 issue "$1" east shop "$1"
+	check "it stays offline" stays 3 is_offline east
+	check "it takes a revocation" q revoke "shop/$1"
+	check "its CRL lists that" wait_for 10 fails_with 'certificate revoked' is_valid east "$1"
+}
+
+must "a trust domain in east" domain_new east --offline-window 72h --set raft.compact_after=1000
+must "west joins" node_join west
+must "east's tokens are taken" cluster_keys east
+must "both may issue offline" wait_for 30 windows_open east
+
+# ---- A full disk ----
+
+node_stop west
+cp west/node.yaml roomy.yaml
+sed -i '/^store:/,$d' west/node.yaml
+printf 'store:\n  map_size: 64MiB\n  reserve: 1GiB\n' >>west/node.yaml
+node_start west
+must "west is full" wait_for 20 alarms west store.reserve
+goes_on_alone bag 'it has no room'
+node_stop west
+cp roomy.yaml west/node.yaml
+node_start west
+must "with room again, both merge" heal
+
+# ---- West needs a snapshot, and the witness node is down ----
+
+must "south asks to be a witness node" node_ask south --witness --set raft.compact_after=1000
+must "it is approved" node_approve south
+must "it votes" wait_for 20 node_voter south
+node_stop west
+must "clients ask east" load_start east "${ADDR[east]}:8443"
+must "its log grows far beyond west's" wait_for 60 status_of east '.applied > 12000'
+node_kill load
+node_kill south
+node_start west
+goes_on_alone till 'it needs a snapshot'
+node_start south
+must "with the witness node, all merge" heal
+check "west got its snapshot" wait_for 20 grep 'snapshot_sent peer=2' log/east log/south
+check "west refuses the revoked certificate" wait_for 20 fails_with 'certificate revoked' is_valid west till
+finish
