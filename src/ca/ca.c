@@ -155,7 +155,8 @@ enum code ca_apply(struct ca *ca, uint64_t index, const struct ca_entry *entry,
 	if (rc != E_OK)
 		return rc;
 	upgrade_settle(ca, entry, out);
-	if (entry != NULL && out->outcome == CA_OK)
+	if (entry != NULL &&
+	    (out->outcome == CA_OK || out->outcome == CA_REPEATED))
 		raw.len -= entry->trailer_len;
 	return end_entry(ca, &row, raw, out, e);
 }

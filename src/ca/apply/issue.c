@@ -530,6 +530,10 @@ enum code issue_check_signature(struct ca *ca, const struct ca_issue *i,
 
 	if (rc != E_OK)
 		return rc;
+	if (i->batch_proof.len > 0 && (i->offline_ms != 0 || ca_is_shared(is)))
+		return refuse(out, CA_BAD_FORMAT,
+		    "an offline or long-lived certificate takes no batch "
+		    "proof");
 	buf_clear(work);
 	if (!c->leaf(c->ctx, raw, i, is, work))
 		(void)refuse(out, CA_BAD_SIGNATURE,

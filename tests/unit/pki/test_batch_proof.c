@@ -3,6 +3,7 @@
 #include "help.h"
 
 #include "base/text.h"
+#include "ca/internal.h"
 #include "ca/state/mem.h"
 #include "domain.h"
 #include "pki/batch_proof.h"
@@ -188,6 +189,26 @@ TEST(the_log_keeps_the_same_bytes_as_without_a_proof)
 	MUST(wire_issue_encode(&plain, DOMAIN_T0, 1, &records[0], &err));
 	MUST(ca_record_by_serial(ca, records[0].serial, &kept, &err));
 	assert_true(span_eq(kept.raw, buf_span(&plain)));
+	MUST(ca_record_get(ca, ca_applied(ca), &kept, &err));
+	assert_true(span_eq(kept.raw, buf_span(&plain)));
+}
+
+TEST(offline_and_long_lived_certificates_take_no_proof)
+{
+	struct ca_issuer is = {.node = 1,
+	    .cert = buf_span(&d.issuer[0]),
+	    .spki = buf_span(&d.spki[KEY_ISSUER])};
+	struct ca_result offline = {0}, shared = {0};
+
+	make_batch(4, KEY_ISSUER, SIGN_WELL);
+	records[0].offline_ms = DOMAIN_T0;
+	MUST(issue_check_signature(
+	    ca, &records[0], &is, SPAN_EMPTY, &offline, &err));
+	assert_int_equal(offline.outcome, CA_BAD_FORMAT);
+	is.node = CA_NODE_SHARED;
+	MUST(issue_check_signature(
+	    ca, &records[1], &is, SPAN_EMPTY, &shared, &err));
+	assert_int_equal(shared.outcome, CA_BAD_FORMAT);
 }
 
 TEST(a_proof_anywhere_but_at_the_end_of_a_record_does_not_decode)
