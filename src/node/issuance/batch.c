@@ -37,3 +37,8 @@ void batch_end(struct batch *b, uint64_t now_us)
 					: size;
 	b->extra = size - MERGE_BATCH_MIN;
 }
+
+void batch_fail(struct batch *b)
+{
+	*b = (struct batch){.near_limit = true};
+}

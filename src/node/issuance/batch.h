@@ -13,7 +13,9 @@
 
 /* With fewer, a commit's syncs and messages cost more than its records. */
 #define MERGE_BATCH_MIN 24
-#define MERGE_BATCH_MAX 1024
+/* Heartbeats queue behind a batch.  This many take half a second at 2 Mbit/s.
+ */
+#define MERGE_BATCH_MAX 256
 
 /* Zeroes: a merge begins. */
 struct batch {
@@ -25,8 +27,10 @@ struct batch {
 };
 
 size_t batch_size(const struct batch *b);
-/* Times are monotonic.  A batch that failed has no batch_end. */
+/* Times are monotonic. */
 void batch_begin(struct batch *b, size_t records, uint64_t now_us);
 void batch_end(struct batch *b, uint64_t now_us);
+/* In place of batch_end. */
+void batch_fail(struct batch *b);
 
 #endif

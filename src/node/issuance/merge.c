@@ -149,7 +149,9 @@ void merge_run(struct node *n)
 
 	if (m->waits > 0 || journal_bytes(o->journal) == 0)
 		return;
-	if (!m->again && m->end > o->merged)
+	if (m->again)
+		batch_fail(&m->batch);
+	else if (m->end > o->merged)
 		o->merged = m->end;
 	m->end = 0;
 	m->again = false;

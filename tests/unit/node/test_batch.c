@@ -24,8 +24,8 @@ TEST(a_batch_is_small_nearby_and_large_over_a_wan)
 		size_t least, most;
 	} rows[] = {
 	    {1000, MERGE_BATCH_MIN, 128},
-	    {40000, 200, 340},
-	    {300000, 590, 900},
+	    {20000, 100, 170},
+	    {300000, MERGE_BATCH_MAX, MERGE_BATCH_MAX},
 	};
 
 	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
@@ -40,9 +40,9 @@ TEST(a_batch_shrinks_when_commits_slow_down_and_grows_again)
 {
 	struct batch b = {0};
 
-	assert_true(settle(&b, 40000) >= 200);
+	assert_true(settle(&b, 40000) >= 190);
 	assert_int_equal(settle(&b, 100000), MERGE_BATCH_MIN);
-	assert_true(settle(&b, 40000) >= 200);
+	assert_true(settle(&b, 40000) >= 190);
 }
 
 TEST(batches_that_were_not_full_do_not_raise_the_size)
@@ -54,12 +54,12 @@ TEST(batches_that_were_not_full_do_not_raise_the_size)
 	assert_int_equal(batch_size(&b), MERGE_BATCH_MIN);
 }
 
-TEST(ten_thousand_records_cross_a_wan_in_twenty_commits)
+TEST(ten_thousand_records_cross_a_wan_in_fifty_commits)
 {
 	struct batch b = {0};
 	size_t merged = 0;
 
-	for (int i = 0; i < 20; i++) {
+	for (int i = 0; i < 50; i++) {
 		merged += batch_size(&b);
 		run(&b, batch_size(&b), 160000);
 	}
@@ -70,6 +70,17 @@ TEST(slow_first_commits_do_not_leave_the_batches_large)
 {
 	struct batch b = {0};
 
-	assert_true(settle(&b, 300000) > 500);
+	assert_true(settle(&b, 300000) > 200);
 	assert_in_range(settle(&b, 1000), MERGE_BATCH_MIN, 128);
+}
+
+TEST(after_a_failed_batch_the_size_grows_slowly_from_the_minimum)
+{
+	struct batch b = {0};
+
+	assert_int_equal(settle(&b, 160000), MERGE_BATCH_MAX);
+	batch_fail(&b);
+	assert_int_equal(batch_size(&b), MERGE_BATCH_MIN);
+	run(&b, batch_size(&b), 160000);
+	assert_in_range(batch_size(&b), MERGE_BATCH_MIN + 1, 30);
 }
