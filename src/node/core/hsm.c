@@ -26,13 +26,19 @@ static void note(struct hsm *h, enum code rc, const char *why)
 	(void)snprintf(h->why, sizeof(h->why), "%.199s", rc == E_OK ? "" : why);
 }
 
-bool hsm_check(struct node *n)
+bool hsm_is_used(const struct node *n)
 {
 	const char *uri = n->datadir.config.issuer_key;
+
+	return uri != NULL && uri[0] != '\0';
+}
+
+bool hsm_check(struct node *n)
+{
 	const struct ca_issuer *is = NULL;
 	struct err e = {0};
 
-	if (uri == NULL || uri[0] == '\0')
+	if (!hsm_is_used(n))
 		return true;
 	if (n->view != NULL)
 		is = node_signing_issuer(n, e.text, sizeof(e.text));

@@ -15,6 +15,7 @@ struct hsm {
 	bool missed; /* CRLs may be unsigned; whoever signs them clears it */
 };
 
+bool hsm_is_used(const struct node *n);
 /* Asks the signer, behind the leaves that it has.  False: n->hsm.why is set. */
 bool hsm_check(struct node *n);
 /* Should a request wait for the HSM, instead of being refused at once? */

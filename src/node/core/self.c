@@ -286,11 +286,8 @@ const struct ca_issuer *node_issuing(struct node *n, char *why, size_t size)
 
 struct node_places node_key_places(const struct node *n)
 {
-	const char *uri = n->datadir.config.issuer_key;
-	bool hsm = uri != NULL && uri[0] != '\0';
-
 	return (struct node_places){
-	    .issuer_keys = hsm ? PLACE_HSM : PLACE_FILE,
+	    .issuer_keys = hsm_is_used(n) ? PLACE_HSM : PLACE_FILE,
 	    .seal_key =
 		n->datadir.seal.external ? PLACE_EXTERNAL : PLACE_VOLUME,
 	};

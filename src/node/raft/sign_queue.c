@@ -9,19 +9,12 @@
 
 static uint64_t last_leaf_ms; /* how long the signer had it */
 
-static bool uses_hsm(const struct node *n)
-{
-	const char *token = n->datadir.config.issuer_key;
-
-	return token != NULL && token[0] != '\0';
-}
-
 /* The loop waits for a head or a CRL behind all leaves that the signer has:
  * few, where each takes milliseconds.  A slow HSM gets one at a time, or it
  * would sign each after its deadline. */
 static bool is_full(const struct node *n, const struct ca_issue *i)
 {
-	bool hsm = uses_hsm(n);
+	bool hsm = hsm_is_used(n);
 	const struct ca_issuer *is;
 
 	if (hsm && last_leaf_ms > SLOW_LEAF_MS)
@@ -38,8 +31,8 @@ static bool can_batch(const struct node *n, const struct proposal *p)
 {
 	const struct ca_issuer *is = ca_view_issuer(n->view, p->issue->issuer);
 
-	return n->view->level >= CA_LEVEL_1_2 && !p->offline && !uses_hsm(n) &&
-	       is != NULL && !ca_is_shared(is) &&
+	return n->view->level >= CA_LEVEL_1_2 && !p->offline &&
+	       !hsm_is_used(n) && is != NULL && !ca_is_shared(is) &&
 	       ca_key_kind(is->spki) == CA_KEY_P256;
 }
 
