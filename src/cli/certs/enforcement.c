@@ -310,6 +310,8 @@ static const char *summary(const json_t *crl, const json_t *deny)
 						   : "by deny rule";
 	if (has_state(crl, "published"))
 		return "by CRL";
+	if (has_state(deny, "in-primary"))
+		return "by deny rule, if it reaches the primary's istiod";
 	if (has_state(crl, "partial"))
 		return "by CRL, but only the known certificates";
 	if (has_state(crl, "pending"))
@@ -345,7 +347,8 @@ void enforcement_print(FILE *f, const struct session *s)
 		(void)fprintf(f, ": %s.\n", summary(crl, deny));
 		if (!listed)
 			print_why(f, "CRL", crl);
-		if (!listed || has_state(deny, "missing"))
+		if (!listed || has_state(deny, "missing") ||
+		    has_state(deny, "in-primary"))
 			print_why(f, "Deny rule", deny);
 	}
 }

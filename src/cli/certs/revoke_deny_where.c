@@ -7,9 +7,9 @@
 #include "json/json.h"
 
 /* Of several answers for a cluster, the later one in this list counts. */
-enum state { UNKNOWN, OFF, PRIMARY, MISSING, WRITTEN };
+enum state { UNKNOWN, OFF, PRIMARY, IN_PRIMARY, MISSING, WRITTEN };
 static const char *const states[] = {
-    "unknown", "off", "primary", "missing", "written"};
+    "unknown", "off", "primary", "in-primary", "missing", "written"};
 
 static void note(
     json_t *clusters, const char *name, enum state state, const char *why)
@@ -73,9 +73,19 @@ static bool is_in(const json_t *row, enum state state)
 	return strcmp(output_string(row, "state"), states[state]) == 0;
 }
 
+static bool all_have_quorum(const json_t *reports)
+{
+	for (size_t i = 0; i < json_array_size(reports); i++)
+		if (!json_is_true(
+			json_object_get(json_array_get(reports, i), "quorum")))
+			return false;
+	return true;
+}
+
 /* Nodes do not know which cluster's istiod serves theirs, so the rule must be
- * in all that have one. */
-static void follow_primaries(json_t *clusters)
+ * in all that have one.  What separates the nodes may also separate a remote's
+ * proxies from that istiod. */
+static void follow_primaries(json_t *clusters, bool linked)
 {
 	size_t written = 0, others = 0;
 	const char *name;
@@ -86,12 +96,21 @@ static void follow_primaries(json_t *clusters)
 		written += is_in(row, WRITTEN);
 		others += !is_in(row, PRIMARY);
 	}
+	if (written == 0 || written != others)
+		return;
 	json_object_foreach(clusters, name, row)
 	{
-		if (is_in(row, PRIMARY) && written > 0 && written == others) {
-			json_set(row, "state", json_string(states[WRITTEN]));
-			json_set(row, "why", json_null());
-		}
+		if (!is_in(row, PRIMARY))
+			continue;
+		json_set(row, "state",
+		    json_string(states[linked ? WRITTEN : IN_PRIMARY]));
+		json_set(row, "why",
+		    linked
+			? json_null()
+			: json_string(
+			      "the primary has it, but a node has no quorum; "
+			      "if the link is down, start a standby istiod "
+			      "(docs/runbooks/primary-lost.md)"));
 	}
 }
 
@@ -118,7 +137,7 @@ enum code revoke_deny_where(
 	{
 		note(clusters, name, WRITTEN, NULL);
 	}
-	follow_primaries(clusters);
+	follow_primaries(clusters, all_have_quorum(s->reports));
 	*out = clusters;
 	return json_failed(clusters) ? err_nomem(e) : E_OK;
 }
