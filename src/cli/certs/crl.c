@@ -43,7 +43,7 @@ const struct cli_command cli_crl[] = {
 	.examples = {{"Give the nodes the current CRLs of both corporate CAs",
 	    "issuing.crl root.crl"}}},
     {"crl", NULL, NULL, 0, 0,
-	"print the CRLs of the root and all issuers, or one CRL", run,
+	"print the CRLs of the root and the mesh's issuers, or one CRL", run,
 	{{"--issuer", "NAME",
 	     "print only this CRL: an issuer name, a key ID or root",
 	     CLI_PLAIN},

@@ -46,11 +46,11 @@ static const struct {
 	"run quorate root rotate for the next step"},
     /* corporate_report.c says when these three are alarms. */
     [END_SUBORDINATE] = {"subordinate certificate", 0,
-	"no certificate is valid after that; run quorate root renew "
-	"(docs/runbooks/corporate-ca.md)"},
-    [END_CORPORATE] = {"corporate CA certificate", 0,
-	"no certificate is valid after that; get a new chain, and run quorate "
+	"issuance stops one maximum certificate lifetime earlier; run quorate "
 	"root renew (docs/runbooks/corporate-ca.md)"},
+    [END_CORPORATE] = {"corporate CA certificate", 0,
+	"issuance stops one maximum certificate lifetime earlier; get a new "
+	"chain, and run quorate root renew (docs/runbooks/corporate-ca.md)"},
     [END_CORPORATE_CRL] = {"corporate CRL", 0,
 	"without it, proxies that trust the corporate root reject every peer; "
 	"have a new one published, or run quorate crl upload "
