@@ -118,8 +118,14 @@ spire_root() { # active|prepared|old: its ID
 	spire_server localauthority x509 show -output json | holds ".$1.authority_id"
 }
 
+# An agent that lacks the root when the server renews can never connect again.
 spire_root_prepare() {
-	spire_server localauthority x509 prepare
+	spire_server localauthority x509 prepare && wait_for 30 spire_agent_trusts "$(spire_root prepared)"
+}
+
+spire_agent_trusts() { # ID of a root
+	spire-agent api fetch x509 -socketPath "$T/spire/agent.sock" -write "$T/spire" &&
+		openssl storeutl -noout -text "$T/spire/bundle.0.pem" | tr -d : | grep -i "$1"
 }
 
 # Tainting the old root makes the server, the agent and workloads renew.
