@@ -5,8 +5,8 @@
 # and a field manager of its own, so that existing namespaces keep their labels.
 [
   .items[]
-  # Each node writes its own deny rules.
-  | select(.kind == "AuthorizationPolicy" and (.metadata.name | test("^quorate-deny(-waypoints)?$")) | not)
+  # Each node writes its own deny rules, which always have this placeholder.
+  | select(any(.spec.rules[]?.from[]?.source.principals[]?; endswith("/ns/-/sa/-")) | not)
   | {apiVersion, kind, spec: (.spec // {}), metadata: (.metadata | {
       name, namespace,
       labels: (.labels + {"quorate.io/standby": "copy"}),

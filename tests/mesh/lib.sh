@@ -272,8 +272,9 @@ proxy_start() { # cluster [a Service that there is]
 	wait_for 20 eval "iptables-save -t nat | grep KUBE-SERVICES.*${2-quorate}"
 }
 
-balancer_gives() { # cluster address: what a load balancer writes
-	kubectl --context "$1" -n quorate-system patch service quorate-clusters \
+balancer_gives() { # cluster address [namespace/service]: what a load balancer writes
+	local service=${3:-quorate-system/quorate-clusters}
+	kubectl --context "$1" -n "${service%/*}" patch service "${service#*/}" \
 		--subresource=status --type=merge \
 		-p "{\"status\":{\"loadBalancer\":{\"ingress\":[{\"ip\":\"$2\"}]}}}"
 }

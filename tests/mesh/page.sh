@@ -68,7 +68,8 @@ reader_new() {
 	fi
 	cat >"$T/stand-ins" <<END
 helm() {
-	[ "\$1 \$2" != "install istiod" ] || set -- "\$@" --set global.hub=none,global.tag=none ${ISTIO_PLAIN[*]}
+	[ "\$1 \$2" != "install istiod" ] || set -- "\$@" --set global.hub=localhost,global.tag=none ${ISTIO_PLAIN[*]}
+	[ "\$1 \${3-}" != "install istio/gateway" ] || set -- "\$@" --set imagePullPolicy=Never
 	command helm "\$@"
 }
 quorate() {

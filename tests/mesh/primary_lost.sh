@@ -20,11 +20,8 @@ set -u
 network_new
 peers_need
 world_new
-RUNBOOK=$ROOT/docs/runbooks/primary-lost.md
 till=$NET.121
 
-runbook() { TUTORIAL=$RUNBOOK typed "$@"; } # text [what sed changes in it]
-on_call() { runbook "$1" "${2-};1a export QUORATE_IDENTITY=carol"; }
 in_remote() { kubectl --cache-dir "$T/reader/.kube/cache" --context remote --namespace istio-system "$@"; }
 
 # machine.py runs the remote's node, because a recovery needs `kubectl exec`.  It does not
@@ -46,16 +43,7 @@ helm() {
 END
 }
 
-key_from_primary() { # account
-	pod_new primary shop "$1" && pod_token primary shop "$1" "$T/tokens/$1" &&
-		wait_for 20 request "$T/$1" "$T/tokens/$1" --server "$(at primary)" &&
-		issued_by "$(identity shop "$1")" primary
-}
-# With TLS 1.3, curl can see the connection reset before it reads the alert.
-served() { # account; till's certificate has no host name to verify
-	curl -sS --fail-with-body --max-time 5 --insecure --http1.1 --tls-max 1.2 \
-		--cert "$T/$1/chain.pem" --key "$T/$1/key.pem" "https://$till:8000/"
-}
+served() { key_calls "$1" "$till"; } # account
 denied() { fails_with 'RBAC: access denied' served "$1"; }
 plain_text() { curl -sS --fail --max-time 5 "http://$till:8000/"; }
 configures_till() { # cluster: its istiod does
@@ -100,6 +88,8 @@ standby_refuses() { # account
 	expect 0 "the report says that the remote refuses $1" 'remote: by deny rule\.' \
 		on_call 'remote -n istio-system rollout'
 	check "the running till refuses the stolen key" wait_for 90 denied "$1"
+	expect 0 "its proxy lists the account" "/sa/$1\$" on_call denied.jq \
+		"s|^kubectl.*config_dump|ip netns exec pod-$till curl -sS http://127.0.0.1:15000/config_dump|"
 	check "and serves another key from the primary" served safe
 	check "there was no quorum" is_offline remote
 	mv "$T/locked-away" "$T/reader/safe"
@@ -112,6 +102,7 @@ primary_takes_over() { # account that is revoked
 	must "and is deleted" in_remote delete pod istiod-0 --force
 	must "the copy is removed" on_call istiod=false
 	check "the remote has no Istio objects left" prints_nothing in_remote get istio-io -A -o name
+	check "it has its webhook again" in_remote get validatingwebhookconfiguration istiod-default-validator
 	check "the primary's istiod configures till" wait_for 90 configures_till primary
 	check "and injects the remote's pods" wait_for 30 injects
 	check "till still refuses $1" stays 2 fails_with 'access denied|certificate revoked' served "$1"
@@ -129,7 +120,7 @@ must "the remote's node runs" remote_node_runs
 must "the primary's starts a trust domain" typed 'quorate init'
 must "the remote's is approved" typed_approval typed 'approve remote'
 must "and votes" wait_for 60 node_voter remote
-for who in cart bag safe guest old; do must "the primary's node certifies $who" key_from_primary $who; done
+for who in cart bag safe guest old; do must "the primary's node certifies $who" key_from primary $who; done
 remote_istiod_new
 must "the remote gets Istio's remote profile" typed remotePilotAddress "2,5c address=$NET.111"
 must "the remote's Services lead to their endpoints" proxy_start remote
@@ -206,11 +197,11 @@ must "it gets the mesh's configuration" runbook create-remote-secret
 must "its node restarts" chart_restarts primary
 sed -i "s/$NET.111/$NET.114/" "$T/reader/istiod-remote.yaml"
 primary_takes_over bag
-check "the new primary certifies its own workloads" key_from_primary new
+check "the new primary certifies its own workloads" key_from primary new
 check "which till serves" wait_for 30 served new
 
 touch "$T/stop"
 wait "$trying"
 same "guest, old and plain text were refused throughout" refused "$(sort -u "$T/tries")"
-same "every block of the runbook was run" "$(grep -c '^```sh$' "$RUNBOOK")" "$(sort -u "$T/typed" | grep -cF "$RUNBOOK")"
+same "every block of the runbook was run" "$(grep -c '^```sh$' "$THEFT_RUNBOOK")" "$(sort -u "$T/typed" | grep -cF "$THEFT_RUNBOOK")"
 finish

@@ -13,22 +13,28 @@
 
 MULTI_PRIMARY=$TUTORIAL
 TUTORIAL=$ROOT/docs/tutorials/primary-remote.md
+THEFT_RUNBOOK=$ROOT/docs/runbooks/primary-lost.md
 # shellcheck disable=SC2034 # page.sh reads it
 DELEGATION=/dev/null
 
-# istioctl's Secret has a token of the reader account, so istiod gets only the
-# permissions that the remote's chart grants.  No controller runs here that would
-# report a rollout.
+# No controller runs here that would report a rollout.
 remote_reader_new() {
-	istio_images && reader_new || return
-	ln -s "$PEER/istio" "$T/reader/istio-release"
+	istio_images && reader_new && istio_release_new || return
 	cat >>"$T/stand-ins" <<'END'
-ISTIO_HOME=$HOME/istio-release
 kubectl() {
 	[[ $* != *"rollout status deployment/istiod" ]] ||
 		set -- "${@:1:4}" wait --timeout=60s --for=condition=Ready pod/istiod-0
 	command kubectl "$@"
 }
+END
+}
+
+# istioctl's Secret has a token of the reader account, so istiod gets only the
+# permissions that the remote's chart grants.
+istio_release_new() {
+	ln -s "$PEER/istio" "$T/reader/istio-release"
+	cat >>"$T/stand-ins" <<'END'
+ISTIO_HOME=$HOME/istio-release
 istioctl() { # create-remote-secret --context CONTEXT --name NAME
 	local token
 	token=$(kubectl --context "$3" --namespace istio-system create token istio-reader-service-account)
@@ -79,9 +85,7 @@ hosts_of() { # cluster: NAME=ADDRESS words for pod_start
 # The pod's own address serves as that of its load balancer.
 eastwest_runs() { # cluster address
 	# shellcheck disable=SC2046 # words
-	kubectl --context "$1" --namespace istio-system patch service istio-eastwestgateway \
-		--subresource=status --type=merge \
-		-p "{\"status\":{\"loadBalancer\":{\"ingress\":[{\"ip\":\"$2\"}]}}}" &&
+	balancer_gives "$1" "$2" istio-system/istio-eastwestgateway &&
 		wait_for 30 pod_of_set "$1" istio-system/istio-eastwestgateway deployment &&
 		pod_start "eastwest-$1" "$1" istio-system/istio-eastwestgateway-0 "$2" $(hosts_of "$1") &&
 		wait_for 60 pod_ready "$1" istio-system/istio-eastwestgateway-0
@@ -147,6 +151,25 @@ till_asks_cart() {
 issued_by() { # identity cluster: all of its certificates are from that cluster's node
 	q cert find "$1" -o json | holds --argjson list "$(q issuer list -o json)" --arg c "$2" \
 		'length > 0 and all(.[]; .issuer | IN($list.issuers[] | select(.name == $c).key_id))'
+}
+
+# ---- Stolen keys ----
+
+runbook() { TUTORIAL=$THEFT_RUNBOOK typed "$@"; } # text [what sed changes in it]
+on_call() { runbook "$1" "${2-};1a export QUORATE_IDENTITY=carol"; }
+
+# A key and its chain in $T/ACCOUNT, from that cluster's node.
+key_from() { # cluster account
+	pod_new "$1" shop "$2" && pod_token "$1" shop "$2" "$T/tokens/$2" &&
+		wait_for 20 request "$T/$2" "$T/tokens/$2" --server "$(at "$1")" &&
+		issued_by "$(identity shop "$2")" "$1"
+}
+
+# A sidecar's certificate has no host name to verify.  With TLS 1.3, curl can see the
+# connection reset before it reads the alert.
+key_calls() { # account address
+	curl -sS --fail-with-body --max-time 5 --insecure --http1.1 --tls-max 1.2 \
+		--cert "$T/$1/chain.pem" --key "$T/$1/key.pem" "https://$2:8000/"
 }
 
 # ---- Outages ----

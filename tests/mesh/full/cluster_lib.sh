@@ -14,12 +14,13 @@
 #
 # What stands in for the add-ons of a cluster:
 #	load balancer        ${ADDR[cluster]}, a second address of the machine
-#	CoreDNS              dnsmasq, with the names of service_publish
+#	CoreDNS              dnsmasq, with the name of each Service
 #	volume provisioner   local volumes that are made beforehand
 #	registry             images that are imported beforehand
 # Nothing enforces a NetworkPolicy.
 
 declare -A MACHINE=() # cluster -> its machine's address
+declare -A POD_NET=() # cluster -> its pods' network
 IMAGE=registry.example/quorate
 # shellcheck disable=SC2034 # for the scripts
 VERSION=$(sed -n 's/^VERSION := //p' "$ROOT/Makefile")
@@ -55,7 +56,7 @@ logs_show() {
 		echo "---- cluster $c:"
 		kubectl --context "$c" get pods --all-namespaces
 		kubectl --context "$c" events --all-namespaces --types=Warning | tail
-		tail -v -n 25 "$T/log/pods-$c"/quorate-system_*/*/*.log
+		tail -v -n 25 "$T/log/pods-$c"/*/*/*.log
 	done 2>&1 | sed 's/^/# /'
 }
 
@@ -69,26 +70,30 @@ image_build() { # source-tree build-folder version
 		mv "$d/quorate-$3.oci.tar" "$T/images"
 }
 
-# An image of one program, busybox: for pods that look around, and for the
-# container that holds a pod's network.
-busybox_build() {
-	local d=$T/busybox layer f
-	mkdir -p "$d/root/bin" && cp "$PEER/containerd/bin/busybox" "$d/root/bin" &&
-		for f in $("$d/root/bin/busybox" --list); do ln -s busybox "$d/root/bin/$f"; done 2>/dev/null
-	tar -C "$d/root" -cf "$d/layer.tar" . &&
+# An image of one layer, from the files in a folder.
+image_pack() { # folder name config-as-JSON
+	local d=$1.image layer
+	mkdir -p "$d" "$T/images" && tar -C "$1" -cf "$d/layer.tar" . &&
 		layer=$(sha256sum <"$d/layer.tar") &&
-		jq -n --arg layer "sha256:${layer%% *}" --arg arch "$(dpkg --print-architecture)" '{
-			architecture: $arch, os: "linux",
-			config: {Cmd: ["sleep", "infinity"], Env: ["PATH=/bin"]},
-			rootfs: {type: "layers", diff_ids: [$layer]}}' >"$d/config.json" &&
-		echo '[{"Config": "config.json", "RepoTags": ["localhost/busybox:1"],
-			"Layers": ["layer.tar"]}]' >"$d/manifest.json" &&
-		tar -C "$d" -cf "$d.tar" manifest.json config.json layer.tar
+		jq --arg layer "sha256:${layer%% *}" --arg arch "$(dpkg --print-architecture)" '{
+			architecture: $arch, os: "linux", config: .,
+			rootfs: {type: "layers", diff_ids: [$layer]}}' <<<"$3" >"$d/config.json" &&
+		jq -n --arg name "$2" '[{Config: "config.json", RepoTags: [$name], Layers: ["layer.tar"]}]' \
+			>"$d/manifest.json" &&
+		tar -C "$d" -cf "$T/images/${1##*/}.docker.tar" manifest.json config.json layer.tar && rm -r "$d"
+}
+
+# For pods that look around, and for the container that holds a pod's network.
+busybox_build() {
+	local d=$T/busybox f
+	mkdir -p "$d/bin" && cp "$PEER/containerd/bin/busybox" "$d/bin" &&
+		for f in $("$d/bin/busybox" --list); do ln -s busybox "$d/bin/$f"; done 2>/dev/null
+	image_pack "$d" localhost/busybox:1 '{"Cmd": ["sleep", "infinity"], "Env": ["PATH=/bin"]}'
 }
 
 images_import() { # cluster
 	local archive
-	ctr "$1" images import "$T/busybox.tar" || return
+	for archive in "$T"/images/*.docker.tar; do ctr "$1" images import "$archive" || return; done
 	for archive in "$T"/images/*.oci.tar; do
 		ctr "$1" images import --base-name "$IMAGE" "$archive" || return
 	done
@@ -155,10 +160,9 @@ volume_of() { # cluster claim: its directory
 		holds "\"$T/$1/volumes/\" + .spec.volumeName"
 }
 
-# After the chart is installed: its Services get a load balancer and a DNS name.
+# After the chart is installed: its Service gets a load balancer.
 service_publish() { # cluster
-	balancer_gives "$1" "${ADDR[$1]}" && k "$1" GET /api/v1/namespaces/quorate-system/services/quorate |
-		holds '.spec.clusterIP + " quorate.quorate-system.svc.cluster.local"' >"$T/$1/hosts/quorate"
+	balancer_gives "$1" "${ADDR[$1]}"
 }
 
 # ---- Its machine ----
@@ -169,7 +173,7 @@ on() { # cluster command...
 
 machine_start() { # cluster
 	local n=${#MACHINE[@]} d
-	MACHINE[$1]=$NET.$((21 + n)) ADDR[$1]=$NET.$((101 + n))
+	MACHINE[$1]=$NET.$((21 + n)) ADDR[$1]=$NET.$((101 + n)) POD_NET[$1]=198.51.100.$((64 * n))/26
 	unshare --net --mount sleep infinity &
 	PID["machine-$1"]=$!
 	wait_for 10 grep -x sleep "/proc/$!/comm" && mkdir "$T/$1" &&
@@ -181,12 +185,25 @@ address add ${MACHINE[$1]}/24 dev eth0
 address add ${ADDR[$1]}/24 dev eth0
 route add default via $NET.1
 E
+	# API servers reach webhooks.  The script's network forwards nothing to pods.
+	ip route add "${POD_NET[$1]}" via "${MACHINE[$1]}" &&
+		iptables --append FORWARD -d "${POD_NET[$1]}" -j DROP || return
 	for d in /run /var/lib /var/log; do on "$1" mount -t tmpfs tmpfs $d || return; done
 	on "$1" mount --make-rshared / && on "$1" mkdir /var/lib/kubelet /var/log/containers
 }
 
+names_follow() { # cluster
+	local address name
+	kubectl --context "$1" get services --all-namespaces --watch \
+		-o 'jsonpath={.spec.clusterIP} {.metadata.name}.{.metadata.namespace}{"\n"}' |
+		while read -r address name; do
+			echo "$address $name.svc.cluster.local" >"$T/$1/hosts/$name"
+		done
+}
+
 services_start() { # cluster
 	mkdir "$T/$1/hosts" || return
+	names_follow "$1" >"$T/log/names-$1" 2>&1 &
 	on "$1" dnsmasq --no-daemon --conf-file=/dev/null --no-resolv --no-hosts --local=/#/ \
 		--hostsdir="$T/$1/hosts" >"$T/log/dns-$1" 2>&1 &
 	on "$1" kube-proxy --kubeconfig="$T/kube/$1/proxy.config" --hostname-override=machine \
@@ -203,7 +220,7 @@ containerd_start() { # cluster
 {"cniVersion": "0.4.0", "name": "pods", "plugins": [
 	{"type": "ptp", "ipMasq": true,
 	"ipam": {"type": "host-local", "dataDir": "$d/addresses",
-		"ranges": [[{"subnet": "198.51.100.0/24"}]], "routes": [{"dst": "0.0.0.0/0"}]}},
+		"ranges": [[{"subnet": "${POD_NET[$1]}"}]], "routes": [{"dst": "0.0.0.0/0"}]}},
 	{"type": "loopback"}]}
 C
 	cat >"$d/config.toml" <<C

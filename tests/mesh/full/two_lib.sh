@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # tests/mesh/full/two_lib.sh -- the trust domain of docs/tutorials/primary-remote.md on
 # two whole clusters: a corporate root, two signatures, an offline window, and seal keys
-# in Secrets.  Istio is not installed.  Scripts source it after tests/lib.sh.
+# in Secrets.  Scripts source it after tests/lib.sh.
 #
 #	full_world_new; two_clusters_new; two_nodes_new
 #	manual how-to/seal-key moveToVolume=true s/east/remote/
@@ -132,8 +132,11 @@ link_heal() {
 	link_rules --delete
 }
 
+# The remote's API server calls the primary's webhooks at port 15017.
 link_rules() { # command of iptables
-	on primary iptables -t mangle "$1" PREROUTING -s "${MACHINE[remote]},${ADDR[remote]}" -j DROP &&
+	iptables "$1" OUTPUT -d "${ADDR[primary]}" -p tcp --dport 15017 -j DROP &&
+		iptables "$1" INPUT -s "${MACHINE[primary]}" -d "${API[remote]%:*}" -j DROP &&
+		on primary iptables -t mangle "$1" PREROUTING -s "${MACHINE[remote]},${ADDR[remote]}" -j DROP &&
 		on remote iptables -t mangle "$1" PREROUTING -s "${MACHINE[primary]},${ADDR[primary]}" -j DROP
 }
 

@@ -1,0 +1,11 @@
+# Lists the principals that a proxy refuses by quorate's deny rules.  The input is
+# Envoy's config_dump (docs/runbooks/primary-lost.md).  A namespace is a prefix.
+[
+  .configs[].dynamic_listeners[]?.active_state
+  | .. | .policies? | objects | to_entries[]
+  | select(.key | contains("-policy[quorate-deny]-"))
+  | .. | objects | .exact // .prefix // empty
+]
+| unique[]
+# The placeholder of a policy without blocks.
+| select(endswith("/ns/-/sa/-") | not)
