@@ -385,7 +385,7 @@ help:
 	@echo "               builds them in a Debian 13 chroot, as root"
 	@echo "make release   all of that, chart and signed checksums: KEY=FILE (deploy/README.md)"
 	@echo "make check-release  test that image and those archives, with qemu-user, as root"
-	@echo "make check-upgrade  upgrade 1.0.0's packages to those, under load, as root"
+	@echo "make check-upgrade  upgrade past releases' packages to those, under load, as root"
 	@echo "make deps      install what is missing with apt; without apt, list it"
 	@echo "make clean     remove build/"
 	@echo

@@ -61,4 +61,5 @@ check-release: deps
 check-upgrade: DEBIAN += debhelper debootstrap systemd-container
 check-upgrade: deps
 	@$(MAKE) -s --no-print-directory -j$$(nproc) node-programs $(if $(RELEASED),,deb)
-	@B=$(B) FROM=$(B)/$(if $(RELEASED),release,deb) tests/upgrade.sh
+	@for release in 1.0.0 1.1.0; do \
+		B=$(B) FROM=$(B)/$(if $(RELEASED),release,deb) tests/upgrade.sh $$release || exit; done

@@ -1,7 +1,8 @@
 #!/bin/bash
-# `make check-upgrade`: three Debian machines go from the packages of 1.0.0 to
+# `make check-upgrade`: three Debian machines go from the packages of a release to
 # those in FROM, back and forth again, with the commands of docs/how-to/upgrade.md.
 # Clients retry as Istio's do, and none may fail.  As root; some minutes.
+# usage: FROM=FOLDER tests/upgrade.sh VERSION
 # shellcheck disable=SC2317 # functions that check and wait_for call
 set -u
 # shellcheck source=tests/lib.sh
@@ -13,7 +14,8 @@ set -u
 FROM=${FROM:?set FROM to the folder that make release wrote}
 why=$(debian_lacks)$(machines_lack)
 [ -z "$why" ] || { echo "check-upgrade: $why" >&2; exit 1; }
-release_need
+release=${1:?name the release to upgrade from}
+release_need "$release"
 debian_apart "$@"
 world_new
 # shellcheck source=/dev/null
@@ -46,7 +48,8 @@ upgrades() { # machine
 }
 
 rolls_back() { # machine
-	installs "$1" /root/old "$(documented 'apt-get install -y --allow-downgrades')" 1.0.0
+	installs "$1" /root/old "$(documented 'apt-get install -y --allow-downgrades' |
+		sed "s/1\.0\.0/$release/g")" "$release"
 }
 
 # Moves the data directory to its machine.
@@ -64,20 +67,20 @@ served() {
 	[ "$(wc -l <"$T/ack")" -gt "$had" ]
 }
 
-must "1.0.0's packages" old_packages
+must "$release's packages" old_packages
 must "a fresh $VERSION_CODENAME" debian_new "$VERSION_CODENAME" systemd-sysv
 mkdir "$DEBIAN/root/old" "$DEBIAN/root/new"
 must "it has those packages" cp "$old"/quorate{,d}_*.deb "$DEBIAN/root/old"
 must "and the new ones" cp "$FROM"/quorate{,d}_"${NEW_VERSION/-/\~}"-*"~deb${VERSION_ID}_"*.deb "$DEBIAN/root/new"
 must "and a list of the others" inside apt-get update
 
-must "1.0 makes a trust domain" domain_of_old east,west,south
+must "$release makes a trust domain" domain_of_old east,west,south
 must "it issues a certificate" with_old request "$T/revoked" "$(token east shop revoked)"
 must "and revokes it" with_old q revoke shop/revoked --wait all
 for m in "${machines[@]}"; do must "$m stops" node_stop "$m"; done
 for m in "${machines[@]}"; do must "$m moves to a machine" eval "machine_new $m && deploy $m"; done
 for m in "${machines[@]}"; do PID[$m]=${MACHINE[$m]}; done # for node_wait
-for m in "${machines[@]}"; do must "$m runs 1.0.0 there" wait_for 60 runs "$m" 1.0.0; done
+for m in "${machines[@]}"; do must "$m runs $release there" wait_for 60 runs "$m" "$release"; done
 
 "${TIED[@]}" quorate-load --server "${ADDR[east]}:8443,${ADDR[west]}:8443,${ADDR[south]}:8443" \
 	--root "$T/admin/root.pem" --token "$(token east shop cart)" --connections 6 --streams 2 \
@@ -95,5 +98,5 @@ check "the load ends" node_stop load
 check "no request failed" file_holds "$T/load.json" '.given_up == 0 and .acknowledged > 1000'
 echo "# $(jq -c '{acknowledged, given_up}' "$T/load.json")"
 books_compare "${machines[@]}"
-for m in "${machines[@]}"; do check "$m lists what 1.0 revoked" is_revoked "$m" "$T/revoked"; done
+for m in "${machines[@]}"; do check "$m lists what $release revoked" is_revoked "$m" "$T/revoked"; done
 finish

@@ -4,7 +4,7 @@
 # PyPI.  The first time takes 15 minutes on two cores, and 6 GB.  Prints the
 # folder.
 # usage: [OPTIMIZED=yes] tests/mesh/peers.sh [kubelet] [spire | spire-server] [cert-manager]
-# (what `make mesh-full` needs besides: 20 minutes more, 30, and 10)
+# (what `make mesh-full` needs besides: 5 minutes more, 15, and 2)
 set -eu
 . "$(dirname "$0")/../lib.sh"
 need_go mesh >&2
