@@ -1,5 +1,6 @@
 #include "cli/recovery/recovery_pod.h"
 
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -14,6 +15,7 @@
 #define NAME_MAX_LEN 300
 /* A node may take 90 s to stop, and a volume as long to move to a machine. */
 #define PATIENCE_MS 300000
+#define QUOTA_PATIENCE_MS 60000
 #define PAUSE_MS 200
 
 static json_t *member(const json_t *o, const char *a, const char *b)
@@ -175,6 +177,57 @@ static enum code wait_running(
 	return rc == E_STALE ? too_long(k, name, "started", e) : rc;
 }
 
+/* ---- Resource quotas ---- */
+
+/* A Kubernetes quantity, such as 50m, 2G or 128Mi. */
+static double quantity(const char *text)
+{
+	static const char powers[] = "KMGTPE";
+	char *unit;
+	double value = strtod(text, &unit);
+	const char *power = strchr(powers, *unit == 'k' ? 'K' : *unit);
+
+	if (power == NULL || *unit == '\0')
+		return *unit == 'm' ? value / 1000 : value;
+	for (const char *p = powers; p <= power; p++)
+		value *= unit[1] == 'i' ? 1024 : 1000;
+	return value;
+}
+
+/* Is the pod refused only until the node's equal share of a quota is free?
+ * Quotas come last in admission, so all other checks have passed.  A quota that
+ * is already overdrawn would admit neither this pod nor the node's again. */
+static bool needs_nodes_quota(const struct err *refusal)
+{
+	const char *used = strstr(refusal->text, ", used: ");
+	const char *limit = strstr(refusal->text, ", limited: ");
+
+	if (strstr(refusal->text, "exceeded quota: ") == NULL || used == NULL ||
+	    limit == NULL)
+		return false;
+	while ((used = strchr(used, '=')) != NULL &&
+	       (limit = strchr(limit, '=')) != NULL)
+		if (quantity(++used) > quantity(++limit))
+			return false;
+	return true;
+}
+
+/* Kubernetes frees a pod's share some time after the pod is gone. */
+static enum code create_pod(
+    const struct kube_node *k, const json_t *pod, struct err *e)
+{
+	uint64_t until_ms = clock_mono_ms() + QUOTA_PATIENCE_MS;
+	enum code rc;
+
+	while ((rc = kubectl_create(&k->kubectl, pod, false, e)) != E_OK &&
+	       needs_nodes_quota(e) && clock_mono_ms() < until_ms) {
+		terminal_waits("Waiting for room in the ResourceQuota");
+		(void)usleep(PAUSE_MS * 1000);
+	}
+	terminal_waited();
+	return rc;
+}
+
 /* ---- Starting and ending ---- */
 
 static enum code remove_pod(const struct kube_node *k, struct err *e)
@@ -226,10 +279,10 @@ static enum code start(const struct kube_node *k, const json_t *set,
 		    "; check that it belongs to quorate's Helm chart",
 		    k->release);
 	rc = kubectl_create(&k->kubectl, pod, true, e);
-	if (rc == E_OK)
+	if (rc == E_OK || needs_nodes_quota(e))
 		rc = stop_node(k, set, err, restarts, e);
 	if (rc == E_OK)
-		rc = kubectl_create(&k->kubectl, pod, false, e);
+		rc = create_pod(k, pod, e);
 	json_decref(pod);
 	return rc == E_OK ? wait_running(k, name_of(name, k, "recovery"), e)
 			  : rc;

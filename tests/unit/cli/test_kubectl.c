@@ -4,6 +4,7 @@
 #include <signal.h>
 
 #include "cli/kube/kubectl.h"
+#include "cli/recovery/recovery_pod.h"
 #include "desk.h"
 
 /* $5 is the verb.  until_there FILE waits for a file with content. */
@@ -247,4 +248,55 @@ TEST(only_the_api_servers_404_means_that_there_is_no_object)
 	kubectl_is(
 	    NOT_FOUND("the server could not find the requested resource"));
 	REFUSED(get(), E_UNAVAILABLE, "could not find");
+}
+
+/* ---- The recovery pod ---- */
+
+/* Pods are refused until the second attempt after the node has stopped. */
+static enum code recover_despite(const char *refusal)
+{
+	const struct kube_node k = {.kubectl = east, .release = "quorate"};
+	bool restarts;
+
+	desk_put("refusal", span_str(refusal), 0600);
+	desk_put("set",
+	    span_str("{\"spec\":{\"replicas\":1,\"template\":{"
+		     "\"metadata\":{\"labels\":{}},\"spec\":{\"containers\":"
+		     "[{\"name\":\"quorated\",\"image\":\"q\"}]}}}}"),
+	    0600);
+	desk_put("pod", span_str("{\"status\":{\"phase\":\"Running\"}}"), 0600);
+	kubectl_is("case $5-$6 in\n"
+		   "get-pod) [ ! -e made ] || cat pod;;\n"
+		   "get-*) cat set;;\n"
+		   "patch-*) printf yes >stopped;;\n"
+		   "create-*) cat >sent; [ -e freed ] && exec touch made\n"
+		   "  [ -e stopped ] && touch freed\n"
+		   "  cat refusal >&2; exit 1;;\n"
+		   "esac");
+	screen_on();
+	return screen_off(
+	    recovery_pod_start(&k, false, stderr, &restarts, &err));
+}
+
+#define QUOTA(used)                                                            \
+	"exceeded quota: q, requested: cpu=50m,memory=128Mi, used: " used      \
+	", limited: cpu=1,memory=1Gi"
+
+TEST(the_recovery_pod_takes_the_nodes_share_of_a_quota)
+{
+	MUST(recover_despite(QUOTA("cpu=990m,memory=1Gi")));
+	assert_string_equal(file("stopped"), "yes");
+}
+
+TEST(a_node_is_not_stopped_if_that_would_not_admit_the_recovery_pod)
+{
+	static const char *const refusals[] = {"violates PodSecurity",
+	    "failed quota: q: must specify limits.cpu",
+	    QUOTA("cpu=1010m,memory=1Gi"), QUOTA("cpu=1,memory=1025Mi")};
+
+	for (size_t i = 0; i < sizeof(refusals) / sizeof(refusals[0]); i++) {
+		REFUSED(
+		    recover_despite(refusals[i]), E_UNAVAILABLE, refusals[i]);
+		assert_string_equal(file("stopped"), "");
+	}
 }
