@@ -300,6 +300,9 @@ must "an upgrade enables backups" helm upgrade kept "$CHART" --namespace backups
 same "the job runs the command that tests/e2e/faults/restart.sh tests" \
 	'quorate snapshot save /backups --keep 7 --identity /etc/quorate-auditor --read-only-identity --server kept.backups.svc:8444' \
 	"$(job '.spec.containers[0].command | join(" ")')"
+alike "with the default requests" \
+	"$(rendered backup --set "$backup,networkPolicy=false" | holds -c '.spec.jobTemplate.spec.template.spec.containers[0].resources')" \
+	"$(job '.spec.containers[0].resources')"
 secured='.spec | [.securityContext, (.containers[0] | .securityContext, .image)]'
 alike "with the node's image and security context" "$(get backups statefulset/kept ".spec.template | $secured")" "$(job "$secured")"
 kubectl --namespace backups create serviceaccount default >/dev/null 2>&1

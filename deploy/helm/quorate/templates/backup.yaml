@@ -52,7 +52,7 @@ spec:
             - {{ include "quorate.host" . }}:8444
             terminationMessagePolicy: FallbackToLogsOnError
             securityContext: {{- include "quorate.containerSecurity" . | nindent 14 }}
-            {{- with $backup.resources }}
+            {{- with dig "resources" (dict "requests" (dict "cpu" "50m" "memory" "64Mi")) $backup }}
             resources: {{- toYaml . | nindent 14 }}
             {{- end }}
             volumeMounts:
