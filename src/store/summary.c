@@ -71,18 +71,26 @@ static enum code remove_file(struct store *s, struct err *e)
 		   : err_set(e, E_IO, "removing %s: %s", path, strerror(errno));
 }
 
+/* The form that makes the next start check the free list. */
+static enum code write_stamped(
+    struct store *s, const struct range_list *l, struct err *e)
+{
+	uint8_t stamp[SHA256_LEN];
+	enum code rc = deltas_begin(s, l, stamp, e);
+
+	put_u32be(stamp + STAMP_LEN, s->unchecked_starts);
+	return rc == E_OK ? write_file(s, stamp, l, e) : rc;
+}
+
 /* An error means that the old file is still there. */
 static enum code replace_file(struct store *s, struct err *e)
 {
 	const struct range_list *l = ranges_known(s->state);
-	uint8_t stamp[SHA256_LEN];
 	struct err why = {0};
 
 	if (l == NULL || store_state_bytes(s) <= s->full_check_max)
 		return remove_file(s, e);
-	put_u32be(stamp + STAMP_LEN, s->unchecked_starts);
-	if (deltas_begin(s, l, stamp, &why) == E_OK &&
-	    write_file(s, stamp, l, &why) == E_OK)
+	if (write_stamped(s, l, &why) == E_OK)
 		return E_OK;
 	log_event(EV_summary_not_kept, "why=\"%s\"", why.text);
 	return remove_file(s, e);
@@ -191,6 +199,12 @@ enum code store_summary_write(struct store *s, struct err *e)
 	if (l == NULL)
 		return err_set(e, E_UNAVAILABLE,
 		    "%s: the sums of its rows are not known", s->state->path);
+	/* A fingerprint vouches for the free list.  After a crash, that has not
+	 * been compared with the large values of the unchecked ranges. */
+	if (s->state->taken.bits != NULL && ranges_unchecked(s->state) > 0) {
+		s->unchecked_starts = 0;
+		return write_stamped(s, l, e);
+	}
 	if ((rc = fs_join(data, sizeof(data), s->dir, DATA, e)) != E_OK ||
 	    (rc = pages_fingerprint(data, fingerprint, e)) != E_OK)
 		return rc;

@@ -535,6 +535,19 @@ TEST(a_large_value_on_the_free_list_is_found_before_its_use)
 	store_close(s);
 }
 
+TEST(clean_stops_do_not_hide_a_large_value_on_the_free_list)
+{
+	struct store *s;
+
+	list_as_free(250);
+	put(SUMMARY, &crash_summary);
+	for (int i = 0; i < 4; i++)
+		stop(start());
+	s = start();
+	REFUSED(write_row(s, 250, 0), E_CORRUPT, "used twice");
+	store_close(s);
+}
+
 TEST(a_named_row_from_another_commit_voids_the_summary)
 {
 	struct store *s = test_open();
