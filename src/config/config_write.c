@@ -94,6 +94,16 @@ static bool is_default(const struct config *c, const struct config_key *k)
 	return same;
 }
 
+static bool file_has(const char *path, struct span text)
+{
+	struct buf old = {0};
+	bool same = fs_read(path, text.len, &old, NULL) == E_OK &&
+		    span_eq(buf_span(&old), text);
+
+	buf_free(&old);
+	return same;
+}
+
 enum code config_save(const struct config *c, const char *path, struct err *e)
 {
 	const char *section = "";
@@ -118,7 +128,8 @@ enum code config_save(const struct config *c, const char *path, struct err *e)
 		buf_add_str(&out, "\n");
 	}
 	rc = buf_check(&out, e);
-	if (rc == E_OK)
+	/* A pod saves it at every start, also on a full disk. */
+	if (rc == E_OK && !file_has(path, buf_span(&out)))
 		rc = fs_write(path, buf_span(&out), 0600, e);
 	buf_free(&out);
 	return rc;
