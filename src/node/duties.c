@@ -178,6 +178,11 @@ static void watch_space(struct node *n)
 	struct err e = {0};
 	bool low = store_space_check(n->store, 1, &e) != E_OK;
 
+	/* After the repair, state.damaged is kept only for analysis. */
+	if (low && n->repair.ask == 0 && n->leader != 0 &&
+	    store_disk_is_short(n->store, 0) &&
+	    store_delete_damaged_state(n->store, NULL) == E_OK)
+		low = store_space_check(n->store, 1, &e) != E_OK;
 	if (low != n->space.low)
 		log_event(low ? EV_space_low : EV_space_back, "why=\"%s\"",
 		    low ? e.text : "");

@@ -292,6 +292,17 @@ enum code store_state_discard(struct store *s, const char *why, struct err *e)
 	return rc == E_OK && s->bound ? store_bind_state(s, e) : rc;
 }
 
+enum code store_delete_damaged_state(struct store *s, struct err *e)
+{
+	bool kept = false;
+	enum code rc = folder_exists(s, STATE_BAD, &kept, e);
+
+	if (kept && (rc = folder_remove(s, STATE_BAD, e)) == E_OK)
+		log_event(
+		    EV_damaged_state_deleted, "path=%s/%s", s->dir, STATE_BAD);
+	return rc;
+}
+
 enum code store_damaged(const struct store *s, struct err *e)
 {
 	if (!atomic_load(&s->damaged))

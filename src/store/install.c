@@ -16,6 +16,7 @@
  * seconds, and a node loop that waited for them would miss heartbeats: a thread
  * may fill state.new and sync it, and the loop does the swap. */
 #include <stdlib.h>
+#include <sys/stat.h>
 
 #include "store/internal.h"
 #include "store/ranges.h"
@@ -188,6 +189,17 @@ enum code store_install_db(struct store *s, struct ca_db *out, struct err *e)
 		return none_begun(e);
 	*out = fresh_db(s);
 	return E_OK;
+}
+
+/* By its path, because s->install belongs to the thread that fills it. */
+uint64_t store_install_bytes(const struct store *s)
+{
+	char *path = store_path(s, FRESH "/data.mdb");
+	struct stat st;
+	bool found = path != NULL && stat(path, &st) == 0;
+
+	free(path);
+	return found ? (uint64_t)st.st_size : 0;
 }
 
 enum code store_install_rest(struct store *s, struct err *e)

@@ -373,6 +373,24 @@ enum code store_space(
 	return rc == E_OK ? map_free(s, s->state, free_bytes, e) : rc;
 }
 
+bool store_map_is_short(const struct store *s, uint64_t new_state_bytes)
+{
+	uint64_t left =
+	    new_state_bytes < s->map_size ? s->map_size - new_state_bytes : 0;
+
+	return map_free(s, s->raft, &left, NULL) == E_OK &&
+	       map_free(s, s->state, &left, NULL) == E_OK && left < s->reserve;
+}
+
+bool store_disk_is_short(const struct store *s, uint64_t new_state_bytes)
+{
+	struct statvfs fs;
+
+	return statvfs(s->dir, &fs) == 0 &&
+	       (uint64_t)fs.f_bavail * fs.f_frsize <
+		   s->reserve + new_state_bytes;
+}
+
 enum code store_space_check(
     const struct store *s, unsigned share, struct err *e)
 {
@@ -384,10 +402,11 @@ enum code store_space_check(
 	if (have >= s->reserve / share)
 		return E_OK;
 	return err_set(e, E_EXHAUSTED,
-	    "%s has %llu MiB left, of which %llu MiB are kept in reserve: "
-	    "free some disk space, or raise store.map_size",
+	    "%s has %llu MiB left, of which %llu MiB are kept in reserve: %s",
 	    s->dir, (unsigned long long)(have >> 20),
-	    (unsigned long long)(s->reserve >> 20));
+	    (unsigned long long)(s->reserve >> 20),
+	    store_map_is_short(s, 0) ? "raise store.map_size"
+				     : "free some disk space");
 }
 
 enum code store_reader_check(struct store *s, unsigned *freed, struct err *e)

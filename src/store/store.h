@@ -142,6 +142,15 @@ enum code store_space(
  * left yet. */
 enum code store_space_check(
     const struct store *s, unsigned share, struct err *e) MUST_CHECK;
+/* Is less than the reserve left of map_size, or of the disk, once a second
+ * state of that size is added? */
+bool store_map_is_short(const struct store *s, uint64_t new_state_bytes);
+bool store_disk_is_short(const struct store *s, uint64_t new_state_bytes);
+/* The size so far of the snapshot that is being installed, or 0. */
+uint64_t store_install_bytes(const struct store *s);
+/* Deletes state.damaged, if it exists.  raft.damaged always stays, because an
+ * operator can put it back. */
+enum code store_delete_damaged_state(struct store *s, struct err *e) MUST_CHECK;
 
 /* ---- State ---- */
 

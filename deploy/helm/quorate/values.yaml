@@ -141,9 +141,10 @@ federation:
   loadBalancerSourceRanges: []
 
 storage:
-  # The volume size.  It cannot change after the first install.  Allow twice the size of
-  # the state, for when the node fetches a snapshot.  docs/reference/performance.md gives
-  # the disk use per certificate.
+  # The volume size.  This value cannot change after the first install; to enlarge the claim,
+  # see docs/runbooks/disk-full.md.  Allow twice the size of the state, for when the node
+  # fetches a snapshot.  docs/reference/performance.md gives the disk use per certificate.
+  # For a state above 15 GiB, also raise config.store.map_size.
   size: 10Gi
   # Default: the cluster's default storage class; "-": none.  It cannot change after the
   # first install.

@@ -235,9 +235,7 @@ static const struct ca_issuer *issuer(
 		       "logged: "
 		       "replace the node (docs/runbooks/no-quorum.md)";
 	else if (n->space.low)
-		text =
-		    "free disk space is below store.reserve: free some space "
-		    "(docs/runbooks/disk-full.md)";
+		text = node_space_fault(n);
 	else if (peers_shunned(n, n->id))
 		text =
 		    "an operator has isolated this node (quorate member shun)";
@@ -296,6 +294,16 @@ struct node_places node_key_places(const struct node *n)
 bool node_serves_ztunnels(const struct node *n)
 {
 	return n->datadir.config.kubernetes_node_agents.n > 0;
+}
+
+const char *node_space_fault(const struct node *n)
+{
+	if (store_map_is_short(n->store, 0))
+		return "the database is within store.reserve of its size "
+		       "limit: this node accepts no writes; raise "
+		       "store.map_size (docs/runbooks/disk-full.md)";
+	return "free disk space is below store.reserve: this node accepts no "
+	       "writes; free some space (docs/runbooks/disk-full.md)";
 }
 
 bool node_may_propose(const struct node *n)

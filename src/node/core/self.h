@@ -42,6 +42,8 @@ bool node_awaits_head(const struct node *n);
 struct node_places node_key_places(const struct node *n);
 /* Is its cluster in ambient mode?  Any thread. */
 bool node_serves_ztunnels(const struct node *n);
+/* While space.low is set: the cause and the next step. */
+const char *node_space_fault(const struct node *n);
 /* Is this a time to propose an entry that no client waits for? */
 bool node_may_propose(const struct node *n);
 /* Appends a signature by the node's API key. */

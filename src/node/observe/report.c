@@ -478,8 +478,14 @@ static void quorum_alarms(struct node *n, struct front_status *out)
 		    faults);
 }
 
+static const char *space_fault(const struct node *n)
+{
+	return n->space.low ? node_space_fault(n) : snapshot_in_space_fault(n);
+}
+
 static void fill_alarms(struct node *n, struct front_status *out)
 {
+	const char *no_space = space_fault(n);
 	char text[320];
 
 	alarm(out, stopped_kind(n), "%s", n->diverged.why);
@@ -500,11 +506,8 @@ static void fill_alarms(struct node *n, struct front_status *out)
 	shun_alarms(n, out);
 	if (n->hsm.failed)
 		alarm(out, ALARM_hsm, "%s", n->hsm.why);
-	if (n->space.low)
-		alarm(out, ALARM_disk_full,
-		    "free disk space is below store.reserve: this node "
-		    "accepts no writes; free some space "
-		    "(docs/runbooks/disk-full.md)");
+	if (no_space != NULL)
+		alarm(out, ALARM_disk_full, "%s", no_space);
 	if (n->repair.ask != 0) {
 		alarm(out, ALARM_log_damaged,
 		    "this node's log was damaged: it does not vote until it "
@@ -686,6 +689,7 @@ static void add_likely_causes(struct node *n, struct buf *why)
 
 void report_publish(struct node *n, const struct raft_status *st)
 {
+	const char *no_space = space_fault(n);
 	const struct ca_node *self = node_self(n);
 	bool online = n->offline.since_ms == 0;
 	uint64_t have, of;
@@ -728,10 +732,8 @@ void report_publish(struct node *n, const struct raft_status *st)
 		    "(docs/runbooks/no-quorum.md)\n");
 	if (!api_cert_there(n))
 		buf_add_str(&why, "no API certificate yet\n");
-	if (n->space.low)
-		buf_add_str(&why,
-		    "free disk space is below store.reserve: free some space "
-		    "(docs/runbooks/disk-full.md)\n");
+	if (no_space != NULL && (online || n->space.low))
+		buf_printf(&why, "%s\n", no_space);
 	if (self != NULL && !self->removed && self->has_issuer &&
 	    n->diverged.why[0] == '\0' && !n->space.low &&
 	    node_issuer(n, issuing, sizeof(issuing)) == NULL)

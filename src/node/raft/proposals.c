@@ -251,9 +251,7 @@ static enum code may_write(struct node *n, struct err *e)
 	if (n->diverged.why[0] != '\0')
 		return err_set(e, E_UNAVAILABLE, "%s", n->diverged.why);
 	if (n->space.low) /* here: clients go on to the next node */
-		return err_set(e, E_EXHAUSTED,
-		    "free disk space on this node is below store.reserve: it "
-		    "accepts no writes until space is freed");
+		return err_set(e, E_EXHAUSTED, "%s", node_space_fault(n));
 	return E_OK;
 }
 

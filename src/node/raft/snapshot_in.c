@@ -16,10 +16,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/log_event.h"
 #include "ca/tlog/tlog.h"
 #include "node/raft/doubt.h"
 #include "node/raft/snapshot_in.h"
+
+#define SHORTAGE_MS 3600000
 
 struct snapshot_in {
 	uint64_t from, stream;
@@ -140,6 +143,80 @@ static enum code refuse(struct node *n, uint64_t from, uint64_t stream,
 	return E_OK;
 }
 
+/* ---- Space ---- */
+
+static void note_shortage(struct node *n, uint64_t from, uint64_t index)
+{
+	n->incoming.shortage = (struct shortage){.from = from,
+	    .index = index,
+	    .bytes = store_install_bytes(n->store),
+	    .until_ms = clock_mono_ms() + SHORTAGE_MS};
+}
+
+/* One sender's oversized snapshot says nothing about another's. */
+static bool shortage_holds(const struct node *n, uint64_t from)
+{
+	const struct shortage *s = &n->incoming.shortage;
+
+	return s->from == from && clock_mono_ms() < s->until_ms &&
+	       store_applied(n->store) < s->index;
+}
+
+static const char *space_fault(const struct node *n, uint64_t from)
+{
+	uint64_t bytes = n->incoming.shortage.bytes;
+
+	if (!shortage_holds(n, from))
+		return NULL;
+	if (store_map_is_short(n->store, bytes))
+		return "a snapshot does not fit in the database: raise "
+		       "store.map_size (docs/runbooks/disk-full.md)";
+	if (n->space.low || store_disk_is_short(n->store, bytes))
+		return "a snapshot does not fit on the disk: enlarge the "
+		       "volume or free some space (docs/runbooks/disk-full.md)";
+	return NULL;
+}
+
+const char *snapshot_in_space_fault(const struct node *n)
+{
+	return space_fault(n, n->leader);
+}
+
+/* A damaged state may be the last resort while only one peer has the data: that
+ * peer may lie, or find its own state damaged as it sends it. */
+static bool two_peers_have(const struct node *n, uint64_t index)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < n->peers_n; i++) {
+		const struct peer *p = &n->peers[i];
+
+		count += p->repair == 0 && !p->differs && p->applied >= index &&
+			 clock_mono_ms() - p->status_ms < NODE_SILENT_MS;
+	}
+	return count >= 2;
+}
+
+/* A snapshot that did not fit begins again only once it can get further. */
+static enum code make_room(
+    struct node *n, uint64_t from, uint64_t index, struct err *e)
+{
+	const struct shortage *s = &n->incoming.shortage;
+	const char *fault;
+
+	if (n->space.low && !shortage_holds(n, from))
+		note_shortage(n, from, index);
+	if ((fault = space_fault(n, from)) == NULL) {
+		n->incoming.shortage = (struct shortage){0};
+		return E_OK;
+	}
+	if (from == n->leader && store_disk_is_short(n->store, s->bytes) &&
+	    two_peers_have(n, s->index) &&
+	    store_delete_damaged_state(n->store, e) != E_OK)
+		return err_wrap(e, E_EXHAUSTED, "%s", fault);
+	return err_set(e, E_EXHAUSTED, "%s", fault); /* the sender retries */
+}
+
 /* ---- Chunks ---- */
 
 static bool message_ok(
@@ -173,8 +250,8 @@ static enum code begin(
 	if (!message_ok(n, from, c->message) || c->rows_n > 0)
 		return err_set(
 		    e, E_INVAL, "the first chunk has no valid snapshot header");
-	if (n->space.low)
-		return err_set(e, E_EXHAUSTED, "too little free disk space");
+	if ((rc = make_room(n, from, c->message->snapshot->index, e)) != E_OK)
+		return rc;
 	if (n->incoming.snapshot != NULL &&
 	    n->incoming.snapshot->have > c->message->snapshot->index)
 		snapshot_in_drop(n);
@@ -375,6 +452,8 @@ static enum code done(struct node *n, const struct put_job *j, struct err *e)
 		    (unsigned long long)s->have);
 	if (rc == E_OK && j->last)
 		rc = finish(n, s, &why);
+	if (rc == E_EXHAUSTED)
+		note_shortage(n, s->from, s->message->snapshot->index);
 	if (rc != E_OK)
 		return refuse(n, s->from, s->stream, rc, &why, e);
 	s->acked = j->seq + 1;
@@ -393,6 +472,7 @@ static void give_way(struct node *n)
 	log_event(EV_snapshot_refused,
 	    "peer=%llu why=\"too little free disk space for all of it\"",
 	    (unsigned long long)s->from);
+	note_shortage(n, s->from, s->message->snapshot->index);
 	snapshot_in_drop(n);
 }
 

@@ -93,11 +93,11 @@ node_stop south
 south_keeps 80MiB
 node_start south
 low() {
-	node_ready south | grep -q 'store.reserve'
+	node_ready south | grep -q 'raise store.map_size'
 }
-check "readyz says that the disk is full" wait_for 10 low
-expect 0 "so does status" 'ALARM +free disk space' q status --server "$(at south)"
-expect 1 "the node accepts nothing" 'store.reserve' \
+check "readyz says that the database is full" wait_for 10 low
+expect 0 "so does status" 'ALARM +the database is within' q status --server "$(at south)"
+expect 1 "the node accepts nothing" 'raise store.map_size' \
 	request "$T/full" "$tok" --server "$(at south)"
 must "the other one serves" node_wait east
 expect 0 "a client goes on to the next" "from +${ADDR[east]}" \

@@ -1,5 +1,5 @@
 LDFLAGS_test_clock := -Wl,--wrap=raft_status,--wrap=mesh_clock_set
-LDFLAGS_test_snapshot_in := -Wl,--wrap=peers_tell
+LDFLAGS_test_snapshot_in := -Wl,--wrap=peers_tell,--wrap=statvfs
 LDFLAGS_test_snapshot_out := -Wl,--wrap=raft_report_snapshot
 LDFLAGS_test_stop := -Wl,--wrap=clock_mono_ms,--wrap=clock_unix_ms,--wrap=report_lag,--wrap=raft_status
 # These have entries with real signatures.

@@ -1,7 +1,10 @@
 /* test_snapshot_in.c -- whose snapshot a node takes. */
+#include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "../store/help.h"
+#include "base/clock.h"
 #include "node/core/node.h"
 #include "node/core/peers.h"
 #include "node/raft/snapshot_in.h"
@@ -26,8 +29,19 @@ bool __wrap_peers_tell(struct node *of, uint64_t to, enum mesh_channel channel,
 	return true;
 }
 
+static uint64_t disk_free; /* bytes */
+
+int __wrap_statvfs(const char *path, struct statvfs *out);
+int __wrap_statvfs(const char *path, struct statvfs *out)
+{
+	(void)path;
+	*out = (struct statvfs){.f_bavail = disk_free, .f_frsize = 1};
+	return 0;
+}
+
 void before_each(void)
 {
+	disk_free = TEST_MAP;
 	test_begin();
 	n = calloc(1, sizeof(*n));
 	assert_non_null(n);
@@ -116,4 +130,61 @@ TEST(the_next_leaders_log_ends_it_however_short)
 		append(2 * count + 1, count);
 		assert_false(still_comes());
 	}
+}
+
+/* ---- Too little space ---- */
+
+static void run_out_of_space(uint64_t from)
+{
+	n->leader = from;
+	acknowledged = 0;
+	hear(from, 0);
+	assert_true(still_comes());
+	n->space.low = true;
+	MUST(snapshot_in_run(n, &err));
+	n->space.low = false;
+	disk_free = 4096;
+}
+
+TEST(one_that_did_not_fit_begins_again_only_with_more_space)
+{
+	run_out_of_space(LEADER);
+	hear(LEADER, 0);
+	assert_int_equal(refused, 1);
+	assert_non_null(strstr(snapshot_in_space_fault(n), "enlarge"));
+	disk_free = TEST_MAP;
+	hear(LEADER, 0);
+	assert_int_equal(refused, 1);
+	assert_null(snapshot_in_space_fault(n));
+}
+
+TEST(an_oversized_one_does_not_keep_out_the_next_leaders)
+{
+	run_out_of_space(OTHER);
+	n->leader = LEADER;
+	hear(LEADER, 0);
+	assert_int_equal(refused, 0);
+}
+
+TEST(a_damaged_state_gives_way_only_if_two_peers_have_the_data)
+{
+	const uint64_t now = clock_mono_ms();
+	const struct peer intact = {.status_ms = now, .applied = 100};
+	const struct peer unfit[] = {{.status_ms = now, .applied = 99},
+	    {.status_ms = now - NODE_SILENT_MS, .applied = 100},
+	    {.status_ms = now, .applied = 100, .repair = 1}};
+
+	assert_int_equal(mkdir(test_path("state.damaged"), 0700), 0);
+	n->peers_n = 2;
+	n->peers[0] = n->peers[1] = intact;
+	run_out_of_space(LEADER);
+	for (size_t i = 0; i < sizeof(unfit) / sizeof(unfit[0]); i++) {
+		n->peers[1] = unfit[i];
+		n->peers[0].status_ms = clock_mono_ms();
+		hear(LEADER, 0);
+		assert_true(test_exists("state.damaged"));
+	}
+	n->peers[1] = n->peers[0];
+	hear(LEADER, 0);
+	assert_false(test_exists("state.damaged"));
 }

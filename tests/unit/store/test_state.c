@@ -528,7 +528,8 @@ TEST(space_below_the_reserve_is_refused_before_a_write)
 	shut();
 	c.reserve = TEST_MAP + (1 << 20); /* its half is there */
 	MUST(store_open(&s, &c, &err));
-	REFUSED(store_space_check(s, 1, &err), E_EXHAUSTED, "kept in reserve");
+	REFUSED(store_space_check(s, 1, &err), E_EXHAUSTED,
+	    "reserve: raise store.map_size");
 	MUST(store_space_check(s, 2, &err));
 	shut();
 	c.reserve = UINT64_MAX;

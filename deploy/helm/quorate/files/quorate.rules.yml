@@ -163,9 +163,9 @@ groups:
         expr: quorate_space_low == 1
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} is low on disk space and accepts no writes"
+          summary: "{{ $labels.instance }} is low on space and accepts no writes"
           description: >-
-            Free space is below store.reserve.
+            Less than store.reserve is left of the disk or of store.map_size. /readyz says which.
           runbook_url: file:///usr/share/doc/quorate/docs/runbooks/disk-full.md#diagnosis
 
       - alert: QuorateHSMUnavailable

@@ -1,0 +1,66 @@
+#!/bin/bash
+# A node on a volume with no room for two states, and then with no room at all.
+# shellcheck disable=SC2317 # functions that check and wait_for call
+set -u
+if [ -z "${OWN_MOUNTS-}" ]; then
+	apart=(unshare --mount)
+	[ "$EUID" = 0 ] || apart+=(--map-root-user)
+	"${apart[@]}" true || { echo "skip small_volume: there are no mount namespaces"; exit 0; }
+	OWN_MOUNTS=1 exec "${apart[@]}" "$0"
+fi
+# shellcheck source=tests/lib.sh
+. "$(dirname "$0")/../../lib.sh"
+world_new
+trap 'umount -lq "$T/south"; world_end' EXIT
+
+pod_start() {
+	"${TIED[@]}" quorated --data "$T/south" --config "$T/south.yaml" >>"$T/log/south" 2>&1 &
+	PID[south]=$!
+}
+leave_free() { # KiB
+	mount -o "remount,size=$(($(df -k --output=used "$T/south" | tail -1) + $1))k" "$T/south"
+}
+not_ready() { # reason
+	node_ready south | grep -q "$1"
+}
+
+mkdir "$T/south"
+must "south has a volume" mount -t tmpfs volume "$T/south"
+must "a trust domain in east" domain_new east
+must "west joins" node_join west
+must "east's tokens are taken" cluster_keys east
+must "south joins" node_join south
+settled() {
+	local before
+	before=$(status_of east .applied)
+	sleep 1
+	status_of south ".applied == $before" && status_of west ".applied == $before"
+}
+must "all have the same log" wait_for 20 settled
+for n in south west east; do node_stop $n; done
+must "all get certificates" quorate-fill --count 10000 "$T"/{east,west,south}
+sed '/^store:/,$d' "$T/south/node.yaml" >"$T/south.yaml"
+echo 'store: {reserve: 32MiB}' >>"$T/south.yaml"
+
+dd if=/dev/zero of="$T/south/node/state/data.mdb" bs=4096 seek=1000 count=50 conv=notrunc status=none
+must "a second state does not fit" leave_free $(((32 + 5) * 1024))
+node_start east
+node_start west
+pod_start
+check "south repairs its damaged state" node_wait south 30
+check "and logs that it deleted the copy" wait_for 5 grep -q damaged_state_deleted "$T/log/south"
+check "the old log is kept" test -s "$T/south/node/raft.damaged/data.mdb"
+
+must "there is room" leave_free 65536
+mkdir -p "$T/south/node/state.damaged"
+must "the disk fills up after the repair" leave_free 16384
+check "south then deletes the copy too" wait_for 5 test ! -e "$T/south/node/state.damaged"
+
+node_stop south
+must "no byte is free" leave_free 0
+pod_start
+check "south starts, and says that its disk is full" wait_for 10 not_ready 'free disk space is below'
+must "the volume is enlarged" leave_free 65536
+node_runs south || pod_start # It exits if a database had to grow meanwhile.
+check "south is ready again" node_wait south
+finish
