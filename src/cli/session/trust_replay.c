@@ -69,7 +69,7 @@ static enum code load(struct session *s, struct err *e)
 	if (rc == E_OK) {
 		s->kept = json_loadb((const char *)text.p, text.len, 0, NULL);
 		rc = take_kept(s, e);
-		if (rc != E_OK)
+		if (rc != E_OK && rc != E_UNSUPPORTED)
 			err_wrap(e, rc,
 			    "%s is corrupt (delete it, and it will be fetched "
 			    "again), or was written by quorate 0.x",
