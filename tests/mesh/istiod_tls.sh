@@ -86,6 +86,17 @@ account=system:serviceaccount:quorate-system:quorate
 expect 1 "the node may list no other Secrets" '^no$' kube auth can-i list secrets --as $account
 expect 1 "and create none" '^no$' kube auth can-i create secrets --as $account
 
+# ---- Its roots ----
+
+has_roots() { # number
+	[ "$(part ca.crt | grep -c BEGIN)" = "$1" ]
+}
+
+must "a root rotation begins" q root rotate --passphrase-file "$T/passphrase"
+must "ca.crt gets the next root" wait_for 15 has_roots 2
+must "the rotation is canceled" q root withdraw --passphrase-file "$T/passphrase"
+check "ca.crt loses that root" wait_for 15 has_roots 1
+
 # ---- Its names ----
 
 must "the profile has only a wildcard" q profile set istiod --dns '*.istio-system.svc'

@@ -52,7 +52,8 @@ static uint64_t lifetime_s(const struct node *n)
 	return p->istiod_ttl_s != 0 ? p->istiod_ttl_s : p->ttl_max_s;
 }
 
-/* Its names, its lifetime, and what is above it in its chain. */
+/* Its names, its lifetime, what is above it in its chain, and the roots in
+ * ca.crt, which istiod may prefer to those in the ConfigMap. */
 static void sum_inputs(
     uint8_t out[SHA256_LEN], const struct node *n, const struct ca_profile *p)
 {
@@ -72,6 +73,7 @@ static void sum_inputs(
 	for (size_t i = 0; i < above.n; i++)
 		buf_add_span(&all, above.certs[i]);
 	buf_add_span(&all, ca_upstream_anchor(&n->view->upstream, SPAN_EMPTY));
+	buf_add_span(&all, buf_span(&n->root_bundle));
 	sha256_of(out, buf_span(&all));
 	buf_free(&all);
 }
