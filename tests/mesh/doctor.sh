@@ -56,7 +56,7 @@ check "and fixed" fixed
 must "another name for the cluster" injected_with --set global.multiCluster.clusterName=cluster1
 check "is found" finds cluster-name 'calls this cluster cluster1'
 check "and fixed" fixed
-must "istiod's own CA" istiod_set --set env.ENABLE_CA_SERVER=true
+must "istiod's own CA" istiod_set --set env.ENABLE_CA_SERVER=true,pilot.env.ENABLE_CA_SERVER=true
 check "is found" finds istiod-ca 'own CA is on'
 check "and fixed" fixed
 

@@ -95,7 +95,7 @@ void mesh_istiod_command(struct buf *b, const struct mesh *m,
     const json_t *istiod, const char *values)
 {
 	if (!mesh_is_from_helm(istiod))
-		istioctl_command(b, m, istiod, "pilot.", values);
+		mesh_istioctl_command(b, m, istiod, values);
 	else
 		helm_command(b, m, istiod, "istiod", values);
 }

@@ -12,7 +12,8 @@ void mesh_command(struct buf *b, const char *format, ...);
 void mesh_kubectl_command(struct buf *b, const struct mesh *m, const char *ns);
 
 /* Sets Helm values, as "KEY=VALUE,KEY=VALUE", for a row of m->istiods or
- * m->ztunnels, and keeps its version. */
+ * m->ztunnels, and keeps its version.  istiod's own keys start with "pilot.",
+ * because its chart lets those override the same keys without the prefix. */
 void mesh_istiod_command(struct buf *b, const struct mesh *m,
     const json_t *istiod, const char *values);
 void mesh_ztunnel_command(struct buf *b, const struct mesh *m,

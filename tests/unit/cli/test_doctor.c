@@ -385,7 +385,7 @@ TEST(istiods_ca_is_not_turned_off_while_pods_use_it)
 {
 	change(istiod, "{'ca':true}");
 	finds("istiod-ca");
-	command_has(0, 0, "ENABLE_CA_SERVER=false");
+	command_has(0, 0, "pilot.env.ENABLE_CA_SERVER=false");
 	add_pod("{'ca_address':'" ISTIODS "'}");
 	finds("istiod-ca other-ca");
 	command_has(0, 0, "migrate plan");
@@ -403,6 +403,7 @@ TEST(a_delegated_istiod_must_leave_the_crls_alone)
 	change(istiod, "{'ca':true,'ca_address':''}");
 	change(pod, "{'ca_address':'" ISTIODS "'}");
 	finds("delegated-ca istiod-crl");
+	command_has(1, 0, "pilot.env.PILOT_ENABLE_CA_CRL=false");
 	change(istiod, "{'env':{'PILOT_ENABLE_CA_CRL':'false'}}");
 	finds("delegated-ca");
 	row_is("namespace", "delegated partly");
@@ -433,6 +434,21 @@ TEST(istiod_needs_its_name_in_the_profile_and_in_the_secret)
 	finds("istiod-tls");
 	profile.clusters[profile.clusters_n++] = span_str("west");
 	finds("istiod-profile");
+}
+
+TEST(a_new_profile_for_istiod_is_limited_to_this_cluster)
+{
+	view.profiles_n = 0;
+	finds("istiod-profile");
+	command_has(0, 0, " --cluster east");
+}
+
+TEST(istiod_restarts_only_once_its_secret_is_filled)
+{
+	json_decref(f.serving);
+	f.serving = json_null();
+	finds("istiod-tls");
+	command_has(0, 1, "secret/istiod-tls && kubectl");
 }
 
 TEST(a_remote_cluster_needs_no_istiod_but_the_trust_domain)

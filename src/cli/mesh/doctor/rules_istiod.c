@@ -45,7 +45,7 @@ static void check_own_ca(struct exam *x, struct proxy *p, bool delegated)
 		return;
 	if (!delegated && x->m->serving && all_pods_have_moved(x))
 		proxy_fix(x, p, findings_find(x->r, &p->s, &turn_off, text),
-		    "env.ENABLE_CA_SERVER=false");
+		    "pilot.env.ENABLE_CA_SERVER=false");
 	else if (!delegated)
 		cluster_plan_fix(x, findings_find(x->r, &p->s, &migrate, text));
 	else if (mesh_env_is_on(p->row, "PILOT_ENABLE_CA_CRL", true))
@@ -53,7 +53,7 @@ static void check_own_ca(struct exam *x, struct proxy *p, bool delegated)
 		    findings_find(x->r, &p->s, &empties,
 			"istiod keeps emptying the ConfigMap " CRL_MAP
 			" in every namespace."),
-		    "env.PILOT_ENABLE_CA_CRL=false");
+		    "pilot.env.PILOT_ENABLE_CA_CRL=false");
 }
 
 /* ---- Its serving certificate ---- */
@@ -116,8 +116,8 @@ static json_t *hosts_of(const json_t *istiod)
 }
 
 /* One command for all revisions, because each option replaces its list. */
-static void fix_profile(
-    struct exam *x, json_t *finding, const struct ca_profile *profile)
+static void fix_profile(struct exam *x, json_t *finding,
+    const struct ca_profile *profile, struct span cluster)
 {
 	static const struct ca_profile none;
 	json_t *accounts = json_array(), *hosts = json_array(), *istiod;
@@ -140,6 +140,9 @@ static void fix_profile(
 	add_list(
 	    &b, "--account", profile->accounts, profile->accounts_n, accounts);
 	add_list(&b, "--dns", profile->dns, profile->dns_n, hosts);
+	/* Other clusters' istiods may still belong to another CA. */
+	if (profile == &none)
+		add_list(&b, "--cluster", &cluster, 1, NULL);
 	findings_command(x->r, finding, &b);
 	json_decref(accounts);
 	json_decref(hosts);
@@ -167,7 +170,7 @@ static bool check_profile(struct exam *x, struct proxy *p, const char *host)
 			"istiod-tls "
 			"the name %s, which this istiod needs.",
 			host),
-		    profile);
+		    profile, c->name);
 		return false;
 	}
 	if (profile->doors == 0 && ca_profile_is_in(profile, c->name))
@@ -191,11 +194,11 @@ static void report_no_secret(struct exam *x, struct proxy *p)
 	struct buf b = {0};
 
 	mesh_kubectl_command(&b, x->m, p->s.ns);
-	mesh_command(&b, "create secret generic istiod-tls && ");
+	mesh_command(&b, "create secret generic istiod-tls");
+	findings_command(x->r, finding, &b);
 	mesh_kubectl_command(&b, x->m, p->s.ns);
 	mesh_command(&b, "wait --timeout=3m --for='jsonpath={.data.ca\\.crt}' "
-			 "secret/istiod-tls");
-	findings_command(x->r, finding, &b);
+			 "secret/istiod-tls && ");
 	mesh_kubectl_command(&b, x->m, p->s.ns);
 	mesh_command(&b, "rollout restart deployment/%q", p->s.name);
 	findings_command(x->r, finding, &b);
