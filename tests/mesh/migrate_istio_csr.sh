@@ -33,6 +33,12 @@ old_ca_new() {
 replicas() { # name number
 	kubectl --context east --namespace default scale "deployment/$1" "--replicas=$2"
 }
+bob_signs() { # file
+	quorate sign "$1" --yes --identity "$T/bob"
+}
+waits_briefly() { # as step 6 does for istiod-tls
+	eval "$(plan '.steps[5].command' | sed -n '/ wait .*istiod-tls/ { s/=3m/=2s/; s/ &&$//; p; }')"
+}
 
 must "images" istio_images
 must "a cluster" cluster_new east
@@ -56,10 +62,22 @@ client east cart
 check "the client reaches the server" wait_for 20 client_asks east
 asking east &
 
+must "a second administrator" quorate operator add bob --new "$T/bob"
+must "has to sign too" quorate policy set --admin-signatures 2 --revoke-signatures 1
+must "step 6 is next" wait_for 20 next_is 6
+expect 1 "the old CA's Secret does not end its wait" 'timed out' waits_briefly
+expect 1 "it asks for approval" 'approval required' follow 6
+must "the request gets the name in the note" mv order-*.pem istiod-east.pem
+expect 1 "one signature is not enough" '^1 of 2 signatures' follow 6
+must "istio-csr runs meanwhile" istio_csr_is_up east signer
+must "bob signs" bob_signs istiod-east.pem
 step 6 "istio-csr stops, and istiod gets quorate's certificate"
 check "the other mesh's istio-csr still runs" istio_csr_is_up east theirs
 check "every namespace has both roots, and no CRL yet" wait_for 30 published east 2 0
-step 7 "the old CA is withdrawn"
+must "step 7 is next" wait_for 20 next_is 7
+expect 1 "it asks for approval too" 'approval required' follow 7
+must "bob signs again" bob_signs order-*.pem
+must "the old CA is withdrawn" quorate submit order-*.pem
 check "every namespace has one root, and CRLs" wait_for 20 published east 1 2
 check "nothing is left to do" plan '.steps | all(.state == "done")'
 no_request_failed

@@ -166,6 +166,8 @@ void put_old_ca(bool imported)
 
 	MUST(pki_pem_add(&pem, "CERTIFICATE", buf_span(&old), &err));
 	desk_put("configmap.istio-ca-root-cert", buf_span(&pem), 0644);
+	desk_put("clustertrustbundle.istio.io:istiod-ca:root-cert.jsonpath",
+	    buf_span(&pem), 0644);
 	if (imported) {
 		EVP_PKEY_free(make_ca(&ours));
 		MUST(pki_cross_make(

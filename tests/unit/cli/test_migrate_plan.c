@@ -45,13 +45,14 @@ TEST(each_step_follows_from_what_there_is)
 	reach(6);
 	next_is(PLAN, 6,
 	    "quorate profile set istiod --account istio-system/istiod --dns "
-	    "istiod.istio-system.svc &&\n"
+	    "istiod.istio-system.svc --cluster east-1 &&\n"
 	    IN("istio-system") "create secret generic istiod-tls "
 	    "--type=kubernetes.io/tls --from-literal=tls.crt= "
 	    "--from-literal=tls.key= &&\n"
 	    IN("istio-system") "wait --timeout=3m "
-	    "--for='jsonpath={.data.ca\\.crt}' secret/istiod-tls &&\n"
-	    SET_ISTIOD("env.ENABLE_CA_SERVER=false") " &&\n"
+	    "--for='jsonpath={.metadata.managedFields[?(@.manager==\"quorate\")]"
+	    ".fieldsV1.f:data.f:tls\\.crt}' secret/istiod-tls &&\n"
+	    SET_ISTIOD("pilot.env.ENABLE_CA_SERVER=false") " &&\n"
 	    IN("istio-system") "rollout status deployment/istiod");
 	reach(7);
 	next_is(PLAN, 7, "quorate root withdraw");
@@ -95,6 +96,13 @@ TEST(an_approved_node_is_not_approved_again)
 	    "wait --timeout=5m --for=condition=Ready pod/quorate-0");
 }
 /* clang-format on */
+
+TEST(the_rollback_of_step_1_keeps_the_quorum)
+{
+	says(PLAN, 0,
+	    "back: if the trust domain has other nodes, run `quorate member "
+	    "remove`");
+}
 
 TEST(a_node_of_another_name_is_named_to_init_and_approve)
 {
@@ -239,6 +247,23 @@ TEST(step_4_waits_for_what_would_make_proxies_reject_quorate)
 	is_blocked(4, "reads its roots from blue-roots");
 }
 
+TEST(step_4_creates_the_crl_maps_that_istiod_does_not)
+{
+	static const char *const settings[] = {
+	    VARIABLE("ENABLE_CLUSTER_TRUST_BUNDLE_API", "true"),
+	    VARIABLE("PILOT_ENABLE_CA_CRL", "false")};
+
+	reach(5);
+	for (size_t i = 0; i < ROWS(settings); i++) {
+		put_istiod(settings[i], 1);
+		put("configmaps.jsonpath", "istio-system");
+		says(PLAN, 0, IN("shop") "create configmap istio-ca-crl");
+		lacks("istio-system create configmap");
+		put("configmaps.jsonpath", "istio-system shop");
+		says(PLAN, 0, "done  4. ");
+	}
+}
+
 TEST(no_restart_is_printed_that_cannot_work)
 {
 	static const struct {
@@ -298,6 +323,11 @@ TEST(the_profile_keeps_other_clusters_and_gains_every_name)
 	    "quorate profile set istiod --account istio-system/istiod-canary,"
 	    "istio-system/istiod --dns 'west.example,*.istio-system.svc,"
 	    "xds.example,a.example,b.example' --cluster west,east-1");
+}
+
+TEST(the_rollback_of_step_6_overrides_what_the_step_set)
+{
+	says(PLAN, 0, "with pilot.env.ENABLE_CA_SERVER=true");
 }
 
 TEST(step_6_waits_for_a_certificate_that_istiod_can_use)
@@ -467,6 +497,13 @@ TEST(a_failed_read_blocks_the_next_step)
 		is_blocked(4, "a read in context East_1 failed");
 		put(reads[i], "");
 	}
+}
+
+TEST(forbidden_crls_are_not_taken_for_none)
+{
+	reach(4);
+	put("configmap.istio-ca-crl", "Error: forbidden");
+	is_blocked(4, "step 4 needs the ConfigMaps istio-ca-crl");
 }
 
 TEST(a_reason_that_is_not_utf_8_is_still_noted)

@@ -49,7 +49,7 @@ static bool review_reads(const struct plan *p)
 
 static enum code make_steps(const struct plan *p, json_t *list, struct err *e)
 {
-	bool found = false, blocked = !review_reads(p);
+	bool found = false, blocked = !review_reads(p) || !istio_csr_review(p);
 
 	for (size_t i = 0; i < STEPS; i++) {
 		bool done = steps[i]->is_done(p);

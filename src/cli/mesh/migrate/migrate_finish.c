@@ -56,16 +56,11 @@ static json_t *list_hosts(const struct plan *p)
 
 /* ---- The profile, which all clusters share ---- */
 
-static const json_t *profile_of(const struct plan *p)
-{
-	return view_named(p->view, "profiles", ISTIOD_PROFILE);
-}
-
 static json_t *copy_list(const struct plan *p, const char *name)
 {
 	json_t *list = json_array();
 
-	json_array_extend(list, json_object_get(profile_of(p), name));
+	json_array_extend(list, json_object_get(plan_profile(p), name));
 	return list;
 }
 
@@ -73,7 +68,7 @@ static json_t *copy_list(const struct plan *p, const char *name)
  * profile as it is.  Returns whether there are any. */
 static bool add_missing_hosts(const struct plan *p, json_t *dns)
 {
-	const json_t *had = profile_of(p), *one;
+	const json_t *had = plan_profile(p), *one;
 	struct istiod_names *names = calloc(1, sizeof(*names));
 	struct ca_profile profile = {0};
 	json_t *hosts = list_hosts(p);
@@ -104,7 +99,7 @@ static bool add_missing_hosts(const struct plan *p, json_t *dns)
 
 static bool omits_cluster(const struct plan *p)
 {
-	const json_t *clusters = json_object_get(profile_of(p), "clusters");
+	const json_t *clusters = json_object_get(plan_profile(p), "clusters");
 
 	return json_array_size(clusters) > 0 &&
 	       !texts_have(clusters, p->sites[0].name);
@@ -113,7 +108,7 @@ static bool omits_cluster(const struct plan *p)
 /* The node keeps the Secret in the namespace of the first account. */
 static bool is_profile_usable(const struct plan *p)
 {
-	const json_t *profile = profile_of(p);
+	const json_t *profile = plan_profile(p);
 	const char *first = json_string_value(
 	    json_array_get(json_object_get(profile, "accounts"), 0));
 	size_t len = strlen(p->istio_ns);
@@ -147,18 +142,57 @@ static void profile_command(struct buf *b, const struct plan *p)
 		texts_add(accounts, text);
 	}
 	(void)add_missing_hosts(p, dns);
-	plan_then(b);
 	mesh_command(b, "quorate profile set " ISTIOD_PROFILE);
 	plan_list_option(b, "--account", accounts);
 	plan_list_option(b, "--dns", dns);
-	/* A remote must not be able to get the control plane's certificate. */
-	if (omits_cluster(p) || (profile_of(p) == NULL && p->sites_n > 1)) {
+	/* A remote must not be able to get the control plane's certificate,
+	 * and another primary's node must wait for its own step 6. */
+	if (omits_cluster(p) || plan_profile(p) == NULL) {
 		texts_add(clusters, p->sites[0].name);
 		plan_list_option(b, "--cluster", clusters);
 	}
 	json_decref(accounts);
 	json_decref(dns);
 	json_decref(clusters);
+}
+
+/* ---- Its approval ---- */
+
+/* The approval request of a cluster, whose name is a DNS label. */
+#define REQUEST "istiod-%s.pem"
+
+/* The profile may take effect only after istio-csr and cert-manager have
+ * stopped, and then nobody renews istiod's certificate until it does.  So
+ * signatures are collected beforehand, also if the policy is not known yet. */
+static bool signs_ahead(const struct plan *p)
+{
+	const json_t *policy = json_object_get(p->view, "policy");
+	uint64_t wanted = output_number(policy, "cluster_signatures");
+
+	if (wanted == 0)
+		wanted = output_number(policy, "admin_signatures");
+	return (wanted > 1 || p->view == NULL) && !is_profile_complete(p) &&
+	       (istio_csr_runs(p) || p->certificate[0] != '\0');
+}
+
+/* Fails until the request can be submitted.  Without --yes, `quorate sign`
+ * refuses one that is expired or void, and prints "1 of 2 signatures." */
+static void approval_command(struct buf *b, const struct plan *p)
+{
+	mesh_command(b, "{ test -e " REQUEST " || ", p->sites[0].name);
+	profile_command(b, p);
+	mesh_command(b, "; }");
+	plan_then(b);
+	mesh_command(b,
+	    "quorate sign " REQUEST " | awk '/^[0-9]+ of [0-9]+ signatures/ "
+	    "{ print; ok = ($1 >= $3) } END { exit !ok }'",
+	    p->sites[0].name);
+	plan_note(p,
+	    "with several signatures, step 6 first only writes an approval "
+	    "request. Have it signed, but do not submit it. Save it as " REQUEST
+	    " and run the step again, which submits it at the right time. If "
+	    "it has expired or is void, delete that file",
+	    p->sites[0].name);
 }
 
 /* ---- Roots ---- */
@@ -264,7 +298,7 @@ static bool are_rolled_out(const struct plan *p)
 static bool has_istiod_moved(const struct plan *p)
 {
 	return !plan_istiod_signs(p) && are_rolled_out(p) && p->serves_ours &&
-	       is_profile_complete(p) && !istio_csr_runs(p);
+	       is_profile_complete(p) && !istio_csr_may_run(p);
 }
 
 static bool are_roots_ours(const struct plan *p)
@@ -344,11 +378,20 @@ static bool istiod_review(const struct plan *p)
 		    "key of its issuer. It must not run from step 6 on, "
 		    "because it reverts the roots, so keep GitOps from "
 		    "starting it again. Uninstall it after step 7");
+	if (p->certificate[0] != '\0')
+		plan_note(p,
+		    "if step 6 fails after it has deleted the Certificate, "
+		    "finish it or roll it back at once: istiod's "
+		    "certificate may expire within 30 minutes");
+	if (p->serving_unseen)
+		plan_note(p,
+		    "step 6 depends on who writes the Secret istiod-tls. "
+		    "Run the plan with the permission to read it");
 	EACH_SITE(p, s)
 	{
 		review_site(p, s);
 	}
-	return review_profile(p);
+	return review_profile(p) && !p->serving_unseen;
 }
 
 static void serving_command(struct buf *b, const struct plan *p)
@@ -362,18 +405,25 @@ static void serving_command(struct buf *b, const struct plan *p)
 		    "delete --ignore-not-found certificates.cert-manager.io %q",
 		    p->certificate);
 	}
-	if (!is_profile_complete(p))
+	if (signs_ahead(p)) {
+		plan_then(b);
+		mesh_command(b, "quorate submit " REQUEST, s->name);
+	} else if (!is_profile_complete(p)) {
+		plan_then(b);
 		profile_command(b, p);
+	}
 	if (!s->mesh.has_serving) {
 		plan_kubectl(b, s, p->istio_ns);
 		mesh_command(b,
 		    "create secret generic istiod-tls --type=kubernetes.io/tls "
 		    "--from-literal=tls.crt= --from-literal=tls.key=");
 	}
+	/* Another CA's Secret has every key already, so wait for the writer. */
 	if (!p->serves_ours) {
 		plan_kubectl(b, s, p->istio_ns);
 		mesh_command(b,
-		    "wait --timeout=3m --for='jsonpath={.data.ca\\.crt}' "
+		    "wait --timeout=3m --for='jsonpath={.metadata.managedFields"
+		    "[?(@.manager==\"quorate\")].fieldsV1.f:data.f:tls\\.crt}' "
 		    "secret/istiod-tls");
 	}
 }
@@ -406,6 +456,8 @@ static void istiod_command(struct buf *b, const struct plan *p)
 	const json_t *one;
 	size_t i;
 
+	if (signs_ahead(p))
+		approval_command(b, p);
 	istio_csr_stop_command(b, p);
 	serving_command(b, p);
 	json_array_foreach(plan_istiods(p), i, one)
@@ -418,7 +470,7 @@ static void istiod_command(struct buf *b, const struct plan *p)
 		} else if (signs) {
 			plan_then(b);
 			mesh_istiod_command(b, &primary->mesh, one,
-			    "env.ENABLE_CA_SERVER=false");
+			    "pilot.env.ENABLE_CA_SERVER=false");
 		} else if (json_is_true(json_object_get(one, "rolled_out"))) {
 			continue;
 		}
@@ -439,8 +491,8 @@ const struct step step_istiod = {
     istiod_review, istiod_command,
     "istiod and new pods become ready. Wait two minutes for the kubelets to "
     "bring the new roots to running pods, then run the plan again",
-    "run the same command with env.ENABLE_CA_SERVER=true; with istio-csr, "
-    "reinstall its chart instead"};
+    "run the same command with pilot.env.ENABLE_CA_SERVER=true; with "
+    "istio-csr, reinstall its chart instead"};
 
 /* ---- 7. The old CA ---- */
 
@@ -499,4 +551,5 @@ const struct step step_withdraw = {
     "`quorate status` shows no alarm. This step affects all clusters: wait "
     "until none of them needs the old CA",
     "the command of step 3 restores trust in the old CA's certificates, but "
-    "does not make it the mesh's CA again"};
+    "does not make it the mesh's CA again. It needs the root key and the same "
+    "signatures, so keep their holders at hand"};

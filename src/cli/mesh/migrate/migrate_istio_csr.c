@@ -1,6 +1,4 @@
-/* What a migration from istio-csr adds to steps 4 and 6.  Unlike istiod, it
- * creates no CRL ConfigMaps, and it reverts the roots for as long as it runs.
- */
+/* Finds and stops istio-csr, which reverts the roots for as long as it runs. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -25,7 +23,7 @@
 	"{{js $of}}{{\"\\n\"}}{{end}}{{end}}"
 /* clang-format on */
 
-static void read_deployments(const struct plan *p, struct site *s)
+void istio_csr_read(const struct plan *p, struct site *s)
 {
 	static const char *const words[] = {"deployments.apps",
 	    "--all-namespaces", (DEPLOYMENTS),
@@ -33,6 +31,7 @@ static void read_deployments(const struct plan *p, struct site *s)
 	char *text = mesh_get_text(&s->mesh, "whether istio-csr runs", words);
 	char *rest = text, *line;
 
+	s->has_deployments = text != NULL;
 	while ((line = strsep(&rest, "\n")) != NULL) {
 		const char *ns = strsep(&line, "\t");
 		const char *name = strsep(&line, "\t");
@@ -47,34 +46,6 @@ static void read_deployments(const struct plan *p, struct site *s)
 	free(text);
 }
 
-static void read_crl_maps(struct site *s)
-{
-	static const char *const words[] = {"configmaps", "--all-namespaces",
-	    ("--field-selector=metadata.name=" PLAN_CRL_MAP),
-	    "--output=jsonpath={.items[*].metadata.namespace}", NULL};
-	char *text = mesh_get_text(&s->mesh, "the CRL ConfigMaps", words);
-	char *rest = text, *ns;
-	json_t *have = json_array(), *one;
-	size_t i;
-
-	while ((ns = strsep(&rest, " ")) != NULL)
-		texts_add(have, ns);
-	json_array_foreach(s->namespaces, i, one)
-	{
-		if (!texts_have(have, json_string_value(one)))
-			json_array_append(s->without_crls, one);
-	}
-	json_decref(have);
-	free(text);
-}
-
-void istio_csr_read(const struct plan *p, struct site *s)
-{
-	read_deployments(p, s);
-	if (json_array_size(s->istio_csrs) > 0)
-		read_crl_maps(s);
-}
-
 bool istio_csr_runs(const struct plan *p)
 {
 	EACH_SITE(p, s)
@@ -85,22 +56,63 @@ bool istio_csr_runs(const struct plan *p)
 	return false;
 }
 
-/* A sidecar watches the CRL file only if it exists at the start.  The node
- * leaves another writer's ConfigMap empty until step 7, as it does istiod's. */
-void istio_csr_crls_command(struct buf *b, const struct plan *p)
+bool istio_csr_may_run(const struct plan *p)
 {
-	const json_t *ns;
-	size_t i;
-
 	EACH_SITE(p, s)
 	{
-		json_array_foreach(s->without_crls, i, ns)
-		{
-			plan_kubectl(b, s, json_string_value(ns));
-			mesh_command(b, "create configmap " PLAN_CRL_MAP
-					" --from-literal=ca-crl.pem=");
+		if (!s->has_deployments)
+			return true;
+	}
+	return istio_csr_runs(p);
+}
+
+/* A node that the profile covers fills an existing istiod-tls from step 3 on,
+ * and then takes over the roots and CRLs. */
+static bool takes_over_early(const struct plan *p, const struct site *s)
+{
+	const json_t *profile = plan_profile(p);
+	const json_t *clusters = json_object_get(profile, "clusters");
+	bool primary = s == p->sites;
+
+	if (profile == NULL ||
+	    json_array_size(json_object_get(profile, "doors")) > 0 ||
+	    step_restarts.is_done(p))
+		return false;
+	if (!primary && !(s->has_chart && s->node.config.kubernetes_istiod))
+		return false;
+	if (json_array_size(s->istio_csrs) == 0 &&
+	    !(primary && p->certificate[0] != '\0'))
+		return false;
+	/* A cluster that is named and served has been through step 6. */
+	return json_array_size(clusters) == 0 ||
+	       (texts_have(clusters, s->name) && !p->serves_ours);
+}
+
+bool istio_csr_review(const struct plan *p)
+{
+	EACH_SITE(p, s)
+	{
+		if (!s->has_deployments) {
+			plan_note(p,
+			    "the steps depend on whether istio-csr runs in "
+			    "context %s. Run the plan with the permission to "
+			    "list Deployments in all namespaces",
+			    s->context);
+			return false;
+		}
+		if (takes_over_early(p, s)) {
+			plan_note(p,
+			    "the profile istiod covers cluster %s, so its node "
+			    "would take over istiod-tls, the roots and the "
+			    "CRLs while workloads still use the old CA. Limit "
+			    "it to the clusters whose istiod already uses "
+			    "quorate (quorate profile set istiod --cluster "
+			    "NAME,...), or remove it if there are none",
+			    s->name);
+			return false;
 		}
 	}
+	return true;
 }
 
 void istio_csr_stop_command(struct buf *b, const struct plan *p)

@@ -160,7 +160,14 @@ static bool address_review(const struct plan *p)
 			    "check that istio-ca-crl is empty, and restart the "
 			    "workloads",
 			    s->context);
-		safe = review_root_sources(p, s) && !s->has_old_crls && safe;
+		if (s->crls_unseen)
+			plan_note(p,
+			    "step 4 needs the ConfigMaps " PLAN_CRL_MAP
+			    " of context %s. Run the plan with the permission "
+			    "to read them",
+			    s->context);
+		safe = review_root_sources(p, s) && !s->has_old_crls &&
+		       !s->crls_unseen && safe;
 	}
 	return safe;
 }
@@ -186,13 +193,31 @@ static void ztunnel_command(struct buf *b, const struct plan *p,
 	    b, "rollout status daemonset/%q", output_string(ztunnel, "name"));
 }
 
+/* A sidecar watches the CRL file only if it exists at the start.  The node
+ * leaves another writer's ConfigMap empty until step 7, as it does istiod's. */
+static void crl_maps_command(struct buf *b, const struct plan *p)
+{
+	const json_t *ns;
+	size_t i;
+
+	EACH_SITE(p, s)
+	{
+		json_array_foreach(s->without_crls, i, ns)
+		{
+			plan_kubectl(b, s, json_string_value(ns));
+			mesh_command(b, "create configmap " PLAN_CRL_MAP
+					" --from-literal=ca-crl.pem=");
+		}
+	}
+}
+
 static void address_command(struct buf *b, const struct plan *p)
 {
 	char value[sizeof(p->ca) + 40];
 	const json_t *one;
 	size_t i;
 
-	istio_csr_crls_command(b, p);
+	crl_maps_command(b, p);
 	snprintf(value, sizeof(value), "global.caAddress=%s", p->ca);
 	json_array_foreach(plan_istiods(p), i, one)
 	{

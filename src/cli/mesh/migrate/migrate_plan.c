@@ -4,7 +4,9 @@
 #include <stdarg.h>
 #include <string.h>
 
+#include "ca/model/istiod_names.h"
 #include "cli/kube/yaml_json.h"
+#include "cli/session/view.h"
 
 /* ---- Lists of texts ---- */
 
@@ -145,6 +147,11 @@ bool plan_is_pod_of(const json_t *workload, const json_t *ztunnel)
 		   output_string(ztunnel, "namespace")) == 0 &&
 	       strncmp(name, "DaemonSet/", 10) == 0 &&
 	       strcmp(name + 10, output_string(ztunnel, "name")) == 0;
+}
+
+const json_t *plan_profile(const struct plan *p)
+{
+	return view_named(p->view, "profiles", ISTIOD_PROFILE);
 }
 
 const json_t *plan_others(const struct plan *p)

@@ -29,12 +29,14 @@ struct site {
 	/* By namespace, or "" for the bundle: when the node wrote the roots
 	 * there, in RFC 3339, or "" if they are another writer's. */
 	json_t *roots;
-	bool uses_bundle;  /* proxies read roots from a ClusterTrustBundle */
-	bool has_old_crls; /* the old CA publishes CRLs */
+	bool uses_bundle;     /* proxies read roots from a ClusterTrustBundle */
+	bool has_old_crls;    /* the old CA publishes CRLs */
+	bool crls_unseen;     /* a read of PLAN_CRL_MAP failed */
+	bool has_deployments; /* false: istio_csrs is unseen */
 	/* Deployments of istio-csr with replicas: {namespace, name, selector}.
 	 */
 	json_t *istio_csrs;
-	/* Texts: while there are any, the namespaces that lack PLAN_CRL_MAP. */
+	/* Texts: the namespaces in which step 4 must create PLAN_CRL_MAP. */
 	json_t *without_crls;
 };
 
@@ -44,13 +46,14 @@ struct plan {
 	 * together, because one injector sets the CA address for all. */
 	struct site *sites;
 	size_t sites_n;
-	bool has_domain;   /* a trust domain exists */
-	json_t *view;      /* NULL: there is none, or it is unseen */
-	char ca[600];      /* where agents are to ask */
-	bool other_ca;     /* istio-csr, or what else is not istiod's own */
-	struct buf roots;  /* PEM: those that the mesh trusts now */
-	struct buf signer; /* DER: the plugged-in CA, if there is one */
-	bool serves_ours;  /* the node has filled istiod-tls */
+	bool has_domain;     /* a trust domain exists */
+	json_t *view;        /* NULL: there is none, or it is unseen */
+	char ca[600];        /* where agents are to ask */
+	bool other_ca;       /* istio-csr, or what else is not istiod's own */
+	struct buf roots;    /* PEM: those that the mesh trusts now */
+	struct buf signer;   /* DER: the plugged-in CA, if there is one */
+	bool serves_ours;    /* the node has filled istiod-tls */
+	bool serving_unseen; /* who fills it is unknown */
 	/* The cert-manager Certificate that fills istiod-tls, or "". */
 	char certificate[254];
 	/* Texts: other clusters that may still depend on the old CA. */
@@ -85,11 +88,14 @@ void plan_read_trust(struct plan *p);
 
 /* ---- istio-csr ---- */
 
-/* Fills s->istio_csrs and s->without_crls. */
+/* Fills s->istio_csrs and s->has_deployments. */
 void istio_csr_read(const struct plan *p, struct site *s);
 bool istio_csr_runs(const struct plan *p);
-/* The first commands of steps 4 and 6; nothing unless it runs. */
-void istio_csr_crls_command(struct buf *b, const struct plan *p);
+/* Also true if that could not be read. */
+bool istio_csr_may_run(const struct plan *p);
+/* As a step's review, but for all steps. */
+bool istio_csr_review(const struct plan *p);
+/* Nothing unless it runs. */
 void istio_csr_stop_command(struct buf *b, const struct plan *p);
 
 /* ---- For the steps ---- */
@@ -117,6 +123,8 @@ json_t *plan_mesh_config(const json_t *istiod);
 /* Does a row of the mesh have quorate's CA address? */
 bool plan_is_ours(const struct plan *p, const json_t *row);
 bool plan_istiod_signs(const struct plan *p);
+/* The profile istiod; NULL: none. */
+const json_t *plan_profile(const struct plan *p);
 /* The imported CAs of our own trust domain; NULL: none. */
 const json_t *plan_others(const struct plan *p);
 /* Does the node write the roots in Istio's namespace, or the bundle? */

@@ -239,6 +239,8 @@ const struct step step_nodes = {"run a quorate node in this cluster",
     nodes_done, nodes_review, nodes_command,
     "`quorate status` shows ISSUING yes. The mesh is not affected: its current "
     "CA stays in place until step 6",
+    "if the trust domain has other nodes, run `quorate member remove` for this "
+    "one, and wait until that is approved and applied: it needs a quorum. Then "
     "uninstall the chart"};
 
 /* ---- 2. Names ---- */

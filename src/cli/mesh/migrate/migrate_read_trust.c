@@ -73,6 +73,46 @@ static void read_old_crls(struct site *s)
 		   "{{end}}" WRITTEN("data", "ca-crl.pem"));
 
 	s->has_old_crls = text != NULL && strcmp(text, "CRLs") == 0;
+	s->crls_unseen = text == NULL;
+	free(text);
+}
+
+/* istio-csr creates none.  Nor does an istiod that writes a bundle, or has CRLs
+ * turned off. */
+static bool old_ca_omits_crl_maps(const struct plan *p, const struct site *s)
+{
+	const json_t *one;
+	size_t i;
+
+	json_array_foreach(plan_istiods(p), i, one)
+	{
+		if (json_is_true(json_object_get(one, "ca")) &&
+		    (s->uses_bundle ||
+			!mesh_env_is_on(one, "PILOT_ENABLE_CA_CRL", true)))
+			return true;
+	}
+	return json_array_size(s->istio_csrs) > 0;
+}
+
+static void read_crl_maps(struct site *s)
+{
+	static const char *const words[] = {"configmaps", "--all-namespaces",
+	    ("--field-selector=metadata.name=" PLAN_CRL_MAP),
+	    "--output=jsonpath={.items[*].metadata.namespace}", NULL};
+	char *text = mesh_get_text(&s->mesh, "the CRL ConfigMaps", words);
+	char *rest = text, *ns;
+	json_t *have = json_array(), *one;
+	size_t i;
+
+	s->crls_unseen |= text == NULL;
+	while ((ns = strsep(&rest, " ")) != NULL)
+		texts_add(have, ns);
+	json_array_foreach(s->namespaces, i, one)
+	{
+		if (!texts_have(have, json_string_value(one)))
+			json_array_append(s->without_crls, one);
+	}
+	json_decref(have);
 	free(text);
 }
 
@@ -119,6 +159,9 @@ static void read_serving(struct plan *p, struct site *s)
 	char *certificate = text;
 	const char *written = strsep(&certificate, "\t");
 
+	p->serving_unseen = text == NULL;
+	if (text == NULL)
+		return;
 	p->serves_ours = certificate != NULL && written[0] != '\0';
 	if (certificate != NULL && !p->serves_ours)
 		snprintf(
@@ -153,10 +196,11 @@ void plan_read_trust(struct plan *p)
 		read_root_writers(&p->sites[i]);
 		read_old_crls(&p->sites[i]);
 		istio_csr_read(p, &p->sites[i]);
+		if (old_ca_omits_crl_maps(p, &p->sites[i]))
+			read_crl_maps(&p->sites[i]);
 	}
 	read_old_ca(p, primary);
-	if (primary->mesh.has_serving)
-		read_serving(p, primary);
+	read_serving(p, primary);
 	p->other_ca = !plan_istiod_signs(p) &&
 		      (istio_csr_runs(p) || p->certificate[0] != '\0' ||
 			  asks_another(p, primary->mesh.istiods) ||
