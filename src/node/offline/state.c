@@ -227,18 +227,31 @@ static bool has_caught_up(struct node *n)
 	       report_lag(n) <= NODE_LAG_MAX;
 }
 
+/* A peer with a failing disk makes a quorum for a second at a time.  Requests
+ * fail at each loss, so after one such quorum the next must last. */
+static bool is_steady(const struct offline_state *o, uint64_t now_ms)
+{
+	return !o->relapsed || now_ms - o->leaderless_ms >= NODE_SILENT_MS;
+}
+
 bool offline_watch(struct node *n)
 {
 	struct offline_state *o = &n->offline;
+	uint64_t now = clock_mono_ms();
 
+	if (n->leader == 0)
+		o->leaderless_ms = now;
 	if (o->since_ms == 0 && is_allowed(n) && has_lost_quorum(n)) {
+		o->relapsed = now - o->online_ms < NODE_SILENT_MS;
 		o->since_ms = clock_unix_ms();
 		o->enforcement.due = true;
 		log_event(EV_offline, "until_ms=%llu",
 		    (unsigned long long)node_window_closes_ms(n));
 		return true;
 	}
-	if (o->since_ms != 0 && (!is_allowed(n) || has_caught_up(n))) {
+	if (o->since_ms != 0 &&
+	    (!is_allowed(n) || (has_caught_up(n) && is_steady(o, now)))) {
+		o->online_ms = now;
 		o->since_ms = 0;
 		log_event(EV_online, "journaled=%zu", offline_waiting(n));
 	}

@@ -1,4 +1,5 @@
 LDFLAGS_test_clock := -Wl,--wrap=raft_status,--wrap=mesh_clock_set
+LDFLAGS_test_online := -Wl,--wrap=clock_mono_ms,--wrap=store_applied,--wrap=raft_status,--wrap=node_window_closes_ms
 LDFLAGS_test_snapshot_in := -Wl,--wrap=peers_tell,--wrap=statvfs
 LDFLAGS_test_snapshot_out := -Wl,--wrap=raft_report_snapshot
 LDFLAGS_test_stop := -Wl,--wrap=clock_mono_ms,--wrap=clock_unix_ms,--wrap=report_lag,--wrap=raft_status
