@@ -173,13 +173,14 @@ static void keep_members(struct node *n, const struct raft_status *st)
 
 /* ---- Everybody ---- */
 
-static void watch_space(struct node *n)
+static void watch_space(struct node *n, const struct raft_status *st)
 {
 	struct err e = {0};
 	bool low = store_space_check(n->store, 1, &e) != E_OK;
 
 	/* After the repair, state.damaged is kept only for analysis. */
-	if (low && n->repair.ask == 0 && n->leader != 0 &&
+	if (low && n->repair.ask == 0 && n->view != NULL &&
+	    store_applied(n->store) >= st->hard.commit &&
 	    store_disk_is_short(n->store, 0) &&
 	    store_delete_damaged_state(n->store, NULL) == E_OK)
 		low = store_space_check(n->store, 1, &e) != E_OK;
@@ -289,7 +290,7 @@ void duties_run(struct node *n)
 	raft_id to;
 
 	raft_status(n->raft, &st);
-	watch_space(n);
+	watch_space(n, &st);
 	stalled_watch(n, &st);
 	watch_hsm(n);
 	n->alarm_members[0] = '\0';

@@ -53,8 +53,11 @@ check "the old log is kept" test -s "$T/south/node/raft.damaged/data.mdb"
 
 must "there is room" leave_free 65536
 mkdir -p "$T/south/node/state.damaged"
+for n in east west; do node_kill $n; done
+must "south has no leader" wait_for 10 not_ready 'no leader'
 must "the disk fills up after the repair" leave_free 16384
 check "south then deletes the copy too" wait_for 5 test ! -e "$T/south/node/state.damaged"
+for n in east west; do node_start $n; done
 
 node_stop south
 must "no byte is free" leave_free 0
