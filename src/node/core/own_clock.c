@@ -199,7 +199,7 @@ static void clock_fault(struct node *n, char *why, size_t size)
 {
 	uint64_t now_ms = clock_unix_ms(), log_ms = ca_time_ms(n->ca);
 	int64_t step = step_ms(&n->clock);
-	const struct peer *p;
+	const struct peer *p = NULL;
 
 	clock_jump(n);
 	/* With nobody to ask, what was found out last holds. */
@@ -235,6 +235,7 @@ static void clock_fault(struct node *n, char *why, size_t size)
 		    "(docs/runbooks/clock-skew.md)",
 		    (long long)(p->clock_offset_ms / -1000),
 		    (unsigned long long)p->id);
+	n->clock.only_ahead = p != NULL;
 }
 
 /* Nobody is there to confirm the time.  The window bounds a clock that is
@@ -264,10 +265,10 @@ static const char *lone_fault(const struct node *n)
 
 const char *own_clock_fault(const struct node *n)
 {
-	if (n->offline.since_ms == 0 || !n->clock.doubted ||
-	    n->clock.behind_ms != 0)
-		return n->clock.off;
-	return lone_fault(n);
+	const struct own_clock *c = &n->clock;
+	bool lacks_peer = c->only_ahead || (c->doubted && c->behind_ms == 0);
+
+	return n->offline.since_ms != 0 && lacks_peer ? lone_fault(n) : c->off;
 }
 
 void own_clock_watch(struct node *n)
@@ -302,6 +303,13 @@ enum code own_clock_check(struct node *n, struct err *e)
 bool own_clock_agrees(const struct peer *p)
 {
 	return llabs((long long)p->clock_offset_ms) <= 2 * NODE_STAMP_OFF_MS;
+}
+
+bool own_clock_outruns(const struct node *n, const struct peer *p)
+{
+	return tells_time(n, p) && p->clock_offset_ms < -NODE_STAMP_OFF_MS &&
+	       llabs((long long)n->clock.behind_ms) <= CLOCK_OFF_MS &&
+	       !n->clock.doubted;
 }
 
 bool own_clock_peer_off(const struct node *n, const struct peer *p)

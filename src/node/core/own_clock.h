@@ -19,6 +19,7 @@ struct own_clock {          /* this node's, against its peers' */
 	uint64_t jumped_ms; /* monotonic; 0: never */
 	bool doubted;       /* it jumped, and no peer has said since */
 	bool has_jumped;    /* false: jumped_ms is the node's start */
+	bool only_ahead;    /* off says no more than that a voter is behind */
 	bool told;          /* an event says that it is off */
 	/* Time of day minus time since boot, before any step that is in doubt.
 	 * Sleep does not change it. */
@@ -38,6 +39,9 @@ uint64_t own_clock_steady_ms(const struct node *n);
 enum code own_clock_check(struct node *n, struct err *e) MUST_CHECK;
 /* Do this node and that peer take what the other stamps? */
 bool own_clock_agrees(const struct peer *p);
+/* Is p so far behind that a leader refuses the other's proposals, while nothing
+ * speaks against this node's clock? */
+bool own_clock_outruns(const struct node *n, const struct peer *p);
 /* Is the peer's clock off, as far as this node can tell? */
 bool own_clock_peer_off(const struct node *n, const struct peer *p);
 /* An alarm, if one peer does not agree. */

@@ -44,7 +44,7 @@ struct peer {
 	uint64_t no_head_ms;   /* when it signed a head that cannot be */
 	uint64_t removed_ms;   /* when it last said that it removed this node */
 	uint64_t vouched_size; /* tree size of the signed head that it told */
-	/* stalled.c: why its Raft messages are dropped, or NULL; and until it
+	/* stalled.c: why it holds up the quorum, or NULL; and until it
 	 * has applied this index, it needs a snapshot that no majority can
 	 * sign. */
 	const char *stalled;

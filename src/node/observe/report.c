@@ -476,6 +476,12 @@ static void quorum_alarms(struct node *n, struct front_status *out)
 		    "no leader: a quorum of voters is not reachable, so no "
 		    "certificates are issued (docs/runbooks/no-quorum.md)%s",
 		    faults);
+	for (size_t i = 0; out->quorum && i < n->peers_n; i++)
+		if (n->peers[i].stalled != NULL)
+			alarm(out, ALARM_no_quorum,
+			    "the quorum needs node %llu, but %s",
+			    (unsigned long long)n->peers[i].id,
+			    n->peers[i].stalled);
 }
 
 static const char *space_fault(const struct node *n)

@@ -5,6 +5,7 @@
 #include "node/core/peers.h"
 #include "node/raft/doubt.h"
 #include "node/raft/reads.h"
+#include "node/raft/stalled.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -288,7 +289,7 @@ bool doubt_takes(struct node *n, struct peer *p, const struct raft_message *m)
 {
 	const char *why = NULL;
 
-	if (p->stalled != NULL || no_room(n, m) || is_stuck(n, p, m) ||
+	if (stalled_drops(n, p) || no_room(n, m) || is_stuck(n, p, m) ||
 	    (for_leader(m->type) && n->role != RAFT_LEADER))
 		return false;
 	if (m->to != n->id || m->type == RAFT_MSG_SNAP ||

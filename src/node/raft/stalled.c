@@ -21,7 +21,7 @@ static bool is_heard_voter(const struct peer *p, const struct raft_status *st)
 	       clock_mono_ms() - p->status_ms < NODE_SILENT_MS;
 }
 
-static const char *obstacle(const struct peer *p)
+static const char *obstacle(const struct node *n, const struct peer *p)
 {
 	if (p->full)
 		return "it has no room for the log "
@@ -29,6 +29,9 @@ static const char *obstacle(const struct peer *p)
 	if (p->stranded_below != 0)
 		return "it needs a snapshot, which needs a quorum: start "
 		       "another voter, or run quorate recover --alone here";
+	if (own_clock_outruns(n, p))
+		return "its clock is more than 10 s behind this node's: check "
+		       "NTP on both (docs/runbooks/clock-skew.md)";
 	return NULL;
 }
 
@@ -40,14 +43,20 @@ void stalled_watch(struct node *n, const struct raft_status *st)
 		struct peer *p = &n->peers[i];
 
 		note_snapshot(p);
-		p->stalled = is_heard_voter(p, st) ? obstacle(p) : NULL;
+		p->stalled = is_heard_voter(p, st) ? obstacle(n, p) : NULL;
 		able += is_heard_voter(p, st) && p->stalled == NULL;
 	}
-	/* A full node cannot issue offline, and a leader still serves reads. */
+	/* A node that is full itself gains nothing by going offline. */
 	if (able <= st->conf.voters_n / 2 && !n->space.gone)
 		return;
 	for (size_t i = 0; i < n->peers_n; i++) {
 		n->peers[i].stalled = NULL;
 		n->peers[i].stranded_below = 0;
 	}
+}
+
+bool stalled_drops(const struct node *n, const struct peer *p)
+{
+	return p->stalled != NULL && n->view != NULL &&
+	       n->view->policy.offline_window_s != 0;
 }

@@ -1,16 +1,21 @@
-/* stalled.h -- Voters that answer heartbeats, but cannot append to their log.
+/* stalled.h -- Voters that the quorum needs, and that answer heartbeats but
+ * take no entries.
  *
- * Raft counts them as a quorum, so a leader that needs them would stay in
- * office and commit nothing.  A node therefore drops their Raft messages while
- * the other voters are no majority.  It then has no leader, says so, and uses
- * its offline window.  Dropping messages cannot break Raft's safety. */
+ * Raft counts them as a quorum, so the leader would stay in office and commit
+ * nothing.  With an offline window, a node therefore drops their Raft messages,
+ * loses its leader and goes offline.  That cannot break Raft's safety.  Without
+ * a window it only raises an alarm, because a leader still serves reads. */
 #ifndef QUORATE_NODE_RAFT_STALLED_H
 #define QUORATE_NODE_RAFT_STALLED_H
 
+#include <stdbool.h>
+
 struct node;
+struct peer;
 struct raft_status;
 
 /* Sets each peer's `stalled`. */
 void stalled_watch(struct node *n, const struct raft_status *st);
+bool stalled_drops(const struct node *n, const struct peer *p);
 
 #endif

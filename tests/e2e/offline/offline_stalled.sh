@@ -1,5 +1,5 @@
 #!/bin/bash
-# A voter that runs but cannot append to its log does not keep the other from going offline.
+# A voter that runs but takes no entries does not keep the other from going offline.
 # shellcheck disable=SC2317 # functions that check and wait_for call
 set -u
 # shellcheck source=tests/lib.sh
@@ -17,24 +17,45 @@ goes_on_alone() { # account pattern-of-the-reason
 	check "its CRL lists that" wait_for 10 fails_with 'certificate revoked' is_valid east "$1"
 }
 
-must "a trust domain in east" domain_new east --offline-window 72h --set raft.compact_after=1000
+must "each node has its own clock" outages_make
+clock_set 0 west.clock
+must "a trust domain in east" domain_new east --set raft.compact_after=1000
 must "west joins" node_join west
 must "east's tokens are taken" cluster_keys east
-must "both may issue offline" wait_for 30 windows_open east
 
 # ---- A full disk ----
 
-node_stop west
-cp west/node.yaml roomy.yaml
-sed -i '/^store:/,$d' west/node.yaml
-printf 'store:\n  map_size: 64MiB\n  reserve: 1GiB\n' >>west/node.yaml
-node_start west
-must "west is full" wait_for 20 alarms west store.reserve
+west_has() { # store.reserve
+	node_stop west
+	sed -i '/^store:/,$d' west/node.yaml
+	echo "store: {map_size: 256MiB, reserve: $1}" >>west/node.yaml
+	node_start west
+}
+
+west_has 1GiB
+check "without a window, an alarm names west" wait_for 20 alarms east 'needs node 2, but it has no room'
+check "east still answers reads" stays 4 q policy get --server "$(at east)"
+west_has 1MiB
+must "a window is set" wait_for 30 q policy set --offline-window 72h
+must "both may issue offline" wait_for 30 windows_open east
+
+west_has 1GiB
 goes_on_alone bag 'it has no room'
-node_stop west
-cp roomy.yaml west/node.yaml
-node_start west
+west_has 1MiB
 must "with room again, both merge" heal
+
+# ---- A clock that is behind ----
+
+for seconds in 3 6 9 12; do
+	clock_step -$seconds west.clock
+	sleep 0.5 # so that west sees no jump
+done
+goes_on_alone box 'its clock is more than 10 s behind'
+clock_step -3600 west.clock
+must "after a jump west distrusts its clock" wait_for 10 fails_with 'clock' node_ready west
+check "east goes on" stays 3 issue jar east shop jar
+clock_step 0 west.clock
+must "with the clock corrected, both merge" heal
 
 # ---- West needs a snapshot, and the witness node is down ----
 
