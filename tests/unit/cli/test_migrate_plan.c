@@ -97,6 +97,33 @@ TEST(an_approved_node_is_not_approved_again)
 }
 /* clang-format on */
 
+TEST(step_1_names_what_its_commands_leave_off)
+{
+	says(PLAN, 0, "Without sealKey.secretName");
+	lacks("who signs alone");
+	reach(2);
+	put("pod.quorate-0", "{}");
+	says(PLAN, 0, "next  1. ");
+	lacks("sealKey");
+}
+
+#define TWO_NODES ",'nodes':[{'cluster':'east-1'},{'cluster':'west'}"
+
+TEST(two_nodes_need_an_offline_window_or_a_third_until_step_4)
+{
+	domain.more = ",'nodes':[{'cluster':'west'}]";
+	says(PLAN, 0, "only two nodes");
+	reach(4);
+	domain.more = TWO_NODES "]";
+	says(PLAN, 0, "only two nodes");
+	domain.more = TWO_NODES "],'policy':{'offline_window_s':3600}";
+	says(PLAN, 0, "next  4. ");
+	lacks("only two nodes");
+	domain.more = TWO_NODES ",{'cluster':'third'}]";
+	says(PLAN, 0, "next  4. ");
+	lacks("only two nodes");
+}
+
 TEST(the_rollback_of_step_1_keeps_the_quorum)
 {
 	says(PLAN, 0,

@@ -549,7 +549,8 @@ const struct step step_withdraw = {
     "stop trusting the old CA, so that revocation is enforced", withdraw_done,
     withdraw_review, withdraw_command,
     "`quorate status` shows no alarm. This step affects all clusters: wait "
-    "until none of them needs the old CA",
+    "until none of them needs the old CA. Then `quorate doctor` lists "
+    "what still accepts revoked certificates, such as gateways",
     "the command of step 3 restores trust in the old CA's certificates, but "
     "does not make it the mesh's CA again. It needs the root key and the same "
     "signatures, so keep their holders at hand"};

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "cli/mesh/migrate/migrate_plan.h"
+#include "cli/session/view.h"
 
 #define ZTUNNEL_HAS_CRLS MESH_VERSION(1, 29, 0)
 #define PROXY_HAS_CRLS MESH_VERSION(1, 27, 0)
@@ -128,12 +129,33 @@ static void review_ztunnel(
 		     "check its log");
 }
 
+/* Counts the nodes that step 1 has yet to add, too. */
+static void review_quorum(const struct plan *p)
+{
+	const json_t *nodes = view_live(p->view, "nodes");
+	const json_t *policy = json_object_get(p->view, "policy");
+	size_t n = json_array_size(nodes);
+
+	EACH_SITE(p, s)
+	{
+		if (output_find(nodes, "cluster", s->name) == NULL)
+			n++;
+	}
+	if (n == 2 && output_number(policy, "offline_window_s") == 0)
+		plan_note(p,
+		    "with only two nodes, the loss of either stops issuance in "
+		    "both clusters. Before step 4, set an offline window "
+		    "(docs/how-to/issue-offline.md) or add a witness node "
+		    "(docs/tutorials/istio.md)");
+}
+
 static bool address_review(const struct plan *p)
 {
 	const json_t *one;
 	bool safe = true;
 	size_t i;
 
+	review_quorum(p);
 	json_array_foreach(plan_istiods(p), i, one)
 	{
 		if (mesh_version(one) != 0 &&

@@ -138,6 +138,25 @@ static bool nodes_done(const struct plan *p)
 	return true;
 }
 
+static void note_defaults(const struct plan *p)
+{
+	EACH_SITE(p, s)
+	{
+		if (!s->has_chart)
+			plan_note(p,
+			    "step 1's `helm install` needs your "
+			    "image.repository. Without sealKey.secretName, a "
+			    "copy of the node's volume contains its private "
+			    "keys (docs/how-to/seal-key.md)");
+	}
+	if (!p->has_domain)
+		plan_note(p,
+		    "step 1's `quorate init` creates a self-signed root and "
+		    "one administrator, who signs alone. For a corporate "
+		    "root, two signatures or an offline window, follow step 1 "
+		    "of docs/tutorials/primary-remote.md instead");
+}
+
 static bool nodes_review(const struct plan *p)
 {
 	const json_t *one;
@@ -167,10 +186,7 @@ static bool nodes_review(const struct plan *p)
 			    s->context);
 		safe = safe && !is_witness(s);
 	}
-	if (p->sites_n == 2)
-		plan_note(p, "with only two nodes, the loss of either stops "
-			     "issuance in both clusters. Add a witness node "
-			     "before step 4 (docs/tutorials/istio.md)");
+	note_defaults(p);
 	return safe;
 }
 
@@ -475,7 +491,8 @@ static bool trust_review(const struct plan *p)
 	if (p->sites[0].mesh.plugged_in)
 		plan_note(p,
 		    "Secret cacerts: root-key.pem is the key of the root above "
-		    "that CA");
+		    "that CA. Step 3 does not need it if quorate is under the "
+		    "same root (docs/how-to/corporate-root.md)");
 	if (has_corporate_anchor(p))
 		plan_note(p,
 		    "a mesh migrates under quorate's own trust anchor, which "
