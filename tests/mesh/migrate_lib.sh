@@ -8,6 +8,8 @@
 #
 # No controller runs here, so kubectl and helm below do a controller's work.
 
+# shellcheck source=tests/mesh/migrate_steps_lib.sh
+. "$ROOT/tests/mesh/migrate_steps_lib.sh"
 ISTIO_CHARTS=$PEER/istio/manifests/charts
 ISTIOD_CHART=$ISTIO_CHARTS/istio-control/istio-discovery
 declare -A NODE_AT=() HOSTS=()
@@ -160,31 +162,8 @@ no_request_failed() {
 	[ ! -s "$T/log/asking" ] || sed 's/^/# /' "$T/log/asking"
 }
 
-# ---- The plan ----
+# ---- Sidecars ----
 
-plan() { # jq-expression
-	quorate migrate plan "${PLAN[@]}" -o json >"$T/plan" && holds "$1" <"$T/plan"
-}
-next_is() { # number
-	plan "[.steps[] | select(.state == \"next\") | .number] == [$1]" || { cat "$T/plan"; return 1; }
-}
-follow() { # number: its command, as the last plan had it
-	local command
-	command=$(file_holds "$T/plan" ".steps[$1 - 1].command | select(length > 0)") &&
-		echo "$command" && eval "$command"
-}
-step() { # number what-it-does
-	must "step $1 is next" wait_for 20 next_is "$1"
-	must "$2" follow "$1"
-}
-
-# ---- What has come of it ----
-
-published() { # cluster roots CRLs: in every namespace
-	kubectl --context "$1" get configmaps --all-namespaces -o json | holds '
-		def blocks(key): [.items[].data | select(has(key))[key] | [scan("BEGIN")] | length] | unique;
-		[blocks("root-cert.pem"), blocks("ca-crl.pem")] == '"[[$2], [$3]]"
-}
 secrets() { # cluster deployment jq-expression
 	ip netns exec "pod-${ADDR[${POD[$1/shop/$2]}]}" curl -sS http://127.0.0.1:15000/certs |
 		holds "$3"

@@ -102,12 +102,6 @@ query_with() ( # address
 	address=$1
 	typed 'get pods'
 )
-# It has cRLSign, and the issuing CA above it is not in the trust bundle.
-corporate_ca() {
-	corp_new istiod by=issuing key=rsa2048 pathlen=0 &&
-		cp "$T/corp/istiod/cert.pem" ca-cert.pem && cp "$T/corp/istiod/key.pem" ca-key.pem &&
-		cp "$T/corp/root/cert.pem" root-cert.pem && corp_chain istiod >cert-chain.pem
-}
 approve() {
 	quorate sign order-*.pem --yes --identity "$T/bob" && quorate submit order-*.pem
 }
@@ -136,27 +130,6 @@ signed_by_istiod() { # cluster deployment
 signed_by_quorate() { # cluster deployment
 	leaf "$@" && quorate cert show "$(serial_of "$T/leaf.pem")"
 }
-roots_are_istiods() { # cluster: in every namespace that has any, and no CRL
-	# shellcheck disable=SC2016 # a variable of jq
-	kubectl --context "$1" get configmaps --all-namespaces -o json | holds --rawfile root root-cert.pem '
-		[.items[] | select(.metadata.name == "istio-ca-root-cert")] as $all
-		| any($all[]; .metadata.namespace == "shop") and all($all[]; .data["root-cert.pem"] == $root)
-		and all(.items[]; .data["ca-crl.pem"] // "" == "")'
-}
-# Objects of any kind that mention quorate, also as a field's manager, or that it made
-# or that mount its CRLs.  The namespace is the reader's to delete.
-# shellcheck disable=SC2016 # a variable of jq
-leftovers() { # cluster
-	local kinds
-	kinds=$(kubectl --context "$1" api-resources --verbs=list -o name | grep -v '^events' | paste -sd,) &&
-		kubectl --context "$1" get "$kinds" --all-namespaces --show-managed-fields -o json 2>/dev/null |
-		holds --arg domain "$TRUST_DOMAIN" '[.items[]
-			| select(.kind != "Namespace")
-			| select(.metadata.name == "istiod-tls" or (.kind == "Deployment" and (tostring | test("istio-ca-crl")))
-				or (if .metadata.labels["istio.io/config"] then del(.metadata.namespace) else . end
-					| tostring | split($domain) | add | test("quorate")))
-			| "\(.kind) \(.metadata.namespace)/\(.metadata.name)"] | "found: " + join(", ")'
-}
 
 must "images" istio_images
 must "the primary has a node" node_new primary
@@ -184,7 +157,7 @@ if [ -z "$CORPORATE" ]; then
 else
 	must "there is a second administrator" quorate operator add bob --new "$T/bob"
 	must "changes need both" quorate policy set --admin-signatures 2
-	must "step 1: the company signs a CA" corporate_ca
+	must "step 1: the company signs a CA" corporate_ca istiod
 	expect 1 "its import waits for approval" 'order-.*\.pem' typed 'root import'
 	must "and gets it" approve
 fi

@@ -45,15 +45,23 @@ gateway_publish() { # cluster
 
 # Steps 2 to 4 of docs/tutorials/primary-remote.md.
 two_istios_new() {
-	must "the reader has an Istio release" istio_release_new
 	must "istiod may have its name in the primary" typed_approval typed 'profile set'
-	must "the primary gets istiod" typed externalIstiod
-	must "the primary gets an east-west gateway" typed expose-istiod.yaml 's/rollout status/& --timeout=120s/'
+	two_istios_install ''
+	revocation_enforce
+}
+
+two_istios_install() { # what sed changes in the commands for istiod and the gateways
+	must "the reader has an Istio release" istio_release_new
+	must "the primary gets istiod" typed externalIstiod "$1"
+	must "the primary gets an east-west gateway" typed expose-istiod.yaml "s/rollout status/& --timeout=120s/; $1"
 	must "that gateway is ready" gateway_publish primary
 	must "the remote gets Istio's remote profile" typed remotePilotAddress
 	must "istiod serves the remote" typed create-remote-secret
-	must "the remote gets an east-west gateway" typed networkGateway=network2
+	must "the remote gets an east-west gateway" typed networkGateway=network2 "$1"
 	must "that gateway is ready too" gateway_publish remote
+}
+
+revocation_enforce() {
 	must "the primary gets the Gateway API's defaults" typed_shared gateway-api.yaml
 	must "mTLS is required" typed_shared PeerAuthentication
 	must "connections get a limited duration" typed_shared DestinationRule
