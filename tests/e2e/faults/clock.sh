@@ -121,7 +121,7 @@ cp "$T/south/node.yaml" "$T/south.yaml"
 printf 'store:\n  reserve: 1024GiB\n' >>"$T/south/node.yaml"
 skew south 3600
 node_start south
-must "south is an hour ahead, and has no room" wait_for 10 alarms south 'free'
+must "south is an hour ahead, and has no room" wait_for 10 alarms south 'accepts no writes'
 : >"$T/log/west"
 skew east 3600
 must "west refuses the mark that is due by east's clock" \
