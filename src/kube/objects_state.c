@@ -309,9 +309,9 @@ static const char *incumbent_trouble(const struct objects *o)
 		       "`quorate migrate plan` shows how to migrate";
 	if (roots_have(o, KUBE_NO_CRL))
 		return "revocation is not enforced in this cluster, because "
-		       "its mesh also trusts another CA: remove that root (for "
-		       "istio-csr, from rootCAFile) once its certificates have "
-		       "expired";
+		       "its mesh also trusts another CA: see `quorate migrate "
+		       "plan`, or remove its root once no certificate "
+		       "needs it (for istio-csr, from rootCAFile)";
 	if (is_migrating(o))
 		return "revocation is not enforced in this cluster until its "
 		       "mesh has migrated: `quorate migrate plan` shows the "
