@@ -54,7 +54,8 @@ trust_each_other() {
 		wait_for 30 follows far quorate.test east && wait_for 30 follows east other.test far &&
 		wait_for 30 follows west other.test far &&
 		wait_for 20 request cart "$(token east shop cart)" && accepts far quorate.test cart &&
-		other request till "$(other token far shop till)" && accepts west other.test till
+		public far bundle.pem >far.pem &&
+		other request till "$(other token far shop till)" --root far.pem && accepts west other.test till
 }
 both_rotate() { # profile [option of our first step...]
 	local step first=("${@:2}")
