@@ -27,10 +27,10 @@ struct offline_state {
 	atomic_uint_fast64_t since_ms; /* Unix time; 0: this node is online */
 	/* Monotonic: when it last went online, and last had no leader. */
 	uint64_t online_ms, leaderless_ms;
-	bool relapsed; /* it went offline right after going online */
-	atomic_size_t merged;          /* records that need no more merging */
-	size_t under_way;              /* requests that will be journaled */
-	uint64_t newest_ms;            /* time of the last certificate */
+	bool relapsed;        /* it went offline right after going online */
+	atomic_size_t merged; /* records that need no more merging */
+	size_t under_way;     /* requests that will be journaled */
+	uint64_t newest_ms;   /* time of the last certificate */
 	struct offline_tally tally;
 	struct offline_block *blocks; /* one for each command */
 	size_t blocks_n, blocks_cap;

@@ -161,8 +161,11 @@ alike "and has applied nothing more" "$stopped_at" "$(status_of west .applied)"
 check "it still serves its CRLs" curl -fsS --noproxy '*' "http://${ADDR[west]}:8080/crl.pem"
 must "with the later release it is ready" node_switch west next
 check "and has the same log as the others" wait_for 10 heads_equal east,west,south
-must "the later command logs a change" eval 'rm -f order-*.pem; fails_with signatures q policy set --ttl-default 12h &&
-	q sign order-*.pem --yes --identity "$T/bob" && q submit order-*.pem && q audit'
+rm -f order-*.pem
+must "the later command requests a change" fails_with signatures q policy set --ttl-default 12h
+must "bob signs it" q sign order-*.pem --yes --identity "$T/bob"
+must "it is logged" q submit order-*.pem
+must "the operator directory has it" q audit
 expect 1 "this command does not call that operator directory corrupt" \
 	'^quorate: trust entry.*install quorate 9.0.0 or later' quorate audit
 check "no node ever diverged" no_match -E ' (diverged|apply_held) ' "$T"/log/{east,west,south}
