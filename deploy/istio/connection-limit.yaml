@@ -32,3 +32,18 @@ spec:
         typed_config:
           "@type": type.googleapis.com/envoy.extensions.filters.network.tcp_proxy.v3.TcpProxy
           max_downstream_connection_duration: 90s
+  # An east-west gateway sees only TCP, so it would obey the DestinationRule by cutting
+  # HTTP requests in flight.  The proxies at both ends enforce the limit instead.
+  # A patch cannot unset a field, so this sets a year.
+  - applyTo: NETWORK_FILTER
+    match:
+      context: GATEWAY
+      listener:
+        portNumber: 15443
+        filterChain: {filter: {name: envoy.filters.network.tcp_proxy}}
+    patch:
+      operation: MERGE
+      value:
+        typed_config:
+          "@type": type.googleapis.com/envoy.extensions.filters.network.tcp_proxy.v3.TcpProxy
+          max_downstream_connection_duration: 31536000s

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """A server behind a sidecar: answers with the headers that it got."""
 import http.server
+import time
 
 
 class Echo(http.server.BaseHTTPRequestHandler):
@@ -10,6 +11,7 @@ class Echo(http.server.BaseHTTPRequestHandler):
         pass
 
     def do_GET(self):
+        time.sleep(int(self.headers.get("X-Delay-Seconds", 0)))
         text = str(self.headers).encode()
         self.send_response(200)
         self.send_header("Content-Length", str(len(text)))

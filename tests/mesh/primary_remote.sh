@@ -104,6 +104,15 @@ gateway_limits() { # port: the primary's gateway ends connections to that port
 	envoy_admin "$NET.112" 'config_dump?resource=dynamic_listeners' | holds --arg name "0.0.0.0_$1" \
 		'.configs[] | select(.name == $name).active_state | tojson | test("max_downstream_connection_duration")'
 }
+longer_limit_for() { # app: as the file's comment says
+	sed "s/istio-system/shop/; s/90s/3600s/; /^spec:/a\\  workloadSelector: {labels: {app: $1}}" \
+		"$ROOT/deploy/istio/connection-limit.yaml" | kubectl --context primary apply -f -
+}
+inbound_limit_is() { # address duration
+	envoy_admin "$1" 'config_dump?resource=dynamic_listeners' | holds --arg limit "$2" \
+		'[.configs[] | select(.name == "virtualInbound").active_state | .. | objects |
+		.max_connection_duration // .max_downstream_connection_duration // empty] | unique == [$limit]'
+}
 # The images have no version in their tags.
 doctor_is_content() {
 	local rc=0
@@ -124,6 +133,13 @@ must "connections get a limited duration" typed_shared DestinationRule s/60s/2s/
 check "which would end the remote's xDS connections" wait_for 20 gateway_limits 15012
 must "istiod is exempted" typed DestinationRule
 check "so they stay open" wait_for 20 fails_with '^false$' gateway_limits 15012
+for route in 'primary till cart' 'remote cart till'; do
+	# shellcheck disable=SC2086 # words
+	check "a request from the ${route%% *} outlasts the limit" calls $route --max-time 20 -H 'X-Delay-Seconds: 4'
+done
+must "the primary's server gets a longer limit" longer_limit_for till
+check "its sidecar has that one" wait_for 20 inbound_limit_is "$till" 3600s
+check "the other keeps the default" inbound_limit_is "$cart" 90s
 must "deny rules are turned on" typed denyRules
 must "the primary's node restarts" chart_restarts primary
 expect 0 "quorate doctor notes that plain text is accepted" 'note \(plain-text\)' \

@@ -136,11 +136,11 @@ spec: {selector: {app: cart}, ports: [{name: http, port: 8000}]}
 END
 }
 
-calls() { # cluster pod service
+calls() { # cluster pod service [option of curl...]
 	local service
 	service=$(k "$1" GET "/api/v1/namespaces/shop/services/$3" | holds .spec.clusterIP) &&
 		ip netns exec "pod-${ADDR[$2]}" setpriv --reuid 1000 --regid 1000 --clear-groups \
-			curl -sS --fail-with-body --max-time 5 --resolve "$3.shop:8000:$service" "http://$3.shop:8000/"
+			curl -sS --fail-with-body --max-time 5 --resolve "$3.shop:8000:$service" "http://$3.shop:8000/" "${@:4}"
 }
 
 till_asks_cart() {
