@@ -40,6 +40,13 @@ def ca_was_rekeyed(w, c):
 
 KNOWN = [
     Failure(
+        "old-init-takes-unusable-chain",
+        "`init` of 1.1.0 accepts a critical directoryName constraint, which Go rejects",
+        r"L5: .*unhandled critical extension",
+        lambda w, _: runs_past_release(w) and len(w.steps) == 1,
+        ends_history=True,
+    ),
+    Failure(
         "old-revoke-claims-too-much",
         "up to 1.1.0, `revoke` does not say that an absent node's certificates stay valid",
         r"L2: .* stays valid for now, and the command says only",
