@@ -278,8 +278,8 @@ static void set_time_gauges(struct node *n)
 /* The voter that should lead in this node's place; 0: none. */
 static raft_id better_leader(struct node *n, const struct raft_status *st)
 {
-	bool unfit = (n->diverged.why[0] != '\0' && n->diverged.forked == 0) ||
-		     n->clock.off[0] != '\0' || n->space.gone;
+	bool unfit =
+	    node_is_halted(n) || n->clock.off[0] != '\0' || n->space.gone;
 
 	return unfit ? duties_successor(n, st) : 0;
 }

@@ -30,6 +30,11 @@ struct ca_view *node_view(void *ctx)
 	return v;
 }
 
+bool node_is_halted(const struct node *n)
+{
+	return n->diverged.why[0] != '\0' && n->diverged.forked == 0;
+}
+
 void node_diverged(struct node *n, const char *fmt, ...)
 {
 	va_list ap;

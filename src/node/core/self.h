@@ -17,6 +17,8 @@ const struct ca_node *node_self(const struct node *n); /* or NULL */
 struct ca_view *node_view(void *ctx);
 /* Stop serving: this node's state is not that of the others. */
 void node_diverged(struct node *n, const char *fmt, ...) PRINTF_LIKE(2, 3);
+/* Has it stopped serving for a fault of its own, and not for a split brain? */
+bool node_is_halted(const struct node *n);
 /* With which of its issuers this node signs now; NULL, with the reason: with
  * none. */
 const struct ca_issuer *node_issuer(struct node *n, char *why, size_t size);

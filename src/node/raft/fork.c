@@ -132,8 +132,7 @@ static void found(struct node *n, const struct wire_vouched *v,
 		both_n++;
 	}
 	/* Who signed both may show only later, and is then told. */
-	if (n->diverged.forked > both_n ||
-	    (n->diverged.why[0] != '\0' && n->diverged.forked == 0))
+	if (n->diverged.forked > both_n || node_is_halted(n))
 		return;
 	n->diverged.forked = both_n + 1;
 	node_diverged(n,

@@ -26,6 +26,8 @@ static const char *obstacle(const struct node *n, const struct peer *p)
 	if (p->full)
 		return "it has no room for the log "
 		       "(docs/runbooks/disk-full.md)";
+	if (p->halted)
+		return "it has stopped serving: quorate status there says why";
 	if (p->stranded_below != 0)
 		return "it needs a snapshot, which needs a quorum: start "
 		       "another voter, or run quorate recover --alone here";
@@ -46,8 +48,9 @@ void stalled_watch(struct node *n, const struct raft_status *st)
 		p->stalled = is_heard_voter(p, st) ? obstacle(n, p) : NULL;
 		able += is_heard_voter(p, st) && p->stalled == NULL;
 	}
-	/* A node that is full itself gains nothing by going offline. */
-	if (able <= st->conf.voters_n / 2 && !n->space.gone)
+	/* A node that is full or halted gains nothing by going offline. */
+	if (able <= st->conf.voters_n / 2 && !n->space.gone &&
+	    !node_is_halted(n))
 		return;
 	for (size_t i = 0; i < n->peers_n; i++) {
 		n->peers[i].stalled = NULL;

@@ -1,7 +1,7 @@
 /* stalled.h -- Voters that the quorum needs, and that answer heartbeats but
- * take no entries.
+ * take no entries or sign no tree heads.
  *
- * Raft counts them as a quorum, so the leader would stay in office and commit
+ * Raft counts them as a quorum, so the leader would stay in office and confirm
  * nothing.  With an offline window, a node therefore drops their Raft messages,
  * loses its leader and goes offline.  That cannot break Raft's safety.  Without
  * a window it only raises an alarm, because a leader still serves reads. */

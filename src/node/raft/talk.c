@@ -228,6 +228,7 @@ void talk_status(struct node *n)
 	s->doors_only = signs != NULL && ca_issuer_doors_only(signs);
 	s->full = n->space.gone;
 	s->hsm_failed = n->hsm.failed;
+	s->halted = node_is_halted(n);
 	s->serves_cluster = publish_keeps(n);
 	s->fetches_crls = atomic_load(&n->outside.fetches_crls);
 	s->ambient = node_serves_ztunnels(n);
@@ -313,6 +314,7 @@ static void on_status(
 	p->fetches_crls = s->fetches_crls;
 	p->ambient = s->ambient;
 	p->hsm_failed = s->hsm_failed;
+	p->halted = s->halted;
 	p->places = s->places;
 	p->crl_notices_len = s->crl_notices.len;
 	if (s->crl_notices.len > 0)

@@ -57,6 +57,25 @@ check "east goes on" stays 3 issue jar east shop jar
 clock_step 0 west.clock
 must "with the clock corrected, both merge" heal
 
+# ---- An entry that crashes only west ----
+
+west_is_held() {
+	node_runs west || {
+		QUORATE_TEST_POISON=/sa/poison "${TIED[@]}" quorated-planted --data "$T/west" >>log/west 2>&1 &
+		PID[west]=$!
+	}
+	fails_with 'stopped applying' node_ready west
+}
+
+node_stop west
+must "east journals that entry" wait_for 20 issue poison east shop poison
+must "west stops applying the log" wait_for 60 west_is_held
+goes_on_alone cup 'it has stopped serving'
+node_stop west
+rm west/node/applying
+node_start west
+must "without the fault, both merge" heal
+
 # ---- West needs a snapshot, and the witness node is down ----
 
 must "south asks to be a witness node" node_ask south --witness --set raft.compact_after=1000

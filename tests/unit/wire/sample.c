@@ -639,6 +639,7 @@ static void status_level(struct sample *s, struct wire_status *t)
 	FLAG(t->fetches_crls);
 	FLAG(t->ambient);
 	FLAG(t->hsm_failed);
+	FLAG(t->halted);
 	bytes(s, &t->crl_notices, WIRE_NOTICES_MAX);
 	U64(t->level);
 	if (there(s, t->confirmation)) {
