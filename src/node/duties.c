@@ -59,7 +59,7 @@ static bool is_unfit(struct node *n, raft_id id)
 	if (p != NULL && level_peer_lacks(n, p))
 		return true;
 	return p != NULL && p->status_ms != 0 &&
-	       (p->full || own_clock_peer_off(n, p));
+	       (p->full || p->halted || own_clock_peer_off(n, p));
 }
 
 raft_id duties_successor(struct node *n, const struct raft_status *st)
@@ -278,8 +278,7 @@ static void set_time_gauges(struct node *n)
 /* The voter that should lead in this node's place; 0: none. */
 static raft_id better_leader(struct node *n, const struct raft_status *st)
 {
-	bool unfit =
-	    node_is_halted(n) || n->clock.off[0] != '\0' || n->space.gone;
+	bool unfit = node_is_stuck(n) || n->clock.off[0] != '\0';
 
 	return unfit ? duties_successor(n, st) : 0;
 }

@@ -88,7 +88,7 @@ class HelmReleases:
             self.helm(node, "uninstall")
         self.seals.pop(node.name, None)
 
-    def change_release(self, node):
+    def change_release(self, node, *settings):
         """docs/how-to/upgrade.md.  The machine is off, so that the former release never starts."""
         cluster, revisions = self.cluster(node), self.revisions[node.name]
         cluster.power_off()
@@ -96,7 +96,8 @@ class HelmReleases:
         if node.release:
             self.seals.pop(node.name, None)
         if not node.release:
-            self.helm(node, "upgrade", *self.chart_and_values(node), "--reset-then-reuse-values")
+            values = [*self.chart_and_values(node), *settings]
+            self.helm(node, "upgrade", *values, "--reset-then-reuse-values")
         elif node.release in revisions:
             self.helm(node, "rollback", str(revisions.index(node.release) + 1))
         else:
@@ -251,6 +252,9 @@ class HelmReleases:
         cluster.power_on()
         if not cluster.wait_until_gone(POD):
             raise Violation("L3", f"{node.name} does not stop", node)
+
+    def set_reserve(self, node, size):
+        self.change_release(node, "--set", f"config.store.reserve={size}")
 
     def set_cut(self, node, cut):
         self.w.note(f"{'cut' if cut else 'heal'} the links of {node.name}")

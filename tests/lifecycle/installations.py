@@ -15,6 +15,7 @@ from .model import TRUST_DOMAIN
 from .violation import Violation
 
 SEAL_KEY_SECTION = re.compile(r"(?m)^seal_key:\n(  .*\n)*")
+STORE_SECTION = re.compile(r"(?m)^store:\n(  .*\n)*")
 ADDED_SECTIONS = re.compile(r"(?m)^(outside|federation):\n(  .*\n)*")
 
 
@@ -175,6 +176,13 @@ class DataDirectories:
             process.kill()
             process.wait()
             raise Violation("L3", f"{node.name} does not stop", node) from None
+
+    def set_reserve(self, node, size):
+        """The node is stopped."""
+        self.w.note(f"store.reserve of {node.name} is {size}")
+        config = self.file(node, "/node.yaml")
+        section = f"store:\n  reserve: {size}\n"
+        config.write_text(STORE_SECTION.sub("", config.read_text()) + section)
 
     def set_cut(self, node, cut):
         self.w.note(f"{'cut' if cut else 'heal'} the links of {node.name}")

@@ -54,6 +54,16 @@ bool peers_one_way(const struct peer *p)
 	       p->status_ms >= p->unheard_ms + NODE_SILENT_MS;
 }
 
+bool peers_is_stuck(struct node *n, uint64_t id)
+{
+	const struct peer *p = peers_find(n, id);
+
+	if (id == n->id)
+		return node_is_stuck(n);
+	return p != NULL && (p->full || p->halted) &&
+	       clock_mono_ms() - p->status_ms < NODE_SILENT_MS;
+}
+
 bool peers_among(const raft_id *ids, size_t count, raft_id id)
 {
 	for (size_t i = 0; i < count; i++)

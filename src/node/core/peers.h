@@ -76,6 +76,9 @@ void peers_note_links(
 /* Does this node hear p, while p has not heard this node for longer than a
  * reconnection takes? */
 bool peers_one_way(const struct peer *p);
+/* Has that node, which may be this one, lately been running without applying
+ * the log? */
+bool peers_is_stuck(struct node *n, uint64_t id);
 bool peers_among(const raft_id *ids, size_t count, raft_id id);
 /* How far a leader knows its log to be; NULL: it is no member. */
 const struct raft_peer_status *peers_progress(

@@ -35,6 +35,11 @@ bool node_is_halted(const struct node *n)
 	return n->diverged.why[0] != '\0' && n->diverged.forked == 0;
 }
 
+bool node_is_stuck(const struct node *n)
+{
+	return node_is_halted(n) || n->space.gone;
+}
+
 void node_diverged(struct node *n, const char *fmt, ...)
 {
 	va_list ap;

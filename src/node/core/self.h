@@ -19,6 +19,8 @@ struct ca_view *node_view(void *ctx);
 void node_diverged(struct node *n, const char *fmt, ...) PRINTF_LIKE(2, 3);
 /* Has it stopped serving for a fault of its own, and not for a split brain? */
 bool node_is_halted(const struct node *n);
+/* That, or it has no room for the log. */
+bool node_is_stuck(const struct node *n);
 /* With which of its issuers this node signs now; NULL, with the reason: with
  * none. */
 const struct ca_issuer *node_issuer(struct node *n, char *why, size_t size);

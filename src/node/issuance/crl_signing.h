@@ -19,7 +19,7 @@ struct crls {
 	uint64_t lifted; /* index of the last lift that this process applied */
 };
 
-/* Is a node with that issuer's key in reach? */
+/* Is a node with that issuer's key in reach, and able to apply the log? */
 bool crl_signer_heard(struct node *n, const struct ca_issuer *is);
 void crl_freeze_due(struct node *n); /* the leader */
 /* A freeze was applied just now: the state is as it fixed it. */

@@ -72,7 +72,7 @@ static const struct ca_issuer *issuer_of(
 
 static bool has_quorum(const struct node *n)
 {
-	return n->leader != 0 && n->offline.since_ms == 0;
+	return n->leader != 0 && n->offline.since_ms == 0 && !node_is_stuck(n);
 }
 
 /* Why this node does not sign that issuer's CRL; or empty. */
@@ -132,6 +132,10 @@ static const char *cause(struct node *n, const struct ca_issuer *is)
 		       "issuer revoke)";
 	if (own_fault(n, is)[0] != '\0')
 		return own_fault(n, is);
+	if (peers_is_stuck(n, is->node))
+		return "its node has a full disk or has stopped serving, so "
+		       "repair that, or revoke the issuer (quorate issuer "
+		       "revoke)";
 	if (awaits_hsm(n, is))
 		return "its HSM is unavailable, so restore that, or revoke the "
 		       "issuer (quorate issuer revoke)";

@@ -49,8 +49,7 @@ void stalled_watch(struct node *n, const struct raft_status *st)
 		able += is_heard_voter(p, st) && p->stalled == NULL;
 	}
 	/* A node that is full or halted gains nothing by going offline. */
-	if (able <= st->conf.voters_n / 2 && !n->space.gone &&
-	    !node_is_halted(n))
+	if (able <= st->conf.voters_n / 2 && !node_is_stuck(n))
 		return;
 	for (size_t i = 0; i < n->peers_n; i++) {
 		n->peers[i].stalled = NULL;

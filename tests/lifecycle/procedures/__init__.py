@@ -7,6 +7,7 @@ from ..factors import FACTORS
 from . import (
     corporate,
     federation,
+    full_disk,
     issuance,
     keys,
     members,
@@ -114,6 +115,7 @@ TABLE = [
     Procedure("start-node", 6, weather.start, weather.can_start),
     Procedure("cut-links", 2, weather.cut, weather.can_cut),
     Procedure("heal-links", 5, weather.heal, weather.can_heal),
+    Procedure("fill-disk", 1, full_disk.fill, full_disk.can_fill),
     Procedure("pass-time", 3, weather.pass_time, weather.can_pass_time),
     Procedure("step-clock", 1, weather.step_clock, weather.can_step_clock),
 ]
