@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "cli/kube/mesh_commands.h"
 #include "cli/recovery/disk.h"
+#include "cli/recovery/quota.h"
 #include "cli/term/output.h"
 #include "cli/term/terminal.h"
 
@@ -177,41 +178,6 @@ static enum code wait_running(
 	return rc == E_STALE ? too_long(k, name, "started", e) : rc;
 }
 
-/* ---- Resource quotas ---- */
-
-/* A Kubernetes quantity, such as 50m, 2G or 128Mi. */
-static double quantity(const char *text)
-{
-	static const char powers[] = "KMGTPE";
-	char *unit;
-	double value = strtod(text, &unit);
-	const char *power = strchr(powers, *unit == 'k' ? 'K' : *unit);
-
-	if (power == NULL || *unit == '\0')
-		return *unit == 'm' ? value / 1000 : value;
-	for (const char *p = powers; p <= power; p++)
-		value *= unit[1] == 'i' ? 1024 : 1000;
-	return value;
-}
-
-/* Is the pod refused only until the node's equal share of a quota is free?
- * Quotas come last in admission, so all other checks have passed.  A quota that
- * is already overdrawn would admit neither this pod nor the node's again. */
-static bool needs_nodes_quota(const struct err *refusal)
-{
-	const char *used = strstr(refusal->text, ", used: ");
-	const char *limit = strstr(refusal->text, ", limited: ");
-
-	if (strstr(refusal->text, "exceeded quota: ") == NULL || used == NULL ||
-	    limit == NULL)
-		return false;
-	while ((used = strchr(used, '=')) != NULL &&
-	       (limit = strchr(limit, '=')) != NULL)
-		if (quantity(++used) > quantity(++limit))
-			return false;
-	return true;
-}
-
 /* Kubernetes frees a pod's share some time after the pod is gone. */
 static enum code create_pod(
     const struct kube_node *k, const json_t *pod, struct err *e)
@@ -220,7 +186,7 @@ static enum code create_pod(
 	enum code rc;
 
 	while ((rc = kubectl_create(&k->kubectl, pod, false, e)) != E_OK &&
-	       needs_nodes_quota(e) && clock_mono_ms() < until_ms) {
+	       quota_needs_nodes_share(e) && clock_mono_ms() < until_ms) {
 		terminal_waits("Waiting for room in the ResourceQuota");
 		(void)usleep(PAUSE_MS * 1000);
 	}
@@ -279,7 +245,7 @@ static enum code start(const struct kube_node *k, const json_t *set,
 		    "; check that it belongs to quorate's Helm chart",
 		    k->release);
 	rc = kubectl_create(&k->kubectl, pod, true, e);
-	if (rc == E_OK || needs_nodes_quota(e))
+	if (rc == E_OK || quota_needs_nodes_share(e))
 		rc = stop_node(k, set, err, restarts, e);
 	if (rc == E_OK)
 		rc = create_pod(k, pod, e);
