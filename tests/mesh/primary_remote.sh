@@ -150,6 +150,24 @@ must "the remote's workload is revoked" typed_approval typed_shared 'quorate rev
 check "the primary refuses it as a client" wait_for 60 till_refuses_cart
 check "and as a server" wait_for 60 finds_revoked till till_asks_cart
 
+# ---- The link fails, and the witness node keeps the quorum ----
+
+witness_leads() {
+	status_of south '.leader == 3' || approved member transfer south
+}
+link() { # -A or -D
+	filter remote "$1" INPUT -s "$NET.101" -j DROP && filter remote "$1" OUTPUT -d "$NET.101" -j DROP
+}
+expect 0 "the primary's deny rule counts for the remote" 'remote: by deny rule( and by CRL)?\.' \
+	approved revoke --namespace one --block-only
+must "the witness node leads" witness_leads
+must "the link fails" link -A
+for c in primary remote; do must "the $c notices" wait_for 20 alarms $c 'is unreachable'; done
+check "the remote still has a quorum" status_of remote .quorum
+expect 0 "the report no longer claims that" 'remote: by deny rule, if it reaches' \
+	approved revoke --namespace two --block-only
+must "the link returns" link -D
+
 # ---- With a witness node, and without the remote's node ----
 
 must "Envoys subscribe to CRLs" typed_shared revocation.yaml

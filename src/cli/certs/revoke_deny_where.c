@@ -73,12 +73,17 @@ static bool is_in(const json_t *row, enum state state)
 	return strcmp(output_string(row, "state"), states[state]) == 0;
 }
 
-static bool all_have_quorum(const json_t *reports)
+static bool all_are_linked(const json_t *reports)
 {
-	for (size_t i = 0; i < json_array_size(reports); i++)
-		if (!json_is_true(
-			json_object_get(json_array_get(reports, i), "quorum")))
+	const json_t *report;
+	size_t i;
+
+	json_array_foreach(reports, i, report)
+	{
+		if (!json_is_true(json_object_get(report, "quorum")) ||
+		    !json_is_true(json_object_get(report, "linked")))
 			return false;
+	}
 	return true;
 }
 
@@ -105,12 +110,11 @@ static void follow_primaries(json_t *clusters, bool linked)
 		json_set(row, "state",
 		    json_string(states[linked ? WRITTEN : IN_PRIMARY]));
 		json_set(row, "why",
-		    linked
-			? json_null()
-			: json_string(
-			      "the primary has it, but a node has no quorum; "
-			      "if the link is down, start a standby istiod "
-			      "(docs/runbooks/primary-lost.md)"));
+		    linked ? json_null()
+			   : json_string(
+				 "the primary has it, but a node is cut off; "
+				 "if the link is down, start a standby istiod "
+				 "(docs/runbooks/primary-lost.md)"));
 	}
 }
 
@@ -137,7 +141,7 @@ enum code revoke_deny_where(
 	{
 		note(clusters, name, WRITTEN, NULL);
 	}
-	follow_primaries(clusters, all_have_quorum(s->reports));
+	follow_primaries(clusters, all_are_linked(s->reports));
 	*out = clusters;
 	return json_failed(clusters) ? err_nomem(e) : E_OK;
 }

@@ -54,6 +54,15 @@ bool peers_one_way(const struct peer *p)
 	       p->status_ms >= p->unheard_ms + NODE_SILENT_MS;
 }
 
+bool peers_is_heard(struct node *n, uint64_t id)
+{
+	const struct peer *p = peers_find(n, id);
+
+	return id == n->id ||
+	       (p != NULL && p->heard_ms != 0 &&
+		   clock_mono_ms() - p->heard_ms < NODE_SILENT_MS);
+}
+
 bool peers_is_stuck(struct node *n, uint64_t id)
 {
 	const struct peer *p = peers_find(n, id);

@@ -76,6 +76,7 @@ void peers_note_links(
 /* Does this node hear p, while p has not heard this node for longer than a
  * reconnection takes? */
 bool peers_one_way(const struct peer *p);
+bool peers_is_heard(struct node *n, uint64_t id); /* lately; or this node */
 /* Has that node, which may be this one, lately been running without applying
  * the log? */
 bool peers_is_stuck(struct node *n, uint64_t id);

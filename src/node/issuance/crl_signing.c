@@ -23,13 +23,7 @@
 
 static bool node_heard(struct node *n, uint64_t id)
 {
-	const struct peer *p = peers_find(n, id);
-
-	if (peers_is_stuck(n, id))
-		return false;
-	return id == n->id ||
-	       (p != NULL && p->heard_ms != 0 &&
-		   clock_mono_ms() - p->heard_ms < NODE_SILENT_MS);
+	return peers_is_heard(n, id) && !peers_is_stuck(n, id);
 }
 
 bool crl_signer_heard(struct node *n, const struct ca_issuer *is)

@@ -246,6 +246,19 @@ static json_t *not_publishing(struct node *n)
 	return fails ? json_span(span_str(why)) : json_null();
 }
 
+/* With a witness node, a broken link need not cost anyone the quorum. */
+static bool hears_issuing_nodes(struct node *n)
+{
+	for (size_t i = 0; i < n->view->nodes_n; i++) {
+		const struct ca_node *other = &n->view->nodes[i];
+
+		if (!other->removed && other->has_issuer &&
+		    !peers_is_heard(n, other->id))
+			return false;
+	}
+	return true;
+}
+
 static void add_edition(json_t *o, const struct node *n, const struct ca_crl *c)
 {
 	struct ca_offline_crl held;
@@ -306,6 +319,7 @@ static enum code answer(struct node *n, void *arg, struct err *e)
 	json_set(q->out, "cluster", json_string(n->datadir.config.cluster));
 	json_set(q->out, "applied", json_u64(ca_applied(n->ca)));
 	json_set(q->out, "quorum", json_boolean(has_quorum(n)));
+	json_set(q->out, "linked", json_boolean(hears_issuing_nodes(n)));
 	json_set(q->out, "busy", json_boolean(has_quorum(n) && is_busy(n)));
 	json_set(q->out, "issuers", rows);
 	json_set(q->out, "not_publishing", not_publishing(n));
