@@ -16,6 +16,7 @@
 #include "base/clock.h"
 #include "base/fs.h"
 #include "base/log_event.h"
+#include "base/metrics.h"
 #include "base/thread.h"
 #include "front/grpc/sds_stores.h"
 #include "front/public/published.h"
@@ -194,6 +195,7 @@ static enum code hand_out(struct publisher *p, const struct buf out[OUTPUTS],
 {
 	enum code rc = E_OK;
 
+	metric_set(M_crl_bytes, out[FILE_CRLS].len);
 	/* First those who wait for it, and not for a disk. */
 	if (to->current || atomic_load(&p->provisional))
 		rc = front_trust(p->n->front, buf_span(&out[FILE_ROOTS]),

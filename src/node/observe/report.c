@@ -191,6 +191,8 @@ static void PRINTF_LIKE(3, 4)
 
 static void crl_alarms(const struct node *n, struct front_status *out)
 {
+	enum { CONFIGMAP_KIB = 1024 };
+	uint64_t published_kib = metric_get(M_crl_bytes) / 1024;
 	uint64_t now_s = clock_unix_ms() / 1000;
 
 	for (size_t i = 0; n->view != NULL && i < n->view->issuers_n; i++) {
@@ -201,20 +203,17 @@ static void crl_alarms(const struct node *n, struct front_status *out)
 		if (c == NULL || !ca_crl_goes_on(is, now_s) ||
 		    c->next_s < now_s)
 			continue;
-		if (c->entries >= CA_CRL_ROWS_MAX) {
+		if (c->entries >= CA_CRL_ROWS_MAX)
 			alarm(out, ALARM_crl_full,
 			    "the CRL of issuer \"%.*s\" is full and omits "
 			    "some revoked certificates: revoke the issuer",
 			    (int)is->name.len, (const char *)is->name.p);
-		} else if (c->entries * 10 > CA_CRL_ENTRIES_MAX * 7ULL &&
-			   !ca_is_shared(is)) {
-			alarm(out, ALARM_crl_large,
-			    "the CRL of issuer \"%.*s\" has %llu entries; "
-			    "Istio's ConfigMap holds about %d",
-			    (int)is->name.len, (const char *)is->name.p,
-			    (unsigned long long)c->entries, CA_CRL_ENTRIES_MAX);
-		}
 	}
+	if (published_kib * 10 > CONFIGMAP_KIB * 7ULL)
+		alarm(out, ALARM_crl_large,
+		    "the CRLs together take %llu KiB; Istio's ConfigMap holds "
+		    "%d",
+		    (unsigned long long)published_kib, CONFIGMAP_KIB);
 }
 
 static void shared_alarms(const struct ca_view *v, struct front_status *out)

@@ -14,7 +14,8 @@ begun() { # node that sends: how many to north
 	grep -c 'snapshot_begins peer=4' "$T/log/$1"
 }
 
-must "a trust domain in east" domain_new east "${short[@]}"
+mkdir "$T/published"
+must "a trust domain in east" domain_new east "${short[@]}" --set "publish.dir=$T/published"
 must "east's tokens are taken" cluster_keys east
 node_stop east
 must "30,000 certificates of one workload are in its books" \
@@ -28,6 +29,7 @@ for n in west south; do must "$n joins" node_join "$n" "${short[@]}"; done
 must "and revoked" wait_for 20 q revoke "spiffe://$TRUST_DOMAIN/ns/team-0/sa/service-0" \
 	--reason superseded
 must "the CRL has them all" wait_for 20 crl_has east 30000
+check "an alarm gives the size of all CRLs" wait_for 20 alarms east 'CRLs together take [0-9]{4} KiB'
 must "east leads" q member transfer 1
 
 # ---- The leader changes, and changes back ----

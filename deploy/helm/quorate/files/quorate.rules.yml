@@ -361,12 +361,12 @@ groups:
           runbook_url: file:///usr/share/doc/quorate/docs/runbooks/health-checks.md#certificates-and-crls
 
       - alert: QuorateCrlFull
-        expr: quorate_crl_entries_max > 10500
+        expr: quorate_crl_published_bytes > 0.7 * 1024 * 1024
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }}: a CRL has {{ $value }} entries"
+          summary: "{{ $labels.instance }}: the CRLs take {{ $value }} bytes"
           description: >-
-            Istio's ConfigMap holds about 15,000. Revoke identities, or the whole issuer.
+            Istio's ConfigMap holds 1 MiB. Revoke identities, or the whole issuer.
           runbook_url: file:///usr/share/doc/quorate/docs/runbooks/health-checks.md#certificates-and-crls
 
       - alert: QuorateClockOff
