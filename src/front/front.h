@@ -217,8 +217,8 @@ struct front_status {
 	size_t crls_n;
 	struct front_ends ends;
 	struct front_endpoint endpoints[FRONT_PROFILES];
-	char alarms[16][320];
-	const struct alarm_advice *advice[16]; /* for each of those */
+	char alarms[64][320];
+	const struct alarm_advice *advice[64]; /* for each of those */
 	size_t alarms_n;
 	struct history history;
 	char crl_warning[400]; /* may be empty */
@@ -345,6 +345,8 @@ struct front_ops {
 	/* This node has not received the log for a while, so front_trust is not
 	 * told of what others commit.  Any thread. */
 	bool (*stale)(void *ctx);
+	/* It issues without a quorum.  Any thread; may be NULL. */
+	bool (*offline)(void *ctx);
 	/* The edition of the token keys that an offline node has from its own
 	 * API server; 0: none.  Unless out is NULL, it gets them.  Any thread;
 	 * may be NULL. */
