@@ -126,7 +126,8 @@ bool probe_is_near(const struct probe_config *c, struct span ip)
 {
 	static const char *const near[] = {"127.0.0.0/8", "0.0.0.0/8",
 	    "169.254.0.0/16", "::/64", "fe80::/10", "100.100.100.200",
-	    "fd00:ec2::254"};
+	    "168.63.129.16", "fd00:ec2::254", "fd20:ce::254",
+	    "fd00:c1::a9fe:a9fe"};
 	struct network n;
 
 	for (size_t i = c->loopback ? 1 : 0; i < sizeof(near) / sizeof(near[0]);

@@ -34,6 +34,9 @@ static const struct {
     {"the end of IPv6 link-local", "febf:ffff::1", REFUSED_ALWAYS},
     {"above IPv6 link-local", "fec0::1", DIALLED},
     {"cloud metadata over IPv6", "fd00:ec2::254", REFUSED_ALWAYS},
+    {"Azure's host services", "168.63.129.16", REFUSED_ALWAYS},
+    {"Google's metadata", "fd20:ce::254", REFUSED_ALWAYS},
+    {"Oracle's metadata", "fd00:c1::a9fe:a9fe", REFUSED_ALWAYS},
     {"a unique local address", "fd00::1", DIALLED},
     {"a global IPv6 address", "2001:db8::1", DIALLED},
 };
