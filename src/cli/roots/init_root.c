@@ -137,11 +137,9 @@ static enum code check_adopted(
 	struct span ours = c->path.certs[0];
 
 	for (size_t i = 0; i < c->offer.crls_n; i++) {
-		struct ca_crl_facts f;
+		size_t entries = pki_crl_count(c->offer.crls[i], ours);
 
-		if (pki_upstream_crl_read(
-			c->offer.crls[i], ours, ours, &f, e) == E_OK &&
-		    f.entries > 0)
+		if (entries > 0)
 			return err_set(e, E_CONFLICT,
 			    "the adopted CA's CRL lists %zu certificates, "
 			    "which "
@@ -149,7 +147,7 @@ static enum code check_adopted(
 			    "an empty CRL. If all of them have expired, leave "
 			    "that CRL out; otherwise request a new CA with "
 			    "--csr",
-			    f.entries);
+			    entries);
 	}
 	fputs("Warning: quorate signs this CA's CRL from now on, and starts "
 	      "with an empty one.\nCertificates that the CA issued before "

@@ -341,6 +341,22 @@ enum code pki_upstream_crl_inspect(struct span crl, struct span ca_cert,
 	return judge(crl, ca_cert, below_cert, ANY_KIND, out, e);
 }
 
+size_t pki_crl_count(struct span crl, struct span ca_cert)
+{
+	struct crl c = {0};
+	struct span entry;
+	size_t n = 0;
+
+	if (!foreign_cert_read(ca_cert, &c.ca) || !split(&c, crl))
+		return 0;
+	c.facts.same_name = span_eq(c.issuer, c.ca.subject);
+	if (check_issuer(&c, NULL) == E_NOTFOUND)
+		return 0;
+	while (foreign_take_any(&c.entries, &entry))
+		n++;
+	return n;
+}
+
 static size_t urls_in(struct span points, struct span *urls, size_t max)
 {
 	struct span names, one;

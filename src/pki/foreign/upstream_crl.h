@@ -16,6 +16,9 @@ enum code pki_upstream_crl_facts(struct span crl, struct span ca_cert,
 /* As pki_upstream_crl_read, but also for a delta CRL, and for any size. */
 enum code pki_upstream_crl_inspect(struct span crl, struct span ca_cert,
     struct span below_cert, struct ca_crl_facts *out, struct err *e) MUST_CHECK;
+/* How many entries crl has if it names that CA, whatever its scope, size and
+ * signature; otherwise 0. */
+size_t pki_crl_count(struct span crl, struct span ca_cert);
 /* Does any CA's CRL seem to cover cert, by the issuer's name (DER) and the
  * distribution point alone?  An empty cert stands for one without a point. */
 bool pki_crl_claims(struct span crl, struct span issuer, struct span cert);

@@ -203,6 +203,10 @@ fresh
 corp_sign other "$T/mesh.csr" "$T/bad.pem" && corp_revoke other "$T/bad.pem"
 expect 1 "adoption does not silently lift revocations" 'CRL lists 1 ' \
 	adopt other --chain "$T/corp/other/cert.pem" --crl "$T/corp/other/crl.pem"
+printf 'R\t491231000000Z\t250101000000Z\t1%031d\tunknown\t/CN=x\n' {1..9000} >>"$T/corp/other/index"
+must "the CA revokes many more" corp_crl other
+expect 1 "nor those of a CRL that is too large to publish" 'CRL lists 9001 ' \
+	adopt other --chain "$T/corp/other/cert.pem" --crl "$T/corp/other/crl.pem"
 expect 0 "an existing root is adopted" 'starts with an empty one' adopt other --chain "$T/corp/other/cert.pem"
 check "who trusts its old certificate accepts our workloads" serves "$T/corp/other/cert.pem"
 
