@@ -302,6 +302,8 @@ static enum code print_done(
 	fprintf(d->a->out,
 	    "The istiod of cluster %s has a subordinate CA that expires at "
 	    "%s, in secret " SECRET " of namespace %s.\n"
+	    "Restart istiod if the trust bundle has changed since its start, "
+	    "or it ignores this CA.\n"
 	    "The certificates that it issues are not logged. To revoke the "
 	    "CA and all of them, run `quorate issuer revoke %s`.\n",
 	    d->node.config.cluster, until, d->istio.ns, d->name);

@@ -7,7 +7,7 @@
 #include "pki/x509/decode.h"
 
 /* What the log takes of one CRL in a bundle. */
-#define IMPORT_CRL_MAX 65536
+#define IMPORT_CRL_MAX 65535 /* the state has 16 bits for its length */
 
 /* Its current certificate, if it has one. */
 static struct import_ca *signer_of(struct import *i, X509_CRL *crl)
