@@ -191,7 +191,7 @@ struct ca_cert {
 	struct span issuer, subject, spki;
 	uint64_t not_before_s, not_after_s;
 	uint8_t key_id[CA_KEY_ID_LEN]; /* pki_key_id of spki */
-	/* Extensions */
+	struct span extensions; /* all, for ext_take; and what they say: */
 	bool ca, has_pathlen, critical_unknown;
 	unsigned pathlen;
 	unsigned usage; /* KU_ bits; 0 without the extension */

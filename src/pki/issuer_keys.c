@@ -132,6 +132,22 @@ enum code issuer_certs_make(struct issuer_certs *out,
 	return rc;
 }
 
+bool issuer_certs_alike(struct span one, struct span other)
+{
+	struct ca_cert a, b;
+	struct ext_read x, y;
+
+	if (ca_cert_read(one, &a, NULL) != E_OK ||
+	    ca_cert_read(other, &b, NULL) != E_OK)
+		return false;
+	while (ext_take(&a.extensions, &x))
+		if (!ext_take(&b.extensions, &y) || !span_eq(x.oid, y.oid) ||
+		    !(span_eq(x.value, y.value) ||
+			span_eq(x.oid, der_oid_bytes(OID_SUBJECT_KEY_ID))))
+			return false;
+	return b.extensions.len == 0;
+}
+
 void issuer_certs_free(struct issuer_certs *c)
 {
 	for (size_t i = 0; i < c->n; i++)

@@ -62,6 +62,8 @@ enum code issuer_cert_make(struct buf *der, const struct issuer_plan *p,
  * Errors: E_DENIED if the corporate chain does not permit its subject. */
 enum code issuer_cert_again(struct buf *der, const struct issuer_plan *p,
     struct span issuer_cert, struct err *e) MUST_CHECK;
+/* Have they the same extensions, apart from their own key identifiers? */
+bool issuer_certs_alike(struct span one, struct span other);
 struct issuer_certs {
 	struct buf der[CA_ISSUERS_AHEAD];
 	size_t n;

@@ -31,7 +31,7 @@ static enum code take_issuers(
     struct ca_select *out, json_t *view, const char *name, struct err *e)
 {
 	json_t *rows = json_array(), *row;
-	enum code rc = view_issuers(view, name, "", rows, e);
+	enum code rc = view_issuers(view, name, "", 0, rows, e);
 	size_t i;
 
 	json_array_foreach(rows, i, row)

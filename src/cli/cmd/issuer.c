@@ -217,7 +217,7 @@ const struct cli_command cli_issuer[] = {
     {"issuer", "retire", "NAME", 1, 1,
 	"stop an issuer from signing certificates; its CRL is still "
 	"published",
-	issuer_retire_run, {FORCE_OPTION, {0}},
+	issuer_retire_run, {ISSUER_NODE_OPTION, FORCE_OPTION, {0}},
 	.page = "docs/how-to/long-lived-certificates.md",
 	.examples =
 	    {{"Stop issuing long-lived certificates; existing ones stay valid",
@@ -231,7 +231,7 @@ const struct cli_command cli_issuer[] = {
 		"revocation reason, such as superseded (default: "
 		"cACompromise)",
 		CLI_PLAIN},
-	    FORCE_OPTION, {0}},
+	    ISSUER_NODE_OPTION, FORCE_OPTION, {0}},
 	.page = "docs/runbooks/compromised-node.md",
 	.examples = {{"Invalidate all that a compromised node signed, after "
 		      "quorate member remove",

@@ -137,17 +137,31 @@ static enum code end_all(struct cli_args *a, struct session *s,
 	    "state", state, "index", (json_int_t)index);
 }
 
+static enum code take_node(
+    const struct cli_args *a, uint64_t *node, struct err *e)
+{
+	const char *id = cli_value(a, "--node");
+
+	if (id == NULL || (cli_number(id, node, e) == E_OK && *node != 0))
+		return E_OK;
+	return cli_usage(
+	    e, "--node %.20s: expected a node's ID (see `" LOOK "`)", id);
+}
+
 static enum code end_issuer(
     struct cli_args *a, const char *state, struct err *e)
 {
 	struct session *s;
 	json_t *view, *rows = json_array();
-	enum code rc = session_open(&s, a, SESSION_OPERATOR, e);
+	uint64_t node = 0;
+	enum code rc = take_node(a, &node, e);
 
+	if (rc == E_OK)
+		rc = session_open(&s, a, SESSION_OPERATOR, e);
 	if (rc == E_OK)
 		rc = session_view(s, &view, e);
 	if (rc == E_OK)
-		rc = view_issuers(view, a->operands[0], state, rows, e);
+		rc = view_issuers(view, a->operands[0], state, node, rows, e);
 	if (rc == E_OK)
 		rc = end_all(a, s, rows, state, e);
 	json_decref(rows);

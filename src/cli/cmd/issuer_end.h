@@ -15,4 +15,12 @@ enum code root_last_revoke(struct cli_args *a, struct session *s,
     const struct span *certs, size_t n, enum ca_reason reason,
     struct buf keep[2], size_t *commands, struct err *e) MUST_CHECK;
 
+#define ISSUER_NODE_OPTION                                                     \
+	{                                                                      \
+		"--node", "ID",                                                \
+		    "only that node's issuers, if its cluster has had "        \
+		    "several nodes",                                           \
+		    CLI_PLAIN                                                  \
+	}
+
 #endif

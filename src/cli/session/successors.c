@@ -207,8 +207,54 @@ struct wish {
 	bool at_once;
 	uint32_t kind; /* of key; 0: as before */
 	bool force;
+	bool lasting; /* future issuers get its extensions too */
 };
 static const struct wish as_planned = {0};
+
+/* Will that issuer take over later, and undo the extensions of `fresh`?  Apply
+ * itself retires those with another type of key. */
+static bool would_undo(const struct ca_view *v, const struct ca_node *n,
+    const struct ca_issuer *is, struct span fresh, uint32_t kind)
+{
+	uint64_t from_s = is->not_before_s + CA_BACKDATE_S;
+
+	return is->node == n->id && is->state == CA_ISSUER_ACTIVE &&
+	       is->not_before_s > clock_unix_ms() / 1000 &&
+	       ca_key_kind(is->spki) == kind && !one_begins(v, n, from_s + 1) &&
+	       !issuer_certs_alike(is->cert, fresh);
+}
+
+/* A node uses the issuer that began last, so each replacement begins a second
+ * after the one that it supersedes.  `out` has the issuer for now. */
+static enum code supersede(struct session *s, const struct ca_view *v,
+    const struct ca_node *n, const struct issuer_plan *plan,
+    const struct ca_issuer_keys *keys, struct issuer_certs *out, struct err *e)
+{
+	uint32_t kind = ca_key_kind(ca_issuer_spki(keys, 0));
+	enum code rc = E_OK;
+
+	for (size_t i = 0; rc == E_OK && i < v->issuers_n; i++) {
+		const struct ca_issuer *is = &v->issuers[i];
+		uint64_t from_s = is->not_before_s + CA_BACKDATE_S + 1;
+		uint64_t life_s =
+		    issuer_plan_life_s(plan, from_s, CA_ISSUER_LIFE_S);
+		size_t k = out->n;
+
+		if (life_s == 0 ||
+		    !would_undo(v, n, is, buf_span(&out->der[0]), kind))
+			continue;
+		if (k == keys->n) {
+			output_error(s->err,
+			    "warning: a future issuer keeps its former "
+			    "extensions; rotate once more to replace it");
+			break;
+		}
+		out->n++;
+		rc = issuer_cert_make(&out->der[k], plan,
+		    ca_issuer_spki(keys, k), from_s, life_s, e);
+	}
+	return rc;
+}
 
 /* Nothing if it needs none. */
 static enum code sign_for(struct session *s, const struct ca_view *v,
@@ -241,7 +287,18 @@ static enum code sign_for(struct session *s, const struct ca_view *v,
 		return err_set(e, E_UNAVAILABLE,
 		    "node %llu has not offered an unused issuer key yet",
 		    (unsigned long long)n->id);
-	return issuer_certs_make(out, &plan, &keys, e);
+	rc = issuer_certs_make(out, &plan, &keys, e);
+	return rc == E_OK && w.lasting && out->n > 0
+		   ? supersede(s, v, n, &plan, &keys, out, e)
+		   : rc;
+}
+
+static void tell_made(FILE *f, size_t n)
+{
+	if (n > 0)
+		fprintf(f,
+		    "The root key also signed %zu issuers for future years.\n",
+		    n);
 }
 
 /* Adds what was signed to made.  Future issuers that do not fit into an
@@ -265,8 +322,10 @@ static enum code submit(struct session *s, uint64_t node, struct wish w,
 			.cert = buf_span(&certs.der[n]), .node = node}};
 	if (rc == E_OK && n > 0)
 		rc = session_stage(s, c, n, LOOK, NULL, e);
+	if (rc == E_OK && w.at_once && n > 1)
+		tell_made(s->err, n - 1);
 	if (rc == E_OK)
-		*made += n;
+		*made += w.at_once ? n > 0 : n;
 	issuer_certs_free(&certs);
 	free(c);
 	return rc;
@@ -310,14 +369,6 @@ static void tell_missed(FILE *f, const struct err *why)
 	fputs("A node's future issuers were not signed: ", f);
 	output_text(f, why->text);
 	fputs(". The next command that uses the root key will try again.\n", f);
-}
-
-static void tell_made(FILE *f, size_t n)
-{
-	if (n > 0)
-		fprintf(f,
-		    "The root key also signed %zu issuers for future years.\n",
-		    n);
 }
 
 void successors_sign(struct session *s)
@@ -419,7 +470,8 @@ enum code rotate_run(struct cli_args *a, struct err *e)
 	struct session *s;
 	char what[WORDS_MAX + 80], word[WORDS_MAX];
 	size_t n = 0;
-	struct wish w = {.at_once = true, .force = cli_flag(a, "--force")};
+	struct wish w = {
+	    .at_once = true, .lasting = true, .force = cli_flag(a, "--force")};
 	enum code rc = take_kind(a, &w.kind, e);
 
 	if (rc != E_OK)

@@ -119,7 +119,7 @@ static bool is_meant(const json_t *row, const char *word, const char *state)
 }
 
 enum code view_issuers(json_t *view, const char *word, const char *state,
-    json_t *out, struct err *e)
+    uint64_t node, json_t *out, struct err *e)
 {
 	json_t *row, *issuers = json_object_get(view, "issuers");
 	const json_t *of = NULL;
@@ -127,17 +127,25 @@ enum code view_issuers(json_t *view, const char *word, const char *state,
 
 	json_array_foreach(issuers, i, row)
 	{
-		if (!is_meant(row, word, state))
+		if (!is_meant(row, word, state) ||
+		    (node != 0 && output_number(row, "node") != node))
 			continue;
 		if (of != NULL && !json_equal(of, json_object_get(row, "node")))
 			return err_set(e, E_CONFLICT,
-			    "issuers of several nodes are named %.63s: give "
-			    "the key id (`quorate issuer list` shows it)",
-			    word);
+			    "issuers of several nodes are named %.63s: %s "
+			    "(`quorate issuer list` shows it)",
+			    word,
+			    state[0] != '\0' ? "add --node ID"
+					     : "give the key id");
 		of = json_object_get(row, "node");
 		if (json_array_append(out, row) != 0)
 			return err_nomem(e);
 	}
+	if (json_array_size(out) == 0 && node != 0)
+		return err_set(e, E_NOTFOUND,
+		    "node %llu has no issuer %.63s that can be %s (see "
+		    "`quorate issuer list`)",
+		    (unsigned long long)node, word, state);
 	return json_array_size(out) > 0
 		   ? E_OK
 		   : nobody(issuers, "name", "issuer", word, e);

@@ -19,9 +19,9 @@ enum code view_need(json_t *view, const char *list, const char *name,
     json_t **out, struct err *e) MUST_CHECK;
 /* Onto out: the issuer with that key id, or its first digits; or all of that
  * name that live and are not in that state yet, which must be of one node, or
- * of one istiod. */
+ * of one istiod.  Unless node is 0, only that node's count. */
 enum code view_issuers(json_t *view, const char *word, const char *state,
-    json_t *out, struct err *e) MUST_CHECK;
+    uint64_t node, json_t *out, struct err *e) MUST_CHECK;
 uint64_t view_next_node(json_t *view); /* ids are never used twice */
 /* The rows of a list that were not removed; view keeps it until the next call
  * for that list. */

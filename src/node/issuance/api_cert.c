@@ -465,9 +465,7 @@ void api_cert_check(struct node *n)
 		return;
 	}
 	own = node_issuer(n, why, sizeof(why)) != NULL;
-	/* The first node waits for its own issuer, but not for an HSM. */
-	if (!own && n->datadir.servers.n == 0 &&
-	    (!n->hsm.failed || n->peers_n == 0))
+	if (!own && n->datadir.servers.n == 0 && n->peers_n == 0)
 		return;
 	/* That others could not is no reason to have its own issuer wait. */
 	if (now < a->retry_ms && (!own || a->asked_own))

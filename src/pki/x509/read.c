@@ -151,6 +151,7 @@ static bool read_extensions(struct ca_cert *c, struct span outer)
 		return true;
 	if (!der_take(&outer, DER_SEQUENCE, &list, NULL) || outer.len != 0)
 		return false;
+	c->extensions = list;
 	while (list.len > 0)
 		if (!ext_take(&list, &x) || !read_extension(c, &x, &seen))
 			return false;
