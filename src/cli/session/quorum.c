@@ -50,16 +50,26 @@ static size_t name_missing(const json_t *members, struct buf *names)
 	return n;
 }
 
-/* A directory that is rarely used does not know the nodes that joined since. */
+static void add_hint(struct err *e, const char *hint)
+{
+	size_t len = strlen(e->text);
+
+	if (len + strlen(hint) < sizeof(e->text))
+		memcpy(e->text + len, hint, strlen(hint) + 1);
+}
+
+/* A directory that is rarely used knows neither the nodes that joined since,
+ * nor a newer root. */
 static enum code suggest_server(
     const struct session *s, enum code rc, struct err *e)
 {
-	static const char hint[] = "; to try another node, add --server HOST";
-
-	if (e != NULL && rc == E_UNAVAILABLE && s->listed &&
-	    strstr(e->text, "--server") == NULL &&
-	    strlen(e->text) + sizeof(hint) <= sizeof(e->text))
-		memcpy(e->text + strlen(e->text), hint, sizeof(hint));
+	if (e == NULL || rc != E_UNAVAILABLE || !s->listed)
+		return rc;
+	if (strstr(e->text, "unable to get local issuer") != NULL)
+		add_hint(e, "; after a root rotation, copy root.pem from "
+			    "another operator");
+	else if (strstr(e->text, "--server") == NULL)
+		add_hint(e, "; to try another node, add --server HOST");
 	return rc;
 }
 

@@ -52,6 +52,29 @@ static enum code answer(struct exchange *x, struct span der,
 	    e);
 }
 
+/* Those of roots and imported CAs come along in the output of `quorate crl`. */
+static bool is_in_trust(const struct ca_view *v, struct span der)
+{
+	for (size_t i = 0; i < v->bundles_n; i++)
+		for (size_t k = 0; k < v->bundles[i].crls_n; k++)
+			if (span_eq(der, v->bundles[i].crls[k]))
+				return true;
+	return span_eq(der, v->root_crl);
+}
+
+static enum code answer_repeated(
+    struct exchange *x, struct span der, struct err *e)
+{
+	struct pki_summary crl;
+
+	pki_crl_summary(der, &crl);
+	return answer(x, der, "repeated",
+	    &(struct ca_crl_facts){.this_s = crl.from_s,
+		.next_s = crl.until_s,
+		.entries = pki_crl_count(der, SPAN_EMPTY)},
+	    e);
+}
+
 static enum code offer_corporate(
     struct exchange *x, struct span der, struct err *e)
 {
@@ -63,6 +86,8 @@ static enum code offer_corporate(
 	/* The other codes would say that the node is at fault. */
 	if (facts.next_s != 0 && rc == E_UNAVAILABLE)
 		return e->code = E_CONFLICT;
+	if (rc == E_NOTFOUND && is_in_trust(x->view, der))
+		return answer_repeated(x, der, e);
 	if (rc == E_NOTFOUND || rc == E_UNSUPPORTED || rc == E_STALE)
 		return e->code = E_INVAL;
 	if (rc != E_OK && rc != E_EXISTS)

@@ -347,10 +347,11 @@ size_t pki_crl_count(struct span crl, struct span ca_cert)
 	struct span entry;
 	size_t n = 0;
 
-	if (!foreign_cert_read(ca_cert, &c.ca) || !split(&c, crl))
+	if (!split(&c, crl) ||
+	    (ca_cert.len > 0 && !foreign_cert_read(ca_cert, &c.ca)))
 		return 0;
 	c.facts.same_name = span_eq(c.issuer, c.ca.subject);
-	if (check_issuer(&c, NULL) == E_NOTFOUND)
+	if (ca_cert.len > 0 && check_issuer(&c, NULL) == E_NOTFOUND)
 		return 0;
 	while (foreign_take_any(&c.entries, &entry))
 		n++;

@@ -17,7 +17,7 @@ enum code pki_upstream_crl_facts(struct span crl, struct span ca_cert,
 enum code pki_upstream_crl_inspect(struct span crl, struct span ca_cert,
     struct span below_cert, struct ca_crl_facts *out, struct err *e) MUST_CHECK;
 /* How many entries crl has if it names that CA, whatever its scope, size and
- * signature; otherwise 0. */
+ * signature; otherwise 0.  An empty ca_cert stands for any CA. */
 size_t pki_crl_count(struct span crl, struct span ca_cert);
 /* Does any CA's CRL seem to cover cert, by the issuer's name (DER) and the
  * distribution point alone?  An empty cert stands for one without a point. */

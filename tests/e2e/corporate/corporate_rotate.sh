@@ -153,7 +153,9 @@ approved() { # command...: it is repeated until it needs no more approval
 }
 
 must "a second administrator" q operator add bob --new "$T/bob"
-must "must sign, too" q policy set --admin-signatures 2
+must "and a spare one" q operator add spare --new "$T/spare"
+rm -f spare/trust.json # as init leaves a further administrator's
+must "two must sign" q policy set --admin-signatures 2
 must "load" busy
 expect 0 "a request needs no approval" 'G2' rotate --subject 'CN=Mesh CA G2,O=Corp' --csr g2.csr
 corp_answer second g2 days=700
@@ -162,6 +164,9 @@ for step in 1 2 3; do
 	expect 0 "path length 1 on both sides: step $step" "Step $step of 3" approved rotate --force $(answer g2)
 	check "workloads trust each other across it" neighbors_trust
 done
+expect 1 "a directory that was never used is told what it lacks" 'copy root.pem' q audit --identity spare
+cp admin/root.pem spare
+check "and works with that" q audit --identity spare
 check "workloads trust only the second root" only_anchor corp/second/cert.pem
 check "the issuers end with its chain" active_issuers_end_with g2.pem
 corp_answer second g2 days=1100

@@ -150,8 +150,8 @@ must "bob is removed there" q operator remove bob --server "$(at east)"
 must "and revokes at south" q revoke shop/refused --identity "$T/bob" --server "$(at south)"
 check "south lists it" is_revoked south refused
 check "east does not" is_valid east refused
-must "an operator takes south's CRL" q crl --issuer south --server "$(at south)" --out south.pem
-check "and uploads it to east" q crl upload south.pem --server "$(at east)"
+must "an operator takes south's CRLs" q crl --server "$(at south)" --out south.pem
+check "and uploads them to east" q crl upload south.pem --server "$(at east)"
 check "west gets it through the log" wait_for 10 is_revoked west refused
 expect 1 "and does not renew it" 'revoked; that happened without a quorum' renew none refused west
 check "or call it valid" revoked_by refused "its issuer's node" 'listed on a CRL' west
