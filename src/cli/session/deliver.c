@@ -177,8 +177,14 @@ static bool try_target(
 		t->outcome = LOGGED;
 		return true;
 	}
-	if (!t->online)
-		return post(c, t, d->signed_msg);
+	if (!t->online) {
+		bool settled = post(c, t, d->signed_msg);
+
+		/* It may have applied the entry before it lost its quorum. */
+		if (!settled && d->log_rc == E_TIMEOUT)
+			t->outcome = UNKNOWN;
+		return settled;
+	}
 	if (d->index != 0) {
 		t->outcome = UNKNOWN;
 		err_set(&t->why, E_UNAVAILABLE,

@@ -71,11 +71,18 @@ static bool glance_at_server(struct client *c, size_t server, void *arg)
 	       confirms(c, p);
 }
 
+/* Of two that are equally far, one that issues also knows its journal. */
+static uint64_t rank(const json_t *status)
+{
+	return 2 * output_number(status, "applied") +
+	       (status != NULL &&
+		   output_string(status, "issuing_why")[0] == '\0');
+}
+
 static bool is_better(const struct probe *p, const struct local_choice *best)
 {
 	return p->status != NULL && !best->quorum &&
-	       (p->quorum || output_number(p->status, "applied") >
-				 output_number(best->status, "applied"));
+	       (p->quorum || rank(p->status) > rank(best->status));
 }
 
 /* Gives the session n of its servers, beginning with that one. */
