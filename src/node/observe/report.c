@@ -483,6 +483,24 @@ static void quorum_alarms(struct node *n, struct front_status *out)
 			    n->peers[i].stalled);
 }
 
+/* Among more voters, the majority decides who has diverged. */
+static void head_alarms(struct node *n, struct front_status *out)
+{
+	struct raft_status st;
+
+	raft_status(n->raft, &st);
+	for (size_t i = 0; st.conf.voters_n == 2 && i < 2; i++) {
+		const struct peer *p = peers_find(n, st.conf.voters[i]);
+
+		if (p != NULL && p->differs && peers_is_heard(n, p->id))
+			alarm(out, ALARM_heads_differ,
+			    "node %llu signs other tree heads than this node: "
+			    "no command is confirmed, and both stop issuing "
+			    "within an hour",
+			    (unsigned long long)p->id);
+	}
+}
+
 static const char *space_fault(const struct node *n)
 {
 	return n->space.low ? node_space_fault(n) : snapshot_in_space_fault(n);
@@ -500,6 +518,7 @@ static void fill_alarms(struct node *n, struct front_status *out)
 		alarm(out, ALARM_false_leader, "%s", text);
 	for (size_t i = 0; oversight_alarm(n->view, i, text, sizeof(text)); i++)
 		alarm(out, ALARM_unacknowledged, "%s", text);
+	head_alarms(n, out);
 	removal_alarms(n, out);
 	address_alarms(n, out);
 	alarm(out, ALARM_leader_leaving, "%s", n->alarm_members);
