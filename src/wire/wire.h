@@ -114,6 +114,7 @@ struct wire_status {
 	bool ambient;        /* serves ztunnels */
 	bool hsm_failed;
 	bool halted; /* diverged, or held before an entry */
+	bool clock_doubted;
 	struct node_places places;
 	struct span crl_notices;            /* as in pki/crl_notice.h */
 	const struct ca_signed_head *heads; /* WIRE_HEADS_MAX at most */

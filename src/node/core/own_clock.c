@@ -67,6 +67,22 @@ static bool median_offset(const struct node *n, int64_t *median)
 	return true;
 }
 
+/* One peer that doubts its own clock says no more against this one than a
+ * silent peer. */
+static bool peers_are_credible(const struct node *n)
+{
+	size_t doubted = 0;
+
+	for (size_t i = 0; i < n->peers_n; i++) {
+		const struct peer *p = &n->peers[i];
+
+		if (tells_time(n, p) && has_say(n, p) &&
+		    (!p->clock_doubted || ++doubted > 1))
+			return true;
+	}
+	return false;
+}
+
 /* Also one that fell silent since: it comes back with the clock that it had. */
 static bool refuses_stamps(const struct node *n, const struct peer *p)
 {
@@ -173,6 +189,7 @@ static void clock_jump(struct node *n)
 		n->clock.jumped_ms = mono_ms;
 		n->clock.has_jumped = set;
 		n->clock.doubted = true;
+		n->clock.refuted = false;
 		n->clock.behind_ms = 0;
 		n->next.status_ms = 0;
 	}
@@ -207,6 +224,7 @@ static void clock_fault(struct node *n, char *why, size_t size)
 		n->clock.doubted =
 		    n->clock.doubted &&
 		    llabs((long long)n->clock.behind_ms) > CLOCK_OFF_MS;
+		n->clock.refuted |= n->clock.doubted && peers_are_credible(n);
 		metric_set(M_clock_offset,
 		    (uint64_t)llabs((long long)n->clock.behind_ms));
 	}
@@ -266,7 +284,7 @@ static const char *lone_fault(const struct node *n)
 const char *own_clock_fault(const struct node *n)
 {
 	const struct own_clock *c = &n->clock;
-	bool lacks_peer = c->only_ahead || (c->doubted && c->behind_ms == 0);
+	bool lacks_peer = c->only_ahead || (c->doubted && !c->refuted);
 
 	return n->offline.since_ms != 0 && lacks_peer ? lone_fault(n) : c->off;
 }
@@ -312,10 +330,22 @@ bool own_clock_outruns(const struct node *n, const struct peer *p)
 	       !n->clock.doubted;
 }
 
+static bool doubts_and_differs(const struct peer *p)
+{
+	return p->clock_doubted &&
+	       llabs((long long)p->clock_offset_ms) > CLOCK_OFF_MS;
+}
+
+bool own_clock_is_deadlocked(const struct node *n, const struct peer *p)
+{
+	return n->clock.doubted && tells_time(n, p) && doubts_and_differs(p);
+}
+
 bool own_clock_peer_off(const struct node *n, const struct peer *p)
 {
-	return llabs((long long)(p->clock_offset_ms - n->clock.behind_ms)) >
-	       CLOCK_OFF_MS;
+	return doubts_and_differs(p) ||
+	       llabs((long long)(p->clock_offset_ms - n->clock.behind_ms)) >
+		   CLOCK_OFF_MS;
 }
 
 /* Where there are two, nobody can say whose clock is wrong. */

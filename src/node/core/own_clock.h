@@ -18,6 +18,7 @@ struct own_clock {          /* this node's, against its peers' */
 	int64_t lead_ms;    /* time of day minus monotonic, last */
 	uint64_t jumped_ms; /* monotonic; 0: never */
 	bool doubted;       /* it jumped, and no peer has said since */
+	bool refuted;       /* by a confirmed clock, or by two others */
 	bool has_jumped;    /* false: jumped_ms is the node's start */
 	bool only_ahead;    /* off says no more than that a voter is behind */
 	bool told;          /* an event says that it is off */
@@ -42,6 +43,8 @@ bool own_clock_agrees(const struct peer *p);
 /* Is p so far behind that a leader refuses the other's proposals, while nothing
  * speaks against this node's clock? */
 bool own_clock_outruns(const struct node *n, const struct peer *p);
+/* Do this node and p each wait in vain for the other to confirm its clock? */
+bool own_clock_is_deadlocked(const struct node *n, const struct peer *p);
 /* Is the peer's clock off, as far as this node can tell? */
 bool own_clock_peer_off(const struct node *n, const struct peer *p);
 /* An alarm, if one peer does not agree. */

@@ -20,7 +20,7 @@ struct peer {
 	struct least behind; /* our time since boot less its time of day */
 	uint64_t lead_ms;    /* its time of day less its time since boot */
 	bool issuing, doors_only, full, serves_cluster, fetches_crls, ambient;
-	bool hsm_failed, halted;
+	bool hsm_failed, halted, clock_doubted;
 	struct node_places places;
 	uint8_t crl_notices[WIRE_NOTICES_MAX];
 	size_t crl_notices_len;
@@ -49,6 +49,7 @@ struct peer {
 	 * sign. */
 	const char *stalled;
 	uint64_t stranded_below;
+	uint64_t halted_at; /* this node's last index when it heard of that */
 	/* doubt.c: what it said that cannot be; and what of its proposals this
 	 * leader has and has not applied, and until when it pays for those that
 	 * were refused */

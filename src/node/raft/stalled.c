@@ -14,6 +14,16 @@ static void note_snapshot(struct peer *p)
 		p->stranded_below = 0;
 }
 
+/* The entry that halted the peer may halt this node too.  It must find that out
+ * before it goes offline, or it would journal the same request again. */
+static void note_halt(struct peer *p, const struct raft_status *st)
+{
+	if (!p->halted)
+		p->halted_at = 0;
+	else if (p->halted_at == 0 || p->halted_at > st->last_index)
+		p->halted_at = st->last_index;
+}
+
 static bool is_heard_voter(const struct peer *p, const struct raft_status *st)
 {
 	return peers_among(st->conf.voters, st->conf.voters_n, p->id) &&
@@ -26,14 +36,18 @@ static const char *obstacle(const struct node *n, const struct peer *p)
 	if (p->full)
 		return "it has no room for the log "
 		       "(docs/runbooks/disk-full.md)";
-	if (p->halted)
-		return "it has stopped serving: quorate status there says why";
+	if (p->halted && store_applied(n->store) >= p->halted_at)
+		return "it has stopped serving: see its alarms, and repair it "
+		       "or run quorate recover --alone here";
 	if (p->stranded_below != 0)
 		return "it needs a snapshot, which needs a quorum: start "
 		       "another voter, or run quorate recover --alone here";
 	if (own_clock_outruns(n, p))
 		return "its clock is more than 10 s behind this node's: check "
 		       "NTP on both (docs/runbooks/clock-skew.md)";
+	if (own_clock_is_deadlocked(n, p))
+		return "its clock and this node's disagree: check NTP on both "
+		       "(docs/runbooks/clock-skew.md)";
 	return NULL;
 }
 
@@ -45,6 +59,7 @@ void stalled_watch(struct node *n, const struct raft_status *st)
 		struct peer *p = &n->peers[i];
 
 		note_snapshot(p);
+		note_halt(p, st);
 		p->stalled = is_heard_voter(p, st) ? obstacle(n, p) : NULL;
 		able += is_heard_voter(p, st) && p->stalled == NULL;
 	}

@@ -229,6 +229,7 @@ void talk_status(struct node *n)
 	s->full = n->space.gone;
 	s->hsm_failed = n->hsm.failed;
 	s->halted = node_is_halted(n);
+	s->clock_doubted = n->clock.doubted;
 	s->serves_cluster = publish_keeps(n);
 	s->fetches_crls = atomic_load(&n->outside.fetches_crls);
 	s->ambient = node_serves_ztunnels(n);
@@ -315,6 +316,7 @@ static void on_status(
 	p->ambient = s->ambient;
 	p->hsm_failed = s->hsm_failed;
 	p->halted = s->halted;
+	p->clock_doubted = s->clock_doubted;
 	p->places = s->places;
 	p->crl_notices_len = s->crl_notices.len;
 	if (s->crl_notices.len > 0)

@@ -54,6 +54,10 @@ goes_on_alone box 'its clock is more than 10 s behind'
 clock_step -3600 west.clock
 must "after a jump west distrusts its clock" wait_for 10 fails_with 'clock' node_ready west
 check "east goes on" stays 3 issue jar east shop jar
+node_stop east
+node_start east
+goes_on_alone pot "its clock and this node's disagree"
+check "west still distrusts its clock" fails_with 'clock' node_ready west
 clock_step 0 west.clock
 must "with the clock corrected, both merge" heal
 
