@@ -211,6 +211,12 @@ struct wish {
 };
 static const struct wish as_planned = {0};
 
+struct signed_issuers {
+	struct issuer_certs certs;
+	/* For each, the issuer of the view that it supersedes; or NULL. */
+	const struct ca_issuer *superseded[CA_ISSUERS_AHEAD];
+};
+
 /* Will that issuer take over later, and undo the extensions of `fresh`?  Apply
  * itself retires those with another type of key. */
 static bool would_undo(const struct ca_view *v, const struct ca_node *n,
@@ -224,11 +230,12 @@ static bool would_undo(const struct ca_view *v, const struct ca_node *n,
 	       !issuer_certs_alike(is->cert, fresh);
 }
 
-/* A node uses the issuer that began last, so each replacement begins a second
- * after the one that it supersedes.  `out` has the issuer for now. */
+/* A node prefers the issuer that began last, so each replacement begins a
+ * second after the one that it supersedes.  `out` has the issuer for now. */
 static enum code supersede(struct session *s, const struct ca_view *v,
     const struct ca_node *n, const struct issuer_plan *plan,
-    const struct ca_issuer_keys *keys, struct issuer_certs *out, struct err *e)
+    const struct ca_issuer_keys *keys, struct signed_issuers *out,
+    struct err *e)
 {
 	uint32_t kind = ca_key_kind(ca_issuer_spki(keys, 0));
 	enum code rc = E_OK;
@@ -238,10 +245,10 @@ static enum code supersede(struct session *s, const struct ca_view *v,
 		uint64_t from_s = is->not_before_s + CA_BACKDATE_S + 1;
 		uint64_t life_s =
 		    issuer_plan_life_s(plan, from_s, CA_ISSUER_LIFE_S);
-		size_t k = out->n;
+		size_t k = out->certs.n;
 
 		if (life_s == 0 ||
-		    !would_undo(v, n, is, buf_span(&out->der[0]), kind))
+		    !would_undo(v, n, is, buf_span(&out->certs.der[0]), kind))
 			continue;
 		if (k == keys->n) {
 			output_error(s->err,
@@ -249,8 +256,9 @@ static enum code supersede(struct session *s, const struct ca_view *v,
 			    "extensions; rotate once more to replace it");
 			break;
 		}
-		out->n++;
-		rc = issuer_cert_make(&out->der[k], plan,
+		out->certs.n++;
+		out->superseded[k] = is;
+		rc = issuer_cert_make(&out->certs.der[k], plan,
 		    ca_issuer_spki(keys, k), from_s, life_s, e);
 	}
 	return rc;
@@ -258,7 +266,7 @@ static enum code supersede(struct session *s, const struct ca_view *v,
 
 /* Nothing if it needs none. */
 static enum code sign_for(struct session *s, const struct ca_view *v,
-    const struct ca_node *n, struct wish w, struct issuer_certs *out,
+    const struct ca_node *n, struct wish w, struct signed_issuers *out,
     struct err *e)
 {
 	struct ca_issuer_keys keys = {0};
@@ -287,8 +295,8 @@ static enum code sign_for(struct session *s, const struct ca_view *v,
 		return err_set(e, E_UNAVAILABLE,
 		    "node %llu has not offered an unused issuer key yet",
 		    (unsigned long long)n->id);
-	rc = issuer_certs_make(out, &plan, &keys, e);
-	return rc == E_OK && w.lasting && out->n > 0
+	rc = issuer_certs_make(&out->certs, &plan, &keys, e);
+	return rc == E_OK && w.lasting && out->certs.n > 0
 		   ? supersede(s, v, n, &plan, &keys, out, e)
 		   : rc;
 }
@@ -306,27 +314,36 @@ static void tell_made(FILE *f, size_t n)
 static enum code submit(struct session *s, uint64_t node, struct wish w,
     size_t *made, struct err *e)
 {
-	struct ca_admin *c = calloc(CA_ISSUERS_AHEAD, sizeof(*c));
-	struct issuer_certs certs = {0};
+	struct ca_admin *c = calloc(2ULL * CA_ISSUERS_AHEAD, sizeof(*c));
+	struct signed_issuers fresh = {0};
 	const struct ca_view *v;
-	size_t n = 0;
+	size_t n = 0, commands = 0;
 	enum code rc = c != NULL ? session_trust(s, &v, e) : err_nomem(e);
 
 	if (rc == E_OK)
-		rc = sign_for(s, v, ca_view_node(v, node), w, &certs, e);
-	for (; rc == E_OK && n < certs.n && (w.at_once || n < draft_room(s, v));
-	     n++)
-		c[n] = (struct ca_admin){.kind = CA_ADMIN_ADD_ISSUER,
+		rc = sign_for(s, v, ca_view_node(v, node), w, &fresh, e);
+	for (; rc == E_OK && n < fresh.certs.n &&
+	       (w.at_once || n < draft_room(s, v));
+	     n++) {
+		c[commands++] = (struct ca_admin){.kind = CA_ADMIN_ADD_ISSUER,
 		    .force = w.force,
 		    .u.add_issuer = {
-			.cert = buf_span(&certs.der[n]), .node = node}};
+			.cert = buf_span(&fresh.certs.der[n]), .node = node}};
+		if (fresh.superseded[n] == NULL)
+			continue;
+		/* The node would fall back to it while the new one waits. */
+		c[commands] = (struct ca_admin){
+		    .kind = CA_ADMIN_RETIRE_ISSUER, .force = w.force};
+		memcpy(c[commands++].u.retire_issuer,
+		    fresh.superseded[n]->key_id, CA_KEY_ID_LEN);
+	}
 	if (rc == E_OK && n > 0)
-		rc = session_stage(s, c, n, LOOK, NULL, e);
+		rc = session_stage(s, c, commands, LOOK, NULL, e);
 	if (rc == E_OK && w.at_once && n > 1)
 		tell_made(s->err, n - 1);
 	if (rc == E_OK)
 		*made += w.at_once ? n > 0 : n;
-	issuer_certs_free(&certs);
+	issuer_certs_free(&fresh.certs);
 	free(c);
 	return rc;
 }

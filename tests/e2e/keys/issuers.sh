@@ -40,6 +40,7 @@ must "two must sign" q policy set --admin-signatures 2
 must "issuers are to have a policy OID" approved policy set --issuer-policies 2.999.1
 must "they are rotated" approved issuer rotate "${phrase[@]}"
 for n in east west; do check "$n's issuer has it" wait_for 20 new_issuer_has $n 'Policy: 2.999.1'; done
+check "their former successors are retired" issuers 'map(select(.state == "retired")) | length == 10'
 count=$(issuers length)
 must "west's is rotated again" approved issuer rotate west "${phrase[@]}"
 same "which takes one key" $((count + 1)) "$(issuers length)"
