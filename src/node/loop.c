@@ -264,6 +264,7 @@ static void by_clock(struct node *n)
 	 * others'. */
 	if (due(&n->next.status_ms, now,
 		n->clock.doubted ? NODE_DUTY_MS : NODE_STATUS_MS)) {
+		own_clock_watch(n); /* the status admits a jump */
 		talk_status(n);
 		hello_ask(n);
 		removed_run(n);

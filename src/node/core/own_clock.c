@@ -67,8 +67,18 @@ static bool median_offset(const struct node *n, int64_t *median)
 	return true;
 }
 
+/* Would it reject this node's certificates as not yet valid, by a time that the
+ * log does not rule out? */
+static bool is_plausibly_earlier(const struct node *n, const struct peer *p)
+{
+	uint64_t its_ms = clock_unix_ms() + (uint64_t)p->clock_offset_ms;
+
+	return p->clock_offset_ms < -STEP_MS &&
+	       its_ms + 2 * NODE_STAMP_OFF_MS >= ca_time_ms(n->ca);
+}
+
 /* One peer that doubts its own clock says no more against this one than a
- * silent peer. */
+ * silent peer, unless that could harm workloads. */
 static bool peers_are_credible(const struct node *n)
 {
 	size_t doubted = 0;
@@ -77,7 +87,8 @@ static bool peers_are_credible(const struct node *n)
 		const struct peer *p = &n->peers[i];
 
 		if (tells_time(n, p) && has_say(n, p) &&
-		    (!p->clock_doubted || ++doubted > 1))
+		    (!p->clock_doubted || is_plausibly_earlier(n, p) ||
+			++doubted > 1))
 			return true;
 	}
 	return false;

@@ -18,7 +18,7 @@ struct own_clock {          /* this node's, against its peers' */
 	int64_t lead_ms;    /* time of day minus monotonic, last */
 	uint64_t jumped_ms; /* monotonic; 0: never */
 	bool doubted;       /* it jumped, and no peer has said since */
-	bool refuted;       /* by a confirmed clock, or by two others */
+	bool refuted;       /* by credible peers, while it was doubted */
 	bool has_jumped;    /* false: jumped_ms is the node's start */
 	bool only_ahead;    /* off says no more than that a voter is behind */
 	bool told;          /* an event says that it is off */

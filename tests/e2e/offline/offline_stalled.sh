@@ -61,6 +61,14 @@ check "west still distrusts its clock" fails_with 'clock' node_ready west
 clock_step 0 west.clock
 must "with the clock corrected, both merge" heal
 
+for n in east west; do node_stop $n; done
+clock_step 1800 west.clock
+for n in east west; do node_start $n; done
+check "if both start with clocks far apart, the earlier one issues" wait_for 20 issue pan east shop pan
+check "the later one does not" stays 3 fails_with 'ahead of' node_ready west
+clock_step 0 west.clock
+must "both merge again" heal
+
 # ---- An entry that crashes only west ----
 
 west_is_held() {
