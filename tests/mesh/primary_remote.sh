@@ -156,16 +156,16 @@ witness_leads() {
 	status_of south '.leader == 3' || approved member transfer south
 }
 link() { # -A or -D
-	filter remote "$1" INPUT -s "$NET.101" -j DROP && filter remote "$1" OUTPUT -d "$NET.101" -j DROP
+	filter primary "$1" OUTPUT -d "$NET.102" -j DROP && filter remote "$1" OUTPUT -d "$NET.101" -j DROP
 }
 expect 0 "the primary's deny rule counts for the remote" 'remote: by deny rule( and by CRL)?\.' \
-	approved revoke --namespace one --block-only
+	approved revoke --namespace one --block
 must "the witness node leads" witness_leads
 must "the link fails" link -A
 for c in primary remote; do must "the $c notices" wait_for 20 alarms $c 'is unreachable'; done
 check "the remote still has a quorum" status_of remote .quorum
 expect 0 "the report no longer claims that" 'remote: by deny rule, if it reaches' \
-	approved revoke --namespace two --block-only
+	approved revoke --namespace two --block
 must "the link returns" link -D
 
 # ---- With a witness node, and without the remote's node ----

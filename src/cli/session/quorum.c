@@ -63,12 +63,13 @@ static void add_hint(struct err *e, const char *hint)
 static enum code suggest_server(
     const struct session *s, enum code rc, struct err *e)
 {
-	if (e == NULL || rc != E_UNAVAILABLE || !s->listed)
+	if (e == NULL || rc != E_UNAVAILABLE)
 		return rc;
-	if (strstr(e->text, "unable to get local issuer") != NULL)
+	if (s->key != NULL &&
+	    strstr(e->text, "unable to get local issuer") != NULL)
 		add_hint(e, "; after a root rotation, copy root.pem from "
 			    "another operator");
-	else if (strstr(e->text, "--server") == NULL)
+	else if (s->listed && strstr(e->text, "--server") == NULL)
 		add_hint(e, "; to try another node, add --server HOST");
 	return rc;
 }

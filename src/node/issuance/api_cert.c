@@ -320,6 +320,11 @@ static bool is_listed(const char *const *servers, size_t n, const char *server)
 	return false;
 }
 
+static bool is_issuing_peer(const struct node *n, const struct ca_node *one)
+{
+	return one->id != n->id && !one->removed && one->has_issuer;
+}
+
 /* The members that issue, then the join token's servers, which may all have
  * moved or been replaced since. */
 static enum code open_join(struct node *n, struct err *e)
@@ -334,7 +339,7 @@ static enum code open_join(struct node *n, struct err *e)
 	for (size_t i = 0; i < n->view->nodes_n && k < JOIN_SERVERS_MAX; i++) {
 		const struct ca_node *one = &n->view->nodes[i];
 
-		if (one->id == n->id || one->removed || !one->has_issuer)
+		if (!is_issuing_peer(n, one))
 			continue;
 		address_join(&names[k], one->api_addresses[0], one->api_port);
 		if (buf_add_u8(&names[k], 0)) {
@@ -449,6 +454,14 @@ static void follow_root(struct node *n)
 		    code_name(rc), e.text);
 }
 
+static bool has_issuing_peer(const struct node *n)
+{
+	for (size_t i = 0; i < n->view->nodes_n; i++)
+		if (is_issuing_peer(n, &n->view->nodes[i]))
+			return true;
+	return false;
+}
+
 void api_cert_check(struct node *n)
 {
 	struct api_cert *a = n->api_cert;
@@ -465,7 +478,7 @@ void api_cert_check(struct node *n)
 		return;
 	}
 	own = node_issuer(n, why, sizeof(why)) != NULL;
-	if (!own && n->datadir.servers.n == 0 && n->peers_n == 0)
+	if (!own && n->datadir.servers.n == 0 && !has_issuing_peer(n))
 		return;
 	/* That others could not is no reason to have its own issuer wait. */
 	if (now < a->retry_ms && (!own || a->asked_own))
