@@ -223,6 +223,9 @@ static bool has_lost_quorum(struct node *n)
 /* Until then its requests would only time out. */
 static bool has_caught_up(struct node *n)
 {
+	for (size_t i = 0; i < n->peers_n; i++)
+		if (n->peers[i].stalled != NULL)
+			return false; /* the leader is about to step down */
 	return n->leader != 0 && !n->clock.doubted &&
 	       report_lag(n) <= NODE_LAG_MAX;
 }
