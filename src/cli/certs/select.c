@@ -34,9 +34,13 @@ static enum code take_issuers(
 	enum code rc = view_issuers(view, name, "", 0, rows, e);
 	size_t i;
 
+	if (json_array_size(rows) > CA_LIST_MAX)
+		rc = err_set(e, E_INVAL,
+		    "more than %d issuers are named %.63s: give a key ID",
+		    CA_LIST_MAX, name);
 	json_array_foreach(rows, i, row)
 	{
-		if (rc == E_OK && i < CA_LIST_MAX)
+		if (rc == E_OK)
 			rc = hex_decode(out->issuers[out->issuers_n++],
 			    CA_KEY_ID_LEN, output_string(row, "key_id"), e);
 	}

@@ -130,13 +130,12 @@ enum code view_issuers(json_t *view, const char *word, const char *state,
 		if (!is_meant(row, word, state) ||
 		    (node != 0 && output_number(row, "node") != node))
 			continue;
-		if (of != NULL && !json_equal(of, json_object_get(row, "node")))
+		if (state[0] != '\0' && of != NULL &&
+		    !json_equal(of, json_object_get(row, "node")))
 			return err_set(e, E_CONFLICT,
-			    "issuers of several nodes are named %.63s: %s "
-			    "(`quorate issuer list` shows it)",
-			    word,
-			    state[0] != '\0' ? "add --node ID"
-					     : "give the key id");
+			    "issuers of several nodes are named %.63s: add "
+			    "--node ID (`quorate issuer list` shows it)",
+			    word);
 		of = json_object_get(row, "node");
 		if (json_array_append(out, row) != 0)
 			return err_nomem(e);

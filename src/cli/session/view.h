@@ -18,8 +18,8 @@ enum code view_member(
 enum code view_need(json_t *view, const char *list, const char *name,
     json_t **out, struct err *e) MUST_CHECK;
 /* Onto out: the issuer with that key id, or its first digits; or all of that
- * name that live and are not in that state yet, which must be of one node, or
- * of one istiod.  Unless node is 0, only that node's count. */
+ * name that live and are not in that state yet.  Unless state is empty, they
+ * must be of one node or one istiod.  Unless node is 0, only its own count. */
 enum code view_issuers(json_t *view, const char *word, const char *state,
     uint64_t node, json_t *out, struct err *e) MUST_CHECK;
 uint64_t view_next_node(json_t *view); /* ids are never used twice */

@@ -58,7 +58,9 @@ must "west's node is removed" approved member remove west
 node_stop west
 rm -r west tokens/join-west
 must "another joins" approved_join west
-expect 1 "the name alone is ambiguous" 'add --node ID' q issuer revoke west "${phrase[@]}"
+must "it issues" wait_for 20 request "$T/leaf" "$(token east shop till)" --server "$(at west)"
+for who in cart till; do expect 0 "a search by that name finds $who" "shop/$who" q cert list --issuer west; done
+expect 1 "for a revocation of issuers, the name is ambiguous" 'add --node ID' q issuer revoke west "${phrase[@]}"
 expect 1 "another cluster's node is refused" 'node 1 has no issuer west' q issuer revoke west --node 1 "${phrase[@]}"
 expect 2 "so is a name" "expected a node's ID" q issuer revoke west --node west "${phrase[@]}"
 check "one approval revokes the former node's issuers" approved issuer revoke west --node 2 "${phrase[@]}"

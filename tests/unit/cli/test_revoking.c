@@ -105,8 +105,6 @@ TEST(mistakes_are_told_before_anything_is_sent)
 	    {"revoke --lift --issuer east", "--lift needs a workload",
 		EXIT_USAGE},
 	    {"revoke --cluster eats", "no cluster eats", EXIT_FAILED},
-	    {"revoke --issuer twin", "issuers of several nodes are named twin",
-		EXIT_FAILED},
 	    {"revoke " ID "*",
 		"nothing is revoked: " ID "*: the service account",
 		EXIT_FAILED},
