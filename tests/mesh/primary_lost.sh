@@ -75,7 +75,6 @@ primary_fails() {
 standby_refuses() { # account
 	must "the primary fails" primary_fails
 	must "the root key is out of reach" mv "$T/reader/safe" "$T/locked-away"
-	rm -f "$T/reader/revocation.pem"
 	expect 0 "the engineer revokes $1, and is told that the remote accepts it" 'remote: not yet' \
 		on_call 'quorate revoke' "s/cart/$1/"
 	cp "$T/said" "$T/report"

@@ -28,7 +28,6 @@ connects() { # account port: to the remote's server
 is_disconnected() { grep -x closed "$T/$1-$2"; } # account port
 
 revoked() { # account pattern-of-the-report
-	rm -f "$T/reader/revocation.pem"
 	expect 0 "the engineer revokes $1, and reads \"$2\"" "$2" on_call 'quorate revoke' "s/cart/$1/"
 }
 
