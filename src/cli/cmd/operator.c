@@ -235,12 +235,30 @@ static enum code submit(struct cli_args *a, struct session *s,
 	return E_OK;
 }
 
+/* An operator is often removed because the directory was stolen. */
+static enum code check_not_removed(
+    struct session *s, const char *dir, struct span spki, struct err *e)
+{
+	const struct ca_view *v;
+	enum code rc = session_seen(s, &v, e);
+
+	for (size_t i = 0; rc == E_OK && i < v->operators_n; i++)
+		if (v->operators[i].removed &&
+		    span_eq(v->operators[i].spki, spki))
+			rc = err_set(e, E_EXISTS,
+			    "%s has the key of the removed operator %.*s: name "
+			    "a new directory, or trust that key again with "
+			    "--pubkey",
+			    dir, SPAN_ARG(v->operators[i].name));
+	return rc;
+}
+
 /* A folder that this makes goes again where its key was refused, so that the
  * command can be repeated; it stays where nobody knows. */
 static enum code add_new(struct cli_args *a, struct session *s, const char *dir,
     struct ca_operator *op, struct buf *spki, uint64_t *index, struct err *e)
 {
-	const char *name = a->operands[0], *owner;
+	const char *name = a->operands[0], *owner = NULL;
 	struct operator_token_key key;
 	enum code rc = key_uri_take_operator(a, &key, e);
 	char key_dir[PATH_MAX];
@@ -262,6 +280,8 @@ static enum code add_new(struct cli_args *a, struct session *s, const char *dir,
 	    strcmp(owner, name) != 0)
 		return err_set(e, E_EXISTS,
 		    "%s is the directory of operator %s", dir, owner);
+	if (rc == E_OK && !made && owner == NULL)
+		rc = check_not_removed(s, dir, op->spki, e);
 	if (rc == E_OK && made)
 		rc = give_trust(s, dir, e);
 	if (rc == E_OK)

@@ -282,8 +282,11 @@ static enum code sign(struct restoring *w, struct err *e)
 	struct buf crl = {0};
 	enum code rc = issuer_plan_check(&plan, e);
 
-	if (rc == E_OK)
-		rc = open_root_key(w, &plan.root_key, e);
+	if (rc != E_OK)
+		return err_set(e, rc,
+		    "the backup's corporate chain has expired, so no issuer "
+		    "can be signed; restore a backup from after its renewal");
+	rc = open_root_key(w, &plan.root_key, e);
 	if (rc == E_OK && plan.root_key != NULL &&
 	    (rc = root_crl_after_loss(plan.root_key, v, NULL, 0, &crl, e)) ==
 		E_OK)

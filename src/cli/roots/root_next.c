@@ -9,6 +9,7 @@
 #include "cli/session/root_key.h"
 #include "datadir/datadir.h"
 #include "pki/foreign/upstream.h"
+#include "pki/root.h"
 
 #define NEXT_OPTIONS "next-root.options" /* counts only beside NEXT_CSR */
 #define AFTER_STEP_1 "after step 1, which made the new root"
@@ -126,6 +127,24 @@ static enum code survey(struct root_next *n, const struct cli_args *a,
 	return rc == E_OK ? forget_withdrawn(s, &n->cert, e) : rc;
 }
 
+/* The defaults are those of `init`, whatever the current root has. */
+static void warn_other_key(const struct cli_args *a, const struct session *s,
+    const struct ca_view *v, const struct operator_token_key *key)
+{
+	enum key_place place =
+	    ca_key_place_in(s->key_dir, ROOT_KEY, CA_LEVEL_1_2);
+
+	if (!given(a, "--key") &&
+	    pki_key_kind(key->key) != ca_key_kind(v->root.spki))
+		fputs("Warning: the new root's key is of another type than the "
+		      "current one's; --key chooses it.\n",
+		    a->err);
+	if (key->uri == NULL && (place == PLACE_HSM || place == PLACE_KMS))
+		fputs("Warning: the new root's key goes into a file, unlike "
+		      "the current one; --root-key names an HSM or KMS.\n",
+		    a->err);
+}
+
 static enum code make_key(struct root_next *n, const struct cli_args *a,
     struct session *s, const struct ca_view *v, struct err *e)
 {
@@ -138,6 +157,8 @@ static enum code make_key(struct root_next *n, const struct cli_args *a,
 	if (rc == E_OK)
 		rc = ca_key_take(a, v->level, &key, NULL, e);
 	n->key = key.key;
+	if (rc == E_OK)
+		warn_other_key(a, s, v, &key);
 	if (rc == E_OK && key.uri == NULL) {
 		fputs("The new root gets its own key and its own passphrase.\n",
 		    a->err);
@@ -328,6 +349,33 @@ enum code root_next_prepare(struct root_next *n, const struct cli_args *a,
 }
 
 /* ---- Later steps ---- */
+
+enum code root_next_request_again(struct root_next *n, const struct cli_args *a,
+    struct session *s, struct span announced, struct err *e)
+{
+	struct chain_identity next;
+	enum code rc = csr_place_check(a, e);
+
+	if (rc != E_OK)
+		return rc;
+	if (!span_eq(buf_span(&n->cert), announced) ||
+	    !chain_identity_of(announced, &next))
+		return err_set(e, E_NOTFOUND,
+		    "%s lacks the announced root: copy " NEXT_KEY
+		    " and " NEXT_CERT " there, or give --root-key-dir",
+		    s->key_dir);
+	if ((rc = new_root_reopen(a, s->key_dir, NEXT_KEY, &n->key, e)) != E_OK)
+		return rc;
+	return csr_write(a,
+	    &(struct csr_request){.key = n->key,
+		.subject = next.subject,
+		.key_id = next.key_id,
+		.dir = s->key_dir,
+		.admin = s->dir,
+		.key_file = NEXT_KEY,
+		.command = "quorate root rotate"},
+	    e);
+}
 
 /* The announced root's upstream, with what the options change. */
 static enum code check_announced(struct corporate *c, const struct cli_args *a,

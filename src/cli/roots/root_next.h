@@ -42,5 +42,8 @@ enum code root_next_compare(struct root_next *n, const struct cli_args *a,
 /* For step 2: is the announced root's corporate chain still usable? */
 enum code root_next_recheck(
     const struct cli_args *a, struct session *s, struct err *e) MUST_CHECK;
+/* Writes a CSR that renews the certificate of a root that waits for step 2. */
+enum code root_next_request_again(struct root_next *n, const struct cli_args *a,
+    struct session *s, struct span announced, struct err *e) MUST_CHECK;
 
 #endif

@@ -197,6 +197,18 @@ static enum code renew(struct cli_args *a, struct session *s,
 	return rc == E_OK ? print_renewed(a, s, index, e) : rc;
 }
 
+static void warn_next_root(const struct cli_args *a, const struct ca_view *v)
+{
+	const struct ca_bundle *own = ca_view_bundle(v, v->trust_domain);
+
+	if (own != NULL && own->certs_n > 0 && own->of == CA_BUNDLE_NEXT &&
+	    own->upstream.certs_n > 0)
+		fputs("Warning: this leaves the next root's certificate, "
+		      "anchor and CRL URLs as they are. For those, run quorate "
+		      "root rotate with --csr or --chain.\n",
+		    a->err);
+}
+
 enum code root_renew_run(struct cli_args *a, struct err *e)
 {
 	const struct ca_view *v;
@@ -215,5 +227,6 @@ enum code root_renew_run(struct cli_args *a, struct err *e)
 	    (rc = ca_level_check(v->level, CA_LEVEL_1_1, "root renew", e)) !=
 		E_OK)
 		return rc;
+	warn_next_root(a, v);
 	return given(a, "--csr") ? request(a, s, v, e) : renew(a, s, v, e);
 }

@@ -635,7 +635,9 @@ static enum code begin(struct rotation *r, struct err *e)
 	rc = datadir_find(r->s->key_dir, LAST_KEY, e);
 	if (rc != E_OK && rc != E_NOTFOUND)
 		return rc;
-	if ((rc == E_OK || was_begun(r, "3")) && !csr)
+	/* A new request shows that another operator has finished step 3. */
+	if (!csr && (rc == E_OK || (was_begun(r, "3") &&
+				       !datadir_has(r->s->key_dir, NEXT_CSR))))
 		return finish(r, e);
 	if (csr) {
 		rc = datadir_drop(r->s->key_dir, LAST_KEY, e);
@@ -701,6 +703,11 @@ static enum code go_on(struct rotation *r, struct err *e)
 		return err_set(e, E_CONFLICT,
 		    "imported CAs are still trusted: finish the migration with "
 		    "`quorate root withdraw` first");
+	if (own->of == CA_BUNDLE_NEXT && own->upstream.certs_n > 0 &&
+	    cli_value(r->a, "--csr") != NULL &&
+	    cli_value(r->a, "--subject") == NULL)
+		return root_next_request_again(
+		    &r->next, r->a, r->s, own->certs[0], e);
 	if ((rc = root_next_compare(&r->next, r->a, r->s, &newer, e)) != E_OK)
 		return rc;
 	if (own->of != CA_BUNDLE_NEXT)

@@ -310,7 +310,8 @@ void recovery_print_lost(
 	    "This log ends at entry %llu (%s). Anything that other nodes "
 	    "committed later is lost:\n"
 	    "  certificates: they stay valid until they expire, at most "
-	    "%s after issuance\n"
+	    "%s after issuance, but peers reject those of an issuer that this "
+	    "log lacks\n"
 	    "  revocations and other operator commands: you must repeat "
 	    "them\n",
 	    (unsigned long long)r->last_index, last,

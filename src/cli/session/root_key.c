@@ -213,7 +213,8 @@ enum code root_key_check(const struct session *s, const struct ca_view *v,
 		    "another trust domain: "
 		    "check --root-key-dir and QUORATE_ROOT_KEY_DIR, or copy "
 		    "the current key from "
-		    "the directory in which the root was rotated",
+		    "the directory in which the root was rotated; a restore "
+		    "needs the key of the backup's time",
 		    s->key_dir);
 	buf_free(&spki);
 	return rc;

@@ -114,6 +114,18 @@ static void add_shared(
 		t->rows[before].soon = false;
 }
 
+/* None can outlast the corporate chain, which has its own alarm. */
+static void add_last_issuer(
+    struct front_ends *t, const struct ca_view *v, const struct ca_issuer *is)
+{
+	size_t before = t->n;
+
+	add(t, END_ISSUER, is->name, is->node, is->not_after_s);
+	if (t->n > before && v->upstream.certs_n > 0 &&
+	    is->not_after_s >= v->upstream.not_after_s)
+		t->rows[before].soon = false;
+}
+
 static void add_issuer(
     struct front_ends *t, const struct ca_view *v, const struct ca_issuer *is)
 {
@@ -131,7 +143,7 @@ static void add_issuer(
 		return;
 	/* One that has ended is missed where its node still is. */
 	if (n != NULL && !n->removed)
-		add(t, END_ISSUER, is->name, is->node, is->not_after_s);
+		add_last_issuer(t, v, is);
 	if (!ca_is_delegated(is) || is->not_after_s < t->now_s)
 		return;
 	add(t, END_DELEGATED, is->name, 0, is->not_after_s);
