@@ -18,6 +18,7 @@
 #include "node/core/self.h"
 #include "node/core/trace.h"
 #include "node/duties.h"
+#include "node/observe/alarm_gauge.h"
 #include "node/issuance/api_cert.h"
 #include "node/issuance/endpoints.h"
 #include "node/issuance/publish.h"
@@ -58,6 +59,7 @@
 
 #define EXPIRE_MS 50
 #define COMPACT_PATIENCE 10 /* times what is kept, for a peer that needs it */
+#define ALARMS_MS 5000
 #define READER_CHECK_MS 60000
 
 /* ---- Raft's work ---- */
@@ -272,6 +274,8 @@ static void by_clock(struct node *n)
 	}
 	if (due(&n->next.duty_ms, now, NODE_DUTY_MS))
 		duties_run(n);
+	if (due(&n->next.alarms_ms, now, ALARMS_MS))
+		alarm_gauge_set(n);
 	if (due(&n->next.reader_check_ms, now, READER_CHECK_MS))
 		check_readers(n);
 }

@@ -642,3 +642,69 @@ tests:
         eval_time: 25m
         exp_samples:
           - {labels: '{alertname="QuorateVoterAway", severity="warning", instance="east"}', value: 1}
+
+  - name: "The other node restarts, with an offline window."
+    interval: 1m
+    input_series: [
+      *east_up, *east_ready,
+      {series: 'quorate_state_age_milliseconds{job="quorate", instance="east"}', values: 20x4 60000+60000x3 20x20},
+      {series: 'quorate_offline{job="quorate", instance="east"}', values: 0x4 1x3 0x20},
+      {series: 'quorate_offline_seconds{job="quorate", instance="east"}', values: 0x4 60+60x3 0x20},
+    ]
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 8m
+        exp_samples:
+          - {labels: '{alertname="QuorateOffline", severity="warning", instance="east"}', value: 1}
+
+  - name: "The two voters diverge."
+    interval: 1m
+    input_series: [
+      *east_up, *east_ready, *east_age,
+      {series: 'quorate_alarms{job="quorate", instance="east", alarm="heads_differ"}', values: 1x30},
+    ]
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 25m
+        exp_samples:
+          - {labels: '{alertname="QuorateVotersDisagree", severity="critical", instance="east"}', value: 1}
+
+  - name: "istiod-tls is not renewed."
+    interval: 1m
+    input_series: [
+      {series: 'up{job="quorate", instance="east"}', values: 1x70},
+      {series: 'quorate_alarms{job="quorate", instance="east", alarm="istiod_certificate"}', values: 1x70},
+    ]
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 65m
+        exp_samples:
+          - {labels: '{alertname="QuorateMeshNotUpdated", severity="critical", instance="east"}', value: 1}
+          - {labels: '{alertname="QuorateAlarm", severity="warning", instance="east"}', value: 1}
+
+  - name: "The corporate chain expires within a week."
+    interval: 1m
+    input_series: [
+      *east_up, *east_ready, *east_age,
+      {series: 'quorate_expiry_timestamp_seconds{job="quorate", instance="east", kind="subordinate", name="mesh"}', values: 500000x30},
+      {series: 'quorate_ends_soon{job="quorate", instance="east"}', values: 1x30},
+    ]
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 25m
+        exp_samples:
+          - {labels: '{alertname="QuorateCAExpires", severity="critical", instance="east"}', value: 1}
+          - {labels: '{alertname="QuorateEndsSoon", severity="warning", instance="east"}', value: 1}
+
+  - name: "Tokens have an unregistered key."
+    interval: 1m
+    input_series: [
+      *east_up, *east_ready, *east_age,
+      {series: 'quorate_certificate_refusals_total{job="quorate", instance="east", reason="unauthenticated"}', values: 0x4 1+5x25},
+      {series: 'quorate_issue_total{job="quorate", instance="east"}', values: 7x30},
+    ]
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 25m
+        exp_samples:
+          - {labels: '{alertname="QuorateTokensRefused", severity="warning"}', value: 1}

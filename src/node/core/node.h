@@ -98,7 +98,7 @@ struct node {
 	unsigned tick_ms, configured_tick_ms;
 	struct { /* when what is due, monotonic */
 		uint64_t tick_ms, duty_ms, status_ms, expiry_ms;
-		uint64_t reader_check_ms, responder_ms;
+		uint64_t reader_check_ms, responder_ms, alarms_ms;
 		uint64_t commit_ms; /* 0: nothing pends */
 		uint64_t sign_ms;   /* 0: no batch is gathering */
 	} next;

@@ -562,14 +562,12 @@ static void fill_alarms(struct node *n, struct front_status *out)
 	istio_alarms(n, out);
 }
 
-static enum code fill(struct node *n, void *arg, struct err *e)
+void report_fill(struct node *n, struct front_status *out)
 {
-	struct front_status *out = arg;
 	const struct config *c = &n->datadir.config;
 	const struct ca_issuer *signs;
 	struct raft_status st;
 
-	(void)e;
 	raft_status(n->raft, &st);
 	snprintf(out->trust_domain, sizeof(out->trust_domain), "%s",
 	    c->trust_domain);
@@ -607,6 +605,12 @@ static enum code fill(struct node *n, void *arg, struct err *e)
 	crl_fetch_warning(n, out->crl_warning, sizeof(out->crl_warning));
 	bundle_poll_report(n, out);
 	out->history = n->history;
+}
+
+static enum code fill(struct node *n, void *arg, struct err *e)
+{
+	(void)e;
+	report_fill(n, arg);
 	return E_OK;
 }
 

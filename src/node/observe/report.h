@@ -19,5 +19,7 @@ void report_not_ready(struct node *n, const char *why);
 /* Adds what the members have issued and refused to the history. */
 void report_history(struct node *n, const struct raft_status *st);
 void report_publish(struct node *n, const struct raft_status *st);
+/* The status, on the node loop.  out is zeroed. */
+void report_fill(struct node *n, struct front_status *out);
 
 #endif

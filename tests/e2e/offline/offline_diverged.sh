@@ -23,6 +23,8 @@ must "west drops its record" wait_for 10 test ! -e west/node/drop
 
 expect 3 "a revocation is not confirmed" 'outcome unknown' q revoke shop/cart
 for n in east west; do check "$n has an alarm" wait_for 10 alarms $n 'signs other tree heads'; done
+check "and exports it" wait_for 10 eval "curl -sS --noproxy '*' http://${ADDR[east]}:9090/metrics |
+	grep -Fx 'quorate_alarms{alarm=\"heads_differ\"} 1'"
 node_stop west
 must "without west, east goes offline" wait_for 15 is_offline east
 check "that alarm ends" wait_for 10 alarm_over east 'tree heads'

@@ -25,7 +25,10 @@ groups:
 
       - alert: QuorateNoQuorum
         # A node that has just restarted reports an old state until it hears from the leader.
-        expr: min by (job) (quorate_state_age_milliseconds) > 10000
+        # One that issues offline gives its peer five minutes to restart.
+        expr: >-
+          min by (job) (quorate_state_age_milliseconds) > 10000
+          unless on (job) (quorate_offline == 1 and quorate_ready == 1 and quorate_state_age_milliseconds < 300000)
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -177,6 +180,64 @@ groups:
           description: >-
             The node votes, but signs no certificates or CRLs. Its /readyz gives the reason.
           runbook_url: file:///usr/share/doc/quorate/docs/runbooks/health-checks.md#hsm
+
+      - alert: QuorateVotersDisagree
+        expr: >-
+          quorate_alarms{alarm="heads_differ"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }}: the two voters sign different tree heads"
+          description: >-
+            No revocation is confirmed, and both stop issuing within an hour.
+          runbook_url: file:///usr/share/doc/quorate/docs/runbooks/divergence-and-split-brain.md#symptoms
+
+      - alert: QuorateMeshNotUpdated
+        expr: >-
+          quorate_kubernetes_objects_behind > 0 or quorate_alarms{alarm="istiod_certificate"} > 0
+        for: 1h
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot update the CRLs, the roots or istiod-tls"
+          description: >-
+            The mesh fails when they expire, within days. "quorate status" gives the cause.
+          runbook_url: file:///usr/share/doc/quorate/docs/runbooks/health-checks.md#publishing-to-files-and-kubernetes
+
+      - alert: QuorateCAExpires
+        expr: >-
+          quorate_expiry_timestamp_seconds{kind=~"root|issuer|subordinate|corporate-ca"} - time() < 7 * 86400
+          and on (job, instance) quorate_ends_soon > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }}: the {{ $labels.kind }} {{ $labels.name }} expires within a week"
+          description: >-
+            Issuance stops one certificate lifetime earlier.
+          runbook_url: file:///usr/share/doc/quorate/docs/runbooks/certificate-expiry.md#impact-and-fix
+
+      - alert: QuorateAlarm
+        expr: >-
+          quorate_alarms > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has the alarm {{ $labels.alarm }}"
+          description: >-
+            "quorate status" gives the cause and the next step.
+          runbook_url: file:///usr/share/doc/quorate/docs/runbooks/health-checks.md#alarms-in-quorate-status
+
+      - alert: QuorateTokensRefused
+        expr: >-
+          sum by (job) (increase(quorate_certificate_refusals_total{reason="unauthenticated"}[5m])) > 0
+          unless sum by (job) (increase(quorate_issue_total[5m])) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }}: every certificate request fails to authenticate"
+          description: >-
+            A service-account signing key may not be registered. In an idle cluster, one faulty
+            client has the same effect.
+          runbook_url: file:///usr/share/doc/quorate/docs/runbooks/no-certificate.md#the-node-refuses-the-request
 
       - alert: QuorateNodeDown
         expr: up{job=~"quorate.*"} == 0
