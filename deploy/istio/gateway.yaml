@@ -1,5 +1,6 @@
 # Values for Istio's gateway chart that make a gateway reject revoked certificates.
 # The chart does not mount a CRL, and Envoy checks revocation only with one.
+# Helm replaces lists, so add any volumes that the gateway already has.
 volumes:
 - name: istio-ca-crl
   configMap:

@@ -1,6 +1,10 @@
 #!/usr/bin/env python3
-"""A server behind a sidecar: answers with the headers that it got."""
+"""A server behind a sidecar: answers with the headers that it got.
+
+With the arguments ADDRESS CERTIFICATE KEY it speaks TLS itself."""
 import http.server
+import ssl
+import sys
 import time
 
 
@@ -19,4 +23,10 @@ class Echo(http.server.BaseHTTPRequestHandler):
         self.wfile.write(text)
 
 
-http.server.ThreadingHTTPServer(("", 8000), Echo).serve_forever()
+address, *files = sys.argv[1:] or [""]
+server = http.server.ThreadingHTTPServer((address, 8000), Echo)
+if files:
+    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    tls.load_cert_chain(*files)
+    server.socket = tls.wrap_socket(server.socket, server_side=True)
+server.serve_forever()

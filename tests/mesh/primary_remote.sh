@@ -75,6 +75,52 @@ expect 0 "with mTLS too" "URI=$(identity shop till)" till_asks_cart
 check "the remote's traffic crossed the primary's gateway" carried "$NET.112" till
 check "and the primary's crossed the remote's" carried "$NET.113" cart
 
+# ---- TLS origination (docs/how-to/trust-distribution.md) ----
+
+# Its CA is in a ConfigMap, and in a file of cart's proxy.
+outside_server_new() {
+	local pid
+	openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=outside -keyout "$T/ca.key" -out "$T/ca.crt" &&
+		openssl req -x509 -key "$T/ca.key" -CA "$T/ca.crt" -CAkey "$T/ca.key" -subj /CN=bank \
+			-addext subjectAltName=DNS:bank.example -out "$T/bank.crt" &&
+		kubectl --context primary --namespace shop create configmap bank --from-file "$T/ca.crt" || return
+	"${TIED[@]}" "$ROOT/tests/mesh/echo.py" "$NET.9" "$T/bank.crt" "$T/ca.key" >"$T/log/bank" 2>&1 &
+	for pid in $(ip netns pids "pod-$cart"); do
+		[ "$(cat "/proc/$pid/comm")" != envoy ] || install -m 644 "$T/ca.crt" "/proc/$pid/root/etc/istio/proxy" || return
+	done
+}
+verified_by() { # a field of tls
+	kubectl --context primary --namespace shop apply -f - <<END
+apiVersion: networking.istio.io/v1
+kind: ServiceEntry
+metadata: {name: bank}
+spec:
+  hosts: [bank.example]
+  ports: [{number: 80, targetPort: 8000, name: http, protocol: HTTP}]
+  resolution: STATIC
+  endpoints: [{address: $NET.9}]
+---
+apiVersion: networking.istio.io/v1
+kind: DestinationRule
+metadata: {name: bank}
+spec: {host: bank.example, trafficPolicy: {tls: {mode: SIMPLE, $1}}}
+END
+}
+cart_calls_bank() {
+	ip netns exec "pod-$cart" setpriv --reuid 1000 --regid 1000 --clear-groups \
+		curl -sS --fail-with-body --max-time 5 --resolve "bank.example:80:$NET.9" http://bank.example/
+}
+bank_lacks_a_crl() {
+	ip netns exec "pod-$cart" curl -sS --fail -X POST 'http://127.0.0.1:15000/logging?connection=debug' &&
+		fails_with 'error: 503' cart_calls_bank && grep 'unable to get certificate CRL' "$T/log/cart"
+}
+must "a server outside the mesh has another CA" outside_server_new
+must "a DestinationRule names that CA's file" verified_by 'caCertificates: /etc/istio/proxy/ca.crt'
+check "Envoy refuses the server for lack of a CRL" wait_for 30 bank_lacks_a_crl
+check "quorate doctor names the rule" grep 'DestinationRule shop/bank' <(q doctor --kube-context primary -o json)
+must "the rule names the ConfigMap instead" verified_by 'credentialName: "configmap://shop/bank"'
+check "the remote's pod reaches the server" wait_for 30 cart_calls_bank
+
 # ---- Who writes the remote's roots ----
 
 writers() { # ConfigMap
@@ -158,14 +204,16 @@ witness_leads() {
 link() { # -A or -D
 	filter primary "$1" OUTPUT -d "$NET.102" -j DROP && filter remote "$1" OUTPUT -d "$NET.101" -j DROP
 }
-expect 0 "the primary's deny rule counts for the remote" 'remote: by deny rule( and by CRL)?\.' \
-	approved revoke --namespace one --block
+rule_for_remote_is() { # state
+	q cert show "$(q cert find shop/cart -o json | holds '.[0].serial')" -o json | tee /dev/stderr |
+		holds --arg state "$1" '.enforcement[] | select(.cluster == "remote").deny_rule.state == $state'
+}
+check "the primary's deny rule counts for the remote" rule_for_remote_is written
 must "the witness node leads" witness_leads
 must "the link fails" link -A
 for c in primary remote; do must "the $c notices" wait_for 20 alarms $c 'is unreachable'; done
 check "the remote still has a quorum" status_of remote .quorum
-expect 0 "the report no longer claims that" 'remote: by deny rule, if it reaches' \
-	approved revoke --namespace two --block
+check "the report no longer claims that" rule_for_remote_is in-primary
 must "the link returns" link -D
 
 # ---- With a witness node, and without the remote's node ----

@@ -135,6 +135,7 @@ void before_each(void)
 	    .class_defaults = json_array(),
 	    .envoy_filters = json_array(),
 	    .peer_authentications = parse("[" STRICT "]"),
+	    .destination_rules = json_array(),
 	    .serving = json_stringn((const char *)serving.p, serving.len)};
 	MUST(config_read(&f.node.config, span_str(NODE_YAML), "node", &err));
 	MUST(config_set(&f.node.config, "seal_key.file", "/run/key", &err));

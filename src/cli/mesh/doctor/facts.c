@@ -284,6 +284,11 @@ static void read_istio(struct facts *f)
 		    WORDS("peerauthentications.security.istio.io",
 			"--all-namespaces", "--output=json"),
 		    parse_items);
+	if (json_array_size(f->mesh.istiods) > 0)
+		f->destination_rules = read_as(f, NULL,
+		    WORDS("destinationrules.networking.istio.io",
+			"--all-namespaces", "--output=json"),
+		    parse_items);
 	/* kubectl prints only the certificate, so the key stays there. */
 	if (json_array_size(f->mesh.istiods) > 0)
 		f->serving = read_as(f, "istiod-tls",
@@ -433,6 +438,7 @@ void facts_free(struct facts *f)
 	json_decref(f->serving);
 	json_decref(f->remote_config);
 	json_decref(f->peer_authentications);
+	json_decref(f->destination_rules);
 	json_decref(f->domains);
 	json_decref(f->federating);
 	json_decref(f->policies);

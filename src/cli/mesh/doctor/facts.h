@@ -40,7 +40,7 @@ struct facts {
 	json_t *remote_config; /* in a remote: its mesh configuration, or "" */
 
 	/* Only notes depend on these, so mesh.unseen omits a failure. */
-	json_t *peer_authentications;
+	json_t *peer_authentications, *destination_rules;
 
 	json_t *domains;    /* `federation` of the node's status */
 	json_t *federating; /* {NAMESPACE: true}: has proxies that trust them */

@@ -350,6 +350,7 @@ enum code rules_apply(struct findings *r, const struct facts *f, struct err *e)
 	federation_check(&x);
 	report_unseen(&x);
 	mtls_check(&x);
+	origination_check(&x);
 	json_decref(with_sidecars);
 	return r->failed ? err_nomem(e) : E_OK;
 }

@@ -124,6 +124,7 @@ void sds_check(struct exam *x, struct subject *s);
 
 /* ---- rules_mtls.c ---- */
 
+void origination_check(struct exam *x);
 void mtls_check(struct exam *x); /* after istiod_check_all */
 
 /* ---- rules_federation.c ---- */

@@ -508,6 +508,9 @@ static bool withdraw_review(const struct plan *p)
 	const json_t *one;
 	size_t i;
 
+	plan_note(p, "step 7 brings CRLs, which break DestinationRules that "
+		     "verify an outside server with a CA file. First fix those "
+		     "that `quorate doctor` lists as tls-origination");
 	if (p->sites[0].mesh.machines > 0)
 		plan_note(p,
 		    "machines outside the cluster: the plan cannot see which "
