@@ -67,6 +67,20 @@ check "one approval revokes the former node's issuers" approved issuer revoke we
 check "the future ones too" issuers 'map(select(.node == 2)) | max_by(.not_after).state == "revoked"'
 check "and none of the new node's" issuers 'map(select(.node == 3).state) | length > 0 and all(. != "revoked")'
 
+# ---- Clients that check no CRL (docs/runbooks/compromised-node.md) ----
+
+stolen_issuer_verifies() {
+	q bundle >bundle.pem && openssl verify -CAfile bundle.pem -untrusted mesh-chain.pem west.issuer
+}
+check "they still accept the revoked issuer" stolen_issuer_verifies
+must "the anchor changes" approved root renew --anchor own "${phrase[@]}"
+must "a new root is requested" q root rotate --subject CN=G2 --csr g2.csr "${phrase[@]}"
+must "and certified" corp_answer root g2
+for step in 1 2 3; do
+	expect 0 "the rotation takes step $step" "Step $step of 3" approved root rotate --force --chain g2-chain.pem "${phrase[@]}"
+done
+expect 2 "now they refuse it" 'verification failed' stolen_issuer_verifies
+
 # ---- The first node has no join token, and so no list of servers ----
 
 must "east's issuers are revoked" approved issuer revoke east --force "${phrase[@]}"
