@@ -422,10 +422,11 @@ groups:
           runbook_url: file:///usr/share/doc/quorate/docs/runbooks/health-checks.md#certificates-and-crls
 
       - alert: QuorateCrlFull
-        expr: quorate_crl_published_bytes > 0.7 * 1024 * 1024
+        # Nodes before 1.2 have only the second metric.
+        expr: quorate_crl_published_bytes > 0.7 * 1024 * 1024 or quorate_crl_entries_max > 10500
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }}: the CRLs take {{ $value }} bytes"
+          summary: "{{ $labels.instance }}: the CRLs are near their size limit"
           description: >-
             Istio's ConfigMap holds 1 MiB. Revoke identities, or the whole issuer.
           runbook_url: file:///usr/share/doc/quorate/docs/runbooks/health-checks.md#certificates-and-crls
