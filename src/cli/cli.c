@@ -233,6 +233,8 @@ static enum code run(struct cli_args *a, struct err *e)
 		rc = a->command->run(a, e);
 		if (rc == E_OK && a->session != NULL)
 			follow_up(a->session);
+		if (rc == E_UNAVAILABLE && a->session != NULL)
+			session_suggest_root(a->session, e);
 		if (a->session != NULL && a->session->doubt.text[0] != '\0')
 			output_error(a->err, a->session->doubt.text);
 		session_close(a->session);

@@ -58,18 +58,26 @@ static void add_hint(struct err *e, const char *hint)
 		memcpy(e->text + len, hint, strlen(hint) + 1);
 }
 
-/* A directory that is rarely used knows neither the nodes that joined since,
- * nor a newer root. */
+static bool lacks_root(const struct session *s, const struct err *e)
+{
+	return s->key != NULL &&
+	       strstr(e->text, "no server could answer") != NULL &&
+	       strstr(e->text, "unable to get local issuer") != NULL;
+}
+
+void session_suggest_root(const struct session *s, struct err *e)
+{
+	if (lacks_root(s, e))
+		add_hint(e, "; after a root rotation, copy root.pem from "
+			    "another operator");
+}
+
+/* A directory that is rarely used does not know the nodes that joined since. */
 static enum code suggest_server(
     const struct session *s, enum code rc, struct err *e)
 {
-	if (e == NULL || rc != E_UNAVAILABLE)
-		return rc;
-	if (s->key != NULL &&
-	    strstr(e->text, "unable to get local issuer") != NULL)
-		add_hint(e, "; after a root rotation, copy root.pem from "
-			    "another operator");
-	else if (s->listed && strstr(e->text, "--server") == NULL)
+	if (e != NULL && rc == E_UNAVAILABLE && s->listed &&
+	    strstr(e->text, "--server") == NULL && !lacks_root(s, e))
 		add_hint(e, "; to try another node, add --server HOST");
 	return rc;
 }
