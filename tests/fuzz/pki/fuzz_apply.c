@@ -794,6 +794,14 @@ static void end(struct play *p, int beginning)
 		buf_free(&p->crls[i]);
 }
 
+int LLVMFuzzerInitialize(int *argc, char ***argv)
+{
+	(void)argc;
+	(void)argv;
+	begin();
+	return 0;
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct play p = {.d = &domain, .now_ms = DOMAIN_T0};
