@@ -457,11 +457,16 @@ TEST(a_remote_cluster_needs_no_istiod_but_the_trust_domain)
 	json_array_clear(f.mesh.istiods);
 	finds("no-istiod");
 	f.mesh.remote = parse("{'cluster':'east'}");
-	f.remote_config = json_string("trustDomain: corp.example");
+	f.remote_config =
+	    parse("[{'metadata':{'labels':{'istio.io/rev':'b'}},"
+		  "'data':{'mesh':'trustDomain: corp.example'}}]");
 	finds("remote-cluster");
 	row_is("namespace", "quorate yes");
 	assert_int_equal(findings_count(&r, SEVERITY_NOTE), 1);
-	json_string_set(f.remote_config, "");
+	add(f.remote_config,
+	    "{'metadata':{'name':'istio'},'data':{'mesh':''}}");
+	finds("remote-cluster trust-domain");
+	json_array_clear(f.remote_config);
 	finds("remote-cluster trust-domain");
 }
 

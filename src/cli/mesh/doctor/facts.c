@@ -296,10 +296,8 @@ static void read_istio(struct facts *f)
 			"--output=jsonpath={.metadata.name} {.data.tls\\.crt}"),
 		    parse_serving);
 	else if (f->mesh.remote != NULL)
-		f->remote_config = read_as(f, "the ConfigMap istio",
-		    WORDS(
-			"configmap", "istio", "--output=jsonpath={.data.mesh}"),
-		    parse_text);
+		f->remote_config = read_as(f, "Istio's ConfigMaps",
+		    WORDS("configmaps", "--output=json"), parse_items);
 }
 
 static bool federates(const json_t *filter)

@@ -37,7 +37,7 @@ struct facts {
 	json_t *class_defaults; /* the ConfigMaps with CLASS_LABEL */
 	json_t *envoy_filters;  /* those of all namespaces */
 	json_t *serving;       /* the PEM in istiod-tls; JSON null: no Secret */
-	json_t *remote_config; /* in a remote: its mesh configuration, or "" */
+	json_t *remote_config; /* in a remote: Istio's ConfigMaps */
 
 	/* Only notes depend on these, so mesh.unseen omits a failure. */
 	json_t *peer_authentications, *destination_rules;

@@ -340,22 +340,15 @@ static void check_revision(struct exam *x, const json_t *istiod)
 /* ---- A remote cluster ---- */
 
 /* The primary's istiod reads the remote's trust domain in the remote. */
-static void check_remote(struct exam *x)
+static void check_remote_config(struct exam *x, const char *text)
 {
-	static const struct check remote = {"remote-cluster", SEVERITY_NOTE,
-	    ENFORCED_YES, false,
-	    "Run this command for the primary cluster too. Istio's settings, "
-	    "Gateway defaults and EnvoyFilters are checked and changed there."};
 	static const struct check wrong = {"trust-domain", SEVERITY_PROBLEM,
 	    ENFORCED_YES, false,
 	    "Upgrade this cluster's istiod chart with configMap=true and "
 	    "quorate's trust domain as meshConfig.trustDomain. Then restart "
 	    "the primary's istiod."};
-	const char *text = json_string_value(x->f->remote_config);
-	json_t *config = text == NULL ? NULL : yaml_json(span_str(text));
+	json_t *config = yaml_json(span_str(text));
 
-	findings_find(x->r, NULL, &remote,
-	    "An istiod in another cluster serves this one.");
 	if (config != NULL && x->trust_domain[0] != '\0' &&
 	    strcmp(trust_domain_of(config), x->trust_domain) != 0)
 		findings_find(x->r, NULL, &wrong,
@@ -364,6 +357,42 @@ static void check_remote(struct exam *x)
 		    "cluster fail.",
 		    trust_domain_of(config), x->trust_domain);
 	json_decref(config);
+}
+
+/* Each revision has its own ConfigMap.  NULL: this is none of them. */
+static const char *mesh_config_in(const json_t *map)
+{
+	const json_t *metadata = json_object_get(map, "metadata");
+
+	if (!row_has(metadata, "name", "istio") &&
+	    json_object_get(
+		json_object_get(metadata, "labels"), "istio.io/rev") == NULL)
+		return NULL;
+	return json_string_value(
+	    json_object_get(json_object_get(map, "data"), "mesh"));
+}
+
+static void check_remote(struct exam *x)
+{
+	static const struct check remote = {"remote-cluster", SEVERITY_NOTE,
+	    ENFORCED_YES, false,
+	    "Run this command for the primary cluster too. Istio's settings, "
+	    "Gateway defaults and EnvoyFilters are checked and changed there."};
+	const json_t *map;
+	size_t i, found = 0;
+
+	findings_find(x->r, NULL, &remote,
+	    "An istiod in another cluster serves this one.");
+	json_array_foreach(x->f->remote_config, i, map)
+	{
+		const char *text = mesh_config_in(map);
+
+		if (text != NULL)
+			check_remote_config(x, text);
+		found += text != NULL;
+	}
+	if (x->f->remote_config != NULL && found == 0)
+		check_remote_config(x, "");
 }
 
 void istiod_check_all(struct exam *x)
