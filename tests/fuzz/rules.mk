@@ -45,8 +45,8 @@ fuzz_libs = $(LIBS) $(if $(filter %/fuzz/door.o,$^),$(DOOR_WRAPS))
 $(FUZZ_REPLAYS):
 	$(link) $(fuzz_libs)
 
-$(FUZZ_PROGRAMS):
-	$(link) -fsanitize=fuzzer $(fuzz_libs)
+$(FUZZ_PROGRAMS): $(B)/obj/tests/fuzz/memmove.o
+	$(link) -fsanitize=fuzzer -Wl,--wrap=__asan_memmove $(fuzz_libs)
 
 .PHONY: fuzz fuzz-programs fuzz-seeds
 fuzz-programs: $(FUZZ:%=$(B)/tests/fuzz/fuzz_%)
