@@ -68,10 +68,12 @@ static bool median_offset(const struct node *n, int64_t *median)
 }
 
 /* Would it reject this node's certificates as not yet valid, by a time that the
- * log does not rule out? */
+ * log does not rule out?  The log's time stands still without a quorum, so this
+ * goes by what its clock showed when the doubt began. */
 static bool is_plausibly_earlier(const struct node *n, const struct peer *p)
 {
-	uint64_t its_ms = clock_unix_ms() + (uint64_t)p->clock_offset_ms;
+	uint64_t its_ms = clock_unix_ms() + (uint64_t)p->clock_offset_ms -
+			  (clock_mono_ms() - n->clock.jumped_ms);
 
 	return p->clock_offset_ms < -STEP_MS &&
 	       its_ms + 2 * NODE_STAMP_OFF_MS >= ca_time_ms(n->ca);

@@ -69,6 +69,16 @@ check "the later one does not" stays 3 fails_with 'ahead of' node_ready west
 clock_step 0 west.clock
 must "both merge again" heal
 
+must "the log gets the current time" wait_for 20 issue lid east shop lid
+for n in east west; do node_stop $n; done
+clock_step 120 east.clock
+clock_step -25 west.clock
+for n in east west; do node_start $n; done
+check "if the earlier clock is behind the log, the later one issues" wait_for 20 issue mug east shop mug
+check "also after that clock has passed the log's time" stays 18 node_ready east
+for n in west south; do clock_step 120 $n.clock; done
+must "both merge at the later time" heal
+
 # ---- An entry that crashes only west ----
 
 west_is_held() {
