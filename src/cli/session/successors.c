@@ -208,6 +208,7 @@ struct wish {
 	uint32_t kind; /* of key; 0: as before */
 	bool force;
 	bool lasting; /* future issuers get its extensions too */
+	size_t later; /* nodes that need room in the same approval request */
 };
 static const struct wish as_planned = {0};
 
@@ -234,7 +235,7 @@ static bool would_undo(const struct ca_view *v, const struct ca_node *n,
  * second after the one that it supersedes.  `out` has the issuer for now. */
 static enum code supersede(struct session *s, const struct ca_view *v,
     const struct ca_node *n, const struct issuer_plan *plan,
-    const struct ca_issuer_keys *keys, struct signed_issuers *out,
+    const struct ca_issuer_keys *keys, size_t later, struct signed_issuers *out,
     struct err *e)
 {
 	uint32_t kind = ca_key_kind(ca_issuer_spki(keys, 0));
@@ -250,7 +251,8 @@ static enum code supersede(struct session *s, const struct ca_view *v,
 		if (life_s == 0 ||
 		    !would_undo(v, n, is, buf_span(&out->certs.der[0]), kind))
 			continue;
-		if (k == keys->n) {
+		/* One command adds it, and one retires the former. */
+		if (k == keys->n || 1 + 2 * k + later > draft_room(s, v)) {
 			output_error(s->err,
 			    "warning: a future issuer keeps its former "
 			    "extensions; rotate once more to replace it");
@@ -297,7 +299,7 @@ static enum code sign_for(struct session *s, const struct ca_view *v,
 		    (unsigned long long)n->id);
 	rc = issuer_certs_make(&out->certs, &plan, &keys, e);
 	return rc == E_OK && w.lasting && out->certs.n > 0
-		   ? supersede(s, v, n, &plan, &keys, out, e)
+		   ? supersede(s, v, n, &plan, &keys, w.later, out, e)
 		   : rc;
 }
 
@@ -412,8 +414,10 @@ static enum code rotate(struct cli_args *a, struct session *s,
 	size_t made = 0;
 	enum code rc = E_OK;
 
-	for (size_t i = 0; rc == E_OK && i < n; i++)
+	for (size_t i = 0; rc == E_OK && i < n; i++) {
+		w.later = n - 1 - i;
 		rc = sign_patiently(s, ids[i], w, &made, e);
+	}
 	if (rc != E_OK && made > 0 && s->draft == NULL && !s->ordered)
 		return err_wrap(
 		    e, rc, "only %zu of %zu nodes got a new issuer", made, n);

@@ -29,7 +29,7 @@ touch east.issuer west.issuer
 must "a clock that can be set" clock_make
 must "a corporate root" corp_new root
 must "with a long-lived CRL" corp_crl root days=1000
-must "a trust domain under it" corp_domain_new east root days=3000
+must "a trust domain under it" corp_domain_new east root days=3000 --level 7
 must "west joins" node_join west
 must "east's tokens are taken" cluster_keys east
 must "bob is an administrator" q operator add bob --new bob
@@ -40,7 +40,11 @@ must "two must sign" q policy set --admin-signatures 2
 must "issuers are to have a policy OID" approved policy set --issuer-policies 2.999.1
 must "they are rotated" approved issuer rotate "${phrase[@]}"
 for n in east west; do check "$n's issuer has it" wait_for 20 new_issuer_has $n 'Policy: 2.999.1'; done
-check "their former successors are retired" issuers 'map(select(.state == "retired")) | length == 10'
+check "a request of level 7 has no room for all future issuers" grep 'rotate once more' steps
+must "the upgrade is finalized" approved upgrade finalize
+must "they are rotated once more" approved issuer rotate "${phrase[@]}"
+for n in east west; do must "$n's takes over" wait_for 20 new_issuer_has $n 'Policy: 2.999.1'; done
+check "all former successors are retired" issuers 'map(select(.state == "retired")) | length == 10'
 count=$(issuers length)
 must "west's is rotated again" approved issuer rotate west "${phrase[@]}"
 same "which takes one key" $((count + 1)) "$(issuers length)"
