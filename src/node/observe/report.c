@@ -489,7 +489,9 @@ static void head_alarms(struct node *n, struct front_status *out)
 	struct raft_status st;
 
 	raft_status(n->raft, &st);
-	for (size_t i = 0; st.conf.voters_n == 2 && i < 2; i++) {
+	if (st.conf.voters_n != 2 || !peers_among(st.conf.voters, 2, n->id))
+		return;
+	for (size_t i = 0; i < 2; i++) {
 		const struct peer *p = peers_find(n, st.conf.voters[i]);
 
 		if (p != NULL && p->differs && peers_is_heard(n, p->id))
