@@ -345,8 +345,6 @@ struct front_ops {
 	/* This node has not received the log for a while, so front_trust is not
 	 * told of what others commit.  Any thread. */
 	bool (*stale)(void *ctx);
-	/* It issues without a quorum.  Any thread; may be NULL. */
-	bool (*offline)(void *ctx);
 	/* The edition of the token keys that an offline node has from its own
 	 * API server; 0: none.  Unless out is NULL, it gets them.  Any thread;
 	 * may be NULL. */

@@ -136,11 +136,6 @@ static enum code next_keys(void *ctx, uint32_t kind, struct ca_issuer_keys *out,
 		   : rc;
 }
 
-static bool is_offline(void *ctx)
-{
-	return ((struct node *)ctx)->offline.since_ms != 0;
-}
-
 static bool is_stale(void *ctx)
 {
 	return report_stale(ctx) || publish_is_provisional(ctx);
@@ -221,7 +216,6 @@ static enum code start_front(struct node *n, struct err *e)
 	    .ready = report_ready,
 	    .subscribed = publish_subscribed,
 	    .stale = is_stale,
-	    .offline = is_offline,
 	    .unlogged_keys = token_keys_unlogged,
 	    .signed_head = heads_signed,
 	    .checkpoint = witnesses_checkpoint,

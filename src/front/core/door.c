@@ -145,10 +145,6 @@ enum code knock_ready(const struct exchange *x, struct err *e)
 	if (!ready)
 		return err_set(e, E_UNAVAILABLE,
 		    "this node is not ready; see its /readyz");
-	if (x->front->ops.offline != NULL &&
-	    x->front->ops.offline(x->front->ops.ctx))
-		return err_set(e, E_UNAVAILABLE,
-		    "no quorum: this node issues offline only to the mesh");
 	return E_OK;
 }
 

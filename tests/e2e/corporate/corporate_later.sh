@@ -33,10 +33,10 @@ must "a backup" q snapshot save backup
 # ---- A stolen operator directory ----
 
 must "carol is removed" approved operator remove carol
-expect 1 "her directory is not taken for a new one" 'key of the removed operator carol' \
+expect 1 "a request to admit her directory again has a warning" 'key of the removed operator carol' \
 	q operator add carol --new carol --role revoker
-openssl pkey -in carol/operator.key -pubout -out carol.pub
-check "her key can return on purpose" approved operator add carol --pubkey carol.pub --role revoker
+rm order-*.pem
+check "her key can return on purpose" approved operator add carol --new carol --role revoker
 
 # ---- A next root that waits in a safe ----
 

@@ -58,7 +58,7 @@ cp published/ca-crl.pem before.pem
 node_kill west
 must "east goes offline" wait_for 15 is_offline east
 must "and issues" issue cart-late east shop cart
-same "load balancers learn that its Vault API does not" 503 "$(https east /v1/sys/health -o /dev/null -w '%{http_code}')"
+same "its Vault API, which still serves CRLs, stays healthy" 200 "$(https east /v1/sys/health -o /dev/null -w '%{http_code}')"
 must "and renews" renew one-renewed one east
 must "also west's certificate" renew pay-renewed pay east
 check "a workload is revoked, but not what west may have issued" json_of \
