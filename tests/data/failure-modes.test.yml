@@ -687,9 +687,12 @@ tests:
     input_series: [
       *east_up, *east_ready, *east_age,
       {series: 'quorate_expiry_timestamp_seconds{job="quorate", instance="east", kind="subordinate", name="mesh"}', values: 500000x30},
+      {series: 'quorate_alarms{job="quorate", instance="east", alarm="corporate_expiry"}', values: 0x15 1x14},
       {series: 'quorate_ends_soon{job="quorate", instance="east"}', values: 1x30},
     ]
     promql_expr_test:
+      # Without the alarm, it is the chain of an outgoing root.
+      - {expr: 'ALERTS{kind="subordinate"}', eval_time: 15m, exp_samples: []}
       - expr: *firing
         eval_time: 25m
         exp_samples:

@@ -205,8 +205,10 @@ groups:
 
       - alert: QuorateCAExpires
         expr: >-
-          quorate_expiry_timestamp_seconds{kind=~"root|issuer|subordinate|corporate-ca"} - time() < 7 * 86400
+          quorate_expiry_timestamp_seconds{kind=~"root|issuer"} - time() < 7 * 86400
           and on (job, instance) quorate_ends_soon > 0
+          or quorate_expiry_timestamp_seconds{kind=~"subordinate|corporate-ca"} - time() < 7 * 86400
+          and on (job, instance) quorate_alarms{alarm="corporate_expiry"} > 0
         for: 5m
         labels: {severity: critical}
         annotations:
