@@ -144,6 +144,7 @@ static size_t text_line(char out[LINE_SIZE], const struct log_line *l)
 	    l->level, l->process, l->event);
 
 	n += escape(out + n, l->text, l->marked);
+	/* NOLINTNEXTLINE(*-not-null-terminated-result): it has a length */
 	memcpy(out + n, end, strlen(end));
 	return n + strlen(end);
 }

@@ -465,20 +465,8 @@ enum code wire_signed_encode(struct buf *out, struct span payload,
 
 /* ---- Entries ---- */
 
-static void entry_fields(
-    struct fields *f, Quorate__Entry **at, struct ca_entry *p)
+static void body_fields(struct fields *f, Quorate__Entry *w, struct ca_entry *p)
 {
-	Quorate__Entry *w = field_part(f, at, &quorate__entry__descriptor);
-
-	if (w == NULL)
-		return;
-	field_u32(f, &w->format, &p->format);
-	field_u64(f, &w->time_ms, &p->time_ms);
-	field_u64(f, &w->proposer, &p->proposer);
-	if (f->reading)
-		p->kind = (enum ca_kind)w->body_case;
-	else
-		w->body_case = (Quorate__Entry__BodyCase)p->kind;
 	switch (p->kind) {
 	/* wire_signed_entry writes these two. */
 	case CA_GENESIS: read_genesis(f, w->genesis, &p->u.genesis); break;
@@ -520,6 +508,23 @@ static void entry_fields(
 		break;
 	default: field_fault(f, "unknown entry kind %d", (int)p->kind);
 	}
+}
+
+static void entry_fields(
+    struct fields *f, Quorate__Entry **at, struct ca_entry *p)
+{
+	Quorate__Entry *w = field_part(f, at, &quorate__entry__descriptor);
+
+	if (w == NULL)
+		return;
+	field_u32(f, &w->format, &p->format);
+	field_u64(f, &w->time_ms, &p->time_ms);
+	field_u64(f, &w->proposer, &p->proposer);
+	if (f->reading)
+		p->kind = (enum ca_kind)w->body_case;
+	else
+		w->body_case = (Quorate__Entry__BodyCase)p->kind;
+	body_fields(f, w, p);
 	if (!f->reading)
 		return;
 	confirmations_fields(f, w, p);

@@ -73,4 +73,8 @@ void make_level_8(struct play *p, struct buf *out);
 void level_8_count(const struct ca_entry *en, bool refused);
 int level_8_missing(void);
 
+/* play_reached.c */
+void reached_count(const struct ca_entry *en, const struct ca_result *r);
+void reached_print(void);
+
 #endif

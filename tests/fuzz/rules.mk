@@ -7,14 +7,14 @@
 # libFuzzer too and runs each for FUZZ_SECONDS (of them, FUZZ='NAME...').
 # What crashes is left in the corpus of its target.
 FUZZ_TARGETS := $(subst /fuzz_,:,$(patsubst tests/fuzz/%.c,%,$(wildcard tests/fuzz/*/fuzz_*.c)))
-FUZZ_HELP_wire_entry := tests/unit/wire/sample.c tests/unit/wire/sample_bytes.c tests/unit/wire/sample_draw.c
+FUZZ_HELP_wire_entry := $(wildcard tests/unit/wire/sample*.c)
 FUZZ_HELP_wire_mesh := $(FUZZ_HELP_wire_entry)
 FUZZ_HELP_wire_csr := $(FUZZ_HELP_wire_entry)
 FUZZ_HELP_envelope := $(FUZZ_HELP_wire_entry)
 FUZZ_HELP_kube_watch := tests/unit/kube/fake.c
 # Entries that are signed, and applied with the real cryptography.
 FUZZ_HELP_restore := tests/unit/pki/domain.c tests/unit/pki/nowhere.c
-FUZZ_HELP_apply := $(FUZZ_HELP_restore) tests/fuzz/play_doors.c tests/fuzz/play_upstream.c tests/fuzz/play_level_8.c
+FUZZ_HELP_apply := $(FUZZ_HELP_restore) $(wildcard tests/fuzz/play_*.c)
 FUZZ_HELP_offline_crls := $(FUZZ_HELP_restore)
 FUZZ_HELP_token := tests/unit/auth/world.c tests/unit/rsa.c
 

@@ -1,16 +1,16 @@
 #!/bin/sh
-# Format, length, static analysis and the manual pages.
+# Length, static analysis and the manual pages.  new.sh checks the format, from which
+# the files of 1.0.0 are exempt.
 # usage: style.sh FILE...
 set -eu
 cd "$(dirname "$0")/../.."
-for tool in clang-format clang-tidy cppcheck mandoc ctags; do
+for tool in clang-tidy cppcheck mandoc ctags; do
 	command -v $tool >/dev/null || {
-		echo "lint needs $tool: apt-get install clang-format clang-tidy cppcheck mandoc universal-ctags" >&2
+		echo "lint needs $tool: apt-get install clang-tidy cppcheck mandoc universal-ctags" >&2
 		exit 1
 	}
 done
 bad=0
-tests/lint/tools/clang-format --dry-run -Werror "$@" || bad=1
 
 for f in "$@"; do
 	n=$(wc -l <"$f")
@@ -23,8 +23,10 @@ long=$(printf '%s\n' "$@" | grep -E '^(raft|src)/.*\.c$' |
 [ -z "$long" ] || { echo "$long"; bad=1; }
 
 # One file each: with several, clang 14 takes a va_list of one for that of another.
+# new.sh has analyzed the new files.
 make -s compile_commands.json
-printf '%s\n' "$@" | grep -E '^(raft|src)/.*\.c$' |
+new=$(tests/lint/new_files.sh | tr '\0' '\n')
+printf '%s\n' "$@" | grep -E '^(raft|src)/.*\.c$' | grep -vxF "$new" |
 	xargs -P 2 -n 1 clang-tidy --quiet -p . 2>/dev/null || bad=1
 cppcheck --quiet --std=c11 --error-exitcode=1 --inline-suppr -j 2 \
 	--enable=warning,portability --suppress=missingIncludeSystem \

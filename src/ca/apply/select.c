@@ -350,7 +350,9 @@ enum code ca_select_alive(const struct ca *ca, const struct ca_select *s,
 	*indexes = NULL;
 	*n = 0;
 	g.entry = calloc(1, sizeof(*g.entry));
-	rc = g.entry == NULL ? err_nomem(e) : read_view(&g, e);
+	if (g.entry == NULL)
+		return err_nomem(e);
+	rc = read_view(&g, e);
 	if (rc == E_OK)
 		rc = oldest_alive(ca, s->since_ms, back_s(ca, s), &from, e);
 	if (rc == E_OK)

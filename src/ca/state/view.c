@@ -187,7 +187,8 @@ static void lay_polled_over(struct ca_view *v)
 	}
 }
 
-static enum code fill(const struct ca *ca, struct view_box *b, struct err *e)
+static enum code load_tables(
+    const struct ca *ca, struct view_box *b, struct err *e)
 {
 	struct ca_view *v = &b->view;
 #define LOADER(table, list, fields)                                            \
@@ -212,6 +213,18 @@ static enum code fill(const struct ca *ca, struct view_box *b, struct err *e)
 	    LOADER(CA_T_UPSTREAM_CRL, upstream_crls, row_upstream_crl),
 	    LOADER(CA_T_SUPERSEDED, superseded, row_superseded),
 	};
+	enum code rc;
+
+	for (size_t i = 0; i < sizeof(loaders) / sizeof(loaders[0]); i++)
+		if ((rc = each_row(ca->db, loaders[i].table, SPAN_EMPTY,
+			 load_row, &loaders[i], e)) != E_OK)
+			return rc;
+	return E_OK;
+}
+
+static enum code fill(const struct ca *ca, struct view_box *b, struct err *e)
+{
+	struct ca_view *v = &b->view;
 	uint8_t chain[META_CHAIN_LEN];
 	struct err why = {0};
 	enum code rc;
@@ -237,10 +250,8 @@ static enum code fill(const struct ca *ca, struct view_box *b, struct err *e)
 		return err_set(e, E_CORRUPT, "the state has no trust chain");
 	if (!ca->crypto.root(ca->crypto.ctx, v->root_cert, &v->root, &why))
 		return err_set(e, E_CORRUPT, "%s", why.text);
-	for (size_t i = 0; i < sizeof(loaders) / sizeof(loaders[0]); i++)
-		if ((rc = each_row(ca->db, loaders[i].table, SPAN_EMPTY,
-			 load_row, &loaders[i], e)) != E_OK)
-			return rc;
+	if ((rc = load_tables(ca, b, e)) != E_OK)
+		return rc;
 	if (v->superseded_n > CA_SUPERSEDED_MAX)
 		return err_set(e, E_CORRUPT, "too many superseded chains");
 	mark_under_last(ca, v);

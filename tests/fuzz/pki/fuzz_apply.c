@@ -46,62 +46,6 @@ static int draw(unsigned char *out, int n)
 
 static const RAND_METHOD draws = {.bytes = draw};
 
-/* ---- What was reached ---- */
-
-#define KINDS (CA_LOGOUT + 1)
-#define COMMANDS (CA_ADMIN_SET_ADDRESS + 1)
-#define MEMBERS (CA_MEMBER_VOTER + 1)
-static unsigned long kinds[KINDS][2], commands[COMMANDS][2], members[MEMBERS];
-static unsigned long portions; /* of revocations that go on */
-
-static void count(const struct ca_entry *en, const struct ca_result *r)
-{
-	bool refused = r->outcome != CA_OK;
-
-	if (en->kind < KINDS) /* a changed byte can make an import */
-		kinds[en->kind][refused]++;
-	level_8_count(en, refused);
-	portions += r->revoking;
-	if (en->kind == CA_SET_MEMBER && !refused)
-		members[en->u.set_member.to]++;
-	if (en->kind != CA_ADMIN || r->outcome == CA_BAD_SIGNATURE)
-		return;
-	/* Which of several was refused, nobody says. */
-	for (size_t i = 0; i < en->u.admin.commands_n; i++)
-		if ((!refused || en->u.admin.commands_n == 1) &&
-		    en->u.admin.commands[i].kind < COMMANDS)
-			commands[en->u.admin.commands[i].kind][refused]++;
-}
-
-static void tell(void)
-{
-	for (int i = CA_GENESIS; i < KINDS; i++)
-		fprintf(stderr, "entry %d: %lu applied, %lu refused\n", i,
-		    kinds[i][0], kinds[i][1]);
-	for (int i = CA_ADMIN_SET_NODE; i < COMMANDS; i++)
-		fprintf(stderr, "command %d: %lu applied, %lu refused\n", i,
-		    commands[i][0], commands[i][1]);
-	fprintf(stderr, "members: %lu removed, %lu learners, %lu voters\n",
-	    members[0], members[1], members[2]);
-	fprintf(stderr, "revocations that went on: %lu\n", portions);
-}
-
-int fuzz_end(void)
-{
-	int missing = (portions == 0) + level_8_missing();
-
-	for (int i = CA_GENESIS; i < KINDS; i++)
-		missing += i != 5 && i != 8 && /* there are no such entries */
-			   (kinds[i][0] == 0 || kinds[i][1] == 0);
-	for (int i = CA_ADMIN_SET_NODE; i < COMMANDS; i++)
-		missing += i != CA_ADMIN_SHUN &&     /* no log has it */
-			   i != CA_ADMIN_SET_ROOT && /* none is drawn */
-			   (commands[i][0] == 0 || commands[i][1] == 0);
-	for (int i = 0; i < MEMBERS; i++)
-		missing += members[i] == 0;
-	return missing;
-}
-
 /* ---- Choices ---- */
 
 static struct span identity(struct play *p)
@@ -636,7 +580,7 @@ static void apply(struct play *p, struct span raw)
 		    &result[i], &err));
 		MUST(ca_head(ca, &head[i], &err));
 		if (decoded && i == 0)
-			count(&en, &result[i]);
+			reached_count(&en, &result[i]);
 		wire_free(mem);
 	}
 	if (result[0].outcome != result[1].outcome ||
@@ -750,7 +694,7 @@ static void begin(void)
 		return;
 	MUST(pki_start(&err));
 	RAND_set_rand_method(&draws);
-	atexit(tell);
+	atexit(reached_print);
 	domain_make(&domain);
 	domain_genesis(&domain, &genesis, SIGN_WELL);
 	for (int i = 0; i < 2; i++) {

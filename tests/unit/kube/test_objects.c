@@ -1,80 +1,6 @@
 /* The ConfigMaps of every namespace, before an API server that the test
  * plays. */
-#include "../test.h"
-
-#include "fake.h"
-#include "kube/objects.h"
-
-#define NAMESPACES "GET /api/v1/namespaces?"
-#define ROOTS "configmaps/istio-ca-root-cert?"
-#define CRLS "configmaps/istio-ca-crl?"
-#define LIST_OF(items, version)                                                \
-	"{\"metadata\":{\"resourceVersion\":\"" version                        \
-	"\"},\"items\":[" items "]}"
-#define NONE LIST_OF("", "10")
-#define NAMESPACE(name) "{\"metadata\":{\"name\":\"" name "\"}}"
-#define WRITTEN(version) "{\"metadata\":{\"resourceVersion\":\"" version "\"}}"
-#define WATCH_ROOTS "metadata.name%3Distio-ca-root-cert"
-#define WATCH_CRLS "metadata.name%3Distio-ca-crl"
-
-static struct objects *o;
-
-static void want(const char *roots, const char *crls)
-{
-	const struct span pem[CONTENTS] = {span_str(roots), span_str(crls)};
-
-	assert_int_equal(objects_want(o, pem, &err), E_OK);
-	objects_tick(o);
-}
-
-static void later(uint64_t ms)
-{
-	fake_now_ms += ms;
-	objects_tick(o);
-}
-
-/* All three collections are listed, namespaces first. */
-static void found(const char *namespaces, const char *maps, const char *crls)
-{
-	fake_answer(NAMESPACES, 200, namespaces);
-	objects_tick(o);
-	assert_int_equal(fake_asked_n("PATCH"), 0); /* whose are they? */
-	fake_answer(WATCH_ROOTS, 200, maps);
-	assert_int_equal(fake_asked_n("PATCH"), 0);
-	fake_answer(WATCH_CRLS, 200, crls);
-	objects_tick(o);
-}
-
-/* And watched from there on. */
-static void listed(const char *namespaces)
-{
-	objects_tick(o);
-	found(namespaces, NONE, NONE);
-	assert_int_equal(fake_asked_n("watch=1"), 3);
-}
-
-static void alarm_says(const char *word)
-{
-	char why[400] = "";
-
-	if (!objects_alarm(o, why, sizeof(why)))
-		objects_refusals(o, why, sizeof(why));
-	assert_int_equal(why[0] != '\0', word != NULL);
-	if (word != NULL && strstr(why, word) == NULL)
-		fail_msg("no \"%s\" in \"%s\"", word, why);
-}
-
-void before_each(void)
-{
-	assert_int_equal(objects_open(&o, fake_api(), &err), E_OK);
-	objects_bundles(o, NULL);
-}
-
-void after_each(void)
-{
-	fake_reset();
-	objects_close(o);
-}
+#include "objects_cluster.h"
 
 TEST(every_namespace_gets_both)
 {
@@ -382,19 +308,11 @@ TEST(an_api_server_has_more_to_do)
 
 /* ---- A mesh that had a CA before us ---- */
 
-#define THEIRS(name, by)                                                       \
-	"{\"metadata\":{\"name\":\"istio-ca-root-cert\",\"namespace\":\"" name \
-	"\",\"resourceVersion\":\"9\",\"managedFields\":[{\"manager\":\"" by   \
-	"\",\"fieldsV1\":{\"f:data\":{\"f:root-cert.pem\":{}}}}"
-#define WITH_ROOTS "]},\"data\":{\"root-cert.pem\":\"THEIR ROOT\\n\"}}"
-#define AND_WE ",{\"manager\":\"quorate\",\"fieldsV1\":{}}"
-
 #define THEIR_CRLS                                                             \
 	"{\"metadata\":{\"name\":\"istio-ca-crl\",\"namespace\":\"shop\","     \
 	"\"resourceVersion\":\"9\",\"managedFields\":[{\"manager\":"           \
 	"\"pilot-discovery\",\"fieldsV1\":{\"f:data\":{\"f:ca-crl.pem\":{}}}}" \
 	"]}}"
-#define TWO LIST_OF(NAMESPACE("east") "," NAMESPACE("shop"), "10")
 
 TEST(a_mesh_is_left_to_the_ca_that_it_has)
 {
@@ -454,15 +372,6 @@ TEST(a_ca_whose_roots_are_deleted_is_gone)
 /* ---- A namespace that refuses ---- */
 
 #define SHOP_CRLS "namespaces/shop/" CRLS
-
-static void lacking_are(enum content content, const char *names)
-{
-	FREED struct buf lines = {0};
-
-	objects_lacking(o, content, &lines);
-	assert_true(buf_add_u8(&lines, 0));
-	assert_string_equal((char *)lines.p, names);
-}
 
 static void refuse(const char *part, int status, int times)
 {
@@ -642,124 +551,6 @@ TEST(with_protocols_only_nothing_of_istios_is_read_or_written)
 	assert_true(objects_are_current(o));
 	alarm_says(NULL);
 	lacking_are(CONTENT_CRLS, "* protocols_only\n");
-}
-
-/* ---- Which namespaces ---- */
-
-#define LABELED(name, labels)                                                  \
-	"{\"metadata\":{\"name\":\"" name "\",\"labels\":{" labels "}}}"
-#define ON "\"mesh\":\"on\""
-#define CHANGED(object) "{\"type\":\"MODIFIED\",\"object\":" object "}"
-#define OURS(name) THEIRS(name, "quorate") WITH_ROOTS
-
-static void with_rules(void)
-{
-	static char on[] = "mesh=on", team[] = "team", old[] = "old",
-		    gke[] = "gke-*";
-	static char *selectors[] = {on, team}, *excluded[] = {old, gke};
-
-	objects_select(o, &(struct kube_namespaces){selectors, 2, excluded, 2});
-	want("ROOT\n", "CRL\n");
-}
-
-TEST(those_that_istio_skips_get_none)
-{
-	want("ROOT\n", "CRL\n");
-	listed(LIST_OF(
-	    NAMESPACE("kube-public") "," NAMESPACE("kube-node-lease") "," NAMESPACE(
-		"local-path-storage") "," NAMESPACE("kube-system"),
-	    "10"));
-	assert_int_equal(fake_asked_n("PATCH"), 2);
-	assert_int_equal(fake_asked_n("/kube-system/"), 2);
-}
-
-TEST(what_an_earlier_release_wrote_there_is_still_updated)
-{
-	want("ROOT\n", "CRL\n");
-	found(LIST_OF(NAMESPACE("kube-public"), "10"),
-	    LIST_OF(
-		THEIRS("kube-public", "kubectl-edit") AND_WE WITH_ROOTS, "10"),
-	    NONE);
-	assert_int_equal(fake_asked_n("/kube-public/" ROOTS), 1);
-}
-
-TEST(any_selector_selects_and_an_exclusion_wins)
-{
-	with_rules();
-	listed(
-	    LIST_OF(LABELED("shop", ON) "," LABELED(
-			"older", "\"team\":\"a\"") "," LABELED("old",
-			ON) "," LABELED("gke-system", ON) "," NAMESPACE("till"),
-		"10"));
-	assert_int_equal(fake_asked_n("PATCH"), 4);
-	assert_int_equal(fake_asked_n("/shop/"), 2);
-	assert_int_equal(fake_asked_n("/older/"), 2);
-	assert_true(fake_tell(NAMESPACES, CHANGED(LABELED("till", ON))));
-	objects_tick(o);
-	assert_int_equal(fake_asked_n("/till/"), 2);
-}
-
-TEST(selecting_none_is_an_alarm)
-{
-	with_rules();
-	listed(TWO);
-	alarm_says("no namespace is selected");
-	lacking_are(CONTENT_CRLS, "* none_selected\n");
-}
-
-TEST(ours_in_an_unselected_one_are_updated_until_they_are_deleted)
-{
-	with_rules();
-	found(TWO, LIST_OF(OURS("shop"), "10"), NONE);
-	assert_int_equal(fake_asked_n("PATCH"), 1);
-	fake_answer("/shop/" ROOTS, 200, WRITTEN("11"));
-	assert_true(fake_tell(
-	    WATCH_ROOTS, "{\"type\":\"DELETED\",\"object\":" OURS("shop") "}"));
-	want("ROOT 2\n", "CRL 2\n");
-	assert_int_equal(fake_asked_n("PATCH"), 0);
-	assert_true(objects_are_current(o));
-}
-
-TEST(another_mesh_may_take_over_an_unselected_one)
-{
-	with_rules();
-	found(TWO, LIST_OF(OURS("shop"), "10"), NONE);
-	fake_answer("/shop/" ROOTS, 200, WRITTEN("11"));
-	assert_true(fake_tell(WATCH_ROOTS,
-	    CHANGED(THEIRS("shop", "pilot-discovery") AND_WE WITH_ROOTS)));
-	later(60000);
-	assert_int_equal(fake_asked_n("PATCH"), 0);
-}
-
-TEST(ours_in_an_excluded_one_are_named_as_lacking)
-{
-	with_rules();
-	found(LIST_OF(NAMESPACE("old") "," NAMESPACE("gke-system") "," LABELED(
-			  "shop", ON),
-		  "10"),
-	    LIST_OF(OURS("old"), "10"), NONE);
-	assert_int_equal(fake_asked_n("PATCH"), fake_asked_n("/shop/"));
-	lacking_are(CONTENT_ROOTS, "old excluded\n");
-}
-
-TEST(another_ca_counts_only_while_its_namespace_is_selected)
-{
-	struct span roots;
-
-	with_rules();
-	found(TWO, LIST_OF(THEIRS("shop", "pilot-discovery") WITH_ROOTS, "10"),
-	    NONE);
-	assert_false(objects_incumbent(o, &roots));
-	assert_true(fake_tell(NAMESPACES, CHANGED(LABELED("shop", ON))));
-	assert_true(fake_tell(NAMESPACES, CHANGED(LABELED("east", ON))));
-	objects_tick(o);
-	assert_int_equal(fake_asked_n("PATCH"), 0);
-	assert_true(objects_incumbent(o, &roots));
-	assert_true(span_eq_str(roots, "THEIR ROOT\n"));
-	assert_true(fake_tell(NAMESPACES, CHANGED(NAMESPACE("shop"))));
-	objects_tick(o);
-	assert_int_equal(fake_asked_n("PATCH"), 2);
-	assert_int_equal(fake_asked_n("/east/"), 2);
 }
 
 /* ---- Without a quorum ---- */

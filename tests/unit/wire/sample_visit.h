@@ -94,4 +94,50 @@ static inline void names(
 		name(s, &v[i], max);
 }
 
+/* Parts of both entries and peer messages. */
+
+static inline void head(struct sample *s, struct ca_head *h)
+{
+	U64(h->index);
+	U64(h->tree_size);
+	U64(h->time_ms);
+	U64(h->term);
+	U64(h->mark);
+	raw(s, h->root, SHA256_LEN);
+	raw(s, h->state_digest, SHA256_LEN);
+	raw(s, h->chain, SHA256_LEN);
+}
+
+static inline void version(struct sample *s, struct span *v)
+{
+	static const char *const some[] = {
+	    "", "1.1.0", "2.0.0~rc1+b2", "1.1.0-dev.aaaaaaaaaaaaaaaaaaaaa"};
+
+	if (s->told != NULL)
+		tell(s, v->p, v->len);
+	else
+		*v = span_str(some[sample_below(s, 4)]);
+}
+
+static inline void confirmation(struct sample *s, struct ca_confirmation *c)
+{
+	U64(c->node);
+	U64(c->time_ms);
+	U64(c->level);
+	bytes(s, &c->sig, CA_SIG_MAX);
+}
+
+/* Defines sample_WHAT and tell_WHAT. */
+#define BOTH(what, type)                                                       \
+	void sample_##what(struct sample *s, struct type *out)                 \
+	{                                                                      \
+		memset(out, 0, sizeof(*out));                                  \
+		what(s, out);                                                  \
+	}                                                                      \
+	void tell_##what(struct buf *b, const struct type *v)                  \
+	{                                                                      \
+		what(                                                          \
+		    &(struct sample){.told = b}, (struct type *)(uintptr_t)v); \
+	}
+
 #endif
