@@ -245,6 +245,7 @@ static bool is_unknown_operator(enum code rc, const struct err *e)
  * second waits for those that needed more. */
 static struct server *take_turn(struct client *c, size_t first, size_t i)
 {
+	/* NOLINTNEXTLINE(*DivideZero): no servers, no turns */
 	struct server *s = &c->servers[(first + i) % c->servers_n];
 	bool again = i >= c->servers_n;
 

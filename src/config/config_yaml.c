@@ -1,6 +1,7 @@
 /* config_yaml.c -- node.yaml, against the rows of config.def. */
 #include "config/config_internal.h"
 
+#include <assert.h>
 #include <string.h>
 
 #include "base/fs.h"
@@ -193,6 +194,7 @@ enum log_format config_log_format(const char *path)
 	struct buf text = {0};
 	struct err e = {0};
 
+	assert(k != NULL);
 	if (fs_read(path, FILE_MAX, &text, &e) == E_OK &&
 	    yaml_tree_read(&r.tree, buf_span(&text), &e) == E_OK)
 		v = yaml_get(yaml_get(r.tree.top, k->section), k->key);

@@ -433,7 +433,7 @@ static bool annotate(json_t *body, const struct kube_age *age)
 	    (unsigned long long)age->crl_index,
 	    (unsigned long long)age->unlogged);
 	if (age->unlogged == 0)
-		*strchr(text, '.') = '\0';
+		text[strcspn(text, ".")] = '\0';
 	return age->crl_index == 0 ||
 	       json_object_set_new(json_object_get(body, "metadata"),
 		   "annotations", json_pack("{s:s}", CRL_INDEX, text)) == 0;

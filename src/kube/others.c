@@ -226,6 +226,7 @@ static bool take_hosts(struct others *o, struct span hosts)
 	for (struct host *h = each; span_line(&hosts, &name); h++) {
 		snprintf(h->name, sizeof(h->name), "%.*s", SPAN_ARG(name));
 		for (size_t i = 0; i < o->n; i++)
+			/* NOLINTNEXTLINE(*NonNull*): n counts `each` */
 			if (strcmp(o->each[i].name, h->name) == 0)
 				*h = o->each[i];
 	}

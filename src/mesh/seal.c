@@ -107,7 +107,7 @@ enum code mesh_header_read(struct seal_header *out,
 		return err_set(
 		    e, E_INVAL, "message for another channel (%u)", h.channel);
 	td = read_span(&r, SEAL_TRUST_DOMAIN_LEN);
-	if (memcmp(td.p, self->trust_domain, td.len) != 0)
+	if (!span_eq(td, span_of(self->trust_domain, SEAL_TRUST_DOMAIN_LEN)))
 		return err_set(e, E_INVAL, "message from another trust domain");
 	h.from = read_u64be(&r);
 	h.to = read_u64be(&r);

@@ -97,9 +97,10 @@ bool pki_chain_reaches(const struct pki_chain *c, struct span roots_pem)
 
 static struct pki_chain cross_path(const struct ca_view *v)
 {
-	return own_bundle(v) != NULL && ca_view_cross(v).len > 0
-		   ? pki_cross_path(own_bundle(v))
-		   : (struct pki_chain){0};
+	const struct ca_bundle *b = own_bundle(v);
+
+	return b != NULL && ca_view_cross(v).len > 0 ? pki_cross_path(b)
+						     : (struct pki_chain){0};
 }
 
 /* The previous root's bundle, if that root certified the issuer; else NULL. */

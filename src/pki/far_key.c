@@ -213,5 +213,6 @@ enum code far_key_make(EVP_PKEY **out, const struct far_key *k, struct err *e)
 	rc = far_key_wrap(out, &s, e);
 	if (rc != E_OK)
 		free(kept);
+	/* NOLINTNEXTLINE(*unix.Malloc): *out owns kept */
 	return rc;
 }

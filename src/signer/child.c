@@ -610,6 +610,7 @@ static enum code certify(
 	if (!ca_responder_check(&crypto, c->trust, r, now_ms / 1000, &verdict))
 		return err_set(e, E_DENIED, "%s", verdict.why);
 	return sign_text(c, c->from.key, &tbs,
+	    /* NOLINTNEXTLINE(*NullDereference): find_issuer has set it */
 	    ocsp_responder_tbs(&tbs, r, c->from.issuer->cert), e);
 }
 

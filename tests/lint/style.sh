@@ -28,9 +28,11 @@ make -s compile_commands.json
 new=$(tests/lint/new_files.sh | tr '\0' '\n')
 printf '%s\n' "$@" | grep -E '^(raft|src)/.*\.c$' | grep -vxF "$new" |
 	xargs -P 2 -n 1 clang-tidy --quiet -p . 2>/dev/null || bad=1
+# cppcheck 2.10 cannot parse some compound literals, or LIST_HEAD, and skips those files.
 cppcheck --quiet --std=c11 --error-exitcode=1 --inline-suppr -j 2 \
 	--enable=warning,portability --suppress=missingIncludeSystem \
-	--suppress=normalCheckLevelMaxBranches \
+	--suppress=normalCheckLevelMaxBranches --suppress=internalAstError \
+	--suppress=syntaxError:src/kube/api.c \
 	-Isrc -Iraft -Iinclude $(printf '%s\n' "$@" | grep -E '^(raft|src)/.*\.c$') || bad=1
 for page in docs/reference/man/*.[0-9]; do
 	[ -e "$page" ] || continue

@@ -222,7 +222,7 @@ static enum code as_stand_in(struct import *i, struct import_ca *ca,
 {
 	X509 *top = c->certs[c->n - 1];
 	char name[OTHER_NAME_MAX];
-	struct import_ca *made;
+	struct import_ca *made = NULL;
 	struct buf der = {0};
 	enum code rc = other_stand_in_make(&der, ca->key, c, why);
 

@@ -52,6 +52,7 @@ static enum code open_key(
 		    m->uri, span_of(id, tag_len + 1), make, &opened[number], e);
 	else
 		rc = pkcs11_shared(m->uri, span_of(k->id, sizeof(k->id)), make,
+		    /* cppcheck-suppress arrayIndexOutOfBoundsCond ; a byte */
 		    &opened[number], e);
 	if (rc == E_OK)
 		rc = pin_point(k, opened[number], e);

@@ -194,7 +194,7 @@ enum code cluster_options(const struct cli_args *a, struct ca_cluster *c,
 
 	if (rc == E_OK)
 		rc = take_jwks(a, c, j, e);
-	if (rc == E_OK && cli_value(a, "--jwks") != NULL &&
+	if (rc == E_OK && cli_value(a, "--jwks") != NULL && *j != NULL &&
 	    (*j)->skipped.code != E_OK)
 		return err_set(e, E_INVAL, "%s: %s; remove it from the file",
 		    cli_value(a, "--jwks"), (*j)->skipped.text);

@@ -64,7 +64,7 @@ static enum code save_in_dir(
     struct cli_args *a, struct session *s, size_t keep, struct err *e)
 {
 	struct backup_dir dir;
-	struct ca_head head;
+	struct ca_head head = {0};
 	size_t deleted = 0;
 	bool recorded = false;
 	enum code rc = backup_dir_open(&dir, a->operands[0],

@@ -655,7 +655,7 @@ static enum code begin(struct rotation *r, struct err *e)
 /* Steps 2 and 3, from when the new root is active. */
 static enum code complete(struct rotation *r, struct err *e)
 {
-	const struct ca_view *v;
+	const struct ca_view *v = NULL;
 	size_t n = 0;
 	enum code rc = retire(r, SURPLUS, &n, e);
 

@@ -320,8 +320,11 @@ static enum code submit(struct session *s, uint64_t node, struct wish w,
 	struct signed_issuers fresh = {0};
 	const struct ca_view *v;
 	size_t n = 0, commands = 0;
-	enum code rc = c != NULL ? session_trust(s, &v, e) : err_nomem(e);
+	enum code rc;
 
+	if (c == NULL)
+		return err_nomem(e);
+	rc = session_trust(s, &v, e);
 	if (rc == E_OK)
 		rc = sign_for(s, v, ca_view_node(v, node), w, &fresh, e);
 	for (; rc == E_OK && n < fresh.certs.n &&

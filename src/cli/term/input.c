@@ -59,7 +59,7 @@ enum code input_public_key(const struct cli_args *a, const char *option,
 {
 	struct certfile f = {0};
 	EVP_PKEY *key = NULL;
-	struct span der;
+	struct span der = {0};
 	enum code rc = input_items(a, file, CERTFILE_PUBLIC_KEY, 0, &f, e);
 
 	if (rc == E_OK)

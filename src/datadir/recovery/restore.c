@@ -403,7 +403,7 @@ enum code restore_take(const char *dir, enum restore_stage which,
     const json_t *entries, struct err *e)
 {
 	char stage[PATH_MAX], folder[PATH_MAX];
-	struct ca_signed_head head;
+	struct ca_signed_head head = {0};
 	struct offline node = {0};
 	json_t *facts = NULL;
 	enum code rc = stage_path(stage, dir, which, e);

@@ -15,7 +15,7 @@
 static bool comes_before(struct span a, struct span b)
 {
 	size_t len = a.len < b.len ? a.len : b.len;
-	int order = len == 0 ? 0 : memcmp(a.p, b.p, len);
+	int order = a.len == 0 || b.len == 0 ? 0 : memcmp(a.p, b.p, len);
 
 	return order < 0 || (order == 0 && a.len < b.len);
 }

@@ -11,6 +11,7 @@
  * which name addresses that its peers have left. */
 #include "node/raft/moves.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -231,6 +232,7 @@ static enum code take(struct node *n, struct move *m, struct err *e)
 	if (rc != E_OK)
 		return rc;
 	m = find(n, id);
+	assert(m != NULL);
 	rc = datadir_put(
 	    n->dir, file_of(name, id), buf_span(&m->signed_msg), 0644, &disk);
 	log_event(EV_address_hint, "id=%llu address=%.*s revision=%llu",

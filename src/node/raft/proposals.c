@@ -31,6 +31,7 @@
 #include "node/raft/sign_queue.h"
 #include "node/raft/verify.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -325,6 +326,7 @@ static bool ask_signer(struct node *n, struct proposal *p)
 	for (size_t k = 0; rc == E_OK && k < count; k++) {
 		struct proposal *sent = proposal_by_id(n, batch[k].id);
 
+		assert(sent != NULL);
 		sent->proposed_ms = now_ms; /* to the signer, for now */
 		set_state(n, sent, PROPOSAL_SIGNING);
 	}
