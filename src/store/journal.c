@@ -94,6 +94,34 @@ static bool frame_read(struct span in, struct frame *out)
 	       crc32c(0, in.p, HEAD_LEN + len);
 }
 
+static bool write_at(int fd, struct span data, uint64_t offset)
+{
+	while (data.len > 0) {
+		ssize_t n = pwrite(fd, data.p, data.len, (off_t)offset);
+
+		if (n < 0 && errno == EINTR)
+			continue;
+		if (n <= 0)
+			return false;
+		data = span_of(data.p + n, data.len - (size_t)n);
+		offset += (uint64_t)n;
+	}
+	return true;
+}
+
+/* It is not synced, and may be missing: it only helps to recognize damage. */
+static void write_seal(struct journal *j)
+{
+	static const uint8_t no_key[JOURNAL_KEY_LEN];
+
+	buf_free(&j->batch);
+	frame_write(
+	    &j->batch, &(struct frame){.synced = j->synced, .key = no_key});
+	if (!j->batch.failed && write_at(j->fd, buf_span(&j->batch), j->size))
+		j->size += j->batch.len;
+	buf_free(&j->batch);
+}
+
 /* ---- The index ---- */
 
 static uint32_t *bucket_of(struct journal *j, const uint8_t *key)
@@ -164,6 +192,32 @@ static enum code scan(struct journal *j, struct span file, struct err *e)
 	return rc;
 }
 
+/* A read error in a mapping is a SIGBUS, so such pages become zeros. */
+static enum code blank_unreadable(
+    struct journal *j, uint8_t *map, size_t len, struct err *e)
+{
+	const size_t page = (size_t)sysconf(_SC_PAGESIZE);
+	uint8_t byte;
+
+	for (size_t at = 0; at < len; at += page) {
+		if (pread(j->fd, &byte, 1, (off_t)at) >= 0)
+			continue;
+		if (errno != EIO || mmap(map + at, page, PROT_READ,
+					MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED,
+					-1, 0) == MAP_FAILED)
+			return failed(j, "read", e);
+		j->damaged = true;
+	}
+	return E_OK;
+}
+
+static bool lacks_seal(const struct journal *j)
+{
+	const struct place *last = j->n > 0 ? &j->places[j->n - 1] : NULL;
+
+	return last != NULL && last->offset + FRAME_LEN(last->len) == j->size;
+}
+
 static enum code load(struct journal *j, bool writes, struct err *e)
 {
 	struct stat st;
@@ -178,14 +232,19 @@ static enum code load(struct journal *j, bool writes, struct err *e)
 	map = mmap(NULL, len, PROT_READ, MAP_PRIVATE, j->fd, 0);
 	if (map == MAP_FAILED)
 		return failed(j, "read", e);
-	rc = scan(j, span_of(map, len), e);
+	if ((rc = blank_unreadable(j, map, len, e)) == E_OK)
+		rc = scan(j, span_of(map, len), e);
 	munmap(map, len);
 	if (rc != E_OK || !writes)
 		return rc;
 	if (j->size < len && ftruncate(j->fd, (off_t)j->size) != 0)
 		return failed(j, "truncate", e);
 	/* The last process may have died before its sync. */
-	return platform_sync_data(j->fd) != 0 ? failed(j, "sync", e) : E_OK;
+	if (platform_sync_data(j->fd) != 0)
+		return failed(j, "sync", e);
+	if (!j->damaged && lacks_seal(j))
+		write_seal(j);
+	return E_OK;
 }
 
 static enum code open_file(
@@ -262,21 +321,6 @@ enum code journal_append(struct journal *j, const uint8_t key[JOURNAL_KEY_LEN],
 	return rc;
 }
 
-static bool write_at(int fd, struct span data, uint64_t offset)
-{
-	while (data.len > 0) {
-		ssize_t n = pwrite(fd, data.p, data.len, (off_t)offset);
-
-		if (n < 0 && errno == EINTR)
-			continue;
-		if (n <= 0)
-			return false;
-		data = span_of(data.p + n, data.len - (size_t)n);
-		offset += (uint64_t)n;
-	}
-	return true;
-}
-
 static enum code write_batch(struct journal *j, struct err *e)
 {
 	enum code rc = buf_check(&j->batch, e);
@@ -299,18 +343,6 @@ static enum code write_batch(struct journal *j, struct err *e)
 	return platform_sync_data(j->fd) == 0 ? E_OK : failed(j, "sync", e);
 }
 
-/* It is not synced, and may be missing: it only helps to recognize damage. */
-static void write_seal(struct journal *j)
-{
-	static const uint8_t no_key[JOURNAL_KEY_LEN];
-
-	buf_clear(&j->batch);
-	frame_write(
-	    &j->batch, &(struct frame){.synced = j->synced, .key = no_key});
-	if (!j->batch.failed && write_at(j->fd, buf_span(&j->batch), j->size))
-		j->size += j->batch.len;
-}
-
 enum code journal_sync(struct journal *j, struct err *e)
 {
 	enum code rc;
@@ -321,11 +353,14 @@ enum code journal_sync(struct journal *j, struct err *e)
 		j->size += j->batch.len;
 		j->synced = j->size;
 		places_publish(j);
-		write_seal(j);
 	} else if (j->fd >= 0) {
+		/* The kernel may have given up on the seal's pages too. */
+		j->size = j->synced;
 		/* If this fails too, the next batch overwrites the remains. */
 		(void)!ftruncate(j->fd, (off_t)j->size);
 	}
+	if (lacks_seal(j))
+		write_seal(j);
 	j->batch_n = 0;
 	buf_free(&j->batch);
 	return rc;

@@ -125,6 +125,9 @@ static void finish(struct node *n)
 		    (unsigned long long)m->done_index);
 		crl_sign_frozen(n);
 	}
+	/* After a crash, a node without a quorum has only its durable state. */
+	if (store_durable_applied(n->store) < m->done_index)
+		return;
 	m->retry_ms = clock_mono_ms() + MARK_AGAIN_MS;
 	if (n->heads.newest.head.index < m->done_index)
 		proposals_mark(n, random_u64() | 1, on_marked, n);

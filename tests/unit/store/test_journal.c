@@ -1,5 +1,7 @@
 /* The journal keeps what was synced, drops what a crash tore, and tells that
  * from damage. */
+#include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -12,9 +14,34 @@
 
 static char dir[SCRATCH_MAX], path[SCRATCH_MAX + 20];
 static struct journal *j;
+static off_t bad_byte; /* reads of it fail */
+static bool sync_fails;
+
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
+ssize_t __real_pread(int fd, void *to, size_t len, off_t at);
+ssize_t __wrap_pread(int fd, void *to, size_t len, off_t at);
+int __real_platform_sync_data(int fd);
+int __wrap_platform_sync_data(int fd);
+
+ssize_t __wrap_pread(int fd, void *to, size_t len, off_t at)
+{
+	errno = EIO;
+	return at <= bad_byte && bad_byte < at + (off_t)len
+		   ? -1
+		   : __real_pread(fd, to, len, at);
+}
+
+int __wrap_platform_sync_data(int fd)
+{
+	errno = EIO;
+	return sync_fails ? -1 : __real_platform_sync_data(fd);
+}
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 
 void before_each(void)
 {
+	bad_byte = -1;
+	sync_fails = false;
 	scratch_make(dir);
 	snprintf(path, sizeof(path), "%s/journal.bin", dir);
 	MUST(journal_open(&j, path, &err));
@@ -182,4 +209,62 @@ TEST(a_failed_write_drops_its_batch_and_keeps_the_rest)
 	reopen();
 	assert_true(has(1) && !has(2) && !has(3) && has(4));
 	assert_false(journal_is_damaged(j));
+}
+
+static void spoil(uint64_t at)
+{
+	int fd = open(path, O_WRONLY | O_CLOEXEC);
+
+	assert_int_equal(pwrite(fd, "x", 1, (off_t)at), 1);
+	close(fd);
+}
+
+static void restart_without_last_seal(void)
+{
+	assert_int_equal(truncate(path, (off_t)journal_bytes(j) - SEAL_LEN), 0);
+	reopen();
+}
+
+TEST(a_seal_that_a_failed_sync_loses_costs_no_later_batch)
+{
+	append(1);
+	MUST(journal_sync(j, &err));
+	spoil(journal_bytes(j) - SEAL_LEN);
+	append(2);
+	sync_fails = true;
+	REFUSED(journal_sync(j, &err), E_IO, "cannot sync");
+	sync_fails = false;
+	append(3);
+	MUST(journal_sync(j, &err));
+	restart_without_last_seal();
+	assert_true(has(1) && !has(2) && has(3) && !journal_is_damaged(j));
+}
+
+TEST(damage_is_recognized_after_a_power_loss_took_the_seal)
+{
+	append(1);
+	MUST(journal_sync(j, &err));
+	restart_without_last_seal();
+	spoil(0);
+	reopen();
+	assert_true(journal_is_damaged(j));
+}
+
+TEST(an_unreadable_page_is_damage_and_truncates_nothing)
+{
+	const off_t page = sysconf(_SC_PAGESIZE);
+
+	append(1);
+	while ((off_t)journal_bytes(j) < page)
+		append(2);
+	append(3);
+	MUST(journal_sync(j, &err));
+	for (bad_byte = 0; bad_byte <= page; bad_byte += page) {
+		reopen();
+		assert_true(journal_is_damaged(j));
+		assert_int_equal(has(1), bad_byte == page);
+		assert_int_equal(has(3), bad_byte == 0);
+	}
+	reopen();
+	assert_true(has(1) && has(3) && !journal_is_damaged(j));
 }
