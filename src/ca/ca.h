@@ -503,8 +503,8 @@ enum code ca_crl_rows(const struct ca *ca, const uint8_t issuer[CA_KEY_ID_LEN],
 /* Is a next one made of this issuer?  Not before it begins, nor once it is
  * revoked or has expired, and a delegated one has one for life. */
 bool ca_crl_goes_on(const struct ca_issuer *is, uint64_t now_s);
-/* Does the mesh look at it?  No more a day after its issuer has expired, and
- * never at a shared issuer's. */
+/* Does the mesh look at it?  No more a day after its issuer has expired, or
+ * once it has expired for good, and never at a shared issuer's. */
 bool ca_crl_counts(
     const struct ca_view *v, const struct ca_crl *c, uint64_t now_s);
 /* The log's time from which on the next one may be frozen: a large one takes

@@ -339,6 +339,16 @@ bool ca_crl_goes_on(const struct ca_issuer *is, uint64_t now_s)
 	       is->not_after_s >= now_s && !ca_is_delegated(is);
 }
 
+/* Is its last CRL never replaced?  That CRL outlasts what it lists. */
+static bool has_stopped(const struct ca_view *v, const struct ca_issuer *is)
+{
+	const struct ca_node *n = ca_view_node(v, is->node);
+
+	return ca_is_former(is) ||
+	       (v->level >= CA_LEVEL_1_2 && (is->state == CA_ISSUER_REVOKED ||
+						(n != NULL && n->removed)));
+}
+
 bool ca_crl_counts(
     const struct ca_view *v, const struct ca_crl *c, uint64_t now_s)
 {
@@ -346,7 +356,7 @@ bool ca_crl_counts(
 
 	return c->number != 0 && is != NULL && !ca_is_shared(is) &&
 	       now_s < is->not_after_s + 86400 &&
-	       !(ca_is_former(is) && c->next_s < now_s);
+	       !(c->next_s < now_s && has_stopped(v, is));
 }
 
 uint64_t ca_crl_next_ms(const struct ca_crl *c)

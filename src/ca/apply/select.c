@@ -11,8 +11,9 @@
 /* So many records an entry may have all nodes look at. */
 #define LOOKED_MAX 200000
 /* Level 8: a merge logs days of certificates at once, so the records up to the
- * last merge have a limit of their own. */
-#define MERGED_MAX 2000000
+ * last merge have a limit of their own.  They share it with expired ones, of
+ * which a former policy or one postdated certificate brings in days too. */
+#define BACKLOG_MAX 2000000
 
 /* By the time that the certificate claims. */
 static bool selects_until(const struct ca_select *s, const struct ca_issue *i,
@@ -121,7 +122,7 @@ struct selecting {
 	const struct ca_select *select;
 	struct ca_entry *entry;              /* scratch, for what no row has */
 	uint64_t now_s, merged_ms;
-	uint64_t looked[2]; /* [1]: before merged_ms */
+	uint64_t looked[2]; /* [1]: against BACKLOG_MAX */
 	/* For those not revoked before: [1] on shared issuers' CRLs. */
 	uint64_t room[2], fresh[2];
 	bool has_late; /* a record may be newer than its certificate */
@@ -208,12 +209,15 @@ static enum code take_record(
 {
 	struct ca_revoked had;
 	enum code rc;
-	bool is, merged = row->record.time_ms < g->merged_ms;
-	const unsigned most = merged ? MERGED_MAX : LOOKED_MAX;
+	const bool backlog =
+	    row->record.time_ms < g->merged_ms ||
+	    (g->ca->meta.level >= CA_LEVEL_1_2 && row->not_after_s < g->now_s);
+	const unsigned most = backlog ? BACKLOG_MAX : LOOKED_MAX;
+	bool is;
 
 	if (row->serial.len == 0 || row->identity.len == 0)
 		return E_OK;
-	if (g->looked[merged]++ == most)
+	if (g->looked[backlog]++ == most)
 		return err_set(e, E_CONFLICT,
 		    "more than %u certificates were issued in that period",
 		    most);

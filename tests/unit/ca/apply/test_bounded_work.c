@@ -133,6 +133,25 @@ TEST(a_selection_among_too_many_records_is_refused)
 	    "more than 200000");
 }
 
+TEST(expired_certificates_stop_no_selection_from_level_8_on)
+{
+	const struct ca_select other = {.ns = S("other")};
+	uint64_t *indexes;
+	size_t n;
+
+	for (uint32_t level = CA_LEVEL_1_1; level <= CA_LEVEL_1_2; level++) {
+		endless = -1;
+		scene_start_offline(2, level);
+		w.ca->db.ops = &ops;
+		en = APPLIED(world_issue(&w, WEB));
+		make_endless(CA_T_RECORD);
+		w.ca->meta.time_ms = (en->u.issue.not_after_s + 1) * 1000;
+		assert_int_equal(
+		    ca_select_alive(w.ca, &other, &indexes, &n, &err),
+		    level < CA_LEVEL_1_2 ? E_CONFLICT : E_OK);
+	}
+}
+
 TEST(a_node_journals_no_selection_that_is_too_large_but_a_merge_does_not_count)
 {
 	struct ca_entry *order;

@@ -229,6 +229,31 @@ TEST(it_needs_a_window_and_a_current_issuer)
 	OFFLINE(0, CA_NOT_ALLOWED, "no current issuer");
 }
 
+TEST(the_last_crl_of_a_revoked_issuer_takes_room_only_until_it_expires)
+{
+	OFFLINE(list_unknown(CA_OFFLINE_CRL_ROWS_MAX), CA_OK, "");
+	assert_true(ca_crl_counts(view(), logged(), logged()->next_s + 1));
+	ORDER(cmd_revoke_issuer(&w, 1, fake_root_crl(&w, 2, 1)));
+	assert_true(ca_crl_counts(view(), logged(), logged()->next_s));
+	assert_false(ca_crl_counts(view(), logged(), logged()->next_s + 1));
+}
+
+TEST(so_does_that_of_a_removed_node_from_level_8_on)
+{
+	for (uint32_t level = CA_LEVEL_1_1; level <= CA_LEVEL_1_2; level++) {
+		const struct ca_crl *last;
+
+		scene_start_offline(2, level);
+		pass_s(2);
+		sign_crl(2);
+		COMMAND(cmd_remove_node(2), c.force = true, CA_OK, "");
+		last = ca_view_crl(view(), issuer(2)->key_id);
+		assert_true(ca_crl_counts(view(), last, last->next_s));
+		assert_int_equal(ca_crl_counts(view(), last, last->next_s + 1),
+		    level < CA_LEVEL_1_2);
+	}
+}
+
 TEST(it_needs_level_8)
 {
 	scene_start();
