@@ -3,8 +3,10 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "ca/model/words.h"
 #include "base/text.h"
 #include "ca/apply/rebase.h"
+#include "json/json.h"
 #include "pki/crl_notice.h"
 #include "pki/crl_overlay.h"
 #include "pki/foreign/upstream_crl.h"
@@ -228,24 +230,31 @@ static enum code check_notices(
 
 /* ---- Chains that end at the own root ---- */
 
-/* A search that ran out of time counts as a find. */
-static enum code has_valid(
+/* These APIs return one path, to the anchor of that time. */
+#define SINGLE_PATH_DOORS (CA_DOOR_VAULT | CA_DOOR_EJBCA)
+
+/* A search that one page does not finish counts as a find. */
+static enum code has_single_path(
     struct session *s, struct span profile, bool *has, struct err *e)
 {
 	char path[200];
-	json_t *page = NULL;
+	json_t *page = NULL, *certs;
 	enum code rc;
 
 	snprintf(path, sizeof(path),
-	    "/v1/certs?cursor=start&limit=1&state=valid&profile=%.*s",
+	    "/v1/certs?cursor=start&limit=1000&state=valid&profile=%.*s",
 	    SPAN_ARG(profile));
 	rc = session_get(s, path, &page, e);
-	*has = json_array_size(json_object_get(page, "certs")) > 0 ||
-	       json_is_true(json_object_get(page, "incomplete"));
+	*has = !json_is_null(json_object_get(page, "cursor"));
+	certs = json_object_get(page, "certs");
+	for (size_t i = 0; i < json_array_size(certs); i++) {
+		struct span door = json_text(json_array_get(certs, i), "door");
+
+		*has |= (words_bit(door_words, door) & SINGLE_PATH_DOORS) != 0;
+	}
 	return rc;
 }
 
-/* The Vault and EJBCA APIs return one path, to the anchor of that time. */
 static enum code check_single_paths(const struct trial *t, struct err *e)
 {
 	const struct ca_view *v = &t->before.view, *next = &t->after.view;
@@ -260,8 +269,9 @@ static enum code check_single_paths(const struct trial *t, struct err *e)
 	for (size_t i = 0; rc == E_OK && i < v->profiles_n; i++) {
 		const struct ca_profile *p = &v->profiles[i];
 
-		if ((p->doors & (CA_DOOR_VAULT | CA_DOOR_EJBCA)) == 0 ||
-		    (rc = has_valid(t->s, p->name, &has, e)) != E_OK || !has)
+		if ((p->doors & SINGLE_PATH_DOORS) == 0 ||
+		    (rc = has_single_path(t->s, p->name, &has, e)) != E_OK ||
+		    !has)
 			continue;
 		snprintf(harm, sizeof(harm),
 		    "every verifier with the new bundle rejects the chains "
