@@ -65,8 +65,9 @@ def in_effect(result):
 
 
 def sign(w, request, by=None):
-    for other in signers(w, by)[1:]:
-        do(w, "sign", request, "--yes", "--identity", other.name)
+    """Returns what the signers were shown."""
+    others = signers(w, by)[1:]
+    return " ".join(do(w, "sign", request, "--yes", "--identity", o.name).text for o in others)
 
 
 def change(
@@ -128,8 +129,8 @@ def recovery(w, *words):
     result = w.quorate(*words)
     if not (request := request_in(result)):
         raise failed(words, result)
-    sign(w, request)
-    return do(w, *words, "--approval", request)
+    go_on = recovery if "in a later request" in sign(w, request) else do
+    return go_on(w, *words, "--approval", request)
 
 
 def trust_state(w):

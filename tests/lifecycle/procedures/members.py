@@ -90,5 +90,11 @@ def change_address(w, node):
         change(w, "member", "set-address", *operands)
     for n in w.model.nodes:
         wait_until_ready(w, n)
+
+    def are_logged():
+        view = w.monitor(n, "/v1/view").text
+        return all(f'"{other.address}"' in view for other in moved)
+
+    w.wait_for("L6", "the log has the new addresses", are_logged)
     for o in w.model.operators:
         do(w, "operator", "list", "--identity", o.name, "--server", f"{n.address}:8444")

@@ -22,7 +22,7 @@ def can_init(m):
         inputs["root_key"] = ["with-admin", "apart"]
     if m.config["root"] != "self-signed":
         inputs["template"] = list(TEMPLATES)
-    if m.config["root"].endswith("-anchor"):
+    if m.config["root"].endswith("-anchor") and m.config["origin"] == "new":  # 1.1.0 needs "twice"
         inputs["options"] = ["twice", "twice", "twice", "with-csr"]
     return inputs
 
