@@ -81,12 +81,25 @@ void istiod_tls_tick(struct istiod_tls *t, uint64_t now_ms)
 	kept_tick(&t->secret, now_ms);
 }
 
+void istiod_tls_withdraw(struct istiod_tls *t)
+{
+	kept_free(&t->secret);
+}
+
+bool istiod_tls_is_wanted(const struct istiod_tls *t)
+{
+	return t->secret.body.len > 0 && !t->secret.absent;
+}
+
+const char *istiod_tls_refusal(const struct istiod_tls *t)
+{
+	return istiod_tls_is_wanted(t) ? t->secret.why : "";
+}
+
 /* Without the permission to watch, which 1.0.0's chart did not grant, the
  * Secret is still written every minute. */
 const char *istiod_tls_alarm(const struct istiod_tls *t)
 {
-	if (!t->secret.absent && t->secret.why[0] != '\0')
-		return t->secret.why;
 	return t->watch.dead ? WATCH_DEAD : "";
 }
 

@@ -23,7 +23,12 @@ enum code istiod_tls_want(struct istiod_tls *t, const char *ns,
     struct span patch, struct err *e) MUST_CHECK;
 /* To be called a few times a second, while this node is to write. */
 void istiod_tls_tick(struct istiod_tls *t, uint64_t now_ms);
-/* "": none.  A Secret that does not exist is not wanted. */
+/* Leaves the Secret alone until the next istiod_tls_want. */
+void istiod_tls_withdraw(struct istiod_tls *t);
+/* There is a patch, and the Secret is not known to be missing. */
+bool istiod_tls_is_wanted(const struct istiod_tls *t);
+/* Why the last write failed, and why changes are seen late; "": all is well. */
+const char *istiod_tls_refusal(const struct istiod_tls *t);
 const char *istiod_tls_alarm(const struct istiod_tls *t);
 void istiod_tls_free(struct istiod_tls *t); /* after its api; wipes the key */
 

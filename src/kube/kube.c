@@ -67,13 +67,14 @@ struct kube {
 	struct buf hosts;        /* for others */
 	struct buf serving_body; /* empty: nothing new */
 	char serving_ns[64];
+	bool serving_withdrawn;
 	bool stop, has_news;
 	struct answer *answers; /* the last one first */
 	struct question *questions;
 	uint64_t current;
 	struct buf lacking[CONTENTS]; /* as of current */
 	bool is_up, rests;
-	char alarm[400], others_alarm[400];
+	char alarm[400], others_alarm[400], serving_alarm[400];
 	/* The thread's: */
 	uint64_t index; /* of what objects has */
 	bool withheld;  /* the CRLs, at the last turn */
@@ -103,6 +104,15 @@ static bool take_news(
 	return has_news;
 }
 
+/* Would the mesh's proxies reject an istiod with our certificate? */
+static bool withholds_serving(const struct kube *k)
+{
+	struct span roots;
+
+	return objects_incumbent(k->objects, &roots) &&
+	       !k->vouches(k->ctx, roots);
+}
+
 static const char *lesser_alarm(const struct kube *k)
 {
 	if (k->served.why[0] != '\0')
@@ -111,6 +121,12 @@ static const char *lesser_alarm(const struct kube *k)
 		return k->identity.why;
 	if (istiod_tls_alarm(&k->serving)[0] != '\0')
 		return istiod_tls_alarm(&k->serving);
+	if (istiod_tls_is_wanted(&k->serving) &&
+	    objects_are_listed(k->objects) && withholds_serving(k))
+		return "istiod-tls is not written, because another program "
+		       "wrote the ConfigMaps istio-ca-root-cert: delete them "
+		       "if they were restored from a backup, or see `quorate "
+		       "migrate plan`";
 	return pods_alarm(k->pods);
 }
 
@@ -129,6 +145,8 @@ static void tell(struct kube *k, const struct err *e)
 	snprintf(k->alarm, sizeof(k->alarm), "%s", why);
 	snprintf(k->others_alarm, sizeof(k->others_alarm), "%s",
 	    k->others != NULL && !k->rests ? others_alarm(k->others) : "");
+	snprintf(k->serving_alarm, sizeof(k->serving_alarm), "%s",
+	    istiod_tls_refusal(&k->serving));
 	k->is_up = api_is_up(k->api);
 	/* It did not speak for the CRLs that are only now being written. */
 	if (k->withheld && !objects_withhold_crls(k->objects))
@@ -199,13 +217,13 @@ static void turn_others(struct kube *k)
 
 static void turn_serving(struct kube *k)
 {
-	struct span roots;
 	struct buf body;
 	char ns[sizeof(k->serving_ns)];
-	bool rests;
+	bool rests, withdrawn;
 
 	pthread_mutex_lock(&k->lock);
 	rests = k->rests;
+	withdrawn = k->serving_withdrawn;
 	body = k->serving_body;
 	buf_init(&k->serving_body);
 	memcpy(ns, k->serving_ns, sizeof(ns));
@@ -215,8 +233,9 @@ static void turn_serving(struct kube *k)
 		explicit_bzero(body.p, body.len);
 	}
 	buf_free(&body);
-	if (!rests && (!objects_incumbent(k->objects, &roots) ||
-			  k->vouches(k->ctx, roots)))
+	if (withdrawn)
+		istiod_tls_withdraw(&k->serving);
+	if (!rests && !withholds_serving(k))
 		istiod_tls_tick(&k->serving, clock_mono_ms());
 	if (k->serving.secret.there) /* istiods need no other CA any more */
 		objects_take(k->objects);
@@ -448,10 +467,18 @@ enum code kube_serving(
 	pthread_mutex_lock(&k->lock);
 	buf_free(&k->serving_body);
 	k->serving_body = body;
+	k->serving_withdrawn = false;
 	snprintf(k->serving_ns, sizeof(k->serving_ns), "%s", s->ns);
 	pthread_mutex_unlock(&k->lock);
 	wake(k);
 	return E_OK;
+}
+
+void kube_serving_withdraw(struct kube *k)
+{
+	pthread_mutex_lock(&k->lock);
+	k->serving_withdrawn = true;
+	pthread_mutex_unlock(&k->lock);
 }
 
 void kube_rest(struct kube *k, bool rests)
@@ -486,6 +513,11 @@ bool kube_alarm(struct kube *k, char *why, size_t size)
 bool kube_others_alarm(struct kube *k, char *why, size_t size)
 {
 	return read_alarm(k, k->others_alarm, why, size);
+}
+
+bool kube_serving_alarm(struct kube *k, char *why, size_t size)
+{
+	return read_alarm(k, k->serving_alarm, why, size);
 }
 
 /* ---- Life ---- */

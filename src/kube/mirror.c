@@ -112,7 +112,7 @@ static void tick(struct mirror *m, struct api *api)
 		use_api(m, api);
 	if (m->watch.failures > FAILURES_MAX)
 		m->watch.failures = FAILURES_MAX;
-	if (up)
+	if (api != NULL)
 		watch_tick(&m->watch, clock_mono_ms());
 	known = up && m->watch.complete && why[0] == '\0';
 	pthread_mutex_lock(&m->lock);

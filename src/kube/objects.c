@@ -26,6 +26,11 @@
 #define REFUSALS 3
 #define REFUSALS_5XX 5
 #define ASKED_MAX 32 /* at once: an API server has more to do than this */
+#define ASKED_RETRY_MAX                                                        \
+	24                /* the rest is for namespaces that have not failed   \
+			   */
+#define PAUSE_MAX_S 32    /* whatever Retry-After says */
+#define THROTTLED_QUIET 4 /* so many in a row are no alarm */
 
 /* A write under way.  Its namespace may go meanwhile. */
 struct put {
@@ -131,9 +136,11 @@ static struct place *place_add(struct objects *o, const char *name)
 	struct place *p;
 	size_t i;
 
-	if (list == NULL || strlen(name) >= sizeof(p->name))
+	if (list == NULL)
 		return NULL;
 	o->places = list;
+	if (strlen(name) >= sizeof(p->name))
+		return NULL;
 	i = place_at(o, name);
 	p = &list[i];
 	memmove(p + 1, p, (o->n++ - i) * sizeof(*p));
@@ -331,6 +338,13 @@ static void log_refusal(const struct place *p, enum kind kind, const char *why)
 	    object_kinds[kind].name, why);
 }
 
+static void note_failure(
+    struct objects *o, const struct place *p, const char *why)
+{
+	snprintf(o->refused, sizeof(o->refused), "namespace %s: %.270s",
+	    p->name, why);
+}
+
 /* 401 is about our token, whatever the namespace. */
 static bool refusal_lasts(struct copy *c, int status)
 {
@@ -355,8 +369,14 @@ static void put_refused(struct objects *o, struct place *p, enum kind kind,
 	}
 	if (o->refused[0] == '\0') /* it may be the same for all of them */
 		log_refusal(p, kind, a->why);
-	snprintf(o->refused, sizeof(o->refused), "namespace %s: %.270s",
-	    p->name, a->why);
+	note_failure(o, p, a->why);
+}
+
+static uint64_t pause_ms(const struct api_answer *a)
+{
+	unsigned s = a->retry_after_s > 0 ? a->retry_after_s : 1;
+
+	return 1000ULL * (s < PAUSE_MAX_S ? s : PAUSE_MAX_S);
 }
 
 static void put_failed(struct objects *o, struct place *p, enum kind kind,
@@ -370,19 +390,16 @@ static void put_failed(struct objects *o, struct place *p, enum kind kind,
 	if (a->status == 0 && !a->lost)
 		return; /* the connection is gone, and comes back */
 	c->failures++;
-	/* The namespace has not refused, so rotations still wait for it. */
+	/* Only in the last case do rotations stop waiting for the namespace. */
 	if (a->lost || a->status / 100 == 2) {
-		snprintf(o->refused, sizeof(o->refused), "namespace %s: %.270s",
-		    p->name, a->lost ? a->why : API_NO_OBJECT);
-		return;
+		note_failure(o, p, a->lost ? a->why : API_NO_OBJECT);
+	} else if (a->status == 429 || a->retry_after_s > 0) {
+		o->pause_ms = now + pause_ms(a);
+		if (c->failures > THROTTLED_QUIET)
+			note_failure(o, p, a->why);
+	} else {
+		put_refused(o, p, kind, a);
 	}
-	if (a->status == 429 || a->retry_after_s > 0) {
-		o->pause_ms =
-		    now +
-		    1000ULL * (a->retry_after_s > 0 ? a->retry_after_s : 1);
-		return;
-	}
-	put_refused(o, p, kind, a);
 }
 
 static void write_due(struct objects *o);
@@ -523,7 +540,8 @@ static bool write_copies(struct objects *o, struct place *p, uint64_t now_ms)
 		    objects_may_be_newer(o, p, k) ||
 		    o->pem[object_kinds[k].content].len == 0)
 			continue;
-		if (c->refused && o->asked_refused >= ASKED_REFUSED_MAX)
+		if ((c->refused && o->asked_refused >= ASKED_REFUSED_MAX) ||
+		    (c->failures > 0 && o->asked >= ASKED_RETRY_MAX))
 			continue;
 		if (o->asked >= ASKED_MAX || !put(o, p, k))
 			return false;

@@ -47,8 +47,10 @@ void objects_take(struct objects *o);
 void objects_moving(struct objects *o, bool moving);
 /* To be called a few times a second, and after objects_want. */
 void objects_tick(struct objects *o);
-/* Is all as it is to be?  Namespaces that are being deleted do not count.  Nor
- * do those that keep refusing what another one has accepted. */
+/* Is it known whose all of Istio's objects are? */
+bool objects_are_listed(const struct objects *o);
+/* Is all as it is to be?  Namespaces that keep refusing what another one has
+ * accepted do not count. */
 bool objects_are_current(const struct objects *o);
 size_t objects_behind(const struct objects *o); /* how many are not */
 /* Is something to be told to operators?  Then what. */

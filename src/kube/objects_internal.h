@@ -92,9 +92,6 @@ bool objects_belongs(
 bool objects_may_be_newer(
     const struct objects *o, const struct place *p, enum kind kind);
 
-/* Is it known whose all of Istio's objects are? */
-bool objects_are_listed(const struct objects *o);
-
 /* Sets `flaws`, if that is due. */
 void objects_judge_roots(struct objects *o, uint64_t now_ms);
 

@@ -115,8 +115,9 @@ bool objects_belongs(
 		return false;
 	if (p->name[0] == '\0')
 		return object_kinds[kind].signer != NULL && o->version != NULL;
-	return object_kinds[kind].signer == NULL && !p->ending &&
-	       is_in_scope(p, kind);
+	/* A terminating namespace takes no new object, but may have pods. */
+	return object_kinds[kind].signer == NULL && is_in_scope(p, kind) &&
+	       (!p->ending || p->copies[kind].seen[0] != '\0');
 }
 
 /* Roots have no order, so only CRLs can be known to be older. */
@@ -161,7 +162,8 @@ size_t objects_behind(const struct objects *o)
 		for (enum kind k = 0; k < KINDS; k++)
 			n += is_behind(o, &o->places[i], k) &&
 			     !objects_may_be_newer(o, &o->places[i], k);
-	return n;
+	/* Without the lists, their number is unknown. */
+	return n == 0 && !o->rests && !objects_are_listed(o) ? 1 : n;
 }
 
 size_t objects_pending(const struct objects *o)

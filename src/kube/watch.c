@@ -17,6 +17,7 @@
 #define DEAD_MS 30000  /* of such streams, before the alarm */
 #define QUIET_MAX 4    /* then a list shows whether nothing has changed */
 #define LIST_MS 300000 /* for all pages; their tokens last no longer */
+#define OUTAGE_MS 10000 /* shorter than any restore of etcd */
 
 #define JSON "application/json"
 #define META JSON ";g=meta.k8s.io;v=v1;as=PartialObjectMetadata"
@@ -251,8 +252,18 @@ static bool list(struct watch *w)
 	return ask(w, w->whole ? JSON : META "List", query, NULL, on_part);
 }
 
+/* After a restore of etcd, a watch would report none of what was undone. */
+static void follow_outage(struct watch *w, uint64_t now_ms)
+{
+	if (api_is_up(w->api))
+		w->up_ms = now_ms;
+	else if (now_ms - w->up_ms >= OUTAGE_MS)
+		w->version[0] = '\0';
+}
+
 void watch_tick(struct watch *w, uint64_t now_ms)
 {
+	follow_outage(w, now_ms);
 	if (w->path == NULL)
 		w->why[0] = '\0';
 	if (w->path == NULL || !api_is_up(w->api))

@@ -41,6 +41,7 @@ struct watch {
 	struct buf line;           /* of an answer, as far as it came */
 	uint64_t retry_ms;
 	unsigned failures;
+	uint64_t up_ms;    /* when the API server was last connected */
 	uint64_t began_ms; /* of the list or stream under way */
 	bool heard;        /* an event on this stream */
 	unsigned quiet;    /* streams in a row without an event */

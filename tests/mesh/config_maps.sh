@@ -49,6 +49,18 @@ must "it is revoked, and that waits for every namespace" \
 map_of shop istio-ca-crl | jq -r '.data["ca-crl.pem"]' >"$T/crls.pem"
 expect 2 "its CRLs refuse it" 'certificate revoked' chain_current "$T/cart" "$T/crls.pem"
 
+in_config_map() { # folder of a revoked workload
+	map_of shop istio-ca-crl | jq -r '.data["ca-crl.pem"]' >"$T/crls.pem"
+	fails_with 'certificate revoked' chain_current "$1" "$T/crls.pem"
+}
+must "another has a certificate" request "$T/desk" "$(token east shop desk)"
+must "publish.dir goes away" mv "$T/publish" "$T/moved"
+must "that workload is revoked" q revoke "$(identity shop desk)"
+must "the files are not written" wait_for 10 alarm 'publish.dir is not up to date'
+check "the ConfigMaps still are" wait_for 10 in_config_map "$T/desk"
+must "publish.dir is back" mv "$T/moved" "$T/publish"
+must "and is written" wait_for 20 published shop
+
 # ---- Others who write ----
 
 must "an istiod with its own CA empties the CRL" \

@@ -131,6 +131,28 @@ check "an alarm says so" wait_for 15 alarms east 'istiod-tls.*expires in.*profil
 must "the profile is back" q profile set istiod --account istio-system/istiod --dns istiod.istio-system.svc
 check "and the alarm ends" wait_for 15 alarm_over east istiod-tls
 
+pages() {
+	[ "$(metric east 'alarms{alarm="istiod_certificate"}')" = 1 ]
+}
+
+must "the Secret is made immutable" kube patch secret istiod-tls --patch '{"immutable": true}'
+must "and a new certificate is due" q policy set --istiod-ttl 143h30m
+check "an alarm gives the API server's refusal" wait_for 30 alarms east 'istiod-tls.*immutable'
+check "it is of the kind that pages" wait_for 5 pages
+must "the Secret is replaced" kube replace --force -f "$manifest"
+check "and the alarm ends" wait_for 15 alarm_over east istiod-tls
+
+# ---- ConfigMaps from a backup ----
+
+must "the node stops" node_stop east
+kubectl --context east get configmaps --all-namespaces --field-selector metadata.name=istio-ca-root-cert -o yaml >"$T/export.yaml"
+must "its ConfigMaps are restored from an export" kubectl --context east replace --force -f "$T/export.yaml"
+must "with an empty Secret" kube replace --force -f "$manifest"
+must "the node starts" node_start east
+check "an alarm says why the Secret stays empty" wait_for 20 alarms east 'istiod-tls.*another program.*delete'
+must "the ConfigMaps are deleted" kubectl --context east delete -f "$T/export.yaml"
+check "the node fills the Secret" wait_for 20 is_filled
+
 # ---- While the cluster's node is down ----
 
 must "a node outside the cluster joins" node_join west
@@ -170,4 +192,14 @@ must "half a day passes" clock_set $((60 * 3600))
 check "it is not renewed, since the next would last no longer" stays 7 serial_is "$before"
 node_start west
 check "with a quorum, it is" wait_for 40 is_newer_than "$before"
+
+is_by_hand() {
+	[ "$(part tls.crt)" = by-hand ]
+}
+
+must "the quorum is lost again" node_stop west
+must "until the certificate has expired" clock_set $((10 * 86400))
+must "which an alarm says" wait_for 40 alarms east 'istiod-tls is not being renewed and expired'
+must "an operator fills the Secret" kube patch secret istiod-tls --patch '{"stringData": {"tls.crt": "by-hand"}}'
+check "the node does not put its expired certificate back" stays 5 is_by_hand
 finish

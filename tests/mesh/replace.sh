@@ -6,10 +6,13 @@ set -u
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=tests/mesh/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/outage.sh
+. "$ROOT/tests/outage.sh"
 peers_need
 world_new
 
 must "a cluster that a node may write to" cluster_for_node east
+must "a partition can be made" outages_make
 must "a node in east" domain_new east "${kubernetes[@]}"
 must "its tokens are taken" cluster_keys east
 must "a node in west" node_join west
@@ -57,6 +60,21 @@ for i in 1 2 3; do
 	must "round $i: it is revoked" q revoke "$(identity shop "w$i")" --wait all
 done
 check "they do not write against each other" no_match object_overwritten "$T"/log/east*
+
+touch "$T/east.cut"
+must "the writer is cut off from its peers" wait_for 15 status_of east '.quorum | not'
+must "the others issue" wait_for 15 issue late east2 shop late
+must "and revoke" q revoke "$(identity shop late)" --server "$(at east2)"
+has_late() {
+	crls >"$T/crls.pem"
+	fails_with 'certificate revoked' chain_current "$T/late" "$T/crls.pem"
+}
+must "the cluster gets that" wait_for 20 has_late
+check "the node that is cut off does not undo it" stays 5 has_late
+check "nor try to" no_match object_overwritten "$T"/log/east*
+rm "$T/east.cut"
+must "the partition ends" wait_for 20 status_of east .quorum
+must "all agree again" q revoke "$(identity shop late)" --wait all
 
 asked() { # how many wait for an answer
 	k east GET /apis/certificates.k8s.io/v1/namespaces/shop/podcertificaterequests |

@@ -42,7 +42,7 @@ struct publisher {
 	atomic_bool keeps;   /* the cluster's ConfigMaps; publish_keep */
 	atomic_bool again;   /* there is a new reader, or a write failed */
 	atomic_bool current; /* with what a quorum had when Envoys came */
-	/* The node is offline, or no quorum has confirmed its state since. */
+	/* The node is cut off, or no quorum has confirmed its state since. */
 	atomic_bool unconfirmed;
 	bool confirming; /* the loop's: it has asked a quorum */
 	/* Envoys are sent an unconfirmed state, so only new ones may subscribe.
@@ -203,11 +203,11 @@ static enum code hand_out(struct publisher *p, const struct buf out[OUTPUTS],
 		    at->age.index, at->held, e);
 	if (rc == E_OK && to->current)
 		atomic_store(&p->provisional, false);
-	for (int i = 0; i < FILES && rc == E_OK && p->dir[0] != '\0'; i++)
-		rc = put(p, i, &out[i], e);
 	if (rc == E_OK && to->cluster)
 		rc = kube_want(p->n->kube, buf_span(&out[FILE_ROOTS]),
 		    buf_span(&out[FILE_CRLS]), &at->age, e);
+	for (int i = 0; i < FILES && rc == E_OK && p->dir[0] != '\0'; i++)
+		rc = put(p, i, &out[i], e);
 	return rc;
 }
 
@@ -329,6 +329,13 @@ bool publish_is_provisional(struct node *n)
 
 /* ---- Without a quorum ---- */
 
+/* Without an offline window, only the writer of ConfigMaps has to know. */
+static bool is_cut_off(const struct node *n)
+{
+	return n->offline.since_ms != 0 ||
+	       (n->leader == 0 && atomic_load(&n->publisher->keeps));
+}
+
 static void on_confirmed(void *arg, enum code rc, const char *why)
 {
 	struct node *n = arg;
@@ -338,7 +345,7 @@ static void on_confirmed(void *arg, enum code rc, const char *why)
 	if (p == NULL || atomic_load(&p->stop))
 		return;
 	p->confirming = false;
-	if (rc != E_OK || n->offline.since_ms != 0)
+	if (rc != E_OK || is_cut_off(n))
 		return;
 	atomic_store(&p->unconfirmed, false);
 	publish_again(p);
@@ -346,7 +353,7 @@ static void on_confirmed(void *arg, enum code rc, const char *why)
 
 static void follow_offline(struct node *n, struct publisher *p)
 {
-	if (n->offline.since_ms == 0) {
+	if (!is_cut_off(n)) {
 		if (atomic_load(&p->unconfirmed) && !p->confirming) {
 			p->confirming = true;
 			reads_wait(n, on_confirmed, n);
@@ -355,7 +362,8 @@ static void follow_offline(struct node *n, struct publisher *p)
 	}
 	if (!atomic_exchange(&p->unconfirmed, true))
 		publish_again(p);
-	if (!atomic_load(&p->current) && atomic_load(&n->subscribed) &&
+	if (n->offline.since_ms != 0 && !atomic_load(&p->current) &&
+	    atomic_load(&n->subscribed) &&
 	    clock_mono_ms() > atomic_load(&n->followed_ms) + UNSUBSCRIBED_MS &&
 	    !atomic_exchange(&p->provisional, true))
 		publish_again(p);
@@ -405,6 +413,13 @@ static void tell_others(const struct node *n, const struct ca_node *self)
 	if (!hosts.failed)
 		kube_others(n->kube, buf_span(&hosts));
 	buf_free(&hosts);
+}
+
+bool publish_stands_by(struct node *n)
+{
+	const struct ca_node *self = node_self(n);
+
+	return self != NULL && another_serves(n, self);
 }
 
 bool publish_serves(struct node *n)

@@ -21,6 +21,7 @@ void publish_keep(struct node *n, const struct raft_status *st);
 bool publish_keeps(struct node *n);
 /* And it is the one node of the cluster that writes for Istio. */
 bool publish_serves(struct node *n);
+bool publish_stands_by(struct node *n); /* another node of its cluster does */
 /* Why files or ConfigMaps are not up to date, as an alarm; false: they are, or
  * there are none.  Any thread. */
 bool publish_failing(struct node *n, char *why, size_t size);

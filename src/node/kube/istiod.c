@@ -290,14 +290,28 @@ static void set_alarm(struct istiod *i, const char *why)
 	    why);
 }
 
+/* The Secret may get a better certificate from the cluster's other node, or
+ * from an operator once this one has expired. */
+static void withdraw_if_outdated(struct node *n)
+{
+	struct istiod *i = n->istiod;
+
+	if (clock_unix_ms() / 1000 < i->expires_s && !publish_stands_by(n))
+		return;
+	kube_serving_withdraw(n->kube);
+	i->renew_s = 0;
+}
+
 void istiod_check(struct node *n)
 {
 	const struct ca_profile *p;
 	const char *why;
+	char refusal[200];
 
 	if (n->kube == NULL || n->view == NULL)
 		return;
 	n->istiod->alarm[0] = '\0';
+	withdraw_if_outdated(n);
 	if (!publish_serves(n))
 		return;
 	p = profile_of(n);
@@ -306,6 +320,9 @@ void istiod_check(struct node *n)
 	why = obstacle(n, p);
 	if (why != NULL)
 		set_alarm(n->istiod, why);
+	else if (kube_serving_alarm(n->kube, refusal, sizeof(refusal)))
+		snprintf(n->istiod->alarm, sizeof(n->istiod->alarm),
+		    "the Secret istiod-tls cannot be written: %s", refusal);
 }
 
 enum code istiod_start(struct node *n, struct err *e)

@@ -108,12 +108,12 @@ TEST(a_missing_secret_is_no_alarm_and_is_filled_when_it_appears)
 {
 	watching();
 	fake_answer("PATCH", 404, "secrets \"istiod-tls\" not found");
-	assert_string_equal(istiod_tls_alarm(&tls), "");
+	assert_string_equal(istiod_tls_refusal(&tls), "");
 	assert_false(tls.secret.there);
 	event("ADDED", "istio-system", "2");
 	tick(200);
 	fake_answer("PATCH", 403, "an admission policy: label not found");
-	assert_non_null(strstr(istiod_tls_alarm(&tls), "admission policy"));
+	assert_non_null(strstr(istiod_tls_refusal(&tls), "admission policy"));
 }
 
 TEST(a_deletion_or_another_namespace_causes_no_write)

@@ -84,6 +84,44 @@ TEST(what_changes_is_written_and_nothing_else)
 	"{\"manager\":\"" who "\",\"fieldsV1\":{\"f:data\":{\"f:ca-crl.pem\""  \
 	":{}}}}]"
 
+TEST(a_terminating_namespace_gets_crls_while_it_has_the_config_map)
+{
+	one_at_11();
+	assert_true(fake_tell(WATCH_CRLS, EVENT("ADDED", "11", BY("quorate"))));
+	assert_true(fake_tell(NAMESPACES,
+	    CHANGED("{\"metadata\":{\"name\":\"shop\","
+		    "\"deletionTimestamp\":\"2026-12-21T00:00:00Z\"}}")));
+	want("ROOT\n", "CRL 2\n");
+	fake_answer(CRLS, 200, WRITTEN("12"));
+	assert_true(
+	    fake_tell(WATCH_CRLS, EVENT("DELETED", "13", BY("quorate"))));
+	later(1000);
+	assert_int_equal(fake_asked_n("PATCH"), 0);
+	assert_true(objects_are_current(o));
+}
+
+TEST(a_cluster_that_cannot_be_listed_is_behind)
+{
+	want("ROOT\n", "CRL\n");
+	fake_answer(NAMESPACES, 403, "quorate cannot list namespaces");
+	assert_int_equal(objects_behind(o), 1);
+	objects_rest(o, true);
+	assert_int_equal(objects_behind(o), 0);
+}
+
+TEST(a_name_that_is_too_long_is_skipped_at_any_size_of_the_list)
+{
+	char line[200];
+
+	one_at_11();
+	for (int i = 0; i < 200; i++) {
+		snprintf(line, sizeof(line), CHANGED(NAMESPACE("%0*d")),
+		    63 + i % 2, i);
+		assert_true(fake_tell(NAMESPACES, line));
+	}
+	assert_int_equal(objects_behind(o), 2 * 100);
+}
+
 TEST(its_own_writes_are_not_taken_for_others)
 {
 	one_at_11();
@@ -428,6 +466,7 @@ TEST(throttling_and_a_bad_token_are_no_namespaces_refusal)
 {
 	all_but_one();
 	refuse(SHOP_CRLS, 429, 6);
+	alarm_says("namespace shop: ");
 	refuse(SHOP_CRLS, 401, 6);
 	assert_false(objects_are_current(o));
 	lacking_are(CONTENT_CRLS, "");
@@ -472,6 +511,7 @@ TEST(slow_refusals_leave_room_for_other_namespaces)
 		for (int i = 0; i < 40; i++)
 			fake_answer("/tenant", 403, "denied");
 		later(32000);
+		assert_in_range(fake_asked_n("/tenant"), 8, 24);
 	}
 	assert_int_equal(fake_asked_n("/tenant"), 8);
 	alarm_says("namespace tenant0 (and 19 more) refuses");

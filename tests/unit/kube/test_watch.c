@@ -110,3 +110,21 @@ TEST(endless_pages_are_given_up)
 	}
 	assert_non_null(strstr(watch_alarm(&w), "did not end"));
 }
+
+TEST(after_an_outage_that_allows_an_etcd_restore_it_lists_again)
+{
+	static const struct {
+		unsigned down_ms, lists;
+	} rows[] = {{1000, 0}, {30000, 1}, {1000, 0}};
+
+	open_stream();
+	for (size_t i = 0; i < ROWS(rows); i++) {
+		lists = 0;
+		fake_down();
+		watch_tick(&w, fake_now_ms);
+		watch_tick(&w, fake_now_ms += rows[i].down_ms);
+		fake_up();
+		open_stream();
+		assert_int_equal(lists, rows[i].lists);
+	}
+}
