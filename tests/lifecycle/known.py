@@ -161,6 +161,13 @@ KNOWN = [
         after_s=20,
     ),
     Failure(
+        "old-node-refuses-skip-file",
+        "release 1.0.0 does not start with the skip instruction of an earlier root",
+        r"L3: .* is not signed with the root key .* make it anew",
+        lambda w, _: w.model.rotation_time and runs_past_release(w),
+        ends_history=True,
+    ),
+    Failure(
         "old-node-refuses-crl",
         "a node of 1.1.0 takes no corporate CRL until it has heard a peer since its start",
         r"L7: `quorate crl upload` exits with 1: .*clock is wrong",
