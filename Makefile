@@ -344,7 +344,7 @@ docs-check: $(DOCGEN)
 		exit $$bad
 
 format:
-	@tests/lint/tools/clang-format -i $(SOURCES)
+	@tests/lint/new_files.sh | grep -zxF $(SOURCES:%=-e %) | xargs -0r tests/lint/tools/clang-format -i
 
 # Programs, the manual, libquorate with its header and pkg-config file.
 install: all $(LIBQUORATE) install-manual
