@@ -3,7 +3,7 @@
 [
   .configs[].dynamic_listeners[]?.active_state
   | .. | .policies? | objects | to_entries[]
-  | select(.key | contains("-policy[quorate-deny]-"))
+  | select(.key | test("-policy\\[quorate-deny(-manual)?]-"))
   | .. | objects | .exact // .prefix // empty
 ]
 | unique[]

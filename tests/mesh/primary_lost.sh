@@ -45,6 +45,9 @@ END
 
 served() { key_calls "$1" "$till"; } # account
 denied() { fails_with 'RBAC: access denied' served "$1"; }
+denied_by_till() {
+	on_call denied.jq "s|^kubectl.*config_dump|ip netns exec pod-$till curl -sS http://127.0.0.1:15000/config_dump|"
+}
 plain_text() { curl -sS --fail --max-time 5 "http://$till:8000/"; }
 configures_till() { # cluster: its istiod does
 	ip netns exec "pod-${ADDR[istiod-$1]}" curl -sS --fail --max-time 5 http://127.0.0.1:8080/debug/connections |
@@ -87,8 +90,7 @@ standby_refuses() { # account
 	expect 0 "the report says that the remote refuses $1" 'remote: by deny rule\.' \
 		on_call 'remote -n istio-system rollout'
 	check "the running till refuses the stolen key" wait_for 90 denied "$1"
-	expect 0 "its proxy lists the account" "/sa/$1\$" on_call denied.jq \
-		"s|^kubectl.*config_dump|ip netns exec pod-$till curl -sS http://127.0.0.1:15000/config_dump|"
+	expect 0 "its proxy lists the account" "/sa/$1\$" denied_by_till
 	check "and serves another key from the primary" served safe
 	check "there was no quorum" is_offline remote
 	mv "$T/locked-away" "$T/reader/safe"
@@ -147,6 +149,13 @@ must "and guest" wait_for 30 denied guest
 must "and plain text" wait_for 30 fails_with 'reset by peer|Empty reply' plain_text
 keep_trying &
 trying=$!
+
+must "the engineer denies cart by hand" runbook quorate-deny-manual
+check "till refuses it" wait_for 30 denied cart
+check "and no other" served safe
+expect 0 "its proxy lists it" '/sa/cart$' denied_by_till
+must "that policy is deleted" kubectl --context primary --namespace istio-system delete authorizationpolicy quorate-deny-manual
+must "till serves cart again" wait_for 30 served cart
 
 must "istiod may have its name in the remote" typed_approval runbook 'profile set'
 must "the configuration is saved" runbook 'helm get values'

@@ -34,6 +34,12 @@ istio_images_build() {
 	istio_image_pack proxyv2 pilot-agent envoy && istio_image_pack pilot pilot-discovery
 }
 
+curl_image_build() {
+	local d=$T/curl
+	cp -a "$T/busybox" "$d" && install -t "$d/bin" /usr/bin/curl && libraries_copy "$d" /usr/bin/curl &&
+		image_pack "$d" localhost/curl:1 '{"User": "100", "Env": ["PATH=/bin"]}'
+}
+
 istios() { # cluster argument of kubectl...
 	kubectl --context "$1" --namespace istio-system "${@:2}"
 }

@@ -9,6 +9,7 @@ set -u
 . "$(dirname "$0")/istio_lib.sh"
 full_world_new
 must "Istio's images are built" istio_images_build
+must "and one of curl" curl_image_build
 two_clusters_new
 two_nodes_new
 two_istios_new
@@ -73,6 +74,18 @@ for who in safe pen ink jar mug; do must "the primary's node certifies $who" key
 must "the remote's node certifies cup" key_from remote cup
 must "istiod may have its name in the remote" typed_approval runbook 'profile set'
 must "the configuration is saved" runbook 'helm get values'
+
+# ---- The drill ----
+
+drill() { TUTORIAL=$ROOT/docs/how-to/revocation-drill.md typed "$@"; } # text [what sed changes in it]
+
+must "the drill's thief gets a key" drill 'run thief' 's|curlimages/curl|localhost/curl:1|'
+check "its call is served" wait_for 20 drill till.shop
+must "its namespace is blocked" typed_approval drill --block-only
+check "the deny rule stops it" wait_for 20 fails_with 'RBAC: access denied' drill till.shop
+must "its certificate is revoked" typed_approval drill keyCompromise
+check "the CRL stops it" wait_for 120 fails_with 'certificate revoked' drill till.shop
+must "the drill is cleaned up" typed_approval drill --lift
 
 # ---- Nothing is down.  A serial gets no deny rule. ----
 
