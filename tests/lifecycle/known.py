@@ -162,8 +162,8 @@ KNOWN = [
     ),
     Failure(
         "old-node-refuses-skip-file",
-        "release 1.0.0 does not start with the skip instruction of an earlier root",
-        r"L3: .* is not signed with the root key .* make it anew",
+        "up to 1.1.0, a node does not start with the skip instruction of an earlier root",
+        r"L3: .*/skips/\d+ is not signed with the root key",
         lambda w, _: w.model.rotation_time and runs_past_release(w),
         ends_history=True,
     ),
