@@ -1,11 +1,13 @@
 /* A partition for preloading: while the file CUT_FILE exists, connections of
- * the peer ports fail, old and new.  Each dial is noted on standard error. */
+ * the peer ports fail, old and new.  If the file is not empty, only those that
+ * this process dials do.  Each dial is noted on standard error. */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -21,14 +23,16 @@ static bool is_cut(int fd)
 	const char *cut = getenv("CUT_FILE");
 	struct sockaddr_in here = {0}, there = {0};
 	socklen_t len = sizeof(here);
+	struct stat file;
 
-	if (cut == NULL || access(cut, F_OK) != 0)
+	if (cut == NULL || stat(cut, &file) != 0)
 		return false;
 	(void)syscall(SYS_getsockname, fd, &here, &len);
 	len = sizeof(there);
 	(void)syscall(SYS_getpeername, fd, &there, &len);
 	errno = ECONNRESET;
-	return is_peer_port(&here) || is_peer_port(&there);
+	return (file.st_size == 0 && is_peer_port(&here)) ||
+	       is_peer_port(&there);
 }
 
 /* nng sends with this, and the node's listening side reads with the next. */

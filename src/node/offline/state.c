@@ -220,13 +220,23 @@ static bool has_lost_quorum(struct node *n)
 		   SILENT_MS + n->datadir.config.election_ms;
 }
 
+/* A heartbeat names the leader, but only a status tells how far it is. */
+static bool knows_lag(struct node *n)
+{
+	const struct peer *p = peers_find(n, n->leader);
+
+	return p == NULL ||
+	       (p->status_ms != 0 &&
+		   clock_mono_ms() - p->status_ms < NODE_SILENT_MS);
+}
+
 /* Until then its requests would only time out. */
 static bool has_caught_up(struct node *n)
 {
 	for (size_t i = 0; i < n->peers_n; i++)
 		if (n->peers[i].stalled != NULL)
 			return false; /* the leader is about to step down */
-	return n->leader != 0 && !n->clock.doubted &&
+	return n->leader != 0 && !n->clock.doubted && knows_lag(n) &&
 	       report_lag(n) <= NODE_LAG_MAX;
 }
 

@@ -74,6 +74,8 @@ void stalled_watch(struct node *n, const struct raft_status *st)
 
 bool stalled_drops(const struct node *n, const struct peer *p)
 {
-	return p->stalled != NULL && n->view != NULL &&
+	bool unheard = n->role != RAFT_LEADER && peers_one_way(p);
+
+	return (p->stalled != NULL || unheard) && n->view != NULL &&
 	       n->view->policy.offline_window_s != 0;
 }

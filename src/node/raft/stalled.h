@@ -4,7 +4,9 @@
  * Raft counts them as a quorum, so the leader would stay in office and confirm
  * nothing.  With an offline window, a node therefore drops their Raft messages,
  * loses its leader and goes offline.  That cannot break Raft's safety.  Without
- * a window it only raises an alarm, because a leader still serves reads. */
+ * a window it only raises an alarm, because a leader still serves reads.
+ *
+ * A follower does the same with a peer that does not hear it. */
 #ifndef QUORATE_NODE_RAFT_STALLED_H
 #define QUORATE_NODE_RAFT_STALLED_H
 

@@ -114,4 +114,13 @@ node_start south
 must "with the witness node, all merge" heal
 check "west got its snapshot" wait_for 20 grep 'snapshot_sent peer=2' log/east log/south
 check "west refuses the revoked certificate" wait_for 20 fails_with 'certificate revoked' is_valid west till
+
+# ---- West hears the leader, and nobody hears west ----
+
+must "east leads" wait_for 20 eval 'q member transfer 1; status_of west "any(.members[]; .leader and .id == 1)"'
+echo outbound >west.cut
+check "west goes offline" wait_for 20 is_offline west
+check "and issues" stays 3 issue fork west shop fork
+check "east keeps its quorum" is_merged east
+must "with the firewall repaired, all merge" heal
 finish
