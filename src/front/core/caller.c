@@ -25,21 +25,15 @@ struct span caller_token(const struct grpc_call *call)
 	return s;
 }
 
-/* The entry of a certificate that the log or this node's journal has.  A record
- * leaves the journal only after it is logged, so the journal comes first. */
-static enum code find_entry(const struct front_ops *ops,
+static enum code find_logged(const struct front_ops *ops, uint64_t index,
     const uint8_t serial[CA_SERIAL_LEN], struct buf *out, struct err *e)
 {
 	struct ca_record rec;
 	struct ca *ca;
 	void *token;
-	enum code rc;
+	enum code rc = ops->read_begin(ops->ctx, index, &ca, &token, e);
 
-	if (ops->journal_find != NULL &&
-	    (rc = ops->journal_find(ops->ctx, serial, out, e)) != E_NOTFOUND)
-		return rc;
-	if ((rc = ops->read_begin(ops->ctx, UINT64_MAX, &ca, &token, e)) !=
-	    E_OK)
+	if (rc != E_OK)
 		return rc;
 	rc = ca_record_by_serial(ca, serial, &rec, e);
 	if (rc == E_NOTFOUND)
@@ -49,6 +43,23 @@ static enum code find_entry(const struct front_ops *ops,
 		rc = err_nomem(e);
 	ops->read_end(ops->ctx, token);
 	return rc;
+}
+
+/* The entry of a certificate that the log or this node's journal has.  A record
+ * leaves the journal only after it is logged, so the journal comes first. */
+static enum code find_entry(const struct front_ops *ops,
+    const uint8_t serial[CA_SERIAL_LEN], struct buf *out, struct err *e)
+{
+	enum code rc;
+
+	if (ops->journal_find != NULL &&
+	    (rc = ops->journal_find(ops->ctx, serial, out, e)) != E_NOTFOUND)
+		return rc;
+	/* Only the second read holds this thread until the node loop answers.
+	 */
+	return find_logged(ops, 0, serial, out, NULL) == E_OK
+		   ? E_OK
+		   : find_logged(ops, UINT64_MAX, serial, out, e);
 }
 
 /* A renewal is its parent's cluster's to answer for; only the log knows it. */

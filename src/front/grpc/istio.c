@@ -142,11 +142,11 @@ static bool renew_held(struct grpc_call *call, struct issued *i);
 /* ztunnel retries for ever on the one connection that it has, and a sidecar's
  * agent five times.  A Service leaves that connection at an unready node, so
  * they must be told to connect again, perhaps to a node that can answer. */
-static bool should_reconnect(const struct issued *i, struct grpc_call *call)
+static bool should_reconnect(
+    const struct grpc_call *call, enum code rc, bool node_agent)
 {
-	if (i->pod.ns.len == 0)
-		return i->code == E_UNAVAILABLE && !health_is_ready(call);
-	return i->code != E_OK && (i->unconfirmed || i->code == E_UNAVAILABLE);
+	return rc != E_OK &&
+	       ((node_agent && rc == E_UNAVAILABLE) || !health_is_ready(call));
 }
 
 static void on_return(struct grpc_later *l, struct grpc_call *call)
@@ -156,7 +156,9 @@ static void on_return(struct grpc_later *l, struct grpc_call *call)
 	if (call != NULL && i->unconfirmed && !i->issue.has_parent &&
 	    renew_held(call, i))
 		return;
-	if (call != NULL && should_reconnect(i, call))
+	if (call != NULL &&
+	    ((i->unconfirmed && i->code != E_OK) ||
+		should_reconnect(call, i->code, i->pod.ns.len > 0)))
 		grpc_goodbye(call);
 	note_refusal(i, i->code, &i->err); /* also if the caller has left */
 	if (call != NULL)
@@ -416,11 +418,13 @@ void istio_create_certificate(struct grpc_call *call, struct span message)
 	struct err err = {0};
 	enum code rc = wire_csr_request_decode(message, &r, &mem, &err);
 
-	if (rc != E_OK)
+	if (rc != E_OK) {
 		request_count(REQUEST_ISTIO, "", rc, 0);
-	else if ((rc = create(call, &r, &refused, &err)) == E_UNAVAILABLE &&
-		 r.impersonated.len > 0)
-		grpc_goodbye(call); /* as in on_return */
+	} else {
+		rc = create(call, &r, &refused, &err);
+		if (should_reconnect(call, rc, r.impersonated.len > 0))
+			grpc_goodbye(call);
+	}
 	if (rc != E_OK)
 		refuse(call, &refused, rc, &err);
 	wire_free(mem);

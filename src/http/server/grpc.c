@@ -279,6 +279,7 @@ static void on_guard(evutil_socket_t fd, short what, void *arg)
 		send_refusal(call);
 	} else if (call->ended) {
 		metric_inc(M_issue_unknown);
+		grpc_goodbye(call); /* so that a retry can reach another node */
 		fail(call, code_grpc(E_UNAVAILABLE),
 		    "the node did not answer in time; the outcome is unknown");
 	} else {

@@ -649,7 +649,7 @@ static void note_following(struct node *n, const struct raft_status *st)
 	const struct ca_node *self = node_self(n);
 
 	if (st->leader != 0 && self != NULL && !self->removed &&
-	    !n->space.gone && report_lag(n) <= NODE_LAG_MAX)
+	    !node_is_stuck(n) && report_lag(n) <= NODE_LAG_MAX)
 		atomic_store(&n->followed_ms, clock_mono_ms());
 }
 

@@ -204,8 +204,8 @@ static enum code fake_read_begin(
 {
 	struct harness *h = ctx;
 
-	(void)index;
 	(void)e;
+	h->awaited += index == UINT64_MAX;
 	pthread_mutex_lock(&h->lock);
 	*ca = h->world.ca;
 	*token = h;

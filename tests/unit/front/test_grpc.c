@@ -263,10 +263,12 @@ TEST(a_renewal_shows_the_certificate_instead_of_a_token)
 	expect(&r, 14, "not in this node's log");
 	memcpy(i.issuer, h.world.view->issuers[0].key_id, sizeof(i.issuer));
 	assert_int_equal(world_issue(&h.world, &i), CA_OK);
+	h.awaited = 0;
 	grpc_do(&h,
 	    &(struct call){.body = buf_span(&msg), .key = c.key, .cert = &cert},
 	    &r);
 	expect(&r, 0, "");
+	assert_int_equal(h.awaited, 0);
 	assert_int_equal(h.seen.via, CA_VIA_CERT);
 	assert_true(h.seen.has_parent);
 	assert_memory_equal(h.seen.parent, c.serial, 16);
@@ -478,30 +480,50 @@ TEST(a_flood_of_resets_ends_the_connection)
 	expect(&r, 0, "");
 }
 
-static bool first_is_unavailable(struct h2 *c, void *arg)
+static bool first_has_status(struct h2 *c, void *status)
 {
-	(void)arg;
-	return c->streams[1].status == 14;
+	return c->streams[1].status == *(int *)status;
+}
+
+static void ask_and_see(int status, bool sent_away)
+{
+	struct h2 c;
+
+	h2_open(&c, &h);
+	h2_ask(&c);
+	h2_until(&c, first_has_status, &status, 6000);
+	h2_until(&c, never, NULL, sent_away ? 3000 : 50);
+	harness_release(&h);
+	assert_int_equal(c.streams[1].status, status);
+	assert_int_equal(c.goaways > 0, sent_away);
+	h2_close(&c);
 }
 
 TEST(an_agent_is_sent_away_only_from_a_node_that_is_not_ready)
 {
-	for (int ready = 0; ready < 2; ready++) {
-		struct h2 c;
+	static const struct {
+		bool no_view;
+		enum code code;
+		int status;
+	} rows[] = {{false, E_UNAVAILABLE, 14}, {true, E_OK, 14},
+	    {false, E_EXHAUSTED, 8}};
 
-		pthread_mutex_lock(&h.lock);
-		h.issue_code = E_UNAVAILABLE;
-		h.ready_code = ready ? E_OK : E_UNAVAILABLE;
-		pthread_mutex_unlock(&h.lock);
-		h2_open(&c, &h);
-		h2_ask(&c);
-		h2_until(&c, first_is_unavailable, NULL, 3000);
-		h2_until(&c, never, NULL, ready ? 50 : 3000);
-		assert_int_equal(c.streams[1].status, 14);
-		assert_int_equal(c.goaways == 0, ready);
-		h2_close(&c);
-	}
+	for (size_t i = 0; i < ROWS(rows); i++)
+		for (int ready = 0; ready < 2; ready++) {
+			pthread_mutex_lock(&h.lock);
+			h.no_view = rows[i].no_view;
+			h.issue_code = rows[i].code;
+			h.ready_code = ready ? E_OK : E_UNAVAILABLE;
+			pthread_mutex_unlock(&h.lock);
+			ask_and_see(rows[i].status, !ready);
+		}
 	h.issue_code = E_OK;
+}
+
+TEST(and_from_one_that_does_not_answer)
+{
+	h.hold = true;
+	ask_and_see(14, true);
 }
 
 static void *stop_in_thread(void *arg)
