@@ -2,7 +2,7 @@
 PLANTED := $(B)/bin/quorated-planted
 
 $(PLANTED): $(B)/obj/src/node/main.o $(B)/obj/tests/e2e/planted.o $(call libs_of,node)
-	$(link) -Wl,--wrap=ca_apply $(LIBS)
+	$(link) -Wl,--wrap=ca_apply,--wrap=merge_run $(LIBS)
 
 .PHONY: chaos chaos-planted
 chaos chaos-planted test-all: DEBIAN += haproxy iproute2

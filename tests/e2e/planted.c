@@ -42,3 +42,16 @@ enum code __wrap_ca_apply(struct ca *ca, uint64_t index,
 	}
 	return __real_ca_apply(ca, index, entry, raw, out, e);
 }
+
+struct node;
+void __real_merge_run(struct node *n);
+void __wrap_merge_run(struct node *n);
+
+/* The merge waits while the file that QUORATE_TEST_HOLD_MERGE names exists. */
+void __wrap_merge_run(struct node *n)
+{
+	const char *hold = getenv("QUORATE_TEST_HOLD_MERGE");
+
+	if (hold == NULL || access(hold, F_OK) != 0)
+		__real_merge_run(n);
+}

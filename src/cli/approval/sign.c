@@ -7,12 +7,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/fs.h"
 #include "cli/approval/request.h"
 #include "cli/session/replaced.h"
 #include "cli/session/servers_expected.h"
 #include "cli/term/output.h"
 #include "cli/term/shell_word.h"
+#include "json/json.h"
 
 /* Finds the file behind symbolic links, and waits for others who sign it.  They
  * replace it, so the lock holds only if the name still leads to that file.  A
@@ -39,6 +41,26 @@ static enum code lock_file(
 		*fd = -1;
 	}
 	return err_set(e, E_IO, "cannot open %s: %s", path, strerror(errno));
+}
+
+/* Nodes refuse such a request now, but would take it on its last day. */
+static enum code check_not_postdated(const struct order_file *f, struct err *e)
+{
+	char until[32];
+
+	for (size_t i = 0; i < f->parts_n; i++) {
+		uint64_t expires_ms = f->parts[i].env.expires_ms;
+
+		if (expires_ms <= clock_unix_ms() + CA_ENVELOPE_LIFE_MAX_MS)
+			continue;
+		time_text_s(until, expires_ms / 1000);
+		return err_set(e, E_DENIED,
+		    "the approval request is valid until %s, which is more "
+		    "than a day ahead: compare your clock with the "
+		    "requester's, and ask for a new one",
+		    until);
+	}
+	return E_OK;
 }
 
 static void print_request(FILE *f, const struct request *r)
@@ -159,6 +181,8 @@ static enum code run(struct cli_args *a, struct err *e)
 	if (rc == E_OK && r.logged)
 		rc = err_set(e, E_CONFLICT,
 		    "%s: the approval request was already applied", path);
+	if (rc == E_OK)
+		rc = check_not_postdated(&r.file, e);
 	if (rc == E_OK && a->form != FORM_JSON && request_is_recovery(&r))
 		recovery_print_request(
 		    a->out, &r.recovery, s, request_envelope(&r));

@@ -7,6 +7,7 @@
 #include "cli/approval/afterwards.h"
 #include "cli/certs/enforcement.h"
 #include "cli/certs/revoke_deny.h"
+#include "cli/certs/revoke_idle.h"
 #include "cli/certs/revoke_wait.h"
 #include "cli/session/address.h"
 #include "cli/session/deliver.h"
@@ -56,6 +57,33 @@ static enum code send_part(struct afterwards *w, const struct order_part *p,
 	return w->again ? E_OK : rc;
 }
 
+static bool is_repeat(const struct afterwards *w)
+{
+	return w->again || w->s->replayed;
+}
+
+static enum code check_not_lifted(const struct afterwards *w, struct err *e)
+{
+	const struct ca_envelope *env = request_envelope(w->r);
+
+	for (size_t i = 0; i < env->commands_n; i++) {
+		const struct ca_revoke *r = &env->commands[i].u.revoke;
+
+		if (env->commands[i].kind == CA_ADMIN_REVOKE &&
+		    r->by != CA_REVOKE_SERIAL && r->by != CA_REVOKE_MANY &&
+		    revoke_is_lifted(w->s, r)) {
+			json_array_clear(
+			    w->s->delivery); /* no node blocks it */
+			return err_set(e, E_CONFLICT,
+			    "the approval request was already applied (log "
+			    "index %llu), and the block has been lifted "
+			    "since: run quorate revoke again",
+			    (unsigned long long)w->index);
+		}
+	}
+	return E_OK;
+}
+
 /* A request that is applied already can still be waited for, or get its deny
  * rule. */
 static enum code send_parts(
@@ -75,7 +103,7 @@ static enum code send_parts(
 		    "%s: the approval request was already applied (log index "
 		    "%llu)",
 		    a->operands[0], (unsigned long long)w->index);
-	return rc;
+	return rc == E_OK && is_repeat(w) ? check_not_lifted(w, e) : rc;
 }
 
 /* ---- Output ---- */
@@ -134,7 +162,7 @@ static enum code finish_in_words(
 	output_table(a->out, w->r->acts, REQUEST_COLUMNS);
 	(void)fprintf(a->out,
 	    "\nThe approval request was %sapplied (log index %llu).\n",
-	    w->again ? "already " : "", (unsigned long long)w->index);
+	    is_repeat(w) ? "already " : "", (unsigned long long)w->index);
 	deliver_print(a->out, w->s);
 	w->words = a->out;
 	return afterwards_run(w, e);

@@ -139,6 +139,13 @@ static struct verdict judge_issuer(const struct session *s,
 		    "it runs, take the revocation there, and if it is lost, "
 		    "revoke the issuer",
 		    output_string(row, "name"));
+	} else if (q->sent && is_true(answer_of(s, output_number(row, "node")),
+				  "merging")) {
+		v.state = PARTIAL;
+		err_set(&v.why, E_UNAVAILABLE,
+		    "the node of issuer %.70s is still merging its journal, "
+		    "which may have more",
+		    output_string(row, "name"));
 	} else {
 		v.state = PUBLISHED;
 	}
@@ -282,6 +289,14 @@ void enforcement_follow(struct session *s, const struct ca_admin *commands,
 		q.rule = rule;
 	if (deliver_takes(commands, n))
 		find(s, &q);
+}
+
+bool enforcement_awaits_merge(const struct session *s)
+{
+	for (size_t i = 0; i < json_array_size(s->reports); i++)
+		if (is_true(json_array_get(s->reports, i), "merging"))
+			return true;
+	return false;
 }
 
 void enforcement_settled(struct session *s)

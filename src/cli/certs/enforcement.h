@@ -39,6 +39,8 @@ void enforcement_follow(struct session *s, const struct ca_admin *commands,
 
 /* Every node was since seen to publish the CRLs that were pending. */
 void enforcement_settled(struct session *s);
+/* Did a node have certificates that its merge may yet revoke? */
+bool enforcement_awaits_merge(const struct session *s);
 
 /* Nothing if there are no rows. */
 void enforcement_print(FILE *f, const struct session *s);

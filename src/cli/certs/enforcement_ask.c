@@ -77,7 +77,8 @@ static bool is_under_way(const struct inquiry *q, const json_t *answer)
 		if (q->carries && json_is_true(json_object_get(row, "pending")))
 			return true;
 	}
-	return strcmp(output_string(
+	return json_is_true(json_object_get(answer, "merging")) ||
+	       strcmp(output_string(
 			  json_object_get(answer, "deny_rules"), "state"),
 		   "pending") == 0;
 }

@@ -27,6 +27,10 @@ enum code revoke_wait(
 							   : EVERYWHERE_CRLS,
 						WAIT_S, DONE, w->lacking, e);
 
+	if (rc == E_OK && enforcement_awaits_merge(s))
+		return err_set(e, E_UNAVAILABLE,
+		    DONE ", but a node is still merging its journal, which may "
+			 "have more certificates: run the same command again");
 	if (rc == E_OK && revoke_wait_is_complete(w))
 		enforcement_settled(s);
 	return rc == E_OK ? beyond_wait(s, WAIT_S, DONE, &w->idle, e) : rc;
@@ -64,6 +68,12 @@ void revoke_wait_tell(FILE *f, const struct revoke_wait *w)
 	    "sync, in about a\nminute. No proxy was asked: `quorate doctor` "
 	    "shows which ones enforce it.\n",
 	    f);
+}
+
+bool revoke_counted_none(const struct session *s)
+{
+	return s->revoked + s->revoked_before == 0 && !s->revoking &&
+	       !enforcement_awaits_merge(s);
 }
 
 void revoke_tell_count(FILE *f, const struct session *s)

@@ -84,6 +84,7 @@ enum code deliver_begin(struct session *s, struct err *e)
 	struct local_choice c;
 	enum code rc = local_choose_urgent(s, &c, e);
 
+	s->urgent = true;
 	if (rc != E_OK || !has_window(c.status))
 		return rc;
 	rc = session_keep(s, s->delivery = json_array(), e);
@@ -285,6 +286,7 @@ static void find_in_log(struct delivery *d)
 	if (found != NULL &&
 	    find_envelope(d->s, env, &d->index, NULL) == E_OK) {
 		d->log_rc = E_OK;
+		d->s->replayed = true;
 		d->s->revoked = output_number(found, "revoked");
 	}
 	wire_free(mem);

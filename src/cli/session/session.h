@@ -47,6 +47,7 @@ struct session {
 	bool proved;             /* a majority has confirmed its last entry */
 	bool following;          /* session_follow runs */
 	bool unkept;  /* the folder stays as it is: there may be two logs */
+	bool urgent;  /* a revocation: it goes on if nothing can be kept */
 	json_t *kept; /* what trust.json holds; NULL: nothing */
 	const char *shown_by; /* the server that showed the newest of it */
 	json_t *answers;      /* what session_view and session_get gave */
@@ -64,6 +65,7 @@ struct session {
 	/* After deliver_begin, if nodes may issue offline: a row for each node
 	 * that a revocation was meant for.  Otherwise NULL. */
 	json_t *delivery;
+	bool replayed;  /* the log had applied that revocation before */
 	json_t *silent; /* {SERVER: true}: it did not answer the delivery */
 	/* Called when the revocation is logged at that index, or journaled (0),
 	 * while the delivery to other nodes goes on.  May be NULL. */

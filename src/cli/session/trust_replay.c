@@ -289,6 +289,14 @@ static enum code keep(
 {
 	enum code rc = save(s, v, head, e);
 
+	if (rc != E_OK && s->urgent) {
+		(void)fprintf(s->err,
+		    "quorate: warning: " SESSION_TRUST
+		    " cannot be saved in the operator directory, which is full "
+		    "or read-only.\n");
+		s->unkept = true;
+		return E_OK;
+	}
 	if (rc == E_OK && s->key != NULL)
 		rc = root_key_follow(s->dir, v->root_cert, e);
 	return rc == E_OK ? keep_root(s, v, e) : rc;

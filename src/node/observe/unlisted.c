@@ -321,6 +321,8 @@ static enum code answer(struct node *n, void *arg, struct err *e)
 	json_set(q->out, "quorum", json_boolean(has_quorum(n)));
 	json_set(q->out, "linked", json_boolean(hears_issuing_nodes(n)));
 	json_set(q->out, "busy", json_boolean(has_quorum(n) && is_busy(n)));
+	json_set(q->out, "merging",
+	    json_boolean(has_quorum(n) && offline_waiting(n) > 0));
 	json_set(q->out, "issuers", rows);
 	json_set(q->out, "not_publishing", not_publishing(n));
 	return rc;

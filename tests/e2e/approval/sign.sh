@@ -90,6 +90,13 @@ expect 0 "a number that was set is not inherited" '^revoke signatures +1$' q pol
 expect 4 "then one does, at once" 'blocked from new certificates' q revoke shop/cart
 expect 1 "but lifts nothing" 'approval required' q revoke shop/cart --lift
 
+rm -f order-*.pem
+must "a clock can be set" preload_make skew
+clock_step 7200
+SKEW_FILE=$T/clock LD_PRELOAD=$B/tests/skew.so expect 1 "a request is written with a clock that is ahead" \
+	'approval required' q operator remove carol
+expect 1 "bob signs nothing that stays valid for over a day" 'valid until 20.*compare your clock' q sign order-*.pem --yes "${bob[@]}"
+
 # Somebody changes a byte of it on the way.
 rm -f order-*.pem
 q operator remove carol >"$T/said" 2>&1
