@@ -113,6 +113,18 @@ static bool withholds_serving(const struct kube *k)
 	       !k->vouches(k->ctx, roots);
 }
 
+/* A mesh that is still to migrate has no CRLs of ours. */
+static const char *serving_alarm(const struct kube *k)
+{
+	if (istiod_tls_is_wanted(&k->serving) &&
+	    objects_are_listed(k->objects) &&
+	    objects_have_our_crls(k->objects) && withholds_serving(k))
+		return "another program wrote the ConfigMaps "
+		       "istio-ca-root-cert; delete them if they were restored "
+		       "from a backup, or see `quorate migrate plan`";
+	return istiod_tls_refusal(&k->serving);
+}
+
 static const char *lesser_alarm(const struct kube *k)
 {
 	if (k->served.why[0] != '\0')
@@ -121,17 +133,12 @@ static const char *lesser_alarm(const struct kube *k)
 		return k->identity.why;
 	if (istiod_tls_alarm(&k->serving)[0] != '\0')
 		return istiod_tls_alarm(&k->serving);
-	if (istiod_tls_is_wanted(&k->serving) &&
-	    objects_are_listed(k->objects) && withholds_serving(k))
-		return "istiod-tls is not written, because another program "
-		       "wrote the ConfigMaps istio-ca-root-cert: delete them "
-		       "if they were restored from a backup, or see `quorate "
-		       "migrate plan`";
 	return pods_alarm(k->pods);
 }
 
 static void tell(struct kube *k, const struct err *e)
 {
+	const char *serving = serving_alarm(k);
 	char why[400] = "";
 
 	if (e->code != E_OK)
@@ -145,8 +152,7 @@ static void tell(struct kube *k, const struct err *e)
 	snprintf(k->alarm, sizeof(k->alarm), "%s", why);
 	snprintf(k->others_alarm, sizeof(k->others_alarm), "%s",
 	    k->others != NULL && !k->rests ? others_alarm(k->others) : "");
-	snprintf(k->serving_alarm, sizeof(k->serving_alarm), "%s",
-	    istiod_tls_refusal(&k->serving));
+	snprintf(k->serving_alarm, sizeof(k->serving_alarm), "%s", serving);
 	k->is_up = api_is_up(k->api);
 	/* It did not speak for the CRLs that are only now being written. */
 	if (k->withheld && !objects_withhold_crls(k->objects))

@@ -112,7 +112,7 @@ enum code kube_serving(
     struct kube *k, const struct kube_serving *s, struct err *e) MUST_CHECK;
 /* The Secret is left alone until the next kube_serving. */
 void kube_serving_withdraw(struct kube *k);
-/* Did the last write of it fail? */
+/* Does something keep it from being written? */
 bool kube_serving_alarm(struct kube *k, char *why, size_t size);
 /* From now on nothing is asked of sign; what was asked may still be answered.
  */

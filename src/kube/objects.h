@@ -49,6 +49,8 @@ void objects_moving(struct objects *o, bool moving);
 void objects_tick(struct objects *o);
 /* Is it known whose all of Istio's objects are? */
 bool objects_are_listed(const struct objects *o);
+/* In any selected namespace. */
+bool objects_have_our_crls(const struct objects *o);
 /* Is all as it is to be?  Namespaces that keep refusing what another one has
  * accepted do not count. */
 bool objects_are_current(const struct objects *o);

@@ -150,6 +150,7 @@ must "its ConfigMaps are restored from an export" kubectl --context east replace
 must "with an empty Secret" kube replace --force -f "$manifest"
 must "the node starts" node_start east
 check "an alarm says why the Secret stays empty" wait_for 20 alarms east 'istiod-tls.*another program.*delete'
+check "it pages too" wait_for 5 pages
 must "the ConfigMaps are deleted" kubectl --context east delete -f "$T/export.yaml"
 check "the node fills the Secret" wait_for 20 is_filled
 

@@ -567,6 +567,20 @@ TEST(crls_wait_until_no_namespace_has_another_root)
 	alarm_says(NULL);
 }
 
+TEST(our_crls_that_a_backup_brought_back_do_not_expire)
+{
+	want("ROOT\n", "CRL\n");
+	found(TWO, LIST_OF(THEIRS("shop", "kubectl") WITH_ROOTS, "10"),
+	    LIST_OF(
+		"{\"metadata\":{\"namespace\":\"shop\",\"annotations\":"
+		"{\"quorate.io/crl-index\":\"7\"},\"resourceVersion\":\"9\","
+		"\"managedFields\":[{\"manager\":\"kubectl\",\"fieldsV1\":"
+		"{\"f:data\":{\"f:ca-crl.pem\":{}}}}]}}",
+		"10"));
+	assert_int_equal(fake_asked_n(SHOP_CRLS), 1);
+	assert_int_equal(fake_asked_n("PATCH"), 1);
+}
+
 TEST(nothing_is_written_before_istios_bundle_is_listed)
 {
 	objects_bundles(o, "v1");
