@@ -201,10 +201,11 @@ static enum code use(struct node *n, struct span chain, struct err *e)
 static void keep(struct node *n, struct span chain)
 {
 	struct err e = {0};
-	enum code rc = datadir_api_cert(n->dir, chain, &e);
+	enum code saved = datadir_api_cert(n->dir, chain, &e);
+	enum code rc = use(n, chain, &e); /* the file is for the next start */
 
 	if (rc == E_OK)
-		rc = use(n, chain, &e);
+		rc = saved;
 	if (rc != E_OK)
 		log_event(EV_api_certificate_failed, "code=%s why=\"%s\"",
 		    code_name(rc), e.text);

@@ -49,12 +49,15 @@ count=$(issuers length)
 must "west's is rotated again" approved issuer rotate west "${phrase[@]}"
 same "which takes one key" $((count + 1)) "$(issuers length)"
 must "it takes over" wait_for 20 new_issuer_has west 'Policy: 2.999.1'
+must "east's API certificate cannot be saved" eval 'rm east/node/api.pem && mkdir east/node/api.pem'
 for days in 340 680; do
 	clock_set $((days * 86400))
 	for n in east west; do
 		check "after $days days, $n's next issuer has it too" wait_for 30 new_issuer_has $n 'Policy: 2.999.1'
 	done
 done
+check "east served its new ones, and logged the error" grep 'api_certificate_failed.*api.pem' log/east
+rmdir east/node/api.pem
 
 # ---- A cluster that has had two nodes ----
 
