@@ -87,6 +87,8 @@ enum code post_send(struct post *p, const char *type, struct span body,
 		    turned ? before.text : "", turned ? "; then " : "",
 		    p->last.text);
 	}
+	if (a->status >= 400) /* the name may lead to another server by now */
+		attempt_forget(p->client);
 	err_set(&p->last, E_UNAVAILABLE, "HTTP %d", a->status);
 	*out = (struct post_answer){a->status, buf_span(&a->answer)};
 	return E_OK;
