@@ -177,6 +177,7 @@ static void watch_space(struct node *n, const struct raft_status *st)
 {
 	struct err e = {0};
 	bool low = store_space_check(n->store, 1, &e) != E_OK;
+	uint64_t room, reserve = n->datadir.config.store_reserve;
 
 	/* After the repair, state.damaged is kept only for analysis. */
 	if (low && n->repair.ask == 0 && n->view != NULL &&
@@ -190,6 +191,8 @@ static void watch_space(struct node *n, const struct raft_status *st)
 	n->space.low = low;
 	n->space.gone = low && store_space_check(n->store, 2, &e) != E_OK;
 	metric_set(M_space_low, low);
+	if (store_space(n->store, &room, NULL) == E_OK)
+		metric_set(M_space_left, room > reserve ? room - reserve : 0);
 }
 
 /* While leaves are under way, their answers tell. */
@@ -258,10 +261,10 @@ static void set_time_gauges(struct node *n)
 		const struct ca_issuer *is = &n->view->issuers[i];
 		const struct ca_crl *c = ca_view_crl(n->view, is->key_id);
 
-		if (c == NULL || !ca_crl_goes_on(is, now_s) ||
-		    c->next_s < now_s)
+		if (c == NULL || !ca_crl_goes_on(is, now_s))
 			continue;
-		if (c->entries > most && !ca_is_shared(is))
+		if (c->entries > most && !ca_is_shared(is) &&
+		    c->next_s >= now_s)
 			most = c->entries;
 		if (c->number != 0 && ca_issuer_signs(n->view, is, now_s) &&
 		    now_s > c->this_s && now_s - c->this_s > age)

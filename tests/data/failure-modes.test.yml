@@ -267,6 +267,20 @@ tests:
           - {labels: '{alertname="QuorateHSMUnavailable", severity="critical", instance="east"}', value: 1}
           - {labels: '{alertname="QuorateNodeNotReady", severity="warning", instance="east"}', value: 1}
 
+  - name: "The log outgrows the volume within a month."
+    interval: 1m
+    input_series: [
+      *east_up, *east_ready, *east_age, *west_up, *west_ready, *west_age, *south_up, *south_ready, *south_age,
+      {series: 'quorate_space_left_bytes{job="quorate", instance="east"}', values: 500000000-20000x30},
+      {series: 'quorate_space_left_bytes{job="quorate", instance="west"}', values: 500000000-2000x30},
+      {series: 'quorate_space_left_bytes{job="quorate", instance="south"}', values: 9000000000-2000000x30},
+    ]
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 25m
+        exp_samples:
+          - {labels: '{alertname="QuorateSpaceRunsOut", severity="warning", instance="east"}', value: 1}
+
   - name: "The disk fills up."
     interval: 1m
     input_series: [

@@ -32,6 +32,8 @@ led() {
 	grep -q 'role=leader' "$T/log/west"
 }
 must "its disk is nearly gone" wait_for 10 low
+same "its gauge shows no room" 0 "$(metric west space_left_bytes)"
+check "unlike another node's" test "$(metric east space_left_bytes)" -gt 0
 q member transfer 2 --server "$(at east)" >"$T/said" 2>&1
 must "it gets the lead" wait_for 5 led
 check "others issue all the same" wait_for 10 request "$T/cart" "$tok" \

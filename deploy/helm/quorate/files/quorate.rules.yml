@@ -501,6 +501,19 @@ groups:
             At the limit, new connections fail.
           runbook_url: file:///usr/share/doc/quorate/docs/runbooks/slow-requests.md#resources-are-exhausted
 
+      - alert: QuorateSpaceRunsOut
+        # The first condition keeps a burst on a large volume quiet.
+        expr: >-
+          quorate_space_left_bytes < 2^30
+          and predict_linear(quorate_space_left_bytes[1d], 30 * 86400) < 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B left, which last less than a month"
+          description: >-
+            All nodes hold the same log, so equal volumes fill up together, and issuance stops.
+          runbook_url: file:///usr/share/doc/quorate/docs/runbooks/disk-full.md#diagnosis
+
       - alert: QuorateKubernetesBehind
         expr: quorate_kubernetes_objects_behind > 0
         for: 15m
