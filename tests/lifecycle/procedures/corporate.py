@@ -83,6 +83,8 @@ def be_revoked(w, crl):
     w.corporation.publish(subordinate.ca, subordinate.partition)
     subordinate.listed = True
     check_all(w)
+    if crl != "plain":  # the alarm was on already, so no check has waited for nodes to fetch it
+        do(w, "crl", "upload", *w.corporation.crl_files(subordinate))
     renew(w)
 
 
