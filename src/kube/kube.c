@@ -113,15 +113,13 @@ static bool withholds_serving(const struct kube *k)
 	       !k->vouches(k->ctx, roots);
 }
 
-/* A mesh that is still to migrate has no CRLs of ours. */
 static const char *serving_alarm(const struct kube *k)
 {
 	if (istiod_tls_is_wanted(&k->serving) &&
-	    objects_are_listed(k->objects) &&
-	    objects_have_our_crls(k->objects) && withholds_serving(k))
+	    objects_were_restored(k->objects) && withholds_serving(k))
 		return "another program wrote the ConfigMaps "
 		       "istio-ca-root-cert; delete them if they were restored "
-		       "from a backup, or see `quorate migrate plan`";
+		       "from a backup";
 	return istiod_tls_refusal(&k->serving);
 }
 

@@ -92,7 +92,33 @@ static const char *roots_in(const json_t *object, enum kind kind)
 		key ? key : "trustBundle"));
 }
 
-/* Whose is this object?  NULL: it is not there.  by: as rival() gives it. */
+/* A manager of the content that is this program, or that is not; or NULL.  All
+ * who wrote the same value share it (Kubernetes, "Server-Side Apply"). */
+static const char *manager(const json_t *metadata, enum kind kind, bool us)
+{
+	const char *part =
+	    object_kinds[kind].signer != NULL ? "f:spec" : "f:data";
+	char field[40];
+	const json_t *all = json_object_get(metadata, "managedFields");
+
+	snprintf(field, sizeof(field), "f:%s",
+	    object_kinds[kind].signer != NULL ? "trustBundle"
+					      : object_kinds[kind].key);
+	for (size_t i = 0; i < json_array_size(all); i++) {
+		const json_t *one = json_array_get(all, i);
+		const char *who =
+		    json_string_value(json_object_get(one, "manager"));
+		const json_t *fields =
+		    json_object_get(json_object_get(one, "fieldsV1"), part);
+
+		if (who != NULL && (strcmp(who, MANAGER) == 0) == us &&
+		    json_object_get(fields, field) != NULL)
+			return who;
+	}
+	return NULL;
+}
+
+/* Whose is this object?  NULL: it is not there.  by: its other manager. */
 static void set_owner(struct objects *o, struct place *p, enum kind kind,
     const json_t *object, const char *by)
 {
@@ -108,7 +134,10 @@ static void set_owner(struct objects *o, struct place *p, enum kind kind,
 		o->bundle_inherited = incumbent_made_bundle(object);
 	else if (was_ours)
 		o->incumbents[kind].gone = true;
-	c->ours = was_ours && by == NULL;
+	c->ours =
+	    (was_ours && by == NULL) ||
+	    (kind == CRL_MAP && manager(json_object_get(object, "metadata"),
+				    kind, true) != NULL);
 	c->foreign = object != NULL && !was_ours && by != NULL;
 	if (kind != CRL_MAP) {
 		buf_free(&p->roots);
@@ -194,32 +223,6 @@ static void namespaces_listed(void *arg)
 
 /* ---- What others do to them ---- */
 
-/* Who wrote the content, if not this program (Kubernetes, "Server-Side Apply":
- * each field has its managers). */
-static const char *rival(const json_t *metadata, enum kind kind)
-{
-	const char *part =
-	    object_kinds[kind].signer != NULL ? "f:spec" : "f:data";
-	char field[40];
-	const json_t *all = json_object_get(metadata, "managedFields");
-
-	snprintf(field, sizeof(field), "f:%s",
-	    object_kinds[kind].signer != NULL ? "trustBundle"
-					      : object_kinds[kind].key);
-	for (size_t i = 0; i < json_array_size(all); i++) {
-		const json_t *one = json_array_get(all, i);
-		const char *who =
-		    json_string_value(json_object_get(one, "manager"));
-		const json_t *fields =
-		    json_object_get(json_object_get(one, "fieldsV1"), part);
-
-		if (who != NULL && strcmp(who, MANAGER) != 0 &&
-		    json_object_get(fields, field) != NULL)
-			return who;
-	}
-	return NULL;
-}
-
 /* Two programs that each put right what the other did would go on without end:
  * this one takes its time, a minute in the end. */
 static void contested(struct objects *o, const struct place *p, struct copy *c,
@@ -290,7 +293,7 @@ static void copy_seen(void *arg, const json_t *object, bool gone)
 	const char *in = watch_name(object, "namespace");
 	const char *version =
 	    json_string_value(json_object_get(metadata, "resourceVersion"));
-	const char *by = rival(metadata, f->kind);
+	const char *by = manager(metadata, f->kind, false);
 	struct place *p = place_find(f->o, in != NULL ? in : "");
 	struct copy *c = p == NULL ? NULL : &p->copies[f->kind];
 
@@ -299,6 +302,9 @@ static void copy_seen(void *arg, const json_t *object, bool gone)
 	set_owner(f->o, p, f->kind, gone ? NULL : object, by);
 	c->found = !gone;
 	take_age(c, f->kind == CRL_MAP ? metadata : NULL);
+	/* A backup may lose the field managers, but keeps our annotation. */
+	if (c->foreign && c->crl_index != 0)
+		c->ours = f->o->restored = true;
 	snprintf(c->seen, sizeof(c->seen), "%s",
 	    gone || version == NULL ? "" : version);
 	c->touched = true;
@@ -662,6 +668,11 @@ bool objects_incumbent(const struct objects *o, struct span *roots)
 	*roots = buf_span(&o->incumbents[ROOT_MAP].roots);
 	return !objects_are_listed(o) ||
 	       incumbent_is_there(&o->incumbents[ROOT_MAP]);
+}
+
+bool objects_were_restored(const struct objects *o)
+{
+	return o->restored && objects_are_listed(o);
 }
 
 void objects_judge(struct objects *o, kube_judge_fn *judge, void *ctx)

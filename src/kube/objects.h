@@ -47,10 +47,8 @@ void objects_take(struct objects *o);
 void objects_moving(struct objects *o, bool moving);
 /* To be called a few times a second, and after objects_want. */
 void objects_tick(struct objects *o);
-/* Is it known whose all of Istio's objects are? */
-bool objects_are_listed(const struct objects *o);
-/* In any selected namespace. */
-bool objects_have_our_crls(const struct objects *o);
+/* Were CRLs of ours found under another manager since the start? */
+bool objects_were_restored(const struct objects *o);
 /* Is all as it is to be?  Namespaces that keep refusing what another one has
  * accepted do not count. */
 bool objects_are_current(const struct objects *o);

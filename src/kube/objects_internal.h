@@ -68,6 +68,7 @@ struct objects {
 	void *judge_ctx;
 	unsigned flaws;    /* of the incumbent's roots: enum kube_flaw */
 	uint64_t judge_ms; /* when that is due again; 0: it is out of date */
+	bool restored;     /* objects_were_restored */
 	bool bundle_inherited; /* the incumbent created ISTIO_BUNDLE */
 	bool moving;           /* the mesh, from another CA to us */
 	struct place *places;  /* by name */
@@ -91,6 +92,9 @@ bool objects_belongs(
 /* Could a write replace newer content that another node wrote? */
 bool objects_may_be_newer(
     const struct objects *o, const struct place *p, enum kind kind);
+
+/* Is it known whose all of Istio's objects are? */
+bool objects_are_listed(const struct objects *o);
 
 /* Sets `flaws`, if that is due. */
 void objects_judge_roots(struct objects *o, uint64_t now_ms);

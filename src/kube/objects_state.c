@@ -83,12 +83,6 @@ bool objects_withhold_crls(const struct objects *o)
 	return crls_would_harm(o) || is_migrating(o);
 }
 
-/* A backup may lose the field managers, but keeps our annotation. */
-static bool are_our_crls(const struct copy *c)
-{
-	return c->ours || (c->foreign && c->crl_index != 0);
-}
-
 /* CRLs of ours that exist are updated in any case: once they expire, proxies
  * reject our certificates, too. */
 static bool is_left_alone(
@@ -99,8 +93,7 @@ static bool is_left_alone(
 	if (o->protocols_only)
 		return true;
 	if (kind == CRL_MAP)
-		return objects_withhold_crls(o) &&
-		       !are_our_crls(&p->copies[kind]);
+		return objects_withhold_crls(o) && !p->copies[kind].ours;
 	return keeps_roots(o);
 }
 
@@ -291,7 +284,7 @@ void objects_refusals(const struct objects *o, char *why, size_t size)
 		    first->name, others, SPAN_ARG(buf_span(&first->why)));
 }
 
-bool objects_have_our_crls(const struct objects *o)
+static bool has_our_crls(const struct objects *o)
 {
 	for (size_t i = 1; i < o->n; i++)
 		if (o->places[i].scope == SCOPE_SELECTED &&
@@ -307,7 +300,7 @@ static const char *incumbent_trouble(const struct objects *o)
 		       "they lack quorate's current or next root: give it the "
 		       "output of `quorate bundle` (for istio-csr, as "
 		       "rootCAFile)";
-	if (roots_have(o, KUBE_NO_CRL) && objects_have_our_crls(o))
+	if (roots_have(o, KUBE_NO_CRL) && has_our_crls(o))
 		return "this cluster's mesh also trusts another CA, and "
 		       "proxies reject its certificates unless istio-ca-crl "
 		       "has its CRLs: remove its root, or delete the ConfigMap "

@@ -145,7 +145,7 @@ check "and the alarm ends" wait_for 15 alarm_over east istiod-tls
 # ---- ConfigMaps from a backup ----
 
 must "the node stops" node_stop east
-kubectl --context east get configmaps --all-namespaces --field-selector metadata.name=istio-ca-root-cert -o yaml >"$T/export.yaml"
+kubectl --context east get configmaps --all-namespaces --selector istio.io/config -o yaml >"$T/export.yaml"
 must "its ConfigMaps are restored from an export" kubectl --context east replace --force -f "$T/export.yaml"
 must "with an empty Secret" kube replace --force -f "$manifest"
 must "the node starts" node_start east

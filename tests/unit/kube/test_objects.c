@@ -567,18 +567,26 @@ TEST(crls_wait_until_no_namespace_has_another_root)
 	alarm_says(NULL);
 }
 
+#define CRL_FIELD "\"fieldsV1\":{\"f:data\":{\"f:ca-crl.pem\":{}}}"
+#define RESTORED(version, managers)                                            \
+	"{\"metadata\":{\"namespace\":\"shop\",\"resourceVersion\":\"" version \
+	"\",\"annotations\":{\"quorate.io/crl-index\":\"7\"},"                 \
+	"\"managedFields\":[{\"manager\":\"kubectl\"," CRL_FIELD "}" managers  \
+	"]}}"
+
 TEST(our_crls_that_a_backup_brought_back_do_not_expire)
 {
 	want("ROOT\n", "CRL\n");
 	found(TWO, LIST_OF(THEIRS("shop", "kubectl") WITH_ROOTS, "10"),
-	    LIST_OF(
-		"{\"metadata\":{\"namespace\":\"shop\",\"annotations\":"
-		"{\"quorate.io/crl-index\":\"7\"},\"resourceVersion\":\"9\","
-		"\"managedFields\":[{\"manager\":\"kubectl\",\"fieldsV1\":"
-		"{\"f:data\":{\"f:ca-crl.pem\":{}}}}]}}",
-		"10"));
-	assert_int_equal(fake_asked_n(SHOP_CRLS), 1);
+	    LIST_OF(RESTORED("9", ""), "10"));
 	assert_int_equal(fake_asked_n("PATCH"), 1);
+	fake_answer(SHOP_CRLS, 200, WRITTEN("11"));
+	/* The content was the same, so both manage it now. */
+	assert_true(fake_tell(WATCH_CRLS,
+	    CHANGED(
+		RESTORED("11", ",{\"manager\":\"quorate\"," CRL_FIELD "}"))));
+	want("ROOT\n", "CRL 2\n");
+	assert_int_equal(fake_asked_n(SHOP_CRLS), 1);
 }
 
 TEST(nothing_is_written_before_istios_bundle_is_listed)
