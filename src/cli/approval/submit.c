@@ -62,6 +62,15 @@ static bool is_repeat(const struct afterwards *w)
 	return w->again || w->s->replayed;
 }
 
+/* After a lift, only a node that has journaled the block enforces it. */
+static void drop_logged_rows(json_t *rows)
+{
+	for (size_t i = json_array_size(rows); i-- > 0;)
+		if (span_eq_str(json_text(json_array_get(rows, i), "outcome"),
+			"logged"))
+			(void)json_array_remove(rows, i);
+}
+
 static enum code check_not_lifted(const struct afterwards *w, struct err *e)
 {
 	const struct ca_envelope *env = request_envelope(w->r);
@@ -72,8 +81,7 @@ static enum code check_not_lifted(const struct afterwards *w, struct err *e)
 		if (env->commands[i].kind == CA_ADMIN_REVOKE &&
 		    r->by != CA_REVOKE_SERIAL && r->by != CA_REVOKE_MANY &&
 		    revoke_is_lifted(w->s, r)) {
-			json_array_clear(
-			    w->s->delivery); /* no node blocks it */
+			drop_logged_rows(w->s->delivery);
 			return err_set(e, E_CONFLICT,
 			    "the approval request was already applied (log "
 			    "index %llu), and the block has been lifted "

@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "ca/model/scopes.h"
 #include "cli/certs/revoke_deny.h"
 #include "cli/session/deliver.h"
 #include "cli/term/output.h"
@@ -139,8 +138,8 @@ static struct verdict judge_issuer(const struct session *s,
 		    "it runs, take the revocation there, and if it is lost, "
 		    "revoke the issuer",
 		    output_string(row, "name"));
-	} else if (q->sent && is_true(answer_of(s, output_number(row, "node")),
-				  "merging")) {
+	} else if (is_true(
+		       answer_of(s, output_number(row, "node")), "merging")) {
 		v.state = PARTIAL;
 		err_set(&v.why, E_UNAVAILABLE,
 		    "the node of issuer %.70s is still merging its journal, "
@@ -189,8 +188,8 @@ static json_t *crl_row(const struct session *s, const struct ca_view *v,
 {
 	struct verdict best = {.state = UNKNOWN};
 
-	if (q->n == 1 && scope_is_kind(q->commands[0].u.revoke.by))
-		return json_null(); /* a block alone */
+	if (enforcement_only_blocks(q))
+		return json_null();
 	err_set(&best.why, E_NOTFOUND, "it has no node");
 	for (size_t i = 0; i < v->nodes_n; i++) {
 		struct verdict one;
@@ -291,12 +290,22 @@ void enforcement_follow(struct session *s, const struct ca_admin *commands,
 		find(s, &q);
 }
 
-bool enforcement_awaits_merge(const struct session *s)
+static bool any_reports(const struct session *s, const char *key)
 {
 	for (size_t i = 0; i < json_array_size(s->reports); i++)
-		if (is_true(json_array_get(s->reports, i), "merging"))
+		if (is_true(json_array_get(s->reports, i), key))
 			return true;
 	return false;
+}
+
+bool enforcement_awaits_merge(const struct session *s)
+{
+	return any_reports(s, "merging");
+}
+
+bool enforcement_saw_merge(const struct session *s)
+{
+	return any_reports(s, "was_merging");
 }
 
 void enforcement_settled(struct session *s)

@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "base/url.h"
+#include "ca/model/scopes.h"
 #include "cli/session/deliver.h"
 #include "cli/session/survey.h"
 #include "cli/term/output.h"
@@ -15,11 +16,13 @@
 #include "wire/wire.h"
 
 #define WAIT_MS 2000
+#define MERGE_WAIT_MS 10000 /* with --wait all */
 #define POLL_NS 50000000L
 
 struct inquiry {
 	struct buf path, body;
 	uint64_t until_ms;
+	uint64_t merge_until_ms; /* 0: a merge does not matter */
 	bool carries;
 	const json_t *silent; /* as in the session */
 	struct survey_list list;
@@ -37,6 +40,11 @@ static bool any_is_apart(const struct session *s, const struct ca_view *v)
 		    !deliver_outcome_is(s, v->nodes[i].id, "logged"))
 			return true;
 	return false;
+}
+
+bool enforcement_only_blocks(const struct enforcement_query *q)
+{
+	return q->n == 1 && scope_is_kind(q->commands[0].u.revoke.by);
 }
 
 /* The envelope has no signature, so it can do nothing but ask. */
@@ -57,6 +65,10 @@ static enum code prepare(struct inquiry *q, const struct session *s,
 		buf_printf(&q->path, "?deny_rule=%s", what->rule);
 	buf_add_u8(&q->path, 0);
 	q->until_ms = what->sent ? clock_mono_ms() + WAIT_MS : 0;
+	if (what->sent && !enforcement_only_blocks(what))
+		q->merge_until_ms = cli_value(s->args, "--wait") != NULL
+					? clock_mono_ms() + MERGE_WAIT_MS
+					: q->until_ms;
 	return rc == E_OK ? buf_check(&q->path, e) : rc;
 }
 
@@ -77,10 +89,20 @@ static bool is_under_way(const struct inquiry *q, const json_t *answer)
 		if (q->carries && json_is_true(json_object_get(row, "pending")))
 			return true;
 	}
-	return json_is_true(json_object_get(answer, "merging")) ||
-	       strcmp(output_string(
+	return strcmp(output_string(
 			  json_object_get(answer, "deny_rules"), "state"),
 		   "pending") == 0;
+}
+
+static bool is_merging(const json_t *answer)
+{
+	return json_is_true(json_object_get(answer, "merging"));
+}
+
+static bool asks_again(const struct inquiry *q, const json_t *answer)
+{
+	return (is_under_way(q, answer) && clock_mono_ms() < q->until_ms) ||
+	       (is_merging(answer) && clock_mono_ms() < q->merge_until_ms);
 }
 
 /* server: the number that c has for entry `at` of the list. */
@@ -98,6 +120,11 @@ static bool ask_once(
 		  json_is_array(issuers_of(answer)) &&
 		  (node == 0 || output_number(answer, "id") == node);
 
+	if (ok && q->merge_until_ms == 0)
+		(void)json_object_del(answer, "merging");
+	if (ok && (is_merging(answer) ||
+		      json_object_get(q->answers[at], "was_merging") != NULL))
+		json_set(answer, "was_merging", json_true());
 	json_decref(ok ? q->answers[at] : answer);
 	if (ok)
 		q->answers[at] = answer;
@@ -110,9 +137,7 @@ static bool ask(struct client *c, size_t server, void *arg)
 
 	if (json_object_get(q->silent, q->list.servers[server]) != NULL)
 		return false;
-	while (ask_once(q, c, 0, server) &&
-	       is_under_way(q, q->answers[server]) &&
-	       clock_mono_ms() < q->until_ms)
+	while (ask_once(q, c, 0, server) && asks_again(q, q->answers[server]))
 		nanosleep(&(struct timespec){0, POLL_NS}, NULL);
 	return false;
 }

@@ -21,7 +21,7 @@ must "both may issue offline" windows_open west
 # ---- A certificate that the merge has not reached ----
 
 must "the link is cut" cut_off west
-must "west issues offline" issue cart west shop cart
+for name in cart jar; do must "west issues \"$name\" offline" issue $name west shop $name; done
 node_stop west
 mv west.cut slow-merge
 QUORATE_TEST_HOLD_MERGE=$T/slow-merge "${TIED[@]}" quorated-planted --data "$T/west" >>log/west 2>&1 &
@@ -33,10 +33,10 @@ check "revoke does not blame the spelling" run revoke shop/cart -o json
 check "or say that a cluster refuses it" file_holds out '.enforcement | map(.refuses) == [false, false]'
 expect 1 "--wait all names the merge" 'still merging its journal' q revoke shop/cart --wait all
 must "the certificate is indeed valid" is_valid east cart
-rm slow-merge
-must "the merge ends" heal
-check "then --wait all succeeds" q revoke shop/cart --wait all
-check "and the certificate is refused" is_revoked east cart
+(wait_for 20 eval 'q blocked | grep shop/jar' && sleep 3 && rm slow-merge) >/dev/null 2>&1 &
+check "--wait all outlasts a short merge, which has the only certificate" q revoke shop/jar --wait all
+for name in cart jar; do check "the certificate \"$name\" is refused" is_revoked east $name; done
+must "the merge has ended" heal
 
 # ---- An operator directory without room ----
 
