@@ -158,6 +158,7 @@ struct line {
 
 struct lines {
 	const struct ca_view *v;
+	bool confirmed; /* else no line goes */
 	struct span seen;
 	struct line list[SESSION_SERVERS_MAX];
 	size_t n;
@@ -308,8 +309,8 @@ static bool rewrite(
 
 	for (size_t i = 0; i < l->n; i++) {
 		const struct ca_node *n = l->list[i].left_by;
-		bool stays =
-		    n == NULL || servers_is_member(l->v, l->list[i].server);
+		bool stays = n == NULL || !l->confirmed ||
+			     servers_is_member(l->v, l->list[i].server);
 		bool follows = n != NULL && !n->removed && !lists_node(had, n);
 
 		if (stays)
@@ -332,7 +333,7 @@ void servers_file_follow(
     const struct session *s, const struct ca_view *v, bool confirmed)
 {
 	struct buf text = {0}, list = {0}, seen = {0};
-	struct lines l = {.v = v};
+	struct lines l = {.v = v, .confirmed = confirmed};
 	struct span rest, server;
 	bool moved = false, kept;
 
@@ -347,8 +348,7 @@ void servers_file_follow(
 	rest = buf_span(&text);
 	while (l.n < SESSION_SERVERS_MAX && servers_next(&rest, &server))
 		l.list[l.n++].server = server;
-	if (confirmed)
-		note_history(&l, ca_replay_state(s->trust));
+	note_history(&l, ca_replay_state(s->trust));
 	kept = l.n > 0 && !servers_next(&rest, &server) &&
 	       (!rewrite(&l, buf_span(&text), &list, &moved) ||
 		   write_file(s, &list));

@@ -18,7 +18,7 @@ bool servers_is_member(const struct ca_view *v, struct span server);
 /* The host, without brackets, and the HTTPS port of HOST[:PORT]. */
 struct span servers_host(struct span server, uint32_t *port);
 
-/* Adds the new members of v, a view of s->trust.  confirmed: a majority has
+/* Adds the new addresses of v, a view of s->trust.  confirmed: a majority has
  * signed it; then addresses that nodes have left are taken out too. */
 void servers_file_follow(
     const struct session *s, const struct ca_view *v, bool confirmed);
