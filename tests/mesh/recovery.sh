@@ -191,6 +191,9 @@ must "the remote votes" wait_for 30 node_voter remote
 check "and issues" wait_for 20 issues remote till
 check "its volume still has the old journal" test -s "$(data remote).removed/node/journal.bin"
 check "a repeat does not stop the member" prints_no Stopping eval 'rejoins 2>&1'
+must "a release of that name has another address" balancer_gives remote "$NET.199"
+expect 1 "it does not pass for the member" 'another address.*journal submit' rejoins
+must "the address is restored" balancer_gives remote "${ADDR[remote]}"
 must "the remote is lost again" scale 0 remote
 
 # ---- snapshot restore, with two signatures ----

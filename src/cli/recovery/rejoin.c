@@ -89,6 +89,25 @@ static const struct ca_node *find_member(const struct rejoining *w)
 	return found;
 }
 
+/* A rebuilt cluster has the name of the lost one. */
+static enum code check_address(
+    const struct rejoining *w, const struct ca_node *n, struct err *e)
+{
+	struct err why = {0};
+	char host[256];
+
+	if (!w->volume.in_cluster ||
+	    kube_node_host(&w->volume.node, host, &why) != E_OK ||
+	    address_among(span_str(host), n->api_addresses, n->api_addresses_n))
+		return E_OK;
+	return err_set(e, E_CONFLICT,
+	    "node %llu of cluster %s is a member, but this release has "
+	    "another address, %.80s. If it has the replaced node, scale it to "
+	    "zero and run quorate journal submit; otherwise see "
+	    "docs/runbooks/address-change.md",
+	    (unsigned long long)n->id, w->cluster, host);
+}
+
 /* It may have been part of a quorum that the survivor or the backup never heard
  * of. */
 static enum code check_prefix(const struct rejoining *w, struct err *e)
@@ -316,7 +335,9 @@ static enum code rejoin(struct rejoining *w, struct err *e)
 	enum code rc;
 
 	if (member != NULL)
-		return tell_member(w, member, e);
+		return (rc = check_address(w, member, e)) == E_OK
+			   ? tell_member(w, member, e)
+			   : rc;
 	/* Without its seal key, a member's directory would pass for none. */
 	if (!w->volume.in_cluster && !cli_flag(w->a, "--force") &&
 	    (rc = sealed_check(w->dir, e)) != E_OK)

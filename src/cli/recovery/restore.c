@@ -23,6 +23,7 @@ struct restoring {
 	const char *cluster;
 	bool yes, resumes;
 	bool staged; /* this run has made a stage */
+	EVP_PKEY *root_key;
 	struct snapshot_file file;
 	struct join_request request; /* the new node, and its issuers' keys */
 };
@@ -148,6 +149,29 @@ static enum code read_request(struct restoring *w, struct err *e)
 	return rc == E_OK ? pki_fit_node(&path, &r->node, e) : rc;
 }
 
+/* The key stays NULL in a dry run that has no way to ask for the passphrase,
+ * which release 1.0 allows. */
+static enum code open_root_key(struct restoring *w, struct err *e)
+{
+	const struct lost *l = &w->lost;
+	char what[200];
+	enum code rc;
+
+	(void)snprintf(what, sizeof(what),
+	    "five years of issuers for cluster %.63s, and a new root CRL%s",
+	    w->cluster, w->yes ? "" : " (dry run: they are discarded)");
+	rc = root_key_open_alone(l->a, l->s, what, &w->root_key, e);
+	if (rc == E_NOTFOUND && !w->yes &&
+	    strstr(e->text, PASSPHRASE_NO_TERMINAL) != NULL) {
+		output_error(l->a->err,
+		    "warning: this dry run has no passphrase, so it did not "
+		    "check the root key; the restore needs a terminal or "
+		    "--passphrase-file");
+		return E_OK;
+	}
+	return rc;
+}
+
 static enum code stage(struct restoring *w, struct err *e)
 {
 	struct lost *l = &w->lost;
@@ -160,6 +184,11 @@ static enum code stage(struct restoring *w, struct err *e)
 
 	if (rc == E_OK)
 		rc = snapshot_file_find(&w->file, l->a->operands[0], e);
+	/* A mistyped passphrase must not cost the upload.  Whoever has no root
+	 * key first learns whether they may restore at all. */
+	if (rc == E_OK && w->yes && !w->resumes &&
+	    (rc = open_root_key(w, e)) == E_NOTFOUND)
+		rc = E_OK;
 	c.in = w->resumes ? NULL : w->file.f;
 	progress_begin(&progress, l->a);
 	if (rc == E_OK)
@@ -176,31 +205,6 @@ static enum code stage(struct restoring *w, struct err *e)
 }
 
 /* ---- What the root key signs ---- */
-
-/* *key stays NULL in a dry run that has no way to ask for the passphrase, which
- * release 1.0 allows. */
-static enum code open_root_key(
-    const struct restoring *w, EVP_PKEY **key, struct err *e)
-{
-	const struct lost *l = &w->lost;
-	char what[200];
-	enum code rc;
-
-	(void)snprintf(what, sizeof(what),
-	    "five years of issuers for cluster %.63s, and a new root CRL%s",
-	    w->cluster, w->yes ? "" : " (dry run: they are discarded)");
-	rc = root_key_open_alone(l->a, l->s, what, key, e);
-	if (rc == E_NOTFOUND && !w->yes &&
-	    strstr(e->text, PASSPHRASE_NO_TERMINAL) != NULL) {
-		output_error(l->a->err,
-		    "warning: this dry run has no passphrase, so it did not "
-		    "check the root key; the restore needs a terminal or "
-		    "--passphrase-file");
-		return E_OK;
-	}
-	return rc == E_OK ? root_key_check(l->s, l->recovery.view, *key, e)
-			  : rc;
-}
 
 /* Appends a command for each shared issuer that the recovery key brings back.
  * The only member must be a holder, whichever cluster it is in. */
@@ -286,14 +290,16 @@ static enum code sign(struct restoring *w, struct err *e)
 		return err_set(e, rc,
 		    "the backup's corporate chain has expired, so no issuer "
 		    "can be signed; restore a backup from after its renewal");
-	rc = open_root_key(w, &plan.root_key, e);
+	if (w->root_key == NULL)
+		rc = open_root_key(w, e);
+	plan.root_key = w->root_key;
 	if (rc == E_OK && plan.root_key != NULL &&
+	    (rc = root_key_check(w->lost.s, v, plan.root_key, e)) == E_OK &&
 	    (rc = root_crl_after_loss(plan.root_key, v, NULL, 0, &crl, e)) ==
 		E_OK)
 		rc = issuer_certs_make(&certs, &plan, &w->request.issuers, e);
 	if (rc == E_OK)
 		rc = order(w, plan.root_key, &certs, buf_span(&crl), e);
-	EVP_PKEY_free(plan.root_key);
 	issuer_certs_free(&certs);
 	buf_free(&crl);
 	return rc;
@@ -335,10 +341,10 @@ static enum code report(const struct restoring *w, struct err *e)
 	json_t *steps = lost_steps(l, &w->request.node);
 
 	if (l->a->form == FORM_JSON)
-		return output_pack(l->a, e, "{s:I, s:I, s:b, s:o}", "node",
-		    (json_int_t)l->recovery.node, "index",
+		return output_pack(l->a, e, "{s:I, s:I, s:b, s:o, s:O*}",
+		    "node", (json_int_t)l->recovery.node, "index",
 		    (json_int_t)l->recovery.last_index, "done", w->yes, "next",
-		    steps);
+		    steps, "undone", l->recovery.undone);
 	if (w->yes) {
 		(void)fputs("\nThe backup is restored.\n", l->a->out);
 		lost_tell_steps(l, steps);
@@ -394,6 +400,7 @@ enum code restore_run(struct cli_args *a, struct err *e)
 		rc = restore(&w, e);
 	if (w.staged)
 		rc = settle(&w, rc, e);
+	EVP_PKEY_free(w.root_key);
 	join_request_free(&w.request);
 	snapshot_file_close(&w.file);
 	return lost_close(&w.lost, rc, e);

@@ -85,6 +85,10 @@ must "a backup is saved" q snapshot save backup
 for n in east west south; do node_kill $n; done
 node_name far
 restore=(snapshot restore backup --data far --cluster far --listen "${ADDR[far]}" "${phrase[@]}")
+echo mistyped >wrong
+expect 1 "a wrong passphrase is found before the backup is read" passphrase \
+	q snapshot restore token --data far --cluster far --listen "${ADDR[far]}" --passphrase-file wrong --yes
+check "the JSON says which trust changes are undone" holds '.undone == []' < <(q "${restore[@]}" -o json)
 expect 0 "a restore is tried" 'Dry run' q "${restore[@]}"
 same "which leaves nothing" lost+found "$(names far)"
 check "the restore crashes after its first move" crashing .quorate.arriving 2 q "${restore[@]}" --yes
