@@ -145,6 +145,25 @@ static void warn_other_key(const struct cli_args *a, const struct session *s,
 		    a->err);
 }
 
+/* An HSM or KMS gives the key that it has under that name. */
+static enum code warn_used_key(
+    const struct session *s, EVP_PKEY *key, struct err *e)
+{
+	struct buf spki = {0};
+	enum code rc = pki_key_spki(&spki, key, e);
+
+	if (rc == E_OK)
+		rc = forget_withdrawn(s, &spki, e);
+	if (rc == E_OK && spki.len == 0)
+		fputs("Warning: this key is or was in use in the trust domain, "
+		      "so the rotation brings no new key, and this one must "
+		      "not be destroyed. For a new one, give --root-key "
+		      "another name.\n",
+		    s->err);
+	buf_free(&spki);
+	return rc;
+}
+
 static enum code make_key(struct root_next *n, const struct cli_args *a,
     struct session *s, const struct ca_view *v, struct err *e)
 {
@@ -157,7 +176,7 @@ static enum code make_key(struct root_next *n, const struct cli_args *a,
 	if (rc == E_OK)
 		rc = ca_key_take(a, v->level, &key, NULL, e);
 	n->key = key.key;
-	if (rc == E_OK)
+	if (rc == E_OK && (rc = warn_used_key(s, key.key, e)) == E_OK)
 		warn_other_key(a, s, v, &key);
 	if (rc == E_OK && key.uri == NULL) {
 		fputs("The new root gets its own key and its own passphrase.\n",

@@ -257,11 +257,10 @@ static enum code take_over(struct rotation *r, struct err *e)
 	struct buf crl = {0}, sig = {0};
 	const struct ca_view *v;
 	EVP_PKEY *key = NULL;
-	json_t *head;
 	enum code rc = root_next_recheck(r->a, r->s, e);
 
 	if (rc == E_OK)
-		rc = session_confirm(r->s, &head, e);
+		rc = root_key_confirm(r->s, e);
 	if (rc == E_OK)
 		rc = open_next(r, "the switch to the new root", &key, e);
 	if (rc == E_OK)
@@ -554,8 +553,11 @@ enum code root_last_revoke(struct cli_args *a, struct session *s,
 		    s->key_dir);
 		return E_OK;
 	}
-	if (rc == E_OK)
-		rc = root_crl_of_last(key, b, certs, n, reason, &keep[0], e);
+	if (rc != E_OK)
+		return err_wrap(e, rc,
+		    "for a second passphrase, leave out --passphrase-file; "
+		    "if " LAST_KEY " is lost, move that file away");
+	rc = root_crl_of_last(key, b, certs, n, reason, &keep[0], e);
 	b->crls[0] = buf_span(&keep[0]);
 	c->kind = CA_ADMIN_SET_TRUST_BUNDLE;
 	if (rc == E_OK)
@@ -687,7 +689,7 @@ static enum code go_on(struct rotation *r, struct err *e)
 {
 	const struct ca_bundle *own;
 	const struct ca_view *v;
-	bool newer;
+	bool newer, is_ours;
 	enum code rc = session_trust(r->s, &v, e);
 
 	if (rc == E_OK)
@@ -712,9 +714,11 @@ static enum code go_on(struct rotation *r, struct err *e)
 		return rc;
 	if (own->of != CA_BUNDLE_NEXT)
 		return complete(r, e);
-	if (!newer && is_repeated(r, v, "1"))
+	is_ours = span_eq(buf_span(&r->next.cert), own->certs[0]);
+	if (!newer && (is_ours || r->next.cert.len == 0) &&
+	    is_repeated(r, v, "1"))
 		return say_announced(r, e);
-	if (!span_eq(buf_span(&r->next.cert), own->certs[0]))
+	if (!is_ours)
 		return err_set(e, E_NOTFOUND,
 		    "the operator who started the rotation has the new "
 		    "root's key: copy " NEXT_KEY " and " NEXT_CERT

@@ -220,12 +220,29 @@ enum code root_key_check(const struct session *s, const struct ca_view *v,
 	return rc;
 }
 
+enum code root_key_confirm(struct session *s, struct err *e)
+{
+	uint64_t now_s = clock_unix_ms() / 1000, log_s;
+	json_t *head;
+	enum code rc = session_confirm(s, &head, e);
+
+	if (rc != E_OK)
+		return rc;
+	log_s = output_number(head, "time_ms") / 1000;
+	if (now_s <= log_s + CA_CRL_BACKDATE_S)
+		return E_OK;
+	return err_set(e, E_CONFLICT,
+	    "this machine's clock is %llu s ahead of the nodes', so proxies "
+	    "would reject what the root key signs as not yet valid; correct "
+	    "the clock",
+	    (unsigned long long)(now_s - log_s));
+}
+
 enum code root_key_open(const struct cli_args *a, struct session *s,
     const char *what, EVP_PKEY **out, struct err *e)
 {
 	const struct ca_view *v;
-	json_t *head;
-	enum code rc = session_confirm(s, &head, e);
+	enum code rc = root_key_confirm(s, e);
 
 	if (rc == E_OK && s->root_key != NULL) /* it is open */
 		say(a, ROOT_KEY, what);

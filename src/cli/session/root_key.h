@@ -30,6 +30,8 @@ enum code root_key_need(
  * passphrase is asked for: "the end of issuer west"; NULL: it signs nothing. */
 enum code root_key_open(const struct cli_args *a, struct session *s,
     const char *what, EVP_PKEY **out, struct err *e) MUST_CHECK;
+/* What that checks first: session_confirm, and that this clock is not ahead. */
+enum code root_key_confirm(struct session *s, struct err *e) MUST_CHECK;
 /* Before files in a directory of its own change: that may be unmounted, or
  * another trust domain's.  Only the key shows it, so this is root_key_open. */
 enum code root_key_check_dir(

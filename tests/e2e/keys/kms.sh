@@ -58,6 +58,9 @@ expect 1 "a root key of another type than --key is refused" 'of type p256, not p
 expect 1 "a key that cannot sign starts no rotation" 'access denied' \
 	with sign:denies root rotate --root-key "$kms/other" --identity by-rsa
 check "it leaves no key file" test ! -e safe/next-root.key
+expect 0 "the current key gets a warning as the next one" 'Warning: this key is or was in use' \
+	q root rotate --root-key "$kms/p384" --subject CN=Same --csr again.csr --identity by-rsa
+rm safe/next-root.*
 expect 1 "a root's wrong signature is refused" 'does not match the pinned public key' \
 	with sign:other root sign-crl --identity by-rsa
 

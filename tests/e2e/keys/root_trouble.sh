@@ -41,9 +41,15 @@ IFS=. read -r a b c d <<<"${ADDR[east]}"
 expect 1 "a known node is not taken for another" 'mismatch' \
 	q issuer list --server "$a.$((b * 65536 + c * 256 + d)):8444"
 
+clock_step 1800 "$T/fast"
+SKEW_FILE=$T/fast expect 1 "a fast clock dates no root CRL" "clock is .* ahead of the nodes'" q root sign-crl "${pass[@]}"
+
 # ---- Two sign each step ---------------------------------------------------------
 
+cp -r admin rival
+expect 1 "another directory asks for a next root" 'approval required' q root rotate "${pass[@]}" --identity rival
 expect 0 "the next root is known" 'next root registered' both root rotate "${pass[@]}"
+expect 1 "the other is not told that it is its own" 'who started the rotation' q root rotate "${pass[@]}" --identity rival
 next_day
 expect 0 "it takes over, by bob's hand" 'the next root becomes the current root' both root rotate "${pass[@]}"
 expect 0 "the first one's folder has its key then" 'approval request was applied' both root sign-crl "${pass[@]}"
@@ -58,6 +64,9 @@ expect 0 "a join token of before counts, and what it pins" 'quorated --data' \
 	q join --token-file "$T/tokens/far" --data "$T/far" --listen "${ADDR[far]}" --no-wait
 
 gone=$(q issuer list -o json | jq -r '[.issuers[] | select(.name == "west")] | max_by(.not_after).key_id')
+cp -p admin/last-root.key last.key && truncate -s -1 admin/last-root.key
+expect 1 "a previous key that does not open leaves a way out" 'move that file away' q issuer revoke "$gone" "${pass[@]}"
+mv last.key admin/last-root.key
 expect 0 "one order revokes an issuer below both roots" 'approval request was applied' both issuer revoke "$gone" "${pass[@]}"
 state() {
 	q issuer list -o json | jq -r --arg i "$gone" '.issuers[] | select(.key_id == $i).state'
