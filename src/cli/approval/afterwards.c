@@ -37,7 +37,7 @@ static bool matched_nothing(struct session *s, const struct ca_revoke *r)
 	struct ca_select scope = {.ns = r->what};
 
 	if (!scope_is_kind(r->by))
-		return revoke_counted_none(s);
+		return s->revoked + s->revoked_before == 0 && !s->revoking;
 	if (r->by == CA_REVOKE_CLUSTER || !name_is_label(r->what))
 		scope.cluster = name_next_part(&scope.ns, '/');
 	return certs_none(s, &scope);

@@ -275,6 +275,14 @@ void enforcement_find_cert(
 		find(s, &q);
 }
 
+static bool any_reports(const struct session *s, const char *key)
+{
+	for (size_t i = 0; i < json_array_size(s->reports); i++)
+		if (is_true(json_array_get(s->reports, i), key))
+			return true;
+	return false;
+}
+
 void enforcement_follow(struct session *s, const struct ca_admin *commands,
     size_t n, uint64_t index)
 {
@@ -288,24 +296,16 @@ void enforcement_follow(struct session *s, const struct ca_admin *commands,
 		q.rule = rule;
 	if (deliver_takes(commands, n))
 		find(s, &q);
-}
-
-static bool any_reports(const struct session *s, const char *key)
-{
-	for (size_t i = 0; i < json_array_size(s->reports); i++)
-		if (is_true(json_array_get(s->reports, i), key))
-			return true;
-	return false;
+	if (any_reports(s, "was_merging"))
+		output_error(s->err,
+		    "warning: a node was merging its journal. The merge "
+		    "revokes what matches there, but the count omits it; see "
+		    "`quorate cert list --revoked`");
 }
 
 bool enforcement_awaits_merge(const struct session *s)
 {
 	return any_reports(s, "merging");
-}
-
-bool enforcement_saw_merge(const struct session *s)
-{
-	return any_reports(s, "was_merging");
 }
 
 void enforcement_settled(struct session *s)

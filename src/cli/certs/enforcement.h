@@ -41,7 +41,6 @@ void enforcement_follow(struct session *s, const struct ca_admin *commands,
 void enforcement_settled(struct session *s);
 /* Did a node have certificates that its merge may yet revoke? */
 bool enforcement_awaits_merge(const struct session *s);
-bool enforcement_saw_merge(const struct session *s); /* also if it has ended */
 
 /* Nothing if there are no rows. */
 void enforcement_print(FILE *f, const struct session *s);

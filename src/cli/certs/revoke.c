@@ -267,7 +267,7 @@ static bool matched_nothing(const struct cli_args *a, struct session *s,
 {
 	if (cli_flag(a, "--block-only"))
 		return certs_none(s, selected);
-	return revoke_counted_none(s);
+	return s->revoked + s->revoked_before == 0 && !s->revoking;
 }
 
 static enum code submit_unless_idle(

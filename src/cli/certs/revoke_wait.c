@@ -70,12 +70,6 @@ void revoke_wait_tell(FILE *f, const struct revoke_wait *w)
 	    f);
 }
 
-bool revoke_counted_none(const struct session *s)
-{
-	return s->revoked + s->revoked_before == 0 && !s->revoking &&
-	       !enforcement_saw_merge(s);
-}
-
 void revoke_tell_count(FILE *f, const struct session *s)
 {
 	if (s->revoked > 0)

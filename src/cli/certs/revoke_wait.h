@@ -27,7 +27,5 @@ enum code revoke_wait_unlogged(struct err *e) MUST_CHECK;
 /* How many certificates the session's last command revoked, without a period.
  */
 void revoke_tell_count(FILE *f, const struct session *s);
-/* It matched no certificate, and none is still to come. */
-bool revoke_counted_none(const struct session *s);
 
 #endif

@@ -29,12 +29,12 @@ PID[west]=$!
 must "it has a quorum and a journal" wait_for 30 status_of west \
 	'.quorum and .offline.since == null and .offline.journaled > 0'
 must "east is online" wait_for 30 is_merged east
-check "revoke does not blame the spelling" run revoke shop/cart -o json
-check "or say that a cluster refuses it" file_holds out '.enforcement | map(.refuses) == [false, false]'
+expect 4 "revoke says why it counts nothing" 'merging its journal' run revoke shop/cart -o json
+check "and not that a cluster refuses it" file_holds out '.enforcement | map(.refuses) == [false, false]'
 expect 1 "--wait all names the merge" 'still merging its journal' q revoke shop/cart --wait all
 must "the certificate is indeed valid" is_valid east cart
 (wait_for 20 eval 'q blocked | grep shop/jar' && sleep 3 && rm slow-merge) >/dev/null 2>&1 &
-check "--wait all outlasts a short merge, which has the only certificate" q revoke shop/jar --wait all
+expect 4 "--wait all outlasts a short merge, and says the same" 'was merging its journal' q revoke shop/jar --wait all
 for name in cart jar; do check "the certificate \"$name\" is refused" is_revoked east $name; done
 must "the merge has ended" heal
 
