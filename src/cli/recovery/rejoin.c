@@ -96,15 +96,22 @@ static enum code check_address(
 	struct err why = {0};
 	char host[256];
 
-	if (!w->volume.in_cluster ||
-	    kube_node_host(&w->volume.node, host, &why) != E_OK ||
-	    address_among(span_str(host), n->api_addresses, n->api_addresses_n))
+	if (!w->volume.in_cluster || cli_flag(w->a, "--force") ||
+	    kube_node_host(&w->volume.node, host, &why) != E_OK)
 		return E_OK;
+	for (size_t i = 0; i < w->view->nodes_n; i++) {
+		const struct ca_node *one = &w->view->nodes[i];
+
+		if (!one->removed &&
+		    address_among(span_str(host), one->api_addresses,
+			one->api_addresses_n))
+			return E_OK;
+	}
 	return err_set(e, E_CONFLICT,
 	    "node %llu of cluster %s is a member, but this release has "
 	    "another address, %.80s. If it has the replaced node, scale it to "
-	    "zero and run quorate journal submit; otherwise see "
-	    "docs/runbooks/address-change.md",
+	    "zero and run quorate journal submit; if it has the member, add "
+	    "--force",
 	    (unsigned long long)n->id, w->cluster, host);
 }
 
