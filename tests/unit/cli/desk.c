@@ -1,5 +1,6 @@
 #include "desk.h"
 
+#include "base/clock.h"
 #include "cli/term/output.h"
 #include "cli/session/session.h"
 
@@ -137,7 +138,8 @@ static enum code get(struct session *s, const char *path, struct buf *out)
 enum code __wrap_session_trust(
     struct session *s, const struct ca_view **out, struct err *e);
 enum code __wrap_session_view(struct session *s, json_t **out, struct err *e);
-enum code __wrap_session_confirm(struct session *s, struct err *e);
+enum code __wrap_session_confirm(
+    struct session *s, json_t **head, struct err *e);
 
 static void take_active_issuers(const json_t *shown, struct ca_view *view)
 {
@@ -223,11 +225,11 @@ enum code __wrap_session_view(struct session *s, json_t **out, struct err *e)
 	return session_get(s, "/v1/view", out, e);
 }
 
-enum code __wrap_session_confirm(struct session *s, struct err *e)
+enum code __wrap_session_confirm(
+    struct session *s, json_t **head, struct err *e)
 {
-	(void)s;
-	(void)e;
-	return E_OK;
+	*head = json_pack("{s:I}", "time_ms", (json_int_t)clock_unix_ms());
+	return session_keep(s, *head, e);
 }
 
 enum code __wrap_session_prove(
