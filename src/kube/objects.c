@@ -26,9 +26,8 @@
 #define REFUSALS 3
 #define REFUSALS_5XX 5
 #define ASKED_MAX 32 /* at once: an API server has more to do than this */
-#define ASKED_RETRY_MAX                                                        \
-	24                /* the rest is for namespaces that have not failed   \
-			   */
+/* The rest is for namespaces that have not failed. */
+#define ASKED_RETRY_MAX 24
 #define PAUSE_MAX_S 32    /* whatever Retry-After says */
 #define THROTTLED_QUIET 4 /* so many in a row are no alarm */
 

@@ -44,6 +44,8 @@ bool enforcement_awaits_merge(const struct session *s);
 
 /* Nothing if there are no rows. */
 void enforcement_print(FILE *f, const struct session *s);
+
+/* It revokes no certificate, so CRLs and merges do not matter. */
 bool enforcement_only_blocks(const struct enforcement_query *q);
 
 #endif

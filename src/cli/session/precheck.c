@@ -3,9 +3,9 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "ca/model/words.h"
 #include "base/text.h"
 #include "ca/apply/rebase.h"
+#include "ca/model/words.h"
 #include "json/json.h"
 #include "pki/crl_notice.h"
 #include "pki/crl_overlay.h"

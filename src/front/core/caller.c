@@ -55,8 +55,7 @@ static enum code find_entry(const struct front_ops *ops,
 	if (ops->journal_find != NULL &&
 	    (rc = ops->journal_find(ops->ctx, serial, out, e)) != E_NOTFOUND)
 		return rc;
-	/* Only the second read holds this thread until the node loop answers.
-	 */
+	/* Only the second read makes this thread wait for the node loop. */
 	return find_logged(ops, 0, serial, out, NULL) == E_OK
 		   ? E_OK
 		   : find_logged(ops, UINT64_MAX, serial, out, e);
