@@ -111,6 +111,11 @@ approve() {
 traffic() { # claim
 	check "$1" stays 3 client_asks remote
 }
+# Until then it does not learn that a server has moved.
+client_has_istiod() {
+	ip netns exec "pod-$ISTIOD_AT" curl -sS --fail --max-time 5 http://127.0.0.1:8080/debug/connections |
+		grep -F "${POD[remote/shop/cart]}.shop"
+}
 envoy_secrets() { # cluster deployment
 	ip netns exec "pod-${ADDR[${POD[$1/shop/$2]}]}" curl -sS --fail \
 		'http://127.0.0.1:15000/config_dump?resource=dynamic_active_secrets'
@@ -171,6 +176,7 @@ must "and the gateway's mount" typed istio-eastwestgateway
 traffic "traffic flows without them"
 
 must "step 3: istiod is a CA" typed ENABLE_CA_SERVER=true
+must "the client reconnects to it" wait_for 60 client_has_istiod
 traffic "traffic flows between quorate's certificates"
 expect 0 "the page's query lists the pods that have not moved" '^shop/till-' typed 'get pods'
 expect 0 "also if quorate has another name" '^shop/cart-0' query_with ca.pki.svc:8443
@@ -194,6 +200,7 @@ for c in primary remote; do
 done
 traffic "traffic flows without quorate"
 must "istiod gets its own certificate" typed 'delete secret istiod-tls'
+must "the client reconnects to it" wait_for 60 client_has_istiod
 must "the old roots are deleted" typed clustertrustbundle
 for c in primary remote; do
 	check "$c has istiod's root alone, and no CRL" wait_for 10 roots_are_istiods $c
