@@ -522,8 +522,12 @@ TEST(an_agent_is_sent_away_only_from_a_node_that_is_not_ready)
 
 TEST(and_from_one_that_does_not_answer)
 {
+	struct reply r;
+
 	h.hold = true;
 	ask_and_see(14, true);
+	call(ID, 0, &r); /* behind the answer that was held */
+	expect(&r, 0, "");
 }
 
 static void *stop_in_thread(void *arg)
