@@ -5,17 +5,21 @@
 #include "base/text.h"
 #include "ca/model/levels.h"
 
+/* CRLs with one key cover the same certificates, so the newer may replace the
+ * other.  That does not hold for the CA's own id, under which level 7 and
+ * Genesis store any partition.  Level 8 therefore only deletes such a row. */
 void ca_crl_id(uint8_t out[SHA256_LEN], const uint8_t ca[SHA256_LEN],
     const struct ca_crl_facts *c, uint32_t level)
 {
 	struct sha256 h;
 
 	memcpy(out, ca, SHA256_LEN);
-	if (level < CA_LEVEL_1_2 || c->partition.len == 0)
+	if (level < CA_LEVEL_1_2)
 		return;
 	sha256_init(&h);
 	sha256_add(&h, ca, SHA256_LEN);
-	sha256_add(&h, c->partition.p, c->partition.len);
+	if (c->partition.len > 0)
+		sha256_add(&h, c->partition.p, c->partition.len);
 	sha256_end(&h, out);
 }
 

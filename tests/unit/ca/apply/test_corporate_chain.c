@@ -1,6 +1,7 @@
 /* A corporate chain in apply: who may install it, which CRLs it needs, and when
  * the anchor may change. */
 #include "../scene.h"
+#include "ca/apply/upgrade.h"
 
 #define TO (&c.u.set_upstream.to)
 #define BUNDLE (&c.u.set_trust_bundle)
@@ -229,4 +230,104 @@ TEST(a_chain_can_be_tried_outside_of_an_envelope)
 	w.result = (struct ca_result){0};
 	MUST(admin_run(w.ca, &c, &w.result, &err));
 	EXPECT(w.result.outcome, CA_OK, "");
+}
+
+/* ---- Partitions ---- */
+
+/* The CRL of "mid" that covers only the certificate `of`, and may list it. */
+static struct span partition(const char *of, uint64_t this_s, bool revokes)
+{
+	return corporate_crl(
+	    (const char *)world_text(&w, "mid/%s", of).p, this_s, revokes);
+}
+
+static bool (*read_whole)(
+    struct span, struct span, struct span, struct ca_crl_facts *, struct err *);
+
+static bool read_part(struct span crl, struct span ca_cert, struct span below,
+    struct ca_crl_facts *out, struct err *why)
+{
+	size_t len = partition("", 0, false).len;
+	struct span of;
+
+	if (crl.len <= len || crl.p[len - 1] != '/')
+		return read_whole(crl, ca_cert, below, out, why);
+	of = span_of(crl.p + len, crl.len - len);
+	if (!read_whole(span_of(crl.p, len - 1), ca_cert, below, out, why))
+		return false;
+	out->partition = of;
+	return span_eq(of, below) ||
+	       err_set(why, E_UNSUPPORTED, "another partition") == E_OK;
+}
+
+static bool read_stored_part(struct span crl, struct span ca_cert,
+    struct span below, struct ca_crl_facts *out)
+{
+	return read_part(crl, ca_cert, below, out, NULL);
+}
+
+static bool (*read_chain)(struct span, struct ca_upstream *, struct err *);
+
+/* Each first certificate is for the same key, whatever its name. */
+static bool read_renewal(
+    struct span root, struct ca_upstream *u, struct err *why)
+{
+	bool ok = read_chain(root, u, why);
+
+	sha256_of(u->ids[0], root);
+	return ok;
+}
+
+/* Returns a time before the revocation of "ours", whose link is the first. */
+static uint64_t revoked_in_a_partition_at_level_7(void)
+{
+	const struct ca_level next = {CA_LEVEL_1_2, S("1.2.0")};
+
+	w.quick = true;
+	read_chain = w.ca->crypto.upstream;
+	w.ca->crypto.upstream = read_renewal;
+	read_whole = w.ca->crypto.upstream_crl;
+	w.ca->crypto.upstream_crl = read_part;
+	w.ca->crypto.upstream_crl_facts = read_stored_part;
+	ORDER(own());
+	pass_s(100);
+	ENTRY(world_entry(&w, CA_UPSTREAM_CRL),
+	    en->u.upstream_crl = partition("ours", now_s(), true), CA_OK, "");
+	assert_memory_equal(
+	    view()->links[0].row->id, view()->links[0].id, SHA256_LEN);
+	MUST(upgrade_enter(w.ca, &next, &w.result, &err));
+	return now_s() - 50;
+}
+
+static void renew_with(struct span crl)
+{
+	struct ca_upstream u = corporate_chain("top", CA_ANCHOR_OWN);
+
+	u.certs[0] = S("renewed");
+	u.crls[0] = crl;
+	ORDER(cmd_upstream(u, "root"));
+}
+
+TEST(an_older_complete_crl_that_comes_with_a_chain_lifts_no_revocation)
+{
+	uint64_t before_s = revoked_in_a_partition_at_level_7();
+
+	renew_with(corporate_crl("mid", before_s, false));
+	assert_int_equal(view()->links[0].facts.this_s, before_s);
+	assert_true(span_eq_str(view()->links[2].cert, "ours"));
+	assert_true(view()->links[2].facts.revoked);
+}
+
+TEST(an_older_complete_crl_that_a_node_fetches_lifts_no_revocation)
+{
+	uint64_t before_s = revoked_in_a_partition_at_level_7();
+
+	renew_with(partition("renewed", before_s - 1, false));
+	APPLY(fetched("mid", before_s, false));
+	assert_int_equal(view()->links[0].facts.this_s, before_s);
+	assert_true(view()->links[2].facts.revoked);
+	pass_s(1);
+	APPLY(fetched("mid", now_s(), false));
+	assert_false(view()->links[2].facts.revoked);
+	assert_int_equal(view()->upstream_crls_n, 2);
 }
