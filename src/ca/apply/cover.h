@@ -46,6 +46,10 @@ enum code cover_known(const struct ca *ca, const struct record_row *row,
  * It does one portion, and leaves the rest to sweep_go_on. */
 enum code sweep_begin(struct ca *ca, const struct cover *c,
     struct ca_result *out, struct err *e) MUST_CHECK;
+/* For how long after a certificate's expiry a sweep for this selection takes
+ * its renewals.  0: with a quorum the selection needs no sweep. */
+uint64_t sweep_reach_s(
+    const struct ca_view *v, const struct ca_select *s, uint64_t now_ms);
 /* These two return E_NOTFOUND if no sweep is unfinished. */
 enum code sweep_go_on(struct ca *ca, struct err *e) MUST_CHECK;
 enum code sweep_pending(const struct ca *ca, struct err *e) MUST_CHECK;

@@ -570,10 +570,7 @@ static enum code revoke_many(struct revoking *r, const struct ca_revoke *c,
 	    (rc = cover_keep(ca, &cover, e)) != E_OK ||
 	    (rc = view_current(ca, &v, e)) != E_OK)
 		return rc;
-	/* A journal may have renewals of an issuer's expired certificates. */
-	if (is_swept(ca) ||
-	    (v->level >= CA_LEVEL_1_2 && c->many.issuers_n > 0 &&
-		cover_awaits_journal(v, ca->meta.time_ms)))
+	if (is_swept(ca) || sweep_reach_s(v, &c->many, ca->meta.time_ms) != 0)
 		rc = sweep_begin(ca, &cover, out, e);
 	return rc;
 }

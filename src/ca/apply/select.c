@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/list.h"
+#include "ca/apply/cover.h"
 #include "ca/apply/offline.h"
 #include "ca/internal.h"
 #include "ca/state/long_lived.h"
@@ -122,6 +123,7 @@ struct selecting {
 	const struct ca_select *select;
 	struct ca_entry *entry;              /* scratch, for what no row has */
 	uint64_t now_s, merged_ms;
+	uint64_t reach_s; /* of the sweep, whose revocations must fit too */
 	uint64_t looked[2]; /* [1]: against BACKLOG_MAX */
 	/* For those not revoked before: [1] on shared issuers' CRLs. */
 	uint64_t room[2], fresh[2];
@@ -221,7 +223,8 @@ static enum code take_record(
 		return err_set(e, E_CONFLICT,
 		    "more than %u certificates were issued in that period",
 		    most);
-	if (row->not_after_s < g->now_s && !follows_renewals(g))
+	if (row->not_after_s + g->reach_s < g->now_s &&
+	    (g->reach_s != 0 || !follows_renewals(g)))
 		return E_OK;
 	if ((rc = selects_row(g, row, &is, e)) != E_OK ||
 	    (rc = renews_taken(g, row, &is, e)) != E_OK || !is)
@@ -274,11 +277,11 @@ static enum code take_long_lived(
     struct selecting *g, uint64_t before, struct err *e)
 {
 	struct record_row row;
-	enum code rc =
-	    long_lived_first(g->ca, SPAN_EMPTY, g->select->since_ms, &row, e);
+	enum code rc = long_lived_first(
+	    g->ca, SPAN_EMPTY, g->select->since_ms, g->reach_s, &row, e);
 
 	while (rc == E_OK && row.record.index < before) {
-		if (row.not_after_s >= g->now_s &&
+		if (row.not_after_s + g->reach_s >= g->now_s &&
 		    (rc = take_record(g, &row, e)) != E_OK)
 			return rc;
 		rc = long_lived_next(
@@ -326,20 +329,24 @@ static enum code read_view(struct selecting *g, struct err *e)
 	if (v->level >= CA_LEVEL_1_2 && v->merged_ms != 0)
 		g->merged_ms = v->merged_ms + 1;
 	g->has_late = offline_was_allowed(&v->policy);
+	g->reach_s = sweep_reach_s(v, g->select, ca->meta.time_ms);
 	ca_view_unref(v);
 	return E_OK;
 }
 
 /* How long ago may an ancestor of a selected certificate have expired? */
-static uint64_t back_s(const struct ca *ca, const struct ca_select *s)
+static uint64_t back_s(const struct selecting *g)
 {
+	const struct ca *ca = g->ca;
 	uint64_t late_s = (ca->meta.time_ms - revoke_time_ms(ca)) / 1000;
 
+	if (g->reach_s != 0)
+		return g->reach_s;
 	if (revoke_time_ms(ca) > ca->meta.time_ms)
 		late_s = 0;
 	if (late_s > CA_CRL_LIFE_S)
 		late_s = CA_CRL_LIFE_S;
-	return late_s + (s->issuers_n > 0 ? RENEWED_S : 0);
+	return late_s + (g->select->issuers_n > 0 ? RENEWED_S : 0);
 }
 
 enum code ca_select_alive(const struct ca *ca, const struct ca_select *s,
@@ -358,7 +365,7 @@ enum code ca_select_alive(const struct ca *ca, const struct ca_select *s,
 		return err_nomem(e);
 	rc = read_view(&g, e);
 	if (rc == E_OK)
-		rc = oldest_alive(ca, s->since_ms, back_s(ca, s), &from, e);
+		rc = oldest_alive(ca, s->since_ms, back_s(&g), &from, e);
 	if (rc == E_OK)
 		rc = take_serving(&g, from, e);
 	if (rc == E_OK)

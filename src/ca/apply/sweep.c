@@ -141,6 +141,16 @@ static enum code find_start(
 	    s->ca, c->select->since_ms, back_ms / 1000, &s->row.dense, e);
 }
 
+/* A journal may have renewals of an issuer's expired certificates. */
+uint64_t sweep_reach_s(
+    const struct ca_view *v, const struct ca_select *s, uint64_t now_ms)
+{
+	return v->level >= CA_LEVEL_1_2 && s->issuers_n > 0 &&
+		       cover_awaits_journal(v, now_ms)
+		   ? LATE_KEPT_MS / 1000
+		   : 0;
+}
+
 enum code sweep_begin(
     struct ca *ca, const struct cover *c, struct ca_result *out, struct err *e)
 {

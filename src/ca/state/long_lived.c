@@ -28,9 +28,9 @@ enum code long_lived_next(const struct ca *ca, struct span pod, uint64_t from,
 
 /* Records' times only grow. */
 enum code long_lived_first(const struct ca *ca, struct span pod,
-    uint64_t since_ms, struct record_row *out, struct err *e)
+    uint64_t since_ms, uint64_t more_s, struct record_row *out, struct err *e)
 {
-	const uint64_t life_ms = (CA_LONG_LIFE_MAX_S + 3600) * 1000;
+	const uint64_t life_ms = (CA_LONG_LIFE_MAX_S + more_s + 3600) * 1000;
 	uint64_t from = 0, to = ca->meta.applied + 1;
 
 	if (ca->meta.time_ms > life_ms && since_ms < ca->meta.time_ms - life_ms)
@@ -53,7 +53,7 @@ enum code long_lived_reach_back(
     const struct ca *ca, struct span pod, uint64_t *index, struct err *e)
 {
 	struct record_row row;
-	enum code rc = long_lived_first(ca, pod, 0, &row, e);
+	enum code rc = long_lived_first(ca, pod, 0, 0, &row, e);
 
 	if (rc == E_OK && row.record.index < *index)
 		*index = row.record.index;

@@ -16,9 +16,10 @@ void long_lived_name(uint8_t out[SHA256_LEN], struct span pod);
 enum code long_lived_next(const struct ca *ca, struct span pod, uint64_t from,
     struct record_row *out, struct err *e) MUST_CHECK;
 /* The first one that was logged at since_ms or later, and is recent enough to
- * be unexpired; E_NOTFOUND. */
+ * have been unexpired more_s ago; E_NOTFOUND. */
 enum code long_lived_first(const struct ca *ca, struct span pod,
-    uint64_t since_ms, struct record_row *out, struct err *e) MUST_CHECK;
+    uint64_t since_ms, uint64_t more_s, struct record_row *out,
+    struct err *e) MUST_CHECK;
 /* Lowers *index to the first such record of that pod or device. */
 enum code long_lived_reach_back(const struct ca *ca, struct span pod,
     uint64_t *index, struct err *e) MUST_CHECK;

@@ -1,5 +1,6 @@
 /* Which certificates a revocation takes, and how many fit the CRLs. */
 #include "../scene.h"
+#include "ca/apply/offline.h"
 #include "ca/model/istiod_names.h"
 #include "ca/state/long_lived.h"
 
@@ -365,6 +366,90 @@ TEST(a_selection_of_long_lived_certificates_must_fit_the_fullest_shared_crl)
 	COMMAND(cmd_issued_by(SHARED), 0, CA_CONFLICT, "room for only 0 more");
 	pass_s(DAY_S);
 	ORDER(cmd_issued_by(SHARED));
+}
+
+/* The selection takes that one certificate, which it must count. */
+static void needs_room_for(struct ca_admin select, const struct ca_entry *leaf,
+    uint64_t on, uint64_t most)
+{
+	crl_lists(on, most);
+	COMMAND(select, 0, CA_CONFLICT, "room for only 0 more");
+	MUST(ca_may_revoke_late(w.ca, 1, w.now_ms,
+	    &world_admin(&w, &select)->u.admin, &w.result, &err));
+	EXPECT(w.result.outcome, CA_CONFLICT, "room for only 0 more");
+	assert_false(is_revoked(leaf));
+	w.now_ms += 1000000;
+	crl_lists(on, most - 1);
+	assert_int_equal(selected(select, leaf), 1);
+	ORDER(select);
+	assert_true(is_revoked(leaf));
+}
+
+/* Node 2 renews a device's certificate of node 1 for that many days. */
+static struct ca_entry *renewed_for(uint32_t level, unsigned days)
+{
+	struct ca_entry *leaf;
+
+	scene_start_offline(2, level);
+	COMMAND(cmd_door(), P->ttl_max_s = DAY_S, CA_OK, "");
+	ENTRY(door_leaf(),
+	    (i->door = CA_DOOR_EST, i->not_after_s = now_s() + DAY_S), CA_OK,
+	    "");
+	leaf = en;
+	for (unsigned k = 0; k < days; k++) {
+		pass_s(DAY_S - 1);
+		leaf = door_renewal(leaf);
+		leaf->u.issue.not_before_s = now_s() - 60;
+		leaf->u.issue.not_after_s = now_s() + DAY_S;
+		by_node_2(leaf);
+	}
+	return leaf;
+}
+
+TEST(with_an_offline_window_renewals_of_the_last_week_must_fit_too)
+{
+	struct ca_entry *leaf = renewed_for(CA_LEVEL_1_2, 5);
+
+	needs_room_for(cmd_issued_by(1), leaf, 2, CA_CRL_ENTRIES_MAX);
+}
+
+TEST(older_renewals_are_neither_counted_nor_revoked)
+{
+	for (unsigned k = 0; k < 2; k++) {
+		struct ca_entry *leaf = k == 0 ? renewed_for(CA_LEVEL_1_1, 5)
+					       : renewed_for(CA_LEVEL_1_2, 8);
+
+		pass_s(60);
+		crl_lists(2, CA_CRL_ENTRIES_MAX);
+		ORDER(cmd_issued_by(1));
+		assert_false(is_revoked(leaf));
+	}
+}
+
+TEST(with_an_offline_window_an_expired_devices_renewal_must_fit_too)
+{
+	const uint64_t days = CA_LONG_LIFE_MAX_S / DAY_S;
+	struct ca_entry *leaf;
+
+	scene_start_offline(2, CA_LEVEL_1_2);
+	issuer_says(3, 0, 0, now_s() + 2 * days * DAY_S);
+	add_node(3); /* which may still have a journal at the end */
+	sign_crl(3);
+	for (uint64_t n = 98; n <= SHARED; n++) {
+		issuer_says(n, 0, 0, now_s() + 2 * days * DAY_S);
+		add_shared_issuer(n);
+	}
+	COMMAND(cmd_door(), P->ttl_max_s = days * DAY_S, CA_OK, "");
+	ENTRY(long_leaf(days), i->door = CA_DOOR_EST, CA_OK, "");
+	leaf = en;
+	pass_s((days - 1) * DAY_S);
+	ENTRY(door_renewal(leaf),
+	    (issuer_id(&w, 98, i->issuer), i->not_before_s = now_s() - 60,
+		i->not_after_s = now_s() + 30 * DAY_S),
+	    CA_OK, "");
+	leaf = en;
+	pass_s(4 * DAY_S);
+	needs_room_for(cmd_issued_by(SHARED), leaf, 98, CA_CRL_ROWS_MAX);
 }
 
 static void revoked_before(uint64_t n, unsigned count, uint64_t not_after_s)
