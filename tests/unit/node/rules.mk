@@ -7,7 +7,8 @@ LDFLAGS_test_stop := -Wl,--wrap=clock_mono_ms,--wrap=clock_unix_ms,--wrap=report
 $(B)/tests/node/test_sign_queue $(B)/tests/node/test_clock $(B)/tests/node/test_verify $(B)/tests/node/test_proposals: $(patsubst %,$(B)/obj/tests/unit/pki/%.o,domain nowhere)
 $(B)/tests/node/test_skip $(B)/tests/node/test_proposals $(B)/tests/node/test_snapshot_in: $(B)/obj/tests/unit/store/help.o
 LDFLAGS_test_talk := -Wl,--wrap=peers_tell
-$(B)/tests/node/test_fence: $(patsubst %,$(B)/obj/tests/unit/pki/%.o,domain nowhere) $(B)/obj/tests/unit/store/help.o
+$(B)/tests/node/test_fence $(B)/tests/node/test_restart: $(patsubst %,$(B)/obj/tests/unit/pki/%.o,domain nowhere) $(B)/obj/tests/unit/store/help.o
 LDFLAGS_test_head_ration := -Wl,--wrap=clock_mono_us,--wrap=inbox_call,--wrap=signer_sign_tree_head
 LDFLAGS_test_proposals := -Wl,--wrap=raft_read_index
 LDFLAGS_test_sign_queue := -Wl,--wrap=signer_asked
+LDFLAGS_test_restart := -Wl,--wrap=clock_unix_ms
