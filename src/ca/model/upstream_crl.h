@@ -73,8 +73,8 @@ static inline const struct ca_crl_facts *ca_crl_newest(
 	return l->large.next_s != 0 ? &l->large : &l->facts;
 }
 
-/* The key of a CRL's row: the CA's id, and for a partition at level 8 the hash
- * of that and the partition's name. */
+/* The key of a CRL's row: the CA's id, and at level 8 the hash of that and the
+ * name of its partition, if it has one. */
 void ca_crl_id(uint8_t out[SHA256_LEN], const uint8_t ca[SHA256_LEN],
     const struct ca_crl_facts *c, uint32_t level);
 /* Can it be logged and given to proxies?  E_UNSUPPORTED: it is a delta CRL, or
