@@ -205,22 +205,46 @@ static enum code remove_pod(const struct kube_node *k, struct err *e)
 	return rc == E_OK ? wait_gone(k, name, e) : rc;
 }
 
+static bool has_replicas(const json_t *set)
+{
+	return json_integer_value(member(set, "spec", "replicas")) != 0;
+}
+
+/* kubectl also fails if only the reply is lost, so the StatefulSet decides. */
+static enum code scale(const struct kube_node *k, bool up, struct err *e)
+{
+	char patch[128];
+	struct err why = {0};
+	json_t *set;
+	enum code rc;
+
+	(void)snprintf(patch, sizeof(patch),
+	    "{\"metadata\":{\"annotations\":{\"" STOPPED
+	    "\":%s}},\"spec\":{\"replicas\":%d}}",
+	    up ? "null" : "\"true\"", up);
+	rc = kubectl_patch(&k->kubectl, "statefulset", k->release, patch, e);
+	if (rc == E_OK || kubectl_get(&k->kubectl, "statefulset", k->release,
+			      &set, &why) != E_OK)
+		return rc;
+	if (has_replicas(set) == up)
+		rc = E_OK;
+	json_decref(set);
+	return rc;
+}
+
 static enum code stop_node(const struct kube_node *k, const json_t *set,
     FILE *err, bool *restarts, struct err *e)
 {
-	static const char patch[] = "{\"metadata\":{\"annotations\":{\"" STOPPED
-				    "\":\"true\"}},\"spec\":{\"replicas\":0}}";
 	char name[NAME_MAX_LEN];
 	enum code rc = E_OK;
 
-	if (json_integer_value(member(set, "spec", "replicas")) != 0) {
+	if (has_replicas(set)) {
 		(void)fprintf(err,
 		    "Stopping the node of cluster %s. If this command is "
 		    "interrupted, run it again to start the node.\n",
 		    k->config.cluster);
-		rc = kubectl_patch(
-		    &k->kubectl, "statefulset", k->release, patch, e);
-		*restarts |= rc == E_OK;
+		*restarts = true; /* a failed request may still take effect */
+		rc = scale(k, false, e);
 	}
 	return rc == E_OK ? wait_gone(k, name_of(name, k, "0"), e) : rc;
 }
@@ -298,18 +322,15 @@ void recovery_pod_start_command(struct buf *b, const struct kube_node *k)
 enum code recovery_pod_end(
     const struct kube_node *k, FILE *err, bool restarts, struct err *e)
 {
-	static const char patch[] = "{\"metadata\":{\"annotations\":{\"" STOPPED
-				    "\":null}},\"spec\":{\"replicas\":1}}";
 	enum code rc = remove_pod(k, e);
 
 	if (rc == E_OK && restarts)
-		rc = kubectl_patch(
-		    &k->kubectl, "statefulset", k->release, patch, e);
+		rc = scale(k, true, e);
 	if (rc != E_OK)
 		return err_wrap(e, rc,
 		    "cannot clean up in context %.60s%s; run the command again",
 		    k->kubectl.context,
-		    restarts ? ", so the node is still stopped" : "");
+		    restarts ? ", so the node may still be stopped" : "");
 	if (restarts)
 		(void)fprintf(err, "Starting the node of cluster %s.\n",
 		    k->config.cluster);

@@ -252,6 +252,16 @@ TEST(only_the_api_servers_404_means_that_there_is_no_object)
 
 /* ---- The recovery pod ---- */
 
+static void put_objects(void)
+{
+	desk_put("set",
+	    span_str("{\"spec\":{\"replicas\":1,\"template\":{"
+		     "\"metadata\":{\"labels\":{}},\"spec\":{\"containers\":"
+		     "[{\"name\":\"quorated\",\"image\":\"q\"}]}}}}"),
+	    0600);
+	desk_put("pod", span_str("{\"status\":{\"phase\":\"Running\"}}"), 0600);
+}
+
 /* Pods are refused until the second attempt after the node has stopped. */
 static enum code recover_despite(const char *refusal)
 {
@@ -259,12 +269,7 @@ static enum code recover_despite(const char *refusal)
 	bool restarts;
 
 	desk_put("refusal", span_str(refusal), 0600);
-	desk_put("set",
-	    span_str("{\"spec\":{\"replicas\":1,\"template\":{"
-		     "\"metadata\":{\"labels\":{}},\"spec\":{\"containers\":"
-		     "[{\"name\":\"quorated\",\"image\":\"q\"}]}}}}"),
-	    0600);
-	desk_put("pod", span_str("{\"status\":{\"phase\":\"Running\"}}"), 0600);
+	put_objects();
 	kubectl_is("case $5-$6 in\n"
 		   "get-pod) [ ! -e made ] || cat pod;;\n"
 		   "get-*) cat set;;\n"
@@ -299,4 +304,65 @@ TEST(a_node_is_not_stopped_if_that_would_not_admit_the_recovery_pod)
 		    recover_despite(refusals[i]), E_UNAVAILABLE, refusals[i]);
 		assert_string_equal(file("stopped"), "");
 	}
+}
+
+static struct err end_err;
+
+/* on_patch runs for each patch, in which $to is the number of replicas, and
+ * `apply` is the API server's part.  While the file "cut" exists, the next read
+ * fails.  Returns the start's result, and leaves the end's error in end_err. */
+static enum code stop_and_start(const char *on_patch)
+{
+	const struct kube_node k = {.kubectl = east, .release = "quorate"};
+	bool restarts;
+	enum code rc;
+
+	put_objects();
+	desk_put("on_patch", span_str(on_patch), 0600);
+	kubectl_is("apply() { printf $to >>scaled\n"
+		   "  sed -i \"s/replicas\\\":./replicas\\\":$to/\" set; }\n"
+		   "fail() { echo \"$1\" >&2; exit 1; }\n"
+		   "case $5-$6 in\n"
+		   "get-pod) [ ! -e made ] || cat pod;;\n"
+		   "get-*) ! rm cut 2>/dev/null || fail refused; cat set;;\n"
+		   "patch-*) case $* in *replicas?:0*) to=0;; *) to=1;; esac\n"
+		   "  . ./on_patch;;\n"
+		   "create-*) cat >sent; [ $7 != --dry-run=none ] || >made;;\n"
+		   "delete-*) rm -f made;;\n"
+		   "esac");
+	screen_on();
+	rc = recovery_pod_start(&k, false, stderr, &restarts, &err);
+	if (recovery_pod_end(&k, stderr, restarts, &end_err) == E_OK)
+		end_err.text[0] = '\0';
+	return screen_off(rc);
+}
+
+TEST(a_recovery_goes_on_if_only_the_replies_to_its_scaling_are_lost)
+{
+	MUST(stop_and_start("apply; fail EOF"));
+	assert_string_equal(end_err.text, "");
+	assert_string_equal(file("scaled"), "01");
+}
+
+TEST(a_node_that_may_have_been_stopped_is_started_again)
+{
+	REFUSED(
+	    stop_and_start("apply; [ $to = 1 ] || { touch cut; fail EOF; }"),
+	    E_UNAVAILABLE, "EOF");
+	assert_string_equal(end_err.text, "");
+	assert_string_equal(file("scaled"), "01");
+}
+
+TEST(a_node_that_may_not_be_scaled_is_not_reported_as_stopped)
+{
+	REFUSED(stop_and_start("fail Forbidden"), E_UNAVAILABLE, "Forbidden");
+	assert_string_equal(end_err.text, "");
+	assert_string_equal(file("scaled"), "");
+}
+
+TEST(a_node_that_cannot_be_started_again_is_reported)
+{
+	MUST(stop_and_start("[ $to = 0 ] || fail Forbidden; apply"));
+	assert_non_null(strstr(end_err.text, "stopped; run the command again"));
+	assert_string_equal(file("scaled"), "0");
 }
