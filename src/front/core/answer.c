@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "base/clock.h"
 #include "base/metrics.h"
 #include "front/core/service.h"
 
@@ -38,6 +39,10 @@ enum code exchange_view_anew(struct exchange *x, struct err *e)
 	if (now == NULL)
 		return err_set(
 		    e, E_UNAVAILABLE, "this node has no replicated state");
+	if (x->session_until_ms != 0 && x->session_until_ms <= clock_mono_ms())
+		return err_set(e, E_UNAUTH,
+		    "the web UI session has expired; run `quorate page` for a "
+		    "new one");
 	return auth_operator(now, buf_span(&x->asker), x->route->roles, &op, e);
 }
 

@@ -58,6 +58,8 @@ struct exchange {
 	char client[48];  /* its address */
 	bool admitted;    /* to the route */
 	bool logged;      /* the log has what came of it */
+	/* When its web UI session expires, by clock_mono_ms; 0: it has none. */
+	uint64_t session_until_ms;
 	/* The answer */
 	bool later; /* the handler has arranged for exchange_return */
 	enum code rc;
@@ -101,7 +103,8 @@ const char *exchange_query(const struct exchange *x, const char *name);
 /* A number in the query; *out stays where there is none.  E_INVAL. */
 enum code query_u64(const struct exchange *x, const char *name, uint64_t max,
     uint64_t *out, struct err *e) MUST_CHECK;
-/* x->view becomes the newest, by which who asks must be an operator still. */
+/* x->view becomes the newest.  The client must still be an operator in it, and
+ * its web UI session, if any, must not have expired. */
 enum code exchange_view_anew(struct exchange *x, struct err *e) MUST_CHECK;
 /* Dump o into x->out; takes o, which may be NULL or json_failed.  E_NOMEM. */
 enum code json_finish(struct exchange *x, json_t *o, struct err *e) MUST_CHECK;

@@ -180,6 +180,7 @@ enum code browser_visitor(
 	    x, true, span_of(authorization.p + n, authorization.len - n), e);
 	if (p == NULL)
 		return E_UNAUTH;
+	x->session_until_ms = p->until_ms;
 	buf_add_span(&x->asker, buf_span(&p->key));
 	return buf_check(&x->asker, e);
 }

@@ -6,6 +6,18 @@
 #include "ask.h"
 #include "front/core/service.h"
 
+static _Atomic uint64_t skipped_ms;
+
+// NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): --wrap
+uint64_t __real_clock_mono_ms(void);
+uint64_t __wrap_clock_mono_ms(void);
+
+uint64_t __wrap_clock_mono_ms(void)
+{
+	return __real_clock_mono_ms() + skipped_ms;
+}
+// NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp)
+
 /* Returns its size. */
 static size_t expect_file(const char *path, const char *type)
 {
@@ -216,15 +228,66 @@ TEST(another_sites_page_gets_nothing_by_an_operators_certificate)
 	}
 }
 
-/* Once two events were on their way. */
+/* arg: h.looked before the request. */
+static void await_two_events(const void *arg)
+{
+	while (h.looked < *(const unsigned *)arg + 2)
+		usleep(1000);
+}
+
 static void *take_the_state_away(void *arg)
 {
-	unsigned before = *(unsigned *)arg;
-
-	while (h.looked < before + 2)
-		usleep(1000);
+	await_two_events(arg);
 	set(&h.no_view, true);
 	return NULL;
+}
+
+static void *remove_the_operator(void *arg)
+{
+	await_two_events(arg);
+	set(&h.world.view->operators[0].removed, true);
+	return NULL;
+}
+
+static void *skip_eight_hours(void *arg)
+{
+	await_two_events(arg);
+	skipped_ms += 8ULL * 3600 * 1000;
+	return NULL;
+}
+
+/* The node ends a session's stream, and then refuses it with that status. */
+static void expect_events_end(void *(*meanwhile)(void *), long status)
+{
+	char token[100];
+	struct call c = {.path = "/v1/events",
+	    .get = true,
+	    .token = token,
+	    .timeout_ms = 10000};
+	struct reply stream, again;
+	pthread_t thread;
+	unsigned before;
+
+	visit(token, text(ask("/v1/page", "{}", 200), "code"), 200);
+	before = h.looked;
+	pthread_create(&thread, NULL, meanwhile, &before);
+	https_call(NOBODY, c, &stream);
+	pthread_join(thread, NULL);
+	https_call(NOBODY, c, &again);
+	set(&h.world.view->operators[0].removed, false);
+	assert_int_equal(stream.http, 200);
+	assert_int_equal(stream.curl, CURLE_OK);
+	assert_int_equal(again.http, status);
+}
+
+TEST(events_end_when_the_operator_is_removed)
+{
+	expect_events_end(remove_the_operator, 403);
+}
+
+TEST(events_end_when_the_session_expires)
+{
+	expect_events_end(skip_eight_hours, 401);
 }
 
 TEST(events_come_until_who_asks_may_not)
