@@ -112,6 +112,47 @@ void lost_follow(const struct session *s, const struct recovery *r,
 	output_error(s->err, why.text);
 }
 
+/* ---- Clocks ---- */
+
+uint64_t lost_now_ms(const struct lost *l)
+{
+	uint64_t own_ms = clock_unix_ms(), node_ms = volume_now_ms(&l->volume);
+
+	/* The log's time never goes back. */
+	if (node_ms < l->recovery.last_time_ms)
+		node_ms = l->recovery.last_time_ms;
+	return own_ms < node_ms ? own_ms : node_ms;
+}
+
+static void warn_of_clocks(const struct lost *l)
+{
+	uint64_t own_s = clock_unix_ms() / 1000;
+	uint64_t node_s = volume_now_ms(&l->volume) / 1000;
+	uint64_t gap_s = own_s > node_s ? own_s - node_s : node_s - own_s;
+
+	if (l->volume.in_cluster && gap_s > CA_BACKDATE_S)
+		(void)fprintf(l->a->err,
+		    "Warning: this machine's clock is %llu s %s the recovery "
+		    "pod's. The earlier one dates what is signed here, and the "
+		    "pod's dates the log. Correct the one that is wrong.\n",
+		    (unsigned long long)gap_s,
+		    own_s > node_s ? "ahead of" : "behind");
+}
+
+/* Only the operator can tell a fast clock from old data. */
+static void tell_clock(const struct lost *l)
+{
+	uint64_t now_s = volume_now_ms(&l->volume) / 1000;
+	char now[32], last[32];
+
+	time_text_s(now, now_s);
+	time_text_from(last, l->recovery.last_time_ms / 1000, now_s);
+	(void)fprintf(l->a->out,
+	    "The node's clock shows %s (last entry: %s). Make sure that it is "
+	    "right, because the log's time never goes back.\n",
+	    now, last);
+}
+
 /* ---- Orders ---- */
 
 struct ordering {
@@ -182,7 +223,7 @@ static enum code sign(const struct ordering *o, const struct ca_admin *c,
 	recovery_nonce(&o->l->recovery, nonce);
 	rc = wire_admin_payload(&payload, o->view->trust_domain,
 	    span_of(o->view->chain, SHA256_LEN), nonce,
-	    clock_unix_ms() + life_ms, c, n, e);
+	    lost_now_ms(o->l) + life_ms, c, n, e);
 	if (rc == E_OK)
 		rc = wire_signature_input(
 		    &input, WIRE_CONTEXT_ADMIN, buf_span(&payload), e);
@@ -339,6 +380,7 @@ enum code lost_order(struct lost *l, const struct ca_node *stays,
 		return err_nomem(e);
 	for (size_t i = 0; i < n; i++)
 		c[i] = first[i];
+	warn_of_clocks(l);
 	l->entries = json_array();
 	rc = ca_replay_copy(&o.trust, l->recovery.trust, e);
 	if (rc == E_OK)
@@ -414,6 +456,7 @@ void lost_tell(const struct lost *l)
 		fputc('\n', f);
 	}
 	fputc('\n', f);
+	tell_clock(l);
 	recovery_print_lost(f, &l->recovery, l->s);
 	for (size_t i = 0; i < v->issuers_n; i++) {
 		if (!recovery_is_shared(&v->issuers[i]))

@@ -33,6 +33,11 @@ enum code lost_open(
 /* Returns as volume_close. */
 enum code lost_close(struct lost *l, enum code rc, struct err *e) MUST_CHECK;
 
+/* The Unix time with which a recovery dates what it signs.  Either of this
+ * machine's and the node's clock may be wrong, and only a date in the future
+ * stops TLS, so it is the earlier one. */
+uint64_t lost_now_ms(const struct lost *l);
+
 /* So many of lost_order's commands may recover shared issuers. */
 #define LOST_SHARED_MAX (CA_LONG_BATCH_MAX - CA_BATCH_MAX)
 /* The recovery copies of a shared issuer that is in use; NULL: it has none. */

@@ -3,7 +3,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/clock.h"
 #include "cli/session/root_key.h"
 
 #define AFTERWARDS                                                             \
@@ -11,25 +10,25 @@
 	", and then run quorate issuer revoke NAME"
 
 /* Those that are signed ahead count too: the node has their keys. */
-static bool is_due(const struct recovery *r, const struct ca_issuer *is)
+static bool is_due(const struct lost *l, const struct ca_issuer *is)
 {
-	return recovery_loses(r, is) && is->state != CA_ISSUER_REVOKED &&
-	       is->not_after_s >= clock_unix_ms() / 1000;
+	return recovery_loses(&l->recovery, is) &&
+	       is->state != CA_ISSUER_REVOKED &&
+	       is->not_after_s >= lost_now_ms(l) / 1000;
 }
 
-static size_t count_due(const struct recovery *r)
+static size_t count_due(const struct lost *l)
 {
 	size_t n = 0;
 
-	for (size_t i = 0; i < r->view->issuers_n; i++)
-		n += is_due(r, &r->view->issuers[i]);
+	for (size_t i = 0; i < l->recovery.view->issuers_n; i++)
+		n += is_due(l, &l->recovery.view->issuers[i]);
 	return n;
 }
 
 void lost_issuers_tell(const struct lost *l)
 {
-	if (count_due(&l->recovery) == 0 ||
-	    cli_value(l->a, "--approval") != NULL)
+	if (count_due(l) == 0 || cli_value(l->a, "--approval") != NULL)
 		return;
 	(void)fputs(
 	    cli_flag(l->a, REVOKE_ISSUERS)
@@ -42,20 +41,20 @@ void lost_issuers_tell(const struct lost *l)
 	    l->a->out);
 }
 
-static enum code check_possible(const struct recovery *r, struct err *e)
+static enum code check_possible(const struct lost *l, struct err *e)
 {
-	const struct ca_bundle *own =
-	    ca_view_bundle(r->view, r->view->trust_domain);
+	const struct ca_view *v = l->recovery.view;
+	const struct ca_bundle *own = ca_view_bundle(v, v->trust_domain);
 
 	if (own != NULL && own->certs_n > 0 && own->of == CA_BUNDLE_LAST)
 		return err_set(e, E_CONFLICT,
 		    "a root rotation is in progress, so the previous root must "
 		    "revoke the issuers too: " AFTERWARDS);
-	if (count_due(r) >= CA_BATCH_MAX)
+	if (count_due(l) >= CA_BATCH_MAX)
 		return err_set(e, E_CONFLICT,
 		    "the removed nodes have %zu issuers, and a recovery "
 		    "revokes at most %d: " AFTERWARDS,
-		    count_due(r), CA_BATCH_MAX - 1);
+		    count_due(l), CA_BATCH_MAX - 1);
 	return E_OK;
 }
 
@@ -69,8 +68,8 @@ static enum code sign_crl(const struct lost *l, const struct span *certs,
 	if (rc == E_OK)
 		rc = root_key_check(l->s, l->recovery.view, key, e);
 	if (rc == E_OK)
-		rc = root_crl_after_loss(
-		    key, l->recovery.view, certs, n, crl, e);
+		rc = root_crl_after_loss(key, l->recovery.view, certs, n,
+		    lost_now_ms(l) / 1000, crl, e);
 	EVP_PKEY_free(key);
 	return rc;
 }
@@ -88,7 +87,7 @@ static enum code order_revoking(
 	if (c == NULL)
 		return err_nomem(e);
 	for (size_t i = 0; i < v->issuers_n && n < CA_BATCH_MAX; i++) {
-		if (!is_due(&l->recovery, &v->issuers[i]))
+		if (!is_due(l, &v->issuers[i]))
 			continue;
 		c[n].kind = CA_ADMIN_REVOKE_ISSUER;
 		c[n].force = true; /* a witness node may be all that stays */
@@ -109,12 +108,11 @@ static enum code order_revoking(
 enum code lost_issuers_order(
     struct lost *l, const struct ca_node *stays, struct err *e)
 {
-	bool wanted =
-	    cli_flag(l->a, REVOKE_ISSUERS) && count_due(&l->recovery) > 0;
+	bool wanted = cli_flag(l->a, REVOKE_ISSUERS) && count_due(l) > 0;
 	enum code rc;
 
 	if (wanted && cli_value(l->a, "--approval") == NULL) {
-		rc = check_possible(&l->recovery, e);
+		rc = check_possible(l, e);
 		return rc == E_OK ? order_revoking(l, stays, e) : rc;
 	}
 	rc = lost_order(l, stays, NULL, 0, e);

@@ -7,7 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/clock.h"
 #include "cli/session/custody.h"
 #include "cli/session/root_key.h"
 #include "cli/session/snapshot_file.h"
@@ -280,8 +279,8 @@ static enum code order(struct restoring *w, EVP_PKEY *root_key,
 static enum code sign(struct restoring *w, struct err *e)
 {
 	const struct ca_view *v = w->lost.recovery.view;
-	struct issuer_plan plan =
-	    issuer_plan_of(v, w->request.node.cluster, clock_unix_ms() / 1000);
+	struct issuer_plan plan = issuer_plan_of(
+	    v, w->request.node.cluster, lost_now_ms(&w->lost) / 1000);
 	struct issuer_certs certs = {0};
 	struct buf crl = {0};
 	enum code rc = issuer_plan_check(&plan, e);
@@ -295,8 +294,8 @@ static enum code sign(struct restoring *w, struct err *e)
 	plan.root_key = w->root_key;
 	if (rc == E_OK && plan.root_key != NULL &&
 	    (rc = root_key_check(w->lost.s, v, plan.root_key, e)) == E_OK &&
-	    (rc = root_crl_after_loss(plan.root_key, v, NULL, 0, &crl, e)) ==
-		E_OK)
+	    (rc = root_crl_after_loss(
+		 plan.root_key, v, NULL, 0, plan.from_s, &crl, e)) == E_OK)
 		rc = issuer_certs_make(&certs, &plan, &w->request.issuers, e);
 	if (rc == E_OK)
 		rc = order(w, plan.root_key, &certs, buf_span(&crl), e);

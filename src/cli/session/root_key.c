@@ -300,11 +300,10 @@ struct next_crl {
 };
 
 static enum code make_next_crl(
-    const struct next_crl *p, struct buf *der, struct err *e)
+    const struct next_crl *p, uint64_t now_s, struct buf *der, struct err *e)
 {
 	struct pki_crl_facts f;
 	struct ca_revoked *rows = NULL;
-	uint64_t now_s = clock_unix_ms() / 1000;
 	size_t n = 0;
 	enum code rc =
 	    pki_crl_read(p->last_crl, p->last_root, SPAN_EMPTY, &f, e);
@@ -352,7 +351,7 @@ enum code root_crl_next(const struct cli_args *a, struct session *s,
 		rc = make_next_crl(
 		    &(struct next_crl){key, v->root_cert, v->root_cert,
 			v->root_crl, number_step(v), certs, certs_n, reason},
-		    der, e);
+		    clock_unix_ms() / 1000, der, e);
 	EVP_PKEY_free(key);
 	return rc == E_OK ? E_OK : err_wrap(e, rc, "signing a new root CRL");
 }
@@ -361,7 +360,8 @@ enum code root_crl_next(const struct cli_args *a, struct session *s,
 #define AHEAD (1000 * CRL_SERIES_NUMBER_MAX)
 
 enum code root_crl_after_loss(EVP_PKEY *key, const struct ca_view *v,
-    const struct span *certs, size_t n, struct buf *der, struct err *e)
+    const struct span *certs, size_t n, uint64_t now_s, struct buf *der,
+    struct err *e)
 {
 	return make_next_crl(&(struct next_crl){.key = key,
 				 .root = v->root_cert,
@@ -371,7 +371,7 @@ enum code root_crl_after_loss(EVP_PKEY *key, const struct ca_view *v,
 				 .certs = certs,
 				 .certs_n = n,
 				 .reason = CA_REASON_CESSATION},
-	    der, e);
+	    now_s, der, e);
 }
 
 enum code root_crl_of_next(EVP_PKEY *key, const struct ca_view *v,
@@ -382,7 +382,7 @@ enum code root_crl_of_next(EVP_PKEY *key, const struct ca_view *v,
 				 .last_root = v->root_cert,
 				 .last_crl = v->root_crl,
 				 .ahead = ahead},
-	    der, e);
+	    clock_unix_ms() / 1000, der, e);
 }
 
 enum code root_crl_of_last(EVP_PKEY *key, const struct ca_bundle *last,
@@ -392,5 +392,5 @@ enum code root_crl_of_last(EVP_PKEY *key, const struct ca_bundle *last,
 	return make_next_crl(
 	    &(struct next_crl){key, last->certs[0], last->certs[0],
 		last->crls[0], CRL_SERIES_NUMBER_MAX, certs, n, reason},
-	    der, e);
+	    clock_unix_ms() / 1000, der, e);
 }

@@ -69,7 +69,7 @@ enum code root_crl_of_last(EVP_PKEY *key, const struct ca_bundle *last,
 /* After a loss others may have been signed: it goes on far ahead of them.
  * certs: issuers to add, DER. */
 enum code root_crl_after_loss(EVP_PKEY *key, const struct ca_view *v,
-    const struct span *certs, size_t n, struct buf *der,
+    const struct span *certs, size_t n, uint64_t now_s, struct buf *der,
     struct err *e) MUST_CHECK;
 /* The root's next CRL: what the last one lists, and these certificates, DER. */
 enum code root_crl_next(const struct cli_args *a, struct session *s,
