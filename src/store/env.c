@@ -46,7 +46,9 @@ enum code env_fail(const struct env *v, int rc, const char *what, struct err *e)
 		return err_set(e, faults[i].code, "%s %s: %s (%s)", what,
 		    v->path, mdb_strerror(rc), faults[i].next);
 	}
-	return err_set(e, E_IO, "%s %s: %s (check the disk, then start again)",
+	/* LMDB reports a short write, as on a full disk, as EIO. */
+	return err_set(e, E_IO,
+	    "%s %s: %s (check the disk and its free space, then start again)",
 	    what, v->path, mdb_strerror(rc));
 }
 

@@ -66,4 +66,16 @@ check "south starts, and says that its disk is full" wait_for 10 not_ready 'free
 must "the volume is enlarged" leave_free 65536
 node_runs south || pod_start # It exits if a database had to grow meanwhile.
 check "south is ready again" node_wait south
+
+restore() {
+	q snapshot restore "$T/saved" --data "$T/south/next" --cluster east --listen "${ADDR[east]}" \
+		--passphrase-file "$T/passphrase" --yes
+}
+must "there is a backup" q snapshot save "$T/saved"
+for n in south west east; do node_kill $n; done
+must "it does not fit" leave_free 1000
+expect 1 "a restore points to the space" 'free (some disk )?space' restore
+check "and leaves nothing behind" prints_nothing find "$T/south" -name 'next*'
+must "it fits" leave_free 65536
+expect 0 "the restore can be repeated" 'The backup is restored' restore
 finish
