@@ -11,11 +11,13 @@
 #include "base/clock.h"
 #include "base/fs.h"
 #include "base/log_event.h"
+#include "ca/tlog/tlog.h"
 
 #define LOOK_MS 100
 #define RETRY_MS 1000
 #define KEEP_MS 1000
 #define ANSWER_MS 10000
+#define BACKLOG_MS 60000 /* a longer one counts as a failure */
 #define FILE_BATCH 500
 
 struct sink {
@@ -30,6 +32,8 @@ struct sink {
 	struct audit_cursor at;
 	struct audit_own_cursor own;
 	bool own_first;
+	bool more; /* events may follow those that were gathered last */
+	uint64_t drained_ms; /* when it last had every event; clock_boot_ms */
 	char kept_in[PATH_MAX];
 	uint64_t kept_index, kept_ms;
 };
@@ -108,6 +112,7 @@ static void begin_anew(struct sink *s, const char *why)
 static enum code gather(struct sink *s, json_t *events, struct audit_cursor *at,
     struct audit_own_cursor *own, struct err *e)
 {
+	struct ca_logged next;
 	struct ca_view *v;
 	struct ca *ca;
 	void *token;
@@ -125,6 +130,9 @@ static enum code gather(struct sink *s, json_t *events, struct audit_cursor *at,
 		rc = audit_logged(events, s->batch, ca, v, at, e);
 	if (v != NULL && rc == E_OK)
 		rc = audit_own(events, s->batch, v, s->n->id, own, e);
+	s->more = v != NULL &&
+		  (json_array_size(events) == s->batch ||
+		      ca_logged_next(ca, at->index, &next, NULL) == E_OK);
 	ca_view_unref(v);
 	reads_end(s->n, token);
 	if (rc == E_STALE || rc == E_CONFLICT)
@@ -150,6 +158,22 @@ static enum code keep(struct sink *s, struct err *e)
 	return rc;
 }
 
+/* A sink that throttles may take events too often for its failures to raise the
+ * alarm, and still fall behind. */
+static enum code check_pace(struct sink *s, struct err *e)
+{
+	uint64_t now_ms = clock_boot_ms();
+
+	if (!s->more)
+		s->drained_ms = now_ms;
+	if (now_ms - s->drained_ms < BACKLOG_MS ||
+	    atomic_load(&s->errand->stop))
+		return E_OK;
+	return err_set(e, E_EXHAUSTED,
+	    "it accepts them too slowly, and has been behind for %llu s",
+	    (unsigned long long)((now_ms - s->drained_ms) / 1000));
+}
+
 static enum code pass_on(void *arg, unsigned *pause_ms, struct err *e)
 {
 	struct sink *s = arg;
@@ -158,13 +182,17 @@ static enum code pass_on(void *arg, unsigned *pause_ms, struct err *e)
 	json_t *events = json_array();
 	struct buf text = {0};
 	enum code rc = gather(s, events, &at, &own, e);
-	size_t n = json_array_size(events);
 
-	if (rc == E_OK && n > 0)
+	if (rc == E_OK && json_array_size(events) > 0)
 		rc = s->deliver(s, events, &text, e);
 	json_decref(events);
 	buf_free(&text);
-	*pause_ms = rc != E_OK ? RETRY_MS : n < s->batch ? LOOK_MS : 0;
+	*pause_ms = rc != E_OK ? RETRY_MS : s->more ? 0 : LOOK_MS;
+	if (rc == E_OK) {
+		s->at = at;
+		s->own = own;
+		rc = check_pace(s, e);
+	}
 	if (rc != E_OK) {
 		(void)keep(s, NULL);
 		return err_wrap(e, rc,
@@ -172,8 +200,6 @@ static enum code pass_on(void *arg, unsigned *pause_ms, struct err *e)
 		    "pending",
 		    s->name, (unsigned long long)s->at.index);
 	}
-	s->at = at;
-	s->own = own;
 	return keep(s, e);
 }
 
@@ -197,6 +223,7 @@ static enum code start(
 		begin_anew(s, "its cursor cannot be read");
 	buf_free(&text);
 	s->kept_index = s->at.index;
+	s->drained_ms = clock_boot_ms();
 	s->n = n;
 	s->batch = batch;
 	s->errand = &n->outside.errands[which];

@@ -347,7 +347,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} cannot deliver audit events"
+          summary: "{{ $labels.instance }} cannot deliver audit events, or is falling behind"
           description: >-
             Events from the replicated log are delivered later, but events about refused requests
             can be lost. "quorate status" shows the error.
