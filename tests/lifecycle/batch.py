@@ -32,6 +32,7 @@ def build_tools(options):
     for name, source, words in [
         ("skew.so", HERE.parent / "e2e/skew.c", cc),
         ("cut.so", HERE.parent / "e2e/cut.c", cc),
+        ("shortcuts.so", HERE / "shortcuts.c", cc),
         ("lifecycle-verify", HERE / "verify.go", ["go", "build"]),
     ]:
         tool, fresh = options.tools / name, options.tools / f"{name}.{os.getpid()}"

@@ -81,6 +81,8 @@ class World:
             "QUORATE_KMS_PROGRAM": str(kms.PROGRAM),
             "QUORATE_IDENTITY": str(self.folder / "admin"),
         }
+        if "LD_LIBRARY_PATH" in os.environ:
+            self.env["LD_LIBRARY_PATH"] = os.environ["LD_LIBRARY_PATH"]
         # kubectl and Helm, which cannot do without a dead proxy, ignore ALL_PROXY.
         proxies = {"working": self.web.url, "dead": f"{self.web.address}:1"}
         self.proxy = self.env["ALL_PROXY"] = proxies.get(config["proxy"], "")
@@ -116,12 +118,12 @@ class World:
     def program(self, name, release=None):
         return self.options.programs[release] / name
 
-    def run(self, *words, stdin=b"", timeout_s=180):
+    def run(self, *words, stdin=b"", timeout_s=180, env=None):
         words = [str(word) for word in words]
         try:
             done = subprocess.run(
-                words, cwd=self.folder, env=self.env, input=stdin, capture_output=True,
-                timeout=timeout_s,
+                words, cwd=self.folder, env=self.env | (env or {}), input=stdin,
+                capture_output=True, timeout=timeout_s,
             )  # fmt: skip
         except subprocess.TimeoutExpired:
             return Result(-1, "", f"no result within {timeout_s} s")
@@ -136,7 +138,11 @@ class World:
 
     def ask(self, *words, **how):
         """Runs `quorate` for a check, which leaves no line in the transcript."""
-        return self.run(self.program("quorate", self.release), *words, **how)
+        shortcuts = self.options.fast and {
+            "LD_PRELOAD": f"{self.tools}/skew.so {self.tools}/shortcuts.so",
+            "VERDICTS_FILE": str(self.folder / "verdicts"),
+        }
+        return self.run(self.program("quorate", self.release), *words, env=shortcuts, **how)
 
     def quorate(self, *words):
         result = self.ask(*words)
