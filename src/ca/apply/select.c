@@ -124,6 +124,7 @@ struct selecting {
 	struct ca_entry *entry;              /* scratch, for what no row has */
 	uint64_t now_s, merged_ms;
 	uint64_t reach_s; /* of the sweep, whose revocations must fit too */
+	uint64_t from, extra; /* the scan's start, and see find_start */
 	uint64_t looked[2]; /* [1]: against BACKLOG_MAX */
 	/* For those not revoked before: [1] on shared issuers' CRLs. */
 	uint64_t room[2], fresh[2];
@@ -206,6 +207,11 @@ static enum code selects_row(const struct selecting *g,
 	return rc;
 }
 
+static bool is_extra(const struct selecting *g, uint64_t index)
+{
+	return index >= g->from && index < g->from + g->extra;
+}
+
 static enum code take_record(
     struct selecting *g, const struct record_row *row, struct err *e)
 {
@@ -219,7 +225,7 @@ static enum code take_record(
 
 	if (row->serial.len == 0 || row->identity.len == 0)
 		return E_OK;
-	if (g->looked[backlog]++ == most)
+	if (!is_extra(g, row->record.index) && g->looked[backlog]++ == most)
 		return err_set(e, E_CONFLICT,
 		    "more than %u certificates were issued in that period",
 		    most);
@@ -256,15 +262,14 @@ static enum code take_row(
 }
 
 /* istiod's certificates can be older than all others that are unexpired. */
-static enum code take_serving(
-    struct selecting *g, uint64_t before, struct err *e)
+static enum code take_serving(struct selecting *g, struct err *e)
 {
 	struct record_row row;
 	uint64_t from = 0;
 	enum code rc;
 
 	while ((rc = serving_next(g->ca, from, &row, e)) == E_OK &&
-	       row.record.index < before) {
+	       row.record.index < g->from) {
 		if ((rc = take_record(g, &row, e)) != E_OK)
 			return rc;
 		from = row.record.index + 1;
@@ -273,25 +278,38 @@ static enum code take_serving(
 }
 
 /* So can long-lived ones. */
-static enum code take_long_lived(
-    struct selecting *g, uint64_t before, struct err *e)
+static enum code take_long_lived(struct selecting *g, struct err *e)
 {
 	struct record_row row;
 	enum code rc = long_lived_first(
 	    g->ca, SPAN_EMPTY, g->select->since_ms, g->reach_s, &row, e);
 
-	while (rc == E_OK && row.record.index < before) {
+	while (rc == E_OK && row.record.index < g->from) {
 		if (row.not_after_s + g->reach_s >= g->now_s &&
 		    (rc = take_record(g, &row, e)) != E_OK)
 			return rc;
 		rc = long_lived_next(
 		    g->ca, SPAN_EMPTY, row.record.index + 1, &row, e);
 	}
-	if (g->taken_n > 0) /* after istiod's */
+	return rc == E_NOTFOUND ? E_OK : rc;
+}
+
+/* Long-lived ones come first, because the search for a renewal's parent needs
+ * g->taken in order.  Level 7 has them second, and can miss a renewal. */
+static enum code take_older(struct selecting *g, struct err *e)
+{
+	const bool first = g->ca->meta.level >= CA_LEVEL_1_2;
+	enum code rc = first ? take_long_lived(g, e) : E_OK;
+
+	if (rc == E_OK)
+		rc = take_serving(g, e);
+	if (rc == E_OK && !first)
+		rc = take_long_lived(g, e);
+	if (g->taken_n > 0)
 		qsort(g->taken, g->taken_n, sizeof(*g->taken), by_index);
 	if (g->alive_n > 0)
 		qsort(g->alive, g->alive_n, sizeof(*g->alive), by_index);
-	return rc == E_NOTFOUND ? E_OK : rc;
+	return rc;
 }
 
 /* As many at once as for the mesh, if the fullest such CRL can take them. */
@@ -335,18 +353,35 @@ static enum code read_view(struct selecting *g, struct err *e)
 }
 
 /* How long ago may an ancestor of a selected certificate have expired? */
-static uint64_t back_s(const struct selecting *g)
+static uint64_t back_s(const struct ca *ca, const struct ca_select *s)
 {
-	const struct ca *ca = g->ca;
 	uint64_t late_s = (ca->meta.time_ms - revoke_time_ms(ca)) / 1000;
 
-	if (g->reach_s != 0)
-		return g->reach_s;
 	if (revoke_time_ms(ca) > ca->meta.time_ms)
 		late_s = 0;
 	if (late_s > CA_CRL_LIFE_S)
 		late_s = CA_CRL_LIFE_S;
-	return late_s + (g->select->issuers_n > 0 ? RENEWED_S : 0);
+	return late_s + (s->issuers_n > 0 ? RENEWED_S : 0);
+}
+
+/* The sweep's reach adds extra records before the others.  Their number must
+ * not stop a revocation, so beyond BACKLOG_MAX they are left to the sweep. */
+static enum code find_start(struct selecting *g, struct err *e)
+{
+	const uint64_t since_ms = g->select->since_ms;
+	uint64_t swept = 0;
+	enum code rc = oldest_alive(
+	    g->ca, since_ms, back_s(g->ca, g->select), &g->from, e);
+
+	if (rc != E_OK || g->reach_s == 0)
+		return rc;
+	rc = oldest_alive(g->ca, since_ms, g->reach_s, &swept, e);
+	if (rc != E_OK || swept >= g->from)
+		return rc;
+	g->extra =
+	    g->from - swept < BACKLOG_MAX ? g->from - swept : BACKLOG_MAX;
+	g->from -= g->extra;
+	return E_OK;
 }
 
 enum code ca_select_alive(const struct ca *ca, const struct ca_select *s,
@@ -355,7 +390,6 @@ enum code ca_select_alive(const struct ca *ca, const struct ca_select *s,
 	struct selecting g = {
 	    .ca = ca, .select = s, .now_s = ca->meta.time_ms / 1000};
 	uint8_t at[8];
-	uint64_t from = 0;
 	enum code rc;
 
 	*indexes = NULL;
@@ -365,14 +399,12 @@ enum code ca_select_alive(const struct ca *ca, const struct ca_select *s,
 		return err_nomem(e);
 	rc = read_view(&g, e);
 	if (rc == E_OK)
-		rc = oldest_alive(ca, s->since_ms, back_s(&g), &from, e);
+		rc = find_start(&g, e);
 	if (rc == E_OK)
-		rc = take_serving(&g, from, e);
+		rc = take_older(&g, e);
 	if (rc == E_OK)
-		rc = take_long_lived(&g, from, e);
-	if (rc == E_OK)
-		rc = each_row(
-		    ca->db, CA_T_RECORD, number_key(at, from), take_row, &g, e);
+		rc = each_row(ca->db, CA_T_RECORD, number_key(at, g.from),
+		    take_row, &g, e);
 	free(g.entry);
 	free(g.taken);
 	if (rc != E_OK) {

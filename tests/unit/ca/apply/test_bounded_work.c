@@ -10,8 +10,8 @@ static long reads, decodes;
 /* This table goes on far beyond its rows, and so do the records.  Each of those
  * is a copy of the record `last`. */
 static int endless;
-static uint64_t last;
-#define END (last + 250000)
+static uint64_t last, copies;
+#define END (last + copies)
 
 static enum code get(
     void *db, enum ca_table t, struct span key, struct span *val, struct err *e)
@@ -72,6 +72,7 @@ static void make_endless(enum ca_table t)
 {
 	endless = (int)t;
 	last = w.index;
+	copies = 250000;
 }
 
 static void issue_many(const char *uri)
@@ -150,6 +151,25 @@ TEST(expired_certificates_stop_no_selection_from_level_8_on)
 		    ca_select_alive(w.ca, &other, &indexes, &n, &err),
 		    level < CA_LEVEL_1_2 ? E_CONFLICT : E_OK);
 	}
+}
+
+TEST(a_busy_week_stops_no_selection_by_issuer)
+{
+	struct ca_select by_issuer = {.issuers_n = 1};
+	uint64_t *indexes;
+	size_t n;
+
+	scene_start_offline(2, CA_LEVEL_1_2);
+	w.ca->db.ops = &ops;
+	issuer_id(&w, 2, by_issuer.issuers[0]);
+	APPLY(world_issue(&w, WEB));
+	make_endless(CA_T_RECORD);
+	copies = 3000000;
+	w.ca->meta.applied = END;
+	w.ca->meta.time_ms += 3 * DAY_S * 1000;
+	reads = 0;
+	MUST(ca_select_alive(w.ca, &by_issuer, &indexes, &n, &err));
+	assert_in_range(reads, 2000000, 2001000);
 }
 
 TEST(a_node_journals_no_selection_that_is_too_large_but_a_merge_does_not_count)

@@ -277,6 +277,29 @@ TEST(the_renewal_of_an_old_long_lived_certificate_goes_with_it_until_it_expires)
 	assert_int_equal(selected(both, serves), 2);
 }
 
+TEST(istiods_certificates_hide_no_long_lived_renewal_from_level_8_on)
+{
+	struct ca_admin both = cmd_issued_by(SHARED);
+	struct ca_entry *parent;
+
+	long_lived();
+	add_shared_issuer(98);
+	ORDER(cmd_istiod());
+	issuer_id(&w, 1, both.u.revoke.many.issuers[1]);
+	both.u.revoke.many.issuers_n = 2;
+	ENTRY(long_leaf(50), i->door = CA_DOOR_EST, CA_OK, "");
+	parent = en;
+	ENTRY(door_renewal(parent),
+	    (issuer_id(&w, 98, i->issuer), i->not_after_s += 50 * DAY_S), CA_OK,
+	    "");
+	APPLY(serving(ISTIOD));
+	APPLY(serving(ISTIOD));
+	pass_s(3 * DAY_S);
+	assert_int_equal(selected(both, parent), 3);
+	w.ca->meta.level = CA_LEVEL_1_2;
+	assert_int_equal(selected(both, parent), 4);
+}
+
 TEST(istiods_certificates_are_indexed_from_level_7_on_and_while_they_can_live)
 {
 	struct record_row row;
