@@ -73,11 +73,12 @@ struct kube {
 	struct question *questions;
 	uint64_t current;
 	struct buf lacking[CONTENTS]; /* as of current */
+	bool has_crls;                /* those of wanted_age */
 	bool is_up, rests;
 	char alarm[400], others_alarm[400], serving_alarm[400];
 	/* The thread's: */
-	uint64_t index; /* of what objects has */
-	bool withheld;  /* the CRLs, at the last turn */
+	struct kube_age age; /* of what objects has */
+	bool withheld;       /* the CRLs, at the last turn */
 };
 
 /* ---- The thread ---- */
@@ -134,6 +135,11 @@ static const char *lesser_alarm(const struct kube *k)
 	return pods_alarm(k->pods);
 }
 
+static bool are_same_crls(const struct kube_age *a, const struct kube_age *b)
+{
+	return a->crl_index == b->crl_index && a->unlogged == b->unlogged;
+}
+
 static void tell(struct kube *k, const struct err *e)
 {
 	const char *serving = serving_alarm(k);
@@ -156,8 +162,11 @@ static void tell(struct kube *k, const struct err *e)
 	if (k->withheld && !objects_withhold_crls(k->objects))
 		k->current = 0;
 	k->withheld = objects_withhold_crls(k->objects);
-	if (k->index > k->current && objects_are_current(k->objects))
-		k->current = k->index;
+	if (k->age.index > k->current && objects_are_current(k->objects))
+		k->current = k->age.index;
+	k->has_crls = k->age.index != 0 &&
+		      are_same_crls(&k->age, &k->wanted_age) &&
+		      objects_have_crls(k->objects);
 	for (enum content i = 0; i < CONTENTS; i++) {
 		buf_clear(&k->lacking[i]);
 		objects_lacking(k->objects, i, &k->lacking[i]);
@@ -258,7 +267,7 @@ static void turn(struct kube *k)
 
 		if (objects_want(k->objects, pem, &e) == E_OK) {
 			objects_age(k->objects, &age);
-			k->index = age.index;
+			k->age = age;
 		}
 	}
 	objects_moving(k->objects, k->vouches(k->ctx, SPAN_EMPTY));
@@ -347,6 +356,7 @@ enum code kube_want(struct kube *k, struct span roots, struct span crls,
 		buf_free(&k->wanted[i]);
 		k->wanted[i] = now[i];
 	}
+	k->has_crls &= are_same_crls(age, &k->wanted_age);
 	k->wanted_age = *age;
 	k->has_news = true;
 	pthread_mutex_unlock(&k->lock);
@@ -382,6 +392,16 @@ uint64_t kube_current(struct kube *k)
 	index = k->current;
 	pthread_mutex_unlock(&k->lock);
 	return index;
+}
+
+bool kube_has_crls(struct kube *k)
+{
+	bool has_crls;
+
+	pthread_mutex_lock(&k->lock);
+	has_crls = k->has_crls;
+	pthread_mutex_unlock(&k->lock);
+	return has_crls;
 }
 
 void kube_lacking(struct kube *k, struct buf *roots, struct buf *crls)

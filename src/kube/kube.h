@@ -139,8 +139,11 @@ enum code kube_want(struct kube *k, struct span roots, struct span crls,
 /* Up to which index it does, except in the namespaces of kube_lacking.  Any
  * thread. */
 uint64_t kube_current(struct kube *k);
-/* Appends the namespaces that kube_current does not speak for, with reasons
- * (objects_lacking).  Call kube_current first.  Any thread. */
+/* Does it hold the CRLs of the last kube_want, with the same exceptions?  They
+ * can change while the index does not.  Any thread. */
+bool kube_has_crls(struct kube *k);
+/* Appends the namespaces that those two do not speak for, with reasons
+ * (objects_lacking).  Call them first.  Any thread. */
 void kube_lacking(struct kube *k, struct buf *roots, struct buf *crls);
 /* Is the API server in reach?  Any thread. */
 bool kube_is_up(struct kube *k);

@@ -52,6 +52,9 @@ bool objects_were_restored(const struct objects *o);
 /* Is all as it is to be?  Namespaces that keep refusing what another one has
  * accepted do not count. */
 bool objects_are_current(const struct objects *o);
+/* Does every namespace that objects_lacking omits have the CRLs?  Unlike the
+ * roots, that can be known without a quorum. */
+bool objects_have_crls(const struct objects *o);
 size_t objects_behind(const struct objects *o); /* how many are not */
 /* Is something to be told to operators?  Then what. */
 bool objects_alarm(const struct objects *o, char *why, size_t size);

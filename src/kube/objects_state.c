@@ -201,6 +201,18 @@ bool objects_are_current(const struct objects *o)
 	       !all_refuse(o, ROOT_MAP) && !all_refuse(o, CRL_MAP);
 }
 
+bool objects_have_crls(const struct objects *o)
+{
+	for (size_t i = 1; i < o->n; i++) {
+		const struct place *p = &o->places[i];
+
+		if (is_behind(o, p, CRL_MAP) && !p->copies[CRL_MAP].refused &&
+		    !objects_may_be_newer(o, p, CRL_MAP))
+			return false;
+	}
+	return objects_are_listed(o);
+}
+
 static bool selects_none(const struct objects *o)
 {
 	for (size_t i = 1; i < o->n; i++)
@@ -223,6 +235,17 @@ static const char *cluster_lacks(const struct objects *o, enum kind map)
 	return selects_none(o) ? "none_selected" : NULL;
 }
 
+/* They stay for want of a quorum, and may omit what this node has revoked. */
+static bool has_other_crls(const struct objects *o, const struct place *p)
+{
+	const struct copy *c = &p->copies[CRL_MAP];
+
+	return objects_are_listed(o) && is_behind(o, p, CRL_MAP) &&
+	       objects_may_be_newer(o, p, CRL_MAP) &&
+	       (c->crl_index != o->age.crl_index ||
+		   c->unlogged != o->age.unlogged);
+}
+
 static const char *namespace_lacks(
     const struct objects *o, const struct place *p, enum kind map)
 {
@@ -232,6 +255,8 @@ static const char *namespace_lacks(
 		return "refused";
 	if (is_behind(o, p, map) && c->contests > 1 && !c->ours)
 		return "overwritten";
+	if (map == CRL_MAP && has_other_crls(o, p))
+		return "other_node";
 	return p->scope == SCOPE_EXCLUDED && c->ours && !p->ending ? "excluded"
 								   : NULL;
 }

@@ -167,6 +167,11 @@ static struct verdict judge_node(
 		worst.state = MISSING;
 		err_set(&worst.why, E_IO, "%s",
 		    output_string(own, "not_publishing"));
+	} else if (is_true(own, "busy") && !is_true(own, "quorum")) {
+		worst.state = MISSING;
+		err_set(&worst.why, E_UNAVAILABLE,
+		    "its node has not written the newest CRLs yet; check again "
+		    "with `quorate cert show`");
 	} else if (is_true(own, "busy")) {
 		worst.state = PENDING;
 		err_set(&worst.why, E_UNAVAILABLE,
@@ -182,7 +187,8 @@ static struct verdict judge_node(
 	return worst;
 }
 
-/* Any of a cluster's nodes can publish for it. */
+/* Any of a cluster's nodes can publish for it, but one that leaves the
+ * ConfigMaps to another does not know what they hold. */
 static json_t *crl_row(const struct session *s, const struct ca_view *v,
     const struct enforcement_query *q, const char *cluster)
 {
@@ -195,7 +201,8 @@ static json_t *crl_row(const struct session *s, const struct ca_view *v,
 		struct verdict one;
 
 		if (v->nodes[i].removed ||
-		    !span_eq_str(v->nodes[i].cluster, cluster))
+		    !span_eq_str(v->nodes[i].cluster, cluster) ||
+		    is_true(answer_of(s, v->nodes[i].id), "stands_by"))
 			continue;
 		one = judge_node(s, q, v->nodes[i].id);
 		if (one.state <= best.state)

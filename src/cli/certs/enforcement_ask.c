@@ -84,6 +84,8 @@ static bool is_under_way(const struct inquiry *q, const json_t *answer)
 	const json_t *row;
 	size_t i;
 
+	if (q->carries && json_is_true(json_object_get(answer, "busy")))
+		return true;
 	json_array_foreach(issuers_of(answer), i, row)
 	{
 		if (q->carries && json_is_true(json_object_get(row, "pending")))
@@ -131,14 +133,19 @@ static bool ask_once(
 	return ok;
 }
 
+static void ask_until_done(
+    struct inquiry *q, struct client *c, size_t server, size_t at)
+{
+	while (ask_once(q, c, server, at) && asks_again(q, q->answers[at]))
+		nanosleep(&(struct timespec){0, POLL_NS}, NULL);
+}
+
 static bool ask(struct client *c, size_t server, void *arg)
 {
 	struct inquiry *q = arg;
 
-	if (json_object_get(q->silent, q->list.servers[server]) != NULL)
-		return false;
-	while (ask_once(q, c, 0, server) && asks_again(q, q->answers[server]))
-		nanosleep(&(struct timespec){0, POLL_NS}, NULL);
+	if (json_object_get(q->silent, q->list.servers[server]) == NULL)
+		ask_until_done(q, c, 0, server);
 	return false;
 }
 
@@ -218,8 +225,10 @@ static void carry_to(struct inquiry *q, struct client *c, size_t to)
 		else
 			failure = why;
 	}
-	if (changed)
-		(void)ask_once(q, c, to, to);
+	if (changed) {
+		q->until_ms = clock_mono_ms() + WAIT_MS;
+		ask_until_done(q, c, to, to);
+	}
 	if (failure.code != E_OK)
 		json_set(q->answers[to], "not_carried",
 		    json_span(span_str(failure.text)));

@@ -51,6 +51,8 @@ struct publisher {
 	pthread_mutex_t lock;
 	char why[160];             /* the last attempt failed; under lock */
 	atomic_uint_fast64_t done; /* index of what was published last */
+	/* Calls of publish_refresh, and how many of them that covers. */
+	atomic_uint_fast64_t refreshes, refreshed;
 	uint64_t retry_ms;
 	uint64_t until_s; /* of the last edition; 0: there is none */
 	uint8_t sum[FILES][SHA256_LEN]; /* of what the files hold */
@@ -223,9 +225,11 @@ static void publish(struct publisher *p)
 	struct edition at = {0};
 	struct err e = {0};
 	struct readers to;
+	uint64_t refreshes;
 	enum code rc;
 
 	atomic_store(&p->again, false);
+	refreshes = atomic_load(&p->refreshes);
 	to.current = atomic_load(&p->current);
 	to.cluster = atomic_load(&p->keeps);
 	at.age.unconfirmed = atomic_load(&p->unconfirmed);
@@ -236,6 +240,7 @@ static void publish(struct publisher *p)
 		rc = hand_out(p, out, &at, &to, &e);
 	if (rc == E_OK) {
 		atomic_store(&p->done, at.age.index);
+		atomic_store(&p->refreshed, refreshes);
 		p->until_s = at.until_s;
 		set_why(p, "");
 	} else {
@@ -290,8 +295,10 @@ void publish_refresh(struct node *n)
 {
 	struct publisher *p = n->publisher;
 
-	if (p != NULL)
-		publish_again(p);
+	if (p == NULL)
+		return;
+	atomic_fetch_add(&p->refreshes, 1);
+	publish_again(p);
 }
 
 /* A node that was away would send CRLs without what was revoked meanwhile, and
@@ -484,6 +491,23 @@ uint64_t publish_upto(void *ctx)
 	uint64_t there = n->kube == NULL ? done : kube_current(n->kube);
 
 	return there < done ? there : done;
+}
+
+/* In the order in which a CRL travels, so that none slips between two checks.
+ */
+bool publish_has_crls(struct node *n)
+{
+	struct publisher *p = n->publisher;
+
+	if (p == NULL || !is_kept(p))
+		return true;
+	if (n->offline_logging.published != n->offline.crls.edition ||
+	    atomic_load(&p->refreshed) != atomic_load(&p->refreshes))
+		return false;
+	for (size_t i = 0; i < n->view->crls_n; i++)
+		if (n->view->crls[i].signed_index > atomic_load(&p->done))
+			return false;
+	return n->kube == NULL || kube_has_crls(n->kube);
 }
 
 static void add_in_cluster(

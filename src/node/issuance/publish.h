@@ -10,7 +10,7 @@ struct node;
 struct publisher;
 enum code publish_start(struct node *n, struct err *e) MUST_CHECK;
 void publish_view(struct node *n); /* there is a newer one */
-/* The corporate CRLs that the node holds have changed. */
+/* The corporate or offline CRLs that the node holds have changed. */
 void publish_refresh(struct node *n);
 /* Does this node keep its cluster's ConfigMaps?  One that catches up, or was
  * replaced while it was down, would bring old CRLs back: so it begins once it
@@ -31,6 +31,9 @@ uint64_t publish_upto(void *ctx);
 /* Except in these (kube_lacking), a line "CLUSTER/NAMESPACE REASON" each.  Any
  * thread. */
 void publish_lacking(void *ctx, struct buf *roots, struct buf *crls);
+/* Do they have every CRL that the node has, logged or not, with the same
+ * exceptions?  The node must have a state. */
+bool publish_has_crls(struct node *n);
 void publish_subscribed(void *ctx); /* of front_ops */
 /* Are Envoys sent roots and CRLs that no quorum has confirmed?  Any thread. */
 bool publish_is_provisional(struct node *n);

@@ -221,10 +221,8 @@ static bool is_open(struct node *n, const struct ca_issuer *is)
 
 static bool is_busy(struct node *n)
 {
-	for (size_t i = 0; i < n->view->crls_n; i++)
-		if (n->view->crls[i].signed_index > publish_upto(n))
-			return true;
-	return ca_revoking(n->ca, NULL) != E_NOTFOUND;
+	return !publish_has_crls(n) ||
+	       (has_quorum(n) && ca_revoking(n->ca, NULL) != E_NOTFOUND);
 }
 
 static json_t *not_publishing(struct node *n)
@@ -320,7 +318,8 @@ static enum code answer(struct node *n, void *arg, struct err *e)
 	json_set(q->out, "applied", json_u64(ca_applied(n->ca)));
 	json_set(q->out, "quorum", json_boolean(has_quorum(n)));
 	json_set(q->out, "linked", json_boolean(hears_issuing_nodes(n)));
-	json_set(q->out, "busy", json_boolean(has_quorum(n) && is_busy(n)));
+	json_set(q->out, "busy", json_boolean(is_busy(n)));
+	json_set(q->out, "stands_by", json_boolean(publish_stands_by(n)));
 	json_set(q->out, "merging",
 	    json_boolean(has_quorum(n) && offline_waiting(n) > 0));
 	json_set(q->out, "issuers", rows);

@@ -644,8 +644,11 @@ TEST(an_offline_node_replaces_only_what_is_older)
 	assert_non_null(strstr(
 	    fake_body("/older/" CRLS), "\"quorate.io/crl-index\":\"20\""));
 	assert_int_equal(fake_asked_n("PATCH"), 3);
+	assert_false(objects_have_crls(o));
 	for (int i = 0; i < 3; i++)
 		fake_answer("PATCH", 200, WRITTEN("11"));
+	assert_true(objects_have_crls(o));
+	lacking_are(CONTENT_CRLS, "newer other_node\nunknown other_node\n");
 	assert_int_equal(objects_behind(o), 0);
 	assert_false(objects_are_current(o));
 	want_at("CRL\n", 20, false);
