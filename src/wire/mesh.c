@@ -250,6 +250,7 @@ static void status_fields(
 	field_bool(f, &w->hsm_failed, &p->hsm_failed);
 	field_bool(f, &w->halted, &p->halted);
 	field_bool(f, &w->clock_doubted, &p->clock_doubted);
+	field_bool(f, &w->crls_lacking, &p->crls_lacking);
 	field_u32(f, &w->issuer_key_place, &p->places.issuer_keys);
 	field_u32(f, &w->seal_key_place, &p->places.seal_key);
 	field_bytes(f, &w->crl_notices, &p->crl_notices, WIRE_NOTICES_MAX,

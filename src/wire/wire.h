@@ -115,6 +115,7 @@ struct wire_status {
 	bool hsm_failed;
 	bool halted; /* diverged, or held before an entry */
 	bool clock_doubted;
+	bool crls_lacking; /* publish_leaves_behind */
 	struct node_places places;
 	struct span crl_notices;            /* as in pki/crl_notice.h */
 	const struct ca_signed_head *heads; /* WIRE_HEADS_MAX at most */

@@ -534,6 +534,20 @@ void publish_lacking(void *ctx, struct buf *roots, struct buf *crls)
 	buf_free(&no_crls);
 }
 
+bool publish_leaves_behind(struct node *n)
+{
+	struct buf roots = {0}, crls = {0};
+	bool any;
+
+	if (n->kube != NULL)
+		kube_lacking(n->kube, &roots, &crls);
+	/* A line for the whole cluster is the only one. */
+	any = crls.failed || (crls.len > 0 && crls.p[0] != '*');
+	buf_free(&roots);
+	buf_free(&crls);
+	return any;
+}
+
 enum code publish_start(struct node *n, struct err *e)
 {
 	const struct config *c = &n->datadir.config;

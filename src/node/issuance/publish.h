@@ -31,6 +31,9 @@ uint64_t publish_upto(void *ctx);
 /* Except in these (kube_lacking), a line "CLUSTER/NAMESPACE REASON" each.  Any
  * thread. */
 void publish_lacking(void *ctx, struct buf *roots, struct buf *crls);
+/* Does a namespace lack the CRLs, in a cluster that gets them?  Call
+ * publish_upto first.  Any thread. */
+bool publish_leaves_behind(struct node *n);
 /* Do they have every CRL that the node has, logged or not, with the same
  * exceptions?  The node must have a state. */
 bool publish_has_crls(struct node *n);

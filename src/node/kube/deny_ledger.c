@@ -199,6 +199,21 @@ static uint64_t published_everywhere(struct node *n)
 	return index;
 }
 
+/* A cluster with a namespace that that index does not speak for; or empty. */
+static struct span cluster_lacking(struct node *n)
+{
+	for (size_t i = 0; i < n->view->nodes_n; i++) {
+		const struct ca_node *one = &n->view->nodes[i];
+		const struct peer *p = peers_find(n, one->id);
+
+		if (one->id == n->id
+			? publish_leaves_behind(n)
+			: p != NULL && !one->removed && p->crls_lacking)
+			return one->cluster;
+	}
+	return SPAN_EMPTY;
+}
+
 /* Is its node removed, with every certificate in the log, and every revoked one
  * on this CRL or expired? */
 static bool is_final(const struct node *n, const struct ca_crl *c)
@@ -236,6 +251,7 @@ static bool without_final(struct node *n, struct ca_view *out)
 struct verdicts {
 	const struct ca_view *view;
 	uint64_t published;
+	struct span lacking; /* cluster_lacking */
 	json_t *logged, *released, *held;
 };
 
@@ -246,10 +262,12 @@ static bool judge_row(struct verdicts *v, const struct node *n,
 {
 	uint64_t now_ms = clock_mono_ms();
 	const struct ca_issuer *waits;
-	enum deny_need need = deny_lift_need(
-	    v->view, &row->history, v->published, ca_time_ms(n->ca), &waits);
+	enum deny_need need = deny_lift_need(v->view, &row->history,
+	    v->lacking.len > 0 ? 0 : v->published, ca_time_ms(n->ca), &waits);
+	/* That namespace may also have lost CRLs that it had. */
+	bool exposed = v->lacking.len > 0 && need != DENY_NEEDLESS;
 
-	if (need == DENY_NEEDED)
+	if (need == DENY_NEEDED || exposed)
 		row->needless_ms = 0;
 	else if (need == DENY_NEEDLESS && row->needless_ms == 0)
 		row->needless_ms = now_ms;
@@ -257,6 +275,12 @@ static bool judge_row(struct verdicts *v, const struct node *n,
 		return true;
 	if (need == DENY_NEEDED && !set_add(&v->logged, rule, json_true()))
 		return false;
+	if (exposed)
+		return set_add(&v->held, rule,
+		    json_sprintf("a namespace in cluster %.*s lacks the CRLs; "
+				 "`quorate cert show` of a revoked certificate "
+				 "names it",
+			SPAN_ARG(v->lacking)));
 	if (row->needless_ms == 0 && waits != NULL)
 		return set_add(&v->held, rule,
 		    json_sprintf("not every node publishes a current CRL of "
@@ -280,6 +304,7 @@ static enum code judge_by(struct deny_ledger *l, struct node *n,
 	const char *rule;
 	json_t *at;
 
+	v.lacking = cluster_lacking(n); /* after `published` */
 	json_object_foreach(l->positions, rule, at)
 	{
 		ok &= judge_row(&v, n, rule, &l->rows[json_integer_value(at)]);

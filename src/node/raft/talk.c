@@ -242,6 +242,7 @@ void talk_status(struct node *n)
 	s->issued = n->proposals.issued;
 	s->refused = metric_get(M_issue_refused);
 	s->published = publish_upto(n);
+	s->crls_lacking = publish_leaves_behind(n);
 	s->backup_s = n->backups.last_s;
 	s->links = links;
 	s->links_n = peers_links(n, links);
@@ -324,6 +325,7 @@ static void on_status(
 	p->issued = s->issued;
 	p->refused = s->refused;
 	p->published = s->published;
+	p->crls_lacking = s->crls_lacking;
 	level_hear(p, s);
 	stop_heard(p, s);
 	backups_hear(n, s->backup_s);

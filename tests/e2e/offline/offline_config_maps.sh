@@ -1,5 +1,6 @@
 #!/bin/bash
-# A CRL counts as published only once the cluster's ConfigMaps have it.
+# A CRL counts as published only once the cluster's ConfigMaps have it, and a
+# deny rule stays until then.
 # shellcheck disable=SC2317 # functions that check and wait_for call
 set -u
 # shellcheck source=tests/lib.sh
@@ -29,6 +30,10 @@ shown_as() { # folder state [position of the cluster]
 	json_of ".enforcement[${3:-0}].crl.state == \"$2\"" cert show "$(serial "$1")" --server "$(at east)"
 }
 
+has_rule() { # true|false account
+	holds ".spec | tostring | contains(\"/sa/$2\") == $1" <api-east/istio-system.quorate-deny.json
+}
+
 second_node() { # node cluster: with the options of the last api_start
 	node_name "$1"
 	q token create --cluster "$2" --out "tokens/$1" &&
@@ -37,7 +42,8 @@ second_node() { # node cluster: with the options of the last api_start
 }
 
 must "east has an API server" api_start east
-must "a trust domain in east" domain_new east --offline-window 1h "${kubernetes[@]}"
+must "a trust domain in east" domain_new east --offline-window 1h "${kubernetes[@]}" \
+	--set kubernetes.deny_policies=east/istio-system/quorate-deny
 must "west has an API server" api_start west
 must "west joins" node_join west "${kubernetes[@]}"
 must "east's tokens are taken" cluster_keys east
@@ -55,7 +61,7 @@ for cluster in east west; do check "$cluster has the CRL by then" mounted_refuse
 
 touch api-east/pay.slow
 must "a revocation while a write in east hangs" run revoke shop/slow
-check "east is not said to refuse it" shows 'east: not yet'
+check "east is not said to refuse it by CRL" shows 'east: by deny rule\.'
 check "with the reason" shows 'CRL: its node has not written the newest CRLs'
 check "west is" shows 'west: by CRL\.'
 check "cert show agrees" shown_as slow missing
@@ -74,6 +80,24 @@ must "east restarts offline" wait_for 20 is_offline east
 check "what it wrote before counts" wait_for 10 shown_as slow published
 check "and so does a new CRL" json_of '.enforcement[0].crl.state == "published"' revoke shop/restarted
 must "the link heals" heal
+
+# ---- A lift while a namespace refuses the CRLs ----
+
+for cluster in east west; do
+	must "east logs a certificate for shop/in-$cluster" issue in-$cluster east shop in-$cluster
+	touch api-$cluster/pay.refuses
+	must "which is revoked" q revoke shop/in-$cluster
+	must "and gets a rule" wait_for 10 has_rule true in-$cluster
+	must "the block is lifted" q revoke shop/in-$cluster --lift
+	expect 0 "a namespace in $cluster lacks the CRLs" "did not reach 1 namespace: $cluster/pay" \
+		q revoke "$(serial in-$cluster)" --wait all
+	check "so the rule stays" stays 4 has_rule true in-$cluster
+	check "and east says why" status_of east \
+		"any(.deny_rules.policies[0].held[]; test(\"a namespace in cluster $cluster lacks\"))"
+	rm api-$cluster/pay.refuses
+	check "the rule goes once the namespace accepts them" wait_for 40 has_rule false in-$cluster
+	check "and its ConfigMap refuses the certificate" mounted_refuses $cluster in-$cluster
+done
 
 # ---- Two nodes in one cluster ----
 

@@ -92,6 +92,7 @@ static void status_level(struct sample *s, struct wire_status *t)
 	FLAG(t->hsm_failed);
 	FLAG(t->halted);
 	FLAG(t->clock_doubted);
+	FLAG(t->crls_lacking);
 	bytes(s, &t->crl_notices, WIRE_NOTICES_MAX);
 	U64(t->level);
 	if (there(s, t->confirmation)) {
