@@ -18,6 +18,7 @@
 
 #define MANAGER "quorate"
 #define CRL_INDEX "quorate.io/crl-index" /* an annotation: struct kube_age */
+#define RESTORED "quorate.io/restored"   /* another: objects_were_restored */
 #define OTHER_NODE "another node"
 /* A namespace's admission webhook can take 30 s to fail. */
 #define ASKED_REFUSED_MAX 8
@@ -273,11 +274,16 @@ static void copies_begun(void *arg)
 		f->o->places[i].copies[f->kind].found = false;
 }
 
+static const char *annotation(const json_t *metadata, const char *name)
+{
+	return json_string_value(
+	    json_object_get(json_object_get(metadata, "annotations"), name));
+}
+
 /* INDEX, or INDEX.CORPORATE. */
 static void take_age(struct copy *c, const json_t *metadata)
 {
-	const char *text = json_string_value(json_object_get(
-	    json_object_get(metadata, "annotations"), CRL_INDEX));
+	const char *text = annotation(metadata, CRL_INDEX);
 	char *end = NULL;
 
 	c->crl_index = text != NULL ? strtoull(text, &end, 10) : 0;
@@ -304,6 +310,7 @@ static void copy_seen(void *arg, const json_t *object, bool gone)
 	/* A backup may lose the field managers, but keeps our annotation. */
 	if (c->foreign && c->crl_index != 0)
 		c->ours = f->o->restored = true;
+	f->o->restored |= annotation(metadata, RESTORED) != NULL;
 	snprintf(c->seen, sizeof(c->seen), "%s",
 	    gone || version == NULL ? "" : version);
 	c->touched = true;
@@ -447,8 +454,9 @@ static void on_put(void *arg, const struct api_answer *a)
 
 /* Every node with these CRLs writes the same number, so a second write of them
  * still changes nothing. */
-static bool annotate(json_t *body, const struct kube_age *age)
+static bool annotate(json_t *body, const struct objects *o)
 {
+	const struct kube_age *age = &o->age;
 	char text[48];
 
 	snprintf(text, sizeof(text), "%llu.%llu",
@@ -458,7 +466,9 @@ static bool annotate(json_t *body, const struct kube_age *age)
 		text[strcspn(text, ".")] = '\0';
 	return age->crl_index == 0 ||
 	       json_object_set_new(json_object_get(body, "metadata"),
-		   "annotations", json_pack("{s:s}", CRL_INDEX, text)) == 0;
+		   "annotations",
+		   json_pack("{s:s, s:s*}", CRL_INDEX, text, RESTORED,
+		       o->marks_restore ? "true" : NULL)) == 0;
 }
 
 static bool render(struct objects *o, enum kind kind)
@@ -484,7 +494,7 @@ static bool render(struct objects *o, enum kind kind)
 		      "name", object_kinds[kind].name, "labels",
 		      "istio.io/config", "true", "data", object_kinds[kind].key,
 		      (const char *)pem->p, pem->len);
-	text = body == NULL || (kind == CRL_MAP && !annotate(body, &o->age))
+	text = body == NULL || (kind == CRL_MAP && !annotate(body, o))
 		   ? NULL
 		   : json_dumps(body, JSON_COMPACT);
 	json_decref(body);
@@ -558,6 +568,27 @@ static bool write_copies(struct objects *o, struct place *p, uint64_t now_ms)
 	return true;
 }
 
+static void all_due(struct objects *o, enum kind kind)
+{
+	buf_free(&o->body[kind]);
+	for (size_t i = 0; i < o->n; i++) {
+		o->places[i].copies[kind].due = true;
+		o->places[i].copies[kind].doubted[0] = '\0';
+	}
+}
+
+/* Our write removes the evidence of a restore, so it carries a note for the
+ * next process while the restored roots stay. */
+static void mark_restore(struct objects *o)
+{
+	bool marks =
+	    o->restored && incumbent_is_there(&o->incumbents[ROOT_MAP]);
+
+	if (marks != o->marks_restore)
+		all_due(o, CRL_MAP);
+	o->marks_restore = marks;
+}
+
 /* Whoever was not served goes first the next time. */
 static void write_due(struct objects *o)
 {
@@ -567,6 +598,7 @@ static void write_due(struct objects *o)
 	if (o->rests || now < o->pause_ms || !api_is_up(o->api) ||
 	    !objects_are_listed(o))
 		return;
+	mark_restore(o);
 	for (size_t i = 0; i < o->n; i++, o->next++)
 		if (!write_copies(o, &o->places[o->next % o->n], now))
 			return;
@@ -588,15 +620,6 @@ void objects_tick(struct objects *o)
 }
 
 /* ---- What is wanted ---- */
-
-static void all_due(struct objects *o, enum kind kind)
-{
-	buf_free(&o->body[kind]);
-	for (size_t i = 0; i < o->n; i++) {
-		o->places[i].copies[kind].due = true;
-		o->places[i].copies[kind].doubted[0] = '\0';
-	}
-}
 
 enum code objects_want(
     struct objects *o, const struct span pem[CONTENTS], struct err *e)

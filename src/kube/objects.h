@@ -47,7 +47,7 @@ void objects_take(struct objects *o);
 void objects_moving(struct objects *o, bool moving);
 /* To be called a few times a second, and after objects_want. */
 void objects_tick(struct objects *o);
-/* Were CRLs of ours found under another manager since the start? */
+/* Were CRLs of ours found under another manager, also by an earlier process? */
 bool objects_were_restored(const struct objects *o);
 /* Is all as it is to be?  Namespaces that keep refusing what another one has
  * accepted do not count. */

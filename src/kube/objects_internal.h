@@ -66,9 +66,10 @@ struct objects {
 	struct incumbent incumbents[MAPS];
 	kube_judge_fn *judge;
 	void *judge_ctx;
-	unsigned flaws;    /* of the incumbent's roots: enum kube_flaw */
-	uint64_t judge_ms; /* when that is due again; 0: it is out of date */
-	bool restored;     /* objects_were_restored */
+	unsigned flaws;     /* of the incumbent's roots: enum kube_flaw */
+	uint64_t judge_ms;  /* when that is due again; 0: it is out of date */
+	bool restored;      /* objects_were_restored */
+	bool marks_restore; /* in the CRL_MAP that it writes */
 	bool bundle_inherited; /* the incumbent created ISTIO_BUNDLE */
 	bool moving;           /* the mesh, from another CA to us */
 	struct place *places;  /* by name */

@@ -151,6 +151,8 @@ must "with an empty Secret" kube replace --force -f "$manifest"
 must "the node starts" node_start east
 check "an alarm says why the Secret stays empty" wait_for 20 alarms east 'istiod-tls.*another program.*delete'
 check "it pages too" wait_for 5 pages
+must "the node restarts" eval 'node_stop east && node_start east'
+check "the alarm is back" wait_for 20 alarms east 'istiod-tls.*another program.*delete'
 must "the ConfigMaps are deleted" kubectl --context east delete -f "$T/export.yaml"
 check "the node fills the Secret" wait_for 20 is_filled
 

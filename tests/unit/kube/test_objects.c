@@ -2,6 +2,8 @@
  * plays. */
 #include "objects_cluster.h"
 
+#include <jansson.h>
+
 TEST(every_namespace_gets_both)
 {
 	want("ROOT\n", "CRL\n");
@@ -587,6 +589,53 @@ TEST(our_crls_that_a_backup_brought_back_do_not_expire)
 		RESTORED("11", ",{\"manager\":\"quorate\"," CRL_FIELD "}"))));
 	want("ROOT\n", "CRL 2\n");
 	assert_int_equal(fake_asked_n(SHOP_CRLS), 1);
+}
+
+/* Another process finds these roots, and CRLs with the last write's metadata.
+ */
+static void restart_after_writing_crls(const char *roots)
+{
+	json_t *map = json_loads(fake_body(SHOP_CRLS), 0, NULL);
+	json_t *list = json_pack("{s:{s:s}, s:[o]}", "metadata",
+	    "resourceVersion", "11", "items", map);
+	json_t *added = json_loads(
+	    "{\"namespace\":\"shop\",\"resourceVersion\":\"11\","
+	    "\"managedFields\":[{\"manager\":\"quorate\"," CRL_FIELD "}]}",
+	    0, NULL);
+	char *crls;
+
+	json_object_update_new(json_object_get(map, "metadata"), added);
+	crls = json_dumps(list, 0);
+	after_each();
+	before_each();
+	objects_age(o, &(struct kube_age){.crl_index = 8});
+	want("ROOT\n", "CRL\n");
+	found(TWO, roots, crls);
+	free(crls);
+	json_decref(list);
+}
+
+TEST(a_restore_is_remembered_across_restarts_until_its_roots_are_deleted)
+{
+	const char *roots = LIST_OF(THEIRS("shop", "kubectl") WITH_ROOTS, "10");
+
+	objects_age(o, &(struct kube_age){.crl_index = 8});
+	want("ROOT\n", "CRL\n");
+	found(TWO, roots, LIST_OF(RESTORED("9", ""), "10"));
+	assert_true(objects_were_restored(o));
+	for (int i = 0; i < 2; i++) {
+		restart_after_writing_crls(roots);
+		assert_true(objects_were_restored(o));
+	}
+	fake_answer(SHOP_CRLS, 200, WRITTEN("11"));
+	assert_true(fake_tell(WATCH_ROOTS,
+	    "{\"type\":\"DELETED\",\"object\":" THEIRS("shop", "kubectl")
+		WITH_ROOTS "}"));
+	objects_tick(o);
+	/* Roots that istio-csr writes later are not from a backup. */
+	restart_after_writing_crls(
+	    LIST_OF(THEIRS("shop", "istio-csr") WITH_ROOTS, "10"));
+	assert_false(objects_were_restored(o));
 }
 
 TEST(nothing_is_written_before_istios_bundle_is_listed)
