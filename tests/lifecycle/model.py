@@ -156,7 +156,7 @@ class Model:
         self.root, self.next_root = Root(1), None
         self.rotation_step, self.rotation_time = 0, 0  # the last step, or 0 once it has ended
         self.merge_time = 0  # of the last journaled certificate, which restarts its wait
-        self.chain_time = 0  # when the corporate chain or the anchor last changed
+        self.chain_times = [0]  # when the corporate chain or the anchor changed
         self.ztunnel_warned = False  # a command said that two CA keys have one name
         self.corporate_revoked = []  # of corporate.Signed
         self.asks_acknowledgment = False  # builds before feature level 8 do not

@@ -6,6 +6,8 @@ from ..invariants import check_all
 from ..model import HOUR, TTL_MAX_S
 from ..violation import Violation
 
+EARLIER_CHAINS_MAX = 8  # docs/reference/limits.md
+
 
 def sign_again(w, csr, template):
     if template not in UNUSUAL:
@@ -40,7 +42,9 @@ def is_refused_below_level_8(w, words, csr, template, other_partition):
 
 
 def can_renew(m):
-    return bool(m.root.subordinate) and m.whole() and not m.rotation_step
+    in_use = sum(m.now() < changed + TTL_MAX_S + HOUR for changed in m.chain_times)
+    has_room = in_use < EARLIER_CHAINS_MAX
+    return bool(m.root.subordinate) and m.whole() and not m.rotation_step and has_room
 
 
 def can_move(m):
@@ -56,7 +60,7 @@ def renew(w, other_partition=False):
         return
     root.subordinate = install(w, words, csr, old.template, other_partition)
     old.forgotten = not w.model.finalized
-    w.model.chain_time = w.model.now()
+    w.model.chain_times.append(w.model.now())
 
 
 def renew_rekeyed(w):
@@ -95,7 +99,7 @@ def can_change_anchor(m):
 def change_anchor(w):
     m = w.model
     anchor = "own" if m.root.anchor == "corporate" else "corporate"
-    changed = max(m.chain_time, m.rotation_time, m.merge_time)
+    changed = max(m.chain_times[-1], m.rotation_time, m.merge_time)
     early = anchor == "corporate" and m.now() < changed + TTL_MAX_S + HOUR
     single_paths = any(c.protocol in ("vault", "ejbca") for c in m.certificates)
     refusal = "--force" if early else "Vault or EJBCA API" * single_paths
@@ -103,7 +107,8 @@ def change_anchor(w):
         refusal = "constraint"
     if change(w, "root", "renew", "--anchor", anchor, *ROOT_KEY, refusal=refusal):
         m.root.anchor_set_by = w.release
-        m.root.anchor, m.chain_time = anchor, m.now()
+        m.root.anchor = anchor
+        m.chain_times.append(m.now())
 
 
 def can_upload_crl(m):
