@@ -12,3 +12,4 @@ LDFLAGS_test_head_ration := -Wl,--wrap=clock_mono_us,--wrap=inbox_call,--wrap=si
 LDFLAGS_test_proposals := -Wl,--wrap=raft_read_index
 LDFLAGS_test_sign_queue := -Wl,--wrap=signer_asked
 LDFLAGS_test_restart := -Wl,--wrap=clock_unix_ms
+LDFLAGS_test_merge := -Wl,--wrap=store_applied,--wrap=store_durable_applied
