@@ -28,7 +28,7 @@ struct fake {
 		int fd;
 		pthread_t thread;
 	} connections[CONNECTIONS_MAX];
-	size_t connections_n;
+	atomic_size_t connections_n;
 	char name[40];
 	int listen_fd;
 	pthread_t thread;
@@ -327,4 +327,9 @@ const char *fake_name(const struct fake *f)
 size_t fake_asked(const struct fake *f)
 {
 	return atomic_load(&f->asked);
+}
+
+size_t fake_connections(const struct fake *f)
+{
+	return atomic_load(&f->connections_n);
 }

@@ -36,6 +36,8 @@ void fake_posted(struct fake *f, struct buf *out);
 void fake_stop(struct fake *f);
 const char *fake_name(const struct fake *f); /* 127.0.0.1:port */
 size_t fake_asked(const struct fake *f);     /* requests read so far */
+/* Connections accepted so far. */
+size_t fake_connections(const struct fake *f);
 
 /* The certificate of every fake, self-signed for 127.0.0.1: also the root. */
 struct span fake_root_pem(void);
