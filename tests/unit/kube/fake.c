@@ -7,6 +7,7 @@
 #include "../must.h"
 
 #define ASKED_MAX 256
+#define RETRY_AFTER_S 2
 
 static struct asked {
 	char line[1200];
@@ -17,6 +18,7 @@ static size_t asked_n;
 static bool up = true;
 static char text[ASKED_MAX * 200];
 
+unsigned fake_retry_after_s = RETRY_AFTER_S;
 uint64_t fake_now_ms = 1000000;
 uint64_t __wrap_clock_mono_ms(void);
 
@@ -130,7 +132,7 @@ void fake_answer(const char *part, int status, const char *body)
 	const struct api_answer a = {.status = status,
 	    .body = status / 100 == 2 ? span_str(body) : SPAN_EMPTY,
 	    .lost = status == 0 || (status == 404 && body[0] == '<'),
-	    .retry_after_s = status == 429 ? 2 : 0,
+	    .retry_after_s = status == 429 ? fake_retry_after_s : 0,
 	    .why = status / 100 == 2 ? "" : body};
 
 	end(find(part), &a);
@@ -163,4 +165,5 @@ void fake_reset(void)
 {
 	fake_down();
 	fake_up();
+	fake_retry_after_s = RETRY_AFTER_S;
 }

@@ -6,6 +6,7 @@
 #include "kube/api.h"
 
 extern uint64_t fake_now_ms;
+extern unsigned fake_retry_after_s; /* of a 429; fake_reset restores 2 */
 
 struct api *fake_api(void);
 /* Without a connection; all that was asked ends without an answer. */

@@ -271,6 +271,19 @@ TEST(told_to_wait_it_waits)
 	alarm_says(NULL);
 }
 
+TEST(a_retry_after_of_a_day_pauses_writes_for_32_seconds)
+{
+	want("ROOT\n", "CRL\n");
+	listed(LIST_OF(NAMESPACE("shop"), "10"));
+	fake_retry_after_s = 86400;
+	fake_answer(CRLS, 429, "too many requests");
+	fake_answer(ROOTS, 200, WRITTEN("11"));
+	later(31900);
+	assert_int_equal(fake_asked_n("PATCH"), 0);
+	later(200);
+	assert_int_equal(fake_asked_n("PATCH"), 1);
+}
+
 TEST(a_refusal_is_told_and_tried_again)
 {
 	want("ROOT\n", "CRL\n");
