@@ -116,6 +116,18 @@ TEST(a_missing_secret_is_no_alarm_and_is_filled_when_it_appears)
 	assert_non_null(strstr(istiod_tls_refusal(&tls), "admission policy"));
 }
 
+TEST(a_withdrawn_certificate_is_not_written_until_the_next_comes)
+{
+	filled();
+	istiod_tls_withdraw(&tls);
+	changed("3");
+	tick(61000);
+	assert_int_equal(writes(), 0);
+	MUST(istiod_tls_want(&tls, "istio-system", span_str("{}"), &err));
+	tick(0);
+	assert_string_equal(fake_body("PATCH"), "{}");
+}
+
 TEST(a_deletion_or_another_namespace_causes_no_write)
 {
 	filled();
