@@ -495,6 +495,53 @@ TEST(a_head_of_something_else_is_told)
 	free(before);
 }
 
+/* ---- The file `servers` ---- */
+
+static void move_first_node(const char *host)
+{
+	struct ca_admin *c = calloc(1, sizeof(*c));
+	const struct ca_view *v;
+	FREED struct buf msg = {0};
+
+	assert_non_null(c);
+	MUST(ca_replay_view(log_of, &v, &err));
+	c->kind = CA_ADMIN_SET_NODE;
+	c->u.set_node = *ca_view_node(v, 1);
+	c->u.set_node.api_addresses[0] = span_str(host);
+	/* The wrapper logs it, and has the fake serve it as the last entry. */
+	MUST(__wrap_pki_envelope_sign(&msg, operator_key, v->trust_domain,
+	    span_of(v->chain, SHA256_LEN), clock_unix_ms() + 60000, c, 1,
+	    &err));
+	free(c);
+}
+
+/* After a command that is shown a head with that node's signature alone. */
+static void servers_are(uint64_t signer, const char *lines)
+{
+	FREED struct buf text = {0};
+	char path[PATH_MAX];
+
+	sign_head(NUMBER, signer, mark);
+	snprintf(
+	    none, sizeof(none), "{\"entries\":[],\"signed\":%.20000s}", mark);
+	desk_expect("cluster list", 0, "west");
+	MUST(fs_join(path, sizeof(path), desk_top, "servers", &err));
+	MUST(fs_read(path, 1000, &text, &err));
+	assert_true(buf_add_u8(&text, 0));
+	assert_string_equal((char *)text.p, lines);
+}
+
+TEST(a_new_address_is_added_at_once_and_only_a_majority_removes_the_old)
+{
+	const uint64_t voter = 1, no_voter = 2;
+
+	desk_put("servers", span_str("127.0.7.1:8444\n"), 0644);
+	servers_are(voter, "127.0.7.1:8444\n");
+	move_first_node("127.0.7.9");
+	servers_are(no_voter, "127.0.7.1:8444\n127.0.7.9:8444\n");
+	servers_are(voter, "127.0.7.9:8444\n");
+}
+
 /* ---- Before the root key signs ---- */
 
 #define IMPORT                                                                 \
