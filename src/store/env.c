@@ -2,6 +2,7 @@
  * lets go last, its errors in an operator's words. */
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -12,6 +13,8 @@
 #include "store/ranges.h"
 
 #define MAX_READERS 512
+/* LMDB's lock file has 64 bytes for each reader, and 128 for its header. */
+#define LOCK_FILE_BYTES ((off_t)MAX_READERS * 64 + 128)
 
 static const struct fault {
 	int rc;
@@ -140,6 +143,25 @@ static enum code open_tables(
 	return rc;
 }
 
+/* LMDB maps a sparse lock file, so a full disk would show as SIGBUS.  A file
+ * that has blocks already is no reason to refuse a start.  LMDB reports other
+ * errors. */
+static int allocate_lock_file(const char *dir)
+{
+	char path[PATH_MAX];
+	struct stat file;
+	int fd, rc;
+
+	if (fs_join(path, sizeof(path), dir, "lock.mdb", NULL) != E_OK ||
+	    (fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600)) < 0)
+		return 0;
+	rc = posix_fallocate(fd, 0, LOCK_FILE_BYTES);
+	if (fstat(fd, &file) == 0 && file.st_blocks > 0)
+		rc = 0;
+	close(fd);
+	return rc == ENOSPC || rc == EDQUOT ? rc : 0;
+}
+
 static enum code open_files(
     struct env *v, uint64_t map_size, unsigned flags, struct err *e)
 {
@@ -152,6 +174,7 @@ static enum code open_files(
 	if ((rc = mdb_env_set_mapsize(v->mdb, map_size)) != 0 ||
 	    (rc = mdb_env_set_maxreaders(v->mdb, MAX_READERS)) != 0 ||
 	    (rc = mdb_env_set_maxdbs(v->mdb, 2)) != 0 ||
+	    (rc = allocate_lock_file(v->path)) != 0 ||
 	    (rc = mdb_env_open(v->mdb, v->path, flags | MDB_NOTLS, 0600)) !=
 		0 ||
 	    (rc = (flags & MDB_RDONLY) != 0 ? 0 : fill(v->mdb)) != 0 ||

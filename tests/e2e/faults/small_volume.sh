@@ -67,15 +67,27 @@ must "the volume is enlarged" leave_free 65536
 node_runs south || pod_start # It exits if a database had to grow meanwhile.
 check "south is ready again" node_wait south
 
+node_stop south
+rm "$T"/south/node/{raft,state}/lock.mdb
+must "no new lock file fits" leave_free 0
+expect 1 "south does not start, and points to the space" 'free some disk space' \
+	timeout 20 quorated --data "$T/south" --config "$T/south.yaml"
+must "there is room for them" leave_free 65536
+pod_start
+check "south then starts" node_wait south
+
 restore() {
 	q snapshot restore "$T/saved" --data "$T/south/next" --cluster east --listen "${ADDR[east]}" \
 		--passphrase-file "$T/passphrase" --yes
 }
 must "there is a backup" q snapshot save "$T/saved"
 for n in south west east; do node_kill $n; done
-must "it does not fit" leave_free 1000
-expect 1 "a restore points to the space" 'free (some disk )?space' restore
-check "and leaves nothing behind" prints_nothing find "$T/south" -name 'next*'
+# The space ends at another file each time, also at the databases' lock files.
+for kib in $(seq 32 4 128) 1000; do
+	must "only $kib KiB are free" leave_free "$kib"
+	expect 1 "a restore points to the space" 'free (some disk )?space|No space left' restore
+	check "and leaves nothing behind" prints_nothing find "$T/south" -name 'next*'
+done
 must "it fits" leave_free 65536
 expect 0 "the restore can be repeated" 'The backup is restored' restore
 finish
