@@ -289,8 +289,8 @@ static enum code sign_for(struct session *s, const struct ca_view *v,
 		return rc;
 	if (keys.n == 0)
 		return err_set(e, E_EXHAUSTED,
-		    "node %llu has used up its issuer keys: add a new node for "
-		    "its cluster, then remove the old one",
+		    "node %llu has used up its issuer keys: replace the node "
+		    "(docs/how-to/replace-node.md)",
 		    (unsigned long long)n->id);
 	drop_used(&keys, v);
 	if (keys.n == 0)

@@ -13,6 +13,7 @@
 #include "front/api/hierarchy.h"
 #include "front/core/service.h"
 #include "pki/crl_notice.h"
+#include "pki/far_key.h"
 #include "pki/pki.h"
 #include "pki/shared_limits.h"
 
@@ -247,6 +248,38 @@ static void add_removals(json_t *o, const struct front_status *s)
 	json_set(o, "removed_by", by);
 }
 
+/* Each issuer uses up one of its node's keys of that type, and one command can
+ * sign CA_ISSUERS_AHEAD.  From level 7, RSA keys are generated as needed. */
+static void warn_of_last_keys(
+    struct buf *out, const struct ca_view *v, const struct ca_node *n)
+{
+	const struct ca_issuer *last = NULL;
+	int left = FAR_OWN_KEYS;
+	uint32_t kind;
+
+	for (size_t i = 0; i < v->issuers_n; i++)
+		if (v->issuers[i].node == n->id &&
+		    (last == NULL || v->issuers[i].added_ms >= last->added_ms))
+			last = &v->issuers[i];
+	if (n->removed || last == NULL)
+		return;
+	kind = ca_key_kind(last->spki);
+	if ((kind & (CA_KEY_RSA2048 | CA_KEY_RSA3072 | CA_KEY_RSA4096)) != 0 &&
+	    v->level >= CA_LEVEL_1_1)
+		return;
+	for (size_t i = 0; i < v->issuers_n; i++)
+		if (v->issuers[i].node == n->id &&
+		    ca_key_kind(v->issuers[i].spki) == kind)
+			left--;
+	if (left <= 2 * CA_ISSUERS_AHEAD)
+		buf_printf(out,
+		    "node %llu (%.*s) has %d of its %d issuer keys left, and "
+		    "each new issuer uses one: replace the node before they "
+		    "run out (docs/how-to/replace-node.md)\n",
+		    (unsigned long long)n->id, SPAN_ARG(n->cluster), left,
+		    FAR_OWN_KEYS);
+}
+
 /* Weaknesses of the set-up, which are no reason to page.  v may be NULL. */
 static json_t *warnings_json(
     const struct front_status *s, const struct ca_view *v)
@@ -257,6 +290,8 @@ static json_t *warnings_json(
 
 	if (v != NULL)
 		shared_warnings(&lines, v, NULL, clock_unix_ms() / 1000);
+	for (size_t i = 0; v != NULL && i < v->nodes_n; i++)
+		warn_of_last_keys(&lines, v, &v->nodes[i]);
 	if (s->crl_warning[0] != '\0')
 		buf_printf(&lines, "%s\n", s->crl_warning);
 	for (struct span rest = buf_span(&lines); span_line(&rest, &line);)
