@@ -276,6 +276,25 @@ static enum code order(struct restoring *w, EVP_PKEY *root_key,
 	return rc;
 }
 
+/* A node that never issues gets no API certificate, so no operator could reach
+ * it to renew the chain. */
+static enum code check_chain_lasts(
+    const struct ca_view *v, const struct issuer_plan *plan, struct err *e)
+{
+	uint64_t needed_s = plan->from_s + v->policy.issuer_settle_ms / 1000 +
+			    v->policy.ttl_max_s;
+
+	if (plan->end_s == 0 || plan->end_s > needed_s)
+		return E_OK;
+	return err_set(e, E_CONFLICT,
+	    "the backup's corporate chain %s; restore a backup from after its "
+	    "renewal, or see "
+	    "docs/runbooks/disaster-recovery.md#if-the-chain-has-expired",
+	    plan->end_s <= plan->from_s
+		? "has expired, so no issuer can be signed"
+		: "expires too soon for a node to issue");
+}
+
 static enum code sign(struct restoring *w, struct err *e)
 {
 	const struct ca_view *v = w->lost.recovery.view;
@@ -283,13 +302,9 @@ static enum code sign(struct restoring *w, struct err *e)
 	    v, w->request.node.cluster, lost_now_ms(&w->lost) / 1000);
 	struct issuer_certs certs = {0};
 	struct buf crl = {0};
-	enum code rc = issuer_plan_check(&plan, e);
+	enum code rc = check_chain_lasts(v, &plan, e);
 
-	if (rc != E_OK)
-		return err_set(e, rc,
-		    "the backup's corporate chain has expired, so no issuer "
-		    "can be signed; restore a backup from after its renewal");
-	if (w->root_key == NULL)
+	if (rc == E_OK && w->root_key == NULL)
 		rc = open_root_key(w, e);
 	plan.root_key = w->root_key;
 	if (rc == E_OK && plan.root_key != NULL &&
