@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "ca/apply/shared.h"
 #include "ca/model/endpoint.h"
 #include "cli/foreign/own_endpoint.h"
 #include "cli/session/custody.h"
@@ -488,6 +489,7 @@ static enum code retire_replaced(struct rotation *r, struct err *e)
 {
 	const struct ca_issuer *list[SESSION_COMMANDS];
 	uint64_t now_ms = clock_unix_ms();
+	struct ca_result refusal = {0};
 	const struct ca_view *v;
 	char when[32];
 	enum code rc = session_seen(r->s, &v, e);
@@ -508,6 +510,10 @@ static enum code retire_replaced(struct rotation *r, struct err *e)
 		    "command again then (--force cuts those workloads off)",
 		    SPAN_ARG(list[i]->name), when);
 	}
+	/* The nodes would refuse only what follows the retirement. */
+	if (n > 0 && own_of(v) != NULL &&
+	    !shared_check_last_root(v, own_of(v)->changed_ms, now_ms, &refusal))
+		return err_set(e, E_CONFLICT, "%s", refusal.why);
 	return rc == E_OK ? retire(r, REPLACE, &n, e) : rc;
 }
 
