@@ -141,6 +141,7 @@ class World:
         shortcuts = self.options.fast and {
             "LD_PRELOAD": f"{self.tools}/skew.so {self.tools}/shortcuts.so",
             "VERDICTS_FILE": str(self.folder / "verdicts"),
+            "GLIBC_TUNABLES": "glibc.malloc.hugetlb=1:glibc.malloc.top_pad=2097152",
         }
         return self.run(self.program("quorate", self.release), *words, env=shortcuts, **how)
 
