@@ -71,16 +71,26 @@ static enum code check_blocks(const struct node *n, const struct ca_issue *i,
 	return rc;
 }
 
+/* A node that restarts into a quorum has no preview.  It makes none, because a
+ * crash there would not be counted as one at a poison entry. */
 static enum code check_parent(
     struct node *n, const uint8_t serial[CA_SERIAL_LEN], struct err *e)
 {
+	const struct offline_state *o = &n->offline;
 	enum code rc = preview_update_listed(n, e);
 
-	return rc == E_OK && preview_revokes(n, NULL, serial, NULL)
-		   ? err_set(e, E_DENIED,
-			 "the presented certificate is revoked; that happened "
-			 "without a quorum, and is not logged yet")
-		   : rc;
+	if (rc != E_OK)
+		return rc;
+	if (preview_revokes(n, NULL, serial, NULL))
+		return err_set(e, E_DENIED,
+		    "the presented certificate is revoked; that happened "
+		    "without a quorum, and is not logged yet");
+	if (o->since_ms == 0 && o->preview.issuers == NULL &&
+	    offline_revocations(n) > 0)
+		return err_set(e, E_UNAVAILABLE,
+		    "this node is still logging revocations that it got "
+		    "without a quorum; retry, or use another node");
+	return E_OK;
 }
 
 /* *out: NULL if the journal does not have it waiting. */

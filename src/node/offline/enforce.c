@@ -6,7 +6,6 @@
 #include "base/clock.h"
 #include "base/log_event.h"
 #include "node/core/node.h"
-#include "node/recovery/skip.h"
 
 #define RETRY_MS 5000
 #define PREVIEW_MS (3600 * 1000ULL) /* to forget expired certificates */
@@ -144,23 +143,12 @@ static enum code update_crls(struct node *n, struct err *e)
 	return rc;
 }
 
-/* After a restart the journal's revocations count even with a quorum, until the
- * merge reaches them.  A node that is held at a poison entry applies nothing,
- * because the entry may have come from its journal. */
-static bool lacks_preview(const struct node *n)
-{
-	return n->offline.preview.issuers == NULL &&
-	       offline_revocations(n) > 0 && n->view != NULL && n->ca != NULL &&
-	       !skip_held(n);
-}
-
 static void run(struct node *n)
 {
 	struct enforcement *f = &n->offline.enforcement;
 	struct err e = {0};
-	enum code rc = f->due && (n->offline.since_ms != 0 || lacks_preview(n))
-			   ? preview_update(n, &e)
-			   : E_OK;
+	enum code rc =
+	    f->due && n->offline.since_ms != 0 ? preview_update(n, &e) : E_OK;
 
 	if (f->due) {
 		f->previewed_ms = clock_unix_ms();
@@ -198,7 +186,7 @@ void enforce_if_due(struct node *n)
 {
 	struct enforcement *f = &n->offline.enforcement;
 
-	f->due |= n->offline.since_ms != 0 ? is_outdated(n) : lacks_preview(n);
+	f->due |= n->offline.since_ms != 0 && is_outdated(n);
 	if (n->offline.since_ms == 0 && offline_waiting(n) == 0)
 		preview_clear(n);
 	if (f->retry_ms != 0 ? clock_mono_ms() >= f->retry_ms : f->due)

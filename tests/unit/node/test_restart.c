@@ -6,7 +6,6 @@
 #include "../store/help.h"
 #include "base/clock.h"
 #include "node/core/node.h"
-#include "node/recovery/skip.h"
 
 static struct domain d;
 static struct node *n;
@@ -133,7 +132,6 @@ void before_each(void)
 void after_each(void)
 {
 	offline_stop(n);
-	skip_close(n);
 	ca_view_unref(n->view);
 	ca_close(n->ca);
 	store_close(n->store);
@@ -164,10 +162,10 @@ static void start_with_journaled(struct ca_revoke r)
 	now_ms += 1000;
 	issue(&other, WEB, NULL);
 	MUST(offline_start(n, &err));
-	MUST(skip_open(n, &err));
 	enforce_if_due(n);
 }
 
+/* parent NULL: a request with a token. */
 static enum code renew(const struct ca_issue *parent)
 {
 	static struct ca_issue i;
@@ -177,12 +175,13 @@ static enum code renew(const struct ca_issue *parent)
 	return offline_may_issue(n, &i, &record, &err);
 }
 
-TEST(it_renews_nothing_that_a_journaled_selection_covers)
+TEST(it_renews_nothing_until_a_journaled_selection_is_merged)
 {
 	start_with_journaled((struct ca_revoke){
 	    .by = CA_REVOKE_MANY, .many.ns = span_str("app")});
-	REFUSED(renew(&first), E_DENIED, "is not logged yet");
-	REFUSED(renew(&renewal), E_DENIED, "is not logged yet");
+	REFUSED(renew(&first), E_UNAVAILABLE, "still logging revocations");
+	MUST(renew(NULL));
+	n->offline.merged = 1;
 	MUST(renew(&other));
 }
 
@@ -192,6 +191,13 @@ TEST(it_renews_no_renewal_of_a_journaled_serial)
 
 	memcpy(r.serial, first.serial, CA_SERIAL_LEN);
 	start_with_journaled(r);
-	REFUSED(renew(&renewal), E_DENIED, "is not logged yet");
-	MUST(renew(&other));
+	REFUSED(renew(&renewal), E_UNAVAILABLE, "still logging revocations");
+}
+
+/* A crash there would not be counted as one at a poison entry. */
+TEST(it_applies_nothing_from_the_journal_before_the_merge)
+{
+	start_with_journaled((struct ca_revoke){
+	    .by = CA_REVOKE_MANY, .many.ns = span_str("app")});
+	assert_null(n->offline.preview.issuers);
 }
