@@ -13,11 +13,13 @@
 #include <jansson.h>
 
 #include "base/clock.h"
+#include "base/sha256.h"
 #include "base/list.h"
 #include "base/log_event.h"
 
 #define MANAGER "quorate"
 #define CRL_INDEX "quorate.io/crl-index" /* an annotation: struct kube_age */
+#define CRL_SUM "quorate.io/crl-sum"     /* another: objects->crl_sum */
 #define RESTORED "quorate.io/restored"   /* another: objects_were_restored */
 #define OTHER_NODE "another node"
 /* A namespace's admission webhook can take 30 s to fail. */
@@ -284,8 +286,10 @@ static const char *annotation(const json_t *metadata, const char *name)
 static void take_age(struct copy *c, const json_t *metadata)
 {
 	const char *text = annotation(metadata, CRL_INDEX);
+	const char *sum = annotation(metadata, CRL_SUM);
 	char *end = NULL;
 
+	c->crl_sum = sum != NULL ? strtoull(sum, NULL, 16) : 0;
 	c->crl_index = text != NULL ? strtoull(text, &end, 10) : 0;
 	c->unlogged =
 	    end != NULL && *end == '.' ? strtoull(end + 1, NULL, 10) : 0;
@@ -457,8 +461,9 @@ static void on_put(void *arg, const struct api_answer *a)
 static bool annotate(json_t *body, const struct objects *o)
 {
 	const struct kube_age *age = &o->age;
-	char text[48];
+	char text[48], sum[17];
 
+	snprintf(sum, sizeof(sum), "%016llx", (unsigned long long)o->crl_sum);
 	snprintf(text, sizeof(text), "%llu.%llu",
 	    (unsigned long long)age->crl_index,
 	    (unsigned long long)age->unlogged);
@@ -467,7 +472,8 @@ static bool annotate(json_t *body, const struct objects *o)
 	return age->crl_index == 0 ||
 	       json_object_set_new(json_object_get(body, "metadata"),
 		   "annotations",
-		   json_pack("{s:s, s:s*}", CRL_INDEX, text, RESTORED,
+		   json_pack("{s:s, s:s*, s:s*}", CRL_INDEX, text, CRL_SUM,
+		       age->unlogged != 0 ? sum : NULL, RESTORED,
 		       o->marks_restore ? "true" : NULL)) == 0;
 }
 
@@ -621,6 +627,14 @@ void objects_tick(struct objects *o)
 
 /* ---- What is wanted ---- */
 
+static uint64_t sum_of(struct span pem)
+{
+	uint8_t sum[SHA256_LEN];
+
+	sha256_of(sum, pem);
+	return get_u64be(sum);
+}
+
 enum code objects_want(
     struct objects *o, const struct span pem[CONTENTS], struct err *e)
 {
@@ -636,6 +650,8 @@ enum code objects_want(
 			return err_nomem(e);
 		buf_free(&o->pem[i]);
 		o->pem[i] = now;
+		if (i == CONTENT_CRLS)
+			o->crl_sum = sum_of(pem[i]);
 		o->judge_ms = 0;
 		for (enum kind k = 0; k < KINDS; k++)
 			if ((int)object_kinds[k].content == i)

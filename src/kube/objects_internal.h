@@ -36,6 +36,7 @@ struct copy {
 	unsigned refusals; /* in a row */
 	uint64_t retry_ms, contested_ms;
 	uint64_t crl_index, unlogged; /* from its annotation; 0: it has none */
+	uint64_t crl_sum;             /* from another; 0: it has none */
 };
 
 /* A namespace; the first, whose name is empty, is the cluster itself. */
@@ -70,6 +71,9 @@ struct objects {
 	uint64_t judge_ms;  /* when that is due again; 0: it is out of date */
 	bool restored;      /* objects_were_restored */
 	bool marks_restore; /* in the CRL_MAP that it writes */
+	/* The start of the CRLs' SHA-256.  Two nodes without a quorum can reach
+	 * one kube_age with different CRLs. */
+	uint64_t crl_sum;
 	bool bundle_inherited; /* the incumbent created ISTIO_BUNDLE */
 	bool moving;           /* the mesh, from another CA to us */
 	struct place *places;  /* by name */

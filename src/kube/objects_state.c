@@ -243,7 +243,8 @@ static bool has_other_crls(const struct objects *o, const struct place *p)
 	return objects_are_listed(o) && is_behind(o, p, CRL_MAP) &&
 	       objects_may_be_newer(o, p, CRL_MAP) &&
 	       (c->crl_index != o->age.crl_index ||
-		   c->unlogged != o->age.unlogged);
+		   c->unlogged != o->age.unlogged ||
+		   (c->unlogged != 0 && c->crl_sum != o->crl_sum));
 }
 
 static const char *namespace_lacks(

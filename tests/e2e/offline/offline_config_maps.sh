@@ -108,4 +108,17 @@ must "the second node has the CRL" wait_for 10 is_revoked spare standby
 check "which does not make it published" stays 1 shown_as standby pending 1
 rm api-west/pay.slow
 check "the first node's write does" wait_for 10 shown_as standby published 1
+
+must "all three may issue offline" windows_open east
+must "west logs a certificate" issue first west shop first
+must "and so does its second node" issue second spare shop second
+must "all links break" cut_off east west spare
+kill -STOP "${PID[east]}"
+must "the first node revokes its own" without spare run revoke shop/first --server "$(at west)"
+must "and writes that" wait_for 10 mounted_refuses west first
+must "the second revokes its own, in as many CRLs" without west run revoke shop/second --server "$(at spare)"
+check "it does not take the first node's CRLs for its own" without west json_of \
+	'.enforcement[] | select(.cluster == "west") | .crl.state != "published"' \
+	cert show "$(serial second)" --server "$(at spare)"
+kill -CONT "${PID[east]}"
 finish
