@@ -277,12 +277,14 @@ static enum code order(struct restoring *w, EVP_PKEY *root_key,
 }
 
 /* A node that never issues gets no API certificate, so no operator could reach
- * it to renew the chain. */
+ * it to renew the chain.  The node judges that by its own clock. */
 static enum code check_chain_lasts(
-    const struct ca_view *v, const struct issuer_plan *plan, struct err *e)
+    const struct lost *l, const struct issuer_plan *plan, struct err *e)
 {
-	uint64_t needed_s = plan->from_s + v->policy.issuer_settle_ms / 1000 +
-			    v->policy.ttl_max_s;
+	const struct ca_policy *p = &l->recovery.view->policy;
+	uint64_t node_s = volume_now_ms(&l->volume) / 1000;
+	uint64_t now_s = node_s > plan->from_s ? node_s : plan->from_s;
+	uint64_t needed_s = now_s + p->issuer_settle_ms / 1000 + p->ttl_max_s;
 
 	if (plan->end_s == 0 || plan->end_s > needed_s)
 		return E_OK;
@@ -290,9 +292,8 @@ static enum code check_chain_lasts(
 	    "the backup's corporate chain %s; restore a backup from after its "
 	    "renewal, or see "
 	    "docs/runbooks/disaster-recovery.md#if-the-chain-has-expired",
-	    plan->end_s <= plan->from_s
-		? "has expired, so no issuer can be signed"
-		: "expires too soon for a node to issue");
+	    plan->end_s <= now_s ? "has expired, so no issuer can be signed"
+				 : "expires too soon for a node to issue");
 }
 
 static enum code sign(struct restoring *w, struct err *e)
@@ -302,7 +303,7 @@ static enum code sign(struct restoring *w, struct err *e)
 	    v, w->request.node.cluster, lost_now_ms(&w->lost) / 1000);
 	struct issuer_certs certs = {0};
 	struct buf crl = {0};
-	enum code rc = check_chain_lasts(v, &plan, e);
+	enum code rc = check_chain_lasts(&w->lost, &plan, e);
 
 	if (rc == E_OK && w->root_key == NULL)
 		rc = open_root_key(w, e);
