@@ -168,6 +168,12 @@ KNOWN = [
         ends_history=True,
     ),
     Failure(
+        "old-alarm-about-past-gap",
+        "up to 1.1.0, an expired issuer raises an alarm once the one that followed it is revoked",
+        r"L6: \w+ has the alarm: the issuer of .* ended .* it is the last one of its node",
+        lambda w, _: any(n.release for n in w.model.nodes),
+    ),
+    Failure(
         "old-node-refuses-crl",
         "a node of 1.1.0 takes no corporate CRL until it has heard a peer since its start",
         r"L7: `quorate crl upload` exits with 1: .*clock is wrong",

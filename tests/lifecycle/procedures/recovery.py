@@ -11,7 +11,8 @@ from . import members, revocation
 
 
 def can_back_up(m):
-    return m.quorum() and {"by": [o.name for o in m.operators]}
+    admins_only = any(n.release == "1.0.0" for n in m.nodes)
+    return m.quorum() and {"by": [o.name for o in (m.admins() if admins_only else m.operators)]}
 
 
 def back_up(w, by="admin"):
