@@ -37,7 +37,7 @@ int crypto_pwhash_argon2id(unsigned char *const out, unsigned long long outlen,
 static unsigned char (*slots)[SUM_LEN];
 
 struct question {
-	unsigned char *slot; /* NULL: the verdict is not kept */
+	unsigned char *slot;            /* NULL: the verdict is not kept */
 	unsigned char sums[2][SUM_LEN]; /* by verdict */
 };
 
