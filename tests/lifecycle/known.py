@@ -174,6 +174,17 @@ KNOWN = [
         lambda w, _: any(n.release for n in w.model.nodes),
     ),
     Failure(
+        "old-node-keeps-earlier-key",
+        "after a restart, a node of 1.1.0 gives a new node no key of an earlier shared issuer",
+        r"L6: \w+ has the alarm: the key of shared issuer \w+ is on \d voters",
+        lambda w, _: any(
+            n.release and "signer does not have the shared" in "".join(w.installation.log(n, 20))
+            for n in w.model.nodes
+        ),
+        ends_history=True,
+        after_s=20,
+    ),
+    Failure(
         "old-node-refuses-crl",
         "a node of 1.1.0 takes no corporate CRL until it has heard a peer since its start",
         r"L7: `quorate crl upload` exits with 1: .*clock is wrong",
