@@ -1,10 +1,11 @@
 #!/bin/bash
-# The commands of docs/runbooks/primary-lost.md.  The whole primary fails twice: it returns
-# the first time, and is rebuilt the second.  Each time, a key that its node certified is
-# revoked by an operator who has only the role revoker.
+# The commands of docs/runbooks/primary-lost.md.  The whole primary is lost three times: it
+# fails and returns, it is stolen and rebuilt, and it is destroyed and rebuilt.  Each time, a
+# key that its node certified is revoked by an operator who has only the role revoker.
 #
 # The clients are curl with a workload's key.  There are no east-west gateways: the remote
-# reaches the primary's istiod at its pod's address.
+# reaches the primary's istiod at its pod's address.  The firewall is iptables in the
+# primary's pods.
 # shellcheck disable=SC2317 # functions that check and wait_for call
 # shellcheck disable=SC2016 # variables of jq and of the reader's shell
 # shellcheck disable=SC2119 # network_new and peers_need get no option
@@ -76,7 +77,6 @@ primary_fails() {
 }
 
 standby_refuses() { # account
-	must "the primary fails" primary_fails
 	must "the root key is out of reach" mv "$T/reader/safe" "$T/locked-away"
 	expect 0 "the engineer revokes $1, and is told that the remote accepts it" 'remote: not yet' \
 		on_call 'quorate revoke' "s/cart/$1/"
@@ -92,6 +92,7 @@ standby_refuses() { # account
 	check "the running till refuses the stolen key" wait_for 90 denied "$1"
 	expect 0 "its proxy lists the account" "/sa/$1\$" denied_by_till
 	check "and serves another key from the primary" served safe
+	check "the standby configures till" configures_till remote
 	check "there was no quorum" is_offline remote
 	mv "$T/locked-away" "$T/reader/safe"
 }
@@ -111,6 +112,31 @@ primary_takes_over() { # account that is revoked
 	must "the remote's node is back" wait_for 60 is_merged remote
 }
 
+recovered() { # [option...]
+	fails_with 'approval' runbook 'recover --alone' "s|--yes|& $*|" &&
+		typed 'quorate sign' '/^quorate submit/,$d' &&
+		runbook 'recover --alone' "s|--yes|& $* --approval order-*.pem|" && rm "$T"/reader/order-*.pem
+}
+
+primary_node_new() { # address
+	rm -rf "$T/pods/primary" "$T/kube/primary"
+	KUBE_OPTIONS+=("--etcd-prefix=/rebuilt-$1")
+	must "an empty cluster starts" cluster_new primary
+	must "it gets the chart" typed cluster=primary \
+		's/in primary remote/in primary/; s/cluster=primary/&,config.stop.wait_ms=0/; /kube-context remote/,$d'
+	must "its node runs, at a new address" chart_runs primary "$1"
+	must "is approved" typed_approval runbook 'approve primary'
+	must "and votes" wait_for 60 node_voter primary
+}
+
+primary_istiod_new() { # address
+	sed -i "s/${ADDR[istiod-primary]}/$1/" "$T/reader/istiod-remote.yaml"
+	must "it gets istiod" typed externalIstiod 's|istio/istiod|& --values istiod-primary.yaml|'
+	must "which runs, at a new address" istiod_runs primary "$1"
+	must "it gets the mesh's configuration" runbook create-remote-secret
+	must "its node restarts" chart_restarts primary
+}
+
 # ---- The tutorial's mesh ----
 
 must "a reader has the charts and images" remote_reader_new
@@ -121,7 +147,7 @@ must "the remote's node runs" remote_node_runs
 must "the primary's starts a trust domain" typed 'quorate init'
 must "the remote's is approved" typed_approval typed 'approve remote'
 must "and votes" wait_for 60 node_voter remote
-for who in cart bag safe guest old; do must "the primary's node certifies $who" key_from primary $who; done
+for who in cart mug safe guest old; do must "the primary's node certifies $who" key_from primary $who; done
 remote_istiod_new
 must "the remote gets Istio's remote profile" typed remotePilotAddress "2,5c address=$NET.111"
 must "the remote's Services lead to their endpoints" proxy_start remote
@@ -162,6 +188,7 @@ must "the configuration is saved" runbook 'helm get values'
 
 # ---- The primary fails, and returns ----
 
+must "the primary fails" primary_fails
 standby_refuses cart
 must "a new pod is injected" remote_workload remote box "$NET.122"
 check "its sidecar is ready" wait_for 60 pod_ready remote shop/box
@@ -181,29 +208,77 @@ primary_takes_over cart
 check "a CRL now lists the stolen key" wait_for 30 fails_with 'certificate revoked' served cart
 expect 0 "the audit trail names the engineer" 'carol.*shop/cart' q audit --since 24h
 
-# ---- The primary is destroyed ----
+# ---- The primary is stolen ----
 
-recovered() {
-	fails_with 'approval' runbook 'recover --alone' && typed 'quorate sign' '/^quorate submit/,$d' &&
-		runbook 'recover --alone' 's/--yes/& --approval order-*.pem/' && rm "$T"/reader/order-*.pem
+# A command in the runbook's text.
+inline() { # its last option
+	local command
+	command=$(grep -oP "\`\Kquorate [^\`]* $1(?=\`)" "$THEFT_RUNBOOK") && reader_runs "$command"
+}
+token_kept() {
+	kubectl --context primary --namespace istio-system get secret istio-remote-secret-remote -o json |
+		holds '.data.remote | @base64d' >"$T/kept"
+}
+as_primary() { kubectl --cache-dir "$T/reader/.kube/cache" --kubeconfig "$T/kept" "$@"; }
+reads_seal_key() { as_primary get --raw /api/v1/namespaces/quorate-system/secrets/quorate-seal; }
+
+# Its pods keep running, and reach only their own API server.
+primary_cut_off() {
+	local n
+	for n in primary istiod-primary; do
+		filter "$n" -A OUTPUT ! -o lo ! -d "${API[primary]%:*}" -j DROP || return
+	done
 }
 
+must "the remote's node certifies own" key_from remote own
+must "the primary has a token for the remote" token_kept
+check "which reads the remote's seal key" reads_seal_key
+check "and may change its ConfigMaps" as_primary auth can-i update configmaps --all-namespaces
+check "and its webhooks" as_primary auth can-i patch mutatingwebhookconfigurations
+timeout 120 kubectl --kubeconfig "$T/kept" get --raw '/api/v1/secrets?watch=1' >"$T/watched" 2>&1 &
+watching=$!
+must "a watch with that token is open, outside the firewall" wait_for 20 grep -q quorate-seal "$T/watched"
+
+must "the firewall cuts the primary off" primary_cut_off
+must "the engineer voids the token" on_call istio-reader-service-account
+check "the remote's API server refuses it" wait_for 30 fails_with 'Unauthorized|must be logged in' reads_seal_key
+must "the remote gets a new Secret" in_remote create secret generic later
+check "the open watch still sees it, as the runbook warns" wait_for 10 grep -q '"name":"later"' "$T/watched"
+kill "$watching"
+check "the remote's node goes offline" wait_for 30 is_offline remote
+standby_refuses mug
+check "the standby does not revive the token" fails_with 'Unauthorized|must be logged in' reads_seal_key
+
+must "two administrators recover the remote's node" recovered --revoke-issuers --passphrase-file "$T/passphrase"
+must "it has a quorum" wait_for 60 is_merged remote
+check "till refuses the primary's other keys too" wait_for 60 fails_with 'certificate revoked' served safe
+check "and serves one from the remote" served own
+check "the cluster is blocked" inline --block
+must "the seal key is replaced" eval 'TUTORIAL=$ROOT/docs/how-to/seal-key.md typed previousKey "s/east/remote/; s/ --wait//"'
+check "the node uses the new one" wait_for 60 grep 'seal_key_changed.*key-[0-9]' "$T/log/remote"
+must "and has a quorum" wait_for 60 is_merged remote
+check "the stolen node ran throughout" node_runs primary
+check "and so did its istiod" ip netns exec "pod-$NET.111" curl -sS --fail --max-time 5 http://127.0.0.1:8080/ready
+
+for n in primary istiod-primary api-primary; do node_kill $n; done
+primary_node_new "$NET.104"
+check "the block holds for the new cluster" fails_with blocked key_from primary early
+check "until it is lifted" typed_approval inline --lift
+mv "$T/safe" "$T/stolen"
+for who in bag safe guest; do must "the new primary certifies $who" key_from primary $who; done
+primary_istiod_new "$NET.114"
+primary_takes_over mug
+check "till still refuses the stolen node's keys" fails_with 'certificate revoked' served stolen
+check "and the remote its token" fails_with 'Unauthorized|must be logged in' reads_seal_key
+
+# ---- The primary is destroyed ----
+
+must "the primary fails" primary_fails
 standby_refuses bag
 must "two administrators recover the remote's node" recovered
 must "it has a quorum" wait_for 60 is_merged remote
-rm -rf "$T/pods/primary" "$T/kube/primary"
-KUBE_OPTIONS+=(--etcd-prefix=/rebuilt)
-must "an empty cluster starts" cluster_new primary
-must "it gets the chart" typed cluster=primary \
-	's/in primary remote/in primary/; s/cluster=primary/&,config.stop.wait_ms=0/; /kube-context remote/,$d'
-must "its node runs, at a new address" chart_runs primary "$NET.104"
-must "is approved" typed_approval runbook 'approve primary'
-must "and votes" wait_for 60 node_voter primary
-must "it gets istiod" typed externalIstiod 's|istio/istiod|& --values istiod-primary.yaml|'
-must "which runs, at a new address" istiod_runs primary "$NET.114"
-must "it gets the mesh's configuration" runbook create-remote-secret
-must "its node restarts" chart_restarts primary
-sed -i "s/$NET.111/$NET.114/" "$T/reader/istiod-remote.yaml"
+primary_node_new "$NET.105"
+primary_istiod_new "$NET.115"
 primary_takes_over bag
 check "the new primary certifies its own workloads" key_from primary new
 check "which till serves" wait_for 30 served new
