@@ -1,0 +1,85 @@
+#!/bin/bash
+# The steps of docs/runbooks/primary-lost.md for a stolen primary.  Its node and istiod keep
+# running behind the firewall, which is iptables in their pods, until it is rebuilt.
+# shellcheck disable=SC2317 # functions that check and wait_for call
+# shellcheck disable=SC2016 # variables of jq and of the reader's shell
+# shellcheck disable=SC2119 # network_new and peers_need get no option
+set -u
+# shellcheck source=tests/lib.sh
+. "$(dirname "$0")/../lib.sh"
+# shellcheck source=tests/mesh/lib.sh
+. "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/mesh/page.sh
+. "$(dirname "$0")/page.sh"
+# shellcheck source=tests/mesh/remote_lib.sh
+. "$(dirname "$0")/remote_lib.sh"
+# shellcheck source=tests/mesh/standby_lib.sh
+. "$(dirname "$0")/standby_lib.sh"
+network_new
+peers_need
+world_new
+
+# A command in the runbook's text.
+inline() { # its last option
+	local command
+	command=$(grep -oP "\`\Kquorate [^\`]* $1(?=\`)" "$THEFT_RUNBOOK") && reader_runs "$command"
+}
+token_kept() {
+	kubectl --context primary --namespace istio-system get secret istio-remote-secret-remote -o json |
+		holds '.data.remote | @base64d' >"$T/kept"
+}
+as_primary() { kubectl --cache-dir "$T/reader/.kube/cache" --kubeconfig "$T/kept" "$@"; }
+reads_seal_key() { as_primary get --raw /api/v1/namespaces/quorate-system/secrets/quorate-seal; }
+
+# Its pods keep running, and reach only their own API server.
+primary_cut_off() {
+	local n
+	for n in primary istiod-primary; do
+		filter "$n" -A OUTPUT ! -o lo ! -d "${API[primary]%:*}" -j DROP || return
+	done
+}
+
+prepared_mesh_new
+must "the remote's node certifies own" key_from remote own
+must "the primary has a token for the remote" token_kept
+check "which reads the remote's seal key" reads_seal_key
+check "and may change its ConfigMaps" as_primary auth can-i update configmaps --all-namespaces
+check "and its webhooks" as_primary auth can-i patch mutatingwebhookconfigurations
+timeout 120 kubectl --kubeconfig "$T/kept" get --raw '/api/v1/secrets?watch=1' >"$T/watched" 2>&1 &
+watching=$!
+must "a watch with that token is open, outside the firewall" wait_for 20 grep -q quorate-seal "$T/watched"
+
+must "the firewall cuts the primary off" primary_cut_off
+must "the engineer voids the token" on_call istio-reader-service-account
+check "the remote's API server refuses it" wait_for 30 fails_with 'Unauthorized|must be logged in' reads_seal_key
+must "the remote gets a new Secret" in_remote create secret generic later
+check "the open watch still sees it, as the runbook warns" wait_for 10 grep -q '"name":"later"' "$T/watched"
+kill "$watching"
+check "the remote's node goes offline" wait_for 30 is_offline remote
+standby_refuses bag
+check "the standby does not revive the token" fails_with 'Unauthorized|must be logged in' reads_seal_key
+
+must "two administrators recover the remote's node" recovered --revoke-issuers --passphrase-file "$T/passphrase"
+must "it has a quorum" wait_for 60 is_merged remote
+check "till refuses the primary's other keys too" wait_for 60 fails_with 'certificate revoked' served safe
+check "and serves one from the remote" served own
+check "the cluster is blocked" inline --block
+must "the seal key is replaced" eval 'TUTORIAL=$ROOT/docs/how-to/seal-key.md typed previousKey "s/east/remote/; s/ --wait//"'
+check "the node uses the new one" wait_for 60 grep 'seal_key_changed.*key-[0-9]' "$T/log/remote"
+must "and has a quorum" wait_for 60 is_merged remote
+check "the stolen node ran throughout" node_runs primary
+check "and so did its istiod" ip netns exec "pod-$NET.111" curl -sS --fail --max-time 5 http://127.0.0.1:8080/ready
+
+for n in primary istiod-primary api-primary; do node_kill $n; done
+primary_node_new "$NET.104"
+check "the block holds for the new cluster" fails_with blocked key_from primary early
+check "until it is lifted" typed_approval inline --lift
+mv "$T/safe" "$T/stolen"
+for who in safe guest; do must "the new primary certifies $who" key_from primary $who; done
+primary_istiod_new "$NET.114"
+primary_takes_over bag
+check "till still refuses the stolen node's keys" fails_with 'certificate revoked' served stolen
+check "and the remote its token" fails_with 'Unauthorized|must be logged in' reads_seal_key
+
+refused_throughout
+finish

@@ -1,0 +1,172 @@
+# shellcheck shell=bash
+# tests/mesh/standby_lib.sh -- the mesh and the steps that the tests of
+# docs/runbooks/primary-lost.md share.  Scripts source it after tests/mesh/remote_lib.sh.
+#
+# The clients are curl with a workload's key.  There are no east-west gateways: the remote
+# reaches the primary's istiod at its pod's address.
+# shellcheck disable=SC2016 # variables of jq and of the reader's shell
+# shellcheck disable=SC2034,SC2154 # the arrays of tests/lib.sh and their keys
+
+in_remote() { kubectl --cache-dir "$T/reader/.kube/cache" --context remote --namespace istio-system "$@"; }
+
+# machine.py runs the remote's node, because a recovery needs `kubectl exec`.  It does not
+# replace a pod after an upgrade, so the reader's helm does.
+remote_node_runs() {
+	ADDR[remote]=$NET.102 NODES+=(remote)
+	image_new quorate quorated usr/local/bin/quorate="$B/bin/quorate" &&
+		balancer_gives remote "$NET.102" || return
+	"${TIED[@]}" "$ROOT/tests/mesh/machine.py" "$T/kube/remote" "${API[remote]}" "$NET.102" \
+		"$NET.103" "$T/images" "$T/pods/remote" >>"$T/log/remote" 2>&1 &
+	PID[remote]=$!
+	cat >>"$T/stand-ins" <<'END'
+eval "plain_$(declare -f helm)"
+helm() {
+	plain_helm "$@" || return
+	[[ $* != "upgrade quorate "*"context remote "* ]] ||
+		kubectl --context remote --namespace quorate-system delete pod quorate-0
+}
+END
+}
+
+served() { key_calls "$1" "$till"; } # account
+denied() { fails_with 'RBAC: access denied' served "$1"; }
+denied_by_till() {
+	on_call denied.jq "s|^kubectl.*config_dump|ip netns exec pod-$till curl -sS http://127.0.0.1:15000/config_dump|"
+}
+plain_text() { curl -sS --fail --max-time 5 "http://$till:8000/"; }
+configures_till() { # cluster: its istiod does
+	ip netns exec "pod-${ADDR[istiod-$1]}" curl -sS --fail --max-time 5 http://127.0.0.1:8080/debug/connections |
+		grep 'till\.shop'
+}
+injects() {
+	kubectl --context remote --namespace shop run probe --image=echo --dry-run=server -o json \
+		--overrides '{"spec": {"serviceAccountName": "till"}}' | grep -c istio-proxy
+}
+
+# What the primary's configuration refuses, tried until $T/stop exists.
+keep_trying() {
+	until [ -e "$T/stop" ]; do
+		if served guest || served old || plain_text; then echo served >&3; else echo refused >&3; fi
+		sleep 0.5
+	done 3>"$T/tries" >/dev/null 2>&1
+}
+
+# As in a power cut, no connection is closed.
+primary_fails() {
+	local n
+	for n in primary istiod-primary; do
+		filter "$n" -A OUTPUT -j DROP && node_kill "$n" || return
+	done
+	node_kill api-primary && wait_for 30 is_offline remote
+}
+
+standby_refuses() { # account
+	must "the root key is out of reach" mv "$T/reader/safe" "$T/locked-away"
+	expect 0 "the engineer revokes $1, and is told that the remote accepts it" 'remote: not yet' \
+		on_call 'quorate revoke' "s/cart/$1/"
+	cp "$T/said" "$T/report"
+	check "the report names the runbook" grep 'standby istiod.*primary-lost.md' "$T/report"
+	check "till does accept the stolen key" served "$1"
+	expect 1 "without the copy, the block stops" 'absent.json.* does not exist' on_call istiod=true s/mesh.json/absent.json/
+	expect 1 "before there is an istiod" NotFound in_remote get deployment istiod
+	must "the engineer starts the standby" on_call istiod=true
+	must "its pod runs" istiod_runs remote "$NET.112"
+	expect 0 "the report says that the remote refuses $1" 'remote: by deny rule\.' \
+		on_call 'remote -n istio-system rollout'
+	check "the running till refuses the stolen key" wait_for 90 denied "$1"
+	expect 0 "its proxy lists the account" "/sa/$1\$" denied_by_till
+	check "and serves another key from the primary" served safe
+	check "the standby configures till" configures_till remote
+	check "there was no quorum" is_offline remote
+	mv "$T/locked-away" "$T/reader/safe"
+}
+
+primary_takes_over() { # account that is revoked
+	must "the remote returns to the primary" wait_for 60 on_call 'diff <'
+	expect 1 "the standby's Deployment is gone" NotFound in_remote get deployment istiod
+	must "its pod stops" node_stop istiod-remote
+	must "and is deleted" in_remote delete pod istiod-0 --force
+	must "the copy is removed" on_call istiod=false
+	check "the remote has no Istio objects left" prints_nothing in_remote get istio-io -A -o name
+	check "it has its webhook again" in_remote get validatingwebhookconfiguration istiod-default-validator
+	check "the primary's istiod configures till" wait_for 90 configures_till primary
+	check "and injects the remote's pods" wait_for 30 injects
+	check "till still refuses $1" stays 2 fails_with 'access denied|certificate revoked' served "$1"
+	check "and serves safe" served safe
+	must "the remote's node is back" wait_for 60 is_merged remote
+}
+
+recovered() { # [option...]
+	fails_with 'approval' runbook 'recover --alone' "s|--yes|& $*|" &&
+		typed 'quorate sign' '/^quorate submit/,$d' &&
+		runbook 'recover --alone' "s|--yes|& $* --approval order-*.pem|" && rm "$T"/reader/order-*.pem
+}
+
+primary_node_new() { # address
+	rm -rf "$T/pods/primary" "$T/kube/primary"
+	KUBE_OPTIONS+=("--etcd-prefix=/rebuilt-$1")
+	must "an empty cluster starts" cluster_new primary
+	must "it gets the chart" typed cluster=primary \
+		's/in primary remote/in primary/; s/cluster=primary/&,config.stop.wait_ms=0/; /kube-context remote/,$d'
+	must "its node runs, at a new address" chart_runs primary "$1"
+	must "is approved" typed_approval runbook 'approve primary'
+	must "and votes" wait_for 60 node_voter primary
+}
+
+primary_istiod_new() { # address
+	sed -i "s/${ADDR[istiod-primary]}/$1/" "$T/reader/istiod-remote.yaml"
+	must "it gets istiod" typed externalIstiod 's|istio/istiod|& --values istiod-primary.yaml|'
+	must "which runs, at a new address" istiod_runs primary "$1"
+	must "it gets the mesh's configuration" runbook create-remote-secret
+	must "its node restarts" chart_restarts primary
+}
+
+# The tutorial's mesh, prepared as the runbook says.
+prepared_mesh_new() {
+	local c who
+	till=$NET.121
+	must "a reader has the charts and images" remote_reader_new
+	for c in primary remote; do must "the cluster $c starts" cluster_new $c; done
+	must "both get the chart" typed cluster=primary 's/cluster=[a-z]*/&,config.stop.wait_ms=0/'
+	must "the primary's node runs" chart_runs primary "$NET.101"
+	must "the remote's node runs" remote_node_runs
+	must "the primary's starts a trust domain" typed 'quorate init'
+	must "the remote's is approved" typed_approval typed 'approve remote'
+	must "and votes" wait_for 60 node_voter remote
+	for who in cart bag safe guest old; do must "the primary's node certifies $who" key_from primary $who; done
+	remote_istiod_new
+	must "the remote gets Istio's remote profile" typed remotePilotAddress "2,5c address=$NET.111"
+	must "the remote's Services lead to their endpoints" proxy_start remote
+	must "istiod serves the remote" typed create-remote-secret
+	must "deny rules are turned on" typed denyRules
+	must "the primary's node restarts" chart_restarts primary
+	must "the remote has a namespace with injection" shop_new remote
+	must "till starts there" remote_workload remote till "$till"
+	must "it accepts plain text" wait_for 60 eval 'pod_ready remote shop/till && plain_text'
+	must "mTLS is required" typed_shared PeerAuthentication
+	must "the primary has policies, one in a namespace of its own" kubectl --context primary apply -f - <<END
+{apiVersion: v1, kind: Namespace, metadata: {name: pay}}
+---
+{apiVersion: security.istio.io/v1, kind: AuthorizationPolicy, metadata: {name: nobody, namespace: pay}}
+---
+apiVersion: security.istio.io/v1
+kind: AuthorizationPolicy
+metadata: {name: no-guest, namespace: shop}
+spec: {rules: [{from: [{source: {notPrincipals: [$TRUST_DOMAIN/ns/shop/sa/guest]}}]}]}
+END
+	on_call_new
+	must "the engineer revokes old" on_call 'quorate revoke' s/cart/old/
+	must "till refuses it" wait_for 30 fails_with 'access denied|certificate revoked' served old
+	must "and guest" wait_for 30 denied guest
+	must "and plain text" wait_for 30 fails_with 'reset by peer|Empty reply' plain_text
+	keep_trying &
+	trying=$!
+	must "istiod may have its name in the remote" typed_approval runbook 'profile set'
+	must "the configuration is saved" runbook 'helm get values'
+}
+
+refused_throughout() {
+	touch "$T/stop"
+	wait "$trying"
+	same "guest, old and plain text were refused throughout" refused "$(sort -u "$T/tries")"
+}
