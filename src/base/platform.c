@@ -57,6 +57,15 @@ bool platform_is_mount_point(const char *dir)
 	return rename(in, above) != 0 && errno == EXDEV;
 }
 
+int platform_allocate(int fd, off_t len)
+{
+	int rc = posix_fallocate(fd, 0, len);
+
+	if (rc != 0)
+		errno = rc;
+	return rc == 0 ? 0 : -1;
+}
+
 int platform_exchange(const char *a, const char *b)
 {
 	return renameat2(AT_FDCWD, a, AT_FDCWD, b, RENAME_EXCHANGE);

@@ -41,6 +41,8 @@ void platform_resolver_hurry(void);
 
 /* Makes the file's contents and length durable. */
 int platform_sync_data(int fd);
+/* Gives the file's first len bytes their blocks on the disk. */
+int platform_allocate(int fd, off_t len);
 /* Swaps two existing paths in one atomic step. */
 int platform_exchange(const char *a, const char *b);
 /* Also true of a bind mount within one file system. */

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/fs.h"
+#include "base/platform.h"
 #include "store/internal.h"
 #include "store/ranges.h"
 
@@ -155,7 +156,7 @@ static int allocate_lock_file(const char *dir)
 	if (fs_join(path, sizeof(path), dir, "lock.mdb", NULL) != E_OK ||
 	    (fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600)) < 0)
 		return 0;
-	rc = posix_fallocate(fd, 0, LOCK_FILE_BYTES);
+	rc = platform_allocate(fd, LOCK_FILE_BYTES) == 0 ? 0 : errno;
 	if (fstat(fd, &file) == 0 && file.st_blocks > 0)
 		rc = 0;
 	close(fd);
