@@ -13,9 +13,9 @@
 #include <jansson.h>
 
 #include "base/clock.h"
-#include "base/sha256.h"
 #include "base/list.h"
 #include "base/log_event.h"
+#include "base/sha256.h"
 
 #define MANAGER "quorate"
 #define CRL_INDEX "quorate.io/crl-index" /* an annotation: struct kube_age */

@@ -235,7 +235,8 @@ static const char *cluster_lacks(const struct objects *o, enum kind map)
 	return selects_none(o) ? "none_selected" : NULL;
 }
 
-/* They stay for want of a quorum, and may omit what this node has revoked. */
+/* Does the namespace have another node's CRLs, which this node may not replace
+ * without a quorum?  They may omit what this node has revoked. */
 static bool has_other_crls(const struct objects *o, const struct place *p)
 {
 	const struct copy *c = &p->copies[CRL_MAP];

@@ -124,7 +124,8 @@ struct selecting {
 	struct ca_entry *entry;              /* scratch, for what no row has */
 	uint64_t now_s, merged_ms;
 	uint64_t reach_s; /* of the sweep, whose revocations must fit too */
-	uint64_t from, extra; /* the scan's start, and see find_start */
+	uint64_t from;    /* the index at which the full scan starts */
+	uint64_t extra;   /* its first indexes, which no limit counts */
 	uint64_t looked[2]; /* [1]: against BACKLOG_MAX */
 	/* For those not revoked before: [1] on shared issuers' CRLs. */
 	uint64_t room[2], fresh[2];

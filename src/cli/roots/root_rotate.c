@@ -510,7 +510,7 @@ static enum code retire_replaced(struct rotation *r, struct err *e)
 		    "command again then (--force cuts those workloads off)",
 		    SPAN_ARG(list[i]->name), when);
 	}
-	/* The nodes would refuse only what follows the retirement. */
+	/* Retire nothing if the nodes would refuse to drop the root. */
 	if (n > 0 && own_of(v) != NULL &&
 	    !shared_check_last_root(v, own_of(v)->changed_ms, now_ms, &refusal))
 		return err_set(e, E_CONFLICT, "%s", refusal.why);

@@ -199,7 +199,7 @@ static uint64_t published_everywhere(struct node *n)
 	return index;
 }
 
-/* A cluster with a namespace that that index does not speak for; or empty. */
+/* A cluster in which a namespace lacks the CRLs; empty if there is none. */
 static struct span cluster_lacking(struct node *n)
 {
 	for (size_t i = 0; i < n->view->nodes_n; i++) {
