@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from .model import DAY
 
 CRL_DAYS = 60
+SUBORDINATE_DAYS = 2500
 # How an issuing CA fills in a subordinate certificate: lines for openssl's extension file.
 TEMPLATES = {
     "plain": "",
@@ -140,12 +141,12 @@ class Corporation:
                 for partition in ca.partitions:
                     self.publish(ca, partition)
 
-    def sign(self, csr, template, other_partition=False):
+    def sign(self, csr, template, other_partition=False, days=SUBORDINATE_DAYS):
         ca, name = self.issuing, f"subordinate-{self.w.model.fresh_number()}"
         partition = max(ca.partitions, default=1) + other_partition if self.partitioned else 0
         self.w.note(f"{ca.name} signs {csr}: template {template}, CRL partition {partition}")
         out = self.w.folder / f"{name}.pem"
-        self.certify(ca, csr, out, partition, template, 2500)
+        self.certify(ca, csr, out, partition, template, days)
         above = "".join(self.file(each, ".pem").read_text() for each in ca.path())
         (self.w.folder / f"{name}-chain.pem").write_text(out.read_text() + above)
         return Signed(name, ca, partition, template)

@@ -1,7 +1,7 @@
 """docs/how-to/corporate-root.md and docs/runbooks/corporate-ca.md."""
 
 from ..commands import ROOT_KEY, change, do
-from ..corporation import UNUSUAL
+from ..corporation import SUBORDINATE_DAYS, UNUSUAL
 from ..invariants import check_all
 from ..model import HOUR, TTL_MAX_S
 from ..violation import Violation
@@ -9,18 +9,18 @@ from ..violation import Violation
 EARLIER_CHAINS_MAX = 8  # docs/reference/limits.md
 
 
-def sign_again(w, csr, template):
+def sign_again(w, csr, template, days=SUBORDINATE_DAYS):
     if template not in UNUSUAL:
         raise Violation("L7", f"the usable template {template} is refused")
-    return w.corporation.sign(csr, "plain")
+    return w.corporation.sign(csr, "plain", days=days)
 
 
-def install(w, words, csr, template, other_partition=False, **how):
+def install(w, words, csr, template, other_partition=False, days=SUBORDINATE_DAYS, **how):
     """The company signs the request, and the command takes the answer."""
-    signed = w.corporation.sign(csr, template, other_partition)
+    signed = w.corporation.sign(csr, template, other_partition, days)
     refusal = "constraint" if template in UNUSUAL else None
     if change(w, *words, *w.corporation.options(signed), refusal=refusal, **how) is None:
-        signed = sign_again(w, csr, template)
+        signed = sign_again(w, csr, template, days)
         change(w, *words, *w.corporation.options(signed), **how)
     return signed
 
@@ -51,14 +51,14 @@ def can_move(m):
     return m.partitioned and can_renew(m)
 
 
-def renew(w, other_partition=False):
+def renew(w, other_partition=False, days=SUBORDINATE_DAYS):
     root, csr = w.model.root, f"renewal-{w.model.fresh_number()}.csr"
     do(w, "root", "renew", "--csr", csr, *ROOT_KEY)
-    words = ["root", "renew", *ROOT_KEY]
+    words = ["root", "renew", *ROOT_KEY, *["--force"] * (days < SUBORDINATE_DAYS)]
     old = root.subordinate
     if is_refused_below_level_8(w, words, csr, old.template, other_partition):
         return
-    root.subordinate = install(w, words, csr, old.template, other_partition)
+    root.subordinate = install(w, words, csr, old.template, other_partition, days)
     old.forgotten = not w.model.finalized
     w.model.chain_times.append(w.model.now())
 

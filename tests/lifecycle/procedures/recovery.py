@@ -3,11 +3,11 @@
 import shutil
 
 from .. import clients
-from ..commands import ROOT_KEY, change, do, recovery
+from ..commands import ROOT_KEY, catch_up, change, do, recovery
 from ..invariants import check_all
-from ..model import WORKLOADS, Node
+from ..model import DAY, WORKLOADS, Node
 from ..violation import Violation
-from . import members, revocation
+from . import corporate, members, revocation, weather
 
 
 def can_back_up(m):
@@ -45,15 +45,25 @@ def can_restore(m):
     return m.quorum() and {"node": members.NAMES[:2]}
 
 
-def restore(w, node):
-    m, file = w.model, back_up(w)
-    lose_all_but(w, None)
+def restore_command(w, file, new):
+    return ["snapshot", "restore", file, *w.installation.create(new), *ROOT_KEY, "--yes"]
+
+
+def restore_from(w, file, node):
+    m = w.model
     new = Node(node, m.fresh_number())
-    recovery(w, "snapshot", "restore", file, *w.installation.create(new), *ROOT_KEY, "--yes")
+    recovery(w, *restore_command(w, file, new))
     m.nodes.append(new)
     for r in m.revocations:
         r.held_by |= {new} if r.logged else set()
     go_on_with(w, new)
+    return new
+
+
+def restore(w, node):
+    m, file = w.model, back_up(w)
+    lose_all_but(w, None)
+    restore_from(w, file, node)
     if m.long_lived and not m.finalized:  # level 7 has no recovery copy
         issuers = do(w, "issuer", "list", "-o", "json").json()["issuers"]
         lost = [i["key_id"] for i in issuers if i["class"] == "shared" and i["state"] != "revoked"]
@@ -62,6 +72,37 @@ def restore(w, node):
             revocation.revoke_issuer(w, key_id)
     elif earlier := [i for i, c in enumerate(revocation.recent(m)) if c.long_lived]:
         revocation.by_serial(w, earlier[-1], by="admin", wait="no", missed_by="none")
+
+
+def can_restore_expired(m):
+    fits = m.finalized and corporate.can_renew(m) and weather.has_time(m, 51 * DAY)
+    return fits and can_restore(m)
+
+
+def restore_expired(w, node):
+    """The runbook's "If the chain has expired".  The chain ends 40 days after the backup."""
+    m = w.model
+    corporate.renew(w, days=40)
+    file = back_up(w)
+    lose_all_but(w, None)
+    too_late = restore_command(w, file, Node(node, m.fresh_number()))
+    w.set_clock("clock", m.ahead_s + 51 * DAY)
+    if "corporate chain has expired" not in do(w, *too_late, allow=(1,)).text:
+        raise Violation("L7", "`snapshot restore` does not say that the chain has expired")
+    weather.advance(w, 30 * DAY)
+    new = restore_from(w, file, node)
+    catch_up(w)
+    w.installation.stop(new)
+    weather.advance(w, 21 * DAY)
+    w.installation.start(new)
+
+    def asks():
+        return "quorate root renew" in w.http(new, 9090, "/readyz").text
+
+    w.wait_for("L5", f"{node} asks for a renewal", asks)
+    corporate.renew(w)
+    members.wait_until_ready(w, new)
+    members.admit(w, next(name for name in members.NAMES if name != node))
 
 
 def disk_in_reach(m, node):
