@@ -62,9 +62,15 @@ static bool is_stuck(const json_t *issuer)
 	       !is_true(issuer, "pending");
 }
 
+/* The other nodes may have answered before that. */
+static bool ended_merge(const json_t *answer)
+{
+	return is_true(answer, "was_merging") && !is_true(answer, "merging");
+}
+
 /* Of the nodes that have the revocation, the one that knows most of this
- * issuer's certificates: its own if that is offline or stuck, or else the
- * furthest in the log.  NULL: there is none. */
+ * issuer's certificates: its own if that is offline, is stuck or has just
+ * merged, or else the furthest in the log.  NULL: there is none. */
 static const json_t *best_informed(const struct session *s,
     const struct enforcement_query *q, const json_t *own, const json_t *row)
 {
@@ -72,7 +78,8 @@ static const json_t *best_informed(const struct session *s,
 	size_t i;
 
 	if (knows(s, q, best) &&
-	    (!is_true(best, "quorum") || is_stuck(issuer_in(best, row))))
+	    (!is_true(best, "quorum") || is_stuck(issuer_in(best, row)) ||
+		ended_merge(best)))
 		return best;
 	best = knows(s, q, own) ? own : NULL;
 	json_array_foreach(s->reports, i, other)

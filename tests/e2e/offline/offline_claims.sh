@@ -20,23 +20,38 @@ must "both may issue offline" windows_open west
 
 # ---- A certificate that the merge has not reached ----
 
-must "the link is cut" cut_off west
-for name in cart jar; do must "west issues \"$name\" offline" issue $name west shop $name; done
-node_stop west
-mv west.cut slow-merge
-QUORATE_TEST_HOLD_MERGE=$T/slow-merge "${TIED[@]}" quorated-planted --data "$T/west" >>log/west 2>&1 &
-PID[west]=$!
-must "it has a quorum and a journal" wait_for 30 status_of west \
-	'.quorum and .offline.since == null and .offline.journaled > 0'
-must "east is online" wait_for 30 is_merged east
+hold_merge() { # account...: of the certificates in west's journal; until slow-merge is removed
+	must "the link is cut" cut_off west
+	for name; do must "west issues \"$name\" offline" issue "$name" west shop "$name"; done
+	node_stop west
+	mv west.cut slow-merge
+	QUORATE_TEST_HOLD_MERGE=$T/slow-merge "${TIED[@]}" quorated-planted --data "$T/west" >>log/west 2>&1 &
+	PID[west]=$!
+	must "it has a quorum and a journal" wait_for 30 status_of west \
+		'.quorum and .offline.since == null and .offline.journaled > 0'
+	must "east is online" wait_for 30 is_merged east
+}
+
+release_merge() { # account seconds: that long after its block is logged
+	(wait_for 20 eval "q blocked | grep shop/$1" && sleep "$2" && rm slow-merge) >/dev/null 2>&1 &
+}
+
+hold_merge cart jar
 expect 4 "revoke says why it counts nothing" 'merging its journal' run revoke shop/cart -o json
 check "and not that a cluster refuses it" file_holds out '.enforcement | map(.refuses) == [false, false]'
 expect 1 "--wait all names the merge" 'still merging its journal' q revoke shop/cart --wait all
 must "the certificate is indeed valid" is_valid east cart
-(wait_for 20 eval 'q blocked | grep shop/jar' && sleep 3 && rm slow-merge) >/dev/null 2>&1 &
+release_merge jar 3
 expect 4 "--wait all outlasts a short merge, and says the same" 'was merging its journal' q revoke shop/jar --wait all
 for name in cart jar; do check "the certificate \"$name\" is refused" is_revoked east $name; done
 must "the merge has ended" heal
+
+hold_merge box
+release_merge box 1
+expect 4 "a merge ends while revoke asks the nodes" 'merging its journal' run revoke shop/box -o json
+check "east, which answered before that, is not said to have the new CRL" file_holds out \
+	'.enforcement[0].crl.state != "published"'
+must "that merge has ended too" heal
 
 # ---- An operator directory without room ----
 
