@@ -142,6 +142,9 @@ static const struct reason {
     {"overwritten", "namespace",
 	"Another program keeps overwriting the ConfigMap (`quorate status` "
 	"names it)."},
+    {"other_node", "namespace",
+	"Each has another node's CRLs, which a node without a quorum does not "
+	"replace."},
     {NULL, "place", "`quorate status` shows why."}};
 
 static const struct reason *reason_of(const json_t *word)
