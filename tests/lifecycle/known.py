@@ -161,6 +161,14 @@ KNOWN = [
         after_s=20,
     ),
     Failure(
+        "old-witness-asks-removed-nodes",
+        "up to 1.1.0, a witness node asks only the nodes in its join token for that certificate",
+        r"L6: witness has the alarm: the API certificate of witness",
+        lambda w, _: w.model.removed and any(n.release and n.witness for n in w.model.nodes),
+        ends_history=True,
+        after_s=20,
+    ),
+    Failure(
         "old-node-refuses-skip-file",
         "up to 1.1.0, a node does not start with the skip instruction of an earlier root",
         r"L3: .*/skips/\d+ is not signed with the root key",
