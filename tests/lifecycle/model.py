@@ -77,6 +77,7 @@ class Root:
     subordinate: object = None  # corporate.Signed
     anchor: str = "own"
     anchor_set_by: str | None = None  # a past release
+    key_id: str = ""
 
 
 @dataclass(eq=False)
@@ -153,7 +154,7 @@ class Model:
         self.finalized = config["origin"] == "new"
         self.window_s = self.retention_s = 0
         self.long_lived = False
-        self.root, self.next_root = Root(1), None
+        self.root, self.next_root, self.last_root = Root(1), None, None
         self.rotation_step, self.rotation_time = 0, 0  # the last step, or 0 once it has ended
         self.merge_time = 0  # of the last journaled certificate, which restarts its wait
         self.chain_times = [0]  # when the corporate chain or the anchor changed
@@ -239,10 +240,17 @@ class Model:
     def blocks_of(self, workload):
         return [r for r in self.revocations if r.blocks and r.blocks(workload)]
 
+    def root_of(self, c):
+        """Until step 3, a node may still sign with an issuer that step 2 replaced."""
+        if self.rotation_step == 2 and c.chain[1].issuer == self.last_root.key_id:
+            return self.last_root
+        self.root.key_id = c.chain[1].issuer
+        return self.root
+
     def hand_out(self, c):
         c.name = f"certificate {len(self.certificates) + 1} ({c.protocol}, from {c.node.name})"
-        c.time, c.root, c.subordinate = self.now(), self.root, self.root.subordinate
-        c.anchor, c.logged = self.root.anchor, c.node in self.quorum()
+        c.time, c.root, c.logged = self.now(), self.root_of(c), c.node in self.quorum()
+        c.subordinate, c.anchor = c.root.subordinate, c.root.anchor
         c.offline, c.level_6 = not c.logged, not self.level_7
         # A node without a quorum may issue what the merge then revokes.
         c.covered_by = self.blocks_of(c.workload) if c.workload else []

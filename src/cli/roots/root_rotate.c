@@ -12,6 +12,7 @@
 #include "cli/keys/ca_key.h"
 #include "cli/session/everywhere.h"
 #include "cli/cmd/issuer_end.h"
+#include "cli/roots/last_issued.h"
 #include "cli/roots/root_next.h"
 #include "cli/session/shared_cert.h"
 #include "cli/term/output.h"
@@ -483,33 +484,43 @@ static enum code replace_all(struct rotation *r, size_t *n, struct err *e)
 
 /* ---- 4: the root before goes ---- */
 
-/* Their leaves verify only under the previous root, so they must have expired.
- */
+/* Its leaves verify only under the previous root, so they must have expired.  A
+ * node goes on signing with it until it has heard that every peer publishes the
+ * new issuer's CRL, and it has to hear that again after a restart. */
+static enum code check_replaced(struct rotation *r, const struct ca_view *v,
+    const struct ca_issuer *is, struct err *e)
+{
+	uint64_t now_ms = clock_unix_ms(), ttl_ms = v->policy.ttl_max_s * 1000;
+	uint64_t ended_ms =
+	    replaced_ms(v, is->node) + v->policy.issuer_settle_ms;
+	uint64_t used_ms, due_ms;
+	char when[32];
+	enum code rc =
+	    last_issued(r->s, is->key_id, now_ms - ttl_ms, &used_ms, e);
+
+	due_ms = (used_ms > ended_ms ? used_ms : ended_ms) + ttl_ms;
+	if (rc != E_OK || now_ms >= due_ms)
+		return rc;
+	time_text_from(when, due_ms / 1000 + 1, now_ms / 1000);
+	return err_set(e, E_CONFLICT,
+	    "certificates of the replaced issuer %.*s verify only under the "
+	    "previous root; the last one expires %s. Run this command again "
+	    "then (--force cuts those workloads off)",
+	    SPAN_ARG(is->name), when);
+}
+
 static enum code retire_replaced(struct rotation *r, struct err *e)
 {
 	const struct ca_issuer *list[SESSION_COMMANDS];
 	uint64_t now_ms = clock_unix_ms();
 	struct ca_result refusal = {0};
 	const struct ca_view *v;
-	char when[32];
 	enum code rc = session_seen(r->s, &v, e);
 	size_t n = rc == E_OK && !r->force ? find_left(v, REPLACE, list) : 0;
 
-	for (size_t i = 0; i < n; i++) {
-		uint64_t due_ms = replaced_ms(v, list[i]->node) +
-				  v->policy.issuer_settle_ms +
-				  v->policy.ttl_max_s * 1000;
-
-		if (now_ms >= due_ms)
-			continue;
-		time_text_from(when, due_ms / 1000 + 1, now_ms / 1000);
-		return err_set(e, E_CONFLICT,
-		    "certificates of the replaced issuer %.*s verify only "
-		    "under "
-		    "the previous root; the last one expires %s. Run this "
-		    "command again then (--force cuts those workloads off)",
-		    SPAN_ARG(list[i]->name), when);
-	}
+	for (size_t i = 0; i < n; i++)
+		if ((rc = check_replaced(r, v, list[i], e)) != E_OK)
+			return rc;
 	/* Retire nothing if the nodes would refuse to drop the root. */
 	if (n > 0 && own_of(v) != NULL &&
 	    !shared_check_last_root(v, own_of(v)->changed_ms, now_ms, &refusal))

@@ -100,7 +100,8 @@ def take_step(w, step, how):
     if how == "wait":
         weather.advance(w, wait_s(m, step) + HOUR)
         check_all(w)
-    due = max(m.rotation_time + wait_s(m, step), m.merge_time + TTL_MAX_S)
+    last_used = [c.time for c in m.certificates if step == 3 and c.root is m.last_root]
+    due = max(m.rotation_time + wait_s(m, step), max([m.merge_time, *last_used]) + TTL_MAX_S)
     early = how == "at-once" and m.now() < due + HOUR
     words = ["root", "rotate", *ROOT_KEY, *(["--force"] if how == "force" else [])]
     return change(w, *words, refusal=TOO_EARLY if early else None, done=step_done(w)) is not None
@@ -109,7 +110,8 @@ def take_step(w, step, how):
 def activate_root(w, how):
     m = w.model
     if take_step(w, 2, how):
-        m.root, m.next_root, m.rotation_step, m.rotation_time = m.next_root, None, 2, m.now()
+        m.last_root, m.root, m.next_root = m.root, m.next_root, None
+        m.rotation_step, m.rotation_time = 2, m.now()
         catch_up(w)
 
 
