@@ -120,5 +120,8 @@ must "the second revokes its own, in as many CRLs" without west run revoke shop/
 check "it does not take the first node's CRLs for its own" without west json_of \
 	'.enforcement[] | select(.cluster == "west") | .crl.state != "published"' \
 	cert show "$(serial second)" --server "$(at spare)"
+check "and names the namespace that has those" wait_for 10 without west json_of \
+	'any(.enforcement[]; .crl.why | tostring | contains("west/pay other_node"))' \
+	cert show "$(serial second)" --server "$(at spare)"
 kill -CONT "${PID[east]}"
 finish
