@@ -62,7 +62,7 @@ static bool is_stuck(const json_t *issuer)
 	       !is_true(issuer, "pending");
 }
 
-/* The other nodes may have answered before that. */
+/* Did its merge end while it was asked?  Other nodes' answers may be older. */
 static bool ended_merge(const json_t *answer)
 {
 	return is_true(answer, "was_merging") && !is_true(answer, "merging");
