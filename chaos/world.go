@@ -218,6 +218,17 @@ func (n *node) settings(command ...string) []string {
 }
 
 // join makes a voter of a node that is down, on an empty disk.
+// meshKey reads the peer key from the join request in a new node's data directory.
+func (n *node) meshKey() string {
+	var saved struct{ Body []byte }
+	var request struct {
+		MeshKey string `json:"mesh_key"`
+	}
+	need(json.Unmarshal(must(os.ReadFile(path(n.name+"/node/join.json"))), &saved))
+	need(json.Unmarshal(saved.Body, &request))
+	return request.MeshKey
+}
+
 func (w *world) join(n *node) error {
 	token := path(n.name + ".token")
 	err := within(persistence, func() error {
@@ -230,6 +241,7 @@ func (w *world) join(n *node) error {
 	if err != nil {
 		return err
 	}
+	key := n.meshKey() // a join that was killed may have left another request waiting
 	n.up()
 	return w.insist(func(m member) bool {
 		if m.Cluster != n.name || m.Removed {
@@ -237,7 +249,7 @@ func (w *world) join(n *node) error {
 		}
 		n.id.Store(m.ID)
 		return true
-	}, func() error { return w.orderAsRoot("issuer", "approve", n.name) })
+	}, func() error { return w.orderAsRoot("issuer", "approve", n.name, "--mesh-key", key) })
 }
 
 func (w *world) replace(n *node) error {
