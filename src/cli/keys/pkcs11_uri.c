@@ -201,6 +201,7 @@ static bool field_is(const unsigned char *field, size_t room, struct span want)
 	if (want.p == NULL)
 		return true;
 	for (size_t i = 0; i < room; i++)
+		/* cppcheck-suppress arrayIndexThenCheck ; room limits field */
 		if (field[i] != (i < want.len ? want.p[i] : ' ') &&
 		    (i < want.len || field[i] != 0))
 			return false;
