@@ -179,7 +179,8 @@ TEST(it_renews_nothing_until_a_journaled_selection_is_merged)
 {
 	start_with_journaled((struct ca_revoke){
 	    .by = CA_REVOKE_MANY, .many.ns = span_str("app")});
-	REFUSED(renew(&first), E_UNAVAILABLE, "still logging revocations");
+	REFUSED(renew(&first), E_UNAVAILABLE,
+	    "this node is still logging revocations");
 	MUST(renew(NULL));
 	n->offline.merged = 1;
 	MUST(renew(&other));
