@@ -7,6 +7,12 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
+# 1.1.0~dev sorts before 1.1.0; 1.1.0-dev would sort after it.
+upstream=${2/-/\~}
+# Given two versions of a package, apt may install the older one.
+[ ! -d "$1/deb" ] ||
+	find "$1/deb" -maxdepth 1 -type f -name '*quorate*_*' ! -name "*_$upstream-*" -delete
+
 if [ -n "${SUITE-}" ]; then
 	# shellcheck source=tests/debian.sh
 	. tests/debian.sh
@@ -27,8 +33,7 @@ export SOURCE B SOURCE_DATE_EPOCH
 # Each Debian has packages of its own, the later one's with the higher version.
 # shellcheck source=/dev/null
 . /etc/os-release
-# 1.1.0~dev sorts before 1.1.0; 1.1.0-dev would sort after it.
-VERSION=${2/-/\~}-1${VERSION_ID:+~deb$VERSION_ID}
+VERSION=$upstream-1${VERSION_ID:+~deb$VERSION_ID}
 
 out=$B/deb work=$B/deb/quorate
 rm -rf "$work" "$out"/*_"$VERSION"_*
