@@ -217,7 +217,6 @@ func (n *node) settings(command ...string) []string {
 	return append(command, "--data", path(n.name), "--listen", n.ip.String())
 }
 
-// join makes a voter of a node that is down, on an empty disk.
 // meshKey reads the peer key from the join request in a new node's data directory.
 func (n *node) meshKey() string {
 	var saved struct{ Body []byte }
@@ -229,6 +228,7 @@ func (n *node) meshKey() string {
 	return request.MeshKey
 }
 
+// join makes a voter of a node that is down, on an empty disk.
 func (w *world) join(n *node) error {
 	token := path(n.name + ".token")
 	err := within(persistence, func() error {
