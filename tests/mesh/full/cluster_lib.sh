@@ -313,8 +313,15 @@ node_pod() { # cluster jq-expression
 	k "$1" GET /api/v1/namespaces/quorate-system/pods/quorate-0 | holds "$2"
 }
 
+# A new pod can be ready before kube-proxy has its address, and until then the Service
+# refuses connections.
 node_pod_ready() { # cluster
-	wait_for 90 node_pod "$1" '.metadata.deletionTimestamp == null and .status.containerStatuses[0].ready'
+	wait_for 90 node_pod "$1" '.metadata.deletionTimestamp == null and .status.containerStatuses[0].ready' &&
+		wait_for 30 node_pod_routed "$1"
+}
+
+node_pod_routed() { # cluster
+	on "$1" iptables-save -t nat | grep -F "quorate-clusters:https -> $(node_pod "$1" .status.podIP):"
 }
 
 # A pod in shop that mounts a certificate, as docs/how-to/pod-certificates.md has it.
