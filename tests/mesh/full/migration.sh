@@ -114,7 +114,7 @@ for text in sealKey.secretName 'corporate root, two signatures' 'set an offline 
 done
 two_nodes_new
 approved_step 3 "istiod's CA is imported without a corporate key"
-check "the tutorial's step 1 has settled every note" prints_nothing notes
+same "the tutorial's step 1 has settled every note but the one for step 7" "step 7 brings CRLs" "$(notes | cut -d, -f1)"
 step 4 "new pods ask quorate"
 step 5 "the workloads and gateways restart"
 approved_step 6 "istiod may have its name"
