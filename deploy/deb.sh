@@ -9,9 +9,11 @@ cd "$(dirname "$0")/.."
 
 # 1.1.0~dev sorts before 1.1.0; 1.1.0-dev would sort after it.
 upstream=${2/-/\~}
+
 # Given two versions of a package, apt may install the older one.
-[ ! -d "$1/deb" ] ||
-	find "$1/deb" -maxdepth 1 -type f -name '*quorate*_*' ! -name "*_$upstream-*" -delete
+delete_other_versions() { # folder
+	find "$1" -maxdepth 1 -type f -name '*quorate*_*' ! -name "*_$upstream-*" -delete
+}
 
 if [ -n "${SUITE-}" ]; then
 	# shellcheck source=tests/debian.sh
@@ -24,6 +26,7 @@ if [ -n "${SUITE-}" ]; then
 	inside make -C /root/quorate deb >"$DEBIAN/log" 2>&1 || { tail -n 30 "$DEBIAN/log" >&2; exit 1; }
 	mkdir -p "$1/deb"
 	cp "$DEBIAN"/root/quorate/build/deb/*_* "$1/deb"
+	delete_other_versions "$1/deb"
 	grep "^/root/quorate/.*\.deb$" "$DEBIAN/log" | sed "s|.*/|$(realpath "$1")/deb/|"
 	exit
 fi
@@ -50,4 +53,5 @@ END
 (cd "$work" && dpkg-buildpackage --build=binary --no-sign >"$out/log" 2>&1) ||
 	{ tail -n 30 "$out/log" >&2; exit 1; }
 rm -r "$work"
+delete_other_versions "$out"
 ls "$out"/*_"$VERSION"_*.deb

@@ -13,7 +13,12 @@ suite=${SUITE:-$(. /etc/os-release && echo "$VERSION_CODENAME")}
 debian_apart "$@"
 world_new
 
-[ -n "${SUITE-}" ] || must "make deb" make -s -C "$ROOT" B="$B" deb
+if [ -z "${SUITE-}" ]; then
+	older=$B/deb/quorate_0.1-1_all.deb
+	must "an older package is in the folder" install -D /dev/null "$older"
+	must "make deb" make -s -C "$ROOT" B="$B" deb
+	check "the older package is gone, so apt cannot choose it" test ! -e "$older"
+fi
 must "a fresh $suite" debian_new "$suite" systemd-sysv
 # shellcheck source=/dev/null
 id=$(. "$DEBIAN/etc/os-release" && echo "${VERSION_ID:-}")
