@@ -13,6 +13,7 @@
 /* Istio's clients (pkg/security/retry.go), on grpc-go's connections. */
 #define AGENT_ATTEMPTS 5
 #define AGENT_RETRY_MS 100 /* doubled each time */
+#define AGENT_ROUND_MS 500 /* pkg/backoff: the first pause */
 #define AGENT_REDIAL_MS 1000
 /* At once in the middle of connecting: one program stands for thousands of
  * machines, and each of those would answer a server at once. */
@@ -134,18 +135,26 @@ static bool is_passing(int status)
 	       status == 13 || status == 14;
 }
 
+static uint64_t istio_pause_ms(uint64_t attempts)
+{
+	uint64_t in_round = attempts % AGENT_ATTEMPTS;
+
+	return in_round == 0 ? about(AGENT_ROUND_MS, 50)
+			     : about(AGENT_RETRY_MS << (in_round - 1), 10);
+}
+
 static void failed(struct call *call, bool passing)
 {
 	struct load *l = call->conn->load;
 
-	bool last = l->o.istio_retries ? ++call->attempts == AGENT_ATTEMPTS
-				       : l->o.retry_ms == 0;
+	bool last = l->o.istio_retries
+			? ++call->attempts >= AGENT_ATTEMPTS * l->o.rounds
+			: l->o.retry_ms == 0;
 
 	if (last || !passing || l->stopping)
 		give_up(call);
-	want_after(call, l->o.istio_retries
-			     ? about(AGENT_RETRY_MS << (call->attempts - 1), 10)
-			     : failure_ms(l));
+	want_after(call, l->o.istio_retries ? istio_pause_ms(call->attempts)
+					    : failure_ms(l));
 }
 
 /* ---- What conn.c tells ---- */

@@ -32,6 +32,7 @@ struct options {
 	uint64_t seconds, count; /* one of them is 0 */
 	uint64_t csrs, ttl_s;
 	uint64_t retry_ms; /* 0: a request is tried once */
+	uint64_t rounds;   /* of Istio's five attempts */
 	uint64_t pause_ms; /* between two requests of one stream */
 	uint64_t connect_ms, answer_ms;
 	uint32_t from; /* the first agent's IPv4 address, in host order */

@@ -29,6 +29,8 @@ static const char help[] =
     "  --retry-ms N      try a request until it succeeds, the next server\n"
     "                    after N ms (0: try once)\n"
     "  --istio-retries   try each request five times at most, as Istio does\n"
+    "  --rounds N        repeat those five up to N times in all, as an\n"
+    "                    agent does without limit at its start (1)\n"
     "  --pause-ms N      between two requests of a stream (0)\n"
     "  --connect-ms N    until a connection must stand (1000)\n"
     "  --answer-ms N     until an answer must be there (5000)\n"
@@ -171,7 +173,7 @@ static bool take_one(struct options *o, int c, const char *name)
 {
 	uint64_t *const numbers[] = {&o->connections, &o->streams, &o->seconds,
 	    &o->count, &o->retry_ms, &o->pause_ms, &o->connect_ms,
-	    &o->answer_ms, &o->csrs, &o->ttl_s};
+	    &o->answer_ms, &o->csrs, &o->ttl_s, &o->rounds};
 
 	if (c >= NUMBERS)
 		return take_number(name, optarg, numbers[c - NUMBERS]);
@@ -205,11 +207,12 @@ bool options_take(struct options *o, int argc, char **argv)
 	    {"connect-ms", 1, 0, NUMBERS + 6}, {"answer-ms", 1, 0, NUMBERS + 7},
 	    {"csrs", 1, 0, NUMBERS + 8}, {"ttl", 1, 0, NUMBERS + 9},
 	    {"istio-retries", 0, 0, ISTIO_RETRIES}, {"from", 1, 0, FROM},
-	    {0, 0, 0, 0}};
+	    {"rounds", 1, 0, NUMBERS + 10}, {0, 0, 0, 0}};
 	int c, row = 0;
 
 	*o = (struct options){.connections = 4,
 	    .streams = 16,
+	    .rounds = 1,
 	    /* Each process has 65,536 addresses of 127.64.0.0/10. */
 	    .from = 0x7f400000 | (uint32_t)getpid() % 64 << 16,
 	    .connect_ms = 1000,
