@@ -264,8 +264,30 @@ static bool is_premature(const struct node *n)
 	       own_clock_fault(n)[0] == '\0';
 }
 
+/* Did a root rotation replace its issuer, instead of certifying that again?  A
+ * joining node trusts only the new root.  A node that cannot sign, such as a
+ * witness node, asks the others. */
+static bool is_left_behind(struct node *n)
+{
+	const struct ca_view *v = n->view;
+	const struct ca_issuer *own;
+	char why[200];
+
+	if (n->crypto.names_issuer(
+		buf_span(&n->api_cert->issuer), v->root_cert))
+		return false;
+	own = node_issuer(n, why, sizeof(why));
+	if (own != NULL)
+		return n->crypto.names_issuer(own->cert, v->root_cert);
+	for (size_t i = 0; i < v->issuers_n; i++)
+		if (v->issuers[i].state == CA_ISSUER_ACTIVE &&
+		    n->crypto.names_issuer(v->issuers[i].cert, v->root_cert))
+			return true;
+	return false;
+}
+
 /* Another node may answer with a certificate that it made for us long ago. */
-static bool is_better(const struct node *n, struct span chain)
+static bool is_better(struct node *n, struct span chain)
 {
 	struct api_cert *a = n->api_cert;
 	const struct ca_node *self = node_self(n);
@@ -275,13 +297,15 @@ static bool is_better(const struct node *n, struct span chain)
 	uint64_t end_s =
 	    leaf == NULL ? 0 : pki_time_s(X509_get0_notAfter(leaf));
 	bool renamed = !names_hold(a, self) && names_match(leaf, self);
+	bool differs = !span_eq(chain, buf_span(&a->chain));
 
 	X509_free(leaf);
 	BIO_free(in);
 	ERR_clear_error();
 	return end_s > a->not_after_s ||
 	       (end_s > clock_unix_ms() / 1000 &&
-		   (renamed || is_premature(n) || !chain_holds(a, n->view)));
+		   (renamed || is_premature(n) || !chain_holds(a, n->view) ||
+		       (differs && is_left_behind(n))));
 }
 
 static void heard_run(struct node *n, struct task *t)
@@ -410,18 +434,6 @@ static bool chain_holds(const struct api_cert *a, const struct ca_view *v)
 			       above_holds(a, v);
 	}
 	return true;
-}
-
-/* Did a root rotation replace its issuer, instead of certifying that again? */
-static bool is_left_behind(struct node *n)
-{
-	struct span root = n->view->root_cert;
-	const struct ca_issuer *now;
-	char why[200];
-
-	return !n->crypto.names_issuer(buf_span(&n->api_cert->issuer), root) &&
-	       (now = node_issuer(n, why, sizeof(why))) != NULL &&
-	       n->crypto.names_issuer(now->cert, root);
 }
 
 /* At half its life: the rest is there to notice that it is not renewed.  And
