@@ -178,7 +178,8 @@ KNOWN = [
     Failure(
         "old-alarm-about-past-gap",
         "up to 1.1.0, an expired issuer raises an alarm once the one that followed it is revoked",
-        r"L6: \w+ has the alarm: the issuer of .* ended .* it is the last one of its node",
+        r"L6: \w+ has the alarm: the issuer of .* "
+        r"(ended .* it is the last one of its node|expired .* it has no successor)",
         lambda w, _: any(n.release for n in w.model.nodes),
     ),
     Failure(
