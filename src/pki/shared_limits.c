@@ -272,18 +272,24 @@ static void try_host(void *arg, struct span host)
 		(void)snprintf(x->name, NAME_LEN, "*.%.*s", SPAN_ARG(parent));
 }
 
-/* A series that is younger than its certificate came with a root rotation.
- * Until that ends, servers still send the certificate that it replaced. */
-bool shared_lacks_crl(const struct ca_view *v, const struct ca_issuer *is)
+/* A series that is younger than its certificate came with a root rotation. */
+bool shared_has_lacked_crl(const struct ca_issuer *is)
 {
-	const struct ca_bundle *b = ca_view_bundle(v, v->trust_domain);
-	bool replaced = b != NULL && b->certs_n > 0 &&
-			b->of == CA_BUNDLE_LAST && !is->under_last &&
-			crl_series_signed_s(is->crl_series) >
-			    is->not_before_s + CA_BACKDATE_S;
+	bool replaced = crl_series_signed_s(is->crl_series) >
+			is->not_before_s + CA_BACKDATE_S;
 
 	return is->crl_series.len == 0 ||
 	       (replaced && is->last_crl_series.len == 0);
+}
+
+/* Until a rotation ends, servers send the certificate that it replaced. */
+static bool lacks_crl(const struct ca_view *v, const struct ca_issuer *is)
+{
+	const struct ca_bundle *b = ca_view_bundle(v, v->trust_domain);
+	bool rotating = b != NULL && b->certs_n > 0 && b->of == CA_BUNDLE_LAST;
+
+	return rotating && !is->under_last ? shared_has_lacked_crl(is)
+					   : is->crl_series.len == 0;
 }
 
 static void warn_of(struct buf *out, const struct ca_view *v,
@@ -305,7 +311,7 @@ static void warn_of(struct buf *out, const struct ca_view *v,
 		    "certificates are "
 		    "renewed" PAGE,
 		    key_id, text_shown(shown, span_str(x.name)));
-	if (only == NULL && shared_lacks_crl(v, is))
+	if (only == NULL && lacks_crl(v, is))
 		buf_printf(out,
 		    "shared issuer %s names no CRL of its own, so clients may "
 		    "never learn of its revocation: %sreplace it with quorate "

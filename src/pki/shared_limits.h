@@ -24,8 +24,8 @@ bool shared_excludes_nodes(struct span cert);
 /* Appends, for people, the domains and networks that it can vouch for. */
 void shared_limits_text(struct buf *out, struct span cert);
 
-/* May chains be in use in which that issuer names no CRL of its own? */
-bool shared_lacks_crl(const struct ca_view *v, const struct ca_issuer *is);
+/* Does that issuer's certificate, or the one that it replaced, name no CRL? */
+bool shared_has_lacked_crl(const struct ca_issuer *is);
 /* Appends a line for each limit that a shared issuer in force lacks.  only: a
  * node whose next addresses alone are looked at, or NULL. */
 void shared_warnings(struct buf *out, const struct ca_view *v,
