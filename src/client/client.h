@@ -86,6 +86,8 @@ const char *client_server_name(const struct client *c, size_t server);
 const char *client_answered(const struct client *c);
 /* The same as HOST:PORT of its HTTPS side. */
 void client_answered_https(const struct client *c, char out[300]);
+/* The next client_call starts at the server after that one. */
+void client_ask_next(struct client *c);
 /* Has a server answered a client_call yet? */
 bool client_was_answered(const struct client *c);
 

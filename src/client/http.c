@@ -141,6 +141,11 @@ const char *client_answered(const struct client *c)
 	return c->servers[c->first].name;
 }
 
+void client_ask_next(struct client *c)
+{
+	c->first = (c->first + 1) % c->servers_n;
+}
+
 bool client_was_answered(const struct client *c)
 {
 	return c->answered;

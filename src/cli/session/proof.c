@@ -98,6 +98,12 @@ enum code session_prove(
 	struct buf row = {0};
 	enum code rc = session_proof(s, index, false, &p, &row, &record, e);
 
+	/* A node that this command removed may never get that tree head. */
+	for (size_t i = 1; rc == E_NOTFOUND && i < client_servers(s->client);
+	     i++) {
+		client_ask_next(s->client);
+		rc = get(s, index, false, &p, &row, &record, e);
+	}
 	if (rc == E_OK)
 		rc = check_record(&record, sent, e);
 	buf_free(&row);

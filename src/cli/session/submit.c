@@ -35,8 +35,9 @@ static enum code applied(struct session *s, const json_t *answer,
 	return err_wrap(e, E_TIMEOUT,
 	    "outcome unknown: %.100s reports the command as applied, but no "
 	    "majority of the nodes confirms it; check on another node "
-	    "(--server) with `%s` and `quorate audit`",
-	    server, look);
+	    "(--server) with `%s`%s",
+	    server, look,
+	    strcmp(look, "quorate audit") != 0 ? " and `quorate audit`" : "");
 }
 
 enum code session_send(struct session *s, struct span signed_msg,

@@ -678,6 +678,24 @@ TEST(a_node_that_logs_nothing_is_not_believed)
 	desk_expect("cluster add south", 0, "south");
 }
 
+/* A node that removes itself may leave before the voters have signed. */
+TEST(another_node_may_have_the_proof)
+{
+	struct fake_route lacking[ROWS(routes)];
+	struct fake *other = fake_start_routes(routes);
+	char both[100];
+
+	memcpy(lacking, routes, sizeof(routes));
+	lacking[PROOF] = (struct fake_route){
+	    "GET /v1/proof", 404, "{\"error\":\"not-found\"}"};
+	desk_serve(lacking);
+	snprintf(both, sizeof(both), "%s,%s", desk_server(), fake_name(other));
+	setenv("QUORATE_SERVER", both, 1);
+	desk_expect("cluster remove west", 0, "is removed");
+	assert_true(desk_was_posted());
+	fake_stop(other);
+}
+
 TEST(a_damaged_file_is_said)
 {
 	desk_expect("cluster list", 0, "west");
