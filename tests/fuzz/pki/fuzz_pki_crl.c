@@ -31,9 +31,11 @@ static bool same_row(const struct ca_revoked *ours, const X509_REVOKED *theirs)
 static bool same(const struct ca_revoked *rows, size_t n, X509_CRL *crl)
 {
 	STACK_OF(X509_REVOKED) *list = X509_CRL_get_REVOKED(crl);
+	int nid = X509_CRL_get_signature_nid(crl);
 
 	if (X509_CRL_get_version(crl) != X509_CRL_VERSION_2 ||
-	    X509_CRL_get_signature_nid(crl) != NID_ecdsa_with_SHA256 ||
+	    (nid != NID_ecdsa_with_SHA256 && nid != NID_ecdsa_with_SHA384 &&
+		nid != NID_sha256WithRSAEncryption) ||
 	    X509_CRL_get0_nextUpdate(crl) == NULL ||
 	    (list == NULL ? 0 : (size_t)sk_X509_REVOKED_num(list)) != n)
 		return false;
