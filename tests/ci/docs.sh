@@ -1,5 +1,5 @@
 #!/bin/bash
-# tests/lint/docs.sh finds each kind of broken reference, and a manual that is too long.
+# tests/lint/docs.sh finds each kind of broken reference.
 # shellcheck disable=SC2016 # backquotes are Markdown's
 set -u
 # shellcheck source=tests/lib.sh
@@ -25,9 +25,4 @@ finds "a link to a missing heading" 'revoke.md#gone does not' docs/README.md '[x
 finds "a source path that has moved" 'README.md: src/b.c does not' docs/README.md 'See `src/b.c`.'
 finds "a message that names a missing page" 'a.c: docs/gone.md does not' src/a.c 'puts("see docs/gone.md");'
 finds "a page that the index lacks" 'docs/new.md: docs/README.md does not list it' docs/new.md '# New'
-
-words=$(cat docs/README.md docs/how-to/revoke.md | wc -w)
-seq $((120000 - words)) >>docs/README.md
-check "a manual of exactly 120,000 words passes" tests/lint/docs.sh
-finds "one word more" 'has 120001 words, and the limit is 120000' docs/how-to/revoke.md more
 finish

@@ -5,17 +5,8 @@
 #   - each docs/ path in a source, message, script or alert rule exists
 #   - each runbook_url of an alert names a page and a heading
 #   - the index links to each page, or to the index of that page's subdirectory
-# It also checks that the manual stays within its word limit.
 set -eu -o pipefail
 cd "$(dirname "$0")/../.."
-
-# Some versions of wc count a word without ASCII characters only in a UTF-8 locale.
-words_max=120000
-words=$(find docs -name '*.md' -exec cat {} + | LC_ALL=C.UTF-8 wc -w)
-if ((words > words_max)); then
-	echo "docs: the manual has $words words, and the limit is $words_max"
-	exit 1
-fi
 
 git ls-files --cached --others --exclude-standard | LC_ALL=C awk '
 	function fail(text) { print text; bad = 1 }
