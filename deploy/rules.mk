@@ -57,9 +57,9 @@ check-release: deps
 	@$(if $(RELEASED),,$(MAKE) --no-print-directory image portable)
 	@FROM=$(B)$(if $(RELEASED),/release) tests/run $(B) release
 
-# The same for an upgrade from 1.0.0's packages.
+# The same for an upgrade from each past release's packages.
 check-upgrade: DEBIAN += debhelper debootstrap systemd-container
 check-upgrade: deps
 	@$(MAKE) -s --no-print-directory -j$$(nproc) node-programs $(if $(RELEASED),,deb)
-	@for release in 1.0.0 1.1.0; do \
+	@for release in $$(awk '!/^#/ { print $$1 }' tests/releases/releases.txt); do \
 		B=$(B) FROM=$(B)/$(if $(RELEASED),release,deb) tests/upgrade.sh $$release || exit; done

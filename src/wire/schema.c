@@ -82,8 +82,27 @@ static const struct added level_7[] = {
     {NULL, 0},
 };
 
+static const struct added level_8[] = {
+    {MESSAGE(entry), FIELDS(28, 30)},
+    {MESSAGE(sighting), FIELDS(1, 7)},
+    {MESSAGE(signed), FIELD(3)},
+    {MESSAGE(rebase), FIELDS(1, 2)},
+    {MESSAGE(admin_batch), FIELD(6)},
+    {MESSAGE(admin_command), FIELDS(29, 30)},
+    {MESSAGE(acknowledge), FIELD(1)},
+    {MESSAGE(custody), FIELDS(1, 9)},
+    {MESSAGE(add_issuer), FIELD(4)},
+    {MESSAGE(operator), FIELD(5)},
+    {MESSAGE(policy), FIELD(19)},
+    {MESSAGE(revoke), FIELD(8)},
+    {MESSAGE(trust_bundle), FIELDS(8, 9)},
+    {MESSAGE(bundle_endpoint), FIELDS(1, 4)},
+    {MESSAGE(genesis), FIELDS(11, 12)},
+    {NULL, 0},
+};
+
 /* From CA_LEVEL_1_0 on. */
-static const struct added *const released[] = {level_6, level_7};
+static const struct added *const released[] = {level_6, level_7, level_8};
 #define RELEASED (sizeof(released) / sizeof(released[0]))
 
 static uint64_t fields_of(

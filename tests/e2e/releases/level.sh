@@ -8,6 +8,7 @@ set -u
 # shellcheck source=tests/releases/lib.sh
 . "$ROOT/tests/releases/lib.sh"
 release_need
+later=$((NEWEST_LEVEL + 1))
 world_new
 cd "$T" || exit 1
 
@@ -45,8 +46,8 @@ init_at() { # name [option...]
 		--listen "$NET.200" --passphrase-file "$T/passphrase" --cheap-sealing "${@:2}"
 }
 must "a trust domain is made" init_at newest
-expect 1 "it is at level 8 before it ever ran" 'has format 8' timeout 20 "$OLD/quorated" --data "$T/newest"
-expect 2 "an unknown level is a usage error" 'write a number from 6 to 8' init_at unknown --level 9
+expect 1 "it is at level $NEWEST_LEVEL before it ever ran" "has format $NEWEST_LEVEL" timeout 20 "$OLD/quorated" --data "$T/newest"
+expect 2 "an unknown level is a usage error" "write a number from 6 to $NEWEST_LEVEL" init_at unknown --level $later
 must "one is made at level 6" init_at six --level 6
 ADDR[six]=$NET.200
 node_start_as six old
@@ -65,7 +66,7 @@ must "and waits for approval" wait_for 10 node_pending north
 must "two administrators must sign" q operator add bob --new "$T/bob"
 must "by policy" q policy set --admin-signatures 2
 check "with only 1.0 nodes, status says level 6 and that all block" upgrade_status \
-	'.level == 6 and .next_level == 8 and (.can_finalize | not) and
+	'.level == 6 and .next_level == '$NEWEST_LEVEL' and (.can_finalize | not) and
 	 (.members | length == 3 and all(.version == "1.0" and .level_max == 6 and .blocks))'
 expect 1 "finalize names them" 'node 1 \(east\) runs an older version.*node 3 \(south\)' q upgrade finalize
 
@@ -86,7 +87,7 @@ check "nobody blocks" wait_for 10 upgrade_status .can_finalize
 must "both administrators sign the order" order_finalize quorate
 must "south is rolled back after that" node_switch south old
 must "which the others hear" wait_for 10 only_south_blocks
-expect 1 "the signed order is refused, and names south" 'node 3 \(south\) has not confirmed feature level 8' \
+expect 1 "the signed order is refused, and names south" "node 3 \(south\) has not confirmed feature level $NEWEST_LEVEL" \
 	q submit finalize.pem
 must "south stops" node_stop south
 must "which the others notice" wait_for 10 upgrade_status '.members[2].reachable | not'
@@ -94,18 +95,18 @@ expect 1 "a member that is down blocks too" 'node 3 \(south\) is not reachable' 
 node_start_as south new
 must "south is upgraded again" node_wait south
 must "west's data is copied" save west "$T/west.6" new
-must "all support level 8" wait_for 10 upgrade_status .can_finalize --server "$(at east)"
+must "all support level $NEWEST_LEVEL" wait_for 10 upgrade_status .can_finalize --server "$(at east)"
 check "the level is still 6" level_is east 6
 must "the same order is accepted now" q submit finalize.pem --server "$(at east)"
-for n in east west south; do check "$n is at level 8" wait_for 10 level_is "$n" 8; done
-same "its metric follows" 8 "$(metric west feature_level)"
-expect 0 "the audit trail has it, with both names" 'admin.*bob.*feature level +8' q audit
+for n in east west south; do check "$n is at level $NEWEST_LEVEL" wait_for 10 level_is "$n" $NEWEST_LEVEL; done
+same "its metric follows" $NEWEST_LEVEL "$(metric west feature_level)"
+expect 0 "the audit trail has it, with both names" "admin.*bob.*feature level +$NEWEST_LEVEL" q audit
 expect 0 "finalize again changes nothing" 'already active' q upgrade finalize
 
 # ---- 1.0 after finalization ----
 
 refused_to_join() {
-	curl -sS --noproxy '*' "http://${ADDR[north]}:9090/readyz" | grep 'feature level 8.*install quorate 1.2.0 or later'
+	curl -sS --noproxy '*' "http://${ADDR[north]}:9090/readyz" | grep "feature level $NEWEST_LEVEL.*install quorate ${NEW_VERSION%-dev} or later"
 }
 check "the 1.0 node cannot join, and says why" wait_for 10 refused_to_join
 expect 1 "nor can it be approved" 'no node of cluster north is waiting' q issuer approve north --passphrase-file "$T/passphrase"
@@ -116,7 +117,7 @@ must "it stops again" node_stop north
 
 must "west stops" node_stop west
 before=$(files_of west)
-expect 1 "1.0 refuses its data directory" 'has format 8.*install a newer quorated' \
+expect 1 "1.0 refuses its data directory" "has format $NEWEST_LEVEL.*install a newer quorated" \
 	timeout 20 "$OLD/quorated" --data "$T/west"
 alike "and leaves every file as it was" "$before" "$(files_of west)"
 node_start west
@@ -124,7 +125,7 @@ must "this build starts on it" node_wait west
 
 must "west runs 1.0 on its data of before" rewind_west "$T/west.6" old
 check "east's alarm names west and the release it needs" wait_for 10 \
-	alarms east 'node 2 runs quorate 1.0, .* upgrade it to 1.2.0'
+	alarms east "node 2 runs quorate 1.0, .* upgrade it to ${NEW_VERSION%-dev}"
 check "east issues" request "$T/a" "$tok" --server "$(at east)"
 expect 22 "west is not ready, for it hears no leader" 'no leader' \
 	curl -sS --noproxy '*' --fail-with-body "http://${ADDR[west]}:9090/readyz"
@@ -135,24 +136,24 @@ check "and has the same log as the others" wait_for 10 heads_equal east,west,sou
 # ---- This build, and a level after it ----
 
 for n in east west south; do must "$n runs a later release" node_switch "$n" next; done
-must "west's data is copied" save west "$T/west.8" next
+must "west's data is copied" save west "$T/west.newest" next
 expect 0 "this command says that it is the old one" 'Upgrade the quorate command' q upgrade status
 next_ready() { quorate-next upgrade status -o json | holds .can_finalize; }
-must "all support level 9" wait_for 10 next_ready
+must "all support level $later" wait_for 10 next_ready
 must "both administrators sign" order_finalize quorate-next
-must "level 9 is activated" quorate-next submit finalize.pem
+must "level $later is activated" quorate-next submit finalize.pem
 expect 1 "this command names the release that it needs" '^quorate: trust entry.*install quorate 9.0.0 or later' q policy set --ttl-max 12h
 q() { quorate-next "$@"; }
-must "south is at level 9" wait_for 10 level_is south 9
+must "south is at level $later" wait_for 10 level_is south $later
 must "south stops" node_stop south
-expect 1 "this build refuses its data, and names the release" 'feature level 9.*install quorate 9.0.0 or later' \
+expect 1 "this build refuses its data, and names the release" "feature level $later.*install quorate 9.0.0 or later" \
 	timeout 20 quorated --data "$T/south"
 node_start south
 must "south serves again" node_wait south
 
-must "west runs this build on its data of before" rewind_west "$T/west.8" new
+must "west runs this build on its data of before" rewind_west "$T/west.newest" new
 check "it stops at the entry, and says which release it needs" wait_for 20 \
-	alarms west 'stopped applying the log.*level 9.*install quorate 9.0.0 or later'
+	alarms west "stopped applying the log.*level $later.*install quorate 9.0.0 or later"
 check "its log says so" grep 'level_unsupported.*9.0.0' "$T/log/west"
 stopped_at=$(status_of west .applied)
 check "east issues" request "$T/b" "$tok" --server "$(at east)"
