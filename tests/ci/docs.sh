@@ -25,4 +25,8 @@ finds "a link to a missing heading" 'revoke.md#gone does not' docs/README.md '[x
 finds "a source path that has moved" 'README.md: src/b.c does not' docs/README.md 'See `src/b.c`.'
 finds "a message that names a missing page" 'a.c: docs/gone.md does not' src/a.c 'puts("see docs/gone.md");'
 finds "a page that the index lacks" 'docs/new.md: docs/README.md does not list it' docs/new.md '# New'
+
+rm -rf .git
+check "the manual passes in a source archive" tests/lint/docs.sh
+finds "where a broken link is found too" 'revoke.md: docs/gone.md does not' docs/how-to/revoke.md '[x](../gone.md)'
 finish

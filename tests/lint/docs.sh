@@ -8,7 +8,19 @@
 set -eu -o pipefail
 cd "$(dirname "$0")/../.."
 
-git ls-files --cached --others --exclude-standard | LC_ALL=C awk '
+# A source archive has no index, so an empty repository applies .gitignore there.
+files() {
+	local empty
+	if [ -e .git ]; then
+		git ls-files --cached --others --exclude-standard
+	else
+		empty=$(mktemp -d) && git init -q --bare "$empty" &&
+			git --git-dir "$empty" --work-tree . ls-files --others --exclude-standard
+		rm -rf "$empty"
+	fi
+}
+
+files | LC_ALL=C awk '
 	function fail(text) { print text; bad = 1 }
 	function dir_of(path) { sub(/[^\/]*$/, "", path); return path }
 
