@@ -1,7 +1,7 @@
 # quorate: one non-recursive Makefile.  `make help` lists the targets.
 #
 # Variables: SAN=address,undefined | thread (a build folder of its own),
-# CC, PREFIX, LIBDIR, DESTDIR, SEEDS (simulator), KEEP=1 (demo).
+# CC, PREFIX, LIBDIR, DESTDIR, SEEDS (simulator), KEEP=1 (demo), V=1 (demo, test).
 
 .DEFAULT_GOAL := all
 .DELETE_ON_ERROR:
@@ -223,15 +223,18 @@ deps:
 NODE_PROGRAMS = $(BINS) $(TRACE_CHECK) $(LOAD_PROGRAMS) $(TRAITOR) $(PLANTED) \
 	$(NEXT_PROGRAMS) $(LIBQUORATE)
 
+# Put before $(MAKE), it shows the build as one line.
+PROGRESS = $(if $(filter 1,$(V)),,tools/progress.sh $(B)/build.log)
+
 # `deps` runs first and alone: what it installs decides how the rest builds.
 demo:
 	@$(DEPS) $(TO_DEMO)
-	@$(MAKE) --no-print-directory -j$$(nproc) all $(DEV_TOKEN)
+	@$(PROGRESS) $(MAKE) -s --no-print-directory -j$$(nproc) all $(DEV_TOKEN)
 	@B=$(B) KEEP=$(KEEP) tests/demo/demo.sh
 
 # tests/run builds what its lanes need (tests/lanes.txt).
 test: deps
-	@$(MAKE) -s --no-print-directory -j$$(nproc) node-programs
+	@$(PROGRESS) $(MAKE) -s --no-print-directory -j$$(nproc) node-programs
 	@tests/run $(B) $(or $(STAGES),quick)
 test-all: deps
 	@tests/run $(B) $(LANE) $(STAGES) $(if $(BUT),--but '$(BUT)') $(if $(UNTIL),--until $(UNTIL))

@@ -7,7 +7,7 @@
 set -u
 
 install_with_apt() { # package...
-	local missing install sudo=()
+	local missing install said sudo=()
 	# shellcheck disable=SC2016 # dpkg's own variables
 	missing=$(dpkg-query -W -f='${Package} ${db:Status-Status}\n' "$@" 2>/dev/null |
 		awk -v wanted="$*" '$2 == "installed" { have[$1] } END {
@@ -17,7 +17,8 @@ install_with_apt() { # package...
 	install="apt-get update && apt-get install -y --no-install-recommends $missing"
 	[ "$(id -u)" = 0 ] || sudo=(sudo)
 	echo "installing: $missing"
-	"${sudo[@]}" env DEBIAN_FRONTEND=noninteractive sh -c "$install" >/dev/null && return
+	said=$("${sudo[@]}" env DEBIAN_FRONTEND=noninteractive sh -c "$install" 2>&1 >/dev/null) && return
+	echo "$said" >&2
 	printf 'That did not work.  What is missing, as root:\n\n  %s\n\n' "$install" >&2
 	return 1
 }
