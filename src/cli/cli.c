@@ -2,8 +2,8 @@
 
 #include <string.h>
 
+#include "cli/guess.h"
 #include "cli/help.h"
-#include "cli/term/near.h"
 #include "cli/term/output.h"
 #include "cli/keys/pkcs11.h"
 #include "cli/session/draft.h"
@@ -101,26 +101,27 @@ static const struct cli_command *find_verb(
 
 static enum code no_family(const char *name, struct err *e)
 {
-	struct near n = {.word = name};
 	char hint[NEAR_SIZE];
 
-	for (size_t i = 0; i < FAMILIES; i++)
-		near_try(&n, cli_family(i)->family);
 	return cli_usage(
-	    e, "unknown command \"%.40s\"%s", name, near_hint(&n, hint));
+	    e, "unknown command \"%.40s\"%s", name, guess_command(name, hint));
 }
 
 static enum code no_verb(
     const struct cli_command *c, const char *verb, struct err *e)
 {
-	struct near n = {.word = verb};
-	const char *family = c->family;
 	char hint[NEAR_SIZE];
 
-	for (; c->family != NULL; c++)
-		near_try(&n, c->verb);
-	return cli_usage(e, "unknown command \"%s %.40s\"%s", family, verb,
-	    near_hint(&n, hint));
+	return cli_usage(e, "unknown command \"%s %.40s\"%s", c->family, verb,
+	    guess_verb(c, verb, hint));
+}
+
+static bool asks_for_version(int argc, char **argv)
+{
+	return argc == 2 &&
+	       (strcmp(argv[1], "--version") == 0 ||
+		   strcmp(argv[1], "version") == 0 ||
+		   strcmp(argv[1], "-V") == 0 || strcmp(argv[1], "-v") == 0);
 }
 
 /* Whether the words are only options, with --help and --all among them. */
@@ -305,7 +306,7 @@ int cli_main(int argc, char **argv, FILE *out, FILE *errf)
 	int used = argc;
 	enum code rc;
 
-	if (argc == 2 && strcmp(argv[1], "--version") == 0) {
+	if (asks_for_version(argc, argv)) {
 		fprintf(out, "quorate %s\n", QUORATE_VERSION);
 		return flushed(&a, EXIT_DONE);
 	}
