@@ -12,23 +12,21 @@
 /* September 2001 as a Unix time, and 31 years as an age. */
 #define UNIX_LEAST_S 1000000000ULL
 
-static bool is_date(char out[32], unsigned year, unsigned month, unsigned day,
-    uint64_t latest_ms)
+static bool is_date(char out[WHEN_DATE_SIZE], unsigned year, unsigned month,
+    unsigned day, uint64_t latest_ms)
 {
 	uint64_t ms;
 
-	snprintf(out, 32, "%04u-%02u-%02u", year, month, day);
+	snprintf(out, WHEN_DATE_SIZE, "%04u-%02u-%02u", year, month, day);
 	return time_read(span_str(out), &ms) && ms <= latest_ms;
 }
 
-/* 20260131, 2026, 202601, 260131, 31012026 or 01312026. */
+/* 2026, 202601, 260131, 31012026 or 01312026. */
 static bool could_be_date(
-    char out[32], unsigned n, size_t digits, uint64_t latest_ms)
+    char out[WHEN_DATE_SIZE], unsigned n, size_t digits, uint64_t latest_ms)
 {
 	unsigned high = n / 10000, mid = n / 100 % 100, low = n % 100;
 
-	if (is_date(out, high, mid, low, UINT64_MAX))
-		return true;
 	if (digits == 6)
 		return is_date(out, n / 100, low, 1, latest_ms) ||
 		       is_date(out, 2000 + high, mid, low, latest_ms);
@@ -40,15 +38,24 @@ static bool could_be_date(
 	return is_date(out, n, 1, 1, latest_ms + 3660 * DAY_MS);
 }
 
-/* A number is an age in seconds, unless it could be a date or a Unix time. */
-static enum code since_number(
-    uint64_t n, size_t digits, uint64_t now_ms, uint64_t *out_ms, struct err *e)
+/* A number is an age in seconds, unless it is a date like 20260131 or a Unix
+ * time. */
+static enum code since_number(uint64_t n, size_t digits, uint64_t now_ms,
+    uint64_t *out_ms, char *doubt, struct err *e)
 {
 	uint64_t latest_ms = now_ms + 366 * DAY_MS;
-	char date[32];
+	char date[WHEN_DATE_SIZE];
+	bool refused = n < UNIX_LEAST_S && is_date(date, (unsigned)(n / 10000),
+					       (unsigned)(n / 100 % 100),
+					       (unsigned)(n % 100), UINT64_MAX);
 
-	if (n < UNIX_LEAST_S &&
-	    could_be_date(date, (unsigned)n, digits, latest_ms))
+	if (n < UNIX_LEAST_S && !refused &&
+	    could_be_date(date, (unsigned)n, digits, latest_ms)) {
+		refused = doubt == NULL;
+		if (doubt != NULL)
+			memcpy(doubt, date, sizeof(date));
+	}
+	if (refused)
 		return err_set(e, E_INVAL,
 		    "%llu is ambiguous: write %s for the date, or %llus for "
 		    "that many seconds ago",
@@ -67,8 +74,8 @@ static enum code since_number(
 	return E_OK;
 }
 
-enum code when_since(
-    struct span text, uint64_t now_ms, uint64_t *out_ms, struct err *e)
+enum code when_since(struct span text, uint64_t now_ms, uint64_t *out_ms,
+    char *doubt, struct err *e)
 {
 	struct span s = text_trim(text);
 	uint64_t n;
@@ -81,7 +88,7 @@ enum code when_since(
 	if (time_read(s, out_ms))
 		return E_OK;
 	if (decimal_read(s, &n))
-		return since_number(n, s.len, now_ms, out_ms, e);
+		return since_number(n, s.len, now_ms, out_ms, doubt, e);
 	if (s.len > 0 && s.p[s.len - 1] > '9' && duration_read(s, &n)) {
 		*out_ms = n < now_ms ? now_ms - n : 0;
 		return E_OK;
@@ -101,10 +108,10 @@ static bool is_a_day(struct span s)
 	       (time_read(s, &ms) && memchr(s.p, ':', s.len) == NULL);
 }
 
-enum code when_until(
-    struct span text, uint64_t now_ms, uint64_t *out_ms, struct err *e)
+enum code when_until(struct span text, uint64_t now_ms, uint64_t *out_ms,
+    char *doubt, struct err *e)
 {
-	enum code rc = when_since(text, now_ms, out_ms, e);
+	enum code rc = when_since(text, now_ms, out_ms, doubt, e);
 
 	if (is_a_day(text_trim(text)))
 		*out_ms += DAY_MS - 1;

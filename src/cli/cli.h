@@ -149,10 +149,6 @@ enum code cli_usage(struct err *e, const char *fmt, ...) PRINTF_LIKE(2, 3);
 /* As duration_read, of whole seconds. */
 enum code cli_duration(
     const char *text, uint64_t *out_s, struct err *e) MUST_CHECK;
-/* When it was: a duration before now, today, yesterday, a Unix time, or as
- * time_read. */
-enum code cli_since(
-    const char *text, uint64_t *out_ms, struct err *e) MUST_CHECK;
 enum code cli_number(const char *text, uint64_t *out, struct err *e) MUST_CHECK;
 /* --level, a feature level of this build.  Without it, *out is unchanged. */
 enum code cli_level(

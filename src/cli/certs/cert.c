@@ -478,7 +478,10 @@ static enum code read_page(
 		rc = select_workload(&p->identity, s, a->operands[0], e);
 	if (rc == E_OK)
 		rc = read_holders(p, a, s, e);
-	return rc == E_OK ? select_read(&p->select, a, s, e) : rc;
+	if (rc == E_OK)
+		rc = select_read(&p->select, a, s, e);
+	p->select.since_ms = p->filter.period.since_ms;
+	return rc;
 }
 
 static enum code print_list(

@@ -64,7 +64,6 @@ enum code select_read(struct ca_select *out, const struct cli_args *a,
 	const char *cluster = cli_value(a, "--cluster");
 	const char *profile = cli_value(a, "--profile");
 	const char *issuer = cli_value(a, "--issuer");
-	const char *since = cli_value(a, "--since");
 	json_t *view = NULL, *row;
 	enum code rc = E_OK;
 
@@ -80,9 +79,7 @@ enum code select_read(struct ca_select *out, const struct cli_args *a,
 		return not_a_name("--namespace", ns, e);
 	if (profile != NULL && !name_is_label(span_str(profile)))
 		return not_a_name("--profile", profile, e);
-	if (since != NULL)
-		rc = cli_since(since, &out->since_ms, e);
-	if (rc == E_OK && (cluster != NULL || issuer != NULL))
+	if (cluster != NULL || issuer != NULL)
 		rc = session_view(s, &view, e);
 	/* One that was removed may be the very one. */
 	if (rc == E_OK && cluster != NULL &&

@@ -21,8 +21,8 @@
 		    "only certificates issued since: " SINCE_HELP, CLI_PLAIN   \
 	}
 
-/* What those options say; spans borrow from a.  E_NOTFOUND: no such cluster or
- * issuer. */
+/* What those options say, but for --since (period.h); spans borrow from a.
+ * E_NOTFOUND: no such cluster or issuer. */
 enum code select_read(struct ca_select *out, const struct cli_args *a,
     struct session *s, struct err *e) MUST_CHECK;
 /* Is any of them given? */

@@ -5,7 +5,6 @@
 
 #include "base/clock.h"
 #include "base/values.h"
-#include "base/when.h"
 #include "ca/model/levels.h"
 #include "cli/cli.h"
 
@@ -49,13 +48,4 @@ enum code cli_duration(const char *text, uint64_t *out_s, struct err *e)
 	    "\"%.40s\" is not a duration%s; write, for example, 90s, 15m, "
 	    "1h30m or 7d",
 	    text, is_one ? " of whole seconds" : "");
-}
-
-enum code cli_since(const char *text, uint64_t *out_ms, struct err *e)
-{
-	struct err why;
-
-	return when_since(span_str(text), clock_unix_ms(), out_ms, &why) == E_OK
-		   ? E_OK
-		   : cli_usage(e, "%s", why.text);
 }

@@ -3,31 +3,49 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "base/text_file.h"
 #include "base/when.h"
 
-static enum code read_until(const char *text, uint64_t *out_ms, struct err *e)
+typedef enum code bound_reader(struct span text, uint64_t now_ms,
+    uint64_t *out_ms, char *doubt, struct err *e);
+
+static enum code read_bound(const struct cli_args *a, const char *option,
+    bound_reader *read, uint64_t *out_ms, struct err *e)
 {
+	const char *text = cli_value(a, option);
+	char date[WHEN_DATE_SIZE] = "";
+	struct span number;
 	struct err why;
 
-	return when_until(span_str(text), clock_unix_ms(), out_ms, &why) == E_OK
-		   ? E_OK
-		   : cli_usage(e, "%s", why.text);
+	if (text == NULL)
+		return E_OK;
+	if (read(span_str(text), clock_unix_ms(), out_ms, date, &why) != E_OK)
+		return cli_usage(e, "%s", why.text);
+	number = text_trim(span_str(text));
+	if (date[0] != '\0')
+		(void)fprintf(a->err,
+		    "quorate: warning: %s %.*s means %.*s seconds ago. For the "
+		    "date, write %s.\n",
+		    option, SPAN_ARG(number), SPAN_ARG(number), date);
+	return E_OK;
+}
+
+enum code period_since(
+    const struct cli_args *a, uint64_t *out_ms, struct err *e)
+{
+	return read_bound(a, "--since", when_since, out_ms, e);
 }
 
 enum code period_read(
     const struct cli_args *a, struct period *out, struct err *e)
 {
-	const char *since = cli_value(a, "--since");
-	const char *until = cli_value(a, "--until");
 	char from[32], to[32];
-	enum code rc = E_OK;
+	enum code rc;
 
 	*out = (struct period){0};
-	if (since != NULL)
-		rc = cli_since(since, &out->since_ms, e);
-	if (rc == E_OK && until != NULL)
-		rc = read_until(until, &out->until_ms, e);
-	if (rc != E_OK || until == NULL || out->since_ms <= out->until_ms)
+	if ((rc = period_since(a, &out->since_ms, e)) == E_OK)
+		rc = read_bound(a, "--until", when_until, &out->until_ms, e);
+	if (rc != E_OK || out->until_ms == 0 || out->since_ms <= out->until_ms)
 		return rc;
 	time_text_s(from, out->since_ms / 1000);
 	time_text_s(to, out->until_ms / 1000);

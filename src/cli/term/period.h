@@ -14,6 +14,9 @@ struct period {
 /* E_INVAL (usage): a time is malformed, or the period ends before it begins. */
 enum code period_read(
     const struct cli_args *a, struct period *out, struct err *e) MUST_CHECK;
+/* Only --since.  Without that option, *out_ms stays as it is. */
+enum code period_since(
+    const struct cli_args *a, uint64_t *out_ms, struct err *e) MUST_CHECK;
 
 static inline bool period_has(const struct period *p, uint64_t time_ms)
 {

@@ -54,9 +54,9 @@ static enum code query_typed(
 	enum code rc = E_OK;
 
 	if (since.len > 0)
-		rc = when_since(since, now_ms, &q->select.since_ms, e);
+		rc = when_since(since, now_ms, &q->select.since_ms, NULL, e);
 	if (rc == E_OK && until.len > 0)
-		rc = when_until(until, now_ms, &q->until_ms, e);
+		rc = when_until(until, now_ms, &q->until_ms, NULL, e);
 	if (rc != E_OK || within.len == 0)
 		return rc;
 	if (!duration_read(within, &within_ms))

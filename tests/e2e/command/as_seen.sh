@@ -59,8 +59,14 @@ same "it revokes serial 254, and not -2" '[["revoked",null],["valid",true]]' \
 # ---- Values ----
 
 for when in 2026 202603 260331 31032026; do
-	expect 2 "--since $when is refused" ambiguous q revoke --namespace shop --since $when
+	expect 0 "--since $when is an age, with a warning" "warning: --since $when means $when seconds ago. For the date, write 2026-0" \
+		q revoke --namespace shop --since $when --dry-run
+	same "which a list prints once" 1 "$(q cert list --since $when 2>&1 | grep -c warning)"
+	expect 22 "the web UI's API, which cannot warn, refuses it" ambiguous api "/v1/certs?since=$when"
 done
+expect 0 "--until warns too" 'warning: --until 2000 means' q audit --until 2000
+same "and takes that many seconds" '[]' "$(q audit --until 2000 -o json 2>/dev/null | jq -c .)"
+check "--since does too" file_holds <(q audit --since 2000 -o json) 'length > 0'
 for when in 1800 86400 172800 604800 31536000; do
 	check "--since $when is an age" q cert list --since $when
 done

@@ -11,7 +11,7 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct span text = span_of(data, size);
-	char plain[80], digits[80];
+	char plain[80], digits[80], doubt[WHEN_DATE_SIZE];
 	uint64_t n, again;
 	struct tm tm;
 
@@ -29,9 +29,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		HOLDS(time_read(span_str(plain), &again) &&
 		      again == n - n % 1000);
 	}
-	if (when_since(text, 1ULL << 41, &n, NULL) == E_OK)
-		HOLDS(when_until(text, 1ULL << 41, &again, NULL) == E_OK &&
-		      again - n < 86400000);
+	if (when_since(text, 1ULL << 41, &n, doubt, NULL) == E_OK)
+		HOLDS(
+		    when_until(text, 1ULL << 41, &again, doubt, NULL) == E_OK &&
+		    again - n < 86400000);
 	if (hex_spelled(plain, sizeof(plain), text) > 0)
 		HOLDS(hex_spelled(digits, sizeof(digits), span_str(plain)) ==
 			  strlen(plain) &&

@@ -2,6 +2,8 @@
  * tests/e2e/command/examples.sh runs the examples. */
 #include <stdlib.h>
 
+#include "base/clock.h"
+#include "base/when.h"
 #include "cli/help.h"
 #include "desk.h"
 
@@ -132,7 +134,8 @@ static void check_values(const struct cli_args *a, const struct cli_option *o)
 	if (strcmp(o->arg, "DURATION") == 0)
 		MUST(cli_duration(value, &n, &err));
 	else if (strcmp(o->arg, "WHEN") == 0)
-		MUST(cli_since(value, &n, &err));
+		MUST(when_since(
+		    span_str(value), clock_unix_ms(), &n, NULL, &err));
 	else if (strcmp(o->arg, "N") == 0)
 		MUST(cli_number(value, &n, &err));
 }
