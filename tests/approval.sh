@@ -25,10 +25,18 @@ asks_and_signs() { # file command...
 	asks "$@" && as_bob sign "$1" --yes
 }
 
-# The command succeeds or fails as given, and writes no request.
+# Any request in this directory is an optional one.
+none_waits() {
+	local file
+	for file in order-*.pem; do
+		[ ! -e "$file" ] || grep -q 'approving it is optional' "$file" || return
+	done
+}
+
+# The command succeeds or fails as given, and writes no request that is needed.
 asks_nobody() { # status command...
 	rm -f order-*.pem
-	exits "$1" q "${@:2}" && ! compgen -G 'order-*.pem'
+	exits "$1" q "${@:2}" && none_waits
 }
 
 # The three steps, and the repeat if submit prints one.  Prints the output of the last two.
@@ -38,7 +46,7 @@ approved() { # command...
 	q submit request.pem >"$T/submitted" 2>&1 || { cat "$T/submitted"; return 1; }
 	cat "$T/submitted"
 	repeat=$(sed -n 's/^To finish, run: //p' "$T/submitted")
-	[ -z "$repeat" ] || { eval "$repeat" 2>&1 && ! compgen -G 'order-*.pem'; }
+	[ -z "$repeat" ] || { eval "$repeat" 2>&1 && none_waits; }
 }
 
 approved_join() { # node [option of join...]

@@ -7,6 +7,7 @@
 #include "cli/term/output.h"
 #include "cli/keys/pkcs11.h"
 #include "cli/session/draft.h"
+#include "cli/session/order_optional.h"
 #include "cli/session/session.h"
 #include "cli/session/successors.h"
 
@@ -219,6 +220,7 @@ static void follow_up(struct session *s)
 		successors_sign(s);
 	if (draft_write(s, &why) != E_OK)
 		output_error(s->err, why.text);
+	order_optional_write(s);
 	session_follow(s);
 }
 

@@ -16,8 +16,10 @@
 #include "cli/certs/revoke_wait.h"
 #include "cli/session/deliver.h"
 #include "cli/session/local.h"
+#include "cli/session/order_optional.h"
 #include "cli/session/unlisted.h"
 #include "cli/term/output.h"
+#include "cli/term/period.h"
 #include "cli/term/reason.h"
 
 #define LOOK "quorate cert show SERIAL"
@@ -50,7 +52,8 @@ static enum code take_machine(const struct cli_args *a, struct session *s,
 
 	if (rc != E_OK)
 		return rc;
-	if (of.ns.len + of.profile.len + of.issuers_n + of.since_ms != 0)
+	if (of.ns.len + of.profile.len + of.issuers_n != 0 ||
+	    cli_flag(a, "--since"))
 		return cli_usage(
 		    e, "--machine takes no selection but --cluster");
 	buf_printf(keep, "%.*s/%s", SPAN_ARG(of.cluster), machine);
@@ -76,8 +79,10 @@ static enum code take_target(const struct cli_args *a, struct session *s,
 	if (cli_value(a, "--machine") != NULL)
 		return take_machine(a, s, r, keep, e);
 	if (select_given(a)) {
+		enum code rc = select_read(&r->many, a, s, e);
+
 		r->by = CA_REVOKE_MANY;
-		return select_read(&r->many, a, s, e);
+		return rc == E_OK ? period_since(a, &r->many.since_ms, e) : rc;
 	}
 	r->by = pod != NULL       ? CA_REVOKE_POD
 		: names_serial(a) ? CA_REVOKE_SERIAL
@@ -282,7 +287,7 @@ static enum code submit_unless_idle(
 			   ? session_submit(s, s->commands, n, LOOK, index, e)
 			   : rc;
 	s->revoked_before = 1;
-	fputs(SESSION_IN_EFFECT, s->err);
+	order_optional_sign(s, s->commands, n);
 	return E_OK;
 }
 

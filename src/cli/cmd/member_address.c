@@ -14,6 +14,7 @@
 #include "cli/kube/kube_node.h"
 #include "cli/session/address.h"
 #include "cli/session/order.h"
+#include "cli/session/order_optional.h"
 #include "cli/session/shared_cert.h"
 #include "cli/session/view.h"
 #include "cli/term/output.h"
@@ -219,21 +220,15 @@ static bool has_addresses(const struct ca_node *n, const struct ca_address *a)
 	return same;
 }
 
-/* Without a quorum, the same addresses take back a change that is not logged.
- */
-static enum code check_changes(const struct cli_args *a,
-    const struct session *s, const struct ca_view *v, struct err *e)
+/* Without a quorum or with --force, the same addresses take back a change that
+ * is not logged. */
+static bool is_in_effect(
+    const struct cli_args *a, const struct session *s, const struct ca_view *v)
 {
 	const struct ca_address *to = &s->commands[0].u.set_address;
 
-	if (s->local != NULL || cli_flag(a, "--force") ||
-	    !has_addresses(ca_view_node(v, to->node), to))
-		return E_OK;
-	return err_set(e, E_CONFLICT,
-	    "node %llu already has these addresses in the log, so no approval "
-	    "request was written; to take back a change that was never logged, "
-	    "add --force",
-	    (unsigned long long)to->node);
+	return s->local == NULL && !cli_flag(a, "--force") &&
+	       has_addresses(ca_view_node(v, to->node), to);
 }
 
 static enum code sign_and_submit(struct cli_args *a, struct session *s,
@@ -247,13 +242,15 @@ static enum code sign_and_submit(struct cli_args *a, struct session *s,
 	    buf_span(&s->trust_domain), ca_address_base(v),
 	    clock_unix_ms() + ORDER_LIFE_MS, s->commands, 1, e);
 
-	if (rc == E_OK && wanted > 1 &&
-	    (rc = check_changes(a, s, v, e)) == E_OK)
-		rc = order_put(s, buf_span(&msg), SPAN_EMPTY, wanted, e);
 	if (rc == E_OK)
 		rc = wire_envelope_decode(buf_span(&msg), &env, &mem, e);
-	if (rc == E_OK)
+	if (rc == E_OK && wanted <= 1)
 		rc = address_submit(a, s, &env, buf_span(&msg), NULL, e);
+	else if (rc == E_OK && !is_in_effect(a, s, v))
+		rc = order_put(s, buf_span(&msg), SPAN_EMPTY, wanted, e);
+	else if (rc == E_OK &&
+		 (rc = address_confirm(a, s, ca_address_in(&env), e)) == E_OK)
+		order_optional_keep(s, buf_span(&msg));
 	wire_free(mem);
 	buf_free(&msg);
 	return rc;

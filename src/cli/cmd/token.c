@@ -7,6 +7,7 @@
 #include "cli/cmd/token.h"
 #include "cli/session/audit.h"
 #include "cli/session/order.h"
+#include "cli/session/order_optional.h"
 #include "cli/term/near.h"
 #include "cli/term/output.h"
 #include "cli/session/session.h"
@@ -285,6 +286,21 @@ static enum code is_logged(
 	return find_act(s, creates, id, &index, e);
 }
 
+/* The log refuses a token that it has, so the optional request is for another
+ * one, whose secret nobody knows. */
+static enum code give_approved(
+    struct session *s, const struct new_token *n, struct err *e)
+{
+	struct ca_admin c = {.kind = CA_ADMIN_CREATE_JOIN_TOKEN,
+	    .u.create_join_token = {.cluster = span_str(n->t.cluster),
+		.expires_ms = n->expires_ms}};
+
+	random_bytes(c.u.create_join_token.secret_hash, SHA256_LEN);
+	if (session_needs_approval(s, c.kind))
+		order_optional_sign(s, &c, 1);
+	return tokens_keep(s, &n->t, n->expires_ms, NULL, e);
+}
+
 bool token_waits(struct session *s, const struct new_token *n)
 {
 	return session_needs_approval(s, CA_ADMIN_CREATE_JOIN_TOKEN) ||
@@ -305,7 +321,7 @@ enum code token_issue(struct session *s, struct new_token *n, struct err *e)
 		      : tokens_waiting(s, purpose_of(n, purpose), is_logged,
 			    &n->t, &n->expires_ms, e);
 	if (rc == E_OK && !n->for_chart)
-		return tokens_keep(s, &n->t, n->expires_ms, NULL, e);
+		return give_approved(s, n, e);
 	if (rc != E_NOTFOUND)
 		return rc;
 	rc = draw(s, n, token_waits(s, n), e);

@@ -8,6 +8,7 @@
 #include "cli/kube/mesh_commands.h"
 #include "cli/session/order.h"
 #include "cli/session/order_file.h"
+#include "cli/session/order_optional.h"
 #include "cli/session/servers_file.h"
 #include "cli/session/view.h"
 #include "cli/term/output.h"
@@ -249,6 +250,7 @@ static enum code request(const struct ordering *o, struct span signed_msg,
 		    "administrators. This was a dry run; add --yes to write "
 		    "the approval request",
 		    wanted);
+	order_optional_drop(NULL);
 	rc = recovery_block(&block, &o->l->recovery, o->trust, e);
 	if (rc == E_OK)
 		rc = order_file_create(

@@ -345,18 +345,22 @@ static void print_outcome(FILE *f, const struct change *ch)
 	    f);
 }
 
-static void print_words(FILE *f, const struct change *ch, const char *server)
+static void print_addresses(
+    FILE *f, const struct ca_address *to, const char *server)
 {
 	char peer[SERVER_SIZE];
 
-	(void)snprintf(
-	    peer, sizeof(peer), "%.*s", SPAN_ARG(ch->to->mesh_address));
-	fprintf(
-	    f, "Node %llu: peer address ", (unsigned long long)ch->to->node);
+	(void)snprintf(peer, sizeof(peer), "%.*s", SPAN_ARG(to->mesh_address));
+	fprintf(f, "Node %llu: peer address ", (unsigned long long)to->node);
 	output_text(f, peer);
 	fputs(", API address ", f);
 	output_text(f, server);
 	fputs(".\n", f);
+}
+
+static void print_words(FILE *f, const struct change *ch, const char *server)
+{
+	print_addresses(f, ch->to, server);
 	print_outcome(f, ch);
 	if (json_array_size(ch->notes) > 0)
 		fputs("\nThe former address may still be in use elsewhere "
@@ -442,6 +446,35 @@ enum code address_submit(struct cli_args *a, struct session *s,
 	json_decref(ch->took);
 	json_decref(ch->missed);
 	json_decref(ch->notes);
+	free(ch);
+	return rc;
+}
+
+enum code address_confirm(struct cli_args *a, struct session *s,
+    const struct ca_address *to, struct err *e)
+{
+	char server[SERVER_SIZE];
+	const struct ca_view *v;
+	struct change *ch;
+	struct err why;
+	json_t *head;
+	enum code rc = session_confirm(s, &head, e);
+
+	if (rc != E_OK || (rc = session_seen(s, &v, e)) != E_OK)
+		return rc;
+	new_server(to, server);
+	if (a->form != FORM_JSON) {
+		print_addresses(a->out, to, server);
+		return E_OK;
+	}
+	if ((ch = calloc(1, sizeof(*ch))) == NULL)
+		return err_nomem(e);
+	ch->to = to;
+	ch->index = v->trust_index;
+	ch->certified = ask_once(s, server, SPAN_EMPTY, &why) == E_OK;
+	ch->took = ch->missed = ch->notes = json_array();
+	rc = print_json(a, ch, NULL, e);
+	json_decref(ch->took);
 	free(ch);
 	return rc;
 }

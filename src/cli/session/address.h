@@ -23,6 +23,10 @@ enum code address_probe(const struct session *s, const struct ca_node *node,
 enum code address_submit(struct cli_args *a, struct session *s,
     const struct ca_envelope *env, struct span signed_msg, json_t *orders,
     struct err *e) MUST_CHECK;
+/* In place of that, for addresses that the log has already: has a majority
+ * confirm it, and prints the outcome.  Errors: as session_confirm(). */
+enum code address_confirm(struct cli_args *a, struct session *s,
+    const struct ca_address *to, struct err *e) MUST_CHECK;
 
 /* address_notes.c: what else may hold an address that the node gives up, as an
  * array of sentences.  NULL if memory is short. */

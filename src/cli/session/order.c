@@ -7,7 +7,7 @@
 #include "base/fs.h"
 #include "base/text.h"
 #include "cli/keys/pkcs11_uri.h"
-#include "cli/session/order_file.h"
+#include "cli/session/order_optional.h"
 #include "cli/term/shell_word.h"
 #include "datadir/datadir.h"
 #include "wire/wire.h"
@@ -123,21 +123,31 @@ static void add_afterwards(struct buf *out, const struct session *s)
 		    c->verb != NULL ? " " : "", c->verb != NULL ? c->verb : "");
 }
 
-enum code order_put(struct session *s, struct span signed_msg, struct span next,
-    uint32_t wanted, struct err *e)
+enum code order_write(const struct session *s, struct order_blocks b,
+    char name[ORDER_NAME_MAX], struct err *e)
 {
-	struct order_blocks b = {.order = signed_msg, .next = next};
-	struct buf afterwards = {0}, word = {0};
-	char name[ORDER_NAME_MAX];
-	struct span operand;
+	struct buf afterwards = {0};
 	enum code rc;
 
+	order_optional_drop(s->copy_to);
 	add_afterwards(&afterwards, s);
 	b.afterwards = buf_span(&afterwards);
 	if ((rc = buf_check(&afterwards, e)) == E_OK)
 		rc = s->copy_to != NULL ? save(s->copy_to, &b, e)
 					: order_file_create(&b, name, e);
 	buf_free(&afterwards);
+	return rc;
+}
+
+enum code order_put(struct session *s, struct span signed_msg, struct span next,
+    uint32_t wanted, struct err *e)
+{
+	struct order_blocks b = {.order = signed_msg, .next = next};
+	char name[ORDER_NAME_MAX];
+	struct buf word = {0};
+	struct span operand;
+	enum code rc = order_write(s, b, name, e);
+
 	if (rc != E_OK)
 		return rc;
 	s->ordered = true;

@@ -3,6 +3,7 @@
 #ifndef QUORATE_CLI_ORDER_H
 #define QUORATE_CLI_ORDER_H
 
+#include "cli/session/order_file.h"
 #include "cli/session/session.h"
 
 /* How long they have. */
@@ -13,6 +14,10 @@
  * where it is, and what comes next.  Sets s->ordered if it is there. */
 enum code order_put(struct session *s, struct span signed_msg, struct span next,
     uint32_t wanted, struct err *e) MUST_CHECK;
+/* Only the file, with what `submit` is to do afterwards.  Sets name, unless the
+ * file is s->copy_to. */
+enum code order_write(const struct session *s, struct order_blocks b,
+    char name[ORDER_NAME_MAX], struct err *e) MUST_CHECK;
 
 /* What a requester keeps in their operator directory, if that is writable.
  * Under a request's nonce, order_put() keeps the command line to repeat, unless

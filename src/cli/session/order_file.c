@@ -209,7 +209,7 @@ struct order_blocks order_file_blocks(const struct order_file *f)
 {
 	return (struct order_blocks){buf_span(&f->parts[0].msg),
 	    buf_span(&f->parts[1].msg), buf_span(&f->recovery),
-	    buf_span(&f->afterwards)};
+	    buf_span(&f->afterwards), SPAN_EMPTY};
 }
 
 enum code order_file_text(
@@ -217,7 +217,7 @@ enum code order_file_text(
 {
 	const struct span data[BLOCKS] = {
 	    b->afterwards, b->order, b->next, b->recovery};
-	enum code rc = E_OK;
+	enum code rc = buf_add_span(out, b->preface) ? E_OK : err_nomem(e);
 
 	for (const struct label *l = labels; rc == E_OK && l->text != NULL; l++)
 		if (data[l->block].len > 0 &&

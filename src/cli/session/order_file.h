@@ -9,6 +9,7 @@
 #include "ca/ca.h"
 
 #define ORDER_NAME_MAX 40
+#define ORDER_NAME_PATTERN "order-????????.pem" /* of order_file_create */
 #define ORDER_PARTS_MAX 2
 
 /* The contents of the block `afterwards`.  Nobody signs it. */
@@ -20,6 +21,7 @@ struct order_blocks {
 	struct span order, next; /* Signed bytes */
 	struct span recovery;    /* recovery.h */
 	struct span afterwards;
+	struct span preface; /* lines of text before the blocks */
 };
 
 struct order_part {

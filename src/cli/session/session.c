@@ -357,6 +357,7 @@ void session_close(struct session *s)
 	buf_free(&s->cert_pem);
 	buf_free(&s->known_keys);
 	buf_free(&s->former_names);
+	buf_free(&s->optional);
 	free(s);
 }
 

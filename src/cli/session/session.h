@@ -16,8 +16,6 @@
 #define SESSION_TRUST                                                          \
 	"trust.json" /* in the operator's folder: what was verified */
 #define SESSION_COMMANDS (1 + CA_ISSUERS_AHEAD)
-#define SESSION_IN_EFFECT                                                      \
-	"This is already in effect, so no approval request is needed.\n"
 
 struct session {
 	char dir[PATH_MAX]; /* the operator's folder; "" if there is none */
@@ -76,6 +74,7 @@ struct session {
 	const struct cli_args *args;
 	json_t *reports, *enforcement; /* see cli/certs/enforcement.h */
 	struct draft *draft; /* waits for an approval request; or NULL */
+	struct buf optional; /* Signed bytes: see order_optional.h */
 	json_t *denied; /* {CLUSTER: true}: the command wrote a deny rule there */
 	/* The command has more to do once its approval request is applied, and
 	 * does that when it is run again. */

@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "ca/ca.h"
 #include "cli/session/order.h"
+#include "cli/session/order_optional.h"
 #include "cli/term/output.h"
 #include "cli/session/session.h"
 #include "json/json.h"
@@ -223,7 +224,7 @@ static enum code send_own(struct order *o, struct err *e)
 	if (wanted > 1 && (rc = check_list(o, v, e)) == E_OK) {
 		o->idle = who_differs(o, v) == 0;
 		if (o->idle)
-			fputs(SESSION_IN_EFFECT, o->args->err);
+			order_optional_keep(o->s, buf_span(&signed_msg));
 		else
 			rc = order_put(
 			    o->s, buf_span(&signed_msg), SPAN_EMPTY, wanted, e);

@@ -7,6 +7,7 @@
 #include "cli/session/deliver.h"
 #include "cli/session/draft.h"
 #include "cli/session/order.h"
+#include "cli/session/order_optional.h"
 #include "cli/session/precheck.h"
 #include "cli/session/session.h"
 #include "cli/session/successors.h"
@@ -144,8 +145,8 @@ static enum code send_own(struct session *s, const struct ca_view *v,
 }
 
 /* One node could hide the change that this command is meant to undo. */
-static enum code confirm_unchanged(
-    struct session *s, uint64_t *index, struct err *e)
+static enum code confirm_unchanged(struct session *s,
+    const struct ca_admin *commands, size_t n, uint64_t *index, struct err *e)
 {
 	const struct ca_view *v;
 	json_t *head;
@@ -155,7 +156,7 @@ static enum code confirm_unchanged(
 		return rc;
 	if (index != NULL)
 		*index = v->trust_index;
-	(void)fputs(SESSION_IN_EFFECT, s->err);
+	order_optional_sign(s, commands, n);
 	return E_OK;
 }
 
@@ -171,8 +172,9 @@ static enum code stage(struct session *s, const struct ca_admin *commands,
 		s->repeats = true;
 		return draft_write(s, e);
 	}
-	return rc == E_OK && s->draft == NULL ? confirm_unchanged(s, index, e)
-					      : rc;
+	return rc == E_OK && s->draft == NULL
+		   ? confirm_unchanged(s, commands, n, index, e)
+		   : rc;
 }
 
 /* What follows a drafted command depends on it, so it waits too. */

@@ -66,8 +66,8 @@ expect 0 "the same policy" "$IN_EFFECT" asks_nobody 0 policy set --ttl-max 12h
 expect 0 "the same profile" "$IN_EFFECT" asks_nobody 0 profile set mail --dns mail.example.com
 expect 0 "the same keys" "$IN_EFFECT" asks_nobody 0 cluster set-jwks east --jwks tokens/east.jwks
 expect 0 "the same operator" "$IN_EFFECT" asks_nobody 0 operator add bob --new bob
-expect 0 "the same address" 'already has these addresses' \
-	asks_nobody 1 member set-address west --api-address "${ADDR[west]}" --api-address west.example
+expect 0 "the same address" "$IN_EFFECT" \
+	asks_nobody 0 member set-address west --api-address "${ADDR[west]}" --api-address west.example
 corp_chain corp >corp.pem
 must "a federated trust domain" approved federate add other.example --bundle corp.pem
 expect 0 "the same bundle" "$IN_EFFECT" asks_nobody 0 federate add other.example --bundle corp.pem

@@ -3,7 +3,7 @@
 import re
 
 from .. import clients, hsm
-from ..commands import ROOT_KEY, approve, attempt, change, do, failed, request_in
+from ..commands import ROOT_KEY, approve, attempt, change, do, failed, in_effect, request_in
 from ..model import Operator
 from ..violation import Violation
 
@@ -99,3 +99,20 @@ def acknowledge(w):
             raise Violation("L7", f"an alarm waits for no independent administrator: {names}")
         do(w, "audit", "acknowledge", index, "--identity", by[0], *clients.server(m.quorum()[0]))
     m.independent, m.unacknowledged = [], 0
+
+
+def can_repeat(m):
+    return m.signatures > 1 and m.whole() and {"then": ["approve", "skip"]}
+
+
+def repeat_change(w, then):
+    """A deployment sets what is already in effect, with or without `sign` and `submit`."""
+    words = ["policy", "set", "--admin-signatures", w.model.signatures]
+    for earlier in w.folder.glob("order-*.pem"):  # it leaves none beside one that waits
+        earlier.unlink()
+    result = do(w, *words)
+    optional = [file.name for file in w.folder.glob("order-*.pem")]
+    if not in_effect(result) or len(optional) != 1:
+        raise Violation("L7", f"a repeated change leaves {optional}, and says: {result.text}")
+    if then == "approve" and (result := approve(w, optional[0], words, None)).status != 0:
+        raise failed(words, result)

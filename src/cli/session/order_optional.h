@@ -1,0 +1,29 @@
+/* order_optional.h -- The approval request for a change that is already in
+ * effect (ADR 85).
+ *
+ * Such a command succeeds, and needs nobody's approval.  It still leaves a
+ * request, so that a script that always runs `sign` and `submit` finds one.
+ * The next request in that directory replaces it, so that a script that skips
+ * them never finds two. */
+#ifndef QUORATE_CLI_ORDER_OPTIONAL_H
+#define QUORATE_CLI_ORDER_OPTIONAL_H
+
+#include "cli/session/session.h"
+
+/* Says that the commands are in effect, and keeps a request for them in the
+ * session.  A request that cannot be made or written fails no command. */
+void order_optional_sign(
+    struct session *s, const struct ca_admin *commands, size_t n);
+/* The same for Signed bytes that the caller has made. */
+void order_optional_keep(struct session *s, struct span signed_msg);
+
+/* After the command has succeeded: writes the request that was kept last,
+ * unless a request that is needed waits in the same directory. */
+void order_optional_write(struct session *s);
+
+/* Before a request is written to path, or with NULL to the current directory:
+ * deletes the optional ones there.  One that somebody has signed since is no
+ * longer optional. */
+void order_optional_drop(const char *path);
+
+#endif

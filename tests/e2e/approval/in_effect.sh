@@ -1,0 +1,87 @@
+#!/bin/bash
+# A deployment repeats its changes, also those that are already in effect.  One kind of script
+# always runs sign and submit, and another skips them after exit status 0.  Both work.
+# shellcheck disable=SC2317 # functions that check and expect call
+set -u
+# shellcheck source=tests/lib.sh
+. "$(dirname "$0")/../../lib.sh"
+# shellcheck source=tests/approval.sh
+. "$ROOT/tests/approval.sh"
+world_new
+cd "$T" || exit 1
+
+signs_and_submits() {
+	as_bob sign order-*.pem --yes && q submit order-*.pem && rm order-*.pem
+}
+always() { # command...
+	q "$@"
+	signs_and_submits
+}
+unless_done() { # command...
+	q "$@" || signs_and_submits
+}
+repeats() { # command...
+	check "${*:1:2}: the first run is approved" always "$@"
+	expect 0 "${*:1:2}: so is the second" 'already in effect' always "$@"
+	check "${*:1:2}: which needs no approval" q "$@"
+}
+requests() {
+	find . -maxdepth 1 -name 'order-*.pem' | wc -l
+}
+
+must "a trust domain with two signatures" domain_new east "${TWO[@]}"
+quorate-dev-token --key tokens/east.key --new-key --alg RS256 --jwks east.jwks
+openssl pkey -in bob/operator.key -pubout -out bob.pub
+foreign_cert other
+
+repeats policy set --ttl-default 12h
+repeats cluster set-jwks east --jwks east.jwks
+repeats profile set web --account shop/web --dns web.shop.example
+repeats federate add other.example --bundle other/cert.pem
+repeats member set-address east --api-address "${ADDR[east]}" --api-address ca.shop.example
+must "a workload has a certificate" wait_for 20 request cart "$(token east shop cart)"
+repeats revoke shop/cart
+expect 0 "member unshun, where no node is isolated" 'already in effect' always member unshun
+check "set-address gives its usual JSON" file_holds <(q member set-address east "${ADDR[east]}" -o json) \
+	'.logged and .serving and .api_addresses[1] == "ca.shop.example"'
+
+check "a join token is approved" always token create --cluster west --out first.token
+expect 0 "the second run, which prints that token, is too" 'already in effect' \
+	always token create --cluster west --out tokens/west
+node_name west
+check "a node asks with it" q join --token-file tokens/west --data west --listen "${ADDR[west]}" --no-wait
+node_start west
+check "and is heard" wait_for 15 node_pending west
+
+# ---- Leftovers ----
+
+for _ in 1 2 3; do must "a script skips the approval" unless_done policy set --ttl-default 12h; done
+same "one optional request is left, however often it does" 1 "$(requests)"
+check "its next real change finds only its own request" unless_done policy set --ttl-default 6h
+same "and leaves none" 0 "$(requests)"
+
+must "a real change waits" exits 1 q policy set --ttl-default 3h
+check "a repeated change succeeds meanwhile" q policy set --ttl-default 6h
+same "and writes nothing that could void it" 1 "$(requests)"
+must "it is approved, and its file stays" eval 'as_bob sign order-*.pem --yes && q submit order-*.pem'
+check "a repeat beside that file" q policy set --ttl-default 3h
+same "leaves an optional request again" 2 "$(requests)"
+
+rm order-*.pem
+must "an optional request" q policy set --ttl-default 3h
+must "gets its second signature" as_bob sign order-*.pem --yes
+must "another request is written" exits 1 q cluster add mars
+same "a request that somebody has signed is never deleted" 2 "$(requests)"
+
+rm order-*.pem
+must "an optional request is put aside" eval 'q policy set --ttl-default 3h && mv order-*.pem stale.pem'
+must "and the policy changes" always policy set --ttl-default 2h
+expect 1 "it cannot undo that change" 'run the original command again' as_bob sign stale.pem --yes
+
+check "with --out, the optional request is that file" eval 'q revoke shop/cart --out named.pem && test -s named.pem'
+expect 1 "which a request that is needed replaces" 'approval required' q revoke shop/till --out named.pem
+expect 0 "the file has the new request" shop/till as_bob sign named.pem
+mkdir gone
+check "a directory that cannot be written fails no repeat" \
+	eval '(cd gone && rmdir ../gone && q policy set --ttl-default 2h)'
+finish
