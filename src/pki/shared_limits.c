@@ -13,6 +13,7 @@
 
 /* To permit only this permits nothing (RFC 6761 §6.4). */
 #define NOWHERE "quorate.invalid"
+#define ISTIO_NAMESPACE "istio-system.svc"
 #define NAME_LEN (CA_DNS_MAX + sizeof("**."))
 #define PAGE " (docs/how-to/long-lived-certificates.md)\n"
 
@@ -137,13 +138,29 @@ bool shared_has_limits(struct span cert)
 	return has_type(subtrees_of(cert).permitted, PKI_NAME_URI);
 }
 
-bool shared_excludes_nodes(struct span cert)
+enum shared_exclusion shared_exclusion_of(struct span cert)
 {
-	return has_type(subtrees_of(cert).excluded, PKI_NAME_DNS);
+	struct span excluded = subtrees_of(cert).excluded, one, base;
+	enum shared_exclusion found = SHARED_EXCLUDES_NOTHING;
+
+	while (der_take(&excluded, DER_SEQUENCE, &one, NULL)) {
+		if (!der_take(&one, DER_CONTEXT_0 + PKI_NAME_DNS, &base, NULL))
+			continue;
+		if (span_eq_str(base, ISTIO_NAMESPACE))
+			return SHARED_EXCLUDES_ALL;
+		found = SHARED_EXCLUDES_NAMES;
+	}
+	return found;
 }
 
 void shared_limits_text(struct buf *out, struct span cert)
 {
+	static const char *const lacks[] = {
+	    [SHARED_EXCLUDES_NOTHING] =
+		"; does not exclude istiod and the nodes",
+	    [SHARED_EXCLUDES_NAMES] =
+		"; excludes only the DNS names of istiod and the nodes",
+	    [SHARED_EXCLUDES_ALL] = ""};
 	struct span permitted = subtrees_of(cert).permitted, one, base;
 	const char *gap = "permits ";
 
@@ -162,8 +179,7 @@ void shared_limits_text(struct buf *out, struct span cert)
 		pki_name_text(out, dns ? PKI_NAME_DNS : PKI_NAME_IP, base);
 		gap = ", ";
 	}
-	if (!shared_excludes_nodes(cert))
-		buf_add_str(out, "; does not exclude istiod and the nodes");
+	buf_add_str(out, lacks[shared_exclusion_of(cert)]);
 }
 
 /* ---- What is excluded ---- */
@@ -183,8 +199,8 @@ static void each_reserved(const struct ca_view *v, host_fn *fn, void *arg)
 	    ca_view_profile(v, span_str(ISTIOD_PROFILE));
 	struct istiod_names istiod = {0};
 
-	fn(arg, span_str("istiod.istio-system.svc"));
-	fn(arg, span_str("istiod.istio-system.svc.cluster.local"));
+	fn(arg, span_str("istiod." ISTIO_NAMESPACE));
+	fn(arg, span_str("istiod." ISTIO_NAMESPACE ".cluster.local"));
 	if (p != NULL)
 		istiod_names_of(&istiod, p);
 	for (size_t i = 0; i < istiod.dns_n; i++)
@@ -199,9 +215,17 @@ static struct span parent_of(struct span host)
 	return host;
 }
 
+static void exclude_name(void *list, struct span host)
+{
+	uint8_t octets[16];
+
+	if (address_octets(host, octets).len == 0)
+		add(list, PKI_NAME_DNS, host);
+}
+
 /* Of SERVICE.NAMESPACE.svc the whole namespace, which covers wildcards and
  * later revisions of istiod. */
-static void exclude(void *list, struct span host)
+static void exclude_all(void *list, struct span host)
 {
 	struct span third = parent_of(parent_of(host));
 	bool is_service = span_eq_str(name_next_part(&third, '.'), "svc");
@@ -211,7 +235,7 @@ static void exclude(void *list, struct span host)
 }
 
 void shared_constraints_put(struct buf *out, const struct ca_view *v,
-    struct span restriction, bool exclude_nodes)
+    struct span restriction, enum shared_exclusion exclusion)
 {
 	struct ext x = ext_begin(out, OID_NAME_CONSTRAINTS, true);
 	struct buf excluded = {0};
@@ -230,8 +254,11 @@ void shared_constraints_put(struct buf *out, const struct ca_view *v,
 		(void)add_network(&excluded, span_str("0.0.0.0/0"));
 		(void)add_network(&excluded, span_str("::/0"));
 	}
-	if (exclude_nodes)
-		each_reserved(v, exclude, &excluded);
+	if (exclusion != SHARED_EXCLUDES_NOTHING)
+		each_reserved(v,
+		    exclusion == SHARED_EXCLUDES_ALL ? exclude_all
+						     : exclude_name,
+		    &excluded);
 	der_put(out, DER_CONSTRUCTED_0 + 1, buf_span(&excluded));
 	der_end(out, x.value, DER_SEQUENCE);
 	ext_end(out, x);
@@ -243,6 +270,7 @@ void shared_constraints_put(struct buf *out, const struct ca_view *v,
 
 struct exposure {
 	struct pki_path issuer;
+	bool names_only;     /* nobody has asked for more than the default */
 	char name[NAME_LEN]; /* the first that it can vouch for; or empty */
 };
 
@@ -261,13 +289,13 @@ static void try_host(void *arg, struct span host)
 	struct span ip = address_octets(host, octets), parent = parent_of(host);
 	char sibling[NAME_LEN];
 
-	if (x->name[0] != '\0')
+	if (x->name[0] != '\0' || (x->names_only && ip.len > 0))
 		return;
 	(void)snprintf(sibling, sizeof(sibling), "_.%.*s", SPAN_ARG(parent));
 	if (ip.len > 0 ? allows(x, PKI_NAME_IP, ip)
 		       : allows(x, PKI_NAME_DNS, host))
 		(void)snprintf(x->name, NAME_LEN, "%.*s", SPAN_ARG(host));
-	else if (ip.len == 0 && parent_of(parent).len > 0 &&
+	else if (!x->names_only && ip.len == 0 && parent_of(parent).len > 0 &&
 		 allows(x, PKI_NAME_DNS, span_str(sibling)))
 		(void)snprintf(x->name, NAME_LEN, "*.%.*s", SPAN_ARG(parent));
 }
@@ -295,7 +323,10 @@ static bool lacks_crl(const struct ca_view *v, const struct ca_issuer *is)
 static void warn_of(struct buf *out, const struct ca_view *v,
     const struct ca_issuer *is, const struct ca_node *only)
 {
-	struct exposure x = {.issuer = {.certs = {is->cert}, .n = 1}};
+	struct exposure x = {.issuer = {.certs = {is->cert}, .n = 1},
+	    .names_only =
+		shared_exclusion_of(is->cert) == SHARED_EXCLUDES_NAMES &&
+		shared_restriction_of(is->cert).len == 0};
 	char key_id[2 * CA_KEY_ID_LEN + 1], shown[TEXT_SHOWN_MAX];
 
 	hex_encode(key_id, is->key_id, CA_KEY_ID_LEN);

@@ -14,13 +14,19 @@ enum code shared_restriction_make(struct buf *out, const struct ca_view *v,
 /* That of an issuer's certificate, from which it borrows. */
 struct span shared_restriction_of(struct span cert);
 
+/* How much of istiod and the nodes an issuer excludes. */
+enum shared_exclusion {
+	SHARED_EXCLUDES_NOTHING,
+	SHARED_EXCLUDES_NAMES, /* their own DNS names */
+	SHARED_EXCLUDES_ALL,   /* also their IP addresses and namespaces */
+};
+
 /* Appends the whole extension for a new issuer; check the buffer. */
 void shared_constraints_put(struct buf *out, const struct ca_view *v,
-    struct span restriction, bool exclude_nodes);
+    struct span restriction, enum shared_exclusion exclusion);
 /* False for an issuer that release 1.1 signed. */
 bool shared_has_limits(struct span cert);
-/* Was that issuer made to exclude the names of istiod and the nodes? */
-bool shared_excludes_nodes(struct span cert);
+enum shared_exclusion shared_exclusion_of(struct span cert);
 /* Appends, for people, the domains and networks that it can vouch for. */
 void shared_limits_text(struct buf *out, struct span cert);
 

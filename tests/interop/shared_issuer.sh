@@ -55,7 +55,7 @@ must "a trust domain below it" corp_domain_new east root \
 url=http://${ADDR[east]}:8080 directory=https://$(at east)/acme/directory
 must "a URL for issuers" q policy set --issuer-crl-url "$url"
 must "an istiod in a namespace of its own" q profile set istiod --account mesh/istiod --dns istiod.mesh.svc
-must "a shared issuer" q issuer share "${phrase[@]}"
+must "a shared issuer" q issuer share --exclude-nodes yes "${phrase[@]}"
 must "a profile" q profile set web --door acme,vault --dns '*.shop.example' --ttl-max 398d --crl "$url"
 must "with a client" q profile admit web robot --new-secret "$T/secret"
 must "and a binding" q profile admit web servers --new-binding "$T/binding"
@@ -89,7 +89,7 @@ expect 0 "a profile with addresses warns of Envoy" 'Envoy will reject' \
 	q profile set hosts --door vault --ip 10.1.0.0/16 --ttl-max 90d
 must "it is removed" q profile remove hosts
 gateway=(profile set gateway --door vault --dns gateway.istio-system.svc --ttl-max 90d)
-expect 1 "a profile beside istiod is refused" 'exclude-nodes no' q "${gateway[@]}"
+expect 1 "a profile beside istiod is refused" 'exclude-nodes names' q "${gateway[@]}"
 expect 2 "that option is yes or no" 'expected yes or no' q issuer share --exclude-nodes off
 expect 0 "it warns" 'could impersonate' q issuer share --exclude-nodes no "${phrase[@]}"
 check "and allows the profile" q "${gateway[@]}"
@@ -99,6 +99,11 @@ accepted DNS:gateway.istio-system.svc
 refused "URI:spiffe://$TRUST_DOMAIN/ns/a/sa/b"
 must "the profile is removed" q profile remove gateway
 must "the next successor" q issuer share --rotate "${phrase[@]}"
+must "an imitation" imitate
+accepted DNS:gateway.istio-system.svc "IP:${ADDR[east]}"
+refused DNS:istiod.istio-system.svc DNS:istiod.mesh.svc
+must "an issuer that excludes all again" q issuer share --exclude-nodes yes "${phrase[@]}"
+must "and its successor" q issuer share --rotate "${phrase[@]}"
 must "an imitation" imitate
 refused DNS:gateway.istio-system.svc
 must "a node asks to join" node_ask west

@@ -206,9 +206,10 @@ const struct cli_command cli_issuer[] = {
 		"restrict it to these domains and IP networks, or any "
 		"(default: unchanged, or any)",
 		CLI_LIST},
-	    {"--exclude-nodes", "yes|no",
-		"exclude the names and addresses of istiod and the nodes "
-		"(default: yes, unless an existing profile needs them)",
+	    {"--exclude-nodes", "names|yes|no",
+		"names excludes the DNS names of istiod and the nodes, and yes "
+		"also their IP addresses and namespaces (default: names, or "
+		"yes after an issuer with yes)",
 		CLI_PLAIN},
 	    ROOT_KEY_OPTIONS, {0}},
 	.page = "docs/how-to/long-lived-certificates.md",

@@ -50,30 +50,40 @@ static enum code read_restriction(const struct cli_args *a,
 		   : cli_usage(e, "--permit: %s", why.text);
 }
 
-static bool excludes_nodes(const struct cli_args *a)
+/* Without the option, a successor excludes no less than its predecessor. */
+static enum code read_exclusion(const struct cli_args *a,
+    const struct ca_view *v, enum shared_exclusion *out, struct err *e)
 {
 	const char *word = cli_value(a, "--exclude-nodes");
 
-	return word == NULL || strcmp(word, "yes") == 0;
+	*out = SHARED_EXCLUDES_NAMES;
+	if (word == NULL
+		? shared_exclusion_of(last_cert(v)) == SHARED_EXCLUDES_ALL
+		: strcmp(word, "yes") == 0)
+		*out = SHARED_EXCLUDES_ALL;
+	else if (word != NULL && strcmp(word, "no") == 0)
+		*out = SHARED_EXCLUDES_NOTHING;
+	else if (word != NULL && strcmp(word, "names") != 0)
+		return cli_usage(e,
+		    "--exclude-nodes %.20s: expected yes or no, or names",
+		    word);
+	return E_OK;
 }
 
 enum code shared_cert_compare(struct session *s, bool *same, struct err *e)
 {
-	const char *word = cli_value(s->args, "--exclude-nodes");
+	enum shared_exclusion exclusion;
 	const struct ca_issuer *is;
 	const struct ca_view *v;
 	struct buf asked = {0};
 	enum code rc = session_seen(s, &v, e);
 
-	if (rc != E_OK)
+	if (rc != E_OK ||
+	    (rc = read_exclusion(s->args, v, &exclusion, e)) != E_OK)
 		return rc;
-	if (word != NULL && !excludes_nodes(s->args) && strcmp(word, "no") != 0)
-		return cli_usage(
-		    e, "--exclude-nodes %.20s: expected yes or no", word);
 	is = ca_shared_newest(v, clock_unix_ms() / 1000);
-	if (word != NULL && is != NULL)
-		*same &=
-		    shared_excludes_nodes(is->cert) == excludes_nodes(s->args);
+	if (cli_flag(s->args, "--exclude-nodes") && is != NULL)
+		*same &= shared_exclusion_of(is->cert) == exclusion;
 	if (cli_nth(s->args, "--permit", 0) == NULL)
 		return E_OK;
 	rc = read_restriction(s->args, v, &asked, e);
@@ -102,7 +112,7 @@ static enum code fit(const struct ca_view *v, struct span cert,
 		    "an IP address, because it does not support the shared "
 		    "issuer's IP constraints. Give its peers DNS names only, "
 		    "or run quorate issuer share --permit any --exclude-nodes "
-		    "no.\n");
+		    "names.\n");
 	return pki_fit_profile(&path, v->trust_domain, p, warnings, e);
 }
 
@@ -146,8 +156,9 @@ enum code shared_cert_fits(FILE *f, const struct ca_view *v, struct span cert,
 		return E_OK;
 	return err_set(e, rc,
 	    "%.270s; lower the profile's --ttl-max to 6d, or widen the issuer "
-	    "with quorate issuer share --permit or --exclude-nodes no",
-	    why.text);
+	    "with quorate issuer share --permit or --exclude-nodes %s",
+	    why.text,
+	    shared_exclusion_of(cert) == SHARED_EXCLUDES_ALL ? "names" : "no");
 }
 
 void shared_cert_warn(
@@ -210,7 +221,7 @@ static bool cuts_off_profiles(
 	bool cuts = false;
 
 	if (cli_flag(a, "--permit") || cli_flag(a, "--exclude-nodes") ||
-	    shared_excludes_nodes(last_cert(v)))
+	    shared_exclusion_of(last_cert(v)) != SHARED_EXCLUDES_NOTHING)
 		return false;
 	for (size_t i = 0; !cuts && i < v->profiles_n; i++)
 		cuts =
@@ -222,14 +233,15 @@ static bool cuts_off_profiles(
 }
 
 static enum code sign(struct session *s, const struct ca_view *v,
-    struct span spki, bool exclude_nodes, struct buf *der, struct err *e)
+    struct span spki, enum shared_exclusion exclusion, struct buf *der,
+    struct err *e)
 {
 	struct buf restriction = {0}, constraints = {0};
 	struct issuer_plan p = plan_of(s, v);
 	enum code rc = read_restriction(s->args, v, &restriction, e);
 
 	shared_constraints_put(
-	    &constraints, v, buf_span(&restriction), exclude_nodes);
+	    &constraints, v, buf_span(&restriction), exclusion);
 	p.constraints = buf_span(&constraints);
 	der->len = 0;
 	if (rc == E_OK && (rc = buf_check(&constraints, e)) == E_OK &&
@@ -245,10 +257,13 @@ enum code shared_cert_make(struct session *s, const struct ca_view *v,
     struct span spki, struct buf *der, struct buf *series, struct err *e)
 {
 	const struct issuer_plan p = plan_of(s, v);
-	enum code rc = sign(s, v, spki, excludes_nodes(s->args), der, e);
+	enum shared_exclusion exclusion;
+	enum code rc = read_exclusion(s->args, v, &exclusion, e);
 
+	if (rc == E_OK)
+		rc = sign(s, v, spki, exclusion, der, e);
 	if (rc == E_OK && cuts_off_profiles(s->args, v, buf_span(der)))
-		rc = sign(s, v, spki, false, der, e);
+		rc = sign(s, v, spki, SHARED_EXCLUDES_NOTHING, der, e);
 	if (rc == E_OK)
 		rc = check_profiles(s, v, buf_span(der), e);
 	if (rc == E_OK && (p.flags & PKI_OWN_CRL) != 0)

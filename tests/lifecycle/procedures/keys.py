@@ -22,7 +22,7 @@ def rotate_issuers(w, node, key):
 
 
 def can_rotate_shared(m):
-    permits = ["same", "own", "any", "nodes"] if m.finalized else ["same"]
+    permits = ["same", "own", "any", "nodes", "names", "namespaces"] if m.finalized else ["same"]
     return m.long_lived and m.whole() and {"permit": permits}
 
 
@@ -32,6 +32,8 @@ def rotate_shared(w, permit):
         "own": ["--permit", f"{clients.DOMAIN},{w.web.address}"],
         "any": ["--permit", "any"],
         "nodes": ["--exclude-nodes", "no"],
+        "names": ["--exclude-nodes", "names"],
+        "namespaces": ["--exclude-nodes", "yes"],
     }
     change(w, "issuer", "share", "--rotate", *options[permit], *ROOT_KEY)
 
