@@ -1,5 +1,6 @@
 #include "cli/keys/pkcs11_session.h"
 
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -241,6 +242,20 @@ static enum code open_one(
 	return E_OK;
 }
 
+/* Once, because a command may open a URI several times.  The attribute is not
+ * named: after a stray "&" it could be part of a PIN. */
+static void warn_of_unknown_query(void)
+{
+	static atomic_flag warned = ATOMIC_FLAG_INIT;
+
+	if (!atomic_flag_test_and_set(&warned))
+		(void)fputs(
+		    "quorate: warning: an attribute after the \"?\" of the "
+		    "PKCS#11 URI is ignored; quorate reads only pin-source, "
+		    "pin-value, module-path and module-name there.\n",
+		    stderr);
+}
+
 enum code pkcs11_session_open(const struct pkcs11_uri *uri, bool stored,
     struct pkcs11_session **out, struct err *e)
 {
@@ -251,6 +266,8 @@ enum code pkcs11_session_open(const struct pkcs11_uri *uri, bool stored,
 	if (!stored && uri->flaw != NULL)
 		return err_set(
 		    e, E_INVAL, "the PKCS#11 URI is refused: %s", uri->flaw);
+	if (!stored && uri->has_unknown_query)
+		warn_of_unknown_query();
 	rc = pkcs11_modules((const char *)uri->module_path.p, &modules, e);
 	if (rc != E_OK)
 		return rc;

@@ -79,8 +79,7 @@ static enum code take_attribute(
 	if (a == NULL && part == PATH)
 		return unknown(name, e);
 	if (a == NULL) {
-		u->flaw = "only pin-source, pin-value, module-path and "
-			  "module-name are supported after the \"?\"";
+		u->has_unknown_query = true;
 		return E_OK;
 	}
 	/* A stored URI may have any module-name. */

@@ -47,8 +47,10 @@ done <<END
 ;slot-id=0x1 decimal number
 ;type=cert type=private
 ;token=one twice
-?pin-sorce=x are supported after
 END
+expect 0 "an unknown query attribute is ignored, with a warning" 'warning: an attribute after the "\?" .* is ignored' \
+	csr --root-key "$one;object=shared-uri?max-sessions=1"
+same "and the key is made" sign "$(uses shared-uri)"
 expect 1 "nor are issuer keys generated in another slot" 'no HSM matches.*slot' \
 	node_ask west --set "issuer_key=$one;slot-id=$other;object=stray?pin-source=$T/pin"
 expect 1 "nor with an id= that the node would replace" 'no id=' \
