@@ -88,7 +88,7 @@ row_is() { # kind namespace name "certificates revocation"
 
 # Runs the commands of the last report, as they are printed, in the user's clone.
 fix() { # [check]
-	jq -r --arg check "${1-}" '.findings[] | select(($check == "" and .check != "deny-rules") or .check == $check)
+	jq -r --arg check "${1-}" '.findings[] | select($check == "" or .check == $check)
 		| .commands[]' "$T/report" | grep . >"$T/fix" || return
 	cat "$T/fix"
 	(

@@ -498,6 +498,18 @@ TEST(deny_rules_outside_the_root_namespace_are_found)
 	command_has(0, 0, "denyRules.namespace=istio-system");
 }
 
+TEST(no_command_turns_on_deny_rules)
+{
+	const json_t *finding;
+
+	f.node.config.kubernetes_deny_policies.v[0][0] = 'x'; /* a remote's */
+	finds("deny-rules");
+	finding = json_array_get(r.findings, 0);
+	assert_string_equal(output_string(finding, "severity"), "note");
+	assert_int_equal(
+	    json_array_size(json_object_get(finding, "commands")), 0);
+}
+
 TEST(deny_rules_that_istiod_does_not_read_are_found)
 {
 	static const char *const rows[][2] = {{"matchLabels: {a: b}", ""},

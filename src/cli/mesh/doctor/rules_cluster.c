@@ -161,7 +161,8 @@ void cluster_check_deny_rules(struct exam *x)
 {
 	static const struct check off = {"deny-rules", SEVERITY_NOTE,
 	    ENFORCED_YES, false,
-	    "Read docs/how-to/deny-rules.md, and turn them on."};
+	    "None is needed. They are optional, and docs/how-to/deny-rules.md "
+	    "says what they cost and how to turn them on."};
 	static const struct check misplaced = {"deny-rules", SEVERITY_PROBLEM,
 	    ENFORCED_YES, false, "Move them, and delete the old policies."};
 	static const struct check unseen = {"deny-rules", SEVERITY_PROBLEM,
@@ -169,6 +170,7 @@ void cluster_check_deny_rules(struct exam *x)
 	const struct config *c = &x->f->node.config;
 	const char *root = root_of(x);
 	struct buf b = {0};
+	json_t *finding;
 	bool on = false;
 
 	if (!x->f->has_chart || c->kubernetes_protocols_only ||
@@ -189,16 +191,17 @@ void cluster_check_deny_rules(struct exam *x)
 			return;
 		on = true;
 	}
+	finding = findings_find(x->r, NULL, on ? &misplaced : &off,
+	    "Deny rules are %s, so a blocked workload keeps its open "
+	    "connections, and is not refused while its issuer's node is down.",
+	    on ? "outside Istio's root namespace" : "off");
+	/* Scripts run every command, so none turns on what is optional. */
+	if (!on)
+		return;
 	cluster_chart_command(&b, x);
 	mesh_command(
 	    &b, "--set denyRules.enabled=true,denyRules.namespace=%q", root);
-	findings_command(x->r,
-	    findings_find(x->r, NULL, on ? &misplaced : &off,
-		"Deny rules are %s, so a blocked workload keeps its open "
-		"connections, and is not refused while its issuer's node is "
-		"down.",
-		on ? "outside Istio's root namespace" : "off"),
-	    &b);
+	findings_command(x->r, finding, &b);
 }
 
 void cluster_check_agent(struct exam *x, struct subject *s, const char *account)
