@@ -92,6 +92,7 @@ struct front_member {
 	uint64_t heard_ms_ago;
 	bool issuing;             /* its issuer signs */
 	bool doors_only;          /* with a key that Istio cannot use */
+	bool without_istio;       /* it has said that it serves no mesh */
 	bool ambient;             /* it serves ztunnels */
 	struct node_places places;
 	uint64_t issued, refused; /* requests, since it started */

@@ -28,7 +28,7 @@ struct check {
 	struct trust_findings *out;
 	struct span anchors[PKI_ANCHORS_MAX];
 	size_t anchors_n;
-	bool is_change;
+	bool is_change, istio;
 };
 
 static const struct trust_finding *finding_for(
@@ -65,7 +65,9 @@ static bool try_path(struct check *c, const struct path *p, const char *what,
 	if (finding_for(c->out, f.ca) != NULL)
 		return false;
 	path_check(c->store, p, &got);
-	if (got.fault == PATH_OK)
+	if (got.fault == PATH_OK ||
+	    (!c->istio &&
+		(got.fault == PATH_NO_CRL || got.fault == PATH_ZTUNNEL)))
 		return true;
 	pki_cert_summary(p->certs[0], &ca);
 	f.fault = got.fault;
@@ -88,6 +90,8 @@ static bool try_verifiers(struct check *c, const struct ca_upstream *u)
 	struct verifiers_verdict said;
 	size_t who = 0;
 
+	if (!c->istio)
+		return true;
 	for (size_t i = 0; i + 1 < u->certs_n; i++)
 		crls[i] = ca_view_upstream_crl(c->v, u, i);
 	verifiers_judge(&(struct verifiers_chain){u->certs, u->certs_n, crls,
@@ -211,11 +215,14 @@ static struct path_store *store_of(const struct ca_view *v, uint64_t now_s)
 /* before: NULL, or a view whose chains are in use whether v knows them or not.
  */
 static enum code check_view(const struct ca_view *v,
-    const struct ca_view *before, uint64_t now_s, struct trust_findings *out,
-    struct err *e)
+    const struct ca_view *before, uint64_t now_s, bool istio,
+    struct trust_findings *out, struct err *e)
 {
-	struct check c = {
-	    .v = v, .store = store_of(v, now_s), .now_s = now_s, .out = out};
+	struct check c = {.v = v,
+	    .store = store_of(v, now_s),
+	    .now_s = now_s,
+	    .out = out,
+	    .istio = istio};
 
 	out->n = 0;
 	if (c.store == NULL)
@@ -231,10 +238,10 @@ static enum code check_view(const struct ca_view *v,
 	return E_OK;
 }
 
-enum code trust_check_view(const struct ca_view *v, uint64_t now_s,
+enum code trust_check_view(const struct ca_view *v, uint64_t now_s, bool istio,
     struct trust_findings *out, struct err *e)
 {
-	return check_view(v, NULL, now_s, out, e);
+	return check_view(v, NULL, now_s, istio, out, e);
 }
 
 /* Envoy's verdict comes first, so a chain that only ztunnel rejects can still
@@ -249,15 +256,15 @@ static bool failed_before(
 }
 
 enum code trust_check_change(const struct ca_view *before,
-    const struct ca_view *after, uint64_t now_s, struct trust_findings *out,
-    struct err *e)
+    const struct ca_view *after, uint64_t now_s, bool istio,
+    struct trust_findings *out, struct err *e)
 {
 	struct trust_findings had;
 	size_t n = 0;
-	enum code rc = check_view(after, before, now_s, out, e);
+	enum code rc = check_view(after, before, now_s, istio, out, e);
 
 	if (rc != E_OK || out->n == 0 ||
-	    (rc = check_view(before, NULL, now_s, &had, e)) != E_OK)
+	    (rc = check_view(before, NULL, now_s, istio, &had, e)) != E_OK)
 		return rc;
 	for (size_t i = 0; i < out->n; i++)
 		if (!failed_before(&had, &out->list[i]))

@@ -22,14 +22,15 @@ struct trust_findings {
 	size_t n;
 };
 
-/* Errors: E_NOMEM. */
-enum code trust_check_view(const struct ca_view *v, uint64_t now_s,
+/* Without `istio`, what only Go, Envoy or ztunnel rejects is no finding.
+ * Errors: E_NOMEM. */
+enum code trust_check_view(const struct ca_view *v, uint64_t now_s, bool istio,
     struct trust_findings *out, struct err *e) MUST_CHECK;
 /* Only what the change from one view to the other would break.  A chain that
  * fails already never stands in the way of a repair, unless the change
  * puts it into use. */
 enum code trust_check_change(const struct ca_view *before,
-    const struct ca_view *after, uint64_t now_s, struct trust_findings *out,
-    struct err *e) MUST_CHECK;
+    const struct ca_view *after, uint64_t now_s, bool istio,
+    struct trust_findings *out, struct err *e) MUST_CHECK;
 
 #endif

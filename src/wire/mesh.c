@@ -247,6 +247,7 @@ static void status_fields(
 	field_bool(f, &w->serves_cluster, &p->serves_cluster);
 	field_bool(f, &w->fetches_crls, &p->fetches_crls);
 	field_bool(f, &w->ambient, &p->ambient);
+	field_bool(f, &w->without_istio, &p->without_istio);
 	field_bool(f, &w->hsm_failed, &p->hsm_failed);
 	field_bool(f, &w->halted, &p->halted);
 	field_bool(f, &w->clock_doubted, &p->clock_doubted);

@@ -112,6 +112,7 @@ struct wire_status {
 	bool serves_cluster; /* writes to its API server */
 	bool fetches_crls;   /* reaches the CRL of every corporate CA */
 	bool ambient;        /* serves ztunnels */
+	bool without_istio;  /* see node_serves_istio */
 	bool hsm_failed;
 	bool halted; /* diverged, or held before an entry */
 	bool clock_doubted;

@@ -394,10 +394,27 @@ static enum code take_operator_key(
 	return rc;
 }
 
+/* A wrong setting is reported when the node is made. */
+static bool is_protocols_only(
+    const struct kube_node *k, const struct datadir_init *p)
+{
+	struct config c = {0};
+	bool only;
+
+	if (p->ask != NULL)
+		return k->config.kubernetes_protocols_only;
+	only = p->cluster != NULL &&
+	       config_make(&c, p->trust_domain, p->cluster, p->set, p->set_n,
+		   NULL) == E_OK &&
+	       c.kubernetes_protocols_only;
+	config_free(&c);
+	return only;
+}
+
 static enum code make(struct cli_args *a, struct kube_node *k,
     struct init_admins *admins, struct datadir_init *p, struct err *e)
 {
-	struct init_root root = {0};
+	struct init_root root = {.protocols_only = is_protocols_only(k, p)};
 	enum code rc;
 
 	pending_settle(p->admin_dir, p->data_dir);

@@ -9,6 +9,7 @@
 #include "base/values.h"
 #include "cli/roots/corporate_crls.h"
 #include "cli/session/precheck.h"
+#include "cli/session/served.h"
 #include "cli/term/output.h"
 #include "json/json.h"
 #include "pki/dn.h"
@@ -408,6 +409,40 @@ static void suggest_own_anchor(
 	buf_free(&ignored);
 }
 
+/* A node outside Kubernetes may get a mesh later, so init cannot tell. */
+static void suggest_protocols_only(const struct corporate *c, struct err *e)
+{
+	static const char way[] =
+	    ". Without a mesh, add --set kubernetes.protocols_only=true";
+	struct corporate plain = {.offer = c->offer};
+	struct err why = {0}, refusal = *e;
+	struct buf ignored = {0};
+
+	plain.offer.without_istio = true;
+	if (strlen(refusal.text) + sizeof(way) <= sizeof(e->text) &&
+	    chain_check(&plain.offer, &plain.path, &ignored, &why) == E_OK)
+		err_set(e, refusal.code, "%s%s", refusal.text, way);
+	buf_free(&ignored);
+}
+
+/* A path that Istio accepts is preferred also where no node serves Istio. */
+static enum code find_path(struct corporate *c, const struct cli_args *a,
+    const struct corporate_for *f, struct buf *warnings, struct err *e)
+{
+	enum code rc = chain_check(&c->offer, &c->path, warnings, e);
+
+	if (rc == E_INVAL && (f->view != NULL ? !served_ask(a->session).istio
+					      : f->protocols_only)) {
+		c->offer.without_istio = true;
+		rc = chain_check(&c->offer, &c->path, warnings, e);
+	}
+	if (rc == E_INVAL && c->offer.anchored)
+		suggest_own_anchor(c, f, e);
+	if (rc == E_INVAL && f->view == NULL && !cli_flag(a, "--kube-context"))
+		suggest_protocols_only(c, e);
+	return rc;
+}
+
 enum code corporate_check(struct corporate *c, const struct cli_args *a,
     const struct corporate_for *f, struct err *e)
 {
@@ -428,9 +463,7 @@ enum code corporate_check(struct corporate *c, const struct cli_args *a,
 	if ((rc = cli_level(a, &level, e)) != E_OK)
 		return rc;
 	c->offer.crls_optional = level >= CA_LEVEL_1_2;
-	rc = chain_check(&c->offer, &c->path, &warnings, e);
-	if (rc == E_INVAL && c->offer.anchored)
-		suggest_own_anchor(c, f, e);
+	rc = find_path(c, a, f, &warnings, e);
 	if (rc == E_OK && c->path.n == 1)
 		rc = refuse_self_signed(a, e);
 	if (rc == E_OK) {

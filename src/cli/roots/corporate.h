@@ -59,7 +59,8 @@ struct corporate_for {
 	const struct ca_view *view; /* NULL: a new trust domain */
 	/* Its anchor and URLs stay unless options change them; may be NULL. */
 	const struct ca_upstream *before;
-	bool quiet; /* the warnings were printed at an earlier step */
+	bool protocols_only; /* without a view: so is its first node */
+	bool quiet;          /* the warnings were printed at an earlier step */
 };
 /* Finds and checks the chain, prints the warnings, and sets c->upstream. */
 enum code corporate_check(struct corporate *c, const struct cli_args *a,

@@ -120,7 +120,8 @@ static enum code take_chain(struct init_root *r, const struct cli_args *a,
 	if (rc == E_OK)
 		rc = corporate_check(c, a,
 		    &(struct corporate_for){.spki = buf_span(&spki),
-			.trust_domain = span_str(p->trust_domain)},
+			.trust_domain = span_str(p->trust_domain),
+			.protocols_only = r->protocols_only},
 		    e);
 	if (rc == E_OK)
 		rc = corporate_root(

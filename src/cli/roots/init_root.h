@@ -9,6 +9,7 @@
 /* Starts as {0}, and owns what a datadir_init borrows. */
 struct init_root {
 	struct corporate corporate;
+	bool protocols_only; /* in: the first node has that setting */
 	struct buf subject, cert, passphrase, stored;
 };
 

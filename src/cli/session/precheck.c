@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "ca/apply/rebase.h"
 #include "ca/model/words.h"
+#include "cli/session/served.h"
 #include "json/json.h"
 #include "pki/crl_notice.h"
 #include "pki/crl_overlay.h"
@@ -20,6 +21,7 @@
 struct trial {
 	struct session *s;
 	bool forced;
+	struct served served;
 	uint64_t now_s;
 	struct crl_overlay before, after;
 };
@@ -62,35 +64,18 @@ static enum code object(
 
 /* ---- The mesh's verifiers ---- */
 
-static enum code has_ztunnels(struct session *s, bool *has, struct err *e)
-{
-	json_t *status = NULL, *member;
-	size_t i;
-	enum code rc = session_get(s, "/v1/status", &status, e);
-
-	*has = false;
-	json_array_foreach(json_object_get(status, "members"), i, member)
-	{
-		*has |= json_is_true(json_object_get(member, "ambient"));
-	}
-	return rc;
-}
-
 static enum code check_chains(const struct trial *t, struct err *e)
 {
 	struct trust_findings found;
-	enum code rc = trust_check_change(
-	    &t->before.view, &t->after.view, t->now_s, &found, e);
+	enum code rc = trust_check_change(&t->before.view, &t->after.view,
+	    t->now_s, t->served.istio, &found, e);
 
 	for (size_t i = 0; rc == E_OK && i < found.n; i++) {
 		const struct trust_finding *f = &found.list[i];
-		bool matters = true;
 
-		if (f->fault == PATH_ZTUNNEL && !t->forced)
-			rc = has_ztunnels(t->s, &matters, e);
-		if (rc == E_OK && matters)
+		if (f->fault != PATH_ZTUNNEL || t->forced || t->served.ztunnels)
 			rc = object(t, f->text, f->way_out, e);
-		else if (rc == E_OK)
+		else
 			fprintf(t->s->err,
 			    "Warning: after this change, %s. No node reports "
 			    "ambient mode; if you use it, %s.\n",
@@ -114,7 +99,7 @@ static enum code check_size(const struct trial *t, struct err *e)
 {
 	size_t bytes = corporate_bytes(&t->after.view, t->now_s);
 
-	if (bytes <= CORPORATE_BYTES_MAX ||
+	if (!t->served.istio || bytes <= CORPORATE_BYTES_MAX ||
 	    bytes <= corporate_bytes(&t->before.view, t->now_s))
 		return E_OK;
 	return object(t,
@@ -196,7 +181,7 @@ static enum code check_promoted(
 		return object(
 		    t, harm, "ask the corporate CA for a new certificate", e);
 	}
-	if (!is_outgrown(t, l))
+	if (!t->served.istio || !is_outgrown(t, l))
 		return E_OK;
 	snprintf(harm, sizeof(harm),
 	    "the mesh stops when the published CRL of \"%s\" expires, because "
@@ -296,6 +281,7 @@ static enum code compare(struct trial *t, struct ca_replay *next, struct err *e)
 	if ((rc = ca_replay_view(t->s->trust, &before, e)) != E_OK ||
 	    (rc = ca_replay_view(next, &after, e)) != E_OK)
 		return rc;
+	t->served = served_ask(t->s);
 	if (before->links_n > 0)
 		rc = precheck_fetch_crls(t->s, &published, e);
 	for (size_t i = 0; i < published.n; i++)

@@ -112,6 +112,7 @@ static json_t *member_json(const struct front_member *m, uint64_t uptime_s)
 	json_set(o, "heard_ms_ago", heard_json(m, uptime_s));
 	json_set(o, "issuing", json_boolean(m->issuing));
 	json_set(o, "doors_only", json_boolean(m->doors_only));
+	json_set(o, "istio", json_boolean(!m->without_istio));
 	json_set(o, "ambient", json_boolean(m->ambient));
 	json_set(o, "issuer_keys",
 	    json_string(key_place_word(m->places.issuer_keys)));

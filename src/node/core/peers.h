@@ -20,6 +20,7 @@ struct peer {
 	struct least behind; /* our time since boot less its time of day */
 	uint64_t lead_ms;    /* its time of day less its time since boot */
 	bool issuing, doors_only, full, serves_cluster, fetches_crls, ambient;
+	bool without_istio;
 	bool hsm_failed, halted, clock_doubted, crls_lacking;
 	struct node_places places;
 	uint8_t crl_notices[WIRE_NOTICES_MAX];

@@ -44,6 +44,9 @@ const struct ca_issuer *node_newest_issuer(const struct node *n);
 /* Does the signer wait for a head of the log, and sign nothing? */
 bool node_awaits_head(const struct node *n);
 struct node_places node_key_places(const struct node *n);
+/* May an istiod or a proxy depend on this node's chains?  v may be NULL.  Any
+ * thread. */
+bool node_serves_istio(const struct node *n, const struct ca_view *v);
 /* Is its cluster in ambient mode?  Any thread. */
 bool node_serves_ztunnels(const struct node *n);
 /* While space.low is set: the cause and the next step. */

@@ -87,6 +87,7 @@ static void member_as_heard(
 	m->issuing = p->issuing && m->reachable;
 	m->doors_only = p->doors_only;
 	m->ambient = p->ambient;
+	m->without_istio = p->without_istio;
 	m->places = p->places;
 	m->issued = p->issued;
 	m->refused = p->refused;
@@ -131,6 +132,7 @@ static void fill_members(struct node *n, const struct raft_status *st,
 			m->doors_only =
 			    m->issuing && ca_issuer_doors_only(signs);
 			m->ambient = node_serves_ztunnels(n);
+			m->without_istio = !node_serves_istio(n, n->view);
 			m->places = node_key_places(n);
 			m->issued = out->issued;
 			m->refused = metric_get(M_issue_refused);

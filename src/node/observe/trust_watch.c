@@ -23,7 +23,8 @@ static enum code check(struct node *n, const struct ca_view *v, struct err *e)
 
 	held_crls_copy(n, &held);
 	crl_overlay_signed(&newest, v, buf_span(&held));
-	rc = trust_check_view(&newest.view, clock_unix_ms() / 1000, &found, e);
+	rc = trust_check_view(&newest.view, clock_unix_ms() / 1000,
+	    node_serves_istio(n, v), &found, e);
 	buf_free(&held);
 	for (size_t i = 0; rc == E_OK && i < found.n; i++)
 		if (is_alarm(n, &found.list[i]))

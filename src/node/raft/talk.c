@@ -233,6 +233,7 @@ void talk_status(struct node *n)
 	s->serves_cluster = publish_keeps(n);
 	s->fetches_crls = atomic_load(&n->outside.fetches_crls);
 	s->ambient = node_serves_ztunnels(n);
+	s->without_istio = !node_serves_istio(n, n->view);
 	s->places = node_key_places(n);
 	s->crl_notices = held_crls_tell(n, notices, sizeof(notices));
 	s->stop_ask = n->stopping.ask;
@@ -315,6 +316,7 @@ static void on_status(
 	p->serves_cluster = s->serves_cluster;
 	p->fetches_crls = s->fetches_crls;
 	p->ambient = s->ambient;
+	p->without_istio = s->without_istio;
 	p->hsm_failed = s->hsm_failed;
 	p->halted = s->halted;
 	p->clock_doubted = s->clock_doubted;

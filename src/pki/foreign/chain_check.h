@@ -19,6 +19,7 @@ struct chain_offer {
 	struct span trust_domain; /* may be empty */
 	bool anchored;      /* workloads will verify up to the corporate root */
 	bool crls_optional; /* if not anchored; level 8 */
+	bool without_istio; /* so what only Go or Envoy rejects is a warning */
 	uint64_t now_s;
 };
 

@@ -157,7 +157,7 @@ static enum code check_verifiers(const struct chain_candidate *c, bool anchored,
 			    .trust_domain = c->offer->trust_domain},
 	    v);
 	for (enum verifier i = VERIFIER_GO; i <= VERIFIER_ENVOY; i++)
-		if (v->rejects[i].code != E_OK)
+		if (v->rejects[i].code != E_OK && !c->offer->without_istio)
 			return err_set(e, E_INVAL, "%s", v->rejects[i].text);
 	return anchored ? chain_trial(c, e) : E_OK;
 }
@@ -189,9 +189,16 @@ enum code chain_rules_check(struct chain_candidate *c, struct err *e)
 void chain_rules_warn(const struct chain_candidate *c, struct buf *warnings)
 {
 	struct verifiers_verdict v = c->verdict;
+	const struct err *sidecars = v.rejects[VERIFIER_GO].code != E_OK
+					 ? &v.rejects[VERIFIER_GO]
+					 : &v.rejects[VERIFIER_ENVOY];
 	struct err why = {0};
 
-	if (v.rejects[VERIFIER_ZTUNNEL].code != E_OK)
+	if (sidecars->code != E_OK)
+		buf_printf(warnings,
+		    "an Istio mesh could not use this chain: %s\n",
+		    sidecars->text);
+	else if (v.rejects[VERIFIER_ZTUNNEL].code != E_OK)
 		buf_printf(warnings,
 		    "Istio's ambient mode will not work: %s, or use --anchor "
 		    "own. Sidecars are not affected\n",

@@ -89,6 +89,7 @@ static void status_level(struct sample *s, struct wire_status *t)
 	U64(t->level_max);
 	FLAG(t->fetches_crls);
 	FLAG(t->ambient);
+	FLAG(t->without_istio);
 	FLAG(t->hsm_failed);
 	FLAG(t->halted);
 	FLAG(t->clock_doubted);
