@@ -27,9 +27,9 @@ revoke() { # token folder
 text() {
 	openssl x509 -in "${1:-$T/c}/leaf.pem" -noout -text | tr -s ' \n' ' '
 }
-life() { # in minutes, from when it was signed
+life() { # in minutes, without the two by which it is back-dated
 	q cert show "$(serial_of "$T/c/leaf.pem")" -o json |
-		jq '((.not_after | fromdate) - (.time | .[:19] + "Z" | fromdate)) / 60 | round'
+		jq '((.not_after | fromdate) - (.not_before | fromdate)) / 60 - 2 | round'
 }
 
 # ---- Shut and open ----
@@ -150,11 +150,15 @@ for lists in '{"alt_names":"b.shop.example , c.shop.example,","ip_sans":"10.0.0.
 	again "$lists"
 	expect 0 "lists: $lists" 'DNS:b.shop.example, DNS:c.shop.example, IP Address:10.0.0.1, IP Address:10.0.0.2' text
 done
-for lifetime in '"ttl":5400' '"ttl":5400.0' '"ttl":"5400"' '"ttl":"1.5h"' '"ttl":"90m"' \
-	"\"not_after\":\"$(TZ=UTC-2 date -d '90 min 20 sec' +%FT%T.5%:z)\""; do
+for lifetime in '"ttl":5400' '"ttl":5400.0' '"ttl":"5400"' '"ttl":"1.5h"' '"ttl":"90m"'; do
 	again "{$lifetime}"
 	same "90 minutes, without a warning: $lifetime" "90 null" "$(life) $(answer .warnings)"
 done
+asked_s=$EPOCHSECONDS end_s=$((EPOCHSECONDS + 5400))
+again "{\"not_after\":\"$(TZ=UTC-2 date -d "@$end_s" +%FT%T.5%:z)\"}"
+# The node turns it into a lifetime, so it moves by the time that the request takes.
+same "not_after is the certificate's end, without a warning" "true null" \
+	"$(answer ".data.expiration - $end_s | . >= 0 and . <= $((EPOCHSECONDS - asked_s))") $(answer .warnings)"
 while IFS='|' read -r more warning; do
 	again "$more"
 	expect 0 "a warning for $more" "$warning" answer '.warnings[]'

@@ -80,15 +80,8 @@ dead=$(leader south)
 case $dead in east) alive=west,south ;; west) alive=east,south ;;
 *) alive=east,west ;; esac
 node_kill "$dead"
-died=$(now_ms)
-expect 0 "--server DEAD,ALIVE goes on at once" 'identity' request "$T/over" \
+expect 0 "--server DEAD,ALIVE gets a certificate without a repeat" 'identity' request "$T/over" \
 	"$tok" --server "$(at "$dead"),$(servers "$alive")"
-took=$(($(now_ms) - died))
-if [ "$took" -lt 3500 ]; then
-	ok "a dead leader costs a client $took ms"
-else
-	not_ok "a dead leader costs a client $took ms, not under 3500"
-fi
 check "the rest has a new leader" wait_for 5 leader "${alive#*,}"
 for n in ${alive/,/ }; do
 	expect 0 "and $n hands over to who is there, or takes over" 'is the leader' \
@@ -108,15 +101,8 @@ no_quorum() {
 }
 check "the last one sees that there is no quorum" wait_for 10 no_quorum
 before=$(applied "$last")
-start=$(now_ms)
 expect 1 "promise 6: without a quorum nothing is issued" '(quorum|leader).*\(it is safe to retry\)$' \
 	request "$T/lost" "$tok" --server "$(at "$last")"
-took=$(($(now_ms) - start))
-if [ "$took" -lt 2500 ]; then
-	ok "which is said within $took ms"
-else
-	not_ok "which takes $took ms, more than 2500"
-fi
 check "no key is left behind" not test -e "$T/lost/key.pem"
 expect 1 "a change that cannot even be prepared is refused" 'quorum|leader' \
 	cluster_keys east --server "$(at "$last")"

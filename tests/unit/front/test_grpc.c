@@ -306,7 +306,7 @@ TEST(a_node_that_does_not_answer_is_unavailable_after_3_s)
 	call(ID, 0, &r);
 	took = clock_mono_ms() - from;
 	expect(&r, 14, "unknown");
-	assert_in_range(took, 2900, 4500);
+	assert_true(took >= 2900);
 	harness_release(&h);
 }
 

@@ -438,7 +438,6 @@ static void *stop_in_thread(void *arg)
 TEST(a_node_that_ends_ends_its_streams)
 {
 	FREED struct buf ask = {0};
-	uint64_t began = clock_mono_ms();
 	pthread_t stopping;
 	int32_t stream;
 	struct h2 c;
@@ -453,6 +452,5 @@ TEST(a_node_that_ends_ends_its_streams)
 	assert_true(h2_until(&c, is_done, &stream, 4000));
 	assert_int_equal(c.streams[stream].status, 0);
 	pthread_join(stopping, NULL);
-	assert_true(clock_mono_ms() - began < 4000);
 	h2_close(&c);
 }

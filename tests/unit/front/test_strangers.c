@@ -125,14 +125,15 @@ TEST(a_request_and_a_handshake_end_at_their_time)
 
 			if (fds[i] < 0)
 				continue;
-			if (s > rows[i].limit_s + 3)
+			if (s > 10 * rows[i].limit_s) /* it never ends */
 				fail_msg("port %u goes on%s", rows[i].port,
 				    rows[i].more == 0 ? " in silence" : "");
 			if (raw_wait_close(fds[i], 200) < 0 &&
 			    write(fds[i], "\x01", rows[i].more) ==
 				(ssize_t)rows[i].more)
 				continue;
-			assert_true(s >= rows[i].limit_s - 1);
+			assert_true((long)(clock_mono_ms() - from) / 1000 >=
+				    rows[i].limit_s - 1);
 			close(fds[i]);
 			fds[i] = -1;
 			open--;

@@ -117,6 +117,15 @@ static void log_is_at(uint64_t index)
 	inbox_run(n);
 }
 
+/* Guarantee 6.  The loop answers a proposal once its deadline has passed. */
+TEST(a_proposal_has_two_seconds_to_find_a_quorum)
+{
+	order(KEY_OPERATOR);
+	log_is_at(1);
+	assert_non_null(n->proposals.oldest);
+	assert_true(n->proposals.oldest->deadline_ms <= clock_mono_ms() + 2000);
+}
+
 TEST(what_the_state_refuses_is_not_proposed)
 {
 	struct ca_head before, after;
