@@ -195,6 +195,7 @@ test-all: DEBIAN += chromium
 lint lint-new test-all: DEBIAN += clang-format clang-tidy shellcheck python3-venv \
 	$(if $(shell command -v npm),,npm)
 lint: DEBIAN += cppcheck mandoc universal-ctags
+format: DEBIAN += clang-format python3-venv
 # In CI a skip fails, so `make test` needs what it otherwise does without.
 test-all $(if $(CI),test): DEBIAN += haproxy systemd
 
@@ -346,7 +347,7 @@ docs-check: $(DOCGEN)
 		{ echo "$(CHART): $$k is not $(VERSION)"; bad=1; }; done; \
 		exit $$bad
 
-format:
+format: deps
 	@tests/lint/new_files.sh | grep -zxF $(SOURCES:%=-e %) | xargs -0r tests/lint/tools/clang-format -i
 
 # Programs, the manual, libquorate with its header and pkg-config file.
@@ -401,10 +402,11 @@ help:
 	@echo "make check-bare  demo and test in a fresh Debian 12 chroot, as root;"
 	@echo "               SUITE=trixie is 13, STAGES as for test"
 	@echo "make check-production  run the production tutorial in containers, as root"
-	@echo "make lint-new  linters and type checks on files added after 1.0.0, committed"
-	@echo "               or not; FILES='src/ca tests/e2e/x.sh' narrows it"
-	@echo "make lint      lint-new, and on all C: layers, format, clang-tidy, cppcheck,"
-	@echo "               gcc -fanalyzer; and that generated pages are current"
+	@echo "make format    format the C files that were added after 1.0.0"
+	@echo "make lint-new  run the linters on the files that were added after 1.0.0,"
+	@echo "               committed or not; FILES='src/ca tests/e2e/x.sh' narrows it"
+	@echo "make lint      before a release: lint-new, and on all C: layers, lengths,"
+	@echo "               clang-tidy, cppcheck, gcc -fanalyzer; and the manual's checks"
 	@echo "make sanitize  every unit test, corpus and simulator under ASan+UBSan, then TSan;"
 	@echo "               make test-all LANE=sanitizers is the part that CI runs"
 	@echo
@@ -438,10 +440,10 @@ help:
 	@echo "make bench-snapshot  a node joins a large cluster: RECORDS=5000000"
 	@echo
 	@echo "make docs      fill the generated tables of docs/reference"
-	@echo "make format    clang-format on every source"
 	@echo
 	@echo "SAN=address,undefined or SAN=thread builds in its own directory;"
-	@echo "CC, CFLAGS, LDFLAGS as usual; B=FOLDER in place of build."
+	@echo "CC, CFLAGS, LDFLAGS as usual; B=FOLDER in place of build;"
+	@echo "V=1 shows each file that make demo and make test build."
 
 compile_commands.json: Makefile
 	@printf '[' > $@; sep=; for f in $(filter %.c,$(SOURCES)); do \
