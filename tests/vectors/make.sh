@@ -1,6 +1,6 @@
 #!/bin/bash
-# Writes tests/vectors/level-8/ anew, from a short history of real nodes.  By hand, until that
-# level is released: keys and times are other ones each time.
+# Writes tests/vectors/level-8/ from a short history of real nodes.  Keys and times are other ones
+# each time, so the vectors of a released level are never written again.
 # usage: [B=build] tests/vectors/make.sh
 set -u
 # shellcheck source=tests/lib.sh
@@ -12,6 +12,7 @@ set -u
 # shellcheck source=tests/federation.sh
 . "$ROOT/tests/federation.sh"
 world_new
+must "these vectors are not released" no_match ' 8$' "$ROOT/tests/releases/releases.txt"
 cd "$T" || exit 1
 out=$T/vectors
 mkdir "$out"
