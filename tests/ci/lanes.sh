@@ -149,13 +149,14 @@ printf '%s\n' 'test: ; @tests/run build quick' \
 ci() { # minutes [command of the lane lint]
 	table 'lane quick |' 'q | 1 | | run echo ok it' 'lane lint |' "l | 1 | | run ${2:-echo ok it}" \
 		'lane sanitizers |' 's | 1 | | run echo ok it' 'lane other |' 'o | 1 | | run echo ok it' \
+		'lane releases |' 'pins | 1 | | run echo ok it' \
 		'need peers | | touch peers-built' 'lane mesh-full |' 'm | 1 | peers | run echo ok it'
 	env -u MAKEFLAGS -u SKIPS MINUTES="$1" .ci/run
 }
 
-expect 0 "CI runs each lane once, and adds up" '^4 passed, 0 failed, 0 skipped$' ci 10
+expect 0 "CI runs each lane once, and adds up" '^5 passed, 0 failed, 0 skipped$' ci 10
 check "it builds nothing for the lane mesh-full" test ! -e peers-built
-expect 0 "without time it still runs three" '^3 passed, 0 failed, 0 skipped$' ci 0
+expect 0 "without time it still runs three, and the pins" '^4 passed, 0 failed, 0 skipped$' ci 0
 expect 0 "and names the other" '^left out: lane other$' ci 0
-expect 1 "a failure in an early step fails it" '^3 passed, 1 failed, 0 skipped$' ci 10 'echo not ok it'
+expect 1 "a failure in an early step fails it" '^4 passed, 1 failed, 0 skipped$' ci 10 'echo not ok it'
 finish

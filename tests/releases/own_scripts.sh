@@ -1,0 +1,49 @@
+#!/bin/bash
+# Prepares a past release's own scripts to run against this build.  BUILD/releases/VERSION gets
+# the release's tests and manual, and this build's programs, header and deploy/.  Its folder run/
+# has a program for each script, and the files `scripts` and `tutorials` list those for tests/run.
+#
+# usage: [B=BUILD] tests/releases/own_scripts.sh VERSION
+set -eu -o pipefail
+cd "$(dirname "$0")/../.."
+version=${1-}
+release=$(tests/releases/build.sh "$version")
+build=${B:-build}
+tree=$build/releases/$version
+RULES=deploy/helm/quorate/files
+
+copy_tree() {
+	rm -rf "$tree"
+	mkdir -p "$tree"/{run,build/lib,build/tests/trace}
+	tar -C "$release" -c --exclude=./{build,deploy,include} . | tar -C "$tree" -x
+	cp -a deploy include "$tree"
+	# Its alert rules and dashboard are programs that read our metrics.
+	rm -r "$tree/deploy/prometheus" && cp -aL "$release/deploy/prometheus" "$tree/deploy"
+	[ ! -d "$release/$RULES" ] || cp -a "$release/$RULES/." "$tree/$RULES"
+	cp -a "$build/bin" "$tree/build"
+	cp -a "$build/lib/libquorate.a" "$tree/build/lib"
+	cp -a "$build/tests/trace" "$tree/build/tests"
+	printf '. %q\n' "$PWD/tests/releases/own_lib.sh" >>"$tree/tests/lib.sh"
+	[ ! -e "$tree/tests/approval.sh" ] ||
+		printf '. %q\n' "$PWD/tests/releases/own_approval.sh" >>"$tree/tests/approval.sh"
+}
+
+# Prints the program that runs it, unless it is left out.
+wrap() { # script in the tree
+	local name
+	name=$(basename "$1" .sh)
+	[ -x "$1" ] || return 0
+	[ -z "$(tests/releases/differences.sh "$version" "$name" '(not run)')" ] || return 0
+	sed -E -i -e "$(tests/releases/differences.sh "$version" "$name")" "$1"
+	cat >"$tree/run/$name" <<-END
+		#!/bin/bash
+		export PAST_RELEASE=$version PAST_SCRIPT=$name
+		cd "\$(dirname "\$0")/.." && exec env -u B -u BUILD ${1#"$tree"/}
+	END
+	chmod +x "$tree/run/$name"
+	echo "$tree/run/$name"
+}
+
+copy_tree
+find "$tree/tests/e2e" -name '*.sh' | sort | while read -r script; do wrap "$script"; done >"$tree/scripts"
+for name in istio primary_remote; do wrap "$tree/tests/mesh/$name.sh"; done >"$tree/tutorials"
