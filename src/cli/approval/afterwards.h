@@ -15,6 +15,7 @@ struct afterwards {
 			   would */
 	bool nobody;    /* out: a revocation matched no certificate */
 	bool again;     /* an earlier `submit` had it applied */
+	bool in_effect; /* it changes nothing, so it was not sent */
 	bool warned;    /* of nodes that lack an issuer's revocation */
 	FILE *words;    /* gets sentences for the operator */
 	json_t *json;   /* gets members of the output's object */

@@ -4,6 +4,7 @@
 #include "ca/apply/address.h"
 #include "ca/apply/offline.h"
 #include "ca/apply/rebase.h"
+#include "ca/apply/upgrade.h"
 #include "cli/session/address.h"
 #include "cli/session/deliver.h"
 #include "cli/session/local.h"
@@ -160,6 +161,28 @@ static enum code check(struct request *r, struct session *s, struct err *e)
 		return rc;
 	(void)snprintf(why, sizeof(why), "%s", e->text);
 	return err_set(e, rc, "%s; run the original command again", why);
+}
+
+/* A finalization depends on the members' confirmations, which are not here. */
+bool request_is_in_effect(const struct request *r, const struct session *s)
+{
+	const struct ca_envelope *env = request_envelope(r);
+	struct ca_replay *copy = NULL;
+	bool changes = false;
+	struct err why;
+	enum code rc;
+
+	if (r->logged || r->file.parts_n > 1 || request_is_recovery(r) ||
+	    !ca_changes_trust(env->commands[0].kind) || ca_is_finalize(env))
+		return false;
+	if ((rc = ca_replay_copy(&copy, s->trust, &why)) == E_OK) {
+		ca_replay_advance(copy, clock_unix_ms());
+		ca_replay_rebase(copy, env->chain);
+	}
+	for (size_t i = 0; rc == E_OK && !changes && i < env->commands_n; i++)
+		rc = ca_replay_effect(copy, &env->commands[i], &changes, &why);
+	ca_replay_close(copy);
+	return rc == E_OK && !changes;
 }
 
 static enum code ask_nodes(struct request *r, struct session *s, struct err *e)

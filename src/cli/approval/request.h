@@ -35,6 +35,9 @@ const struct ca_envelope *request_envelope(const struct request *r);
 bool request_is_recovery(const struct request *r);
 /* How many signatures the policy needs for it now. */
 uint32_t request_wanted(const struct request *r);
+/* Would it leave the trust configuration as it is?  False if that is unknown,
+ * and for commands that change something else. */
+bool request_is_in_effect(const struct request *r, const struct session *s);
 
 /* How many it has that count. */
 size_t request_signatures(const struct request *r);

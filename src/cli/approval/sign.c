@@ -10,6 +10,8 @@
 #include "base/clock.h"
 #include "base/fs.h"
 #include "cli/approval/request.h"
+#include "cli/certs/revoke_idle.h"
+#include "cli/session/order_optional.h"
 #include "cli/session/replaced.h"
 #include "cli/session/servers_expected.h"
 #include "cli/term/output.h"
@@ -63,12 +65,32 @@ static enum code check_not_postdated(const struct order_file *f, struct err *e)
 	return E_OK;
 }
 
-static void print_request(FILE *f, const struct request *r)
+/* Nothing voids a revocation, so it would block the workload again. */
+static enum code check_still_optional(
+    struct session *s, const struct request *r, const char *path, struct err *e)
+{
+	const struct ca_admin *c = request_envelope(r)->commands;
+
+	if (c->kind != CA_ADMIN_REVOKE || !order_optional_is(path) ||
+	    !revoke_is_lifted(s, &c->u.revoke))
+		return E_OK;
+	return err_set(e, E_CONFLICT,
+	    "%s only repeated a block, and that block has been lifted since: "
+	    "delete the file, or run quorate revoke again",
+	    path);
+}
+
+static void print_request(
+    FILE *f, const struct request *r, const struct session *s)
 {
 	static const struct column fields[] = {{"COMMAND", "command", AS_IS},
 	    {"FIELD", "field", AS_IS}, {"VALUE", "value", AS_IS},
 	    {NULL, NULL, 0}};
 
+	if (request_is_in_effect(r, s))
+		(void)fputs("This is already in effect, so approving it is "
+			    "optional.\n\n",
+		    f);
 	output_table(f, r->acts, REQUEST_COLUMNS);
 	(void)fputs("\nYour signature covers these fields:\n", f);
 	output_table(f, r->fields, fields);
@@ -183,11 +205,13 @@ static enum code run(struct cli_args *a, struct err *e)
 		    "%s: the approval request was already applied", path);
 	if (rc == E_OK)
 		rc = check_not_postdated(&r.file, e);
+	if (rc == E_OK)
+		rc = check_still_optional(s, &r, path, e);
 	if (rc == E_OK && a->form != FORM_JSON && request_is_recovery(&r))
 		recovery_print_request(
 		    a->out, &r.recovery, s, request_envelope(&r));
 	if (rc == E_OK && a->form != FORM_JSON)
-		print_request(a->out, &r);
+		print_request(a->out, &r, s);
 	if (rc == E_OK)
 		replaced_warn(a->form == FORM_JSON ? a->err : a->out, r.v,
 		    request_envelope(&r)->commands,

@@ -79,7 +79,6 @@ static enum code check_not_lifted(const struct afterwards *w, struct err *e)
 		const struct ca_revoke *r = &env->commands[i].u.revoke;
 
 		if (env->commands[i].kind == CA_ADMIN_REVOKE &&
-		    r->by != CA_REVOKE_SERIAL && r->by != CA_REVOKE_MANY &&
 		    revoke_is_lifted(w->s, r)) {
 			drop_logged_rows(w->s->delivery);
 			return err_set(e, E_CONFLICT,
@@ -112,6 +111,16 @@ static enum code send_parts(
 		    "%llu)",
 		    a->operands[0], (unsigned long long)w->index);
 	return rc == E_OK && is_repeat(w) ? check_not_lifted(w, e) : rc;
+}
+
+/* An entry that changes nothing would still void the requests that wait.  One
+ * node could hide the change that this request is meant to undo. */
+static enum code confirm_in_effect(struct afterwards *w, struct err *e)
+{
+	json_t *head;
+
+	w->index = w->r->v->trust_index;
+	return session_confirm(w->s, &head, e);
 }
 
 /* ---- Output ---- */
@@ -168,9 +177,15 @@ static enum code finish_in_words(
     struct cli_args *a, struct afterwards *w, struct err *e)
 {
 	output_table(a->out, w->r->acts, REQUEST_COLUMNS);
-	(void)fprintf(a->out,
-	    "\nThe approval request was %sapplied (log index %llu).\n",
-	    is_repeat(w) ? "already " : "", (unsigned long long)w->index);
+	if (w->in_effect)
+		(void)fputs(
+		    "\nThis is already in effect, so nothing was logged.\n",
+		    a->out);
+	else
+		(void)fprintf(a->out,
+		    "\nThe approval request was %sapplied (log index %llu).\n",
+		    is_repeat(w) ? "already " : "",
+		    (unsigned long long)w->index);
 	deliver_print(a->out, w->s);
 	w->words = a->out;
 	return afterwards_run(w, e);
@@ -192,6 +207,8 @@ static enum code submit(struct cli_args *a, struct session *s,
 	struct afterwards w = {.s = s,
 	    .r = r,
 	    .json = json_object(),
+	    .in_effect = request_signatures(r) >= request_wanted(r) &&
+			 request_is_in_effect(r, s),
 	    .strict = cli_value(a, "--wait") != NULL,
 	    .wait = cli_value(a, "--wait") != NULL ||
 		    span_eq_str(buf_span(&r->file.afterwards), ORDER_WAITS)};
@@ -201,7 +218,7 @@ static enum code submit(struct cli_args *a, struct session *s,
 
 	afterwards_prepare(&w);
 	revoke_deny_begin(&deny, s, block_of(s, r));
-	rc = send_parts(a, &w, e);
+	rc = w.in_effect ? confirm_in_effect(&w, e) : send_parts(a, &w, e);
 	denied = revoke_deny_end(&deny, rc, w.index);
 	if (rc == E_OK)
 		enforcement_follow(s, request_envelope(r)->commands,

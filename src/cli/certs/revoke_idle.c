@@ -136,7 +136,8 @@ bool revoke_is_lifted(struct session *s, const struct ca_revoke *block)
 {
 	json_t *answer;
 
-	return session_get(s, BLOCKS, &answer, NULL) == E_OK &&
+	return block->by != CA_REVOKE_SERIAL && block->by != CA_REVOKE_MANY &&
+	       session_get(s, BLOCKS, &answer, NULL) == E_OK &&
 	       find_block(answer, block) == NULL;
 }
 

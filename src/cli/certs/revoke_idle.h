@@ -12,7 +12,8 @@
 enum code revoke_check_idle(struct session *s, size_t n, uint64_t *in_force_at,
     struct err *e) MUST_CHECK;
 
-/* Does a node with a quorum say that this block is not in force? */
+/* Does a node with a quorum say that this block is not in force?  False for a
+ * revocation that blocks nothing. */
 bool revoke_is_lifted(struct session *s, const struct ca_revoke *block);
 
 /* If the session's first command is a lift, ties it to the present block. */

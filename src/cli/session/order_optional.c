@@ -8,7 +8,6 @@
 
 #include "base/clock.h"
 #include "base/fs.h"
-#include "cli/session/audit.h"
 #include "cli/session/order.h"
 #include "cli/session/order_file.h"
 #include "cli/term/output.h"
@@ -47,16 +46,12 @@ void order_optional_sign(
 
 /* ---- The file ---- */
 
-static bool is_file(const char *path)
+bool order_optional_is(const char *path)
 {
 	struct stat st;
-
-	return lstat(path, &st) == 0 && S_ISREG(st.st_mode);
-}
-
-static bool is_optional(const char *path)
-{
-	FILE *f = is_file(path) ? fopen(path, "re") : NULL;
+	FILE *f = lstat(path, &st) == 0 && S_ISREG(st.st_mode)
+		      ? fopen(path, "re")
+		      : NULL;
 	char line[sizeof(MARK)];
 	bool marked;
 
@@ -72,7 +67,8 @@ static enum code drop_one(void *arg, struct fs_entry f, struct err *e)
 {
 	(void)arg;
 	(void)e;
-	if (fnmatch(ORDER_NAME_PATTERN, f.name, 0) == 0 && is_optional(f.path))
+	if (fnmatch(ORDER_NAME_PATTERN, f.name, 0) == 0 &&
+	    order_optional_is(f.path))
 		(void)unlink(f.path);
 	return E_OK;
 }
@@ -81,23 +77,8 @@ void order_optional_drop(const char *path)
 {
 	if (path == NULL)
 		(void)!fs_list(".", drop_one, NULL, NULL);
-	else if (is_optional(path))
+	else if (order_optional_is(path))
 		(void)unlink(path);
-}
-
-/* E_EXISTS for a request that is needed, and can still be submitted. */
-static enum code check_not_waiting(void *s, struct fs_entry f, struct err *e)
-{
-	struct order_file file = {0};
-	uint64_t index;
-	bool waits = fnmatch(ORDER_NAME_PATTERN, f.name, 0) == 0 &&
-		     is_file(f.path) && !is_optional(f.path) &&
-		     order_file_read(&file, f.path, NULL) == E_OK &&
-		     order_file_check_time(&file, NULL) == E_OK &&
-		     find_envelope(s, &file.parts[0].env, &index, NULL) != E_OK;
-
-	order_file_free(&file);
-	return waits ? err_set(e, E_EXISTS, "%s waits", f.name) : E_OK;
 }
 
 void order_optional_write(struct session *s)
@@ -106,13 +87,8 @@ void order_optional_write(struct session *s)
 	    .preface = span_str(MARK), .order = buf_span(&s->optional)};
 	char name[ORDER_NAME_MAX];
 
-	if (s->ordered || s->optional.len == 0 || s->optional.failed)
-		return;
-	/* A script that submits every file could void the one that waits. */
-	if (s->copy_to == NULL &&
-	    fs_list(".", check_not_waiting, s, NULL) != E_OK)
-		return;
-	if (order_write(s, b, name, NULL) != E_OK)
+	if (s->ordered || s->optional.len == 0 || s->optional.failed ||
+	    order_write(s, b, name, NULL) != E_OK)
 		return;
 	(void)fputs("You can ignore ", s->err);
 	output_text(s->err, s->copy_to != NULL ? s->copy_to : name);

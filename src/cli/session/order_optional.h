@@ -18,12 +18,15 @@ void order_optional_sign(
 void order_optional_keep(struct session *s, struct span signed_msg);
 
 /* After the command has succeeded: writes the request that was kept last,
- * unless a request that is needed waits in the same directory. */
+ * unless the command has written one that is needed. */
 void order_optional_write(struct session *s);
 
+/* Was that file written so, and not signed since?  Nobody has signed the mark,
+ * so it may only be a reason to refuse. */
+bool order_optional_is(const char *path);
+
 /* Before a request is written to path, or with NULL to the current directory:
- * deletes the optional ones there.  One that somebody has signed since is no
- * longer optional. */
+ * deletes the optional ones there. */
 void order_optional_drop(const char *path);
 
 #endif

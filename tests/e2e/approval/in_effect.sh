@@ -60,12 +60,15 @@ same "one optional request is left, however often it does" 1 "$(requests)"
 check "its next real change finds only its own request" unless_done policy set --ttl-default 6h
 same "and leaves none" 0 "$(requests)"
 
-must "a real change waits" exits 1 q policy set --ttl-default 3h
-check "a repeated change succeeds meanwhile" q policy set --ttl-default 6h
-same "and writes nothing that could void it" 1 "$(requests)"
-must "it is approved, and its file stays" eval 'as_bob sign order-*.pem --yes && q submit order-*.pem'
-check "a repeat beside that file" q policy set --ttl-default 3h
-same "leaves an optional request again" 2 "$(requests)"
+must "a real change waits" asks_and_signs real.pem policy set --ttl-default 3h
+must "in this directory" cp real.pem order-0000aaaa.pem
+must "the policy is repeated meanwhile" q policy set --ttl-default 6h
+same "which has a request of its own" 2 "$(requests)"
+rm order-0000aaaa.pem
+expect 1 "it needs its signatures" 'signatures' q submit order-*.pem
+expect 0 "the signer is told that it is optional" '^This is already in effect' as_bob sign order-*.pem --yes
+expect 0 "submitting it logs nothing" 'nothing was logged' q submit order-*.pem
+expect 0 "so the real change is not void" 'request was applied' q submit real.pem
 
 rm order-*.pem
 must "an optional request" q policy set --ttl-default 3h
@@ -81,6 +84,9 @@ expect 1 "it cannot undo that change" 'run the original command again' as_bob si
 check "with --out, the optional request is that file" eval 'q revoke shop/cart --out named.pem && test -s named.pem'
 expect 1 "which a request that is needed replaces" 'approval required' q revoke shop/till --out named.pem
 expect 0 "the file has the new request" shop/till as_bob sign named.pem
+must "an optional request repeats a block" q revoke shop/cart --out lifted.pem
+must "which is then lifted" always revoke shop/cart --lift
+expect 1 "nobody signs that request any more" 'has been lifted since' as_bob sign lifted.pem --yes
 mkdir gone
 check "a directory that cannot be written fails no repeat" \
 	eval '(cd gone && rmdir ../gone && q policy set --ttl-default 2h)'
