@@ -181,7 +181,7 @@ static enum code check_promoted(
 		return object(
 		    t, harm, "ask the corporate CA for a new certificate", e);
 	}
-	if (!t->served.istio || !is_outgrown(t, l))
+	if (!is_outgrown(t, l))
 		return E_OK;
 	snprintf(harm, sizeof(harm),
 	    "the mesh stops when the published CRL of \"%s\" expires, because "

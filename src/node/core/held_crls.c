@@ -268,7 +268,7 @@ static enum code check_effect(const struct node *n,
 		    !before->links[i].facts.revoked)
 			return E_OK;
 	rc = trust_check_change(before, &after.view, clock_unix_ms() / 1000,
-	    node_serves_istio(n, before), &found, e);
+	    node_domain_may_serve_istio(n, before), &found, e);
 	for (size_t i = 0; rc == E_OK && i < found.n; i++)
 		if (found.list[i].fault != PATH_ZTUNNEL ||
 		    node_serves_ztunnels(n))

@@ -301,24 +301,34 @@ struct node_places node_key_places(const struct node *n)
 	};
 }
 
-/* Without an API server or a cluster's signing keys, no proxy can authenticate.
- */
-bool node_serves_istio(const struct node *n, const struct ca_view *v)
+static bool has_delegated_issuer(const struct ca_view *v)
 {
-	const struct config *c = &n->datadir.config;
-	const struct ca_node *self = v != NULL ? ca_view_node(v, n->id) : NULL;
-	bool has_clients = c->kubernetes_server[0] != '\0';
-
-	if (self == NULL)
-		return true;
 	for (size_t i = 0; i < v->issuers_n; i++)
 		if (ca_is_delegated(&v->issuers[i]) &&
 		    v->issuers[i].state == CA_ISSUER_ACTIVE)
 			return true;
+	return false;
+}
+
+/* Without an API server or a cluster's signing keys, no proxy can authenticate.
+ */
+bool node_domain_may_serve_istio(const struct node *n, const struct ca_view *v)
+{
 	for (size_t i = 0; i < v->clusters_n; i++)
-		has_clients |=
-		    !v->clusters[i].removed && v->clusters[i].keys_n > 0;
-	return has_clients && self->has_issuer && !c->kubernetes_protocols_only;
+		if (!v->clusters[i].removed && v->clusters[i].keys_n > 0)
+			return true;
+	return n->datadir.config.kubernetes_server[0] != '\0' ||
+	       has_delegated_issuer(v);
+}
+
+bool node_serves_istio(const struct node *n, const struct ca_view *v)
+{
+	const struct ca_node *self = v != NULL ? ca_view_node(v, n->id) : NULL;
+
+	return self == NULL || has_delegated_issuer(v) ||
+	       (self->has_issuer &&
+		   !n->datadir.config.kubernetes_protocols_only &&
+		   node_domain_may_serve_istio(n, v));
 }
 
 bool node_serves_ztunnels(const struct node *n)

@@ -47,6 +47,8 @@ struct node_places node_key_places(const struct node *n);
 /* May an istiod or a proxy depend on this node's chains?  v may be NULL.  Any
  * thread. */
 bool node_serves_istio(const struct node *n, const struct ca_view *v);
+/* The same for any node, whatever its configuration is.  Any thread. */
+bool node_domain_may_serve_istio(const struct node *n, const struct ca_view *v);
 /* Is its cluster in ambient mode?  Any thread. */
 bool node_serves_ztunnels(const struct node *n);
 /* While space.low is set: the cause and the next step. */

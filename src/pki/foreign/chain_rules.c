@@ -195,9 +195,12 @@ void chain_rules_warn(const struct chain_candidate *c, struct buf *warnings)
 	struct err why = {0};
 
 	if (sidecars->code != E_OK)
-		buf_printf(warnings,
-		    "an Istio mesh could not use this chain: %s\n",
-		    sidecars->text);
+		buf_printf(warnings, "%s could not use this chain: %s%s\n",
+		    sidecars == &v.rejects[VERIFIER_GO]
+			? "an Istio mesh, and any client that is written in Go,"
+			: "an Istio mesh",
+		    sidecars->text,
+		    c->offer->anchored ? ", or try --anchor own" : "");
 	else if (v.rejects[VERIFIER_ZTUNNEL].code != E_OK)
 		buf_printf(warnings,
 		    "Istio's ambient mode will not work: %s, or use --anchor "
