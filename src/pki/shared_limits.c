@@ -201,6 +201,8 @@ static void each_reserved(const struct ca_view *v, host_fn *fn, void *arg)
 
 	fn(arg, span_str("istiod." ISTIO_NAMESPACE));
 	fn(arg, span_str("istiod." ISTIO_NAMESPACE ".cluster.local"));
+	fn(arg, span_str("istiod-remote." ISTIO_NAMESPACE));
+	fn(arg, span_str("istio-pilot." ISTIO_NAMESPACE));
 	if (p != NULL)
 		istiod_names_of(&istiod, p);
 	for (size_t i = 0; i < istiod.dns_n; i++)

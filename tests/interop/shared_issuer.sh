@@ -101,7 +101,7 @@ must "the profile is removed" q profile remove gateway
 must "the next successor" q issuer share --rotate "${phrase[@]}"
 must "an imitation" imitate
 accepted DNS:gateway.istio-system.svc "IP:${ADDR[east]}"
-refused DNS:istiod.istio-system.svc DNS:istiod.mesh.svc
+refused DNS:{istiod,istiod-remote,istio-pilot}.istio-system.svc DNS:istiod.mesh.svc
 must "an issuer that excludes all again" q issuer share --exclude-nodes yes "${phrase[@]}"
 must "and its successor" q issuer share --rotate "${phrase[@]}"
 must "an imitation" imitate

@@ -207,9 +207,9 @@ const struct cli_command cli_issuer[] = {
 		"(default: unchanged, or any)",
 		CLI_LIST},
 	    {"--exclude-nodes", "names|yes|no",
-		"names excludes the DNS names of istiod and the nodes, and yes "
-		"also their IP addresses and namespaces (default: names, or "
-		"yes after an issuer with yes)",
+		"exclude only the DNS names of istiod and the nodes (names), "
+		"also their IP addresses and namespaces (yes), or nothing "
+		"(default: names, or yes after an issuer with yes)",
 		CLI_PLAIN},
 	    ROOT_KEY_OPTIONS, {0}},
 	.page = "docs/how-to/long-lived-certificates.md",

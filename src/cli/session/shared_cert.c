@@ -155,10 +155,12 @@ enum code shared_cert_fits(FILE *f, const struct ca_view *v, struct span cert,
 	if (rc == E_OK)
 		return E_OK;
 	return err_set(e, rc,
-	    "%.270s; lower the profile's --ttl-max to 6d, or widen the issuer "
+	    "%.240s; lower the profile's --ttl-max to 6d, or widen the issuer "
 	    "with quorate issuer share --permit or --exclude-nodes %s",
 	    why.text,
-	    shared_exclusion_of(cert) == SHARED_EXCLUDES_ALL ? "names" : "no");
+	    shared_exclusion_of(cert) == SHARED_EXCLUDES_ALL
+		? "names"
+		: "no, with which a leaked key can pass for istiod");
 }
 
 void shared_cert_warn(
