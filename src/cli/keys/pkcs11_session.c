@@ -8,6 +8,7 @@
 #include "cli/keys/passphrase.h"
 #include "cli/keys/pin_guard.h"
 #include "cli/keys/pkcs11_module.h"
+#include "cli/term/output.h"
 
 #define SLOTS_MAX 4096
 #define SESSIONS_MAX 8
@@ -242,18 +243,20 @@ static enum code open_one(
 	return E_OK;
 }
 
-/* Once, because a command may open a URI several times.  The attribute is not
- * named: after a stray "&" it could be part of a PIN. */
-static void warn_of_unknown_query(void)
+/* Once, because a command may open a URI several times.  Beside a PIN, the name
+ * could be its end, after a stray "&". */
+static void warn_of_unknown(const struct pkcs11_uri *uri)
 {
 	static atomic_flag warned = ATOMIC_FLAG_INIT;
 
-	if (!atomic_flag_test_and_set(&warned))
-		(void)fputs(
-		    "quorate: warning: an attribute after the \"?\" of the "
-		    "PKCS#11 URI is ignored; quorate reads only pin-source, "
-		    "pin-value, module-path and module-name there.\n",
-		    stderr);
+	if (atomic_flag_test_and_set(&warned))
+		return;
+	(void)fputs("quorate: warning: the PKCS#11 URI's attribute ", stderr);
+	output_text(
+	    stderr, uri->pin_value.p == NULL ? uri->unknown : "(not shown)");
+	(void)fputs(" is ignored; after the \"?\", quorate reads only "
+		    "pin-source, pin-value, module-path and module-name.\n",
+	    stderr);
 }
 
 enum code pkcs11_session_open(const struct pkcs11_uri *uri, bool stored,
@@ -266,8 +269,8 @@ enum code pkcs11_session_open(const struct pkcs11_uri *uri, bool stored,
 	if (!stored && uri->flaw != NULL)
 		return err_set(
 		    e, E_INVAL, "the PKCS#11 URI is refused: %s", uri->flaw);
-	if (!stored && uri->has_unknown_query)
-		warn_of_unknown_query();
+	if (!stored && uri->unknown != NULL)
+		warn_of_unknown(uri);
 	rc = pkcs11_modules((const char *)uri->module_path.p, &modules, e);
 	if (rc != E_OK)
 		return rc;

@@ -79,7 +79,11 @@ static enum code take_attribute(
 	if (a == NULL && part == PATH)
 		return unknown(name, e);
 	if (a == NULL) {
-		u->has_unknown_query = true;
+		/* To ignore token= would choose another HSM. */
+		if (find(name, PATH) != NULL)
+			u->flaw = "an attribute that selects the HSM or the "
+				  "key belongs before the \"?\"";
+		u->unknown = name;
 		return E_OK;
 	}
 	/* A stored URI may have any module-name. */

@@ -22,8 +22,8 @@ struct pkcs11_uri {
 	struct span slot_id, slot_description, slot_manufacturer;
 	struct span library_description, library_manufacturer, library_version;
 	struct span module_name, type;
-	const char *flaw;       /* why it cannot be honored in full; or NULL */
-	bool has_unknown_query; /* which is ignored (RFC 7512 §2.3) */
+	const char *flaw;    /* why it cannot be honored in full; or NULL */
+	const char *unknown; /* a query attribute that is ignored; or NULL */
 	char decoded[FAR_URI_MAX];
 };
 

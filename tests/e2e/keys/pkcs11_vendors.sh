@@ -47,8 +47,9 @@ done <<END
 ;slot-id=0x1 decimal number
 ;type=cert type=private
 ;token=one twice
+?token=two belongs before
 END
-expect 0 "an unknown query attribute is ignored, with a warning" 'warning: an attribute after the "\?" .* is ignored' \
+expect 0 "an unknown query attribute is ignored, with a warning" 'warning: .* attribute max-sessions is ignored' \
 	csr --root-key "$one;object=shared-uri?max-sessions=1"
 same "and the key is made" sign "$(uses shared-uri)"
 expect 1 "nor are issuer keys generated in another slot" 'no HSM matches.*slot' \
