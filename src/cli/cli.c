@@ -5,6 +5,7 @@
 #include "cli/guess.h"
 #include "cli/help.h"
 #include "cli/term/output.h"
+#include "cli/term/period.h"
 #include "cli/keys/pkcs11.h"
 #include "cli/session/draft.h"
 #include "cli/session/order_optional.h"
@@ -104,6 +105,9 @@ static enum code no_family(const char *name, struct err *e)
 {
 	char hint[NEAR_SIZE];
 
+	if (strcmp(name, "version") == 0)
+		return cli_usage(e, "quorate version prints this command's "
+				    "version, and takes no options");
 	return cli_usage(
 	    e, "unknown command \"%.40s\"%s", name, guess_command(name, hint));
 }
@@ -232,6 +236,7 @@ static enum code run(struct cli_args *a, struct err *e)
 {
 	enum code rc = E_STALE;
 
+	period_warn(a);
 	for (int i = 0; rc == E_STALE && i <= RETRIES; i++) {
 		rc = a->command->run(a, e);
 		if (rc == E_OK && a->session != NULL)

@@ -7,7 +7,6 @@
 #define SUGGESTED_MAX 3
 
 static const struct guess guesses[] = {
-    {"|version|", "--version"},
     {"|ui|web|webui|web-ui|gui|dashboard|console|open|login|", "page"},
     {"|backup|back-up|backups|dump|", "snapshot save"},
     {"|health|info|alarms|alerts|leader|quorum|top|cluster status|"
@@ -34,6 +33,9 @@ static const struct guess guesses[] = {
     {"|history|events|logs|log list|log show|", "audit or log follow"},
     {"|federation|", "federate list"},
     {"|demo|", "dev"},
+    {"|start|run|serve|server|agent|daemon|", "dev or " GUESS_DAEMON},
+    {"|renew|", "request or root renew"},
+    {"|delete|rm|", "member remove or revoke"},
     {"|member add|member join|cluster join|", "join or issuer approve"},
     {"|update|", "upgrade status"},
 };

@@ -14,6 +14,8 @@ const char *guess_command(const char *word, char out[NEAR_SIZE]);
 const char *guess_verb(
     const struct cli_command *family, const char *verb, char out[NEAR_SIZE]);
 
+#define GUESS_DAEMON "the program quorated"
+
 /* Row i of the table of guesses, for its test; NULL after the last. */
 struct guess {
 	const char *typed; /* alternatives, each with "|" on both sides */

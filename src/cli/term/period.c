@@ -13,21 +13,37 @@ static enum code read_bound(const struct cli_args *a, const char *option,
     bound_reader *read, uint64_t *out_ms, struct err *e)
 {
 	const char *text = cli_value(a, option);
-	char date[WHEN_DATE_SIZE] = "";
-	struct span number;
+	char date[WHEN_DATE_SIZE];
 	struct err why;
 
+	return text == NULL || read(span_str(text), clock_unix_ms(), out_ms,
+				   date, &why) == E_OK
+		   ? E_OK
+		   : cli_usage(e, "%s", why.text);
+}
+
+static void warn_if_date(const struct cli_args *a, const char *option)
+{
+	const char *text = cli_value(a, option);
+	char date[WHEN_DATE_SIZE] = "";
+	struct span number;
+	uint64_t ms;
+
 	if (text == NULL)
-		return E_OK;
-	if (read(span_str(text), clock_unix_ms(), out_ms, date, &why) != E_OK)
-		return cli_usage(e, "%s", why.text);
+		return;
 	number = text_trim(span_str(text));
-	if (date[0] != '\0')
+	if (when_since(number, clock_unix_ms(), &ms, date, NULL) == E_OK &&
+	    date[0] != '\0')
 		(void)fprintf(a->err,
 		    "quorate: warning: %s %.*s means %.*s seconds ago. For the "
 		    "date, write %s.\n",
 		    option, SPAN_ARG(number), SPAN_ARG(number), date);
-	return E_OK;
+}
+
+void period_warn(const struct cli_args *a)
+{
+	warn_if_date(a, "--since");
+	warn_if_date(a, "--until");
 }
 
 enum code period_since(

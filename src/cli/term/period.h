@@ -17,6 +17,9 @@ enum code period_read(
 /* Only --since.  Without that option, *out_ms stays as it is. */
 enum code period_since(
     const struct cli_args *a, uint64_t *out_ms, struct err *e) MUST_CHECK;
+/* Warns of a number of seconds that could be a date.  It is called once for a
+ * command, which may read the options several times. */
+void period_warn(const struct cli_args *a);
 
 static inline bool period_has(const struct period *p, uint64_t time_ms)
 {

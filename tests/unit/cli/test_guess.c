@@ -27,7 +27,7 @@ TEST(another_tools_word_is_a_usage_error_that_names_the_command)
 	    {"backup", "did you mean snapshot save?"},
 	    {"backup file", "did you mean snapshot save?"},
 	    {"help backup", "did you mean snapshot save?"},
-	    {"version -o json", "did you mean --version?"},
+	    {"version -o json", "takes no options"},
 	    {"restore", "did you mean snapshot restore?"},
 	    {"rotate", "did you mean issuer rotate or root rotate?"},
 	    {"unblock shop/cart", "did you mean revoke --lift?"},
@@ -64,17 +64,16 @@ static void each_part(
 
 static void is_no_command(const char *line)
 {
-	if (strcmp(line, "version") != 0)
-		desk_expect(line, EXIT_USAGE, "did you mean");
+	desk_expect(line, EXIT_USAGE, "did you mean");
 }
 
 static void is_a_command(const char *command)
 {
 	char line[120];
 
-	(void)snprintf(line, sizeof(line), "%s%s", command,
-	    command[0] == '-' ? "" : " --help");
-	if (desk_run(line).exit != EXIT_DONE)
+	(void)snprintf(line, sizeof(line), "%s --help", command);
+	if (strcmp(command, GUESS_DAEMON) != 0 &&
+	    desk_run(line).exit != EXIT_DONE)
 		fail_msg("quorate %s: %s", line, desk_last().err);
 }
 
