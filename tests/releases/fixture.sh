@@ -31,7 +31,7 @@ from_level() { # level command...: runs it if the release has that level
 
 all_stop() {
 	local n
-	for n in "${FIXTURE_NODES[@]}"; do node_stop "$n" || return; done
+	for n in "${FIXTURE_NODES[@]}"; do [ -z "${PID[$n]-}" ] || node_stop "$n" || return; done
 }
 
 all_start() {
@@ -50,8 +50,9 @@ as_operator() { # node path
 	https "$1" "$2" --cert "$T/admin/operator.pem" --key "$T/admin/operator.key"
 }
 
+# From level 8 on a hash, which keeps the archive small.
 as_string() {
-	basenc --base64 -w0 | jq -R .
+	if [ "$LEVEL" -lt 8 ]; then basenc --base64 -w0; else sha256sum; fi | jq -R .
 }
 
 # What a node has on its disk.  It must run alone: without a quorum nothing is
@@ -84,6 +85,7 @@ answer() { # name command...
 
 # What the commands say of the history up to a log index.  The waiting journal and
 # approval requests change only what has "waiting" in its name, which is left out.
+# So are polled bundles, which follow their endpoints.
 report_domain() ( # index
 	set -o pipefail
 	{
@@ -93,9 +95,9 @@ report_domain() ( # index
 			jq --argjson last "$1" '.audit |= map(select(.index <= $last))' &&
 			answer blocks blocked | jq '.blocks |= map(select(.what | test("waiting") | not))' &&
 			answer profiles profile list | jq '.profiles |= map(select(.name | test("waiting") | not))' &&
-			answer clusters cluster list &&
+			answer clusters cluster list | jq '.clusters |= map(select(.name != "waiting"))' &&
 			answer operators operator list &&
-			answer federated federate list &&
+			answer federated federate list | jq '.federated |= map(select(.endpoint == null))' &&
 			answer policy policy get &&
 			from_level 7 answer imported cert list --imported --all
 	} | jq -s add
@@ -108,7 +110,7 @@ report_merged() (
 		answer certs cert list --all --namespace waiting |
 			jq '.certs |= (map(select(.offline != null) | del(.index, .time) | .revoked |= .reason)
 				| sort_by(.serial))' &&
-			answer blocks blocked | jq '.blocks |= map(select(.what | test("waiting/sa/till")) | del(.since))'
+			answer blocks blocked | jq '.blocks |= map(select(.what | test("waiting/sa/till")) | del(.since, .index))'
 	} | jq -s add
 )
 
@@ -116,11 +118,58 @@ report_challenge() { # node
 	acme_post "$1" acme/proven "$(<acme/proven/authorization)" '' | holds '.challenges | map(del(.url))'
 }
 
+node_id() { # node
+	status_of "$1" '.members[] | select(.self).id'
+}
+
+report_places() { # node
+	as_operator "$1" /v1/keys | holds '.log | map(select(.kind == "operator" or .kind == "root"))'
+}
+
+report_batched() { # node
+	q cert list --all --namespace batched --server "$(at "$1")" -o json | holds 'select(length > 0)'
+}
+
+keys_are_sealed() { # node
+	node_runs "$1" && [ ! -e "$1/signer/seal.key" ] && status_of "$1" '.seal_key == "external"' &&
+		cmp -n 8 "$1/node/mesh.key" <(echo QNODEKY1) && cmp -n 8 "$1/node/api.key" <(echo QNODEKY1)
+}
+
+# ---- Federation, with tests/federation.sh ----
+
+# One certificate serves both profiles.
+far_endpoint() { # root
+	far_presents "$1" "URI:spiffe://far.test/server,IP:$NET.100"
+}
+
+polled_roots_are() { # node roots-of-far.test roots-of-web.test
+	# shellcheck disable=SC2086 # words
+	far_trusted "$1" far.test $2 && far_trusted "$1" web.test $3
+}
+
+serves_bundle() { # node
+	openssl s_client -connect "${ADDR[$1]}:8445" -CAfile admin/root.pem -verify_return_error </dev/null |
+		openssl x509 -noout -ext subjectAltName | grep "URI:spiffe://$TRUST_DOMAIN/quorate/bundle-endpoint"
+}
+
 # ---- Origins: trust domains of one node, in origins/NAME, that began in other ways ----
+
+origin_names() {
+	echo finalized adopted converted
+	from_level 8 echo hsm
+}
 
 # The command's helpers of tests/lib.sh work on that trust domain, whose node is east.
 in_origin() { # name command...
 	local T=$T/origins/$1
-	local -x QUORATE_IDENTITY=$T/admin
+	local -x QUORATE_IDENTITY=$T/admin SOFTHSM2_CONF=$T/softhsm.conf QUORATE_PIN_FILE=$T/pin
 	mkdir -p "$T/log" "$T/tokens" && "${@:2}"
+}
+
+hsm_issuer_key() { # label
+	echo "pkcs11:token=fixture;object=$1?pin-source=$T/pin"
+}
+
+hsm_domain_signs() { # node folder: a long-lived certificate
+	csr "$2" / DNS:a.shop.example && vault_sign "$1" "$2" "$(<"$T/secret")" sign/long
 }

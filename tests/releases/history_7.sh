@@ -11,7 +11,8 @@
 
 origin_finalized() {
 	domain_new east --level 6 && cluster_keys east &&
-		request "$T/early" "$(token east shop cart)" && wait_for 20 q upgrade finalize
+		request "$T/early" "$(token east shop cart)" && wait_for 20 q upgrade finalize &&
+		from_level 8 origin_grows_and_shrinks
 }
 
 origin_adopted() {
@@ -42,8 +43,8 @@ origin_make() { # name
 
 origins_make() {
 	local name
-	for name in finalized adopted converted; do
-		must "a trust domain that was $name" in_origin "$name" origin_make "$name"
+	for name in $(origin_names); do
+		must "the origin \"$name\"" in_origin "$name" origin_make "$name"
 	done
 	more_files+=(origins)
 }
@@ -235,6 +236,7 @@ history_outage() {
 
 last_day_7() {
 	history_corporate
+	from_level 8 history_keys
 	history_workloads
 	history_protocols
 	history_with_mocks
@@ -255,7 +257,9 @@ leave_requests_waiting() {
 }
 
 leave_journal_waiting() {
+	from_level 8 far_serves spiffe 8 a c
 	west_works_offline waiting
+	from_level 8 leave_files_waiting
 	must "west loses power" node_kill west
 }
 

@@ -56,6 +56,7 @@ journal_is_submitted() { # when
 	must "$1: the upgrade is finalized" wait_for 20 both_sign_restored upgrade finalize
 	check "$1: west's journal is submitted at level $NEWEST_LEVEL" \
 		holds '., .logged == 3 and .refused == 0' <<<"$(q journal submit west -o json)"
+	from_level 8 offline_crl_is_submitted "$1"
 }
 
 both_sign_restored() { # command...
@@ -90,6 +91,7 @@ origin_holds_at() { # name level
 		as_reported "$1" report_domain "$(jq .index "reported/$1-head.json")"
 	check "$1, level $2: the node issues" wait_for 20 issues east
 	check "$1, level $2: it renews an old certificate" renew new "$T/good" east
+	from_level 8 origin_holds_8 "$@"
 }
 
 origin_holds() { # name
@@ -106,5 +108,5 @@ origin_holds() { # name
 
 origins_hold() {
 	local name
-	for name in finalized adopted converted; do in_origin "$name" origin_holds "$name"; done
+	for name in $(origin_names); do in_origin "$name" origin_holds "$name"; done
 }

@@ -21,6 +21,8 @@ fi
 . "$here/fixture.sh"
 # shellcheck source=tests/releases/history_7.sh
 . "$here/history_7.sh"
+# shellcheck source=tests/releases/history_8.sh
+. "$here/history_8.sh"
 PATH=$release/build/bin:$PATH
 fixture_world "$1"
 cd "$T" && mkdir reported || exit 1
@@ -132,18 +134,21 @@ must "is blocked" q revoke pay/batch
 must "and let in again" q revoke pay/batch --lift
 
 from_level 7 last_day_7
+from_level 8 last_day_8
 
 must "a second administrator" q operator add bob --new "$T/bob"
 # snapshot restore is refused where nodes need more than one signature.
 must "who must sign too" q policy set \
 	--admin-signatures 2 --node-signatures 1 --revoke-signatures 1
 must "both change the policy" both_sign policy set --quota-identity 500
+from_level 8 history_approvals
 must "a last certificate" gets revoked-last east shop cart
 must "is revoked on every node" q revoke "$(serial revoked-last)" --wait all
 
 # ---- What is kept ----
 
 from_level 7 leave_requests_waiting
+from_level 8 leave_tokens_waiting
 must "a proof" wait_for 20 q log prove "$(serial good-south)" --out proof
 must "the keys that verify it" q trust verify admin/trust.json --root admin/root.pem --keys keys
 must "a snapshot" q snapshot save snapshot
@@ -151,11 +156,13 @@ must "a checkpoint" curl -sSf --noproxy '*' -o checkpoint "http://${ADDR[east]}:
 must "all nodes have one log" wait_for 20 heads_equal east,west,south,north
 must "the head is reported" report head q head -o json
 must "and the history" report domain report_domain "$(jq .index reported/head.json)"
+from_level 8 must "and the places of keys" report places report_places east
 must "and the proof" report proof q log verify proof --keys keys -o json
 must "and the snapshot" report snapshot q log verify --all snapshot --root admin/root.pem -o json
 must "which has pruned records" holds '.pruned > 0' <reported/snapshot.json
 from_level 7 must "the logs use every field of level $LEVEL" \
 	"$here/unused_fields.py" "$LEVEL" snapshot origins/*/snapshot
+from_level 8 leave_batches_waiting
 must "all stop" all_stop
 from_level 7 leave_journal_waiting
 date +%s >clock_s

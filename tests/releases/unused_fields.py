@@ -13,6 +13,8 @@ import fields
 PAYLOADS = {"genesis": "Genesis", "admin": "AdminBatch"}
 STATE_PART = 2**64 - 1
 PRUNED = 2**63
+# Apply drops a batch proof before it stores the record.  history_8.sh finds them in the Raft logs.
+NEVER_STORED = {"Entry.batch_proof"}
 
 
 def number(stream, size):
@@ -69,7 +71,7 @@ def unused(level, paths):
     schema = dict(fields.releases())[level]
     seen = {f for path in paths for entry in entries(path) for f in used(schema, "Entry", entry)}
     for field, (name, since) in sorted(fields.field_levels().items()):
-        if since == level and field not in seen:
+        if since == level and field not in seen and f"{field[0]}.{name}" not in NEVER_STORED:
             yield f"unused: {field[0]}.{name}"
 
 

@@ -14,6 +14,8 @@ set -u
 . "$ROOT/tests/releases/fixture.sh"
 # shellcheck source=tests/releases/holds_7.sh
 . "$ROOT/tests/releases/holds_7.sh"
+# shellcheck source=tests/releases/holds_8.sh
+. "$ROOT/tests/releases/holds_8.sh"
 if [ $# -eq 0 ]; then
 	set -o pipefail
 	runs=()
@@ -110,11 +112,13 @@ history_holds() { # when node
 	check "$1: the Vault secret is accepted" vault_issues "$2"
 	check "$1: an old certificate gets a new proof" wait_for 20 proves good-west
 	from_level 7 history_holds_7 "$@"
+	from_level 8 history_holds_8 "$@"
 }
 
 cluster_holds() { # when
 	local n
 	from_level 7 cluster_holds_7 "$1"
+	from_level 8 cluster_holds_8 "$1"
 	for n in east west south; do history_holds "$1, $n" "$n"; done
 	check "$1: the four nodes have one log" wait_for 20 heads_equal east,west,south,north
 	check "$1: the old checkpoint is of that log" q log compare checkpoint
@@ -134,11 +138,13 @@ restore_holds() { # when snapshot [command with more checks...]
 	node_start restored
 	must "$1: the node is ready" node_wait restored 30
 	history_holds "$1" restored
+	from_level 8 restored_holds_8 "$1"
 	"${@:3}"
 	must "$1: it stops" node_stop restored
 }
 
 must "the fixture is unpacked" tar -xpf "$archive" --no-same-owner
+from_level 8 must "its paths lead to this folder" paths_relocate
 must "a clock that can be set" clock_make
 clock_rewind
 
@@ -168,21 +174,27 @@ for n in "${FIXTURE_NODES[@]}"; do
 	node_start "$n"
 	check "$n alone has the reported head, state, records and CRLs" \
 		wait_for 20 as_reported "$n" report_node "$n"
+	from_level 8 alone_holds_8 "$n"
 	must "$n stops" node_stop "$n"
 done
+from_level 8 stopped_holds_8 "level $LEVEL" 9 c d
 must "all nodes start" all_start
 check "the level is still the release's" level_is east "$LEVEL"
 cluster_holds "level $LEVEL"
 from_level 7 requests_before_finalization
+from_level 8 before_finalization_8
 
 # ---- After the upgrade ----
 
 must "both administrators finalize the upgrade" wait_for 20 both_sign upgrade finalize
 check "the level is the newest" wait_for 10 level_is east "$NEWEST_LEVEL"
 from_level 7 requests_after_finalization
+from_level 8 after_finalization_8
 must "all nodes stop" all_stop
+from_level 8 stopped_holds_8 "level $NEWEST_LEVEL" 10 d
 must "and start again" all_start
 cluster_holds "level $NEWEST_LEVEL"
+from_level 8 check "bob acknowledges the root key's action" acknowledges bob
 must "all nodes are lost" all_stop
 restore_holds "restored at level $NEWEST_LEVEL" new.snapshot
 from_level 7 origins_hold
