@@ -15,6 +15,8 @@ set -u
 . "$ROOT/tests/releases/tour_routes.sh"
 # shellcheck source=tests/releases/tour_7.sh
 . "$ROOT/tests/releases/tour_7.sh"
+# shellcheck source=tests/releases/tour_8.sh
+. "$ROOT/tests/releases/tour_8.sh"
 SOURCE=${SOURCE:-$ROOT}
 world_new
 cd "$T" && mkdir bin answers || exit 1
@@ -43,6 +45,7 @@ json_fields() {
 	tour_failures
 	tour_recovery
 	if quorate upgrade status --help >/dev/null 2>&1; then tour_7; fi
+	if quorate federate endpoint --help >/dev/null 2>&1; then tour_8; fi
 	find answers -empty -delete
 	json_fields
 } >facts

@@ -1,3 +1,6 @@
 # Pins of wrong results, and what they have become.
 # RFC 8555 section 7.2 requires 204.
 s|^\(route 8444 GET /acme/new-nonce as anyone:\) 200 .*|\1 204 application/json|
+# 1.2.0 warned that a shared issuer did not exclude a node's new address.  By default it now excludes
+# no addresses, so tour_7.sh causes no warning.  tour_8.sh still pins the type of one.
+/^json .*status\( at level 7\|, offline\) \.warnings\.\[\] string$/d
