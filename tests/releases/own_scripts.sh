@@ -1,7 +1,8 @@
 #!/bin/bash
 # Prepares a past release's own scripts to run against this build.  BUILD/releases/VERSION gets
-# the release's tests and manual, and this build's programs, header and deploy/.  Its folder run/
-# has a program for each script, and the files `scripts` and `tutorials` list those for tests/run.
+# the release's tests and manual, and this build's programs, header, chart and manifests.  Its
+# folder run/ has a program for each script, and the files `scripts` and `tutorials` list those
+# for tests/run.
 #
 # usage: [B=BUILD] tests/releases/own_scripts.sh VERSION
 set -eu -o pipefail
