@@ -24,6 +24,8 @@ copy_tree() {
 	cp -a "$build/bin" "$tree/build"
 	cp -a "$build/lib/libquorate.a" "$tree/build/lib"
 	cp -a "$build/tests/trace" "$tree/build/tests"
+	# All releases share one cache of Kubernetes and Istio, in today's versions.
+	printf '#!/bin/bash\nexec %q "$@"\n' "$PWD/tests/mesh/peers.sh" >"$tree/tests/mesh/peers.sh"
 	printf '. %q\n' "$PWD/tests/releases/own_lib.sh" >>"$tree/tests/lib.sh"
 	[ ! -e "$tree/tests/approval.sh" ] ||
 		printf '. %q\n' "$PWD/tests/releases/own_approval.sh" >>"$tree/tests/approval.sh"
