@@ -320,7 +320,7 @@ check "and what to do" shows "Start that node, or repair its network"
 wait_for 15 status_of east .quorum >/dev/null
 check "east and west are in touch" browser until "document.querySelectorAll('.map .rtt').length === 1"
 check "that looks right" looks_right degraded
-browser size 1200 905 light >/dev/null
+browser size 1200 926 light >/dev/null
 browser shot "$SHOTS/web-ui.png" >/dev/null
 
 node_kill west
