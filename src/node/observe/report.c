@@ -18,6 +18,7 @@
 #include "node/observe/crl_fetch.h"
 #include "node/observe/ends.h"
 #include "node/observe/istio_alarms.h"
+#include "node/observe/members_report.h"
 #include "node/observe/offline_report.h"
 #include "node/observe/oversight_alarms.h"
 #include "node/observe/own_address.h"
@@ -51,100 +52,9 @@ static const char *role_name(const struct node *n, const struct raft_status *st)
 		   : raft_state_name(st->state);
 }
 
-static const char *member_state(
-    const struct raft_conf_state *c, const struct ca_node *one)
-{
-	if (one->removed)
-		return peers_is_member(c, one->id) ? "leaving" : "removed";
-	if (peers_among(c->voters, c->voters_n, one->id))
-		return "voter";
-	return peers_is_member(c, one->id) ? "learner" : "joining";
-}
-
 static void text_of(char *out, size_t size, struct span s)
 {
 	snprintf(out, size, "%.*s", (int)s.len, (const char *)s.p);
-}
-
-static void member_as_heard(
-    struct node *n, const struct raft_status *st, struct front_member *m)
-{
-	struct mesh_peer_status link = {0};
-	const struct peer *p = peers_find(n, m->id);
-	const struct raft_peer_status *progress = peers_progress(st, m->id);
-	uint64_t now = clock_mono_ms();
-
-	if (p == NULL)
-		return;
-	(void)mesh_peer_status(n->mesh, m->id, &link);
-	m->heard_ms_ago = link.heard_ms == 0 ? now : now - link.heard_ms;
-	m->reachable = link.heard_ms != 0 && m->heard_ms_ago < NODE_SILENT_MS &&
-		       !peers_removed_self(p);
-	m->applied = p->applied;
-	m->match = progress == NULL ? p->applied : progress->match;
-	m->tree_size = p->tree_size;
-	m->clock_offset_ms = p->clock_offset_ms;
-	m->issuing = p->issuing && m->reachable;
-	m->doors_only = p->doors_only;
-	m->ambient = p->ambient;
-	m->without_istio = p->without_istio;
-	m->places = p->places;
-	m->issued = p->issued;
-	m->refused = p->refused;
-	m->published = p->published;
-	memcpy(m->version, p->level.version, sizeof(m->version));
-	m->level_max = p->level.max;
-	m->links_n = m->reachable ? p->links_n : 0;
-	memcpy(m->links, p->links, sizeof(m->links));
-}
-
-static void fill_members(struct node *n, const struct raft_status *st,
-    const struct ca_issuer *signs, struct front_status *out)
-{
-	const size_t max = sizeof(out->members) / sizeof(out->members[0]);
-
-	for (size_t i = 0; n->view != NULL && i < n->view->nodes_n; i++) {
-		const struct ca_node *one = &n->view->nodes[i];
-		struct front_member *m = &out->members[out->members_n];
-
-		if (out->members_n == max)
-			return;
-		m->id = one->id;
-		text_of(m->cluster, sizeof(m->cluster), one->cluster);
-		text_of(m->mesh_address, sizeof(m->mesh_address),
-		    one->mesh_address);
-		snprintf(m->state, sizeof(m->state), "%s",
-		    member_state(&st->conf, one));
-		m->leader = one->id == st->leader;
-		m->shunned = peers_shunned(n, one->id);
-		m->self = one->id == n->id;
-		m->complete_ms = ca_complete_ms(n->view, one->id);
-		m->may_issue_until_ms =
-		    removed_is_complete(n, one->id)
-			? 0
-			: ca_offline_until_ms(n->view, one->id);
-		if (m->self) {
-			m->reachable = true;
-			m->match = st->last_index;
-			m->applied = out->applied;
-			m->tree_size = out->head.tree_size;
-			m->issuing = signs != NULL;
-			m->doors_only =
-			    m->issuing && ca_issuer_doors_only(signs);
-			m->ambient = node_serves_ztunnels(n);
-			m->without_istio = !node_serves_istio(n, n->view);
-			m->places = node_key_places(n);
-			m->issued = out->issued;
-			m->refused = metric_get(M_issue_refused);
-			m->published = publish_upto(n);
-			memcpy(m->version, out->version, sizeof(m->version));
-			m->level_max = ca_level_max();
-			m->links_n = peers_links(n, m->links);
-		} else {
-			member_as_heard(n, st, m);
-		}
-		out->members_n++;
-	}
 }
 
 static void add_removed_by(struct front_status *out, uint64_t id)
@@ -598,7 +508,7 @@ void report_fill(struct node *n, struct front_status *out)
 	signs = node_issuing(n, out->issuing_why, sizeof(out->issuing_why));
 	if (signs != NULL)
 		out->issuing_why[0] = '\0';
-	fill_members(n, &st, signs, out);
+	members_report(n, &st, signs, out);
 	fill_removals(n, out);
 	offline_report(n, &out->offline);
 	fill_crls(n, out);
