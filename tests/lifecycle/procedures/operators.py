@@ -108,7 +108,7 @@ def can_repeat(m):
 def repeat_change(w, then):
     """A deployment sets what is already in effect, with or without `sign` and `submit`."""
     words = ["policy", "set", "--admin-signatures", w.model.signatures]
-    for earlier in w.folder.glob("order-*.pem"):  # it leaves none beside one that waits
+    for earlier in w.folder.glob("order-*.pem"):  # so that only the new request is counted
         earlier.unlink()
     result = do(w, *words)
     optional = [file.name for file in w.folder.glob("order-*.pem")]
