@@ -209,7 +209,8 @@ const struct cli_command cli_issuer[] = {
 	    {"--exclude-nodes", "names|yes|no",
 		"exclude only the DNS names of istiod and the nodes (names), "
 		"also their IP addresses and namespaces (yes), or nothing "
-		"(default: names, or yes after an issuer with yes)",
+		"(default: names; a successor keeps yes, and keeps no while "
+		"a profile needs that)",
 		CLI_PLAIN},
 	    ROOT_KEY_OPTIONS, {0}},
 	.page = "docs/how-to/long-lived-certificates.md",
