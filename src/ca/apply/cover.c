@@ -298,14 +298,16 @@ static enum code selects_ancestor(
     const struct judging *j, const struct late_row *row, struct err *e)
 {
 	const struct ca_select *s = &row->select;
-	const struct ca_select rest = {
-	    .ns = s->ns, .cluster = s->cluster, .profile = s->profile};
+	struct ca_select rest = *s;
 	struct cover c = {
 	    .by = CA_REVOKE_MANY, .select = &rest, .until_ms = COVER_NEVER};
 	struct cover_cert cert = j->cert;
 	struct record_row at = *j->parent;
-	enum code rc = covers(&c, &cert) ? E_OK : E_NOTFOUND;
+	enum code rc;
 
+	rest.since_ms = 0;
+	rest.issuers_n = 0;
+	rc = covers(&c, &cert) ? E_OK : E_NOTFOUND;
 	c.select = s;
 	c.until_ms = row->time_ms;
 	for (int n = 0; n < ANCESTORS_MAX && rc == E_OK; n++) {

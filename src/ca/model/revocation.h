@@ -21,7 +21,7 @@ enum ca_reason {
 const char *ca_reason_name(enum ca_reason r);
 
 /* Certificates, but for nodes' own, by what the log has of them.  What is
- * empty, or 0, takes any. */
+ * empty, or 0, takes any, so test_selection.c checks each copy of a field. */
 struct ca_select {
 	struct span ns; /* the workload's namespace */
 	struct span cluster;
