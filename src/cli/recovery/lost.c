@@ -9,6 +9,7 @@
 #include "cli/session/order.h"
 #include "cli/session/order_file.h"
 #include "cli/session/order_optional.h"
+#include "cli/session/revoked_file.h"
 #include "cli/session/servers_file.h"
 #include "cli/session/view.h"
 #include "cli/term/output.h"
@@ -106,7 +107,8 @@ void lost_follow(const struct session *s, const struct recovery *r,
 	put_servers(s, r->view, stays);
 	/* Or the directory would take the log for a lie. */
 	if (r->trust_lost == 0 ||
-	    datadir_drop(s->dir, SESSION_TRUST, &why) == E_OK)
+	    (revoked_file_keep(s->dir, r->undone, &why) == E_OK &&
+		datadir_drop(s->dir, SESSION_TRUST, &why) == E_OK))
 		return;
 	(void)err_wrap(
 	    &why, why.code, "warning: delete " SESSION_TRUST " yourself");
@@ -417,18 +419,7 @@ static bool holds(const struct lost *l, const char *key_id)
 /* The operator directory has its revocation, which this log lacks. */
 static bool was_revoked(const struct lost *l, const struct ca_issuer *is)
 {
-	char key_id[2 * CA_KEY_ID_LEN + 1];
-
-	hex_encode(key_id, is->key_id, CA_KEY_ID_LEN);
-	for (size_t i = 0; i < json_array_size(l->recovery.undone); i++) {
-		const json_t *act = json_array_get(l->recovery.undone, i);
-
-		if (strcmp(output_string(act, "kind"), "issuer") == 0 &&
-		    strcmp(output_string(act, "name"), key_id) == 0 &&
-		    json_is_true(json_object_get(act, "ended")))
-			return true;
-	}
-	return false;
+	return revoked_among(l->recovery.undone, is);
 }
 
 const json_t *lost_copies(const struct lost *l, const struct ca_issuer *is)

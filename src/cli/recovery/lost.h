@@ -51,8 +51,9 @@ void lost_tell(const struct lost *l);
 enum code lost_order(struct lost *l, const struct ca_node *stays,
     const struct ca_admin *first, size_t n, struct err *e) MUST_CHECK;
 /* After the recovery: the file `servers` names the node that stays and none of
- * the others, and the directory forgets the trust changes that were undone.
- * The recovery is done by then, so a failure is only a warning. */
+ * the others, and the directory forgets the trust changes that were undone,
+ * except revocations of issuers.  The recovery is done by then, so a failure is
+ * only a warning. */
 void lost_follow(const struct session *s, const struct recovery *r,
     const struct ca_node *stays);
 /* What the operator must do next, as a list of sentences; the caller drops it.

@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "ca/apply/custody.h"
 #include "cli/session/audit.h"
+#include "cli/session/revoked_file.h"
 #include "json/join_request.h"
 
 #define NONCE_CONTEXT "quorate recovery v1" /* with its NUL */
@@ -57,7 +58,10 @@ enum code recovery_read(struct recovery *r, const struct session *s,
 	    (rc = ca_replay_view(r->trust, &r->view, e)) != E_OK)
 		return err_wrap(e, rc, "the log's trust entries do not verify");
 	rc = trust_check_root(r->view, buf_span(&s->root_pem), e);
-	return rc == E_OK ? find_undone(r, s, logged, e) : rc;
+	if (rc == E_OK)
+		rc = find_undone(r, s, logged, e);
+	return rc == E_OK ? revoked_file_recall(s->dir, r->view, r->undone, e)
+			  : rc;
 }
 
 void recovery_free(struct recovery *r)
@@ -318,14 +322,20 @@ void recovery_print_lost(
 	    duration_text(life, longest_life_s(r->view)));
 	if (!r->restores)
 		print_risks(f, r);
-	if (r->trust_lost == 0)
+	if (json_array_size(r->undone) == 0)
 		return;
-	(void)fprintf(f,
-	    "Entries are definitely lost: %s has trust changes up to entry "
-	    "%llu, but this log has them only up to entry %llu. The recovery "
-	    "undoes these:\n",
-	    s->dir, (unsigned long long)r->trust_lost,
-	    (unsigned long long)r->view->trust_index);
+	if (r->trust_lost == 0)
+		(void)fprintf(f,
+		    "This log lacks revocations that %s remembers from before "
+		    "an earlier recovery. The recovery undoes these:\n",
+		    s->dir);
+	else
+		(void)fprintf(f,
+		    "Entries are definitely lost: %s has trust changes up to "
+		    "entry %llu, but this log has them only up to entry %llu. "
+		    "The recovery undoes these:\n",
+		    s->dir, (unsigned long long)r->trust_lost,
+		    (unsigned long long)r->view->trust_index);
 	output_table(f, r->undone, audit_columns);
 }
 

@@ -14,7 +14,8 @@ struct recovery {
 	struct ca_replay *trust;
 	const struct ca_view *view; /* of trust */
 	/* The trust changes that the operator directory has and the log lacks,
-	 * as acts_add lists them, and the index of the last; or 0. */
+	 * as acts_add lists them, and the index of the last that is in
+	 * SESSION_TRUST; or 0. */
 	json_t *undone;
 	uint64_t trust_lost;
 };
