@@ -303,13 +303,24 @@ static void try_host(void *arg, struct span host)
 }
 
 /* A series that is younger than its certificate came with a root rotation. */
-bool shared_has_lacked_crl(const struct ca_issuer *is)
+static bool came_with_rotation(const struct ca_issuer *is, struct span series)
 {
-	bool replaced = crl_series_signed_s(is->crl_series) >
-			is->not_before_s + CA_BACKDATE_S;
+	return crl_series_signed_s(series) > is->not_before_s + CA_BACKDATE_S;
+}
 
+/* Does its certificate, or the one that this replaced, name no CRL? */
+static bool has_lacked_crl(const struct ca_issuer *is)
+{
 	return is->crl_series.len == 0 ||
-	       (replaced && is->last_crl_series.len == 0);
+	       (came_with_rotation(is, is->crl_series) &&
+		   is->last_crl_series.len == 0);
+}
+
+/* Nodes keep two series, and so serve none for a certificate before those. */
+bool shared_has_chain_without_crl(const struct ca_issuer *is)
+{
+	return has_lacked_crl(is) ||
+	       came_with_rotation(is, is->last_crl_series);
 }
 
 /* Until a rotation ends, servers send the certificate that it replaced. */
@@ -318,7 +329,7 @@ static bool lacks_crl(const struct ca_view *v, const struct ca_issuer *is)
 	const struct ca_bundle *b = ca_view_bundle(v, v->trust_domain);
 	bool rotating = b != NULL && b->certs_n > 0 && b->of == CA_BUNDLE_LAST;
 
-	return rotating && !is->under_last ? shared_has_lacked_crl(is)
+	return rotating && !is->under_last ? has_lacked_crl(is)
 					   : is->crl_series.len == 0;
 }
 

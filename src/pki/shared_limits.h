@@ -30,8 +30,8 @@ enum shared_exclusion shared_exclusion_of(struct span cert);
 /* Appends, for people, the domains and networks that it can vouch for. */
 void shared_limits_text(struct buf *out, struct span cert);
 
-/* Does that issuer's certificate, or the one that it replaced, name no CRL? */
-bool shared_has_lacked_crl(const struct ca_issuer *is);
+/* Has that issuer had a certificate for which nodes serve no CRL? */
+bool shared_has_chain_without_crl(const struct ca_issuer *is);
 /* Appends a line for each limit that a shared issuer in force lacks.  only: a
  * node whose next addresses alone are looked at, or NULL. */
 void shared_warnings(struct buf *out, const struct ca_view *v,
