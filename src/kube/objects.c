@@ -28,10 +28,6 @@
  * which is how a webhook that is down shows, after 7.5 s. */
 #define REFUSALS 3
 #define REFUSALS_5XX 5
-#define ASKED_MAX 32 /* at once: an API server has more to do than this */
-/* The rest is for namespaces that have not failed. */
-#define ASKED_RETRY_MAX 24
-#define PAUSE_MAX_S 32    /* whatever Retry-After says */
 #define THROTTLED_QUIET 4 /* so many in a row are no alarm */
 
 /* A write under way.  Its namespace may go meanwhile. */
@@ -388,11 +384,11 @@ static void put_refused(struct objects *o, struct place *p, enum kind kind,
 	note_failure(o, p, a->why);
 }
 
-static uint64_t pause_ms(const struct api_answer *a)
+static void throttle(struct objects *o, const struct api_answer *a)
 {
-	unsigned s = a->retry_after_s > 0 ? a->retry_after_s : 1;
-
-	return 1000ULL * (s < PAUSE_MAX_S ? s : PAUSE_MAX_S);
+	if (write_rate_throttle(
+		&o->rate, o->asked, a->retry_after_s, clock_mono_ms()))
+		log_event(EV_kubernetes_throttled, "why=\"%s\"", a->why);
 }
 
 static void put_failed(struct objects *o, struct place *p, enum kind kind,
@@ -410,7 +406,7 @@ static void put_failed(struct objects *o, struct place *p, enum kind kind,
 	if (a->lost || a->status / 100 == 2) {
 		note_failure(o, p, a->lost ? a->why : API_NO_OBJECT);
 	} else if (a->status == 429 || a->retry_after_s > 0) {
-		o->pause_ms = now + pause_ms(a);
+		throttle(o, a);
 		if (c->failures > THROTTLED_QUIET)
 			note_failure(o, p, a->why);
 	} else {
@@ -441,6 +437,7 @@ static void on_put(void *arg, const struct api_answer *a)
 			o->incumbents[put->kind].gone = true;
 		snprintf(c->written, sizeof(c->written), "%s", version);
 		c->failures = c->refusals = 0;
+		c->behind_ms = 0;
 		/* With newer content due, it lacks what others may have. */
 		c->refused = c->refused && c->due;
 		o->refused[0] = '\0';
@@ -553,6 +550,8 @@ static bool put(struct objects *o, const struct place *p, enum kind kind)
 /* False: no more now. */
 static bool write_copies(struct objects *o, struct place *p, uint64_t now_ms)
 {
+	unsigned limit = write_rate_limit(&o->rate, now_ms);
+
 	for (enum kind k = 0; k < KINDS; k++) {
 		struct copy *c = &p->copies[k];
 
@@ -561,10 +560,13 @@ static bool write_copies(struct objects *o, struct place *p, uint64_t now_ms)
 		    objects_may_be_newer(o, p, k) ||
 		    o->pem[object_kinds[k].content].len == 0)
 			continue;
+		if (o->asked >= limit)
+			return false;
+		/* A quarter is for namespaces that have not failed. */
 		if ((c->refused && o->asked_refused >= ASKED_REFUSED_MAX) ||
-		    (c->failures > 0 && o->asked >= ASKED_RETRY_MAX))
+		    (c->failures > 0 && o->asked >= limit - limit / 4))
 			continue;
-		if (o->asked >= ASKED_MAX || !put(o, p, k))
+		if (!put(o, p, k))
 			return false;
 		o->asked++;
 		o->asked_refused += c->refused;
@@ -601,8 +603,7 @@ static void write_due(struct objects *o)
 	uint64_t now = clock_mono_ms();
 
 	/* Whose they are is known once all were seen. */
-	if (o->rests || now < o->pause_ms || !api_is_up(o->api) ||
-	    !objects_are_listed(o))
+	if (o->rests || !api_is_up(o->api) || !objects_are_listed(o))
 		return;
 	mark_restore(o);
 	for (size_t i = 0; i < o->n; i++, o->next++)
@@ -620,6 +621,7 @@ void objects_tick(struct objects *o)
 				      : o->namespaces.complete)
 			watch_tick(&o->followers[k].watch, now);
 	objects_judge_roots(o, now);
+	objects_note_delays(o, now);
 	if (objects_pending(o) == 0) /* the namespace went that it was about */
 		o->refused[0] = '\0';
 	write_due(o);

@@ -6,6 +6,7 @@
 #include "kube/objects.h"
 #include "kube/scope.h"
 #include "kube/watch.h"
+#include "kube/write_rate.h"
 
 #define CONTEST_MS 600000 /* without another's write: it is over */
 
@@ -35,6 +36,7 @@ struct copy {
 	unsigned failures, contests;
 	unsigned refusals; /* in a row */
 	uint64_t retry_ms, contested_ms;
+	uint64_t behind_ms; /* since when it waits for a write; or 0 */
 	uint64_t crl_index, unlogged; /* from its annotation; 0: it has none */
 	uint64_t crl_sum;             /* from another; 0: it has none */
 };
@@ -84,7 +86,7 @@ struct objects {
 	size_t next;                   /* whose turn it is */
 	unsigned asked, asked_refused; /* the second are among the first */
 	bool rests;
-	uint64_t pause_ms; /* the API server has too much to do */
+	struct write_rate rate;
 	char refused[360]; /* the last new refusal; "": a write worked since */
 	char rival[400];   /* who else writes, and what */
 	uint64_t rival_ms;
@@ -103,6 +105,9 @@ bool objects_are_listed(const struct objects *o);
 
 /* Sets `flaws`, if that is due. */
 void objects_judge_roots(struct objects *o, uint64_t now_ms);
+
+/* Sets behind_ms of every copy. */
+void objects_note_delays(struct objects *o, uint64_t now_ms);
 
 /* How many are behind, without those that are refused. */
 size_t objects_pending(const struct objects *o);

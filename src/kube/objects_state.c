@@ -177,6 +177,55 @@ size_t objects_pending(const struct objects *o)
 	return n;
 }
 
+#define DELAY_MAX_S 30
+
+static bool awaits_write(
+    const struct objects *o, const struct place *p, enum kind kind)
+{
+	return is_behind(o, p, kind) && !p->copies[kind].refused &&
+	       !objects_may_be_newer(o, p, kind);
+}
+
+/* Each object has its own time, because a cluster that keeps up with a stream
+ * of revocations always has some that wait. */
+void objects_note_delays(struct objects *o, uint64_t now_ms)
+{
+	for (size_t i = 0; i < o->n; i++)
+		for (enum kind k = 0; k < KINDS; k++) {
+			struct copy *c = &o->places[i].copies[k];
+
+			if (!awaits_write(o, &o->places[i], k))
+				c->behind_ms = 0;
+			else if (c->behind_ms == 0)
+				c->behind_ms = now_ms;
+		}
+}
+
+static bool tell_delay(const struct objects *o, char *why, size_t size)
+{
+	uint64_t now_ms = clock_mono_ms();
+	size_t n = 0;
+
+	for (size_t i = 0; i < o->n; i++)
+		for (enum kind k = 0; k < KINDS; k++) {
+			uint64_t ms = o->places[i].copies[k].behind_ms;
+
+			n += ms != 0 && now_ms - ms >= 1000ULL * DELAY_MAX_S &&
+			     awaits_write(o, &o->places[i], k);
+		}
+	if (n > 0)
+		(void)snprintf(why, size,
+		    "the cluster is falling behind: %zu object%s waited over "
+		    "%d s for new roots or CRLs, because the API server %s",
+		    n, n == 1 ? " has" : "s have", DELAY_MAX_S,
+		    write_rate_limit(&o->rate, now_ms) < WRITE_RATE_MAX
+			? "throttles this node; give its service account a "
+			  "FlowSchema with a higher priority level"
+			: "accepts writes slowly; check its load and its "
+			  "admission webhooks");
+	return n > 0;
+}
+
 /* Then no tenant is at fault but the cluster, by the node's permissions for
  * one, and a rotation that went on would cut off all of its workloads. */
 static bool all_refuse(const struct objects *o, enum kind map)
@@ -204,10 +253,7 @@ bool objects_are_current(const struct objects *o)
 bool objects_have_crls(const struct objects *o)
 {
 	for (size_t i = 1; i < o->n; i++) {
-		const struct place *p = &o->places[i];
-
-		if (is_behind(o, p, CRL_MAP) && !p->copies[CRL_MAP].refused &&
-		    !objects_may_be_newer(o, p, CRL_MAP))
+		if (awaits_write(o, &o->places[i], CRL_MAP))
 			return false;
 	}
 	return objects_are_listed(o);
@@ -375,5 +421,5 @@ bool objects_alarm(const struct objects *o, char *why, size_t size)
 	const char *text = trouble(o);
 
 	snprintf(why, size, "%s", text != NULL ? text : "");
-	return text != NULL;
+	return text != NULL || tell_delay(o, why, size);
 }

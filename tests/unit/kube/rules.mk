@@ -4,6 +4,7 @@ $(TESTS_kube): $(B)/obj/tests/unit/kube/fake.o
 LDFLAGS_test_objects := -Wl,--wrap=clock_mono_ms
 LDFLAGS_test_namespace_scope := $(LDFLAGS_test_objects)
 LDFLAGS_test_istiod_tls := $(LDFLAGS_test_objects)
+LDFLAGS_test_throttling := $(LDFLAGS_test_objects)
 LDFLAGS_test_pods := $(LDFLAGS_test_objects)
 # The real connection, with that clock.
 $(B)/tests/kube/test_api $(B)/tests/kube/test_remote: $(B)/obj/src/kube/api.o
