@@ -102,10 +102,11 @@ ALL_TESTS += $$(TESTS_$(1))
 endef
 $(foreach m,raft $(MODULES),$(eval $(call module_rules,$(m))))
 
+# -MT: the list of headers holds however a later make spells B.
 $(B)/obj/%.o: %.c
 	@mkdir -p $(@D)
 	@echo "  CC    $<"
-	@$(CC) $(ALL_CFLAGS) $(CFLAGS_$(notdir $*)) -MMD -MP -c -o $@ $<
+	@$(CC) $(ALL_CFLAGS) $(CFLAGS_$(notdir $*)) -MMD -MP -MT '$$(B)/obj/$*.o' -c -o $@ $<
 
 # Another VERSION is another text in these.
 $(patsubst %.c,$(B)/obj/%.o,$(shell grep -rl --include=*.c QUORATE_VERSION src tools tests)): Makefile

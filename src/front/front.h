@@ -228,6 +228,15 @@ struct front_status {
 
 struct auth_unlogged;
 
+/* Which revocation a statement is wanted for.  Without an index or an envelope
+ * the commands name serials, and the node looks up whether they are revoked. */
+struct front_question {
+	const struct ca_admin *commands;
+	size_t n;
+	uint64_t index;                      /* in the log; or 0 */
+	const struct ca_envelope *delivered; /* to journals; or NULL */
+};
+
 struct ocsp_answer;
 struct search_index;
 struct front_ops {
@@ -295,10 +304,10 @@ struct front_ops {
 	enum code (*journal_find)(void *ctx,
 	    const uint8_t serial[CA_SERIAL_LEN], struct buf *entry,
 	    struct err *e);
-	/* Adds to the JSON object which certificates of these revocations are
-	 * on no CRL here.  Blocks for a turn of the loop.  May be NULL. */
-	enum code (*unlisted)(void *ctx, const struct ca_admin *commands,
-	    size_t n, struct json_t *out, struct err *e);
+	/* Adds to the JSON object what this node states about a revocation.
+	 * Blocks for a turn of the loop.  May be NULL. */
+	enum code (*statement)(void *ctx, const struct front_question *q,
+	    struct json_t *out, struct err *e);
 	/* Costs no sync.  Any thread; does not block. */
 	void (*glance)(void *ctx, front_glance_fn *fn, void *arg);
 	/* As read_wait, for a glance. */

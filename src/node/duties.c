@@ -327,7 +327,7 @@ void duties_run(struct node *n)
 	deny_check(n);
 	responders_check(n);
 	corporate_crls_check(n);
-	offline_crls_check(n);
+	publish_offline_crls(n);
 	crl_fetch_note_peers(n);
 	bundle_poll_check(n);
 	set_gauges(n, &st);

@@ -334,7 +334,7 @@ static enum code turn(struct node *n, struct err *e)
 	if ((rc = ready(n, e)) != E_OK || (rc = commit(n, e)) != E_OK)
 		return rc;
 	reads_settle(n);
-	merge_run(n);
+	outbox_run(n);
 	indexer_run(n);
 	by_clock(n);
 	if ((rc = repair_run(n, e)) != E_OK ||

@@ -18,6 +18,7 @@
 #include "node/observe/process_metrics.h"
 #include "node/observe/own_address.h"
 #include "node/observe/report.h"
+#include "node/observe/statement.h"
 #include "node/raft/heads.h"
 #include "node/raft/moves.h"
 #include "node/raft/proposals.h"
@@ -195,7 +196,7 @@ static enum code start_front(struct node *n, struct err *e)
 	    .offer_crl = held_crls_offer,
 	    .offer_offline_crl = offline_crls_offer,
 	    .held_crls = offline_crls_copy_all,
-	    .unlisted = unlisted_report,
+	    .statement = statement_answer,
 	    .journal_next = offline_next,
 	    .journal_find = offline_find,
 	    .read_wait = reads_wait,
@@ -356,6 +357,7 @@ void node_close(struct node *n)
 	heads_close(n);
 	relog_close(n);
 	offline_stop(n);
+	windows_free(n);
 	raft_free(n->raft);
 	trace_close(n);
 	ca_close(n->ca);

@@ -25,10 +25,6 @@ def crl_replaced(w, c):
     return old and old.forgotten and (old.ca, old.partition) != (new.ca, new.partition)
 
 
-def runs_past_release(w):
-    return w.release or any(n.release for n in w.model.nodes)
-
-
 def merged_below_level_8(c):
     return c.offline and any(r.below_level_8 for r in c.covered_by)
 
@@ -43,21 +39,21 @@ KNOWN = [
         "old-init-takes-unusable-chain",
         "`init` of 1.1.0 accepts a critical directoryName constraint, which Go rejects",
         r"L5: .*unhandled critical extension",
-        lambda w, _: runs_past_release(w) and len(w.steps) == 1,
+        lambda w, _: w.runs_past_release() and len(w.steps) == 1,
         ends_history=True,
     ),
     Failure(
         "old-revoke-claims-too-much",
         "up to 1.1.0, `revoke` does not say that an absent node's certificates stay valid",
         r"L2: .* stays valid for now, and the command says only",
-        lambda w, r: runs_past_release(w) and not w.model.whole(),
+        lambda w, r: w.runs_past_release() and not w.model.whole(),
     ),
     Failure(
         "old-revoke-blames-removed-issuer",
         "up to 1.1.0, `revoke` fails because of an earlier revocation that no CRL lists",
         r"L7: `quorate revoke` blames an unrelated issuer",
         lambda w, _: (
-            runs_past_release(w)
+            w.runs_past_release()
             and any(c.covered_by and c.node in w.model.removed for c in w.model.certificates)
         ),
     ),
@@ -73,14 +69,14 @@ KNOWN = [
         "old-merge-names-no-author",
         "in 1.1.0, a certificate that the merge revokes because of `--block-only` has no author",
         r"L8: .* says that None revoked",
-        lambda w, c: runs_past_release(w) and any(r.kind == "block-only" for r in c.covered_by),
+        lambda w, c: w.runs_past_release() and any(r.kind == "block-only" for r in c.covered_by),
     ),
     Failure(
         "old-node-trusts-clock",
         "an offline node of 1.1.0 signs, and closes its window, by a clock that has jumped",
         r"L5: the new .* does not verify: .*not yet valid|L5: .* is ready with a wrong clock"
         r"|L5: .* has a wrong clock, and says: no quorum, and the offline window has closed",
-        lambda w, _: w.steps[-1].name == "step-clock" and runs_past_release(w),
+        lambda w, _: w.steps[-1].name == "step-clock" and w.runs_past_release(),
     ),
     Failure(
         "old-clock-step-lasts",
@@ -117,7 +113,7 @@ KNOWN = [
         "old-node-serves-revoked-issuer",
         "a node of 1.1.0 still serves the CRL of a revoked shared issuer that names no CRL",
         r"L2: .* revoked by .*'issuer'.* passes",
-        lambda w, c: runs_past_release(w) and c.long_lived and not c.chain[1].crl_urls,
+        lambda w, c: w.runs_past_release() and c.long_lived and not c.chain[1].crl_urls,
     ),
     Failure(
         "old-renewal-information-late",
@@ -126,7 +122,7 @@ KNOWN = [
         lambda w, leaf: any(
             c.leaf == leaf
             and c.subordinate in w.model.corporate_revoked
-            and (runs_past_release(w) or c.subordinate.forgotten)
+            and (w.runs_past_release() or c.subordinate.forgotten)
             for c in w.model.certificates
         ),
     ),
@@ -172,7 +168,7 @@ KNOWN = [
         "old-node-refuses-skip-file",
         "up to 1.1.0, a node does not start with the skip instruction of an earlier root",
         r"L3: .*/skips/\d+ is not signed with the root key",
-        lambda w, _: w.model.rotation_time and runs_past_release(w),
+        lambda w, _: w.model.rotation_time and w.runs_past_release(),
         ends_history=True,
     ),
     Failure(

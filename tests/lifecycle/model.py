@@ -35,6 +35,7 @@ class Node:
     running: bool = False
     cut: bool = False  # from all of its peers
     away_since: float | None = None  # when it was last part of a quorum, unless it is now
+    window_s: int = 0  # the offline window when it was last part of a quorum
     behind: bool = False  # a quorum went on without it
     ahead: bool = False  # a recovery may have left out the end of its log
     starts: int = 0
@@ -201,7 +202,7 @@ class Model:
             return True
         if node.witness:
             return None
-        left_s = self.window_s - (self.now() - node.away_since)
+        left_s = node.window_s - (self.now() - node.away_since)
         return False if left_s <= 0 else True if left_s > 3 * HOUR else None
 
     def remove(self, node):
@@ -221,6 +222,7 @@ class Model:
             self.federation.agreed = self.federation.served
         for n in self.nodes:
             n.away_since = None if n in quorum else n.away_since or self.now()
+            n.window_s = self.window_s if n in quorum else n.window_s
             n.behind = n not in quorum and (n.behind or bool(quorum))
             n.cut_in_start = n.starts if any(x.cut for x in self.nodes) else n.cut_in_start
         for r in self.revocations:
@@ -261,7 +263,7 @@ class Model:
         return c
 
     def revoke(self, r):
-        r.time, r.journaled = self.now(), not self.quorum()
+        r.time, r.journaled = self.now(), not r.held_by & set(self.quorum())
         r.below_level_8 = not self.finalized
         if r.journaled and self.finalized:
             r.reached = {n for n in r.held_by if not n.behind}

@@ -115,6 +115,9 @@ class World:
 
     # ---- Commands and requests
 
+    def runs_past_release(self):
+        return bool(self.release) or any(n.release for n in self.model.nodes)
+
     def program(self, name, release=None):
         return self.options.programs[release] / name
 

@@ -87,7 +87,9 @@ static enum code finished_at(
 
 static enum code after_revocation(struct afterwards *w, struct err *e)
 {
-	struct revoke_wait done = {.lacking = json_array(),
+	struct revoke_wait done = {.commands = request_envelope(w->r)->commands,
+	    .n = request_envelope(w->r)->commands_n,
+	    .lacking = json_array(),
 	    .earlier = w->again || w->s->revoking || w->s->revoked_before > 0};
 	uint64_t index;
 	enum code rc = revoke_check_issuers(w->s, w->index, done.earlier, e);

@@ -303,7 +303,7 @@ const struct cli_command cli_submit[] = {
 	     "wait until every node publishes the change, also if the request "
 	     "is already applied",
 	     CLI_PLAIN},
-	    REVOKE_DENY_OPTIONS, {0}},
+	    PATIENCE_OPTION, REVOKE_DENY_OPTIONS, {0}},
 	.page = "docs/how-to/multi-signature-approval.md",
 	.examples = {{"Apply a request that both administrators have signed",
 	    "order-1a2b3c4d.pem --wait all"}},

@@ -138,6 +138,8 @@ static enum code check_usage(const struct cli_args *a, struct err *e)
 		return E_INVAL;
 	if (revoke_wait_usage(a, e) != E_OK)
 		return E_INVAL;
+	if (cli_flag(a, "--timeout") && wait == NULL)
+		return cli_usage(e, "--timeout needs --wait all");
 	if (lift && (cli_value(a, "--reason") != NULL || wait != NULL))
 		return cli_usage(e, "%s does not apply to --lift",
 		    wait != NULL ? "--wait" : "--reason");
@@ -369,7 +371,8 @@ static enum code submit(struct cli_args *a, struct session *s,
 {
 	char scope[SCOPE_LEN + 1];
 	size_t n = revoke_block_given(a) ? revoke_block_add(a, s, scope) : 1;
-	struct revoke_wait w = {.lacking = json_array()};
+	struct revoke_wait w = {
+	    .commands = s->commands, .n = n, .lacking = json_array()};
 	bool denied;
 	enum code rc = submit_and_tell(a, s, selected, n, &w, &denied, e);
 
@@ -526,6 +529,7 @@ const struct cli_command cli_revoke[] = {
 	    {"--reason", "R", REASON_HELP, CLI_PLAIN},
 	    {"--wait", "all", "wait until every node publishes the revocation",
 		CLI_PLAIN},
+	    PATIENCE_OPTION,
 	    {"--out", "FILE",
 		"also save the signed revocation, for `quorate submit` at a "
 		"node that cannot be reached from here",

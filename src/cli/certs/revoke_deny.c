@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "cli/certs/enforcement.h"
+#include "cli/certs/inquiry.h"
 #include "cli/certs/revoke_idle.h"
 #include "cli/kube/deny_context.h"
 #include "cli/term/output.h"
@@ -51,17 +51,24 @@ static bool may_carry_mesh(const char *rule)
 	return false;
 }
 
-static bool any_has(json_t *clusters, const char *state)
+/* The states of the rule in all clusters, as bits; 0 if nodes cannot be asked.
+ */
+static unsigned states_of(struct session *s, const char *rule)
 {
-	const char *name;
-	json_t *row;
+	struct inquiry_question q = {.commands = s->commands, .n = 1};
+	struct deny_verdict clusters[VERDICT_CLUSTERS_MAX];
+	struct inquiry *in;
+	unsigned states = 0;
+	size_t n = 0;
 
-	json_object_foreach(clusters, name, row)
-	{
-		if (strcmp(output_string(row, "state"), state) == 0)
-			return true;
-	}
-	return false;
+	(void)snprintf(q.means.rule, sizeof(q.means.rule), "%s", rule);
+	if (inquiry_open(&in, s, &q, NULL) == E_OK &&
+	    inquiry_ask(in, false, NULL) == E_OK)
+		n = verdict_of_rule(&in->facts, clusters);
+	for (size_t i = 0; i < n; i++)
+		states |= 1U << clusters[i].state;
+	inquiry_close(in);
+	return states;
 }
 
 /* A node that does not answer stops no revocation. */
@@ -69,25 +76,20 @@ enum code revoke_deny_guard(
     struct session *s, const struct ca_revoke *block, struct err *e)
 {
 	char rule[DENY_RULE_SIZE];
-	const struct enforcement_query q = {
-	    .commands = s->commands, .n = 1, .rule = rule};
-	const struct ca_view *v;
-	json_t *clusters = NULL;
+	unsigned states;
 
 	if (cli_flag(s->args, "--force") || !rule_of(rule, s, block) ||
 	    !may_carry_mesh(rule))
 		return E_OK;
-	if (cli_flag(s->args, "--kube-context") ||
-	    (enforcement_ask(s, &q, NULL) == E_OK &&
-		enforcement_members(s, &v, NULL) == E_OK &&
-		revoke_deny_where(s, v, &clusters, NULL) == E_OK &&
-		any_has(clusters, "missing")))
+	states = cli_flag(s->args, "--kube-context") ? 1U << DENY_MISSING
+						     : states_of(s, rule);
+	if ((states & 1U << DENY_MISSING) != 0)
 		return err_set(e, E_DENIED,
 		    "nothing is revoked: %.150s looks like a gateway or "
 		    "another part of Istio, and its deny rule would stop all "
 		    "traffic through it at once; add --force to do that",
 		    rule);
-	if (any_has(clusters, "unknown"))
+	if ((states & 1U << DENY_UNKNOWN) != 0)
 		output_error(s->err,
 		    "warning: this looks like a part of Istio. If a node that "
 		    "did not answer writes deny rules, all traffic through "

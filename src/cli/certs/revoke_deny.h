@@ -39,15 +39,4 @@ void revoke_deny_begin(
     struct revoke_deny *d, struct session *s, const struct ca_revoke *block);
 bool revoke_deny_end(struct revoke_deny *d, enum code sent, uint64_t index);
 
-/* Where is the rule written, by s->reports and by --kube-context?  *out is
- * the session's: {CLUSTER: {state, why}}, for each cluster that has an issuing
- * node or a policy.  `why` is null for "written".  The other states are:
- *   missing   its policies lack the rule
- *   primary   it runs no istiod, so its primary's row counts
- *   off       its node writes no deny rules
- *   unknown   no node answered for it
- * Errors: E_NOMEM. */
-enum code revoke_deny_where(struct session *s, const struct ca_view *v,
-    json_t **out, struct err *e) MUST_CHECK;
-
 #endif

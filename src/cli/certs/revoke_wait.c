@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/clock.h"
 #include "cli/certs/beyond.h"
 #include "cli/certs/enforcement.h"
 #include "cli/session/everywhere.h"
@@ -14,25 +15,28 @@ enum code revoke_wait_usage(const struct cli_args *a, struct err *e)
 	const char *wait = cli_value(a, "--wait");
 
 	return wait == NULL || strcmp(wait, "all") == 0
-		   ? E_OK
+		   ? patience_usage(a, e)
 		   : cli_usage(e, "--wait %.20s: expected all", wait);
 }
 
+/* The second wait is for nodes before 1.2, and names the places that a node
+ * does not wait for. */
 enum code revoke_wait(
     struct session *s, uint64_t index, struct revoke_wait *w, struct err *e)
 {
-	enum code rc = w->lacking == NULL ? err_nomem(e)
-					  : everywhere_wait_lacking(s, index,
-						w->earlier ? EVERYWHERE_ALL_CRLS
-							   : EVERYWHERE_CRLS,
-						WAIT_S, DONE, w->lacking, e);
+	struct patience p;
+	struct err why = {0};
+	enum code rc;
 
-	if (rc == E_OK && enforcement_awaits_merge(s))
-		return err_set(e, E_UNAVAILABLE,
-		    DONE ", but a node is still merging its journal, which may "
-			 "have more certificates: run the same command again");
-	if (rc == E_OK && revoke_wait_is_complete(w))
-		enforcement_settled(s);
+	if (w->lacking == NULL)
+		return err_nomem(e);
+	patience_begin(&p, s->args, WAIT_S, clock_mono_ms());
+	if ((rc = enforcement_wait(s, w->commands, w->n, index, &p, &why)) !=
+	    E_OK)
+		return err_set(e, rc, DONE ", but %s", why.text);
+	rc = everywhere_wait_lacking(s, index,
+	    w->earlier ? EVERYWHERE_ALL_CRLS : EVERYWHERE_CRLS, &p, DONE,
+	    w->lacking, e);
 	return rc == E_OK ? beyond_wait(s, WAIT_S, DONE, &w->idle, e) : rc;
 }
 

@@ -6,12 +6,15 @@
 #include "cli/session/session.h"
 
 struct revoke_wait {
+	const struct ca_admin *commands; /* in: the revocation */
+	size_t n;
 	bool earlier; /* in: also wait for CRLs that earlier entries changed */
 	json_t *lacking; /* the caller's array; as everywhere_wait_lacking() */
 	bool idle;       /* out: a removed node runs, with old CRLs */
 };
 
-/* A usage error if --wait has another value than "all". */
+/* A usage error if --wait has another value than "all", or --timeout is no
+ * duration. */
 enum code revoke_wait_usage(const struct cli_args *a, struct err *e) MUST_CHECK;
 
 /* Until every node publishes the revocation at that log index.

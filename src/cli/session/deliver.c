@@ -528,8 +528,11 @@ enum code deliver_send(struct session *s, struct span signed_msg,
 	struct delivery *d = calloc(1, sizeof(*d));
 	enum code rc;
 
-	if (d == NULL)
+	buf_clear(&s->delivered);
+	if (d == NULL || !buf_add_span(&s->delivered, signed_msg)) {
+		free(d);
 		return err_nomem(e);
+	}
 	d->s = s;
 	d->signed_msg = signed_msg;
 	rc = deliver(d, look, e);

@@ -1,7 +1,6 @@
 #include "cli/session/everywhere.h"
 
 #include <string.h>
-#include <time.h>
 
 #include "base/clock.h"
 #include "cli/term/output.h"
@@ -9,7 +8,6 @@
 #include "cli/session/unlisted.h"
 #include "cli/session/view.h"
 
-#define POLL_MS 50
 #define NAMED_MAX 20
 
 enum code everywhere_client(
@@ -103,13 +101,15 @@ static bool add_lacking(
 }
 
 static bool node_is_out(struct client *c, size_t server, uint64_t index,
-    enum everywhere_what what, json_t *found)
+    enum everywhere_what what, json_t *found, struct backlog *left)
 {
 	json_t *view;
 	bool out =
 	    client_get_json_at(c, server, "/v1/view", &view, NULL) == E_OK &&
 	    everywhere_is_out(view, index, what);
 
+	if (!out)
+		left->objects += output_number(view, "objects_behind");
 	if (out && json_object_get(view, "lacking") != NULL)
 		out =
 		    add_lacking(json_object_get(view, "lacking"), what, found);
@@ -215,7 +215,7 @@ static enum code report_lacking(FILE *f, json_t *found,
 }
 
 static enum code name_missing(struct client *c, const bool *published,
-    unsigned patience_s, const char *done, struct err *e)
+    unsigned waited_s, const char *done, struct err *e)
 {
 	struct buf names;
 	enum code rc;
@@ -228,17 +228,16 @@ static enum code name_missing(struct client *c, const bool *published,
 	rc = err_set(e, E_UNAVAILABLE,
 	    "%s, but after %u s these nodes have not published it or are "
 	    "unreachable: %.*s; `quorate status` shows why",
-	    done, patience_s, (int)names.len, (const char *)names.p);
+	    done, waited_s, (int)names.len, (const char *)names.p);
 	buf_free(&names);
 	return rc;
 }
 
 enum code everywhere_wait_lacking(struct session *s, uint64_t index,
-    enum everywhere_what what, unsigned patience_s, const char *done,
+    enum everywhere_what what, struct patience *p, const char *done,
     json_t *lacking, struct err *e)
 {
-	const struct timespec pause = {0, POLL_MS * 1000000L};
-	uint64_t until = clock_mono_ms() + patience_s * 1000ULL;
+	struct backlog left;
 	bool published[SESSION_SERVERS_MAX] = {false};
 	struct client *c = NULL;
 	size_t missing;
@@ -254,20 +253,18 @@ enum code everywhere_wait_lacking(struct session *s, uint64_t index,
 	}
 	do {
 		missing = 0;
+		left = (struct backlog){0};
 		for (size_t i = 0; i < client_servers(c); i++) {
-			published[i] = published[i] ||
-				       node_is_out(c, i, index, what, found);
+			published[i] = published[i] || node_is_out(c, i, index,
+							   what, found, &left);
 			missing += !published[i];
 		}
-		terminal_waits("Waiting for every node to publish the change");
-		if (missing > 0 && clock_mono_ms() < until)
-			nanosleep(&pause, NULL);
-	} while (missing > 0 && clock_mono_ms() < until);
+	} while (missing > 0 && patience_wait(p, left, s->err));
 	terminal_waited();
 	rc = report_lacking(s->err, found, what, done, lacking, e);
 	json_decref(found);
 	if (missing > 0)
-		rc = name_missing(c, published, patience_s, done, e);
+		rc = name_missing(c, published, patience_spent_s(p), done, e);
 	client_close(c);
 	return rc;
 }
@@ -277,10 +274,13 @@ enum code everywhere_wait(struct session *s, uint64_t index,
     struct err *e)
 {
 	json_t *lacking = json_array();
-	enum code rc = lacking == NULL ? err_nomem(e)
-				       : everywhere_wait_lacking(s, index, what,
-					     patience_s, done, lacking, e);
+	struct patience p;
+	enum code rc;
 
+	if (lacking == NULL)
+		return err_nomem(e);
+	patience_begin(&p, s->args, patience_s, clock_mono_ms());
+	rc = everywhere_wait_lacking(s, index, what, &p, done, lacking, e);
 	json_decref(lacking);
 	return rc;
 }

@@ -4,7 +4,7 @@
 
 #include <jansson.h>
 
-#include "cli/session/session.h"
+#include "cli/session/patience.h"
 
 /* A client of every node that is not removed; the caller closes it. */
 enum code everywhere_client(const struct session *s, json_t *view,
@@ -22,9 +22,9 @@ enum everywhere_what {
 bool everywhere_is_out(json_t *view, uint64_t index, enum everywhere_what what);
 
 /* Until it is so on every node.  E_UNAVAILABLE names those that are missing
- * after so long; done: what has been done all the same.  It warns of namespaces
- * that the nodes do not wait for.  E_CONFLICT, for the roots: a cluster trusts
- * quorate through another program, which lacks one. */
+ * after so long without progress; done: what has been done all the same.  It
+ * warns of namespaces that the nodes do not wait for.  E_CONFLICT, for the
+ * roots: a cluster trusts quorate through another program, which lacks one. */
 enum code everywhere_wait(struct session *s, uint64_t index,
     enum everywhere_what what, unsigned patience_s, const char *done,
     struct err *e) MUST_CHECK;
@@ -32,7 +32,7 @@ enum code everywhere_wait(struct session *s, uint64_t index,
 /* The same, and appends those to the array `lacking`, as CLUSTER/NAMESPACE; a
  * star as NAMESPACE is the whole cluster. */
 enum code everywhere_wait_lacking(struct session *s, uint64_t index,
-    enum everywhere_what what, unsigned patience_s, const char *done,
+    enum everywhere_what what, struct patience *p, const char *done,
     json_t *lacking, struct err *e) MUST_CHECK;
 
 #endif

@@ -358,6 +358,7 @@ void session_close(struct session *s)
 	buf_free(&s->known_keys);
 	buf_free(&s->former_names);
 	buf_free(&s->optional);
+	buf_free(&s->delivered);
 	free(s);
 }
 

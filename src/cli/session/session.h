@@ -63,6 +63,7 @@ struct session {
 	/* After deliver_begin, if nodes may issue offline: a row for each node
 	 * that a revocation was meant for.  Otherwise NULL. */
 	json_t *delivery;
+	struct buf delivered; /* the envelope that deliver_send took there */
 	bool replayed;  /* the log had applied that revocation before */
 	json_t *silent; /* {SERVER: true}: it did not answer the delivery */
 	/* Called when the revocation is logged at that index, or journaled (0),
@@ -72,7 +73,10 @@ struct session {
 	/* session_submit also saves what it sends in this file; or NULL. */
 	const char *copy_to;
 	const struct cli_args *args;
-	json_t *reports, *enforcement; /* see cli/certs/enforcement.h */
+	json_t *enforcement; /* see cli/certs/enforcement.h */
+	/* {KEY ID: true}: that issuer's CRL omits what was just revoked.  NULL:
+	 * no node has said. */
+	json_t *unlisted;
 	struct draft *draft; /* waits for an approval request; or NULL */
 	struct buf optional; /* Signed bytes: see order_optional.h */
 	json_t *denied; /* {CLUSTER: true}: the command wrote a deny rule there */

@@ -26,18 +26,10 @@ static bool is_waiting(
     const struct session *s, const json_t *crl, uint64_t index, bool earlier)
 {
 	uint64_t dirty = output_number(crl, "dirty_index");
-	const json_t *answer;
-	size_t i;
 
-	json_array_foreach(s->reports, i, answer)
-	{
-		const json_t *row =
-		    output_find(json_object_get(answer, "issuers"), "issuer",
-			output_string(crl, "issuer"));
-
-		if (output_number(answer, "applied") >= index && !s->revoking)
-			return output_number(row, "unlisted") > 0;
-	}
+	if (s->unlisted != NULL && !s->revoking)
+		return json_object_get(
+			   s->unlisted, output_string(crl, "issuer")) != NULL;
 	return dirty >= index ||
 	       (earlier && dirty > output_number(crl, "content_index"));
 }

@@ -6,28 +6,35 @@
 
 /* rule may be NULL.  *out is for the caller to drop, also after an error. */
 static enum code ask(const struct front_ops *ops,
-    const struct ca_admin *commands, size_t n, const char *rule, json_t **out,
+    const struct front_question *q, const char *rule, json_t **out,
     struct err *e)
 {
 	*out = json_object();
 	if (ops->deny_rules != NULL)
 		json_set(*out, "deny_rules", ops->deny_rules(ops->ctx, rule));
-	return ops->unlisted == NULL
+	return ops->statement == NULL
 		   ? err_set(e, E_UNAVAILABLE, "this node is starting")
-		   : ops->unlisted(ops->ctx, commands, n, *out, e);
+		   : ops->statement(ops->ctx, q, *out, e);
 }
 
 enum code enforcement_post(struct exchange *x, struct err *e)
 {
+	struct front_question q = {0};
 	struct wire_memory *mem = NULL;
 	struct ca_envelope env;
 	json_t *o = NULL;
-	enum code rc =
-	    wire_envelope_decode(buf_span(&x->http.body), &env, &mem, e);
+	enum code rc = query_u64(x, "index", UINT64_MAX, &q.index, e);
 
 	if (rc == E_OK)
-		rc = ask(&x->front->ops, env.commands, env.commands_n,
-		    exchange_query(x, "deny_rule"), &o, e);
+		rc = wire_envelope_decode(
+		    buf_span(&x->http.body), &env, &mem, e);
+	if (rc == E_OK) {
+		q.commands = env.commands;
+		q.n = env.commands_n;
+		q.delivered = env.signatures_n > 0 ? &env : NULL;
+		rc = ask(
+		    &x->front->ops, &q, exchange_query(x, "deny_rule"), &o, e);
+	}
 	wire_free(mem);
 	if (rc == E_OK)
 		return json_finish(x, o, e);
@@ -50,7 +57,9 @@ json_t *enforcement_of_cert(const struct exchange *x, const json_t *cert)
 	if (serial == NULL ||
 	    hex_decode(c.u.revoke.serial, CA_SERIAL_LEN, serial, NULL) != E_OK)
 		return json_null();
-	if (ask(&x->front->ops, &c, 1, named ? rule : NULL, &o, &why) == E_OK &&
+	if (ask(&x->front->ops,
+		&(struct front_question){.commands = &c, .n = 1},
+		named ? rule : NULL, &o, &why) == E_OK &&
 	    !json_failed(o))
 		return o;
 	json_decref(o);

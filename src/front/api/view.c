@@ -6,6 +6,7 @@
 #include "front/core/service.h"
 
 #include "base/clock.h"
+#include "base/metrics.h"
 #include "ca/apply/oversight.h"
 #include "ca/apply/shared.h"
 
@@ -100,6 +101,7 @@ static enum code add_published(const struct front *f, json_t *o, struct err *e)
 	bool ok;
 
 	json_set(o, "published", json_published(f->ops.published(f->ops.ctx)));
+	json_set(o, "objects_behind", json_u64(metric_get(M_objects_behind)));
 	if (f->ops.lacking != NULL)
 		f->ops.lacking(f->ops.ctx, &roots, &crls);
 	ok = add_lacking(lacking, why, "roots", &roots) &&

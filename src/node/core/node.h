@@ -33,7 +33,7 @@
 #include "node/issuance/corporate_crls.h"
 #include "node/issuance/crl_signing.h"
 #include "node/issuance/merge.h"
-#include "node/issuance/offline_crls.h"
+#include "node/issuance/outbox.h"
 #include "node/issuance/shares.h"
 #include "node/kube/token_keys.h"
 #include "node/node.h"
@@ -46,6 +46,7 @@
 #include "node/raft/marks.h"
 #include "node/raft/proposals.h"
 #include "node/raft/removed.h"
+#include "node/raft/windows.h"
 #include "node/raft/shun.h"
 #include "node/raft/snapshot_in.h"
 #include "node/raft/stop.h"
@@ -123,6 +124,7 @@ struct node {
 	struct shun shun;
 	struct moves *moves; /* moves.c; NULL before talk_start */
 	struct removed removed;
+	struct windows windows;
 	struct repair repair;
 	struct old_copy old_copy;
 	struct integrity *integrity; /* NULL: the state is checked */
@@ -159,7 +161,7 @@ struct node {
 	struct offline_state offline;
 	struct merge merge;
 	struct unlisted_watch unlisted;
-	struct offline_crl_logging offline_logging;
+	struct outbox outbox;
 	struct api_cert *api_cert;
 	struct endpoints *endpoints;
 	struct own_address *own_address;

@@ -71,9 +71,9 @@ static bool due(struct node *n, const struct ca_issuer *is,
 	if (c->number != c->frozen_number)
 		return now_ms >= c->frozen_ms + UNSIGNED_MS &&
 		       crl_signer_heard(n, is);
-	/* The lifted block's deny rule waits for a completeness statement. */
-	if (c->frozen_index < n->crls.lifted && !ca_is_shared(is) &&
-	    ca_offline_window_s(n->view, is->node) != 0)
+	/* Its node then states, for all to see, that it hides nothing. */
+	if (windows_complete_upto(n, c) < n->crls.revoked &&
+	    c->frozen_index < n->crls.revoked)
 		return now_ms >= ca_crl_next_ms(c);
 	return now_ms >= c->frozen_ms + refresh_ms(&n->view->policy);
 }
@@ -160,13 +160,36 @@ static enum code sign(struct node *n, const struct ca_freeze_crl *f,
 	return rc;
 }
 
+/* A CRL that the log refuses must not end the issuer's CRLs.  The leader
+ * freezes another every UNSIGNED_MS, until one has a higher number. */
+static enum code check_succeeds(struct node *n, const struct ca_freeze_crl *f,
+    const struct crl_rows *rows, struct err *e)
+{
+	struct crl_rows listed = {0};
+	struct ca_offline_crl held;
+	bool keeps_all = true;
+	enum code rc;
+
+	if (!offline_crls_find(n, f->issuer, &held))
+		return E_OK;
+	if (!outbox_is_refused(n) || f->number <= held.facts.number)
+		return err_set(e, E_CONFLICT,
+		    "the log lacks a CRL that this node signed offline");
+	rc = ca_crl_add_entries(n->ca, held.tbs, &listed, e);
+	for (size_t i = 0; i < listed.n && keeps_all; i++)
+		keeps_all = crl_rows_find(rows, listed.v[i].serial) != NULL;
+	if (!keeps_all)
+		offline_refuse(n, "it also refused the CRL that lists the "
+				  "revoked certificates");
+	free(listed.v);
+	return rc;
+}
+
 void crl_frozen(struct node *n, const struct ca_freeze_crl *f)
 {
 	const struct ca_issuer *is =
 	    n->view == NULL ? NULL : ca_view_issuer(n->view, f->issuer);
-	struct ca_revoked *rows = NULL;
-	struct ca_offline_crl held;
-	size_t rows_n = 0;
+	struct crl_rows rows = {0};
 	struct err e = {0};
 	enum code rc;
 
@@ -174,18 +197,18 @@ void crl_frozen(struct node *n, const struct ca_freeze_crl *f)
 		return;
 	if (n->clock.off[0] != '\0')
 		rc = err_set(&e, E_CONFLICT, "%s", n->clock.off);
-	/* With its own issuer, the signature would state that it is. */
-	else if (!ca_is_shared(is) && !offline_is_complete(n))
+	/* With its own issuer, the signature would state that it has all. */
+	else if (!ca_is_shared(is) && !outbox_is_empty(n))
 		rc = err_set(&e, E_CONFLICT,
-		    "the log lacks certificates that this node issued offline");
-	else if (offline_crls_find(n, f->issuer, &held))
-		rc = err_set(&e, E_CONFLICT,
-		    "the log lacks a CRL that this node signed offline");
+		    "the log lacks certificates or CRLs that this node signed "
+		    "offline");
 	else
-		rc = ca_crl_rows(n->ca, f->issuer, &rows, &rows_n, &e);
+		rc = ca_crl_rows(n->ca, f->issuer, &rows.v, &rows.n, &e);
 	if (rc == E_OK)
-		rc = sign(n, f, rows, rows_n, &e);
-	free(rows);
+		rc = check_succeeds(n, f, &rows, &e);
+	if (rc == E_OK)
+		rc = sign(n, f, rows.v, rows.n, &e);
+	free(rows.v);
 	/* A restart must not forget a policy or removal before the statement.
 	 */
 	if (rc == E_OK && ca_offline_window_s(n->view, n->id) != 0)

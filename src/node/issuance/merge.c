@@ -22,9 +22,7 @@ static void note_refusal(struct node *n, const struct front_applied *r)
 		    why, sizeof(why), "the log refused one: %.170s", r->why);
 		offline_lose(n, why);
 	} else if (r->outcome != CA_REPLAYED) {
-		log_event(EV_late_revocation_refused, "why=\"%s\"", r->why);
-		snprintf(n->offline.refused, sizeof(n->offline.refused),
-		    "%.199s", r->why);
+		offline_refuse(n, r->why);
 	}
 }
 
@@ -123,7 +121,6 @@ static void finish(struct node *n)
 		log_event(EV_journal_merged, "records=%zu index=%llu",
 		    (size_t)n->offline.merged,
 		    (unsigned long long)m->done_index);
-		crl_sign_frozen(n);
 	}
 	/* After a crash, a node without a quorum has only its durable state. */
 	if (store_durable_applied(n->store) < m->done_index)

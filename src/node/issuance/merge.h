@@ -18,7 +18,7 @@ struct merge {
 	uint64_t retry_ms;   /* monotonic */
 };
 
-/* Each turn of the loop: proposes the next batch, or empties the journal. */
+/* For outbox_run: proposes the next batch, or empties the journal. */
 void merge_run(struct node *n);
 /* Can this node log now what it did without a quorum? */
 bool merge_is_possible(struct node *n);

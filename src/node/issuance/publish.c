@@ -45,6 +45,7 @@ struct publisher {
 	/* The node is cut off, or no quorum has confirmed its state since. */
 	atomic_bool unconfirmed;
 	bool confirming; /* the loop's: it has asked a quorum */
+	uint64_t offline_edition; /* the loop's: the last that was refreshed */
 	/* Envoys are sent an unconfirmed state, so only new ones may subscribe.
 	 */
 	atomic_bool provisional;
@@ -301,6 +302,16 @@ void publish_refresh(struct node *n)
 	publish_again(p);
 }
 
+void publish_offline_crls(struct node *n)
+{
+	struct publisher *p = n->publisher;
+
+	if (p == NULL || p->offline_edition == n->offline.crls.edition)
+		return;
+	p->offline_edition = n->offline.crls.edition;
+	publish_refresh(n);
+}
+
 /* A node that was away would send CRLs without what was revoked meanwhile, and
  * an Envoy that has newer ones would take them. */
 static void on_current(void *arg, enum code rc, const char *why)
@@ -501,7 +512,7 @@ bool publish_has_crls(struct node *n)
 
 	if (p == NULL || !is_kept(p))
 		return true;
-	if (n->offline_logging.published != n->offline.crls.edition ||
+	if (p->offline_edition != n->offline.crls.edition ||
 	    atomic_load(&p->refreshed) != atomic_load(&p->refreshes))
 		return false;
 	for (size_t i = 0; i < n->view->crls_n; i++)

@@ -10,8 +10,10 @@ struct node;
 struct publisher;
 enum code publish_start(struct node *n, struct err *e) MUST_CHECK;
 void publish_view(struct node *n); /* there is a newer one */
-/* The corporate or offline CRLs that the node holds have changed. */
+/* The corporate CRLs that the node holds have changed. */
 void publish_refresh(struct node *n);
+/* The same if its offline CRLs have. */
+void publish_offline_crls(struct node *n);
 /* Does this node keep its cluster's ConfigMaps?  One that catches up, or was
  * replaced while it was down, would bring old CRLs back: so it begins once it
  * follows the log, and ends when it is removed.  An offline node begins too,

@@ -214,42 +214,43 @@ static struct span cluster_lacking(struct node *n)
 	return SPAN_EMPTY;
 }
 
-/* Is its node removed, with every certificate in the log, and every revoked one
- * on this CRL or expired? */
-static bool is_final(const struct node *n, const struct ca_crl *c)
+/* Will its removed node's last CRL do, and does every node publish that? */
+static bool is_final(struct node *n, const struct deny_crl *one)
 {
-	const struct ca_issuer *is = ca_view_issuer(n->view, c->issuer);
-	const struct ca_node *owner =
-	    is == NULL ? NULL : ca_view_node(n->view, is->node);
 	struct crl_rows rows = {0};
-	bool known = owner != NULL && owner->removed && c->number != 0 &&
-		     (ca_offline_window_s(n->view, owner->id) == 0 ||
-			 removed_is_complete(n, owner->id)) &&
-		     lacking_rows(n, c, &rows, NULL) == E_OK;
+	bool known = one->removed && one->complete_upto == UINT64_MAX &&
+		     one->crl->signed_index <= published_everywhere(n) &&
+		     lacking_rows(n, one->crl, &rows, NULL) == E_OK;
 
 	free(rows.v);
 	return known && rows.n == 0;
 }
 
-/* A removed node holds no rule if its last CRL lacks nothing.  The caller frees
- * out->crls. */
-static bool without_final(struct node *n, struct ca_view *out)
+/* No certificate outlives its issuer's last CRL.  The caller frees out->v. */
+static bool list_crls(struct node *n, struct deny_crls *out)
 {
-	*out = *n->view;
-	out->crls = calloc(n->view->crls_n + 1, sizeof(*out->crls));
-	out->crls_n = 0;
-	for (size_t i = 0; out->crls != NULL && i < n->view->crls_n; i++) {
-		const struct ca_crl *c = &n->view->crls[i];
+	const struct ca_view *v = n->view;
+	uint64_t now_s = ca_time_ms(n->ca) / 1000;
 
-		if (c->signed_index > published_everywhere(n) ||
-		    !is_final(n, c))
-			out->crls[out->crls_n++] = *c;
+	*out = (struct deny_crls){.v = calloc(v->crls_n + 1, sizeof(*out->v))};
+	for (size_t i = 0; out->v != NULL && i < v->crls_n; i++) {
+		const struct ca_crl *c = &v->crls[i];
+		const struct ca_issuer *is = ca_view_issuer(v, c->issuer);
+		const struct ca_node *owner =
+		    is == NULL ? NULL : ca_view_node(v, is->node);
+
+		if (owner == NULL || c->next_s < now_s ||
+		    !ca_crl_goes_on(is, now_s))
+			continue;
+		out->v[out->n] = (struct deny_crl){
+		    is, c, windows_complete_upto(n, c), owner->removed};
+		out->n += !is_final(n, &out->v[out->n]);
 	}
-	return out->crls != NULL;
+	return out->v != NULL;
 }
 
 struct verdicts {
-	const struct ca_view *view;
+	const struct deny_crls *crls;
 	uint64_t published;
 	struct span lacking; /* cluster_lacking */
 	json_t *logged, *released, *held;
@@ -262,7 +263,7 @@ static bool judge_row(struct verdicts *v, const struct node *n,
 {
 	uint64_t now_ms = clock_mono_ms();
 	const struct ca_issuer *waits;
-	enum deny_need need = deny_lift_need(v->view, &row->history,
+	enum deny_need need = deny_lift_need(v->crls, &row->history,
 	    v->lacking.len > 0 ? 0 : v->published, ca_time_ms(n->ca), &waits);
 	/* That namespace may also have lost CRLs that it had. */
 	bool exposed = v->lacking.len > 0 && need != DENY_NEEDLESS;
@@ -293,13 +294,13 @@ static bool judge_row(struct verdicts *v, const struct node *n,
 }
 
 static enum code judge_by(struct deny_ledger *l, struct node *n,
-    const struct ca_view *view, struct err *e)
+    const struct deny_crls *crls, struct err *e)
 {
-	struct verdicts v = {.view = view,
+	struct verdicts v = {.crls = crls,
 	    .published = published_everywhere(n),
 	    .logged = json_copy(l->standing)};
-	uint64_t merged = deny_lift_merged(view, false, ca_time_ms(n->ca));
-	uint64_t lost = deny_lift_merged(view, true, ca_time_ms(n->ca));
+	uint64_t merged = deny_lift_merged(crls, false);
+	uint64_t lost = deny_lift_merged(crls, true);
 	bool ok = v.logged != NULL;
 	const char *rule;
 	json_t *at;
@@ -323,11 +324,11 @@ static enum code judge_by(struct deny_ledger *l, struct node *n,
 
 static enum code judge(struct deny_ledger *l, struct node *n, struct err *e)
 {
-	struct ca_view view;
+	struct deny_crls crls;
 	enum code rc =
-	    without_final(n, &view) ? judge_by(l, n, &view, e) : err_nomem(e);
+	    list_crls(n, &crls) ? judge_by(l, n, &crls, e) : err_nomem(e);
 
-	free(view.crls);
+	free(crls.v);
 	return rc;
 }
 

@@ -12,6 +12,17 @@ struct deny_history {
 	uint64_t revoked_ms;      /* the log's time */
 };
 
+/* The CRLs on whose next edition a certificate of the mesh may depend. */
+struct deny_crls {
+	struct deny_crl {
+		const struct ca_issuer *issuer;
+		const struct ca_crl *crl;
+		uint64_t complete_upto; /* windows_complete_upto */
+		bool removed;           /* its node is */
+	} * v;
+	size_t n;
+};
+
 enum deny_need {
 	DENY_NEEDLESS,
 	/* A CRL is outstanding, perhaps for another revocation.  The rule stays
@@ -22,13 +33,12 @@ enum deny_need {
 
 /* published: the index up to which every node publishes CRLs.  now_ms: the
  * log's time.  *waits: the issuer whose CRL is outstanding, or NULL. */
-enum deny_need deny_lift_need(const struct ca_view *v,
+enum deny_need deny_lift_need(const struct deny_crls *all,
     const struct deny_history *h, uint64_t published, uint64_t now_ms,
     const struct ca_issuer **waits);
 
 /* Every member, or every removed node whose certificates may still be valid,
  * has merged what it journaled before it applied this index. */
-uint64_t deny_lift_merged(
-    const struct ca_view *v, bool removed, uint64_t now_ms);
+uint64_t deny_lift_merged(const struct deny_crls *all, bool removed);
 
 #endif

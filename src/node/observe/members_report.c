@@ -76,10 +76,7 @@ void members_report(struct node *n, const struct raft_status *st,
 		m->shunned = peers_shunned(n, one->id);
 		m->self = one->id == n->id;
 		m->complete_ms = ca_complete_ms(n->view, one->id);
-		m->may_issue_until_ms =
-		    removed_is_complete(n, one->id)
-			? 0
-			: ca_offline_until_ms(n->view, one->id);
+		m->may_issue_until_ms = windows_until_ms(n, one->id);
 		if (m->self) {
 			m->reachable = true;
 			m->match = st->last_index;

@@ -46,12 +46,12 @@ static void interval_gauges(struct node *n, uint64_t now_ms)
 		if (one->removed || p == NULL ||
 		    (p->heard_ms != 0 &&
 			clock_mono_ms() - p->heard_ms < NODE_SILENT_MS) ||
-		    ca_offline_until_ms(n->view, one->id) == 0)
+		    windows_until_ms(n, one->id) == 0)
 			continue;
 		from[count] = (struct member_value){
 		    one->id, ca_complete_ms(n->view, one->id) / 1000};
 		until[count++] = (struct member_value){
-		    one->id, ca_offline_until_ms(n->view, one->id) / 1000};
+		    one->id, windows_until_ms(n, one->id) / 1000};
 		age_s =
 		    seconds_between(ca_complete_ms(n->view, one->id), now_ms);
 		if (age_s > longest_s)

@@ -71,12 +71,10 @@ static enum code check_blocks(const struct node *n, const struct ca_issue *i,
 	return rc;
 }
 
-/* A node that restarts into a quorum has no preview.  It makes none, because a
- * crash there would not be counted as one at a poison entry. */
 static enum code check_parent(
     struct node *n, const uint8_t serial[CA_SERIAL_LEN], struct err *e)
 {
-	const struct offline_state *o = &n->offline;
+	const struct enforcement *f = &n->offline.enforcement;
 	enum code rc = preview_update_listed(n, e);
 
 	if (rc != E_OK)
@@ -85,11 +83,10 @@ static enum code check_parent(
 		return err_set(e, E_DENIED,
 		    "the presented certificate is revoked; that happened "
 		    "without a quorum, and is not logged yet");
-	if (o->since_ms == 0 && o->preview.issuers == NULL &&
-	    offline_revocations(n) > 0)
+	if (f->due && f->why[0] != '\0' && offline_revocations(n) > 0)
 		return err_set(e, E_UNAVAILABLE,
-		    "this node is still logging revocations that it got "
-		    "without a quorum; retry, or use another node");
+		    "this node cannot tell what its journal revokes: %s",
+		    f->why);
 	return E_OK;
 }
 
@@ -238,34 +235,18 @@ static enum code check_serials(
 	return E_OK;
 }
 
-static enum code check_revocation(
-    struct node *n, const struct ca_entry *en, struct err *e)
+static enum code keep_revocation(struct node *n, void *arg, struct err *e)
 {
-	struct ca_result r;
-	enum code rc = preview_judge(n, en, &r, e);
-
-	if (rc == E_OK && r.code != E_OK)
-		return err_set(e, r.code, "%s", r.why);
-	return rc == E_OK ? check_serials(n, &en->u.admin, e) : rc;
-}
-
-static enum code keep_revocation(
-    struct node *n, struct revoking *r, struct err *e)
-{
+	struct revoking *r = arg;
 	struct offline_state *o = &n->offline;
 	const struct ca_envelope *env = &r->record.entry.u.admin;
-	size_t at, had = o->blocks_n;
-	struct buf record = {0};
-	enum code rc;
-
-	if (journal_find(o->journal, env->nonce, &at))
-		return E_OK;
-	if ((rc = check_revocation(n, &r->record.entry, e)) != E_OK)
-		return rc;
-	journaled_write_revocation(&record, r->signed_msg, r->record.raw);
 	/* Certificates are synced in the turn that appends them. */
-	at = journal_count(o->journal);
-	if ((rc = buf_check(&record, e)) == E_OK &&
+	size_t at = journal_count(o->journal), had = o->blocks_n;
+	struct buf record = {0};
+	enum code rc = check_serials(n, env, e);
+
+	journaled_write_revocation(&record, r->signed_msg, r->record.raw);
+	if (rc == E_OK && (rc = buf_check(&record, e)) == E_OK &&
 	    (rc = offline_note(n, at, &r->record, e)) == E_OK &&
 	    (rc = journal_append(
 		 o->journal, env->nonce, buf_span(&record), e)) == E_OK)
@@ -277,6 +258,26 @@ static enum code keep_revocation(
 		o->blocks_n = had;
 	buf_free(&record);
 	return rc;
+}
+
+/* A repeat is not journaled again, but tries again to sign the CRLs. */
+static enum code take_revocation(
+    struct node *n, struct revoking *r, struct err *e)
+{
+	struct offline_state *o = &n->offline;
+	size_t at;
+
+	if (!journal_find(o->journal, r->record.entry.u.admin.nonce, &at)) {
+		enum code rc =
+		    preview_with(n, &r->record, keep_revocation, r, e);
+
+		if (rc != E_OK)
+			return rc;
+		o->admitted = n->proposals.last_id;
+		r->did.revoked = o->preview.added;
+	}
+	enforce_now(n);
+	return E_OK;
 }
 
 /* After a step of the clock there are two candidates for the time.  The former
@@ -317,9 +318,7 @@ static enum code revoke(struct node *n, void *arg, struct err *e)
 	if (rc == E_OK)
 		rc = wire_entry_decode(j->raw, &j->entry, &j->mem, e);
 	if (rc == E_OK)
-		rc = keep_revocation(n, r, e);
-	if (rc == E_OK)
-		r->did.revoked = enforce_now(n);
+		rc = take_revocation(n, r, e);
 	for (size_t i = 0; rc == E_OK && i < env->commands_n; i++)
 		r->did.blocks +=
 		    env->commands[i].u.revoke.by != CA_REVOKE_SERIAL &&

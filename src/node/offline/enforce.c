@@ -143,19 +143,23 @@ static enum code update_crls(struct node *n, struct err *e)
 	return rc;
 }
 
-static void run(struct node *n)
+/* With a quorum, the preview only keeps the node from renewing what its
+ * journal revokes. */
+static bool needs_preview(const struct node *n)
+{
+	return n->view != NULL &&
+	       (n->offline.since_ms != 0 || offline_revocations(n) > 0);
+}
+
+void enforce_now(struct node *n)
 {
 	struct enforcement *f = &n->offline.enforcement;
 	struct err e = {0};
 	enum code rc =
-	    f->due && n->offline.since_ms != 0 ? preview_update(n, &e) : E_OK;
+	    f->due && needs_preview(n) ? preview_update(n, &e) : E_OK;
 
-	if (f->due) {
-		f->previewed_ms = clock_unix_ms();
-		f->previewed_index = ca_applied(n->ca);
-	}
 	f->due = rc != E_OK;
-	if (rc == E_OK)
+	if (rc == E_OK && n->view != NULL)
 		rc = update_crls(n, &e);
 	if (rc != E_OK && f->why[0] == '\0')
 		log_event(EV_offline_crl_failed, "why=\"%s\"", e.text);
@@ -164,22 +168,14 @@ static void run(struct node *n)
 	    f->why, sizeof(f->why), "%.199s", rc == E_OK ? "" : e.text);
 }
 
-size_t enforce_now(struct node *n)
-{
-	n->offline.enforcement.due = true;
-	n->offline.preview.added = 0;
-	run(n);
-	return n->offline.preview.added;
-}
-
 /* Also after the clock went back.  A node that is catching up will merge soon.
  */
 static bool is_outdated(const struct node *n)
 {
-	const struct enforcement *f = &n->offline.enforcement;
+	const struct merge_preview *p = &n->offline.preview;
 
-	return clock_unix_ms() - f->previewed_ms >= PREVIEW_MS ||
-	       (n->leader == 0 && ca_applied(n->ca) != f->previewed_index);
+	return clock_unix_ms() - p->made_ms >= PREVIEW_MS ||
+	       (n->leader == 0 && ca_applied(n->ca) != p->index);
 }
 
 void enforce_if_due(struct node *n)
@@ -190,7 +186,7 @@ void enforce_if_due(struct node *n)
 	if (n->offline.since_ms == 0 && offline_waiting(n) == 0)
 		preview_clear(n);
 	if (f->retry_ms != 0 ? clock_mono_ms() >= f->retry_ms : f->due)
-		run(n);
+		enforce_now(n);
 	if (n->view != NULL && n->ca != NULL) /* a renewal reports a failure */
 		(void)preview_update_listed(n, NULL);
 }

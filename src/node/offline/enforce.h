@@ -10,17 +10,16 @@ struct node;
 struct enforcement {
 	bool due;          /* more may be revoked than at the last run */
 	uint64_t retry_ms; /* monotonic; after a failure */
-	uint64_t previewed_ms, previewed_index; /* Unix time; log index */
-	char why[200]; /* the last run failed; or empty */
+	char why[200];     /* the last run failed; or empty */
 	/* Signed, and neither on disk nor published.  The signer will not sign
 	 * its number again. */
 	struct buf unsaved;
 };
 
-/* Updates the preview of the merge, and signs the CRLs that must change.
- * Returns how many more certificates are revoked than before. */
-size_t enforce_now(struct node *n);
-/* The same if it is due.  In each turn, before requests are read. */
+/* Updates the preview of the merge if that is due, and signs the CRLs that must
+ * change. */
+void enforce_now(struct node *n);
+/* The same if anything is due.  In each turn, before requests are read. */
 void enforce_if_due(struct node *n);
 
 #endif

@@ -35,6 +35,7 @@ struct offline_state {
 	struct offline_block *blocks; /* one for each command */
 	size_t blocks_n, blocks_cap;
 	uint64_t revoked_ms; /* time of the newest revocation */
+	uint64_t admitted;   /* ID of the last proposal before that one */
 	struct merge_preview preview;
 	struct offline_listed listed;
 	struct enforcement enforcement;
@@ -61,6 +62,8 @@ bool offline_is_complete(const struct node *n);
 enum code offline_clear(struct node *n, struct err *e) MUST_CHECK;
 /* A journaled certificate will never be logged. */
 void offline_lose(struct node *n, const char *why);
+/* Nor will a revocation that this node accepted offline. */
+void offline_refuse(struct node *n, const char *why);
 
 /* May this be signed, by the state and by the journal?  If the node is offline,
  * it sets i->offline_ms and may shorten i->ttl_s, and *record gets what

@@ -3,15 +3,17 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "ca/apply/offline_crl.h"
 #include "ca/query/search.h"
 #include "node/core/node.h"
+#include "node/recovery/skip.h"
 
 struct trial {
 	struct node *n;
 	uint64_t now_ms;
 	struct merge_preview found;
-	const struct ca_entry *candidate; /* to be judged instead; or NULL */
+	struct journaled *candidate; /* follows the journal; or NULL */
 	struct ca_result *verdict;
 	uint64_t issued_ms; /* the latest so far */
 };
@@ -44,22 +46,38 @@ static enum code keep_order(
 }
 
 static enum code apply_record(
-    struct trial *t, struct ca *ca, size_t at, struct err *e)
+    struct trial *t, struct ca *ca, struct journaled *r, struct err *e)
 {
-	struct journaled *r;
 	struct ca_result result;
-	enum code rc = journaled_read(t->n->offline.journal, at, &r, e);
+	enum code rc;
 
-	if (rc != E_OK)
-		return rc == E_CORRUPT ? E_OK : rc; /* the merge reports it */
 	if (r->entry.time_ms > t->now_ms)
 		r->entry.time_ms = t->now_ms;
 	rc = ca_apply(ca, ca_applied(ca) + 1, &r->entry, r->raw, &result, e);
 	if (rc == E_OK && result.code == E_OK &&
 	    t->n->view->level >= CA_LEVEL_1_2)
 		rc = keep_order(t, ca, &r->entry, e);
-	journaled_free(r);
 	return rc;
+}
+
+/* All of it, because a logged revocation can cover a journaled certificate. */
+static enum code apply_journal(struct trial *t, struct ca *ca, struct err *e)
+{
+	const struct offline_state *o = &t->n->offline;
+	enum code rc = E_OK;
+
+	for (size_t at = o->merged;
+	     at < journal_count(o->journal) && rc == E_OK; at++) {
+		struct journaled *r;
+
+		rc = journaled_read(o->journal, at, &r, e);
+		if (rc == E_OK)
+			rc = apply_record(t, ca, r, e);
+		else if (rc == E_CORRUPT)
+			rc = E_OK; /* the merge reports it */
+		journaled_free(r);
+	}
+	return rc == E_OK ? ca_revoking_finish(ca, e) : rc;
 }
 
 static enum code collect(struct trial *t, const struct ca *ca, struct err *e)
@@ -67,6 +85,8 @@ static enum code collect(struct trial *t, const struct ca *ca, struct err *e)
 	const struct ca_view *v = t->n->view;
 	enum code rc = E_OK;
 
+	t->found.made_ms = clock_unix_ms();
+	t->found.index = ca_applied(t->n->ca);
 	t->found.issuers = calloc(v->crls_n + 1, sizeof(*t->found.issuers));
 	if (t->found.issuers == NULL)
 		return err_nomem(e);
@@ -86,48 +106,39 @@ static enum code collect(struct trial *t, const struct ca *ca, struct err *e)
 
 static enum code judge(const struct trial *t, struct ca *ca, struct err *e)
 {
-	return ca_may_revoke_late(ca, t->n->id, t->candidate->offline_ms,
-	    &t->candidate->u.admin, t->verdict, e);
+	const struct ca_entry *en = &t->candidate->entry;
+
+	return ca_may_revoke_late(
+	    ca, t->n->id, en->offline_ms, &en->u.admin, t->verdict, e);
+}
+
+/* A selection's size includes the journal. */
+static enum code apply_candidate(struct trial *t, struct ca *ca, struct err *e)
+{
+	enum code rc = judge(t, ca, e);
+
+	if (rc == E_OK && t->verdict->code == E_OK)
+		rc = apply_record(t, ca, t->candidate, e);
+	return rc == E_OK ? ca_revoking_finish(ca, e) : rc;
 }
 
 static enum code try_merge(void *arg, struct err *e)
 {
 	struct trial *t = arg;
-	const struct offline_state *o = &t->n->offline;
-	size_t end = t->candidate != NULL || offline_revocations(t->n) > 0
-			 ? journal_count(o->journal)
-			 : 0;
 	struct ca_crypto crypto = t->n->crypto;
 	struct ca *ca = NULL;
 	enum code rc;
 
 	crypto.leaf = leaf_is_ours;
 	rc = ca_open(&ca, t->n->db, crypto, e);
-	for (size_t at = o->merged; at < end && rc == E_OK; at++)
-		rc = apply_record(t, ca, at, e);
 	if (rc == E_OK)
-		rc = ca_revoking_finish(ca, e);
+		rc = apply_journal(t, ca, e);
+	if (rc == E_OK && t->candidate != NULL)
+		rc = apply_candidate(t, ca, e);
 	if (rc == E_OK)
-		rc = t->candidate == NULL ? collect(t, ca, e) : judge(t, ca, e);
+		rc = collect(t, ca, e);
 	ca_close(ca);
 	return rc;
-}
-
-enum code preview_judge(struct node *n, const struct ca_entry *en,
-    struct ca_result *out, struct err *e)
-{
-	struct trial t = {.n = n,
-	    .now_ms = own_clock_steady_ms(n),
-	    .candidate = en,
-	    .verdict = out};
-	enum code rc = judge(&t, n->ca, e);
-
-	if (rc != E_OK || out->code != E_OK || n->view->level < CA_LEVEL_1_2)
-		return rc;
-	for (size_t i = 0; i < en->u.admin.commands_n; i++)
-		if (en->u.admin.commands[i].u.revoke.by == CA_REVOKE_MANY)
-			return store_state_try(n->store, try_merge, &t, e);
-	return E_OK;
 }
 
 static void release(struct merge_preview *p)
@@ -148,12 +159,47 @@ static void replace(
 	release(&old);
 }
 
+static enum code check_not_held(const struct node *n, struct err *e)
+{
+	return skip_held(n) ? err_set(e, E_UNAVAILABLE, "%s", n->diverged.why)
+			    : E_OK;
+}
+
 enum code preview_update(struct node *n, struct err *e)
 {
 	struct trial t = {.n = n, .now_ms = own_clock_steady_ms(n)};
-	enum code rc = store_state_try(n->store, try_merge, &t, e);
+	enum code rc = check_not_held(n, e);
 
+	if (rc != E_OK)
+		return rc;
+	skip_begin(n, SKIP_JOURNAL);
+	rc = store_state_try(n->store, try_merge, &t, e);
+	skip_end(n);
 	if (rc == E_OK)
+		replace(n, &n->offline.preview, t.found);
+	else
+		release(&t.found);
+	return rc;
+}
+
+/* A crash here is not counted, because it does not recur at the next start. */
+enum code preview_with(struct node *n, struct journaled *revocation,
+    preview_keep_fn *keep, void *arg, struct err *e)
+{
+	struct ca_result verdict = {0};
+	struct trial t = {.n = n,
+	    .now_ms = own_clock_steady_ms(n),
+	    .candidate = revocation,
+	    .verdict = &verdict};
+	enum code rc = check_not_held(n, e);
+
+	if (rc == E_OK) /* a bad signature shall not cost a preview */
+		rc = judge(&t, n->ca, e);
+	if (rc == E_OK && verdict.code == E_OK)
+		rc = store_state_try(n->store, try_merge, &t, e);
+	if (rc == E_OK && verdict.code != E_OK)
+		rc = err_set(e, verdict.code, "%s", verdict.why);
+	if (rc == E_OK && (rc = keep(n, arg, e)) == E_OK)
 		replace(n, &n->offline.preview, t.found);
 	else
 		release(&t.found);

@@ -7,7 +7,7 @@
 #include "ca/model/crl_rows.h"
 
 struct ca;
-struct ca_result;
+struct journaled;
 struct node;
 
 /* Replaced under the node's shared lock. */
@@ -17,7 +17,8 @@ struct merge_preview {
 		struct crl_rows rows; /* unexpired; also those of the log */
 	} * issuers;
 	size_t n;
-	size_t added; /* rows that the preview before it lacked */
+	size_t added;            /* rows that the preview before it lacked */
+	uint64_t made_ms, index; /* Unix time, and the log index by then */
 };
 
 /* The entries of the offline CRLs, held or logged.  The log revokes them only
@@ -31,13 +32,18 @@ struct offline_listed {
 enum code preview_update_listed(struct node *n, struct err *e);
 void preview_free(struct node *n);
 
-/* Takes time in proportion to the journal, if that has a revocation.
- * Errors: E_NOMEM, and those of the store and the journal. */
+/* Takes time in proportion to the journal.  A crash in it counts as one at a
+ * poison entry.  Errors: E_UNAVAILABLE after too many of those; E_NOMEM, and
+ * those of the store and the journal. */
 enum code preview_update(struct node *n, struct err *e) MUST_CHECK;
 void preview_clear(struct node *n);
-/* ca_may_revoke_late, where a selection's size includes the journal. */
-enum code preview_judge(struct node *n, const struct ca_entry *en,
-    struct ca_result *out, struct err *e) MUST_CHECK;
+
+/* The same with one more revocation.  If the log would take that, this calls
+ * keep, which must journal it; so one that ends the process is in no journal.
+ * Errors: also the log's refusal, and those of keep. */
+typedef enum code preview_keep_fn(struct node *n, void *arg, struct err *e);
+enum code preview_with(struct node *n, struct journaled *revocation,
+    preview_keep_fn *keep, void *arg, struct err *e) MUST_CHECK;
 
 /* Borrows until the next update. */
 struct crl_rows preview_of(

@@ -56,6 +56,13 @@ void offline_lose(struct node *n, const char *why)
 		    n->offline.lost, sizeof(n->offline.lost), "%.199s", why);
 }
 
+void offline_refuse(struct node *n, const char *why)
+{
+	log_event(EV_late_revocation_refused, "why=\"%s\"", why);
+	(void)snprintf(
+	    n->offline.refused, sizeof(n->offline.refused), "%.199s", why);
+}
+
 static enum code load(struct node *n, struct err *e)
 {
 	struct offline_state *o = &n->offline;
@@ -91,7 +98,10 @@ enum code offline_start(struct node *n, struct err *e)
 	if (rc == E_OK)
 		rc = journal_open(&j, path, e);
 	n->offline.journal = j;
-	return rc == E_OK ? load(n, e) : rc;
+	if (rc == E_OK)
+		rc = load(n, e);
+	n->offline.enforcement.due = rc == E_OK && offline_revocations(n) > 0;
+	return rc;
 }
 
 void offline_stop(struct node *n)

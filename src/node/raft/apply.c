@@ -68,6 +68,8 @@ static enum code refresh_view(struct node *n, struct err *e)
 	talk_sync(n);
 	publish_view(n);
 	if (rc == E_OK)
+		rc = windows_follow(n, e);
+	if (rc == E_OK)
 		rc = fence_review(n, e);
 	return rc == E_OK ? check_issuers(n, e) : rc;
 }
@@ -216,8 +218,9 @@ static enum code applied(struct node *n, struct span raw,
 	if (entry->kind == CA_FREEZE_CRL && r->outcome == CA_OK)
 		crl_frozen(n, &entry->u.freeze_crl);
 	if (entry->kind == CA_ADMIN && r->outcome == CA_OK &&
-	    entry->u.admin.commands[0].kind == CA_ADMIN_LIFT_BLOCK)
-		n->crls.lifted = ca_applied(n->ca);
+	    (entry->u.admin.commands[0].kind == CA_ADMIN_REVOKE ||
+		entry->u.admin.commands[0].kind == CA_ADMIN_LIFT_BLOCK))
+		n->crls.revoked = ca_applied(n->ca);
 	if (r->view_changed)
 		n->next.duty_ms = 0; /* a revocation wants its CRL at once */
 	if (entry->proposer == n->id)

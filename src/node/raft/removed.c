@@ -127,15 +127,25 @@ void removed_sync(struct node *n)
 
 /* ---- The last completeness statement ---- */
 
-/* NULL also below level 8, where a removed node makes no statement. */
-static const struct removed_node *removal_of(const struct node *n, uint64_t id)
+static const struct removed_node *find(const struct node *n, uint64_t id)
 {
-	if (n->view->level < CA_LEVEL_1_2)
-		return NULL;
 	for (size_t i = 0; i < n->removed.nodes_n; i++)
 		if (n->removed.nodes[i].id == id)
 			return &n->removed.nodes[i];
 	return NULL;
+}
+
+uint64_t removed_at(const struct node *n, uint64_t id)
+{
+	const struct removed_node *r = find(n, id);
+
+	return r != NULL ? r->index : UINT64_MAX;
+}
+
+/* NULL also below level 8, where a removed node makes no statement. */
+static const struct removed_node *removal_of(const struct node *n, uint64_t id)
+{
+	return n->view->level < CA_LEVEL_1_2 ? NULL : find(n, id);
 }
 
 bool removed_is_complete(const struct node *n, uint64_t id)

@@ -35,6 +35,8 @@ struct removed {
 void removed_sync(struct node *n);
 /* Looks at what was heard and sends notices; call once for each status. */
 void removed_run(struct node *n);
+/* The log index of that node's removal; UINT64_MAX if none is known. */
+uint64_t removed_at(const struct node *n, uint64_t id);
 /* Has that node signed a CRL since its removal?  The log then has all that it
  * will ever issue (ADR 69). */
 bool removed_is_complete(const struct node *n, uint64_t id);

@@ -216,15 +216,20 @@ static void count_end(struct applying *p, uint64_t applied)
 static void hold(struct node *n, uint64_t since_ms)
 {
 	const struct applying *p = n->skips->page;
+	uint64_t index = p->ended == SKIP_JOURNAL ? 0 : p->ended;
+	char where[60] = "a record of its offline journal";
 
+	if (index != 0)
+		(void)snprintf(where, sizeof(where), "log entry %llu",
+		    (unsigned long long)index);
 	n->skips->until_ms = clock_mono_ms() + AGAIN_MS - since_ms;
 	snprintf(n->diverged.why, sizeof(n->diverged.why),
-	    "this node crashed %llu times at log entry %llu and has stopped "
+	    "this node crashed %llu times at %s and has stopped "
 	    "applying the log; it retries every 10 minutes; see "
 	    "docs/runbooks/poison-entry.md",
-	    (unsigned long long)p->ends, (unsigned long long)p->ended);
+	    (unsigned long long)p->ends, where);
 	log_event(EV_apply_held, "index=%llu ends=%llu again_in_s=%llu",
-	    (unsigned long long)p->ended, (unsigned long long)p->ends,
+	    (unsigned long long)index, (unsigned long long)p->ends,
 	    (unsigned long long)(AGAIN_MS - since_ms) / 1000);
 }
 
@@ -267,12 +272,14 @@ bool skip_held(const struct node *n)
 
 enum code skip_again(const struct node *n, struct err *e)
 {
-	return !skip_held(n) || clock_mono_ms() < n->skips->until_ms
-		   ? E_OK
-		   : err_set(e, E_UNAVAILABLE,
-			 "exiting so that the next start retries log entry "
-			 "%llu",
-			 (unsigned long long)n->skips->page->ended);
+	if (!skip_held(n) || clock_mono_ms() < n->skips->until_ms)
+		return E_OK;
+	if (n->skips->page->ended == SKIP_JOURNAL)
+		return err_set(e, E_UNAVAILABLE,
+		    "exiting so that the next start retries the journal");
+	return err_set(e, E_UNAVAILABLE,
+	    "exiting so that the next start retries log entry %llu",
+	    (unsigned long long)n->skips->page->ended);
 }
 
 void skip_begin(struct node *n, uint64_t index)

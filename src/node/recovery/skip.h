@@ -14,7 +14,9 @@ void skip_close(struct node *n);
 bool skip_held(const struct node *n);
 /* E_UNAVAILABLE: it is time to start again, and try. */
 enum code skip_again(const struct node *n, struct err *e) MUST_CHECK;
-/* Around each entry: it is the one to blame if the process ends. */
+/* Around each entry, and with SKIP_JOURNAL around a preview of the journal: it
+ * is the one to blame if the process ends. */
+#define SKIP_JOURNAL UINT64_MAX
 void skip_begin(struct node *n, uint64_t index);
 void skip_end(struct node *n);
 /* Has the root key this entry skipped?  *sig: its signature. */

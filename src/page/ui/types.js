@@ -35,8 +35,9 @@
 /**
  * @typedef {{ time: string, reason: string, by?: string[] | null, index?: number | null,
  *   what?: string | null, logged?: boolean }} Revocation
- * @typedef {{ id: number, not_publishing: string | null,
- *   issuers: { issuer: string, unlisted: number, pending: boolean, why: string | null }[],
+ * @typedef {{ id: number, busy: boolean, not_publishing: string | null,
+ *   issuers: { issuer: string, logged: boolean,
+ *     statement: { listing: string, soon: boolean, why: string | null } }[],
  *   deny_rules?: { policies: { cluster: string, name: string, written?: boolean,
  *     why: string | null }[] } }} Enforcement
  * @typedef {{ imported?: undefined, index: number | null, time: string, serial: string,

@@ -2,11 +2,12 @@
 
 L7 is mostly in commands.py, where the commands are counted."""
 
-from . import certificates, enforcement, federation, nodes, records
+from . import certificates, claims, enforcement, federation, nodes, records
 
 
 def check_all(w):
     w.model.replicate()
+    claims.are_true(w)  # L11, before the nodes have come to rest
     w.eventually(nodes.at_rest)  # L3, L6, and the members of L7
     w.eventually(nodes.operators_reach)  # L4
     for node in w.model.running():
@@ -16,6 +17,7 @@ def check_all(w):
         w.record(violation)
     w.eventually(certificates.verdicts_agree)  # L1, L2, R1, R3
     w.eventually(enforcement.deny_rules_stand)  # R1, R4
+    claims.rules_stay_away(w)  # L11
     w.eventually(certificates.told_to_renew)  # L2
     w.eventually(records.agree)  # L8
     if w.partner:

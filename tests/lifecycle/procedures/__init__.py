@@ -44,7 +44,6 @@ class Procedure:
 
 UPGRADED = {"origin": FACTORS["origin"][1:]}
 TWO = {"signatures": ["two"]}
-WINDOW = {"window": ["on"]}
 LONG_LIVED = {"long-lived": ["on"]}
 DATA = {"installation": ["data"]}
 
@@ -83,6 +82,7 @@ TABLE = [
     Procedure("end-federation", 1, federation.remove, federation.can_remove),
     # Revocation
     Procedure("revoke-serial", 2, revocation.by_serial, revocation.can_name_serial),
+    Procedure("revoke-journaled", 4, revocation.by_journaled_serial, revocation.can_name_journaled),
     Procedure("revoke-workload", 1, revocation.by_workload, revocation.can_name_workload),
     Procedure("revoke-pod", 1, revocation.by_pod, revocation.can_name_workload),
     Procedure("revoke-machine", 1, revocation.by_machine, revocation.can_name_machine),
@@ -93,12 +93,13 @@ TABLE = [
     # Recovery.  With the chart, the manual has no recover-alone or log-skip for a node of 1.0.0.
     Procedure("back-up", 1, recovery.back_up, recovery.can_back_up),
     Procedure("restore", 1, recovery.restore, recovery.can_restore),
+    Procedure("restore-again", 1, recovery.restore_again, recovery.can_restore_again, DATA | LONG_LIVED),
     Procedure("restore-expired", 1, recovery.restore_expired, recovery.can_restore_expired, DATA),
     Procedure("recover-alone", 1, recovery.recover_alone, recovery.can_recover_alone),
     Procedure("name-survivor", 1, recovery.name_survivor, recovery.can_name_survivor),
     Procedure("rejoin", 3, recovery.rejoin, recovery.can_rejoin),
     Procedure("log-skip", 1, recovery.skip_entry, recovery.can_skip_entry),
-    Procedure("submit-journal", 5, recovery.submit_journal, recovery.can_submit_journal, WINDOW),
+    Procedure("submit-journal", 5, recovery.submit_journal, recovery.can_submit_journal),
     # Upgrades
     Procedure("upgrade-node", 9, upgrade.upgrade_node, upgrade.can_upgrade_node, UPGRADED),
     Procedure("roll-back-node", 2, upgrade.roll_back_node, upgrade.can_roll_back_node, UPGRADED),
@@ -118,6 +119,8 @@ TABLE = [
     Procedure("start-node", 6, weather.start, weather.can_start),
     Procedure("cut-links", 2, weather.cut, weather.can_cut),
     Procedure("heal-links", 5, weather.heal, weather.can_heal),
+    Procedure("flap-link", 2, weather.flap, weather.can_flap),
+    Procedure("set-window", 2, weather.set_window, weather.can_set_window),
     Procedure("fill-disk", 1, full_disk.fill, full_disk.can_fill),
     Procedure("pass-time", 3, weather.pass_time, weather.can_pass_time),
     Procedure("step-clock", 1, weather.step_clock, weather.can_step_clock),

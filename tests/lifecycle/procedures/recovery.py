@@ -1,5 +1,6 @@
 """docs/runbooks/disaster-recovery.md, poison-entry.md and docs/how-to/issue-offline.md."""
 
+import re
 import shutil
 
 from .. import clients
@@ -50,14 +51,20 @@ def restore_command(w, file, new):
 
 
 def restore_from(w, file, node):
+    """Returns the new node, and what the command said."""
     m = w.model
     new = Node(node, m.fresh_number())
-    recovery(w, *restore_command(w, file, new))
+    result = recovery(w, *restore_command(w, file, new))
     m.nodes.append(new)
     for r in m.revocations:
         r.held_by |= {new} if r.logged else set()
     go_on_with(w, new)
-    return new
+    return new, result
+
+
+def shared_issuers(w):
+    issuers = do(w, "issuer", "list", "-o", "json").json()["issuers"]
+    return [i["key_id"] for i in issuers if i["class"] == "shared" and i["state"] != "revoked"]
 
 
 def restore(w, node):
@@ -65,13 +72,34 @@ def restore(w, node):
     lose_all_but(w, None)
     restore_from(w, file, node)
     if m.long_lived and not m.finalized:  # level 7 has no recovery copy
-        issuers = do(w, "issuer", "list", "-o", "json").json()["issuers"]
-        lost = [i["key_id"] for i in issuers if i["class"] == "shared" and i["state"] != "revoked"]
+        lost = shared_issuers(w)
         change(w, "issuer", "share", *ROOT_KEY)
         for key_id in lost:
             revocation.revoke_issuer(w, key_id)
     elif earlier := [i for i, c in enumerate(revocation.recent(m)) if c.long_lived]:
         revocation.by_serial(w, earlier[-1], by="admin", wait="no", missed_by="none")
+
+
+def can_restore_again(m):
+    fits = m.whole() and m.finalized and m.long_lived and not m.rotation_step
+    return fits and can_restore(m) | {"attempts": ["2", "1", "3"]}
+
+
+def restore_again(w, node, attempts):
+    """The shared issuers are revoked after the backup.  Only the last restore is started."""
+    m, file, leaked = w.model, back_up(w), shared_issuers(w)
+    for key_id in leaked:
+        change(w, "issuer", "revoke", key_id, *ROOT_KEY)
+    lose_all_but(w, None)
+    for _ in range(int(attempts) - 1):
+        recovery(w, *restore_command(w, file, Node(node, m.fresh_number())))
+    _, result = restore_from(w, file, node)
+    for o in m.operators[1:]:
+        (w.folder / o.name / "trust.json").unlink(missing_ok=True)
+    for key_id in re.findall(r"Revoke this shared issuer again.*? revoke (\w+)", result.text):
+        change(w, "issuer", "revoke", key_id, *ROOT_KEY)
+    revocation.issuers_are_revoked(w, "shared", lambda c: c.leaf.issuer in leaked)
+    change(w, "issuer", "share", *ROOT_KEY)
 
 
 def can_restore_expired(m):
@@ -90,7 +118,7 @@ def restore_expired(w, node):
     if "corporate chain has expired" not in do(w, *too_late, allow=(1,)).text:
         raise Violation("L7", "`snapshot restore` does not say that the chain has expired")
     weather.advance(w, 30 * DAY)
-    new = restore_from(w, file, node)
+    new, _ = restore_from(w, file, node)
     catch_up(w)
     w.installation.stop(new)
     weather.advance(w, 21 * DAY)

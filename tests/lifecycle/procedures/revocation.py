@@ -2,8 +2,9 @@
 
 import re
 
+from .. import clients
 from ..commands import ROOT_KEY, change, in_effect, signers, supports
-from ..invariants import check_all
+from ..invariants import check_all, claims
 from ..model import HOUR, TRUST_DOMAIN, WORKLOADS, Revocation
 from ..violation import Violation
 from . import issuance
@@ -33,7 +34,7 @@ def revoking(m, **inputs):
     return takers(m) and inputs
 
 
-def revoke(w, r, by, wait, missed_by, options=()):
+def revoke(w, r, by, wait, missed_by, options=(), known_to=None):
     m, absent = w.model, w.model.node(missed_by) if missed_by != "none" else None
     operator = next(o for o in m.operators if o.name == by)
     r.by = tuple(o.name for o in signers(w, operator))
@@ -54,9 +55,12 @@ def revoke(w, r, by, wait, missed_by, options=()):
         w.record(Violation("L7", f"`quorate revoke` blames an unrelated issuer: {result.text}", r))
     if repeats and in_effect(result):  # nothing is logged
         r.by, r.comment = ("nobody",), None
-    r.held_by = set(takers(m))
+    r.held_by = {known_to} if known_to else set(takers(m))
     fresh = [c for c in late if not c.covered_by and not c.perhaps_by]
     m.revoke(r)
+    claims.of_revocation(w, r, result)
+    if set(takers(m)) >= {n for n in m.nodes if not n.witness} and not m.removed and m.finalized:
+        claims.blames_no_node(w, r, result)
     if fresh and not NOT_YET.search(result.text):
         text = f"{fresh[0].name} stays valid for now, and the command says only: {result.text}"
         w.record(Violation("L2", text, r))
@@ -73,6 +77,23 @@ def by_serial(w, newest, **how):
     # docs/protocols/est.md: a device's other certificates are revoked with it.
     first = target.lineage()[-1] if target.protocol == "est" else target
     revoke(w, Revocation("serial", [target.leaf.serial], lambda c: first in c.lineage()), **how)
+
+
+def journaled(m):
+    """Certificates that only their offline node knows."""
+    serving = [c for c in reversed(m.live()) if c.node in takers(m) and c.node not in m.quorum()]
+    return [c for c in serving if not c.logged and not c.covered_by][:4]
+
+
+def can_name_journaled(m):
+    inputs = m.finalized and revoking(m, newest=[str(i) for i in range(len(journaled(m)))])
+    return inputs and inputs | {"missed_by": ["none"]}
+
+
+def by_journaled_serial(w, newest, **how):
+    target = journaled(w.model)[int(newest)]
+    r = Revocation("serial", [target.leaf.serial], lambda c: target in c.lineage())
+    revoke(w, r, options=clients.server(target.node), known_to=target.node, **how)
 
 
 def blocks(m):

@@ -3,8 +3,10 @@
 import time
 
 from .. import clients
+from ..commands import change
+from ..invariants import claims
 from ..invariants.certificates import verifies_now
-from ..model import DAY, HOUR, WORKLOADS
+from ..model import DAY, HOUR, WINDOW_S, WORKLOADS
 from ..violation import Refused, Violation
 
 UNITS = {"s": 1, "h": HOUR, "d": DAY}
@@ -77,6 +79,34 @@ def heal(w, node):
     for n in w.model.nodes:
         if node in (n.name, "all") and n.cut:
             w.installation.set_cut(n, False)
+
+
+def can_flap(m):
+    apart = names(n for n in m.running() if n.cut)
+    return apart and {"node": apart, "up_ms": ["300", "1000", "2500"], "times": ["1", "2", "3"]}
+
+
+def flap(w, node, up_ms, times):
+    """The link fails again while the node catches up or merges, and in the end it stays."""
+    n = w.model.node(node)
+    for _ in range(int(times)):
+        w.installation.set_cut(n, False)
+        time.sleep(int(up_ms) / 1000)
+        w.installation.set_cut(n, True)
+        claims.are_true(w)
+        time.sleep(2)  # then the node is offline again
+    heal(w, "all")
+
+
+def can_set_window(m):
+    return m.finalized and m.quorum() and {"window": ["off" if m.window_s else "on"]}
+
+
+def set_window(w, window):
+    """docs/how-to/issue-offline.md: a node that is cut off keeps the window that it knows."""
+    window_s = WINDOW_S if window == "on" else 0
+    change(w, "policy", "set", "--offline-window", window_s)
+    w.model.window_s = window_s
 
 
 def has_time(m, span_s):

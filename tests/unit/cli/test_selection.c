@@ -37,13 +37,13 @@ static bool takes_bystander(const struct ca_select *s)
 	const struct cover c = {
 	    .by = CA_REVOKE_MANY, .select = s, .until_ms = COVER_NEVER};
 
-	return covers(&c,
-	    &(struct cover_cert){.issuer = span_of(issuer, sizeof(issuer)),
-		.uri = span_str("spiffe://td/ns/shop/sa/cart"),
-		.cluster = span_str("east"),
-		.profile = span_str("vpn"),
-		.earliest_ms = 1000,
-		.latest_ms = 1000});
+	return covers(
+	    &c, &(struct cover_cert){.issuer = span_of(issuer, sizeof(issuer)),
+		    .uri = span_str("spiffe://td/ns/shop/sa/cart"),
+		    .cluster = span_str("east"),
+		    .profile = span_str("vpn"),
+		    .earliest_ms = 1000,
+		    .latest_ms = 1000});
 }
 
 static struct ca_admin revocation_of(const struct ca_select *s)

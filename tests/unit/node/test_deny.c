@@ -12,10 +12,9 @@ static struct deny_blocks node;
 static struct deny_plan plan;
 static json_t *policy, *cart;
 
-static struct ca_node member;
-static struct ca_issuer issuer;
 static struct ca_crl crl;
-static struct ca_view view;
+static struct deny_crl one = {.crl = &crl};
+static const struct deny_crls crls = {&one, 1};
 
 void before_each(void)
 {
@@ -25,16 +24,6 @@ void before_each(void)
 	    .applied = 50,
 	    .merged = 40,
 	    .confirmed = true};
-	member = (struct ca_node){.id = 1};
-	issuer = (struct ca_issuer){
-	    .node = 1, .state = CA_ISSUER_ACTIVE, .not_after_s = UINT32_MAX};
-	crl = (struct ca_crl){.number = 1, .next_s = UINT32_MAX};
-	view = (struct ca_view){.nodes = &member,
-	    .nodes_n = 1,
-	    .issuers = &issuer,
-	    .issuers_n = 1,
-	    .crls = &crl,
-	    .crls_n = 1};
 }
 
 void after_each(void)
@@ -199,7 +188,7 @@ static enum deny_need need(uint64_t published, uint64_t days_later)
 {
 	const struct ca_issuer *waits;
 
-	return deny_lift_need(&view, &(struct deny_history){10, 20, NOW_MS},
+	return deny_lift_need(&crls, &(struct deny_history){10, 20, NOW_MS},
 	    published, NOW_MS + days_later * 86400000, &waits);
 }
 
@@ -221,7 +210,8 @@ TEST(a_lifted_rule_waits_for_every_crl_that_may_concern_it)
 	    {"a later revocation hides the facts", 0, 25, 5, 99, DENY_KEPT}};
 
 	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
-		view.policy.offline_window_s = rows[i].window_s;
+		one.complete_upto =
+		    rows[i].window_s != 0 ? rows[i].content : UINT64_MAX;
 		crl.dirty_index = rows[i].dirty;
 		crl.content_index = rows[i].content;
 		crl.signed_index = rows[i].content + 1;
@@ -231,15 +221,12 @@ TEST(a_lifted_rule_waits_for_every_crl_that_may_concern_it)
 	}
 }
 
-TEST(a_removed_node_holds_a_rule_until_its_issuer_is_revoked)
+TEST(members_and_removed_nodes_have_merged_up_to_separate_indexes)
 {
-	view.policy.offline_window_s = 60;
-	crl.content_index = 5;
-	assert_int_equal(deny_lift_merged(&view, false, NOW_MS), 5);
-	member.removed = true;
-	assert_int_equal(deny_lift_merged(&view, false, NOW_MS), UINT64_MAX);
-	assert_int_equal(deny_lift_merged(&view, true, NOW_MS), 5);
-	assert_int_equal(need(99, 0), DENY_NEEDED);
-	issuer.state = CA_ISSUER_REVOKED;
-	assert_int_equal(need(99, 0), DENY_NEEDLESS);
+	one.complete_upto = 5;
+	assert_int_equal(deny_lift_merged(&crls, false), 5);
+	assert_int_equal(deny_lift_merged(&crls, true), UINT64_MAX);
+	one.removed = true;
+	assert_int_equal(deny_lift_merged(&crls, false), UINT64_MAX);
+	assert_int_equal(deny_lift_merged(&crls, true), 5);
 }

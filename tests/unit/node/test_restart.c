@@ -5,7 +5,9 @@
 #include "../pki/domain.h"
 #include "../store/help.h"
 #include "base/clock.h"
+#include "base/fs.h"
 #include "node/core/node.h"
+#include "node/recovery/skip.h"
 
 static struct domain d;
 static struct node *n;
@@ -132,6 +134,7 @@ void before_each(void)
 void after_each(void)
 {
 	offline_stop(n);
+	skip_close(n);
 	ca_view_unref(n->view);
 	ca_close(n->ca);
 	store_close(n->store);
@@ -162,6 +165,7 @@ static void start_with_journaled(struct ca_revoke r)
 	now_ms += 1000;
 	issue(&other, WEB, NULL);
 	MUST(offline_start(n, &err));
+	MUST(skip_open(n, &err));
 	enforce_if_due(n);
 }
 
@@ -175,14 +179,13 @@ static enum code renew(const struct ca_issue *parent)
 	return offline_may_issue(n, &i, &record, &err);
 }
 
-TEST(it_renews_nothing_until_a_journaled_selection_is_merged)
+TEST(it_renews_only_what_a_journaled_selection_does_not_cover)
 {
 	start_with_journaled((struct ca_revoke){
 	    .by = CA_REVOKE_MANY, .many.ns = span_str("app")});
-	REFUSED(renew(&first), E_UNAVAILABLE,
-	    "this node is still logging revocations");
+	REFUSED(
+	    renew(&first), E_DENIED, "the presented certificate is revoked");
 	MUST(renew(NULL));
-	n->offline.merged = 1;
 	MUST(renew(&other));
 }
 
@@ -192,13 +195,19 @@ TEST(it_renews_no_renewal_of_a_journaled_serial)
 
 	memcpy(r.serial, first.serial, CA_SERIAL_LEN);
 	start_with_journaled(r);
-	REFUSED(renew(&renewal), E_UNAVAILABLE, "still logging revocations");
+	REFUSED(
+	    renew(&renewal), E_DENIED, "the presented certificate is revoked");
 }
 
-/* A crash there would not be counted as one at a poison entry. */
-TEST(it_applies_nothing_from_the_journal_before_the_merge)
+TEST(after_three_crashes_in_the_journal_it_applies_nothing_from_there)
 {
+	const uint64_t page[4] = {SKIP_JOURNAL, SKIP_JOURNAL, 2, now_ms};
+
+	MUST(fs_write(test_path(DATADIR_APPLYING), span_of(page, sizeof(page)),
+	    0600, &err));
 	start_with_journaled((struct ca_revoke){
 	    .by = CA_REVOKE_MANY, .many.ns = span_str("app")});
 	assert_null(n->offline.preview.issuers);
+	REFUSED(renew(&other), E_UNAVAILABLE,
+	    "crashed 3 times at a record of its offline journal");
 }

@@ -73,10 +73,16 @@ function enforcement(c, s) {
   const crl = s.crls.find(one => one.key_id === c.issuer);
   if (!crl) return 'Its issuer and that issuer’s CRL have expired.';
   const here = c.enforcement?.issuers.find(one => one.issuer === c.issuer);
-  if (here?.why && !here.pending) return [state(['bad', 'not yet']), h('div', null, `${capitalize(here.why)}.`)];
-  const listed = here?.unlisted === 0 && !s.quorum && !c.enforcement?.not_publishing;
+  if (here?.statement.listing === 'unlisted') {
+    const { soon, why } = here.statement;
+    return [state(soon ? ['warn', 'pending'] : ['bad', 'not yet']), h('div', null, `${capitalize(why ?? '')}.`)];
+  }
+  // Only the log tells this node what the others publish.
+  const alone = here !== undefined && !(s.quorum && here.logged);
+  /** @type {State} */
+  const own = c.enforcement?.not_publishing ? ['bad', 'not yet'] : c.enforcement?.busy ? ['warn', 'pending'] : ['good', 'published'];
   return nodesOf(s).map(m => h('div', null, `${nodeName(s, m)}: `,
-    state(listed ? m.id === c.enforcement?.id ? ['good', 'published'] : ['quiet', 'unknown'] : crlState(s, crl, m))));
+    state(alone ? m.id === c.enforcement?.id ? own : ['quiet', 'unknown'] : crlState(s, crl, m))));
 }
 
 /** @param {Issued} c */

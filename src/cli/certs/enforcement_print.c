@@ -1,0 +1,61 @@
+/* enforcement_print.c -- The rows of s->enforcement, in words. */
+#include "cli/certs/enforcement.h"
+
+#include <string.h>
+
+#include "cli/term/output.h"
+
+static bool has_state(const json_t *o, const char *state)
+{
+	return strcmp(output_string(o, "state"), state) == 0;
+}
+
+static const char *summary(const json_t *crl, const json_t *deny)
+{
+	if (has_state(deny, "written"))
+		return has_state(crl, "published") ? "by deny rule and by CRL"
+						   : "by deny rule";
+	if (has_state(crl, "published"))
+		return "by CRL";
+	if (has_state(deny, "in-primary"))
+		return "by deny rule, if it reaches the primary's istiod";
+	if (has_state(crl, "partial"))
+		return "by CRL, but only the known certificates";
+	if (has_state(crl, "pending"))
+		return "by CRL in a few seconds";
+	return has_state(crl, "unknown") ? "not known" : "not yet";
+}
+
+static void print_why(FILE *f, const char *means, const json_t *row)
+{
+	if (!json_is_string(json_object_get(row, "why")))
+		return;
+	(void)fprintf(f, "    %s: ", means);
+	output_text(f, output_string(row, "why"));
+	(void)fputs(".\n", f);
+}
+
+void enforcement_print(FILE *f, const struct session *s)
+{
+	const json_t *row;
+	size_t i;
+
+	json_array_foreach(s->enforcement, i, row)
+	{
+		const json_t *crl = json_object_get(row, "crl");
+		const json_t *deny = json_object_get(row, "deny_rule");
+		bool listed =
+		    has_state(crl, "published") || has_state(crl, "pending");
+
+		if (json_is_null(crl) && json_is_null(deny))
+			return;
+		(void)fputs(i == 0 ? "Refused in each cluster:\n  " : "  ", f);
+		output_text(f, output_string(row, "cluster"));
+		(void)fprintf(f, ": %s.\n", summary(crl, deny));
+		if (!listed)
+			print_why(f, "CRL", crl);
+		if (!listed || has_state(deny, "missing") ||
+		    has_state(deny, "in-primary"))
+			print_why(f, "Deny rule", deny);
+	}
+}

@@ -1,0 +1,124 @@
+#include "node/raft/windows.h"
+
+#include <stdlib.h>
+
+#include "base/list.h"
+#include "node/core/node.h"
+
+struct window_span windows_between(
+    const struct windows *w, uint64_t from, uint64_t to)
+{
+	struct window_span s = {.from = UINT64_MAX};
+
+	for (size_t i = 0; i < w->n && w->changes[i].index <= to; i++) {
+		const struct window_change *c = &w->changes[i];
+
+		if (c->window_s == 0 || (i + 1 < w->n && c[1].index <= from))
+			continue;
+		if (c->window_s > s.longest_s)
+			s.longest_s = c->window_s;
+		if (s.from == UINT64_MAX)
+			s.from = c->index > from ? c->index : from;
+	}
+	return s;
+}
+
+/* ---- Reading the log ---- */
+
+static enum code note(
+    struct windows *w, uint64_t index, const struct ca_policy *p, struct err *e)
+{
+	struct window_change *all;
+
+	if (w->n > 0 && w->changes[w->n - 1].window_s == p->offline_window_s)
+		return E_OK;
+	if ((all = list_grow(w->changes, w->n, &w->cap, sizeof(*all))) == NULL)
+		return err_nomem(e);
+	w->changes = all;
+	all[w->n++] = (struct window_change){index, p->offline_window_s};
+	return E_OK;
+}
+
+static enum code read_entry(struct windows *w, const struct ca_trust_entry *t,
+    struct ca_entry *en, struct err *e)
+{
+	struct wire_memory *mem = NULL;
+	enum code rc = wire_entry_decode(t->raw, en, &mem, e);
+
+	if (rc == E_OK && en->kind == CA_GENESIS)
+		rc = note(w, t->index, &en->u.genesis.policy, e);
+	for (size_t i = 0;
+	     rc == E_OK && en->kind == CA_ADMIN && i < en->u.admin.commands_n;
+	     i++) {
+		const struct ca_admin *c = &en->u.admin.commands[i];
+
+		if (c->kind == CA_ADMIN_SET_POLICY)
+			rc = note(w, t->index, &c->u.set_policy, e);
+	}
+	wire_free(mem);
+	return rc;
+}
+
+enum code windows_follow(struct node *n, struct err *e)
+{
+	struct windows *w = &n->windows;
+	struct ca_trust_entry t;
+	struct ca_entry *en;
+	enum code rc;
+
+	if (w->read_upto >= n->view->trust_index)
+		return E_OK;
+	if ((en = calloc(1, sizeof(*en))) == NULL)
+		return err_nomem(e);
+	while ((rc = ca_trust_next(n->ca, w->read_upto, &t, e)) == E_OK &&
+	       (rc = read_entry(w, &t, en, e)) == E_OK)
+		w->read_upto = t.index;
+	free(en);
+	return rc == E_NOTFOUND ? E_OK : rc;
+}
+
+void windows_free(struct node *n)
+{
+	free(n->windows.changes);
+	n->windows = (struct windows){0};
+}
+
+/* ---- One node ---- */
+
+/* stated: the index at which a CRL that it has signed was frozen. */
+static struct window_span known_to(
+    const struct node *n, uint64_t node, uint64_t stated)
+{
+	uint64_t removed = removed_at(n, node);
+
+	if (ca_view_node(n->view, node) == NULL || stated == 0 ||
+	    removed_is_complete(n, node))
+		return (struct window_span){.from = UINT64_MAX};
+	return windows_between(
+	    &n->windows, stated < removed ? stated : removed, removed);
+}
+
+uint64_t windows_complete_upto(const struct node *n, const struct ca_crl *c)
+{
+	const struct ca_issuer *is = ca_view_issuer(n->view, c->issuer);
+
+	return is == NULL ? UINT64_MAX
+			  : known_to(n, is->node, c->content_index).from;
+}
+
+uint64_t windows_until_ms(const struct node *n, uint64_t node)
+{
+	const struct ca_view *v = n->view;
+	uint64_t stated = 0, window_s;
+
+	for (size_t i = 0; i < v->crls_n; i++) {
+		const struct ca_issuer *is =
+		    ca_view_issuer(v, v->crls[i].issuer);
+
+		if (is != NULL && is->node == node &&
+		    v->crls[i].content_index > stated)
+			stated = v->crls[i].content_index;
+	}
+	window_s = known_to(n, node, stated).longest_s;
+	return window_s == 0 ? 0 : ca_complete_ms(v, node) + window_s * 1000;
+}
