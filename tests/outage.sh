@@ -10,6 +10,18 @@ outages_make() {
 		sh -c 'CUT_FILE=$2.cut SKEW_FILE=$2.clock exec "$0" "$@"')
 }
 
+# A mock API server.  The script must be in $T.
+api_start() { # cluster: it has its files in api-CLUSTER; options for its node: "${kubernetes[@]}"
+	node_name "$1"
+	csr "$T/api-$1" /CN=api "IP:${ADDR[$1]}" -x509 || return
+	cat "api-$1"/{csr,key}.pem >"api-$1/server.pem"
+	cp "api-$1"/{csr.pem,ca.crt}
+	echo token >"api-$1/token"
+	"${TIED[@]}" python3 "$ROOT/tests/e2e/kube_server.py" "${ADDR[$1]}" 6443 "api-$1" >>"log/api-$1" 2>&1 &
+	# shellcheck disable=SC2034 # for the caller
+	kubernetes=(--set "kubernetes.server=${ADDR[$1]}:6443" --set "kubernetes.credentials=$T/api-$1")
+}
+
 windows_open() { # node: it knows that every member may issue offline
 	wait_for 15 status_of "$1" 'all(.members[]; .may_issue_until != null)'
 }

@@ -163,7 +163,10 @@ void enforce_now(struct node *n)
 		rc = update_crls(n, &e);
 	if (rc != E_OK && f->why[0] == '\0')
 		log_event(EV_offline_crl_failed, "why=\"%s\"", e.text);
-	f->retry_ms = rc == E_OK ? 0 : clock_mono_ms() + RETRY_MS;
+	/* Each attempt uses up the number that the log would give the next. */
+	f->retry_ms = rc == E_OK || (rc == E_DENIED && n->offline.since_ms == 0)
+			  ? 0
+			  : clock_mono_ms() + RETRY_MS;
 	(void)snprintf(
 	    f->why, sizeof(f->why), "%.199s", rc == E_OK ? "" : e.text);
 }

@@ -11,16 +11,6 @@ world_new
 cd "$T" || exit 1
 must "a partition can be made" outages_make
 
-api_start() { # cluster: it has its files in api-CLUSTER; options for its node: "${kubernetes[@]}"
-	node_name "$1"
-	csr "$T/api-$1" /CN=api "IP:${ADDR[$1]}" -x509 || return
-	cat "api-$1"/{csr,key}.pem >"api-$1/server.pem"
-	cp "api-$1"/{csr.pem,ca.crt}
-	echo token >"api-$1/token"
-	"${TIED[@]}" python3 "$ROOT/tests/e2e/kube_server.py" "${ADDR[$1]}" 6443 "api-$1" >>"log/api-$1" 2>&1 &
-	kubernetes=(--set "kubernetes.server=${ADDR[$1]}:6443" --set "kubernetes.credentials=$T/api-$1")
-}
-
 mounted_refuses() { # cluster folder: by the ConfigMap of the namespace pay
 	holds '.data["ca-crl.pem"]' <"api-$1/pay.istio-ca-crl.json" >mounted.pem &&
 		fails_with 'certificate revoked' chain_current "$2" mounted.pem

@@ -13,20 +13,32 @@ export QUORATE_TEST_HOLD_MERGE=$T/slow-merge QUORATE_TEST_POISON=/sa/poison
 QUORATED=([west]=quorated-planted)
 
 must "a partition can be made" outages_make
-must "a trust domain without a window" domain_new east
+must "an API server" api_start east
+must "a trust domain without a window" domain_new east "${kubernetes[@]}" \
+	--set kubernetes.deny_policies=east/istio-system/quorate-deny
 must "west joins" node_join west
 must "south joins" node_join south
 must "east's tokens are taken" cluster_keys east
 
 # ---- A node that was removed before there was a window ----
 
+denies_cup() { # true|false
+	holds ".spec | tostring | contains(\"/sa/cup\") == $1" <api-east/istio-system.quorate-deny.json
+}
+
 must "north joins" node_join north
 node_kill north
 must "it is lost and removed" wait_for 30 q member remove north
+must "east issues" issue cup east shop cup
+must "that workload is blocked" q revoke shop/cup
+must "it gets a deny rule" wait_for 20 denies_cup true
+must "the block is lifted" q revoke shop/cup --lift
+must "the rule goes" wait_for 30 denies_cup false
 must "the window is turned on" q_all policy set --offline-window 1h
-must "the members may issue offline" wait_for 15 status_of west \
+check "the rule does not come back" stays 4 denies_cup false
+check "only the members may issue offline" wait_for 15 status_of west \
 	'[.members[] | select(.may_issue_until != null) | .cluster] | sort == ["east", "south", "west"]'
-must "east issues" issue pen east shop pen
+must "east issues again" issue pen east shop pen
 check "north is not said to have issued more" json_of '.enforcement | all(.refuses)' revoke shop/pen --wait all
 NODES=(east west south)
 

@@ -96,7 +96,10 @@ def restore_again(w, node, attempts):
     _, result = restore_from(w, file, node)
     for o in m.operators[1:]:
         (w.folder / o.name / "trust.json").unlink(missing_ok=True)
-    for key_id in re.findall(r"Revoke this shared issuer again.*? revoke (\w+)", result.text):
+    advised = re.findall(r"Revoke this shared issuer again.*? revoke (\w+)", result.text)
+    if set(advised) != set(leaked):
+        raise Violation("L2", f"the restore trusts {leaked} again, and names only {advised}")
+    for key_id in advised:
         change(w, "issuer", "revoke", key_id, *ROOT_KEY)
     revocation.issuers_are_revoked(w, "shared", lambda c: c.leaf.issuer in leaked)
     change(w, "issuer", "share", *ROOT_KEY)
