@@ -52,6 +52,17 @@ static enum code check_cluster(const struct lost *l, struct err *e)
 	    why.text);
 }
 
+static enum code check_keys(const struct lost *l, struct err *e)
+{
+	if (cli_flag(l->a, "--force") || !lost_signs_with_revoked(l))
+		return E_OK;
+	return err_set(e, E_DENIED,
+	    "this node would issue with a key that was revoked after its log "
+	    "ends. Recover from a newer disk, or restore a backup, which "
+	    "leaves that key out; --force goes on with it until you revoke it "
+	    "again");
+}
+
 static enum code take(struct lost *l, const struct ca_node *self, struct err *e)
 {
 	enum code rc = volume_do(&l->volume, "alone",
@@ -105,6 +116,8 @@ static enum code go_on(struct lost *l, json_t *found, struct err *e)
 	rc = recovery_check_signer(r, l->s, e);
 	if (rc == E_OK)
 		rc = check_cluster(l, e);
+	if (rc == E_OK)
+		rc = check_keys(l, e);
 	if (rc == E_OK)
 		rc = lost_issuers_order(l, self, e);
 	if (rc == E_OK && cli_flag(l->a, "--yes"))

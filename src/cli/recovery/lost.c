@@ -4,12 +4,9 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "ca/apply/offline.h"
-#include "cli/kube/mesh_commands.h"
 #include "cli/session/order.h"
 #include "cli/session/order_file.h"
 #include "cli/session/order_optional.h"
-#include "cli/session/revoked_file.h"
 #include "cli/session/servers_file.h"
 #include "cli/session/view.h"
 #include "cli/term/output.h"
@@ -107,8 +104,8 @@ void lost_follow(const struct session *s, const struct recovery *r,
 	put_servers(s, r->view, stays);
 	/* Or the directory would take the log for a lie. */
 	if (r->trust_lost == 0 ||
-	    (revoked_file_keep(s->dir, r->undone, &why) == E_OK &&
-		datadir_drop(s->dir, SESSION_TRUST, &why) == E_OK))
+	    !recovery_keep_revoked(r, s) ||
+	    datadir_drop(s->dir, SESSION_TRUST, &why) == E_OK)
 		return;
 	(void)err_wrap(
 	    &why, why.code, "warning: delete " SESSION_TRUST " yourself");
@@ -140,20 +137,6 @@ static void warn_of_clocks(const struct lost *l)
 		    "pod's dates the log. Correct the one that is wrong.\n",
 		    (unsigned long long)gap_s,
 		    own_s > node_s ? "ahead of" : "behind");
-}
-
-/* Only the operator can tell a fast clock from old data. */
-static void tell_clock(const struct lost *l)
-{
-	uint64_t now_s = volume_now_ms(&l->volume) / 1000;
-	char now[32], last[32];
-
-	time_text_s(now, now_s);
-	time_text_from(last, l->recovery.last_time_ms / 1000, now_s);
-	(void)fprintf(l->a->out,
-	    "The node's clock shows %s (last entry: %s). Make sure that it is "
-	    "right, because the log's time never goes back.\n",
-	    now, last);
 }
 
 /* ---- Orders ---- */
@@ -399,275 +382,6 @@ enum code lost_order(struct lost *l, const struct ca_node *stays,
 	ca_replay_close(o.trust);
 	free(c);
 	return rc;
-}
-
-/* ---- In words ---- */
-
-static bool holds(const struct lost *l, const char *key_id)
-{
-	const json_t *list = json_object_get(l->facts, "holds");
-
-	for (size_t i = 0; i < json_array_size(list); i++) {
-		const char *one = json_string_value(json_array_get(list, i));
-
-		if (one != NULL && strcmp(one, key_id) == 0)
-			return true;
-	}
-	return false;
-}
-
-/* The operator directory has its revocation, which this log lacks. */
-static bool was_revoked(const struct lost *l, const struct ca_issuer *is)
-{
-	return revoked_among(l->recovery.undone, is);
-}
-
-const json_t *lost_copies(const struct lost *l, const struct ca_issuer *is)
-{
-	char key_id[2 * CA_KEY_ID_LEN + 1];
-	const json_t *list;
-
-	hex_encode(key_id, is->key_id, CA_KEY_ID_LEN);
-	list = json_object_get(json_object_get(l->facts, "copies"), key_id);
-	return recovery_is_shared(is) && !was_revoked(l, is) &&
-		       json_array_size(list) > 0
-		   ? list
-		   : NULL;
-}
-
-void lost_tell(const struct lost *l)
-{
-	const struct ca_view *v = l->recovery.view;
-	char key_id[2 * CA_KEY_ID_LEN + 1];
-	FILE *f = l->a->out;
-
-	for (size_t i = 0; i < v->nodes_n; i++) {
-		if (!alone_removes(&v->nodes[i], l->recovery.node))
-			continue;
-		fputs("  ", f);
-		recovery_print_node(f, &v->nodes[i]);
-		fputc('\n', f);
-	}
-	fputc('\n', f);
-	tell_clock(l);
-	recovery_print_lost(f, &l->recovery, l->s);
-	for (size_t i = 0; i < v->issuers_n; i++) {
-		if (!recovery_is_shared(&v->issuers[i]))
-			continue;
-		hex_encode(key_id, v->issuers[i].key_id, CA_KEY_ID_LEN);
-		if (was_revoked(l, &v->issuers[i]))
-			fprintf(f,
-			    "Shared issuer %.12s was revoked after this log "
-			    "ends. Clients trust it until you revoke it "
-			    "again.\n",
-			    key_id);
-		else if (holds(l, key_id))
-			fprintf(f,
-			    "Shared issuer %.12s goes on. Long-lived "
-			    "certificates that this log lacks stay valid for "
-			    "up to 398 days, and can be revoked only with "
-			    "it.\n",
-			    key_id);
-		else if (lost_copies(l, &v->issuers[i]) != NULL)
-			fprintf(f,
-			    "Shared issuer %.12s has a recovery copy. "
-			    "Long-lived "
-			    "certificates that this log lacks can be revoked "
-			    "only with their issuer.\n",
-			    key_id);
-		else
-			fprintf(f,
-			    "The key of shared issuer %.12s is lost: its CRL "
-			    "will expire within seven days. Run quorate issuer "
-			    "share, and renew every long-lived certificate "
-			    "before then.\n",
-			    key_id);
-	}
-}
-
-/* Empties text. */
-static void add_step(json_t *steps, struct buf *text)
-{
-	json_array_append_new(steps, json_span(buf_span(text)));
-	buf_clear(text);
-}
-
-static void add_revoke_steps(
-    const struct lost *l, json_t *steps, struct buf *text)
-{
-	const struct ca_view *v = l->recovery.view;
-	char key_id[2 * CA_KEY_ID_LEN + 1];
-
-	for (size_t i = 0; i < v->issuers_n; i++) {
-		if (!recovery_is_shared(&v->issuers[i]) ||
-		    !was_revoked(l, &v->issuers[i]))
-			continue;
-		hex_encode(key_id, v->issuers[i].key_id, CA_KEY_ID_LEN);
-		buf_printf(text,
-		    "Revoke this shared issuer again, before any quorate "
-		    "issuer share: quorate issuer revoke %s",
-		    key_id);
-		add_step(steps, text);
-	}
-}
-
-static void add_shared_steps(
-    const struct lost *l, json_t *steps, struct buf *text)
-{
-	const struct ca_view *v = l->recovery.view;
-	char key_id[2 * CA_KEY_ID_LEN + 1];
-	bool recoverable = false;
-
-	for (size_t i = 0; i < v->issuers_n; i++) {
-		hex_encode(key_id, v->issuers[i].key_id, CA_KEY_ID_LEN);
-		if (!recovery_is_shared(&v->issuers[i]) || holds(l, key_id) ||
-		    was_revoked(l, &v->issuers[i]))
-			continue;
-		if (lost_copies(l, &v->issuers[i]) != NULL) {
-			recoverable = true;
-			continue;
-		}
-		if (text->len == 0)
-			buf_add_str(text,
-			    "Replace the shared issuer, whose key is lost: "
-			    "quorate issuer share. Renew every long-lived "
-			    "certificate before its CRL expires, which is "
-			    "within seven days of the loss, and then run: ");
-		else
-			buf_add_str(text, "; ");
-		buf_printf(text, "quorate issuer revoke %s", key_id);
-	}
-	if (text->len > 0)
-		add_step(steps, text);
-	if (!recoverable)
-		return;
-	buf_add_str(text,
-	    "Recover the shared issuer before its CRL expires, with an issuing "
-	    "node, the root key and any recovery-*.key: quorate issuer share");
-	add_step(steps, text);
-}
-
-static bool may_have_journal(const struct ca_view *v, uint64_t node)
-{
-	for (size_t i = 0; i < v->issuers_n; i++)
-		if (v->issuers[i].node == node)
-			return offline_was_allowed(&v->policy);
-	return false;
-}
-
-/* These come before the steps that replace the nodes and their disks. */
-static void add_journal_steps(
-    const struct lost *l, json_t *steps, struct buf *text)
-{
-	const struct ca_view *v = l->recovery.view;
-
-	for (size_t i = 0; i < v->nodes_n; i++) {
-		const struct ca_node *n = &v->nodes[i];
-
-		if (!alone_removes(n, l->recovery.node) ||
-		    !may_have_journal(v, n->id))
-			continue;
-		buf_printf(text,
-		    "Node %llu may have issued offline. If its data is still "
-		    "there, keep the node stopped, and log its journal before "
-		    "you delete the data: quorate journal submit %s",
-		    (unsigned long long)n->id,
-		    l->volume.in_cluster ? "--kube-context CONTEXT" : "DIR");
-		add_step(steps, text);
-	}
-}
-
-/* Is v->nodes[at] the first removed node of a cluster that has none left? */
-static bool needs_node(
-    const struct ca_view *v, size_t at, const struct ca_node *stays)
-{
-	const struct ca_node *n = &v->nodes[at];
-
-	for (size_t i = 0; i < at; i++)
-		if (!v->nodes[i].removed &&
-		    span_eq(v->nodes[i].cluster, n->cluster))
-			return false;
-	return !n->removed && !span_eq(n->cluster, stays->cluster);
-}
-
-static void add_join_steps(const struct lost *l, const struct ca_node *stays,
-    json_t *steps, struct buf *text)
-{
-	const struct ca_view *v = l->recovery.view;
-	char name[CA_NAME_MAX + 1];
-
-	for (size_t i = 0; i < v->nodes_n; i++) {
-		if (!needs_node(v, i, stays) ||
-		    !span_copy(name, sizeof(name), v->nodes[i].cluster))
-			continue;
-		mesh_command(text,
-		    l->volume.in_cluster
-			? "Install the chart with an empty volume in cluster "
-			  "%q, and run: quorate issuer approve %q "
-			  "--kube-context CONTEXT"
-			: "Join a new node in cluster %q: quorate token create "
-			  "--cluster %q",
-		    name, name);
-		add_step(steps, text);
-	}
-}
-
-json_t *lost_steps(const struct lost *l, const struct ca_node *stays)
-{
-	const struct ca_view *v = l->recovery.view;
-	json_t *steps = json_array();
-	struct buf text = {0};
-	char words[32];
-
-	buf_add_str(&text, "Wait until the node is ready");
-	if (l->recovery.restores && v->policy.issuer_settle_ms >= 1000)
-		buf_printf(&text, ", which takes %s",
-		    duration_text(words, v->policy.issuer_settle_ms / 1000));
-	buf_add_str(&text, ": quorate status");
-	add_step(steps, &text);
-	if (v->upstream.certs_n > 0) {
-		buf_add_str(&text,
-		    "The corporate CRLs in this log may have expired. If the "
-		    "node cannot fetch new ones, run: quorate crl upload FILE");
-		add_step(steps, &text);
-	}
-	add_revoke_steps(l, steps, &text);
-	time_text_s(words, l->recovery.last_time_ms / 1000);
-	buf_printf(&text,
-	    "Repeat the revocations and other operator commands since %s.",
-	    words);
-	add_step(steps, &text);
-	add_shared_steps(l, steps, &text);
-	if (!l->recovery.restores) {
-		buf_printf(&text,
-		    "When a removed node returns with its data, one command "
-		    "submits its journal and replaces it, in place of the "
-		    "steps for that below: quorate recover --rejoin %s --yes",
-		    l->volume.in_cluster ? "--kube-context CONTEXT"
-					 : "--data DIR");
-		add_step(steps, &text);
-	}
-	add_journal_steps(l, steps, &text);
-	add_join_steps(l, stays, steps, &text);
-	buf_add_str(&text,
-	    "Give the other operators your file servers, and save "
-	    "a new backup: quorate snapshot save FILE");
-	add_step(steps, &text);
-	buf_free(&text);
-	return steps;
-}
-
-void lost_tell_steps(const struct lost *l, const json_t *steps)
-{
-	FILE *f = l->a->out;
-
-	volume_tell_start(&l->volume, f);
-	fputs("\nWhat to do next:\n", f);
-	for (size_t i = 0; i < json_array_size(steps); i++) {
-		fprintf(f, "%2zu. ", i + 1);
-		output_text(f, json_string_value(json_array_get(steps, i)));
-		fputc('\n', f);
-	}
 }
 
 /* ---- A command's life ---- */

@@ -42,6 +42,8 @@ uint64_t lost_now_ms(const struct lost *l);
 #define LOST_SHARED_MAX (CA_LONG_BATCH_MAX - CA_BATCH_MAX)
 /* The recovery copies of a shared issuer that is in use; NULL: it has none. */
 const json_t *lost_copies(const struct lost *l, const struct ca_issuer *is);
+/* Would the node that stays issue with a key that has been revoked since? */
+bool lost_signs_with_revoked(const struct lost *l);
 /* Prints the nodes that are removed, and what may be missing. */
 void lost_tell(const struct lost *l);
 /* Makes the entries that remove every member but one, and checks each against

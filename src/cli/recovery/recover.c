@@ -204,7 +204,8 @@ const struct cli_command cli_recover[] = {
 		CLI_PLAIN},
 	    ROOT_KEY_OPTIONS,
 	    {"--force", NULL,
-		"recover alone outside the policy's --recovery-cluster, or "
+		"recover alone outside the policy's --recovery-cluster or with "
+		"an issuer that was revoked since, or "
 		"rejoin although records are lost",
 		CLI_PLAIN},
 	    {"--yes", NULL, "make the change (default: dry run)", CLI_PLAIN},

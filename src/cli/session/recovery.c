@@ -64,6 +64,19 @@ enum code recovery_read(struct recovery *r, const struct session *s,
 			  : rc;
 }
 
+bool recovery_keep_revoked(const struct recovery *r, const struct session *s)
+{
+	struct err why = {0};
+
+	if (revoked_file_keep(s->dir, r->undone, &why) == E_OK)
+		return true;
+	(void)err_wrap(&why, why.code,
+	    "warning: only " SESSION_TRUST " records which issuers were "
+	    "revoked, so revoke those again before you delete it");
+	output_error(s->err, why.text);
+	return false;
+}
+
 void recovery_free(struct recovery *r)
 {
 	ca_replay_close(r->trust);
@@ -242,6 +255,24 @@ static bool belongs(const struct recovery *r, const struct ca_admin *c)
 	return r->restores && c->kind == CA_ADMIN_SET_ROOT_CRL;
 }
 
+/* Its requester's directory may never have seen the revocation. */
+static enum code check_not_revived(
+    const struct recovery *r, const struct ca_admin *c, struct err *e)
+{
+	const struct ca_issuer *is =
+	    c->kind == CA_ADMIN_SET_CUSTODY
+		? ca_view_issuer(r->view, c->u.set_custody.issuer)
+		: NULL;
+
+	if (is == NULL || !revoked_among(r->undone, is))
+		return E_OK;
+	return err_set(e, E_DENIED,
+	    "the approval request gives the new node the key of a shared "
+	    "issuer that was revoked after this backup. Copy " SESSION_REVOKED
+	    " from your operator directory to the requester's, and start the "
+	    "restore again");
+}
+
 enum code recovery_check_order(const struct recovery *r,
     const struct ca_view *v, const struct ca_envelope *env, struct err *e)
 {
@@ -263,6 +294,9 @@ enum code recovery_check_order(const struct recovery *r,
 			    "command %zu of the approval request is not part "
 			    "of a recovery; do not sign it",
 			    i + 1);
+	for (size_t i = 0; i < env->commands_n; i++)
+		if (check_not_revived(r, &env->commands[i], e) != E_OK)
+			return E_DENIED;
 	for (size_t i = 0; i < env->signatures_n; i++)
 		if (!is_admin(v, env->signatures[i].spki) ||
 		    !pki_issuer_verify(env->signatures[i].spki,
@@ -402,6 +436,8 @@ enum code recovery_read_request(struct recovery *r, const struct session *s,
 		rc = recovery_read(r, s, o,
 		    strcmp(output_string(o, "kind"), "restore") == 0, e);
 	json_decref(o);
+	if (rc == E_OK) /* the signer is then told to delete SESSION_TRUST */
+		(void)recovery_keep_revoked(r, s);
 	if (rc == E_OK)
 		rc = recovery_check_order(r, r->view, env, e);
 	if (rc == E_OK && staying(r, env) == NULL)

@@ -24,6 +24,9 @@ struct recovery {
  * follow from the session's root. */
 enum code recovery_read(struct recovery *r, const struct session *s,
     const json_t *facts, bool restores, struct err *e) MUST_CHECK;
+/* Saves the undone revocations of issuers in the operator directory.  False,
+ * after a warning, if that fails. */
+bool recovery_keep_revoked(const struct recovery *r, const struct session *s);
 void recovery_free(struct recovery *r);
 
 /* An order for a recovery has this nonce, so its signatures cover the kind of
