@@ -101,7 +101,7 @@ struct front_member {
 	size_t links_n;
 	char version[CA_VERSION_MAX + 1]; /* as last heard; empty: never */
 	uint32_t level_max; /* the highest feature level that it supports */
-	/* ca_complete_ms and ca_offline_until_ms. */
+	/* ca_complete_ms and windows_until_ms. */
 	uint64_t complete_ms, may_issue_until_ms;
 };
 

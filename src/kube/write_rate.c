@@ -27,9 +27,7 @@ bool write_rate_throttle(struct write_rate *r, unsigned others,
 
 	if (pause_s > PAUSE_MAX_S)
 		pause_s = PAUSE_MAX_S;
-	r->limit = others < was ? others : was;
-	if (r->limit == 0)
-		r->limit = 1;
+	r->limit = others > 0 && others < was ? others : was;
 	r->resume_ms = now_ms + 1000ULL * pause_s;
-	return was == WRITE_RATE_MAX;
+	return was == WRITE_RATE_MAX && r->limit < was;
 }

@@ -20,7 +20,8 @@ struct write_rate {
 unsigned write_rate_limit(const struct write_rate *r, uint64_t now_ms);
 
 /* The server has throttled a write, while so many others were under way.
- * retry_after_s: its Retry-After, or 0.  True: writes were at the full rate. */
+ * Without others, the cause is not their number, and there is only a pause.
+ * retry_after_s: its Retry-After, or 0.  True: this ends the full rate. */
 bool write_rate_throttle(struct write_rate *r, unsigned others,
     unsigned retry_after_s, uint64_t now_ms);
 

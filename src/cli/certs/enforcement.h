@@ -21,6 +21,8 @@ void enforcement_follow(struct session *s, const struct ca_admin *commands,
 enum code enforcement_wait(struct session *s, const struct ca_admin *commands,
     size_t n, uint64_t index, struct patience *p, struct err *e) MUST_CHECK;
 
+/* Does a row say that a node may have issued more than the CRLs list? */
+bool enforcement_is_partial(const struct session *s);
 /* Nothing if there are no rows. */
 void enforcement_print(FILE *f, const struct session *s);
 

@@ -10,6 +10,16 @@ static bool has_state(const json_t *o, const char *state)
 	return strcmp(output_string(o, "state"), state) == 0;
 }
 
+bool enforcement_is_partial(const struct session *s)
+{
+	for (size_t i = 0; i < json_array_size(s->enforcement); i++)
+		if (has_state(json_object_get(
+				  json_array_get(s->enforcement, i), "crl"),
+			"partial"))
+			return true;
+	return false;
+}
+
 static const char *summary(const json_t *crl, const json_t *deny)
 {
 	if (has_state(deny, "written"))

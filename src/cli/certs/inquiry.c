@@ -150,17 +150,33 @@ static bool ask(struct client *c, size_t server, void *arg)
 	rc = client_json(c, 0, &r, &slot->json, &why);
 	slot->silent = rc != E_OK;
 	slot->too_old = rc == E_NOTFOUND;
+	slot->failure = rc != E_OK && !slot->too_old ? why : (struct err){0};
 	if (rc != E_OK || read_answer(in, slot, &why) != E_OK ||
 	    (node != 0 && slot->answer.id != node))
 		forget(slot);
 	return false;
 }
 
+static const struct inquiry_slot *slot_of(
+    const struct inquiry *in, uint64_t node)
+{
+	for (size_t i = 0; i < in->list.n; i++)
+		if (in->list.nodes[i] == node)
+			return &in->slots[i];
+	return NULL;
+}
+
 /* An answer at a member's own address comes first in the list, and counts. */
 static void assign_answers(struct inquiry *in)
 {
-	for (size_t i = 0; i < in->facts.members_n; i++)
+	for (size_t i = 0; i < in->facts.members_n; i++) {
+		const struct inquiry_slot *own = slot_of(in, in->members[i].id);
+
 		in->members[i].answer = NULL;
+		in->members[i].failure =
+		    own != NULL && own->failure.code != E_OK ? own->failure.text
+							     : NULL;
+	}
 	for (struct inquiry_slot *slot = in->slots;
 	     slot < in->slots + in->list.n; slot++) {
 		struct verdict_member *m = in->members;
@@ -198,10 +214,9 @@ enum code inquiry_ask(struct inquiry *in, bool patient, struct err *e)
 
 const char *inquiry_server(const struct inquiry *in, uint64_t node)
 {
-	for (size_t i = 0; i < in->list.n; i++)
-		if (in->list.nodes[i] == node)
-			return in->list.servers[i];
-	return NULL;
+	const struct inquiry_slot *own = slot_of(in, node);
+
+	return own == NULL ? NULL : in->list.servers[own - in->slots];
 }
 
 bool inquiry_met_old_release(const struct inquiry *in)

@@ -23,6 +23,7 @@ struct inquiry_slot {
 	struct node_answer answer; /* borrows from json */
 	bool silent;               /* it has cost a timeout */
 	bool too_old;              /* it runs a release before 1.2 */
+	struct err failure;        /* of the last question */
 	struct err not_carried;
 };
 

@@ -34,6 +34,7 @@ enum code revoke_wait(
 	if ((rc = enforcement_wait(s, w->commands, w->n, index, &p, &why)) !=
 	    E_OK)
 		return err_set(e, rc, DONE ", but %s", why.text);
+	w->partial = enforcement_is_partial(s);
 	rc = everywhere_wait_lacking(s, index,
 	    w->earlier ? EVERYWHERE_ALL_CRLS : EVERYWHERE_CRLS, &p, DONE,
 	    w->lacking, e);
@@ -64,6 +65,10 @@ void revoke_wait_tell(FILE *f, const struct revoke_wait *w)
 		(void)fputs(
 		    "The members publish the revocation, but a removed node "
 		    "does not; see the warning.\n",
+		    f);
+	else if (w->partial)
+		(void)fputs("The CRLs list the known certificates, but a "
+			    "removed node may have issued more.\n",
 		    f);
 	else
 		(void)fputs("Every node publishes the revocation.\n", f);

@@ -10,6 +10,7 @@ struct revoke_wait {
 	size_t n;
 	bool earlier; /* in: also wait for CRLs that earlier entries changed */
 	json_t *lacking; /* the caller's array; as everywhere_wait_lacking() */
+	bool partial;    /* out: a removed node may have issued more */
 	bool idle;       /* out: a removed node runs, with old CRLs */
 };
 

@@ -81,8 +81,18 @@ static const struct verdict_member *member_of(
 	return NULL;
 }
 
+/* Any node can issue with a shared issuer, but only through the log.  Of two
+ * members, each has applied all that was handed out. */
+static bool knows_more_of_log(const struct verdict_facts *f,
+    const struct node_answer *a, const struct node_answer *than)
+{
+	return !than->quorum &&
+	       (a->quorum || (f->members_n > 2 && a->applied > than->applied));
+}
+
 /* The issuer's node knows its journal.  Without it, the node that can assure
- * most speaks, and of equals the one that is being judged. */
+ * most speaks, and for a shared issuer the one that knows most.  Of equals it
+ * is the one that is being judged. */
 static struct statement best_statement(const struct verdict_facts *f,
     const struct node_answer *judged, const struct issuer_answer *row)
 {
@@ -98,7 +108,9 @@ static struct statement best_statement(const struct verdict_facts *f,
 		    statement_of(f->members[i].answer, row->key_id);
 
 		if (s.by != NULL &&
-		    (best.by == NULL || s.is->listing > best.is->listing))
+		    (best.by == NULL ||
+			(row->node == 0 ? knows_more_of_log(f, s.by, best.by)
+					: s.is->listing > best.is->listing)))
 			best = s;
 	}
 	return best;
@@ -109,8 +121,10 @@ static struct statement best_statement(const struct verdict_facts *f,
 static bool is_at_least(
     const struct issuer_answer *has, const struct issuer_answer *wanted)
 {
+	uint64_t number = has->node == 0 ? has->logged_number : has->number;
+
 	return strcmp(has->sha256, wanted->sha256) == 0 ||
-	       (wanted->logged && has->number >= wanted->number);
+	       (wanted->logged && number >= wanted->number);
 }
 
 /* A node that knows of a certificate which that CRL omits refutes the others.
@@ -212,6 +226,11 @@ void verdict_of_node(const struct verdict_facts *f,
 	const struct node_answer *a = m->answer;
 
 	*out = (struct crl_verdict){.state = CRL_PUBLISHED};
+	if (a == NULL && m->failure != NULL) {
+		note(out, CRL_UNKNOWN, "its node does not answer: %s",
+		    m->failure);
+		return;
+	}
 	if (a == NULL) {
 		note(out, CRL_UNKNOWN,
 		    "its node does not answer, or runs an older release; see "

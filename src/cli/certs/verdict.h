@@ -14,6 +14,7 @@ struct verdict_member {
 	char cluster[CA_NAME_MAX + 1];
 	bool issues;
 	const struct node_answer *answer; /* NULL: it gave none */
+	const char *failure;              /* why not; or NULL */
 };
 
 /* By which means a revocation can be enforced. */

@@ -324,6 +324,19 @@ static enum code try_other_side(
 	return ask_targets(d, e);
 }
 
+/* An offline node refuses an envelope that it has applied from the log. */
+static enum code try_as_repeat(struct delivery *d, struct err *e)
+{
+	bool conflict = false;
+
+	for (size_t i = 0; i < d->list.n; i++)
+		conflict |= d->targets[i].outcome == REFUSED &&
+			    d->targets[i].why.code == E_CONFLICT;
+	if (conflict)
+		find_in_log(d);
+	return d->index != 0 ? ask_targets(d, e) : E_OK;
+}
+
 /* ---- A row for each member ---- */
 
 static const json_t *member_in(const json_t *status, uint64_t node)
@@ -513,6 +526,8 @@ static enum code deliver(struct delivery *d, const char *look, struct err *e)
 		rc = ask_targets(d, e);
 	if (rc == E_OK && d->s->local != NULL)
 		rc = try_other_side(d, look, e);
+	if (rc == E_OK && d->s->local != NULL && d->index == 0)
+		rc = try_as_repeat(d, e);
 	if (rc == E_OK)
 		rc = add_rows(d, e);
 	if (rc == E_OK)

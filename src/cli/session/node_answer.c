@@ -58,8 +58,11 @@ static bool read_issuer(struct issuer_answer *is, const struct node_answer *a,
 	       read_name(row, "sha256", &is->sha256) &&
 	       read_flag(row, "logged", &is->logged) &&
 	       read_count(json_object_get(row, "unlisted"), &is->unlisted) &&
-	       (statement != NULL ? read_statement(is, statement)
-				  : node_answer_infer(is, a, row, hints));
+	       (statement != NULL
+		       ? read_count(json_object_get(row, "logged_number"),
+			     &is->logged_number) &&
+			     read_statement(is, statement)
+		       : node_answer_infer(is, a, row, hints));
 }
 
 static enum code read_issuers(

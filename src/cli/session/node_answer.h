@@ -17,6 +17,7 @@ struct issuer_answer {
 	const char *key_id, *name;
 	uint64_t node; /* that has its key; 0: it is a shared issuer */
 	uint64_t number;
+	uint64_t logged_number; /* of the last that it has from the log */
 	const char *sha256;
 	bool logged; /* otherwise it was signed without a quorum */
 	enum listing listing;

@@ -11,6 +11,7 @@ bool node_answer_infer(struct issuer_answer *is, const struct node_answer *a,
 
 	is->listing = LISTING_COMPLETE;
 	is->why = "";
+	is->logged_number = is->number;
 	if (!hints.has && (hints.index == 0 || a->applied < hints.index)) {
 		is->listing = LISTING_UNAWARE;
 	} else if (is->unlisted > 0) {

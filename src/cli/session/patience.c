@@ -10,8 +10,9 @@
 /* An API server that throttles can pause a node's writes for 32 s. */
 #define BACKLOG_IDLE_MS 40000
 #define TELL_MS 10000 /* between lines, where there is no terminal */
-#define POLL_MS 50
-#define SLOW_POLL_MS 500 /* after TELL_MS */
+/* Each question takes time in a node's loop, so the pauses grow. */
+#define POLL_MIN_MS 50
+#define POLL_MAX_MS 900
 
 static enum code read_timeout(
     const struct cli_args *a, uint64_t *out_s, struct err *e)
@@ -84,11 +85,13 @@ static void show(struct patience *p, FILE *f, uint64_t now_ms)
 bool patience_wait(struct patience *p, struct backlog left, FILE *f)
 {
 	uint64_t now_ms = clock_mono_ms();
-	long pause_ms = now_ms - p->began_ms < TELL_MS ? POLL_MS : SLOW_POLL_MS;
+	long pause_ms = POLL_MIN_MS + (long)(now_ms - p->began_ms) / 10;
 
 	if (!patience_lasts(p, left, now_ms))
 		return false;
 	show(p, f, now_ms);
+	if (pause_ms > POLL_MAX_MS)
+		pause_ms = POLL_MAX_MS;
 	(void)nanosleep(&(struct timespec){0, pause_ms * 1000000L}, NULL);
 	return true;
 }

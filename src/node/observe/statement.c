@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "base/clock.h"
 #include "base/metrics.h"
 #include "base/text.h"
 #include "ca/model/listing.h"
@@ -27,17 +28,22 @@ struct statement {
 
 /* ---- Does this node have the revocation? ---- */
 
+static bool find_revoked(
+    struct node *n, const uint8_t *serial, struct ca_revoked *out)
+{
+	for (size_t i = 0; i < n->view->crls_n; i++)
+		if (ca_revoked_get(n->ca, n->view->crls[i].issuer, serial, out,
+			NULL) == E_OK)
+			return true;
+	return false;
+}
+
 static bool is_revoked(struct node *n, const uint8_t *serial)
 {
 	struct ca_revoked row;
 
-	if (preview_revokes(n, NULL, serial, NULL))
-		return true;
-	for (size_t i = 0; i < n->view->crls_n; i++)
-		if (ca_revoked_get(n->ca, n->view->crls[i].issuer, serial, &row,
-			NULL) == E_OK)
-			return true;
-	return false;
+	return preview_revokes(n, NULL, serial, NULL) ||
+	       find_revoked(n, serial, &row);
 }
 
 static bool is_foreign(struct node *n, const uint8_t *serial)
@@ -130,8 +136,26 @@ static void judge_own(
 static bool has_run_out(struct node *n, const struct ca_node *owner)
 {
 	return owner->removed &&
-	       own_clock_steady_ms(n) >= windows_until_ms(n, owner->id) +
-					     n->view->policy.ttl_max_s * 1000;
+	       own_clock_steady_ms(n) >= windows_expired_ms(n, owner->id);
+}
+
+/* A node cannot have renewed what was revoked before its last statement, or
+ * what was logged after its removal and came from no journal. */
+static bool was_out_of_reach(
+    struct node *n, const struct ca_admin *c, uint64_t owner)
+{
+	const uint8_t *serial = c->u.revoke.serial;
+	struct ca_record record;
+	struct ca_revoked row;
+
+	if (c->kind != CA_ADMIN_REVOKE || c->u.revoke.by != CA_REVOKE_SERIAL ||
+	    ca_record_by_serial(n->ca, serial, &record, NULL) != E_OK)
+		return false;
+	if (find_revoked(n, serial, &row) &&
+	    (row.revoked_s + 1) * 1000 <= ca_complete_ms(n->view, owner))
+		return true;
+	return record.index > removed_at(n, owner) &&
+	       record.time_ms > n->view->merged_ms;
 }
 
 static void judge_other(struct node *n, const struct asking *a,
@@ -139,16 +163,19 @@ static void judge_other(struct node *n, const struct asking *a,
 {
 	const struct ca_node *owner = ca_view_node(n->view, is->node);
 	uint64_t index = a->q->index != 0 ? a->q->index : UINT64_MAX;
+	char until[32];
 
 	if (owner == NULL || has_run_out(n, owner) ||
-	    windows_complete_upto(n, ca_view_crl(n->view, is->key_id)) >= index)
+	    windows_complete_upto(n, ca_view_crl(n->view, is->key_id)) >=
+		index ||
+	    (a->q->n == 1 && was_out_of_reach(n, a->q->commands, owner->id)))
 		return;
+	time_text_s(until, windows_expired_ms(n, owner->id) / 1000);
 	if (owner->removed)
 		say(s, LISTING_PARTIAL, false,
 		    "the node of issuer %.*s may have issued more offline "
-		    "before it was removed; if its data is left, run `quorate "
-		    "journal submit`",
-		    SPAN_ARG(is->name));
+		    "before it was removed; those expire by %s",
+		    SPAN_ARG(is->name), until);
 	else
 		say(s, LISTING_PARTIAL,
 		    a->q->index != 0 && unlisted_is_pending(n, is),
@@ -204,6 +231,7 @@ static void add_edition(json_t *o, const struct node *n, const struct ca_crl *c)
 	json_set(o, "number", json_u64(holds ? held.facts.number : c->number));
 	json_set(o, "sha256", json_hex(holds ? sum : c->sha256, SHA256_LEN));
 	json_set(o, "logged", json_boolean(!holds));
+	json_set(o, "logged_number", json_u64(c->number));
 }
 
 static json_t *statement_json(const struct statement *s)

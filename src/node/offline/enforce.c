@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/log_event.h"
 #include "node/core/node.h"
+#include "node/recovery/skip.h"
 
 #define RETRY_MS 5000
 #define PREVIEW_MS (3600 * 1000ULL) /* to forget expired certificates */
@@ -147,8 +148,7 @@ static enum code update_crls(struct node *n, struct err *e)
  * journal revokes. */
 static bool needs_preview(const struct node *n)
 {
-	return n->view != NULL &&
-	       (n->offline.since_ms != 0 || offline_revocations(n) > 0);
+	return n->offline.since_ms != 0 || offline_revocations(n) > 0;
 }
 
 void enforce_now(struct node *n)
@@ -159,7 +159,7 @@ void enforce_now(struct node *n)
 	    f->due && needs_preview(n) ? preview_update(n, &e) : E_OK;
 
 	f->due = rc != E_OK;
-	if (rc == E_OK && n->view != NULL)
+	if (rc == E_OK)
 		rc = update_crls(n, &e);
 	if (rc != E_OK && f->why[0] == '\0')
 		log_event(EV_offline_crl_failed, "why=\"%s\"", e.text);
@@ -185,11 +185,14 @@ void enforce_if_due(struct node *n)
 {
 	struct enforcement *f = &n->offline.enforcement;
 
+	if (n->view == NULL || n->ca == NULL)
+		return;
 	f->due |= n->offline.since_ms != 0 && is_outdated(n);
-	if (n->offline.since_ms == 0 && offline_waiting(n) == 0)
+	if (n->offline.since_ms == 0 && offline_waiting(n) == 0) {
 		preview_clear(n);
+		skip_forget_journal(n);
+	}
 	if (f->retry_ms != 0 ? clock_mono_ms() >= f->retry_ms : f->due)
 		enforce_now(n);
-	if (n->view != NULL && n->ca != NULL) /* a renewal reports a failure */
-		(void)preview_update_listed(n, NULL);
+	(void)preview_update_listed(n, NULL); /* a renewal reports a failure */
 }

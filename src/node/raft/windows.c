@@ -17,6 +17,8 @@ struct window_span windows_between(
 			continue;
 		if (c->window_s > s.longest_s)
 			s.longest_s = c->window_s;
+		if (c->ttl_max_s > s.ttl_max_s)
+			s.ttl_max_s = c->ttl_max_s;
 		if (s.from == UINT64_MAX)
 			s.from = c->index > from ? c->index : from;
 	}
@@ -30,12 +32,11 @@ static enum code note(
 {
 	struct window_change *all;
 
-	if (w->n > 0 && w->changes[w->n - 1].window_s == p->offline_window_s)
-		return E_OK;
 	if ((all = list_grow(w->changes, w->n, &w->cap, sizeof(*all))) == NULL)
 		return err_nomem(e);
 	w->changes = all;
-	all[w->n++] = (struct window_change){index, p->offline_window_s};
+	all[w->n++] =
+	    (struct window_change){index, p->offline_window_s, p->ttl_max_s};
 	return E_OK;
 }
 
@@ -106,10 +107,11 @@ uint64_t windows_complete_upto(const struct node *n, const struct ca_crl *c)
 			  : known_to(n, is->node, c->content_index).from;
 }
 
-uint64_t windows_until_ms(const struct node *n, uint64_t node)
+static struct window_span since_last_statement(
+    const struct node *n, uint64_t node)
 {
 	const struct ca_view *v = n->view;
-	uint64_t stated = 0, window_s;
+	uint64_t stated = 0;
 
 	for (size_t i = 0; i < v->crls_n; i++) {
 		const struct ca_issuer *is =
@@ -119,6 +121,19 @@ uint64_t windows_until_ms(const struct node *n, uint64_t node)
 		    v->crls[i].content_index > stated)
 			stated = v->crls[i].content_index;
 	}
-	window_s = known_to(n, node, stated).longest_s;
-	return window_s == 0 ? 0 : ca_complete_ms(v, node) + window_s * 1000;
+	return known_to(n, node, stated);
+}
+
+uint64_t windows_until_ms(const struct node *n, uint64_t node)
+{
+	uint64_t window_s = since_last_statement(n, node).longest_s;
+
+	return window_s == 0 ? 0
+			     : ca_complete_ms(n->view, node) + window_s * 1000;
+}
+
+uint64_t windows_expired_ms(const struct node *n, uint64_t node)
+{
+	return windows_until_ms(n, node) +
+	       since_last_statement(n, node).ttl_max_s * 1000;
 }

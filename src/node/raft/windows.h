@@ -13,8 +13,8 @@ struct node;
 
 struct windows {
 	struct window_change {
-		uint64_t index, window_s;
-	} * changes; /* in the order of the log */
+		uint64_t index, window_s, ttl_max_s;
+	} * changes; /* one for each policy */
 	size_t n, cap;
 	uint64_t read_upto; /* index of the last trust entry that was read */
 };
@@ -22,6 +22,7 @@ struct windows {
 /* The windows that were in force between two log indexes. */
 struct window_span {
 	uint64_t longest_s;
+	uint64_t ttl_max_s; /* the longest while there was one */
 	uint64_t from; /* the first index with a window; UINT64_MAX: none */
 };
 struct window_span windows_between(
@@ -36,5 +37,7 @@ void windows_free(struct node *n);
 uint64_t windows_complete_upto(const struct node *n, const struct ca_crl *c);
 /* Until this Unix time the node may issue what the log lacks; 0: it may not. */
 uint64_t windows_until_ms(const struct node *n, uint64_t node);
+/* By this one, all of that has expired. */
+uint64_t windows_expired_ms(const struct node *n, uint64_t node);
 
 #endif

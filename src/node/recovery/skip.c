@@ -295,3 +295,11 @@ void skip_end(struct node *n)
 		p->ends = 0;
 	p->at = 0;
 }
+
+void skip_forget_journal(struct node *n)
+{
+	struct applying *p = n->skips->page;
+
+	if (p->ended == SKIP_JOURNAL && p->ends != 0)
+		p->ends = 0;
+}

@@ -19,6 +19,8 @@ enum code skip_again(const struct node *n, struct err *e) MUST_CHECK;
 #define SKIP_JOURNAL UINT64_MAX
 void skip_begin(struct node *n, uint64_t index);
 void skip_end(struct node *n);
+/* Nothing waits in the journal, so the crashes in it no longer count. */
+void skip_forget_journal(struct node *n);
 /* Has the root key this entry skipped?  *sig: its signature. */
 bool skip_of(
     const struct node *n, uint64_t index, struct span raw, struct span *sig);

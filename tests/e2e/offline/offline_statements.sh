@@ -55,6 +55,11 @@ check "east does" is_revoked east cart
 rm slow-merge
 must "the link is back for good" heal
 
+must "all links fail" cut_off east west south
+check "a logged revocation is submitted again without a quorum" json_of '.logged and (.enforcement | all(.refuses))' \
+	submit cart.pem
+must "they are back" heal
+
 # ---- A node that loses its link during another's merge ----
 
 lose_south() {
@@ -89,4 +94,17 @@ must "east issues" issue jar east shop jar
 had=$(crl_number south)
 must "that is revoked" q revoke shop/jar
 check "south, which issued nothing, says so with a new CRL" wait_for 20 has_crl_after south "$had"
+
+# ---- A node that is removed with a journal ----
+
+must "west issues offline a last time" cut_and_issue pot
+node_kill west
+must "it is lost and removed" wait_for 30 q member remove west --server "$(at east)"
+must "east issues to that workload" issue new east shop pot
+check "a certificate that west never saw is refused for certain" json_of '.enforcement | all(.refuses)' \
+	revoke "$(serial new)" --wait all
+expect 0 "--wait all does not claim all of the workload's" 'known certificates, but a removed node may have issued more' \
+	run revoke shop/pot --wait all
+check "and says when those expire" shows 'those expire by 20'
+check "west's is indeed valid" is_valid east pot
 finish

@@ -8,7 +8,8 @@
 
 static void judge(const struct node_answer *a)
 {
-	const struct verdict_member m = {a->id, "east", true, a};
+	const struct verdict_member m = {
+	    .id = a->id, .cluster = "east", .issues = true, .answer = a};
 	const struct verdict_facts f = {.members = &m, .members_n = 1};
 	struct deny_verdict clusters[VERDICT_CLUSTERS_MAX];
 	size_t n = verdict_of_rule(&f, clusters);

@@ -35,8 +35,7 @@ def of_revocation(w, r, result):
         if rules is not None and r.deny_rule not in rules:
             w.record(Violation("L11", f"{said}, and its policy has only {rules}", r))
         if "Every node publishes the revocation" in result.text and not w.runs_past_release():
-            known = [c for c in covered if c.logged or c.node not in m.removed]
-            check_refused(w, node, known, "`--wait all` succeeds", r)
+            check_refused(w, node, covered, "`--wait all` succeeds", r)
 
 
 def blames_no_node(w, r, result):

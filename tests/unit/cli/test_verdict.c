@@ -25,7 +25,8 @@ static json_t *issuer_row(int node, const struct says *s)
 					: json_sprintf("sum-%d", s->number);
 
 	return json_pack(
-	    "{s:s, s:s, s:i, s:i, s:o, s:b, s:i, s:{s:s, s:b, s:s}}", "issuer",
+	    "{s:i, s:s, s:s, s:i, s:i, s:o, s:b, s:i, s:{s:s, s:b, s:s}}",
+	    "logged_number", s->unlogged ? 7 : s->number, "issuer",
 	    node == 1 ? "e1" : "e2", "name", "issuer", "node", node, "number",
 	    s->number, "sha256", sum, "logged", !s->unlogged, "unlisted",
 	    strcmp(s->listing, "unlisted") == 0, "statement", "listing",
@@ -66,8 +67,10 @@ static void hear(
     const struct says *east, const struct says *west, bool has_rule)
 {
 	after_each();
-	members[0] = (struct verdict_member){1, "east", true, NULL};
-	members[1] = (struct verdict_member){2, "west", true, NULL};
+	members[0] =
+	    (struct verdict_member){.id = 1, .cluster = "east", .issues = true};
+	members[1] =
+	    (struct verdict_member){.id = 2, .cluster = "west", .issues = true};
 	facts = (struct verdict_facts){.members = members, .members_n = 2};
 	json[0] = answer_of(1, east, has_rule);
 	json[1] = west->listing == NULL ? NULL : answer_of(2, west, has_rule);
@@ -256,12 +259,34 @@ TEST(for_one_certificate_only_its_issuers_known_revocations_count)
 	assert_int_equal(crl.state, CRL_PUBLISHED);
 }
 
-/* ---- Nodes of release 1.2 ---- */
+/* ---- A shared issuer ---- */
 
 static json_t *wests_row(size_t node)
 {
 	return json_array_get(json_object_get(json[node], "issuers"), 1);
 }
+
+static void judge_shared(const struct says *east, const struct says *west)
+{
+	hear(east, west, false);
+	for (size_t i = 0; i < 2; i++)
+		json_object_set_new(wests_row(i), "node", json_null());
+	judge();
+}
+
+TEST(for_a_shared_issuer_the_quorum_knows_more_than_a_holder_that_is_cut_off)
+{
+	const struct says own = SAYS("complete", 12, OFFLINE);
+
+	judge_shared(&own, &(struct says)SAYS("complete", 10));
+	assert_int_equal(crl.state, CRL_MISSING);
+	judge_shared(&own, &listed); /* which its own CRL continues */
+	assert_int_equal(crl.state, CRL_PUBLISHED);
+	judge_shared(&own, &(struct says)SAYS("complete", 13, OFFLINE));
+	assert_int_equal(crl.state, CRL_PUBLISHED);
+}
+
+/* ---- Nodes of release 1.2 ---- */
 
 static void make_1_2(size_t node, bool open)
 {

@@ -83,3 +83,14 @@ TEST(a_cluster_that_keeps_up_with_a_stream_of_crls_raises_no_alarm)
 		assert_false(objects_are_current(o));
 	}
 }
+
+TEST(one_write_that_is_throttled_alone_does_not_lower_the_rate)
+{
+	list_many();
+	for (int i = 1; i < 2 * MANY; i++)
+		fake_answer("PATCH", 200, WRITTEN("11"));
+	fake_answer("PATCH", 429, "too many requests");
+	later(2100);
+	want("ROOT\n", "CRL 2\n");
+	assert_int_equal(fake_asked_n("PATCH"), 32);
+}

@@ -211,3 +211,17 @@ TEST(after_three_crashes_in_the_journal_it_applies_nothing_from_there)
 	REFUSED(renew(&other), E_UNAVAILABLE,
 	    "crashed 3 times at a record of its offline journal");
 }
+
+TEST(crashes_in_a_journal_that_is_merged_since_hold_nothing)
+{
+	const uint64_t page[4] = {0, SKIP_JOURNAL, 3, 0};
+
+	MUST(fs_write(test_path(DATADIR_APPLYING), span_of(page, sizeof(page)),
+	    0600, &err));
+	MUST(offline_start(n, &err));
+	MUST(skip_open(n, &err));
+	enforce_if_due(n);
+	skip_close(n);
+	MUST(skip_open(n, &err));
+	assert_false(skip_held(n));
+}

@@ -8,9 +8,17 @@
 
 /* Off at first, an hour from index 20, off from 30, and three hours from 40. */
 static struct window_change changes[] = {
-    {1, 0}, {20, 3600}, {30, 0}, {40, 3 * 3600}};
+    {1, 0, 900}, {20, 3600, 500}, {30, 0, 900}, {40, 3 * 3600, 100}};
 
 static struct node n;
+
+TEST(the_longest_lifetime_counts_that_held_together_with_a_window)
+{
+	const struct windows w = {.changes = changes, .n = 4};
+
+	assert_int_equal(windows_between(&w, 25, NEVER).ttl_max_s, 500);
+	assert_int_equal(windows_between(&w, 32, NEVER).ttl_max_s, 100);
+}
 
 TEST(a_node_has_the_windows_between_its_last_crl_and_its_removal)
 {
