@@ -186,9 +186,9 @@ must "it is back" node_wait west
 must "the corporate CA revokes the trust domain" corp_revoke root "$T/mesh.pem"
 must "the nodes get its CRL" q crl upload "$T/corp/root/crl.pem"
 refused "the corporate CA has revoked this trust domain's CA certificate" '' asks east shop after
-# The first needs an API server.  The second lasts only from a restart until a merge, so
+# The first needs an API server.  The second needs a preview of the journal that fails, so
 # tests/unit/node/test_restart.c produces it.
-elsewhere=(-e 'may request only its own identity' -e 'this node is still logging revocations')
+elsewhere=(-e 'may request only its own identity' -e 'this node cannot tell what its journal revokes')
 alike "every row was produced, except two" \
 	"$(rows | cut -d'|' -f1 | grep -vx "${elsewhere[@]}" | sort)" "$(sort "$T/produced")"
 finish
