@@ -34,7 +34,9 @@ static enum code judge(const json_t *status, uint64_t *idle, struct err *e)
 	return E_OK;
 }
 
-static enum code ask_all(struct client *c, uint64_t *idle, struct err *e)
+/* strict: a member that does not answer is an error. */
+static enum code ask_all(
+    struct client *c, bool strict, uint64_t *idle, struct err *e)
 {
 	enum code rc = E_OK;
 
@@ -45,9 +47,26 @@ static enum code ask_all(struct client *c, uint64_t *idle, struct err *e)
 		rc = client_get_json_at(c, i, "/v1/status", &status, e);
 		if (rc == E_OK)
 			rc = judge(status, idle, e);
+		else if (!strict)
+			rc = E_OK;
 		json_decref(status);
 	}
 	return rc;
+}
+
+enum code beyond_check(struct session *s, const char *done, struct err *e)
+{
+	struct client *c = NULL;
+	struct err why = {0};
+	uint64_t idle;
+	json_t *view;
+	enum code rc = E_OK;
+
+	if (session_view(s, &view, NULL) == E_OK &&
+	    everywhere_client(s, view, &c, NULL) == E_OK)
+		rc = ask_all(c, false, &idle, &why);
+	client_close(c);
+	return rc == E_OK ? rc : err_set(e, rc, "%s, but %s", done, why.text);
 }
 
 enum code beyond_wait(struct session *s, unsigned patience_s, const char *done,
@@ -62,7 +81,7 @@ enum code beyond_wait(struct session *s, unsigned patience_s, const char *done,
 
 	if (rc == E_OK)
 		rc = everywhere_client(s, view, &c, &why);
-	while (c != NULL && (rc = ask_all(c, &id, &why)) != E_OK &&
+	while (c != NULL && (rc = ask_all(c, true, &id, &why)) != E_OK &&
 	       clock_mono_ms() < until) {
 		terminal_waits("Waiting for a removed node to stop");
 		nanosleep(&pause, NULL);

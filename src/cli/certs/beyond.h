@@ -10,5 +10,8 @@
  * removed node runs, but says that it does not issue; a warning names it. */
 enum code beyond_wait(struct session *s, unsigned patience_s, const char *done,
     bool *idle, struct err *e) MUST_CHECK;
+/* The same error without waiting, from the members that answer. */
+enum code beyond_check(
+    struct session *s, const char *done, struct err *e) MUST_CHECK;
 
 #endif

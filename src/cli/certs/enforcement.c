@@ -120,7 +120,8 @@ void enforcement_find_cert(
 /* ---- A revocation that was just sent ---- */
 
 /* Is a write or a statement under way?  CRLs that follow through the log are
- * not waited for, unless the command has to carry them further. */
+ * not waited for, unless the command has to carry them further, or they are
+ * only the renewals with which nodes that have an offline window answer. */
 static bool is_under_way(const struct inquiry *in)
 {
 	for (size_t i = 0; i < in->facts.members_n; i++) {
@@ -132,7 +133,9 @@ static bool is_under_way(const struct inquiry *in)
 		verdict_of_node(&in->facts, m, &v);
 		if (m->answer->deny_pending ||
 		    (v.awaits_statement && in->q.means.by_crl) ||
-		    (in->carries && (m->answer->busy || v.awaits_crl)))
+		    (in->carries && (m->answer->busy || v.awaits_crl)) ||
+		    (in->s->delivery != NULL && in->q.means.by_crl &&
+			v.state == CRL_PENDING && !v.awaits_crl))
 			return true;
 	}
 	return false;

@@ -31,8 +31,11 @@ enum code revoke_wait(
 	if (w->lacking == NULL)
 		return err_nomem(e);
 	patience_begin(&p, s->args, WAIT_S, clock_mono_ms());
-	if ((rc = enforcement_wait(s, w->commands, w->n, index, &p, &why)) !=
-	    E_OK)
+	rc = enforcement_wait(s, w->commands, w->n, index, &p, &why);
+	/* A split brain would be the cause. */
+	if (rc != E_OK && beyond_check(s, DONE, e) != E_OK)
+		return E_UNAVAILABLE;
+	if (rc != E_OK)
 		return err_set(e, rc, DONE ", but %s", why.text);
 	w->partial = enforcement_is_partial(s);
 	rc = everywhere_wait_lacking(s, index,
