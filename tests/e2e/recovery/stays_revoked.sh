@@ -17,6 +17,8 @@ restore_words() { # node operator: sets restore
 		"${phrase[@]}" --identity "$T/$2" --root-key-dir "$T/admin")
 }
 
+carry_out() { q "${restore[@]}" --approval "$1" >steps; }
+
 must "a trust domain in east" domain_new east --offline-window 1h
 must "west joins" node_join west
 must "a shared issuer" q issuer share "${phrase[@]}"
@@ -39,7 +41,7 @@ node_kill west
 restore_words first admin
 must "a restore is requested" asks first.pem "${restore[@]}"
 must "bob signs it" as_bob sign first.pem --yes
-must "it is carried out" eval 'q "${restore[@]}" --approval first.pem >steps'
+must "it is carried out" carry_out first.pem
 check "it says to revoke the shared issuer again" grep 'Revoke this shared issuer again' steps
 check "and west's" grep -E 'Issuers of node 2 \(west\) were revoked.*: quorate issuer revoke [0-9a-f]{40}' steps
 check "it does not ask for west's journal" not grep 'Node 2 may have issued offline' steps

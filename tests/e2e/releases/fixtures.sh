@@ -35,13 +35,19 @@ native=$ROOT/tests/releases/fixtures/$version-$(uname -m).tar.xz
 archive=$native
 [ -e "$archive" ] || archive=$ROOT/tests/releases/fixtures/$version-x86_64.tar.xz
 
+# A node that is alone for a few seconds goes offline, and journals a certificate for itself.
+without_new_journal() {
+	jq --argjson from "$(($(<"$T/clock_s") + 60))" 'if type == "object" and (.journal | type) == "array"
+		then .journal |= map(select((.offline[:19] + "Z" | fromdate) < $from)) else . end'
+}
+
 as_reported() { # name command...: it prints all that the release printed
 	local lost wording=(.)
 	[ "$version" != 1.0.0 ] || wording=(-f "$ROOT/tests/releases/reworded.jq")
 	# 1.1.0 called a certificate valid although its node had journaled its revocation.
 	[ "$version $1" != "1.1.0 west" ] ||
 		wording=('(.journal[] | select(.uri | endswith("/till"))) |= (del(.revoked) | .state = "revoked")')
-	"${@:2}" >"$T/now.json" && [ -s "$T/now.json" ] &&
+	"${@:2}" >"$T/all.json" && without_new_journal <"$T/all.json" >"$T/now.json" && [ -s "$T/now.json" ] &&
 		jq "${wording[@]}" "reported/$1.json" >"$T/then.json" &&
 		lost=$(jq -r --slurpfile old "$T/then.json" \
 			-f "$ROOT/tests/releases/missing.jq" "$T/now.json") || return

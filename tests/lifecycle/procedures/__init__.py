@@ -46,6 +46,7 @@ UPGRADED = {"origin": FACTORS["origin"][1:]}
 TWO = {"signatures": ["two"]}
 LONG_LIVED = {"long-lived": ["on"]}
 DATA = {"installation": ["data"]}
+SHARED = DATA | LONG_LIVED
 
 TABLE = [
     Procedure("init", 1, start.init, start.can_init),
@@ -93,7 +94,7 @@ TABLE = [
     # Recovery.  With the chart, the manual has no recover-alone or log-skip for a node of 1.0.0.
     Procedure("back-up", 1, recovery.back_up, recovery.can_back_up),
     Procedure("restore", 1, recovery.restore, recovery.can_restore),
-    Procedure("restore-again", 1, recovery.restore_again, recovery.can_restore_again, DATA | LONG_LIVED),
+    Procedure("restore-again", 1, recovery.restore_again, recovery.can_restore_again, SHARED),
     Procedure("restore-expired", 1, recovery.restore_expired, recovery.can_restore_expired, DATA),
     Procedure("recover-alone", 1, recovery.recover_alone, recovery.can_recover_alone),
     Procedure("name-survivor", 1, recovery.name_survivor, recovery.can_name_survivor),

@@ -4,3 +4,5 @@ s|^\(route 8444 GET /acme/new-nonce as anyone:\) 200 .*|\1 204 application/json|
 # 1.2.0 warned that a shared issuer did not exclude a node's new address.  By default it now excludes
 # no addresses, so tour_7.sh causes no warning.  tour_8.sh still pins the type of one.
 /^json .*status\( at level 7\|, offline\) \.warnings\.\[\] string$/d
+# That reason is there only if the command is faster than the CRL.  Other pins have its type.
+/^json revoke --block \.enforcement\.\[\]\.crl\.why string$/d
