@@ -28,8 +28,6 @@ static const struct field {
 };
 #define FIELDS_END (fields + sizeof(fields) / sizeof(*fields))
 
-static struct ca_envelope env;
-
 /* Is a certificate revoked that matches none of the rows above? */
 static bool takes_bystander(const struct ca_select *s)
 {
@@ -76,6 +74,7 @@ TEST(each_field_is_in_the_signed_command)
 		const struct ca_admin c = revocation_of(&f->only);
 		FREED struct buf payload = {0}, msg = {0};
 		struct wire_memory *mem = NULL;
+		struct ca_envelope env;
 
 		MUST(wire_admin_payload(&payload, span_str("td"), SPAN_EMPTY,
 		    nonce, 1, &c, 1, &err));
@@ -121,9 +120,9 @@ TEST(each_field_is_in_the_query_of_a_dry_run)
 
 static void describe(struct buf *out, const struct ca_select *s)
 {
-	env.commands[0] = revocation_of(s);
-	env.commands_n = 1;
-	acts_text(out, &env);
+	struct ca_admin c = revocation_of(s);
+
+	acts_text(out, &(struct ca_envelope){.commands = &c, .commands_n = 1});
 }
 
 TEST(each_field_is_shown_to_the_second_signer)
