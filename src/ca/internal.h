@@ -53,12 +53,14 @@ struct ca {
 	bool (*journal_revokes)(void *ctx, const uint8_t *issuer,
 	    const uint8_t serial[CA_SERIAL_LEN], struct ca_revoked *out);
 	void *journal;
+	const struct ca_lifts *lifts; /* only within ca_may_issue_after */
 	/* during one apply */
 	struct sha256 effect;
 	bool admin_changed;
 	uint64_t received_ms; /* of a late revocation; else 0 */
 	uint64_t blocks_ms;   /* and when its blocks begin */
 	struct span decided_on; /* chain value of the running commands */
+	const uint8_t *nonce;   /* of their envelope */
 	/* the journal: what rows were, and what is kept if it is refused */
 	bool journaling;
 	struct undo *undo;
@@ -329,8 +331,6 @@ enum code block_check_scopes(struct ca *ca, const struct ca_issue *i,
 /* Refuses if the agent's identity is blocked. */
 enum code agent_check_blocks(struct ca *ca, const struct ca_view *v,
     const struct ca_issue *i, struct ca_result *out, struct err *e) MUST_CHECK;
-enum code block_get(const struct ca *ca, enum ca_revoke_by by, struct span what,
-    struct ca_block *out, struct err *e) MUST_CHECK; /* E_NOTFOUND */
 /* Refuses a revocation that is malformed, whatever the log has. */
 enum code revoke_check(struct ca *ca, const struct ca_revoke *c,
     struct ca_result *out, struct err *e) MUST_CHECK;

@@ -109,7 +109,7 @@ struct json_t;
 
 /* What a journaled revocation does at this node. */
 struct front_journaled {
-	size_t blocks;  /* commands that stop issuance */
+	size_t blocks;  /* commands that stop issuance; for a lift, 1 if it still is */
 	size_t revoked; /* unexpired certificates, not counting earlier ones */
 };
 

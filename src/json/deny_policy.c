@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "ca/model/names.h"
+#include "json/deny_marks.h"
 #include "json/json.h"
 
 #define WAYPOINTS "-waypoints"
@@ -14,6 +15,7 @@
  * which one was last written for a journal. */
 #define REMOVED_AT "quorate.io/removed-at"
 #define JOURNALED_AT "quorate.io/journaled-at"
+#define MARKS "quorate.io/blocks" /* see deny_marks.h */
 /* With this annotation or label, Istio may not enforce the policy. */
 #define DRY_RUN "istio.io/dry-run"
 #define REVISION "istio.io/rev"
@@ -34,15 +36,29 @@ bool deny_rule_of(char out[DENY_RULE_SIZE], struct span trust_domain,
 	return true;
 }
 
-bool deny_rules_refuse(const json_t *rules, const char *rule)
+static const char *namespace_rule(char out[DENY_RULE_SIZE], const char *rule)
 {
 	const char *account = strrchr(rule, '/');
+
+	(void)snprintf(out, DENY_RULE_SIZE, "%.*s/*",
+	    account != NULL ? (int)(account - rule) : 0, rule);
+	return out;
+}
+
+bool deny_rule_includes(const char *rule, const char *other)
+{
 	char wide[DENY_RULE_SIZE];
 
-	(void)snprintf(wide, sizeof(wide), "%.*s/*",
-	    account != NULL ? (int)(account - rule) : 0, rule);
+	return strcmp(rule, other) == 0 ||
+	       strcmp(rule, namespace_rule(wide, other)) == 0;
+}
+
+bool deny_rules_refuse(const json_t *rules, const char *rule)
+{
+	char wide[DENY_RULE_SIZE];
+
 	return json_object_get(rules, rule) != NULL ||
-	       json_object_get(rules, wide) != NULL;
+	       json_object_get(rules, namespace_rule(wide, rule)) != NULL;
 }
 
 void deny_place_read(struct deny_place *out, const char *row)
@@ -100,7 +116,7 @@ static json_t *annotation_of(const json_t *policy, const char *name)
 /* ---- Writing one ---- */
 
 struct content {
-	json_t *rules;
+	json_t *rules, *marks;
 	uint64_t removed_at, journaled_at;
 };
 
@@ -172,6 +188,13 @@ static json_t *policy_of(const struct deny_place *at, const json_t *have,
 	json_object_del(metadata_of(o, "annotations"), DRY_RUN);
 	json_object_del(metadata_of(o, "labels"), REVISION);
 	json_decref(had);
+	if (json_object_size(c->marks) == 0) {
+		json_object_del(metadata_of(o, "annotations"), MARKS);
+	} else if (json_object_set_new(metadata_of(o, "annotations"), MARKS,
+		       deny_marks_text(c->marks)) != 0) {
+		json_decref(o);
+		return NULL;
+	}
 	return o;
 }
 
@@ -217,6 +240,33 @@ static void remove_released(
 	}
 }
 
+/* The log has every block and lift by now.  A writer that has not applied them
+ * must not act on what it knows. */
+static void forget_marks(
+    struct deny_plan *p, struct content *c, const struct deny_blocks *b)
+{
+	if (json_object_size(c->marks) == 0 ||
+	    json_object_size(b->accepted) > 0)
+		return;
+	p->unsure |= !b->confirmed;
+	if (b->confirmed) {
+		json_object_clear(c->marks);
+		c->removed_at = b->applied;
+	}
+}
+
+static void remove_lifted(struct content *c, json_t *accepted)
+{
+	const char *rule;
+	json_t *blocks;
+
+	json_object_foreach(accepted, rule, blocks)
+	{
+		if (deny_marks_join(c->marks, rule, blocks))
+			json_object_del(c->rules, rule);
+	}
+}
+
 static void add_rules(struct deny_plan *p, struct content *c, json_t *rules)
 {
 	const char *rule;
@@ -224,6 +274,8 @@ static void add_rules(struct deny_plan *p, struct content *c, json_t *rules)
 
 	json_object_foreach(rules, rule, value)
 	{
+		if (deny_marks_end(c->marks, rule, value))
+			continue;
 		p->missing += json_object_get(p->in_force, rule) == NULL;
 		if (json_object_get(c->rules, rule) == NULL &&
 		    (json_object_size(c->rules) >= DENY_RULES_MAX ||
@@ -235,6 +287,9 @@ static void add_rules(struct deny_plan *p, struct content *c, json_t *rules)
 static void revise(
     struct deny_plan *p, struct content *c, const struct deny_blocks *b)
 {
+	const char *rule;
+	json_t *value;
+
 	limit_index(p, &c->removed_at, b);
 	limit_index(p, &c->journaled_at, b);
 	if (b->journaled_at > c->journaled_at)
@@ -242,21 +297,31 @@ static void revise(
 	p->foreign = p->unsure || c->journaled_at >= b->merged;
 	if (!p->foreign && (b->lost == 0 || c->journaled_at < b->lost))
 		remove_released(p, c, b);
+	if (!p->foreign)
+		forget_marks(p, c, b);
+	remove_lifted(c, b->accepted);
 	add_rules(p, c, b->accepted);
 	/* Otherwise it would bring back what a newer node has removed. */
 	if (c->removed_at <= b->applied)
 		add_rules(p, c, b->logged);
+	json_object_foreach(b->accepted, rule, value)
+	{
+		p->kept += json_object_get(c->rules, rule) != NULL;
+	}
 }
 
 enum code deny_plan_make(struct deny_plan *out, const struct deny_place *at,
     const json_t *have, const struct deny_blocks *b, struct err *e)
 {
-	const struct content was = {
+	const struct content was = {.marks = deny_marks_read(json_string_value(
+					annotation_of(have, MARKS))),
 	    .removed_at = json_mark_number(annotation_of(have, REMOVED_AT)),
 	    .journaled_at =
 		json_mark_number(annotation_of(have, JOURNALED_AT))};
-	struct content c = {json_object(), was.removed_at, was.journaled_at};
+	struct content c = {json_object(), json_copy(was.marks), was.removed_at,
+	    was.journaled_at};
 	bool ok =
+	    c.marks != NULL &&
 	    read_rules(c.rules, json_object_get(have, "spec"), b->trust_domain);
 
 	*out = (struct deny_plan){0};
@@ -264,12 +329,15 @@ enum code deny_plan_make(struct deny_plan *out, const struct deny_place *at,
 		out->in_force = json_copy(c.rules);
 	revise(out, &c, b);
 	if (ok && (!json_equal(c.rules, out->in_force) ||
+		      !json_equal(c.marks, was.marks) ||
 		      c.removed_at != was.removed_at ||
 		      c.journaled_at != was.journaled_at)) {
 		out->policy = policy_of(at, have, &c, b->trust_domain);
 		ok = out->policy != NULL;
 	}
 	json_decref(c.rules);
+	json_decref(c.marks);
+	json_decref(was.marks);
 	return ok ? E_OK : err_nomem(e);
 }
 

@@ -20,6 +20,8 @@
 bool deny_rule_of(char out[DENY_RULE_SIZE], struct span trust_domain,
     enum ca_revoke_by by, struct span what);
 
+/* Is `other` that rule, or one for an account of that rule's namespace? */
+bool deny_rule_includes(const char *rule, const char *other);
 /* Does the set have that rule, or the one for its whole namespace? */
 bool deny_rules_refuse(const json_t *rules, const char *rule);
 
@@ -29,10 +31,11 @@ struct deny_place {
 /* row: one of kubernetes.deny_policies, which config_check has accepted. */
 void deny_place_read(struct deny_place *out, const char *row);
 
-/* What a writer knows.  The command has only the first three. */
+/* What a writer knows.  The command has only the first three.  A rule's value
+ * in `accepted` and `logged` is its blocks, as in deny_marks.h, or true. */
 struct deny_blocks {
 	struct span trust_domain;
-	json_t *accepted; /* rules that any writer adds */
+	json_t *accepted; /* rules of journaled blocks and lifts */
 	/* A journal has one of those, since its node applied this index; or 0.
 	 */
 	uint64_t journaled_at;
@@ -51,6 +54,7 @@ struct deny_plan {
 	json_t *in_force; /* the rules that it enforces now */
 	size_t missing;   /* rules that are to stand, and are not in force */
 	size_t left_out;  /* of those, for lack of room */
+	size_t kept;      /* rules of `accepted` that it has afterwards */
 	bool foreign; /* it may have rules of blocks unknown to this writer */
 	bool unsure;  /* with `confirmed`, the plan may be another */
 };

@@ -1,4 +1,5 @@
 /* admin.c -- what operators register: clusters, nodes, operators, policy. */
+#include "ca/model/blocks.h"
 #include "ca/model/oid.h"
 #include "wire/field.h"
 
@@ -185,6 +186,10 @@ static void revoke_fields(
 	    CA_REASON_PRIVILEGE_WITHDRAWN, "a reason");
 	field_name(f, &w->comment, &p->comment, CA_COMMENT_MAX, "the comment");
 	field_u64(f, &w->block_index, &p->block_index);
+	field_bytes(f, &w->block_ids, &p->block_ids,
+	    (size_t)LIFT_IDS_MAX * BLOCK_ID_LEN, "the list of blocks");
+	if (p->block_ids.len % BLOCK_ID_LEN != 0)
+		field_fault(f, "a block's ID has %d bytes", BLOCK_ID_LEN);
 	if (p->by == CA_REVOKE_SERIAL)
 		field_exact(f, &w->serial, p->serial, CA_SERIAL_LEN, "serial");
 	else if (p->by == CA_REVOKE_MANY)

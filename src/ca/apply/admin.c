@@ -644,7 +644,9 @@ enum code apply_admin(struct ca *ca, const struct ca_envelope *env,
 		return rc;
 	state_keep(ca); /* refused or not, it is not to be tried again */
 	ca->decided_on = env->chain;
+	ca->nonce = env->nonce;
 	rc = run_commands(ca, env, out, e);
+	ca->nonce = NULL;
 	ca->decided_on = SPAN_EMPTY;
 	if (rc != E_OK || refused(out) ||
 	    (rc = envelope_applied(ca, env, e)) != E_OK)

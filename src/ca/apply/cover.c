@@ -12,7 +12,8 @@
 
 /* Level 7 looks no further, and then takes the certificate to be covered. */
 #define ANCESTORS_MAX 4096
-/* A period's key ends with its two times, in place of half of the hash. */
+/* A period's key ends with its two times or its block's ID, in place of half of
+ * the hash. */
 #define PERIOD_AT (LATE_KEY_LEN - 16)
 
 /* ---- Rows ---- */
@@ -149,6 +150,44 @@ enum code cover_keep(struct ca *ca, const struct cover *c, struct err *e)
 	    ca, CA_T_LATE, span_of(key, sizeof(key)), row_late, &row, e);
 }
 
+static struct span id_key(uint8_t key[LATE_KEY_LEN], enum late_kind kind,
+    const struct cover *c, const uint8_t *id)
+{
+	name_key(key, kind, c->by, c->what);
+	memcpy(key + PERIOD_AT, id, LATE_KEY_LEN - PERIOD_AT);
+	return span_of(key, LATE_KEY_LEN);
+}
+
+enum code cover_get_block(const struct ca *ca, enum late_kind kind,
+    const uint8_t *id, struct cover *c, struct err *e)
+{
+	uint8_t key[LATE_KEY_LEN];
+	struct late_row row;
+	enum code rc = state_get_row(
+	    ca, CA_T_LATE, id_key(key, kind, c, id), row_late, &row, e);
+
+	if (rc != E_OK)
+		return rc;
+	c->reason = row.reason;
+	c->from_ms = row.select.since_ms;
+	c->until_ms = row.time_ms;
+	return E_OK;
+}
+
+enum code cover_keep_block(struct ca *ca, enum late_kind kind,
+    const uint8_t *id, const struct cover *c, struct err *e)
+{
+	const struct late_row row = cover_to_row(ca, c);
+	uint8_t key[LATE_KEY_LEN];
+	const struct ca_view *v;
+	enum code rc = view_current(ca, &v, e);
+
+	if (rc != E_OK || !cover_awaits_journal(v, ca->meta.time_ms))
+		return rc;
+	return state_put_row(
+	    ca, CA_T_LATE, id_key(key, kind, c, id), row_late, &row, e);
+}
+
 static enum code keep_expired(
     struct ca *ca, struct span serial, enum ca_reason reason, struct err *e)
 {
@@ -261,7 +300,7 @@ static enum code by_block(
 
 	if (what.len == 0)
 		return E_NOTFOUND;
-	rc = block_get(j->ca, by, what, &block, e);
+	rc = ca_block_get(j->ca, by, what, &block, e);
 	c.from_ms = block.since_ms;
 	j->reason = block.reason;
 	if (rc == E_OK ? covers(&c, &j->cert) : rc != E_NOTFOUND)

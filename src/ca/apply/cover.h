@@ -13,6 +13,7 @@ enum late_kind {
 	LATE_PERIOD = 3,  /* one period in which a name was blocked */
 	LATE_EXPIRED = 4, /* a covered certificate that needs no CRL */
 	LATE_SWEEP = 5,
+	LATE_LIFT = 6, /* level 9: the end of a block that is not logged yet */
 };
 
 /* No certificate that was issued offline is valid for longer. */
@@ -34,6 +35,12 @@ bool cover_awaits_journal(const struct ca_view *v, uint64_t now_ms);
 /* If so, keeps a selection, or a block that has ended. */
 enum code cover_keep(
     struct ca *ca, const struct cover *c, struct err *e) MUST_CHECK;
+/* Level 9 keeps a LATE_PERIOD or a LATE_LIFT under its block's ID.  The first
+ * reads c->by and c->what, and sets the rest; or returns E_NOTFOUND. */
+enum code cover_get_block(const struct ca *ca, enum late_kind kind,
+    const uint8_t *id, struct cover *c, struct err *e) MUST_CHECK;
+enum code cover_keep_block(struct ca *ca, enum late_kind kind,
+    const uint8_t *id, const struct cover *c, struct err *e) MUST_CHECK;
 /* Revokes a covered certificate.  From level 8 an expired one is only kept for
  * its renewals to find, so that a long outage does not fill the CRL. */
 enum code cover_revoke(struct ca *ca, const struct record_row *row,

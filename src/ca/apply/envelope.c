@@ -5,6 +5,7 @@
 #include "ca/apply/offline.h"
 #include "ca/apply/rebase.h"
 #include "ca/internal.h"
+#include "ca/model/blocks.h"
 
 /* A nonce's row is empty, or has one byte (envelope_note_attempt), or has two
  * times and then node IDs (envelope_receipts). */
@@ -181,16 +182,21 @@ enum code envelope_note_attempt(
 	    ca, CA_T_NONCE, nonce_key(key, env), span_of("", 1), e);
 }
 
+/* A node may have journaled a lift before a quorum applied it, and issued
+ * since.  So its row has times, and the nodes' receipts still count. */
 enum code envelope_applied(
     struct ca *ca, const struct ca_envelope *env, struct err *e)
 {
-	uint8_t key[NONCE_KEY_LEN];
+	uint8_t key[NONCE_KEY_LEN], times[RECEIPTS_LEN];
+	bool lifts = lift_by_ids(env->commands, env->commands_n) != NULL;
 	const struct ca_view *v;
 	enum code rc = view_current(ca, &v, e);
 
+	put_u64be(times, ca->meta.time_ms);
+	put_u64be(times + 8, ca->meta.time_ms);
 	if (rc == E_OK && offline_was_allowed(&v->policy))
-		rc = state_put(
-		    ca, CA_T_NONCE, nonce_key(key, env), SPAN_EMPTY, e);
+		rc = state_put(ca, CA_T_NONCE, nonce_key(key, env),
+		    span_of(times, lifts ? sizeof(times) : 0), e);
 	return rc == E_OK ? state_prune(ca, CA_T_NONCE,
 				offline_horizon_ms(v, ca->meta.time_ms), e)
 			  : rc;

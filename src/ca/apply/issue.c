@@ -657,12 +657,13 @@ enum code ca_may_issue(struct ca *ca, uint64_t proposer, uint64_t time_ms,
 	struct ca_lineage unused;
 
 	return ca_may_issue_after(
-	    ca, proposer, time_ms, i, NULL, &unused, out, e);
+	    ca, proposer, time_ms, i, NULL, NULL, &unused, out, e);
 }
 
 enum code ca_may_issue_after(struct ca *ca, uint64_t proposer, uint64_t time_ms,
     const struct ca_issue *i, const struct ca_unlogged *parent,
-    struct ca_lineage *lineage, struct ca_result *out, struct err *e)
+    const struct ca_lifts *lifts, struct ca_lineage *lineage,
+    struct ca_result *out, struct err *e)
 {
 	struct issuing s = {.ca = ca,
 	    .proposer = proposer,
@@ -673,8 +674,11 @@ enum code ca_may_issue_after(struct ca *ca, uint64_t proposer, uint64_t time_ms,
 	enum code rc;
 
 	memset(out, 0, sizeof(*out));
-	if ((rc = view_current(ca, &s.v, e)) != E_OK ||
-	    (rc = check_request(&s, e)) != E_OK || refused(out) ||
+	ca->lifts = lifts;
+	if ((rc = view_current(ca, &s.v, e)) == E_OK)
+		rc = check_request(&s, e);
+	ca->lifts = NULL;
+	if (rc != E_OK || refused(out) ||
 	    (rc = acme_spend(ca, i, false, out, e)) != E_OK)
 		return rc;
 	*lineage =

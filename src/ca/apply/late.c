@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "ca/apply/block.h"
 #include "ca/apply/cover.h"
 #include "ca/apply/offline.h"
 #include "ca/model/holders.h"
@@ -161,6 +162,11 @@ enum code apply_late_issue(struct ca *ca, const struct ca_issue *i,
 
 /* ---- Revocations ---- */
 
+static const struct ca_revoke *lift_in(const struct ca_envelope *env)
+{
+	return lift_by_ids(env->commands, env->commands_n);
+}
+
 /* Nonces are kept from the node's last statement on, so an envelope that
  * expired before that could be a replay. */
 static bool check_late(const struct ca_view *v, uint64_t node,
@@ -169,7 +175,8 @@ static bool check_late(const struct ca_view *v, uint64_t node,
 	const struct ca_node *n = ca_view_node(v, node);
 
 	for (size_t i = 0; i < env->commands_n; i++)
-		if (env->commands[i].kind != CA_ADMIN_REVOKE)
+		if (env->commands[i].kind != CA_ADMIN_REVOKE &&
+		    (v->level < CA_LEVEL_1_3 || lift_in(env) == NULL))
 			return forbid(out, CA_NOT_ALLOWED,
 			    "only revocations are accepted without a quorum");
 	if (n == NULL || n->removed)
@@ -211,6 +218,10 @@ enum code ca_may_revoke_late(struct ca *ca, uint64_t node, uint64_t received_ms,
 	if (rc != E_OK || !check_late(v, node, received_ms, env, out) ||
 	    (rc = envelope_check(ca, env, received_ms, out, e)) != E_OK)
 		return rc;
+	if (lift_in(env) != NULL) {
+		(void)(refused(out) || lift_check(lift_in(env), out));
+		return E_OK;
+	}
 	for (size_t i = 0; i < env->commands_n && rc == E_OK && !refused(out);
 	     i++)
 		rc = check_command(ca, &env->commands[i].u.revoke, out, e);
@@ -222,6 +233,16 @@ static enum code refuse_repeat(struct ca_result *out)
 	return refuse(out, CA_REPLAYED, "this command was already applied");
 }
 
+static enum code keep_wider(struct ca *ca, const struct ca_envelope *env,
+    struct cover *c, struct err *e)
+{
+	enum code rc = ca->meta.level >= CA_LEVEL_1_3 && c->by != CA_REVOKE_MANY
+			   ? lift_backdate(ca, env->nonce, c, e)
+			   : E_NOTFOUND;
+
+	return rc == E_NOTFOUND ? cover_keep(ca, c, e) : rc;
+}
+
 /* Another node has logged the envelope, with the times `had`.  This receipt
  * only adds what those do not cover, so a lifted block stays lifted. */
 static enum code widen(struct ca *ca, const struct ca_envelope *env,
@@ -231,6 +252,8 @@ static enum code widen(struct ca *ca, const struct ca_envelope *env,
 	bool adds = false;
 	enum code rc = envelope_check(ca, env, at.latest_ms, out, e);
 
+	if (rc == E_OK && !refused(out) && lift_in(env) != NULL)
+		return lift_receive(ca, lift_in(env), at.earliest_ms, e);
 	for (size_t i = 0; i < env->commands_n && rc == E_OK && !refused(out);
 	     i++) {
 		const struct ca_revoke *r = &env->commands[i].u.revoke;
@@ -244,7 +267,7 @@ static enum code widen(struct ca *ca, const struct ca_envelope *env,
 			c.until_ms = had.earliest_ms;
 		adds = true;
 		if ((rc = revoke_check(ca, r, out, e)) == E_OK &&
-		    !refused(out) && (rc = cover_keep(ca, &c, e)) == E_OK)
+		    !refused(out) && (rc = keep_wider(ca, env, &c, e)) == E_OK)
 			rc = sweep_begin(ca, &c, out, e);
 	}
 	return rc != E_OK || adds || refused(out) ? rc : refuse_repeat(out);

@@ -35,12 +35,26 @@ struct ca_unlogged {
 	struct ca_lineage lineage;
 };
 
+/* The lifts in a node's journal.  id: as in ca/model/blocks.h. */
+struct ca_lifts {
+	bool (*have)(const void *ctx, enum ca_revoke_by by, struct span what,
+	    const uint8_t *id);
+	const void *ctx;
+};
+
+/* Do those end every block of the row?  lifts may be NULL. */
+bool ca_block_is_lifted(const struct ca_block *b, const struct ca_lifts *lifts);
+/* The row of a blocked name, which borrows as ca_block_next's.  E_NOTFOUND. */
+enum code ca_block_get(const struct ca *ca, enum ca_revoke_by by,
+    struct span what, struct ca_block *out, struct err *e) MUST_CHECK;
+
 /* As ca_may_issue.  parent: i's parent, or NULL to look for it in the log.
- * *lineage is i's own, and borrows from ca until the next call on it. */
+ * lifts may be NULL.  *lineage is i's own, and borrows from ca until the next
+ * call on it. */
 enum code ca_may_issue_after(struct ca *ca, uint64_t proposer, uint64_t time_ms,
     const struct ca_issue *i, const struct ca_unlogged *parent,
-    struct ca_lineage *lineage, struct ca_result *out,
-    struct err *e) MUST_CHECK;
+    const struct ca_lifts *lifts, struct ca_lineage *lineage,
+    struct ca_result *out, struct err *e) MUST_CHECK;
 
 /* Would a late entry with this envelope be admitted?  It checks the signatures
  * and the commands' form and size, but does not run them.  Errors: as

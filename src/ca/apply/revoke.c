@@ -13,6 +13,7 @@
 #include "base/text.h"
 #include "ca/apply/block.h"
 #include "ca/apply/cover.h"
+#include "ca/apply/offline.h"
 #include "ca/model/scopes.h"
 #include "ca/model/words.h"
 #include "ca/state/long_lived.h"
@@ -264,6 +265,21 @@ static enum code walk_begun(
 	return rc;
 }
 
+enum code revoke_unfinished(
+    struct ca *ca, const struct ca_revoke *c, bool stop, struct err *e)
+{
+	struct revoking r = {.ca = ca, .by_pod = c->by != CA_REVOKE_IDENTITY};
+	uint8_t key[REVOKING_KEY_LEN];
+	uint64_t from;
+	enum code rc;
+
+	sha256_of(r.hash, c->what);
+	rc = scope_is_kind(c->by) ? E_NOTFOUND : walk_begun(&r, &from, e);
+	return rc == E_OK && stop
+		   ? state_del(ca, CA_T_REVOKING, walk_key(key, &r), e)
+		   : rc;
+}
+
 enum code revoke_go_on(struct ca *ca, bool *more, struct err *e)
 {
 	struct revoking r = {.ca = ca};
@@ -370,12 +386,30 @@ static enum code backdate_block(struct ca *ca, const struct ca_revoke *r,
 
 	if (!is_swept(ca) || !cover_is_timed(r->by))
 		return E_OK;
-	if ((rc = block_get(ca, r->by, r->what, &b, e)) != E_OK)
+	if ((rc = ca_block_get(ca, r->by, r->what, &b, e)) != E_OK)
 		return rc;
 	before.until_ms = b.since_ms;
 	if (c.from_ms < b.since_ms)
 		rc = cover_keep(ca, &before, e);
 	return rc == E_OK ? sweep_begin(ca, &c, out, e) : rc;
+}
+
+static enum code add_block(
+    struct ca *ca, const struct ca_revoke *r, bool *had, struct err *e)
+{
+	struct standing s;
+	enum code rc = standing_get(ca, r, &s, e);
+
+	*had = s.all.n > 0;
+	if (rc != E_OK)
+		return rc;
+	s.index = ca->at;
+	blocks_add(&s.all, ca->nonce,
+	    &(struct ca_block){.since_ms = cover_now(ca, r).from_ms,
+		.reason = r->reason,
+		.comment = r->comment},
+	    ca->at);
+	return standing_put(ca, &s, e);
 }
 
 /* *had: it is blocked already, and since then.  The new index then voids the
@@ -385,8 +419,11 @@ static enum code put_block(
 {
 	uint8_t key[CA_BLOCK_KEY_LEN];
 	struct ca_block b;
-	enum code rc = block_get(ca, r->by, r->what, &b, e);
+	enum code rc;
 
+	if (ca->meta.level >= CA_LEVEL_1_3)
+		return add_block(ca, r, had, e);
+	rc = ca_block_get(ca, r->by, r->what, &b, e);
 	*had = rc == E_OK;
 	if (rc == E_NOTFOUND)
 		b = (struct ca_block){.by = r->by,
@@ -612,7 +649,7 @@ static enum code check_named(struct ca *ca, const struct ca_revoke *c,
 	return E_OK;
 }
 
-static bool check_comment(struct span rest, struct ca_result *out)
+bool revoke_check_comment(struct span rest, struct ca_result *out)
 {
 	uint32_t c;
 
@@ -628,7 +665,7 @@ static bool check_comment(struct span rest, struct ca_result *out)
 enum code revoke_check(struct ca *ca, const struct ca_revoke *c,
     struct ca_result *out, struct err *e)
 {
-	if (!check_comment(c->comment, out))
+	if (!revoke_check_comment(c->comment, out))
 		return E_OK;
 	if (!reason_known(c->reason))
 		return refuse(out, CA_BAD_FORMAT,
@@ -654,6 +691,10 @@ enum code apply_revoke(struct ca *ca, const struct ca_revoke *c,
 
 	if (rc != E_OK || out->outcome != CA_OK)
 		return rc;
+	if (is_swept(ca) && ca->meta.level >= CA_LEVEL_1_3 &&
+	    revocation_blocks(c) &&
+	    (rc = lift_preceded(ca, cover_now(ca, c), out, e)) != E_NOTFOUND)
+		return rc;
 	if (scope_is_kind(c->by)) {
 		rc = put_block(ca, c, &had, e);
 		return rc == E_OK ? backdate_block(ca, c, out, e) : rc;
@@ -669,59 +710,4 @@ enum code apply_revoke(struct ca *ca, const struct ca_revoke *c,
 	rc = walk_begun(&r, &from, e);
 	out->revoking |= rc == E_OK;
 	return rc == E_NOTFOUND ? E_OK : rc;
-}
-
-/* Release 1.1 names no block.  Its lift counts where it did not have to wait
- * for a second signature. */
-static bool lift_means(const struct ca_view *v, const struct ca_admin *lift,
-    const struct ca_block *b)
-{
-	uint64_t named = lift->u.revoke.block_index;
-
-	return named == b->index ||
-	       (named == 0 && ca_signatures_for(&v->policy, lift, 1) == 1);
-}
-
-enum code apply_lift(struct ca *ca, const struct ca_view *v,
-    const struct ca_admin *lift, struct ca_result *out, struct err *e)
-{
-	const struct ca_revoke *c = &lift->u.revoke;
-	struct revoking r = {.ca = ca, .by_pod = c->by != CA_REVOKE_IDENTITY};
-	uint8_t key[CA_BLOCK_KEY_LEN];
-	struct ca_block was;
-	struct cover ended = {
-	    .by = c->by, .what = c->what, .until_ms = ca->meta.time_ms};
-	uint64_t from;
-	enum code rc;
-
-	if (!check_comment(c->comment, out))
-		return E_OK;
-	if (c->by == CA_REVOKE_SERIAL || c->by == CA_REVOKE_MANY)
-		return refuse(out, CA_BAD_FORMAT,
-		    "a certificate's revocation cannot be lifted; request a "
-		    "new certificate");
-	rc = block_get(ca, c->by, c->what, &was, e);
-	if (rc == E_NOTFOUND)
-		return refuse(out, CA_NOT_FOUND, "the %s is not blocked",
-		    revoke_word(c->by));
-	if (rc != E_OK)
-		return rc;
-	if (!lift_means(v, lift, &was))
-		return refuse(out, CA_STALE,
-		    "the %s was blocked again at log index %llu, after this "
-		    "lift was requested; review that with `quorate audit` "
-		    "before you request another, with this release's command",
-		    revoke_word(c->by), (unsigned long long)was.index);
-	/* What is not revoked yet would renew itself. */
-	sha256_of(r.hash, c->what);
-	rc = scope_is_kind(c->by) ? E_NOTFOUND : walk_begun(&r, &from, e);
-	if (rc == E_OK)
-		return refuse(out, CA_CONFLICT,
-		    "its certificates are still being revoked; lift the block "
-		    "when that has finished");
-	ended.reason = was.reason;
-	ended.from_ms = was.since_ms;
-	if (rc != E_NOTFOUND || (rc = cover_keep(ca, &ended, e)) != E_OK)
-		return rc;
-	return state_del(ca, CA_T_BLOCK, block_key(key, c->by, c->what), e);
 }

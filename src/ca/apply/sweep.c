@@ -9,6 +9,7 @@
 #include "ca/apply/cover.h"
 #include "ca/apply/offline_crl.h"
 #include "ca/model/holders.h"
+#include "ca/model/scopes.h"
 #include "ca/state/long_lived.h"
 
 /* A portion's work, in rows read.  To decode one and find its parent counts as
@@ -48,15 +49,26 @@ static enum code next_record(
 	    s->ca, next > first ? next : first, false, out, e);
 }
 
-/* Saves decoding.  A renewal has the identity and the holders of its parent. */
-static bool may_matter(const struct cover *c, const struct record_row *row)
+/* The walk of revoke.c takes the certificates of a blocked identity, pod or
+ * machine, but cannot end at a time.  So after a lift the sweep does that. */
+static bool replaces_walk(const struct ca *ca, const struct cover *c)
 {
+	return ca->meta.level >= CA_LEVEL_1_3 && c->until_ms != COVER_NEVER &&
+	       c->by != CA_REVOKE_MANY && !scope_is_kind(c->by);
+}
+
+/* Saves decoding.  A renewal has the identity and the holders of its parent. */
+static bool may_matter(const struct sweep *s, const struct record_row *row)
+{
+	const struct cover *c = &s->cover;
+
 	if (row->identity.len == 0)
 		return false;
-	/* The walk of revoke.c takes the identity's own certificates. */
 	if (c->by == CA_REVOKE_IDENTITY)
 		return row->pod.len == 0 || row->profile.len != 0 ||
-		       holders_read(row->pod).agent.len != 0;
+		       holders_read(row->pod).agent.len != 0 ||
+		       (replaces_walk(s->ca, c) &&
+			   span_eq(row->identity, c->what));
 	if (c->by != CA_REVOKE_MANY)
 		return true;
 	return row->not_after_s + CA_CRL_LIFE_S >= c->until_ms / 1000 &&
@@ -109,8 +121,7 @@ static enum code portion(struct sweep *s, struct err *e)
 	while ((rc = next_record(s, &row, e)) == E_OK &&
 	       s->work++ < PORTION_WORK && s->ca->undo_n < CA_PORTION) {
 		s->row.next = row.record.index + 1;
-		if (may_matter(&s->cover, &row) &&
-		    (rc = judge(s, &row, e)) != E_OK)
+		if (may_matter(s, &row) && (rc = judge(s, &row, e)) != E_OK)
 			return rc;
 	}
 	if (rc == E_NOTFOUND)
@@ -128,15 +139,20 @@ static enum code find_start(
 	uint64_t now_ms = s->ca->meta.time_ms, back_ms;
 	enum code rc;
 
-	if (c->by != CA_REVOKE_MANY) {
+	if (c->by != CA_REVOKE_MANY && !replaces_walk(s->ca, c)) {
 		rc = index_since(s->ca, c->from_ms, &s->row.dense, e);
 		s->row.next = s->row.dense;
 		return rc;
 	}
 	back_ms = now_ms > c->until_ms ? now_ms - c->until_ms : 0;
+	s->row.next = 1;
+	if (c->by != CA_REVOKE_MANY)
+		return oldest_alive(s->ca, 0,
+		    (now_ms - (c->from_ms < now_ms ? c->from_ms : now_ms)) /
+			1000,
+		    &s->row.dense, e);
 	if (c->select->issuers_n > 0)
 		back_ms += LATE_KEPT_MS;
-	s->row.next = 1;
 	return oldest_alive(
 	    s->ca, c->select->since_ms, back_ms / 1000, &s->row.dense, e);
 }

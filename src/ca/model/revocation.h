@@ -53,6 +53,7 @@ struct ca_revoke {
 	struct ca_select many; /* CA_REVOKE_MANY: not all of it is empty */
 	struct span comment;   /* level 7: for the audit trail; may be empty */
 	uint64_t block_index;  /* level 8, in a lift: that of its ca_block */
+	struct span block_ids; /* level 9, in a lift: see ca/model/blocks.h */
 };
 
 /* Who got a certificate at a door has it revoked there.  That is a node's word,

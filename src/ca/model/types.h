@@ -454,6 +454,7 @@ struct ca_block {
 	enum ca_reason reason;
 	struct span comment;
 	uint64_t index; /* of the last entry that ordered it; 0 below level 8 */
+	struct span each; /* level 9: its blocks, for blocks_read */
 };
 
 /* The root gives way to the next one in steps

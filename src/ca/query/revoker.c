@@ -5,6 +5,7 @@
 #include "base/list.h"
 #include "ca/query/search.h"
 #include "ca/internal.h"
+#include "ca/model/blocks.h"
 
 /* Limits of one search, past which the answer is that nobody knows. */
 #define ACTS_MAX 20000
@@ -21,6 +22,8 @@ struct lift {
 	enum ca_revoke_by by;
 	uint8_t name[SHA256_LEN];
 	uint64_t time_ms;
+	bool ends_all;
+	uint8_t id[BLOCK_ID_LEN]; /* otherwise, of the block that it ends */
 };
 
 struct finding {
@@ -42,18 +45,30 @@ struct finding {
 
 static const struct cover_receipt any_time = {0, COVER_NEVER};
 
+/* One for each block that a journaled lift names. */
 static enum code note_lift(
     struct finding *f, const struct ca_revoke *r, struct err *e)
 {
-	struct lift *l =
-	    list_grow(f->lifts, f->lifts_n, &f->lifts_cap, sizeof(*l));
+	size_t at = 0;
 
-	if (l == NULL)
-		return err_nomem(e);
-	f->lifts = l;
-	l += f->lifts_n++;
-	*l = (struct lift){.by = r->by, .time_ms = f->act.entry.time_ms};
-	sha256_of(l->name, r->what);
+	do {
+		struct lift *l =
+		    list_grow(f->lifts, f->lifts_n, &f->lifts_cap, sizeof(*l));
+
+		if (l == NULL)
+			return err_nomem(e);
+		f->lifts = l;
+		l += f->lifts_n++;
+		*l =
+		    (struct lift){.by = r->by, .time_ms = f->act.entry.time_ms};
+		sha256_of(l->name, r->what);
+		if (r->block_ids.len > 0)
+			memcpy(l->id, r->block_ids.p + at, BLOCK_ID_LEN);
+		l->ends_all =
+		    f->entry.offline_ms == 0 || block_id_is_index(l->id);
+		if (f->entry.offline_ms != 0)
+			l->time_ms = f->received.earliest_ms;
+	} while ((at += BLOCK_ID_LEN) < r->block_ids.len);
 	return E_OK;
 }
 
@@ -66,7 +81,10 @@ static bool covers_at(const struct finding *f, const struct ca_revoke *r,
 	sha256_of(name, c.what);
 	for (size_t i = 0; i < f->lifts_n; i++)
 		if (f->lifts[i].by == c.by &&
-		    memcmp(f->lifts[i].name, name, sizeof(name)) == 0)
+		    memcmp(f->lifts[i].name, name, sizeof(name)) == 0 &&
+		    (f->lifts[i].ends_all ||
+			memcmp(f->lifts[i].id, f->entry.u.admin.nonce,
+			    BLOCK_ID_LEN) == 0))
 			c.until_ms = f->lifts[i].time_ms;
 	return covers(&c, cert);
 }

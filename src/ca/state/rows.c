@@ -487,11 +487,14 @@ void row_block(struct row *r, void *row)
 	if (r->out == NULL) {
 		b->comment = SPAN_EMPTY;
 		b->index = 0;
+		b->each = SPAN_EMPTY;
 	}
 	if (b->comment.len > 0 || b->index != 0 || r->in.left > 0)
 		text(r, &b->comment);
 	if (b->index != 0 || r->in.left > 0)
 		u64(r, &b->index);
+	if (b->each.len > 0 || r->in.left > 0)
+		text(r, &b->each);
 }
 
 void row_late(struct row *r, void *row)

@@ -12,6 +12,7 @@
 #include "ca/apply/logout.h"
 #include "ca/apply/shared.h"
 #include "ca/internal.h"
+#include "ca/model/blocks.h"
 #include "ca/tlog/tlog.h"
 
 #define RANGES 32 /* of records */
@@ -230,6 +231,17 @@ static const struct {
     {CA_T_POLLED, SHA256_LEN},
 };
 
+static enum code read_block(struct span val, struct err *e)
+{
+	struct ca_block row;
+	struct blocks all;
+	enum code rc = row_read(val, row_block, &row, e);
+
+	return rc != E_OK || blocks_read(&all, &row)
+		   ? rc
+		   : err_set(e, E_CORRUPT, "a block's row");
+}
+
 static enum code read_crl(struct span key, struct span val, struct err *e)
 {
 	struct ca_crl c;
@@ -269,7 +281,6 @@ static enum code read_row(
 {
 	struct ca_join_token token;
 	struct revoked_row revoked;
-	struct ca_block block;
 	struct ca_acme_account account;
 	struct ca_acme_order order;
 	struct ca_responder responder;
@@ -295,7 +306,7 @@ static enum code read_row(
 	case CA_T_RESPONDER: return row_read(val, row_responder, &responder, e);
 	case CA_T_SHARE: return row_read(val, row_share, &share, e);
 	case CA_T_POLLED: return row_read(val, row_polled, &polled, e);
-	case CA_T_BLOCK: return row_read(val, row_block, &block, e);
+	case CA_T_BLOCK: return read_block(val, e);
 	case CA_T_CRL: return read_crl(key, val, e);
 	case CA_T_UPSTREAM_CRL: return read_upstream_crl(key, val, e);
 	case CA_T_FLAGGED: return read_flagged(key, val, e);

@@ -6,6 +6,7 @@
 #include "ca/apply/rebase.h"
 #include "cli/approval/afterwards.h"
 #include "cli/certs/enforcement.h"
+#include "cli/certs/lift.h"
 #include "cli/certs/revoke_deny.h"
 #include "cli/certs/revoke_idle.h"
 #include "cli/certs/revoke_wait.h"
@@ -144,6 +145,20 @@ static enum code tell_unlogged(
 		   : rc;
 }
 
+/* Some node has not applied it from the log. */
+static enum code finish_lift(
+    struct cli_args *a, const struct afterwards *w, struct err *e)
+{
+	enum code rc = lift_finish(a, w->s, request_envelope(w->r)->commands,
+	    w->index, json_pack("{s:O}", "orders", w->r->acts), e);
+
+	return rc == E_OK && w->strict
+		   ? err_set(e, E_UNAVAILABLE,
+			 "--wait all: not every node has applied the lift from "
+			 "the log")
+		   : rc;
+}
+
 static enum code finish_in_json(
     struct cli_args *a, struct afterwards *w, struct err *e)
 {
@@ -212,6 +227,7 @@ static enum code submit(struct cli_args *a, struct session *s,
 	    .strict = cli_value(a, "--wait") != NULL,
 	    .wait = cli_value(a, "--wait") != NULL ||
 		    span_eq_str(buf_span(&r->file.afterwards), ORDER_WAITS)};
+	bool lifts = request_envelope(r)->commands->kind == CA_ADMIN_LIFT_BLOCK;
 	struct revoke_deny deny;
 	bool denied;
 	enum code rc;
@@ -223,8 +239,12 @@ static enum code submit(struct cli_args *a, struct session *s,
 	if (rc == E_OK)
 		enforcement_follow(s, request_envelope(r)->commands,
 		    request_envelope(r)->commands_n, w.index);
-	if (rc != E_OK)
+	if (rc != E_OK && !lifts)
 		deliver_print(a->err, s);
+	else if (rc != E_OK)
+		s->delivery = NULL;
+	else if (lifts && !lift_is_everywhere(s))
+		rc = finish_lift(a, &w, e);
 	else if (w.index == 0)
 		rc = tell_unlogged(a, &w, e);
 	else if (a->form == FORM_JSON)
@@ -255,7 +275,8 @@ static enum code dispatch(
 		    a->operands[0],
 		    r->recovery.restores ? "snapshot restore"
 					 : "recover --alone");
-	if ((rc = revoke_deny_usage(a, block_of(s, r), e)) != E_OK)
+	if ((rc = revoke_deny_usage(
+		 s, p->env.commands, p->env.commands_n, e)) != E_OK)
 		return rc;
 	if (!r->logged &&
 	    ((rc = left_after(s, r->v, &p->env, e)) != E_OK ||

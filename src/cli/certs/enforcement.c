@@ -199,7 +199,7 @@ void enforcement_follow(struct session *s, const struct ca_admin *commands,
 	struct err e = {0};
 	enum code rc;
 
-	if (!deliver_takes(commands, n))
+	if (!deliver_revokes(commands, n))
 		return;
 	if ((rc = inquiry_open(&in, s, &q, &e)) == E_OK &&
 	    (rc = ask_briefly(in, &merging, &e)) == E_OK &&

@@ -9,6 +9,7 @@
 #include "cli/certs/certs.h"
 #include "cli/certs/enforcement.h"
 #include "cli/certs/imported.h"
+#include "cli/certs/lift.h"
 #include "cli/certs/revoke_block.h"
 #include "cli/certs/revoke_deny.h"
 #include "cli/certs/revoke_idle.h"
@@ -282,8 +283,6 @@ static enum code submit_unless_idle(
 {
 	enum code rc = revoke_check_idle(s, n, index, e);
 
-	if (rc == E_OK)
-		rc = revoke_name_block(s, e);
 	if (rc != E_OK || *index == 0)
 		return rc == E_OK
 			   ? session_submit(s, s->commands, n, LOOK, index, e)
@@ -298,7 +297,7 @@ static enum code submit_and_deny(
     struct session *s, size_t n, uint64_t *index, bool *denied, struct err *e)
 {
 	const struct ca_revoke *block = revoke_deny_block(s, s->commands, n);
-	enum code rc = revoke_deny_usage(s->args, block, e);
+	enum code rc = revoke_deny_usage(s, s->commands, n, e);
 	struct revoke_deny deny;
 
 	if (rc == E_OK)
@@ -310,7 +309,7 @@ static enum code submit_and_deny(
 	if (rc == E_OK)
 		enforcement_follow(s, s->commands, n, *index);
 	if (s->ordered && cli_flag(s->args, "--kube-context"))
-		fputs("quorate: no deny rule is written yet; give "
+		fputs("quorate: no deny rule is changed yet; give "
 		      "--kube-context to quorate submit.\n",
 		    s->err);
 	return rc;
@@ -331,6 +330,16 @@ static enum code submit_and_tell(struct cli_args *a, struct session *s,
 		    "quorate: nothing was blocked either; --block-only blocks "
 		    "without revoking.\n",
 		    a->err);
+	if (rc == E_OK && lift && !lift_is_everywhere(s))
+		return lift_finish(a, s, s->commands, index,
+		    json_pack("{s:b, s:b, s:i, s:i, s:b, s:b, s:i}", "lifted",
+			true, "blocked", false, "revoked", 0, "revoked_before",
+			0, "revoking", false, "published_everywhere", false,
+			"issuers", 0),
+		    e);
+	if (rc != E_OK && lift)
+		return rc == E_NOTFOUND ? lift_point_elsewhere(s, s->commands, e)
+					: rc;
 	if (rc == E_OK && s->delivery != NULL && index == 0)
 		return tell_unlogged(a, s, e);
 	if (rc == E_OK && !lift)
@@ -373,12 +382,16 @@ static enum code submit(struct cli_args *a, struct session *s,
 	size_t n = revoke_block_given(a) ? revoke_block_add(a, s, scope) : 1;
 	struct revoke_wait w = {
 	    .commands = s->commands, .n = n, .lacking = json_array()};
-	bool denied;
-	enum code rc = submit_and_tell(a, s, selected, n, &w, &denied, e);
+	struct buf ids = {0};
+	bool denied = true;
+	enum code rc = cli_flag(a, "--lift") ? lift_prepare(s, &ids, e) : E_OK;
 
+	if (rc == E_OK)
+		rc = submit_and_tell(a, s, selected, n, &w, &denied, e);
 	if (rc == E_OK && !denied)
 		a->exit = EXIT_FAILED;
 	json_decref(w.lacking);
+	buf_free(&ids);
 	return rc;
 }
 
@@ -462,8 +475,7 @@ static enum code run(struct cli_args *a, struct err *e)
 	    (rc = session_open(&s, a, SESSION_OPERATOR, e)) != E_OK)
 		return rc;
 	s->copy_to = cli_value(a, "--out");
-	if (!cli_flag(a, "--lift"))
-		rc = deliver_begin(s, e);
+	rc = deliver_begin(s, e);
 	if (rc == E_OK && s->local != NULL)
 		local_warn(s);
 	if (rc == E_OK && names_serial(a))
@@ -501,7 +513,9 @@ const struct cli_command cli_revoke[] = {
 		CLI_TARGET},
 	    {"--force", NULL,
 		"with --pod: revoke a certificate that other pods share "
-		"(ambient mode); with deny rules: block a part of Istio",
+		"(ambient mode); with deny rules: block a part of Istio; with "
+		"--lift and no quorum: remove the deny rule although no CRL lists "
+		"the revoked certificates",
 		CLI_PLAIN},
 	    {"--machine", "NAME",
 		"with --cluster: revoke all certificates of a Kubernetes "

@@ -67,7 +67,7 @@ size_t revoke_block_add(
 	return at + 1;
 }
 
-static void tell_scope(FILE *f, const struct ca_revoke *r)
+void revoke_block_tell_scope(FILE *f, const struct ca_revoke *r)
 {
 	struct span rest = r->what;
 	struct span first = name_next_part(&rest, '/');
@@ -87,13 +87,13 @@ void revoke_block_tell_dry_run(FILE *f, const struct ca_select *many)
 	struct ca_revoke block = {0};
 
 	scope_of_selection(&block, many, text);
-	tell_scope(f, &block);
+	revoke_block_tell_scope(f, &block);
 	fputs(" would be blocked from new certificates.\n", f);
 }
 
 void revoke_block_tell(FILE *f, const struct ca_admin *command)
 {
-	tell_scope(f, &command->u.revoke);
+	revoke_block_tell_scope(f, &command->u.revoke);
 	fputs(command->kind == CA_ADMIN_LIFT_BLOCK
 		  ? " is no longer blocked; revoked certificates stay revoked"
 		  : " is blocked from new certificates until you run revoke "

@@ -24,5 +24,7 @@ void revoke_block_tell(FILE *f, const struct ca_admin *command);
 void revoke_block_tell_dry_run(FILE *f, const struct ca_select *many);
 /* Warns about istiods that sign by themselves, which no block stops. */
 void revoke_block_warn(struct session *s, const struct ca_select *many);
+/* Such as "Namespace shop of cluster west". */
+void revoke_block_tell_scope(FILE *f, const struct ca_revoke *r);
 
 #endif

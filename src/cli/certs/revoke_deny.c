@@ -2,10 +2,14 @@
 
 #include <string.h>
 
+#include "base/text.h"
+#include "ca/model/blocks.h"
 #include "cli/certs/inquiry.h"
 #include "cli/certs/revoke_idle.h"
 #include "cli/kube/deny_context.h"
 #include "cli/term/output.h"
+#include "json/deny_marks.h"
+#include "wire/wire.h"
 
 static bool rule_of(char rule[DENY_RULE_SIZE], const struct session *s,
     const struct ca_revoke *r)
@@ -26,10 +30,14 @@ const struct ca_revoke *revoke_deny_block(
 	return NULL;
 }
 
-enum code revoke_deny_usage(
-    const struct cli_args *a, const struct ca_revoke *block, struct err *e)
+enum code revoke_deny_usage(const struct session *s,
+    const struct ca_admin *commands, size_t n, struct err *e)
 {
-	if (block != NULL || !cli_flag(a, "--kube-context"))
+	char rule[DENY_RULE_SIZE];
+
+	if (!cli_flag(s->args, "--kube-context") ||
+	    revoke_deny_block(s, commands, n) != NULL ||
+	    rule_of(rule, s, lift_by_ids(commands, n)))
 		return E_OK;
 	return cli_usage(e,
 	    "--kube-context writes a deny rule, which needs the block of a "
@@ -102,10 +110,13 @@ enum code revoke_deny_guard(
 static bool write_in(
     struct session *s, const char *context, const struct deny_blocks *b)
 {
-	char cluster[CA_NAME_MAX + 1];
+	struct deny_context did;
 	struct err e = {0};
-	enum code rc = deny_context_write(s->args, context, b, cluster, &e);
+	enum code rc = deny_context_write(s->args, context, b, &did, &e);
 
+	if (rc == E_OK && did.some_lack)
+		rc = err_set(&e, E_CONFLICT,
+		    "the block has been lifted; run quorate revoke again");
 	if (rc != E_OK) {
 		err_wrap(&e, rc,
 		    "the revocation is accepted, but context %s lacks its deny "
@@ -114,10 +125,27 @@ static bool write_in(
 		output_error(s->err, e.text);
 		return false;
 	}
-	json_object_set(s->denied, cluster, json_true());
+	json_object_set(s->denied, did.cluster, json_true());
 	(void)fprintf(s->args->form == FORM_JSON ? s->err : s->args->out,
-	    "The deny rule is written in cluster %s.\n", cluster);
+	    "The deny rule is written in cluster %s.\n", did.cluster);
 	return true;
+}
+
+/* Of the envelope that nodes have journaled; NULL: out of memory. */
+static json_t *journaled_blocks(const struct session *s)
+{
+	struct wire_memory *mem = NULL;
+	struct ca_envelope env;
+	json_t *blocks = json_object();
+
+	if (wire_envelope_decode(buf_span(&s->delivered), &env, &mem, NULL) !=
+		E_OK ||
+	    !deny_blocks_set(blocks, env.nonce, true)) {
+		json_decref(blocks);
+		blocks = NULL;
+	}
+	wire_free(mem);
+	return blocks;
 }
 
 static bool write_all(
@@ -137,7 +165,8 @@ static bool write_all(
 	}
 	if (index == 0) /* any node may have it, at any index */
 		b.journaled_at = INT64_MAX;
-	b.accepted = json_pack("{s:b}", rule, true);
+	b.accepted = json_pack(
+	    "{s:o}", rule, index == 0 ? journaled_blocks(s) : json_true());
 	if (session_keep(s, b.accepted, NULL) != E_OK ||
 	    session_keep(s, s->denied = json_object(), NULL) != E_OK) {
 		s->denied = NULL;
@@ -147,6 +176,60 @@ static bool write_all(
 	for (size_t i = 0;
 	     (context = cli_nth(s->args, "--kube-context", i)) != NULL; i++)
 		ok &= write_in(s, context, &b);
+	return ok;
+}
+
+/* --force also ends the nodes' holds, as in deny_journal.c. */
+static json_t *lifted_blocks(
+    const struct ca_admin *lift, const struct verdict_facts *f)
+{
+	const struct span ids = lift->u.revoke.block_ids;
+	json_t *blocks = json_object();
+	bool ok = true;
+
+	for (size_t at = 0; at < ids.len; at += BLOCK_ID_LEN) {
+		char id[2 * BLOCK_ID_LEN + 1];
+
+		hex_encode(id, ids.p + at, BLOCK_ID_LEN);
+		ok &= deny_blocks_set(blocks, ids.p + at, false);
+		for (size_t i = 0; lift->force && i < f->members_n; i++)
+			ok &= deny_blocks_hold(
+			    blocks, id, f->members[i].id, false);
+	}
+	if (ok)
+		return blocks;
+	json_decref(blocks);
+	return NULL;
+}
+
+bool revoke_deny_lift(struct session *s, const struct ca_admin *lift,
+    const struct verdict_facts *f, bool *stays)
+{
+	struct deny_blocks b = {.trust_domain = buf_span(&s->trust_domain),
+	    .journaled_at = INT64_MAX,
+	    .accepted =
+		json_pack("{s:o}", f->means.rule, lifted_blocks(lift, f))};
+	const char *context;
+	bool ok = true;
+
+	*stays = false;
+	for (size_t i = 0;
+	     (context = cli_nth(s->args, "--kube-context", i)) != NULL; i++) {
+		struct deny_context did = {0};
+		struct err e = {0};
+		enum code rc = b.accepted == NULL ? err_nomem(&e)
+						  : deny_context_write(s->args,
+							context, &b, &did, &e);
+
+		*stays |= rc != E_OK || did.some_keep;
+		ok &= rc == E_OK;
+		if (rc == E_OK)
+			continue;
+		err_wrap(&e, rc, "the deny rule was not removed in context %s",
+		    context);
+		output_error(s->err, e.text);
+	}
+	json_decref(b.accepted);
 	return ok;
 }
 

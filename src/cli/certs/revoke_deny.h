@@ -3,13 +3,14 @@
 #ifndef QUORATE_CLI_REVOKE_DENY_H
 #define QUORATE_CLI_REVOKE_DENY_H
 
+#include "cli/certs/verdict.h"
 #include "cli/kube/kube_node.h"
 #include "cli/session/session.h"
 
 #define REVOKE_DENY_OPTIONS                                                    \
 	{"--kube-context", "CONTEXT",                                          \
-	    "write the block's deny rule with kubectl, for a cluster whose "   \
-	    "node is down",                                                    \
+	    "write or remove the block's deny rule with kubectl, for a "       \
+	    "cluster whose node is down",                                      \
 	    CLI_LIST},                                                         \
 	    KUBE_RELEASE_OPTIONS
 
@@ -18,9 +19,9 @@ const struct ca_revoke *revoke_deny_block(
     const struct session *s, const struct ca_admin *commands, size_t n);
 
 /* These two come before anything is sent.  block may be NULL.
- * Errors: E_INVAL (usage) for --kube-context without a block. */
-enum code revoke_deny_usage(const struct cli_args *a,
-    const struct ca_revoke *block, struct err *e) MUST_CHECK;
+ * Errors: E_INVAL (usage) for --kube-context without a block or its lift. */
+enum code revoke_deny_usage(const struct session *s,
+    const struct ca_admin *commands, size_t n, struct err *e) MUST_CHECK;
 /* Errors: E_DENIED if the rule may stop the mesh, and there is no --force. */
 enum code revoke_deny_guard(
     struct session *s, const struct ca_revoke *block, struct err *e) MUST_CHECK;
@@ -38,5 +39,10 @@ struct revoke_deny {
 void revoke_deny_begin(
     struct revoke_deny *d, struct session *s, const struct ca_revoke *block);
 bool revoke_deny_end(struct revoke_deny *d, enum code sent, uint64_t index);
+
+/* Removes the rule of a journaled lift through each --kube-context.  *stays: a
+ * policy may still have it.  False: a context failed, which is printed. */
+bool revoke_deny_lift(struct session *s, const struct ca_admin *lift,
+    const struct verdict_facts *f, bool *stays);
 
 #endif

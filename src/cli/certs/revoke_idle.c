@@ -7,12 +7,19 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "ca/model/blocks.h"
 #include "ca/model/words.h"
 #include "cli/session/everywhere.h"
 #include "cli/session/view.h"
 #include "cli/term/output.h"
 
 #define BLOCKS "/v1/blocks?consistency=linearizable"
+
+bool revoke_row_is_of(const json_t *row, const struct ca_revoke *r)
+{
+	return strcmp(output_string(row, "kind"), revoke_word(r->by)) == 0 &&
+	       span_eq_str(r->what, output_string(row, "what"));
+}
 
 static const json_t *find_block(const json_t *answer, const struct ca_revoke *r)
 {
@@ -21,9 +28,7 @@ static const json_t *find_block(const json_t *answer, const struct ca_revoke *r)
 
 	json_array_foreach(json_object_get(answer, "blocks"), i, row)
 	{
-		if (strcmp(output_string(row, "kind"), revoke_word(r->by)) ==
-			0 &&
-		    span_eq_str(r->what, output_string(row, "what")))
+		if (revoke_row_is_of(row, r))
 			return row;
 	}
 	return NULL;
@@ -136,7 +141,7 @@ bool revoke_is_lifted(struct session *s, const struct ca_revoke *block)
 {
 	json_t *answer;
 
-	return block->by != CA_REVOKE_SERIAL && block->by != CA_REVOKE_MANY &&
+	return revocation_blocks(block) &&
 	       session_get(s, BLOCKS, &answer, NULL) == E_OK &&
 	       find_block(answer, block) == NULL;
 }
@@ -148,8 +153,7 @@ enum code revoke_name_block(struct session *s, struct err *e)
 	json_t *answer;
 	enum code rc;
 
-	if (s->commands[0].kind != CA_ADMIN_LIFT_BLOCK ||
-	    (session_seen(s, &v, NULL) == E_OK && v->level < CA_LEVEL_1_2))
+	if (session_seen(s, &v, NULL) == E_OK && v->level < CA_LEVEL_1_2)
 		return E_OK;
 	if ((rc = session_get(s, BLOCKS, &answer, e)) == E_OK)
 		r->block_index = output_number(find_block(answer, r), "index");

@@ -9,7 +9,8 @@
 
 /* *refused: it was read, and the write failed. */
 static enum code attempt(const char *context, const struct deny_place *at,
-    const struct deny_blocks *b, bool *refused, struct err *e)
+    const struct deny_blocks *b, struct deny_context *out, bool *refused,
+    struct err *e)
 {
 	const struct kubectl k = {.context = context, .ns = at->ns};
 	struct deny_plan plan = {0};
@@ -29,13 +30,17 @@ static enum code attempt(const char *context, const struct deny_place *at,
 				  : kubectl_create(&k, plan.policy, false, e);
 		*refused = rc != E_OK;
 	}
+	if (rc == E_OK) {
+		out->some_keep |= plan.kept > 0;
+		out->some_lack |= plan.kept == 0;
+	}
 	deny_plan_free(&plan);
 	json_decref(have);
 	return rc;
 }
 
 static enum code write_all(const char *context, const struct config *c,
-    const struct deny_blocks *b, struct err *e)
+    const struct deny_blocks *b, struct deny_context *out, struct err *e)
 {
 	const struct config_list *rows = &c->kubernetes_deny_policies;
 	enum code rc = E_OK;
@@ -50,7 +55,7 @@ static enum code write_all(const char *context, const struct config *c,
 			continue;
 		any = true;
 		for (int k = 0; again && k < ATTEMPTS; k++)
-			rc = attempt(context, &at, b, &again, e);
+			rc = attempt(context, &at, b, out, &again, e);
 	}
 	if (any)
 		return rc;
@@ -62,21 +67,21 @@ static enum code write_all(const char *context, const struct config *c,
 }
 
 enum code deny_context_write(const struct cli_args *a, const char *context,
-    const struct deny_blocks *b, char cluster[CA_NAME_MAX + 1], struct err *e)
+    const struct deny_blocks *b, struct deny_context *out, struct err *e)
 {
 	struct kube_node node;
 	enum code rc = kube_node_open_in(&node, a, context, e);
 
-	cluster[0] = '\0';
+	*out = (struct deny_context){0};
 	if (rc == E_OK &&
 	    !span_eq_str(b->trust_domain, node.config.trust_domain))
 		rc = err_set(e, E_CONFLICT,
 		    "its node belongs to another trust domain, %s",
 		    node.config.trust_domain);
 	if (rc == E_OK) {
-		span_copy(
-		    cluster, CA_NAME_MAX + 1, span_str(node.config.cluster));
-		rc = write_all(context, &node.config, b, e);
+		span_copy(out->cluster, sizeof(out->cluster),
+		    span_str(node.config.cluster));
+		rc = write_all(context, &node.config, b, out, e);
 	}
 	kube_node_close(&node);
 	return rc;

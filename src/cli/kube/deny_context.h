@@ -6,12 +6,16 @@
 #include "cli/cli.h"
 #include "json/deny_policy.h"
 
-/* Adds b->accepted to each policy of that context's cluster.  `cluster` gets
- * its name, or "" if the chart cannot be read.  E_OK: the API server has the
- * rules. Errors: E_UNSUPPORTED if deny rules are off there, E_EXHAUSTED,
- * kubectl's. */
+struct deny_context {
+	char cluster[CA_NAME_MAX + 1];
+	/* Of its policies, for the one rule in b->accepted. */
+	bool some_keep, some_lack;
+};
+
+/* Brings b->accepted to each policy of that context's cluster.  Errors:
+ * E_UNSUPPORTED if deny rules are off there, E_EXHAUSTED, kubectl's. */
 enum code deny_context_write(const struct cli_args *a, const char *context,
-    const struct deny_blocks *b, char cluster[CA_NAME_MAX + 1],
+    const struct deny_blocks *b, struct deny_context *out,
     struct err *e) MUST_CHECK;
 
 #endif

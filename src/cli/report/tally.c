@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/list.h"
+#include "ca/model/blocks.h"
 #include "ca/model/covers.h"
 #include "ca/model/names.h"
 #include "wire/wire.h"
@@ -29,6 +30,7 @@ struct order {
 	struct ca_select select;
 	uint8_t *bytes;
 	uint8_t nonce[CA_NONCE_LEN];
+	bool has_id; /* a lift names it by that nonce */
 };
 
 struct tally {
@@ -41,6 +43,7 @@ struct tally {
 	struct order *orders; /* that can cover a late certificate */
 	size_t orders_n, orders_cap;
 	json_t *revoked; /* each serial has its reason */
+	json_t *lifted;  /* each ID that a lift named has its earliest time */
 	uint64_t taken;  /* unexpired certificates, by this record */
 	struct ca_entry entry;
 };
@@ -49,8 +52,9 @@ struct tally *tally_new(const struct period *p)
 {
 	struct tally *t = calloc(1, sizeof(*t));
 
-	if (t == NULL || (t->revoked = json_object()) == NULL) {
-		free(t);
+	if (t == NULL || (t->revoked = json_object()) == NULL ||
+	    (t->lifted = json_object()) == NULL) {
+		tally_free(t);
 		return NULL;
 	}
 	t->period = *p;
@@ -62,6 +66,7 @@ void tally_free(struct tally *t)
 	if (t == NULL)
 		return;
 	json_decref(t->revoked);
+	json_decref(t->lifted);
 	for (size_t i = 0; i < t->held_n; i++)
 		free(t->held[i].bytes);
 	for (size_t i = 0; i < t->orders_n; i++)
@@ -192,7 +197,9 @@ static enum code keep_order(
 		return err_nomem(e);
 	t->orders = o;
 	o += t->orders_n++;
-	*o = (struct order){.cover = *c, .select = *c->select};
+	*o = (struct order){.cover = *c,
+	    .select = *c->select,
+	    .has_id = t->level >= CA_LEVEL_1_3};
 	memcpy(o->nonce, t->entry.u.admin.nonce, CA_NONCE_LEN);
 	o->bytes = own((struct span *[]){&o->cover.what, &o->select.ns,
 	    &o->select.cluster, &o->select.profile, NULL});
@@ -209,6 +216,14 @@ static uint64_t first_receipt_ms(const struct tally *t)
 	return 0;
 }
 
+static uint64_t lifted_ms(const struct tally *t, const uint8_t *id)
+{
+	const json_t *ms =
+	    json_object_getn(t->lifted, (const char *)id, BLOCK_ID_LEN);
+
+	return ms != NULL ? (uint64_t)json_integer_value(ms) : COVER_NEVER;
+}
+
 /* again: it is another node's receipt, which brings no block back. */
 static enum code take_revocation(
     struct tally *t, const struct ca_revoke *r, bool again, struct err *e)
@@ -218,6 +233,9 @@ static enum code take_revocation(
 
 	if (again && r->by != CA_REVOKE_MANY)
 		c.until_ms = first_receipt_ms(t);
+	if (t->entry.offline_ms != 0 && revocation_blocks(r) &&
+	    lifted_ms(t, t->entry.u.admin.nonce) < c.until_ms)
+		c.until_ms = lifted_ms(t, t->entry.u.admin.nonce);
 	if (r->by != CA_REVOKE_SERIAL)
 		rc = keep_order(t, &c, e);
 	/* Below level 8, a late block is not backdated. */
@@ -227,15 +245,28 @@ static enum code take_revocation(
 	return rc == E_OK ? apply_cover(t, c, e) : rc;
 }
 
-static void take_lift(struct tally *t, const struct ca_revoke *r)
+/* A lift that a quorum applies ends every block of its name. */
+static enum code take_lift(
+    struct tally *t, const struct ca_revoke *r, struct err *e)
 {
-	for (size_t i = 0; i < t->orders_n; i++) {
-		struct cover *c = &t->orders[i].cover;
+	uint64_t ms = cover_receipt_of(&t->entry, t->now_ms).earliest_ms;
 
-		if (c->by == r->by && span_eq(c->what, r->what) &&
-		    c->until_ms == COVER_NEVER)
-			c->until_ms = t->now_ms;
+	for (size_t i = 0; i < t->orders_n; i++) {
+		struct order *o = &t->orders[i];
+		bool ends = t->entry.offline_ms == 0 || !o->has_id ||
+			    lift_names(r, o->nonce);
+
+		if (ends && o->cover.by == r->by &&
+		    span_eq(o->cover.what, r->what) && ms < o->cover.until_ms)
+			o->cover.until_ms = ms;
 	}
+	for (size_t at = 0; at < r->block_ids.len; at += BLOCK_ID_LEN)
+		if (ms < lifted_ms(t, r->block_ids.p + at) &&
+		    json_object_setn_new_nocheck(t->lifted,
+			(const char *)r->block_ids.p + at, BLOCK_ID_LEN,
+			json_integer((json_int_t)ms)) != 0)
+			return err_nomem(e);
+	return E_OK;
 }
 
 static void take_issuer_revocation(struct tally *t, const uint8_t *key_id)
@@ -273,7 +304,7 @@ static enum code take_commands(
 			rc =
 			    take_revocation(t, &c->u.revoke, !log->last.act, e);
 		} else if (c->kind == CA_ADMIN_LIFT_BLOCK) {
-			take_lift(t, &c->u.revoke);
+			rc = take_lift(t, &c->u.revoke, e);
 		} else if (c->kind == CA_ADMIN_REVOKE_ISSUER) {
 			take_issuer_revocation(t, c->u.revoke_issuer.issuer);
 		}

@@ -11,6 +11,7 @@
 
 #include "base/clock.h"
 #include "base/thread.h"
+#include "ca/model/blocks.h"
 #include "cli/session/audit.h"
 #include "cli/session/local.h"
 #include "cli/session/survey.h"
@@ -37,7 +38,7 @@ struct target {
 	bool silent;     /* it has cost one timeout, and is not asked again */
 	bool unanswered; /* it may have journaled an earlier copy */
 	bool online; /* it has a quorum, and takes commands only for the log */
-	bool blocks; /* its journal's copy stops issuance */
+	bool blocks; /* as in struct front_journaled */
 	json_t *revoked; /* how many certificates; NULL: it does not say */
 	struct err why;
 };
@@ -45,6 +46,7 @@ struct target {
 struct delivery {
 	struct session *s;
 	struct span signed_msg;
+	bool is_lift;
 	uint64_t index;   /* 0: it is not in the log */
 	enum code log_rc; /* E_UNAVAILABLE: it was not proposed */
 	struct err log_why;
@@ -92,6 +94,11 @@ enum code deliver_begin(struct session *s, struct err *e)
 }
 
 bool deliver_takes(const struct ca_admin *commands, size_t n)
+{
+	return deliver_revokes(commands, n) || lift_by_ids(commands, n) != NULL;
+}
+
+bool deliver_revokes(const struct ca_admin *commands, size_t n)
 {
 	for (size_t i = 0; i < n; i++)
 		if (commands[i].kind != CA_ADMIN_REVOKE)
@@ -433,23 +440,21 @@ static json_t *row_of(struct delivery *d, const json_t *member)
 	const char *why = t != NULL ? t->why.text : "it has no API address";
 	json_t *o = json_object();
 	const char *until;
-	bool unlimited;
+	bool in_force, unlimited;
 
 	if (outcome == UNREACHABLE && d->index != 0 && has_applied(d, node))
 		outcome = LOGGED;
+	in_force = outcome == LOGGED ||
+		   (outcome == JOURNALED && t->blocks != d->is_lift);
 	unlimited = outcome < JOURNALED &&
 		    (outcome == UNREACHABLE || t->online) &&
 		    others_may_have_quorum(d);
-	until = outcome == LOGGED || unlimited ||
-			(outcome == JOURNALED && t->blocks)
-		    ? NULL
-		    : window_end(d, node);
+	until =
+	    in_force || unlimited || d->is_lift ? NULL : window_end(d, node);
 	json_set(o, "id", json_u64(node));
 	json_set(o, "cluster", json_string(output_string(member, "cluster")));
 	json_set(o, "outcome", json_string(outcomes[outcome]));
-	json_set(o, "in_force",
-	    json_boolean(
-		outcome == LOGGED || (outcome == JOURNALED && t->blocks)));
+	json_set(o, "in_force", json_boolean(in_force));
 	if (outcome == JOURNALED && t->revoked != NULL)
 		json_set(o, "revoked", json_incref(t->revoked));
 	json_set(o, "may_issue_until",
@@ -478,6 +483,11 @@ static enum code add_rows(struct delivery *d, struct err *e)
 
 /* ---- All of it ---- */
 
+static const char *noun(const struct delivery *d)
+{
+	return d->is_lift ? "lift" : "revocation";
+}
+
 /* An offline node needs no quorum, so its refusal is the cause.  E_CONFLICT
  * only says that the node is not offline. */
 static const char *cause(const struct delivery *d)
@@ -502,10 +512,11 @@ static enum code verdict(const struct delivery *d, struct err *e)
 		return E_OK;
 	if (output_find(rows, "outcome", outcomes[UNKNOWN]) != NULL)
 		return err_set(e, E_TIMEOUT,
-		    "outcome unknown: no node confirmed the revocation; check "
-		    "each with `quorate audit --server NODE`");
-	return err_set(
-	    e, d->log_rc, "nothing is revoked or journaled: %s", cause(d));
+		    "outcome unknown: no node confirmed the %s; check "
+		    "each with `quorate audit --server NODE`",
+		    noun(d));
+	return err_set(e, d->log_rc, "nothing is %s or journaled: %s",
+	    d->is_lift ? "lifted" : "revoked", cause(d));
 }
 
 static enum code deliver(struct delivery *d, const char *look, struct err *e)
@@ -533,8 +544,20 @@ static enum code deliver(struct delivery *d, const char *look, struct err *e)
 	if (rc == E_OK)
 		return verdict(d, e);
 	return err_wrap(e, rc,
-	    "the revocation is %s, and may not have reached every node",
+	    "the %s is %s, and may not have reached every node", noun(d),
 	    d->index != 0 ? "logged" : "not known to be logged");
+}
+
+static bool is_lift(struct span signed_msg)
+{
+	struct wire_memory *mem = NULL;
+	struct ca_envelope env;
+	bool lift =
+	    wire_envelope_decode(signed_msg, &env, &mem, NULL) == E_OK &&
+	    lift_by_ids(env.commands, env.commands_n) != NULL;
+
+	wire_free(mem);
+	return lift;
 }
 
 enum code deliver_send(struct session *s, struct span signed_msg,
@@ -550,6 +573,7 @@ enum code deliver_send(struct session *s, struct span signed_msg,
 	}
 	d->s = s;
 	d->signed_msg = signed_msg;
+	d->is_lift = is_lift(signed_msg);
 	rc = deliver(d, look, e);
 	if (index != NULL)
 		*index = d->index;

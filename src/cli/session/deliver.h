@@ -1,5 +1,5 @@
-/* deliver.h -- Takes one signed revocation to every node, because with an
- * offline window a node that is cut off from the log keeps issuing. */
+/* deliver.h -- Takes one signed revocation or lift to every node, because with
+ * an offline window a node that is cut off from the log keeps issuing. */
 #ifndef QUORATE_CLI_DELIVER_H
 #define QUORATE_CLI_DELIVER_H
 
@@ -10,8 +10,10 @@
  * the session behaves as it did. */
 enum code deliver_begin(struct session *s, struct err *e) MUST_CHECK;
 
-/* Are these commands revocations that an offline node accepts? */
+/* Does an offline node accept these commands? */
 bool deliver_takes(const struct ca_admin *commands, size_t n);
+/* Are they all revocations? */
+bool deliver_revokes(const struct ca_admin *commands, size_t n);
 
 /* As session_send(), and then to each node that the log did not reach.  It adds
  * a row for each node to s->delivery (docs/how-to/revoke.md has the fields).

@@ -118,6 +118,15 @@ static enum code read_deny_rules(struct node_answer *a, const json_t *o)
 
 /* ---- All of it ---- */
 
+static bool read_lift(struct lift_answer *l, const json_t *o)
+{
+	l->exposed_until = "";
+	return o == NULL ||
+	       (read_flag(o, "blocked", &l->blocked) &&
+		   read_count(json_object_get(o, "exposed"), &l->exposed) &&
+		   read_text(o, "exposed_until", &l->exposed_until));
+}
+
 /* Release 1.2 lacks the two counts, which only show progress. */
 static bool read_node(struct node_answer *a, const json_t *o)
 {
@@ -135,7 +144,8 @@ static bool read_node(struct node_answer *a, const json_t *o)
 	       read_flag(o, "stands_by", &a->stands_by) &&
 	       read_flag(o, "busy", &a->busy) &&
 	       read_flag(o, "merging", &a->merging) &&
-	       read_text(o, "not_publishing", &a->not_publishing);
+	       read_text(o, "not_publishing", &a->not_publishing) &&
+	       read_lift(&a->lift, json_object_get(o, "lift"));
 }
 
 enum code node_answer_read(struct node_answer *out, const json_t *o,

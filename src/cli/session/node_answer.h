@@ -33,6 +33,15 @@ struct policy_answer {
 	const char *why;
 };
 
+/* Only in the answer about a lift. */
+struct lift_answer {
+	bool blocked; /* the name still is, at this node */
+	/* Revoked certificates that only the deny rule stops in every cluster,
+	 * and when the last of them expires. */
+	uint64_t exposed;
+	const char *exposed_until;
+};
+
 struct node_answer {
 	uint64_t id, applied;
 	const char *cluster;
@@ -49,6 +58,7 @@ struct node_answer {
 	bool deny_pending; /* a policy is being written */
 	struct policy_answer *policies;
 	size_t policies_n;
+	struct lift_answer lift;
 	/* Set by the command: why it could not bring the node a newer CRL. */
 	const char *not_carried;
 };

@@ -119,7 +119,8 @@ static json_t *covering_row(
 	    .revoked = ACTS_UNCOUNTED};
 
 	for (; who.command < env->commands_n; who.command++)
-		if (covers_lineage(
+		if (env->commands[who.command].kind == CA_ADMIN_REVOKE &&
+		    covers_lineage(
 			l, u->entry, &env->commands[who.command].u.revoke))
 			return act_row(v, &who);
 	return NULL;

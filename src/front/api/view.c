@@ -1,8 +1,7 @@
 /* view.c -- GET /v1/view, /v1/trust, /v1/acts, /v1/proof, /v1/log,
- * /v1/state, /v1/blocks, /v1/offline/revocations. */
+ * /v1/state. */
 #include "ca/model/words.h"
 #include "ca/apply/offline.h"
-#include "front/api/unmerged.h"
 #include "front/core/service.h"
 
 #include "base/clock.h"
@@ -304,96 +303,5 @@ enum code log_state_get(struct exchange *x, struct err *e)
 		rc = ca_state_write(ca, &x->out, e);
 	ops->read_end(ops->ctx, token);
 	x->type = "application/octet-stream";
-	return rc;
-}
-
-/* ---- GET /v1/blocks ---- */
-
-static json_t *block_json(const struct ca_block *b)
-{
-	json_t *o = json_object();
-
-	json_set(o, "kind", json_string(revoke_word(b->by)));
-	json_set(o, "what", json_span(b->what));
-	json_set(o, "since", json_time_ms(b->since_ms));
-	json_set(o, "reason", json_string(ca_reason_name(b->reason)));
-	if (b->comment.len > 0)
-		json_set(o, "comment", json_span(b->comment));
-	if (b->index != 0)
-		json_set(o, "index", json_u64(b->index));
-	return o;
-}
-
-enum code blocks_list(struct exchange *x, struct err *e)
-{
-	uint8_t key[CA_BLOCK_KEY_LEN] = {0};
-	json_t *o, *list;
-	struct ca_block b;
-	struct read r;
-	enum code rc = read_open(&r, x, e);
-
-	if (rc != E_OK)
-		return rc;
-	o = json_object();
-	list = json_array();
-	while ((rc = ca_block_next(r.ca, key, &b, e)) == E_OK)
-		json_array_append_new(list, block_json(&b));
-	read_close(&r);
-	json_set(o, "blocks", list);
-	if (rc == E_NOTFOUND)
-		return json_finish(x, o, e);
-	json_decref(o);
-	return rc;
-}
-
-/* ---- GET /v1/offline/revocations ---- */
-
-/* False: memory is short. */
-static bool add_revocation(
-    json_t *entries, json_t *blocks, const struct unmerged *u)
-{
-	const struct ca_envelope *env = &u->entry->u.admin;
-	const struct ca_trust_entry t = {
-	    .time_ms = u->entry->offline_ms, .raw = buf_span(&u->raw)};
-	bool ok = json_array_append_new(entries, json_entry(&t)) == 0;
-
-	for (size_t i = 0; ok && i < env->commands_n; i++) {
-		const struct ca_revoke *r = &env->commands[i].u.revoke;
-		const struct ca_block b = {.by = r->by,
-		    .what = r->what,
-		    .since_ms = t.time_ms,
-		    .reason = r->reason,
-		    .comment = r->comment};
-
-		if (r->by != CA_REVOKE_SERIAL && r->by != CA_REVOKE_MANY)
-			ok = json_array_append_new(blocks, block_json(&b)) == 0;
-	}
-	return ok;
-}
-
-enum code revocations_unmerged(struct exchange *x, struct err *e)
-{
-	json_t *o, *entries, *blocks;
-	struct unmerged u = {0};
-	struct read r;
-	enum code rc = read_open(&r, x, e);
-
-	if (rc != E_OK)
-		return rc;
-	entries = json_array();
-	blocks = json_array();
-	while (rc == E_OK &&
-	       (rc = unmerged_next(&u, x->front, CA_ADMIN, e)) == E_OK)
-		if (ca_envelope_find(r.ca, &u.entry->u.admin, NULL) != E_OK &&
-		    !add_revocation(entries, blocks, &u))
-			rc = err_nomem(e);
-	unmerged_end(&u);
-	read_close(&r);
-	o = json_object();
-	json_set(o, "entries", entries);
-	json_set(o, "blocks", blocks);
-	if (rc == E_NOTFOUND)
-		return json_finish(x, o, e);
-	json_decref(o);
 	return rc;
 }

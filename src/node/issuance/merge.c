@@ -71,17 +71,17 @@ static enum code propose(
 	return rc;
 }
 
-static void propose_batch(struct node *n)
+/* Proposes at most so many records from *end on, and advances that. */
+static void propose_batch(struct node *n, size_t *end, size_t most)
 {
 	struct merge *m = &n->merge;
 	struct err e = {0};
 	enum code rc = E_OK;
 
-	m->end = n->offline.merged;
-	for (size_t k = 0; k < batch_size(&m->batch) && rc == E_OK; k++) {
+	for (size_t k = 0; k < most && rc == E_OK; k++) {
 		struct journaled *r;
 
-		rc = journaled_read(n->offline.journal, m->end, &r, &e);
+		rc = journaled_read(n->offline.journal, *end, &r, &e);
 		if (rc == E_OK) {
 			rc = propose(n, r, &e);
 		} else if (rc == E_CORRUPT) {
@@ -90,13 +90,29 @@ static void propose_batch(struct node *n)
 		} else if (rc == E_IO) {
 			log_event(EV_journal_failed, "why=\"%s\"", e.text);
 		}
-		m->end += rc == E_OK;
+		*end += rc == E_OK;
 		journaled_free(r);
 	}
 	batch_begin(&m->batch, m->waits, clock_mono_us());
 	if (rc != E_OK && rc != E_NOTFOUND)
 		m->retry_ms =
 		    clock_mono_ms() + (rc == E_IO ? MARK_AGAIN_MS : RETRY_MS);
+}
+
+/* Lifts go first.  A block that the log had without its lift, even for one
+ * entry, would revoke what other nodes have issued since the lift. */
+static void propose_next(struct node *n)
+{
+	struct merge *m = &n->merge;
+	size_t at;
+
+	if (offline_next_lift(n, m->lifts_done, &at)) {
+		m->lifts_end = at;
+		propose_batch(n, &m->lifts_end, 1);
+	} else {
+		m->end = n->offline.merged;
+		propose_batch(n, &m->end, batch_size(&m->batch));
+	}
 }
 
 static void on_marked(
@@ -153,7 +169,9 @@ void merge_run(struct node *n)
 		batch_fail(&m->batch);
 	else if (m->end > o->merged)
 		o->merged = m->end;
-	m->end = 0;
+	else if (m->lifts_end > m->lifts_done)
+		m->lifts_done = m->lifts_end;
+	m->end = m->lifts_end = 0;
 	m->again = false;
 	if (o->since_ms != 0)
 		m->retry_ms = 0;
@@ -161,7 +179,7 @@ void merge_run(struct node *n)
 		return;
 	if (offline_waiting(n) > 0) {
 		m->done_index = 0;
-		propose_batch(n);
+		propose_next(n);
 		inbox_wake(n);
 	} else if (offline_is_complete(n)) {
 		finish(n);

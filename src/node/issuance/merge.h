@@ -11,6 +11,8 @@ struct node;
 struct merge {
 	struct batch batch;
 	size_t end;         /* of the batch that is under way, in the journal */
+	size_t lifts_done;  /* the lifts before this position are answered */
+	size_t lifts_end;   /* the same after the batch that is under way */
 	size_t waits;       /* for so many answers */
 	bool again;         /* one left open whether its record was logged */
 	bool is_revocation; /* the batch is one */

@@ -15,6 +15,7 @@
 struct deny_row {
 	struct deny_history history;
 	uint64_t needless_ms; /* since when CRLs cover it, monotonic; or 0 */
+	bool lifted_offline;  /* its rule may have gone before the merge */
 };
 
 /* Each of the functions that return bool fails only for lack of memory. */
@@ -53,7 +54,7 @@ static struct deny_row *row_of(struct deny_ledger *l, const char *rule)
 
 /* A blocked namespace may have its certificates revoked by a later command. */
 static bool note_logged(struct deny_ledger *l, const struct ca_admin *c,
-    const struct ca_trust_entry *act)
+    const struct ca_trust_entry *act, bool late)
 {
 	const struct ca_revoke *r = &c->u.revoke;
 	bool selects = r->by == CA_REVOKE_MANY;
@@ -66,23 +67,33 @@ static bool note_logged(struct deny_ledger *l, const struct ca_admin *c,
 		return true;
 	if ((row = row_of(l, rule)) == NULL)
 		return false;
-	if (c->kind == CA_ADMIN_LIFT_BLOCK)
+	if (c->kind == CA_ADMIN_LIFT_BLOCK) {
 		row->history.lifted = act->index;
-	else if (!selects || row->history.lifted == 0)
+		row->lifted_offline = late;
+	} else if (!selects || row->history.lifted == 0) {
+		/* A journaled block follows its lift into the log. */
+		bool lifted = late && row->lifted_offline;
+
 		*row = (struct deny_row){.history = {.revoked = act->index,
-					     .revoked_ms = act->time_ms}};
+					     .lifted = lifted ? act->index : 0,
+					     .revoked_ms = act->time_ms},
+		    .lifted_offline = lifted};
+	}
 	return true;
 }
 
-static bool note_journaled(struct deny_ledger *l, const struct ca_revoke *r)
+static bool note_journaled(struct deny_ledger *l, const struct ca_admin *c,
+    const struct ca_envelope *env)
 {
+	const struct ca_revoke *r = &c->u.revoke;
 	char rule[DENY_RULE_SIZE];
 
 	if (!deny_rule_of(rule, l->blocks.trust_domain, r->by, r->what))
 		return true;
 	l->blocks.journaled_at = l->blocks.applied;
 	l->edition++;
-	return set_add(&l->blocks.accepted, rule, json_true());
+	l->judge_ms = 0;
+	return deny_journal_note(&l->journal, rule, c, env->nonce);
 }
 
 /* act: NULL for an entry of the journal. */
@@ -103,8 +114,8 @@ static enum code note_entry(struct deny_ledger *l, struct span raw,
 
 		if ((c->kind == CA_ADMIN_REVOKE ||
 			c->kind == CA_ADMIN_LIFT_BLOCK) &&
-		    !(act != NULL ? note_logged(l, c, act)
-				  : note_journaled(l, &c->u.revoke)))
+		    !(act != NULL ? note_logged(l, c, act, en->offline_ms != 0)
+				  : note_journaled(l, c, &en->u.admin)))
 			rc = err_nomem(e);
 	}
 	wire_free(mem);
@@ -140,6 +151,7 @@ static enum code read_journal(
 	enum code rc;
 
 	if (offline_waiting(n) == 0) {
+		deny_journal_clear(&l->journal);
 		set_replace(l, &l->blocks.accepted, NULL);
 		l->blocks.journaled_at = l->journal_cursor = 0;
 		return E_NOTFOUND;
@@ -172,7 +184,7 @@ static enum code read_blocks(
 
 	while (rc == E_OK && (rc = ca_block_next(ca, key, &b, e)) == E_OK)
 		if (deny_rule_of(rule, l->blocks.trust_domain, b.by, b.what) &&
-		    !set_add(&rules, rule, json_true()))
+		    !set_add(&rules, rule, deny_journal_ids(&b)))
 			rc = err_nomem(e);
 	if (rc != E_NOTFOUND) {
 		json_decref(rules);
@@ -253,6 +265,7 @@ struct verdicts {
 	const struct deny_crls *crls;
 	uint64_t published;
 	struct span lacking; /* cluster_lacking */
+	const json_t *standing;
 	json_t *logged, *released, *held;
 };
 
@@ -272,9 +285,11 @@ static bool judge_row(struct verdicts *v, const struct node *n,
 		row->needless_ms = 0;
 	else if (need == DENY_NEEDLESS && row->needless_ms == 0)
 		row->needless_ms = now_ms;
-	if (row->history.lifted == 0)
+	if (row->history.lifted == 0 ||
+	    json_object_get(v->standing, rule) != NULL)
 		return true;
-	if (need == DENY_NEEDED && !set_add(&v->logged, rule, json_true()))
+	if (need == DENY_NEEDED && !row->lifted_offline &&
+	    !set_add(&v->logged, rule, json_true()))
 		return false;
 	if (exposed)
 		return set_add(&v->held, rule,
@@ -298,7 +313,9 @@ static enum code judge_by(struct deny_ledger *l, struct node *n,
 {
 	struct verdicts v = {.crls = crls,
 	    .published = published_everywhere(n),
+	    .standing = l->standing,
 	    .logged = json_copy(l->standing)};
+	json_t *accepted = NULL;
 	uint64_t merged = deny_lift_merged(crls, false);
 	uint64_t lost = deny_lift_merged(crls, true);
 	bool ok = v.logged != NULL;
@@ -310,6 +327,12 @@ static enum code judge_by(struct deny_ledger *l, struct node *n,
 	{
 		ok &= judge_row(&v, n, rule, &l->rows[json_integer_value(at)]);
 	}
+	ok &=
+	    deny_journal_judge(&l->journal, n, l->standing, &accepted, &v.held);
+	if (ok)
+		set_replace(l, &l->blocks.accepted, accepted);
+	else
+		json_decref(accepted);
 	set_replace(l, &l->blocks.logged, v.logged);
 	set_replace(l, &l->blocks.released, v.released);
 	set_replace(l, &l->held, v.held);
@@ -344,12 +367,10 @@ enum code deny_ledger_follow(
 		return rc;
 	if (l->standing == NULL && (rc = read_blocks(l, n->ca, e)) != E_OK)
 		return rc;
-	if (clock_mono_ms() >= l->judge_ms && (rc = judge(l, n, e)) != E_OK)
+	if ((rc = read_journal(l, n, e)) != E_OK && rc != E_NOTFOUND)
 		return rc;
-	if ((rc = read_journal(l, n, e)) != E_NOTFOUND)
-		return rc;
-	l->reading = false;
-	return E_OK;
+	l->reading = rc == E_OK;
+	return clock_mono_ms() >= l->judge_ms ? judge(l, n, e) : E_OK;
 }
 
 void deny_ledger_free(struct deny_ledger *l)
@@ -360,5 +381,6 @@ void deny_ledger_free(struct deny_ledger *l)
 	json_decref(l->held);
 	json_decref(l->standing);
 	json_decref(l->positions);
+	deny_journal_clear(&l->journal);
 	free(l->rows);
 }

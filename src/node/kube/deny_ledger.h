@@ -4,6 +4,7 @@
 #define QUORATE_NODE_KUBE_DENY_LEDGER_H
 
 #include "json/deny_policy.h"
+#include "node/kube/deny_journal.h"
 
 struct node;
 
@@ -14,7 +15,8 @@ struct deny_ledger {
 	uint64_t edition; /* grows when those two change */
 	bool reading;     /* more of the log or the journal is to be read */
 	/* Private: */
-	json_t *standing;  /* the rules of the log's blocks; NULL: outdated */
+	json_t *standing; /* {RULE: its logged blocks}; NULL: outdated */
+	struct deny_journal journal;
 	json_t *positions; /* {RULE: its position in rows} */
 	struct deny_row *rows;
 	size_t rows_n, rows_cap;

@@ -7,10 +7,12 @@
 #include "base/metrics.h"
 #include "base/text.h"
 #include "ca/model/listing.h"
+#include "json/deny_policy.h"
 #include "json/json.h"
 #include "node/core/node.h"
 #include "node/issuance/publish.h"
 #include "node/observe/unlisted.h"
+#include "node/offline/lacking.h"
 
 struct asking {
 	const struct front_question *q;
@@ -331,6 +333,25 @@ static void add_node(json_t *o, struct node *n)
 	json_set(o, "not_publishing", not_publishing(n));
 }
 
+/* What a lift leaves of the block, and what would keep its deny rule. */
+static enum code add_lift(
+    struct node *n, const struct ca_revoke *r, json_t *o, struct err *e)
+{
+	char rule[DENY_RULE_SIZE];
+	struct exposed x = {0};
+	bool blocked;
+	enum code rc = offline_is_blocked(n, r, &blocked, e);
+
+	if (rc == E_OK &&
+	    deny_rule_of(rule, n->view->trust_domain, r->by, r->what))
+		rc = lacking_under_rule(n, rule, &x, e);
+	json_set(o, "lift",
+	    json_pack("{s:b, s:o, s:o}", "blocked", blocked, "exposed",
+		json_u64(x.certificates), "exposed_until",
+		x.certificates > 0 ? json_time_s(x.until_s) : json_null()));
+	return rc;
+}
+
 static enum code answer(struct node *n, void *arg, struct err *e)
 {
 	struct asking *a = arg;
@@ -350,6 +371,9 @@ static enum code answer(struct node *n, void *arg, struct err *e)
 		rc = add_issuer(n, a, &n->view->crls[i], rows, e);
 	add_node(a->out, n);
 	json_set(a->out, "issuers", rows);
+	if (rc == E_OK && a->q->n == 1 &&
+	    a->q->commands->kind == CA_ADMIN_LIFT_BLOCK)
+		rc = add_lift(n, &a->q->commands->u.revoke, a->out, e);
 	return rc;
 }
 

@@ -1,4 +1,5 @@
-/* admit.c -- What goes into the journal: certificates and revocations. */
+/* admit.c -- What goes into the journal: certificates, revocations and lifts.
+ */
 #include "node/core/node.h"
 #include "node/offline/offline.h"
 
@@ -7,69 +8,12 @@
 
 #include "base/clock.h"
 #include "base/log_event.h"
-#include "ca/model/scopes.h"
 
 /* Between a certificate's end and its CRL's, for the time that signing takes.
  */
 #define CRL_MARGIN_S 60
 
 /* ---- Certificates ---- */
-
-static enum code refuse_unlogged(
-    const char *who, const char *state, struct err *e)
-{
-	return err_set(e, E_DENIED,
-	    "%s is %s; this node got the revocation without a quorum, and has "
-	    "not logged it yet",
-	    who, state);
-}
-
-static enum code check_name(const struct offline_state *o, enum ca_revoke_by by,
-    struct span what, const char *who, struct err *e)
-{
-	uint8_t name[SHA256_LEN];
-
-	if (what.len == 0)
-		return E_OK;
-	sha256_of(name, what);
-	for (size_t k = 0; k < o->blocks_n; k++)
-		if (o->blocks[k].at >= o->merged && o->blocks[k].by == by &&
-		    memcmp(o->blocks[k].name, name, sizeof(name)) == 0)
-			return refuse_unlogged(
-			    who, scope_is_kind(by) ? "blocked" : "revoked", e);
-	return E_OK;
-}
-
-static enum code check_blocks(const struct node *n, const struct ca_issue *i,
-    struct span holders, struct err *e)
-{
-	const struct offline_state *o = &n->offline;
-	struct blockable names[BLOCKABLES];
-	struct buf agent = {0};
-	struct scopes s;
-	enum code rc = E_OK;
-
-	if (o->blocks_n == 0)
-		return E_OK;
-	holders_blockables(names, i->uri, holders);
-	for (size_t k = 0; k < BLOCKABLES && rc == E_OK; k++)
-		rc = check_name(o, names[k].by, names[k].what, names[k].who, e);
-	scopes_of(&s, i);
-	for (size_t k = 0; k < s.n && rc == E_OK; k++)
-		rc = check_name(
-		    o, s.names[k].by, s.names[k].what, s.names[k].who, e);
-	if (rc == E_OK && i->has_parent)
-		rc = check_name(o, CA_REVOKE_SERIAL,
-		    span_of(i->parent, CA_SERIAL_LEN),
-		    "the presented certificate", e);
-	if (i->agent_uid.len != 0)
-		holders_requester(&agent, n->view->trust_domain, i);
-	if (rc == E_OK && (rc = buf_check(&agent, e)) == E_OK)
-		rc = check_name(o, CA_REVOKE_IDENTITY, buf_span(&agent),
-		    "the requesting agent's identity", e);
-	buf_free(&agent);
-	return rc;
-}
 
 static enum code check_parent(
     struct node *n, const uint8_t serial[CA_SERIAL_LEN], struct err *e)
@@ -136,6 +80,8 @@ static enum code fit_offline(struct node *n, struct ca_issue *i, struct err *e)
 		    "the "
 		    "quorum, or raise store.journal_max");
 	i->offline_ms = stamp_ms(n, own_clock_steady_ms(n));
+	if (i->offline_ms <= n->offline.lifted_ms) /* or its block covers it */
+		i->offline_ms = n->offline.lifted_ms + 1;
 	end_s = i->offline_ms / 1000 + CRL_MARGIN_S;
 	if (crl == NULL || crl->next_s <= end_s)
 		return err_set(e, E_UNAVAILABLE,
@@ -148,6 +94,7 @@ static enum code fit_offline(struct node *n, struct ca_issue *i, struct err *e)
 enum code offline_may_issue(
     struct node *n, struct ca_issue *i, struct buf *record, struct err *e)
 {
+	const struct ca_lifts lifts = offline_lifts(n);
 	struct ca_lineage lineage = {0};
 	struct ca_unlogged unlogged;
 	struct journaled *parent;
@@ -160,14 +107,14 @@ enum code offline_may_issue(
 		    .lineage = parent->lineage};
 	if (rc == E_OK)
 		rc = ca_may_issue_after(n->ca, n->id, clock_unix_ms(), i,
-		    parent != NULL ? &unlogged : NULL, &lineage, &r, e);
+		    parent != NULL ? &unlogged : NULL, &lifts, &lineage, &r, e);
 	journaled_free(parent);
 	if (rc == E_OK && r.code != E_OK)
 		rc = err_set(e, r.code, "%s", r.why);
 	if (rc == E_OK && i->has_parent)
 		rc = check_parent(n, i->parent, e);
 	if (rc == E_OK)
-		rc = check_blocks(n, i, lineage.holders, e);
+		rc = offline_blocks_check(n, i, lineage.holders, e);
 	if (rc != E_OK || n->offline.since_ms == 0)
 		return rc;
 	journaled_write_issue(record, &lineage, SPAN_EMPTY);
@@ -260,6 +207,29 @@ static enum code keep_revocation(struct node *n, void *arg, struct err *e)
 	return rc;
 }
 
+/* The blocks of the envelope that stand; or, for a lift, 1 if another does. */
+static enum code count_blocks(const struct node *n,
+    const struct ca_envelope *env, size_t *out, struct err *e)
+{
+	const struct ca_revoke *lift =
+	    lift_by_ids(env->commands, env->commands_n);
+	bool blocked = false;
+	enum code rc =
+	    lift != NULL ? offline_is_blocked(n, lift, &blocked, e) : E_OK;
+
+	*out = blocked;
+	for (size_t i = 0; lift == NULL && i < env->commands_n; i++) {
+		const struct ca_revoke *r = &env->commands[i].u.revoke;
+
+		if (offline_is_lifted(n, r, env->nonce))
+			return err_set(e, E_DENIED,
+			    "this block has been lifted since; run quorate "
+			    "revoke again");
+		*out += revocation_blocks(r);
+	}
+	return rc;
+}
+
 /* A repeat is not journaled again, but tries again to sign the CRLs. */
 static enum code take_revocation(
     struct node *n, struct revoking *r, struct err *e)
@@ -319,11 +289,7 @@ static enum code revoke(struct node *n, void *arg, struct err *e)
 		rc = wire_entry_decode(j->raw, &j->entry, &j->mem, e);
 	if (rc == E_OK)
 		rc = take_revocation(n, r, e);
-	for (size_t i = 0; rc == E_OK && i < env->commands_n; i++)
-		r->did.blocks +=
-		    env->commands[i].u.revoke.by != CA_REVOKE_SERIAL &&
-		    env->commands[i].u.revoke.by != CA_REVOKE_MANY;
-	return rc;
+	return rc == E_OK ? count_blocks(n, env, &r->did.blocks, e) : rc;
 }
 
 enum code offline_revoke(void *ctx, struct span signed_msg,

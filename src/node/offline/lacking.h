@@ -12,4 +12,16 @@ struct node;
 enum code lacking_rows(const struct node *n, const struct ca_crl *c,
     struct crl_rows *out, struct err *e) MUST_CHECK;
 
+/* The certificates that would pass somewhere without a deny rule. */
+struct exposed {
+	uint64_t certificates;
+	uint64_t until_s; /* when the last expires */
+};
+
+/* Those under that rule that this node knows to be revoked, and that no logged
+ * CRL lists.  An offline CRL does not count: one istiod may configure the
+ * proxies of a cluster that lacks it.  Errors: also E_UNAVAILABLE. */
+enum code lacking_under_rule(const struct node *n, const char *rule,
+    struct exposed *out, struct err *e) MUST_CHECK;
+
 #endif

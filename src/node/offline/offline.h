@@ -7,6 +7,7 @@
 #include <stdatomic.h>
 
 #include "store/journal_record.h"
+#include "node/offline/blocks.h"
 #include "node/offline/crls.h"
 #include "node/offline/enforce.h"
 #include "node/offline/preview.h"
@@ -14,13 +15,6 @@
 
 struct front_journaled;
 struct node;
-
-/* Of a revocation in the journal. */
-struct offline_block {
-	size_t at; /* its position there */
-	enum ca_revoke_by by;
-	uint8_t name[SHA256_LEN];
-};
 
 struct offline_state {
 	struct journal *_Atomic journal;
@@ -32,9 +26,10 @@ struct offline_state {
 	size_t under_way;     /* requests that will be journaled */
 	uint64_t newest_ms;   /* time of the last certificate */
 	struct offline_tally tally;
-	struct offline_block *blocks; /* one for each command */
+	struct offline_block *blocks;
 	size_t blocks_n, blocks_cap;
 	uint64_t revoked_ms; /* time of the newest revocation */
+	uint64_t lifted_ms;  /* and of the latest lift */
 	uint64_t admitted;   /* ID of the last proposal before that one */
 	struct merge_preview preview;
 	struct offline_listed listed;
@@ -54,7 +49,7 @@ bool offline_watch(struct node *n);
 
 /* Records that the log lacks. */
 size_t offline_waiting(const struct node *n);
-/* The revocations among them. */
+/* The revocations and lifts among them. */
 size_t offline_revocations(const struct node *n);
 /* Does the log have every certificate that this node has issued? */
 bool offline_is_complete(const struct node *n);

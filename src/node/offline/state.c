@@ -7,32 +7,11 @@
 
 #include "base/clock.h"
 #include "base/fs.h"
-#include "base/list.h"
 #include "base/log_event.h"
 
 #define SILENT_MS 1500 /* of a majority */
 
 /* ---- The journal ---- */
-
-static enum code note_revocation(struct offline_state *o, size_t at,
-    const struct ca_envelope *env, struct err *e)
-{
-	for (size_t i = 0; i < env->commands_n; i++) {
-		const struct ca_revoke *r = &env->commands[i].u.revoke;
-		struct offline_block *b = list_grow(
-		    o->blocks, o->blocks_n, &o->blocks_cap, sizeof(*b));
-
-		if (b == NULL)
-			return err_nomem(e);
-		o->blocks = b;
-		b += o->blocks_n++;
-		*b = (struct offline_block){.at = at, .by = r->by};
-		sha256_of(b->name, r->by == CA_REVOKE_SERIAL
-				       ? span_of(r->serial, CA_SERIAL_LEN)
-				       : r->what);
-	}
-	return E_OK;
-}
 
 enum code offline_note(
     struct node *n, size_t at, const struct journaled *r, struct err *e)
@@ -41,8 +20,13 @@ enum code offline_note(
 	const struct ca_issue *i = &r->entry.u.issue;
 
 	if (r->entry.kind == CA_ADMIN) {
+		const struct ca_envelope *env = &r->entry.u.admin;
+
 		o->revoked_ms = r->entry.offline_ms;
-		return note_revocation(o, at, &r->entry.u.admin, e);
+		if (lift_by_ids(env->commands, env->commands_n) != NULL &&
+		    o->lifted_ms < o->revoked_ms)
+			o->lifted_ms = o->revoked_ms;
+		return offline_blocks_note(n, at, env, e);
 	}
 	o->newest_ms = i->offline_ms;
 	return tally_add(&o->tally, i, r->bytes.len, e);
@@ -148,7 +132,7 @@ enum code offline_clear(struct node *n, struct err *e)
 		return rc;
 	o->merged = 0;
 	o->blocks_n = 0;
-	o->newest_ms = o->revoked_ms = 0;
+	o->newest_ms = o->revoked_ms = o->lifted_ms = 0;
 	tally_clear(&o->tally);
 	return E_OK;
 }

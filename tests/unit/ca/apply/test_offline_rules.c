@@ -179,7 +179,7 @@ TEST(a_parent_from_the_journal_stands_in_for_one_in_the_log)
 
 	world_bind(parent);
 	MUST(ca_may_issue_after(w.ca, 2, w.now_ms, &journaled(parent)->u.issue,
-	    &unlogged, &lineage, &w.result, &err));
+	    &unlogged, NULL, &lineage, &w.result, &err));
 	EXPECT(w.result.outcome, CA_OK, "");
 	assert_int_equal(lineage.token_ms, w.now_ms - 5);
 }

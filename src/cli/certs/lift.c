@@ -1,0 +1,95 @@
+#include "cli/certs/lift.h"
+
+#include <string.h>
+
+#include "base/text.h"
+#include "ca/model/blocks.h"
+#include "ca/model/words.h"
+#include "cli/certs/revoke_idle.h"
+#include "cli/session/unlogged.h"
+#include "cli/term/output.h"
+
+/* Those beyond the limit keep standing, and the result says so. */
+static void add_ids(struct ca_revoke *r, struct buf *keep, const json_t *rows)
+{
+	const json_t *row, *text;
+	size_t i, k;
+
+	json_array_foreach(rows, i, row)
+	{
+		if (!revoke_row_is_of(row, r))
+			continue;
+		json_array_foreach(json_object_get(row, "ids"), k, text)
+		{
+			uint8_t id[BLOCK_ID_LEN];
+
+			if (json_is_string(text) &&
+			    hex_decode(id, sizeof(id), json_string_value(text),
+				NULL) == E_OK &&
+			    !lift_names(r, id) &&
+			    keep->len < LIFT_IDS_MAX * sizeof(id))
+				buf_add(keep, id, sizeof(id));
+			r->block_ids = buf_span(keep);
+		}
+	}
+}
+
+/* Blocks that the journal has lifted are named again, so that a repeat reaches
+ * another node, or removes a deny rule. */
+static enum code name_blocks(
+    struct session *s, struct ca_revoke *r, struct buf *keep, struct err *e)
+{
+	char path[60];
+	json_t *logged, *journal;
+	enum code rc;
+
+	(void)snprintf(path, sizeof(path), "/v1/blocks?consistency=%s",
+	    session_consistency(s));
+	if ((rc = unlogged_revocations(s, &journal, e)) != E_OK ||
+	    (rc = session_get(s, path, &logged, e)) != E_OK)
+		return rc;
+	add_ids(r, keep, json_object_get(logged, "blocks"));
+	add_ids(r, keep, json_object_get(journal, "blocks"));
+	add_ids(r, keep, json_object_get(journal, "lifts"));
+	return buf_check(keep, e);
+}
+
+static enum code refuse_offline(struct session *s, bool able, struct err *e)
+{
+	const struct ca_revoke *r = &s->commands[0].u.revoke;
+
+	if (!revocation_blocks(r))
+		return err_set(e, E_INVAL,
+		    "a certificate's revocation cannot be lifted; request a "
+		    "new certificate");
+	if (!able)
+		return err_set(e, E_UNAVAILABLE,
+		    "there is no quorum, and a lift needs one until the "
+		    "upgrade "
+		    "to 1.3 is finalized (see docs/runbooks/no-quorum.md)");
+	(void)err_set(e, E_NOTFOUND, "the %s is not blocked at node %llu",
+	    revoke_word(r->by),
+	    (unsigned long long)output_number(s->local, "id"));
+	return lift_point_elsewhere(s, s->commands, e);
+}
+
+enum code lift_prepare(struct session *s, struct buf *keep, struct err *e)
+{
+	struct ca_revoke *r = &s->commands[0].u.revoke;
+	const struct ca_view *v;
+	bool able = s->delivery != NULL && session_seen(s, &v, NULL) == E_OK &&
+		    v->level >= CA_LEVEL_1_3;
+	enum code rc = able ? name_blocks(s, r, keep, e) : E_OK;
+
+	if (rc != E_OK)
+		return rc;
+	if (r->block_ids.len > 0) {
+		if (s->local != NULL)
+			lift_warn(s, s->commands);
+		return E_OK;
+	}
+	if (s->local != NULL)
+		return refuse_offline(s, able, e);
+	s->delivery = NULL; /* only the log takes it */
+	return revoke_name_block(s, e);
+}

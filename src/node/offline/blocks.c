@@ -1,0 +1,164 @@
+#include "node/offline/blocks.h"
+
+#include <string.h>
+
+#include "base/list.h"
+#include "ca/model/scopes.h"
+#include "node/core/node.h"
+
+/* ---- The index ---- */
+
+static enum code add(struct offline_state *o, size_t at,
+    const struct ca_admin *c, const uint8_t *id, struct err *e)
+{
+	const struct ca_revoke *r = &c->u.revoke;
+	struct offline_block *b =
+	    list_grow(o->blocks, o->blocks_n, &o->blocks_cap, sizeof(*b));
+
+	if (b == NULL)
+		return err_nomem(e);
+	o->blocks = b;
+	b += o->blocks_n++;
+	*b = (struct offline_block){
+	    .at = at, .by = r->by, .is_lift = c->kind == CA_ADMIN_LIFT_BLOCK};
+	memcpy(b->id, id, BLOCK_ID_LEN);
+	sha256_of(b->name, r->by == CA_REVOKE_SERIAL
+			       ? span_of(r->serial, CA_SERIAL_LEN)
+			       : r->what);
+	return E_OK;
+}
+
+enum code offline_blocks_note(
+    struct node *n, size_t at, const struct ca_envelope *env, struct err *e)
+{
+	const struct ca_revoke *lift =
+	    lift_by_ids(env->commands, env->commands_n);
+	enum code rc = E_OK;
+
+	for (size_t i = 0; lift == NULL && rc == E_OK && i < env->commands_n;
+	     i++)
+		rc = add(&n->offline, at, &env->commands[i], env->nonce, e);
+	for (size_t i = 0;
+	     lift != NULL && rc == E_OK && i < lift->block_ids.len;
+	     i += BLOCK_ID_LEN)
+		rc = add(
+		    &n->offline, at, env->commands, lift->block_ids.p + i, e);
+	return rc;
+}
+
+static bool waits_for(const struct offline_state *o,
+    const struct offline_block *b, enum ca_revoke_by by, const uint8_t *name)
+{
+	return b->at >= o->merged && b->by == by &&
+	       memcmp(b->name, name, SHA256_LEN) == 0;
+}
+
+/* ---- Lifts ---- */
+
+static bool has_lift(
+    const void *ctx, enum ca_revoke_by by, struct span what, const uint8_t *id)
+{
+	const struct offline_state *o = ctx;
+	uint8_t name[SHA256_LEN];
+
+	sha256_of(name, what);
+	for (size_t k = 0; k < o->blocks_n; k++)
+		if (o->blocks[k].is_lift &&
+		    waits_for(o, &o->blocks[k], by, name) &&
+		    memcmp(o->blocks[k].id, id, BLOCK_ID_LEN) == 0)
+			return true;
+	return false;
+}
+
+struct ca_lifts offline_lifts(const struct node *n)
+{
+	return (struct ca_lifts){has_lift, &n->offline};
+}
+
+bool offline_is_lifted(
+    const struct node *n, const struct ca_revoke *r, const uint8_t *id)
+{
+	return has_lift(&n->offline, r->by, r->what, id);
+}
+
+bool offline_next_lift(const struct node *n, size_t from, size_t *at)
+{
+	const struct offline_state *o = &n->offline;
+
+	for (size_t k = 0; k < o->blocks_n; k++) {
+		*at = o->blocks[k].at;
+		if (o->blocks[k].is_lift && *at >= from && *at >= o->merged)
+			return true;
+	}
+	return false;
+}
+
+/* ---- Requests ---- */
+
+static bool journal_blocks(
+    const struct offline_state *o, enum ca_revoke_by by, struct span what)
+{
+	uint8_t name[SHA256_LEN];
+
+	sha256_of(name, what);
+	for (size_t k = 0; k < o->blocks_n; k++)
+		if (!o->blocks[k].is_lift &&
+		    waits_for(o, &o->blocks[k], by, name) &&
+		    !has_lift(o, by, what, o->blocks[k].id))
+			return true;
+	return false;
+}
+
+enum code offline_is_blocked(const struct node *n, const struct ca_revoke *r,
+    bool *blocked, struct err *e)
+{
+	const struct ca_lifts lifts = offline_lifts(n);
+	struct ca_block row;
+	enum code rc = ca_block_get(n->ca, r->by, r->what, &row, e);
+
+	*blocked = (rc == E_OK && !ca_block_is_lifted(&row, &lifts)) ||
+		   journal_blocks(&n->offline, r->by, r->what);
+	return rc == E_NOTFOUND ? E_OK : rc;
+}
+
+static enum code check_name(const struct offline_state *o, enum ca_revoke_by by,
+    struct span what, const char *who, struct err *e)
+{
+	if (what.len == 0 || !journal_blocks(o, by, what))
+		return E_OK;
+	return err_set(e, E_DENIED,
+	    "%s is %s; this node got the revocation without a quorum, and has "
+	    "not logged it yet",
+	    who, scope_is_kind(by) ? "blocked" : "revoked");
+}
+
+enum code offline_blocks_check(const struct node *n, const struct ca_issue *i,
+    struct span holders, struct err *e)
+{
+	const struct offline_state *o = &n->offline;
+	struct blockable names[BLOCKABLES];
+	struct buf agent = {0};
+	struct scopes s;
+	enum code rc = E_OK;
+
+	if (o->blocks_n == 0)
+		return E_OK;
+	holders_blockables(names, i->uri, holders);
+	for (size_t k = 0; k < BLOCKABLES && rc == E_OK; k++)
+		rc = check_name(o, names[k].by, names[k].what, names[k].who, e);
+	scopes_of(&s, i);
+	for (size_t k = 0; k < s.n && rc == E_OK; k++)
+		rc = check_name(
+		    o, s.names[k].by, s.names[k].what, s.names[k].who, e);
+	if (rc == E_OK && i->has_parent)
+		rc = check_name(o, CA_REVOKE_SERIAL,
+		    span_of(i->parent, CA_SERIAL_LEN),
+		    "the presented certificate", e);
+	if (i->agent_uid.len != 0)
+		holders_requester(&agent, n->view->trust_domain, i);
+	if (rc == E_OK && (rc = buf_check(&agent, e)) == E_OK)
+		rc = check_name(o, CA_REVOKE_IDENTITY, buf_span(&agent),
+		    "the requesting agent's identity", e);
+	buf_free(&agent);
+	return rc;
+}
