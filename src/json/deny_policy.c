@@ -240,13 +240,13 @@ static void remove_released(
 	}
 }
 
-/* The log has every block and lift by now.  A writer that has not applied them
- * must not act on what it knows. */
+/* The log has every block and lift by now, and every node a CRL that is newer.
+ * A writer that has not applied them must not act on what it knows. */
 static void forget_marks(
     struct deny_plan *p, struct content *c, const struct deny_blocks *b)
 {
 	if (json_object_size(c->marks) == 0 ||
-	    json_object_size(b->accepted) > 0)
+	    json_object_size(b->accepted) > 0 || b->merged < b->revoked)
 		return;
 	p->unsure |= !b->confirmed;
 	if (b->confirmed) {

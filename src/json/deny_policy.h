@@ -44,7 +44,8 @@ struct deny_blocks {
 	json_t *released; /* rules that may go */
 	/* Every node has merged what it journaled before this index. */
 	uint64_t merged;
-	uint64_t lost; /* likewise for removed nodes; 0: no limit */
+	uint64_t revoked; /* the last entry that concerned any rule's block */
+	uint64_t lost;    /* likewise for removed nodes; 0: no limit */
 	/* A quorum has confirmed `applied` since the policy was read. */
 	bool confirmed;
 };

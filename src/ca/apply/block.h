@@ -37,7 +37,8 @@ bool lift_check(const struct ca_revoke *lift, struct ca_result *out);
 /* lift.c: what a journaled block or lift does at level 9.  The first two return
  * E_NOTFOUND if they have done nothing. */
 
-/* Applies a block whose lift was logged first, as the period c until that. */
+/* For a block whose lift was logged first.  From a journal it becomes the
+ * period c until that lift, and otherwise it is refused. */
 enum code lift_preceded(struct ca *ca, struct cover c, struct ca_result *out,
     struct err *e) MUST_CHECK;
 /* Has the block with that ID begin at c->from_ms, and lowers c->until_ms to its

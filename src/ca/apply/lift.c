@@ -67,6 +67,10 @@ enum code lift_preceded(
 
 	if (rc != E_OK)
 		return rc;
+	if (ca->received_ms == 0)
+		return refuse(out, CA_STALE,
+		    "this block was lifted while there was no quorum; run "
+		    "quorate revoke again");
 	c.until_ms = lift.until_ms;
 	rc = cover_keep_block(ca, LATE_PERIOD, ca->nonce, &c, e);
 	return rc == E_OK ? sweep_begin(ca, &c, out, e) : rc;

@@ -691,7 +691,7 @@ enum code apply_revoke(struct ca *ca, const struct ca_revoke *c,
 
 	if (rc != E_OK || out->outcome != CA_OK)
 		return rc;
-	if (is_swept(ca) && ca->meta.level >= CA_LEVEL_1_3 &&
+	if (ca->meta.level >= CA_LEVEL_1_3 &&
 	    revocation_blocks(c) &&
 	    (rc = lift_preceded(ca, cover_now(ca, c), out, e)) != E_NOTFOUND)
 		return rc;

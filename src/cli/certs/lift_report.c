@@ -16,8 +16,9 @@
 #include "cli/term/output.h"
 #include "json/json.h"
 
-#define REMOVAL_MS 3000 /* for which the nodes' removal of a rule is awaited   \
-			 */
+#define REMOVAL_MS                                                             \
+	3000 /* for which the nodes' removal of a rule is awaited              \
+	      */
 #define POLL_NS 50000000L
 
 struct aftermath {

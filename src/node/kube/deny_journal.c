@@ -55,6 +55,19 @@ json_t *deny_journal_ids(const struct ca_block *row)
 	return NULL;
 }
 
+json_t *deny_journal_named(const struct ca_revoke *lift)
+{
+	json_t *ids = json_object();
+	bool ok = true;
+
+	for (size_t at = 0; ok && at < lift->block_ids.len; at += BLOCK_ID_LEN)
+		ok = deny_blocks_set(ids, lift->block_ids.p + at, true);
+	if (ok)
+		return ids;
+	json_decref(ids);
+	return NULL;
+}
+
 /* ---- Lifts ---- */
 
 /* False: nothing that this node knows of needs the rule. */

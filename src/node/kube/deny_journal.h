@@ -29,5 +29,7 @@ bool deny_journal_judge(const struct deny_journal *j, const struct node *n,
 
 /* {ID: true} for each block of the row; NULL: out of memory. */
 json_t *deny_journal_ids(const struct ca_block *row);
+/* The same for those that a lift names. */
+json_t *deny_journal_named(const struct ca_revoke *lift);
 
 #endif

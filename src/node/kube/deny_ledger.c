@@ -70,7 +70,9 @@ static bool note_logged(struct deny_ledger *l, const struct ca_admin *c,
 	if (c->kind == CA_ADMIN_LIFT_BLOCK) {
 		row->history.lifted = act->index;
 		row->lifted_offline = late;
-	} else if (!selects || row->history.lifted == 0) {
+		return set_add(&l->ended, rule, deny_journal_named(r));
+	}
+	if (!selects || row->history.lifted == 0) {
 		/* A journaled block follows its lift into the log. */
 		bool lifted = late && row->lifted_offline;
 
@@ -78,6 +80,7 @@ static bool note_logged(struct deny_ledger *l, const struct ca_admin *c,
 					     .lifted = lifted ? act->index : 0,
 					     .revoked_ms = act->time_ms},
 		    .lifted_offline = lifted};
+		l->blocks.revoked = act->index;
 	}
 	return true;
 }
@@ -265,7 +268,7 @@ struct verdicts {
 	const struct deny_crls *crls;
 	uint64_t published;
 	struct span lacking; /* cluster_lacking */
-	const json_t *standing;
+	const json_t *standing, *ended;
 	json_t *logged, *released, *held;
 };
 
@@ -289,7 +292,8 @@ static bool judge_row(struct verdicts *v, const struct node *n,
 	    json_object_get(v->standing, rule) != NULL)
 		return true;
 	if (need == DENY_NEEDED && !row->lifted_offline &&
-	    !set_add(&v->logged, rule, json_true()))
+	    !set_add(
+		&v->logged, rule, json_incref(json_object_get(v->ended, rule))))
 		return false;
 	if (exposed)
 		return set_add(&v->held, rule,
@@ -314,6 +318,7 @@ static enum code judge_by(struct deny_ledger *l, struct node *n,
 	struct verdicts v = {.crls = crls,
 	    .published = published_everywhere(n),
 	    .standing = l->standing,
+	    .ended = l->ended,
 	    .logged = json_copy(l->standing)};
 	json_t *accepted = NULL;
 	uint64_t merged = deny_lift_merged(crls, false);
@@ -380,6 +385,7 @@ void deny_ledger_free(struct deny_ledger *l)
 	json_decref(l->blocks.released);
 	json_decref(l->held);
 	json_decref(l->standing);
+	json_decref(l->ended);
 	json_decref(l->positions);
 	deny_journal_clear(&l->journal);
 	free(l->rows);

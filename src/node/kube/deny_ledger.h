@@ -16,6 +16,7 @@ struct deny_ledger {
 	bool reading;     /* more of the log or the journal is to be read */
 	/* Private: */
 	json_t *standing; /* {RULE: its logged blocks}; NULL: outdated */
+	json_t *ended;    /* {RULE: the blocks that its last lift named} */
 	struct deny_journal journal;
 	json_t *positions; /* {RULE: its position in rows} */
 	struct deny_row *rows;

@@ -121,10 +121,30 @@ enum code offline_is_blocked(const struct node *n, const struct ca_revoke *r,
 	return rc == E_NOTFOUND ? E_OK : rc;
 }
 
-static enum code check_name(const struct offline_state *o, enum ca_revoke_by by,
+/* Another node may log the block first, which would then cover whatever the log
+ * has taken since the lift. */
+static bool awaits_lift(
+    const struct node *n, enum ca_revoke_by by, struct span what)
+{
+	const struct offline_state *o = &n->offline;
+	uint8_t name[SHA256_LEN];
+
+	sha256_of(name, what);
+	for (size_t k = 0; o->since_ms == 0 && k < o->blocks_n; k++)
+		if (o->blocks[k].is_lift &&
+		    o->blocks[k].at >= n->merge.lifts_done &&
+		    waits_for(o, &o->blocks[k], by, name))
+			return true;
+	return false;
+}
+
+static enum code check_name(const struct node *n, enum ca_revoke_by by,
     struct span what, const char *who, struct err *e)
 {
-	if (what.len == 0 || !journal_blocks(o, by, what))
+	if (what.len != 0 && awaits_lift(n, by, what))
+		return err_set(e, E_UNAVAILABLE,
+		    "the lift of a block is still being logged; retry");
+	if (what.len == 0 || !journal_blocks(&n->offline, by, what))
 		return E_OK;
 	return err_set(e, E_DENIED,
 	    "%s is %s; this node got the revocation without a quorum, and has "
@@ -145,19 +165,19 @@ enum code offline_blocks_check(const struct node *n, const struct ca_issue *i,
 		return E_OK;
 	holders_blockables(names, i->uri, holders);
 	for (size_t k = 0; k < BLOCKABLES && rc == E_OK; k++)
-		rc = check_name(o, names[k].by, names[k].what, names[k].who, e);
+		rc = check_name(n, names[k].by, names[k].what, names[k].who, e);
 	scopes_of(&s, i);
 	for (size_t k = 0; k < s.n && rc == E_OK; k++)
 		rc = check_name(
-		    o, s.names[k].by, s.names[k].what, s.names[k].who, e);
+		    n, s.names[k].by, s.names[k].what, s.names[k].who, e);
 	if (rc == E_OK && i->has_parent)
-		rc = check_name(o, CA_REVOKE_SERIAL,
+		rc = check_name(n, CA_REVOKE_SERIAL,
 		    span_of(i->parent, CA_SERIAL_LEN),
 		    "the presented certificate", e);
 	if (i->agent_uid.len != 0)
 		holders_requester(&agent, n->view->trust_domain, i);
 	if (rc == E_OK && (rc = buf_check(&agent, e)) == E_OK)
-		rc = check_name(o, CA_REVOKE_IDENTITY, buf_span(&agent),
+		rc = check_name(n, CA_REVOKE_IDENTITY, buf_span(&agent),
 		    "the requesting agent's identity", e);
 	buf_free(&agent);
 	return rc;

@@ -1,6 +1,7 @@
 /* From blocks to a deny policy, and when a rule may go. */
 #include "../test.h"
 
+#include "json/deny_marks.h"
 #include "json/deny_policy.h"
 #include "node/kube/deny_lift.h"
 
@@ -229,4 +230,92 @@ TEST(members_and_removed_nodes_have_merged_up_to_separate_indexes)
 	one.removed = true;
 	assert_int_equal(deny_lift_merged(&crls, false), UINT64_MAX);
 	assert_int_equal(deny_lift_merged(&crls, true), 5);
+}
+
+/* ---- Lifts without a quorum ---- */
+
+/* blocks: JSON, as in deny_marks.h. */
+static bool journal_writes(const char *blocks)
+{
+	json_t *rules = json_pack("{s:o}", CART, json_loads(blocks, 0, NULL));
+	bool wrote = command_writes(rules, 45);
+
+	json_decref(rules);
+	return wrote;
+}
+
+TEST(a_journaled_lift_removes_the_rule_and_its_block_does_not_bring_it_back)
+{
+	assert_true(journal_writes("{\"a1\": true}"));
+	assert_true(journal_writes("{\"a1\": false}"));
+	assert_false(says(CART));
+	assert_false(journal_writes("{\"a1\": true}"));
+	assert_int_equal(plan.missing + plan.kept, 0);
+	assert_true(journal_writes("{\"a1\": false, \"b2\": true}"));
+	assert_true(says(CART));
+}
+
+TEST(a_rule_stays_for_another_nodes_block_or_hold)
+{
+	assert_true(journal_writes("{\"b2\": true}"));
+	assert_true(journal_writes("{\"a1\": false, \"a1-1\": true}"));
+	assert_true(journal_writes("{\"b2\": false}"));
+	assert_int_equal(plan.kept, 1);
+	assert_true(journal_writes("{\"a1\": false, \"a1-1\": false}"));
+	assert_false(says(CART));
+}
+
+TEST(a_lift_removes_a_rule_once_so_that_a_logged_block_keeps_it)
+{
+	node.logged = json_pack("{s:{s:b}}", CART, "a1", true);
+	assert_true(writes(&node));
+	assert_true(journal_writes("{\"a1\": false}"));
+	assert_false(writes(&node));
+	json_object_set(json_object_get(node.logged, CART), "b2", json_true());
+	assert_true(writes(&node));
+	assert_false(journal_writes("{\"a1\": false}"));
+	assert_true(says(CART));
+	json_decref(node.logged);
+}
+
+TEST(after_the_merge_the_log_decides_again)
+{
+	assert_true(journal_writes("{\"a1\": false}"));
+	node.logged = json_pack("{s:{s:b}}", CART, "a1", true);
+	node.merged = 46;
+	node.revoked = 47;
+	assert_false(writes(&node));
+	node.revoked = 46;
+	node.confirmed = false;
+	assert_false(writes(&node));
+	assert_true(plan.unsure);
+	node.confirmed = true;
+	assert_true(writes(&node));
+	assert_true(says(CART));
+	assert_false(says("quorate.io/blocks"));
+	json_decref(node.logged);
+}
+
+TEST(marks_are_limited_and_a_full_list_removes_no_rule)
+{
+	json_t *marks =
+	    deny_marks_read("{\"x\": true, \"0123456789abcdef-1\": 1}");
+	json_t *lifted = json_pack("{s:b}", "a1", false), *text, *back;
+
+	assert_int_equal(json_object_size(marks), 0);
+	for (unsigned n = 0; n <= DENY_MARKS_MAX; n++) {
+		char rule[32];
+
+		(void)snprintf(rule, sizeof(rule), "td/ns/n%u/sa/*", n);
+		assert_int_equal(deny_marks_join(marks, rule, lifted),
+		    n + 1 < DENY_MARKS_MAX);
+	}
+	text = deny_marks_text(marks);
+	back = deny_marks_read(json_string_value(text));
+	assert_int_equal(json_object_size(back), DENY_MARKS_MAX);
+	assert_true(json_equal(back, marks));
+	json_decref(back);
+	json_decref(text);
+	json_decref(lifted);
+	json_decref(marks);
 }
