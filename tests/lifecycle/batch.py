@@ -16,6 +16,7 @@ from .coverage import Coverage
 from .factors import FACTORS
 from .history import History, Seed
 from .known import KNOWN
+from .model import LEVELS, NEWEST_LEVEL
 from .play import play
 from .shrink import shrink
 
@@ -48,6 +49,12 @@ def find_programs(options, origins):
         folder = subprocess.check_output([HERE.parent / "releases/build.sh", release], text=True)
         programs[release] = Path(folder.strip()) / "build/bin"
     return programs
+
+
+def level_max(programs):
+    """The highest feature level of the build under test, which may be a past release."""
+    words = subprocess.check_output([programs / "quorated", "--version"], text=True).split()
+    return LEVELS.get(words[1], NEWEST_LEVEL)
 
 
 def play_and_shrink(source, options):
@@ -130,6 +137,7 @@ def main(options):
     build_tools(options)
     origins = {source.config["origin"] for source in given} or set(FACTORS["origin"])
     options.programs = find_programs(options, origins)
+    options.level_max = level_max(options.programs[None])
     options.end_time = time.time() + 60 * (options.minutes or (math.inf if given else 5))
     new_seeds = (coverage.next_seed(options.steps, fixed) for _ in itertools.count())
     outcomes = list(run_all(iter(given) if given else new_seeds, options, coverage))

@@ -20,7 +20,7 @@ def image(release):
 
 
 def writes_deny_rules(node):
-    return not node.release and not node.witness
+    return not node.before_1_2 and not node.witness
 
 
 class HelmReleases:
@@ -79,7 +79,7 @@ class HelmReleases:
             values += ["config.outside.bundle_interval_s=1", "federation.host=bundle.test"]
             values += ["federation.spiffe=true"] * (not node.witness)
         values += ["denyRules.enabled=true"] * writes_deny_rules(node)
-        values += ["proxyFrom=proxy"] * bool(self.w.proxy and not node.release)
+        values += ["proxyFrom=proxy"] * bool(self.w.proxy and not node.before_1_2)
         values += [f"sealKey.{k}={v}" for k, v in self.seals.get(node.name, {}).items()]
         return [chart if chart.exists() else HERE.parents[1] / CHART, "--set", ",".join(values)]
 
@@ -93,12 +93,12 @@ class HelmReleases:
         cluster, revisions = self.cluster(node), self.revisions[node.name]
         cluster.power_off()
         cluster.scale(1)
-        if node.release:
+        if node.before_1_2:
             self.seals.pop(node.name, None)
-        if not node.release:
+        if node.release in (None, revisions[-1]):
             values = [*self.chart_and_values(node), *settings]
             self.helm(node, "upgrade", *values, "--reset-then-reuse-values")
-        elif node.release in revisions:
+        elif node.release in revisions and node.name not in self.seals:  # or it names an old key
             self.helm(node, "rollback", str(revisions.index(node.release) + 1))
         else:
             self.helm(node, "upgrade", *self.chart_and_values(node))
@@ -116,7 +116,7 @@ class HelmReleases:
         self.owners[node.name] = node
         self.set_clock(node, self.w.model.ahead_s)
         if node.name not in self.revisions:
-            if self.w.config["seal-key"] == "external" and not node.release:
+            if self.w.config["seal-key"] == "external" and not node.before_1_2:
                 self.new_seal_key(node)
             if self.w.proxy:
                 self.fill_secret(node, "proxy", {"ALL_PROXY": self.w.proxy})

@@ -84,7 +84,7 @@ def change(
     request = request_in(result)
     if request and w.model.signatures > 1:
         # docs/how-to/upgrade.md: below level 8 a request holds 16 changes.
-        in_parts = not w.model.finalized and "cannot hold all" in result.err
+        in_parts = w.model.level < 8 and "cannot hold all" in result.err
         result = approve(w, request, words, by, submit)
         if request_in(result) or (result.status == 0 and not done()):
             if not in_parts:

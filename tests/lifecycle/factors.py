@@ -1,17 +1,18 @@
 """The factors of a configuration.  A seed chooses one value of each; the simplest is first."""
 
 from .installations import INSTALLATIONS
+from .model import LEVELS
 
 FACTORS = {
     "nodes": ["one", "two", "two-and-witness", "three"],
     "signatures": ["one", "two"],
     "root": ["self-signed", "corporate-anchor", "own-anchor", "adopted"],
     "keys": ["files", "pkcs11", "kms"],
-    "seal-key": ["volume", "external"],  # of new nodes, unless they run a past release
+    "seal-key": ["volume", "external"],  # of new nodes, unless they run a release before 1.2.0
     "window": ["off", "on"],
     "long-lived": ["off", "on"],
     "retention": ["off", "on"],
-    "origin": ["new", "1.0.0", "1.1.0"],  # a release is one that tests/releases/build.sh builds
+    "origin": ["new", *LEVELS],  # a release is one that tests/releases/build.sh builds
     "installation": list(INSTALLATIONS),
     "proxy": ["none", "working", "dead"],  # in the environment of commands and nodes
 }

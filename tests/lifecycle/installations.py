@@ -50,7 +50,7 @@ class DataDirectories:
         settings = ["raft.election_ms=500", f"acme.http_port={web.PORT}"]
         if self.w.config["keys"] == "pkcs11" and not node.witness:
             settings.append("issuer_key=" + hsm.new_key(self.w, self.data(node)))
-        if self.w.config["seal-key"] == "external" and not node.release:
+        if self.w.config["seal-key"] == "external" and not node.before_1_2:
             settings.append(f"seal_key.file={self.new_seal_key(node)}")
         words = ["--cluster", node.name, "--data", self.data(node), "--listen", node.address]
         return words + [word for setting in settings for word in ("--set", setting)]
@@ -147,7 +147,7 @@ class DataDirectories:
             fetch += "  bundle_interval_s: 1\n"
             fetch += f"federation:\n  spiffe_port: {partner.PORT}\n" * (not node.witness)
         text = ADDED_SECTIONS.sub("", config.read_text())
-        text = SEAL_KEY_SECTION.sub("", text) if node.release else text
+        text = SEAL_KEY_SECTION.sub("", text) if node.before_1_2 else text
         config.write_text(text if node.release == "1.0.0" else text + fetch)
         env = w.env | {
             "LD_PRELOAD": f"{w.tools}/cut.so {w.tools}/skew.so",

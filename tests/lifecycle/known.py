@@ -7,6 +7,8 @@ import re
 from collections.abc import Callable
 from dataclasses import dataclass
 
+from .model import BEFORE_1_2
+
 
 @dataclass(frozen=True)
 class Failure:
@@ -34,26 +36,34 @@ def ca_was_rekeyed(w, c):
     return own and any(ca is not own and ca.subject == own.subject for ca in w.corporation.cas)
 
 
+def runs_1_2(w):
+    return any(n.release == "1.2.0" for n in w.model.nodes)
+
+
+def window_was_set(w, to):
+    return any(s.name == "set-window" and s.inputs["window"] == to for s in w.steps)
+
+
 KNOWN = [
     Failure(
         "old-init-takes-unusable-chain",
         "`init` of 1.1.0 accepts a critical directoryName constraint, which Go rejects",
         r"L5: .*unhandled critical extension",
-        lambda w, _: w.runs_past_release() and len(w.steps) == 1,
+        lambda w, _: w.runs_before_1_2() and len(w.steps) == 1,
         ends_history=True,
     ),
     Failure(
         "old-revoke-claims-too-much",
         "up to 1.1.0, `revoke` does not say that an absent node's certificates stay valid",
         r"L2: .* stays valid for now, and the command says only",
-        lambda w, r: w.runs_past_release() and not w.model.whole(),
+        lambda w, r: w.runs_before_1_2() and not w.model.whole(),
     ),
     Failure(
         "old-revoke-blames-removed-issuer",
         "up to 1.1.0, `revoke` fails because of an earlier revocation that no CRL lists",
         r"L7: `quorate revoke` blames an unrelated issuer",
         lambda w, _: (
-            w.runs_past_release()
+            w.runs_before_1_2()
             and any(c.covered_by and c.node in w.model.removed for c in w.model.certificates)
         ),
     ),
@@ -69,14 +79,14 @@ KNOWN = [
         "old-merge-names-no-author",
         "in 1.1.0, a certificate that the merge revokes because of `--block-only` has no author",
         r"L8: .* says that None revoked",
-        lambda w, c: w.runs_past_release() and any(r.kind == "block-only" for r in c.covered_by),
+        lambda w, c: w.runs_before_1_2() and any(r.kind == "block-only" for r in c.covered_by),
     ),
     Failure(
         "old-node-trusts-clock",
         "an offline node of 1.1.0 signs, and closes its window, by a clock that has jumped",
         r"L5: the new .* does not verify: .*not yet valid|L5: .* is ready with a wrong clock"
         r"|L5: .* has a wrong clock, and says: no quorum, and the offline window has closed",
-        lambda w, _: w.steps[-1].name == "step-clock" and w.runs_past_release(),
+        lambda w, _: w.steps[-1].name == "step-clock" and w.runs_before_1_2(),
     ),
     Failure(
         "old-clock-step-lasts",
@@ -84,7 +94,7 @@ KNOWN = [
         r"L[457]: .*(:844[34]: .*not yet valid|clock is behind its own last record)",
         lambda w, _: any(node.clock_stepped_offline for node in w.model.nodes),
         ends_history=True,
-        invited_by=lambda m, s: s.name == "step-clock" and m.node(s.inputs["node"]).release,
+        invited_by=lambda m, s: s.name == "step-clock" and m.node(s.inputs["node"]).before_1_2,
     ),
     Failure(
         "old-renewal-drops-crl",
@@ -97,7 +107,7 @@ KNOWN = [
         "old-two-crls-under-one-name",
         "1.1.0 rotates to a rekeyed CA without saying that ztunnel takes the first CRL of a name",
         r"L[15]: .* (publishes|verify): webpki: InvalidCrlSignatureForPublicKey$",
-        lambda w, c: w.config["origin"] != "new" and ca_was_rekeyed(w, c),
+        lambda w, c: w.config["origin"] in BEFORE_1_2 and ca_was_rekeyed(w, c),
     ),
     Failure(
         "old-anchor-change-cuts-off",
@@ -105,7 +115,7 @@ KNOWN = [
         r"L1: .* is refused .*unknown authority",
         lambda w, c: (
             c.protocol in ("vault", "ejbca")
-            and c.root.anchor_set_by
+            and c.root.anchor_set_by in BEFORE_1_2
             and (c.anchor, c.root.anchor) == ("own", "corporate")
         ),
     ),
@@ -113,7 +123,7 @@ KNOWN = [
         "old-node-serves-revoked-issuer",
         "a node of 1.1.0 still serves the CRL of a revoked shared issuer that names no CRL",
         r"L2: .* revoked by .*'issuer'.* passes",
-        lambda w, c: w.runs_past_release() and c.long_lived and not c.chain[1].crl_urls,
+        lambda w, c: w.runs_before_1_2() and c.long_lived and not c.chain[1].crl_urls,
     ),
     Failure(
         "old-renewal-information-late",
@@ -122,7 +132,7 @@ KNOWN = [
         lambda w, leaf: any(
             c.leaf == leaf
             and c.subordinate in w.model.corporate_revoked
-            and (w.runs_past_release() or c.subordinate.forgotten)
+            and (w.runs_before_1_2() or c.subordinate.forgotten)
             for c in w.model.certificates
         ),
     ),
@@ -140,7 +150,7 @@ KNOWN = [
         "old-node-repeats-certificate",
         "releases up to 1.1.0 give a witness node that keeps asking the same API certificate",
         r"L6: witness has the alarm: the API certificate of witness",
-        lambda w, _: any(n.release and not n.witness for n in w.model.nodes),
+        lambda w, _: any(n.before_1_2 and not n.witness for n in w.model.nodes),
         ends_history=True,
         after_s=20,
     ),
@@ -151,7 +161,7 @@ KNOWN = [
         lambda w, _: (
             w.model.rotation_time
             and any(n.witness for n in w.model.nodes)
-            and any(n.release and not n.witness for n in w.model.nodes)
+            and any(n.before_1_2 and not n.witness for n in w.model.nodes)
         ),
         ends_history=True,
         after_s=20,
@@ -160,7 +170,7 @@ KNOWN = [
         "old-witness-asks-removed-nodes",
         "up to 1.1.0, a witness node asks only the nodes in its join token for that certificate",
         r"L6: witness has the alarm: the API certificate of witness",
-        lambda w, _: w.model.removed and any(n.release and n.witness for n in w.model.nodes),
+        lambda w, _: w.model.removed and any(n.before_1_2 and n.witness for n in w.model.nodes),
         ends_history=True,
         after_s=20,
     ),
@@ -168,7 +178,7 @@ KNOWN = [
         "old-node-refuses-skip-file",
         "up to 1.1.0, a node does not start with the skip instruction of an earlier root",
         r"L3: .*/skips/\d+ is not signed with the root key",
-        lambda w, _: w.model.rotation_time and w.runs_past_release(),
+        lambda w, _: w.model.rotation_time and w.runs_before_1_2(),
         ends_history=True,
     ),
     Failure(
@@ -176,15 +186,16 @@ KNOWN = [
         "up to 1.1.0, an expired issuer raises an alarm once the one that followed it is revoked",
         r"L6: \w+ has the alarm: the issuer of .* "
         r"(ended .* it is the last one of its node|expired .* it has no successor)",
-        lambda w, _: any(n.release for n in w.model.nodes),
+        lambda w, _: any(n.before_1_2 for n in w.model.nodes),
     ),
     Failure(
         "old-node-keeps-earlier-key",
         "after a restart, a node of 1.1.0 gives a new node no key of an earlier shared issuer",
         r"L6: \w+ has the alarm: the key of shared issuer \w+ is on \d voters",
         lambda w, _: any(
-            n.release and "signer does not have the shared" in "".join(w.installation.log(n, 20))
+            "signer does not have the shared" in "".join(w.installation.log(n, 20))
             for n in w.model.nodes
+            if n.before_1_2
         ),
         ends_history=True,
         after_s=20,
@@ -193,8 +204,44 @@ KNOWN = [
         "old-node-refuses-crl",
         "a node of 1.1.0 takes no corporate CRL until it has heard a peer since its start",
         r"L7: `quorate crl upload` exits with 1: .*clock is wrong",
-        lambda w, _: all(n.release for n in w.model.running()) and not w.model.quorum(),
+        lambda w, _: all(n.before_1_2 for n in w.model.running()) and not w.model.quorum(),
         ends_history=True,
+    ),
+    Failure(
+        "old-node-is-blamed",
+        "a node of 1.2.0 cannot state what its CRL lists, so `revoke` says that it may have more",
+        r"L11: every node has answered, and `revoke` says",
+        lambda w, _: runs_1_2(w),
+    ),
+    Failure(
+        "old-claim-precedes-merge",
+        "with 1.2.0, a certificate that was issued offline is said to be refused before it is",
+        r"L11: .*(by CRL`|`--wait all` succeeds|as published), and .* passes",
+        lambda w, subject: (
+            runs_1_2(w)
+            and any(c.offline and subject in (c, *c.covered_by) for c in w.model.certificates)
+        ),
+    ),
+    Failure(
+        "old-issuer-stops-signing",
+        "a node of 1.2.0 signs no more CRLs once the window was turned off during its outage",
+        r"L2: .* revoked by .* passes|L6: .* has the alarm: .*CRL",
+        lambda w, _: (
+            window_was_set(w, "off")
+            and any(
+                "offline_crl_failed" in "".join(w.installation.log(n, 200))
+                for n in w.model.nodes
+                if n.release == "1.2.0"
+            )
+        ),
+        ends_history=True,
+        after_s=20,
+    ),
+    Failure(
+        "old-lifted-rule-returns",
+        "a node of 1.2.0 writes the deny rule of a lifted block again when the window is turned on",
+        r"L11: \w+ denies .* again after its lift",
+        lambda w, _: runs_1_2(w) and window_was_set(w, "on"),
     ),
 ]
 

@@ -11,6 +11,10 @@ TRUST_DOMAIN = "quorate.test"
 TTL_MAX_S = DAY
 LONG_TTL_S = 398 * DAY
 WINDOW_S = 48 * HOUR
+# docs/how-to/upgrade.md: the highest feature level of each release, and of any later build.
+LEVELS = {"1.0.0": 6, "1.1.0": 7, "1.2.0": 8}
+NEWEST_LEVEL = 9
+BEFORE_1_2 = ("1.0.0", "1.1.0")
 
 
 @dataclass(frozen=True)
@@ -40,7 +44,11 @@ class Node:
     ahead: bool = False  # a recovery may have left out the end of its log
     starts: int = 0
     cut_in_start: int = 0  # the last of its starts during which a link was cut
-    clock_stepped_offline: bool = False  # while it ran a past release
+    clock_stepped_offline: bool = False  # while it ran a release before 1.2.0
+
+    @property
+    def before_1_2(self):
+        return self.release in BEFORE_1_2
 
 
 @dataclass(eq=False)
@@ -142,7 +150,7 @@ class Federation:
 
 
 class Model:
-    def __init__(self, config):
+    def __init__(self, config, level_max):
         self.config = config
         self.ahead_s = 0
         self.nodes, self.removed = [], []
@@ -151,8 +159,8 @@ class Model:
         self.names_used = 0
         self.partitioned = False  # the CRLs of the corporate issuing CA
         self.signatures = 1
-        self.level_7 = True  # false for a trust domain of 1.0.0 until it is finalized
-        self.finalized = config["origin"] == "new"
+        self.level_max = level_max  # of the build under test
+        self.level = LEVELS.get(config["origin"], level_max)  # the feature level in force
         self.window_s = self.retention_s = 0
         self.long_lived = False
         self.root, self.next_root, self.last_root = Root(1), None, None
@@ -172,6 +180,10 @@ class Model:
 
     def now(self):
         return time.time() + self.ahead_s
+
+    @property
+    def finalized(self):
+        return self.level == self.level_max
 
     def fresh_number(self):
         self.names_used += 1
@@ -253,7 +265,7 @@ class Model:
         c.name = f"certificate {len(self.certificates) + 1} ({c.protocol}, from {c.node.name})"
         c.time, c.root, c.logged = self.now(), self.root_of(c), c.node in self.quorum()
         c.subordinate, c.anchor = c.root.subordinate, c.root.anchor
-        c.offline, c.level_6 = not c.logged, not self.level_7
+        c.offline, c.level_6 = not c.logged, self.level == 6
         # A node without a quorum may issue what the merge then revokes.
         c.covered_by = self.blocks_of(c.workload) if c.workload else []
         inherited = c.parent.covered_by + c.parent.perhaps_by if c.parent else []
@@ -264,8 +276,8 @@ class Model:
 
     def revoke(self, r):
         r.time, r.journaled = self.now(), not r.held_by & set(self.quorum())
-        r.below_level_8 = not self.finalized
-        if r.journaled and self.finalized:
+        r.below_level_8 = self.level < 8
+        if r.journaled and self.level >= 8:
             r.reached = {n for n in r.held_by if not n.behind}
         self.revocations.append(r)
         self.deny_rules |= {r.deny_rule} - {None}
@@ -318,7 +330,7 @@ class Model:
 
     def exception(self, certain=True):
         """The root key acts alone, or a signature count is lowered."""
-        if self.asks_acknowledgment and self.finalized and self.signatures > 1:
+        if self.asks_acknowledgment and self.level >= 8 and self.signatures > 1:
             self.independent = self.independent or self.admins()
             self.unacknowledged += certain
 

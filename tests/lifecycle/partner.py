@@ -16,7 +16,7 @@ def is_supported(w, node):
     """Whether that node's build polls bundles and has a bundle endpoint."""
     if w.model.can_federate is None:
         w.model.can_federate = "spiffe_port" in w.run(w.program("quorated"), "--help").text
-    return w.model.can_federate and not node.release
+    return w.model.can_federate and not node.before_1_2
 
 
 def roots_in(bundle):

@@ -16,7 +16,7 @@ from pathlib import Path
 
 from . import kms, known
 from .installations import INSTALLATIONS
-from .model import Model
+from .model import BEFORE_1_2, Model
 from .verifiers import Verifiers
 from .violation import HistoryEnds, Violation
 from .web import Web
@@ -60,7 +60,7 @@ class World:
     def __init__(self, config, options):
         self.config, self.options, self.tools = config, options, options.tools
         self.folder = Path(tempfile.mkdtemp(prefix="quorate-lifecycle-", dir=SCRATCH))
-        self.model = Model(config)
+        self.model = Model(config, options.level_max)
         self.transcript = []
         self.steps = []  # so far, the current one included
         self.found = []  # (Violation, its known.Failure or None, number of the step)
@@ -115,8 +115,8 @@ class World:
 
     # ---- Commands and requests
 
-    def runs_past_release(self):
-        return bool(self.release) or any(n.release for n in self.model.nodes)
+    def runs_before_1_2(self):
+        return self.release in BEFORE_1_2 or any(n.before_1_2 for n in self.model.nodes)
 
     def program(self, name, release=None):
         return self.options.programs[release] / name

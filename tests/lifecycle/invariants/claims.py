@@ -34,7 +34,7 @@ def of_revocation(w, r, result):
         rules = w.installation.deny_rules(node) if "by deny rule" in said else None
         if rules is not None and r.deny_rule not in rules:
             w.record(Violation("L11", f"{said}, and its policy has only {rules}", r))
-        if "Every node publishes the revocation" in result.text and not w.runs_past_release():
+        if "Every node publishes the revocation" in result.text and not w.runs_before_1_2():
             check_refused(w, node, covered, "`--wait all` succeeds", r)
 
 
@@ -65,7 +65,7 @@ def are_true(w):
     """Another covered certificate after each step.  The command runs only during an outage."""
     m = w.model
     covered = [c for c in m.live() if c.covered_by and ("L11", c) not in w.excused]
-    if not covered or not m.running() or w.runs_past_release():
+    if not covered or not m.running() or w.runs_before_1_2():
         return
     c = covered[-1 - len(w.steps) % min(len(covered), 4)]
     for node in m.running():

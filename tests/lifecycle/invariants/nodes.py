@@ -22,7 +22,7 @@ def expected_alarms(model):
         yield r"the corporate CA revoked"
     if any((c.covered_by or c.perhaps_by) and c.node in model.removed for c in model.certificates):
         yield r"no CRL lists .* its node was removed"
-    if not model.finalized:
+    if model.level < 8:
         yield r"bundle endpoint: .*level"
     if model.independent:
         yield r"unacknowledged action"
@@ -45,6 +45,8 @@ def unfinished(model, node, status):
         return
     if offline.get("since") or offline.get("journal_bytes"):
         yield "it has not merged its journal"
+    if status.get("level", 6) != model.level:
+        yield f"its feature level is {status.get('level')}"
     members = {m["cluster"]: m for m in status["members"] if m["state"] == "voter"}
     if sorted(members) != sorted(n.name for n in model.nodes):
         yield f"its voters are {sorted(members)}"

@@ -30,7 +30,7 @@ def is_refused_below_level_8(w, words, csr, template, other_partition):
     m, company = w.model, w.corporation
     old = m.root.subordinate
     moves = other_partition or company.issuing is not old.ca
-    if m.finalized or w.release or not moves or m.root.anchor == "own" or m.issuance_stopped():
+    if m.level >= 8 or w.release or not moves or m.root.anchor == "own" or m.issuance_stopped():
         return False
     signed = company.sign(csr, template, other_partition)
     if change(w, *words, *company.options(signed), refusal="upgrade finalize"):
@@ -59,7 +59,7 @@ def renew(w, other_partition=False, days=SUBORDINATE_DAYS):
     if is_refused_below_level_8(w, words, csr, old.template, other_partition):
         return
     root.subordinate = install(w, words, csr, old.template, other_partition, days)
-    old.forgotten = not w.model.finalized
+    old.forgotten = w.model.level < 8
     w.model.chain_times.append(w.model.now())
 
 
@@ -73,7 +73,7 @@ def renew_elsewhere(w):
 
 
 def can_be_revoked(m):
-    return can_renew(m) and {"crl": ["plain"] + ["delta", "large"] * m.finalized}
+    return can_renew(m) and {"crl": ["plain"] + ["delta", "large"] * (m.level >= 8)}
 
 
 def be_revoked(w, crl):

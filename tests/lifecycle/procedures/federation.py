@@ -8,7 +8,7 @@ from ..partner import ENDPOINT_ID, NAME, Partner, roots_in
 def can_add(m):
     now = m.federation and m.federation.profile
     profiles = [p for p in ("https_spiffe", "https_web") if p != now]
-    return m.whole() and m.finalized and m.can_federate and {"profile": profiles}
+    return m.whole() and m.level >= 8 and m.can_federate and {"profile": profiles}
 
 
 def add(w, profile):

@@ -9,7 +9,7 @@ ROOMY, FULL = "256MiB", "1024GiB"  # values of store.reserve
 def can_fill(m):
     """The other nodes need a quorum or an offline window."""
     others_go_on = len(m.nodes) > (1 if m.window_s else 2)
-    inputs = m.finalized and m.whole() and others_go_on and revocation.can_name_workload(m)
+    inputs = m.level >= 8 and m.whole() and others_go_on and revocation.can_name_workload(m)
     return inputs and {
         "node": [n.name for n in m.nodes if any(x is not n and not x.witness for x in m.nodes)],
         "workload": inputs["workload"],

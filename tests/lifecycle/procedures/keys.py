@@ -22,7 +22,7 @@ def rotate_issuers(w, node, key):
 
 
 def can_rotate_shared(m):
-    permits = ["same", "own", "any", "nodes", "names", "namespaces"] if m.finalized else ["same"]
+    permits = ["same", "own", "any", "nodes", "names", "namespaces"] if m.level >= 8 else ["same"]
     return m.long_lived and m.whole() and {"permit": permits}
 
 
@@ -39,7 +39,7 @@ def rotate_shared(w, permit):
 
 
 def can_choose_holders(m):
-    return m.finalized and can_rotate_shared(m) and {"node": issuance.serving(m, quorum=True)}
+    return m.level >= 8 and can_rotate_shared(m) and {"node": issuance.serving(m, quorum=True)}
 
 
 def choose_holders(w, node):
@@ -59,7 +59,7 @@ def step_done(w):
 
 def can_distribute_root(m):
     inputs = {"to": ["self-signed"]}
-    if m.level_7:
+    if m.level >= 7:
         inputs["to"] += ["corporate", "corporate", "rekeyed-corporate"]
         inputs["template"] = ["plain", "plain", *TEMPLATES]
     return m.whole() and not m.rotation_step and inputs

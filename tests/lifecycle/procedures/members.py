@@ -74,7 +74,7 @@ def replace(w, node):
 
 def can_change_address(m):
     several = ["all"] if len(m.nodes) > 1 else []
-    return m.level_7 and m.whole() and {"node": names(m.nodes) + several}
+    return m.level >= 7 and m.whole() and {"node": names(m.nodes) + several}
 
 
 def change_address(w, node):

@@ -62,7 +62,7 @@ def lower_signatures(w):
 
 
 def can_overtake(m):
-    level_8 = m.finalized and m.asks_acknowledgment
+    level_8 = m.level >= 8 and m.asks_acknowledgment
     return level_8 and m.signatures > 1 and m.quorum() and {"cluster": ["green", "blue"]}
 
 

@@ -71,7 +71,7 @@ def restore(w, node):
     m, file = w.model, back_up(w)
     lose_all_but(w, None)
     restore_from(w, file, node)
-    if m.long_lived and not m.finalized:  # level 7 has no recovery copy
+    if m.long_lived and m.level < 8:  # level 7 has no recovery copy
         lost = shared_issuers(w)
         change(w, "issuer", "share", *ROOT_KEY)
         for key_id in lost:
@@ -81,7 +81,7 @@ def restore(w, node):
 
 
 def can_restore_again(m):
-    fits = m.whole() and m.finalized and m.long_lived and not m.rotation_step
+    fits = m.whole() and m.level >= 8 and m.long_lived and not m.rotation_step
     return fits and can_restore(m) | {"attempts": ["2", "1", "3"]}
 
 
@@ -106,7 +106,7 @@ def restore_again(w, node, attempts):
 
 
 def can_restore_expired(m):
-    fits = m.finalized and corporate.can_renew(m) and weather.has_time(m, 51 * DAY)
+    fits = m.level >= 8 and corporate.can_renew(m) and weather.has_time(m, 51 * DAY)
     return fits and can_restore(m)
 
 
@@ -143,7 +143,7 @@ def disk_in_reach(m, node):
 
 def can_recover_alone(m):
     latest = [n.name for n in m.nodes if not n.behind and not n.witness and disk_in_reach(m, n)]
-    issuers = ["keep", "keep", "revoke"] if m.finalized else ["keep"]
+    issuers = ["keep", "keep", "revoke"] if m.level >= 8 else ["keep"]
     return len(m.nodes) > 1 and {"node": latest, "issuers": issuers}
 
 
@@ -169,7 +169,7 @@ def recover_alone(w, node, issuers):
 def can_name_survivor(m):
     names = [n.name for n in m.nodes if not n.witness] + ["none"]
     others = [name for name in names if name != (m.recovery_cluster or "none")]
-    return m.whole() and m.finalized and {"cluster": others}
+    return m.whole() and m.level >= 8 and {"cluster": others}
 
 
 def name_survivor(w, cluster):
@@ -185,7 +185,7 @@ def returning(m):
 
 
 def can_rejoin(m):
-    return m.finalized and {"node": list(returning(m))}
+    return m.level >= 8 and {"node": list(returning(m))}
 
 
 def rejoin(w, node):

@@ -38,7 +38,7 @@ def revoke(w, r, by, wait, missed_by, options=(), known_to=None):
     m, absent = w.model, w.model.node(missed_by) if missed_by != "none" else None
     operator = next(o for o in m.operators if o.name == by)
     r.by = tuple(o.name for o in signers(w, operator))
-    r.comment = f"INC-{len(w.steps)}" if m.level_7 else None
+    r.comment = f"INC-{len(w.steps)}" if m.level >= 7 else None
     words = ["revoke", *r.words, *options, *(["--comment", r.comment] if r.comment else [])]
     waits = ["--wait", "all"] if wait == "all" and r.kind != "block-only" else []
     if absent:
@@ -59,7 +59,7 @@ def revoke(w, r, by, wait, missed_by, options=(), known_to=None):
     fresh = [c for c in late if not c.covered_by and not c.perhaps_by]
     m.revoke(r)
     claims.of_revocation(w, r, result)
-    if set(takers(m)) >= {n for n in m.nodes if not n.witness} and not m.removed and m.finalized:
+    if set(takers(m)) >= {n for n in m.nodes if not n.witness} and not m.removed and m.level >= 8:
         claims.blames_no_node(w, r, result)
     if fresh and not NOT_YET.search(result.text):
         text = f"{fresh[0].name} stays valid for now, and the command says only: {result.text}"
@@ -86,7 +86,7 @@ def journaled(m):
 
 
 def can_name_journaled(m):
-    inputs = m.finalized and revoking(m, newest=[str(i) for i in range(len(journaled(m)))])
+    inputs = m.level >= 8 and revoking(m, newest=[str(i) for i in range(len(journaled(m)))])
     return inputs and inputs | {"missed_by": ["none"]}
 
 
@@ -133,7 +133,7 @@ def by_pod(w, workload, **how):
 
 def can_name_machine(m):
     # "Certificates from before finalization name no machine."
-    return m.level_7 and not any(c.level_6 for c in m.live()) and can_name_workload(m)
+    return m.level >= 7 and not any(c.level_6 for c in m.live()) and can_name_workload(m)
 
 
 def scope(workload, *fields):
@@ -148,7 +148,7 @@ def by_machine(w, workload, **how):
 
 
 def can_block(m):
-    inputs = m.level_7 and can_name_workload(m)
+    inputs = m.level >= 7 and can_name_workload(m)
     what = ["namespace", "cluster", "namespace,cluster"]
     return inputs and inputs | {"what": what, "flag": ["block", "block", "block-only"]}
 

@@ -2,7 +2,8 @@
 
 
 def can_change(m):
-    return {"node": [n.name for n in m.running() if not n.release], "to": ["external", "volume"]}
+    nodes = [n.name for n in m.running() if not n.before_1_2]
+    return {"node": nodes, "to": ["external", "volume"]}
 
 
 def change(w, node, to):

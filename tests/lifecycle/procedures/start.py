@@ -3,7 +3,7 @@
 from .. import clients, hsm, kms
 from ..commands import ROOT_KEY, catch_up, change, do, supports
 from ..corporation import TEMPLATES, Corporation
-from ..model import DAY, WINDOW_S, WORKLOADS, Node, Operator
+from ..model import BEFORE_1_2, DAY, WINDOW_S, WORKLOADS, Node, Operator
 from ..violation import Violation
 from . import corporate, members
 
@@ -18,19 +18,19 @@ SUBJECT = "CN=Mesh CA,O=Example Corp"
 
 def can_init(m):
     inputs = {"issuer_urls": ["no", "yes"], "partitioned": ["no", "yes"]}
-    if m.config["origin"] == "new":
+    if m.config["origin"] not in BEFORE_1_2:
         inputs["root_key"] = ["with-admin", "apart"]
     if m.config["root"] != "self-signed":
         inputs["template"] = list(TEMPLATES)
-    if m.config["root"].endswith("-anchor") and m.config["origin"] == "new":  # 1.1.0 needs "twice"
-        inputs["options"] = ["twice", "twice", "twice", "with-csr"]
+    if m.config["root"].endswith("-anchor") and m.config["origin"] not in BEFORE_1_2:
+        inputs["options"] = ["twice", "twice", "twice", "with-csr"]  # 1.1.0 needs "twice"
     return inputs
 
 
 def init(w, issuer_urls, partitioned, template="plain", options="twice", root_key="with-admin"):
     m, config = w.model, w.config
-    w.release = None if m.finalized else config["origin"]
-    m.level_7, m.partitioned = w.release != "1.0.0", partitioned == "yes"
+    w.release = None if config["origin"] == "new" else config["origin"]
+    m.partitioned = partitioned == "yes"
     (w.folder / "passphrase").write_text("correct horse battery staple\n")
     first = Node("east", m.fresh_number(), release=w.release)
     words = ["init", *w.installation.init_options(first), "--admin", "admin", "--settle", "0"]
@@ -50,24 +50,24 @@ def init(w, issuer_urls, partitioned, template="plain", options="twice", root_ke
     if not check_policy(w):
         change(w, "policy", "set", "--offline-window", m.window_s)
     add_monitor(w)
-    if m.finalized:
+    if m.level >= 8:
         require_signatures(w)
     for name in OTHER_NODES[config["nodes"]]:
         members.admit(w, name)
     add_clients(w)
-    require_signatures(w)  # a past release gets them last
+    require_signatures(w)  # a release before 1.2.0 gets them last
     w.release = None  # docs/how-to/upgrade.md: operators get the new command first
     m.asks_acknowledgment = "acknowledge" in w.ask("help", "--all").out
-    if m.level_7:
+    if m.level >= 7:
         turn_on_level_7(w)
 
 
 def policy_options(w, issuer_urls):
     m, words = w.model, []
-    if m.level_7 and w.config["window"] == "on":
+    if m.level >= 7 and w.config["window"] == "on":
         m.window_s = WINDOW_S
         words += ["--offline-window", WINDOW_S]
-    if m.level_7 and issuer_urls == "yes":
+    if m.level >= 7 and issuer_urls == "yes":
         words += ["--issuer-crl-url", w.web.nodes_url]
     if w.config["signatures"] == "two" and supports(w, "init", "--admin-signatures"):
         m.signatures = 2

@@ -1,6 +1,7 @@
 """docs/how-to/upgrade.md."""
 
 from ..commands import ROOT_KEY, change
+from ..model import BEFORE_1_2
 from . import seal_key, start, weather
 
 
@@ -18,7 +19,8 @@ def can_roll_back_node(m):
 
 
 def roll_back_node(w, node):
-    seal_key.change(w, node, "volume")
+    if w.config["origin"] in BEFORE_1_2:
+        seal_key.change(w, node, "volume")
     w.model.node(node).release = w.config["origin"]
     weather.restart(w, node, "stop")
 
@@ -28,8 +30,9 @@ def can_finalize(m):
 
 
 def finalize(w):
+    m = w.model
     change(w, "upgrade", "finalize")
-    w.model.finalized = w.model.level_7 = True
-    if w.model.long_lived:
+    former, m.level = m.level, m.level_max
+    if m.long_lived and former < 8:
         change(w, "issuer", "share", *ROOT_KEY)  # adds the recovery copy
     start.turn_on_level_7(w)

@@ -99,7 +99,7 @@ def flap(w, node, up_ms, times):
 
 
 def can_set_window(m):
-    return m.finalized and m.quorum() and {"window": ["off" if m.window_s else "on"]}
+    return m.level >= 8 and m.quorum() and {"window": ["off" if m.window_s else "on"]}
 
 
 def set_window(w, window):
@@ -144,7 +144,7 @@ def step_clock(w, node, span):
     """One clock is wrong for a moment.  L5: the node says so, or its certificates still verify."""
     m, n = w.model, w.model.node(node)
     w.note(f"the clock of {node} is {span} off")
-    n.clock_stepped_offline |= bool(n.release) and n not in m.quorum()
+    n.clock_stepped_offline |= n.before_1_2 and n not in m.quorum()
     w.installation.set_clock(n, m.ahead_s + seconds(span))
     w.eventually(notices_clock, n, time.monotonic())
     w.note(f"the clock of {node} is right again")
