@@ -230,6 +230,23 @@ must "so is the quorum" healed
 both_are_lifted
 only_new_certificates_work
 
+# ---- A mistake while the primary's node is down ----
+
+must "the primary's node stops" node_stop primary
+must "the remote's is offline" goes_offline remote
+must "a block of the namespace has two signatures" signed --namespace shop --block-only
+must "it is journaled" submit --kube-context primary
+check "its client is refused" wait_for 30 fails_with 'RBAC: access denied' asks cart till
+must "its lift has two signatures" signed --namespace shop --lift
+expect 0 "the lift says that the primary may have the rule" 'If cluster primary runs an istiod' submit
+expect 0 "kubectl removes it" '^Namespace shop is no longer blocked' submit --kube-context primary
+check "the client is served again" wait_for 30 asks cart till
+before=$(k primary GET $POLICIES/quorate-deny | holds .metadata.generation)
+returns primary
+must "the quorum is back" healed
+check "the node drops the marks" wait_for 30 eval "! k primary GET $POLICIES | grep quorate.io/blocks"
+same "and the rule has not returned" "$before" "$(k primary GET $POLICIES/quorate-deny | holds .metadata.generation)"
+
 # ---- Remote access, and a namespace ----
 
 reader_secret() {
@@ -247,6 +264,10 @@ must "the primary's node stops" node_stop primary
 must "the remote's is offline" goes_offline remote
 must "the namespace is blocked" approved revoke --namespace shop --block-only
 check "its client is refused" wait_for 30 fails_with 'RBAC: access denied' asks cart till
+must "so is another" approved revoke --namespace typo --block-only
+check "the node writes that rule" wait_for 30 rules_are 'shop/* typo/*'
+must "that one is lifted without a quorum" approved revoke --namespace typo --lift
+check "the node removes only its rule" rules_are 'shop/*'
 returns primary
 must "the quorum is back" healed
 must "that block is lifted" approved revoke --namespace shop --lift

@@ -217,7 +217,7 @@ void enforcement_follow(struct session *s, const struct ca_admin *commands,
 
 /* ---- --wait all ---- */
 
-/* Appends the addresses of the nodes that are not settled.  *first: the verdict
+/* Appends the names of the nodes that are not settled.  *first: the verdict
  * on the first of them. */
 static struct backlog find_unsettled(
     const struct inquiry *in, struct buf *names, struct crl_verdict *first)
@@ -235,7 +235,8 @@ static struct backlog find_unsettled(
 			continue;
 		if (names->len == 0)
 			*first = v;
-		buf_printf(names, "%s%s", names->len > 0 ? ", " : "", server);
+		buf_printf(names, "%s%s (%s)", names->len > 0 ? ", " : "",
+		    m->cluster, server);
 		if (m->answer == NULL)
 			continue;
 		left.records += m->answer->records_behind;
@@ -273,17 +274,19 @@ static enum code wait_settled(
 }
 
 enum code enforcement_wait(struct session *s, const struct ca_admin *commands,
-    size_t n, uint64_t index, struct patience *p, struct err *e)
+    size_t n, uint64_t index, struct patience *p, bool *too_old, struct err *e)
 {
 	const struct inquiry_question q = question_of(s, commands, n, index);
 	struct inquiry *in;
 	struct err why = {0};
 	enum code rc;
 
+	*too_old = false;
 	if (!q.means.by_crl)
 		return E_OK;
 	if ((rc = inquiry_open(&in, s, &q, e)) == E_OK) {
 		rc = wait_settled(in, p, e);
+		*too_old = inquiry_met_old_release(in);
 		warn_unknown(s, set_rows(s, in, &why), &why);
 	}
 	inquiry_close(in);

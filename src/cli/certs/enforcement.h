@@ -16,10 +16,11 @@ void enforcement_follow(struct session *s, const struct ca_admin *commands,
     size_t n, uint64_t index);
 
 /* Until every node publishes CRLs that list all that those logged commands
- * cover.  It returns at once if a node runs a release before 1.2.
+ * cover.  It returns at once with *too_old if a node runs a release before 1.2.
  * Errors: E_UNAVAILABLE, which names the nodes that do not, and why. */
 enum code enforcement_wait(struct session *s, const struct ca_admin *commands,
-    size_t n, uint64_t index, struct patience *p, struct err *e) MUST_CHECK;
+    size_t n, uint64_t index, struct patience *p, bool *too_old,
+    struct err *e) MUST_CHECK;
 
 /* Does a row say that a node may have issued more than the CRLs list? */
 bool enforcement_is_partial(const struct session *s);

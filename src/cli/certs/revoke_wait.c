@@ -26,22 +26,26 @@ enum code revoke_wait(
 {
 	struct patience p;
 	struct err why = {0};
+	bool too_old;
 	enum code rc;
 
 	if (w->lacking == NULL)
 		return err_nomem(e);
 	patience_begin(&p, s->args, WAIT_S, clock_mono_ms());
-	rc = enforcement_wait(s, w->commands, w->n, index, &p, &why);
+	rc = enforcement_wait(s, w->commands, w->n, index, &p, &too_old, &why);
 	/* A split brain would be the cause. */
 	if (rc != E_OK && beyond_check(s, DONE, e) != E_OK)
 		return E_UNAVAILABLE;
 	if (rc != E_OK)
 		return err_set(e, rc, DONE ", but %s", why.text);
-	w->partial = enforcement_is_partial(s);
+	w->partial = !too_old && enforcement_is_partial(s);
+	w->unasked = too_old && s->delivery != NULL;
 	rc = everywhere_wait_lacking(s, index,
 	    w->earlier ? EVERYWHERE_ALL_CRLS : EVERYWHERE_CRLS, &p, DONE,
 	    w->lacking, e);
-	return rc == E_OK ? beyond_wait(s, WAIT_S, DONE, &w->idle, e) : rc;
+	return rc == E_OK ? beyond_wait(s, patience_left_s(&p, WAIT_S), DONE,
+				&w->idle, e)
+			  : rc;
 }
 
 bool revoke_wait_is_complete(const struct revoke_wait *w)
@@ -68,6 +72,12 @@ void revoke_wait_tell(FILE *f, const struct revoke_wait *w)
 		(void)fputs(
 		    "The members publish the revocation, but a removed node "
 		    "does not; see the warning.\n",
+		    f);
+	else if (w->unasked)
+		(void)fputs(
+		    "The CRLs list the logged certificates, but a node "
+		    "before 1.2 does not say whether it has issued more "
+		    "offline.\n",
 		    f);
 	else if (w->partial)
 		(void)fputs("The CRLs list the known certificates, but a "

@@ -11,6 +11,7 @@ struct revoke_wait {
 	bool earlier; /* in: also wait for CRLs that earlier entries changed */
 	json_t *lacking; /* the caller's array; as everywhere_wait_lacking() */
 	bool partial;    /* out: a removed node may have issued more */
+	bool unasked;    /* out: so may a node before 1.2, which does not say */
 	bool idle;       /* out: a removed node runs, with old CRLs */
 };
 

@@ -100,3 +100,11 @@ unsigned patience_spent_s(const struct patience *p)
 {
 	return (unsigned)((clock_mono_ms() - p->began_ms) / 1000);
 }
+
+unsigned patience_left_s(const struct patience *p, unsigned wanted_s)
+{
+	uint64_t now_ms = clock_mono_ms();
+	uint64_t left_s = now_ms < p->end_ms ? (p->end_ms - now_ms) / 1000 : 0;
+
+	return left_s < wanted_s ? (unsigned)left_s : wanted_s;
+}

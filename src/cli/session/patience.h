@@ -40,5 +40,7 @@ bool patience_lasts(struct patience *p, struct backlog left, uint64_t now_ms);
  * terminal_waited() after the last. */
 bool patience_wait(struct patience *p, struct backlog left, FILE *f);
 unsigned patience_spent_s(const struct patience *p);
+/* How much of a further wait fits before the timeout. */
+unsigned patience_left_s(const struct patience *p, unsigned wanted_s);
 
 #endif

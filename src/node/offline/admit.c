@@ -190,10 +190,10 @@ static enum code keep_revocation(struct node *n, void *arg, struct err *e)
 	/* Certificates are synced in the turn that appends them. */
 	size_t at = journal_count(o->journal), had = o->blocks_n;
 	struct buf record = {0};
-	enum code rc = check_serials(n, env, e);
+	enum code rc;
 
 	journaled_write_revocation(&record, r->signed_msg, r->record.raw);
-	if (rc == E_OK && (rc = buf_check(&record, e)) == E_OK &&
+	if ((rc = buf_check(&record, e)) == E_OK &&
 	    (rc = offline_note(n, at, &r->record, e)) == E_OK &&
 	    (rc = journal_append(
 		 o->journal, env->nonce, buf_span(&record), e)) == E_OK)
@@ -238,9 +238,10 @@ static enum code take_revocation(
 	size_t at;
 
 	if (!journal_find(o->journal, r->record.entry.u.admin.nonce, &at)) {
-		enum code rc =
-		    preview_with(n, &r->record, keep_revocation, r, e);
+		enum code rc = check_serials(n, &r->record.entry.u.admin, e);
 
+		if (rc == E_OK)
+			rc = preview_with(n, &r->record, keep_revocation, r, e);
 		if (rc != E_OK)
 			return rc;
 		o->admitted = n->proposals.last_id;

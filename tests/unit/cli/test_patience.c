@@ -1,6 +1,7 @@
 /* How long a command waits for the nodes. */
 #include "../test.h"
 
+#include "base/clock.h"
 #include "cli/session/patience.h"
 
 static struct patience p;
@@ -50,4 +51,26 @@ TEST(a_merge_is_progress_too)
 	assert_true(patience_lasts(&p, (struct backlog){.records = 8}, 10000));
 	assert_true(patience_lasts(&p, (struct backlog){.records = 8}, 19000));
 	assert_false(patience_lasts(&p, (struct backlog){.records = 8}, 20000));
+}
+
+TEST(a_further_wait_ends_with_the_timeout)
+{
+	p.end_ms = clock_mono_ms();
+	assert_int_equal(patience_left_s(&p, 10), 0);
+	p.end_ms += 3600000;
+	assert_int_equal(patience_left_s(&p, 10), 10);
+}
+
+TEST(without_a_terminal_the_backlog_gets_a_line_now_and_then)
+{
+	const struct backlog left = {.objects = 7};
+	char text[200] = "";
+	FILE *f = fmemopen(text, sizeof(text), "w");
+
+	patience_begin(&p, NULL, 60, clock_mono_ms());
+	p.told_ms -= 10000;
+	assert_true(patience_wait(&p, left, f) && patience_wait(&p, left, f));
+	assert_int_equal(fclose(f), 0);
+	assert_string_equal(
+	    text, "Waiting for Kubernetes (objects left: 7).\n");
 }
