@@ -73,6 +73,11 @@ void make_level_8(struct play *p, struct buf *out);
 void level_8_count(const struct ca_entry *en, bool refused);
 int level_8_missing(void);
 
+/* play_level_9.c, likewise. */
+void make_level_9(struct play *p, struct buf *out);
+void level_9_count(const struct ca_entry *en, bool refused);
+int level_9_missing(void);
+
 /* play_reached.c */
 void reached_count(const struct ca_entry *en, const struct ca_result *r);
 void reached_print(void);

@@ -17,6 +17,7 @@ void reached_count(const struct ca_entry *en, const struct ca_result *r)
 	if (en->kind < KINDS) /* a changed byte can make an import */
 		kinds[en->kind][refused]++;
 	level_8_count(en, refused);
+	level_9_count(en, refused);
 	portions += r->revoking;
 	if (en->kind == CA_SET_MEMBER && !refused)
 		members[en->u.set_member.to]++;
@@ -45,7 +46,7 @@ void reached_print(void)
 
 int fuzz_end(void)
 {
-	int missing = (portions == 0) + level_8_missing();
+	int missing = (portions == 0) + level_8_missing() + level_9_missing();
 
 	for (int i = CA_GENESIS; i < KINDS; i++)
 		missing += i != 5 && i != 8 && /* there are no such entries */

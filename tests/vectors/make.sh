@@ -1,5 +1,5 @@
 #!/bin/bash
-# Writes tests/vectors/level-8/ from a short history of real nodes.  Keys and times are other ones
+# Writes tests/vectors/level-9/ from a short history of real nodes.  Keys and times are other ones
 # each time, so the vectors of a released level are never written again.
 # usage: [B=build] tests/vectors/make.sh
 set -u
@@ -12,7 +12,7 @@ set -u
 # shellcheck source=tests/federation.sh
 . "$ROOT/tests/federation.sh"
 world_new
-must "these vectors are not released" no_match ' 8$' "$ROOT/tests/releases/releases.txt"
+must "these vectors are not released" no_match ' 9$' "$ROOT/tests/releases/releases.txt"
 cd "$T" || exit 1
 out=$T/vectors
 mkdir "$out"
@@ -36,7 +36,7 @@ save() {
 		public /crl.pem >"$out/crl.pem"
 }
 
-must "a trust domain" domain_new east --level 8 "${TWO[@]}" --administrator carol=carol \
+must "a trust domain" domain_new east --level 9 "${TWO[@]}" --administrator carol=carol \
 	--offline-window 1h --recovery-cluster east
 QUORATE_SERVER=$(at east) && export QUORATE_SERVER
 for n in west south; do must "$n joins" approved_join $n; done
@@ -56,6 +56,7 @@ must "a workload" issue workload east shop cart
 for ns in old new; do
 	expect 4 "namespace $ns is blocked" "is blocked" q revoke --namespace $ns --block-only
 done
+expect 4 "one is blocked again" "is blocked" q revoke --namespace old --block-only --comment INC-1
 must "one block is lifted" q revoke --namespace new --lift
 
 far_root a && far_root b && far_presents a URI:spiffe://far.test/server && far_serves bundle 7 a b
@@ -68,6 +69,8 @@ must "all nodes have a window" windows_open east
 for n in west south; do node_kill $n; done
 must "east is offline" wait_for 15 is_offline east
 must "it accepts a revocation" q revoke "$(serial workload)" --reason keyCompromise
+must "it blocks a namespace" q revoke --namespace typo --block-only
+must "and lifts that" q revoke --namespace typo --lift
 must "and signs a CRL" wait_for 15 is_revoked east "$T/workload"
 must "which is kept" cp east/node/offline-crls.der "$out"
 for n in west south; do node_start $n; done
@@ -81,5 +84,5 @@ cp "$T/admin/root.pem" "$T/admin/trust.json" "$out"
 must "the voters' keys" q trust verify "$out/trust.json" --root "$out/root.pem" --keys "$out/voters.txt"
 for c in workload door; do cp "$T/$c/chain.pem" "$out/cert-$c.pem"; done
 must "no secret is among them" no_match -rlF -e 'PRIVATE KEY' -f "$T/web.secret" "$out"
-must "tests/vectors/level-8 is written" install -D -m 644 -t "$ROOT/tests/vectors/level-8" "$out"/*
+must "tests/vectors/level-9 is written" install -D -m 644 -t "$ROOT/tests/vectors/level-9" "$out"/*
 finish

@@ -283,6 +283,7 @@ class Log:
         self.blocks, self.logouts, self.batches_due, self.imported = {}, set(), set(), []
         self.chains, self.listed, self.offline_crls, self.ordered = [], set(), [], {}
         self.recovery_cluster, self.level_8 = b"", set()
+        self.each, self.lifted = {}, set()  # level 9: a name's blocks by ID; IDs lifted in advance
         self.bundles = {}  # trust domain: sequence, time of change, sightings
         kinds = {2: self.genesis, 3: self.issue, 4: self.admin, 6: self.freeze_crl, 7: self.sign_crl,
                  10: self.set_member, 11: self.withdraw, 13: self.responder, 15: self.logout, 25: self.share,
@@ -292,7 +293,7 @@ class Log:
             need(record.place == place, "the place of a record")
             (kind,) = set(entry) - {1, 16, 17, 18, 19}
             self.confirmations = [Proto(c) for c in entry.all(18)]
-            self.mark, self.index = entry.int(9), record.index
+            self.mark, self.index, self.offline_ms = entry.int(9), record.index, entry.int(19)
             if record.outcome == 0:
                 self.time_ms = max(self.time_ms, entry.int(16))
             need(record.time_ms == self.time_ms, "a record has the log's time")
@@ -386,7 +387,7 @@ class Log:
             elif kind == 7 and c.int(1) == 1:
                 self.revoke(c.bytes(2), c.int(4))
             elif kind == 7:
-                self.block(c)
+                self.block(c, batch.bytes(2))
             elif kind == 10:
                 self.change_bundle(c.bytes(1))
             elif kind == 11:
@@ -414,11 +415,17 @@ class Log:
             self.change_bundle(s.bytes(1))
             self.note("sighting")
 
-    def block(self, c):
+    def block(self, c, nonce):
         by, what, comment = c.int(1), c.bytes(3) or c.bytes(6), c.bytes(7)
         need(by in (2, 6, 7), "a revocation is by identity, namespace or cluster")
         row = u(8, by) + u(16, len(what)) + what + u(64, self.time_ms) + u(8, c.int(4))
         key = u(8, by) + sha(what)
+        if nonce in self.lifted:
+            need(self.offline_ms and by != 2, "a block that follows its lift is a journaled scope")
+            return
+        if self.level >= 9:
+            need(not self.offline_ms, "no journaled block stands")
+            self.each.setdefault(key, {})[nonce] = row[-9:] + u(8, len(comment)) + comment
         self.blocks.setdefault(key, row + (u(16, len(comment)) + comment if comment or self.level >= 8 else b""))
         if self.level >= 8:
             self.ordered[key] = u(64, self.index)
@@ -430,6 +437,12 @@ class Log:
         key = u(8, c.int(1)) + sha(c.bytes(3) or c.bytes(6))
         need(8 not in c or u(64, c.int(8)) == self.ordered[key], "a lift names its block's entry")
         self.note("block_index", 8 in c)
+        ids = {c.bytes(9)[at:at + 16] for at in range(0, len(c.bytes(9)), 16)}
+        if self.offline_ms:
+            need(ids and key not in self.blocks, "a journaled lift precedes its blocks")
+            self.lifted |= ids
+            return
+        need(self.each.pop(key, {}).keys() <= ids or not ids, "a lift names every block")
         del self.blocks[key]
 
     def import_batch(self, batch):
@@ -533,6 +546,9 @@ def state_rows(data):
 def check_rows(log, rows):
     """The history is too short for any of these rows to expire."""
     blocks = {key: row + log.ordered.get(key, b"") for key, row in log.blocks.items()}
+    for key, each in log.each.items():
+        text = b"".join(nonce + fields for nonce, fields in each.items())
+        blocks[key] += u(16, len(text)) + text
     policy, name = rows[max(key for key in rows if key[0] == 10)], log.recovery_cluster
     need(not name or policy.endswith(u(16, len(name)) + name), "the policy ends with the recovery cluster")
     for table, ours in ((16, blocks), (32, dict.fromkeys(log.logouts, b"")),
@@ -631,7 +647,7 @@ def check(folder):
     return (f"level {log.level}, {len(records)} entries, {sum(r.outcome > 1 for r in records)} refused, {len(log.certs)} certificates,"
             f" {len(log.revoked)} revoked, {len(crls)} CRLs, {len(log.blocks)} blocks, {len(log.logouts)} logouts,"
             f" {len(log.imported)} imported; of level 8: {' '.join(sorted(log.level_8)) or 'nothing'};"
-            f" root {ours['root'].hex()}")
+            f" {len(log.lifted)} lifted without a quorum; root {ours['root'].hex()}")
 
 
 def check_log(folder):

@@ -6,6 +6,7 @@ set -u
 . "$(dirname "$0")/../../lib.sh"
 world_new
 vectors=$ROOT/tests/vectors/level-6 vectors_7=$ROOT/tests/vectors/level-7 vectors_8=$ROOT/tests/vectors/level-8
+vectors_9=$ROOT/tests/vectors/level-9
 
 whole_log() { # folder
 	q log verify --all "$1/snapshot.bin" "$1/checkpoint.txt" --root "$1/root.pem"
@@ -47,6 +48,7 @@ expect 0 "quorate takes a log that was raised to level 7" 'log is complete' whol
 check "and its proof" proof "$vectors_7"
 expect 0 "quorate takes a log of level 8" 'log is complete' whole_log "$vectors_8"
 check "and its proof" proof "$vectors_8"
+expect 0 "quorate takes a log of level 9" 'log is complete' whole_log "$vectors_9"
 cp -r --no-preserve=mode "$vectors_8" "$T/changed/offline-crls.der"
 flip "$T/changed/offline-crls.der/offline-crls.der" 100
 
@@ -60,11 +62,12 @@ check "and stays as it was" diff -r "$T/was" "$T/old"
 
 command -v python3 >/dev/null || { echo "skip vectors: the second reader needs python3"; finish; }
 # One call, so that it checks no signature twice.
-python3 "$ROOT/tests/vectors/read.py" "$vectors" "$vectors_7" "$vectors_8" "$T"/changed/* >"$T/read" 2>&1
+python3 "$ROOT/tests/vectors/read.py" "$vectors" "$vectors_7" "$vectors_8" "$vectors_9" "$T"/changed/* >"$T/read" 2>&1
 expect 0 "the second reader takes them all" 'level-6: good: .* [1-9] refused' cat "$T/read"
 expect 0 "and those of level 7" 'level-7: good: level 7.* 2 blocks, 1 logouts, 1 imported' cat "$T/read"
 expect 0 "and those of level 8, with all that it adds" \
 	'level-8: good: .* acknowledge administrators block_index more offline_crl rebase recovery_cluster sighting;' cat "$T/read"
+expect 0 "and those of level 9" 'level-9: good: level 9.* 1 blocks.* 1 lifted without a quorum' cat "$T/read"
 for d in "$T"/changed/*; do
 	expect 0 "and notices a changed ${d##*/}" "/${d##*/}: bad" cat "$T/read"
 done

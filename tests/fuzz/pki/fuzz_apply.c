@@ -24,8 +24,9 @@
 static struct domain domain;
 /* After Genesis; with doors; just before 1024 leaves; and with more renewals of
  * one certificate than an entry revokes.  LEVEL_8: after a Genesis at that
- * level, with three administrators. */
-enum { GENESIS, DOORS, LEAVES, RENEWALS, LEVEL_8, BEGINNINGS };
+ * level, with three administrators.  LEVEL_9: with an offline window that the
+ * first node may use. */
+enum { GENESIS, DOORS, LEAVES, RENEWALS, LEVEL_8, LEVEL_9, BEGINNINGS };
 static struct mem begun[BEGINNINGS];
 static uint8_t origin[CA_SERIAL_LEN]; /* of that certificate */
 
@@ -598,6 +599,8 @@ static void step(struct play *p, int beginning)
 		make_at_door(p, &entry);
 	else if (beginning == LEVEL_8 && !rarely(p))
 		make_level_8(p, &entry);
+	else if (beginning == LEVEL_9 && !rarely(p))
+		make_level_9(p, &entry);
 	else if (p->view->links_n > 0 && p->r.left > 0 && p->r.p[0] >= 200)
 		make_upstream_crl(p, &entry);
 	else
@@ -664,7 +667,31 @@ static void genesis_8(struct play *p, struct buf *out)
 	domain_genesis(&d, out, SIGN_WELL);
 }
 
-/* The beginning `to` is one entry after `from`. */
+static void genesis_9(struct play *p, struct buf *out)
+{
+	struct domain d = *p->d;
+
+	d.level.level = CA_LEVEL_1_3;
+	domain_genesis(&d, out, SIGN_WELL);
+}
+
+static void open_window(struct play *p, struct buf *out)
+{
+	struct ca_admin c = {
+	    .kind = CA_ADMIN_SET_POLICY, .u.set_policy = domain_policy()};
+
+	c.u.set_policy.offline_window_s = 86400;
+	domain_admin(p->d, out,
+	    &(struct domain_envelope){.commands = &c,
+		.n = 1,
+		.time_ms = p->now_ms,
+		.proposer = 1,
+		.expires_ms = p->now_ms + 60000,
+		.chain = span_of(p->view->chain, SHA256_LEN),
+		.operators = 1});
+}
+
+/* The beginning `to` is one entry after `from`, which may be the same. */
 static void begin_with(int to, const struct mem *from,
     void (*make)(struct play *p, struct buf *out))
 {
@@ -675,8 +702,12 @@ static void begin_with(int to, const struct mem *from,
 		copy(&p.mem[i], from);
 		p.ca[i] = opened(&p.mem[i]);
 	}
+	if (ca_applied(p.ca[0]) > 0)
+		MUST(ca_view_load(p.ca[0], &p.view, &err));
 	make(&p, &entry);
 	apply(&p, buf_span(&entry));
+	ca_view_unref(p.view);
+	mem_free(&begun[to]);
 	copy(&begun[to], &p.mem[0]);
 	for (int i = 0; i < 2; i++) {
 		ca_close(p.ca[i]);
@@ -705,6 +736,10 @@ static void begin(void)
 	copy(&begun[GENESIS], &p.mem[0]);
 	begin_with(DOORS, &begun[GENESIS], doors_open);
 	begin_with(LEVEL_8, &(struct mem){0}, genesis_8);
+	begin_with(LEVEL_9, &(struct mem){0}, genesis_9);
+	begin_with(LEVEL_9, &begun[LEVEL_9], open_window);
+	begin_with(LEVEL_9, &begun[LEVEL_9], make_freeze);
+	begin_with(LEVEL_9, &begun[LEVEL_9], make_sign_crl);
 	while (ca_applied(p.ca[0]) < CA_HEAD_EVERY - 1)
 		apply(&p, span_str("no entry"));
 	copy(&begun[LEAVES], &p.mem[0]);
@@ -755,7 +790,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	drawn = 0;
 	reader_init(&p.r, span_of(data, size));
 	how = read_u8(&p.r); /* renewals take long */
-	how = how >= 65 && how < 150 ? LEVEL_8
+	how = how >= 20 && how < 64  ? LEVEL_9
+	      : how >= 65 && how < 150 ? LEVEL_8
 	      : how < 150            ? GENESIS
 	      : how < 200            ? DOORS
 	      : how < 255            ? LEAVES

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "ca/model/blocks.h"
 
 /* ---- Each field, once: where it is visited it is made up, or told ---- */
 
@@ -201,6 +202,11 @@ static void revocation(struct sample *s, struct ca_revoke *r)
 		name(s, &r->comment, CA_COMMENT_MAX);
 	if (s->level_8 || s->told != NULL)
 		U64(r->block_index);
+	if (s->told != NULL)
+		fixed(s, &r->block_ids, 0);
+	else if (s->level_9)
+		fixed(s, &r->block_ids,
+		    BLOCK_ID_LEN * sample_length(s, LIFT_IDS_MAX));
 	if (r->by == CA_REVOKE_MANY || s->told != NULL)
 		selection(s, &r->many);
 	if (r->by == CA_REVOKE_MANY && s->told == NULL)

@@ -152,6 +152,35 @@ TEST(an_entry_has_format_8_exactly_if_it_has_a_field_that_1_1_lacks)
 	}
 }
 
+TEST(an_entry_has_format_9_exactly_if_it_names_blocks_by_their_ids)
+{
+	size_t new_ones = 0;
+
+	for (uint64_t seed = 0; seed < ROUNDS; seed++) {
+		FREED struct buf b = {0};
+		struct sample s;
+		bool has = false;
+
+		sample_init(&s, seed);
+		s.level_7 = s.level_8 = s.level_9 = true;
+		sample_entry(&s, CA_ADMIN, &en);
+		for (size_t k = 0; k < en.u.admin.commands_n; k++) {
+			const struct ca_admin *c = &en.u.admin.commands[k];
+
+			has |= (c->kind == CA_ADMIN_REVOKE ||
+				   c->kind == CA_ADMIN_LIFT_BLOCK) &&
+			       c->u.revoke.block_ids.len > 0;
+		}
+		MUST(sample_encode(&b, &en, &err));
+		en.format = wire_entry_level(buf_span(&b));
+		assert_int_equal(en.format == CA_LEVEL_1_3, has);
+		assert_comes_back(buf_span(&b));
+		new_ones += has;
+		sample_free(&s);
+	}
+	assert_true(new_ones > 0);
+}
+
 TEST(a_share_has_format_7_and_these_bytes)
 {
 	FREED struct buf b = {0};

@@ -1,0 +1,93 @@
+/* play_level_9.c -- Makes blocks and the lifts that name them, with a quorum
+ * and from a journal. */
+#include <stdio.h>
+#include <string.h>
+
+#include "ca/model/blocks.h"
+#include "play.h"
+#include "wire/wire.h"
+
+#define NONCES 40 /* more than a name has room for */
+
+static void nonce_of(uint8_t out[CA_NONCE_LEN], unsigned n)
+{
+	memset(out, 0, CA_NONCE_LEN);
+	out[0] = (uint8_t)(1 + n);
+}
+
+/* Replaces the entry with a node's receipt of its envelope. */
+static void journal(struct play *p, struct buf *entry)
+{
+	static struct ca_entry en;
+	const struct ca_envelope *env = &en.u.admin;
+	const size_t context = sizeof(WIRE_CONTEXT_ADMIN);
+	uint64_t at_ms = nearly(p, p->now_ms - 1000ULL * pick(p, 60));
+	FREED struct buf msg = {0};
+	struct wire_memory *mem;
+
+	MUST(wire_entry_decode(buf_span(entry), &en, &mem, &err));
+	MUST(wire_envelope_encode(&msg,
+	    span_of(
+		env->signed_bytes.p + context, env->signed_bytes.len - context),
+	    env, &err));
+	wire_free(mem);
+	buf_clear(entry);
+	MUST(wire_late_entry(entry, p->now_ms, nearly(p, 1), buf_span(&msg),
+	    at_ms != 0 ? at_ms : 1, &err));
+}
+
+void make_level_9(struct play *p, struct buf *out)
+{
+	static const struct {
+		enum ca_revoke_by by;
+		const char *what;
+	} names[] = {{CA_REVOKE_NAMESPACE, "app"},
+	    {CA_REVOKE_IDENTITY, "spiffe://" DOMAIN "/ns/app/sa/web"},
+	    {CA_REVOKE_POD, "pod-1"}};
+	unsigned name = pick(p, 3), lifted = pick(p, 4);
+	uint8_t ids[3][BLOCK_ID_LEN];
+	struct ca_admin c = {
+	    .kind = lifted > 0 ? CA_ADMIN_LIFT_BLOCK : CA_ADMIN_REVOKE,
+	    .u.revoke = {.by = names[name].by,
+		.what = span_str(names[name].what),
+		.block_ids = span_of(ids, (size_t)lifted * BLOCK_ID_LEN)}};
+	struct domain_envelope env = {.commands = &c,
+	    .n = 1,
+	    .time_ms = p->now_ms,
+	    .proposer = 1,
+	    .expires_ms = DOMAIN_T0 + 3600000,
+	    .operators = 1};
+
+	nonce_of(env.nonce, pick(p, NONCES));
+	for (unsigned i = 0; i < lifted; i++)
+		nonce_of(ids[i], pick(p, NONCES));
+	domain_admin(p->d, out, &env);
+	if (pick(p, 2) == 1)
+		journal(p, out);
+}
+
+/* ---- What was reached ---- */
+
+static bool reached[2][2]; /* by whether it was journaled, and refused */
+
+void level_9_count(const struct ca_entry *en, bool refused)
+{
+	if (en->kind == CA_ADMIN &&
+	    lift_by_ids(en->u.admin.commands, en->u.admin.commands_n) != NULL)
+		reached[en->offline_ms != 0][refused] = true;
+}
+
+int level_9_missing(void)
+{
+	int missing = 0;
+
+	for (int i = 0; i < 4; i++) {
+		if (reached[i / 2][i % 2])
+			continue;
+		(void)fprintf(stderr, "no %s lift with IDs was %s\n",
+		    i / 2 ? "journaled" : "direct",
+		    i % 2 ? "refused" : "applied");
+		missing++;
+	}
+	return missing;
+}
