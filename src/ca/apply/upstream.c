@@ -7,7 +7,9 @@
 
 #include <string.h>
 
+#include "base/text.h"
 #include "ca/apply/rebase.h"
+#include "ca/apply/superseded.h"
 
 /* ---- Rows ---- */
 
@@ -64,9 +66,40 @@ enum code upstream_prune(struct ca *ca, struct err *e)
 	return rc == E_OK ? upstream_prune_crls(ca, e) : rc;
 }
 
+/* The chain that makes room in a full table: the oldest, and at level 9 the
+ * oldest that no certificate can use.  NULL: out says why there is none. */
+static const struct ca_superseded *choose_dropped(const struct ca *ca,
+    const struct ca_view *v, bool force, struct ca_result *out)
+{
+	uint64_t first_s = UINT64_MAX;
+	char when[32];
+
+	if (v->level < CA_LEVEL_1_3)
+		return &v->superseded[0];
+	for (size_t i = 0; i < v->superseded_n; i++) {
+		const struct ca_superseded *s = &v->superseded[i];
+		uint64_t unused_s = superseded_unused_s(v, s);
+
+		if (is_spent(ca, v, s) || unused_s <= ca->meta.time_ms / 1000)
+			return s;
+		if (unused_s < first_s)
+			first_s = unused_s;
+	}
+	if (force)
+		return &v->superseded[0];
+	time_text_s(when, first_s);
+	(void)refuse(out, CA_CONFLICT,
+	    "the limit of %zu earlier corporate chains is reached, and all may "
+	    "be in use; try again at %s (--force drops the oldest, and nodes "
+	    "no longer see its revocation)",
+	    v->superseded_n, when);
+	return NULL;
+}
+
 /* Remembers the root's chain and anchor, unless next differs only in URLs. */
 static enum code supersede(struct ca *ca, const struct ca_view *v,
-    const struct ca_upstream *next, struct err *e)
+    const struct ca_upstream *next, bool force, struct ca_result *out,
+    struct err *e)
 {
 	struct ca_superseded s = {.chain = v->upstream,
 	    .changed_ms = ca->meta.time_ms,
@@ -80,12 +113,21 @@ static enum code supersede(struct ca *ca, const struct ca_view *v,
 		same = span_eq(s.chain.certs[i], next->certs[i]);
 	if (same || s.chain.certs_n == 0 || v->level < CA_LEVEL_1_2)
 		return E_OK;
+	/* It would be pruned at once, so no other chain has to go for it. */
+	if (v->level >= CA_LEVEL_1_3 && is_spent(ca, v, &s))
+		return E_OK;
 	/* Not ca_renewed_ms: a replay of trust knows of no merge. */
 	s.renewed_ms = s.settled_ms + v->policy.ttl_max_s * 1000;
 	if (s.renewed_ms < v->policy.longer_until_ms)
 		s.renewed_ms = v->policy.longer_until_ms;
-	if (v->superseded_n == CA_SUPERSEDED_MAX)
-		rc = superseded_del(ca, &v->superseded[0], e);
+	if (v->superseded_n == ca_superseded_max(v->level)) {
+		const struct ca_superseded *dropped =
+		    choose_dropped(ca, v, force, out);
+
+		if (dropped == NULL)
+			return E_OK;
+		rc = superseded_del(ca, dropped, e);
+	}
 	return rc == E_OK ? view_put(ca, CA_T_SUPERSEDED,
 				number_key(key, s.chain.sequence),
 				row_superseded, &s, e)
@@ -289,8 +331,8 @@ enum code upstream_set(struct ca *ca, const struct ca_view *v,
 			   ? had->changed_ms
 			   : ca->meta.time_ms;
 	u.sequence = had->sequence + 1;
-	if ((rc = supersede(ca, v, &u, e)) != E_OK ||
-	    (rc = upstream_put(ca, &u, e)) != E_OK ||
+	if ((rc = supersede(ca, v, &u, c->force, out, e)) != E_OK ||
+	    refused(out) || (rc = upstream_put(ca, &u, e)) != E_OK ||
 	    (rc = upstream_take_crls(ca, &u, e)) != E_OK)
 		return rc;
 	return upstream_prune(ca, e);

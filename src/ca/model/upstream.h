@@ -8,6 +8,7 @@
 
 #include "base/buf.h"
 #include "base/sha256.h"
+#include "ca/model/levels.h"
 #include "ca/model/upstream_crl.h"
 
 #define CA_UPSTREAM_MAX 5 /* the subordinate certificate and four CAs */
@@ -44,13 +45,21 @@ struct ca_upstream {
 
 /* Level 8: the chain or the anchor that a root had before a renewal.  Holders
  * of certificates go on sending that chain, and trusting that anchor. */
-#define CA_SUPERSEDED_MAX 8
 struct ca_superseded {
 	struct ca_upstream chain;
 	uint64_t changed_ms;
 	uint64_t settled_ms; /* proxies have the next chain's CRLs by then */
 	uint64_t renewed_ms; /* and workloads have renewed, with a quorum */
 };
+
+/* How many of those the state keeps. */
+#define CA_SUPERSEDED_MAX 32
+#define CA_SUPERSEDED_MAX_1_2 8
+static inline size_t ca_superseded_max(uint32_t level)
+{
+	return level >= CA_LEVEL_1_3 ? CA_SUPERSEDED_MAX
+				     : CA_SUPERSEDED_MAX_1_2;
+}
 
 /* The newest CRL of a corporate CA; at level 8, of one of its partitions. */
 #define CA_CRL_AGES 8

@@ -252,7 +252,7 @@ static enum code fill(const struct ca *ca, struct view_box *b, struct err *e)
 		return err_set(e, E_CORRUPT, "%s", why.text);
 	if ((rc = load_tables(ca, b, e)) != E_OK)
 		return rc;
-	if (v->superseded_n > CA_SUPERSEDED_MAX)
+	if (v->superseded_n > ca_superseded_max(v->level))
 		return err_set(e, E_CORRUPT, "too many superseded chains");
 	mark_under_last(ca, v);
 	lay_polled_over(v);

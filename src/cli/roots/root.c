@@ -99,7 +99,8 @@ const struct cli_command cli_root[] = {
 	{ROOT_KEY_OPTIONS, CORPORATE_OPTIONS,
 	    {"--force", NULL,
 		"accept a chain that expires sooner, or one that cuts off "
-		"workloads until they renew",
+		"workloads until they renew; at the limit of earlier chains, "
+		"drop the oldest although it may be in use",
 		CLI_PLAIN},
 	    {0}},
 	.page = "docs/how-to/corporate-root.md",

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "ca/apply/rebase.h"
+#include "ca/apply/superseded.h"
 #include "ca/model/words.h"
 #include "cli/session/served.h"
 #include "json/json.h"
@@ -106,6 +107,44 @@ static enum code check_size(const struct trial *t, struct err *e)
 	    "the corporate CRLs leave no room for revocations in Istio's "
 	    "ConfigMap",
 	    "ask for CRLs of CA certificates only (ARL)", e);
+}
+
+/* ---- Superseded chains ---- */
+
+/* A chain that goes with its root does not count. */
+static bool is_dropped(
+    const struct ca_view *after, const struct ca_superseded *s)
+{
+	for (size_t i = 0; i < after->superseded_n; i++)
+		if (after->superseded[i].chain.sequence == s->chain.sequence)
+			return false;
+	return ca_view_upstream_like(after, &s->chain) != NULL;
+}
+
+/* Level 9 drops a chain in use only with --force, which the operator may have
+ * given for another reason. */
+static void warn_of_dropped(const struct trial *t)
+{
+	const struct ca_view *v = &t->before.view;
+	char replaced[32], until[32];
+
+	if (v->level < CA_LEVEL_1_3)
+		return;
+	for (size_t i = 0; i < v->superseded_n; i++) {
+		const struct ca_superseded *s = &v->superseded[i];
+		uint64_t unused_s = superseded_unused_s(v, s);
+
+		if (unused_s <= t->now_s || !is_dropped(&t->after.view, s))
+			continue;
+		time_text_s(replaced, s->changed_ms / 1000);
+		time_text_s(until, unused_s);
+		fprintf(t->s->err,
+		    "Warning: after this change, nodes no longer see a "
+		    "revocation of the corporate chain that was replaced at "
+		    "%s. Certificates may use it until %s: renew those that "
+		    "were issued before it was replaced.\n",
+		    replaced, until);
+	}
 }
 
 /* ---- Large and delta CRLs ---- */
@@ -288,6 +327,7 @@ static enum code compare(struct trial *t, struct ca_replay *next, struct err *e)
 		buf_add_span(&crls, published.items[i].der);
 	crl_overlay_signed(&t->before, before, buf_span(&crls));
 	crl_overlay_signed(&t->after, after, buf_span(&crls));
+	warn_of_dropped(t);
 	if (rc == E_OK && (rc = buf_check(&crls, e)) == E_OK &&
 	    (rc = check_chains(t, e)) == E_OK &&
 	    (rc = check_size(t, e)) == E_OK &&
