@@ -144,9 +144,8 @@ static enum code check_usage(const struct cli_args *a, struct err *e)
 	if (lift && (cli_value(a, "--reason") != NULL || wait != NULL))
 		return cli_usage(e, "%s does not apply to --lift",
 		    wait != NULL ? "--wait" : "--reason");
-	if (cli_value(a, "--out") != NULL && (lift || cli_flag(a, "--dry-run")))
-		return cli_usage(e, "--out does not apply to %s",
-		    lift ? "--lift" : "--dry-run");
+	if (cli_value(a, "--out") != NULL && cli_flag(a, "--dry-run"))
+		return cli_usage(e, "--out does not apply to --dry-run");
 	if (cli_flag(a, "--dry-run") && !many)
 		return cli_usage(e,
 		    "--dry-run needs --namespace, --cluster, --profile, "
@@ -545,8 +544,8 @@ const struct cli_command cli_revoke[] = {
 		CLI_PLAIN},
 	    PATIENCE_OPTION,
 	    {"--out", "FILE",
-		"also save the signed revocation, for `quorate submit` at a "
-		"node that cannot be reached from here",
+		"also save the signed revocation or lift, for `quorate submit` "
+		"at a node that cannot be reached from here",
 		CLI_PLAIN},
 	    {0}},
 	.takes_workload = true, .page = "docs/how-to/revoke.md",

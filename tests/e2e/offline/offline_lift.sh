@@ -46,11 +46,12 @@ must "a typo blocks namespace pay in east" without west q revoke --namespace pay
 must "west, which does not know, certifies pay/during" issue during west pay during
 must "the rule is written" wait_for 20 denies true pay
 is_refused east pay api
-expect 0 "the lift is accepted" '^Namespace pay is no longer blocked' without west run revoke --namespace pay --lift
+expect 0 "the lift is accepted" '^Namespace pay is no longer blocked' without west run revoke --namespace pay --lift --out pay.pem
 check "it says that west lacks it" shows '^Node 2 \(west\) lacks the lift'
 check "the rule has gone by then" denies false pay
 check "east certifies pay/api" issue api east pay api
 must "west certifies pay/after" issue after west pay after
+check "the saved lift is taken to west" json_of 'all(.nodes[]; .outcome == "journaled")' submit pay.pem
 check "blocked lists only the other namespace" blocked_are '["old"]' --server "$(at east)"
 expect 1 "a name that is not blocked is refused" 'not blocked at node' q revoke --namespace typo --lift
 

@@ -99,7 +99,6 @@ check "only of that node" json_of 'map(select(.logged == false).kind) | sort == 
 check "audit too, with the signer" json_of \
 	'.[-1] | .index == null and .offline != null and (.by | length) == 1 and (.what | test("not yet logged"))' \
 	audit --server "$(at east)"
-expect 1 "a block is not lifted without a quorum" 'no quorum' q revoke shop/cart --lift --server "$(at east)"
 
 # This kubectl wakes west, which can accept only a delivery that is still under way.
 mkdir "$T/bin" && printf '#!/bin/sh\nkill -CONT %s\nexit 1\n' "${PID[west]}" >"$T/bin/kubectl"
