@@ -131,6 +131,7 @@ class Revocation:
     words: list  # that name its target on the command line
     covers: Callable  # of a Certificate
     blocks: Callable | None = None  # of a Workload; None also once the block is lifted
+    target: Callable | None = None  # the same, and it stays after the lift
     deny_rule: str | None = None  # its principal, for a workload or a whole namespace
     by: tuple = ()
     comment: str | None = None
@@ -253,6 +254,10 @@ class Model:
 
     def blocks_of(self, workload):
         return [r for r in self.revocations if r.blocks and r.blocks(workload)]
+
+    def blocks_at(self, r, node):
+        """Whether that node must enforce the block."""
+        return bool(r.blocks) and node in r.held_by
 
     def root_of(self, c):
         """Until step 3, a node may still sign with an issuer that step 2 replaced."""

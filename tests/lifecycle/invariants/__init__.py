@@ -2,16 +2,18 @@
 
 L7 is mostly in commands.py, where the commands are counted."""
 
-from . import certificates, claims, enforcement, federation, nodes, records
+from . import certificates, claims, enforcement, federation, listings, nodes, records
 
 
 def check_all(w):
     w.model.replicate()
     claims.are_true(w)  # L11, before the nodes have come to rest
     w.eventually(nodes.at_rest)  # L3, L6, and the members of L7
+    listings.status_is_true(w)  # L11
     w.eventually(nodes.operators_reach)  # L4
     for node in w.model.running():
         w.eventually(nodes.issues_or_says_why, node)  # L5
+    listings.blocked_is_true(w)  # L11
     w.eventually(nodes.issues_long_lived)  # L5
     for violation in enforcement.crls_only_grow(w):  # R2
         w.record(violation)

@@ -1,15 +1,19 @@
-"""L11: what a command or a node says about a refusal is true when it says so.
+"""L11: what a command or a node says about a refusal or its end is true when it says so.
 
 These checks are not repeated, because a refusal that comes later does not make up for a claim."""
 
 import re
 
 from .. import clients
-from ..violation import Violation
+from ..model import WORKLOADS
+from ..violation import Refused, Violation
 from .certificates import verdicts
+from .nodes import serves
 
 CLUSTER = re.compile(r"(?m)^  (\w+): (by [^.]*)\.$")
 BY_CRL = ("by CRL", "by deny rule and by CRL")
+IS_OVER = re.compile("may request certificates again|is no longer blocked")
+BLOCKED = re.compile("blocked|revoked")
 
 
 def passing(w, node, certificates):
@@ -36,6 +40,39 @@ def of_revocation(w, r, result):
             w.record(Violation("L11", f"{said}, and its policy has only {rules}", r))
         if "Every node publishes the revocation" in result.text and not w.runs_before_1_2():
             check_refused(w, node, covered, "`--wait all` succeeds", r)
+
+
+def check_issues(w, node, workload, claim):
+    """The node has one attempt to issue, unless it refuses for another reason than a block."""
+    m = w.model
+    if m.issuance_stopped():
+        return
+    try:
+        c = clients.obtain(w, "istio", node, workload=workload)
+    except Refused as refusal:
+        if BLOCKED.search(str(refusal)):
+            w.record(Violation("L11", f"{claim}, and {node.name} refuses: {refusal}", workload))
+        else:
+            w.eventually(serves, "istio", node, workload=workload)
+        return
+    if any(m.blocks_at(r, node) for r in m.blocks_of(workload)):
+        w.record(Violation("L2", f"{c.name} was issued although it is blocked", c))
+
+
+def of_lift(w, block, nodes, result):
+    """Call it once the model has the lift, with the nodes that took it."""
+    m, first_line = w.model, result.out.partition("\n")[0]
+    others = [r for r in m.revocations if r.blocks and r.words != block.words]
+    free = [x for x in WORKLOADS if block.target(x) and not any(r.blocks(x) for r in others)]
+    for node in nodes if IS_OVER.search(first_line) and free else ():
+        if node in m.quorum():  # the command does not wait for followers
+            w.wait_for("L6", f"{node.name} has applied the lift", lambda n=node: is_current(w, n))
+        if not node.witness:
+            check_issues(w, node, free[0], f"`revoke --lift` says `{first_line}`")
+
+
+def is_current(w, node):
+    return w.monitor(node, "/v1/blocks?consistency=linearizable").status == 200
 
 
 def blames_no_node(w, r, result):

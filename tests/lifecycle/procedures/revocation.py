@@ -109,7 +109,7 @@ def of_workloads(kind, words, matches, revokes=True):
     def covers(c):
         return revokes and c.workload is not None and matches(c.workload)
 
-    return Revocation(kind, words, covers, blocks=matches)
+    return Revocation(kind, words, covers, blocks=matches, target=matches)
 
 
 def principal(namespace, account="*"):
@@ -191,10 +191,11 @@ def can_lift(m):
 
 
 def lift(w, block):
-    target = blocks(w.model)[int(block)].words
-    change(w, "revoke", *target, "--lift")
-    for r in w.model.revocations:
-        r.blocks = None if r.words == target else r.blocks
+    m, target = w.model, blocks(w.model)[int(block)]
+    result = change(w, "revoke", *target.words, "--lift")
+    for r in m.revocations:
+        r.blocks = None if r.words == target.words else r.blocks
+    claims.of_lift(w, target, m.quorum(), result)
 
 
 def revoke_issuer(w, key_id):
