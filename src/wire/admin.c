@@ -186,6 +186,7 @@ static void revoke_fields(
 	    CA_REASON_PRIVILEGE_WITHDRAWN, "a reason");
 	field_name(f, &w->comment, &p->comment, CA_COMMENT_MAX, "the comment");
 	field_u64(f, &w->block_index, &p->block_index);
+	field_u64(f, &w->keep_rule_s, &p->keep_rule_s);
 	field_bytes(f, &w->block_ids, &p->block_ids,
 	    (size_t)LIFT_IDS_MAX * BLOCK_ID_LEN, "the list of blocks");
 	if (p->block_ids.len % BLOCK_ID_LEN != 0)

@@ -285,9 +285,13 @@ static enum code by_past_block(
 		return rc;
 	key[0] = LATE_PERIOD;
 	memset(key + PERIOD_AT, 0, LATE_KEY_LEN - PERIOD_AT);
-	do
+	/* That is the ID of a block from below level 8. */
+	rc = state_get_row(
+	    j->ca, CA_T_LATE, span_of(key, sizeof(key)), row_late, &row, e);
+	if (rc == E_NOTFOUND)
 		rc = next_row(j->ca, key, PERIOD_AT, &row, e);
-	while (rc == E_OK && !row_covers(j, &row, row.by, row.what));
+	while (rc == E_OK && !row_covers(j, &row, row.by, row.what))
+		rc = next_row(j->ca, key, PERIOD_AT, &row, e);
 	return rc;
 }
 

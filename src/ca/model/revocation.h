@@ -53,6 +53,9 @@ struct ca_revoke {
 	struct ca_select many; /* CA_REVOKE_MANY: not all of it is empty */
 	struct span comment;   /* level 7: for the audit trail; may be empty */
 	uint64_t block_index;  /* level 8, in a lift: that of its ca_block */
+	/* Level 9, in a lift: nodes without a quorum keep the deny rule until
+	 * then, for certificates that only another node may know. */
+	uint64_t keep_rule_s;
 	struct span block_ids; /* level 9, in a lift: see ca/model/blocks.h */
 };
 

@@ -52,6 +52,11 @@ static enum code send_part(struct afterwards *w, const struct order_part *p,
 		w->again = find_envelope(s, &p->env, &w->index, NULL) == E_OK;
 	rc = (s->delivery != NULL ? deliver_send : session_send)(
 	    s, buf_span(&p->msg), LOOK, &w->index, e);
+	/* A repeated lift is of use only to a node that is cut off. */
+	if (rc == E_OK && s->replayed &&
+	    p->env.commands->kind == CA_ADMIN_LIFT_BLOCK &&
+	    output_find(s->delivery, "outcome", "journaled") == NULL)
+		w->again = true;
 	if (rc != E_CONFLICT)
 		return rc;
 	w->again = find_envelope(s, &p->env, &w->index, NULL) == E_OK;

@@ -84,8 +84,7 @@ enum code lift_prepare(struct session *s, struct buf *keep, struct err *e)
 	if (rc != E_OK)
 		return rc;
 	if (r->block_ids.len > 0) {
-		if (s->local != NULL)
-			lift_warn(s, s->commands);
+		lift_protect(s, s->commands);
 		return E_OK;
 	}
 	if (s->local != NULL)

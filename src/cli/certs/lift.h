@@ -13,8 +13,10 @@ enum code lift_prepare(
 
 /* ---- lift_report.c ---- */
 
-/* Warns of a deny rule that the lift would leave, before anyone signs it. */
-void lift_warn(struct session *s, const struct ca_admin *lift);
+/* Before anyone signs it: has the lift keep the deny rule for the certificates
+ * that any node knows to need it, and warns of that.  The node that writes the
+ * rule may not know them. */
+void lift_protect(struct session *s, struct ca_admin *lift);
 /* Adds to a refusal for want of a block which other node has one. */
 enum code lift_point_elsewhere(
     struct session *s, const struct ca_admin *lift, struct err *e);

@@ -4,6 +4,8 @@
 #include <time.h>
 
 #include "base/clock.h"
+#include "base/text.h"
+#include "base/values.h"
 #include "ca/model/blocks.h"
 #include "ca/model/names.h"
 #include "ca/model/scopes.h"
@@ -28,29 +30,43 @@ struct aftermath {
 	/* By the nodes that answered: */
 	const struct verdict_member *blocks; /* the first that still does */
 	size_t issuing;                      /* how many do not */
-	const char *denied_in; /* the first cluster that has the rule */
-	bool has_rules;        /* some cluster does or may write them */
-	uint64_t exposed;      /* as in struct lift_answer, the highest */
-	const char *exposed_until;
+	bool cut_off;                        /* one has no quorum */
+	bool has_rules;   /* some cluster does or may write deny rules */
+	bool denied;      /* one has this rule */
+	bool may_remove;  /* one that has it will remove it by itself */
+	uint64_t exposed; /* as in struct lift_answer, the highest */
+	uint64_t until_s; /* when the last of those expires */
 };
 
 /* ---- Asking ---- */
 
+static bool is_kept(const struct ca_admin *lift, uint64_t exposed)
+{
+	return !lift->force && (exposed > 0 || lift->u.revoke.keep_rule_s >=
+						   clock_unix_ms() / 1000);
+}
+
 static void note_answer(struct aftermath *m, const struct verdict_member *node)
 {
 	const struct node_answer *a = node->answer;
+	bool denies = false;
+	uint64_t until_ms;
 
 	if (a->lift.blocked && node->issues && m->blocks == NULL)
 		m->blocks = node;
 	m->issuing += !a->lift.blocked && node->issues;
+	m->cut_off |= !a->quorum;
 	m->has_rules |= a->remote || a->policies_n > 0;
 	for (size_t i = 0; i < a->policies_n; i++)
-		if (a->policies[i].written && m->denied_in == NULL)
-			m->denied_in = a->policies[i].cluster;
+		denies |= a->policies[i].written;
+	m->denied |= denies;
+	m->may_remove |= denies && !a->quorum && !a->lift.blocked &&
+			 !is_kept(m->lift, a->lift.exposed);
 	if (a->lift.exposed > m->exposed)
 		m->exposed = a->lift.exposed;
-	if (strcmp(a->lift.exposed_until, m->exposed_until) > 0)
-		m->exposed_until = a->lift.exposed_until;
+	if (time_read(span_str(a->lift.exposed_until), &until_ms) &&
+	    until_ms / 1000 > m->until_s)
+		m->until_s = until_ms / 1000;
 }
 
 static enum code ask(struct aftermath *m, struct err *e)
@@ -58,8 +74,7 @@ static enum code ask(struct aftermath *m, struct err *e)
 	const struct verdict_facts *f = &m->in->facts;
 	enum code rc = inquiry_ask(m->in, false, e);
 
-	*m = (struct aftermath){
-	    .s = m->s, .lift = m->lift, .in = m->in, .exposed_until = ""};
+	*m = (struct aftermath){.s = m->s, .lift = m->lift, .in = m->in};
 	for (size_t i = 0; i < f->members_n; i++)
 		if (f->members[i].answer != NULL)
 			note_answer(m, &f->members[i]);
@@ -78,11 +93,6 @@ static enum code begin(struct aftermath *m, struct session *s,
 	    lift->u.revoke.by, lift->u.revoke.what);
 	rc = inquiry_open(&m->in, s, &q, e);
 	return rc == E_OK ? ask(m, e) : rc;
-}
-
-static bool rule_is_held(const struct aftermath *m)
-{
-	return m->exposed > 0 && !m->lift->force;
 }
 
 /* ---- Words ---- */
@@ -116,19 +126,29 @@ static void print_command(FILE *f, const struct aftermath *m, bool force)
 
 static void print_exposed(FILE *f, const struct aftermath *m)
 {
-	(void)fprintf(f,
-	    "%llu revoked certificate%s on no CRL that every cluster has, "
-	    "and valid until ",
-	    (unsigned long long)m->exposed, m->exposed == 1 ? " is" : "s are");
-	output_text(f, m->exposed_until);
+	char until[32];
+
+	time_text_s(
+	    until, m->exposed > 0 ? m->until_s : m->lift->u.revoke.keep_rule_s);
+	if (m->exposed > 0)
+		(void)fprintf(f, "%llu revoked certificate%s",
+		    (unsigned long long)m->exposed,
+		    m->exposed == 1 ? " is" : "s are");
+	else
+		(void)fputs("revoked certificates are", f);
+	(void)fprintf(
+	    f, " on no CRL that every cluster has, and valid until %s", until);
 }
 
-void lift_warn(struct session *s, const struct ca_admin *lift)
+void lift_protect(struct session *s, struct ca_admin *lift)
 {
-	struct aftermath m = {0};
+	struct aftermath m;
+	bool needed =
+	    begin(&m, s, lift, NULL) == E_OK && m.cut_off && m.exposed > 0;
 
-	if (session_needs_approval(s, lift->kind) &&
-	    begin(&m, s, lift, NULL) == E_OK && m.exposed > 0 && m.has_rules) {
+	if (needed && !lift->force)
+		lift->u.revoke.keep_rule_s = m.until_s;
+	if (needed && m.has_rules && session_needs_approval(s, lift->kind)) {
 		(void)fputs("quorate: warning: ", s->err);
 		print_exposed(s->err, &m);
 		(void)fputs(lift->force
@@ -180,7 +200,7 @@ static void print_still_denied(
 	(void)fputs(" gets certificates again, but proxies still refuse it by "
 		    "its deny rule",
 	    f);
-	if (!rule_is_held(m)) {
+	if (!is_kept(m->lift, m->exposed)) {
 		(void)fputs(index != 0 ? " until every node has confirmed the "
 					 "CRLs.\n"
 				       : ". Another block may need that rule; "
@@ -193,8 +213,8 @@ static void print_still_denied(
 	(void)fputs(".\n", f);
 	if (index != 0)
 		return;
-	(void)fputs("To remove the rule now, and let those pass until the "
-		    "quorum is back: ",
+	(void)fputs("To remove the rule now, and let those pass until a CRL "
+		    "lists them: ",
 	    f);
 	print_command(f, m, true);
 	(void)fputc('\n', f);
@@ -209,7 +229,10 @@ static void print_missed(FILE *f, const json_t *row)
 	(void)fprintf(
 	    f, "Node %llu (", (unsigned long long)output_number(row, "id"));
 	output_text(f, output_string(row, "cluster"));
-	(void)fputs(") lacks the lift until it has a quorum: ", f);
+	(void)fputs(strcmp(outcome, "refused") == 0
+			? ") did not accept the lift: "
+			: ") may lack the lift until it has a quorum: ",
+	    f);
 	output_text(f, output_string(row, "why"));
 	(void)fputs(".\n", f);
 }
@@ -240,12 +263,17 @@ static void print(FILE *f, const struct aftermath *m, uint64_t index)
 	print_target(f, r);
 	if (m->blocks != NULL)
 		print_still_blocked(f, m);
-	else if (m->denied_in != NULL)
+	else if (m->denied)
 		print_still_denied(f, m, index);
 	else
 		(void)fprintf(f, " %s; revoked certificates stay revoked.\n",
 		    scope_is_kind(r->by) ? "is no longer blocked"
 					 : "may request certificates again");
+	if (m->blocks == NULL && !m->denied && m->exposed > 0) {
+		(void)fputs("Proxies may accept some of them: ", f);
+		print_exposed(f, m);
+		(void)fputs(".\n", f);
+	}
 	if (index != 0)
 		(void)fprintf(f, "The lift is logged (log index %llu).\n",
 		    (unsigned long long)index);
@@ -255,8 +283,8 @@ static void print(FILE *f, const struct aftermath *m, uint64_t index)
 		    f);
 	for (size_t i = 0; i < json_array_size(m->s->delivery); i++)
 		print_missed(f, json_array_get(m->s->delivery, i));
-	if (index == 0 && m->blocks == NULL && m->denied_in == NULL &&
-	    m->has_rules && m->in->q.means.rule[0] != '\0' &&
+	if (index == 0 && m->blocks == NULL && !m->denied && m->has_rules &&
+	    m->in->q.means.rule[0] != '\0' &&
 	    !cli_flag(m->s->args, "--kube-context"))
 		print_unknown_rule(f, m);
 }
@@ -274,33 +302,33 @@ bool lift_is_everywhere(struct session *s)
 	return true;
 }
 
-static bool rule_may_go(const struct aftermath *m, uint64_t index)
-{
-	return index == 0 && m->blocks == NULL && m->issuing > 0 &&
-	       !rule_is_held(m);
-}
-
 /* False: a context could not be written.  A rule that the command may not
  * remove is taken to be there. */
-static bool remove_rule(struct aftermath *m, uint64_t index, bool *stays)
+static bool remove_rule(struct aftermath *m, bool *stays)
 {
 	*stays = cli_flag(m->s->args, "--kube-context");
-	return !*stays || !rule_may_go(m, index) ||
+	return !*stays || m->blocks != NULL || is_kept(m->lift, m->exposed) ||
 	       revoke_deny_lift(m->s, m->lift, &m->in->facts, stays);
 }
 
-static enum code await_removal(
-    struct aftermath *m, uint64_t index, struct err *e)
+static enum code await_removal(struct aftermath *m, struct err *e)
 {
 	uint64_t until_ms = clock_mono_ms() + REMOVAL_MS;
 	enum code rc = E_OK;
 
-	while (rc == E_OK && m->denied_in != NULL && rule_may_go(m, index) &&
-	       clock_mono_ms() < until_ms) {
+	while (rc == E_OK && m->may_remove && clock_mono_ms() < until_ms) {
 		(void)nanosleep(&(struct timespec){0, POLL_NS}, NULL);
 		rc = ask(m, e);
 	}
 	return rc;
+}
+
+static enum code check_answered(const struct aftermath *m, struct err *e)
+{
+	return m->issuing > 0 || m->blocks != NULL
+		   ? E_OK
+		   : err_set(e, E_TIMEOUT,
+			 "no issuing node answers; check with quorate blocked");
 }
 
 static enum code pack(struct cli_args *a, const struct aftermath *m,
@@ -310,7 +338,7 @@ static enum code pack(struct cli_args *a, const struct aftermath *m,
 	json_set(o, "logged", json_boolean(index != 0));
 	json_set(o, "nodes", json_incref(m->s->delivery));
 	json_set(o, "still_blocked", json_boolean(m->blocks != NULL));
-	json_set(o, "still_denied", json_boolean(m->denied_in != NULL));
+	json_set(o, "still_denied", json_boolean(m->denied));
 	return json_failed(o) ? err_nomem(e) : output_pack(a, e, "O", o);
 }
 
@@ -321,12 +349,12 @@ enum code lift_finish(struct cli_args *a, struct session *s,
 	bool written = true, stays = false;
 	enum code rc = begin(&m, s, lift, e);
 
-	if (rc == E_OK) {
-		written = remove_rule(&m, index, &stays);
-		rc = await_removal(&m, index, e);
+	if (rc == E_OK && (rc = check_answered(&m, e)) == E_OK) {
+		written = remove_rule(&m, &stays);
+		if ((rc = await_removal(&m, e)) == E_OK)
+			rc = check_answered(&m, e);
 	}
-	if (stays && m.denied_in == NULL)
-		m.denied_in = cli_value(a, "--kube-context");
+	m.denied |= stays;
 	if (rc != E_OK)
 		(void)err_wrap(e, rc,
 		    "the lift is %s, but its result is unknown",

@@ -131,8 +131,9 @@ static bool write_in(
 	return true;
 }
 
-/* Of the envelope that nodes have journaled; NULL: out of memory. */
-static json_t *journaled_blocks(const struct session *s)
+/* Also a logged block gets its mark, because a node that is cut off may lift
+ * another of the same name.  NULL: out of memory. */
+static json_t *delivered_blocks(const struct session *s)
 {
 	struct wire_memory *mem = NULL;
 	struct ca_envelope env;
@@ -165,8 +166,8 @@ static bool write_all(
 	}
 	if (index == 0) /* any node may have it, at any index */
 		b.journaled_at = INT64_MAX;
-	b.accepted = json_pack(
-	    "{s:o}", rule, index == 0 ? journaled_blocks(s) : json_true());
+	b.accepted = json_pack("{s:o}", rule,
+	    s->delivered.len > 0 ? delivered_blocks(s) : json_true());
 	if (session_keep(s, b.accepted, NULL) != E_OK ||
 	    session_keep(s, s->denied = json_object(), NULL) != E_OK) {
 		s->denied = NULL;

@@ -165,9 +165,11 @@ void submission_print(FILE *f, const struct submission *w)
 		fprintf(f, "Offline CRLs submitted: %llu.\n",
 		    (unsigned long long)w->crls);
 	if (json_array_size(w->revocations) > 0)
-		fputs("\nThe node also accepted these revocations, which are "
-		      "NOT submitted. Run again each\none that quorate audit "
-		      "does not show:\n",
+		fputs(
+		    "\nThe node also accepted these revocations and lifts, "
+		    "which "
+		    "are NOT submitted. Run\nagain each one that quorate audit "
+		    "does not show:\n",
 		    f);
 	json_array_foreach(w->revocations, i, text)
 	{

@@ -22,7 +22,10 @@ static void note_refusal(struct node *n, const struct front_applied *r)
 		    why, sizeof(why), "the log refused one: %.170s", r->why);
 		offline_lose(n, why);
 	} else if (r->outcome != CA_REPLAYED) {
-		offline_refuse(n, r->why);
+		(void)snprintf(why, sizeof(why), "%s%.160s",
+		    n->merge.is_lift ? "it was the lift of a block: " : "",
+		    r->why);
+		offline_refuse(n, why);
 	}
 }
 
@@ -63,6 +66,9 @@ static enum code propose(
 	if (m->waits > 0 && (m->is_revocation || depends_on_batch(n, r)))
 		return E_NOTFOUND;
 	m->is_revocation = r->entry.kind == CA_ADMIN;
+	m->is_lift =
+	    m->is_revocation && lift_by_ids(r->entry.u.admin.commands,
+				    r->entry.u.admin.commands_n) != NULL;
 	rc = journaled_restamp(r, clock_unix_ms(), n->id, &entry, e);
 	if (rc == E_OK)
 		rc = proposals_propose_for(n, &entry, on_answer, n, e);

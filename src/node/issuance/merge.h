@@ -15,7 +15,8 @@ struct merge {
 	size_t lifts_end;   /* the same after the batch that is under way */
 	size_t waits;       /* for so many answers */
 	bool again;         /* one left open whether its record was logged */
-	bool is_revocation; /* the batch is one */
+	bool is_revocation; /* the batch is one, or a lift */
+	bool is_lift;
 	uint64_t done_index; /* all was merged by this log index; 0: not yet */
 	uint64_t retry_ms;   /* monotonic */
 };

@@ -17,11 +17,27 @@ static json_t *blocks_of(json_t **rules, const char *rule)
 	return json_object_get(*rules, rule);
 }
 
+static uint64_t kept_s(const struct deny_journal *j, const char *rule)
+{
+	return (uint64_t)json_integer_value(json_object_get(j->kept, rule));
+}
+
+static bool keep_until(struct deny_journal *j, const char *rule, uint64_t s)
+{
+	if (s <= kept_s(j, rule))
+		return true;
+	if (j->kept == NULL)
+		j->kept = json_object();
+	s = s < CA_TIME_MAX_MS / 1000 ? s : CA_TIME_MAX_MS / 1000;
+	return json_object_set_new(
+		   j->kept, rule, json_integer((json_int_t)s)) == 0;
+}
+
 bool deny_journal_note(struct deny_journal *j, const char *rule,
     const struct ca_admin *c, const uint8_t *nonce)
 {
 	const struct span ids = c->u.revoke.block_ids;
-	bool ok = true;
+	bool ok = keep_until(j, rule, c->u.revoke.keep_rule_s);
 
 	if (c->kind == CA_ADMIN_REVOKE)
 		return deny_blocks_set(
@@ -38,6 +54,7 @@ void deny_journal_clear(struct deny_journal *j)
 {
 	json_decref(j->blocks);
 	json_decref(j->forced);
+	json_decref(j->kept);
 	*j = (struct deny_journal){0};
 }
 
@@ -70,20 +87,23 @@ json_t *deny_journal_named(const struct ca_revoke *lift)
 
 /* ---- Lifts ---- */
 
-/* False: nothing that this node knows of needs the rule. */
-static bool is_needed(const struct node *n, const char *rule, struct err *why)
+/* False: no certificate that this node or the lift knows of needs the rule. */
+static bool is_needed(const struct deny_journal *j, const struct node *n,
+    const char *rule, struct err *why)
 {
 	struct exposed x;
 	char until[32];
 
 	if (lacking_under_rule(n, rule, &x, why) != E_OK)
 		return true;
-	time_text_s(until, x.until_s);
+	time_text_s(
+	    until, x.until_s > kept_s(j, rule) ? x.until_s : kept_s(j, rule));
 	(void)err_set(why, E_UNAVAILABLE,
 	    "revoked certificates that are on no logged CRL would pass until "
 	    "%s; quorate revoke --lift --force accepts that",
 	    until);
-	return x.certificates > 0;
+	return x.certificates > 0 ||
+	       own_clock_steady_ms(n) / 1000 <= kept_s(j, rule);
 }
 
 static bool any_is(json_t *blocks, bool stands)
@@ -127,7 +147,8 @@ static bool judge_lifted(const struct deny_journal *j, const struct node *n,
 	bool blocked = any_is(out, true);
 
 	if (!add_holds(out, json_object_get(j->blocks, rule),
-		json_object_get(j->forced, rule), n, is_needed(n, rule, &why)))
+		json_object_get(j->forced, rule), n,
+		is_needed(j, n, rule, &why)))
 		return false;
 	if (blocked)
 		return true;

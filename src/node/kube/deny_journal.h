@@ -14,6 +14,7 @@ struct node;
 struct deny_journal {
 	json_t *blocks; /* {RULE: {ID: does it stand?}} */
 	json_t *forced; /* likewise, the IDs that a lift with --force names */
+	json_t *kept;   /* {RULE: the latest keep_rule_s of its lifts} */
 };
 
 /* c: a block or a lift, in the envelope with that nonce. */

@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "base/list.h"
+#include "base/text.h"
 #include "node/core/node.h"
 #include "node/issuance/publish.h"
 #include "node/kube/deny_lift.h"
@@ -52,9 +53,28 @@ static struct deny_row *row_of(struct deny_ledger *l, const char *rule)
 	return &rows[l->rows_n++];
 }
 
+static bool note_lift(
+    struct deny_ledger *l, const char *rule, const struct ca_revoke *r)
+{
+	json_t *ids = deny_journal_named(r);
+
+	if (l->lifted == NULL)
+		l->lifted = json_object();
+	return set_add(&l->ended, rule, ids) &&
+	       json_object_update(l->lifted, ids) == 0;
+}
+
+static bool is_lifted(const struct deny_ledger *l, const uint8_t *id)
+{
+	char text[2 * BLOCK_ID_LEN + 1];
+
+	hex_encode(text, id, BLOCK_ID_LEN);
+	return json_object_get(l->lifted, text) != NULL;
+}
+
 /* A blocked namespace may have its certificates revoked by a later command. */
 static bool note_logged(struct deny_ledger *l, const struct ca_admin *c,
-    const struct ca_trust_entry *act, bool late)
+    const struct ca_trust_entry *act, const struct ca_entry *en)
 {
 	const struct ca_revoke *r = &c->u.revoke;
 	bool selects = r->by == CA_REVOKE_MANY;
@@ -69,17 +89,17 @@ static bool note_logged(struct deny_ledger *l, const struct ca_admin *c,
 		return false;
 	if (c->kind == CA_ADMIN_LIFT_BLOCK) {
 		row->history.lifted = act->index;
-		row->lifted_offline = late;
-		return set_add(&l->ended, rule, deny_journal_named(r));
+		row->lifted_offline = en->offline_ms != 0;
+		return note_lift(l, rule, r);
 	}
 	if (!selects || row->history.lifted == 0) {
 		/* A journaled block follows its lift into the log. */
-		bool lifted = late && row->lifted_offline;
+		bool lifted = is_lifted(l, en->u.admin.nonce);
 
 		*row = (struct deny_row){.history = {.revoked = act->index,
 					     .lifted = lifted ? act->index : 0,
 					     .revoked_ms = act->time_ms},
-		    .lifted_offline = lifted};
+		    .lifted_offline = lifted && row->lifted_offline};
 		l->blocks.revoked = act->index;
 	}
 	return true;
@@ -117,7 +137,7 @@ static enum code note_entry(struct deny_ledger *l, struct span raw,
 
 		if ((c->kind == CA_ADMIN_REVOKE ||
 			c->kind == CA_ADMIN_LIFT_BLOCK) &&
-		    !(act != NULL ? note_logged(l, c, act, en->offline_ms != 0)
+		    !(act != NULL ? note_logged(l, c, act, en)
 				  : note_journaled(l, c, &en->u.admin)))
 			rc = err_nomem(e);
 	}
@@ -386,6 +406,7 @@ void deny_ledger_free(struct deny_ledger *l)
 	json_decref(l->held);
 	json_decref(l->standing);
 	json_decref(l->ended);
+	json_decref(l->lifted);
 	json_decref(l->positions);
 	deny_journal_clear(&l->journal);
 	free(l->rows);

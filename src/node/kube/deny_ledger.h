@@ -17,6 +17,7 @@ struct deny_ledger {
 	/* Private: */
 	json_t *standing; /* {RULE: its logged blocks}; NULL: outdated */
 	json_t *ended;    /* {RULE: the blocks that its last lift named} */
+	json_t *lifted;   /* {ID: true} for what any logged lift named */
 	struct deny_journal journal;
 	json_t *positions; /* {RULE: its position in rows} */
 	struct deny_row *rows;

@@ -207,7 +207,20 @@ static enum code keep_revocation(struct node *n, void *arg, struct err *e)
 	return rc;
 }
 
-/* The blocks of the envelope that stand; or, for a lift, 1 if another does. */
+static enum code check_not_lifted(
+    const struct node *n, const struct ca_envelope *env, struct err *e)
+{
+	for (size_t i = 0; i < env->commands_n; i++)
+		if (env->commands[i].kind == CA_ADMIN_REVOKE &&
+		    offline_is_lifted(
+			n, &env->commands[i].u.revoke, env->nonce))
+			return err_set(e, E_DENIED,
+			    "this block has been lifted since; run quorate "
+			    "revoke again");
+	return E_OK;
+}
+
+/* The blocks of the envelope; or, for a lift, 1 if another block stands. */
 static enum code count_blocks(const struct node *n,
     const struct ca_envelope *env, size_t *out, struct err *e)
 {
@@ -218,15 +231,8 @@ static enum code count_blocks(const struct node *n,
 	    lift != NULL ? offline_is_blocked(n, lift, &blocked, e) : E_OK;
 
 	*out = blocked;
-	for (size_t i = 0; lift == NULL && i < env->commands_n; i++) {
-		const struct ca_revoke *r = &env->commands[i].u.revoke;
-
-		if (offline_is_lifted(n, r, env->nonce))
-			return err_set(e, E_DENIED,
-			    "this block has been lifted since; run quorate "
-			    "revoke again");
-		*out += revocation_blocks(r);
-	}
+	for (size_t i = 0; lift == NULL && i < env->commands_n; i++)
+		*out += revocation_blocks(&env->commands[i].u.revoke);
 	return rc;
 }
 
@@ -288,7 +294,7 @@ static enum code revoke(struct node *n, void *arg, struct err *e)
 	j->raw = buf_span(&j->bytes);
 	if (rc == E_OK)
 		rc = wire_entry_decode(j->raw, &j->entry, &j->mem, e);
-	if (rc == E_OK)
+	if (rc == E_OK && (rc = check_not_lifted(n, env, e)) == E_OK)
 		rc = take_revocation(n, r, e);
 	return rc == E_OK ? count_blocks(n, env, &r->did.blocks, e) : rc;
 }

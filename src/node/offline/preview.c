@@ -60,23 +60,33 @@ static enum code apply_record(
 	return rc;
 }
 
-/* All of it, because a logged revocation can cover a journaled certificate. */
+static enum code apply_at(
+    struct trial *t, struct ca *ca, size_t at, struct err *e)
+{
+	struct journaled *r;
+	enum code rc = journaled_read(t->n->offline.journal, at, &r, e);
+
+	if (rc == E_OK)
+		rc = apply_record(t, ca, r, e);
+	else if (rc == E_CORRUPT)
+		rc = E_OK; /* the merge reports it */
+	journaled_free(r);
+	return rc;
+}
+
+/* All of it, because a logged revocation can cover a journaled certificate.
+ * Lifts go first, as in the merge, and are then refused as repeats. */
 static enum code apply_journal(struct trial *t, struct ca *ca, struct err *e)
 {
 	const struct offline_state *o = &t->n->offline;
 	enum code rc = E_OK;
 
+	for (size_t at = 0; rc == E_OK && offline_next_lift(t->n, at, &at);
+	     at++)
+		rc = apply_at(t, ca, at, e);
 	for (size_t at = o->merged;
-	     at < journal_count(o->journal) && rc == E_OK; at++) {
-		struct journaled *r;
-
-		rc = journaled_read(o->journal, at, &r, e);
-		if (rc == E_OK)
-			rc = apply_record(t, ca, r, e);
-		else if (rc == E_CORRUPT)
-			rc = E_OK; /* the merge reports it */
-		journaled_free(r);
-	}
+	     at < journal_count(o->journal) && rc == E_OK; at++)
+		rc = apply_at(t, ca, at, e);
 	return rc == E_OK ? ca_revoking_finish(ca, e) : rc;
 }
 

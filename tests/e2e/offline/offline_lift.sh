@@ -47,7 +47,7 @@ must "west, which does not know, certifies pay/during" issue during west pay dur
 must "the rule is written" wait_for 20 denies true pay
 is_refused east pay api
 expect 0 "the lift is accepted" '^Namespace pay is no longer blocked' without west run revoke --namespace pay --lift --out pay.pem
-check "it says that west lacks it" shows '^Node 2 \(west\) lacks the lift'
+check "it says that west lacks it" shows '^Node 2 \(west\) may lack the lift'
 check "the rule has gone by then" denies false pay
 check "east certifies pay/api" issue api east pay api
 must "west certifies pay/after" issue after west pay after

@@ -148,7 +148,7 @@ check "submitting it again takes it to south" json_of \
 	'.logged and (.nodes | map(.outcome)) == ["logged", "logged", "journaled"]' submit "$T/carried.pem"
 must "it is lifted too" q revoke shop/carried --lift
 check "a further repeat fails" exits 1 run submit "$T/carried.pem"
-check "but shows that south still blocks it" shows 'node 3 \(south\): journaled it'
+check "and south, which got the lift, refuses it" shows 'node 3 \(south\): did not accept it: .*has been lifted'
 check "from south's side, the others may have a quorum" without east without west json_of \
 	'.nodes | map(.may_have_quorum) == [true, true, false] and all(.may_issue_until == null)' \
 	revoke shop/far --server "$(at south)"

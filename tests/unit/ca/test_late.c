@@ -105,8 +105,8 @@ static bool is_blocked(const char *uri)
 {
 	struct ca_block b;
 
-	return block_get(w.ca, CA_REVOKE_IDENTITY, span_str(uri), &b, NULL) ==
-	       E_OK;
+	return ca_block_get(
+		   w.ca, CA_REVOKE_IDENTITY, span_str(uri), &b, NULL) == E_OK;
 }
 
 static void order(struct ca_admin c)

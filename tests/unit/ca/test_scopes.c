@@ -1,4 +1,5 @@
 /* Blocks of namespaces and clusters, and the comment of a revocation. */
+#include "ca/apply/offline.h"
 #include "ca/internal.h"
 #include "ca/model/scopes.h"
 #include "one.h"
@@ -124,6 +125,6 @@ TEST(a_block_keeps_its_first_comment_which_is_one_line_of_text)
 	c.u.revoke.comment = span_str("INC-1 f\xc3\xbcr pay");
 	must(c);
 	must(cmd_revoke_all(CA_REVOKE_IDENTITY, PAY));
-	MUST(block_get(w.ca, CA_REVOKE_IDENTITY, span_str(PAY), &b, &err));
+	MUST(ca_block_get(w.ca, CA_REVOKE_IDENTITY, span_str(PAY), &b, &err));
 	assert_true(span_eq(b.comment, c.u.revoke.comment));
 }

@@ -1,4 +1,5 @@
 /* test_upgrade.c -- The feature level: who may raise it, and what it gates. */
+#include "ca/apply/offline.h"
 #include "ca/internal.h"
 #include "ca/apply/upgrade.h"
 #include "one.h"
@@ -322,7 +323,7 @@ static struct ca_block block(enum ca_revoke_by by, const char *what)
 	struct ca_block b;
 
 	must(cmd_revoke_all(by, what));
-	MUST(block_get(w.ca, by, span_str(what), &b, &err));
+	MUST(ca_block_get(w.ca, by, span_str(what), &b, &err));
 	return b;
 }
 

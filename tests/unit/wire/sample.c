@@ -202,6 +202,8 @@ static void revocation(struct sample *s, struct ca_revoke *r)
 		name(s, &r->comment, CA_COMMENT_MAX);
 	if (s->level_8 || s->told != NULL)
 		U64(r->block_index);
+	if (s->level_9 || s->told != NULL)
+		U64(r->keep_rule_s);
 	if (s->told != NULL)
 		fixed(s, &r->block_ids, 0);
 	else if (s->level_9)

@@ -152,7 +152,7 @@ TEST(an_entry_has_format_8_exactly_if_it_has_a_field_that_1_1_lacks)
 	}
 }
 
-TEST(an_entry_has_format_9_exactly_if_it_names_blocks_by_their_ids)
+TEST(an_entry_has_format_9_exactly_if_it_has_a_field_that_1_2_lacks)
 {
 	size_t new_ones = 0;
 
@@ -169,7 +169,8 @@ TEST(an_entry_has_format_9_exactly_if_it_names_blocks_by_their_ids)
 
 			has |= (c->kind == CA_ADMIN_REVOKE ||
 				   c->kind == CA_ADMIN_LIFT_BLOCK) &&
-			       c->u.revoke.block_ids.len > 0;
+			       (c->u.revoke.block_ids.len > 0 ||
+				   c->u.revoke.keep_rule_s != 0);
 		}
 		MUST(sample_encode(&b, &en, &err));
 		en.format = wire_entry_level(buf_span(&b));

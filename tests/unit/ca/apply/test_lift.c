@@ -1,6 +1,7 @@
 /* Lifts from a journal, at level 9.  Node 1 has the quorum, and nodes 2 and 3
  * are each alone. */
 #include "../scene.h"
+#include "ca/apply/block.h"
 #include "ca/apply/offline.h"
 #include "ca/model/blocks.h"
 
@@ -180,6 +181,25 @@ TEST(an_earlier_receipt_of_a_block_does_not_reach_past_its_lift)
 	assert_int_equal(standing(NULL), 0);
 	assert_true(is_revoked(APPLIED(during)));
 	assert_false(is_revoked(APPLIED(after)));
+}
+
+TEST(a_block_from_level_7_still_covers_its_period_after_the_lift)
+{
+	static const uint8_t id[BLOCK_ID_LEN];
+	uint8_t key[CA_BLOCK_KEY_LEN];
+	struct ca_entry *during;
+	struct buf row = {0};
+
+	each_kind(0);
+	row_write(&row, row_block,
+	    &(struct ca_block){
+		.by = by, .what = S(what), .since_ms = w.now_ms});
+	put_raw(CA_T_BLOCK, block_key(key, by, S(what)), buf_span(&row));
+	buf_free(&row);
+	during = journaled(3);
+	APPLY(receipt(lift_ids(span_of(id, sizeof(id))), 2));
+	assert_int_equal(standing(NULL), 0);
+	assert_true(is_revoked(APPLIED(during)));
 }
 
 TEST(a_quorum_refuses_a_lift_that_leaves_a_block)
