@@ -36,6 +36,7 @@ struct put {
 	enum kind kind;
 	char place[64];
 	bool was_refused; /* it counts in asked_refused */
+	bool had_failed;  /* and in asked_again */
 };
 
 /* ---- Namespaces ---- */
@@ -428,6 +429,7 @@ static void on_put(void *arg, const struct api_answer *a)
 
 	o->asked--;
 	o->asked_refused -= put->was_refused;
+	o->asked_again -= put->had_failed;
 	if (c != NULL)
 		c->asked = false;
 	if (c != NULL && version == NULL) {
@@ -536,7 +538,8 @@ static bool put(struct objects *o, const struct place *p, enum kind kind)
 		return false;
 	}
 	*put = (struct put){
-	    .o = o, .kind = kind, .was_refused = p->copies[kind].refused};
+	    .o = o, .kind = kind, .was_refused = p->copies[kind].refused,
+	    .had_failed = p->copies[kind].failures > 0};
 	snprintf(put->place, sizeof(put->place), "%s", p->name);
 	put_path(o, p, kind, path, sizeof(path));
 	r.body = buf_span(&o->body[kind]);
@@ -564,12 +567,13 @@ static bool write_copies(struct objects *o, struct place *p, uint64_t now_ms)
 			return false;
 		/* A quarter is for namespaces that have not failed. */
 		if ((c->refused && o->asked_refused >= ASKED_REFUSED_MAX) ||
-		    (c->failures > 0 && o->asked >= limit - limit / 4))
+		    (c->failures > 0 && o->asked_again >= limit - limit / 4))
 			continue;
 		if (!put(o, p, k))
 			return false;
 		o->asked++;
 		o->asked_refused += c->refused;
+		o->asked_again += c->failures > 0;
 		c->due = c->touched = false;
 		c->asked = true;
 	}

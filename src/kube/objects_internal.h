@@ -85,6 +85,7 @@ struct objects {
 	struct buf body[KINDS];        /* as it is sent; empty: not made yet */
 	size_t next;                   /* whose turn it is */
 	unsigned asked, asked_refused; /* the second are among the first */
+	unsigned asked_again;          /* and so are these, after a failure */
 	bool rests;
 	struct write_rate rate;
 	char refused[360]; /* the last new refusal; "": a write worked since */

@@ -316,21 +316,27 @@ static bool has_lacked_crl(const struct ca_issuer *is)
 		   is->last_crl_series.len == 0);
 }
 
-/* Nodes keep two series, and so serve none for a certificate before those. */
-bool shared_has_chain_without_crl(const struct ca_issuer *is)
+static bool is_rotating(const struct ca_view *v)
+{
+	const struct ca_bundle *b = ca_view_bundle(v, v->trust_domain);
+
+	return b != NULL && b->certs_n > 0 && b->of == CA_BUNDLE_LAST;
+}
+
+/* Nodes serve the previous root's series only until the rotation ends. */
+bool shared_has_chain_without_crl(
+    const struct ca_view *v, const struct ca_issuer *is)
 {
 	return has_lacked_crl(is) ||
-	       came_with_rotation(is, is->last_crl_series);
+	       came_with_rotation(
+		   is, is_rotating(v) ? is->last_crl_series : is->crl_series);
 }
 
 /* Until a rotation ends, servers send the certificate that it replaced. */
 static bool lacks_crl(const struct ca_view *v, const struct ca_issuer *is)
 {
-	const struct ca_bundle *b = ca_view_bundle(v, v->trust_domain);
-	bool rotating = b != NULL && b->certs_n > 0 && b->of == CA_BUNDLE_LAST;
-
-	return rotating && !is->under_last ? has_lacked_crl(is)
-					   : is->crl_series.len == 0;
+	return is_rotating(v) && !is->under_last ? has_lacked_crl(is)
+						 : is->crl_series.len == 0;
 }
 
 static void warn_of(struct buf *out, const struct ca_view *v,

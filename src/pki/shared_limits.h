@@ -31,7 +31,8 @@ enum shared_exclusion shared_exclusion_of(struct span cert);
 void shared_limits_text(struct buf *out, struct span cert);
 
 /* Has that issuer had a certificate for which nodes serve no CRL? */
-bool shared_has_chain_without_crl(const struct ca_issuer *is);
+bool shared_has_chain_without_crl(
+    const struct ca_view *v, const struct ca_issuer *is);
 /* Appends a line for each limit that a shared issuer in force lacks.  only: a
  * node whose next addresses alone are looked at, or NULL. */
 void shared_warnings(struct buf *out, const struct ca_view *v,

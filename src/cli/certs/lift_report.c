@@ -31,8 +31,10 @@ struct aftermath {
 	const struct verdict_member *blocks; /* the first that still does */
 	size_t issuing;                      /* how many do not */
 	bool cut_off;                        /* one has no quorum */
-	bool has_rules;   /* some cluster does or may write deny rules */
-	bool denied;      /* one has this rule */
+	bool has_rules; /* some cluster does or may write deny rules */
+	bool denied;    /* one has this rule */
+	/* The first policy that its node cannot read or write; or NULL. */
+	const struct policy_answer *failing;
 	bool may_remove;  /* one that has it will remove it by itself */
 	uint64_t exposed; /* as in struct lift_answer, the highest */
 	uint64_t until_s; /* when the last of those expires */
@@ -57,8 +59,15 @@ static void note_answer(struct aftermath *m, const struct verdict_member *node)
 	m->issuing += !a->lift.blocked && node->issues;
 	m->cut_off |= !a->quorum;
 	m->has_rules |= a->remote || a->policies_n > 0;
-	for (size_t i = 0; i < a->policies_n; i++)
-		denies |= a->policies[i].written;
+	for (size_t i = 0; i < a->policies_n; i++) {
+		const struct policy_answer *p = &a->policies[i];
+		bool fails =
+		    p->why[0] != '\0' && m->in->q.means.rule[0] != '\0';
+
+		denies |= p->written || fails;
+		if (fails && m->failing == NULL)
+			m->failing = p;
+	}
 	m->denied |= denies;
 	m->may_remove |= denies && !a->quorum && !a->lift.blocked &&
 			 !is_kept(m->lift, a->lift.exposed);
@@ -197,6 +206,14 @@ static void print_still_blocked(FILE *f, const struct aftermath *m)
 static void print_still_denied(
     FILE *f, const struct aftermath *m, uint64_t index)
 {
+	if (m->failing != NULL && !is_kept(m->lift, m->exposed)) {
+		(void)fputs(" gets certificates again, but cluster ", f);
+		output_text(f, m->failing->cluster);
+		(void)fputs(" may still have its deny rule: ", f);
+		output_text(f, m->failing->why);
+		(void)fputs(". Its node keeps trying.\n", f);
+		return;
+	}
 	(void)fputs(" gets certificates again, but proxies still refuse it by "
 		    "its deny rule",
 	    f);

@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "ca/apply/shared.h"
 #include "cli/session/recovery.h"
+#include "cli/session/revoked_file.h"
 #include "cli/term/output.h"
 
 #define WAIT_MS 10000
@@ -170,6 +171,25 @@ static enum code move(const struct session *s, const struct ca_view *v,
 	return rc;
 }
 
+/* E_DENIED: a recovery has undone its revocation, so its key must stay lost. */
+static enum code check_never_revoked(const struct session *s,
+    const struct ca_view *v, const struct ca_issuer *is, struct err *e)
+{
+	char key_id[2 * CA_KEY_ID_LEN + 1];
+	json_t *acts = json_array();
+	enum code rc = revoked_file_recall(s->dir, v, acts, e);
+
+	hex_encode(key_id, is->key_id, CA_KEY_ID_LEN);
+	if (rc == E_OK && revoked_among(acts, is))
+		rc = err_set(e, E_DENIED,
+		    "the shared issuer was revoked before the recovery, so its "
+		    "key is not opened; revoke it again first: quorate issuer "
+		    "revoke %s",
+		    key_id);
+	json_decref(acts);
+	return rc;
+}
+
 static enum code repair(struct session *s, const struct ca_view *v,
     const struct ca_issuer *is, const json_t *row, struct recovery_key *key,
     size_t *n, struct err *e)
@@ -186,6 +206,9 @@ static enum code repair(struct session *s, const struct ca_view *v,
 
 	if (lost && json_array_size(copies) == 0)
 		return E_OK;
+	if (lost && (rc = check_never_revoked(s, v, is, e)) != E_OK)
+		return rc == E_DENIED && cli_flag(s->args, "--rotate") ? E_OK
+								       : rc;
 	custody_read(&c, v, is);
 	if ((lost && (rc = move(s, v, &c.is, e)) != E_OK) ||
 	    (rc = custody_ask_wraps(s, v, &c, e)) != E_OK)

@@ -110,7 +110,7 @@ static enum code der_of(struct exchange *x, const struct ca *ca,
 	/* Its chains name no other CRL, and this one would still say "good".
 	 * Under a corporate root, they verify even after a root rotation. */
 	if (is != NULL && x->route->handle == crl_file && ca_is_shared(is) &&
-	    is->state == CA_ISSUER_REVOKED && shared_has_chain_without_crl(is))
+	    is->state == CA_ISSUER_REVOKED && shared_has_chain_without_crl(v, is))
 		return err_set(e, E_NOTFOUND,
 		    "this issuer is revoked, and so are all its certificates");
 	return is == NULL ? err_set(e, E_NOTFOUND, "there is no such issuer")

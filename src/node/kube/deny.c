@@ -17,6 +17,9 @@
 	5000 /* before a write that is pending counts as failing               \
 	      */
 #define HELD_SHOWN 20
+/* So many repairs, each within that time of the last, are a fight. */
+#define FIGHT_REPAIRS 5
+#define FIGHT_MS 60000
 
 enum state { OFF, CURRENT, PENDING, FAILING };
 static const char *const states[] = {"off", "current", "pending", "failing"};
@@ -29,8 +32,10 @@ struct policy {
 	uint64_t retry_ms;                /* when it is made again anyway */
 	/* Editions after which a quorum is being asked, and has answered. */
 	uint64_t asking, confirmed;
-	const char *stray; /* in plan.in_force: a rule without a block */
-	const char *late;  /* as in struct mirror_state */
+	const char *stray;    /* in plan.in_force: a rule without a block */
+	const char *late;     /* as in struct mirror_state */
+	unsigned repairs;     /* of what another writer has changed */
+	uint64_t repaired_ms; /* the last of them */
 	enum state state;
 	uint64_t current_ms; /* when it last was, or was first checked */
 	struct err why;
@@ -87,6 +92,20 @@ static const char *find_stray(
 	return NULL;
 }
 
+static bool is_fought_over(const struct policy *p)
+{
+	return p->repairs >= FIGHT_REPAIRS &&
+	       clock_mono_ms() - p->repaired_ms < FIGHT_MS;
+}
+
+static void note_repair(struct policy *p)
+{
+	uint64_t now_ms = clock_mono_ms();
+
+	p->repairs = now_ms - p->repaired_ms < FIGHT_MS ? p->repairs + 1 : 1;
+	p->repaired_ms = now_ms;
+}
+
 static enum code replan(struct node *n, struct policy *p, struct err *e)
 {
 	const struct deny_ledger *l = &n->deny->ledger;
@@ -94,10 +113,11 @@ static enum code replan(struct node *n, struct policy *p, struct err *e)
 	struct mirror_state m;
 	const char *stray;
 	json_t *have;
-	bool unsure;
+	bool unsure, by_another;
 	enum code rc;
 
 	mirror_read(p->mirror, &m, &have);
+	by_another = p->edition != m.edition && p->ledger_edition == l->edition;
 	b.confirmed = p->confirmed == m.edition && !l->reading &&
 		      n->offline.since_ms == 0;
 	p->edition = m.edition;
@@ -108,6 +128,8 @@ static enum code replan(struct node *n, struct policy *p, struct err *e)
 		rc = create(p, b.trust_domain, e);
 	else if (p->plan.policy != NULL)
 		mirror_write(p->mirror, p->plan.policy);
+	if (by_another && p->plan.missing > 0)
+		note_repair(p);
 	json_decref(have);
 	stray = p->plan.foreign ? NULL : find_stray(&p->plan, l);
 	p->stray = b.confirmed || p->stray != NULL ? stray : NULL;
@@ -166,6 +188,10 @@ static void note_alarm(struct deny *d, const struct policy *p, bool overdue)
 
 	if (overdue)
 		e = p->why;
+	else if (is_fought_over(p))
+		err_set(&e, E_CONFLICT,
+		    "another program keeps removing its rules, and each change "
+		    "drains Envoy's connections; keep the policy out of Git");
 	else if (p->stray != NULL)
 		err_set(&e, E_CONFLICT,
 		    "the log has no block for %.120s; revoke it again, and "

@@ -36,6 +36,7 @@ END
 
 must "a partition can be made" outages_make
 must "east has an API server" api_start east
+api=$!
 must "a trust domain in east" domain_new east --offline-window 72h "${kubernetes[@]}" \
 	--set kubernetes.deny_policies=east/istio-system/quorate-deny
 must "west joins" node_join west
@@ -95,4 +96,26 @@ PATH=$T/bin:$PATH expect 4 "they block it too" 'deny rule is written' \
 	without east q revoke --namespace both --block-only --kube-context east --server "$(at west)"
 expect 0 "east lifts its own block" 'still blocked at node' q revoke --namespace both --lift --server "$(at east)"
 check "the rule stays" stays 3 denies true both
+
+# ---- Another program keeps removing a rule ----
+
+rule_is_removed() {
+	jq '.spec.rules[0].from[0].source.principals |= .[:1]' api-east/istio-system.quorate-deny.json | bin/kubectl replace
+}
+
+must "namespace fight is blocked" only east q revoke --namespace fight --block-only
+check "so far there is no alarm of a fight" status_of east 'all(.alarms[]; test("keeps removing") | not)'
+for _ in {1..6}; do
+	must "its rule is removed" wait_for 10 rule_is_removed
+	must "and east writes it again" wait_for 10 denies true fight
+done
+check "east raises an alarm" wait_for 10 status_of east 'any(.alarms[]; test("keeps removing its rules"))'
+
+# ---- A policy that the node cannot read ----
+
+must "namespace late is blocked" only east q revoke --namespace late --block-only
+kill "$api"
+must "east notices that its API server is down" wait_for 20 status_of east '.deny_rules.state != "current"'
+expect 0 "the lift does not take the rule for gone" 'cluster east may still have its deny rule' \
+	q revoke --namespace late --lift --server "$(at east)"
 finish

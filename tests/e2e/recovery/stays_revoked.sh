@@ -45,6 +45,10 @@ must "it is carried out" carry_out first.pem
 check "it says to revoke the shared issuer again" grep 'Revoke this shared issuer again' steps
 check "and west's" grep -E 'Issuers of node 2 \(west\) were revoked.*: quorate issuer revoke [0-9a-f]{40}' steps
 check "it does not ask for west's journal" not grep 'Node 2 may have issued offline' steps
+must "the restored node starts" eval 'node_start first && node_wait first 60'
+expect 1 "issuer share does not open the revoked key" 'revoke it again first' \
+	q issuer share "${phrase[@]}" --server "$(at first)"
+node_kill first
 
 rm bob/trust.json
 restore_words second bob

@@ -41,4 +41,12 @@ check "the first chain still verifies" openssl verify -CAfile corp/root/cert.pem
 check "its certificate's CRL is served" fetch_crl
 must "the issuer is revoked" q issuer revoke nodes.shared "${phrase[@]}"
 check "that CRL no longer vouches for the certificate" wait_for 10 fails_with 404 fetch_crl
+
+must "a shared issuer with a CRL URL from the start" q issuer share "${phrase[@]}"
+rm -r first
+must "a certificate of that one" wait_for 30 gets first east
+must "the root is rotated once more" rotate 3
+check "its CRL is served" fetch_crl
+must "that issuer is revoked too" q issuer revoke nodes.shared "${phrase[@]}"
+check "after one rotation, too, the CRL no longer vouches" wait_for 10 fails_with 404 fetch_crl
 finish

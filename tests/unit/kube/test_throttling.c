@@ -94,3 +94,22 @@ TEST(one_write_that_is_throttled_alone_does_not_lower_the_rate)
 	want("ROOT\n", "CRL 2\n");
 	assert_int_equal(fake_asked_n("PATCH"), 32);
 }
+
+TEST(a_throttled_namespace_gets_its_turn_while_new_crls_keep_the_others_busy)
+{
+	static const char crl[] = "namespaces/team-0/configmaps/istio-ca-crl";
+	char content[16];
+
+	list_many();
+	while (fake_asked_n(crl) == 0)
+		fake_answer("PATCH", 200, WRITTEN("11"));
+	fake_answer(crl, 429, "too many requests");
+	for (int i = 0; i < 4 * MANY && fake_asked_n(crl) == 0; i++) {
+		(void)snprintf(content, sizeof(content), "CRL %d\n", i);
+		want("ROOT\n", content);
+		later(100);
+		if (fake_asked_n("PATCH") > 0 && fake_asked_n(crl) == 0)
+			fake_answer("PATCH", 200, WRITTEN("11"));
+	}
+	assert_int_equal(fake_asked_n(crl), 1);
+}
