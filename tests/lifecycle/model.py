@@ -111,6 +111,7 @@ class Certificate:
     perhaps_by: list = field(default_factory=list)  # the manual allows either outcome
     cut_off: bool = False  # an operator accepted that, with --force
     refused_by: set = field(default_factory=set)  # nodes that have published its revocation
+    refused_by_log: set = field(default_factory=set)  # those of them that had a quorum then
 
     @property
     def leaf(self):
@@ -130,7 +131,7 @@ class Revocation:
     kind: str
     words: list  # that name its target on the command line
     covers: Callable  # of a Certificate
-    blocks: Callable | None = None  # of a Workload; None also once the block is lifted
+    blocks: Callable | None = None  # of a Workload; None also once any node has its lift
     target: Callable | None = None  # the same, and it stays after the lift
     deny_rule: str | None = None  # its principal, for a workload or a whole namespace
     by: tuple = ()
@@ -141,6 +142,21 @@ class Revocation:
     journaled: bool = False  # there was no quorum at that time
     below_level_8: bool = False
     reached: set = field(default_factory=set)  # offline nodes that sign and take CRLs for it
+    lifts: list = field(default_factory=list)  # that name its block
+
+    def lifted_at(self):
+        return {node for lift in self.lifts for node in lift.held_by}
+
+
+@dataclass(eq=False)
+class Lift:
+    ends: list  # the Revocations whose blocks it names, all of one target
+    held_by: set  # nodes that have it in their log or journal
+    forced: bool = False
+    logged: bool = False
+    time: float = 0
+    # For each node that took it without a quorum, the certificates that it knew then.
+    journaled_at: dict = field(default_factory=dict)
 
 
 @dataclass
@@ -176,7 +192,7 @@ class Model:
         self.recovery_cluster = None
         self.federation = None
         self.can_federate = None  # whether the build under test can; None until a node starts
-        self.certificates, self.revocations = [], []
+        self.certificates, self.revocations, self.lifts = [], [], []
         self.deny_rules = set()  # of every block so far
 
     def now(self):
@@ -227,6 +243,18 @@ class Model:
                 if r in c.covered_by and c.node in r.held_by:  # its CRL may have been carried
                     c.perhaps_by.append(r)
                 c.covered_by = [other for other in c.covered_by if other is not r]
+        for lift in [x for x in self.lifts if not x.logged and x.held_by <= set(self.removed)]:
+            self.lose(lift)
+
+    def lose(self, lift):
+        """It was only in journals that nobody will merge, so its blocks stand."""
+        self.lifts.remove(lift)
+        for r in lift.ends:
+            r.lifts.remove(lift)
+            r.blocks = None if r.lifts else r.target
+            for c in self.certificates if r in self.revocations else ():
+                if c.time > lift.time and c.workload and r.target(c.workload):
+                    c.perhaps_by.append(r)
 
     def replicate(self):
         """What follows by itself from the nodes that reach each other now."""
@@ -238,7 +266,7 @@ class Model:
             n.window_s = self.window_s if n in quorum else n.window_s
             n.behind = n not in quorum and (n.behind or bool(quorum))
             n.cut_in_start = n.starts if any(x.cut for x in self.nodes) else n.cut_in_start
-        for r in self.revocations:
+        for r in self.revocations + self.lifts:
             r.logged = r.logged or bool(r.held_by & quorum)
             r.held_by |= quorum if r.logged else set()
         for c in self.certificates:
@@ -257,7 +285,19 @@ class Model:
 
     def blocks_at(self, r, node):
         """Whether that node must enforce the block."""
-        return bool(r.blocks) and node in r.held_by
+        return bool(r.target) and node in r.held_by - r.lifted_at()
+
+    def may_block(self, node, workload):
+        """The workload's blocks of which that node has no lift."""
+        blocks = [r for r in self.revocations if r.target and r.target(workload)]
+        return [r for r in blocks if node not in r.lifted_at()]
+
+    def merge_may_revoke(self, r, c):
+        """Of a new certificate.  ADR 105: a node that lacks the lift can log the block first."""
+        if not r.lifts:
+            return not r.logged and r.covers(c)
+        unaware = c.workload and r in self.may_block(c.node, c.workload)
+        return unaware and bool(r.held_by - r.lifted_at())
 
     def root_of(self, c):
         """Until step 3, a node may still sign with an issuer that step 2 replaced."""
@@ -275,7 +315,7 @@ class Model:
         c.covered_by = self.blocks_of(c.workload) if c.workload else []
         inherited = c.parent.covered_by + c.parent.perhaps_by if c.parent else []
         c.covered_by += [r for r in inherited if r.kind == "serial"]
-        c.perhaps_by = inherited + [r for r in self.revocations if not r.logged and r.covers(c)]
+        c.perhaps_by = inherited + [r for r in self.revocations if self.merge_may_revoke(r, c)]
         self.certificates.append(c)
         return c
 
@@ -289,6 +329,20 @@ class Model:
         for c in self.certificates:
             if c.leaf.not_after > self.now() and r.covers(c):
                 c.covered_by.append(r)
+        self.replicate()
+
+    def knows(self, node, c):
+        """Whether a node without a quorum is sure to have the certificate's record."""
+        return c.node is node or (not c.offline and c.time < node.away_since)
+
+    def lift(self, lift):
+        lift.time = self.now()
+        for node in lift.held_by - set(self.quorum()):
+            lift.journaled_at[node] = [c for c in self.live() if self.knows(node, c)]
+        self.lifts.append(lift)
+        for r in lift.ends:
+            r.blocks = None
+            r.lifts.append(lift)
         self.replicate()
 
     def can_publish(self, c):

@@ -82,6 +82,8 @@ def verdicts_agree(w):
                 yield Violation("L2", f"{c.name}, revoked by {kinds}, passes {accepts} {where}", c)
             elif c.covered_by and not accepts:
                 c.refused_by.add(node)
+                if node in model.quorum() and model.can_publish(c):
+                    c.refused_by_log.add(node)
 
 
 def told_to_renew(w):

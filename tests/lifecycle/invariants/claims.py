@@ -55,19 +55,19 @@ def check_issues(w, node, workload, claim):
         else:
             w.eventually(serves, "istio", node, workload=workload)
         return
-    if any(m.blocks_at(r, node) for r in m.blocks_of(workload)):
+    if any(m.blocks_at(r, node) for r in m.may_block(node, workload)):
         w.record(Violation("L2", f"{c.name} was issued although it is blocked", c))
 
 
 def of_lift(w, block, nodes, result):
     """Call it once the model has the lift, with the nodes that took it."""
     m, first_line = w.model, result.out.partition("\n")[0]
-    others = [r for r in m.revocations if r.blocks and r.words != block.words]
-    free = [x for x in WORKLOADS if block.target(x) and not any(r.blocks(x) for r in others)]
-    for node in nodes if IS_OVER.search(first_line) and free else ():
+    for node in nodes if IS_OVER.search(first_line) else ():
+        named = filter(block.target, WORKLOADS)
+        free = [x for x in named if all(r.words == block.words for r in m.may_block(node, x))]
         if node in m.quorum():  # the command does not wait for followers
             w.wait_for("L6", f"{node.name} has applied the lift", lambda n=node: is_current(w, n))
-        if not node.witness:
+        if free and not node.witness:
             check_issues(w, node, free[0], f"`revoke --lift` says `{first_line}`")
 
 
@@ -121,5 +121,5 @@ def rules_stay_away(w):
             key = ("rule has gone", node, *blocks)
             if rule in rules and w.memo.get(key):
                 w.record(Violation("L11", f"{node.name} denies {rule} again after its lift", rule))
-            elif rule not in rules and blocks and not any(r.blocks for r in blocks):
-                w.memo[key] = all(node in r.held_by for r in blocks)
+            elif rule not in rules and blocks:
+                w.memo[key] = all(node in r.held_by & r.lifted_at() for r in blocks)

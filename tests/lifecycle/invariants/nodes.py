@@ -110,7 +110,7 @@ def reasons_to_refuse(model, node, workload=None, parent=None, **_):
     """(pattern, whether the node must refuse) for each reason that the manual gives."""
     if model.issuance_stopped():
         yield "corporate CA has revoked", True
-    for r in model.blocks_of(workload) if workload else ():
+    for r in model.may_block(node, workload) if workload else ():
         yield "blocked|revoked", node in r.held_by
     if parent and (parent.covered_by or parent.perhaps_by):
         # A node leaves a revoked issuer out of the CAs with which it verifies clients.

@@ -4,8 +4,8 @@ import re
 
 from .. import clients
 from ..commands import ROOT_KEY, change, in_effect, signers, supports
-from ..invariants import check_all, claims
-from ..model import HOUR, TRUST_DOMAIN, WORKLOADS, Revocation
+from ..invariants import check_all, claims, enforcement
+from ..model import HOUR, TRUST_DOMAIN, WORKLOADS, Lift, Revocation
 from ..violation import Violation
 from . import issuance
 
@@ -186,16 +186,43 @@ def by_selection(w, newest, what, since, **how):
     revoke(w, Revocation("selection", words, covers), **how)
 
 
+def standing(m):
+    """The blocks that some node enforces, and can take a lift of."""
+    return [r for r in m.revocations if any(m.blocks_at(r, n) for n in takers(m))]
+
+
 def can_lift(m):
-    return m.whole() and {"block": [str(i) for i in range(len(blocks(m)))]}
+    sure = all(n.witness or m.serves(n) is not None for n in m.running())
+    inputs = (m.whole() or (m.level >= 9 and sure)) and revoking(m)
+    return inputs and {
+        "block": [str(i) for i in range(len(standing(m)))],
+        "server": ["any", *(n.name for n in takers(m))],
+        "missed_by": inputs["missed_by"],
+        "force": ["no"] if m.whole() else ["no", "yes"],
+    }
 
 
-def lift(w, block):
-    m, target = w.model, blocks(w.model)[int(block)]
-    result = change(w, "revoke", *target.words, "--lift")
-    for r in m.revocations:
-        r.blocks = None if r.words == target.words else r.blocks
-    claims.of_lift(w, target, m.quorum(), result)
+def lift(w, block, server, missed_by, force):
+    """The operator asks a node that lists the block: `server` if it does, or else the first."""
+    m, target = w.model, standing(w.model)[int(block)]
+    listing = [n for n in takers(m) if m.blocks_at(target, n)]
+    asked = min(listing, key=lambda n: (n.name == missed_by, n.name != server))
+    absent = m.node(missed_by) if missed_by not in ("none", asked.name) else None
+    options = [] if server == "any" and m.whole() else clients.server(asked)
+    if absent:
+        w.installation.stop(absent, "kill")
+    result = change(w, "revoke", *target.words, "--lift", *options, *["--force"] * (force == "yes"))
+    same = [r for r in m.revocations if r.target and r.words == target.words]
+    over = [r for r in same if any(x.logged and asked in x.held_by for x in r.lifts)]
+    named = [r for r in same if asked in r.held_by and r not in over]
+    # ADR 105: a quorum refuses a lift that would leave a block.
+    refusing = [n for n in m.quorum() if any(m.blocks_at(r, n) for r in same if r not in named)]
+    took = [n for n in takers(m) if n not in refusing]
+    m.lift(Lift(named, set(took), forced=force == "yes"))
+    claims.of_lift(w, target, took, result)
+    w.eventually(enforcement.rule_goes, m.lifts[-1])
+    if absent:
+        w.installation.start(absent)
 
 
 def revoke_issuer(w, key_id):

@@ -153,7 +153,7 @@ def step_clock(w, node, span):
 
 def notices_clock(w, node, since):
     ready = w.http(node, 9090, "/readyz")
-    free = [x for x in WORKLOADS if not w.model.blocks_of(x)]
+    free = [x for x in WORKLOADS if not w.model.may_block(node, x)]
     if "clock" in ready.text or node.witness or not free:
         return
     if ready.status != 200 or time.monotonic() - since < 1:
