@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "audit/act_lifts.h"
 #include "base/text.h"
 #include "ca/model/subject.h"
 #include "ca/model/scopes.h"
@@ -697,6 +698,9 @@ static bool alone_revokes(const struct ca_envelope *env, size_t at)
 static void list_envelope(
     struct listing *l, const struct ca_view *v, const struct ca_envelope *env)
 {
+	const struct ca_revoke *lift =
+	    lift_by_ids(env->commands, env->commands_n);
+
 	l->by = json_array();
 	for (size_t i = 0; i < env->signatures_n; i++) {
 		const struct ca_operator *o =
@@ -712,6 +716,8 @@ static void list_envelope(
 		act_of(&a, &env->commands[i]);
 		if (env->commands[i].force)
 			buf_add_str(&a.what, ", with --force");
+		if (lift != NULL)
+			act_lifts_add_terms(&a.what, env->commands);
 		if (alone_revokes(env, i) && l->revoked != ACTS_UNCOUNTED)
 			buf_printf(&a.what, ": %llu certificate%s revoked %s",
 			    (unsigned long long)l->revoked,
@@ -720,8 +726,15 @@ static void list_envelope(
 					       : "immediately");
 		if (l->offline_ms != 0)
 			add_offline(&a, l);
+		if (l->offline_ms != 0 &&
+		    env->commands[i].kind == CA_ADMIN_REVOKE &&
+		    revocation_blocks(&env->commands[i].u.revoke) &&
+		    act_lifts_precede(l->rows, env))
+			buf_add_str(&a.what, "; the block is already lifted");
 		add_row(l, &a);
 	}
+	if (lift != NULL)
+		act_lifts_note(l->rows, lift);
 }
 
 enum code acts_add(json_t *rows, const struct ca_view *v,

@@ -238,13 +238,13 @@ must "a block of the namespace has two signatures" signed --namespace shop --blo
 must "it is journaled" submit --kube-context primary
 check "its client is refused" wait_for 30 fails_with 'RBAC: access denied' asks cart till
 must "its lift has two signatures" signed --namespace shop --lift
-expect 0 "the lift says that the primary may have the rule" 'If cluster primary runs an istiod' submit
+expect 0 "the lift says that the primary may have the rule" 'cluster primary may still have its deny rule' submit
 expect 0 "kubectl removes it" '^Namespace shop is no longer blocked' submit --kube-context primary
 check "the client is served again" wait_for 30 asks cart till
 before=$(k primary GET $POLICIES/quorate-deny | holds .metadata.generation)
 returns primary
 must "the quorum is back" healed
-check "the node drops the marks" wait_for 30 eval "! k primary GET $POLICIES | grep quorate.io/blocks"
+must "the node has read the policy" is_current primary
 same "and the rule has not returned" "$before" "$(k primary GET $POLICIES/quorate-deny | holds .metadata.generation)"
 
 # ---- Remote access, and a namespace ----

@@ -67,8 +67,8 @@ static enum code refuse_offline(struct session *s, bool able, struct err *e)
 		    "there is no quorum, and a lift needs one until the "
 		    "upgrade "
 		    "to 1.3 is finalized (see docs/runbooks/no-quorum.md)");
-	(void)err_set(e, E_NOTFOUND, "the %s is not blocked at node %llu",
-	    revoke_word(r->by),
+	(void)err_set(e, E_NOTFOUND, "the %s %.*s is not blocked at node %llu",
+	    revoke_word(r->by), SPAN_ARG(r->what),
 	    (unsigned long long)output_number(s->local, "id"));
 	return lift_point_elsewhere(s, s->commands, e);
 }

@@ -35,9 +35,23 @@ struct aftermath {
 	bool denied;    /* one has this rule */
 	/* The first policy that its node cannot read or write; or NULL. */
 	const struct policy_answer *failing;
-	bool may_remove;  /* one that has it will remove it by itself */
+	bool by_quorum;  /* a node with a quorum has it */
+	bool has_istiod; /* some node that answered is beside one */
+	bool may_remove; /* one that has it will remove it by itself */
+	bool context_failed;
 	uint64_t exposed; /* as in struct lift_answer, the highest */
 	uint64_t until_s; /* when the last of those expires */
+};
+
+/* What has become of the deny rule. */
+enum rule_state {
+	RULE_GONE,
+	RULE_KEPT,        /* for revoked certificates */
+	RULE_FAILING,     /* a node cannot read or write a policy */
+	RULE_UNWRITTEN,   /* nor can the command */
+	RULE_UNKNOWN,     /* no node that writes it has answered */
+	RULE_AWAITS_CRLS, /* as after any lift with a quorum */
+	RULE_OF_ANOTHER
 };
 
 /* ---- Asking ---- */
@@ -69,6 +83,8 @@ static void note_answer(struct aftermath *m, const struct verdict_member *node)
 			m->failing = p;
 	}
 	m->denied |= denies;
+	m->by_quorum |= denies && a->quorum;
+	m->has_istiod |= !a->remote;
 	m->may_remove |= denies && !a->quorum && !a->lift.blocked &&
 			 !is_kept(m->lift, a->lift.exposed);
 	if (a->lift.exposed > m->exposed)
@@ -106,30 +122,46 @@ static enum code begin(struct aftermath *m, struct session *s,
 
 /* ---- Words ---- */
 
-static void print_target(FILE *f, const struct ca_revoke *r)
+static void print_target(FILE *f, const struct aftermath *m)
 {
+	const struct ca_revoke *r = &m->lift->u.revoke;
 	char text[CA_URI_MAX + 1];
+	struct spiffe_id id;
 
 	span_copy(text, sizeof(text), r->what);
-	if (scope_is_kind(r->by))
+	if (scope_is_kind(r->by)) {
 		revoke_block_tell_scope(f, r);
-	else if (r->by != CA_REVOKE_IDENTITY)
+	} else if (r->by == CA_REVOKE_IDENTITY &&
+		   spiffe_parse(r->what, buf_span(&m->s->trust_domain), &id,
+		       NULL) == E_OK) {
+		(void)fprintf(f, "%.*s/%.*s", SPAN_ARG(id.ns), SPAN_ARG(id.sa));
+	} else {
 		(void)fprintf(f, "The %s ", revoke_word(r->by));
-	if (!scope_is_kind(r->by))
 		output_text(f, text);
+	}
 }
 
 /* Only for a block that has a rule, whose name therefore needs no quotes. */
 static void print_command(FILE *f, const struct aftermath *m, bool force)
 {
-	const struct ca_revoke *r = &m->lift->u.revoke;
+	const struct cli_args *a = m->s->args;
 	const char *context;
 
-	(void)fprintf(f, "quorate revoke %s%.*s --lift%s",
-	    r->by == CA_REVOKE_NAMESPACE ? "--namespace " : "",
-	    SPAN_ARG(r->what), force ? " --force" : "");
-	for (size_t i = 0;
-	     (context = cli_nth(m->s->args, "--kube-context", i)) != NULL; i++)
+	if (force == m->lift->force && !cli_flag(a, "--lift")) {
+		(void)fprintf(f, "quorate submit %s", a->operands[0]);
+	} else {
+		bool whole = m->lift->u.revoke.by == CA_REVOKE_NAMESPACE;
+
+		(void)fputs("quorate revoke ", f);
+		if (whole)
+			(void)fprintf(f, "--namespace %.*s",
+			    SPAN_ARG(m->lift->u.revoke.what));
+		else
+			print_target(f, m);
+		(void)fputs(force ? " --lift --force" : " --lift", f);
+	}
+	for (size_t i = 0; (context = cli_nth(a, "--kube-context", i)) != NULL;
+	     i++)
 		(void)fprintf(f, " --kube-context %s", context);
 }
 
@@ -179,7 +211,7 @@ enum code lift_point_elsewhere(
 	if (begin(&m, s, lift, NULL) == E_OK && m.blocks != NULL &&
 	    inquiry_server(m.in, m.blocks->id) != NULL)
 		(void)err_set(e, was.code,
-		    "%.100s, but node %llu (%s) has a block; add --server %s",
+		    "%.140s, but node %llu (%s) has a block; add --server %s",
 		    was.text, (unsigned long long)m.blocks->id,
 		    m.blocks->cluster, inquiry_server(m.in, m.blocks->id));
 	inquiry_close(m.in);
@@ -203,29 +235,40 @@ static void print_still_blocked(FILE *f, const struct aftermath *m)
 		    server);
 }
 
-static void print_still_denied(
-    FILE *f, const struct aftermath *m, uint64_t index)
+/* A cluster whose node did not answer, and so may have the rule; or NULL. */
+static const char *unknown_cluster(const struct aftermath *m)
 {
-	if (m->failing != NULL && !is_kept(m->lift, m->exposed)) {
-		(void)fputs(" gets certificates again, but cluster ", f);
-		output_text(f, m->failing->cluster);
-		(void)fputs(" may still have its deny rule: ", f);
-		output_text(f, m->failing->why);
-		(void)fputs(". Its node keeps trying.\n", f);
-		return;
-	}
-	(void)fputs(" gets certificates again, but proxies still refuse it by "
-		    "its deny rule",
-	    f);
-	if (!is_kept(m->lift, m->exposed)) {
-		(void)fputs(index != 0 ? " until every node has confirmed the "
-					 "CRLs.\n"
-				       : ". Another block may need that rule; "
-					 "see quorate blocked at each node.\n",
-		    f);
-		return;
-	}
-	(void)fputs(", because ", f);
+	struct deny_verdict all[VERDICT_CLUSTERS_MAX];
+	size_t n = verdict_of_rule(&m->in->facts, all);
+
+	if (!m->has_rules || m->in->q.means.rule[0] == '\0' ||
+	    cli_flag(m->s->args, "--kube-context"))
+		return NULL;
+	for (size_t i = 0; i < n; i++)
+		if (all[i].state == DENY_UNKNOWN)
+			return all[i].cluster;
+	return NULL;
+}
+
+static enum rule_state rule_state_of(const struct aftermath *m)
+{
+	/* Then the only istiod is where no node has answered. */
+	bool elsewhere = !m->has_istiod && unknown_cluster(m) != NULL;
+
+	if ((m->denied || elsewhere) && is_kept(m->lift, m->exposed))
+		return RULE_KEPT;
+	if (m->failing != NULL)
+		return RULE_FAILING;
+	if (m->context_failed)
+		return RULE_UNWRITTEN;
+	if (m->denied)
+		return m->by_quorum ? RULE_AWAITS_CRLS : RULE_OF_ANOTHER;
+	return elsewhere ? RULE_UNKNOWN : RULE_GONE;
+}
+
+static void print_kept(FILE *f, const struct aftermath *m, uint64_t index)
+{
+	(void)fputs("proxies still refuse it by its deny rule, because ", f);
 	print_exposed(f, m);
 	(void)fputs(".\n", f);
 	if (index != 0)
@@ -234,14 +277,90 @@ static void print_still_denied(
 		    "lists them: ",
 	    f);
 	print_command(f, m, true);
-	(void)fputc('\n', f);
+	(void)fputs(!m->has_istiod && unknown_cluster(m) != NULL
+			? " --kube-context CONTEXT\n"
+			: "\n",
+	    f);
+}
+
+static void print_removal(FILE *f, const struct aftermath *m)
+{
+	(void)fputs("To remove it: ", f);
+	print_command(f, m, m->lift->force);
+	(void)fputs(" --kube-context CONTEXT\n", f);
+}
+
+static void print_still_denied(
+    FILE *f, const struct aftermath *m, uint64_t index)
+{
+	(void)fputs(" gets certificates again, but ", f);
+	switch (rule_state_of(m)) {
+	case RULE_KEPT: print_kept(f, m, index); break;
+	case RULE_FAILING:
+		(void)fputs("cluster ", f);
+		output_text(f, m->failing->cluster);
+		(void)fputs(" may still have its deny rule: ", f);
+		output_text(f, m->failing->why);
+		(void)fputs(". Its node keeps trying.\n", f);
+		break;
+	case RULE_UNWRITTEN:
+		(void)fputs(
+		    "kubectl failed, so its deny rule may remain.\n", f);
+		break;
+	case RULE_UNKNOWN:
+		(void)fprintf(f,
+		    "cluster %s may still have its deny rule, because its node "
+		    "did not answer.\n",
+		    unknown_cluster(m));
+		print_removal(f, m);
+		break;
+	case RULE_AWAITS_CRLS:
+		(void)fputs("proxies still refuse it by its deny rule until "
+			    "every node is back and has confirmed the CRLs.\n",
+		    f);
+		break;
+	default:
+		(void)fputs("proxies still refuse it by its deny rule. Another "
+			    "block may need that; see quorate blocked at each "
+			    "node.\n",
+		    f);
+	}
+}
+
+static bool has_missed(const json_t *row)
+{
+	const char *outcome = output_string(row, "outcome");
+
+	return strcmp(outcome, "logged") != 0 &&
+	       strcmp(outcome, "journaled") != 0;
+}
+
+static void print_lifted(FILE *f, const struct aftermath *m)
+{
+	bool everywhere = true;
+
+	for (size_t i = 0; i < m->in->facts.members_n; i++)
+		everywhere &= m->in->facts.members[i].answer != NULL ||
+			      !m->in->facts.members[i].issues;
+	(void)fprintf(f, " %s%s.\n",
+	    scope_is_kind(m->lift->u.revoke.by)
+		? "is no longer blocked"
+		: "may request certificates again",
+	    everywhere ? "" : ", except at a node that lacks the lift");
+	if (m->exposed == 0)
+		return;
+	(void)fputs("Restart the pods that hold a revoked certificate. Some "
+		    "proxies still accept those: ",
+	    f);
+	print_exposed(f, m);
+	(void)fputs(".\n", f);
 }
 
 static void print_missed(FILE *f, const json_t *row)
 {
 	const char *outcome = output_string(row, "outcome");
 
-	if (strcmp(outcome, "logged") == 0 || strcmp(outcome, "journaled") == 0)
+	if (!has_missed(row))
 		return;
 	(void)fprintf(
 	    f, "Node %llu (", (unsigned long long)output_number(row, "id"));
@@ -254,43 +373,17 @@ static void print_missed(FILE *f, const json_t *row)
 	(void)fputs(".\n", f);
 }
 
-/* Only an istiod's own cluster has rules, and only its node can say which. */
-static void print_unknown_rule(FILE *f, const struct aftermath *m)
-{
-	struct deny_verdict all[VERDICT_CLUSTERS_MAX];
-	size_t n = verdict_of_rule(&m->in->facts, all);
-
-	for (size_t i = 0; i < n; i++) {
-		if (all[i].state != DENY_UNKNOWN)
-			continue;
-		(void)fprintf(f,
-		    "If cluster %s runs an istiod, it may still have the deny "
-		    "rule. To remove it: ",
-		    all[i].cluster);
-		print_command(f, m, m->lift->force);
-		(void)fputs(" --kube-context CONTEXT\n", f);
-		return;
-	}
-}
-
 static void print(FILE *f, const struct aftermath *m, uint64_t index)
 {
-	const struct ca_revoke *r = &m->lift->u.revoke;
+	bool lifted = m->blocks == NULL && rule_state_of(m) == RULE_GONE;
 
-	print_target(f, r);
-	if (m->blocks != NULL)
+	print_target(f, m);
+	if (lifted)
+		print_lifted(f, m);
+	else if (m->blocks != NULL)
 		print_still_blocked(f, m);
-	else if (m->denied)
-		print_still_denied(f, m, index);
 	else
-		(void)fprintf(f, " %s; revoked certificates stay revoked.\n",
-		    scope_is_kind(r->by) ? "is no longer blocked"
-					 : "may request certificates again");
-	if (m->blocks == NULL && !m->denied && m->exposed > 0) {
-		(void)fputs("Proxies may accept some of them: ", f);
-		print_exposed(f, m);
-		(void)fputs(".\n", f);
-	}
+		print_still_denied(f, m, index);
 	if (index != 0)
 		(void)fprintf(f, "The lift is logged (log index %llu).\n",
 		    (unsigned long long)index);
@@ -300,10 +393,12 @@ static void print(FILE *f, const struct aftermath *m, uint64_t index)
 		    f);
 	for (size_t i = 0; i < json_array_size(m->s->delivery); i++)
 		print_missed(f, json_array_get(m->s->delivery, i));
-	if (index == 0 && m->blocks == NULL && !m->denied && m->has_rules &&
-	    m->in->q.means.rule[0] != '\0' &&
-	    !cli_flag(m->s->args, "--kube-context"))
-		print_unknown_rule(f, m);
+	if (!lifted || unknown_cluster(m) == NULL)
+		return;
+	(void)fprintf(f,
+	    "If cluster %s runs an istiod, it may still have the deny rule. ",
+	    unknown_cluster(m));
+	print_removal(f, m);
 }
 
 /* ---- After the lift ---- */
@@ -355,7 +450,8 @@ static enum code pack(struct cli_args *a, const struct aftermath *m,
 	json_set(o, "logged", json_boolean(index != 0));
 	json_set(o, "nodes", json_incref(m->s->delivery));
 	json_set(o, "still_blocked", json_boolean(m->blocks != NULL));
-	json_set(o, "still_denied", json_boolean(m->denied));
+	json_set(
+	    o, "still_denied", json_boolean(rule_state_of(m) != RULE_GONE));
 	return json_failed(o) ? err_nomem(e) : output_pack(a, e, "O", o);
 }
 
@@ -372,6 +468,7 @@ enum code lift_finish(struct cli_args *a, struct session *s,
 			rc = check_answered(&m, e);
 	}
 	m.denied |= stays;
+	m.context_failed = !written;
 	if (rc != E_OK)
 		(void)err_wrap(e, rc,
 		    "the lift is %s, but its result is unknown",

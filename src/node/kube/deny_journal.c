@@ -88,7 +88,7 @@ json_t *deny_journal_named(const struct ca_revoke *lift)
 /* ---- Lifts ---- */
 
 /* False: no certificate that this node or the lift knows of needs the rule. */
-static bool is_needed(const struct deny_journal *j, const struct node *n,
+static bool is_needed(const struct deny_journal *j, struct node *n,
     const char *rule, struct err *why)
 {
 	struct exposed x;
@@ -99,8 +99,8 @@ static bool is_needed(const struct deny_journal *j, const struct node *n,
 	time_text_s(
 	    until, x.until_s > kept_s(j, rule) ? x.until_s : kept_s(j, rule));
 	(void)err_set(why, E_UNAVAILABLE,
-	    "revoked certificates that are on no logged CRL would pass until "
-	    "%s; quorate revoke --lift --force accepts that",
+	    "revoked certificates that some cluster's CRLs lack would pass "
+	    "until %s; quorate revoke --lift --force accepts that",
 	    until);
 	return x.certificates > 0 ||
 	       own_clock_steady_ms(n) / 1000 <= kept_s(j, rule);
@@ -140,7 +140,7 @@ static bool add_holds(json_t *out, json_t *blocks, const json_t *forced,
 	return ok;
 }
 
-static bool judge_lifted(const struct deny_journal *j, const struct node *n,
+static bool judge_lifted(const struct deny_journal *j, struct node *n,
     const char *rule, json_t *out, json_t **held)
 {
 	struct err why = {0};
@@ -162,7 +162,7 @@ static bool judge_lifted(const struct deny_journal *j, const struct node *n,
 			     "the lift there, or restore the quorum")) == 0;
 }
 
-bool deny_journal_judge(const struct deny_journal *j, const struct node *n,
+bool deny_journal_judge(const struct deny_journal *j, struct node *n,
     const json_t *standing, json_t **accepted, json_t **held)
 {
 	const char *rule;

@@ -25,7 +25,7 @@ void deny_journal_clear(struct deny_journal *j);
 /* Makes deny_blocks.accepted, and adds to *held why a lifted block's rule
  * stays. standing: {RULE: deny_journal_ids} of the log.  Both results may be
  * NULL. */
-bool deny_journal_judge(const struct deny_journal *j, const struct node *n,
+bool deny_journal_judge(const struct deny_journal *j, struct node *n,
     const json_t *standing, json_t **accepted, json_t **held) MUST_CHECK;
 
 /* {ID: true} for each block of the row; NULL: out of memory. */

@@ -6,7 +6,6 @@
 #include "base/list.h"
 #include "base/text.h"
 #include "node/core/node.h"
-#include "node/issuance/publish.h"
 #include "node/kube/deny_lift.h"
 #include "node/offline/lacking.h"
 
@@ -218,43 +217,12 @@ static enum code read_blocks(
 	return E_OK;
 }
 
-/* All clusters count, because one istiod may configure the proxies of all. */
-static uint64_t published_everywhere(struct node *n)
-{
-	uint64_t index = publish_upto(n);
-
-	for (size_t i = 0; i < n->view->nodes_n; i++) {
-		const struct ca_node *one = &n->view->nodes[i];
-		const struct peer *p = peers_find(n, one->id);
-
-		if (p != NULL && !one->removed && one->has_issuer &&
-		    p->published < index)
-			index = p->published;
-	}
-	return index;
-}
-
-/* A cluster in which a namespace lacks the CRLs; empty if there is none. */
-static struct span cluster_lacking(struct node *n)
-{
-	for (size_t i = 0; i < n->view->nodes_n; i++) {
-		const struct ca_node *one = &n->view->nodes[i];
-		const struct peer *p = peers_find(n, one->id);
-
-		if (one->id == n->id
-			? publish_leaves_behind(n)
-			: p != NULL && !one->removed && p->crls_lacking)
-			return one->cluster;
-	}
-	return SPAN_EMPTY;
-}
-
 /* Will its removed node's last CRL do, and does every node publish that? */
 static bool is_final(struct node *n, const struct deny_crl *one)
 {
 	struct crl_rows rows = {0};
 	bool known = one->removed && one->complete_upto == UINT64_MAX &&
-		     one->crl->signed_index <= published_everywhere(n) &&
+		     one->crl->signed_index <= lacking_published(n) &&
 		     lacking_rows(n, one->crl, &rows, NULL) == E_OK;
 
 	free(rows.v);
@@ -287,7 +255,7 @@ static bool list_crls(struct node *n, struct deny_crls *out)
 struct verdicts {
 	const struct deny_crls *crls;
 	uint64_t published;
-	struct span lacking; /* cluster_lacking */
+	struct span lacking; /* lacking_cluster */
 	const json_t *standing, *ended;
 	json_t *logged, *released, *held;
 };
@@ -336,7 +304,7 @@ static enum code judge_by(struct deny_ledger *l, struct node *n,
     const struct deny_crls *crls, struct err *e)
 {
 	struct verdicts v = {.crls = crls,
-	    .published = published_everywhere(n),
+	    .published = lacking_published(n),
 	    .standing = l->standing,
 	    .ended = l->ended,
 	    .logged = json_copy(l->standing)};
@@ -347,7 +315,7 @@ static enum code judge_by(struct deny_ledger *l, struct node *n,
 	const char *rule;
 	json_t *at;
 
-	v.lacking = cluster_lacking(n); /* after `published` */
+	v.lacking = lacking_cluster(n); /* after `published` */
 	json_object_foreach(l->positions, rule, at)
 	{
 		ok &= judge_row(&v, n, rule, &l->rows[json_integer_value(at)]);

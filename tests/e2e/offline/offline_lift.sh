@@ -66,11 +66,11 @@ check "and the rules stay away" stays 3 eval 'denies false old && denies false p
 # ---- A revoked certificate that no CRL lists ----
 
 must "shop/cart is revoked in east" without west q revoke shop/cart --out cart.pem
-expect 0 "its lift says first that the rule stays" '^[^ ]*shop/sa/cart gets certificates again, but proxies still refuse' \
+expect 0 "its lift says first that the rule stays" '^shop/cart gets certificates again, but proxies still refuse' \
 	without west run revoke shop/cart --lift
-check "and how to remove it" shows 'quorate revoke [^ ]*/cart --lift --force$'
+check "and how to remove it" shows 'quorate revoke shop/cart --lift --force$'
 check "the rule stays" stays 3 denies true shop cart
-check "status gives the reason" status_of east '.deny_rules.policies[0].held | any(test("on no logged CRL"))'
+check "status gives the reason" status_of east '.deny_rules.policies[0].held | any(test("CRLs lack would pass"))'
 expect 0 "--force removes it" 'may request certificates again' without west q revoke shop/cart --lift --force
 check "the rule has gone" denies false shop cart
 must "east certifies shop/cart" issue cart2 east shop cart
@@ -103,6 +103,7 @@ check "with their rules" wait_for 20 eval 'denies true both && denies true far'
 for name in during cart; do check "\"$name\", from before its lift, is revoked" wait_for 20 is_revoked east $name; done
 for name in api after old again cart2; do check "\"$name\", from after its lift, is valid" is_valid east $name; done
 check "the policy forgets the journals' blocks" wait_for 30 eval '! grep quorate.io/blocks api-east/istio-system.quorate-deny.json'
+expect 0 "audit says of a block after its lift that it is lifted" 'namespace +pay +blocked.*already lifted' q audit
 check "east has no alarm" wait_for 30 no_alarm east
 must "a backup" q snapshot save backup
 check "its log verifies" q log verify --all backup --root admin/root.pem
@@ -119,6 +120,7 @@ must "east is offline" wait_for 20 is_offline east
 must "shop/till is revoked" approved revoke shop/till
 must "its lift needs approval" asks lift.pem revoke shop/till --lift
 check "the requester learns that the rule would stay" grep 'unless you request the lift with --force' asked
+expect 0 "so does the signer" 'a deny rule stays until 20' as_bob sign lift.pem
 expect 1 "one signature does not lift it" '1 of the 2 signatures' q submit lift.pem
 is_refused east shop till
 expect 0 "two do" 'may request certificates again' approved revoke shop/till --lift --force

@@ -42,7 +42,16 @@ must "a trust domain in east" domain_new east --offline-window 72h "${kubernetes
 must "west joins" node_join west
 must "east's tokens are taken" cluster_keys east
 must "both may issue offline" windows_open west
+must "east certifies shop/bag" issue bag east shop bag
+touch api-east/pay.refuses
+must "it is revoked, and a namespace refuses the CRL" q revoke shop/bag --wait all
 must "the link is cut" cut_off east west
+
+# ---- A logged CRL that a namespace lacks ----
+
+expect 0 "the lift keeps the rule" 'proxies still refuse it' q revoke shop/bag --lift --server "$(at east)"
+check "it stays" stays 2 denies true shop
+rm api-east/pay.refuses
 
 # ---- Only west knows the certificate that needs the rule ----
 
