@@ -5,7 +5,7 @@
 #include "ca/model/blocks.h"
 #include "json/deny_marks.h"
 #include "node/core/node.h"
-#include "node/offline/lacking.h"
+#include "node/kube/exposed.h"
 
 /* Makes the object that is missing. */
 static json_t *blocks_of(json_t **rules, const char *rule)
@@ -94,7 +94,7 @@ static bool is_needed(const struct deny_journal *j, struct node *n,
 	struct exposed x;
 	char until[32];
 
-	if (lacking_under_rule(n, rule, &x, why) != E_OK)
+	if (exposed_count(n, rule, &x, why) != E_OK)
 		return true;
 	time_text_s(
 	    until, x.until_s > kept_s(j, rule) ? x.until_s : kept_s(j, rule));

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "node/core/node.h"
 #include "node/kube/deny_lift.h"
+#include "node/kube/exposed.h"
 #include "node/offline/lacking.h"
 
 #define READ_MS 10 /* of a turn, for the acts and again for the journal */
@@ -222,7 +223,7 @@ static bool is_final(struct node *n, const struct deny_crl *one)
 {
 	struct crl_rows rows = {0};
 	bool known = one->removed && one->complete_upto == UINT64_MAX &&
-		     one->crl->signed_index <= lacking_published(n) &&
+		     one->crl->signed_index <= exposed_published(n) &&
 		     lacking_rows(n, one->crl, &rows, NULL) == E_OK;
 
 	free(rows.v);
@@ -255,7 +256,7 @@ static bool list_crls(struct node *n, struct deny_crls *out)
 struct verdicts {
 	const struct deny_crls *crls;
 	uint64_t published;
-	struct span lacking; /* lacking_cluster */
+	struct span lacking; /* exposed_cluster */
 	const json_t *standing, *ended;
 	json_t *logged, *released, *held;
 };
@@ -304,7 +305,7 @@ static enum code judge_by(struct deny_ledger *l, struct node *n,
     const struct deny_crls *crls, struct err *e)
 {
 	struct verdicts v = {.crls = crls,
-	    .published = lacking_published(n),
+	    .published = exposed_published(n),
 	    .standing = l->standing,
 	    .ended = l->ended,
 	    .logged = json_copy(l->standing)};
@@ -315,7 +316,7 @@ static enum code judge_by(struct deny_ledger *l, struct node *n,
 	const char *rule;
 	json_t *at;
 
-	v.lacking = lacking_cluster(n); /* after `published` */
+	v.lacking = exposed_cluster(n); /* after `published` */
 	json_object_foreach(l->positions, rule, at)
 	{
 		ok &= judge_row(&v, n, rule, &l->rows[json_integer_value(at)]);

@@ -11,8 +11,8 @@
 #include "json/json.h"
 #include "node/core/node.h"
 #include "node/issuance/publish.h"
+#include "node/kube/exposed.h"
 #include "node/observe/unlisted.h"
-#include "node/offline/lacking.h"
 
 struct asking {
 	const struct front_question *q;
@@ -344,7 +344,7 @@ static enum code add_lift(
 
 	if (rc == E_OK &&
 	    deny_rule_of(rule, n->view->trust_domain, r->by, r->what))
-		rc = lacking_under_rule(n, rule, &x, e);
+		rc = exposed_count(n, rule, &x, e);
 	json_set(o, "lift",
 	    json_pack("{s:b, s:o, s:o}", "blocked", blocked, "exposed",
 		json_u64(x.certificates), "exposed_until",
