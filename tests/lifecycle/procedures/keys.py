@@ -23,6 +23,7 @@ def rotate_issuers(w, node, key):
 
 def can_rotate_shared(m):
     permits = ["same", "own", "any", "nodes", "names", "namespaces"] if m.level >= 8 else ["same"]
+    permits = [p for p in permits if p != "names" or m.level_max >= 9]  # 1.2.0's command lacks it
     return m.long_lived and m.whole() and {"permit": permits}
 
 
