@@ -96,6 +96,7 @@ must "the log is pruned" wait_for 20 fails_with 'no certificate|pruned' q cert s
 expect 0 "but for the long-lived certificates" 'b.shop.example' q cert list --profile web
 must "one is revoked by its serial" revoke b
 check "and listed within a second" wait_for 1 is_listed north b
+must "north has an API certificate for that day" wait_for 40 https north /v1/pki/ca/pem
 must "and one by its client" https north /v1/pki/revoke -H "X-Vault-Token: $(cat "$T/secret")" \
 	-d "{\"serial_number\": \"$(serial_of "$T/c/leaf.pem")\"}"
 check "likewise" wait_for 5 is_listed north c
