@@ -49,7 +49,7 @@ must "the merge has ended" heal
 hold_merge box
 release_merge box 1
 expect 4 "a merge ends while revoke asks the nodes" 'merging its journal' run revoke shop/box -o json
-# On a slow machine the command asks until east has the CRL.
+# The command may go on asking until east has the CRL.
 check "east is said to have the new CRL only if it does" eval \
 	'file_holds out ".enforcement[0].crl.state != \"published\"" || is_revoked east box'
 must "that merge has ended too" heal
