@@ -98,7 +98,7 @@ TEST(one_write_that_is_throttled_alone_does_not_lower_the_rate)
 TEST(a_throttled_namespace_gets_its_turn_while_new_crls_keep_the_others_busy)
 {
 	static const char crl[] = "namespaces/team-0/configmaps/istio-ca-crl";
-	char content[16];
+	char content[24];
 
 	list_many();
 	while (fake_asked_n(crl) == 0)
