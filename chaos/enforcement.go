@@ -208,6 +208,9 @@ func rulesOutlastBlocks(e *Evidence, broken complaint) {
 			broken("policy %s lost %s at %.1f s, while its block stood", c.Policy, c.Rule, c.At.Seconds())
 			continue
 		}
+		if e.Revocations[i].Lift.Offline { // its node waits only for the certificates that it knows (ADR 105)
+			continue
+		}
 		for _, h := range e.Held {
 			if h.Proven == e.Revocations[i].Identity && log[h.Serial].revokedInLog() && !slices.Contains(c.Listed, h.Serial) {
 				broken("policy %s lost %s at %.1f s, before every node published %s", c.Policy, c.Rule, c.At.Seconds(), h.Serial)

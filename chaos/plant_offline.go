@@ -93,11 +93,11 @@ var offlineErrors = []plantedError{
 	}},
 	{"covered", "a lifted block misses what was issued before the lift", func(e *Evidence) {
 		h, _, v := e.accuse(byIdentity)
-		v.Lift = &Lift{h.Until + time.Second, h.Until + 2*time.Second, true}
+		v.Lift = &Lift{From: h.Until + time.Second, Until: h.Until + 2*time.Second, Accepted: true}
 	}},
 	{"covered", "a lifted block takes what was issued after the lift", func(e *Evidence) {
 		_, r, v := e.accuse(byIdentity)
-		v.Lift = &Lift{v.Until, v.Until, true}
+		v.Lift = &Lift{From: v.Until, Until: v.Until, Accepted: true}
 		r.revoke()
 	}},
 	{"covered", "a selection misses an earlier certificate", func(e *Evidence) {
@@ -155,12 +155,12 @@ var offlineErrors = []plantedError{
 	{"denied", "a block gets no rule", func(e *Evidence) { e.accuse(byIdentity) }},
 	{"denied", "a rule goes before the lift", func(e *Evidence) {
 		_, _, v := e.accuse(byNamespaceBlock)
-		v.Lift = &Lift{now(), now(), true}
+		v.Lift = &Lift{From: now(), Until: now(), Accepted: true}
 		e.RuleChanges = append(e.RuleChanges, RuleChange{sharedPolicy, v.denyRule(), true, nil, v.Until})
 	}},
 	{"denied", "a rule goes before the CRLs cover its block", func(e *Evidence) {
 		h, r, v := e.accuse(byIdentity)
-		v.Lift = &Lift{h.Until, h.Until, true}
+		v.Lift = &Lift{From: h.Until, Until: h.Until, Accepted: true}
 		r.revoke()
 		e.RuleChanges = append(e.RuleChanges, RuleChange{sharedPolicy, v.denyRule(), true, nil, now()})
 	}},

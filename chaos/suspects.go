@@ -156,10 +156,19 @@ func (s *suspect) revoke(r *Revocation) error {
 }
 
 func (s *suspect) lift(r *Revocation) {
-	args := append([]string{"revoke", "--lift"}, without(s.target(r), []string{"--block"})...)
-	from, err := now(), s.order(args...)
-	if _, refused := err.(refusal); !refused {
-		r.Lift = &Lift{from, now(), err == nil}
+	from := now()
+	d, err := s.deliver(append(without(s.target(r), []string{"--block"}), "--lift")...)
+	if _, refused := err.(refusal); refused {
+		return
+	}
+	// The command names no node if all have applied the lift from the log.
+	r.Lift = &Lift{From: from, Until: now(), Accepted: err == nil && (d.Logged || len(d.Nodes) == 0)}
+	r.Lift.Offline = err != nil && *allowed != 0
+	for _, n := range d.Nodes {
+		r.Lift.Offline = r.Lift.Offline || n.Outcome == "journaled" || n.Outcome == "unknown"
+		if n.Outcome == "journaled" {
+			r.Lift.Journaled = append(r.Lift.Journaled, n.ID)
+		}
 	}
 }
 

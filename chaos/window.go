@@ -56,7 +56,9 @@ type Revocation struct {
 
 type Lift struct {
 	From, Until time.Duration
-	Accepted    bool // otherwise its outcome is unknown
+	Accepted    bool // by the log; otherwise it is only journaled, or its outcome is unknown
+	Offline     bool // a node may have journaled it
+	Journaled   []uint64
 }
 
 func (r Revocation) blocks() bool {
@@ -184,6 +186,15 @@ func (e *Evidence) tookEffect(r Revocation) bool {
 		slices.ContainsFunc(r.Journaled, func(node uint64) bool { return !slices.Contains(e.LostNodes, node) })
 }
 
+// spares: the lift reaches the log before a later certificate of h's node does (ADR 105).
+func (e *Evidence) spares(l Lift, h Held) bool {
+	if l.Accepted || len(l.Journaled) == 0 {
+		return l.Accepted
+	}
+	node := e.issuerNodes()[h.issuerID()]
+	return slices.Contains(l.Journaled, node) && !slices.Contains(e.LostNodes, node)
+}
+
 // covers says what the revocation must do to a certificate whose parent is not revoked.  If neither
 // is true, the two raced or the command's outcome is unknown.
 func (e *Evidence) covers(r Revocation, h Held) (must, mustNot bool) {
@@ -198,7 +209,7 @@ func (e *Evidence) covers(r Revocation, h Held) (must, mustNot bool) {
 	case r.blocks():
 		timed := e.clocksRight(min(h.From, r.From), max(h.Until, r.Lift.Until))
 		widened := r.By == byNamespaceBlock && r.Unanswered
-		return timed && sure && h.Until < r.Lift.From, timed && !widened && r.Lift.Accepted && h.From > r.Lift.Until
+		return timed && sure && h.Until < r.Lift.From, timed && !widened && e.spares(*r.Lift, h) && h.From > r.Lift.Until
 	}
 	timed := sure && e.clocksRight(min(h.From, r.From), max(h.Until, r.Until))
 	return timed && h.Until < r.From, timed && !r.Unanswered && h.From > r.Until
