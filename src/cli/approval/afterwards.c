@@ -143,7 +143,7 @@ static enum code after_command(
 	return rc;
 }
 
-static enum code wait_everywhere(struct afterwards *w, struct err *e)
+enum code afterwards_wait(struct afterwards *w, struct err *e)
 {
 	const struct ca_envelope *last =
 	    &w->r->file.parts[w->r->file.parts_n - 1].env;
@@ -151,6 +151,14 @@ static enum code wait_everywhere(struct afterwards *w, struct err *e)
 	    ca_changes_trust(last->commands[0].kind) ? EVERYWHERE_ROOTS
 						     : EVERYWHERE_CRLS,
 	    WAIT_S, APPLIED, e);
+
+	w->published = rc == E_OK;
+	return rc;
+}
+
+static enum code wait_everywhere(struct afterwards *w, struct err *e)
+{
+	enum code rc = w->published ? E_OK : afterwards_wait(w, e);
 
 	if (rc == E_OK) {
 		(void)fputs(

@@ -17,6 +17,7 @@ struct afterwards {
 	bool again;     /* an earlier `submit` had it applied */
 	bool in_effect; /* it changes nothing, so it was not sent */
 	bool warned;    /* of nodes that lack an issuer's revocation */
+	bool published; /* afterwards_wait has succeeded */
 	FILE *words;    /* gets sentences for the operator */
 	json_t *json;   /* gets members of the output's object */
 	struct member_removed removed;
@@ -24,6 +25,8 @@ struct afterwards {
 
 /* Call it before the request is sent. */
 void afterwards_prepare(struct afterwards *w);
+/* Waits until every node publishes a change that is no revocation. */
+enum code afterwards_wait(struct afterwards *w, struct err *e) MUST_CHECK;
 /* An error leaves the request applied, and its text says so. */
 enum code afterwards_run(struct afterwards *w, struct err *e) MUST_CHECK;
 /* Turns a failed wait into a warning unless w->strict: scripts for 1.1.0 expect

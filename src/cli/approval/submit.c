@@ -150,20 +150,6 @@ static enum code tell_unlogged(
 		   : rc;
 }
 
-/* Some node has not applied it from the log. */
-static enum code finish_lift(
-    struct cli_args *a, const struct afterwards *w, struct err *e)
-{
-	enum code rc = lift_finish(a, w->s, request_envelope(w->r)->commands,
-	    w->index, json_pack("{s:O}", "orders", w->r->acts), e);
-
-	return rc == E_OK && w->strict
-		   ? err_set(e, E_UNAVAILABLE,
-			 "--wait all: not every node has applied the lift from "
-			 "the log")
-		   : rc;
-}
-
 static enum code finish_in_json(
     struct cli_args *a, struct afterwards *w, struct err *e)
 {
@@ -211,6 +197,39 @@ static enum code finish_in_words(
 	return afterwards_run(w, e);
 }
 
+static enum code finish(struct cli_args *a, struct afterwards *w, struct err *e)
+{
+	return a->form == FORM_JSON ? finish_in_json(a, w, e)
+				    : finish_in_words(a, w, e);
+}
+
+/* Some node has not applied the lift from the log.  If it does so during
+ * --wait all, the lift ends like any other change. */
+static enum code finish_lift(
+    struct cli_args *a, struct afterwards *w, struct err *e)
+{
+	struct err late;
+	enum code rc, waited = E_OK;
+
+	if (w->strict && w->index == 0) {
+		waited = err_set(&late, E_UNAVAILABLE,
+		    "--wait all: not every node has applied the lift from the "
+		    "log");
+	} else if (w->strict && (waited = afterwards_wait(w, &late)) == E_OK) {
+		w->s->delivery = NULL;
+		return finish(a, w, e);
+	}
+	if (a->form != FORM_JSON && w->index != 0) {
+		output_table(a->out, w->r->acts, REQUEST_COLUMNS);
+		(void)fputc('\n', a->out);
+	}
+	rc = lift_finish(a, w->s, request_envelope(w->r)->commands, w->index,
+	    json_pack("{s:O}", "orders", w->r->acts), e);
+	return rc == E_OK && waited != E_OK
+		   ? err_set(e, waited, "%s", late.text)
+		   : rc;
+}
+
 /* ---- The command ---- */
 
 static const struct ca_revoke *block_of(
@@ -252,10 +271,8 @@ static enum code submit(struct cli_args *a, struct session *s,
 		rc = finish_lift(a, &w, e);
 	else if (w.index == 0)
 		rc = tell_unlogged(a, &w, e);
-	else if (a->form == FORM_JSON)
-		rc = finish_in_json(a, &w, e);
 	else
-		rc = finish_in_words(a, &w, e);
+		rc = finish(a, &w, e);
 	if (a->form != FORM_JSON && !w.nobody)
 		enforcement_print(a->out, s);
 	if (w.strict && w.nobody)
