@@ -4,13 +4,23 @@
 #define QUORATE_BASE_ALARMS_H
 
 enum alarm_kind {
-#define ALARM(symbol, runbook, action) ALARM_##symbol,
+#define ALARM(symbol, effect, runbook, action) ALARM_##symbol,
 #include "base/alarms.def"
 #undef ALARM
 	ALARM_KINDS
 };
 
+/* What users of the mesh may notice, from the mildest to the worst. */
+enum alarm_effect {
+	EFFECT_NONE,
+	EFFECT_EXPIRES,   /* connections fail once something has expired */
+	EFFECT_WITHHOLDS, /* some requests get no certificate */
+	EFFECT_ACCEPTS,   /* proxies accept revoked certificates */
+	EFFECT_REJECTS    /* proxies reject valid ones */
+};
+
 struct alarm_advice {
+	enum alarm_effect effect;
 	const char *kind;    /* the symbol */
 	const char *runbook; /* its path in the manual, with an anchor */
 	const char *action;
@@ -18,5 +28,7 @@ struct alarm_advice {
 
 /* The result is static. */
 const struct alarm_advice *alarm_advice(enum alarm_kind kind);
+/* EFFECT_NONE for a kind that this release does not know. */
+enum alarm_effect alarm_effect_of(const char *kind);
 
 #endif

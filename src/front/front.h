@@ -205,6 +205,7 @@ struct front_status {
 	const char *data_check; /* running, postponed or done; static */
 	uint64_t unverified_bytes;
 	uint64_t backup_s; /* the newest backup's time; 0: none is known */
+	bool backup_outdated; /* it is from before a change of root */
 	struct front_offline offline;
 	char issuing_why[200]; /* empty if this node's issuer signs */
 	struct front_member members[64];

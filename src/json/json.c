@@ -8,6 +8,8 @@
 #include "base/text.h"
 #include "json/json.h"
 
+#include "base/values.h"
+
 /* A mark in the object that memory ran out on the way. */
 #define BROKEN "!"
 
@@ -97,6 +99,19 @@ json_t *json_spans(const struct span *s, size_t n)
 			return NULL;
 		}
 	return list;
+}
+
+const char *minute_text(char out[MINUTE_SIZE], const char *rfc3339)
+{
+	char whole[32];
+	uint64_t ms;
+
+	out[0] = '\0';
+	if (!time_read(span_str(rfc3339), &ms))
+		return out;
+	time_text_s(whole, ms / 1000);
+	snprintf(out, MINUTE_SIZE, "%.10s %.5s UTC", whole, whole + 11);
+	return out;
 }
 
 const char *duration_text(char out[32], uint64_t s)

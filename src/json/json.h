@@ -29,6 +29,10 @@ json_t *json_time_s(uint64_t unix_s); /* RFC 3339, UTC */
 json_t *json_time_ms(uint64_t unix_ms);
 /* As people say it: "in 41 days", "3 hours ago". */
 void time_text_from(char out[32], uint64_t unix_s, uint64_t now_s);
+/* An RFC 3339 time in UTC as sentences have it: "2027-01-03 06:38 UTC".  Any
+ * other text gives "".  Returns out. */
+#define MINUTE_SIZE 24
+const char *minute_text(char out[MINUTE_SIZE], const char *rfc3339);
 /* Exact, in the largest unit of which there are two or more: 90m, 24h, 6d.
  * Returns out. */
 const char *duration_text(char out[32], uint64_t s);

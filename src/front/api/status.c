@@ -12,6 +12,7 @@
 #include "front/api/federation.h"
 #include "front/api/hierarchy.h"
 #include "front/core/service.h"
+#include "json/health.h"
 #include "pki/crl_notice.h"
 #include "pki/far_key.h"
 #include "pki/pki.h"
@@ -293,6 +294,11 @@ static json_t *warnings_json(
 		shared_warnings(&lines, v, NULL, clock_unix_ms() / 1000);
 	for (size_t i = 0; v != NULL && i < v->nodes_n; i++)
 		warn_of_last_keys(&lines, v, &v->nodes[i]);
+	if (s->backup_outdated)
+		buf_add_str(&lines,
+		    "the last backup is from before the root rotation, so the "
+		    "current root key cannot restore it: run quorate snapshot "
+		    "save FILE\n");
 	if (s->crl_warning[0] != '\0')
 		buf_printf(&lines, "%s\n", s->crl_warning);
 	for (struct span rest = buf_span(&lines); span_line(&rest, &line);)
@@ -341,6 +347,7 @@ static json_t *status_json(const struct front_status *s)
 	json_set(o, "offline", offline_json(s));
 	json_set(o, "data_check", data_check_json(s));
 	json_set(o, "last_backup", time_or_null(s->backup_s * 1000));
+	json_set(o, "last_backup_outdated", json_boolean(s->backup_outdated));
 	json_set(o, "confined", json_boolean(s->confined));
 	json_set(o, "seal_key",
 	    json_string(s->seal_key_external ? "external" : "volume"));
@@ -431,6 +438,7 @@ enum code status_get(struct exchange *x, struct err *e)
 		json_set(o, "deny_rules",
 		    x->front->ops.deny_rules(
 			x->front->ops.ctx, exchange_query(x, "deny_rule")));
+	json_set(o, "health", health_of(o));
 	rc = json_finish(x, o, e);
 	free(s);
 	return rc;

@@ -248,7 +248,7 @@ static const struct ca_issuer *issuer(
 		text = node_space_fault(n);
 	else if (peers_shunned(n, n->id))
 		text =
-		    "an operator has isolated this node (quorate member shun)";
+		    "an operator has isolated this node (quorate member isolate)";
 	else if (needs_hsm && n->hsm.why[0] != '\0')
 		text = n->hsm.why;
 	else if ((is = node_signing_issuer(n, why, size)) == NULL)

@@ -263,30 +263,55 @@ struct question {
 	json_t *answer;
 };
 
-static json_t *held_json(const struct policy *p, const struct deny_ledger *l)
+/* Why that rule outlasts its block, as in deny_ledger.held; NULL: it does not.
+ */
+static json_t *held_of(const struct deny_ledger *l, const char *rule)
 {
-	json_t *o = json_object(), *value;
+	const json_t *held = json_object_get(l->held, rule);
+
+	if (held != NULL)
+		return json_deep_copy(held);
+	return json_object_get(l->blocks.released, rule) == NULL
+		   ? NULL
+		   : json_pack("{s:b, s:s}", "released", true, "why",
+			 "this node cannot rule out a newer block until it "
+			 "hears "
+			 "from the others, or a lost node's issuer is revoked");
+}
+
+/* Also adds them to `all`, {RULE: {rule, why, ...}}.  The rule that was asked
+ * about is never left out. */
+static json_t *held_json(const struct policy *p, const struct deny_ledger *l,
+    const char *asked, json_t *all)
+{
+	json_t *o = json_object(), *value, *held;
 	const char *rule;
 
 	json_object_foreach(p->plan.in_force, rule, value)
 	{
-		const json_t *why = json_object_get(l->held, rule);
-
-		if (json_object_size(o) == HELD_SHOWN)
-			break;
-		if (why != NULL)
-			json_set(o, rule, json_deep_copy(why));
-		else if (json_object_get(l->blocks.released, rule) != NULL)
-			json_set(o, rule,
-			    json_string("this node cannot rule out a newer "
-					"block until it hears from the others, "
-					"or a lost node's issuer is revoked"));
+		if ((json_object_size(o) >= HELD_SHOWN &&
+			(asked == NULL || strcmp(rule, asked) != 0)) ||
+		    (held = held_of(l, rule)) == NULL)
+			continue;
+		json_set(o, rule, json_incref(json_object_get(held, "why")));
+		json_set(held, "rule", json_string(rule));
+		json_set(all, rule, held);
 	}
 	return o;
 }
 
-static json_t *policy_json(
-    const struct policy *p, const struct deny_ledger *l, const char *rule)
+static json_t *values_of(json_t *o)
+{
+	json_t *list = json_array(), *value;
+	const char *key;
+
+	json_object_foreach(o, key, value) json_array_append(list, value);
+	json_decref(o);
+	return list;
+}
+
+static json_t *policy_json(const struct policy *p, const struct deny_ledger *l,
+    const char *rule, json_t *held)
 {
 	json_t *o = json_pack("{s:s, s:s, s:s, s:s}", "cluster", p->at.cluster,
 	    "namespace", p->at.ns, "name", p->at.name, "state",
@@ -296,7 +321,7 @@ static json_t *policy_json(
 	    p->state == CURRENT ? json_null()
 				: json_span(span_str(p->why.text)));
 	json_set(o, "rules", json_u64(json_object_size(p->plan.in_force)));
-	json_set(o, "held", held_json(p, l));
+	json_set(o, "held", held_json(p, l, rule, held));
 	if (rule != NULL)
 		json_set(o, "written",
 		    json_boolean(deny_rules_refuse(p->plan.in_force, rule)));
@@ -307,7 +332,7 @@ static json_t *policy_json(
 static enum code answer(struct node *n, void *arg, struct err *e)
 {
 	struct question *q = arg;
-	json_t *list = json_array();
+	json_t *list = json_array(), *held = json_object();
 	enum state worst = OFF;
 
 	(void)e;
@@ -316,12 +341,13 @@ static enum code answer(struct node *n, void *arg, struct err *e)
 		const struct policy *p = &n->deny->all[i];
 
 		json_array_append_new(
-		    list, policy_json(p, &n->deny->ledger, q->rule));
+		    list, policy_json(p, &n->deny->ledger, q->rule, held));
 		if (p->state > worst)
 			worst = p->state;
 	}
-	q->answer = json_pack("{s:s, s:b, s:o}", "state", states[worst],
-	    "istiod", n->datadir.config.kubernetes_istiod, "policies", list);
+	q->answer = json_pack("{s:s, s:b, s:o, s:o}", "state", states[worst],
+	    "istiod", n->datadir.config.kubernetes_istiod, "policies", list,
+	    "held", values_of(held));
 	return E_OK;
 }
 

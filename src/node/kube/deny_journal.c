@@ -155,11 +155,11 @@ static bool judge_lifted(const struct deny_journal *j, struct node *n,
 	if (*held == NULL)
 		*held = json_object();
 	return json_object_set_new(*held, rule,
-		   json_string(
+		   json_pack("{s:s}", "why",
 		       any_is(out, true)
 			   ? why.text
-			   : "another node may still need it; take "
-			     "the lift there, or restore the quorum")) == 0;
+			   : "another node may still need it, until that gets "
+			     "the lift or the quorum is back")) == 0;
 }
 
 bool deny_journal_judge(const struct deny_journal *j, struct node *n,

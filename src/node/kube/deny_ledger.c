@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/list.h"
 #include "base/text.h"
+#include "json/json.h"
 #include "node/core/node.h"
 #include "node/kube/deny_lift.h"
 #include "node/kube/exposed.h"
@@ -261,6 +262,24 @@ struct verdicts {
 	json_t *logged, *released, *held;
 };
 
+/* For a rule that waits for a CRL of that issuer, as deny_lift_need() says. */
+static json_t *held_for(const struct ca_view *v, const struct ca_issuer *is,
+    const struct deny_history *h)
+{
+	const struct ca_node *owner = ca_view_node(v, is->node);
+	json_t *until = json_time_s(h->revoked_ms / 1000 + CA_CRL_LIFE_S);
+
+	if (owner == NULL || !owner->removed)
+		return json_pack("{s:o, s:o}", "until", until, "why",
+		    json_sprintf("not every node publishes a current CRL of "
+				 "issuer %.*s",
+			SPAN_ARG(is->name)));
+	return json_pack("{s:o, s:o, s:o}", "until", until, "why",
+	    json_sprintf("the removed node %llu (%.*s) may have certified it",
+		(unsigned long long)owner->id, SPAN_ARG(owner->cluster)),
+	    "removed_issuer", json_hex(is->key_id, CA_KEY_ID_LEN));
+}
+
 /* Standing blocks are judged too, so that the lift of an old one need not wait.
  * Proxies get as long to load a CRL as they get for a new issuer's. */
 static bool judge_row(struct verdicts *v, const struct node *n,
@@ -286,18 +305,18 @@ static bool judge_row(struct verdicts *v, const struct node *n,
 		return false;
 	if (exposed)
 		return set_add(&v->held, rule,
-		    json_sprintf("a namespace in cluster %.*s lacks the CRLs; "
-				 "`quorate cert show` of a revoked certificate "
-				 "names it",
-			SPAN_ARG(v->lacking)));
+		    json_pack("{s:o}", "why",
+			json_sprintf("a namespace in cluster %.*s lacks the "
+				     "CRLs; `quorate cert show` of a revoked "
+				     "certificate names it",
+			    SPAN_ARG(v->lacking))));
 	if (row->needless_ms == 0 && waits != NULL)
-		return set_add(&v->held, rule,
-		    json_sprintf("not every node publishes a current CRL of "
-				 "issuer %.*s",
-			SPAN_ARG(waits->name)));
+		return set_add(
+		    &v->held, rule, held_for(n->view, waits, &row->history));
 	if (now_ms - row->needless_ms < n->view->policy.issuer_settle_ms)
 		return set_add(&v->held, rule,
-		    json_string("proxies may not have loaded the CRLs yet"));
+		    json_pack("{s:s}", "why",
+			"proxies may not have loaded the CRLs yet"));
 	return set_add(&v->released, rule, json_true());
 }
 

@@ -11,7 +11,9 @@ struct node;
 /* Starts as {0}. */
 struct deny_ledger {
 	struct deny_blocks blocks;
-	json_t *held;     /* {RULE: why it outlasts its lifted block} */
+	/* {RULE: {why, until, removed_issuer}}: it outlasts its lifted block.
+	 * The last two may be absent. */
+	json_t *held;
 	uint64_t edition; /* grows when those two change */
 	bool reading;     /* more of the log or the journal is to be read */
 	/* Private: */

@@ -265,7 +265,7 @@ static const char *obstacle(struct node *n, const struct ca_profile *p)
 
 	if (p == NULL)
 		return clock_unix_ms() / 1000 < i->expires_s
-			   ? "profile istiod was removed, has --door, or omits "
+			   ? "profile istiod was removed, has --protocol, or omits "
 			     "this cluster; restore it if istiod still uses "
 			     "the Secret"
 			   : NULL;

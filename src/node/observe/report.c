@@ -193,7 +193,7 @@ static void shun_alarms(const struct node *n, struct front_status *out)
 		if (!m->shunned || strcmp(m->state, "removed") == 0)
 			continue;
 		alarm(out, ALARM_shunned,
-		    "node %llu (%s) is isolated (shunned) for another %llu "
+		    "node %llu (%s) is isolated for another %llu "
 		    "min: remove it before then (quorate member remove %llu)",
 		    (unsigned long long)m->id, m->cluster,
 		    (unsigned long long)left_ms / 60000,
@@ -502,6 +502,7 @@ void report_fill(struct node *n, struct front_status *out)
 	out->data_check = integrity_state(n);
 	out->unverified_bytes = store_unchecked_bytes(n->store);
 	out->backup_s = n->backups.last_s;
+	out->backup_outdated = backups_outdated(n);
 	report_head(n, &out->head);
 	out->issued = n->proposals.issued;
 	out->uptime_s = (clock_mono_ms() - n->started_ms) / 1000;

@@ -11,6 +11,8 @@
 #include "node/core/node.h"
 #include "node/offline/lacking.h"
 
+#define REVOKE_ISSUER                                                          \
+	"revoke the issuer (quorate issuer revoke --dry-run shows the cost)"
 #define CHECK_MS 2000
 #define ALARM_AFTER_MS 30000
 /* The loop compares no more with a revocation, and counts the rest. */
@@ -74,8 +76,7 @@ static const char *own_fault(const struct node *n, const struct ca_issuer *is)
 	if (is->node != n->id)
 		return "";
 	return n->offline.lost[0] != '\0'
-		   ? "its node's journal is damaged, so revoke the issuer "
-		     "(quorate issuer revoke)"
+		   ? "its node's journal is damaged, so " REVOKE_ISSUER
 		   : n->clock.off;
 }
 
@@ -119,22 +120,21 @@ static const char *cause(struct node *n, const struct ca_issuer *is)
 	if (unlisted_is_pending(n, is))
 		return "its next CRL is being signed";
 	if (owner != NULL && owner->removed)
-		return "its node was removed, so revoke the issuer (quorate "
-		       "issuer revoke)";
+		return "its node was removed, so wait until they expire, "
+		       "or " REVOKE_ISSUER;
 	if (own_fault(n, is)[0] != '\0')
 		return own_fault(n, is);
 	if (peers_is_stuck(n, is->node))
 		return "its node has a full disk or has stopped serving, so "
-		       "repair that, or revoke the issuer (quorate issuer "
-		       "revoke)";
+		       "repair that, or " REVOKE_ISSUER;
 	if (awaits_hsm(n, is))
-		return "its HSM is unavailable, so restore that, or revoke the "
-		       "issuer (quorate issuer revoke)";
+		return "its HSM is unavailable, so restore that, "
+		       "or " REVOKE_ISSUER;
 	if (is->node == n->id || (owner == NULL && !unlisted_has_quorum(n)))
 		return "that CRL needs a quorum, so restore it";
 	return unlisted_has_quorum(n)
 		   ? "its node is not reachable, so bring that back, "
-		     "or revoke the issuer (quorate issuer revoke)"
+		     "or " REVOKE_ISSUER
 		   : "only its own node can sign that CRL, so bring "
 		     "that back, or take the revocation there";
 }

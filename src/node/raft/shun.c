@@ -54,8 +54,8 @@ static enum code check(
 	    !majority_left(&env->commands[0], conf.voters_outgoing,
 		conf.voters_outgoing_n))
 		return err_set(e, E_CONFLICT,
-		    "shunning would leave no majority of the %zu voters, so "
-		    "no node was shunned",
+		    "the isolation would leave no majority of the %zu voters, so "
+		    "no node was isolated",
 		    conf.voters_n);
 	return E_OK;
 }
@@ -145,7 +145,7 @@ static enum code take(struct node *n, struct span signed_msg, struct err *e)
 		return rc;
 	if (env.expires_ms <= n->shun.until_ms)
 		rc = err_set(e, E_CONFLICT,
-		    "this node already has a newer shun list; compare this "
+		    "this node already has a newer list of isolated nodes; compare this "
 		    "machine's clock with the nodes' clocks");
 	if (rc == E_OK && n->view == NULL)
 		rc = err_set(e, E_UNAVAILABLE,

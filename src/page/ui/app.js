@@ -5,7 +5,6 @@
 import { messageOf } from './api.js';
 import { byId, h, show } from './dom.js';
 import { capitalize, shellWord, span } from './format.js';
-import { judge } from './health.js';
 import { followStatus, silence } from './live.js';
 import { currentRoute, go, href } from './router.js';
 import { linkCode, signIn } from './session.js';
@@ -61,7 +60,7 @@ function drawFrame() {
   const silent = status === null ? 0 : silence();
   document.body.classList.toggle('stale', silent > 0);
   if (status === null) return;
-  const { mood, label } = silent > 0 ? { mood: /** @type {const} */ ('bad'), label: 'Not responding' } : judge(status);
+  const { mood, label } = silent > 0 ? { mood: /** @type {const} */ ('bad'), label: 'Not responding' } : status.health;
   byId('health').className = mood;
   show(byId('health'), `${SIGNS[mood]} ${label}`);
   show(byId('domain'), status.trust_domain);

@@ -3,6 +3,7 @@
 
 /** @typedef {'good' | 'warn' | 'bad' | 'quiet'} Mood */
 /** @typedef {[mood: Mood, words: string]} State */
+/** @typedef {{ mood: Mood, label: string, title: string, summary: string, text: string, next: string | null }} Health */
 
 /**
  * @typedef {{ id: number, cluster: string, mesh_address: string, state: string, self: boolean,
@@ -23,7 +24,7 @@
  * @typedef {{ trust_domain: string, cluster: string, id: number, version: string,
  *   level: number | null, quorum: boolean, applied: number, signed_index: number,
  *   issuing_why: string, split_brain: boolean, removed_by: number[], offline: Offline,
- *   members: Member[], advice: Advice[], crls: Crl[], ends: Expiry[], federation: Federated[] }} Status
+ *   members: Member[], health: Health, advice: Advice[], crls: Crl[], ends: Expiry[], federation: Federated[] }} Status
  */
 
 /**

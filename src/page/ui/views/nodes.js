@@ -42,7 +42,7 @@ function pendingNode({ cluster, mesh_key: key, body, heard }) {
     ['API addresses', request.api_addresses.join(', ')],
     ['Peer key', code(key)],
     ['Last request', `${minute(heard)} UTC`],
-    ['To approve it', code(`quorate issuer approve ${shellWord(cluster)} --mesh-key ${key.slice(0, 16)}`)],
+    ['To approve it', code(`quorate issuer approve ${shellWord(cluster)} --peer-key ${key.slice(0, 16)}`)],
   ]), hint('The command checks the request against its join token. For a node of the Helm chart, add ', code('--kube-context'), '.'));
 }
 

@@ -2,7 +2,7 @@
 import { get } from '../api.js';
 import { h, show, svg } from '../dom.js';
 import { capitalize, count, fromNow, minute, number } from '../format.js';
-import { adviceOf, crlState, judge, nodeName, nodesOf } from '../health.js';
+import { adviceOf, crlState, nodeName, nodesOf } from '../health.js';
 import { loadPart } from '../loader.js';
 import { runbookHref } from '../router.js';
 import { hint, panel, state, table, withCommands } from '../widgets.js';
@@ -26,10 +26,11 @@ const SHAPES = {
 
 /** @param {Status} s */
 function verdictPanel(s) {
-  const { mood, title, text } = judge(s);
+  const { mood, title, text, summary, next } = s.health;
   return h('section', { class: `panel verdict ${mood}` },
     svg('svg', { viewBox: '0 0 24 24', 'aria-hidden': 'true' }, svg('path', { d: SHAPES[mood] })),
-    h('div', null, h('strong', null, title), text));
+    h('div', null, h('strong', null, title), next === null ? text : withCommands(`${summary} ${text}`),
+      next !== null && adviceOf(s).length === 0 && h('p', null, withCommands(next))));
 }
 
 /** @param {Status} s */

@@ -1,0 +1,413 @@
+#include "json/health.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "json/health_facts.h"
+#include "json/json.h"
+
+#define RUNBOOKS "docs/runbooks/"
+#define NO_NEW_PODS                                                            \
+	"Running workloads keep their certificates until those expire, but "   \
+	"new pods get none"
+
+/* CRITICAL is degraded too, but as urgent as DOWN. */
+enum grade { HEALTHY, DEGRADED, CRITICAL, DOWN };
+
+struct verdict {
+	const struct health_facts *f;
+	json_t *o;
+};
+
+PRINTF_LIKE(3, 4)
+static void put(const struct verdict *v, const char *name, const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	json_set(v->o, name, json_vsprintf(fmt, ap));
+	va_end(ap);
+}
+
+/* The summary is the state and its cause. */
+PRINTF_LIKE(4, 5)
+static void judge(const struct verdict *v, enum grade grade, const char *label,
+    const char *cause, ...)
+{
+	static const char *const states[] = {
+	    "healthy", "degraded", "degraded", "down"};
+	static const char *const moods[] = {"good", "warn", "bad", "bad"};
+	json_t *clause;
+	va_list ap;
+
+	va_start(ap, cause);
+	clause = json_vsprintf(cause, ap);
+	va_end(ap);
+	put(v, "state", "%s", states[grade]);
+	put(v, "mood", "%s", moods[grade]);
+	put(v, "label", "%s", label);
+	json_set(v->o, "summary",
+	    clause == NULL ? NULL
+			   : json_sprintf("%s is %s: %s.", v->f->trust_domain,
+				 states[grade], json_string_value(clause)));
+	json_decref(clause);
+}
+
+static const char *names(const struct health_nodes *nodes)
+{
+	return (const char *)nodes->names.p;
+}
+
+static const char *numbered(const struct health_nodes *nodes)
+{
+	return (const char *)nodes->numbered.p;
+}
+
+static const char *is(size_t n)
+{
+	return n == 1 ? "is" : "are";
+}
+
+/* How many more voters may fail; negative if there are too few. */
+static long spare_voters(const struct health_facts *f)
+{
+	return (long)f->voters - (long)f->away.n - (long)(f->voters / 2 + 1);
+}
+
+/* ---- The next step ---- */
+
+static void follow_alarm(const struct verdict *v)
+{
+	const struct health_alarm *a = &v->f->worst;
+
+	if (a->action[0] == '\0')
+		put(v, "next", "See " RUNBOOKS "health-checks.md.");
+	else
+		put(v, "next", "%s See %s.", a->action, a->runbook);
+}
+
+static void start_voters(const struct verdict *v)
+{
+	if (v->f->away.n == 0)
+		follow_alarm(v);
+	else
+		put(v, "next",
+		    "Start %s, or repair the network. If a volume is lost, "
+		    "see " RUNBOOKS "cluster-outage.md.",
+		    numbered(&v->f->away));
+}
+
+/* ---- Without a quorum ---- */
+
+static void judge_removed(const struct verdict *v)
+{
+	const struct health_facts *f = v->f;
+	bool issues = f->offline_since[0] != '\0' && f->issuing_why[0] == '\0';
+
+	judge(v, CRITICAL, "Removed",
+	    "node %llu (%s) was removed, but still %s", f->id, f->cluster,
+	    issues ? "issues offline" : "runs");
+	put(v, "title",
+	    issues ? "%s was removed, but is issuing offline"
+		   : "%s is not issuing certificates: it was removed",
+	    f->cluster);
+	put(v, "text", "%s",
+	    issues ? "Those certificates never reach the log."
+		   : "It does not know how the other nodes are.");
+	put(v, "next", "Stop node %llu (%s), and ask another with --server.",
+	    f->id, f->cluster);
+}
+
+static void judge_offline(const struct verdict *v)
+{
+	const struct health_facts *f = v->f;
+	char since[MINUTE_SIZE], closes[MINUTE_SIZE];
+
+	judge(v, DEGRADED, "Issuing offline",
+	    "there has been no quorum since %s%s%s%s%s%s",
+	    minute_text(since, f->offline_since),
+	    f->away.n > 0 ? ", because " : "", numbered(&f->away),
+	    f->away.n > 0 ? " " : "", f->away.n > 0 ? is(f->away.n) : "",
+	    f->away.n > 0 ? " unreachable" : "");
+	put(v, "title", "%s is issuing offline: no quorum", f->cluster);
+	put(v, "text",
+	    "Pods that reach node %llu (%s) get certificates until %s. You can "
+	    "revoke, but not change policy.",
+	    f->id, f->cluster, minute_text(closes, f->offline_closes));
+	start_voters(v);
+}
+
+static void judge_offline_idle(const struct verdict *v)
+{
+	const struct health_facts *f = v->f;
+
+	judge(v, DOWN, "Not issuing",
+	    "there is no quorum, and node %llu (%s) does not issue offline: %s",
+	    f->id, f->cluster, f->issuing_why);
+	put(v, "title", "%s is offline and is not issuing certificates",
+	    f->cluster);
+	put(v, "text", NO_NEW_PODS " from this node.");
+	start_voters(v);
+}
+
+static void judge_leaderless(const struct verdict *v)
+{
+	const struct health_facts *f = v->f;
+
+	put(v, "text", NO_NEW_PODS " from node %llu (%s).", f->id, f->cluster);
+	if (f->away.n == 0 || spare_voters(f) >= 0) {
+		judge(v, DOWN, "No leader", "there is no leader");
+		put(v, "title", "Not issuing certificates: there is no leader");
+		put(v, "next",
+		    "Wait a few seconds for an election. If none succeeds, "
+		    "see " RUNBOOKS "no-quorum.md.");
+		return;
+	}
+	judge(v, DOWN, "No quorum",
+	    "there is no quorum, because %s %s unreachable, and a quorum needs "
+	    "%zu of %zu voters",
+	    numbered(&f->away), is(f->away.n), f->voters / 2 + 1, f->voters);
+	put(v, "title", "%s is not issuing certificates: no quorum",
+	    f->cluster);
+	start_voters(v);
+}
+
+/* ---- With a quorum ---- */
+
+static void judge_none_issues(const struct verdict *v)
+{
+	const char *why = v->f->issuing_why;
+
+	judge(v, DOWN, "Not issuing", "no node is issuing certificates%s%s",
+	    why[0] != '\0' ? "; at this one, " : "", why);
+	put(v, "title", "No node is issuing certificates");
+	put(v, "text", NO_NEW_PODS ".");
+	if (v->f->alarms > 0)
+		follow_alarm(v);
+	else
+		put(v, "next",
+		    "Look up that reason in " RUNBOOKS
+		    "health-checks.md#issuer.");
+}
+
+static void judge_away(const struct verdict *v)
+{
+	const struct health_facts *f = v->f;
+	long spare = spare_voters(f);
+	char failures[60] = "One more voter failure";
+
+	if (spare > 0)
+		(void)snprintf(failures, sizeof(failures),
+		    "%ld more voter failures", spare + 1);
+	judge(v, DEGRADED, "Degraded", "%s %s unreachable", numbered(&f->away),
+	    is(f->away.n));
+	put(v, "title", "%s %s unreachable", names(&f->away), is(f->away.n));
+	put(v, "text", "Certificates are still issued. %s would %s.", failures,
+	    f->has_window ? "end the quorum, and nodes would issue offline"
+			  : "stop issuance");
+	start_voters(v);
+}
+
+static void judge_idle(const struct verdict *v)
+{
+	const struct health_facts *f = v->f;
+
+	judge(v, DEGRADED, "Degraded", "%s %s not issuing certificates",
+	    numbered(&f->idle), is(f->idle.n));
+	put(v, "title", "%s %s not issuing certificates", names(&f->idle),
+	    is(f->idle.n));
+	put(v, "text", "Other nodes are issuing.");
+	if (f->worst.effect == EFFECT_WITHHOLDS)
+		follow_alarm(v);
+	else
+		put(v, "next",
+		    "Run `quorate status --server NODE:8444` for that node, "
+		    "and "
+		    "look up its reason in " RUNBOOKS
+		    "health-checks.md#issuer.");
+}
+
+static void judge_alarms(const struct verdict *v)
+{
+	static const char *const effects[] = {
+	    [EFFECT_NONE] = "Certificates are being issued.",
+	    [EFFECT_EXPIRES] = "Certificates are being issued, but connections "
+			       "can fail once that has expired.",
+	    [EFFECT_WITHHOLDS] = "Some requests may get no certificate.",
+	    [EFFECT_ACCEPTS] = "Certificates are being issued, but some "
+			       "proxies may accept revoked ones.",
+	    [EFFECT_REJECTS] = "Proxies may reject valid certificates."};
+	const struct health_facts *f = v->f;
+	char label[40];
+
+	(void)snprintf(label, sizeof(label), "%zu alarm%s", f->alarms,
+	    f->alarms == 1 ? "" : "s");
+	judge(v, f->worst.effect == EFFECT_REJECTS ? CRITICAL : DEGRADED, label,
+	    "%s", f->worst.message);
+	put(v, "title", "%s need%s attention", label,
+	    f->alarms == 1 ? "s" : "");
+	put(v, "text", "%s", effects[f->worst.effect]);
+	follow_alarm(v);
+}
+
+static void judge_healthy(const struct verdict *v)
+{
+	size_t n = v->f->reachable;
+
+	if (n == 1) {
+		judge(v, HEALTHY, "Healthy",
+		    "its only node is issuing certificates");
+		put(v, "text", "The only node is issuing certificates.");
+	} else {
+		judge(v, HEALTHY, "Healthy",
+		    "%zu nodes are reachable, and certificates are being "
+		    "issued",
+		    n);
+		put(v, "text",
+		    "%zu nodes are reachable, and certificates are being "
+		    "issued.",
+		    n);
+	}
+	put(v, "title", "All is well");
+	json_set(v->o, "next", json_null());
+}
+
+/* ---- What workloads notice now ---- */
+
+static void judge_split_brain(const struct verdict *v)
+{
+	judge(v, CRITICAL, "Split brain",
+	    "two groups of nodes keep different logs (split brain)");
+	put(v, "title", "Split brain: two groups of nodes keep different logs");
+	put(v, "text", "A revocation on one side does not reach the other.");
+	put(v, "next", "%s See %s.", alarm_advice(ALARM_split_brain)->action,
+	    alarm_advice(ALARM_split_brain)->runbook);
+}
+
+static void judge_expired(const struct verdict *v)
+{
+	const struct health_facts *f = v->f;
+	const struct alarm_advice *a =
+	    alarm_advice(strcmp(f->expired, "root") == 0 ? ALARM_root_expiry
+			 : strcmp(f->expired, "corporate CRL") == 0
+			     ? ALARM_corporate_crl
+			     : ALARM_corporate_expiry);
+	char at[MINUTE_SIZE];
+
+	judge(v, DOWN, "Expired", "the %s%s%s expired at %s", f->expired,
+	    f->expired_name[0] != '\0' ? " of " : "", f->expired_name,
+	    minute_text(at, f->expired_at));
+	put(v, "title", "The %s has expired", f->expired);
+	put(v, "text", "Proxies reject the certificates of their peers.");
+	put(v, "next", "%s See %s.", a->action, a->runbook);
+}
+
+static void judge_cut_off(const struct verdict *v)
+{
+	const struct health_facts *f = v->f;
+	char until[MINUTE_SIZE], more[60] = "";
+
+	if (f->cut_off > 1)
+		(void)snprintf(more, sizeof(more), " and %zu more workload%s",
+		    f->cut_off - 1, f->cut_off == 2 ? "" : "s");
+	judge(v, CRITICAL, "Degraded",
+	    "%s%s still hold%s certificates of a revoked issuer",
+	    f->cut_off_first, more, f->cut_off == 1 ? "s" : "");
+	put(v, "title", "Workloads hold certificates of a revoked issuer");
+	put(v, "text",
+	    "Proxies refuse those pods until they restart or renew, at the "
+	    "latest at %s.",
+	    minute_text(until, f->cut_off_until));
+	put(v, "next", "Restart the pods that are listed below.");
+}
+
+static void judge_held(const struct verdict *v)
+{
+	const struct health_facts *f = v->f;
+	json_t *target = health_rule_target(f->held_rule);
+	const char *who = target != NULL ? json_string_value(target) : "it";
+	char until[MINUTE_SIZE];
+
+	judge(v, DEGRADED, "Degraded",
+	    "proxies still refuse %s%s by a deny rule, although the block is "
+	    "lifted",
+	    who, f->held > 1 ? " and others" : "");
+	put(v, "title", "Proxies still refuse %s", who);
+	put(v, "text", "The rule stays%s%s, because %s.",
+	    f->held_until[0] != '\0' ? " at the latest until " : "",
+	    minute_text(until, f->held_until), f->held_why);
+	if (f->held_issuer[0] != '\0')
+		put(v, "next",
+		    "Wait, or revoke that node's issuer. To see whom that "
+		    "cuts off: quorate issuer revoke %.12s --dry-run",
+		    f->held_issuer);
+	else
+		put(v, "next",
+		    "Wait; the node removes the rule by itself. `quorate "
+		    "blocked` lists such rules.");
+	json_decref(target);
+}
+
+/* ---- The order of gravity ---- */
+
+static void choose(const struct verdict *v)
+{
+	const struct health_facts *f = v->f;
+	bool offline = f->offline_since[0] != '\0';
+
+	if (f->split_brain)
+		judge_split_brain(v);
+	else if (f->removed && (!f->quorum || offline))
+		judge_removed(v);
+	else if (f->expired[0] != '\0')
+		judge_expired(v);
+	else if (offline && f->issuing_why[0] != '\0')
+		judge_offline_idle(v);
+	else if (offline)
+		judge_offline(v);
+	else if (!f->quorum)
+		judge_leaderless(v);
+	else if (!f->any_issues)
+		judge_none_issues(v);
+	else if (f->cut_off > 0 && f->worst.effect != EFFECT_REJECTS)
+		judge_cut_off(v);
+	else if (f->away.n > 0 && f->worst.effect != EFFECT_REJECTS)
+		judge_away(v);
+	else if (f->idle.n > 0 && f->worst.effect != EFFECT_REJECTS)
+		judge_idle(v);
+	else if (f->held > 0 && f->worst.effect < EFFECT_WITHHOLDS)
+		judge_held(v);
+	else if (f->alarms > 0)
+		judge_alarms(v);
+	else
+		judge_healthy(v);
+}
+
+json_t *health_of(const json_t *status)
+{
+	struct health_facts f;
+	const struct verdict v = {&f, json_object()};
+	bool ok = health_facts_read(&f, status);
+
+	if (ok)
+		choose(&v);
+	health_facts_free(&f);
+	if (ok && !json_failed(v.o))
+		return v.o;
+	json_decref(v.o);
+	return NULL;
+}
+
+json_t *health_rule_target(const char *rule)
+{
+	const char *ns = strstr(rule, "/ns/");
+	const char *sa = ns != NULL ? strstr(ns + 4, "/sa/") : NULL;
+
+	if (sa == NULL)
+		return json_string(rule);
+	ns += 4;
+	return strcmp(sa, "/sa/*") == 0
+		   ? json_sprintf("namespace %.*s", (int)(sa - ns), ns)
+		   : json_sprintf("%.*s/%s", (int)(sa - ns), ns, sa + 4);
+}

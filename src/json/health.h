@@ -1,0 +1,19 @@
+/* health.h -- The verdict on a trust domain: is it healthy, what do users of
+ * the mesh notice, and what is the next step?  The web UI and `quorate status`
+ * both show it.  A pure function; any thread. */
+#ifndef QUORATE_JSON_HEALTH_H
+#define QUORATE_JSON_HEALTH_H
+
+#include <jansson.h>
+
+/* The member `health` of GET /v1/status (docs/reference/http-api.md), from the
+ * other members.  The status may be of any release.  It may also have
+ * `cut_off`, which only the command finds out: {workloads, first, until}.
+ * NULL: out of memory. */
+json_t *health_of(const json_t *status);
+
+/* What a deny rule refuses, as a command takes it: NAMESPACE/ACCOUNT, or
+ * "namespace NAMESPACE".  NULL: out of memory. */
+json_t *health_rule_target(const char *rule);
+
+#endif

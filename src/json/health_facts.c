@@ -1,0 +1,205 @@
+#include "json/health_facts.h"
+
+#include <string.h>
+
+static const char *text(const json_t *o, const char *name)
+{
+	const char *s = json_string_value(json_object_get(o, name));
+
+	return s != NULL ? s : "";
+}
+
+static bool has(const json_t *o, const char *name, const char *value)
+{
+	return strcmp(text(o, name), value) == 0;
+}
+
+static bool says(const json_t *o, const char *name)
+{
+	return json_is_true(json_object_get(o, name));
+}
+
+static json_int_t number(const json_t *o, const char *name)
+{
+	return json_integer_value(json_object_get(o, name));
+}
+
+/* ---- Members ---- */
+
+static bool is_away(const json_t *m)
+{
+	return has(m, "state", "voter") && !says(m, "reachable");
+}
+
+static bool is_idle(const json_t *m)
+{
+	return (has(m, "state", "voter") || has(m, "state", "learner")) &&
+	       says(m, "reachable") && !says(m, "witness") &&
+	       !says(m, "shunned") && !says(m, "issuing");
+}
+
+static bool shares_cluster(const json_t *members, const json_t *with)
+{
+	const json_t *m;
+	size_t i;
+
+	json_array_foreach(members, i, m)
+	{
+		if (m != with && !has(m, "state", "removed") &&
+		    has(m, "cluster", text(with, "cluster")))
+			return true;
+	}
+	return false;
+}
+
+static bool name_nodes(struct health_nodes *out, const json_t *members,
+    bool (*is)(const json_t *m))
+{
+	const json_t *m;
+	size_t i, named = 0;
+
+	json_array_foreach(members, i, m) out->n += is(m);
+	json_array_foreach(members, i, m)
+	{
+		const char *gap = named == 0            ? ""
+				  : named + 1 == out->n ? " and "
+							: ", ";
+
+		if (!is(m))
+			continue;
+		named++;
+		buf_printf(&out->names, "%s%s", gap, text(m, "cluster"));
+		if (shares_cluster(members, m))
+			buf_printf(
+			    &out->names, " (node %lld)", number(m, "id"));
+		buf_printf(&out->numbered, "%snode %lld (%s)", gap,
+		    number(m, "id"), text(m, "cluster"));
+	}
+	return buf_add_u8(&out->names, 0) && buf_add_u8(&out->numbered, 0) &&
+	       !out->names.failed && !out->numbered.failed;
+}
+
+static bool read_members(struct health_facts *f, const json_t *members)
+{
+	const json_t *m;
+	size_t i;
+
+	json_array_foreach(members, i, m)
+	{
+		f->voters += has(m, "state", "voter");
+		f->reachable +=
+		    says(m, "reachable") && !has(m, "state", "removed");
+		f->any_issues |= says(m, "issuing");
+		f->removed |= says(m, "self") && has(m, "state", "removed");
+	}
+	return name_nodes(&f->away, members, is_away) &&
+	       name_nodes(&f->idle, members, is_idle);
+}
+
+/* ---- What hurts ---- */
+
+/* Release 1.0 has only the messages. */
+static void read_alarms(struct health_facts *f, const json_t *status)
+{
+	const json_t *alarms = json_object_get(status, "alarms"), *row;
+	const char *first = json_string_value(json_array_get(alarms, 0));
+	size_t i;
+
+	f->alarms = json_array_size(alarms);
+	f->worst = (struct health_alarm){
+	    first != NULL ? first : "", "", "", EFFECT_NONE};
+	json_array_foreach(json_object_get(status, "advice"), i, row)
+	{
+		enum alarm_effect effect = alarm_effect_of(text(row, "kind"));
+
+		if (i == 0 || effect > f->worst.effect)
+			f->worst = (struct health_alarm){text(row, "message"),
+			    text(row, "action"), text(row, "runbook"), effect};
+	}
+}
+
+static bool has_corporate_anchor(const json_t *status)
+{
+	const json_t *row;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "hierarchy"), i, row)
+	{
+		if (has(row, "role", "corporate root") &&
+		    has(row, "of", "current") && says(row, "anchor"))
+			return true;
+	}
+	return false;
+}
+
+static bool stops_mesh(const json_t *status, const json_t *end)
+{
+	return has(end, "what", "root") ||
+	       (has_corporate_anchor(status) &&
+		   (has(end, "what", "corporate CRL") ||
+		       has(end, "what", "corporate CA certificate") ||
+		       has(end, "what", "subordinate certificate")));
+}
+
+static void read_expiry(struct health_facts *f, const json_t *status)
+{
+	const json_t *row, *found = NULL;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "ends"), i, row)
+	{
+		if (found == NULL && says(row, "soon") &&
+		    number(row, "ends_in_s") < 0 && stops_mesh(status, row))
+			found = row;
+	}
+	f->expired = text(found, "what");
+	f->expired_name = text(found, "name");
+	f->expired_at = text(found, "ends");
+}
+
+static void read_held(struct health_facts *f, const json_t *status)
+{
+	const json_t *held =
+	    json_object_get(json_object_get(status, "deny_rules"), "held");
+	const json_t *first = json_array_get(held, 0);
+
+	f->held = json_array_size(held);
+	f->held_rule = text(first, "rule");
+	f->held_why = text(first, "why");
+	f->held_until = text(first, "until");
+	f->held_issuer = text(first, "removed_issuer");
+}
+
+bool health_facts_read(struct health_facts *out, const json_t *status)
+{
+	const json_t *offline = json_object_get(status, "offline");
+	const json_t *cut_off = json_object_get(status, "cut_off");
+
+	*out =
+	    (struct health_facts){.trust_domain = text(status, "trust_domain"),
+		.cluster = text(status, "cluster"),
+		.issuing_why = text(status, "issuing_why"),
+		.id = (unsigned long long)number(status, "id"),
+		.quorum = says(status, "quorum"),
+		.split_brain = says(status, "split_brain"),
+		.removed =
+		    json_array_size(json_object_get(status, "removed_by")) > 0,
+		.has_window = number(offline, "window_s") > 0,
+		.offline_since = text(offline, "since"),
+		.offline_closes = text(offline, "closes"),
+		.cut_off = (size_t)number(cut_off, "workloads"),
+		.cut_off_first = text(cut_off, "first"),
+		.cut_off_until = text(cut_off, "until")};
+	read_alarms(out, status);
+	read_expiry(out, status);
+	read_held(out, status);
+	return read_members(out, json_object_get(status, "members"));
+}
+
+void health_facts_free(struct health_facts *f)
+{
+	buf_free(&f->away.names);
+	buf_free(&f->away.numbered);
+	buf_free(&f->idle.names);
+	buf_free(&f->idle.numbered);
+}

@@ -1,0 +1,49 @@
+/* health_facts.h -- What health.c needs of a status, parsed once.  A member
+ * that an older release does not send reads as its harmless value. */
+#ifndef QUORATE_JSON_HEALTH_FACTS_H
+#define QUORATE_JSON_HEALTH_FACTS_H
+
+#include <jansson.h>
+
+#include "base/alarms.h"
+#include "base/buf.h"
+
+/* Some of the members, named in two ways.  Each text ends with a NUL. */
+struct health_nodes {
+	size_t n;
+	struct buf names;    /* "primary and remote" */
+	struct buf numbered; /* "node 1 (primary) and node 2 (remote)" */
+};
+
+struct health_alarm {
+	const char *message, *action, *runbook; /* "" if unknown */
+	enum alarm_effect effect;
+};
+
+/* The texts borrow from the status, and are "" where it has none. */
+struct health_facts {
+	const char *trust_domain, *cluster, *issuing_why;
+	unsigned long long id;
+	bool quorum, split_brain, removed, any_issues, has_window;
+	const char *offline_since, *offline_closes; /* RFC 3339 */
+	size_t voters, reachable;
+	struct health_nodes away; /* voters that are not reachable */
+	struct health_nodes idle; /* reachable, and meant to issue */
+	size_t alarms;
+	struct health_alarm
+	    worst; /* the first of those with the worst effect */
+	/* Something has expired without which proxies reject every peer. */
+	const char *expired, *expired_name, *expired_at;
+	/* Deny rules that outlast their blocks, and the first of them. */
+	size_t held;
+	const char *held_rule, *held_why, *held_until, *held_issuer;
+	/* Workloads whose certificates are of a revoked issuer. */
+	size_t cut_off;
+	const char *cut_off_first, *cut_off_until;
+};
+
+/* False: out of memory.  Free *out in either case. */
+bool health_facts_read(struct health_facts *out, const json_t *status);
+void health_facts_free(struct health_facts *f);
+
+#endif

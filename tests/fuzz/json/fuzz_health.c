@@ -1,0 +1,21 @@
+/* Any status gets a whole verdict, which is healthy only with a quorum and
+ * without alarms. */
+#include <string.h>
+
+#include "../fuzz.h"
+#include "json/health.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	json_t *status = json_loadb((const char *)data, size, 0, NULL);
+	json_t *health = health_of(status);
+	const char *state = json_string_value(json_object_get(health, "state"));
+
+	HOLDS(state != NULL && json_object_size(health) == 7);
+	HOLDS(strcmp(state, "healthy") != 0 ||
+	      (json_is_true(json_object_get(status, "quorum")) &&
+		  json_array_size(json_object_get(status, "alarms")) == 0));
+	json_decref(health);
+	json_decref(status);
+	return 0;
+}

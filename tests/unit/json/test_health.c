@@ -1,0 +1,158 @@
+/* The verdict of `quorate status` and the web UI.  Each row changes the status
+ * of a healthy trust domain with two nodes. */
+#include "../test.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "json/health.h"
+
+#define SELF                                                                   \
+	"{'id':1,'cluster':'east','state':'voter','self':true,"                \
+	"'reachable':true,'issuing':true}"
+#define PEER(more) "{'id':2,'cluster':'west','state':'voter'," more "}"
+#define UP PEER("'reachable':true,'issuing':true")
+#define AWAY "'members':[" SELF "," PEER("'reachable':false") "]"
+#define OFFLINE                                                                \
+	"'quorum':false,'offline':{'window_s':9,'since':"                      \
+	"'2027-01-01T06:38:00.000Z','closes':'2027-01-04T06:38:00.000Z'}"
+#define ALARM(kind)                                                            \
+	"{'kind':'" kind "','message':'of " kind "','action':"                 \
+	"'Fix " kind ".','runbook':'r.md'}"
+#define EXPIRED_CRL                                                            \
+	"'ends':[{'what':'corporate CRL','name':'Corp','soon':true,"           \
+	"'ends_in_s':-5,'ends':'2027-01-01T06:00:00Z'}],'alarms':['a'],"       \
+	"'advice':[" ALARM("corporate_crl") "]"
+#define ANCHOR(is)                                                             \
+	"'hierarchy':[{'role':'corporate root','of':'current',"                \
+	"'anchor':" is "}]"
+#define HELD                                                                   \
+	"'deny_rules':{'held':[{'rule':'td/ns/shop/sa/*','why':'w',"           \
+	"'removed_issuer':'0123456789abcdef'}]}"
+
+static const struct {
+	const char *change, *state, *summary, *next;
+} rows[] = {
+    {"", "healthy", "2 nodes are reachable", NULL},
+    {"'members':[" SELF "," PEER("'reachable':true,'witness':true") "]",
+	"healthy", "2 nodes", NULL},
+    {"'members':[" SELF ",{'id':2,'state':'removed'}]", "healthy", "only node",
+	NULL},
+    {AWAY, "degraded", "node 2 (west) is unreachable", "Start node 2 (west)"},
+    {AWAY "," OFFLINE, "degraded",
+	"no quorum since 2027-01-01 06:38 UTC, because node 2 (west) is "
+	"unreachable",
+	"Start node 2 (west)"},
+    {AWAY "," OFFLINE ",'issuing_why':'its window has closed'", "down",
+	"its window has closed", "Start node 2"},
+    {AWAY ",'quorum':false", "down", "needs 2 of 2 voters", "Start node 2"},
+    {"'quorum':false", "down", "no leader", "election"},
+    {OFFLINE ",'removed_by':[2]", "degraded", "removed, but still issues",
+	"Stop node 1"},
+    {"'split_brain':true," AWAY, "degraded", "split brain", "log compare"},
+    {"'members':[" SELF "," PEER("'reachable':true") "]", "degraded",
+	"node 2 (west) is not issuing", "--server"},
+    {"'members':[" PEER("'reachable':true") "]", "down", "no node is issuing",
+	"health-checks.md"},
+    {"'alarms':['a','b'],'advice':[" ALARM("audit_sink") "," ALARM(
+	 "unlisted") "]",
+	"degraded", "of unlisted", "Fix unlisted. See r.md."},
+    {AWAY ",'alarms':['a'],'advice':[" ALARM("chain_rejected") "]", "degraded",
+	"of chain_rejected", "Fix chain_rejected."},
+    {"'alarms':['of release 1.0']", "degraded", "of release 1.0",
+	"health-checks.md"},
+    {EXPIRED_CRL "," ANCHOR("true"), "down",
+	"CRL of Corp expired at 2027-01-01 06:00 UTC", "crl upload"},
+    {EXPIRED_CRL "," ANCHOR("false"), "degraded", "of corporate_crl", "Fix"},
+    {HELD, "degraded", "refuse namespace shop",
+	"issuer revoke 0123456789ab --dry-run"},
+    {HELD ",'cut_off':{'workloads':3,'first':'shop/api'}", "degraded",
+	"shop/api and 2 more workloads", "Restart"},
+};
+
+static json_t *parse(const char *members)
+{
+	char text[2000];
+	json_t *o;
+
+	(void)snprintf(text, sizeof(text), "{%s}", members);
+	for (char *c = text; (c = strchr(c, '\'')) != NULL;)
+		*c = '"';
+	o = json_loads(text, 0, NULL);
+	assert_non_null(o);
+	return o;
+}
+
+static json_t *status_of(size_t row)
+{
+	json_t *o = parse("'trust_domain':'td','id':1,'cluster':'east',"
+			  "'quorum':true,'members':[" SELF "," UP "]");
+	json_t *change = parse(rows[row].change);
+
+	assert_int_equal(json_object_update(o, change), 0);
+	json_decref(change);
+	return o;
+}
+
+static bool says(const json_t *health, const char *member, const char *words)
+{
+	const char *text = json_string_value(json_object_get(health, member));
+
+	return words == NULL ? text == NULL
+			     : text != NULL && strstr(text, words) != NULL;
+}
+
+TEST(the_worst_trouble_decides_the_state_the_cause_and_the_next_step)
+{
+	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+		json_t *status = status_of(i), *health = health_of(status);
+
+		if (!says(health, "state", rows[i].state) ||
+		    !says(health, "summary", rows[i].summary) ||
+		    !says(health, "next", rows[i].next))
+			fail_msg("row %zu: %s", i, json_dumps(health, 0));
+		json_decref(health);
+		json_decref(status);
+	}
+}
+
+/* Gives a value somewhere in o another type. */
+static void spoil(json_t *o, unsigned *seed)
+{
+	size_t n = json_is_array(o) ? json_array_size(o) : json_object_size(o);
+	size_t at = (size_t)rand_r(seed) % n;
+	void *field = json_object_iter(o);
+	json_t *value = json_array_get(o, at);
+
+	for (size_t i = 0; field != NULL && i < at; i++)
+		field = json_object_iter_next(o, field);
+	if (field != NULL)
+		value = json_object_iter_value(field);
+	if (json_array_size(value) + json_object_size(value) > 0 &&
+	    rand_r(seed) % 4 != 0)
+		spoil(value, seed);
+	else if (field != NULL)
+		json_object_iter_set_new(o, field, json_real(0));
+	else
+		json_array_set_new(o, at, json_real(0));
+}
+
+TEST(a_malformed_status_gets_a_verdict_and_only_a_healthy_one_has_no_next_step)
+{
+	for (unsigned seed = 0; seed < 5000; seed++) {
+		json_t *status =
+		    status_of(seed % (sizeof(rows) / sizeof(*rows)));
+		unsigned drawn = seed;
+		json_t *health;
+
+		spoil(status, &drawn);
+		spoil(status, &drawn);
+		health = health_of(status);
+		if (!says(health, "summary", " is ") ||
+		    says(health, "state", "healthy") !=
+			says(health, "next", NULL))
+			fail_msg("seed %u", seed);
+		json_decref(health);
+		json_decref(status);
+	}
+}
