@@ -23,6 +23,7 @@ enum cli_kind {
 	CLI_TARGET, /* names what the command acts on: a usage error, because
 		       the operator may have meant both */
 	CLI_LIST,   /* every value counts */
+	CLI_FORMER, /* a released name for the option in the row above */
 	CLI_HEADING /* not an option: see CLI_GROUP */
 };
 
@@ -39,6 +40,8 @@ struct cli_option {
 		"", NULL, title, CLI_HEADING                                   \
 	}
 
+/* The option that this row stands for. */
+const struct cli_option *cli_option_meant(const struct cli_option *row);
 /* The first option at or after that row; NULL at the end of the table. */
 const struct cli_option *cli_option_from(const struct cli_option *row);
 #define CLI_EACH_OPTION(o, rows)                                               \
@@ -144,6 +147,9 @@ enum code cli_need(const struct cli_args *a, const char *name, const char **out,
  * commas; spans borrow.  E_INVAL past max. */
 enum code cli_list(const struct cli_args *a, const char *name, struct span *out,
     size_t max, size_t *n, struct err *e) MUST_CHECK;
+/* Is that list the one word `all` or `any`?  Options that take either take
+ * both. */
+bool cli_means_all(const struct span *list, size_t n);
 /* A usage error: exit status 2.  Returns E_INVAL and marks e. */
 enum code cli_usage(struct err *e, const char *fmt, ...) PRINTF_LIKE(2, 3);
 /* As duration_read, of whole seconds. */

@@ -100,7 +100,7 @@ static enum code read_row(struct session *s, const json_t *row,
 static enum code choose(const struct cli_args *a, json_t *pending, json_t *view,
     const char *token, json_t **out, struct err *e)
 {
-	const char *cluster = a->operands[0], *key = cli_value(a, "--mesh-key");
+	const char *cluster = a->operands[0], *key = cli_value(a, "--peer-key");
 	json_t *row, *nodes = json_object_get(view, "nodes");
 	size_t i, n = 0;
 
@@ -127,7 +127,7 @@ static enum code choose(const struct cli_args *a, json_t *pending, json_t *view,
 	if (n > 1)
 		return err_set(e, E_CONFLICT,
 		    "%zu nodes of cluster %s are waiting for approval: "
-		    "choose one with --mesh-key (`" LOOK "` shows them)",
+		    "choose one with --peer-key (`" LOOK "` shows them)",
 		    n, cluster);
 	return E_OK;
 }

@@ -542,7 +542,7 @@ const struct cli_command cli_init[] = {
 		"keep the root key in an HSM (pkcs11:...) or KMS instead of a "
 		"passphrase-encrypted file",
 		CLI_PLAIN},
-	    CA_KEY_TYPE_OPTION, SUBJECT_OPTION,
+	    CA_KEY_TYPE_OPTION("p256"), SUBJECT_OPTION,
 	    {"--cheap-sealing", NULL,
 		"encrypt the root key with a weak key derivation; for tests "
 		"only",

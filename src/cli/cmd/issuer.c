@@ -140,10 +140,11 @@ const struct cli_command cli_issuer[] = {
     {"issuer", "approve", "CLUSTER", 1, 1,
 	"approve a node's join request and sign its issuer", approve_run,
 	{ROOT_KEY_OPTIONS,
-	    {"--mesh-key", "HEX",
+	    {"--peer-key", "HEX",
 		"peer key (or a prefix of it) of the node to approve, if "
 		"several are waiting",
 		CLI_PLAIN},
+	    {"--mesh-key", "HEX", "the earlier name of --peer-key", CLI_FORMER},
 	    {"--token-file", "FILE",
 		"the node's join token, if another operator created it",
 		CLI_PLAIN},

@@ -1,4 +1,4 @@
-/* quorate member: the nodes of the mesh. */
+/* quorate member: the nodes of the trust domain. */
 #include <string.h>
 #include <time.h>
 
@@ -214,17 +214,24 @@ const struct cli_command cli_member[] = {
 		    "witness 192.0.2.31"}},
 	.exits = {[EXIT_DONE] = "the change is logged or, without a quorum, "
 				"kept by the nodes until they can log it"}},
-    {"member", "shun", "ID...", 1, CA_LIST_MAX,
+    {"member", "isolate", "ID...", 1, CA_LIST_MAX,
 	"isolate compromised nodes: the other nodes ignore them, immediately "
 	"and for 24h",
 	shun_run, {{0}}, .page = "docs/runbooks/compromised-node.md",
 	.examples = {{"Isolate node 3 until you can remove it", "3"}}},
-    {"member", "unshun", NULL, 0, 0, "end the isolation of all shunned nodes",
+    {"member", "unisolate", NULL, 0, 0, "end the isolation of all nodes",
 	shun_run, {{0}}, .page = "docs/runbooks/compromised-node.md",
 	.examples = {{"Undo an isolation that was a mistake", ""}}},
     {"member", "transfer", "[NODE]", 0, 1,
 	"transfer leadership to NODE (default: any other voter)", run_transfer,
 	{{0}}, .page = "docs/runbooks/slow-requests.md",
 	.examples = {{"Make the node of primary the leader", "primary"}}},
+    {"member", "shun", "ID...", 1, CA_LIST_MAX,
+	"the earlier name of member isolate", shun_run, {{0}},
+	.page = "docs/runbooks/compromised-node.md",
+	.examples = {{"Isolate node 3", "3"}}},
+    {"member", "unshun", NULL, 0, 0, "the earlier name of member unisolate",
+	shun_run, {{0}}, .page = "docs/runbooks/compromised-node.md",
+	.examples = {{"End the isolation of all nodes", ""}}},
     {0},
 };

@@ -79,7 +79,7 @@ static enum code kind_check(EVP_PKEY *key, uint32_t wanted, struct err *e)
 	    words_text(key_words, wanted, asked));
 }
 
-enum code ca_key_take(const struct cli_args *a, uint32_t level,
+enum code ca_key_take(const struct cli_args *a, uint32_t level, uint32_t usual,
     struct operator_token_key *out, struct buf *certs_pem, struct err *e)
 {
 	const char *existing = cli_value(a, "--ca-key");
@@ -89,7 +89,7 @@ enum code ca_key_take(const struct cli_args *a, uint32_t level,
 	*out = (struct operator_token_key){.uri = cli_value(a, "--root-key")};
 	if (rc != E_OK)
 		return rc;
-	kind = wanted != 0 ? wanted : CA_KEY_P256;
+	kind = wanted != 0 ? wanted : usual;
 	if (existing != NULL)
 		rc = adopt(a, existing, out, certs_pem, e);
 	else if (out->uri != NULL)

@@ -6,11 +6,11 @@
 #include "cli/cli.h"
 #include "datadir/operator.h"
 
-#define CA_KEY_TYPE_OPTION                                                     \
+#define CA_KEY_TYPE_OPTION(usual)                                              \
 	{                                                                      \
 		"--key", "TYPE",                                               \
-		    "type of the root key: p256 (default), p384, rsa3072 or "  \
-		    "rsa4096",                                                 \
+		    "type of the root key: p256, p384, rsa3072 or rsa4096 "    \
+		    "(default: " usual ")",                                    \
 		    CLI_PLAIN                                                  \
 	}
 #define CA_KEY_ADOPT_OPTION                                                    \
@@ -32,8 +32,8 @@
  * domain at that feature level.  out->key is always set, for EVP_PKEY_free;
  * out->uri is set if the key stays in an HSM or KMS, and otherwise the caller
  * seals the key.  The certificates that --ca-key's file holds are appended to
- * certs_pem, which may be NULL. */
-enum code ca_key_take(const struct cli_args *a, uint32_t level,
+ * certs_pem, which may be NULL.  usual: the type of a new key without --key. */
+enum code ca_key_take(const struct cli_args *a, uint32_t level, uint32_t usual,
     struct operator_token_key *out, struct buf *certs_pem,
     struct err *e) MUST_CHECK;
 /* What to declare for the key in dir/file at that feature level. */

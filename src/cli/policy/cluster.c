@@ -85,9 +85,19 @@ static void cluster_from(struct ca_cluster *c, const json_t *row)
 static enum code list_option(const struct cli_args *a, const char *name,
     struct span out[CA_LIST_MAX], size_t *n, struct err *e)
 {
+	enum code rc;
+
 	if (cli_value(a, name) == NULL)
 		return E_OK;
-	return cli_list(a, name, out, CA_LIST_MAX, n, e);
+	rc = cli_list(a, name, out, CA_LIST_MAX, n, e);
+	/* They are valid names, which scripts may mean. */
+	if (rc == E_OK && a->err != NULL && *n == 1 &&
+	    (cli_means_all(out, 1) || span_eq_str(out[0], "none")))
+		fprintf(a->err,
+		    "quorate: warning: %s takes \"%.*s\" as a name, not as a "
+		    "keyword. For the default, give %s ''\n",
+		    name, SPAN_ARG(out[0]), name);
+	return rc;
 }
 
 static enum code take_options(

@@ -148,8 +148,8 @@ static enum code as_option(const struct cli_command *family, const char *key,
 		if (strcmp(o->name, "--dry-run") == 0)
 			continue;
 		if (strcmp(o->name + 2, key) == 0)
-			return take_values(
-			    o, v, family == cli_cluster ? "" : "none", a, e);
+			return take_values(cli_option_meant(o), v,
+			    family == cli_cluster ? "" : "none", a, e);
 		near_try(&near, o->name + 2);
 	}
 	return err_set(

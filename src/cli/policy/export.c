@@ -61,9 +61,10 @@ static enum code add_keys(struct buf *out, const struct cli_command *family,
 {
 	enum code rc = E_OK;
 
+	/* A key keeps its released name, which every `apply` knows. */
 	CLI_EACH_OPTION(o, declared_options(family))
 		if (rc == E_OK && strcmp(o->name, "--dry-run") != 0 &&
-		    strcmp(o->name, "--jwks") != 0)
+		    strcmp(o->name, "--jwks") != 0 && o[1].kind != CLI_FORMER)
 			rc = add_key(
 			    out, o->name + 2, row, family == cli_policy, e);
 	return rc;

@@ -300,7 +300,7 @@ const struct cli_command cli_policy[] = {
 		"--lift; 0: inherit",
 		CLI_PLAIN},
 	    {"--revoke-signatures", "N",
-		"signatures for revocations and member shun; 0: inherit",
+		"signatures for revocations and member isolate; 0: inherit",
 		CLI_PLAIN},
 	    CLI_GROUP("Recovery"), RECOVERY_CLUSTER_OPTION,
 	    CLI_GROUP("Delegation"),

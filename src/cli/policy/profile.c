@@ -195,7 +195,7 @@ static enum code take_strict(
 enum code profile_options(
     const struct cli_args *a, struct ca_profile *p, struct err *e)
 {
-	if (take_words(a, "--door", door_words, &p->doors, e) != E_OK ||
+	if (take_words(a, "--protocol", door_words, &p->doors, e) != E_OK ||
 	    take_list(a, "--account", p->accounts, &p->accounts_n, e) != E_OK ||
 	    take_list(a, "--cluster", p->clusters, &p->clusters_n, e) != E_OK ||
 	    take_list(a, "--dns", p->dns, &p->dns_n, e) != E_OK ||
@@ -344,7 +344,7 @@ static enum code run_set(struct cli_args *a, struct err *e)
 	if (rc == E_OK && p->doors == 0 &&
 	    (p->accounts_n == 0 || p->dns_n == 0))
 		return cli_usage(e,
-		    "a profile needs --door (an enrollment protocol), or, "
+		    "a profile needs --protocol, or, "
 		    "for Istio workloads, --account and --dns");
 	if (rc != E_OK || (rc = session_seen(a->session, &v, e)) != E_OK ||
 	    (rc = profile_check_chain(a, v, p, e)) != E_OK)
@@ -550,11 +550,13 @@ const struct cli_command cli_profile[] = {
 	"the value none empties a list",
 	run_set,
 	{CLI_GROUP("Who may request"),
-	    {"--door", "DOOR[,...]",
+	    {"--protocol", "NAME[,...]",
 		"enrollment protocols: " PROTOCOL_ENROLLMENT_NAMES
 		"or none; with none, the profile gives DNS names to Istio "
 		"workloads, and only --account, --cluster and --dns apply",
 		CLI_LIST},
+	    {"--door", "NAME[,...]", "the earlier name of --protocol",
+		CLI_FORMER},
 	    {"--account", "NS/SA[,...]",
 		"service accounts that may request certificates", CLI_LIST},
 	    {"--cluster", "NAME[,...]",
@@ -629,7 +631,7 @@ const struct cli_command cli_profile[] = {
 			 "istiod --account istio-system/istiod --dns "
 			 "istiod.istio-system.svc --cluster primary"},
 	    {"Allow cert-manager's Vault issuer the names of an ingress",
-		"ingress --door vault --account shop/quorate-issuer --dns "
+		"ingress --protocol vault --account shop/quorate-issuer --dns "
 		"'*.shop.example'"}}},
     {"profile", "admit", "NAME CLIENT", 2, 2,
 	"admit a client that has no service account, or replace its credential",

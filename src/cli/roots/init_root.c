@@ -96,7 +96,7 @@ static enum code take_key(struct init_root *r, const struct cli_args *a,
 		return new_root_reopen(
 		    a, init_root_key_dir(p), ROOT_KEY, &p->root_key.key, e);
 	}
-	rc = ca_key_take(a, level_of(p), &p->root_key, &certs, e);
+	rc = ca_key_take(a, level_of(p), CA_KEY_P256, &p->root_key, &certs, e);
 	if (rc == E_OK && certs.len > 0)
 		rc = certfile_parse(&r->corporate.files,
 		    cli_value(a, "--ca-key"), buf_span(&certs), e);

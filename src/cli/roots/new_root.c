@@ -104,8 +104,8 @@ static enum code find_conflict(const struct cli_args *a, struct span stored,
 	else if (uri != NULL && !key_uri_matches(stored, uri))
 		*option = "--root-key";
 	else if (cli_value(a, "--ca-key") != NULL &&
-		 (rc = ca_key_take(a, ca_level_max(), &adopted, NULL, e)) ==
-		     E_OK &&
+		 (rc = ca_key_take(a, ca_level_max(), CA_KEY_P256, &adopted,
+		      NULL, e)) == E_OK &&
 		 EVP_PKEY_eq(adopted.key, key) != 1)
 		*option = "--ca-key";
 	EVP_PKEY_free(adopted.key);

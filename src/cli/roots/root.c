@@ -79,7 +79,7 @@ const struct cli_command cli_root[] = {
 	    {"--root-key", "URI",
 		"keep the new root's key in an HSM (pkcs11:...) or KMS",
 		CLI_PLAIN},
-	    CA_KEY_TYPE_OPTION, SUBJECT_OPTION,
+	    CA_KEY_TYPE_OPTION("the current root's"), SUBJECT_OPTION,
 	    CLI_GROUP("Under a corporate root"), CORPORATE_OPTIONS,
 	    {"--self-signed", NULL,
 		"leave the corporate CA: the new root has no CA above it",

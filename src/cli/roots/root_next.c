@@ -127,7 +127,17 @@ static enum code survey(struct root_next *n, const struct cli_args *a,
 	return rc == E_OK ? forget_withdrawn(s, &n->cert, e) : rc;
 }
 
-/* The defaults are those of `init`, whatever the current root has. */
+/* The current root's type.  An adopted key may be one that is no longer made.
+ */
+static uint32_t kind_after(const struct ca_view *v)
+{
+	uint32_t kind = ca_key_kind(v->root.spki);
+
+	if ((kind & CA_ROOT_KINDS_NEW) != 0)
+		return kind;
+	return kind == CA_KEY_RSA2048 ? CA_KEY_RSA3072 : CA_KEY_P256;
+}
+
 static void warn_other_key(const struct cli_args *a, const struct session *s,
     const struct ca_view *v, const struct operator_token_key *key)
 {
@@ -174,7 +184,7 @@ static enum code make_key(struct root_next *n, const struct cli_args *a,
 	enum code rc = !given(a, "--csr") ? root_key_need(a, s, e) : E_OK;
 
 	if (rc == E_OK)
-		rc = ca_key_take(a, v->level, &key, NULL, e);
+		rc = ca_key_take(a, v->level, kind_after(v), &key, NULL, e);
 	n->key = key.key;
 	if (rc == E_OK && (rc = warn_used_key(s, key.key, e)) == E_OK)
 		warn_other_key(a, s, v, &key);

@@ -64,7 +64,9 @@ static enum code take_holders(const struct cli_args *a, const struct ca_view *v,
 
 	if (rc == E_OK && c->clusters_n == 0)
 		return cli_usage(e, "--holders: expected clusters, or all");
-	if (c->clusters_n == 1 && span_eq_str(c->clusters[0], "all"))
+	if (cli_means_all(c->clusters, c->clusters_n) &&
+	    !(span_eq_str(c->clusters[0], "any") &&
+		has_issuing_node(v, c->clusters[0])))
 		c->clusters_n = 0;
 	for (size_t i = 0; rc == E_OK && i < c->clusters_n; i++)
 		if (!has_issuing_node(v, c->clusters[i]))

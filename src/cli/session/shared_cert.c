@@ -28,6 +28,14 @@ static struct span last_cert(const struct ca_view *v)
 	return last != NULL ? last->cert : SPAN_EMPTY;
 }
 
+/* Of the other options of `issuer share`.  The issuer would permit only a
+ * top-level domain of that name, for years. */
+static bool is_keyword(struct span name)
+{
+	return cli_means_all(&name, 1) || span_eq_str(name, "none") ||
+	       span_eq_str(name, "names") || span_eq_str(name, "yes");
+}
+
 static enum code read_restriction(const struct cli_args *a,
     const struct ca_view *v, struct buf *out, struct err *e)
 {
@@ -36,8 +44,21 @@ static enum code read_restriction(const struct cli_args *a,
 	size_t n;
 	enum code rc = cli_list(a, "--permit", names, CA_LIST_MAX, &n, e);
 
-	if (rc != E_OK || (n == 1 && span_eq_str(names[0], "any")))
+	if (rc != E_OK || cli_means_all(names, n))
 		return rc;
+	for (size_t i = 0; i < n; i++)
+		if (is_keyword(names[i]))
+			return cli_usage(e,
+			    "--permit: \"%.*s\" is a keyword, not a domain; "
+			    "give domains and networks, or the one word any",
+			    SPAN_ARG(names[i]));
+	/* It is a country's domain too, so release 1.2.0 was right to take it.
+	 */
+	if (n == 1 && span_eq_str(names[0], "no"))
+		(void)fputs("Warning: --permit no restricts the issuer to the "
+			    "top-level domain .no. For no restriction, give "
+			    "--permit any.\n",
+		    a->err);
 	if (cli_nth(a, "--permit", 0) == NULL) {
 		buf_add_span(out, shared_restriction_of(last_cert(v)));
 		return buf_check(out, e);

@@ -57,9 +57,9 @@ static enum code check_kept(const struct order *o, const json_t *status,
 		    strcmp(output_string(row, "state"), "removed") != 0 &&
 		    !is_named(o, output_number(row, "id")))
 			return err_set(e, E_CONFLICT,
-			    "%s reports that node %llu is shunned, and this "
+			    "%s reports that node %llu is isolated, and this "
 			    "command would end its isolation: list that node "
-			    "too, or run `quorate member unshun` first; if you "
+			    "too, or run `quorate member unisolate` first; if you "
 			    "distrust that server, leave it out of --server",
 			    server,
 			    (unsigned long long)output_number(row, "id"));
@@ -153,7 +153,7 @@ static enum code send_out(
 	for (size_t i = 0; i < client_servers(o->client); i++)
 		buf_printf(&why, "%s%s", i > 0 ? "; " : "",
 		    o->servers[i].took
-			? "accepted only by a node that is to be shunned"
+			? "accepted only by a node that is to be isolated"
 			: o->servers[i].why.text);
 	rc = err_set(e, E_UNAVAILABLE,
 	    "the command did not take effect on any node: %.*s", (int)why.len,
@@ -189,7 +189,7 @@ static enum code check_list(
 	if (left > voters / 2)
 		return E_OK;
 	return err_set(e, E_CONFLICT,
-	    "shunning would leave no majority of the %zu voters; see "
+	    "the isolation would leave no majority of the %zu voters; see "
 	    "docs/runbooks/compromised-node.md",
 	    voters);
 }

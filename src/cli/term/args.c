@@ -17,6 +17,9 @@ const struct cli_option cli_globals[] = {
 	"~/.config/quorate)",
 	CLI_PLAIN},
     {"-o", "table|json", "output format (also --output)", CLI_PLAIN},
+    {"--verbose", NULL,
+	"also show details, such as what was verified and the signed fields",
+	CLI_PLAIN},
     {"--help", NULL, "show this help (also -h)", CLI_PLAIN},
     {0},
 };
@@ -39,12 +42,17 @@ const struct cli_option *cli_option_from(const struct cli_option *row)
 	return row->name != NULL ? row : NULL;
 }
 
+const struct cli_option *cli_option_meant(const struct cli_option *row)
+{
+	return row->kind == CLI_FORMER ? row - 1 : row;
+}
+
 static const struct cli_option *find_option(
     const struct cli_option *rows, const char *name, size_t len)
 {
 	CLI_EACH_OPTION(o, rows)
 		if (strlen(o->name) == len && strncmp(o->name, name, len) == 0)
-			return o;
+			return cli_option_meant(o);
 	return NULL;
 }
 
@@ -288,6 +296,12 @@ enum code cli_list(const struct cli_args *a, const char *name, struct span *out,
 			out[(*n)++] = item;
 		}
 	return E_OK;
+}
+
+bool cli_means_all(const struct span *list, size_t n)
+{
+	return n == 1 &&
+	       (span_eq_str(list[0], "all") || span_eq_str(list[0], "any"));
 }
 
 enum code cli_form(struct cli_args *a, bool pem, struct err *e)

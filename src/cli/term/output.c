@@ -6,6 +6,7 @@
 
 #include "base/fs.h"
 #include "base/unicode.h"
+#include "cli/term/headings.h"
 #include "cli/term/look.h"
 #include "cli/term/terminal.h"
 
@@ -33,9 +34,9 @@ struct layout {
 	size_t widths[COLUMNS_MAX], n, room;
 };
 
-static size_t width_of(const json_t *rows, const struct column *c)
+static size_t width_of(FILE *f, const json_t *rows, const struct column *c)
 {
-	size_t width = strlen(c->title);
+	size_t width = strlen(headings_for(f, c->title));
 	struct buf cell;
 
 	buf_init(&cell);
@@ -75,7 +76,7 @@ static void lay_out(
 	for (l->n = 0; l->n < COLUMNS_MAX && columns[l->n].title != NULL;
 	     l->n++) {
 		l->columns[l->n] = &columns[l->n];
-		l->widths[l->n] = width_of(rows, &columns[l->n]);
+		l->widths[l->n] = width_of(f, rows, &columns[l->n]);
 	}
 	do {
 		total = 0;
@@ -138,7 +139,7 @@ static void print_row(FILE *f, const struct layout *l, const json_t *row)
 
 		buf_clear(&cell);
 		if (row == NULL)
-			buf_add_str(&cell, k->title);
+			buf_add_str(&cell, headings_for(f, k->title));
 		else
 			look_add(&cell, field_of(row, k->field), k->look);
 		print_cell(f, l, at, c, &cell,
@@ -166,12 +167,12 @@ void output_fields(FILE *f, const json_t *o, const struct column *columns)
 
 	buf_init(&cell);
 	for (const struct column *c = columns; c->title != NULL; c++)
-		if (strlen(c->title) > width)
-			width = strlen(c->title);
+		if (strlen(headings_for(f, c->title)) > width)
+			width = strlen(headings_for(f, c->title));
 	for (const struct column *c = columns; c->title != NULL; c++) {
 		buf_clear(&cell);
 		look_add(&cell, field_of(o, c->field), c->look);
-		fprintf(f, "%-*s  ", (int)width, c->title);
+		fprintf(f, "%-*s  ", (int)width, headings_for(f, c->title));
 		print_cell(
 		    f, &l, width + GAP, 0, &cell, ink_of(&cell, c->look));
 	}

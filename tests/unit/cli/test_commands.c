@@ -521,7 +521,7 @@ TEST(only_who_is_named_is_shunned)
 	}
 	/* A list replaces the one before. */
 	desk_expect("member shun 2", EXIT_FAILED,
-	    "node 3 is shunned, and this command would end its isolation");
+	    "node 3 is isolated, and this command would end its isolation");
 }
 
 /* The shunned one's word for it is none. */
@@ -542,7 +542,7 @@ TEST(somebody_else_must_take_it)
 
 	desk_serve(itself);
 	desk_expect("member shun 2", EXIT_FAILED,
-	    "accepted only by a node that is to be shunned");
+	    "accepted only by a node that is to be isolated");
 	desk_serve(refuses);
 	desk_expect("member shun 2", EXIT_FAILED, "no majority");
 }

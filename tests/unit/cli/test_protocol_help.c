@@ -10,7 +10,7 @@ static const char *door_help(void)
 
 	while (strcmp(c->verb, "set") != 0)
 		c++;
-	for (o = c->options; strcmp(o->name, "--door") != 0; o++)
+	for (o = c->options; strcmp(o->name, "--protocol") != 0; o++)
 		continue;
 	return o->help;
 }
@@ -21,5 +21,5 @@ TEST(the_help_of_profile_set_lists_every_enrollment_protocol)
 
 	names[strlen(names) - strlen(", ")] = '\0';
 	if (strstr(door_help(), names) == NULL)
-		fail_msg("the help of --door does not list %s", names);
+		fail_msg("the help of --protocol does not list %s", names);
 }

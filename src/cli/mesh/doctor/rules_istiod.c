@@ -176,7 +176,8 @@ static bool check_profile(struct exam *x, struct proxy *p, const char *host)
 	if (profile->doors == 0 && ca_profile_is_in(profile, c->name))
 		return true;
 	findings_find(x->r, &p->s, &elsewhere,
-	    "The profile istiod has --door or omits cluster %.*s, so the node "
+	    "The profile istiod has --protocol or omits cluster %.*s, so the "
+	    "node "
 	    "does not renew the Secret istiod-tls.",
 	    SPAN_ARG(c->name));
 	return false;

@@ -324,7 +324,8 @@ static bool review_profile(const struct plan *p)
 
 	if (!safe)
 		plan_note(p,
-		    "the profile istiod has --door, or its first account is "
+		    "the profile istiod has --protocol, or its first account "
+		    "is "
 		    "not "
 		    "in namespace %s, so the node would not fill istiod-tls "
 		    "there. Step 6 needs that",
