@@ -14,7 +14,7 @@
 
 const struct cli_family cli_families[] = {
     {cli_status, TASK_DAILY,
-	"show the members, the leader, the quorum and alarms"},
+	"say whether the trust domain is healthy, and what to do"},
     {cli_doctor, TASK_DAILY,
 	"check that a cluster's Istio mesh uses quorate correctly"},
     {cli_cert, TASK_DAILY, "list, find, show and import certificates"},

@@ -3,9 +3,7 @@
  * or clusters run when that command is repeated. */
 #include "cli/approval/afterwards.h"
 
-#include "ca/model/names.h"
 #include "ca/model/scopes.h"
-#include "cli/certs/certs.h"
 #include "cli/certs/imported.h"
 #include "cli/certs/revoke_wait.h"
 #include "cli/cmd/issuer_share.h"
@@ -31,18 +29,6 @@ enum code afterwards_excuse(
 
 /* ---- Revocations ---- */
 
-/* A block alone counts no certificates, so a misspelled name needs a look. */
-static bool matched_nothing(struct session *s, const struct ca_revoke *r)
-{
-	struct ca_select scope = {.ns = r->what};
-
-	if (!scope_is_kind(r->by))
-		return s->revoked + s->revoked_before == 0 && !s->revoking;
-	if (r->by == CA_REVOKE_CLUSTER || !name_is_label(r->what))
-		scope.cluster = name_next_part(&scope.ns, '/');
-	return certs_none(s, &scope);
-}
-
 static void tell_revoked(struct afterwards *w, const struct ca_revoke *r)
 {
 	const struct session *s = w->s;
@@ -50,13 +36,8 @@ static void tell_revoked(struct afterwards *w, const struct ca_revoke *r)
 	json_set(w->json, "revoked", json_u64(s->revoked));
 	json_set(w->json, "revoked_before", json_u64(s->revoked_before));
 	json_set(w->json, "revoking", json_boolean(s->revoking));
-	w->nobody = matched_nothing(w->s, r);
-	if (w->nobody)
-		output_error(s->err,
-		    "warning: no unexpired certificate matched. Check "
-		    "the spelling with `quorate cert list`.");
-	if (scope_is_kind(r->by))
-		return; /* a block alone */
+	if (scope_is_kind(r->by) || w->nobody)
+		return;
 	revoke_tell_count(w->words, s);
 	(void)fputs(
 	    s->revoking ? "; the rest are being revoked.\n" : ".\n", w->words);

@@ -13,7 +13,7 @@ struct afterwards {
 	bool wait;      /* until every node publishes the change */
 	bool strict;    /* `submit` has --wait itself, and exits as the command
 			   would */
-	bool nobody;    /* out: a revocation matched no certificate */
+	bool nobody;    /* a revocation matched no certificate */
 	bool again;     /* an earlier `submit` had it applied */
 	bool in_effect; /* it changes nothing, so it was not sent */
 	bool warned;    /* of nodes that lack an issuer's revocation */

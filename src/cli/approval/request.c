@@ -8,6 +8,7 @@
 #include "cli/session/address.h"
 #include "cli/session/deliver.h"
 #include "cli/session/local.h"
+#include "cli/session/signers.h"
 #include "wire/describe.h"
 
 void request_free(struct request *r)
@@ -47,32 +48,12 @@ uint32_t request_wanted(const struct request *r)
 enum code request_check_signer(
     const struct request *r, struct span spki, struct err *e)
 {
-	const struct ca_operator *o = ca_view_operator(r->v, spki);
-	uint32_t roles = ca_roles_for(request_envelope(r));
-
-	if (o == NULL)
-		return err_set(
-		    e, E_DENIED, "it is not from a registered operator");
-	if (o->removed)
-		return err_set(e, E_DENIED, "operator %.*s was removed",
-		    SPAN_ARG(o->name));
-	if ((o->roles & roles) == 0)
-		return err_set(e, E_DENIED,
-		    "operator %.*s does not have the role admin%s",
-		    SPAN_ARG(o->name),
-		    (roles & CA_ROLE_REVOKER) != 0 ? " or revoker" : "");
-	return E_OK;
+	return signers_check(r->v, request_envelope(r), spki, e);
 }
 
 size_t request_signatures(const struct request *r)
 {
-	const struct ca_envelope *env = request_envelope(r);
-	size_t n = 0;
-
-	for (size_t i = 0; i < env->signatures_n; i++)
-		n += request_check_signer(r, env->signatures[i].spki, NULL) ==
-		     E_OK;
-	return n;
+	return signers_count(r->v, request_envelope(r));
 }
 
 /* Of every part before any is sent, so that none is applied alone. */
@@ -199,7 +180,8 @@ static enum code ask_nodes(struct request *r, struct session *s, struct err *e)
 	if (rc == E_OK && deliver_takes(env->commands, env->commands_n))
 		rc = deliver_begin(s, e);
 	if (rc == E_OK && s->local != NULL)
-		local_warn(s);
+		(to != NULL || s->args->command == cli_sign ? local_warn
+							    : local_check)(s);
 	if (rc == E_OK)
 		rc = session_trust(s, &r->v, e);
 	return rc == E_OK ? check(r, s, e) : rc;

@@ -9,11 +9,12 @@
 
 #include "base/clock.h"
 #include "base/fs.h"
-#include "cli/approval/request.h"
+#include "cli/approval/review.h"
 #include "cli/certs/revoke_idle.h"
 #include "cli/session/order_optional.h"
 #include "cli/session/replaced.h"
 #include "cli/session/servers_expected.h"
+#include "cli/session/signers.h"
 #include "cli/term/output.h"
 #include "cli/term/shell_word.h"
 #include "json/json.h"
@@ -80,24 +81,6 @@ static enum code check_still_optional(
 	    path);
 }
 
-static void print_request(
-    FILE *f, const struct request *r, const struct session *s)
-{
-	static const struct column fields[] = {{"COMMAND", "command", AS_IS},
-	    {"FIELD", "field", AS_IS}, {"VALUE", "value", AS_IS},
-	    {NULL, NULL, 0}};
-
-	if (request_is_in_effect(r, s))
-		(void)fputs("This is already in effect, so approving it is "
-			    "optional.\n\n",
-		    f);
-	output_table(f, r->acts, REQUEST_COLUMNS);
-	(void)fputs("\nYour signature covers these fields:\n", f);
-	output_table(f, r->fields, fields);
-	(void)fprintf(f, "\n%zu of %u signatures.\n", request_signatures(r),
-	    request_wanted(r));
-}
-
 static enum code sign_part(const struct request *r, struct order_part *p,
     const struct session *s, const char *path, struct err *e)
 {
@@ -107,15 +90,15 @@ static enum code sign_part(const struct request *r, struct order_part *p,
 	if (rc == E_OK &&
 	    (rc = request_check_signer(r, buf_span(&spki), e)) != E_OK)
 		(void)err_wrap(e, rc,
-		    "your signature would not count, so an administrator must "
+		    "your signature would not count, so one of the %s must "
 		    "sign %s",
-		    path);
+		    signers_role(&p->env), path);
 	for (size_t i = 0; rc == E_OK && i < p->env.signatures_n; i++)
 		if (span_eq(p->env.signatures[i].spki, buf_span(&spki)))
 			rc = err_set(e, E_EXISTS,
-			    "%s already has your signature: another "
-			    "administrator must sign it",
-			    path);
+			    "%s already has your signature: another of the %s "
+			    "must sign it",
+			    path, signers_role(&p->env));
 	if (rc == E_OK)
 		rc = pki_envelope_add(&msg, s->key, &p->env, e);
 	if (rc == E_OK)
@@ -207,14 +190,10 @@ static enum code run(struct cli_args *a, struct err *e)
 		rc = check_not_postdated(&r.file, e);
 	if (rc == E_OK)
 		rc = check_still_optional(s, &r, path, e);
-	if (rc == E_OK && a->form != FORM_JSON && request_is_recovery(&r))
-		recovery_print_request(
-		    a->out, &r.recovery, s, request_envelope(&r));
 	if (rc == E_OK && a->form != FORM_JSON)
-		print_request(a->out, &r, s);
-	if (rc == E_OK)
-		replaced_warn(a->form == FORM_JSON ? a->err : a->out, r.v,
-		    request_envelope(&r)->commands,
+		review_print(a->out, s, &r);
+	else if (rc == E_OK)
+		replaced_warn(a->err, r.v, request_envelope(&r)->commands,
 		    request_envelope(&r)->commands_n);
 	if (rc == E_OK && yes)
 		rc = add_signature(&r, s, path, real, e);

@@ -5,15 +5,16 @@
 #include "ca/apply/address.h"
 #include "ca/apply/rebase.h"
 #include "cli/approval/afterwards.h"
+#include "cli/approval/recheck.h"
 #include "cli/certs/enforcement.h"
 #include "cli/certs/lift.h"
+#include "cli/certs/revoke_answer.h"
 #include "cli/certs/revoke_deny.h"
 #include "cli/certs/revoke_idle.h"
 #include "cli/certs/revoke_wait.h"
+#include "cli/roots/rotation.h"
 #include "cli/session/address.h"
 #include "cli/session/deliver.h"
-#include "cli/session/left.h"
-#include "cli/session/precheck.h"
 #include "cli/session/shun.h"
 #include "cli/term/output.h"
 #include "json/json.h"
@@ -134,16 +135,14 @@ static enum code confirm_in_effect(struct afterwards *w, struct err *e)
 static enum code tell_unlogged(
     struct cli_args *a, const struct afterwards *w, struct err *e)
 {
-	enum code rc;
+	enum code rc = E_OK;
 
 	if (a->form == FORM_JSON) {
 		rc = output_pack(a, e, "{s:O, s:n, s:b, s:O, s:O*}", "orders",
 		    w->r->acts, "index", "logged", false, "nodes",
 		    w->s->delivery, "enforcement", w->s->enforcement);
 	} else {
-		output_table(a->out, w->r->acts, REQUEST_COLUMNS);
-		(void)fputc('\n', a->out);
-		rc = deliver_print_unlogged(a, w->s, e);
+		deliver_print(a->out, w->s);
 	}
 	return rc == E_OK && w->wait
 		   ? afterwards_excuse(w, revoke_wait_unlogged(e), e)
@@ -182,14 +181,13 @@ static enum code finish_in_json(
 static enum code finish_in_words(
     struct cli_args *a, struct afterwards *w, struct err *e)
 {
-	output_table(a->out, w->r->acts, REQUEST_COLUMNS);
 	if (w->in_effect)
 		(void)fputs(
-		    "\nThis is already in effect, so nothing was logged.\n",
+		    "This is already in effect, so nothing was logged.\n",
 		    a->out);
 	else
 		(void)fprintf(a->out,
-		    "\nThe approval request was %sapplied (log index %llu).\n",
+		    "The approval request was %sapplied (log index %llu).\n",
 		    is_repeat(w) ? "already " : "",
 		    (unsigned long long)w->index);
 	deliver_print(a->out, w->s);
@@ -219,10 +217,6 @@ static enum code finish_lift(
 		w->s->delivery = NULL;
 		return finish(a, w, e);
 	}
-	if (a->form != FORM_JSON && w->index != 0) {
-		output_table(a->out, w->r->acts, REQUEST_COLUMNS);
-		(void)fputc('\n', a->out);
-	}
 	rc = lift_finish(a, w->s, request_envelope(w->r)->commands, w->index,
 	    json_pack("{s:O}", "orders", w->r->acts), e);
 	return rc == E_OK && waited != E_OK
@@ -238,6 +232,44 @@ static const struct ca_revoke *block_of(
 	const struct ca_envelope *env = request_envelope(r);
 
 	return revoke_deny_block(s, env->commands, env->commands_n);
+}
+
+/* The first lines, for a revocation or a lift. */
+static void answer(struct cli_args *a, struct afterwards *w)
+{
+	const struct ca_envelope *env = request_envelope(w->r);
+	struct revoke_answer r = {
+	    env->commands, env->commands_n, w->index, false, a->operands[0]};
+	bool words = a->form != FORM_JSON;
+
+	if (env->commands->kind == CA_ADMIN_LIFT_BLOCK && words &&
+	    w->s->delivery == NULL)
+		(void)revoke_answer_held(
+		    a->out, w->s, &env->commands->u.revoke);
+	if (env->commands->kind != CA_ADMIN_REVOKE)
+		return;
+	w->nobody = r.nobody = !w->again && revoke_answer_is_nobody(w->s, &r);
+	if (words || r.nobody)
+		revoke_answer_print(words ? a->out : a->err, w->s, &r);
+}
+
+static enum code tell(
+    struct cli_args *a, struct afterwards *w, bool lifts, struct err *e)
+{
+	bool lacking = lifts && !lift_is_everywhere(w->s);
+	enum code rc;
+
+	answer(a, w);
+	rc = lacking         ? finish_lift(a, w, e)
+	     : w->index == 0 ? tell_unlogged(a, w, e)
+			     : finish(a, w, e);
+	if (a->form == FORM_JSON)
+		return rc;
+	if (!w->nobody)
+		enforcement_print(a->out, w->s);
+	(void)fputc('\n', a->out);
+	output_table(a->out, w->r->acts, REQUEST_COLUMNS);
+	return rc;
 }
 
 static enum code submit(struct cli_args *a, struct session *s,
@@ -263,19 +295,11 @@ static enum code submit(struct cli_args *a, struct session *s,
 	if (rc == E_OK)
 		enforcement_follow(s, request_envelope(r)->commands,
 		    request_envelope(r)->commands_n, w.index);
-	if (rc != E_OK && !lifts)
+	if (rc == E_OK)
+		rc = tell(a, &w, lifts, e);
+	else if (!lifts)
 		deliver_print(a->err, s);
-	else if (rc != E_OK)
-		s->delivery = NULL;
-	else if (lifts && !lift_is_everywhere(s))
-		rc = finish_lift(a, &w, e);
-	else if (w.index == 0)
-		rc = tell_unlogged(a, &w, e);
-	else
-		rc = finish(a, &w, e);
-	if (a->form != FORM_JSON && !w.nobody)
-		enforcement_print(a->out, s);
-	if (w.strict && w.nobody)
+	if (w.strict && w.nobody && w.index != 0)
 		a->exit = EXIT_NOBODY;
 	if (rc == E_OK && !denied)
 		a->exit = EXIT_FAILED;
@@ -300,11 +324,8 @@ static enum code dispatch(
 	if ((rc = revoke_deny_usage(
 		 s, p->env.commands, p->env.commands_n, e)) != E_OK)
 		return rc;
-	if (!r->logged &&
-	    ((rc = left_after(s, r->v, &p->env, e)) != E_OK ||
-		(rc = precheck(s, p->env.commands, p->env.commands_n,
-		     p->env.chain, e)) != E_OK))
-		return rc;
+	if (!r->logged && (rc = recheck(s, r, ROTATION_WAIT_S, e)) != E_OK)
+		return err_wrap(e, rc, "not submitted");
 	/* A node without a quorum may not know a signer whom the others count.
 	 */
 	if (!r->logged &&

@@ -1,7 +1,9 @@
 /* blocked.c -- quorate blocked: who gets no new certificates. */
 #include "cli/session/local.h"
+#include "cli/session/others.h"
 #include "cli/session/unlogged.h"
 #include "cli/term/output.h"
+#include "cli/term/terminal.h"
 
 static const struct column rows[] = {
     {"KIND", "kind", AS_IS},
@@ -66,6 +68,17 @@ static enum code print_blocks(
 	    "No workload or pod is blocked.", e);
 }
 
+/* Such a workload is not blocked, and still refused.  A script that reads the
+ * table gets this on standard error. */
+static void print_held(const struct cli_args *a, struct session *s)
+{
+	json_t *held;
+
+	if (a->form == FORM_TABLE &&
+	    others_held_rules(s, NULL, &held, NULL) == E_OK)
+		others_print_held(terminal_is(a->out) ? a->out : a->err, held);
+}
+
 static enum code run_list(struct cli_args *a, struct err *e)
 {
 	struct session *s;
@@ -80,6 +93,7 @@ static enum code run_list(struct cli_args *a, struct err *e)
 	if ((rc = unlogged_revocations(s, &journal, e)) != E_OK ||
 	    (rc = session_get(s, path, &o, e)) != E_OK)
 		return rc;
+	print_held(a, s);
 	return print_blocks(a, json_object_get(o, "blocks"),
 	    json_object_get(journal, "blocks"), e);
 }

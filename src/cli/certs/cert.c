@@ -5,20 +5,15 @@
 
 #include "base/clock.h"
 #include "base/text.h"
-#include "base/url.h"
 #include "base/values.h"
 #include "ca/apply/upgrade.h"
-#include "cli/certs/cert_filter.h"
+#include "cli/certs/cert_pages.h"
 #include "cli/certs/enforcement.h"
 #include "cli/certs/imported.h"
 #include "cli/session/local.h"
-#include "cli/session/unlogged.h"
 #include "cli/term/look.h"
 #include "cli/term/output.h"
 #include "cli/term/output_csv.h"
-#include "cli/term/terminal.h"
-
-#define PAGE 1000
 
 static const struct column rows[] = {
     {"ISSUED (UTC)", "time", AS_TIME},
@@ -129,7 +124,7 @@ static void add_offline_state(json_t *cert)
 		json_object_del(cert, "time");
 }
 
-static json_t *first_name(const json_t *cert)
+json_t *certs_first_name(const json_t *cert)
 {
 	static const char *const kinds[] = {
 	    "uri", "dns", "ip", "emails", "names"};
@@ -196,7 +191,7 @@ static void add_state(json_t *cert)
 	uint64_t end_s = seconds_of(cert, "not_after");
 	char left[LOOK_SIZE];
 
-	json_object_set(cert, "who", first_name(cert));
+	json_object_set(cert, "who", certs_first_name(cert));
 	if (json_is_true(json_object_get(cert, "imported")))
 		add_imported(cert);
 	add_offline_state(cert);
@@ -210,119 +205,9 @@ static void add_state(json_t *cert)
 
 /* ---- list and find ---- */
 
-/* Which, and how many. */
-struct page {
-	struct ca_select select;
-	struct buf identity;
-	struct span machine, pod, pod_uid; /* empty: any */
-	bool back;                         /* the newest first */
-	bool revocable, with_imported;
-	struct cert_filter filter;
-	uint64_t at, limit;
-	char cursor[32];       /* of a search; empty: it begins at `at` */
-	uint64_t pruned;       /* as the last answer said */
-	struct output_csv csv; /* f NULL: the certificates are kept */
-};
-
-static void add_filter(struct buf *path, const struct page *p)
-{
-	select_query(path, &p->select);
-	cert_filter_query(path, &p->filter);
-	if (p->identity.len > 0)
-		url_query_add(
-		    path, "identity", span_str((const char *)p->identity.p));
-	if (p->machine.len > 0)
-		url_query_add(path, "machine", p->machine);
-	if (p->pod.len > 0)
-		url_query_add(path, "pod", p->pod);
-	if (p->pod_uid.len > 0)
-		url_query_add(path, "pod_uid", p->pod_uid);
-}
-
-/* A node of 1.0 ignores what it does not know, and would list too much. */
-static enum code check_understood(
-    struct session *s, const struct page *p, const json_t *o, struct err *e)
-{
-	const char *option =
-	    p->with_imported ? "--include-imported" : p->filter.given;
-
-	if (option == NULL || json_is_boolean(json_object_get(o, "incomplete")))
-		return E_OK;
-	return err_set(e, E_UNSUPPORTED,
-	    "%s runs quorate 1.0, which does not support %s: ask an upgraded "
-	    "node with --server",
-	    client_answered(s->client), option);
-}
-
-/* One page onto all; *more: that was not the last. */
-static enum code get_page(
-    struct session *s, struct page *p, bool *more, json_t *all, struct err *e)
-{
-	json_t *o = NULL;
-	struct buf path;
-	enum code rc;
-
-	buf_init(&path);
-	buf_printf(&path, "/v1/certs?consistency=%s&limit=%llu&%s=%llu%s",
-	    session_consistency(s),
-	    (unsigned long long)(p->limit < PAGE ? p->limit : PAGE),
-	    p->back ? "before" : "after", (unsigned long long)p->at,
-	    p->revocable ? "&revocable=yes" : "");
-	if (p->back && !p->revocable)
-		url_query_add(&path, "cursor",
-		    span_str(p->cursor[0] != '\0' ? p->cursor : "start"));
-	buf_add_str(&path, p->with_imported ? "&origin=all" : "");
-	buf_add_str(&path, p->identity.len > 0 ? "&converted=yes" : "");
-	add_filter(&path, p);
-	buf_add_u8(&path, 0);
-	rc = buf_check(&path, e);
-	if (rc == E_OK)
-		rc = session_why(s,
-		    client_get_json(s->client, (const char *)path.p, &o, e), e);
-	if (rc == E_OK && (rc = check_understood(s, p, o, e)) == E_OK) {
-		json_array_extend(all, json_object_get(o, "certs"));
-		snprintf(p->cursor, sizeof(p->cursor), "%s",
-		    output_string(o, "cursor"));
-		p->pruned = output_number(o, "pruned");
-		p->at = output_number(o, "next");
-		*more = json_is_integer(json_object_get(o, "next"));
-	}
-	json_decref(o);
-	buf_free(&path);
-	return rc;
-}
-
-/* Adds the journal's certificates, newest first.  One more than the limit shows
- * that there are more. */
-static enum code get_journaled(
-    struct session *s, const struct page *p, json_t *all, struct err *e)
-{
-	uint64_t most = p->limit + (p->limit < UINT64_MAX);
-	struct buf filter = {0};
-	json_t *certs = NULL;
-	enum code rc;
-
-	add_filter(&filter, p);
-	rc = buf_check(&filter, e);
-	if (rc == E_OK)
-		rc = unlogged_certs(s, buf_span(&filter), most, &certs, e);
-	buf_free(&filter);
-	for (size_t i = json_array_size(certs);
-	     rc == E_OK && i > 0 && json_array_size(all) < most; i--) {
-		json_t *cert = json_array_get(certs, i - 1);
-
-		if ((!p->revocable || certs_is_valid(cert)) &&
-		    json_array_append(all, cert) != 0)
-			rc = err_nomem(e);
-	}
-	return rc;
-}
-
-/* Empties the list: a million certificates would not fit in memory. */
-static enum code print_csv(struct page *p, json_t *certs, struct err *e)
+static enum code print_csv(void *csv, json_t *certs, struct err *e)
 {
 	json_t *cert;
-	enum code rc;
 	size_t i;
 
 	json_array_foreach(certs, i, cert)
@@ -331,80 +216,7 @@ static enum code print_csv(struct page *p, json_t *certs, struct err *e)
 		if (!json_is_integer(json_object_get(cert, "index")))
 			json_object_del(cert, "time");
 	}
-	rc = output_csv_rows(&p->csv, certs, e);
-	json_array_clear(certs);
-	return rc;
-}
-
-static enum code get_all(
-    struct session *s, struct page *p, bool *more, json_t *all, struct err *e)
-{
-	uint64_t limit = p->limit;
-	enum code rc = p->back ? get_journaled(s, p, all, e) : E_OK;
-
-	*more = true;
-	while (rc == E_OK && *more && json_array_size(all) <= limit) {
-		/* one more than is wanted: so it is known whether there is */
-		p->limit = limit - json_array_size(all);
-		p->limit += p->limit < UINT64_MAX;
-		rc = get_page(s, p, more, all, e);
-		if (rc == E_OK && p->csv.f != NULL && limit == UINT64_MAX)
-			rc = print_csv(p, all, e);
-		else
-			terminal_waits("reading the log");
-	}
-	terminal_waited();
-	*more = json_array_size(all) > limit;
-	if (*more)
-		json_array_remove(all, limit);
-	return rc;
-}
-
-static enum code get_revocable(struct session *s,
-    const struct ca_select *select, uint64_t limit, json_t **out, struct err *e)
-{
-	struct page p = {.select = *select,
-	    .revocable = true,
-	    .back = true,
-	    .at = UINT64_MAX,
-	    .limit = limit};
-	enum code rc = session_keep(s, *out = json_array(), e);
-	bool more;
-
-	return rc == E_OK ? get_all(s, &p, &more, *out, e) : rc;
-}
-
-enum code certs_get(struct session *s, const struct ca_select *select,
-    json_t **out, struct err *e)
-{
-	return get_revocable(s, select, UINT64_MAX, out, e);
-}
-
-bool certs_none(struct session *s, const struct ca_select *select)
-{
-	struct err ignored = {0};
-	json_t *certs;
-
-	return get_revocable(s, select, 1, &certs, &ignored) == E_OK &&
-	       json_array_size(certs) == 0;
-}
-
-enum code certs_of_pod(
-    struct session *s, struct span uid, json_t **out, struct err *e)
-{
-	struct page p = {.pod_uid = uid, .limit = PAGE};
-	enum code rc = session_keep(s, *out = json_array(), e);
-	bool more = true;
-
-	/* A node of 1.0 ignores pod_uid, and would list the whole log. */
-	while (rc == E_OK && more) {
-		rc = get_page(s, &p, &more, *out, e);
-		if (json_array_size(*out) > 0 &&
-		    json_object_get(json_array_get(*out, 0), "shared") == NULL)
-			return json_array_clear(*out) == 0 ? rc : err_nomem(e);
-	}
-	p.limit = UINT64_MAX;
-	return rc == E_OK ? get_journaled(s, &p, *out, e) : rc;
+	return output_csv_rows(csv, certs, e);
 }
 
 /* JSON is in the log's order, whichever of them there are. */
@@ -434,7 +246,7 @@ enum code certs_print(
 }
 
 static enum code read_holders(
-    struct page *p, struct cli_args *a, struct session *s, struct err *e)
+    struct cert_pages *p, struct cli_args *a, struct session *s, struct err *e)
 {
 	const char *machine = cli_value(a, "--machine");
 	const char *pod = cli_value(a, "--pod");
@@ -454,7 +266,7 @@ static enum code read_holders(
 }
 
 static enum code read_page(
-    struct page *p, struct cli_args *a, struct session *s, struct err *e)
+    struct cert_pages *p, struct cli_args *a, struct session *s, struct err *e)
 {
 	const char *limit = cli_value(a, "--limit");
 	const char *after = cli_value(a, "--after");
@@ -468,8 +280,8 @@ static enum code read_page(
 	if (p->with_imported && !p->back)
 		return cli_usage(
 		    e, "--after cannot be combined with --include-imported");
-	if (a->form == FORM_CSV)
-		p->csv = (struct output_csv){.f = a->out, .columns = csv_certs};
+	p->prints = a->form == FORM_CSV;
+	p->take = p->prints ? print_csv : NULL;
 	if (limit != NULL)
 		rc = cli_number(limit, &p->limit, e);
 	if (rc == E_OK && after != NULL)
@@ -485,14 +297,14 @@ static enum code read_page(
 }
 
 static enum code print_list(
-    struct cli_args *a, struct page *p, json_t *all, struct err *e)
+    struct cli_args *a, struct cert_pages *p, json_t *all, struct err *e)
 {
 	static const char none[] = "No certificate in the log matches.";
 	json_t *shown;
 	enum code rc;
 
 	if (a->form == FORM_CSV)
-		return print_csv(p, all, e);
+		return print_csv(p->arg, all, e);
 	if (a->form == FORM_TABLE && p->filter.state == CERT_REVOKED) {
 		for (size_t i = 0; i < json_array_size(all); i++)
 			add_state(json_array_get(all, i));
@@ -507,7 +319,7 @@ static enum code print_list(
 
 /* What the list cannot have, for whoever would take it to be complete. */
 static void tell_limits(
-    const struct cli_args *a, const struct page *p, bool more)
+    const struct cli_args *a, const struct cert_pages *p, bool more)
 {
 	fflush(a->out);
 	if (more)
@@ -530,7 +342,8 @@ static void tell_limits(
 
 static enum code list_issued(struct cli_args *a, struct err *e)
 {
-	struct page p = {0};
+	struct output_csv csv = {.f = a->out, .columns = csv_certs};
+	struct cert_pages p = {.arg = &csv};
 	struct session *s;
 	bool more = false;
 	json_t *all;
@@ -541,7 +354,7 @@ static enum code list_issued(struct cli_args *a, struct err *e)
 		return rc;
 	if ((rc = read_page(&p, a, s, e)) == E_OK &&
 	    (rc = session_keep(s, all = json_array(), e)) == E_OK &&
-	    (rc = get_all(s, &p, &more, all, e)) == E_OK)
+	    (rc = cert_pages_get(s, &p, &more, all, e)) == E_OK)
 		rc = print_list(a, &p, all, e);
 	buf_free(&p.identity);
 	if (rc == E_OK)

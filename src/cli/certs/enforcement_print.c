@@ -45,6 +45,33 @@ static void print_why(FILE *f, const char *means, const json_t *row)
 	(void)fputs(".\n", f);
 }
 
+static bool is_alike(const json_t *a, const json_t *b)
+{
+	return json_equal(
+		   json_object_get(a, "crl"), json_object_get(b, "crl")) &&
+	       json_equal(json_object_get(a, "deny_rule"),
+		   json_object_get(b, "deny_rule"));
+}
+
+/* Names the clusters with the result of that row.  False: an earlier row has
+ * done that. */
+static bool print_clusters(FILE *f, const json_t *rows, size_t at)
+{
+	const json_t *row;
+	size_t i;
+
+	json_array_foreach(rows, i, row)
+	{
+		if (!is_alike(row, json_array_get(rows, at)))
+			continue;
+		if (i < at)
+			return false;
+		(void)fputs(i == at ? "  " : ", ", f);
+		output_text(f, output_string(row, "cluster"));
+	}
+	return true;
+}
+
 void enforcement_print(FILE *f, const struct session *s)
 {
 	const json_t *row;
@@ -59,8 +86,9 @@ void enforcement_print(FILE *f, const struct session *s)
 
 		if (json_is_null(crl) && json_is_null(deny))
 			return;
-		(void)fputs(i == 0 ? "Refused in each cluster:\n  " : "  ", f);
-		output_text(f, output_string(row, "cluster"));
+		(void)fputs(i == 0 ? "Refused in each cluster:\n" : "", f);
+		if (!print_clusters(f, s->enforcement, i))
+			continue;
 		(void)fprintf(f, ": %s.\n", summary(crl, deny));
 		if (!listed)
 			print_why(f, "CRL", crl);

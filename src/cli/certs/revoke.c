@@ -7,9 +7,11 @@
 #include "base/values.h"
 #include "ca/model/holders.h"
 #include "cli/certs/certs.h"
+#include "cli/certs/cutoff.h"
 #include "cli/certs/enforcement.h"
 #include "cli/certs/imported.h"
 #include "cli/certs/lift.h"
+#include "cli/certs/revoke_answer.h"
 #include "cli/certs/revoke_block.h"
 #include "cli/certs/revoke_deny.h"
 #include "cli/certs/revoke_idle.h"
@@ -189,9 +191,6 @@ static void tell_named(FILE *f, const struct session *s, const char *name)
 
 static void tell_nobody(FILE *f, enum ca_revoke_by by, const char *name)
 {
-	fputs("quorate: no unexpired certificate matched that name. Check the "
-	      "spelling with `quorate cert list`; --lift removes the block.\n",
-	    f);
 	if (by == CA_REVOKE_POD)
 		fputs(
 		    "In ambient mode, a pod has no certificate of its own, so "
@@ -204,13 +203,11 @@ static void tell_nobody(FILE *f, enum ca_revoke_by by, const char *name)
 		    f);
 }
 
-static void tell(struct cli_args *a, const struct session *s,
-    const struct ca_admin *cmd, const struct revoke_wait *waited,
-    uint64_t index)
+static void tell_logged(struct cli_args *a, const struct session *s,
+    const char *name, uint64_t index)
 {
+	const struct ca_admin *cmd = s->commands;
 	const struct ca_revoke *r = &cmd->u.revoke;
-	const char *name =
-	    a->operands_n > 0 ? a->operands[0] : (const char *)r->what.p;
 
 	if (scope_is_kind(r->by))
 		revoke_block_tell(a->out, cmd);
@@ -239,14 +236,33 @@ static void tell(struct cli_args *a, const struct session *s,
 		fprintf(a->out,
 		    "The remaining certificates are being revoked. Run the "
 		    "same command again to see whether that has finished.\n");
+}
+
+static void tell(struct cli_args *a, struct session *s,
+    const struct revoke_answer *answer, const struct revoke_wait *waited)
+{
+	const struct ca_revoke *r = &s->commands[0].u.revoke;
+	const char *name =
+	    a->operands_n > 0 ? a->operands[0] : (const char *)r->what.p;
+	bool lift = s->commands[0].kind == CA_ADMIN_LIFT_BLOCK;
+	/* Of a serial it is known that it has expired. */
+	bool unknown = answer->nobody && r->by != CA_REVOKE_SERIAL;
+
+	if (lift && revoke_answer_held(a->out, s, r))
+		return;
+	if (unknown || answer->index == 0 ||
+	    (!answer->nobody && revoke_answer_is_bad(s)))
+		revoke_answer_print(a->out, s, answer);
+	if (!unknown && answer->index != 0)
+		tell_logged(a, s, name, answer->index);
+	if (unknown && r->what.len > 0)
+		tell_nobody(a->out, r->by, name);
 	deliver_print(a->out, s);
-	if (a->exit == EXIT_DONE)
-		enforcement_print(a->out, s);
-	if (waited != NULL && a->exit == EXIT_DONE)
+	if (answer->nobody)
+		return;
+	enforcement_print(a->out, s);
+	if (waited != NULL)
 		revoke_wait_tell(a->out, waited);
-	if (a->exit == EXIT_NOBODY &&
-	    (r->what.len > 0 || revoke_block_given(a)))
-		tell_nobody(a->err, r->by, name);
 }
 
 /* Does the command end with a block in place? */
@@ -256,25 +272,19 @@ static bool blocks(const struct cli_args *a, const struct ca_revoke *r)
 	       (r->by != CA_REVOKE_MANY || revoke_block_given(a));
 }
 
-static enum code tell_unlogged(
-    struct cli_args *a, struct session *s, struct err *e)
+/* A script sees only the exit status 0, so a person gets the answer too. */
+static enum code tell_unlogged(struct cli_args *a, struct session *s,
+    const struct revoke_answer *answer, struct err *e)
 {
-	enum code rc = deliver_print_unlogged(a, s, e);
+	enum code rc = E_OK;
 
 	if (a->form != FORM_JSON)
-		enforcement_print(a->out, s);
+		tell(a, s, answer, NULL);
+	else if ((rc = deliver_pack_unlogged(a, s, e)) == E_OK && answer->nobody)
+		revoke_answer_print(a->err, s, answer);
 	if (rc != E_OK || cli_value(a, "--wait") == NULL)
 		return rc;
 	return revoke_wait_unlogged(e);
-}
-
-/* A block alone counts no certificates, so a misspelled name needs a look. */
-static bool matched_nothing(const struct cli_args *a, struct session *s,
-    const struct ca_select *selected)
-{
-	if (cli_flag(a, "--block-only"))
-		return certs_none(s, selected);
-	return s->revoked + s->revoked_before == 0 && !s->revoking;
 }
 
 static enum code submit_unless_idle(
@@ -307,6 +317,8 @@ static enum code submit_and_deny(
 	*denied = revoke_deny_end(&deny, rc, *index);
 	if (rc == E_OK)
 		enforcement_follow(s, s->commands, n, *index);
+	if (s->ordered)
+		cutoff_tell(s->err, s, s->commands, n);
 	if (s->ordered && cli_flag(s->args, "--kube-context"))
 		fputs("quorate: no deny rule is changed yet; give "
 		      "--kube-context to quorate submit.\n",
@@ -314,68 +326,89 @@ static enum code submit_and_deny(
 	return rc;
 }
 
+static enum code tell_lift(
+    struct cli_args *a, struct session *s, uint64_t index, struct err *e)
+{
+	return lift_finish(a, s, s->commands, index,
+	    json_pack("{s:b, s:b, s:i, s:i, s:b, s:b, s:i}", "lifted", true,
+		"blocked", false, "revoked", 0, "revoked_before", 0, "revoking",
+		false, "published_everywhere", false, "issuers", 0),
+	    e);
+}
+
+static enum code pack_logged(struct cli_args *a, const struct session *s,
+    uint64_t index, const struct revoke_wait *waited, struct err *e)
+{
+	return output_pack(a, e,
+	    "{s:I, s:b, s:b, s:I, s:I, s:b, s:b, s:I, s:O*, s:O*, s:O*, s:O*}",
+	    "index", (json_int_t)index, "lifted", cli_flag(a, "--lift"),
+	    "blocked", blocks(a, &s->commands[0].u.revoke), "revoked",
+	    (json_int_t)s->revoked, "revoked_before",
+	    (json_int_t)s->revoked_before, "revoking", s->revoking,
+	    "published_everywhere",
+	    waited != NULL && revoke_wait_is_complete(waited), "issuers",
+	    (json_int_t)s->issuers, "lacking",
+	    waited != NULL ? waited->lacking : NULL, "logged",
+	    s->delivery != NULL ? json_true() : NULL, "nodes", s->delivery,
+	    "enforcement", s->enforcement);
+}
+
+/* For a revocation that is logged.  w: NULL without --wait. */
+static enum code check_and_wait(struct session *s, uint64_t index,
+    struct revoke_wait *w, struct err *e)
+{
+	enum code rc = revoke_check_issuers(s, index, s->revoked_before > 0, e);
+
+	if (rc != E_OK || w == NULL)
+		return rc;
+	if (s->revoking)
+		return err_set(e, E_UNAVAILABLE,
+		    "%llu certificates are revoked, and the rest are still "
+		    "being revoked: run the same command again",
+		    (unsigned long long)s->revoked);
+	w->earlier = s->revoked_before > 0;
+	return revoke_wait(s, index, w, e);
+}
+
 static enum code submit_and_tell(struct cli_args *a, struct session *s,
-    const struct ca_select *selected, size_t commands, struct revoke_wait *w,
-    bool *denied, struct err *e)
+    size_t commands, struct revoke_wait *w, bool *denied, struct err *e)
 {
 	bool lift = s->commands[0].kind == CA_ADMIN_LIFT_BLOCK;
-	bool wait = cli_value(a, "--wait") != NULL;
-	uint64_t index = 0;
-	enum code rc = submit_and_deny(s, commands, &index, denied, e);
+	struct revoke_answer answer = {
+	    .commands = s->commands, .n = commands, .file = s->copy_to};
+	enum code rc = submit_and_deny(s, commands, &answer.index, denied, e);
 
-	w->earlier = s->revoked_before > 0;
 	if (rc == E_CONFLICT && commands > 1)
 		fputs(
 		    "quorate: nothing was blocked either; --block-only blocks "
 		    "without revoking.\n",
 		    a->err);
 	if (rc == E_OK && lift && !lift_is_everywhere(s))
-		return lift_finish(a, s, s->commands, index,
-		    json_pack("{s:b, s:b, s:i, s:i, s:b, s:b, s:i}", "lifted",
-			true, "blocked", false, "revoked", 0, "revoked_before",
-			0, "revoking", false, "published_everywhere", false,
-			"issuers", 0),
-		    e);
+		return tell_lift(a, s, answer.index, e);
 	if (rc != E_OK && lift)
 		return rc == E_NOTFOUND ? lift_point_elsewhere(s, s->commands, e)
 					: rc;
-	if (rc == E_OK && s->delivery != NULL && index == 0)
-		return tell_unlogged(a, s, e);
-	if (rc == E_OK && !lift)
-		rc = revoke_check_issuers(s, index, w->earlier, e);
-	if (rc == E_OK && wait && s->revoking)
-		rc = err_set(e, E_UNAVAILABLE,
-		    "%llu certificates are revoked, and the rest are still "
-		    "being revoked: run the same command again",
-		    (unsigned long long)s->revoked);
-	else if (rc == E_OK && wait)
-		rc = revoke_wait(s, index, w, e);
+	answer.nobody = rc == E_OK && !lift && revoke_answer_is_nobody(s, &answer);
+	if (rc == E_OK && s->delivery != NULL && answer.index == 0)
+		return tell_unlogged(a, s, &answer, e);
+	if (rc == E_OK && !lift &&
+	    (rc = check_and_wait(s, answer.index, w, e)) != E_OK &&
+	    (answer.nobody || revoke_answer_is_bad(s)))
+		revoke_answer_print(a->err, s, &answer);
 	if (rc != E_OK) {
 		deliver_print(a->err, s);
 		enforcement_print(a->err, s);
 		return rc;
 	}
-	if (!lift && matched_nothing(a, s, selected))
+	if (answer.nobody)
 		a->exit = EXIT_NOBODY;
 	if (a->form == FORM_JSON)
-		return output_pack(a, e,
-		    "{s:I, s:b, s:b, s:I, s:I, s:b, s:b, s:I, s:O*, s:O*, "
-		    "s:O*, s:O*}",
-		    "index", (json_int_t)index, "lifted", lift, "blocked",
-		    blocks(a, &s->commands[0].u.revoke), "revoked",
-		    (json_int_t)s->revoked, "revoked_before",
-		    (json_int_t)s->revoked_before, "revoking", s->revoking,
-		    "published_everywhere", wait && revoke_wait_is_complete(w),
-		    "issuers", (json_int_t)s->issuers, "lacking",
-		    wait ? w->lacking : NULL, "logged",
-		    s->delivery != NULL ? json_true() : NULL, "nodes",
-		    s->delivery, "enforcement", s->enforcement);
-	tell(a, s, s->commands, wait ? w : NULL, index);
+		return pack_logged(a, s, answer.index, w, e);
+	tell(a, s, &answer, w);
 	return E_OK;
 }
 
-static enum code submit(struct cli_args *a, struct session *s,
-    const struct ca_select *selected, struct err *e)
+static enum code submit(struct cli_args *a, struct session *s, struct err *e)
 {
 	char scope[SCOPE_LEN + 1];
 	size_t n = revoke_block_given(a) ? revoke_block_add(a, s, scope) : 1;
@@ -386,7 +419,8 @@ static enum code submit(struct cli_args *a, struct session *s,
 	enum code rc = cli_flag(a, "--lift") ? lift_prepare(s, &ids, e) : E_OK;
 
 	if (rc == E_OK)
-		rc = submit_and_tell(a, s, selected, n, &w, &denied, e);
+		rc = submit_and_tell(
+		    a, s, n, cli_flag(a, "--wait") ? &w : NULL, &denied, e);
 	if (rc == E_OK && !denied)
 		a->exit = EXIT_FAILED;
 	json_decref(w.lacking);
@@ -476,7 +510,7 @@ static enum code run(struct cli_args *a, struct err *e)
 	s->copy_to = cli_value(a, "--out");
 	rc = deliver_begin(s, e);
 	if (rc == E_OK && s->local != NULL)
-		local_warn(s);
+		(cli_flag(a, "--dry-run") ? local_warn : local_check)(s);
 	if (rc == E_OK && names_serial(a))
 		rc = imported_refuse_revocation(s, a->operands[0], e);
 	if (rc == E_OK)
@@ -492,7 +526,7 @@ static enum code run(struct cli_args *a, struct err *e)
 		revoke_block_warn(s, &r.many);
 	if (rc == E_OK)
 		rc = cli_flag(a, "--dry-run") ? try_many(a, s, &r.many, e)
-					      : submit(a, s, &r.many, e);
+					      : submit(a, s, e);
 	if (rc == E_OK && !cli_flag(a, "--lift") &&
 	    !cli_flag(a, "--block-only"))
 		imported_warn_unrevoked(s, &r);

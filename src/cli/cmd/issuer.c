@@ -234,6 +234,9 @@ const struct cli_command cli_issuer[] = {
 		"revocation reason, such as superseded (default: "
 		"cACompromise)",
 		CLI_PLAIN},
+	    {"--dry-run", NULL,
+		"change nothing; say which valid certificates would stop working",
+		CLI_PLAIN},
 	    ISSUER_NODE_OPTION, FORCE_OPTION, {0}},
 	.page = "docs/runbooks/compromised-node.md",
 	.examples = {{"Invalidate all that a compromised node signed, after "

@@ -1,10 +1,12 @@
 /* quorate issuer retire and revoke: acts on who may sign. */
 #include "cli/cmd/issuer_end.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "cli/certs/cutoff.h"
 #include "cli/session/left.h"
 #include "cli/term/output.h"
 #include "cli/term/reason.h"
@@ -93,6 +95,43 @@ static enum code end_some(struct session *s, const json_t *rows, size_t at,
 		   : rc;
 }
 
+/* Says what that cuts off, before anybody is asked for the root key. */
+static enum code preview(struct cli_args *a, struct session *s,
+    const json_t *rows, struct err *e)
+{
+	bool dry = cli_flag(a, "--dry-run");
+	size_t n = json_array_size(rows);
+	struct ca_admin *all = calloc(n + 1, sizeof(*all));
+	struct cutoff c = {0};
+	enum code rc = all != NULL ? E_OK : err_nomem(e);
+
+	for (size_t i = 0; rc == E_OK && i < n; i++) {
+		all[i].kind = CA_ADMIN_REVOKE_ISSUER;
+		rc = key_of(
+		    json_array_get(rows, i), all[i].u.revoke_issuer.issuer, e);
+	}
+	if (rc == E_OK && dry && a->form == FORM_JSON) {
+		if ((rc = cutoff_count(&c, s, all, n, e)) == E_OK)
+			rc = output_pack(a, e, "{s:b, s:I, s:b, s:O}", "dry_run",
+			    true, "certificates", (json_int_t)c.certs,
+			    "unlogged", c.unlogged, "holders", c.holders);
+	} else if (rc == E_OK) {
+		if (dry)
+			fprintf(a->out,
+			    "Dry run: issuer %s is not revoked. If it were:\n",
+			    output_string(json_array_get(rows, 0), "name"));
+		cutoff_tell(dry ? a->out : a->err, s, all, n);
+		if (dry)
+			fputs("To revoke it, which cannot be undone, leave out "
+			      "--dry-run. If its node is removed, restart those "
+			      "pods first.\n",
+			    a->out);
+	}
+	cutoff_free(&c);
+	free(all);
+	return rc;
+}
+
 static enum code end_all(struct cli_args *a, struct session *s,
     const json_t *rows, const char *state, struct err *e)
 {
@@ -107,6 +146,8 @@ static enum code end_all(struct cli_args *a, struct session *s,
 		rc = left_without_issuer(a, s, json_array_get(rows, i), e);
 	if (rc == E_OK && json_array_size(rows) > ENDED_MAX)
 		rc = err_set(e, E_INVAL, "more than %d issuers", ENDED_MAX);
+	if (rc == E_OK && !retire)
+		rc = preview(a, s, rows, e);
 	if (rc == E_OK && !retire)
 		rc = sign_crl(a, s, rows, &crl, last, &before, e);
 	for (size_t at = 0; rc == E_OK && at < json_array_size(rows); at += n) {
@@ -163,7 +204,8 @@ static enum code end_issuer(
 	if (rc == E_OK)
 		rc = view_issuers(view, a->operands[0], state, node, rows, e);
 	if (rc == E_OK)
-		rc = end_all(a, s, rows, state, e);
+		rc = cli_flag(a, "--dry-run") ? preview(a, s, rows, e)
+					      : end_all(a, s, rows, state, e);
 	json_decref(rows);
 	return rc;
 }

@@ -1,114 +1,18 @@
-/* quorate status: members, leader, indexes, head, alarms. */
+/* quorate status: the verdict on the trust domain, from all nodes that answer. */
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "cli/certs/stranded.h"
+#include "cli/cmd/status_print.h"
+#include "cli/session/current.h"
+#include "cli/session/others.h"
 #include "cli/term/leaf.h"
 #include "cli/term/output.h"
-#include "cli/session/current.h"
 #include "cli/term/terminal.h"
+#include "json/health.h"
 #include "json/json.h"
-
-static const struct column summary[] = {
-    {"trust domain", "trust_domain", AS_IS},
-    {"asked", "id", AS_IS},
-    {"cluster", "cluster", AS_IS},
-    {"role", "role", AS_IS},
-    {"leader", "leader", AS_IS},
-    {"term", "term", AS_IS},
-    {"quorum", "quorum", AS_IS},
-    {"committed", "commit", AS_IS},
-    {"applied", "applied", AS_IS},
-    {"tree size", "head.tree_size", AS_IS},
-    {"tree root", "head.root", AS_IS},
-    {"issued here", "issued", AS_IS},
-    {"up", "uptime_s", AS_AGE},
-    {"data check", "data_check.state", AS_IS},
-    {"last backup", "last_backup", AS_TIME},
-    {"confined", "confined", AS_IS},
-    {"seal key", "seal_key", AS_IS},
-    {"version", "version", AS_IS},
-    {"feature level", "level", AS_IS},
-    {NULL, NULL, 0},
-};
-
-static const struct column offline[] = {
-    {"offline since", "since", AS_TIME},
-    {"window closes", "closes", AS_TIME},
-    {"journaled certificates", "journaled", AS_IS},
-    {"journaled revocations", "revocations", AS_IS},
-    {"journal size", "journal_bytes", AS_BYTES},
-    {NULL, NULL, 0},
-};
-
-static const struct column intervals[] = {
-    {"ABSENT NODE", "node", AS_IS},
-    {"CLUSTER", "cluster", AS_IS},
-    {"LOG COMPLETE UNTIL (UTC)", "from", AS_TIME},
-    {"MAY ISSUE OFFLINE UNTIL", "until", AS_TIME},
-    {NULL, NULL, 0},
-};
-
-static const struct column members[] = {
-    {"NODE", "id", AS_IS},
-    {"CLUSTER", "cluster", AS_IS},
-    {"STATE", "state", AS_STATE},
-    {"LEADER", "leader", AS_IS},
-    {"REACHABLE", "reachable", AS_IS},
-    {"APPLIED", "applied", AS_IS},
-    {"TREE", "tree_size", SPARE},
-    {"ISSUING", "issuing", AS_IS},
-    {"CLOCK", "clock_offset_ms", AS_AGE_MS},
-    {"ADDRESS", "mesh_address", AS_IS},
-    {NULL, NULL, 0},
-};
-
-static const struct column crls[] = {
-    {"ISSUER", "issuer", AS_IS},
-    {"STATE", "state", AS_STATE},
-    {"CRL", "number", AS_IS},
-    {"ENTRIES", "entries", AS_IS},
-    {"AGE", "age_s", AS_AGE},
-    {"DUE", "due", AS_IS},
-    {NULL, NULL, 0},
-};
-
-static const struct column ends[] = {
-    {"WHAT ENDS", "what", AS_IS},
-    {"NAME", "name", AS_IS},
-    {"NODE", "node", AS_IS},
-    {"WHEN", "when", AS_IS},
-    {"AT (UTC)", "ends", AS_TIME},
-    {NULL, NULL, 0},
-};
-
-static const struct column hierarchy[] = {
-    {"HIERARCHY", "role", AS_IS},
-    {"OF ROOT", "of", AS_IS},
-    {"ANCHOR", "anchor", AS_IS},
-    {"EXPIRES (UTC)", "not_after", AS_TIME},
-    {"SUBJECT", "subject", AS_IS},
-    {NULL, NULL, 0},
-};
-
-static const struct column clients[] = {
-    {"CLIENTS", "who", AS_IS},
-    {"CONNECTIONS", "connections", AS_IS},
-    {"ROOM", "room", AS_IS},
-    {"HELD", "bytes", AS_BYTES},
-    {NULL, NULL, 0},
-};
-
-static size_t count_voters(const json_t *list)
-{
-	size_t i, n = 0;
-	json_t *one;
-
-	json_array_foreach(list, i, one) n +=
-	    strcmp(output_string(one, "state"), "voter") == 0;
-	return n;
-}
 
 /* Only its owner has the operator's certificate.  Nodes look at its key, and
  * not at its time, so nothing stops with it. */
@@ -126,105 +30,59 @@ static void add_own_end(json_t *o, const struct session *s)
 			0));
 }
 
-static void print_ends(FILE *f, json_t *rows)
+/* As health_of() takes it, with the `pods` that are probably still running. */
+static json_t *cut_off_json(const json_t *stranded)
 {
-	uint64_t now_s = clock_unix_ms() / 1000;
-	json_t *row;
+	json_t *pods = json_array(), *workloads = json_object(), *row, *o;
+	const char *until = "";
 	size_t i;
 
-	json_array_foreach(rows, i, row)
+	json_array_foreach(stranded, i, row)
 	{
-		char when[32];
-
-		time_text_from(
-		    when, now_s + output_number(row, "ends_in_s"), now_s);
-		json_object_set_new(row, "when", json_string(when));
+		if (json_is_true(json_object_get(row, "replaced")))
+			continue;
+		json_array_append(pods, row);
+		json_set(workloads, output_string(row, "workload"), json_true());
+		if (strcmp(output_string(row, "until"), until) > 0)
+			until = output_string(row, "until");
 	}
-	if (i == 0)
-		return;
-	fputc('\n', f);
-	output_table(f, rows, ends);
+	o = json_pack("{s:I, s:s, s:s, s:O}", "workloads",
+	    (json_int_t)json_object_size(workloads), "first",
+	    output_string(json_array_get(pods, 0), "workload"), "until", until,
+	    "pods", pods);
+	json_decref(workloads);
+	json_decref(pods);
+	return o;
 }
 
-static void print_offline(FILE *f, const json_t *o)
+/* Adds to one node's status what the others and the log know, and judges it. */
+static enum code judge(struct session *s, json_t *o, struct err *e)
 {
-	const json_t *open = json_object_get(o, "open_intervals");
+	struct err why = {0};
+	json_t *stranded = NULL;
+	enum code rc = others_add(s, o, "/v1/status", e);
 
-	if (output_string(o, "since")[0] != '\0' ||
-	    output_number(o, "journal_bytes") > 0) {
-		fputc('\n', f);
-		output_fields(f, o, offline);
+	if (!s->listed) /* the operator has chosen whom to ask */
+		json_object_del(o, "not_asked");
+	if (json_is_true(json_object_get(o, "quorum")) &&
+	    stranded_find(s, o, &stranded, &why) != E_OK) {
+		err_wrap(&why, why.code,
+		    "warning: it is not known which pods hold certificates of "
+		    "a revoked issuer");
+		output_error(s->err, why.text);
 	}
-	if (json_array_size(open) > 0) {
-		fputc('\n', f);
-		output_table(f, open, intervals);
-	}
+	json_set(o, "cut_off", cut_off_json(stranded));
+	json_set(o, "health", health_of(o));
+	return rc == E_OK && json_failed(o) ? err_nomem(e) : rc;
 }
 
-static void advise_two_voters(FILE *f, const json_t *o)
+/* Its other members stay those of the node that answered. */
+static enum code print_json(
+    struct cli_args *a, json_t *o, const json_t *judged, struct err *e)
 {
-	if (count_voters(json_object_get(o, "members")) != 2 ||
-	    output_number(json_object_get(o, "offline"), "window_s") != 0)
-		return;
-	fputs("\nThere are only two voters: the loss of either stops "
-	      "issuance. Add a witness\n"
-	      "node at a third site (quorate join --witness, or the "
-	      "chart's witness=true),\n"
-	      "or let nodes issue without a quorum: quorate policy set "
-	      "--offline-window 72h\n",
-	    f);
-	if (output_number(o, "level") < CA_LEVEL_1_1)
-		fputs("That needs feature level 7; see quorate upgrade "
-		      "status.\n",
-		    f);
-}
-
-static void print_warnings(FILE *f, const json_t *warnings)
-{
-	for (size_t i = 0; i < json_array_size(warnings); i++) {
-		const char *s = json_string_value(json_array_get(warnings, i));
-
-		fputs("\nWarning: ", f);
-		output_text(f, s != NULL ? s : "");
-		fputs(".\n", f);
-	}
-}
-
-static void print_status(FILE *f, const json_t *o)
-{
-	const json_t *alarms = json_object_get(o, "alarms");
-	const char *why = output_string(o, "issuing_why");
-
-	output_fields(f, o, summary);
-	if (why[0] != '\0') {
-		fprintf(f, "not issuing here: ");
-		output_text(f, why);
-		fputc('\n', f);
-	}
-	fputc('\n', f);
-	output_table(f, json_object_get(o, "members"), members);
-	print_offline(f, json_object_get(o, "offline"));
-	if (json_array_size(json_object_get(o, "crls")) > 0) {
-		fputc('\n', f);
-		output_table(f, json_object_get(o, "crls"), crls);
-	}
-	if (json_array_size(json_object_get(o, "hierarchy")) > 0) {
-		fputc('\n', f);
-		output_table(f, json_object_get(o, "hierarchy"), hierarchy);
-	}
-	print_ends(f, json_object_get(o, "ends"));
-	fputc('\n', f);
-	output_table(f, json_object_get(o, "clients"), clients);
-	for (size_t i = 0; i < json_array_size(alarms); i++) {
-		const char *s = json_string_value(json_array_get(alarms, i));
-
-		fprintf(f, "%s%sALARM%s  ", i == 0 ? "\n" : "",
-		    terminal_ink(f, INK_BAD), terminal_ink(f, INK_NONE));
-		output_text(f, s != NULL ? s : "");
-		fputc('\n', f);
-	}
-	print_warnings(f, json_object_get(o, "warnings"));
-	advise_two_voters(f, o);
+	json_set(o, "health", json_incref(json_object_get(judged, "health")));
+	json_set(o, "cut_off", json_incref(json_object_get(judged, "cut_off")));
+	return output_json(a->out, o, e);
 }
 
 /* The last look, for what has come since. */
@@ -252,22 +110,28 @@ static enum code once(struct cli_args *a, struct session *s, bool clear,
     struct seen *last, struct err *e)
 {
 	struct client_answer answer;
-	json_t *o = NULL;
+	bool all = cli_flag(a, "--all") || cli_flag(a, "--verbose") ||
+		   !terminal_is(a->out);
+	json_t *o = NULL, *judged = NULL;
 	enum code rc = current_get(s, "/v1/status", &answer, e);
 
 	if (rc == E_OK)
 		rc = client_answer_json(&answer, &o, e);
 	client_answer_free(&answer);
+	if (rc == E_OK) {
+		add_own_end(o, s);
+		judged = json_deep_copy(o);
+		rc = judged != NULL ? judge(s, judged, e) : err_nomem(e);
+	}
 	if (clear)
 		fprintf(a->out, "\033[H\033[2J");
-	if (rc == E_OK)
-		add_own_end(o, s);
 	if (rc == E_OK && a->form == FORM_JSON)
-		rc = output_json(a->out, o, e);
-	else if (rc == E_OK && last != NULL)
+		rc = print_json(a, o, judged, e);
+	else if (rc == E_OK && last != NULL && all)
 		print_rates(a->out, o, last);
 	if (rc == E_OK && a->form != FORM_JSON)
-		print_status(a->out, o);
+		status_print(a->out, judged, all);
+	json_decref(judged);
 	json_decref(o);
 	return rc;
 }
@@ -281,6 +145,7 @@ static enum code watch(struct cli_args *a, struct session *s, struct err *e)
 
 	for (;;) {
 		rc = once(a, s, clear, &last, e);
+		json_array_clear(s->answers);
 		if (rc == E_UNAVAILABLE || rc == E_TIMEOUT)
 			output_error(a->err, e->text);
 		else if (rc != E_OK)
@@ -304,8 +169,14 @@ static enum code run(struct cli_args *a, struct err *e)
 
 const struct cli_command cli_status[] = {
     {"status", NULL, NULL, 0, 0,
-	"show the members, leader, log indexes, tree head and alarms", run,
-	{{"--watch", NULL, "refresh every second until interrupted", CLI_PLAIN},
+	"say whether the trust domain is healthy, degraded or down, and what "
+	"to do",
+	run,
+	{{"--all", NULL,
+	     "also show log indexes, CRLs, expiry dates and clients (default if "
+	     "the output is not a terminal)",
+	     CLI_PLAIN},
+	    {"--watch", NULL, "refresh every second until interrupted", CLI_PLAIN},
 	    {0}},
 	.page = "docs/runbooks/health-checks.md",
 	.examples = {{"Check the members, the quorum and the alarms", ""},

@@ -5,15 +5,11 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "ca/apply/shared.h"
-#include "ca/model/endpoint.h"
-#include "cli/foreign/own_endpoint.h"
-#include "cli/session/custody.h"
 #include "cli/keys/ca_key.h"
-#include "cli/session/everywhere.h"
 #include "cli/cmd/issuer_end.h"
-#include "cli/roots/last_issued.h"
+#include "cli/certs/cutoff.h"
 #include "cli/roots/root_next.h"
+#include "cli/roots/rotation.h"
 #include "cli/session/shared_cert.h"
 #include "cli/term/output.h"
 #include "cli/session/root_key.h"
@@ -27,8 +23,6 @@
 #include "pki/short_root.h"
 #include "pki/issuer_name.h"
 
-#define WAIT_S 30
-#define NOT_BEGUN_S 86400 /* an order may wait that long for signatures */
 #define LOOK "quorate status"
 /* In the operator's folder: the step that was begun there, until the operator
  * was told that it is done. */
@@ -39,39 +33,8 @@ struct rotation {
 	struct cli_args *a;
 	struct session *s;
 	struct root_next next;
-	bool force;
+	struct rotation_gate gate;
 };
-
-static const struct ca_bundle *own_of(const struct ca_view *v)
-{
-	const struct ca_bundle *b = ca_view_bundle(v, v->trust_domain);
-
-	return b == NULL || b->certs_n == 0 ? NULL : b;
-}
-
-/* When other trust domains will have polled the next root's anchor, if that is
- * later than both now and after_ms.  Otherwise after_ms. */
-static uint64_t polled_ms(
-    const struct rotation *r, const struct ca_view *v, uint64_t after_ms)
-{
-	const struct ca_bundle *own = own_of(v);
-	struct span anchors[PKI_ANCHORS_MAX];
-	uint64_t ms;
-
-	if (own == NULL || own->of != CA_BUNDLE_NEXT ||
-	    pki_anchors(v, anchors) == 1)
-		return after_ms;
-	ms = own->changed_ms + ENDPOINT_ADVANCE_S * 1000;
-	return ms > after_ms && ms > clock_unix_ms() &&
-		       own_endpoint_is_served(r->s, v)
-		   ? ms
-		   : after_ms;
-}
-
-static uint64_t next_step_ms(const struct rotation *r, const struct ca_view *v)
-{
-	return polled_ms(r, v, ca_roots_settled_ms(v));
-}
 
 /* ---- The operator's folder ---- */
 
@@ -111,7 +74,7 @@ static bool is_repeated(
     const struct rotation *r, const struct ca_view *v, const char *step)
 {
 	return was_begun(r, step) &&
-	       (r->force || clock_unix_ms() < next_step_ms(r, v));
+	       (r->gate.force || clock_unix_ms() < rotation_next_step_ms(r->s, v));
 }
 
 /* ---- 1: everybody is to know it ---- */
@@ -182,57 +145,6 @@ static enum code announce(struct rotation *r, struct err *e)
 	return rc;
 }
 
-/* ---- What a step waits for ---- */
-
-/* Every node publishes these roots, and every workload has renewed since: some
- * take new roots only then. */
-static enum code check_evidence(struct rotation *r, struct err *e)
-{
-	const struct ca_view *v;
-	uint64_t now_ms = clock_unix_ms(), from_ms;
-	char when[32];
-	enum code rc = session_seen(r->s, &v, e);
-
-	if (rc != E_OK || r->force)
-		return rc;
-	rc = everywhere_wait(r->s, v->trust_index, EVERYWHERE_ROOTS, WAIT_S,
-	    "every node must publish the current trust bundle before the next "
-	    "step",
-	    e);
-	from_ms = ca_roots_settled_ms(v);
-	if (rc != E_OK || now_ms >= from_ms)
-		return rc;
-	time_text_from(when, from_ms / 1000 + 1, now_ms / 1000);
-	return err_set(e, E_CONFLICT,
-	    "every node publishes the roots, but workloads load them only when "
-	    "they renew; the last one will have renewed %s. Run this command "
-	    "again then (--force cuts off workloads that have not renewed)",
-	    when);
-}
-
-static enum code check_polled(struct rotation *r, struct err *e)
-{
-	const struct ca_view *v;
-	char when[32];
-	enum code rc = session_seen(r->s, &v, e);
-	uint64_t ms = rc == E_OK ? polled_ms(r, v, 0) : 0;
-
-	if (ms == 0)
-		return rc;
-	time_text_from(when, ms / 1000 + 1, clock_unix_ms() / 1000);
-	if (!r->force)
-		return err_set(e, E_CONFLICT,
-		    "trust domains that poll the bundle endpoint may not have "
-		    "the new root yet; run this command again %s (--force may "
-		    "cut them off)",
-		    when);
-	fputs("Warning: trust domains that poll the bundle endpoint may not "
-	      "have the new root yet. Check that they get it, or give them a "
-	      "new first bundle (quorate federate endpoint).\n",
-	    r->a->err);
-	return E_OK;
-}
-
 /* ---- 2: it takes over ---- */
 
 static enum code sign_takeover(struct rotation *r, EVP_PKEY *key,
@@ -259,10 +171,8 @@ static enum code take_over(struct rotation *r, struct err *e)
 	struct buf crl = {0}, sig = {0};
 	const struct ca_view *v;
 	EVP_PKEY *key = NULL;
-	enum code rc = root_next_recheck(r->a, r->s, e);
+	enum code rc = root_key_confirm(r->s, e);
 
-	if (rc == E_OK)
-		rc = root_key_confirm(r->s, e);
 	if (rc == E_OK)
 		rc = open_next(r, "the switch to the new root", &key, e);
 	if (rc == E_OK)
@@ -287,53 +197,6 @@ static enum code take_over(struct rotation *r, struct err *e)
 
 /* ---- 3: it vouches for the issuers ---- */
 
-/* What becomes of an issuer of the previous root. */
-enum fate {
-	CERTIFY,
-	/* It has signed nothing yet, and does not fit the corporate chain: it
-	 * is retired, and one that fits takes its place (successors.h). */
-	SURPLUS,
-	/* The chain does not permit its subject, which is in every leaf: a new
-	 * issuer takes over, and it is retired in the last step. */
-	REPLACE,
-};
-
-static enum fate fate_of(
-    const struct ca_view *v, const struct ca_issuer *is, uint64_t now_s)
-{
-	const struct issuer_plan plan = issuer_plan_of(v, is->name, now_s);
-	struct pki_issuer named;
-	bool fits = pki_issuer_from_cert(is->cert, &named, NULL) != E_OK ||
-		    issuer_name_permitted(named.name, &plan);
-
-	if (v->upstream.certs_n > 0 && is->not_before_s > now_s + NOT_BEGUN_S &&
-	    (!fits || is->not_after_s > v->upstream.not_after_s))
-		return SURPLUS;
-	return fits ? CERTIFY : REPLACE;
-}
-
-/* Who signs below the root before, and lives: up to max of them.  An istiod
- * gets its certificate by another command. */
-static size_t find_left(const struct ca_view *v, enum fate fate,
-    const struct ca_issuer *out[SESSION_COMMANDS])
-{
-	struct ca_crypto c = pki_ca_crypto();
-	uint64_t now_s = clock_unix_ms() / 1000;
-	size_t n = 0;
-
-	for (size_t i = 0; i < v->issuers_n && n < SESSION_COMMANDS; i++) {
-		const struct ca_issuer *is = &v->issuers[i];
-		struct ca_cert_facts f;
-		struct err why = {0};
-
-		if (is->state == CA_ISSUER_ACTIVE && !ca_is_delegated(is) &&
-		    is->not_after_s >= now_s && fate_of(v, is, now_s) == fate &&
-		    !c.issuer(c.ctx, is->cert, v->root_cert, &f, &why))
-			out[n++] = is;
-	}
-	return n;
-}
-
 static enum code retire(
     struct rotation *r, enum fate fate, size_t *n, struct err *e)
 {
@@ -343,7 +206,7 @@ static enum code retire(
 	enum code rc;
 
 	while ((rc = session_trust(r->s, &v, e)) == E_OK &&
-	       (some = find_left(v, fate, list)) > 0) {
+	       (some = rotation_find_left(v, fate, list)) > 0) {
 		for (size_t i = 0; i < some; i++) {
 			struct ca_admin *c = &r->s->commands[i];
 
@@ -401,7 +264,7 @@ static enum code certify_all(struct rotation *r, size_t *n, struct err *e)
 
 	for (;; *n += some) {
 		rc = session_trust(r->s, &v, e);
-		some = rc == E_OK ? find_left(v, CERTIFY, list) : 0;
+		some = rc == E_OK ? rotation_find_left(v, CERTIFY, list) : 0;
 		if (some > 0 && r->s->root_key == NULL)
 			rc = root_key_open(r->a, r->s,
 			    "a new certificate for each issuer of the previous "
@@ -416,33 +279,14 @@ static enum code certify_all(struct rotation *r, size_t *n, struct err *e)
 	return rc;
 }
 
-/* When the new root first gave that node an issuer that has begun; 0: never. */
-static uint64_t replaced_ms(const struct ca_view *v, uint64_t node)
-{
-	struct ca_crypto c = pki_ca_crypto();
-	uint64_t now_s = clock_unix_ms() / 1000, first_ms = 0;
-	struct ca_cert_facts f;
-
-	for (size_t i = 0; i < v->issuers_n; i++) {
-		const struct ca_issuer *is = &v->issuers[i];
-
-		if (is->node == node && is->state == CA_ISSUER_ACTIVE &&
-		    is->not_before_s <= now_s + NOT_BEGUN_S &&
-		    (first_ms == 0 || is->added_ms < first_ms) &&
-		    c.issuer(c.ctx, is->cert, v->root_cert, &f, NULL))
-			first_ms = is->added_ms;
-	}
-	return first_ms;
-}
-
 /* An issuer that still needs its replacement, or NULL. */
 static const struct ca_issuer *find_unreplaced(const struct ca_view *v)
 {
 	const struct ca_issuer *list[SESSION_COMMANDS];
-	size_t n = find_left(v, REPLACE, list);
+	size_t n = rotation_find_left(v, REPLACE, list);
 
 	for (size_t i = 0; i < n; i++)
-		if (replaced_ms(v, list[i]->node) == 0)
+		if (rotation_replaced_ms(v, list[i]->node) == 0)
 			return list[i];
 	return NULL;
 }
@@ -484,50 +328,6 @@ static enum code replace_all(struct rotation *r, size_t *n, struct err *e)
 
 /* ---- 4: the root before goes ---- */
 
-/* Its leaves verify only under the previous root, so they must have expired.  A
- * node goes on signing with it until it has heard that every peer publishes the
- * new issuer's CRL, and it has to hear that again after a restart. */
-static enum code check_replaced(struct rotation *r, const struct ca_view *v,
-    const struct ca_issuer *is, struct err *e)
-{
-	uint64_t now_ms = clock_unix_ms(), ttl_ms = v->policy.ttl_max_s * 1000;
-	uint64_t ended_ms =
-	    replaced_ms(v, is->node) + v->policy.issuer_settle_ms;
-	uint64_t used_ms, due_ms;
-	char when[32];
-	enum code rc =
-	    last_issued(r->s, is->key_id, now_ms - ttl_ms, &used_ms, e);
-
-	due_ms = (used_ms > ended_ms ? used_ms : ended_ms) + ttl_ms;
-	if (rc != E_OK || now_ms >= due_ms)
-		return rc;
-	time_text_from(when, due_ms / 1000 + 1, now_ms / 1000);
-	return err_set(e, E_CONFLICT,
-	    "certificates of the replaced issuer %.*s verify only under the "
-	    "previous root; the last one expires %s. Run this command again "
-	    "then (--force cuts those workloads off)",
-	    SPAN_ARG(is->name), when);
-}
-
-static enum code retire_replaced(struct rotation *r, struct err *e)
-{
-	const struct ca_issuer *list[SESSION_COMMANDS];
-	uint64_t now_ms = clock_unix_ms();
-	struct ca_result refusal = {0};
-	const struct ca_view *v;
-	enum code rc = session_seen(r->s, &v, e);
-	size_t n = rc == E_OK && !r->force ? find_left(v, REPLACE, list) : 0;
-
-	for (size_t i = 0; i < n; i++)
-		if ((rc = check_replaced(r, v, list[i], e)) != E_OK)
-			return rc;
-	/* Retire nothing if the nodes would refuse to drop the root. */
-	if (n > 0 && own_of(v) != NULL &&
-	    !shared_check_last_root(v, own_of(v)->changed_ms, now_ms, &refusal))
-		return err_set(e, E_CONFLICT, "%s", refusal.why);
-	return rc == E_OK ? retire(r, REPLACE, &n, e) : rc;
-}
-
 static enum code withdraw(struct rotation *r, struct err *e)
 {
 	struct ca_admin *c = &r->s->commands[0];
@@ -544,6 +344,23 @@ static enum code withdraw(struct rotation *r, struct err *e)
 	return rc;
 }
 
+static enum code end_last_root(struct rotation *r, struct err *e)
+{
+	const struct ca_admin end = {.kind = CA_ADMIN_SET_TRUST_BUNDLE,
+	    .u.set_trust_bundle.trust_domain = buf_span(&r->s->trust_domain)};
+	const struct ca_view *v;
+	size_t n = 0;
+	enum code rc = rotation_check_end(&r->gate, e);
+
+	if (rc != E_OK || (rc = session_seen(r->s, &v, e)) != E_OK)
+		return rc;
+	if (r->gate.force)
+		cutoff_tell(r->a->err, r->s, &end, 1);
+	rotation_warn_backups(r->a->err, v);
+	rc = retire(r, REPLACE, &n, e);
+	return rc == E_OK ? withdraw(r, e) : rc;
+}
+
 enum code root_last_revoke(struct cli_args *a, struct session *s,
     const struct span *certs, size_t n, enum ca_reason reason,
     struct buf keep[2], size_t *commands, struct err *e)
@@ -556,7 +373,7 @@ enum code root_last_revoke(struct cli_args *a, struct session *s,
 	enum code rc = session_seen(s, &v, e);
 
 	*commands = 0;
-	own = rc == E_OK ? own_of(v) : NULL;
+	own = rc == E_OK ? rotation_other_root(v) : NULL;
 	if (own == NULL || own->of != CA_BUNDLE_LAST)
 		return rc;
 	*b = *own;
@@ -586,6 +403,15 @@ enum code root_last_revoke(struct cli_args *a, struct session *s,
 
 /* ---- The sequence ---- */
 
+static bool has_new_backup(struct session *s)
+{
+	json_t *status;
+
+	return session_get(s, "/v1/status", &status, NULL) == E_OK &&
+	       json_is_string(json_object_get(status, "last_backup")) &&
+	       json_is_false(json_object_get(status, "last_backup_outdated"));
+}
+
 static enum code say(
     struct rotation *r, int step, const char *text, struct err *e)
 {
@@ -603,8 +429,8 @@ static enum code say(
 		rc = root_next_drop_csr(r->s, e);
 	if (rc != E_OK)
 		return rc;
-	next_ms = own_of(v) == NULL ? 0 : next_step_ms(r, v);
-	u = step == 1 && own_of(v) != NULL ? &own_of(v)->upstream
+	next_ms = rotation_other_root(v) == NULL ? 0 : rotation_next_step_ms(r->s, v);
+	u = step == 1 && rotation_other_root(v) != NULL ? &rotation_other_root(v)->upstream
 					   : &v->upstream;
 	if (r->a->form == FORM_JSON)
 		return output_pack(r->a, e, "{s:i, s:i, s:I, s:o*}", "step",
@@ -612,6 +438,10 @@ static enum code say(
 		    corporate_json(u));
 	fprintf(r->a->out, "Step %d of 3: %s\n", step, text);
 	corporate_print(r->a->out, u);
+	if (step == 2 || (step == 3 && !has_new_backup(r->s)))
+		fputs("The new root's key cannot restore earlier backups.\n"
+		      "Next: quorate snapshot save FILE\n",
+		    r->a->out);
 	if (next_ms == 0)
 		return E_OK;
 	time_text_from(when, next_ms / 1000 + 1, now_ms / 1000);
@@ -692,13 +522,7 @@ static enum code complete(struct rotation *r, struct err *e)
 		    "previous root is still trusted.",
 		    e);
 	if (rc == E_OK)
-		rc = check_evidence(r, e);
-	if (rc == E_OK)
-		rc = custody_check_last_root(r->s, e);
-	if (rc == E_OK)
-		rc = retire_replaced(r, e);
-	if (rc == E_OK)
-		rc = withdraw(r, e);
+		rc = end_last_root(r, e);
 	return rc == E_OK ? finish(r, e) : rc;
 }
 
@@ -715,7 +539,7 @@ static enum code go_on(struct rotation *r, struct err *e)
 		rc = read_begun(r, e);
 	if (rc != E_OK)
 		return rc;
-	own = own_of(v);
+	own = rotation_other_root(v);
 	if (own == NULL)
 		return begin(r, e);
 	if (own->of == CA_BUNDLE_OTHERS)
@@ -744,17 +568,17 @@ static enum code go_on(struct rotation *r, struct err *e)
 		    r->s->key_dir);
 	if (newer)
 		return (rc = announce(r, e)) == E_OK ? say_announced(r, e) : rc;
-	rc = check_evidence(r, e);
-	if (rc == E_OK)
-		rc = check_polled(r, e);
-	if (rc == E_OK)
-		rc = take_over(r, e);
+	if ((rc = rotation_check_takeover(&r->gate, e)) != E_OK ||
+	    (rc = session_seen(r->s, &v, e)) != E_OK)
+		return rc;
+	rotation_warn_backups(r->a->err, v);
+	rc = take_over(r, e);
 	return rc == E_OK ? complete(r, e) : rc;
 }
 
 enum code root_rotate_run(struct cli_args *a, struct err *e)
 {
-	struct rotation r = {.a = a, .force = cli_flag(a, "--force")};
+	struct rotation r = {.a = a};
 	enum code rc = corporate_usage(a, false, e);
 
 	if (rc == E_OK && cli_flag(a, "--self-signed") &&
@@ -765,6 +589,7 @@ enum code root_rotate_run(struct cli_args *a, struct err *e)
 		rc = session_open(&r.s, a, SESSION_OPERATOR, e);
 	if (rc == E_OK) {
 		r.s->repeats = true;
+		r.gate = (struct rotation_gate){r.s, cli_flag(a, "--force"), ROTATION_WAIT_S};
 		rc = go_on(&r, e);
 	}
 	root_next_free(&r.next);

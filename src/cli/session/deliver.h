@@ -27,12 +27,13 @@ enum code deliver_send(struct session *s, struct span signed_msg,
 /* Does s->delivery have that outcome for the node? */
 bool deliver_outcome_is(
     const struct session *s, uint64_t node, const char *outcome);
-/* What happened at each node, and what did not.  Nothing if there are no rows.
- */
+/* What happened at each node, and what did not.  If all have applied it from
+ * the log, only with --verbose. */
 void deliver_print(FILE *f, const struct session *s);
-/* Prints the outcome of a revocation that is journaled and not logged, in the
- * form that a->form selects. */
-enum code deliver_print_unlogged(
+/* The most certificates that it newly revoked at any node that journaled it. */
+uint64_t deliver_revoked(const struct session *s);
+/* Prints the JSON of a revocation that is journaled and not logged. */
+enum code deliver_pack_unlogged(
     struct cli_args *a, const struct session *s, struct err *e) MUST_CHECK;
 
 #endif

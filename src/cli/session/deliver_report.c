@@ -88,43 +88,34 @@ static void print_node(FILE *f, const json_t *row)
 
 void deliver_print(FILE *f, const struct session *s)
 {
+	bool news = cli_flag(s->args, "--verbose");
+
 	for (size_t i = 0; i < json_array_size(s->delivery); i++)
+		news |= !has_outcome(json_array_get(s->delivery, i), "logged");
+	for (size_t i = 0; news && i < json_array_size(s->delivery); i++)
 		print_node(f, json_array_get(s->delivery, i));
 }
 
-/* Nodes before 1.2 give no count. */
-static bool revoked_nothing(const struct session *s)
+uint64_t deliver_revoked(const struct session *s)
 {
-	bool counted = false;
+	uint64_t most = 0;
 
 	for (size_t i = 0; i < json_array_size(s->delivery); i++) {
-		const json_t *count =
-		    json_object_get(json_array_get(s->delivery, i), "revoked");
+		uint64_t n =
+		    output_number(json_array_get(s->delivery, i), "revoked");
 
-		if (json_integer_value(count) > 0)
-			return false;
-		counted = counted || json_is_integer(count);
+		most = n > most ? n : most;
 	}
-	return counted;
+	return most;
 }
 
-enum code deliver_print_unlogged(
+enum code deliver_pack_unlogged(
     struct cli_args *a, const struct session *s, struct err *e)
 {
-	if (revoked_nothing(s))
-		output_error(a->err, "warning: no node found a certificate to "
-				     "revoke. Unless this repeats a revocation "
-				     "or only blocks, check the spelling");
-	if (a->form == FORM_JSON)
-		return output_pack(a, e,
-		    "{s:n, s:b, s:b, s:i, s:i, s:b, s:b, s:i, s:b, s:O, s:O*}",
-		    "index", "lifted", false, "blocked", false, "revoked", 0,
-		    "revoked_before", 0, "revoking", false,
-		    "published_everywhere", false, "issuers", 0, "logged",
-		    false, "nodes", s->delivery, "enforcement", s->enforcement);
-	fputs("The revocation is journaled, but not logged. A node logs it "
-	      "when it has a quorum again.\n",
-	    a->out);
-	deliver_print(a->out, s);
-	return E_OK;
+	return output_pack(a, e,
+	    "{s:n, s:b, s:b, s:i, s:i, s:b, s:b, s:i, s:b, s:O, s:O*}", "index",
+	    "lifted", false, "blocked", false, "revoked", 0, "revoked_before",
+	    0, "revoking", false, "published_everywhere", false, "issuers", 0,
+	    "logged", false, "nodes", s->delivery, "enforcement",
+	    s->enforcement);
 }

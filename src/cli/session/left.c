@@ -254,7 +254,6 @@ enum code left_after(struct session *s, const struct ca_view *v,
 			rc = check_issuer(s, v, c->u.revoke_issuer.issuer, e);
 	}
 	return rc == E_CONFLICT ? err_wrap(e, rc,
-				      "not submitted, because the request was "
-				      "written without --force")
+				      "the request was written without --force")
 				: rc;
 }

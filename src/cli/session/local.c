@@ -170,15 +170,20 @@ static void warn_node(const struct session *s)
 	char time[80];
 
 	fprintf(s->err,
-	    "quorate: warning: no node with a quorum answered. This is the "
+	    "quorate: warning: no node with a quorum answered, so this is the "
 	    "local state of node %llu (",
 	    (unsigned long long)output_number(s->local, "id"));
 	output_text(s->err, output_string(s->local, "cluster"));
-	fprintf(s->err,
-	    ") at %s.\n  Its log ends at index %llu, written at %s.\n",
+	fprintf(s->err, ") at %s. Its log ends at %s.\n",
 	    client_answered(s->client),
-	    (unsigned long long)output_number(head, "index"),
 	    when(time, output_number(head, "time_ms")));
+}
+
+static void tell_log(const struct session *s)
+{
+	fprintf(s->err, "  Its last log index is %llu.\n",
+	    (unsigned long long)output_number(
+		json_object_get(s->local, "head"), "index"));
 	if (output_number(json_object_get(s->local, "offline"), "window_s") > 0)
 		fputs("  What it has journaled is marked as not yet logged. "
 		      "Each node has its own journal (--server).\n",
@@ -203,12 +208,13 @@ static enum code check_head(struct session *s, const struct ca_view *v,
 
 static void warn_unverified(FILE *f, const char *what, const struct err *why)
 {
-	fprintf(f, "  Not verified: %s: ", what);
+	fprintf(f, "quorate: warning: not verified: %s: ", what);
 	output_text(f, why->text);
 	fputs(".\n", f);
 }
 
-static void warn_signatures(struct session *s)
+/* What fails is always said. */
+static void check_signatures(struct session *s, bool verbose)
 {
 	struct ca_signed_head head = {0};
 	const struct ca_view *v;
@@ -220,30 +226,47 @@ static void warn_signatures(struct session *s)
 		    s->err, "the trust configuration and the tree head", &why);
 		return;
 	}
-	fputs("  Verified: the root and operator signatures on the trust "
-	      "configuration.\n",
-	    s->err);
-	if (session_is_behind(s))
-		fputs("  This node lacks trust changes that the operator "
-		      "directory has already seen.\n",
+	if (verbose)
+		fputs("  Verified: the root and operator signatures on the "
+		      "trust configuration.\n",
 		    s->err);
-	if (check_head(s, v, &head, &why) == E_OK)
+	if (session_is_behind(s))
+		fputs(
+		    "quorate: warning: this node lacks trust changes that the "
+		    "operator directory has already seen.\n",
+		    s->err);
+	if (check_head(s, v, &head, &why) != E_OK)
+		warn_unverified(s->err, "a majority-signed tree head", &why);
+	else if (verbose)
 		fprintf(s->err,
 		    "  Verified: a majority signed the tree head at index "
 		    "%llu, of %s.\n",
 		    (unsigned long long)head.head.index,
 		    when(time, head.head.time_ms));
-	else
-		warn_unverified(s->err, "a majority-signed tree head", &why);
 }
 
 void local_warn(struct session *s)
 {
+	bool verbose = cli_flag(s->args, "--verbose");
+
 	warn_node(s);
-	warn_signatures(s);
-	fputs("  Not verified: that the answer is current and complete. Other "
-	      "nodes may have later certificates and revocations.\n",
-	    s->err);
+	if (verbose)
+		tell_log(s);
+	check_signatures(s, verbose);
+	if (verbose)
+		fputs(
+		    "  Not verified: that the answer is current and complete. "
+		    "Other nodes may have later certificates and "
+		    "revocations.\n",
+		    s->err);
+}
+
+void local_check(struct session *s)
+{
+	if (cli_flag(s->args, "--verbose"))
+		local_warn(s);
+	else
+		check_signatures(s, false);
 }
 
 enum code local_open(struct session **out, struct cli_args *a, struct err *e)

@@ -46,6 +46,9 @@ enum code local_enter(
 /* Warns on standard error which node answers, how old its state is, and what
  * was verified.  Only after local_enter(). */
 void local_warn(struct session *s);
+/* For a command whose answer says itself that there is no quorum: warns only of
+ * what cannot be verified. */
+void local_check(struct session *s);
 
 /* session_open() as an operator, for a command that signs nothing and has
  * LOCAL_OPTION.  Without a quorum it enters local state, and warns. */

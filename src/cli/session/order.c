@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "cli/keys/pkcs11_uri.h"
 #include "cli/session/order_optional.h"
+#include "cli/session/signers.h"
 #include "cli/term/shell_word.h"
 #include "datadir/datadir.h"
 #include "wire/wire.h"
@@ -15,6 +16,7 @@
 #define NOTES "requests" /* in the operator directory */
 #define NOTE_NAME_SIZE (sizeof(NOTES "/") + 2 * CA_NONCE_LEN)
 #define OPERAND_MAX 55 /* an error has room for three of that length */
+#define NAMES_MAX 40    /* and for a list of signers of that length */
 #define NOTE_LIFE_S (30 * 86400ULL) /* an expired request may be made again */
 
 static enum code save(
@@ -139,13 +141,39 @@ enum code order_write(const struct session *s, struct order_blocks b,
 	return rc;
 }
 
+static enum code ask_approval(const struct ca_view *v,
+    const struct ca_envelope *env, uint32_t wanted, struct span file,
+    struct err *e)
+{
+	struct span operand = file.len <= OPERAND_MAX ? file : span_str("FILE");
+	size_t has = signers_count(v, env);
+	struct buf names = {0};
+
+	buf_add_str(&names, " (");
+	if (signers_names(&names, v, env, false) == 0 || names.len > NAMES_MAX ||
+	    !buf_add_u8(&names, ')'))
+		buf_clear(&names);
+	(void)err_set(e, E_DENIED,
+	    "approval required: the approval request %.*s has %zu of %u "
+	    "signatures%s. Next, within 23h, %zu of the other %s%.*s must run: "
+	    "quorate sign %.*s; then: quorate submit %.*s",
+	    SPAN_ARG(file), has, wanted,
+	    has == 0 ? ", because yours does not count" : "", wanted - has,
+	    signers_role(env), SPAN_ARG(names), SPAN_ARG(operand),
+	    SPAN_ARG(operand));
+	buf_free(&names);
+	return E_DENIED;
+}
+
 enum code order_put(struct session *s, struct span signed_msg, struct span next,
     uint32_t wanted, struct err *e)
 {
 	struct order_blocks b = {.order = signed_msg, .next = next};
 	char name[ORDER_NAME_MAX];
 	struct buf word = {0};
-	struct span operand;
+	struct wire_memory *mem = NULL;
+	const struct ca_view *v;
+	struct ca_envelope env;
 	enum code rc = order_write(s, b, name, e);
 
 	if (rc != E_OK)
@@ -154,13 +182,10 @@ enum code order_put(struct session *s, struct span signed_msg, struct span next,
 	if (s->repeats && !has_pin(s->args))
 		keep_command(s, signed_msg);
 	shell_word(&word, s->copy_to != NULL ? s->copy_to : name);
-	operand = word.len <= OPERAND_MAX ? buf_span(&word) : span_str("FILE");
-	rc = err_set(e, E_DENIED,
-	    "approval required: the policy needs the signatures of %u "
-	    "administrators, and the approval request %.*s has only yours. The "
-	    "others must sign it within 23h (quorate sign %.*s); then any "
-	    "administrator can submit it (quorate submit %.*s)",
-	    wanted, SPAN_ARG(word), SPAN_ARG(operand), SPAN_ARG(operand));
+	if ((rc = ca_replay_view(s->trust, &v, e)) == E_OK &&
+	    (rc = wire_envelope_decode(signed_msg, &env, &mem, e)) == E_OK)
+		rc = ask_approval(v, &env, wanted, buf_span(&word), e);
+	wire_free(mem);
 	buf_free(&word);
 	return rc;
 }

@@ -4,6 +4,10 @@
 
 #include "cli/term/output.h"
 
+#define SOONER                                                                 \
+	"They stay valid until they expire, unless you revoke the issuer. To " \
+	"see whom else that cuts off: quorate issuer revoke %.40s --dry-run"
+
 bool unlisted_for_good(const json_t *view, const char *key_id)
 {
 	const json_t *issuer =
@@ -70,16 +74,15 @@ enum code revoke_check_issuers(
 		if (holders != NULL && json_array_size(holders) == 0)
 			return err_set(e, E_CONFLICT,
 			    "the revocation is logged, but no member has the "
-			    "key of its shared issuer, so no CRL will list it: "
-			    "run quorate issuer revoke %.40s",
+			    "key of its shared issuer, so no CRL will list "
+			    "it. " SOONER,
 			    key_id);
 		if (unlisted_for_good(view, key_id))
 			return err_set(e, E_CONFLICT,
 			    "the revocation is logged, but the node of issuer "
-			    "%.63s was removed and signs no more CRLs, so "
-			    "peers "
-			    "accept that issuer's certificates until they "
-			    "expire: run quorate issuer revoke %.40s",
+			    "%.63s was removed and signs no more CRLs, so no "
+			    "CRL "
+			    "will list its certificates. " SOONER,
 			    output_string(issuer, "name"), key_id);
 	}
 	return E_OK;

@@ -1,4 +1,6 @@
 /* Reads the CA, and what cli/kube/mesh.h leaves out of a cluster. */
+#include "cli/certs/stranded.h"
+#include "cli/session/others.h"
 #include "cli/mesh/doctor/facts.h"
 
 #include <stdlib.h>
@@ -39,6 +41,22 @@ static enum code fetch(
 	return rc;
 }
 
+/* The log cannot be searched without a quorum. */
+static void read_refused(struct facts *f, struct session *s, json_t *status)
+{
+	struct err e = {0};
+	json_t *stranded = NULL;
+
+	if (others_add(s, status, "/v1/status", &e) == E_OK)
+		f->held_rules = json_incref(json_object_get(
+		    json_object_get(status, "deny_rules"), "held"));
+	if (json_is_true(json_object_get(status, "quorum")) &&
+	    stranded_find(s, status, &stranded, &e) != E_OK)
+		mesh_unseen(
+		    &f->mesh, "the certificates of revoked issuers", &e);
+	f->stranded = json_incref(stranded);
+}
+
 static void read_ca(struct facts *f, struct cli_args *a)
 {
 	const struct ca_view *v = NULL;
@@ -65,6 +83,8 @@ static void read_ca(struct facts *f, struct cli_args *a)
 		rc = session_get(s, "/v1/status", &status, &e);
 	if (rc == E_OK)
 		f->domains = json_incref(json_object_get(status, "federation"));
+	if (rc == E_OK)
+		read_refused(f, s, status);
 	if (rc == E_OK)
 		f->view = v;
 	else
@@ -437,6 +457,8 @@ void facts_free(struct facts *f)
 	json_decref(f->remote_config);
 	json_decref(f->peer_authentications);
 	json_decref(f->destination_rules);
+	json_decref(f->stranded);
+	json_decref(f->held_rules);
 	json_decref(f->domains);
 	json_decref(f->federating);
 	json_decref(f->policies);

@@ -42,6 +42,8 @@ struct facts {
 	/* Only notes depend on these, so mesh.unseen omits a failure. */
 	json_t *peer_authentications, *destination_rules;
 
+	json_t *stranded;   /* as stranded_find() gives them */
+	json_t *held_rules; /* as others_held_rules() does */
 	json_t *domains;    /* `federation` of the node's status */
 	json_t *federating; /* {NAMESPACE: true}: has proxies that trust them */
 	/* Read only if facts_may_federate. */

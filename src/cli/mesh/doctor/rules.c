@@ -330,6 +330,7 @@ enum code rules_apply(struct findings *r, const struct facts *f, struct err *e)
 	}
 	cluster_describe(&x);
 	cluster_check_node(&x);
+	refused_check(&x);
 	istiod_check_all(&x);
 	json_array_foreach(f->mesh.ztunnels, i, row)
 	{

@@ -122,6 +122,10 @@ void gateway_lacks_crls(struct exam *x, struct proxy *p);
 /* The EnvoyFilters that apply to s; NULL: all of them. */
 void sds_check(struct exam *x, struct subject *s);
 
+/* ---- rules_refused.c ---- */
+
+void refused_check(struct exam *x);
+
 /* ---- rules_mtls.c ---- */
 
 void origination_check(struct exam *x);

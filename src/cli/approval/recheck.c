@@ -1,0 +1,92 @@
+#include "cli/approval/recheck.h"
+
+#include <stdlib.h>
+
+#include "cli/policy/profile_subject.h"
+#include "cli/policy/recovery_cluster.h"
+#include "cli/policy/settings.h"
+#include "cli/policy/signatures.h"
+#include "cli/roots/rotation.h"
+#include "cli/session/left.h"
+#include "cli/session/precheck.h"
+
+static bool ends_rotation(const struct request *r, const struct ca_admin *c)
+{
+	return rotation_is_ended_by(r->v, c) &&
+	       span_eq_str(order_file_repeats(&r->file), "root rotate");
+}
+
+bool recheck_ends_rotation(const struct request *r)
+{
+	const struct ca_envelope *env = request_envelope(r);
+
+	for (size_t i = 0; i < env->commands_n; i++)
+		if (ends_rotation(r, &env->commands[i]))
+			return true;
+	return false;
+}
+
+/* Its warnings are dropped. */
+static bool fits(const struct session *s, const struct ca_view *v,
+    const struct ca_profile *p)
+{
+	struct cli_args quiet = *s->args;
+	char *unused = NULL;
+	struct err why;
+	size_t size;
+	bool ok;
+
+	if ((quiet.err = open_memstream(&unused, &size)) == NULL)
+		return true;
+	ok = profile_check_chain(&quiet, v, p, &why) == E_OK;
+	(void)fclose(quiet.err);
+	free(unused);
+	return ok;
+}
+
+/* A client must be removable from a profile that fits no longer. */
+static enum code check_profile(const struct session *s, const struct ca_view *v,
+    const struct ca_profile *p, struct err *e)
+{
+	const struct ca_profile *had = ca_view_profile(v, p->name);
+
+	if (p->removed || (had != NULL && !had->removed && !fits(s, v, had)))
+		return E_OK;
+	profile_warn(s->args, p);
+	return profile_check_chain(s->args, v, p, e);
+}
+
+static enum code check_command(struct session *s, const struct request *r,
+    const struct ca_admin *c, unsigned wait_s, struct err *e)
+{
+	const struct rotation_gate gate = {s, c->force, wait_s};
+
+	switch (c->kind) {
+	case CA_ADMIN_SET_POLICY:
+		signatures_warn(s->err, r->v, &c->u.set_policy);
+		recovery_cluster_warn(s->err, r->v, &c->u.set_policy);
+		return E_OK;
+	case CA_ADMIN_SET_PROFILE:
+		return check_profile(s, r->v, &c->u.set_profile, e);
+	case CA_ADMIN_SET_ROOT:
+		return rotation_other_root(r->v) != NULL
+			   ? rotation_check_takeover(&gate, e)
+			   : E_OK;
+	default:
+		return ends_rotation(r, c) ? rotation_check_end(&gate, e)
+					   : E_OK;
+	}
+}
+
+enum code recheck(
+    struct session *s, const struct request *r, unsigned wait_s, struct err *e)
+{
+	const struct ca_envelope *env = request_envelope(r);
+	enum code rc = left_after(s, r->v, env, e);
+
+	for (size_t i = 0; rc == E_OK && i < env->commands_n; i++)
+		rc = check_command(s, r, &env->commands[i], wait_s, e);
+	return rc == E_OK
+		   ? precheck(s, env->commands, env->commands_n, env->chain, e)
+		   : rc;
+}

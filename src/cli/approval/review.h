@@ -1,0 +1,12 @@
+/* review.h -- Shows a signer what an approval request would do now. */
+#ifndef QUORATE_CLI_APPROVAL_REVIEW_H
+#define QUORATE_CLI_APPROVAL_REVIEW_H
+
+#include "cli/approval/request.h"
+
+/* Who asks for what, former and new values, what stops working, the requester's
+ * warnings, and who has signed.  The signed fields follow with --verbose, or if
+ * f is no terminal. */
+void review_print(FILE *f, struct session *s, const struct request *r);
+
+#endif

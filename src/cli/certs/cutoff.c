@@ -1,0 +1,302 @@
+#include "cli/certs/cutoff.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "base/values.h"
+#include "ca/model/names.h"
+#include "ca/model/scopes.h"
+#include "cli/certs/cert_pages.h"
+#include "cli/certs/certs.h"
+#include "cli/term/look.h"
+#include "cli/term/output.h"
+#include "json/json.h"
+
+#define NAMED_MAX 5
+
+/* One reading of the log. */
+struct reading {
+	struct cutoff *found;
+	const struct ca_revoke *named; /* NULL: all of the selection count */
+	/* For the end of a root: the issuers that go with it, and when the
+	 * others were certified anew. */
+	const struct ca_view *dropping;
+	uint64_t before_ms;
+};
+
+void cutoff_free(struct cutoff *c)
+{
+	json_decref(c->holders);
+	*c = (struct cutoff){0};
+}
+
+void cutoff_holder(struct buf *out, const json_t *cert)
+{
+	const json_t *name = certs_first_name(cert);
+
+	look_add(
+	    out, json_is_array(name) ? json_array_get(name, 0) : name, AS_NAME);
+	(void)buf_add_u8(out, 0);
+}
+
+enum code cutoff_each(struct session *s, const struct ca_select *select,
+    enum code (*take)(void *arg, json_t *certs, struct err *e), void *arg,
+    struct err *e)
+{
+	struct cert_pages p = {.select = *select,
+	    .revocable = true,
+	    .back = true,
+	    .at = UINT64_MAX,
+	    .limit = UINT64_MAX,
+	    .take = take,
+	    .arg = arg};
+	json_t *page = json_array();
+	bool more;
+	enum code rc =
+	    page != NULL ? cert_pages_get(s, &p, &more, page, e) : err_nomem(e);
+
+	json_decref(page);
+	return rc;
+}
+
+/* ---- Does it count? ---- */
+
+static bool has(const json_t *cert, const char *field, struct span value)
+{
+	return span_eq(json_text(cert, field), value);
+}
+
+static bool is_named(const struct ca_revoke *r, const json_t *cert)
+{
+	struct span machine = r->what;
+
+	switch (r->by) {
+	case CA_REVOKE_IDENTITY: return has(cert, "uri", r->what);
+	case CA_REVOKE_POD:
+		return has(cert, "pod_uid", r->what) ||
+		       has(cert, "agent_uid", r->what);
+	case CA_REVOKE_MACHINE:
+		(void)name_next_part(&machine, '/');
+		return has(cert, "machine", machine);
+	default: return true;
+	}
+}
+
+/* Workloads send the certificate that their issuer had when they got theirs. */
+static bool needs_last_root(const struct reading *q, const json_t *cert)
+{
+	uint8_t key_id[CA_KEY_ID_LEN];
+	const struct ca_issuer *is;
+	uint64_t time_ms;
+
+	if (hex_decode(key_id, sizeof(key_id), output_string(cert, "issuer"),
+		NULL) != E_OK ||
+	    (is = ca_view_issuer(q->dropping, key_id)) == NULL)
+		return false;
+	return is->under_last ||
+	       (time_read(json_text(cert, "time"), &time_ms) &&
+		   time_ms < q->before_ms);
+}
+
+static enum code note(struct reading *q, const json_t *cert, struct err *e)
+{
+	struct cutoff *c = q->found;
+	struct buf name = {0};
+	enum code rc;
+
+	/* A node replaces its own API certificate. */
+	if (has(cert, "profile", span_str("node")) ||
+	    has(cert, "state", span_str("expired")) ||
+	    (q->named != NULL && !is_named(q->named, cert)) ||
+	    (q->dropping != NULL && !needs_last_root(q, cert)))
+		return E_OK;
+	if (!certs_is_valid(cert) ||
+	    json_is_true(json_object_get(cert, "issuer_revoked"))) {
+		c->revoked_before++;
+		return E_OK;
+	}
+	c->certs++;
+	cutoff_holder(&name, cert);
+	if ((rc = buf_check(&name, e)) == E_OK &&
+	    json_object_set_new(
+		c->holders, (const char *)name.p, json_true()) != 0)
+		rc = err_nomem(e);
+	buf_free(&name);
+	return rc;
+}
+
+static enum code note_page(void *arg, json_t *certs, struct err *e)
+{
+	enum code rc = E_OK;
+
+	for (size_t i = 0; rc == E_OK && i < json_array_size(certs); i++)
+		rc = note(arg, json_array_get(certs, i), e);
+	return rc;
+}
+
+/* ---- Each kind of command ---- */
+
+static enum code count_serial(
+    struct reading *q, struct session *s, const uint8_t *serial, struct err *e)
+{
+	char hex[2 * CA_SERIAL_LEN + 1], path[120];
+	json_t *cert;
+	enum code rc;
+
+	hex_encode(hex, serial, CA_SERIAL_LEN);
+	(void)snprintf(path, sizeof(path),
+	    "/v1/certs/%s?origin=issued&consistency=%s", hex,
+	    session_consistency(s));
+	rc = session_get(s, path, &cert, e);
+	return rc == E_OK ? note(q, cert, e) : rc == E_NOTFOUND ? E_OK : rc;
+}
+
+static enum code count_revocation(struct cutoff *out, struct session *s,
+    const struct ca_revoke *r, struct err *e)
+{
+	struct reading q = {.found = out, .named = r};
+	struct ca_select select = {0};
+	struct span rest = r->what;
+	struct spiffe_id id;
+
+	out->applies = true;
+	if (r->by == CA_REVOKE_SERIAL)
+		return count_serial(&q, s, r->serial, e);
+	if (r->by == CA_REVOKE_MANY)
+		select = r->many;
+	else if (r->by == CA_REVOKE_MACHINE)
+		select.cluster = name_next_part(&rest, '/');
+	else if (r->by == CA_REVOKE_IDENTITY &&
+		 spiffe_parse(r->what, buf_span(&s->trust_domain), &id, NULL) ==
+		     E_OK)
+		select.ns = id.ns;
+	return cutoff_each(s, &select, note_page, &q, e);
+}
+
+static enum code count_issuer(struct cutoff *out, struct session *s,
+    const struct ca_view *v, const uint8_t *key_id, struct err *e)
+{
+	const struct ca_issuer *is = ca_view_issuer(v, key_id);
+	struct reading q = {.found = out};
+	struct ca_select select = {.issuers_n = 1};
+
+	out->applies = true;
+	out->unlogged |= is != NULL && ca_is_delegated(is);
+	memcpy(select.issuers[0], key_id, CA_KEY_ID_LEN);
+	return cutoff_each(s, &select, note_page, &q, e);
+}
+
+static enum code count_bundle(struct cutoff *out, struct session *s,
+    const struct ca_view *v, const struct ca_bundle *b, struct err *e)
+{
+	const struct ca_bundle *own = ca_view_bundle(v, v->trust_domain);
+	struct reading q = {.found = out, .dropping = v};
+
+	if (b->certs_n > 0 || !span_eq(b->trust_domain, v->trust_domain) ||
+	    own == NULL || own->certs_n == 0 || own->of != CA_BUNDLE_LAST)
+		return E_OK;
+	out->applies = true;
+	q.before_ms = own->changed_ms;
+	return cutoff_each(s, &(struct ca_select){0}, note_page, &q, e);
+}
+
+enum code cutoff_count(struct cutoff *out, struct session *s,
+    const struct ca_admin *commands, size_t n, struct err *e)
+{
+	const struct ca_view *v = NULL;
+	enum code rc = E_OK;
+
+	*out = (struct cutoff){.holders = json_object()};
+	if (out->holders == NULL)
+		return err_nomem(e);
+	for (const struct ca_admin *c = commands;
+	     rc == E_OK && c < commands + n; c++) {
+		if (c->kind == CA_ADMIN_REVOKE &&
+		    !scope_is_kind(c->u.revoke.by))
+			rc = count_revocation(out, s, &c->u.revoke, e);
+		else if (c->kind == CA_ADMIN_REVOKE_ISSUER &&
+			 (rc = session_seen(s, &v, e)) == E_OK)
+			rc = count_issuer(
+			    out, s, v, c->u.revoke_issuer.issuer, e);
+		else if (c->kind == CA_ADMIN_SET_TRUST_BUNDLE &&
+			 (rc = session_seen(s, &v, e)) == E_OK)
+			rc = count_bundle(out, s, v, &c->u.set_trust_bundle, e);
+	}
+	return rc;
+}
+
+/* ---- In words ---- */
+
+static int by_name(const void *a, const void *b)
+{
+	return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+void cutoff_print_holders(FILE *f, const struct cutoff *c, bool all)
+{
+	size_t n = json_object_size(c->holders), i = 0;
+	size_t named = all || n <= NAMED_MAX + 1 ? n : NAMED_MAX;
+	const char **names = (const char **)calloc(n + 1, sizeof(*names));
+	const char *name;
+	json_t *value;
+
+	if (names == NULL) {
+		(void)fprintf(f, "%zu workloads", n);
+		return;
+	}
+	json_object_foreach(c->holders, name, value) names[i++] = name;
+	qsort((void *)names, n, sizeof(*names), by_name);
+	for (i = 0; i < named; i++)
+		(void)fprintf(f, "%s%s",
+		    i == 0       ? ""
+		    : i + 1 == n ? " and "
+				 : ", ",
+		    names[i]);
+	if (named < n)
+		(void)fprintf(
+		    f, " and %zu more (--verbose lists all)", n - named);
+	free((void *)names);
+}
+
+static void print_count(FILE *f, const struct cutoff *c, bool all)
+{
+	if (c->certs == 0) {
+		(void)fputs(
+		    "No valid certificate that is known would stop working.\n",
+		    f);
+		return;
+	}
+	(void)fprintf(f, "%llu valid certificate%s would stop working: ",
+	    (unsigned long long)c->certs, c->certs == 1 ? "" : "s");
+	cutoff_print_holders(f, c, all);
+	(void)fputs(".\n", f);
+}
+
+void cutoff_tell(
+    FILE *f, struct session *s, const struct ca_admin *commands, size_t n)
+{
+	struct cutoff c;
+	struct err why = {0};
+
+	if (cutoff_count(&c, s, commands, n, &why) != E_OK) {
+		(void)fputs(
+		    "It is not known which certificates would stop working: ",
+		    f);
+		output_text(f, why.text);
+		(void)fputs(".\n", f);
+	} else if (c.unlogged) {
+		(void)fputs(
+		    "Every certificate that istiod has issued with this CA "
+		    "would stop working. They are not in the log.\n",
+		    f);
+	} else if (c.applies) {
+		print_count(f, &c, cli_flag(s->args, "--verbose"));
+		if (c.certs > 0 && commands[0].kind != CA_ADMIN_REVOKE)
+			(void)fputs(
+			    "Their pods would fail every call until they "
+			    "restart or renew.\n",
+			    f);
+	}
+	cutoff_free(&c);
+}

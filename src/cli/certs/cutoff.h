@@ -1,0 +1,36 @@
+/* cutoff.h -- Which valid certificates stop working when commands take effect.
+ * The requester, the second signer and advice all count them here. */
+#ifndef QUORATE_CLI_CUTOFF_H
+#define QUORATE_CLI_CUTOFF_H
+
+#include "cli/session/session.h"
+
+/* Starts as {0}. */
+struct cutoff {
+	bool applies;  /* the commands are of a kind that cuts off */
+	bool unlogged; /* also certificates that the log does not have */
+	uint64_t certs;
+	uint64_t revoked_before; /* unexpired ones that they also name */
+	json_t *holders;         /* {NAME: true}: workloads, or other names */
+};
+
+/* Counts what the session's node knows.  Free *out also after an error. */
+enum code cutoff_count(struct cutoff *out, struct session *s,
+    const struct ca_admin *commands, size_t n, struct err *e) MUST_CHECK;
+void cutoff_free(struct cutoff *c);
+
+/* "shop/api, shop/till and 3 more", or all of them. */
+void cutoff_print_holders(FILE *f, const struct cutoff *c, bool all);
+/* Counts, and says the result; also that it is unknown.  Nothing for commands
+ * that cut nobody off. */
+void cutoff_tell(
+    FILE *f, struct session *s, const struct ca_admin *commands, size_t n);
+
+/* Who holds that certificate: NAMESPACE/ACCOUNT, or its first name. */
+void cutoff_holder(struct buf *out, const json_t *cert);
+/* Gives `take` the unexpired certificates of a selection, newest first. */
+enum code cutoff_each(struct session *s, const struct ca_select *select,
+    enum code (*take)(void *arg, json_t *certs, struct err *e), void *arg,
+    struct err *e) MUST_CHECK;
+
+#endif

@@ -1,0 +1,298 @@
+#include "cli/certs/revoke_answer.h"
+
+#include <string.h>
+#include <time.h>
+
+#include "base/clock.h"
+#include "ca/model/blocks.h"
+#include "ca/model/scopes.h"
+#include "cli/certs/certs.h"
+#include "cli/certs/cutoff.h"
+#include "cli/certs/target.h"
+#include "cli/session/deliver.h"
+#include "cli/session/others.h"
+#include "cli/term/output.h"
+#include "cli/term/shell_word.h"
+#include "json/deny_policy.h"
+
+#define REMOVAL_MS                                                             \
+	3000 /* for which the removal of a released rule is awaited */
+#define POLL_NS 100000000L
+
+/* ---- A name that matches nothing ---- */
+
+/* A journal counts only what is newly revoked, so a repeat needs a look too. */
+bool revoke_answer_is_nobody(struct session *s, const struct revoke_answer *r)
+{
+	const struct ca_revoke *first = &r->commands[0].u.revoke;
+	struct ca_select scope = target_scope(first);
+	struct cutoff known = {0};
+	bool none;
+
+	if (scope_is_kind(first->by))
+		return certs_none(s, &scope);
+	if (r->index != 0)
+		return s->revoked + s->revoked_before == 0 && !s->revoking;
+	none = deliver_revoked(s) == 0 &&
+	       cutoff_count(&known, s, r->commands, r->n, NULL) == E_OK &&
+	       known.certs + known.revoked_before == 0;
+	cutoff_free(&known);
+	return none;
+}
+
+static const struct ca_revoke *block_of(const struct revoke_answer *r)
+{
+	const struct ca_revoke *last = &r->commands[r->n - 1].u.revoke;
+
+	return revocation_blocks(last) ? last : NULL;
+}
+
+static void print_target(FILE *f, const struct ca_revoke *r, bool capital)
+{
+	struct buf name = {0};
+
+	target_name(&name, r);
+	if (capital && name.len > 0 && r->by != CA_REVOKE_IDENTITY)
+		name.p[0] = (uint8_t)(name.p[0] - 'a' + 'A');
+	(void)fprintf(f, "%.*s", SPAN_ARG(name));
+	buf_free(&name);
+}
+
+static void print_block_command(FILE *f, const struct ca_revoke *block)
+{
+	struct buf options = {0};
+
+	target_options(&options, block);
+	(void)fprintf(f, "quorate revoke %.*s", SPAN_ARG(options));
+	buf_free(&options);
+}
+
+static void print_nobody(
+    FILE *f, struct session *s, const struct revoke_answer *r)
+{
+	const struct ca_revoke *first = &r->commands[0].u.revoke;
+	struct buf near = {0};
+
+	(void)fputs("No unexpired certificate matched ", f);
+	print_target(f, first, false);
+	(void)fputs(s->local != NULL ? " at the nodes that answered." : ".", f);
+	if (target_nearest(&near, s, first))
+		(void)fprintf(f, " Did you mean %.*s?", SPAN_ARG(near));
+	else
+		(void)fputs(" Check the spelling with `quorate cert list`.", f);
+	(void)fputc('\n', f);
+	buf_free(&near);
+	if (block_of(r) == NULL)
+		return;
+	print_target(f, block_of(r), true);
+	(void)fputs(
+	    " is blocked from new certificates all the same. To undo that: ",
+	    f);
+	print_block_command(f, block_of(r));
+	(void)fputs(" --lift\n", f);
+}
+
+/* ---- Who refuses it ---- */
+
+static bool is_in(const json_t *row, const char *means, const char *state)
+{
+	return strcmp(output_string(json_object_get(row, means), "state"),
+		   state) == 0;
+}
+
+static bool refuses(const json_t *row)
+{
+	return json_is_true(json_object_get(row, "refuses"));
+}
+
+/* A block that has no deny rule is not meant to end certificates. */
+static bool lags(const json_t *row)
+{
+	return !refuses(row) && !is_in(row, "crl", "pending") &&
+	       !(json_is_null(json_object_get(row, "crl")) &&
+		   (json_is_null(json_object_get(row, "deny_rule")) ||
+		       is_in(row, "deny_rule", "off")));
+}
+
+static bool is_unsure(const json_t *row)
+{
+	return is_in(row, "crl", "unknown") || is_in(row, "crl", "partial") ||
+	       is_in(row, "deny_rule", "in-primary");
+}
+
+static size_t count_rows(const struct session *s, bool (*is)(const json_t *row))
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < json_array_size(s->enforcement); i++)
+		n += is(json_array_get(s->enforcement, i));
+	return n;
+}
+
+static bool surely_accepts(const json_t *row)
+{
+	return lags(row) && !is_unsure(row);
+}
+
+static bool may_accept(const json_t *row)
+{
+	return lags(row) && is_unsure(row);
+}
+
+/* A deny rule stops only clients. */
+static bool accepts_server(const json_t *row)
+{
+	return is_in(row, "crl", "missing");
+}
+
+static size_t print_clusters(
+    FILE *f, const struct session *s, bool (*is)(const json_t *row))
+{
+	size_t n = count_rows(s, is), named = 0, i;
+	const json_t *row;
+
+	(void)fputs(n == 1 ? "cluster " : "clusters ", f);
+	json_array_foreach(s->enforcement, i, row)
+	{
+		if (!is(row))
+			continue;
+		(void)fputs(named == 0       ? ""
+			    : named + 1 == n ? " and "
+					     : ", ",
+		    f);
+		output_text(f, output_string(row, "cluster"));
+		named++;
+	}
+	return n;
+}
+
+static void print_lagging(FILE *f, const struct session *s)
+{
+	bool sure = count_rows(s, surely_accepts) > 0;
+
+	(void)fputs(", but ", f);
+	if (sure)
+		(void)fputs(print_clusters(f, s, surely_accepts) == 1
+				? " still accepts it"
+				: " still accept it",
+		    f);
+	if (count_rows(s, may_accept) == 0)
+		return;
+	(void)fputs(sure ? ", and " : "", f);
+	(void)print_clusters(f, s, may_accept);
+	(void)fputs(sure ? " may too" : " may still accept it", f);
+}
+
+static void print_enforcement(FILE *f, const struct session *s)
+{
+	size_t n = json_array_size(s->enforcement);
+
+	if (count_rows(s, lags) > 0)
+		print_lagging(f, s);
+	else if (count_rows(s, accepts_server) > 0)
+		(void)fputs(
+		    ", and every cluster refuses it as a client. As a "
+		    "server it is still accepted, because no CRL lists it",
+		    f);
+	else if (n > 0 && count_rows(s, refuses) == n)
+		(void)fputs(", and every cluster refuses it", f);
+	(void)fputs(".\n", f);
+}
+
+bool revoke_answer_is_bad(const struct session *s)
+{
+	return count_rows(s, lags) + count_rows(s, accepts_server) > 0;
+}
+
+/* ---- The next step ---- */
+
+/* If a node that answered has deny rules off, the others probably do too. */
+static bool lacks_rule(const struct session *s)
+{
+	bool lacks = false, off = false;
+	const json_t *row;
+	size_t i;
+
+	json_array_foreach(s->enforcement, i, row)
+	{
+		lacks |= lags(row) && (is_in(row, "deny_rule", "unknown") ||
+					  is_in(row, "deny_rule", "missing"));
+		off |= is_in(row, "deny_rule", "off");
+	}
+	return lacks && !off && !cli_flag(s->args, "--kube-context");
+}
+
+static void print_next(
+    FILE *f, const struct session *s, const struct revoke_answer *r)
+{
+	const json_t *absent =
+	    output_find(s->delivery, "outcome", "unreachable");
+
+	if (lacks_rule(s) && block_of(r) != NULL) {
+		(void)fputs(
+		    "Next: Write the deny rule in the cluster that runs "
+		    "istiod: ",
+		    f);
+		if (r->file != NULL) {
+			(void)fprintf(
+			    f, "quorate submit %s", SHELL_WORD(r->file));
+		} else {
+			print_block_command(f, block_of(r));
+			if (scope_is_kind(block_of(r)->by))
+				(void)fputs(" --block-only", f);
+		}
+		(void)fputs(" --kube-context CONTEXT\n", f);
+	} else if (absent != NULL && revoke_answer_is_bad(s)) {
+		(void)fprintf(f, "Next: Start node %llu (",
+		    (unsigned long long)output_number(absent, "id"));
+		output_text(f, output_string(absent, "cluster"));
+		(void)fputs("), or repair the network to it.\n", f);
+	}
+}
+
+void revoke_answer_print(
+    FILE *f, struct session *s, const struct revoke_answer *r)
+{
+	const struct ca_revoke *first = &r->commands[0].u.revoke;
+
+	if (r->nobody) {
+		print_nobody(f, s, r);
+	} else {
+		print_target(f, first, true);
+		(void)fputs(scope_is_kind(first->by) ? " is blocked"
+			    : s->revoking            ? " is being revoked"
+						     : " is revoked",
+		    f);
+		print_enforcement(f, s);
+		print_next(f, s, r);
+	}
+	if (r->index == 0)
+		(void)fputs(
+		    "The revocation is journaled, but not logged. A node "
+		    "logs it when it has a quorum again.\n",
+		    f);
+}
+
+/* ---- A lift ---- */
+
+bool revoke_answer_held(
+    FILE *f, struct session *s, const struct ca_revoke *lift)
+{
+	uint64_t until_ms = clock_mono_ms() + REMOVAL_MS;
+	char rule[DENY_RULE_SIZE];
+	json_t *all, *row = NULL, *one;
+
+	if (!deny_rule_of(
+		rule, buf_span(&s->trust_domain), lift->by, lift->what))
+		return false;
+	while (others_held_rules(s, rule, &all, NULL) == E_OK &&
+	       (row = output_find(all, "rule", rule)) != NULL &&
+	       json_is_true(json_object_get(row, "released")) &&
+	       clock_mono_ms() < until_ms)
+		(void)nanosleep(&(struct timespec){0, POLL_NS}, NULL);
+	if (row == NULL || (one = json_pack("[O]", row)) == NULL)
+		return false;
+	others_print_held(f, one);
+	json_decref(one);
+	return true;
+}

@@ -1,0 +1,29 @@
+/* revoke_answer.h -- The first lines of `revoke` and `submit` after a
+ * revocation: what is true now for its target, and the next step. */
+#ifndef QUORATE_CLI_REVOKE_ANSWER_H
+#define QUORATE_CLI_REVOKE_ANSWER_H
+
+#include "cli/session/session.h"
+
+struct revoke_answer {
+	const struct ca_admin *commands; /* a revocation, a block or both */
+	size_t n;
+	uint64_t index;   /* 0: it is only journaled */
+	bool nobody;      /* as revoke_answer_is_nobody() says */
+	const char *file; /* that has it signed, for `submit`; or NULL */
+};
+
+/* Did commands that were just sent name no unexpired certificate? */
+bool revoke_answer_is_nobody(struct session *s, const struct revoke_answer *r);
+/* Does s->enforcement have a cluster that will still accept it in a few
+ * seconds? */
+bool revoke_answer_is_bad(const struct session *s);
+void revoke_answer_print(
+    FILE *f, struct session *s, const struct revoke_answer *r);
+
+/* After a lift that the log has: if a node still holds the deny rule, says so
+ * and returns true. */
+bool revoke_answer_held(
+    FILE *f, struct session *s, const struct ca_revoke *lift);
+
+#endif

@@ -1,0 +1,163 @@
+#include "cli/certs/target.h"
+
+#include <string.h>
+
+#include "base/text.h"
+#include "ca/model/names.h"
+#include "cli/certs/cutoff.h"
+#include "cli/term/look.h"
+#include "cli/term/near.h"
+#include "cli/term/output.h"
+#include "cli/term/shell_word.h"
+#include "json/json.h"
+
+#define COMPARED_MAX 10000 /* of the newest certificates */
+
+static void add_text(struct buf *out, struct span text, unsigned look)
+{
+	json_t *value = json_span(text);
+
+	look_add(out, value, look);
+	json_decref(value);
+}
+
+struct ca_select target_scope(const struct ca_revoke *r)
+{
+	struct ca_select scope = {.ns = r->what};
+
+	if (r->by == CA_REVOKE_MANY)
+		return r->many;
+	if (r->by != CA_REVOKE_NAMESPACE || !name_is_label(r->what))
+		scope.cluster = name_next_part(&scope.ns, '/');
+	return scope;
+}
+
+static void add_part(
+    struct buf *out, size_t start, const char *kind, struct span name)
+{
+	if (name.len == 0)
+		return;
+	buf_printf(out, "%s%s ", out->len > start ? " of " : "", kind);
+	add_text(out, name, AS_IS);
+}
+
+static void name_selection(struct buf *out, const struct ca_select *s)
+{
+	char time[32], minute[MINUTE_SIZE], hex[2 * CA_KEY_ID_LEN + 1];
+	size_t start = out->len;
+
+	add_part(out, start, "namespace", s->ns);
+	add_part(out, start, "cluster", s->cluster);
+	add_part(out, start, "profile", s->profile);
+	hex_encode(hex, s->issuers[0], CA_KEY_ID_LEN);
+	if (s->issuers_n > 0)
+		add_part(out, start, "issuer", span_of(hex, LOOK_HASH_LEN));
+	if (s->issuers_n > 1)
+		buf_printf(out, " and %zu more", s->issuers_n - 1);
+	if (out->len == start)
+		buf_add_str(out, "every workload");
+	time_text_s(time, s->since_ms / 1000);
+	if (s->since_ms > 0)
+		buf_printf(out, " since %s", minute_text(minute, time));
+}
+
+void target_name(struct buf *out, const struct ca_revoke *r)
+{
+	struct ca_select scope = target_scope(r);
+	char hex[2 * CA_SERIAL_LEN + 1];
+
+	hex_encode(hex, r->serial, CA_SERIAL_LEN);
+	if (r->by == CA_REVOKE_SERIAL)
+		buf_printf(out, "certificate %s", hex);
+	else if (r->by == CA_REVOKE_IDENTITY)
+		add_text(out, r->what, AS_NAME);
+	else if (r->by == CA_REVOKE_POD || r->by == CA_REVOKE_MACHINE)
+		add_part(out, out->len,
+		    r->by == CA_REVOKE_POD ? "pod" : "machine", r->what);
+	else
+		name_selection(out, &scope);
+}
+
+static void add_option(struct buf *out, const char *option, struct span value)
+{
+	char text[CA_URI_MAX + 1];
+
+	if (value.len == 0 || !span_copy(text, sizeof(text), value))
+		return;
+	buf_printf(out, "%s%s ", out->len > 0 ? " " : "", option);
+	shell_word(out, text);
+}
+
+void target_options(struct buf *out, const struct ca_revoke *block)
+{
+	struct ca_select scope = target_scope(block);
+
+	if (block->by == CA_REVOKE_IDENTITY) {
+		add_text(out, block->what, AS_NAME);
+	} else if (block->by == CA_REVOKE_POD) {
+		add_option(out, "--pod", block->what);
+	} else {
+		add_option(out,
+		    block->by == CA_REVOKE_MACHINE ? "--machine"
+						   : "--namespace",
+		    scope.ns);
+		add_option(out, "--cluster", scope.cluster);
+	}
+}
+
+/* ---- The nearest known name ---- */
+
+struct known {
+	json_t *names; /* {NAME: true} */
+	bool namespaces;
+	size_t compared;
+};
+
+/* E_EXHAUSTED ends the reading. */
+static enum code note_names(void *arg, json_t *certs, struct err *e)
+{
+	struct known *k = arg;
+	struct buf name = {0};
+
+	for (size_t i = 0; i < json_array_size(certs); i++, k->compared++) {
+		const json_t *cert = json_array_get(certs, i);
+
+		buf_clear(&name);
+		cutoff_holder(&name, cert);
+		if (name.failed || output_string(cert, "uri")[0] == '\0')
+			continue;
+		if (k->namespaces)
+			name.p[strcspn((const char *)name.p, "/")] = '\0';
+		json_set(k->names, (const char *)name.p, json_true());
+	}
+	buf_free(&name);
+	return k->compared < COMPARED_MAX ? E_OK
+					  : err_set(e, E_EXHAUSTED, "enough");
+}
+
+bool target_nearest(
+    struct buf *out, struct session *s, const struct ca_revoke *r)
+{
+	struct known k = {json_object(), r->by != CA_REVOKE_IDENTITY, 0};
+	struct buf typed = {0};
+	struct near near = {0};
+	struct err why;
+	const char *name;
+	json_t *value;
+
+	if (r->by == CA_REVOKE_IDENTITY)
+		add_text(&typed, r->what, AS_NAME);
+	else if (r->by == CA_REVOKE_MANY || r->by == CA_REVOKE_NAMESPACE)
+		buf_add_span(&typed, target_scope(r).ns);
+	if (typed.len > 0 && buf_add_u8(&typed, 0)) {
+		near.word = (const char *)typed.p;
+		(void)!cutoff_each(
+		    s, &(struct ca_select){0}, note_names, &k, &why);
+		json_object_foreach(k.names, name, value) near_try(&near, name);
+	}
+	if (near.best != NULL && json_object_get(k.names, near.word) == NULL)
+		buf_add_str(out, near.best);
+	json_decref(k.names);
+	buf_free(&typed);
+	return out->len > 0;
+}

@@ -1,0 +1,21 @@
+/* target.h -- What a revocation or a lift is about, in words. */
+#ifndef QUORATE_CLI_TARGET_H
+#define QUORATE_CLI_TARGET_H
+
+#include "cli/session/session.h"
+
+/* The namespace and cluster of a selection or of such a block.  For a machine,
+ * its name stands in place of the namespace. */
+struct ca_select target_scope(const struct ca_revoke *r);
+/* Appends "shop/cart", "namespace shop in cluster remote" and the like, as
+ * printable text. */
+void target_name(struct buf *out, const struct ca_revoke *r);
+/* Appends the words with which `quorate revoke` names a block. */
+void target_options(struct buf *out, const struct ca_revoke *block);
+/* Appends the workload or namespace with an unexpired certificate that the
+ * operator may have meant.  False: none is like it, or the node does not say.
+ */
+bool target_nearest(
+    struct buf *out, struct session *s, const struct ca_revoke *r);
+
+#endif

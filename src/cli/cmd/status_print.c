@@ -1,0 +1,361 @@
+#include "cli/cmd/status_print.h"
+
+#include <string.h>
+
+#include "base/clock.h"
+#include "cli/session/others.h"
+#include "cli/term/look.h"
+#include "cli/term/output.h"
+#include "cli/term/terminal.h"
+#include "json/json.h"
+
+#define PODS_SHOWN 10
+
+static const struct column summary[] = {
+    {"trust domain", "trust_domain", AS_IS},
+    {"asked", "id", AS_IS},
+    {"cluster", "cluster", AS_IS},
+    {"role", "role", AS_IS},
+    {"leader", "leader", AS_IS},
+    {"term", "term", AS_IS},
+    {"quorum", "quorum", AS_IS},
+    {"committed", "commit", AS_IS},
+    {"applied", "applied", AS_IS},
+    {"tree size", "head.tree_size", AS_IS},
+    {"tree root", "head.root", AS_IS},
+    {"issued here", "issued", AS_IS},
+    {"up", "uptime_s", AS_AGE},
+    {"data check", "data_check.state", AS_IS},
+    {"last backup", "last_backup", AS_TIME},
+    {"confined", "confined", AS_IS},
+    {"seal key", "seal_key", AS_IS},
+    {"version", "version", AS_IS},
+    {"feature level", "level", AS_IS},
+    {NULL, NULL, 0},
+};
+
+static const struct column offline[] = {
+    {"offline since", "since", AS_TIME},
+    {"window closes", "closes", AS_TIME},
+    {"journaled certificates", "journaled", AS_IS},
+    {"journaled revocations", "revocations", AS_IS},
+    {"journal size", "journal_bytes", AS_BYTES},
+    {NULL, NULL, 0},
+};
+
+static const struct column intervals[] = {
+    {"ABSENT NODE", "node", AS_IS},
+    {"CLUSTER", "cluster", AS_IS},
+    {"LOG COMPLETE UNTIL (UTC)", "from", AS_TIME},
+    {"MAY ISSUE OFFLINE UNTIL", "until", AS_TIME},
+    {NULL, NULL, 0},
+};
+
+static const struct column members[] = {
+    {"NODE", "id", AS_IS},
+    {"CLUSTER", "cluster", AS_IS},
+    {"STATE", "state", AS_STATE},
+    {"LEADER", "leader", AS_IS},
+    {"REACHABLE", "reachable", AS_IS},
+    {"APPLIED", "applied", AS_IS},
+    {"TREE", "tree_size", SPARE},
+    {"ISSUING", "issuing", AS_IS},
+    {"CLOCK", "clock_offset_ms", AS_AGE_MS},
+    {"ADDRESS", "mesh_address", AS_IS},
+    {NULL, NULL, 0},
+};
+
+static const struct column brief_members[] = {
+    {"NODE", "id", AS_IS},
+    {"CLUSTER", "cluster", AS_IS},
+    {"STATE", "state", AS_STATE},
+    {"LEADER", "leader", AS_IS},
+    {"REACHABLE", "reachable", AS_IS},
+    {"ISSUING", "issuing", AS_IS},
+    {"VERSION", "version", SPARE},
+    {"ADDRESS", "mesh_address", AS_IS},
+    {NULL, NULL, 0},
+};
+
+static const struct column pods[] = {
+    {"CLUSTER", "cluster", AS_IS},
+    {"WORKLOAD", "workload", AS_IS},
+    {"POD TO RESTART", "pod", AS_IS},
+    {NULL, NULL, 0},
+};
+
+static const struct column crls[] = {
+    {"ISSUER", "issuer", AS_IS},
+    {"STATE", "state", AS_STATE},
+    {"CRL", "number", AS_IS},
+    {"ENTRIES", "entries", AS_IS},
+    {"AGE", "age_s", AS_AGE},
+    {"DUE", "due", AS_IS},
+    {NULL, NULL, 0},
+};
+
+static const struct column ends[] = {
+    {"WHAT ENDS", "what", AS_IS},
+    {"NAME", "name", AS_IS},
+    {"NODE", "node", AS_IS},
+    {"WHEN", "when", AS_IS},
+    {"AT (UTC)", "ends", AS_TIME},
+    {NULL, NULL, 0},
+};
+
+static const struct column hierarchy[] = {
+    {"HIERARCHY", "role", AS_IS},
+    {"OF ROOT", "of", AS_IS},
+    {"ANCHOR", "anchor", AS_IS},
+    {"EXPIRES (UTC)", "not_after", AS_TIME},
+    {"SUBJECT", "subject", AS_IS},
+    {NULL, NULL, 0},
+};
+
+static const struct column clients[] = {
+    {"CLIENTS", "who", AS_IS},
+    {"CONNECTIONS", "connections", AS_IS},
+    {"ROOM", "room", AS_IS},
+    {"HELD", "bytes", AS_BYTES},
+    {NULL, NULL, 0},
+};
+
+static size_t count_voters(const json_t *list)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < json_array_size(list); i++)
+		n += strcmp(output_string(json_array_get(list, i), "state"),
+			 "voter") == 0;
+	return n;
+}
+
+static void print_ends(FILE *f, json_t *rows)
+{
+	uint64_t now_s = clock_unix_ms() / 1000;
+	json_t *row;
+	size_t i;
+
+	json_array_foreach(rows, i, row)
+	{
+		char when[32];
+
+		time_text_from(
+		    when, now_s + output_number(row, "ends_in_s"), now_s);
+		json_object_set_new(row, "when", json_string(when));
+	}
+	if (i == 0)
+		return;
+	(void)fputc('\n', f);
+	output_table(f, rows, ends);
+}
+
+static void print_offline(FILE *f, const json_t *o)
+{
+	const json_t *open = json_object_get(o, "open_intervals");
+
+	if (output_string(o, "since")[0] != '\0' ||
+	    output_number(o, "journal_bytes") > 0) {
+		(void)fputc('\n', f);
+		output_fields(f, o, offline);
+	}
+	if (json_array_size(open) > 0) {
+		(void)fputc('\n', f);
+		output_table(f, open, intervals);
+	}
+}
+
+static void advise_two_voters(FILE *f, const json_t *o)
+{
+	if (count_voters(json_object_get(o, "members")) != 2 ||
+	    output_number(json_object_get(o, "offline"), "window_s") != 0)
+		return;
+	(void)fputs("\nThere are only two voters: the loss of either stops "
+		    "issuance. Add a witness\n"
+		    "node at a third site (quorate join --witness, or the "
+		    "chart's witness=true),\n"
+		    "or let nodes issue without a quorum: quorate policy set "
+		    "--offline-window 72h\n",
+	    f);
+	if (output_number(o, "level") < CA_LEVEL_1_1)
+		(void)fputs("That needs feature level 7; see quorate upgrade "
+			    "status.\n",
+		    f);
+}
+
+static void print_warnings(FILE *f, const json_t *warnings)
+{
+	for (size_t i = 0; i < json_array_size(warnings); i++) {
+		const char *s = json_string_value(json_array_get(warnings, i));
+
+		(void)fputs("\nWarning: ", f);
+		output_text(f, s != NULL ? s : "");
+		(void)fputs(".\n", f);
+	}
+}
+
+/* ---- The verdict, and what hurts ---- */
+
+static void print_sentence(FILE *f, const char *prefix, const char *text)
+{
+	struct buf line = {0};
+
+	buf_add_str(&line, prefix);
+	look_add_text(&line, text);
+	if (buf_add_u8(&line, 0) && terminal_is(f))
+		terminal_wrap(f, 0, 0, (const char *)line.p);
+	else if (!line.failed)
+		(void)fputs((const char *)line.p, f);
+	(void)fputc('\n', f);
+	buf_free(&line);
+}
+
+static void print_verdict(FILE *f, const json_t *health)
+{
+	const char *mood = output_string(health, "mood");
+	const char *next = output_string(health, "next");
+
+	(void)fputs(terminal_ink(f, strcmp(mood, "bad") == 0    ? INK_BAD
+				    : strcmp(mood, "warn") == 0 ? INK_DOUBT
+								: INK_TITLE),
+	    f);
+	print_sentence(f, "", output_string(health, "summary"));
+	(void)fputs(terminal_ink(f, INK_NONE), f);
+	if (next[0] == '\0')
+		return;
+	print_sentence(f, "", output_string(health, "text"));
+	print_sentence(f, "Next: ", next);
+}
+
+/* Unless `all`, it leaves out the one that the verdict has just quoted. */
+static void print_alarms(FILE *f, const json_t *o, bool all)
+{
+	const json_t *alarms = json_object_get(o, "alarms");
+	const char *said =
+	    output_string(json_object_get(o, "health"), "summary");
+	size_t shown = 0;
+
+	for (size_t i = 0; i < json_array_size(alarms); i++) {
+		const char *s = json_string_value(json_array_get(alarms, i));
+
+		if (s == NULL || (!all && strstr(said, s) != NULL))
+			continue;
+		(void)fprintf(f, "%s%sALARM%s  ", shown++ == 0 ? "\n" : "",
+		    terminal_ink(f, INK_BAD), terminal_ink(f, INK_NONE));
+		output_text(f, s);
+		(void)fputc('\n', f);
+	}
+}
+
+static void print_pods(FILE *f, const json_t *rows, bool all)
+{
+	json_t *shown = json_array();
+	size_t n = json_array_size(rows);
+
+	for (size_t i = 0; i < n && (all || i < PODS_SHOWN); i++)
+		(void)json_array_append(shown, json_array_get(rows, i));
+	if (n > 0) {
+		(void)fputs("\nThese pods hold a certificate of a revoked "
+			    "issuer:\n",
+		    f);
+		output_table(f, shown, pods);
+	}
+	if (json_array_size(shown) < n)
+		(void)fprintf(f, "--all lists %zu more.\n", n - PODS_SHOWN);
+	json_decref(shown);
+}
+
+/* The verdict may have named the only one. */
+static void print_held(FILE *f, const json_t *o)
+{
+	const json_t *rows =
+	    json_object_get(json_object_get(o, "deny_rules"), "held");
+	const char *said =
+	    output_string(json_object_get(o, "health"), "summary");
+
+	if (json_array_size(rows) == 0 ||
+	    (json_array_size(rows) == 1 && strstr(said, "is lifted") != NULL))
+		return;
+	(void)fputc('\n', f);
+	others_print_held(f, rows);
+}
+
+static void print_not_asked(FILE *f, const json_t *rows)
+{
+	for (size_t i = 0; i < json_array_size(rows); i++) {
+		const json_t *m = json_array_get(rows, i);
+
+		(void)fprintf(f, "Node %llu (",
+		    (unsigned long long)output_number(m, "id"));
+		output_text(f, output_string(m, "cluster"));
+		(void)fputs(") did not answer this command, so its own alarms "
+			    "are not known.\n",
+		    f);
+	}
+}
+
+/* ---- The tables ---- */
+
+static void print_table(
+    FILE *f, const json_t *rows, const struct column *columns)
+{
+	if (json_array_size(rows) == 0)
+		return;
+	(void)fputc('\n', f);
+	output_table(f, rows, columns);
+}
+
+static void print_clients(FILE *f, const json_t *rows)
+{
+	if (terminal_is(f))
+		(void)json_object_set_new(output_find(rows, "who", "strangers"),
+		    "who", json_string("unauthenticated"));
+	print_table(f, rows, clients);
+}
+
+static void print_all(FILE *f, const json_t *o)
+{
+	const char *why = output_string(o, "issuing_why");
+
+	(void)fputc('\n', f);
+	output_fields(f, o, summary);
+	if (why[0] != '\0')
+		print_sentence(f, "not issuing here: ", why);
+	print_table(f, json_object_get(o, "members"), members);
+	print_offline(f, json_object_get(o, "offline"));
+	print_table(f, json_object_get(o, "crls"), crls);
+	print_table(f, json_object_get(o, "hierarchy"), hierarchy);
+	print_ends(f, json_object_get(o, "ends"));
+	print_clients(f, json_object_get(o, "clients"));
+}
+
+static void print_brief(FILE *f, const json_t *o)
+{
+	json_t *current = json_array(), *m;
+	char backup[MINUTE_SIZE];
+	size_t i;
+
+	json_array_foreach(json_object_get(o, "members"), i, m)
+	{
+		if (strcmp(output_string(m, "state"), "removed") != 0)
+			(void)json_array_append(current, m);
+	}
+	print_table(f, current, brief_members);
+	json_decref(current);
+	(void)minute_text(backup, output_string(o, "last_backup"));
+	(void)fprintf(f, "\nLast backup: %s. For more, add --all.\n",
+	    backup[0] != '\0' ? backup : "none");
+}
+
+void status_print(FILE *f, json_t *o, bool all)
+{
+	print_verdict(f, json_object_get(o, "health"));
+	print_not_asked(f, json_object_get(o, "not_asked"));
+	print_pods(
+	    f, json_object_get(json_object_get(o, "cut_off"), "pods"), all);
+	print_alarms(f, o, all);
+	print_held(f, o);
+	(all ? print_all : print_brief)(f, o);
+	print_warnings(f, json_object_get(o, "warnings"));
+	advise_two_voters(f, o);
+}

@@ -1,0 +1,80 @@
+/* Rules for healthy workloads that proxies refuse because of an earlier
+ * command: an issuer's revocation, or a block whose deny rule outlasts its
+ * lift. */
+#include "cli/mesh/doctor/rules_parts.h"
+#include "json/health.h"
+
+static bool runs_pod(const json_t *workload, const json_t *stranded)
+{
+	const json_t *name;
+	size_t i;
+
+	json_array_foreach(json_object_get(workload, "pods"), i, name)
+	{
+		if (json_equal(name, json_object_get(stranded, "pod")))
+			return row_has(workload, "namespace",
+			    output_string(stranded, "namespace"));
+	}
+	return false;
+}
+
+/* A pod of another cluster may have the same name. */
+static bool is_here(const struct exam *x, const json_t *stranded)
+{
+	return !x->f->has_chart ||
+	       row_has(stranded, "cluster", x->f->node.config.cluster);
+}
+
+static void check_workload(struct exam *x, const json_t *workload)
+{
+	static const struct check revoked = {"revoked-issuer", SEVERITY_PROBLEM,
+	    ENFORCED_YES, false, "Restart the pods."};
+	const char *ns = output_string(workload, "namespace");
+	const char *name = output_string(workload, "name");
+	const char *obstacle = mesh_restart_obstacle(workload);
+	const json_t *row;
+	size_t i, n = 0;
+	struct buf b = {0};
+
+	json_array_foreach(x->f->stranded, i, row)
+	{
+		n += is_here(x, row) && runs_pod(workload, row);
+	}
+	if (n == 0)
+		return;
+	if (obstacle == NULL)
+		mesh_restart_command(&b, x->m, workload);
+	else
+		mesh_command(&b, "# %q in %q: %s", name, ns, obstacle);
+	findings_command(x->r,
+	    findings_find(x->r, NULL, &revoked,
+		"Proxies refuse %zu pod%s of %s in namespace %s, whose "
+		"certificate is of a revoked issuer.",
+		n, n == 1 ? "" : "s", name, ns),
+	    &b);
+}
+
+void refused_check(struct exam *x)
+{
+	static const struct check held = {"deny-rule-held", SEVERITY_NOTE,
+	    ENFORCED_YES, false,
+	    "`quorate blocked` says until when, and how to end it sooner."};
+	const json_t *row;
+	size_t i;
+
+	json_array_foreach(x->m->workloads, i, row) check_workload(x, row);
+	json_array_foreach(x->f->held_rules, i, row)
+	{
+		json_t *target = health_rule_target(output_string(row, "rule"));
+
+		x->r->failed |= target == NULL;
+		if (target != NULL)
+			findings_find(x->r, NULL, &held,
+			    "The block of %s is lifted, but proxies refuse it "
+			    "by "
+			    "its deny rule, because %s.",
+			    json_string_value(target),
+			    output_string(row, "why"));
+		json_decref(target);
+	}
+}

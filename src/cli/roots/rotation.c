@@ -1,0 +1,242 @@
+#include "cli/roots/rotation.h"
+
+#include "base/clock.h"
+#include "ca/apply/shared.h"
+#include "ca/model/endpoint.h"
+#include "cli/foreign/own_endpoint.h"
+#include "cli/roots/last_issued.h"
+#include "cli/roots/root_next.h"
+#include "cli/session/custody.h"
+#include "cli/session/everywhere.h"
+#include "cli/session/successors.h"
+#include "json/json.h"
+#include "pki/chain.h"
+#include "pki/issuer_name.h"
+
+#define NOT_BEGUN_S 86400 /* an order may wait that long for signatures */
+
+const struct ca_bundle *rotation_other_root(const struct ca_view *v)
+{
+	const struct ca_bundle *b = ca_view_bundle(v, v->trust_domain);
+
+	return b == NULL || b->certs_n == 0 ? NULL : b;
+}
+
+/* When other trust domains will have polled the next root's anchor, if that is
+ * later than both now and after_ms.  Otherwise after_ms. */
+static uint64_t polled_ms(
+    struct session *s, const struct ca_view *v, uint64_t after_ms)
+{
+	const struct ca_bundle *own = rotation_other_root(v);
+	struct span anchors[PKI_ANCHORS_MAX];
+	uint64_t ms;
+
+	if (own == NULL || own->of != CA_BUNDLE_NEXT ||
+	    pki_anchors(v, anchors) == 1)
+		return after_ms;
+	ms = own->changed_ms + ENDPOINT_ADVANCE_S * 1000;
+	return ms > after_ms && ms > clock_unix_ms() &&
+		       own_endpoint_is_served(s, v)
+		   ? ms
+		   : after_ms;
+}
+
+uint64_t rotation_next_step_ms(struct session *s, const struct ca_view *v)
+{
+	return polled_ms(s, v, ca_roots_settled_ms(v));
+}
+
+/* ---- The previous root's issuers ---- */
+
+static enum fate fate_of(
+    const struct ca_view *v, const struct ca_issuer *is, uint64_t now_s)
+{
+	const struct issuer_plan plan = issuer_plan_of(v, is->name, now_s);
+	struct pki_issuer named;
+	bool fits = pki_issuer_from_cert(is->cert, &named, NULL) != E_OK ||
+		    issuer_name_permitted(named.name, &plan);
+
+	if (v->upstream.certs_n > 0 && is->not_before_s > now_s + NOT_BEGUN_S &&
+	    (!fits || is->not_after_s > v->upstream.not_after_s))
+		return SURPLUS;
+	return fits ? CERTIFY : REPLACE;
+}
+
+size_t rotation_find_left(const struct ca_view *v, enum fate fate,
+    const struct ca_issuer *out[SESSION_COMMANDS])
+{
+	struct ca_crypto c = pki_ca_crypto();
+	uint64_t now_s = clock_unix_ms() / 1000;
+	size_t n = 0;
+
+	for (size_t i = 0; i < v->issuers_n && n < SESSION_COMMANDS; i++) {
+		const struct ca_issuer *is = &v->issuers[i];
+		struct ca_cert_facts f;
+		struct err why = {0};
+
+		if (is->state == CA_ISSUER_ACTIVE && !ca_is_delegated(is) &&
+		    is->not_after_s >= now_s && fate_of(v, is, now_s) == fate &&
+		    !c.issuer(c.ctx, is->cert, v->root_cert, &f, &why))
+			out[n++] = is;
+	}
+	return n;
+}
+
+uint64_t rotation_replaced_ms(const struct ca_view *v, uint64_t node)
+{
+	struct ca_crypto c = pki_ca_crypto();
+	uint64_t now_s = clock_unix_ms() / 1000, first_ms = 0;
+	struct ca_cert_facts f;
+
+	for (size_t i = 0; i < v->issuers_n; i++) {
+		const struct ca_issuer *is = &v->issuers[i];
+
+		if (is->node == node && is->state == CA_ISSUER_ACTIVE &&
+		    is->not_before_s <= now_s + NOT_BEGUN_S &&
+		    (first_ms == 0 || is->added_ms < first_ms) &&
+		    c.issuer(c.ctx, is->cert, v->root_cert, &f, NULL))
+			first_ms = is->added_ms;
+	}
+	return first_ms;
+}
+
+/* ---- What a step waits for ---- */
+
+/* Every node publishes these roots, and every workload has renewed since: some
+ * take new roots only then. */
+static enum code check_evidence(const struct rotation_gate *g, struct err *e)
+{
+	const struct ca_view *v;
+	uint64_t now_ms = clock_unix_ms(), from_ms;
+	char when[32];
+	enum code rc = session_seen(g->s, &v, e);
+
+	if (rc != E_OK || g->force)
+		return rc;
+	rc = everywhere_wait(g->s, v->trust_index, EVERYWHERE_ROOTS, g->wait_s,
+	    "every node must publish the current trust bundle before the next "
+	    "step",
+	    e);
+	from_ms = ca_roots_settled_ms(v);
+	if (rc != E_OK || now_ms >= from_ms)
+		return rc;
+	time_text_from(when, from_ms / 1000 + 1, now_ms / 1000);
+	return err_set(e, E_CONFLICT,
+	    "every node publishes the roots, but workloads load them only when "
+	    "they renew; the last one will have renewed %s. Run this command "
+	    "again then (--force cuts off workloads that have not renewed)",
+	    when);
+}
+
+static enum code check_polled(const struct rotation_gate *g, struct err *e)
+{
+	const struct ca_view *v;
+	char when[32];
+	enum code rc = session_seen(g->s, &v, e);
+	uint64_t ms = rc == E_OK ? polled_ms(g->s, v, 0) : 0;
+
+	if (ms == 0)
+		return rc;
+	time_text_from(when, ms / 1000 + 1, clock_unix_ms() / 1000);
+	if (!g->force)
+		return err_set(e, E_CONFLICT,
+		    "trust domains that poll the bundle endpoint may not have "
+		    "the new root yet; run this command again %s (--force may "
+		    "cut them off)",
+		    when);
+	(void)fputs(
+	    "Warning: trust domains that poll the bundle endpoint may not "
+	    "have the new root yet. Check that they get it, or give them a "
+	    "new first bundle (quorate federate endpoint).\n",
+	    g->s->err);
+	return E_OK;
+}
+
+/* Its leaves verify only under the previous root, so they must have expired.  A
+ * node goes on signing with it until it has heard that every peer publishes the
+ * new issuer's CRL, and it has to hear that again after a restart. */
+static enum code check_replaced(const struct rotation_gate *g,
+    const struct ca_view *v, const struct ca_issuer *is, struct err *e)
+{
+	uint64_t now_ms = clock_unix_ms(), ttl_ms = v->policy.ttl_max_s * 1000;
+	uint64_t ended_ms =
+	    rotation_replaced_ms(v, is->node) + v->policy.issuer_settle_ms;
+	uint64_t used_ms, due_ms;
+	char when[32];
+	enum code rc =
+	    last_issued(g->s, is->key_id, now_ms - ttl_ms, &used_ms, e);
+
+	due_ms = (used_ms > ended_ms ? used_ms : ended_ms) + ttl_ms;
+	if (rc != E_OK || now_ms >= due_ms)
+		return rc;
+	time_text_from(when, due_ms / 1000 + 1, now_ms / 1000);
+	return err_set(e, E_CONFLICT,
+	    "certificates of the replaced issuer %.*s verify only under the "
+	    "previous root; the last one expires %s. Run this command again "
+	    "then (--force cuts those workloads off)",
+	    SPAN_ARG(is->name), when);
+}
+
+enum code rotation_check_takeover(const struct rotation_gate *g, struct err *e)
+{
+	enum code rc = check_evidence(g, e);
+
+	if (rc == E_OK)
+		rc = check_polled(g, e);
+	return rc == E_OK ? root_next_recheck(g->s->args, g->s, e) : rc;
+}
+
+enum code rotation_check_end(const struct rotation_gate *g, struct err *e)
+{
+	const struct ca_issuer *list[SESSION_COMMANDS];
+	struct ca_result refusal = {0};
+	const struct ca_view *v;
+	size_t n;
+	enum code rc;
+
+	if ((rc = check_evidence(g, e)) != E_OK ||
+	    (rc = custody_check_last_root(g->s, e)) != E_OK ||
+	    (rc = session_seen(g->s, &v, e)) != E_OK || g->force)
+		return rc;
+	n = rotation_find_left(v, REPLACE, list);
+	for (size_t i = 0; i < n; i++)
+		if ((rc = check_replaced(g, v, list[i], e)) != E_OK)
+			return rc;
+	/* Retire nothing if the nodes would refuse to drop the root. */
+	if (n > 0 && rotation_other_root(v) != NULL &&
+	    !shared_check_last_root(v, rotation_other_root(v)->changed_ms,
+		clock_unix_ms(), &refusal))
+		return err_set(e, E_CONFLICT, "%s", refusal.why);
+	return E_OK;
+}
+
+bool rotation_is_ended_by(const struct ca_view *v, const struct ca_admin *c)
+{
+	const struct ca_bundle *b = &c->u.set_trust_bundle;
+
+	return c->kind == CA_ADMIN_SET_TRUST_BUNDLE && b->certs_n == 0 &&
+	       span_eq(b->trust_domain, v->trust_domain) &&
+	       rotation_other_root(v) != NULL &&
+	       rotation_other_root(v)->of == CA_BUNDLE_LAST;
+}
+
+void rotation_warn_backups(FILE *f, const struct ca_view *v)
+{
+	const struct ca_bundle *other = rotation_other_root(v);
+	char when[32], minute[MINUTE_SIZE];
+
+	if (other == NULL)
+		return;
+	time_text_s(when, other->changed_ms / 1000);
+	if (other->of == CA_BUNDLE_NEXT)
+		(void)fputs(
+		    "After step 2, the existing backups can be restored "
+		    "only with a copy of the operator directory as it is "
+		    "now.\n",
+		    f);
+	else
+		(void)fprintf(f,
+		    "Backups from before step 2 (%s) need the previous root's "
+		    "key, which step 3 deletes.\n",
+		    minute_text(minute, when));
+}

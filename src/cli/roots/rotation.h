@@ -1,0 +1,50 @@
+/* rotation.h -- Where a root rotation stands by the log, and what its steps
+ * wait for.  `root rotate`, `sign` and `submit` run the same checks. */
+#ifndef QUORATE_CLI_ROTATION_H
+#define QUORATE_CLI_ROTATION_H
+
+#include "cli/session/session.h"
+
+#define ROTATION_WAIT_S 30
+
+/* The next or previous root, or imported CAs; NULL: there are none. */
+const struct ca_bundle *rotation_other_root(const struct ca_view *v);
+uint64_t rotation_next_step_ms(struct session *s, const struct ca_view *v);
+
+/* What becomes of an issuer of the previous root. */
+enum fate {
+	CERTIFY,
+	/* It has signed nothing yet, and does not fit the corporate chain: it
+	 * is retired, and one that fits takes its place (successors.h). */
+	SURPLUS,
+	/* The chain does not permit its subject, which is in every leaf: a new
+	 * issuer takes over, and it is retired in the last step. */
+	REPLACE,
+};
+
+/* Who signs below the root before, and lives: up to max of them.  An istiod
+ * gets its certificate by another command. */
+size_t rotation_find_left(const struct ca_view *v, enum fate fate,
+    const struct ca_issuer *out[SESSION_COMMANDS]);
+/* When the new root first gave that node an issuer that has begun; 0: never. */
+uint64_t rotation_replaced_ms(const struct ca_view *v, uint64_t node);
+
+struct rotation_gate {
+	struct session *s;
+	bool force;
+	unsigned wait_s; /* for the nodes to publish the roots */
+};
+
+/* May the next root take over (step 2), or the previous one go (step 3)?
+ * Errors: E_CONFLICT, which says when; as everywhere_wait(). */
+enum code rotation_check_takeover(
+    const struct rotation_gate *g, struct err *e) MUST_CHECK;
+enum code rotation_check_end(
+    const struct rotation_gate *g, struct err *e) MUST_CHECK;
+
+/* Does that command end the trust in the previous root? */
+bool rotation_is_ended_by(const struct ca_view *v, const struct ca_admin *c);
+/* Says which backups the next step, 2 or 3, makes unusable. */
+void rotation_warn_backups(FILE *f, const struct ca_view *v);
+
+#endif

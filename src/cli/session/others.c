@@ -1,0 +1,206 @@
+#include "cli/session/others.h"
+
+#include <string.h>
+
+#include "base/url.h"
+#include "cli/session/survey.h"
+#include "cli/term/look.h"
+#include "cli/term/output.h"
+#include "json/health.h"
+#include "json/json.h"
+
+struct round {
+	const char *path;
+	uint64_t wanted[SESSION_SERVERS_MAX]; /* IDs of members */
+	size_t wanted_n;
+	atomic_uint_fast64_t heard;           /* a bit for each of those */
+	json_t *answers[SESSION_SERVERS_MAX]; /* by server */
+};
+
+/* ---- Asking ---- */
+
+static bool is_wanted(const json_t *member)
+{
+	return json_is_true(json_object_get(member, "reachable")) &&
+	       !json_is_true(json_object_get(member, "self")) &&
+	       strcmp(output_string(member, "state"), "removed") != 0;
+}
+
+/* Keeps a member's first answer.  True: all have answered. */
+static bool ask(struct client *c, size_t server, void *arg)
+{
+	struct round *r = arg;
+	uint64_t all = UINT64_MAX >> (SESSION_SERVERS_MAX - r->wanted_n);
+	json_t *o = NULL;
+
+	if (client_get_json(c, r->path, &o, NULL) != E_OK)
+		return false;
+	for (size_t i = 0; i < r->wanted_n; i++) {
+		uint64_t bit = 1ULL << i;
+
+		if (r->wanted[i] == output_number(o, "id") &&
+		    (atomic_fetch_or(&r->heard, bit) & bit) == 0)
+			r->answers[server] = json_incref(o);
+	}
+	json_decref(o);
+	return atomic_load(&r->heard) == all;
+}
+
+/* ---- Merging ---- */
+
+/* Several nodes raise one alarm, with details of their own at its end. */
+static bool has_alarm(const json_t *alarms, const char *message)
+{
+	size_t len = strcspn(message, ";");
+
+	for (size_t i = 0; i < json_array_size(alarms); i++) {
+		const char *had = json_string_value(json_array_get(alarms, i));
+
+		if (had != NULL && strstr(message, "this node") == NULL &&
+		    memmem(had, strlen(had), message, len) != NULL)
+			return true;
+	}
+	return false;
+}
+
+static void add_alarms(json_t *status, const json_t *other)
+{
+	json_t *alarms = json_object_get(status, "alarms"), *one;
+	size_t i;
+
+	json_array_foreach(json_object_get(other, "alarms"), i, one)
+	{
+		json_t *advice =
+		    json_array_get(json_object_get(other, "advice"), i);
+		json_t *message;
+
+		if (!json_is_string(one) ||
+		    has_alarm(alarms, json_string_value(one)))
+			continue;
+		message = json_sprintf("at node %llu (%s), %s",
+		    (unsigned long long)output_number(other, "id"),
+		    output_string(other, "cluster"), json_string_value(one));
+		if (json_object_set(advice, "message", message) == 0)
+			(void)json_array_append(
+			    json_object_get(status, "advice"), advice);
+		(void)json_array_append_new(alarms, message);
+	}
+}
+
+static json_t *held_of(const json_t *status)
+{
+	return json_object_get(json_object_get(status, "deny_rules"), "held");
+}
+
+static void add_held(json_t *status, const json_t *other)
+{
+	json_t *row;
+	size_t i;
+
+	json_array_foreach(held_of(other), i, row)
+	{
+		if (output_find(held_of(status), "rule",
+			output_string(row, "rule")) == NULL)
+			(void)json_array_append(held_of(status), row);
+	}
+}
+
+static json_t *silent_members(const json_t *status, const struct round *r)
+{
+	json_t *list = json_array(), *m;
+	size_t i, k = 0;
+
+	json_array_foreach(json_object_get(status, "members"), i, m)
+	{
+		if (is_wanted(m) && k < r->wanted_n &&
+		    (atomic_load(&r->heard) & 1ULL << k++) == 0)
+			(void)json_array_append(list, m);
+	}
+	return list;
+}
+
+enum code others_add(
+    const struct session *s, json_t *status, const char *path, struct err *e)
+{
+	struct round r = {.path = path};
+	const struct survey all = {.servers = (const char *const *)s->servers,
+	    .servers_n = s->servers_n,
+	    .ask = ask,
+	    .arg = &r};
+	enum code rc = E_OK;
+	const json_t *m;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "members"), i, m)
+	{
+		if (is_wanted(m) && r.wanted_n < SESSION_SERVERS_MAX)
+			r.wanted[r.wanted_n++] = output_number(m, "id");
+	}
+	if (r.wanted_n > 0 && s->servers_n > 1)
+		rc = survey_run(s, &all, e);
+	for (i = 0; i < s->servers_n; i++) {
+		add_alarms(status, r.answers[i]);
+		add_held(status, r.answers[i]);
+		json_decref(r.answers[i]);
+	}
+	json_set(status, "not_asked", silent_members(status, &r));
+	return rc;
+}
+
+/* ---- Deny rules ---- */
+
+enum code others_held_rules(
+    struct session *s, const char *rule, json_t **out, struct err *e)
+{
+	struct buf path = {0};
+	json_t *status = NULL;
+	enum code rc;
+
+	buf_printf(&path, "/v1/status?consistency=%s", session_consistency(s));
+	if (rule != NULL)
+		url_query_add(&path, "deny_rule", span_str(rule));
+	(void)buf_add_u8(&path, 0);
+	if ((rc = buf_check(&path, e)) == E_OK &&
+	    (rc = session_get(s, (const char *)path.p, &status, e)) == E_OK)
+		rc = others_add(s, status, (const char *)path.p, e);
+	*out = held_of(status);
+	buf_free(&path);
+	return rc;
+}
+
+static void tell_held(FILE *f, const json_t *row)
+{
+	const char *issuer = output_string(row, "removed_issuer");
+	char until[MINUTE_SIZE], id[LOOK_HASH_LEN + 1];
+
+	if (minute_text(until, output_string(row, "until"))[0] != '\0')
+		(void)fprintf(f, " until %s at the latest", until);
+	(void)fputs(", because ", f);
+	output_text(f, output_string(row, "why"));
+	(void)fputs(".\n", f);
+	if (issuer[0] == '\0')
+		return;
+	(void)snprintf(id, sizeof(id), "%s", issuer);
+	(void)fputs(
+	    "Next: Wait, or revoke that node's issuer. To see whom that "
+	    "cuts off: quorate issuer revoke ",
+	    f);
+	output_text(f, id);
+	(void)fputs(" --dry-run\n", f);
+}
+
+void others_print_held(FILE *f, const json_t *rows)
+{
+	for (size_t i = 0; i < json_array_size(rows); i++) {
+		const json_t *row = json_array_get(rows, i);
+		json_t *target = health_rule_target(output_string(row, "rule"));
+
+		(void)fputs("The block of ", f);
+		output_text(
+		    f, target != NULL ? json_string_value(target) : "one");
+		(void)fputs(
+		    " is lifted, but proxies refuse it by its deny rule", f);
+		tell_held(f, row);
+		json_decref(target);
+	}
+}
