@@ -50,7 +50,7 @@ must "a third node votes" approved_join south --witness
 must "it is shunned" approved member shun 3
 must "the end of that waits" asks_and_signs unshun.pem member unshun
 must "it is shunned again" approved member shun 3
-expect 1 "the request does not end the later isolation" 'newer shun list' q submit unshun.pem
+expect 1 "the request does not end the later isolation" 'newer list of isolated nodes' q submit unshun.pem
 must "a new one does" approved member unshun
 must "the node is back" wait_for 20 status_of east 'all(.members[]; .reachable)'
 

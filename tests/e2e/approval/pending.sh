@@ -94,7 +94,7 @@ expect 1 "without --wait, it reports a repeat as before" 'already applied' q sub
 expect 0 "a workload that is blocked" "$IN_EFFECT" asks_nobody 0 revoke shop/cart --wait all
 expect 0 "a certificate that is revoked" "$IN_EFFECT" asks_nobody 0 revoke "$(serial_of cart/chain.pem)"
 must "a misspelled workload is signed" asks_and_signs typo.pem revoke shop/crat
-expect 0 "submit warns of it" 'no unexpired certificate matched' q submit typo.pem
+expect 0 "submit warns of it" '^No unexpired certificate matched' q submit typo.pem
 must "a change of trust is signed" asks_and_signs crl.pem root sign-crl "${phrase[@]}"
 expect 0 "submit waits for that too" 'Every node has applied and published' q submit crl.pem --wait all
 expect 2 "--wait takes only all" 'expected all' q submit crl.pem --wait some

@@ -53,7 +53,7 @@ must "she signs a revocation too" eval 'asks till.pem revoke shop/till && sign_a
 check "her removal is shown without an index of 0" prints_no '^INDEX' approved operator remove carol
 expect 0 "sign no longer counts her" 'added: 2 of 2' as_bob sign link.pem --yes
 expect 0 "submit does without her" 'does not count: operator carol was removed' q submit link.pem
-expect 0 "the revocation can be delivered again" 'west.: applied it from the log' q submit till.pem
+expect 0 "the revocation can be delivered again" 'west.: applied it from the log' q submit till.pem --verbose
 
 # ---- The file ----
 
@@ -97,7 +97,7 @@ expect 0 "or revokes a serial that no node has" 'no certificate in the log' asks
 for typo in shop/crat '--namespace shpo --cluster east --block-only'; do
 	# shellcheck disable=SC2086 # several words
 	must "revoke $typo is signed" asks_and_signs typo.pem revoke $typo
-	expect 4 "submit --wait all exits as it would" 'no unexpired certificate matched' q submit typo.pem --wait all
+	expect 4 "submit --wait all exits as it would" '^No unexpired certificate matched' q submit typo.pem --wait all
 done
 expect 0 "a repeat only waits" 'already applied' q submit typo.pem --wait all
 

@@ -48,7 +48,7 @@ for n in $(others "$away"); do
 done
 expect 0 "status says what to do" 'ALARM.*node.* is isolated.*member remove' \
 	q status --server "$(at "$old")"
-expect 1 "another list would forget it" 'is shunned, and this command would end its isolation' \
+expect 1 "another list would forget it" 'is isolated, and this command would end its isolation' \
 	q member shun "$(id_of "${rest[1]}")" --server "$(at "$old")"
 expect 1 "two of three are too many" 'would leave no majority' \
 	q member shun "$(id_of "$away")" "$(id_of "${rest[1]}")"

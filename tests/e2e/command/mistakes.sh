@@ -164,7 +164,7 @@ expect 1 "a spent quota is no outage" \
 	request "$T/spent" "$till"
 must "or as many as it likes" q policy set --quota-identity 0
 expect 4 "a misspelt account is blocked, and nobody is revoked" \
-	'no unexpired certificate matched that name' \
+	'^No unexpired certificate matched' \
 	q revoke "$(identity shop crat)" --wait=all
 expect 0 "the block is taken back" 'may request certificates again' \
 	q revoke "$(identity shop crat)" --lift

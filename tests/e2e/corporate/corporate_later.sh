@@ -40,7 +40,7 @@ check "her key can return on purpose" approved operator add carol --new carol --
 
 # ---- A next root that waits in a safe ----
 
-expect 0 "a rotation warns of another key type" 'of another type' q root rotate --subject CN=G2 --csr g2.csr "${phrase[@]}"
+expect 0 "a rotation keeps the key type" '^  key +p384' q root rotate --subject CN=G2 --csr g2.csr "${phrase[@]}"
 must "the next root is announced" installs rotate g2 days=365
 day 320
 check "an alarm asks for a renewal" wait_for 10 alarms east 'subordinate certificate'

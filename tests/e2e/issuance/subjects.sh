@@ -168,7 +168,7 @@ second_reader() {
 		python3 "$ROOT/tests/vectors/read.py" --log whole
 }
 expect 0 "also by a reader that knows only the formats" "good: level $NEWEST_LEVEL" second_reader
-expect 1 "a certificate with only a common name is revoked" 'needs the signatures of 2' q revoke "$(serial_of john/leaf.pem)"
+expect 1 "a certificate with only a common name is revoked" 'has 1 of 2 signatures' q revoke "$(serial_of john/leaf.pem)"
 must "by both administrators" eval 'q sign order-*.pem --yes --identity bob && q submit order-*.pem'
 check "like any other" wait_for 15 is_revoked east john
 finish

@@ -83,6 +83,8 @@ for i in "${!reads[@]}"; do
 	check "from the node with the longest log" warns "local state of node 2 \(west\) at $(at west)"
 	check "whose age counts from before its restart" warns_of_age "$age"
 done
+same "that warning is one line" 1 "$(wc -l <"$T/err")"
+must "--verbose is accepted" run blocked --verbose
 check "the signatures are verified" warns 'Verified: the root and operator signatures'
 check "and the last signed tree head" warns 'Verified: a majority signed the tree head at index [1-9]'
 check "but not that it is current" warns 'Not verified: that the answer is current'

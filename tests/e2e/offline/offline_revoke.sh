@@ -29,7 +29,7 @@ must "the window is turned on" q_all policy set --offline-window 1h
 must "both nodes may issue offline" wait_for 15 status_of east \
 	'all(.members[]; .may_issue_until != null)'
 must "another has one" issue early east shop early
-check "with a quorum, revoke --wait all succeeds" run revoke shop/early --wait all
+check "with a quorum, revoke --wait all succeeds" run revoke shop/early --wait all --verbose
 check "and reports each node" shows 'node 2 \(west\): applied it from the log'
 
 # ---- Two nodes, and no quorum anywhere ----

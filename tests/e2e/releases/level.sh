@@ -19,7 +19,7 @@ only_south_blocks() {
 # Leaves the order, signed by both administrators, in $T/finalize.pem.
 order_finalize() { # the quorate command
 	rm -f order-*.pem
-	fails_with 'policy needs the signatures of 2' "$1" upgrade finalize &&
+	fails_with 'approval required' "$1" upgrade finalize &&
 		mv order-*.pem finalize.pem && "$1" sign finalize.pem --yes --identity "$T/bob"
 }
 

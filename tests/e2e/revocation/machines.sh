@@ -50,7 +50,7 @@ expect 2 "a machine needs its cluster" 'needs --cluster' said revoke --machine m
 expect 2 "and no other selection" 'no selection but --cluster' said revoke --machine m1 --cluster east --namespace shop
 expect 2 "and a Kubernetes name" 'kubectl get nodes' said revoke --machine M_1 --cluster east
 expect 1 "in a cluster that exists" 'eats' said revoke --machine m1 --cluster eats
-expect 4 "a wrong name matches nothing" 'no unexpired certificate matched' said revoke --machine m7 --cluster east
+expect 4 "a wrong name matches nothing" '^No unexpired certificate matched machine east/m7' said revoke --machine m7 --cluster east
 
 expect 0 "the machine is revoked" 'east/m1: 3 certificates are revoked' \
 	said revoke --machine m1 --cluster east --reason keyCompromise --wait all

@@ -136,7 +136,7 @@ must "the old key is deleted" istios primary delete secret cacerts
 must "another workload starts in the remote" server_new remote bag
 must "it reaches the primary" wait_for 30 pod_calls remote bag cart
 must "the primary's proxy logs its handshakes" cart_proxy exec -- pilot-agent request POST 'logging?connection=debug'
-expect 0 "both administrators revoke the workload" 'primary: by deny rule' approved revoke shop/bag
+expect 0 "both administrators revoke the workload" 'primary(, remote)?: by deny rule' approved revoke shop/bag
 check "it is refused" wait_for 20 fails_with '403|503' pod_calls remote bag cart
 check "the CRL reaches a proxy that started during the migration" wait_for 120 crl_refuses_bag
 must "the revoked workload is removed" kubectl --context remote --namespace shop delete pod bag --now

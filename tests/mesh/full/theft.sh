@@ -114,7 +114,7 @@ mesh_is_whole
 
 must "the remote fails" cluster_fails remote
 must "the primary's node goes offline" wait_for 30 is_offline primary
-revoked cup 'primary: by deny rule\.'
+revoked cup 'primary(, remote)?: by deny rule\.'
 is_stopped primary cup
 must "the remote returns" cluster_returns remote
 mesh_is_whole

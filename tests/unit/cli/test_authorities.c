@@ -131,6 +131,7 @@ TEST(revoking_puts_the_issuer_on_the_roots_crl)
 	    "root.key");
 	desk_says("issuer revoke east --passphrase-file @/phrase",
 	    "Issuer east (" KEY_A ") is revoked (log index 12).\n",
+	    "No valid certificate that is known would stop working.\n"
 	    "The root key signs the revocation of issuer east (" KEY_A
 	    "), which invalidates all its certificates.\n");
 	env = desk_posted();

@@ -518,3 +518,26 @@ TEST(all_filters_must_read_the_roots_again)
 	add(f.envoy_filters, READ_AT("initial"));
 	finds("sds-roots-read");
 }
+
+TEST(a_running_pod_with_a_revoked_issuers_certificate_is_to_be_restarted)
+{
+	change(pod, "{'name':'deployment/till','pods':['till-1']}");
+	f.stranded =
+	    parse("[{'namespace':'shop','pod':'till-0'},"
+		  "{'namespace':'pay','pod':'till-1'},"
+		  "{'namespace':'shop','pod':'till-1','cluster':'far'}]");
+	for (size_t i = 0; i < 2; i++)
+		json_object_set_new(json_array_get(f.stranded, i), "cluster",
+		    json_string(f.node.config.cluster));
+	finds("");
+	change(json_array_get(f.stranded, 0), "{'pod':'till-1'}");
+	finds("revoked-issuer");
+	command_has(0, 0, "rollout restart deployment/till");
+}
+
+TEST(a_deny_rule_that_outlasts_its_block_is_a_note)
+{
+	f.held_rules = parse("[{'rule':'td/ns/shop/sa/cart','why':'of this'}]");
+	finds("deny-rule-held");
+	assert_int_equal(findings_count(&r, SEVERITY_NOTE), 1);
+}

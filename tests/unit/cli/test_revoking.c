@@ -227,9 +227,11 @@ TEST(how_many_it_was_is_said)
 	    {"revoke --pod p-1", 0, 2, EXIT_DONE,
 		"p-1 was already revoked, and it is blocked", ""},
 	    {"revoke " ID, 0, 0, EXIT_NOBODY,
-		"no certificate was revoked, and it is blocked from new "
-		"certificates",
-		"no unexpired certificate matched that name"},
+		"No unexpired certificate matched shop/cart. Check the "
+		"spelling with `quorate cert list`.\nshop/cart is blocked from "
+		"new certificates all the same. To undo that: quorate revoke "
+		"shop/cart --lift\n",
+		""},
 	    {"revoke --pod p-1 -o json", 0, 0, EXIT_NOBODY, "\"revoked\": 0",
 		""},
 	    {"revoke --lift --pod p-1", 0, 0, EXIT_DONE, "may request", ""},

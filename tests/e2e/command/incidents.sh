@@ -1,0 +1,105 @@
+#!/bin/bash
+# What on-call and the second signer read in an outage, after the loss of a node, and when its
+# issuer is revoked: two clusters, two signatures, an offline window and deny rules.
+# shellcheck disable=SC2317 # functions that check and wait_for call
+set -u
+# shellcheck source=tests/lib.sh
+. "$(dirname "$0")/../../lib.sh"
+# shellcheck source=tests/outage.sh
+. "$ROOT/tests/outage.sh"
+# shellcheck source=tests/approval.sh
+. "$ROOT/tests/approval.sh"
+# shellcheck source=tests/transcripts.sh
+. "$ROOT/tests/transcripts.sh"
+TRUST_DOMAIN=corp.example
+world_new
+cd "$T" || exit 1
+phrase=(--passphrase-file passphrase)
+
+pod() { # node account pod
+	request "$T/$3" "$(token "$1" shop "$2" --pod "$3" --pod-uid "uid-$3")" --server "$(at "$1")"
+}
+
+verdict_is() { # state [pattern of the summary]
+	q status -o json | holds --arg like "${2-}" ".health | ., (.state == \"$1\" and (.summary | test(\$like)))"
+}
+
+lines_at_most() { # count command...
+	"${@:2}" | tee /dev/stderr | awk -v most="$1" 'length > 80 { exit 1 } END { exit NR > most }'
+}
+
+must "the primary has an API server" api_start primary
+must "a trust domain" domain_new primary --offline-window 72h "${kubernetes[@]}" \
+	--set kubernetes.deny_policies=primary/istio-system/quorate-deny
+must "so has the remote" api_start remote
+must "the remote joins" node_join remote "${kubernetes[@]}" --set kubernetes.istiod=false
+for n in primary remote; do must "$n's tokens are taken" cluster_keys $n; done
+must "both may issue offline" windows_open remote
+for account in cart safe; do must "the primary certifies shop/$account" pod primary $account $account-1; done
+for account in web till api; do must "the remote certifies shop/$account" pod remote $account $account-1; done
+must "a second administrator" q operator add bob --new "$T/bob"
+must "an on-call revoker" q operator add carol --new "$T/carol" --role revoker
+must "both administrators sign changes" q_all policy set --admin-signatures 2 --revoke-signatures 1
+must "bob has seen that" as_bob audit
+must "all is well" wait_for 20 verdict_is healthy
+
+# ---- A healthy trust domain ----
+
+transcript status-healthy 0 status
+COLUMNS=80 check "that fits one screen" lines_at_most 24 on_terminal status
+expect 0 "--all has plain headings" 'unauthenticated +[0-9]' on_terminal status --all
+check "and none of the released ones" prints_no 'WHAT ENDS|ROOM|strangers' on_terminal status --all
+expect 0 "which a script still gets" '^CLIENTS +CONNECTIONS +ROOM +HELD' q status
+transcript revoke-typo 4 revoke shop/saef
+transcript lift-needs-approval 1 revoke shop/saef --lift --identity carol
+rm -f order-*.pem
+transcript policy-needs-approval 1 policy set --admin-signatures 1 --offline-window 96h
+mv order-*.pem lower.pem
+transcript sign-policy 0 sign lower.pem --identity bob
+expect 0 "the signed fields are there on request" 'set_policy.admin_signatures +1' on_terminal sign lower.pem --identity bob --verbose
+
+# ---- The primary's node is down ----
+
+node_kill primary
+must "the remote is offline" wait_for 20 is_offline remote
+must "and has stopped hearing the primary" wait_for 20 verdict_is degraded unreachable
+transcript status-outage 0 status
+transcript outage-revoke-typo 0 revoke shop/crat
+transcript outage-revoke 0 revoke shop/cart
+expect 0 "a repeat is not taken for a typo" '^shop/cart is revoked' q revoke shop/cart
+must "the primary returns" node_start primary
+must "both have merged" heal
+
+# ---- The remote's node is lost ----
+
+node_kill remote
+must "the primary stops" node_stop primary
+recover=(recover --alone --data "$T/primary" --yes --force)
+must "both sign the recovery" asks_and_signs recovery.pem "${recover[@]}"
+must "the primary recovers alone" q "${recover[@]}" --approval recovery.pem
+node_start primary
+must "and issues" node_wait primary
+must "shop/safe is revoked" q revoke shop/safe
+must "both sign its lift" asks_and_signs lift.pem revoke shop/safe --lift
+transcript lift-held 0 submit lift.pem
+check "the verdict names it" wait_for 20 verdict_is degraded 'still refuse shop/safe'
+transcript status-held 0 status
+expect 0 "blocked shows the rule" '^The block of shop/safe is lifted, but proxies refuse it' on_terminal blocked
+transcript revoke-of-removed-node 1 revoke shop/web
+
+# ---- Its issuer is revoked ----
+
+transcript issuer-revoke-dry-run 0 issuer revoke remote --dry-run
+check "which changes nothing" json_of 'all(.issuers[]; .state != "revoked")' issuer list
+must "the issuer's revocation is requested" asks issuer.pem issuer revoke remote "${phrase[@]}"
+check "the requester is told whom it cuts off" grep '2 valid certificates would stop working: shop/api and shop/till' asked
+transcript sign-issuer-revoke 0 sign issuer.pem --identity bob --yes
+must "it is submitted" q submit issuer.pem
+must "the held rule goes" wait_for 20 json_of '.deny_rules.held == []' status
+transcript status-cut-off 0 status
+check "it lists the pods to restart" grep -E '^remote +shop/till +till-1' shown
+must "one pod renews" request "$T/till-1" "$(token remote shop till --pod till-1 --pod-uid uid-till-1)" --server "$(at primary)"
+check "then only the other is left" json_of '[.cut_off.pods[].pod] == ["api-1"]' status
+must "that one restarts" request "$T/api-2" "$(token remote shop api --pod api-2 --pod-uid uid-api-2)" --server "$(at primary)"
+check "then none is" json_of '.cut_off.pods == []' status
+finish

@@ -1,0 +1,31 @@
+# shellcheck shell=bash
+# Compares what a command shows on a terminal with a file in tests/transcripts.  A file has the
+# answer: the lines before the first blank one.  UPDATE=yes writes the files, and FULL=FOLDER
+# keeps the whole outputs.  Source it after lib.sh.
+
+on_terminal() { # argument of quorate...
+	COLUMNS=${COLUMNS:-400} python3 "$ROOT/tests/e2e/terminal.py" quorate "$@"
+}
+
+masked() {
+	sed -E -e 's/[0-9]{4}-[0-9]{2}-[0-9]{2}[ T][0-9]{2}:[0-9]{2}(:[0-9.]+Z)?/TIME/g' \
+		-e "s/${NET//./\\.}\\./192.0.2./g; s|$T/||g; s/order-[0-9a-f]{8}/order-ID/g" \
+		-e 's/\b[0-9a-f]{12,}\b/ID/g; s/log index [0-9]+/log index N/; s/due in [0-9]+ [a-z]+/due in DURATION/'
+}
+
+shows_transcript() { # name status argument of quorate...
+	local file=$ROOT/tests/transcripts/$1.txt rc=0
+	on_terminal "${@:3}" >"$T/shown" || rc=$?
+	[ -z "${FULL-}" ] || cp "$T/shown" "$FULL/$1.txt"
+	{ echo "\$ quorate ${*:3}" && sed '/^$/,$d' "$T/shown"; } | masked >"$T/answer"
+	[ -z "${UPDATE-}" ] || cp "$T/answer" "$file"
+	diff "$file" "$T/answer" && same_status "$2" "$rc"
+}
+
+same_status() { # wanted got
+	[ "$1" = "$2" ] || { echo "exit status $2, expected $1" && return 1; }
+}
+
+transcript() { # name status argument of quorate...
+	check "the transcript $1 is unchanged" shows_transcript "$@"
+}
