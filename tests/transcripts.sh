@@ -29,3 +29,8 @@ same_status() { # wanted got
 transcript() { # name status argument of quorate...
 	check "the transcript $1 is unchanged" shows_transcript "$@"
 }
+
+# For a command that changes nothing, while nodes may still be noticing a change.
+transcript_soon() { # name status argument of quorate...
+	check "the transcript $1 is unchanged" wait_for 20 shows_transcript "$@"
+}

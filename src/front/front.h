@@ -206,6 +206,8 @@ struct front_status {
 	uint64_t unverified_bytes;
 	uint64_t backup_s; /* the newest backup's time; 0: none is known */
 	bool backup_outdated; /* it is from before a change of root */
+	/* Certificates from before then need a root that is gone; or 0. */
+	uint64_t untrusted_before_ms;
 	struct front_offline offline;
 	char issuing_why[200]; /* empty if this node's issuer signs */
 	struct front_member members[64];

@@ -312,12 +312,13 @@ static void judge_cut_off(const struct verdict *v)
 		(void)snprintf(more, sizeof(more), " and %zu more workload%s",
 		    f->cut_off - 1, f->cut_off == 2 ? "" : "s");
 	judge(v, CRITICAL, "Degraded",
-	    "%s%s still hold%s certificates of a revoked issuer",
-	    f->cut_off_first, more, f->cut_off == 1 ? "s" : "");
-	put(v, "title", "Workloads hold certificates of a revoked issuer");
+	    "pods of %s%s got certificates from an issuer or root that is no "
+	    "longer trusted",
+	    f->cut_off_first, more);
+	put(v, "title", "Pods hold certificates that are no longer trusted");
 	put(v, "text",
-	    "Proxies refuse those pods until they restart or renew, at the "
-	    "latest at %s.",
+	    "Proxies refuse those pods until they restart or renew. The last "
+	    "of those certificates expires at %s.",
 	    minute_text(until, f->cut_off_until));
 	put(v, "next", "Restart the pods that are listed below.");
 }

@@ -37,7 +37,8 @@ struct health_facts {
 	/* Deny rules that outlast their blocks, and the first of them. */
 	size_t held;
 	const char *held_rule, *held_why, *held_until, *held_issuer;
-	/* Workloads whose certificates are of a revoked issuer. */
+	/* Workloads whose certificates are of an issuer or root that is gone.
+	 */
 	size_t cut_off;
 	const char *cut_off_first, *cut_off_until;
 };

@@ -10,20 +10,11 @@
 #include "cli/session/left.h"
 #include "cli/session/precheck.h"
 
+/* `root withdraw` can sign the same command, and does not wait. */
 static bool ends_rotation(const struct request *r, const struct ca_admin *c)
 {
 	return rotation_is_ended_by(r->v, c) &&
 	       span_eq_str(order_file_repeats(&r->file), "root rotate");
-}
-
-bool recheck_ends_rotation(const struct request *r)
-{
-	const struct ca_envelope *env = request_envelope(r);
-
-	for (size_t i = 0; i < env->commands_n; i++)
-		if (ends_rotation(r, &env->commands[i]))
-			return true;
-	return false;
 }
 
 /* Its warnings are dropped. */
@@ -66,6 +57,9 @@ static enum code check_command(struct session *s, const struct request *r,
 		signatures_warn(s->err, r->v, &c->u.set_policy);
 		recovery_cluster_warn(s->err, r->v, &c->u.set_policy);
 		return E_OK;
+	case CA_ADMIN_SET_CLUSTER:
+		cluster_warn(s->err, &c->u.set_cluster);
+		return E_OK;
 	case CA_ADMIN_SET_PROFILE:
 		return check_profile(s, r->v, &c->u.set_profile, e);
 	case CA_ADMIN_SET_ROOT:
@@ -78,14 +72,31 @@ static enum code check_command(struct session *s, const struct request *r,
 	}
 }
 
+/* A check that waits for the nodes replaces the session's view. */
+static enum code renew_view(
+    struct session *s, struct request *r, enum code rc, struct err *e)
+{
+	const struct ca_view *v;
+	enum code loaded = ca_replay_view(s->trust, &v, rc == E_OK ? e : NULL);
+
+	if (loaded == E_OK)
+		r->v = v;
+	return rc != E_OK ? rc : loaded;
+}
+
 enum code recheck(
-    struct session *s, const struct request *r, unsigned wait_s, struct err *e)
+    struct session *s, struct request *r, unsigned wait_s, struct err *e)
 {
 	const struct ca_envelope *env = request_envelope(r);
+	uint64_t read_at = r->v->trust_index;
 	enum code rc = left_after(s, r->v, env, e);
 
 	for (size_t i = 0; rc == E_OK && i < env->commands_n; i++)
-		rc = check_command(s, r, &env->commands[i], wait_s, e);
+		rc = renew_view(
+		    s, r, check_command(s, r, &env->commands[i], wait_s, e), e);
+	if (rc == E_OK && r->v->trust_index != read_at)
+		return err_set(
+		    e, E_STALE, "the trust configuration has just changed");
 	return rc == E_OK
 		   ? precheck(s, env->commands, env->commands_n, env->chain, e)
 		   : rc;

@@ -5,13 +5,10 @@
 
 #include "cli/approval/request.h"
 
-/* Warnings go to s->err.  wait_s: for the nodes to publish the roots.
- * Errors: those with which the command would refuse it now. */
-enum code recheck(struct session *s, const struct request *r, unsigned wait_s,
+/* Warnings go to s->err.  wait_s: for the nodes to publish the roots.  It
+ * renews r->v, also after an error.  Errors: those with which the command would
+ * refuse it now; E_STALE if trust has changed meanwhile. */
+enum code recheck(struct session *s, struct request *r, unsigned wait_s,
     struct err *e) MUST_CHECK;
-
-/* Is it step 3 of `root rotate`?  `root withdraw` can sign the same command,
- * and neither waits nor deletes a key. */
-bool recheck_ends_rotation(const struct request *r);
 
 #endif

@@ -242,9 +242,14 @@ static void name_requester(struct request *r)
 {
 	const json_t *by = json_object_get(json_array_get(r->acts, 0), "by");
 	const char *first = json_string_value(json_array_get(by, 0));
+	const struct ca_envelope *env = request_envelope(r);
 
-	(void)snprintf(r->requester, sizeof(r->requester), "%s",
-	    first != NULL ? first : "unknown");
+	/* check_signed() passes over a signature that does not count. */
+	if (first == NULL || env->signatures_n == 0 ||
+	    !pki_verify(env->signatures[0].spki, env->signed_bytes,
+		env->signatures[0].sig))
+		first = "an unknown signer";
+	(void)snprintf(r->requester, sizeof(r->requester), "%s", first);
 }
 
 enum code request_strip(struct request *r, struct err *e)

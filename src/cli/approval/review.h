@@ -7,6 +7,6 @@
 /* Who asks for what, former and new values, what stops working, the requester's
  * warnings, and who has signed.  The signed fields follow with --verbose, or if
  * f is no terminal. */
-void review_print(FILE *f, struct session *s, const struct request *r);
+void review_print(FILE *f, struct session *s, struct request *r);
 
 #endif

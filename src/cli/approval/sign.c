@@ -93,12 +93,17 @@ static enum code sign_part(const struct request *r, struct order_part *p,
 		    "your signature would not count, so one of the %s must "
 		    "sign %s",
 		    signers_role(&p->env), path);
-	for (size_t i = 0; rc == E_OK && i < p->env.signatures_n; i++)
-		if (span_eq(p->env.signatures[i].spki, buf_span(&spki)))
-			rc = err_set(e, E_EXISTS,
-			    "%s already has your signature: another of the %s "
-			    "must sign it",
-			    path, signers_role(&p->env));
+	if (rc == E_OK && signers_include(&p->env, buf_span(&spki)))
+		rc = request_signatures(r) >= request_wanted(r)
+			 ? err_set(e, E_EXISTS,
+			       "%s already has your signature, and needs no "
+			       "more",
+			       path)
+			 : err_set(e, E_EXISTS,
+			       "%s already has your signature: another of the "
+			       "%s "
+			       "must sign it",
+			       path, signers_role(&p->env));
 	if (rc == E_OK)
 		rc = pki_envelope_add(&msg, s->key, &p->env, e);
 	if (rc == E_OK)
@@ -129,6 +134,17 @@ static enum code add_signature(struct request *r, struct session *s,
 	return rc;
 }
 
+static bool may_sign(const struct request *r, const struct session *s)
+{
+	struct buf spki = {0};
+	bool may = pki_key_spki(&spki, s->key, NULL) == E_OK &&
+		   request_check_signer(r, buf_span(&spki), NULL) == E_OK &&
+		   !signers_include(request_envelope(r), buf_span(&spki));
+
+	buf_free(&spki);
+	return may;
+}
+
 /* path: quoted for the shell. */
 static enum code tell_signed(struct cli_args *a, const struct request *r,
     const char *path, bool yes, struct err *e)
@@ -145,8 +161,14 @@ static enum code tell_signed(struct cli_args *a, const struct request *r,
 			? recovery_json(&r->recovery, request_envelope(r))
 			: NULL);
 	if (!yes) {
-		(void)fprintf(a->out,
-		    "Dry run. To sign, run: quorate sign %s --yes\n", path);
+		if (may_sign(r, a->session))
+			(void)fprintf(a->out,
+			    "Dry run. To sign, run: quorate sign %s --yes\n",
+			    path);
+		else
+			(void)fputs("Dry run. A signature of yours would add "
+				    "nothing to it.\n",
+			    a->out);
 		return E_OK;
 	}
 	(void)fprintf(a->out,

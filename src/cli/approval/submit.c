@@ -251,6 +251,8 @@ static void answer(struct cli_args *a, struct afterwards *w)
 	w->nobody = r.nobody = !w->again && revoke_answer_is_nobody(w->s, &r);
 	if (words || r.nobody)
 		revoke_answer_print(words ? a->out : a->err, w->s, &r);
+	if (words && !r.nobody)
+		revoke_answer_tell_unblocked(a->out, r.commands, r.n);
 }
 
 static enum code tell(

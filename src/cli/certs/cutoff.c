@@ -9,6 +9,7 @@
 #include "ca/model/scopes.h"
 #include "cli/certs/cert_pages.h"
 #include "cli/certs/certs.h"
+#include "cli/certs/target.h"
 #include "cli/term/look.h"
 #include "cli/term/output.h"
 #include "json/json.h"
@@ -40,24 +41,42 @@ void cutoff_holder(struct buf *out, const json_t *cert)
 	(void)buf_add_u8(out, 0);
 }
 
-enum code cutoff_each(struct session *s, const struct ca_select *select,
-    enum code (*take)(void *arg, json_t *certs, struct err *e), void *arg,
-    struct err *e)
+struct ration {
+	cutoff_take *take;
+	void *arg;
+	size_t read;
+	bool spent;
+};
+
+static enum code take_rationed(void *arg, json_t *certs, struct err *e)
 {
+	struct ration *r = arg;
+	enum code rc = r->take(r->arg, certs, e);
+
+	r->read += json_array_size(certs);
+	r->spent = rc == E_OK && r->read >= CUTOFF_READ_MAX;
+	return r->spent ? E_EXHAUSTED : rc;
+}
+
+enum code cutoff_each(struct session *s, const struct ca_select *select,
+    cutoff_take *take, void *arg, bool *partial, struct err *e)
+{
+	struct ration r = {.take = take, .arg = arg};
 	struct cert_pages p = {.select = *select,
 	    .revocable = true,
 	    .back = true,
 	    .at = UINT64_MAX,
 	    .limit = UINT64_MAX,
-	    .take = take,
-	    .arg = arg};
+	    .take = take_rationed,
+	    .arg = &r};
 	json_t *page = json_array();
 	bool more;
 	enum code rc =
 	    page != NULL ? cert_pages_get(s, &p, &more, page, e) : err_nomem(e);
 
 	json_decref(page);
-	return rc;
+	*partial = r.spent;
+	return r.spent ? E_OK : rc;
 }
 
 /* ---- Does it count? ---- */
@@ -99,24 +118,11 @@ static bool needs_last_root(const struct reading *q, const json_t *cert)
 		   time_ms < q->before_ms);
 }
 
-static enum code note(struct reading *q, const json_t *cert, struct err *e)
+static enum code add_holder(struct cutoff *c, const json_t *cert, struct err *e)
 {
-	struct cutoff *c = q->found;
 	struct buf name = {0};
 	enum code rc;
 
-	/* A node replaces its own API certificate. */
-	if (has(cert, "profile", span_str("node")) ||
-	    has(cert, "state", span_str("expired")) ||
-	    (q->named != NULL && !is_named(q->named, cert)) ||
-	    (q->dropping != NULL && !needs_last_root(q, cert)))
-		return E_OK;
-	if (!certs_is_valid(cert) ||
-	    json_is_true(json_object_get(cert, "issuer_revoked"))) {
-		c->revoked_before++;
-		return E_OK;
-	}
-	c->certs++;
 	cutoff_holder(&name, cert);
 	if ((rc = buf_check(&name, e)) == E_OK &&
 	    json_object_set_new(
@@ -126,12 +132,40 @@ static enum code note(struct reading *q, const json_t *cert, struct err *e)
 	return rc;
 }
 
+static enum code note(struct reading *q, const json_t *cert, struct err *e)
+{
+	/* A node replaces its own API certificate. */
+	if (has(cert, "profile", span_str("node")) ||
+	    has(cert, "state", span_str("expired")) ||
+	    (q->named != NULL && !is_named(q->named, cert)) ||
+	    (q->dropping != NULL && !needs_last_root(q, cert)))
+		return E_OK;
+	if (!certs_is_valid(cert) ||
+	    json_is_true(json_object_get(cert, "issuer_revoked"))) {
+		q->found->revoked_before++;
+		return E_OK;
+	}
+	q->found->certs++;
+	return add_holder(q->found, cert, e);
+}
+
 static enum code note_page(void *arg, json_t *certs, struct err *e)
 {
 	enum code rc = E_OK;
 
 	for (size_t i = 0; rc == E_OK && i < json_array_size(certs); i++)
 		rc = note(arg, json_array_get(certs, i), e);
+	return rc;
+}
+
+static enum code read_selection(struct reading *q, struct session *s,
+    const struct ca_select *select, struct err *e)
+{
+	bool partial = false;
+	enum code rc = cutoff_each(s, select, note_page, q, &partial, e);
+
+	q->found->applies = true;
+	q->found->partial |= partial;
 	return rc;
 }
 
@@ -148,8 +182,12 @@ static enum code count_serial(
 	(void)snprintf(path, sizeof(path),
 	    "/v1/certs/%s?origin=issued&consistency=%s", hex,
 	    session_consistency(s));
-	rc = session_get(s, path, &cert, e);
-	return rc == E_OK ? note(q, cert, e) : rc == E_NOTFOUND ? E_OK : rc;
+	q->found->applies = true;
+	if ((rc = session_get(s, path, &cert, e)) != E_OK)
+		return rc == E_NOTFOUND ? E_OK : rc;
+	q->found->renewals = true;
+	rc = add_holder(q->found, cert, e);
+	return rc == E_OK ? note(q, cert, e) : rc;
 }
 
 static enum code count_revocation(struct cutoff *out, struct session *s,
@@ -160,18 +198,25 @@ static enum code count_revocation(struct cutoff *out, struct session *s,
 	struct span rest = r->what;
 	struct spiffe_id id;
 
-	out->applies = true;
 	if (r->by == CA_REVOKE_SERIAL)
 		return count_serial(&q, s, r->serial, e);
-	if (r->by == CA_REVOKE_MANY)
-		select = r->many;
+	if (r->by == CA_REVOKE_MANY || r->by == CA_REVOKE_NAMESPACE)
+		select = target_scope(r);
 	else if (r->by == CA_REVOKE_MACHINE)
 		select.cluster = name_next_part(&rest, '/');
 	else if (r->by == CA_REVOKE_IDENTITY &&
 		 spiffe_parse(r->what, buf_span(&s->trust_domain), &id, NULL) ==
 		     E_OK)
 		select.ns = id.ns;
-	return cutoff_each(s, &select, note_page, &q, e);
+	return read_selection(&q, s, &select, e);
+}
+
+/* Does its cluster get certificates from another issuer by now? */
+static bool is_replaced(const struct ca_view *v, const struct ca_issuer *is)
+{
+	const struct ca_node *n = ca_view_node(v, is->node);
+
+	return n != NULL && n->removed;
 }
 
 static enum code count_issuer(struct cutoff *out, struct session *s,
@@ -181,10 +226,10 @@ static enum code count_issuer(struct cutoff *out, struct session *s,
 	struct reading q = {.found = out};
 	struct ca_select select = {.issuers_n = 1};
 
-	out->applies = true;
+	out->restartable |= is != NULL && is_replaced(v, is);
 	out->unlogged |= is != NULL && ca_is_delegated(is);
 	memcpy(select.issuers[0], key_id, CA_KEY_ID_LEN);
-	return cutoff_each(s, &select, note_page, &q, e);
+	return read_selection(&q, s, &select, e);
 }
 
 static enum code count_bundle(struct cutoff *out, struct session *s,
@@ -196,9 +241,8 @@ static enum code count_bundle(struct cutoff *out, struct session *s,
 	if (b->certs_n > 0 || !span_eq(b->trust_domain, v->trust_domain) ||
 	    own == NULL || own->certs_n == 0 || own->of != CA_BUNDLE_LAST)
 		return E_OK;
-	out->applies = true;
 	q.before_ms = own->changed_ms;
-	return cutoff_each(s, &(struct ca_select){0}, note_page, &q, e);
+	return read_selection(&q, s, &(struct ca_select){0}, e);
 }
 
 enum code cutoff_count(struct cutoff *out, struct session *s,
@@ -207,13 +251,16 @@ enum code cutoff_count(struct cutoff *out, struct session *s,
 	const struct ca_view *v = NULL;
 	enum code rc = E_OK;
 
-	*out = (struct cutoff){.holders = json_object()};
+	*out = (struct cutoff){.holders = json_object(),
+	    .by_rule = n == 1 && commands->kind == CA_ADMIN_REVOKE &&
+		       commands->u.revoke.by == CA_REVOKE_NAMESPACE &&
+		       name_is_label(commands->u.revoke.what)};
 	if (out->holders == NULL)
 		return err_nomem(e);
 	for (const struct ca_admin *c = commands;
 	     rc == E_OK && c < commands + n; c++) {
 		if (c->kind == CA_ADMIN_REVOKE &&
-		    !scope_is_kind(c->u.revoke.by))
+		    (out->by_rule || !scope_is_kind(c->u.revoke.by)))
 			rc = count_revocation(out, s, &c->u.revoke, e);
 		else if (c->kind == CA_ADMIN_REVOKE_ISSUER &&
 			 (rc = session_seen(s, &v, e)) == E_OK)
@@ -259,18 +306,62 @@ void cutoff_print_holders(FILE *f, const struct cutoff *c, bool all)
 	free((void *)names);
 }
 
-static void print_count(FILE *f, const struct cutoff *c, bool all)
+static void print_none(FILE *f, struct session *s, const struct cutoff *c,
+    const struct ca_admin *command)
 {
-	if (c->certs == 0) {
+	if (c->partial)
+		(void)fputs(
+		    "There are too many certificates to tell which would "
+		    "stop working.\n",
+		    f);
+	else if (command->kind == CA_ADMIN_REVOKE && c->revoked_before == 0)
+		target_tell_unknown(f, s, &command->u.revoke);
+	else
 		(void)fputs(
 		    "No valid certificate that is known would stop working.\n",
 		    f);
-		return;
-	}
-	(void)fprintf(f, "%llu valid certificate%s would stop working: ",
-	    (unsigned long long)c->certs, c->certs == 1 ? "" : "s");
+}
+
+static void print_count(FILE *f, const struct cutoff *c, bool all)
+{
+	if (c->renewals)
+		(void)fputs("That certificate and all its renewals would stop "
+			    "working: ",
+		    f);
+	else
+		(void)fprintf(f,
+		    "%s%s%llu valid certificate%s would stop working: ",
+		    c->by_rule ? "Where deny rules are on, " : "",
+		    !c->partial  ? ""
+		    : c->by_rule ? "at least "
+				 : "At least ",
+		    (unsigned long long)c->certs, c->certs == 1 ? "" : "s");
 	cutoff_print_holders(f, c, all);
 	(void)fputs(".\n", f);
+}
+
+static void print_result(FILE *f, struct session *s, const struct cutoff *c,
+    const struct ca_admin *command)
+{
+	if (c->unlogged) {
+		(void)fputs(
+		    "Every certificate that istiod has issued with this CA "
+		    "would stop working. They are not in the log.\n",
+		    f);
+		return;
+	}
+	if (json_object_size(c->holders) == 0) {
+		print_none(f, s, c, command);
+		return;
+	}
+	print_count(f, c, cli_flag(s->args, "--verbose"));
+	if (command->kind != CA_ADMIN_REVOKE)
+		(void)fprintf(f,
+		    "Their pods would fail every call until they restart or "
+		    "renew.%s\n",
+		    c->restartable ? " Unless the issuer's key is stolen, "
+				     "restart them first."
+				   : "");
 }
 
 void cutoff_tell(
@@ -285,18 +376,8 @@ void cutoff_tell(
 		    f);
 		output_text(f, why.text);
 		(void)fputs(".\n", f);
-	} else if (c.unlogged) {
-		(void)fputs(
-		    "Every certificate that istiod has issued with this CA "
-		    "would stop working. They are not in the log.\n",
-		    f);
 	} else if (c.applies) {
-		print_count(f, &c, cli_flag(s->args, "--verbose"));
-		if (c.certs > 0 && commands[0].kind != CA_ADMIN_REVOKE)
-			(void)fputs(
-			    "Their pods would fail every call until they "
-			    "restart or renew.\n",
-			    f);
+		print_result(f, s, &c, commands);
 	}
 	cutoff_free(&c);
 }

@@ -9,6 +9,11 @@
 struct cutoff {
 	bool applies;  /* the commands are of a kind that cuts off */
 	bool unlogged; /* also certificates that the log does not have */
+	bool partial;  /* there were more than it reads */
+	bool renewals; /* of one serial, which are not counted */
+	bool by_rule;  /* only a deny rule would stop them */
+	bool
+	    restartable; /* a restarted pod gets another issuer's certificate */
 	uint64_t certs;
 	uint64_t revoked_before; /* unexpired ones that they also name */
 	json_t *holders;         /* {NAME: true}: workloads, or other names */
@@ -28,9 +33,12 @@ void cutoff_tell(
 
 /* Who holds that certificate: NAMESPACE/ACCOUNT, or its first name. */
 void cutoff_holder(struct buf *out, const json_t *cert);
-/* Gives `take` the unexpired certificates of a selection, newest first. */
+/* Gives `take` the unexpired certificates of a selection, newest first.  So
+ * that no revocation waits long for it, it stops after CUTOFF_READ_MAX of them,
+ * and sets *partial. */
+#define CUTOFF_READ_MAX 20000
+typedef enum code cutoff_take(void *arg, json_t *certs, struct err *e);
 enum code cutoff_each(struct session *s, const struct ca_select *select,
-    enum code (*take)(void *arg, json_t *certs, struct err *e), void *arg,
-    struct err *e) MUST_CHECK;
+    cutoff_take *take, void *arg, bool *partial, struct err *e) MUST_CHECK;
 
 #endif

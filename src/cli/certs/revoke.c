@@ -226,11 +226,6 @@ static void tell_logged(struct cli_args *a, const struct session *s,
 	if (r->by == CA_REVOKE_MANY && revoke_block_given(a)) {
 		revoke_block_tell(a->out, cmd + 1);
 		fputs(".\n", a->out);
-	} else if (r->by == CA_REVOKE_MANY &&
-		   r->many.ns.len + r->many.cluster.len > 0 &&
-		   r->many.profile.len + r->many.issuers_n == 0) {
-		fputs("This does not block new certificates; --block does.\n",
-		    a->out);
 	}
 	if (s->revoking)
 		fprintf(a->out,
@@ -255,6 +250,8 @@ static void tell(struct cli_args *a, struct session *s,
 		revoke_answer_print(a->out, s, answer);
 	if (!unknown && answer->index != 0)
 		tell_logged(a, s, name, answer->index);
+	if (!unknown)
+		revoke_answer_tell_unblocked(a->out, answer->commands, answer->n);
 	if (unknown && r->what.len > 0)
 		tell_nobody(a->out, r->by, name);
 	deliver_print(a->out, s);
@@ -317,8 +314,10 @@ static enum code submit_and_deny(
 	*denied = revoke_deny_end(&deny, rc, *index);
 	if (rc == E_OK)
 		enforcement_follow(s, s->commands, n, *index);
-	if (s->ordered)
+	if (s->ordered) {
 		cutoff_tell(s->err, s, s->commands, n);
+		revoke_answer_tell_unblocked(s->err, s->commands, n);
+	}
 	if (s->ordered && cli_flag(s->args, "--kube-context"))
 		fputs("quorate: no deny rule is changed yet; give "
 		      "--kube-context to quorate submit.\n",
@@ -395,6 +394,8 @@ static enum code submit_and_tell(struct cli_args *a, struct session *s,
 	    (rc = check_and_wait(s, answer.index, w, e)) != E_OK &&
 	    (answer.nobody || revoke_answer_is_bad(s)))
 		revoke_answer_print(a->err, s, &answer);
+	if (rc == E_NOTFOUND && output_find(s->delivery, "outcome", "unreachable") == NULL)
+		return rc; /* every node gives that reason */
 	if (rc != E_OK) {
 		deliver_print(a->err, s);
 		enforcement_print(a->err, s);

@@ -5,9 +5,11 @@
 
 #include "base/clock.h"
 #include "ca/model/blocks.h"
+#include "ca/model/names.h"
 #include "ca/model/scopes.h"
 #include "cli/certs/certs.h"
 #include "cli/certs/cutoff.h"
+#include "cli/certs/revoke_idle.h"
 #include "cli/certs/target.h"
 #include "cli/session/deliver.h"
 #include "cli/session/others.h"
@@ -35,7 +37,7 @@ bool revoke_answer_is_nobody(struct session *s, const struct revoke_answer *r)
 		return s->revoked + s->revoked_before == 0 && !s->revoking;
 	none = deliver_revoked(s) == 0 &&
 	       cutoff_count(&known, s, r->commands, r->n, NULL) == E_OK &&
-	       known.certs + known.revoked_before == 0;
+	       known.certs + known.revoked_before == 0 && !known.partial;
 	cutoff_free(&known);
 	return none;
 }
@@ -47,12 +49,12 @@ static const struct ca_revoke *block_of(const struct revoke_answer *r)
 	return revocation_blocks(last) ? last : NULL;
 }
 
-static void print_target(FILE *f, const struct ca_revoke *r, bool capital)
+static void print_target(FILE *f, const struct ca_revoke *r)
 {
 	struct buf name = {0};
 
 	target_name(&name, r);
-	if (capital && name.len > 0 && r->by != CA_REVOKE_IDENTITY)
+	if (name.len > 0 && r->by != CA_REVOKE_IDENTITY)
 		name.p[0] = (uint8_t)(name.p[0] - 'a' + 'A');
 	(void)fprintf(f, "%.*s", SPAN_ARG(name));
 	buf_free(&name);
@@ -70,21 +72,10 @@ static void print_block_command(FILE *f, const struct ca_revoke *block)
 static void print_nobody(
     FILE *f, struct session *s, const struct revoke_answer *r)
 {
-	const struct ca_revoke *first = &r->commands[0].u.revoke;
-	struct buf near = {0};
-
-	(void)fputs("No unexpired certificate matched ", f);
-	print_target(f, first, false);
-	(void)fputs(s->local != NULL ? " at the nodes that answered." : ".", f);
-	if (target_nearest(&near, s, first))
-		(void)fprintf(f, " Did you mean %.*s?", SPAN_ARG(near));
-	else
-		(void)fputs(" Check the spelling with `quorate cert list`.", f);
-	(void)fputc('\n', f);
-	buf_free(&near);
+	target_tell_unknown(f, s, &r->commands[0].u.revoke);
 	if (block_of(r) == NULL)
 		return;
-	print_target(f, block_of(r), true);
+	print_target(f, block_of(r));
 	(void)fputs(
 	    " is blocked from new certificates all the same. To undo that: ",
 	    f);
@@ -117,7 +108,9 @@ static bool lags(const json_t *row)
 static bool is_unsure(const json_t *row)
 {
 	return is_in(row, "crl", "unknown") || is_in(row, "crl", "partial") ||
-	       is_in(row, "deny_rule", "in-primary");
+	       is_in(row, "deny_rule", "in-primary") ||
+	       (json_is_null(json_object_get(row, "crl")) &&
+		   is_in(row, "deny_rule", "unknown"));
 }
 
 static size_t count_rows(const struct session *s, bool (*is)(const json_t *row))
@@ -183,19 +176,41 @@ static void print_lagging(FILE *f, const struct session *s)
 	(void)fputs(sure ? " may too" : " may still accept it", f);
 }
 
+/* A registered cluster without a node has no row; NULL: there is none. */
+static const struct ca_cluster *unjudged(const struct session *s)
+{
+	char name[CA_NAME_MAX + 1];
+	const struct ca_view *v;
+
+	if (s->trust == NULL || ca_replay_view(s->trust, &v, NULL) != E_OK)
+		return NULL;
+	for (size_t i = 0; i < v->clusters_n; i++)
+		if (!v->clusters[i].removed &&
+		    span_copy(name, sizeof(name), v->clusters[i].name) &&
+		    output_find(s->enforcement, "cluster", name) == NULL)
+			return &v->clusters[i];
+	return NULL;
+}
+
 static void print_enforcement(FILE *f, const struct session *s)
 {
 	size_t n = json_array_size(s->enforcement);
+	const struct ca_cluster *other = unjudged(s);
 
-	if (count_rows(s, lags) > 0)
+	if (count_rows(s, lags) > 0) {
 		print_lagging(f, s);
-	else if (count_rows(s, accepts_server) > 0)
-		(void)fputs(
-		    ", and every cluster refuses it as a client. As a "
-		    "server it is still accepted, because no CRL lists it",
-		    f);
-	else if (n > 0 && count_rows(s, refuses) == n)
-		(void)fputs(", and every cluster refuses it", f);
+	} else if (n > 0 && count_rows(s, refuses) == n) {
+		(void)fprintf(f, ", and every cluster%s refuses it",
+		    other != NULL ? " that has a node" : "");
+		if (count_rows(s, accepts_server) > 0)
+			(void)fputs(" as a client. As a server it is still "
+				    "accepted, because no CRL lists it",
+			    f);
+		if (other != NULL)
+			(void)fprintf(f,
+			    ". Cluster %.*s has no node, and may accept it",
+			    SPAN_ARG(other->name));
+	}
 	(void)fputs(".\n", f);
 }
 
@@ -206,20 +221,24 @@ bool revoke_answer_is_bad(const struct session *s)
 
 /* ---- The next step ---- */
 
-/* If a node that answered has deny rules off, the others probably do too. */
-static bool lacks_rule(const struct session *s)
+/* A cluster in which the operator could write the deny rule, or NULL.  If a
+ * node that answered has deny rules off, the others probably do too. */
+static const char *lacks_rule(const struct session *s)
 {
-	bool lacks = false, off = false;
+	const char *cluster = NULL;
 	const json_t *row;
 	size_t i;
 
 	json_array_foreach(s->enforcement, i, row)
 	{
-		lacks |= lags(row) && (is_in(row, "deny_rule", "unknown") ||
-					  is_in(row, "deny_rule", "missing"));
-		off |= is_in(row, "deny_rule", "off");
+		if (is_in(row, "deny_rule", "off"))
+			return NULL;
+		if (cluster == NULL && lags(row) &&
+		    (is_in(row, "deny_rule", "unknown") ||
+			is_in(row, "deny_rule", "missing")))
+			cluster = output_string(row, "cluster");
 	}
-	return lacks && !off && !cli_flag(s->args, "--kube-context");
+	return cli_flag(s->args, "--kube-context") ? NULL : cluster;
 }
 
 static void print_next(
@@ -228,10 +247,11 @@ static void print_next(
 	const json_t *absent =
 	    output_find(s->delivery, "outcome", "unreachable");
 
-	if (lacks_rule(s) && block_of(r) != NULL) {
-		(void)fputs(
-		    "Next: Write the deny rule in the cluster that runs "
-		    "istiod: ",
+	if (lacks_rule(s) != NULL && block_of(r) != NULL) {
+		(void)fputs("Next: If cluster ", f);
+		output_text(f, lacks_rule(s));
+		(void)fputs(" runs istiod, write its deny rule with your own "
+			    "access: ",
 		    f);
 		if (r->file != NULL) {
 			(void)fprintf(
@@ -258,22 +278,68 @@ void revoke_answer_print(
 	if (r->nobody) {
 		print_nobody(f, s, r);
 	} else {
-		print_target(f, first, true);
+		print_target(f, first);
 		(void)fputs(scope_is_kind(first->by) ? " is blocked"
 			    : s->revoking            ? " is being revoked"
 						     : " is revoked",
 		    f);
+		if (first->by == CA_REVOKE_MANY)
+			(void)fputs(block_of(r) != NULL
+					? " and blocked"
+					: " as of now, but not blocked",
+			    f);
 		print_enforcement(f, s);
 		print_next(f, s, r);
 	}
 	if (r->index == 0)
-		(void)fputs(
-		    "The revocation is journaled, but not logged. A node "
-		    "logs it when it has a quorum again.\n",
+		(void)fputs("The revocation is journaled, but not logged: only "
+			    "the nodes "
+			    "that took it have it, until there is a quorum.\n",
 		    f);
 }
 
+void revoke_answer_tell_unblocked(
+    FILE *f, const struct ca_admin *commands, size_t n)
+{
+	const struct ca_revoke *r = &commands[0].u.revoke;
+
+	if (n == 1 && commands[0].kind == CA_ADMIN_REVOKE &&
+	    r->by == CA_REVOKE_MANY &&
+	    r->many.ns.len + r->many.cluster.len > 0 &&
+	    r->many.profile.len + r->many.issuers_n == 0)
+		(void)fputs(
+		    "This does not block new certificates; --block does.\n", f);
+}
+
 /* ---- A lift ---- */
+
+static bool tell_namespace_blocked(
+    FILE *f, struct session *s, const struct ca_revoke *lift)
+{
+	struct ca_revoke wider = {.by = CA_REVOKE_NAMESPACE};
+	struct spiffe_id id;
+	json_t *answer, *row;
+	size_t i;
+
+	if (lift->by != CA_REVOKE_IDENTITY ||
+	    spiffe_parse(lift->what, buf_span(&s->trust_domain), &id, NULL) !=
+		E_OK ||
+	    session_get(s, "/v1/blocks", &answer, NULL) != E_OK)
+		return false;
+	wider.what = id.ns;
+	json_array_foreach(json_object_get(answer, "blocks"), i, row)
+	{
+		if (!revoke_row_is_of(row, &wider))
+			continue;
+		(void)fprintf(f,
+		    "The block of %.*s/%.*s is lifted, but it gets no "
+		    "certificates, "
+		    "because its namespace is blocked too.\n",
+		    SPAN_ARG(id.ns), SPAN_ARG(id.sa));
+		return true;
+	}
+	return false;
+}
 
 bool revoke_answer_held(
     FILE *f, struct session *s, const struct ca_revoke *lift)
@@ -282,6 +348,8 @@ bool revoke_answer_held(
 	char rule[DENY_RULE_SIZE];
 	json_t *all, *row = NULL, *one;
 
+	if (tell_namespace_blocked(f, s, lift))
+		return true;
 	if (!deny_rule_of(
 		rule, buf_span(&s->trust_domain), lift->by, lift->what))
 		return false;

@@ -21,8 +21,12 @@ bool revoke_answer_is_bad(const struct session *s);
 void revoke_answer_print(
     FILE *f, struct session *s, const struct revoke_answer *r);
 
-/* After a lift that the log has: if a node still holds the deny rule, says so
- * and returns true. */
+/* For a namespace or cluster that is revoked without --block. */
+void revoke_answer_tell_unblocked(
+    FILE *f, const struct ca_admin *commands, size_t n);
+
+/* After a lift that the log has: if its namespace's block or its deny rule
+ * still stops the workload, says so and returns true. */
 bool revoke_answer_held(
     FILE *f, struct session *s, const struct ca_revoke *lift);
 

@@ -3,20 +3,29 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "base/values.h"
 #include "cli/certs/cutoff.h"
 #include "cli/term/output.h"
 #include "json/json.h"
 
-/* A workload's key is CLUSTER/SPIFFE-ID/, and a pod's has its name too.  Times
- * are RFC 3339 in UTC, which compare as texts. */
+/* Times are RFC 3339 in UTC, which compare as texts. */
 struct reading {
-	json_t *pods; /* {POD: its row} */
-	json_t
-	    *workloads; /* {WORKLOAD: when a revoked issuer last served it} */
-	json_t *newcomers; /* {WORKLOAD: when another pod last got one} */
-	uint64_t since_ms; /* of the oldest certificate in pods */
+	const json_t *crls;           /* of the status */
+	const char *untrusted_before; /* likewise; "": never */
+	/* {CLUSTER/SPIFFE-ID: {POD: {first, good, bad}}}: the time of a pod's
+	 * oldest certificate and of its newest good one, and the row of its
+	 * newest bad one. */
+	json_t *workloads;
 };
+
+static bool is_before(const char *a, const char *b)
+{
+	return strcmp(a, b) < 0;
+}
+
+static bool is_revoked(const json_t *crl)
+{
+	return strcmp(output_string(crl, "state"), "revoked") == 0;
+}
 
 static bool is_of_mesh(const json_t *cert)
 {
@@ -26,127 +35,135 @@ static bool is_of_mesh(const json_t *cert)
 	       !json_is_object(json_object_get(cert, "revoked"));
 }
 
-static json_t *key_of(const json_t *cert, bool of_pod)
+static bool is_bad(const struct reading *q, const json_t *cert)
 {
-	return json_sprintf("%s/%s/%s", output_string(cert, "cluster"),
-	    output_string(cert, "uri"),
-	    of_pod ? output_string(cert, "pod_name") : "");
+	return is_revoked(output_find(
+		   q->crls, "key_id", output_string(cert, "issuer"))) ||
+	       is_before(output_string(cert, "time"), q->untrusted_before);
 }
 
-static void keep_latest(json_t *times, const char *key, const json_t *cert)
+/* The member of o with that name, which is an object; NULL: out of memory. */
+static json_t *member(json_t *o, const char *name)
 {
-	if (strcmp(output_string(times, key), output_string(cert, "time")) < 0)
-		json_set(times, key, json_span(json_text(cert, "time")));
+	if (name != NULL && json_object_get(o, name) == NULL)
+		json_set(o, name, json_object());
+	return name != NULL ? json_object_get(o, name) : NULL;
 }
 
-static json_t *row_of(const json_t *cert, const char *workload_key)
+static json_t *row_of(const json_t *cert)
 {
 	struct buf name = {0};
 	json_t *row = NULL;
 
 	cutoff_holder(&name, cert);
 	if (!name.failed)
-		row = json_pack("{s:s, s:s, s:s#, s:s, s:s, s:s, s:s}",
-		    "cluster", output_string(cert, "cluster"), "workload",
+		row = json_pack("{s:s, s:s, s:s#, s:s, s:s, s:s}", "cluster",
+		    output_string(cert, "cluster"), "workload",
 		    (const char *)name.p, "namespace", (const char *)name.p,
 		    (int)strcspn((const char *)name.p, "/"), "pod",
 		    output_string(cert, "pod_name"), "until",
 		    output_string(cert, "not_after"), "issued",
-		    output_string(cert, "time"), "key", workload_key);
+		    output_string(cert, "time"));
 	buf_free(&name);
 	return row;
 }
 
-static void note_revoked(struct reading *q, const json_t *cert, const char *pod,
-    const char *workload)
+static const char *bad_time(const json_t *pod)
 {
-	uint64_t time_ms;
-
-	if (strcmp(output_string(json_object_get(q->pods, pod), "issued"),
-		output_string(cert, "time")) < 0)
-		json_set(q->pods, pod, row_of(cert, workload));
-	keep_latest(q->workloads, workload, cert);
-	if (time_read(json_text(cert, "time"), &time_ms) &&
-	    time_ms < q->since_ms)
-		q->since_ms = time_ms;
+	return output_string(json_object_get(pod, "bad"), "issued");
 }
 
-static void note_valid(struct reading *q, const json_t *cert, const char *pod,
-    const char *workload)
+static bool note(struct reading *q, const json_t *cert)
 {
-	json_t *row = json_object_get(q->pods, pod);
+	const char *time = output_string(cert, "time");
+	json_t *key = json_sprintf("%s/%s", output_string(cert, "cluster"),
+	    output_string(cert, "uri"));
+	json_t *pod = member(member(q->workloads, json_string_value(key)),
+	    output_string(cert, "pod_name"));
 
-	if (row == NULL && json_object_get(q->workloads, workload) != NULL)
-		keep_latest(q->newcomers, workload, cert);
-	else if (row != NULL && strcmp(output_string(row, "issued"),
-				    output_string(cert, "time")) <= 0)
-		json_set(row, "renewed", json_true());
+	json_decref(key);
+	if (json_object_get(pod, "first") == NULL ||
+	    is_before(time, output_string(pod, "first")))
+		json_set(pod, "first", json_string(time));
+	if (is_bad(q, cert) && is_before(bad_time(pod), time))
+		json_set(pod, "bad", row_of(cert));
+	if (!is_bad(q, cert) && is_before(output_string(pod, "good"), time))
+		json_set(pod, "good", json_string(time));
+	return !json_failed(pod);
 }
 
-/* The revoked issuers' certificates are read first, and the others then. */
 static enum code note_page(void *arg, json_t *certs, struct err *e)
 {
-	const json_t *cert;
-	size_t i;
-
-	json_array_foreach(certs, i, cert)
-	{
-		json_t *pod = key_of(cert, true),
-		       *workload = key_of(cert, false);
-		bool ok = pod != NULL && workload != NULL;
-
-		if (ok && is_of_mesh(cert))
-			(json_is_true(json_object_get(cert, "issuer_revoked"))
-				? note_revoked
-				: note_valid)(arg, cert, json_string_value(pod),
-			    json_string_value(workload));
-		json_decref(pod);
-		json_decref(workload);
-		if (!ok)
+	for (size_t i = 0; i < json_array_size(certs); i++)
+		if (is_of_mesh(json_array_get(certs, i)) &&
+		    !note(arg, json_array_get(certs, i)))
 			return err_nomem(e);
-	}
 	return E_OK;
 }
 
-static enum code read_log(
-    struct reading *q, struct session *s, const json_t *status, struct err *e)
+/* All certificates are read only if some are bad. */
+static enum code read_log(struct reading *q, struct session *s, struct err *e)
 {
 	enum code rc = E_OK;
 	const json_t *crl;
+	bool partial;
 	size_t i;
 
-	json_array_foreach(json_object_get(status, "crls"), i, crl)
+	json_array_foreach(q->crls, i, crl)
 	{
 		struct ca_select of = {.issuers_n = 1};
 
-		if (rc == E_OK &&
-		    strcmp(output_string(crl, "state"), "revoked") == 0 &&
+		if (rc == E_OK && is_revoked(crl) &&
 		    hex_decode(of.issuers[0], CA_KEY_ID_LEN,
 			output_string(crl, "key_id"), NULL) == E_OK)
-			rc = cutoff_each(s, &of, note_page, q, e);
+			rc = cutoff_each(s, &of, note_page, q, &partial, e);
 	}
-	if (rc != E_OK || json_object_size(q->pods) == 0)
+	if (rc != E_OK || (json_object_size(q->workloads) == 0 &&
+			      q->untrusted_before[0] == '\0'))
 		return rc;
 	return cutoff_each(
-	    s, &(struct ca_select){.since_ms = q->since_ms}, note_page, q, e);
+	    s, &(struct ca_select){0}, note_page, q, &partial, e);
 }
 
-static enum code list_pods(const struct reading *q, json_t *out, struct err *e)
+static bool is_stranded(const json_t *pod)
 {
-	const char *pod;
-	json_t *row;
+	return is_before(output_string(pod, "good"), bad_time(pod));
+}
 
-	json_object_foreach(q->pods, pod, row)
+/* The log does not say which pod a new one replaces, so all count as running
+ * until there are as many new ones. */
+static bool are_replaced(json_t *pods)
+{
+	size_t stranded = 0, fresh = 0;
+	const char *name, *last = "";
+	json_t *pod;
+
+	json_object_foreach(pods, name, pod)
 	{
-		const char *key = output_string(row, "key");
+		stranded += is_stranded(pod);
+		last = is_before(last, bad_time(pod)) ? bad_time(pod) : last;
+	}
+	json_object_foreach(pods, name, pod)
+	{
+		fresh += bad_time(pod)[0] == '\0' &&
+			 !is_before(output_string(pod, "first"), last);
+	}
+	return fresh >= stranded;
+}
 
-		if (json_object_get(row, "renewed") != NULL)
+static enum code list_pods(json_t *pods, json_t *out, struct err *e)
+{
+	bool replaced = are_replaced(pods);
+	const char *name;
+	json_t *pod;
+
+	json_object_foreach(pods, name, pod)
+	{
+		json_t *row = json_object_get(pod, "bad");
+
+		if (!is_stranded(pod))
 			continue;
-		json_set(row, "replaced",
-		    json_boolean(strcmp(output_string(q->newcomers, key),
-				     output_string(q->workloads, key)) >= 0));
-		(void)json_object_del(row, "key");
-		(void)json_object_del(row, "issued");
+		json_set(row, "replaced", json_boolean(replaced));
 		if (json_failed(row) || json_array_append(out, row) != 0)
 			return err_nomem(e);
 	}
@@ -156,19 +173,19 @@ static enum code list_pods(const struct reading *q, json_t *out, struct err *e)
 enum code stranded_find(
     struct session *s, const json_t *status, json_t **out, struct err *e)
 {
-	struct reading q = {
-	    json_object(), json_object(), json_object(), UINT64_MAX};
+	struct reading q = {json_object_get(status, "crls"),
+	    output_string(status, "untrusted_before"), json_object()};
 	enum code rc = session_keep(s, *out = json_array(), e);
+	const char *key;
+	json_t *pods;
 
 	if (rc == E_OK)
-		rc = read_log(&q, s, status, e);
-	if (rc == E_OK)
-		rc = json_failed(q.pods) || json_failed(q.workloads) ||
-			     json_failed(q.newcomers)
-			 ? err_nomem(e)
-			 : list_pods(&q, *out, e);
-	json_decref(q.pods);
+		rc = q.workloads != NULL ? read_log(&q, s, e) : err_nomem(e);
+	json_object_foreach(q.workloads, key, pods)
+	{
+		if (rc == E_OK)
+			rc = list_pods(pods, *out, e);
+	}
 	json_decref(q.workloads);
-	json_decref(q.newcomers);
 	return rc;
 }

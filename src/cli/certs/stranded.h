@@ -1,13 +1,15 @@
-/* stranded.h -- The pods whose newest certificate is of a revoked issuer. Their
- * agents do not know that, so they fail until they restart or renew. */
+/* stranded.h -- The pods whose newest certificate is of a revoked issuer, or
+ * needs a root that was dropped early.  Their agents do not know that, so they
+ * fail until they restart or renew. */
 #ifndef QUORATE_CLI_STRANDED_H
 #define QUORATE_CLI_STRANDED_H
 
 #include "cli/session/session.h"
 
 /* Sets *out to [{cluster, workload, namespace, pod, until, replaced}...], which
- * is the session's.  replaced: its workload has a newer pod in that cluster, so
- * this one is probably gone.  status: of GET /v1/status, with a quorum. */
+ * is the session's.  replaced: its workload has had as many new pods in that
+ * cluster since, so this one is probably gone.  status: of GET /v1/status, with
+ * a quorum. */
 enum code stranded_find(struct session *s, const json_t *status, json_t **out,
     struct err *e) MUST_CHECK;
 

@@ -11,8 +11,6 @@
 #include "cli/term/shell_word.h"
 #include "json/json.h"
 
-#define COMPARED_MAX 10000 /* of the newest certificates */
-
 static void add_text(struct buf *out, struct span text, unsigned look)
 {
 	json_t *value = json_span(text);
@@ -110,16 +108,14 @@ void target_options(struct buf *out, const struct ca_revoke *block)
 struct known {
 	json_t *names; /* {NAME: true} */
 	bool namespaces;
-	size_t compared;
 };
 
-/* E_EXHAUSTED ends the reading. */
 static enum code note_names(void *arg, json_t *certs, struct err *e)
 {
 	struct known *k = arg;
 	struct buf name = {0};
 
-	for (size_t i = 0; i < json_array_size(certs); i++, k->compared++) {
+	for (size_t i = 0; i < json_array_size(certs); i++) {
 		const json_t *cert = json_array_get(certs, i);
 
 		buf_clear(&name);
@@ -131,17 +127,18 @@ static enum code note_names(void *arg, json_t *certs, struct err *e)
 		json_set(k->names, (const char *)name.p, json_true());
 	}
 	buf_free(&name);
-	return k->compared < COMPARED_MAX ? E_OK
-					  : err_set(e, E_EXHAUSTED, "enough");
+	return json_failed(k->names) ? err_nomem(e) : E_OK;
 }
 
-bool target_nearest(
+/* False: none is like it, or the node does not say. */
+static bool find_nearest(
     struct buf *out, struct session *s, const struct ca_revoke *r)
 {
-	struct known k = {json_object(), r->by != CA_REVOKE_IDENTITY, 0};
+	struct known k = {json_object(), r->by != CA_REVOKE_IDENTITY};
 	struct buf typed = {0};
 	struct near near = {0};
 	struct err why;
+	bool partial;
 	const char *name;
 	json_t *value;
 
@@ -152,7 +149,7 @@ bool target_nearest(
 	if (typed.len > 0 && buf_add_u8(&typed, 0)) {
 		near.word = (const char *)typed.p;
 		(void)!cutoff_each(
-		    s, &(struct ca_select){0}, note_names, &k, &why);
+		    s, &(struct ca_select){0}, note_names, &k, &partial, &why);
 		json_object_foreach(k.names, name, value) near_try(&near, name);
 	}
 	if (near.best != NULL && json_object_get(k.names, near.word) == NULL)
@@ -160,4 +157,21 @@ bool target_nearest(
 	json_decref(k.names);
 	buf_free(&typed);
 	return out->len > 0;
+}
+
+void target_tell_unknown(FILE *f, struct session *s, const struct ca_revoke *r)
+{
+	struct buf name = {0};
+
+	target_name(&name, r);
+	(void)fprintf(f, "No unexpired certificate matched %.*s%s.",
+	    SPAN_ARG(name),
+	    s->local != NULL ? " at the nodes that answered" : "");
+	buf_clear(&name);
+	if (find_nearest(&name, s, r))
+		(void)fprintf(f, " Did you mean %.*s?\n", SPAN_ARG(name));
+	else
+		(void)fputs(
+		    " Check the spelling with `quorate cert list`.\n", f);
+	buf_free(&name);
 }

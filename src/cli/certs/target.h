@@ -12,10 +12,8 @@ struct ca_select target_scope(const struct ca_revoke *r);
 void target_name(struct buf *out, const struct ca_revoke *r);
 /* Appends the words with which `quorate revoke` names a block. */
 void target_options(struct buf *out, const struct ca_revoke *block);
-/* Appends the workload or namespace with an unexpired certificate that the
- * operator may have meant.  False: none is like it, or the node does not say.
- */
-bool target_nearest(
-    struct buf *out, struct session *s, const struct ca_revoke *r);
+/* Says that nothing matches it, and names the workload or namespace with an
+ * unexpired certificate that the operator may have meant. */
+void target_tell_unknown(FILE *f, struct session *s, const struct ca_revoke *r);
 
 #endif

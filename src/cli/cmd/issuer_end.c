@@ -112,9 +112,9 @@ static enum code preview(struct cli_args *a, struct session *s,
 	}
 	if (rc == E_OK && dry && a->form == FORM_JSON) {
 		if ((rc = cutoff_count(&c, s, all, n, e)) == E_OK)
-			rc = output_pack(a, e, "{s:b, s:I, s:b, s:O}", "dry_run",
+			rc = output_pack(a, e, "{s:b, s:I, s:b, s:b, s:O}", "dry_run",
 			    true, "certificates", (json_int_t)c.certs,
-			    "unlogged", c.unlogged, "holders", c.holders);
+			    "partial", c.partial, "unlogged", c.unlogged, "holders", c.holders);
 	} else if (rc == E_OK) {
 		if (dry)
 			fprintf(a->out,
@@ -123,8 +123,7 @@ static enum code preview(struct cli_args *a, struct session *s,
 		cutoff_tell(dry ? a->out : a->err, s, all, n);
 		if (dry)
 			fputs("To revoke it, which cannot be undone, leave out "
-			      "--dry-run. If its node is removed, restart those "
-			      "pods first.\n",
+			      "--dry-run.\n",
 			    a->out);
 	}
 	cutoff_free(&c);

@@ -148,9 +148,8 @@ void member_removed_print(
 		    ", but still votes: keep it running until `" LOOK
 		    "` shows it as removed.\n");
 	if (m->complete)
-		(void)fputs("It has stated that the log has all its "
-			    "certificates. If it is compromised,\n"
-			    "run quorate issuer revoke NAME.\n",
+		(void)fputs(
+		    "It has stated that the log has all its certificates.\n",
 		    f);
 	if (m->until[0] != '\0') {
 		(void)fputs(
@@ -158,15 +157,19 @@ void member_removed_print(
 		    "until ",
 		    f);
 		output_text(f, m->until);
-		(void)fputs(
-		    ".\nIf it was cut off, log them with quorate journal "
-		    "submit DIR before you delete its\ndata directory. If that "
-		    "is lost or the node is compromised, find its "
-		    "issuers\nwith "
-		    "quorate issuer list, and run quorate issuer revoke "
-		    "NAME.\n",
+		(void)fputs(".\nIf it was cut off, log them with quorate "
+			    "journal submit DIR "
+			    "before you delete its data directory.\n",
 		    f);
 	}
+	if (m->complete || m->until[0] != '\0')
+		(void)fprintf(f,
+		    "If it is compromised%s, revoke its issuer. To see whom "
+		    "that "
+		    "cuts off: quorate issuer revoke %s --node %llu "
+		    "--dry-run\n",
+		    m->complete ? "" : " or that directory is lost", m->cluster,
+		    (unsigned long long)m->id);
 	(void)fprintf(f, "A removed node ID cannot be reused. To add a new "
 			 "node, run quorate token create.\n");
 }

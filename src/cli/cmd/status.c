@@ -64,14 +64,18 @@ static enum code judge(struct session *s, json_t *o, struct err *e)
 
 	if (!s->listed) /* the operator has chosen whom to ask */
 		json_object_del(o, "not_asked");
-	if (json_is_true(json_object_get(o, "quorum")) &&
-	    stranded_find(s, o, &stranded, &why) != E_OK) {
+	if (!json_is_true(json_object_get(o, "quorum"))) {
+		json_set(o, "cut_off", json_null());
+	} else if (stranded_find(s, o, &stranded, &why) == E_OK) {
+		json_set(o, "cut_off", cut_off_json(stranded));
+	} else {
 		err_wrap(&why, why.code,
-		    "warning: it is not known which pods hold certificates of "
-		    "a revoked issuer");
-		output_error(s->err, why.text);
+		    "it is not known which pods hold certificates that proxies "
+		    "refuse");
+		json_array_append_new(
+		    json_object_get(o, "alarms"), json_span(span_str(why.text)));
+		json_set(o, "cut_off", json_null());
 	}
-	json_set(o, "cut_off", cut_off_json(stranded));
 	json_set(o, "health", health_of(o));
 	return rc == E_OK && json_failed(o) ? err_nomem(e) : rc;
 }
@@ -117,6 +121,10 @@ static enum code once(struct cli_args *a, struct session *s, bool clear,
 
 	if (rc == E_OK)
 		rc = client_answer_json(&answer, &o, e);
+	else if (rc == E_UNAVAILABLE && s->listed && a->form != FORM_JSON)
+		output_error(a->err,
+		    "no node answers, so the trust domain is down, or out of "
+		    "reach from here. Next: docs/runbooks/nodes-down.md");
 	client_answer_free(&answer);
 	if (rc == E_OK) {
 		add_own_end(o, s);

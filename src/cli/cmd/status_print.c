@@ -255,8 +255,9 @@ static void print_pods(FILE *f, const json_t *rows, bool all)
 	for (size_t i = 0; i < n && (all || i < PODS_SHOWN); i++)
 		(void)json_array_append(shown, json_array_get(rows, i));
 	if (n > 0) {
-		(void)fputs("\nThese pods hold a certificate of a revoked "
-			    "issuer:\n",
+		(void)fputs(
+		    "\nThese pods got such a certificate. quorate doctor "
+		    "checks which of them still run.\n",
 		    f);
 		output_table(f, shown, pods);
 	}

@@ -55,6 +55,15 @@ bool changes_is_set(const json_t *v)
 	       json_string_length(v) + json_array_size(v) > 0;
 }
 
+/* Otherwise a change from 0 to 1 would read as a rise. */
+static const char *note_of(const char *unit, const json_t *value)
+{
+	return unit != NULL && strcmp(unit, "_signatures") == 0 &&
+		       json_integer_value(value) == 0
+		   ? " (as admin signatures)"
+		   : "";
+}
+
 /* These return false if memory is short. */
 static bool add_field(json_t *lines, const char *of, const char *key,
     const json_t *was, const json_t *is)
@@ -72,9 +81,11 @@ static bool add_field(json_t *lines, const char *of, const char *key,
 	if (was != NULL) {
 		buf_add_str(&line, " from");
 		add_values(&line, was, per_s);
+		buf_add_str(&line, note_of(unit, was));
 		buf_add_str(&line, " to");
 	}
 	add_values(&line, is, per_s);
+	buf_add_str(&line, note_of(unit, is));
 	ok = !line.failed &&
 	     json_array_append_new(lines, json_span(buf_span(&line))) == 0;
 	buf_free(&line);

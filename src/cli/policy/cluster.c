@@ -85,19 +85,27 @@ static void cluster_from(struct ca_cluster *c, const json_t *row)
 static enum code list_option(const struct cli_args *a, const char *name,
     struct span out[CA_LIST_MAX], size_t *n, struct err *e)
 {
-	enum code rc;
-
 	if (cli_value(a, name) == NULL)
 		return E_OK;
-	rc = cli_list(a, name, out, CA_LIST_MAX, n, e);
-	/* They are valid names, which scripts may mean. */
-	if (rc == E_OK && a->err != NULL && *n == 1 &&
-	    (cli_means_all(out, 1) || span_eq_str(out[0], "none")))
-		fprintf(a->err,
+	return cli_list(a, name, out, CA_LIST_MAX, n, e);
+}
+
+/* They are valid names, which scripts may mean. */
+static void warn_keyword(
+    FILE *f, const char *option, const struct span *list, size_t n)
+{
+	if (cli_means_all(list, n) || (n == 1 && span_eq_str(list[0], "none")))
+		fprintf(f,
 		    "quorate: warning: %s takes \"%.*s\" as a name, not as a "
 		    "keyword. For the default, give %s ''\n",
-		    name, SPAN_ARG(out[0]), name);
-	return rc;
+		    option, SPAN_ARG(list[0]), option);
+}
+
+void cluster_warn(FILE *f, const struct ca_cluster *c)
+{
+	warn_keyword(f, "--namespaces", c->namespaces, c->namespaces_n);
+	warn_keyword(f, "--vm-namespaces", c->vm_namespaces, c->vm_namespaces_n);
+	warn_keyword(f, "--audience", c->audiences, c->audiences_n);
 }
 
 static enum code take_options(
@@ -133,6 +141,8 @@ static enum code take_options(
 		    &c->vm_namespaces_n, e);
 	if (rc == E_OK)
 		rc = list_option(a, "--alias", c->aliases, &c->aliases_n, e);
+	if (rc == E_OK && a->err != NULL)
+		cluster_warn(a->err, c);
 	if (c->audiences_n == 0) {
 		c->audiences[0] = span_str("istio-ca");
 		c->audiences_n = 1;

@@ -12,6 +12,8 @@ enum code policy_options(
 /* With --jwks the keys borrow from *j, which the caller frees. */
 enum code cluster_options(const struct cli_args *a, struct ca_cluster *c,
     struct jwks **j, struct err *e) MUST_CHECK;
+/* Warns of a list that is one word which looks like a keyword. */
+void cluster_warn(FILE *f, const struct ca_cluster *c);
 enum code profile_options(
     const struct cli_args *a, struct ca_profile *p, struct err *e) MUST_CHECK;
 /* Warns if the profile is istiod's and lacks a name that istiod needs. */

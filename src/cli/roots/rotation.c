@@ -117,9 +117,11 @@ static enum code check_evidence(const struct rotation_gate *g, struct err *e)
 	    "every node must publish the current trust bundle before the next "
 	    "step",
 	    e);
+	if (rc != E_OK || (rc = session_seen(g->s, &v, e)) != E_OK)
+		return rc; /* the wait has replaced the view */
 	from_ms = ca_roots_settled_ms(v);
-	if (rc != E_OK || now_ms >= from_ms)
-		return rc;
+	if (now_ms >= from_ms)
+		return E_OK;
 	time_text_from(when, from_ms / 1000 + 1, now_ms / 1000);
 	return err_set(e, E_CONFLICT,
 	    "every node publishes the roots, but workloads load them only when "

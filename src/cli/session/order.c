@@ -158,7 +158,7 @@ static enum code ask_approval(const struct ca_view *v,
 	    "signatures%s. Next, within 23h, %zu of the other %s%.*s must run: "
 	    "quorate sign %.*s; then: quorate submit %.*s",
 	    SPAN_ARG(file), has, wanted,
-	    has == 0 ? ", because yours does not count" : "", wanted - has,
+	    has == 0 ? ", because your role may not sign it" : "", wanted - has,
 	    signers_role(env), SPAN_ARG(names), SPAN_ARG(operand),
 	    SPAN_ARG(operand));
 	buf_free(&names);

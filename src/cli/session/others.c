@@ -92,11 +92,37 @@ static json_t *held_of(const json_t *status)
 	return json_object_get(json_object_get(status, "deny_rules"), "held");
 }
 
-static void add_held(json_t *status, const json_t *other)
+/* Release 1.2 has the rules only in each policy, and earlier ones have none. */
+static void gather_held(json_t *status)
+{
+	json_t *rules = json_object_get(status, "deny_rules"), *policy, *why;
+	const char *rule;
+	size_t i;
+
+	if (status == NULL || held_of(status) != NULL)
+		return;
+	if (!json_is_object(rules))
+		json_set(status, "deny_rules", json_object());
+	rules = json_object_get(status, "deny_rules");
+	json_set(rules, "held", json_array());
+	json_array_foreach(json_object_get(rules, "policies"), i, policy)
+	{
+		json_object_foreach(json_object_get(policy, "held"), rule, why)
+		{
+			if (output_find(held_of(status), "rule", rule) == NULL)
+				(void)json_array_append_new(held_of(status),
+				    json_pack("{s:s, s:O}", "rule", rule, "why",
+					why));
+		}
+	}
+}
+
+static void add_held(json_t *status, json_t *other)
 {
 	json_t *row;
 	size_t i;
 
+	gather_held(other);
 	json_array_foreach(held_of(other), i, row)
 	{
 		if (output_find(held_of(status), "rule",
@@ -138,6 +164,7 @@ enum code others_add(
 	}
 	if (r.wanted_n > 0 && s->servers_n > 1)
 		rc = survey_run(s, &all, e);
+	gather_held(status);
 	for (i = 0; i < s->servers_n; i++) {
 		add_alarms(status, r.answers[i]);
 		add_held(status, r.answers[i]);

@@ -1,5 +1,7 @@
 #include "cli/session/signers.h"
 
+#include <string.h>
+
 enum code signers_check(const struct ca_view *v, const struct ca_envelope *env,
     struct span spki, struct err *e)
 {
@@ -37,7 +39,7 @@ const char *signers_role(const struct ca_envelope *env)
 		   : "administrators";
 }
 
-static bool has_signed(const struct ca_envelope *env, struct span spki)
+bool signers_include(const struct ca_envelope *env, struct span spki)
 {
 	for (size_t i = 0; i < env->signatures_n; i++)
 		if (span_eq(env->signatures[i].spki, spki))
@@ -45,18 +47,40 @@ static bool has_signed(const struct ca_envelope *env, struct span spki)
 	return false;
 }
 
+static bool is_before(struct span a, struct span b)
+{
+	int order = memcmp(a.p, b.p, a.len < b.len ? a.len : b.len);
+
+	return order < 0 || (order == 0 && a.len < b.len);
+}
+
+/* The view has operators in the order of their keys. */
+static const struct ca_operator *next_by_name(
+    const struct ca_view *v, const struct ca_operator *after)
+{
+	const struct ca_operator *next = NULL;
+
+	for (size_t i = 0; i < v->operators_n; i++) {
+		const struct ca_operator *o = &v->operators[i];
+
+		if (!o->removed &&
+		    (after == NULL || is_before(after->name, o->name)) &&
+		    (next == NULL || is_before(o->name, next->name)))
+			next = o;
+	}
+	return next;
+}
+
 size_t signers_names(struct buf *out, const struct ca_view *v,
     const struct ca_envelope *env, bool have_signed)
 {
 	size_t n = 0;
 
-	for (size_t i = 0; i < v->operators_n; i++) {
-		const struct ca_operator *o = &v->operators[i];
-
+	for (const struct ca_operator *o = next_by_name(v, NULL); o != NULL;
+	     o = next_by_name(v, o))
 		if (signers_check(v, env, o->spki, NULL) == E_OK &&
-		    has_signed(env, o->spki) == have_signed)
+		    signers_include(env, o->spki) == have_signed)
 			buf_printf(out, "%s%.*s", n++ > 0 ? ", " : "",
 			    SPAN_ARG(o->name));
-	}
 	return n;
 }

@@ -8,6 +8,8 @@
 /* Would a signature of that key count?  Errors: E_DENIED, with the reason. */
 enum code signers_check(const struct ca_view *v, const struct ca_envelope *env,
     struct span spki, struct err *e) MUST_CHECK;
+/* Does it have a signature with that key? */
+bool signers_include(const struct ca_envelope *env, struct span spki);
 /* How many it has that count. */
 size_t signers_count(const struct ca_view *v, const struct ca_envelope *env);
 /* "administrators", or "administrators or revokers". */

@@ -348,6 +348,7 @@ static json_t *status_json(const struct front_status *s)
 	json_set(o, "data_check", data_check_json(s));
 	json_set(o, "last_backup", time_or_null(s->backup_s * 1000));
 	json_set(o, "last_backup_outdated", json_boolean(s->backup_outdated));
+	json_set(o, "untrusted_before", time_or_null(s->untrusted_before_ms));
 	json_set(o, "confined", json_boolean(s->confined));
 	json_set(o, "seal_key",
 	    json_string(s->seal_key_external ? "external" : "volume"));

@@ -38,6 +38,7 @@
 #include "node/kube/token_keys.h"
 #include "node/node.h"
 #include "node/observe/outside.h"
+#include "node/observe/root_change.h"
 #include "node/observe/unlisted.h"
 #include "node/offline/offline.h"
 #include "node/raft/dead_leader.h"
@@ -129,6 +130,7 @@ struct node {
 	struct old_copy old_copy;
 	struct integrity *integrity; /* NULL: the state is checked */
 	struct backups backups;
+	struct root_change root_change;
 	struct space space;
 	struct hsm hsm;
 	struct own_clock clock;

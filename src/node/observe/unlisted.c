@@ -12,7 +12,8 @@
 #include "node/offline/lacking.h"
 
 #define REVOKE_ISSUER                                                          \
-	"revoke the issuer (quorate issuer revoke --dry-run shows the cost)"
+	"revoke the issuer (quorate issuer revoke NAME --dry-run shows the "   \
+	"cost)"
 #define CHECK_MS 2000
 #define ALARM_AFTER_MS 30000
 /* The loop compares no more with a revocation, and counts the rest. */

@@ -2,8 +2,6 @@
 #include "node/core/node.h"
 #include "node/recovery/backups.h"
 
-#include <stdlib.h>
-
 #include "base/clock.h"
 #include "base/fs.h"
 #include "base/log_event.h"
@@ -63,38 +61,6 @@ void backups_hear(struct node *n, uint64_t last_s)
 	n->backups.next_ms = clock_mono_ms() + HEAR_EVERY_MS;
 	if (keep(n, last_s, &e) != E_OK)
 		log_event(EV_backup_time_not_kept, "why=\"%s\"", e.text);
-}
-
-static bool changes_root(struct span raw)
-{
-	struct ca_entry *en = malloc(sizeof(*en));
-	struct wire_memory *mem = NULL;
-	bool found = false;
-
-	if (en != NULL && wire_entry_decode(raw, en, &mem, NULL) == E_OK &&
-	    en->kind == CA_ADMIN)
-		for (size_t i = 0; i < en->u.admin.commands_n; i++)
-			found |=
-			    en->u.admin.commands[i].kind == CA_ADMIN_SET_ROOT;
-	wire_free(mem);
-	free(en);
-	return found;
-}
-
-/* Each entry is looked at once, and decoded only if the backup lacks it. */
-bool backups_outdated(struct node *n)
-{
-	struct backups *b = &n->backups;
-	struct ca_trust_entry t;
-
-	if (b->last_s == 0 || n->ca == NULL)
-		return false;
-	while (ca_trust_next(n->ca, b->read, &t, NULL) == E_OK) {
-		if (t.time_ms / 1000 > b->last_s && changes_root(t.raw))
-			b->root_s = t.time_ms / 1000;
-		b->read = t.index;
-	}
-	return b->root_s > b->last_s;
 }
 
 static enum code note_saved(struct node *n, void *arg, struct err *e)

@@ -14,14 +14,10 @@ struct node;
 struct backups {
 	uint64_t last_s;  /* Unix time of its tree head; 0: none is known */
 	uint64_t next_ms; /* monotonic: peers cause no write before */
-	uint64_t read;    /* trust entries up to that index are looked at */
-	uint64_t root_s;  /* when a root last took over; 0: not since last_s */
 };
 
 void backups_load(struct node *n);
 void backups_hear(struct node *n, uint64_t last_s); /* from a peer */
-/* Is the newest backup from before the current root took over? */
-bool backups_outdated(struct node *n);
 /* For front_ops: from a client, on any thread but the loop's. */
 enum code backups_saved(void *ctx, uint64_t time_s, struct err *e) MUST_CHECK;
 

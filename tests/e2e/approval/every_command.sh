@@ -94,6 +94,8 @@ must "and votes" wait_for 20 node_voter south
 takes 'The change is logged' member set-address south --api-address "${ADDR[south]}" --api-address south.example
 takes 'isolat' member shun 3
 takes 'No node is isolated' member unshun
+takes 'isolat' member isolate 3
+takes 'No node is isolated' member unisolate
 
 # ---- Clusters, policy and profiles ----
 

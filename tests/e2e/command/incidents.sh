@@ -24,6 +24,10 @@ verdict_is() { # state [pattern of the summary]
 	q status -o json | holds --arg like "${2-}" ".health | ., (.state == \"$1\" and (.summary | test(\$like)))"
 }
 
+denies() { # account
+	q status -o json | holds '.deny_rules.state == "current"' && grep -F "/sa/$1\"" api-primary/*quorate-deny.json
+}
+
 lines_at_most() { # count command...
 	"${@:2}" | tee /dev/stderr | awk -v most="$1" 'length > 80 { exit 1 } END { exit NR > most }'
 }
@@ -37,6 +41,7 @@ for n in primary remote; do must "$n's tokens are taken" cluster_keys $n; done
 must "both may issue offline" windows_open remote
 for account in cart safe; do must "the primary certifies shop/$account" pod primary $account $account-1; done
 for account in web till api; do must "the remote certifies shop/$account" pod remote $account $account-1; done
+must "shop/api has a second pod there" pod remote api api-9
 must "a second administrator" q operator add bob --new "$T/bob"
 must "an on-call revoker" q operator add carol --new "$T/carol" --role revoker
 must "both administrators sign changes" q_all policy set --admin-signatures 2 --revoke-signatures 1
@@ -45,7 +50,7 @@ must "all is well" wait_for 20 verdict_is healthy
 
 # ---- A healthy trust domain ----
 
-transcript status-healthy 0 status
+transcript_soon status-healthy 0 status
 COLUMNS=80 check "that fits one screen" lines_at_most 24 on_terminal status
 expect 0 "--all has plain headings" 'unauthenticated +[0-9]' on_terminal status --all
 check "and none of the released ones" prints_no 'WHAT ENDS|ROOM|strangers' on_terminal status --all
@@ -63,7 +68,7 @@ expect 0 "the signed fields are there on request" 'set_policy.admin_signatures +
 node_kill primary
 must "the remote is offline" wait_for 20 is_offline remote
 must "and has stopped hearing the primary" wait_for 20 verdict_is degraded unreachable
-transcript status-outage 0 status
+transcript_soon status-outage 0 status
 transcript outage-revoke-typo 0 revoke shop/crat
 transcript outage-revoke 0 revoke shop/cart
 expect 0 "a repeat is not taken for a typo" '^shop/cart is revoked' q revoke shop/cart
@@ -80,11 +85,14 @@ must "the primary recovers alone" q "${recover[@]}" --approval recovery.pem
 node_start primary
 must "and issues" node_wait primary
 must "shop/safe is revoked" q revoke shop/safe
+must "and denied" wait_for 20 denies safe
 must "both sign its lift" asks_and_signs lift.pem revoke shop/safe --lift
 transcript lift-held 0 submit lift.pem
 check "the verdict names it" wait_for 20 verdict_is degraded 'still refuse shop/safe'
-transcript status-held 0 status
+transcript_soon status-held 0 status
 expect 0 "blocked shows the rule" '^The block of shop/safe is lifted, but proxies refuse it' on_terminal blocked
+must "a workload of the removed node is revoked" exits 1 q revoke shop/web
+must "and denied" wait_for 20 denies web
 transcript revoke-of-removed-node 1 revoke shop/web
 
 # ---- Its issuer is revoked ----
@@ -92,14 +100,33 @@ transcript revoke-of-removed-node 1 revoke shop/web
 transcript issuer-revoke-dry-run 0 issuer revoke remote --dry-run
 check "which changes nothing" json_of 'all(.issuers[]; .state != "revoked")' issuer list
 must "the issuer's revocation is requested" asks issuer.pem issuer revoke remote "${phrase[@]}"
-check "the requester is told whom it cuts off" grep '2 valid certificates would stop working: shop/api and shop/till' asked
+check "the requester is told whom it cuts off" grep '3 valid certificates would stop working: shop/api and shop/till' asked
 transcript sign-issuer-revoke 0 sign issuer.pem --identity bob --yes
 must "it is submitted" q submit issuer.pem
 must "the held rule goes" wait_for 20 json_of '.deny_rules.held == []' status
-transcript status-cut-off 0 status
+transcript_soon status-cut-off 0 status
 check "it lists the pods to restart" grep -E '^remote +shop/till +till-1' shown
 must "one pod renews" request "$T/till-1" "$(token remote shop till --pod till-1 --pod-uid uid-till-1)" --server "$(at primary)"
-check "then only the other is left" json_of '[.cut_off.pods[].pod] == ["api-1"]' status
-must "that one restarts" request "$T/api-2" "$(token remote shop api --pod api-2 --pod-uid uid-api-2)" --server "$(at primary)"
+check "then it is not listed" json_of '[.cut_off.pods[].pod] | sort == ["api-1", "api-9"]' status
+must "one of two replicas restarts" request "$T/api-2" "$(token remote shop api --pod api-2)" --server "$(at primary)"
+check "the other is still listed" json_of 'any(.cut_off.pods[]; .pod == "api-9") and .health.state == "degraded"' status
+must "that one restarts too" request "$T/api-3" "$(token remote shop api --pod api-3)" --server "$(at primary)"
 check "then none is" json_of '.cut_off.pods == []' status
+
+# ---- What else a signer is told ----
+
+reviews() { # pattern command...
+	asks other.pem "${@:2}" && on_terminal sign other.pem --identity bob | tee /dev/stderr | grep -E -- "$1"
+}
+
+must "revocations need two signatures too" approved policy set --revoke-signatures 0
+check "a typo, before it is signed" reviews 'Did you mean shop/till' revoke shop/tlil
+check "that a serial's renewals go with it" reviews 'all its renewals would stop working: shop/api' revoke "$(serial api-3)"
+check "that a namespace is not blocked" reviews 'This does not block new certificates' revoke --namespace shop
+check "whom a block's deny rule stops" reviews 'Where deny rules are on, 3 valid' revoke --namespace shop --block-only
+check "what --force overrides" reviews 'it has --force, which overrides this: .*administrators' operator remove bob --force
+check "the requester's warning" reviews 'takes "all" as a name' cluster set remote --namespaces all
+expect 0 "the requester is not asked to sign again" 'would add nothing' q sign other.pem
+must "a namespace is blocked" approved revoke --namespace shop --block-only
+expect 0 "a lift inside it says so" '^The block of shop/saef is lifted, but .* its namespace is blocked' approved revoke shop/saef --lift
 finish

@@ -58,5 +58,5 @@ check "as member unshun does" status_of east '.members[2].shunned | not'
 node_kill west
 node_kill south
 must "east has no quorum" wait_for 20 status_of east '(.quorum | not) and ([.members[].reachable] == [true, false, false])'
-transcript status-down 0 status
+transcript_soon status-down 0 status
 finish

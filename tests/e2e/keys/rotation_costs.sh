@@ -67,4 +67,11 @@ expect 1 "submit refuses it, as the command would" 'not submitted: every node mu
 must "south returns again" eval 'node_start south && node_wait south'
 must "then it is applied" q submit step3.pem
 transcript rotation-complete 0 "${rotate[@]}"
+check "no pod is cut off" status_of east '.cut_off.pods == []'
+
+# ---- A forced rotation ----
+
+must "a workload gets a certificate under the second root" wait_for 20 request "$T/till" "$(token east shop till)" --server "$(at east)"
+for step in 1 2 3; do must "step $step is forced" approved "${rotate[@]}" --force; done
+expect 0 "status lists its pod" '^east +shop/till +till-0' q status
 finish

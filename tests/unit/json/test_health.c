@@ -67,7 +67,7 @@ static const struct {
     {HELD, "degraded", "refuse namespace shop",
 	"issuer revoke 0123456789ab --dry-run"},
     {HELD ",'cut_off':{'workloads':3,'first':'shop/api'}", "degraded",
-	"shop/api and 2 more workloads", "Restart"},
+	"pods of shop/api and 2 more workloads", "Restart"},
 };
 
 static json_t *parse(const char *members)

@@ -49,7 +49,7 @@ static void check_workload(struct exam *x, const json_t *workload)
 	findings_command(x->r,
 	    findings_find(x->r, NULL, &revoked,
 		"Proxies refuse %zu pod%s of %s in namespace %s, whose "
-		"certificate is of a revoked issuer.",
+		"certificate is of a revoked issuer or a dropped root.",
 		n, n == 1 ? "" : "s", name, ns),
 	    &b);
 }
