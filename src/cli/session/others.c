@@ -145,12 +145,35 @@ static json_t *silent_members(const json_t *status, const struct round *r)
 	return list;
 }
 
+/* The servers before the one that answered have cost a timeout already. */
+static size_t list_untried(
+    const struct session *s, const char *out[SESSION_SERVERS_MAX])
+{
+	const struct client *c = s->client;
+	size_t n = 0;
+
+	for (size_t i = 0; i < s->servers_n; i++) {
+		bool tried = false;
+
+		for (size_t k = 0; !tried && k < client_servers(c); k++) {
+			tried = strcmp(client_server_name(c, k),
+				    s->servers[i]) == 0;
+			if (client_server_name(c, k) == client_answered(c))
+				break;
+		}
+		if (!tried)
+			out[n++] = s->servers[i];
+	}
+	return n;
+}
+
 enum code others_add(
     const struct session *s, json_t *status, const char *path, struct err *e)
 {
 	struct round r = {.path = path};
-	const struct survey all = {.servers = (const char *const *)s->servers,
-	    .servers_n = s->servers_n,
+	const char *servers[SESSION_SERVERS_MAX];
+	const struct survey all = {.servers = servers,
+	    .servers_n = list_untried(s, servers),
 	    .ask = ask,
 	    .arg = &r};
 	enum code rc = E_OK;
@@ -162,10 +185,10 @@ enum code others_add(
 		if (is_wanted(m) && r.wanted_n < SESSION_SERVERS_MAX)
 			r.wanted[r.wanted_n++] = output_number(m, "id");
 	}
-	if (r.wanted_n > 0 && s->servers_n > 1)
+	if (r.wanted_n > 0)
 		rc = survey_run(s, &all, e);
 	gather_held(status);
-	for (i = 0; i < s->servers_n; i++) {
+	for (i = 0; i < all.servers_n; i++) {
 		add_alarms(status, r.answers[i]);
 		add_held(status, r.answers[i]);
 		json_decref(r.answers[i]);

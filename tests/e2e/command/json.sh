@@ -217,6 +217,8 @@ gives '.id == 1 and .logged and .index > 0 and .serving and .api_port == 8444 an
 	member set-address east "${ADDR[east]}"
 gives '.shunned == [2] and (.taken_by | length) > 0' member shun 2
 gives '.shunned == []' member unshun
+gives '.shunned == [2]' member isolate 2
+gives '.shunned == []' member unisolate
 gives '.id == 2 and .removed and .left' member remove 2
 # what no signed head covers yet
 must "a certificate is issued" request "$T/last" "$(token east shop late)"

@@ -173,7 +173,7 @@ expect 1 "a pattern names nobody" 'nothing is revoked.*service account' \
 expect 1 "nor does a foreign name" "not in trust domain $TRUST_DOMAIN" \
 	q revoke spiffe://quorate.tset/ns/shop/sa/cart
 same "none of that is blocked" '[]' "$(q blocked -o json)"
-expect 4 "nobody runs in that pod" 'no certificate was revoked' \
+expect 4 "nobody runs in that pod" '^No unexpired certificate matched pod nowhere' \
 	q revoke --pod nowhere
 expect 0 "the right name says how many" ': 1 certificate is revoked' \
 	q revoke "$(identity shop cart)"

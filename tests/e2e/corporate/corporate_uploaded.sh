@@ -102,5 +102,5 @@ expect 1 "step 2 is refused" 'has revoked .keyCompromise.' q root rotate "${phra
 expect 1 "and so is the approved request" 'has revoked .keyCompromise.' q submit step2.pem
 must "the base CRL revokes it too" corp_revoke issuing next.pem
 must "and is logged" q crl upload "$crl"
-expect 1 "that it failed as the next root is no excuse" 'certificates under the root "Next"' q submit step2.pem
+expect 1 "that it failed as the next root is no excuse" 'certificate of "CN=Next" is revoked' q submit step2.pem
 finish

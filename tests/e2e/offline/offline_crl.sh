@@ -68,7 +68,7 @@ for name in cart cart-late; do
 		'.state == "revoked" and .revoked.logged == false and .enforcement[0].refuses' cert show "$(serial $name)"
 	check "and names the operator" revoked_by $name "$admin" 'received offline'
 done
-expect 0 "a misspelled name gets a warning" 'check the spelling' q revoke shop/crat
+expect 0 "a misspelled name gets a warning" 'Did you mean shop/cart' q revoke shop/crat
 check "a search finds both" json_of 'length == 2' cert list --revoked
 check "east's CRL lists the logged certificate at once" is_revoked east cart
 check "and the journaled one" is_revoked east cart-late

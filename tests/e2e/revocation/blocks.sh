@@ -56,7 +56,7 @@ expect 0 "so the block can be lifted" 'Cluster east is no longer blocked' q revo
 
 expect 4 "a namespace without certificates is blocked anyway" 'Check the spelling' q revoke --namespace later --block
 expect 1 "which stops its first" 'the namespace is blocked' request "$T/no" "$(token east later web)"
-expect 4 "--block-only says so too" 'Check the spelling' q revoke --namespace shopp --block-only
+expect 4 "--block-only says so too" 'Did you mean shop\?' q revoke --namespace shopp --block-only
 check "JSON says that a block was lifted" holds '.lifted and .blocked == false' < <(q revoke --namespace shopp --lift -o json)
 check "that a selection set none" holds '.blocked == false' < <(q revoke --namespace idle -o json)
 check "that --block set one" holds '.blocked' < <(q revoke --namespace idle --block -o json)
