@@ -187,7 +187,7 @@ example "root rotate 1"
 expect 0 "the next root key is as strong as the first" P-384 openssl req -in mesh-ca-g2.csr -noout -text
 must "the corporate CA signs the next root" answer mesh-ca-g2
 example "root rotate 2" "member transfer 1" "member set-address 2" "member shun 1" \
-	"member unshun 1" "member remove 1" "cluster set-jwks 2" "cluster remove 1" \
+	"member unshun 1" "member isolate 1" "member unisolate 1" "member remove 1" "cluster set-jwks 2" "cluster remove 1" \
 	"profile dismiss 1" "profile remove 1" "profile remove 2" "operator remove 1"
 must "remote is removed" q member remove remote
 example "issuer revoke 1"

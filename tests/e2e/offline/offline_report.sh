@@ -134,7 +134,7 @@ check "the alarm says to keep its journal" wait_for 20 alarms east 'south. is un
 interval=$(status_of east '.offline.open_intervals[0]' | jq -c .)
 q member remove 3 >removed
 expect 0 "member remove says until when it may sign" "may sign certificates until $(date -u -d '+5 days' +%Y-%m)" cat removed
-expect 0 "and names the remedy" 'quorate issuer revoke NAME' cat removed
+expect 0 "and names the remedy" 'quorate issuer revoke south --node 3 --dry-run' cat removed
 must "the window is turned off afterward" q policy set --offline-window 0
 check "its open interval stays in the log as a gap" audited ".gaps == [$interval + {issuers_revoked: false}]"
 expect 0 "which the auditor reads" "^3 +south +$minute +$minute +no" verified

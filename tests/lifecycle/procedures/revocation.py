@@ -211,14 +211,16 @@ def lift(w, block, server, missed_by, force):
     options = [] if server == "any" and m.whole() else clients.server(asked)
     if absent:
         w.installation.stop(absent, "kill")
-    result = change(w, "revoke", *target.words, "--lift", *options, *["--force"] * (force == "yes"))
+    # A machine has no deny rule, so its lift takes no --force.
+    forced = force == "yes" and "--machine" not in target.words
+    result = change(w, "revoke", *target.words, "--lift", *options, *["--force"] * forced)
     same = [r for r in m.revocations if r.target and r.words == target.words]
     over = [r for r in same if any(x.logged and asked in x.held_by for x in r.lifts)]
     named = [r for r in same if asked in r.held_by and r not in over]
     # ADR 105: a quorum refuses a lift that would leave a block.
     refusing = [n for n in m.quorum() if any(m.blocks_at(r, n) for r in same if r not in named)]
     took = [n for n in takers(m) if n not in refusing]
-    m.lift(Lift(named, set(took), forced=force == "yes"))
+    m.lift(Lift(named, set(took), forced=forced))
     claims.of_lift(w, target, took, result)
     w.eventually(enforcement.rule_goes, m.lifts[-1])
     if absent:
