@@ -3,7 +3,7 @@
 import re
 
 from .. import clients
-from ..commands import ROOT_KEY, change, in_effect, signers, supports
+from ..commands import ROOT_KEY, change, do, in_effect, signers, supports
 from ..invariants import check_all, claims, enforcement
 from ..model import HOUR, TRUST_DOMAIN, WORKLOADS, Lift, Revocation
 from ..violation import Violation
@@ -227,7 +227,18 @@ def lift(w, block, server, missed_by, force):
         w.installation.start(absent)
 
 
+def preview_issuer(w, key_id):
+    """The dry run counts every valid certificate that the issuer's revocation will end."""
+    if "--dry-run" not in w.ask("issuer", "revoke", "--help").out:
+        return
+    said = do(w, "issuer", "revoke", key_id, "--dry-run", "-o", "json").json()["certificates"]
+    valid = [c for c in recent(w.model) if c.leaf.issuer == key_id]
+    if said < len(valid):
+        w.record(Violation("L11", f"the dry run counts {said} of {len(valid)} certificates"))
+
+
 def revoke_issuer(w, key_id):
+    preview_issuer(w, key_id)
     change(w, "issuer", "revoke", key_id, "--reason", "superseded", *ROOT_KEY)
     issuers_are_revoked(w, key_id, lambda c: c.leaf.issuer == key_id)
 
