@@ -21,7 +21,7 @@ q() {
 # Exit statuses, HTTP statuses, JSON, CSV and tables are promised.  Sentences are not, also where
 # they give the reason in a node's log or in the answer to a refused request.
 said_sentences() { # status pattern
-	if [ "$1" = 0 ]; then
+	if [ "$1" = 0 ] || [ "$1" = 4 ]; then # both are a success
 		[ -e "$T/sentences" ] && ! head -n 1 "$T/said" | grep -qE '^[A-Z]{2,}  +[A-Z]{2}|^-----BEGIN'
 	else
 		[[ ! " $2 " =~ [^0-9][45][0-9]{2}[^0-9] ]] &&

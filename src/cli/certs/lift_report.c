@@ -290,6 +290,15 @@ static void print_removal(FILE *f, const struct aftermath *m)
 	(void)fputs(" --kube-context CONTEXT\n", f);
 }
 
+static void print_failing(FILE *f, const struct policy_answer *policy)
+{
+	(void)fputs("cluster ", f);
+	output_text(f, policy->cluster);
+	(void)fputs(" may still have its deny rule: ", f);
+	output_text(f, policy->why);
+	(void)fputs(". Its node keeps trying.\n", f);
+}
+
 static void print_still_denied(
     FILE *f, const struct aftermath *m, uint64_t index)
 {
@@ -297,11 +306,8 @@ static void print_still_denied(
 	switch (rule_state_of(m)) {
 	case RULE_KEPT: print_kept(f, m, index); break;
 	case RULE_FAILING:
-		(void)fputs("cluster ", f);
-		output_text(f, m->failing->cluster);
-		(void)fputs(" may still have its deny rule: ", f);
-		output_text(f, m->failing->why);
-		(void)fputs(". Its node keeps trying.\n", f);
+		if (m->failing != NULL)
+			print_failing(f, m->failing);
 		break;
 	case RULE_UNWRITTEN:
 		(void)fputs(
