@@ -158,3 +158,12 @@ size_t utf8_read(struct span s, uint32_t *c)
 	*c = v;
 	return more + 1;
 }
+
+const char *time_said(char out[32], uint64_t unix_s)
+{
+	char whole[32];
+
+	time_text_s(whole, unix_s);
+	(void)snprintf(out, 32, "%.10s %.5s UTC", whole, whole + 11);
+	return out;
+}

@@ -29,5 +29,7 @@ bool text_is_word(struct span s);
 bool text_is(struct span s, const char *word); /* in whatever case */
 void text_lower(uint8_t *p, size_t len);       /* A to Z only, in any locale */
 void time_text_s(char out[32], uint64_t unix_s); /* RFC 3339, UTC */
+/* As sentences have it: "2027-01-03 06:38 UTC".  Returns out. */
+const char *time_said(char out[32], uint64_t unix_s);
 
 #endif

@@ -2,15 +2,16 @@
 
 #include <string.h>
 
+#include "cli/change/change.h"
 #include "cli/guess.h"
 #include "cli/help.h"
 #include "cli/term/output.h"
 #include "cli/term/period.h"
 #include "cli/keys/pkcs11.h"
-#include "cli/session/draft.h"
-#include "cli/session/order_optional.h"
+#include "cli/change/draft.h"
+#include "cli/change/order_optional.h"
 #include "cli/session/session.h"
-#include "cli/session/successors.h"
+#include "cli/issuers/successors.h"
 
 const struct cli_family cli_families[] = {
     {cli_status, TASK_DAILY,
@@ -238,7 +239,8 @@ static enum code run(struct cli_args *a, struct err *e)
 
 	period_warn(a);
 	for (int i = 0; rc == E_STALE && i <= RETRIES; i++) {
-		rc = a->command->run(a, e);
+		if ((rc = change_open(a, successors_sign, e)) == E_OK)
+			rc = a->command->run(a, e);
 		if (rc == E_OK && a->session != NULL)
 			follow_up(a->session);
 		if (rc == E_UNAVAILABLE && a->session != NULL)
@@ -247,6 +249,7 @@ static enum code run(struct cli_args *a, struct err *e)
 			output_error(a->err, a->session->doubt.text);
 		session_close(a->session);
 		a->session = NULL;
+		change_close(a);
 	}
 	return rc;
 }

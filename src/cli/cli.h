@@ -122,6 +122,7 @@ struct cli_args {
 	int operands_n;
 	enum cli_form form;      /* cli_form, session_open */
 	struct session *session; /* session_open; closed once it has run */
+	struct change *change;   /* change_open; it ends with the session */
 	FILE *out, *err;
 	int exit; /* status of a command that returns E_OK */
 };

@@ -103,15 +103,12 @@ json_t *json_spans(const struct span *s, size_t n)
 
 const char *minute_text(char out[MINUTE_SIZE], const char *rfc3339)
 {
-	char whole[32];
 	uint64_t ms;
 
 	out[0] = '\0';
 	if (!time_read(span_str(rfc3339), &ms))
 		return out;
-	time_text_s(whole, ms / 1000);
-	snprintf(out, MINUTE_SIZE, "%.10s %.5s UTC", whole, whole + 11);
-	return out;
+	return time_said(out, ms / 1000);
 }
 
 const char *duration_text(char out[32], uint64_t s)

@@ -31,7 +31,7 @@ json_t *json_time_ms(uint64_t unix_ms);
 void time_text_from(char out[32], uint64_t unix_s, uint64_t now_s);
 /* An RFC 3339 time in UTC as sentences have it: "2027-01-03 06:38 UTC".  Any
  * other text gives "".  Returns out. */
-#define MINUTE_SIZE 24
+#define MINUTE_SIZE 32
 const char *minute_text(char out[MINUTE_SIZE], const char *rfc3339);
 /* Exact, in the largest unit of which there are two or more: 90m, 24h, 6d.
  * Returns out. */

@@ -3,7 +3,7 @@
  * A trust domain that issues nothing, or that nobody can change, may not come
  * back.  So what would take the last of something away is refused, unless the
  * command says that this is meant.  Who is alive the state does not know: the
- * command line asks the nodes for that (src/cli/session/left.c). */
+ * command line asks the nodes for that (src/cli/change/left.c). */
 #include "ca/internal.h"
 
 size_t admins_of(const struct ca_view *v)

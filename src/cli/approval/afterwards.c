@@ -4,13 +4,14 @@
 #include "cli/approval/afterwards.h"
 
 #include "ca/model/scopes.h"
+#include "cli/change/change.h"
 #include "cli/certs/imported.h"
 #include "cli/certs/revoke_wait.h"
 #include "cli/cmd/issuer_share.h"
-#include "cli/session/custody.h"
-#include "cli/session/everywhere.h"
-#include "cli/session/order.h"
-#include "cli/session/unlisted.h"
+#include "cli/issuers/custody.h"
+#include "cli/change/everywhere.h"
+#include "cli/change/order.h"
+#include "cli/change/unlisted.h"
 #include "cli/term/output.h"
 #include "json/json.h"
 
@@ -33,14 +34,18 @@ static void tell_revoked(struct afterwards *w, const struct ca_revoke *r)
 {
 	const struct session *s = w->s;
 
-	json_set(w->json, "revoked", json_u64(s->revoked));
-	json_set(w->json, "revoked_before", json_u64(s->revoked_before));
-	json_set(w->json, "revoking", json_boolean(s->revoking));
+	json_set(w->json, "revoked", json_u64(s->change->outcome.revoked));
+	json_set(w->json, "revoked_before",
+	    json_u64(s->change->outcome.revoked_before));
+	json_set(
+	    w->json, "revoking", json_boolean(s->change->outcome.revoking));
 	if (scope_is_kind(r->by) || w->nobody)
 		return;
 	revoke_tell_count(w->words, s);
-	(void)fputs(
-	    s->revoking ? "; the rest are being revoked.\n" : ".\n", w->words);
+	(void)fputs(s->change->outcome.revoking
+			? "; the rest are being revoked.\n"
+			: ".\n",
+	    w->words);
 	imported_warn_unrevoked(w->s, r);
 }
 
@@ -52,12 +57,13 @@ static enum code finished_at(
 	enum code rc;
 
 	*index = w->index;
-	if (!w->s->revoking && !w->again)
+	if (!w->s->change->outcome.revoking && !w->again)
 		return E_OK;
 	if ((rc = session_get(w->s, "/v1/view", &view, e)) != E_OK)
 		return err_wrap(e, rc, APPLIED);
 	if (json_is_true(json_object_get(view, "revoking")) ||
-	    (json_object_get(view, "revoking") == NULL && w->s->revoking))
+	    (json_object_get(view, "revoking") == NULL &&
+		w->s->change->outcome.revoking))
 		return err_set(e, E_UNAVAILABLE,
 		    APPLIED ", and certificates are still being revoked: run "
 			    "quorate submit again with --wait all");
@@ -71,7 +77,8 @@ static enum code after_revocation(struct afterwards *w, struct err *e)
 	struct revoke_wait done = {.commands = request_envelope(w->r)->commands,
 	    .n = request_envelope(w->r)->commands_n,
 	    .lacking = json_array(),
-	    .earlier = w->again || w->s->revoking || w->s->revoked_before > 0};
+	    .earlier = w->again || w->s->change->outcome.revoking ||
+		       w->s->change->outcome.revoked_before > 0};
 	uint64_t index;
 	enum code rc = revoke_check_issuers(w->s, w->index, done.earlier, e);
 	bool waits = rc == E_OK && w->wait;

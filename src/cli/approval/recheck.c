@@ -2,13 +2,59 @@
 
 #include <stdlib.h>
 
+#include "cli/issuers/successors.h"
 #include "cli/policy/profile_subject.h"
 #include "cli/policy/recovery_cluster.h"
 #include "cli/policy/settings.h"
 #include "cli/policy/signatures.h"
 #include "cli/roots/rotation.h"
-#include "cli/session/left.h"
-#include "cli/session/precheck.h"
+#include "cli/change/left.h"
+#include "cli/change/precheck.h"
+
+static enum code check_new_issuer(struct session *s, const struct ca_view *v,
+    const struct ca_admin *c, struct err *e)
+{
+	const struct ca_node *n = ca_view_node(v, c->u.add_issuer.node);
+	char cluster[CA_NAME_MAX + 1];
+	struct buf spki = {0};
+	enum code rc;
+
+	if (n == NULL || (successors_kind(v, n) & CA_KEYS_NOT_FOR_ISTIO) != 0)
+		return E_OK;
+	snprintf(cluster, sizeof(cluster), "%.*s", SPAN_ARG(n->cluster));
+	rc = pki_cert_spki(&spki, c->u.add_issuer.cert, e);
+	if (rc == E_OK &&
+	    (ca_key_kind(buf_span(&spki)) & CA_KEYS_NOT_FOR_ISTIO) != 0)
+		rc = left_for_mesh(s->args, s, cluster, e);
+	buf_free(&spki);
+	return rc;
+}
+
+static enum code left_after(struct session *s, const struct ca_view *v,
+    const struct ca_envelope *env, struct err *e)
+{
+	enum code rc = E_OK;
+
+	for (size_t i = 0; rc == E_OK && i < env->commands_n; i++) {
+		const struct ca_admin *c = &env->commands[i];
+
+		if (c->force)
+			continue;
+		if (c->kind == CA_ADMIN_SET_NODE && c->u.set_node.removed)
+			rc = left_without_node(s->args, s, c->u.set_node.id, e);
+		/* `issuer rotate --key` begins with it. */
+		else if (c->kind == CA_ADMIN_ADD_ISSUER && i == 0)
+			rc = check_new_issuer(s, v, c, e);
+		else if (c->kind == CA_ADMIN_RETIRE_ISSUER)
+			rc = left_without_key(s, v, c->u.retire_issuer, e);
+		else if (c->kind == CA_ADMIN_REVOKE_ISSUER)
+			rc = left_without_key(
+			    s, v, c->u.revoke_issuer.issuer, e);
+	}
+	return rc == E_CONFLICT
+		   ? err_wrap(e, rc, "the request was written without --force")
+		   : rc;
+}
 
 /* `root withdraw` can sign the same command, and does not wait. */
 static bool ends_rotation(const struct request *r, const struct ca_admin *c)

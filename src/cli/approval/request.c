@@ -5,10 +5,10 @@
 #include "ca/apply/offline.h"
 #include "ca/apply/rebase.h"
 #include "ca/apply/upgrade.h"
-#include "cli/session/address.h"
-#include "cli/session/deliver.h"
+#include "cli/change/address.h"
+#include "cli/change/deliver.h"
 #include "cli/session/local.h"
-#include "cli/session/signers.h"
+#include "cli/change/signers.h"
 #include "wire/describe.h"
 
 void request_free(struct request *r)

@@ -4,8 +4,8 @@
 #define QUORATE_CLI_APPROVAL_REQUEST_H
 
 #include "cli/session/audit.h"
-#include "cli/session/order_file.h"
-#include "cli/session/recovery.h"
+#include "cli/change/order_file.h"
+#include "cli/change/recovery.h"
 #include "cli/session/session.h"
 
 /* For `acts`, which have no log index. */

@@ -4,6 +4,7 @@
 
 #include "ca/apply/address.h"
 #include "ca/apply/rebase.h"
+#include "cli/change/change.h"
 #include "cli/approval/afterwards.h"
 #include "cli/approval/recheck.h"
 #include "cli/certs/enforcement.h"
@@ -13,9 +14,9 @@
 #include "cli/certs/revoke_idle.h"
 #include "cli/certs/revoke_wait.h"
 #include "cli/roots/rotation.h"
-#include "cli/session/address.h"
-#include "cli/session/deliver.h"
-#include "cli/session/shun.h"
+#include "cli/change/address.h"
+#include "cli/change/deliver.h"
+#include "cli/change/shun.h"
 #include "cli/term/output.h"
 #include "json/json.h"
 
@@ -49,14 +50,15 @@ static enum code send_part(struct afterwards *w, const struct order_part *p,
 	if (logged)
 		return find_envelope(s, &p->env, &w->index, e);
 	/* A repeated delivery succeeds, but does not count the certificates. */
-	if (w->strict && s->delivery != NULL && s->local == NULL)
+	if (w->strict && s->change->reach.delivery != NULL && s->local == NULL)
 		w->again = find_envelope(s, &p->env, &w->index, NULL) == E_OK;
-	rc = (s->delivery != NULL ? deliver_send : session_send)(
+	rc = (s->change->reach.delivery != NULL ? deliver_send : session_send)(
 	    s, buf_span(&p->msg), LOOK, &w->index, e);
 	/* A repeated lift is of use only to a node that is cut off. */
-	if (rc == E_OK && s->replayed &&
+	if (rc == E_OK && s->change->outcome.replayed &&
 	    p->env.commands->kind == CA_ADMIN_LIFT_BLOCK &&
-	    output_find(s->delivery, "outcome", "journaled") == NULL)
+	    output_find(s->change->reach.delivery, "outcome", "journaled") ==
+		NULL)
 		w->again = true;
 	if (rc != E_CONFLICT)
 		return rc;
@@ -66,7 +68,7 @@ static enum code send_part(struct afterwards *w, const struct order_part *p,
 
 static bool is_repeat(const struct afterwards *w)
 {
-	return w->again || w->s->replayed;
+	return w->again || w->s->change->outcome.replayed;
 }
 
 /* After a lift, only a node that has journaled the block enforces it. */
@@ -87,7 +89,7 @@ static enum code check_not_lifted(const struct afterwards *w, struct err *e)
 
 		if (env->commands[i].kind == CA_ADMIN_REVOKE &&
 		    revoke_is_lifted(w->s, r)) {
-			drop_logged_rows(w->s->delivery);
+			drop_logged_rows(w->s->change->reach.delivery);
 			return err_set(e, E_CONFLICT,
 			    "the approval request was already applied (log "
 			    "index %llu), and the block has been lifted "
@@ -140,7 +142,8 @@ static enum code tell_unlogged(
 	if (a->form == FORM_JSON) {
 		rc = output_pack(a, e, "{s:O, s:n, s:b, s:O, s:O*}", "orders",
 		    w->r->acts, "index", "logged", false, "nodes",
-		    w->s->delivery, "enforcement", w->s->enforcement);
+		    w->s->change->reach.delivery, "enforcement",
+		    w->s->change->reach.enforcement);
 	} else {
 		deliver_print(a->out, w->s);
 	}
@@ -161,12 +164,14 @@ static enum code finish_in_json(
 		return err_nomem(e);
 	json_set(w->json, "orders", json_incref(w->r->acts));
 	json_set(w->json, "index", json_u64(w->index));
-	if (s->delivery != NULL) {
+	if (s->change->reach.delivery != NULL) {
 		json_set(w->json, "logged", json_true());
-		json_set(w->json, "nodes", json_incref(s->delivery));
+		json_set(
+		    w->json, "nodes", json_incref(s->change->reach.delivery));
 	}
-	if (s->enforcement != NULL)
-		json_set(w->json, "enforcement", json_incref(s->enforcement));
+	if (s->change->reach.enforcement != NULL)
+		json_set(w->json, "enforcement",
+		    json_incref(s->change->reach.enforcement));
 	rc = afterwards_run(w, e);
 	(void)fclose(w->words);
 	free(unused);
@@ -186,10 +191,8 @@ static enum code finish_in_words(
 		    "This is already in effect, so nothing was logged.\n",
 		    a->out);
 	else
-		(void)fprintf(a->out,
-		    "The approval request was %sapplied (log index %llu).\n",
-		    is_repeat(w) ? "already " : "",
-		    (unsigned long long)w->index);
+		(void)fprintf(a->out, "The approval request was %sapplied%s.\n",
+		    is_repeat(w) ? "already " : "", LOGGED_AT(a, w->index));
 	deliver_print(a->out, w->s);
 	w->words = a->out;
 	return afterwards_run(w, e);
@@ -214,7 +217,7 @@ static enum code finish_lift(
 		    "--wait all: not every node has applied the lift from the "
 		    "log");
 	} else if (w->strict && (waited = afterwards_wait(w, &late)) == E_OK) {
-		w->s->delivery = NULL;
+		w->s->change->reach.delivery = NULL;
 		return finish(a, w, e);
 	}
 	rc = lift_finish(a, w->s, request_envelope(w->r)->commands, w->index,
@@ -243,7 +246,7 @@ static void answer(struct cli_args *a, struct afterwards *w)
 	bool words = a->form != FORM_JSON;
 
 	if (env->commands->kind == CA_ADMIN_LIFT_BLOCK && words &&
-	    w->s->delivery == NULL)
+	    w->s->change->reach.delivery == NULL)
 		(void)revoke_answer_held(
 		    a->out, w->s, &env->commands->u.revoke);
 	if (env->commands->kind != CA_ADMIN_REVOKE)

@@ -5,7 +5,7 @@
 #include <time.h>
 
 #include "base/clock.h"
-#include "cli/session/everywhere.h"
+#include "cli/change/everywhere.h"
 #include "cli/term/output.h"
 #include "cli/term/terminal.h"
 

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "base/values.h"
 #include "ca/apply/upgrade.h"
+#include "cli/change/change.h"
 #include "cli/certs/cert_pages.h"
 #include "cli/certs/enforcement.h"
 #include "cli/certs/imported.h"
@@ -412,8 +413,9 @@ static enum code show_issued(
 		if (seconds_of(o, "not_after") >= clock_unix_ms() / 1000)
 			enforcement_find_cert(s, whole, o);
 		json_object_del(o, "enforcement");
-		if (s->enforcement != NULL)
-			json_object_set(o, "enforcement", s->enforcement);
+		if (s->change->reach.enforcement != NULL)
+			json_object_set(
+			    o, "enforcement", s->change->reach.enforcement);
 		rc = print_one(a, o, e);
 		if (a->form == FORM_TABLE)
 			enforcement_print(a->out, s);

@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "ca/apply/upgrade.h"
 #include "ca/tlog/tlog.h"
+#include "cli/change/change.h"
 #include "cli/certs/import_strays.h"
 #include "cli/certs/imported.h"
 #include "cli/term/output.h"
@@ -313,10 +314,11 @@ static enum code authorize(struct import *m, struct err *e)
 
 	if (rc != E_OK || marks[0] == 'a')
 		return rc;
-	s->commands[0].kind = CA_ADMIN_IMPORT;
-	s->commands[0].u.import = m->chain.order;
-	s->repeats = true;
-	return session_submit(s, s->commands, 1, "quorate audit", NULL, e);
+	s->change->commands[0].kind = CA_ADMIN_IMPORT;
+	s->change->commands[0].u.import = m->chain.order;
+	s->change->repeats = true;
+	return session_submit(
+	    s, s->change->commands, 1, "quorate audit", NULL, e);
 }
 
 static enum code send_batch(struct import *m, struct span batch, struct err *e)

@@ -4,8 +4,9 @@
 #include <time.h>
 
 #include "base/clock.h"
+#include "cli/change/change.h"
 #include "cli/certs/inquiry.h"
-#include "cli/session/deliver.h"
+#include "cli/change/deliver.h"
 #include "cli/term/output.h"
 #include "cli/term/terminal.h"
 #include "json/json.h"
@@ -62,16 +63,17 @@ static enum code set_rows(
 	size_t n = verdict_of_rule(&in->facts, clusters);
 	enum code rc = E_OK;
 
-	if (s->enforcement == NULL && !any_answers(&in->facts))
+	if (s->change->reach.enforcement == NULL && !any_answers(&in->facts))
 		return E_OK; /* nodes before 1.2 do not say */
-	if (s->enforcement == NULL)
-		rc = session_keep(s, s->enforcement = json_array(), e);
+	if (s->change->reach.enforcement == NULL)
+		rc = session_keep(
+		    s, s->change->reach.enforcement = json_array(), e);
 	if (rc != E_OK)
-		s->enforcement = NULL;
-	(void)json_array_clear(s->enforcement);
+		s->change->reach.enforcement = NULL;
+	(void)json_array_clear(s->change->reach.enforcement);
 	for (size_t i = 0; i < n && rc == E_OK; i++)
-		if (json_array_append_new(
-			s->enforcement, row_of(in, &clusters[i])) != 0)
+		if (json_array_append_new(s->change->reach.enforcement,
+			row_of(in, &clusters[i])) != 0)
 			rc = err_nomem(e);
 	return rc;
 }
@@ -134,8 +136,9 @@ static bool is_under_way(const struct inquiry *in)
 		if (m->answer->deny_pending ||
 		    (v.awaits_statement && in->q.means.by_crl) ||
 		    (in->carries && (m->answer->busy || v.awaits_crl)) ||
-		    (in->s->delivery != NULL && in->q.means.by_crl &&
-			v.state == CRL_PENDING && !v.awaits_crl))
+		    (in->s->change->reach.delivery != NULL &&
+			in->q.means.by_crl && v.state == CRL_PENDING &&
+			!v.awaits_crl))
 			return true;
 	}
 	return false;
@@ -180,12 +183,12 @@ static enum code set_unlisted(
 
 		if (a == NULL || a->applied < in->q.index)
 			continue;
-		s->unlisted = json_object();
+		s->change->reach.unlisted = json_object();
 		for (size_t k = 0; k < a->issuers_n; k++)
 			if (a->issuers[k].unlisted > 0)
-				json_set(s->unlisted, a->issuers[k].key_id,
-				    json_true());
-		return session_keep(s, s->unlisted, e);
+				json_set(s->change->reach.unlisted,
+				    a->issuers[k].key_id, json_true());
+		return session_keep(s, s->change->reach.unlisted, e);
 	}
 	return E_OK;
 }
@@ -205,7 +208,7 @@ void enforcement_follow(struct session *s, const struct ca_admin *commands,
 	    (rc = ask_briefly(in, &merging, &e)) == E_OK &&
 	    (rc = set_rows(s, in, &e)) == E_OK &&
 	    (rc = set_unlisted(s, in, &e)) != E_OK)
-		s->unlisted = NULL;
+		s->change->reach.unlisted = NULL;
 	inquiry_close(in);
 	warn_unknown(s, rc, &e);
 	if (merging && q.means.by_crl)

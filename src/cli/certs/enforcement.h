@@ -1,17 +1,17 @@
 /* enforcement.h -- Which clusters refuse what a revocation names, and by which
  * means (docs/how-to/revoke.md).  Each function that asks the nodes sets
- * s->enforcement to a row for each cluster. */
+ * s->change->reach.enforcement to a row for each cluster. */
 #ifndef QUORATE_CLI_ENFORCEMENT_H
 #define QUORATE_CLI_ENFORCEMENT_H
 
-#include "cli/session/patience.h"
+#include "cli/change/patience.h"
 
 /* The revocation stands whatever happens in these two, so a failure is only a
  * warning.  cert: as a node shows it; nothing is done unless it is revoked. */
 void enforcement_find_cert(
     struct session *s, const uint8_t serial[CA_SERIAL_LEN], const json_t *cert);
 /* For commands that were just logged at that index, or journaled (0).  Nothing
- * is done unless they revoke.  It also sets s->unlisted. */
+ * is done unless they revoke.  It also sets s->change->reach.unlisted. */
 void enforcement_follow(struct session *s, const struct ca_admin *commands,
     size_t n, uint64_t index);
 

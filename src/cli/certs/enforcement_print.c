@@ -1,8 +1,9 @@
-/* enforcement_print.c -- The rows of s->enforcement, in words. */
+/* enforcement_print.c -- The rows of s->change->reach.enforcement, in words. */
 #include "cli/certs/enforcement.h"
 
 #include <string.h>
 
+#include "cli/change/change.h"
 #include "cli/term/output.h"
 
 static bool has_state(const json_t *o, const char *state)
@@ -12,9 +13,12 @@ static bool has_state(const json_t *o, const char *state)
 
 bool enforcement_is_partial(const struct session *s)
 {
-	for (size_t i = 0; i < json_array_size(s->enforcement); i++)
-		if (has_state(json_object_get(
-				  json_array_get(s->enforcement, i), "crl"),
+	for (size_t i = 0; i < json_array_size(s->change->reach.enforcement);
+	     i++)
+		if (has_state(
+			json_object_get(
+			    json_array_get(s->change->reach.enforcement, i),
+			    "crl"),
 			"partial"))
 			return true;
 	return false;
@@ -77,7 +81,7 @@ void enforcement_print(FILE *f, const struct session *s)
 	const json_t *row;
 	size_t i;
 
-	json_array_foreach(s->enforcement, i, row)
+	json_array_foreach(s->change->reach.enforcement, i, row)
 	{
 		const json_t *crl = json_object_get(row, "crl");
 		const json_t *deny = json_object_get(row, "deny_rule");
@@ -87,7 +91,7 @@ void enforcement_print(FILE *f, const struct session *s)
 		if (json_is_null(crl) && json_is_null(deny))
 			return;
 		(void)fputs(i == 0 ? "Refused in each cluster:\n" : "", f);
-		if (!print_clusters(f, s->enforcement, i))
+		if (!print_clusters(f, s->change->reach.enforcement, i))
 			continue;
 		(void)fprintf(f, ": %s.\n", summary(crl, deny));
 		if (!listed)

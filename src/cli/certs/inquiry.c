@@ -4,7 +4,8 @@
 #include <string.h>
 
 #include "base/url.h"
-#include "cli/session/deliver.h"
+#include "cli/change/change.h"
+#include "cli/change/deliver.h"
 #include "cli/term/output.h"
 #include "wire/wire.h"
 
@@ -39,9 +40,9 @@ static enum code write_request(struct inquiry *in, struct err *e)
 	buf_add_u8(&in->path, 0);
 	if ((rc = buf_check(&in->path, e)) != E_OK)
 		return rc;
-	if (in->s->delivered.len == 0)
+	if (in->s->change->reach.delivered.len == 0)
 		return write_envelope(in, e);
-	buf_add_span(&in->body, buf_span(&in->s->delivered));
+	buf_add_span(&in->body, buf_span(&in->s->change->reach.delivered));
 	return buf_check(&in->body, e);
 }
 
@@ -66,7 +67,7 @@ static enum code list_members(
 		span_copy(m->cluster, sizeof(m->cluster), v->nodes[i].cluster);
 		in->facts.members_n += !v->nodes[i].removed;
 	}
-	json_object_foreach(in->s->denied, cluster, value)
+	json_object_foreach(in->s->change->reach.denied, cluster, value)
 	{
 		if (in->facts.denied_n < VERDICT_CLUSTERS_MAX)
 			in->denied[in->facts.denied_n++] = cluster;
@@ -74,7 +75,8 @@ static enum code list_members(
 	survey_list_members(&in->list, in->s, v);
 	for (size_t i = 0; i < in->list.n; i++)
 		in->slots[i].silent =
-		    json_object_get(in->s->silent, in->list.servers[i]) != NULL;
+		    json_object_get(in->s->change->reach.silent,
+			in->list.servers[i]) != NULL;
 	return E_OK;
 }
 
@@ -206,7 +208,8 @@ enum code inquiry_ask(struct inquiry *in, bool patient, struct err *e)
 	assign_answers(in);
 	/* Without an offline window, a node takes CRLs only from the log. */
 	in->carries = false;
-	for (size_t i = 0; in->s->delivery != NULL && i < in->list.n; i++)
+	for (size_t i = 0;
+	     in->s->change->reach.delivery != NULL && i < in->list.n; i++)
 		in->carries |=
 		    in->slots[i].json != NULL && !in->slots[i].answer.quorum;
 	return rc;

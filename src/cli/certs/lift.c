@@ -5,6 +5,7 @@
 #include "base/text.h"
 #include "ca/model/blocks.h"
 #include "ca/model/words.h"
+#include "cli/change/change.h"
 #include "cli/certs/revoke_idle.h"
 #include "cli/session/unlogged.h"
 #include "cli/term/output.h"
@@ -56,7 +57,7 @@ static enum code name_blocks(
 
 static enum code refuse_offline(struct session *s, bool able, struct err *e)
 {
-	const struct ca_revoke *r = &s->commands[0].u.revoke;
+	const struct ca_revoke *r = &s->change->commands[0].u.revoke;
 
 	if (!revocation_blocks(r))
 		return err_set(e, E_INVAL,
@@ -70,25 +71,26 @@ static enum code refuse_offline(struct session *s, bool able, struct err *e)
 	(void)err_set(e, E_NOTFOUND, "the %s %.*s is not blocked at node %llu",
 	    revoke_word(r->by), SPAN_ARG(r->what),
 	    (unsigned long long)output_number(s->local, "id"));
-	return lift_point_elsewhere(s, s->commands, e);
+	return lift_point_elsewhere(s, s->change->commands, e);
 }
 
 enum code lift_prepare(struct session *s, struct buf *keep, struct err *e)
 {
-	struct ca_revoke *r = &s->commands[0].u.revoke;
+	struct ca_revoke *r = &s->change->commands[0].u.revoke;
 	const struct ca_view *v;
-	bool able = s->delivery != NULL && session_seen(s, &v, NULL) == E_OK &&
+	bool able = s->change->reach.delivery != NULL &&
+		    session_seen(s, &v, NULL) == E_OK &&
 		    v->level >= CA_LEVEL_1_3;
 	enum code rc = able ? name_blocks(s, r, keep, e) : E_OK;
 
 	if (rc != E_OK)
 		return rc;
 	if (r->block_ids.len > 0) {
-		lift_protect(s, s->commands);
+		lift_protect(s, s->change->commands);
 		return E_OK;
 	}
 	if (s->local != NULL)
 		return refuse_offline(s, able, e);
-	s->delivery = NULL; /* only the log takes it */
+	s->change->reach.delivery = NULL; /* only the log takes it */
 	return revoke_name_block(s, e);
 }

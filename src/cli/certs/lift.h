@@ -22,7 +22,7 @@ enum code lift_point_elsewhere(
     struct session *s, const struct ca_admin *lift, struct err *e);
 
 /* After a lift was sent: has every node applied it from the log?  Then there is
- * nothing to say about nodes, and s->delivery becomes NULL. */
+ * nothing to say about nodes, and s->change->reach.delivery becomes NULL. */
 bool lift_is_everywhere(struct session *s);
 /* Otherwise this removes the deny rule in each --kube-context, and says what is
  * true now.  index: 0 if it is not logged.  json: the command's own fields,

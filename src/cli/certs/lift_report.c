@@ -10,11 +10,12 @@
 #include "ca/model/names.h"
 #include "ca/model/scopes.h"
 #include "ca/model/words.h"
+#include "cli/change/change.h"
 #include "cli/certs/inquiry.h"
 #include "cli/certs/lift.h"
 #include "cli/certs/revoke_block.h"
 #include "cli/certs/revoke_deny.h"
-#include "cli/session/deliver.h"
+#include "cli/change/deliver.h"
 #include "cli/term/output.h"
 #include "json/json.h"
 
@@ -391,14 +392,16 @@ static void print(FILE *f, const struct aftermath *m, uint64_t index)
 	else
 		print_still_denied(f, m, index);
 	if (index != 0)
-		(void)fprintf(f, "The lift is logged (log index %llu).\n",
-		    (unsigned long long)index);
+		(void)fprintf(
+		    f, "The lift is logged%s.\n", LOGGED_AT(m->s->args, index));
 	else
 		(void)fputs("The lift is journaled. A node logs it when it has "
 			    "a quorum again.\n",
 		    f);
-	for (size_t i = 0; i < json_array_size(m->s->delivery); i++)
-		print_missed(f, json_array_get(m->s->delivery, i));
+	for (size_t i = 0; i < json_array_size(m->s->change->reach.delivery);
+	     i++)
+		print_missed(
+		    f, json_array_get(m->s->change->reach.delivery, i));
 	if (!lifted || unknown_cluster(m) == NULL)
 		return;
 	(void)fprintf(f,
@@ -411,12 +414,13 @@ static void print(FILE *f, const struct aftermath *m, uint64_t index)
 
 bool lift_is_everywhere(struct session *s)
 {
-	for (size_t i = 0; i < json_array_size(s->delivery); i++)
+	for (size_t i = 0; i < json_array_size(s->change->reach.delivery); i++)
 		if (strcmp(output_string(
-			       json_array_get(s->delivery, i), "outcome"),
+			       json_array_get(s->change->reach.delivery, i),
+			       "outcome"),
 			"logged") != 0)
 			return false;
-	s->delivery = NULL;
+	s->change->reach.delivery = NULL;
 	return true;
 }
 
@@ -459,7 +463,7 @@ static enum code pack(struct cli_args *a, const struct aftermath *m,
 {
 	json_set(o, "index", index != 0 ? json_u64(index) : json_null());
 	json_set(o, "logged", json_boolean(index != 0));
-	json_set(o, "nodes", json_incref(m->s->delivery));
+	json_set(o, "nodes", json_incref(m->s->change->reach.delivery));
 	json_set(o, "still_blocked", json_boolean(m->blocks != NULL));
 	json_set(
 	    o, "still_denied", json_boolean(rule_state_of(m) != RULE_GONE));

@@ -6,6 +6,7 @@
 #include "base/text_file.h"
 #include "base/values.h"
 #include "ca/model/holders.h"
+#include "cli/change/change.h"
 #include "cli/certs/certs.h"
 #include "cli/certs/cutoff.h"
 #include "cli/certs/enforcement.h"
@@ -17,10 +18,10 @@
 #include "cli/certs/revoke_idle.h"
 #include "cli/certs/revoke_limits.h"
 #include "cli/certs/revoke_wait.h"
-#include "cli/session/deliver.h"
+#include "cli/change/deliver.h"
 #include "cli/session/local.h"
-#include "cli/session/order_optional.h"
-#include "cli/session/unlisted.h"
+#include "cli/change/order_optional.h"
+#include "cli/change/unlisted.h"
 #include "cli/term/output.h"
 #include "cli/term/period.h"
 #include "cli/term/reason.h"
@@ -161,12 +162,12 @@ static enum code check_usage(const struct cli_args *a, struct err *e)
 
 static void tell_serial(FILE *f, const struct session *s, const char *serial)
 {
-	if (s->revoked > 0)
+	if (s->change->outcome.revoked > 0)
 		fprintf(f,
 		    "%s is revoked, including its renewals: %llu certificate%s",
-		    serial, (unsigned long long)s->revoked,
-		    s->revoked == 1 ? "" : "s");
-	else if (s->revoked_before > 0)
+		    serial, (unsigned long long)s->change->outcome.revoked,
+		    s->change->outcome.revoked == 1 ? "" : "s");
+	else if (s->change->outcome.revoked_before > 0)
 		fprintf(f, "%s was already revoked", serial);
 	else
 		fprintf(f, "%s has expired, so nothing was revoked", serial);
@@ -174,17 +175,18 @@ static void tell_serial(FILE *f, const struct session *s, const char *serial)
 
 static void tell_named(FILE *f, const struct session *s, const char *name)
 {
-	if (s->revoked > 0)
+	if (s->change->outcome.revoked > 0)
 		fprintf(f, "%s: %llu certificate%s revoked", name,
-		    (unsigned long long)s->revoked,
-		    s->revoked == 1 ? " is" : "s are");
-	else if (s->revoked_before > 0)
+		    (unsigned long long)s->change->outcome.revoked,
+		    s->change->outcome.revoked == 1 ? " is" : "s are");
+	else if (s->change->outcome.revoked_before > 0)
 		fprintf(f, "%s was already revoked", name);
 	else
 		fprintf(f, "%s: no certificate was revoked", name);
-	if (s->revoked > 0 && s->revoked_before > 0)
+	if (s->change->outcome.revoked > 0 &&
+	    s->change->outcome.revoked_before > 0)
 		fprintf(f, " (%llu already revoked)",
-		    (unsigned long long)s->revoked_before);
+		    (unsigned long long)s->change->outcome.revoked_before);
 	fprintf(f, ", and it is blocked from new certificates until you run "
 		   "revoke --lift");
 }
@@ -206,7 +208,7 @@ static void tell_nobody(FILE *f, enum ca_revoke_by by, const char *name)
 static void tell_logged(struct cli_args *a, const struct session *s,
     const char *name, uint64_t index)
 {
-	const struct ca_admin *cmd = s->commands;
+	const struct ca_admin *cmd = s->change->commands;
 	const struct ca_revoke *r = &cmd->u.revoke;
 
 	if (scope_is_kind(r->by))
@@ -222,12 +224,12 @@ static void tell_logged(struct cli_args *a, const struct session *s,
 		tell_serial(a->out, s, name);
 	else
 		tell_named(a->out, s, name);
-	fprintf(a->out, " (log index %llu).\n", (unsigned long long)index);
+	fprintf(a->out, "%s.\n", LOGGED_AT(a, index));
 	if (r->by == CA_REVOKE_MANY && revoke_block_given(a)) {
 		revoke_block_tell(a->out, cmd + 1);
 		fputs(".\n", a->out);
 	}
-	if (s->revoking)
+	if (s->change->outcome.revoking)
 		fprintf(a->out,
 		    "The remaining certificates are being revoked. Run the "
 		    "same command again to see whether that has finished.\n");
@@ -236,10 +238,10 @@ static void tell_logged(struct cli_args *a, const struct session *s,
 static void tell(struct cli_args *a, struct session *s,
     const struct revoke_answer *answer, const struct revoke_wait *waited)
 {
-	const struct ca_revoke *r = &s->commands[0].u.revoke;
+	const struct ca_revoke *r = &s->change->commands[0].u.revoke;
 	const char *name =
 	    a->operands_n > 0 ? a->operands[0] : (const char *)r->what.p;
-	bool lift = s->commands[0].kind == CA_ADMIN_LIFT_BLOCK;
+	bool lift = s->change->commands[0].kind == CA_ADMIN_LIFT_BLOCK;
 	/* Of a serial it is known that it has expired. */
 	bool unknown = answer->nobody && r->by != CA_REVOKE_SERIAL;
 
@@ -290,11 +292,11 @@ static enum code submit_unless_idle(
 	enum code rc = revoke_check_idle(s, n, index, e);
 
 	if (rc != E_OK || *index == 0)
-		return rc == E_OK
-			   ? session_submit(s, s->commands, n, LOOK, index, e)
-			   : rc;
-	s->revoked_before = 1;
-	order_optional_sign(s, s->commands, n);
+		return rc == E_OK ? session_submit(s, s->change->commands, n,
+					LOOK, index, e)
+				  : rc;
+	s->change->outcome.revoked_before = 1;
+	order_optional_sign(s, s->change->commands, n);
 	return E_OK;
 }
 
@@ -302,8 +304,9 @@ static enum code submit_unless_idle(
 static enum code submit_and_deny(
     struct session *s, size_t n, uint64_t *index, bool *denied, struct err *e)
 {
-	const struct ca_revoke *block = revoke_deny_block(s, s->commands, n);
-	enum code rc = revoke_deny_usage(s, s->commands, n, e);
+	const struct ca_revoke *block =
+	    revoke_deny_block(s, s->change->commands, n);
+	enum code rc = revoke_deny_usage(s, s->change->commands, n, e);
 	struct revoke_deny deny;
 
 	if (rc == E_OK)
@@ -313,12 +316,12 @@ static enum code submit_and_deny(
 		rc = submit_unless_idle(s, n, index, e);
 	*denied = revoke_deny_end(&deny, rc, *index);
 	if (rc == E_OK)
-		enforcement_follow(s, s->commands, n, *index);
-	if (s->ordered) {
-		cutoff_tell(s->err, s, s->commands, n);
-		revoke_answer_tell_unblocked(s->err, s->commands, n);
+		enforcement_follow(s, s->change->commands, n, *index);
+	if (s->change->ordered) {
+		cutoff_tell(s->err, s, s->change->commands, n);
+		revoke_answer_tell_unblocked(s->err, s->change->commands, n);
 	}
-	if (s->ordered && cli_flag(s->args, "--kube-context"))
+	if (s->change->ordered && cli_flag(s->args, "--kube-context"))
 		fputs("quorate: no deny rule is changed yet; give "
 		      "--kube-context to quorate submit.\n",
 		    s->err);
@@ -328,7 +331,7 @@ static enum code submit_and_deny(
 static enum code tell_lift(
     struct cli_args *a, struct session *s, uint64_t index, struct err *e)
 {
-	return lift_finish(a, s, s->commands, index,
+	return lift_finish(a, s, s->change->commands, index,
 	    json_pack("{s:b, s:b, s:i, s:i, s:b, s:b, s:i}", "lifted", true,
 		"blocked", false, "revoked", 0, "revoked_before", 0, "revoking",
 		false, "published_everywhere", false, "issuers", 0),
@@ -341,40 +344,43 @@ static enum code pack_logged(struct cli_args *a, const struct session *s,
 	return output_pack(a, e,
 	    "{s:I, s:b, s:b, s:I, s:I, s:b, s:b, s:I, s:O*, s:O*, s:O*, s:O*}",
 	    "index", (json_int_t)index, "lifted", cli_flag(a, "--lift"),
-	    "blocked", blocks(a, &s->commands[0].u.revoke), "revoked",
-	    (json_int_t)s->revoked, "revoked_before",
-	    (json_int_t)s->revoked_before, "revoking", s->revoking,
-	    "published_everywhere",
+	    "blocked", blocks(a, &s->change->commands[0].u.revoke), "revoked",
+	    (json_int_t)s->change->outcome.revoked, "revoked_before",
+	    (json_int_t)s->change->outcome.revoked_before, "revoking",
+	    s->change->outcome.revoking, "published_everywhere",
 	    waited != NULL && revoke_wait_is_complete(waited), "issuers",
-	    (json_int_t)s->issuers, "lacking",
+	    (json_int_t)s->change->outcome.issuers, "lacking",
 	    waited != NULL ? waited->lacking : NULL, "logged",
-	    s->delivery != NULL ? json_true() : NULL, "nodes", s->delivery,
-	    "enforcement", s->enforcement);
+	    s->change->reach.delivery != NULL ? json_true() : NULL, "nodes",
+	    s->change->reach.delivery, "enforcement",
+	    s->change->reach.enforcement);
 }
 
 /* For a revocation that is logged.  w: NULL without --wait. */
 static enum code check_and_wait(struct session *s, uint64_t index,
     struct revoke_wait *w, struct err *e)
 {
-	enum code rc = revoke_check_issuers(s, index, s->revoked_before > 0, e);
+	enum code rc = revoke_check_issuers(
+	    s, index, s->change->outcome.revoked_before > 0, e);
 
 	if (rc != E_OK || w == NULL)
 		return rc;
-	if (s->revoking)
+	if (s->change->outcome.revoking)
 		return err_set(e, E_UNAVAILABLE,
 		    "%llu certificates are revoked, and the rest are still "
 		    "being revoked: run the same command again",
-		    (unsigned long long)s->revoked);
-	w->earlier = s->revoked_before > 0;
+		    (unsigned long long)s->change->outcome.revoked);
+	w->earlier = s->change->outcome.revoked_before > 0;
 	return revoke_wait(s, index, w, e);
 }
 
 static enum code submit_and_tell(struct cli_args *a, struct session *s,
     size_t commands, struct revoke_wait *w, bool *denied, struct err *e)
 {
-	bool lift = s->commands[0].kind == CA_ADMIN_LIFT_BLOCK;
-	struct revoke_answer answer = {
-	    .commands = s->commands, .n = commands, .file = s->copy_to};
+	bool lift = s->change->commands[0].kind == CA_ADMIN_LIFT_BLOCK;
+	struct revoke_answer answer = {.commands = s->change->commands,
+	    .n = commands,
+	    .file = s->change->copy_to};
 	enum code rc = submit_and_deny(s, commands, &answer.index, denied, e);
 
 	if (rc == E_CONFLICT && commands > 1)
@@ -385,16 +391,19 @@ static enum code submit_and_tell(struct cli_args *a, struct session *s,
 	if (rc == E_OK && lift && !lift_is_everywhere(s))
 		return tell_lift(a, s, answer.index, e);
 	if (rc != E_OK && lift)
-		return rc == E_NOTFOUND ? lift_point_elsewhere(s, s->commands, e)
-					: rc;
+		return rc == E_NOTFOUND
+			   ? lift_point_elsewhere(s, s->change->commands, e)
+			   : rc;
 	answer.nobody = rc == E_OK && !lift && revoke_answer_is_nobody(s, &answer);
-	if (rc == E_OK && s->delivery != NULL && answer.index == 0)
+	if (rc == E_OK && s->change->reach.delivery != NULL &&
+	    answer.index == 0)
 		return tell_unlogged(a, s, &answer, e);
 	if (rc == E_OK && !lift &&
 	    (rc = check_and_wait(s, answer.index, w, e)) != E_OK &&
 	    (answer.nobody || revoke_answer_is_bad(s)))
 		revoke_answer_print(a->err, s, &answer);
-	if (rc == E_NOTFOUND && output_find(s->delivery, "outcome", "unreachable") == NULL)
+	if (rc == E_NOTFOUND && output_find(s->change->reach.delivery,
+				    "outcome", "unreachable") == NULL)
 		return rc; /* every node gives that reason */
 	if (rc != E_OK) {
 		deliver_print(a->err, s);
@@ -414,7 +423,7 @@ static enum code submit(struct cli_args *a, struct session *s, struct err *e)
 	char scope[SCOPE_LEN + 1];
 	size_t n = revoke_block_given(a) ? revoke_block_add(a, s, scope) : 1;
 	struct revoke_wait w = {
-	    .commands = s->commands, .n = n, .lacking = json_array()};
+	    .commands = s->change->commands, .n = n, .lacking = json_array()};
 	struct buf ids = {0};
 	bool denied = true;
 	enum code rc = cli_flag(a, "--lift") ? lift_prepare(s, &ids, e) : E_OK;
@@ -508,7 +517,7 @@ static enum code run(struct cli_args *a, struct err *e)
 		(rc = reason_parse(reason, &r.reason, e)) != E_OK) ||
 	    (rc = session_open(&s, a, SESSION_OPERATOR, e)) != E_OK)
 		return rc;
-	s->copy_to = cli_value(a, "--out");
+	s->change->copy_to = cli_value(a, "--out");
 	rc = deliver_begin(s, e);
 	if (rc == E_OK && s->local != NULL)
 		(cli_flag(a, "--dry-run") ? local_warn : local_check)(s);
@@ -518,9 +527,9 @@ static enum code run(struct cli_args *a, struct err *e)
 		rc = take_target(a, s, &r, &keep, e);
 	if (cli_flag(a, "--comment"))
 		r.comment = text_trim(span_str(cli_value(a, "--comment")));
-	s->commands[0].kind =
+	s->change->commands[0].kind =
 	    cli_flag(a, "--lift") ? CA_ADMIN_LIFT_BLOCK : CA_ADMIN_REVOKE;
-	s->commands[0].u.revoke = r;
+	s->change->commands[0].u.revoke = r;
 	if (rc == E_OK)
 		revoke_warn_of_vms(s, &r.many);
 	if (rc == E_OK && revoke_block_given(a) && !cli_flag(a, "--lift"))

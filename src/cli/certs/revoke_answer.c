@@ -7,11 +7,12 @@
 #include "ca/model/blocks.h"
 #include "ca/model/names.h"
 #include "ca/model/scopes.h"
+#include "cli/change/change.h"
 #include "cli/certs/certs.h"
 #include "cli/certs/cutoff.h"
 #include "cli/certs/revoke_idle.h"
 #include "cli/certs/target.h"
-#include "cli/session/deliver.h"
+#include "cli/change/deliver.h"
 #include "cli/session/others.h"
 #include "cli/term/output.h"
 #include "cli/term/shell_word.h"
@@ -34,7 +35,10 @@ bool revoke_answer_is_nobody(struct session *s, const struct revoke_answer *r)
 	if (scope_is_kind(first->by))
 		return certs_none(s, &scope);
 	if (r->index != 0)
-		return s->revoked + s->revoked_before == 0 && !s->revoking;
+		return s->change->outcome.revoked +
+			       s->change->outcome.revoked_before ==
+			   0 &&
+		       !s->change->outcome.revoking;
 	none = deliver_revoked(s) == 0 &&
 	       cutoff_count(&known, s, r->commands, r->n, NULL) == E_OK &&
 	       known.certs + known.revoked_before == 0 && !known.partial;
@@ -117,8 +121,9 @@ static size_t count_rows(const struct session *s, bool (*is)(const json_t *row))
 {
 	size_t n = 0;
 
-	for (size_t i = 0; i < json_array_size(s->enforcement); i++)
-		n += is(json_array_get(s->enforcement, i));
+	for (size_t i = 0; i < json_array_size(s->change->reach.enforcement);
+	     i++)
+		n += is(json_array_get(s->change->reach.enforcement, i));
 	return n;
 }
 
@@ -145,7 +150,7 @@ static size_t print_clusters(
 	const json_t *row;
 
 	(void)fputs(n == 1 ? "cluster " : "clusters ", f);
-	json_array_foreach(s->enforcement, i, row)
+	json_array_foreach(s->change->reach.enforcement, i, row)
 	{
 		if (!is(row))
 			continue;
@@ -187,14 +192,15 @@ static const struct ca_cluster *unjudged(const struct session *s)
 	for (size_t i = 0; i < v->clusters_n; i++)
 		if (!v->clusters[i].removed &&
 		    span_copy(name, sizeof(name), v->clusters[i].name) &&
-		    output_find(s->enforcement, "cluster", name) == NULL)
+		    output_find(
+			s->change->reach.enforcement, "cluster", name) == NULL)
 			return &v->clusters[i];
 	return NULL;
 }
 
 static void print_enforcement(FILE *f, const struct session *s)
 {
-	size_t n = json_array_size(s->enforcement);
+	size_t n = json_array_size(s->change->reach.enforcement);
 	const struct ca_cluster *other = unjudged(s);
 
 	if (count_rows(s, lags) > 0) {
@@ -229,7 +235,7 @@ static const char *lacks_rule(const struct session *s)
 	const json_t *row;
 	size_t i;
 
-	json_array_foreach(s->enforcement, i, row)
+	json_array_foreach(s->change->reach.enforcement, i, row)
 	{
 		if (is_in(row, "deny_rule", "off"))
 			return NULL;
@@ -245,7 +251,7 @@ static void print_next(
     FILE *f, const struct session *s, const struct revoke_answer *r)
 {
 	const json_t *absent =
-	    output_find(s->delivery, "outcome", "unreachable");
+	    output_find(s->change->reach.delivery, "outcome", "unreachable");
 
 	if (lacks_rule(s) != NULL && block_of(r) != NULL) {
 		(void)fputs("Next: If cluster ", f);
@@ -279,9 +285,9 @@ void revoke_answer_print(
 		print_nobody(f, s, r);
 	} else {
 		print_target(f, first);
-		(void)fputs(scope_is_kind(first->by) ? " is blocked"
-			    : s->revoking            ? " is being revoked"
-						     : " is revoked",
+		(void)fputs(scope_is_kind(first->by)      ? " is blocked"
+			    : s->change->outcome.revoking ? " is being revoked"
+							  : " is revoked",
 		    f);
 		if (first->by == CA_REVOKE_MANY)
 			(void)fputs(block_of(r) != NULL

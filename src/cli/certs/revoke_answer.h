@@ -15,8 +15,8 @@ struct revoke_answer {
 
 /* Did commands that were just sent name no unexpired certificate? */
 bool revoke_answer_is_nobody(struct session *s, const struct revoke_answer *r);
-/* Does s->enforcement have a cluster that will still accept it in a few
- * seconds? */
+/* Does s->change->reach.enforcement have a cluster that will still accept it in
+ * a few seconds? */
 bool revoke_answer_is_bad(const struct session *s);
 void revoke_answer_print(
     FILE *f, struct session *s, const struct revoke_answer *r);

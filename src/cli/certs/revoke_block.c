@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "cli/change/change.h"
 #include "ca/model/names.h"
 
 static bool asks_block(const struct cli_args *a)
@@ -55,15 +56,15 @@ enum code revoke_block_usage(const struct cli_args *a, struct err *e)
 size_t revoke_block_add(
     const struct cli_args *a, struct session *s, char text[SCOPE_LEN + 1])
 {
-	const struct ca_revoke *selection = &s->commands[0].u.revoke;
+	const struct ca_revoke *selection = &s->change->commands[0].u.revoke;
 	struct ca_revoke block = {
 	    .reason = selection->reason, .comment = selection->comment};
 	size_t at =
 	    cli_flag(a, "--block-only") || cli_flag(a, "--lift") ? 0 : 1;
 
 	scope_of_selection(&block, &selection->many, text);
-	s->commands[at].kind = s->commands[0].kind;
-	s->commands[at].u.revoke = block;
+	s->change->commands[at].kind = s->change->commands[0].kind;
+	s->change->commands[at].u.revoke = block;
 	return at + 1;
 }
 

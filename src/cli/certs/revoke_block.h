@@ -12,9 +12,9 @@ bool revoke_block_given(const struct cli_args *a);
 enum code revoke_block_usage(
     const struct cli_args *a, struct err *e) MUST_CHECK;
 
-/* s->commands[0] is the command for a selection.  Adds its block as a second
- * command, or replaces it if nothing is to be revoked.  The commands borrow
- * from `text`.  Returns their number. */
+/* s->change->commands[0] is the command for a selection.  Adds its block as a
+ * second command, or replaces it if nothing is to be revoked.  The commands
+ * borrow from `text`.  Returns their number. */
 size_t revoke_block_add(
     const struct cli_args *a, struct session *s, char text[SCOPE_LEN + 1]);
 

@@ -4,6 +4,7 @@
 
 #include "base/text.h"
 #include "ca/model/blocks.h"
+#include "cli/change/change.h"
 #include "cli/certs/inquiry.h"
 #include "cli/certs/revoke_idle.h"
 #include "cli/kube/deny_context.h"
@@ -63,7 +64,7 @@ static bool may_carry_mesh(const char *rule)
  */
 static unsigned states_of(struct session *s, const char *rule)
 {
-	struct inquiry_question q = {.commands = s->commands, .n = 1};
+	struct inquiry_question q = {.commands = s->change->commands, .n = 1};
 	struct deny_verdict clusters[VERDICT_CLUSTERS_MAX];
 	struct inquiry *in;
 	unsigned states = 0;
@@ -125,7 +126,7 @@ static bool write_in(
 		output_error(s->err, e.text);
 		return false;
 	}
-	json_object_set(s->denied, did.cluster, json_true());
+	json_object_set(s->change->reach.denied, did.cluster, json_true());
 	(void)fprintf(s->args->form == FORM_JSON ? s->err : s->args->out,
 	    "The deny rule is written in cluster %s.\n", did.cluster);
 	return true;
@@ -139,8 +140,8 @@ static json_t *delivered_blocks(const struct session *s)
 	struct ca_envelope env;
 	json_t *blocks = json_object();
 
-	if (wire_envelope_decode(buf_span(&s->delivered), &env, &mem, NULL) !=
-		E_OK ||
+	if (wire_envelope_decode(buf_span(&s->change->reach.delivered), &env,
+		&mem, NULL) != E_OK ||
 	    !deny_blocks_set(blocks, env.nonce, true)) {
 		json_decref(blocks);
 		blocks = NULL;
@@ -167,10 +168,12 @@ static bool write_all(
 	if (index == 0) /* any node may have it, at any index */
 		b.journaled_at = INT64_MAX;
 	b.accepted = json_pack("{s:o}", rule,
-	    s->delivered.len > 0 ? delivered_blocks(s) : json_true());
+	    s->change->reach.delivered.len > 0 ? delivered_blocks(s)
+					       : json_true());
 	if (session_keep(s, b.accepted, NULL) != E_OK ||
-	    session_keep(s, s->denied = json_object(), NULL) != E_OK) {
-		s->denied = NULL;
+	    session_keep(s, s->change->reach.denied = json_object(), NULL) !=
+		E_OK) {
+		s->change->reach.denied = NULL;
 		output_error(s->err, "no deny rule is written: out of memory");
 		return false;
 	}
@@ -248,17 +251,17 @@ void revoke_deny_begin(
     struct revoke_deny *d, struct session *s, const struct ca_revoke *block)
 {
 	*d = (struct revoke_deny){.s = s, .block = block};
-	s->accepted = on_accepted;
-	s->accepted_arg = d;
+	s->change->reach.accepted = on_accepted;
+	s->change->reach.accepted_arg = d;
 }
 
 bool revoke_deny_end(struct revoke_deny *d, enum code sent, uint64_t index)
 {
-	d->s->accepted = NULL;
-	d->s->accepted_arg = NULL;
+	d->s->change->reach.accepted = NULL;
+	d->s->change->reach.accepted_arg = NULL;
 	if (sent == E_OK) /* there may have been no delivery */
 		on_accepted(d, index);
-	if (d->early && index != 0 && d->s->denied != NULL &&
+	if (d->early && index != 0 && d->s->change->reach.denied != NULL &&
 	    revoke_is_lifted(d->s, d->block)) {
 		output_error(d->s->err,
 		    "the block has been lifted, so the nodes will "

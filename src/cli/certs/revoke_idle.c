@@ -9,7 +9,8 @@
 #include "base/text.h"
 #include "ca/model/blocks.h"
 #include "ca/model/words.h"
-#include "cli/session/everywhere.h"
+#include "cli/change/change.h"
+#include "cli/change/everywhere.h"
 #include "cli/session/view.h"
 #include "cli/term/output.h"
 
@@ -112,7 +113,7 @@ static enum code check_revocation(struct session *s, const struct ca_revoke *r,
 enum code revoke_check_idle(
     struct session *s, size_t n, uint64_t *in_force_at, struct err *e)
 {
-	const struct ca_admin *c = &s->commands[0];
+	const struct ca_admin *c = &s->change->commands[0];
 	const struct ca_revoke *r = &c->u.revoke;
 	json_t *answer;
 	enum code rc;
@@ -148,7 +149,7 @@ bool revoke_is_lifted(struct session *s, const struct ca_revoke *block)
 
 enum code revoke_name_block(struct session *s, struct err *e)
 {
-	struct ca_revoke *r = &s->commands[0].u.revoke;
+	struct ca_revoke *r = &s->change->commands[0].u.revoke;
 	const struct ca_view *v;
 	json_t *answer;
 	enum code rc;

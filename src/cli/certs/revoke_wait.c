@@ -3,9 +3,10 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "cli/change/change.h"
 #include "cli/certs/beyond.h"
 #include "cli/certs/enforcement.h"
-#include "cli/session/everywhere.h"
+#include "cli/change/everywhere.h"
 
 #define WAIT_S 10
 #define DONE "revoked and logged"
@@ -39,7 +40,7 @@ enum code revoke_wait(
 	if (rc != E_OK)
 		return err_set(e, rc, DONE ", but %s", why.text);
 	w->partial = !too_old && enforcement_is_partial(s);
-	w->unasked = too_old && s->delivery != NULL;
+	w->unasked = too_old && s->change->reach.delivery != NULL;
 	rc = everywhere_wait_lacking(s, index,
 	    w->earlier ? EVERYWHERE_ALL_CRLS : EVERYWHERE_CRLS, &p, DONE,
 	    w->lacking, e);
@@ -94,14 +95,16 @@ void revoke_wait_tell(FILE *f, const struct revoke_wait *w)
 
 void revoke_tell_count(FILE *f, const struct session *s)
 {
-	if (s->revoked > 0)
+	if (s->change->outcome.revoked > 0)
 		(void)fprintf(f,
 		    "%llu certificate%s revoked, from %llu issuer%s",
-		    (unsigned long long)s->revoked, s->revoked == 1 ? "" : "s",
-		    (unsigned long long)s->issuers, s->issuers == 1 ? "" : "s");
+		    (unsigned long long)s->change->outcome.revoked,
+		    s->change->outcome.revoked == 1 ? "" : "s",
+		    (unsigned long long)s->change->outcome.issuers,
+		    s->change->outcome.issuers == 1 ? "" : "s");
 	else
 		(void)fprintf(f, "No certificate was revoked");
-	if (s->revoked_before > 0)
+	if (s->change->outcome.revoked_before > 0)
 		(void)fprintf(f, " (%llu already revoked)",
-		    (unsigned long long)s->revoked_before);
+		    (unsigned long long)s->change->outcome.revoked_before);
 }

@@ -6,7 +6,7 @@
 #define QUORATE_CLI_VERDICT_H
 
 #include "ca/model/types.h"
-#include "cli/session/node_answer.h"
+#include "cli/certs/node_answer.h"
 #include "json/deny_policy.h"
 
 struct verdict_member {

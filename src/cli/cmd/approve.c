@@ -6,12 +6,13 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "cli/change/change.h"
 #include "cli/cmd/invite.h"
 #include "cli/kube/kube_node.h"
-#include "cli/session/shared_cert.h"
+#include "cli/issuers/shared_cert.h"
 #include "cli/term/output.h"
 #include "cli/session/root_key.h"
-#include "cli/session/tokens.h"
+#include "cli/cmd/tokens.h"
 #include "cli/session/view.h"
 #include "pki/issuer_keys.h"
 #include "pki/fit.h"
@@ -180,7 +181,7 @@ static enum code check_addresses(
 enum code approve_request(const struct cli_args *a, struct session *s,
     struct join_request *r, struct err *e)
 {
-	struct ca_admin *c = s->commands;
+	struct ca_admin *c = s->change->commands;
 	struct issuer_certs certs = {0};
 	json_t *view;
 	enum code rc = check_addresses(s, &r->node, e);

@@ -3,7 +3,7 @@
 #ifndef QUORATE_CLI_APPROVE_H
 #define QUORATE_CLI_APPROVE_H
 
-#include "cli/session/join_request.h"
+#include "cli/kube/join_request.h"
 #include "cli/session/session.h"
 
 cli_run approve_run;

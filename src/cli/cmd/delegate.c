@@ -11,7 +11,8 @@
 
 #include "base/clock.h"
 #include "base/text.h"
-#include "cli/session/everywhere.h"
+#include "cli/change/change.h"
+#include "cli/change/everywhere.h"
 #include "cli/kube/kube_node.h"
 #include "cli/term/output.h"
 #include "cli/session/root_key.h"
@@ -185,7 +186,7 @@ static enum code sign(struct delegation *d, const struct ca_view *v,
 static enum code enter(
     struct delegation *d, const struct ca_view *v, struct err *e)
 {
-	struct ca_admin *c = d->s->commands;
+	struct ca_admin *c = d->s->change->commands;
 	struct buf cert = {0}, crl = {0};
 	enum code rc = sign(d, v, &cert, &crl, e);
 
@@ -193,7 +194,7 @@ static enum code enter(
 	c->u.delegate.cert = buf_span(&cert);
 	c->u.delegate.cluster = span_str(d->node.config.cluster);
 	c->u.delegate.crl_signature = buf_span(&crl);
-	d->s->repeats = true;
+	d->s->change->repeats = true;
 	if (rc == E_OK)
 		rc = session_submit(d->s, c, 1, LOOK, NULL, e);
 	buf_free(&cert);

@@ -11,11 +11,12 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "cli/change/change.h"
 #include "cli/cmd/approve.h"
 #include "cli/cmd/token.h"
 #include "cli/keys/pkcs11_uri.h"
 #include "cli/kube/kube_node.h"
-#include "cli/session/tokens.h"
+#include "cli/cmd/tokens.h"
 #include "cli/term/output.h"
 #include "json/json.h"
 #include "pki/issuer_keys.h"
@@ -82,7 +83,7 @@ static enum code through_nodes(
 	enum code rc = token_issue(i->s, &i->token, e);
 	struct err why = {0};
 
-	if (rc != E_OK && i->s->ordered) {
+	if (rc != E_OK && i->s->change->ordered) {
 		if (kube_node_invite(&i->k, &i->token.t, &why) != E_OK)
 			(void)fputs("The node gets its join token when this "
 				    "command is repeated.\n",

@@ -3,14 +3,14 @@
 #ifndef QUORATE_CLI_INVITE_H
 #define QUORATE_CLI_INVITE_H
 
-#include "cli/session/join_request.h"
+#include "cli/kube/join_request.h"
 #include "cli/session/session.h"
 
 /* Gives the node a join token, and waits for its request.  A cluster that is
  * not registered yet is staged (session_stage).  *r is to be freed also after
  * an error.  *approved is the node's id, and *r is untouched, if the request of
  * an earlier run has been approved; otherwise 0.
- * Errors: E_DENIED with s->ordered if the join token needs an
+ * Errors: E_DENIED with s->change->ordered if the join token needs an
  * approval of its own; E_EXISTS if the node already has an identity. */
 enum code invite_node(const struct cli_args *a, struct session *s,
     struct join_request *r, uint64_t *approved, struct err *e) MUST_CHECK;

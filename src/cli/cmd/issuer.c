@@ -7,11 +7,11 @@
 #include "cli/cmd/issuer_end.h"
 #include "cli/cmd/issuer_share.h"
 #include "cli/kube/kube_node.h"
-#include "cli/session/left.h"
+#include "cli/change/left.h"
 #include "cli/term/output.h"
 #include "cli/keys/passphrase.h"
 #include "cli/session/session.h"
-#include "cli/session/successors.h"
+#include "cli/issuers/successors.h"
 #include "json/json.h"
 #include "pki/shared_limits.h"
 

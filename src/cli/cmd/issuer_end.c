@@ -6,12 +6,13 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "cli/change/change.h"
 #include "cli/certs/cutoff.h"
-#include "cli/session/left.h"
+#include "cli/change/left.h"
 #include "cli/term/output.h"
 #include "cli/term/reason.h"
 #include "cli/session/root_key.h"
-#include "cli/session/unlisted.h"
+#include "cli/change/unlisted.h"
 #include "cli/session/view.h"
 #include "json/json.h"
 
@@ -79,7 +80,7 @@ static enum code end_some(struct session *s, const json_t *rows, size_t at,
 		     before + *n < SESSION_COMMANDS;
 	     (*n)++) {
 		const json_t *row = json_array_get(rows, at + *n);
-		struct ca_admin *cmd = &s->commands[before + *n];
+		struct ca_admin *cmd = &s->change->commands[before + *n];
 
 		cmd->kind = crl.len == 0 ? CA_ADMIN_RETIRE_ISSUER
 					 : CA_ADMIN_REVOKE_ISSUER;
@@ -90,9 +91,9 @@ static enum code end_some(struct session *s, const json_t *rows, size_t at,
 		cmd->u.revoke_issuer.root_crl = crl;
 		rc = key_of(row, cmd->u.revoke_issuer.issuer, e);
 	}
-	return rc == E_OK
-		   ? session_stage(s, s->commands, before + *n, LOOK, index, e)
-		   : rc;
+	return rc == E_OK ? session_stage(s, s->change->commands, before + *n,
+				LOOK, index, e)
+			  : rc;
 }
 
 /* Says what that cuts off, before anybody is asked for the root key. */
@@ -155,12 +156,11 @@ static enum code end_all(struct cli_args *a, struct session *s,
 		before = 0;
 		for (size_t i = 0; rc == E_OK && i < n; i++) {
 			row = json_array_get(rows, at + i);
-			if (a->form != FORM_JSON && s->draft == NULL)
-				fprintf(a->out,
-				    "Issuer %s (%s) is %s (log index %llu).\n",
+			if (a->form != FORM_JSON && s->change->draft == NULL)
+				fprintf(a->out, "Issuer %s (%s) is %s%s.\n",
 				    output_string(row, "name"),
 				    output_string(row, "key_id"), state,
-				    (unsigned long long)index);
+				    LOGGED_AT(a, index));
 		}
 	}
 	if (rc == E_OK)

@@ -4,13 +4,14 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "cli/change/change.h"
 #include "cli/cmd/member_address.h"
 #include "cli/cmd/member_removed.h"
 #include "cli/kube/kube_node.h"
-#include "cli/session/left.h"
+#include "cli/change/left.h"
 #include "cli/term/output.h"
 #include "cli/session/session.h"
-#include "cli/session/shun.h"
+#include "cli/change/shun.h"
 #include "cli/term/terminal.h"
 #include "cli/session/view.h"
 #include "json/json.h"
@@ -91,10 +92,12 @@ static enum code run_remove(struct cli_args *a, struct err *e)
 		return rc;
 	id = output_number(row, "id");
 	member_removed_begin(&gone, s, id);
-	s->commands[0].kind = CA_ADMIN_SET_NODE;
+	s->change->commands[0].kind = CA_ADMIN_SET_NODE;
 	if ((rc = left_without_node(a, s, id, e)) != E_OK ||
-	    (rc = node_from(&s->commands[0].u.set_node, row, e)) != E_OK ||
-	    (rc = session_submit(s, s->commands, 1, LOOK, &index, e)) != E_OK)
+	    (rc = node_from(&s->change->commands[0].u.set_node, row, e)) !=
+		E_OK ||
+	    (rc = session_submit(s, s->change->commands, 1, LOOK, &index, e)) !=
+		E_OK)
 		return rc;
 	member_removed_wait(&gone, s);
 	return print_removed(a, &gone, index, e);

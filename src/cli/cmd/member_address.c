@@ -11,11 +11,12 @@
 #include "base/text.h"
 #include "ca/apply/address.h"
 #include "ca/apply/upgrade.h"
+#include "cli/change/change.h"
 #include "cli/kube/kube_node.h"
-#include "cli/session/address.h"
-#include "cli/session/order.h"
-#include "cli/session/order_optional.h"
-#include "cli/session/shared_cert.h"
+#include "cli/change/address.h"
+#include "cli/change/order.h"
+#include "cli/change/order_optional.h"
+#include "cli/issuers/shared_cert.h"
 #include "cli/session/view.h"
 #include "cli/term/output.h"
 #include "datadir/address.h"
@@ -225,7 +226,7 @@ static bool has_addresses(const struct ca_node *n, const struct ca_address *a)
 static bool is_in_effect(
     const struct cli_args *a, const struct session *s, const struct ca_view *v)
 {
-	const struct ca_address *to = &s->commands[0].u.set_address;
+	const struct ca_address *to = &s->change->commands[0].u.set_address;
 
 	return s->local == NULL && !cli_flag(a, "--force") &&
 	       has_addresses(ca_view_node(v, to->node), to);
@@ -234,13 +235,13 @@ static bool is_in_effect(
 static enum code sign_and_submit(struct cli_args *a, struct session *s,
     const struct ca_view *v, struct err *e)
 {
-	uint32_t wanted = ca_signatures_for(&v->policy, s->commands, 1);
+	uint32_t wanted = ca_signatures_for(&v->policy, s->change->commands, 1);
 	struct wire_memory *mem = NULL;
 	struct buf msg = {0};
 	struct ca_envelope env;
 	enum code rc = pki_envelope_sign(&msg, s->key,
 	    buf_span(&s->trust_domain), ca_address_base(v),
-	    clock_unix_ms() + ORDER_LIFE_MS, s->commands, 1, e);
+	    clock_unix_ms() + ORDER_LIFE_MS, s->change->commands, 1, e);
 
 	if (rc == E_OK)
 		rc = wire_envelope_decode(buf_span(&msg), &env, &mem, e);
@@ -274,9 +275,10 @@ static enum code run(struct request *r, struct cli_args *a, struct err *e)
 	if (rc != E_OK || (rc = session_trust(s, &v, e)) != E_OK ||
 	    (rc = find_node(r, s, v, &node, e)) != E_OK)
 		return rc;
-	s->commands[0].kind = CA_ADMIN_SET_ADDRESS;
-	s->commands[0].force = false; /* --force means nothing to the log */
-	to = &s->commands[0].u.set_address;
+	s->change->commands[0].kind = CA_ADMIN_SET_ADDRESS;
+	s->change->commands[0].force =
+	    false; /* --force means nothing to the log */
+	to = &s->change->commands[0].u.set_address;
 	fill(to, r, node);
 	if ((rc = buf_check(&r->peer, e)) != E_OK ||
 	    (rc = check(a, s, v, to, e)) != E_OK)

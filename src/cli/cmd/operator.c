@@ -6,15 +6,16 @@
 #include "base/clock.h"
 #include "base/fs.h"
 #include "base/text.h"
-#include "cli/session/acknowledge.h"
-#include "cli/session/left.h"
+#include "cli/change/change.h"
+#include "cli/change/acknowledge.h"
+#include "cli/change/left.h"
 #include "cli/term/input.h"
 #include "cli/term/output.h"
 #include "cli/keys/ca_key.h"
 #include "cli/keys/passphrase.h"
 #include "cli/keys/key_uri.h"
 #include "cli/keys/pkcs11.h"
-#include "cli/session/replaced.h"
+#include "cli/change/replaced.h"
 #include "cli/session/root_key.h"
 #include "cli/session/session.h"
 #include "cli/session/view.h"
@@ -218,20 +219,20 @@ static enum code submit(struct cli_args *a, struct session *s,
 
 	if (rc != E_OK)
 		return rc;
-	s->commands[0].kind = CA_ADMIN_SET_OPERATOR;
-	s->commands[0].u.set_operator = *op;
+	s->change->commands[0].kind = CA_ADMIN_SET_OPERATOR;
+	s->change->commands[0].u.set_operator = *op;
 	if (dir != NULL)
-		s->commands[0].u.set_operator.place =
+		s->change->commands[0].u.set_operator.place =
 		    ca_key_place_in(dir, "operator.key", v->level);
-	replaced_warn(a->err, v, s->commands, 1);
-	rc = session_submit(s, s->commands, 1, LOOK, index, e);
+	replaced_warn(a->err, v, s->change->commands, 1);
+	rc = session_submit(s, s->change->commands, 1, LOOK, index, e);
 	if (rc != E_OK)
 		return rc;
 	if (a->form == FORM_JSON)
 		return output_pack(a, e, "{s:s, s:b, s:I}", "operator", name,
 		    "removed", op->removed, "index", (json_int_t)*index);
-	fprintf(a->out, "Operator %s is %s (log index %llu).\n", name,
-	    op->removed ? "removed" : "registered", (unsigned long long)*index);
+	fprintf(a->out, "Operator %s is %s%s.\n", name,
+	    op->removed ? "removed" : "registered", LOGGED_AT(a, *index));
 	return E_OK;
 }
 
@@ -290,7 +291,7 @@ static enum code add_new(struct cli_args *a, struct session *s, const char *dir,
 		rc = give_trust(s, dir, e);
 	if (rc == E_OK)
 		rc = submit(a, s, op, index, e);
-	if (made && rc != E_OK && rc != E_TIMEOUT && !s->ordered &&
+	if (made && rc != E_OK && rc != E_TIMEOUT && !s->change->ordered &&
 	    datadir_drop(dir, SESSION_TRUST, NULL) == E_OK)
 		operator_folder_drop(dir);
 	return rc;

@@ -4,14 +4,15 @@
 
 #include "base/clock.h"
 #include "base/fs.h"
+#include "cli/change/change.h"
 #include "cli/cmd/token.h"
 #include "cli/session/audit.h"
-#include "cli/session/order.h"
-#include "cli/session/order_optional.h"
+#include "cli/change/order.h"
+#include "cli/change/order_optional.h"
 #include "cli/term/near.h"
 #include "cli/term/output.h"
 #include "cli/session/session.h"
-#include "cli/session/tokens.h"
+#include "cli/cmd/tokens.h"
 #include "cli/session/view.h"
 #include "client/join.h"
 #include "json/json.h"
@@ -122,7 +123,7 @@ static enum code check_spelling(json_t *view, const char *name, struct err *e)
 static enum code add_cluster(struct session *s, json_t *view, const char *name,
     bool for_istio, bool *added, struct err *e)
 {
-	struct ca_admin *c = &s->commands[0];
+	struct ca_admin *c = &s->change->commands[0];
 	enum code rc;
 
 	*added = view_named(view, "clusters", name) == NULL;
@@ -145,7 +146,7 @@ static enum code add_cluster(struct session *s, json_t *view, const char *name,
 static enum code submit(struct session *s, const struct join_token *t,
     uint64_t expires_ms, struct err *e)
 {
-	struct ca_admin *c = &s->commands[1];
+	struct ca_admin *c = &s->change->commands[1];
 	struct ca_join_token *jt = &c->u.create_join_token;
 
 	c->kind = CA_ADMIN_CREATE_JOIN_TOKEN;
@@ -180,7 +181,7 @@ static enum code print_token(struct cli_args *a, const struct join_token *t,
 	pki_wipe(&text);
 	if (rc != E_OK || a->form == FORM_JSON)
 		return rc;
-	if (a->session->ordered) {
+	if (a->session->change->ordered) {
 		fprintf(a->err,
 		    "The join token works once the approval request is "
 		    "submitted, and until %s.\n",
@@ -327,10 +328,10 @@ enum code token_issue(struct session *s, struct new_token *n, struct err *e)
 	rc = draw(s, n, token_waits(s, n), e);
 	if (rc != E_OK)
 		return rc;
-	s->repeats = true;
+	s->change->repeats = true;
 	rc = submit(s, &n->t, n->expires_ms, e);
-	s->repeats = false;
-	if (rc != E_OK && rc != E_TIMEOUT && !s->ordered)
+	s->change->repeats = false;
+	if (rc != E_OK && rc != E_TIMEOUT && !s->change->ordered)
 		tokens_drop(s, &n->t);
 	return rc;
 }
@@ -396,7 +397,7 @@ static enum code run(struct cli_args *a, struct err *e)
 	    (rc = ask_first(a, s, n.cluster, e)) != E_OK)
 		return rc;
 	rc = token_issue(s, &n, e);
-	if (rc == E_OK || s->ordered) {
+	if (rc == E_OK || s->change->ordered) {
 		printed = print_token(
 		    a, &n.t, n.expires_ms, n.added && rc == E_OK, e);
 		rc = printed == E_OK ? rc : printed;

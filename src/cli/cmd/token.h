@@ -25,8 +25,8 @@ bool token_waits(struct session *s, const struct new_token *n);
 
 /* Makes a token and has it logged, after its cluster if that is new.  The
  * operator directory keeps its secret.  After an approval, it gives the token
- * that was approved.  Errors: as session_submit; with s->ordered, n->t is the
- * token that waits. */
+ * that was approved.  Errors: as session_submit; with s->change->ordered, n->t
+ * is the token that waits. */
 enum code token_issue(
     struct session *s, struct new_token *n, struct err *e) MUST_CHECK;
 

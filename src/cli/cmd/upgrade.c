@@ -1,6 +1,7 @@
 /* upgrade.c -- quorate upgrade: the feature level, and who blocks the next. */
 #include <string.h>
 
+#include "cli/change/change.h"
 #include "cli/term/output.h"
 #include "cli/session/session.h"
 
@@ -254,9 +255,9 @@ static enum code print_finalized(
 			: "");
 	else
 		fprintf(a->out,
-		    "Feature level %u is active (log index %llu).\nNodes and "
+		    "Feature level %u is active%s.\nNodes and "
 		    "quorate commands need release %s or later from now on.\n",
-		    level, (unsigned long long)index, ca_level_release(level));
+		    level, LOGGED_AT(a, index), ca_level_release(level));
 	return E_OK;
 }
 
@@ -274,11 +275,11 @@ static enum code run_finalize(struct cli_args *a, struct err *e)
 		return rc;
 	if (v->level >= level)
 		return print_finalized(a, v->level, 0, e);
-	s->commands[0].kind = CA_ADMIN_SET_LEVEL;
-	s->commands[0].u.set_level =
+	s->change->commands[0].kind = CA_ADMIN_SET_LEVEL;
+	s->change->commands[0].u.set_level =
 	    (struct ca_level){level, span_str(ca_level_release(level))};
 	if ((rc = check_members(s, level, e)) == E_OK)
-		rc = session_submit(s, s->commands, 1, LOOK, &index, e);
+		rc = session_submit(s, s->change->commands, 1, LOOK, &index, e);
 	return rc == E_OK ? print_finalized(a, level, index, e) : rc;
 }
 

@@ -2,13 +2,14 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "cli/change/change.h"
 #include "cli/foreign/endpoint.h"
 #include "cli/foreign/own_endpoint.h"
 #include "cli/foreign/plan.h"
 #include "cli/term/leaf.h"
 #include "cli/term/output.h"
 #include "cli/session/local.h"
-#include "cli/session/roots_file.h"
+#include "cli/foreign/roots_file.h"
 #include "cli/session/trusted.h"
 
 /* ---- Submitting ---- */
@@ -39,19 +40,17 @@ static enum code print_set(struct cli_args *a, const struct ca_bundle *b,
 		    "not_after", until, "index", (json_int_t)index);
 	if (ca_bundle_is_polled(b)) {
 		fprintf(a->out,
-		    "%.*s: polling of %.*s begins (log index %llu).\nRun "
+		    "%.*s: polling of %.*s begins%s.\nRun "
 		    "`quorate federate list` to see whether it works.\n",
 		    SPAN_ARG(b->trust_domain), SPAN_ARG(b->endpoint.url),
-		    (unsigned long long)index);
+		    LOGGED_AT(a, index));
 		return E_OK;
 	}
-	fprintf(a->out, "%.*s: %zu %s%s%s (log index %llu).\n",
-	    (int)b->trust_domain.len, (const char *)b->trust_domain.p,
-	    b->certs_n,
+	fprintf(a->out, "%.*s: %zu %s%s%s%s.\n", (int)b->trust_domain.len,
+	    (const char *)b->trust_domain.p, b->certs_n,
 	    b->certs_n == 1 ? "certificate is trusted"
 			    : "certificates are trusted",
-	    until[0] != '\0' ? ", until " : "", until,
-	    (unsigned long long)index);
+	    until[0] != '\0' ? ", until " : "", until, LOGGED_AT(a, index));
 	return E_OK;
 }
 
@@ -59,10 +58,11 @@ enum code trusted_submit(struct cli_args *a, struct session *s, struct err *e)
 {
 	uint64_t index = 0;
 	enum code rc = session_submit(
-	    s, s->commands, 1, "quorate federate list", &index, e);
+	    s, s->change->commands, 1, "quorate federate list", &index, e);
 
 	return rc == E_OK
-		   ? print_set(a, &s->commands[0].u.set_trust_bundle, index, e)
+		   ? print_set(a, &s->change->commands[0].u.set_trust_bundle,
+			 index, e)
 		   : rc;
 }
 
@@ -213,8 +213,8 @@ static enum code set_bundle(struct cli_args *a, const char *file,
 
 	if (rc != E_OK)
 		return rc;
-	s->commands[0].kind = CA_ADMIN_SET_TRUST_BUNDLE;
-	b = &s->commands[0].u.set_trust_bundle;
+	s->change->commands[0].kind = CA_ADMIN_SET_TRUST_BUNDLE;
+	b = &s->change->commands[0].u.set_trust_bundle;
 	b->trust_domain = span_str(a->operands[0]);
 	if (endpoint != NULL) {
 		b->endpoint = *endpoint;

@@ -7,6 +7,7 @@
 #include "cli/kube/mesh.h"
 #include "cli/session/root_key.h"
 #include "cli/session/trusted.h"
+#include "cli/change/change.h"
 #include "datadir/datadir.h"
 
 /* ---- From a file ---- */
@@ -141,8 +142,8 @@ static enum code set_own(struct cli_args *a, bool adds, struct err *e)
 
 	if (rc != E_OK)
 		return rc;
-	s->commands[0].kind = CA_ADMIN_SET_TRUST_BUNDLE;
-	b = &s->commands[0].u.set_trust_bundle;
+	s->change->commands[0].kind = CA_ADMIN_SET_TRUST_BUNDLE;
+	b = &s->change->commands[0].u.set_trust_bundle;
 	b->trust_domain = buf_span(&s->trust_domain);
 	rc = session_trust(s, &v, e);
 	if (rc == E_OK && adds) {

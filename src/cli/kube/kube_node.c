@@ -4,7 +4,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "cli/session/join_request.h"
+#include "cli/kube/join_request.h"
 #include "cli/term/output.h"
 #include "cli/term/shell_word.h"
 #include "json/balancer.h"

@@ -2,7 +2,7 @@
  * It comes from a replay of the signed entries, never from a node's word. */
 #include "cli/session/audit.h"
 #include "cli/certs/select.h"
-#include "cli/session/acknowledge.h"
+#include "cli/change/acknowledge.h"
 #include "cli/session/local.h"
 #include "cli/session/unlogged.h"
 #include "cli/term/output_csv.h"

@@ -9,7 +9,7 @@
 #include "audit/audit.h"
 #include "base/clock.h"
 #include "base/thread.h"
-#include "cli/session/everywhere.h"
+#include "cli/change/everywhere.h"
 #include "cli/log/log_proof.h"
 #include "cli/term/output.h"
 #include "cli/session/session.h"

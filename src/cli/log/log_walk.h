@@ -5,7 +5,7 @@
 
 #include "ca/tlog/tlog.h"
 #include "cli/log/log_coverage.h"
-#include "cli/session/snapshot_file.h"
+#include "cli/recovery/snapshot_file.h"
 
 struct log_walk {
 	/* Called for each record that is not pruned, which is in log.last,

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/fs.h"
+#include "cli/change/change.h"
 #include "cli/policy/changes.h"
 #include "cli/policy/declared.h"
 #include "cli/policy/dry_run.h"
@@ -71,11 +72,11 @@ static enum code submit(struct cli_args *a, const struct plan *p, struct err *e)
 	uint64_t index = 0;
 	enum code rc = E_OK;
 
-	a->session->repeats = n < p->n;
+	a->session->change->repeats = n < p->n;
 	if (n > 0)
 		rc = session_submit(
 		    a->session, p->commands, n, "quorate export", &index, e);
-	if (a->session->ordered) {
+	if (a->session->change->ordered) {
 		fputs("These changes take effect after the other operators "
 		      "have signed:\n",
 		    a->err);
@@ -89,8 +90,7 @@ static enum code submit(struct cli_args *a, const struct plan *p, struct err *e)
 		    (json_int_t)(p->n - n));
 	changes_print(a->out, p->changes);
 	if (n > 0)
-		fprintf(a->out, "Applied (log index %llu).\n",
-		    (unsigned long long)index);
+		fprintf(a->out, "Applied%s.\n", LOGGED_AT(a, index));
 	if (n < p->n)
 		fprintf(a->out,
 		    "Changes remaining: %zu. Run the command again.\n",

@@ -4,7 +4,8 @@
 #include "base/text.h"
 #include "auth/jwks.h"
 #include "base/text_file.h"
-#include "cli/session/left.h"
+#include "cli/change/change.h"
+#include "cli/change/left.h"
 #include "cli/term/output.h"
 #include "cli/session/session.h"
 #include "cli/policy/settings.h"
@@ -241,7 +242,7 @@ static enum code select_keys(const struct cli_args *a, struct session *s,
 	return E_OK;
 }
 
-enum change { CHANGE_ADD, CHANGE_SET, CHANGE_REMOVE };
+enum edit { CHANGE_ADD, CHANGE_SET, CHANGE_REMOVE };
 
 /* With the node that set them, which may have been captured: an operator's
  * signature must not bring them back. */
@@ -254,7 +255,7 @@ static bool keys_ended(json_t *view, const json_t *cluster)
 
 /* Does the registry allow the change?  Fills in what stays. */
 static enum code start_from(struct ca_cluster *c, json_t *view,
-    const char *name, enum change change, struct buf *keep, struct err *e)
+    const char *name, enum edit change, struct buf *keep, struct err *e)
 {
 	json_t *had = view_named(view, "clusters", name);
 	enum code rc = E_OK;
@@ -290,7 +291,7 @@ static enum code print_change(struct cli_args *a, const struct ca_cluster *c,
 	if (!c->removed)
 		fprintf(a->out, " %zu service-account signing key%s", c->keys_n,
 		    c->keys_n == 1 ? "" : "s");
-	fprintf(a->out, " (log index %llu).\n", (unsigned long long)index);
+	fprintf(a->out, "%s.\n", LOGGED_AT(a, index));
 	if (!c->removed && c->keys_n == 0)
 		fprintf(a->err,
 		    "The cluster's node registers the keys if its node.yaml "
@@ -300,8 +301,7 @@ static enum code print_change(struct cli_args *a, const struct ca_cluster *c,
 	return E_OK;
 }
 
-static enum code run_change(
-    struct cli_args *a, enum change change, struct err *e)
+static enum code run_change(struct cli_args *a, enum edit change, struct err *e)
 {
 	const char *name = a->operands[0];
 	struct session *s;
@@ -314,8 +314,8 @@ static enum code run_change(
 
 	if (rc != E_OK || (rc = session_view(s, &view, e)) != E_OK)
 		return rc;
-	s->commands[0].kind = CA_ADMIN_SET_CLUSTER;
-	c = &s->commands[0].u.set_cluster;
+	s->change->commands[0].kind = CA_ADMIN_SET_CLUSTER;
+	c = &s->change->commands[0].u.set_cluster;
 	rc = start_from(c, view, name, change, keep, e);
 	if (rc == E_OK && change != CHANGE_REMOVE)
 		rc = take_options(a, c, e);
@@ -324,7 +324,7 @@ static enum code run_change(
 	if (rc == E_OK && j != NULL)
 		rc = select_keys(a, s, j, c, e);
 	if (rc == E_OK)
-		rc = session_submit(s, s->commands, 1, LOOK, &index, e);
+		rc = session_submit(s, s->change->commands, 1, LOOK, &index, e);
 	if (rc == E_OK)
 		rc = print_change(a, c, index, e);
 	jwks_free(j);

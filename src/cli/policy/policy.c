@@ -1,6 +1,7 @@
 /* quorate policy: lifetimes, quotas, how many operators must sign. */
 #include <string.h>
 
+#include "cli/change/change.h"
 #include "cli/policy/dry_run.h"
 #include "cli/policy/issuer_options.h"
 #include "cli/policy/recovery_cluster.h"
@@ -226,8 +227,8 @@ static enum code run_set(struct cli_args *a, struct err *e)
 	if ((rc = session_open(&s, a, SESSION_OPERATOR, e)) != E_OK ||
 	    (rc = session_view(s, &view, e)) != E_OK)
 		return rc;
-	policy = &s->commands[0].u.set_policy;
-	s->commands[0].kind = CA_ADMIN_SET_POLICY;
+	policy = &s->change->commands[0].u.set_policy;
+	s->change->commands[0].kind = CA_ADMIN_SET_POLICY;
 	policy_from(policy, json_object_get(view, "policy"));
 	if (take_options(a, policy, e) < 0)
 		return E_INVAL;
@@ -236,8 +237,8 @@ static enum code run_set(struct cli_args *a, struct err *e)
 	signatures_warn(a->err, v, policy);
 	recovery_cluster_warn(a->err, v, policy);
 	if (cli_flag(a, "--dry-run"))
-		return dry_run(a, s->commands, 1, e);
-	rc = session_submit(s, s->commands, 1, LOOK, NULL, e);
+		return dry_run(a, s->change->commands, 1, e);
+	rc = session_submit(s, s->change->commands, 1, LOOK, NULL, e);
 	if (rc == E_OK && (rc = show(a, s, e)) != E_OK)
 		err_wrap(e, rc, "the policy is changed, but cannot be shown");
 	return rc;

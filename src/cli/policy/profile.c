@@ -12,12 +12,13 @@
 #include "ca/model/istiod_names.h"
 #include "ca/model/names.h"
 #include "ca/model/words.h"
+#include "cli/change/change.h"
 #include "cli/policy/dry_run.h"
 #include "cli/term/input.h"
 #include "cli/policy/profile_subject.h"
 #include "cli/term/output.h"
 #include "cli/session/audit.h"
-#include "cli/session/order.h"
+#include "cli/change/order.h"
 #include "cli/session/session.h"
 #include "cli/policy/settings.h"
 #include "cli/session/view.h"
@@ -240,8 +241,8 @@ static enum code begin(
 	if (rc != E_OK || (rc = session_trust(s, &v, e)) != E_OK)
 		return rc;
 	had = ca_view_profile(v, name);
-	s->commands[0].kind = CA_ADMIN_SET_PROFILE;
-	*p = &s->commands[0].u.set_profile;
+	s->change->commands[0].kind = CA_ADMIN_SET_PROFILE;
+	*p = &s->change->commands[0].u.set_profile;
 	**p = had != NULL ? *had : (struct ca_profile){.name = name};
 	return E_OK;
 }
@@ -290,22 +291,22 @@ static void tell(
 static enum code submit(struct cli_args *a, struct err *e)
 {
 	struct session *s = a->session;
-	const struct ca_profile *p = &s->commands[0].u.set_profile;
+	const struct ca_profile *p = &s->change->commands[0].u.set_profile;
 	struct buf what = {0}, lines = {0};
 	uint64_t index = 0;
 	enum code rc;
 
 	if (cli_flag(a, "--dry-run"))
-		return dry_run(a, s->commands, 1, e);
+		return dry_run(a, s->change->commands, 1, e);
 	tell(&what, &lines, p); /* it borrows from the view that ends now */
-	rc = session_submit(s, s->commands, 1, LOOK, &index, e);
+	rc = session_submit(s, s->change->commands, 1, LOOK, &index, e);
 	if (rc == E_OK && a->form == FORM_JSON)
 		rc = output_pack(a, e, "{s:s, s:b, s:I}", "profile",
 		    a->operands[0], "removed", p->removed, "index",
 		    (json_int_t)index);
 	else if (rc == E_OK)
-		fprintf(a->out, "Profile %s %.*s (log index %llu)%s\n%.*s",
-		    a->operands[0], SPAN_ARG(what), (unsigned long long)index,
+		fprintf(a->out, "Profile %s %.*s%s%s\n%.*s", a->operands[0],
+		    SPAN_ARG(what), LOGGED_AT(a, index),
 		    lines.len > 0 ? ":" : ".", SPAN_ARG(lines));
 	buf_free(&what);
 	buf_free(&lines);
@@ -520,9 +521,10 @@ static enum code run_admit(struct cli_args *a, struct err *e)
 	p->clients[p->clients_n++] = (struct ca_client){
 	    span_str(a->operands[1]), way->via, span_of(check, way->len)};
 	rc = submit(a, e);
-	if (created && a->session->ordered && note_id(a, way, id))
+	if (created && a->session->change->ordered && note_id(a, way, id))
 		order_note_put(a->session, id, span_of(check, way->len));
-	if (created && rc != E_OK && rc != E_TIMEOUT && !a->session->ordered)
+	if (created && rc != E_OK && rc != E_TIMEOUT &&
+	    !a->session->change->ordered)
 		unlink(cli_value(a, way->option)); /* it opens nothing */
 	return rc;
 }

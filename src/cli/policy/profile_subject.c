@@ -5,7 +5,7 @@
 #include "base/clock.h"
 #include "ca/apply/shared.h"
 #include "ca/model/subject.h"
-#include "cli/session/shared_cert.h"
+#include "cli/issuers/shared_cert.h"
 #include "pki/fit.h"
 
 enum code profile_take_subject(const struct cli_args *a, const char *option,

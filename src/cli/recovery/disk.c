@@ -5,7 +5,7 @@
 
 #include "base/fs.h"
 #include "cli/recovery/disk_adopt.h"
-#include "cli/session/snapshot_file.h"
+#include "cli/recovery/snapshot_file.h"
 #include "cli/term/output.h"
 #include "datadir/datadir.h"
 #include "datadir/recovery/alone.h"

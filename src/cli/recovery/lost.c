@@ -4,9 +4,9 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "cli/session/order.h"
-#include "cli/session/order_file.h"
-#include "cli/session/order_optional.h"
+#include "cli/change/order.h"
+#include "cli/change/order_file.h"
+#include "cli/change/order_optional.h"
 #include "cli/session/servers_file.h"
 #include "cli/session/view.h"
 #include "cli/term/output.h"

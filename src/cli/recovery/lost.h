@@ -4,7 +4,7 @@
 #define QUORATE_CLI_LOST_H
 
 #include "cli/recovery/volume.h"
-#include "cli/session/recovery.h"
+#include "cli/change/recovery.h"
 
 #define APPROVAL_OPTION                                                        \
 	{                                                                      \

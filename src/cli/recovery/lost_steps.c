@@ -6,7 +6,7 @@
 #include "base/clock.h"
 #include "ca/apply/offline.h"
 #include "cli/kube/mesh_commands.h"
-#include "cli/session/revoked_file.h"
+#include "cli/change/revoked_file.h"
 #include "cli/term/output.h"
 #include "datadir/recovery/alone.h"
 #include "json/json.h"

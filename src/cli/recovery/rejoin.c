@@ -5,11 +5,12 @@
 
 #include <string.h>
 
+#include "cli/change/change.h"
 #include "cli/cmd/approve.h"
 #include "cli/cmd/invite.h"
 #include "cli/recovery/journal.h"
 #include "cli/recovery/recovery_pod.h"
-#include "cli/session/recovery.h"
+#include "cli/change/recovery.h"
 #include "cli/session/root_key.h"
 #include "cli/term/output.h"
 #include "datadir/recovery/removed.h"
@@ -292,7 +293,7 @@ static enum code admit(struct rejoining *w, struct err *e)
 		    "has "
 		    "caught up: quorate status\n",
 		    (unsigned long long)id, w->cluster);
-	if (rc == E_OK || w->s->ordered)
+	if (rc == E_OK || w->s->change->ordered)
 		volume_tell_start(&w->volume, w->words);
 	return rc == E_OK ? finish(w, id, e) : rc;
 }

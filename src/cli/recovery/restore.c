@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/session/custody.h"
+#include "cli/issuers/custody.h"
 #include "cli/session/root_key.h"
-#include "cli/session/snapshot_file.h"
+#include "cli/recovery/snapshot_file.h"
 #include "cli/term/output.h"
 #include "json/join_request.h"
 #include "pki/fit.h"

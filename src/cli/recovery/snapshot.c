@@ -4,7 +4,7 @@
 #include "base/clock.h"
 #include "cli/recovery/restore.h"
 #include "cli/recovery/backup_dir.h"
-#include "cli/session/snapshot_save.h"
+#include "cli/recovery/snapshot_save.h"
 #include "cli/term/output.h"
 #include "json/json.h"
 

@@ -11,7 +11,7 @@
 #include "base/fs.h"
 #include "base/text.h"
 #include "cli/certs/select.h"
-#include "cli/session/snapshot_save.h"
+#include "cli/recovery/snapshot_save.h"
 #include "cli/term/terminal.h"
 
 #define OUT_DEFAULT "report.html"

@@ -8,7 +8,7 @@
 #include "base/url.h"
 #include "base/values.h"
 #include "cli/roots/corporate_crls.h"
-#include "cli/session/precheck.h"
+#include "cli/change/precheck.h"
 #include "cli/session/served.h"
 #include "cli/term/output.h"
 #include "json/json.h"

@@ -5,6 +5,7 @@
 #include "cli/roots/corporate.h"
 #include "cli/roots/new_root.h"
 #include "cli/session/root_key.h"
+#include "cli/change/change.h"
 #include "cli/term/output.h"
 
 static enum code run_sign_crl(struct cli_args *a, struct err *e)
@@ -20,18 +21,17 @@ static enum code run_sign_crl(struct cli_args *a, struct err *e)
 	rc = root_crl_next(a, s,
 	    "a new root CRL with the same entries and the next CRL number",
 	    NULL, 0, CA_REASON_UNSPECIFIED, &crl, e);
-	s->commands[0].kind = CA_ADMIN_SET_ROOT_CRL;
-	s->commands[0].u.set_root_crl = buf_span(&crl);
+	s->change->commands[0].kind = CA_ADMIN_SET_ROOT_CRL;
+	s->change->commands[0].u.set_root_crl = buf_span(&crl);
 	if (rc == E_OK)
-		rc = session_submit(
-		    s, s->commands, 1, "quorate crl --issuer root", &index, e);
+		rc = session_submit(s, s->change->commands, 1,
+		    "quorate crl --issuer root", &index, e);
 	buf_free(&crl);
 	if (rc != E_OK)
 		return rc;
 	if (a->form == FORM_JSON)
 		return output_pack(a, e, "{s:I}", "index", (json_int_t)index);
-	fprintf(a->out, "A new root CRL is signed (log index %llu).\n",
-	    (unsigned long long)index);
+	fprintf(a->out, "A new root CRL is signed%s.\n", LOGGED_AT(a, index));
 	return E_OK;
 }
 

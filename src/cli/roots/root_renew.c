@@ -4,6 +4,7 @@
 #include "cli/roots/root_renew.h"
 
 #include "ca/apply/upgrade.h"
+#include "cli/change/change.h"
 #include "cli/foreign/own_endpoint.h"
 #include "cli/roots/corporate.h"
 #include "cli/roots/new_root.h"
@@ -125,7 +126,7 @@ static enum code submit(struct cli_args *a, struct session *s,
     const struct ca_view *v, const struct ca_upstream *u, uint64_t *index,
     struct err *e)
 {
-	struct ca_admin *c = &s->commands[0];
+	struct ca_admin *c = &s->change->commands[0];
 	struct buf input = {0}, sig = {0};
 	enum code rc = ca_upstream_input(&input, v, u) ? E_OK : err_nomem(e);
 
@@ -158,9 +159,8 @@ static enum code print_renewed(
 		    index != 0 ? json_integer((json_int_t)index) : json_null(),
 		    "chain", corporate_json(&v->upstream));
 	if (index != 0)
-		fprintf(a->out,
-		    "The corporate chain is updated (log index %llu).\n",
-		    (unsigned long long)index);
+		fprintf(a->out, "The corporate chain is updated%s.\n",
+		    LOGGED_AT(a, index));
 	else
 		fputs("The corporate chain already is as given.\n", a->out);
 	corporate_print(a->out, &v->upstream);

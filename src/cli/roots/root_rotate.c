@@ -5,16 +5,17 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "cli/change/change.h"
 #include "cli/keys/ca_key.h"
 #include "cli/cmd/issuer_end.h"
 #include "cli/certs/cutoff.h"
 #include "cli/roots/root_next.h"
 #include "cli/roots/rotation.h"
-#include "cli/session/shared_cert.h"
+#include "cli/issuers/shared_cert.h"
 #include "cli/term/output.h"
 #include "cli/session/root_key.h"
-#include "cli/session/shared_issuer.h"
-#include "cli/session/successors.h"
+#include "cli/issuers/shared_issuer.h"
+#include "cli/issuers/successors.h"
 #include "cli/session/trusted.h"
 #include "datadir/datadir.h"
 #include "datadir/operator.h"
@@ -44,9 +45,9 @@ static enum code submit(
 {
 	enum code rc = datadir_put(r->s->dir, BEGUN, span_str(step), 0644, e);
 
-	return rc == E_OK
-		   ? session_stage(r->s, r->s->commands, n, LOOK, NULL, e)
-		   : rc;
+	return rc == E_OK ? session_stage(
+				r->s, r->s->change->commands, n, LOOK, NULL, e)
+			  : rc;
 }
 
 static enum code read_begun(struct rotation *r, struct err *e)
@@ -117,7 +118,7 @@ static enum code sign_next(
 
 static enum code announce(struct rotation *r, struct err *e)
 {
-	struct ca_admin *c = &r->s->commands[0];
+	struct ca_admin *c = &r->s->change->commands[0];
 	struct ca_bundle *b = &c->u.set_trust_bundle;
 	struct buf crl = {0}, cross = {0}, sig = {0};
 	const struct ca_view *v;
@@ -167,7 +168,7 @@ static enum code sign_takeover(struct rotation *r, EVP_PKEY *key,
 
 static enum code take_over(struct rotation *r, struct err *e)
 {
-	struct ca_admin *c = &r->s->commands[0];
+	struct ca_admin *c = &r->s->change->commands[0];
 	struct buf crl = {0}, sig = {0};
 	const struct ca_view *v;
 	EVP_PKEY *key = NULL;
@@ -208,7 +209,7 @@ static enum code retire(
 	while ((rc = session_trust(r->s, &v, e)) == E_OK &&
 	       (some = rotation_find_left(v, fate, list)) > 0) {
 		for (size_t i = 0; i < some; i++) {
-			struct ca_admin *c = &r->s->commands[i];
+			struct ca_admin *c = &r->s->change->commands[i];
 
 			c->kind = CA_ADMIN_RETIRE_ISSUER;
 			memcpy(
@@ -230,7 +231,7 @@ static enum code certify(struct rotation *r, const struct ca_view *v,
 	enum code rc = E_OK;
 
 	for (size_t i = 0; i < n && rc == E_OK; i++) {
-		struct ca_admin *c = &r->s->commands[i];
+		struct ca_admin *c = &r->s->change->commands[i];
 		struct issuer_plan plan =
 		    issuer_plan_of(v, list[i]->name, clock_unix_ms() / 1000);
 
@@ -330,7 +331,7 @@ static enum code replace_all(struct rotation *r, size_t *n, struct err *e)
 
 static enum code withdraw(struct rotation *r, struct err *e)
 {
-	struct ca_admin *c = &r->s->commands[0];
+	struct ca_admin *c = &r->s->change->commands[0];
 	struct ca_bundle *b = &c->u.set_trust_bundle;
 	struct buf sig = {0};
 	enum code rc;
@@ -365,7 +366,7 @@ enum code root_last_revoke(struct cli_args *a, struct session *s,
     const struct span *certs, size_t n, enum ca_reason reason,
     struct buf keep[2], size_t *commands, struct err *e)
 {
-	struct ca_admin *c = &s->commands[0];
+	struct ca_admin *c = &s->change->commands[0];
 	struct ca_bundle *b = &c->u.set_trust_bundle;
 	const struct ca_bundle *own;
 	const struct ca_view *v;
@@ -588,7 +589,7 @@ enum code root_rotate_run(struct cli_args *a, struct err *e)
 	if (rc == E_OK)
 		rc = session_open(&r.s, a, SESSION_OPERATOR, e);
 	if (rc == E_OK) {
-		r.s->repeats = true;
+		r.s->change->repeats = true;
 		r.gate = (struct rotation_gate){r.s, cli_flag(a, "--force"), ROTATION_WAIT_S};
 		rc = go_on(&r, e);
 	}

@@ -3,7 +3,7 @@
 #ifndef QUORATE_CLI_ROTATION_H
 #define QUORATE_CLI_ROTATION_H
 
-#include "cli/session/session.h"
+#include "cli/change/change.h"
 
 #define ROTATION_WAIT_S 30
 

@@ -14,7 +14,6 @@
 #include "base/text.h"
 #include "base/values.h"
 #include "cli/keys/key_uri.h"
-#include "cli/session/draft.h"
 #include "cli/session/root_key.h"
 #include "cli/session/servers_expected.h"
 #include "cli/term/input.h"
@@ -281,8 +280,7 @@ enum code session_open(struct session **out, struct cli_args *a,
 	(*out)->err = a->err;
 	(*out)->unkept = cli_flag(a, "--read-only-identity");
 	(*out)->answers = json_array();
-	for (size_t i = 0; i < SESSION_COMMANDS; i++)
-		(*out)->commands[i].force = cli_flag(a, "--force");
+	(*out)->change = a->change;
 	return open_all(*out, a, who, e);
 }
 
@@ -344,7 +342,6 @@ void session_close(struct session *s)
 	if (s == NULL)
 		return;
 	client_close(s->client);
-	draft_free(s->draft);
 	ca_replay_close(s->trust);
 	json_decref(s->kept);
 	json_decref(s->answers);
@@ -357,8 +354,6 @@ void session_close(struct session *s)
 	buf_free(&s->cert_pem);
 	buf_free(&s->known_keys);
 	buf_free(&s->former_names);
-	buf_free(&s->optional);
-	buf_free(&s->delivered);
 	free(s);
 }
 
@@ -380,6 +375,7 @@ enum code session_keep(struct session *s, json_t *o, struct err *e)
 enum code session_seen(
     struct session *s, const struct ca_view **out, struct err *e)
 {
-	return s->asked && s->draft == NULL ? ca_replay_view(s->trust, out, e)
-					    : session_trust(s, out, e);
+	return s->asked && s->supposed == NULL
+		   ? ca_replay_view(s->trust, out, e)
+		   : session_trust(s, out, e);
 }

@@ -1,6 +1,5 @@
 /* session.h -- who asks and whom: the operator's folder, the servers and the
- * trusted root, as options, environment and ADMIN say; commands are signed
- * here. */
+ * trusted root, as options, environment and ADMIN say. */
 #ifndef QUORATE_CLI_SESSION_H
 #define QUORATE_CLI_SESSION_H
 
@@ -15,7 +14,6 @@
 #define SESSION_FILE_MAX (1024 * 1024)
 #define SESSION_TRUST                                                          \
 	"trust.json" /* in the operator's folder: what was verified */
-#define SESSION_COMMANDS (1 + CA_ISSUERS_AHEAD)
 
 struct session {
 	char dir[PATH_MAX]; /* the operator's folder; "" if there is none */
@@ -35,10 +33,6 @@ struct session {
 	struct client *client;
 	bool answered; /* a client that session_use has replaced was */
 	FILE *err;     /* the command's */
-	/* Living certificates that the last session_submit revoked, and those
-	 * that it named and that were revoked before. */
-	uint64_t revoked, revoked_before, issuers;
-	bool revoking;           /* and more are being revoked */
 	struct ca_replay *trust; /* as far as it was verified; NULL: not yet */
 	bool asked;              /* a server for the rest of it */
 	bool verified;           /* and what they showed passed every check */
@@ -49,40 +43,16 @@ struct session {
 	json_t *kept; /* what trust.json holds; NULL: nothing */
 	const char *shown_by; /* the server that showed the newest of it */
 	json_t *answers;      /* what session_view and session_get gave */
-	/* Room for what the command will submit: all zeroes at first, but for
-	 * --force. */
-	struct ca_admin commands[SESSION_COMMANDS];
 	struct err doubt; /* why trust could not be replayed, though that did
 			     not stop the command; text "": it could */
-	/* The last session_submit failed, but others may have it done: what its
-	 * order speaks of must stay. */
-	bool ordered;
 	/* After local_enter: the status of the node without a quorum whose
 	 * state the session reads.  Otherwise NULL. */
 	const json_t *local;
-	/* After deliver_begin, if nodes may issue offline: a row for each node
-	 * that a revocation was meant for.  Otherwise NULL. */
-	json_t *delivery;
-	struct buf delivered; /* the envelope that deliver_send took there */
-	bool replayed;  /* the log had applied that revocation before */
-	json_t *silent; /* {SERVER: true}: it did not answer the delivery */
-	/* Called when the revocation is logged at that index, or journaled (0),
-	 * while the delivery to other nodes goes on.  May be NULL. */
-	void (*accepted)(void *arg, uint64_t index);
-	void *accepted_arg;
-	/* session_submit also saves what it sends in this file; or NULL. */
-	const char *copy_to;
+	/* Trust as it would be after the commands that wait for an approval
+	 * request.  NULL if none waits.  Borrowed from the draft. */
+	struct ca_replay *supposed;
 	const struct cli_args *args;
-	json_t *enforcement; /* see cli/certs/enforcement.h */
-	/* {KEY ID: true}: that issuer's CRL omits what was just revoked.  NULL:
-	 * no node has said. */
-	json_t *unlisted;
-	struct draft *draft; /* waits for an approval request; or NULL */
-	struct buf optional; /* Signed bytes: see order_optional.h */
-	json_t *denied; /* {CLUSTER: true}: the command wrote a deny rule there */
-	/* The command has more to do once its approval request is applied, and
-	 * does that when it is run again. */
-	bool repeats;
+	struct change *change; /* args->change; see cli/change/change.h */
 };
 
 enum session_who {
@@ -192,33 +162,6 @@ enum code session_proof(struct session *s, uint64_t index, bool witnessed,
  * that a majority of the voters signed?  E_OK, or the reason to doubt it. */
 enum code session_prove(struct session *s, uint64_t index, struct span sent,
     struct err *e) MUST_CHECK;
-
-/* Sign the commands as one envelope and have it applied.  E_STALE: trust has
- * changed since this session saw it; cli_main begins the command anew.  look:
- * the command that shows whether it was ("quorate cluster list").  *index may
- * be NULL. E_TIMEOUT: nobody knows yet, or one node alone says so; the text
- * says how to find out. */
-enum code session_submit(struct session *s, const struct ca_admin *commands,
-    size_t n, const char *look, uint64_t *index, struct err *e) MUST_CHECK;
-
-/* As session_submit, for a command that signs more afterwards.  Where the
- * policy needs several signatures, it returns E_OK with the commands in
- * s->draft (draft.h), and the command must end with session_submit or
- * session_settle. */
-enum code session_stage(struct session *s, const struct ca_admin *commands,
-    size_t n, const char *look, uint64_t *index, struct err *e) MUST_CHECK;
-/* E_OK: all that was staged is applied.  Otherwise as order_put(). */
-enum code session_settle(struct session *s, struct err *e) MUST_CHECK;
-/* Would a command of that kind become an approval request? */
-bool session_needs_approval(struct session *s, enum ca_admin_kind kind);
-/* As ca_level_check(), for the Signed bytes of those commands. */
-enum code session_check_level(const struct ca_view *v,
-    const struct ca_admin *commands, size_t n, struct span signed_msg,
-    struct err *e) MUST_CHECK;
-
-/* The same of Signed bytes that others may have signed too. */
-enum code session_send(struct session *s, struct span signed_msg,
-    const char *look, uint64_t *index, struct err *e) MUST_CHECK;
 
 /* ---- The operator's folder ---- */
 

@@ -9,7 +9,6 @@
 #include "base/clock.h"
 #include "base/fs.h"
 #include "cli/term/output.h"
-#include "cli/session/draft.h"
 #include "cli/session/root_key.h"
 #include "cli/session/servers_expected.h"
 #include "cli/session/servers_file.h"
@@ -317,11 +316,8 @@ enum code session_trust(
 	json_t *head = NULL;
 	enum code rc = E_OK;
 
-	if (s->draft != NULL)
-		return ca_replay_view(draft_trust(s->draft) != NULL
-					  ? draft_trust(s->draft)
-					  : s->trust,
-		    out, e);
+	if (s->supposed != NULL)
+		return ca_replay_view(s->supposed, out, e);
 	if (s->trust == NULL) {
 		rc = ca_replay_open(&s->trust, pki_ca_crypto(), e);
 		if (rc == E_OK)
@@ -384,8 +380,8 @@ enum code session_check_mark(struct session *s, const json_t *o,
 {
 	struct ca_signed_head head;
 	const struct ca_view *v;
-	enum code rc = s->draft != NULL ? ca_replay_view(s->trust, &v, e)
-					: session_seen(s, &v, e);
+	enum code rc = s->supposed != NULL ? ca_replay_view(s->trust, &v, e)
+					   : session_seen(s, &v, e);
 
 	if (rc != E_OK)
 		return rc;

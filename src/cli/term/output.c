@@ -300,3 +300,13 @@ json_t *output_find(const json_t *rows, const char *field, const char *text)
 			return json_array_get(rows, i);
 	return NULL;
 }
+
+const char *output_logged_at(
+    char out[40], const struct cli_args *a, uint64_t index)
+{
+	out[0] = '\0';
+	if (cli_flag(a, "--verbose"))
+		(void)snprintf(
+		    out, 40, " (log index %llu)", (unsigned long long)index);
+	return out;
+}

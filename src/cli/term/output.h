@@ -36,6 +36,11 @@ void output_fields(FILE *f, const json_t *o, const struct column *columns);
 /* Text with control and non-UTF-8 bytes as \xNN. */
 void output_text(FILE *f, const char *s);
 void output_lines(FILE *f, const char *s); /* the same, but for line feeds */
+/* For the end of a sentence: " (log index 12)" with --verbose, otherwise "".
+ * The text lasts to the end of the enclosing block. */
+#define LOGGED_AT(a, index) output_logged_at((char[40]){0}, a, index)
+const char *output_logged_at(
+    char out[40], const struct cli_args *a, uint64_t index);
 /* A line that says what went wrong; a node may have written any of it. */
 void output_error(FILE *f, const char *why);
 enum code output_json(FILE *f, const json_t *o, struct err *e) MUST_CHECK;

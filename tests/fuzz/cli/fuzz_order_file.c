@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "../fuzz.h"
-#include "cli/session/order_file.h"
+#include "cli/change/order_file.h"
 
 static bool same(struct order_blocks a, struct order_blocks b)
 {

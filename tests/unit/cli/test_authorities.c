@@ -68,8 +68,7 @@ TEST(retiring_needs_no_root_key)
 	uint8_t key_id[CA_KEY_ID_LEN];
 
 	assert_string_equal(s.err, "");
-	assert_string_equal(
-	    s.out, "Issuer east (" KEY_A ") is retired (log index 12).\n");
+	assert_string_equal(s.out, "Issuer east (" KEY_A ") is retired.\n");
 	assert_int_equal(env->commands[0].kind, CA_ADMIN_RETIRE_ISSUER);
 	MUST(hex_decode(key_id, sizeof(key_id), KEY_A, &err));
 	assert_memory_equal(
@@ -130,7 +129,7 @@ TEST(revoking_puts_the_issuer_on_the_roots_crl)
 	desk_expect("issuer revoke east --passphrase-file @/wrong", EXIT_FAILED,
 	    "root.key");
 	desk_says("issuer revoke east --passphrase-file @/phrase",
-	    "Issuer east (" KEY_A ") is revoked (log index 12).\n",
+	    "Issuer east (" KEY_A ") is revoked.\n",
 	    "No valid certificate that is known would stop working.\n"
 	    "The root key signs the revocation of issuer east (" KEY_A
 	    "), which invalidates all its certificates.\n");
@@ -153,7 +152,7 @@ TEST(the_roots_crl_is_signed_anew)
 
 	roots_make(&r);
 	desk_says("root sign-crl --passphrase-file @/phrase",
-	    "A new root CRL is signed (log index 12).\n",
+	    "A new root CRL is signed.\n",
 	    "The root key signs a new root CRL with the same entries and the "
 	    "next CRL number.\n");
 	env = desk_posted();
@@ -190,9 +189,9 @@ static const char *trusted(const char *domain, int n, struct span der)
 	struct leaf l;
 
 	MUST(leaf_read_der(der, &l, &err));
-	(void)snprintf(text, sizeof(text),
-	    "%s: %d %s trusted, until %s (log index 12).\n", domain, n,
-	    n == 1 ? "certificate is" : "certificates are", l.not_after);
+	(void)snprintf(text, sizeof(text), "%s: %d %s trusted, until %s.\n",
+	    domain, n, n == 1 ? "certificate is" : "certificates are",
+	    l.not_after);
 	return text;
 }
 
@@ -348,7 +347,7 @@ TEST(a_withdrawal_leaves_nothing)
 	roots_make(&r);
 	set_view("", "{\"trust_domain\":\"corp.example\",\"sequence\":4}");
 	desk_says("root withdraw --passphrase-file @/phrase",
-	    "corp.example: 0 certificates are trusted (log index 12).\n",
+	    "corp.example: 0 certificates are trusted.\n",
 	    "The root key signs the list of additional trusted roots: 0 for "
 	    "corp.example.\n");
 	b = &desk_posted()->commands[0].u.set_trust_bundle;

@@ -1,7 +1,7 @@
 /* Commands against a node's answers: what is printed, and what is signed. */
 #include "ca/ca.h"
 #include "cli/cmd/approve.h"
-#include "cli/session/tokens.h"
+#include "cli/cmd/tokens.h"
 #include "desk.h"
 
 #include <fcntl.h>
@@ -175,8 +175,7 @@ TEST(profile_set_keeps_what_is_not_named)
 	struct ca_envelope *env;
 
 	desk_says("profile set web --account shop/web,shop/api --dns c.example",
-	    "Profile web allows 1 DNS name to 2 accounts (log index 12).\n",
-	    "");
+	    "Profile web allows 1 DNS name to 2 accounts.\n", "");
 	env = desk_posted();
 	p = &env->commands[0].u.set_profile;
 	assert_int_equal(env->commands[0].kind, CA_ADMIN_SET_PROFILE);
@@ -192,8 +191,7 @@ TEST(a_profile_is_removed_by_its_name)
 {
 	const struct ca_profile *p;
 
-	desk_says("profile remove web",
-	    "Profile web is removed (log index 12).\n", "");
+	desk_says("profile remove web", "Profile web is removed.\n", "");
 	p = &desk_posted()->commands[0].u.set_profile;
 	assert_true(span_eq_str(p->name, "web"));
 	assert_true(p->removed);
@@ -227,8 +225,7 @@ TEST(cluster_set_keeps_the_token_keys_too)
 	const struct ca_cluster *c;
 
 	desk_says("cluster set east --api east.example:6443",
-	    "Cluster east has 1 service-account signing key (log index 12).\n",
-	    "");
+	    "Cluster east has 1 service-account signing key.\n", "");
 	c = &desk_posted()->commands[0].u.set_cluster;
 	assert_true(span_eq_str(c->api_address, "east.example:6443"));
 	assert_int_equal(c->keys_n, 1);
@@ -251,8 +248,7 @@ TEST(set_jwks_keeps_the_rest_of_the_cluster)
 
 	desk_put("jwks.json", span_str(jwks), 0644);
 	desk_says("cluster set-jwks east --jwks @/jwks.json --audience x,y",
-	    "Cluster east has 1 service-account signing key (log index 12).\n",
-	    "");
+	    "Cluster east has 1 service-account signing key.\n", "");
 	env = desk_posted();
 	c = &env->commands[0].u.set_cluster;
 	assert_int_equal(env->commands[0].kind, CA_ADMIN_SET_CLUSTER);

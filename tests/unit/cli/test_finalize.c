@@ -1,5 +1,6 @@
 /* test_finalize.c -- Commands in a trust domain that is at feature level 6. */
 #include "cli/session/session.h"
+#include "cli/change/change.h"
 #include "desk.h"
 
 #define MEMBER(id, cluster, state, rest)                                       \
@@ -95,14 +96,17 @@ TEST(a_command_with_a_field_of_level_7_names_finalize_and_is_not_posted)
 	struct cli_args a = {.form = FORM_TABLE, .out = stdout, .err = stderr};
 	struct session *s;
 
+	MUST(change_open(&a, NULL, &err));
 	MUST(session_open(&s, &a, SESSION_OPERATOR, &err));
-	s->commands[0].kind = CA_ADMIN_SET_POLICY;
-	s->commands[1].kind = CA_ADMIN_SET_LEVEL;
-	s->commands[1].u.set_level.level = 7;
-	REFUSED(session_submit(s, s->commands, 2, "", NULL, &err), E_CONFLICT,
+	s->change->commands[0].kind = CA_ADMIN_SET_POLICY;
+	s->change->commands[1].kind = CA_ADMIN_SET_LEVEL;
+	s->change->commands[1].u.set_level.level = 7;
+	REFUSED(session_submit(s, s->change->commands, 2, "", NULL, &err),
+	    E_CONFLICT,
 	    "needs feature level 7, and the trust domain is at level 6; "
 	    "upgrade "
 	    "every node, then run `quorate upgrade finalize`");
 	assert_false(desk_was_posted());
 	session_close(s);
+	change_close(&a);
 }

@@ -1,6 +1,6 @@
 /* test_order_file.c -- The blocks of an approval request's file. */
 #include "../test.h"
-#include "cli/session/order_file.h"
+#include "cli/change/order_file.h"
 #include "pki/pki.h"
 #include "wire/wire.h"
 

@@ -2,7 +2,7 @@
 #include "../test.h"
 
 #include "base/clock.h"
-#include "cli/session/patience.h"
+#include "cli/change/patience.h"
 
 static struct patience p;
 

@@ -1,6 +1,6 @@
 /* quorate revoke, blocked and crl: what is printed, and what is signed. */
 #include "cli/term/reason.h"
-#include "cli/session/everywhere.h"
+#include "cli/change/everywhere.h"
 #include "revoking_node.h"
 
 /* ---- Mistakes ---- */
@@ -123,13 +123,12 @@ TEST(what_is_signed_is_what_was_said)
 		const char *what;
 	} rows[] = {
 	    {"revoke " SERIAL " --reason keyCompromise",
-		SERIAL " is revoked, including its renewals: 1 certificate "
-		       "(log index 12).\n",
+		SERIAL " is revoked, including its renewals: 1 certificate.\n",
 		CA_ADMIN_REVOKE, CA_REVOKE_SERIAL, CA_REASON_KEY_COMPROMISE,
 		NULL},
 	    {"revoke " ID,
 		ID ": 1 certificate is revoked, and it is blocked from new "
-		   "certificates until you run revoke --lift (log index 12).\n",
+		   "certificates until you run revoke --lift.\n",
 		CA_ADMIN_REVOKE, CA_REVOKE_IDENTITY, CA_REASON_UNSPECIFIED, ID},
 	    {"revoke --pod p-1 --reason superseded -o json",
 		"{\n  \"index\": 12,\n  \"lifted\": false,\n  "
@@ -140,7 +139,7 @@ TEST(what_is_signed_is_what_was_said)
 		CA_ADMIN_REVOKE, CA_REVOKE_POD, CA_REASON_SUPERSEDED, "p-1"},
 	    {"revoke --lift --pod p-1",
 		"p-1 may request certificates again; revoked certificates stay "
-		"revoked (log index 12).\n",
+		"revoked.\n",
 		CA_ADMIN_LIFT_BLOCK, CA_REVOKE_POD, CA_REASON_UNSPECIFIED,
 		"p-1"},
 	};
@@ -175,7 +174,7 @@ TEST(a_selection_is_signed_as_it_was_said)
 	snprintf(applied, sizeof(applied),
 	    "{\"index\":12,\"outcome\":\"ok\",\"revoked\":12,\"issuers\":3}");
 	desk_says("revoke --namespace shop --issuer east --since 2026-01-31",
-	    "12 certificates revoked, from 3 issuers (log index 12).\n", "");
+	    "12 certificates revoked, from 3 issuers.\n", "");
 	r = &desk_posted()->commands[0].u.revoke;
 	assert_int_equal(r->by, CA_REVOKE_MANY);
 	assert_true(span_eq_str(r->many.ns, "shop"));

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/session/everywhere.h"
+#include "cli/change/everywhere.h"
 #include "cli/mesh/migrate/migrate_plan.h"
 #include "cli/kube/mesh_parts.h"
 #include "cli/session/view.h"

@@ -1,0 +1,91 @@
+/* change.h -- Signs what a command wants to change, sends it or puts it into an
+ * approval request, and keeps what became of it. */
+#ifndef QUORATE_CLI_CHANGE_H
+#define QUORATE_CLI_CHANGE_H
+
+#include "cli/session/session.h"
+
+#define SESSION_COMMANDS (1 + CA_ISSUERS_AHEAD)
+
+/* The answer to the last session_submit. */
+struct change_outcome {
+	/* Unexpired certificates that it revoked, and those that it named and
+	 * that were revoked before. */
+	uint64_t revoked, revoked_before, issuers;
+	bool revoking; /* and more are being revoked */
+	bool replayed; /* the log had applied that revocation before */
+};
+
+/* Where a revocation or a lift has been taken.  The JSON is the session's. */
+struct change_reach {
+	/* After deliver_begin, if nodes may issue offline: a row for each node
+	 * that a revocation was meant for.  Otherwise NULL. */
+	json_t *delivery;
+	struct buf delivered; /* the envelope that deliver_send took there */
+	json_t *silent; /* {SERVER: true}: it did not answer the delivery */
+	/* Called when the revocation is logged at that index, or journaled (0),
+	 * while the delivery to other nodes goes on.  May be NULL. */
+	void (*accepted)(void *arg, uint64_t index);
+	void *accepted_arg;
+	json_t *enforcement; /* see cli/certs/enforcement.h */
+	/* {KEY ID: true}: that issuer's CRL omits what was just revoked.  NULL:
+	 * no node has said. */
+	json_t *unlisted;
+	json_t
+	    *denied; /* {CLUSTER: true}: the command wrote a deny rule there */
+};
+
+/* It lasts as long as the command's session, which points to it. */
+struct change {
+	/* Room for what the command will submit: all zeroes at first, but for
+	 * --force. */
+	struct ca_admin commands[SESSION_COMMANDS];
+	struct change_outcome outcome;
+	struct change_reach reach;
+	/* session_submit also saves what it sends in this file; or NULL. */
+	const char *copy_to;
+	struct draft *draft; /* waits for an approval request; or NULL */
+	struct buf optional; /* Signed bytes: see order_optional.h */
+	/* The last session_submit failed, but others may have it done: what its
+	 * order speaks of must stay. */
+	bool ordered;
+	/* The command has more to do once its approval request is applied, and
+	 * does that when it is run again. */
+	bool repeats;
+	/* Adds to the draft what else the open root key should sign. */
+	void (*with_root_key)(struct session *s);
+};
+
+/* Sets a->change.  Errors: E_NOMEM. */
+enum code change_open(struct cli_args *a,
+    void (*with_root_key)(struct session *s), struct err *e) MUST_CHECK;
+void change_close(struct cli_args *a); /* also if none is open */
+
+/* Sign the commands as one envelope and have it applied.  E_STALE: trust has
+ * changed since this session saw it; cli_main begins the command anew.  look:
+ * the command that shows whether it was ("quorate cluster list").  *index may
+ * be NULL. E_TIMEOUT: nobody knows yet, or one node alone says so; the text
+ * says how to find out. */
+enum code session_submit(struct session *s, const struct ca_admin *commands,
+    size_t n, const char *look, uint64_t *index, struct err *e) MUST_CHECK;
+
+/* As session_submit, for a command that signs more afterwards.  Where the
+ * policy needs several signatures, it returns E_OK with the commands in
+ * the draft (draft.h), and the command must end with session_submit or
+ * session_settle. */
+enum code session_stage(struct session *s, const struct ca_admin *commands,
+    size_t n, const char *look, uint64_t *index, struct err *e) MUST_CHECK;
+/* E_OK: all that was staged is applied.  Otherwise as order_put(). */
+enum code session_settle(struct session *s, struct err *e) MUST_CHECK;
+/* Would a command of that kind become an approval request? */
+bool session_needs_approval(struct session *s, enum ca_admin_kind kind);
+/* As ca_level_check(), for the Signed bytes of those commands. */
+enum code session_check_level(const struct ca_view *v,
+    const struct ca_admin *commands, size_t n, struct span signed_msg,
+    struct err *e) MUST_CHECK;
+
+/* The same of Signed bytes that others may have signed too. */
+enum code session_send(struct session *s, struct span signed_msg,
+    const char *look, uint64_t *index, struct err *e) MUST_CHECK;
+
+#endif

@@ -1,0 +1,594 @@
+/* deliver.c -- Sends a revocation to the log if there is a quorum, and to the
+ * journal of each node that has none.
+ *
+ * Every node gets the same envelope.  The log applies its nonce once, so the
+ * copy in a journal cannot bring back a block that was lifted meanwhile. */
+#include "cli/change/deliver.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/clock.h"
+#include "base/thread.h"
+#include "ca/model/blocks.h"
+#include "cli/change/change.h"
+#include "cli/session/audit.h"
+#include "cli/session/local.h"
+#include "cli/session/survey.h"
+#include "cli/session/view.h"
+#include "cli/term/output.h"
+#include "json/json.h"
+#include "wire/wire.h"
+
+#define POLL_MS 100
+/* A node that has just lost its quorum needs about this long to go offline. */
+#define SETTLE_MS 3000
+
+/* From the least to the most that is known of a node. */
+enum outcome { UNREACHABLE, REFUSED, UNKNOWN, JOURNALED, LOGGED };
+static const char *const outcomes[] = {
+    "unreachable", "refused", "unknown", "journaled", "logged"};
+
+/* An address at which a node may answer. */
+struct target {
+	const char *server;
+	uint64_t node; /* 0: whichever answers */
+	json_t *status;
+	enum outcome outcome;
+	bool silent;     /* it has cost one timeout, and is not asked again */
+	bool unanswered; /* it may have journaled an earlier copy */
+	bool online; /* it has a quorum, and takes commands only for the log */
+	bool blocks; /* as in struct front_journaled */
+	json_t *revoked; /* how many certificates; NULL: it does not say */
+	struct err why;
+};
+
+struct delivery {
+	struct session *s;
+	struct span signed_msg;
+	bool is_lift;
+	uint64_t index;   /* 0: it is not in the log */
+	enum code log_rc; /* E_UNAVAILABLE: it was not proposed */
+	struct err log_why;
+	json_t *members;
+	struct survey_list list;
+	struct target targets[SESSION_SERVERS_MAX];
+	/* The targets' threads set these two, and then post `progress`. */
+	atomic_bool journaled;
+	atomic_size_t finished;
+	platform_semaphore progress;
+};
+
+static void pause_briefly(void)
+{
+	nanosleep(&(struct timespec){0, POLL_MS * 1000000L}, NULL);
+}
+
+/* ---- Before the command ---- */
+
+/* A node that was cut off before the window was turned off still has one. */
+static bool has_window(const json_t *status)
+{
+	const json_t *row;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "members"), i, row)
+	{
+		if (json_is_string(json_object_get(row, "may_issue_until")))
+			return true;
+	}
+	return output_number(json_object_get(status, "offline"), "window_s") >
+	       0;
+}
+
+enum code deliver_begin(struct session *s, struct err *e)
+{
+	struct local_choice c;
+	enum code rc = local_choose_urgent(s, &c, e);
+
+	s->urgent = true;
+	if (rc != E_OK || !has_window(c.status))
+		return rc;
+	rc = session_keep(s, s->change->reach.delivery = json_array(), e);
+	return rc == E_OK && !c.quorum ? local_enter(s, &c, e) : rc;
+}
+
+bool deliver_takes(const struct ca_admin *commands, size_t n)
+{
+	return deliver_revokes(commands, n) || lift_by_ids(commands, n) != NULL;
+}
+
+bool deliver_revokes(const struct ca_admin *commands, size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		if (commands[i].kind != CA_ADMIN_REVOKE)
+			return false;
+	return n > 0;
+}
+
+/* ---- The addresses ---- */
+
+/* It asks no node: the quorum may just have gone. */
+static enum code find_targets(struct delivery *d, struct err *e)
+{
+	const struct ca_view *v = NULL;
+	json_t *view;
+	enum code rc = d->s->trust != NULL
+			   ? ca_replay_view(d->s->trust, &v, e)
+			   : err_set(e, E_NOTFOUND, "no member is known");
+
+	if (rc != E_OK ||
+	    (rc = session_keep(d->s, view = json_view(v), e)) != E_OK)
+		return rc;
+	d->members = view_live(view, "nodes");
+	survey_list_members(&d->list, d->s, v);
+	for (size_t i = 0; i < d->list.n; i++)
+		d->targets[i] = (struct target){
+		    .server = d->list.servers[i], .node = d->list.nodes[i]};
+	return session_keep(
+	    d->s, d->s->change->reach.silent = json_object(), e);
+}
+
+/* ---- One node, on a thread of its own ---- */
+
+static bool get_status(struct client *c, struct target *t)
+{
+	json_t *status;
+
+	if (client_get_json_at(c, 0, "/v1/status", &status, &t->why) != E_OK) {
+		t->silent = t->status == NULL;
+		return false;
+	}
+	if (t->node != 0 && output_number(status, "id") != t->node) {
+		err_set(&t->why, E_CONFLICT, "node %llu answers at %.200s",
+		    (unsigned long long)output_number(status, "id"), t->server);
+		json_decref(status);
+		return false;
+	}
+	json_decref(t->status);
+	t->status = status;
+	t->online = json_is_true(json_object_get(status, "quorum")) &&
+		    !local_is_offline(status);
+	return true;
+}
+
+/* False: the node is not offline, which may change in a moment. */
+static bool post(struct client *c, struct target *t, struct span signed_msg)
+{
+	const struct client_request r = {.method = "POST",
+	    .path = "/v1/offline/revoke",
+	    .type = "application/octet-stream",
+	    .body = signed_msg,
+	    .once = true};
+	json_t *answer;
+	enum code rc = client_json(c, 0, &r, &answer, &t->why);
+
+	if (json_is_true(json_object_get(answer, "journaled")))
+		t->outcome = JOURNALED;
+	else if (rc == E_OK || rc == E_TIMEOUT)
+		t->outcome = UNKNOWN;
+	t->unanswered |= t->outcome == UNKNOWN;
+	json_decref(t->revoked);
+	t->revoked = json_incref(json_object_get(answer, "revoked"));
+	t->blocks = output_number(answer, "blocks") > 0;
+	json_decref(answer);
+	return rc != E_CONFLICT;
+}
+
+/* False: it is worth another try. */
+static bool try_target(
+    struct client *c, struct target *t, const struct delivery *d)
+{
+	if (!get_status(c, t))
+		return true;
+	t->outcome = t->unanswered ? UNKNOWN : REFUSED;
+	if (d->index != 0 && output_number(t->status, "applied") >= d->index) {
+		t->outcome = LOGGED;
+		return true;
+	}
+	if (!t->online) {
+		bool settled = post(c, t, d->signed_msg);
+
+		/* It may have applied the entry before it lost its quorum. */
+		if (!settled && d->log_rc == E_TIMEOUT)
+			t->outcome = UNKNOWN;
+		return settled;
+	}
+	if (d->index != 0) {
+		t->outcome = UNKNOWN;
+		err_set(&t->why, E_UNAVAILABLE,
+		    "it has not applied log index %llu yet",
+		    (unsigned long long)d->index);
+		return false;
+	}
+	t->why = d->log_why;
+	if (d->log_rc == E_TIMEOUT)
+		t->outcome = UNKNOWN;
+	return d->log_rc != E_TIMEOUT;
+}
+
+static bool ask_target(struct client *c, size_t server, void *arg)
+{
+	struct delivery *d = arg;
+	struct target *t = &d->targets[server];
+	uint64_t until_ms = clock_mono_ms() + SETTLE_MS;
+
+	while (!t->silent && t->outcome < JOURNALED && !try_target(c, t, d) &&
+	       clock_mono_ms() < until_ms)
+		pause_briefly();
+	if (t->outcome == JOURNALED)
+		d->journaled = true;
+	d->finished++;
+	platform_semaphore_post(&d->progress);
+	return false;
+}
+
+/* ---- All nodes at once ---- */
+
+static void announce_acceptance(void *arg)
+{
+	struct delivery *d = arg;
+
+	while (d->index == 0 && !d->journaled && d->finished < d->list.n)
+		thread_pause(&d->progress, POLL_MS);
+	if (d->s->change->reach.accepted != NULL &&
+	    (d->index != 0 || d->journaled))
+		d->s->change->reach.accepted(
+		    d->s->change->reach.accepted_arg, d->index);
+}
+
+static enum code ask_targets(struct delivery *d, struct err *e)
+{
+	const struct survey v = {.servers = d->list.servers,
+	    .servers_n = d->list.n,
+	    .ask = ask_target,
+	    .meanwhile = announce_acceptance,
+	    .arg = d};
+	enum code rc;
+
+	d->finished = 0;
+	platform_semaphore_init(&d->progress);
+	rc = survey_run(d->s, &v, e);
+	platform_semaphore_destroy(&d->progress);
+	for (size_t i = 0; i < d->list.n; i++)
+		if (d->targets[i].silent)
+			json_set(d->s->change->reach.silent, d->list.servers[i],
+			    json_true());
+	return rc;
+}
+
+/* ---- The log ---- */
+
+static bool has_nonce(const json_t *act, const uint8_t *nonce)
+{
+	struct ca_entry *en = malloc(sizeof(*en));
+	struct wire_memory *mem = NULL;
+	struct ca_trust_entry t;
+	struct buf raw = {0};
+	bool same = en != NULL &&
+		    json_entry_read(act, &t, &raw, NULL) == E_OK &&
+		    wire_entry_decode(t.raw, en, &mem, NULL) == E_OK &&
+		    en->kind == CA_ADMIN &&
+		    memcmp(en->u.admin.nonce, nonce, CA_NONCE_LEN) == 0;
+
+	wire_free(mem);
+	buf_free(&raw);
+	free(en);
+	return same;
+}
+
+/* A file is submitted again for a node that was not reached the first time.
+ * The log then refuses it as a replay, which must not end the delivery. */
+static void find_in_log(struct delivery *d)
+{
+	struct ca_envelope *env = malloc(sizeof(*env));
+	json_t *acts = json_array(), *act, *found = NULL;
+	struct wire_memory *mem = NULL;
+	size_t i;
+
+	if (env != NULL &&
+	    wire_envelope_decode(d->signed_msg, env, &mem, NULL) == E_OK &&
+	    fetch_acts(d->s, acts, NULL) == E_OK)
+		json_array_foreach(acts, i, act)
+		{
+			if (has_nonce(act, env->nonce))
+				found = act;
+		}
+	if (found != NULL &&
+	    find_envelope(d->s, env, &d->index, NULL) == E_OK) {
+		d->log_rc = E_OK;
+		d->s->change->outcome.replayed = true;
+		d->s->change->outcome.revoked = output_number(found, "revoked");
+	}
+	wire_free(mem);
+	json_decref(acts);
+	free(env);
+}
+
+static void send_to_log(struct delivery *d, const char *look)
+{
+	d->log_rc =
+	    session_send(d->s, d->signed_msg, look, &d->index, &d->log_why);
+	if (d->log_rc != E_OK)
+		d->index = 0;
+	if (d->log_rc == E_CONFLICT)
+		find_in_log(d);
+}
+
+/* None of the session's servers had a quorum, but another member may. */
+static enum code try_other_side(
+    struct delivery *d, const char *look, struct err *e)
+{
+	const char *server = NULL;
+	enum code rc;
+
+	for (size_t i = 0; server == NULL && i < d->list.n; i++)
+		if (d->targets[i].online)
+			server = d->targets[i].server;
+	if (server == NULL)
+		return E_OK;
+	if ((rc = session_use(d->s, &server, 1, e)) != E_OK)
+		return rc;
+	d->s->local = NULL;
+	d->s->asked = false;
+	send_to_log(d, look);
+	return ask_targets(d, e);
+}
+
+/* An offline node refuses an envelope that it has applied from the log. */
+static enum code try_as_repeat(struct delivery *d, struct err *e)
+{
+	bool conflict = false;
+
+	for (size_t i = 0; i < d->list.n; i++)
+		conflict |= d->targets[i].outcome == REFUSED &&
+			    d->targets[i].why.code == E_CONFLICT;
+	if (conflict)
+		find_in_log(d);
+	return d->index != 0 ? ask_targets(d, e) : E_OK;
+}
+
+/* ---- A row for each member ---- */
+
+static const json_t *member_in(const json_t *status, uint64_t node)
+{
+	const json_t *row;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "members"), i, row)
+	{
+		if (output_number(row, "id") == node)
+			return row;
+	}
+	return NULL;
+}
+
+/* An answer at the member's own address outranks one that claims its ID. */
+static struct target *target_of(struct delivery *d, uint64_t node)
+{
+	struct target *best = NULL;
+
+	for (size_t i = 0; i < d->list.n; i++) {
+		struct target *t = &d->targets[i];
+
+		if (t->node != node && output_number(t->status, "id") != node)
+			continue;
+		if (best == NULL ||
+		    (best->outcome == UNREACHABLE && t->status != NULL))
+			best = t;
+	}
+	return best;
+}
+
+/* A node that cannot be reached from here may still follow the log. */
+static bool has_applied(struct delivery *d, uint64_t node)
+{
+	uint64_t until_ms = clock_mono_ms() + SETTLE_MS;
+	bool applied, heard;
+
+	do {
+		const json_t *member;
+		json_t *status;
+
+		if (client_get_json(
+			d->s->client, "/v1/status", &status, NULL) != E_OK)
+			return false;
+		member = member_in(status, node);
+		applied = output_number(member, "applied") >= d->index;
+		heard = json_is_true(json_object_get(member, "reachable"));
+		json_decref(status);
+		if (!applied && heard)
+			pause_briefly();
+	} while (!applied && heard && clock_mono_ms() < until_ms);
+	return applied;
+}
+
+/* The latest end of its window that any node knows of; NULL: it has none. */
+static const char *window_end(const struct delivery *d, uint64_t node)
+{
+	const char *latest = "";
+
+	for (size_t i = 0; i < d->list.n; i++) {
+		const char *until = output_string(
+		    member_in(d->targets[i].status, node), "may_issue_until");
+
+		if (strcmp(until, latest) > 0)
+			latest = until;
+	}
+	return latest[0] != '\0' ? latest : NULL;
+}
+
+/* Then no window limits those nodes, and they do not know of the revocation. */
+static bool others_may_have_quorum(struct delivery *d)
+{
+	size_t voters = 0, away = 0, i;
+	const json_t *row;
+
+	json_array_foreach(d->members, i, row)
+	{
+		const struct target *t = target_of(d, output_number(row, "id"));
+
+		if (strcmp(output_string(row, "member"), "voter") != 0)
+			continue;
+		voters++;
+		away += t == NULL || t->status == NULL || t->online;
+	}
+	return d->index == 0 && away > voters / 2;
+}
+
+static json_t *row_of(struct delivery *d, const json_t *member)
+{
+	uint64_t node = output_number(member, "id");
+	const struct target *t = target_of(d, node);
+	enum outcome outcome = t != NULL ? t->outcome : UNREACHABLE;
+	const char *why = t != NULL ? t->why.text : "it has no API address";
+	json_t *o = json_object();
+	const char *until;
+	bool in_force, unlimited;
+
+	if (outcome == UNREACHABLE && d->index != 0 && has_applied(d, node))
+		outcome = LOGGED;
+	in_force = outcome == LOGGED ||
+		   (outcome == JOURNALED && t->blocks != d->is_lift);
+	unlimited = outcome < JOURNALED &&
+		    (outcome == UNREACHABLE || t->online) &&
+		    others_may_have_quorum(d);
+	until =
+	    in_force || unlimited || d->is_lift ? NULL : window_end(d, node);
+	json_set(o, "id", json_u64(node));
+	json_set(o, "cluster", json_string(output_string(member, "cluster")));
+	json_set(o, "outcome", json_string(outcomes[outcome]));
+	json_set(o, "in_force", json_boolean(in_force));
+	if (outcome == JOURNALED && t->revoked != NULL)
+		json_set(o, "revoked", json_incref(t->revoked));
+	json_set(o, "may_issue_until",
+	    until != NULL ? json_string(until) : json_null());
+	json_set(o, "may_have_quorum", json_boolean(unlimited));
+	json_set(o, "why",
+	    outcome < JOURNALED ? json_span(span_str(why)) : json_null());
+	return o;
+}
+
+static enum code add_rows(struct delivery *d, struct err *e)
+{
+	const json_t *member;
+	size_t i;
+
+	json_array_foreach(d->members, i, member)
+	{
+		json_t *row = row_of(d, member);
+		bool failed = json_failed(row);
+
+		if (json_array_append_new(d->s->change->reach.delivery, row) !=
+			0 ||
+		    failed)
+			return err_nomem(e);
+	}
+	return E_OK;
+}
+
+/* ---- All of it ---- */
+
+static const char *noun(const struct delivery *d)
+{
+	return d->is_lift ? "lift" : "revocation";
+}
+
+/* An offline node needs no quorum, so its refusal is the cause.  E_CONFLICT
+ * only says that the node is not offline. */
+static const char *cause(const struct delivery *d)
+{
+	for (size_t i = 0; d->log_rc == E_UNAVAILABLE && i < d->list.n; i++)
+		if (d->targets[i].outcome == REFUSED &&
+		    d->targets[i].why.code != E_CONFLICT &&
+		    d->targets[i].why.code != E_UNAVAILABLE)
+			return d->targets[i].why.text;
+	return d->log_why.text;
+}
+
+static enum code verdict(const struct delivery *d, struct err *e)
+{
+	const json_t *rows = d->s->change->reach.delivery;
+
+	if (d->log_rc == E_OK)
+		return E_OK;
+	if (d->log_rc == E_TIMEOUT)
+		return err_set(e, E_TIMEOUT, "%s", d->log_why.text);
+	if (output_find(rows, "outcome", outcomes[JOURNALED]) != NULL)
+		return E_OK;
+	if (output_find(rows, "outcome", outcomes[UNKNOWN]) != NULL)
+		return err_set(e, E_TIMEOUT,
+		    "outcome unknown: no node confirmed the %s; check "
+		    "each with `quorate audit --server NODE`",
+		    noun(d));
+	return err_set(e, d->log_rc, "nothing is %s or journaled: %s",
+	    d->is_lift ? "lifted" : "revoked", cause(d));
+}
+
+static enum code deliver(struct delivery *d, const char *look, struct err *e)
+{
+	enum code rc;
+
+	d->log_rc = err_set(&d->log_why, E_UNAVAILABLE,
+	    "there is no quorum (see docs/runbooks/no-quorum.md)");
+	if (d->s->local == NULL)
+		send_to_log(d, look);
+	/* A serial that the log lacks may be in a journal.  Any other refusal
+	 * would be repeated at the merge. */
+	if (d->log_rc != E_OK && d->log_rc != E_UNAVAILABLE &&
+	    d->log_rc != E_TIMEOUT && d->log_rc != E_NOTFOUND)
+		return err_set(e, d->log_rc, "%s", d->log_why.text);
+	rc = find_targets(d, e);
+	if (rc == E_OK)
+		rc = ask_targets(d, e);
+	if (rc == E_OK && d->s->local != NULL)
+		rc = try_other_side(d, look, e);
+	if (rc == E_OK && d->s->local != NULL && d->index == 0)
+		rc = try_as_repeat(d, e);
+	if (rc == E_OK)
+		rc = add_rows(d, e);
+	if (rc == E_OK)
+		return verdict(d, e);
+	return err_wrap(e, rc,
+	    "the %s is %s, and may not have reached every node", noun(d),
+	    d->index != 0 ? "logged" : "not known to be logged");
+}
+
+static bool is_lift(struct span signed_msg)
+{
+	struct wire_memory *mem = NULL;
+	struct ca_envelope env;
+	bool lift =
+	    wire_envelope_decode(signed_msg, &env, &mem, NULL) == E_OK &&
+	    lift_by_ids(env.commands, env.commands_n) != NULL;
+
+	wire_free(mem);
+	return lift;
+}
+
+enum code deliver_send(struct session *s, struct span signed_msg,
+    const char *look, uint64_t *index, struct err *e)
+{
+	struct delivery *d = calloc(1, sizeof(*d));
+	enum code rc;
+
+	buf_clear(&s->change->reach.delivered);
+	if (d == NULL ||
+	    !buf_add_span(&s->change->reach.delivered, signed_msg)) {
+		free(d);
+		return err_nomem(e);
+	}
+	d->s = s;
+	d->signed_msg = signed_msg;
+	d->is_lift = is_lift(signed_msg);
+	rc = deliver(d, look, e);
+	if (index != NULL)
+		*index = d->index;
+	for (size_t i = 0; i < d->list.n; i++) {
+		json_decref(d->targets[i].status);
+		json_decref(d->targets[i].revoked);
+	}
+	free(d);
+	return rc;
+}

@@ -1,0 +1,40 @@
+/* deliver.h -- Takes one signed revocation or lift to every node, because with
+ * an offline window a node that is cut off from the log keeps issuing. */
+#ifndef QUORATE_CLI_DELIVER_H
+#define QUORATE_CLI_DELIVER_H
+
+#include "cli/session/session.h"
+
+/* Call it before a revocation is prepared.  If a node may issue offline, it
+ * sets s->change->reach.delivery, and without a quorum it also does
+ * local_enter().  Otherwise the session behaves as it did. */
+enum code deliver_begin(struct session *s, struct err *e) MUST_CHECK;
+
+/* Does an offline node accept these commands? */
+bool deliver_takes(const struct ca_admin *commands, size_t n);
+/* Are they all revocations? */
+bool deliver_revokes(const struct ca_admin *commands, size_t n);
+
+/* As session_send(), and then to each node that the log did not reach.  It adds
+ * a row for each node to s->change->reach.delivery (docs/how-to/revoke.md has
+ * the fields). E_OK with *index 0: it is not logged, and at least one node has
+ * journaled it. After an error the rows, if there are any, are still worth
+ * printing. */
+enum code deliver_send(struct session *s, struct span signed_msg,
+    const char *look, uint64_t *index, struct err *e) MUST_CHECK;
+
+/* ---- deliver_report.c ---- */
+
+/* Does s->change->reach.delivery have that outcome for the node? */
+bool deliver_outcome_is(
+    const struct session *s, uint64_t node, const char *outcome);
+/* What happened at each node, and what did not.  If all have applied it from
+ * the log, only with --verbose. */
+void deliver_print(FILE *f, const struct session *s);
+/* The most certificates that it newly revoked at any node that journaled it. */
+uint64_t deliver_revoked(const struct session *s);
+/* Prints the JSON of a revocation that is journaled and not logged. */
+enum code deliver_pack_unlogged(
+    struct cli_args *a, const struct session *s, struct err *e) MUST_CHECK;
+
+#endif

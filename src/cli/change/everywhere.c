@@ -1,0 +1,286 @@
+#include "cli/change/everywhere.h"
+
+#include <string.h>
+
+#include "base/clock.h"
+#include "cli/term/output.h"
+#include "cli/term/terminal.h"
+#include "cli/change/unlisted.h"
+#include "cli/session/view.h"
+
+#define NAMED_MAX 20
+
+enum code everywhere_client(
+    const struct session *s, json_t *view, struct client **out, struct err *e)
+{
+	static char names[SESSION_SERVERS_MAX][300];
+	const char *servers[SESSION_SERVERS_MAX];
+	json_t *nodes = view_live(view, "nodes"), *row;
+	size_t i, n = 0;
+
+	json_array_foreach(nodes, i, row)
+	{
+		if (n < SESSION_SERVERS_MAX &&
+		    view_node_server(row, names[n], sizeof(names[0]))) {
+			servers[n] = names[n];
+			n++;
+		}
+	}
+	return session_client(s, servers, n, 0, out, e);
+}
+
+static bool issuer_revoked(json_t *view, const char *key_id)
+{
+	const json_t *row =
+	    output_find(json_object_get(view, "issuers"), "key_id", key_id);
+
+	return strcmp(output_string(row, "state"), "revoked") == 0;
+}
+
+bool everywhere_is_out(json_t *view, uint64_t index, enum everywhere_what what)
+{
+	bool has_dir = json_is_integer(json_object_get(view, "published"));
+	json_t *row;
+	size_t i;
+
+	if (output_number(view, "applied") < index)
+		return false;
+	if (what == EVERYWHERE_ROOTS)
+		return !has_dir || output_number(view, "published") >= index;
+	json_array_foreach(json_object_get(view, "crls"), i, row)
+	{
+		uint64_t dirty = output_number(row, "dirty_index");
+		const char *issuer = output_string(row, "issuer");
+
+		if ((dirty < index && what == EVERYWHERE_CRLS) ||
+		    issuer_revoked(view, issuer) ||
+		    unlisted_for_good(view, issuer))
+			continue;
+		if (output_number(row, "content_index") <
+			(dirty < index ? dirty : index) ||
+		    output_number(row, "entries") >= CA_CRL_ROWS_MAX ||
+		    (has_dir && output_number(view, "published") <
+				    output_number(row, "signed_index")))
+			return false;
+	}
+	return true;
+}
+
+/* 1.0 has no `lacking`.  Its alarm tells that it leaves a mesh to another CA.
+ * False: it does not answer, or memory is short. */
+static bool add_lacking_1_0(struct client *c, size_t server, json_t *found)
+{
+	json_t *status, *row;
+	bool ok = true;
+	char name[80];
+	size_t i;
+
+	if (client_get_json_at(c, server, "/v1/status", &status, NULL) != E_OK)
+		return false;
+	snprintf(
+	    name, sizeof(name), "%.63s/*", output_string(status, "cluster"));
+	json_array_foreach(json_object_get(status, "alarms"), i, row)
+	{
+		if (json_is_string(row) &&
+		    strstr(json_string_value(row), "migrate plan") != NULL)
+			ok = json_object_set_new(
+				 found, name, json_string("other_ca")) == 0;
+	}
+	json_decref(status);
+	return ok;
+}
+
+/* found: from names to reasons.  False: memory is short. */
+static bool add_lacking(
+    const json_t *lacking, enum everywhere_what what, json_t *found)
+{
+	const char *key = what == EVERYWHERE_ROOTS ? "roots" : "crls";
+	json_t *why = json_object_get(json_object_get(lacking, "why"), key);
+
+	return !json_is_object(why) || json_object_update(found, why) == 0;
+}
+
+static bool node_is_out(struct client *c, size_t server, uint64_t index,
+    enum everywhere_what what, json_t *found, struct backlog *left)
+{
+	json_t *view;
+	bool out =
+	    client_get_json_at(c, server, "/v1/view", &view, NULL) == E_OK &&
+	    everywhere_is_out(view, index, what);
+
+	if (!out)
+		left->objects += output_number(view, "objects_behind");
+	if (out && json_object_get(view, "lacking") != NULL)
+		out =
+		    add_lacking(json_object_get(view, "lacking"), what, found);
+	else if (out && what != EVERYWHERE_ROOTS &&
+		 json_is_integer(json_object_get(view, "published")))
+		out = add_lacking_1_0(c, server, found);
+	json_decref(view);
+	return out;
+}
+
+/* The last row is for a reason of a later release. */
+static const struct reason {
+	const char *word, *unit, *text;
+} reasons[] = {
+    {"protocols_only", "cluster",
+	"Its node serves enrollment protocols only, and writes nothing for a "
+	"mesh."},
+    {"other_ca", "cluster",
+	"Its mesh trusts another CA (`quorate status` shows what to do)."},
+    {"migrating", "cluster",
+	"Its mesh is migrating from another CA (`quorate migrate plan` shows "
+	"the remaining steps)."},
+    {"none_selected", "cluster",
+	"Its node's selectors and exclusions leave no namespace."},
+    {"outdated", "cluster", "Another program distributes older ones there."},
+    {"refused", "namespace",
+	"Each refuses the ConfigMap (`quorate status` shows why)."},
+    {"excluded", "namespace",
+	"Each is excluded and still has an old ConfigMap."},
+    {"overwritten", "namespace",
+	"Another program keeps overwriting the ConfigMap (`quorate status` "
+	"names it)."},
+    {"other_node", "namespace",
+	"Each has another node's CRLs, which a node without a quorum does not "
+	"replace."},
+    {NULL, "place", "`quorate status` shows why."}};
+
+static const struct reason *reason_of(const json_t *word)
+{
+	const struct reason *r = reasons;
+
+	while (r->word != NULL &&
+	       !(json_is_string(word) &&
+		   strcmp(r->word, json_string_value(word)) == 0))
+		r++;
+	return r;
+}
+
+static void warn_reason(
+    FILE *f, json_t *found, const struct reason *r, enum everywhere_what what)
+{
+	const char *name;
+	size_t n = 0, shown = 0;
+	json_t *word;
+
+	json_object_foreach(found, name, word)
+	{
+		n += reason_of(word) == r;
+	}
+	if (n == 0)
+		return;
+	fprintf(f, "quorate: warning: the current %s did not reach %zu %s%s: ",
+	    what == EVERYWHERE_ROOTS ? "roots" : "CRLs", n, r->unit,
+	    n == 1 ? "" : "s");
+	json_object_foreach(found, name, word)
+	{
+		if (reason_of(word) != r || shown == NAMED_MAX)
+			continue;
+		fputs(shown++ > 0 ? ", " : "", f);
+		output_text(f, name);
+	}
+	if (n > shown)
+		fprintf(f, " and %zu more", n - shown);
+	fprintf(f, ". %s\n", r->text);
+}
+
+/* A rotation that went on would cut off every workload of a cluster whose roots
+ * are outdated. */
+static enum code report_lacking(FILE *f, json_t *found,
+    enum everywhere_what what, const char *done, json_t *lacking, struct err *e)
+{
+	enum code rc = E_OK;
+	const char *name;
+	json_t *word;
+
+	for (size_t i = 0; i < sizeof(reasons) / sizeof(reasons[0]); i++)
+		warn_reason(f, found, &reasons[i], what);
+	json_object_foreach(found, name, word)
+	{
+		const char *known = reason_of(word)->word;
+
+		if (json_array_append_new(lacking, json_string(name)) != 0)
+			return err_nomem(e);
+		if (known != NULL && strcmp(known, "outdated") == 0)
+			rc = err_set(e, E_CONFLICT,
+			    "%s, but %.70s lacks a root: give the output of "
+			    "`quorate bundle` to the program that distributes "
+			    "its roots (for istio-csr, as rootCAFile), and "
+			    "wait until its workloads have renewed",
+			    done, name);
+	}
+	return rc;
+}
+
+static enum code name_missing(struct client *c, const bool *published,
+    unsigned waited_s, const char *done, struct err *e)
+{
+	struct buf names;
+	enum code rc;
+
+	buf_init(&names);
+	for (size_t i = 0; i < client_servers(c); i++)
+		if (!published[i])
+			buf_printf(&names, "%s%s", names.len > 0 ? ", " : "",
+			    client_server_name(c, i));
+	rc = err_set(e, E_UNAVAILABLE,
+	    "%s, but after %u s these nodes have not published it or are "
+	    "unreachable: %.*s; `quorate status` shows why",
+	    done, waited_s, (int)names.len, (const char *)names.p);
+	buf_free(&names);
+	return rc;
+}
+
+enum code everywhere_wait_lacking(struct session *s, uint64_t index,
+    enum everywhere_what what, struct patience *p, const char *done,
+    json_t *lacking, struct err *e)
+{
+	struct backlog left;
+	bool published[SESSION_SERVERS_MAX] = {false};
+	struct client *c = NULL;
+	size_t missing;
+	json_t *view, *found;
+	enum code rc = session_view(s, &view, e);
+
+	if (rc != E_OK || (rc = everywhere_client(s, view, &c, e)) != E_OK)
+		return rc;
+	found = json_object();
+	if (found == NULL) {
+		client_close(c);
+		return err_nomem(e);
+	}
+	do {
+		missing = 0;
+		left = (struct backlog){0};
+		for (size_t i = 0; i < client_servers(c); i++) {
+			published[i] = published[i] || node_is_out(c, i, index,
+							   what, found, &left);
+			missing += !published[i];
+		}
+	} while (missing > 0 && patience_wait(p, left, s->err));
+	terminal_waited();
+	rc = report_lacking(s->err, found, what, done, lacking, e);
+	json_decref(found);
+	if (missing > 0)
+		rc = name_missing(c, published, patience_spent_s(p), done, e);
+	client_close(c);
+	return rc;
+}
+
+enum code everywhere_wait(struct session *s, uint64_t index,
+    enum everywhere_what what, unsigned patience_s, const char *done,
+    struct err *e)
+{
+	json_t *lacking = json_array();
+	struct patience p;
+	enum code rc;
+
+	if (lacking == NULL)
+		return err_nomem(e);
+	patience_begin(&p, s->args, patience_s, clock_mono_ms());
+	rc = everywhere_wait_lacking(s, index, what, &p, done, lacking, e);
+	json_decref(lacking);
+	return rc;
+}

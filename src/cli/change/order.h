@@ -1,0 +1,36 @@
+/* order.h -- where policy wants the signatures of several administrators, an
+ * order waits for them in a file. */
+#ifndef QUORATE_CLI_ORDER_H
+#define QUORATE_CLI_ORDER_H
+
+#include "cli/change/order_file.h"
+#include "cli/session/session.h"
+
+/* How long they have. */
+#define ORDER_LIFE_MS (CA_ENVELOPE_LIFE_MAX_MS - 3600000) /* clocks differ */
+
+/* Signed bytes with the first signature, into s->change->copy_to or a new file
+ * of the current folder. next: as in struct order_blocks.  Never E_OK: the text
+ * says where it is, and what comes next.  Sets s->change->ordered if it is
+ * there. */
+enum code order_put(struct session *s, struct span signed_msg, struct span next,
+    uint32_t wanted, struct err *e) MUST_CHECK;
+/* Only the file, with what `submit` is to do afterwards.  Sets name, unless the
+ * file is s->change->copy_to. */
+enum code order_write(const struct session *s, struct order_blocks b,
+    char name[ORDER_NAME_MAX], struct err *e) MUST_CHECK;
+
+/* What a requester keeps in their operator directory, if that is writable.
+ * Under a request's nonce, order_put() keeps the command line to repeat, unless
+ * it holds a PIN. */
+void order_note_put(
+    const struct session *s, const uint8_t id[CA_NONCE_LEN], struct span note);
+/* Appends it.  False: there is none. */
+bool order_note_get(
+    const struct session *s, const uint8_t id[CA_NONCE_LEN], struct buf *out);
+
+/* Creates a file that `quorate submit` takes.  Errors: as fs_create(). */
+enum code order_save(
+    const char *path, struct span signed_msg, struct err *e) MUST_CHECK;
+
+#endif

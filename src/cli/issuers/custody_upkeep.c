@@ -1,0 +1,306 @@
+/* custody_upkeep.c -- Gives the shared issuers that exist what they lack: a
+ * recovery key, the wrapping key of a holder that was absent, or a first holder
+ * after the loss of all others. */
+#include "cli/issuers/custody.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/text.h"
+#include "ca/apply/shared.h"
+#include "cli/change/change.h"
+#include "cli/change/recovery.h"
+#include "cli/change/revoked_file.h"
+#include "cli/term/output.h"
+
+#define WAIT_MS 10000
+#define PAUSE_MS 50
+
+json_t *custody_row(const json_t *view, const struct ca_issuer *is)
+{
+	char key_id[2 * CA_KEY_ID_LEN + 1];
+
+	hex_encode(key_id, is->key_id, CA_KEY_ID_LEN);
+	return output_find(json_object_get(view, "issuers"), "key_id", key_id);
+}
+
+static bool has_any(const json_t *row, const char *list)
+{
+	return json_array_size(json_object_get(row, list)) > 0;
+}
+
+static bool has_current_copy(const json_t *row)
+{
+	return json_is_true(json_object_get(
+	    json_array_get(json_object_get(row, "recovery_copies"), 0),
+	    "current"));
+}
+
+bool custody_is_held(
+    const struct ca_view *v, const struct ca_issuer *is, const json_t *row)
+{
+	return has_any(row, "holders") ||
+	       ca_node_has_doors(ca_view_node(v, ca_custody_of(v, is)->first));
+}
+
+/* ---- What is due ---- */
+
+typedef bool test_fn(
+    const struct ca_view *v, const struct ca_issuer *is, const json_t *row);
+
+static bool is_due(
+    const struct ca_view *v, const struct ca_issuer *is, const json_t *row)
+{
+	const struct ca_custody *c = ca_custody_of(v, is);
+
+	if (!custody_is_held(v, is, row))
+		return has_any(row, "recovery_copies");
+	return ca_custody_missed(v, c) != 0 || !ca_custody_is_current(v, c);
+}
+
+static bool is_awaited(
+    const struct ca_view *v, const struct ca_issuer *is, const json_t *row)
+{
+	/* An earlier key whose HSM is gone must not fail its successor. */
+	if (ca_custody_of(v, is)->hsm && !has_any(row, "holders") &&
+	    is != ca_shared_newest(v, clock_unix_ms() / 1000))
+		return false;
+	return custody_is_held(v, is, row) &&
+	       ca_custody_is_current(v, ca_custody_of(v, is)) &&
+	       !(has_any(row, "holders") && has_current_copy(row));
+}
+
+static bool has_only_earlier_copies(
+    const struct ca_view *v, const struct ca_issuer *is, const json_t *row)
+{
+	(void)v;
+	(void)is;
+	return has_any(row, "recovery_copies") && !has_current_copy(row);
+}
+
+static enum code any(
+    struct session *s, test_fn *test, bool *found, struct err *e)
+{
+	const struct ca_view *v;
+	json_t *view;
+	enum code rc = session_trust(s, &v, e);
+
+	*found = false;
+	if (rc != E_OK || v->level < CA_LEVEL_1_2 ||
+	    (rc = session_get(s, "/v1/view", &view, e)) != E_OK)
+		return rc;
+	for (size_t i = 0; i < v->issuers_n; i++)
+		*found |=
+		    recovery_is_shared(&v->issuers[i]) &&
+		    test(v, &v->issuers[i], custody_row(view, &v->issuers[i]));
+	return E_OK;
+}
+
+enum code custody_is_due(struct session *s, bool *due, struct err *e)
+{
+	return any(s, is_due, due, e);
+}
+
+enum code custody_wait(struct session *s, struct err *e)
+{
+	uint64_t until_ms = clock_mono_ms() + WAIT_MS;
+	bool waits;
+	enum code rc;
+
+	while ((rc = any(s, is_awaited, &waits, e)) == E_OK && waits) {
+		if (clock_mono_ms() > until_ms)
+			return err_set(e, E_UNAVAILABLE,
+			    "the change is logged, but a shared issuer has no "
+			    "holder or no recovery copy yet: start its "
+			    "holders, and see quorate status");
+		usleep(PAUSE_MS * 1000);
+	}
+	return rc;
+}
+
+enum code custody_check_last_root(struct session *s, struct err *e)
+{
+	bool needed;
+	enum code rc = any(s, has_only_earlier_copies, &needed, e);
+
+	if (rc == E_OK && needed && custody_wait(s, NULL) == E_OK)
+		rc = any(s, has_only_earlier_copies, &needed, e);
+	if (rc != E_OK || !needed)
+		return rc;
+	return err_set(e, E_CONFLICT,
+	    "a shared issuer has a recovery copy only for the previous root "
+	    "key, which this step deletes. Start or remove its holders and run "
+	    "quorate issuer share, or revoke it; quorate status names it");
+}
+
+/* ---- Repairs ---- */
+
+static const struct ca_node *first_holder(
+    const struct ca_view *v, const struct ca_custody *c)
+{
+	for (size_t i = 0; i < v->nodes_n; i++)
+		if (ca_custody_reaches(c, &v->nodes[i]) &&
+		    ca_share_may_go_to(
+			v, v->nodes[i].id, clock_unix_ms() / 1000))
+			return &v->nodes[i];
+	return NULL;
+}
+
+static enum code stage(struct session *s, const struct ca_view *v,
+    struct custody *c, struct err *e)
+{
+	struct ca_admin command;
+	enum code rc = custody_sign(c, v, s->root_key, &command, e);
+
+	return rc == E_OK
+		   ? session_stage(s, &command, 1, "quorate status", NULL, e)
+		   : rc;
+}
+
+/* To --holders, if that is given. */
+static enum code move(const struct session *s, const struct ca_view *v,
+    struct ca_custody *c, struct err *e)
+{
+	struct ca_custody wanted;
+	enum code rc = custody_wanted(s->args, v, &wanted, e);
+
+	if (cli_value(s->args, "--holders") != NULL) {
+		memcpy(c->clusters, wanted.clusters, sizeof(c->clusters));
+		c->clusters_n = wanted.clusters_n;
+	}
+	return rc;
+}
+
+/* E_DENIED: a recovery has undone its revocation, so its key must stay lost. */
+static enum code check_never_revoked(const struct session *s,
+    const struct ca_view *v, const struct ca_issuer *is, struct err *e)
+{
+	char key_id[2 * CA_KEY_ID_LEN + 1];
+	json_t *acts = json_array();
+	enum code rc = revoked_file_recall(s->dir, v, acts, e);
+
+	hex_encode(key_id, is->key_id, CA_KEY_ID_LEN);
+	if (rc == E_OK && revoked_among(acts, is))
+		rc = err_set(e, E_DENIED,
+		    "the shared issuer was revoked before the recovery, so its "
+		    "key is not opened; revoke it again first: quorate issuer "
+		    "revoke %s",
+		    key_id);
+	json_decref(acts);
+	return rc;
+}
+
+static enum code repair(struct session *s, const struct ca_view *v,
+    const struct ca_issuer *is, const json_t *row, struct recovery_key *key,
+    size_t *n, struct err *e)
+{
+	const json_t *copies = json_object_get(row, "recovery_copies");
+	const struct ca_custody *was = ca_custody_of(v, is);
+	/* --holders also passes over a first holder that cannot open it. */
+	bool lost = cli_value(s->args, "--holders") != NULL
+			? !has_any(row, "holders")
+			: !custody_is_held(v, is, row);
+	bool renamed;
+	struct custody c;
+	enum code rc;
+
+	if (lost && json_array_size(copies) == 0)
+		return E_OK;
+	if (lost && (rc = check_never_revoked(s, v, is, e)) != E_OK)
+		return rc == E_DENIED && cli_flag(s->args, "--rotate") ? E_OK
+								       : rc;
+	custody_read(&c, v, is);
+	if ((lost && (rc = move(s, v, &c.is, e)) != E_OK) ||
+	    (rc = custody_ask_wraps(s, v, &c, e)) != E_OK)
+		return rc;
+	if (lost && !custody_recover(s, s->root_key, key, copies, is, &c,
+			first_holder(v, &c.is)))
+		return E_OK;
+	renamed = custody_name_recovery(s, v, &c) &&
+		  !(ca_custody_is_current(v, was) &&
+		      span_eq(was->recovery, c.is.recovery));
+	if (!lost && !renamed && c.is.wraps.len == was->wraps.len)
+		return E_OK;
+	++*n;
+	return stage(s, v, &c, e);
+}
+
+enum code custody_repair(struct session *s, size_t *n, struct err *e)
+{
+	struct recovery_key key = {0};
+	const struct ca_view *v;
+	json_t *view;
+	enum code rc = session_get(s, "/v1/view", &view, e);
+
+	if (rc == E_OK)
+		rc = session_trust(s, &v, e);
+	for (size_t i = 0;
+	     rc == E_OK && v->level >= CA_LEVEL_1_2 && i < v->issuers_n; i++) {
+		const struct ca_issuer *is = &v->issuers[i];
+
+		if (recovery_is_shared(is) &&
+		    (rc = repair(
+			 s, v, is, custody_row(view, is), &key, n, e)) == E_OK)
+			rc = session_trust(s, &v, e);
+	}
+	OPENSSL_cleanse(&key, sizeof(key));
+	return rc;
+}
+
+enum code custody_move_earlier(struct session *s, struct err *e)
+{
+	const struct ca_view *v;
+	enum code rc = session_trust(s, &v, e);
+
+	for (size_t i = 0; rc == E_OK && i < v->issuers_n; i++) {
+		const struct ca_issuer *is = &v->issuers[i];
+		struct custody c;
+
+		custody_read(&c, v, is);
+		/* No key leaves an HSM, and the new holders may have none. */
+		if (!recovery_is_shared(is) || c.is.hsm ||
+		    (rc = move(s, v, &c.is, e)) != E_OK ||
+		    custody_is_same(v, &c.is, ca_custody_of(v, is)))
+			continue;
+		if ((rc = custody_ask_wraps(s, v, &c, e)) == E_OK &&
+		    (rc = stage(s, v, &c, e)) == E_OK)
+			rc = session_trust(s, &v, e);
+	}
+	return rc;
+}
+
+static bool root_has_changed(const struct ca_view *v)
+{
+	for (size_t i = 0; i < v->issuers_n; i++) {
+		const struct ca_custody *c = ca_custody_of(v, &v->issuers[i]);
+
+		if (recovery_is_shared(&v->issuers[i]) && c->recovery.len > 0 &&
+		    !ca_custody_is_current(v, c))
+			return true;
+	}
+	return false;
+}
+
+void custody_follow(struct session *s)
+{
+	const struct ca_view *v;
+	struct err e = {0};
+	size_t n = 0;
+
+	if (s->root_key == NULL || session_trust(s, &v, &e) != E_OK ||
+	    !root_has_changed(v))
+		return;
+	(void)fputs("The previous root key, if it was a file, still opens the "
+		    "shared issuers' "
+		    "keys in any backup. If it has leaked, run quorate issuer "
+		    "share --rotate, and revoke the earlier issuers.\n",
+	    s->err);
+	if (custody_repair(s, &n, &e) == E_OK &&
+	    (s->change->draft != NULL || custody_wait(s, &e) == E_OK))
+		return;
+	(void)err_wrap(&e, e.code,
+	    "warning: run quorate issuer share; a shared issuer has no "
+	    "recovery copy for the new root");
+	output_error(s->err, e.text);
+}
