@@ -2,9 +2,11 @@
 
 #include <string.h>
 
+#include "cli/approval/review.h"
 #include "cli/change/change.h"
 #include "cli/guess.h"
 #include "cli/help.h"
+#include "cli/session/view.h"
 #include "cli/term/output.h"
 #include "cli/term/period.h"
 #include "cli/keys/pkcs11.h"
@@ -12,6 +14,7 @@
 #include "cli/change/order_optional.h"
 #include "cli/session/session.h"
 #include "cli/issuers/successors.h"
+#include "json/json.h"
 
 const struct cli_family cli_families[] = {
     {cli_status, TASK_DAILY,
@@ -190,13 +193,14 @@ int cli_exit_of(enum code rc)
 				 : EXIT_FAILED;
 }
 
-static void print_failure(FILE *f, const struct err *e)
+static int failure(FILE *f, enum code rc, const struct err *e)
 {
 	const char *cause = pkcs11_sign_failure();
 
 	if (cause != NULL && strstr(e->text, cause) == NULL)
 		output_error(f, cause);
 	output_error(f, e->text);
+	return cli_exit_of(rc);
 }
 
 static int usage_error(
@@ -229,22 +233,48 @@ static void follow_up(struct session *s)
 	session_follow(s);
 }
 
+/* Without a quorum, a mistyped name would otherwise show only afterwards. */
+static void tell_unknown_operand(const struct cli_args *a)
+{
+	const struct ca_view *v;
+	struct err why;
+	json_t *view;
+
+	if (a->command->names == NULL || a->operands_n == 0 ||
+	    a->session->trust == NULL ||
+	    ca_replay_view(a->session->trust, &v, NULL) != E_OK ||
+	    (view = json_view(v)) == NULL)
+		return;
+	if (view_check_name(view, a->command->names, a->operands[0], &why) ==
+	    E_NOTFOUND) {
+		err_wrap(&why, E_NOTFOUND,
+		    "as far as this operator directory knows");
+		output_error(a->err, why.text);
+	}
+	json_decref(view);
+}
+
 #define RETRIES 10
 
 /* Where another operator was faster, a command looks again and decides again:
  * so each time with a new session, which has seen nothing. */
 static enum code run(struct cli_args *a, struct err *e)
 {
+	static const struct change_steps steps = {
+	    .review = review_own, .with_root_key = successors_sign};
 	enum code rc = E_STALE;
 
 	period_warn(a);
 	for (int i = 0; rc == E_STALE && i <= RETRIES; i++) {
-		if ((rc = change_open(a, successors_sign, e)) == E_OK)
+		output_restart();
+		if ((rc = change_open(a, &steps, e)) == E_OK)
 			rc = a->command->run(a, e);
 		if (rc == E_OK && a->session != NULL)
 			follow_up(a->session);
-		if (rc == E_UNAVAILABLE && a->session != NULL)
+		if (rc == E_UNAVAILABLE && a->session != NULL) {
 			session_suggest_root(a->session, e);
+			tell_unknown_operand(a);
+		}
 		if (a->session != NULL && a->session->doubt.text[0] != '\0')
 			output_error(a->err, a->session->doubt.text);
 		session_close(a->session);
@@ -313,7 +343,7 @@ int cli_main(int argc, char **argv, FILE *out, FILE *errf)
 	struct cli_args a = {.out = out, .err = errf};
 	const struct cli_command *family = NULL;
 	struct err e = {0};
-	int used = argc;
+	int used = argc, status = EXIT_DONE;
 	enum code rc;
 
 	if (asks_for_version(argc, argv)) {
@@ -346,8 +376,9 @@ int cli_main(int argc, char **argv, FILE *out, FILE *errf)
 	if (rc == E_OK)
 		rc = run(&a, &e);
 	if (rc == E_INVAL && strncmp(e.text, "usage: ", 7) == 0)
-		return usage_error(&a, family, &e);
-	if (rc != E_OK)
-		print_failure(errf, &e);
-	return rc == E_OK ? flushed(&a, a.exit) : cli_exit_of(rc);
+		status = usage_error(&a, family, &e);
+	else if (rc != E_OK)
+		status = failure(errf, rc, &e);
+	output_end();
+	return rc == E_OK ? flushed(&a, a.exit) : status;
 }

@@ -69,6 +69,9 @@ struct cli_command {
 	const char *page;    /* of the manual, from the top of the repository */
 	struct cli_example examples[CLI_EXAMPLES_MAX]; /* at least one */
 	const char *exits[CLI_EXITS]; /* where a status has a special meaning */
+	/* The list of the view, such as "clusters", that must have its first
+	 * operand; or NULL. */
+	const char *names;
 };
 
 /* How many examples it has. */

@@ -156,6 +156,7 @@ struct front_end { /* what ends by the clock */
 	uint64_t node;                     /* 0: no node's */
 	uint64_t at_s;                     /* Unix time */
 	bool soon;                         /* there is an alarm */
+	bool other_chain; /* of a corporate chain that is not the active one */
 };
 
 #define FRONT_ENDS_MAX 128

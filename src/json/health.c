@@ -255,7 +255,14 @@ static void judge_healthy(const struct verdict *v)
 {
 	size_t n = v->f->reachable;
 
-	if (n == 1) {
+	if (v->f->not_asked > 0) {
+		judge(v, HEALTHY, "Healthy",
+		    "certificates are being issued, but %zu of the %zu nodes "
+		    "did "
+		    "not answer this command",
+		    v->f->not_asked, n);
+		put(v, "text", "The nodes reach each other.");
+	} else if (n == 1) {
 		judge(v, HEALTHY, "Healthy",
 		    "its only node is issuing certificates");
 		put(v, "text", "The only node is issuing certificates.");

@@ -135,7 +135,7 @@ static bool has_corporate_anchor(const json_t *status)
 static bool stops_mesh(const json_t *status, const json_t *end)
 {
 	return has(end, "what", "root") ||
-	       (has_corporate_anchor(status) &&
+	       (has_corporate_anchor(status) && !says(end, "other_chain") &&
 		   (has(end, "what", "corporate CRL") ||
 		       has(end, "what", "corporate CA certificate") ||
 		       has(end, "what", "subordinate certificate")));
@@ -175,21 +175,22 @@ bool health_facts_read(struct health_facts *out, const json_t *status)
 	const json_t *offline = json_object_get(status, "offline");
 	const json_t *cut_off = json_object_get(status, "cut_off");
 
-	*out =
-	    (struct health_facts){.trust_domain = text(status, "trust_domain"),
-		.cluster = text(status, "cluster"),
-		.issuing_why = text(status, "issuing_why"),
-		.id = (unsigned long long)number(status, "id"),
-		.quorum = says(status, "quorum"),
-		.split_brain = says(status, "split_brain"),
-		.removed =
-		    json_array_size(json_object_get(status, "removed_by")) > 0,
-		.has_window = number(offline, "window_s") > 0,
-		.offline_since = text(offline, "since"),
-		.offline_closes = text(offline, "closes"),
-		.cut_off = (size_t)number(cut_off, "workloads"),
-		.cut_off_first = text(cut_off, "first"),
-		.cut_off_until = text(cut_off, "until")};
+	*out = (struct health_facts){
+	    .trust_domain = text(status, "trust_domain"),
+	    .cluster = text(status, "cluster"),
+	    .issuing_why = text(status, "issuing_why"),
+	    .id = (unsigned long long)number(status, "id"),
+	    .quorum = says(status, "quorum"),
+	    .split_brain = says(status, "split_brain"),
+	    .removed =
+		json_array_size(json_object_get(status, "removed_by")) > 0,
+	    .not_asked = json_array_size(json_object_get(status, "not_asked")),
+	    .has_window = number(offline, "window_s") > 0,
+	    .offline_since = text(offline, "since"),
+	    .offline_closes = text(offline, "closes"),
+	    .cut_off = (size_t)number(cut_off, "workloads"),
+	    .cut_off_first = text(cut_off, "first"),
+	    .cut_off_until = text(cut_off, "until")};
 	read_alarms(out, status);
 	read_expiry(out, status);
 	read_held(out, status);

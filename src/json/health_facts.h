@@ -27,6 +27,7 @@ struct health_facts {
 	bool quorum, split_brain, removed, any_issues, has_window;
 	const char *offline_since, *offline_closes; /* RFC 3339 */
 	size_t voters, reachable;
+	size_t not_asked; /* reachable nodes that the command did not hear */
 	struct health_nodes away; /* voters that are not reachable */
 	struct health_nodes idle; /* reachable, and meant to issue */
 	size_t alarms;

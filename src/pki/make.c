@@ -215,6 +215,17 @@ enum code issuer_cert_make(struct buf *der, const struct issuer_plan *p,
 	return rc;
 }
 
+static void keep_constraints(struct buf *more, const struct ca_cert *of)
+{
+	struct ext x;
+
+	if (of->name_constraints.len == 0)
+		return;
+	x = ext_begin(more, OID_NAME_CONSTRAINTS, true);
+	buf_add_span(more, of->name_constraints);
+	ext_end(more, x);
+}
+
 enum code issuer_cert_again(struct buf *der, const struct issuer_plan *p,
     struct span issuer_cert, struct err *e)
 {
@@ -233,12 +244,7 @@ enum code issuer_cert_again(struct buf *der, const struct issuer_plan *p,
 		    "not permit the subject of issuer %.*s; replace it, then "
 		    "run this again",
 		    SPAN_ARG(p->cluster));
-	if (was.name_constraints.len > 0) {
-		struct ext x = ext_begin(&more, OID_NAME_CONSTRAINTS, true);
-
-		buf_add_span(&more, was.name_constraints);
-		ext_end(&more, x);
-	}
+	keep_constraints(&more, &was);
 	rc = sign_issuer(der,
 	    (struct plan){.head = {.serial = span_of(serial, sizeof(serial)),
 			      .subject = was.subject,
@@ -248,6 +254,57 @@ enum code issuer_cert_again(struct buf *der, const struct issuer_plan *p,
 		.pathlen = was.pathlen,
 		.key_id = was.subject_key_id},
 	    &more, p, &root, e);
+	buf_free(&more);
+	return rc;
+}
+
+/* What put_exts() writes after the four that every CA has. */
+static struct span further_exts(const struct ca_cert *c)
+{
+	struct span rest = c->extensions;
+	struct ext_read x;
+
+	for (int i = 0; i < 4; i++)
+		(void)ext_take(&rest, &x);
+	return rest;
+}
+
+static const char *difference(const struct issuer_plan *p,
+    const struct ca_cert *c, struct span more, bool fresh)
+{
+	if (!issuer_name_permitted(c->subject, p))
+		return "the corporate chain does not permit its subject";
+	if (fresh && p->end_s != 0 && c->not_after_s > p->end_s)
+		return "it outlives the corporate chain";
+	if (fresh && c->pathlen != ((p->flags & PKI_DELEGATES) != 0))
+		return "the profiles need another path length";
+	return span_eq(further_exts(c), more)
+		   ? NULL
+		   : "the policy gives issuers other extensions";
+}
+
+enum code issuer_cert_check(const struct issuer_plan *p,
+    struct span issuer_cert, bool fresh, struct err *e)
+{
+	struct ca_cert root, c;
+	struct buf more = {0};
+	const char *why;
+	enum code rc;
+
+	if ((rc = ca_cert_read(p->root_cert, &root, e)) != E_OK ||
+	    (rc = ca_cert_read(issuer_cert, &c, e)) != E_OK)
+		return rc;
+	if (fresh)
+		issuer_constraints_put(&more, p);
+	else
+		keep_constraints(&more, &c);
+	rc = issuer_exts_put(&more, p, root.key_id, c.subject_key_id.p, e);
+	if (rc == E_OK &&
+	    (why = difference(p, &c, buf_span(&more), fresh)) != NULL)
+		rc = err_set(e, E_CONFLICT,
+		    "the certificate for issuer %.*s is out of date, because "
+		    "%s: run the original command again",
+		    SPAN_ARG(p->cluster), why);
 	buf_free(&more);
 	return rc;
 }

@@ -111,7 +111,7 @@ static enum code after_command(
 		    (unsigned long long)c->u.set_node.id);
 	if (c->kind == CA_ADMIN_SET_NODE && c->u.set_node.removed) {
 		member_removed_wait(&w->removed, w->s);
-		member_removed_print(w->words, &w->removed, w->index);
+		member_removed_print(w->words, w->s, &w->removed, w->index);
 		member_removed_json(w->json, &w->removed);
 	}
 	if (c->kind == CA_ADMIN_REVOKE_ISSUER && !w->warned) {

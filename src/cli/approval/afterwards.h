@@ -9,6 +9,7 @@
 struct afterwards {
 	struct session *s;
 	const struct request *r;
+	json_t *asked;  /* see asked.h */
 	uint64_t index; /* of the request's last entry */
 	bool wait;      /* until every node publishes the change */
 	bool strict;    /* `submit` has --wait itself, and exits as the command

@@ -4,7 +4,6 @@
 #include "ca/apply/address.h"
 #include "ca/apply/offline.h"
 #include "ca/apply/rebase.h"
-#include "ca/apply/upgrade.h"
 #include "cli/change/address.h"
 #include "cli/change/deliver.h"
 #include "cli/session/local.h"
@@ -144,24 +143,42 @@ static enum code check(struct request *r, struct session *s, struct err *e)
 	return err_set(e, rc, "%s; run the original command again", why);
 }
 
-/* A finalization depends on the members' confirmations, which are not here. */
-bool request_is_in_effect(const struct request *r, const struct session *s)
+struct checks request_checks(const struct request *r, unsigned wait_s)
 {
 	const struct ca_envelope *env = request_envelope(r);
+
+	return (struct checks){.commands = env->commands,
+	    .n = env->commands_n,
+	    .decided_on = env->chain,
+	    .rotates = span_eq_str(order_file_repeats(&r->file), "root rotate"),
+	    .wait_s = wait_s};
+}
+
+enum code request_check(
+    struct request *r, struct session *s, struct checks *k, struct err *e)
+{
+	enum code rc = checks_run(s, k, e);
+	const struct ca_view *v;
+	enum code loaded = ca_replay_view(s->trust, &v, rc == E_OK ? e : NULL);
+
+	if (loaded == E_OK)
+		r->v = v;
+	return rc != E_OK ? rc : loaded;
+}
+
+bool request_is_in_effect(const struct request *r, const struct session *s)
+{
+	const struct checks k = request_checks(r, 0);
 	struct ca_replay *copy = NULL;
 	bool changes = false;
 	struct err why;
 	enum code rc;
 
-	if (r->logged || r->file.parts_n > 1 || request_is_recovery(r) ||
-	    !ca_changes_trust(env->commands[0].kind) || ca_is_finalize(env))
+	if (r->logged || r->file.parts_n > 1 || request_is_recovery(r))
 		return false;
-	if ((rc = ca_replay_copy(&copy, s->trust, &why)) == E_OK) {
-		ca_replay_advance(copy, clock_unix_ms());
-		ca_replay_rebase(copy, env->chain);
-	}
-	for (size_t i = 0; rc == E_OK && !changes && i < env->commands_n; i++)
-		rc = ca_replay_effect(copy, &env->commands[i], &changes, &why);
+	rc = checks_copy_trust(&copy, s, &k, &why);
+	for (size_t i = 0; rc == E_OK && !changes && i < k.n; i++)
+		rc = ca_replay_effect(copy, &k.commands[i], &changes, &why);
 	ca_replay_close(copy);
 	return rc == E_OK && !changes;
 }
@@ -172,7 +189,8 @@ static enum code ask_nodes(struct request *r, struct session *s, struct err *e)
 	const struct ca_address *to = ca_address_in(env);
 	enum code rc = E_OK;
 
-	/* Only these two can be signed and submitted without a quorum. */
+	/* Only these two and an isolation can be signed and submitted without a
+	 * quorum. */
 	if (to != NULL)
 		rc = address_connect(s,
 		    to->api_addresses_n > 0 ? to->api_addresses[0] : SPAN_EMPTY,
@@ -183,7 +201,9 @@ static enum code ask_nodes(struct request *r, struct session *s, struct err *e)
 		(to != NULL || s->args->command == cli_sign ? local_warn
 							    : local_check)(s);
 	if (rc == E_OK)
-		rc = session_trust(s, &r->v, e);
+		rc = (env->commands[0].kind == CA_ADMIN_SHUN
+			  ? session_known
+			  : session_trust)(s, &r->v, e);
 	return rc == E_OK ? check(r, s, e) : rc;
 }
 

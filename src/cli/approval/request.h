@@ -3,6 +3,7 @@
 #ifndef QUORATE_CLI_APPROVAL_REQUEST_H
 #define QUORATE_CLI_APPROVAL_REQUEST_H
 
+#include "cli/approval/checks.h"
 #include "cli/session/audit.h"
 #include "cli/change/order_file.h"
 #include "cli/change/recovery.h"
@@ -35,6 +36,10 @@ const struct ca_envelope *request_envelope(const struct request *r);
 bool request_is_recovery(const struct request *r);
 /* How many signatures the policy needs for it now. */
 uint32_t request_wanted(const struct request *r);
+struct checks request_checks(const struct request *r, unsigned wait_s);
+/* As checks_run().  It renews r->v, also after an error. */
+enum code request_check(struct request *r, struct session *s, struct checks *k,
+    struct err *e) MUST_CHECK;
 /* Would it leave the trust configuration as it is?  False if that is unknown,
  * and for commands that change something else. */
 bool request_is_in_effect(const struct request *r, const struct session *s);

@@ -1,223 +1,77 @@
 #include "cli/approval/review.h"
 
-#include "base/clock.h"
-#include "ca/apply/oversight.h"
-#include "ca/apply/rebase.h"
-#include "ca/apply/upgrade.h"
-#include "ca/model/scopes.h"
-#include "cli/approval/recheck.h"
+#include <stdlib.h>
+#include <string.h>
+
+#include "cli/approval/asked.h"
 #include "cli/certs/cutoff.h"
 #include "cli/certs/revoke_answer.h"
-#include "cli/certs/target.h"
+#include "cli/change/change.h"
+#include "cli/change/signers.h"
 #include "cli/policy/changes.h"
 #include "cli/roots/rotation.h"
-#include "cli/change/replaced.h"
-#include "cli/change/signers.h"
 #include "cli/term/output.h"
 #include "cli/term/terminal.h"
-#include "pki/foreign/upstream_crl.h"
-
-/* ---- Who asks for what ---- */
-
-static void name_issuer(
-    struct buf *out, const struct ca_view *v, const uint8_t *key_id)
-{
-	const struct ca_issuer *is = ca_view_issuer(v, key_id);
-	const struct ca_node *n = is != NULL ? ca_view_node(v, is->node) : NULL;
-
-	if (n != NULL)
-		buf_printf(out, "the issuer of node %llu (cluster %.*s%s)",
-		    (unsigned long long)n->id, SPAN_ARG(n->cluster),
-		    n->removed ? ", removed" : ", still a member");
-	else if (is != NULL)
-		buf_printf(out, "the issuer %.*s", SPAN_ARG(is->name));
-	else
-		buf_add_str(out, "an unknown issuer");
-}
-
-static void name_object(struct buf *out, const char *kind, struct span name,
-    bool exists, bool removed)
-{
-	buf_printf(out, "%s %s %.*s",
-	    removed  ? "remove"
-	    : exists ? "change"
-		     : "add",
-	    kind, SPAN_ARG(name));
-}
-
-/* False: it has no words of its own, or only comes along with another. */
-static bool name_trust_change(
-    struct buf *out, const struct ca_view *v, const struct ca_admin *c)
-{
-	switch (c->kind) {
-	case CA_ADMIN_SET_POLICY:
-		buf_add_str(
-		    out, ca_signatures_lowered(&v->policy, &c->u.set_policy)
-			     ? "lower a signature count"
-			     : "change the policy");
-		return true;
-	case CA_ADMIN_SET_CLUSTER:
-		name_object(out, "cluster", c->u.set_cluster.name,
-		    ca_view_cluster(v, c->u.set_cluster.name) != NULL,
-		    c->u.set_cluster.removed);
-		return true;
-	case CA_ADMIN_SET_PROFILE:
-		name_object(out, "profile", c->u.set_profile.name,
-		    ca_view_profile(v, c->u.set_profile.name) != NULL,
-		    c->u.set_profile.removed);
-		return true;
-	case CA_ADMIN_SET_OPERATOR:
-		name_object(out, "operator", c->u.set_operator.name,
-		    ca_view_operator(v, c->u.set_operator.spki) != NULL,
-		    c->u.set_operator.removed);
-		if (!c->u.set_operator.removed &&
-		    (c->u.set_operator.roles & CA_ROLE_ADMIN) != 0)
-			buf_add_str(out, ", as an administrator");
-		return true;
-	case CA_ADMIN_SET_NODE:
-		buf_printf(out, "%s node %llu (cluster %.*s)",
-		    c->u.set_node.removed ? "remove" : "admit",
-		    (unsigned long long)c->u.set_node.id,
-		    SPAN_ARG(c->u.set_node.cluster));
-		return true;
-	case CA_ADMIN_REVOKE_ISSUER:
-		buf_add_str(out, "revoke ");
-		name_issuer(out, v, c->u.revoke_issuer.issuer);
-		buf_add_str(out, ", which cannot be undone");
-		return true;
-	case CA_ADMIN_ADD_ISSUER:
-		if (c->u.add_issuer.node == CA_NODE_SHARED)
-			buf_add_str(out, "certify a shared issuer");
-		else
-			buf_printf(out, "certify issuers for node %llu",
-			    (unsigned long long)c->u.add_issuer.node);
-		return true;
-	case CA_ADMIN_RETIRE_ISSUER:
-		buf_add_str(out, "retire ");
-		name_issuer(out, v, c->u.retire_issuer);
-		return true;
-	default: return false;
-	}
-}
-
-static void name_next_root(struct buf *out, const struct ca_bundle *b)
-{
-	struct pki_summary cert;
-
-	pki_cert_summary(b->certs[0], &cert);
-	buf_printf(out, "trust the new root \"%s\"", cert.name);
-	if (b->upstream.certs_n > 0) {
-		pki_cert_summary(
-		    b->upstream.certs[b->upstream.certs_n - 1], &cert);
-		buf_printf(out, ", under the corporate root \"%s\"", cert.name);
-	}
-}
-
-static void name_revocation(struct buf *out, const struct ca_admin *c)
-{
-	const struct ca_revoke *r = &c->u.revoke;
-
-	buf_add_str(out, c->kind == CA_ADMIN_LIFT_BLOCK ? "lift the block of "
-			 : scope_is_kind(r->by)         ? "block "
-			 : r->by == CA_REVOKE_MANY
-			     ? "revoke the certificates of "
-			 : r->by == CA_REVOKE_SERIAL ? "revoke "
-						     : "revoke and block ");
-	target_name(out, r);
-}
-
-static bool name_change(
-    struct buf *out, const struct ca_view *v, const struct ca_admin *c)
-{
-	const struct ca_bundle *b = &c->u.set_trust_bundle;
-
-	if (c->kind == CA_ADMIN_SET_ROOT)
-		buf_add_str(out, "make the new root the active one");
-	else if (rotation_is_ended_by(v, c))
-		buf_add_str(out, "stop trusting the previous root");
-	else if (c->kind == CA_ADMIN_SET_TRUST_BUNDLE &&
-		 b->of == CA_BUNDLE_NEXT && b->certs_n > 0)
-		name_next_root(out, b);
-	else if (c->kind == CA_ADMIN_REVOKE || c->kind == CA_ADMIN_LIFT_BLOCK)
-		name_revocation(out, c);
-	else
-		return name_trust_change(out, v, c);
-	return true;
-}
-
-/* Each different sentence once, so that none can hide behind the first. */
-static void print_asked(FILE *f, const struct request *r)
-{
-	json_t *said = json_object();
-	size_t unnamed = 0;
-
-	for (size_t k = 0; k < r->file.parts_n; k++) {
-		const struct ca_envelope *env = &r->file.parts[k].env;
-
-		for (size_t i = 0; i < env->commands_n; i++) {
-			struct buf what = {0};
-
-			if (!name_change(&what, r->v, &env->commands[i]) ||
-			    !buf_add_u8(&what, 0)) {
-				unnamed++;
-			} else if (json_object_get(said, (char *)what.p) ==
-				   NULL) {
-				(void)fprintf(f, "%s asks to ", r->requester);
-				output_text(f, (const char *)what.p);
-				(void)fputs(".\n", f);
-				json_set(said, (char *)what.p, json_true());
-			}
-			buf_free(&what);
-		}
-	}
-	if (unnamed > 0)
-		(void)fprintf(f,
-		    "%s asks for %zu %schange%s, in the table below.\n",
-		    r->requester, unnamed,
-		    json_object_size(said) > 0 ? "more " : "",
-		    unnamed == 1 ? "" : "s");
-	json_decref(said);
-}
 
 /* ---- Former and new values ---- */
 
-/* The caller closes *copy.  Errors: the nodes' refusal; E_NOTFOUND for commands
- * that do not change trust. */
-static enum code suppose(struct ca_replay **copy, const struct session *s,
-    const struct ca_envelope *env, struct err *e)
-{
-	enum code rc =
-	    ca_changes_trust(env->commands[0].kind) && !ca_is_finalize(env)
-		? ca_replay_copy(copy, s->trust, e)
-		: E_NOTFOUND;
-
-	if (rc == E_OK) {
-		ca_replay_advance(*copy, clock_unix_ms());
-		ca_replay_rebase(*copy, env->chain);
-	}
-	for (size_t i = 0; rc == E_OK && i < env->commands_n; i++)
-		rc = ca_replay_suppose(*copy, &env->commands[i], e);
-	return rc;
-}
-
-/* False: they are not known, or there are none. */
-static bool print_values(FILE *f, struct session *s, const struct request *r)
+/* As sentences, which are the session's.  NULL: they are not known. */
+static json_t *values_of(struct session *s, const struct checks *k)
 {
 	struct ca_replay *copy = NULL;
 	json_t *lines = json_array();
-	const struct ca_view *after;
+	const struct ca_view *was, *is;
 	struct err why;
-	size_t n = 0;
+	enum code rc = session_keep(s, lines, &why);
 
-	if (suppose(&copy, s, request_envelope(r), &why) == E_OK &&
-	    ca_replay_view(copy, &after, &why) == E_OK &&
-	    changes_add(lines, r->v, after, &why) == E_OK)
-		n = json_array_size(lines);
-	if (n > 0)
-		changes_print(f, lines);
+	if (rc == E_OK)
+		rc = checks_copy_trust(&copy, s, k, &why);
+	for (size_t i = 0; rc == E_OK && i < k->n; i++)
+		rc = ca_replay_suppose(copy, &k->commands[i], &why);
+	if (rc == E_OK && (rc = ca_replay_view(s->trust, &was, &why)) == E_OK &&
+	    (rc = ca_replay_view(copy, &is, &why)) == E_OK)
+		rc = changes_add(lines, was, is, &why);
 	ca_replay_close(copy);
-	json_decref(lines);
-	return n > 0;
+	return rc == E_OK ? lines : NULL;
+}
+
+/* ---- The requester ---- */
+
+static bool is_root_rotate(const struct cli_command *c)
+{
+	return c->verb != NULL && strcmp(c->family, "root") == 0 &&
+	       strcmp(c->verb, "rotate") == 0;
+}
+
+static bool changes_cluster(const struct checks *k)
+{
+	for (size_t i = 0; i < k->n; i++)
+		if (k->commands[i].kind == CA_ADMIN_SET_CLUSTER)
+			return true;
+	return false;
+}
+
+/* A command that needs the root key has said whom it cuts off before it asked
+ * for that. */
+enum code review_own(struct session *s, const struct ca_admin *commands,
+    size_t n, bool for_approval, struct err *e)
+{
+	struct checks k = {.commands = commands,
+	    .n = n,
+	    .rotates = is_root_rotate(s->args->command),
+	    .wait_s = ROTATION_WAIT_S};
+	enum code rc;
+
+	s->change->values = values_of(s, &k);
+	rc = checks_run(s, &k, e);
+	if (rc == E_OK && for_approval &&
+	    json_array_size(s->change->values) > 0) {
+		(void)fputs("After approval:\n", output_later(s->err));
+		changes_print(output_later(s->err), s->change->values);
+	}
+	if (rc == E_OK && k.refusal.code == E_OK && changes_cluster(&k))
+		cutoff_tell(s->err, s, commands, n);
+	return rc;
 }
 
 /* ---- What it would do now ---- */
@@ -229,27 +83,68 @@ static void print_reason(FILE *f, const char *intro, const struct err *why)
 	(void)fputs(".\n", f);
 }
 
-/* Tries it without --force, to say what that overrides. */
-static void print_forced(FILE *f, struct session *s, struct request *r)
+/* As request_check(), with the nodes' own refusal as an error.  Without a
+ * quorum nothing that can be signed needs the other nodes. */
+static enum code try_out(
+    struct session *s, struct request *r, struct checks *k, struct err *why)
+{
+	enum code rc = request_check(r, s, k, why);
+
+	if (rc != E_OK || k->refusal.code != E_DENIED)
+		return rc;
+	*why = k->refusal;
+	return E_DENIED;
+}
+
+/* The same without its warnings, which the signer has seen. */
+static enum code try_quietly(
+    struct session *s, struct request *r, struct checks *k, struct err *why)
+{
+	const struct cli_args *args = s->args;
+	struct cli_args quiet = *args;
+	char *unused = NULL;
+	size_t size;
+	enum code rc;
+
+	if ((quiet.err = open_memstream(&unused, &size)) == NULL)
+		return err_nomem(why);
+	s->args = &quiet;
+	s->err = quiet.err;
+	rc = try_out(s, r, k, why);
+	s->args = args;
+	s->err = args->err;
+	(void)fclose(quiet.err);
+	free(unused);
+	return rc;
+}
+
+/* Tries it with every check, to say what --force or `root withdraw` skips.  No
+ * signature covers which command wrote the request. */
+static void print_skipped(FILE *f, struct session *s, struct request *r)
 {
 	const struct ca_envelope *env = request_envelope(r);
-	bool forced[CA_LONG_BATCH_MAX], any = false;
-	struct ca_replay *copy = NULL;
+	bool forced[CA_LONG_BATCH_MAX], any = false, ends = false;
+	struct checks k = request_checks(r, 0);
 	struct err why = {0};
 	enum code rc = E_OK;
 
 	for (size_t i = 0; i < env->commands_n; i++) {
 		any |= forced[i] = env->commands[i].force;
+		ends |= rotation_is_ended_by(r->v, &env->commands[i]);
 		env->commands[i].force = false;
 	}
-	if (any && (rc = suppose(&copy, s, env, &why)) != E_DENIED)
-		rc = s->local == NULL ? recheck(s, r, 0, &why) : E_OK;
-	ca_replay_close(copy);
+	if (any || (ends && !k.rotates)) {
+		k.rotates = true;
+		rc = try_quietly(s, r, &k, &why);
+	}
 	for (size_t i = 0; i < env->commands_n; i++)
 		env->commands[i].force = forced[i];
 	if (rc == E_DENIED || rc == E_CONFLICT || rc == E_UNAVAILABLE)
-		print_reason(
-		    f, "Warning: it has --force, which overrides this: ", &why);
+		print_reason(f,
+		    any ? "Warning: it has --force, which overrides this: "
+			: "Warning: it skips this check of quorate root "
+			  "rotate: ",
+		    &why);
 	else if (any)
 		(void)fputs("Warning: it has --force, which overrides the "
 			    "command's own checks.\n",
@@ -257,13 +152,14 @@ static void print_forced(FILE *f, struct session *s, struct request *r)
 }
 
 /* The signature may still be of use once the state has changed again. */
-static void print_checks(FILE *f, struct session *s, struct request *r)
+void review_warn(FILE *f, struct session *s, struct request *r)
 {
+	struct checks k = request_checks(r, 0);
 	struct err why = {0};
 	enum code rc;
 
 	(void)fflush(f);
-	rc = s->local == NULL ? recheck(s, r, 0, &why) : E_OK;
+	rc = try_out(s, r, &k, &why);
 	if (rc != E_OK && rc != E_STALE)
 		print_reason(
 		    f, "Warning: quorate submit would refuse this now: ", &why);
@@ -352,20 +248,27 @@ void review_print(FILE *f, struct session *s, struct request *r)
 	if (request_is_recovery(r)) {
 		recovery_print_request(f, &r->recovery, s, env);
 	} else {
-		print_asked(f, r);
-		only_policy = print_values(f, s, r) && r->file.parts_n == 1 &&
-			      env->commands_n == 1 &&
-			      env->commands[0].kind == CA_ADMIN_SET_POLICY;
+		struct checks k = request_checks(r, 0);
+		json_t *asked = asked_of(r), *values = values_of(s, &k);
+		char before[CA_NAME_MAX + 16];
+
+		(void)snprintf(
+		    before, sizeof(before), "%s asks to ", r->requester);
+		asked_print(f, before, asked);
+		json_decref(asked);
+		changes_print_values(f, values);
+		only_policy = json_array_size(values) > 0 &&
+			      r->file.parts_n == 1 && k.n == 1 &&
+			      k.commands[0].kind == CA_ADMIN_SET_POLICY;
 		if (only_policy)
 			(void)fputs("Nothing else changes.\n", f);
 		cutoff_tell(f, s, env->commands, env->commands_n);
 		revoke_answer_tell_unblocked(f, env->commands, env->commands_n);
 		if (outdates_backups(r))
 			rotation_warn_backups(f, r->v);
-		print_forced(f, s, r);
-		print_checks(f, s, r);
+		print_skipped(f, s, r);
+		review_warn(f, s, r);
 	}
-	replaced_warn(f, r->v, env->commands, env->commands_n);
 	print_tables(f, s, r, only_policy);
 	print_signers(f, r);
 }

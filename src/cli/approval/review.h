@@ -9,4 +9,12 @@
  * f is no terminal. */
 void review_print(FILE *f, struct session *s, struct request *r);
 
+/* Only the warnings of the checks.  Not for a recovery. */
+void review_warn(FILE *f, struct session *s, struct request *r);
+
+/* The same checks and values for the operator who makes the change, on standard
+ * error: the `review` of struct change_steps. */
+enum code review_own(struct session *s, const struct ca_admin *commands,
+    size_t n, bool for_approval, struct err *e) MUST_CHECK;
+
 #endif

@@ -12,7 +12,6 @@
 #include "cli/approval/review.h"
 #include "cli/certs/revoke_idle.h"
 #include "cli/change/order_optional.h"
-#include "cli/change/replaced.h"
 #include "cli/session/servers_expected.h"
 #include "cli/change/signers.h"
 #include "cli/term/output.h"
@@ -56,7 +55,7 @@ static enum code check_not_postdated(const struct order_file *f, struct err *e)
 
 		if (expires_ms <= clock_unix_ms() + CA_ENVELOPE_LIFE_MAX_MS)
 			continue;
-		time_text_s(until, expires_ms / 1000);
+		(void)time_said(until, expires_ms / 1000);
 		return err_set(e, E_DENIED,
 		    "the approval request is valid until %s, which is more "
 		    "than a day ahead: compare your clock with the "
@@ -214,9 +213,8 @@ static enum code run(struct cli_args *a, struct err *e)
 		rc = check_still_optional(s, &r, path, e);
 	if (rc == E_OK && a->form != FORM_JSON)
 		review_print(a->out, s, &r);
-	else if (rc == E_OK)
-		replaced_warn(a->err, r.v, request_envelope(&r)->commands,
-		    request_envelope(&r)->commands_n);
+	else if (rc == E_OK && !request_is_recovery(&r))
+		review_warn(a->err, s, &r);
 	if (rc == E_OK && yes)
 		rc = add_signature(&r, s, path, real, e);
 	if (rc == E_OK)

@@ -1,12 +1,14 @@
 /* quorate submit: has an approval request applied, and then does what the
  * original command would have done. */
 #include <stdlib.h>
+#include <string.h>
 
 #include "ca/apply/address.h"
 #include "ca/apply/rebase.h"
 #include "cli/change/change.h"
 #include "cli/approval/afterwards.h"
-#include "cli/approval/recheck.h"
+#include "cli/approval/asked.h"
+#include "cli/term/terminal.h"
 #include "cli/certs/enforcement.h"
 #include "cli/certs/lift.h"
 #include "cli/certs/revoke_answer.h"
@@ -183,6 +185,30 @@ static enum code finish_in_json(
 				    : output_pack(a, e, "O", w->json);
 }
 
+/* A revocation and a lift have first lines of their own. */
+static bool is_answered(const struct afterwards *w)
+{
+	enum ca_admin_kind kind = request_envelope(w->r)->commands->kind;
+
+	return kind == CA_ADMIN_REVOKE || kind == CA_ADMIN_LIFT_BLOCK;
+}
+
+static void print_applied(struct cli_args *a, const struct afterwards *w)
+{
+	const char *what;
+	json_t *value;
+	size_t i = 0;
+
+	(void)fprintf(a->out, "The approval request was applied%s. It was to ",
+	    LOGGED_AT(a, w->index));
+	json_object_foreach(w->asked, what, value)
+	{
+		(void)fputs(i++ > 0 ? "; to " : "", a->out);
+		output_text(a->out, what);
+	}
+	(void)fputs(".\n", a->out);
+}
+
 static enum code finish_in_words(
     struct cli_args *a, struct afterwards *w, struct err *e)
 {
@@ -190,9 +216,11 @@ static enum code finish_in_words(
 		(void)fputs(
 		    "This is already in effect, so nothing was logged.\n",
 		    a->out);
-	else
+	else if (is_repeat(w) || is_answered(w))
 		(void)fprintf(a->out, "The approval request was %sapplied%s.\n",
 		    is_repeat(w) ? "already " : "", LOGGED_AT(a, w->index));
+	else
+		print_applied(a, w);
 	deliver_print(a->out, w->s);
 	w->words = a->out;
 	return afterwards_run(w, e);
@@ -272,8 +300,11 @@ static enum code tell(
 		return rc;
 	if (!w->nobody)
 		enforcement_print(a->out, w->s);
-	(void)fputc('\n', a->out);
-	output_table(a->out, w->r->acts, REQUEST_COLUMNS);
+	if (!terminal_is(a->out) || cli_flag(a, "--verbose") ||
+	    json_object_get(w->asked, ASKED_UNNAMED) != NULL) {
+		(void)fputc('\n', a->out);
+		output_table(a->out, w->r->acts, REQUEST_COLUMNS);
+	}
 	return rc;
 }
 
@@ -283,6 +314,7 @@ static enum code submit(struct cli_args *a, struct session *s,
 	struct afterwards w = {.s = s,
 	    .r = r,
 	    .json = json_object(),
+	    .asked = asked_of(r),
 	    .in_effect = request_signatures(r) >= request_wanted(r) &&
 			 request_is_in_effect(r, s),
 	    .strict = cli_value(a, "--wait") != NULL,
@@ -309,6 +341,7 @@ static enum code submit(struct cli_args *a, struct session *s,
 	if (rc == E_OK && !denied)
 		a->exit = EXIT_FAILED;
 	json_decref(w.json);
+	json_decref(w.asked);
 	return rc;
 }
 
@@ -316,6 +349,7 @@ static enum code dispatch(
     struct cli_args *a, struct session *s, struct request *r, struct err *e)
 {
 	const struct order_part *p = &r->file.parts[0];
+	struct checks k = request_checks(r, ROTATION_WAIT_S);
 	enum code rc;
 
 	if (request_is_recovery(r))
@@ -329,8 +363,13 @@ static enum code dispatch(
 	if ((rc = revoke_deny_usage(
 		 s, p->env.commands, p->env.commands_n, e)) != E_OK)
 		return rc;
-	if (!r->logged && (rc = recheck(s, r, ROTATION_WAIT_S, e)) != E_OK)
-		return err_wrap(e, rc, "not submitted");
+	/* After a check that timed out, the outcome is not in doubt. */
+	if (!r->logged && (rc = request_check(r, s, &k, e)) != E_OK)
+		return err_wrap(e, rc == E_TIMEOUT ? E_UNAVAILABLE : rc,
+		    strstr(e->text, "--force") != NULL
+			? "not submitted, because the request was written "
+			  "without --force"
+			: "not submitted");
 	/* A node without a quorum may not know a signer whom the others count.
 	 */
 	if (!r->logged &&

@@ -72,11 +72,15 @@ static enum code print_blocks(
  * table gets this on standard error. */
 static void print_held(const struct cli_args *a, struct session *s)
 {
+	struct err why = {0};
 	json_t *held;
 
-	if (a->form == FORM_TABLE &&
-	    others_held_rules(s, NULL, &held, NULL) == E_OK)
+	if (a->form != FORM_TABLE)
+		return;
+	if (others_held_rules(s, NULL, &held, &why) == E_OK)
 		others_print_held(terminal_is(a->out) ? a->out : a->err, held);
+	else
+		others_tell_unknown(a->err, &why);
 }
 
 static enum code run_list(struct cli_args *a, struct err *e)

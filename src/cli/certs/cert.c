@@ -7,6 +7,8 @@
 #include "base/text.h"
 #include "base/values.h"
 #include "ca/apply/upgrade.h"
+#include "cli/certs/cutoff.h"
+#include "cli/certs/target.h"
 #include "cli/change/change.h"
 #include "cli/certs/cert_pages.h"
 #include "cli/certs/enforcement.h"
@@ -15,6 +17,8 @@
 #include "cli/term/look.h"
 #include "cli/term/output.h"
 #include "cli/term/output_csv.h"
+#include "cli/term/terminal.h"
+#include "json/json.h"
 
 static const struct column rows[] = {
     {"ISSUED (UTC)", "time", AS_TIME},
@@ -347,7 +351,7 @@ static enum code list_issued(struct cli_args *a, struct err *e)
 	struct cert_pages p = {.arg = &csv};
 	struct session *s;
 	bool more = false;
-	json_t *all;
+	json_t *all = NULL;
 	enum code rc = output_csv_form(a, false, e);
 
 	if (rc != E_OK || (rc = cert_filter_read(&p.filter, a, e)) != E_OK ||
@@ -357,6 +361,10 @@ static enum code list_issued(struct cli_args *a, struct err *e)
 	    (rc = session_keep(s, all = json_array(), e)) == E_OK &&
 	    (rc = cert_pages_get(s, &p, &more, all, e)) == E_OK)
 		rc = print_list(a, &p, all, e);
+	if (rc == E_OK && a->form == FORM_TABLE && p.identity.len > 0 &&
+	    json_array_size(all) == 0 && fflush(a->out) == 0)
+		target_tell_nearest(
+		    a->err, s, span_str((const char *)p.identity.p));
 	buf_free(&p.identity);
 	if (rc == E_OK)
 		tell_limits(a, &p, more);
@@ -373,18 +381,51 @@ static enum code run_list(struct cli_args *a, struct err *e)
 
 /* ---- show ---- */
 
+/* For people: the answer, and then only the fields that have a value. */
+static void print_brief(FILE *f, const json_t *cert)
+{
+	struct column used[sizeof(fields) / sizeof(*fields)] = {{0}};
+	const char *state = state_of(cert);
+	char until[MINUTE_SIZE];
+	struct buf who = {0};
+	size_t n = 0;
+
+	cutoff_holder(&who, cert);
+	fprintf(f, "Certificate %.12s of %s %s %s.\n\n",
+	    output_string(cert, "serial"),
+	    who.failed ? "?" : (const char *)who.p,
+	    strcmp(state, "revoked") == 0 ? "is revoked, and expires at"
+	    : strcmp(state, "valid") == 0 ? "is valid until"
+					  : "expired at",
+	    minute_text(until, output_string(cert, "not_after")));
+	for (const struct column *c = fields; c->title != NULL; c++) {
+		const json_t *v = json_object_get(cert, c->field);
+
+		if (json_is_integer(v) ||
+		    json_string_length(v) + json_array_size(v) > 0)
+			used[n++] = *c;
+	}
+	output_fields(f, cert, used);
+	buf_free(&who);
+}
+
 static enum code print_one(struct cli_args *a, json_t *cert, struct err *e)
 {
-	enum code rc;
+	enum code rc = E_OK;
 
 	if (a->form != FORM_TABLE)
 		return output_object(a, cert, fields, e);
 	add_state(cert);
-	rc = output_object(a, cert, fields, e);
+	if (terminal_is(a->out) && !cli_flag(a, "--verbose"))
+		print_brief(a->out, cert);
+	else
+		rc = output_object(a, cert, fields, e);
 	if (rc != E_OK || !is_offline(cert))
 		return rc;
 	fputs("\nIssued offline, without a quorum, at ", a->out);
-	output_text(a->out, output_string(cert, "offline"));
+	fputs(
+	    minute_text((char[MINUTE_SIZE]){0}, output_string(cert, "offline")),
+	    a->out);
 	fputs(json_is_integer(json_object_get(cert, "index"))
 		  ? ", and logged later.\n"
 		  : ".\nIt is in this node's journal, and not yet logged.\n",

@@ -13,6 +13,7 @@
 #include "cli/term/look.h"
 #include "cli/term/output.h"
 #include "json/json.h"
+#include "pki/chain.h"
 
 #define NAMED_MAX 5
 
@@ -20,10 +21,12 @@
 struct reading {
 	struct cutoff *found;
 	const struct ca_revoke *named; /* NULL: all of the selection count */
-	/* For the end of a root: the issuers that go with it, and when the
-	 * others were certified anew. */
+	/* For the end of a root: the issuers that go with it.  Workloads send
+	 * the certificate that their issuer had when they got theirs. */
 	const struct ca_view *dropping;
+	/* With or without that: only certificates from before then count. */
 	uint64_t before_ms;
+	const struct ca_cluster *had, *has; /* for a change of a cluster */
 };
 
 void cutoff_free(struct cutoff *c)
@@ -102,20 +105,51 @@ static bool is_named(const struct ca_revoke *r, const json_t *cert)
 	}
 }
 
-/* Workloads send the certificate that their issuer had when they got theirs. */
-static bool needs_last_root(const struct reading *q, const json_t *cert)
+bool cutoff_is_of_mesh(const json_t *cert)
+{
+	return output_string(cert, "uri")[0] != '\0' &&
+	       json_object_get(cert, "door") == NULL &&
+	       !has(cert, "profile", span_str("node"));
+}
+
+static bool is_under_last_root(const struct reading *q, const json_t *cert)
 {
 	uint8_t key_id[CA_KEY_ID_LEN];
 	const struct ca_issuer *is;
+
+	return hex_decode(key_id, sizeof(key_id), output_string(cert, "issuer"),
+		   NULL) == E_OK &&
+	       (is = ca_view_issuer(q->dropping, key_id)) != NULL &&
+	       is->under_last;
+}
+
+static bool is_older(const json_t *cert, uint64_t than_ms)
+{
 	uint64_t time_ms;
 
-	if (hex_decode(key_id, sizeof(key_id), output_string(cert, "issuer"),
-		NULL) != E_OK ||
-	    (is = ca_view_issuer(q->dropping, key_id)) == NULL)
-		return false;
-	return is->under_last ||
-	       (time_read(json_text(cert, "time"), &time_ms) &&
-		   time_ms < q->before_ms);
+	return time_read(json_text(cert, "time"), &time_ms) &&
+	       time_ms < than_ms;
+}
+
+static bool loses_renewal(const struct reading *q, const json_t *cert)
+{
+	struct span ns = spiffe_namespace_of(json_text(cert, "uri"));
+
+	return ca_namespace_allowed(q->had, ns) &&
+	       (q->has->removed || !ca_namespace_allowed(q->has, ns));
+}
+
+static bool is_affected(const struct reading *q, const json_t *cert)
+{
+	if (q->named != NULL)
+		return is_named(q->named, cert);
+	if (q->dropping != NULL)
+		return is_under_last_root(q, cert) ||
+		       is_older(cert, q->before_ms);
+	if (q->had != NULL)
+		return cutoff_is_of_mesh(cert) && loses_renewal(q, cert);
+	return q->before_ms == 0 ||
+	       (cutoff_is_of_mesh(cert) && is_older(cert, q->before_ms));
 }
 
 static enum code add_holder(struct cutoff *c, const json_t *cert, struct err *e)
@@ -136,9 +170,7 @@ static enum code note(struct reading *q, const json_t *cert, struct err *e)
 {
 	/* A node replaces its own API certificate. */
 	if (has(cert, "profile", span_str("node")) ||
-	    has(cert, "state", span_str("expired")) ||
-	    (q->named != NULL && !is_named(q->named, cert)) ||
-	    (q->dropping != NULL && !needs_last_root(q, cert)))
+	    has(cert, "state", span_str("expired")) || !is_affected(q, cert))
 		return E_OK;
 	if (!certs_is_valid(cert) ||
 	    json_is_true(json_object_get(cert, "issuer_revoked"))) {
@@ -245,10 +277,68 @@ static enum code count_bundle(struct cutoff *out, struct session *s,
 	return read_selection(&q, s, &(struct ca_select){0}, e);
 }
 
+/* Workloads load the roots when they renew. */
+static enum code count_takeover(struct cutoff *out, struct session *s,
+    const struct ca_view *v, struct err *e)
+{
+	const struct ca_bundle *next = ca_view_bundle(v, v->trust_domain);
+	struct span anchors[PKI_ANCHORS_MAX];
+	struct reading q = {.found = out};
+
+	if (next == NULL || next->of != CA_BUNDLE_NEXT ||
+	    pki_anchors(v, anchors) == 1)
+		return E_OK;
+	out->effect = CUTOFF_LACKS_ROOT;
+	q.before_ms = next->changed_ms;
+	return read_selection(&q, s, &(struct ca_select){0}, e);
+}
+
+static bool keeps_namespaces(
+    const struct ca_cluster *had, const struct ca_cluster *has)
+{
+	bool same = !has->removed && had->namespaces_n == has->namespaces_n;
+
+	for (size_t i = 0; same && i < had->namespaces_n; i++)
+		same = span_eq(had->namespaces[i], has->namespaces[i]);
+	return same;
+}
+
+static enum code count_cluster(struct cutoff *out, struct session *s,
+    const struct ca_view *v, const struct ca_cluster *c, struct err *e)
+{
+	struct reading q = {
+	    .found = out, .had = ca_view_cluster(v, c->name), .has = c};
+
+	if (q.had == NULL || q.had->removed || keeps_namespaces(q.had, c))
+		return E_OK;
+	out->effect = CUTOFF_NOT_RENEWED;
+	return read_selection(
+	    &q, s, &(struct ca_select){.cluster = c->name}, e);
+}
+
+static enum code count_change(struct cutoff *out, struct session *s,
+    const struct ca_admin *c, struct err *e)
+{
+	const struct ca_view *v;
+	enum code rc = session_seen(s, &v, e);
+
+	if (rc != E_OK)
+		return rc;
+	switch (c->kind) {
+	case CA_ADMIN_REVOKE_ISSUER:
+		return count_issuer(out, s, v, c->u.revoke_issuer.issuer, e);
+	case CA_ADMIN_SET_TRUST_BUNDLE:
+		return count_bundle(out, s, v, &c->u.set_trust_bundle, e);
+	case CA_ADMIN_SET_ROOT: return count_takeover(out, s, v, e);
+	case CA_ADMIN_SET_CLUSTER:
+		return count_cluster(out, s, v, &c->u.set_cluster, e);
+	default: return E_OK;
+	}
+}
+
 enum code cutoff_count(struct cutoff *out, struct session *s,
     const struct ca_admin *commands, size_t n, struct err *e)
 {
-	const struct ca_view *v = NULL;
 	enum code rc = E_OK;
 
 	*out = (struct cutoff){.holders = json_object(),
@@ -262,13 +352,8 @@ enum code cutoff_count(struct cutoff *out, struct session *s,
 		if (c->kind == CA_ADMIN_REVOKE &&
 		    (out->by_rule || !scope_is_kind(c->u.revoke.by)))
 			rc = count_revocation(out, s, &c->u.revoke, e);
-		else if (c->kind == CA_ADMIN_REVOKE_ISSUER &&
-			 (rc = session_seen(s, &v, e)) == E_OK)
-			rc = count_issuer(
-			    out, s, v, c->u.revoke_issuer.issuer, e);
-		else if (c->kind == CA_ADMIN_SET_TRUST_BUNDLE &&
-			 (rc = session_seen(s, &v, e)) == E_OK)
-			rc = count_bundle(out, s, v, &c->u.set_trust_bundle, e);
+		else if (ca_changes_trust(c->kind))
+			rc = count_change(out, s, c, e);
 	}
 	return rc;
 }
@@ -280,7 +365,7 @@ static int by_name(const void *a, const void *b)
 	return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
-void cutoff_print_holders(FILE *f, const struct cutoff *c, bool all)
+static void print_holders(FILE *f, const struct cutoff *c, bool all)
 {
 	size_t n = json_object_size(c->holders), i = 0;
 	size_t named = all || n <= NAMED_MAX + 1 ? n : NAMED_MAX;
@@ -324,19 +409,25 @@ static void print_none(FILE *f, struct session *s, const struct cutoff *c,
 
 static void print_count(FILE *f, const struct cutoff *c, bool all)
 {
+	static const char *const effects[] = {
+	    [CUTOFF_STOPS] = "would stop working",
+	    [CUTOFF_NOT_RENEWED] = "could no longer be renewed",
+	    [CUTOFF_LACKS_ROOT] =
+		"went to pods before they could get the new root"};
+
 	if (c->renewals)
 		(void)fputs("That certificate and all its renewals would stop "
 			    "working: ",
 		    f);
 	else
-		(void)fprintf(f,
-		    "%s%s%llu valid certificate%s would stop working: ",
+		(void)fprintf(f, "%s%s%llu valid certificate%s %s: ",
 		    c->by_rule ? "Where deny rules are on, " : "",
 		    !c->partial  ? ""
 		    : c->by_rule ? "at least "
 				 : "At least ",
-		    (unsigned long long)c->certs, c->certs == 1 ? "" : "s");
-	cutoff_print_holders(f, c, all);
+		    (unsigned long long)c->certs, c->certs == 1 ? "" : "s",
+		    effects[c->effect]);
+	print_holders(f, c, all);
 	(void)fputs(".\n", f);
 }
 
@@ -351,11 +442,25 @@ static void print_result(FILE *f, struct session *s, const struct cutoff *c,
 		return;
 	}
 	if (json_object_size(c->holders) == 0) {
-		print_none(f, s, c, command);
+		if (c->effect == CUTOFF_STOPS || c->partial)
+			print_none(f, s, c, command);
 		return;
 	}
 	print_count(f, c, cli_flag(s->args, "--verbose"));
-	if (command->kind != CA_ADMIN_REVOKE)
+	if (command->kind == CA_ADMIN_REVOKE &&
+	    command->u.revoke.by == CA_REVOKE_MANY &&
+	    command->u.revoke.many.issuers_n > 0)
+		(void)fputs("So would their renewals by other issuers.\n", f);
+	if (c->effect == CUTOFF_NOT_RENEWED)
+		(void)fputs("Their pods would fail when those expire, and new "
+			    "pods would get none.\n",
+		    f);
+	else if (c->effect == CUTOFF_LACKS_ROOT)
+		(void)fputs(
+		    "Until they restart or renew, those pods can reject "
+		    "peers that have a newer certificate.\n",
+		    f);
+	else if (command->kind != CA_ADMIN_REVOKE)
 		(void)fprintf(f,
 		    "Their pods would fail every call until they restart or "
 		    "renew.%s\n",

@@ -5,8 +5,15 @@
 
 #include "cli/session/session.h"
 
+enum cutoff_effect {
+	CUTOFF_STOPS,       /* peers refuse the certificates */
+	CUTOFF_NOT_RENEWED, /* their cluster may no longer ask for them */
+	CUTOFF_LACKS_ROOT,  /* their pods have not loaded the next root */
+};
+
 /* Starts as {0}. */
 struct cutoff {
+	enum cutoff_effect effect;
 	bool applies;  /* the commands are of a kind that cuts off */
 	bool unlogged; /* also certificates that the log does not have */
 	bool partial;  /* there were more than it reads */
@@ -24,13 +31,13 @@ enum code cutoff_count(struct cutoff *out, struct session *s,
     const struct ca_admin *commands, size_t n, struct err *e) MUST_CHECK;
 void cutoff_free(struct cutoff *c);
 
-/* "shop/api, shop/till and 3 more", or all of them. */
-void cutoff_print_holders(FILE *f, const struct cutoff *c, bool all);
 /* Counts, and says the result; also that it is unknown.  Nothing for commands
  * that cut nobody off. */
 void cutoff_tell(
     FILE *f, struct session *s, const struct ca_admin *commands, size_t n);
 
+/* Is it the certificate of an Istio workload? */
+bool cutoff_is_of_mesh(const json_t *cert);
 /* Who holds that certificate: NAMESPACE/ACCOUNT, or its first name. */
 void cutoff_holder(struct buf *out, const json_t *cert);
 /* Gives `take` the unexpired certificates of a selection, newest first.  So

@@ -170,7 +170,7 @@ static void print_exposed(FILE *f, const struct aftermath *m)
 {
 	char until[32];
 
-	time_text_s(
+	(void)time_said(
 	    until, m->exposed > 0 ? m->until_s : m->lift->u.revoke.keep_rule_s);
 	if (m->exposed > 0)
 		(void)fprintf(f, "%llu revoked certificate%s",

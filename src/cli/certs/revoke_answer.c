@@ -7,6 +7,7 @@
 #include "ca/model/blocks.h"
 #include "ca/model/names.h"
 #include "ca/model/scopes.h"
+#include "ca/model/words.h"
 #include "cli/change/change.h"
 #include "cli/certs/certs.h"
 #include "cli/certs/cutoff.h"
@@ -17,6 +18,7 @@
 #include "cli/term/output.h"
 #include "cli/term/shell_word.h"
 #include "json/deny_policy.h"
+#include "json/json.h"
 
 #define REMOVAL_MS                                                             \
 	3000 /* for which the removal of a released rule is awaited */
@@ -319,12 +321,36 @@ void revoke_answer_tell_unblocked(
 
 /* ---- A lift ---- */
 
-static bool tell_namespace_blocked(
+/* A block of a cluster, or of the namespace in one cluster or all. */
+static bool tell_wider_block(
+    FILE *f, const json_t *row, const struct spiffe_id *id)
+{
+	bool of_cluster =
+	    span_eq_str(json_text(row, "kind"), revoke_word(CA_REVOKE_CLUSTER));
+	struct ca_revoke block = {
+	    .by = of_cluster ? CA_REVOKE_CLUSTER : CA_REVOKE_NAMESPACE,
+	    .what = json_text(row, "what")};
+	struct ca_select scope = target_scope(&block);
+
+	if (!revoke_row_is_of(row, &block) ||
+	    (!of_cluster && !span_eq(scope.ns, id->ns)))
+		return false;
+	(void)fprintf(f,
+	    "The block of %.*s/%.*s is lifted, but it gets no certificates",
+	    SPAN_ARG(id->ns), SPAN_ARG(id->sa));
+	if (scope.cluster.len > 0 && name_is_label(scope.cluster))
+		(void)fprintf(f, " in cluster %.*s", SPAN_ARG(scope.cluster));
+	(void)fprintf(f, ", because %s is blocked too.\n",
+	    of_cluster ? "that cluster" : "its namespace");
+	return true;
+}
+
+static bool tell_still_blocked(
     FILE *f, struct session *s, const struct ca_revoke *lift)
 {
-	struct ca_revoke wider = {.by = CA_REVOKE_NAMESPACE};
 	struct spiffe_id id;
 	json_t *answer, *row;
+	bool any = false;
 	size_t i;
 
 	if (lift->by != CA_REVOKE_IDENTITY ||
@@ -332,19 +358,11 @@ static bool tell_namespace_blocked(
 		E_OK ||
 	    session_get(s, "/v1/blocks", &answer, NULL) != E_OK)
 		return false;
-	wider.what = id.ns;
 	json_array_foreach(json_object_get(answer, "blocks"), i, row)
 	{
-		if (!revoke_row_is_of(row, &wider))
-			continue;
-		(void)fprintf(f,
-		    "The block of %.*s/%.*s is lifted, but it gets no "
-		    "certificates, "
-		    "because its namespace is blocked too.\n",
-		    SPAN_ARG(id.ns), SPAN_ARG(id.sa));
-		return true;
+		any |= tell_wider_block(f, row, &id);
 	}
-	return false;
+	return any;
 }
 
 bool revoke_answer_held(
@@ -353,17 +371,21 @@ bool revoke_answer_held(
 	uint64_t until_ms = clock_mono_ms() + REMOVAL_MS;
 	char rule[DENY_RULE_SIZE];
 	json_t *all, *row = NULL, *one;
+	struct err why = {0};
+	enum code rc;
 
-	if (tell_namespace_blocked(f, s, lift))
+	if (tell_still_blocked(f, s, lift))
 		return true;
 	if (!deny_rule_of(
 		rule, buf_span(&s->trust_domain), lift->by, lift->what))
 		return false;
-	while (others_held_rules(s, rule, &all, NULL) == E_OK &&
+	while ((rc = others_held_rules(s, rule, &all, &why)) == E_OK &&
 	       (row = output_find(all, "rule", rule)) != NULL &&
 	       json_is_true(json_object_get(row, "released")) &&
 	       clock_mono_ms() < until_ms)
 		(void)nanosleep(&(struct timespec){0, POLL_NS}, NULL);
+	if (rc != E_OK)
+		others_tell_unknown(s->err, &why);
 	if (row == NULL || (one = json_pack("[O]", row)) == NULL)
 		return false;
 	others_print_held(f, one);

@@ -123,7 +123,8 @@ void revoke_block_warn(struct session *s, const struct ca_select *many)
 		    is_of_cluster(is, many->cluster))
 			fprintf(s->err,
 			    "quorate: warning: no block stops an istiod that "
-			    "has its own CA. To stop it: quorate issuer revoke "
+			    "has its own CA. This stops it, and every workload "
+			    "that it has certified: quorate issuer revoke "
 			    "%.*s\n",
 			    SPAN_ARG(is->name));
 	}

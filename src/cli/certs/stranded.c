@@ -15,6 +15,7 @@ struct reading {
 	 * oldest certificate and of its newest good one, and the row of its
 	 * newest bad one. */
 	json_t *workloads;
+	bool partial; /* some certificates were not read */
 };
 
 static bool is_before(const char *a, const char *b)
@@ -29,10 +30,16 @@ static bool is_revoked(const json_t *crl)
 
 static bool is_of_mesh(const json_t *cert)
 {
-	return output_string(cert, "uri")[0] != '\0' &&
-	       json_object_get(cert, "door") == NULL &&
-	       strcmp(output_string(cert, "profile"), "node") != 0 &&
+	return cutoff_is_of_mesh(cert) &&
 	       !json_is_object(json_object_get(cert, "revoked"));
+}
+
+/* A virtual machine has no pod. */
+static const char *pod_of(const json_t *cert)
+{
+	return output_string(cert, output_string(cert, "pod_name")[0] != '\0'
+				       ? "pod_name"
+				       : "machine");
 }
 
 static bool is_bad(const struct reading *q, const json_t *cert)
@@ -61,9 +68,8 @@ static json_t *row_of(const json_t *cert)
 		    output_string(cert, "cluster"), "workload",
 		    (const char *)name.p, "namespace", (const char *)name.p,
 		    (int)strcspn((const char *)name.p, "/"), "pod",
-		    output_string(cert, "pod_name"), "until",
-		    output_string(cert, "not_after"), "issued",
-		    output_string(cert, "time"));
+		    pod_of(cert), "until", output_string(cert, "not_after"),
+		    "issued", output_string(cert, "time"));
 	buf_free(&name);
 	return row;
 }
@@ -78,8 +84,8 @@ static bool note(struct reading *q, const json_t *cert)
 	const char *time = output_string(cert, "time");
 	json_t *key = json_sprintf("%s/%s", output_string(cert, "cluster"),
 	    output_string(cert, "uri"));
-	json_t *pod = member(member(q->workloads, json_string_value(key)),
-	    output_string(cert, "pod_name"));
+	json_t *pod =
+	    member(member(q->workloads, json_string_value(key)), pod_of(cert));
 
 	json_decref(key);
 	if (json_object_get(pod, "first") == NULL ||
@@ -106,7 +112,7 @@ static enum code read_log(struct reading *q, struct session *s, struct err *e)
 {
 	enum code rc = E_OK;
 	const json_t *crl;
-	bool partial;
+	bool partial = false;
 	size_t i;
 
 	json_array_foreach(q->crls, i, crl)
@@ -117,12 +123,15 @@ static enum code read_log(struct reading *q, struct session *s, struct err *e)
 		    hex_decode(of.issuers[0], CA_KEY_ID_LEN,
 			output_string(crl, "key_id"), NULL) == E_OK)
 			rc = cutoff_each(s, &of, note_page, q, &partial, e);
+		q->partial |= partial;
 	}
 	if (rc != E_OK || (json_object_size(q->workloads) == 0 &&
 			      q->untrusted_before[0] == '\0'))
 		return rc;
-	return cutoff_each(
-	    s, &(struct ca_select){0}, note_page, q, &partial, e);
+	rc = cutoff_each(s, &(struct ca_select){0}, note_page, q, &partial, e);
+	/* The newest come first, and those tell who has renewed. */
+	q->partial |= partial && q->untrusted_before[0] != '\0';
+	return rc;
 }
 
 static bool is_stranded(const json_t *pod)
@@ -170,11 +179,20 @@ static enum code list_pods(json_t *pods, json_t *out, struct err *e)
 	return E_OK;
 }
 
+static bool any_runs(const json_t *pods)
+{
+	for (size_t i = 0; i < json_array_size(pods); i++)
+		if (json_is_false(
+			json_object_get(json_array_get(pods, i), "replaced")))
+			return true;
+	return false;
+}
+
 enum code stranded_find(
     struct session *s, const json_t *status, json_t **out, struct err *e)
 {
 	struct reading q = {json_object_get(status, "crls"),
-	    output_string(status, "untrusted_before"), json_object()};
+	    output_string(status, "untrusted_before"), json_object(), false};
 	enum code rc = session_keep(s, *out = json_array(), e);
 	const char *key;
 	json_t *pods;
@@ -187,5 +205,9 @@ enum code stranded_find(
 			rc = list_pods(pods, *out, e);
 	}
 	json_decref(q.workloads);
+	if (rc == E_OK && q.partial && !any_runs(*out))
+		return err_set(e, E_EXHAUSTED,
+		    "only the newest %d certificates were read",
+		    CUTOFF_READ_MAX);
 	return rc;
 }

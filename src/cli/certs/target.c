@@ -41,7 +41,7 @@ static void add_part(
 
 static void name_selection(struct buf *out, const struct ca_select *s)
 {
-	char time[32], minute[MINUTE_SIZE], hex[2 * CA_KEY_ID_LEN + 1];
+	char time[32], hex[2 * CA_KEY_ID_LEN + 1];
 	size_t start = out->len;
 
 	add_part(out, start, "namespace", s->ns);
@@ -54,9 +54,9 @@ static void name_selection(struct buf *out, const struct ca_select *s)
 		buf_printf(out, " and %zu more", s->issuers_n - 1);
 	if (out->len == start)
 		buf_add_str(out, "every workload");
-	time_text_s(time, s->since_ms / 1000);
 	if (s->since_ms > 0)
-		buf_printf(out, " since %s", minute_text(minute, time));
+		buf_printf(
+		    out, " since %s", time_said(time, s->since_ms / 1000));
 }
 
 void target_name(struct buf *out, const struct ca_revoke *r)
@@ -159,6 +159,16 @@ static bool find_nearest(
 	return out->len > 0;
 }
 
+void target_tell_nearest(FILE *f, struct session *s, struct span identity)
+{
+	const struct ca_revoke r = {.by = CA_REVOKE_IDENTITY, .what = identity};
+	struct buf name = {0};
+
+	if (find_nearest(&name, s, &r))
+		(void)fprintf(f, "Did you mean %.*s?\n", SPAN_ARG(name));
+	buf_free(&name);
+}
+
 void target_tell_unknown(FILE *f, struct session *s, const struct ca_revoke *r)
 {
 	struct buf name = {0};
@@ -170,6 +180,8 @@ void target_tell_unknown(FILE *f, struct session *s, const struct ca_revoke *r)
 	buf_clear(&name);
 	if (find_nearest(&name, s, r))
 		(void)fprintf(f, " Did you mean %.*s?\n", SPAN_ARG(name));
+	else if (r->by == CA_REVOKE_SERIAL)
+		(void)fputs(" If it has expired, nothing is left to do.\n", f);
 	else
 		(void)fputs(
 		    " Check the spelling with `quorate cert list`.\n", f);

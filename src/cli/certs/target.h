@@ -15,5 +15,7 @@ void target_options(struct buf *out, const struct ca_revoke *block);
 /* Says that nothing matches it, and names the workload or namespace with an
  * unexpired certificate that the operator may have meant. */
 void target_tell_unknown(FILE *f, struct session *s, const struct ca_revoke *r);
+/* Only the question, if a workload has a name like that SPIFFE ID. */
+void target_tell_nearest(FILE *f, struct session *s, struct span identity);
 
 #endif

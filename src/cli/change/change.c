@@ -5,11 +5,11 @@
 #include "cli/change/draft.h"
 
 enum code change_open(
-    struct cli_args *a, void (*with_root_key)(struct session *s), struct err *e)
+    struct cli_args *a, const struct change_steps *steps, struct err *e)
 {
 	if ((a->change = calloc(1, sizeof(*a->change))) == NULL)
 		return err_nomem(e);
-	a->change->with_root_key = with_root_key;
+	a->change->steps = steps;
 	for (size_t i = 0; i < SESSION_COMMANDS; i++)
 		a->change->commands[i].force = cli_flag(a, "--force");
 	return E_OK;

@@ -35,6 +35,17 @@ struct change_reach {
 	    *denied; /* {CLUSTER: true}: the command wrote a deny rule there */
 };
 
+/* What every change passes through.  These know all kinds of commands, so
+ * cli_main() hands them down. */
+struct change_steps {
+	/* Before commands are sent, or go into an approval request.  It can
+	 * replace the session's view. */
+	enum code (*review)(struct session *s, const struct ca_admin *commands,
+	    size_t n, bool for_approval, struct err *e);
+	/* Adds to the draft what else the open root key should sign. */
+	void (*with_root_key)(struct session *s);
+};
+
 /* It lasts as long as the command's session, which points to it. */
 struct change {
 	/* Room for what the command will submit: all zeroes at first, but for
@@ -52,13 +63,15 @@ struct change {
 	/* The command has more to do once its approval request is applied, and
 	 * does that when it is run again. */
 	bool repeats;
-	/* Adds to the draft what else the open root key should sign. */
-	void (*with_root_key)(struct session *s);
+	/* The former and new values of what was reviewed last, as sentences.
+	 * The session's; or NULL. */
+	json_t *values;
+	const struct change_steps *steps;
 };
 
 /* Sets a->change.  Errors: E_NOMEM. */
-enum code change_open(struct cli_args *a,
-    void (*with_root_key)(struct session *s), struct err *e) MUST_CHECK;
+enum code change_open(struct cli_args *a, const struct change_steps *steps,
+    struct err *e) MUST_CHECK;
 void change_close(struct cli_args *a); /* also if none is open */
 
 /* Sign the commands as one envelope and have it applied.  E_STALE: trust has

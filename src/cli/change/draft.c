@@ -5,7 +5,6 @@
 #include "base/clock.h"
 #include "cli/change/change.h"
 #include "cli/change/order.h"
-#include "cli/change/precheck.h"
 #include "cli/session/servers_expected.h"
 #include "wire/wire.h"
 
@@ -168,10 +167,11 @@ enum code draft_write(struct session *s, struct err *e)
 
 	if (s->change->draft == NULL)
 		return E_OK;
-	rc = ca_replay_view(s->trust, &v, e);
+	s->supposed = NULL; /* the checks begin at the present state */
+	rc = s->change->steps->review(s, s->change->draft->trust.commands,
+	    s->change->draft->trust.n, true, e);
 	if (rc == E_OK)
-		rc = precheck(s, s->change->draft->trust.commands,
-		    s->change->draft->trust.n, SPAN_EMPTY, e);
+		rc = ca_replay_view(s->trust, &v, e);
 	if (rc == E_OK)
 		rc = sign_part(
 		    s, v, &s->change->draft->trust, &trust, &wanted, e);

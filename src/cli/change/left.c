@@ -113,16 +113,13 @@ static enum code check_another(
 
 /* ---- For the commands ---- */
 
-enum code left_without_node(
-    const struct cli_args *a, struct session *s, uint64_t node, struct err *e)
+enum code left_without_node(struct session *s, uint64_t node, struct err *e)
 {
 	json_t *members;
 	struct issuers who;
 	char name[40];
 	enum code rc;
 
-	if (cli_flag(a, "--force"))
-		return E_OK;
 	if ((rc = ask(s, &members, e)) != E_OK ||
 	    (rc = check_quorum(members, node, e)) != E_OK)
 		return rc;

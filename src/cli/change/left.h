@@ -1,6 +1,7 @@
 /* left.h -- what would be left of the trust domain once something is taken
  * away: asked of the nodes just before.  E_CONFLICT says why that would be an
- * accident, and what to do instead; with --force nobody is asked. */
+ * accident, and what to do instead.  Those that take options ask nobody
+ * with --force. */
 #ifndef QUORATE_CLI_LEFT_H
 #define QUORATE_CLI_LEFT_H
 
@@ -16,8 +17,8 @@
 
 /* Would the voters that are left have a quorum in reach, and would somebody
  * issue? */
-enum code left_without_node(const struct cli_args *a, struct session *s,
-    uint64_t node, struct err *e) MUST_CHECK;
+enum code left_without_node(
+    struct session *s, uint64_t node, struct err *e) MUST_CHECK;
 /* Would somebody issue? */
 enum code left_without_issuer(const struct cli_args *a, struct session *s,
     const json_t *issuer, struct err *e) MUST_CHECK;

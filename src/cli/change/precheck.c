@@ -136,8 +136,8 @@ static void warn_of_dropped(const struct trial *t)
 
 		if (unused_s <= t->now_s || !is_dropped(&t->after.view, s))
 			continue;
-		time_text_s(replaced, s->changed_ms / 1000);
-		time_text_s(until, unused_s);
+		(void)time_said(replaced, s->changed_ms / 1000);
+		(void)time_said(until, unused_s);
 		fprintf(t->s->err,
 		    "Warning: after this change, nodes no longer see a "
 		    "revocation of the corporate chain that was replaced at "

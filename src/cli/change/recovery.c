@@ -146,7 +146,7 @@ static void print_window(FILE *f, const struct recovery *r)
 	uint64_t until_ms = issues_until_ms(r);
 	char until[32];
 
-	time_text_s(until, until_ms / 1000);
+	(void)time_said(until, until_ms / 1000);
 	if (until_ms == 0)
 		(void)fputs(
 		    "If the other nodes are only cut off, they may have a "
@@ -343,7 +343,7 @@ void recovery_print_lost(
 {
 	char last[32], life[32];
 
-	time_text_s(last, r->last_time_ms / 1000);
+	(void)time_said(last, r->last_time_ms / 1000);
 	(void)fprintf(f,
 	    "This log ends at entry %llu (%s). Anything that other nodes "
 	    "committed later is lost:\n"

@@ -209,7 +209,8 @@ static enum code check_everywhere(const struct order *o, struct err *e)
 	    (unsigned long long)id);
 }
 
-/* Trust is asked for only once no node took it: at once is at once. */
+/* Trust is asked for only once no node took it: at once is at once.  The node
+ * to be isolated may be why there is no quorum. */
 static enum code send_own(struct order *o, struct err *e)
 {
 	struct buf signed_msg = {0};
@@ -219,7 +220,7 @@ static enum code send_own(struct order *o, struct err *e)
 
 	if (rc == E_OK)
 		rc = send_out(o, buf_span(&signed_msg), e);
-	if (rc == E_UNAVAILABLE && session_trust(o->s, &v, NULL) == E_OK)
+	if (rc == E_UNAVAILABLE && session_known(o->s, &v, NULL) == E_OK)
 		wanted = ca_signatures_for(&v->policy, &o->cmd, 1);
 	if (wanted > 1 && (rc = check_list(o, v, e)) == E_OK) {
 		o->idle = who_differs(o, v) == 0;
@@ -257,7 +258,7 @@ static void print_words(const struct order *o)
 	FILE *f = o->args->out;
 	char until[32];
 
-	time_text_s(until, o->until_ms / 1000);
+	time_said(until, o->until_ms / 1000);
 	for (size_t i = 0; i < o->cmd.u.shun.n; i++)
 		fprintf(f,
 		    "Node %llu is isolated until %s. Remove it before then: "

@@ -9,7 +9,6 @@
 #include "cli/change/draft.h"
 #include "cli/change/order.h"
 #include "cli/change/order_optional.h"
-#include "cli/change/precheck.h"
 #include "cli/session/session.h"
 #include "cli/term/output.h"
 #include "wire/schema.h"
@@ -140,7 +139,7 @@ static enum code send_own(struct session *s, const struct ca_view *v,
 		rc =
 		    session_check_level(v, commands, n, buf_span(&envelope), e);
 	if (rc == E_OK && v != NULL)
-		rc = precheck(s, commands, n, SPAN_EMPTY, e);
+		rc = s->change->steps->review(s, commands, n, false, e);
 	if (rc == E_OK)
 		rc = send_signed(s, buf_span(&envelope), look, index, e);
 	buf_free(&envelope);
@@ -219,7 +218,7 @@ enum code session_stage(struct session *s, const struct ca_admin *commands,
 enum code session_settle(struct session *s, struct err *e)
 {
 	if (s->change->draft != NULL && s->root_key != NULL)
-		s->change->with_root_key(s);
+		s->change->steps->with_root_key(s);
 	return draft_write(s, e);
 }
 

@@ -10,6 +10,7 @@
 #include "cli/cmd/invite.h"
 #include "cli/kube/kube_node.h"
 #include "cli/issuers/shared_cert.h"
+#include "cli/term/near.h"
 #include "cli/term/output.h"
 #include "cli/session/root_key.h"
 #include "cli/cmd/tokens.h"
@@ -103,12 +104,15 @@ static enum code choose(const struct cli_args *a, json_t *pending, json_t *view,
 {
 	const char *cluster = a->operands[0], *key = cli_value(a, "--peer-key");
 	json_t *row, *nodes = json_object_get(view, "nodes");
+	struct near near = {.word = cluster};
+	char hint[NEAR_SIZE];
 	size_t i, n = 0;
 
 	json_array_foreach(pending, i, row)
 	{
 		const char *has = output_string(row, "mesh_key");
 
+		near_try(&near, output_string(row, "cluster"));
 		if (strcmp(output_string(row, "cluster"), cluster) != 0 ||
 		    (key != NULL && strncmp(has, key, strlen(key)) != 0) ||
 		    (token != NULL &&
@@ -118,6 +122,10 @@ static enum code choose(const struct cli_args *a, json_t *pending, json_t *view,
 		*out = row;
 		n++;
 	}
+	if (n == 0 && near.best != NULL && strcmp(near.best, cluster) != 0)
+		return err_set(e, E_NOTFOUND,
+		    "no node of cluster %s is waiting for approval%s", cluster,
+		    near_hint(&near, hint));
 	if (n == 0)
 		return err_set(e, E_NOTFOUND,
 		    "no node of cluster %s is waiting for approval: check "
@@ -164,16 +172,12 @@ static enum code make_issuers(const struct cli_args *a, struct session *s,
 }
 
 /* A node outside the name constraints would never get its API certificate. */
-static enum code check_addresses(
-    struct session *s, const struct ca_node *n, struct err *e)
+enum code approve_check_addresses(
+    FILE *f, const struct ca_view *v, const struct ca_node *n, struct err *e)
 {
-	const struct ca_view *v;
 	struct pki_path path;
-	enum code rc = session_seen(s, &v, e);
 
-	if (rc != E_OK)
-		return rc;
-	shared_cert_warn(s->err, v, n);
+	shared_cert_warn(f, v, n);
 	pki_fit_path_of(&path, v, false);
 	return pki_fit_node(&path, n, e);
 }
@@ -184,9 +188,12 @@ enum code approve_request(const struct cli_args *a, struct session *s,
 	struct ca_admin *c = s->change->commands;
 	struct issuer_certs certs = {0};
 	json_t *view;
-	enum code rc = check_addresses(s, &r->node, e);
+	const struct ca_view *v;
+	enum code rc = session_seen(s, &v, e);
 
-	if (rc != E_OK || (rc = session_view(s, &view, e)) != E_OK)
+	if (rc != E_OK ||
+	    (rc = approve_check_addresses(s->err, v, &r->node, e)) != E_OK ||
+	    (rc = session_view(s, &view, e)) != E_OK)
 		return rc;
 	r->node.id = view_next_node(view);
 	c[0].kind = CA_ADMIN_SET_NODE;

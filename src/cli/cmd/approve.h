@@ -21,4 +21,8 @@ enum code approve_find(const struct cli_args *a, struct session *s,
 enum code approve_request(const struct cli_args *a, struct session *s,
     struct join_request *r, struct err *e) MUST_CHECK;
 
+/* May a node have those addresses?  Warnings go to f. */
+enum code approve_check_addresses(FILE *f, const struct ca_view *v,
+    const struct ca_node *n, struct err *e) MUST_CHECK;
+
 #endif

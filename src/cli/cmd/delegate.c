@@ -305,9 +305,10 @@ static enum code print_done(
 	    "%s, in secret " SECRET " of namespace %s.\n"
 	    "Restart istiod if the trust bundle has changed since its start, "
 	    "or it ignores this CA.\n"
-	    "The certificates that it issues are not logged. To revoke the "
-	    "CA and all of them, run `quorate issuer revoke %s`.\n",
-	    d->node.config.cluster, until, d->istio.ns, d->name);
+	    "The certificates that it issues are not logged. They can only be "
+	    "revoked all at once, with issuer %s.\n",
+	    d->node.config.cluster, time_said(until, is->not_after_s),
+	    d->istio.ns, d->name);
 	return E_OK;
 }
 

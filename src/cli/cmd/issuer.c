@@ -2,6 +2,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
+#include "base/text.h"
 #include "cli/cmd/approve.h"
 #include "cli/cmd/delegate.h"
 #include "cli/cmd/issuer_end.h"
@@ -12,6 +14,7 @@
 #include "cli/keys/passphrase.h"
 #include "cli/session/session.h"
 #include "cli/issuers/successors.h"
+#include "cli/term/terminal.h"
 #include "json/json.h"
 #include "pki/shared_limits.h"
 
@@ -103,6 +106,22 @@ static void print_limits(FILE *f, const json_t *issuers)
 	}
 }
 
+/* Only for people: scripts know such an issuer as active. */
+static void mark_future(json_t *issuers)
+{
+	char now[32];
+	json_t *row;
+	size_t i;
+
+	time_text_s(now, clock_unix_ms() / 1000);
+	json_array_foreach(issuers, i, row)
+	{
+		if (strcmp(output_string(row, "state"), "active") == 0 &&
+		    strcmp(output_string(row, "not_before"), now) > 0)
+			json_set(row, "state", json_string("future"));
+	}
+}
+
 static enum code run_list(struct cli_args *a, struct err *e)
 {
 	struct session *s;
@@ -120,6 +139,8 @@ static enum code run_list(struct cli_args *a, struct err *e)
 		    a, e, "{s:O, s:O}", "issuers", issuers, "pending", pending);
 	if ((rc = sorted(issuers, &issuers, e)) != E_OK)
 		return rc;
+	if (terminal_is(a->out))
+		mark_future(issuers);
 	output_table(a->out, issuers, rows);
 	print_limits(a->out, issuers);
 	json_decref(issuers);
@@ -181,7 +202,7 @@ const struct cli_command cli_issuer[] = {
 		"only the enrollment protocols, not Istio",
 		CLI_PLAIN},
 	    FORCE_OPTION, ROOT_KEY_OPTIONS, {0}},
-	.page = "docs/how-to/rotate-issuers.md",
+	.names = "issuers", .page = "docs/how-to/rotate-issuers.md",
 	.examples = {{"Replace the issuer of one cluster's node", "remote"},
 	    {"Move every node to P-384 issuers", "--key p384"}}},
     {"issuer", "share", NULL, 0, 0,
@@ -221,7 +242,7 @@ const struct cli_command cli_issuer[] = {
 	"stop an issuer from signing certificates; its CRL is still "
 	"published",
 	issuer_retire_run, {ISSUER_NODE_OPTION, FORCE_OPTION, {0}},
-	.page = "docs/how-to/long-lived-certificates.md",
+	.names = "issuers", .page = "docs/how-to/long-lived-certificates.md",
 	.examples =
 	    {{"Stop issuing long-lived certificates; existing ones stay valid",
 		"nodes.shared"}}},
@@ -235,10 +256,11 @@ const struct cli_command cli_issuer[] = {
 		"cACompromise)",
 		CLI_PLAIN},
 	    {"--dry-run", NULL,
-		"change nothing; say which valid certificates would stop working",
+		"change nothing; say which valid certificates would stop "
+		"working",
 		CLI_PLAIN},
 	    ISSUER_NODE_OPTION, FORCE_OPTION, {0}},
-	.page = "docs/runbooks/compromised-node.md",
+	.names = "issuers", .page = "docs/runbooks/compromised-node.md",
 	.examples = {{"Invalidate all that a compromised node signed, after "
 		      "quorate member remove",
 	    "remote"}}},

@@ -132,11 +132,30 @@ static enum code preview(struct cli_args *a, struct session *s,
 	return rc;
 }
 
+static void print_ended(
+    struct cli_args *a, const json_t *rows, const char *state, uint64_t index)
+{
+	const json_t *first = json_array_get(rows, 0);
+
+	fprintf(a->out, "Issuer %s (", output_string(first, "name"));
+	if (json_array_size(rows) == 1)
+		fputs(output_string(first, "key_id"), a->out);
+	else
+		fprintf(a->out, "all %zu of its certificates",
+		    json_array_size(rows));
+	fprintf(a->out, ") is %s%s.\n", state, LOGGED_AT(a, index));
+	fputs(strcmp(state, "retired") == 0
+		  ? "It issues nothing more, and what it has issued stays "
+		    "valid.\n"
+		  : "Next: quorate status lists the pods to restart.\n",
+	    a->out);
+}
+
 static enum code end_all(struct cli_args *a, struct session *s,
     const json_t *rows, const char *state, struct err *e)
 {
 	bool retire = strcmp(state, "retired") == 0;
-	const json_t *row = json_array_get(rows, 0);
+	const json_t *row = json_array_get(rows, json_array_size(rows) - 1);
 	struct buf crl = {0}, last[2] = {{0}};
 	uint64_t index = 0;
 	size_t n, before = 0;
@@ -154,17 +173,14 @@ static enum code end_all(struct cli_args *a, struct session *s,
 		rc = end_some(
 		    s, rows, at, before, buf_span(&crl), &n, &index, e);
 		before = 0;
-		for (size_t i = 0; rc == E_OK && i < n; i++) {
-			row = json_array_get(rows, at + i);
-			if (a->form != FORM_JSON && s->change->draft == NULL)
-				fprintf(a->out, "Issuer %s (%s) is %s%s.\n",
-				    output_string(row, "name"),
-				    output_string(row, "key_id"), state,
-				    LOGGED_AT(a, index));
-		}
+		if (rc != E_OK && at > 0 && !s->change->ordered)
+			err_wrap(e, rc, "only %zu of %zu issuers are %s", at,
+			    json_array_size(rows), state);
 	}
 	if (rc == E_OK)
 		rc = session_settle(s, e);
+	if (rc == E_OK && a->form != FORM_JSON)
+		print_ended(a, rows, state, index);
 	if (rc == E_OK && !retire)
 		unlisted_warn_absent(s);
 	buf_free(&crl);

@@ -204,9 +204,9 @@ void issuer_share_tell_removed(FILE *f, struct session *s, uint64_t node)
 			continue;
 		(void)fputs(
 		    "The node's disk may still give access to the shared "
-		    "issuer's key: erase it. If the node was compromised, run "
-		    "quorate issuer revoke " CA_SHARED_NAME ", then quorate "
-		    "issuer share.\n",
+		    "issuer's key: erase it. If the node was compromised, "
+		    "replace that issuer and revoke it. To see whom that cuts "
+		    "off: quorate issuer revoke " CA_SHARED_NAME " --dry-run\n",
 		    f);
 		return;
 	}

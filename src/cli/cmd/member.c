@@ -42,6 +42,11 @@ static enum code run_list(struct cli_args *a, struct err *e)
 
 	if (rc != E_OK || (rc = session_get(s, "/v1/status", &o, e)) != E_OK)
 		return rc;
+	if (a->form != FORM_JSON && json_is_false(json_object_get(o, "quorum")))
+		fprintf(a->err,
+		    "There is no quorum at node %llu, and this is what it "
+		    "sees. Next: quorate status\n",
+		    (unsigned long long)output_number(o, "id"));
 	return output_list(
 	    a, json_object_get(o, "members"), rows, "No member is known.", e);
 }
@@ -70,7 +75,7 @@ static enum code print_removed(struct cli_args *a,
 	json_t *o;
 
 	if (a->form != FORM_JSON) {
-		member_removed_print(a->out, m, index);
+		member_removed_print(a->out, a->session, m, index);
 		return E_OK;
 	}
 	o = json_object();
@@ -93,8 +98,7 @@ static enum code run_remove(struct cli_args *a, struct err *e)
 	id = output_number(row, "id");
 	member_removed_begin(&gone, s, id);
 	s->change->commands[0].kind = CA_ADMIN_SET_NODE;
-	if ((rc = left_without_node(a, s, id, e)) != E_OK ||
-	    (rc = node_from(&s->change->commands[0].u.set_node, row, e)) !=
+	if ((rc = node_from(&s->change->commands[0].u.set_node, row, e)) !=
 		E_OK ||
 	    (rc = session_submit(s, s->change->commands, 1, LOOK, &index, e)) !=
 		E_OK)
@@ -140,7 +144,7 @@ static enum code transfer(
 	const struct timespec pause = {0, 100000000};
 	uint64_t was = leader_now(s);
 	uint64_t until = clock_mono_ms() + TRANSFER_MS;
-	enum code rc = post_transfer(s, to, e);
+	enum code rc = session_why(s, post_transfer(s, to, e), e);
 
 	for (int looks = 1; rc == E_OK; looks++) {
 		*now = leader_now(s);
@@ -190,7 +194,8 @@ const struct cli_command cli_member[] = {
     {"member", "remove", "NODE", 1, 1,
 	"remove a node, by ID or cluster name; it stops voting and receives no "
 	"more log entries",
-	run_remove, {FORCE_OPTION, {0}}, .page = "docs/how-to/replace-node.md",
+	run_remove, {FORCE_OPTION, {0}}, .names = "nodes",
+	.page = "docs/how-to/replace-node.md",
 	.examples = {{"Remove node 3, by the ID that quorate member list shows",
 	    "3"}}},
     {"member", "set-address", "[NODE [ADDRESS]]", 0, 2,
@@ -227,7 +232,7 @@ const struct cli_command cli_member[] = {
 	.examples = {{"Undo an isolation that was a mistake", ""}}},
     {"member", "transfer", "[NODE]", 0, 1,
 	"transfer leadership to NODE (default: any other voter)", run_transfer,
-	{{0}}, .page = "docs/runbooks/slow-requests.md",
+	{{0}}, .names = "nodes", .page = "docs/runbooks/slow-requests.md",
 	.examples = {{"Make the node of primary the leader", "primary"}}},
     {"member", "shun", "ID...", 1, CA_LIST_MAX,
 	"the earlier name of member isolate", shun_run, {{0}},

@@ -16,13 +16,11 @@
 #include "cli/change/address.h"
 #include "cli/change/order.h"
 #include "cli/change/order_optional.h"
-#include "cli/issuers/shared_cert.h"
 #include "cli/session/view.h"
 #include "cli/term/output.h"
 #include "datadir/address.h"
 #include "json/balancer.h"
 #include "json/json.h"
-#include "pki/fit.h"
 #include "wire/wire.h"
 
 struct request {
@@ -183,24 +181,19 @@ static enum code find_node(const struct request *r, struct session *s,
 	return E_OK;
 }
 
-/* A node outside the name constraints would get no API certificate, and a wrong
- * address can cost the quorum. */
+/* A wrong address can cost the quorum. */
 static enum code check(const struct cli_args *a, struct session *s,
     const struct ca_view *v, const struct ca_address *to, struct err *e)
 {
 	const struct ca_node *node = ca_view_node(v, to->node);
-	struct ca_node moved = *node;
-	struct pki_path path;
 	enum code rc =
 	    ca_level_check(v->level, CA_LEVEL_1_1, "a change of address", e);
 
 	if (rc != E_OK ||
 	    (rc = ca_address_check(v, to, clock_unix_ms(), e)) != E_OK)
 		return rc;
-	ca_address_give(&moved, to);
-	shared_cert_warn(s->err, v, &moved);
-	pki_fit_path_of(&path, v, false);
-	if ((rc = pki_fit_node(&path, &moved, e)) != E_OK ||
+	if ((rc = s->change->steps->review(
+		 s, s->change->commands, 1, false, e)) != E_OK ||
 	    cli_flag(a, "--force") || address_probe(s, node, to, e) == E_OK)
 		return rc;
 	return err_wrap(e, E_UNAVAILABLE,

@@ -120,8 +120,8 @@ void member_removed_begin(
 
 void member_removed_wait(struct member_removed *m, struct session *s)
 {
-	issuer_share_tell_removed(s->err, s, m->id);
 	wait_left(s, m);
+	issuer_share_tell_removed(output_later(s->err), s, m->id);
 }
 
 void member_removed_json(json_t *o, const struct member_removed *m)
@@ -134,10 +134,12 @@ void member_removed_json(json_t *o, const struct member_removed *m)
 }
 
 void member_removed_print(
-    FILE *f, const struct member_removed *m, uint64_t index)
+    FILE *f, struct session *s, const struct member_removed *m, uint64_t index)
 {
-	(void)fprintf(f, "Node %llu of cluster %s is removed (log index %llu)",
-	    (unsigned long long)m->id, m->cluster, (unsigned long long)index);
+	char until[MINUTE_SIZE];
+
+	(void)fprintf(f, "Node %llu of cluster %s is removed%s",
+	    (unsigned long long)m->id, m->cluster, LOGGED_AT(s->args, index));
 	if (m->left)
 		(void)fprintf(f, " and no longer votes%s.\n",
 		    m->until[0] != '\0'
@@ -148,28 +150,21 @@ void member_removed_print(
 		    ", but still votes: keep it running until `" LOOK
 		    "` shows it as removed.\n");
 	if (m->complete)
-		(void)fputs(
-		    "It has stated that the log has all its certificates.\n",
+		(void)fputs("It has stated that the log has all its "
+			    "certificates. Stop it now.\n",
 		    f);
-	if (m->until[0] != '\0') {
-		(void)fputs(
+	if (m->until[0] != '\0')
+		(void)fprintf(f,
 		    "With the offline window, the node may sign certificates "
-		    "until ",
-		    f);
-		output_text(f, m->until);
-		(void)fputs(".\nIf it was cut off, log them with quorate "
-			    "journal submit DIR "
-			    "before you delete its data directory.\n",
-		    f);
-	}
+		    "until %s.\nIf it was cut off, log them with quorate "
+		    "journal submit DIR before you delete its data "
+		    "directory.\n",
+		    minute_text(until, m->until));
 	if (m->complete || m->until[0] != '\0')
 		(void)fprintf(f,
 		    "If it is compromised%s, revoke its issuer. To see whom "
-		    "that "
-		    "cuts off: quorate issuer revoke %s --node %llu "
+		    "that cuts off: quorate issuer revoke %s --node %llu "
 		    "--dry-run\n",
 		    m->complete ? "" : " or that directory is lost", m->cluster,
 		    (unsigned long long)m->id);
-	(void)fprintf(f, "A removed node ID cannot be reused. To add a new "
-			 "node, run quorate token create.\n");
 }

@@ -21,7 +21,7 @@ void member_removed_wait(struct member_removed *m, struct session *s);
 
 /* index: of the removal. */
 void member_removed_print(
-    FILE *f, const struct member_removed *m, uint64_t index);
+    FILE *f, struct session *s, const struct member_removed *m, uint64_t index);
 void member_removed_json(json_t *o, const struct member_removed *m);
 
 #endif

@@ -15,7 +15,6 @@
 #include "cli/keys/passphrase.h"
 #include "cli/keys/key_uri.h"
 #include "cli/keys/pkcs11.h"
-#include "cli/change/replaced.h"
 #include "cli/session/root_key.h"
 #include "cli/session/session.h"
 #include "cli/session/view.h"
@@ -224,7 +223,6 @@ static enum code submit(struct cli_args *a, struct session *s,
 	if (dir != NULL)
 		s->change->commands[0].u.set_operator.place =
 		    ca_key_place_in(dir, "operator.key", v->level);
-	replaced_warn(a->err, v, s->change->commands, 1);
 	rc = session_submit(s, s->change->commands, 1, LOOK, index, e);
 	if (rc != E_OK)
 		return rc;
@@ -438,7 +436,8 @@ const struct cli_command cli_operator[] = {
 		    "backup --new backup-auditor --role auditor"}}},
     {"operator", "remove", "NAME", 1, 1,
 	"remove an operator; their key is no longer accepted", run_remove,
-	{FORCE_OPTION, {0}}, .page = "docs/how-to/manage-operators.md",
+	{FORCE_OPTION, {0}}, .names = "operators",
+	.page = "docs/how-to/manage-operators.md",
 	.examples = {{"Stop accepting the key of the operator backup",
 	    "backup"}}},
     {0},

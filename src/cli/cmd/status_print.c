@@ -256,8 +256,8 @@ static void print_pods(FILE *f, const json_t *rows, bool all)
 		(void)json_array_append(shown, json_array_get(rows, i));
 	if (n > 0) {
 		(void)fputs(
-		    "\nThese pods got such a certificate. quorate doctor "
-		    "checks which of them still run.\n",
+		    "\nThese pods got a certificate that is no longer trusted. "
+		    "quorate doctor checks which of them still run.\n",
 		    f);
 		output_table(f, shown, pods);
 	}
@@ -345,7 +345,10 @@ static void print_brief(FILE *f, const json_t *o)
 	json_decref(current);
 	(void)minute_text(backup, output_string(o, "last_backup"));
 	(void)fprintf(f, "\nLast backup: %s. For more, add --all.\n",
-	    backup[0] != '\0' ? backup : "none");
+	    backup[0] != '\0' ? backup
+	    : json_is_true(json_object_get(o, "quorum"))
+		? "none"
+		: "none that this node knows of");
 }
 
 void status_print(FILE *f, json_t *o, bool all)

@@ -181,20 +181,22 @@ static enum code print_token(struct cli_args *a, const struct join_token *t,
 	pki_wipe(&text);
 	if (rc != E_OK || a->form == FORM_JSON)
 		return rc;
+	time_said(when, expires_ms / 1000);
 	if (a->session->change->ordered) {
-		fprintf(a->err,
+		fprintf(output_later(a->err),
 		    "The join token works once the approval request is "
 		    "submitted, and until %s.\n",
 		    when);
 		return E_OK;
 	}
 	fprintf(a->err,
-	    "%sThe join token is valid until %s for nodes of cluster %s.\n"
+	    "The join token is valid until %s for nodes of cluster %s%s.\n"
 	    "Next, on the node's machine:\n"
 	    "  quorate join --token-file FILE --data DIR\n"
 	    "then here:\n"
 	    "  quorate issuer approve %s\n",
-	    added ? "Cluster registered.\n" : "", when, t->cluster, t->cluster);
+	    when, t->cluster, added ? ", which is now registered" : "",
+	    t->cluster);
 	return E_OK;
 }
 

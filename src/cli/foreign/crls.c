@@ -66,7 +66,8 @@ const char *import_crl_lack(struct import *i, X509 *ca, char out[100])
 		if (!crl->in_bundle || is_valid(i, crl) ||
 		    !other_crl_is_of(crl->x, ca))
 			continue;
-		time_text_s(when, pki_time_s(X509_CRL_get0_nextUpdate(crl->x)));
+		(void)time_said(
+		    when, pki_time_s(X509_CRL_get0_nextUpdate(crl->x)));
 		if (has_expired(i, crl))
 			snprintf(out, 100, "its CRL has expired (%s)", when);
 		else
@@ -415,7 +416,8 @@ void import_review_crls(struct import *i)
 		review(i, crl);
 		if (!crl->given || !is_valid(i, crl))
 			continue;
-		time_text_s(when, pki_time_s(X509_CRL_get0_nextUpdate(crl->x)));
+		(void)time_said(
+		    when, pki_time_s(X509_CRL_get0_nextUpdate(crl->x)));
 		import_note(i,
 		    "%s expires at %s. Import the next one before then",
 		    crl->who, when);

@@ -7,10 +7,12 @@
 #include "cli/foreign/own_endpoint.h"
 #include "cli/foreign/plan.h"
 #include "cli/term/leaf.h"
+#include "cli/term/near.h"
 #include "cli/term/output.h"
 #include "cli/session/local.h"
 #include "cli/foreign/roots_file.h"
 #include "cli/session/trusted.h"
+#include "json/json.h"
 
 /* ---- Submitting ---- */
 
@@ -29,7 +31,7 @@ static void later(char until[32], struct span cert)
 static enum code print_set(struct cli_args *a, const struct ca_bundle *b,
     uint64_t index, struct err *e)
 {
-	char until[32] = "";
+	char until[32] = "", minute[MINUTE_SIZE];
 
 	for (size_t i = 0; i < b->certs_n; i++)
 		later(until, b->certs[i]);
@@ -46,11 +48,21 @@ static enum code print_set(struct cli_args *a, const struct ca_bundle *b,
 		    LOGGED_AT(a, index));
 		return E_OK;
 	}
+	if (b->certs_n == 0) {
+		fprintf(a->out,
+		    span_eq(
+			b->trust_domain, buf_span(&a->session->trust_domain))
+			? "%.*s now trusts only its active root%s.\n"
+			: "%.*s is no longer trusted%s.\n",
+		    SPAN_ARG(b->trust_domain), LOGGED_AT(a, index));
+		return E_OK;
+	}
 	fprintf(a->out, "%.*s: %zu %s%s%s%s.\n", (int)b->trust_domain.len,
 	    (const char *)b->trust_domain.p, b->certs_n,
 	    b->certs_n == 1 ? "certificate is trusted"
 			    : "certificates are trusted",
-	    until[0] != '\0' ? ", until " : "", until, LOGGED_AT(a, index));
+	    until[0] != '\0' ? ", until " : "", minute_text(minute, until),
+	    LOGGED_AT(a, index));
 	return E_OK;
 }
 
@@ -203,6 +215,28 @@ static enum code plan(struct import *i, struct session *s, const char *file,
 }
 
 /* endpoint: NULL takes it away. */
+static enum code check_known(struct session *s, const char *name, struct err *e)
+{
+	char one[CA_URI_MAX + 1], best[CA_URI_MAX + 1] = "";
+	const struct ca_view *v;
+	struct near near = {.word = name};
+	enum code rc = session_trust(s, &v, e);
+
+	if (rc != E_OK || ca_view_bundle(v, span_str(name)) != NULL)
+		return rc;
+	for (size_t i = 0; i < v->bundles_n; i++) {
+		if (!span_copy(one, sizeof(one), v->bundles[i].trust_domain))
+			continue;
+		near_try(&near, one);
+		if (near.best == one)
+			near.best = memcpy(best, one, sizeof(best));
+	}
+	return err_set(e, E_NOTFOUND,
+	    "there is no bundle for trust domain %.100s%s `quorate federate "
+	    "list` shows them",
+	    name, near.best != NULL ? near_hint(&near, one) : ":");
+}
+
 static enum code set_bundle(struct cli_args *a, const char *file,
     const struct ca_endpoint *endpoint, struct err *e)
 {
@@ -220,6 +254,8 @@ static enum code set_bundle(struct cli_args *a, const char *file,
 		b->endpoint = *endpoint;
 		i = import_new(a->err, b->trust_domain);
 		rc = i != NULL ? plan(i, s, file, b, e) : err_nomem(e);
+	} else {
+		rc = check_known(s, a->operands[0], e);
 	}
 	if (rc == E_OK)
 		rc = trusted_submit(a, s, e);

@@ -245,7 +245,7 @@ static bool is_usable(struct import *i, const struct import_ca *ca)
 		snprintf(why, sizeof(why),
 		    "is not a CA certificate (version 3 with CA:TRUE)");
 	} else if (import_has_expired(i, ca->x)) {
-		time_text_s(when, pki_time_s(X509_get0_notAfter(ca->x)));
+		(void)time_said(when, pki_time_s(X509_get0_notAfter(ca->x)));
 		snprintf(why, sizeof(why), "expired at %s", when);
 	} else {
 		return true;
@@ -268,7 +268,7 @@ static void offer(struct import *i, struct import_ca *ca, enum import_want want)
 			keep_one(i, had, ca);
 	if (ca->want == IMPORT_CONTEXT || !is_early(i, ca->x))
 		return;
-	time_text_s(when, pki_time_s(X509_get0_notBefore(ca->x)));
+	(void)time_said(when, pki_time_s(X509_get0_notBefore(ca->x)));
 	import_warn(i, "%s is not valid before %s", ca->who, when);
 }
 

@@ -146,6 +146,10 @@ static enum code set_own(struct cli_args *a, bool adds, struct err *e)
 	b = &s->change->commands[0].u.set_trust_bundle;
 	b->trust_domain = buf_span(&s->trust_domain);
 	rc = session_trust(s, &v, e);
+	if (rc == E_OK && !adds && ca_view_bundle(v, b->trust_domain) == NULL)
+		rc = err_set(e, E_NOTFOUND,
+		    "there is nothing to withdraw: only the active root is "
+		    "trusted");
 	if (rc == E_OK && adds) {
 		i = import_new(a->err, b->trust_domain);
 		rc = i != NULL ? import_begin(i, v, e) : err_nomem(e);

@@ -171,7 +171,7 @@ enum code shared_cert_fits(FILE *f, const struct ca_view *v, struct span cert,
 		    "name, or an email address as the CN.\n",
 		    SPAN_ARG(p->name));
 	if (rc == E_OK)
-		(void)fprintf(f, "%.*s", SPAN_ARG(warnings));
+		output_warnings(f, buf_span(&warnings));
 	buf_free(&warnings);
 	if (rc == E_OK)
 		return E_OK;
@@ -188,11 +188,9 @@ void shared_cert_warn(
     FILE *f, const struct ca_view *v, const struct ca_node *only)
 {
 	struct buf lines = {0};
-	struct span line;
 
 	shared_warnings(&lines, v, only, clock_unix_ms() / 1000);
-	for (struct span rest = buf_span(&lines); span_line(&rest, &line);)
-		(void)fprintf(f, "Warning: %.*s.\n", SPAN_ARG(line));
+	output_clauses(f, buf_span(&lines));
 	buf_free(&lines);
 }
 
@@ -216,21 +214,20 @@ static struct issuer_plan plan_of(struct session *s, const struct ca_view *v)
 }
 
 /* A profile that no longer fits must not keep a leaked key in use. */
-static enum code check_profiles(const struct session *s,
-    const struct ca_view *v, struct span cert, struct err *e)
+static enum code check_profiles(FILE *f, const struct ca_view *v,
+    struct span cert, bool urgent, struct err *e)
 {
-	bool urgent =
-	    cli_flag(s->args, "--rotate") && !cli_flag(s->args, "--permit");
+	struct buf line = {0};
 
 	for (size_t i = 0; i < v->profiles_n; i++) {
 		if (!ca_profile_is_long(&v->profiles[i]) ||
-		    shared_cert_fits(s->err, v, cert, &v->profiles[i], e) ==
-			E_OK)
+		    shared_cert_fits(f, v, cert, &v->profiles[i], e) == E_OK)
 			continue;
 		if (!urgent)
 			return e->code;
-		(void)err_wrap(e, e->code, "warning");
-		output_error(s->err, e->text);
+		buf_printf(&line, "quorate: warning: %s", e->text);
+		output_warnings(f, buf_span(&line));
+		buf_free(&line);
 	}
 	return E_OK;
 }
@@ -288,10 +285,29 @@ enum code shared_cert_make(struct session *s, const struct ca_view *v,
 	if (rc == E_OK && cuts_off_profiles(s->args, v, buf_span(der)))
 		rc = sign(s, v, spki, SHARED_EXCLUDES_NOTHING, der, e);
 	if (rc == E_OK)
-		rc = check_profiles(s, v, buf_span(der), e);
+		rc = check_profiles(s->err, v, buf_span(der),
+		    cli_flag(s->args, "--rotate") &&
+			!cli_flag(s->args, "--permit"),
+		    e);
 	if (rc == E_OK && (p.flags & PKI_OWN_CRL) != 0)
 		rc = crl_series_make(series, &p, buf_span(der), e);
 	return rc;
+}
+
+/* A request does not say whether it came from `issuer share --rotate`.  One
+ * that keeps the last issuer's restriction may have. */
+enum code shared_cert_check(struct session *s, const struct ca_view *v,
+    struct span cert, bool fresh, struct err *e)
+{
+	const struct issuer_plan p = plan_of(s, v);
+	enum code rc = issuer_cert_check(&p, cert, false, e);
+
+	if (rc != E_OK || !fresh)
+		return rc;
+	return check_profiles(s->err, v, cert,
+	    span_eq(shared_restriction_of(cert),
+		shared_restriction_of(last_cert(v))),
+	    e);
 }
 
 enum code shared_cert_again(struct session *s, const struct ca_view *v,

@@ -26,4 +26,9 @@ enum code shared_cert_fits(FILE *f, const struct ca_view *v, struct span cert,
 void shared_cert_warn(
     FILE *f, const struct ca_view *v, const struct ca_node *only);
 
+/* Is that what would be signed now, and does it serve the profiles?  fresh: it
+ * is no issuer of v yet. */
+enum code shared_cert_check(struct session *s, const struct ca_view *v,
+    struct span cert, bool fresh, struct err *e) MUST_CHECK;
+
 #endif

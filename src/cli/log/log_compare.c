@@ -9,6 +9,7 @@
 #include "cli/term/input.h"
 #include "cli/term/output.h"
 #include "cli/session/session.h"
+#include "cli/term/terminal.h"
 #include "json/json.h"
 
 #define SEEN_MAX (SESSION_SERVERS_MAX + CLI_VALUES_MAX)
@@ -239,6 +240,10 @@ static enum code tell(
 		rc = output_pack(a, e, "{s:O, s:O}", "heads", list, "conflicts",
 		    c->conflicts);
 	} else {
+		if (n > 0 || (c->away == 0 && c->n > 0 && terminal_is(a->out)))
+			fputs(n > 0 ? "The log has forked (split brain).\n\n"
+				    : "All of these have the same log.\n\n",
+			    terminal_is(a->out) ? a->out : a->err);
 		rc = output_list(a, list, columns, "No server answered.", e);
 		print_conflicts(a->out, c->conflicts);
 	}

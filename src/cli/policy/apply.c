@@ -7,7 +7,6 @@
 #include "cli/policy/changes.h"
 #include "cli/policy/declared.h"
 #include "cli/policy/dry_run.h"
-#include "cli/policy/profile_subject.h"
 #include "cli/policy/settings.h"
 #include "cli/term/output.h"
 
@@ -76,12 +75,6 @@ static enum code submit(struct cli_args *a, const struct plan *p, struct err *e)
 	if (n > 0)
 		rc = session_submit(
 		    a->session, p->commands, n, "quorate export", &index, e);
-	if (a->session->change->ordered) {
-		fputs("These changes take effect after the other operators "
-		      "have signed:\n",
-		    a->err);
-		changes_print(a->err, p->changes);
-	}
 	if (rc != E_OK)
 		return rc;
 	if (a->form == FORM_JSON)
@@ -114,22 +107,6 @@ static enum code read_file(struct declared *d, struct buf *out, struct err *e)
 	return rc == E_OK ? buf_check(out, e) : rc;
 }
 
-static enum code check_profiles(const struct cli_args *a, const struct plan *p,
-    const struct ca_view *v, struct err *e)
-{
-	enum code rc = E_OK;
-
-	for (size_t i = 0; rc == E_OK && i < p->n; i++) {
-		const struct ca_profile *set = &p->commands[i].u.set_profile;
-
-		if (p->commands[i].kind != CA_ADMIN_SET_PROFILE || set->removed)
-			continue;
-		profile_warn(a, set);
-		rc = profile_check_chain(a, v, set, e);
-	}
-	return rc;
-}
-
 static enum code run(struct cli_args *a, struct err *e)
 {
 	struct declared d = {.prune = cli_flag(a, "--prune")};
@@ -149,8 +126,6 @@ static enum code run(struct cli_args *a, struct err *e)
 		    "at most %d; nothing was signed: add --in-parts to "
 		    "apply the next %d in each run",
 		    p.n, CA_BATCH_MAX, CA_BATCH_MAX);
-	if (rc == E_OK)
-		rc = check_profiles(a, &p, d.view, e);
 	if (rc == E_OK)
 		rc = cli_flag(a, "--dry-run") ? dry_run(a, p.commands, p.n, e)
 					      : submit(a, &p, e);

@@ -151,12 +151,42 @@ enum code changes_add(json_t *lines, const struct ca_view *was,
 	return ok ? E_OK : err_nomem(e);
 }
 
+/* The sentences are also JSON of `apply`, where the released word stays. */
+static void print_line(FILE *f, const char *line)
+{
+	const char *colon = strchr(line, ':');
+
+	if (colon != NULL && strncmp(colon, ": doors ", 8) == 0) {
+		fprintf(f, "%.*s: protocols ", (int)(colon - line), line);
+		line = colon + 8;
+	}
+	output_text(f, line);
+	fputs(".\n", f);
+}
+
+void changes_print_values(FILE *f, const json_t *lines)
+{
+	for (size_t i = 0; i < json_array_size(lines); i++) {
+		const char *line = json_string_value(json_array_get(lines, i));
+
+		if (strchr(line, ':') != NULL)
+			print_line(f, line);
+	}
+}
+
+void changes_print_made(FILE *f, const char *subject, const json_t *lines)
+{
+	fprintf(f, "%s is %s.\n", subject,
+	    lines != NULL && json_array_size(lines) == 0
+		? "already set like that"
+		: "changed");
+	changes_print_values(f, lines);
+}
+
 void changes_print(FILE *f, const json_t *lines)
 {
 	if (json_array_size(lines) == 0)
 		fputs("Nothing changes.\n", f);
-	for (size_t i = 0; i < json_array_size(lines); i++) {
-		output_text(f, json_string_value(json_array_get(lines, i)));
-		fputs(".\n", f);
-	}
+	for (size_t i = 0; i < json_array_size(lines); i++)
+		print_line(f, json_string_value(json_array_get(lines, i)));
 }

@@ -8,6 +8,7 @@
 #include "cli/change/left.h"
 #include "cli/term/output.h"
 #include "cli/session/session.h"
+#include "cli/policy/changes.h"
 #include "cli/policy/settings.h"
 #include "cli/session/view.h"
 
@@ -142,8 +143,6 @@ static enum code take_options(
 		    &c->vm_namespaces_n, e);
 	if (rc == E_OK)
 		rc = list_option(a, "--alias", c->aliases, &c->aliases_n, e);
-	if (rc == E_OK && a->err != NULL)
-		cluster_warn(a->err, c);
 	if (c->audiences_n == 0) {
 		c->audiences[0] = span_str("istio-ca");
 		c->audiences_n = 1;
@@ -278,19 +277,27 @@ static enum code start_from(struct ca_cluster *c, json_t *view,
 }
 
 static enum code print_change(struct cli_args *a, const struct ca_cluster *c,
-    uint64_t index, struct err *e)
+    enum edit change, uint64_t index, struct err *e)
 {
 	const char *name = a->operands[0];
+	char subject[80];
 
 	if (a->form == FORM_JSON)
 		return output_pack(a, e, "{s:s, s:b, s:I, s:I}", "cluster",
 		    name, "removed", c->removed, "keys", (json_int_t)c->keys_n,
 		    "index", (json_int_t)index);
-	fprintf(
-	    a->out, "Cluster %s %s", name, c->removed ? "is removed" : "has");
-	if (!c->removed)
-		fprintf(a->out, " %zu service-account signing key%s", c->keys_n,
-		    c->keys_n == 1 ? "" : "s");
+	snprintf(subject, sizeof(subject), "Cluster %.63s", name);
+	if (change == CHANGE_SET && cli_value(a, "--jwks") == NULL) {
+		changes_print_made(a->out, subject, a->change->values);
+		return E_OK;
+	}
+	if (c->removed)
+		fprintf(a->out, "%s is removed", subject);
+	else
+		fprintf(a->out, "%s %s %zu service-account signing key%s",
+		    subject,
+		    change == CHANGE_ADD ? "is registered, with" : "has",
+		    c->keys_n, c->keys_n == 1 ? "" : "s");
 	fprintf(a->out, "%s.\n", LOGGED_AT(a, index));
 	if (!c->removed && c->keys_n == 0)
 		fprintf(a->err,
@@ -326,7 +333,7 @@ static enum code run_change(struct cli_args *a, enum edit change, struct err *e)
 	if (rc == E_OK)
 		rc = session_submit(s, s->change->commands, 1, LOOK, &index, e);
 	if (rc == E_OK)
-		rc = print_change(a, c, index, e);
+		rc = print_change(a, c, change, index, e);
 	jwks_free(j);
 	for (size_t i = 0; i < CA_LIST_MAX; i++)
 		buf_free(&keep[i]);
@@ -420,7 +427,7 @@ const struct cli_command cli_cluster[] = {
 	     "let the cluster's own node keep the signing keys up to date",
 	     CLI_PLAIN},
 	    CLUSTER_OPTIONS, {0}},
-	.page = "docs/how-to/service-account-keys.md",
+	.names = "clusters", .page = "docs/how-to/service-account-keys.md",
 	.examples = {{"Allow istio-system as well as the default namespaces",
 			 "primary --namespaces '*,istio-system'"},
 	    {"Accept Istio's cluster ID cluster2 as a name of remote",
@@ -431,7 +438,7 @@ const struct cli_command cli_cluster[] = {
 	     "let the cluster's own node keep the signing keys up to date",
 	     CLI_PLAIN},
 	    CLUSTER_OPTIONS, {0}},
-	.page = "docs/how-to/service-account-keys.md",
+	.names = "clusters", .page = "docs/how-to/service-account-keys.md",
 	.examples =
 	    {{"Register the output of kubectl get --raw /openid/v1/jwks",
 		 "remote --jwks remote.jwks"},
@@ -439,7 +446,7 @@ const struct cli_command cli_cluster[] = {
 		    "remote --from-node"}}},
     {"cluster", "remove", "NAME", 1, 1,
 	"remove a cluster and stop accepting its service-account tokens",
-	run_remove, {FORCE_OPTION, {0}},
+	run_remove, {FORCE_OPTION, {0}}, .names = "clusters",
 	.page = "docs/runbooks/cluster-outage.md",
 	.examples = {{"Refuse the tokens of a cluster that will not return; "
 		      "remove its node first, if it has one",

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "cli/change/change.h"
 #include "cli/policy/changes.h"
 #include "cli/term/output.h"
 
@@ -175,8 +176,10 @@ enum code dry_run(struct cli_args *a, const struct ca_admin *commands, size_t n,
 	struct trial t = {.changes = json_array(), .groups = json_array()};
 	struct session *s = a->session;
 	const struct ca_view *was, *is;
-	enum code rc = session_seen(s, &was, e);
+	enum code rc = s->change->steps->review(s, commands, n, false, e);
 
+	if (rc == E_OK)
+		rc = session_seen(s, &was, e);
 	if (rc == E_OK && (rc = ca_replay_copy(&t.was, s->trust, e)) == E_OK)
 		rc = ca_replay_copy(&t.is, s->trust, e);
 	for (size_t i = 0; rc == E_OK && i < n; i++)

@@ -8,7 +8,8 @@
 #include "cli/term/output.h"
 #include "cli/session/session.h"
 #include "cli/policy/settings.h"
-#include "cli/policy/signatures.h"
+#include "cli/policy/changes.h"
+#include "cli/term/terminal.h"
 #include "cli/session/view.h"
 
 #define LOOK "quorate policy get"
@@ -213,7 +214,6 @@ enum code policy_options(
 static enum code run_set(struct cli_args *a, struct err *e)
 {
 	struct ca_policy probe = {0}, *policy;
-	const struct ca_view *v;
 	struct session *s;
 	json_t *view;
 	enum code rc;
@@ -232,14 +232,17 @@ static enum code run_set(struct cli_args *a, struct err *e)
 	policy_from(policy, json_object_get(view, "policy"));
 	if (take_options(a, policy, e) < 0)
 		return E_INVAL;
-	if ((rc = session_seen(s, &v, e)) != E_OK)
-		return rc;
-	signatures_warn(a->err, v, policy);
-	recovery_cluster_warn(a->err, v, policy);
 	if (cli_flag(a, "--dry-run"))
 		return dry_run(a, s->change->commands, 1, e);
 	rc = session_submit(s, s->change->commands, 1, LOOK, NULL, e);
-	if (rc == E_OK && (rc = show(a, s, e)) != E_OK)
+	if (rc != E_OK)
+		return rc;
+	/* A script keeps the table. */
+	if (a->form != FORM_JSON && terminal_is(a->out)) {
+		changes_print_made(a->out, "The policy", s->change->values);
+		return E_OK;
+	}
+	if ((rc = show(a, s, e)) != E_OK)
 		err_wrap(e, rc, "the policy is changed, but cannot be shown");
 	return rc;
 }

@@ -16,6 +16,7 @@
 #include "cli/policy/dry_run.h"
 #include "cli/term/input.h"
 #include "cli/policy/profile_subject.h"
+#include "cli/term/near.h"
 #include "cli/term/output.h"
 #include "cli/session/audit.h"
 #include "cli/change/order.h"
@@ -336,7 +337,6 @@ void profile_warn(const struct cli_args *a, const struct ca_profile *p)
 
 static enum code run_set(struct cli_args *a, struct err *e)
 {
-	const struct ca_view *v;
 	struct ca_profile *p;
 	enum code rc = begin(a, true, &p, e);
 
@@ -347,11 +347,7 @@ static enum code run_set(struct cli_args *a, struct err *e)
 		return cli_usage(e,
 		    "a profile needs --protocol, or, "
 		    "for Istio workloads, --account and --dns");
-	if (rc != E_OK || (rc = session_seen(a->session, &v, e)) != E_OK ||
-	    (rc = profile_check_chain(a, v, p, e)) != E_OK)
-		return rc;
-	profile_warn(a, p);
-	return submit(a, e);
+	return rc == E_OK ? submit(a, e) : rc;
 }
 
 static enum code run_remove(struct cli_args *a, struct err *e)
@@ -529,15 +525,28 @@ static enum code run_admit(struct cli_args *a, struct err *e)
 	return rc;
 }
 
+static enum code no_client(
+    const struct ca_profile *p, const char *name, struct err *e)
+{
+	char known[CA_LIST_MAX][CA_NAME_MAX + 1], hint[NEAR_SIZE];
+	struct near near = {.word = name};
+
+	for (size_t i = 0; i < p->clients_n && i < CA_LIST_MAX; i++)
+		if (span_copy(known[i], sizeof(known[i]), p->clients[i].name))
+			near_try(&near, known[i]);
+	return err_set(e, E_NOTFOUND,
+	    "profile %.*s has no client %.70s%s `" LOOK "` shows them",
+	    SPAN_ARG(p->name), name,
+	    near.best != NULL ? near_hint(&near, hint) : ":");
+}
+
 static enum code run_dismiss(struct cli_args *a, struct err *e)
 {
 	struct ca_profile *p;
 	enum code rc = begin(a, false, &p, e);
 
 	if (rc == E_OK && !drop_client(p, a->operands[1]))
-		rc = err_set(e, E_NOTFOUND,
-		    "profile %s has no client %.70s: " LOOK, a->operands[0],
-		    a->operands[1]);
+		rc = no_client(p, a->operands[1], e);
 	return rc == E_OK ? submit(a, e) : rc;
 }
 
@@ -650,20 +659,21 @@ const struct cli_command cli_profile[] = {
 		"to FILE (mode 600)",
 		CLI_PLAIN},
 	    {0}},
-	.page = "docs/protocols/profiles.md",
+	.names = "profiles", .page = "docs/protocols/profiles.md",
 	.examples = {{"Admit the client deploy to the profile ingress, with a "
 		      "new secret",
 	    "ingress deploy --new-secret deploy.secret"}}},
     {"profile", "dismiss", "NAME CLIENT", 2, 2,
 	"remove a client from a profile; it gets no more certificates",
-	run_dismiss, {DRY_RUN_OPTION, {0}},
+	run_dismiss, {DRY_RUN_OPTION, {0}}, .names = "profiles",
 	.page = "docs/protocols/profiles.md",
 	.examples =
 	    {{"Stop issuing to the client deploy of the profile ingress",
 		"ingress deploy"}}},
     {"profile", "remove", "NAME", 1, 1,
 	"remove a profile; certificates that were already issued stay valid",
-	run_remove, {DRY_RUN_OPTION, {0}}, .page = "docs/protocols/profiles.md",
+	run_remove, {DRY_RUN_OPTION, {0}}, .names = "profiles",
+	.page = "docs/protocols/profiles.md",
 	.examples = {{"See which of last week's requests needed the profile",
 			 "ingress --dry-run"},
 	    {"Remove it", "ingress"}}},

@@ -6,6 +6,7 @@
 #include "ca/apply/shared.h"
 #include "ca/model/subject.h"
 #include "cli/issuers/shared_cert.h"
+#include "cli/term/output.h"
 #include "pki/fit.h"
 
 enum code profile_take_subject(const struct cli_args *a, const char *option,
@@ -52,7 +53,7 @@ enum code profile_check_chain(const struct cli_args *a, const struct ca_view *v,
 	pki_fit_path_of(&path, v, true);
 	rc = pki_fit_profile(&path, v->trust_domain, p, &warnings, e);
 	if (rc == E_OK)
-		fprintf(a->err, "%.*s", SPAN_ARG(warnings));
+		output_warnings(a->err, buf_span(&warnings));
 	buf_free(&warnings);
 	/* What the log refuses anyway, it refuses with a better reason. */
 	if (rc != E_OK || shared == NULL || !ca_profile_is_long(p) ||

@@ -8,7 +8,7 @@ void signatures_warn_no_spare(FILE *f, uint32_t signatures, size_t admins)
 	if (signatures > 1 && signatures == admins)
 		(void)fprintf(f,
 		    "Warning: all %zu administrators must sign. If one key is "
-		    "lost together with the\n"
+		    "lost together with the "
 		    "quorum, recovery may be impossible. Add a spare one: "
 		    "quorate operator add\n",
 		    admins);
@@ -27,7 +27,7 @@ void signatures_warn(
 		signatures_warn_no_spare(f, p->admin_signatures, admins);
 	if (v->level >= CA_LEVEL_1_2 && ca_signatures_lowered(&v->policy, p))
 		(void)fputs("Warning: lowering a signature count raises an "
-			    "alarm on every node until it is\n"
+			    "alarm on every node until it is "
 			    "acknowledged; see "
 			    "docs/runbooks/unacknowledged-action.md.\n",
 		    f);

@@ -29,8 +29,8 @@ static json_t *found_json(const struct recovery *r)
 
 static void tell(const struct lost *l, const json_t *found)
 {
-	fprintf(l->a->out,
-	    "Recovery makes node %llu the only voter (there are %llu now). "
+	fprintf(output_later(l->a->out),
+	    "\nRecovery makes node %llu the only voter (there are %llu now). "
 	    "It removes these nodes, which must never start again with "
 	    "their existing data:\n",
 	    (unsigned long long)l->recovery.node,
@@ -86,12 +86,16 @@ static enum code report(const struct lost *l, const struct ca_node *self,
 	if (l->a->form == FORM_JSON)
 		return output_json(l->a->out, found, e);
 	if (l->issuers_revoked > 0 && cli_value(l->a, "--approval") != NULL)
-		fputs(RECOVERY_REVOKES, l->a->out);
-	fputs(yes ? "\nRecovery is complete.\n"
-		  : "\nDry run. Add --yes to recover the node.\n",
-	    l->a->out);
-	if (yes)
-		lost_tell_steps(l, json_object_get(found, "next"));
+		fputs(RECOVERY_REVOKES, output_later(l->a->out));
+	if (!yes) {
+		fputs("Dry run. Add --yes to recover the node.\n", l->a->out);
+		return E_OK;
+	}
+	fprintf(l->a->out,
+	    "Recovery is complete. Node %llu (%.*s) is the only voter, and the "
+	    "others must never start again with their data.\n",
+	    (unsigned long long)self->id, SPAN_ARG(self->cluster));
+	lost_tell_steps(l, json_object_get(found, "next"));
 	return E_OK;
 }
 

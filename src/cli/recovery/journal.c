@@ -177,8 +177,9 @@ void submission_print(FILE *f, const struct submission *w)
 		output_text(f, json_string_value(text));
 		fputc('\n', f);
 	}
-	fputs("\nOnly that node could put its certificates on a CRL. To make "
-	      "proxies refuse them,\nrun quorate issuer revoke NAME.\n",
+	fputs("\nOnly that node could put its certificates on a CRL. Revoking "
+	      "its issuer makes proxies refuse all of them. To see whom that "
+	      "cuts off: quorate issuer revoke NAME --dry-run\n",
 	    f);
 }
 

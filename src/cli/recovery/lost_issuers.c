@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cli/session/root_key.h"
+#include "cli/term/output.h"
 
 #define AFTERWARDS                                                             \
 	"recover without " REVOKE_ISSUERS                                      \
@@ -38,7 +39,7 @@ void lost_issuers_tell(const struct lost *l)
 		  "in "
 		  "this recovery, add " REVOKE_ISSUERS
 		  ", which needs the root key.\n",
-	    l->a->out);
+	    output_later(l->a->out));
 }
 
 static enum code check_possible(const struct lost *l, struct err *e)

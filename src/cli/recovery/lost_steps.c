@@ -17,9 +17,9 @@ static void tell_clock(const struct lost *l)
 	uint64_t now_s = volume_now_ms(&l->volume) / 1000;
 	char now[32], last[32];
 
-	time_text_s(now, now_s);
+	(void)time_said(now, now_s);
 	time_text_from(last, l->recovery.last_time_ms / 1000, now_s);
-	(void)fprintf(l->a->out,
+	(void)fprintf(output_later(l->a->out),
 	    "The node's clock shows %s (last entry: %s). Make sure that it is "
 	    "right, because the log's time never goes back.\n",
 	    now, last);
@@ -83,7 +83,7 @@ void lost_tell(const struct lost *l)
 {
 	const struct ca_view *v = l->recovery.view;
 	char key_id[2 * CA_KEY_ID_LEN + 1];
-	FILE *f = l->a->out;
+	FILE *f = output_later(l->a->out);
 
 	for (size_t i = 0; i < v->nodes_n; i++) {
 		if (!alone_removes(&v->nodes[i], l->recovery.node))

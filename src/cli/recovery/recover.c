@@ -26,7 +26,8 @@ static void tell(FILE *f, const json_t *o)
 	{
 		fprintf(f,
 		    "Node %lld signed both logs: it is compromised, or its "
-		    "disk was restored from a backup. Shun it and remove it.\n",
+		    "disk was restored from a backup. Isolate it and remove "
+		    "it.\n",
 		    (long long)json_integer_value(row));
 	}
 	fprintf(f,
@@ -77,14 +78,16 @@ static enum code report(
 		fprintf(a->out, "%s Nothing was changed.\n", why_not(o));
 		return E_OK;
 	}
-	tell(a->out, o);
+	fputc('\n', output_later(a->out));
+	tell(output_later(a->out), o);
 	if (!cli_flag(a, "--yes")) {
-		fprintf(a->out, "\nDry run. Add --yes to replace this node's "
+		fprintf(a->out, "Dry run: the logs have forked. Add --yes to "
+				"replace this node's "
 				"log with the other node's.\n");
 		return E_OK;
 	}
 	fprintf(a->out,
-	    "\nThis node now has the other node's log%s. Its previous data is "
+	    "This node now has the other node's log%s. Its previous data is "
 	    "kept in ",
 	    own->restarts ? "" : "; start it");
 	output_text(a->out, output_string(o, "kept"));

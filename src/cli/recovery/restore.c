@@ -324,9 +324,9 @@ static enum code sign(struct restoring *w, struct err *e)
 
 static void tell(const struct restoring *w)
 {
-	FILE *f = w->lost.a->out;
+	FILE *f = output_later(w->lost.a->out);
 
-	(void)fputs("The new ", f);
+	(void)fputs("\nThe new ", f);
 	recovery_print_node(f, &w->request.node);
 	(void)fputs(" becomes the only member. These nodes are removed, and "
 		    "must never be started again from their old data "
@@ -361,11 +361,13 @@ static enum code report(const struct restoring *w, struct err *e)
 		    (json_int_t)l->recovery.last_index, "done", w->yes, "next",
 		    steps, "undone", l->recovery.undone);
 	if (w->yes) {
-		(void)fputs("\nThe backup is restored.\n", l->a->out);
+		(void)fputs("The backup is restored. The earlier nodes must "
+			    "never start again with their data.\n",
+		    l->a->out);
 		lost_tell_steps(l, steps);
 	} else {
 		(void)fprintf(l->a->out,
-		    "\nDry run. Add --yes to create the directory %s%s.\n",
+		    "Dry run. Add --yes to create the directory %s%s.\n",
 		    l->volume.dir,
 		    l->volume.in_cluster ? " in the node's volume" : "");
 	}

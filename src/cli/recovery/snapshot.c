@@ -49,11 +49,8 @@ static enum code tell(struct cli_args *a, const char *path,
 		    "file", path, "entries", (json_int_t)h->tree_size, "index",
 		    (json_int_t)h->index, "time", time, "recorded", recorded,
 		    "deleted", (json_int_t)deleted);
-	fprintf(a->out,
-	    "Saved %s: the log up to index %llu (%s), %llu entries, verified "
-	    "against a tree head that a majority of the nodes signed.\n",
-	    path, (unsigned long long)h->index, time,
-	    (unsigned long long)h->tree_size);
+	fprintf(a->out, "Saved %s: the log up to %s, verified%s.\n", path,
+	    time_said(time, h->time_ms / 1000), LOGGED_AT(a, h->index));
 	if (deleted > 0)
 		fprintf(a->out, "Deleted %zu older backup%s.\n", deleted,
 		    deleted == 1 ? "" : "s");

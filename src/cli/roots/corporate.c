@@ -288,14 +288,6 @@ static void warn_chain(const struct corporate *c, struct buf *warnings)
 	buf_free(&name);
 }
 
-static void print_warnings(FILE *f, struct span lines)
-{
-	struct span line;
-
-	while (span_line(&lines, &line))
-		fprintf(f, "Warning: %.*s.\n", SPAN_ARG(line));
-}
-
 /* A URL belongs to its CA, wherever that is in the chain. */
 static void inherit(struct ca_upstream *u, const struct ca_upstream *before)
 {
@@ -478,11 +470,37 @@ enum code corporate_check(struct corporate *c, const struct cli_args *a,
 	if (rc == E_OK && !f->quiet) {
 		warn_chain(c, &warnings);
 		corporate_crls_warn(c, before, &warnings);
-		print_warnings(a->err, buf_span(&warnings));
-		fprintf(a->err, "%.*s", SPAN_ARG(buf_span(&of_names)));
+		output_clauses(a->err, buf_span(&warnings));
+		output_warnings(a->err, buf_span(&of_names));
 	}
 	buf_free(&of_names);
 	buf_free(&warnings);
+	return rc;
+}
+
+enum code corporate_check_again(struct session *s, const struct ca_view *v,
+    const struct ca_upstream *u, struct err *e)
+{
+	struct corporate c = {0};
+	struct chain_identity ours;
+	enum code rc = chain_identity_of(u->certs[0], &ours)
+			   ? E_OK
+			   : err_set(e, E_INVAL, "the chain is not in DER");
+
+	for (size_t i = 0; rc == E_OK && i < u->certs_n; i++)
+		if (u->crls[i].len > 0)
+			rc = add(c.offer.crls, &c.offer.crls_n, u->crls[i],
+			    "CRLs", e);
+	if (rc == E_OK)
+		rc = corporate_recall(&c, s, u, true, e);
+	if (rc == E_OK)
+		rc = corporate_check(&c, s->args,
+		    &(struct corporate_for){.spki = ours.spki,
+			.trust_domain = v->trust_domain,
+			.view = v,
+			.before = u},
+		    e);
+	corporate_free(&c);
 	return rc;
 }
 
@@ -535,7 +553,7 @@ void corporate_print(FILE *f, const struct ca_upstream *u)
 	for (size_t i = 0; i < u->certs_n; i++)
 		fprintf(f, "  %-9s %s\n", i == 0 ? "CA" : "under",
 		    subject_text(&name, u->certs[i]));
-	time_text_s(until, u->not_after_s);
+	time_said(until, u->not_after_s);
 	fprintf(f, "  expires   %s\n  anchor    %s\n", until,
 	    ca_upstream_anchors(u)
 		? "corporate: workloads trust the corporate root"

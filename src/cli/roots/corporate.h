@@ -65,6 +65,9 @@ struct corporate_for {
 /* Finds and checks the chain, prints the warnings, and sets c->upstream. */
 enum code corporate_check(struct corporate *c, const struct cli_args *a,
     const struct corporate_for *f, struct err *e) MUST_CHECK;
+/* The same for a chain that a signed command carries. */
+enum code corporate_check_again(struct session *s, const struct ca_view *v,
+    const struct ca_upstream *u, struct err *e) MUST_CHECK;
 /* Applies --anchor and --crl-url to u. */
 enum code corporate_settings(
     struct ca_upstream *u, const struct cli_args *a, struct err *e) MUST_CHECK;

@@ -572,6 +572,9 @@ static enum code go_on(struct rotation *r, struct err *e)
 	if ((rc = rotation_check_takeover(&r->gate, e)) != E_OK ||
 	    (rc = session_seen(r->s, &v, e)) != E_OK)
 		return rc;
+	if (r->gate.force)
+		cutoff_tell(r->a->err, r->s,
+		    &(struct ca_admin){.kind = CA_ADMIN_SET_ROOT}, 1);
 	rotation_warn_backups(r->a->err, v);
 	rc = take_over(r, e);
 	return rc == E_OK ? complete(r, e) : rc;

@@ -6,6 +6,7 @@
 #include "cli/change/change.h"
 #include "cli/foreign/own_endpoint.h"
 #include "cli/roots/last_issued.h"
+#include "cli/term/output.h"
 #include "cli/roots/root_next.h"
 #include "cli/issuers/custody.h"
 #include "cli/change/everywhere.h"
@@ -147,11 +148,11 @@ static enum code check_polled(const struct rotation_gate *g, struct err *e)
 		    "the new root yet; run this command again %s (--force may "
 		    "cut them off)",
 		    when);
-	(void)fputs(
-	    "Warning: trust domains that poll the bundle endpoint may not "
-	    "have the new root yet. Check that they get it, or give them a "
-	    "new first bundle (quorate federate endpoint).\n",
-	    g->s->err);
+	output_warnings(g->s->err,
+	    span_str(
+		"Warning: trust domains that poll the bundle endpoint may not "
+		"have the new root yet. Check that they get it, or give them a "
+		"new first bundle (quorate federate endpoint)."));
 	return E_OK;
 }
 
@@ -226,11 +227,10 @@ bool rotation_is_ended_by(const struct ca_view *v, const struct ca_admin *c)
 void rotation_warn_backups(FILE *f, const struct ca_view *v)
 {
 	const struct ca_bundle *other = rotation_other_root(v);
-	char when[32], minute[MINUTE_SIZE];
+	char when[32];
 
 	if (other == NULL)
 		return;
-	time_text_s(when, other->changed_ms / 1000);
 	if (other->of == CA_BUNDLE_NEXT)
 		(void)fputs(
 		    "After step 2, the existing backups can be restored "
@@ -241,5 +241,5 @@ void rotation_warn_backups(FILE *f, const struct ca_view *v)
 		(void)fprintf(f,
 		    "Backups from before step 2 (%s) need the previous root's "
 		    "key, which step 3 deletes.\n",
-		    minute_text(minute, when));
+		    time_said(when, other->changed_ms / 1000));
 }

@@ -149,13 +149,13 @@ enum code local_enter(
 
 /* ---- The warning ---- */
 
-/* "2026-01-31T08:00:00Z (5m ago)" */
+/* "2026-01-31 08:00 UTC (5m ago)" */
 static const char *when(char out[80], uint64_t time_ms)
 {
 	uint64_t now_ms = clock_unix_ms();
 	char time[32], age[LOOK_SIZE];
 
-	time_text_s(time, time_ms / 1000);
+	time_said(time, time_ms / 1000);
 	if (time_ms > now_ms)
 		snprintf(out, 80, "%s (ahead of this machine's clock)", time);
 	else

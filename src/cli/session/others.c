@@ -254,3 +254,10 @@ void others_print_held(FILE *f, const json_t *rows)
 		json_decref(target);
 	}
 }
+
+void others_tell_unknown(FILE *f, struct err *why)
+{
+	(void)err_wrap(why, why->code,
+	    "warning: it is not known whether a deny rule outlasts its block");
+	output_error(f, why->text);
+}

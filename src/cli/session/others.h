@@ -20,5 +20,7 @@ enum code others_held_rules(struct session *s, const char *rule, json_t **out,
     struct err *e) MUST_CHECK;
 /* Says for each of those rows until when and why, and the way out. */
 void others_print_held(FILE *f, const json_t *rows);
+/* For an error of others_held_rules(). */
+void others_tell_unknown(FILE *f, struct err *why);
 
 #endif

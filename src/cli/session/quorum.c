@@ -98,9 +98,9 @@ enum code session_why(struct session *s, enum code rc, struct err *e)
 	missing = name_missing(members, &names);
 	if (session_lacks_voters(status) && !names.failed)
 		err_set(e, rc,
-		    "there is no quorum: %s sees %zu of %zu voters, and more "
-		    "than half must be up (see docs/runbooks/no-quorum.md). "
-		    "Start %.*s%s",
+		    "there is no quorum: %s sees %zu of %zu voters, and this "
+		    "command needs more than half. Start %.*s%s; quorate "
+		    "status says what works meanwhile",
 		    client_answered(s->client), voters - missing, voters,
 		    (int)names.len, (const char *)names.p,
 		    missing > 1 ? ", or enough of them for a majority" : "");

@@ -150,6 +150,21 @@ enum code view_issuers(json_t *view, const char *word, const char *state,
 		   : nobody(issuers, "name", "issuer", word, e);
 }
 
+enum code view_check_name(
+    json_t *view, const char *list, const char *word, struct err *e)
+{
+	json_t *row;
+	enum code rc;
+
+	if (strcmp(list, "nodes") == 0)
+		return view_member(view, word, &row, e);
+	if (strcmp(list, "issuers") != 0)
+		return view_need(view, list, word, &row, e);
+	rc = view_issuers(view, word, "", 0, row = json_array(), e);
+	json_decref(row);
+	return rc;
+}
+
 /* ---- Lists ---- */
 
 uint64_t view_next_node(json_t *view)

@@ -22,6 +22,9 @@ enum code view_need(json_t *view, const char *list, const char *name,
  * must be of one node or one istiod.  Unless node is 0, only its own count. */
 enum code view_issuers(json_t *view, const char *word, const char *state,
     uint64_t node, json_t *out, struct err *e) MUST_CHECK;
+/* The error of the one of those three that reads that list. */
+enum code view_check_name(
+    json_t *view, const char *list, const char *word, struct err *e) MUST_CHECK;
 uint64_t view_next_node(json_t *view); /* ids are never used twice */
 /* The rows of a list that were not removed; view keeps it until the next call
  * for that list. */

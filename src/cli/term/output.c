@@ -204,6 +204,71 @@ void output_lines(FILE *f, const char *s)
 	output_text(f, s);
 }
 
+static json_t *warned; /* {"STREAM LINE": true} */
+
+void output_warnings(FILE *f, struct span lines)
+{
+	struct buf key = {0};
+	struct span line;
+
+	if (warned == NULL)
+		warned = json_object();
+	while (span_line(&lines, &line)) {
+		buf_clear(&key);
+		buf_printf(&key, "%p %.*s", (void *)f, SPAN_ARG(line));
+		if (buf_add_u8(&key, 0)) {
+			if (json_object_get(warned, (char *)key.p) != NULL)
+				continue;
+			(void)json_object_set_new(
+			    warned, (char *)key.p, json_true());
+		}
+		(void)fprintf(f, "%.*s\n", SPAN_ARG(line));
+	}
+	buf_free(&key);
+}
+
+void output_clauses(FILE *f, struct span lines)
+{
+	struct buf all = {0};
+	struct span line;
+
+	while (span_line(&lines, &line))
+		buf_printf(&all, "Warning: %.*s.\n", SPAN_ARG(line));
+	output_warnings(f, buf_span(&all));
+	buf_free(&all);
+}
+
+static struct {
+	FILE *f, *to;
+	char *text;
+	size_t len;
+} later;
+
+FILE *output_later(FILE *f)
+{
+	if (later.f == NULL &&
+	    (later.f = open_memstream(&later.text, &later.len)) != NULL)
+		later.to = f;
+	return later.to == f ? later.f : f;
+}
+
+void output_restart(void)
+{
+	if (later.f != NULL)
+		(void)fclose(later.f);
+	free(later.text);
+	memset(&later, 0, sizeof(later));
+}
+
+void output_end(void)
+{
+	if (later.f != NULL && fflush(later.f) == 0)
+		(void)fwrite(later.text, 1, later.len, later.to);
+	output_restart();
+	json_decref(warned);
+	warned = NULL;
+}
+
 void output_error(FILE *f, const char *why)
 {
 	fprintf(f, "%squorate:%s ", terminal_ink(f, INK_BAD),

@@ -41,6 +41,17 @@ void output_lines(FILE *f, const char *s); /* the same, but for line feeds */
 #define LOGGED_AT(a, index) output_logged_at((char[40]){0}, a, index)
 const char *output_logged_at(
     char out[40], const struct cli_args *a, uint64_t index);
+/* Prints each line, unless this command has printed it there before.  A check
+ * can run both before the root key is opened and before a change is sent. */
+void output_warnings(FILE *f, struct span lines);
+/* The same for lines that still lack "Warning: " and their period. */
+void output_clauses(FILE *f, struct span lines);
+/* A stream whose text goes to f when the command has ended, below its answer or
+ * its error.  A command uses it for one f; for another it returns f itself. */
+FILE *output_later(FILE *f);
+/* For cli_main().  If the command runs again, what it kept for later goes. */
+void output_restart(void);
+void output_end(void);
 /* A line that says what went wrong; a node may have written any of it. */
 void output_error(FILE *f, const char *why);
 enum code output_json(FILE *f, const json_t *o, struct err *e) MUST_CHECK;

@@ -165,6 +165,8 @@ static json_t *end_json(const struct front_end *end, uint64_t now_s)
 	json_set(o, "ends_in_s",
 	    json_integer((json_int_t)end->at_s - (json_int_t)now_s));
 	json_set(o, "soon", json_boolean(end->soon));
+	if (end->other_chain)
+		json_set(o, "other_chain", json_true());
 	return o;
 }
 

@@ -78,12 +78,16 @@ void corporate_ends(struct front_ends *t, const struct ca_view *v)
 {
 	for (size_t i = 0; i < v->links_n; i++) {
 		const struct ca_crl_link *l = &v->links[i];
+		size_t first = t->n;
 
 		if (l->superseded == NULL && l->depth == 0)
 			add_cert(t, END_SUBORDINATE, l->cert, matters(v, l));
 		if (l->superseded == NULL && !was_listed(v, l))
 			add_cert(t, END_CORPORATE, l->ca_cert, matters(v, l));
 		add_crl(t, v, l);
+		while (first < t->n)
+			t->rows[first++].other_chain =
+			    !l->current || l->superseded != NULL;
 	}
 }
 

@@ -29,7 +29,7 @@ denies() { # account
 }
 
 lines_at_most() { # count command...
-	"${@:2}" | tee /dev/stderr | awk -v most="$1" 'length > 80 { exit 1 } END { exit NR > most }'
+	"${@:2}" | tee /dev/stderr | awk -v most="$1" 'length > 80 { wide = 1 } END { exit wide || NR > most }'
 }
 
 must "the primary has an API server" api_start primary

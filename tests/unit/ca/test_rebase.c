@@ -375,7 +375,47 @@ static const uint64_t voided_by[PROMOTION] = {
     [FORCED] = UINT64_MAX,
 };
 
-TEST(each_request_is_voided_by_exactly_the_changes_that_concern_it)
+/* At level 9, only a write of the same object does. */
+static const uint64_t voided_at_9_by[PROMOTION] = {
+    [WEB] = B(WEB),
+    [MAIL] = B(MAIL),
+    [WEST] = B(LEAVE_2) | B(WEST) | B(WEST_KEYS),
+    [NORTH] = B(NORTH),
+    [WEST_KEYS] = B(LEAVE_2) | B(WEST) | B(WEST_KEYS),
+    [LIFETIMES] = POLICY,
+    [ADMIN_COUNT] = POLICY,
+    [NODE_COUNT] = POLICY,
+    [CLUSTER_COUNT] = POLICY,
+    [REVOKE_COUNT] = POLICY,
+    [BOB] = FROM(BOB, BOB_REKEYED),
+    [BOB_RENAMED] = B(BOB) | B(BOB_RENAMED),
+    [BOB_REKEYED] = B(BOB) | B(BOB_REKEYED),
+    [CAROL] = B(CAROL),
+    [JOIN_2] = B(JOIN_2) | B(LEAVE_2) | B(MOVE_2),
+    [JOIN_3] = B(JOIN_3) | B(LEAVE_3) | B(MOVE_3),
+    [LEAVE_2] = B(JOIN_2) | B(LEAVE_2),
+    [LEAVE_3] = B(JOIN_3) | B(LEAVE_3),
+    [MOVE_2] = B(MOVE_2) | B(JOIN_2) | B(LEAVE_2),
+    [MOVE_3] = B(MOVE_3) | B(JOIN_3) | B(LEAVE_3),
+    [ISSUER_2] = B(ISSUER_2) | ENDED | ENDED_2,
+    [ISSUER_3] = B(ISSUER_3) | ENDED,
+    [SHARED] = B(SHARED) | B(LEAVE_2) | B(LEAVE_3) | ENDED | ENDED_2,
+    [RETIRE_2] = B(ISSUER_2) | ENDED | ENDED_2,
+    [REVOKE_2] = B(ISSUER_2) | ENDED | ENDED_2 | B(ROOT_CRL) | B(NEXT_ROOT),
+    [RETIRE] = ISSUERS,
+    [REVOKE] = ISSUERS | B(ROOT_CRL) | B(NEXT_ROOT),
+    [DELEGATE] = B(DELEGATE) | ENDED,
+    [ROOT_CRL] = B(ROOT_CRL) | B(REVOKE) | B(REVOKE_2) | B(NEXT_ROOT),
+    [OWN_ROOTS] = ROOTS,
+    [NEXT_ROOT] = ROOTS | B(ROOT_CRL) | B(REVOKE) | B(REVOKE_2),
+    [UPSTREAM] = ROOTS,
+    [FOREIGN] = B(FOREIGN),
+    [OTHER_FOREIGN] = B(OTHER_FOREIGN),
+    [LEVEL] = UINT64_MAX,
+    [FORCED] = UINT64_MAX,
+};
+
+static void expect_voided(uint32_t level, const uint64_t table[PROMOTION])
 {
 	struct ca_admin *c = world_get(&w, SAMPLES * sizeof(*c));
 	struct ca_entry *since = world_entry(&w, CA_ADMIN);
@@ -386,12 +426,13 @@ TEST(each_request_is_voided_by_exactly_the_changes_that_concern_it)
 	must(joins);
 	must(cmd_issuer(&w, 2));
 	v = world_view(&w);
+	v->level = level;
 	make_samples(c, v);
 	for (int r = 0; r < PROMOTION; r++)
 		for (int s = 0; s < SAMPLES; s++) {
 			struct ca_envelope request = {
 			    .commands = &c[r], .commands_n = 1};
-			bool voids = ((voided_by[r] | B(LEVEL)) & B(s)) != 0;
+			bool voids = ((table[r] | B(LEVEL)) & B(s)) != 0;
 
 			since->kind = s == PROMOTION ? CA_SET_MEMBER : CA_ADMIN;
 			since->u.admin.commands = &c[s];
@@ -401,6 +442,16 @@ TEST(each_request_is_voided_by_exactly_the_changes_that_concern_it)
 				fail_msg("request %d after change %d", r, s);
 		}
 	ca_view_unref(v);
+}
+
+TEST(each_request_is_voided_by_exactly_the_changes_that_concern_it)
+{
+	expect_voided(CA_LEVEL_1_2, voided_by);
+}
+
+TEST(at_level_9_only_a_conflicting_write_voids_a_request)
+{
+	expect_voided(CA_LEVEL_1_3, voided_at_9_by);
 }
 
 TEST(every_command_of_both_entries_counts)

@@ -345,11 +345,11 @@ struct ca_envelope *desk_posted(void)
 }
 
 /* A made-up view has no log on which commands could be tried. */
-enum code __wrap_precheck(struct session *s, const struct ca_admin *commands,
-    size_t n, struct span decided_on, struct err *e);
-enum code __wrap_precheck(struct session *s, const struct ca_admin *commands,
-    size_t n, struct span decided_on, struct err *e)
+enum code __wrap_review_own(struct session *s, const struct ca_admin *commands,
+    size_t n, bool for_approval, struct err *e);
+enum code __wrap_review_own(struct session *s, const struct ca_admin *commands,
+    size_t n, bool for_approval, struct err *e)
 {
-	(void)s, (void)commands, (void)n, (void)decided_on, (void)e;
+	(void)s, (void)commands, (void)n, (void)for_approval, (void)e;
 	return E_OK;
 }

@@ -96,7 +96,7 @@ TEST(a_command_with_a_field_of_level_7_names_finalize_and_is_not_posted)
 	struct cli_args a = {.form = FORM_TABLE, .out = stdout, .err = stderr};
 	struct session *s;
 
-	MUST(change_open(&a, NULL, &err));
+	MUST(change_open(&a, &(struct change_steps){0}, &err));
 	MUST(session_open(&s, &a, SESSION_OPERATOR, &err));
 	s->change->commands[0].kind = CA_ADMIN_SET_POLICY;
 	s->change->commands[1].kind = CA_ADMIN_SET_LEVEL;

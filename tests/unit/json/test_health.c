@@ -64,6 +64,12 @@ static const struct {
     {EXPIRED_CRL "," ANCHOR("true"), "down",
 	"CRL of Corp expired at 2027-01-01 06:00 UTC", "crl upload"},
     {EXPIRED_CRL "," ANCHOR("false"), "degraded", "of corporate_crl", "Fix"},
+    {"'ends':[{'what':'corporate CRL','soon':true,'ends_in_s':-5,"
+     "'other_chain':true}],'alarms':['a'],'advice':[" ALARM(
+	 "corporate_crl") "]," ANCHOR("true"),
+	"degraded", "of corporate_crl", "Fix"},
+    {"'not_asked':[{'id':2}]", "healthy", "1 of the 2 nodes did not answer",
+	NULL},
     {HELD, "degraded", "refuse namespace shop",
 	"issuer revoke 0123456789ab --dry-run"},
     {HELD ",'cut_off':{'workloads':3,'first':'shop/api'}", "degraded",

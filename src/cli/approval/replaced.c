@@ -1,4 +1,4 @@
-#include "cli/change/replaced.h"
+#include "cli/approval/replaced.h"
 
 static void warn_of(
     FILE *f, const struct ca_view *v, const struct ca_operator *o)

@@ -1,0 +1,349 @@
+#include "cli/approval/checks.h"
+
+#include <string.h>
+
+#include "base/clock.h"
+#include "ca/apply/address.h"
+#include "ca/apply/rebase.h"
+#include "cli/approval/replaced.h"
+#include "cli/change/left.h"
+#include "cli/change/precheck.h"
+#include "cli/cmd/approve.h"
+#include "cli/issuers/shared_cert.h"
+#include "cli/issuers/successors.h"
+#include "cli/policy/profile_subject.h"
+#include "cli/policy/recovery_cluster.h"
+#include "cli/policy/settings.h"
+#include "cli/policy/signatures.h"
+#include "cli/roots/corporate.h"
+#include "cli/roots/rotation.h"
+#include "cli/term/output.h"
+#include "json/json.h"
+#include "pki/fit.h"
+#include "pki/issuer_keys.h"
+
+/* One command, between the states that the others leave. */
+struct step {
+	struct session *s;
+	const struct checks *k;
+	const struct ca_admin *c;
+	const struct ca_view *was;
+	const struct ca_view *is; /* NULL: the nodes would refuse it */
+};
+
+/* ---- Settings ---- */
+
+static enum code check_policy(const struct step *t, struct err *e)
+{
+	(void)e;
+	signatures_warn(t->s->err, t->was, &t->c->u.set_policy);
+	recovery_cluster_warn(t->s->err, t->was, &t->c->u.set_policy);
+	return E_OK;
+}
+
+static enum code check_cluster(const struct step *t, struct err *e)
+{
+	(void)e;
+	if (!t->c->u.set_cluster.removed)
+		cluster_warn(t->s->err, &t->c->u.set_cluster);
+	return E_OK;
+}
+
+static enum code check_operator(const struct step *t, struct err *e)
+{
+	(void)e;
+	replaced_warn(t->s->err, t->was, t->c, 1);
+	return E_OK;
+}
+
+/* NULL: out of memory, or there is none. */
+static json_t *profile_without_clients(
+    const struct ca_view *v, struct span name)
+{
+	json_t *view = json_view(v), *row, *found = NULL;
+	size_t i;
+
+	json_array_foreach(json_object_get(view, "profiles"), i, row)
+	{
+		if (span_eq(json_text(row, "name"), name))
+			found = row;
+	}
+	(void)json_object_del(json_incref(found), "clients");
+	json_decref(view);
+	return found;
+}
+
+static bool changes_only_clients(const struct step *t)
+{
+	struct span name = t->c->u.set_profile.name;
+	json_t *was = profile_without_clients(t->was, name);
+	json_t *is = profile_without_clients(t->is, name);
+	bool same = json_equal(was, is);
+
+	json_decref(was);
+	json_decref(is);
+	return same;
+}
+
+/* A client must be removable from a profile that fits no longer. */
+static enum code check_profile(const struct step *t, struct err *e)
+{
+	const struct ca_profile *p = &t->c->u.set_profile;
+	enum code rc;
+
+	if (p->removed || (t->is != NULL && changes_only_clients(t)))
+		return E_OK;
+	if ((rc = profile_check_chain(t->s->args, t->was, p, e)) == E_OK)
+		profile_warn(t->s->args, p);
+	return rc;
+}
+
+/* ---- Nodes ---- */
+
+static enum code check_node(const struct step *t, struct err *e)
+{
+	const struct ca_node *n = &t->c->u.set_node;
+
+	if (!n->removed)
+		return approve_check_addresses(t->s->err, t->was, n, e);
+	return t->c->force ? E_OK : left_without_node(t->s, n->id, e);
+}
+
+static enum code check_address(const struct step *t, struct err *e)
+{
+	const struct ca_node *n =
+	    ca_view_node(t->was, t->c->u.set_address.node);
+	struct ca_node moved;
+
+	if (n == NULL)
+		return E_OK;
+	moved = *n;
+	ca_address_give(&moved, &t->c->u.set_address);
+	return approve_check_addresses(t->s->err, t->was, &moved, e);
+}
+
+/* ---- Issuers ---- */
+
+/* `issuer rotate --key` begins with such an issuer. */
+static enum code check_key_kind(const struct step *t, const struct ca_node *n,
+    struct span spki, struct err *e)
+{
+	char cluster[CA_NAME_MAX + 1];
+
+	if (t->c->force || t->c != t->k->commands ||
+	    (successors_kind(t->was, n) & CA_KEYS_NOT_FOR_ISTIO) != 0 ||
+	    (ca_key_kind(spki) & CA_KEYS_NOT_FOR_ISTIO) == 0)
+		return E_OK;
+	(void)snprintf(cluster, sizeof(cluster), "%.*s", SPAN_ARG(n->cluster));
+	return left_for_mesh(t->s->args, t->s, cluster, e);
+}
+
+/* A root rotation certifies the same key again. */
+static bool is_fresh(const struct ca_view *v, struct span spki)
+{
+	for (size_t i = 0; i < v->issuers_n; i++)
+		if (span_eq(v->issuers[i].spki, spki))
+			return false;
+	return true;
+}
+
+static enum code check_issuer_of(
+    const struct step *t, struct span spki, struct err *e)
+{
+	const struct ca_node *n = ca_view_node(t->was, t->c->u.add_issuer.node);
+	struct span cert = t->c->u.add_issuer.cert;
+	bool fresh = is_fresh(t->was, spki);
+	struct issuer_plan plan;
+	enum code rc;
+
+	if (n == NULL)
+		return shared_cert_check(t->s, t->was, cert, fresh, e);
+	plan = issuer_plan_of(t->was, n->cluster, clock_unix_ms() / 1000);
+	rc = issuer_cert_check(&plan, cert, fresh, e);
+	return rc == E_OK && fresh ? check_key_kind(t, n, spki, e) : rc;
+}
+
+static enum code check_new_issuer(const struct step *t, struct err *e)
+{
+	struct buf spki = {0};
+	enum code rc;
+
+	if (t->is == NULL)
+		return E_OK;
+	if ((rc = pki_cert_spki(&spki, t->c->u.add_issuer.cert, e)) == E_OK)
+		rc = check_issuer_of(t, buf_span(&spki), e);
+	buf_free(&spki);
+	return rc;
+}
+
+static enum code check_delegate(const struct step *t, struct err *e)
+{
+	struct issuer_plan plan = issuer_plan_of(
+	    t->was, t->c->u.delegate.cluster, clock_unix_ms() / 1000);
+
+	plan.flags = 0;
+	return t->is != NULL
+		   ? issuer_cert_check(&plan, t->c->u.delegate.cert, false, e)
+		   : E_OK;
+}
+
+static enum code check_ended_issuer(const struct step *t, struct err *e)
+{
+	const uint8_t *key_id = t->c->kind == CA_ADMIN_RETIRE_ISSUER
+				    ? t->c->u.retire_issuer
+				    : t->c->u.revoke_issuer.issuer;
+
+	return t->c->force ? E_OK : left_without_key(t->s, t->was, key_id, e);
+}
+
+/* ---- Roots ---- */
+
+/* The way out of a revoked chain or a stale CRL must not need a good one. */
+static enum code check_chain(const struct step *t,
+    const struct ca_upstream *had, const struct ca_upstream *u, struct err *e)
+{
+	bool same = had->certs_n == u->certs_n &&
+		    (ca_upstream_anchors(had) || !ca_upstream_anchors(u));
+
+	for (size_t i = 0; same && i < u->certs_n; i++)
+		same = span_eq(had->certs[i], u->certs[i]);
+	return same || u->certs_n == 0 || t->is == NULL
+		   ? E_OK
+		   : corporate_check_again(t->s, t->was, u, e);
+}
+
+static enum code check_upstream(const struct step *t, struct err *e)
+{
+	return check_chain(t, &t->was->upstream, &t->c->u.set_upstream.to, e);
+}
+
+static enum code check_takeover(const struct step *t, struct err *e)
+{
+	const struct rotation_gate gate = {t->s, t->c->force, t->k->wait_s};
+
+	return rotation_other_root(t->was) != NULL
+		   ? rotation_check_takeover(&gate, e)
+		   : E_OK;
+}
+
+/* Nodes sign no certificate that the constraints of an imported CA reject. */
+static enum code check_cross(const struct step *t, struct err *e)
+{
+	struct pki_path path = {0};
+	struct buf warnings = {0};
+	enum code rc;
+
+	pki_path_add_imported(&path, t->is);
+	if ((rc = pki_fit_view(&path, t->is, true, &warnings, e)) == E_OK)
+		output_warnings(t->s->err, buf_span(&warnings));
+	buf_free(&warnings);
+	return rc;
+}
+
+static enum code check_bundle(const struct step *t, struct err *e)
+{
+	static const struct ca_bundle none;
+	const struct rotation_gate gate = {t->s, t->c->force, t->k->wait_s};
+	const struct ca_bundle *b = &t->c->u.set_trust_bundle;
+	const struct ca_bundle *had = rotation_other_root(t->was);
+
+	if (rotation_is_ended_by(t->was, t->c))
+		return t->k->rotates ? rotation_check_end(&gate, e) : E_OK;
+	if (t->is == NULL || !span_eq(b->trust_domain, t->was->trust_domain))
+		return E_OK;
+	had = had != NULL ? had : &none;
+	if (b->of == CA_BUNDLE_NEXT)
+		return check_chain(t, &had->upstream, &b->upstream, e);
+	return b->of == CA_BUNDLE_OTHERS && b->cross.len > 0 &&
+		       !span_eq(b->cross, had->cross)
+		   ? check_cross(t, e)
+		   : E_OK;
+}
+
+/* ---- All commands ---- */
+
+static const struct {
+	enum ca_admin_kind kind;
+	enum code (*check)(const struct step *t, struct err *e);
+} table[] = {
+    {CA_ADMIN_SET_POLICY, check_policy},
+    {CA_ADMIN_SET_CLUSTER, check_cluster},
+    {CA_ADMIN_SET_OPERATOR, check_operator},
+    {CA_ADMIN_SET_PROFILE, check_profile},
+    {CA_ADMIN_SET_NODE, check_node},
+    {CA_ADMIN_SET_ADDRESS, check_address},
+    {CA_ADMIN_ADD_ISSUER, check_new_issuer},
+    {CA_ADMIN_DELEGATE, check_delegate},
+    {CA_ADMIN_RETIRE_ISSUER, check_ended_issuer},
+    {CA_ADMIN_REVOKE_ISSUER, check_ended_issuer},
+    {CA_ADMIN_SET_UPSTREAM, check_upstream},
+    {CA_ADMIN_SET_ROOT, check_takeover},
+    {CA_ADMIN_SET_TRUST_BUNDLE, check_bundle},
+};
+
+static enum code take_step(struct session *s, struct checks *k,
+    struct ca_replay *copy, const struct ca_admin *c, struct err *e)
+{
+	struct step t = {.s = s, .k = k, .c = c};
+	struct ca_view *was = NULL;
+	enum code rc = ca_view_load(ca_replay_state(copy), &was, e);
+
+	t.was = was;
+	if (rc == E_OK && ca_replay_suppose(copy, c, &k->refusal) == E_OK)
+		rc = ca_replay_view(copy, &t.is, e);
+	for (size_t i = 0; rc == E_OK && i < sizeof(table) / sizeof(*table);
+	     i++)
+		if (table[i].kind == c->kind)
+			rc = table[i].check(&t, e);
+	ca_view_unref(was);
+	return rc;
+}
+
+/* A finalization depends on the members' confirmations, which are not here. */
+static bool can_be_judged(const struct checks *k)
+{
+	return k->n > 0 && ca_changes_trust(k->commands[0].kind) &&
+	       k->commands[0].kind != CA_ADMIN_SET_LEVEL;
+}
+
+enum code checks_copy_trust(struct ca_replay **copy, const struct session *s,
+    const struct checks *k, struct err *e)
+{
+	enum code rc =
+	    can_be_judged(k) ? ca_replay_copy(copy, s->trust, e) : E_NOTFOUND;
+
+	if (rc == E_OK) {
+		ca_replay_advance(*copy, clock_unix_ms());
+		ca_replay_rebase(*copy, k->decided_on);
+	}
+	return rc;
+}
+
+static uint64_t trust_index(const struct session *s)
+{
+	const struct ca_view *v;
+
+	return ca_replay_view(s->trust, &v, NULL) == E_OK ? v->trust_index : 0;
+}
+
+enum code checks_run(struct session *s, struct checks *k, struct err *e)
+{
+	struct ca_replay *copy = NULL;
+	uint64_t read_at;
+	enum code rc;
+
+	k->refusal = (struct err){0};
+	if (!can_be_judged(k))
+		return E_OK;
+	read_at = trust_index(s);
+	rc = checks_copy_trust(&copy, s, k, e);
+	for (size_t i = 0; rc == E_OK && k->refusal.code == E_OK && i < k->n;
+	     i++)
+		rc = take_step(s, k, copy, &k->commands[i], e);
+	ca_replay_close(copy);
+	if (rc == E_OK && trust_index(s) != read_at)
+		return err_set(
+		    e, E_STALE, "the trust configuration has just changed");
+	return rc == E_OK ? precheck(s, k->commands, k->n, k->decided_on, e)
+			  : rc;
+}
