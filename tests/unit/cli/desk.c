@@ -1,6 +1,7 @@
 #include "desk.h"
 
 #include "base/clock.h"
+#include "cli/change/left.h"
 #include "cli/term/output.h"
 #include "cli/session/session.h"
 
@@ -344,12 +345,18 @@ struct ca_envelope *desk_posted(void)
 	return env;
 }
 
-/* A made-up view has no log on which commands could be tried. */
+/* A made-up view has no log on which commands could be tried.  The check of a
+ * removal needs only the status. */
 enum code __wrap_review_own(struct session *s, const struct ca_admin *commands,
     size_t n, bool for_approval, struct err *e);
 enum code __wrap_review_own(struct session *s, const struct ca_admin *commands,
     size_t n, bool for_approval, struct err *e)
 {
-	(void)s, (void)commands, (void)n, (void)for_approval, (void)e;
-	return E_OK;
+	const struct ca_node *node = &commands->u.set_node;
+
+	(void)n, (void)for_approval;
+	return commands->kind == CA_ADMIN_SET_NODE && node->removed &&
+		       !commands->force
+		   ? left_without_node(s, node->id, e)
+		   : E_OK;
 }

@@ -68,7 +68,9 @@ TEST(retiring_needs_no_root_key)
 	uint8_t key_id[CA_KEY_ID_LEN];
 
 	assert_string_equal(s.err, "");
-	assert_string_equal(s.out, "Issuer east (" KEY_A ") is retired.\n");
+	assert_string_equal(s.out,
+	    "Issuer east (" KEY_A ") is retired.\nIt issues nothing more, and "
+				  "what it has issued stays valid.\n");
 	assert_int_equal(env->commands[0].kind, CA_ADMIN_RETIRE_ISSUER);
 	MUST(hex_decode(key_id, sizeof(key_id), KEY_A, &err));
 	assert_memory_equal(
@@ -129,7 +131,8 @@ TEST(revoking_puts_the_issuer_on_the_roots_crl)
 	desk_expect("issuer revoke east --passphrase-file @/wrong", EXIT_FAILED,
 	    "root.key");
 	desk_says("issuer revoke east --passphrase-file @/phrase",
-	    "Issuer east (" KEY_A ") is revoked.\n",
+	    "Issuer east (" KEY_A
+	    ") is revoked.\nNext: quorate status lists the pods to restart.\n",
 	    "No valid certificate that is known would stop working.\n"
 	    "The root key signs the revocation of issuer east (" KEY_A
 	    "), which invalidates all its certificates.\n");
@@ -191,7 +194,7 @@ static const char *trusted(const char *domain, int n, struct span der)
 	MUST(leaf_read_der(der, &l, &err));
 	(void)snprintf(text, sizeof(text), "%s: %d %s trusted, until %s.\n",
 	    domain, n, n == 1 ? "certificate is" : "certificates are",
-	    l.not_after);
+	    time_said((char[32]){0}, l.not_after_s));
 	return text;
 }
 
@@ -313,7 +316,7 @@ TEST(a_root_comes_as_a_spiffe_bundle_too)
 	}
 	put_spire(span_str(SPIRE_ROOT));
 	desk_expect(FEDERATE_SPIRE, EXIT_FAILED,
-	    "O=SPIFFE,C=US expired at 2026-12-23T06:32:47Z");
+	    "O=SPIFFE,C=US expired at 2026-12-23 06:32 UTC");
 	assert_true(base64_encode(&root, fake_root_der(), BASE64_STD));
 	put_spire(buf_span(&root));
 	s = desk_run(FEDERATE_SPIRE);
@@ -347,7 +350,7 @@ TEST(a_withdrawal_leaves_nothing)
 	roots_make(&r);
 	set_view("", "{\"trust_domain\":\"corp.example\",\"sequence\":4}");
 	desk_says("root withdraw --passphrase-file @/phrase",
-	    "corp.example: 0 certificates are trusted.\n",
+	    "corp.example now trusts only its active root.\n",
 	    "The root key signs the list of additional trusted roots: 0 for "
 	    "corp.example.\n");
 	b = &desk_posted()->commands[0].u.set_trust_bundle;

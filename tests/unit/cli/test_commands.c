@@ -225,7 +225,7 @@ TEST(cluster_set_keeps_the_token_keys_too)
 	const struct ca_cluster *c;
 
 	desk_says("cluster set east --api east.example:6443",
-	    "Cluster east has 1 service-account signing key.\n", "");
+	    "Cluster east is changed.\n", "");
 	c = &desk_posted()->commands[0].u.set_cluster;
 	assert_true(span_eq_str(c->api_address, "east.example:6443"));
 	assert_int_equal(c->keys_n, 1);
