@@ -352,11 +352,11 @@ enum code __wrap_review_own(struct session *s, const struct ca_admin *commands,
 enum code __wrap_review_own(struct session *s, const struct ca_admin *commands,
     size_t n, bool for_approval, struct err *e)
 {
-	const struct ca_node *node = &commands->u.set_node;
+	const struct ca_node *gone = &commands->u.set_node;
 
 	(void)n, (void)for_approval;
-	return commands->kind == CA_ADMIN_SET_NODE && node->removed &&
+	return commands->kind == CA_ADMIN_SET_NODE && gone->removed &&
 		       !commands->force
-		   ? left_without_node(s, node->id, e)
+		   ? left_without_node(s, gone->id, e)
 		   : E_OK;
 }
