@@ -69,6 +69,20 @@ static const char *is(size_t n)
 	return n == 1 ? "is" : "are";
 }
 
+/* The length of a message without its advice, which the next step gives. */
+static int cause_len(const char *message)
+{
+	const char *link = strstr(message, " (" RUNBOOKS),
+		   *see = strstr(message, ": see ");
+	size_t len = strcspn(message, ";");
+
+	if (link != NULL && (size_t)(link - message) < len)
+		len = (size_t)(link - message);
+	if (see != NULL && (size_t)(see - message) < len)
+		len = (size_t)(see - message);
+	return (int)len;
+}
+
 /* How many more voters may fail; negative if there are too few. */
 static long spare_voters(const struct health_facts *f)
 {
@@ -156,12 +170,21 @@ static void judge_leaderless(const struct verdict *v)
 	const struct health_facts *f = v->f;
 
 	put(v, "text", NO_NEW_PODS " from node %llu (%s).", f->id, f->cluster);
-	if (f->away.n == 0 || spare_voters(f) >= 0) {
+	if (f->away.n == 0) {
 		judge(v, DOWN, "No leader", "there is no leader");
 		put(v, "title", "Not issuing certificates: there is no leader");
 		put(v, "next",
 		    "Wait a few seconds for an election. If none succeeds, "
 		    "see " RUNBOOKS "no-quorum.md.");
+		return;
+	}
+	/* A voter that is reachable may abstain, as with a damaged log. */
+	if (spare_voters(f) >= 0) {
+		judge(v, DOWN, "No leader",
+		    "there is no leader, and %s %s unreachable",
+		    numbered(&f->away), is(f->away.n));
+		put(v, "title", "Not issuing certificates: there is no leader");
+		start_voters(v);
 		return;
 	}
 	judge(v, DOWN, "No quorum",
@@ -179,10 +202,20 @@ static void judge_none_issues(const struct verdict *v)
 {
 	const char *why = v->f->issuing_why;
 
-	judge(v, DOWN, "Not issuing", "no node is issuing certificates%s%s",
-	    why[0] != '\0' ? "; at this one, " : "", why);
+	if (why[0] == '\0')
+		judge(
+		    v, DOWN, "Not issuing", "no node is issuing certificates");
+	else
+		judge(v, DOWN, "Not issuing",
+		    "no node is issuing certificates; node %llu (%s) says: "
+		    "%.*s",
+		    v->f->id, v->f->cluster, cause_len(why), why);
 	put(v, "title", "No node is issuing certificates");
-	put(v, "text", NO_NEW_PODS ".");
+	put(v, "text",
+	    v->f->worst.effect == EFFECT_REJECTS
+		? "New pods get no certificate, and proxies may reject those "
+		  "of running ones."
+		: NO_NEW_PODS ".");
 	if (v->f->alarms > 0)
 		follow_alarm(v);
 	else
@@ -213,8 +246,10 @@ static void judge_idle(const struct verdict *v)
 {
 	const struct health_facts *f = v->f;
 
-	judge(v, DEGRADED, "Degraded", "%s %s not issuing certificates",
-	    numbered(&f->idle), is(f->idle.n));
+	judge(v, DEGRADED, "Degraded", "%s %s not issuing certificates%s%.*s",
+	    numbered(&f->idle), is(f->idle.n),
+	    f->idle_why[0] != '\0' ? ": " : "", cause_len(f->idle_why),
+	    f->idle_why);
 	put(v, "title", "%s %s not issuing certificates", names(&f->idle),
 	    is(f->idle.n));
 	put(v, "text", "Other nodes are issuing.");
@@ -222,9 +257,9 @@ static void judge_idle(const struct verdict *v)
 		follow_alarm(v);
 	else
 		put(v, "next",
-		    "Run `quorate status --server NODE:8444` for that node, "
-		    "and "
-		    "look up its reason in " RUNBOOKS
+		    "If its issuer is retired or revoked, run quorate issuer "
+		    "rotate with "
+		    "that cluster's name. For other reasons, see " RUNBOOKS
 		    "health-checks.md#issuer.");
 }
 
@@ -233,7 +268,7 @@ static void judge_alarms(const struct verdict *v)
 	static const char *const effects[] = {
 	    [EFFECT_NONE] = "Certificates are being issued.",
 	    [EFFECT_EXPIRES] = "Certificates are being issued, but connections "
-			       "can fail once that has expired.",
+			       "can fail later if this is not fixed.",
 	    [EFFECT_WITHHOLDS] = "Some requests may get no certificate.",
 	    [EFFECT_ACCEPTS] = "Certificates are being issued, but some "
 			       "proxies may accept revoked ones.",
@@ -244,7 +279,7 @@ static void judge_alarms(const struct verdict *v)
 	(void)snprintf(label, sizeof(label), "%zu alarm%s", f->alarms,
 	    f->alarms == 1 ? "" : "s");
 	judge(v, f->worst.effect == EFFECT_REJECTS ? CRITICAL : DEGRADED, label,
-	    "%s", f->worst.message);
+	    "%.*s", cause_len(f->worst.message), f->worst.message);
 	put(v, "title", "%s need%s attention", label,
 	    f->alarms == 1 ? "s" : "");
 	put(v, "text", "%s", effects[f->worst.effect]);
@@ -306,7 +341,8 @@ static void judge_expired(const struct verdict *v)
 	    f->expired_name[0] != '\0' ? " of " : "", f->expired_name,
 	    minute_text(at, f->expired_at));
 	put(v, "title", "The %s has expired", f->expired);
-	put(v, "text", "Proxies reject the certificates of their peers.");
+	put(v, "text",
+	    "Envoy proxies reject every new connection with mutual TLS.");
 	put(v, "next", "%s See %s.", a->action, a->runbook);
 }
 
@@ -324,10 +360,23 @@ static void judge_cut_off(const struct verdict *v)
 	    f->cut_off_first, more);
 	put(v, "title", "Pods hold certificates that are no longer trusted");
 	put(v, "text",
-	    "Proxies refuse those pods until they restart or renew. The last "
+	    "Proxies refuse new connections of those pods until they restart "
+	    "or renew. The last "
 	    "of those certificates expires at %s.",
 	    minute_text(until, f->cut_off_until));
-	put(v, "next", "Restart the pods that are listed below.");
+	if (f->away.n > 0)
+		put(v, "next",
+		    "First start %s, or a restarted pod may get no "
+		    "certificate. Then restart the pods that are listed below.",
+		    numbered(&f->away));
+	else if (f->idle.n > 0)
+		put(v, "next",
+		    "First wait until %s issues, or a restarted pod may get no "
+		    "certificate; if its issuer is revoked, run quorate issuer "
+		    "rotate. Then restart the pods that are listed below.",
+		    numbered(&f->idle));
+	else
+		put(v, "next", "Restart the pods that are listed below.");
 }
 
 static void judge_held(const struct verdict *v)
@@ -366,7 +415,7 @@ static void choose(const struct verdict *v)
 
 	if (f->split_brain)
 		judge_split_brain(v);
-	else if (f->removed && (!f->quorum || offline))
+	else if (f->removed && (!f->quorum || offline || !f->any_issues))
 		judge_removed(v);
 	else if (f->expired[0] != '\0')
 		judge_expired(v);

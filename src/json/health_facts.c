@@ -89,6 +89,9 @@ static bool read_members(struct health_facts *f, const json_t *members)
 		f->voters += has(m, "state", "voter");
 		f->reachable +=
 		    says(m, "reachable") && !has(m, "state", "removed");
+		if (is_idle(m) && f->idle_why[0] == '\0')
+			f->idle_why = says(m, "self") ? f->issuing_why
+						      : text(m, "issuing_why");
 		f->any_issues |= says(m, "issuing");
 		f->removed |= says(m, "self") && has(m, "state", "removed");
 	}
@@ -181,6 +184,7 @@ bool health_facts_read(struct health_facts *out, const json_t *status)
 	    .issuing_why = text(status, "issuing_why"),
 	    .id = (unsigned long long)number(status, "id"),
 	    .quorum = says(status, "quorum"),
+	    .idle_why = "",
 	    .split_brain = says(status, "split_brain"),
 	    .removed =
 		json_array_size(json_object_get(status, "removed_by")) > 0,

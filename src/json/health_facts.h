@@ -30,6 +30,7 @@ struct health_facts {
 	size_t not_asked; /* reachable nodes that the command did not hear */
 	struct health_nodes away; /* voters that are not reachable */
 	struct health_nodes idle; /* reachable, and meant to issue */
+	const char *idle_why;     /* of the first of those that has said it */
 	size_t alarms;
 	struct health_alarm
 	    worst; /* the first of those with the worst effect */

@@ -62,11 +62,15 @@ enum code issuer_cert_make(struct buf *der, const struct issuer_plan *p,
  * Errors: E_DENIED if the corporate chain does not permit its subject. */
 enum code issuer_cert_again(struct buf *der, const struct issuer_plan *p,
     struct span issuer_cert, struct err *e) MUST_CHECK;
-/* Would the plan give that issuer the same extensions, and let it live as long?
- * It needs no root key.  fresh: also the same path length and name constraints,
- * which issuer_cert_again() keeps.  Errors: E_CONFLICT, with the difference. */
+/* What issuer_cert_again() keeps, and a new certificate has from its plan. */
+enum issuer_facts {
+	ISSUER_END = 1,
+	ISSUER_LIMITS = 2, /* path length and name constraints */
+};
+/* Would the plan give that issuer the same extensions, and those facts?  It
+ * needs no root key.  Errors: E_CONFLICT, with the difference. */
 enum code issuer_cert_check(const struct issuer_plan *p,
-    struct span issuer_cert, bool fresh, struct err *e) MUST_CHECK;
+    struct span issuer_cert, unsigned facts, struct err *e) MUST_CHECK;
 /* Have they the same extensions, apart from their own key identifiers? */
 bool issuer_certs_alike(struct span one, struct span other);
 struct issuer_certs {

@@ -270,21 +270,23 @@ static struct span further_exts(const struct ca_cert *c)
 }
 
 static const char *difference(const struct issuer_plan *p,
-    const struct ca_cert *c, struct span more, bool fresh)
+    const struct ca_cert *c, struct span more, unsigned facts)
 {
 	if (!issuer_name_permitted(c->subject, p))
 		return "the corporate chain does not permit its subject";
-	if (fresh && p->end_s != 0 && c->not_after_s > p->end_s)
+	if ((facts & ISSUER_END) != 0 && p->end_s != 0 &&
+	    c->not_after_s > p->end_s)
 		return "it outlives the corporate chain";
-	if (fresh && c->pathlen != ((p->flags & PKI_DELEGATES) != 0))
+	if ((facts & ISSUER_LIMITS) != 0 &&
+	    c->pathlen != ((p->flags & PKI_DELEGATES) != 0))
 		return "the profiles need another path length";
 	return span_eq(further_exts(c), more)
 		   ? NULL
-		   : "the policy gives issuers other extensions";
+		   : "it would now get other extensions or name constraints";
 }
 
 enum code issuer_cert_check(const struct issuer_plan *p,
-    struct span issuer_cert, bool fresh, struct err *e)
+    struct span issuer_cert, unsigned facts, struct err *e)
 {
 	struct ca_cert root, c;
 	struct buf more = {0};
@@ -294,13 +296,13 @@ enum code issuer_cert_check(const struct issuer_plan *p,
 	if ((rc = ca_cert_read(p->root_cert, &root, e)) != E_OK ||
 	    (rc = ca_cert_read(issuer_cert, &c, e)) != E_OK)
 		return rc;
-	if (fresh)
+	if ((facts & ISSUER_LIMITS) != 0)
 		issuer_constraints_put(&more, p);
 	else
 		keep_constraints(&more, &c);
 	rc = issuer_exts_put(&more, p, root.key_id, c.subject_key_id.p, e);
 	if (rc == E_OK &&
-	    (why = difference(p, &c, buf_span(&more), fresh)) != NULL)
+	    (why = difference(p, &c, buf_span(&more), facts)) != NULL)
 		rc = err_set(e, E_CONFLICT,
 		    "the certificate for issuer %.*s is out of date, because "
 		    "%s: run the original command again",

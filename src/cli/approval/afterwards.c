@@ -7,6 +7,7 @@
 #include "cli/change/change.h"
 #include "cli/certs/imported.h"
 #include "cli/certs/revoke_wait.h"
+#include "cli/cmd/issuer_end.h"
 #include "cli/cmd/issuer_share.h"
 #include "cli/issuers/custody.h"
 #include "cli/change/everywhere.h"
@@ -115,6 +116,7 @@ static enum code after_command(
 		member_removed_json(w->json, &w->removed);
 	}
 	if (c->kind == CA_ADMIN_REVOKE_ISSUER && !w->warned) {
+		(void)fputs(ISSUER_REVOKED_NEXT, w->words);
 		unlisted_warn_absent(w->s);
 		w->warned = true;
 	}

@@ -9,6 +9,7 @@
 #include "cli/change/left.h"
 #include "cli/change/precheck.h"
 #include "cli/cmd/approve.h"
+#include "cli/foreign/own_endpoint.h"
 #include "cli/issuers/shared_cert.h"
 #include "cli/issuers/successors.h"
 #include "cli/policy/profile_subject.h"
@@ -29,6 +30,7 @@ struct step {
 	const struct ca_admin *c;
 	const struct ca_view *was;
 	const struct ca_view *is; /* NULL: the nodes would refuse it */
+	bool unchanged;           /* since the approval request was written */
 };
 
 /* ---- Settings ---- */
@@ -52,7 +54,7 @@ static enum code check_cluster(const struct step *t, struct err *e)
 static enum code check_operator(const struct step *t, struct err *e)
 {
 	(void)e;
-	replaced_warn(t->s->err, t->was, t->c, 1);
+	replaced_warn(t->s->err, t->was, &t->c->u.set_operator);
 	return E_OK;
 }
 
@@ -125,17 +127,22 @@ static enum code check_address(const struct step *t, struct err *e)
 /* ---- Issuers ---- */
 
 /* `issuer rotate --key` begins with such an issuer. */
-static enum code check_key_kind(const struct step *t, const struct ca_node *n,
-    struct span spki, struct err *e)
+static enum code check_key_kind(
+    const struct step *t, const struct ca_node *n, uint32_t kind, struct err *e)
 {
+	uint32_t had = successors_kind(t->was, n);
 	char cluster[CA_NAME_MAX + 1];
+	enum code rc = E_OK;
 
-	if (t->c->force || t->c != t->k->commands ||
-	    (successors_kind(t->was, n) & CA_KEYS_NOT_FOR_ISTIO) != 0 ||
-	    (ca_key_kind(spki) & CA_KEYS_NOT_FOR_ISTIO) == 0)
+	if (t->c != t->k->commands || kind == had)
 		return E_OK;
 	(void)snprintf(cluster, sizeof(cluster), "%.*s", SPAN_ARG(n->cluster));
-	return left_for_mesh(t->s->args, t->s, cluster, e);
+	if (!t->c->force && (had & CA_KEYS_NOT_FOR_ISTIO) == 0 &&
+	    (kind & CA_KEYS_NOT_FOR_ISTIO) != 0)
+		rc = left_for_mesh(t->s->args, t->s, cluster, e);
+	return rc == E_OK && kind >= CA_KEY_MLDSA44
+		   ? successors_check_ml_dsa(t->s, t->was, e)
+		   : rc;
 }
 
 /* A root rotation certifies the same key again. */
@@ -147,20 +154,36 @@ static bool is_fresh(const struct ca_view *v, struct span spki)
 	return true;
 }
 
+/* An earlier release may have signed it differently, which is no reason to
+ * refuse it while nothing has changed. */
+static enum code check_cert(
+    const struct step *t, const struct ca_node *n, bool fresh, struct err *e)
+{
+	struct span cert = t->c->u.add_issuer.cert;
+	struct issuer_plan plan;
+
+	if (t->unchanged)
+		return E_OK;
+	if (n == NULL)
+		return shared_cert_check(t->s, t->was, cert, fresh, e);
+	plan = issuer_plan_of(t->was, n->cluster, clock_unix_ms() / 1000);
+	return issuer_cert_check(
+	    &plan, cert, fresh ? ISSUER_END | ISSUER_LIMITS : 0, e);
+}
+
 static enum code check_issuer_of(
     const struct step *t, struct span spki, struct err *e)
 {
 	const struct ca_node *n = ca_view_node(t->was, t->c->u.add_issuer.node);
-	struct span cert = t->c->u.add_issuer.cert;
 	bool fresh = is_fresh(t->was, spki);
-	struct issuer_plan plan;
-	enum code rc;
+	enum code rc = check_cert(t, n, fresh, e);
 
-	if (n == NULL)
-		return shared_cert_check(t->s, t->was, cert, fresh, e);
-	plan = issuer_plan_of(t->was, n->cluster, clock_unix_ms() / 1000);
-	rc = issuer_cert_check(&plan, cert, fresh, e);
-	return rc == E_OK && fresh ? check_key_kind(t, n, spki, e) : rc;
+	if (rc != E_OK || !fresh)
+		return rc;
+	if (n != NULL)
+		return check_key_kind(t, n, ca_key_kind(spki), e);
+	return shared_cert_serves(t->s->err, t->was, t->c->u.add_issuer.cert,
+	    t->c->force || t->unchanged, e);
 }
 
 static enum code check_new_issuer(const struct step *t, struct err *e)
@@ -182,8 +205,9 @@ static enum code check_delegate(const struct step *t, struct err *e)
 	    t->was, t->c->u.delegate.cluster, clock_unix_ms() / 1000);
 
 	plan.flags = 0;
-	return t->is != NULL
-		   ? issuer_cert_check(&plan, t->c->u.delegate.cert, false, e)
+	return t->is != NULL && !t->unchanged
+		   ? issuer_cert_check(
+			 &plan, t->c->u.delegate.cert, ISSUER_END, e)
 		   : E_OK;
 }
 
@@ -212,9 +236,22 @@ static enum code check_chain(const struct step *t,
 		   : corporate_check_again(t->s, t->was, u, e);
 }
 
+/* Only --force replaces a corporate anchor with another corporate root. */
 static enum code check_upstream(const struct step *t, struct err *e)
 {
-	return check_chain(t, &t->was->upstream, &t->c->u.set_upstream.to, e);
+	const struct ca_upstream *had = &t->was->upstream,
+				 *u = &t->c->u.set_upstream.to;
+
+	if (t->c->force && ca_upstream_anchors(had) && u->certs_n > 0 &&
+	    !span_eq(ca_upstream_anchor(had, t->was->root_cert),
+		u->certs[u->certs_n - 1]) &&
+	    own_endpoint_is_served(t->s, t->was))
+		(void)fputs(
+		    "Warning: trust domains that poll the bundle endpoint do "
+		    "not know this corporate root. Give them a new first "
+		    "bundle (quorate federate endpoint).\n",
+		    t->s->err);
+	return check_chain(t, had, u, e);
 }
 
 static enum code check_takeover(const struct step *t, struct err *e)
@@ -281,16 +318,30 @@ static const struct {
     {CA_ADMIN_SET_TRUST_BUNDLE, check_bundle},
 };
 
+static bool is_unchanged(const struct session *s, const struct checks *k)
+{
+	const struct ca_view *v;
+
+	return ca_replay_view(s->trust, &v, NULL) == E_OK &&
+	       span_eq(k->decided_on, span_of(v->chain, SHA256_LEN));
+}
+
 static enum code take_step(struct session *s, struct checks *k,
     struct ca_replay *copy, const struct ca_admin *c, struct err *e)
 {
-	struct step t = {.s = s, .k = k, .c = c};
+	struct step t = {
+	    .s = s, .k = k, .c = c, .unchanged = is_unchanged(s, k)};
 	struct ca_view *was = NULL;
 	enum code rc = ca_view_load(ca_replay_state(copy), &was, e);
 
 	t.was = was;
-	if (rc == E_OK && ca_replay_suppose(copy, c, &k->refusal) == E_OK)
+	if (rc == E_OK &&
+	    (rc = ca_replay_suppose(copy, c, &k->refusal)) == E_OK)
 		rc = ca_replay_view(copy, &t.is, e);
+	else if (rc == E_DENIED)
+		rc = E_OK;
+	else if (k->refusal.code != E_OK)
+		(void)err_set(e, rc, "%s", k->refusal.text);
 	for (size_t i = 0; rc == E_OK && i < sizeof(table) / sizeof(*table);
 	     i++)
 		if (table[i].kind == c->kind)

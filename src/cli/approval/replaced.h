@@ -1,14 +1,14 @@
-/* replaced.h -- Says whom a registration replaces.  The log knows an operator
- * by their key, so registering it again changes their name and roles. */
-#ifndef QUORATE_CLI_REPLACED_H
-#define QUORATE_CLI_REPLACED_H
+/* replaced.h -- The log knows an operator by the key, so a change under one
+ * name can replace another operator, or bring a removed one back. */
+#ifndef QUORATE_CLI_APPROVAL_REPLACED_H
+#define QUORATE_CLI_APPROVAL_REPLACED_H
 
 #include <stdio.h>
 
 #include "ca/ca.h"
 
-/* Prints a warning for each command that replaces an operator of v. */
-void replaced_warn(FILE *f, const struct ca_view *v,
-    const struct ca_admin *commands, size_t n);
+/* Warns if setting that operator would do so. */
+void replaced_warn(
+    FILE *f, const struct ca_view *v, const struct ca_operator *o);
 
 #endif

@@ -189,7 +189,7 @@ static enum code ask_nodes(struct request *r, struct session *s, struct err *e)
 	const struct ca_address *to = ca_address_in(env);
 	enum code rc = E_OK;
 
-	/* Only these two and an isolation can be signed and submitted without a
+	/* Only these three can be signed and submitted without a
 	 * quorum. */
 	if (to != NULL)
 		rc = address_connect(s,
@@ -197,13 +197,13 @@ static enum code ask_nodes(struct request *r, struct session *s, struct err *e)
 		    to->api_port, e);
 	if (rc == E_OK && deliver_takes(env->commands, env->commands_n))
 		rc = deliver_begin(s, e);
+	if (env->commands[0].kind == CA_ADMIN_SHUN)
+		rc = local_enter_if_needed(s, e);
 	if (rc == E_OK && s->local != NULL)
 		(to != NULL || s->args->command == cli_sign ? local_warn
 							    : local_check)(s);
 	if (rc == E_OK)
-		rc = (env->commands[0].kind == CA_ADMIN_SHUN
-			  ? session_known
-			  : session_trust)(s, &r->v, e);
+		rc = session_trust(s, &r->v, e);
 	return rc == E_OK ? check(r, s, e) : rc;
 }
 

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/text.h"
 #include "cli/approval/asked.h"
 #include "cli/certs/cutoff.h"
 #include "cli/certs/revoke_answer.h"
@@ -12,8 +13,37 @@
 #include "cli/roots/rotation.h"
 #include "cli/term/output.h"
 #include "cli/term/terminal.h"
+#include "pki/foreign/upstream_crl.h"
 
 /* ---- Former and new values ---- */
+
+static void add_value(
+    json_t *lines, const char *what, const char *was, const char *is)
+{
+	if (strcmp(was, is) != 0)
+		(void)json_array_append_new(lines,
+		    json_sprintf("Root: %s from %s to %s", what, was, is));
+}
+
+static void add_chain(
+    json_t *lines, const struct ca_upstream *was, const struct ca_upstream *is)
+{
+	static const char *const anchors[] = {
+	    "own (workloads trust only this CA)",
+	    "corporate (workloads trust the corporate root)"};
+	struct pki_summary had, has;
+	char from[32], to[32];
+
+	if (was->certs_n == 0 || is->certs_n == 0)
+		return;
+	add_value(lines, "trust anchor", anchors[ca_upstream_anchors(was)],
+	    anchors[ca_upstream_anchors(is)]);
+	pki_cert_summary(was->certs[was->certs_n - 1], &had);
+	pki_cert_summary(is->certs[is->certs_n - 1], &has);
+	add_value(lines, "corporate root", had.name, has.name);
+	add_value(lines, "expiry of the chain",
+	    time_said(from, was->not_after_s), time_said(to, is->not_after_s));
+}
 
 /* As sentences, which are the session's.  NULL: they are not known. */
 static json_t *values_of(struct session *s, const struct checks *k)
@@ -29,8 +59,10 @@ static json_t *values_of(struct session *s, const struct checks *k)
 	for (size_t i = 0; rc == E_OK && i < k->n; i++)
 		rc = ca_replay_suppose(copy, &k->commands[i], &why);
 	if (rc == E_OK && (rc = ca_replay_view(s->trust, &was, &why)) == E_OK &&
-	    (rc = ca_replay_view(copy, &is, &why)) == E_OK)
+	    (rc = ca_replay_view(copy, &is, &why)) == E_OK) {
 		rc = changes_add(lines, was, is, &why);
+		add_chain(lines, &was->upstream, &is->upstream);
+	}
 	ca_replay_close(copy);
 	return rc == E_OK ? lines : NULL;
 }
@@ -43,12 +75,14 @@ static bool is_root_rotate(const struct cli_command *c)
 	       strcmp(c->verb, "rotate") == 0;
 }
 
-static bool changes_cluster(const struct checks *k)
+void review_tell_clusters(struct session *s, const struct checks *k)
 {
+	bool any = false;
+
 	for (size_t i = 0; i < k->n; i++)
-		if (k->commands[i].kind == CA_ADMIN_SET_CLUSTER)
-			return true;
-	return false;
+		any |= k->commands[i].kind == CA_ADMIN_SET_CLUSTER;
+	if (any && k->refusal.code == E_OK)
+		cutoff_tell(s->err, s, k->commands, k->n);
 }
 
 /* A command that needs the root key has said whom it cuts off before it asked
@@ -69,8 +103,8 @@ enum code review_own(struct session *s, const struct ca_admin *commands,
 		(void)fputs("After approval:\n", output_later(s->err));
 		changes_print(output_later(s->err), s->change->values);
 	}
-	if (rc == E_OK && k.refusal.code == E_OK && changes_cluster(&k))
-		cutoff_tell(s->err, s, commands, n);
+	if (rc == E_OK)
+		review_tell_clusters(s, &k);
 	return rc;
 }
 
@@ -246,7 +280,7 @@ void review_print(FILE *f, struct session *s, struct request *r)
 			    "optional.\n",
 		    f);
 	if (request_is_recovery(r)) {
-		recovery_print_request(f, &r->recovery, s, env);
+		recovery_print_request(f, r->requester, &r->recovery, s, env);
 	} else {
 		struct checks k = request_checks(r, 0);
 		json_t *asked = asked_of(r), *values = values_of(s, &k);

@@ -12,6 +12,10 @@ void review_print(FILE *f, struct session *s, struct request *r);
 /* Only the warnings of the checks.  Not for a recovery. */
 void review_warn(FILE *f, struct session *s, struct request *r);
 
+/* After checks_run(): says on standard error which workloads lose their
+ * renewals.  `status` cannot show those afterwards. */
+void review_tell_clusters(struct session *s, const struct checks *k);
+
 /* The same checks and values for the operator who makes the change, on standard
  * error: the `review` of struct change_steps. */
 enum code review_own(struct session *s, const struct ca_admin *commands,

@@ -5,6 +5,7 @@
 
 #include "ca/apply/address.h"
 #include "ca/apply/rebase.h"
+#include "cli/approval/review.h"
 #include "cli/change/change.h"
 #include "cli/approval/afterwards.h"
 #include "cli/approval/asked.h"
@@ -185,14 +186,6 @@ static enum code finish_in_json(
 				    : output_pack(a, e, "O", w->json);
 }
 
-/* A revocation and a lift have first lines of their own. */
-static bool is_answered(const struct afterwards *w)
-{
-	enum ca_admin_kind kind = request_envelope(w->r)->commands->kind;
-
-	return kind == CA_ADMIN_REVOKE || kind == CA_ADMIN_LIFT_BLOCK;
-}
-
 static void print_applied(struct cli_args *a, const struct afterwards *w)
 {
 	const char *what;
@@ -216,7 +209,8 @@ static enum code finish_in_words(
 		(void)fputs(
 		    "This is already in effect, so nothing was logged.\n",
 		    a->out);
-	else if (is_repeat(w) || is_answered(w))
+	else if (is_repeat(w) ||
+		 request_envelope(w->r)->commands->kind == CA_ADMIN_REVOKE)
 		(void)fprintf(a->out, "The approval request was %sapplied%s.\n",
 		    is_repeat(w) ? "already " : "", LOGGED_AT(a, w->index));
 	else
@@ -370,6 +364,8 @@ static enum code dispatch(
 			? "not submitted, because the request was written "
 			  "without --force"
 			: "not submitted");
+	if (!r->logged)
+		review_tell_clusters(s, &k);
 	/* A node without a quorum may not know a signer whom the others count.
 	 */
 	if (!r->logged &&

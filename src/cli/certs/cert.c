@@ -381,8 +381,20 @@ static enum code run_list(struct cli_args *a, struct err *e)
 
 /* ---- show ---- */
 
+/* A forced root rotation has dropped the root that its chain leads to. */
+static bool lacks_root(struct session *s, const json_t *cert)
+{
+	json_t *status;
+
+	return cutoff_is_of_mesh(cert) &&
+	       session_get(s, "/v1/status", &status, NULL) == E_OK &&
+	       output_string(cert, "time")[0] != '\0' &&
+	       strcmp(output_string(cert, "time"),
+		   output_string(status, "untrusted_before")) < 0;
+}
+
 /* For people: the answer, and then only the fields that have a value. */
-static void print_brief(FILE *f, const json_t *cert)
+static void print_brief(FILE *f, struct session *s, const json_t *cert)
 {
 	struct column used[sizeof(fields) / sizeof(*fields)] = {{0}};
 	const char *state = state_of(cert);
@@ -395,8 +407,10 @@ static void print_brief(FILE *f, const json_t *cert)
 	    output_string(cert, "serial"),
 	    who.failed ? "?" : (const char *)who.p,
 	    strcmp(state, "revoked") == 0 ? "is revoked, and expires at"
-	    : strcmp(state, "valid") == 0 ? "is valid until"
-					  : "expired at",
+	    : strcmp(state, "valid") != 0 ? "expired at"
+	    : lacks_root(s, cert) ? "is no longer trusted, because its root "
+				    "was removed. It expires at"
+				  : "is valid until",
 	    minute_text(until, output_string(cert, "not_after")));
 	for (const struct column *c = fields; c->title != NULL; c++) {
 		const json_t *v = json_object_get(cert, c->field);
@@ -417,7 +431,7 @@ static enum code print_one(struct cli_args *a, json_t *cert, struct err *e)
 		return output_object(a, cert, fields, e);
 	add_state(cert);
 	if (terminal_is(a->out) && !cli_flag(a, "--verbose"))
-		print_brief(a->out, cert);
+		print_brief(a->out, a->session, cert);
 	else
 		rc = output_object(a, cert, fields, e);
 	if (rc != E_OK || !is_offline(cert))

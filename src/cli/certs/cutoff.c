@@ -136,7 +136,8 @@ static bool loses_renewal(const struct reading *q, const json_t *cert)
 	struct span ns = spiffe_namespace_of(json_text(cert, "uri"));
 
 	return ca_namespace_allowed(q->had, ns) &&
-	       (q->has->removed || !ca_namespace_allowed(q->has, ns));
+	       (q->found->effect == CUTOFF_OTHER_TOKENS || q->has->removed ||
+		   !ca_namespace_allowed(q->has, ns));
 }
 
 static bool is_affected(const struct reading *q, const json_t *cert)
@@ -168,10 +169,15 @@ static enum code add_holder(struct cutoff *c, const json_t *cert, struct err *e)
 
 static enum code note(struct reading *q, const json_t *cert, struct err *e)
 {
+	uint64_t end_ms;
+
 	/* A node replaces its own API certificate. */
 	if (has(cert, "profile", span_str("node")) ||
 	    has(cert, "state", span_str("expired")) || !is_affected(q, cert))
 		return E_OK;
+	if (time_read(json_text(cert, "not_after"), &end_ms) &&
+	    end_ms / 1000 > q->found->until_s)
+		q->found->until_s = end_ms / 1000;
 	if (!certs_is_valid(cert) ||
 	    json_is_true(json_object_get(cert, "issuer_revoked"))) {
 		q->found->revoked_before++;
@@ -277,7 +283,8 @@ static enum code count_bundle(struct cutoff *out, struct session *s,
 	return read_selection(&q, s, &(struct ca_select){0}, e);
 }
 
-/* Workloads load the roots when they renew. */
+/* Workloads load the roots when they renew.  Between two own anchors, the
+ * cross-certificate covers that time. */
 static enum code count_takeover(struct cutoff *out, struct session *s,
     const struct ca_view *v, struct err *e)
 {
@@ -286,7 +293,9 @@ static enum code count_takeover(struct cutoff *out, struct session *s,
 	struct reading q = {.found = out};
 
 	if (next == NULL || next->of != CA_BUNDLE_NEXT ||
-	    pki_anchors(v, anchors) == 1)
+	    pki_anchors(v, anchors) == 1 ||
+	    !(ca_upstream_anchors(&v->upstream) ||
+		ca_upstream_anchors(&next->upstream)))
 		return E_OK;
 	out->effect = CUTOFF_LACKS_ROOT;
 	q.before_ms = next->changed_ms;
@@ -303,15 +312,47 @@ static bool keeps_namespaces(
 	return same;
 }
 
+static bool has_audience(const struct ca_cluster *c, struct span audience)
+{
+	for (size_t i = 0; i < c->audiences_n; i++)
+		if (span_eq(c->audiences[i], audience))
+			return true;
+	return false;
+}
+
+static bool keeps_a_key(
+    const struct ca_cluster *had, const struct ca_cluster *has)
+{
+	for (size_t i = 0; i < had->keys_n; i++)
+		for (size_t k = 0; k < has->keys_n; k++)
+			if (span_eq(had->keys[i].spki, has->keys[k].spki))
+				return true;
+	return had->keys_n == 0 || has->keys_by_node;
+}
+
+/* The log does not say which key, audience or issuer a token had. */
+static bool keeps_tokens(
+    const struct ca_cluster *had, const struct ca_cluster *has)
+{
+	for (size_t i = 0; i < had->audiences_n; i++)
+		if (!has_audience(has, had->audiences[i]))
+			return false;
+	return keeps_a_key(had, has) &&
+	       (has->issuer.len == 0 || span_eq(had->issuer, has->issuer));
+}
+
 static enum code count_cluster(struct cutoff *out, struct session *s,
     const struct ca_view *v, const struct ca_cluster *c, struct err *e)
 {
 	struct reading q = {
 	    .found = out, .had = ca_view_cluster(v, c->name), .has = c};
 
-	if (q.had == NULL || q.had->removed || keeps_namespaces(q.had, c))
+	if (q.had == NULL || q.had->removed ||
+	    (keeps_namespaces(q.had, c) && keeps_tokens(q.had, c)))
 		return E_OK;
-	out->effect = CUTOFF_NOT_RENEWED;
+	out->effect = c->removed || keeps_tokens(q.had, c)
+			  ? CUTOFF_NOT_RENEWED
+			  : CUTOFF_OTHER_TOKENS;
 	return read_selection(
 	    &q, s, &(struct ca_select){.cluster = c->name}, e);
 }
@@ -412,6 +453,8 @@ static void print_count(FILE *f, const struct cutoff *c, bool all)
 	static const char *const effects[] = {
 	    [CUTOFF_STOPS] = "would stop working",
 	    [CUTOFF_NOT_RENEWED] = "could no longer be renewed",
+	    [CUTOFF_OTHER_TOKENS] =
+		"came from tokens that this change may refuse",
 	    [CUTOFF_LACKS_ROOT] =
 		"went to pods before they could get the new root"};
 
@@ -455,6 +498,10 @@ static void print_result(FILE *f, struct session *s, const struct cutoff *c,
 		(void)fputs("Their pods would fail when those expire, and new "
 			    "pods would get none.\n",
 		    f);
+	else if (c->effect == CUTOFF_OTHER_TOKENS)
+		(void)fputs("Unless the cluster's tokens fit the new settings, "
+			    "its pods would get no more certificates.\n",
+		    f);
 	else if (c->effect == CUTOFF_LACKS_ROOT)
 		(void)fputs(
 		    "Until they restart or renew, those pods can reject "
@@ -462,8 +509,8 @@ static void print_result(FILE *f, struct session *s, const struct cutoff *c,
 		    f);
 	else if (command->kind != CA_ADMIN_REVOKE)
 		(void)fprintf(f,
-		    "Their pods would fail every call until they restart or "
-		    "renew.%s\n",
+		    "Their pods would fail every new connection until they "
+		    "restart or renew.%s\n",
 		    c->restartable ? " Unless the issuer's key is stolen, "
 				     "restart them first."
 				   : "");

@@ -6,9 +6,10 @@
 #include "cli/session/session.h"
 
 enum cutoff_effect {
-	CUTOFF_STOPS,       /* peers refuse the certificates */
-	CUTOFF_NOT_RENEWED, /* their cluster may no longer ask for them */
-	CUTOFF_LACKS_ROOT,  /* their pods have not loaded the next root */
+	CUTOFF_STOPS,        /* peers refuse the certificates */
+	CUTOFF_NOT_RENEWED,  /* their cluster may no longer ask for them */
+	CUTOFF_OTHER_TOKENS, /* it needs other service-account tokens */
+	CUTOFF_LACKS_ROOT,   /* their pods have not loaded the next root */
 };
 
 /* Starts as {0}. */
@@ -23,6 +24,7 @@ struct cutoff {
 	    restartable; /* a restarted pod gets another issuer's certificate */
 	uint64_t certs;
 	uint64_t revoked_before; /* unexpired ones that they also name */
+	uint64_t until_s;        /* when the last of both expires */
 	json_t *holders;         /* {NAME: true}: workloads, or other names */
 };
 

@@ -200,7 +200,23 @@ static const struct ca_cluster *unjudged(const struct session *s)
 	return NULL;
 }
 
-static void print_enforcement(FILE *f, const struct session *s)
+static void print_as_server(
+    FILE *f, struct session *s, const struct revoke_answer *r)
+{
+	struct cutoff known = {0};
+	char until[32];
+
+	(void)fputs(" as a client. As a server it is still accepted", f);
+	if (cutoff_count(&known, s, r->commands, r->n, NULL) == E_OK &&
+	    !known.partial && !known.renewals && known.until_s > 0)
+		(void)fprintf(f, " until %s at the latest",
+		    time_said(until, known.until_s));
+	(void)fputs(", because no CRL lists it", f);
+	cutoff_free(&known);
+}
+
+static void print_enforcement(
+    FILE *f, struct session *s, const struct revoke_answer *r)
 {
 	size_t n = json_array_size(s->change->reach.enforcement);
 	const struct ca_cluster *other = unjudged(s);
@@ -211,9 +227,7 @@ static void print_enforcement(FILE *f, const struct session *s)
 		(void)fprintf(f, ", and every cluster%s refuses it",
 		    other != NULL ? " that has a node" : "");
 		if (count_rows(s, accepts_server) > 0)
-			(void)fputs(" as a client. As a server it is still "
-				    "accepted, because no CRL lists it",
-			    f);
+			print_as_server(f, s, r);
 		if (other != NULL)
 			(void)fprintf(f,
 			    ". Cluster %.*s has no node, and may accept it",
@@ -296,7 +310,7 @@ void revoke_answer_print(
 					? " and blocked"
 					: " as of now, but not blocked",
 			    f);
-		print_enforcement(f, s);
+		print_enforcement(f, s, r);
 		print_next(f, s, r);
 	}
 	if (r->index == 0)

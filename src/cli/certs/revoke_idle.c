@@ -12,6 +12,7 @@
 #include "cli/change/change.h"
 #include "cli/change/everywhere.h"
 #include "cli/session/view.h"
+#include "cli/term/near.h"
 #include "cli/term/output.h"
 
 #define BLOCKS "/v1/blocks?consistency=linearizable"
@@ -110,6 +111,26 @@ static enum code check_revocation(struct session *s, const struct ca_revoke *r,
 	return rc;
 }
 
+static enum code not_blocked(
+    const json_t *answer, const struct ca_revoke *r, struct err *e)
+{
+	char typed[CA_URI_MAX + 1] = "", hint[NEAR_SIZE];
+	struct near near = {.word = typed};
+	const json_t *row;
+	size_t i;
+
+	(void)span_copy(typed, sizeof(typed), r->what);
+	json_array_foreach(json_object_get(answer, "blocks"), i, row)
+	{
+		if (near_letters(typed, output_string(row, "what")) <= 2)
+			near_try(&near, output_string(row, "what"));
+	}
+	return err_set(e, E_NOTFOUND, "%.200s: the %s is not blocked%s", typed,
+	    revoke_word(r->by),
+	    near.best != NULL ? near_hint(&near, hint)
+			      : "; see quorate blocked");
+}
+
 enum code revoke_check_idle(
     struct session *s, size_t n, uint64_t *in_force_at, struct err *e)
 {
@@ -131,11 +152,7 @@ enum code revoke_check_idle(
 		    "new certificate");
 	if ((rc = session_get(s, BLOCKS, &answer, e)) != E_OK)
 		return rc;
-	return find_block(answer, r) != NULL
-		   ? E_OK
-		   : err_set(e, E_NOTFOUND,
-			 "the %s is not blocked; see quorate blocked",
-			 revoke_word(r->by));
+	return find_block(answer, r) != NULL ? E_OK : not_blocked(answer, r, e);
 }
 
 bool revoke_is_lifted(struct session *s, const struct ca_revoke *block)

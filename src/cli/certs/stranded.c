@@ -64,12 +64,13 @@ static json_t *row_of(const json_t *cert)
 
 	cutoff_holder(&name, cert);
 	if (!name.failed)
-		row = json_pack("{s:s, s:s, s:s#, s:s, s:s, s:s}", "cluster",
-		    output_string(cert, "cluster"), "workload",
+		row = json_pack("{s:s, s:s, s:s#, s:s, s:s, s:s, s:s}",
+		    "cluster", output_string(cert, "cluster"), "workload",
 		    (const char *)name.p, "namespace", (const char *)name.p,
 		    (int)strcspn((const char *)name.p, "/"), "pod",
 		    pod_of(cert), "until", output_string(cert, "not_after"),
-		    "issued", output_string(cert, "time"));
+		    "issued", output_string(cert, "time"), "ztunnel",
+		    output_string(cert, "agent_name"));
 	buf_free(&name);
 	return row;
 }

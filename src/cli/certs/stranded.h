@@ -6,10 +6,11 @@
 
 #include "cli/session/session.h"
 
-/* Sets *out to [{cluster, workload, namespace, pod, until, replaced}...], which
- * is the session's.  replaced: its workload has had as many new pods in that
- * cluster since, so this one is probably gone.  status: of GET /v1/status, with
- * a quorum.  Errors: E_EXHAUSTED if it found none, but could not read all. */
+/* Sets *out to [{cluster, workload, namespace, pod, until, ztunnel,
+ * replaced}...], which is the session's.  replaced: its workload has had as
+ * many new pods in that cluster since, so this one is probably gone.  status:
+ * of GET /v1/status. Errors: E_EXHAUSTED if it found none, but could not read
+ * all. */
 enum code stranded_find(struct session *s, const json_t *status, json_t **out,
     struct err *e) MUST_CHECK;
 

@@ -510,26 +510,27 @@ static void print_shared(FILE *f, const struct recovery *r,
 	(void)fprintf(f, "The key of shared issuer %.12s %s.\n", key_id, fate);
 }
 
-void recovery_print_request(FILE *f, const struct recovery *r,
-    const struct session *s, const struct ca_envelope *env)
+void recovery_print_request(FILE *f, const char *requester,
+    const struct recovery *r, const struct session *s,
+    const struct ca_envelope *env)
 {
 	(void)fprintf(f,
-	    "This is a disaster recovery (quorate %s) of trust domain ",
-	    r->restores ? "snapshot restore" : "recover --alone");
+	    "%s asks for a disaster recovery (quorate %s) of trust domain ",
+	    requester, r->restores ? "snapshot restore" : "recover --alone");
 	print_span(f, r->view->trust_domain);
 	(void)fputs(r->restores ? ".\nA backup is restored to the new "
 				: ".\nThe log goes on from ",
 	    f);
 	recovery_print_node(f, staying(r, env));
 	(void)fputs(", which becomes the only member.\n", f);
+	if (env->commands[0].kind == CA_ADMIN_REVOKE_ISSUER)
+		(void)fputs(RECOVERY_REVOKES, f);
 	print_removed(f, r, env);
 	(void)fputc('\n', f);
 	recovery_print_lost(f, r, s);
 	for (size_t i = 0; r->restores && i < r->view->issuers_n; i++)
 		if (recovery_is_shared(&r->view->issuers[i]))
 			print_shared(f, r, env, &r->view->issuers[i]);
-	if (env->commands[0].kind == CA_ADMIN_REVOKE_ISSUER)
-		(void)fputs(RECOVERY_REVOKES, f);
 	print_admins(f, r->view);
 	(void)fputc('\n', f);
 }

@@ -72,8 +72,9 @@ enum code recovery_block(struct buf *out, const struct recovery *r,
 enum code recovery_read_request(struct recovery *r, const struct session *s,
     struct span block, const struct ca_envelope *env, struct err *e) MUST_CHECK;
 /* For `quorate sign`, after recovery_read_request. */
-void recovery_print_request(FILE *f, const struct recovery *r,
-    const struct session *s, const struct ca_envelope *env);
+void recovery_print_request(FILE *f, const char *requester,
+    const struct recovery *r, const struct session *s,
+    const struct ca_envelope *env);
 json_t *recovery_json(const struct recovery *r, const struct ca_envelope *env);
 
 #endif

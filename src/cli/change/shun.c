@@ -7,6 +7,7 @@
 #include "ca/ca.h"
 #include "cli/change/order.h"
 #include "cli/change/order_optional.h"
+#include "cli/session/local.h"
 #include "cli/term/output.h"
 #include "cli/session/session.h"
 #include "json/json.h"
@@ -220,7 +221,9 @@ static enum code send_own(struct order *o, struct err *e)
 
 	if (rc == E_OK)
 		rc = send_out(o, buf_span(&signed_msg), e);
-	if (rc == E_UNAVAILABLE && session_known(o->s, &v, NULL) == E_OK)
+	if (rc == E_UNAVAILABLE &&
+	    local_enter_if_needed(o->s, &(struct err){0}) == E_OK &&
+	    session_trust(o->s, &v, NULL) == E_OK)
 		wanted = ca_signatures_for(&v->policy, &o->cmd, 1);
 	if (wanted > 1 && (rc = check_list(o, v, e)) == E_OK) {
 		o->idle = who_differs(o, v) == 0;
@@ -282,8 +285,13 @@ static enum code take_nodes(struct order *o, struct err *e)
 	enum code rc = E_OK;
 
 	for (int i = 0; i < o->args->operands_n && rc == E_OK; i++)
-		rc = cli_number(o->args->operands[i],
-		    &o->cmd.u.shun.nodes[o->cmd.u.shun.n++], e);
+		if (cli_number(o->args->operands[i],
+			&o->cmd.u.shun.nodes[o->cmd.u.shun.n++], e) != E_OK)
+			rc = cli_usage(e,
+			    "\"%.60s\" is not a whole number: give a node's "
+			    "ID, "
+			    "which quorate member list shows",
+			    o->args->operands[i]);
 	return rc;
 }
 

@@ -147,7 +147,7 @@ static void print_ended(
 	fputs(strcmp(state, "retired") == 0
 		  ? "It issues nothing more, and what it has issued stays "
 		    "valid.\n"
-		  : "Next: quorate status lists the pods to restart.\n",
+		  : ISSUER_REVOKED_NEXT,
 	    a->out);
 }
 

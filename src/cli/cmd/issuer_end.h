@@ -5,6 +5,9 @@
 
 #include "cli/session/session.h"
 
+#define ISSUER_REVOKED_NEXT                                                    \
+	"Next: quorate status says which pods to restart, and when.\n"
+
 cli_run issuer_retire_run, issuer_revoke_run, root_import_run,
     root_withdraw_run, root_rotate_run;
 

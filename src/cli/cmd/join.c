@@ -90,8 +90,12 @@ static enum code go_on(const struct cli_args *a, const char *data,
 		    "%s holds a join request made with another join token: "
 		    "remove the directory and join again",
 		    data);
-	fprintf(
-	    a->err, "%s already holds a join request; resuming it.\n", data);
+	fprintf(a->err,
+	    datadir_is_approved(data)
+		? "%s already belongs to a node, so this token is not used. A "
+		  "new node needs an empty directory.\n"
+		: "%s already holds a join request; resuming it.\n",
+	    data);
 	return E_OK;
 }
 
@@ -255,6 +259,9 @@ static enum code run(struct cli_args *a, struct err *e)
 	if (id > 0)
 		fprintf(
 		    a->out, "Approved as node %llu.\n", (unsigned long long)id);
+	else
+		fputs("The join request waits for quorate issuer approve.\n",
+		    a->out);
 	fprintf(a->out, "Next:\n  quorated --data %s\n", SHELL_WORD(data));
 	return E_OK;
 }

@@ -234,28 +234,6 @@ static enum code submit(struct cli_args *a, struct session *s,
 	return E_OK;
 }
 
-/* An operator is often removed because the key was stolen. */
-static void warn_if_removed(
-    struct session *s, const char *dir, struct span spki)
-{
-	const struct ca_view *v;
-	struct err why = {0};
-
-	if (session_seen(s, &v, &why) != E_OK)
-		return; /* submitting reports it */
-	for (size_t i = 0; i < v->operators_n; i++) {
-		if (!v->operators[i].removed ||
-		    !span_eq(v->operators[i].spki, spki))
-			continue;
-		err_set(&why, E_EXISTS,
-		    "warning: %s has the key of the removed operator %.*s, not "
-		    "a new one; if it was stolen, refuse the approval or run "
-		    "quorate operator remove",
-		    dir, SPAN_ARG(v->operators[i].name));
-		output_error(s->err, why.text);
-	}
-}
-
 /* A folder that this makes goes again where its key was refused, so that the
  * command can be repeated; it stays where nobody knows. */
 static enum code add_new(struct cli_args *a, struct session *s, const char *dir,
@@ -283,8 +261,6 @@ static enum code add_new(struct cli_args *a, struct session *s, const char *dir,
 	    strcmp(owner, name) != 0)
 		return err_set(e, E_EXISTS,
 		    "%s is the directory of operator %s", dir, owner);
-	if (rc == E_OK && owner == NULL)
-		warn_if_removed(s, dir, op->spki);
 	if (rc == E_OK && made)
 		rc = give_trust(s, dir, e);
 	if (rc == E_OK)

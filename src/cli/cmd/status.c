@@ -34,22 +34,25 @@ static void add_own_end(json_t *o, const struct session *s)
 static json_t *cut_off_json(const json_t *stranded)
 {
 	json_t *pods = json_array(), *workloads = json_object(), *row, *o;
+	json_t *replaced = json_array();
 	const char *until = "";
 	size_t i;
 
 	json_array_foreach(stranded, i, row)
 	{
-		if (json_is_true(json_object_get(row, "replaced")))
+		if (json_is_true(json_object_get(row, "replaced"))) {
+			json_array_append(replaced, row);
 			continue;
+		}
 		json_array_append(pods, row);
 		json_set(workloads, output_string(row, "workload"), json_true());
 		if (strcmp(output_string(row, "until"), until) > 0)
 			until = output_string(row, "until");
 	}
-	o = json_pack("{s:I, s:s, s:s, s:O}", "workloads",
+	o = json_pack("{s:I, s:s, s:s, s:O, s:o}", "workloads",
 	    (json_int_t)json_object_size(workloads), "first",
 	    output_string(json_array_get(pods, 0), "workload"), "until", until,
-	    "pods", pods);
+	    "pods", pods, "probably_replaced", replaced);
 	json_decref(workloads);
 	json_decref(pods);
 	return o;
@@ -64,9 +67,9 @@ static enum code judge(struct session *s, json_t *o, struct err *e)
 
 	if (!s->listed) /* the operator has chosen whom to ask */
 		json_object_del(o, "not_asked");
-	if (!json_is_true(json_object_get(o, "quorum"))) {
-		json_set(o, "cut_off", json_null());
-	} else if (stranded_find(s, o, &stranded, &why) == E_OK) {
+	if (!json_is_true(json_object_get(o, "quorum")))
+		s->local = o; /* its own log is all that the node knows */
+	if (stranded_find(s, o, &stranded, &why) == E_OK) {
 		json_set(o, "cut_off", cut_off_json(stranded));
 	} else {
 		err_wrap(&why, why.code,
@@ -76,6 +79,7 @@ static enum code judge(struct session *s, json_t *o, struct err *e)
 		    json_object_get(o, "alarms"), json_span(span_str(why.text)));
 		json_set(o, "cut_off", json_null());
 	}
+	s->local = NULL;
 	json_set(o, "health", health_of(o));
 	return rc == E_OK && json_failed(o) ? err_nomem(e) : rc;
 }
@@ -124,7 +128,9 @@ static enum code once(struct cli_args *a, struct session *s, bool clear,
 	else if (rc == E_UNAVAILABLE && s->listed && a->form != FORM_JSON)
 		output_error(a->err,
 		    "no node answers, so the trust domain is down, or out of "
-		    "reach from here. Next: docs/runbooks/nodes-down.md");
+		    "reach from here. Next: start the nodes "
+		    "(docs/runbooks/nodes-down.md). If they have new "
+		    "addresses, run quorate member set-address");
 	client_answer_free(&answer);
 	if (rc == E_OK) {
 		add_own_end(o, s);

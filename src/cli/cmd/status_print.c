@@ -247,6 +247,47 @@ static void print_alarms(FILE *f, const json_t *o, bool all)
 	}
 }
 
+/* For a list in which a ztunnel has asked for a certificate. */
+static const struct column ambient_pods[] = {
+    {"CLUSTER", "cluster", AS_IS},
+    {"WORKLOAD", "workload", AS_IS},
+    {"POD TO RESTART", "pod", AS_IS},
+    {"ZTUNNEL", "ztunnel", AS_IS},
+    {NULL, NULL, 0},
+};
+
+static void print_pod_table(FILE *f, const json_t *rows)
+{
+	bool ambient = false;
+
+	for (size_t i = 0; i < json_array_size(rows); i++)
+		ambient |= output_string(
+			       json_array_get(rows, i), "ztunnel")[0] != '\0';
+	if (ambient)
+		(void)fputs(
+		    "A ztunnel keeps the certificate while any pod of that "
+		    "workload runs on its machine. Restart that ztunnel "
+		    "instead, which drops the machine's connections.\n",
+		    f);
+	output_table(f, rows, ambient ? ambient_pods : pods);
+}
+
+/* A new replica looks like the replacement of an old one. */
+static void print_replaced(FILE *f, const json_t *rows, bool all)
+{
+	size_t n = json_array_size(rows);
+
+	if (n == 0)
+		return;
+	(void)fprintf(f,
+	    "\n%zu pod%s with a certificate that is no longer trusted seem%s "
+	    "to be "
+	    "replaced. To make sure, run quorate doctor.\n",
+	    n, n == 1 ? "" : "s", n == 1 ? "s" : "");
+	if (all)
+		print_pod_table(f, rows);
+}
+
 static void print_pods(FILE *f, const json_t *rows, bool all)
 {
 	json_t *shown = json_array();
@@ -259,7 +300,7 @@ static void print_pods(FILE *f, const json_t *rows, bool all)
 		    "\nThese pods got a certificate that is no longer trusted. "
 		    "quorate doctor checks which of them still run.\n",
 		    f);
-		output_table(f, shown, pods);
+		print_pod_table(f, shown);
 	}
 	if (json_array_size(shown) < n)
 		(void)fprintf(f, "--all lists %zu more.\n", n - PODS_SHOWN);
@@ -357,6 +398,9 @@ void status_print(FILE *f, json_t *o, bool all)
 	print_not_asked(f, json_object_get(o, "not_asked"));
 	print_pods(
 	    f, json_object_get(json_object_get(o, "cut_off"), "pods"), all);
+	print_replaced(f,
+	    json_object_get(json_object_get(o, "cut_off"), "probably_replaced"),
+	    all);
 	print_alarms(f, o, all);
 	print_held(f, o);
 	(all ? print_all : print_brief)(f, o);

@@ -213,23 +213,35 @@ static struct issuer_plan plan_of(struct session *s, const struct ca_view *v)
 	return p;
 }
 
-/* A profile that no longer fits must not keep a leaked key in use. */
-static enum code check_profiles(FILE *f, const struct ca_view *v,
-    struct span cert, bool urgent, struct err *e)
+static enum code check_profiles(
+    FILE *f, const struct ca_view *v, struct span cert, struct err *e)
 {
-	struct buf line = {0};
+	enum code rc = E_OK;
+
+	for (size_t i = 0; rc == E_OK && i < v->profiles_n; i++)
+		if (ca_profile_is_long(&v->profiles[i]))
+			rc = shared_cert_fits(f, v, cert, &v->profiles[i], e);
+	return rc;
+}
+
+/* A profile that no longer fits must not keep a leaked key in use.  Returns
+ * whether there is one. */
+static bool warn_of_profiles(FILE *f, const struct ca_view *v, struct span cert)
+{
+	struct buf lines = {0};
+	struct err why;
+	bool any = false;
 
 	for (size_t i = 0; i < v->profiles_n; i++) {
 		if (!ca_profile_is_long(&v->profiles[i]) ||
-		    shared_cert_fits(f, v, cert, &v->profiles[i], e) == E_OK)
+		    shared_cert_fits(f, v, cert, &v->profiles[i], &why) == E_OK)
 			continue;
-		if (!urgent)
-			return e->code;
-		buf_printf(&line, "quorate: warning: %s", e->text);
-		output_warnings(f, buf_span(&line));
-		buf_free(&line);
+		buf_printf(&lines, "quorate: warning: %s\n", why.text);
+		any = true;
 	}
-	return E_OK;
+	output_warnings(f, buf_span(&lines));
+	buf_free(&lines);
+	return any;
 }
 
 /* A plain successor must serve the profiles that its predecessor served.  The
@@ -274,7 +286,8 @@ static enum code sign(struct session *s, const struct ca_view *v,
 }
 
 enum code shared_cert_make(struct session *s, const struct ca_view *v,
-    struct span spki, struct buf *der, struct buf *series, struct err *e)
+    struct span spki, struct buf *der, struct buf *series, bool *force,
+    struct err *e)
 {
 	const struct issuer_plan p = plan_of(s, v);
 	enum shared_exclusion exclusion;
@@ -284,30 +297,53 @@ enum code shared_cert_make(struct session *s, const struct ca_view *v,
 		rc = sign(s, v, spki, exclusion, der, e);
 	if (rc == E_OK && cuts_off_profiles(s->args, v, buf_span(der)))
 		rc = sign(s, v, spki, SHARED_EXCLUDES_NOTHING, der, e);
-	if (rc == E_OK)
-		rc = check_profiles(s->err, v, buf_span(der),
-		    cli_flag(s->args, "--rotate") &&
-			!cli_flag(s->args, "--permit"),
-		    e);
+	if (rc == E_OK && cli_flag(s->args, "--rotate") &&
+	    !cli_flag(s->args, "--permit"))
+		*force = warn_of_profiles(s->err, v, buf_span(der));
+	else if (rc == E_OK)
+		rc = check_profiles(s->err, v, buf_span(der), e);
 	if (rc == E_OK && (p.flags & PKI_OWN_CRL) != 0)
 		rc = crl_series_make(series, &p, buf_span(der), e);
 	return rc;
 }
 
-/* A request does not say whether it came from `issuer share --rotate`.  One
- * that keeps the last issuer's restriction may have. */
+/* The certificate does not always show which exclusion was asked for. */
+static enum code check_limits(struct issuer_plan p, const struct ca_view *v,
+    struct span cert, struct err *e)
+{
+	struct buf constraints = {0};
+	enum code rc = E_CONFLICT;
+
+	for (enum shared_exclusion x = SHARED_EXCLUDES_NOTHING;
+	     rc == E_CONFLICT && x <= SHARED_EXCLUDES_ALL; x++) {
+		buf_clear(&constraints);
+		shared_constraints_put(
+		    &constraints, v, shared_restriction_of(cert), x);
+		p.constraints = buf_span(&constraints);
+		if ((rc = buf_check(&constraints, e)) == E_OK)
+			rc = issuer_cert_check(
+			    &p, cert, ISSUER_END | ISSUER_LIMITS, e);
+	}
+	buf_free(&constraints);
+	return rc;
+}
+
 enum code shared_cert_check(struct session *s, const struct ca_view *v,
     struct span cert, bool fresh, struct err *e)
 {
 	const struct issuer_plan p = plan_of(s, v);
-	enum code rc = issuer_cert_check(&p, cert, false, e);
 
-	if (rc != E_OK || !fresh)
-		return rc;
-	return check_profiles(s->err, v, cert,
-	    span_eq(shared_restriction_of(cert),
-		shared_restriction_of(last_cert(v))),
-	    e);
+	return fresh ? check_limits(p, v, cert, e)
+		     : issuer_cert_check(&p, cert, 0, e);
+}
+
+enum code shared_cert_serves(FILE *f, const struct ca_view *v, struct span cert,
+    bool force, struct err *e)
+{
+	if (!force)
+		return check_profiles(f, v, cert, e);
+	(void)warn_of_profiles(f, v, cert);
+	return E_OK;
 }
 
 enum code shared_cert_again(struct session *s, const struct ca_view *v,

@@ -6,9 +6,10 @@
 #include "cli/session/session.h"
 
 /* Signs one with s->root_key.  Without --permit, it is restricted as the last
- * one was.  series stays empty below level 8, and without a URL. */
+ * one was.  series stays empty below level 8, and without a URL.  It sets
+ * *force if --rotate goes on although a profile does not fit. */
 enum code shared_cert_make(struct session *s, const struct ca_view *v,
-    struct span spki, struct buf *der, struct buf *series,
+    struct span spki, struct buf *der, struct buf *series, bool *force,
     struct err *e) MUST_CHECK;
 /* The same for an issuer of the previous root. */
 enum code shared_cert_again(struct session *s, const struct ca_view *v,
@@ -26,8 +27,10 @@ enum code shared_cert_fits(FILE *f, const struct ca_view *v, struct span cert,
 void shared_cert_warn(
     FILE *f, const struct ca_view *v, const struct ca_node *only);
 
-/* Is that what would be signed now, and does it serve the profiles?  fresh: it
- * is no issuer of v yet. */
+/* shared_cert_fits() for every long-lived profile.  force: it only warns. */
+enum code shared_cert_serves(FILE *f, const struct ca_view *v, struct span cert,
+    bool force, struct err *e) MUST_CHECK;
+/* Is that what would be signed now?  fresh: it is no issuer of v yet. */
 enum code shared_cert_check(struct session *s, const struct ca_view *v,
     struct span cert, bool fresh, struct err *e) MUST_CHECK;
 

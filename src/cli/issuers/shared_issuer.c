@@ -19,14 +19,16 @@ enum code shared_issuer_add(struct session *s, uint32_t kind, struct err *e)
 	struct custody custody;
 	struct buf der = {0}, series = {0};
 	size_t n = 1;
+	bool force = false;
 	enum code rc = session_seen(s, &v, e);
 
 	if (rc == E_OK)
 		rc = custody_new_key(s, v, kind, &keys, &custody, c + 1, &n, e);
 	if (rc == E_OK)
 		rc = shared_cert_make(
-		    s, v, ca_issuer_spki(&keys, 0), &der, &series, e);
+		    s, v, ca_issuer_spki(&keys, 0), &der, &series, &force, e);
 	*c = (struct ca_admin){.kind = CA_ADMIN_ADD_ISSUER,
+	    .force = force,
 	    .u.add_issuer = {.cert = buf_span(&der),
 		.node = CA_NODE_SHARED,
 		.crl_series = buf_span(&series)}};

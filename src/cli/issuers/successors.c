@@ -466,10 +466,10 @@ static enum code take_kind(
 }
 
 /* A node that cannot verify an issuer's records ends. */
-static enum code all_have_ml_dsa(struct session *s, struct err *e)
+enum code successors_check_ml_dsa(
+    struct session *s, const struct ca_view *v, struct err *e)
 {
-	const struct ca_view *v;
-	enum code rc = session_trust(s, &v, e);
+	enum code rc = E_OK;
 
 	for (size_t i = 0; rc == E_OK && i < v->nodes_n; i++) {
 		json_t *o = NULL;
@@ -493,7 +493,9 @@ enum code rotate_run(struct cli_args *a, struct err *e)
 	const char *cluster = a->operands_n > 0 ? a->operands[0] : NULL;
 	uint64_t ids[CA_LIST_MAX];
 	EVP_PKEY *key = NULL;
+	const struct ca_view *v;
 	struct session *s;
+	json_t *view;
 	char what[WORDS_MAX + 80], word[WORDS_MAX];
 	size_t n = 0;
 	struct wish w = {
@@ -506,6 +508,9 @@ enum code rotate_run(struct cli_args *a, struct err *e)
 
 	if (rc == E_OK)
 		rc = members(s, cluster, ids, CA_LIST_MAX, &n, e);
+	if (rc == E_OK && n == 0 && cluster != NULL &&
+	    (rc = session_view(s, &view, e)) == E_OK)
+		rc = view_check_name(view, "clusters", cluster, e);
 	if (rc == E_OK && n == 0)
 		rc = err_set(e, E_NOTFOUND,
 		    "no issuing node found%s%.63s (`" LOOK
@@ -514,8 +519,9 @@ enum code rotate_run(struct cli_args *a, struct err *e)
 		    cluster == NULL ? "" : cluster);
 	if (rc == E_OK && (w.kind & CA_KEYS_NOT_FOR_ISTIO) != 0)
 		rc = left_for_mesh(a, s, cluster, e);
-	if (rc == E_OK && w.kind >= CA_KEY_MLDSA44)
-		rc = all_have_ml_dsa(s, e);
+	if (rc == E_OK && w.kind >= CA_KEY_MLDSA44 &&
+	    (rc = session_trust(s, &v, e)) == E_OK)
+		rc = successors_check_ml_dsa(s, v, e);
 	snprintf(what, sizeof(what),
 	    "a new issuer%s%s, valid from now, for %zu node%s",
 	    w.kind == 0 ? "" : " with key type ",

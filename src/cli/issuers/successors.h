@@ -18,6 +18,9 @@ enum code successors_replace(
 /* quorate issuer rotate */
 cli_run rotate_run;
 
+/* Can every node verify an ML-DSA signature? */
+enum code successors_check_ml_dsa(
+    struct session *s, const struct ca_view *v, struct err *e) MUST_CHECK;
 /* The enum ca_key_kind of the node's newest issuer, which its next ones get. */
 uint32_t successors_kind(const struct ca_view *v, const struct ca_node *n);
 

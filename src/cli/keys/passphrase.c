@@ -9,6 +9,7 @@
 
 #include "base/fs.h"
 #include "base/text_file.h"
+#include "cli/term/output.h"
 #include "pki/pki.h"
 
 #define PASSPHRASE_MAX 1024
@@ -58,6 +59,7 @@ static enum code from_terminal(const char *prompt, const char *once_more,
 	struct buf again;
 	enum code rc;
 
+	output_now();
 	if (tty < 0)
 		return err_set(e, E_NOTFOUND,
 		    "%s" PASSPHRASE_NO_TERMINAL "; %s", prompt, instead);

@@ -7,6 +7,7 @@
 #include "cli/policy/changes.h"
 #include "cli/policy/declared.h"
 #include "cli/policy/dry_run.h"
+#include "cli/policy/profile_subject.h"
 #include "cli/policy/settings.h"
 #include "cli/term/output.h"
 
@@ -50,6 +51,17 @@ static enum code plan_add(
 	return rc;
 }
 
+/* This command has no --force, which the log's refusal may offer. */
+static void refuse_item(
+    const struct declared *d, size_t i, enum code rc, struct err *e)
+{
+	char *offer = strstr(e->text, "; --force");
+
+	if (offer != NULL)
+		*offer = '\0';
+	err_wrap(e, rc, "%s:%zu", d->path, d->items[i]->line);
+}
+
 static enum code plan_make(struct plan *p, const struct session *s,
     const struct declared *d, struct err *e)
 {
@@ -61,7 +73,7 @@ static enum code plan_make(struct plan *p, const struct session *s,
 	rc = ca_replay_copy(&p->trust, s->trust, e);
 	for (size_t i = 0; rc == E_OK && i < d->n; i++)
 		if ((rc = plan_add(p, &d->items[i]->command, e)) != E_OK)
-			err_wrap(e, rc, "%s:%zu", d->path, d->items[i]->line);
+			refuse_item(d, i, rc, e);
 	return rc;
 }
 
@@ -107,6 +119,20 @@ static enum code read_file(struct declared *d, struct buf *out, struct err *e)
 	return rc == E_OK ? buf_check(out, e) : rc;
 }
 
+/* Of all parts, before the first is applied. */
+static enum code check_profiles(const struct cli_args *a, const struct plan *p,
+    const struct ca_view *v, struct err *e)
+{
+	enum code rc = E_OK;
+
+	for (size_t i = 0; rc == E_OK && i < p->n; i++)
+		if (p->commands[i].kind == CA_ADMIN_SET_PROFILE &&
+		    !p->commands[i].u.set_profile.removed)
+			rc = profile_check_chain(
+			    a, v, &p->commands[i].u.set_profile, e);
+	return rc;
+}
+
 static enum code run(struct cli_args *a, struct err *e)
 {
 	struct declared d = {.prune = cli_flag(a, "--prune")};
@@ -126,6 +152,8 @@ static enum code run(struct cli_args *a, struct err *e)
 		    "at most %d; nothing was signed: add --in-parts to "
 		    "apply the next %d in each run",
 		    p.n, CA_BATCH_MAX, CA_BATCH_MAX);
+	if (rc == E_OK)
+		rc = check_profiles(a, &p, d.view, e);
 	if (rc == E_OK)
 		rc = cli_flag(a, "--dry-run") ? dry_run(a, p.commands, p.n, e)
 					      : submit(a, &p, e);

@@ -337,6 +337,7 @@ void profile_warn(const struct cli_args *a, const struct ca_profile *p)
 
 static enum code run_set(struct cli_args *a, struct err *e)
 {
+	const struct ca_view *v;
 	struct ca_profile *p;
 	enum code rc = begin(a, true, &p, e);
 
@@ -347,7 +348,11 @@ static enum code run_set(struct cli_args *a, struct err *e)
 		return cli_usage(e,
 		    "a profile needs --protocol, or, "
 		    "for Istio workloads, --account and --dns");
-	return rc == E_OK ? submit(a, e) : rc;
+	/* The shared checks pass a profile that stays as it is. */
+	if (rc != E_OK || (rc = session_seen(a->session, &v, e)) != E_OK ||
+	    (rc = profile_check_chain(a, v, p, e)) != E_OK)
+		return rc;
+	return submit(a, e);
 }
 
 static enum code run_remove(struct cli_args *a, struct err *e)

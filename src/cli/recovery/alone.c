@@ -88,6 +88,10 @@ static enum code report(const struct lost *l, const struct ca_node *self,
 	if (l->issuers_revoked > 0 && cli_value(l->a, "--approval") != NULL)
 		fputs(RECOVERY_REVOKES, output_later(l->a->out));
 	if (!yes) {
+		fprintf(l->a->out,
+		    "Node %llu (%.*s) would become the only voter.\n",
+		    (unsigned long long)self->id, SPAN_ARG(self->cluster));
+		lost_tell_cost(l, "would be");
 		fputs("Dry run. Add --yes to recover the node.\n", l->a->out);
 		return E_OK;
 	}

@@ -156,6 +156,18 @@ void submission_print(FILE *f, const struct submission *w)
 	const json_t *text;
 	size_t i;
 
+	if (json_array_size(w->revocations) > 0)
+		fputs("The node accepted these revocations and lifts, which "
+		      "are NOT "
+		      "submitted. Run again each one that quorate audit does "
+		      "not show:\n",
+		    f);
+	json_array_foreach(w->revocations, i, text)
+	{
+		fputs("  ", f);
+		output_text(f, json_string_value(text));
+		fputc('\n', f);
+	}
 	fprintf(f,
 	    "Certificates logged: %llu, of which a revocation covers %llu. "
 	    "Already in the log: %llu.\n",
@@ -164,23 +176,13 @@ void submission_print(FILE *f, const struct submission *w)
 	if (w->crls > 0)
 		fprintf(f, "Offline CRLs submitted: %llu.\n",
 		    (unsigned long long)w->crls);
-	if (json_array_size(w->revocations) > 0)
-		fputs(
-		    "\nThe node also accepted these revocations and lifts, "
-		    "which "
-		    "are NOT submitted. Run\nagain each one that quorate audit "
-		    "does not show:\n",
+	if (w->revoked > 0)
+		fputs("Only that node could put the revoked ones on a CRL. "
+		      "Revoking "
+		      "its issuer makes proxies refuse all its certificates. "
+		      "To see whom that "
+		      "cuts off: quorate issuer revoke NAME --dry-run\n",
 		    f);
-	json_array_foreach(w->revocations, i, text)
-	{
-		fputs("  ", f);
-		output_text(f, json_string_value(text));
-		fputc('\n', f);
-	}
-	fputs("\nOnly that node could put its certificates on a CRL. Revoking "
-	      "its issuer makes proxies refuse all of them. To see whom that "
-	      "cuts off: quorate issuer revoke NAME --dry-run\n",
-	    f);
 }
 
 enum code submission_verdict(const struct submission *w, struct err *e)

@@ -62,5 +62,7 @@ void lost_follow(const struct session *s, const struct recovery *r,
  */
 json_t *lost_steps(const struct lost *l, const struct ca_node *stays);
 void lost_tell_steps(const struct lost *l, const json_t *steps);
+/* One sentence on what is lost.  are: its verb, such as "would be". */
+void lost_tell_cost(const struct lost *l, const char *are);
 
 #endif

@@ -335,10 +335,24 @@ json_t *lost_steps(const struct lost *l, const struct ca_node *stays)
 	return steps;
 }
 
+void lost_tell_cost(const struct lost *l, const char *are)
+{
+	size_t n = json_array_size(l->recovery.undone);
+
+	fprintf(l->a->out,
+	    "Revocations and other changes from after %s %s lost",
+	    time_said((char[32]){0}, l->recovery.last_time_ms / 1000), are);
+	if (n > 0)
+		fprintf(
+		    l->a->out, ", among them the %zu in the table below", n);
+	fputs(".\n", l->a->out);
+}
+
 void lost_tell_steps(const struct lost *l, const json_t *steps)
 {
 	FILE *f = l->a->out;
 
+	lost_tell_cost(l, "are");
 	volume_tell_start(&l->volume, f);
 	fputs("\nWhat to do next:\n", f);
 	for (size_t i = 0; i < json_array_size(steps); i++) {

@@ -225,7 +225,7 @@ static enum code retire(struct rejoining *w, uint64_t id, struct err *e)
 	if (rc != E_OK)
 		return rc;
 	json_set(w->result, "replaces", json_u64(id));
-	(void)fprintf(w->words,
+	(void)fprintf(output_later(w->words),
 	    "Node %llu of cluster %s was removed. Rejoining submits its "
 	    "journal, keeps its data in %s, and admits a new node.\n",
 	    (unsigned long long)id, w->cluster, w->aside);
@@ -355,7 +355,7 @@ static enum code rejoin(struct rejoining *w, struct err *e)
 		return rc;
 	if (cli_flag(w->a, "--yes"))
 		return admit(w, e);
-	(void)fputs("\nDry run. Add --yes to rejoin.\n", w->words);
+	(void)fputs("Dry run. Add --yes to rejoin.\n", w->words);
 	return finish(w, 0, e);
 }
 

@@ -10,8 +10,10 @@
 #include "cli/issuers/custody.h"
 #include "cli/session/root_key.h"
 #include "cli/recovery/snapshot_file.h"
+#include "cli/session/view.h"
 #include "cli/term/output.h"
 #include "json/join_request.h"
+#include "json/json.h"
 #include "pki/fit.h"
 #include "pki/issuer_keys.h"
 
@@ -335,6 +337,20 @@ static void tell(const struct restoring *w)
 	lost_tell(&w->lost);
 }
 
+/* A restore may be meant for a new cluster. */
+static void warn_of_cluster(const struct restoring *w)
+{
+	json_t *view = json_view(w->lost.recovery.view), *row;
+	struct err why;
+
+	if (view != NULL &&
+	    view_need(view, "clusters", w->cluster, &row, &why) != E_OK) {
+		(void)err_wrap(&why, why.code, "warning: in the backup");
+		output_error(w->lost.a->err, why.text);
+	}
+	json_decref(view);
+}
+
 static enum code take(struct restoring *w, struct err *e)
 {
 	struct lost *l = &w->lost;
@@ -366,6 +382,9 @@ static enum code report(const struct restoring *w, struct err *e)
 		    l->a->out);
 		lost_tell_steps(l, steps);
 	} else {
+		(void)fputs(
+		    "A new node would replace all members.\n", l->a->out);
+		lost_tell_cost(l, "would be");
 		(void)fprintf(l->a->out,
 		    "Dry run. Add --yes to create the directory %s%s.\n",
 		    l->volume.dir,
@@ -380,6 +399,8 @@ static enum code restore(struct restoring *w, struct err *e)
 	struct lost *l = &w->lost;
 	enum code rc = stage(w, e);
 
+	if (rc == E_OK)
+		warn_of_cluster(w);
 	if (rc == E_OK && l->a->form != FORM_JSON)
 		tell(w);
 	if (rc == E_OK)

@@ -164,7 +164,8 @@ static void print_request(const struct cli_args *a, const struct csr_request *r,
 		fputs("\n\n", a->out);
 	} else {
 		fprintf(a->out,
-		    "\nBack up %s.\nThis run's settings are kept for the "
+		    "\nBack up the directory %s.\nThis run's settings are kept "
+		    "for the "
 		    "next.\n",
 		    r->dir);
 	}

@@ -5,7 +5,6 @@
 
 #include "ca/apply/upgrade.h"
 #include "cli/change/change.h"
-#include "cli/foreign/own_endpoint.h"
 #include "cli/roots/corporate.h"
 #include "cli/roots/new_root.h"
 #include "cli/session/root_key.h"
@@ -107,21 +106,6 @@ static enum code decide(struct corporate *c, struct cli_args *a,
 	return rc;
 }
 
-/* Only --force replaces a corporate anchor with another corporate root. */
-static void warn_of_pollers(struct cli_args *a, struct session *s,
-    const struct ca_view *v, const struct ca_upstream *u)
-{
-	struct span had = ca_upstream_anchor(&v->upstream, v->root_cert);
-
-	if (cli_flag(a, "--force") && ca_upstream_anchors(&v->upstream) &&
-	    !span_eq(had, u->certs[u->certs_n - 1]) &&
-	    own_endpoint_is_served(s, v))
-		fputs("Warning: trust domains that poll the bundle endpoint do "
-		      "not know this corporate root. Give them a new first "
-		      "bundle (quorate federate endpoint).\n",
-		    a->err);
-}
-
 static enum code submit(struct cli_args *a, struct session *s,
     const struct ca_view *v, const struct ca_upstream *u, uint64_t *index,
     struct err *e)
@@ -132,7 +116,6 @@ static enum code submit(struct cli_args *a, struct session *s,
 
 	if (rc == E_OK)
 		rc = pki_issuer_sign(&sig, s->root_key, buf_span(&input), e);
-	warn_of_pollers(a, s, v, u);
 	c->kind = CA_ADMIN_SET_UPSTREAM;
 	c->force = cli_flag(a, "--force");
 	c->u.set_upstream.to = *u;

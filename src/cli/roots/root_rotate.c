@@ -438,6 +438,9 @@ static enum code say(
 		    step, "steps", 3, "next_ms", (json_int_t)next_ms, "chain",
 		    corporate_json(u));
 	fprintf(r->a->out, "Step %d of 3: %s\n", step, text);
+	if (step == 3 && r->gate.force)
+		fputs("quorate status lists the pods that must restart.\n",
+		    r->a->out);
 	corporate_print(r->a->out, u);
 	if (step == 2 || (step == 3 && !has_new_backup(r->s)))
 		fputs("The new root's key cannot restore earlier backups.\n"

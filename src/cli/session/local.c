@@ -147,6 +147,16 @@ enum code local_enter(
 	return use_servers(s, c->server, 1, e);
 }
 
+enum code local_enter_if_needed(struct session *s, struct err *e)
+{
+	struct local_choice c;
+	enum code rc = local_choose_now(s, &c, e);
+
+	return rc == E_OK && c.status != NULL && !c.quorum
+		   ? local_enter(s, &c, e)
+		   : rc;
+}
+
 /* ---- The warning ---- */
 
 /* "2026-01-31 08:00 UTC (5m ago)" */

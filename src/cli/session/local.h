@@ -43,6 +43,9 @@ bool local_is_offline(const json_t *status);
 enum code local_enter(
     struct session *s, const struct local_choice *c, struct err *e) MUST_CHECK;
 
+/* local_enter() with the best server, unless one has a quorum. */
+enum code local_enter_if_needed(struct session *s, struct err *e) MUST_CHECK;
+
 /* Warns on standard error which node answers, how old its state is, and what
  * was verified.  Only after local_enter(). */
 void local_warn(struct session *s);

@@ -87,6 +87,20 @@ static void add_alarms(json_t *status, const json_t *other)
 	}
 }
 
+static void add_reason(json_t *status, const json_t *other)
+{
+	json_t *m;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "members"), i, m)
+	{
+		if (other != NULL &&
+		    output_number(m, "id") == output_number(other, "id"))
+			(void)json_object_set(m, "issuing_why",
+			    json_object_get(other, "issuing_why"));
+	}
+}
+
 static json_t *held_of(const json_t *status)
 {
 	return json_object_get(json_object_get(status, "deny_rules"), "held");
@@ -190,6 +204,7 @@ enum code others_add(
 	gather_held(status);
 	for (i = 0; i < all.servers_n; i++) {
 		add_alarms(status, r.answers[i]);
+		add_reason(status, r.answers[i]);
 		add_held(status, r.answers[i]);
 		json_decref(r.answers[i]);
 	}

@@ -70,6 +70,10 @@ void session_suggest_root(const struct session *s, struct err *e)
 	if (lacks_root(s, e))
 		add_hint(e, "; after a root rotation, copy root.pem from "
 			    "another operator");
+	else if (strstr(e->text, "IP address mismatch") != NULL ||
+		 strstr(e->text, "hostname mismatch") != NULL)
+		add_hint(e, "; if the node has moved there, run quorate member "
+			    "set-address");
 }
 
 /* A directory that is rarely used does not know the nodes that joined since. */
@@ -98,8 +102,8 @@ enum code session_why(struct session *s, enum code rc, struct err *e)
 	missing = name_missing(members, &names);
 	if (session_lacks_voters(status) && !names.failed)
 		err_set(e, rc,
-		    "there is no quorum: %s sees %zu of %zu voters, and this "
-		    "command needs more than half. Start %.*s%s; quorate "
+		    "there is no quorum: %s sees %zu of %zu voters, and more "
+		    "than half must be up. Start %.*s%s; quorate "
 		    "status says what works meanwhile",
 		    client_answered(s->client), voters - missing, voters,
 		    (int)names.len, (const char *)names.p,

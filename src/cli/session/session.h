@@ -98,7 +98,8 @@ enum code session_keep(struct session *s, json_t *o, struct err *e) MUST_CHECK;
 /* quorum.c: returns rc.  Where that is for want of a quorum, e names who is
  * missing. */
 enum code session_why(struct session *s, enum code rc, struct err *e);
-/* Adds the next step to e, if the directory may have missed a root rotation. */
+/* Adds the next step to e, if the directory may have missed a root rotation
+ * or a node has moved. */
 void session_suggest_root(const struct session *s, struct err *e);
 /* By its GET /v1/status, does that node hear too few voters for an election? */
 bool session_lacks_voters(const json_t *status);

@@ -206,25 +206,27 @@ void output_lines(FILE *f, const char *s)
 
 static json_t *warned; /* {"STREAM LINE": true} */
 
-void output_warnings(FILE *f, struct span lines)
+static void warn_once(FILE *f, struct span line)
 {
-	struct buf key = {0};
-	struct span line;
+	json_t *key = json_sprintf("%p %.*s", (void *)f, SPAN_ARG(line));
+	const char *name = json_string_value(key);
 
 	if (warned == NULL)
 		warned = json_object();
-	while (span_line(&lines, &line)) {
-		buf_clear(&key);
-		buf_printf(&key, "%p %.*s", (void *)f, SPAN_ARG(line));
-		if (buf_add_u8(&key, 0)) {
-			if (json_object_get(warned, (char *)key.p) != NULL)
-				continue;
-			(void)json_object_set_new(
-			    warned, (char *)key.p, json_true());
-		}
+	if (json_object_get(warned, name) == NULL)
 		(void)fprintf(f, "%.*s\n", SPAN_ARG(line));
-	}
-	buf_free(&key);
+	(void)json_object_set_new(warned, name, json_true());
+	json_decref(key);
+}
+
+void output_warnings(FILE *f, struct span lines)
+{
+	struct span line;
+
+	while (span_line(&lines, &line))
+		warn_once(f, line);
+	if (lines.len > 0)
+		warn_once(f, lines);
 }
 
 void output_clauses(FILE *f, struct span lines)
@@ -241,7 +243,7 @@ void output_clauses(FILE *f, struct span lines)
 static struct {
 	FILE *f, *to;
 	char *text;
-	size_t len;
+	size_t len, shown;
 } later;
 
 FILE *output_later(FILE *f)
@@ -260,10 +262,19 @@ void output_restart(void)
 	memset(&later, 0, sizeof(later));
 }
 
+void output_now(void)
+{
+	if (later.f == NULL || fflush(later.f) != 0)
+		return;
+	(void)fwrite(
+	    later.text + later.shown, 1, later.len - later.shown, later.to);
+	(void)fflush(later.to);
+	later.shown = later.len;
+}
+
 void output_end(void)
 {
-	if (later.f != NULL && fflush(later.f) == 0)
-		(void)fwrite(later.text, 1, later.len, later.to);
+	output_now();
 	output_restart();
 	json_decref(warned);
 	warned = NULL;

@@ -49,6 +49,8 @@ void output_clauses(FILE *f, struct span lines);
 /* A stream whose text goes to f when the command has ended, below its answer or
  * its error.  A command uses it for one f; for another it returns f itself. */
 FILE *output_later(FILE *f);
+/* Prints what it has so far, for an operator who is about to decide. */
+void output_now(void);
 /* For cli_main().  If the command runs again, what it kept for later goes. */
 void output_restart(void);
 void output_end(void);

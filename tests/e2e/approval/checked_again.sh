@@ -2,6 +2,7 @@
 # `sign` and `submit` run the checks of the command that wrote a request on the present state.
 # At level 9 a request survives every change that it does not overwrite and that they accept.
 # shellcheck disable=SC2317 # functions that check and wait_for call
+# shellcheck disable=SC2016 # eval expands it
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../../lib.sh"
@@ -62,7 +63,7 @@ must "a lifetime changes" approved policy set --ttl-default 12h
 expect 0 "the issuer survives that" "$APPLIED" q submit issuer.pem
 must "another waits" asks issuer.pem issuer rotate west "${phrase[@]}"
 must "issuers get an extension" approved policy set --issuer-aia-url http://pki.example.com/ca.der
-all_refuse "an issuer without it" 'gives issuers other extensions' issuer.pem
+all_refuse "an issuer without it" 'would now get other extensions' issuer.pem
 
 must "a shared issuer" approved issuer share "${phrase[@]}"
 narrow=(issuer share --permit example.com "${phrase[@]}")
@@ -70,6 +71,34 @@ must "a narrower one waits" asks shared.pem "${narrow[@]}"
 must "a long-lived profile for another domain comes first" \
 	approved profile set long --protocol vault --dns db.example.edu --ttl-max 90d
 all_refuse "a shared issuer that it does not fit" 'db\.example\.edu' shared.pem "${narrow[@]}"
+
+must "a profile for istio-system" approved profile set long --dns db.istio-system.svc
+expect 0 "--rotate only warns of a profile that it cuts off" 'warning: profile long' \
+	asks urgent.pem issuer share --rotate --exclude-nodes yes "${phrase[@]}"
+expect 0 "so does sign" 'warning: profile long' as_bob sign urgent.pem
+must "another waits" asks shared.pem issuer share --rotate "${phrase[@]}"
+must "a node gets a new name" approved member set-address west --api-address "${ADDR[west]}" --api-address west.example.com
+all_refuse "a shared issuer that could sign for that name" 'other extensions or name constraints' shared.pem
+
+# ---- Operators and clusters ----
+
+must "an operator comes" approved operator add carol --new carol --role revoker
+must "and goes" approved operator remove carol
+must "her key is offered again" asks carol.pem operator add dana --new carol
+expect 0 "the signer is warned" 'has the key of the removed operator carol' as_bob sign carol.pem
+
+quorate-dev-token --key tokens/east.key --new-key --alg RS256 --jwks tokens/east.jwks
+must "a cluster has signing keys" approved cluster set-jwks east --jwks tokens/east.jwks
+must "it is to keep one namespace" asks_and_signs narrow.pem cluster set east --namespaces shop
+must "a workload of another starts" wait_for 20 request ledger "$(token east pay ledger)"
+UNRENEWED='^1 valid certificate could no longer be renewed: pay/ledger'
+expect 0 "a requester is told" "$UNRENEWED" asks other.pem cluster set east --namespaces shop
+expect 0 "a signer is told" "$UNRENEWED" as_bob sign other.pem
+expect 0 "and so is the submitter" "$UNRENEWED" q submit narrow.pem
+expect 0 "another audience may refuse the tokens in use" 'came from tokens that this change may refuse' \
+	eval 'request cart "$(token east shop cart)" && asks other.pem cluster set east --audience other'
+must "a change of the anchor waits" asks anchor.pem root renew --anchor own "${phrase[@]}"
+expect 0 "its signer sees the former one" '^Root: trust anchor from corporate .* to own' as_bob sign anchor.pem
 
 # ---- Nodes ----
 
@@ -85,4 +114,13 @@ check "the requester gets the next step first" grep '^quorate: approval required
 check "and the former value" grep 'ttl default from 12h to 6h' asked
 must "a profile with a warning waits" asks java.pem profile set long --ttl-max 91d
 same "which is printed once" 1 "$(grep -c 'names no CRL of its own' asked)"
+
+# ---- Without a quorum ----
+
+must "two of three voters stop" eval 'node_stop west && node_stop south'
+must "east has noticed" wait_for 20 status_of east '.quorum | not'
+q cluster set wset --alias w 2>typo
+check "a mistyped name comes before the missing quorum" grep 'no cluster wset: did you mean west' <(head -n 1 typo)
+must "an isolation can be requested and signed" asks_and_signs isolate.pem member isolate 3
+expect 0 "and submitted" 'Node 3 is isolated' q submit isolate.pem
 finish

@@ -161,7 +161,7 @@ must "south has more issuers than one entry took" approved issuer rotate south "
 takes "$APPLIED" issuer retire south
 check "one request has retired all of its issuers" \
 	shows '[.issuers[] | select(.name == "south").state] | length > 7 and all(. == "retired")' issuer list
-takes 'is removed .* and no longer votes' member remove south
+takes 'is removed and no longer votes' member remove south
 
 # ---- The table ----
 

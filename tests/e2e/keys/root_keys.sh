@@ -60,7 +60,7 @@ expect 22 "but not for another key" 404 curl -sSf "$url/ca/$(printf %040d 1).crl
 expect 0 "the second reader takes the log" "good: level $NEWEST_LEVEL" second_reader
 check "the root signs its CRL" q root sign-crl "${phrase[@]}"
 check "and appoints an operator" q operator add bob --new "$T/bob" --by-root "${phrase[@]}"
-expect 0 "a backup verifies" 'a majority of the nodes signed' q snapshot save "$T/saved"
+expect 0 "a backup verifies" ', verified' q snapshot save "$T/saved"
 
 expect 1 "a URL is plain HTTP" '"https://ca.example" must be http://' \
 	q policy set --issuer-aia-url https://ca.example

@@ -437,7 +437,7 @@ expect 1 "one CA vouches for ours at a time" 'another CA has already cross-signe
 	q root import "$T/third.pem" --ca-key "$T/third.key" --passphrase-file "$T/passphrase"
 expect 0 "the same may again" '1 certificate is trusted' \
 	q root import "$T/older.pem" --ca-key "$T/older.key" --passphrase-file "$T/passphrase"
-expect 0 "it is withdrawn" '0 certificates' q root withdraw --passphrase-file "$T/passphrase"
+expect 0 "it is withdrawn" 'trusts only its active root' q root withdraw --passphrase-file "$T/passphrase"
 check "in every cluster's directory" wait_for 5 roots 1
 
 # ---- An issuer that retires, one that is lost ----

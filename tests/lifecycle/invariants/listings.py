@@ -79,8 +79,22 @@ def text_agrees(w, node, before):
             w.record(Violation("L11", f"`status` prints {table}, and has {crl_table(before)}"))
 
 
+def verdict_is_true(w, node):
+    """A node that cannot be in a quorum does not go on calling the trust domain healthy."""
+
+    def hides_outage(_):
+        answer = w.monitor(node, "/v1/status")
+        if answer.status == 200 and answer.json().get("health", {}).get("state") == "healthy":
+            yield Violation("L11", f"{node.name} has no quorum, and its verdict is healthy", node)
+
+    if node not in (w.model.quorum() or ()):
+        w.eventually(hides_outage)
+
+
 def status_is_true(w):
     m = w.model
+    for node in m.running():
+        verdict_is_true(w, node)
     for node in m.running() if m.revocations and not w.runs_before_1_2() else ():
         answer = w.monitor(node, "/v1/status")
         if answer.status != 200:

@@ -60,6 +60,7 @@ TABLE = [
     Procedure("lower-signatures", 1, operators.lower_signatures, operators.can_lower, TWO),
     Procedure("acknowledge", 8, operators.acknowledge, operators.can_acknowledge, TWO),
     Procedure("overtake-request", 1, operators.overtake_request, operators.can_overtake, TWO),
+    Procedure("outlive-request", 1, operators.outlive_request, operators.can_outlive, TWO),
     Procedure("repeat-change", 1, operators.repeat_change, operators.can_repeat, TWO),
     # Keys
     Procedure("rotate-issuers", 1, keys.rotate_issuers, keys.can_rotate_issuers),

@@ -81,6 +81,23 @@ def overtake_request(w, cluster):
         raise failed(words, result)
 
 
+def can_outlive(m):
+    return bool(can_overtake(m) and can_add(m))
+
+
+def outlive_request(w):
+    """A change of a signature count waits while an operator is added.  Level 8 voids it, and
+    level 9 checks it again."""
+    words = ["policy", "set", "--node-signatures", "1"]
+    result = attempt(w, *words)
+    if not (request := request_in(result)):
+        raise failed(words, result)
+    add(w, "auditor", "admins")
+    result = do(w, "sign", request, allow=(0 if w.model.level >= 9 else 1,))
+    if "would refuse" in result.out:
+        raise failed(words, result)
+
+
 def can_acknowledge(m):
     return bool(m.independent and m.quorum())
 

@@ -70,7 +70,7 @@ TEST(retiring_needs_no_root_key)
 	assert_string_equal(s.err, "");
 	assert_string_equal(s.out,
 	    "Issuer east (" KEY_A ") is retired.\nIt issues nothing more, and "
-				  "what it has issued stays valid.\n");
+	    "what it has issued stays valid.\n");
 	assert_int_equal(env->commands[0].kind, CA_ADMIN_RETIRE_ISSUER);
 	MUST(hex_decode(key_id, sizeof(key_id), KEY_A, &err));
 	assert_memory_equal(
@@ -131,8 +131,8 @@ TEST(revoking_puts_the_issuer_on_the_roots_crl)
 	desk_expect("issuer revoke east --passphrase-file @/wrong", EXIT_FAILED,
 	    "root.key");
 	desk_says("issuer revoke east --passphrase-file @/phrase",
-	    "Issuer east (" KEY_A
-	    ") is revoked.\nNext: quorate status lists the pods to restart.\n",
+	    "Issuer east (" KEY_A ") is revoked.\nNext: quorate status says "
+	    "which pods to restart, and when.\n",
 	    "No valid certificate that is known would stop working.\n"
 	    "The root key signs the revocation of issuer east (" KEY_A
 	    "), which invalidates all its certificates.\n");

@@ -51,7 +51,7 @@ static const struct {
 	"Stop node 1"},
     {"'split_brain':true," AWAY, "degraded", "split brain", "log compare"},
     {"'members':[" SELF "," PEER("'reachable':true") "]", "degraded",
-	"node 2 (west) is not issuing", "--server"},
+	"node 2 (west) is not issuing", "issuer rotate"},
     {"'members':[" PEER("'reachable':true") "]", "down", "no node is issuing",
 	"health-checks.md"},
     {"'alarms':['a','b'],'advice':[" ALARM("audit_sink") "," ALARM(
@@ -70,6 +70,12 @@ static const struct {
 	"degraded", "of corporate_crl", "Fix"},
     {"'not_asked':[{'id':2}]", "healthy", "1 of the 2 nodes did not answer",
 	NULL},
+    {"'members':[" SELF
+     "," PEER("'reachable':true") "],'cut_off':{'workloads':1}",
+	"degraded", "no longer trusted",
+	"First wait until node 2 (west) issues"},
+    {"'members':[" PEER("'reachable':true") "],'removed_by':[2]", "degraded",
+	"was removed", "Stop node 1"},
     {HELD, "degraded", "refuse namespace shop",
 	"issuer revoke 0123456789ab --dry-run"},
     {HELD ",'cut_off':{'workloads':3,'first':'shop/api'}", "degraded",
