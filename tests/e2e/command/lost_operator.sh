@@ -4,24 +4,27 @@
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../../lib.sh"
+# shellcheck source=tests/transcripts.sh
+. "$ROOT/tests/transcripts.sh"
 world_new
 must "a trust domain" domain_new east
 must "with a second administrator" q operator add bob --new "$T/bob"
 bob=(--identity "$T/bob") carol=(--identity "$T/carol") phrase=(--passphrase-file "$T/passphrase")
 
 rm -r "$T/bob"
-check "who lost a key is removed by another one" q operator remove bob
+transcript operator-remove 0 operator remove bob
 check "and gets a new one" q operator add bob --new "$T/bob"
 check "which counts" q status "${bob[@]}"
 
 must "two must sign" q policy set --admin-signatures 2
 rm -r "$T/bob"
 cd "$T" || exit 1
-expect 1 "then the one that is left cannot help itself" 'approval required' \
-	q operator add carol --new "$T/carol"
+transcript operator-add-too-few 1 operator add carol --new "$T/carol"
+check "then the one that is left cannot help itself" grep 'approval required' "$T/shown"
 rm -r "$T/carol" order-*.pem
 check "the root key can" q operator add carol --new "$T/carol" --by-root "${phrase[@]}"
 expect 0 "that is in the audit" 'the root key +operator +carol' q audit
+transcript_soon status-unacknowledged 0 status
 q operator remove bob >"$T/said" 2>&1
 check "and two sign again" q sign order-*.pem --yes "${carol[@]}"
 expect 0 "that the lost one is gone" 'approval request was applied' q submit order-*.pem

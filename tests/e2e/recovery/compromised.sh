@@ -13,6 +13,8 @@ set -u
 . "$ROOT/tests/corporate.sh"
 # shellcheck source=tests/corporate_crl.sh
 . "$ROOT/tests/corporate_crl.sh"
+# shellcheck source=tests/transcripts.sh
+. "$ROOT/tests/transcripts.sh"
 world_new
 cd "$T" || exit 1
 
@@ -41,6 +43,7 @@ must "and one of the remote" certifies primary guest remote
 
 must "the trusted node stops" node_stop primary
 expect 1 "the recovery writes a request" 'approval required' runbook 'issuers --yes$'
+transcript sign-recover-compromised 0 sign order-*.pem --identity bob
 QUORATE_IDENTITY=$T/bob must "the second administrator signs" runbook 'quorate sign'
 must "the recovery is applied" runbook --approval
 node_start primary
@@ -48,6 +51,8 @@ must "the trusted node has a quorum" wait_for 30 is_merged primary
 must "the compromised one still signs" wait_for 20 certifies remote forged primary
 check "proxies refuse what it signs" is_refused forged
 check "and accept the primary's workloads" corporate_verify safe primary
+must "the trusted node notices the other" wait_for 20 alarms primary 'removed'
+transcript_soon status-compromised-removed 0 status
 
 must "the cluster is blocked" approved revoke --cluster remote --block
 check "that revokes what its tokens got elsewhere" wait_for 15 is_refused guest

@@ -5,6 +5,8 @@
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../../lib.sh"
+# shellcheck source=tests/transcripts.sh
+. "$ROOT/tests/transcripts.sh"
 world_new
 cd "$T" || exit 1
 
@@ -45,6 +47,7 @@ must "carol is removed after it" eval 'q sign order-*.pem --yes --identity bob &
 must "which bob has seen" q audit --identity bob
 rm order-*.pem
 for n in east west; do node_kill $n; done
+transcript status-no-node 1 status
 node_name next
 cp -a admin admin-alone
 
@@ -61,6 +64,8 @@ expect 0 "without a passphrase, a dry run says what it left out" 'did not check 
 for command in alone restore; do
 	expect 1 "$command: the dry run wants two signatures" 'signatures of 2.*dry run' $command
 done
+transcript restore-dry-run 0 snapshot restore one --data next --cluster east --listen "${ADDR[next]}" \
+	--passphrase-file passphrase
 check "no request was written" not compgen -G 'order-*'
 check "and no directory is left" not compgen -G 'next*'
 
@@ -81,12 +86,15 @@ for change in '.last_index += 1' '.last_time_ms += 1' '.node = 2' '.kind = "rest
 	expect 1 "he does not sign after $change" 'is not for' q sign edited.pem --yes --identity bob
 done
 expect 1 "carol cannot sign" 'does not have the role admin' q sign alone.pem --yes --identity carol
+transcript sign-recover 0 sign alone.pem --identity bob
 expect 1 "nor the requester again" 'already has your signature' q sign alone.pem --yes
 expect 0 "bob signs" 'again with --approval alone.pem' q sign alone.pem --yes --identity bob
 expect 1 "it is not submitted" 'run quorate recover --alone again' q submit alone.pem
 fails_alike "another node" 'not for the recovery of node 2' alone --approval alone.pem --data west
 expect 0 "the dry run passes now" 'Dry run' alone --approval alone.pem
-check "and so does the recovery" eval 'alone --approval alone.pem --yes >recovered'
+transcript recover-dry-run 0 recover --alone --data east --approval alone.pem
+transcript recover-complete 0 recover --alone --data east --approval alone.pem --yes
+cp shown recovered
 check "which is complete" grep 'Recovery is complete' recovered
 same "west's journal is to be logged before its node is replaced" "journal submit,token create" \
 	"$(grep -oE 'journal submit|token create' recovered | paste -sd,)"
