@@ -5,6 +5,8 @@ set -u
 . "$(dirname "$0")/../../lib.sh"
 # shellcheck source=tests/corporate.sh
 . "$ROOT/tests/corporate.sh"
+# shellcheck source=tests/transcripts.sh
+. "$ROOT/tests/transcripts.sh"
 world_new
 pass=(--passphrase-file "$T/passphrase")
 must "a clock that can be set" clock_make
@@ -16,6 +18,7 @@ clock_set $((41 * 86400))
 node_start east
 
 check "a day later, the node says what to do" wait_for 20 fails_with 'quorate root renew' node_ready east
+transcript_soon status-chain-expired 0 status
 expect 1 "no issuer is signed" 'the corporate chain has expired' q issuer rotate "${pass[@]}"
 must "the corporate CA signs the first request again" corp_answer root mesh days=400
 expect 0 "the renewal signs issuers" 'also signed 2 issuers' q root renew --chain "$T/mesh.pem" "${pass[@]}"

@@ -8,6 +8,8 @@ set -u
 . "$ROOT/tests/corporate.sh"
 # shellcheck source=tests/corporate_crl.sh
 . "$ROOT/tests/corporate_crl.sh"
+# shellcheck source=tests/transcripts.sh
+. "$ROOT/tests/transcripts.sh"
 world_new
 cd "$T" || exit
 web=http://$NET.201:8000
@@ -33,4 +35,5 @@ BASE=020$((${#number} / 2))$number must "the next delta CRL builds on it" corp_d
 expect 0 "east reads it" 'It revokes this trust domain' q crl upload corp/issuing/crl.der --server "$(at east)"
 check "west stops issuing" wait_for 20 west_refuses
 check "and its own fetches do not lift that" stays 4 west_refuses
+transcript_soon status-chain-revoked 0 status
 finish

@@ -10,6 +10,8 @@ set -u
 . "$ROOT/tests/corporate.sh"
 # shellcheck source=tests/corporate_crl.sh
 . "$ROOT/tests/corporate_crl.sh"
+# shellcheck source=tests/transcripts.sh
+. "$ROOT/tests/transcripts.sh"
 world_new
 WEEKS=${WEEKS:-5} PASSED_S=0 RENEWALS=0 VERIFIED=0 web=http://$NET.201:8000
 
@@ -71,6 +73,7 @@ hours_pass 72
 must "it expires, and nodes still issue" both_issue
 expect 2 "but peers refuse" 'CRL has expired' corporate_verify "$T/leaf-east" west
 check "as the alarm says" alarms west 'corporate CRL of Example issuing CA expired'
+transcript_soon status-corporate-crl-expired 0 status
 corp_crl issuing days=10 && hours_pass 1
 check "a new CRL ends that by itself" wait_for 20 publishes west issuing
 check "for peers" all_verify

@@ -9,6 +9,8 @@ set -u
 . "$ROOT/tests/approval.sh"
 # shellcheck source=tests/federation.sh
 . "$ROOT/tests/federation.sh"
+# shellcheck source=tests/transcripts.sh
+. "$ROOT/tests/transcripts.sh"
 world_new
 cd "$T" || exit 1
 ID=spiffe://far.test/spire/server
@@ -93,6 +95,8 @@ far_serves moved 2 a b
 far_serves far redirect /moved
 fails "a lower sequence number is refused, also after a redirect" 'went back from 6 to 2'
 check "the bundle becomes stale" wait_for 20 alarms east 'far.test is stale.*went back'
+transcript_soon status-federation-stale 0 status
+transcript_soon federate-list-stale 0 federate list --server "$(at east)"
 must "east stops" node_stop east
 node_start east
 must "and starts" node_wait east

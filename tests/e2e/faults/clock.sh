@@ -5,6 +5,8 @@
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../../lib.sh"
+# shellcheck source=tests/transcripts.sh
+. "$ROOT/tests/transcripts.sh"
 world_new
 must "a clock that can be set wrong" preload_make skew
 nodes=(east west south)
@@ -92,6 +94,13 @@ wrong() { # seconds word
 		request "$T/right" "$tok" --server "$(at east)"
 	check "$1 s: it is the same process" node_runs east
 }
+skew east -20
+must "east is behind" wait_for 10 alarmed east
+must "west sees that it does not issue" wait_for 10 status_of west '.quorum and (.members[0].issuing | not)'
+transcript_soon status-clock-skew 0 status
+skew east 0
+must "east is set right" wait_for 10 not_alarmed east
+must "and issues" wait_for 5 request "$T/right" "$tok" --server "$(at east)"
 wrong -20 behind
 wrong 20 ahead
 wrong 86400 ahead
@@ -281,6 +290,7 @@ renewed() {
 	told && [ "$(grep -c ALARM "$T/status")" -eq 3 ]
 }
 check "and nothing else" wait_for 20 renewed
+later transcript_soon status-issuers-expire 0 status --server "$(at east)"
 monitored() { [ "$(metric east ends_soon)" = 3 ]; }
 check "so is monitoring" wait_for 5 monitored
 finish

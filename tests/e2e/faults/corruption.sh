@@ -5,6 +5,8 @@
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../../lib.sh"
+# shellcheck source=tests/transcripts.sh
+. "$ROOT/tests/transcripts.sh"
 PAGE=4096
 
 # ---- What disks do, to DIR/data.mdb of a stopped node ----
@@ -134,8 +136,11 @@ node_stop south && node_stop west
 must "a leader that is alone steps down" wait_for 10 status_of east '.quorum == false'
 flip_text "$T/south/node/raft/data.mdb" "$CART"
 flip_text "$R" "$CART"
-node_start south
 node_start west
+must "west waits for an intact majority" wait_for 10 alarms west 'log was damaged'
+must "and hears east" wait_for 10 status_of west '[.members[].reachable] == [true, true, false]'
+transcript_soon status-log-damaged 0 status --server "$(at west)"
+node_start south
 check "with two of three logs damaged a node ends" wait_for 15 node_gone west
 check "and the other" wait_for 15 node_gone south
 expect 0 "and says what was found, and what to do" \

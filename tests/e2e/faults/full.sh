@@ -5,6 +5,8 @@
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../../lib.sh"
+# shellcheck source=tests/transcripts.sh
+. "$ROOT/tests/transcripts.sh"
 world_new
 must "a trust domain in east" domain_new east
 must "west joins" node_join west
@@ -39,4 +41,5 @@ must "it gets the lead" wait_for 5 led
 check "others issue all the same" wait_for 10 request "$T/cart" "$tok" \
 	--server "$(at east)"
 check "for it has handed on" wait_for 5 status_of east 'any(.members[]; .leader and .cluster != "west")'
+transcript_soon status-disk-full 0 status
 finish

@@ -8,6 +8,8 @@ set -u
 . "$(dirname "$0")/../../lib.sh"
 # shellcheck source=tests/corporate.sh
 . "$ROOT/tests/corporate.sh"
+# shellcheck source=tests/transcripts.sh
+. "$ROOT/tests/transcripts.sh"
 world_new
 PAGE=$ROOT/docs/runbooks/no-certificate.md
 LOG=$T/log/east
@@ -108,9 +110,11 @@ refused 'needs the API server of cluster' '' call other "$CREATE" -H "$(bearer e
 must "a workload has a certificate" asks east pay card
 must "and is revoked" q revoke pay/card
 refused 'until an operator lifts the block' 'cluster=east pod=card-0 ' asks east pay card
+transcript request-blocked 1 request --token-file "$(token east pay card)" --new-key "$T/card.key" --out "$T/card.pem"
 must "a quota is set" q policy set --quota-identity 1
 must "and used up" asks east shop bag
 refused 'has reached its quota' 'cluster=east pod=bag-0 ' asks east shop bag
+transcript request-over-quota 1 request --token-file "$(token east shop bag)" --new-key "$T/bag.key" --out "$T/bag.pem"
 must "Istio's name for the cluster is registered" q cluster set east --alias Kubernetes
 CLUSTER_ID=Kubernetes check "which repairs that refusal" asks east shop shelf
 

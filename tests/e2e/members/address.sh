@@ -4,6 +4,8 @@
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../../lib.sh"
+# shellcheck source=tests/transcripts.sh
+. "$ROOT/tests/transcripts.sh"
 world_new
 cd "$T" || exit
 small=(--set raft.compact_after=1000 --set raft.heartbeat_ms=50 --set raft.election_ms=500)
@@ -91,6 +93,8 @@ check "it logs the command to run" wait_for 10 grep \
 	"address_kept .*command=\"quorate member set-address 1 $NET.11\"" log/east
 same "and has a metric for it" 1 "$(metric east address_mismatch)"
 expect 1 "its certificate is not for that address" 'IP address mismatch' q status --server "$(at east)"
+transcript address-status 1 status
+transcript address-status-at-new 1 status --server "$(at east)"
 expect 0 "the command reaches it all the same" 'serves its API at that address' \
 	q member set-address 1 "$NET.11"
 same "the servers file follows" .11 "$(listed admin)"

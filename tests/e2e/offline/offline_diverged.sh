@@ -6,6 +6,8 @@ set -u
 . "$(dirname "$0")/../../lib.sh"
 # shellcheck source=tests/outage.sh
 . "$ROOT/tests/outage.sh"
+# shellcheck source=tests/transcripts.sh
+. "$ROOT/tests/transcripts.sh"
 world_new
 cd "$T" || exit 1
 
@@ -23,6 +25,7 @@ must "west drops its record" wait_for 10 test ! -e west/node/drop
 
 expect 3 "a revocation is not confirmed" 'outcome unknown' q revoke shop/cart
 for n in east west; do check "$n has an alarm" wait_for 10 alarms $n 'signs other tree heads'; done
+transcript_soon status-voters-disagree 0 status
 check "and exports it" wait_for 10 eval "curl -sS --noproxy '*' http://${ADDR[east]}:9090/metrics |
 	grep -Fx 'quorate_alarms{alarm=\"heads_differ\"} 1'"
 node_stop west

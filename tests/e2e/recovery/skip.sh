@@ -5,6 +5,8 @@
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../../lib.sh"
+# shellcheck source=tests/transcripts.sh
+. "$ROOT/tests/transcripts.sh"
 world_new
 
 # The fault is planted: whatever names sa/poison ends the process.
@@ -45,6 +47,7 @@ request "$T/poison" "$(token east shop poison)" --server "$(at east)" \
 	>/dev/null 2>&1
 must "one certificate ends nodes" wait_for 10 any_gone
 must "each applies nothing after its third end" wait_for 60 all_held
+transcript_soon status-poison-entry 0 status
 expect 1 "/readyz says so" 'crashed 3 times at log entry [0-9]+ and has stopped applying' \
 	node_ready east
 check "CRLs are served all the same" curl -sSf --noproxy '*' -o "$T/crl" \

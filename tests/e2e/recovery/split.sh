@@ -5,6 +5,8 @@
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../../lib.sh"
+# shellcheck source=tests/transcripts.sh
+. "$ROOT/tests/transcripts.sh"
 world_new
 must "a partition can be made" preload_make cut
 TIED+=(env "LD_PRELOAD=$B/tests/cut.so" "CUT_FILE=$T/cut")
@@ -62,6 +64,7 @@ done
 on east q revoke "$(identity shop cart)" --wait all --server "$(at east)" >"$T/revoke" 2>&1 &
 revoke=$!
 check "the alarm is steady" stays 12 is_split west
+on west transcript_soon status-split-brain 0 status
 same "and is logged once" 1 "$(grep -c split_brain "$T/log/west")"
 check "revoke --wait all fails" exits 1 wait $revoke
 check "names the node that may still issue" \
