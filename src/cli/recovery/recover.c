@@ -81,7 +81,7 @@ static enum code report(
 	fputc('\n', output_later(a->out));
 	tell(output_later(a->out), o);
 	if (!cli_flag(a, "--yes")) {
-		fprintf(a->out, "Dry run: the logs have forked. Add --yes to "
+		fprintf(a->out, "The logs have forked. Dry run. Add --yes to "
 				"replace this node's "
 				"log with the other node's.\n");
 		return E_OK;

@@ -390,6 +390,9 @@ TEST(federating_takes_an_operator_alone)
 	assert_true(span_eq_str(b->trust_domain, "other.example"));
 	assert_int_equal(b->certs_n, 1); /* the copy counts once */
 	assert_int_equal(b->root_sig.len, 0);
+	set_view("", "{\"trust_domain\":\"other.example\",\"sequence\":1}");
+	desk_expect("federate remove othr.example", EXIT_FAILED,
+	    "did you mean other.example?");
 	s = desk_run("federate remove other.example");
 	assert_string_equal(s.err, "");
 	env = desk_posted();
