@@ -8,12 +8,12 @@ on_terminal() { # argument of quorate...
 }
 
 masked() {
-	sed -E -e 's/[0-9]{4}-[0-9]{2}-[0-9]{2}[ T][0-9]{2}:[0-9]{2}(:[0-9.]+Z)?/TIME/g' \
+	sed -E -e 's/[0-9]{4}-[0-9]{2}-[0-9]{2} [0-9]{2}:[0-9]{2}/TIME/g' \
 		-e "s/${NET//./\\.}\\./192.0.2./g; s|$T/||g; s/order-[0-9a-f]{8}/order-ID/g" \
 		-e 's/\b[0-9a-f]{12,}\b/ID/g; s/log index [0-9]+/log index N/; s/due in [0-9]+ [a-z]+/due in DURATION/' \
 		-e 's|tokens/[A-Za-z0-9]{6}\b|token|; s/(acknowledge|log entry|log skip) [0-9]+/\1 N/g' \
 		-e 's/issuer of [a-z]+ \(node [0-9]+\) expires/issuer of CLUSTER (node N) expires/' \
-		-e 's/expires in [0-9]+ [a-z]+/expires in DURATION/'
+		-e 's/expires in [0-9]+ [a-z]+/expires in DURATION/; s/clock is [0-9]+ ms/clock is N ms/'
 }
 
 shows_transcript() { # name status argument of quorate...

@@ -257,9 +257,8 @@ static void judge_idle(const struct verdict *v)
 		follow_alarm(v);
 	else
 		put(v, "next",
-		    "If its issuer is retired or revoked, run quorate issuer "
-		    "rotate with "
-		    "that cluster's name. For other reasons, see " RUNBOOKS
+		    "If its issuer is retired, run quorate issuer rotate with "
+		    "that cluster's name. For any other reason, see " RUNBOOKS
 		    "health-checks.md#issuer.");
 }
 
@@ -372,8 +371,8 @@ static void judge_cut_off(const struct verdict *v)
 	else if (f->idle.n > 0)
 		put(v, "next",
 		    "First wait until %s issues, or a restarted pod may get no "
-		    "certificate; if its issuer is revoked, run quorate issuer "
-		    "rotate. Then restart the pods that are listed below.",
+		    "certificate; if its issuer is revoked, replace the node. "
+		    "Then restart the pods that are listed below.",
 		    numbered(&f->idle));
 	else
 		put(v, "next", "Restart the pods that are listed below.");

@@ -596,7 +596,7 @@ static enum code quota(const struct issuing *s, bool take, char scope,
 	if (rc == E_OK && used >= limit)
 		return refuse(s->out, CA_QUOTA,
 		    "%s has reached its quota of %llu certificates per hour "
-		    "from this issuer",
+		    "from this issuer; wait, or raise the quota",
 		    scope == 'c'   ? "the cluster"
 		    : scope == 'p' ? "the profile"
 				   : "the identity",

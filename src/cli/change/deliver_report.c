@@ -7,6 +7,7 @@
 #include "cli/change/change.h"
 #include "cli/change/deliver.h"
 #include "cli/term/output.h"
+#include "json/json.h"
 
 static bool has_outcome(const json_t *row, const char *outcome)
 {
@@ -60,7 +61,7 @@ static void print_limit(FILE *f, const json_t *row)
 			  ? "    Its offline window closed at "
 			  : "    It may issue until ",
 		    f);
-		output_text(f, until);
+		(void)fputs(minute_text((char[MINUTE_SIZE]){0}, until), f);
 		fputs(".\n", f);
 	}
 }

@@ -186,7 +186,7 @@ static enum code follow_files(struct node *n, struct err *e)
 		rc = serve(
 		    n, FRONT_HTTPS_WEB, buf_span(&chain), buf_span(&key), e);
 	if (rc == E_OK && runs_out(p, p->not_before_s, WARN_PART)) {
-		time_text_s(when, p->shown.not_after_s);
+		(void)time_said(when, p->shown.not_after_s);
 		rc = err_set(e, E_INVAL,
 		    "the certificate expires at %s; renew it", when);
 	}

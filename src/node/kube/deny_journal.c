@@ -96,7 +96,7 @@ static bool is_needed(const struct deny_journal *j, struct node *n,
 
 	if (exposed_count(n, rule, &x, why) != E_OK)
 		return true;
-	time_text_s(
+	(void)time_said(
 	    until, x.until_s > kept_s(j, rule) ? x.until_s : kept_s(j, rule));
 	(void)err_set(why, E_UNAVAILABLE,
 	    "revoked certificates that some cluster's CRLs lack would pass "

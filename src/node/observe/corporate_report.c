@@ -105,7 +105,7 @@ static void tell_revoked(const struct ca_crl_link *l, char *out, size_t size)
 	char when[32];
 
 	pki_cert_summary(l->facts.root_revoked ? l->ca_cert : l->cert, &cert);
-	time_text_s(when, l->facts.revoked_s);
+	(void)time_said(when, l->facts.revoked_s);
 	snprintf(out, size,
 	    "the corporate CA revoked \"%s\" at %s (%s), and %s: %s "
 	    "(docs/runbooks/corporate-ca.md)",

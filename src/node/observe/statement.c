@@ -172,7 +172,7 @@ static void judge_other(struct node *n, const struct asking *a,
 		index ||
 	    (a->q->n == 1 && was_out_of_reach(n, a->q->commands, owner->id)))
 		return;
-	time_text_s(until, windows_expired_ms(n, owner->id) / 1000);
+	(void)time_said(until, windows_expired_ms(n, owner->id) / 1000);
 	if (owner->removed)
 		say(s, LISTING_PARTIAL, false,
 		    "the node of issuer %.*s may have issued more offline "

@@ -84,7 +84,7 @@ expect 0 "clusters are pruned" 'c1 is removed' q apply -f "$f" --prune --in-part
 must "a second administrator" q operator add dora --new "$T/dora" --role admin
 must "who has to sign" applies 'policy: {admin-signatures: 2}'
 mkdir "$T/orders" && cd "$T/orders" || exit
-expect 1 "one makes an order" 'after the other operators have signed' applies 'policy: {ttl-default: 3h}'
+expect 1 "one makes an order" '^Policy: ttl default from 12h to 3h' applies 'policy: {ttl-default: 3h}'
 must "the other signs it" q sign ./* --identity "$T/dora" --yes
 must "it is handed in" q submit ./*
 expect 0 "and in force" 'Nothing changes' q apply -f "$T/x.yaml"

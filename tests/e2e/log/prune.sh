@@ -62,7 +62,7 @@ check "they have the same tree" wait_for 10 heads_equal east,west,south
 must "all stop once more" all_stop
 must "there are new ones" fill 8000 2
 must "all start on what is left" all_start
-expect 0 "the log is saved" 'a majority of the nodes signed' q snapshot save "$T/saved"
+expect 0 "the log is saved" ', verified' q snapshot save "$T/saved"
 check "a report says that its counts are too low" report_says 'Retention has pruned.*too low' \
 	--snapshot "$T/saved" --root "$T/admin/root.pem"
 size=$(stat -c %s "$T/saved")

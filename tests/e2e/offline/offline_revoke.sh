@@ -90,7 +90,7 @@ expect 0 "and is said to stop renewals" 'stopped renewing what it covers; 1 cert
 until=$(status_of east '.members[] | select(.cluster == "west").may_issue_until')
 check "west cannot be reached" without west run revoke shop/late
 check "which is said" shows 'node 2 \(west\): was not reached'
-check "with the end of its window" shows "It may issue until $until"
+check "with the end of its window" shows "It may issue until ${until:0:10} ${until:11:5} UTC"
 must "and it does issue" issue late west shop late
 
 expect 0 "blocked shows the journal" 'identity +shop/late .* not yet logged' q blocked --server "$(at east)"

@@ -17,7 +17,7 @@ chain_split "$T/bad"
 must "which is revoked" q revoke "$(serial_of "$T/bad/leaf.pem")" --wait all
 must "some thousands are in the log" wait_for 30 eval '[ "$(stat -c %s "$T/ack")" -gt 300000 ]'
 
-expect 0 "the log is saved while it grows" 'a majority of the nodes signed' q snapshot save "$T/saved"
+expect 0 "the log is saved while it grows" ', verified' q snapshot save "$T/saved"
 expect 1 "a file is not written over" 'already exists' q snapshot save "$T/saved"
 size=$(stat -c %s "$T/saved")
 for n in east west south; do node_kill "$n" && rm -rf "${T:?}/$n"; done

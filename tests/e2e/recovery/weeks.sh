@@ -111,7 +111,7 @@ must "a recovery needs no --force" asks alone.pem recover --alone --data east --
 check "it offers to revoke west's issuers" grep 'add --revoke-issuers' asked
 until=$(sed -n 's/.*may still issue until \([^,]*\),.*/\1/p' asked)
 check "it says until when west may issue" status_of west \
-	"(\"$until\" | fromdate) - (.members[] | select(.self).may_issue_until[:19] + \"Z\" | fromdate) | . >= 0 and . < 120"
+	"$(date -d "$until" +%s) - (.members[] | select(.self).may_issue_until[:19] + \"Z\" | fromdate) | . > -60 and . < 120"
 expect 0 "so does sign" "may still issue until $until" as_bob sign alone.pem --yes
 expect 1 "the approval cannot be widened" 'revokes no issuer' east_goes_on --revoke-issuers
 at_hour 73
