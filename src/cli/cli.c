@@ -375,6 +375,7 @@ int cli_main(int argc, char **argv, FILE *out, FILE *errf)
 	}
 	if (rc == E_OK)
 		rc = run(&a, &e);
+	(void)fflush(out); /* both streams may go to one file */
 	if (rc == E_INVAL && strncmp(e.text, "usage: ", 7) == 0)
 		status = usage_error(&a, family, &e);
 	else if (rc != E_OK)

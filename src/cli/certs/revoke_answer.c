@@ -273,7 +273,7 @@ static void print_next(
 		(void)fputs("Next: If cluster ", f);
 		output_text(f, lacks_rule(s));
 		(void)fputs(" runs istiod, write its deny rule with your own "
-			    "access: ",
+			    "access. Its remote clusters get that rule too: ",
 		    f);
 		if (r->file != NULL) {
 			(void)fprintf(
