@@ -160,7 +160,7 @@ must "an identity has one certificate an hour" q policy set --quota-identity 1
 till=$(token east shop till)
 must "which it gets" request "$T/till" "$till"
 expect 1 "a spent quota is no outage" \
-	'^quorate: [0-9.]+:8444: the identity has reached its quota of 1 certificates per hour from this issuer$' \
+	'^quorate: [0-9.]+:8444: the identity has reached its quota of 1 certificates per hour from this issuer; wait, or raise the quota$' \
 	request "$T/spent" "$till"
 must "or as many as it likes" q policy set --quota-identity 0
 expect 4 "a misspelt account is blocked, and nobody is revoked" \
