@@ -214,7 +214,6 @@ static enum code plan(struct import *i, struct session *s, const char *file,
 	return endpoint_check(s, b, e);
 }
 
-/* endpoint: NULL takes it away. */
 static enum code check_known(struct session *s, const char *name, struct err *e)
 {
 	char one[CA_URI_MAX + 1], best[CA_URI_MAX + 1] = "";
@@ -237,6 +236,7 @@ static enum code check_known(struct session *s, const char *name, struct err *e)
 	    name, near.best != NULL ? near_hint(&near, one) : ":");
 }
 
+/* endpoint: NULL takes it away. */
 static enum code set_bundle(struct cli_args *a, const char *file,
     const struct ca_endpoint *endpoint, struct err *e)
 {
