@@ -109,7 +109,7 @@ static void name_bundle(
 
 	if (!span_eq(b->trust_domain, v->trust_domain))
 		buf_printf(out, "%s the trust domain %.*s",
-		    b->certs_n > 0 ? "trust" : "stop trusting",
+		    ca_bundle_exists(b) ? "trust" : "stop trusting",
 		    SPAN_ARG(b->trust_domain));
 	else if (rotation_is_ended_by(v, c))
 		buf_add_str(out, "stop trusting the previous root");

@@ -100,6 +100,10 @@ expect 0 "another audience may refuse the tokens in use" 'came from tokens that 
 must "a change of the anchor waits" asks anchor.pem root renew --anchor own "${phrase[@]}"
 expect 0 "its signer sees the former one" '^Root: trust anchor from corporate .* to own' as_bob sign anchor.pem
 
+must "a trust domain that is only polled waits" \
+	asks polled.pem federate add far.test --url https://127.0.0.1:1/far --profile https_web
+expect 0 "its signer is asked to trust it" 'trust the trust domain far\.test' as_bob sign polled.pem
+
 # ---- Nodes ----
 
 must "the removal of east waits" asks east.pem member remove east
