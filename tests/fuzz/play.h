@@ -4,6 +4,7 @@
 
 #include "../unit/pki/domain.h"
 #include "ca/state/mem.h"
+#include "fuzz.h"
 
 #define ISSUED 8 /* serials that are remembered */
 
@@ -58,6 +59,31 @@ static inline const char *host(struct play *p)
 
 	return all[pick(p, sizeof(all) / sizeof(all[0]))];
 }
+
+static inline struct span identity(struct play *p)
+{
+	static const char *const all[] = {"spiffe://td/ns/app/sa/web",
+	    "spiffe://td/ns/app/sa/db", "spiffe://td/ns/kube-system/sa/x",
+	    "spiffe://other/ns/app/sa/web", ""};
+
+	return span_str(all[pick(p, sizeof(all) / sizeof(all[0]))]);
+}
+
+static inline struct span pod(struct play *p)
+{
+	static const char *const all[] = {"", "pod-1", "pod-2"};
+
+	return span_str(all[pick(p, 3)]);
+}
+
+static inline void key_id(
+    const struct play *p, unsigned node, uint8_t out[CA_KEY_ID_LEN])
+{
+	MUST(pki_key_id(buf_span(&p->d->spki[KEY_ISSUER + node]), out, &err));
+}
+
+/* play_commands.c: an envelope of any operator commands. */
+void make_admin(struct play *p, struct buf *out);
 
 /* play_doors.c: the envelope that opens doors, and any entry of theirs. */
 void doors_open(struct play *p, struct buf *out);
