@@ -327,6 +327,7 @@ bool ca_profile_gives_ip(const struct ca_view *v, const struct ca_profile *p,
 uint32_t ca_doors(const struct ca_view *v);
 /* Does its word count of who came to one?  Not a witness's.  NULL is fine. */
 bool ca_node_has_doors(const struct ca_node *n);
+bool ca_cluster_has_issuing_node(const struct ca_view *v, struct span cluster);
 /* Do its token keys still count, or is the node gone that set them? */
 bool ca_keys_hold(const struct ca_view *v, const struct ca_cluster *c);
 /* The namespace rule of struct ca_cluster; used at the edge and in apply. */

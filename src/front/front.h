@@ -191,6 +191,14 @@ struct front_poll {
 	char error[240]; /* may be empty */
 };
 
+/* A cluster whose workloads may have got their certificates under other
+ * settings, or from a node that is gone. */
+#define FRONT_CHANGED_MAX 64
+struct front_changed {
+	char cluster[CA_NAME_MAX + 1];
+	uint64_t tokens_ms; /* since then it may refuse their tokens; or 0 */
+};
+
 struct front_status {
 	char trust_domain[256], cluster[CA_NAME_MAX + 1];
 	char version[CA_VERSION_MAX + 1];
@@ -209,6 +217,10 @@ struct front_status {
 	bool backup_outdated; /* it is from before a change of root */
 	/* Certificates from before then need a root that is gone; or 0. */
 	uint64_t untrusted_before_ms;
+	/* Pods with those from before then lack the active root; or 0. */
+	uint64_t lacks_root_before_ms;
+	struct front_changed changed[FRONT_CHANGED_MAX];
+	size_t changed_n;
 	struct front_offline offline;
 	char issuing_why[200]; /* empty if this node's issuer signs */
 	struct front_member members[64];

@@ -350,6 +350,7 @@ void node_close(struct node *n)
 	kube_free(n->kube);
 	remotes_free(n);
 	deny_close(n);
+	recent_changes_free(&n->recent_changes);
 	token_keys_close(n);
 	istiod_close(n);
 	snapshot_in_drop(n);

@@ -32,6 +32,15 @@ size_t pki_anchors(const struct ca_view *v, struct span out[PKI_ANCHORS_MAX])
 	return n;
 }
 
+bool pki_needs_both_anchors(const struct ca_view *v)
+{
+	struct span anchors[PKI_ANCHORS_MAX];
+
+	return pki_anchors(v, anchors) > 1 &&
+	       (ca_upstream_anchors(&v->upstream) ||
+		   ca_upstream_anchors(&own_bundle(v)->upstream));
+}
+
 enum code pki_pem_roots(struct buf *out, const struct ca_view *v, struct err *e)
 {
 	struct span all[PKI_ANCHORS_MAX];

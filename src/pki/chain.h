@@ -18,6 +18,10 @@ struct pki_chain {
 /* The trust bundle: the root's anchor, then that of the next or previous root,
  * or the imported CAs.  None comes twice.  Returns how many there are. */
 size_t pki_anchors(const struct ca_view *v, struct span out[PKI_ANCHORS_MAX]);
+/* During a root rotation: must a workload have loaded the new anchor to verify
+ * the new root's certificates?  Between two own anchors it need not, because
+ * of the cross-certificate. */
+bool pki_needs_both_anchors(const struct ca_view *v);
 
 /* The self-signed roots, which operators and join tokens pin: the root, then
  * the next or previous one. */

@@ -43,7 +43,7 @@ enum code ca_crl_in_force(
 	char when[32];
 
 	if (c->this_s > now_s) {
-		time_text_s(when, c->this_s);
+		(void)time_said(when, c->this_s + 59);
 		return err_set(e, E_UNAVAILABLE,
 		    "the CRL is not valid before %s: use it from then on, or "
 		    "check the clocks",
@@ -51,7 +51,7 @@ enum code ca_crl_in_force(
 	}
 	if (c->next_s > now_s)
 		return E_OK;
-	time_text_s(when, c->next_s);
+	(void)time_said(when, c->next_s);
 	return err_set(e, E_STALE,
 	    "the CRL expired at %s: ask the CA's operators for a new one",
 	    when);

@@ -13,6 +13,7 @@ const char *const usage_words[] = {
     "server", "client", "ca", "email", "ocsp-signing", NULL};
 const char *const key_usage_words[] = {"digital-signature", "non-repudiation",
     "key-encipherment", "data-encipherment", "key-agreement", NULL};
+const char *const role_words[] = {"admin", "revoker", "auditor", NULL};
 /* These are part of a format: issuer keys are derived from them. */
 const char *const key_words[] = {"p256", "p384", "rsa2048", "rsa3072",
     "rsa4096", "ed25519", "mldsa44", "mldsa65", "mldsa87", NULL};

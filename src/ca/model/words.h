@@ -6,7 +6,7 @@
 
 /* The name of bit 0, of bit 1, ..., NULL. */
 extern const char *const door_words[], *const usage_words[], *const key_words[];
-extern const char *const key_usage_words[];
+extern const char *const key_usage_words[], *const role_words[];
 
 uint32_t words_all(const char *const *words);
 /* 0: it is none of them. */

@@ -289,6 +289,15 @@ const struct ca_cluster *ca_view_cluster(
 	return NULL;
 }
 
+bool ca_cluster_has_issuing_node(const struct ca_view *v, struct span cluster)
+{
+	for (size_t i = 0; i < v->nodes_n; i++)
+		if (ca_node_has_doors(&v->nodes[i]) &&
+		    span_eq(v->nodes[i].cluster, cluster))
+			return true;
+	return false;
+}
+
 bool ca_keys_hold(const struct ca_view *v, const struct ca_cluster *c)
 {
 	const struct ca_node *by = ca_view_node(v, c->keys_node);

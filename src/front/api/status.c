@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "ca/model/words.h"
+#include "front/api/changed_clusters.h"
 #include "front/api/federation.h"
 #include "front/api/hierarchy.h"
 #include "front/core/service.h"
@@ -351,6 +352,7 @@ static json_t *status_json(const struct front_status *s)
 	json_set(o, "last_backup", time_or_null(s->backup_s * 1000));
 	json_set(o, "last_backup_outdated", json_boolean(s->backup_outdated));
 	json_set(o, "untrusted_before", time_or_null(s->untrusted_before_ms));
+	json_set(o, "lacks_root_before", time_or_null(s->lacks_root_before_ms));
 	json_set(o, "confined", json_boolean(s->confined));
 	json_set(o, "seal_key",
 	    json_string(s->seal_key_external ? "external" : "volume"));
@@ -434,6 +436,7 @@ enum code status_get(struct exchange *x, struct err *e)
 	json_set(o, "signed_index", json_u64(newest.head.index));
 	json_set(o, "hierarchy", hierarchy_json(x->view));
 	json_set(o, "warnings", warnings_json(s, x->view));
+	json_set(o, "changed_clusters", changed_clusters_json(s, x->view));
 	json_set(o, "federation", federation_json(s, x->view));
 	json_set(o, "crl_notices", notices_json(&x->front->ops));
 	json_set(o, "clients", clients_json(x->front->http));

@@ -38,7 +38,7 @@
 #include "node/kube/token_keys.h"
 #include "node/node.h"
 #include "node/observe/outside.h"
-#include "node/observe/root_change.h"
+#include "node/observe/recent_changes.h"
 #include "node/observe/unlisted.h"
 #include "node/offline/offline.h"
 #include "node/raft/dead_leader.h"
@@ -130,7 +130,7 @@ struct node {
 	struct old_copy old_copy;
 	struct integrity *integrity; /* NULL: the state is checked */
 	struct backups backups;
-	struct root_change root_change;
+	struct recent_changes recent_changes;
 	struct space space;
 	struct hsm hsm;
 	struct own_clock clock;

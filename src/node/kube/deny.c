@@ -348,6 +348,10 @@ static enum code answer(struct node *n, void *arg, struct err *e)
 	q->answer = json_pack("{s:s, s:b, s:o, s:o}", "state", states[worst],
 	    "istiod", n->datadir.config.kubernetes_istiod, "policies", list,
 	    "held", values_of(held));
+	if (n->deny != NULL && q->rule != NULL)
+		(void)json_object_set_new(q->answer, "after_lift",
+		    json_deep_copy(
+			json_object_get(n->deny->ledger.after_lift, q->rule)));
 	return E_OK;
 }
 

@@ -259,8 +259,15 @@ struct verdicts {
 	uint64_t published;
 	struct span lacking; /* exposed_cluster */
 	const json_t *standing, *ended;
-	json_t *logged, *released, *held;
+	json_t *logged, *released, *held, *after_lift;
 };
+
+static bool is_of_removed(const struct ca_view *v, const struct ca_issuer *is)
+{
+	const struct ca_node *owner = ca_view_node(v, is->node);
+
+	return owner != NULL && owner->removed;
+}
 
 /* For a rule that waits for a CRL of that issuer, as deny_lift_need() says. */
 static json_t *held_for(const struct ca_view *v, const struct ca_issuer *is,
@@ -269,7 +276,7 @@ static json_t *held_for(const struct ca_view *v, const struct ca_issuer *is,
 	const struct ca_node *owner = ca_view_node(v, is->node);
 	json_t *until = json_time_s(h->revoked_ms / 1000 + CA_CRL_LIFE_S);
 
-	if (owner == NULL || !owner->removed)
+	if (!is_of_removed(v, is))
 		return json_pack("{s:o, s:o}", "until", until, "why",
 		    json_sprintf("not every node publishes a current CRL of "
 				 "issuer %.*s",
@@ -296,8 +303,11 @@ static bool judge_row(struct verdicts *v, const struct node *n,
 		row->needless_ms = 0;
 	else if (need == DENY_NEEDLESS && row->needless_ms == 0)
 		row->needless_ms = now_ms;
-	if (row->history.lifted == 0 ||
-	    json_object_get(v->standing, rule) != NULL)
+	if (json_object_get(v->standing, rule) != NULL)
+		return need != DENY_NEEDED || !is_of_removed(n->view, waits) ||
+		       set_add(&v->after_lift, rule,
+			   held_for(n->view, waits, &row->history));
+	if (row->history.lifted == 0)
 		return true;
 	if (need == DENY_NEEDED && !row->lifted_offline &&
 	    !set_add(
@@ -349,6 +359,7 @@ static enum code judge_by(struct deny_ledger *l, struct node *n,
 	set_replace(l, &l->blocks.logged, v.logged);
 	set_replace(l, &l->blocks.released, v.released);
 	set_replace(l, &l->held, v.held);
+	set_replace(l, &l->after_lift, v.after_lift);
 	l->edition += merged != l->blocks.merged || lost != l->blocks.lost;
 	l->blocks.lost = lost;
 	l->blocks.merged = merged;
@@ -392,6 +403,7 @@ void deny_ledger_free(struct deny_ledger *l)
 	json_decref(l->blocks.logged);
 	json_decref(l->blocks.released);
 	json_decref(l->held);
+	json_decref(l->after_lift);
 	json_decref(l->standing);
 	json_decref(l->ended);
 	json_decref(l->lifted);

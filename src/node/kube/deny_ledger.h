@@ -14,7 +14,9 @@ struct deny_ledger {
 	/* {RULE: {why, until, removed_issuer}}: it outlasts its lifted block.
 	 * The last two may be absent. */
 	json_t *held;
-	uint64_t edition; /* grows when those two change */
+	/* The same for a standing block, if a removed node would hold it. */
+	json_t *after_lift;
+	uint64_t edition; /* grows when any of those changes */
 	bool reading;     /* more of the log or the journal is to be read */
 	/* Private: */
 	json_t *standing; /* {RULE: its logged blocks}; NULL: outdated */

@@ -36,7 +36,7 @@ static void describe(const struct ca_view *v, const struct ca_flagged *f,
 	char names[NAMES_MAX], due[32];
 
 	name_awaited(v, f, names);
-	time_text_s(due, (f->since_ms + CA_OVERSIGHT_WAIT_MS + 999) / 1000);
+	(void)time_said(due, (f->since_ms + CA_OVERSIGHT_WAIT_MS) / 1000 + 60);
 	(void)snprintf(text, size,
 	    "unacknowledged action at log index %llu: %s; %s%s (quorate audit "
 	    "acknowledge %llu)",

@@ -502,7 +502,7 @@ void report_fill(struct node *n, struct front_status *out)
 	out->data_check = integrity_state(n);
 	out->unverified_bytes = store_unchecked_bytes(n->store);
 	out->backup_s = n->backups.last_s;
-	root_change_report(n, out);
+	recent_changes_report(n, out);
 	report_head(n, &out->head);
 	out->issued = n->proposals.issued;
 	out->uptime_s = (clock_mono_ms() - n->started_ms) / 1000;

@@ -92,11 +92,11 @@ static enum code check_validity(
 	const struct chain_cert *cert = c->certs[i];
 	char from[32], until[32];
 
-	time_text_s(from, cert->not_before_s);
-	time_text_s(until, cert->not_after_s);
+	(void)time_said(from, cert->not_before_s + 59);
+	(void)time_said(until, cert->not_after_s);
 	if (cert->not_after_s <= c->offer->now_s)
 		return err_set(e, E_INVAL,
-		    "the certificate of \"%s\" expired on %s; ask for a "
+		    "the certificate of \"%s\" expired at %s; ask for a "
 		    "current one",
 		    cert->name, until);
 	if (cert->not_before_s > c->offer->now_s)
