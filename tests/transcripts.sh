@@ -16,13 +16,17 @@ masked() {
 		-e 's/expires in [0-9]+ [a-z]+/expires in DURATION/; s/clock is [0-9]+ ms/clock is N ms/'
 }
 
+matches_file() { # file name
+	[ -z "${UPDATE-}" ] || cp "$1" "$ROOT/tests/transcripts/$2.txt"
+	diff "$ROOT/tests/transcripts/$2.txt" "$1"
+}
+
 shows_transcript() { # name status argument of quorate...
-	local file=$ROOT/tests/transcripts/$1.txt rc=0
+	local rc=0
 	on_terminal "${@:3}" >"$T/shown" || rc=$?
 	[ -z "${FULL-}" ] || cp "$T/shown" "$FULL/$1.txt"
 	{ echo "\$ quorate ${*:3}" && sed '/^$/,$d' "$T/shown"; } | masked >"$T/answer"
-	[ -z "${UPDATE-}" ] || cp "$T/answer" "$file"
-	diff "$file" "$T/answer" && same_status "$2" "$rc"
+	matches_file "$T/answer" "$1" && same_status "$2" "$rc"
 }
 
 same_status() { # wanted got

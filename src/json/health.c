@@ -245,10 +245,14 @@ static void judge_away(const struct verdict *v)
 static void judge_idle(const struct verdict *v)
 {
 	const struct health_facts *f = v->f;
+	char says[40] = ": ";
 
+	if (f->idle.n > 1)
+		(void)snprintf(
+		    says, sizeof(says), "; node %llu says: ", f->idle_why_node);
 	judge(v, DEGRADED, "Degraded", "%s %s not issuing certificates%s%.*s",
 	    numbered(&f->idle), is(f->idle.n),
-	    f->idle_why[0] != '\0' ? ": " : "", cause_len(f->idle_why),
+	    f->idle_why[0] != '\0' ? says : "", cause_len(f->idle_why),
 	    f->idle_why);
 	put(v, "title", "%s %s not issuing certificates", names(&f->idle),
 	    is(f->idle.n));
@@ -345,23 +349,36 @@ static void judge_expired(const struct verdict *v)
 	put(v, "next", "%s See %s.", a->action, a->runbook);
 }
 
+/* For those after the first of n. */
+static const char *more_workloads(char out[60], size_t n)
+{
+	out[0] = '\0';
+	if (n > 1)
+		(void)snprintf(out, 60, " and %zu more workload%s", n - 1,
+		    n == 2 ? "" : "s");
+	return out;
+}
+
 static void judge_cut_off(const struct verdict *v)
 {
 	const struct health_facts *f = v->f;
-	char until[MINUTE_SIZE], more[60] = "";
+	char until[MINUTE_SIZE], more[60];
 
-	if (f->cut_off > 1)
-		(void)snprintf(more, sizeof(more), " and %zu more workload%s",
-		    f->cut_off - 1, f->cut_off == 2 ? "" : "s");
-	judge(v, CRITICAL, "Degraded",
-	    "pods of %s%s got certificates from an issuer or root that is no "
-	    "longer trusted",
-	    f->cut_off_first, more);
-	put(v, "title", "Pods hold certificates that are no longer trusted");
+	judge(v, CRITICAL, "Degraded", "pods of %s%s %s", f->cut_off_first,
+	    more_workloads(more, f->cut_off),
+	    f->lack_root
+		? "may lack the new root, because its rotation was forced"
+		: "got certificates from an issuer or root that is no longer "
+		  "trusted");
+	put(v, "title",
+	    f->lack_root ? "Pods may lack the new root"
+			 : "Pods hold certificates that are no longer trusted");
 	put(v, "text",
-	    "Proxies refuse new connections of those pods until they restart "
-	    "or renew. The last "
-	    "of those certificates expires at %s.",
+	    "%s until they restart or renew. The last of those certificates "
+	    "expires at %s.",
+	    f->lack_root
+		? "Those pods can reject peers that have a newer certificate"
+		: "Proxies refuse new connections of those pods",
 	    minute_text(until, f->cut_off_until));
 	if (f->away.n > 0)
 		put(v, "next",
@@ -376,6 +393,41 @@ static void judge_cut_off(const struct verdict *v)
 		    numbered(&f->idle));
 	else
 		put(v, "next", "Restart the pods that are listed below.");
+}
+
+static void judge_unrenewed(const struct verdict *v)
+{
+	static const struct {
+		const char *cause, *because, *remedy, *option;
+	} all[] = {{"removed", "that cluster is removed",
+		       "register it again: quorate cluster add", ""},
+	    {"no-node", "that cluster has no node to review their tokens",
+		"join a node there, or run: quorate cluster set",
+		" --token-check keys"},
+	    {"no-keys", "that cluster has no service-account signing keys",
+		"join a node there, or run: quorate cluster set-jwks",
+		" --jwks FILE"},
+	    {"namespaces", "that cluster may no longer use their namespace",
+		"allow it again: quorate cluster set", " --namespaces LIST"}};
+	const struct health_facts *f = v->f;
+	char until[MINUTE_SIZE], more[60];
+	size_t i = 0;
+
+	while (i + 1 < sizeof(all) / sizeof(*all) &&
+	       strcmp(all[i].cause, f->unrenewed_cause) != 0)
+		i++;
+	judge(v, DEGRADED, "Degraded",
+	    "pods of %s%s in cluster %s cannot renew their certificates, "
+	    "because %s",
+	    f->unrenewed_first, more_workloads(more, f->unrenewed),
+	    f->unrenewed_cluster, all[i].because);
+	put(v, "title", "Pods cannot renew their certificates");
+	put(v, "text",
+	    "New pods of those workloads get no certificate, and running ones "
+	    "fail by %s.",
+	    minute_text(until, f->unrenewed_until));
+	put(v, "next", "If they are still needed, %s %s%s", all[i].remedy,
+	    f->unrenewed_cluster, all[i].option);
 }
 
 static void judge_held(const struct verdict *v)
@@ -434,6 +486,8 @@ static void choose(const struct verdict *v)
 		judge_idle(v);
 	else if (f->held > 0 && f->worst.effect < EFFECT_WITHHOLDS)
 		judge_held(v);
+	else if (f->unrenewed > 0 && f->worst.effect < EFFECT_WITHHOLDS)
+		judge_unrenewed(v);
 	else if (f->alarms > 0)
 		judge_alarms(v);
 	else

@@ -8,7 +8,7 @@
 
 /* The member `health` of GET /v1/status (docs/reference/http-api.md), from the
  * other members.  The status may be of any release.  It may also have
- * `cut_off`, which only the command finds out: {workloads, first, until}.
+ * `cut_off` and `unrenewed`, which only the command finds out.
  * NULL: out of memory. */
 json_t *health_of(const json_t *status);
 

@@ -89,9 +89,11 @@ static bool read_members(struct health_facts *f, const json_t *members)
 		f->voters += has(m, "state", "voter");
 		f->reachable +=
 		    says(m, "reachable") && !has(m, "state", "removed");
-		if (is_idle(m) && f->idle_why[0] == '\0')
+		if (is_idle(m) && f->idle_why[0] == '\0') {
 			f->idle_why = says(m, "self") ? f->issuing_why
 						      : text(m, "issuing_why");
+			f->idle_why_node = (unsigned long long)number(m, "id");
+		}
 		f->any_issues |= says(m, "issuing");
 		f->removed |= says(m, "self") && has(m, "state", "removed");
 	}
@@ -173,6 +175,20 @@ static void read_held(struct health_facts *f, const json_t *status)
 	f->held_issuer = text(first, "removed_issuer");
 }
 
+static void read_unrenewed(struct health_facts *f, const json_t *status)
+{
+	const json_t *row =
+	    json_array_get(json_object_get(status, "unrenewed"), 0);
+	const json_t *workloads = json_object_get(row, "workloads");
+
+	f->unrenewed_first = json_string_value(json_array_get(workloads, 0));
+	f->unrenewed =
+	    f->unrenewed_first != NULL ? json_array_size(workloads) : 0;
+	f->unrenewed_cluster = text(row, "cluster");
+	f->unrenewed_cause = text(row, "cause");
+	f->unrenewed_until = text(row, "until");
+}
+
 bool health_facts_read(struct health_facts *out, const json_t *status)
 {
 	const json_t *offline = json_object_get(status, "offline");
@@ -193,11 +209,13 @@ bool health_facts_read(struct health_facts *out, const json_t *status)
 	    .offline_since = text(offline, "since"),
 	    .offline_closes = text(offline, "closes"),
 	    .cut_off = (size_t)number(cut_off, "workloads"),
+	    .lack_root = says(cut_off, "lack_root"),
 	    .cut_off_first = text(cut_off, "first"),
 	    .cut_off_until = text(cut_off, "until")};
 	read_alarms(out, status);
 	read_expiry(out, status);
 	read_held(out, status);
+	read_unrenewed(out, status);
 	return read_members(out, json_object_get(status, "members"));
 }
 

@@ -30,7 +30,9 @@ struct health_facts {
 	size_t not_asked; /* reachable nodes that the command did not hear */
 	struct health_nodes away; /* voters that are not reachable */
 	struct health_nodes idle; /* reachable, and meant to issue */
-	const char *idle_why;     /* of the first of those that has said it */
+	/* Of the first of those that has said it. */
+	const char *idle_why;
+	unsigned long long idle_why_node;
 	size_t alarms;
 	struct health_alarm
 	    worst; /* the first of those with the worst effect */
@@ -43,6 +45,11 @@ struct health_facts {
 	 */
 	size_t cut_off;
 	const char *cut_off_first, *cut_off_until;
+	bool lack_root; /* instead, they all lack the active root */
+	/* Workloads that cannot renew, in the first cluster that has some. */
+	size_t unrenewed;
+	const char *unrenewed_first, *unrenewed_cluster, *unrenewed_cause,
+	    *unrenewed_until;
 };
 
 /* False: out of memory.  Free *out in either case. */

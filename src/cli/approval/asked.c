@@ -74,18 +74,45 @@ static bool name_trust_change(
 		name_issuer(out, v, c->u.revoke_issuer.issuer);
 		buf_add_str(out, ", which cannot be undone");
 		return true;
-	case CA_ADMIN_ADD_ISSUER:
-		if (c->u.add_issuer.node == CA_NODE_SHARED)
-			buf_add_str(out, "certify a shared issuer");
-		else
-			buf_printf(out, "certify issuers for node %llu",
-			    (unsigned long long)c->u.add_issuer.node);
-		return true;
 	case CA_ADMIN_RETIRE_ISSUER:
 		buf_add_str(out, "retire ");
 		name_issuer(out, v, c->u.retire_issuer);
 		return true;
 	default: return false;
+	}
+}
+
+static bool certifies(const struct ca_envelope *env, uint64_t node)
+{
+	for (size_t i = 0; i < env->commands_n; i++)
+		if (env->commands[i].kind == CA_ADMIN_ADD_ISSUER &&
+		    env->commands[i].u.add_issuer.node == node)
+			return true;
+	return false;
+}
+
+/* All nodes of the envelope share one sentence.  One that the request itself
+ * admits is not in the view. */
+static void name_certified(struct buf *out, const struct ca_view *v,
+    const struct ca_envelope *env, uint64_t node)
+{
+	const char *gap = "";
+
+	if (node == CA_NODE_SHARED) {
+		buf_add_str(out, "certify a shared issuer");
+		return;
+	}
+	buf_add_str(out, "certify issuers for ");
+	if (ca_view_node(v, node) == NULL) {
+		buf_printf(out, "node %llu", (unsigned long long)node);
+		return;
+	}
+	for (size_t i = 0; i < v->nodes_n; i++) {
+		if (!certifies(env, v->nodes[i].id))
+			continue;
+		buf_printf(out, "%snode %llu", gap,
+		    (unsigned long long)v->nodes[i].id);
+		gap = " and ";
 	}
 }
 
@@ -145,8 +172,8 @@ static void name_revocation(struct buf *out, const struct ca_admin *c)
 	target_name(out, r);
 }
 
-static bool name_change(
-    struct buf *out, const struct ca_view *v, const struct ca_admin *c)
+static bool name_change(struct buf *out, const struct ca_view *v,
+    const struct ca_envelope *env, const struct ca_admin *c)
 {
 	switch (c->kind) {
 	case CA_ADMIN_SET_ROOT:
@@ -172,6 +199,12 @@ static bool name_change(
 		return buf_printf(out,
 		    "activate feature level %u, which cannot be undone",
 		    c->u.set_level.level);
+	case CA_ADMIN_IMPORT:
+		return buf_add_str(
+		    out, "record another CA's certificates in the inventory");
+	case CA_ADMIN_ADD_ISSUER:
+		name_certified(out, v, env, c->u.add_issuer.node);
+		return true;
 	case CA_ADMIN_SET_TRUST_BUNDLE: name_bundle(out, v, c); return true;
 	case CA_ADMIN_SHUN: name_isolation(out, c); return true;
 	case CA_ADMIN_REVOKE:
@@ -191,7 +224,7 @@ json_t *asked_of(const struct request *r)
 			struct buf what = {0};
 
 			json_set(said,
-			    name_change(&what, r->v, &env->commands[i]) &&
+			    name_change(&what, r->v, env, &env->commands[i]) &&
 				    buf_add_u8(&what, 0)
 				? (const char *)what.p
 				: ASKED_UNNAMED,

@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/text.h"
 #include "cli/approval/asked.h"
+#include "cli/approval/values.h"
 #include "cli/certs/cutoff.h"
 #include "cli/certs/revoke_answer.h"
 #include "cli/change/change.h"
@@ -13,59 +13,6 @@
 #include "cli/roots/rotation.h"
 #include "cli/term/output.h"
 #include "cli/term/terminal.h"
-#include "pki/foreign/upstream_crl.h"
-
-/* ---- Former and new values ---- */
-
-static void add_value(
-    json_t *lines, const char *what, const char *was, const char *is)
-{
-	if (strcmp(was, is) != 0)
-		(void)json_array_append_new(lines,
-		    json_sprintf("Root: %s from %s to %s", what, was, is));
-}
-
-static void add_chain(
-    json_t *lines, const struct ca_upstream *was, const struct ca_upstream *is)
-{
-	static const char *const anchors[] = {
-	    "own (workloads trust only this CA)",
-	    "corporate (workloads trust the corporate root)"};
-	struct pki_summary had, has;
-	char from[32], to[32];
-
-	if (was->certs_n == 0 || is->certs_n == 0)
-		return;
-	add_value(lines, "trust anchor", anchors[ca_upstream_anchors(was)],
-	    anchors[ca_upstream_anchors(is)]);
-	pki_cert_summary(was->certs[was->certs_n - 1], &had);
-	pki_cert_summary(is->certs[is->certs_n - 1], &has);
-	add_value(lines, "corporate root", had.name, has.name);
-	add_value(lines, "expiry of the chain",
-	    time_said(from, was->not_after_s), time_said(to, is->not_after_s));
-}
-
-/* As sentences, which are the session's.  NULL: they are not known. */
-static json_t *values_of(struct session *s, const struct checks *k)
-{
-	struct ca_replay *copy = NULL;
-	json_t *lines = json_array();
-	const struct ca_view *was, *is;
-	struct err why;
-	enum code rc = session_keep(s, lines, &why);
-
-	if (rc == E_OK)
-		rc = checks_copy_trust(&copy, s, k, &why);
-	for (size_t i = 0; rc == E_OK && i < k->n; i++)
-		rc = ca_replay_suppose(copy, &k->commands[i], &why);
-	if (rc == E_OK && (rc = ca_replay_view(s->trust, &was, &why)) == E_OK &&
-	    (rc = ca_replay_view(copy, &is, &why)) == E_OK) {
-		rc = changes_add(lines, was, is, &why);
-		add_chain(lines, &was->upstream, &is->upstream);
-	}
-	ca_replay_close(copy);
-	return rc == E_OK ? lines : NULL;
-}
 
 /* ---- The requester ---- */
 
@@ -75,14 +22,11 @@ static bool is_root_rotate(const struct cli_command *c)
 	       strcmp(c->verb, "rotate") == 0;
 }
 
-void review_tell_clusters(struct session *s, const struct checks *k)
+static void tell_clusters(struct session *s, const struct checks *k)
 {
-	bool any = false;
-
-	for (size_t i = 0; i < k->n; i++)
-		any |= k->commands[i].kind == CA_ADMIN_SET_CLUSTER;
-	if (any && k->refusal.code == E_OK)
-		cutoff_tell(s->err, s, k->commands, k->n);
+	for (size_t i = 0; k->refusal.code == E_OK && i < k->n; i++)
+		if (k->commands[i].kind == CA_ADMIN_SET_CLUSTER)
+			cutoff_tell(s->err, s, &k->commands[i], 1);
 }
 
 /* A command that needs the root key has said whom it cuts off before it asked
@@ -104,7 +48,7 @@ enum code review_own(struct session *s, const struct ca_admin *commands,
 		changes_print(output_later(s->err), s->change->values);
 	}
 	if (rc == E_OK)
-		review_tell_clusters(s, &k);
+		tell_clusters(s, &k);
 	return rc;
 }
 
@@ -175,12 +119,12 @@ static void print_skipped(FILE *f, struct session *s, struct request *r)
 		env->commands[i].force = forced[i];
 	if (rc == E_DENIED || rc == E_CONFLICT || rc == E_UNAVAILABLE)
 		print_reason(f,
-		    any ? "Warning: it has --force, which overrides this: "
+		    any ? "Warning: it is forced, which overrides this: "
 			: "Warning: it skips this check of quorate root "
 			  "rotate: ",
 		    &why);
 	else if (any)
-		(void)fputs("Warning: it has --force, which overrides the "
+		(void)fputs("Warning: it is forced, which overrides the "
 			    "command's own checks.\n",
 		    f);
 }
@@ -270,7 +214,7 @@ static void print_tables(
 	json_decref(rows);
 }
 
-void review_print(FILE *f, struct session *s, struct request *r)
+bool review_print_effect(FILE *f, struct session *s, struct request *r)
 {
 	const struct ca_envelope *env = request_envelope(r);
 	bool only_policy = false;
@@ -298,11 +242,18 @@ void review_print(FILE *f, struct session *s, struct request *r)
 			(void)fputs("Nothing else changes.\n", f);
 		cutoff_tell(f, s, env->commands, env->commands_n);
 		revoke_answer_tell_unblocked(f, env->commands, env->commands_n);
+		revoke_answer_tell_outlasting(f, s, env->commands);
 		if (outdates_backups(r))
 			rotation_warn_backups(f, r->v);
 		print_skipped(f, s, r);
 		review_warn(f, s, r);
 	}
-	print_tables(f, s, r, only_policy);
+	return only_policy;
+}
+
+void review_print_details(
+    FILE *f, const struct session *s, const struct request *r, bool all_said)
+{
+	print_tables(f, s, r, all_said);
 	print_signers(f, r);
 }

@@ -4,17 +4,16 @@
 
 #include "cli/approval/request.h"
 
-/* Who asks for what, former and new values, what stops working, the requester's
- * warnings, and who has signed.  The signed fields follow with --verbose, or if
- * f is no terminal. */
-void review_print(FILE *f, struct session *s, struct request *r);
+/* Who asks for what, former and new values, what stops working, and the
+ * requester's warnings.  True: no table of the changes could add to that. */
+bool review_print_effect(FILE *f, struct session *s, struct request *r);
+/* That table unless all_said, and who has signed.  The signed fields are there
+ * with --verbose, or if f is no terminal. */
+void review_print_details(
+    FILE *f, const struct session *s, const struct request *r, bool all_said);
 
 /* Only the warnings of the checks.  Not for a recovery. */
 void review_warn(FILE *f, struct session *s, struct request *r);
-
-/* After checks_run(): says on standard error which workloads lose their
- * renewals.  `status` cannot show those afterwards. */
-void review_tell_clusters(struct session *s, const struct checks *k);
 
 /* The same checks and values for the operator who makes the change, on standard
  * error: the `review` of struct change_steps. */

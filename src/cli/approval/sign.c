@@ -186,6 +186,25 @@ static enum code tell_signed(struct cli_args *a, const struct request *r,
 	return E_OK;
 }
 
+/* A dry run ends with the command, so that the signer has read all before it.
+ */
+static enum code show_and_sign(struct cli_args *a, struct request *r,
+    const char *word, const char *real, struct err *e)
+{
+	bool yes = cli_flag(a, "--yes"), words = a->form != FORM_JSON;
+	bool all_said = words && review_print_effect(a->out, a->session, r);
+	enum code rc = E_OK;
+
+	if (!words && !request_is_recovery(r))
+		review_warn(a->err, a->session, r);
+	if (yes && (rc = add_signature(
+			r, a->session, a->operands[0], real, e)) == E_OK)
+		rc = tell_signed(a, r, word, true, e);
+	if (words)
+		review_print_details(a->out, a->session, r, all_said);
+	return yes ? rc : tell_signed(a, r, word, false, e);
+}
+
 static enum code run(struct cli_args *a, struct err *e)
 {
 	const char *path = a->operands[0];
@@ -211,14 +230,8 @@ static enum code run(struct cli_args *a, struct err *e)
 		rc = check_not_postdated(&r.file, e);
 	if (rc == E_OK)
 		rc = check_still_optional(s, &r, path, e);
-	if (rc == E_OK && a->form != FORM_JSON)
-		review_print(a->out, s, &r);
-	else if (rc == E_OK && !request_is_recovery(&r))
-		review_warn(a->err, s, &r);
-	if (rc == E_OK && yes)
-		rc = add_signature(&r, s, path, real, e);
 	if (rc == E_OK)
-		rc = tell_signed(a, &r, (const char *)word.p, yes, e);
+		rc = show_and_sign(a, &r, (const char *)word.p, real, e);
 	if (lock >= 0)
 		(void)close(lock);
 	buf_free(&word);

@@ -5,7 +5,8 @@
 
 #include "ca/apply/address.h"
 #include "ca/apply/rebase.h"
-#include "cli/approval/review.h"
+#include "cli/approval/request.h"
+#include "cli/certs/cutoff.h"
 #include "cli/change/change.h"
 #include "cli/approval/afterwards.h"
 #include "cli/approval/asked.h"
@@ -364,8 +365,9 @@ static enum code dispatch(
 			? "not submitted, because the request was written "
 			  "without --force"
 			: "not submitted");
-	if (!r->logged)
-		review_tell_clusters(s, &k);
+	if (!r->logged && k.refusal.code == E_OK &&
+	    ca_changes_trust(k.commands->kind))
+		cutoff_warn(a->err, s, k.commands, k.n);
 	/* A node without a quorum may not know a signer whom the others count.
 	 */
 	if (!r->logged &&

@@ -8,6 +8,7 @@
 #include "base/values.h"
 #include "ca/apply/upgrade.h"
 #include "cli/certs/cutoff.h"
+#include "cli/certs/stranded.h"
 #include "cli/certs/target.h"
 #include "cli/change/change.h"
 #include "cli/certs/cert_pages.h"
@@ -381,16 +382,12 @@ static enum code run_list(struct cli_args *a, struct err *e)
 
 /* ---- show ---- */
 
-/* A forced root rotation has dropped the root that its chain leads to. */
 static bool lacks_root(struct session *s, const json_t *cert)
 {
 	json_t *status;
 
-	return cutoff_is_of_mesh(cert) &&
-	       session_get(s, "/v1/status", &status, NULL) == E_OK &&
-	       output_string(cert, "time")[0] != '\0' &&
-	       strcmp(output_string(cert, "time"),
-		   output_string(status, "untrusted_before")) < 0;
+	return session_get(s, "/v1/status", &status, NULL) == E_OK &&
+	       stranded_root_is_gone(status, cert);
 }
 
 /* For people: the answer, and then only the fields that have a value. */

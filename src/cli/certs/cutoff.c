@@ -3,8 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/text.h"
 #include "base/values.h"
+#include "ca/model/cluster_change.h"
 #include "ca/model/names.h"
 #include "ca/model/scopes.h"
 #include "cli/certs/cert_pages.h"
@@ -61,23 +63,36 @@ static enum code take_rationed(void *arg, json_t *certs, struct err *e)
 	return r->spent ? E_EXHAUSTED : rc;
 }
 
-enum code cutoff_each(struct session *s, const struct ca_select *select,
-    cutoff_take *take, void *arg, bool *partial, struct err *e)
+static enum code read_pages(struct session *s, const struct ca_select *select,
+    bool revocable, struct ration *r, struct err *e)
 {
-	struct ration r = {.take = take, .arg = arg};
 	struct cert_pages p = {.select = *select,
-	    .revocable = true,
+	    .revocable = revocable,
+	    .filter.expires_after_ms = revocable ? 0 : clock_unix_ms(),
 	    .back = true,
 	    .at = UINT64_MAX,
 	    .limit = UINT64_MAX,
 	    .take = take_rationed,
-	    .arg = &r};
+	    .arg = r};
 	json_t *page = json_array();
 	bool more;
 	enum code rc =
 	    page != NULL ? cert_pages_get(s, &p, &more, page, e) : err_nomem(e);
 
 	json_decref(page);
+	return rc;
+}
+
+/* The node lists what a revocation would take only if the CRLs have room for
+ * it.  A search has no such limit, but may go through the whole log. */
+enum code cutoff_each(struct session *s, const struct ca_select *select,
+    cutoff_take *take, void *arg, bool *partial, struct err *e)
+{
+	struct ration r = {.take = take, .arg = arg};
+	enum code rc = read_pages(s, select, true, &r, e);
+
+	if (rc == E_CONFLICT && r.read == 0)
+		rc = read_pages(s, select, false, &r, e);
 	*partial = r.spent;
 	return r.spent ? E_OK : rc;
 }
@@ -283,62 +298,18 @@ static enum code count_bundle(struct cutoff *out, struct session *s,
 	return read_selection(&q, s, &(struct ca_select){0}, e);
 }
 
-/* Workloads load the roots when they renew.  Between two own anchors, the
- * cross-certificate covers that time. */
 static enum code count_takeover(struct cutoff *out, struct session *s,
     const struct ca_view *v, struct err *e)
 {
 	const struct ca_bundle *next = ca_view_bundle(v, v->trust_domain);
-	struct span anchors[PKI_ANCHORS_MAX];
 	struct reading q = {.found = out};
 
 	if (next == NULL || next->of != CA_BUNDLE_NEXT ||
-	    pki_anchors(v, anchors) == 1 ||
-	    !(ca_upstream_anchors(&v->upstream) ||
-		ca_upstream_anchors(&next->upstream)))
+	    !pki_needs_both_anchors(v))
 		return E_OK;
 	out->effect = CUTOFF_LACKS_ROOT;
 	q.before_ms = next->changed_ms;
 	return read_selection(&q, s, &(struct ca_select){0}, e);
-}
-
-static bool keeps_namespaces(
-    const struct ca_cluster *had, const struct ca_cluster *has)
-{
-	bool same = !has->removed && had->namespaces_n == has->namespaces_n;
-
-	for (size_t i = 0; same && i < had->namespaces_n; i++)
-		same = span_eq(had->namespaces[i], has->namespaces[i]);
-	return same;
-}
-
-static bool has_audience(const struct ca_cluster *c, struct span audience)
-{
-	for (size_t i = 0; i < c->audiences_n; i++)
-		if (span_eq(c->audiences[i], audience))
-			return true;
-	return false;
-}
-
-static bool keeps_a_key(
-    const struct ca_cluster *had, const struct ca_cluster *has)
-{
-	for (size_t i = 0; i < had->keys_n; i++)
-		for (size_t k = 0; k < has->keys_n; k++)
-			if (span_eq(had->keys[i].spki, has->keys[k].spki))
-				return true;
-	return had->keys_n == 0 || has->keys_by_node;
-}
-
-/* The log does not say which key, audience or issuer a token had. */
-static bool keeps_tokens(
-    const struct ca_cluster *had, const struct ca_cluster *has)
-{
-	for (size_t i = 0; i < had->audiences_n; i++)
-		if (!has_audience(has, had->audiences[i]))
-			return false;
-	return keeps_a_key(had, has) &&
-	       (has->issuer.len == 0 || span_eq(had->issuer, has->issuer));
 }
 
 static enum code count_cluster(struct cutoff *out, struct session *s,
@@ -348,9 +319,10 @@ static enum code count_cluster(struct cutoff *out, struct session *s,
 	    .found = out, .had = ca_view_cluster(v, c->name), .has = c};
 
 	if (q.had == NULL || q.had->removed ||
-	    (keeps_namespaces(q.had, c) && keeps_tokens(q.had, c)))
+	    (cluster_keeps_namespaces(q.had, c) &&
+		cluster_keeps_tokens(q.had, c)))
 		return E_OK;
-	out->effect = c->removed || keeps_tokens(q.had, c)
+	out->effect = c->removed || cluster_keeps_tokens(q.had, c)
 			  ? CUTOFF_NOT_RENEWED
 			  : CUTOFF_OTHER_TOKENS;
 	return read_selection(
@@ -516,8 +488,8 @@ static void print_result(FILE *f, struct session *s, const struct cutoff *c,
 				   : "");
 }
 
-void cutoff_tell(
-    FILE *f, struct session *s, const struct ca_admin *commands, size_t n)
+static void tell(FILE *f, struct session *s, const struct ca_admin *commands,
+    size_t n, bool also_none)
 {
 	struct cutoff c;
 	struct err why = {0};
@@ -528,8 +500,38 @@ void cutoff_tell(
 		    f);
 		output_text(f, why.text);
 		(void)fputs(".\n", f);
-	} else if (c.applies) {
+	} else if (c.applies &&
+		   (also_none || c.certs > 0 || c.unlogged || c.partial)) {
 		print_result(f, s, &c, commands);
 	}
 	cutoff_free(&c);
+}
+
+/* Each cluster's change has an effect of its own. */
+static void tell_each(FILE *f, struct session *s,
+    const struct ca_admin *commands, size_t n, bool also_none)
+{
+	size_t from = 0;
+
+	for (size_t i = 0; i <= n; i++) {
+		if (i < n && commands[i].kind != CA_ADMIN_SET_CLUSTER)
+			continue;
+		if (i > from)
+			tell(f, s, commands + from, i - from, also_none);
+		if (i < n)
+			tell(f, s, commands + i, 1, also_none);
+		from = i + 1;
+	}
+}
+
+void cutoff_tell(
+    FILE *f, struct session *s, const struct ca_admin *commands, size_t n)
+{
+	tell_each(f, s, commands, n, true);
+}
+
+void cutoff_warn(
+    FILE *f, struct session *s, const struct ca_admin *commands, size_t n)
+{
+	tell_each(f, s, commands, n, false);
 }

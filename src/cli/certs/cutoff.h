@@ -37,6 +37,9 @@ void cutoff_free(struct cutoff *c);
  * that cut nobody off. */
 void cutoff_tell(
     FILE *f, struct session *s, const struct ca_admin *commands, size_t n);
+/* The same, but nothing if it is known that no certificate is affected. */
+void cutoff_warn(
+    FILE *f, struct session *s, const struct ca_admin *commands, size_t n);
 
 /* Is it the certificate of an Istio workload? */
 bool cutoff_is_of_mesh(const json_t *cert);

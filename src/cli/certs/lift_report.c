@@ -7,21 +7,18 @@
 #include "base/text.h"
 #include "base/values.h"
 #include "ca/model/blocks.h"
-#include "ca/model/names.h"
 #include "ca/model/scopes.h"
-#include "ca/model/words.h"
+#include "cli/certs/target.h"
 #include "cli/change/change.h"
 #include "cli/certs/inquiry.h"
 #include "cli/certs/lift.h"
-#include "cli/certs/revoke_block.h"
 #include "cli/certs/revoke_deny.h"
 #include "cli/change/deliver.h"
 #include "cli/term/output.h"
 #include "json/json.h"
 
-#define REMOVAL_MS                                                             \
-	3000 /* for which the nodes' removal of a rule is awaited              \
-	      */
+/* For so long, the nodes' removal of a rule is awaited. */
+#define REMOVAL_MS 3000
 #define POLL_NS 50000000L
 
 struct aftermath {
@@ -123,26 +120,6 @@ static enum code begin(struct aftermath *m, struct session *s,
 
 /* ---- Words ---- */
 
-static void print_target(FILE *f, const struct aftermath *m)
-{
-	const struct ca_revoke *r = &m->lift->u.revoke;
-	char text[CA_URI_MAX + 1];
-	struct spiffe_id id;
-
-	span_copy(text, sizeof(text), r->what);
-	if (scope_is_kind(r->by)) {
-		revoke_block_tell_scope(f, r);
-	} else if (r->by == CA_REVOKE_IDENTITY &&
-		   spiffe_parse(r->what, buf_span(&m->s->trust_domain), &id,
-		       NULL) == E_OK) {
-		(void)fprintf(f, "%.*s/%.*s", SPAN_ARG(id.ns), SPAN_ARG(id.sa));
-	} else {
-		(void)fprintf(f, "The %s ", revoke_word(r->by));
-		output_text(f, text);
-	}
-}
-
-/* Only for a block that has a rule, whose name therefore needs no quotes. */
 static void print_command(FILE *f, const struct aftermath *m, bool force)
 {
 	const struct cli_args *a = m->s->args;
@@ -151,14 +128,11 @@ static void print_command(FILE *f, const struct aftermath *m, bool force)
 	if (force == m->lift->force && !cli_flag(a, "--lift")) {
 		(void)fprintf(f, "quorate submit %s", a->operands[0]);
 	} else {
-		bool whole = m->lift->u.revoke.by == CA_REVOKE_NAMESPACE;
+		struct buf options = {0};
 
-		(void)fputs("quorate revoke ", f);
-		if (whole)
-			(void)fprintf(f, "--namespace %.*s",
-			    SPAN_ARG(m->lift->u.revoke.what));
-		else
-			print_target(f, m);
+		target_options(&options, &m->lift->u.revoke);
+		(void)fprintf(f, "quorate revoke %.*s", SPAN_ARG(options));
+		buf_free(&options);
 		(void)fputs(force ? " --lift --force" : " --lift", f);
 	}
 	for (size_t i = 0; (context = cli_nth(a, "--kube-context", i)) != NULL;
@@ -384,7 +358,7 @@ static void print(FILE *f, const struct aftermath *m, uint64_t index)
 {
 	bool lifted = m->blocks == NULL && rule_state_of(m) == RULE_GONE;
 
-	print_target(f, m);
+	target_print(f, &m->lift->u.revoke);
 	if (lifted)
 		print_lifted(f, m);
 	else if (m->blocks != NULL)

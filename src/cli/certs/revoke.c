@@ -320,6 +320,9 @@ static enum code submit_and_deny(
 	if (s->change->ordered) {
 		cutoff_tell(s->err, s, s->change->commands, n);
 		revoke_answer_tell_unblocked(s->err, s->change->commands, n);
+		if (s->change->commands->u.revoke.keep_rule_s == 0)
+			revoke_answer_tell_outlasting(
+			    s->err, s, s->change->commands);
 	}
 	if (s->change->ordered && cli_flag(s->args, "--kube-context"))
 		fputs("quorate: no deny rule is changed yet; give "

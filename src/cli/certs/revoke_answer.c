@@ -20,8 +20,8 @@
 #include "json/deny_policy.h"
 #include "json/json.h"
 
-#define REMOVAL_MS                                                             \
-	3000 /* for which the removal of a released rule is awaited */
+/* For so long, the removal of a released rule is awaited. */
+#define REMOVAL_MS 3000
 #define POLL_NS 100000000L
 
 /* ---- A name that matches nothing ---- */
@@ -55,17 +55,6 @@ static const struct ca_revoke *block_of(const struct revoke_answer *r)
 	return revocation_blocks(last) ? last : NULL;
 }
 
-static void print_target(FILE *f, const struct ca_revoke *r)
-{
-	struct buf name = {0};
-
-	target_name(&name, r);
-	if (name.len > 0 && r->by != CA_REVOKE_IDENTITY)
-		name.p[0] = (uint8_t)(name.p[0] - 'a' + 'A');
-	(void)fprintf(f, "%.*s", SPAN_ARG(name));
-	buf_free(&name);
-}
-
 static void print_block_command(FILE *f, const struct ca_revoke *block)
 {
 	struct buf options = {0};
@@ -81,7 +70,7 @@ static void print_nobody(
 	target_tell_unknown(f, s, &r->commands[0].u.revoke);
 	if (block_of(r) == NULL)
 		return;
-	print_target(f, block_of(r));
+	target_print(f, block_of(r));
 	(void)fputs(
 	    " is blocked from new certificates all the same. To undo that: ",
 	    f);
@@ -224,7 +213,8 @@ static void print_enforcement(
 	if (count_rows(s, lags) > 0) {
 		print_lagging(f, s);
 	} else if (n > 0 && count_rows(s, refuses) == n) {
-		(void)fprintf(f, ", and every cluster%s refuses it",
+		(void)fprintf(f,
+		    ", and every cluster%s refuses its new connections",
 		    other != NULL ? " that has a node" : "");
 		if (count_rows(s, accepts_server) > 0)
 			print_as_server(f, s, r);
@@ -300,7 +290,7 @@ void revoke_answer_print(
 	if (r->nobody) {
 		print_nobody(f, s, r);
 	} else {
-		print_target(f, first);
+		target_print(f, first);
 		(void)fputs(scope_is_kind(first->by)      ? " is blocked"
 			    : s->change->outcome.revoking ? " is being revoked"
 							  : " is revoked",
@@ -334,6 +324,25 @@ void revoke_answer_tell_unblocked(
 }
 
 /* ---- A lift ---- */
+
+void revoke_answer_tell_outlasting(
+    FILE *f, struct session *s, const struct ca_admin *command)
+{
+	const struct ca_revoke *lift = &command->u.revoke;
+	char rule[DENY_RULE_SIZE], until[32];
+
+	if (command->kind != CA_ADMIN_LIFT_BLOCK ||
+	    !deny_rule_of(
+		rule, buf_span(&s->trust_domain), lift->by, lift->what))
+		return;
+	if (!command->force && lift->keep_rule_s >= clock_unix_ms() / 1000)
+		(void)fprintf(f,
+		    "Where it has a deny rule, that stays until %s, or until "
+		    "a CRL lists its revoked certificates.\n",
+		    time_said(until, lift->keep_rule_s));
+	else if (s->local == NULL)
+		others_tell_after_lift(f, s, rule);
+}
 
 /* A block of a cluster, or of the namespace in one cluster or all. */
 static bool tell_wider_block(

@@ -25,6 +25,10 @@ void revoke_answer_print(
 void revoke_answer_tell_unblocked(
     FILE *f, const struct ca_admin *commands, size_t n);
 
+/* Before a lift: says so if its deny rule would stay.  Nothing for another
+ * command. */
+void revoke_answer_tell_outlasting(
+    FILE *f, struct session *s, const struct ca_admin *command);
 /* After a lift that the log has: if its namespace's block or its deny rule
  * still stops the workload, says so and returns true. */
 bool revoke_answer_held(

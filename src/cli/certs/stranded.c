@@ -9,8 +9,7 @@
 
 /* Times are RFC 3339 in UTC, which compare as texts. */
 struct reading {
-	const json_t *crls;           /* of the status */
-	const char *untrusted_before; /* likewise; "": never */
+	const json_t *status;
 	/* {CLUSTER/SPIFFE-ID: {POD: {first, good, bad}}}: the time of a pod's
 	 * oldest certificate and of its newest good one, and the row of its
 	 * newest bad one. */
@@ -42,11 +41,37 @@ static const char *pod_of(const json_t *cert)
 				       : "machine");
 }
 
+static bool is_older(const json_t *cert, const json_t *status, const char *than)
+{
+	return output_string(cert, "time")[0] != '\0' &&
+	       is_before(
+		   output_string(cert, "time"), output_string(status, than));
+}
+
+bool stranded_root_is_gone(const json_t *status, const json_t *cert)
+{
+	return cutoff_is_of_mesh(cert) &&
+	       is_older(cert, status, "untrusted_before");
+}
+
+static bool is_untrusted(const struct reading *q, const json_t *cert)
+{
+	return is_revoked(output_find(json_object_get(q->status, "crls"),
+		   "key_id", output_string(cert, "issuer"))) ||
+	       stranded_root_is_gone(q->status, cert);
+}
+
 static bool is_bad(const struct reading *q, const json_t *cert)
 {
-	return is_revoked(output_find(
-		   q->crls, "key_id", output_string(cert, "issuer"))) ||
-	       is_before(output_string(cert, "time"), q->untrusted_before);
+	return is_untrusted(q, cert) ||
+	       is_older(cert, q->status, "lacks_root_before");
+}
+
+/* Then a certificate of any issuer can be bad. */
+static bool was_forced(const struct reading *q)
+{
+	return output_string(q->status, "untrusted_before")[0] != '\0' ||
+	       output_string(q->status, "lacks_root_before")[0] != '\0';
 }
 
 /* The member of o with that name, which is an object; NULL: out of memory. */
@@ -57,20 +82,21 @@ static json_t *member(json_t *o, const char *name)
 	return name != NULL ? json_object_get(o, name) : NULL;
 }
 
-static json_t *row_of(const json_t *cert)
+static json_t *row_of(const struct reading *q, const json_t *cert)
 {
 	struct buf name = {0};
 	json_t *row = NULL;
 
 	cutoff_holder(&name, cert);
 	if (!name.failed)
-		row = json_pack("{s:s, s:s, s:s#, s:s, s:s, s:s, s:s}",
+		row = json_pack("{s:s, s:s, s:s#, s:s, s:s, s:s, s:s, s:b}",
 		    "cluster", output_string(cert, "cluster"), "workload",
 		    (const char *)name.p, "namespace", (const char *)name.p,
 		    (int)strcspn((const char *)name.p, "/"), "pod",
 		    pod_of(cert), "until", output_string(cert, "not_after"),
 		    "issued", output_string(cert, "time"), "ztunnel",
-		    output_string(cert, "agent_name"));
+		    output_string(cert, "agent_name"), "lacks_root",
+		    !is_untrusted(q, cert));
 	buf_free(&name);
 	return row;
 }
@@ -93,7 +119,7 @@ static bool note(struct reading *q, const json_t *cert)
 	    is_before(time, output_string(pod, "first")))
 		json_set(pod, "first", json_string(time));
 	if (is_bad(q, cert) && is_before(bad_time(pod), time))
-		json_set(pod, "bad", row_of(cert));
+		json_set(pod, "bad", row_of(q, cert));
 	if (!is_bad(q, cert) && is_before(output_string(pod, "good"), time))
 		json_set(pod, "good", json_string(time));
 	return !json_failed(pod);
@@ -116,7 +142,7 @@ static enum code read_log(struct reading *q, struct session *s, struct err *e)
 	bool partial = false;
 	size_t i;
 
-	json_array_foreach(q->crls, i, crl)
+	json_array_foreach(json_object_get(q->status, "crls"), i, crl)
 	{
 		struct ca_select of = {.issuers_n = 1};
 
@@ -126,12 +152,12 @@ static enum code read_log(struct reading *q, struct session *s, struct err *e)
 			rc = cutoff_each(s, &of, note_page, q, &partial, e);
 		q->partial |= partial;
 	}
-	if (rc != E_OK || (json_object_size(q->workloads) == 0 &&
-			      q->untrusted_before[0] == '\0'))
+	if (rc != E_OK ||
+	    (json_object_size(q->workloads) == 0 && !was_forced(q)))
 		return rc;
 	rc = cutoff_each(s, &(struct ca_select){0}, note_page, q, &partial, e);
 	/* The newest come first, and those tell who has renewed. */
-	q->partial |= partial && q->untrusted_before[0] != '\0';
+	q->partial |= partial && was_forced(q);
 	return rc;
 }
 
@@ -192,8 +218,7 @@ static bool any_runs(const json_t *pods)
 enum code stranded_find(
     struct session *s, const json_t *status, json_t **out, struct err *e)
 {
-	struct reading q = {json_object_get(status, "crls"),
-	    output_string(status, "untrusted_before"), json_object(), false};
+	struct reading q = {status, json_object(), false};
 	enum code rc = session_keep(s, *out = json_array(), e);
 	const char *key;
 	json_t *pods;

@@ -76,6 +76,17 @@ void target_name(struct buf *out, const struct ca_revoke *r)
 		name_selection(out, &scope);
 }
 
+void target_print(FILE *f, const struct ca_revoke *r)
+{
+	struct buf name = {0};
+
+	target_name(&name, r);
+	if (name.len > 0 && r->by != CA_REVOKE_IDENTITY)
+		name.p[0] = (uint8_t)(name.p[0] - 'a' + 'A');
+	(void)fprintf(f, "%.*s", SPAN_ARG(name));
+	buf_free(&name);
+}
+
 static void add_option(struct buf *out, const char *option, struct span value)
 {
 	char text[CA_URI_MAX + 1];
@@ -130,6 +141,38 @@ static enum code note_names(void *arg, json_t *certs, struct err *e)
 	return json_failed(k->names) ? err_nomem(e) : E_OK;
 }
 
+struct named_pod {
+	struct span name;
+	struct buf *option; /* of the newest */
+};
+
+static enum code note_pods(void *arg, json_t *certs, struct err *e)
+{
+	struct named_pod *p = arg;
+	const json_t *cert;
+	size_t i;
+
+	json_array_foreach(certs, i, cert)
+	{
+		if (p->option->len == 0 &&
+		    span_eq(json_text(cert, "pod_name"), p->name))
+			add_option(
+			    p->option, "--pod", json_text(cert, "pod_uid"));
+	}
+	return buf_check(p->option, e);
+}
+
+/* The option that names the pod whose name was given in place of its UID. */
+static bool find_uid(struct buf *out, struct session *s, struct span name)
+{
+	struct named_pod p = {name, out};
+	bool partial;
+
+	return cutoff_each(s, &(struct ca_select){0}, note_pods, &p, &partial,
+		   NULL) == E_OK &&
+	       out->len > 0;
+}
+
 /* False: none is like it, or the node does not say. */
 static bool find_nearest(
     struct buf *out, struct session *s, const struct ca_revoke *r)
@@ -178,10 +221,16 @@ void target_tell_unknown(FILE *f, struct session *s, const struct ca_revoke *r)
 	    SPAN_ARG(name),
 	    s->local != NULL ? " at the nodes that answered" : "");
 	buf_clear(&name);
-	if (find_nearest(&name, s, r))
+	if (r->by == CA_REVOKE_POD && find_uid(&name, s, r->what))
+		(void)fprintf(f,
+		    " That is a pod's name, not its UID. Did you mean %.*s?\n",
+		    SPAN_ARG(name));
+	else if (find_nearest(&name, s, r))
 		(void)fprintf(f, " Did you mean %.*s?\n", SPAN_ARG(name));
 	else if (r->by == CA_REVOKE_SERIAL)
-		(void)fputs(" If it has expired, nothing is left to do.\n", f);
+		(void)fputs(" Unless it has expired, check the serial with "
+			    "`quorate cert list`.\n",
+		    f);
 	else
 		(void)fputs(
 		    " Check the spelling with `quorate cert list`.\n", f);

@@ -10,6 +10,8 @@ struct ca_select target_scope(const struct ca_revoke *r);
 /* Appends "shop/cart", "namespace shop in cluster remote" and the like, as
  * printable text. */
 void target_name(struct buf *out, const struct ca_revoke *r);
+/* The same, to begin a sentence. */
+void target_print(FILE *f, const struct ca_revoke *r);
 /* Appends the words with which `quorate revoke` names a block. */
 void target_options(struct buf *out, const struct ca_revoke *block);
 /* Says that nothing matches it, and names the workload or namespace with an

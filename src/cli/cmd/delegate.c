@@ -300,6 +300,7 @@ static enum code print_done(
 	if (d->a->form == FORM_JSON)
 		return output_pack(d->a, e, "{s:s, s:s, s:s}", "issuer",
 		    d->name, "key_id", key_id, "not_after", until);
+	(void)time_said(until, is->not_after_s);
 	fprintf(d->a->out,
 	    "The istiod of cluster %s has a subordinate CA that expires at "
 	    "%s, in secret " SECRET " of namespace %s.\n"

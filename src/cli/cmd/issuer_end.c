@@ -141,7 +141,7 @@ static void print_ended(
 	if (json_array_size(rows) == 1)
 		fputs(output_string(first, "key_id"), a->out);
 	else
-		fprintf(a->out, "all %zu of its certificates",
+		fprintf(a->out, "all %zu of its CA certificates",
 		    json_array_size(rows));
 	fprintf(a->out, ") is %s%s.\n", state, LOGGED_AT(a, index));
 	fputs(strcmp(state, "retired") == 0

@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "cli/certs/stranded.h"
+#include "cli/certs/unrenewed.h"
 #include "cli/cmd/status_print.h"
 #include "cli/session/current.h"
 #include "cli/session/others.h"
@@ -36,6 +37,7 @@ static json_t *cut_off_json(const json_t *stranded)
 	json_t *pods = json_array(), *workloads = json_object(), *row, *o;
 	json_t *replaced = json_array();
 	const char *until = "";
+	bool lack_root = true;
 	size_t i;
 
 	json_array_foreach(stranded, i, row)
@@ -45,17 +47,26 @@ static json_t *cut_off_json(const json_t *stranded)
 			continue;
 		}
 		json_array_append(pods, row);
+		lack_root &= json_is_true(json_object_get(row, "lacks_root"));
 		json_set(workloads, output_string(row, "workload"), json_true());
 		if (strcmp(output_string(row, "until"), until) > 0)
 			until = output_string(row, "until");
 	}
-	o = json_pack("{s:I, s:s, s:s, s:O, s:o}", "workloads",
+	o = json_pack("{s:I, s:s, s:s, s:b, s:O, s:o}", "workloads",
 	    (json_int_t)json_object_size(workloads), "first",
 	    output_string(json_array_get(pods, 0), "workload"), "until", until,
-	    "pods", pods, "probably_replaced", replaced);
+	    "lack_root", lack_root && json_array_size(pods) > 0, "pods", pods,
+	    "probably_replaced", replaced);
 	json_decref(workloads);
 	json_decref(pods);
 	return o;
+}
+
+static void add_unknown(json_t *o, const char *what, struct err *why)
+{
+	err_wrap(why, why->code, "it is not known which %s", what);
+	json_array_append_new(
+	    json_object_get(o, "alarms"), json_span(span_str(why->text)));
 }
 
 /* Adds to one node's status what the others and the log know, and judges it. */
@@ -72,13 +83,12 @@ static enum code judge(struct session *s, json_t *o, struct err *e)
 	if (stranded_find(s, o, &stranded, &why) == E_OK) {
 		json_set(o, "cut_off", cut_off_json(stranded));
 	} else {
-		err_wrap(&why, why.code,
-		    "it is not known which pods hold certificates that proxies "
-		    "refuse");
-		json_array_append_new(
-		    json_object_get(o, "alarms"), json_span(span_str(why.text)));
+		add_unknown(
+		    o, "pods hold certificates that proxies refuse", &why);
 		json_set(o, "cut_off", json_null());
 	}
+	if (unrenewed_add(s, o, &why) != E_OK)
+		add_unknown(o, "workloads can no longer renew", &why);
 	s->local = NULL;
 	json_set(o, "health", health_of(o));
 	return rc == E_OK && json_failed(o) ? err_nomem(e) : rc;
@@ -88,8 +98,12 @@ static enum code judge(struct session *s, json_t *o, struct err *e)
 static enum code print_json(
     struct cli_args *a, json_t *o, const json_t *judged, struct err *e)
 {
-	json_set(o, "health", json_incref(json_object_get(judged, "health")));
-	json_set(o, "cut_off", json_incref(json_object_get(judged, "cut_off")));
+	static const char *const taken[] = {
+	    "health", "cut_off", "unrenewed", "warnings"};
+
+	for (size_t i = 0; i < sizeof(taken) / sizeof(*taken); i++)
+		(void)json_object_set(
+		    o, taken[i], json_object_get(judged, taken[i]));
 	return output_json(a->out, o, e);
 }
 

@@ -280,9 +280,8 @@ static void print_replaced(FILE *f, const json_t *rows, bool all)
 	if (n == 0)
 		return;
 	(void)fprintf(f,
-	    "\n%zu pod%s with a certificate that is no longer trusted seem%s "
-	    "to be "
-	    "replaced. To make sure, run quorate doctor.\n",
+	    "\n%zu pod%s that needed a new certificate seem%s to be replaced. "
+	    "To make sure, run quorate doctor.\n",
 	    n, n == 1 ? "" : "s", n == 1 ? "s" : "");
 	if (all)
 		print_pod_table(f, rows);
@@ -296,9 +295,8 @@ static void print_pods(FILE *f, const json_t *rows, bool all)
 	for (size_t i = 0; i < n && (all || i < PODS_SHOWN); i++)
 		(void)json_array_append(shown, json_array_get(rows, i));
 	if (n > 0) {
-		(void)fputs(
-		    "\nThese pods got a certificate that is no longer trusted. "
-		    "quorate doctor checks which of them still run.\n",
+		(void)fputs("\nThese pods need a new certificate. quorate "
+			    "doctor checks which of them still run.\n",
 		    f);
 		print_pod_table(f, shown);
 	}
@@ -320,6 +318,19 @@ static void print_held(FILE *f, const json_t *o)
 		return;
 	(void)fputc('\n', f);
 	others_print_held(f, rows);
+}
+
+static void print_unrenewed(FILE *f, const json_t *o)
+{
+	static const struct column columns[] = {{"CLUSTER", "cluster", AS_IS},
+	    {"CAUSE", "cause", AS_IS}, {"LAST EXPIRY (UTC)", "until", AS_TIME},
+	    {"WORKLOADS", "workloads", AS_IS}, {NULL, NULL, 0}};
+	const json_t *rows = json_object_get(o, "unrenewed");
+
+	if (json_array_size(rows) == 0)
+		return;
+	(void)fputs("\nThese workloads cannot renew their certificates:\n", f);
+	output_table(f, rows, columns);
 }
 
 static void print_not_asked(FILE *f, const json_t *rows)
@@ -401,6 +412,7 @@ void status_print(FILE *f, json_t *o, bool all)
 	print_replaced(f,
 	    json_object_get(json_object_get(o, "cut_off"), "probably_replaced"),
 	    all);
+	print_unrenewed(f, o);
 	print_alarms(f, o, all);
 	print_held(f, o);
 	(all ? print_all : print_brief)(f, o);

@@ -216,24 +216,19 @@ static enum code plan(struct import *i, struct session *s, const char *file,
 
 static enum code check_known(struct session *s, const char *name, struct err *e)
 {
-	char one[CA_URI_MAX + 1], best[CA_URI_MAX + 1] = "";
+	char hint[NEAR_SIZE];
 	const struct ca_view *v;
 	struct near near = {.word = name};
 	enum code rc = session_trust(s, &v, e);
 
 	if (rc != E_OK || ca_view_bundle(v, span_str(name)) != NULL)
 		return rc;
-	for (size_t i = 0; i < v->bundles_n; i++) {
-		if (!span_copy(one, sizeof(one), v->bundles[i].trust_domain))
-			continue;
-		near_try(&near, one);
-		if (near.best == one)
-			near.best = memcpy(best, one, sizeof(best));
-	}
+	for (size_t i = 0; i < v->bundles_n; i++)
+		near_try_span(&near, v->bundles[i].trust_domain);
 	return err_set(e, E_NOTFOUND,
 	    "there is no bundle for trust domain %.100s%s `quorate federate "
 	    "list` shows them",
-	    name, near.best != NULL ? near_hint(&near, one) : ":");
+	    name, near.best != NULL ? near_hint(&near, hint) : ":");
 }
 
 /* endpoint: NULL takes it away. */

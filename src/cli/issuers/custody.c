@@ -8,6 +8,7 @@
 #include "ca/apply/upgrade.h"
 #include "ca/model/words.h"
 #include "cli/session/view.h"
+#include "cli/term/near.h"
 #include "cli/term/output.h"
 #include "json/join_request.h"
 #include "json/json.h"
@@ -47,13 +48,20 @@ enum code custody_sign(struct custody *c, const struct ca_view *v,
 
 /* ---- Options ---- */
 
-static bool has_issuing_node(const struct ca_view *v, struct span cluster)
+static enum code no_holder(
+    const struct ca_view *v, struct span cluster, struct err *e)
 {
+	char typed[CA_NAME_MAX + 1] = "", hint[NEAR_SIZE];
+	struct near near = {.word = typed};
+
+	(void)span_copy(typed, sizeof(typed), cluster);
 	for (size_t i = 0; i < v->nodes_n; i++)
-		if (ca_node_has_doors(&v->nodes[i]) &&
-		    span_eq(v->nodes[i].cluster, cluster))
-			return true;
-	return false;
+		if (ca_node_has_doors(&v->nodes[i]))
+			near_try_span(&near, v->nodes[i].cluster);
+	return err_set(e, E_NOTFOUND,
+	    "--holders: cluster %.*s has no issuing node%s", SPAN_ARG(cluster),
+	    near.best != NULL ? near_hint(&near, hint)
+			      : "; see quorate member list");
 }
 
 static enum code take_holders(const struct cli_args *a, const struct ca_view *v,
@@ -66,14 +74,11 @@ static enum code take_holders(const struct cli_args *a, const struct ca_view *v,
 		return cli_usage(e, "--holders: expected clusters, or all");
 	if (cli_means_all(c->clusters, c->clusters_n) &&
 	    !(span_eq_str(c->clusters[0], "any") &&
-		has_issuing_node(v, c->clusters[0])))
+		ca_cluster_has_issuing_node(v, c->clusters[0])))
 		c->clusters_n = 0;
 	for (size_t i = 0; rc == E_OK && i < c->clusters_n; i++)
-		if (!has_issuing_node(v, c->clusters[i]))
-			rc = err_set(e, E_NOTFOUND,
-			    "--holders: cluster %.*s has no issuing node; see "
-			    "quorate member list",
-			    SPAN_ARG(c->clusters[i]));
+		if (!ca_cluster_has_issuing_node(v, c->clusters[i]))
+			rc = no_holder(v, c->clusters[i], e);
 	return rc;
 }
 

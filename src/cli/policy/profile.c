@@ -533,12 +533,11 @@ static enum code run_admit(struct cli_args *a, struct err *e)
 static enum code no_client(
     const struct ca_profile *p, const char *name, struct err *e)
 {
-	char known[CA_LIST_MAX][CA_NAME_MAX + 1], hint[NEAR_SIZE];
+	char hint[NEAR_SIZE];
 	struct near near = {.word = name};
 
-	for (size_t i = 0; i < p->clients_n && i < CA_LIST_MAX; i++)
-		if (span_copy(known[i], sizeof(known[i]), p->clients[i].name))
-			near_try(&near, known[i]);
+	for (size_t i = 0; i < p->clients_n; i++)
+		near_try_span(&near, p->clients[i].name);
 	return err_set(e, E_NOTFOUND,
 	    "profile %.*s has no client %.70s%s `" LOOK "` shows them",
 	    SPAN_ARG(p->name), name,

@@ -366,6 +366,18 @@ static enum code take(struct restoring *w, struct err *e)
 	return E_OK;
 }
 
+/* The chart's values are the configuration of a node in a cluster. */
+static void tell_defaults(const struct lost *l)
+{
+	if (!l->volume.in_cluster && !cli_flag(l->a, "--set"))
+		(void)fputs(
+		    "A backup has no node.yaml, so the new node has the "
+		    "default settings: it writes no deny rules and "
+		    "publishes nothing to Kubernetes. Give the lost "
+		    "node's settings with --set, or in node.yaml.\n",
+		    l->a->out);
+}
+
 static enum code report(const struct restoring *w, struct err *e)
 {
 	const struct lost *l = &w->lost;
@@ -380,11 +392,13 @@ static enum code report(const struct restoring *w, struct err *e)
 		(void)fputs("The backup is restored. The earlier nodes must "
 			    "never start again with their data.\n",
 		    l->a->out);
+		tell_defaults(l);
 		lost_tell_steps(l, steps);
 	} else {
 		(void)fputs(
 		    "A new node would replace all members.\n", l->a->out);
 		lost_tell_cost(l, "would be");
+		tell_defaults(l);
 		(void)fprintf(l->a->out,
 		    "Dry run. Add --yes to create the directory %s%s.\n",
 		    l->volume.dir,

@@ -245,14 +245,13 @@ static json_int_t acts_by(const struct report *r, struct span name)
 
 static json_t *operator_row(const struct report *r, const struct ca_operator *o)
 {
-	static const char *const roles[] = {
-	    "admin", "revoker", "auditor", NULL};
 	uint8_t sum[SHA256_LEN];
 
 	sha256_of(sum, o->spki);
 	return json_pack("{s:o, s:o, s:s, s:I, s:o}", "name",
 	    json_span(o->name), "roles",
-	    o->removed ? json_string("removed") : json_words(roles, o->roles),
+	    o->removed ? json_string("removed")
+		       : json_words(role_words, o->roles),
 	    "changed", output_string(last_act(r, "operator", o->name), "time"),
 	    "acts", acts_by(r, o->name), "key", json_hex(sum, sizeof(sum)));
 }

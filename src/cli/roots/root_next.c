@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "ca/apply/upgrade.h"
+#include "cli/change/precheck.h"
 #include "cli/keys/ca_key.h"
 #include "cli/roots/new_root.h"
 #include "cli/session/root_key.h"
@@ -439,6 +440,26 @@ static bool offers(const struct corporate *c, struct span cert)
 	return false;
 }
 
+static bool has_der(const struct certfile *f, struct span der)
+{
+	for (size_t i = 0; i < f->n; i++)
+		if (span_eq(f->items[i].der, der))
+			return true;
+	return false;
+}
+
+/* May one of the offered CRLs be new to the nodes? */
+static bool brings_crl(struct session *s, const struct chain_offer *o)
+{
+	struct certfile published = {0};
+	bool known = precheck_fetch_crls(s, &published, NULL) == E_OK;
+
+	for (size_t i = 0; known && i < o->crls_n; i++)
+		known = has_der(&published, o->crls[i]);
+	certfile_free(&published);
+	return !known;
+}
+
 enum code root_next_compare(struct root_next *n, const struct cli_args *a,
     struct session *s, bool *newer, struct err *e)
 {
@@ -471,9 +492,11 @@ enum code root_next_compare(struct root_next *n, const struct cli_args *a,
 	    (rc = corporate_settings(&wanted, a, e)) != E_OK)
 		return rc;
 	if (offers(&n->corporate, u->certs[0]) && corporate_same(&wanted, u)) {
-		option_warn_unused(a, "--crl",
-		    "once its chain is installed; give a newer CRL to quorate "
-		    "crl upload");
+		if (brings_crl(s, &n->corporate.offer))
+			option_warn_unused(a, "--crl",
+			    "once its chain is installed; give a newer CRL to "
+			    "quorate "
+			    "crl upload");
 		return E_OK;
 	}
 	if (b->of != CA_BUNDLE_NEXT)

@@ -106,6 +106,12 @@ static json_t *held_of(const json_t *status)
 	return json_object_get(json_object_get(status, "deny_rules"), "held");
 }
 
+static json_t *after_lift_of(const json_t *status)
+{
+	return json_object_get(
+	    json_object_get(status, "deny_rules"), "after_lift");
+}
+
 /* Release 1.2 has the rules only in each policy, and earlier ones have none. */
 static void gather_held(json_t *status)
 {
@@ -137,6 +143,8 @@ static void add_held(json_t *status, json_t *other)
 	size_t i;
 
 	gather_held(other);
+	(void)json_object_set(json_object_get(status, "deny_rules"),
+	    "after_lift", after_lift_of(other));
 	json_array_foreach(held_of(other), i, row)
 	{
 		if (output_find(held_of(status), "rule",
@@ -214,35 +222,62 @@ enum code others_add(
 
 /* ---- Deny rules ---- */
 
-enum code others_held_rules(
-    struct session *s, const char *rule, json_t **out, struct err *e)
+static enum code ask_about(
+    struct session *s, const char *rule, json_t **status, struct err *e)
 {
 	struct buf path = {0};
-	json_t *status = NULL;
 	enum code rc;
 
+	*status = NULL;
 	buf_printf(&path, "/v1/status?consistency=%s", session_consistency(s));
 	if (rule != NULL)
 		url_query_add(&path, "deny_rule", span_str(rule));
 	(void)buf_add_u8(&path, 0);
 	if ((rc = buf_check(&path, e)) == E_OK &&
-	    (rc = session_get(s, (const char *)path.p, &status, e)) == E_OK)
-		rc = others_add(s, status, (const char *)path.p, e);
-	*out = held_of(status);
+	    (rc = session_get(s, (const char *)path.p, status, e)) == E_OK)
+		rc = others_add(s, *status, (const char *)path.p, e);
 	buf_free(&path);
 	return rc;
 }
 
-static void tell_held(FILE *f, const json_t *row)
+enum code others_held_rules(
+    struct session *s, const char *rule, json_t **out, struct err *e)
 {
-	const char *issuer = output_string(row, "removed_issuer");
-	char until[MINUTE_SIZE], id[LOOK_HASH_LEN + 1];
+	json_t *status;
+	enum code rc = ask_about(s, rule, &status, e);
+
+	*out = held_of(status);
+	return rc;
+}
+
+static void tell_cause(FILE *f, const json_t *row)
+{
+	char until[MINUTE_SIZE];
 
 	if (minute_text(until, output_string(row, "until"))[0] != '\0')
 		(void)fprintf(f, " until %s at the latest", until);
 	(void)fputs(", because ", f);
 	output_text(f, output_string(row, "why"));
 	(void)fputs(".\n", f);
+}
+
+void others_tell_after_lift(FILE *f, struct session *s, const char *rule)
+{
+	json_t *status;
+
+	if (ask_about(s, rule, &status, NULL) != E_OK ||
+	    after_lift_of(status) == NULL)
+		return;
+	(void)fputs("Proxies would still refuse it by its deny rule", f);
+	tell_cause(f, after_lift_of(status));
+}
+
+static void tell_held(FILE *f, const json_t *row)
+{
+	const char *issuer = output_string(row, "removed_issuer");
+	char id[LOOK_HASH_LEN + 1];
+
+	tell_cause(f, row);
 	if (issuer[0] == '\0')
 		return;
 	(void)snprintf(id, sizeof(id), "%s", issuer);

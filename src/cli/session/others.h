@@ -22,5 +22,7 @@ enum code others_held_rules(struct session *s, const char *rule, json_t **out,
 void others_print_held(FILE *f, const json_t *rows);
 /* For an error of others_held_rules(). */
 void others_tell_unknown(FILE *f, struct err *why);
+/* Says so if that rule would outlast the lift of its block. */
+void others_tell_after_lift(FILE *f, struct session *s, const char *rule);
 
 #endif

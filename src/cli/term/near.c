@@ -4,8 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define WORD_MAX 60
-
 static size_t least(size_t a, size_t b)
 {
 	return a < b ? a : b;
@@ -15,9 +13,9 @@ static size_t least(size_t a, size_t b)
  * of the first i letters of a from the first k of b. */
 size_t near_letters(const char *a, const char *b)
 {
-	size_t n = strlen(a), m = strlen(b), row[3][WORD_MAX + 1];
+	size_t n = strlen(a), m = strlen(b), row[3][NEAR_WORD_MAX + 1];
 
-	if (n > WORD_MAX || m > WORD_MAX)
+	if (n > NEAR_WORD_MAX || m > NEAR_WORD_MAX)
 		return SIZE_MAX;
 	for (size_t i = 0; i <= n; i++) {
 		size_t *now = row[i % 3], *last = row[(i + 2) % 3];
@@ -51,6 +49,17 @@ void near_try(struct near *n, const char *one)
 		return;
 	n->best = one;
 	n->off = off;
+}
+
+void near_try_span(struct near *n, struct span one)
+{
+	char text[sizeof(n->copy)];
+
+	if (!span_copy(text, sizeof(text), one))
+		return;
+	near_try(n, text);
+	if (n->best == text)
+		n->best = memcpy(n->copy, text, sizeof(text));
 }
 
 const char *near_hint(const struct near *n, char out[NEAR_SIZE])

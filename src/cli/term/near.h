@@ -4,13 +4,19 @@
 
 #include <stddef.h>
 
+#include "base/buf.h"
+
+#define NEAR_WORD_MAX 60
+
 /* Begin with the word, then try each that there is. */
 struct near {
 	const char *word;
 	const char *best; /* borrowed; NULL: none is like it */
 	size_t off;       /* by so many letters */
+	char copy[NEAR_WORD_MAX + 1]; /* for a best that was a span */
 };
 void near_try(struct near *n, const char *one);
+void near_try_span(struct near *n, struct span one);
 
 /* Letters left out, added, exchanged, or swapped with the next: so many make
  * one word of the other.  Words of more than 60 are far from any. */

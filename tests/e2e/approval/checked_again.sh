@@ -80,6 +80,12 @@ must "another waits" asks shared.pem issuer share --rotate "${phrase[@]}"
 must "a node gets a new name" approved member set-address west --api-address "${ADDR[west]}" --api-address west.example.com
 all_refuse "a shared issuer that could sign for that name" 'other extensions or name constraints' shared.pem
 
+must "another CA, which may not sign for example.info" corp_new foreign 'ext=nameConstraints=critical,excluded;DNS:example.info'
+{ corp_chain foreign && corp_crls foreign; } >foreign.pem
+must "its import, with a cross-certificate, waits" asks import.pem root import foreign.pem --ca-key corp/foreign/key.pem "${phrase[@]}"
+must "a profile for that domain comes first" approved profile set info --account shop/info --dns shop.example.info
+all_refuse "a cross-certificate that the profile does not fit" 'shop\.example\.info' import.pem
+
 # ---- Operators and clusters ----
 
 must "an operator comes" approved operator add carol --new carol --role revoker

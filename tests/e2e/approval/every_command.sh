@@ -11,6 +11,8 @@ set -u
 . "$ROOT/tests/corporate.sh"
 # shellcheck source=tests/approval.sh
 . "$ROOT/tests/approval.sh"
+# shellcheck source=tests/transcripts.sh
+. "$ROOT/tests/transcripts.sh"
 world_new
 cd "$T" || exit 1
 phrase=(--passphrase-file "$T/passphrase")
@@ -32,6 +34,8 @@ takes() { # what the last steps print, then the command
 	[[ $2 == @(revoke|apply) ]] || words+=" $3"
 	tried[$words]=1
 	expect 0 "${*:2}" "$1" approved "${@:2}"
+	{ echo "\$ quorate ${*:2}" && sed -n '/^admin asks/,/^Your signature was added/p' steps | sed '$d'; } | masked |
+		sed -E 's/RS256:[^.]+/RS256:KID/; s/ci \([0-9a-f]+\)/ci (ID)/; s/in 2[34] hours/in DURATION/' >>reviews
 }
 shows() { # jq-expression command...
 	q "${@:2}" -o json | holds "$1"
@@ -133,6 +137,9 @@ takes '^Imported 1 certificate' cert import foreign/cert.pem
 
 takes "$APPLIED" issuer rotate "${phrase[@]}"
 takes 'The shared issuer is ready' issuer share "${phrase[@]}"
+must "a CA for istiod waits" asks delegate.pem issuer delegate --kube-context east "${phrase[@]}"
+must "issuers get an extension" approved policy set --issuer-aia-url http://pki.example.com/ca.der
+expect 0 "that CA is checked again" 'submit would refuse this now: .*other extensions' as_bob sign delegate.pem
 takes 'has a subordinate CA' issuer delegate --kube-context east "${phrase[@]}"
 check "istiod has its Secret" file_holds secrets/cacerts '.stringData["ca-cert.pem"]'
 takes "$APPLIED" issuer revoke east.istiod "${phrase[@]}"
@@ -165,6 +172,7 @@ takes 'is removed and no longer votes' member remove south
 
 # ---- The table ----
 
+check "the signer was told what each command does" matches_file reviews signer-reviews
 for words in "${SIGN_NOTHING[@]}"; do tried[$words]=1; done
 for words in "${!ELSEWHERE[@]}"; do
 	check "${ELSEWHERE[$words]} runs $words" grep -q "$words" "$ROOT/tests/e2e/${ELSEWHERE[$words]}"

@@ -86,7 +86,10 @@ node_start primary
 must "and issues" node_wait primary
 must "shop/safe is revoked" q revoke shop/safe
 must "and denied" wait_for 20 denies safe
-must "both sign its lift" asks_and_signs lift.pem revoke shop/safe --lift
+OUTLASTS='^Proxies would still refuse it by its deny rule until .* the removed node 2'
+lift_warns() { asks lift.pem revoke shop/safe --lift && grep "$OUTLASTS" asked; }
+check "whoever asks for its lift learns that the rule stays" wait_for 20 lift_warns
+expect 0 "and so does the signer" "$OUTLASTS" as_bob sign lift.pem --yes
 transcript lift-held 0 submit lift.pem
 check "the verdict names it" wait_for 20 verdict_is degraded 'still refuse shop/safe'
 transcript_soon status-held 0 status
@@ -102,7 +105,7 @@ check "which changes nothing" json_of 'all(.issuers[]; .state != "revoked")' iss
 must "the issuer's revocation is requested" asks issuer.pem issuer revoke remote "${phrase[@]}"
 check "the requester is told whom it cuts off" grep '3 valid certificates would stop working: shop/api and shop/till' asked
 transcript sign-issuer-revoke 0 sign issuer.pem --identity bob --yes
-must "it is submitted" q submit issuer.pem
+expect 0 "the submitter is told too" '^3 valid certificates would stop working' q submit issuer.pem
 must "the held rule goes" wait_for 20 json_of '.deny_rules.held == []' status
 transcript_soon status-cut-off 0 status
 check "it lists the pods to restart" grep -E '^remote +shop/till +till-1' shown
@@ -124,7 +127,7 @@ check "a typo, before it is signed" reviews 'Did you mean shop/till' revoke shop
 check "that a serial's renewals go with it" reviews 'all its renewals would stop working: shop/api' revoke "$(serial api-3)"
 check "that a namespace is not blocked" reviews 'This does not block new certificates' revoke --namespace shop
 check "whom a block's deny rule stops" reviews 'Where deny rules are on, 3 valid' revoke --namespace shop --block-only
-check "what --force overrides" reviews 'it has --force, which overrides this: .*administrators' operator remove bob --force
+check "what --force overrides" reviews 'it is forced, which overrides this: .*administrators' operator remove bob --force
 check "the requester's warning" reviews 'takes "all" as a name' cluster set remote --namespaces all
 expect 0 "the requester is not asked to sign again" 'would add nothing' q sign other.pem
 must "a namespace is blocked" approved revoke --namespace shop --block-only

@@ -89,7 +89,7 @@ refused "an unknown critical extension" 'unknown critical extension 1.2.3.5' iss
 	ext=1.2.3.5=critical,ASN1:NULL
 refused "what only Envoy rejects" 'crlDistributionPoints, which Envoy rejects.*with --anchor own' issuing \
 	ext=crlDistributionPoints=critical,URI:http://127.0.0.1/crl
-refused "expired" 'Mesh CA.* expired on' issuing from=-40 days=30
+refused "expired" 'Mesh CA.* expired at' issuing from=-40 days=30
 refused "not yet valid" 'is not valid before' issuing from=2
 refused "SHA-1" 'weak digest SHA1' issuing md=sha1
 refused "RSA-1024 above" 'weak CA.* has a weak or unsupported key' weak

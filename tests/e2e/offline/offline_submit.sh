@@ -72,6 +72,7 @@ same "the log has a certificate and its renewal" 2 "$(logged cart)"
 same "the journal is unchanged" "$before" "$(sha256sum <west/node/journal.bin)"
 expect 0 "a second run logs nothing" 'logged: 0.*in the log: 4' submit copy.bin
 expect 0 "it names the revocation" 'shop.*till' submit copy.bin
+expect 0 "and the command that repeats it" '^    quorate revoke shop/till$' submit copy.bin
 same "the log has each once" 2 "$(logged cart)"
 expect 1 "damage is reported" 'journal is damaged' submit damaged.bin
 must "the log is saved" q snapshot save log.snapshot

@@ -29,6 +29,9 @@
 #define HELD                                                                   \
 	"'deny_rules':{'held':[{'rule':'td/ns/shop/sa/*','why':'w',"           \
 	"'removed_issuer':'0123456789abcdef'}]}"
+#define UNRENEWED(cause)                                                       \
+	"'unrenewed':[{'cluster':'west','workloads':['a/b'],'cause':'" cause   \
+	"'}]"
 
 static const struct {
 	const char *change, *state, *summary, *next;
@@ -80,6 +83,17 @@ static const struct {
 	"issuer revoke 0123456789ab --dry-run"},
     {HELD ",'cut_off':{'workloads':3,'first':'shop/api'}", "degraded",
 	"pods of shop/api and 2 more workloads", "Restart"},
+    {"'cut_off':{'workloads':1,'first':'shop/api','lack_root':true}",
+	"degraded", "shop/api may lack the new root", "Restart"},
+    {UNRENEWED("no-keys"), "degraded", "a/b in cluster west cannot renew",
+	"cluster set-jwks west --jwks FILE"},
+    {UNRENEWED("namespaces") ",'alarms':['a'],'advice':[" ALARM("unlisted") "]",
+	"degraded", "of unlisted", "Fix unlisted."},
+    {"'members':[" SELF
+     "," PEER("'reachable':true") ",{'id':3,'cluster':'south','state':'voter','"
+				  "reachable':true,'issuing_why':'w'}]",
+	"degraded", "are not issuing certificates; node 3 says: w",
+	"issuer rotate"},
 };
 
 static json_t *parse(const char *members)

@@ -34,11 +34,15 @@ static void check_workload(struct exam *x, const json_t *workload)
 	const char *obstacle = mesh_restart_obstacle(workload);
 	const json_t *row;
 	size_t i, n = 0;
+	bool lack_root = true;
 	struct buf b = {0};
 
 	json_array_foreach(x->f->stranded, i, row)
 	{
-		n += is_here(x, row) && runs_pod(workload, row);
+		if (!is_here(x, row) || !runs_pod(workload, row))
+			continue;
+		n++;
+		lack_root &= json_is_true(json_object_get(row, "lacks_root"));
 	}
 	if (n == 0)
 		return;
@@ -48,8 +52,11 @@ static void check_workload(struct exam *x, const json_t *workload)
 		mesh_command(&b, "# %q in %q: %s", name, ns, obstacle);
 	findings_command(x->r,
 	    findings_find(x->r, NULL, &revoked,
-		"Proxies refuse %zu pod%s of %s in namespace %s, whose "
-		"certificate is of a revoked issuer or a dropped root.",
+		lack_root
+		    ? "%zu pod%s of %s in namespace %s may lack the active "
+		      "root, and then cannot verify newer certificates."
+		    : "Proxies refuse %zu pod%s of %s in namespace %s, whose "
+		      "certificate is of a revoked issuer or a dropped root.",
 		n, n == 1 ? "" : "s", name, ns),
 	    &b);
 }

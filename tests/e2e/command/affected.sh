@@ -1,0 +1,111 @@
+#!/bin/bash
+# After a change that hurts workloads with valid certificates, `status` names them until the harm
+# has ended: a cluster that gets them no new ones, and a root rotation that was forced.
+# shellcheck disable=SC2317 # functions that check and wait_for call
+set -u
+# shellcheck source=tests/lib.sh
+. "$(dirname "$0")/../../lib.sh"
+# shellcheck source=tests/corporate.sh
+. "$ROOT/tests/corporate.sh"
+# shellcheck source=tests/outage.sh
+. "$ROOT/tests/outage.sh"
+# shellcheck source=tests/transcripts.sh
+. "$ROOT/tests/transcripts.sh"
+TRUST_DOMAIN=corp.example
+world_new
+cd "$T" || exit 1
+phrase=(--passphrase-file passphrase)
+
+pod() { # cluster namespace account pod [option of the token...]
+	request "$T/$4" "$(token "$1" "$2" "$3" --pod "$4" --pod-uid "uid-$4" "${@:5}")" --server "$(at east)"
+}
+
+verdict_is() { # state [pattern of the summary]
+	q status -o json | holds --arg like "${2-}" ".health | ., (.state == \"$1\" and (.summary | test(\$like)))"
+}
+
+doubts_tokens() { # true|false
+	json_of "any(.warnings[]; test(\"no pod of cluster east has got a certificate since\")) == $1" status
+}
+
+must "a corporate CA" corp_new corp
+must "a trust domain under it" corp_domain_new east corp
+must "west joins" node_join west
+for n in east west; do must "$n's tokens are taken" cluster_keys $n; done
+must "east has a shop" wait_for 20 pod east shop cart cart-1
+must "and a ledger" pod east pay ledger ledger-1
+must "west has a till" pod west shop till till-1
+check "all is well" wait_for 20 verdict_is healthy
+check "and the first signing keys raise no doubt" doubts_tokens false
+
+# ---- Clusters ----
+
+must "east keeps one namespace" q_all cluster set east --namespaces shop
+transcript_soon status-unrenewed 0 status
+check "the workload is listed" grep -E '^east +namespaces .* pay/ledger$' shown
+must "east restarts" eval 'node_stop east && node_start east && node_wait east'
+check "a restarted node still knows of the change" wait_for 20 verdict_is degraded pay/ledger
+must "the namespace is allowed again" q_all cluster set east --namespaces shop,pay
+check "that ends it" wait_for 20 verdict_is healthy
+
+must "east gets another audience" q_all cluster set east --audience other
+check "status asks for a pod's restart" doubts_tokens true
+must "a pod has such a token" pod east shop cart cart-2 --aud other
+check "which ends the doubt" wait_for 20 doubts_tokens false
+
+cat >both.yaml <<END
+clusters:
+  east: {namespaces: [shop]}
+  west: {audience: [other]}
+END
+q apply -f both.yaml >applied 2>&1
+check "a change of two clusters has the effect of the first" grep 'could no longer be renewed: pay/ledger\.' applied
+check "and that of the second" grep 'this change may refuse: shop/till\.' applied
+must "the ledger is revoked" q_all revoke pay/ledger
+check "nobody needs a revoked certificate renewed" wait_for 20 verdict_is healthy
+
+must "west's own node is to review its tokens" q_all cluster set west --token-check review
+must "that node is removed" q member remove west --force
+must "and stops" node_stop west
+check "its cluster's pods are named" wait_for 20 json_of '.unrenewed | map([.cause, .workloads]) == [["no-node", ["shop/till"]]]' status
+must "the cluster is removed too" q cluster remove west
+check "that is the cause now" json_of '.unrenewed[0].cause == "removed"' status
+
+# ---- Targets that match nothing ----
+
+expect 4 "a pod's name leads to its UID" "^No unexpired .* not its UID. Did you mean --pod uid-cart-2" q revoke --pod cart-2
+expect 1 "a mistyped holder" 'no issuing node: did you mean east' q issuer share --holders eats "${phrase[@]}"
+must "a backup" q snapshot save backup
+expect 0 "a mistyped cluster in a restore" 'in the backup: there is no cluster eats: did you mean east' \
+	q snapshot restore backup --data next --cluster eats --listen "${ADDR[west]}" "${phrase[@]}"
+must "a workload and its cluster are blocked" eval 'q revoke shop/none; q revoke --cluster east --block-only'
+expect 0 "a lift under that block says so" 'gets no certificates in cluster east, because that cluster is blocked too' q revoke shop/none --lift
+must "the cluster's block is lifted" q revoke --cluster east --lift
+
+# ---- A forced rotation to another corporate root ----
+
+must "another corporate CA" corp_new other
+must "it certifies the next root" eval 'q root rotate --subject "CN=Mesh CA G2" --csr next.csr "${phrase[@]}" && corp_answer other next'
+first=(root rotate --chain next-chain.pem --crl next-crls.pem "${phrase[@]}")
+must "step 1" q "${first[@]}"
+q "${first[@]}" 2>repeated
+check "its repeat says only when to go on" grep '^quorate: every node publishes the roots' <(head -n 1 repeated)
+expect 0 "a forced step 2 says whom it hurts" 'before they could get the new root: shop/cart and shop/till' \
+	q root rotate --force "${phrase[@]}"
+transcript_soon status-lacks-root 0 status
+must "one pod renews" wait_for 20 pod east shop cart cart-2 --aud other
+check "the others are still listed" json_of '[.cut_off.pods[].pod] | sort == ["cart-1", "till-1"]' status
+expect 0 "their certificates are valid" '^Certificate [0-9a-f]+ of shop/cart is valid until' on_terminal cert show "$(serial cart-1)"
+must "step 3 is forced too" q root rotate --force "${phrase[@]}"
+check "now they are refused" wait_for 20 verdict_is degraded 'no longer trusted'
+expect 0 "and cert show says so" 'is no longer trusted, because its root was removed' on_terminal cert show "$(serial cart-1)"
+
+# ---- More certificates than status reads ----
+
+must "no quota stops a flood" q policy set --quota-identity 0 --quota-cluster 0
+must "a flood" quorate-load --server "${ADDR[east]}:8443" --root admin/root.pem --count 20100 \
+	--token "$(token east shop flood --aud other)"
+expect 0 "status says what it has not read" 'ALARM .*not known which pods .* only the newest 20000' q status
+expect 0 "an issuer's cost is still counted" '^At least [0-9]+ valid certificates would stop working: shop/flood' q issuer revoke east --dry-run
+expect 4 "and a typo still finds its workload" 'Did you mean shop/flood' q revoke shop/flodo
+finish
