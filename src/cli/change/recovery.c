@@ -4,9 +4,11 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/text.h"
 #include "ca/apply/custody.h"
 #include "cli/session/audit.h"
 #include "cli/change/revoked_file.h"
+#include "cli/term/look.h"
 #include "json/join_request.h"
 
 #define NONCE_CONTEXT "quorate recovery v1" /* with its NUL */
@@ -52,7 +54,8 @@ enum code recovery_read(struct recovery *r, const struct session *s,
 	    .node = output_number(facts, "node"),
 	    .last_index = output_number(facts, "last_index"),
 	    .last_time_ms = output_number(facts, "last_time_ms"),
-	    .undone = json_array()};
+	    .undone = json_array(),
+	    .certified = json_incref(json_object_get(facts, "certified"))};
 	if ((rc = ca_replay_open(&r->trust, pki_ca_crypto(), e)) != E_OK ||
 	    (rc = json_trust_take(r->trust, logged, e)) != E_OK ||
 	    (rc = ca_replay_view(r->trust, &r->view, e)) != E_OK)
@@ -81,6 +84,7 @@ void recovery_free(struct recovery *r)
 {
 	ca_replay_close(r->trust);
 	json_decref(r->undone);
+	json_decref(r->certified);
 	*r = (struct recovery){0};
 }
 
@@ -408,6 +412,7 @@ enum code recovery_block(struct buf *out, const struct recovery *r,
 	o = statement(r);
 	json_set(o, "last_time_ms", json_u64(r->last_time_ms));
 	json_set(o, "trust", list);
+	(void)json_object_set(o, "certified", r->certified);
 	text = json_failed(o) ? NULL : json_dumps(o, JSON_COMPACT);
 	rc = text != NULL && buf_add_str(out, text) ? E_OK : err_nomem(e);
 	free(text);
@@ -510,6 +515,48 @@ static void print_shared(FILE *f, const struct recovery *r,
 	(void)fprintf(f, "The key of shared issuer %.12s %s.\n", key_id, fate);
 }
 
+/* The log lacks what those nodes issued after it ends. */
+void recovery_print_revoked(FILE *f, const struct recovery *r)
+{
+	char key_id[2 * CA_KEY_ID_LEN + 1];
+	json_t *workloads = json_object(), *of, *value;
+	struct buf names = {0};
+	uint64_t n = 0;
+	const char *id;
+
+	for (size_t i = 0; i < r->view->issuers_n; i++) {
+		const struct ca_issuer *is = &r->view->issuers[i];
+
+		hex_encode(key_id, is->key_id, CA_KEY_ID_LEN);
+		if (!recovery_loses(r, is) || is->state == CA_ISSUER_REVOKED)
+			continue;
+		of = json_object_get(r->certified, key_id);
+		n += output_number(of, "certificates");
+		(void)json_object_update(
+		    workloads, json_object_get(of, "workloads"));
+	}
+	json_object_foreach(workloads, id, value)
+	{
+		json_t *name = json_string(id);
+
+		buf_add_str(&names, names.len > 0 ? ", " : "");
+		look_add(&names, name, AS_NAME);
+		json_decref(name);
+	}
+	(void)fputs(
+	    "The removed nodes' issuers are revoked: proxies will refuse "
+	    "all their certificates, so restart the workloads that have one.\n",
+	    f);
+	if (names.len > 0)
+		(void)fprintf(f,
+		    "At least %llu valid certificate%s would stop working, "
+		    "among "
+		    "them those of %.*s.\n",
+		    (unsigned long long)n, n == 1 ? "" : "s", SPAN_ARG(names));
+	buf_free(&names);
+	json_decref(workloads);
+}
+
 void recovery_print_request(FILE *f, const char *requester,
     const struct recovery *r, const struct session *s,
     const struct ca_envelope *env)
@@ -524,7 +571,7 @@ void recovery_print_request(FILE *f, const char *requester,
 	recovery_print_node(f, staying(r, env));
 	(void)fputs(", which becomes the only member.\n", f);
 	if (env->commands[0].kind == CA_ADMIN_REVOKE_ISSUER)
-		(void)fputs(RECOVERY_REVOKES, f);
+		recovery_print_revoked(f, r);
 	print_removed(f, r, env);
 	(void)fputc('\n', f);
 	recovery_print_lost(f, r, s);

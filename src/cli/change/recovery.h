@@ -18,10 +18,11 @@ struct recovery {
 	 * SESSION_TRUST; or 0. */
 	json_t *undone;
 	uint64_t trust_lost;
+	json_t *certified; /* as certified_json(); no signature covers it */
 };
 
-/* facts: {node, last_index, last_time_ms, trust}.  The trust entries must
- * follow from the session's root. */
+/* facts: {node, last_index, last_time_ms, trust, certified}.  The trust entries
+ * must follow from the session's root. */
 enum code recovery_read(struct recovery *r, const struct session *s,
     const json_t *facts, bool restores, struct err *e) MUST_CHECK;
 /* Saves the undone revocations of issuers in the operator directory.  False,
@@ -49,10 +50,8 @@ enum code recovery_check_cluster(
 /* Sets may_issue_until and needs_force, for `recover --alone`. */
 void recovery_risks_json(json_t *o, const struct recovery *r);
 
-#define RECOVERY_REVOKES                                                       \
-	"The removed nodes' issuers are revoked: proxies will refuse all "     \
-	"their "                                                               \
-	"certificates, so restart the workloads that have one.\n"
+/* For a recovery that revokes the issuers that it loses. */
+void recovery_print_revoked(FILE *f, const struct recovery *r);
 
 /* "node 2 of cluster west at ADDRESS" */
 void recovery_print_node(FILE *f, const struct ca_node *n);

@@ -86,7 +86,7 @@ static enum code report(const struct lost *l, const struct ca_node *self,
 	if (l->a->form == FORM_JSON)
 		return output_json(l->a->out, found, e);
 	if (l->issuers_revoked > 0 && cli_value(l->a, "--approval") != NULL)
-		fputs(RECOVERY_REVOKES, output_later(l->a->out));
+		recovery_print_revoked(output_later(l->a->out), &l->recovery);
 	if (!yes) {
 		fprintf(l->a->out,
 		    "Node %llu (%.*s) would become the only voter.\n",

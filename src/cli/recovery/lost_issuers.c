@@ -31,15 +31,15 @@ void lost_issuers_tell(const struct lost *l)
 {
 	if (count_due(l) == 0 || cli_value(l->a, "--approval") != NULL)
 		return;
-	(void)fputs(
-	    cli_flag(l->a, REVOKE_ISSUERS)
-		? RECOVERY_REVOKES
-		: "The removed nodes' issuers stay trusted, and nobody can add "
-		  "to their CRLs. To revoke them with all their certificates "
-		  "in "
-		  "this recovery, add " REVOKE_ISSUERS
-		  ", which needs the root key.\n",
-	    output_later(l->a->out));
+	if (cli_flag(l->a, REVOKE_ISSUERS))
+		recovery_print_revoked(output_later(l->a->out), &l->recovery);
+	else
+		(void)fputs(
+		    "The removed nodes' issuers stay trusted, and nobody can "
+		    "add to their CRLs. To revoke them with all their "
+		    "certificates in this recovery, add " REVOKE_ISSUERS
+		    ", which needs the root key.\n",
+		    output_later(l->a->out));
 }
 
 static enum code check_possible(const struct lost *l, struct err *e)

@@ -3,8 +3,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "ca/apply/shared.h"
 #include "datadir/internal.h"
+#include "datadir/recovery/certified.h"
 
 #define BATCH_BYTES (1024 * 1024)
 
@@ -47,7 +49,7 @@ struct looking {
 	struct ca_result result;
 	struct ca_view *view;
 	uint64_t time_ms;
-	json_t **trust; /* NULL: not wanted */
+	json_t *facts; /* gets trust and certified; NULL: not wanted */
 };
 
 static enum code apply_raw(
@@ -146,6 +148,21 @@ static enum code apply_tail(struct looking *l, struct err *e)
 	return rc;
 }
 
+/* A damaged record must not stand in the way of a recovery. */
+static enum code add_facts(const struct looking *l, struct err *e)
+{
+	json_t *trust, *certified;
+	enum code rc = json_trust(l->ca, 0, SIZE_MAX, &trust, e);
+
+	if (rc != E_OK)
+		return rc;
+	json_set(l->facts, "trust", trust);
+	if (certified_json(l->ca, clock_unix_ms(), &certified, NULL) == E_OK)
+		json_set(l->facts, "certified", json_incref(certified));
+	json_decref(certified);
+	return E_OK;
+}
+
 /* In a transaction that is taken back: the node itself applies its log. */
 static enum code look(void *arg, struct err *e)
 {
@@ -160,16 +177,16 @@ static enum code look(void *arg, struct err *e)
 		l->time_ms = ca_time_ms(l->ca);
 		rc = ca_view_load(l->ca, &l->view, e);
 	}
-	if (rc == E_OK && l->trust != NULL)
-		rc = json_trust(l->ca, 0, SIZE_MAX, l->trust, e);
+	if (rc == E_OK && l->facts != NULL)
+		rc = add_facts(l, e);
 	ca_close(l->ca);
 	return rc;
 }
 
-/* Fails with the reason if any of the tail would be refused.  view and trust
+/* Fails with the reason if any of the tail would be refused.  view and facts
  * may be NULL. */
 static enum code try_tail(
-    struct offline *o, struct ca_view **view, json_t **trust, struct err *e)
+    struct offline *o, struct ca_view **view, json_t *facts, struct err *e)
 {
 	struct looking *l = calloc(1, sizeof(*l));
 	enum code rc;
@@ -178,7 +195,7 @@ static enum code try_tail(
 		return err_nomem(e);
 	l->o = o;
 	l->tail = &o->tail;
-	l->trust = trust;
+	l->facts = facts;
 	rc = store_state_try(o->store, look, l, e);
 	o->tail.time_ms = l->time_ms;
 	if (rc == E_OK && view != NULL)
@@ -220,16 +237,18 @@ static json_t *recovery_copies(const struct ca_view *v)
 enum code offline_describe(
     struct offline *o, struct ca_view **view, json_t **facts, struct err *e)
 {
-	json_t *trust = NULL;
-	enum code rc = try_tail(o, view, &trust, e);
+	json_t *found = json_object();
+	enum code rc =
+	    found != NULL ? try_tail(o, view, found, e) : err_nomem(e);
 
-	if (rc != E_OK)
+	if (rc != E_OK) {
+		json_decref(found);
 		return rc;
-	*facts = json_object();
+	}
+	*facts = found;
 	json_set(*facts, "node", json_u64(o->id.node_id));
 	json_set(*facts, "last_index", json_u64(store_last_index(o->store)));
 	json_set(*facts, "last_time_ms", json_u64(o->tail.time_ms));
-	json_set(*facts, "trust", trust);
 	json_set(*facts, "holds", held_keys(*view, o->id.node_id));
 	json_set(*facts, "copies", recovery_copies(*view));
 	return json_failed(*facts) ? err_nomem(e) : E_OK;

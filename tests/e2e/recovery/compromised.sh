@@ -41,6 +41,9 @@ must "both nodes may issue offline" windows_open remote
 must "the primary's node certifies its own workload" certifies primary safe primary
 must "and one of the remote" certifies primary guest remote
 
+must "the remote's node certifies one too" certifies remote till remote
+must "and the primary has logged that" wait_for 20 q cert show "$(serial till)" --server "$(at primary)"
+
 must "the trusted node stops" node_stop primary
 expect 1 "the recovery writes a request" 'approval required' runbook 'issuers --yes$'
 transcript sign-recover-compromised 0 sign order-*.pem --identity bob
@@ -51,6 +54,7 @@ must "the trusted node has a quorum" wait_for 30 is_merged primary
 must "the compromised one still signs" wait_for 20 certifies remote forged primary
 check "proxies refuse what it signs" is_refused forged
 check "and accept the primary's workloads" corporate_verify safe primary
+must "the pod that was cut off renews" wait_for 20 certifies primary till remote
 must "the trusted node notices the other" wait_for 20 alarms primary 'removed'
 transcript_soon status-compromised-removed 0 status
 

@@ -1,0 +1,16 @@
+/* certified.h -- Which workloads have valid certificates of each issuer, for a
+ * command that has a stopped node's log and cannot ask a running one. */
+#ifndef QUORATE_DATADIR_RECOVERY_CERTIFIED_H
+#define QUORATE_DATADIR_RECOVERY_CERTIFIED_H
+
+#include "json/json.h"
+
+#define CERTIFIED_READ_MAX 20000 /* records, the newest first */
+#define CERTIFIED_NAMED_MAX 10   /* workloads of each issuer */
+
+/* Sets *out to {KEY-ID: {certificates: N, workloads: {SPIFFE-ID: true}}}.
+ * Free it also after an error. */
+enum code certified_json(const struct ca *ca, uint64_t now_ms, json_t **out,
+    struct err *e) MUST_CHECK;
+
+#endif
