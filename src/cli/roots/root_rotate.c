@@ -9,6 +9,7 @@
 #include "cli/keys/ca_key.h"
 #include "cli/cmd/issuer_end.h"
 #include "cli/certs/cutoff.h"
+#include "cli/keys/key_uri.h"
 #include "cli/roots/root_next.h"
 #include "cli/roots/rotation.h"
 #include "cli/issuers/shared_cert.h"
@@ -441,6 +442,11 @@ static enum code say(
 	if (step == 3 && r->gate.force)
 		fputs("quorate status lists the pods that must restart.\n",
 		    r->a->out);
+	if (step == 3 && r->gate.force && ca_upstream_anchors(u))
+		fputs("If the previous key is compromised, have the corporate "
+		      "CA revoke its certificate. Until then, peers that check "
+		      "no CRLs trust it.\n",
+		    r->a->out);
 	corporate_print(r->a->out, u);
 	if (step == 2 || (step == 3 && !has_new_backup(r->s)))
 		fputs("The new root's key cannot restore earlier backups.\n"
@@ -452,6 +458,16 @@ static enum code say(
 	fprintf(
 	    r->a->out, "The next step is due %s: quorate root rotate\n", when);
 	return E_OK;
+}
+
+static bool only_names_key(const char *key_dir)
+{
+	struct buf file = {0};
+	bool names = datadir_get(key_dir, LAST_KEY, &file, NULL) == E_OK &&
+		     key_uri_is(buf_span(&file));
+
+	pki_wipe(&file);
+	return names;
 }
 
 /* Last goes the key: while it is there, nobody has heard that all is done. */
@@ -466,6 +482,10 @@ static enum code finish(struct rotation *r, struct err *e)
 		    "The previous root's key is not in %s. Delete " LAST_KEY
 		    " wherever it is kept.\n",
 		    r->s->key_dir);
+	else if (rc == E_OK && only_names_key(r->s->key_dir))
+		fputs("The previous root's key is still in its HSM or KMS. "
+		      "Delete it there.\n",
+		    r->a->err);
 	return rc == E_OK ? datadir_drop(r->s->key_dir, LAST_KEY, e) : rc;
 }
 

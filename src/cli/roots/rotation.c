@@ -240,6 +240,6 @@ void rotation_warn_backups(FILE *f, const struct ca_view *v)
 	else
 		(void)fprintf(f,
 		    "Backups from before step 2 (%s) need the previous root's "
-		    "key, which step 3 deletes.\n",
+		    "key, whose file step 3 deletes.\n",
 		    time_said(when, other->changed_ms / 1000));
 }

@@ -57,9 +57,10 @@ expect 1 "which is not taken in place of a token's" 'not the one given with --op
 	q operator add dave --new "$T/dave" --operator-key 'pkcs11:token=ops;object=dave'
 
 for step in 1 2 3; do
-	expect 0 "step $step to the next root, which is there, too" "Step $step of 3" \
-		q root rotate --root-key 'pkcs11:token=ops;object=next' --force
+	q root rotate --root-key 'pkcs11:token=ops;object=next' --force >"$T/step" 2>&1
+	same "step $step to the next root, which is there, too" "0 1" "$? $(grep -c "Step $step of 3" "$T/step")"
 done
+check "the previous key is left to be deleted there" grep 'still in its HSM' "$T/step"
 
 export QUORATE_PIN_FILE=$T/wrong.pin
 expect 1 "a wrong PIN opens nothing" 'HSM "ops": cannot log in with the PIN: .*incorrect' q status
