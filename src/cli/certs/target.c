@@ -4,12 +4,15 @@
 
 #include "base/text.h"
 #include "ca/model/names.h"
+#include "ca/model/scopes.h"
 #include "cli/certs/cutoff.h"
 #include "cli/term/look.h"
 #include "cli/term/near.h"
 #include "cli/term/output.h"
 #include "cli/term/shell_word.h"
 #include "json/json.h"
+
+#define PODS_MAX 10 /* that are offered for one name */
 
 static void add_text(struct buf *out, struct span text, unsigned look)
 {
@@ -89,7 +92,7 @@ void target_print(FILE *f, const struct ca_revoke *r)
 
 static void add_option(struct buf *out, const char *option, struct span value)
 {
-	char text[CA_URI_MAX + 1];
+	char text[CA_URI_MAX + CA_COMMENT_MAX + 1];
 
 	if (value.len == 0 || !span_copy(text, sizeof(text), value))
 		return;
@@ -111,6 +114,59 @@ void target_options(struct buf *out, const struct ca_revoke *block)
 						   : "--namespace",
 		    scope.ns);
 		add_option(out, "--cluster", scope.cluster);
+	}
+}
+
+static void add_selection(
+    struct buf *out, const struct ca_select *s, size_t issuer)
+{
+	char time[32], hex[2 * CA_KEY_ID_LEN + 1];
+
+	time_text_s(time, s->since_ms / 1000);
+	hex_encode(hex, s->issuers[issuer], CA_KEY_ID_LEN);
+	add_option(out, "--namespace", s->ns);
+	add_option(out, "--cluster", s->cluster);
+	add_option(out, "--profile", s->profile);
+	add_option(out, "--issuer", span_str(s->issuers_n > 0 ? hex : ""));
+	add_option(out, "--since", span_str(s->since_ms > 0 ? time : ""));
+}
+
+static void add_command(
+    struct buf *out, const struct ca_admin *c, size_t issuer)
+{
+	const struct ca_revoke *r = &c->u.revoke;
+	char serial[2 * CA_SERIAL_LEN + 1];
+	struct buf options = {0};
+
+	hex_encode(serial, r->serial, CA_SERIAL_LEN);
+	if (r->by == CA_REVOKE_SERIAL)
+		buf_add_str(&options, serial);
+	else if (r->by == CA_REVOKE_MANY)
+		add_selection(&options, &r->many, issuer);
+	else
+		target_options(&options, r);
+	if (c->kind == CA_ADMIN_LIFT_BLOCK || scope_is_kind(r->by))
+		buf_add_str(&options, c->kind == CA_ADMIN_LIFT_BLOCK
+					  ? " --lift"
+					  : " --block-only");
+	if (r->reason != 0)
+		add_option(
+		    &options, "--reason", span_str(ca_reason_name(r->reason)));
+	add_option(&options, "--comment", r->comment);
+	buf_printf(out, "quorate revoke %.*s", SPAN_ARG(options));
+	out->failed |= options.failed;
+	buf_free(&options);
+}
+
+void target_command(struct buf *out, const struct ca_admin *c)
+{
+	const struct ca_revoke *r = &c->u.revoke;
+
+	add_command(out, c, 0);
+	for (size_t i = 1; r->by == CA_REVOKE_MANY && i < r->many.issuers_n;
+	     i++) {
+		buf_add_str(out, "; ");
+		add_command(out, c, i);
 	}
 }
 
@@ -141,36 +197,56 @@ static enum code note_names(void *arg, json_t *certs, struct err *e)
 	return json_failed(k->names) ? err_nomem(e) : E_OK;
 }
 
-struct named_pod {
+struct named_pods {
 	struct span name;
-	struct buf *option; /* of the newest */
+	json_t *found; /* {UID: a certificate} */
 };
 
 static enum code note_pods(void *arg, json_t *certs, struct err *e)
 {
-	struct named_pod *p = arg;
-	const json_t *cert;
+	struct named_pods *p = arg;
+	json_t *cert;
 	size_t i;
 
 	json_array_foreach(certs, i, cert)
 	{
-		if (p->option->len == 0 &&
+		if (json_object_size(p->found) < PODS_MAX &&
 		    span_eq(json_text(cert, "pod_name"), p->name))
-			add_option(
-			    p->option, "--pod", json_text(cert, "pod_uid"));
+			json_set(p->found, output_string(cert, "pod_uid"),
+			    json_incref(cert));
 	}
-	return buf_check(p->option, e);
+	return json_failed(p->found) ? err_nomem(e) : E_OK;
 }
 
-/* The option that names the pod whose name was given in place of its UID. */
-static bool find_uid(struct buf *out, struct session *s, struct span name)
+/* For a name in place of a UID.  Several pods may have had it. */
+static bool tell_uids(FILE *f, struct session *s, struct span name)
 {
-	struct named_pod p = {name, out};
-	bool partial;
+	struct named_pods p = {name, json_object()};
+	struct buf lines = {0};
+	const char *uid;
+	json_t *cert;
+	bool partial, any;
 
-	return cutoff_each(s, &(struct ca_select){0}, note_pods, &p, &partial,
-		   NULL) == E_OK &&
-	       out->len > 0;
+	(void)!cutoff_each(
+	    s, &(struct ca_select){0}, note_pods, &p, &partial, NULL);
+	json_object_foreach(p.found, uid, cert)
+	{
+		buf_add_str(&lines, "  --pod ");
+		add_text(&lines, span_str(uid), AS_IS);
+		buf_add_str(&lines, " is ");
+		add_text(&lines, json_text(cert, "uri"), AS_NAME);
+		buf_add_str(&lines, " in cluster ");
+		add_text(&lines, json_text(cert, "cluster"), AS_IS);
+		buf_add_str(&lines, ".\n");
+	}
+	any = lines.len > 0;
+	if (any)
+		(void)fprintf(f,
+		    " That is a pod's name, but --pod takes its UID:\n%.*s",
+		    SPAN_ARG(lines));
+	buf_free(&lines);
+	json_decref(p.found);
+	return any;
 }
 
 /* False: none is like it, or the node does not say. */
@@ -221,11 +297,11 @@ void target_tell_unknown(FILE *f, struct session *s, const struct ca_revoke *r)
 	    SPAN_ARG(name),
 	    s->local != NULL ? " at the nodes that answered" : "");
 	buf_clear(&name);
-	if (r->by == CA_REVOKE_POD && find_uid(&name, s, r->what))
-		(void)fprintf(f,
-		    " That is a pod's name, not its UID. Did you mean %.*s?\n",
-		    SPAN_ARG(name));
-	else if (find_nearest(&name, s, r))
+	if (r->by == CA_REVOKE_POD && tell_uids(f, s, r->what)) {
+		buf_free(&name);
+		return;
+	}
+	if (find_nearest(&name, s, r))
 		(void)fprintf(f, " Did you mean %.*s?\n", SPAN_ARG(name));
 	else if (r->by == CA_REVOKE_SERIAL)
 		(void)fputs(" Unless it has expired, check the serial with "

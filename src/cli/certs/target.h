@@ -14,6 +14,9 @@ void target_name(struct buf *out, const struct ca_revoke *r);
 void target_print(FILE *f, const struct ca_revoke *r);
 /* Appends the words with which `quorate revoke` names a block. */
 void target_options(struct buf *out, const struct ca_revoke *block);
+/* Appends the `quorate revoke` that repeats a revocation or a lift: one for
+ * each issuer of a selection. */
+void target_command(struct buf *out, const struct ca_admin *c);
 /* Says that nothing matches it, and names the workload or namespace with an
  * unexpired certificate that the operator may have meant. */
 void target_tell_unknown(FILE *f, struct session *s, const struct ca_revoke *r);

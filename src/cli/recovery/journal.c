@@ -6,8 +6,6 @@
 #include "audit/acts.h"
 #include "base/clock.h"
 #include "base/fs.h"
-#include "base/text.h"
-#include "ca/model/scopes.h"
 #include "cli/certs/target.h"
 #include "cli/term/output.h"
 #include "cli/term/terminal.h"
@@ -20,27 +18,7 @@
 
 /* ---- The journal ---- */
 
-static void add_command(struct buf *out, const struct ca_admin *c)
-{
-	const struct ca_revoke *r = &c->u.revoke;
-	char serial[2 * CA_SERIAL_LEN + 1];
-	struct buf options = {0};
-
-	hex_encode(serial, r->serial, CA_SERIAL_LEN);
-	if (r->by == CA_REVOKE_SERIAL)
-		buf_add_str(&options, serial);
-	else
-		target_options(&options, r);
-	buf_printf(out, "quorate revoke %.*s%s", SPAN_ARG(options),
-	    c->kind == CA_ADMIN_LIFT_BLOCK ? " --lift"
-	    : scope_is_kind(r->by)         ? " --block-only"
-					   : "");
-	out->failed |= options.failed;
-	buf_free(&options);
-}
-
-/* It has none for a selection, which would now take in later certificates too.
- * NULL: out of memory. */
+/* NULL: out of memory. */
 static json_t *commands_of(const struct ca_envelope *env)
 {
 	struct buf text = {0};
@@ -49,12 +27,11 @@ static json_t *commands_of(const struct ca_envelope *env)
 	for (size_t i = 0; i < env->commands_n; i++) {
 		const struct ca_admin *c = &env->commands[i];
 
-		if ((c->kind != CA_ADMIN_REVOKE &&
-			c->kind != CA_ADMIN_LIFT_BLOCK) ||
-		    c->u.revoke.by == CA_REVOKE_MANY)
+		if (c->kind != CA_ADMIN_REVOKE &&
+		    c->kind != CA_ADMIN_LIFT_BLOCK)
 			continue;
 		buf_add_str(&text, text.len > 0 ? "; " : "");
-		add_command(&text, c);
+		target_command(&text, c);
 	}
 	o = text.failed ? NULL : json_span(buf_span(&text));
 	buf_free(&text);
@@ -212,9 +189,10 @@ void submission_print(FILE *f, const struct submission *w)
 		fputs("  ", f);
 		output_text(f, json_string_value(text));
 		fputc('\n', f);
-		text = json_array_get(w->commands, i);
-		if (json_string_length(text) > 0)
-			fprintf(f, "    %s\n", json_string_value(text));
+		fputs("    ", f);
+		output_text(
+		    f, json_string_value(json_array_get(w->commands, i)));
+		fputc('\n', f);
 	}
 	fprintf(f,
 	    "Certificates logged: %llu, of which a revocation covers %llu. "

@@ -13,7 +13,7 @@ struct submission {
 	uint64_t crls, crls_refused;
 	struct err why, crl_why; /* the first refusal of each */
 	json_t *revocations;     /* in words; the session's */
-	json_t *commands; /* that repeat each of those, or ""; likewise */
+	json_t *commands;        /* that repeat each of those; likewise */
 	bool damaged;
 };
 

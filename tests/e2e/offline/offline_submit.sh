@@ -40,6 +40,7 @@ must "renews" renew cart2 cart west
 must "issues to two more" eval 'from gone gone && from till till'
 for n in east south; do node_kill $n; done
 must "and accepts a revocation" q revoke shop/till --server "$(at west)"
+must "and one of a namespace" q revoke --namespace bank --block --reason keyCompromise --comment 'INC 1' --server "$(at west)"
 node_kill west
 rm cut
 for n in east south; do node_start $n; done
@@ -73,6 +74,7 @@ same "the journal is unchanged" "$before" "$(sha256sum <west/node/journal.bin)"
 expect 0 "a second run logs nothing" 'logged: 0.*in the log: 4' submit copy.bin
 expect 0 "it names the revocation" 'shop.*till' submit copy.bin
 expect 0 "and the command that repeats it" '^    quorate revoke shop/till$' submit copy.bin
+expect 0 "a selection is repeated whole" "revoke --namespace bank --reason keyCompromise --comment 'INC 1'; .* --block-only" submit copy.bin
 same "the log has each once" 2 "$(logged cart)"
 expect 1 "damage is reported" 'journal is damaged' submit damaged.bin
 must "the log is saved" q snapshot save log.snapshot
