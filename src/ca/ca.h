@@ -330,6 +330,10 @@ bool ca_node_has_doors(const struct ca_node *n);
 bool ca_cluster_has_issuing_node(const struct ca_view *v, struct span cluster);
 /* Do its token keys still count, or is the node gone that set them? */
 bool ca_keys_hold(const struct ca_view *v, const struct ca_cluster *c);
+/* Why no token of that cluster is accepted: "removed", "no-node" or "no-keys".
+ * NULL: some may be.  c may be NULL. */
+const char *ca_cluster_refusal(
+    const struct ca_view *v, const struct ca_cluster *c);
 /* The namespace rule of struct ca_cluster; used at the edge and in apply. */
 bool ca_namespace_allowed(const struct ca_cluster *c, struct span ns);
 /* May a token of that namespace be bound to no pod?  c may be NULL. */

@@ -196,6 +196,7 @@ struct front_poll {
 #define FRONT_CHANGED_MAX 64
 struct front_changed {
 	char cluster[CA_NAME_MAX + 1];
+	bool narrowed;      /* it may have lost namespaces */
 	uint64_t tokens_ms; /* since then it may refuse their tokens; or 0 */
 };
 

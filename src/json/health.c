@@ -359,6 +359,90 @@ static const char *more_workloads(char out[60], size_t n)
 	return out;
 }
 
+/* Sets the next step, which begins with `intro`, and returns the cause. */
+static const char *advise_unrenewed(const struct verdict *v, const char *intro)
+{
+	const char *cause = v->f->unrenewed_cause,
+		   *name = v->f->unrenewed_cluster;
+	const char *needs = (const char *)v->f->unrenewed_needs.p;
+
+	if (strcmp(cause, "removed") == 0) {
+		put(v, "next",
+		    "%s register the cluster again, with its other former "
+		    "settings too: quorate cluster add %s --namespaces '%s' "
+		    "--jwks FILE",
+		    intro, name, needs);
+		return "that cluster is removed";
+	}
+	if (strcmp(cause, "no-node") == 0) {
+		put(v, "next",
+		    "%s join a node in that cluster, or run: quorate cluster "
+		    "set %s --token-check keys",
+		    intro, name);
+		return "that cluster has no node to review their tokens";
+	}
+	if (strcmp(cause, "no-keys") == 0) {
+		put(v, "next",
+		    "%s join a node in that cluster, or run: quorate cluster "
+		    "set-jwks %s --jwks FILE",
+		    intro, name);
+		return "that cluster has no service-account signing keys";
+	}
+	put(v, "next", "%s run: quorate cluster set %s --namespaces '%s'",
+	    intro, name, needs);
+	return "that cluster may no longer use their namespace";
+}
+
+static bool is_unproven(const struct health_facts *f)
+{
+	return strcmp(f->unrenewed_cause, "tokens") == 0;
+}
+
+static void judge_unproven(const struct verdict *v)
+{
+	judge(v, DEGRADED, "Degraded",
+	    "no pod of cluster %s has got a certificate since the rules for "
+	    "its "
+	    "service-account tokens were changed",
+	    v->f->unrenewed_cluster);
+	put(v, "title", "Pods may be unable to renew their certificates");
+	put(v, "text",
+	    "If their tokens do not fit, new pods get no certificate, and "
+	    "running ones fail when theirs expire.");
+	put(v, "next",
+	    "Start one more pod in that cluster. If it gets no certificate, "
+	    "undo the change, which `quorate audit` shows.");
+}
+
+static void judge_unrenewed(const struct verdict *v)
+{
+	const struct health_facts *f = v->f;
+	const char *because = advise_unrenewed(v, "If they are still needed,");
+	char until[MINUTE_SIZE], more[60];
+
+	judge(v, DEGRADED, "Degraded",
+	    "pods of %s%s in cluster %s cannot renew their certificates, "
+	    "because %s",
+	    f->unrenewed_first, more_workloads(more, f->unrenewed),
+	    f->unrenewed_cluster, because);
+	put(v, "title", "Pods cannot renew their certificates");
+	put(v, "text",
+	    "New pods of those workloads get no certificate. Running ones fail "
+	    "when theirs expire, the last at %s.",
+	    minute_text(until, f->unrenewed_until));
+}
+
+static void advise_before_restart(const struct verdict *v)
+{
+	char intro[200];
+
+	(void)snprintf(intro, sizeof(intro),
+	    "Some pods of cluster %.63s would get no certificate. Before you "
+	    "restart those,",
+	    v->f->unrenewed_cluster);
+	(void)advise_unrenewed(v, intro);
+}
+
 static void judge_cut_off(const struct verdict *v)
 {
 	const struct health_facts *f = v->f;
@@ -374,7 +458,7 @@ static void judge_cut_off(const struct verdict *v)
 	    f->lack_root ? "Pods may lack the new root"
 			 : "Pods hold certificates that are no longer trusted");
 	put(v, "text",
-	    "%s until they restart or renew. The last of those certificates "
+	    "%s until they restart or renew. The last of their certificates "
 	    "expires at %s.",
 	    f->lack_root
 		? "Those pods can reject peers that have a newer certificate"
@@ -391,43 +475,10 @@ static void judge_cut_off(const struct verdict *v)
 		    "certificate; if its issuer is revoked, replace the node. "
 		    "Then restart the pods that are listed below.",
 		    numbered(&f->idle));
+	else if (f->unrenewed > 0 && !is_unproven(f))
+		advise_before_restart(v);
 	else
 		put(v, "next", "Restart the pods that are listed below.");
-}
-
-static void judge_unrenewed(const struct verdict *v)
-{
-	static const struct {
-		const char *cause, *because, *remedy, *option;
-	} all[] = {{"removed", "that cluster is removed",
-		       "register it again: quorate cluster add", ""},
-	    {"no-node", "that cluster has no node to review their tokens",
-		"join a node there, or run: quorate cluster set",
-		" --token-check keys"},
-	    {"no-keys", "that cluster has no service-account signing keys",
-		"join a node there, or run: quorate cluster set-jwks",
-		" --jwks FILE"},
-	    {"namespaces", "that cluster may no longer use their namespace",
-		"allow it again: quorate cluster set", " --namespaces LIST"}};
-	const struct health_facts *f = v->f;
-	char until[MINUTE_SIZE], more[60];
-	size_t i = 0;
-
-	while (i + 1 < sizeof(all) / sizeof(*all) &&
-	       strcmp(all[i].cause, f->unrenewed_cause) != 0)
-		i++;
-	judge(v, DEGRADED, "Degraded",
-	    "pods of %s%s in cluster %s cannot renew their certificates, "
-	    "because %s",
-	    f->unrenewed_first, more_workloads(more, f->unrenewed),
-	    f->unrenewed_cluster, all[i].because);
-	put(v, "title", "Pods cannot renew their certificates");
-	put(v, "text",
-	    "New pods of those workloads get no certificate, and running ones "
-	    "fail by %s.",
-	    minute_text(until, f->unrenewed_until));
-	put(v, "next", "If they are still needed, %s %s%s", all[i].remedy,
-	    f->unrenewed_cluster, all[i].option);
 }
 
 static void judge_held(const struct verdict *v)
@@ -487,7 +538,7 @@ static void choose(const struct verdict *v)
 	else if (f->held > 0 && f->worst.effect < EFFECT_WITHHOLDS)
 		judge_held(v);
 	else if (f->unrenewed > 0 && f->worst.effect < EFFECT_WITHHOLDS)
-		judge_unrenewed(v);
+		(is_unproven(f) ? judge_unproven : judge_unrenewed)(v);
 	else if (f->alarms > 0)
 		judge_alarms(v);
 	else

@@ -175,11 +175,12 @@ static void read_held(struct health_facts *f, const json_t *status)
 	f->held_issuer = text(first, "removed_issuer");
 }
 
-static void read_unrenewed(struct health_facts *f, const json_t *status)
+static bool read_unrenewed(struct health_facts *f, const json_t *status)
 {
 	const json_t *row =
 	    json_array_get(json_object_get(status, "unrenewed"), 0);
-	const json_t *workloads = json_object_get(row, "workloads");
+	const json_t *workloads = json_object_get(row, "workloads"), *ns;
+	size_t i;
 
 	f->unrenewed_first = json_string_value(json_array_get(workloads, 0));
 	f->unrenewed =
@@ -187,6 +188,12 @@ static void read_unrenewed(struct health_facts *f, const json_t *status)
 	f->unrenewed_cluster = text(row, "cluster");
 	f->unrenewed_cause = text(row, "cause");
 	f->unrenewed_until = text(row, "until");
+	json_array_foreach(json_object_get(row, "needs_namespaces"), i, ns)
+	{
+		buf_printf(&f->unrenewed_needs, "%s%s", i > 0 ? "," : "",
+		    json_is_string(ns) ? json_string_value(ns) : "");
+	}
+	return buf_add_u8(&f->unrenewed_needs, 0) && !f->unrenewed_needs.failed;
 }
 
 bool health_facts_read(struct health_facts *out, const json_t *status)
@@ -215,12 +222,13 @@ bool health_facts_read(struct health_facts *out, const json_t *status)
 	read_alarms(out, status);
 	read_expiry(out, status);
 	read_held(out, status);
-	read_unrenewed(out, status);
-	return read_members(out, json_object_get(status, "members"));
+	return read_unrenewed(out, status) &&
+	       read_members(out, json_object_get(status, "members"));
 }
 
 void health_facts_free(struct health_facts *f)
 {
+	buf_free(&f->unrenewed_needs);
 	buf_free(&f->away.names);
 	buf_free(&f->away.numbered);
 	buf_free(&f->idle.names);

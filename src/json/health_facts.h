@@ -50,6 +50,7 @@ struct health_facts {
 	size_t unrenewed;
 	const char *unrenewed_first, *unrenewed_cluster, *unrenewed_cause,
 	    *unrenewed_until;
+	struct buf unrenewed_needs; /* "shop,pay", and a NUL */
 };
 
 /* False: out of memory.  Free *out in either case. */

@@ -35,5 +35,6 @@ bool cluster_keeps_tokens(
 		if (!has_audience(has, had->audiences[i]))
 			return false;
 	return keeps_a_key(had, has) &&
+	       (had->token_review || !has->token_review) &&
 	       (has->issuer.len == 0 || span_eq(had->issuer, has->issuer));
 }

@@ -305,6 +305,16 @@ bool ca_keys_hold(const struct ca_view *v, const struct ca_cluster *c)
 	return c->keys_node == 0 || (by != NULL && !by->removed);
 }
 
+const char *ca_cluster_refusal(
+    const struct ca_view *v, const struct ca_cluster *c)
+{
+	if (c == NULL || c->removed)
+		return "removed";
+	if (c->token_review && !ca_cluster_has_issuing_node(v, c->name))
+		return "no-node";
+	return c->keys_n == 0 || !ca_keys_hold(v, c) ? "no-keys" : NULL;
+}
+
 const struct ca_node *ca_view_node(const struct ca_view *v, uint64_t id)
 {
 	for (size_t i = 0; i < v->nodes_n; i++)

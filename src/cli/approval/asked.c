@@ -38,6 +38,10 @@ static void name_object(struct buf *out, const char *kind, struct span name,
 static bool name_trust_change(
     struct buf *out, const struct ca_view *v, const struct ca_admin *c)
 {
+	const struct ca_cluster *cluster;
+	const struct ca_profile *profile;
+	const struct ca_operator *op;
+
 	switch (c->kind) {
 	case CA_ADMIN_SET_POLICY:
 		buf_add_str(
@@ -46,19 +50,21 @@ static bool name_trust_change(
 			     : "change the policy");
 		return true;
 	case CA_ADMIN_SET_CLUSTER:
+		cluster = ca_view_cluster(v, c->u.set_cluster.name);
 		name_object(out, "cluster", c->u.set_cluster.name,
-		    ca_view_cluster(v, c->u.set_cluster.name) != NULL,
+		    cluster != NULL && !cluster->removed,
 		    c->u.set_cluster.removed);
 		return true;
 	case CA_ADMIN_SET_PROFILE:
+		profile = ca_view_profile(v, c->u.set_profile.name);
 		name_object(out, "profile", c->u.set_profile.name,
-		    ca_view_profile(v, c->u.set_profile.name) != NULL,
+		    profile != NULL && !profile->removed,
 		    c->u.set_profile.removed);
 		return true;
 	case CA_ADMIN_SET_OPERATOR:
+		op = ca_view_operator(v, c->u.set_operator.spki);
 		name_object(out, "operator", c->u.set_operator.name,
-		    ca_view_operator(v, c->u.set_operator.spki) != NULL,
-		    c->u.set_operator.removed);
+		    op != NULL && !op->removed, c->u.set_operator.removed);
 		if (!c->u.set_operator.removed &&
 		    (c->u.set_operator.roles & CA_ROLE_ADMIN) != 0)
 			buf_add_str(out, ", as an administrator");

@@ -172,7 +172,10 @@ static enum code tell_signed(struct cli_args *a, const struct request *r,
 	}
 	(void)fprintf(a->out,
 	    "Your signature was added: %zu of %u signatures. %s", n, wanted,
-	    n < wanted ? "Once there are enough," : "Now");
+	    n < wanted ? "Once there are enough,"
+	    : request_envelope(r)->commands->kind == CA_ADMIN_REVOKE_ISSUER
+		? "When the workloads are ready,"
+		: "Now");
 	if (!request_is_recovery(r))
 		(void)fprintf(a->out, " run: quorate submit %s\n", path);
 	else
@@ -200,7 +203,7 @@ static enum code show_and_sign(struct cli_args *a, struct request *r,
 	if (yes && (rc = add_signature(
 			r, a->session, a->operands[0], real, e)) == E_OK)
 		rc = tell_signed(a, r, word, true, e);
-	if (words)
+	if (words && rc == E_OK)
 		review_print_details(a->out, a->session, r, all_said);
 	return yes ? rc : tell_signed(a, r, word, false, e);
 }

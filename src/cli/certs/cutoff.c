@@ -264,12 +264,17 @@ static enum code count_revocation(struct cutoff *out, struct session *s,
 	return read_selection(&q, s, &select, e);
 }
 
-/* Does its cluster get certificates from another issuer by now? */
-static bool is_replaced(const struct ca_view *v, const struct ca_issuer *is)
+static void note_restart(
+    struct cutoff *out, const struct ca_view *v, const struct ca_issuer *is)
 {
 	const struct ca_node *n = ca_view_node(v, is->node);
 
-	return n != NULL && n->removed;
+	if (n == NULL || !n->removed)
+		return;
+	if (ca_cluster_refusal(v, ca_view_cluster(v, n->cluster)) == NULL)
+		out->restartable = true;
+	else
+		out->unserved = true;
 }
 
 static enum code count_issuer(struct cutoff *out, struct session *s,
@@ -279,7 +284,8 @@ static enum code count_issuer(struct cutoff *out, struct session *s,
 	struct reading q = {.found = out};
 	struct ca_select select = {.issuers_n = 1};
 
-	out->restartable |= is != NULL && is_replaced(v, is);
+	if (is != NULL)
+		note_restart(out, v, is);
 	out->unlogged |= is != NULL && ca_is_delegated(is);
 	memcpy(select.issuers[0], key_id, CA_KEY_ID_LEN);
 	return read_selection(&q, s, &select, e);
@@ -483,9 +489,11 @@ static void print_result(FILE *f, struct session *s, const struct cutoff *c,
 		(void)fprintf(f,
 		    "Their pods would fail every new connection until they "
 		    "restart or renew.%s\n",
-		    c->restartable ? " Unless the issuer's key is stolen, "
-				     "restart them first."
-				   : "");
+		    c->unserved ? " Their cluster gets no certificates now; "
+				  "quorate status says why."
+		    : c->restartable ? " Unless the issuer's key is stolen, "
+				       "restart them first."
+				     : "");
 }
 
 static void tell(FILE *f, struct session *s, const struct ca_admin *commands,

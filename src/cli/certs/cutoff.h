@@ -20,8 +20,8 @@ struct cutoff {
 	bool partial;  /* there were more than it reads */
 	bool renewals; /* of one serial, which are not counted */
 	bool by_rule;  /* only a deny rule would stop them */
-	bool
-	    restartable; /* a restarted pod gets another issuer's certificate */
+	/* A restarted pod would get another issuer's certificate, or none. */
+	bool restartable, unserved;
 	uint64_t certs;
 	uint64_t revoked_before; /* unexpired ones that they also name */
 	uint64_t until_s;        /* when the last of both expires */

@@ -2,46 +2,66 @@
 
 #include <string.h>
 
-#include "base/values.h"
 #include "ca/model/names.h"
-#include "cli/certs/certs.h"
 #include "cli/certs/cutoff.h"
 #include "cli/session/view.h"
 #include "cli/term/output.h"
 #include "json/json.h"
 
+/* Starts as {0}. */
+struct group {
+	json_t *workloads; /* {NAME: true} */
+	char until[32];    /* when the last of their certificates expires */
+};
+
 /* Of one cluster's certificates.  Times are RFC 3339 in UTC, which compare as
  * texts. */
 struct reading {
-	const char *refused;        /* why all of them are; or "" */
+	const char *refusal;        /* of all its tokens; or "" */
 	const char *tokens_changed; /* or "" */
 	struct ca_cluster allows;   /* only its namespaces are set */
-	json_t *workloads; /* {NAME: true}, of those that are refused */
-	char until[32];
-	bool any;    /* some workload is not */
-	bool proven; /* one has used a token since the change */
+	struct group refused, others;
+	json_t *needed; /* {NAMESPACE: true}: those, and the refused ones */
+	bool proven;    /* a token was accepted since the change */
 };
 
-static bool note(struct reading *q, const json_t *cert)
+static void need(struct reading *q, struct span ns)
 {
-	struct span ns = spiffe_namespace_of(json_text(cert, "uri"));
+	char name[CA_NAME_MAX + 1];
+
+	if (span_copy(name, sizeof(name), ns))
+		json_set(q->needed, name, json_true());
+}
+
+static bool join(struct group *g, const json_t *cert)
+{
 	struct buf name = {0};
 
-	if (q->refused[0] == '\0' && ca_namespace_allowed(&q->allows, ns)) {
-		q->any = true;
-		q->proven |=
-		    strcmp(output_string(cert, "via"), "cert") != 0 &&
-		    strcmp(output_string(cert, "time"), q->tokens_changed) > 0;
-		return true;
-	}
-	if (strcmp(output_string(cert, "not_after"), q->until) > 0)
-		(void)snprintf(q->until, sizeof(q->until), "%s",
+	if (strcmp(output_string(cert, "not_after"), g->until) > 0)
+		(void)snprintf(g->until, sizeof(g->until), "%s",
 		    output_string(cert, "not_after"));
 	cutoff_holder(&name, cert);
 	json_set(
-	    q->workloads, name.failed ? "" : (const char *)name.p, json_true());
+	    g->workloads, name.failed ? "" : (const char *)name.p, json_true());
 	buf_free(&name);
-	return !json_failed(q->workloads);
+	return !json_failed(g->workloads);
+}
+
+/* A workload whose issuer is revoked needs a new certificate most of all. */
+static bool note(struct reading *q, const json_t *cert)
+{
+	struct span ns = spiffe_namespace_of(json_text(cert, "uri"));
+	bool allowed = ca_namespace_allowed(&q->allows, ns);
+
+	q->proven |= strcmp(output_string(cert, "via"), "cert") != 0 &&
+		     strcmp(output_string(cert, "time"), q->tokens_changed) > 0;
+	if (json_is_object(json_object_get(cert, "revoked")))
+		return true;
+	if (!allowed)
+		need(q, ns);
+	return join(allowed && q->refusal[0] == '\0' ? &q->others : &q->refused,
+		   cert) &&
+	       !json_failed(q->needed);
 }
 
 static enum code note_page(void *arg, json_t *certs, struct err *e)
@@ -51,73 +71,101 @@ static enum code note_page(void *arg, json_t *certs, struct err *e)
 
 	json_array_foreach(certs, i, cert)
 	{
-		if (cutoff_is_of_mesh(cert) && certs_is_valid(cert) &&
-		    !json_is_true(json_object_get(cert, "issuer_revoked")) &&
-		    !note(arg, cert))
+		if (cutoff_is_of_mesh(cert) && !note(arg, cert))
 			return err_nomem(e);
 	}
 	return E_OK;
 }
 
-static json_t *row_of(const struct reading *q, const char *cluster)
+static json_t *keys_of(json_t *set)
 {
 	json_t *names = json_array(), *value;
 	const char *name;
 
-	json_object_foreach(q->workloads, name, value)
+	json_object_foreach(set, name, value)
 	{
 		(void)json_array_append_new(names, json_string(name));
 	}
-	return json_pack("{s:s, s:s, s:o, s:s}", "cluster", cluster, "cause",
-	    q->refused[0] != '\0' ? q->refused : "namespaces", "workloads",
-	    names, "until", q->until);
+	return names;
 }
 
-static json_t *warning_of(const struct reading *q, const char *cluster)
+/* False: out of memory. */
+static bool add_row(json_t *rows, const struct reading *q, const char *cluster,
+    const char *cause, const struct group *g)
 {
-	char since[MINUTE_SIZE];
+	return json_object_size(g->workloads) == 0 ||
+	       json_array_append_new(
+		   rows, json_pack("{s:s, s:s, s:o, s:o, s:s}", "cluster",
+			     cluster, "cause", cause, "workloads",
+			     keys_of(g->workloads), "needs_namespaces",
+			     keys_of(q->needed), "until", g->until)) == 0;
+}
 
-	return json_sprintf("no pod of cluster %s has got a certificate since "
-			    "its audiences, issuer or signing keys changed at "
-			    "%s: restart one, to check that its token is "
-			    "accepted",
-	    cluster, minute_text(since, q->tokens_changed));
+static enum code add_rows(struct session *s, json_t *rows, struct reading *q,
+    const json_t *changed, struct err *e)
+{
+	const char *cluster = output_string(changed, "cluster");
+	bool narrowed = json_is_true(json_object_get(changed, "narrowed"));
+	bool partial, doubted = q->tokens_changed[0] != '\0';
+	enum code rc;
+
+	if (q->refusal[0] == '\0' && !narrowed && !doubted)
+		return E_OK;
+	rc = cutoff_each(s, &(struct ca_select){.cluster = span_str(cluster)},
+	    note_page, q, &partial, e);
+	if (rc != E_OK)
+		return rc;
+	if (!add_row(rows, q, cluster,
+		q->refusal[0] != '\0' ? q->refusal : "namespaces",
+		&q->refused) ||
+	    (doubted && !q->proven &&
+		!add_row(rows, q, cluster, "tokens", &q->others)))
+		return err_nomem(e);
+	if (partial && narrowed && json_object_size(q->refused.workloads) == 0)
+		return err_set(e, E_EXHAUSTED,
+		    "only the newest %d certificates of cluster %.63s were "
+		    "read",
+		    CUTOFF_READ_MAX, cluster);
+	return E_OK;
 }
 
 static enum code add_cluster(
-    struct session *s, json_t *status, const json_t *changed, struct err *e)
+    struct session *s, json_t *rows, const json_t *changed, struct err *e)
 {
-	const char *cluster = output_string(changed, "cluster");
-	struct reading q = {.refused = output_string(changed, "refused"),
+	struct reading q = {.refusal = output_string(changed, "refused"),
 	    .tokens_changed = output_string(changed, "tokens_changed"),
-	    .workloads = json_object()};
-	bool partial;
+	    .refused.workloads = json_object(),
+	    .others.workloads = json_object(),
+	    .needed = json_object()};
 	enum code rc;
 
 	q.allows.namespaces_n =
 	    view_spans(json_object_get(changed, "namespaces"),
 		q.allows.namespaces, CA_LIST_MAX);
-	rc = cutoff_each(s, &(struct ca_select){.cluster = span_str(cluster)},
-	    note_page, &q, &partial, e);
-	if (rc == E_OK && json_object_size(q.workloads) > 0 &&
-	    json_array_append_new(
-		json_object_get(status, "unrenewed"), row_of(&q, cluster)) != 0)
-		rc = err_nomem(e);
-	if (rc == E_OK && q.tokens_changed[0] != '\0' && q.any && !q.proven &&
-	    json_array_append_new(json_object_get(status, "warnings"),
-		warning_of(&q, cluster)) != 0)
-		rc = err_nomem(e);
-	json_decref(q.workloads);
+	if (q.allows.namespaces_n == 0)
+		need(&q, span_str("*"));
+	for (size_t i = 0; i < q.allows.namespaces_n; i++)
+		need(&q, q.allows.namespaces[i]);
+	rc = add_rows(s, rows, &q, changed, e);
+	json_decref(q.refused.workloads);
+	json_decref(q.others.workloads);
+	json_decref(q.needed);
 	return rc;
 }
 
+/* One cluster's error does not hide the workloads of another. */
 enum code unrenewed_add(struct session *s, json_t *status, struct err *e)
 {
 	const json_t *changed = json_object_get(status, "changed_clusters");
 	enum code rc = E_OK;
 
 	json_set(status, "unrenewed", json_array());
-	for (size_t i = 0; rc == E_OK && i < json_array_size(changed); i++)
-		rc = add_cluster(s, status, json_array_get(changed, i), e);
+	for (size_t i = 0; i < json_array_size(changed); i++) {
+		enum code one =
+		    add_cluster(s, json_object_get(status, "unrenewed"),
+			json_array_get(changed, i), rc == E_OK ? e : NULL);
+
+		rc = rc == E_OK ? one : rc;
+	}
 	return rc;
 }

@@ -1,13 +1,12 @@
-/* unrenewed.h -- The workloads whose certificates are valid, but whose cluster
- * gets them no new ones since it was changed or has lost its node. */
+/* unrenewed.h -- The workloads whose certificates have not expired, but whose
+ * cluster gets them no new ones since it was changed or has lost its node. */
 #ifndef QUORATE_CLI_CERTS_UNRENEWED_H
 #define QUORATE_CLI_CERTS_UNRENEWED_H
 
 #include "cli/session/session.h"
 
-/* Adds `unrenewed` to a GET /v1/status: [{cluster, cause, workloads,
- * until}...]. Adds to its `warnings` if a cluster may refuse its pods' tokens,
- * and no certificate shows otherwise. */
+/* Adds `unrenewed` (docs/reference/http-api.md) to a GET /v1/status.
+ * Errors: E_EXHAUSTED if it found none in a cluster, but could not read all. */
 enum code unrenewed_add(
     struct session *s, json_t *status, struct err *e) MUST_CHECK;
 

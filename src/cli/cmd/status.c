@@ -98,8 +98,7 @@ static enum code judge(struct session *s, json_t *o, struct err *e)
 static enum code print_json(
     struct cli_args *a, json_t *o, const json_t *judged, struct err *e)
 {
-	static const char *const taken[] = {
-	    "health", "cut_off", "unrenewed", "warnings"};
+	static const char *const taken[] = {"health", "cut_off", "unrenewed"};
 
 	for (size_t i = 0; i < sizeof(taken) / sizeof(*taken); i++)
 		(void)json_object_set(

@@ -329,7 +329,7 @@ static void print_unrenewed(FILE *f, const json_t *o)
 
 	if (json_array_size(rows) == 0)
 		return;
-	(void)fputs("\nThese workloads cannot renew their certificates:\n", f);
+	(void)fputs("\nThese workloads may get no new certificates:\n", f);
 	output_table(f, rows, columns);
 }
 

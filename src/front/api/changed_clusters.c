@@ -2,17 +2,6 @@
 
 #include "json/json.h"
 
-/* Why no token of that cluster is accepted; NULL: some may be. */
-static const char *refusal_of(
-    const struct ca_view *v, const struct ca_cluster *c)
-{
-	if (c == NULL || c->removed)
-		return "removed";
-	if (c->token_review && !ca_cluster_has_issuing_node(v, c->name))
-		return "no-node";
-	return c->keys_n == 0 || !ca_keys_hold(v, c) ? "no-keys" : NULL;
-}
-
 static json_t *row_of(const struct front_changed *one, const struct ca_view *v)
 {
 	const struct ca_cluster *c = ca_view_cluster(v, span_str(one->cluster));
@@ -21,9 +10,9 @@ static json_t *row_of(const struct front_changed *one, const struct ca_view *v)
 	for (size_t i = 0; c != NULL && i < c->namespaces_n; i++)
 		(void)json_array_append_new(
 		    namespaces, json_span(c->namespaces[i]));
-	return json_pack("{s:s, s:s?, s:o, s:o}", "cluster", one->cluster,
-	    "refused", refusal_of(v, c), "namespaces", namespaces,
-	    "tokens_changed",
+	return json_pack("{s:s, s:s?, s:o, s:b, s:o}", "cluster", one->cluster,
+	    "refused", ca_cluster_refusal(v, c), "namespaces", namespaces,
+	    "narrowed", one->narrowed, "tokens_changed",
 	    one->tokens_ms != 0 ? json_time_ms(one->tokens_ms) : json_null());
 }
 

@@ -14,8 +14,8 @@ struct decoded {
 	struct ca_entry *entry;
 	struct wire_memory *mem;
 	const struct ca_admin *commands;
-	size_t n;                       /* 0 for an entry of another kind */
-	const struct ca_cluster *first; /* of Genesis; or NULL */
+	size_t n;                         /* 0 for an entry of another kind */
+	const struct ca_genesis *genesis; /* or NULL */
 };
 
 /* False: out of memory.  Free *d in either case. */
@@ -32,7 +32,7 @@ static bool decode(struct decoded *d, struct span raw)
 		d->n = d->entry->u.admin.commands_n;
 	}
 	if (rc == E_OK && d->entry->kind == CA_GENESIS)
-		d->first = &d->entry->u.genesis.cluster;
+		d->genesis = &d->entry->u.genesis;
 	return rc != E_NOMEM;
 }
 
@@ -65,7 +65,8 @@ static struct cluster_history *history_of(
 static const struct ca_cluster *cluster_in(
     const struct decoded *d, struct span name)
 {
-	const struct ca_cluster *last = d->first;
+	const struct ca_cluster *last =
+	    d->genesis != NULL ? &d->genesis->cluster : NULL;
 
 	for (size_t i = 0; i < d->n; i++)
 		if (d->commands[i].kind == CA_ADMIN_SET_CLUSTER &&
@@ -107,8 +108,19 @@ static bool note_removal(
 	    gone != NULL ? history_of(c, gone->cluster) : NULL;
 
 	if (h != NULL)
-		h->narrowed_ms = at_ms;
+		h->removal_ms = at_ms;
 	return h != NULL || gone == NULL;
+}
+
+static void note_ttl(struct recent_changes *c, uint64_t ttl_s, uint64_t at_ms)
+{
+	if (at_ms >= c->longer_until_ms)
+		c->longer_ttl_s = 0;
+	if (ttl_s < c->ttl_s && c->ttl_s > c->longer_ttl_s)
+		c->longer_ttl_s = c->ttl_s;
+	if (ttl_s < c->ttl_s && at_ms + c->ttl_s * 1000 > c->longer_until_ms)
+		c->longer_until_ms = at_ms + c->ttl_s * 1000;
+	c->ttl_s = ttl_s;
 }
 
 static bool note(struct recent_changes *c, const struct node *n,
@@ -119,6 +131,9 @@ static bool note(struct recent_changes *c, const struct node *n,
 	case CA_ADMIN_SET_TRUST_BUNDLE:
 		if (command->u.set_trust_bundle.of == CA_BUNDLE_NEXT)
 			c->announced_ms = t->time_ms;
+		return true;
+	case CA_ADMIN_SET_POLICY:
+		note_ttl(c, command->u.set_policy.ttl_max_s, t->time_ms);
 		return true;
 	case CA_ADMIN_SET_CLUSTER:
 		return note_cluster(c, n, t, &command->u.set_cluster);
@@ -139,7 +154,10 @@ static void follow(struct recent_changes *c, const struct node *n)
 		struct decoded d;
 
 		ok = decode(&d, t.raw) &&
-		     (d.first == NULL || note_cluster(c, n, &t, d.first));
+		     (d.genesis == NULL ||
+			 note_cluster(c, n, &t, &d.genesis->cluster));
+		if (d.genesis != NULL)
+			c->ttl_s = d.genesis->policy.ttl_max_s;
 		for (size_t i = 0; ok && i < d.n; i++)
 			ok = note(c, n, &t, &d.commands[i]);
 		decoded_free(&d);
@@ -151,10 +169,13 @@ static void follow(struct recent_changes *c, const struct node *n)
 /* ---- The report ---- */
 
 /* Can a workload's certificate from before that time still be valid? */
-static bool is_recent(const struct ca_view *v, uint64_t at_ms)
+static bool is_recent(const struct recent_changes *c, uint64_t at_ms)
 {
-	return at_ms != 0 &&
-	       clock_unix_ms() < at_ms + v->policy.ttl_max_s * 1000;
+	uint64_t now_ms = clock_unix_ms();
+
+	return at_ms != 0 && (now_ms < at_ms + c->ttl_s * 1000 ||
+				 (now_ms < c->longer_until_ms &&
+				     now_ms < at_ms + c->longer_ttl_s * 1000));
 }
 
 /* Only --force takes a step of a rotation that soon. */
@@ -163,27 +184,28 @@ static void report_roots(const struct recent_changes *c,
 {
 	const struct ca_bundle *other = ca_view_bundle(v, v->trust_domain);
 
-	if (other == NULL || !is_recent(v, c->root_ms))
+	if (other == NULL || !is_recent(c, c->root_ms))
 		return;
 	if (other->certs_n == 0 || other->of != CA_BUNDLE_LAST)
 		out->untrusted_before_ms = c->root_ms;
-	else if (is_recent(v, c->announced_ms) && pki_needs_both_anchors(v))
+	else if (is_recent(c, c->announced_ms) && pki_needs_both_anchors(v))
 		out->lacks_root_before_ms = c->announced_ms;
 }
 
-static void report_clusters(const struct recent_changes *c,
-    const struct ca_view *v, struct front_status *out)
+static void report_clusters(
+    const struct recent_changes *c, struct front_status *out)
 {
 	for (size_t i = 0;
 	     i < c->clusters_n && out->changed_n < FRONT_CHANGED_MAX; i++) {
 		const struct cluster_history *h = &c->clusters[i];
 		struct front_changed *r = &out->changed[out->changed_n];
 
-		if (!is_recent(v, h->narrowed_ms) &&
-		    !is_recent(v, h->tokens_ms))
+		if (!is_recent(c, h->narrowed_ms) &&
+		    !is_recent(c, h->removal_ms) && !is_recent(c, h->tokens_ms))
 			continue;
 		memcpy(r->cluster, h->name, sizeof(r->cluster));
-		r->tokens_ms = is_recent(v, h->tokens_ms) ? h->tokens_ms : 0;
+		r->tokens_ms = is_recent(c, h->tokens_ms) ? h->tokens_ms : 0;
+		r->narrowed = is_recent(c, h->narrowed_ms);
 		out->changed_n++;
 	}
 }
@@ -198,7 +220,7 @@ void recent_changes_report(struct node *n, struct front_status *out)
 	out->backup_outdated =
 	    n->backups.last_s != 0 && c->root_ms / 1000 > n->backups.last_s;
 	report_roots(c, n->view, out);
-	report_clusters(c, n->view, out);
+	report_clusters(c, out);
 }
 
 void recent_changes_free(struct recent_changes *c)

@@ -16,7 +16,8 @@ struct front_status;
 struct cluster_history {
 	char name[CA_NAME_MAX + 1];
 	uint64_t index;       /* of the entry that last set it */
-	uint64_t narrowed_ms; /* it lost namespaces or a node, or was removed */
+	uint64_t narrowed_ms; /* it lost namespaces, or was removed */
+	uint64_t removal_ms;  /* it lost a node */
 	uint64_t tokens_ms;   /* it may have begun to refuse its tokens */
 };
 
@@ -25,6 +26,9 @@ struct recent_changes {
 	uint64_t read; /* trust entries up to that index are looked at */
 	uint64_t announced_ms; /* a next root was last published */
 	uint64_t root_ms;      /* 0: the first root is the current one */
+	uint64_t ttl_s;        /* the longest lifetime that the policy gives */
+	/* An earlier policy's, and when the last such certificate expires. */
+	uint64_t longer_ttl_s, longer_until_ms;
 	struct cluster_history *clusters;
 	size_t clusters_n;
 };

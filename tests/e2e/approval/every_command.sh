@@ -153,7 +153,7 @@ takes "$APPLIED" federate remove other.example
 takes "$APPLIED" root import other.pem "${phrase[@]}"
 takes "$APPLIED" root withdraw "${phrase[@]}"
 rm mesh.csr
-must "the corporate CA renews the root" eval 'q root renew --csr mesh.csr "${phrase[@]}" && corp_answer corp mesh'
+must "the corporate CA renews the root" eval 'q root renew --csr mesh.csr "${phrase[@]}" && corp_answer corp mesh days=900'
 takes "$APPLIED" root renew --chain mesh-chain.pem "${phrase[@]}"
 takes '^Step 1 of 3' root rotate --self-signed "${phrase[@]}"
 takes '^Step 2 of 3' root rotate --force "${phrase[@]}"

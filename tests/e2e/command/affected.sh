@@ -2,6 +2,7 @@
 # After a change that hurts workloads with valid certificates, `status` names them until the harm
 # has ended: a cluster that gets them no new ones, and a root rotation that was forced.
 # shellcheck disable=SC2317 # functions that check and wait_for call
+# shellcheck disable=SC2016 # eval expands it
 set -u
 # shellcheck source=tests/lib.sh
 . "$(dirname "$0")/../../lib.sh"
@@ -24,10 +25,7 @@ verdict_is() { # state [pattern of the summary]
 	q status -o json | holds --arg like "${2-}" ".health | ., (.state == \"$1\" and (.summary | test(\$like)))"
 }
 
-doubts_tokens() { # true|false
-	json_of "any(.warnings[]; test(\"no pod of cluster east has got a certificate since\")) == $1" status
-}
-
+must "a clock" clock_make
 must "a corporate CA" corp_new corp
 must "a trust domain under it" corp_domain_new east corp
 must "west joins" node_join west
@@ -35,8 +33,8 @@ for n in east west; do must "$n's tokens are taken" cluster_keys $n; done
 must "east has a shop" wait_for 20 pod east shop cart cart-1
 must "and a ledger" pod east pay ledger ledger-1
 must "west has a till" pod west shop till till-1
+must "and its own node has certified a scale" request "$T/scale" "$(token west shop till --pod cart-2 --pod-uid uid-west)" --server "$(at west)"
 check "all is well" wait_for 20 verdict_is healthy
-check "and the first signing keys raise no doubt" doubts_tokens false
 
 # ---- Clusters ----
 
@@ -45,13 +43,19 @@ transcript_soon status-unrenewed 0 status
 check "the workload is listed" grep -E '^east +namespaces .* pay/ledger$' shown
 must "east restarts" eval 'node_stop east && node_start east && node_wait east'
 check "a restarted node still knows of the change" wait_for 20 verdict_is degraded pay/ledger
-must "the namespace is allowed again" q_all cluster set east --namespaces shop,pay
+must "certificates get a shorter life" q_all policy set --ttl-default 1m --ttl-max 1m
+must "which passes" clock_set 100
+check "the longer ones are still named" wait_for 20 verdict_is degraded pay/ledger
+must "they get a day again" wait_for 20 q_all policy set --ttl-default 24h --ttl-max 24h
+must "the advice is followed" eval "$(sed -n 's/^Next: .* run: quorate/q_all/p' shown)"
 check "that ends it" wait_for 20 verdict_is healthy
 
 must "east gets another audience" q_all cluster set east --audience other
-check "status asks for a pod's restart" doubts_tokens true
+transcript_soon status-unproven 0 status
 must "a pod has such a token" pod east shop cart cart-2 --aud other
-check "which ends the doubt" wait_for 20 doubts_tokens false
+check "which ends the doubt" wait_for 20 verdict_is healthy
+must "another certificate of that kind is revoked" eval 'pod east shop bag bag-1 --aud other && q_all revoke shop/bag'
+check "which raises none" verdict_is healthy
 
 cat >both.yaml <<END
 clusters:
@@ -62,18 +66,21 @@ q apply -f both.yaml >applied 2>&1
 check "a change of two clusters has the effect of the first" grep 'could no longer be renewed: pay/ledger\.' applied
 check "and that of the second" grep 'this change may refuse: shop/till\.' applied
 must "the ledger is revoked" q_all revoke pay/ledger
-check "nobody needs a revoked certificate renewed" wait_for 20 verdict_is healthy
+check "nobody needs a revoked certificate renewed" json_of 'all(.unrenewed[]; .cluster == "west")' status
 
-must "west's own node is to review its tokens" q_all cluster set west --token-check review
+expect 0 "a review may refuse tokens too" 'this change may refuse: shop/till' q cluster set west --token-check review
 must "that node is removed" q member remove west --force
 must "and stops" node_stop west
 check "its cluster's pods are named" wait_for 20 json_of '.unrenewed | map([.cause, .workloads]) == [["no-node", ["shop/till"]]]' status
 must "the cluster is removed too" q cluster remove west
 check "that is the cause now" json_of '.unrenewed[0].cause == "removed"' status
+must "east issues on" wait_for 20 pod east shop cart cart-2 --aud other
 
 # ---- Targets that match nothing ----
 
-expect 4 "a pod's name leads to its UID" "^No unexpired .* not its UID. Did you mean --pod uid-cart-2" q revoke --pod cart-2
+expect 4 "a pod's name leads to its UID" '^  --pod uid-cart-2 is shop/cart in cluster east' q revoke --pod cart-2
+expect 4 "and to that of its namesake" '^  --pod uid-west is shop/till in cluster west' q revoke --pod cart-2
+expect 0 "nobody is told to restart pods that would get no certificate" 'Their cluster gets no certificates now' q issuer revoke west --dry-run
 expect 1 "a mistyped holder" 'no issuing node: did you mean east' q issuer share --holders eats "${phrase[@]}"
 must "a backup" q snapshot save backup
 expect 0 "a mistyped cluster in a restore" 'in the backup: there is no cluster eats: did you mean east' \
@@ -94,9 +101,9 @@ expect 0 "a forced step 2 says whom it hurts" 'before they could get the new roo
 	q root rotate --force "${phrase[@]}"
 transcript_soon status-lacks-root 0 status
 must "one pod renews" wait_for 20 pod east shop cart cart-2 --aud other
-check "the others are still listed" json_of '[.cut_off.pods[].pod] | sort == ["cart-1", "till-1"]' status
+check "the others are still listed" json_of '[.cut_off.pods[] | select(.cluster == "east").pod] == ["cart-1"]' status
 expect 0 "their certificates are valid" '^Certificate [0-9a-f]+ of shop/cart is valid until' on_terminal cert show "$(serial cart-1)"
-must "step 3 is forced too" q root rotate --force "${phrase[@]}"
+expect 0 "a forced step 3 leaves work for the corporate CA" 'have the corporate CA revoke' q root rotate --force "${phrase[@]}"
 check "now they are refused" wait_for 20 verdict_is degraded 'no longer trusted'
 expect 0 "and cert show says so" 'is no longer trusted, because its root was removed' on_terminal cert show "$(serial cart-1)"
 
@@ -106,6 +113,8 @@ must "no quota stops a flood" q policy set --quota-identity 0 --quota-cluster 0
 must "a flood" quorate-load --server "${ADDR[east]}:8443" --root admin/root.pem --count 20100 \
 	--token "$(token east shop flood --aud other)"
 expect 0 "status says what it has not read" 'ALARM .*not known which pods .* only the newest 20000' q status
+must "another namespace is dropped" q cluster set east --namespaces shop,bank
+expect 0 "and that it may have missed a workload" 'ALARM .*not known which workloads .* only the newest 20000' q status
 expect 0 "an issuer's cost is still counted" '^At least [0-9]+ valid certificates would stop working: shop/flood' q issuer revoke east --dry-run
 expect 4 "and a typo still finds its workload" 'Did you mean shop/flood' q revoke shop/flodo
 finish

@@ -535,6 +535,16 @@ TEST(a_running_pod_with_a_revoked_issuers_certificate_is_to_be_restarted)
 	command_has(0, 0, "rollout restart deployment/till");
 }
 
+TEST(workloads_that_cannot_renew_are_a_note)
+{
+	f.unrenewed = parse("[{'cluster':'far','workloads':['shop/cart']}]");
+	finds("");
+	json_object_set_new(json_array_get(f.unrenewed, 0), "cluster",
+	    json_string(f.node.config.cluster));
+	finds("cannot-renew");
+	assert_int_equal(findings_count(&r, SEVERITY_NOTE), 1);
+}
+
 TEST(a_deny_rule_that_outlasts_its_block_is_a_note)
 {
 	f.held_rules = parse("[{'rule':'td/ns/shop/sa/cart','why':'of this'}]");

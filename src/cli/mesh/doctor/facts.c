@@ -1,5 +1,6 @@
 /* Reads the CA, and what cli/kube/mesh.h leaves out of a cluster. */
 #include "cli/certs/stranded.h"
+#include "cli/certs/unrenewed.h"
 #include "cli/session/others.h"
 #include "cli/mesh/doctor/facts.h"
 
@@ -55,6 +56,9 @@ static void read_refused(struct facts *f, struct session *s, json_t *status)
 		mesh_unseen(
 		    &f->mesh, "the certificates of revoked issuers", &e);
 	f->stranded = json_incref(stranded);
+	if (json_is_true(json_object_get(status, "quorum")))
+		(void)!unrenewed_add(s, status, &e); /* status says why not */
+	f->unrenewed = json_incref(json_object_get(status, "unrenewed"));
 }
 
 static void read_ca(struct facts *f, struct cli_args *a)
@@ -459,6 +463,7 @@ void facts_free(struct facts *f)
 	json_decref(f->destination_rules);
 	json_decref(f->stranded);
 	json_decref(f->held_rules);
+	json_decref(f->unrenewed);
 	json_decref(f->domains);
 	json_decref(f->federating);
 	json_decref(f->policies);

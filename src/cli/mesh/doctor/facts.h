@@ -43,6 +43,7 @@ struct facts {
 	json_t *peer_authentications, *destination_rules;
 
 	json_t *stranded;   /* as stranded_find() gives them */
+	json_t *unrenewed;  /* as unrenewed_add() does */
 	json_t *held_rules; /* as others_held_rules() does */
 	json_t *domains;    /* `federation` of the node's status */
 	json_t *federating; /* {NAMESPACE: true}: has proxies that trust them */

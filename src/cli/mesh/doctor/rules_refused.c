@@ -61,6 +61,19 @@ static void check_workload(struct exam *x, const json_t *workload)
 	    &b);
 }
 
+static void check_unrenewed(struct exam *x, const json_t *row)
+{
+	static const struct check unrenewed = {"cannot-renew", SEVERITY_NOTE,
+	    ENFORCED_YES, false, "`quorate status` says why, and what to do."};
+	size_t n = json_array_size(json_object_get(row, "workloads"));
+
+	if (is_here(x, row))
+		findings_find(x->r, NULL, &unrenewed,
+		    "%zu workload%s of cluster %s may get no new certificates "
+		    "since that cluster was changed or lost its node.",
+		    n, n == 1 ? "" : "s", output_string(row, "cluster"));
+}
+
 void refused_check(struct exam *x)
 {
 	static const struct check held = {"deny-rule-held", SEVERITY_NOTE,
@@ -70,6 +83,7 @@ void refused_check(struct exam *x)
 	size_t i;
 
 	json_array_foreach(x->m->workloads, i, row) check_workload(x, row);
+	json_array_foreach(x->f->unrenewed, i, row) check_unrenewed(x, row);
 	json_array_foreach(x->f->held_rules, i, row)
 	{
 		json_t *target = health_rule_target(output_string(row, "rule"));
