@@ -154,7 +154,7 @@ static bool outdates_backups(const struct request *r)
 	return false;
 }
 
-static void print_signers(FILE *f, const struct request *r)
+void review_print_signers(FILE *f, const struct request *r)
 {
 	const struct ca_envelope *env = request_envelope(r);
 	size_t has = request_signatures(r);
@@ -192,8 +192,8 @@ static json_t *node_fields(const struct request *r)
 	return rows;
 }
 
-static void print_tables(
-    FILE *f, const struct session *s, const struct request *r, bool only_policy)
+void review_print_tables(
+    FILE *f, const struct session *s, const struct request *r, bool all_said)
 {
 	static const struct column fields[] = {{"COMMAND", "command", AS_IS},
 	    {"FIELD", "field", AS_IS}, {"VALUE", "value", AS_IS},
@@ -201,7 +201,7 @@ static void print_tables(
 	bool all = !terminal_is(f) || cli_flag(s->args, "--verbose");
 	json_t *rows = all ? json_incref(r->fields) : node_fields(r);
 
-	if (all || !only_policy) {
+	if (all || !all_said) {
 		(void)fputc('\n', f);
 		output_table(f, r->acts, REQUEST_COLUMNS);
 	}
@@ -249,11 +249,4 @@ bool review_print_effect(FILE *f, struct session *s, struct request *r)
 		review_warn(f, s, r);
 	}
 	return only_policy;
-}
-
-void review_print_details(
-    FILE *f, const struct session *s, const struct request *r, bool all_said)
-{
-	print_tables(f, s, r, all_said);
-	print_signers(f, r);
 }

@@ -7,10 +7,11 @@
 /* Who asks for what, former and new values, what stops working, and the
  * requester's warnings.  True: no table of the changes could add to that. */
 bool review_print_effect(FILE *f, struct session *s, struct request *r);
-/* That table unless all_said, and who has signed.  The signed fields are there
- * with --verbose, or if f is no terminal. */
-void review_print_details(
+/* That table unless all_said.  The signed fields follow with --verbose, or if f
+ * is no terminal. */
+void review_print_tables(
     FILE *f, const struct session *s, const struct request *r, bool all_said);
+void review_print_signers(FILE *f, const struct request *r);
 
 /* Only the warnings of the checks.  Not for a recovery. */
 void review_warn(FILE *f, struct session *s, struct request *r);

@@ -203,8 +203,11 @@ static enum code show_and_sign(struct cli_args *a, struct request *r,
 	if (yes && (rc = add_signature(
 			r, a->session, a->operands[0], real, e)) == E_OK)
 		rc = tell_signed(a, r, word, true, e);
-	if (words && rc == E_OK)
-		review_print_details(a->out, a->session, r, all_said);
+	if (words)
+		review_print_tables(a->out, a->session, r, all_said);
+	if (words &&
+	    rc == E_OK) /* r may have a signature that the file lacks */
+		review_print_signers(a->out, r);
 	return yes ? rc : tell_signed(a, r, word, false, e);
 }
 
