@@ -405,11 +405,6 @@ bool door_check_node(
 		   (unsigned long long)node);
 }
 
-bool ca_node_has_doors(const struct ca_node *n)
-{
-	return n != NULL && !n->removed && n->has_issuer;
-}
-
 enum code apply_withdraw(struct ca *ca, const struct ca_entry *en,
     struct ca_result *out, struct err *e)
 {

@@ -289,6 +289,11 @@ const struct ca_cluster *ca_view_cluster(
 	return NULL;
 }
 
+bool ca_node_has_doors(const struct ca_node *n)
+{
+	return n != NULL && !n->removed && n->has_issuer;
+}
+
 bool ca_cluster_has_issuing_node(const struct ca_view *v, struct span cluster)
 {
 	for (size_t i = 0; i < v->nodes_n; i++)
