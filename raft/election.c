@@ -13,30 +13,35 @@ bool raft_promotable(const struct raft *r)
 	       RAFT_GUARD(REPAIR_CAMPAIGN, r->config.repairing == 0);
 }
 
-/* Is a committed membership change not applied yet?  Then this node does not
- * know who votes (etcd #7280, #12359). */
-static bool unapplied_conf_change(struct raft *r)
+raft_index raft_next_change(struct raft *r, raft_index upto)
 {
-	raft_index lo = r->log.applied + 1, hi = r->log.committed + 1;
-	bool found = false;
+	raft_index lo = r->log.applied + 1, found = 0;
 
-	while (!found && lo < hi) {
+	while (found == 0 && lo <= upto) {
 		struct raft_entry *e = NULL;
 		size_t n = 0;
 		int rc = log_slice(
-		    &r->log, lo, hi, r->config.max_size_per_msg, &e, &n);
+		    &r->log, lo, upto + 1, r->config.max_size_per_msg, &e, &n);
 
 		if (rc != RAFT_OK || n == 0) {
 			raft_fail(r, rc);
 			free(e);
-			return true;
+			return lo;
 		}
-		for (size_t i = 0; i < n; i++)
-			found |= e[i].type == RAFT_ENTRY_CONF_CHANGE;
+		for (size_t i = 0; found == 0 && i < n; i++)
+			if (e[i].type == RAFT_ENTRY_CONF_CHANGE)
+				found = lo + i;
 		lo += n;
 		free(e);
 	}
 	return found;
+}
+
+/* Is a committed membership change not applied yet?  Then this node does not
+ * know who votes (etcd #7280, #12359). */
+static bool unapplied_conf_change(struct raft *r)
+{
+	return raft_next_change(r, r->log.committed) != 0;
 }
 
 void raft_campaign_as(struct raft *r, enum campaign kind)

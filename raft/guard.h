@@ -8,8 +8,8 @@
 #include <stdbool.h>
 
 /* X(name, value when broken, who must notice, what the rule is)
- * SIM: a cluster would come to harm, and the simulator must see it; ANY: one of
- * the judges must. */
+ * SIM: a cluster would come to harm, and the simulator must see it; RESTORE:
+ * likewise, with --restore; ANY: one of the judges must. */
 #define RAFT_GUARDS(X)                                                         \
 	/* Elections */                                                        \
 	X(VOTE_ONCE, true, SIM, "one vote a term [3.4]")                       \
@@ -222,6 +222,21 @@
 	X(REPAIR_NUMBER, false, SIM, "an answer is to one question")           \
 	X(REPAIR_TERM, false, SIM, "an earlier leader may lack what was lost") \
 	X(REPAIR_APPLIED, true, SIM, "who lost its log votes once it is back") \
+	/* One of two voters removes the other */                              \
+	X(SURVIVOR_PAIR, true, RESTORE,                                        \
+	    "of three voters, none has everything")                            \
+	X(SURVIVOR_WHOLE, false, ANY, "who lost its log removes nobody")       \
+	X(SURVIVOR_SNAPSHOT, false, ANY, "a snapshot is stored first")         \
+	X(SURVIVOR_APPLIED, false, ANY, "a committed change is applied first") \
+	X(SURVIVOR_PENDING, true, RESTORE,                                     \
+	    "a change may be committed elsewhere")                             \
+	X(SURVIVOR_SETTLED, true, RESTORE,                                     \
+	    "the voters before a change may go on")                            \
+	X(SURVIVOR_TERM, false, ANY, "a fence of an earlier term is void")     \
+	X(SURVIVOR_VOTE, true, RESTORE,                                        \
+	    "the fence's term is on the disk first")                           \
+	X(SURVIVOR_DURABLE, true, RESTORE, "the fence is on the disk first")   \
+	X(SURVIVOR_LEASE, true, ANY, "the lost leader's lease ends first")     \
 	/* Far nodes */                                                        \
 	X(PRIORITY, false, SIM, "who would rather lead refuses a lesser one")  \
 	X(PRIORITY_LOG, true, SIM, "but not one whose log is newer [3.6.1]")   \

@@ -202,6 +202,7 @@ struct raft {
 	size_t uncommitted_size;
 	bool repair_answered; /* up to there it has everything again: */
 	raft_index repair_upto;
+	struct raft_entry_id fence; /* survivor.c; index 0: not appended yet */
 	unsigned election_elapsed, heartbeat_elapsed, election_timeout;
 	unsigned promise_elapsed; /* since a heartbeat was answered, or init */
 	uint64_t now_ms;          /* raft_clock's */
@@ -256,6 +257,9 @@ void raft_hup(struct raft *r, enum campaign kind);
 void raft_campaign_as(struct raft *r, enum campaign kind);
 void raft_handle_vote(struct raft *r, const struct raft_message *m);
 bool raft_promotable(const struct raft *r);
+/* The first membership change after the applied index, up to that one; or 0.
+ * An entry that cannot be read counts as one. */
+raft_index raft_next_change(struct raft *r, raft_index upto);
 int step_candidate(struct raft *r, const struct raft_message *m);
 
 /* leader.c */

@@ -458,6 +458,32 @@ bool raft_repair_done(
 /* The mark is gone, durably: from now on this node votes. */
 void raft_repaired(struct raft *r);
 
+/* ---- One of two voters that was lost ---- */
+
+enum raft_removal {
+	RAFT_REMOVAL_DONE,    /* it is committed; apply it as usual */
+	RAFT_REMOVAL_WAITS,   /* do the core's work, and call again */
+	RAFT_REMOVAL_INVALID, /* the voters are not just this node and that one
+			       */
+	/* Around the last change, others may have committed without this node.
+	 */
+	RAFT_REMOVAL_UNSETTLED,
+	RAFT_REMOVAL_DAMAGED, /* this node lost its own log */
+	RAFT_REMOVAL_FATAL    /* see raft_fatal */
+};
+
+/* Removes the other voter without a quorum.  No committed entry is lost, even
+ * if that voter still runs.  This node's uncommitted entries are committed too.
+ * A removal that was interrupted must be repeated: if the two committed it
+ * together instead, a crash could leave neither able to be elected.
+ *
+ * before: the configuration before the last applied change, or the first one. A
+ * RAFT_NOP change after each real one therefore ends RAFT_REMOVAL_UNSETTLED.
+ * The caller must make sure that, from one change to the next, only one of the
+ * two voters makes this call: if both did, there would be two clusters. */
+enum raft_removal raft_remove_lost(
+    struct raft *r, raft_id lost, const struct raft_conf_state *before);
+
 /* ---- Work ---- */
 
 struct raft_read_state {

@@ -200,6 +200,7 @@ static void change_conf(struct node *n, const struct raft_entry *e)
 		n->w->count[SIM_GROW]++;
 	if (s->conf.voters_n == 5 && next.voters_n == 3)
 		n->w->count[SIM_SHRINK]++;
+	restore_changed(n, e->index, &s->conf);
 	s->conf = next;
 	if (joint && s->conf.voters_outgoing_n == 0)
 		n->w->count[SIM_LEAVE_JOINT]++;

@@ -392,6 +392,8 @@ void nemesis_act(struct world *w)
 	case STORY_NONE:
 		if (t->repairs && sim_chance(w, 80))
 			repair_act(w);
+		else if (w->wish.restore && sim_chance(w, 65))
+			restore_act(w);
 		else
 			mischief(w);
 		break;

@@ -6,4 +6,4 @@ $(SIM_PROGRAM): $(patsubst %.c,$(B)/obj/%.o,$(SIM_SRCS)) $(call lib,raft)
 	$(link)
 
 sim: $(SIM_PROGRAM)
-	@$< $(if $(LIAR),--liar yes) $(if $(SEED),--seed $(SEED) $(if $(TRACE),--trace $(TRACE)),--seeds $(or $(SEEDS),2000))
+	@$< $(if $(LIAR),--liar yes) $(if $(RESTORE),--restore yes) $(if $(SEED),--seed $(SEED) $(if $(TRACE),--trace $(TRACE)),--seeds $(or $(SEEDS),2000))

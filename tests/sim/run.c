@@ -9,7 +9,7 @@
 
 struct options {
 	uint64_t seeds, first, one, failures;
-	bool replay, trace_only, liar;
+	bool replay, trace_only, liar, restore;
 	const char *trace;
 };
 
@@ -31,6 +31,9 @@ static bool parse(int argc, char **argv, struct options *o)
 		else if (strcmp(argv[i], "--liar") == 0 &&
 			 strcmp(value, "yes") == 0)
 			o->liar = true;
+		else if (strcmp(argv[i], "--restore") == 0 &&
+			 strcmp(value, "yes") == 0)
+			o->restore = true;
 		else if (strcmp(argv[i], "--judge") == 0 &&
 			 strcmp(value, "trace") == 0)
 			o->trace_only = true;
@@ -40,14 +43,17 @@ static bool parse(int argc, char **argv, struct options *o)
 			return false;
 		i++;
 	}
-	return o->trace == NULL || o->replay;
+	return (o->trace == NULL || o->replay) &&
+	       !(o->restore && (o->liar || sim_store != NULL));
 }
 
 /* Tells everything that happens; or writes a trace instead. */
 static int replay(const struct options *o)
 {
 	static struct world w;
-	struct wish wish = {.trace_only = o->trace_only, .liar = o->liar};
+	struct wish wish = {.trace_only = o->trace_only,
+	    .liar = o->liar,
+	    .restore = o->restore};
 	bool ok;
 
 	if (o->trace == NULL) {
@@ -115,9 +121,12 @@ static int run(const struct options *o)
 {
 	static struct world w;
 	uint64_t total[SIM_COUNTER_N] = {0}, lies[SIM_LIE_N] = {0};
+	uint64_t restores[SIM_RESTORE_N] = {0};
 	uint64_t events = 0, failed = 0, done = 0;
 	clock_t began = clock();
-	const struct wish wish = {.trace_only = o->trace_only, .liar = o->liar};
+	const struct wish wish = {.trace_only = o->trace_only,
+	    .liar = o->liar,
+	    .restore = o->restore};
 
 	while (done < o->seeds) {
 		uint64_t seed = o->first + done++;
@@ -126,13 +135,18 @@ static int run(const struct options *o)
 			printf(
 			    "not ok seed %llu: %s\n  replay: %s%s SEED=%llu\n",
 			    ULL(seed), w.why, sim_replay,
-			    o->liar ? " LIAR=yes" : "", ULL(seed));
+			    o->liar      ? " LIAR=yes"
+			    : o->restore ? " RESTORE=yes"
+					 : "",
+			    ULL(seed));
 			failed++;
 		}
 		for (size_t i = 0; i < SIM_COUNTER_N; i++)
 			total[i] += w.count[i];
 		for (size_t i = 0; i < SIM_LIE_N; i++)
 			lies[i] += w.lies[i];
+		for (size_t i = 0; i < SIM_RESTORE_N; i++)
+			restores[i] += w.restores[i];
 		events += w.events;
 		sim_free(&w);
 		if (done % 100 == 0 && failed == 0)
@@ -145,6 +159,8 @@ static int run(const struct options *o)
 	figures(done, events, began);
 	if (failed > 0 || o->trace_only)
 		return failed > 0;
+	if (o->restore)
+		return demand(o, restores, sim_restore_text, SIM_RESTORE_N);
 	if (o->liar)
 		return demand(o, lies, sim_lie_text, SIM_LIE_N) |
 		       demand_beside_liar(o, total);
@@ -158,9 +174,9 @@ int sim_main(int argc, char **argv)
 	if (!parse(argc, argv, &o)) {
 		fprintf(stderr, "usage: sim [--seeds N] [--first S] "
 				"[--failures N] [--judge trace] "
-				"[--liar yes]\n"
+				"[--liar yes | --restore yes]\n"
 				"       sim --seed S [--trace FILE] "
-				"[--liar yes]\n");
+				"[--liar yes | --restore yes]\n");
 		return 2;
 	}
 	return o.replay ? replay(&o) : run(&o);

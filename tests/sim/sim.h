@@ -99,6 +99,24 @@
 	X(FAR_TERM, "of all these, of terms that nobody can reach")            \
 	X(TWISTED, "true messages, changed")
 
+/* What became of the operators' restores (restore.c). */
+#define SIM_RESTORES(X)                                                        \
+	X(DONE, "voters removed by the other")                                 \
+	X(RUNNING, "of them, while they ran")                                  \
+	X(LEADING, "of them, while they led")                                  \
+	X(HEIR, "of them, new nodes of an earlier restore")                    \
+	X(BY_HEIR, "of them, by such a node")                                  \
+	X(RESUMED, "of them, after a crash halfway")                           \
+	X(UNSETTLED, "restores refused around a membership change")
+
+enum sim_restore {
+#define X(name, what) RESTORE_##name,
+	SIM_RESTORES(X)
+#undef X
+	    SIM_RESTORE_N
+};
+extern const char *const sim_restore_text[SIM_RESTORE_N];
+
 enum sim_lie {
 #define X(name, what) LIE_##name,
 	SIM_LIES(X)
@@ -174,6 +192,10 @@ struct node {
 	uint8_t snapshot_data[sizeof(struct content)];
 	unsigned reads_due; /* confirmed, and not applied that far */
 	bool healed_read;   /* answered one since the faults stopped */
+	/* restore.c: it is to remove the other voter, and a crash came between.
+	 */
+	bool ordered, order_cut;
+	raft_index order_epoch;
 	/* check.c: as of the last event */
 	raft_term seen_term;
 	raft_index seen_commit, seen_applied, seen_last;
@@ -271,10 +293,17 @@ struct read {
 	unsigned incarnation;
 };
 
+struct epoch { /* from one membership change to the next */
+	raft_index index;
+	struct raft_conf_state before;
+	raft_id survivor; /* for which operators have signed; 0: none */
+};
+
 struct wish { /* of whoever runs a seed */
 	bool verbose;
 	bool trace_only; /* no other rule ends the run */
 	bool liar;       /* one member lies: liar.c */
+	bool restore;    /* voters remove each other: restore.c */
 	FILE *trace;     /* the steps of all nodes; NULL: nowhere */
 };
 
@@ -313,6 +342,9 @@ struct world {
 	raft_id liar;      /* 0: nobody lies */
 	unsigned lies_pct; /* of its ticks, with lies */
 	uint64_t lies[SIM_LIE_N];
+	struct epoch first_epoch, *epoch;
+	size_t epochs_n, epochs_cap;
+	uint64_t restores[SIM_RESTORE_N];
 	struct trace_check *trace;
 	uint64_t steps; /* of the trace */
 	bool trace_failed;
@@ -451,6 +483,14 @@ void repair_said(struct world *w, struct event *e);
 /* A start found the log damaged, or the machine: it begins after that. */
 void repair_found(struct node *n);
 void repair_forget(struct node *n, raft_index applied, raft_term term);
+
+/* restore.c */
+void restore_tune(struct world *w);
+void restore_act(struct world *w);
+void restore_tick(struct node *n);
+/* It applies the change at that index. */
+void restore_changed(
+    struct node *n, raft_index index, const struct raft_conf_state *before);
 
 /* client.c */
 int client_propose(struct node *n);

@@ -37,7 +37,8 @@ void trace_event(struct node *n, const struct raft_trace *t)
 	struct world *w = n->w;
 	struct raft_step s;
 
-	if (w->liar != 0)
+	/* The specification has no commit without a quorum. */
+	if (w->liar != 0 || w->wish.restore)
 		return;
 	if (w->trace_failed || !raft_step_of(t, &s))
 		return;

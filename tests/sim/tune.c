@@ -96,4 +96,5 @@ void nemesis_tune(struct world *w)
 	far_tune(w);
 	mixed_tune(w);
 	liar_tune(w);
+	restore_tune(w);
 }

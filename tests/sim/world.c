@@ -129,6 +129,7 @@ static void tick(struct world *w, struct event *e)
 		raft_tick(n->raft);
 	raft_tick(n->raft);
 	liar_act(n);
+	restore_tick(n);
 	n->ready_due = true;
 	node_after(n);
 	sim_schedule(w, (struct event){.at = w->now + far_tick_ms(n),
@@ -347,6 +348,7 @@ void sim_free(struct world *w)
 		free(w->heap[i].said);
 	}
 	free(w->heap);
+	free(w->epoch);
 	history_free(w);
 	check_free(w);
 	trace_close(w);
