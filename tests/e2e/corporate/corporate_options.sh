@@ -51,7 +51,8 @@ must "a rotation writes a request" rotate --subject CN=Next --csr "$T/next.csr" 
 	--root-key 'pkcs11:token=card;object=next'
 corp_answer root next
 expect 0 "step 1 has its anchor" 'anchor +corporate' rotate --chain "$T/next-chain.pem" --crl "$T/next-crls.pem"
-check "its repeat says that it takes no CRL" fails_with 'crl has no effect' rotate --chain "$T/next-chain.pem" --crl "$T/next-crls.pem"
+must "the corporate CA has a newer CRL" corp_crl root
+check "its repeat says that it takes no CRL" fails_with 'crl has no effect' rotate --chain "$T/next-chain.pem" --crl "$T/corp/root/crl.pem"
 expect 0 "step 2 says that it makes no key" '--key has no effect after step 1' rotate --force --key p384
 same "no options are left for a later command" '' "$(find "$T/admin" -name '*options')"
 
