@@ -236,6 +236,7 @@
 	X(SURVIVOR_VOTE, true, RESTORE,                                        \
 	    "the fence's term is on the disk first")                           \
 	X(SURVIVOR_DURABLE, true, RESTORE, "the fence is on the disk first")   \
+	X(SURVIVOR_AGAIN, false, ANY, "a refused removal can be repeated")     \
 	X(SURVIVOR_LEASE, true, ANY, "the lost leader's lease ends first")     \
 	/* Far nodes */                                                        \
 	X(PRIORITY, false, SIM, "who would rather lead refuses a lesser one")  \

@@ -472,17 +472,26 @@ enum raft_removal {
 	RAFT_REMOVAL_FATAL    /* see raft_fatal */
 };
 
+struct raft_lost {
+	raft_id id;
+	/* The configuration before the last applied change, or the first one. A
+	 * RAFT_NOP change after each real one therefore ends
+	 * RAFT_REMOVAL_UNSETTLED.  A change that the caller refused does not
+	 * count. */
+	const struct raft_conf_state *before;
+	struct raft_span reason; /* the data of an entry before the removal */
+};
+
 /* Removes the other voter without a quorum.  No committed entry is lost, even
  * if that voter still runs.  This node's uncommitted entries are committed too.
- * A removal that was interrupted must be repeated: if the two committed it
- * together instead, a crash could leave neither able to be elected.
+ * A lease of the lost leader is waited for only if it has lease_ms.
  *
- * before: the configuration before the last applied change, or the first one. A
- * RAFT_NOP change after each real one therefore ends RAFT_REMOVAL_UNSETTLED.
- * The caller must make sure that, from one change to the next, only one of the
- * two voters makes this call: if both did, there would be two clusters. */
+ * From one change to the next, refused ones aside, only one of the two voters
+ * may make this call: if both did, there would be two clusters.  A removal that
+ * was interrupted must be repeated: if the two committed it together instead, a
+ * crash could leave neither able to be elected. */
 enum raft_removal raft_remove_lost(
-    struct raft *r, raft_id lost, const struct raft_conf_state *before);
+    struct raft *r, const struct raft_lost *lost);
 
 /* ---- Work ---- */
 

@@ -3,8 +3,8 @@
  * A node that is in every quorum holds every committed entry, and has seen
  * every term that had a leader.  Once its disk has an entry of a later term,
  * the fence, nobody else can commit or be elected.  It may then commit its
- * whole log alone.  The fence is the removal itself, unless the log has that
- * already. */
+ * whole log alone.  The fence is the caller's reason, and then the removal
+ * unless the log has that already. */
 #include <stdlib.h>
 
 #include "internal.h"
@@ -71,27 +71,28 @@ static bool has_own_vote(struct raft *r)
 }
 
 static void append_fence(
-    struct raft *r, raft_id lost, bool removal, raft_index last)
+    struct raft *r, const struct raft_lost *lost, bool removal, raft_index last)
 {
 	const struct raft_conf_change c = {
-	    .n = 1, .changes = {{RAFT_REMOVE, lost}}};
-	struct raft_entry e = {.term = r->term, .index = last + 1};
+	    .n = 1, .changes = {{RAFT_REMOVE, lost->id}}};
 	uint8_t bytes[RAFT_CONF_CHANGE_MAX];
+	const struct raft_entry e[] = {
+	    {.term = r->term, .index = last + 1, .data = lost->reason},
+	    {.type = RAFT_ENTRY_CONF_CHANGE,
+		.term = r->term,
+		.index = last + 2,
+		.data = {bytes, raft_conf_change_encode(&c, bytes)}}};
+	size_t n = removal ? 2 : 1;
 
-	if (removal) {
-		e.type = RAFT_ENTRY_CONF_CHANGE;
-		e.data = (struct raft_span){
-		    bytes, raft_conf_change_encode(&c, bytes)};
-	}
 	raft_become_follower(r, r->term, 0);
-	r->fence.index = e.index;
-	raft_fail(r, log_append(&r->log, &e, 1));
+	r->fence.index = last + n;
+	raft_fail(r, log_append(&r->log, e, n));
 }
 
 /* Each step waits until the disk has the one before.  true: the last is done.
  */
-static bool take_step(
-    struct raft *r, raft_id lost, raft_index pending, raft_index last)
+static bool take_step(struct raft *r, const struct raft_lost *lost,
+    raft_index pending, raft_index last)
 {
 	r->election_elapsed = 0;
 	if (RAFT_GUARD(SURVIVOR_TERM, r->fence.term != r->term) ||
@@ -103,13 +104,16 @@ static bool take_step(
 	} else if (RAFT_GUARD(SURVIVOR_DURABLE, r->log.tail_n == 0) &&
 		   RAFT_GUARD(SURVIVOR_LEASE, !raft_promised(r))) {
 		log_commit_to(&r->log, r->fence.index);
+		if (RAFT_GUARD(
+			SURVIVOR_AGAIN, true)) /* it may yet be refused */
+			r->fence = (struct raft_entry_id){0, 0};
 		return true;
 	}
 	return false;
 }
 
-static enum raft_removal try_removal(struct raft *r, raft_id lost,
-    const struct raft_conf_state *before, raft_index last)
+static enum raft_removal try_removal(
+    struct raft *r, const struct raft_lost *lost, raft_index last)
 {
 	raft_index pending;
 
@@ -121,22 +125,21 @@ static enum raft_removal try_removal(struct raft *r, raft_id lost,
 	if (RAFT_GUARD(
 		SURVIVOR_APPLIED, pending != 0 && pending <= r->log.committed))
 		return RAFT_REMOVAL_WAITS;
-	if (!are_the_voters(r, lost))
+	if (!are_the_voters(r, lost->id))
 		return RAFT_REMOVAL_INVALID;
-	if (!has_everything(r, lost, pending, before))
+	if (!has_everything(r, lost->id, pending, lost->before))
 		return RAFT_REMOVAL_UNSETTLED;
 	return take_step(r, lost, pending, last) ? RAFT_REMOVAL_DONE
 						 : RAFT_REMOVAL_WAITS;
 }
 
-enum raft_removal raft_remove_lost(
-    struct raft *r, raft_id lost, const struct raft_conf_state *before)
+enum raft_removal raft_remove_lost(struct raft *r, const struct raft_lost *lost)
 {
 	enum raft_removal result = RAFT_REMOVAL_FATAL;
 	raft_index last = 0;
 
 	if (r->fatal == RAFT_OK &&
 	    raft_fail(r, log_last_index(&r->log, &last)) == RAFT_OK)
-		result = try_removal(r, lost, before, last);
+		result = try_removal(r, lost, last);
 	return r->fatal != RAFT_OK ? RAFT_REMOVAL_FATAL : result;
 }

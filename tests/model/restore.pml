@@ -27,6 +27,9 @@
 #ifndef CRASHES
 #define CRASHES 0
 #endif
+#ifndef REFUSED
+#define REFUSED 0 /* the index of a change that every node refuses */
+#endif
 #define LEN (CHANGES + WRITES + ORDERS)
 
 /* Planted errors, each described where it is used. */
@@ -36,6 +39,7 @@
 #define SAME_TERM 4
 #define SIGN_FOR_BOTH 5
 #define ORDER_OUTLIVES_CHANGE 6
+#define REFUSAL_BEGINS_EPOCH 7
 #ifndef PLANT
 #define PLANT 0
 #endif
@@ -171,12 +175,16 @@ inline count_acks(n) {
 	}
 }
 
-/* Up to the next change, because only a change has an effect here. */
+/* Up to the next change, because only a change has an effect here.  Planted:
+ * administrators may choose another survivor after a refused one. */
 inline apply(n) {
 	do
 	:: node[n].applied++;
 	   if
-	   :: voters_of(node[n].log[node[n].applied]) != 0 ->
+	   :: node[n].applied == REFUSED ->
+		when(planted(REFUSAL_BEGINS_EPOCH), node[n].epoch = REFUSED);
+		break
+	   :: node[n].applied != REFUSED && voters_of(node[n].log[node[n].applied]) != 0 ->
 		node[n].before = node[n].voters;
 		node[n].voters = voters_of(node[n].log[node[n].applied]);
 		node[n].epoch = node[n].applied;

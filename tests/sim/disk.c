@@ -193,6 +193,12 @@ static void change_conf(struct node *n, const struct raft_entry *e)
 		    ULL(n->id), ULL(e->index));
 		return;
 	}
+	if (restore_refuses(n, e, &c)) {
+		c = (struct raft_conf_change){
+		    .n = 1, .changes = {{RAFT_NOP, 0}}};
+		raft_apply_conf_change(n->raft, &c, NULL);
+		return;
+	}
 	/* Meanwhile the core may ask for a snapshot: of before this entry. */
 	if (raft_apply_conf_change(n->raft, &c, &next) != RAFT_OK)
 		return;

@@ -57,6 +57,17 @@ static struct epoch *epoch_of(struct node *n)
 	return i > 0 ? &w->epoch[i - 1] : &w->first_epoch;
 }
 
+bool restore_refuses(struct node *n, const struct raft_entry *e,
+    const struct raft_conf_change *c)
+{
+	bool refuses = n->w->wish.restore && n->machine.conf.voters_n == 2 &&
+		       c->n == 1 && c->changes[0].type == RAFT_REMOVE &&
+		       (e->index + e->term) % 5 == 0;
+
+	n->w->restores[RESTORE_REFUSED] += refuses;
+	return refuses;
+}
+
 void restore_changed(
     struct node *n, raft_index index, const struct raft_conf_state *before)
 {
@@ -97,6 +108,7 @@ static void count_removal(struct node *n, const struct node *lost)
 	w->restores[RESTORE_HEIR] += lost->id > w->t.nodes;
 	w->restores[RESTORE_BY_HEIR] += n->id > w->t.nodes;
 	w->restores[RESTORE_RESUMED] += n->order_cut;
+	w->restores[RESTORE_LEARNER] += n->machine.conf.learners_n > 0;
 }
 
 /* What the core wants written is slow to reach the disk, and may never. */
@@ -112,6 +124,14 @@ static void hinder(struct node *n)
 	n->ordered = n->ordered && sim_chance(w, 85);
 }
 
+/* From here on the cluster must converge without it. */
+static void lose(struct node *n)
+{
+	n->w->restores[RESTORE_LOST] += !n->lost;
+	node_crash(n);
+	n->lost = true;
+}
+
 /* An order survives a crash, as the operators would give it again. */
 void restore_tick(struct node *n)
 {
@@ -125,8 +145,12 @@ void restore_tick(struct node *n)
 	n->ordered = n->ordered && n->order_epoch == now->index;
 	if (!n->ordered)
 		return;
-	result = raft_remove_lost(n->raft, other_voter(n),
-	    w->epochs_n > 0 ? &now->before : &n->machine.conf);
+	result = raft_remove_lost(n->raft,
+	    &(struct raft_lost){.id = other_voter(n),
+		.before = w->epochs_n > 0 ? &now->before : &n->machine.conf});
+	if (n->raft->fence.index != 0 && result == RAFT_REMOVAL_WAITS &&
+	    sim_chance(w, 10))
+		lose(&w->node[other_voter(n)]);
 	w->restores[RESTORE_UNSETTLED] += result == RAFT_REMOVAL_UNSETTLED;
 	if (result == RAFT_REMOVAL_DONE)
 		count_removal(n, &w->node[other_voter(n)]);
@@ -164,14 +188,17 @@ static struct raft_change next_change(
 	if (c->voters_n == 3)
 		return (struct raft_change){
 		    RAFT_REMOVE, c->voters[sim_below(w, 3)]};
+	if (c->learners_n > 0 && (c->voters_n == 1 || sim_chance(w, 20)))
+		return (struct raft_change){RAFT_ADD_VOTER, c->learners[0]};
 	if (c->voters_n == 1 && w->nodes < SIM_NODES && sim_chance(w, 70)) {
 		sim_new_node(w);
 		node_boot(&w->node[id = w->nodes]);
 	}
-	if ((c->voters_n == 2 && sim_chance(w, 70)) ||
+	if ((c->voters_n == 2 && sim_chance(w, 70)) || w->node[id].lost ||
 	    id_in(c->voters, c->voters_n, id))
 		return (struct raft_change){RAFT_NOP, 0};
-	return (struct raft_change){RAFT_ADD_VOTER, id};
+	return (struct raft_change){
+	    sim_chance(w, 50) ? RAFT_ADD_LEARNER : RAFT_ADD_VOTER, id};
 }
 
 static void change(struct world *w)
@@ -182,6 +209,8 @@ static void change(struct world *w)
 	if (leader == NULL || w->now < leader->paused_until)
 		return;
 	c.changes[0] = next_change(w, &leader->raft->tracker.conf);
+	if (c.changes[0].type != RAFT_NOP && sim_chance(w, 20))
+		c.transition = RAFT_JOINT_IMPLICIT;
 	if (c.changes[0].type != RAFT_NOP && sim_chance(w, 50))
 		leader->apply.slow_until = w->now + 500;
 	raft_propose_conf_change(leader->raft, &c);

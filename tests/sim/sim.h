@@ -107,6 +107,9 @@
 	X(HEIR, "of them, new nodes of an earlier restore")                    \
 	X(BY_HEIR, "of them, by such a node")                                  \
 	X(RESUMED, "of them, after a crash halfway")                           \
+	X(LEARNER, "of them, beside a learner")                                \
+	X(LOST, "voters that never came back")                                 \
+	X(REFUSED, "removals that a state machine refused")                    \
 	X(UNSETTLED, "restores refused around a membership change")
 
 enum sim_restore {
@@ -488,6 +491,9 @@ void repair_forget(struct node *n, raft_index applied, raft_term term);
 void restore_tune(struct world *w);
 void restore_act(struct world *w);
 void restore_tick(struct node *n);
+/* Does every state machine refuse this change? */
+bool restore_refuses(struct node *n, const struct raft_entry *e,
+    const struct raft_conf_change *c);
 /* It applies the change at that index. */
 void restore_changed(
     struct node *n, raft_index index, const struct raft_conf_state *before);

@@ -3,9 +3,16 @@
 
 static const struct raft_conf_state pair = {.voters = {1, 2}, .voters_n = 2};
 
+static enum raft_removal call(struct cluster *c, raft_id id, raft_id lost,
+    const struct raft_conf_state *before)
+{
+	return raft_remove_lost(node(c, id),
+	    &(struct raft_lost){lost, before, {(const uint8_t *)"order", 5}});
+}
+
 static enum raft_removal try_once(struct cluster *c, raft_id id, raft_id lost)
 {
-	enum raft_removal result = raft_remove_lost(node(c, id), lost, &pair);
+	enum raft_removal result = call(c, id, lost, &pair);
 
 	cluster_settle(c);
 	return result;
@@ -35,12 +42,14 @@ TEST(the_survivor_goes_on_alone_and_the_old_leader_commits_nothing)
 
 	remove_lost(c, 2, 1);
 	assert_int_equal(cluster_status(c, 2).conf.voters_n, 1);
+	assert_memory_equal(
+	    raft_memory_entry(&c->peer[2].disk, 4)->data.p, "order", 5);
 	cluster_heal(c);
 	cluster_put(c, 1, "lost");
 	assert_int_equal(cluster_status(c, 1).hard.commit, 3);
 	cluster_elect(c, 2);
 	cluster_put(c, 2, "y");
-	assert_int_equal(cluster_status(c, 2).applied, 6);
+	assert_int_equal(cluster_status(c, 2).applied, 7);
 	assert_int_equal(try_once(c, 2, 1), RAFT_REMOVAL_INVALID);
 }
 
@@ -55,7 +64,20 @@ TEST(a_removal_that_a_crash_left_uncommitted_is_finished)
 	assert_int_equal(cluster_status(c, 2).conf.voters_n, 2);
 	remove_lost(c, 2, 1);
 	assert_int_equal(cluster_status(c, 2).conf.voters_n, 1);
-	assert_int_equal(cluster_status(c, 2).applied, 5);
+	assert_int_equal(cluster_status(c, 2).applied, 6);
+}
+
+TEST(a_removal_that_the_caller_refused_can_be_repeated)
+{
+	struct cluster *c = parted(plain);
+
+	c->peer[2].slow_apply = true;
+	remove_lost(c, 2, 1);
+	assert_int_equal(
+	    cluster_step(c, c->peer[2].op.m[0]->responses), RAFT_OK);
+	assert_int_equal(cluster_status(c, 2).conf.voters_n, 2);
+	remove_lost(c, 2, 1);
+	assert_int_equal(cluster_status(c, 2).hard.commit, 7);
 }
 
 TEST(a_later_term_starts_it_again)
@@ -129,10 +151,8 @@ TEST(so_do_earlier_voters_who_had_a_quorum_without_it)
 	const struct raft_conf_state first = {.voters = {1}, .voters_n = 1};
 	struct cluster *c = parted(plain);
 
-	assert_int_equal(
-	    raft_remove_lost(node(c, 2), 1, &first), RAFT_REMOVAL_UNSETTLED);
-	assert_int_equal(
-	    raft_remove_lost(node(c, 1), 2, &first), RAFT_REMOVAL_WAITS);
+	assert_int_equal(call(c, 2, 1, &first), RAFT_REMOVAL_UNSETTLED);
+	assert_int_equal(call(c, 1, 2, &first), RAFT_REMOVAL_WAITS);
 }
 
 static void leases(struct raft_config *config)
