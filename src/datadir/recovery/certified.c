@@ -39,9 +39,11 @@ static enum code note(const struct ca *ca, struct span raw, uint64_t now_ms,
 {
 	struct ca_entry *en = malloc(sizeof(*en));
 	struct wire_memory *mem = NULL;
-	enum code rc =
-	    en != NULL ? wire_entry_decode(raw, en, &mem, e) : err_nomem(e);
+	enum code rc;
 
+	if (en == NULL)
+		return err_nomem(e);
+	rc = wire_entry_decode(raw, en, &mem, e);
 	if (rc == E_OK && en->kind == CA_ISSUE &&
 	    is_valid(ca, &en->u.issue, now_ms) && !add(all, &en->u.issue))
 		rc = err_nomem(e);
