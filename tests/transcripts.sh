@@ -7,6 +7,10 @@ on_terminal() { # argument of quorate...
 	COLUMNS=${COLUMNS:-400} python3 "$ROOT/tests/e2e/terminal.py" quorate "$@"
 }
 
+verdict_is() { # state [pattern of the summary]
+	q status -o json | holds --arg like "${2-}" ".health | ., (.state == \"$1\" and (.summary | test(\$like)))"
+}
+
 masked() {
 	sed -E -e 's/[0-9]{4}-[0-9]{2}-[0-9]{2} [0-9]{2}:[0-9]{2}/TIME/g' \
 		-e "s/${NET//./\\.}\\./192.0.2./g; s|$T/||g; s/order-[0-9a-f]{8}/order-ID/g" \

@@ -359,43 +359,57 @@ static const char *more_workloads(char out[60], size_t n)
 	return out;
 }
 
-/* Sets the next step, which begins with `intro`, and returns the cause. */
-static const char *advise_unrenewed(const struct verdict *v, const char *intro)
+static bool has_cause(const struct health_facts *f, const char *cause)
 {
-	const char *cause = v->f->unrenewed_cause,
-		   *name = v->f->unrenewed_cluster;
-	const char *needs = (const char *)v->f->unrenewed_needs.p;
-
-	if (strcmp(cause, "removed") == 0) {
-		put(v, "next",
-		    "%s register the cluster again, with its other former "
-		    "settings too: quorate cluster add %s --namespaces '%s' "
-		    "--jwks FILE",
-		    intro, name, needs);
-		return "that cluster is removed";
-	}
-	if (strcmp(cause, "no-node") == 0) {
-		put(v, "next",
-		    "%s join a node in that cluster, or run: quorate cluster "
-		    "set %s --token-check keys",
-		    intro, name);
-		return "that cluster has no node to review their tokens";
-	}
-	if (strcmp(cause, "no-keys") == 0) {
-		put(v, "next",
-		    "%s join a node in that cluster, or run: quorate cluster "
-		    "set-jwks %s --jwks FILE",
-		    intro, name);
-		return "that cluster has no service-account signing keys";
-	}
-	put(v, "next", "%s run: quorate cluster set %s --namespaces '%s'",
-	    intro, name, needs);
-	return "that cluster may no longer use their namespace";
+	return strcmp(f->unrenewed_cause, cause) == 0;
 }
 
-static bool is_unproven(const struct health_facts *f)
+/* A cluster that gets no certificates at all may be meant to, so the step that
+ * would let a thief back in is never the first. */
+static void advise_cluster(const struct verdict *v, const char *intro)
 {
-	return strcmp(f->unrenewed_cause, "tokens") == 0;
+	const char *name = v->f->unrenewed_cluster;
+	bool has_keys = has_cause(v->f, "no-node");
+
+	if (has_cause(v->f, "removed"))
+		put(v, "next",
+		    "%sIf that cluster is stolen or gone for good, run: "
+		    "quorate "
+		    "revoke --cluster %s. If its removal was a mistake, "
+		    "register it with its former settings: quorate cluster "
+		    "add %s --namespaces '%s' --jwks FILE",
+		    intro, name, name, (const char *)v->f->unrenewed_needs.p);
+	else
+		put(v, "next",
+		    "%sIf that cluster is stolen or gone for good, run: "
+		    "quorate "
+		    "cluster remove %s. If you still trust it, join a node "
+		    "there, or run: quorate cluster %s %s %s",
+		    intro, name, has_keys ? "set" : "set-jwks", name,
+		    has_keys ? "--token-check keys" : "--jwks FILE");
+}
+
+static void advise_unrenewed(const struct verdict *v, const char *intro)
+{
+	if (has_cause(v->f, "namespaces"))
+		put(v, "next",
+		    "%sIf they are still needed, run: quorate cluster set %s "
+		    "--namespaces '%s'",
+		    intro, v->f->unrenewed_cluster,
+		    (const char *)v->f->unrenewed_needs.p);
+	else
+		advise_cluster(v, intro);
+}
+
+static const char *why_unrenewed(const struct health_facts *f)
+{
+	if (has_cause(f, "removed"))
+		return "is removed";
+	if (has_cause(f, "no-node"))
+		return "has no node to review their tokens";
+	if (has_cause(f, "no-keys"))
+		return "has no service-account signing keys";
+	return "may no longer use their namespace";
 }
 
 static void judge_unproven(const struct verdict *v)
@@ -417,19 +431,19 @@ static void judge_unproven(const struct verdict *v)
 static void judge_unrenewed(const struct verdict *v)
 {
 	const struct health_facts *f = v->f;
-	const char *because = advise_unrenewed(v, "If they are still needed,");
 	char until[MINUTE_SIZE], more[60];
 
 	judge(v, DEGRADED, "Degraded",
 	    "pods of %s%s in cluster %s cannot renew their certificates, "
-	    "because %s",
+	    "because that cluster %s",
 	    f->unrenewed_first, more_workloads(more, f->unrenewed),
-	    f->unrenewed_cluster, because);
+	    f->unrenewed_cluster, why_unrenewed(f));
 	put(v, "title", "Pods cannot renew their certificates");
 	put(v, "text",
 	    "New pods of those workloads get no certificate. Running ones fail "
 	    "when theirs expire, the last at %s.",
 	    minute_text(until, f->unrenewed_until));
+	advise_unrenewed(v, "");
 }
 
 static void advise_before_restart(const struct verdict *v)
@@ -437,10 +451,10 @@ static void advise_before_restart(const struct verdict *v)
 	char intro[200];
 
 	(void)snprintf(intro, sizeof(intro),
-	    "Some pods of cluster %.63s would get no certificate. Before you "
-	    "restart those,",
+	    "Do not restart the pods of cluster %.63s yet, because some would "
+	    "get no certificate. ",
 	    v->f->unrenewed_cluster);
-	(void)advise_unrenewed(v, intro);
+	advise_unrenewed(v, intro);
 }
 
 static void judge_cut_off(const struct verdict *v)
@@ -464,7 +478,13 @@ static void judge_cut_off(const struct verdict *v)
 		? "Those pods can reject peers that have a newer certificate"
 		: "Proxies refuse new connections of those pods",
 	    minute_text(until, f->cut_off_until));
-	if (f->away.n > 0)
+	if (f->removed_id != 0)
+		put(v, "next",
+		    "First stop the removed node %llu (%s), or a restarted pod "
+		    "may get its certificate from that node. Then restart the "
+		    "pods that are listed below.",
+		    f->removed_id, f->removed_cluster);
+	else if (f->away.n > 0)
 		put(v, "next",
 		    "First start %s, or a restarted pod may get no "
 		    "certificate. Then restart the pods that are listed below.",
@@ -475,7 +495,7 @@ static void judge_cut_off(const struct verdict *v)
 		    "certificate; if its issuer is revoked, replace the node. "
 		    "Then restart the pods that are listed below.",
 		    numbered(&f->idle));
-	else if (f->unrenewed > 0 && !is_unproven(f))
+	else if (f->restart_fails)
 		advise_before_restart(v);
 	else
 		put(v, "next", "Restart the pods that are listed below.");
@@ -538,7 +558,7 @@ static void choose(const struct verdict *v)
 	else if (f->held > 0 && f->worst.effect < EFFECT_WITHHOLDS)
 		judge_held(v);
 	else if (f->unrenewed > 0 && f->worst.effect < EFFECT_WITHHOLDS)
-		(is_unproven(f) ? judge_unproven : judge_unrenewed)(v);
+		(has_cause(f, "tokens") ? judge_unproven : judge_unrenewed)(v);
 	else if (f->alarms > 0)
 		judge_alarms(v);
 	else

@@ -175,10 +175,40 @@ static void read_held(struct health_facts *f, const json_t *status)
 	f->held_issuer = text(first, "removed_issuer");
 }
 
+enum gravity { POSSIBLE, CERTAIN, HINDERS_RESTART };
+
+static enum gravity gravity_of(const json_t *status, const json_t *unrenewed)
+{
+	const json_t *cut_off = json_object_get(status, "cut_off"), *pod;
+	size_t i;
+
+	if (has(unrenewed, "cause", "tokens"))
+		return POSSIBLE;
+	json_array_foreach(json_object_get(cut_off, "pods"), i, pod)
+	{
+		if (has(pod, "cluster", text(unrenewed, "cluster")))
+			return HINDERS_RESTART;
+	}
+	return CERTAIN;
+}
+
+static const json_t *gravest_unrenewed(const json_t *status)
+{
+	const json_t *row, *gravest = NULL;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "unrenewed"), i, row)
+	{
+		if (gravest == NULL ||
+		    gravity_of(status, row) > gravity_of(status, gravest))
+			gravest = row;
+	}
+	return gravest;
+}
+
 static bool read_unrenewed(struct health_facts *f, const json_t *status)
 {
-	const json_t *row =
-	    json_array_get(json_object_get(status, "unrenewed"), 0);
+	const json_t *row = gravest_unrenewed(status);
 	const json_t *workloads = json_object_get(row, "workloads"), *ns;
 	size_t i;
 
@@ -188,6 +218,8 @@ static bool read_unrenewed(struct health_facts *f, const json_t *status)
 	f->unrenewed_cluster = text(row, "cluster");
 	f->unrenewed_cause = text(row, "cause");
 	f->unrenewed_until = text(row, "until");
+	f->restart_fails =
+	    f->unrenewed > 0 && gravity_of(status, row) == HINDERS_RESTART;
 	json_array_foreach(json_object_get(row, "needs_namespaces"), i, ns)
 	{
 		buf_printf(&f->unrenewed_needs, "%s%s", i > 0 ? "," : "",
@@ -200,6 +232,8 @@ bool health_facts_read(struct health_facts *out, const json_t *status)
 {
 	const json_t *offline = json_object_get(status, "offline");
 	const json_t *cut_off = json_object_get(status, "cut_off");
+	const json_t *running =
+	    json_array_get(json_object_get(status, "removed_running"), 0);
 
 	*out = (struct health_facts){
 	    .trust_domain = text(status, "trust_domain"),
@@ -211,12 +245,14 @@ bool health_facts_read(struct health_facts *out, const json_t *status)
 	    .split_brain = says(status, "split_brain"),
 	    .removed =
 		json_array_size(json_object_get(status, "removed_by")) > 0,
+	    .removed_id = (unsigned long long)number(running, "id"),
+	    .removed_cluster = text(running, "cluster"),
 	    .not_asked = json_array_size(json_object_get(status, "not_asked")),
 	    .has_window = number(offline, "window_s") > 0,
 	    .offline_since = text(offline, "since"),
 	    .offline_closes = text(offline, "closes"),
 	    .cut_off = (size_t)number(cut_off, "workloads"),
-	    .lack_root = says(cut_off, "lack_root"),
+	    .lack_root = says(cut_off, "all_lack_root"),
 	    .cut_off_first = text(cut_off, "first"),
 	    .cut_off_until = text(cut_off, "until")};
 	read_alarms(out, status);

@@ -46,11 +46,15 @@ struct health_facts {
 	size_t cut_off;
 	const char *cut_off_first, *cut_off_until;
 	bool lack_root; /* instead, they all lack the active root */
-	/* Workloads that cannot renew, in the first cluster that has some. */
+	/* Workloads that cannot renew, in the cluster where that is worst. */
 	size_t unrenewed;
 	const char *unrenewed_first, *unrenewed_cluster, *unrenewed_cause,
 	    *unrenewed_until;
 	struct buf unrenewed_needs; /* "shop,pay", and a NUL */
+	bool restart_fails; /* that cluster has pods that are cut off too */
+	/* A removed node that still runs; or 0. */
+	unsigned long long removed_id;
+	const char *removed_cluster;
 };
 
 /* False: out of memory.  Free *out in either case. */

@@ -54,16 +54,26 @@ bool stranded_root_is_gone(const json_t *status, const json_t *cert)
 	       is_older(cert, status, "untrusted_before");
 }
 
-static bool is_untrusted(const struct reading *q, const json_t *cert)
+bool stranded_is_untrusted(const json_t *status, const json_t *cert)
 {
-	return is_revoked(output_find(json_object_get(q->status, "crls"),
-		   "key_id", output_string(cert, "issuer"))) ||
-	       stranded_root_is_gone(q->status, cert);
+	return is_revoked(output_find(json_object_get(status, "crls"), "key_id",
+		   output_string(cert, "issuer"))) ||
+	       stranded_root_is_gone(status, cert);
+}
+
+/* No restart helps such a pod. */
+static bool is_of_removed_cluster(const struct reading *q, const json_t *cert)
+{
+	const json_t *row =
+	    output_find(json_object_get(q->status, "changed_clusters"),
+		"cluster", output_string(cert, "cluster"));
+
+	return strcmp(output_string(row, "refused"), "removed") == 0;
 }
 
 static bool is_bad(const struct reading *q, const json_t *cert)
 {
-	return is_untrusted(q, cert) ||
+	return stranded_is_untrusted(q->status, cert) ||
 	       is_older(cert, q->status, "lacks_root_before");
 }
 
@@ -96,7 +106,7 @@ static json_t *row_of(const struct reading *q, const json_t *cert)
 		    pod_of(cert), "until", output_string(cert, "not_after"),
 		    "issued", output_string(cert, "time"), "ztunnel",
 		    output_string(cert, "agent_name"), "lacks_root",
-		    !is_untrusted(q, cert));
+		    !stranded_is_untrusted(q->status, cert));
 	buf_free(&name);
 	return row;
 }
@@ -129,6 +139,7 @@ static enum code note_page(void *arg, json_t *certs, struct err *e)
 {
 	for (size_t i = 0; i < json_array_size(certs); i++)
 		if (is_of_mesh(json_array_get(certs, i)) &&
+		    !is_of_removed_cluster(arg, json_array_get(certs, i)) &&
 		    !note(arg, json_array_get(certs, i)))
 			return err_nomem(e);
 	return E_OK;

@@ -14,6 +14,9 @@
 enum code stranded_find(struct session *s, const json_t *status, json_t **out,
     struct err *e) MUST_CHECK;
 
+/* Is that certificate's issuer revoked, or its root dropped? */
+bool stranded_is_untrusted(const json_t *status, const json_t *cert);
+
 /* Has a forced root rotation dropped the root of that certificate? */
 bool stranded_root_is_gone(const json_t *status, const json_t *cert);
 

@@ -4,6 +4,7 @@
 
 #include "ca/model/names.h"
 #include "cli/certs/cutoff.h"
+#include "cli/certs/stranded.h"
 #include "cli/session/view.h"
 #include "cli/term/output.h"
 #include "json/json.h"
@@ -17,6 +18,7 @@ struct group {
 /* Of one cluster's certificates.  Times are RFC 3339 in UTC, which compare as
  * texts. */
 struct reading {
+	const json_t *status;
 	const char *refusal;        /* of all its tokens; or "" */
 	const char *tokens_changed; /* or "" */
 	struct ca_cluster allows;   /* only its namespaces are set */
@@ -47,7 +49,15 @@ static bool join(struct group *g, const json_t *cert)
 	return !json_failed(g->workloads);
 }
 
-/* A workload whose issuer is revoked needs a new certificate most of all. */
+/* A workload whose issuer is revoked needs a new certificate most of all,
+ * unless its cluster was removed too. */
+static bool is_given_up(const struct reading *q, const json_t *cert)
+{
+	return json_is_object(json_object_get(cert, "revoked")) ||
+	       (strcmp(q->refusal, "removed") == 0 &&
+		   stranded_is_untrusted(q->status, cert));
+}
+
 static bool note(struct reading *q, const json_t *cert)
 {
 	struct span ns = spiffe_namespace_of(json_text(cert, "uri"));
@@ -55,7 +65,7 @@ static bool note(struct reading *q, const json_t *cert)
 
 	q->proven |= strcmp(output_string(cert, "via"), "cert") != 0 &&
 		     strcmp(output_string(cert, "time"), q->tokens_changed) > 0;
-	if (json_is_object(json_object_get(cert, "revoked")))
+	if (is_given_up(q, cert))
 		return true;
 	if (!allowed)
 		need(q, ns);
@@ -130,9 +140,10 @@ static enum code add_rows(struct session *s, json_t *rows, struct reading *q,
 }
 
 static enum code add_cluster(
-    struct session *s, json_t *rows, const json_t *changed, struct err *e)
+    struct session *s, json_t *status, const json_t *changed, struct err *e)
 {
-	struct reading q = {.refusal = output_string(changed, "refused"),
+	struct reading q = {.status = status,
+	    .refusal = output_string(changed, "refused"),
 	    .tokens_changed = output_string(changed, "tokens_changed"),
 	    .refused.workloads = json_object(),
 	    .others.workloads = json_object(),
@@ -146,7 +157,7 @@ static enum code add_cluster(
 		need(&q, span_str("*"));
 	for (size_t i = 0; i < q.allows.namespaces_n; i++)
 		need(&q, q.allows.namespaces[i]);
-	rc = add_rows(s, rows, &q, changed, e);
+	rc = add_rows(s, json_object_get(status, "unrenewed"), &q, changed, e);
 	json_decref(q.refused.workloads);
 	json_decref(q.others.workloads);
 	json_decref(q.needed);
@@ -161,9 +172,8 @@ enum code unrenewed_add(struct session *s, json_t *status, struct err *e)
 
 	json_set(status, "unrenewed", json_array());
 	for (size_t i = 0; i < json_array_size(changed); i++) {
-		enum code one =
-		    add_cluster(s, json_object_get(status, "unrenewed"),
-			json_array_get(changed, i), rc == E_OK ? e : NULL);
+		enum code one = add_cluster(s, status,
+		    json_array_get(changed, i), rc == E_OK ? e : NULL);
 
 		rc = rc == E_OK ? one : rc;
 	}

@@ -55,7 +55,7 @@ static json_t *cut_off_json(const json_t *stranded)
 	o = json_pack("{s:I, s:s, s:s, s:b, s:O, s:o}", "workloads",
 	    (json_int_t)json_object_size(workloads), "first",
 	    output_string(json_array_get(pods, 0), "workload"), "until", until,
-	    "lack_root", lack_root && json_array_size(pods) > 0, "pods", pods,
+	    "all_lack_root", lack_root && json_array_size(pods) > 0, "pods", pods,
 	    "probably_replaced", replaced);
 	json_decref(workloads);
 	json_decref(pods);

@@ -21,10 +21,6 @@ pod() { # cluster namespace account pod [option of the token...]
 	request "$T/$4" "$(token "$1" "$2" "$3" --pod "$4" --pod-uid "uid-$4" "${@:5}")" --server "$(at east)"
 }
 
-verdict_is() { # state [pattern of the summary]
-	q status -o json | holds --arg like "${2-}" ".health | ., (.state == \"$1\" and (.summary | test(\$like)))"
-}
-
 must "a clock" clock_make
 must "a corporate CA" corp_new corp
 must "a trust domain under it" corp_domain_new east corp
@@ -52,10 +48,10 @@ check "that ends it" wait_for 20 verdict_is healthy
 
 must "east gets another audience" q_all cluster set east --audience other
 transcript_soon status-unproven 0 status
-must "a pod has such a token" pod east shop cart cart-2 --aud other
+must "a pod has such a token" pod east shop bag bag-1 --aud other
 check "which ends the doubt" wait_for 20 verdict_is healthy
-must "another certificate of that kind is revoked" eval 'pod east shop bag bag-1 --aud other && q_all revoke shop/bag'
-check "which raises none" verdict_is healthy
+must "its certificate is revoked" q_all revoke shop/bag
+check "the doubt does not come back" verdict_is healthy
 
 cat >both.yaml <<END
 clusters:

@@ -20,10 +20,6 @@ pod() { # node account pod
 	request "$T/$3" "$(token "$1" shop "$2" --pod "$3" --pod-uid "uid-$3")" --server "$(at "$1")"
 }
 
-verdict_is() { # state [pattern of the summary]
-	q status -o json | holds --arg like "${2-}" ".health | ., (.state == \"$1\" and (.summary | test(\$like)))"
-}
-
 denies() { # account
 	q status -o json | holds '.deny_rules.state == "current"' && grep -F "/sa/$1\"" api-primary/*quorate-deny.json
 }

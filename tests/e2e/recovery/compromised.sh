@@ -54,8 +54,9 @@ must "the trusted node has a quorum" wait_for 30 is_merged primary
 must "the compromised one still signs" wait_for 20 certifies remote forged primary
 check "proxies refuse what it signs" is_refused forged
 check "and accept the primary's workloads" corporate_verify safe primary
-must "the pod that was cut off renews" wait_for 20 certifies primary till remote
 must "the trusted node notices the other" wait_for 20 alarms primary 'removed'
+transcript_soon status-compromised-cut-off 0 status
+must "the pod that was cut off renews" wait_for 20 certifies primary till remote
 transcript_soon status-compromised-removed 0 status
 
 must "the cluster is blocked" approved revoke --cluster remote --block

@@ -32,6 +32,11 @@
 #define UNRENEWED(cause)                                                       \
 	"'unrenewed':[{'cluster':'west','workloads':['a/b'],'cause':'" cause   \
 	"'}]"
+#define TWO_UNRENEWED(first, second)                                           \
+	"'unrenewed':[{'cluster':'west','workloads':['a/b'],'cause':'" first   \
+	"'},{'cluster':'south','workloads':['c/d'],'cause':'" second "'}]"
+#define CUT_OFF(cluster)                                                       \
+	"'cut_off':{'workloads':1,'pods':[{'cluster':'" cluster "'}]}"
 
 static const struct {
 	const char *change, *state, *summary, *next;
@@ -83,13 +88,23 @@ static const struct {
 	"issuer revoke 0123456789ab --dry-run"},
     {HELD ",'cut_off':{'workloads':3,'first':'shop/api'}", "degraded",
 	"pods of shop/api and 2 more workloads", "Restart"},
-    {"'cut_off':{'workloads':1,'first':'shop/api','lack_root':true}",
+    {"'cut_off':{'workloads':1,'first':'shop/api','all_lack_root':true}",
 	"degraded", "shop/api may lack the new root", "Restart"},
     {UNRENEWED("tokens"), "degraded", "no pod of cluster west has got",
 	"Start one more pod"},
-    {UNRENEWED("removed") ",'cut_off':{'workloads':1}", "degraded",
-	"no longer trusted",
-	"Before you restart those, register the cluster again"},
+    {UNRENEWED("removed"), "degraded", "because that cluster is removed",
+	"stolen or gone for good, run: quorate revoke --cluster west."},
+    {UNRENEWED("no-keys") "," CUT_OFF("west"), "degraded", "no longer trusted",
+	"stolen or gone for good, run: quorate cluster remove west."},
+    {UNRENEWED("no-keys") "," CUT_OFF("east"), "degraded", "no longer trusted",
+	"Restart the pods"},
+    {TWO_UNRENEWED("tokens", "namespaces"), "degraded",
+	"c/d in cluster south cannot renew", "cluster set south --namespaces"},
+    {TWO_UNRENEWED("no-node", "namespaces") "," CUT_OFF("south"), "degraded",
+	"no longer trusted", "cluster set south --namespaces"},
+    {CUT_OFF("west") ",'removed_running':[{'id':3,'cluster':'west'}]",
+	"degraded", "no longer trusted",
+	"First stop the removed node 3 (west)"},
     {UNRENEWED("no-keys"), "degraded", "a/b in cluster west cannot renew",
 	"cluster set-jwks west --jwks FILE"},
     {UNRENEWED("namespaces") ",'alarms':['a'],'advice':[" ALARM("unlisted") "]",
