@@ -161,7 +161,7 @@ for name in both-south alone gone; do
 	check "the merge revokes the certificate \"$name\"" wait_for 15 is_revoked east "$T/$name"
 done
 check "the audit trail says that the merge did" events \
-	"any(.data.serial == \"$(serial gone)\" and .data.revoked_at_merge and
+	"any(.data.serial == \"$(serial gone)\" and .data.revoked_at_merge == true and
 	     (.data.message | test(\"revoked at the merge\")))"
 check "a report counts what the merges revoked" report_counts_revoked
 check "each revoked certificate names who revoked it" holds 'all(.revoked == null or .revoked.by != null)' \
