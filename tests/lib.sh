@@ -332,6 +332,16 @@ block_of() { # page text
 		END { exit found != 1 }' "$1"
 }
 
+# Two `quorate dev` that start in the same moment choose the same ports.  Run this, then start one,
+# and run dev_started once it is ready.
+dev_may_start() {
+	exec {DEV_LOCK}>>"$B/dev.lock" && flock "$DEV_LOCK"
+}
+
+dev_started() {
+	flock -u "$DEV_LOCK"
+}
+
 # ---- The operator -----------------------------------------------------------
 
 q() {

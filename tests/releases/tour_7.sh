@@ -27,10 +27,12 @@ tour_upgrade() {
 }
 
 tour_dev() {
+	dev_may_start
 	TMPDIR=$T DISPLAY='' WAYLAND_DISPLAY='' "${TIED[@]}" quorate dev -o json >answers/dev 2>log/dev &
 	# shellcheck disable=SC2034 # node_stop reads it
 	PID["dev"]=$!
 	quietly wait_for 30 grep '^}' answers/dev
+	dev_started
 	node_stop dev
 	echo "exit dev after SIGTERM $?"
 	run 'dev token' shop/cart --key dev.key --jwks dev.jwks

@@ -11,9 +11,10 @@ unset DISPLAY WAYLAND_DISPLAY # so that no browser opens
 cd "$T" || exit 1
 
 start() { # name [option...]
+	dev_may_start
 	"${TIED[@]}" quorate dev "${@:2}" >"$1.out" 2>"$T/log/$1" &
 	PID[$1]=$!
-	wait_for 30 grep -qE 'Ctrl-C|^}' "$1.out"
+	wait_for 30 grep -qE 'Ctrl-C|^}' "$1.out" && dev_started
 }
 
 must "it starts" start first

@@ -71,9 +71,11 @@ must "the example compiles against it" cc -std=c11 -Wall -Werror \
 
 # With nothing of the checkout: a first certificate, by the commands that it prints.
 installed=(env -i -C "$T" HOME="$T" TMPDIR="$T" PATH="$prefix/bin:/usr/bin:/bin")
+dev_may_start
 "${TIED[@]}" "${installed[@]}" quorate dev >"$T/dev.out" 2>&1 &
 dev=$!
 must "the installed quorate dev starts" wait_for 30 grep -q Ctrl-C "$T/dev.out"
+dev_started
 expect 0 "and its commands get a certificate" '^identity +spiffe://' \
 	"${installed[@]}" bash -ec "$(sed -n 's/^  //p' "$T/dev.out")"
 kill "$dev" && wait "$dev"
