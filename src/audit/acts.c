@@ -520,6 +520,17 @@ static void act_acknowledgment(struct act *a, uint64_t index)
 	    (unsigned long long)index);
 }
 
+static void act_suspension(struct act *a, const struct ca_admin *c)
+{
+	a->kind = "suspension";
+	for (size_t i = 0; i < c->u.suspend.n; i++)
+		buf_printf(&a->name, "%s%llu", i > 0 ? "," : "",
+		    (unsigned long long)c->u.suspend.nodes[i]);
+	buf_add_str(&a->what, c->kind == CA_ADMIN_SUSPEND
+				  ? "proxies refuse the issuers of that node"
+				  : "lifted");
+}
+
 static void act_of(struct act *a, const struct ca_admin *c)
 {
 	switch (c->kind) {
@@ -571,6 +582,8 @@ static void act_of(struct act *a, const struct ca_admin *c)
 	case CA_ADMIN_ACKNOWLEDGE:
 		act_acknowledgment(a, c->u.acknowledge);
 		break;
+	case CA_ADMIN_SUSPEND:
+	case CA_ADMIN_LIFT_SUSPENSION: act_suspension(a, c); break;
 	case CA_ADMIN_SHUN: /* never in the log */
 		act_shun(a, c->u.shun.nodes, c->u.shun.n);
 		break;

@@ -226,6 +226,7 @@ struct ca_view {
 	size_t custodies_n;
 	struct ca_flagged *flagged; /* oldest first; ca/apply/oversight.h */
 	size_t flagged_n;
+	struct suspensions suspended; /* none in a replay of trust */
 	struct ca_policy policy;
 	/* Over all trust entries so far: SHA-256(the value before ‖ index ‖ log
 	 * time ‖ entry), numbers in 8 bytes.  The index is the last one's. */

@@ -213,6 +213,7 @@ enum code rows_check(struct ca_db db, struct err *e) MUST_CHECK;
 #define META_ACTS "acts"     /* how many ACT lists; absent: 0 */
 #define META_MERGED "merged" /* ca_view.merged_ms; absent: 0 */
 #define META_AHEAD "ahead"   /* late.c: Unix seconds; absent: 0 */
+#define META_SUSPENDED "suspended" /* absent: no node ever was */
 #define META_LEVEL "level"   /* the feature level; absent: CA_LEVEL_1_0 */
 /* One of these three. */
 enum code meta_number(const struct ca *ca, const char *name, uint64_t *out,

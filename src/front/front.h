@@ -222,6 +222,8 @@ struct front_status {
 	uint64_t lacks_root_before_ms;
 	struct front_changed changed[FRONT_CHANGED_MAX];
 	size_t changed_n;
+	struct suspensions suspended; /* with the index 0 if only journaled */
+	bool suspended_published; /* its proxies are sent that very list */
 	struct front_offline offline;
 	char issuing_why[200]; /* empty if this node's issuer signs */
 	struct front_member members[64];

@@ -101,10 +101,21 @@ static void follow_alarm(const struct verdict *v)
 		put(v, "next", "%s See %s.", a->action, a->runbook);
 }
 
+static void end_suspension(const struct verdict *v)
+{
+	put(v, "next",
+	    "If that node is stolen, remove it and revoke its issuers: see "
+	    "%s. If it is not, let it run, and then run: quorate issuer "
+	    "suspend %s --lift",
+	    alarm_advice(ALARM_suspended)->runbook, v->f->suspended_cluster);
+}
+
 static void start_voters(const struct verdict *v)
 {
 	if (v->f->away.n == 0)
 		follow_alarm(v);
+	else if (v->f->away_suspended)
+		end_suspension(v);
 	else
 		put(v, "next",
 		    "Start %s, or repair the network. If a volume is lost, "
@@ -501,6 +512,50 @@ static void judge_cut_off(const struct verdict *v)
 		put(v, "next", "Restart the pods that are listed below.");
 }
 
+static void advise_suspended(const struct verdict *v)
+{
+	const struct health_facts *f = v->f;
+
+	if (!f->suspended_published)
+		put(v, "next",
+		    "Wait a few seconds. If this stays, quorate doctor says "
+		    "which proxies lack the new CRLs.");
+	else if (f->cut_off > 0 && f->restart_fails)
+		advise_before_restart(v);
+	else if (f->cut_off > 0)
+		put(v, "next", "Restart the pods that are listed below.");
+	else if (f->away.n > 0)
+		start_voters(v);
+	else
+		end_suspension(v);
+}
+
+static void judge_suspended(const struct verdict *v)
+{
+	const struct health_facts *f = v->f;
+	char since[MINUTE_SIZE], closes[MINUTE_SIZE], offline[200] = "";
+
+	if (f->offline_since[0] != '\0')
+		(void)snprintf(offline, sizeof(offline),
+		    " There is no quorum, so pods that reach node %llu (%.63s) "
+		    "get certificates only until %s.",
+		    f->id, f->cluster, minute_text(closes, f->offline_closes));
+	judge(v, CRITICAL, "Suspended",
+	    "the issuers of node %llu (%s)%s have been suspended since %s",
+	    f->suspended_id, f->suspended_cluster,
+	    f->suspended > 1 ? " and of others" : "",
+	    minute_text(since, f->suspended_since));
+	put(v, "title", "The issuers of %s are suspended",
+	    f->suspended_cluster);
+	put(v, "text", "%s%s",
+	    f->suspended_published
+		? "Other clusters refuse their certificates, as clients and as "
+		  "servers."
+		: "Some proxies may still accept their certificates.",
+	    offline);
+	advise_suspended(v);
+}
+
 static void judge_held(const struct verdict *v)
 {
 	const struct health_facts *f = v->f;
@@ -543,12 +598,16 @@ static void choose(const struct verdict *v)
 		judge_expired(v);
 	else if (offline && f->issuing_why[0] != '\0')
 		judge_offline_idle(v);
+	else if (offline && f->suspended > 0)
+		judge_suspended(v);
 	else if (offline)
 		judge_offline(v);
 	else if (!f->quorum)
 		judge_leaderless(v);
 	else if (!f->any_issues)
 		judge_none_issues(v);
+	else if (f->suspended > 0 && f->worst.effect != EFFECT_REJECTS)
+		judge_suspended(v);
 	else if (f->cut_off > 0 && f->worst.effect != EFFECT_REJECTS)
 		judge_cut_off(v);
 	else if (f->away.n > 0 && f->worst.effect != EFFECT_REJECTS)

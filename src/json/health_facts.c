@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "json/suspension.h"
+
 static const char *text(const json_t *o, const char *name)
 {
 	const char *s = json_string_value(json_object_get(o, name));
@@ -175,6 +177,26 @@ static void read_held(struct health_facts *f, const json_t *status)
 	f->held_issuer = text(first, "removed_issuer");
 }
 
+static void read_suspended(struct health_facts *f, const json_t *status)
+{
+	const json_t *rows = json_object_get(status, "suspended"), *m;
+	const json_t *first = json_array_get(rows, 0);
+	size_t i;
+
+	f->suspended = json_array_size(rows);
+	f->suspended_id = (unsigned long long)number(first, "node");
+	f->suspended_cluster = text(first, "cluster");
+	f->suspended_since = text(first, "since");
+	f->suspended_published = says(status, "suspended_published");
+	f->away_suspended = f->suspended > 0;
+	json_array_foreach(json_object_get(status, "members"), i, m)
+	{
+		if (is_away(m) && json_suspension_of_node(status,
+				      (uint64_t)number(m, "id")) == NULL)
+			f->away_suspended = false;
+	}
+}
+
 enum gravity { POSSIBLE, CERTAIN, HINDERS_RESTART };
 
 static enum gravity gravity_of(const json_t *status, const json_t *unrenewed)
@@ -258,6 +280,7 @@ bool health_facts_read(struct health_facts *out, const json_t *status)
 	read_alarms(out, status);
 	read_expiry(out, status);
 	read_held(out, status);
+	read_suspended(out, status);
 	return read_unrenewed(out, status) &&
 	       read_members(out, json_object_get(status, "members"));
 }

@@ -52,6 +52,12 @@ struct health_facts {
 	    *unrenewed_until;
 	struct buf unrenewed_needs; /* "shop,pay", and a NUL */
 	bool restart_fails; /* that cluster has pods that are cut off too */
+	/* Nodes whose issuers are suspended, and the first of them. */
+	size_t suspended;
+	unsigned long long suspended_id;
+	const char *suspended_cluster, *suspended_since;
+	bool suspended_published;
+	bool away_suspended; /* all of `away` are among them */
 	/* A removed node that still runs; or 0. */
 	unsigned long long removed_id;
 	const char *removed_cluster;

@@ -126,8 +126,8 @@ void kube_signed(
 /* How recent roots and CRLs are. */
 struct kube_age {
 	uint64_t index;     /* of the log, up to which they are current */
-	uint64_t crl_index; /* of the entry that signed the newest CRL */
-	/* Grows with each corporate or offline CRL, which need no log entry. */
+	uint64_t crl_index; /* of the last entry that changed a CRL */
+	/* Grows with each change of a CRL that needs no log entry. */
 	uint64_t unlogged;
 	/* No quorum has confirmed them: another node may have written newer. */
 	bool unconfirmed;

@@ -463,6 +463,18 @@ static void custody_fields(
 	    f, &w->root_sig, &p->root_sig, CA_ANY_SIG_MAX, "root's signature");
 }
 
+static void suspend_fields(
+    struct fields *f, Quorate__Suspend **at, struct ca_suspend *p)
+{
+	Quorate__Suspend *w = field_part(f, at, &quorate__suspend__descriptor);
+
+	if (w == NULL)
+		return;
+	field_numbers(f, &w->n_nodes, &w->nodes, p->nodes, &p->n, CA_LIST_MAX,
+	    "node to suspend");
+	field_u64(f, &w->index, &p->index);
+}
+
 static void kind_field(
     const struct fields *f, Quorate__AdminCommand *w, struct ca_admin *p)
 {
@@ -472,7 +484,7 @@ static void kind_field(
 		w->command_case = (Quorate__AdminCommand__CommandCase)p->kind;
 }
 
-static void level_7_fields(
+static void later_fields(
     struct fields *f, Quorate__AdminCommand *w, struct ca_admin *p)
 {
 	switch (p->kind) {
@@ -488,6 +500,12 @@ static void level_7_fields(
 	case CA_ADMIN_IMPORT: import_fields(f, &w->import, &p->u.import); break;
 	case CA_ADMIN_FORMER_ISSUER:
 		former_issuer_fields(f, &w->former_issuer, &p->u.former_issuer);
+		break;
+	case CA_ADMIN_SUSPEND:
+		suspend_fields(f, &w->suspend, &p->u.suspend);
+		break;
+	case CA_ADMIN_LIFT_SUSPENSION:
+		suspend_fields(f, &w->lift_suspension, &p->u.suspend);
 		break;
 	default: field_fault(f, "unknown command kind %d", (int)p->kind);
 	}
@@ -546,7 +564,7 @@ static void body_fields(
 	case CA_ADMIN_SET_CUSTODY:
 		custody_fields(f, &w->set_custody, &p->u.set_custody);
 		break;
-	default: level_7_fields(f, w, p);
+	default: later_fields(f, w, p);
 	}
 }
 

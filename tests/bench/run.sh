@@ -676,6 +676,8 @@ figure_size() {
 . "$ROOT/tests/bench/offline.sh"
 # shellcheck source=tests/bench/distance.sh
 . "$ROOT/tests/bench/distance.sh"
+# shellcheck source=tests/bench/suspend.sh
+. "$ROOT/tests/bench/suspend.sh"
 # shellcheck source=tests/bench/import.sh
 . "$ROOT/tests/bench/import.sh"
 # shellcheck source=tests/bench/profile.sh

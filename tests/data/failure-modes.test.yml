@@ -683,6 +683,18 @@ tests:
         exp_samples:
           - {labels: '{alertname="QuorateVotersDisagree", severity="critical", instance="east"}', value: 1}
 
+  - name: "A node's issuers are suspended."
+    interval: 1m
+    input_series: [
+      *east_up, *east_ready, *east_age,
+      {series: 'quorate_alarms{job="quorate", instance="east", alarm="suspended"}', values: 1x30},
+    ]
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="QuorateIssuersSuspended", severity="critical", instance="east"}', value: 1}
+
   - name: "istiod-tls is not renewed."
     interval: 1m
     input_series: [

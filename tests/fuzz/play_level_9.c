@@ -1,4 +1,4 @@
-/* play_level_9.c -- Makes blocks and the lifts that name them, with a quorum
+/* play_level_9.c -- Makes blocks, suspensions and their lifts, with a quorum
  * and from a journal. */
 #include <stdio.h>
 #include <string.h>
@@ -36,6 +36,16 @@ static void journal(struct play *p, struct buf *entry)
 	    at_ms != 0 ? at_ms : 1, &err));
 }
 
+static struct ca_admin suspension(struct play *p)
+{
+	return (struct ca_admin){.kind = pick(p, 2) == 0
+					     ? CA_ADMIN_SUSPEND
+					     : CA_ADMIN_LIFT_SUSPENSION,
+	    .u.suspend = {.nodes = {nearly(p, 1), nearly(p, 2)},
+		.n = pick(p, 3),
+		.index = pick(p, 200)}};
+}
+
 void make_level_9(struct play *p, struct buf *out)
 {
 	static const struct {
@@ -61,6 +71,8 @@ void make_level_9(struct play *p, struct buf *out)
 	nonce_of(env.nonce, pick(p, NONCES));
 	for (unsigned i = 0; i < lifted; i++)
 		nonce_of(ids[i], pick(p, NONCES));
+	if (rarely(p))
+		c = suspension(p);
 	domain_admin(p->d, out, &env);
 	if (pick(p, 2) == 1)
 		journal(p, out);

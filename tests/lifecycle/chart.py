@@ -185,6 +185,8 @@ class HelmReleases:
         files = {name: text for each in maps for name, text in each.get("data", {}).items()}
         return files.get("root-cert.pem", ""), files.get("ca-crl.pem", "")
 
+    sent_to_proxies = published
+
     def deny_rules(self, node):
         if not writes_deny_rules(node):
             return None

@@ -16,7 +16,7 @@ from .violation import Violation
 
 SEAL_KEY_SECTION = re.compile(r"(?m)^seal_key:\n(  .*\n)*")
 STORE_SECTION = re.compile(r"(?m)^store:\n(  .*\n)*")
-ADDED_SECTIONS = re.compile(r"(?m)^(outside|federation):\n(  .*\n)*")
+ADDED_SECTIONS = re.compile(r"(?m)^(outside|federation|publish):\n(  .*\n)*")
 
 
 class DataDirectories:
@@ -110,6 +110,11 @@ class DataDirectories:
         """The roots and the CRLs that workloads get from this node."""
         return [self.w.http(node, 8080, path).text for path in ("/bundle.pem", "/crl.pem")]
 
+    def sent_to_proxies(self, node):
+        """The same from `publish.dir`, which also shows a suspension."""
+        names = ("root-cert.pem", "ca-crl.pem")
+        return [self.file(node, f".mesh/{name}").read_text() for name in names]
+
     def deny_rules(self, _):
         """The principals that the node's cluster denies, or None if it has no deny rules."""
         return None
@@ -146,6 +151,8 @@ class DataDirectories:
         if partner.is_supported(w, node):
             fetch += "  bundle_interval_s: 1\n"
             fetch += f"federation:\n  spiffe_port: {partner.PORT}\n" * (not node.witness)
+        self.file(node, ".mesh").mkdir(exist_ok=True)
+        fetch += f"publish:\n  dir: {self.file(node, '.mesh')}\n"
         text = ADDED_SECTIONS.sub("", config.read_text())
         text = SEAL_KEY_SECTION.sub("", text) if node.before_1_2 else text
         config.write_text(text if node.release == "1.0.0" else text + fetch)

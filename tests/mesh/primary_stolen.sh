@@ -39,6 +39,47 @@ primary_cut_off() {
 	done
 }
 
+# A server with the key of that account, which till reaches at 198.51.100.LAST.
+key_serves() { # account last
+	local port=$((9400 + $2))
+	"${TIED[@]}" openssl s_server -quiet -www -accept "${API[remote]%:*}:$port" -key "$T/$1/key.pem" \
+		-cert "$T/$1/chain.pem" -cert_chain <(sed '1,/END/d' "$T/$1/chain.pem") >"$T/log/server-$1" 2>&1 &
+	kubectl --context remote --namespace shop apply -f - <<END
+apiVersion: networking.istio.io/v1
+kind: ServiceEntry
+metadata: {name: $1, labels: {test: server}}
+spec:
+  hosts: [$1.test]
+  addresses: [198.51.100.$2]
+  ports: [{number: 7000, name: tcp, protocol: TCP}]
+  location: MESH_INTERNAL
+  resolution: STATIC
+  endpoints: [{address: ${API[remote]%:*}, ports: {tcp: $port}}]
+  subjectAltNames: ["$(identity shop "$1")"]
+---
+apiVersion: networking.istio.io/v1
+kind: DestinationRule
+metadata: {name: $1, labels: {test: server}}
+spec: {host: $1.test, trafficPolicy: {tls: {mode: ISTIO_MUTUAL}}}
+END
+}
+till_calls() { # last
+	ip netns exec "pod-$till" setpriv --reuid 1000 --regid 1000 --clear-groups \
+		curl -sS --fail --max-time 5 "http://198.51.100.$1:7000/" | grep s_server
+}
+till_cannot_verify() { # last
+	local before
+	before=$(failed_verifications) && not till_calls "$1" && [ "$(failed_verifications)" -gt "$before" ]
+}
+failed_verifications() {
+	ip netns exec "pod-$till" curl -sS "http://127.0.0.1:15000/clusters" |
+		awk -F:: '$1 ~ /[.]test$/ && $3 == "cx_connect_fail" { n += $4 } END { print n + 0 }'
+}
+suspension_findings() {
+	q doctor --kube-context remote --server "$(at remote)" -o json |
+		holds '[.findings[].check | select(test("^suspension|^crl-configmap"))] | length'
+}
+
 prepared_mesh_new
 must "the remote's node certifies own" key_from remote own
 must "the primary has a token for the remote" token_kept
@@ -58,6 +99,18 @@ kill "$watching"
 check "the remote's node goes offline" wait_for 30 is_offline remote
 standby_refuses bag
 check "the standby does not revive the token" fails_with 'Unauthorized|must be logged in' reads_seal_key
+
+must "the thief serves with a key that the primary certified" key_serves safe 1
+must "and the remote with one of its own" key_serves own 2
+for n in 1 2; do must "till accepts server $n" wait_for 60 till_calls $n; done
+check "the engineer suspends the primary's issuers" on_call 'issuer suspend'
+check "till refuses the thief as a client" wait_for 60 fails_with 'alert (decrypt error|bad certificate|unknown ca|certificate unknown)' served safe
+check "and as a server" till_cannot_verify 1
+check "it serves the remote's client" served own
+check "and calls the remote's server" till_calls 2
+same "doctor expects the void CRLs" 0 "$(suspension_findings)"
+check "there was no quorum" is_offline remote
+must "the servers leave the mesh" kubectl --context remote --namespace shop delete serviceentry,destinationrule -l test=server
 
 must "two administrators recover the remote's node" recovered --revoke-issuers --passphrase-file "$T/passphrase"
 must "it has a quorum" wait_for 60 is_merged remote

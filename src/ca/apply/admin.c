@@ -15,6 +15,7 @@
 #include "ca/apply/operator.h"
 #include "ca/apply/oversight.h"
 #include "ca/apply/shared.h"
+#include "ca/apply/suspend.h"
 #include "ca/apply/upstream.h"
 #include "ca/apply/import.h"
 #include "ca/apply/upgrade.h"
@@ -548,6 +549,8 @@ static const struct {
     [CA_ADMIN_IMPORT] = {import_authorize, false},
     [CA_ADMIN_FORMER_ISSUER] = {import_former_issuer, true},
     [CA_ADMIN_SET_CUSTODY] = {custody_set, true},
+    [CA_ADMIN_SUSPEND] = {suspend_apply, false},
+    [CA_ADMIN_LIFT_SUSPENSION] = {suspend_lift, false},
 };
 #define COMMANDS_LEN (sizeof(commands) / sizeof(*commands))
 

@@ -14,6 +14,7 @@
 #include "ca/apply/offline.h"
 #include "ca/apply/shared.h"
 #include "ca/apply/subject.h"
+#include "ca/apply/suspend.h"
 #include "ca/internal.h"
 #include "ca/state/upstream_crl.h"
 #include "ca/model/endpoint.h"
@@ -394,6 +395,16 @@ static enum code parent_revoked(
 	    s->ca, parent->issuer.p, s->i->parent, &revoked, e);
 }
 
+/* Whoever stole the parent's key would get a certificate that passes. */
+static bool parent_is_suspended(
+    const struct issuing *s, const struct record_row *parent)
+{
+	const struct ca_issuer *is = ca_view_issuer(s->v, parent->issuer.p);
+
+	return is != NULL && ca_is_suspended_for(s->v, &s->v->suspended,
+				 is->node, s->proposer);
+}
+
 /* Its first token was bound to no pod, in a namespace that is still for VMs. */
 static bool is_vm(const struct issuing *s, const struct record_row *row)
 {
@@ -498,6 +509,10 @@ static enum code check_parent(struct issuing *s, struct err *e)
 		    "the presented certificate is revoked: %s", anew);
 	if (rc != E_NOTFOUND)
 		return rc;
+	if (parent_is_suspended(s, &parent))
+		return refuse(s->out, CA_PARENT_REVOKED,
+		    "the issuer of the presented certificate is suspended: %s",
+		    anew);
 	/* Then its revocation may have left the state again. */
 	if (parent.not_after_s < s->now_ms / 1000)
 		return refuse(s->out, CA_NOT_ALLOWED,

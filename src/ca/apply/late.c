@@ -10,6 +10,7 @@
 #include "ca/apply/block.h"
 #include "ca/apply/cover.h"
 #include "ca/apply/offline.h"
+#include "ca/apply/suspend.h"
 #include "ca/model/holders.h"
 
 #define MERGED_STEP_MS 10000
@@ -167,6 +168,11 @@ static const struct ca_revoke *lift_in(const struct ca_envelope *env)
 	return lift_by_ids(env->commands, env->commands_n);
 }
 
+static const struct ca_suspend *suspension_in(const struct ca_envelope *env)
+{
+	return ca_suspension_in(env->commands, env->commands_n);
+}
+
 /* Nonces are kept from the node's last statement on, so an envelope that
  * expired before that could be a replay. */
 static bool check_late(const struct ca_view *v, uint64_t node,
@@ -176,7 +182,8 @@ static bool check_late(const struct ca_view *v, uint64_t node,
 
 	for (size_t i = 0; i < env->commands_n; i++)
 		if (env->commands[i].kind != CA_ADMIN_REVOKE &&
-		    (v->level < CA_LEVEL_1_3 || lift_in(env) == NULL))
+		    (v->level < CA_LEVEL_1_3 ||
+			(lift_in(env) == NULL && suspension_in(env) == NULL)))
 			return forbid(out, CA_NOT_ALLOWED,
 			    "only revocations are accepted without a quorum");
 	if (n == NULL || n->removed)
@@ -222,6 +229,11 @@ enum code ca_may_revoke_late(struct ca *ca, uint64_t node, uint64_t received_ms,
 		(void)(refused(out) || lift_check(lift_in(env), out));
 		return E_OK;
 	}
+	if (suspension_in(env) != NULL) {
+		(void)(refused(out) ||
+		       suspend_check(v, suspension_in(env), out));
+		return E_OK;
+	}
 	for (size_t i = 0; i < env->commands_n && rc == E_OK && !refused(out);
 	     i++)
 		rc = check_command(ca, &env->commands[i].u.revoke, out, e);
@@ -254,6 +266,8 @@ static enum code widen(struct ca *ca, const struct ca_envelope *env,
 
 	if (rc == E_OK && !refused(out) && lift_in(env) != NULL)
 		return lift_receive(ca, lift_in(env), at.earliest_ms, e);
+	if (rc == E_OK && !refused(out) && suspension_in(env) != NULL)
+		return refuse_repeat(out);
 	for (size_t i = 0; i < env->commands_n && rc == E_OK && !refused(out);
 	     i++) {
 		const struct ca_revoke *r = &env->commands[i].u.revoke;

@@ -15,6 +15,7 @@ static uint32_t wanted_for(const struct ca_policy *p, enum ca_admin_kind kind)
 	case CA_ADMIN_SET_TRUST_BUNDLE:
 	case CA_ADMIN_SET_ROOT_CRL:
 	case CA_ADMIN_SET_UPSTREAM:
+	case CA_ADMIN_LIFT_SUSPENSION:
 	case CA_ADMIN_DELEGATE: return p->node_signatures;
 	case CA_ADMIN_SET_CLUSTER:
 	case CA_ADMIN_CREATE_JOIN_TOKEN:
@@ -22,6 +23,7 @@ static uint32_t wanted_for(const struct ca_policy *p, enum ca_admin_kind kind)
 	case CA_ADMIN_IMPORT:
 	case CA_ADMIN_LIFT_BLOCK: return p->cluster_signatures;
 	case CA_ADMIN_REVOKE:
+	case CA_ADMIN_SUSPEND:
 	case CA_ADMIN_SHUN: return p->revoke_signatures;
 	case CA_ADMIN_ACKNOWLEDGE: return 1;
 	default: return 0;
@@ -47,7 +49,8 @@ uint32_t ca_signatures_for(
 uint32_t ca_roles_for(const struct ca_envelope *env)
 {
 	for (size_t i = 0; i < env->commands_n; i++)
-		if (env->commands[i].kind != CA_ADMIN_REVOKE)
+		if (env->commands[i].kind != CA_ADMIN_REVOKE &&
+		    env->commands[i].kind != CA_ADMIN_SUSPEND)
 			return CA_ROLE_ADMIN;
 	return CA_ROLE_ADMIN | CA_ROLE_REVOKER;
 }

@@ -195,7 +195,8 @@ enum code ca_select_in_order(
 	for (size_t i = 0; i < env->commands_n && rc == E_OK; i++) {
 		const struct cover c = cover_of(&env->commands[i].u.revoke, at);
 
-		if (c.by == CA_REVOKE_MANY)
+		if (env->commands[i].kind != CA_ADMIN_SUSPEND &&
+		    c.by == CA_REVOKE_MANY)
 			rc = sweep_begin(ca, &c, &(struct ca_result){0}, e);
 	}
 	return rc == E_OK ? state_end(ca, false, e) : rc;

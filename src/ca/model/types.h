@@ -19,6 +19,7 @@
 #include "ca/model/revocation.h"
 #include "ca/model/share.h"
 #include "ca/model/sizes.h"
+#include "ca/model/suspension.h"
 #include "ca/model/upstream.h"
 
 /* ---- What a certificate is for ---- */
@@ -529,6 +530,8 @@ enum ca_admin_kind { /* numbers are the proto's field numbers */
 	CA_ADMIN_FORMER_ISSUER = 28,
 	CA_ADMIN_ACKNOWLEDGE = 29, /* level 8; alone: ca/apply/oversight.h */
 	CA_ADMIN_SET_CUSTODY = 30, /* level 8 */
+	CA_ADMIN_SUSPEND = 31,     /* level 9: ca/apply/suspend.h */
+	CA_ADMIN_LIFT_SUSPENSION = 33, /* level 9 */
 };
 
 /* A feature level, and the first release that supports it: older builds name
@@ -597,6 +600,7 @@ struct ca_admin {
 		struct ca_level set_level;
 		struct ca_address set_address;
 		struct ca_custody set_custody; /* replaces */
+		struct ca_suspend suspend;     /* also its lift */
 		struct inventory_order import;
 		struct ca_former_issuer former_issuer;
 		uint64_t acknowledge; /* the log index of a flagged action */

@@ -148,6 +148,18 @@ static enum code load_key_places(
 	return rc == E_NOTFOUND ? E_OK : rc;
 }
 
+static enum code load_suspended(
+    const struct ca *ca, struct ca_view *v, struct err *e)
+{
+	struct span val;
+	enum code rc =
+	    state_get(ca, CA_T_META, span_str(META_SUSPENDED), &val, e);
+
+	if (rc == E_OK && !suspensions_read(&v->suspended, val))
+		return err_set(e, E_CORRUPT, "the list of suspended nodes");
+	return rc == E_NOTFOUND ? E_OK : rc;
+}
+
 static void mark_under_last(const struct ca *ca, struct ca_view *v)
 {
 	const struct ca_bundle *b = ca_view_bundle(v, v->trust_domain);
@@ -242,6 +254,7 @@ static enum code fill(const struct ca *ca, struct view_box *b, struct err *e)
 	    (rc = chain_get(ca, chain, e)) != E_OK ||
 	    (rc = load_upstream(ca, b, e)) != E_OK ||
 	    (rc = load_key_places(ca, b, e)) != E_OK ||
+	    (rc = load_suspended(ca, v, e)) != E_OK ||
 	    (rc = load_policy(ca, b, e)) != E_OK)
 		return rc;
 	memcpy(v->chain, chain, SHA256_LEN);

@@ -2,6 +2,7 @@
 
 #include "ca/apply/oversight.h"
 #include "ca/model/scopes.h"
+#include "cli/certs/suspension.h"
 #include "cli/certs/target.h"
 #include "cli/roots/rotation.h"
 #include "cli/term/output.h"
@@ -178,6 +179,15 @@ static void name_revocation(struct buf *out, const struct ca_admin *c)
 	target_name(out, r);
 }
 
+static void name_suspension(
+    struct buf *out, const struct ca_view *v, const struct ca_admin *c)
+{
+	buf_add_str(out, c->kind == CA_ADMIN_SUSPEND
+			     ? "suspend "
+			     : "lift the suspension of ");
+	suspension_name(out, v, c);
+}
+
 static bool name_change(struct buf *out, const struct ca_view *v,
     const struct ca_envelope *env, const struct ca_admin *c)
 {
@@ -212,6 +222,8 @@ static bool name_change(struct buf *out, const struct ca_view *v,
 		name_certified(out, v, env, c->u.add_issuer.node);
 		return true;
 	case CA_ADMIN_SET_TRUST_BUNDLE: name_bundle(out, v, c); return true;
+	case CA_ADMIN_SUSPEND:
+	case CA_ADMIN_LIFT_SUSPENSION: name_suspension(out, v, c); return true;
 	case CA_ADMIN_SHUN: name_isolation(out, c); return true;
 	case CA_ADMIN_REVOKE:
 	case CA_ADMIN_LIFT_BLOCK: name_revocation(out, c); return true;

@@ -6,6 +6,7 @@
 #include "ca/apply/address.h"
 #include "ca/apply/rebase.h"
 #include "cli/approval/replaced.h"
+#include "cli/certs/suspension.h"
 #include "cli/change/left.h"
 #include "cli/change/precheck.h"
 #include "cli/cmd/approve.h"
@@ -385,7 +386,7 @@ enum code checks_run(struct session *s, struct checks *k, struct err *e)
 
 	k->refusal = (struct err){0};
 	if (!can_be_judged(k))
-		return E_OK;
+		return k->n > 0 ? suspension_check(s, k->commands, e) : E_OK;
 	read_at = trust_index(s);
 	rc = checks_copy_trust(&copy, s, k, e);
 	for (size_t i = 0; rc == E_OK && k->refusal.code == E_OK && i < k->n;

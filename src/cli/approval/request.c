@@ -4,6 +4,7 @@
 #include "ca/apply/address.h"
 #include "ca/apply/offline.h"
 #include "ca/apply/rebase.h"
+#include "ca/apply/suspend.h"
 #include "cli/change/address.h"
 #include "cli/change/deliver.h"
 #include "cli/session/local.h"
@@ -189,13 +190,15 @@ static enum code ask_nodes(struct request *r, struct session *s, struct err *e)
 	const struct ca_address *to = ca_address_in(env);
 	enum code rc = E_OK;
 
-	/* Only these three can be signed and submitted without a
+	/* Only these can be signed and submitted without a
 	 * quorum. */
 	if (to != NULL)
 		rc = address_connect(s,
 		    to->api_addresses_n > 0 ? to->api_addresses[0] : SPAN_EMPTY,
 		    to->api_port, e);
-	if (rc == E_OK && deliver_takes(env->commands, env->commands_n))
+	if (ca_suspension_in(env->commands, env->commands_n) != NULL)
+		rc = deliver_begin_suspension(s, &env->commands->u.suspend, e);
+	else if (rc == E_OK && deliver_takes(env->commands, env->commands_n))
 		rc = deliver_begin(s, e);
 	if (env->commands[0].kind == CA_ADMIN_SHUN)
 		rc = local_enter_if_needed(s, e);

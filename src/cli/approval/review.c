@@ -7,6 +7,7 @@
 #include "cli/approval/values.h"
 #include "cli/certs/cutoff.h"
 #include "cli/certs/revoke_answer.h"
+#include "cli/certs/suspension.h"
 #include "cli/change/change.h"
 #include "cli/change/signers.h"
 #include "cli/policy/changes.h"
@@ -241,6 +242,7 @@ bool review_print_effect(FILE *f, struct session *s, struct request *r)
 		if (only_policy)
 			(void)fputs("Nothing else changes.\n", f);
 		cutoff_tell(f, s, env->commands, env->commands_n);
+		suspension_tell(f, s, env->commands);
 		revoke_answer_tell_unblocked(f, env->commands, env->commands_n);
 		revoke_answer_tell_outlasting(f, s, env->commands);
 		if (outdates_backups(r))

@@ -17,6 +17,8 @@
 #include "cli/certs/revoke_deny.h"
 #include "cli/certs/revoke_idle.h"
 #include "cli/certs/revoke_wait.h"
+#include "cli/certs/suspension.h"
+#include "cli/certs/suspension_result.h"
 #include "cli/roots/rotation.h"
 #include "cli/change/address.h"
 #include "cli/change/deliver.h"
@@ -340,6 +342,19 @@ static enum code submit(struct cli_args *a, struct session *s,
 	return rc;
 }
 
+static enum code submit_suspension(struct cli_args *a, struct session *s,
+    const struct request *r, struct err *e)
+{
+	struct afterwards w = {
+	    .s = s, .r = r, .strict = cli_value(a, "--wait") != NULL};
+	struct suspension_sent sent = {
+	    .command = request_envelope(r)->commands, .orders = r->acts};
+
+	sent.rc = send_parts(a, &w, e);
+	sent.index = w.index;
+	return suspension_finish(a, s, &sent, e);
+}
+
 static enum code dispatch(
     struct cli_args *a, struct session *s, struct request *r, struct err *e)
 {
@@ -379,6 +394,8 @@ static enum code dispatch(
 	/* That is in no log, and each node is told. */
 	if (p->env.commands[0].kind == CA_ADMIN_SHUN)
 		return shun_submit(a, s, &p->env, buf_span(&p->msg), e);
+	if (p->env.commands_n == 1 && suspension_is(p->env.commands))
+		return submit_suspension(a, s, r, e);
 	if (ca_address_in(&p->env) != NULL && !r->logged)
 		return address_submit(
 		    a, s, &p->env, buf_span(&p->msg), r->acts, e);

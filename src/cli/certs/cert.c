@@ -20,6 +20,7 @@
 #include "cli/term/output_csv.h"
 #include "cli/term/terminal.h"
 #include "json/json.h"
+#include "json/suspension.h"
 
 static const struct column rows[] = {
     {"ISSUED (UTC)", "time", AS_TIME},
@@ -382,12 +383,20 @@ static enum code run_list(struct cli_args *a, struct err *e)
 
 /* ---- show ---- */
 
-static bool lacks_root(struct session *s, const json_t *cert)
+/* For one that is neither revoked nor expired. */
+static const char *standing_of(struct session *s, const json_t *cert)
 {
-	json_t *status;
+	json_t *status = NULL;
 
-	return session_get(s, "/v1/status", &status, NULL) == E_OK &&
-	       stranded_root_is_gone(status, cert);
+	(void)!session_get(s, "/v1/status", &status, NULL);
+	if (stranded_root_is_gone(status, cert))
+		return "is no longer trusted, because its root was removed. It "
+		       "expires at";
+	if (json_suspension_of_issuer(status, output_string(cert, "issuer")) !=
+	    NULL)
+		return "is refused by proxies, because its issuer is "
+		       "suspended. It expires at";
+	return "is valid until";
 }
 
 /* For people: the answer, and then only the fields that have a value. */
@@ -405,9 +414,7 @@ static void print_brief(FILE *f, struct session *s, const json_t *cert)
 	    who.failed ? "?" : (const char *)who.p,
 	    strcmp(state, "revoked") == 0 ? "is revoked, and expires at"
 	    : strcmp(state, "valid") != 0 ? "expired at"
-	    : lacks_root(s, cert) ? "is no longer trusted, because its root "
-				    "was removed. It expires at"
-				  : "is valid until",
+					  : standing_of(s, cert),
 	    minute_text(until, output_string(cert, "not_after")));
 	for (const struct column *c = fields; c->title != NULL; c++) {
 		const json_t *v = json_object_get(cert, c->field);

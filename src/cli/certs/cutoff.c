@@ -291,6 +291,23 @@ static enum code count_issuer(struct cutoff *out, struct session *s,
 	return read_selection(&q, s, &select, e);
 }
 
+static enum code count_suspension(struct cutoff *out, struct session *s,
+    const struct ca_view *v, const struct ca_suspend *c, struct err *e)
+{
+	uint64_t now_s = clock_unix_ms() / 1000;
+	struct reading q = {.found = out};
+	struct ca_select select = {0};
+
+	for (size_t i = 0; i < v->issuers_n; i++)
+		for (size_t k = 0; k < c->n; k++)
+			if (v->issuers[i].node == c->nodes[k] &&
+			    ca_crl_goes_on(&v->issuers[i], now_s) &&
+			    select.issuers_n < CA_LIST_MAX)
+				memcpy(select.issuers[select.issuers_n++],
+				    v->issuers[i].key_id, CA_KEY_ID_LEN);
+	return select.issuers_n > 0 ? read_selection(&q, s, &select, e) : E_OK;
+}
+
 static enum code count_bundle(struct cutoff *out, struct session *s,
     const struct ca_view *v, const struct ca_bundle *b, struct err *e)
 {
@@ -348,6 +365,8 @@ static enum code count_change(struct cutoff *out, struct session *s,
 		return count_issuer(out, s, v, c->u.revoke_issuer.issuer, e);
 	case CA_ADMIN_SET_TRUST_BUNDLE:
 		return count_bundle(out, s, v, &c->u.set_trust_bundle, e);
+	case CA_ADMIN_SUSPEND:
+		return count_suspension(out, s, v, &c->u.suspend, e);
 	case CA_ADMIN_SET_ROOT: return count_takeover(out, s, v, e);
 	case CA_ADMIN_SET_CLUSTER:
 		return count_cluster(out, s, v, &c->u.set_cluster, e);
@@ -371,7 +390,8 @@ enum code cutoff_count(struct cutoff *out, struct session *s,
 		if (c->kind == CA_ADMIN_REVOKE &&
 		    (out->by_rule || !scope_is_kind(c->u.revoke.by)))
 			rc = count_revocation(out, s, &c->u.revoke, e);
-		else if (ca_changes_trust(c->kind))
+		else if (ca_changes_trust(c->kind) ||
+			 c->kind == CA_ADMIN_SUSPEND)
 			rc = count_change(out, s, c, e);
 	}
 	return rc;
@@ -484,6 +504,11 @@ static void print_result(FILE *f, struct session *s, const struct cutoff *c,
 		(void)fputs(
 		    "Until they restart or renew, those pods can reject "
 		    "peers that have a newer certificate.\n",
+		    f);
+	else if (command->kind == CA_ADMIN_SUSPEND)
+		(void)fputs(
+		    "Proxies would refuse every certificate of these issuers, "
+		    "as a client and as a server, also if it is in no log.\n",
 		    f);
 	else if (command->kind != CA_ADMIN_REVOKE)
 		(void)fprintf(f,

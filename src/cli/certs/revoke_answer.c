@@ -253,6 +253,14 @@ static const char *lacks_rule(const struct session *s)
 	return cli_flag(s->args, "--kube-context") ? NULL : cluster;
 }
 
+static bool can_suspend(const struct session *s)
+{
+	const struct ca_view *v;
+
+	return s->trust != NULL && ca_replay_view(s->trust, &v, NULL) == E_OK &&
+	       v->level >= CA_LEVEL_1_3;
+}
+
 static void print_next(
     FILE *f, const struct session *s, const struct revoke_answer *r)
 {
@@ -278,7 +286,14 @@ static void print_next(
 		(void)fprintf(f, "Next: Start node %llu (",
 		    (unsigned long long)output_number(absent, "id"));
 		output_text(f, output_string(absent, "cluster"));
-		(void)fputs("), or repair the network to it.\n", f);
+		(void)fputs("), or repair the network to it.", f);
+		if (can_suspend(s)) {
+			(void)fputs(" If it is stolen, see whom this would cut "
+				    "off: quorate issuer suspend ",
+			    f);
+			output_text(f, output_string(absent, "cluster"));
+		}
+		(void)fputc('\n', f);
 	}
 }
 

@@ -6,6 +6,7 @@
 #include "cli/certs/cutoff.h"
 #include "cli/term/output.h"
 #include "json/json.h"
+#include "json/suspension.h"
 
 /* Times are RFC 3339 in UTC, which compare as texts. */
 struct reading {
@@ -61,6 +62,35 @@ bool stranded_is_untrusted(const json_t *status, const json_t *cert)
 	       stranded_root_is_gone(status, cert);
 }
 
+static bool has_other_node(const json_t *status, const char *cluster)
+{
+	const json_t *m;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "members"), i, m)
+	{
+		if (strcmp(output_string(m, "cluster"), cluster) == 0 &&
+		    strcmp(output_string(m, "state"), "removed") != 0 &&
+		    !json_is_true(json_object_get(m, "witness")) &&
+		    json_suspension_of_node(status, output_number(m, "id")) ==
+			NULL)
+			return true;
+	}
+	return false;
+}
+
+/* The pods of a suspended cluster are meant to be refused. */
+static bool is_suspended(const struct reading *q, const json_t *cert)
+{
+	const char *cluster = output_string(cert, "cluster");
+
+	return json_suspension_of_issuer(
+		   q->status, output_string(cert, "issuer")) != NULL &&
+	       (output_find(json_object_get(q->status, "suspended"), "cluster",
+		    cluster) == NULL ||
+		   has_other_node(q->status, cluster));
+}
+
 /* No restart helps such a pod. */
 static bool is_of_removed_cluster(const struct reading *q, const json_t *cert)
 {
@@ -74,6 +104,7 @@ static bool is_of_removed_cluster(const struct reading *q, const json_t *cert)
 static bool is_bad(const struct reading *q, const json_t *cert)
 {
 	return stranded_is_untrusted(q->status, cert) ||
+	       is_suspended(q, cert) ||
 	       is_older(cert, q->status, "lacks_root_before");
 }
 
@@ -99,14 +130,17 @@ static json_t *row_of(const struct reading *q, const json_t *cert)
 
 	cutoff_holder(&name, cert);
 	if (!name.failed)
-		row = json_pack("{s:s, s:s, s:s#, s:s, s:s, s:s, s:s, s:b}",
-		    "cluster", output_string(cert, "cluster"), "workload",
-		    (const char *)name.p, "namespace", (const char *)name.p,
-		    (int)strcspn((const char *)name.p, "/"), "pod",
-		    pod_of(cert), "until", output_string(cert, "not_after"),
-		    "issued", output_string(cert, "time"), "ztunnel",
-		    output_string(cert, "agent_name"), "lacks_root",
-		    !stranded_is_untrusted(q->status, cert));
+		row =
+		    json_pack("{s:s, s:s, s:s#, s:s, s:s, s:s, s:s, s:b, s:b}",
+			"cluster", output_string(cert, "cluster"), "workload",
+			(const char *)name.p, "namespace", (const char *)name.p,
+			(int)strcspn((const char *)name.p, "/"), "pod",
+			pod_of(cert), "until", output_string(cert, "not_after"),
+			"issued", output_string(cert, "time"), "ztunnel",
+			output_string(cert, "agent_name"), "lacks_root",
+			!stranded_is_untrusted(q->status, cert) &&
+			    !is_suspended(q, cert),
+			"suspended", is_suspended(q, cert));
 	buf_free(&name);
 	return row;
 }
@@ -157,7 +191,10 @@ static enum code read_log(struct reading *q, struct session *s, struct err *e)
 	{
 		struct ca_select of = {.issuers_n = 1};
 
-		if (rc == E_OK && is_revoked(crl) &&
+		if (rc == E_OK &&
+		    (is_revoked(crl) ||
+			json_suspension_of_issuer(
+			    q->status, output_string(crl, "key_id")) != NULL) &&
 		    hex_decode(of.issuers[0], CA_KEY_ID_LEN,
 			output_string(crl, "key_id"), NULL) == E_OK)
 			rc = cutoff_each(s, &of, note_page, q, &partial, e);
@@ -247,4 +284,38 @@ enum code stranded_find(
 		    "only the newest %d certificates were read",
 		    CUTOFF_READ_MAX);
 	return rc;
+}
+
+/* ---- As a table ---- */
+
+static const struct column sidecar_pods[] = {
+    {"CLUSTER", "cluster", AS_IS},
+    {"WORKLOAD", "workload", AS_IS},
+    {"POD TO RESTART", "pod", AS_IS},
+    {NULL, NULL, 0},
+};
+
+/* For a list in which a ztunnel has asked for a certificate. */
+static const struct column ambient_pods[] = {
+    {"CLUSTER", "cluster", AS_IS},
+    {"WORKLOAD", "workload", AS_IS},
+    {"POD TO RESTART", "pod", AS_IS},
+    {"ZTUNNEL", "ztunnel", AS_IS},
+    {NULL, NULL, 0},
+};
+
+void stranded_print(FILE *f, const json_t *rows)
+{
+	bool ambient = false;
+
+	for (size_t i = 0; i < json_array_size(rows); i++)
+		ambient |= output_string(
+			       json_array_get(rows, i), "ztunnel")[0] != '\0';
+	if (ambient)
+		(void)fputs(
+		    "A ztunnel keeps the certificate while any pod of that "
+		    "workload runs on its machine. Restart that ztunnel "
+		    "instead, which drops the machine's connections.\n",
+		    f);
+	output_table(f, rows, ambient ? ambient_pods : sidecar_pods);
 }

@@ -1,18 +1,21 @@
-/* stranded.h -- The pods whose newest certificate is of a revoked issuer or of
- * a root that was dropped early, or that lack a root which took over early.
- * Their agents do not know that, so they fail until they restart or renew. */
+/* stranded.h -- The pods whose newest certificate is of a revoked or suspended
+ * issuer or of a root that was dropped early, or that lack a root which took
+ * over early. Their agents do not know that, so they fail until they restart or
+ * renew. */
 #ifndef QUORATE_CLI_STRANDED_H
 #define QUORATE_CLI_STRANDED_H
 
 #include "cli/session/session.h"
 
 /* Sets *out to [{cluster, workload, namespace, pod, until, ztunnel, lacks_root,
- * replaced}...], which is the session's.  lacks_root: its own certificate is
- * still trusted.  replaced: its workload has had as many new pods in that
- * cluster since, so this one is probably gone.  status: of GET /v1/status.
- * Errors: E_EXHAUSTED if it found none, but could not read all. */
+ * suspended, replaced}...], which is the session's.  lacks_root: its own
+ * certificate is still trusted.  replaced: its workload has had as many new
+ * pods in that cluster since, so this one is probably gone.  status: of GET
+ * /v1/status. Errors: E_EXHAUSTED if it found none, but could not read all. */
 enum code stranded_find(struct session *s, const json_t *status, json_t **out,
     struct err *e) MUST_CHECK;
+
+void stranded_print(FILE *f, const json_t *rows);
 
 /* Is that certificate's issuer revoked, or its root dropped? */
 bool stranded_is_untrusted(const json_t *status, const json_t *cert);

@@ -11,6 +11,7 @@
 
 #include "base/clock.h"
 #include "base/thread.h"
+#include "ca/apply/suspend.h"
 #include "ca/model/blocks.h"
 #include "cli/change/change.h"
 #include "cli/session/audit.h"
@@ -47,7 +48,7 @@ struct target {
 struct delivery {
 	struct session *s;
 	struct span signed_msg;
-	bool is_lift;
+	bool is_lift, is_suspension;
 	uint64_t index;   /* 0: it is not in the log */
 	enum code log_rc; /* E_UNAVAILABLE: it was not proposed */
 	struct err log_why;
@@ -94,9 +95,61 @@ enum code deliver_begin(struct session *s, struct err *e)
 	return rc == E_OK && !c.quorum ? local_enter(s, &c, e) : rc;
 }
 
+static bool is_address_of(const struct ca_node *n, const char *server)
+{
+	char name[300];
+
+	for (size_t i = 0; n != NULL && i < n->api_addresses_n; i++)
+		if (server_name(
+			n->api_addresses[i], n->api_port, name, sizeof(name)) &&
+		    strcmp(name, server) == 0)
+			return true;
+	return false;
+}
+
+/* Moves the servers of those nodes to the end, and returns how many precede. */
+static size_t put_last(
+    struct session *s, const struct ca_view *v, const struct ca_suspend *c)
+{
+	size_t others = 0;
+
+	for (size_t i = 0; i < s->servers_n; i++) {
+		char *server = s->servers[i];
+		bool is = false;
+
+		for (size_t k = 0; k < c->n; k++)
+			is |=
+			    is_address_of(ca_view_node(v, c->nodes[k]), server);
+		if (is)
+			continue;
+		s->servers[i] = s->servers[others];
+		s->servers[others++] = server;
+	}
+	return others;
+}
+
+enum code deliver_begin_suspension(
+    struct session *s, const struct ca_suspend *c, struct err *e)
+{
+	const struct ca_view *v;
+	size_t all = s->servers_n, others = 0;
+	enum code rc;
+
+	if (s->trust != NULL && ca_replay_view(s->trust, &v, NULL) == E_OK)
+		others = put_last(s, v, c);
+	s->servers_n = others > 0 ? others : all;
+	rc = session_use(s, (const char *const *)s->servers, s->servers_n, e);
+	if (rc == E_OK)
+		rc = deliver_begin(s, e);
+	s->servers_n = all;
+	return rc;
+}
+
 bool deliver_takes(const struct ca_admin *commands, size_t n)
 {
-	return deliver_revokes(commands, n) || lift_by_ids(commands, n) != NULL;
+	return deliver_revokes(commands, n) ||
+	       lift_by_ids(commands, n) != NULL ||
+	       ca_suspension_in(commands, n) != NULL;
 }
 
 bool deliver_revokes(const struct ca_admin *commands, size_t n)
@@ -492,7 +545,9 @@ static enum code add_rows(struct delivery *d, struct err *e)
 
 static const char *noun(const struct delivery *d)
 {
-	return d->is_lift ? "lift" : "revocation";
+	return d->is_lift         ? "lift"
+	       : d->is_suspension ? "suspension"
+				  : "revocation";
 }
 
 /* An offline node needs no quorum, so its refusal is the cause.  E_CONFLICT
@@ -523,7 +578,10 @@ static enum code verdict(const struct delivery *d, struct err *e)
 		    "each with `quorate audit --server NODE`",
 		    noun(d));
 	return err_set(e, d->log_rc, "nothing is %s or journaled: %s",
-	    d->is_lift ? "lifted" : "revoked", cause(d));
+	    d->is_lift         ? "lifted"
+	    : d->is_suspension ? "suspended"
+			       : "revoked",
+	    cause(d));
 }
 
 static enum code deliver(struct delivery *d, const char *look, struct err *e)
@@ -555,16 +613,17 @@ static enum code deliver(struct delivery *d, const char *look, struct err *e)
 	    d->index != 0 ? "logged" : "not known to be logged");
 }
 
-static bool is_lift(struct span signed_msg)
+static void read_kind(struct delivery *d)
 {
 	struct wire_memory *mem = NULL;
 	struct ca_envelope env;
-	bool lift =
-	    wire_envelope_decode(signed_msg, &env, &mem, NULL) == E_OK &&
-	    lift_by_ids(env.commands, env.commands_n) != NULL;
 
+	if (wire_envelope_decode(d->signed_msg, &env, &mem, NULL) == E_OK) {
+		d->is_lift = lift_by_ids(env.commands, env.commands_n) != NULL;
+		d->is_suspension =
+		    ca_suspension_in(env.commands, env.commands_n) != NULL;
+	}
 	wire_free(mem);
-	return lift;
 }
 
 enum code deliver_send(struct session *s, struct span signed_msg,
@@ -581,7 +640,7 @@ enum code deliver_send(struct session *s, struct span signed_msg,
 	}
 	d->s = s;
 	d->signed_msg = signed_msg;
-	d->is_lift = is_lift(signed_msg);
+	read_kind(d);
 	rc = deliver(d, look, e);
 	if (index != NULL)
 		*index = d->index;

@@ -10,6 +10,11 @@
  * local_enter().  Otherwise the session behaves as it did. */
 enum code deliver_begin(struct session *s, struct err *e) MUST_CHECK;
 
+/* The same for a suspension.  The session then asks those nodes only if it has
+ * no other server, because a thief would answer for them. */
+enum code deliver_begin_suspension(
+    struct session *s, const struct ca_suspend *c, struct err *e) MUST_CHECK;
+
 /* Does an offline node accept these commands? */
 bool deliver_takes(const struct ca_admin *commands, size_t n);
 /* Are they all revocations? */

@@ -12,10 +12,12 @@
 #include "cli/change/left.h"
 #include "cli/term/output.h"
 #include "cli/keys/passphrase.h"
+#include "cli/cmd/issuer_suspend.h"
 #include "cli/session/session.h"
 #include "cli/issuers/successors.h"
 #include "cli/term/terminal.h"
 #include "json/json.h"
+#include "json/suspension.h"
 #include "pki/shared_limits.h"
 
 static const struct column rows[] = {
@@ -122,6 +124,28 @@ static void mark_future(json_t *issuers)
 	}
 }
 
+/* Likewise for the state; scripts get a member of its own. */
+static enum code mark_suspended(
+    struct session *s, json_t *issuers, bool for_people, struct err *e)
+{
+	json_t *status, *row;
+	size_t i;
+	enum code rc = session_get(s, "/v1/status", &status, e);
+
+	if (rc != E_OK)
+		return rc;
+	json_array_foreach(issuers, i, row)
+	{
+		bool is = json_suspension_of_issuer(
+			      status, output_string(row, "key_id")) != NULL;
+
+		json_set(row, "suspended", json_boolean(is));
+		if (is && for_people)
+			json_set(row, "state", json_string("suspended"));
+	}
+	return E_OK;
+}
+
 static enum code run_list(struct cli_args *a, struct err *e)
 {
 	struct session *s;
@@ -132,7 +156,9 @@ static enum code run_list(struct cli_args *a, struct err *e)
 	    (rc = approve_pending(s, &pending, e)) != E_OK)
 		return rc;
 	issuers = json_object_get(view, "issuers");
-	if ((rc = add_limits(issuers, e)) != E_OK)
+	if ((rc = add_limits(issuers, e)) != E_OK ||
+	    (rc = mark_suspended(s, issuers,
+		 a->form != FORM_JSON && terminal_is(a->out), e)) != E_OK)
 		return rc;
 	if (a->form == FORM_JSON)
 		return output_pack(
@@ -246,6 +272,33 @@ const struct cli_command cli_issuer[] = {
 	.examples =
 	    {{"Stop issuing long-lived certificates; existing ones stay valid",
 		"nodes.shared"}}},
+    {"issuer", "suspend", "CLUSTER", 1, 1,
+	"have proxies refuse all that a cluster's nodes have certified; it "
+	"needs no root key, and can be lifted",
+	issuer_suspend_run,
+	{{"--yes", NULL,
+	     "suspend them (default: say which certificates and pods that "
+	     "would cut off)",
+	     CLI_PLAIN},
+	    {"--force", NULL, "proceed although the node is running",
+		CLI_PLAIN},
+	    {"--lift", NULL,
+		"end the suspension, which needs administrators and a quorum",
+		CLI_PLAIN},
+	    ISSUER_NODE_OPTION,
+	    {"--out", "FILE",
+		"also save the signed command, for `quorate submit` at a node "
+		"that cannot be reached from here",
+		CLI_PLAIN},
+	    {0}},
+	.names = "issuers", .page = "docs/runbooks/compromised-node.md",
+	.examples = {{"See whom the suspension of a stolen cluster cuts off",
+			 "remote --force"},
+	    {"Suspend it", "remote --force --yes"}},
+	.exits = {[EXIT_DONE] = "every other node has published it; or it was "
+				"a dry run",
+	    [EXIT_FAILED] = "refused, failed or waiting for more signatures; "
+			    "also if a node has not published it"}},
     {"issuer", "revoke", "NAME", 1, 1,
 	"revoke an issuer on the root's CRL, which invalidates all its "
 	"certificates",

@@ -193,7 +193,7 @@ static enum code end_all(struct cli_args *a, struct session *s,
 	    "state", state, "index", (json_int_t)index);
 }
 
-static enum code take_node(
+enum code issuer_take_node(
     const struct cli_args *a, uint64_t *node, struct err *e)
 {
 	const char *id = cli_value(a, "--node");
@@ -210,7 +210,7 @@ static enum code end_issuer(
 	struct session *s;
 	json_t *view, *rows = json_array();
 	uint64_t node = 0;
-	enum code rc = take_node(a, &node, e);
+	enum code rc = issuer_take_node(a, &node, e);
 
 	if (rc == E_OK)
 		rc = session_open(&s, a, SESSION_OPERATOR, e);

@@ -18,6 +18,10 @@ enum code root_last_revoke(struct cli_args *a, struct session *s,
     const struct span *certs, size_t n, enum ca_reason reason,
     struct buf keep[2], size_t *commands, struct err *e) MUST_CHECK;
 
+/* Reads ISSUER_NODE_OPTION, if it is given. */
+enum code issuer_take_node(
+    const struct cli_args *a, uint64_t *node, struct err *e) MUST_CHECK;
+
 #define ISSUER_NODE_OPTION                                                     \
 	{                                                                      \
 		"--node", "ID",                                                \

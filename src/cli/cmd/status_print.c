@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "cli/certs/stranded.h"
 #include "cli/session/others.h"
 #include "cli/term/look.h"
 #include "cli/term/output.h"
@@ -74,13 +75,6 @@ static const struct column brief_members[] = {
     {"ISSUING", "issuing", AS_IS},
     {"VERSION", "version", SPARE},
     {"ADDRESS", "mesh_address", AS_IS},
-    {NULL, NULL, 0},
-};
-
-static const struct column pods[] = {
-    {"CLUSTER", "cluster", AS_IS},
-    {"WORKLOAD", "workload", AS_IS},
-    {"POD TO RESTART", "pod", AS_IS},
     {NULL, NULL, 0},
 };
 
@@ -247,31 +241,6 @@ static void print_alarms(FILE *f, const json_t *o, bool all)
 	}
 }
 
-/* For a list in which a ztunnel has asked for a certificate. */
-static const struct column ambient_pods[] = {
-    {"CLUSTER", "cluster", AS_IS},
-    {"WORKLOAD", "workload", AS_IS},
-    {"POD TO RESTART", "pod", AS_IS},
-    {"ZTUNNEL", "ztunnel", AS_IS},
-    {NULL, NULL, 0},
-};
-
-static void print_pod_table(FILE *f, const json_t *rows)
-{
-	bool ambient = false;
-
-	for (size_t i = 0; i < json_array_size(rows); i++)
-		ambient |= output_string(
-			       json_array_get(rows, i), "ztunnel")[0] != '\0';
-	if (ambient)
-		(void)fputs(
-		    "A ztunnel keeps the certificate while any pod of that "
-		    "workload runs on its machine. Restart that ztunnel "
-		    "instead, which drops the machine's connections.\n",
-		    f);
-	output_table(f, rows, ambient ? ambient_pods : pods);
-}
-
 /* A new replica looks like the replacement of an old one. */
 static void print_replaced(FILE *f, const json_t *rows, bool all)
 {
@@ -284,7 +253,7 @@ static void print_replaced(FILE *f, const json_t *rows, bool all)
 	    "To make sure, run quorate doctor.\n",
 	    n, n == 1 ? "" : "s", n == 1 ? "s" : "");
 	if (all)
-		print_pod_table(f, rows);
+		stranded_print(f, rows);
 }
 
 static void print_pods(FILE *f, const json_t *rows, bool all)
@@ -298,7 +267,7 @@ static void print_pods(FILE *f, const json_t *rows, bool all)
 		(void)fputs("\nThese pods need a new certificate. quorate "
 			    "doctor checks which of them still run.\n",
 		    f);
-		print_pod_table(f, shown);
+		stranded_print(f, shown);
 	}
 	if (json_array_size(shown) < n)
 		(void)fprintf(f, "--all lists %zu more.\n", n - PODS_SHOWN);

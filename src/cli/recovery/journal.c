@@ -27,6 +27,12 @@ static json_t *commands_of(const struct ca_envelope *env)
 	for (size_t i = 0; i < env->commands_n; i++) {
 		const struct ca_admin *c = &env->commands[i];
 
+		for (size_t k = 0;
+		     c->kind == CA_ADMIN_SUSPEND && k < c->u.suspend.n; k++)
+			buf_printf(&text,
+			    "%squorate issuer suspend CLUSTER --node %llu",
+			    text.len > 0 ? "; " : "",
+			    (unsigned long long)c->u.suspend.nodes[k]);
 		if (c->kind != CA_ADMIN_REVOKE &&
 		    c->kind != CA_ADMIN_LIFT_BLOCK)
 			continue;

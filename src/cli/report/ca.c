@@ -182,18 +182,27 @@ static void add_holder(
 	buf_add_u8(text, 0);
 }
 
+static const char *state_of(const struct report *r, const struct ca_issuer *is)
+{
+	if (is->state == CA_ISSUER_REVOKED)
+		return issuer_state_name(is->state);
+	if (is->not_after_s < r->period.until_ms / 1000)
+		return "expired";
+	return suspensions_find(&tally_counts(r->tally)->suspended, is->node) !=
+		       NULL
+		   ? "suspended"
+		   : issuer_state_name(is->state);
+}
+
 static json_t *issuer_row(const struct report *r, const struct ca_issuer *is)
 {
-	bool expired = is->state != CA_ISSUER_REVOKED &&
-		       is->not_after_s < r->period.until_ms / 1000;
 	struct buf holder = {0};
 	json_t *row = NULL;
 
 	add_holder(&holder, r, is);
 	if (!holder.failed)
 		row = report_ca_row(
-		    expired ? "expired" : issuer_state_name(is->state),
-		    is->cert, (const char *)holder.p);
+		    state_of(r, is), is->cert, (const char *)holder.p);
 	json_set(row, "name", json_span(is->name));
 	json_set(row, "key_id", json_hex(is->key_id, CA_KEY_ID_LEN));
 	json_set(row, "not_before", json_time_s(is->not_before_s));

@@ -286,6 +286,18 @@ static void take_issuer_revocation(struct tally *t, const uint8_t *key_id)
 	}
 }
 
+static void take_suspension(struct tally *t, const struct ca_admin *c)
+{
+	for (size_t i = 0; i < c->u.suspend.n; i++) {
+		const struct suspension one = {.node = c->u.suspend.nodes[i]};
+
+		if (c->kind == CA_ADMIN_LIFT_SUSPENSION)
+			suspensions_remove(&t->counts.suspended, one.node);
+		else
+			(void)suspensions_put(&t->counts.suspended, one);
+	}
+}
+
 /* The record's own count can have certificates that the tally does
  * not know, such as renewals of one that expired long ago. */
 static enum code take_commands(
@@ -307,6 +319,10 @@ static enum code take_commands(
 			rc = take_lift(t, &c->u.revoke, e);
 		} else if (c->kind == CA_ADMIN_REVOKE_ISSUER) {
 			take_issuer_revocation(t, c->u.revoke_issuer.issuer);
+		} else if ((c->kind == CA_ADMIN_SUSPEND ||
+			       c->kind == CA_ADMIN_LIFT_SUSPENSION) &&
+			   !period_ended(&t->period, t->now_ms)) {
+			take_suspension(t, c);
 		}
 	}
 	if (reason != NULL && logged > t->taken &&

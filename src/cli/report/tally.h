@@ -28,6 +28,7 @@ struct tally_counts {
 	uint64_t reasons[TALLY_REASONS];
 	uint64_t by_holder, by_issuer; /* of the revoked; the latter have no
 					  reason */
+	struct suspensions suspended;  /* at the end of the period */
 };
 
 struct tally;

@@ -91,7 +91,8 @@ static enum ink ink_of(const struct buf *cell, unsigned look)
 		const char *word;
 		enum ink ink;
 	} words[] = {{"revoked", INK_BAD}, {"removed", INK_BAD},
-	    {"never", INK_BAD}, {"expired", INK_DOUBT}, {"retired", INK_DOUBT},
+	    {"never", INK_BAD}, {"suspended", INK_BAD},
+	    {"expired", INK_DOUBT}, {"retired", INK_DOUBT},
 	    {"leaving", INK_DOUBT}, {"joining", INK_DOUBT},
 	    {"learner", INK_DOUBT}};
 

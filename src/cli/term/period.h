@@ -21,10 +21,14 @@ enum code period_since(
  * command, which may read the options several times. */
 void period_warn(const struct cli_args *a);
 
+static inline bool period_ended(const struct period *p, uint64_t time_ms)
+{
+	return p->until_ms != 0 && time_ms > p->until_ms;
+}
+
 static inline bool period_has(const struct period *p, uint64_t time_ms)
 {
-	return time_ms >= p->since_ms &&
-	       (p->until_ms == 0 || time_ms <= p->until_ms);
+	return time_ms >= p->since_ms && !period_ended(p, time_ms);
 }
 
 #endif

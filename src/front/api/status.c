@@ -17,6 +17,7 @@
 #include "pki/crl_notice.h"
 #include "pki/far_key.h"
 #include "pki/pki.h"
+#include "json/suspension.h"
 #include "pki/shared_limits.h"
 
 /* ---- GET /v1/status ---- */
@@ -437,6 +438,10 @@ enum code status_get(struct exchange *x, struct err *e)
 	json_set(o, "hierarchy", hierarchy_json(x->view));
 	json_set(o, "warnings", warnings_json(s, x->view));
 	json_set(o, "changed_clusters", changed_clusters_json(s, x->view));
+	json_set(o, "suspended",
+	    json_suspensions(x->view, &s->suspended, clock_unix_ms() / 1000));
+	json_set(
+	    o, "suspended_published", json_boolean(s->suspended_published));
 	json_set(o, "federation", federation_json(s, x->view));
 	json_set(o, "crl_notices", notices_json(&x->front->ops));
 	json_set(o, "clients", clients_json(x->front->http));

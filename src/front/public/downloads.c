@@ -134,7 +134,7 @@ static enum code all_crls(struct exchange *x, const struct ca *ca,
 {
 	return x->knock != NULL
 		   ? published_every_crl(ca, v, knock_own_issuer(x), &x->out, e)
-		   : published_crls(ca, v, &x->out, e);
+		   : published_crls(ca, v, 0, &x->out, e);
 }
 
 /* name: NULL for all. */

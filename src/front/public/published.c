@@ -9,6 +9,7 @@
 #include <openssl/x509.h>
 
 #include "base/text.h"
+#include "ca/apply/suspend.h"
 #include "ca/model/endpoint.h"
 #include "json/json.h"
 #include "pki/chain.h"
@@ -17,6 +18,7 @@
 #include "pki/pki.h"
 #include "pki/x509/decode.h"
 #include "pki/mesh_crls.h"
+#include "pki/void_crl.h"
 
 /* ---- Keys as JWK (RFC 7517, RFC 7518 §6) ---- */
 
@@ -263,10 +265,38 @@ static enum code add_crl(const struct ca *ca, const struct ca_view *v,
 	return rc;
 }
 
+/* judge: the node whose proxies get the CRLs; 0: they are for anyone. */
+static bool is_voided(const struct ca *ca, const struct ca_view *v,
+    const struct ca_issuer *is, uint64_t judge)
+{
+	return judge != 0 && is != NULL &&
+	       ca_issuer_can_pass(is, ca_time_ms(ca) / 1000) &&
+	       ca_is_suspended_for(v, &v->suspended, is->node, judge);
+}
+
+/* Also for issuers that are not valid yet, because ztunnel accepts one for
+ * which it has no CRL. */
+static enum code add_void_crls(const struct ca *ca, const struct ca_view *v,
+    uint64_t judge, struct buf *out, struct err *e)
+{
+	struct buf der = {0};
+	enum code rc = E_OK;
+
+	for (size_t i = 0; rc == E_OK && i < v->issuers_n; i++) {
+		if (!is_voided(ca, v, &v->issuers[i], judge))
+			continue;
+		buf_clear(&der);
+		if ((rc = void_crl_make(&der, &v->issuers[i], e)) == E_OK)
+			rc = pki_pem_add(out, "X509 CRL", buf_span(&der), e);
+	}
+	buf_free(&der);
+	return rc;
+}
+
 /* done: one that out has already, or NULL. */
 static enum code add_crls(const struct ca *ca, const struct ca_view *v,
-    const struct ca_crl *done, enum ca_audience who, struct buf *out,
-    struct err *e)
+    const struct ca_crl *done, enum ca_audience who, uint64_t judge,
+    struct buf *out, struct err *e)
 {
 	struct span corporate[CA_CRL_LINKS_MAX];
 	size_t n = pki_corporate_crls(v, ca_time_ms(ca) / 1000, who, corporate);
@@ -276,8 +306,12 @@ static enum code add_crls(const struct ca *ca, const struct ca_view *v,
 	/* None yet: no leaf of it is out. */
 	for (size_t i = 0; rc == E_OK && i < v->crls_n; i++)
 		if (&v->crls[i] != done &&
-		    ca_crl_counts(v, &v->crls[i], ca_time_ms(ca) / 1000))
+		    ca_crl_counts(v, &v->crls[i], ca_time_ms(ca) / 1000) &&
+		    !is_voided(
+			ca, v, ca_view_issuer(v, v->crls[i].issuer), judge))
 			rc = add_crl(ca, v, &v->crls[i], out, e);
+	if (rc == E_OK)
+		rc = add_void_crls(ca, v, judge, out, e);
 	for (size_t i = 0; rc == E_OK && more != NULL && i < more->crls_n; i++)
 		rc = pki_pem_add(out, "X509 CRL", more->crls[i], e);
 	/* Under either anchor, so that proxies have them before it changes. */
@@ -287,9 +321,9 @@ static enum code add_crls(const struct ca *ca, const struct ca_view *v,
 }
 
 enum code published_crls(const struct ca *ca, const struct ca_view *v,
-    struct buf *out, struct err *e)
+    uint64_t judge, struct buf *out, struct err *e)
 {
-	return add_crls(ca, v, NULL, CA_FOR_MESH, out, e);
+	return add_crls(ca, v, NULL, CA_FOR_MESH, judge, out, e);
 }
 
 enum code published_every_crl(const struct ca *ca, const struct ca_view *v,
@@ -310,5 +344,6 @@ enum code published_every_crl(const struct ca *ca, const struct ca_view *v,
 		    ca_crl_goes_on(is, now_s))
 			rc = add_crl(ca, v, c, out, e);
 	}
-	return rc == E_OK ? add_crls(ca, v, own, CA_FOR_ANYONE, out, e) : rc;
+	return rc == E_OK ? add_crls(ca, v, own, CA_FOR_ANYONE, 0, out, e)
+			  : rc;
 }

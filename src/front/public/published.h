@@ -16,9 +16,11 @@ enum code published_federated(
 enum code published_crl(const struct ca *ca, const struct ca_view *v,
     const uint8_t issuer[CA_KEY_ID_LEN], struct buf *out,
     struct err *e) MUST_CHECK;
-/* The CRLs of the root, of each issuer and of the corporate CAs, as PEM. */
+/* The CRLs of the root, of each issuer and of the corporate CAs, as PEM.
+ * For the proxies of the node `judge`, the issuers of v->suspended have void
+ * CRLs.  With 0, all have their real ones. */
 enum code published_crls(const struct ca *ca, const struct ca_view *v,
-    struct buf *out, struct err *e) MUST_CHECK;
+    uint64_t judge, struct buf *out, struct err *e) MUST_CHECK;
 /* The same for verifiers outside the mesh: also those of shared issuers, and
  * beginning with that of `first`, which may be NULL. */
 enum code published_every_crl(const struct ca *ca, const struct ca_view *v,

@@ -106,23 +106,31 @@ static uint64_t offline_lead(const struct ca_view *v)
 	return lead;
 }
 
-/* held: the CRLs that the log does not have yet. */
-static enum code render_crls(struct span held, const struct ca *ca,
+/* What a node has for its proxies that the log may lack. */
+struct unlogged {
+	uint64_t node;
+	struct buf crls;
+	struct suspensions suspended;
+};
+
+static enum code render_crls(const struct unlogged *held, const struct ca *ca,
     const struct ca_view *v, struct buf *out, struct edition *at, struct err *e)
 {
 	struct crl_overlay o;
 	uint64_t lead;
 
-	crl_overlay_signed(&o, v, held);
-	at->age.unlogged = lead = offline_lead(&o.view);
+	crl_overlay_signed(&o, v, buf_span(&held->crls));
+	lead = suspended_join(&o.view.suspended, &held->suspended, v->applied);
+	lead += offline_lead(&o.view);
+	at->age.unlogged = lead;
 	for (size_t i = 0; i < o.view.links_n; i++)
 		at->age.unlogged += 2 * o.view.links[i].facts.this_s +
 				    o.view.links[i].facts.revoked;
 	at->held = o.newer_n + lead > 0 ? at->age.unlogged : 0;
-	return published_crls(ca, &o.view, out, e);
+	return published_crls(ca, &o.view, held->node, out, e);
 }
 
-static enum code render(struct span held, const struct ca *ca,
+static enum code render(const struct unlogged *held, const struct ca *ca,
     struct buf out[OUTPUTS], struct edition *at, struct err *e)
 {
 	struct kube_age *age = &at->age;
@@ -133,6 +141,7 @@ static enum code render(struct span held, const struct ca *ca,
 	if (rc != E_OK)
 		return rc;
 	age->index = v->applied;
+	age->crl_index = v->suspended.changed;
 	at->until_s = confine_next_change_s(v, now_s);
 	for (size_t i = 0; i < v->issuers_n; i++) {
 		const struct ca_crl *c = ca_view_crl(v, v->issuers[i].key_id);
@@ -162,19 +171,20 @@ static enum code read_state(
 {
 	struct store_read *read = NULL;
 	struct ca *ca = NULL;
-	struct buf held = {0};
+	struct unlogged held = {.node = n->id};
 	struct ca_db db;
 	enum code rc;
 
-	offline_crls_copy_all(n, &held);
-	rc = buf_check(&held, e);
+	offline_crls_copy_all(n, &held.crls);
+	suspended_copy(n, &held.suspended);
+	rc = buf_check(&held.crls, e);
 	if (rc == E_OK)
 		rc = store_read_begin(n->store, &read, &db, e);
 	if (rc == E_OK)
 		rc = ca_open(&ca, db, n->crypto, e);
 	if (rc == E_OK)
-		rc = render(buf_span(&held), ca, out, at, e);
-	buf_free(&held);
+		rc = render(&held, ca, out, at, e);
+	buf_free(&held.crls);
 	ca_close(ca);
 	store_read_end(read);
 	return rc;
@@ -306,7 +316,8 @@ void publish_offline_crls(struct node *n)
 {
 	struct publisher *p = n->publisher;
 
-	if (p == NULL || p->offline_edition == n->offline.crls.edition)
+	if (p == NULL || (!suspended_follow(n) &&
+			     p->offline_edition == n->offline.crls.edition))
 		return;
 	p->offline_edition = n->offline.crls.edition;
 	publish_refresh(n);
@@ -513,7 +524,8 @@ bool publish_has_crls(struct node *n)
 	if (p == NULL || !is_kept(p))
 		return true;
 	if (p->offline_edition != n->offline.crls.edition ||
-	    atomic_load(&p->refreshed) != atomic_load(&p->refreshes))
+	    atomic_load(&p->refreshed) != atomic_load(&p->refreshes) ||
+	    n->view->suspended.changed > atomic_load(&p->done))
 		return false;
 	for (size_t i = 0; i < n->view->crls_n; i++)
 		if (n->view->crls[i].signed_index > atomic_load(&p->done))
@@ -557,6 +569,20 @@ bool publish_leaves_behind(struct node *n)
 	buf_free(&roots);
 	buf_free(&crls);
 	return any;
+}
+
+bool publish_has_crls_everywhere(struct node *n)
+{
+	struct buf roots = {0}, crls = {0};
+	bool has = publish_has_crls(n);
+
+	if (has && n->kube != NULL &&
+	    !n->datadir.config.kubernetes_protocols_only)
+		kube_lacking(n->kube, &roots, &crls);
+	has = has && !crls.failed && crls.len == 0;
+	buf_free(&roots);
+	buf_free(&crls);
+	return has;
 }
 
 enum code publish_start(struct node *n, struct err *e)

@@ -12,7 +12,7 @@ enum code publish_start(struct node *n, struct err *e) MUST_CHECK;
 void publish_view(struct node *n); /* there is a newer one */
 /* The corporate CRLs that the node holds have changed. */
 void publish_refresh(struct node *n);
-/* The same if its offline CRLs have. */
+/* The same if its offline CRLs or journaled suspensions have. */
 void publish_offline_crls(struct node *n);
 /* Does this node keep its cluster's ConfigMaps?  One that catches up, or was
  * replaced while it was down, would bring old CRLs back: so it begins once it
@@ -39,6 +39,8 @@ bool publish_leaves_behind(struct node *n);
 /* Do they have every CRL that the node has, logged or not, with the same
  * exceptions?  The node must have a state. */
 bool publish_has_crls(struct node *n);
+/* The same without exceptions. */
+bool publish_has_crls_everywhere(struct node *n);
 void publish_subscribed(void *ctx); /* of front_ops */
 /* Are Envoys sent roots and CRLs that no quorum has confirmed?  Any thread. */
 bool publish_is_provisional(struct node *n);

@@ -23,6 +23,7 @@
 #include "node/observe/oversight_alarms.h"
 #include "node/observe/own_address.h"
 #include "node/observe/report.h"
+#include "node/observe/suspended_report.h"
 #include "node/raft/fork.h"
 #include "node/raft/heads.h"
 #include "node/raft/removed.h"
@@ -309,6 +310,16 @@ static void removal_alarms(const struct node *n, struct front_status *out)
 			alarm(out, kind, "%s", text);
 }
 
+static void suspension_alarms(const struct node *n, struct front_status *out)
+{
+	char text[sizeof(out->alarms[0])];
+
+	for (size_t i = 0; i < out->suspended.n; i++) {
+		suspended_alarm(n, &out->suspended.v[i], text, sizeof(text));
+		alarm(out, ALARM_suspended, "%s", text);
+	}
+}
+
 static void address_alarms(const struct node *n, struct front_status *out)
 {
 	char text[sizeof(out->alarms[0])];
@@ -442,6 +453,7 @@ static void fill_alarms(struct node *n, struct front_status *out)
 		if (level_alarm(n, &n->peers[i], text, sizeof(text)))
 			alarm(out, ALARM_feature_level, "%s", text);
 	shun_alarms(n, out);
+	suspension_alarms(n, out);
 	if (n->hsm.failed)
 		alarm(out, ALARM_hsm, "%s", n->hsm.why);
 	if (no_space != NULL)
@@ -513,6 +525,7 @@ void report_fill(struct node *n, struct front_status *out)
 	fill_removals(n, out);
 	offline_report(n, &out->offline);
 	fill_crls(n, out);
+	suspended_report(n, out);
 	ends_fill(&out->ends, held_crls_newest(n), n->id, api_cert_ends_s(n),
 	    clock_unix_ms() / 1000);
 	endpoints_report(n, out->endpoints);

@@ -194,6 +194,8 @@ static void judge(struct node *n, const struct asking *a,
 	/* It cannot have renewed a certificate that it has never seen. */
 	if (a->foreign && is->node == n->id)
 		return;
+	if (suspended_here(n, is)) /* proxies refuse all of its certificates */
+		return;
 	if (!a->has) {
 		say(s, LISTING_UNAWARE, false,
 		    "this node does not have the revocation");

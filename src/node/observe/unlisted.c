@@ -120,6 +120,9 @@ static const char *cause(struct node *n, const struct ca_issuer *is)
 
 	if (unlisted_is_pending(n, is))
 		return "its next CRL is being signed";
+	if (suspended_here(n, is))
+		return "it is suspended, so only verifiers outside the mesh "
+		       "accept them";
 	if (owner != NULL && owner->removed)
 		return "its node was removed, so wait until they expire, "
 		       "or " REVOKE_ISSUER;

@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "base/log_event.h"
+#include "node/issuance/publish.h"
 
 /* Between a certificate's end and its CRL's, for the time that signing takes.
  */
@@ -32,6 +33,32 @@ static enum code check_parent(
 		    "this node cannot tell what its journal revokes: %s",
 		    f->why);
 	return E_OK;
+}
+
+/* The log's suspensions are for apply to check. */
+static enum code check_parent_issuer(
+    struct node *n, const uint8_t serial[CA_SERIAL_LEN], struct err *e)
+{
+	struct ca_entry *en;
+	struct wire_memory *mem = NULL;
+	struct ca_record parent;
+	enum code rc;
+
+	if (n->offline.suspended.n == 0)
+		return E_OK;
+	if ((rc = ca_record_by_serial(n->ca, serial, &parent, e)) != E_OK)
+		return rc == E_NOTFOUND ? E_OK : rc;
+	if ((en = malloc(sizeof(*en))) == NULL)
+		return err_nomem(e);
+	rc = wire_entry_decode(parent.raw, en, &mem, e);
+	if (rc == E_OK &&
+	    suspended_here(n, ca_view_issuer(n->view, en->u.issue.issuer)))
+		rc = err_set(e, E_DENIED,
+		    "the issuer of the presented certificate is suspended: "
+		    "authenticate with a service-account token");
+	wire_free(mem);
+	free(en);
+	return rc;
 }
 
 /* *out: NULL if the journal does not have it waiting. */
@@ -113,6 +140,8 @@ enum code offline_may_issue(
 		rc = err_set(e, r.code, "%s", r.why);
 	if (rc == E_OK && i->has_parent)
 		rc = check_parent(n, i->parent, e);
+	if (rc == E_OK && i->has_parent)
+		rc = check_parent_issuer(n, i->parent, e);
 	if (rc == E_OK)
 		rc = offline_blocks_check(n, i, lineage.holders, e);
 	if (rc != E_OK || n->offline.since_ms == 0)
@@ -169,7 +198,8 @@ static enum code check_serials(
 		enum code rc;
 		size_t at;
 
-		if (r->by != CA_REVOKE_SERIAL ||
+		if (env->commands[i].kind == CA_ADMIN_SUSPEND ||
+		    r->by != CA_REVOKE_SERIAL ||
 		    journal_find(n->offline.journal, r->serial, &at))
 			continue;
 		rc = ca_record_by_serial(n->ca, r->serial, &rec, e);
@@ -232,7 +262,8 @@ static enum code count_blocks(const struct node *n,
 
 	*out = blocked;
 	for (size_t i = 0; lift == NULL && i < env->commands_n; i++)
-		*out += revocation_blocks(&env->commands[i].u.revoke);
+		*out += env->commands[i].kind == CA_ADMIN_SUSPEND ||
+			revocation_blocks(&env->commands[i].u.revoke);
 	return rc;
 }
 
@@ -252,6 +283,8 @@ static enum code take_revocation(
 			return rc;
 		o->admitted = n->proposals.last_id;
 		r->did.revoked = o->preview.added;
+		if (suspended_follow(n))
+			publish_refresh(n);
 	}
 	enforce_now(n);
 	return E_OK;

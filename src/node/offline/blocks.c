@@ -8,33 +8,59 @@
 
 /* ---- The index ---- */
 
+static enum code append(
+    struct offline_state *o, const struct offline_block *one, struct err *e)
+{
+	struct offline_block *all =
+	    list_grow(o->blocks, o->blocks_n, &o->blocks_cap, sizeof(*all));
+
+	if (all == NULL)
+		return err_nomem(e);
+	o->blocks = all;
+	all[o->blocks_n++] = *one;
+	return E_OK;
+}
+
 static enum code add(struct offline_state *o, size_t at,
     const struct ca_admin *c, const uint8_t *id, struct err *e)
 {
 	const struct ca_revoke *r = &c->u.revoke;
-	struct offline_block *b =
-	    list_grow(o->blocks, o->blocks_n, &o->blocks_cap, sizeof(*b));
-
-	if (b == NULL)
-		return err_nomem(e);
-	o->blocks = b;
-	b += o->blocks_n++;
-	*b = (struct offline_block){
+	struct offline_block b = {
 	    .at = at, .by = r->by, .is_lift = c->kind == CA_ADMIN_LIFT_BLOCK};
-	memcpy(b->id, id, BLOCK_ID_LEN);
-	sha256_of(b->name, r->by == CA_REVOKE_SERIAL
-			       ? span_of(r->serial, CA_SERIAL_LEN)
-			       : r->what);
-	return E_OK;
+
+	memcpy(b.id, id, BLOCK_ID_LEN);
+	sha256_of(b.name, r->by == CA_REVOKE_SERIAL
+			      ? span_of(r->serial, CA_SERIAL_LEN)
+			      : r->what);
+	return append(o, &b, e);
+}
+
+static enum code add_suspension(struct offline_state *o, size_t at,
+    const struct ca_suspend *s, uint64_t since_ms, struct err *e)
+{
+	enum code rc = E_OK;
+
+	for (size_t i = 0; rc == E_OK && i < s->n; i++)
+		rc = append(o,
+		    &(struct offline_block){
+			.at = at, .suspends = {s->nodes[i], since_ms, 0}},
+		    e);
+	return rc;
 }
 
 enum code offline_blocks_note(
-    struct node *n, size_t at, const struct ca_envelope *env, struct err *e)
+    struct node *n, size_t at, const struct ca_entry *en, struct err *e)
 {
+	const struct ca_envelope *env = &en->u.admin;
+	const struct ca_suspend *suspension =
+	    ca_suspension_in(env->commands, env->commands_n);
 	const struct ca_revoke *lift =
 	    lift_by_ids(env->commands, env->commands_n);
 	enum code rc = E_OK;
 
+	if (suspension != NULL)
+		return add_suspension(
+		    &n->offline, at, suspension, en->offline_ms, e);
 	for (size_t i = 0; lift == NULL && rc == E_OK && i < env->commands_n;
 	     i++)
 		rc = add(&n->offline, at, &env->commands[i], env->nonce, e);

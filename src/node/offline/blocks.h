@@ -8,18 +8,20 @@
 
 struct node;
 
-/* One for each command, and for each block that a lift names. */
+/* One for each revocation, for each block that a lift names, and for each node
+ * of a suspension. */
 struct offline_block {
 	size_t at; /* the position in the journal */
 	enum ca_revoke_by by;
 	uint8_t name[SHA256_LEN];
 	uint8_t id[BLOCK_ID_LEN];
 	bool is_lift;
+	struct suspension suspends; /* its node is 0 for the other two */
 };
 
-/* Indexes the envelope at that position.  Errors: E_NOMEM. */
+/* Indexes the entry at that position.  Errors: E_NOMEM. */
 enum code offline_blocks_note(struct node *n, size_t at,
-    const struct ca_envelope *env, struct err *e) MUST_CHECK;
+    const struct ca_entry *en, struct err *e) MUST_CHECK;
 
 /* The lifts that wait for the merge. */
 struct ca_lifts offline_lifts(const struct node *n);

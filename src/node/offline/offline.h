@@ -11,6 +11,7 @@
 #include "node/offline/crls.h"
 #include "node/offline/enforce.h"
 #include "node/offline/preview.h"
+#include "node/offline/suspended.h"
 #include "node/offline/tally.h"
 
 struct front_journaled;
@@ -28,9 +29,10 @@ struct offline_state {
 	struct offline_tally tally;
 	struct offline_block *blocks;
 	size_t blocks_n, blocks_cap;
-	uint64_t revoked_ms; /* time of the newest revocation */
-	uint64_t lifted_ms;  /* and of the latest lift */
-	uint64_t admitted;   /* ID of the last proposal before that one */
+	struct suspensions suspended; /* replaced under the shared lock */
+	uint64_t revoked_ms;          /* time of the newest revocation */
+	uint64_t lifted_ms;           /* and of the latest lift */
+	uint64_t admitted; /* ID of the last proposal before that one */
 	struct merge_preview preview;
 	struct offline_listed listed;
 	struct enforcement enforcement;
@@ -49,7 +51,7 @@ bool offline_watch(struct node *n);
 
 /* Records that the log lacks. */
 size_t offline_waiting(const struct node *n);
-/* The revocations and lifts among them. */
+/* The revocations, lifts and suspensions among them. */
 size_t offline_revocations(const struct node *n);
 /* Does the log have every certificate that this node has issued? */
 bool offline_is_complete(const struct node *n);

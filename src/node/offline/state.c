@@ -26,7 +26,7 @@ enum code offline_note(
 		if (lift_by_ids(env->commands, env->commands_n) != NULL &&
 		    o->lifted_ms < o->revoked_ms)
 			o->lifted_ms = o->revoked_ms;
-		return offline_blocks_note(n, at, env, e);
+		return offline_blocks_note(n, at, &r->entry, e);
 	}
 	o->newest_ms = i->offline_ms;
 	return tally_add(&o->tally, i, r->bytes.len, e);
@@ -85,6 +85,7 @@ enum code offline_start(struct node *n, struct err *e)
 	if (rc == E_OK)
 		rc = load(n, e);
 	n->offline.enforcement.due = rc == E_OK && offline_revocations(n) > 0;
+	(void)suspended_follow(n);
 	return rc;
 }
 

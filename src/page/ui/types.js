@@ -24,7 +24,8 @@
  * @typedef {{ trust_domain: string, cluster: string, id: number, version: string,
  *   level: number | null, quorum: boolean, applied: number, signed_index: number,
  *   issuing_why: string, split_brain: boolean, removed_by: number[], offline: Offline,
- *   members: Member[], health: Health, advice: Advice[], crls: Crl[], ends: Expiry[], federation: Federated[] }} Status
+ *   members: Member[], health: Health, advice: Advice[], crls: Crl[], ends: Expiry[], federation: Federated[],
+ *   suspended: { node: number, issuers: string[] }[] }} Status
  */
 
 /**

@@ -22,10 +22,10 @@ SIGN_NOTHING=(audit blocked bundle 'cert find' 'cert list' 'cert show' 'cluster 
 	'journal submit' 'log compare' 'log follow' 'log prove' 'log verify' 'member list'
 	'member transfer' 'migrate plan' 'operator list' page 'policy get' 'profile list' report
 	request sign 'snapshot save' status submit 'trust verify' 'upgrade status')
-# Their second step is not `submit`, or they need no second signature.
+# Their second step is not `submit`, they need no second signature, or they need a newer level.
 declare -A ELSEWHERE=(
 	[recover]=recovery/recover_signed.sh ['snapshot restore']=recovery/recover_signed.sh
-	['audit acknowledge']=command/acknowledge.sh ['log skip']=recovery/skip.sh ['upgrade finalize']=releases/level.sh
+	['audit acknowledge']=command/acknowledge.sh ['issuer suspend']=offline/offline_suspend.sh ['log skip']=recovery/skip.sh ['upgrade finalize']=releases/level.sh
 )
 declare -A tried
 

@@ -189,6 +189,7 @@ must "the corporate CA signs the next root" answer mesh-ca-g2
 example "root rotate 2" "member transfer 1" "member set-address 2" "member shun 1" \
 	"member unshun 1" "member isolate 1" "member unisolate 1" "member remove 1" "cluster set-jwks 2" "cluster remove 1" \
 	"profile dismiss 1" "profile remove 1" "profile remove 2" "operator remove 1"
+example "issuer suspend 1" "issuer suspend 2"
 must "remote is removed" q member remove remote
 example "issuer revoke 1"
 

@@ -207,6 +207,10 @@ must "it merges" wait_for 30 status_of east '.quorum and .offline.journaled == 0
 gives '.logged == 0 and .logged_before == 1 and .refused == 0 and .revocations == [] and (.damaged | not)' \
 	journal submit "$T/journal.bin"
 must "the window is off again" q_all policy set --offline-window 0
+gives '.dry_run and .nodes == [2] and .pods == [] and (.partial | not)' issuer suspend west --force
+gives '(.lifted | not) and .index > 0 and .published_everywhere and .members == [{id: 1, cluster: "east", state: "published"}]' \
+	issuer suspend west --force --yes
+gives '.lifted and .nodes == [2]' issuer suspend west --lift
 gives '.state == "retired"' issuer retire west
 gives '.state == "revoked"' issuer revoke west "${phrase[@]}"
 gives '.yaml | startswith("policy:")' export

@@ -16,6 +16,7 @@ from . import (
     revocation,
     seal_key,
     start,
+    suspension,
     upgrade,
     weather,
 )
@@ -92,6 +93,7 @@ TABLE = [
     Procedure("block", 2, revocation.block, revocation.can_block),
     Procedure("lift", 5, revocation.lift, revocation.can_lift),
     Procedure("revoke-issuer", 1, revocation.of_issuer, revocation.can_revoke_issuer),
+    Procedure("suspend-issuers", 2, suspension.suspend, suspension.can_suspend),
     # Recovery.  With the chart, the manual has no recover-alone or log-skip for a node of 1.0.0.
     Procedure("back-up", 1, recovery.back_up, recovery.can_back_up),
     Procedure("restore", 1, recovery.restore, recovery.can_restore),

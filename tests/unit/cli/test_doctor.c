@@ -114,6 +114,23 @@ TEST(a_crl_that_only_ztunnel_rejects_is_a_finding_for_ztunnel)
 	row_is("namespace", "quorate yes");
 }
 
+TEST(a_suspension_is_a_finding_where_it_is_not_known_to_work)
+{
+	f.status = json_pack("{s:[{s:i, s:s, s:[s]}]}", "suspended", "node", 9,
+	    "cluster", "far", "issuers", "00");
+	finds("suspension");
+	row_is("namespace", "quorate partly");
+	json_array_clear(json_object_get(
+	    json_array_get(json_object_get(f.status, "suspended"), 0),
+	    "issuers"));
+	add(f.mesh.ztunnels, ZTUNNEL);
+	finds("");
+	change(
+	    json_array_get(f.mesh.ztunnels, 0), "{'istio_version':'1.32.0'}");
+	finds("suspension-untested");
+	row_is("ztunnel", "quorate unknown");
+}
+
 TEST(a_ztunnel_pod_that_is_not_yet_replaced_counts)
 {
 	add(f.mesh.ztunnels, ZTUNNEL);

@@ -35,6 +35,8 @@
 #define TWO_UNRENEWED(first, second)                                           \
 	"'unrenewed':[{'cluster':'west','workloads':['a/b'],'cause':'" first   \
 	"'},{'cluster':'south','workloads':['c/d'],'cause':'" second "'}]"
+#define SUSPENDED                                                              \
+	"'suspended':[{'node':2,'cluster':'west'}],'suspended_published':true"
 #define CUT_OFF(cluster)                                                       \
 	"'cut_off':{'workloads':1,'pods':[{'cluster':'" cluster "'}]}"
 
@@ -90,6 +92,14 @@ static const struct {
 	"pods of shop/api and 2 more workloads", "Restart"},
     {"'cut_off':{'workloads':1,'first':'shop/api','all_lack_root':true}",
 	"degraded", "shop/api may lack the new root", "Restart"},
+    {SUSPENDED, "degraded", "node 2 (west) have been suspended",
+	"issuer suspend west --lift"},
+    {SUSPENDED "," CUT_OFF("east"), "degraded", "suspended", "Restart the"},
+    {"'suspended':[{'node':2}]", "degraded", "suspended", "quorate doctor"},
+    {SUSPENDED "," AWAY "," OFFLINE, "degraded", "suspended",
+	"If that node is stolen"},
+    {SUSPENDED "," AWAY ",'quorum':false", "down", "no quorum",
+	"If that node is stolen"},
     {UNRENEWED("tokens"), "degraded", "no pod of cluster west has got",
 	"Start one more pod"},
     {UNRENEWED("removed"), "degraded", "because that cluster is removed",

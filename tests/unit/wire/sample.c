@@ -409,6 +409,17 @@ static void command_kind(struct sample *s, struct ca_admin *c)
 	if (s->level_8 && sample_coin(s))
 		c->kind = sample_coin(s) ? CA_ADMIN_ACKNOWLEDGE
 					 : CA_ADMIN_SET_CUSTODY;
+	if (s->level_9 && sample_coin(s) && sample_coin(s) && sample_coin(s))
+		c->kind = sample_coin(s) ? CA_ADMIN_SUSPEND
+					 : CA_ADMIN_LIFT_SUSPENSION;
+}
+
+static void suspension(struct sample *s, struct ca_suspend *c)
+{
+	COUNT(c->n, CA_LIST_MAX);
+	for (size_t i = 0; i < c->n; i++)
+		U64(c->nodes[i]);
+	U64(c->index);
 }
 
 static void command(struct sample *s, struct ca_admin *c)
@@ -470,6 +481,8 @@ static void command(struct sample *s, struct ca_admin *c)
 		break;
 	case CA_ADMIN_ACKNOWLEDGE: U64(c->u.acknowledge); break;
 	case CA_ADMIN_SET_CUSTODY: custody(s, &c->u.set_custody); break;
+	case CA_ADMIN_SUSPEND:
+	case CA_ADMIN_LIFT_SUSPENSION: suspension(s, &c->u.suspend); break;
 	case CA_ADMIN_SET_LEVEL: level(s, &c->u.set_level); break;
 	case CA_ADMIN_SET_UPSTREAM:
 		upstream(s, &c->u.set_upstream.to);

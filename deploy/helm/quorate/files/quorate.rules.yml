@@ -192,6 +192,17 @@ groups:
             No revocation is confirmed, and both stop issuing within an hour.
           runbook_url: file:///usr/share/doc/quorate/docs/runbooks/divergence-and-split-brain.md#symptoms
 
+      - alert: QuorateIssuersSuspended
+        expr: >-
+          quorate_alarms{alarm="suspended"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }}: the issuers of a node are suspended"
+          description: >-
+            Other clusters refuse all of that node's certificates. "quorate status" names it, and the pods to restart.
+          runbook_url: file:///usr/share/doc/quorate/docs/runbooks/compromised-node.md#make-it-final
+
       - alert: QuorateMeshNotUpdated
         expr: >-
           quorate_kubernetes_objects_behind > 0 or quorate_alarms{alarm="istiod_certificate"} > 0

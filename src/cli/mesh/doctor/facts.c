@@ -48,6 +48,7 @@ static void read_refused(struct facts *f, struct session *s, json_t *status)
 	struct err e = {0};
 	json_t *stranded = NULL;
 
+	f->status = json_incref(status);
 	if (others_add(s, status, "/v1/status", &e) == E_OK)
 		f->held_rules = json_incref(json_object_get(
 		    json_object_get(status, "deny_rules"), "held"));
@@ -463,6 +464,7 @@ void facts_free(struct facts *f)
 	json_decref(f->destination_rules);
 	json_decref(f->stranded);
 	json_decref(f->held_rules);
+	json_decref(f->status);
 	json_decref(f->unrenewed);
 	json_decref(f->domains);
 	json_decref(f->federating);

@@ -42,6 +42,7 @@ struct facts {
 	/* Only notes depend on these, so mesh.unseen omits a failure. */
 	json_t *peer_authentications, *destination_rules;
 
+	json_t *status;     /* of a node; NULL: the CA could not be read */
 	json_t *stranded;   /* as stranded_find() gives them */
 	json_t *unrenewed;  /* as unrenewed_add() does */
 	json_t *held_rules; /* as others_held_rules() does */

@@ -7,11 +7,13 @@
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
+#include "base/text.h"
 #include "ca/model/types.h"
 #include "pki/chain.h"
 #include "pki/pki.h"
 #include "pki/foreign/upstream_crl.h"
 #include "pki/foreign/ztunnel.h"
+#include "pki/void_crl.h"
 #include "pki/x509/decode.h"
 
 /* A node that works needs seconds to write a new CRL everywhere. */
@@ -158,11 +160,22 @@ static bool lacks_entry(X509_CRL *have, X509_CRL *want)
 	return false;
 }
 
+static bool is_void(const X509_CRL *crl)
+{
+	const ASN1_BIT_STRING *sig;
+
+	X509_CRL_get0_signature(crl, &sig, NULL);
+	return void_crl_has_signature(span_of(
+	    ASN1_STRING_get0_data(sig), (size_t)ASN1_STRING_length(sig)));
+}
+
 static enum pem_state judge_crl(X509_CRL *have, X509_CRL *want, uint64_t now_s)
 {
 	const ASN1_TIME *issued = X509_CRL_get0_lastUpdate(want);
 	int age = ASN1_TIME_compare(X509_CRL_get0_lastUpdate(have), issued);
 
+	if (is_void(have)) /* pem_void_issuers is for those */
+		return PEM_CURRENT;
 	if (is_before(X509_CRL_get0_nextUpdate(have), now_s))
 		return PEM_EXPIRED;
 	/* A newer one may leave out certificates that have expired. */
@@ -215,6 +228,29 @@ enum pem_state pem_compare_crls(
 	blocks_free(&have);
 	blocks_free(&want);
 	return state;
+}
+
+json_t *pem_void_issuers(struct span text)
+{
+	json_t *ids = json_object();
+	struct blocks crls;
+
+	blocks_read(&crls, text, PEM_STRING_X509_CRL, ASN1_ITEM_rptr(X509_CRL));
+	for (size_t i = 0; i < crls.n; i++) {
+		const ASN1_OCTET_STRING *key = authority_of(crls.v[i]);
+		int len = key != NULL ? ASN1_STRING_length(key) : 0;
+		char hex[2 * CA_KEY_ID_LEN + 1];
+
+		if (len < CA_KEY_ID_LEN || !is_void(crls.v[i]))
+			continue;
+		/* The extension ends with the key ID. */
+		hex_encode(hex,
+		    ASN1_STRING_get0_data(key) + len - CA_KEY_ID_LEN,
+		    CA_KEY_ID_LEN);
+		(void)json_object_set_new(ids, hex, json_true());
+	}
+	blocks_free(&crls);
+	return ids;
 }
 
 static bool is_under_anchor(

@@ -5,6 +5,8 @@
 #ifndef QUORATE_CLI_DOCTOR_PEM_COMPARE_H
 #define QUORATE_CLI_DOCTOR_PEM_COMPARE_H
 
+#include <jansson.h>
+
 #include "ca/ca.h"
 
 #define PEM_BLOCKS_MAX 1024
@@ -26,6 +28,9 @@ enum pem_state {
 enum pem_state pem_compare_roots(struct span text, struct span published);
 enum pem_state pem_compare_crls(
     struct span text, struct span published, uint64_t now_s);
+/* {KEY ID: true} for the issuers that have a void CRL in the text, which
+ * pem_compare_crls takes for current.  NULL: out of memory. */
+json_t *pem_void_issuers(struct span text);
 /* text is a server's chain.  It must be valid now for the DNS name, and lead to
  * one of the roots. */
 enum pem_state pem_compare_serving(

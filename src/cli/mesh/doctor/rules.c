@@ -353,5 +353,6 @@ enum code rules_apply(struct findings *r, const struct facts *f, struct err *e)
 	mtls_check(&x);
 	origination_check(&x);
 	json_decref(with_sidecars);
+	json_decref(x.last_voided.issuers);
 	return r->failed ? err_nomem(e) : E_OK;
 }

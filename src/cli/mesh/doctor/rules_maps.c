@@ -184,6 +184,7 @@ void maps_check_crls(struct exam *x, struct subject *s)
 {
 	report_fault(x, s, "crl-configmap", "ConfigMap " CRL_MAP,
 	    &crl_faults[compare_map(x, s->ns, true)], s->ns);
+	suspended_check_crls(x, s);
 }
 
 void maps_check_ztunnel(struct exam *x, struct subject *s)

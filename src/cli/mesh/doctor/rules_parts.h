@@ -26,6 +26,10 @@ struct exam {
 	bool root_unseen; /* an istiod's discoverySelectors leave that out */
 	struct span roots, crls; /* the CA's; empty: not known */
 	struct compared last_roots, last_crls;
+	struct {
+		const json_t *text;
+		json_t *issuers; /* as pem_void_issuers gives them; owned */
+	} last_voided;
 };
 
 enum origin {
@@ -125,6 +129,11 @@ void sds_check(struct exam *x, struct subject *s);
 /* ---- rules_refused.c ---- */
 
 void refused_check(struct exam *x);
+
+/* ---- rules_suspended.c ---- */
+
+void suspended_check_crls(struct exam *x, struct subject *s);
+void suspended_check_ztunnel(struct exam *x, struct proxy *p);
 
 /* ---- rules_mtls.c ---- */
 

@@ -257,6 +257,8 @@ static void check_version(struct exam *x, struct proxy *p)
 	static const struct check half_ztunnel = {"version", SEVERITY_PROBLEM,
 	    ENFORCED_PARTLY, false, "Upgrade ztunnel to 1.31 or later" UPGRADE};
 
+	if (p->ztunnel)
+		suspended_check_ztunnel(x, p);
 	if (p->version == 0)
 		findings_find(x->r, &p->s, &unknown,
 		    "The image's tag does not show the version of Istio, and "

@@ -56,7 +56,8 @@ static void check_workload(struct exam *x, const json_t *workload)
 		    ? "%zu pod%s of %s in namespace %s may lack the active "
 		      "root, and then cannot verify newer certificates."
 		    : "Proxies refuse %zu pod%s of %s in namespace %s, whose "
-		      "certificate is of a revoked issuer or a dropped root.",
+		      "certificate is of a revoked or suspended issuer, or of "
+		      "a dropped root.",
 		n, n == 1 ? "" : "s", name, ns),
 	    &b);
 }

@@ -19,12 +19,13 @@ const ROOT_TITLES = {
 const ROLES = { 'self-signed': 'quorate root, self-signed', subordinate: 'quorate root, certified by the corporate CA' };
 
 /**
- * @param {Ca & { state?: string }} ca
+ * @param {Ca & { state?: string, suspended?: boolean }} ca
  * @returns {State}
  */
 function caState(ca) {
   if (ca.revoked || ca.state === 'revoked') return ['bad', 'revoked'];
   if (secondsTo(ca.not_after) < 0) return ['quiet', `expired ${day(ca.not_after)}`];
+  if (ca.suspended) return ['bad', 'suspended'];
   if (ca.state === 'retired') return ['quiet', 'retired'];
   if (secondsTo(ca.not_before) > 0) return ['quiet', `starts ${day(ca.not_before)}`];
   return ['good', `valid until ${day(ca.not_after)}`];
@@ -96,9 +97,10 @@ function tree([ca, ...rest], below) {
     : h('li', null, item, h('ul', null, tree(rest, below)));
 }
 
-/** @param {[Hierarchy, Configuration]} both */
-function draw([{ roots, issuers, others }, configuration]) {
+/** @param {[Hierarchy, Configuration, string[]]} parts the last has the key IDs of the suspended issuers */
+function draw([{ roots, issuers, others }, configuration, suspended]) {
   const all = issuers.flatMap(ca => configuration.issuers.filter(is => is.key_id === ca.key_id).map(is => ({ ...ca, ...is })))
+    .map(is => ({ ...is, suspended: suspended.includes(is.key_id) }))
     .sort((a, b) => a.name.localeCompare(b.name) || a.not_before.localeCompare(b.not_before));
   return [
     Object.entries(ROOT_TITLES).map(([of, title]) => {
@@ -131,9 +133,10 @@ function federation(domains) {
 /** @param {Page} page */
 export async function hierarchyView(page) {
   await loadPart(page, {
-    load: () => Promise.all([get('/v1/hierarchy', page.signal), get('/v1/view', page.signal)]),
+    load: () => Promise.all([get('/v1/hierarchy', page.signal), get('/v1/view', page.signal),
+      page.status().suspended.flatMap(one => one.issuers)]),
     draw,
-    version: status => [afterCommands(status), ...status.federation.map(one => one.changed)].join(),
+    version: status => [afterCommands(status), ...status.suspended.map(one => one.node), ...status.federation.map(one => one.changed)].join(),
   });
   await loadPart(page, {
     load: () => Promise.resolve(page.status().federation),

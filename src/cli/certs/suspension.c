@@ -1,0 +1,232 @@
+#include "cli/certs/suspension.h"
+
+#include <string.h>
+
+#include "base/clock.h"
+#include "ca/apply/custody.h"
+#include "ca/apply/suspend.h"
+#include "ca/model/names.h"
+#include "cli/certs/stranded.h"
+#include "cli/term/output.h"
+#include "json/json.h"
+#include "json/suspension.h"
+
+#define PODS_SHOWN 10
+
+bool suspension_is(const struct ca_admin *c)
+{
+	return c->kind == CA_ADMIN_SUSPEND ||
+	       c->kind == CA_ADMIN_LIFT_SUSPENSION;
+}
+
+bool suspension_names(const struct ca_admin *c, uint64_t node)
+{
+	for (size_t i = 0; i < c->u.suspend.n; i++)
+		if (c->u.suspend.nodes[i] == node)
+			return true;
+	return false;
+}
+
+void suspension_name(
+    struct buf *out, const struct ca_view *v, const struct ca_admin *c)
+{
+	buf_add_str(out, "the issuers of");
+	for (size_t i = 0; i < c->u.suspend.n; i++) {
+		const struct ca_node *n =
+		    ca_view_node(v, c->u.suspend.nodes[i]);
+
+		buf_printf(out, "%s node %llu (%.*s)", i > 0 ? " and" : "",
+		    (unsigned long long)c->u.suspend.nodes[i],
+		    SPAN_ARG(n != NULL ? n->cluster : span_str("unknown")));
+	}
+}
+
+/* ---- The checks ---- */
+
+static bool leaves_issuer(
+    const struct ca_view *v, const json_t *status, const struct ca_admin *c)
+{
+	for (size_t i = 0; i < v->issuers_n; i++) {
+		const struct ca_issuer *is = &v->issuers[i];
+
+		if (ca_issuer_signs(v, is, clock_unix_ms() / 1000) &&
+		    !ca_issuer_doors_only(is) &&
+		    !suspension_names(c, is->node) &&
+		    json_suspension_of_node(status, is->node) == NULL)
+			return true;
+	}
+	return false;
+}
+
+static enum code check_silent(
+    const json_t *status, const struct ca_admin *c, struct err *e)
+{
+	const json_t *m;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "members"), i, m)
+	{
+		uint64_t id = output_number(m, "id");
+
+		if (suspension_names(c, id) &&
+		    json_is_true(json_object_get(m, "reachable")) &&
+		    strcmp(output_string(m, "state"), "removed") != 0 &&
+		    json_suspension_of_node(status, id) == NULL)
+			return err_set(e, E_CONFLICT,
+			    "node %llu (%.63s) is running, and keeps giving "
+			    "pods certificates that other clusters would "
+			    "refuse; if it is stolen, add --force",
+			    (unsigned long long)id,
+			    output_string(m, "cluster"));
+	}
+	return E_OK;
+}
+
+enum code suspension_check(
+    struct session *s, const struct ca_admin *c, struct err *e)
+{
+	const struct ca_view *v;
+	json_t *status;
+	enum code rc;
+
+	if (c->kind != CA_ADMIN_SUSPEND)
+		return E_OK;
+	if ((rc = session_get(s, "/v1/status", &status, e)) != E_OK ||
+	    (rc = ca_replay_view(s->trust, &v, e)) != E_OK)
+		return rc;
+	if (!leaves_issuer(v, status, c))
+		return err_set(e, E_CONFLICT,
+		    "no other node would be left to issue certificates and to "
+		    "enforce the suspension; see "
+		    "docs/runbooks/compromised-node.md");
+	return c->force ? E_OK : check_silent(status, c, e);
+}
+
+/* ---- The pods ---- */
+
+static enum code suppose(
+    struct session *s, const struct ca_admin *c, json_t **status, struct err *e)
+{
+	struct suspensions all = {0};
+	const struct ca_view *v;
+	enum code rc;
+
+	if ((rc = session_get(s, "/v1/status", status, e)) != E_OK ||
+	    (rc = ca_replay_view(s->trust, &v, e)) != E_OK)
+		return rc;
+	for (size_t i = 0; i < c->u.suspend.n; i++)
+		(void)suspensions_put(
+		    &all, (struct suspension){.node = c->u.suspend.nodes[i]});
+	json_set(*status, "suspended",
+	    json_suspensions(v, &all, clock_unix_ms() / 1000));
+	return json_failed(*status) ? err_nomem(e) : E_OK;
+}
+
+enum code suspension_pods(
+    struct session *s, const struct ca_admin *c, json_t **out, struct err *e)
+{
+	json_t *status, *row;
+	enum code rc = suppose(s, c, &status, e);
+
+	if (rc != E_OK || (rc = stranded_find(s, status, out, e)) != E_OK)
+		return rc;
+	for (size_t i = json_array_size(*out); i-- > 0;) {
+		row = json_array_get(*out, i);
+		if (!json_is_true(json_object_get(row, "suspended")) ||
+		    json_is_true(json_object_get(row, "replaced")))
+			(void)json_array_remove(*out, i);
+	}
+	return E_OK;
+}
+
+void suspension_print_pods(
+    FILE *f, const struct session *s, const char *intro, const json_t *pods)
+{
+	size_t n = json_array_size(pods);
+	bool all = cli_flag(s->args, "--verbose");
+	json_t *shown = json_array();
+
+	for (size_t i = 0; i < n && (all || i < PODS_SHOWN); i++)
+		(void)json_array_append(shown, json_array_get(pods, i));
+	if (n > 0) {
+		(void)fprintf(f, "%s\n", intro);
+		stranded_print(f, shown);
+	}
+	if (json_array_size(shown) < n)
+		(void)fprintf(f, "--verbose lists %zu more.\n", n - PODS_SHOWN);
+	json_decref(shown);
+}
+
+/* ---- In words ---- */
+
+static bool had_key(const struct ca_view *v, const struct ca_issuer *is,
+    const struct ca_node *n)
+{
+	struct ca_node member = *n;
+	struct span rest = is->name;
+
+	member.removed = false;
+	if (ca_is_shared(is))
+		return ca_custody_names(ca_custody_of(v, is), &member);
+	return ca_is_delegated(is) && !ca_is_former(is) &&
+	       span_eq(name_next_part(&rest, '.'), n->cluster);
+}
+
+static bool was_within_reach(const struct ca_view *v,
+    const struct ca_issuer *is, const struct ca_admin *c)
+{
+	for (size_t i = 0; i < v->nodes_n; i++)
+		if (suspension_names(c, v->nodes[i].id) &&
+		    had_key(v, is, &v->nodes[i]))
+			return ca_issuer_can_pass(is, clock_unix_ms() / 1000);
+	return false;
+}
+
+void suspension_warn(FILE *f, const struct ca_view *v, const struct ca_admin *c)
+{
+	for (size_t i = 0; c->kind == CA_ADMIN_SUSPEND && i < v->issuers_n;
+	     i++) {
+		struct buf line = {0};
+
+		if (!was_within_reach(v, &v->issuers[i], c))
+			continue;
+		buf_printf(&line,
+		    "Warning: that cluster also has the key of issuer %.*s, "
+		    "which only the root key can end: quorate issuer revoke "
+		    "%.*s --dry-run\n",
+		    SPAN_ARG(v->issuers[i].name), SPAN_ARG(v->issuers[i].name));
+		output_warnings(f, buf_span(&line));
+		buf_free(&line);
+	}
+}
+
+void suspension_tell(FILE *f, struct session *s, const struct ca_admin *c)
+{
+	const struct ca_view *v;
+	struct err why = {0};
+	json_t *pods;
+
+	if (c->kind == CA_ADMIN_LIFT_SUSPENSION)
+		(void)fputs("Proxies would again accept what those issuers "
+			    "have signed, also if a thief signed it.\n",
+		    f);
+	if (c->kind != CA_ADMIN_SUSPEND)
+		return;
+	if (suspension_pods(s, c, &pods, &why) != E_OK) {
+		(void)fputs(
+		    "It is not known which pods would need a restart: ", f);
+		output_text(f, why.text);
+		(void)fputs(".\n", f);
+	} else {
+		suspension_print_pods(f, s,
+		    "These pods are in healthy clusters, and would fail every "
+		    "new connection until they restart:",
+		    pods);
+		if (json_array_size(pods) == 0)
+			(void)fputs("No pod in a healthy cluster is known to "
+				    "need a restart.\n",
+			    f);
+	}
+	if (ca_replay_view(s->trust, &v, NULL) == E_OK)
+		suspension_warn(f, v, c);
+}

@@ -1,0 +1,334 @@
+#include "cli/certs/suspension_result.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "base/clock.h"
+#include "cli/certs/revoke_idle.h"
+#include "cli/certs/suspension.h"
+#include "cli/change/change.h"
+#include "cli/session/survey.h"
+#include "cli/session/unlogged.h"
+#include "cli/term/output.h"
+#include "json/json.h"
+#include "json/suspension.h"
+
+#define WAIT_MS 10000
+#define POLL_NS 50000000L
+
+/* From the worst to the best. */
+enum reach { UNREACHABLE, LACKS, UNPUBLISHED, PUBLISHED };
+static const struct {
+	const char *word, *clause;
+} reaches[] = {{"unreachable", "was not reached"},
+    {"lacks", "does not have it"},
+    {"unpublished", "has not published it in every namespace"},
+    {"published", ""}};
+
+struct round {
+	struct session *s;
+	const struct suspension_sent *sent;
+	const struct ca_view *v;
+	struct survey_list list;
+	struct heard {
+		uint64_t node;
+		enum reach reach;
+	} heard[SESSION_SERVERS_MAX]; /* each is written by its own thread */
+	json_t *members;
+};
+
+static bool is_lift(const struct round *r)
+{
+	return r->sent->command->kind == CA_ADMIN_LIFT_SUSPENSION;
+}
+
+/* A suspended node does not enforce its own suspension. */
+static bool counts(const struct round *r, uint64_t node)
+{
+	return !suspension_names(r->sent->command, node);
+}
+
+/* ---- Asking ---- */
+
+static enum reach reach_of(const struct round *r, const json_t *status)
+{
+	const struct ca_suspend *c = &r->sent->command->u.suspend;
+
+	for (size_t i = 0; i < c->n; i++)
+		if ((json_suspension_of_node(status, c->nodes[i]) == NULL) !=
+		    is_lift(r))
+			return LACKS;
+	return json_is_true(json_object_get(status, "suspended_published"))
+		   ? PUBLISHED
+		   : UNPUBLISHED;
+}
+
+/* Without a quorum, or with a later state, waiting changes nothing. */
+static bool is_coming(const struct round *r, const json_t *status)
+{
+	return reach_of(r, status) == UNPUBLISHED ||
+	       (reach_of(r, status) == LACKS &&
+		   json_is_true(json_object_get(status, "quorum")) &&
+		   output_number(status, "applied") < r->sent->index);
+}
+
+static bool is_worth_asking(const struct round *r, size_t server)
+{
+	return counts(r, r->list.nodes[server]) &&
+	       json_object_get(
+		   r->s->change->reach.silent, r->list.servers[server]) == NULL;
+}
+
+static bool ask(struct client *c, size_t server, void *arg)
+{
+	struct round *r = arg;
+	uint64_t until_ms = clock_mono_ms() + WAIT_MS;
+	uint64_t wanted = r->list.nodes[server];
+	bool again = is_worth_asking(r, server);
+	json_t *status;
+
+	while (
+	    again && client_get_json(c, "/v1/status", &status, NULL) == E_OK) {
+		uint64_t id = output_number(status, "id");
+
+		again = counts(r, id) && (wanted == 0 || wanted == id);
+		if (again)
+			r->heard[server] =
+			    (struct heard){id, reach_of(r, status)};
+		again =
+		    again && is_coming(r, status) && clock_mono_ms() < until_ms;
+		json_decref(status);
+		if (again)
+			(void)nanosleep(&(struct timespec){0, POLL_NS}, NULL);
+	}
+	return false;
+}
+
+/* A member's own address comes first, and outranks a claim of its ID. */
+static enum reach reach_at(const struct round *r, uint64_t node)
+{
+	for (size_t i = 0; i < r->list.n; i++)
+		if (r->heard[i].node == node)
+			return r->heard[i].reach;
+	return UNREACHABLE;
+}
+
+static enum code ask_all(struct round *r, struct err *e)
+{
+	enum code rc = ca_replay_view(r->s->trust, &r->v, e);
+
+	if (rc != E_OK)
+		return rc;
+	survey_list_members(&r->list, r->s, r->v);
+	rc = survey_run(r->s,
+	    &(struct survey){.servers = r->list.servers,
+		.servers_n = r->list.n,
+		.ask = ask,
+		.arg = r},
+	    e);
+	for (size_t i = 0; rc == E_OK && i < r->v->nodes_n; i++) {
+		const struct ca_node *n = &r->v->nodes[i];
+
+		if (!n->removed && counts(r, n->id) &&
+		    json_array_append_new(r->members,
+			json_pack("{s:o, s:o, s:s}", "id", json_u64(n->id),
+			    "cluster", json_span(n->cluster), "state",
+			    reaches[reach_at(r, n->id)].word)) != 0)
+			rc = err_nomem(e);
+	}
+	return rc;
+}
+
+static size_t count_at_least(const struct round *r, enum reach reach)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < json_array_size(r->members); i++)
+		n += reach_at(r, output_number(json_array_get(r->members, i),
+				     "id")) >= reach;
+	return n;
+}
+
+static bool is_everywhere(const struct round *r)
+{
+	return count_at_least(r, PUBLISHED) == json_array_size(r->members);
+}
+
+/* ---- In words ---- */
+
+static void print_lagging(FILE *f, const struct round *r)
+{
+	const char *gap = ", but";
+	const json_t *m;
+	size_t i;
+
+	json_array_foreach(r->members, i, m)
+	{
+		enum reach reach = reach_at(r, output_number(m, "id"));
+
+		if (reach == PUBLISHED)
+			continue;
+		(void)fprintf(f, "%s node %llu (%s) %s", gap,
+		    (unsigned long long)output_number(m, "id"),
+		    output_string(m, "cluster"), reaches[reach].clause);
+		gap = ", and";
+	}
+	(void)fprintf(f, ". Proxies there may still %s their certificates.\n",
+	    is_lift(r) ? "refuse" : "accept");
+}
+
+static void print_answer(FILE *f, const struct round *r)
+{
+	struct buf whose = {0};
+
+	suspension_name(&whose, r->v, r->sent->command);
+	(void)fprintf(f, "The suspension of %.*s is %s%s", SPAN_ARG(whose),
+	    is_lift(r) ? "lifted" : "in force",
+	    r->sent->index != 0 ? LOGGED_AT(r->s->args, r->sent->index) : "");
+	buf_free(&whose);
+	if (!is_everywhere(r))
+		print_lagging(f, r);
+	else
+		(void)fprintf(f,
+		    ". Every other node has told its proxies to %s their "
+		    "certificates on new connections.\n",
+		    is_lift(r) ? "accept" : "refuse");
+}
+
+static bool is_blocked(struct session *s, struct span cluster)
+{
+	const struct ca_revoke block = {
+	    .by = CA_REVOKE_CLUSTER, .what = cluster};
+	json_t *logged = NULL, *journal = NULL, *row;
+	size_t i;
+
+	(void)!session_get(s, "/v1/blocks?consistency=local", &logged, NULL);
+	(void)!unlogged_revocations(s, &journal, NULL);
+	for (int k = 0; k < 2; k++)
+		json_array_foreach(
+		    json_object_get(k == 0 ? logged : journal, "blocks"), i,
+		    row)
+		{
+			if (revoke_row_is_of(row, &block))
+				return true;
+		}
+	return false;
+}
+
+/* The cluster of a removed node may have a healthy one by now. */
+static void print_block_advice(FILE *f, const struct round *r)
+{
+	const struct ca_suspend *c = &r->sent->command->u.suspend;
+	const struct ca_node *n = ca_view_node(r->v, c->nodes[0]);
+	char cluster[CA_NAME_MAX + 1];
+
+	if (n != NULL && span_copy(cluster, sizeof(cluster), n->cluster) &&
+	    output_find(r->members, "cluster", cluster) == NULL &&
+	    !is_blocked(r->s, span_str(cluster)))
+		(void)fprintf(f,
+		    "Next: If the whole cluster is stolen, its tokens still "
+		    "get certificates from other nodes. To stop that, run: "
+		    "quorate revoke --cluster %s --block\n",
+		    cluster);
+}
+
+static void print_next(FILE *f, const struct round *r)
+{
+	if (count_at_least(r, UNPUBLISHED) < json_array_size(r->members) &&
+	    !is_lift(r))
+		(void)fputs("Next: Repeat the command with --out FILE, and run "
+			    "quorate submit FILE where that node answers.\n",
+		    f);
+	else if (!is_everywhere(r))
+		(void)fputs("Next: quorate status says why.\n", f);
+	else if (!is_lift(r))
+		print_block_advice(f, r);
+}
+
+static enum code tell(struct cli_args *a, struct round *r, struct err *e)
+{
+	json_t *pods = NULL, *nodes = json_array();
+	const struct ca_admin *c = r->sent->command;
+	struct err why = {0};
+
+	if (a->form != FORM_JSON) {
+		print_answer(a->out, r);
+		print_next(a->out, r);
+		suspension_warn(a->out, r->v, c);
+		(void)fflush(a->out);
+	}
+	if (!is_lift(r) && suspension_pods(r->s, c, &pods, &why) != E_OK) {
+		(void)err_wrap(&why, why.code,
+		    "warning: it is not known which pods need a restart");
+		output_error(a->err, why.text);
+		pods = NULL;
+	}
+	for (size_t i = 0; i < c->u.suspend.n; i++)
+		(void)json_array_append_new(
+		    nodes, json_u64(c->u.suspend.nodes[i]));
+	if (a->form == FORM_JSON)
+		return output_pack(a, e,
+		    "{s:b, s:o, s:o, s:b, s:O, s:O?, s:O*}", "lifted",
+		    is_lift(r), "nodes", nodes, "index",
+		    r->sent->index != 0 ? json_u64(r->sent->index)
+					: json_null(),
+		    "published_everywhere", is_everywhere(r), "members",
+		    r->members, "pods", pods, "orders", r->sent->orders);
+	json_decref(nodes);
+	suspension_print_pods(a->out, r->s,
+	    "Restart these pods of healthy clusters, which proxies now refuse:",
+	    pods);
+	return E_OK;
+}
+
+/* ---- The verdict ---- */
+
+static enum code fail(const struct round *r, struct err *e)
+{
+	if (r->sent->rc != E_OK)
+		return r->sent->rc;
+	if (r->s->change->outcome.replayed && count_at_least(r, LACKS) > 0)
+		return err_set(e, E_CONFLICT,
+		    "this suspension was applied before, and has been lifted "
+		    "since: run quorate issuer suspend again");
+	return err_set(e, E_UNAVAILABLE,
+	    "no other node confirms the suspension, so proxies may still "
+	    "accept those issuers: repeat the command with --server and the "
+	    "address of a node that you trust");
+}
+
+static enum code judge(struct cli_args *a, struct round *r, struct err *e)
+{
+	struct err why = {0};
+	enum code rc = ask_all(r, &why);
+
+	if (rc != E_OK)
+		return r->sent->rc != E_OK ? r->sent->rc
+					   : err_set(e, rc, "%s", why.text);
+	if (!is_lift(r) && count_at_least(r, UNPUBLISHED) == 0)
+		return fail(r, e);
+	if (!is_everywhere(r))
+		a->exit = EXIT_FAILED;
+	return tell(a, r, e);
+}
+
+enum code suspension_finish(struct cli_args *a, struct session *s,
+    const struct suspension_sent *sent, struct err *e)
+{
+	struct round *r;
+	enum code rc;
+
+	if (sent->rc != E_OK &&
+	    (sent->rc != E_TIMEOUT || sent->command->kind != CA_ADMIN_SUSPEND))
+		return sent->rc;
+	if ((r = calloc(1, sizeof(*r))) == NULL)
+		return err_nomem(e);
+	r->s = s;
+	r->sent = sent;
+	r->members = json_array();
+	rc = judge(a, r, e);
+	json_decref(r->members);
+	free(r);
+	return rc;
+}

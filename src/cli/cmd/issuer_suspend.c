@@ -1,0 +1,214 @@
+/* quorate issuer suspend: has the mesh refuse all that a cluster's nodes have
+ * certified, and lifts that. */
+#include "cli/cmd/issuer_suspend.h"
+
+#include <string.h>
+
+#include "base/clock.h"
+#include "ca/apply/suspend.h"
+#include "ca/apply/upgrade.h"
+#include "cli/certs/cutoff.h"
+#include "cli/certs/suspension.h"
+#include "cli/certs/suspension_result.h"
+#include "cli/change/change.h"
+#include "cli/change/deliver.h"
+#include "cli/cmd/issuer_end.h"
+#include "cli/session/local.h"
+#include "cli/term/near.h"
+#include "cli/term/output.h"
+#include "json/json.h"
+#include "json/suspension.h"
+
+#define LOOK "quorate status"
+
+struct order {
+	struct cli_args *a;
+	struct session *s;
+	const char *cluster;
+	uint64_t node; /* 0: all of the cluster's */
+	struct ca_admin *command;
+};
+
+/* ---- Which nodes ---- */
+
+/* A removed node counts, because its keys may be in the cluster too. */
+static void choose(const struct order *o, const struct ca_view *v)
+{
+	struct ca_suspend *c = &o->command->u.suspend;
+
+	c->n = 0;
+	for (size_t i = 0; i < v->nodes_n && c->n < CA_LIST_MAX; i++)
+		if (span_eq_str(v->nodes[i].cluster, o->cluster) &&
+		    (o->node == 0 || o->node == v->nodes[i].id) &&
+		    ca_node_can_pass(v, v->nodes[i].id, clock_unix_ms() / 1000))
+			c->nodes[c->n++] = v->nodes[i].id;
+}
+
+static enum code refuse_nobody(
+    const struct order *o, const struct ca_view *v, struct err *e)
+{
+	struct near n = {.word = o->cluster};
+	char hint[NEAR_SIZE];
+
+	for (size_t i = 0; i < v->nodes_n; i++) {
+		if (span_eq_str(v->nodes[i].cluster, o->cluster))
+			return err_set(e, E_NOTFOUND,
+			    "no %snode of cluster %.63s has an issuer that is "
+			    "neither revoked nor expired; see `quorate issuer "
+			    "list`",
+			    o->node != 0 ? "such " : "", o->cluster);
+		near_try_span(&n, v->nodes[i].cluster);
+	}
+	return err_set(e, E_NOTFOUND,
+	    "no node is in a cluster %.63s%s `quorate issuer list` shows the "
+	    "issuers",
+	    o->cluster, n.best != NULL ? near_hint(&n, hint) : ":");
+}
+
+static enum code find_nodes(const struct order *o, struct err *e)
+{
+	const struct ca_view *v;
+	enum code rc = session_trust(o->s, &v, e);
+
+	if (rc != E_OK)
+		return rc;
+	choose(o, v);
+	return o->command->u.suspend.n == 0
+		   ? refuse_nobody(o, v, e)
+		   : ca_level_check(
+			 v->level, CA_LEVEL_1_3, "quorate issuer suspend", e);
+}
+
+/* The lift names only what is suspended, and as it is now. */
+static enum code keep_suspended(const struct order *o, struct err *e)
+{
+	struct ca_suspend *c = &o->command->u.suspend;
+	json_t *status;
+	size_t kept = 0;
+	enum code rc = session_get(
+	    o->s, "/v1/status?consistency=linearizable", &status, e);
+
+	for (size_t i = 0; rc == E_OK && i < c->n; i++) {
+		const json_t *row =
+		    json_suspension_of_node(status, c->nodes[i]);
+
+		if (row == NULL)
+			continue;
+		if (output_number(row, "index") == 0)
+			return err_set(e, E_UNAVAILABLE,
+			    "the suspension is still being logged; try again");
+		if (output_number(row, "index") > c->index)
+			c->index = output_number(row, "index");
+		c->nodes[kept++] = c->nodes[i];
+	}
+	c->n = kept;
+	if (rc != E_OK || kept > 0)
+		return rc;
+	return err_set(e, E_NOTFOUND, "no %snode of cluster %.63s is suspended",
+	    o->node != 0 ? "such " : "", o->cluster);
+}
+
+/* ---- A dry run ---- */
+
+static enum code preview_in_json(const struct order *o, struct err *e)
+{
+	const struct ca_suspend *c = &o->command->u.suspend;
+	json_t *nodes = json_array(), *pods = NULL;
+	struct cutoff cost = {0};
+	enum code rc = cutoff_count(&cost, o->s, o->command, 1, e);
+
+	for (size_t i = 0; i < c->n; i++)
+		(void)json_array_append_new(nodes, json_u64(c->nodes[i]));
+	if (rc == E_OK &&
+	    (rc = suspension_pods(o->s, o->command, &pods, e)) == E_OK)
+		rc = output_pack(o->a, e, "{s:b, s:O, s:I, s:b, s:O, s:O}",
+		    "dry_run", true, "nodes", nodes, "certificates",
+		    (json_int_t)cost.certs, "partial", cost.partial, "holders",
+		    cost.holders, "pods", pods);
+	json_decref(nodes);
+	cutoff_free(&cost);
+	return rc;
+}
+
+static enum code preview(const struct order *o, struct err *e)
+{
+	const struct ca_view *v;
+	struct buf whose = {0};
+	FILE *f = o->a->out;
+	enum code rc = session_seen(o->s, &v, e);
+
+	if (rc != E_OK || o->a->form == FORM_JSON)
+		return rc == E_OK ? preview_in_json(o, e) : rc;
+	suspension_name(&whose, v, o->command);
+	(void)fprintf(f,
+	    "Dry run: nothing is changed. To suspend %.*s, add "
+	    "--yes.\n",
+	    SPAN_ARG(whose));
+	buf_free(&whose);
+	cutoff_tell(f, o->s, o->command, 1);
+	suspension_tell(f, o->s, o->command);
+	return E_OK;
+}
+
+/* ---- The command ---- */
+
+static enum code send_off(const struct order *o, struct err *e)
+{
+	struct suspension_sent sent = {.command = o->command};
+
+	sent.rc = session_submit(o->s, o->command, 1, LOOK, &sent.index, e);
+	if (o->s->change->ordered) {
+		cutoff_tell(o->s->err, o->s, o->command, 1);
+		suspension_tell(o->s->err, o->s, o->command);
+	}
+	return suspension_finish(o->a, o->s, &sent, e);
+}
+
+static enum code suspend(const struct order *o, struct err *e)
+{
+	const struct ca_view *known;
+	enum code rc;
+
+	o->command->kind = CA_ADMIN_SUSPEND;
+	if (o->s->trust != NULL &&
+	    ca_replay_view(o->s->trust, &known, NULL) == E_OK)
+		choose(o, known);
+	rc = deliver_begin_suspension(o->s, &o->command->u.suspend, e);
+	if (rc == E_OK && o->s->local != NULL)
+		local_check(o->s);
+	if (rc == E_OK && (rc = find_nodes(o, e)) == E_OK)
+		rc = suspension_check(o->s, o->command, e);
+	if (rc != E_OK)
+		return err_wrap(e, rc, "nothing is suspended");
+	return cli_flag(o->a, "--yes") ? send_off(o, e) : preview(o, e);
+}
+
+static enum code lift(const struct order *o, struct err *e)
+{
+	enum code rc = find_nodes(o, e);
+
+	o->command->kind = CA_ADMIN_LIFT_SUSPENSION;
+	if (rc == E_OK)
+		rc = keep_suspended(o, e);
+	return rc == E_OK ? send_off(o, e)
+			  : err_wrap(e, rc, "nothing is lifted");
+}
+
+enum code issuer_suspend_run(struct cli_args *a, struct err *e)
+{
+	struct order o = {.a = a, .cluster = a->operands[0]};
+	bool lifts = cli_flag(a, "--lift");
+	enum code rc = issuer_take_node(a, &o.node, e);
+
+	if (rc == E_OK && lifts && cli_flag(a, "--force"))
+		return cli_usage(e, "--force does not apply to --lift");
+	if (rc == E_OK && !lifts && cli_flag(a, "--out") &&
+	    !cli_flag(a, "--yes"))
+		return cli_usage(e, "--out needs --yes");
+	if (rc != E_OK ||
+	    (rc = session_open(&o.s, a, SESSION_OPERATOR, e)) != E_OK)
+		return rc;
+	o.command = o.s->change->commands;
+	o.s->change->copy_to = cli_value(a, "--out");
+	return lifts ? lift(&o, e) : suspend(&o, e);
+}

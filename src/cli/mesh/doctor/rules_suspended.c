@@ -1,0 +1,101 @@
+/* Rules for suspended issuers: proxies must have their void CRLs, and no
+ * others. */
+#include "cli/kube/mesh.h"
+#include "cli/mesh/doctor/rules_parts.h"
+#include "json/suspension.h"
+
+/* From this version on, its verifier may pass over a void CRL. */
+#define ZTUNNEL_UNTESTED MESH_VERSION(1, 32, 0)
+
+/* A suspended cluster accepts its own issuers. */
+static bool applies_here(const struct exam *x, const json_t *row)
+{
+	if (!x->f->has_chart ||
+	    !row_has(row, "cluster", x->f->node.config.cluster))
+		return true;
+	for (size_t i = 0; i < x->f->view->nodes_n; i++) {
+		const struct ca_node *n = &x->f->view->nodes[i];
+
+		if (!n->removed &&
+		    span_eq_str(n->cluster, x->f->node.config.cluster) &&
+		    json_suspension_of_node(x->f->status, n->id) != NULL)
+			return false;
+	}
+	return true;
+}
+
+static bool lacks_void(const json_t *row, const json_t *voided)
+{
+	const json_t *id;
+	size_t i;
+
+	json_array_foreach(json_object_get(row, "issuers"), i, id)
+	{
+		if (json_object_get(voided, json_string_value(id)) == NULL)
+			return true;
+	}
+	return false;
+}
+
+static void compare(struct exam *x, struct subject *s, json_t *voided)
+{
+	static const char fix[] =
+	    "The node cannot write it, or another program "
+	    "overwrites it. `quorate status` gives the "
+	    "reason.";
+	static const struct check accepts = {
+	    "suspension", SEVERITY_PROBLEM, ENFORCED_PARTLY, false, fix};
+	static const struct check refuses = {
+	    "suspension", SEVERITY_PROBLEM, ENFORCED_YES, false, fix};
+	const char *key_id;
+	json_t *row;
+	size_t i;
+
+	json_array_foreach(json_object_get(x->f->status, "suspended"), i, row)
+	{
+		if (applies_here(x, row) && lacks_void(row, voided))
+			findings_find(x->r, s, &accepts,
+			    "The ConfigMap " CRL_MAP " lets proxies accept the "
+			    "suspended issuers of cluster %s.",
+			    output_string(row, "cluster"));
+	}
+	json_object_foreach(voided, key_id, row)
+	{
+		if (json_suspension_of_issuer(x->f->status, key_id) == NULL)
+			findings_find(x->r, s, &refuses,
+			    "The ConfigMap " CRL_MAP " has a void CRL of an "
+			    "issuer that is not suspended, so proxies refuse "
+			    "its certificates.");
+	}
+}
+
+void suspended_check_crls(struct exam *x, struct subject *s)
+{
+	const json_t *text =
+	    json_object_get(json_object_get(x->f->crl_maps, s->ns), "text");
+
+	if (x->f->view == NULL || json_string_length(text) == 0)
+		return;
+	if (text != x->last_voided.text) {
+		json_decref(x->last_voided.issuers);
+		x->last_voided.text = text;
+		x->last_voided.issuers = pem_void_issuers(
+		    span_of(json_string_value(text), json_string_length(text)));
+	}
+	x->r->failed |= x->last_voided.issuers == NULL;
+	compare(x, s, x->last_voided.issuers);
+}
+
+void suspended_check_ztunnel(struct exam *x, struct proxy *p)
+{
+	static const struct check untested = {"suspension-untested",
+	    SEVERITY_UNKNOWN, ENFORCED_UNKNOWN, false,
+	    "Call a workload of the suspended cluster, and check that ztunnel "
+	    "refuses it. Or revoke those issuers."};
+
+	if (p->version >= ZTUNNEL_UNTESTED &&
+	    json_array_size(json_object_get(x->f->status, "suspended")) > 0)
+		findings_find(x->r, &p->s, &untested,
+		    "It is not known whether a ztunnel after 1.31 refuses a "
+		    "suspended issuer.");
+}

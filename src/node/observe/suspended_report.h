@@ -1,0 +1,15 @@
+/* suspended_report.h -- The suspended nodes in a status, and their alarm.  For
+ * the node loop. */
+#ifndef QUORATE_NODE_OBSERVE_SUSPENDED_REPORT_H
+#define QUORATE_NODE_OBSERVE_SUSPENDED_REPORT_H
+
+#include "front/front.h"
+
+struct node;
+
+/* Leaves out a node whose issuers are all revoked or expired. */
+void suspended_report(struct node *n, struct front_status *out);
+void suspended_alarm(const struct node *n, const struct suspension *one,
+    char *text, size_t size);
+
+#endif

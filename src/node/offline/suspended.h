@@ -1,0 +1,28 @@
+/* suspended.h -- The suspensions that this node enforces: the log's, and those
+ * in its journal (ADR 109).  Owned by the node loop, unless a function says
+ * otherwise. */
+#ifndef QUORATE_NODE_OFFLINE_SUSPENDED_H
+#define QUORATE_NODE_OFFLINE_SUSPENDED_H
+
+#include "ca/apply/suspend.h"
+
+struct node;
+
+/* Call it when the journal has changed, or more of it is merged.  True: the
+ * publisher has something new. */
+bool suspended_follow(struct node *n);
+
+/* The journal's, for suspended_join.  Any thread, which must call it before it
+ * reads the state. */
+void suspended_copy(struct node *n, struct suspensions *out);
+/* Adds those of the journal that a state at that index may lack, with the index
+ * 0.  Returns how many there are.  Any thread. */
+size_t suspended_join(
+    struct suspensions *all, const struct suspensions *journal, uint64_t index);
+
+/* Those that are in force now.  The node must have a state. */
+void suspended_now(const struct node *n, struct suspensions *out);
+/* Do this node's proxies refuse that issuer?  NULL is fine. */
+bool suspended_here(const struct node *n, const struct ca_issuer *is);
+
+#endif
