@@ -64,6 +64,10 @@ static void act_member(struct act *a, const struct ca_set_member *s)
 	    [CA_MEMBER_VOTER] = "becomes a voter"};
 
 	a->kind = "member";
+	if (s->node == 0) {
+		buf_add_str(&a->what, "a quorum confirms the present voters");
+		return;
+	}
 	a->ended = s->to == CA_MEMBER_NONE;
 	buf_printf(&a->name, "%llu", (unsigned long long)s->node);
 	buf_add_str(&a->what, what[s->to]);
@@ -160,6 +164,9 @@ static void act_policy(struct act *a, const struct ca_policy *p)
 		    duration_text(ttl, p->offline_window_s));
 	add_names(&a->what, "; recover --alone needs --force outside cluster ",
 	    &p->recovery_cluster, p->recovery_cluster.len > 0);
+	if (p->key_copies)
+		buf_add_str(
+		    &a->what, "; nodes keep sealed copies of each other's keys");
 	if (p->vm_renew_max_s > 0)
 		buf_printf(&a->what, "; VMs renew without a token for %s",
 		    duration_text(ttl, p->vm_renew_max_s));
@@ -531,6 +538,17 @@ static void act_suspension(struct act *a, const struct ca_admin *c)
 				  : "lifted");
 }
 
+static void act_restore(struct act *a, const struct ca_restore *r)
+{
+	act_node(a, &r->heir);
+	buf_printf(&a->what,
+	    "; restores node %llu, which is removed, and has its issuers",
+	    (unsigned long long)r->lost);
+	if (r->survivor != 0)
+		buf_printf(&a->what, "; node %llu logs this without a quorum",
+		    (unsigned long long)r->survivor);
+}
+
 static void act_of(struct act *a, const struct ca_admin *c)
 {
 	switch (c->kind) {
@@ -584,6 +602,7 @@ static void act_of(struct act *a, const struct ca_admin *c)
 		break;
 	case CA_ADMIN_SUSPEND:
 	case CA_ADMIN_LIFT_SUSPENSION: act_suspension(a, c); break;
+	case CA_ADMIN_RESTORE: act_restore(a, &c->u.restore); break;
 	case CA_ADMIN_SHUN: /* never in the log */
 		act_shun(a, c->u.shun.nodes, c->u.shun.n);
 		break;

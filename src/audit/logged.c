@@ -100,12 +100,18 @@ static void tell_crl(struct audit_event *ev, const uint8_t *issuer,
 	    (unsigned long long)number, hex);
 }
 
-static void tell_member(struct audit_event *ev, const struct ca_set_member *s)
+static void tell_member(
+    struct audit_event *ev, bool applied, const struct ca_set_member *s)
 {
 	const char *state = s->to == CA_MEMBER_VOTER     ? "voter"
 			    : s->to == CA_MEMBER_LEARNER ? "learner"
 							 : "removed";
 
+	ev->type = applied && s->node != 0 ? AUDIT_MEMBER : AUDIT_ENTRY;
+	if (s->node == 0) {
+		buf_add_str(&ev->message, "the members stay as they are");
+		return;
+	}
 	json_set(ev->data, "member", json_u64(s->node));
 	json_set(ev->data, "state", json_string(state));
 	buf_printf(
@@ -194,8 +200,7 @@ static void tell_kind(struct audit_event *ev, const struct ca_record *r,
 		buf_add_str(&ev->message, "trust domain created");
 		break;
 	case CA_SET_MEMBER:
-		ev->type = applied ? AUDIT_MEMBER : AUDIT_ENTRY;
-		tell_member(ev, &en->u.set_member);
+		tell_member(ev, applied, &en->u.set_member);
 		break;
 	case CA_FREEZE_CRL:
 		tell_crl(ev, en->u.freeze_crl.issuer, en->u.freeze_crl.number,

@@ -131,6 +131,7 @@ uint64_t ca_applied(const struct ca *ca); /* index of the last entry applied */
 uint64_t ca_pruned(const struct ca *ca);
 /* Do not clear away what has gone: a snapshot is being sent. */
 void ca_keep(struct ca *ca, bool all);
+uint32_t ca_level(const struct ca *ca);   /* the feature level in force */
 uint64_t ca_time_ms(const struct ca *ca); /* the log's own, made monotone */
 
 /* Of what is applied.  Voters sign it at each CA_HEAD_EVERY leaves, each trust
@@ -227,6 +228,11 @@ struct ca_view {
 	struct ca_flagged *flagged; /* oldest first; ca/apply/oversight.h */
 	size_t flagged_n;
 	struct suspensions suspended; /* none in a replay of trust */
+	struct span lost_statements;  /* ca/model/heirs.h; none there either */
+	/* Of the entry that followed the last change of members, and changed
+	 * nothing.  Every quorum from then on is one of the present voters.  0:
+	 * there is none. */
+	uint64_t settled_index;
 	struct ca_policy policy;
 	/* Over all trust entries so far: SHA-256(the value before ‖ index ‖ log
 	 * time ‖ entry), numbers in 8 bytes.  The index is the last one's. */
@@ -516,6 +522,11 @@ bool ca_crl_counts(
 /* The log's time from which on the next one may be frozen: a large one takes
  * all nodes time, and its own some to sign it. */
 uint64_t ca_crl_next_ms(const struct ca_crl *c);
+/* The next CRL of that issuer has a higher number than this. */
+static inline uint64_t ca_crl_last_number(const struct ca_crl *c)
+{
+	return c->skipped > c->frozen_number ? c->skipped : c->frozen_number;
+}
 /* The TBSCertList of a CRL that is frozen or signed; borrows until the next
  * write.  E_NOTFOUND: it was superseded, or never was. */
 enum code ca_crl_tbs(const struct ca *ca, const uint8_t issuer[CA_KEY_ID_LEN],

@@ -214,6 +214,7 @@ enum code rows_check(struct ca_db db, struct err *e) MUST_CHECK;
 #define META_MERGED "merged" /* ca_view.merged_ms; absent: 0 */
 #define META_AHEAD "ahead"   /* late.c: Unix seconds; absent: 0 */
 #define META_SUSPENDED "suspended" /* absent: no node ever was */
+#define META_LOST_STATEMENTS "lost-statements" /* absent: none */
 #define META_LEVEL "level"   /* the feature level; absent: CA_LEVEL_1_0 */
 /* One of these three. */
 enum code meta_number(const struct ca *ca, const char *name, uint64_t *out,
@@ -226,6 +227,7 @@ enum code meta_number(const struct ca *ca, const char *name, uint64_t *out,
 #define META_UPSTREAM "upstream" /* absent: no root ever had one */
 
 #define META_GENESIS "genesis"
+#define META_SETTLED "settled" /* ca_view.settled_index; absent: 0 */
 /* Chain value ‖ index of the last trust entry. */
 #define META_CHAIN "trust-chain"
 #define META_CHAIN_LEN (SHA256_LEN + 8)
@@ -365,6 +367,10 @@ enum code envelope_applied(
 /* Refuses an envelope that is not to be applied at that time. */
 enum code envelope_check(struct ca *ca, const struct ca_envelope *env,
     uint64_t time_ms, struct ca_result *out, struct err *e) MUST_CHECK;
+/* Only its trust domain, its expiry and its nonce. */
+enum code envelope_check_fresh(const struct ca *ca, const struct ca_view *v,
+    const struct ca_envelope *env, uint64_t time_ms, struct ca_result *out,
+    struct err *e) MUST_CHECK;
 
 /* Level 8: the nonce's row of a late envelope says which nodes have logged it,
  * and between which times they received it.  E_NOTFOUND: it has no such row. */
@@ -444,6 +450,9 @@ enum code crl_replace(struct ca *ca, const uint8_t issuer[CA_KEY_ID_LEN],
 /* Another leaf of this issuer is revoked: its CRL is due. */
 enum code crl_dirty(
     struct ca *ca, struct span issuer, struct err *e) MUST_CHECK;
+/* Has a new CRL made, whose number is above `upto`. */
+enum code crl_skip(struct ca *ca, const struct ca_crl *c, uint64_t upto,
+    struct err *e) MUST_CHECK;
 /* A revocation goes on, and does so whenever a CRL is made. */
 enum code crl_all_due(struct ca *ca, struct err *e) MUST_CHECK;
 /* Refuses a client's own revocation unless the CRLs that it would be on have
@@ -613,6 +622,9 @@ enum code put_cluster(
     struct ca *ca, const struct ca_cluster *c, struct err *e) MUST_CHECK;
 enum code put_node(
     struct ca *ca, const struct ca_node *n, struct err *e) MUST_CHECK;
+/* Checks and writes a node that is new, or changed but not removed. */
+enum code enter_node(struct ca *ca, const struct ca_view *v,
+    const struct ca_node *n, struct ca_result *out, struct err *e) MUST_CHECK;
 enum code put_operator(
     struct ca *ca, const struct ca_operator *o, struct err *e) MUST_CHECK;
 enum code put_policy(

@@ -57,7 +57,7 @@ static enum code take_servers(struct join_token *t, json_t *list, struct err *e)
 
 static enum code take_fields(struct join_token *t, json_t *o, struct err *e)
 {
-	const char *root, *td, *cluster, *secret;
+	const char *root, *td, *cluster, *secret, *owner;
 	struct buf raw;
 	json_t *servers;
 	enum code rc;
@@ -71,6 +71,11 @@ static enum code take_fields(struct join_token *t, json_t *o, struct err *e)
 		return err_set(e, E_INVAL, "a name is too long");
 	if (hex_decode(t->root, sizeof(t->root), root, NULL) != E_OK)
 		return err_set(e, E_INVAL, "the root's hash is damaged");
+	owner = json_string_value(json_object_get(o, "restores"));
+	t->restores = owner != NULL;
+	if (t->restores &&
+	    hex_decode(t->hsm_owner, sizeof(t->hsm_owner), owner, NULL) != E_OK)
+		return err_set(e, E_INVAL, "the lost node's tag is damaged");
 	buf_init(&raw);
 	rc = base64_decode(&raw, span_str(secret), BASE64_URL, NULL);
 	if (rc == E_OK && raw.len == JOIN_SECRET_LEN)
@@ -119,7 +124,7 @@ enum code join_token_parse(
 enum code join_token_format(
     struct buf *out, const struct join_token *t, struct err *e)
 {
-	char root[2 * SHA256_LEN + 1];
+	char root[2 * SHA256_LEN + 1], owner[2 * HSM_OWNER_LEN + 1];
 	struct buf secret;
 	json_t *o, *servers = json_array();
 	char *text = NULL;
@@ -127,12 +132,14 @@ enum code join_token_format(
 
 	buf_init(&secret);
 	hex_encode(root, t->root, sizeof(t->root));
+	hex_encode(owner, t->hsm_owner, sizeof(t->hsm_owner));
 	for (size_t i = 0; i < t->servers_n; i++)
 		json_array_append_new(servers, json_string(t->servers[i]));
 	base64_encode(&secret, span_of(t->secret, JOIN_SECRET_LEN), BASE64_URL);
-	o = json_pack("{s:o, s:s, s:s, s:s, s:s%}", "servers", servers, "root",
+	o = json_pack("{s:o, s:s, s:s, s:s, s:s%, s:s*}", "servers", servers, "root",
 	    root, "trust_domain", t->trust_domain, "cluster", t->cluster,
-	    "secret", secret.p, secret.len);
+	    "secret", secret.p, secret.len, "restores",
+	    t->restores ? owner : NULL);
 	if (o != NULL && json_array_size(servers) == t->servers_n)
 		text = json_dumps(o, JSON_COMPACT);
 	buf_add_str(out, JOIN_TOKEN_PREFIX);
@@ -185,16 +192,22 @@ void join_answer_free(struct join_answer *a)
 {
 	buf_free(&a->trust);
 	buf_free(&a->api_cert);
+	buf_free(&a->key_copy);
 	*a = (struct join_answer){0};
 }
 
 static enum code take_approval(struct join_answer *a, json_t *o, struct err *e)
 {
 	const char *cert = json_string_value(json_object_get(o, "api_cert"));
+	const char *copy = json_string_value(json_object_get(o, "key_copy"));
 	char *text = json_dumps(json_object_get(o, "trust"), JSON_COMPACT);
 
 	buf_clear(&a->trust);
 	buf_clear(&a->api_cert);
+	buf_clear(&a->key_copy);
+	if (copy != NULL && base64_decode(&a->key_copy, span_str(copy),
+				BASE64_STD, NULL) != E_OK)
+		buf_free(&a->key_copy);
 	a->approved = text != NULL && buf_add_str(&a->trust, text) &&
 		      (cert == NULL || buf_add_str(&a->api_cert, cert));
 	free(text);

@@ -3,6 +3,7 @@
 #ifndef QUORATE_CLIENT_JOIN_H
 #define QUORATE_CLIENT_JOIN_H
 
+#include "ca/model/restorable.h"
 #include "client/client.h"
 
 #define JOIN_TOKEN_PREFIX "quorate-join-v1."
@@ -16,6 +17,10 @@ struct join_token {
 	uint8_t root[SHA256_LEN];
 	char trust_domain[256], cluster[64];
 	uint8_t secret[JOIN_SECRET_LEN];
+	/* The node is to be a lost one's heir; the owner is as in struct
+	 * key_source. */
+	bool restores;
+	uint8_t hsm_owner[HSM_OWNER_LEN];
 };
 /* E_INVAL: not a token, or damaged.  Never repeats the secret in e. */
 enum code join_token_parse(
@@ -40,6 +45,7 @@ struct join_answer {
 	bool approved;
 	struct buf trust;    /* the trust entries: JSON, as json_trust_take */
 	struct buf api_cert; /* PEM chain; empty: ask again */
+	struct buf key_copy; /* for an heir, encrypted for its peer key */
 	size_t heard;        /* servers that answered "pending" */
 };
 void join_answer_free(struct join_answer *a);

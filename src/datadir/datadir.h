@@ -55,6 +55,8 @@
 #define DATADIR_HEAD "node/head.json"    /* the newest by a majority */
 #define DATADIR_RELOG "node/relog.bin"   /* certificates to log again */
 #define DATADIR_JOURNAL "node/journal.bin" /* issued without a quorum */
+#define DATADIR_RESTORE "node/restore.bin" /* an order under way */
+#define DATADIR_KEY_COPY "node/key-copy-%llu.bin" /* another node's */
 /* How far audit.file and audit.url have the log. */
 #define DATADIR_AUDIT_FILE "node/audit-file.cursor"
 #define DATADIR_AUDIT_URL "node/audit-url.cursor"
@@ -116,7 +118,7 @@ struct datadir_init {
 	const uint64_t *settle_ms; /* NULL: policy's default */
 	uint64_t offline_window_s;
 	struct span recovery_cluster;
-	bool name_constraints;
+	bool key_copies, name_constraints;
 	struct ca_issuer_exts issuer_exts;
 	uint32_t level; /* its feature level; 0: the newest */
 	uint64_t now_ms;
@@ -155,6 +157,9 @@ struct datadir_join {
 	const char *data_dir;
 	const uint8_t *secret; /* DATADIR_SECRET_LEN */
 	const struct config *config;
+	/* For a lost node's heir (heir.h): that node's key_source.hsm_owner.
+	 * Otherwise NULL. */
+	const uint8_t *restores;
 };
 /* Keys and join.json of a node that asks to join.  The secret itself is not
  * written: only the MACs made with it. */

@@ -16,6 +16,7 @@
 #include "base/clock.h"
 #include "base/fs.h"
 #include "datadir/sealed.h"
+#include "signer/key_copy.h"
 #include "signer/seal_key.h"
 
 /* ---- Folders ---- */
@@ -151,7 +152,7 @@ static enum code keys_api(struct node_keys *k, const char *dir, struct err *e)
 
 enum code datadir_keys_make(struct node_keys *k, const char *dir,
     const struct config *c, const uint8_t root_sha256[SHA256_LEN],
-    struct err *e)
+    const uint8_t *hsm_owner, struct err *e)
 {
 	struct signer_anchor anchor;
 	enum code rc;
@@ -166,7 +167,10 @@ enum code datadir_keys_make(struct node_keys *k, const char *dir,
 		rc = signer_keys_create(k->signer_dir, &anchor, k->log_key, e);
 	if (rc == E_OK)
 		rc = keys_mesh(k, dir, e);
-	if (rc == E_OK)
+	if (rc == E_OK && hsm_owner != NULL)
+		rc = signer_keys_former(k->signer_dir, c->issuer_key, hsm_owner,
+		    k->mesh_public, &k->issuers, e);
+	else if (rc == E_OK)
 		rc = signer_keys_first(k->signer_dir, c->issuer_key,
 		    k->mesh_public, &k->issuers, e);
 	return rc == E_OK ? keys_api(k, dir, e) : rc;

@@ -129,6 +129,7 @@ static struct ca_policy first_policy(const struct datadir_init *p)
 	    .issuer_settle_ms = p->settle_ms != NULL ? *p->settle_ms : 120000,
 	    .offline_window_s = p->offline_window_s,
 	    .recovery_cluster = p->recovery_cluster,
+	    .key_copies = p->key_copies,
 	    .admin_signatures =
 		p->admin_signatures != 0 ? p->admin_signatures : 1,
 	    .name_constraints = p->name_constraints,
@@ -139,7 +140,7 @@ static struct ca_policy first_policy(const struct datadir_init *p)
 static enum code make_node(struct first *f, struct err *e)
 {
 	enum code rc =
-	    datadir_keys_make(&f->keys, f->data, &f->config, f->root_sha256, e);
+	    datadir_keys_make(&f->keys, f->data, &f->config, f->root_sha256, NULL, e);
 
 	if (rc == E_OK)
 		datadir_node_of(&f->keys, &f->config, &f->node);

@@ -25,9 +25,10 @@ struct node_keys {
  */
 enum code datadir_need_log(const char *folder, struct err *e) MUST_CHECK;
 /* Make all keys of a node of c's trust domain, under this root. */
+/* hsm_owner: as in signer_keys_former, for an heir; otherwise NULL. */
 enum code datadir_keys_make(struct node_keys *k, const char *dir,
     const struct config *c, const uint8_t root_sha256[SHA256_LEN],
-    struct err *e) MUST_CHECK;
+    const uint8_t *hsm_owner, struct err *e) MUST_CHECK;
 void datadir_keys_free(struct node_keys *k);
 /* As it is registered, without its id; borrows from both. */
 void datadir_node_of(

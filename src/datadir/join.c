@@ -12,6 +12,7 @@
 
 #include "base/fs.h"
 #include "base/text.h"
+#include "datadir/heir.h"
 #include "json/join_request.h"
 
 /* ---- Joining ---- */
@@ -53,9 +54,10 @@ static enum code api_csr(const struct config *c, const struct node_keys *k,
 	return pki_csr_make(pem, k->api, SPAN_EMPTY, dns, n, e);
 }
 
-/* The text that the MAC covers (docs/reference/http-api.md, "Joining"). */
+/* The text that the MAC covers (docs/reference/http-api.md, "Joining").  heir:
+ * NULL unless it needs a lost node's keys. */
 static enum code join_body(struct buf *out, const struct config *c,
-    const struct node_keys *k, struct err *e)
+    const struct node_keys *k, const struct key_source *heir, struct err *e)
 {
 	bool witness = c->role == ROLE_WITNESS;
 	static const struct ca_issuer_keys none;
@@ -80,6 +82,8 @@ static enum code join_body(struct buf *out, const struct config *c,
 		    o, "log_key", json_hex(k->log_key, sizeof(k->log_key)));
 		json_set(o, "issuers",
 		    json_issuer_keys(witness ? &none : &k->issuers));
+		if (heir != NULL)
+			json_set(o, "restore", json_key_source(heir));
 		rc = dump(out, o, e);
 	}
 	buf_free(&csr);
@@ -100,7 +104,7 @@ enum code datadir_member_request(
 	memcpy(k.log_key, self->log_key, sizeof(k.log_key));
 	if ((rc = pki_key_from_pem(buf_span(&p->api_key), &k.api, e)) == E_OK &&
 	    (rc = pki_key_spki(&k.api_spki, k.api, e)) == E_OK &&
-	    (rc = join_body(&body, &p->config, &k, e)) == E_OK) {
+	    (rc = join_body(&body, &p->config, &k, NULL, e)) == E_OK) {
 		json_t *o = json_object();
 
 		json_set(o, "auth", json_hex(none, sizeof(none)));
@@ -147,6 +151,8 @@ static enum code join_stage(
 {
 	const struct config *c = p->config;
 	struct node_keys *k = calloc(1, sizeof(*k));
+	bool inherits = p->restores != NULL && c->role != ROLE_WITNESS;
+	struct key_source source = {0};
 	struct buf body, file;
 	enum code rc;
 
@@ -154,9 +160,11 @@ static enum code join_stage(
 		return err_nomem(e);
 	buf_init(&body);
 	buf_init(&file);
-	rc = datadir_keys_make(k, dir, c, p->root_sha256, e);
+	rc = datadir_keys_make(k, dir, c, p->root_sha256, p->restores, e);
+	if (rc == E_OK && inherits)
+		rc = heir_mark(dir, c, &source, e);
 	if (rc == E_OK)
-		rc = join_body(&body, c, k, e);
+		rc = join_body(&body, c, k, inherits ? &source : NULL, e);
 	if (rc == E_OK)
 		rc = join_file(&file, p, buf_span(&body), e);
 	if (rc == E_OK)

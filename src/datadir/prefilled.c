@@ -24,7 +24,8 @@ static enum code write_node(
 	enum code rc;
 
 	sha256_of(root_sha256, root_cert);
-	rc = datadir_keys_make(&p->keys, p->data, p->config, root_sha256, e);
+	rc = datadir_keys_make(
+	    &p->keys, p->data, p->config, root_sha256, NULL, e);
 	if (rc == E_OK)
 		rc = datadir_config_put(p->config, p->data, e);
 	if (rc == E_OK)

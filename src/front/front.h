@@ -5,6 +5,7 @@
 #ifndef QUORATE_FRONT_FRONT_H
 #define QUORATE_FRONT_FRONT_H
 
+#include "ca/model/restorable.h"
 #include "base/history.h"
 #include "ca/ca.h"
 #include "wire/wire.h"
@@ -103,6 +104,14 @@ struct front_member {
 	uint32_t level_max; /* the highest feature level that it supports */
 	/* ca_complete_ms and windows_until_ms. */
 	uint64_t complete_ms, may_issue_until_ms;
+	/* Of a removed node: when the last certificate expires that no CRL can
+	 * be made to list; 0: there is none. */
+	uint64_t last_expiry_ms;
+	bool restored;  /* an heir has its issuers */
+	bool suspended; /* its issuers are */
+	enum restorable restorable; /* RESTORABLE_KINDS: it was removed */
+	bool has_source; /* this node has a copy of its keys, which needs: */
+	struct key_source source;
 };
 
 struct json_t;
@@ -124,6 +133,7 @@ struct front_crl { /* the last good one of an issuer */
 	char issuer[CA_ISSUER_NAME_MAX + 1];
 	uint8_t key_id[CA_KEY_ID_LEN];
 	enum ca_issuer_state state;
+	bool orphaned;   /* its node was removed, so it never changes */
 	uint64_t number; /* 0: none yet */
 	uint64_t this_s, next_s, entries;
 	uint64_t signed_index; /* who has published that has this CRL out */
@@ -296,6 +306,13 @@ struct front_ops {
 	 * from now on, and has the command logged once there is a quorum. */
 	enum code (*set_address)(
 	    void *ctx, struct span signed_msg, struct err *e);
+	/* The same with a CA_ADMIN_RESTORE whose survivor this node is: it
+	 * logs the command and removes the lost node, without a quorum. */
+	enum code (*restore)(void *ctx, struct span signed_msg, struct err *e);
+	/* Appends the keys that a member inherits, encrypted for it, if this
+	 * node holds them.  Any thread; reads one file. */
+	void (*key_copy)(void *ctx, const struct ca_view *v,
+	    const struct ca_node *heir, struct buf *out);
 	/* A backup of the log up to that Unix time is complete.  Blocks for a
 	 * sync. */
 	enum code (*backup_saved)(void *ctx, uint64_t time_s, struct err *e);

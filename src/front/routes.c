@@ -76,6 +76,7 @@ static const struct route https[] = {
 	CA_ROLE_ADMIN, admin_transfer},
     {POST, "/v1/shun", ROUTE_ORDER | ROUTE_BLOCKS, CA_ROLE_ADMIN, admin_shun},
     {POST, "/v1/address", ROUTE_ORDER | ROUTE_BLOCKS, WRITERS, admin_address},
+    {POST, "/v1/restore", ROUTE_ORDER | ROUTE_BLOCKS, WRITERS, admin_restore},
     {POST, "/v1/join", ROUTE_VIEW | ROUTE_JSON, 0, join_post},
     {GET, "/v1/join", ROUTE_PAGE, READERS, join_list},
 };

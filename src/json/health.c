@@ -114,13 +114,13 @@ static void start_voters(const struct verdict *v)
 {
 	if (v->f->away.n == 0)
 		follow_alarm(v);
-	else if (v->f->away_suspended)
+	else if (v->f->to_start.n == 0)
 		end_suspension(v);
 	else
 		put(v, "next",
 		    "Start %s, or repair the network. If a volume is lost, "
-		    "see " RUNBOOKS "cluster-outage.md.",
-		    numbered(&v->f->away));
+		    "see " RUNBOOKS "lost-volume.md.",
+		    numbered(&v->f->to_start));
 }
 
 /* ---- Without a quorum ---- */

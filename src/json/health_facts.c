@@ -33,6 +33,11 @@ static bool is_away(const json_t *m)
 	return has(m, "state", "voter") && !says(m, "reachable");
 }
 
+static bool is_to_start(const json_t *m)
+{
+	return is_away(m) && !says(m, "suspended");
+}
+
 static bool is_idle(const json_t *m)
 {
 	return (has(m, "state", "voter") || has(m, "state", "learner")) &&
@@ -100,6 +105,7 @@ static bool read_members(struct health_facts *f, const json_t *members)
 		f->removed |= says(m, "self") && has(m, "state", "removed");
 	}
 	return name_nodes(&f->away, members, is_away) &&
+	       name_nodes(&f->to_start, members, is_to_start) &&
 	       name_nodes(&f->idle, members, is_idle);
 }
 
@@ -179,22 +185,14 @@ static void read_held(struct health_facts *f, const json_t *status)
 
 static void read_suspended(struct health_facts *f, const json_t *status)
 {
-	const json_t *rows = json_object_get(status, "suspended"), *m;
+	const json_t *rows = json_object_get(status, "suspended");
 	const json_t *first = json_array_get(rows, 0);
-	size_t i;
 
 	f->suspended = json_array_size(rows);
 	f->suspended_id = (unsigned long long)number(first, "node");
 	f->suspended_cluster = text(first, "cluster");
 	f->suspended_since = text(first, "since");
 	f->suspended_published = says(status, "suspended_published");
-	f->away_suspended = f->suspended > 0;
-	json_array_foreach(json_object_get(status, "members"), i, m)
-	{
-		if (is_away(m) && json_suspension_of_node(status,
-				      (uint64_t)number(m, "id")) == NULL)
-			f->away_suspended = false;
-	}
 }
 
 enum gravity { POSSIBLE, CERTAIN, HINDERS_RESTART };
@@ -290,6 +288,8 @@ void health_facts_free(struct health_facts *f)
 	buf_free(&f->unrenewed_needs);
 	buf_free(&f->away.names);
 	buf_free(&f->away.numbered);
+	buf_free(&f->to_start.names);
+	buf_free(&f->to_start.numbered);
 	buf_free(&f->idle.names);
 	buf_free(&f->idle.numbered);
 }

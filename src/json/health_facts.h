@@ -28,8 +28,9 @@ struct health_facts {
 	const char *offline_since, *offline_closes; /* RFC 3339 */
 	size_t voters, reachable;
 	size_t not_asked; /* reachable nodes that the command did not hear */
-	struct health_nodes away; /* voters that are not reachable */
-	struct health_nodes idle; /* reachable, and meant to issue */
+	struct health_nodes away;     /* voters that are not reachable */
+	struct health_nodes to_start; /* those of them that are not suspended */
+	struct health_nodes idle;     /* reachable, and meant to issue */
 	/* Of the first of those that has said it. */
 	const char *idle_why;
 	unsigned long long idle_why_node;
@@ -57,7 +58,6 @@ struct health_facts {
 	unsigned long long suspended_id;
 	const char *suspended_cluster, *suspended_since;
 	bool suspended_published;
-	bool away_suspended; /* all of `away` are among them */
 	/* A removed node that still runs; or 0. */
 	unsigned long long removed_id;
 	const char *removed_cluster;

@@ -100,7 +100,22 @@ enum code join_request_parse(
 	n->mesh_address = span_str(mesh);
 	n->api_spki = buf_span(&r->api_spki);
 	n->has_issuer = r->issuers.n > 0;
+	r->inherits = json_key_source_take(
+	    json_object_get(r->body, "restore"), &r->source);
 	return take_addresses(r, e);
+}
+
+json_t *json_key_source(const struct key_source *s)
+{
+	return json_pack("{s:o, s:b}", "seal_key_id",
+	    json_hex(s->seal_key_id, SEAL_KEY_ID_LEN), "hsm", s->in_hsm);
+}
+
+bool json_key_source_take(const json_t *o, struct key_source *out)
+{
+	out->in_hsm = json_is_true(json_object_get(o, "hsm"));
+	return json_need_hex(o, "seal_key_id", out->seal_key_id,
+		   SEAL_KEY_ID_LEN, NULL) == E_OK;
 }
 
 uint32_t join_post_level(const json_t *post)

@@ -4,6 +4,7 @@
 #ifndef QUORATE_JSON_JOIN_REQUEST_H
 #define QUORATE_JSON_JOIN_REQUEST_H
 
+#include "ca/model/restorable.h"
 #include "json/json.h"
 
 struct join_request {
@@ -12,6 +13,8 @@ struct join_request {
 	struct buf api_spki;
 	struct ca_issuer_keys issuers; /* none: a witness */
 	uint32_t level_max; /* join_post_level, where the caller has the post */
+	bool inherits;      /* it waits for a lost node's keys, and has: */
+	struct key_source source;
 };
 /* E_INVAL names the field.  *r is to be freed also after an error. */
 enum code join_request_parse(
@@ -21,6 +24,10 @@ void join_request_free(struct join_request *r);
 /* The highest feature level that the sender of {auth, body, mac} supports.  It
  * stands outside the body, because the node may be upgraded while it waits. */
 uint32_t join_post_level(const json_t *post);
+
+json_t *json_key_source(const struct key_source *s);
+/* False: o is none. */
+bool json_key_source_take(const json_t *o, struct key_source *out);
 
 /* A member that must be there, with at most max (exactly len) bytes; E_INVAL.
  */

@@ -53,6 +53,8 @@ static json_t *node_json(const struct ca_node *n)
 	json_set(o, "has_issuer", json_boolean(n->has_issuer));
 	json_set(o, "removed", json_boolean(n->removed));
 	json_set(o, "member", json_string(members[n->member]));
+	if (n->heir_of != 0)
+		json_set(o, "restored_from", json_u64(n->heir_of));
 	return o;
 }
 
@@ -121,6 +123,7 @@ static json_t *policy_json(const struct ca_policy *p)
 	json_set(o, "istiod_ttl_s", json_u64(p->istiod_ttl_s));
 	json_set(o, "offline_window_s", json_u64(p->offline_window_s));
 	json_set(o, "recovery_cluster", json_span(p->recovery_cluster));
+	json_set(o, "key_copies", json_boolean(p->key_copies));
 	json_set(o, "issuer_settle_ms", json_u64(p->issuer_settle_ms));
 	json_set(o, "quota_identity_per_h", json_u64(p->quota_identity_per_h));
 	json_set(o, "quota_cluster_per_h", json_u64(p->quota_cluster_per_h));

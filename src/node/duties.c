@@ -147,7 +147,10 @@ static bool next_change(
 		if (c->type != RAFT_NOP)
 			return true;
 	}
-	return false;
+	/* A change that changes nothing lets either of two voters know that it
+	 * has every committed entry (raft_remove_lost). */
+	*c = (struct raft_change){.type = RAFT_NOP};
+	return n->view->policy.key_copies && n->view->settled_index == 0;
 }
 
 static void keep_members(struct node *n, const struct raft_status *st)
@@ -317,6 +320,7 @@ void duties_run(struct node *n)
 	relog_run(n);
 	snapshot_out_tick(n);
 	moves_run(n);
+	key_copies_run(n);
 	own_address_check(n);
 	api_cert_check(n);
 	endpoints_check(n);

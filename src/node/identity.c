@@ -11,11 +11,13 @@
 #include "base/fs.h"
 #include "base/log_event.h"
 #include "datadir/group.h"
+#include "datadir/heir.h"
 #include "datadir/stage.h"
 #include "front/front.h"
 #include "json/balancer.h"
 #include "json/join_request.h"
 #include "kube/asker.h"
+#include "node/heir.h"
 #include "pki/pki.h"
 
 #define LOOK_S 1
@@ -146,12 +148,30 @@ static enum code make_node(
 	    .data_dir = w->i.dir,
 	    .secret = t->secret,
 	    .config = &w->config,
+	    .restores = t->restores ? t->hsm_owner : NULL,
 	};
 	enum code rc = check_token(&w->config, t, e);
 
 	if (rc == E_OK)
 		rc = config_check(&w->config, e);
 	return rc == E_OK ? datadir_join(&p, e) : rc;
+}
+
+/* Only a node with an external seal key can have left a copy of its keys. */
+static void name_commands(const struct config *c, struct err *e)
+{
+	char restore[200] = "";
+
+	if (c->seal_key_file[0] != '\0' || c->role == ROLE_WITNESS)
+		(void)snprintf(restore, sizeof(restore),
+		    ". If this cluster's node has lost its volume, run quorate "
+		    "member restore %s --kube-context CONTEXT instead",
+		    c->cluster);
+	(void)err_set(e, E_NOTFOUND,
+	    "waiting for an operator: run quorate issuer approve %s "
+	    "--kube-context CONTEXT or, if this is the first "
+	    "cluster, quorate init --kube-context CONTEXT%s",
+	    c->cluster, restore);
 }
 
 static enum code try(struct waiting *w, struct err *e)
@@ -163,11 +183,7 @@ static enum code try(struct waiting *w, struct err *e)
 	if (rc == E_OK)
 		rc = look(&w->i, &secret, &t, e);
 	if (rc == E_NOTFOUND)
-		err_set(e, rc,
-		    "waiting for an operator: run quorate issuer approve %s "
-		    "--kube-context CONTEXT or, if this is the first "
-		    "cluster, quorate init --kube-context CONTEXT",
-		    w->config.cluster);
+		name_commands(&w->config, e);
 	if (rc == E_OK)
 		rc = make_node(w, &t, e);
 	join_token_free(&t);
@@ -175,7 +191,8 @@ static enum code try(struct waiting *w, struct err *e)
 	return rc;
 }
 
-static enum code wait_for_operator(struct waiting *w, struct err *e)
+static enum code wait_for(struct waiting *w,
+    enum code (*attempt)(struct waiting *, struct err *), struct err *e)
 {
 	const struct config *c = &w->config;
 	const struct front_config fc = {
@@ -191,7 +208,7 @@ static enum code wait_for_operator(struct waiting *w, struct err *e)
 	for (;;) {
 		struct err one = {0};
 
-		if (try(w, &one) == E_OK)
+		if (attempt(w, &one) == E_OK)
 			break;
 		say(w, &one);
 		sleep(LOOK_S);
@@ -308,7 +325,7 @@ static enum code need(
 		config_free(&w->config); /* it was filled in for the old one */
 		rc = read_config(&w->config, file, e);
 	}
-	return rc == E_OK && *waited ? wait_for_operator(w, e) : rc;
+	return rc == E_OK && *waited ? wait_for(w, try, e) : rc;
 }
 
 enum code identity_need(
@@ -327,6 +344,57 @@ enum code identity_need(
 	asker_close(w.i.asker);
 	config_free(&w.config);
 	pthread_mutex_destroy(&w.lock);
+	return rc;
+}
+
+/* ---- An heir ---- */
+
+/* E_OK also for a new token, with which the next start begins anew. */
+static enum code try_keys(struct waiting *w, struct err *e)
+{
+	struct join_answer ignored = {0};
+	struct datadir p;
+	enum code rc, offered = E_OK;
+	struct err why = {0};
+
+	if (w->i.asker != NULL && identity_is_outdated(&w->i))
+		return E_OK;
+	if ((rc = datadir_open(&p, w->i.dir, e)) != E_OK)
+		return rc;
+	if (w->i.asker != NULL)
+		offered = identity_poll(
+		    &w->i, buf_span(&p.join_request), &ignored, &why);
+	join_answer_free(&ignored);
+	rc = heir_ask(&p, w->i.dir, e);
+	datadir_close(&p);
+	if (rc == E_OK || offered == E_OK || offered == E_NOTFOUND)
+		return rc;
+	return err_set(e, offered,
+	    "cannot write the join request into the identity Secret; check RBAC "
+	    "and admission policies: %s",
+	    why.text);
+}
+
+enum code identity_need_keys(
+    const char *dir, bool by_operator, bool *waited, struct err *e)
+{
+	struct waiting w = {.i = {.dir = dir, .config = &w.config}};
+	struct datadir p = {0};
+	enum code rc;
+
+	*waited = heir_awaits_keys(dir) && datadir_config(&p, dir, NULL) == E_OK;
+	if (!*waited) /* node_open says what is wrong with a directory */
+		return E_OK;
+	w.config = p.config;
+	pthread_mutex_init(&w.lock, NULL);
+	rc = by_operator && w.config.kubernetes_identity[0] != '\0'
+		 ? open_asker(&w.i, e)
+		 : E_OK;
+	if (rc == E_OK)
+		rc = wait_for(&w, try_keys, e);
+	asker_close(w.i.asker);
+	pthread_mutex_destroy(&w.lock);
+	datadir_close(&p);
 	return rc;
 }
 

@@ -16,6 +16,11 @@
 enum code identity_need(
     const char *dir, const char *file, bool *waited, struct err *e) MUST_CHECK;
 
+/* The same wait, after that, for a node that lacks the keys of the lost one
+ * that it restores.  by_operator: identity_need was called. */
+enum code identity_need_keys(const char *dir, bool by_operator, bool *waited,
+    struct err *e) MUST_CHECK;
+
 /* The Secret, for a node that still joins; dir and c are borrowed. */
 struct identity;
 enum code identity_open(struct identity **out, const char *dir,

@@ -329,6 +329,7 @@ static enum code turn(struct node *n, struct err *e)
 	    (rc = snapshot_in_run(n, e)) != E_OK)
 		return rc;
 	raft_clock(n->raft, clock_boot_ms());
+	survivor_run(n);
 	reads_ask(n);
 	proposals_submit(n);
 	if ((rc = ready(n, e)) != E_OK || (rc = commit(n, e)) != E_OK)
@@ -481,6 +482,7 @@ static enum code start(struct node *n, struct err *e)
 	    (rc = check_identity(n, e)) != E_OK ||
 	    (rc = offline_start(n, e)) != E_OK ||
 	    (rc = skip_open(n, e)) != E_OK || (rc = start_raft(n, e)) != E_OK ||
+	    (rc = survivor_start(n, e)) != E_OK ||
 	    (rc = talk_start(n, e)) != E_OK ||
 	    (rc = api_cert_start(n, e)) != E_OK ||
 	    (rc = endpoints_start(n, e)) != E_OK ||

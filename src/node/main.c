@@ -118,13 +118,16 @@ static enum code have_identity(char **argv, const struct args *a, struct err *e)
 {
 	struct sigaction stop = {.sa_handler = on_early_signal};
 	char path[PATH_MAX];
-	bool waited;
+	bool waited = false;
 	ssize_t n;
-	enum code rc;
+	enum code rc = E_OK;
 
 	sigaction(SIGTERM, &stop, NULL);
 	sigaction(SIGINT, &stop, NULL);
-	rc = identity_need(a->data, a->config, &waited, e);
+	if (a->config != NULL)
+		rc = identity_need(a->data, a->config, &waited, e);
+	if (rc == E_OK && !waited)
+		rc = identity_need_keys(a->data, a->config != NULL, &waited, e);
 	if (rc != E_OK || !waited)
 		return rc;
 	/* By its own name, which is how others find the process. */
@@ -212,7 +215,7 @@ int main(int argc, char **argv)
 		rc = datadir_check_format(a.data, &e);
 	if (rc == E_OK)
 		rc = signer_check_version(signer, &e);
-	if (rc == E_OK && a.config != NULL)
+	if (rc == E_OK)
 		rc = have_identity(argv, &a, &e);
 	if (rc == E_OK) {
 		(void)datadir_hold(a.data); /* until the process ends */

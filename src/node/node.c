@@ -122,8 +122,17 @@ struct next_keys {
 static enum code ask_next_keys(struct node *n, void *arg, struct err *e)
 {
 	const struct next_keys *k = arg;
+	const struct ca_algorithm *alg = ca_key_algorithm(k->kind);
+	bool waits = false;
+	enum code rc = signer_next_keys(n->signer, k->kind, k->out, k->sig, e);
 
-	return signer_next_keys(n->signer, k->kind, k->out, k->sig, e);
+	/* The others follow from the seed, which every copy has. */
+	if (rc == E_OK && !k->out->making && alg != NULL &&
+	    alg->family == CA_FAMILY_RSA)
+		rc = key_copies_confirm(n, &waits, e);
+	if (waits)
+		*k->out = (struct ca_issuer_keys){.making = true};
+	return rc;
 }
 
 static enum code next_keys(void *ctx, uint32_t kind, struct ca_issuer_keys *out,
@@ -192,6 +201,8 @@ static enum code start_front(struct node *n, struct err *e)
 	    .shun = shun_order,
 	    .backup_saved = backups_saved,
 	    .set_address = moves_order,
+	    .restore = survivor_order,
+	    .key_copy = key_copies_hand_out,
 	    .revoke_offline = offline_revoke,
 	    .offer_crl = held_crls_offer,
 	    .offer_offline_crl = offline_crls_offer,
@@ -355,6 +366,8 @@ void node_close(struct node *n)
 	istiod_close(n);
 	snapshot_in_drop(n);
 	talk_close(n);
+	survivor_close(n);
+	key_copies_close(n);
 	heads_close(n);
 	relog_close(n);
 	offline_stop(n);

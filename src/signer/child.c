@@ -500,6 +500,23 @@ static enum code answer_hsm(struct child *c, struct span packet, struct err *e)
 	    c->trust == NULL ? NULL : ca_view_issuer(c->trust, m.issuer), e);
 }
 
+static enum code answer_key_copy(
+    const struct child *c, struct span packet, struct msg_reply *out)
+{
+	struct msg_key_copy m;
+	struct span part;
+
+	_Static_assert(sizeof(out->u.done.sig) >= RSA_FILE_MAX, "a file fits");
+	take_whole(&m, sizeof(m), packet);
+	part = m.part == 0 ? span_of(c->keys.copy_head, KEY_COPY_HEAD_LEN)
+			   : rsa_store_file(c->keys.stored, m.part - 1);
+	if (!c->keys.has_copy || part.len == 0)
+		return E_NOTFOUND;
+	memcpy(out->u.done.sig, part.p, part.len);
+	out->u.done.sig_len = part.len;
+	return E_OK;
+}
+
 /* ---- CRLs ---- */
 
 /* Verifiers keep the highest number that they saw until it ends: one far ahead
@@ -686,6 +703,7 @@ static enum code answer_call(
 	case MSG_RESPONDER: return answer_responder(c, packet, out, e);
 	case MSG_OCSP: return answer_ocsp(c, packet, out, e);
 	case MSG_CHECK_HSM: return answer_hsm(c, packet, e);
+	case MSG_KEY_COPY: return answer_key_copy(c, packet, out);
 	case MSG_OPEN_SHARE:
 	case MSG_SEAL_SHARE: return answer_share(c, packet, out, e);
 	default: broken("kind");

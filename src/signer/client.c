@@ -286,6 +286,22 @@ enum code signer_next_keys(struct signer *s, uint32_t key_kind,
 	return E_OK;
 }
 
+enum code signer_key_copy(struct signer *s, struct buf *out, struct err *e)
+{
+	struct msg_key_copy m = {.kind = MSG_KEY_COPY};
+	struct msg_reply r;
+	enum code rc;
+
+	while ((rc = call(s, MSG_KEY_COPY, &m, sizeof(m), &r, e)) == E_OK) {
+		struct span part = span_of(r.u.done.sig, r.u.done.sig_len);
+
+		if (!(m.part++ == 0 ? buf_add_span(out, part)
+				    : key_copy_add_file(out, part)))
+			return err_nomem(e);
+	}
+	return rc == E_NOTFOUND ? E_OK : rc;
+}
+
 enum code signer_check_hsm(
     struct signer *s, const uint8_t *issuer, struct err *e)
 {

@@ -9,6 +9,7 @@
 #include "pki/batch_proof.h"
 #include "pki/far_key.h"
 #include "pki/ocsp.h"
+#include "signer/key_copy.h"
 #include "signer/signer.h"
 
 /* ---- derive.c: a key that follows from a seed and a number ---- */
@@ -72,6 +73,9 @@ struct signer_keys {
 	uint8_t *log_secret;         /* Ed25519, 64 bytes in guarded memory */
 	uint8_t log_key[CA_LOG_KEY_LEN]; /* its public one */
 	struct signer_anchor anchor;
+	uint8_t hsm_owner[HSM_OWNER_LEN]; /* as in struct key_source */
+	bool has_copy; /* its seal key is not on the volume */
+	uint8_t copy_head[KEY_COPY_HEAD_LEN];
 };
 /* token: the URI of the one that has the issuers'; NULL or empty: the blob.  k
  * stays where it is until keys_close.  E_CORRUPT: altered, or sealed under
@@ -126,6 +130,8 @@ enum code token_start(
     struct signer_keys *k, uint32_t patience_ms, struct err *e) MUST_CHECK;
 /* Fetches the public keys, once.  One that the HSM lacks has no spki. */
 enum code token_list(struct signer_keys *k, struct err *e) MUST_CHECK;
+/* The same for a command, which can wait while the HSM is being opened. */
+enum code token_await_list(struct signer_keys *k, struct err *e) MUST_CHECK;
 /* As signer_check_hsm. */
 enum code token_check(struct signer_keys *k, const struct ca_issuer *is,
     struct err *e) MUST_CHECK;
@@ -221,6 +227,7 @@ enum msg_kind {
 	MSG_OPEN_SHARE,
 	MSG_SEAL_SHARE,
 	MSG_CHECK_HSM,
+	MSG_KEY_COPY,
 };
 
 /* Followed by uri, common name, key, cluster, profile, requester, two URLs,
@@ -260,6 +267,12 @@ struct msg_next_keys {
 struct msg_check_hsm {
 	uint32_t kind;
 	uint8_t issuer[CA_KEY_ID_LEN]; /* or zeroes */
+};
+
+/* The answer is in `sig`: the head of the copy, and from part 1 on a key file.
+ * E_NOTFOUND after the last. */
+struct msg_key_copy {
+	uint32_t kind, part;
 };
 
 struct msg_responder {

@@ -7,7 +7,11 @@
  * Format: "QSIGNER4", 24 bytes of nonce, then XChaCha20-Poly1305 of that seed
  * (32 bytes), the Ed25519 seed of the log key (32) and the anchor, SHA-256 of
  * the trust domain's name and of the root certificate, with the first eight
- * bytes as associated data. */
+ * bytes as associated data.
+ *
+ * An heir's (ADR 108) is "QSIGNER5".  Its first seed is the lost node's.  After
+ * the anchor come its own seed, for the keys that are no issuer's, and the owner
+ * of the lost node's keys in an HSM (8). */
 #include <fcntl.h>
 #include <limits.h>
 #include <stdlib.h>
@@ -20,6 +24,7 @@
 #include "base/fs.h"
 #include "ca/model/words.h"
 #include "pki/issuer_keys.h"
+#include "signer/key_copy.h"
 #include "signer/rsa_store.h"
 #include "signer/seal_key.h"
 #include "signer/shared_keys.h"
@@ -37,34 +42,63 @@ static const uint8_t magic[MAGIC_LEN] = {
 struct secrets {
 	uint8_t issuer_seed[SEED_LEN], log_seed[SEED_LEN];
 	struct signer_anchor anchor;
+	uint8_t own_seed[SEED_LEN]; /* but for an heir, issuer_seed again */
+	uint8_t hsm_owner[HSM_OWNER_LEN]; /* only an heir's */
 };
-#define SEALED_LEN (MAGIC_LEN + NONCE_LEN + sizeof(struct secrets) + TAG_LEN)
+#define HEIR_VERSION '5'
+#define ADDED_LEN (MAGIC_LEN + NONCE_LEN + TAG_LEN)
+#define SEALED_MAX (ADDED_LEN + sizeof(struct secrets))
+
+_Static_assert(KEY_COPY_SEED_LEN == SEED_LEN &&
+		   KEY_COPY_FILE_MAX == RSA_FILE_MAX &&
+		   KEY_COPY_FILES_MAX == RSA_STORE_MAX,
+    "a copy has room for all keys");
+
+static bool is_heirs(const struct secrets *s)
+{
+	return sodium_memcmp(s->issuer_seed, s->own_seed, SEED_LEN) != 0;
+}
+
+static size_t plain_len(bool is_heir)
+{
+	return is_heir ? sizeof(struct secrets)
+		       : offsetof(struct secrets, own_seed);
+}
 
 /* ---- The blob ---- */
 
-static void secrets_seal(uint8_t out[SEALED_LEN], const struct secrets *s,
+static struct span secrets_seal(uint8_t out[SEALED_MAX], const struct secrets *s,
     const uint8_t key[SEAL_KEY_LEN])
 {
+	bool is_heir = is_heirs(s);
+
 	memcpy(out, magic, MAGIC_LEN);
+	if (is_heir)
+		out[MAGIC_LEN - 1] = HEIR_VERSION;
 	random_bytes(out + MAGIC_LEN, NONCE_LEN);
 	crypto_aead_xchacha20poly1305_ietf_encrypt(out + MAGIC_LEN + NONCE_LEN,
-	    NULL, (const uint8_t *)s, sizeof(*s), out, MAGIC_LEN, NULL,
+	    NULL, (const uint8_t *)s, plain_len(is_heir), out, MAGIC_LEN, NULL,
 	    out + MAGIC_LEN, key);
+	return span_of(out, ADDED_LEN + plain_len(is_heir));
 }
 
 static enum code secrets_unseal(struct secrets *s, struct span sealed,
     const uint8_t key[SEAL_KEY_LEN], struct err *e)
 {
 	const uint8_t *p = sealed.p;
+	bool is_heir = sealed.len == SEALED_MAX && p[MAGIC_LEN - 1] == HEIR_VERSION;
 
-	if (sealed.len != SEALED_LEN || memcmp(p, magic, MAGIC_LEN) != 0)
+	if (sealed.len != ADDED_LEN + plain_len(is_heir) ||
+	    memcmp(p, magic, MAGIC_LEN - is_heir) != 0)
 		return err_set(
 		    e, E_CORRUPT, "it does not hold a signer's keys");
 	if (crypto_aead_xchacha20poly1305_ietf_decrypt((uint8_t *)s, NULL, NULL,
-		p + MAGIC_LEN + NONCE_LEN, sizeof(*s) + TAG_LEN, p, MAGIC_LEN,
+		p + MAGIC_LEN + NONCE_LEN, plain_len(is_heir) + TAG_LEN, p, MAGIC_LEN,
 		p + MAGIC_LEN, key) != 0)
 		return err_set(e, E_CORRUPT,
 		    "it was altered, or encrypted with another seal key");
+	if (!is_heir)
+		memcpy(s->own_seed, s->issuer_seed, SEED_LEN);
 	return E_OK;
 }
 
@@ -76,7 +110,7 @@ static enum code secrets_open(struct secrets *s, const char *dir,
 	enum code rc = fs_join(path, sizeof(path), dir, SIGNER_KEYS, e);
 
 	if (rc == E_OK)
-		rc = fs_read(path, SEALED_LEN, &sealed, e);
+		rc = fs_read(path, SEALED_MAX, &sealed, e);
 	if (rc == E_OK) {
 		rc = secrets_unseal(s, buf_span(&sealed), key, e);
 		if (rc != E_OK)
@@ -99,19 +133,25 @@ static enum code secrets_read(struct secrets *s, const char *dir, struct err *e)
 	return rc;
 }
 
+static enum code secrets_write(const struct secrets *s, const char *dir,
+    const uint8_t key[SEAL_KEY_LEN], struct err *e)
+{
+	uint8_t sealed[SEALED_MAX];
+	char path[PATH_MAX];
+	enum code rc = fs_join(path, sizeof(path), dir, SIGNER_KEYS, e);
+
+	return rc == E_OK ? fs_write(path, secrets_seal(sealed, s, key), 0600, e)
+			  : rc;
+}
+
 enum code keys_reseal(const char *dir, const uint8_t from[SIGNER_SEAL_LEN],
     const uint8_t *to, struct err *e)
 {
-	uint8_t sealed[SEALED_LEN];
-	char path[PATH_MAX];
 	struct secrets s;
 	enum code rc = secrets_open(&s, dir, from, e);
 
-	if (rc == E_OK && to != NULL &&
-	    (rc = fs_join(path, sizeof(path), dir, SIGNER_KEYS, e)) == E_OK) {
-		secrets_seal(sealed, &s, to);
-		rc = fs_write(path, span_of(sealed, SEALED_LEN), 0600, e);
-	}
+	if (rc == E_OK && to != NULL)
+		rc = secrets_write(&s, dir, to, e);
 	sodium_memzero(&s, sizeof(s));
 	return rc;
 }
@@ -144,10 +184,33 @@ enum code signer_check_version(const char *dir, struct err *e)
 /* ---- The issuer keys ---- */
 
 static void seed_for(
-    uint8_t out[SEED_LEN], const struct secrets *s, const char *what)
+    uint8_t out[SEED_LEN], const uint8_t seed[SEED_LEN], const char *what)
 {
-	crypto_auth_hmacsha256(
-	    out, (const uint8_t *)what, strlen(what), s->issuer_seed);
+	crypto_auth_hmacsha256(out, (const uint8_t *)what, strlen(what), seed);
+}
+
+enum code signer_keys_inherit(const char *dir, struct span copy, struct err *e)
+{
+	uint8_t key[SEAL_KEY_LEN], file_key[RSA_FILE_KEY_LEN];
+	struct span files = SPAN_EMPTY, file;
+	struct key_source source = {0};
+	struct secrets s = {0};
+	enum code rc = key_copy_read(&source, copy, e);
+
+	if (rc == E_OK)
+		rc = seal_key_read(key, dir, e);
+	if (rc == E_OK && (rc = secrets_open(&s, dir, key, e)) == E_OK)
+		rc = key_copy_open(s.issuer_seed, &files, copy, key, e);
+	memcpy(s.hsm_owner, source.hsm_owner, HSM_OWNER_LEN);
+	seed_for(file_key, s.issuer_seed, "key files");
+	while (rc == E_OK && key_copy_next_file(&files, &file))
+		rc = rsa_store_put(dir, file, file_key, e);
+	if (rc == E_OK)
+		rc = secrets_write(&s, dir, key, e);
+	sodium_memzero(&s, sizeof(s));
+	sodium_memzero(key, sizeof(key));
+	sodium_memzero(file_key, sizeof(file_key));
+	return rc;
 }
 
 enum code signer_node_files_key(
@@ -159,7 +222,7 @@ enum code signer_node_files_key(
 	if (sodium_init() < 0)
 		return err_set(e, E_INTERNAL, "cannot initialize libsodium");
 	if ((rc = secrets_read(&s, dir, e)) == E_OK)
-		seed_for(key, &s, "node files");
+		seed_for(key, s.own_seed, "node files");
 	sodium_memzero(&s, sizeof(s));
 	return rc;
 }
@@ -171,9 +234,9 @@ static enum code issuers_of_seed(
 	k->file_key = sodium_malloc(RSA_FILE_KEY_LEN);
 	if (k->seeds == NULL || k->file_key == NULL)
 		return err_nomem(e);
-	seed_for(k->file_key, s, "key files");
+	seed_for(k->file_key, s->issuer_seed, "key files");
 	for (size_t i = 0; i < CA_KEY_KINDS; i++)
-		seed_for(k->seeds[i], s, key_words[i]);
+		seed_for(k->seeds[i], s->issuer_seed, key_words[i]);
 	return E_OK;
 }
 
@@ -325,7 +388,7 @@ enum code signer_keys_create(const char *dir,
     const struct signer_anchor *anchor, uint8_t log_key[CA_LOG_KEY_LEN],
     struct err *e)
 {
-	uint8_t sealed[SEALED_LEN], *key, *log_secret = NULL;
+	uint8_t sealed[SEALED_MAX], *key, *log_secret = NULL;
 	char path[PATH_MAX];
 	struct secrets *s;
 	enum code rc;
@@ -339,6 +402,7 @@ enum code signer_keys_create(const char *dir,
 		goto out;
 	}
 	random_bytes(s->issuer_seed, SEED_LEN);
+	memcpy(s->own_seed, s->issuer_seed, SEED_LEN);
 	random_bytes(s->log_seed, SEED_LEN);
 	s->anchor = *anchor;
 	rc = log_key_of(s->log_seed, log_key, &log_secret, e);
@@ -348,10 +412,8 @@ enum code signer_keys_create(const char *dir,
 		rc = fs_mkdirs(dir, 0700, e);
 	if (rc == E_OK)
 		rc = seal_key_first(key, dir, e);
-	if (rc == E_OK) {
-		secrets_seal(sealed, s, key);
-		rc = fs_create(path, span_of(sealed, SEALED_LEN), 0600, e);
-	}
+	if (rc == E_OK)
+		rc = fs_create(path, secrets_seal(sealed, s, key), 0600, e);
 out:
 	sodium_free(log_secret);
 	sodium_free(key);
@@ -367,7 +429,7 @@ static enum code responder_of_seed(
 	uint8_t seed[SEED_LEN];
 	enum code rc;
 
-	seed_for(seed, s, "responder");
+	seed_for(seed, s->own_seed, "responder");
 	rc = derive_key(
 	    &out->key, &(struct derivation){seed, CA_KEY_P256, 0}, e);
 	sodium_memzero(seed, sizeof(seed));
@@ -379,7 +441,7 @@ static enum code shared_of_seed(
 {
 	uint8_t seed[SEED_LEN];
 
-	seed_for(seed, s, "shared issuers");
+	seed_for(seed, s->own_seed, "shared issuers");
 	k->shared = shared_keys_new(seed);
 	sodium_memzero(seed, sizeof(seed));
 	return k->shared != NULL ? E_OK : err_nomem(e);
@@ -400,6 +462,7 @@ static enum code keys_load(struct signer_keys *k, const struct secrets *s,
 	if (rc != E_OK)
 		return rc;
 	k->anchor = s->anchor;
+	memcpy(k->hsm_owner, is_heirs(s) ? s->hsm_owner : k->log_key, HSM_OWNER_LEN);
 	if (sodium_mprotect_readonly(k->log_secret) != 0)
 		return err_set(e, E_INTERNAL, "cannot guard the log key");
 	return E_OK;
@@ -409,16 +472,23 @@ enum code keys_open(
     struct signer_keys *k, const char *dir, const char *token, struct err *e)
 {
 	struct secrets *s;
+	uint8_t *key;
 	enum code rc;
 
 	*k = (struct signer_keys){0};
 	if (sodium_init() < 0)
 		return err_set(e, E_INTERNAL, "cannot initialize libsodium");
-	if ((s = sodium_malloc(sizeof(*s))) == NULL)
-		return err_nomem(e);
-	rc = secrets_read(s, dir, e);
-	if (rc == E_OK)
+	s = sodium_malloc(sizeof(*s));
+	key = sodium_malloc(SEAL_KEY_LEN);
+	if (s == NULL || key == NULL)
+		rc = err_nomem(e);
+	else if ((rc = seal_key_read(key, dir, e)) == E_OK &&
+		 (rc = secrets_open(s, dir, key, e)) == E_OK)
 		rc = keys_load(k, s, token, e);
+	k->has_copy = rc == E_OK && !seal_key_is_on_volume(dir);
+	if (k->has_copy)
+		key_copy_begin(k->copy_head, s->issuer_seed, is_token(token), k->hsm_owner, key);
+	sodium_free(key);
 	sodium_free(s);
 	if (rc != E_OK)
 		keys_close(k);
@@ -574,8 +644,9 @@ enum code keys_warm_up(struct signer_keys *k, struct err *e)
 	return rc;
 }
 
-enum code signer_keys_first(const char *dir, const char *token,
-    const uint8_t mesh_key[CA_MESH_KEY_LEN], struct ca_issuer_keys *out,
+/* hsm_owner NULL: a token generates them. */
+static enum code first_keys(const char *dir, const char *token,
+    const uint8_t *hsm_owner, const uint8_t mesh_key[CA_MESH_KEY_LEN], struct ca_issuer_keys *out,
     struct err *e)
 {
 	struct signer_keys *k = calloc(1, sizeof(*k));
@@ -585,13 +656,39 @@ enum code signer_keys_first(const char *dir, const char *token,
 		return err_nomem(e);
 	rc = keys_open(k, dir, token, e);
 	if (rc == E_OK) {
-		if ((rc = token_start(k, 0, e)) == E_OK)
+		if (hsm_owner != NULL)
+			memcpy(k->hsm_owner, hsm_owner, HSM_OWNER_LEN);
+		rc = token_start(k, hsm_owner != NULL ? FAR_PATIENCE_MAX_MS : 0, e);
+		if (rc == E_OK && hsm_owner != NULL)
+			rc = token_await_list(k, e);
+		if (rc == E_OK)
 			rc = keys_next(k, CA_KEY_P256, NULL, mesh_key, out, e);
 		rc = token_blame(&k->token, rc, e);
 		keys_close(k);
 	}
 	free(k);
 	return rc;
+}
+
+enum code signer_keys_first(const char *dir, const char *token,
+    const uint8_t mesh_key[CA_MESH_KEY_LEN], struct ca_issuer_keys *out,
+    struct err *e)
+{
+	return first_keys(dir, token, NULL, mesh_key, out, e);
+}
+
+enum code signer_keys_former(const char *dir, const char *token,
+    const uint8_t hsm_owner[HSM_OWNER_LEN],
+    const uint8_t mesh_key[CA_MESH_KEY_LEN], struct ca_issuer_keys *out,
+    struct err *e)
+{
+	enum code rc = first_keys(dir, token, hsm_owner, mesh_key, out, e);
+
+	return rc == E_OK || !is_token(token)
+		   ? rc
+		   : err_wrap(e, rc,
+			 "cannot find the lost node's keys: set issuer_key as "
+			 "that node had it");
 }
 
 /* ---- What they are for ---- */

@@ -36,11 +36,10 @@ static enum code full(struct err *e)
 }
 
 /* Sets the row's spki and name from its file. */
-static enum code identify(
-    const struct rsa_store *s, struct row *r, struct err *e)
+static enum code identify(const uint8_t *file_key, struct row *r, struct err *e)
 {
 	EVP_PKEY *key;
-	enum code rc = rsa_file_open(&key, buf_span(&r->file), s->file_key, e);
+	enum code rc = rsa_file_open(&key, buf_span(&r->file), file_key, e);
 
 	if (rc == E_OK)
 		rc = pki_key_spki(&r->key.spki, key, e);
@@ -81,7 +80,7 @@ static enum code load(
 	rc = fs_read(path, RSA_FILE_MAX, &r->file, NULL);
 	r->unreadable = rc != E_OK && rc != E_INVAL;
 	if (rc == E_OK)
-		rc = identify(s, r, NULL);
+		rc = identify(s->file_key, r, NULL);
 	/* A copy under another name would have one key offered twice. */
 	if (rc != E_OK || strcmp(r->name, name) != 0)
 		buf_free(&r->key.spki);
@@ -168,6 +167,31 @@ enum code rsa_store_lacks(
 	    name, state);
 }
 
+/* ---- For an heir ---- */
+
+struct span rsa_store_file(const struct rsa_store *s, size_t i)
+{
+	for (size_t k = 0; s != NULL && k < s->n; k++)
+		if (s->rows[k].key.spki.len > 0 && i-- == 0)
+			return buf_span(&s->rows[k].file);
+	return SPAN_EMPTY;
+}
+
+enum code rsa_store_put(const char *dir, struct span file,
+    const uint8_t file_key[RSA_FILE_KEY_LEN], struct err *e)
+{
+	char path[PATH_MAX];
+	struct row r = {0};
+	enum code rc = buf_add_span(&r.file, file) ? identify(file_key, &r, e)
+						   : err_nomem(e);
+
+	if (rc == E_OK &&
+	    (rc = fs_join(path, sizeof(path), dir, r.name, e)) == E_OK)
+		rc = fs_write(path, file, 0600, e);
+	row_free(&r);
+	return rc;
+}
+
 /* ---- Keys for the next issuers ---- */
 
 static enum code keygen_gone(struct err *e)
@@ -179,8 +203,9 @@ static enum code keygen_gone(struct err *e)
 static enum code add(struct rsa_store *s, struct span file, struct err *e)
 {
 	struct row *r = &s->rows[s->n]; /* ask saw that there is room */
-	enum code rc =
-	    buf_add_span(&r->file, file) ? identify(s, r, e) : err_nomem(e);
+	enum code rc = buf_add_span(&r->file, file)
+			   ? identify(s->file_key, r, e)
+			   : err_nomem(e);
 
 	if (rc == E_OK)
 		s->n++;

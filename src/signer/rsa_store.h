@@ -69,6 +69,13 @@ enum code rsa_store_unseal(EVP_PKEY **out, const struct rsa_store *s,
 enum code rsa_store_lacks(
     const struct rsa_store *s, struct span spki, struct err *e);
 
+/* The sealed file of the i-th key that is not damaged; empty after the last.  s
+ * may be NULL. */
+struct span rsa_store_file(const struct rsa_store *s, size_t i);
+/* Writes such a file into a folder whose signer does not run. */
+enum code rsa_store_put(const char *dir, struct span file,
+    const uint8_t file_key[RSA_FILE_KEY_LEN], struct err *e) MUST_CHECK;
+
 /* Durable keys of that kind that no issuer in v has.  Never waits.  E_TIMEOUT:
  * one more is being generated, so ask again.  Any other error is reported once,
  * and the next call tries anew. */

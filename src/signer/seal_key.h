@@ -6,6 +6,7 @@
 #ifndef QUORATE_SIGNER_SEAL_KEY_H
 #define QUORATE_SIGNER_SEAL_KEY_H
 
+#include "ca/model/restorable.h"
 #include "signer/signer.h"
 
 #define SIGNER_SEAL_PATH "seal.path"

@@ -14,6 +14,7 @@
 #include "signer/internal.h"
 
 _Static_assert(ISSUER_KEYS == FAR_OWN_KEYS, "the helper numbers them alike");
+_Static_assert(HSM_OWNER_LEN == FAR_OWNER_LEN, "and tags them alike");
 
 /* ---- The process ---- */
 
@@ -76,7 +77,7 @@ enum code token_start(
 {
 	struct far_start s = {.patience_ms = patience_ms};
 
-	memcpy(s.owner, k->log_key, sizeof(s.owner));
+	memcpy(s.owner, k->hsm_owner, sizeof(s.owner));
 	if (k->token.fd == 0 || write(k->token.fd, &s, sizeof(s)) == sizeof(s))
 		return E_OK;
 	return err_set(e, E_IO, "the HSM helper process has exited");
@@ -166,6 +167,16 @@ enum code token_list(struct signer_keys *k, struct err *e)
 	t->listed = true;
 	t->why.code = E_OK;
 	return E_OK;
+}
+
+/* The helper reports another error once its own limit for a login has passed. */
+enum code token_await_list(struct signer_keys *k, struct err *e)
+{
+	enum code rc;
+
+	while ((rc = token_list(k, e)) == E_TIMEOUT)
+		usleep(20 * 1000);
+	return rc;
 }
 
 enum code token_check(

@@ -113,6 +113,7 @@ void policy_fields(struct fields *f, Quorate__Policy **at, struct ca_policy *p)
 	field_u64(f, &w->offline_window_s, &p->offline_window_s);
 	field_name(f, &w->recovery_cluster, &p->recovery_cluster, CA_NAME_MAX,
 	    "recovery cluster");
+	field_bool(f, &w->key_copies, &p->key_copies);
 	field_name(f, &w->issuer_crl_url, &p->issuer_exts.crl_url,
 	    CA_STATUS_URL_MAX, "issuers' CRL URL");
 	field_name(f, &w->issuer_aia_url, &p->issuer_exts.aia_url,
@@ -475,6 +476,19 @@ static void suspend_fields(
 	field_u64(f, &w->index, &p->index);
 }
 
+static void restore_fields(
+    struct fields *f, Quorate__Restore **at, struct ca_restore *p)
+{
+	Quorate__Restore *w = field_part(f, at, &quorate__restore__descriptor);
+
+	if (w == NULL)
+		return;
+	field_u64(f, &w->lost, &p->lost);
+	node_fields(f, &w->heir, &p->heir);
+	field_u64(f, &w->survivor, &p->survivor);
+	field_u64(f, &w->settled_index, &p->settled_index);
+}
+
 static void kind_field(
     const struct fields *f, Quorate__AdminCommand *w, struct ca_admin *p)
 {
@@ -506,6 +520,9 @@ static void later_fields(
 		break;
 	case CA_ADMIN_LIFT_SUSPENSION:
 		suspend_fields(f, &w->lift_suspension, &p->u.suspend);
+		break;
+	case CA_ADMIN_RESTORE:
+		restore_fields(f, &w->restore, &p->u.restore);
 		break;
 	default: field_fault(f, "unknown command kind %d", (int)p->kind);
 	}

@@ -23,8 +23,8 @@ static enum code take_signed(struct raft_span context, struct ca_entry *entry,
 
 /* Several at once go through a joint configuration, and one that nobody ends
  * would leave the other members without a majority of their own. */
-enum code wire_member_change(struct raft_span data, struct raft_conf_change *c,
-    struct ca_set_member *out, struct err *e)
+enum code wire_member_change(struct raft_span data, uint32_t level,
+    struct raft_conf_change *c, struct ca_set_member *out, struct err *e)
 {
 	static const enum ca_member to[] = {[RAFT_ADD_VOTER] = CA_MEMBER_VOTER,
 	    [RAFT_ADD_LEARNER] = CA_MEMBER_LEARNER,
@@ -34,8 +34,11 @@ enum code wire_member_change(struct raft_span data, struct raft_conf_change *c,
 
 	*out = (struct ca_set_member){0};
 	if (raft_conf_change_decode(data, c) != RAFT_OK || c->n != 1 ||
-	    c->transition != RAFT_AUTO || c->changes[0].type == RAFT_NOP)
+	    c->transition != RAFT_AUTO ||
+	    (c->changes[0].type == RAFT_NOP && level < CA_LEVEL_1_3))
 		return err_set(e, E_INVAL, "one member changes at a time");
+	if (c->changes[0].type == RAFT_NOP)
+		return E_OK;
 	entry = calloc(1, sizeof(*entry));
 	if (entry == NULL)
 		return err_nomem(e);

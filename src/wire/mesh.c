@@ -256,6 +256,11 @@ static void status_fields(
 	field_u32(f, &w->seal_key_place, &p->places.seal_key);
 	field_bytes(f, &w->crl_notices, &p->crl_notices, WIRE_NOTICES_MAX,
 	    "CRL notices");
+	field_bytes(f, &w->copy_sum, &p->copy_sum, SHA256_LEN, "copy's sum");
+	field_bytes(f, &w->held_sum, &p->held_sum, SHA256_LEN, "copy's sum");
+	field_u64(f, &w->held_revision, &p->held_revision);
+	field_bytes(f, &w->copy, &p->copy, SIZE_MAX, "key copy");
+	field_u64(f, &w->copy_revision, &p->copy_revision);
 	field_u64(f, &w->stop_ask, &p->stop_ask);
 	field_u64(f, &w->stays_for, &p->stays_for);
 	field_u64(f, &w->issued, &p->issued);

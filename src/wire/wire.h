@@ -37,10 +37,11 @@ enum code wire_mark_encode(struct buf *out, uint64_t time_ms, uint64_t proposer,
 enum code wire_set_member_encode(struct buf *out, uint64_t time_ms,
     uint64_t proposer, const struct ca_set_member *s, struct err *e) MUST_CHECK;
 /* What raft's entry about members says: which one becomes what, and what a
- * learner that is to vote signed.  E_INVAL: a leader may change one at a time.
- */
-enum code wire_member_change(struct raft_span data, struct raft_conf_change *c,
-    struct ca_set_member *out, struct err *e) MUST_CHECK;
+ * learner that is to vote signed.  E_INVAL: a leader may change one at a time
+ * or, from feature level 9, none. */
+enum code wire_member_change(struct raft_span data, uint32_t level,
+    struct raft_conf_change *c, struct ca_set_member *out,
+    struct err *e) MUST_CHECK;
 enum code wire_freeze_encode(struct buf *out, uint64_t time_ms,
     uint64_t proposer, const struct ca_freeze_crl *f, struct err *e) MUST_CHECK;
 enum code wire_sign_crl_encode(struct buf *out, uint64_t time_ms,
@@ -132,6 +133,8 @@ struct wire_status {
 	uint64_t stays_for; /* the recipient's: the sender stays meanwhile */
 	struct span shun;   /* a Signed, for wire_envelope_decode; or empty */
 	struct span address; /* likewise, with a CA_ADMIN_SET_ADDRESS */
+	struct span copy_sum, held_sum, copy; /* node/raft/key_copies.h */
+	uint64_t held_revision, copy_revision;
 	uint64_t issued, refused;      /* since the sender started */
 	uint64_t backup_s;             /* of the newest backup; 0: none */
 	uint64_t published;            /* as front_ops gives it */

@@ -73,7 +73,7 @@ helm() {
 	command helm "\$@"
 }
 quorate() {
-	case \$1 in init | issuer) set -- "\$@" --passphrase-file "$T/passphrase" ;; esac
+	case "\$1 \${2-}" in 'issuer suspend') ;; init* | issuer*) set -- "\$@" --passphrase-file "$T/passphrase" ;; esac
 	[ "\$1" != init ] || set -- "\$@" $hurry
 	command quorate "\$@"
 }

@@ -14,6 +14,7 @@
 #include "ca/apply/key_place.h"
 #include "ca/apply/operator.h"
 #include "ca/apply/oversight.h"
+#include "ca/apply/restore.h"
 #include "ca/apply/shared.h"
 #include "ca/apply/suspend.h"
 #include "ca/apply/upstream.h"
@@ -337,18 +338,12 @@ static enum code remove_node(struct ca *ca, const struct ca_view *v,
 	return rc == E_OK ? retire_all(ca, v, had->id, e) : rc;
 }
 
-static enum code set_node(struct ca *ca, const struct ca_view *v,
-    const struct ca_admin *c, struct ca_result *out, struct err *e)
+enum code enter_node(struct ca *ca, const struct ca_view *v,
+    const struct ca_node *n, struct ca_result *out, struct err *e)
 {
-	const struct ca_node *n = &c->u.set_node;
 	const struct ca_node *had = ca_view_node(v, n->id);
 	struct ca_node next;
 
-	if (n->removed && had == NULL)
-		return refuse(out, CA_NOT_FOUND, "there is no node %llu",
-		    (unsigned long long)n->id);
-	if (n->removed)
-		return remove_node(ca, v, had, out, e);
 	if (!node_check(n, out) || !shared_check_node(v, had, n, out))
 		return E_OK;
 	if (had == NULL && n->id <= ca->meta.last_node_id)
@@ -374,7 +369,22 @@ static enum code set_node(struct ca *ca, const struct ca_view *v,
 	next = *n;
 	next.member = had == NULL ? CA_MEMBER_NONE : had->member;
 	next.moved = had == NULL ? (struct ca_moved){0} : had->moved;
+	if (had != NULL)
+		next.heir_of = had->heir_of;
 	return put_node(ca, &next, e);
+}
+
+static enum code set_node(struct ca *ca, const struct ca_view *v,
+    const struct ca_admin *c, struct ca_result *out, struct err *e)
+{
+	const struct ca_node *n = &c->u.set_node;
+	const struct ca_node *had = ca_view_node(v, n->id);
+
+	if (n->removed && had == NULL)
+		return refuse(out, CA_NOT_FOUND, "there is no node %llu",
+		    (unsigned long long)n->id);
+	return n->removed ? remove_node(ca, v, had, out, e)
+			  : enter_node(ca, v, n, out, e);
 }
 
 static enum code enter_issuer(struct ca *ca, struct span cert,
@@ -551,6 +561,7 @@ static const struct {
     [CA_ADMIN_SET_CUSTODY] = {custody_set, true},
     [CA_ADMIN_SUSPEND] = {suspend_apply, false},
     [CA_ADMIN_LIFT_SUSPENSION] = {suspend_lift, false},
+    [CA_ADMIN_RESTORE] = {restore_apply, true},
 };
 #define COMMANDS_LEN (sizeof(commands) / sizeof(*commands))
 

@@ -44,6 +44,18 @@ enum code crl_dirty(struct ca *ca, struct span issuer, struct err *e)
 	return crl_put(ca, &c, e);
 }
 
+enum code crl_skip(
+    struct ca *ca, const struct ca_crl *c, uint64_t upto, struct err *e)
+{
+	struct ca_crl next = *c;
+
+	if (upto > next.skipped)
+		next.skipped = upto;
+	if (ca->at > next.dirty_index)
+		next.dirty_index = ca->at;
+	return crl_put(ca, &next, e);
+}
+
 enum code crl_all_due(struct ca *ca, struct err *e)
 {
 	uint64_t now_s = ca->meta.time_ms / 1000;
@@ -368,7 +380,7 @@ static bool freeze_check(const struct ca *ca, const struct ca_issuer *is,
     const struct ca_crl *c, const struct ca_freeze_crl *f,
     struct ca_result *out)
 {
-	uint64_t now_s = ca->meta.time_ms / 1000;
+	uint64_t now_s = ca->meta.time_ms / 1000, last = ca_crl_last_number(c);
 
 	if (is == NULL)
 		return forbid(out, CA_NOT_FOUND, "there is no such issuer");
@@ -378,12 +390,11 @@ static bool freeze_check(const struct ca *ca, const struct ca_issuer *is,
 	if (ca_is_delegated(is))
 		return forbid(out, CA_NOT_ALLOWED,
 		    "a delegated issuer's CRL is not renewed");
-	if (f->number <= c->frozen_number ||
-	    f->number >
-		ca_crl_next_number(ca->view, is, c->frozen_number, now_s))
+	if (f->number <= last ||
+	    f->number > ca_crl_next_number(ca->view, is, last, now_s))
 		return forbid(out, CA_CONFLICT,
 		    "the next CRL of this issuer is number %llu",
-		    (unsigned long long)c->frozen_number + 1);
+		    (unsigned long long)last + 1);
 	if (c->frozen_number != 0 && ca->meta.time_ms < ca_crl_next_ms(c))
 		return forbid(out, CA_CONFLICT,
 		    "the previous CRL of this issuer was prepared too "
@@ -582,6 +593,9 @@ enum code crl_replace(struct ca *ca, const uint8_t issuer[CA_KEY_ID_LEN],
 		rc = bytes_drop(ca, c.issuer, c.frozen_number, e);
 	if (rc != E_OK || (rc = bytes_drop(ca, c.issuer, c.number, e)) != E_OK)
 		return rc;
+	/* It is a lost node's, and the heir may have signed the frozen one. */
+	if (facts->number <= c.skipped)
+		c.skipped = ca_crl_last_number(&c);
 	c.offline = 1;
 	c.number = c.frozen_number = facts->number;
 	c.entries = c.frozen_entries = facts->entries;

@@ -49,7 +49,7 @@ static bool check_chain(const struct ca_view *v, const struct ca_envelope *env,
 	return true;
 }
 
-static enum code check_fresh(const struct ca *ca, const struct ca_view *v,
+enum code envelope_check_fresh(const struct ca *ca, const struct ca_view *v,
     const struct ca_envelope *env, uint64_t time_ms, struct ca_result *out,
     struct err *e)
 {
@@ -151,7 +151,7 @@ enum code envelope_check(struct ca *ca, const struct ca_envelope *env,
 	enum code rc;
 
 	if ((rc = view_current(ca, &v, e)) == E_OK &&
-	    (rc = check_fresh(ca, v, env, time_ms, out, e)) == E_OK &&
+	    (rc = envelope_check_fresh(ca, v, env, time_ms, out, e)) == E_OK &&
 	    !refused(out) && check_chain(v, env, out) &&
 	    check_signatures(ca, v, env, out))
 		rc = rebase_check(ca, v, env, out, e);

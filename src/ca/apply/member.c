@@ -40,6 +40,12 @@ static enum code check_seen(const struct ca *ca, const struct ca_view *v,
 	return rc;
 }
 
+static bool settles(const struct ca_view *v, const struct ca_set_member *s)
+{
+	return s->node == 0 && s->to == CA_MEMBER_NONE &&
+	       v->level >= CA_LEVEL_1_3;
+}
+
 enum code ca_may_become(struct ca *ca, const struct ca_set_member *s,
     struct ca_result *out, struct err *e)
 {
@@ -49,6 +55,9 @@ enum code ca_may_become(struct ca *ca, const struct ca_set_member *s,
 
 	if (rc != E_OK)
 		return rc;
+	if (settles(v, s))
+		return v->settled_index == 0 ? E_OK
+					     : refuse(out, CA_REPEATED, "%s", "");
 	had = ca_view_node(v, s->node);
 	/* Genesis says that its node votes, and raft's first entry as well. */
 	if (had != NULL && had->member == s->to)
@@ -62,19 +71,31 @@ enum code ca_may_become(struct ca *ca, const struct ca_set_member *s,
 					: E_OK;
 }
 
+static enum code change(struct ca *ca, const struct ca_view *v,
+    const struct ca_set_member *s, struct err *e)
+{
+	struct ca_node next = *ca_view_node(v, s->node);
+	enum code rc = v->settled_index != 0
+			   ? state_del(ca, CA_T_META, span_str(META_SETTLED), e)
+			   : E_OK;
+
+	next.member = s->to;
+	return rc == E_OK ? put_node(ca, &next, e) : rc;
+}
+
 enum code apply_member(struct ca *ca, const struct ca_set_member *s,
     struct span raw, struct record_row *row, struct ca_result *out,
     struct err *e)
 {
 	const struct ca_view *v;
-	struct ca_node next;
+	uint8_t index[8];
 	enum code rc = ca_may_become(ca, s, out, e);
 
 	if (rc != E_OK || out->outcome != CA_OK ||
 	    (rc = view_current(ca, &v, e)) != E_OK)
 		return rc;
-	next = *ca_view_node(v, s->node);
-	next.member = s->to;
-	rc = put_node(ca, &next, e);
+	rc = settles(v, s)
+		 ? put_meta(ca, META_SETTLED, number_key(index, ca->at), e)
+		 : change(ca, v, s, e);
 	return rc == E_OK ? chain_extend(ca, raw, row, e) : rc;
 }

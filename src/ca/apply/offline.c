@@ -2,6 +2,7 @@
 #include "ca/apply/offline.h"
 
 #include "ca/internal.h"
+#include "ca/model/heirs.h"
 
 uint64_t ca_complete_ms(const struct ca_view *v, uint64_t node)
 {
@@ -15,7 +16,22 @@ uint64_t ca_complete_ms(const struct ca_view *v, uint64_t node)
 		    c->this_s + CA_CRL_BACKDATE_S > newest_s)
 			newest_s = c->this_s + CA_CRL_BACKDATE_S;
 	}
-	return newest_s * 1000;
+	return newest_s != 0 ? newest_s * 1000
+			     : ca_lost_statement(v, node).time_ms;
+}
+
+uint64_t ca_complete_index(const struct ca_view *v, uint64_t node)
+{
+	uint64_t index = ca_lost_statement(v, node).index;
+
+	for (size_t i = 0; i < v->crls_n; i++) {
+		const struct ca_crl *c = &v->crls[i];
+		const struct ca_issuer *is = ca_view_issuer(v, c->issuer);
+
+		if (is != NULL && is->node == node && c->content_index > index)
+			index = c->content_index;
+	}
+	return index;
 }
 
 bool ca_complete_after(const struct ca_view *v, uint64_t node, uint64_t index)
@@ -76,7 +92,7 @@ bool offline_may_have_journal(
     const struct ca_view *v, uint64_t node, uint64_t now_ms)
 {
 	return ca_offline_window_s(v, node) != 0 &&
-	       signs_crls(v, node, now_ms / 1000);
+	       signs_crls(v, ca_last_heir(v, node), now_ms / 1000);
 }
 
 const struct ca_node *offline_oldest(const struct ca_view *v, uint64_t now_ms)

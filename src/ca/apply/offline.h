@@ -13,6 +13,8 @@
 /* The log has every certificate that the node issued before this time, which
  * is when its newest signed CRL was frozen.  0: it has signed no CRL. */
 uint64_t ca_complete_ms(const struct ca_view *v, uint64_t node);
+/* The log index at which that CRL was frozen. */
+uint64_t ca_complete_index(const struct ca_view *v, uint64_t node);
 /* Has the node signed a CRL that was frozen after that log index?  The word of
  * a node with a revoked, unexpired issuer does not count. */
 bool ca_complete_after(const struct ca_view *v, uint64_t node, uint64_t index);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "ca/apply/offline.h"
+#include "ca/apply/restore.h"
 #include "ca/internal.h"
 
 enum code ca_crl_add_entries(
@@ -74,6 +75,10 @@ static const char *header_fault(const struct ca_view *v,
 	/* The signer's limit.  A higher number would end the issuer's CRLs. */
 	if (f->number > now_s - crl->issuer->not_before_s)
 		return "its number is too high";
+	if (v->policy.key_copies && !ca_is_shared(crl->issuer) &&
+	    f->number > ca_crl_ceiling(crl->issuer, logged))
+		return "its node has used up the CRL numbers that it may use "
+		       "without a quorum";
 	if ((f->this_s > now_s && f->this_s > logged->frozen_this_s) ||
 	    (f->next_s > now_s + CA_CRL_LIFE_S &&
 		f->next_s > logged->frozen_next_s))

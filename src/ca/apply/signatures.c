@@ -6,6 +6,7 @@ static uint32_t wanted_for(const struct ca_policy *p, enum ca_admin_kind kind)
 {
 	switch (kind) {
 	case CA_ADMIN_SET_NODE:
+	case CA_ADMIN_RESTORE:
 	case CA_ADMIN_SET_ADDRESS:
 	case CA_ADMIN_ADD_ISSUER:
 	case CA_ADMIN_SET_CUSTODY:

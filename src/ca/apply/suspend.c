@@ -5,6 +5,7 @@
 #include "ca/apply/suspend.h"
 
 #include "ca/internal.h"
+#include "ca/model/heirs.h"
 
 /* ---- Questions ---- */
 
@@ -96,9 +97,11 @@ enum code suspend_apply(struct ca *ca, const struct ca_view *v,
 	for (size_t i = 0; i < v->suspended.n; i++)
 		if (has_ended(ca, v, v->suspended.v[i].node))
 			suspensions_remove(&all, v->suspended.v[i].node);
+	/* A journal may be merged after the node was restored. */
 	for (size_t i = 0; i < s->n; i++)
-		if (!suspensions_put(&all,
-			(struct suspension){s->nodes[i], since_ms, ca->at}))
+		if (!suspensions_put(
+			&all, (struct suspension){ca_last_heir(v, s->nodes[i]),
+				  since_ms, ca->at}))
 			return refuse(out, CA_CONFLICT,
 			    "at most %d nodes can be suspended; revoke the "
 			    "issuers of some",

@@ -247,6 +247,7 @@ struct ca_node {
 	bool removed;
 	enum ca_member member;
 	struct ca_moved moved; /* level 7; apply assigns it */
+	uint64_t heir_of;      /* level 9; likewise: ca/model/heirs.h */
 };
 
 enum ca_issuer_state {
@@ -319,6 +320,9 @@ struct ca_policy {
 	/* Level 8: the one cluster whose node needs no --force for `recover
 	 * --alone`; empty: any.  The command enforces it, not apply. */
 	struct span recovery_cluster;
+	/* Level 9: nodes keep a sealed copy of each other's issuer keys, so
+	 * that one whose volume is lost can be restored. */
+	bool key_copies;
 };
 
 #define CA_CHECK_MAX (2 * SHA256_LEN)
@@ -433,6 +437,8 @@ struct ca_crl {
 	/* Level 8: 1 if it was signed without a quorum.  this_s, next_s and
 	 * content_index are then those of the last one that the log made. */
 	uint64_t offline;
+	/* Level 9: a lost node may have used the numbers up to this one. */
+	uint64_t skipped;
 };
 
 /* A node's key for OCSP (ca/apply/responder.h), and a certificate for it. */
@@ -532,6 +538,7 @@ enum ca_admin_kind { /* numbers are the proto's field numbers */
 	CA_ADMIN_SET_CUSTODY = 30, /* level 8 */
 	CA_ADMIN_SUSPEND = 31,     /* level 9: ca/apply/suspend.h */
 	CA_ADMIN_LIFT_SUSPENSION = 33, /* level 9 */
+	CA_ADMIN_RESTORE = 34,         /* level 9: ca/apply/restore.h */
 };
 
 /* A feature level, and the first release that supports it: older builds name
@@ -560,6 +567,14 @@ struct ca_next_root {
 struct ca_former_issuer {
 	struct span cert, cluster;
 	struct span crl; /* its last one, DER; may be empty */
+};
+
+struct ca_restore {
+	uint64_t lost;
+	struct ca_node heir;
+	/* With two voters: the other one, which removes the lost node alone,
+	 * and ca_view.settled_index.  Otherwise both are 0. */
+	uint64_t survivor, settled_index;
 };
 
 struct ca_admin {
@@ -601,6 +616,7 @@ struct ca_admin {
 		struct ca_address set_address;
 		struct ca_custody set_custody; /* replaces */
 		struct ca_suspend suspend;     /* also its lift */
+		struct ca_restore restore;
 		struct inventory_order import;
 		struct ca_former_issuer former_issuer;
 		uint64_t acknowledge; /* the log index of a flagged action */
@@ -690,7 +706,7 @@ struct ca_signed_head {
 /* A change of members that raft has committed.  What operators signed allows
  * it, or it changes nothing; and who is to vote has shown that it is there. */
 struct ca_set_member {
-	uint64_t node;
+	uint64_t node; /* 0, from level 9: the members stay as they are */
 	enum ca_member to;
 	/* CA_MEMBER_VOTER: the last head that the learner signed. */
 	struct ca_head head;

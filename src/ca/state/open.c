@@ -69,6 +69,11 @@ void ca_close(struct ca *ca)
 	free(ca);
 }
 
+uint32_t ca_level(const struct ca *ca)
+{
+	return ca->meta.level;
+}
+
 uint64_t ca_time_ms(const struct ca *ca)
 {
 	return ca->meta.time_ms;

@@ -198,13 +198,15 @@ void row_node(struct row *r, void *row)
 	flag(r, &n->has_issuer);
 	flag(r, &n->removed);
 	u8(r, &n->member);
-	if (r->out != NULL ? n->moved.revision != 0 : r->in.left > 0) {
+	if (r->out != NULL ? n->moved.revision != 0 || n->heir_of != 0
+			   : r->in.left > 0) {
 		u64(r, &n->moved.revision);
 		u64(r, &n->moved.index);
 		bytes(r, n->moved.base, sizeof(n->moved.base));
 	} else if (r->out == NULL) {
 		n->moved = (struct ca_moved){0};
 	}
+	later(r, (uint64_t *const[]){&n->heir_of}, 1);
 }
 
 void row_issuer(struct row *r, void *row)
@@ -235,8 +237,10 @@ void row_policy(struct row *r, void *row)
 	struct ca_issuer_exts *x = &p->issuer_exts;
 	uint64_t *const added[] = {&p->vm_renew_max_s, &p->istiod_ttl_s,
 	    &p->offline_window_s, &p->window_before_s, &p->window_lowered_ms};
-	bool has_texts = r->out != NULL &&
-			 (ca_issuer_exts_any(x) || p->recovery_cluster.len > 0);
+	bool has_recovery =
+	    r->out != NULL && (p->recovery_cluster.len > 0 || p->key_copies);
+	bool has_texts =
+	    has_recovery || (r->out != NULL && ca_issuer_exts_any(x));
 
 	r->kind = "policy";
 	u64(r, &p->version);
@@ -268,10 +272,14 @@ void row_policy(struct row *r, void *row)
 	} else if (r->out == NULL) {
 		*x = (struct ca_issuer_exts){0};
 	}
-	if (r->out != NULL ? p->recovery_cluster.len > 0 : r->in.left > 0)
+	if (r->out != NULL ? has_recovery : r->in.left > 0)
 		text(r, &p->recovery_cluster);
 	else if (r->out == NULL)
 		p->recovery_cluster = SPAN_EMPTY;
+	if (r->out != NULL ? p->key_copies : r->in.left > 0)
+		flag(r, &p->key_copies);
+	else if (r->out == NULL)
+		p->key_copies = false;
 }
 
 void row_token(struct row *r, void *row)
@@ -548,10 +556,7 @@ void row_crl(struct row *r, void *row)
 	u64(r, &c->content_index);
 	bytes(r, c->sha256, SHA256_LEN);
 	text(r, &c->signature);
-	if (r->out == NULL)
-		c->offline = 0;
-	if (c->offline != 0 || r->in.left > 0)
-		u64(r, &c->offline);
+	later(r, (uint64_t *const[]){&c->offline, &c->skipped}, 2);
 }
 
 void row_responder(struct row *r, void *row)

@@ -136,15 +136,15 @@ static enum code load_upstream(
 			  : rc;
 }
 
-static enum code load_key_places(
-    const struct ca *ca, struct view_box *b, struct err *e)
+/* As meta_text, for a row that may be absent. */
+static enum code meta_list(const struct ca *ca, struct view_box *b,
+    const char *name, struct span *out, struct err *e)
 {
 	struct span val;
-	enum code rc =
-	    state_get(ca, CA_T_META, span_str(META_KEY_PLACES), &val, e);
+	enum code rc = state_get(ca, CA_T_META, span_str(name), &val, e);
 
 	if (rc == E_OK)
-		return copies_add(&b->rows, val, &b->view.key_places, e);
+		return copies_add(&b->rows, val, out, e);
 	return rc == E_NOTFOUND ? E_OK : rc;
 }
 
@@ -253,7 +253,12 @@ static enum code fill(const struct ca *ca, struct view_box *b, struct err *e)
 	    (rc = meta_text(ca, b, META_GENESIS, &v->genesis_raw, e)) != E_OK ||
 	    (rc = chain_get(ca, chain, e)) != E_OK ||
 	    (rc = load_upstream(ca, b, e)) != E_OK ||
-	    (rc = load_key_places(ca, b, e)) != E_OK ||
+	    (rc = meta_list(ca, b, META_KEY_PLACES, &v->key_places, e)) !=
+		E_OK ||
+	    (rc = meta_list(
+		 ca, b, META_LOST_STATEMENTS, &v->lost_statements, e)) != E_OK ||
+	    (rc = meta_number(ca, META_SETTLED, &v->settled_index, e)) !=
+		E_OK ||
 	    (rc = load_suspended(ca, v, e)) != E_OK ||
 	    (rc = load_policy(ca, b, e)) != E_OK)
 		return rc;

@@ -7,6 +7,7 @@
 #include "cli/change/change.h"
 #include "cli/certs/imported.h"
 #include "cli/certs/revoke_wait.h"
+#include "cli/change/restoring.h"
 #include "cli/cmd/issuer_end.h"
 #include "cli/cmd/issuer_share.h"
 #include "cli/issuers/custody.h"
@@ -110,6 +111,13 @@ static enum code after_command(
 		(void)fprintf(w->words,
 		    "Node %llu votes once it has caught up: quorate status\n",
 		    (unsigned long long)c->u.set_node.id);
+	if (c->kind == CA_ADMIN_RESTORE) {
+		restoring_tell_gap(w->words, w->s, &c->u.restore);
+		(void)fprintf(w->words,
+		    "Node %llu has taken its place, and votes once it runs and "
+		    "has caught up: quorate status\n",
+		    (unsigned long long)c->u.restore.heir.id);
+	}
 	if (c->kind == CA_ADMIN_SET_NODE && c->u.set_node.removed) {
 		member_removed_wait(&w->removed, w->s);
 		member_removed_print(w->words, w->s, &w->removed, w->index);

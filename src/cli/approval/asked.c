@@ -211,6 +211,11 @@ static bool name_change(struct buf *out, const struct ca_view *v,
 	case CA_ADMIN_SET_ADDRESS:
 		return buf_printf(out, "change the addresses of node %llu",
 		    (unsigned long long)c->u.set_address.node);
+	case CA_ADMIN_RESTORE:
+		return buf_printf(out,
+		    "restore node %llu (cluster %.*s), whose volume is lost",
+		    (unsigned long long)c->u.restore.lost,
+		    SPAN_ARG(c->u.restore.heir.cluster));
 	case CA_ADMIN_SET_LEVEL:
 		return buf_printf(out,
 		    "activate feature level %u, which cannot be undone",

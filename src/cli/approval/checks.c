@@ -9,6 +9,7 @@
 #include "cli/certs/suspension.h"
 #include "cli/change/left.h"
 #include "cli/change/precheck.h"
+#include "cli/change/restoring.h"
 #include "cli/cmd/approve.h"
 #include "cli/foreign/own_endpoint.h"
 #include "cli/issuers/shared_cert.h"
@@ -110,6 +111,16 @@ static enum code check_node(const struct step *t, struct err *e)
 	if (!n->removed)
 		return approve_check_addresses(t->s->err, t->was, n, e);
 	return t->c->force ? E_OK : left_without_node(t->s, n->id, e);
+}
+
+static enum code check_restore(const struct step *t, struct err *e)
+{
+	const struct ca_restore *r = &t->c->u.restore;
+	enum code rc = restoring_check(t->s, t->was, r, e);
+
+	return rc == E_OK
+		   ? approve_check_addresses(t->s->err, t->was, &r->heir, e)
+		   : rc;
 }
 
 static enum code check_address(const struct step *t, struct err *e)
@@ -309,6 +320,7 @@ static const struct {
     {CA_ADMIN_SET_OPERATOR, check_operator},
     {CA_ADMIN_SET_PROFILE, check_profile},
     {CA_ADMIN_SET_NODE, check_node},
+    {CA_ADMIN_RESTORE, check_restore},
     {CA_ADMIN_SET_ADDRESS, check_address},
     {CA_ADMIN_ADD_ISSUER, check_new_issuer},
     {CA_ADMIN_DELEGATE, check_delegate},

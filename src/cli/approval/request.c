@@ -4,6 +4,7 @@
 #include "ca/apply/address.h"
 #include "ca/apply/offline.h"
 #include "ca/apply/rebase.h"
+#include "ca/apply/restore.h"
 #include "ca/apply/suspend.h"
 #include "cli/change/address.h"
 #include "cli/change/deliver.h"
@@ -200,7 +201,8 @@ static enum code ask_nodes(struct request *r, struct session *s, struct err *e)
 		rc = deliver_begin_suspension(s, &env->commands->u.suspend, e);
 	else if (rc == E_OK && deliver_takes(env->commands, env->commands_n))
 		rc = deliver_begin(s, e);
-	if (env->commands[0].kind == CA_ADMIN_SHUN)
+	if (env->commands[0].kind == CA_ADMIN_SHUN ||
+	    ca_restore_in(env) != NULL)
 		rc = local_enter_if_needed(s, e);
 	if (rc == E_OK && s->local != NULL)
 		(to != NULL || s->args->command == cli_sign ? local_warn

@@ -3,12 +3,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "ca/model/heirs.h"
 #include "cli/approval/asked.h"
 #include "cli/approval/values.h"
 #include "cli/certs/cutoff.h"
 #include "cli/certs/revoke_answer.h"
 #include "cli/certs/suspension.h"
 #include "cli/change/change.h"
+#include "cli/change/restoring.h"
 #include "cli/change/signers.h"
 #include "cli/policy/changes.h"
 #include "cli/roots/rotation.h"
@@ -186,8 +188,7 @@ static json_t *node_fields(const struct request *r)
 
 		if (k < env->commands_n &&
 		    (env->commands[k].kind == CA_ADMIN_SET_ADDRESS ||
-			(env->commands[k].kind == CA_ADMIN_SET_NODE &&
-			    !env->commands[k].u.set_node.removed)))
+			ca_admitted_by(&env->commands[k]) != NULL))
 			(void)json_array_append(rows, row);
 	}
 	return rows;
@@ -241,6 +242,10 @@ bool review_print_effect(FILE *f, struct session *s, struct request *r)
 			      k.commands[0].kind == CA_ADMIN_SET_POLICY;
 		if (only_policy)
 			(void)fputs("Nothing else changes.\n", f);
+		for (size_t i = 0; i < env->commands_n; i++)
+			if (env->commands[i].kind == CA_ADMIN_RESTORE)
+				restoring_tell_effect(
+				    f, r->v, &env->commands[i].u.restore);
 		cutoff_tell(f, s, env->commands, env->commands_n);
 		suspension_tell(f, s, env->commands);
 		revoke_answer_tell_unblocked(f, env->commands, env->commands_n);

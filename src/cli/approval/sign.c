@@ -12,6 +12,7 @@
 #include "cli/approval/review.h"
 #include "cli/certs/revoke_idle.h"
 #include "cli/change/order_optional.h"
+#include "cli/change/restoring.h"
 #include "cli/session/servers_expected.h"
 #include "cli/change/signers.h"
 #include "cli/term/output.h"
@@ -81,7 +82,7 @@ static enum code check_still_optional(
 }
 
 static enum code sign_part(const struct request *r, struct order_part *p,
-    const struct session *s, const char *path, struct err *e)
+    struct session *s, const char *path, struct err *e)
 {
 	struct buf spki = {0}, msg = {0};
 	enum code rc = pki_key_spki(&spki, s->key, e);
@@ -103,6 +104,9 @@ static enum code sign_part(const struct request *r, struct order_part *p,
 			       "%s "
 			       "must sign it",
 			       path, signers_role(&p->env));
+	if (rc == E_OK)
+		rc = restoring_note_signature(s, p->env.commands,
+		    p->env.commands_n, p->env.expires_ms, e);
 	if (rc == E_OK)
 		rc = pki_envelope_add(&msg, s->key, &p->env, e);
 	if (rc == E_OK)

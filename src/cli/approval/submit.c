@@ -5,11 +5,13 @@
 
 #include "ca/apply/address.h"
 #include "ca/apply/rebase.h"
+#include "ca/apply/restore.h"
 #include "cli/approval/request.h"
 #include "cli/certs/cutoff.h"
 #include "cli/change/change.h"
 #include "cli/approval/afterwards.h"
 #include "cli/approval/asked.h"
+#include "cli/change/restoring.h"
 #include "cli/term/terminal.h"
 #include "cli/certs/enforcement.h"
 #include "cli/certs/lift.h"
@@ -55,6 +57,9 @@ static enum code send_part(struct afterwards *w, const struct order_part *p,
 	w->again = logged;
 	if (logged)
 		return find_envelope(s, &p->env, &w->index, e);
+	if (ca_restore_in(&p->env) != NULL)
+		return restoring_send(
+		    s, &p->env, buf_span(&p->msg), &w->index, e);
 	/* A repeated delivery succeeds, but does not count the certificates. */
 	if (w->strict && s->change->reach.delivery != NULL && s->local == NULL)
 		w->again = find_envelope(s, &p->env, &w->index, NULL) == E_OK;

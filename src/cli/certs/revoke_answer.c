@@ -8,6 +8,7 @@
 #include "ca/model/names.h"
 #include "ca/model/scopes.h"
 #include "ca/model/words.h"
+#include "cli/certs/enforcement.h"
 #include "cli/change/change.h"
 #include "cli/certs/certs.h"
 #include "cli/certs/cutoff.h"
@@ -19,6 +20,7 @@
 #include "cli/term/shell_word.h"
 #include "json/deny_policy.h"
 #include "json/json.h"
+#include "json/suspension.h"
 
 /* For so long, the removal of a released rule is awaited. */
 #define REMOVAL_MS 3000
@@ -68,6 +70,11 @@ static void print_nobody(
     FILE *f, struct session *s, const struct revoke_answer *r)
 {
 	target_tell_unknown(f, s, &r->commands[0].u.revoke);
+	if (r->index != 0 && enforcement_is_partial(s))
+		(void)fputs(
+		    "A node may have certified it offline, which the log "
+		    "does not show: see quorate status.\n",
+		    f);
 	if (block_of(r) == NULL)
 		return;
 	target_print(f, block_of(r));
@@ -261,11 +268,30 @@ static bool can_suspend(const struct session *s)
 	       v->level >= CA_LEVEL_1_3;
 }
 
-static void print_next(
-    FILE *f, const struct session *s, const struct revoke_answer *r)
+/* The first node that was not reached, and that should come back. */
+static const json_t *first_absent(struct session *s)
 {
-	const json_t *absent =
-	    output_find(s->change->reach.delivery, "outcome", "unreachable");
+	const json_t *row;
+	json_t *status = NULL;
+	size_t i;
+
+	json_array_foreach(s->change->reach.delivery, i, row)
+	{
+		if (strcmp(output_string(row, "outcome"), "unreachable") != 0)
+			continue;
+		if (status == NULL && can_suspend(s))
+			(void)!session_get(s, "/v1/status", &status, NULL);
+		if (json_suspension_of_node(status, output_number(row, "id")) ==
+		    NULL)
+			return row;
+	}
+	return NULL;
+}
+
+static void print_next(
+    FILE *f, struct session *s, const struct revoke_answer *r)
+{
+	const json_t *absent = revoke_answer_is_bad(s) ? first_absent(s) : NULL;
 
 	if (lacks_rule(s) != NULL && block_of(r) != NULL) {
 		(void)fputs("Next: If cluster ", f);
@@ -282,7 +308,7 @@ static void print_next(
 				(void)fputs(" --block-only", f);
 		}
 		(void)fputs(" --kube-context CONTEXT\n", f);
-	} else if (absent != NULL && revoke_answer_is_bad(s)) {
+	} else if (absent != NULL) {
 		(void)fprintf(f, "Next: Start node %llu (",
 		    (unsigned long long)output_number(absent, "id"));
 		output_text(f, output_string(absent, "cluster"));

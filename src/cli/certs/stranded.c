@@ -15,7 +15,8 @@ struct reading {
 	 * oldest certificate and of its newest good one, and the row of its
 	 * newest bad one. */
 	json_t *workloads;
-	bool partial; /* some certificates were not read */
+	bool partial;    /* some certificates were not read */
+	bool of_removed; /* it looks for those of removed nodes instead */
 };
 
 static bool is_before(const char *a, const char *b)
@@ -101,8 +102,24 @@ static bool is_of_removed_cluster(const struct reading *q, const json_t *cert)
 	return strcmp(output_string(row, "refused"), "removed") == 0;
 }
 
+static bool is_bad_issuer(const struct reading *q, const json_t *crl)
+{
+	bool refused =
+	    is_revoked(crl) || json_suspension_of_issuer(q->status,
+				   output_string(crl, "key_id")) != NULL;
+
+	return q->of_removed
+		   ? !refused &&
+			 json_is_true(json_object_get(crl, "node_removed"))
+		   : refused;
+}
+
 static bool is_bad(const struct reading *q, const json_t *cert)
 {
+	if (q->of_removed)
+		return is_bad_issuer(
+		    q, output_find(json_object_get(q->status, "crls"), "key_id",
+			   output_string(cert, "issuer")));
 	return stranded_is_untrusted(q->status, cert) ||
 	       is_suspended(q, cert) ||
 	       is_older(cert, q->status, "lacks_root_before");
@@ -111,8 +128,9 @@ static bool is_bad(const struct reading *q, const json_t *cert)
 /* Then a certificate of any issuer can be bad. */
 static bool was_forced(const struct reading *q)
 {
-	return output_string(q->status, "untrusted_before")[0] != '\0' ||
-	       output_string(q->status, "lacks_root_before")[0] != '\0';
+	return !q->of_removed &&
+	       (output_string(q->status, "untrusted_before")[0] != '\0' ||
+		   output_string(q->status, "lacks_root_before")[0] != '\0');
 }
 
 /* The member of o with that name, which is an object; NULL: out of memory. */
@@ -191,10 +209,7 @@ static enum code read_log(struct reading *q, struct session *s, struct err *e)
 	{
 		struct ca_select of = {.issuers_n = 1};
 
-		if (rc == E_OK &&
-		    (is_revoked(crl) ||
-			json_suspension_of_issuer(
-			    q->status, output_string(crl, "key_id")) != NULL) &&
+		if (rc == E_OK && is_bad_issuer(q, crl) &&
 		    hex_decode(of.issuers[0], CA_KEY_ID_LEN,
 			output_string(crl, "key_id"), NULL) == E_OK)
 			rc = cutoff_each(s, &of, note_page, q, &partial, e);
@@ -263,10 +278,9 @@ static bool any_runs(const json_t *pods)
 	return false;
 }
 
-enum code stranded_find(
-    struct session *s, const json_t *status, json_t **out, struct err *e)
+static enum code find(
+    struct session *s, struct reading q, json_t **out, struct err *e)
 {
-	struct reading q = {status, json_object(), false};
 	enum code rc = session_keep(s, *out = json_array(), e);
 	const char *key;
 	json_t *pods;
@@ -284,6 +298,46 @@ enum code stranded_find(
 		    "only the newest %d certificates were read",
 		    CUTOFF_READ_MAX);
 	return rc;
+}
+
+enum code stranded_find(
+    struct session *s, const json_t *status, json_t **out, struct err *e)
+{
+	return find(s,
+	    (struct reading){.status = status, .workloads = json_object()}, out,
+	    e);
+}
+
+json_t *stranded_unrevocable(struct session *s, const json_t *status)
+{
+	json_t *pods = json_array(), *all = NULL, *row;
+	bool any = false;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "members"), i, row)
+	{
+		any |= output_string(row, "last_expiry")[0] != '\0';
+	}
+	if (any && find(s,
+		       (struct reading){.status = status,
+			   .workloads = json_object(),
+			   .of_removed = true},
+		       &all, &(struct err){0}) != E_OK) {
+		json_decref(pods);
+		return json_null();
+	}
+	json_array_foreach(all, i, row)
+	{
+		if (json_is_false(json_object_get(row, "replaced")))
+			(void)json_array_append_new(pods,
+			    json_pack("{s:O, s:O, s:O, s:O, s:O}", "cluster",
+				json_object_get(row, "cluster"), "workload",
+				json_object_get(row, "workload"), "pod",
+				json_object_get(row, "pod"), "until",
+				json_object_get(row, "until"), "ztunnel",
+				json_object_get(row, "ztunnel")));
+	}
+	return pods;
 }
 
 /* ---- As a table ---- */

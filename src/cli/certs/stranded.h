@@ -15,6 +15,11 @@
 enum code stranded_find(struct session *s, const json_t *status, json_t **out,
     struct err *e) MUST_CHECK;
 
+/* [{cluster, workload, pod, until, ztunnel}...] of the pods that probably run
+ * with a certificate of a removed node, which works but which no CRL can list.
+ * The caller's; JSON null if the log cannot be read. */
+json_t *stranded_unrevocable(struct session *s, const json_t *status);
+
 void stranded_print(FILE *f, const json_t *rows);
 
 /* Is that certificate's issuer revoked, or its root dropped? */

@@ -82,6 +82,32 @@ static enum code check_silent(
 	return E_OK;
 }
 
+/* Only the void CRL has refused what was revoked while its node was away. */
+static enum code check_listed(
+    const json_t *status, const struct ca_admin *c, struct err *e)
+{
+	const json_t *crl;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "crls"), i, crl)
+	{
+		const json_t *row = json_suspension_of_issuer(
+		    status, output_string(crl, "key_id"));
+
+		if (row != NULL && json_is_true(json_object_get(crl, "due")) &&
+		    output_number(crl, "number") != 0 &&
+		    suspension_names(c, output_number(row, "node")))
+			return err_set(e, E_CONFLICT,
+			    "the CRL of node %llu (%.63s) lacks revoked "
+			    "certificates, which proxies would accept again: "
+			    "let that node run and sign it first, or add "
+			    "--force",
+			    (unsigned long long)output_number(row, "node"),
+			    output_string(row, "cluster"));
+	}
+	return E_OK;
+}
+
 enum code suspension_check(
     struct session *s, const struct ca_admin *c, struct err *e)
 {
@@ -89,11 +115,13 @@ enum code suspension_check(
 	json_t *status;
 	enum code rc;
 
-	if (c->kind != CA_ADMIN_SUSPEND)
+	if (!suspension_is(c))
 		return E_OK;
 	if ((rc = session_get(s, "/v1/status", &status, e)) != E_OK ||
 	    (rc = ca_replay_view(s->trust, &v, e)) != E_OK)
 		return rc;
+	if (c->kind == CA_ADMIN_LIFT_SUSPENSION)
+		return c->force ? E_OK : check_listed(status, c, e);
 	if (!leaves_issuer(v, status, c))
 		return err_set(e, E_CONFLICT,
 		    "no other node would be left to issue certificates and to "
@@ -132,8 +160,7 @@ enum code suspension_pods(
 		return rc;
 	for (size_t i = json_array_size(*out); i-- > 0;) {
 		row = json_array_get(*out, i);
-		if (!json_is_true(json_object_get(row, "suspended")) ||
-		    json_is_true(json_object_get(row, "replaced")))
+		if (!json_is_true(json_object_get(row, "suspended")))
 			(void)json_array_remove(*out, i);
 	}
 	return E_OK;

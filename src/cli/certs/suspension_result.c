@@ -241,7 +241,14 @@ static void print_next(FILE *f, const struct round *r)
 			    "quorate submit FILE where that node answers.\n",
 		    f);
 	else if (!is_everywhere(r))
-		(void)fputs("Next: quorate status says why.\n", f);
+		(void)fputs(
+		    is_lift(r) && count_at_least(r, UNPUBLISHED) <
+				      json_array_size(r->members)
+			? "Next: Reconnect that node. If it has journaled a "
+			  "suspension, that then holds everywhere again, "
+			  "and this lift must be repeated.\n"
+			: "Next: quorate status says why.\n",
+		    f);
 	else if (!is_lift(r))
 		print_block_advice(f, r);
 }

@@ -13,6 +13,7 @@
 #include "cli/keys/pkcs11.h"
 #include "cli/kube/kube_node.h"
 #include "cli/policy/issuer_options.h"
+#include "cli/policy/key_copies.h"
 #include "cli/policy/recovery_cluster.h"
 #include "cli/roots/init_root.h"
 #include "cli/roots/new_root.h"
@@ -216,6 +217,10 @@ static enum code take_recovery(
 {
 	enum code rc = recovery_cluster_take(a, &p->recovery_cluster, e);
 
+	if (rc == E_OK)
+		rc = key_copies_take(a, &p->key_copies, e);
+	if (rc == E_OK && p->level != 0 && p->key_copies)
+		rc = ca_level_check(p->level, CA_LEVEL_1_3, KEY_COPIES, e);
 	if (rc != E_OK || p->level == 0 || p->recovery_cluster.len == 0)
 		return rc;
 	return ca_level_check(p->level, CA_LEVEL_1_2, RECOVERY_CLUSTER, e);
@@ -564,7 +569,7 @@ const struct cli_command cli_init[] = {
 		"default: "
 		"the chart's offlineWindow, or 0)",
 		CLI_PLAIN},
-	    RECOVERY_CLUSTER_OPTION,
+	    KEY_COPIES_OPTION, RECOVERY_CLUSTER_OPTION,
 	    {"--level", "N",
 		"initial feature level (default: the newest); nodes that "
 		"run 1.0 need 6, and 1.1 at most 7",

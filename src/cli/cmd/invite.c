@@ -98,7 +98,7 @@ static enum code through_nodes(
 }
 
 /* The Secret's request has not passed the nodes' checks. */
-static enum code check_request(struct session *s, const char *cluster,
+enum code invite_check_request(struct session *s, const char *cluster,
     const struct join_request *r, struct err *e)
 {
 	const struct ca_view *v;
@@ -196,7 +196,7 @@ static enum code through_secret(
 	if (rc == E_OK)
 		rc = kube_node_request(&i->k, &i->token.t, r, e);
 	if (rc == E_OK)
-		rc = check_request(i->s, i->token.cluster, r, e);
+		rc = invite_check_request(i->s, i->token.cluster, r, e);
 	return rc == E_OK ? note_node(i, r, e) : rc;
 }
 
@@ -242,7 +242,7 @@ enum code invite_node(const struct cli_args *a, struct session *s,
 
 /* ---- A node on this machine ---- */
 
-static enum code read_here(
+enum code invite_read_here(
     const char *dir, struct join_request *r, struct err *e)
 {
 	struct buf text = {0}, body = {0};
@@ -301,9 +301,9 @@ enum code invite_here(struct session *s, const char *dir, const char *like,
 			.config = &old.config},
 		    e);
 	if (rc == E_OK)
-		rc = read_here(dir, r, e);
+		rc = invite_read_here(dir, r, e);
 	if (rc == E_OK)
-		rc = check_request(s, n.cluster, r, e);
+		rc = invite_check_request(s, n.cluster, r, e);
 	join_token_free(&n.t);
 	datadir_close(&old);
 	return rc;

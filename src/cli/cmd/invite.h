@@ -21,4 +21,11 @@ enum code invite_node(const struct cli_args *a, struct session *s,
 enum code invite_here(struct session *s, const char *dir, const char *like,
     uint64_t former, struct join_request *r, struct err *e) MUST_CHECK;
 
+/* The request of the node that waits in dir. */
+enum code invite_read_here(
+    const char *dir, struct join_request *r, struct err *e) MUST_CHECK;
+/* The checks that the nodes make of a request which is sent to them. */
+enum code invite_check_request(struct session *s, const char *cluster,
+    const struct join_request *r, struct err *e) MUST_CHECK;
+
 #endif

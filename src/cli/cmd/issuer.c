@@ -280,7 +280,7 @@ const struct cli_command cli_issuer[] = {
 	     "suspend them (default: say which certificates and pods that "
 	     "would cut off)",
 	     CLI_PLAIN},
-	    {"--force", NULL, "proceed although the node is running",
+	    {"--force", NULL, "proceed although the node is running or, with --lift, although its CRL lacks revocations",
 		CLI_PLAIN},
 	    {"--lift", NULL,
 		"end the suspension, which needs administrators and a quorum",

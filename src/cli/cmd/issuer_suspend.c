@@ -79,7 +79,16 @@ static enum code find_nodes(const struct order *o, struct err *e)
 			 v->level, CA_LEVEL_1_3, "quorate issuer suspend", e);
 }
 
-/* The lift names only what is suspended, and as it is now. */
+static bool was_removed(const struct order *o, uint64_t node)
+{
+	const struct ca_view *v;
+
+	return session_seen(o->s, &v, NULL) == E_OK &&
+	       ca_view_node(v, node)->removed;
+}
+
+/* The lift names only what is suspended, and as it is now.  A node that was
+ * removed since is probably the stolen one, so it takes --node. */
 static enum code keep_suspended(const struct order *o, struct err *e)
 {
 	struct ca_suspend *c = &o->command->u.suspend;
@@ -92,7 +101,8 @@ static enum code keep_suspended(const struct order *o, struct err *e)
 		const json_t *row =
 		    json_suspension_of_node(status, c->nodes[i]);
 
-		if (row == NULL)
+		if (row == NULL ||
+		    (o->node == 0 && was_removed(o, c->nodes[i])))
 			continue;
 		if (output_number(row, "index") == 0)
 			return err_set(e, E_UNAVAILABLE,
@@ -104,8 +114,13 @@ static enum code keep_suspended(const struct order *o, struct err *e)
 	c->n = kept;
 	if (rc != E_OK || kept > 0)
 		return rc;
-	return err_set(e, E_NOTFOUND, "no %snode of cluster %.63s is suspended",
-	    o->node != 0 ? "such " : "", o->cluster);
+	return err_set(e, E_NOTFOUND,
+	    "no %snode of cluster %.63s is suspended%s",
+	    o->node != 0 ? "such " : "", o->cluster,
+	    o->node == 0 &&
+		    json_array_size(json_object_get(status, "suspended")) > 0
+		? "; for one that was removed, add --node ID"
+		: "");
 }
 
 /* ---- A dry run ---- */
@@ -200,8 +215,6 @@ enum code issuer_suspend_run(struct cli_args *a, struct err *e)
 	bool lifts = cli_flag(a, "--lift");
 	enum code rc = issuer_take_node(a, &o.node, e);
 
-	if (rc == E_OK && lifts && cli_flag(a, "--force"))
-		return cli_usage(e, "--force does not apply to --lift");
 	if (rc == E_OK && !lifts && cli_flag(a, "--out") &&
 	    !cli_flag(a, "--yes"))
 		return cli_usage(e, "--out needs --yes");

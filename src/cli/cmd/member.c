@@ -7,6 +7,7 @@
 #include "cli/change/change.h"
 #include "cli/cmd/member_address.h"
 #include "cli/cmd/member_removed.h"
+#include "cli/cmd/member_restore.h"
 #include "cli/kube/kube_node.h"
 #include "cli/change/left.h"
 #include "cli/term/output.h"
@@ -198,6 +199,31 @@ const struct cli_command cli_member[] = {
 	.page = "docs/how-to/replace-node.md",
 	.examples = {{"Remove node 3, by the ID that quorate member list shows",
 	    "3"}}},
+    {"member", "restore", "NODE", 1, 1,
+	"bring back a node whose volume is lost, with its issuers; it needs the "
+	"node's seal key, but no root key or quorum",
+	member_restore,
+	{CLI_GROUP("With the Helm chart"), KUBE_NODE_OPTIONS,
+	    CLI_GROUP("On a machine"),
+	    {"--data", "DIR", "the node's new data directory", CLI_PLAIN},
+	    {"--seal-key", "FILE", "the lost node's seal key", CLI_PLAIN},
+	    {"--listen", "IP",
+		"address on which all ports listen (default: the lost node's)",
+		CLI_PLAIN},
+	    {"--set", "KEY=VALUE", "set a key in node.yaml; may be repeated",
+		CLI_LIST},
+	    CLI_GROUP("Preview"),
+	    {"--dry-run", NULL,
+		"only check that the node could be restored, and that the seal "
+		"key opens the copy of its keys",
+		CLI_PLAIN},
+	    {0}},
+	.names = "nodes", .page = "docs/runbooks/lost-volume.md",
+	.examples =
+	    {{"Restore the node whose pod waits on an empty volume",
+		 "remote --kube-context remote"},
+		{"Check beforehand that a restore would work",
+		    "remote --kube-context remote --dry-run"}}},
     {"member", "set-address", "[NODE [ADDRESS]]", 0, 2,
 	"change a node's addresses, with or without a quorum; ADDRESS replaces "
 	"its first API address, also in its peer address",

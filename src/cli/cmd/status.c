@@ -87,6 +87,7 @@ static enum code judge(struct session *s, json_t *o, struct err *e)
 		    o, "pods hold certificates that proxies refuse", &why);
 		json_set(o, "cut_off", json_null());
 	}
+	json_set(o, "unrevocable", stranded_unrevocable(s, o));
 	if (unrenewed_add(s, o, &why) != E_OK)
 		add_unknown(o, "workloads can no longer renew", &why);
 	s->local = NULL;
@@ -98,7 +99,7 @@ static enum code judge(struct session *s, json_t *o, struct err *e)
 static enum code print_json(
     struct cli_args *a, json_t *o, const json_t *judged, struct err *e)
 {
-	static const char *const taken[] = {"health", "cut_off", "unrenewed"};
+	static const char *const taken[] = {"health", "cut_off", "unrenewed", "unrevocable"};
 
 	for (size_t i = 0; i < sizeof(taken) / sizeof(*taken); i++)
 		(void)json_object_set(

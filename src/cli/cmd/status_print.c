@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "cli/certs/stranded.h"
+#include "cli/cmd/status_restore.h"
 #include "cli/session/others.h"
 #include "cli/term/look.h"
 #include "cli/term/output.h"
@@ -385,6 +386,7 @@ void status_print(FILE *f, json_t *o, bool all)
 	print_alarms(f, o, all);
 	print_held(f, o);
 	(all ? print_all : print_brief)(f, o);
+	status_restore_print(f, o, all);
 	print_warnings(f, json_object_get(o, "warnings"));
 	advise_two_voters(f, o);
 }

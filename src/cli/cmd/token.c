@@ -60,7 +60,7 @@ static enum code token_servers(
 	return rc;
 }
 
-static enum code token_fill(struct join_token *t, const struct session *s,
+enum code token_fill(struct join_token *t, const struct session *s,
     json_t *view, const char *cluster, struct err *e)
 {
 	struct buf der;
@@ -238,7 +238,7 @@ static enum code draw(
 
 static bool take_had(struct new_token *n)
 {
-	if (n->had.servers_n == 0 ||
+	if (n->had.servers_n == 0 || n->had.restores ||
 	    strcmp(n->had.cluster, n->t.cluster) != 0 ||
 	    memcmp(n->had.root, n->t.root, sizeof(n->t.root)) != 0)
 		return false;

@@ -9,6 +9,7 @@
 
 #include "base/list.h"
 #include "ca/apply/offline.h"
+#include "ca/model/heirs.h"
 #include "cli/term/output.h"
 #include "json/json.h"
 #include "wire/wire.h"
@@ -224,8 +225,10 @@ static enum code take_removals(struct coverage *c, const struct ca_view *trust,
 		if (all == NULL)
 			return err_nomem(e);
 		c->removals = all;
-		all[c->removals_n++] =
-		    interval(c, trust, n->id, record->time_ms);
+		/* An heir has just taken over its issuers' CRLs. */
+		all[c->removals_n] = interval(
+		    c, trust, ca_last_heir(trust, n->id), record->time_ms);
+		all[c->removals_n++].node = n->id;
 	}
 	return E_OK;
 }
@@ -248,11 +251,27 @@ static json_t *time_or_null(uint64_t ms)
 	return ms == 0 ? json_null() : json_time_ms(ms);
 }
 
+/* The journal of an old volume may be submitted after the restore. */
+static struct removal interval_of(const struct coverage *c,
+    const struct ca_view *trust, const struct ca_record *record, uint64_t node)
+{
+	struct removal open = interval(c, trust, node, record->time_ms);
+	const struct ca_node *n = ca_view_node(trust, node);
+
+	while (c->entry.kind == CA_ISSUE && n != NULL &&
+	       find_removal(c, n->heir_of) != NULL &&
+	       c->entry.u.issue.offline_ms < open.from_ms) {
+		open = *find_removal(c, n->heir_of);
+		n = ca_view_node(trust, n->heir_of);
+	}
+	return open;
+}
+
 static enum code take_late(struct coverage *c, const struct ca_view *trust,
     const struct ca_record *record, uint64_t node, struct err *e)
 {
 	bool is_issue = c->entry.kind == CA_ISSUE;
-	struct removal open = interval(c, trust, node, record->time_ms);
+	struct removal open = interval_of(c, trust, record, node);
 	/* A node accepts revocations after its window has closed, too. */
 	const struct late_times t = {
 	    .claimed_ms =
@@ -320,7 +339,8 @@ static bool issuers_revoked(const struct ca_view *v, const struct removal *gap)
 	for (size_t i = 0; i < v->issuers_n; i++) {
 		const struct ca_issuer *is = &v->issuers[i];
 
-		if (is->node == gap->node && is->state != CA_ISSUER_REVOKED &&
+		if (is->node == ca_last_heir(v, gap->node) &&
+		    is->state != CA_ISSUER_REVOKED &&
 		    is->not_before_s * 1000 <= gap->until_ms &&
 		    is->not_after_s * 1000 >= gap->from_ms)
 			return false;
@@ -366,7 +386,7 @@ json_t *coverage_json(
 		const struct removal *gap = find_removal(c, n->id);
 		struct removal open = interval(c, trust, n->id, end_ms);
 
-		if (!had_issuer(trust, n->id))
+		if (!had_issuer(trust, ca_last_heir(trust, n->id)))
 			continue;
 		if (gap == NULL)
 			failed |= json_array_append_new(

@@ -4,6 +4,7 @@
 #include "cli/change/change.h"
 #include "cli/policy/dry_run.h"
 #include "cli/policy/issuer_options.h"
+#include "cli/policy/key_copies.h"
 #include "cli/policy/recovery_cluster.h"
 #include "cli/term/output.h"
 #include "cli/session/session.h"
@@ -37,6 +38,7 @@ static const struct column fields[] = {
     {"issuer CRL URL", "issuer_crl_url", AS_IS},
     {"issuer AIA URL", "issuer_aia_url", AS_IS},
     {"issuer policies", "issuer_policies", AS_IS},
+    {"key copies", "key_copies", AS_IS},
     {NULL, NULL, 0},
 };
 
@@ -51,6 +53,7 @@ static void policy_from(struct ca_policy *p, const json_t *o)
 	    .istiod_ttl_s = output_number(o, "istiod_ttl_s"),
 	    .offline_window_s = output_number(o, "offline_window_s"),
 	    .recovery_cluster = span_str(output_string(o, "recovery_cluster")),
+	    .key_copies = json_is_true(json_object_get(o, "key_copies")),
 	    .issuer_settle_ms = output_number(o, "issuer_settle_ms"),
 	    .quota_identity_per_h = output_number(o, "quota_identity_per_h"),
 	    .quota_cluster_per_h = output_number(o, "quota_cluster_per_h"),
@@ -199,9 +202,10 @@ static int take_options(
 			*rows[i].field *= rows[i].unit;
 	}
 	if (given < 0 || issuer_options_take(a, &p->issuer_exts, e) != E_OK ||
+	    key_copies_take(a, &p->key_copies, e) != E_OK ||
 	    recovery_cluster_take(a, &p->recovery_cluster, e) != E_OK)
 		return -1;
-	return given + witnesses + issuer_options_given(a) +
+	return given + witnesses + (cli_value(a, KEY_COPIES) != NULL) + issuer_options_given(a) +
 	       (cli_value(a, RECOVERY_CLUSTER) != NULL);
 }
 
@@ -306,7 +310,8 @@ const struct cli_command cli_policy[] = {
 	    {"--revoke-signatures", "N",
 		"signatures for revocations and member isolate; 0: inherit",
 		CLI_PLAIN},
-	    CLI_GROUP("Recovery"), RECOVERY_CLUSTER_OPTION,
+	    CLI_GROUP("Recovery"), 
+	    KEY_COPIES_OPTION, RECOVERY_CLUSTER_OPTION,
 	    CLI_GROUP("Delegation"),
 	    {"--delegated-ttl", "DURATION",
 		"maximum lifetime of a CA delegated to istiod (<= 365d); 0: no "

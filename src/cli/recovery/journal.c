@@ -30,7 +30,8 @@ static json_t *commands_of(const struct ca_envelope *env)
 		for (size_t k = 0;
 		     c->kind == CA_ADMIN_SUSPEND && k < c->u.suspend.n; k++)
 			buf_printf(&text,
-			    "%squorate issuer suspend CLUSTER --node %llu",
+			    "%squorate issuer suspend CLUSTER --node %llu "
+			    "--yes",
 			    text.len > 0 ? "; " : "",
 			    (unsigned long long)c->u.suspend.nodes[k]);
 		if (c->kind != CA_ADMIN_REVOKE &&

@@ -7,6 +7,7 @@
 #include "cli/session/survey.h"
 #include "cli/term/look.h"
 #include "cli/term/output.h"
+#include "json/suspension.h"
 
 #define CURRENT_MS 1000
 
@@ -35,6 +36,27 @@ static size_t asked_first(const struct client *c)
 	return i;
 }
 
+static bool suspends(const json_t *status, const json_t *of)
+{
+	return json_suspension_of_node(status, output_number(of, "id")) != NULL;
+}
+
+/* A stolen node does not know that it is suspended, and its status would advise
+ * reconnecting it. */
+static bool outranks(
+    const struct client_answer *other, const struct client_answer *first)
+{
+	json_t *a = NULL, *b = NULL;
+	bool does = other->body.len > 0 &&
+		    client_answer_json(other, &a, NULL) == E_OK &&
+		    client_answer_json(first, &b, NULL) == E_OK &&
+		    suspends(a, b) && !suspends(b, a);
+
+	json_decref(a);
+	json_decref(b);
+	return does;
+}
+
 /* The servers from `began` up to the one that gave *out have been asked. */
 static enum code ask_rest(struct session *s, size_t began,
     const struct client_request *r, struct client_answer *out, struct err *e)
@@ -52,7 +74,8 @@ static enum code ask_rest(struct session *s, size_t began,
 		ring[i] = client_server_name(s->client, (next + i) % n);
 	rc = survey_run(s, &rest, e);
 	for (size_t i = 0; i < rest.servers_n; i++) {
-		if (rc == E_OK && q.current[i] && out->age_ms >= CURRENT_MS) {
+		if (rc == E_OK && out->age_ms >= CURRENT_MS &&
+		    (q.current[i] || outranks(&q.answers[i], out))) {
 			client_answer_free(out);
 			*out = q.answers[i];
 			rc = session_use(s, ring + i, n, e);

@@ -153,6 +153,31 @@ static void add_held(json_t *status, json_t *other)
 	}
 }
 
+/* It holds for the trust domain only if every node that publishes says so. */
+static void add_suspension(json_t *status, const json_t *other)
+{
+	const json_t *all = json_object_get(status, "suspended"), *row;
+	bool published = true;
+	size_t i;
+
+	json_array_foreach(json_object_get(status, "members"), i, row)
+	{
+		if (json_is_true(json_object_get(row, "suspended")) ||
+		    json_is_true(json_object_get(row, "witness")) ||
+		    strcmp(output_string(row, "state"), "removed") == 0)
+			continue;
+		published &= json_is_true(json_object_get(row, "reachable"));
+		if (other != NULL &&
+		    output_number(row, "id") == output_number(other, "id"))
+			published &= json_is_true(json_object_get(
+					 other, "suspended_published")) &&
+				     json_array_size(json_object_get(other,
+					 "suspended")) >= json_array_size(all);
+	}
+	if (json_array_size(all) > 0 && !published)
+		json_set(status, "suspended_published", json_false());
+}
+
 static json_t *silent_members(const json_t *status, const struct round *r)
 {
 	json_t *list = json_array(), *m;
@@ -210,10 +235,12 @@ enum code others_add(
 	if (r.wanted_n > 0)
 		rc = survey_run(s, &all, e);
 	gather_held(status);
+	add_suspension(status, NULL);
 	for (i = 0; i < all.servers_n; i++) {
 		add_alarms(status, r.answers[i]);
 		add_reason(status, r.answers[i]);
 		add_held(status, r.answers[i]);
+		add_suspension(status, r.answers[i]);
 		json_decref(r.answers[i]);
 	}
 	json_set(status, "not_asked", silent_members(status, &r));

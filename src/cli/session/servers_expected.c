@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "base/fs.h"
+#include "ca/model/heirs.h"
 #include "cli/session/servers_file.h"
 #include "cli/session/survey.h"
 #include "cli/session/view.h"
@@ -25,13 +26,12 @@ void servers_expected_add(
     const struct session *s, const struct ca_admin *commands, size_t n)
 {
 	for (size_t i = 0; i < n && !s->unkept; i++) {
-		const struct ca_node *node = &commands[i].u.set_node;
+		const struct ca_node *node = ca_admitted_by(&commands[i]);
 		struct buf text = {0};
 		char name[300];
 		enum code rc;
 
-		if (commands[i].kind != CA_ADMIN_SET_NODE || node->removed ||
-		    node->api_addresses_n == 0 ||
+		if (node == NULL || node->api_addresses_n == 0 ||
 		    !server_name(node->api_addresses[0], node->api_port, name,
 			sizeof(name)))
 			continue;

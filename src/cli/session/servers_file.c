@@ -196,6 +196,9 @@ static void note_entry(struct lines *l, const struct ca_entry *en)
 		} else if (c->kind == CA_ADMIN_SET_NODE) {
 			ca_address_of(&had, &c->u.set_node);
 			note_left(l, &had);
+		} else if (c->kind == CA_ADMIN_RESTORE) {
+			ca_address_of(&had, &c->u.restore.heir);
+			note_left(l, &had);
 		}
 	}
 }

@@ -77,7 +77,7 @@ static enum code apply_change(
 
 	l->entry = (struct ca_entry){
 	    .format = CA_FORMAT_VERSION, .kind = CA_SET_MEMBER};
-	rc = wire_member_change(data, &c, &l->entry.u.set_member, e);
+	rc = wire_member_change(data, ca_level(l->ca), &c, &l->entry.u.set_member, e);
 	if (rc == E_INVAL)
 		return E_OK;
 	if (rc == E_OK)

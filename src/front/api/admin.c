@@ -112,6 +112,15 @@ enum code admin_address(struct exchange *x, struct err *e)
 	return rc == E_OK ? json_finish(x, json_object(), e) : rc;
 }
 
+/* Beside the log, which has no quorum without the lost node. */
+enum code admin_restore(struct exchange *x, struct err *e)
+{
+	const struct front_ops *ops = &x->front->ops;
+	enum code rc = ops->restore(ops->ctx, buf_span(&x->http.body), e);
+
+	return rc == E_OK ? json_finish(x, json_object(), e) : rc;
+}
+
 enum code admin_revoke_offline(struct exchange *x, struct err *e)
 {
 	const struct front_ops *ops = &x->front->ops;

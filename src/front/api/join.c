@@ -263,6 +263,19 @@ static struct pending *keep(
 
 /* ---- The answer ---- */
 
+static void add_key_copy(json_t *o, struct exchange *x, const struct pending *p)
+{
+	const struct front_ops *ops = &x->front->ops;
+	const struct ca_node *n = find_node(x->view, p->mesh_key, false);
+	struct buf copy = {0};
+
+	if (n != NULL && ops->key_copy != NULL)
+		ops->key_copy(ops->ctx, x->view, n, &copy);
+	if (copy.len > 0)
+		json_set(o, "key_copy", json_base64(buf_span(&copy)));
+	buf_free(&copy);
+}
+
 /* The joiner replays for itself who its peers are, and who it is. */
 static enum code write_approval(
     struct exchange *x, const struct pending *p, struct err *e)
@@ -282,6 +295,7 @@ static enum code write_approval(
 	json_set(o, "trust", trust);
 	if (p->api_cert.len > 0)
 		json_set(o, "api_cert", json_span(buf_span(&p->api_cert)));
+	add_key_copy(o, x, p);
 	return json_finish(x, o, e);
 }
 

@@ -13,6 +13,7 @@
 #include "front/api/federation.h"
 #include "front/api/hierarchy.h"
 #include "front/core/service.h"
+#include "json/join_request.h"
 #include "json/health.h"
 #include "pki/crl_notice.h"
 #include "pki/far_key.h"
@@ -127,6 +128,15 @@ static json_t *member_json(const struct front_member *m, uint64_t uptime_s)
 	json_set(o, "links", links_json(m));
 	json_set(o, "complete_until", time_or_null(m->complete_ms));
 	json_set(o, "may_issue_until", time_or_null(m->may_issue_until_ms));
+	json_set(o, "last_expiry", time_or_null(m->last_expiry_ms));
+	json_set(o, "restored", json_boolean(m->restored));
+	json_set(o, "suspended", json_boolean(m->suspended));
+	json_set(o, "restorable",
+	    m->restorable == RESTORABLE_KINDS
+		? json_null()
+		: json_string(restorable_word(m->restorable)));
+	json_set(o, "key_copy",
+	    m->has_source ? json_key_source(&m->source) : json_null());
 	json_set(o, "version",
 	    m->level_max == 0 ? json_null() : json_span(span_str(m->version)));
 	json_set(o, "level_max",
@@ -153,6 +163,7 @@ static json_t *crl_json(const struct front_crl *c)
 	json_set(o, "entries", json_u64(c->entries));
 	json_set(o, "signed_index", json_u64(c->signed_index));
 	json_set(o, "due", json_boolean(c->due));
+	json_set(o, "node_removed", json_boolean(c->orphaned));
 	return o;
 }
 

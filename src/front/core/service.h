@@ -183,6 +183,7 @@ http_handler checkpoint_get, tile_serve, past_get;
 http_handler head_get, status_get, view_get, trust_get, acts_get, proof_get;
 http_handler certs_list, certs_show, certs_unmerged, revocations_unmerged;
 http_handler admin_post, admin_transfer, admin_shun, admin_mark, admin_address;
+http_handler admin_restore;
 http_handler admin_revoke_offline, certs_submit, crl_upload;
 http_handler imported_list, imported_show, imported_known, imported_post;
 http_handler join_post, join_list;

@@ -43,6 +43,7 @@
 #include "node/offline/offline.h"
 #include "node/raft/dead_leader.h"
 #include "node/raft/heads.h"
+#include "node/raft/key_copies.h"
 #include "node/raft/level.h"
 #include "node/raft/marks.h"
 #include "node/raft/proposals.h"
@@ -51,6 +52,7 @@
 #include "node/raft/shun.h"
 #include "node/raft/snapshot_in.h"
 #include "node/raft/stop.h"
+#include "node/raft/survivor.h"
 #include "node/recovery/backups.h"
 #include "node/recovery/old_copy.h"
 #include "node/recovery/repair.h"
@@ -125,6 +127,8 @@ struct node {
 	struct shun shun;
 	struct moves *moves; /* moves.c; NULL before talk_start */
 	struct removed removed;
+	struct survivor survivor;
+	struct key_copies key_copies;
 	struct windows windows;
 	struct repair repair;
 	struct old_copy old_copy;

@@ -213,3 +213,14 @@ uint64_t report_lag(const struct node *n)
 	median = applied[(k - 1) / 2];
 	return median > own ? median - own : 0;
 }
+
+/* The lag counts only once the leader's status has arrived. */
+bool peers_confirm_current(const struct node *n)
+{
+	bool heard = n->role == RAFT_LEADER;
+
+	for (size_t i = 0; i < n->peers_n; i++)
+		heard |=
+		    n->peers[i].id == n->leader && n->peers[i].status_ms != 0;
+	return n->view != NULL && heard && report_lag(n) == 0;
+}

@@ -3,6 +3,7 @@
 #define QUORATE_NODE_CORE_PEERS_H
 
 #include "mesh/mesh.h"
+#include "node/raft/key_copies.h"
 #include "node/core/pace.h"
 #include "node/raft/level.h"
 
@@ -23,6 +24,7 @@ struct peer {
 	bool without_istio;
 	bool hsm_failed, halted, clock_doubted, crls_lacking;
 	struct node_places places;
+	struct peer_copy copy;
 	uint8_t crl_notices[WIRE_NOTICES_MAX];
 	size_t crl_notices_len;
 	uint64_t issued, refused, published;
@@ -101,5 +103,7 @@ void peers_set_pace(struct node *n);
 /* How many entries others have applied and this node has not.  Of those heard
  * of lately the lower median counts: one of several may say anything. */
 uint64_t report_lag(const struct node *n);
+/* Has this node applied all that its leader has? */
+bool peers_confirm_current(const struct node *n);
 
 #endif

@@ -90,7 +90,7 @@ static enum code propose_freeze(struct node *n, const struct ca_issuer *is,
 	memcpy(f.issuer, is->key_id, CA_KEY_ID_LEN);
 	if (c != NULL) {
 		f.number = ca_crl_next_number(
-		    n->view, is, c->frozen_number, now_ms / 1000);
+		    n->view, is, ca_crl_last_number(c), now_ms / 1000);
 		if (f.this_s < c->frozen_this_s)
 			f.this_s = c->frozen_this_s;
 	}

@@ -407,6 +407,14 @@ bool publish_keeps(struct node *n)
 	return p != NULL && atomic_load(&p->keeps) && kube_is_up(n->kube);
 }
 
+/* A suspended node would keep its own issuers' real CRLs in the ConfigMaps. */
+static bool comes_before(const struct node *n, uint64_t id, uint64_t than)
+{
+	bool suspended = suspended_node(n, id);
+
+	return suspended == suspended_node(n, than) ? id < than : !suspended;
+}
+
 /* Of a cluster's nodes the first that is heard of writes and signs: all see the
  * same requests, and would write against each other. */
 static bool another_serves(const struct node *n, const struct ca_node *self)
@@ -417,7 +425,7 @@ static bool another_serves(const struct node *n, const struct ca_node *self)
 		const struct peer *p = &n->peers[i];
 		const struct ca_node *one = ca_view_node(n->view, p->id);
 
-		if (p->serves_cluster && p->id < self->id &&
+		if (p->serves_cluster && comes_before(n, p->id, self->id) &&
 		    now - p->status_ms < NODE_SILENT_MS && one != NULL &&
 		    !one->removed && span_eq(one->cluster, self->cluster))
 			return true;
@@ -425,6 +433,7 @@ static bool another_serves(const struct node *n, const struct ca_node *self)
 	return false;
 }
 
+/* A suspended node would get the pods' tokens, and give its real CRLs by SDS. */
 static void tell_others(const struct node *n, const struct ca_node *self)
 {
 	struct buf hosts = {0};
@@ -433,7 +442,7 @@ static void tell_others(const struct node *n, const struct ca_node *self)
 		const struct ca_node *one = &n->view->nodes[i];
 
 		if (!one->removed && one->has_issuer &&
-		    one->api_port == n->datadir.config.port_https &&
+		    !suspended_node(n, one->id) && one->api_port == n->datadir.config.port_https &&
 		    !span_eq(one->cluster, self->cluster))
 			buf_printf(&hosts, "%.*s\n",
 			    (int)one->api_addresses[0].len,

@@ -223,7 +223,7 @@ static enum code read_blocks(
 static bool is_final(struct node *n, const struct deny_crl *one)
 {
 	struct crl_rows rows = {0};
-	bool known = one->removed && one->complete_upto == UINT64_MAX &&
+	bool known = one->removed != 0 && one->complete_upto == UINT64_MAX &&
 		     one->crl->signed_index <= exposed_published(n) &&
 		     lacking_rows(n, one->crl, &rows, NULL) == E_OK;
 
@@ -231,25 +231,33 @@ static bool is_final(struct node *n, const struct deny_crl *one)
 	return known && rows.n == 0;
 }
 
-/* No certificate outlives its issuer's last CRL.  The caller frees out->v. */
+/* No certificate outlives its issuer's last CRL.  An heir's is listed once more
+ * while a lost journal may have valid certificates.  The caller frees out->v.
+ */
 static bool list_crls(struct node *n, struct deny_crls *out)
 {
 	const struct ca_view *v = n->view;
 	uint64_t now_s = ca_time_ms(n->ca) / 1000;
 
-	*out = (struct deny_crls){.v = calloc(v->crls_n + 1, sizeof(*out->v))};
+	*out =
+	    (struct deny_crls){.v = calloc(2 * v->crls_n + 1, sizeof(*out->v))};
 	for (size_t i = 0; out->v != NULL && i < v->crls_n; i++) {
 		const struct ca_crl *c = &v->crls[i];
 		const struct ca_issuer *is = ca_view_issuer(v, c->issuer);
 		const struct ca_node *owner =
 		    is == NULL ? NULL : ca_view_node(v, is->node);
+		struct lost_journal lost;
 
 		if (owner == NULL || c->next_s < now_s ||
 		    !ca_crl_goes_on(is, now_s))
 			continue;
-		out->v[out->n] = (struct deny_crl){
-		    is, c, windows_complete_upto(n, c), owner->removed};
+		out->v[out->n] =
+		    (struct deny_crl){is, c, windows_complete_upto(n, c),
+			owner->removed ? owner->id : 0};
 		out->n += !is_final(n, &out->v[out->n]);
+		if ((lost = windows_lost_journal(n, owner->id)).node != 0)
+			out->v[out->n++] = (struct deny_crl){
+			    is, c, lost.complete_upto, lost.node};
 	}
 	return out->v != NULL;
 }
@@ -262,28 +270,41 @@ struct verdicts {
 	json_t *logged, *released, *held, *after_lift;
 };
 
-static bool is_of_removed(const struct ca_view *v, const struct ca_issuer *is)
-{
-	const struct ca_node *owner = ca_view_node(v, is->node);
-
-	return owner != NULL && owner->removed;
-}
-
-/* For a rule that waits for a CRL of that issuer, as deny_lift_need() says. */
-static json_t *held_for(const struct ca_view *v, const struct ca_issuer *is,
+/* When the rule goes at the latest, if that CRL never changes. */
+static uint64_t held_until_s(const struct node *n, const struct deny_crl *one,
     const struct deny_history *h)
 {
-	const struct ca_node *owner = ca_view_node(v, is->node);
-	json_t *until = json_time_s(h->revoked_ms / 1000 + CA_CRL_LIFE_S);
+	uint64_t most_s = h->revoked_ms / 1000 + CA_CRL_LIFE_S;
+	uint64_t last_s = one->removed != 0
+			      ? windows_last_expiry_ms(n, one->removed) / 1000
+			      : 0;
 
-	if (!is_of_removed(v, is))
+	return last_s != 0 && last_s < most_s ? last_s : most_s;
+}
+
+/* For a rule that waits for that CRL, as deny_lift_need() says. */
+static json_t *held_for(const struct node *n, const struct deny_crl *one,
+    const struct deny_history *h)
+{
+	const struct ca_issuer *is = one->issuer;
+	const struct ca_node *gone = ca_view_node(n->view, one->removed);
+	json_t *until = json_time_s(held_until_s(n, one, h));
+
+	if (gone == NULL)
 		return json_pack("{s:o, s:o}", "until", until, "why",
 		    json_sprintf("not every node publishes a current CRL of "
 				 "issuer %.*s",
 			SPAN_ARG(is->name)));
+	/* Its heir signs for healthy workloads with that issuer. */
+	if (gone->id != is->node)
+		return json_pack("{s:o, s:o}", "until", until, "why",
+		    json_sprintf(
+			"node %llu (%.*s) may have certified it offline "
+			"before it lost its volume",
+			(unsigned long long)gone->id, SPAN_ARG(gone->cluster)));
 	return json_pack("{s:o, s:o, s:o}", "until", until, "why",
 	    json_sprintf("the removed node %llu (%.*s) may have certified it",
-		(unsigned long long)owner->id, SPAN_ARG(owner->cluster)),
+		(unsigned long long)gone->id, SPAN_ARG(gone->cluster)),
 	    "removed_issuer", json_hex(is->key_id, CA_KEY_ID_LEN));
 }
 
@@ -293,7 +314,7 @@ static bool judge_row(struct verdicts *v, const struct node *n,
     const char *rule, struct deny_row *row)
 {
 	uint64_t now_ms = clock_mono_ms();
-	const struct ca_issuer *waits;
+	const struct deny_crl *waits;
 	enum deny_need need = deny_lift_need(v->crls, &row->history,
 	    v->lacking.len > 0 ? 0 : v->published, ca_time_ms(n->ca), &waits);
 	/* That namespace may also have lost CRLs that it had. */
@@ -304,9 +325,9 @@ static bool judge_row(struct verdicts *v, const struct node *n,
 	else if (need == DENY_NEEDLESS && row->needless_ms == 0)
 		row->needless_ms = now_ms;
 	if (json_object_get(v->standing, rule) != NULL)
-		return need != DENY_NEEDED || !is_of_removed(n->view, waits) ||
+		return need != DENY_NEEDED || waits->removed == 0 ||
 		       set_add(&v->after_lift, rule,
-			   held_for(n->view, waits, &row->history));
+			   held_for(n, waits, &row->history));
 	if (row->history.lifted == 0)
 		return true;
 	if (need == DENY_NEEDED && !row->lifted_offline &&
@@ -322,7 +343,7 @@ static bool judge_row(struct verdicts *v, const struct node *n,
 			    SPAN_ARG(v->lacking))));
 	if (row->needless_ms == 0 && waits != NULL)
 		return set_add(
-		    &v->held, rule, held_for(n->view, waits, &row->history));
+		    &v->held, rule, held_for(n, waits, &row->history));
 	if (now_ms - row->needless_ms < n->view->policy.issuer_settle_ms)
 		return set_add(&v->held, rule,
 		    json_pack("{s:s}", "why",

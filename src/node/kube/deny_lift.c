@@ -18,7 +18,7 @@ static enum deny_need need_of(const struct deny_crl *one,
 
 enum deny_need deny_lift_need(const struct deny_crls *all,
     const struct deny_history *h, uint64_t published, uint64_t now_ms,
-    const struct ca_issuer **waits)
+    const struct deny_crl **waits)
 {
 	enum deny_need most = DENY_NEEDLESS;
 
@@ -30,7 +30,7 @@ enum deny_need deny_lift_need(const struct deny_crls *all,
 
 		if (need > most) {
 			most = need;
-			*waits = all->v[i].issuer;
+			*waits = &all->v[i];
 		}
 	}
 	return most;
@@ -41,7 +41,7 @@ uint64_t deny_lift_merged(const struct deny_crls *all, bool removed)
 	uint64_t index = UINT64_MAX;
 
 	for (size_t i = 0; i < all->n; i++)
-		if (all->v[i].removed == removed &&
+		if ((all->v[i].removed != 0) == removed &&
 		    all->v[i].complete_upto < index)
 			index = all->v[i].complete_upto;
 	return index;

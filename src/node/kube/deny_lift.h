@@ -18,7 +18,9 @@ struct deny_crls {
 		const struct ca_issuer *issuer;
 		const struct ca_crl *crl;
 		uint64_t complete_upto; /* windows_complete_upto */
-		bool removed;           /* its node is */
+		/* The removed node that may have signed what it lacks; 0: it
+		 * is a member. */
+		uint64_t removed;
 	} * v;
 	size_t n;
 };
@@ -32,10 +34,10 @@ enum deny_need {
 };
 
 /* published: the index up to which every node publishes CRLs.  now_ms: the
- * log's time.  *waits: the issuer whose CRL is outstanding, or NULL. */
+ * log's time.  *waits: the CRL that is outstanding, or NULL. */
 enum deny_need deny_lift_need(const struct deny_crls *all,
     const struct deny_history *h, uint64_t published, uint64_t now_ms,
-    const struct ca_issuer **waits);
+    const struct deny_crl **waits);
 
 /* Every member, or every removed node whose certificates may still be valid,
  * has merged what it journaled before it applied this index. */

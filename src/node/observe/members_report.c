@@ -6,10 +6,12 @@
 
 #include "base/clock.h"
 #include "base/metrics.h"
+#include "ca/model/heirs.h"
 #include "node/core/node.h"
 #include "node/core/peers.h"
 #include "node/core/self.h"
 #include "node/issuance/publish.h"
+#include "node/offline/suspended.h"
 #include "node/raft/removed.h"
 
 static const char *member_state(
@@ -58,6 +60,9 @@ void members_report(struct node *n, const struct raft_status *st,
     const struct ca_issuer *signs, struct front_status *out)
 {
 	const size_t max = sizeof(out->members) / sizeof(out->members[0]);
+	size_t left_out = n->view != NULL && n->view->nodes_n > max
+			      ? n->view->nodes_n - max
+			      : 0;
 
 	for (size_t i = 0; n->view != NULL && i < n->view->nodes_n; i++) {
 		const struct ca_node *one = &n->view->nodes[i];
@@ -65,6 +70,10 @@ void members_report(struct node *n, const struct raft_status *st,
 
 		if (out->members_n == max)
 			return;
+		if (one->removed && left_out > 0) { /* the oldest ones */
+			left_out--;
+			continue;
+		}
 		m->id = one->id;
 		(void)snprintf(m->cluster, sizeof(m->cluster), "%.*s",
 		    SPAN_ARG(one->cluster));
@@ -77,6 +86,13 @@ void members_report(struct node *n, const struct raft_status *st,
 		m->self = one->id == n->id;
 		m->complete_ms = ca_complete_ms(n->view, one->id);
 		m->may_issue_until_ms = windows_until_ms(n, one->id);
+		m->last_expiry_ms =
+		    one->removed ? windows_last_expiry_ms(n, one->id) : 0;
+		m->restored = ca_last_heir(n->view, one->id) != one->id;
+		m->suspended = suspended_node(n, one->id);
+		m->restorable = one->removed ? RESTORABLE_KINDS
+					     : key_copies_judge(n, one,
+						   &m->source, &m->has_source);
 		if (m->self) {
 			m->reachable = true;
 			m->match = st->last_index;

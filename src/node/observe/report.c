@@ -162,6 +162,7 @@ static void fill_crls(const struct node *n, struct front_status *out)
 	for (size_t i = 0; n->view != NULL && i < n->view->issuers_n; i++) {
 		const struct ca_issuer *is = &n->view->issuers[i];
 		const struct ca_crl *c = ca_view_crl(n->view, is->key_id);
+		const struct ca_node *owner = ca_view_node(n->view, is->node);
 		struct front_crl *to;
 
 		if (is->not_before_s > now_s || is->not_after_s + 86400 < now_s)
@@ -171,6 +172,7 @@ static void fill_crls(const struct node *n, struct front_status *out)
 		to = &out->crls[out->crls_n++];
 		text_of(to->issuer, sizeof(to->issuer), is->name);
 		to->state = is->state;
+		to->orphaned = owner != NULL && owner->removed;
 		memcpy(to->key_id, is->key_id, sizeof(to->key_id));
 		if (c == NULL)
 			continue;

@@ -133,14 +133,6 @@ static void judge_own(
 		    SPAN_ARG(is->name));
 }
 
-/* Have all certificates expired that a removed node can have kept from the log?
- */
-static bool has_run_out(struct node *n, const struct ca_node *owner)
-{
-	return owner->removed &&
-	       own_clock_steady_ms(n) >= windows_expired_ms(n, owner->id);
-}
-
 /* A node cannot have renewed what was revoked before its last statement, or
  * what was logged after its removal and came from no journal. */
 static bool was_out_of_reach(
@@ -167,7 +159,7 @@ static void judge_other(struct node *n, const struct asking *a,
 	uint64_t index = a->q->index != 0 ? a->q->index : UINT64_MAX;
 	char until[32];
 
-	if (owner == NULL || has_run_out(n, owner) ||
+	if (owner == NULL ||
 	    windows_complete_upto(n, ca_view_crl(n->view, is->key_id)) >=
 		index ||
 	    (a->q->n == 1 && was_out_of_reach(n, a->q->commands, owner->id)))
@@ -185,6 +177,23 @@ static void judge_other(struct node *n, const struct asking *a,
 		    "has not confirmed this revocation; bring it back, or take "
 		    "the revocation there",
 		    SPAN_ARG(is->name));
+}
+
+static void judge_lost_journal(struct node *n, const struct asking *a,
+    const struct ca_issuer *is, struct statement *s)
+{
+	const struct lost_journal j = windows_lost_journal(n, is->node);
+	uint64_t index = a->q->index != 0 ? a->q->index : UINT64_MAX;
+	char until[32];
+
+	if (j.complete_upto >= index ||
+	    (a->q->n == 1 && was_out_of_reach(n, a->q->commands, j.node)))
+		return;
+	say(s, LISTING_PARTIAL, false,
+	    "the node of issuer %.*s may have issued more offline before it "
+	    "lost its volume; those expire by %s",
+	    SPAN_ARG(is->name),
+	    time_said(until, windows_expired_ms(n, j.node) / 1000));
 }
 
 static void judge(struct node *n, const struct asking *a,
@@ -212,6 +221,8 @@ static void judge(struct node *n, const struct asking *a,
 	} else {
 		judge_other(n, a, is, s);
 	}
+	if (s->listing == LISTING_COMPLETE)
+		judge_lost_journal(n, a, is, s);
 }
 
 /* For the command of release 1.2, which infers the statement. */
@@ -221,7 +232,8 @@ static bool is_open(struct node *n, const struct ca_issuer *is)
 
 	return owner != NULL && owner->id != n->id &&
 	       windows_until_ms(n, owner->id) != 0 &&
-	       !unlisted_is_pending(n, is) && !has_run_out(n, owner);
+	       !unlisted_is_pending(n, is) &&
+	       !windows_has_run_out(n, owner->id);
 }
 
 static void add_edition(json_t *o, const struct node *n, const struct ca_crl *c)

@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/log_event.h"
+#include "ca/apply/restore.h"
 #include "node/core/node.h"
 #include "node/recovery/skip.h"
 
@@ -33,11 +34,13 @@ static enum code save_signed(struct node *n, struct err *e)
 static uint64_t next_number(const struct node *n, const struct ca_issuer *is,
     const struct ca_crl *logged, const struct ca_crl *held)
 {
-	uint64_t next = larger(logged->frozen_number, held->number) + 1;
+	uint64_t next = larger(ca_crl_last_number(logged), held->number) + 1;
 	uint64_t skipped = held == logged ? 2 * offline_revocations(n) : 0;
-	uint64_t age_s = own_clock_steady_ms(n) / 1000 - is->not_before_s;
+	uint64_t limit = n->view->policy.key_copies
+			     ? ca_crl_ceiling(is, logged)
+			     : own_clock_steady_ms(n) / 1000 - is->not_before_s;
 
-	return next + 2 * skipped < age_s ? next + skipped : next;
+	return next + 2 * skipped < limit ? next + skipped : next;
 }
 
 /* It rises with the number, because OpenSSL prefers the newer of two CRLs, but

@@ -62,6 +62,14 @@ void suspended_now(const struct node *n, struct suspensions *out)
 	(void)suspended_join(out, &n->offline.suspended, n->view->applied);
 }
 
+bool suspended_node(const struct node *n, uint64_t node)
+{
+	struct suspensions all;
+
+	suspended_now(n, &all);
+	return suspensions_find(&all, node) != NULL;
+}
+
 bool suspended_here(const struct node *n, const struct ca_issuer *is)
 {
 	struct suspensions all;

@@ -24,5 +24,7 @@ size_t suspended_join(
 void suspended_now(const struct node *n, struct suspensions *out);
 /* Do this node's proxies refuse that issuer?  NULL is fine. */
 bool suspended_here(const struct node *n, const struct ca_issuer *is);
+/* Is that node among those of suspended_now, whoever judges? */
+bool suspended_node(const struct node *n, uint64_t node);
 
 #endif

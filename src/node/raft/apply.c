@@ -255,7 +255,7 @@ static enum code apply_change(
 	struct raft_conf_state cs;
 	struct ca_result r = {0};
 	struct err why = {0};
-	enum code rc = wire_member_change(in->data, &c, &s, &why);
+	enum code rc = wire_member_change(in->data, ca_level(n->ca), &c, &s, &why);
 	bool allowed;
 	int changed;
 

@@ -394,17 +394,6 @@ struct span moves_tell(struct node *n, const struct peer *p)
 
 /* ---- Logging it ---- */
 
-/* The lag counts only once the leader's status has arrived. */
-static bool is_current(const struct node *n)
-{
-	bool heard = n->role == RAFT_LEADER;
-
-	for (size_t i = 0; i < n->peers_n; i++)
-		heard |=
-		    n->peers[i].id == n->leader && n->peers[i].status_ms != 0;
-	return n->view != NULL && heard && report_lag(n) == 0;
-}
-
 static bool may_commit(const struct node *n, const struct move *m)
 {
 	return is_hint(m) && !is_expired(m) &&
@@ -415,7 +404,8 @@ const struct ca_address *moves_stranded(const struct node *n, uint64_t id)
 {
 	const struct move *m = find(n, id);
 
-	return m != NULL && is_hint(m) && is_current(n) && !may_commit(n, m)
+	return m != NULL && is_hint(m) && peers_confirm_current(n) &&
+		       !may_commit(n, m)
 		   ? ca_address_in(&m->env)
 		   : NULL;
 }
@@ -465,7 +455,7 @@ void moves_run(struct node *n)
 {
 	struct moves *all = n->moves;
 
-	if (all == NULL || all->n == 0 || !is_current(n))
+	if (all == NULL || all->n == 0 || !peers_confirm_current(n))
 		return;
 	if (all->checked_index != n->view->trust_index)
 		check_again(n);

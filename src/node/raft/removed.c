@@ -20,6 +20,7 @@
 #include "base/clock.h"
 #include "base/log_event.h"
 #include "base/metrics.h"
+#include "ca/model/heirs.h"
 
 #define RUNBOOK "docs/runbooks/divergence-and-split-brain.md"
 #define LAST_CRL_MS 3000 /* covers CA_CRL_EVERY_MS and a change of leader */
@@ -33,11 +34,13 @@ static void unwatch(struct node *n, struct removed_node *r)
 		mesh_peer_remove(n->mesh, r->id);
 	*r = (struct removed_node){.id = r->id,
 	    .index = r->index,
+	    .time_ms = r->time_ms,
 	    .read_ms = r->read_ms,
 	    .forced = r->forced};
 }
 
-static void add(struct node *n, uint64_t id, uint64_t index, bool forced)
+static void add(
+    struct node *n, uint64_t id, const struct ca_trust_entry *t, bool forced)
 {
 	struct removed *all = &n->removed;
 
@@ -47,7 +50,8 @@ static void add(struct node *n, uint64_t id, uint64_t index, bool forced)
 		    --all->nodes_n * sizeof(all->nodes[0]));
 	}
 	all->nodes[all->nodes_n++] = (struct removed_node){.id = id,
-	    .index = index,
+	    .index = t->index,
+	    .time_ms = t->time_ms,
 	    .read_ms = clock_mono_ms(),
 	    .forced = forced};
 }
@@ -62,10 +66,10 @@ static bool read_entry(
 
 	for (size_t i = 0; is_admin && i < en->u.admin.commands_n; i++) {
 		const struct ca_admin *c = &en->u.admin.commands[i];
+		uint64_t id = ca_removed_by(c);
 
-		if (c->kind == CA_ADMIN_SET_NODE && c->u.set_node.removed &&
-		    c->u.set_node.id != n->id)
-			add(n, c->u.set_node.id, t->index, c->force);
+		if (id != 0 && id != n->id)
+			add(n, id, t, c->force || c->kind == CA_ADMIN_RESTORE);
 	}
 	wire_free(mem);
 	return rc != E_NOMEM;
@@ -140,6 +144,13 @@ uint64_t removed_at(const struct node *n, uint64_t id)
 	const struct removed_node *r = find(n, id);
 
 	return r != NULL ? r->index : UINT64_MAX;
+}
+
+uint64_t removed_ms(const struct node *n, uint64_t id)
+{
+	const struct removed_node *r = find(n, id);
+
+	return r != NULL ? r->time_ms : 0;
 }
 
 /* NULL also below level 8, where a removed node makes no statement. */

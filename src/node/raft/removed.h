@@ -14,7 +14,7 @@ struct peer;
 /* A node that this node's log has removed. */
 struct removed_node {
 	uint64_t id;
-	uint64_t index;           /* of the removal */
+	uint64_t index, time_ms;  /* of the removal */
 	uint64_t read_ms;         /* when this process read that entry */
 	bool forced;              /* as a recovery removes, without a quorum */
 	bool watched;             /* it is a former peer of the transport */
@@ -37,6 +37,8 @@ void removed_sync(struct node *n);
 void removed_run(struct node *n);
 /* The log index of that node's removal; UINT64_MAX if none is known. */
 uint64_t removed_at(const struct node *n, uint64_t id);
+/* The log's time then; 0 if it is not known. */
+uint64_t removed_ms(const struct node *n, uint64_t id);
 /* Has that node signed a CRL since its removal?  The log then has all that it
  * will ever issue (ADR 69). */
 bool removed_is_complete(const struct node *n, uint64_t id);

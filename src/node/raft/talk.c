@@ -260,6 +260,7 @@ void talk_status(struct node *n)
 		s->held_ms = p->sent_ms == 0 ? 0 : s->sent_ms - p->status_ms;
 		s->stays_for = stop_answer(n, p);
 		s->address = moves_tell(n, p);
+		key_copies_tell(n, &n->peers[i], s);
 		repair_tell(n, p, s);
 		s->vouched = fork_tell(n, p, &vouched) ? &vouched : NULL;
 		peers_tell(n, p->id, MESH_MESSAGES, &w);
@@ -332,6 +333,7 @@ static void on_status(
 	stop_heard(p, s);
 	backups_hear(n, s->backup_s);
 	repair_heard(n, p, s);
+	key_copies_hear(n, p, s);
 	crl_note_published(n, p, s);
 	if (s->heads_n > 0)
 		note_head(p, &s->heads[0]);

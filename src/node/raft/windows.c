@@ -3,6 +3,8 @@
 #include <stdlib.h>
 
 #include "base/list.h"
+#include "ca/apply/suspend.h"
+#include "ca/model/heirs.h"
 #include "node/core/node.h"
 
 struct window_span windows_between(
@@ -103,25 +105,15 @@ uint64_t windows_complete_upto(const struct node *n, const struct ca_crl *c)
 {
 	const struct ca_issuer *is = ca_view_issuer(n->view, c->issuer);
 
-	return is == NULL ? UINT64_MAX
-			  : known_to(n, is->node, c->content_index).from;
+	return is == NULL || windows_has_run_out(n, is->node)
+		   ? UINT64_MAX
+		   : known_to(n, is->node, c->content_index).from;
 }
 
 static struct window_span since_last_statement(
     const struct node *n, uint64_t node)
 {
-	const struct ca_view *v = n->view;
-	uint64_t stated = 0;
-
-	for (size_t i = 0; i < v->crls_n; i++) {
-		const struct ca_issuer *is =
-		    ca_view_issuer(v, v->crls[i].issuer);
-
-		if (is != NULL && is->node == node &&
-		    v->crls[i].content_index > stated)
-			stated = v->crls[i].content_index;
-	}
-	return known_to(n, node, stated);
+	return known_to(n, node, ca_complete_index(n->view, node));
 }
 
 uint64_t windows_until_ms(const struct node *n, uint64_t node)
@@ -136,4 +128,58 @@ uint64_t windows_expired_ms(const struct node *n, uint64_t node)
 {
 	return windows_until_ms(n, node) +
 	       since_last_statement(n, node).ttl_max_s * 1000;
+}
+
+/* ---- A removed node ---- */
+
+bool windows_has_run_out(const struct node *n, uint64_t node)
+{
+	const struct ca_node *one = ca_view_node(n->view, node);
+
+	return one != NULL && one->removed &&
+	       own_clock_steady_ms(n) >= windows_expired_ms(n, node);
+}
+
+struct lost_journal windows_lost_journal(const struct node *n, uint64_t node)
+{
+	struct lost_journal j = {.complete_upto = UINT64_MAX};
+	const struct ca_node *one = ca_view_node(n->view, node);
+
+	while (one != NULL &&
+	       (one = ca_view_node(n->view, one->heir_of)) != NULL) {
+		uint64_t from = since_last_statement(n, one->id).from;
+
+		if (windows_has_run_out(n, one->id))
+			continue;
+		if (from < j.complete_upto)
+			j.complete_upto = from;
+		if (j.node == 0 || windows_expired_ms(n, one->id) >
+				       windows_expired_ms(n, j.node))
+			j.node = one->id;
+	}
+	return j;
+}
+
+static uint64_t later(uint64_t a, uint64_t b)
+{
+	return a > b ? a : b;
+}
+
+uint64_t windows_last_expiry_ms(const struct node *n, uint64_t node)
+{
+	const struct ca_policy *p = &n->view->policy;
+	uint64_t heir = ca_last_heir(n->view, node);
+	uint64_t now_ms = own_clock_steady_ms(n),
+		 ms = windows_expired_ms(n, node);
+
+	if (!ca_node_can_pass(n->view, heir, now_ms / 1000))
+		return 0;
+	if (heir == node && removed_ms(n, node) != 0)
+		ms = later(ms, removed_ms(n, node) + p->ttl_max_s * 1000);
+	/* The policy's ttl_max was lowered while its certificates were valid.
+	 */
+	if (heir == node && p->longer_until_ms > ms &&
+	    p->longer_until_ms - ms < CA_LEAF_LIFE_MAX_S * 1000ULL)
+		ms = p->longer_until_ms;
+	return ms > now_ms ? ms : 0;
 }

@@ -40,4 +40,17 @@ uint64_t windows_until_ms(const struct node *n, uint64_t node);
 /* By this one, all of that has expired. */
 uint64_t windows_expired_ms(const struct node *n, uint64_t node);
 
+/* Is it removed, and have all certificates expired that it can have kept from
+ * the log? */
+bool windows_has_run_out(const struct node *n, uint64_t node);
+/* What the log may lack of the nodes whose heir that one is. */
+struct lost_journal {
+	uint64_t node; /* whose certificates expire last; 0: none is valid */
+	uint64_t complete_upto; /* as windows_complete_upto */
+};
+struct lost_journal windows_lost_journal(const struct node *n, uint64_t node);
+/* When the last workload certificate of a removed node expires that no CRL can
+ * be made to list; 0: it has. */
+uint64_t windows_last_expiry_ms(const struct node *n, uint64_t node);
+
 #endif

@@ -187,7 +187,7 @@ TEST(random_rules_are_read_back_up_to_the_limit_and_none_is_displaced)
 /* Blocked at index 10 and lifted at 20. */
 static enum deny_need need(uint64_t published, uint64_t days_later)
 {
-	const struct ca_issuer *waits;
+	const struct deny_crl *waits;
 
 	return deny_lift_need(&crls, &(struct deny_history){10, 20, NOW_MS},
 	    published, NOW_MS + days_later * 86400000, &waits);

@@ -3,7 +3,9 @@
 #include <string.h>
 
 #include "cli/mesh/doctor/rules_parts.h"
+#include "ca/model/restorable.h"
 #include "json/deny_policy.h"
+#include "json/json.h"
 
 /* Istio's name for a cluster that was given none. */
 #define UNNAMED "Kubernetes"
@@ -127,6 +129,37 @@ static void check_seal_key(struct exam *x)
 		    "volume contains the node's private keys.");
 }
 
+static void check_restorable(struct exam *x)
+{
+	static const struct check cannot = {"restore", SEVERITY_NOTE,
+	    ENFORCED_YES, false,
+	    "docs/runbooks/lost-volume.md says what a restore needs."};
+	const json_t *m;
+	size_t i;
+
+	if (output_number(x->f->status, "level") < CA_LEVEL_1_3)
+		return;
+	if (x->f->view != NULL && !x->f->view->policy.key_copies &&
+	    x->f->view->nodes_n > 1)
+		findings_find(x->r, NULL, &cannot,
+		    "No node can be restored if it loses its volume, because "
+		    "%s.",
+		    restorable_cause(RESTORABLE_OFF));
+	json_array_foreach(json_object_get(x->f->status, "members"), i, m)
+	{
+		enum restorable can = restorable_of(json_text(m, "restorable"));
+
+		if (!json_is_string(json_object_get(m, "restorable")) ||
+		    can == RESTORABLE_YES || can == RESTORABLE_OFF)
+			continue;
+		findings_find(x->r, NULL, &cannot,
+		    "Node %llu (%s) cannot be restored if it loses its volume, "
+		    "because %s.",
+		    (unsigned long long)output_number(m, "id"),
+		    output_string(m, "cluster"), restorable_cause(can));
+	}
+}
+
 void cluster_check_node(struct exam *x)
 {
 	static const struct check no_chart = {"no-chart", SEVERITY_NOTE,
@@ -155,6 +188,7 @@ void cluster_check_node(struct exam *x)
 		    &b);
 	}
 	check_seal_key(x);
+	check_restorable(x);
 }
 
 void cluster_check_deny_rules(struct exam *x)

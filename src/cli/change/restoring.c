@@ -1,0 +1,286 @@
+#include "cli/change/restoring.h"
+
+#include <string.h>
+#include <time.h>
+
+#include "base/clock.h"
+#include "ca/apply/restore.h"
+#include "ca/model/restorable.h"
+#include "cli/change/address.h"
+#include "cli/change/change.h"
+#include "cli/session/audit.h"
+#include "cli/session/local.h"
+#include "cli/term/output.h"
+#include "cli/term/terminal.h"
+#include "datadir/datadir.h"
+#include "json/json.h"
+
+#define LOOK "quorate member list"
+#define OTHERWISE "docs/runbooks/lost-volume.md#if-it-cannot-be-restored"
+#define COMMIT_MS 15000
+#define NOTE "survivor.json" /* in the operator directory */
+#define CLOCKS_DIFFER_MS (3600 * 1000ULL)
+
+static const json_t *member_row(const json_t *status, uint64_t id)
+{
+	const json_t *rows = json_object_get(status, "members");
+
+	for (size_t i = 0; i < json_array_size(rows); i++)
+		if (output_number(json_array_get(rows, i), "id") == id)
+			return json_array_get(rows, i);
+	return NULL;
+}
+
+/* ---- Checks ---- */
+
+enum code restoring_find(struct session *s, const struct ca_node *lost,
+    const json_t **row, struct err *e)
+{
+	enum restorable can;
+	json_t *status;
+	enum code rc = session_get(s, "/v1/status", &status, e);
+
+	if (rc != E_OK)
+		return rc;
+	*row = member_row(status, lost->id);
+	can = restorable_of(json_text(*row, "restorable"));
+	if (can == RESTORABLE_YES)
+		return E_OK;
+	return err_set(e, E_CONFLICT,
+	    "node %llu (%.*s) cannot be restored, because %s. %s",
+	    (unsigned long long)lost->id, SPAN_ARG(lost->cluster),
+	    restorable_cause(can),
+	    json_is_true(json_object_get(*row, "reachable"))
+		? restorable_fix(can)
+		: "If its volume is lost, replace it: see " OTHERWISE);
+}
+
+/* The operator may reach a node that is only cut off from the others. */
+static enum code check_gone(struct session *s, const struct ca_node *lost,
+    const json_t *row, struct err *e)
+{
+	bool heard = json_is_true(json_object_get(row, "reachable"));
+	struct ca_address at;
+
+	ca_address_of(&at, lost);
+	if (!heard && address_probe(s, lost, &at, &(struct err){0}) != E_OK)
+		return E_OK;
+	return err_set(e, E_CONFLICT,
+	    heard
+		? "node %llu (%.*s) was running in the last three seconds, so "
+		  "it needs no restore: see quorate status"
+		: "node %llu (%.*s) still answers with its own key, so its "
+		  "volume is not lost: repair the network between the nodes",
+	    (unsigned long long)lost->id, SPAN_ARG(lost->cluster));
+}
+
+static enum code check_others(
+    const struct session *s, const struct ca_restore *r, struct err *e)
+{
+	if (s->local == NULL ||
+	    (r->survivor != 0 && output_number(s->local, "id") == r->survivor))
+		return E_OK;
+	if (r->survivor != 0)
+		return err_set(e, E_UNAVAILABLE,
+		    "node %llu, the other voter, does not answer: start it. If "
+		    "its volume is lost too, see " OTHERWISE,
+		    (unsigned long long)r->survivor);
+	return err_set(e, E_UNAVAILABLE,
+	    "the other voters have no quorum: start them. If most of their "
+	    "volumes are lost, see " OTHERWISE);
+}
+
+enum code restoring_check(struct session *s, const struct ca_view *v,
+    const struct ca_restore *r, struct err *e)
+{
+	const struct ca_node *lost = ca_view_node(v, r->lost);
+	const json_t *row;
+	enum code rc;
+
+	if (lost == NULL || lost->removed)
+		return ca_restore_check_lost(v, r, e);
+	if ((rc = restoring_find(s, lost, &row, e)) != E_OK ||
+	    (rc = check_gone(s, lost, row, e)) != E_OK ||
+	    (rc = check_others(s, r, e)) != E_OK)
+		return rc;
+	return ca_restore_check_lost(v, r, e);
+}
+
+/* ---- One survivor ---- */
+
+/* If the two voters have committed anything together since the earlier order
+ * expired, it was never used. */
+static enum code check_note(struct session *s, const struct ca_restore *r,
+    const json_t *note, struct err *e)
+{
+	json_t *status;
+	enum code rc;
+
+	if (output_number(note, "settled_index") != r->settled_index ||
+	    output_number(note, "survivor") == r->survivor)
+		return E_OK;
+	if ((rc = session_get(s, "/v1/status", &status, e)) != E_OK ||
+	    output_number(json_object_get(status, "head"), "time_ms") >
+		output_number(note, "expires_ms") + CLOCKS_DIFFER_MS)
+		return rc;
+	return err_set(e, E_DENIED,
+	    "you have signed a restore in which node %llu goes on alone. If "
+	    "node %llu did so too, there would be two logs, so nothing was "
+	    "signed. If node %llu is gone for good, see " OTHERWISE,
+	    (unsigned long long)r->lost, (unsigned long long)r->survivor,
+	    (unsigned long long)r->lost);
+}
+
+static enum code note_survivor(struct session *s, const struct ca_restore *r,
+    uint64_t expires_ms, struct err *e)
+{
+	struct buf text = {0};
+	json_t *note = NULL;
+	enum code rc = datadir_get(s->dir, NOTE, &text, e);
+
+	if (rc == E_OK &&
+	    (rc = json_need_object(buf_span(&text), &note, e)) != E_OK)
+		(void)err_wrap(e, rc, "%s/" NOTE " is damaged", s->dir);
+	if (rc == E_OK || rc == E_NOTFOUND)
+		rc = check_note(s, r, note, e);
+	if (output_number(note, "expires_ms") > expires_ms)
+		expires_ms = output_number(note, "expires_ms");
+	buf_clear(&text);
+	buf_printf(&text,
+	    "{\"settled_index\": %llu, \"survivor\": %llu, \"expires_ms\": "
+	    "%llu}\n",
+	    (unsigned long long)r->settled_index,
+	    (unsigned long long)r->survivor, (unsigned long long)expires_ms);
+	if (rc == E_OK && (rc = buf_check(&text, e)) == E_OK &&
+	    (rc = datadir_put(s->dir, NOTE, buf_span(&text), 0644, e)) != E_OK)
+		(void)err_wrap(e, rc,
+		    "nothing was signed, because the operator directory must "
+		    "keep which node goes on alone");
+	json_decref(note);
+	buf_free(&text);
+	return rc;
+}
+
+enum code restoring_note_signature(struct session *s,
+    const struct ca_admin *commands, size_t n, uint64_t expires_ms,
+    struct err *e)
+{
+	enum code rc = E_OK;
+
+	for (size_t i = 0; rc == E_OK && i < n; i++)
+		if (commands[i].kind == CA_ADMIN_RESTORE &&
+		    commands[i].u.restore.survivor != 0)
+			rc = note_survivor(
+			    s, &commands[i].u.restore, expires_ms, e);
+	return rc;
+}
+
+/* ---- Sending ---- */
+
+static enum code look(struct session *s, const struct ca_envelope *env,
+    struct span signed_msg, uint64_t *index, struct err *e)
+{
+	struct local_choice c = {0};
+	const struct ca_view *v;
+	enum code rc = local_choose_now(s, &c, e);
+
+	if (rc == E_OK && !c.quorum)
+		return err_set(e, E_UNAVAILABLE, "it has no quorum yet");
+	if (rc != E_OK || (rc = session_trust(s, &v, e)) != E_OK ||
+	    (rc = find_envelope(s, env, index, e)) != E_OK ||
+	    (rc = session_prove(s, *index, signed_msg, e)) != E_OK)
+		return rc;
+	s->proved = true;
+	/* With the signed head, the file `servers` follows. */
+	(void)!session_trust(s, &v, NULL);
+	return E_OK;
+}
+
+static enum code wait_logged(struct session *s, const struct ca_envelope *env,
+    struct span signed_msg, uint64_t *index, struct err *e)
+{
+	const struct timespec pause = {0, 50000000};
+	uint64_t until_ms = clock_mono_ms() + COMMIT_MS;
+	enum code rc;
+
+	s->local = NULL;
+	s->unkept = false;
+	do {
+		terminal_waits("Waiting for the other voter to go on alone");
+		(void)nanosleep(&pause, NULL);
+		rc = look(s, env, signed_msg, index, e);
+	} while (rc != E_OK && clock_mono_ms() < until_ms);
+	terminal_waited();
+	return rc == E_OK
+		   ? E_OK
+		   : err_wrap(e, E_TIMEOUT,
+			 "outcome unknown: if `" LOOK
+			 "` does not show node %llu as removed, run "
+			 "quorate member restore again. Node %llu has not "
+			 "confirmed the restore",
+			 (unsigned long long)ca_restore_in(env)->lost,
+			 (unsigned long long)ca_restore_in(env)->survivor);
+}
+
+enum code restoring_send(struct session *s, const struct ca_envelope *env,
+    struct span signed_msg, uint64_t *index, struct err *e)
+{
+	const struct client_request r = {.method = "POST",
+	    .path = "/v1/restore",
+	    .type = "application/octet-stream",
+	    .body = signed_msg,
+	    .once = true};
+	struct client_answer answer = {0};
+	enum code rc;
+
+	if (ca_restore_in(env)->survivor == 0)
+		return session_send(s, signed_msg, LOOK, index, e);
+	rc = client_call(s->client, &r, &answer, e);
+	client_answer_free(&answer);
+	/* A survivor that has failed meanwhile goes on when it is back. */
+	return rc == E_OK || rc == E_TIMEOUT
+		   ? wait_logged(s, env, signed_msg, index, e)
+		   : err_wrap(e, rc, "nothing is restored");
+}
+
+/* ---- Words ---- */
+
+void restoring_tell_effect(
+    FILE *f, const struct ca_view *v, const struct ca_restore *r)
+{
+	const struct ca_node *survivor = ca_view_node(v, r->survivor);
+
+	(void)fprintf(f,
+	    "Node %llu would be removed, and node %llu would take its "
+	    "place.%s\n",
+	    (unsigned long long)r->lost, (unsigned long long)r->heir.id,
+	    r->heir.has_issuer
+		? " With the seal key, that node gets the issuer "
+		  "keys. No certificate stops working."
+		: "");
+	if (survivor != NULL)
+		(void)fprintf(f,
+		    "Node %llu (%.*s) would do this without a quorum. Sign "
+		    "only if "
+		    "you know that the volume of node %llu is lost.\n",
+		    (unsigned long long)survivor->id,
+		    SPAN_ARG(survivor->cluster), (unsigned long long)r->lost);
+}
+
+void restoring_tell_gap(FILE *f, struct session *s, const struct ca_restore *r)
+{
+	char from[MINUTE_SIZE], until[MINUTE_SIZE];
+	const json_t *row;
+	json_t *status;
+
+	if (session_get(s, "/v1/status", &status, NULL) != E_OK)
+		return;
+	row = member_row(status, r->lost);
+	(void)minute_text(from, output_string(row, "complete_until"));
+	(void)minute_text(until, output_string(row, "last_expiry"));
+	if (until[0] != '\0')
+		(void)fprintf(f,
+		    "If node %llu issued offline after %s, the log lacks those "
+		    "certificates. They expire by %s.\n",
+		    (unsigned long long)r->lost, from, until);
+}

@@ -1,0 +1,256 @@
+#include "cli/cmd/heir_request.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/fs.h"
+#include "base/network.h"
+#include "ca/model/heirs.h"
+#include "cli/cmd/invite.h"
+#include "cli/cmd/token.h"
+#include "cli/term/output.h"
+#include "datadir/heir.h"
+#include "json/json.h"
+
+#define SEAL_FILE_MAX 4096
+#define SEAL_VOLUME "seal-key" /* in the chart's StatefulSet */
+
+enum code heir_place_open(struct heir_place *p, struct session *s,
+    const struct ca_node *lost, struct err *e)
+{
+	const struct config *c = &p->chart.config;
+	enum code rc;
+
+	p->s = s;
+	p->in_chart = kube_node_is_meant(s->args);
+	if (!p->in_chart)
+		return E_OK;
+	if ((rc = kube_node_open(&p->chart, s->args, e)) != E_OK)
+		return rc;
+	if (span_eq_str(lost->cluster, c->cluster) &&
+	    span_eq_str(buf_span(&s->trust_domain), c->trust_domain))
+		return E_OK;
+	return err_set(e, E_CONFLICT,
+	    "node %llu is in cluster %.*s, but the release in that context is "
+	    "for cluster %s of %s: check --kube-context",
+	    (unsigned long long)lost->id, SPAN_ARG(lost->cluster), c->cluster,
+	    c->trust_domain);
+}
+
+void heir_place_close(struct heir_place *p)
+{
+	kube_node_close(&p->chart);
+}
+
+/* ---- The seal key ---- */
+
+/* The name of the Secret that the pod mounts; "" if it is another volume. */
+static const char *secret_of(const json_t *set)
+{
+	const json_t *pod = json_object_get(
+	    json_object_get(json_object_get(set, "spec"), "template"), "spec");
+	const json_t *volume =
+	    output_find(json_object_get(pod, "volumes"), "name", SEAL_VOLUME);
+
+	return output_string(json_object_get(volume, "secret"), "secretName");
+}
+
+/* An operator need not be allowed to read it: the pod's request shows it too.
+ */
+static void read_secret(const struct kube_node *k, struct buf *out)
+{
+	const char *file = strrchr(k->config.seal_key_file, '/');
+	json_t *set = NULL, *secret = NULL;
+	struct err ignored = {0};
+
+	if (file != NULL &&
+	    kubectl_get(&k->kubectl, "statefulset", k->release, &set,
+		&ignored) == E_OK &&
+	    secret_of(set)[0] != '\0' &&
+	    kubectl_get(&k->kubectl, "secret", secret_of(set), &secret,
+		&ignored) == E_OK)
+		(void)!json_base64_take(
+		    json_object_get(secret, "data"), file + 1, out, NULL);
+	json_decref(secret);
+	json_decref(set);
+}
+
+enum code heir_present_key(const struct heir_place *p,
+    uint8_t id[SEAL_KEY_ID_LEN], bool *found, struct err *e)
+{
+	const char *path = cli_value(p->s->args, "--seal-key");
+	struct buf key = {0};
+	enum code rc = E_OK;
+
+	if (path != NULL)
+		rc = fs_read(path, SEAL_FILE_MAX, &key, e);
+	else if (p->in_chart)
+		read_secret(&p->chart, &key);
+	if (rc == E_OK && (path != NULL || key.len > 0)) {
+		rc = heir_seal_key_id(id, buf_span(&key), e);
+		*found = rc == E_OK;
+	}
+	pki_wipe(&key);
+	return rc == E_OK ? E_OK : err_wrap(e, rc, "the seal key");
+}
+
+/* ---- The chart's pod ---- */
+
+/* The token never enters the log, and stays in the Secret until the approved
+ * node deletes that. */
+static enum code ask_pod(struct heir_place *p, struct join_token *t,
+    struct join_request *r, struct err *e)
+{
+	struct kube_node *k = &p->chart;
+	struct join_token had = {0};
+	enum code rc;
+
+	if (k->config.seal_key_file[0] == '\0' &&
+	    k->config.role != ROLE_WITNESS)
+		return err_set(e, E_CONFLICT,
+		    "the release has no external seal key: set sealKey as the "
+		    "lost node had it");
+	if ((rc = kube_node_token(k, &had, e)) == E_OK && had.restores &&
+	    memcmp(had.root, t->root, sizeof(had.root)) == 0)
+		memcpy(t->secret, had.secret, sizeof(t->secret));
+	join_token_free(&had);
+	if (rc != E_OK || (rc = kube_node_invite(k, t, e)) != E_OK)
+		return rc;
+	(void)fputs("Waiting for the pod to make its keys.\n", p->s->err);
+	return kube_node_request(k, t, r, e);
+}
+
+/* ---- A directory ---- */
+
+/* Before the options, which override them. */
+struct defaults {
+	char listen[64], advertise[300], mesh[32], https[32];
+	char seal_key[PATH_MAX + 16];
+	const char *set[CLI_SETS_MAX + 6];
+	size_t n;
+};
+
+/* Without --listen, it takes the lost node's place at the same address. */
+static void add_addresses(struct defaults *d, const struct ca_node *lost)
+{
+	struct span host, first = lost->api_addresses[0];
+	uint8_t octets[16];
+	bool is_ip = address_octets(first, octets).len > 0;
+	uint32_t port = 0;
+
+	(void)snprintf(d->advertise, sizeof(d->advertise), "advertise=%.*s",
+	    SPAN_ARG(first));
+	(void)snprintf(d->listen, sizeof(d->listen), "listen=%.*s",
+	    SPAN_ARG(is_ip ? first : span_str("0.0.0.0")));
+	(void)snprintf(
+	    d->https, sizeof(d->https), "ports.https=%u", lost->api_port);
+	d->set[d->n++] = d->listen;
+	d->set[d->n++] = d->https;
+	if (!is_ip)
+		d->set[d->n++] = d->advertise;
+	if (!address_split(lost->mesh_address, &host, &port))
+		return;
+	(void)snprintf(d->mesh, sizeof(d->mesh), "ports.mesh=%u", port);
+	d->set[d->n++] = d->mesh;
+}
+
+static enum code configure(struct config *c, const struct cli_args *a,
+    const struct ca_node *lost, const struct join_token *t, struct err *e)
+{
+	const char *key = cli_value(a, "--seal-key");
+	struct defaults d = {0};
+	char real[PATH_MAX], listen[64];
+
+	if (!cli_flag(a, "--listen"))
+		add_addresses(&d, lost);
+	if (!lost->has_issuer)
+		d.set[d.n++] = "role=witness";
+	if (key == NULL && lost->has_issuer)
+		return cli_usage(e, "--data needs --seal-key FILE, with the "
+				    "lost node's seal key");
+	/* A link may lead to a secret store's current version, and stays. */
+	if (key != NULL && key[0] != '/' && realpath(key, real) == NULL)
+		return err_set(e, E_IO, "%s: %s", key, strerror(errno));
+	if (key != NULL) {
+		(void)snprintf(d.seal_key, sizeof(d.seal_key),
+		    "seal_key.file=%s", key[0] == '/' ? key : real);
+		d.set[d.n++] = d.seal_key;
+	}
+	d.n += cli_sets(a, d.set + d.n, listen);
+	return config_make(c, t->trust_domain, t->cluster, d.set, d.n, e);
+}
+
+static enum code make_here(struct heir_place *p, const struct ca_node *lost,
+    const struct join_token *t, struct err *e)
+{
+	struct config c = {0};
+	const struct datadir_join j = {
+	    .servers = (const char *const *)t->servers,
+	    .servers_n = t->servers_n,
+	    .root_sha256 = t->root,
+	    .data_dir = cli_value(p->s->args, "--data"),
+	    .secret = t->secret,
+	    .config = &c,
+	    .restores = t->hsm_owner};
+	enum code rc = configure(&c, p->s->args, lost, t, e);
+
+	if (rc == E_OK)
+		rc = datadir_join(&j, e);
+	p->made = rc == E_OK;
+	config_free(&c);
+	return rc;
+}
+
+static enum code ask_here(struct heir_place *p, const struct ca_node *lost,
+    const struct join_token *t, struct join_request *r, struct err *e)
+{
+	const char *dir = cli_value(p->s->args, "--data");
+	enum code rc = E_OK;
+
+	if (datadir_is_approved(dir))
+		return err_set(e, E_EXISTS,
+		    "%s belongs to a node already: start that, or give an "
+		    "empty directory",
+		    dir);
+	if (!datadir_has(dir, DATADIR_JOIN))
+		rc = make_here(p, lost, t, e);
+	return rc == E_OK ? invite_read_here(dir, r, e) : rc;
+}
+
+/* ---- Either ---- */
+
+enum code heir_request(struct heir_place *p, const struct ca_node *lost,
+    struct join_request *r, struct err *e)
+{
+	char cluster[CA_NAME_MAX + 1];
+	struct join_token t = {.restores = true};
+	const struct ca_view *v;
+	json_t *view = NULL;
+	enum code rc = session_seen(p->s, &v, e);
+
+	(void)snprintf(
+	    cluster, sizeof(cluster), "%.*s", SPAN_ARG(lost->cluster));
+	random_bytes(t.secret, sizeof(t.secret));
+	if (rc == E_OK)
+		memcpy(t.hsm_owner,
+		    ca_view_node(v, ca_first_of_line(v, lost->id))->log_key,
+		    sizeof(t.hsm_owner));
+	if (rc == E_OK &&
+	    (rc = session_keep(p->s, view = json_view(v), e)) == E_OK)
+		rc = token_fill(&t, p->s, view, cluster, e);
+	if (rc == E_OK)
+		rc = p->in_chart ? ask_pod(p, &t, r, e)
+				 : ask_here(p, lost, &t, r, e);
+	join_token_free(&t);
+	return rc == E_OK ? invite_check_request(p->s, cluster, r, e) : rc;
+}
+
+void heir_withdraw(struct heir_place *p)
+{
+	if (p->in_chart)
+		(void)!kube_node_forget(&p->chart, &(struct err){0});
+	else if (p->made)
+		(void)datadir_remove_unused(cli_value(p->s->args, "--data"));
+}
