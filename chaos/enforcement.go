@@ -106,7 +106,7 @@ func (b *books) ownCovered(node uint64, r Revocation) (serials []string) {
 	defer b.Unlock()
 	nodes := b.issuerNodes()
 	for _, h := range b.Held {
-		if h.Proven == r.Identity && h.Until < r.From && nodes[h.issuerID()] == node &&
+		if h.Proven == r.Identity && h.Until < r.From && b.giver(nodes, h) == node &&
 			(r.By != bySerial || h.Serial == r.Serial || slices.Contains(serials, h.Parent)) {
 			serials = append(serials, h.Serial)
 		}

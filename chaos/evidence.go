@@ -35,6 +35,7 @@ type Evidence struct {
 	Showings    []Showing // in the order of the reads
 	RuleChanges []RuleChange
 	LostNodes   []uint64
+	Restores    []Restore
 
 	// In the end
 	Tree    tlog.Tree

@@ -5,6 +5,7 @@
 package main
 
 import (
+	"errors"
 	"flag"
 	"fmt"
 	"maps"
@@ -21,6 +22,7 @@ var (
 	oldBuild = flag.String("old", "", "all nodes begin with this build folder's daemon, or with 1.0.0, and are upgraded")
 	size     = flag.Int("nodes", 3, "3, 5 or 7; with a window, also 2")
 	allowed  = flag.Duration("window", 0, "the offline window; with one, each random step has an outage")
+	restores = flag.Bool("restores", false, "with a window: the nodes keep key copies, and each random step loses a volume")
 	seed     = flag.Uint64("seed", rand.Uint64N(1e6), "of the faults")
 	length   = flag.Duration("for", time.Minute, "of faults")
 	planFile = flag.String("plan", "", "these faults, and none from the seed")
@@ -75,6 +77,9 @@ func main() {
 	}
 	if *size < 3 && *allowed == 0 {
 		need(fmt.Errorf("%d nodes need an offline window: add WINDOW=72h", *size))
+	}
+	if *restores && *allowed == 0 {
+		need(errors.New("restores need an offline window: add WINDOW=72h"))
 	}
 	if hsmURI != "" {
 		maps.Copy(faults, hsmFaults)

@@ -29,6 +29,9 @@ var outages = map[string]func(blow) error{
 	"left-behind":  blow.leaveBehind,
 	"journal-lost": blow.loseJournal,
 	"window-ends":  blow.outlastWindow,
+
+	"volume-lost":         blow.loseVolume,
+	"volume-lost-offline": blow.loseVolumeOffline,
 }
 
 const (
@@ -42,6 +45,8 @@ func outagePossible(kind string) bool {
 	switch kind {
 	case "left-behind":
 		return *allowed > 0 && *size > 2
+	case "volume-lost", "volume-lost-offline":
+		return *restores
 	case "window-ends":
 		return *allowed > 0 && *allowed <= longestPause
 	}
@@ -59,6 +64,9 @@ func outageSteps(seed uint64, look func() stage) func(func([]planned) bool) {
 	return func(yield func([]planned) bool) {
 		dice := rand.New(rand.NewPCG(seed, 1<<61))
 		first, others := kinds(outages), kinds(faults)
+		if *restores {
+			first = []string{"volume-lost", "volume-lost-offline"}
+		}
 		for look().elapsed < 1 {
 			step := []planned{draw(dice, first[dice.IntN(len(first))])}
 			step[0].span = min(step[0].span, 4*time.Second)
@@ -200,13 +208,15 @@ func (b blow) leaveBehind() error {
 	return nil
 }
 
-func (b blow) loseJournal() error {
+func (b blow) loseJournal() error { return b.loseJournalAnd(b.replace) }
+
+func (b blow) loseJournalAnd(mend func(*node) error) error {
 	heal := b.isolate()
 	b.fill(b.at, 24, time.Second)
 	time.Sleep(b.span)
 	err := b.at.down(syscall.SIGKILL)
 	heal()
-	return cmp.Or(err, b.replace(b.at))
+	return cmp.Or(err, mend(b.at))
 }
 
 // dropJournal is no fault but a planted error: the node goes on as if it had issued nothing offline.

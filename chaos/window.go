@@ -109,8 +109,9 @@ func (e *Evidence) lastStatement(wanted func(Statement) bool) (last Statement) {
 
 // inGap: it was issued in a gap that the auditor is told of.
 func (e *Evidence) inGap(h Held) bool {
+	node := e.giver(e.issuerNodes(), h)
 	return slices.ContainsFunc(e.Audit.Gaps, func(g Gap) bool {
-		return g.Node == e.issuerNodes()[h.issuerID()] && (!e.clocksRight(g.From.Sub(e.Began), h.Until) ||
+		return g.Node == node && (!e.clocksRight(g.From.Sub(e.Began), h.Until) ||
 			!e.wall(h.Until).Before(g.From) && e.wall(h.From).Before(g.Until))
 	})
 }
@@ -124,10 +125,11 @@ func withinWindow(e *Evidence, broken complaint) {
 		if r.Offline == nil {
 			continue
 		}
+		node := e.signerAt(nodes[r.Issuer], r.Index)
 		before := func(s Statement) bool { return s.Index < r.Index && !s.At.After(*r.Offline) }
-		last := e.lastStatement(func(s Statement) bool { return s.Node == nodes[r.Issuer] && before(s) })
+		last := e.lastStatement(func(s Statement) bool { return s.Node == node && before(s) })
 		if age := r.Offline.Sub(last.At); age > e.Window+time.Second {
-			broken("%s was issued offline %v after node %d's last statement", r.Serial, age, nodes[r.Issuer])
+			broken("%s was issued offline %v after node %d's last statement", r.Serial, age, node)
 		}
 		if crl := e.lastStatement(func(s Statement) bool { return s.Issuer == r.Issuer && before(s) }); r.NotAfter.After(crl.NextUpdate) {
 			broken("%s outlives the last CRL of its issuer, which ends at %v", r.Serial, crl.NextUpdate)
@@ -148,7 +150,8 @@ func statementsHold(e *Evidence, broken complaint) {
 		if r.Offline == nil {
 			continue
 		}
-		if s := e.lastStatement(func(s Statement) bool { return s.Node == nodes[r.Issuer] && s.Index < r.Index }); r.Offline.Before(s.At) {
+		node := e.signerAt(nodes[r.Issuer], r.Index)
+		if s := e.lastStatement(func(s Statement) bool { return s.Node == node && s.Index < r.Index }); r.Offline.Before(s.At) {
 			broken("%s, issued at %v, is entry %d; node %d had stated in entry %d that the log was complete until %v",
 				r.Serial, r.Offline, r.Index, s.Node, s.Index, s.At)
 		}
@@ -191,7 +194,7 @@ func (e *Evidence) spares(l Lift, h Held) bool {
 	if l.Accepted || len(l.Journaled) == 0 {
 		return l.Accepted
 	}
-	node := e.issuerNodes()[h.issuerID()]
+	node := e.giver(e.issuerNodes(), h)
 	return slices.Contains(l.Journaled, node) && !slices.Contains(e.LostNodes, node)
 }
 
@@ -293,7 +296,7 @@ func oneMomentDecides(e *Evidence, broken complaint) {
 func blocksStopIssuance(e *Evidence, broken complaint) {
 	nodes := e.issuerNodes()
 	e.eachSuspect(func(r Revocation, h Held) {
-		if node := nodes[h.issuerID()]; r.blocks() && slices.Contains(r.InForce, node) &&
+		if node := e.giver(nodes, h); r.blocks() && slices.Contains(r.InForce, node) &&
 			h.From > r.Until && (r.Lift == nil || h.Until < r.Lift.From) {
 			broken("node %d issued %s at %.1f s, and had confirmed the block of %s at %.1f s",
 				node, h.Serial, h.Until.Seconds(), r.Identity, r.Until.Seconds())

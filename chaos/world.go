@@ -208,6 +208,9 @@ func (n *node) settings(command ...string) []string {
 	if hsmURI != "" {
 		set = append(set, "issuer_key="+hsmURI)
 	}
+	if *restores {
+		set = append(set, "seal_key.file="+n.sealKey())
+	}
 	if hasDenyRules() {
 		set = append(set, n.denySettings()...)
 	}
@@ -373,6 +376,10 @@ func newWorld() *world {
 		need(within(time.Minute, func() error {
 			return w.order("policy", "set", "--offline-window", fmt.Sprintf("%.0fs", allowed.Seconds()))
 		}))
+	}
+	if *restores {
+		need(within(time.Minute, func() error { return w.order("policy", "set", "--key-copies", "yes") }))
+		need(within(time.Minute, w.allRestorable))
 	}
 	need(w.well(time.Minute))
 	return w

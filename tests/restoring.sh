@@ -14,6 +14,11 @@ restorable_is() { # node cluster word
 	status_of "$1" ".members[] | select(.cluster == \"$2\" and .state != \"removed\") | .restorable | ., . == \"$3\""
 }
 
+all_know_restorable() { # cluster node...
+	local node
+	for node in "${@:2}"; do restorable_is "$node" "$1" yes || return; done
+}
+
 is_silent() { # node cluster: the first has not heard the second for three seconds
 	status_of "$1" "all(.members[] | select(.cluster == \"$2\"); .reachable | not)"
 }

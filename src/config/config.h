@@ -73,6 +73,9 @@ enum code config_make(struct config *c, const char *trust_domain,
     struct err *e) MUST_CHECK;
 /* What only several keys together show, and the derived defaults. */
 enum code config_check(struct config *c, struct err *e) MUST_CHECK;
+/* Do both have the same value for the key with that full name? */
+bool config_agree(
+    const struct config *a, const struct config *b, struct span name);
 /* Write node.yaml: required keys and what differs from its default. */
 enum code config_save(
     const struct config *c, const char *path, struct err *e) MUST_CHECK;

@@ -94,6 +94,30 @@ static bool is_default(const struct config *c, const struct config_key *k)
 	return same;
 }
 
+bool config_agree(
+    const struct config *a, const struct config *b, struct span name)
+{
+	struct buf full = {0}, of_a = {0}, of_b = {0};
+	bool same;
+
+	for (size_t i = 0; i < CONFIG_KEYS; i++) {
+		const struct config_key *k = &config_keys[i];
+
+		buf_clear(&full);
+		buf_printf(&full, "%s%s%s", k->section,
+		    k->section[0] != '\0' ? "." : "", k->key);
+		if (!span_eq(buf_span(&full), name))
+			continue;
+		write_value(&of_a, a, k);
+		write_value(&of_b, b, k);
+	}
+	same = span_eq(buf_span(&of_a), buf_span(&of_b));
+	buf_free(&full);
+	buf_free(&of_a);
+	buf_free(&of_b);
+	return same;
+}
+
 static bool file_has(const char *path, struct span text)
 {
 	struct buf old = {0};

@@ -237,6 +237,9 @@ struct datadir {
 	uint8_t root_sha256[SHA256_LEN];
 	struct buf join_request; /* the body of POST /v1/join */
 };
+/* Reads only p->id. */
+enum code datadir_id_get(
+    struct datadir *p, const char *dir, struct err *e) MUST_CHECK;
 /* Read a data directory.  E_NOTFOUND: no such folder, with what to do;
  * E_DENIED: a key file others may read.  Free with datadir_close. */
 enum code datadir_open(

@@ -42,9 +42,6 @@ enum code datadir_log_begin(const char *dir, const struct config *c,
     struct span genesis, uint32_t level, struct err *e) MUST_CHECK;
 enum code datadir_id_put(
     uint64_t id, const char *dir, struct err *e) MUST_CHECK;
-/* Reads only p->id. */
-enum code datadir_id_get(
-    struct datadir *p, const char *dir, struct err *e) MUST_CHECK;
 /* Keeps nodes out until this descriptor is closed.  -1 with EWOULDBLOCK: one
  * runs. */
 int datadir_lock(const char *dir);

@@ -271,7 +271,8 @@ enum code datadir_config(struct datadir *p, const char *dir, struct err *e)
 	if (rc == E_NOTFOUND)
 		return err_set(e, rc,
 		    "%s is not a node's data directory (no node.yaml): create "
-		    "one with quorate init or quorate join",
+		    "one with quorate init or quorate join or, for a lost "
+		    "volume, with quorate member restore",
 		    dir);
 	if (rc == E_OK)
 		p->config = c;

@@ -88,6 +88,23 @@ enum code key_copy_read(struct key_source *out, struct span copy, struct err *e)
 	return E_OK;
 }
 
+/* The files never change, and are encrypted under the issuer seed. */
+void key_copy_keep_files(struct buf *copy, struct span earlier)
+{
+	struct span rest = files_of(earlier), file;
+
+	while (key_copy_next_file(&rest, &file)) {
+		struct span own = files_of(buf_span(copy)), one;
+		bool has = false;
+		size_t n = 0;
+
+		for (; key_copy_next_file(&own, &one); n++)
+			has |= span_eq(one, file);
+		if (!has && n < KEY_COPY_FILES_MAX)
+			(void)key_copy_add_file(copy, file);
+	}
+}
+
 enum code key_copy_open(uint8_t seed[KEY_COPY_SEED_LEN], struct span *files,
     struct span copy, const uint8_t seal_key[SIGNER_SEAL_LEN], struct err *e)
 {

@@ -32,6 +32,9 @@ void seal_key_id(
 /* What anybody can read of a copy.  E_CORRUPT: these bytes are none. */
 enum code key_copy_read(
     struct key_source *out, struct span copy, struct err *e) MUST_CHECK;
+/* Appends those of the earlier copy's RSA files that *copy lacks, while there
+ * is room.  key_copy_read has accepted both.  The caller checks the buffer. */
+void key_copy_keep_files(struct buf *copy, struct span earlier);
 
 /* ---- The signer ---- */
 

@@ -1,8 +1,9 @@
 /* play_level_9.c -- Makes blocks, suspensions and their lifts, with a quorum
- * and from a journal. */
+ * and from a journal; and the steps of a restore. */
 #include <stdio.h>
 #include <string.h>
 
+#include "ca/apply/restore.h"
 #include "ca/model/blocks.h"
 #include "play.h"
 #include "wire/wire.h"
@@ -46,6 +47,39 @@ static struct ca_admin suspension(struct play *p)
 		.index = pick(p, 200)}};
 }
 
+static struct ca_admin restore(struct play *p)
+{
+	const struct ca_view *v = p->view;
+	const struct ca_node *lost = &v->nodes[pick(p, (unsigned)v->nodes_n)];
+	struct ca_admin c = {.kind = CA_ADMIN_RESTORE,
+	    .u.restore = {.lost = nearly(p, lost->id),
+		.heir = *lost,
+		.survivor = nearly(p, ca_survivor_of(v, lost->id)),
+		.settled_index = nearly(p, v->settled_index)}};
+	struct ca_node *heir = &c.u.restore.heir;
+
+	heir->id = nearly(p, v->nodes[v->nodes_n - 1].id + 1);
+	heir->log_key[0] = heir->mesh_key[0] = read_u8(&p->r);
+	return c;
+}
+
+/* The next step towards a restore.  Returns whether c is that step. */
+static bool restoring(struct play *p, struct ca_admin *c, struct buf *out)
+{
+	if (p->view->settled_index == 0 && !rarely(p)) {
+		domain_member(out, 0, CA_MEMBER_NONE, p->now_ms);
+		return false;
+	}
+	*c = restore(p);
+	if (!p->view->policy.key_copies && !rarely(p)) {
+		*c = (struct ca_admin){.kind = CA_ADMIN_SET_POLICY,
+		    .u.set_policy = p->view->policy};
+		c->u.set_policy.version++;
+		c->u.set_policy.key_copies = true;
+	}
+	return true;
+}
+
 void make_level_9(struct play *p, struct buf *out)
 {
 	static const struct {
@@ -73,6 +107,11 @@ void make_level_9(struct play *p, struct buf *out)
 		nonce_of(ids[i], pick(p, NONCES));
 	if (rarely(p))
 		c = suspension(p);
+	if (c.kind == CA_ADMIN_LIFT_SUSPENSION && c.u.suspend.n == 0) {
+		if (!restoring(p, &c, out))
+			return;
+		env.chain = span_of(p->view->chain, SHA256_LEN);
+	}
 	domain_admin(p->d, out, &env);
 	if (pick(p, 2) == 1)
 		journal(p, out);

@@ -164,6 +164,15 @@ class HelmReleases:
         commands.change(self.w, *command, *self.at(node))
         self.start(node)
 
+    def restore(self, node):
+        """docs/runbooks/lost-volume.md.  The node is stopped; its pod gets an empty volume."""
+        cluster = self.cluster(node)
+        self.w.note(f"{node.name} loses its volume")
+        cluster.delete_volume()
+        self.start(node)
+        cluster.wait(lambda: cluster.api("GET", CLAIM))
+        commands.change(self.w, "member", "restore", node.name, *self.at(node))
+
     def skip(self, index, first, others):
         """docs/runbooks/poison-entry.md.  The command needs the entry, which only one node has."""
         commands.do(self.w, "log", "skip", index, *self.at(first), *commands.ROOT_KEY)

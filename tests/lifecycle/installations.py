@@ -17,6 +17,11 @@ from .violation import Violation
 SEAL_KEY_SECTION = re.compile(r"(?m)^seal_key:\n(  .*\n)*")
 STORE_SECTION = re.compile(r"(?m)^store:\n(  .*\n)*")
 ADDED_SECTIONS = re.compile(r"(?m)^(outside|federation|publish):\n(  .*\n)*")
+SETTINGS = ("raft.election_ms=500", f"acme.http_port={web.PORT}")
+
+
+def as_options(settings):
+    return [word for setting in settings for word in ("--set", setting)]
 
 
 class DataDirectories:
@@ -47,13 +52,13 @@ class DataDirectories:
         """Prepares a machine, and returns the options with which `init` or a restore uses it."""
         node.address = self.new_address()
         self.set_clock(node, self.w.model.ahead_s)
-        settings = ["raft.election_ms=500", f"acme.http_port={web.PORT}"]
+        settings = list(SETTINGS)
         if self.w.config["keys"] == "pkcs11" and not node.witness:
             settings.append("issuer_key=" + hsm.new_key(self.w, self.data(node)))
         if self.w.config["seal-key"] == "external" and not node.before_1_2:
             settings.append(f"seal_key.file={self.new_seal_key(node)}")
         words = ["--cluster", node.name, "--data", self.data(node), "--listen", node.address]
-        return words + [word for setting in settings for word in ("--set", setting)]
+        return words + as_options(settings)
 
     def init_options(self, node):
         return ["--trust-domain", TRUST_DOMAIN, *self.create(node)]
@@ -88,6 +93,19 @@ class DataDirectories:
         if self.w.config["keys"] == "pkcs11":
             hsm.bring_back(self.w, self.data(node))
         commands.change(self.w, *command, *self.at(node))
+        self.start(node)
+
+    def restore(self, node):
+        """docs/runbooks/lost-volume.md.  The node is stopped, and its HSM is not lost."""
+        key, config = self.seal_key(node), self.file(node, "/node.yaml").read_text()
+        in_hsm = re.findall(r'(?m)^issuer_key: "(pkcs11:.*)"', config)
+        words = as_options([*SETTINGS, *(f"issuer_key={uri}" for uri in in_hsm)])
+        words += ["--seal-key", key] * bool(key)
+        self.w.note(f"{node.name} loses its volume")
+        shutil.rmtree(self.file(node, ""))
+        if in_hsm:
+            hsm.bring_back(self.w, self.data(node))
+        commands.change(self.w, "member", "restore", node.name, *self.at(node), *words)
         self.start(node)
 
     def skip(self, index, first, others):

@@ -190,6 +190,8 @@ class Model:
         self.independent = []  # the administrators from before the oldest unacknowledged action
         self.unacknowledged = 0  # at least this many actions
         self.recovery_cluster = None
+        self.key_copies = False
+        self.restore_time = None  # of the last `member restore`
         self.federation = None
         self.can_federate = None  # whether the build under test can; None until a node starts
         self.certificates, self.revocations, self.lifts = [], [], []
@@ -224,6 +226,11 @@ class Model:
 
     def outage_s(self):
         return max(self.now() - (n.away_since or self.now()) for n in self.nodes)
+
+    def may_lack_journal(self):
+        """A lost volume may have had certificates that are still valid."""
+        end = self.restore_time and self.restore_time + WINDOW_S + TTL_MAX_S
+        return bool(end) and self.now() < end
 
     def serves(self, node):
         """Whether a running node is ready; None if that is too close to call."""

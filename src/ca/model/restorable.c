@@ -7,7 +7,7 @@ static const struct {
 	"Turn them on: quorate policy set --key-copies yes"},
     [RESTORABLE_YES] = {"yes", "", ""},
     [RESTORABLE_ONLY_VOTER] = {"only-voter", "it is the only voter",
-	"Add a node, and keep backups."},
+	"Add a node, or start the one that is joining."},
     [RESTORABLE_KEY_ON_VOLUME] = {"seal-key-on-volume",
 	"its seal key is on its volume",
 	"Move the key off the volume, as docs/how-to/seal-key.md describes."},

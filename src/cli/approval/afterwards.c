@@ -114,8 +114,9 @@ static enum code after_command(
 	if (c->kind == CA_ADMIN_RESTORE) {
 		restoring_tell_gap(w->words, w->s, &c->u.restore);
 		(void)fprintf(w->words,
-		    "Node %llu has taken its place, and votes once it runs and "
-		    "has caught up: quorate status\n",
+		    "Node %llu has taken its place. A pod goes on by itself; "
+		    "on a machine, start quorated. Then check: quorate "
+		    "status\n",
 		    (unsigned long long)c->u.restore.heir.id);
 	}
 	if (c->kind == CA_ADMIN_SET_NODE && c->u.set_node.removed) {

@@ -125,6 +125,8 @@ static enum code add_signature(struct request *r, struct session *s,
 
 	for (size_t i = 0; rc == E_OK && i < r->file.parts_n; i++)
 		rc = sign_part(r, &r->file.parts[i], s, path, e);
+	if (rc == E_OK && request_is_recovery(r))
+		recovery_note_signature(&r->recovery, s);
 	blocks = order_file_blocks(&r->file);
 	if (rc == E_OK)
 		rc = order_file_text(&pem, &blocks, e);

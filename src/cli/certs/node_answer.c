@@ -42,6 +42,7 @@ static bool read_statement(struct issuer_answer *is, const json_t *o)
 	while (is->listing != LISTING_UNAWARE &&
 	       strcmp(word, listing_word(is->listing)) != 0)
 		is->listing--;
+	is->final = json_is_true(json_object_get(o, "final"));
 	return read_flag(o, "soon", &is->soon) && read_text(o, "why", &is->why);
 }
 

@@ -21,7 +21,8 @@ struct issuer_answer {
 	const char *sha256;
 	bool logged; /* otherwise it was signed without a quorum */
 	enum listing listing;
-	bool soon; /* the listing becomes complete without an operator */
+	bool soon;  /* the listing becomes complete without an operator */
+	bool final; /* it lacks only what a lost journal had */
 	const char *why;
 	uint64_t unlisted; /* how many covered certificates it omits */
 };

@@ -107,9 +107,14 @@ static bool lags(const json_t *row)
 		       is_in(row, "deny_rule", "off")));
 }
 
+static bool is_partial(const json_t *row)
+{
+	return is_in(row, "crl", "partial");
+}
+
 static bool is_unsure(const json_t *row)
 {
-	return is_in(row, "crl", "unknown") || is_in(row, "crl", "partial") ||
+	return is_in(row, "crl", "unknown") || is_partial(row) ||
 	       is_in(row, "deny_rule", "in-primary") ||
 	       (json_is_null(json_object_get(row, "crl")) &&
 		   is_in(row, "deny_rule", "unknown"));
@@ -217,7 +222,13 @@ static void print_enforcement(
 	size_t n = json_array_size(s->change->reach.enforcement);
 	const struct ca_cluster *other = unjudged(s);
 
-	if (count_rows(s, lags) > 0) {
+	if (n > 0 && count_rows(s, is_partial) == n && other == NULL &&
+	    r->index != 0 && r->n == 1 &&
+	    r->commands->u.revoke.by == CA_REVOKE_SERIAL) {
+		(void)fputs(", and every cluster refuses it. A renewal of it "
+			    "that was issued offline may still be accepted",
+		    f);
+	} else if (count_rows(s, lags) > 0) {
 		print_lagging(f, s);
 	} else if (n > 0 && count_rows(s, refuses) == n) {
 		(void)fprintf(f,

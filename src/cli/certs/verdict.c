@@ -200,7 +200,8 @@ static bool judge_issuer(const struct verdict_facts *f,
 	} else if (s.is->listing == LISTING_PARTIAL && f->only_issuer == NULL) {
 		note(v, CRL_PARTIAL, "%s", s.is->why);
 		v->awaits_statement |= s.is->soon;
-		return member_of(f, row->node) == NULL; /* it was removed */
+		/* Its node was removed, or has lost its journal. */
+		return member_of(f, row->node) == NULL || s.is->final;
 	} else {
 		return true;
 	}

@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "ca/apply/custody.h"
+#include "cli/change/survivor_note.h"
 #include "cli/session/audit.h"
 #include "cli/change/revoked_file.h"
 #include "cli/term/look.h"
@@ -117,6 +118,45 @@ enum code recovery_check_cluster(const struct recovery *r, struct err *e)
 			    SPAN_ARG(named));
 	}
 	return E_OK;
+}
+
+/* Only with key copies can another node go on alone without a recovery. */
+static bool as_survivor(const struct recovery *r, struct survivor_note *out)
+{
+	*out = (struct survivor_note){r->view->settled_index, r->node,
+	    clock_unix_ms() + CA_ENVELOPE_LIFE_MAX_MS};
+	return !r->restores && r->view->policy.key_copies;
+}
+
+enum code recovery_check_survivor(
+    const struct recovery *r, const struct session *s, struct err *e)
+{
+	struct survivor_note next;
+	uint64_t other = 0;
+	enum code rc = as_survivor(r, &next) ? survivor_note_other(s, &next,
+						   r->last_time_ms, &other, e)
+					     : E_OK;
+
+	return rc != E_OK || other == 0
+		   ? rc
+		   : err_set(e, E_DENIED,
+			 "you have signed for node %llu to go on alone, and if "
+			 "it has, this would make two CAs",
+			 (unsigned long long)other);
+}
+
+void recovery_note_signature(const struct recovery *r, const struct session *s)
+{
+	struct survivor_note next;
+	struct err why = {0};
+
+	if (!as_survivor(r, &next) ||
+	    survivor_note_keep(s, &next, &why) == E_OK)
+		return;
+	(void)err_wrap(&why, why.code,
+	    "warning: the operator directory cannot keep which node goes on "
+	    "alone");
+	output_error(s->err, why.text);
 }
 
 /* With two voters, this log has every commit, and so the CRL from which the
@@ -561,6 +601,8 @@ void recovery_print_request(FILE *f, const char *requester,
     const struct recovery *r, const struct session *s,
     const struct ca_envelope *env)
 {
+	struct err why = {0};
+
 	(void)fprintf(f,
 	    "%s asks for a disaster recovery (quorate %s) of trust domain ",
 	    requester, r->restores ? "snapshot restore" : "recover --alone");
@@ -573,6 +615,8 @@ void recovery_print_request(FILE *f, const char *requester,
 	if (env->commands[0].kind == CA_ADMIN_REVOKE_ISSUER)
 		recovery_print_revoked(f, r);
 	print_removed(f, r, env);
+	if (recovery_check_survivor(r, s, &why) != E_OK)
+		(void)fprintf(f, "WARNING: %s.\n", why.text);
 	(void)fputc('\n', f);
 	recovery_print_lost(f, r, s);
 	for (size_t i = 0; r->restores && i < r->view->issuers_n; i++)

@@ -47,6 +47,12 @@ bool recovery_loses(const struct recovery *r, const struct ca_issuer *is);
  * none. */
 enum code recovery_check_cluster(
     const struct recovery *r, struct err *e) MUST_CHECK;
+/* E_DENIED if this operator has signed for another node to go on alone. */
+enum code recovery_check_survivor(const struct recovery *r,
+    const struct session *s, struct err *e) MUST_CHECK;
+/* Call it when the operator signs for r, so that they sign no restore on the
+ * other side.  A failure is only a warning. */
+void recovery_note_signature(const struct recovery *r, const struct session *s);
 /* Sets may_issue_until and needs_force, for `recover --alone`. */
 void recovery_risks_json(json_t *o, const struct recovery *r);
 

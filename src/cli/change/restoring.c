@@ -8,18 +8,18 @@
 #include "ca/model/restorable.h"
 #include "cli/change/address.h"
 #include "cli/change/change.h"
+#include "cli/change/survivor_note.h"
 #include "cli/session/audit.h"
 #include "cli/session/local.h"
+#include "cli/session/others.h"
 #include "cli/term/output.h"
 #include "cli/term/terminal.h"
-#include "datadir/datadir.h"
 #include "json/json.h"
 
 #define LOOK "quorate member list"
 #define OTHERWISE "docs/runbooks/lost-volume.md#if-it-cannot-be-restored"
 #define COMMIT_MS 15000
-#define NOTE "survivor.json" /* in the operator directory */
-#define CLOCKS_DIFFER_MS (3600 * 1000ULL)
+#define ASK_AGAIN_MS 1000
 
 static const json_t *member_row(const json_t *status, uint64_t id)
 {
@@ -44,6 +44,11 @@ enum code restoring_find(struct session *s, const struct ca_node *lost,
 		return rc;
 	*row = member_row(status, lost->id);
 	can = restorable_of(json_text(*row, "restorable"));
+	if (can == RESTORABLE_NO_COPY) {
+		if ((rc = others_add(s, status, "/v1/status", e)) != E_OK)
+			return rc;
+		can = restorable_of(json_text(*row, "restorable"));
+	}
 	if (can == RESTORABLE_YES)
 		return E_OK;
 	return err_set(e, E_CONFLICT,
@@ -108,57 +113,33 @@ enum code restoring_check(struct session *s, const struct ca_view *v,
 
 /* ---- One survivor ---- */
 
-/* If the two voters have committed anything together since the earlier order
- * expired, it was never used. */
-static enum code check_note(struct session *s, const struct ca_restore *r,
-    const json_t *note, struct err *e)
-{
-	json_t *status;
-	enum code rc;
-
-	if (output_number(note, "settled_index") != r->settled_index ||
-	    output_number(note, "survivor") == r->survivor)
-		return E_OK;
-	if ((rc = session_get(s, "/v1/status", &status, e)) != E_OK ||
-	    output_number(json_object_get(status, "head"), "time_ms") >
-		output_number(note, "expires_ms") + CLOCKS_DIFFER_MS)
-		return rc;
-	return err_set(e, E_DENIED,
-	    "you have signed a restore in which node %llu goes on alone. If "
-	    "node %llu did so too, there would be two logs, so nothing was "
-	    "signed. If node %llu is gone for good, see " OTHERWISE,
-	    (unsigned long long)r->lost, (unsigned long long)r->survivor,
-	    (unsigned long long)r->lost);
-}
-
 static enum code note_survivor(struct session *s, const struct ca_restore *r,
     uint64_t expires_ms, struct err *e)
 {
-	struct buf text = {0};
-	json_t *note = NULL;
-	enum code rc = datadir_get(s->dir, NOTE, &text, e);
+	const struct survivor_note next = {
+	    r->settled_index, r->survivor, expires_ms};
+	uint64_t other = 0;
+	json_t *status;
+	enum code rc = session_get(s, "/v1/status", &status, e);
 
-	if (rc == E_OK &&
-	    (rc = json_need_object(buf_span(&text), &note, e)) != E_OK)
-		(void)err_wrap(e, rc, "%s/" NOTE " is damaged", s->dir);
-	if (rc == E_OK || rc == E_NOTFOUND)
-		rc = check_note(s, r, note, e);
-	if (output_number(note, "expires_ms") > expires_ms)
-		expires_ms = output_number(note, "expires_ms");
-	buf_clear(&text);
-	buf_printf(&text,
-	    "{\"settled_index\": %llu, \"survivor\": %llu, \"expires_ms\": "
-	    "%llu}\n",
-	    (unsigned long long)r->settled_index,
-	    (unsigned long long)r->survivor, (unsigned long long)expires_ms);
-	if (rc == E_OK && (rc = buf_check(&text, e)) == E_OK &&
-	    (rc = datadir_put(s->dir, NOTE, buf_span(&text), 0644, e)) != E_OK)
-		(void)err_wrap(e, rc,
-		    "nothing was signed, because the operator directory must "
-		    "keep which node goes on alone");
-	json_decref(note);
-	buf_free(&text);
-	return rc;
+	if (rc == E_OK)
+		rc = survivor_note_other(s, &next,
+		    output_number(json_object_get(status, "head"), "time_ms"),
+		    &other, e);
+	if (rc != E_OK)
+		return rc;
+	if (other != 0)
+		return err_set(e, E_DENIED,
+		    "you have signed for node %llu to go on alone. If node "
+		    "%llu did so too, there would be two logs, so nothing was "
+		    "signed. If node %llu is gone for good, see " OTHERWISE,
+		    (unsigned long long)other, (unsigned long long)r->survivor,
+		    (unsigned long long)other);
+	rc = survivor_note_keep(s, &next, e);
+	return rc == E_OK ? E_OK
+			  : err_wrap(e, rc,
+				"nothing was signed, because the operator "
+				"directory must keep which node goes on alone");
 }
 
 enum code restoring_note_signature(struct session *s,
@@ -196,11 +177,28 @@ static enum code look(struct session *s, const struct ca_envelope *env,
 	return E_OK;
 }
 
+static enum code post(struct session *s, struct span signed_msg, struct err *e)
+{
+	const struct client_request r = {.method = "POST",
+	    .path = "/v1/restore",
+	    .type = "application/octet-stream",
+	    .body = signed_msg,
+	    .once = true};
+	struct client_answer answer = {0};
+	enum code rc = client_call(s->client, &r, &answer, e);
+
+	client_answer_free(&answer);
+	return rc;
+}
+
+/* A survivor whose log has refused the order says so to a repeat. */
 static enum code wait_logged(struct session *s, const struct ca_envelope *env,
     struct span signed_msg, uint64_t *index, struct err *e)
 {
 	const struct timespec pause = {0, 50000000};
-	uint64_t until_ms = clock_mono_ms() + COMMIT_MS;
+	uint64_t posted_ms = clock_mono_ms(), until_ms = posted_ms + COMMIT_MS;
+	struct err why = {0};
+	bool refused = false;
 	enum code rc;
 
 	s->local = NULL;
@@ -209,8 +207,15 @@ static enum code wait_logged(struct session *s, const struct ca_envelope *env,
 		terminal_waits("Waiting for the other voter to go on alone");
 		(void)nanosleep(&pause, NULL);
 		rc = look(s, env, signed_msg, index, e);
-	} while (rc != E_OK && clock_mono_ms() < until_ms);
+		if (rc != E_OK && clock_mono_ms() > posted_ms + ASK_AGAIN_MS) {
+			refused = post(s, signed_msg, &why) == E_DENIED;
+			posted_ms = clock_mono_ms();
+		}
+	} while (rc != E_OK && !refused && clock_mono_ms() < until_ms);
 	terminal_waited();
+	if (refused)
+		return err_set(
+		    e, E_DENIED, "nothing is restored: %s", why.text);
 	return rc == E_OK
 		   ? E_OK
 		   : err_wrap(e, E_TIMEOUT,
@@ -225,18 +230,11 @@ static enum code wait_logged(struct session *s, const struct ca_envelope *env,
 enum code restoring_send(struct session *s, const struct ca_envelope *env,
     struct span signed_msg, uint64_t *index, struct err *e)
 {
-	const struct client_request r = {.method = "POST",
-	    .path = "/v1/restore",
-	    .type = "application/octet-stream",
-	    .body = signed_msg,
-	    .once = true};
-	struct client_answer answer = {0};
 	enum code rc;
 
 	if (ca_restore_in(env)->survivor == 0)
 		return session_send(s, signed_msg, LOOK, index, e);
-	rc = client_call(s->client, &r, &answer, e);
-	client_answer_free(&answer);
+	rc = post(s, signed_msg, e);
 	/* A survivor that has failed meanwhile goes on when it is back. */
 	return rc == E_OK || rc == E_TIMEOUT
 		   ? wait_logged(s, env, signed_msg, index, e)

@@ -11,6 +11,7 @@
 #include "cli/cmd/invite.h"
 #include "cli/cmd/token.h"
 #include "cli/term/output.h"
+#include "cli/term/shell_word.h"
 #include "datadir/heir.h"
 #include "json/json.h"
 
@@ -26,7 +27,11 @@ enum code heir_place_open(struct heir_place *p, struct session *s,
 	p->s = s;
 	p->in_chart = kube_node_is_meant(s->args);
 	if (!p->in_chart)
-		return E_OK;
+		return lost->has_issuer && cli_flag(s->args, "--data") &&
+			       !cli_flag(s->args, "--seal-key")
+			   ? cli_usage(e, "--data needs --seal-key FILE, with "
+					  "the lost node's seal key")
+			   : E_OK;
 	if ((rc = kube_node_open(&p->chart, s->args, e)) != E_OK)
 		return rc;
 	if (span_eq_str(lost->cluster, c->cluster) &&
@@ -167,9 +172,6 @@ static enum code configure(struct config *c, const struct cli_args *a,
 		add_addresses(&d, lost);
 	if (!lost->has_issuer)
 		d.set[d.n++] = "role=witness";
-	if (key == NULL && lost->has_issuer)
-		return cli_usage(e, "--data needs --seal-key FILE, with the "
-				    "lost node's seal key");
 	/* A link may lead to a secret store's current version, and stays. */
 	if (key != NULL && key[0] != '/' && realpath(key, real) == NULL)
 		return err_set(e, E_IO, "%s: %s", key, strerror(errno));
@@ -182,40 +184,101 @@ static enum code configure(struct config *c, const struct cli_args *a,
 	return config_make(c, t->trust_domain, t->cluster, d.set, d.n, e);
 }
 
-static enum code make_here(struct heir_place *p, const struct ca_node *lost,
+static enum code make_here(struct heir_place *p, const struct config *c,
     const struct join_token *t, struct err *e)
 {
-	struct config c = {0};
 	const struct datadir_join j = {
 	    .servers = (const char *const *)t->servers,
 	    .servers_n = t->servers_n,
 	    .root_sha256 = t->root,
 	    .data_dir = cli_value(p->s->args, "--data"),
 	    .secret = t->secret,
-	    .config = &c,
+	    .config = c,
 	    .restores = t->hsm_owner};
-	enum code rc = configure(&c, p->s->args, lost, t, e);
+	enum code rc = datadir_join(&j, e);
 
-	if (rc == E_OK)
-		rc = datadir_join(&j, e);
 	p->made = rc == E_OK;
-	config_free(&c);
 	return rc;
 }
 
-static enum code ask_here(struct heir_place *p, const struct ca_node *lost,
-    const struct join_token *t, struct join_request *r, struct err *e)
+static enum code refuse_used(
+    const struct ca_view *v, const char *dir, struct err *e)
+{
+	struct datadir p = {0};
+	const struct ca_node *owner = datadir_id_get(&p, dir, NULL) == E_OK
+					  ? ca_view_node(v, p.id)
+					  : NULL;
+
+	if (owner != NULL && owner->removed)
+		return err_set(e, E_EXISTS,
+		    "%s is the volume of node %llu, which was removed. Never "
+		    "start it, but log what it issued offline: quorate journal "
+		    "submit %s",
+		    dir, (unsigned long long)p.id, SHELL_WORD(dir));
+	return err_set(e, E_EXISTS,
+	    "%s belongs to a node already: start that, or give an empty "
+	    "directory",
+	    dir);
+}
+
+/* The node's keys and addresses are in requests that may have been signed. */
+static enum code check_repeat(const struct cli_args *a, const char *dir,
+    const struct config *wanted, struct err *e)
+{
+	const char *given[CLI_SETS_MAX + 1] = {"seal_key.file="};
+	char listen[64];
+	size_t n = 1 + cli_sets(a, given + 1, listen);
+	struct datadir had = {0};
+	enum code rc = datadir_config(&had, dir, e);
+
+	for (size_t i = 0; rc == E_OK && i < n; i++) {
+		struct span name = span_of(given[i], strcspn(given[i], "="));
+
+		if (!config_agree(&had.config, wanted, name))
+			rc = err_set(e, E_EXISTS,
+			    "an earlier run has made %s with another value of "
+			    "%.*s. To change that, delete the directory and "
+			    "run this command again",
+			    dir, SPAN_ARG(name));
+	}
+	datadir_close(&had);
+	return rc;
+}
+
+/* Its node would not accept the other nodes' certificates. */
+static bool has_former_root(const char *dir, const struct join_token *t)
+{
+	struct datadir had;
+	bool has;
+
+	if (datadir_open(&had, dir, NULL) != E_OK)
+		return false;
+	has = memcmp(had.root_sha256, t->root, SHA256_LEN) != 0;
+	datadir_close(&had);
+	return has;
+}
+
+static enum code ask_here(struct heir_place *p, const struct ca_view *v,
+    const struct ca_node *lost, const struct join_token *t,
+    struct join_request *r, struct err *e)
 {
 	const char *dir = cli_value(p->s->args, "--data");
-	enum code rc = E_OK;
+	struct config c = {0};
+	enum code rc = datadir_is_approved(dir)
+			   ? refuse_used(v, dir, e)
+			   : configure(&c, p->s->args, lost, t, e);
 
-	if (datadir_is_approved(dir))
-		return err_set(e, E_EXISTS,
-		    "%s belongs to a node already: start that, or give an "
-		    "empty directory",
+	if (rc == E_OK && !datadir_has(dir, DATADIR_JOIN))
+		rc = make_here(p, &c, t, e);
+	else if (rc == E_OK && has_former_root(dir, t))
+		rc = err_set(e, E_EXISTS,
+		    "%s was made before the root changed, so its node cannot "
+		    "join. Stop that node, delete the directory, and run this "
+		    "command again",
 		    dir);
-	if (!datadir_has(dir, DATADIR_JOIN))
-		rc = make_here(p, lost, t, e);
+	else if (rc == E_OK)
+		rc = check_repeat(p->s->args, dir, &c, e);
+	config_free(&c);
 	return rc == E_OK ? invite_read_here(dir, r, e) : rc;
 }
 
@@ -242,7 +305,7 @@ enum code heir_request(struct heir_place *p, const struct ca_node *lost,
 		rc = token_fill(&t, p->s, view, cluster, e);
 	if (rc == E_OK)
 		rc = p->in_chart ? ask_pod(p, &t, r, e)
-				 : ask_here(p, lost, &t, r, e);
+				 : ask_here(p, v, lost, &t, r, e);
 	join_token_free(&t);
 	return rc == E_OK ? invite_check_request(p->s, cluster, r, e) : rc;
 }

@@ -94,7 +94,7 @@ static enum code check_seal_key(
 		return E_OK;
 	return err_set(e, E_CONFLICT,
 	    "this seal key does not open the copy of node %llu's keys: give "
-	    "the one that the node last started with or, just after a "
+	    "the one that this very node last started with or, just after a "
 	    "rotation, the one before",
 	    (unsigned long long)r->lost->id);
 }

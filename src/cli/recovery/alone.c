@@ -44,7 +44,8 @@ static enum code check_cluster(const struct lost *l, struct err *e)
 	struct err why = {0};
 
 	if (cli_flag(l->a, "--force") ||
-	    recovery_check_cluster(&l->recovery, &why) == E_OK)
+	    (recovery_check_cluster(&l->recovery, &why) == E_OK &&
+		recovery_check_survivor(&l->recovery, l->s, &why) == E_OK))
 		return E_OK;
 	return err_set(e, E_DENIED,
 	    "%.300s. Recover there; or make sure that its node is stopped for "
@@ -126,6 +127,8 @@ static enum code go_on(struct lost *l, json_t *found, struct err *e)
 		rc = check_cluster(l, e);
 	if (rc == E_OK)
 		rc = check_keys(l, e);
+	if (rc == E_OK && cli_flag(l->a, "--yes"))
+		recovery_note_signature(r, l->s);
 	if (rc == E_OK)
 		rc = lost_issuers_order(l, self, e);
 	if (rc == E_OK && cli_flag(l->a, "--yes"))

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/url.h"
+#include "ca/model/restorable.h"
 #include "cli/session/survey.h"
 #include "cli/term/look.h"
 #include "cli/term/output.h"
@@ -178,6 +179,33 @@ static void add_suspension(json_t *status, const json_t *other)
 		json_set(status, "suspended_published", json_false());
 }
 
+/* A node that joined after another was lost has no copy of its keys. */
+static void add_key_copies(json_t *status, const json_t *other)
+{
+	json_t *row, *theirs;
+	size_t i, k;
+
+	json_array_foreach(json_object_get(status, "members"), i, row)
+	{
+		if (json_is_true(json_object_get(row, "reachable")) ||
+		    restorable_of(json_text(row, "restorable")) !=
+			RESTORABLE_NO_COPY)
+			continue;
+		json_array_foreach(json_object_get(other, "members"), k, theirs)
+		{
+			if (output_number(theirs, "id") !=
+				output_number(row, "id") ||
+			    restorable_of(json_text(theirs, "restorable")) !=
+				RESTORABLE_YES)
+				continue;
+			json_set(row, "restorable",
+			    json_string(restorable_word(RESTORABLE_YES)));
+			(void)json_object_set(row, "key_copy",
+			    json_object_get(theirs, "key_copy"));
+		}
+	}
+}
+
 static json_t *silent_members(const json_t *status, const struct round *r)
 {
 	json_t *list = json_array(), *m;
@@ -241,6 +269,7 @@ enum code others_add(
 		add_reason(status, r.answers[i]);
 		add_held(status, r.answers[i]);
 		add_suspension(status, r.answers[i]);
+		add_key_copies(status, r.answers[i]);
 		json_decref(r.answers[i]);
 	}
 	json_set(status, "not_asked", silent_members(status, &r));

@@ -128,6 +128,7 @@ struct node {
 	struct moves *moves; /* moves.c; NULL before talk_start */
 	struct removed removed;
 	struct survivor survivor;
+	struct survivor_refusal refused_restore;
 	struct key_copies key_copies;
 	struct windows windows;
 	struct repair repair;

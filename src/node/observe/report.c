@@ -269,6 +269,22 @@ static void voter_alarms(struct node *n, struct front_status *out)
 	}
 }
 
+/* It has issuers before it votes, so its absence is not that of a new node. */
+static void heir_alarms(const struct node *n, struct front_status *out)
+{
+	for (size_t i = 0; out->quorum && i < out->members_n; i++) {
+		const struct front_member *m = &out->members[i];
+		const struct ca_node *one = ca_view_node(n->view, m->id);
+
+		if (one->heir_of != 0 && !one->removed && !m->reachable &&
+		    strcmp(m->state, "voter") != 0)
+			alarm(out, ALARM_voter_unreachable,
+			    "node %llu (%s) is restored, but does not run yet%s",
+			    (unsigned long long)m->id, m->cluster,
+			    one->has_issuer ? ", so no CRL can list a new revocation of its certificates" : "");
+	}
+}
+
 /* A node that has moved can still connect to the others, so it looks reachable
  * to them. */
 static void one_way_alarms(struct node *n, struct front_status *out)
@@ -469,6 +485,7 @@ static void fill_alarms(struct node *n, struct front_status *out)
 	}
 	corporate_alarms(held_crls_newest(n), out);
 	voter_alarms(n, out);
+	heir_alarms(n, out);
 	one_way_alarms(n, out);
 	end_alarms(out);
 	crl_alarms(n, out);

@@ -24,7 +24,8 @@ struct asking {
 
 struct statement {
 	enum listing listing;
-	bool soon; /* it becomes complete without an operator */
+	bool soon;  /* it becomes complete without an operator */
+	bool final; /* only the expiry of certificates completes it */
 	char why[400];
 };
 
@@ -194,6 +195,7 @@ static void judge_lost_journal(struct node *n, const struct asking *a,
 	    "lost its volume; those expire by %s",
 	    SPAN_ARG(is->name),
 	    time_said(until, windows_expired_ms(n, j.node) / 1000));
+	s->final = true;
 }
 
 static void judge(struct node *n, const struct asking *a,
@@ -252,8 +254,8 @@ static void add_edition(json_t *o, const struct node *n, const struct ca_crl *c)
 
 static json_t *statement_json(const struct statement *s)
 {
-	return json_pack("{s:s, s:b, s:o}", "listing", listing_word(s->listing),
-	    "soon", s->soon, "why",
+	return json_pack("{s:s, s:b, s:b, s:o}", "listing",
+	    listing_word(s->listing), "soon", s->soon, "final", s->final, "why",
 	    s->why[0] != '\0' ? json_span(span_str(s->why)) : json_null());
 }
 

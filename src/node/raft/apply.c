@@ -223,6 +223,7 @@ static enum code applied(struct node *n, struct span raw,
 		n->crls.revoked = ca_applied(n->ca);
 	if (r->view_changed)
 		n->next.duty_ms = 0; /* a revocation wants its CRL at once */
+	survivor_applied(n, entry, r);
 	if (entry->proposer == n->id)
 		proposals_applied(n, raw, entry, r);
 	return E_OK;

@@ -1,6 +1,9 @@
-/* A file has the ID of the copy's node, a revision, the copy's SHA-256 and the
- * copy.  It is named after the first node of the line, so that an heir's copy
- * replaces the lost node's.
+/* A file has the ID of the copy's node, a revision, the SHA-256 of the copy as
+ * it was sent and as it is kept, and the latter.  It is named after the first
+ * node of the line, so that an heir's copy replaces the lost node's.
+ *
+ * A node with a damaged or outdated volume sends fewer RSA keys than it has
+ * issuers for.  So the holder keeps the earlier copy's keys too.
  *
  * A node sends its copy with one more than the revision that the holder last
  * reported, and the holder takes only that revision.  So a message that comes
@@ -12,6 +15,7 @@
 
 #include <sodium.h>
 
+#include "base/clock.h"
 #include "base/fs.h"
 #include "base/log_event.h"
 #include "ca/apply/restore.h"
@@ -21,7 +25,10 @@
 #include "signer/key_copy.h"
 
 #define NAME_SIZE 48
-#define HEADER_LEN (8 + 8 + SHA256_LEN)
+#define SENT_AT 16
+#define KEPT_AT (SENT_AT + SHA256_LEN)
+#define HEADER_LEN (KEPT_AT + SHA256_LEN)
+#define REREAD_MS 3000
 
 /* ---- The files ---- */
 
@@ -37,6 +44,7 @@ static const char *name_of(
 static enum code read_file(const char *dir, const char *name,
     struct peer_copy *out, struct buf *file, struct span *copy, struct err *e)
 {
+	uint8_t kept[SHA256_LEN];
 	char path[PATH_MAX];
 	enum code rc = fs_join(path, sizeof(path), dir, name, e);
 
@@ -46,19 +54,22 @@ static enum code read_file(const char *dir, const char *name,
 	if (file->len < HEADER_LEN)
 		return err_set(e, E_CORRUPT, "%s is damaged", path);
 	*copy = span_of(file->p + HEADER_LEN, file->len - HEADER_LEN);
-	sha256_of(out->sum, *copy);
-	if (memcmp(out->sum, file->p + 16, SHA256_LEN) != 0 ||
+	sha256_of(kept, *copy);
+	if (memcmp(kept, file->p + KEPT_AT, SHA256_LEN) != 0 ||
 	    key_copy_read(&out->source, *copy, NULL) != E_OK)
 		return err_set(e, E_CORRUPT, "%s is damaged", path);
+	memcpy(out->sum, file->p + SENT_AT, SHA256_LEN);
 	out->holder = get_u64be(file->p);
 	out->revision = get_u64be(file->p + 8);
 	return E_OK;
 }
 
-static void note_failure(uint64_t node, const struct err *e)
+static void note_outcome(struct peer *p, enum code rc, const struct err *e)
 {
-	log_event(EV_key_copy_failed, "id=%llu why=\"%s\"",
-	    (unsigned long long)node, e->text);
+	if (rc != E_OK && !p->copy.failing)
+		log_event(EV_key_copy_failed, "id=%llu why=\"%s\"",
+		    (unsigned long long)p->id, e->text);
+	p->copy.failing = rc != E_OK;
 }
 
 /* One that cannot be read counts as none, and its node sends it again. */
@@ -70,37 +81,64 @@ static struct peer_copy *held_for(const struct node *n, struct peer *p)
 	struct span copy;
 	enum code rc;
 
-	if (p->copy.loaded || ca_view_node(n->view, p->id) == NULL)
+	if (clock_mono_ms() < p->copy.reread_ms ||
+	    ca_view_node(n->view, p->id) == NULL)
 		return &p->copy;
-	p->copy.loaded = true;
+	p->copy.reread_ms = clock_mono_ms() + REREAD_MS;
 	rc = read_file(
 	    n->dir, name_of(name, n->view, p->id), &p->copy, &file, &copy, &e);
+	if (rc != E_OK)
+		p->copy.holder = 0;
 	if (rc != E_OK && rc != E_NOTFOUND)
-		note_failure(p->id, &e);
+		note_outcome(p, rc, &e);
 	buf_free(&file);
 	return &p->copy;
+}
+
+/* An earlier copy that is only unreadable for now must not be overwritten. */
+static enum code add_earlier(
+    const struct node *n, const char *name, struct buf *kept, struct err *e)
+{
+	struct peer_copy had = {0};
+	struct span copy = SPAN_EMPTY;
+	struct buf file = {0};
+	enum code rc = read_file(n->dir, name, &had, &file, &copy, e);
+
+	if (rc == E_OK)
+		key_copy_keep_files(kept, copy);
+	buf_free(&file);
+	return rc == E_NOTFOUND || rc == E_CORRUPT || rc == E_INVAL ? E_OK : rc;
 }
 
 static enum code store(const struct node *n, struct peer *p,
     const struct wire_status *s, struct err *e)
 {
 	struct peer_copy next = p->copy;
-	struct buf file = {0};
+	struct buf file = {0}, kept = {0};
+	uint8_t kept_sum[SHA256_LEN];
 	char name[NAME_SIZE];
 	enum code rc = key_copy_read(&next.source, s->copy, e);
 
+	if (rc == E_OK)
+		rc = buf_add_span(&kept, s->copy)
+			 ? add_earlier(
+			       n, name_of(name, n->view, p->id), &kept, e)
+			 : err_nomem(e);
 	next.holder = p->id;
 	next.revision = s->copy_revision;
 	sha256_of(next.sum, s->copy);
+	sha256_of(kept_sum, buf_span(&kept));
 	buf_add_u64be(&file, next.holder);
 	buf_add_u64be(&file, next.revision);
 	buf_add(&file, next.sum, SHA256_LEN);
-	buf_add_span(&file, s->copy);
-	if (rc == E_OK && (rc = buf_check(&file, e)) == E_OK)
-		rc = datadir_put(n->dir, name_of(name, n->view, p->id),
-		    buf_span(&file), 0600, e);
+	buf_add(&file, kept_sum, SHA256_LEN);
+	buf_add_span(&file, buf_span(&kept));
+	if (rc == E_OK && (rc = buf_check(&kept, e)) == E_OK &&
+	    (rc = buf_check(&file, e)) == E_OK)
+		rc = datadir_put(n->dir, name, buf_span(&file), 0600, e);
 	if (rc == E_OK)
 		p->copy = next;
+	buf_free(&kept);
 	buf_free(&file);
 	return rc;
 }
@@ -190,6 +228,7 @@ enum code key_copies_confirm(struct node *n, bool *waits, struct err *e)
 	enum code rc = is_on(n) ? fetch_own(n, e) : E_OK;
 
 	*waits = false;
+	n->key_copies.fetched &= is_on(n);
 	if (rc != E_OK || !is_on(n) || n->key_copies.own.len == 0)
 		return rc;
 	for (size_t i = 0; i < n->view->nodes_n; i++) {
@@ -238,18 +277,16 @@ static void take(struct node *n, struct peer *p, const struct wire_status *s)
 {
 	uint64_t revision = p->copy.holder == p->id ? p->copy.revision : 0;
 	struct err e = {0};
-	bool fails;
+	enum code rc;
 
 	if (s->copy.len == 0 || s->copy_revision != revision + 1)
 		return;
-	fails = store(n, p, s, &e) != E_OK;
-	if (fails && !p->copy.failing)
-		note_failure(p->id, &e);
-	else if (!fails)
+	rc = store(n, p, s, &e);
+	note_outcome(p, rc, &e);
+	if (rc == E_OK)
 		log_event(EV_key_copy, "id=%llu revision=%llu",
 		    (unsigned long long)p->id,
 		    (unsigned long long)p->copy.revision);
-	p->copy.failing = fails;
 }
 
 void key_copies_hear(

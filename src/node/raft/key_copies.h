@@ -16,14 +16,14 @@ struct peer;
 
 /* What this node knows of one peer's copy, and of its own at that peer. */
 struct peer_copy {
-	bool loaded;     /* the file has been looked for */
-	uint64_t holder; /* whose copy it has: the peer, a node that the peer
-			    is an heir of, or 0 if there is none */
+	uint64_t reread_ms; /* when the file is next checked */
+	uint64_t holder;    /* whose copy it has: the peer, a node that the peer
+			       is an heir of, or 0 if there is none */
 	uint64_t revision;
 	uint8_t sum[SHA256_LEN];
 	struct key_source source;
 	bool outdated; /* the peer has said that it has another */
-	bool failing;  /* the last write did */
+	bool failing;  /* the file is damaged, or its last write failed */
 	/* This node's copy, as the peer last said that it holds it. */
 	bool told;
 	uint8_t own_sum[SHA256_LEN];

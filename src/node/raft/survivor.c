@@ -3,7 +3,9 @@
  * (raft_remove_lost). */
 #include "node/raft/survivor.h"
 
+#include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/clock.h"
 #include "base/log_event.h"
@@ -70,6 +72,23 @@ void survivor_run(struct node *n)
 		    (unsigned long long)s->lost, obstacle(r));
 }
 
+/* The survivor also commits what it had only appended, which can be a change
+ * that the signers did not see. */
+void survivor_applied(
+    struct node *n, const struct ca_entry *entry, const struct ca_result *r)
+{
+	struct survivor_refusal *last = &n->refused_restore;
+
+	if (n->survivor.lost == 0 || entry->kind != CA_ADMIN ||
+	    ca_restore_in(&entry->u.admin) == NULL || r->outcome == CA_OK ||
+	    r->outcome == CA_REPLAYED)
+		return;
+	memcpy(last->nonce, entry->u.admin.nonce, CA_NONCE_LEN);
+	(void)snprintf(last->why, sizeof(last->why), "%s", r->why);
+	log_event(EV_restore_failed, "id=%llu why=\"%s\"",
+	    (unsigned long long)n->survivor.lost, r->why);
+}
+
 /* ---- Start ---- */
 
 static enum code read_order(struct survivor *s, struct err *e)
@@ -109,6 +128,7 @@ enum code survivor_start(struct node *n, struct err *e)
 static enum code check_here(
     struct node *n, const struct ca_restore *r, struct err *e)
 {
+	struct peer *lost = peers_find(n, r->lost);
 	struct key_source source;
 	enum restorable can;
 	bool has_source;
@@ -126,6 +146,8 @@ static enum code check_here(
 		return err_set(e, E_UNAVAILABLE,
 		    "this node has a full disk or has stopped serving: see "
 		    "quorate status");
+	if (lost != NULL)
+		lost->copy.reread_ms = 0;
 	can = key_copies_judge(
 	    n, ca_view_node(n->view, r->lost), &source, &has_source);
 	return can == RESTORABLE_YES
@@ -151,6 +173,8 @@ static enum code begin(struct node *n, const struct ca_restore *r,
 		rc = datadir_put(
 		    n->dir, DATADIR_RESTORE, buf_span(&entry), 0600, e);
 	if (rc != E_OK) {
+		/* A write can fail after its file is in place. */
+		(void)!datadir_drop(n->dir, DATADIR_RESTORE, NULL);
 		buf_free(&entry);
 		return rc;
 	}
@@ -175,6 +199,12 @@ static enum code take_order(struct node *n, void *arg, struct err *e)
 		    "this node is already carrying out a restore of node %llu",
 		    (unsigned long long)n->survivor.lost);
 	rc = wire_envelope_decode(*signed_msg, &env, &mem, e);
+	if (rc == E_OK && n->refused_restore.why[0] != '\0' &&
+	    memcmp(env.nonce, n->refused_restore.nonce, CA_NONCE_LEN) == 0)
+		rc = err_set(e, E_DENIED,
+		    "run quorate member restore again, because the log refused "
+		    "this one: %s",
+		    n->refused_restore.why);
 	if (rc == E_OK)
 		rc = ca_restore_check_order(
 		    n->ca, n->view, &env, clock_unix_ms(), e);

@@ -27,18 +27,38 @@ struct window_span windows_between(
 	return s;
 }
 
+static uint64_t later(uint64_t a, uint64_t b)
+{
+	return a > b ? a : b;
+}
+
+uint64_t windows_logged_until_ms(
+    const struct windows *w, uint64_t index, uint64_t time_ms)
+{
+	uint64_t ms = 0;
+
+	for (size_t i = 0; i < w->n && w->changes[i].index <= index; i++) {
+		const struct window_change *c = &w->changes[i];
+		bool ended = i + 1 < w->n && c[1].index <= index;
+
+		ms = later(
+		    ms, (ended ? c[1].time_ms : time_ms) + c->ttl_max_s * 1000);
+	}
+	return ms;
+}
+
 /* ---- Reading the log ---- */
 
-static enum code note(
-    struct windows *w, uint64_t index, const struct ca_policy *p, struct err *e)
+static enum code note(struct windows *w, const struct ca_trust_entry *t,
+    const struct ca_policy *p, struct err *e)
 {
 	struct window_change *all;
 
 	if ((all = list_grow(w->changes, w->n, &w->cap, sizeof(*all))) == NULL)
 		return err_nomem(e);
 	w->changes = all;
-	all[w->n++] =
-	    (struct window_change){index, p->offline_window_s, p->ttl_max_s};
+	all[w->n++] = (struct window_change){
+	    t->index, p->offline_window_s, p->ttl_max_s, t->time_ms};
 	return E_OK;
 }
 
@@ -49,14 +69,14 @@ static enum code read_entry(struct windows *w, const struct ca_trust_entry *t,
 	enum code rc = wire_entry_decode(t->raw, en, &mem, e);
 
 	if (rc == E_OK && en->kind == CA_GENESIS)
-		rc = note(w, t->index, &en->u.genesis.policy, e);
+		rc = note(w, t, &en->u.genesis.policy, e);
 	for (size_t i = 0;
 	     rc == E_OK && en->kind == CA_ADMIN && i < en->u.admin.commands_n;
 	     i++) {
 		const struct ca_admin *c = &en->u.admin.commands[i];
 
 		if (c->kind == CA_ADMIN_SET_POLICY)
-			rc = note(w, t->index, &c->u.set_policy, e);
+			rc = note(w, t, &c->u.set_policy, e);
 	}
 	wire_free(mem);
 	return rc;
@@ -160,14 +180,8 @@ struct lost_journal windows_lost_journal(const struct node *n, uint64_t node)
 	return j;
 }
 
-static uint64_t later(uint64_t a, uint64_t b)
-{
-	return a > b ? a : b;
-}
-
 uint64_t windows_last_expiry_ms(const struct node *n, uint64_t node)
 {
-	const struct ca_policy *p = &n->view->policy;
 	uint64_t heir = ca_last_heir(n->view, node);
 	uint64_t now_ms = own_clock_steady_ms(n),
 		 ms = windows_expired_ms(n, node);
@@ -175,11 +189,7 @@ uint64_t windows_last_expiry_ms(const struct node *n, uint64_t node)
 	if (!ca_node_can_pass(n->view, heir, now_ms / 1000))
 		return 0;
 	if (heir == node && removed_ms(n, node) != 0)
-		ms = later(ms, removed_ms(n, node) + p->ttl_max_s * 1000);
-	/* The policy's ttl_max was lowered while its certificates were valid.
-	 */
-	if (heir == node && p->longer_until_ms > ms &&
-	    p->longer_until_ms - ms < CA_LEAF_LIFE_MAX_S * 1000ULL)
-		ms = p->longer_until_ms;
+		ms = later(ms, windows_logged_until_ms(&n->windows,
+				   removed_at(n, node), removed_ms(n, node)));
 	return ms > now_ms ? ms : 0;
 }

@@ -13,7 +13,7 @@ struct node;
 
 struct windows {
 	struct window_change {
-		uint64_t index, window_s, ttl_max_s;
+		uint64_t index, window_s, ttl_max_s, time_ms;
 	} * changes; /* one for each policy */
 	size_t n, cap;
 	uint64_t read_upto; /* index of the last trust entry that was read */
@@ -27,6 +27,10 @@ struct window_span {
 };
 struct window_span windows_between(
     const struct windows *w, uint64_t from, uint64_t to);
+/* When the last workload certificate expires that was logged up to that index,
+ * whose time is given. */
+uint64_t windows_logged_until_ms(
+    const struct windows *w, uint64_t index, uint64_t time_ms);
 
 /* Call it when the view has changed.  Errors: E_NOMEM, E_CORRUPT. */
 enum code windows_follow(struct node *n, struct err *e) MUST_CHECK;

@@ -6,6 +6,8 @@ set -u
 . "$(dirname "$0")/../../lib.sh"
 # shellcheck source=tests/corporate.sh
 . "$ROOT/tests/corporate.sh"
+# shellcheck source=tests/restoring.sh
+. "$ROOT/tests/restoring.sh"
 world_new
 tried=" "
 
@@ -216,7 +218,10 @@ gives '.state == "revoked"' issuer revoke west "${phrase[@]}"
 gives '.yaml | startswith("policy:")' export
 q export >"$T/trust.yaml"
 gives '.changes == [] and .left == 0' apply -f "$T/trust.yaml"
-must "north joins" node_join north
+must "north joins" node_join north "$(sealed north)"
+must "the nodes keep key copies" q policy set --key-copies yes
+must "and have north's" wait_for 10 all_know_restorable north east west north
+gives '.dry_run and .node == 3 and .seal_key_checked' member restore north --seal-key "$T/north.seal" --dry-run
 gives '.id == 1 and .logged and .index > 0 and .serving and .api_port == 8444 and .notes == []' \
 	member set-address east "${ADDR[east]}"
 gives '.shunned == [2] and (.taken_by | length) > 0' member shun 2

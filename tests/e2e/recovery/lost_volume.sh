@@ -77,6 +77,7 @@ check "and leaves no directory" not test -e remote
 expect 1 "so are keys in an HSM that it never had" 'nothing is restored' q "${restore[@]}" --set 'issuer_key=pkcs11:token=none'
 transcript restore-request 1 "${restore[@]}"
 mv order-*.pem restore.pem
+expect 1 "a repeat does not ignore another address" 'with another value of listen' q "${restore[@]}" --listen 192.0.2.9
 node_start remote
 check "the new node says what it waits for" wait_for 10 fails_with 'submit the approval request of quorate member restore remote' node_ready remote
 expect 1 "one signature is not enough" 'signatures' q submit restore.pem
@@ -95,7 +96,8 @@ alike "with the same issuer" "$(issuer_of cart)" "$(issuer_of after)"
 check "a certificate from before the loss is valid" is_valid primary "$T/cart"
 check "the survivor's journal is merged" q cert show "$(serial meanwhile)"
 check "the CRL's number is above any that the lost node used" test "$(crl_number primary remote)" -gt "$((old_number))"
-check "that certificate can be revoked" approved revoke "$(serial cart)"
+must "the administrators revoke that certificate" asks_and_signs cart.pem revoke "$(serial cart)"
+expect 0 "every cluster refuses it" 'and every cluster refuses it\. A renewal' q submit cart.pem --wait all
 check "and is then on the CRL" wait_for 20 is_revoked primary "$T/cart"
 check "while the newer one is not" is_valid primary "$T/after"
 expect 0 "a revocation says what the lost journal may hide" 'before it lost its volume; those expire by' approved revoke shop/meanwhile
@@ -110,6 +112,8 @@ check "its journal can be submitted" q journal submit remote.old
 check "and the block then revokes what it had" wait_for 20 is_revoked primary "$T/unlogged"
 check "the late record is plausible" audited '.late >= 2 and .implausible_count == 0'
 must "the restored node stops" node_stop remote
+must "and is missed" wait_for 15 is_silent primary remote
+expect 1 "nobody is told to start the old one" 'Never start it' q member restore remote --data remote.old --seal-key remote.seal
 ADDR[remote.old]=${ADDR[remote]}
 node_start remote.old
 check "the old node gets no quorum" stays 3 not status_of remote.old .quorum
@@ -126,5 +130,13 @@ must "but the primary's node is lost first" eval 'node_kill primary && mv primar
 node_start remote
 restore_words primary
 must "and the remote's is back" wait_for 15 is_silent remote primary
-expect 1 "nobody signs for the other survivor too" 'you have signed a restore in which node 1 goes on alone' q "${restore[@]}"
+expect 1 "nobody signs for the other survivor too" 'you have signed for node 1 to go on alone' q "${restore[@]}"
+must "the remote's node stops" node_stop remote
+recovery=(recover --alone --data remote --yes)
+expect 1 "its recovery needs --force" 'signed for node 1 to go on alone.*add --force' q "${recovery[@]}"
+must "with that it is requested" asks recovery.pem "${recovery[@]}" --force
+expect 0 "the second administrator is warned" 'WARNING: you have signed for node 1' as_bob sign recovery.pem --yes
+must "the primary's volume turns up" eval 'rm -rf primary && mv primary.old primary && node_start primary && wait_for 15 is_silent primary remote'
+expect 1 "the recovery's signers no longer let it go on alone" 'you have signed for node 3' \
+	as_bob member restore remote --data spare --seal-key remote.seal
 finish

@@ -26,6 +26,16 @@ keeps_issuer() { # node name
 		q revoke "$(serial "$2")" && wait_for 20 is_revoked east "$T/$2"
 }
 
+copies_taken() {
+	grep -c 'key_copy id=2' log/east
+}
+
+# East takes another copy of west's keys after that.
+sends_copy() { # command...
+	local before
+	before=$(copies_taken) && "$@" && wait_for 20 eval '[ "$(copies_taken)" -gt "$before" ]'
+}
+
 must "an HSM" hsm_make
 must "a trust domain" domain_new east "$(sealed east)"
 must "with key copies" q policy set --key-copies yes
@@ -40,14 +50,26 @@ check "now it can" is_back west
 
 # ---- RSA keys, and a new seal key ----
 
+must "a snapshot of west's volume" eval 'node_stop west && cp -a --sparse=always west/signer early-signer && node_start west && is_back west'
+must "the copies are off for a while" q_all policy set --key-copies no
 must "west gets RSA issuers" q issuer rotate west --key rsa2048 "${phrase[@]}"
 must "and signs with one" wait_for 30 eval 'issue rsa west shop rsa && chain_split rsa && openssl x509 -in rsa/issuer.pem -noout -text | grep rsaEncryption'
+must "and on again" eval 'q_all policy set --key-copies yes && wait_for 10 all_restorable east'
+check "the copy has the RSA keys" test "$(stat -c %s east/node/key-copy-2.bin)" -gt 4000
+whole=$(stat -c %s east/node/key-copy-2.bin)
+check "a damaged copy is sent again" sends_copy flip east/node/key-copy-2.bin 150
+check "and the damage is logged" grep 'key_copy_failed.*damaged' log/east
+must "west goes back to the keys of that snapshot" eval 'node_stop west && rm -r west/signer && mv early-signer west/signer'
+check "and sends those" sends_copy node_start west
+same "but the copy keeps its RSA keys" "$whole" "$(stat -c %s east/node/key-copy-2.bin)"
 mv west.seal former.seal && sealed west >/dev/null
-must "its seal key rotates" eval 'node_stop west && echo "  previous_file: $T/former.seal" >>west/node.yaml && node_start west && is_back west'
+must "its seal key rotates" eval 'node_stop west && echo "  previous_file: $T/former.seal" >>west/node.yaml && sends_copy node_start west'
 expect 1 "the former key no longer opens the copy" 'does not open' q member restore west --seal-key former.seal --dry-run
 must "its volume is lost" loses_volume west east
 restore_words west
 transcript restore 0 "${restore[@]}"
+check "until the new node runs, the trust domain is degraded" wait_for 10 verdict_is degraded
+expect 0 "status says why" 'node 3 \(west\) is restored, but does not run yet' q status
 expect 0 "a repeat changes nothing" 'has already taken the place of node 2' q "${restore[@]}"
 
 # ---- The heir's volume is lost before it has started ----
@@ -79,10 +101,11 @@ check "the order's file is gone" wait_for 10 not test -e west/node/restore.bin
 # ---- More voters, an HSM and a witness node ----
 
 must "a third node, with an HSM" node_join south "$(sealed south)" --set "issuer_key=$HSM_URI"
-must "a witness node" node_join third --witness
 must "all can be restored" wait_for 10 all_restorable east
 must "south certifies" wait_for 20 issue hsm south shop hsm
 must "its volume is lost" loses_volume south east
+must "a witness node joins meanwhile" node_join third --witness
+expect 0 "which has no copy, but the others do" 'can be restored' q member restore south --dry-run --server "$(at third),$(at east)"
 restore_words south
 expect 1 "it needs its HSM" 'are in an HSM' q "${restore[@]}"
 expect 1 "and its own keys there" 'cannot find the lost node.s keys' q "${restore[@]}" --set "issuer_key=${HSM_URI/=issuer/=other}"

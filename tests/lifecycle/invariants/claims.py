@@ -77,7 +77,8 @@ def is_current(w, node):
 
 def blames_no_node(w, r, result):
     """For a revocation that every node has answered for."""
-    if found := re.search(r"[^:]*may have issued more offline", result.text):
+    lost = "(?! before it lost its volume)" * w.model.may_lack_journal()
+    if found := re.search(r"[^:]*may have issued more offline" + lost, result.text):
         w.record(Violation("L11", f"every node has answered, and `revoke` says:{found[0]}", r))
 
 

@@ -7,6 +7,7 @@
 #include <fcntl.h>
 
 static const struct fake_route routes[] = {
+    {"GET /v1/status", 200, "{}"},
     {"GET /v1/view", 200, VIEW},
     {"POST /v1/admin", 200, APPLIED},
     {"GET /v1/join", 200, "{\"pending\":[]}"},
@@ -67,7 +68,8 @@ TEST(lists_are_tables)
 			   "recovery cluster    -\n"
 			   "issuer CRL URL      -\n"
 			   "issuer AIA URL      -\n"
-			   "issuer policies     -\n"},
+			   "issuer policies     -\n"
+			   "key copies          no\n"},
 	};
 
 	for (size_t i = 0; i < ROWS(rows); i++) {

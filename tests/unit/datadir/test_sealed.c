@@ -95,7 +95,7 @@ static void make_node(const char *file)
 	MUST(fs_join(node, sizeof(node), dir, DATADIR_NODE, &err));
 	MUST(fs_mkdirs(node, 0700, &err));
 	MUST(config_set(&config, "seal_key.file", file, &err));
-	MUST(datadir_keys_make(&keys, dir, &config, root, &err));
+	MUST(datadir_keys_make(&keys, dir, &config, root, NULL, &err));
 	MUST(pki_key_to_pem(&api_key, keys.api, &err));
 }
 

@@ -13,6 +13,8 @@
 #define PEER(more) "{'id':2,'cluster':'west','state':'voter'," more "}"
 #define UP PEER("'reachable':true,'issuing':true")
 #define AWAY "'members':[" SELF "," PEER("'reachable':false") "]"
+#define STOLEN                                                                 \
+	"'members':[" SELF "," PEER("'reachable':false,'suspended':true") "]"
 #define OFFLINE                                                                \
 	"'quorum':false,'offline':{'window_s':9,'since':"                      \
 	"'2027-01-01T06:38:00.000Z','closes':'2027-01-04T06:38:00.000Z'}"
@@ -96,9 +98,9 @@ static const struct {
 	"issuer suspend west --lift"},
     {SUSPENDED "," CUT_OFF("east"), "degraded", "suspended", "Restart the"},
     {"'suspended':[{'node':2}]", "degraded", "suspended", "quorate doctor"},
-    {SUSPENDED "," AWAY "," OFFLINE, "degraded", "suspended",
+    {SUSPENDED "," STOLEN "," OFFLINE, "degraded", "suspended",
 	"If that node is stolen"},
-    {SUSPENDED "," AWAY ",'quorum':false", "down", "no quorum",
+    {SUSPENDED "," STOLEN ",'quorum':false", "down", "no quorum",
 	"If that node is stolen"},
     {UNRENEWED("tokens"), "degraded", "no pod of cluster west has got",
 	"Start one more pod"},

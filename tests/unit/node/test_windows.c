@@ -4,11 +4,12 @@
 #include "node/core/node.h"
 
 #define NEVER UINT64_MAX
-#define STATED_S 1000
+#define STATED_S 4000000000ULL /* no window has run out */
 
 /* Off at first, an hour from index 20, off from 30, and three hours from 40. */
-static struct window_change changes[] = {
-    {1, 0, 900}, {20, 3600, 500}, {30, 0, 900}, {40, 3 * 3600, 100}};
+static struct window_change changes[] = {{1, 0, 900, 0},
+    {20, 3600, 500, 1000000}, {30, 0, 900, 2000000},
+    {40, 3 * 3600, 100, 3000000}};
 
 static struct node n;
 
@@ -18,6 +19,15 @@ TEST(the_longest_lifetime_counts_that_held_together_with_a_window)
 
 	assert_int_equal(windows_between(&w, 25, NEVER).ttl_max_s, 500);
 	assert_int_equal(windows_between(&w, 32, NEVER).ttl_max_s, 100);
+}
+
+TEST(a_lifetime_counts_until_the_next_policy_and_none_after_the_removal)
+{
+	const struct windows w = {.changes = changes, .n = 4};
+
+	assert_int_equal(windows_logged_until_ms(&w, 25, 1100000), 1900000);
+	assert_int_equal(windows_logged_until_ms(&w, 25, 1500000), 2000000);
+	assert_int_equal(windows_logged_until_ms(&w, 45, 5000000), 5100000);
 }
 
 TEST(a_node_has_the_windows_between_its_last_crl_and_its_removal)

@@ -133,6 +133,8 @@ static void policy(struct sample *s, struct ca_policy *p)
 	}
 	if (s->told != NULL || s->level_8)
 		name(s, &p->recovery_cluster, CA_NAME_MAX);
+	if (s->told != NULL || s->level_9)
+		FLAG(p->key_copies);
 	names(s, p->witnesses, &p->witnesses_n, CA_WITNESS_LEN_MAX);
 }
 
@@ -412,6 +414,8 @@ static void command_kind(struct sample *s, struct ca_admin *c)
 	if (s->level_9 && sample_coin(s) && sample_coin(s) && sample_coin(s))
 		c->kind = sample_coin(s) ? CA_ADMIN_SUSPEND
 					 : CA_ADMIN_LIFT_SUSPENSION;
+	if (s->level_9 && sample_coin(s) && sample_coin(s) && sample_coin(s))
+		c->kind = CA_ADMIN_RESTORE;
 }
 
 static void suspension(struct sample *s, struct ca_suspend *c)
@@ -420,6 +424,14 @@ static void suspension(struct sample *s, struct ca_suspend *c)
 	for (size_t i = 0; i < c->n; i++)
 		U64(c->nodes[i]);
 	U64(c->index);
+}
+
+static void restore(struct sample *s, struct ca_restore *r)
+{
+	U64(r->lost);
+	node(s, &r->heir);
+	U64(r->survivor);
+	U64(r->settled_index);
 }
 
 static void command(struct sample *s, struct ca_admin *c)
@@ -483,6 +495,7 @@ static void command(struct sample *s, struct ca_admin *c)
 	case CA_ADMIN_SET_CUSTODY: custody(s, &c->u.set_custody); break;
 	case CA_ADMIN_SUSPEND:
 	case CA_ADMIN_LIFT_SUSPENSION: suspension(s, &c->u.suspend); break;
+	case CA_ADMIN_RESTORE: restore(s, &c->u.restore); break;
 	case CA_ADMIN_SET_LEVEL: level(s, &c->u.set_level); break;
 	case CA_ADMIN_SET_UPSTREAM:
 		upstream(s, &c->u.set_upstream.to);

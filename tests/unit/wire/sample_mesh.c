@@ -95,6 +95,11 @@ static void status_level(struct sample *s, struct wire_status *t)
 	FLAG(t->clock_doubted);
 	FLAG(t->crls_lacking);
 	bytes(s, &t->crl_notices, WIRE_NOTICES_MAX);
+	bytes(s, &t->copy_sum, SHA256_LEN);
+	bytes(s, &t->held_sum, SHA256_LEN);
+	U64(t->held_revision);
+	bytes(s, &t->copy, 300);
+	U64(t->copy_revision);
 	U64(t->level);
 	if (there(s, t->confirmation)) {
 		t->confirmation = c = many(s, t->confirmation, 1, sizeof(*c));

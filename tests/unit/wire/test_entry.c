@@ -289,7 +289,7 @@ TEST(a_command_of_no_kind_is_not_encoded)
 	uint8_t nonce[CA_NONCE_LEN] = {0};
 	FREED struct buf b = {0};
 
-	c.kind = (enum ca_admin_kind)31;
+	c.kind = (enum ca_admin_kind)200;
 	assert_int_equal(wire_admin_payload(&b, span_str("td"), SPAN_EMPTY,
 			     nonce, 1, &c, 1, NULL),
 	    E_INVAL);

@@ -172,7 +172,10 @@ TEST(an_entry_has_format_9_exactly_if_it_has_a_field_that_1_2_lacks)
 			       (c->u.revoke.block_ids.len > 0 ||
 				   c->u.revoke.keep_rule_s != 0);
 			has |= c->kind == CA_ADMIN_SUSPEND ||
-			       c->kind == CA_ADMIN_LIFT_SUSPENSION;
+			       c->kind == CA_ADMIN_LIFT_SUSPENSION ||
+			       c->kind == CA_ADMIN_RESTORE;
+			has |= c->kind == CA_ADMIN_SET_POLICY &&
+			       c->u.set_policy.key_copies;
 		}
 		MUST(sample_encode(&b, &en, &err));
 		en.format = wire_entry_level(buf_span(&b));
