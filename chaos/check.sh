@@ -39,6 +39,13 @@ else
 fi
 echo "ok every rule holds for two nodes that issue offline, and finds its planted errors"
 
+if ! out=$(chaos/run.sh -nodes 2 -window 72h -restores -plan chaos/plans/restores -seed 1 -patience 60s \
+	-report /dev/null 2>&1) || ! grep -q '^| volume-lost-offline at' <<<"$out"; then
+	printf '%s\nnot ' "$out"
+	rc=1
+fi
+echo "ok every rule holds for two nodes that lose their volumes and are restored"
+
 if ! out=$(HSM=yes chaos/run.sh -plan chaos/plans/hsm -seed 1 -patience 60s -report /dev/null 2>&1); then
 	printf '%s\nnot ' "$out"
 	rc=1

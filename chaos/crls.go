@@ -55,14 +55,15 @@ func (e *Evidence) expiries() map[string]time.Time {
 }
 
 func crlsOnlyAdvance(e *Evidence, broken complaint) {
-	expiry, last := e.expiries(), map[string]CRL{}
+	expiry, last, log := e.expiries(), map[string]CRL{}, e.Finals[0].bySerial()
 	for _, c := range slices.SortedFunc(slices.Values(e.CRLs), func(a, b CRL) int { return cmp.Compare(a.Number, b.Number) }) {
 		had, there := last[c.Issuer]
 		if there && had.Number == c.Number && had.Content != c.Content {
 			broken("CRL %d of %s has two contents", c.Number, c.Issuer)
 		}
 		for _, serial := range had.Serials {
-			if _, kept := slices.BinarySearch(c.Serials, serial); !kept && expiry[serial].After(c.ThisUpdate.Add(crlBackdate)) {
+			if _, kept := slices.BinarySearch(c.Serials, serial); !kept && expiry[serial].After(c.ThisUpdate.Add(crlBackdate)) &&
+				!e.wentWithJournal(log, serial) {
 				broken("%s is unexpired and on CRL %d of %s, but not on CRL %d", serial, had.Number, c.Issuer, c.Number)
 			}
 		}

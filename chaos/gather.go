@@ -36,6 +36,9 @@ func (w *world) gather() {
 		w.readEvents(n)
 		w.readStatements(n)
 	}
+	for i, s := range b.Statements { // a view shows a lost node's last CRL as its heir's
+		b.Statements[i].Node = b.signerAt(s.Node, s.Index)
+	}
 	if err := cmp.Or(w.readIssuers(), within(*patience, w.proveHeads)); err != nil {
 		b.incident("the log is not shown: %v", err)
 	}

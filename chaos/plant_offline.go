@@ -59,7 +59,7 @@ var offlineErrors = []plantedError{
 	}},
 	{"logged", "a record from before its node's gap is missing", func(e *Evidence) {
 		h, _ := e.late(func(h Held, _ Record) bool { return !e.inGap(h) && e.clocksRight(h.From, h.Until+time.Second) })
-		e.Audit.Gaps = append(e.Audit.Gaps, Gap{e.issuerNodes()[h.issuerID()], e.wall(h.Until + time.Second), e.wall(now())})
+		e.Audit.Gaps = append(e.Audit.Gaps, Gap{e.giver(e.issuerNodes(), *h), e.wall(h.Until + time.Second), e.wall(now())})
 		e.unlog(h.Serial)
 	}},
 	{"audit", "a member has a gap", func(e *Evidence) {
@@ -166,6 +166,6 @@ var offlineErrors = []plantedError{
 	}},
 	{"stopped", "a node issues after it confirmed a block", func(e *Evidence) {
 		h, _, v := e.accuse(byIdentity)
-		v.InForce = []uint64{e.issuerNodes()[h.issuerID()]}
+		v.InForce = []uint64{e.giver(e.issuerNodes(), *h)}
 	}},
 }

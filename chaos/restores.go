@@ -5,12 +5,12 @@ package main
 
 import (
 	"cmp"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
 	"slices"
-	"strings"
 	"syscall"
 	"time"
 )
@@ -25,7 +25,9 @@ type Restore struct {
 func (n *node) sealKey() string {
 	file := path(n.name + ".seal")
 	if _, err := os.Stat(file); err != nil {
-		need(os.WriteFile(file, []byte(strings.Repeat(fmt.Sprintf("%x", n.name), 32)), 0o600))
+		key := make([]byte, 32)
+		rand.Read(key)
+		need(os.WriteFile(file, key, 0o600))
 	}
 	return file
 }

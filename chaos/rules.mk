@@ -11,7 +11,8 @@ chaos: deps
 	@$(MAKE) --no-print-directory -j$$(nproc) node-programs
 	@B=$(B) chaos/run.sh -for $(or $(MINUTES),10)m -nodes $(or $(NODES),3) \
 		-runs $(or $(LEDGER),$(B)/chaos/runs.jsonl) \
-		$(if $(WINDOW),-window $(WINDOW)) $(if $(SEED),-seed $(SEED)) $(if $(PLAN),-plan $(PLAN))
+		$(if $(WINDOW),-window $(WINDOW)) $(if $(RESTORES),-restores) \
+		$(if $(SEED),-seed $(SEED)) $(if $(PLAN),-plan $(PLAN))
 
 chaos-planted: deps
 	@$(MAKE) --no-print-directory -j$$(nproc) node-programs

@@ -678,6 +678,8 @@ figure_size() {
 . "$ROOT/tests/bench/distance.sh"
 # shellcheck source=tests/bench/suspend.sh
 . "$ROOT/tests/bench/suspend.sh"
+# shellcheck source=tests/bench/restore.sh
+. "$ROOT/tests/bench/restore.sh"
 # shellcheck source=tests/bench/import.sh
 . "$ROOT/tests/bench/import.sh"
 # shellcheck source=tests/bench/profile.sh
